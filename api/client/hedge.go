@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strconv"
@@ -156,6 +157,19 @@ func (s *server) relays(peers []string, now time.Time) (out []string) {
 			if peer != first && now.Before(s.unfit[peer]) == last {
 				out = append(out, peer)
 			}
+		}
+	}
+	return out
+}
+
+// LastRelays returns the peer that relayed last to each server. It is asked first as long as it is among the peers of
+// a message. Any goroutine may call it.
+func (c *Client) LastRelays() (out []netip.AddrPort) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, s := range c.servers {
+		if peer, err := netip.ParseAddrPort(s.peer); err == nil {
+			out = append(out, peer)
 		}
 	}
 	return out

@@ -1,7 +1,7 @@
 // Package agent wires one agent together: it starts every long-lived goroutine of it, waits for
 // all of them, and takes them down in the order in which nobody is misled. The work itself is in
-// the packages it wires: probe measures, probe/echo answers, mesh/gossip knows the others, api/client
-// delivers. It reads no flag, environment or signal.
+// the packages it wires: probe measures, probe/echo answers, mesh/gossip knows the others, mesh/agent
+// decides, api/client delivers. It reads no flag, environment or signal.
 package agent
 
 import (
@@ -19,6 +19,7 @@ import (
 	"netchecker/api/metrics/series"
 	"netchecker/api/wire"
 	"netchecker/mesh"
+	core "netchecker/mesh/agent"
 	"netchecker/mesh/gossip"
 	"netchecker/probe"
 	"netchecker/probe/echo"
@@ -46,14 +47,14 @@ type Agent struct {
 	trust     *trust
 	// identity is what the agent proves in gossip.
 	identity *identity
-	plan     atomic.Pointer[plan]
+	plan     atomic.Pointer[core.Plan]
 
 	metrics *series.Agent
 	reader  *read.Reader
 	// evidence is what the node last read about itself.
 	evidence atomic.Pointer[evidence.Snapshot]
 	// packed is the same as rows carry it, which may have been shortened.
-	packed       atomic.Pointer[reading]
+	packed       atomic.Pointer[core.Reading]
 	evidenceNews chan struct{} // length 1
 	// sizes are its routes with an MTU of their own.
 	sizes     atomic.Pointer[[]evidence.Route]
@@ -68,9 +69,8 @@ type Agent struct {
 	answering atomic.Pointer[[]string]
 
 	// These belong to the goroutine that sends rows.
-	sequence     uint64
+	reporter     *core.Reporter
 	statuses     []probe.PathStatus
-	heard        []probe.Heard
 	serverStates map[string]*serverState
 	unwanted     unwanted
 	ordered      []uint64 // the last measurements taken on
@@ -116,6 +116,7 @@ func Run(ctx context.Context, cfg Config) error {
 	}
 	a.log.Info("agent started", "node", cfg.Node, "network", cfg.Network.String(), "name", cfg.Pod,
 		"ipv4", cfg.IPv4, "ipv6", cfg.IPv6, "mtu", cfg.MTU, "version", cfg.Version)
+	a.reporter = core.NewReporter(time.Now(), a.engine, a.echo)
 	return a.live(ctx, listener)
 }
 
@@ -162,7 +163,7 @@ func (a *Agent) goodbye() {
 	ctx, cancel := context.WithTimeout(context.Background(), a.cfg.LameDuck)
 	defer cancel()
 	a.log.Info("leaving", "answering_for", a.cfg.LameDuck)
-	a.farewell(ctx)
+	a.step(ctx, core.Inputs{Leaving: true})
 	if err := a.gossip.Leave(ctx); err != nil {
 		a.log.Warn("cannot leave the gossip", "error", err)
 	}

@@ -14,20 +14,16 @@ import (
 	"netchecker/api/client"
 	"netchecker/api/wire"
 	"netchecker/mesh"
+	core "netchecker/mesh/agent"
 )
 
 // serverState is what the agent remembers of one server between rows.
 type serverState struct {
+	core.Telling
 	// roster is the version that the server's last answer told.
 	roster uint64
 	// knows is the table that the server has seen.
 	knows mesh.TableHash
-	// evidence is the last that the server took, in its session: after a restart it is in another one.
-	evidence *reading
-	session  string
-	// toldAt is when it took that, and holds whether it wants no more for now.
-	toldAt time.Time
-	holds  bool
 	// zone is the last in which the server said that the node is: two may disagree, and neither is to be believed with
 	// each row.
 	zone string
@@ -39,31 +35,6 @@ type serverState struct {
 	services *[]wire.ServiceTarget
 }
 
-// newServerState is that of a server that has not answered yet, in a mesh of so many nodes.
-func newServerState(nodes int, now time.Time) *serverState {
-	return &serverState{holds: nodes > mesh.AllTell, toldAt: now}
-}
-
-// told notes what a server has been told of the node, nil for nothing new. In another session it has forgotten what it
-// knew.
-func (s *serverState) told(read *reading, session string, now time.Time) {
-	if read != nil {
-		s.toldAt = now
-	}
-	if read != nil || session != s.session {
-		s.evidence = read
-	}
-	s.session = session
-}
-
-// wants reports whether a server, nil for one that has not answered yet, is to be told what was read; nil for nothing.
-func (s *serverState) wants(read *reading, now time.Time) bool {
-	if read == nil || s != nil && s.evidence == read {
-		return false
-	}
-	return s == nil || !s.holds || now.Sub(s.toldAt) >= mesh.HeldEvidence
-}
-
 // wantsEvidence reports whether some server is to be told what was read last: one that took the last row, where any
 // did. Only the goroutine that sends rows may call it.
 func (a *Agent) wantsEvidence() bool {
@@ -73,7 +44,7 @@ func (a *Agent) wantsEvidence() bool {
 	}
 	answering := *a.answering.Load()
 	for at, s := range a.serverStates {
-		if (len(answering) == 0 || slices.Contains(answering, at)) && s.wants(news, now) {
+		if (len(answering) == 0 || slices.Contains(answering, at)) && s.Wants(news, now) {
 			return true
 		}
 	}
@@ -84,11 +55,11 @@ func (a *Agent) wantsEvidence() bool {
 // be delivered is forgotten: the next row says everything anew. Once one has taken it the others have not
 // much time: for minutes gossip hears a server whose machine has died, and to wait for that one would make
 // the rows of all others overdue.
-func (a *Agent) deliverRow(ctx context.Context, row *mesh.Row) {
-	ctx, cancel := context.WithTimeout(ctx, rowTimeout)
+func (a *Agent) deliverRow(ctx context.Context, row *mesh.Row, peers []string) {
+	ctx, cancel := context.WithTimeout(ctx, core.RowTimeout)
 	defer cancel()
 	p := a.plan.Load()
-	servers, peers := a.servers(), a.peers(p)
+	servers := a.servers()
 	states := make(map[string]*serverState, len(servers))
 	took := make([]bool, len(servers))
 	var first sync.Once
@@ -98,7 +69,7 @@ func (a *Agent) deliverRow(ctx context.Context, row *mesh.Row) {
 	for i, at := range servers {
 		s := a.serverStates[at]
 		if s == nil {
-			s = newServerState(p.nodes, time.Now())
+			s = &serverState{Telling: core.NewTelling(p.Nodes, time.Now())}
 		}
 		states[at] = s
 		g.Go(func() error {
@@ -113,8 +84,8 @@ func (a *Agent) deliverRow(ctx context.Context, row *mesh.Row) {
 		end.Stop()
 	}
 	roster := a.gossip.Roster()
-	dead := acceptedBy(roster, mesh.Dead, servers, took)
-	a.unheard.Store(len(acceptedBy(roster, mesh.Alive, servers, took))+len(dead) == 0)
+	dead := core.AcceptedBy(roster, mesh.Dead, servers, took)
+	a.unheard.Store(len(core.AcceptedBy(roster, mesh.Alive, servers, took))+len(dead) == 0)
 	a.gossip.Heard(dead)
 	var answering []string
 	for i, at := range servers {
@@ -129,22 +100,12 @@ func (a *Agent) deliverRow(ctx context.Context, row *mesh.Row) {
 	a.watchServices(servers, states)
 }
 
-// acceptedBy returns the names of the servers that accepted the row, of those that gossip calls alive or dead.
-func acceptedBy(roster *mesh.Roster, life mesh.Life, servers []string, took []bool) (names []string) {
-	for _, m := range roster.Servers {
-		if i := slices.Index(servers, serverAt(m)); i >= 0 && took[i] && m.Life == life {
-			names = append(names, m.Name)
-		}
-	}
-	return names
-}
-
 // postRow posts the row to one server, with what was read of the node if that server wants it, and reports whether it
 // took the row.
 func (a *Agent) postRow(ctx context.Context, at string, s *serverState, peers []string, row *mesh.Row) (taken bool) {
 	read := a.packed.Load()
-	if now := time.Now(); s.wants(read, now) {
-		row = read.in(row, now)
+	if now := time.Now(); s.Wants(read, now) {
+		row = read.In(row, now)
 	} else {
 		read = nil
 	}
@@ -165,11 +126,11 @@ func (a *Agent) postRow(ctx context.Context, at string, s *serverState, peers []
 		return false
 	}
 	s.knows = row.Table.Hash()
-	session := s.session
+	session := s.Session
 	if answer.Authentic {
 		session = answer.Session
 	}
-	s.told(read, session, time.Now())
+	s.Told(read, session, time.Now())
 	if !answer.Authentic { // of a server of an old version, or of somebody else
 		a.log.Debug("answer not signed with this agent's key: nothing of it is adopted", "server", at)
 		return true
@@ -178,8 +139,8 @@ func (a *Agent) postRow(ctx context.Context, at string, s *serverState, peers []
 	if answer.Services != nil {
 		s.services = answer.Services
 	}
-	s.lookUps, s.throughput, s.holds = answer.LookUps, answer.Throughput, answer.HoldEvidence
-	if s.wants(a.packed.Load(), time.Now()) { // it was restarted, or holds nothing back any longer
+	s.lookUps, s.throughput, s.Holds = answer.LookUps, answer.Throughput, answer.HoldEvidence
+	if s.Wants(a.packed.Load(), time.Now()) { // it was restarted, or holds nothing back any longer
 		wake(a.evidenceNews)
 	}
 	a.learn(answer)
@@ -187,8 +148,8 @@ func (a *Agent) postRow(ctx context.Context, at string, s *serverState, peers []
 		s.zone = zone
 		a.adoptZone(zone)
 	}
-	if p := a.plan.Load(); answer.Roster.Known && p.known == row.Known && len(p.unvouched) > 0 {
-		a.gossip.Hint(p.unvouched) // as if the answer named them
+	if p := a.plan.Load(); answer.Roster.Known && p.Known == row.Known && len(p.Unvouched) > 0 {
+		a.gossip.Hint(p.Unvouched) // as if the answer named them
 	}
 	return true
 }
@@ -234,10 +195,10 @@ func (a *Agent) deliverReport(ctx context.Context) {
 		a.log.Error("cannot make report", "error", err)
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, min(a.cfg.ReportInterval, 2*rowTimeout))
+	ctx, cancel := context.WithTimeout(ctx, min(a.cfg.ReportInterval, 2*core.RowTimeout))
 	defer cancel()
 	a.reports++
-	peers := a.peers(a.plan.Load())
+	peers := a.peers(a.engine.Snapshot(nil))
 	var g errgroup.Group // one after the other, one that hangs would leave nothing of ctx to the next
 	g.SetLimit(4)
 	for _, at := range a.servers() {

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"netchecker/api/client"
 	"netchecker/api/wire"
 	"netchecker/mesh"
+	core "netchecker/mesh/agent"
 	"netchecker/probe/evidence"
 )
 
@@ -36,8 +38,8 @@ func TestAServerIsNotToldWhatAnotherHasNotHeard(t *testing.T) {
 	defer s.Close()
 	dead := httptest.NewServer(nil)
 	dead.Close()
-	self := member(1, mesh.Host, 1500)
-	p, err := newPlan(rosterOf(self, member(2, mesh.Host, 1500)).Roster(), self)
+	self := mesh.Agent{Name: "a", Key: mesh.Key{Node: "node1"}, IPv4: netip.MustParseAddr("10.0.0.1"), ProbePort: 8095, Boot: 1}
+	p, err := core.NewPlan(&mesh.Roster{Agents: []mesh.Member{{Agent: self}}}, self)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,10 +47,10 @@ func TestAServerIsNotToldWhatAnotherHasNotHeard(t *testing.T) {
 		evidenceNews: make(chan struct{}, 1), identity: &identity{}}
 	defer a.client.Close()
 	a.plan.Store(p)
-	a.packed.Store(&reading{evidence.Pack(&evidence.Snapshot{}), time.Now().Add(-time.Minute)})
+	a.packed.Store(&core.Reading{Packed: evidence.Pack(&evidence.Snapshot{}), At: time.Now().Add(-time.Minute)})
 	states := map[string]*serverState{s.URL: {}, dead.URL: {}}
 	for i := range 3 {
-		row := mesh.NewRow(self, p.table)
+		row := mesh.NewRow(self, p.Table)
 		row.Sequence, row.Interval = uint64(i+1), mesh.MinRowInterval
 		row.Seal()
 		for url, state := range states {
@@ -63,8 +65,9 @@ func TestAServerIsNotToldWhatAnotherHasNotHeard(t *testing.T) {
 }
 
 func TestNoRowGoesEarlyForADeadServer(t *testing.T) {
-	news := &reading{}
-	a := &Agent{serverStates: map[string]*serverState{"alive": {evidence: news}, "dead": {}}}
+	news := &core.Reading{}
+	a := &Agent{serverStates: map[string]*serverState{"alive": {}, "dead": {}}}
+	a.serverStates["alive"].Told(news, "", time.Now())
 	a.packed.Store(news)
 	a.answering.Store(&[]string{"alive"})
 	if a.wantsEvidence() {

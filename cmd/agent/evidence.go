@@ -7,25 +7,10 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	core "netchecker/mesh/agent"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
-
-// reading is what was read of the node, and when.
-type reading struct {
-	packed *evidence.Packed
-	at     time.Time
-}
-
-// in returns the row with what was read.
-func (r *reading) in(row *mesh.Row, now time.Time) *mesh.Row {
-	telling := *row
-	telling.Evidence = r.packed
-	if age := now.Sub(r.at); age > mesh.PromptEvidence {
-		telling.EvidenceAge = age
-	}
-	return &telling
-}
 
 // readEvidence reads what the node says about itself, from time to time and soon after a path of
 // this node turned bad. The next row takes it to the servers.
@@ -37,7 +22,7 @@ func (a *Agent) readEvidence(ctx context.Context) error {
 		if s != nil {
 			s.Traces, s.Throughput = a.engine.Traces(), a.measured.Load()
 			a.evidence.Store(s)
-			a.packed.Store(&reading{evidence.Pack(s), time.Now()})
+			a.packed.Store(&core.Reading{Packed: evidence.Pack(s), At: time.Now()})
 			wake(a.evidenceNews)
 		}
 		a.followSizes(s)
@@ -49,7 +34,7 @@ func (a *Agent) readEvidence(ctx context.Context) error {
 func (a *Agent) followSizes(s *evidence.Snapshot) {
 	var now []evidence.Route
 	if s != nil {
-		now = sizesOf(s)
+		now = core.SizesOf(s)
 	}
 	if before := a.sizes.Load(); before == nil || s != nil && !slices.Equal(*before, now) {
 		a.sizes.Store(&now)
@@ -61,7 +46,7 @@ func (a *Agent) followSizes(s *evidence.Snapshot) {
 func (a *Agent) interest() evidence.Interest {
 	p := a.plan.Load()
 	out := evidence.Interest{Ports: []uint16{a.cfg.ProbePort, a.cfg.GossipPort}}
-	for _, m := range p.roster.Agents {
+	for _, m := range p.Roster.Agents {
 		if m.Node != a.cfg.Node {
 			continue
 		}
@@ -93,7 +78,7 @@ func (a *Agent) interest() evidence.Interest {
 // wonder takes in what the servers ask, and reads at once when that is new.
 func (a *Agent) wonder(servers []string, states map[string]*serverState) {
 	known := map[netip.Addr]bool{}
-	for _, m := range a.plan.Load().roster.Agents {
+	for _, m := range a.plan.Load().Roster.Agents {
 		known[m.IPv4], known[m.IPv6] = true, true
 	}
 	var before []evidence.Question

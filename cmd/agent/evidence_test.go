@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"encoding/json"
 	"net/netip"
 	"slices"
 	"testing"
@@ -35,4 +36,27 @@ func TestOnlyQuestionsAboutAgentsOfTheRosterArePut(t *testing.T) {
 	if got := questionsOf([]string{"a", "b"}, states, known); len(got) != evidence.MaxQuestions {
 		t.Errorf("%d questions, at most %d are answered", len(got), evidence.MaxQuestions)
 	}
+}
+
+// FuzzLookUps lets a server ask anything: the kernel is asked only about the roster, and not too much.
+func FuzzLookUps(f *testing.F) {
+	f.Add(`{"look_ups":[{"destination":"10.0.0.1","source":"10.0.0.2","incoming_interface":"eth0"}]}`)
+	f.Add(`{"look_ups":[{"destination":"fd00::1%eth0","trace":true},{"destination":"::ffff:10.0.0.1"},{}]}`)
+	roster := []netip.Addr{netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("fd00::1")}
+	known := map[netip.Addr]bool{{}: true, roster[0]: true, roster[1]: true, roster[2]: true}
+	f.Fuzz(func(t *testing.T, text string) {
+		var answer wire.RowAnswer
+		if json.Unmarshal([]byte(text), &answer) != nil {
+			return
+		}
+		questions := questionsOf([]string{"a"}, map[string]*serverState{"a": {lookUps: answer.LookUps}}, known)
+		if len(questions) > evidence.MaxQuestions {
+			t.Errorf("%d questions", len(questions))
+		}
+		for _, q := range questions {
+			if !slices.Contains(roster, q.Destination) || !known[q.Source] || len(q.Incoming) > 15 {
+				t.Errorf("asks %+v", q)
+			}
+		}
+	})
 }

@@ -13,6 +13,7 @@ import (
 
 	"netchecker/api/wire"
 	"netchecker/mesh"
+	core "netchecker/mesh/agent"
 	"netchecker/mesh/gossip"
 )
 
@@ -185,9 +186,9 @@ func (a *Agent) followIdentity(ctx context.Context) error {
 }
 
 func (a *Agent) renew(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, rowTimeout)
+	ctx, cancel := context.WithTimeout(ctx, core.RowTimeout)
 	defer cancel()
-	peers := a.peers(a.plan.Load())
+	peers := a.peers(a.engine.Snapshot(nil))
 	for _, at := range a.servers() {
 		if err := a.client.Renew(ctx, at, peers); err != nil {
 			a.log.Warn("cannot renew certificate", "server", at, "error", err)

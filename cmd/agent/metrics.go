@@ -27,13 +27,13 @@ func (a *Agent) snapshot() series.AgentSnapshot {
 	c, r := a.client.Stats(), a.relay.Stats()
 	s.Direct, s.Relayed, s.Undelivered = c.Direct, c.Relayed, c.Failed
 	s.RelayDone, s.RelayRefused = r.Done, r.Refused
-	if len(p.targets) > maxOwnSeries {
+	if len(p.Targets) > maxOwnSeries {
 		return s
 	}
 	qualities := a.engine.Qualities()
 	for _, status := range a.engine.Snapshot(nil) {
-		if i := p.column(status.Target.ID, status.Target.Addr.Addr()); i >= 0 {
-			d := p.table.Dest(i)
+		if i := p.ColumnOf(status.Target); i >= 0 {
+			d := p.Table.Dest(i)
 			s.Paths = append(s.Paths, series.AgentPath{Destination: d.Key, Family: d.Family, Probes: status.Probes,
 				Quality: qualities[status.Target]})
 		}
@@ -72,8 +72,8 @@ func (a *Agent) observe(kind probe.Kind, target uint64, rtt time.Duration) {
 		return
 	}
 	for f := range mesh.Family(mesh.Families) {
-		if i, ok := p.columns[columnKey{target, f}]; ok {
-			a.metrics.ObserveRTT(mesh.KindOf(a.cfg.Network, p.table.Dest(i).Network), kind, rtt)
+		if i := p.Column(target, f); i >= 0 {
+			a.metrics.ObserveRTT(mesh.KindOf(a.cfg.Network, p.Table.Dest(i).Network), kind, rtt)
 			return
 		}
 	}

@@ -16,7 +16,7 @@ func (a *Agent) watchServices(servers []string, states map[string]*serverState) 
 	if !known {
 		return
 	}
-	nodes := a.plan.Load().nodes
+	nodes := a.plan.Load().Nodes
 	targets = slices.DeleteFunc(targets, func(t service.Target) bool {
 		return !t.IsAsked(a.cfg.Node, a.cfg.Network == mesh.Pod, nodes)
 	})

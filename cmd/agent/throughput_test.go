@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"netchecker/api/wire"
-	"netchecker/mesh"
 	"netchecker/probe"
 )
 
@@ -32,22 +31,15 @@ func TestNoThroughputIsSentToWhereNoAgentAnswers(t *testing.T) {
 			conn.Close()
 		}
 	}()
-	self, liar := member(1, mesh.Host, 1500), member(2, mesh.Host, 1500)
 	at := victim.Addr().(*net.TCPAddr).AddrPort()
-	liar.IPv4, liar.ProbePort = at.Addr(), at.Port()
-	p, err := newPlan(rosterOf(self, liar).Roster(), self)
-	if err != nil {
-		t.Fatal(err)
-	}
-	engine, err := probe.NewEngine(probe.Config{Self: self.ID(), Boot: 1, IPv4: true, Local4: netip.MustParseAddr("127.0.0.1")})
+	engine, err := probe.NewEngine(probe.Config{Self: 1, Boot: 1, IPv4: true, Local4: netip.MustParseAddr("127.0.0.1")})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer engine.Close()
-	engine.SetTargets(p.targets)
+	engine.SetTargets([]probe.Target{{ID: 2, Addr: at}})
 	a := &Agent{cfg: Config{ThroughputLimit: 1}, log: slog.New(slog.DiscardHandler), engine: engine, trust: &trust{}}
-	a.plan.Store(p)
-	out := a.measure(t.Context(), &wire.ThroughputOrder{ID: 1, Destination: liar.IPv4, Seconds: 1, Streams: 1})
+	out := a.measure(t.Context(), &wire.ThroughputOrder{ID: 1, Destination: at.Addr(), Seconds: 1, Streams: 1})
 	if met.Load() != 0 || !strings.Contains(out.Err, "no agent") {
 		t.Errorf("%d connections to a machine that has nothing to do with the mesh, the result is %q", met.Load(), out.Err)
 	}

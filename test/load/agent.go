@@ -14,15 +14,16 @@ import (
 	"netchecker/api/client"
 	"netchecker/api/wire"
 	"netchecker/mesh"
+	core "netchecker/mesh/agent"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 	"netchecker/probe/evidence/read"
 )
 
 const (
-	// rowTimeout bounds a delivery, all ways tried; reportTimeout that of a report.
-	rowTimeout, reportTimeout = 4 * time.Second, 8 * time.Second
-	reportInterval            = time.Minute
+	// reportTimeout bounds the delivery of a report.
+	reportTimeout  = 2 * core.RowTimeout
+	reportInterval = time.Minute
 	// relays is how many peers an agent knows to relay through; its client asks no more.
 	relays = 6
 )
@@ -41,14 +42,11 @@ type agent struct {
 	knows     mesh.TableHash // the table that the server has seen
 	roster    uint64         // the version that the server's last answer told
 	questions []wire.LookUp
-	took      time.Duration // the last delivery
+	pace      core.Pace
+	telling   core.Telling
 	said      time.Time     // when what the last row says was measured
-	read      time.Time     // when the agent last read evidence
-	told      bool          // the server has it
-	toldAt    time.Time     // when it took the last that it has
-	holds     bool          // the server wants no more for now
-	session   string        // of the server
-	isAsked   bool          // the server wants to be told
+	read      *core.Reading // the last one; it is packed only while a row carries it
+	isAsked   bool          // the server wants it
 }
 
 // newAgent makes agent number serial of all that ever start. The caller holds the crowd's mu.
@@ -85,35 +83,28 @@ func (a *agent) probePort() netip.AddrPort { return netip.AddrPortFrom(a.self.IP
 // sendRows sends rows at the pace of a real agent until ctx ends, and a last one when the squad leaves.
 func (a *agent) sendRows(ctx context.Context) {
 	defer a.client.Close()
-	a.holds, a.toldAt = a.crowd.size() > mesh.AllTell, time.Now()
-	for last := (time.Time{}); a.await(ctx, last); {
-		last = time.Now()
+	a.pace, a.telling = core.NewPace(time.Now()), core.NewTelling(a.crowd.size(), time.Now())
+	for a.await(ctx) {
+		began := time.Now()
 		a.deliver(ctx, false)
-		a.took = time.Since(last)
+		a.pace.Sent(began, time.Now(), a.crowd.size())
 	}
 	if ctx.Err() == nil {
 		a.deliver(ctx, true)
 	}
 }
 
-// await waits until the row after the one of last is due; false says that there is none.
-func (a *agent) await(ctx context.Context, last time.Time) bool {
-	interval := a.crowd.interval()
-	due, soonest := last.Add(interval), time.Now().Add(mesh.RowDebounce)
-	if due.Before(soonest) { // the last delivery took long
-		due = soonest
-	}
+// await waits until the next row is due; false says that there is none.
+func (a *agent) await(ctx context.Context) bool {
 	changed, news := a.squad.since(a.said)
-	if !changed && !a.isAsked && !a.sleep(ctx, due, news) {
+	if !changed && !a.isAsked && !a.sleep(ctx, a.pace.Due(), news) {
 		return false
 	}
-	if soon := time.Now().Add(mesh.RowDelay(time.Since(last), a.took, a.crowd.size())); soon.Before(due) {
-		due = soon
-	}
-	if !a.sleep(ctx, due, nil) {
+	a.pace.Changed(time.Now(), a.crowd.size())
+	if !a.sleep(ctx, a.pace.Due(), nil) {
 		return false
 	}
-	a.crowd.figures.late(time.Since(due))
+	a.crowd.figures.late(time.Since(a.pace.Due()))
 	return true
 }
 
@@ -143,11 +134,14 @@ func (a *agent) deliver(ctx context.Context, leaving bool) {
 	a.said = measured
 	row.Source, row.Sequence, row.Leaving, row.Services = a.self, a.sequence, leaving, a.crowd.services
 	row.Known = *a.crowd.known.Load()
-	if time.Since(a.read) >= a.readingPause(&row) {
-		a.read, a.told = time.Now(), false
+	now := time.Now()
+	if a.read == nil || now.Sub(a.read.At) >= a.readingPause(&row) {
+		a.read = &core.Reading{At: now}
 	}
-	if !a.told && (!a.holds || time.Since(a.toldAt) >= mesh.HeldEvidence) {
-		row.Evidence = evidence.Pack(a.reading())
+	var told *core.Reading
+	if a.telling.Wants(a.read, now) {
+		packed := core.Reading{Packed: evidence.Pack(a.reading()), At: a.read.At}
+		told, row = a.read, *packed.In(&row, now)
 	}
 	answer, err := a.post(ctx, &row)
 	if err != nil {
@@ -155,23 +149,14 @@ func (a *agent) deliver(ctx context.Context, leaving bool) {
 		return
 	}
 	a.knows, a.roster, a.questions = row.Table.Hash(), answer.Roster.Version, answer.LookUps
-	a.learn(row.Evidence != nil, answer)
-}
-
-// learn notes whether the server has what the agent read last, which it may just have been told, and whether it wants
-// that.
-func (a *agent) learn(isTold bool, answer *wire.RowAnswer) {
-	if isTold {
-		a.toldAt = time.Now()
-	}
-	a.told = isTold || a.told && answer.Session == a.session
-	a.session, a.holds = answer.Session, answer.HoldEvidence
-	a.isAsked = !a.told && !a.holds
+	a.telling.Told(told, answer.Session, time.Now())
+	a.telling.Holds = answer.HoldEvidence
+	a.isAsked = a.telling.Wants(a.read, time.Now())
 }
 
 // readingPause is how long an agent does not read evidence again: while bad paths change it does so more often.
 func (a *agent) readingPause(row *mesh.Row) time.Duration {
-	if changed, _ := a.squad.since(a.read); changed && len(row.Details) > 0 {
+	if changed, _ := a.squad.since(a.read.At); changed && len(row.Details) > 0 {
 		return read.Spacing
 	}
 	return read.Every
@@ -192,7 +177,7 @@ func (a *agent) post(ctx context.Context, row *mesh.Row) (*wire.RowAnswer, error
 
 // postBody posts an encoded row. The time until this process has encoded it is not the server's.
 func (a *agent) postBody(ctx context.Context, sequence uint64, body []byte) (*wire.RowAnswer, error) {
-	ctx, cancel := context.WithTimeout(ctx, rowTimeout)
+	ctx, cancel := context.WithTimeout(ctx, core.RowTimeout)
 	defer cancel()
 	began := time.Now()
 	answer, _, err := a.client.PostRow(ctx, a.crowd.server, a.peers(), sequence, body, a.roster)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	core "netchecker/mesh/agent"
 	"netchecker/probe"
 	"netchecker/probe/echo"
 )
@@ -20,7 +21,7 @@ type Agent struct {
 	port    *port
 	reg     *mesh.Registry
 	roster  *mesh.Roster
-	plan    *plan
+	plan    *core.Plan
 	phase   int           // which steps wake it
 	born    time.Duration // when it started, simulation time
 	skew    time.Duration // of its wall clock
@@ -87,7 +88,7 @@ func (c *Cluster) start(p Place, skew time.Duration) (*Agent, error) {
 		return nil, err
 	}
 	a.engine = engine
-	a.rows.next = c.now + mesh.RowDebounce
+	a.rows.reporter = core.NewReporter(c.wall(), engine, a.echo)
 	a.reg.Alive(a.self, c.wall())
 	c.agents = append(c.agents, a)
 	for f := range mesh.Family(mesh.Families) {
@@ -145,12 +146,12 @@ func (a *Agent) adopt() {
 		return
 	}
 	a.roster = roster
-	p, err := newPlan(roster, a.self)
+	p, err := core.NewPlan(roster, a.self)
 	if err != nil {
 		panic(err) // the simulation makes no roster that could be refused
 	}
 	a.plan = p
-	a.engine.SetTargets(p.targets)
+	a.engine.SetTargets(p.Targets)
 }
 
 // Pause takes the processor away from the agent's process for d: nothing of it runs, and its kernel

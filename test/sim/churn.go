@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	core "netchecker/mesh/agent"
 )
 
 const (
@@ -92,7 +93,7 @@ func (c *Cluster) Start(p Place, skew time.Duration) error {
 // Leave lets an agent go on purpose: it says so to the server and to gossip, answers on as a lame
 // duck, and ends.
 func (c *Cluster) Leave(a *Agent) {
-	a.deliver(a.row(true))
+	a.report(core.Inputs{Leaving: true})
 	a.asking, a.left = false, true
 	c.tell(a)
 	c.at(c.now+lameDuck, func() { c.end(a, true) })

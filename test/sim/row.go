@@ -4,24 +4,21 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	core "netchecker/mesh/agent"
 	"netchecker/probe"
 )
 
-// sender is the part of an agent that sends its rows; it follows what a real agent does.
+// sender is the part of an agent that sends its rows: the real reporter, and a model of api/client.
 type sender struct {
-	next, last time.Duration
-	sequence   uint64
-	statuses   []probe.PathStatus
-	heard      []probe.Heard
-	buf        []byte
-	knows      mesh.TableHash // the table that the server has seen
-	relay      *Agent         // who relayed last; nil while the direct way works
-	directAt   time.Duration  // when the direct way is tried again
+	reporter  *core.Reporter
+	busyUntil time.Duration // when the last delivery ends
+	buf       []byte
+	knows     mesh.TableHash // the table that the server has seen
+	relay     *Agent         // who relayed last; nil while the direct way works
+	directAt  time.Duration  // when the direct way is tried again
 }
 
 const (
-	// rowTimeout is how long a delivery that nobody answers holds up the next.
-	rowTimeout = 4 * time.Second
 	// hedgeAfter is how long the direct way may be silent before peers are asked.
 	hedgeAfter = 500 * time.Millisecond
 	// retryDirect is how often a broken direct way is tried.
@@ -32,17 +29,22 @@ const (
 
 // sendRows sends a row when one is due.
 func (a *Agent) sendRows() {
-	c, s := a.cluster, &a.rows
-	interval := mesh.RowInterval(a.plan.nodes)
-	changed := signalled(a.engine.Changed())
-	if signalled(a.echo.Changed()) || changed {
-		s.next = min(s.next, c.now+mesh.RowDelay(c.now-s.last, 0, a.plan.nodes))
-	}
-	if c.now < s.next {
+	if a.cluster.now < a.rows.busyUntil {
 		return
 	}
-	s.last = c.now
-	s.next = c.now + max(interval, a.deliver(a.row(false)))
+	asked, heard := signalled(a.engine.Changed()), signalled(a.echo.Changed())
+	a.report(core.Inputs{Changed: asked || heard})
+}
+
+// report completes the inputs of the reporter, and does what it says.
+func (a *Agent) report(in core.Inputs) {
+	in.Self, in.Plan = a.self, a.plan
+	now := a.cluster.wall()
+	if do := a.rows.reporter.Step(now, in); do.Row != nil {
+		took := a.deliver(do.Row, do.Paths)
+		a.rows.reporter.Sent(now, now.Add(took), a.plan.Nodes)
+		a.rows.busyUntil = a.cluster.now + took
+	}
 }
 
 func signalled(ch <-chan struct{}) bool {
@@ -54,39 +56,9 @@ func signalled(ch <-chan struct{}) bool {
 	}
 }
 
-// row says what is known now.
-func (a *Agent) row(leaving bool) *mesh.Row {
-	p, s := a.plan, &a.rows
-	row := mesh.NewRow(a.self, p.table)
-	s.sequence++
-	row.Sequence, row.Interval, row.Leaving = s.sequence, mesh.RowInterval(p.nodes), leaving
-	row.Heeds = a.engine.Heeds()
-	row.Turn = a.engine.Periods()[probe.UDP]
-	row.Doubt = a.engine.Doubt()
-	s.statuses = a.engine.Snapshot(s.statuses[:0])
-	for i := range s.statuses {
-		st := &s.statuses[i]
-		if col, known := p.columns[columnKey{st.Target.ID, familyOf(st.Target.Addr.Addr())}]; known {
-			row.Set(col, &st.Probes)
-		}
-	}
-	s.heard = a.echo.Heard(s.heard[:0])
-	for i := range s.heard {
-		family := mesh.IPv4
-		if s.heard[i].IPv6 {
-			family = mesh.IPv6
-		}
-		if col, known := p.columns[columnKey{s.heard[i].Sender, family}]; known {
-			row.SetHeard(col, &s.heard[i])
-		}
-	}
-	row.Seal()
-	return row
-}
-
 // deliver sends the row to the server, directly or through a peer, and returns how long that takes
 // the agent.
-func (a *Agent) deliver(row *mesh.Row) time.Duration {
+func (a *Agent) deliver(row *mesh.Row, paths []probe.PathStatus) time.Duration {
 	c, s := a.cluster, &a.rows
 	wait := time.Duration(0)
 	if c.now >= s.directAt {
@@ -98,7 +70,7 @@ func (a *Agent) deliver(row *mesh.Row) time.Duration {
 		wait = hedgeAfter
 		s.directAt = c.now + retryDirect
 	}
-	for _, peer := range a.relays() {
+	for _, peer := range a.relays(paths) {
 		if peer.pausedUntil <= c.now && c.exchange(a.Place, peer.Place) && c.exchange(peer.Place, serverPlace) {
 			s.relay = peer
 			a.post(row, peer.Key().String(), wait)
@@ -107,7 +79,7 @@ func (a *Agent) deliver(row *mesh.Row) time.Duration {
 	}
 	s.relay = nil
 	c.rows.Undelivered++
-	return rowTimeout
+	return core.RowTimeout
 }
 
 // exchange reports whether a small tcp exchange from one place to another succeeds.
@@ -120,35 +92,15 @@ func (c *Cluster) exchange(from, to Place) bool {
 	return !c.judge(&p).Drop
 }
 
-// relays are the peers to ask: the one that relayed last, then those that answer our probes, host
-// network of other nodes first.
-func (a *Agent) relays() (out []*Agent) {
-	byKey := map[uint64]*Agent{}
-	for _, b := range a.cluster.agents {
-		byKey[b.self.ID()] = b
-	}
+// relays are the running peers to ask, beginning with the one that relayed last.
+func (a *Agent) relays(paths []probe.PathStatus) (out []*Agent) {
 	if a.rows.relay != nil {
 		out = append(out, a.rows.relay)
 	}
-	var rest [4][]*Agent
-	for i := range a.rows.statuses {
-		st := &a.rows.statuses[i]
-		peer := byKey[st.Target.ID]
-		if peer == nil {
-			continue
+	for _, at := range a.plan.Relays(paths, nil, nil, a.cluster.random) {
+		if peer := a.cluster.sites[at.Addr()].agent; peer != nil {
+			out = append(out, peer)
 		}
-		rank := 0
-		if st.Probes[probe.TCP].State != probe.OK || st.Probes[probe.UDP].State != probe.OK {
-			rank = 2
-		}
-		if peer.Network != mesh.Host || peer.Node == a.Node {
-			rank++
-		}
-		rest[rank] = append(rest[rank], peer)
-	}
-	for _, list := range rest {
-		a.cluster.random.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
-		out = append(out, list...)
 	}
 	return out[:min(len(out), maxRelays)]
 }

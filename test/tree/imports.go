@@ -92,7 +92,7 @@ var wiring = []string{"cmd/agent/", "cmd/server/", "test/"}
 
 // pure packages do no I/O at all; pureDirs are those of which only the directory itself is pure.
 var (
-	pure     = []string{"mesh/diagnose/"}
+	pure     = []string{"mesh/agent/", "mesh/diagnose/"}
 	pureDirs = []string{"mesh", "probe/evidence"}
 )
 

@@ -10,12 +10,11 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
-	"netchecker/probe/service"
 )
 
 func member(node int, network mesh.Network, mtu uint16) mesh.Agent {
 	a := mesh.Agent{Name: fmt.Sprintf("a-%d-%s", node, network), Key: mesh.Key{Node: fmt.Sprintf("node%d", node), Network: network},
-		IPv4: netip.AddrFrom4([4]byte{10, byte(network), 0, byte(node)}), ProbePort: 8095, MTU: mtu, Boot: 1}
+		IPv4: netip.AddrFrom4([4]byte{10, byte(network), byte(node >> 8), byte(node)}), ProbePort: 8095, MTU: mtu, Boot: 1}
 	return a
 }
 
@@ -32,21 +31,21 @@ func TestThePlanProbesEverybodyButItselfAndThoseWhoLeft(t *testing.T) {
 	r := rosterOf(self, dead, left, other)
 	r.Dead(dead.Name, time.Unix(1, 0))
 	r.Left(left.Name, time.Unix(1, 0))
-	p, err := newPlan(r.Roster(), self)
+	p, err := NewPlan(r.Roster(), self)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(p.targets) != 2 || p.table.Len() != 4 || p.nodes != 3 {
-		t.Fatalf("targets %v, table of %d, %d nodes", p.targets, p.table.Len(), p.nodes)
+	if len(p.Targets) != 2 || p.Table.Len() != 4 || p.Nodes != 3 {
+		t.Fatalf("targets %v, table of %d, %d nodes", p.Targets, p.Table.Len(), p.Nodes)
 	}
-	for _, target := range p.targets {
+	for _, target := range p.Targets {
 		if target.ID == self.ID() || target.ID == left.ID() {
 			t.Errorf("target %v", target)
 		}
 		if target.Bytes != 1450 {
 			t.Errorf("target %v: mtu probe of %d bytes, want the smaller typical MTU 1450", target, target.Bytes)
 		}
-		if p.column(target.ID, target.Addr.Addr()) < 0 {
+		if p.ColumnOf(target) < 0 {
 			t.Errorf("target %v has no column", target)
 		}
 	}
@@ -58,11 +57,11 @@ func TestWhatAServerTellsIsKnownAfterwards(t *testing.T) {
 	server, agent := rosterOf(self, heard, told), rosterOf(self)
 	agent.Alive(heard, time.Unix(1, 0))
 	known := func() uint64 {
-		p, err := newPlan(agent.Roster(), self)
+		p, err := NewPlan(agent.Roster(), self)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return p.known.Agents
+		return p.Known.Agents
 	}
 	all := server.Roster().Known(nil).Agents
 	if known() == all {
@@ -104,15 +103,15 @@ func TestStrangersDoNotSayHowEverybodyProbes(t *testing.T) {
 		}
 		r.Admit(a, badge, false, time.Unix(0, 0))
 	}
-	p, err := newPlan(r.Roster(), self)
+	p, err := NewPlan(r.Roster(), self)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(p.targets) != 59 || p.nodes != 20 || p.targets[0].Bytes != 1450 {
-		t.Errorf("%d targets, %d nodes, probes of %d bytes; want 59, 20 and 1450", len(p.targets), p.nodes, p.targets[0].Bytes)
+	if len(p.Targets) != 59 || p.Nodes != 20 || p.Targets[0].Bytes != 1450 {
+		t.Errorf("%d targets, %d nodes, probes of %d bytes; want 59, 20 and 1450", len(p.Targets), p.Nodes, p.Targets[0].Bytes)
 	}
 	strangers := 0
-	for _, target := range p.targets {
+	for _, target := range p.Targets {
 		if target.Stranger {
 			strangers++
 		}
@@ -125,16 +124,16 @@ func TestStrangersDoNotSayHowEverybodyProbes(t *testing.T) {
 func TestFamiliesThatOnlyOneEndHasAreNoPaths(t *testing.T) {
 	self, dual := member(1, mesh.Pod, 0), member(2, mesh.Pod, 0)
 	dual.IPv6 = netip.MustParseAddr("fd00::2")
-	p, err := newPlan(rosterOf(self, dual).Roster(), self)
+	p, err := NewPlan(rosterOf(self, dual).Roster(), self)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(p.targets) != 1 || p.targets[0].Addr.Addr() != dual.IPv4 {
-		t.Errorf("targets %v, want the IPv4 one alone", p.targets)
+	if len(p.Targets) != 1 || p.Targets[0].Addr.Addr() != dual.IPv4 {
+		t.Errorf("targets %v, want the IPv4 one alone", p.Targets)
 	}
 	self.IPv6 = netip.MustParseAddr("fd00::1")
-	if p, err = newPlan(rosterOf(self, dual).Roster(), self); err != nil || len(p.targets) != 2 {
-		t.Errorf("dual stack at both ends: targets %v, err %v, want two", p.targets, err)
+	if p, err = NewPlan(rosterOf(self, dual).Roster(), self); err != nil || len(p.Targets) != 2 {
+		t.Errorf("dual stack at both ends: targets %v, err %v, want two", p.Targets, err)
 	}
 }
 
@@ -172,12 +171,12 @@ func TestWhoAnswersIsHeardThoughGossipIsSilent(t *testing.T) {
 	r := rosterOf(self, alive)
 	r.Hint(silent, time.Unix(0, 0))
 	r.Hint(down, time.Unix(0, 0))
-	p, err := newPlan(r.Roster(), self)
+	p, err := NewPlan(r.Roster(), self)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var statuses []probe.PathStatus
-	for _, target := range p.targets {
+	for _, target := range p.Targets {
 		s := probe.PathStatus{Target: target}
 		s.Probes[probe.UDP].State = probe.OK
 		if target.ID == down.ID() || target.Addr.Addr() == silent.IPv4 { // the other family will do
@@ -187,7 +186,7 @@ func TestWhoAnswersIsHeardThoughGossipIsSilent(t *testing.T) {
 	}
 	stranger := probe.Target{ID: 99, Addr: netip.MustParseAddrPort("10.0.0.99:8095")} // the roster has moved on
 	statuses = append(statuses, probe.PathStatus{Target: stranger, Probes: [probe.Kinds]probe.Status{{State: probe.OK}}})
-	if got := p.answering(statuses); len(got) != 1 || got[0] != silent.Name {
+	if got := p.Answering(statuses); len(got) != 1 || got[0] != silent.Name {
 		t.Errorf("heard %q, want %q alone", got, silent.Name)
 	}
 }
@@ -204,23 +203,23 @@ func TestServersThatAreNoMoreTakeNobodysTime(t *testing.T) {
 		r.Hint(server(i), time.Unix(0, 0))
 	}
 	want := []string{endpoint, "10.9.0.3:8081", "10.9.0.2:8081", "10.9.0.1:8081", "10.9.0.0:8081"}
-	if got := serversOf(r.Roster().Servers, endpoint, nil, false); !slices.Equal(got, want) {
+	if got := Servers(r.Roster().Servers, endpoint, nil, false); !slices.Equal(got, want) {
 		t.Errorf("none is heard: %q, want %q", got, want)
 	}
-	names := acceptedBy(r.Roster(), mesh.Dead, want, []bool{true, true, false, false, false})
+	names := AcceptedBy(r.Roster(), mesh.Dead, want, []bool{true, true, false, false, false})
 	if len(names) != 1 || names[0] != "server-3" {
 		t.Errorf("the row was taken by %q, want server-3", names)
 	}
 	r.Alive(server(7), time.Unix(0, 0))
-	if got := serversOf(r.Roster().Servers, endpoint, nil, false); !slices.Equal(got, []string{"10.9.0.7:8081"}) {
+	if got := Servers(r.Roster().Servers, endpoint, nil, false); !slices.Equal(got, []string{"10.9.0.7:8081"}) {
 		t.Errorf("one is heard: %q", got)
 	}
 	two := []string{"10.9.0.2:8081", "10.9.0.7:8081"}
-	if got := serversOf(r.Roster().Servers, endpoint, two[:1], false); !slices.Equal(got, two) {
+	if got := Servers(r.Roster().Servers, endpoint, two[:1], false); !slices.Equal(got, two) {
 		t.Errorf("one that is called dead took the last row: %q", got)
 	}
 	want = append([]string{"10.9.0.7:8081"}, want...)
-	if got := serversOf(r.Roster().Servers, endpoint, nil, true); !slices.Equal(got, want) {
+	if got := Servers(r.Roster().Servers, endpoint, nil, true); !slices.Equal(got, want) {
 		t.Errorf("the one that is heard took nothing: %q", got)
 	}
 }
@@ -237,15 +236,15 @@ func TestAnAgentThatEnrolsPostsToProvenServers(t *testing.T) {
 	r.Admit(server("foreign", 3), mesh.Badge{Proof: mesh.Keyed, Public: mesh.PublicKey{3}, Foreign: true}, false, now)
 	r.Alive(server("old", 4), now)
 	for enrols, want := range map[bool]int{true: 1, false: 4} {
-		got := serversOf(trustedServers(r.Roster(), enrols), "netchecker-service:8081", nil, false)
+		got := Servers(TrustedServers(r.Roster(), enrols), "netchecker-service:8081", nil, false)
 		if len(got) != want || got[0] != "10.9.0.1:8081" && enrols {
 			t.Errorf("enrols %v: posts to %q", enrols, got)
 		}
 	}
-	if r.Dead("good", now); len(trustedServers(r.Roster(), true)) != 1 {
+	if r.Dead("good", now); len(TrustedServers(r.Roster(), true)) != 1 {
 		t.Error("a proven server that gossip lost is forgotten")
 	}
-	got := serversOf(trustedServers(r.Roster(), true), "netchecker-service:8081", nil, false)
+	got := Servers(TrustedServers(r.Roster(), true), "netchecker-service:8081", nil, false)
 	if !slices.Equal(got, []string{"netchecker-service:8081", "10.9.0.1:8081"}) {
 		t.Errorf("posts to %q", got)
 	}
@@ -253,108 +252,24 @@ func TestAnAgentThatEnrolsPostsToProvenServers(t *testing.T) {
 
 func TestSizesKeepToTheNodesOwnRoutes(t *testing.T) {
 	self, near, far := member(1, mesh.Host, 1500), member(2, mesh.Host, 1500), member(3, mesh.Host, 1500)
-	p, err := newPlan(rosterOf(self, near, far).Roster(), self)
+	p, err := NewPlan(rosterOf(self, near, far).Roster(), self)
 	if err != nil {
 		t.Fatal(err)
 	}
 	sizes := func() map[netip.Addr]uint16 {
 		out := map[netip.Addr]uint16{}
-		for _, target := range p.targets {
+		for _, target := range p.Targets {
 			out[target.Addr.Addr()] = target.Bytes
 		}
 		return out
 	}
 	routes := &evidence.Snapshot{Routes: []evidence.Route{{Dst: netip.MustParsePrefix("0.0.0.0/0"), Table: evidence.MainTable},
 		{Dst: netip.PrefixFrom(far.IPv4, 32), Table: evidence.MainTable, MTU: 1450}}}
-	with := sizesOf(routes)
-	if p.keepTo(routes, &with); sizes()[near.IPv4] != 1500 || sizes()[far.IPv4] != 1450 {
+	with := SizesOf(routes)
+	if p.KeepTo(routes, &with); sizes()[near.IPv4] != 1500 || sizes()[far.IPv4] != 1450 {
 		t.Errorf("sizes %v, want 1500, and 1450 where a route says so", sizes())
 	}
-	if p.keepTo(nil, nil); sizes()[near.IPv4] != 0 {
+	if p.KeepTo(nil, nil); sizes()[near.IPv4] != 0 {
 		t.Errorf("sizes %v before the routes are known, want none", sizes())
-	}
-}
-
-func TestTheNameServerThatProgramsAskIsAsked(t *testing.T) {
-	targets, err := service.Parse("server=tcp://192.0.2.1:8081,dns-vip=dns://10.96.0.10/kubernetes.default")
-	if err != nil {
-		t.Fatal(err)
-	}
-	others, err := service.Parse("api=tls://192.0.2.1:6443/*,outside-dns=dns-udp://10.96.0.10/example.org")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range []struct {
-		first   string
-		targets []service.Target
-		want    string
-	}{
-		{"169.254.20.10", targets, "resolv.conf-169.254.20.10-udp=dns-udp://169.254.20.10:53/kubernetes.default"},
-		{"fd00::a", targets, "resolv.conf-fd00--a-udp=dns-udp://[fd00::a]:53/kubernetes.default"},
-		{"10.96.0.10", targets, ""},        // a target names it
-		{"127.0.0.53", targets, ""},        // another one in each container
-		{"fe80::1%eth0", targets, ""},      // a router's
-		{"169.254.20.10", targets[:1], ""}, // no name to ask for
-		{"169.254.20.10", append(targets, others...), "resolv.conf-169.254.20.10-udp=dns-udp://169.254.20.10:53/kubernetes.default"},
-	} {
-		got := ofResolver(c.targets, []netip.Addr{netip.MustParseAddr(c.first), netip.MustParseAddr("192.0.2.53")})
-		if len(got) == 0 && c.want == "" {
-			continue
-		}
-		if len(got) != 1 || got[0].String() != c.want || !got[0].Stranger {
-			t.Errorf("%s: %v, want %q", c.first, got, c.want)
-		}
-	}
-	if got := ofResolver(targets, nil); got != nil {
-		t.Errorf("without any: %v", got)
-	}
-}
-
-func TestARestartedServerIsToldOfTheNodeAgain(t *testing.T) {
-	read, again := &reading{}, &reading{at: time.Unix(1, 0)}
-	var s serverState
-	for i, c := range []struct {
-		told    *reading
-		session string
-		knows   *reading
-	}{
-		{nil, "first", nil}, // nothing has been read yet
-		{read, "first", read},
-		{nil, "first", read},
-		{nil, "second", nil},
-		{read, "second", read},
-		{again, "third", again}, // told in the same breath
-	} {
-		if s.told(c.told, c.session, time.Time{}); s.evidence != c.knows {
-			t.Errorf("row %d: knows %p, want %p", i, s.evidence, c.knows)
-		}
-	}
-}
-
-func TestAServerThatHoldsEvidenceBackIsToldSeldom(t *testing.T) {
-	read, again := &reading{}, &reading{at: time.Unix(1, 0)}
-	now := time.Unix(1000, 0)
-	var unknown *serverState
-	if unknown.wants(nil, now) || !unknown.wants(read, now) {
-		t.Error("a server that has not answered yet is to be told all that there is")
-	}
-	s := newServerState(mesh.AllTell+1, now)
-	if s.wants(read, now) || !s.wants(read, now.Add(mesh.HeldEvidence)) {
-		t.Error("all agents of a large mesh tell a server at once when they start")
-	}
-	s = newServerState(mesh.AllTell, now)
-	if !s.wants(read, now) {
-		t.Error("a small mesh keeps what it reads to itself")
-	}
-	s.told(read, "first", now)
-	if s.wants(read, now) || !s.wants(again, now) {
-		t.Error("a server is to be told what is new, and nothing twice")
-	}
-	s.holds = true
-	if s.wants(again, now.Add(mesh.HeldEvidence-time.Second)) || !s.wants(again, now.Add(mesh.HeldEvidence)) {
-		t.Errorf("a server that holds evidence back is to be told after %s", mesh.HeldEvidence)
-	}
-	if s.told(nil, "second", now.Add(time.Second)); s.wants(read, now.Add(2*time.Second)) {
-		t.Error("when a server has restarted, ten thousand agents tell it at once")
 	}
 }

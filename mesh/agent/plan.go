@@ -6,25 +6,31 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/probe"
-	"netchecker/probe/echo"
 	"netchecker/probe/evidence"
 )
 
-// plan is what follows from one roster: the table of the rows and the targets of the engine.
-type plan struct {
-	roster  *mesh.Roster
-	table   *mesh.Table
-	targets []probe.Target
+// Plan is what follows from one roster. After KeepTo it is immutable, and any goroutine may use it.
+type Plan struct {
+	Roster *mesh.Roster
+	// Table names the columns of the rows.
+	Table *mesh.Table
+	// Targets are those of the probe engine.
+	Targets []probe.Target
+	// Nodes is the size of the mesh, which sets the pace.
+	Nodes int
+	// Known stands for the agents that no server needs to name.
+	Known mesh.Known
+	// Unvouched are the known agents that no server has vouched for yet.
+	Unvouched []mesh.Agent
+	// Sizes are the node's routes with an MTU, which limit the size of probes; nil before they were read.
+	Sizes *[]evidence.Route
+
+	self      mesh.Key
+	isProving bool
 	// columns finds the column of an answerer or sender by its identity.
 	columns map[columnKey]int
-	// silent are the names, by column, of those whom gossip does not hear.
+	// silent are the names, by column, of the agents that gossip does not hear.
 	silent map[int]string
-	nodes  int
-	// known are the agents of which no server need tell us, unvouched those among them for whom none has stood yet.
-	known     mesh.Known
-	unvouched []mesh.Agent
-	// sizes are the node's routes with an MTU, to which the sizes of the probes keep; nil before they were read.
-	sizes *[]evidence.Route
 }
 
 type columnKey struct {
@@ -32,36 +38,38 @@ type columnKey struct {
 	family mesh.Family
 }
 
-// newPlan says whom self probes: every agent of the roster that has not left on purpose, dead ones
-// too, in each family that both advertise.
-func newPlan(roster *mesh.Roster, self mesh.Agent) (*plan, error) {
+// NewPlan says whom self probes: every agent of the roster that has not left on purpose, dead ones
+// too, in each family that both advertise. The error is that of mesh.TableOf.
+func NewPlan(roster *mesh.Roster, self mesh.Agent) (*Plan, error) {
 	table, err := mesh.TableOf(roster)
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{roster: roster, table: table, columns: make(map[columnKey]int, table.Len()), silent: map[int]string{}}
+	p := &Plan{
+		Roster: roster, Table: table, self: self.Key, isProving: proves(roster),
+		columns: make(map[columnKey]int, table.Len()), silent: map[int]string{},
+	}
 	for i := range table.Len() {
 		d := table.Dest(i)
 		p.columns[columnKey{d.Key.ID(), d.Family}] = i
 	}
 	heeded := heededOf(roster)
 	typical := typicalMTU(heeded)
-	p.nodes = countNodes(heeded)
-	p.known = roster.Known(func(m *mesh.Member) bool { return m.Key == self.Key || !m.Stranger() })
-	isProving := proves(roster)
+	p.Nodes = countNodes(heeded)
+	p.Known = roster.Known(func(m *mesh.Member) bool { return m.Key == self.Key || !m.Stranger() })
 	for _, m := range roster.Agents {
 		if m.Key == self.Key || m.Life == mesh.Left {
 			continue
 		}
 		if m.Life == mesh.Alive && !m.Vouched && !m.Stranger() {
-			p.unvouched = append(p.unvouched, m.Agent)
+			p.Unvouched = append(p.Unvouched, m.Agent)
 		}
 		for f := range mesh.Family(mesh.Families) {
 			if addr := m.Addr(f); addr.IsValid() && self.Addr(f).IsValid() {
-				p.targets = append(p.targets, probe.Target{ID: m.Key.ID(), Addr: netip.AddrPortFrom(addr, m.ProbePort),
-					Bytes: min(typical[self.Network], typical[m.Network]), Stranger: isProving && m.Stranger()})
+				p.Targets = append(p.Targets, probe.Target{ID: m.Key.ID(), Addr: netip.AddrPortFrom(addr, m.ProbePort),
+					Bytes: min(typical[self.Network], typical[m.Network]), Stranger: p.IsStranger(&m)})
 				if m.Life == mesh.Dead {
-					p.silent[p.column(m.Key.ID(), addr)] = m.Name
+					p.silent[p.Column(m.Key.ID(), f)] = m.Name
 				}
 			}
 		}
@@ -74,24 +82,13 @@ func proves(roster *mesh.Roster) bool {
 	return slices.ContainsFunc(roster.Agents, func(m mesh.Member) bool { return m.Badge.Proof == mesh.Proven })
 }
 
-// homesOf are the addresses of all agents, by the identity that they probe with.
-func homesOf(roster *mesh.Roster) map[uint64]echo.Home {
-	isProving := proves(roster)
-	homes := make(map[uint64]echo.Home, len(roster.Agents))
-	for i := range roster.Agents {
-		m := &roster.Agents[i]
-		homes[m.Key.ID()] = echo.Home{IPv4: m.IPv4, IPv6: m.IPv6, Stranger: isProving && m.Stranger()}
-	}
-	return homes
-}
-
-// keepTo confines the sizes of probes to what the node's own routes allow: where somebody gave a route an MTU,
+// KeepTo confines the sizes of probes to what the node's own routes allow: where somebody gave a route an MTU,
 // as some CNIs do for what they wrap, the kernel tells every sender of it, and larger packets are no test of the
 // path. Until the routes were read no sizes are probed.
-func (p *plan) keepTo(routes *evidence.Snapshot, sizes *[]evidence.Route) {
-	p.sizes = sizes
-	for i := range p.targets {
-		t := &p.targets[i]
+func (p *Plan) KeepTo(routes *evidence.Snapshot, sizes *[]evidence.Route) {
+	p.Sizes = sizes
+	for i := range p.Targets {
+		t := &p.Targets[i]
 		switch {
 		case sizes == nil:
 			t.Bytes = 0
@@ -104,31 +101,42 @@ func (p *plan) keepTo(routes *evidence.Snapshot, sizes *[]evidence.Route) {
 	}
 }
 
-// sizesOf are the routes of a node that have an MTU of their own.
-func sizesOf(s *evidence.Snapshot) []evidence.Route {
+// SizesOf are the routes of a node that have an MTU of their own.
+func SizesOf(s *evidence.Snapshot) []evidence.Route {
 	return slices.DeleteFunc(slices.Clone(s.Routes), func(r evidence.Route) bool { return r.MTU == 0 })
 }
 
-// column returns the table column of a target, -1 when the roster has moved on meanwhile.
-func (p *plan) column(id uint64, addr netip.Addr) int {
-	f := mesh.IPv4
-	if addr.Is6() && !addr.Is4In6() {
-		f = mesh.IPv6
-	}
-	if i, ok := p.columns[columnKey{id, f}]; ok {
+// IsStranger reports whether a member may be made up: others prove who they are, and it does not.
+func (p *Plan) IsStranger(m *mesh.Member) bool { return p.isProving && m.Stranger() }
+
+// Column returns the column of the agent that probes with an identity, -1 if the roster has no such agent.
+func (p *Plan) Column(id uint64, family mesh.Family) int {
+	if i, ok := p.columns[columnKey{id, family}]; ok {
 		return i
 	}
 	return -1
 }
 
-// answering are the names of those whom gossip does not hear, but who answer our probes.
-func (p *plan) answering(statuses []probe.PathStatus) (names []string) {
+// ColumnOf returns the column of a target, -1 if the roster has changed meanwhile.
+func (p *Plan) ColumnOf(t probe.Target) int {
+	return p.Column(t.ID, familyOf(t.Addr.Addr().Unmap().Is6()))
+}
+
+func familyOf(isIPv6 bool) mesh.Family {
+	if isIPv6 {
+		return mesh.IPv6
+	}
+	return mesh.IPv4
+}
+
+// Answering are the names of those whom gossip does not hear, but who answer our probes.
+func (p *Plan) Answering(statuses []probe.PathStatus) (names []string) {
 	if len(p.silent) == 0 {
 		return nil
 	}
 	for i := range statuses {
 		s := &statuses[i]
-		name := p.silent[p.column(s.Target.ID, s.Target.Addr.Addr())]
+		name := p.silent[p.ColumnOf(s.Target)]
 		if name != "" && s.Probes[probe.UDP].State == probe.OK {
 			names = append(names, name)
 		}
