@@ -61,6 +61,7 @@ func BenchmarkPublish10000(b *testing.B) {
 	g := &Gossip{cfg: Config{Self: testAgent(0)}, changed: make(chan struct{}, 1)}
 	g.cfg.fill()
 	g.box.wake = make(chan struct{}, 1)
+	g.guard = newGuard(g)
 	o := newOwner(g)
 	for i := range 10_000 {
 		a := testAgent(i)

@@ -23,5 +23,6 @@
 //
 // Memberlist forgets its dead and does not heal a partition. The joiner tries the dead of the
 // roster and the seeds for ever. One exchange does not heal: both sides still hold each other dead
-// by the same incarnation, and only learn to refute it; the second one, a second later, does.
+// by the same incarnation, and only learn to refute it; the second one, a second later, does. In a
+// large mesh, a member begins one such exchange every 5 s at most.
 package gossip

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -35,13 +36,16 @@ type door struct {
 	// mayBeAt tells the addresses to which members may be sent.
 	mayBeAt func(netip.Addr) bool
 	errands *rate.Limiter
+	// contacts and lastList, the bytes of the last list that we sent, say how large the next one will be.
+	contacts func() *contacts
+	lastList atomic.Int64
 }
 
 var _ memberlist.NodeAwareTransport = (*door)(nil)
 
 func newDoor(g *Gossip, inner memberlist.NodeAwareTransport) *door {
 	d := &door{NodeAwareTransport: inner, keys: g.keyring, known: g.cfg.Known, clock: g.cfg.Clock,
-		stats: &g.stats, log: g.cfg.Log,
+		stats: &g.stats, log: g.cfg.Log, contacts: g.contacts.Load,
 		packets: make(chan *memberlist.Packet), streams: make(chan net.Conn), done: make(chan struct{}),
 		said:    rate.NewLimiter(rate.Every(10*time.Second), 5),
 		mayBeAt: g.guard.mayBeAt, errands: rate.NewLimiter(errandRate, errandBurst)}
@@ -80,7 +84,7 @@ func (d *door) DialAddressTimeout(a memberlist.Address, timeout time.Duration) (
 	if err != nil {
 		return nil, err
 	}
-	return &visitor{Conn: conn, door: d}, nil
+	return &visitor{Conn: conn, door: d, isDialled: true}, nil
 }
 
 // Shutdown implements memberlist.Transport.
@@ -164,9 +168,12 @@ func (d *door) open(b, also []byte) ([]byte, error) {
 
 // refuse counts and says that a message was dropped.
 func (d *door) refuse(from net.Addr, err error) {
-	if errors.Is(err, errForeign) {
+	switch {
+	case errors.Is(err, errBusy): // no fault of the sender, which asks another member
+		return
+	case errors.Is(err, errForeign):
 		d.stats.foreign.Add(1)
-	} else {
+	default:
 		d.stats.malformed.Add(1)
 	}
 	if d.said.Allow() {
@@ -178,6 +185,8 @@ func (d *door) refuse(from net.Addr, err error) {
 type visitor struct {
 	net.Conn
 	door *door
+	// isDialled says that we opened it, so what comes is an answer.
+	isDialled bool
 	// from is what is left of the message that came, nil before the first Read.
 	from io.Reader
 	held held
@@ -204,6 +213,9 @@ func (eof) Read([]byte) (int, error) { return 0, io.EOF }
 
 // Write implements net.Conn. Memberlist writes each message at once.
 func (v *visitor) Write(b []byte) (int, error) {
+	if len(b) > 0 && b[0] == msgPushPull {
+		v.door.lastList.Store(int64(len(b)))
+	}
 	out := b
 	if v.door.keys != nil {
 		out = seal(v.door.keys.GetPrimaryKey(), b)

@@ -48,7 +48,7 @@ func FuzzMessages(f *testing.F) {
 		end.packets <- &memberlist.Packet{Buf: slices.Clone(message), From: net.UDPAddrFromAddrPort(from),
 			Timestamp: time.Now()}
 		here, there := net.Pipe()
-		end.streams <- memConn{there, from}
+		end.streams <- memConn{there, from, newMemnet()}
 		here.SetDeadline(time.Now().Add(100 * time.Millisecond))
 		here.Write(message) // it is refused before its end, as a rule
 		here.Close()

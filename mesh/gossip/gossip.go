@@ -99,6 +99,7 @@ func (g *Gossip) newJoiner(seeds []*seed) *joiner {
 	j := &joiner{
 		self:     g.cfg.address(),
 		exchange: g.exchange,
+		greet:    g.greet,
 		contacts: g.contacts.Load,
 		resolver: g.cfg.Resolver,
 		stats:    &g.stats,
@@ -136,13 +137,8 @@ func (g *Gossip) create(transport memberlist.NodeAwareTransport) error {
 	return nil
 }
 
-// exchange swaps whole lists with the member at an address. If it is greeted, it must show first that there is one.
-func (g *Gossip) exchange(addr netip.AddrPort, isGreeted bool) error {
-	if isGreeted {
-		if err := g.greet(addr); err != nil {
-			return err
-		}
-	}
+// exchange swaps whole lists with the member at an address.
+func (g *Gossip) exchange(addr netip.AddrPort) error {
 	_, err := g.list.Join([]string{addr.String()})
 	return err
 }

@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"net/netip"
 	"slices"
@@ -32,7 +33,9 @@ const (
 // answers there, whatever its name.
 type joiner struct {
 	self     netip.AddrPort
-	exchange func(addr netip.AddrPort, isGreeted bool) error // push and pull whole lists; blocks for seconds
+	exchange func(netip.AddrPort) error // push and pull whole lists; blocks for seconds
+	greet    func(netip.AddrPort) error
+	budget   listBudget
 	contacts func() *contacts
 	resolver Resolver
 	stats    *counters
@@ -96,6 +99,9 @@ func (j *joiner) round(ctx context.Context, now time.Time) time.Duration {
 	j.secondList(ctx, c, now)
 	j.amongProven(ctx, c, now)
 	j.resolveDue(ctx, lonely, len(c.alive), now)
+	if wait := j.budget.wait(now); wait > 0 {
+		return wait + rand.N(listBurst)
+	}
 	j.joinDue(ctx, c, now)
 	if lonely || now.Before(j.hot) {
 		return jitter(time.Second)
@@ -134,7 +140,7 @@ func (j *joiner) secondList(ctx context.Context, c *contacts, now time.Time) {
 		return
 	}
 	for addr := range c.alive { // in random order enough
-		if j.spawn(ctx, func() { j.exchange(addr, false) }, func() {}) {
+		if j.spawn(ctx, func() { j.exchange(addr) }, func() {}) {
 			j.again = time.Time{}
 		}
 		return
@@ -149,7 +155,7 @@ func (j *joiner) amongProven(ctx context.Context, c *contacts, now time.Time) {
 		return
 	}
 	addr := c.proven[rand.N(len(c.proven))]
-	if j.spawn(ctx, func() { j.exchange(addr, true) }, func() {}) {
+	if j.spawn(ctx, func() { j.resync(addr) }, func() {}) {
 		j.calm = now.Add(jitter(max(provenPause, time.Duration(c.members)*futileMember/2)))
 	}
 }
@@ -188,16 +194,41 @@ func (j *joiner) candidates(c *contacts, now time.Time) []netip.AddrPort {
 func (j *joiner) start(ctx context.Context, addr netip.AddrPort, t *try) bool {
 	isSeed := t.isSeed
 	return j.spawn(ctx, func() {
-		j.stats.joins.Add(1)
-		err := j.exchange(addr, !isSeed)
-		if err != nil {
-			j.stats.joinsFailed.Add(1)
-		}
+		err := j.join(addr, isSeed)
 		j.mu.Lock()
 		defer j.mu.Unlock()
 		t.busy = false
+		if errors.Is(err, errNoBudget) {
+			return
+		}
+		j.stats.joins.Add(1)
+		if err != nil {
+			j.stats.joinsFailed.Add(1)
+		}
 		j.settle(addr, t, err == nil, time.Now())
 	}, func() { t.busy = true })
+}
+
+// join exchanges lists with a seed or a dead member. It greets first, so that the dead cost nothing of the budget; only
+// a lonely member, whose list is short, goes straight to its seeds.
+func (j *joiner) join(addr netip.AddrPort, isSeed bool) error {
+	if !isSeed || len(j.contacts().alive) > 0 {
+		if err := j.greet(addr); err != nil {
+			return err
+		}
+	}
+	if !j.budget.spend(j.contacts().members, time.Now()) {
+		return errNoBudget
+	}
+	return j.exchange(addr)
+}
+
+// resync exchanges lists with a live member. Its callers keep a pace of their own: made-up members could use up the
+// budget.
+func (j *joiner) resync(addr netip.AddrPort) {
+	if j.greet(addr) == nil {
+		_ = j.exchange(addr) // the next digest shows whether it helped
+	}
 }
 
 // settle says when to try the address again. An exchange that succeeds may have to be repeated at
@@ -232,7 +263,7 @@ func (j *joiner) settle(addr netip.AddrPort, t *try, ok bool, now time.Time) {
 
 // repair exchanges lists with a live member, if a slot is free: the next digest asks again.
 func (j *joiner) repair(ctx context.Context, addr netip.AddrPort) {
-	j.spawn(ctx, func() { j.exchange(addr, true) }, func() {})
+	j.spawn(ctx, func() { j.resync(addr) }, func() {})
 }
 
 // spawn runs job in a goroutine that run waits for, after begin, unless all slots are taken.

@@ -3,8 +3,6 @@ package gossip
 import (
 	"fmt"
 	"net/netip"
-	"os"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -46,9 +44,7 @@ func TestManyAtOnce(t *testing.T) {
 	if raceEnabled { // more than 10 times the CPU: 300 take a minute of two idle cores
 		n = 100
 	}
-	if text := os.Getenv("GOSSIP_MEMBERS"); text != "" {
-		n, _ = strconv.Atoi(text)
-	}
+	n = meshSize(t, n)
 	deaths := int64(1)
 	for try := 0; try < 3 && deaths > 0; try++ { // on a busy machine a member may get no processor for seconds
 		deaths = startTogether(t, n)

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,6 +24,8 @@ type memnet struct {
 	cut   func(from, to netip.AddrPort) bool // nil: nothing is cut
 	drop  func(from, to netip.AddrPort) bool // packets only; streams pass
 	names map[string][]netip.Addr            // what lookups answer
+
+	packetBytes, streamBytes atomic.Int64 // sent by all
 }
 
 func newMemnet() *memnet {
@@ -91,6 +94,7 @@ func (e *memEnd) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 
 func (e *memEnd) WriteTo(b []byte, addr string) (time.Time, error) {
 	to := netip.MustParseAddrPort(addr)
+	e.net.packetBytes.Add(int64(len(b)))
 	e.net.mu.Lock()
 	e.largest = max(e.largest, len(b))
 	dropped := e.net.drop != nil && e.net.drop(e.addr, to)
@@ -124,8 +128,8 @@ func (e *memEnd) DialTimeout(addr string, timeout time.Duration) (net.Conn, erro
 	}
 	here, there := net.Pipe()
 	select {
-	case peer.streams <- memConn{there, e.addr}:
-		return memConn{here, to}, nil
+	case peer.streams <- memConn{there, e.addr, e.net}:
+		return memConn{here, to, e.net}, nil
 	case <-peer.done:
 		return nil, fmt.Errorf("dial %s: refused", addr)
 	}
@@ -153,6 +157,13 @@ func (e *memEnd) Shutdown() error {
 type memConn struct {
 	net.Conn
 	remote netip.AddrPort
+	net    *memnet
+}
+
+func (c memConn) Write(b []byte) (int, error) {
+	n, err := c.Conn.Write(b)
+	c.net.streamBytes.Add(int64(n))
+	return n, err
 }
 
 func (c memConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.remote) }

@@ -117,7 +117,27 @@ func (h *held) give() {
 	h.used, h.strange = 0, 0
 }
 
-var errNoRoom = errors.New("no room for the message now")
+var (
+	errNoRoom = errors.New("no room for the message now")
+	errBusy   = errors.New("no room for the answer now")
+)
+
+const (
+	// entryBytes is about what a certified member takes in a list.
+	entryBytes = 350
+	// listCopies is how often a list is in memory while it is sent: as entries, encoded and encrypted.
+	listCopies = 3
+)
+
+// answerSize estimates the memory that it takes to answer with our list: 10 MB at 10,000 members, however short the
+// request. Memberlist itself answers 127 requests at a time.
+func (d *door) answerSize() int {
+	size := int(d.lastList.Load())
+	if c := d.contacts(); c != nil {
+		size = max(size, c.members*entryBytes)
+	}
+	return min(listCopies*size, maxHeld-maxFrame)
+}
 
 // receive reads the message that a connection brings, and checks it. io.EOF is a connection without any.
 func (v *visitor) receive() (io.Reader, error) {
@@ -148,6 +168,10 @@ func (v *visitor) receive() (io.Reader, error) {
 	if _, err := checkStream(bytes.NewReader(message), len(message)); err != nil {
 		return nil, err
 	}
+	wantsList := message[0] == msgPushPull && !v.isDialled
+	if wantsList && !v.held.take(&v.door.room, v.door.answerSize(), true) {
+		return nil, errBusy
+	}
 	if message, err = trimList(message, incarnationAt(v.door.clock())); err != nil {
 		return nil, err
 	}
@@ -157,7 +181,8 @@ func (v *visitor) receive() (io.Reader, error) {
 // readFrame reads so many bytes, and takes memory as they arrive.
 func (v *visitor) readFrame(size int) ([]byte, error) {
 	from, _ := netip.ParseAddrPort(v.RemoteAddr().String())
-	known := v.door.known == nil || v.door.known(from.Addr())
+	// To a newcomer every seed is a stranger, and its list may be larger than the share of all strangers.
+	known := v.isDialled || v.door.known == nil || v.door.known(from.Addr())
 	var buf []byte
 	for len(buf) < size {
 		more := min(size-len(buf), max(freeFrame, len(buf)))
