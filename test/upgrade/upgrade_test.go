@@ -26,8 +26,11 @@ const first = "bd2eb33"
 // programs are the folders with the programs of both versions.
 type programs struct{ old, next string }
 
-// build makes the programs of both versions.
-func build(t *testing.T) programs {
+// rowsProgram is copied into the tree of the first version.
+const rowsProgram = "test/upgrade/testdata/rows"
+
+// build makes programs of both versions.
+func build(t *testing.T, packages ...string) programs {
 	t.Helper()
 	run := func(dir, name string, args ...string) string {
 		c := exec.CommandContext(t.Context(), name, args...)
@@ -49,9 +52,9 @@ func build(t *testing.T) programs {
 	}
 	run(root, "git", "archive", "--format=tar", "-o", filepath.Join(dir, "tree.tar"), first)
 	run(tree, "tar", "xf", "../tree.tar")
+	run(root, "cp", "-r", "--parents", rowsProgram, tree)
 	for _, v := range []struct{ from, to string }{{tree, p.old}, {root, p.next}} {
-		run(v.from, "go", "build", "-buildvcs=false", "-o", v.to+"/", "./cmd/netchecker-agent",
-			"./cmd/netchecker-server")
+		run(v.from, "go", append([]string{"build", "-buildvcs=false", "-o", v.to + "/"}, packages...)...)
 	}
 	return p
 }
@@ -207,7 +210,7 @@ func (c *cluster) allReport(when, but string) {
 // TestBothVersionsAtOnce replaces first the server and then one agent after the other, and at last the server by
 // the old one again. Rows are taken all the while.
 func TestBothVersionsAtOnce(t *testing.T) {
-	p := build(t)
+	p := build(t, "./cmd/netchecker-agent", "./cmd/netchecker-server")
 	for _, auth := range []string{"secret", "none"} {
 		t.Run(auth, func(t *testing.T) {
 			t.Parallel()
