@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"testing"
@@ -29,16 +30,18 @@ type endurance struct {
 func TestEndurance(t *testing.T) {
 	t.Parallel()
 	length, err := time.ParseDuration(os.Getenv("NETCHECKER_ENDURE"))
+	nodes := 8
 	if err != nil {
-		length = time.Minute
+		length, nodes = time.Minute, 5
 	}
 	seed, err := strconv.ParseUint(os.Getenv("NETCHECKER_SEED"), 10, 64)
 	if err != nil {
 		seed = 1
 	}
 	t.Logf("NETCHECKER_SEED=%d", seed)
+	programs := cluster.Config{Secret: "a secret of the laboratory", ServerArgs: []string{"-data-dir=" + dataDir(t)}}
 	e := &endurance{
-		c:      start(t, lab.Config{Nodes: 5}, cluster.Config{Secret: "a secret of the laboratory"}),
+		c:      start(t, lab.Config{Nodes: nodes}, programs),
 		chance: rand.New(rand.NewPCG(seed, 0)),
 		usage:  usage{},
 	}
@@ -76,20 +79,10 @@ func (e *endurance) everyday(t *testing.T) {
 				t.Fatal(err)
 			}
 		}},
-		{"the server crashes", func(t *testing.T) {
-			e.c.KillServer()
-			if err := e.c.StartServer(); err != nil {
-				t.Fatal(err)
-			}
-		}},
-		{"the server is replaced", func(t *testing.T) {
-			if err := e.c.StopServer(); err != nil {
-				t.Error(err)
-			}
-			if err := e.c.StartServer(); err != nil {
-				t.Fatal(err)
-			}
-		}},
+		{"the server crashes", func(t *testing.T) { crashServer(t, e.c) }},
+		{"the server is replaced", func(t *testing.T) { replaceServer(t, e.c) }},
+		{"the server freezes", func(t *testing.T) { freezeServer(t, e.c) }},
+		{"the disk is full", e.fillDisk},
 	}
 	event := events[e.chance.IntN(len(events))]
 	t.Run(event.name, func(t *testing.T) {
@@ -102,6 +95,43 @@ func (e *endurance) everyday(t *testing.T) {
 		l.nothing(t)
 	})
 }
+
+// dataDir returns a folder to which the server, which is not root, may write.
+func dataDir(t *testing.T) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "netchecker-e2e-data-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	if err := os.Chmod(dir, 0o777); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// fillDisk lets the server's writes fail until it has noticed, and waits until it has caught up.
+func (e *endurance) fillDisk(t *testing.T) {
+	awaitStore := func(isUp bool) {
+		for began := time.Now(); time.Since(began) < patience; pause(t.Context()) {
+			if _, text, err := e.c.Get(t.Context(), "/metrics"); err == nil && storeUp.Match(text) == isUp {
+				return
+			}
+		}
+		t.Errorf("the store does not come to be up=%v", isUp)
+	}
+	mend, err := e.c.FailWrites()
+	if err != nil {
+		t.Fatal(err)
+	}
+	awaitStore(false)
+	if err := mend(); err != nil {
+		t.Fatal(err)
+	}
+	awaitStore(true)
+}
+
+var storeUp = regexp.MustCompile(`(?m)^netchecker_store_up\S* 1$`)
 
 // fault breaks the network in a way that has a name, and mends it.
 func (e *endurance) fault(t *testing.T) {

@@ -96,14 +96,7 @@ func TestNothingIsFoundWhereNothingIsWrong(t *testing.T) {
 			}
 		}},
 		{"an IPv6 neighbour flaps", func(t *testing.T) { flap(t, c, 6*time.Second) }},
-		{"the server is replaced", func(t *testing.T) {
-			if err := c.StopServer(); err != nil {
-				t.Error(err)
-			}
-			if err := c.StartServer(); err != nil {
-				t.Fatal(err)
-			}
-		}},
+		{"the server is replaced", func(t *testing.T) { replaceServer(t, c) }},
 	} {
 		t.Run(day.name, func(t *testing.T) {
 			day.do(t)

@@ -13,7 +13,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -48,8 +47,10 @@ type Cluster struct {
 	http   *http.Client
 	mu     sync.Mutex
 	server *lab.Process
-	agents map[mesh.Key]*Agent
-	runs   int
+	// serverNode is the node in whose host network the server runs; 0 for the lab's server pod.
+	serverNode int
+	agents     map[mesh.Key]*Agent
+	runs       int
 }
 
 // Agent is one running agent.
@@ -106,33 +107,6 @@ func clientIn(l *lab.Lab, namespace string, timeout time.Duration) *http.Client 
 		Timeout:   timeout,
 		Transport: &http.Transport{DialContext: l.Dialer(namespace), DisableKeepAlives: true},
 	}
-}
-
-// StartServer starts the server in its pod.
-func (c *Cluster) StartServer() error {
-	at := c.Lab.ServerPod()
-	args := slices.Concat([]string{
-		"-v=5", "-logtostderr",
-		"-endpoint=0.0.0.0:" + serverPort,
-		"-join=" + c.seeds(),
-		"-services=" + c.services(),
-	}, c.auth(), c.cfg.ServerArgs)
-	p, err := c.start("netchecker-server", at, "netchecker-server", args)
-	if err != nil {
-		return err
-	}
-	c.mu.Lock()
-	c.server = p
-	c.mu.Unlock()
-	return nil
-}
-
-// StopServer ends the server as Kubernetes does.
-func (c *Cluster) StopServer() error {
-	c.mu.Lock()
-	p := c.server
-	c.mu.Unlock()
-	return p.Stop(stopGrace)
 }
 
 // services are what agents of a cluster depend on: DNS and the server, each by its Service address
@@ -222,13 +196,6 @@ func (c *Cluster) Agent(i int, network mesh.Network) *Agent {
 	return c.agents[mesh.Key{Node: lab.NodeName(i), Network: network}]
 }
 
-// KillServer kills the server without warning.
-func (c *Cluster) KillServer() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.server.Kill()
-}
-
 // KillAgent kills the agent without warning.
 func (c *Cluster) KillAgent(i int, network mesh.Network) { c.Agent(i, network).process.Kill() }
 
@@ -239,7 +206,10 @@ func (c *Cluster) StopAgent(i int, network mesh.Network) error {
 
 // FreezeAgent gives the agent no processor until wake is called.
 func (c *Cluster) FreezeAgent(i int, network mesh.Network) (wake func(), err error) {
-	pid := c.Agent(i, network).process.Pid()
+	return freeze(c.Agent(i, network).process.Pid())
+}
+
+func freeze(pid int) (wake func(), err error) {
 	wake = func() { syscall.Kill(pid, syscall.SIGCONT) } // it may have been killed meanwhile
 	return wake, syscall.Kill(pid, syscall.SIGSTOP)
 }
@@ -283,11 +253,6 @@ func (c *Cluster) Get(ctx context.Context, path string) (int, []byte, error) {
 	defer res.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(res.Body, 64<<20))
 	return res.StatusCode, body, err
-}
-
-// URL is the server's base address as its own pod sees it.
-func (c *Cluster) URL() string {
-	return "http://" + net.JoinHostPort(c.Lab.ServerPod().Addr.String(), serverPort)
 }
 
 // Matrix is the part of /api/v1/matrix that scenarios read.
