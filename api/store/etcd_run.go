@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -60,9 +61,19 @@ func (e *Etcd) session(ctx context.Context) error {
 	if err := e.keepAlive(ctx); err != nil {
 		return err
 	}
-	e.setBehind(nil)
+	// Watch blocks until etcd confirms it, and a deadline in its context would end the watch itself.
+	limit := time.AfterFunc(e.cfg.timeout(), cancel)
 	watch := e.client.Watch(clientv3.WithRequireLeader(ctx), e.prefix,
 		clientv3.WithPrefix(), clientv3.WithRev(e.revision+1))
+	if !limit.Stop() {
+		return context.DeadlineExceeded
+	}
+	e.setBehind(nil)
+	return e.serve(ctx, watch)
+}
+
+// serve follows the watch and writes, until ctx ends or etcd fails.
+func (e *Etcd) serve(ctx context.Context, watch clientv3.WatchChan) error {
 	ping, keep := time.NewTicker(pingEvery), time.NewTicker(e.ttl()/3)
 	defer ping.Stop()
 	defer keep.Stop()
@@ -127,7 +138,7 @@ func (e *Etcd) load(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		at = resp.Header.Revision
+		at = cmp.Or(at, resp.Header.Revision) // the header names the newest revision, not the one that was read
 		for _, kv := range resp.Kvs {
 			name := string(kv.Key[len(e.prefix):])
 			known[name], stored[name] = place{kv.ModRevision, clientv3.LeaseID(kv.Lease)}, true
