@@ -37,11 +37,13 @@ type clusterState struct {
 	Name    string `json:"name"`
 	State   string `json:"state"`
 	Summary string `json:"summary"`
+	// Page is the URL of the cluster's own page, without a password; "" if it is reached through Kubernetes.
+	Page    string `json:"-"`
 	verdict verdict
 }
 
 func newClusters(s *asker, o *output) *cobra.Command {
-	within := 10 * time.Second
+	within, listen := 10*time.Second, ""
 	cmd := &cobra.Command{
 		Use:   "clusters FILE",
 		Short: "Says which of several clusters are healthy",
@@ -78,8 +80,12 @@ Names of files are relative to FILE.`,
 			if err != nil {
 				return cannotTell{err}
 			}
+			ask := func(ctx context.Context) []clusterState { return s.judgeAll(ctx, list, within) }
+			if listen != "" {
+				return serveClusters(cmd.Context(), listen, o, ask)
+			}
 			wait := s.progress.begin(fmt.Sprintf("waiting for %d clusters", len(list)))
-			states := s.judgeAll(cmd.Context(), list, within)
+			states := ask(cmd.Context())
 			wait.end()
 			if err := printClusters(o, states); err != nil {
 				return cannotTell{err}
@@ -92,6 +98,7 @@ Names of files are relative to FILE.`,
 	}
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return cannotTell{err} })
 	cmd.Flags().DurationVar(&within, "within", within, "`time` that a cluster may take to answer")
+	cmd.Flags().StringVar(&listen, "listen", "", "serve a page at this loopback `address`, such as 127.0.0.1:31080")
 	o.flags(cmd)
 	return cmd
 }
@@ -151,7 +158,7 @@ func (s *asker) judgeAll(ctx context.Context, list []clusterEntry, within time.D
 				one.close()
 			}
 			state := [...]string{allWell: "ok", unclear: "unknown", notWell: "failing"}[v]
-			states[i] = clusterState{list[i].Name, state, line, v}
+			states[i] = clusterState{list[i].Name, state, line, pageOf(list[i].Server), v}
 		})
 	}
 	all.Wait()

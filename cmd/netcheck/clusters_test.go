@@ -80,6 +80,9 @@ func TestSeveralClustersInOneLook(t *testing.T) {
 			t.Errorf("%q: status %d, want 1 and %q: %s", text, status, says, out)
 		}
 	}
+	if status, out := healed.types("clusters", one, "--listen", ":0"); status != 1 || !strings.Contains(out, "want a loopback") {
+		t.Errorf("a page for the whole network: status %d: %s", status, out)
+	}
 	if status, out := healed.types("clusters", one, "--context", "x"); status != 1 || !strings.Contains(out, "--context") {
 		t.Errorf("--context beside a file: status %d: %s", status, out)
 	}
