@@ -118,14 +118,13 @@ func (e *endurance) fillDisk(t *testing.T) {
 				return
 			}
 		}
-		t.Errorf("the store does not come to be up=%v", isUp)
+		t.Errorf("the store is up: %v, want %v", !isUp, isUp)
 	}
-	mend, err := e.c.FailWrites()
-	if err != nil {
+	if err := e.c.LimitFiles(t.Context(), "0"); err != nil {
 		t.Fatal(err)
 	}
 	awaitStore(false)
-	if err := mend(); err != nil {
+	if err := e.c.LimitFiles(t.Context(), "unlimited"); err != nil {
 		t.Fatal(err)
 	}
 	awaitStore(true)

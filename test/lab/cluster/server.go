@@ -1,10 +1,10 @@
 package cluster
 
 import (
+	"context"
 	"net"
 	"slices"
-
-	"golang.org/x/sys/unix"
+	"strconv"
 
 	"netchecker/test/lab"
 )
@@ -75,10 +75,12 @@ func (c *Cluster) serverPid() int {
 // FreezeServer gives the server no processor until wake is called.
 func (c *Cluster) FreezeServer() (wake func(), err error) { return freeze(c.serverPid()) }
 
-// FailWrites makes every write of the server to a file fail, as on a full disk, until mend is called.
-func (c *Cluster) FailWrites() (mend func() error, err error) {
-	pid := c.serverPid()
-	var before unix.Rlimit
-	mend = func() error { return unix.Prlimit(pid, unix.RLIMIT_FSIZE, &before, nil) }
-	return mend, unix.Prlimit(pid, unix.RLIMIT_FSIZE, &unix.Rlimit{Max: unix.RLIM_INFINITY}, &before)
+// LimitFiles sets the size up to which the server can write files, in bytes or "unlimited". With "0" every write fails,
+// as on a full disk. It acts as the server's user: root in a container may not change the limits of others.
+func (c *Cluster) LimitFiles(ctx context.Context, size string) error {
+	p := c.Lab.Command(c.serverAt().Namespace, "prlimit", "--pid", strconv.Itoa(c.serverPid()), "--fsize="+size+":")
+	if err := p.Start(); err != nil {
+		return err
+	}
+	return p.Wait(ctx)
 }
