@@ -47,7 +47,7 @@ func ParseControl(b []byte) (c Control) {
 		}
 		level := binary.NativeEndian.Uint32(b[wordBytes:])
 		kind := binary.NativeEndian.Uint32(b[wordBytes+4:])
-		c.take(level, kind, b[header:length])
+		c.parseMessage(level, kind, b[header:length])
 		next := (length + wordBytes - 1) &^ (wordBytes - 1)
 		if next >= uint64(len(b)) {
 			return c
@@ -57,7 +57,7 @@ func ParseControl(b []byte) (c Control) {
 	return c
 }
 
-func (c *Control) take(level, kind uint32, data []byte) {
+func (c *Control) parseMessage(level, kind uint32, data []byte) {
 	switch level {
 	case solSocket:
 		c.readSocket(kind, data)

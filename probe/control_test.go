@@ -107,7 +107,7 @@ func TestResponse(t *testing.T) {
 				complete, broken := false, false
 				for rest := []byte(tt.text); len(rest) > 0 && !complete && !broken; {
 					n := min(step, len(rest))
-					complete, broken = r.take(rest[:n])
+					complete, broken = r.feed(rest[:n])
 					rest = rest[n:]
 				}
 				if complete != tt.complete || broken != tt.broken {
@@ -128,7 +128,7 @@ func FuzzResponse(f *testing.F) {
 		var r response
 		for len(b) > 0 {
 			n := min(max(step, 1), len(b))
-			if complete, broken := r.take(b[:n]); broken {
+			if complete, broken := r.feed(b[:n]); broken {
 				return
 			} else if complete && len(r.body()) != PacketSize {
 				t.Fatal("complete without a packet")

@@ -21,13 +21,13 @@ const bigBody = 8192
 // goroutine, that of Run, does all of it; every other method may be called from any goroutine and
 // waits for one tick at most, which never blocks.
 type Engine struct {
-	cfg     Config
-	tr      Transport
-	clock   Clock
-	alarm   *Alarm
-	changed chan struct{}
-	notes   []string
-	takeFn  func(*Arrival) // e.take, made once: a method value per tick would be allocated
+	cfg       Config
+	tr        Transport
+	clock     Clock
+	alarm     *Alarm
+	changed   chan struct{}
+	notes     []string
+	receiveFn func(*Arrival) // e.receive, made once: a method value per tick would be allocated
 
 	mu      sync.Mutex // guards everything below
 	targets []*target  // in SetTargets order
@@ -88,7 +88,7 @@ func NewEngine(cfg Config) (*Engine, error) {
 		cfg: cfg, tr: cfg.Transport, clock: cfg.Clock, alarm: new(Alarm), changed: make(chan struct{}, 1),
 		pend: newPendings(cfg.Rate), spend: budget{rate: cfg.Rate}, buffer: make([]byte, 1<<16),
 	}
-	e.takeFn = e.take
+	e.receiveFn = e.receive
 	if e.tr == nil {
 		tr, err := newSockets(&cfg)
 		if err != nil {

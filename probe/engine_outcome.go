@@ -3,9 +3,9 @@ package probe
 import "time"
 
 const (
-	// muteTime is how long losses do not count after a peer said that it holds none of our keys; it
+	// excuseTime is how long losses do not count after a peer said that it holds none of our keys; it
 	// limits such notices, so that not every probe gets one.
-	muteTime = 10 * time.Second
+	excuseTime = 10 * time.Second
 	// freshFlows is how many source ports are replaced when tcp fails while udp does not.
 	freshFlows = burstFast + 1
 	// freshAgain is how long one target, and freshGap how long the engine, waits before it does so again.
@@ -54,7 +54,7 @@ func (e *Engine) lost(p *pending, code Code) {
 		code = p.supposed
 	}
 	e.stats.Lost[p.kind]++
-	if e.now.Mono < c.muted {
+	if e.now.Mono < c.excused {
 		return
 	}
 	e.noteRound(p, true)
@@ -82,7 +82,7 @@ func (e *Engine) mismatched(p *pending) {
 		return
 	}
 	c := &p.t.probes[p.kind]
-	c.muted = e.now.Mono + max(muteTime, 3*e.periods[p.kind])
+	c.excused = e.now.Mono + max(excuseTime, 3*e.periods[p.kind])
 	e.judge(p.t, p.kind, func(w *Window) { w.Mismatch(e.now.Mono) })
 }
 
@@ -96,7 +96,7 @@ func (e *Engine) suspected(p *pending) {
 		return
 	}
 	c := &p.t.probes[p.kind]
-	if e.now.Mono < c.muted {
+	if e.now.Mono < c.excused {
 		return
 	}
 	e.noteRound(p, true)

@@ -181,9 +181,9 @@ func TestEngine_clock_jumps_give_no_round_trips_and_no_losses(t *testing.T) {
 
 func TestEngine_doubts_itself(t *testing.T) {
 	m := healthy(t, 2)
-	m.agents[0].port.Deaf = true
+	m.agents[0].port.NoLoopback = true
 	m.until(5*time.Second, "doubt", func() bool { return m.agents[0].engine.Doubt() == probe.DoubtLoopback })
-	m.agents[0].port.Deaf = false
+	m.agents[0].port.NoLoopback = false
 	m.until(2*time.Second, "no doubt", func() bool { return m.agents[0].engine.Doubt() == 0 })
 	m.agents[0].port.Drops = 3
 	m.until(2*time.Second, "doubt", func() bool { return m.agents[0].engine.Doubt() == probe.DoubtDrops })

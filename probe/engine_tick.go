@@ -20,7 +20,7 @@ func (e *Engine) Step() {
 	e.spend.advance(e.now.Mono)
 
 	// What has arrived is taken in before anything is called lost: a late tick must not make losses.
-	e.tr.Receive(e.takeFn)
+	e.tr.Receive(e.receiveFn)
 	e.pend.expire(e.now.Mono-timeout, e.expired)
 	e.pend.suspects(e.now.Mono, e.suspected)
 

@@ -23,7 +23,7 @@ type course struct {
 	win      Window
 	wire     uint32        // last sequence on the wire; search probes of the mtu kind count here and not in win
 	next     time.Duration // no confirmation before
-	muted    time.Duration // losses do not count before: the peer said that it holds none of our keys
+	excused  time.Duration // losses do not count before: the peer said that it holds none of our keys
 	answered time.Duration // when the newest probe that was answered left; while udp fails, the first since it does
 	missed   time.Duration // when the newest that was lost did
 	burst    uint8         // confirmations sent since the trouble began

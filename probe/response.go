@@ -18,8 +18,8 @@ const httpPrefix = "HTTP/1."
 
 var headerEnd = []byte("\r\n\r\n")
 
-// take adds what was read. complete says that the whole body is here; broken that this is no answer of ours.
-func (r *response) take(b []byte) (complete, broken bool) {
+// feed adds what was read. complete says that the whole body is here; broken that this is no answer of ours.
+func (r *response) feed(b []byte) (complete, broken bool) {
 	if r.total < len(r.kept) {
 		copy(r.kept[r.total:], b)
 	}

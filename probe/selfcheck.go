@@ -25,7 +25,7 @@ type selfCheck struct {
 	asked    time.Duration // when the transport's health was last looked at
 	dropped  uint64
 	maxLag   time.Duration
-	deaf     int // checks in a row without loopback
+	misses   int // checks in a row without loopback
 }
 
 func (s *selfCheck) start(now Instant) { s.last, s.stepped, s.late, s.pace = now, -1, -1, Tick }
@@ -58,14 +58,14 @@ func (s *selfCheck) check(now time.Duration, health func() Health) {
 		s.dropping = now + doubtTime
 	}
 	s.dropped = h.Dropped
-	s.deaf++
+	s.misses++
 	if h.Loopback {
-		s.deaf = 0
+		s.misses = 0
 	}
 }
 
 func (s *selfCheck) doubt(now time.Duration) (d Doubt) {
-	if s.deaf >= 3 {
+	if s.misses >= 3 {
 		d |= DoubtLoopback
 	}
 	if now < s.lagged {

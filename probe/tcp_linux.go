@@ -148,7 +148,7 @@ func (s *tcpConns) drive(c *tcpConn) (done bool, code Code) {
 		case n == 0: // closed before the answer was whole
 			return true, CodeReset
 		}
-		if complete, broken := c.response.take(s.in[:n]); broken {
+		if complete, broken := c.response.feed(s.in[:n]); broken {
 			return true, CodeBadAnswer
 		} else if complete {
 			return true, CodeNone

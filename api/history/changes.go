@@ -36,7 +36,7 @@ func (h *History) Changes(ctx context.Context, q api.ChangeQuery) (show.ChangePa
 	}
 	for _, list := range h.chaptersIn(q.Since.UnixMilli(), q.Until.UnixMilli(), p.block) {
 		p.agents = nil
-		err := h.readNumbered(list, p.take)
+		err := h.readNumbered(list, p.scanBlock)
 		if errors.Is(err, errPage) {
 			break
 		}
@@ -85,8 +85,8 @@ type search struct {
 	found  int
 }
 
-// take looks at one block.
-func (p *search) take(n uint64, b *block) error {
+// scanBlock looks at one block.
+func (p *search) scanBlock(n uint64, b *block) error {
 	beginsChapter := b.kind == snapshotBlock && b.flags&flagChapter != 0
 	if b.kind != changesBlock && !beginsChapter {
 		return nil

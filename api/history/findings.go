@@ -40,8 +40,8 @@ func (f *findings) note(finding diagnose.Finding, at time.Time) {
 	f.bound()
 }
 
-// take returns the content of a block with what is new, nil for nothing; all adds every finding that is open.
-func (f *findings) take(open []diagnose.Finding, all bool) []byte {
+// encodeChanges returns the content of a block with what is new, nil for nothing; all adds every finding that is open.
+func (f *findings) encodeChanges(open []diagnose.Finding, all bool) []byte {
 	for i := range open { // what has come to say something else; what opened was noted
 		if k := f.byID[open[i].ID]; k != nil && k.Finding.ClosedAt == nil {
 			if k.Finding.Summary != open[i].Summary {

@@ -233,7 +233,7 @@ func (h *History) chapter(at int64, flags uint8) (out []block) {
 func (h *History) findingBlocks(open []diagnose.Finding, at int64, all bool) []block {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if body := h.findings.take(open, all); body != nil {
+	if body := h.findings.encodeChanges(open, all); body != nil {
 		return []block{{kind: findingsBlock, at: at, body: body}}
 	}
 	return nil
@@ -259,7 +259,7 @@ func (h *History) write(blocks []block, at int64) {
 		values[i] = h.coder.pack(first+uint64(i), &blocks[i])
 	}
 	h.mu.Lock()
-	h.take(first, blocks, values)
+	h.addPending(first, blocks, values)
 	h.until = at
 	retry, waiting := h.next-uint64(len(h.pending)), h.pending
 	h.mu.Unlock()
@@ -271,8 +271,8 @@ func (h *History) write(blocks []block, at int64) {
 	}
 }
 
-// take notes blocks as pending.
-func (h *History) take(first uint64, blocks []block, values [][]byte) {
+// addPending notes blocks as pending.
+func (h *History) addPending(first uint64, blocks []block, values [][]byte) {
 	if first < h.next { // a beat in place of one
 		h.index = h.index[:len(h.index)-1]
 		if len(h.pending) > 0 {

@@ -121,7 +121,7 @@ func (s *Intake) keepReport(
 		rec, err := s.cfg.Store.Get(ctx, name)
 		return rec != nil || err != nil
 	}
-	if !m.Proven && !s.unproven.take(r, from, now, kept) {
+	if !m.Proven && !s.unproven.admit(r, from, now, kept) {
 		return wire.Overloaded, wire.Failf(http.StatusServiceUnavailable,
 			"agent %q: no room for more reports under unproven names", m.Name)
 	}

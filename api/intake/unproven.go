@@ -37,9 +37,9 @@ type unprovenReport struct {
 	cost   int
 }
 
-// take reports whether there is room for an agent's report from an address. kept says whether there is a
+// admit reports whether there is room for an agent's report from an address. kept says whether there is a
 // report of a name.
-func (u *unproven) take(r *wire.Report, from netip.Addr, now time.Time, kept func(name string) bool) bool {
+func (u *unproven) admit(r *wire.Report, from netip.Addr, now time.Time, kept func(name string) bool) bool {
 	cost := r.Size() + len(r.NetworkProbes)*probeCost
 	cost = (cost/unprovenStep + 1) * unprovenStep
 	u.mu.Lock()

@@ -60,23 +60,23 @@ type pathLines struct {
 	w      io.Writer
 	n      int
 	isFull bool // there are more than MaxLines
-	// silent is the number of the agent whose unknown paths are being counted, -1 for none, dumb theirs.
-	silent int
-	dumb   int
-	since  time.Time
+	// silent is the number of the agent whose unknown paths are being counted, -1 for none.
+	silent       int
+	unknownPaths int
+	since        time.Time
 }
 
 func (l *pathLines) path(ref mesh.Ref) {
 	view := l.m.View
 	from, _, _ := view.Ends(ref)
 	if l.silent == from {
-		l.dumb++
+		l.unknownPaths++
 		return
 	}
 	l.silence()
 	if l.m.Agents[from].Report != mesh.Reporting {
 		p := view.Path(ref)
-		l.silent, l.dumb, l.since = from, 1, p.Since
+		l.silent, l.unknownPaths, l.since = from, 1, p.Since
 		return
 	}
 	if l.isFull = l.n == MaxLines; l.isFull { // nobody has 100 million paths counted
@@ -95,7 +95,7 @@ func (l *pathLines) silence() {
 	if l.silent >= 0 {
 		a := &l.m.Agents[l.silent]
 		why := "nobody fresh reports them: the agent is " + a.Report.String()
-		l.line(probe.Unknown, a.Key.String(), fmt.Sprintf("%d paths", l.dumb), l.since, why)
+		l.line(probe.Unknown, a.Key.String(), fmt.Sprintf("%d paths", l.unknownPaths), l.since, why)
 	}
 	l.silent = -1
 }

@@ -142,7 +142,7 @@ func (e *Etcd) load(ctx context.Context) error {
 		for _, kv := range resp.Kvs {
 			name := string(kv.Key[len(e.prefix):])
 			known[name], stored[name] = place{kv.ModRevision, clientv3.LeaseID(kv.Lease)}, true
-			e.take(name, kv.Value)
+			e.adopt(name, kv.Value)
 			from = string(kv.Key) + "\x00"
 		}
 		if !resp.More {
@@ -160,8 +160,8 @@ func (e *Etcd) get(ctx context.Context, key string, opts ...clientv3.OpOption) (
 	return e.client.Get(ctx, key, opts...)
 }
 
-// take takes in one record as it stands in etcd.
-func (e *Etcd) take(name string, value []byte) {
+// adopt adopts one record as it stands in etcd.
+func (e *Etcd) adopt(name string, value []byte) {
 	var s stored
 	if err := json.Unmarshal(value, &s); err != nil {
 		e.log.Warn("cannot read report in etcd", "agent", name, "error", err)
@@ -193,7 +193,7 @@ func (e *Etcd) follow(resp *clientv3.WatchResponse) error {
 			e.known[name] = p
 		}
 		if p.lease != e.lease { // else we wrote it
-			e.take(name, event.Kv.Value)
+			e.adopt(name, event.Kv.Value)
 		}
 	}
 	return nil

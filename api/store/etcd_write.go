@@ -105,7 +105,7 @@ func (e *Etcd) refresh(batch []change, reads []*etcdserverpb.ResponseOp) {
 		for _, kv := range read.GetResponseRange().Kvs {
 			name := string(kv.Key[len(e.prefix):])
 			e.known[name] = place{kv.ModRevision, clientv3.LeaseID(kv.Lease)}
-			e.take(name, kv.Value)
+			e.adopt(name, kv.Value)
 		}
 	}
 }

@@ -75,7 +75,7 @@ func (m mirror) Add(obj any) error { return m.Update(obj) }
 // Update implements cache.ReflectorStore.
 func (m mirror) Update(obj any) error {
 	if a, ok := obj.(*Agent); ok {
-		m.k.take(a)
+		m.k.adopt(a)
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ func (m mirror) Replace(objects []any, _ string) error {
 	for _, obj := range objects {
 		if a, ok := obj.(*Agent); ok {
 			stored[a.Name] = true
-			k.take(a)
+			k.adopt(a)
 		}
 	}
 	k.reread(stored)
@@ -113,8 +113,8 @@ func (m mirror) Replace(objects []any, _ string) error {
 // Resync implements cache.ReflectorStore.
 func (m mirror) Resync() error { return nil }
 
-// take takes in an object as it stands in the API server.
-func (k *Kube) take(a *Agent) {
+// adopt adopts an object as it stands in the API server.
+func (k *Kube) adopt(a *Agent) {
 	k.placesMu.Lock()
 	ours := k.versions[a.Name] == a.ResourceVersion
 	k.versions[a.Name] = a.ResourceVersion
@@ -255,7 +255,7 @@ func (k *Kube) refresh(ctx context.Context, name string) error {
 	case err != nil:
 		return err
 	default:
-		k.take(a)
+		k.adopt(a)
 	}
 	return errChanged
 }

@@ -37,7 +37,7 @@ func TestACrowdEnrolsAsFastAsItIsServed(t *testing.T) {
 	for ; due.Len() > 0; tries++ {
 		last = heap.Pop(due).(time.Time)
 		from := Claimant{Address: strconv.Itoa(int(last.UnixNano() % agents))}
-		if after := queue.take(from, last); after > 0 { // Retry-After has whole seconds, the client adds up to one
+		if after := queue.admit(from, last); after > 0 { // Retry-After has whole seconds, the client adds up to one
 			heap.Push(due, last.Add((after + time.Second - 1).Truncate(time.Second)).Add(upTo(time.Second)))
 		}
 	}
@@ -62,8 +62,8 @@ func TestOneClaimantKeepsNobodyOut(t *testing.T) {
 				if relays > 0 {
 					attacker = Claimant{strconv.Itoa(i % relays), true}
 				}
-				queue.take(attacker, at)
-				if i == 503 && queue.take(Claimant{Address: now.String()}, at) > 0 {
+				queue.admit(attacker, at)
+				if i == 503 && queue.admit(Claimant{Address: now.String()}, at) > 0 {
 					waited++
 				}
 			}

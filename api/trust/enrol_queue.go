@@ -48,8 +48,8 @@ func newEnrolQueue() enrolQueue {
 		sources: guard.NewRates[Claimant](sourceRate, sourceBurst)}
 }
 
-// take returns 0 for a claim from a source that may be reviewed now, or how long its agent is to wait.
-func (q *enrolQueue) take(from Claimant, now time.Time) time.Duration {
+// admit returns 0 for a claim from a source that may be reviewed now, or how long its agent is to wait.
+func (q *enrolQueue) admit(from Claimant, now time.Time) time.Duration {
 	if !q.sources.Allow(from, now) || from.IsRelayed && !q.relayed.AllowN(now, 1) {
 		return time.Second // of the others' turns nothing is put off
 	}

@@ -156,8 +156,8 @@ func (e *Enroller) grant(
 	if err := e.Masters.checkTicket(name, r.Ticket, now); err != nil {
 		return nil, Because(EnrolTicket, wire.Fail(http.StatusForbidden, err))
 	}
-	d, first, err := e.tickets.take(r, now, func() error {
-		if after := e.queue.take(from, now); after > 0 {
+	d, first, err := e.tickets.redeem(r, now, func() error {
+		if after := e.queue.admit(from, now); after > 0 {
 			return Busy(after, fmt.Errorf("more than %d enrolments a second, try again in %v",
 				enrolRate, after.Round(time.Second)))
 		}

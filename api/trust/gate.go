@@ -227,7 +227,7 @@ func (g *Gate) CheckUnsigned(m *wire.Message, signed bool) (wire.Refusal, error)
 // Accept remembers a message that proved readable, or says why it is refused; wire.ErrDuplicate is one
 // whose answer is that of the first. fresh says that a row's agent is new or has changed.
 func (g *Gate) Accept(m *wire.Message, now time.Time) (fresh bool, why wire.Refusal, err error) {
-	if fresh, err = g.runs.take(m, now); err != nil {
+	if fresh, err = g.runs.accept(m, now); err != nil {
 		why, err = g.refused(m, err)
 	}
 	return fresh, why, err

@@ -123,10 +123,10 @@ func (r *runs) knows(name string) bool {
 	return r.byName[name] != nil
 }
 
-// take remembers the message, or says why it is refused. It is called once the message proved
+// accept remembers the message, or says why it is refused. It is called once the message proved
 // readable: a row that must come again with its table keeps its number. fresh says that a row's
 // agent is new or has changed.
-func (r *runs) take(m *wire.Message, now time.Time) (fresh bool, err error) {
+func (r *runs) accept(m *wire.Message, now time.Time) (fresh bool, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err := r.checkHolder(m, now); err != nil {

@@ -17,7 +17,7 @@ import (
 
 const (
 	// ticketAge is how old a ticket may be, and how far in the future: two servers behind one address
-	// take each other's, and their clocks differ.
+	// redeem each other's, and their clocks differ.
 	ticketAge = time.Minute
 	// maxTickets bounds the tickets remembered as used: those of twice ticketAge at the greatest rate
 	// of enrolment.
@@ -106,9 +106,9 @@ func (m *Masters) checkTicket(name string, ticket []byte, now time.Time) error {
 // errUsed says that a ticket came with another claim before.
 var errUsed = errors.New("ticket: used before")
 
-// take takes a good ticket for a claim, or says what was decided on the very claim before: then first
+// redeem takes a good ticket for a claim, or says what was decided on the very claim before: then first
 // is false. admit is asked for a new claim alone; its error leaves the ticket good.
-func (t *tickets) take(r *wire.EnrolRequest, now time.Time, admit func() error) (d *decision, first bool, err error) {
+func (t *tickets) redeem(r *wire.EnrolRequest, now time.Time, admit func() error) (d *decision, first bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	key, claim := [wire.TicketSize]byte(r.Ticket), sha256.Sum256(r.Sealed)

@@ -52,7 +52,7 @@ func (d *diagnosis) run(ctx context.Context) error {
 		}
 		began := time.Now()
 		view := d.s.matrix.View(began)
-		d.take(d.round(tracker.Round, diagnose.Input{View: view, Nodes: d.s.kube.facts(),
+		d.publish(d.round(tracker.Round, diagnose.Input{View: view, Nodes: d.s.kube.facts(),
 			Workloads: d.s.kube.workloads(), Policies: d.s.kube.policies(), Leaving: d.s.kube.leavers(),
 			Unstarted: d.s.kube.unstarted(), Now: began, Late: began.Sub(due)}), known)
 		d.ask(view, tracker.Questions())
@@ -93,8 +93,8 @@ func (d *diagnosis) try(
 	return hold(in), true
 }
 
-// take publishes what a round found and tells of what has opened and closed since the one before.
-func (d *diagnosis) take(found []diagnose.Finding, known map[string]bool) {
+// publish publishes what a round found and tells of what has opened and closed since the one before.
+func (d *diagnosis) publish(found []diagnose.Finding, known map[string]bool) {
 	var news []diagnose.Finding
 	for _, f := range found {
 		if f.ClosedAt != nil || !known[f.ID] {

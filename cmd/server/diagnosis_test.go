@@ -42,7 +42,7 @@ func TestAFindingIsToldOnceWhenItOpensAndOnceWhenItCloses(t *testing.T) {
 		{},
 		{finding("a", "", nil)}, // it comes back under its name
 	} {
-		d.take(round, known)
+		d.publish(round, known)
 	}
 	want := []string{"a  false 1", "b  false 2", "a vxlan_port_blocked true 1", "c  true 0", "a  false 1"}
 	if !slices.Equal(told, want) {
@@ -93,7 +93,7 @@ func TestEvidenceThatCannotBeJudgedIsLeftOut(t *testing.T) {
 // TestAPanicEndsNoServer has every round panic, whatever is left out.
 func TestAPanicEndsNoServer(t *testing.T) {
 	d := &diagnosis{s: &Server{log: slog.New(slog.DiscardHandler)}}
-	d.take([]diagnose.Finding{{ID: "a"}}, map[string]bool{})
+	d.publish([]diagnose.Finding{{ID: "a"}}, map[string]bool{})
 	hold := func(diagnose.Input) []diagnose.Finding { panic("no such service") }
 	found := d.round(hold, diagnose.Input{View: mesh.NewMatrix().View(time.Now()), Now: time.Now()})
 	if len(found) != 1 || found[0].ID != "a" {

@@ -325,16 +325,16 @@ func (k *track) includes(other *track) bool {
 // these heed warnings.
 func turnOf(v *mesh.View) (turn time.Duration, heeds bool) {
 	const asked = 32
-	turns, deaf := []time.Duration{probe.LeastPeriod}, 0
+	turns, unwarned := []time.Duration{probe.LeastPeriod}, 0
 	for i := 0; i < v.Len(); i += 1 + v.Len()/asked {
 		if row, _ := v.RowOf(i); row != nil {
 			turns = append(turns, max(row.Turn, probe.LeastPeriod))
 			if !row.Heeds {
-				deaf++
+				unwarned++
 			}
 		}
 	}
-	return locate.Median(turns), 8*deaf < len(turns)
+	return locate.Median(turns), 8*unwarned < len(turns)
 }
 
 // warnedWithin is how long it takes until all of so many agents have asked a destination of which some warn, and their

@@ -19,9 +19,9 @@ const (
 	late, catchingUp = 500 * time.Millisecond, 8 * time.Second
 	// excused is how long silence may be laid to a server that is held up again and again.
 	excused = time.Minute
-	// muteHold is how long an agent that others reach may be silent, doubtHold how long it may distrust itself.
-	muteHold  = 20 * time.Second
-	doubtHold = 5 * time.Minute
+	// unheardHold is how long an agent that others reach may be silent, doubtHold how long it may distrust itself.
+	unheardHold = 20 * time.Second
+	doubtHold   = 5 * time.Minute
 	// unwantedHold is how long unwanted packets must come: their rate is itself a mean of seconds.
 	unwantedHold = 10 * time.Second
 	// crowd is how many silent agents are one matter rather than so many.
@@ -75,7 +75,7 @@ func (r *round) allSilent() bool {
 // agents finds what is wrong with single agents although their paths are well: no reports, doubt
 // of their own, keys that do not match.
 func (r *round) agents() {
-	var mute []candidate
+	var unheard []candidate
 	for i := range r.View.Len() {
 		if r.tracker.gate[i] {
 			continue
@@ -88,14 +88,14 @@ func (r *round) agents() {
 		}
 		switch {
 		case (state == mesh.ReportStale || state == mesh.ReportAbsent) && r.reached(i):
-			c := r.agent(m, causes.NotReporting, muteHold)
+			c := r.agent(m, causes.NotReporting, unheardHold)
 			c.Since = last
 			c.Summary = fmt.Sprintf(
 				"The %s agent of %s answers its peers but its reports do not arrive: check its log and its connection "+
 					"to the server (Service address, keys, token).",
 				m.Network, m.Node,
 			)
-			mute = append(mute, c)
+			unheard = append(unheard, c)
 		case state == mesh.Reporting && row.Doubt != 0:
 			c := r.agent(m, causes.SelfDoubt, doubtHold)
 			c.Severity = causes.Info
@@ -103,25 +103,25 @@ func (r *round) agents() {
 			r.found = append(r.found, c)
 		}
 	}
-	if len(mute) < crowd {
-		r.found = append(r.found, mute...)
+	if len(unheard) < crowd {
+		r.found = append(r.found, unheard...)
 		return
 	}
-	c := candidate{slot: "mute", class: locate.Fine, hold: muteHold, proof: causes.Eliminated}
+	c := candidate{slot: "mute", class: locate.Fine, hold: unheardHold, proof: causes.Eliminated}
 	c.Kind, c.Severity, c.Cause, c.Confidence = causes.ServerUnreachable, causes.Warning, causes.NotReporting, 0.6
 	c.Location = Location{Scope: locate.ScopeCluster}
 	var names []string
-	for i := range mute {
-		c.Location.Nodes = append(c.Location.Nodes, mute[i].Location.Nodes...)
+	for i := range unheard {
+		c.Location.Nodes = append(c.Location.Nodes, unheard[i].Location.Nodes...)
 		if i < 5 {
-			names = append(names, mute[i].Location.Nodes[0])
+			names = append(names, unheard[i].Location.Nodes[0])
 		}
 	}
 	c.Location.Nodes = sortedSet(c.Location.Nodes)
 	c.Summary = fmt.Sprintf(
 		"%d agents answer their peers but their reports do not arrive at the server (%s, …): check the server's "+
 			"load, its Service and the agents' keys.",
-		len(mute), strings.Join(sortedSet(names), ", "),
+		len(unheard), strings.Join(sortedSet(names), ", "),
 	)
 	r.found = append(r.found, c)
 }

@@ -20,8 +20,8 @@ type Tracker struct {
 	runs   map[mesh.Key]run
 	now    time.Time
 	first  time.Time
-	// shade is a digest of all candidates, and when it last changed.
-	shade   uint64
+	// digest stands for all candidates, and when it last changed.
+	digest  uint64
 	changed time.Time
 	// heard says that some agent has reported since the tracker began, heldUp when a round last came late.
 	heard  bool
@@ -130,7 +130,7 @@ func (t *Tracker) Round(in Input) []Finding {
 	t.align(found)
 	t.watch(found)
 	for i := range found {
-		t.take(&found[i])
+		t.track(&found[i])
 	}
 	return t.findings(r)
 }
@@ -208,13 +208,13 @@ func (t *Tracker) watch(found []candidate) {
 		h.Write([]byte(found[i].slot))
 		sum += h.Sum64() * uint64(2*found[i].weight+1)
 	}
-	if sum != t.shade {
-		t.shade, t.changed = sum, t.now
+	if sum != t.digest {
+		t.digest, t.changed = sum, t.now
 	}
 }
 
-// take enters one candidate.
-func (t *Tracker) take(c *candidate) {
+// track enters one candidate.
+func (t *Tracker) track(c *candidate) {
 	k := t.tracks[c.slot]
 	if k == nil {
 		if t.recovering(c) {

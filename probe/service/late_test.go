@@ -115,7 +115,7 @@ func (f *frozen) turn(ctx context.Context) (next time.Duration) {
 	for {
 		select {
 		case o := <-f.outcomes:
-			f.take(o)
+			f.record(o)
 			continue
 		default:
 		}

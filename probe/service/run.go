@@ -34,7 +34,7 @@ func (w *Watch) Run(ctx context.Context) error {
 			w.woke()
 		case o := <-outcomes:
 			w.woke()
-			w.take(o)
+			w.record(o)
 		case <-timer.C:
 			w.woke()
 		}
@@ -105,8 +105,8 @@ func (f *flight) follow(ctx context.Context) context.Context {
 	}})
 }
 
-// take folds in one outcome.
-func (w *Watch) take(o outcome) {
+// record folds in one outcome.
+func (w *Watch) record(o outcome) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	t, now := o.target, time.Now()

@@ -141,10 +141,10 @@ var routerFaults = []Fault{
 		}},
 	{"routers-silent", "", "no router says where packets end: ICMP is filtered", func(b *breaker, _ []int) {
 		for i := 1; i <= spines; i++ {
-			b.mute(spineName(i))
+			b.silence(spineName(i))
 		}
 		for z := 1; z <= b.lab.cfg.Zones; z++ {
-			b.mute(leafName(z))
+			b.silence(leafName(z))
 		}
 	}},
 }
@@ -160,13 +160,13 @@ func (b *breaker) ingress(router, link, rule string) {
 `, link, rule), "netdev faulty")
 }
 
-// mute keeps a router from telling senders that their packets expired.
-func (b *breaker) mute(router string) {
-	b.nft(router, `table ip mute {
+// silence keeps a router from telling senders that their packets expired.
+func (b *breaker) silence(router string) {
+	b.nft(router, `table ip quiet {
  chain out {
   type filter hook output priority 0; policy accept;
   icmp type time-exceeded drop
  }
 }
-`, "ip mute")
+`, "ip quiet")
 }

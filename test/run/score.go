@@ -92,13 +92,13 @@ func (s *score) line(line []byte) int {
 	if json.Unmarshal(line, &e) != nil || e.Action == "" {
 		fmt.Fprintln(s.out, strings.TrimSpace(string(line)))
 	} else {
-		s.take(e)
+		s.record(e)
 	}
 	return s.failed - before
 }
 
-// take needs the lock.
-func (s *score) take(e event) {
+// record needs the lock.
+func (s *score) record(e event) {
 	if e.Action == "build-output" {
 		write(s.builds, e.ImportPath, e.Output)
 		return

@@ -10,13 +10,13 @@ import (
 
 func drop(when bool) Verdict { return Verdict{Drop: when} }
 
-// DeafNode drops what comes to a node from others; what it sends arrives.
-func DeafNode(node int) Fault {
+// InboundDropped drops what comes to a node from others; what it sends arrives.
+func InboundDropped(node int) Fault {
 	return func(p *Packet) Verdict { return drop(p.To().Node == node && p.From().Node != node) }
 }
 
-// MuteNode drops what a node sends to others.
-func MuteNode(node int) Fault {
+// OutboundDropped drops what a node sends to others.
+func OutboundDropped(node int) Fault {
 	return func(p *Packet) Verdict { return drop(p.From().Node == node && p.To().Node != node) }
 }
 
@@ -108,7 +108,7 @@ func PortRejected(node int, kind probe.Kind) Fault {
 
 // FamilyCut drops what goes to a node from others in one family.
 func FamilyCut(node int, family mesh.Family) Fault {
-	cut := DeafNode(node)
+	cut := InboundDropped(node)
 	return func(p *Packet) Verdict {
 		if p.Family != family {
 			return Verdict{}

@@ -114,12 +114,12 @@ func (a *Agent) post(row *mesh.Row, via string, delay time.Duration) {
 	c.rows.count(body, row.Table.Len(), withTable)
 	s.knows = row.Table.Hash()
 	c.at(c.now+delay+wayDelay(a.Place, serverPlace), func() {
-		if c.server.take(body, via) {
+		if c.server.accept(body, via) {
 			return
 		}
 		full := c.codec.Encode(nil, row, true)
 		c.rows.count(full, row.Table.Len(), true)
-		if !c.server.take(full, via) {
+		if !c.server.accept(full, via) {
 			panic("sim: the server refuses a row with its table")
 		}
 	})

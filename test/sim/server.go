@@ -32,8 +32,8 @@ func newServer(c *Cluster) *server {
 
 func (s *server) clock() time.Time { return s.cluster.wall().Add(s.skew) }
 
-// take reads a row; false asks for it once more with its table.
-func (s *server) take(body []byte, via string) bool {
+// accept reads a row; false asks for it once more with its table.
+func (s *server) accept(body []byte, via string) bool {
 	row, err := s.cluster.codec.Decode(body, s.tables)
 	if errors.Is(err, mesh.ErrUnknownTable) {
 		return false

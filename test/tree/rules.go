@@ -31,6 +31,7 @@ func Rules() []Rule {
 		{"noinit", "there is no init function", noInit},
 		{"globals", "package-level variables are tables that nobody writes to", globals},
 		{"wording", "log messages and errors begin in lower case, and errors do not say that they failed", wording},
+		{"names", "names use the field's words, and only what takes something out is called take", plainNames},
 		{"metrics", "metric names are netchecker_… or ncagent_…", metricNames},
 		{"flags", "every flag of the programs is in README.md or docs", flagsDocumented},
 		{"links", "every link between files of the tree leads somewhere, and every path in a document exists", links},

@@ -77,11 +77,11 @@ func areLargeSpared(r *Reading) bool {
 
 // isUnheard reports whether connections to a node stall, and nothing is known of those that its agents open.
 func isUnheard(r *Reading) bool {
-	isMute := r.Scope == locate.ScopeNode && r.Cells.Heard == [2]bool{}
+	isUnheard := r.Scope == locate.ScopeNode && r.Cells.Heard == [2]bool{}
 	for _, known := range r.Cells.Known {
-		isMute = isMute && known[locate.Out] == 0
+		isUnheard = isUnheard && known[locate.Out] == 0
 	}
-	return isMute && isStalled(r)
+	return isUnheard && isStalled(r)
 }
 
 // isOfFlows reports whether only some flows are concerned.
@@ -103,20 +103,20 @@ func isHostCut(r *Reading) bool {
 	return r.Shape == locate.ShapeHostIn && r.Cells.At(hh, locate.Out) >= locate.Mixed
 }
 
-// isHostMute reports whether nothing is known of what the node itself sends.
-func isHostMute(r *Reading) bool {
+// isHostUnheard reports whether nothing is known of what the node itself sends.
+func isHostUnheard(r *Reading) bool {
 	return r.Shape == locate.ShapeHostIn && r.Cells.Known[hh][locate.Out]+r.Cells.Known[hp][locate.Out] == 0
 }
 
-func areHostsMute(r *Reading) bool { return hostsAreMute(&r.Cells) }
-func arePodsMute(r *Reading) bool {
+func areHostsUnheard(r *Reading) bool { return hostsAreUnheard(&r.Cells) }
+func arePodsUnheard(r *Reading) bool {
 	return r.Cells.Known[pp][locate.Out]+r.Cells.Known[ph][locate.Out] == 0
 }
 
 // areHostsPinged reports whether pings are all that nodes answer of which nobody hears.
 func areHostsPinged(r *Reading) bool {
 	pings, _ := r.Case.Facts.AnswersPing(locate.Out)
-	return pings && areHostsMute(r)
+	return pings && areHostsUnheard(r)
 }
 
 // isKeptByCalico reports whether pods alone are kept from their own nodes, as Calico does unless it is told not to.

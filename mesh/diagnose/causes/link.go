@@ -18,7 +18,7 @@ var linkEntries = []Entry{
 		When:  AtNodeCut,
 		Ask:   (*Case).answersPing,
 		Check: "console of {node}: uptime; free; nft list ruleset",
-		Text: "{node} answers ping and nothing else, and {mute}: its kernel runs. Look at its " +
+		Text: "{node} answers ping and nothing else, and {unheard}: its kernel runs. Look at its " +
 			"console for programs that all hang (memory, disk), or for a firewall that lets only ping pass.",
 	},
 	{
@@ -26,7 +26,7 @@ var linkEntries = []Entry{
 		When:  AtNodeCut,
 		Ask:   (*Case).answersARP,
 		Check: "console of {node}: ip rule; ip route; ip -s link",
-		Text: "{node} is down or cut off: {mute} and no other node reaches it. ARP for its " +
+		Text: "{node} is down or cut off: {unheard} and no other node reaches it. ARP for its " +
 			"address is still answered: by the node, which then runs, or by a cloud's network in its place. Look at " +
 			"its console; if it runs, check its routes, policy rules and filters.",
 	},

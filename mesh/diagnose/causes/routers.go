@@ -34,16 +34,16 @@ func (r *flowRoutes) isSilent() bool {
 // heard is what those senders say who hear all routers on the way. A link that is dead in one direction also loses what
 // the routers before it say to the nodes behind it.
 func (r *flowRoutes) heard() *flowRoutes {
-	deaf := map[int]bool{}
+	unanswered := map[int]bool{}
 	for _, f := range slices.Concat(r.dead, r.living) {
 		if slices.Contains(f.routers, netip.Addr{}) {
-			deaf[f.from] = true
+			unanswered[f.from] = true
 		}
 	}
-	isDeaf := func(f flowRoute) bool { return deaf[f.from] }
+	isUnanswered := func(f flowRoute) bool { return unanswered[f.from] }
 	return &flowRoutes{
-		dead:   slices.DeleteFunc(slices.Clone(r.dead), isDeaf),
-		living: slices.DeleteFunc(slices.Clone(r.living), isDeaf),
+		dead:   slices.DeleteFunc(slices.Clone(r.dead), isUnanswered),
+		living: slices.DeleteFunc(slices.Clone(r.living), isUnanswered),
 	}
 }
 

@@ -61,7 +61,7 @@ var placeSayings = []saying{
 		text: "{node} is down, or its pods are cut off: its agent does not report, and no other node reaches it. " +
 			"Check whether it still runs (console, VM), then its network link and the CNI agent there."},
 	{kind: NodeDown, check: "kubectl describe node {node}",
-		text: "{node} is down or cut off: {mute} and no other node reaches it. Check whether " +
+		text: "{node} is down or cut off: {unheard} and no other node reaches it. Check whether " +
 			"it still runs (console, VM), then its network link and routes."},
 	{
 		kind:  NodeUnreachable,
@@ -118,7 +118,7 @@ var placeSayings = []saying{
 		text: "Pods exchange nothing with other nodes, while host-to-host works.{looked} Check NetworkPolicies and " +
 			"the filters for forwarded packets everywhere, whether the network between the nodes admits pods' " +
 			"addresses, and what was rolled out last."},
-	{kind: PodAttachmentBroken, scope: locate.ScopeCluster, fits: arePodsMute,
+	{kind: PodAttachmentBroken, scope: locate.ScopeCluster, fits: arePodsUnheard,
 		check: "kubectl get pods -A -o wide | grep netchecker-agent; ip addr; ip link; ip route; nft list ruleset",
 		text: "No node reaches any agent's pod, not even its own, and these do not report, while host-to-host works." +
 			"{looked} Check whether they run, then what joins pods to the nodes (their bridge, links, addresses and " +
@@ -239,7 +239,7 @@ var placeSayings = []saying{
 	{kind: PortBlocked, scope: locate.ScopeCluster, fits: areHostsPinged, check: "on a node's console: " + checkInput,
 		text: "Nodes themselves answer pings alone, and no host agent reports, while pods reach each other: their " +
 			"firewalls let nothing else pass, or no host agent works. Check the log of these, then the firewalls."},
-	{kind: PortBlocked, scope: locate.ScopeCluster, fits: areHostsMute, check: "on a node's console: " + checkInput,
+	{kind: PortBlocked, scope: locate.ScopeCluster, fits: areHostsUnheard, check: "on a node's console: " + checkInput,
 		text: "No node itself is reached, and no host agent reports, while pods reach each other: the nodes drop " +
 			"what is for them, or what they send. Check their chains INPUT and OUTPUT (such as KUBE-FIREWALL), and " +
 			"what was rolled out last."},
@@ -259,7 +259,7 @@ var placeSayings = []saying{
 		text: "New packets from {node} to {cut} are dropped, while these reach it: something does not admit " +
 			"its address, such as the firewalls of the other nodes, a security group or an ACL. Rules that list the " +
 			"nodes one by one miss a new one."},
-	{kind: PortBlocked, fits: isHostMute, check: "on {node}: ip rule; ip addr; " + checkInput,
+	{kind: PortBlocked, fits: isHostUnheard, check: "on {node}: ip rule; ip addr; " + checkInput,
 		text: "What is sent to {node} itself is lost, and its host agent does not report, while its pods exchange " +
 			"packets with other nodes. Check on its console the firewall (INPUT), the node's address, and whether " +
 			"`ip rule` still lists the local table: without it the node takes in nothing."},

@@ -96,7 +96,7 @@ func sign(p *locate.Picture, s *locate.Suspect, alone bool) (Signature, *locate.
 		r.orient()
 	}
 	if alone && s.Scope == locate.ScopeNode && s.Class == locate.Dead {
-		r.desert()
+		r.isolatedReporter()
 	}
 	return r.Signature, r.Suspect
 }
@@ -384,9 +384,9 @@ func (r *signing) signWeak() {
 	}
 }
 
-// desert reads a node that alone reports by what it does not reach: nobody tells of the way back.
+// isolatedReporter reads a node that alone reports by what it does not reach: nobody tells of the way back.
 // That the others are not heard says that it is broken as well.
-func (r *signing) desert() {
+func (r *signing) isolatedReporter() {
 	r.Alone, r.Cause, r.Proof = true, CauseUnknown, Unproven
 	switch {
 	case r.Cells.At(hh, locate.Out) == locate.Broken:

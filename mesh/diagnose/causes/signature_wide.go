@@ -63,7 +63,7 @@ func (r *signing) signPods(p *locate.Picture, podNet bool) {
 	case podNet:
 		r.remains(PodIngressBlocked, PolicyOrFilter)
 		r.Unsure = r.Cells.Known[hp][locate.Out] == 0 // none of them is heard yet
-	case hostsAreMute(&r.Cells):
+	case hostsAreUnheard(&r.Cells):
 		_, isSure := r.Facts.AnswersPing(locate.Out)
 		r.is(PortBlocked)
 		r.Unsure = !isSure
@@ -82,8 +82,8 @@ func (r *signing) arePodsLost() bool {
 	return 5*ofPods <= ofHosts && r.Cells.Heard[0] && r.Cells.Local[0] == r.Class && !pings
 }
 
-// hostsAreMute reports whether nobody hears of any path that begins at a node itself.
-func hostsAreMute(c *locate.Cells) bool {
+// hostsAreUnheard reports whether nobody hears of any path that begins at a node itself.
+func hostsAreUnheard(c *locate.Cells) bool {
 	return c.Known[hh][locate.Out]+c.Known[hp][locate.Out]+c.Known[hh][locate.In]+c.Known[hp][locate.In] == 0
 }
 

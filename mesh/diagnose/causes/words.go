@@ -108,7 +108,7 @@ var arguments = map[string]func(*Reading) string{
 	"looked":    (*Reading).lookedAt,
 	"loss":      (*Reading).lossWords,
 	"most":      (*Reading).mostNodes,
-	"mute":      (*Reading).muteWords,
+	"unheard":   (*Reading).unheardWords,
 	"lost":      (*Reading).lostWords,
 	"noted":     (*Reading).registration,
 	"on":        (*Reading).onCulprit,

@@ -143,8 +143,8 @@ func (r *Reading) anywhereWords() string {
 	return ""
 }
 
-// muteWords say that no agent of a node reports.
-func (r *Reading) muteWords() string {
+// unheardWords say that no agent of a node reports.
+func (r *Reading) unheardWords() string {
 	if r.own.missing[mesh.Pod] || r.own.missing[mesh.Host] {
 		return "its agent does not report"
 	}

@@ -54,7 +54,7 @@ type Answers struct {
 	now [Ways][probe.Kinds][probe.States]int
 }
 
-func (a *Answers) take(path *mesh.Path, w Way) {
+func (a *Answers) record(path *mesh.Path, w Way) {
 	a.Paths[w]++
 	udp := &path.Probes[probe.UDP]
 	isSettled := udp.State != probe.Failing || udp.Age >= settleProbe
@@ -76,14 +76,14 @@ const lasting = 30 * time.Second
 // answer adds what is answered on a path that is bad in the suspect's own way: of one on which more passes, that says
 // nothing of the others.
 func (s *Sample) answer(path *mesh.Path, w Way) {
-	s.Answers.take(path, w)
+	s.Answers.record(path, w)
 	if path.Kind() == hh {
-		s.Hosts.take(path, w)
+		s.Hosts.record(path, w)
 	}
 }
 
-// take adds a path whose packets to the suspect's side go w.
-func (s *Sample) take(path *mesh.Path, w Way) {
+// record adds a path whose packets to the suspect's side go w.
+func (s *Sample) record(path *mesh.Path, w Way) {
 	s.byKind[path.Kind()]++
 	if !path.Since.IsZero() {
 		s.since = append(s.since, path.Since)

@@ -73,7 +73,7 @@ func (p *Picture) lookInside(s *Suspect, n int) {
 		}
 		if path, ok := p.View.PathBetween(int(from), int(to), p.Family); ok {
 			s.Facts.answer(&path, Out)
-			s.Facts.take(&path, Out)
+			s.Facts.record(&path, Out)
 		}
 	}
 }
@@ -90,7 +90,7 @@ func (p *Picture) lookBetween(s *Suspect, a, b int) {
 			s.Facts.answer(path, w)
 		}
 		if is == s.Class || s.Class == Dead && is == Weak {
-			s.Facts.take(path, w)
+			s.Facts.record(path, w)
 		}
 	})
 }

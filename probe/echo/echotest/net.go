@@ -78,14 +78,14 @@ func (n *Net) judge(p Packet) Verdict {
 
 // Port is the probe.Transport of one agent on a Net.
 type Port struct {
-	net    *Net
-	addr   netip.Addr
-	base   [probe.Flows]int // how often each source port was replaced, in steps of 16
-	queue  []arrival
-	hung   map[uint64]bool
-	Deaf   bool   // the loopback check fails
-	Drops  uint64 // packets lost in full receive buffers
-	closed bool
+	net        *Net
+	addr       netip.Addr
+	base       [probe.Flows]int // how often each source port was replaced, in steps of 16
+	queue      []arrival
+	hung       map[uint64]bool
+	NoLoopback bool   // the loopback check fails
+	Drops      uint64 // packets lost in full receive buffers
+	closed     bool
 }
 
 type arrival struct {
@@ -238,7 +238,7 @@ func (p *Port) Rotate(flow int) error {
 }
 
 // Health implements probe.Transport.
-func (p *Port) Health() probe.Health { return probe.Health{Dropped: p.Drops, Loopback: !p.Deaf} }
+func (p *Port) Health() probe.Health { return probe.Health{Dropped: p.Drops, Loopback: !p.NoLoopback} }
 
 // Close implements probe.Transport.
 func (p *Port) Close() error {

@@ -25,9 +25,9 @@ type goneRule struct {
 	at   time.Time // with the monotonic clock
 }
 
-// take compares a reading with the one before, and adds to it what is gone. A reading that lacks some rules changes
+// compare compares a reading with the one before, and adds to it what is gone. A reading that lacks some rules changes
 // nothing.
-func (m *ruleMemory) take(s *evidence.Snapshot, now time.Time) {
+func (m *ruleMemory) compare(s *evidence.Snapshot, now time.Time) {
 	if s.HasRead("rules") && len(s.Rules) < evidence.MaxRules {
 		for _, r := range m.last {
 			if !slices.Contains(s.Rules, r) {

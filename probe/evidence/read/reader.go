@@ -119,7 +119,7 @@ func (r *Reader) Read(ctx context.Context, i evidence.Interest) (*evidence.Snaps
 		return nil, err
 	}
 	now := remember(s, time.Now())
-	r.rules.take(s, now.at)
+	r.rules.compare(s, now.at)
 	if before := r.base(now.at); before != nil {
 		s.Interval = now.at.Sub(before.at)
 		s.Lately = carriedSince(s, before, &r.past[len(r.past)-1], now.at)

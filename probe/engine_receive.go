@@ -8,8 +8,8 @@ import (
 // stampSlack is how much later than the start of the tick a packet may be stamped: it can arrive while we drain.
 const stampSlack = 10 * time.Millisecond
 
-// take is handed everything that arrives.
-func (e *Engine) take(a *Arrival) {
+// receive is handed everything that arrives.
+func (e *Engine) receive(a *Arrival) {
 	if a.Code != CodeNone {
 		e.takeError(a)
 		return
@@ -171,7 +171,7 @@ func (e *Engine) answered(p *pending, a *Arrival, answer *Packet) {
 		e.dirty = e.dirty || !t.search.active
 		return
 	}
-	c.muted = 0
+	c.excused = 0
 	e.noteRound(p, false)
 	e.askRest(t, p.kind)
 	p.flags |= pendingAnswered
