@@ -181,13 +181,12 @@ func (v *View) State() probe.State {
 			continue
 		}
 		counts := v.CountsFrom(i)
-		left := 0
-		for _, col := range v.leftCols {
-			if v.columnOf[i][v.table.dests[col].Family] >= 0 && v.agentOf[col] != i {
-				left++
+		unknown := 0
+		for f, left := range v.leftIn {
+			if v.columnOf[i][f] >= 0 {
+				unknown -= left
 			}
 		}
-		unknown := -left
 		for n := range counts {
 			unknown += counts[n][probe.Unknown]
 			for s := probe.OK; s <= probe.Failing; s++ {

@@ -57,7 +57,7 @@ func (l *layout) index() {
 	for i, m := range l.members {
 		l.columnOf[i] = [Families]int{-1, -1}
 		for _, d := range appendDests(nil, m.Agent) {
-			if len(dests) == MaxDests { // the others have no column, as who has no address
+			if len(dests) == MaxDests { // the rest get no column, like agents without an address
 				break
 			}
 			l.columnOf[i][d.Family] = len(dests)

@@ -238,6 +238,7 @@ func (v *View) noteLeft() {
 	for col, agent := range v.agentOf {
 		if v.reports[agent] == ReportLeft {
 			v.leftBits.set(col)
+			v.leftIn[v.table.dests[col].Family]++
 			v.leftCols = append(v.leftCols, col)
 		}
 	}

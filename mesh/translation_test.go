@@ -15,6 +15,21 @@ import (
 // BenchmarkOldTables asks for the state of 5,000 nodes right after one more joined: the view has a new table,
 // and every row is still of the old one, as it stays until each agent has sent its next.
 func BenchmarkOldTables(b *testing.B) {
+	c := fiveThousand(b)
+	c.join(c.n + 1)
+	askViews(b, c)
+}
+
+// BenchmarkOneLeft asks for the state of 5,000 nodes of which one agent has left, as one nearly always has.
+func BenchmarkOneLeft(b *testing.B) {
+	c := fiveThousand(b)
+	last := c.row(c.agents[0], nil, nil)
+	last.Sequence, last.Leaving = 1<<20, true
+	c.put(last, epoch)
+	askViews(b, c)
+}
+
+func fiveThousand(b *testing.B) *cluster {
 	c := newCluster(b, 5000)
 	sample := c.row(c.agents[0], nil, nil)
 	for i, a := range c.agents {
@@ -32,7 +47,10 @@ func BenchmarkOldTables(b *testing.B) {
 		row.Seal()
 		c.put(row, epoch)
 	}
-	c.join(c.n + 1)
+	return c
+}
+
+func askViews(b *testing.B, c *cluster) {
 	for name, ask := range map[string]func(v *View){
 		"State":  func(v *View) { v.State() },
 		"Counts": func(v *View) { v.Counts() },

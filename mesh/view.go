@@ -19,6 +19,8 @@ type View struct {
 	reports  []ReportState
 	leftBits bitset
 	leftCols []int
+	// leftIn counts leftCols by family.
+	leftIn [Families]int
 	// leftSum tells one set of agents that left from another; 0 while none did.
 	leftSum uint64
 	// past says that the rows are made of what was kept: they say nothing of what was heard.
@@ -91,15 +93,19 @@ func (v *View) allowed(i int, dests, set bitset) {
 	}
 }
 
-// scan calls yield with every column of the set whose path is in one of the wanted states, in order.
+// scan calls yield with every column of the set whose path is in one of the wanted states, in order. It may
+// change the set.
 func (v *View) scan(i int, set bitset, states uint8, yield func(col int, s probe.State) bool) bool {
 	var row *Row
 	var tr *translation
 	if v.reports[i] == Reporting {
 		row = v.entries[i].row
 		tr = v.translation(row.Table)
-		if states&WantState(probe.OK) == 0 && len(v.leftCols) == 0 && !row.isMostBad {
-			return v.scanBad(row, tr, set, states, yield)
+		if states&WantState(probe.OK) == 0 && !row.isMostBad {
+			if len(v.leftCols) == 0 {
+				return v.scanBad(row, tr, set, states, yield)
+			}
+			v.dropHealthy(row, tr, set)
 		}
 	}
 	for w, word := range set {
@@ -114,6 +120,24 @@ func (v *View) scan(i int, set bitset, states uint8, yield func(col int, s probe
 		}
 	}
 	return true
+}
+
+// dropHealthy removes from the set the columns whose paths are ok. What remains is what the row lists as bad, what it
+// has no column for, and agents that left.
+func (v *View) dropHealthy(row *Row, tr *translation, set bitset) {
+	var words [MaxDests / 64]uint64
+	rest := bitset(append(words[:0], v.leftBits...))
+	for _, b := range row.bad {
+		if col := v.columnAt(tr.place[b>>2]); col >= 0 {
+			rest.set(col)
+		}
+	}
+	for _, place := range tr.lacks {
+		rest.set(v.columnAt(place))
+	}
+	for w := range set {
+		set[w] &= rest[w]
+	}
 }
 
 // scanBad is scan by the row's own list of what is not ok, which takes no look at its planes; the columns

@@ -119,10 +119,10 @@ func (l *load) update(ctx context.Context, length time.Duration) error {
 	return nil
 }
 
-// resize adds a node to fifty and removes them again.
+// resize adds a tenth more nodes and removes them again.
 func (l *load) resize(ctx context.Context, length time.Duration) error {
 	var nodes []int
-	for n := range max(l.nodes/50, 2) {
+	for n := range max(l.nodes/10, 2) {
 		nodes = append(nodes, l.nodes+n)
 	}
 	var added []*squad
