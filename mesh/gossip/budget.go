@@ -14,6 +14,10 @@ const (
 	listBurst = time.Second
 )
 
+func listPause(members int) time.Duration {
+	return min(time.Duration(members)*listPerMember, listPauseMost)
+}
+
 var errNoBudget = errors.New("lists were exchanged too recently")
 
 // listBudget paces joins, each of which sends and receives the list of all members. One list tells of everybody, so
@@ -39,6 +43,6 @@ func (b *listBudget) spend(members int, now time.Time) bool {
 	if ahead > listBurst {
 		return false
 	}
-	b.spent = now.Add(ahead + min(time.Duration(members)*listPerMember, listPauseMost))
+	b.spent = now.Add(ahead + listPause(members))
 	return true
 }

@@ -29,10 +29,11 @@ type door struct {
 	done    chan struct{}
 	once    sync.Once
 	work    sync.WaitGroup
-	room    room
-	stats   *counters
-	log     *slog.Logger
-	said    *rate.Limiter // bounds the log lines on refusals
+	// room is for what arrives and answers for the lists that others ask for, so that those cannot stop our own joins.
+	room, answers room
+	stats         *counters
+	log           *slog.Logger
+	said          *rate.Limiter // bounds the log lines on refusals
 	// mayBeAt tells the addresses to which members may be sent.
 	mayBeAt func(netip.Addr) bool
 	errands *rate.Limiter
@@ -169,8 +170,7 @@ func (d *door) open(b, also []byte) ([]byte, error) {
 // refuse counts and says that a message was dropped.
 func (d *door) refuse(from net.Addr, err error) {
 	switch {
-	case errors.Is(err, errBusy): // no fault of the sender, which asks another member
-		return
+	case errors.Is(err, errBusy): // only logged: it is no fault of the sender, which asks another member
 	case errors.Is(err, errForeign):
 		d.stats.foreign.Add(1)
 	default:
@@ -188,8 +188,8 @@ type visitor struct {
 	// isDialled says that we opened it, so what comes is an answer.
 	isDialled bool
 	// from is what is left of the message that came, nil before the first Read.
-	from io.Reader
-	held held
+	from         io.Reader
+	held, answer held
 }
 
 // Read implements net.Conn. What is no message of this mesh reads as the end: nobody is answered with a reason.
@@ -229,5 +229,6 @@ func (v *visitor) Write(b []byte) (int, error) {
 // Close implements net.Conn.
 func (v *visitor) Close() error {
 	v.held.give()
+	v.answer.give()
 	return v.Conn.Close()
 }

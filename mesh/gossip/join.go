@@ -217,7 +217,9 @@ func (j *joiner) join(addr netip.AddrPort, isSeed bool) error {
 			return err
 		}
 	}
-	if !j.budget.spend(j.contacts().members, time.Now()) {
+	members := j.contacts().members
+	time.Sleep(rand.N(1 + listPause(members)/10)) // or the nearest would always get the budget, made up or not
+	if !j.budget.spend(members, time.Now()) {
 		return errNoBudget
 	}
 	return j.exchange(addr)

@@ -136,7 +136,7 @@ func (d *door) answerSize() int {
 	if c := d.contacts(); c != nil {
 		size = max(size, c.members*entryBytes)
 	}
-	return min(listCopies*size, maxHeld-maxFrame)
+	return min(listCopies*size, maxHeld)
 }
 
 // receive reads the message that a connection brings, and checks it. io.EOF is a connection without any.
@@ -169,7 +169,7 @@ func (v *visitor) receive() (io.Reader, error) {
 		return nil, err
 	}
 	wantsList := message[0] == msgPushPull && !v.isDialled
-	if wantsList && !v.held.take(&v.door.room, v.door.answerSize(), true) {
+	if wantsList && !v.answer.take(&v.door.answers, v.door.answerSize(), true) {
 		return nil, errBusy
 	}
 	if message, err = trimList(message, incarnationAt(v.door.clock())); err != nil {
