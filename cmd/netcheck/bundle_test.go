@@ -98,6 +98,7 @@ func TestRedact(t *testing.T) {
 		{"2026-11-27T14:35:39.123Z netcheck 1.4.0", "2026-11-27T14:35:39.123Z netcheck 1.4.0"},
 		{"127.0.0.1, ::1, 0.0.0.0 and 224.0.0.1", "127.0.0.1, ::1, 0.0.0.0 and 224.0.0.1"},
 		{"firewall-cmd --add-port=8472/udp", "firewall-cmd --add-port=8472/udp"},
+		{"node-1-10.0.3.17 is ::ffff:10.0.3.17 on 5.15.0-91-generic", "node-1-address-1 is address-1 on 5.15.0-91-generic"},
 		{"node.10.0.3.17: lost", "node.address-1: lost"},
 		{"fd00:10:244:3::/64 via fe80::1: lost", "address-5/64 via address-3: lost"},
 	} {

@@ -80,6 +80,10 @@ func TestSeveralClustersInOneLook(t *testing.T) {
 			t.Errorf("%q: status %d, want 1 and %q: %s", text, status, says, out)
 		}
 	}
+	noScheme := write("bare.yaml", "clusters:", "- {name: paris, server: 'admin:hidden@example.org:8081'}")
+	if _, out := healed.types("clusters", noScheme); strings.Contains(out, "hidden") {
+		t.Errorf("shows a password: %s", out)
+	}
 	if status, out := healed.types("clusters", one, "--listen", ":0"); status != 1 || !strings.Contains(out, "want a loopback") {
 		t.Errorf("a page for the whole network: status %d: %s", status, out)
 	}

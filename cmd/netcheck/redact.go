@@ -63,14 +63,17 @@ func (r *redactor) nameOf(s string) string {
 	if card, err := net.ParseMAC(s); err == nil && s[2] == ':' {
 		return r.number("card", card.String())
 	}
-	a, err := netip.ParseAddr(strings.ReplaceAll(s, "-", "."))
+	a, err := netip.ParseAddr(s)
+	if err != nil && !strings.Contains(s, ".") {
+		a, err = netip.ParseAddr(strings.ReplaceAll(s, "-", "."))
+	}
 	if err != nil && strings.IndexByte(s, '-') == len("fd00") { // but not a flag such as --add
 		a, err = netip.ParseAddr(strings.ReplaceAll(s, "-", ":"))
 	}
 	if err != nil || a.IsLoopback() || a.IsUnspecified() || a.IsMulticast() {
 		return ""
 	}
-	return r.number("address", a.String())
+	return r.number("address", a.Unmap().String())
 }
 
 func (r *redactor) number(kind, of string) string {

@@ -253,7 +253,7 @@ func anyName(roots *x509.CertPool, names ...string) *tls.Config {
 // redacted is a URL without its password, also of one that cannot be parsed.
 func redacted(text string) string {
 	u, err := url.Parse(text)
-	if err != nil {
+	if err != nil || u.Host == "" {
 		if at := strings.LastIndex(text, "@"); at >= 0 {
 			return "…" + text[at:]
 		}
