@@ -160,7 +160,7 @@ func (e *Etcd) get(ctx context.Context, key string, opts ...clientv3.OpOption) (
 	return e.client.Get(ctx, key, opts...)
 }
 
-// adopt adopts one record as it stands in etcd.
+// adopt merges one record as it stands in etcd.
 func (e *Etcd) adopt(name string, value []byte) {
 	var s stored
 	if err := json.Unmarshal(value, &s); err != nil {

@@ -113,7 +113,7 @@ func (m mirror) Replace(objects []any, _ string) error {
 // Resync implements cache.ReflectorStore.
 func (m mirror) Resync() error { return nil }
 
-// adopt adopts an object as it stands in the API server.
+// adopt merges an object as it stands in the API server.
 func (k *Kube) adopt(a *Agent) {
 	k.placesMu.Lock()
 	ours := k.versions[a.Name] == a.ResourceVersion

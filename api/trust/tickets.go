@@ -17,7 +17,7 @@ import (
 
 const (
 	// ticketAge is how old a ticket may be, and how far in the future: two servers behind one address
-	// redeem each other's, and their clocks differ.
+	// accept each other's, and their clocks differ.
 	ticketAge = time.Minute
 	// maxTickets bounds the tickets remembered as used: those of twice ticketAge at the greatest rate
 	// of enrolment.

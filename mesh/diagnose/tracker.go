@@ -20,7 +20,7 @@ type Tracker struct {
 	runs   map[mesh.Key]run
 	now    time.Time
 	first  time.Time
-	// digest stands for all candidates, and when it last changed.
+	// digest stands for all candidates, and changed is when it last changed.
 	digest  uint64
 	changed time.Time
 	// heard says that some agent has reported since the tracker began, heldUp when a round last came late.

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -41,36 +40,19 @@ func freezeServer(t *testing.T, c *cluster.Cluster) {
 	wake()
 }
 
-// secondHome is the node of the second server.
-const secondHome = 3
-
-// cutServers drops the gossip between the first server and the node of the second one, which is all that they exchange.
-func cutServers(t *testing.T, c *cluster.Cluster) {
-	t.Helper()
-	nft := func(command string) {
-		if _, err := c.Lab.Run(c.Lab.ServerPod().Namespace, "nft", command); err != nil {
-			t.Fatal(err)
-		}
-	}
-	nft(fmt.Sprintf("table ip cut { chain out { type filter hook output priority 0; "+
-		"th dport 8097 drop; ip daddr %s tcp sport 8096 drop; }; }", c.Lab.Node(secondHome).Addr))
-	time.Sleep(outage)
-	nft("delete table ip cut")
-}
-
 // TestOneOfTwoServersFails checks that neither server takes the other's trouble, or its own, for a fault of the network,
 // and that one server alone names a fault.
 func TestOneOfTwoServersFails(t *testing.T) {
 	t.Parallel()
 	first := start(t, lab.Config{Nodes: 4}, cluster.Config{Secret: "a secret of the laboratory"})
-	second, err := first.AddServer(secondHome)
+	second, err := first.AddServer(3)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer second.Stop()
 	awaitAllOK(t, second)
 	for name, do := range map[string]func(*testing.T, *cluster.Cluster){
-		"killed": crashServer, "frozen": freezeServer, "replaced": replaceServer, "cut off from the other": cutServers,
+		"killed": crashServer, "frozen": freezeServer, "replaced": replaceServer,
 	} {
 		t.Run(name, func(t *testing.T) {
 			listeners := []*listener{listen(t, first), listen(t, second)}

@@ -77,11 +77,11 @@ func areLargeSpared(r *Reading) bool {
 
 // isUnheard reports whether connections to a node stall, and nothing is known of those that its agents open.
 func isUnheard(r *Reading) bool {
-	isUnheard := r.Scope == locate.ScopeNode && r.Cells.Heard == [2]bool{}
+	isQuiet := r.Scope == locate.ScopeNode && r.Cells.Heard == [2]bool{}
 	for _, known := range r.Cells.Known {
-		isUnheard = isUnheard && known[locate.Out] == 0
+		isQuiet = isQuiet && known[locate.Out] == 0
 	}
-	return isUnheard && isStalled(r)
+	return isQuiet && isStalled(r)
 }
 
 // isOfFlows reports whether only some flows are concerned.
