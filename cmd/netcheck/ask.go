@@ -150,8 +150,10 @@ func (s *asker) unreachable(err error, within time.Duration) error {
 	case s.tunnel != nil:
 		return fmt.Errorf("%s: %w", s.asked(), err)
 	}
-	return fmt.Errorf("%s: %w; name the server with --server or NETCHECKER_SERVER", s.asked(), err)
+	return fmt.Errorf("%s: %w%s", s.asked(), err, serverHint)
 }
+
+const serverHint = "; name the server with --server or NETCHECKER_SERVER"
 
 // refusal is an answer with another status than 200.
 type refusal struct {

@@ -154,7 +154,8 @@ func (s *asker) judgeAll(ctx context.Context, list []clusterEntry, within time.D
 				line = err.Error()
 			} else {
 				v, line = one.judge(ctx, 0)
-				_, line, _ = strings.Cut(line, ": ") // the verdict stands in a column of its own
+				_, line, _ = strings.Cut(line, ": ")        // the verdict stands in a column of its own
+				line = strings.TrimSuffix(line, serverHint) // the file names it
 				one.close()
 			}
 			state := [...]string{allWell: "ok", unclear: "unknown", notWell: "failing"}[v]

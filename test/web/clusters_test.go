@@ -33,7 +33,10 @@ func TestThePageOfSeveralClusters(t *testing.T) {
 		t.Helper()
 		waitFor(t, words, func() bool { return strings.Contains(p.markup(selector), words) })
 	}
-	shows("[data-state=ok]", "&lt;i&gt;paris: ok")
+	waitFor(t, "healthy cluster", func() bool {
+		paris.report(3)
+		return strings.Contains(p.markup("[data-state=ok]"), "&lt;i&gt;paris: ok")
+	})
 	berlin.do("fault overlay node3")
 	shows("section:first-child[data-state=failing]", "node3")
 	paris.do("down")
@@ -51,6 +54,20 @@ func TestThePageOfSeveralClusters(t *testing.T) {
 	}
 	if answer.Body.Close(); answer.StatusCode != http.StatusMisdirectedRequest {
 		t.Errorf("under a stranger's name: %s", answer.Status)
+	}
+}
+
+// report posts the reports of the agents of so many nodes, without which no cluster is ok.
+func (s *synthetic) report(nodes int) {
+	for i := range 2 * nodes {
+		node, network := 1+i/2, []string{"pod", "host"}[i%2]
+		name := fmt.Sprintf("agent-%s-%d", network, node)
+		body := fmt.Sprintf(`{"report_interval":5,"nodename":"node%d","podname":%q,"network":%q}`, node, name, network)
+		answer, err := http.Post(s.url+"api/v1/agents/"+name, "application/json", strings.NewReader(body))
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		answer.Body.Close()
 	}
 }
 
