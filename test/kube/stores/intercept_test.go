@@ -91,8 +91,11 @@ func TestAReportWrittenBetweenTwoPagesIsRead(t *testing.T) {
 	}
 	endpoints := beforeSecondRequest(t, tree, func() { write("meanwhile") })
 	e, _ := openEtcd(t, store.EtcdConfig{Tree: tree, Endpoints: endpoints})
-	storetest.Await(t, "the other server's report", func() bool {
-		return strings.HasSuffix(storetest.Names(t, e), "agent-1000 meanwhile")
-	})
+	ready(t, e)
+	write("watched")
+	storetest.Await(t, "a later report", func() bool { return strings.HasSuffix(storetest.Names(t, e), "watched") })
+	if !strings.Contains(storetest.Names(t, e), "meanwhile") {
+		t.Error("the report that was written between the pages is missing")
+	}
 	closed(t, e)
 }
