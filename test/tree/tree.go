@@ -20,7 +20,7 @@ const Module = "netchecker"
 type Tree struct {
 	// Go holds all Go files in order of their paths.
 	Go []*File
-	// Text maps the path of every file that is text, Go or not, to its content.
+	// Text maps the path of every file, Go or not, to its content; "" for one that is no text, such as a picture.
 	Text map[string]string
 
 	fset *token.FileSet
@@ -94,7 +94,7 @@ func (t *Tree) add(rel, name string) error {
 		return err
 	}
 	if strings.ContainsRune(string(content[:min(len(content), 8000)]), 0) {
-		return nil
+		content = nil
 	}
 	t.Text[rel] = string(content)
 	if !strings.HasSuffix(rel, ".go") {
