@@ -95,6 +95,9 @@ func (j *joiner) round(ctx context.Context, now time.Time) time.Duration {
 	case !lonely && !j.since.IsZero():
 		j.since = time.Time{}
 		j.again = now.Add(secondAfter/2 + rand.N(secondAfter))
+		for _, t := range j.tries { // what failed while nobody answered says nothing about that address
+			t.fails, t.next = 0, now
+		}
 	}
 	j.secondList(ctx, c, now)
 	j.amongProven(ctx, c, now)
