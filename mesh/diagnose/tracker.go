@@ -27,6 +27,8 @@ type Tracker struct {
 	heard  bool
 	heldUp time.Time
 	gate   []bool
+	// awaited are the nodes with an agent whose first row may still be on its way.
+	awaited map[string]bool
 	// behind is how much longer than in a small mesh the paths take to have their turn: until then what is called ok
 	// may be as old as that.
 	behind time.Duration
@@ -115,6 +117,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		t.heldUp = in.Now
 	}
 	t.meet(in)
+	t.awaited = t.awaitedIn(in.View)
 	turn, heeds := turnOf(in.View)
 	t.behind = turn - probe.LeastPeriod
 	t.warned = 2 * t.behind
@@ -144,39 +147,6 @@ func isAboutPaths(c candidate) bool {
 // Questions are what agents should be asked for the next round to know more, by agent; none while
 // nothing is wrong.
 func (t *Tracker) Questions() map[mesh.Key][]evidence.Question { return t.questions }
-
-// ignored reports whether an agent is of no account in this round.
-func (t *Tracker) ignored(i int) bool { return t.gate[i] }
-
-// meet notes which agents are new, and which are of no account.
-func (t *Tracker) meet(in Input) {
-	v := in.View
-	t.gate = slices.Grow(t.gate[:0], v.Len())[:v.Len()]
-	for i := range v.Len() {
-		m := v.Agent(i)
-		old, known := t.runs[m.Key]
-		now := run{name: m.Name, boot: m.Boot, seen: old.seen, fresh: old.fresh}
-		if !known || old.name != now.name || old.boot != now.boot {
-			now.seen, now.fresh = in.Now, !t.first.Equal(in.Now)
-		}
-		t.runs[m.Key] = now
-		state, _ := v.Reported(i)
-		t.heard = t.heard || state == mesh.Reporting
-		settle := newRun
-		if row, _ := v.RowOf(i); row != nil {
-			settle = max(settle, row.Interval*3/2)
-		}
-		t.gate[i] = now.fresh && in.Now.Sub(now.seen) < settle || in.Nodes[m.Node].Gone ||
-			in.Leaving[m.Name] && !in.Nodes[m.Node].NotReady // of a dead node pods are told to go as well
-	}
-	if len(t.runs) > 2*v.Len()+64 { // forget who is gone
-		for key := range t.runs {
-			if _, there := v.Find(key); !there {
-				delete(t.runs, key)
-			}
-		}
-	}
-}
 
 // align gives candidates that say what an open finding says the slot of that, so that it stays the
 // same when its paths come to fail in another way.
@@ -264,7 +234,7 @@ func (t *Tracker) open(k *track) {
 		age -= t.untilAsked(k)
 	}
 	settled := t.now.Sub(t.changed) >= calm
-	if age < k.hold || !settled && age < k.hold+patience || age < k.hold+k.wait {
+	if age < k.hold || !settled && age < k.hold+patience || age < k.hold+k.wait || t.awaits(k) {
 		return
 	}
 	k.opened, k.peak = t.now, k.weight
@@ -311,6 +281,9 @@ func (t *Tracker) update(k *track, c *candidate) {
 			k.Summary, k.Paths, k.only = c.Summary, c.Paths, ""
 		}
 		k.Confidence = max(k.Confidence, c.Confidence)
+		if c.Severity == causes.Critical { // it may have opened while only some probes had failed
+			k.Severity = c.Severity
+		}
 		if toldHops(c.Walk) > toldHops(k.Walk) { // an answer has come
 			k.Walk = c.Walk
 		}
