@@ -25,17 +25,15 @@ type device struct {
 const (
 	ifInfoSize  = unix.SizeofIfInfomsg
 	iflaCarrier = 33
-	// extSkipStats leaves out the statistics of each address family, half of the answer.
-	extSkipStats = 1 << 3
-	linkNetNSID  = 37
+	linkNetNSID = 37
 	// statsMissed is where struct rtnl_link_stats64 has rx_missed_errors: what a card had no room for.
 	statsMissed = 120
 )
 
 // readLinks reads all links, by index. More than maxLinksSeen are counted only, and said to be too many.
 func readLinks(stop time.Time) (links map[int]*device, cut int, err error) {
+	// RTEXT_FILTER_SKIP_STATS would halve the answer, but new kernels (seen: 7.3) then omit the links' counters too.
 	request := make([]byte, ifInfoSize)
-	request = attribute(request, unix.IFLA_EXT_MASK, binary.NativeEndian.AppendUint32(nil, extSkipStats))
 	err = dump(stop, unix.RTM_GETLINK, request, func() { links, cut = map[int]*device{}, 0 }, func(b []byte) {
 		if len(links) >= maxLinksSeen {
 			cut++
