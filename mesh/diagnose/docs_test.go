@@ -5,7 +5,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
+
+	"netchecker/mesh/diagnose/causes"
 )
 
 var (
@@ -31,7 +34,8 @@ func sentencesOf(t *testing.T, pattern *regexp.Regexp, globs ...string) map[stri
 				t.Fatal(err)
 			}
 			for _, m := range pattern.FindAllStringSubmatch(string(text), -1) {
-				out[anyNumber.ReplaceAllString(m[1], "0")] = file
+				sentence := strings.ReplaceAll(m[1], causes.AnyProxy, "kube-proxy") // in a lab, none listens
+				out[anyNumber.ReplaceAllString(sentence, "0")] = file
 			}
 		}
 	}

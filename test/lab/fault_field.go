@@ -35,6 +35,8 @@ var fieldFaults = []Fault{
 	{"rule-main-lost", "node", "the policy rule that looks routes up in the main table is gone",
 		func(b *breaker, a []int) {
 			b.node(a[0], "ip rule del priority 32766", "ip rule add priority 32766 lookup main")
+			// Some kernels (seen: 7.3) skip the rules until one has been added.
+			b.node(a[0], "ip rule add priority 5 lookup 99 && ip rule del priority 5", "")
 		}},
 	{"own-route-clash", "node", "a route of the tunnel stands before the one to the node's own pods",
 		func(b *breaker, a []int) {

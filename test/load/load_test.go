@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -82,6 +83,24 @@ func TestASmallLoad(t *testing.T) {
 	t.Log(out.String())
 }
 
+// usualNice returns the median priority of a process's threads. The one that starts the server keeps its own, and may be
+// the main thread.
+func usualNice(t *testing.T, pid int) int {
+	t.Helper()
+	threads, err := procfs.AllThreads(pid)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all []int
+	for _, thread := range threads {
+		if stat, err := thread.Stat(); err == nil {
+			all = append(all, stat.Nice)
+		}
+	}
+	slices.Sort(all)
+	return all[len(all)/2]
+}
+
 // niceOf returns the priorities, as in nice(1), of a load test and of its server.
 func niceOf(t *testing.T, pid int) (agents, server int) {
 	t.Helper()
@@ -95,7 +114,7 @@ func niceOf(t *testing.T, pid int) (agents, server int) {
 		switch {
 		case err != nil: // it has ended
 		case p.PID == pid:
-			agents = stat.Nice
+			agents = usualNice(t, pid)
 			found++
 		case stat.PPID == pid:
 			server = stat.Nice
