@@ -39,7 +39,7 @@ func TestEndurance(t *testing.T) {
 		seed = 1
 	}
 	t.Logf("NETCHECKER_SEED=%d", seed)
-	programs := cluster.Config{Secret: "a secret of the laboratory", ServerArgs: []string{"-data-dir=" + dataDir(t)}}
+	programs := cluster.Config{Secret: "a secret of the laboratory", ServerArgs: []string{"-data-dir=" + openFolder(t)}}
 	e := &endurance{
 		c:      start(t, lab.Config{Nodes: nodes}, programs),
 		chance: rand.New(rand.NewPCG(seed, 0)),
@@ -94,20 +94,6 @@ func (e *endurance) everyday(t *testing.T) {
 		time.Sleep(afterwards)
 		l.nothing(t)
 	})
-}
-
-// dataDir returns a folder to which the server, which is not root, may write.
-func dataDir(t *testing.T) string {
-	t.Helper()
-	dir, err := os.MkdirTemp("", "netchecker-e2e-data-")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	if err := os.Chmod(dir, 0o777); err != nil {
-		t.Fatal(err)
-	}
-	return dir
 }
 
 // fillDisk lets the server's writes fail until it has noticed, and waits until it has caught up.
