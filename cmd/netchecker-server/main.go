@@ -35,7 +35,7 @@ func main() {
 type flags struct {
 	logging                                     cli.Logging
 	auth, secretFile, join, services, advertise string
-	gossipPort                                  uint
+	gossipPort, profilePort                     uint
 	checkInterval                               time.Duration
 	etcdEndpoints, agentAccounts, kubeconfig    string
 	readPodsIn                                  string
@@ -71,6 +71,7 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 		"`percent` of the nodes, but at least one, on which the condition may be False at once")
 	fs.IntVar(&c.PairMetricsNodes, "pair-metrics-nodes", c.PairMetricsNodes,
 		"up to how many `nodes` every path has metrics of its own")
+	fs.UintVar(&f.profilePort, "pprof-port", 0, "`port` on 127.0.0.1 that serves Go's profiles; 0 for none")
 	fs.Var((*cli.Seconds)(&f.checkInterval), "check-interval",
 		"kept for old manifests: it has no effect")
 	fs.BoolVar(&f.showVersion, "version", false, "print the version and stop")
@@ -157,12 +158,12 @@ func (f *flags) fill(c *server.Config, getenv func(string) string) (err error) {
 	if err := checkBounds(c); err != nil {
 		return err
 	}
-	if f.gossipPort > 0 {
-		if _, err := cli.Port("-gossip-port", f.gossipPort); err != nil {
-			return err
-		}
+	if c.GossipPort, err = optionalPort("-gossip-port", f.gossipPort); err != nil {
+		return err
 	}
-	c.GossipPort = uint16(f.gossipPort)
+	if c.ProfilePort, err = optionalPort("-pprof-port", f.profilePort); err != nil {
+		return err
+	}
 	c.Join = cli.SplitList(f.join)
 	if c.Services, err = service.Parse(f.services); err != nil {
 		return fmt.Errorf("-services: %w", err)
@@ -184,6 +185,14 @@ func (f *flags) fill(c *server.Config, getenv func(string) string) (err error) {
 			"with -services outside-dns=dns-udp://IP/NAME")
 	}
 	return f.addresses(c, getenv)
+}
+
+// optionalPort checks the port of a flag for which 0 means none.
+func optionalPort(name string, port uint) (uint16, error) {
+	if port == 0 {
+		return 0, nil
+	}
+	return cli.Port(name, port)
 }
 
 // checkBounds refuses numbers that are too small or too large to work with.

@@ -96,8 +96,10 @@ type Config struct {
 	Notify notify.Config
 	// PairMetricsNodes is up to how many nodes every path has its own series.
 	PairMetricsNodes int
-	Version          string
-	Log              *slog.Logger
+	// ProfilePort serves Go's profiles on loopback; 0 serves none.
+	ProfilePort uint16
+	Version     string
+	Log         *slog.Logger
 	// Listening, when set, is told where the server listens.
 	Listening func(net.Addr)
 }
@@ -241,6 +243,9 @@ func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listen
 	}
 	if s.cfg.NodeConditions {
 		g.Go(func() error { return s.followConditions(ctx) })
+	}
+	if s.cfg.ProfilePort != 0 {
+		g.Go(func() error { return s.serveProfiles(ctx) })
 	}
 	return g.Wait()
 }

@@ -55,11 +55,11 @@ func TestASmallLoad(t *testing.T) {
 	t.Parallel()
 	phases := func(l *load) []phase {
 		return []phase{
-			{"start", 4, l.start},
-			{"noise", 1, l.flicker},
-			{"update", 4, l.update},
-			{"resize", 2, l.resize},
-			{"cut off", 1, func(ctx context.Context, _ time.Duration) error {
+			{"start", "", 4, l.start},
+			{"noise", "", 1, l.flicker},
+			{"update", "", 4, l.update},
+			{"resize", "", 2, l.resize},
+			{"cut off", "", 1, func(ctx context.Context, _ time.Duration) error {
 				ctx, found := context.WithCancel(ctx)
 				defer found()
 				go func() {
@@ -70,7 +70,7 @@ func TestASmallLoad(t *testing.T) {
 				}()
 				return l.cutOff(ctx, l.groups[0], 4*patience)
 			}},
-			{"restart", 2, l.restart},
+			{"restart", "", 2, l.restart},
 		}
 	}
 	var out strings.Builder

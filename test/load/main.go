@@ -15,6 +15,9 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"netchecker/cmd/cli"
 	"netchecker/probe"
 	"netchecker/probe/service"
 )
@@ -27,6 +30,10 @@ type config struct {
 	seed    uint64
 	memory  string // of the server, as in GOMEMLIMIT
 	phases  func(*load) []phase
+	// only names the phases to go through after the start; none means all.
+	only []string
+	// profiles is the folder for the server's profiles, "" for none.
+	profiles string
 	// givesWay has the agents leave the processors to the server.
 	givesWay bool
 }
@@ -64,6 +71,12 @@ func main() {
 	flag.StringVar(&cfg.memory, "memory", usualMemory, "what the server's Go runtime keeps to, as in `GOMEMLIMIT`")
 	flag.DurationVar(&cfg.length, "length", 10*time.Minute, "`time` that all phases take together")
 	flag.Uint64Var(&cfg.seed, "seed", 1, "`number` that decides what is left to chance")
+	flag.StringVar(&cfg.profiles, "profiles", "", "`folder` for the server's CPU and heap profile of each phase")
+	flag.Func("phases", "`names` of the phases to go through after the start, separated by commas; default all",
+		func(text string) error {
+			cfg.only = cli.SplitList(text)
+			return nil
+		})
 	flag.Parse()
 	if err := cfg.check(); err != nil {
 		fmt.Fprintln(os.Stderr, "load:", err)
@@ -174,32 +187,51 @@ func (l *load) read(ctx context.Context, work *sync.WaitGroup, seed uint64) {
 	work.Go(func() { every(ctx, scrapeEvery, func(int) { l.reader.get(ctx, "metrics", "/metrics") }) })
 }
 
-// play goes through the phases.
+// play goes through the phases. Those that are left out do not make the others longer.
 func (l *load) play(ctx context.Context, cfg *config, out io.Writer) error {
 	phases := cfg.phases(l)
 	shares := 0
 	for _, p := range phases {
 		shares += p.share
 	}
+	phases, err := choose(phases, cfg.only)
+	if err != nil {
+		return err
+	}
 	for _, p := range phases {
 		length := cfg.length * time.Duration(p.share) / time.Duration(shares)
-		before, err := l.begin()
-		if err != nil {
+		if err := l.playPhase(ctx, p, length, cfg.profiles, out); err != nil {
 			return err
 		}
-		if p.do != nil {
-			if err := p.do(ctx, length); err != nil {
-				return fmt.Errorf("%s: %w", p.name, err)
-			}
+	}
+	return nil
+}
+
+// playPhase goes through one phase and prints its figures. Profiles go into a folder, unless that is "".
+func (l *load) playPhase(ctx context.Context, p phase, length time.Duration, profiles string, out io.Writer) error {
+	before, err := l.begin()
+	if err != nil {
+		return err
+	}
+	var profiling errgroup.Group
+	if profiles != "" {
+		profiling.Go(func() error { return l.profile(ctx, profiles, p.name, length) })
+	}
+	if p.do != nil {
+		if err := p.do(ctx, length); err != nil {
+			return fmt.Errorf("%s: %w", p.name, err)
 		}
-		sleep(ctx, time.Until(before.at.Add(length)))
-		if ctx.Err() != nil {
-			return errors.New("interrupted")
-		}
-		fmt.Fprintf(out, "\n%s, %.0f s\n", p.name, time.Since(before.at).Seconds())
-		if err := l.report(ctx, before, out); err != nil {
-			return err
-		}
+	}
+	sleep(ctx, time.Until(before.at.Add(length)))
+	if ctx.Err() != nil {
+		return errors.New("interrupted")
+	}
+	fmt.Fprintf(out, "\n%s: %s, %.0f s\n", p.name, p.about, time.Since(before.at).Seconds())
+	if err := l.report(ctx, before, out); err != nil {
+		return err
+	}
+	if err := profiling.Wait(); err != nil { // a server that restarts has none
+		fmt.Fprintf(out, "no profile: %v\n", err)
 	}
 	return nil
 }

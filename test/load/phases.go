@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"netchecker/mesh"
@@ -11,7 +12,7 @@ import (
 
 // phase is a part of the test. Its figures are printed at its end.
 type phase struct {
-	name string
+	name, about string
 	// share is its part of the whole time.
 	share int
 	// do is called at its beginning and told how long it lasts; nil where nothing happens.
@@ -19,20 +20,41 @@ type phase struct {
 }
 
 func (l *load) phases() []phase {
-	return []phase{
-		{"start: all agents at once", 2, l.start},
-		{"steady", 1, nil},
-		{"noise: 1 % of the paths flicker", 1, l.flicker},
-		{fmt.Sprintf("%d nodes cut off", len(l.groups[0])), 2, func(ctx context.Context, length time.Duration) error {
-			return l.cutOff(ctx, l.groups[0], length)
-		}},
-		{"rolling update of all agents", 2, l.update},
-		{"nodes added and removed", 1, l.resize},
-		{"two halves apart", 2, func(ctx context.Context, length time.Duration) error {
-			return l.cutOff(ctx, slices.Concat(l.groups[halves:]...), length)
-		}},
-		{"the server restarts", 1, l.restart},
+	cut := func(nodes ...[]int) func(context.Context, time.Duration) error {
+		return func(ctx context.Context, length time.Duration) error {
+			return l.cutOff(ctx, slices.Concat(nodes...), length)
+		}
 	}
+	return []phase{
+		{"start", "all agents at once", 2, l.start},
+		{"steady", "nothing is wrong", 1, nil},
+		{"noise", "1 % of the paths flicker", 1, l.flicker},
+		{"cut", fmt.Sprintf("%d nodes are cut off", len(l.groups[0])), 2, cut(l.groups[0])},
+		{"update", "all agents are replaced", 2, l.update},
+		{"resize", "nodes are added and removed", 1, l.resize},
+		{"split", "two halves are apart", 2, cut(l.groups[halves:]...)},
+		{"restart", "the server is replaced", 1, l.restart},
+	}
+}
+
+// choose returns the first phase, which starts the agents, and those with the names; all of them for no names.
+func choose(all []phase, names []string) ([]phase, error) {
+	if len(names) == 0 {
+		return all, nil
+	}
+	var known []string
+	for _, p := range all[1:] {
+		known = append(known, p.name)
+	}
+	chosen := []phase{all[0]}
+	for _, name := range names {
+		at := slices.Index(known, name)
+		if at < 0 {
+			return nil, fmt.Errorf("-phases %q: want some of %s", name, strings.Join(known, ", "))
+		}
+		chosen = append(chosen, all[1+at])
+	}
+	return chosen, nil
 }
 
 const (

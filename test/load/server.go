@@ -30,8 +30,10 @@ const (
 // server is netchecker-server in a process of its own. It dies with this one, however that ends.
 type server struct {
 	host string // host:port
-	args []string
-	log  string // file
+	// profiles is the host:port of its profiles.
+	profiles string
+	args     []string
+	log      string // file
 	// memory is the limit of the Go runtime, as in GOMEMLIMIT.
 	memory string
 	thread *thread
@@ -59,7 +61,7 @@ func startServer(ctx context.Context, program, dir, memory string, args ...strin
 }
 
 func newServer(program, dir string, args ...string) (*server, error) {
-	chosen, err := ports.Free(2)
+	chosen, err := ports.Free(3)
 	if err != nil {
 		return nil, err
 	}
@@ -68,9 +70,11 @@ func newServer(program, dir string, args ...string) (*server, error) {
 		return nil, err
 	}
 	s := &server{host: fmt.Sprintf("127.0.0.1:%d", chosen[0]), log: filepath.Join(dir, "server.log")}
+	s.profiles = fmt.Sprintf("127.0.0.1:%d", chosen[2])
 	s.args = append([]string{
 		program, "-v=5", "-logtostderr", "-endpoint=" + s.host, fmt.Sprintf("-gossip-port=%d", chosen[1]),
 		"-auth=secret", "-secret-file=" + secretFile, "-data-dir=" + filepath.Join(dir, "data"),
+		fmt.Sprintf("-pprof-port=%d", chosen[2]),
 	}, args...)
 	return s, nil
 }

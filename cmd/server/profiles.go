@@ -1,0 +1,31 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/pprof"
+	"net/netip"
+	"time"
+)
+
+// serveProfiles serves Go's profiles until ctx ends. They cost CPU and ask for no password, so they are served on
+// loopback alone, which only those reach who may forward a port of the pod.
+func (s *Server) serveProfiles(ctx context.Context) error {
+	loopback := netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	listener, err := net.Listen("tcp", netip.AddrPortFrom(loopback, s.cfg.ProfilePort).String())
+	if err != nil {
+		return fmt.Errorf("-pprof-port: %w", err)
+	}
+	routes := http.NewServeMux()
+	routes.HandleFunc("GET /debug/pprof/", pprof.Index)
+	routes.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
+	front := &http.Server{Handler: routes, ReadHeaderTimeout: 5 * time.Second}
+	defer context.AfterFunc(ctx, func() { front.Close() })()
+	if err := front.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+		return fmt.Errorf("-pprof-port: %w", err)
+	}
+	return nil
+}
