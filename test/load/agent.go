@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"crypto/ed25519"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -30,12 +31,13 @@ const (
 
 // agent is one agent as the server knows it: with a name, an address, keys, a session and connections of its own.
 type agent struct {
-	crowd  *crowd
-	squad  *squad
-	number int // in the squad
-	self   mesh.Agent
-	client *client.Client
-	relay  *client.Relay
+	crowd    *crowd
+	squad    *squad
+	number   int // in the squad
+	self     mesh.Agent
+	identity *mesh.Identity
+	client   *client.Client
+	relay    *client.Relay
 
 	// These belong to the goroutine that sends rows.
 	sequence  uint64
@@ -54,22 +56,23 @@ func newAgent(s *squad, node, serial int, now time.Time) *agent {
 	c := s.crowd
 	a := &agent{crowd: c, squad: s, number: len(s.agents)}
 	a.self = mesh.Agent{
-		Name:      fmt.Sprintf("netchecker-agent-%05d", serial),
-		Key:       mesh.Key{Node: nodeName(node), Network: s.network},
-		IPv4:      podAddr(node, serial),
-		ProbePort: c.port,
-		MTU:       1450,
-		Boot:      uint64(now.UnixNano()),
+		Name:       fmt.Sprintf("netchecker-agent-%05d", serial),
+		Key:        mesh.Key{Node: nodeName(node), Network: s.network},
+		IPv4:       podAddr(node, serial),
+		ProbePort:  c.port,
+		GossipPort: c.members.port,
+		MTU:        1450,
+		Boot:       uint64(now.UnixNano()),
 	}
 	if s.network == mesh.Host {
 		a.self.Name = fmt.Sprintf("netchecker-agent-hostnet-%05d", serial)
 		a.self.IPv4, a.self.MTU = hostAddr(node), 1500
 	}
-	var seed [ed25519.SeedSize]byte
-	copy(seed[:], a.self.Name)
+	seed := sha256.Sum256([]byte(a.self.Name))
+	a.identity = &mesh.Identity{Private: ed25519.NewKeyFromSeed(seed[:])}
 	a.client = client.New(client.Config{
 		Name: a.self.Name, Keys: c.keys, MeshKeys: c.keys, Boot: a.self.Boot, Local: a.self.IPv4,
-		Private: ed25519.NewKeyFromSeed(seed[:]),
+		Private: a.identity.Private,
 	})
 	a.relay = client.NewRelay(client.RelayConfig{
 		Self: a.self.Key, Servers: func() []string { return []string{c.server} }, MeshKeys: c.keys,

@@ -25,6 +25,7 @@ import (
 type crowd struct {
 	server  string // host:port
 	seed    uint64
+	members *members
 	keys    *wire.Keys
 	probes  *probe.Keys
 	clock   *echotest.Clock // of the engines
@@ -58,9 +59,9 @@ type crowd struct {
 // a new address gets 20 answers a second from each.
 const responders = 64
 
-func newCrowd(server string, seed uint64, f *figures) *crowd {
+func newCrowd(server string, m *members, seed uint64, f *figures) *crowd {
 	c := &crowd{
-		server: server, seed: seed, figures: f,
+		server: server, members: m, seed: seed, figures: f,
 		keys: wire.NewKeys([]byte(secret)), probes: probe.NewKeys([]byte(secret)),
 		clock: echotest.NewClock(), luck: rand.New(rand.NewPCG(seed, 1)),
 		codecs:   make(chan *mesh.Codec, runtime.GOMAXPROCS(0)),

@@ -5,6 +5,5 @@
 // one. What the rows say was measured by real engines on a network in memory, one for many agents: see squad. Pages,
 // queries and scrapes ask the server all the while.
 //
-// Gossip is left out. The server learns of agents by their rows: it spends nothing on gossip here, and once restarted
-// it knows nobody who is cut off. Kubernetes is left out, too.
+// The server's gossip is real, and its peers are imitated: see members. Kubernetes is left out.
 package main

@@ -118,7 +118,16 @@ func run(ctx context.Context, cfg *config, out io.Writer) (err error) {
 		return err
 	}
 	l := &load{nodes: cfg.nodes, groups: groupNodes(cfg.nodes), figures: &figures{}, judge: newJudge()}
-	if l.server, err = startServer(ctx, program, dir, cfg.memory, "-services="+serviceText); err != nil {
+	members, err := newMembers()
+	if err != nil {
+		return err
+	}
+	var gossiping sync.WaitGroup
+	defer gossiping.Wait()
+	defer members.close()
+	gossiping.Go(members.serve)
+	l.server, err = startServer(ctx, program, dir, cfg.memory, "-services="+serviceText, "-join="+members.seed())
+	if err != nil {
 		return err
 	}
 	defer l.server.stop()
@@ -131,7 +140,7 @@ func run(ctx context.Context, cfg *config, out io.Writer) (err error) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer end()
-	l.crowd = newCrowd(l.server.host, cfg.seed, l.figures)
+	l.crowd = newCrowd(l.server.host, members, cfg.seed, l.figures)
 	if l.crowd.services, err = healthyServices(); err != nil {
 		return err
 	}

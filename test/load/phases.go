@@ -79,20 +79,38 @@ func groupNodes(nodes int) (out [groups][]int) {
 }
 
 // start starts all agents at the same moment.
-func (l *load) start(ctx context.Context, _ time.Duration) error {
+func (l *load) start(ctx context.Context, _ time.Duration) (err error) {
+	l.squads, err = l.startSquads(ctx, l.groups[:]...)
+	return err
+}
+
+// startSquads starts the agents of groups of nodes, and returns a squad for each group: those of pods, then those of
+// hosts. The server hears of them by gossip when the other agents do.
+func (l *load) startSquads(ctx context.Context, groups ...[]int) (squads []*squad, err error) {
 	for network := range mesh.Network(mesh.Networks) {
-		for _, nodes := range l.groups {
+		for _, nodes := range groups {
 			s, err := l.crowd.newSquad(network, nodes)
 			if err != nil {
-				return err
+				return nil, err
 			}
-			l.squads = append(l.squads, s)
+			squads = append(squads, s)
 		}
 	}
-	for _, s := range l.squads {
+	if err := l.crowd.members.tell(ctx, l.server.gossip); err != nil {
+		return nil, err
+	}
+	for _, s := range squads {
 		s.run(ctx)
 	}
-	return nil
+	return squads, nil
+}
+
+// stopSquads makes agents leave, and tells the server's gossip.
+func (l *load) stopSquads(ctx context.Context, squads ...*squad) error {
+	for _, s := range squads {
+		s.leave()
+	}
+	return l.crowd.members.tell(ctx, l.server.gossip)
 }
 
 // flicker makes 1 % of the paths fail at any time, each for some seconds.
@@ -123,19 +141,15 @@ func (l *load) cutOff(ctx context.Context, nodes []int, length time.Duration) er
 func (l *load) update(ctx context.Context, length time.Duration) error {
 	pause := length / (groups + 2) / 2
 	for i := range groups {
-		for n := range mesh.Networks {
-			l.squads[n*groups+i].leave()
+		if err := l.stopSquads(ctx, l.squads[i], l.squads[groups+i]); err != nil {
+			return err
 		}
 		sleep(ctx, pause)
-		for n := range mesh.Networks {
-			old := l.squads[n*groups+i]
-			s, err := l.crowd.newSquad(old.network, old.nodes)
-			if err != nil {
-				return err
-			}
-			s.run(ctx)
-			l.squads[n*groups+i] = s
+		fresh, err := l.startSquads(ctx, l.groups[i])
+		if err != nil {
+			return err
 		}
+		l.squads[i], l.squads[groups+i] = fresh[mesh.Pod], fresh[mesh.Host]
 		sleep(ctx, pause)
 	}
 	return nil
@@ -147,20 +161,12 @@ func (l *load) resize(ctx context.Context, length time.Duration) error {
 	for n := range max(l.nodes/10, 2) {
 		nodes = append(nodes, l.nodes+n)
 	}
-	var added []*squad
-	for network := range mesh.Network(mesh.Networks) {
-		s, err := l.crowd.newSquad(network, nodes)
-		if err != nil {
-			return err
-		}
-		s.run(ctx)
-		added = append(added, s)
+	added, err := l.startSquads(ctx, nodes)
+	if err != nil {
+		return err
 	}
 	sleep(ctx, length/2)
-	for _, s := range added {
-		s.leave()
-	}
-	return nil
+	return l.stopSquads(ctx, added...)
 }
 
 // restart ends the server and starts it again with the same data.

@@ -30,10 +30,10 @@ const (
 // server is netchecker-server in a process of its own. It dies with this one, however that ends.
 type server struct {
 	host string // host:port
-	// profiles is the host:port of its profiles.
-	profiles string
-	args     []string
-	log      string // file
+	// gossip and profiles are the host:port of these.
+	gossip, profiles string
+	args             []string
+	log              string // file
 	// memory is the limit of the Go runtime, as in GOMEMLIMIT.
 	memory string
 	thread *thread
@@ -70,7 +70,7 @@ func newServer(program, dir string, args ...string) (*server, error) {
 		return nil, err
 	}
 	s := &server{host: fmt.Sprintf("127.0.0.1:%d", chosen[0]), log: filepath.Join(dir, "server.log")}
-	s.profiles = fmt.Sprintf("127.0.0.1:%d", chosen[2])
+	s.gossip, s.profiles = fmt.Sprintf("127.0.0.1:%d", chosen[1]), fmt.Sprintf("127.0.0.1:%d", chosen[2])
 	s.args = append([]string{
 		program, "-v=5", "-logtostderr", "-endpoint=" + s.host, fmt.Sprintf("-gossip-port=%d", chosen[1]),
 		"-auth=secret", "-secret-file=" + secretFile, "-data-dir=" + filepath.Join(dir, "data"),

@@ -49,6 +49,7 @@ func (c *crowd) newSquad(network mesh.Network, nodes []int) (*squad, error) {
 			c.byAddr[a.self.IPv4] = a
 			c.net.Attach(a.probePort(), c.answers[c.started%responders])
 			r.Alive(a.self, now)
+			c.members.Join(a.self, a.identity)
 		}
 	})
 	first := &s.agents[0].self
@@ -79,6 +80,7 @@ func (s *squad) leave() {
 	c.gossip(func(r *mesh.Registry) {
 		for _, a := range s.agents {
 			r.Left(a.self.Name, time.Now())
+			c.members.Leave(a.self, a.identity)
 		}
 	})
 	close(s.leaving)

@@ -1,0 +1,102 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"sync"
+	"time"
+
+	"golang.org/x/net/ipv4"
+
+	"netchecker/cmd/cli"
+	"netchecker/mesh/gossip"
+	"netchecker/mesh/gossip/gossiptest"
+	"netchecker/test/ports"
+)
+
+// exchangeTime is how long an exchange of lists may take, as in the mesh.
+const exchangeTime = 30 * time.Second
+
+// members are the agents as the server's gossip hears them. One port answers for all their addresses, also for those
+// that are cut off: gossip decides no verdict.
+type members struct {
+	*gossiptest.Crowd
+	port    uint16
+	streams net.Listener
+	packets *ipv4.PacketConn
+}
+
+func newMembers() (*members, error) {
+	free, err := ports.Free(1)
+	if err != nil {
+		return nil, err
+	}
+	m := &members{Crowd: gossiptest.NewCrowd(cli.GossipKeys([]byte(secret))[0]), port: uint16(free[0])}
+	if m.streams, err = net.Listen("tcp4", fmt.Sprintf(":%d", m.port)); err != nil {
+		return nil, err
+	}
+	conn, err := net.ListenPacket("udp4", fmt.Sprintf(":%d", m.port))
+	if err != nil {
+		return nil, errors.Join(err, m.streams.Close())
+	}
+	m.packets = ipv4.NewPacketConn(conn)
+	return m, m.packets.SetControlMessage(ipv4.FlagDst, true)
+}
+
+// seed is where the server joins.
+func (m *members) seed() string { return netip.AddrPortFrom(hostAddr(1), m.port).String() }
+
+// close ends serve.
+func (m *members) close() {
+	m.streams.Close()
+	m.packets.Close()
+}
+
+// serve answers the server until close is called.
+func (m *members) serve() {
+	var work sync.WaitGroup
+	defer work.Wait()
+	work.Go(m.answerPings)
+	for {
+		conn, err := m.streams.Accept()
+		if err != nil {
+			return
+		}
+		work.Go(func() {
+			defer conn.Close()
+			conn.SetDeadline(time.Now().Add(exchangeTime))
+			m.AnswerStream(conn) // the server tries again
+		})
+	}
+}
+
+func (m *members) answerPings() {
+	packet := make([]byte, 2*gossip.MaxPacket)
+	for {
+		n, to, from, err := m.packets.ReadFrom(packet)
+		if err != nil {
+			return
+		}
+		if ack, _ := m.AnswerPacket(packet[:n]); ack != nil && to != nil {
+			m.packets.WriteTo(ack, &ipv4.ControlMessage{Src: to.Dst}, from) // as any packet, it may be lost
+		}
+	}
+}
+
+// tell tells the gossip at host:port who has joined and left.
+func (m *members) tell(ctx context.Context, to string) error {
+	d := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(hostAddr(1), 0))}
+	conn, err := d.DialContext(ctx, "tcp", to)
+	if err != nil {
+		return fmt.Errorf("gossip: %w", err)
+	}
+	defer conn.Close()
+	conn.SetDeadline(time.Now().Add(exchangeTime))
+	if err := m.Tell(conn); err != nil {
+		return fmt.Errorf("gossip: %w", err)
+	}
+	return nil
+}
