@@ -48,9 +48,13 @@ type block struct {
 	body  []byte
 }
 
-// maxBody bounds the content of one block before compression: blocks of some 64 KB in a bolt file
-// fit into the room that old ones leave.
-const maxBody = 1 << 18
+const (
+	// maxBody bounds the paths of one block before compression: blocks of some 64 KB in a bolt file
+	// fit into the room that old ones leave.
+	maxBody = 1 << 18
+	// maxContent bounds what a block unpacks to. One block has all agents: 20,000 with the longest names take 12 MB.
+	maxContent = 32 << 20
+)
 
 var errDamaged = errors.New("block is damaged")
 
@@ -68,7 +72,7 @@ func newCoder() *coder {
 	if err != nil {
 		panic(err) // options are constants
 	}
-	dec, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecoderMaxMemory(4*maxBody),
+	dec, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecoderMaxMemory(maxContent),
 		zstd.WithDecoderLowmem(true))
 	if err != nil {
 		panic(err)
