@@ -132,13 +132,21 @@ func head(n uint64, value []byte) (b block, err error) {
 
 func (c *coder) unpack(n uint64, value []byte) (block, error) {
 	b, err := head(n, value)
-	if err != nil || b.flags&flagZstd == 0 {
-		return b, err
+	if err == nil {
+		err = c.expand(&b)
+	}
+	return b, err
+}
+
+// expand unpacks the content of a block that head has read.
+func (c *coder) expand(b *block) (err error) {
+	if b.flags&flagZstd == 0 {
+		return nil
 	}
 	if b.body, err = c.dec.DecodeAll(b.body, nil); err != nil {
-		return b, fmt.Errorf("%w: %w", errDamaged, err)
+		return fmt.Errorf("%w: %w", errDamaged, err)
 	}
-	return b, nil
+	return nil
 }
 
 func (b *block) time() time.Time { return time.UnixMilli(b.at).UTC() }

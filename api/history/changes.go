@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,7 +16,7 @@ import (
 	"netchecker/probe"
 )
 
-// maxSearch bounds the changes that one page looks at, some 100 ms of work.
+// maxSearch bounds the changes that one page looks at, up to 100 ms of work.
 const maxSearch = 1 << 20
 
 // errPage ends a search whose page is full.
@@ -23,7 +24,7 @@ var errPage = errors.New("page is full")
 
 // Changes implements api.History. Its errors say what of After cannot be, or that the log cannot be read.
 func (h *History) Changes(ctx context.Context, q api.ChangeQuery) (show.ChangePage, error) {
-	p := &search{q: q, ctx: ctx}
+	p := &search{q: q, ctx: ctx, coder: h.coder}
 	var err error
 	if p.block, p.skip, err = parseCursor(q.After); err != nil {
 		return show.ChangePage{}, err
@@ -35,7 +36,7 @@ func (h *History) Changes(ctx context.Context, q api.ChangeQuery) (show.ChangePa
 		return show.ChangePage{}, ctx.Err()
 	}
 	for _, list := range h.chaptersIn(q.Since.UnixMilli(), q.Until.UnixMilli(), p.block) {
-		p.agents = nil
+		p.agents = p.agents[:0]
 		err := h.readNumbered(list, p.scanBlock)
 		if errors.Is(err, errPage) {
 			break
@@ -75,79 +76,97 @@ func (h *History) chaptersIn(since, until int64, number uint64) (out [][]entry) 
 // search gathers a page.
 type search struct {
 	ctx   context.Context
+	coder *coder
 	q     api.ChangeQuery
 	page  show.ChangePage
 	block uint64 // continue behind change skip of this block
 	skip  int
 
-	agents []agent // of the present chapter
-	seen   int
-	found  int
+	agents  []brief  // of the present chapter
+	changes []change // of one source
+	seen    int
+	found   int
 }
 
-// scanBlock looks at one block.
+// brief is what a search needs of an agent.
+type brief struct {
+	mesh.Key
+	report mesh.ReportState
+	gone   bool
+}
+
+// scanBlock looks at one block. Of most it reads the agents alone, to which later blocks of the chapter refer.
 func (p *search) scanBlock(n uint64, b *block) error {
 	beginsChapter := b.kind == snapshotBlock && b.flags&flagChapter != 0
 	if b.kind != changesBlock && !beginsChapter {
 		return nil
 	}
-	if err := p.ctx.Err(); err != nil {
+	if err := cmp.Or(p.ctx.Err(), p.coder.expand(b)); err != nil {
 		return err
 	}
-	c, err := readContent(b, len(p.agents))
-	if err != nil {
-		return err
-	}
+	r := newContentReader(b, len(p.agents))
 	within := b.at >= p.q.Since.UnixMilli() && b.at <= p.q.Until.UnixMilli() && n >= p.block
 	p.page.LeftOut = p.page.LeftOut || within && b.flags&flagLeftOut != 0
 	if within && b.kind == changesBlock {
-		return p.gather(n, b.time(), &c)
+		return cmp.Or(p.gather(n, b.time(), r), r.err)
 	}
-	for i := range c.agents {
-		p.learn(&c.agents[i])
+	for a := range r.agents {
+		p.learn(a)
 	}
-	return nil
+	return r.err
 }
 
-// learn keeps what a record says of an agent: later blocks of the chapter refer to it.
+// learn keeps what a record says of an agent.
 func (p *search) learn(r *agentRecord) {
 	if int(r.id) == len(p.agents) {
-		p.agents = append(p.agents, agent{gone: true})
+		p.agents = append(p.agents, brief{})
 	}
-	p.agents[r.id] = r.agent
+	p.agents[r.id] = brief{r.Key, r.Report, r.gone}
 }
 
 // gather adds the changes of block n to the page, without those that an earlier page has shown.
-func (p *search) gather(n uint64, at time.Time, c *content) error {
+func (p *search) gather(n uint64, at time.Time, r *contentReader) error {
 	skip := 0
 	if n == p.block {
 		skip = p.skip
 	}
 	i := 0 // counts the changes of the block
-	for j := range c.agents {
+	for a := range r.agents {
 		if i++; i > skip {
-			if err := p.agent(&c.agents[j], at, n, i); err != nil {
+			if err := p.agent(a, at, n, i); err != nil {
 				return err
 			}
 		}
-		p.learn(&c.agents[j])
+		p.learn(a)
 	}
-	for _, s := range c.sources {
-		for j := range s.changes {
-			if i++; i <= skip {
-				continue
-			}
-			if err := p.path(s.id, &s.changes[j], at, n, i); err != nil {
-				return err
-			}
+	for id, count := range r.sources {
+		shown := min(max(skip-i, 0), count)
+		if err := p.source(r, id, count, shown, at, n, i); err != nil {
+			return err
+		}
+		i += count
+	}
+	return nil
+}
+
+// source adds the changes of one source but the first few, which were shown. Before them block n has i changes.
+func (p *search) source(r *contentReader, id uint32, count, shown int, at time.Time, n uint64, i int) error {
+	if source := p.q.Filter.Source; shown == count || source != "" && source != p.agents[id].Node {
+		r.skipChanges(count)
+		return p.full(count-shown, n, i+count)
+	}
+	p.changes, _ = r.changes(p.changes[:0], count)
+	for j := shown; j < len(p.changes); j++ {
+		if err := p.path(id, &p.changes[j], at, n, i+j+1); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// full ends the page behind change i of block n.
-func (p *search) full(n uint64, i int) error {
-	if p.seen++; p.found < p.q.Limit && p.seen < maxSearch {
+// full counts changes as looked at, and ends the page, if it is full, behind change i of block n.
+func (p *search) full(seen int, n uint64, i int) error {
+	if p.seen += seen; p.found < p.q.Limit && p.seen < maxSearch {
 		return nil
 	}
 	p.page.Next = fmt.Sprintf("%d-%d", n, i)
@@ -157,14 +176,14 @@ func (p *search) full(n uint64, i int) error {
 func (p *search) agent(r *agentRecord, at time.Time, n uint64, i int) error {
 	c := show.AgentChange{At: at, Agent: r.Key, Name: r.Name, Now: r.Report, Gone: r.gone, Appeared: true}
 	if int(r.id) < len(p.agents) && !p.agents[r.id].gone {
-		c.Was, c.Appeared = p.agents[r.id].Report, false
+		c.Was, c.Appeared = p.agents[r.id].report, false
 	}
 	hasChanged := c.Was != c.Now || c.Appeared || c.Gone
 	if hasChanged && wantsAgent(&p.q.Filter, r.Node) {
 		p.page.Agents = append(p.page.Agents, c)
 		p.found++
 	}
-	return p.full(n, i)
+	return p.full(1, n, i)
 }
 
 // wantsAgent reports whether a filter of paths chooses the changes of a node's agents: they make paths unknown.
@@ -194,7 +213,7 @@ func (p *search) path(source uint32, c *change, at time.Time, n uint64, i int) e
 		}})
 		p.found++
 	}
-	return p.full(n, i)
+	return p.full(1, n, i)
 }
 
 // wantsPath reports whether a filter chooses a change of the path between two agents, by its state before or after.

@@ -3,6 +3,7 @@ package history
 import (
 	"encoding/binary"
 	"net/netip"
+	"slices"
 	"time"
 
 	"netchecker/mesh"
@@ -138,32 +139,95 @@ func appendText(b []byte, s string) []byte {
 // maxAgents bounds the agents of one chapter: 20,000 at once, and those that came and went.
 const maxAgents = 1 << 18
 
-// agents reads records of agents, of whom known are known before: a new one gets the next number.
-func (r *reader) agents(known int) (out []agentRecord, now int) {
-	n, id := r.count(), uint64(0)
-	for range n {
+// contentReader reads a block of changes or of a snapshot: its agents first, then its sources.
+type contentReader struct {
+	reader
+	block *block
+	// known is the number of agents so far: a new one gets the next number.
+	known int
+	looks []look
+}
+
+// newContentReader returns the reader of a block before which so many agents are known.
+func newContentReader(b *block, known int) *contentReader {
+	return &contentReader{reader: reader{b: b.body}, block: b, known: known}
+}
+
+// agents yields the records of agents. Each is valid until the next.
+func (r *contentReader) agents(yield func(*agentRecord) bool) {
+	var a agentRecord
+	id := uint64(0)
+	for range r.count() {
 		id += r.bounded(maxAgents)
-		if id > uint64(known) || id >= maxAgents {
+		if id > uint64(r.known) || id >= maxAgents {
 			r.fail()
 		}
 		flags, doubt := r.byte(), r.byte()
-		a := agentRecord{id: uint32(min(id, maxAgents))}
+		a.id, a.Doubt = uint32(min(id, maxAgents)), mesh.Doubt(doubt)
 		a.Network, a.Report, a.gone = mesh.Network(flags&1), mesh.ReportState(flags>>1&3), flags>>3&1 == 1
-		a.Doubt = mesh.Doubt(doubt)
 		a.Name, a.Node, a.Zone = r.text(), r.text(), r.text()
 		a.IPv4, a.IPv6 = r.addr(), r.addr()
 		a.Since = time.UnixMilli(int64(r.bounded(1 << 62)))
 		if r.err != nil {
-			return nil, known
+			return
 		}
-		known = max(known, int(id)+1)
-		out = append(out, a)
+		r.known = max(r.known, int(id)+1)
+		if !yield(&a) {
+			return
+		}
 	}
-	return out, known
+}
+
+// sources yields the number of each source and how many changes it has. The caller reads or skips these before it
+// goes on.
+func (r *contentReader) sources(yield func(id uint32, changes int) bool) {
+	r.looks = []look{okLook}
+	for range r.count() {
+		r.looks = append(r.looks, r.look())
+	}
+	for id, isFirst := uint64(0), true; len(r.b) > 0; isFirst = false {
+		step, changes := r.bounded(maxAgents), r.count()
+		if id += step; id >= uint64(r.known) || step == 0 && !isFirst {
+			r.fail()
+		}
+		if r.err != nil || !yield(uint32(id), changes) {
+			return
+		}
+	}
+}
+
+// skipChanges passes over the changes of a source in a block of changes.
+func (r *contentReader) skipChanges(n int) { r.skip(2 * n) }
+
+// changes appends the changes of a source to a list, and for a snapshot returns when each state began, in Unix ms.
+func (r *contentReader) changes(list []change, n int) (_ []change, since []int64) {
+	isSnapshot := r.block.kind == snapshotBlock
+	to, age := uint64(0), int64(0)
+	list = slices.Grow(list, n)
+	for i := range n {
+		step := r.bounded(2 * maxAgents)
+		to += step
+		code := r.bounded(1 << 40)
+		if code>>2 >= uint64(len(r.looks)) || to>>1 >= uint64(r.known) || i > 0 && step == 0 {
+			r.fail()
+		}
+		if isSnapshot {
+			age += r.varint()
+			since = append(since, r.block.at-age)
+		}
+		if isSnapshot && code>>2 == 0 { // what is ok is not in a snapshot
+			r.fail()
+		}
+		if r.err != nil {
+			return list, nil
+		}
+		list = append(list, change{uint32(to), probe.State(code & 3), r.looks[code>>2]})
+	}
+	return list, since
 }
 
 func (r *reader) addr() netip.Addr {
-	b := []byte(r.text())
+	b := r.bytes()
 	if len(b) == 0 {
 		return netip.Addr{}
 	}
@@ -184,50 +248,15 @@ type content struct {
 
 // readContent reads a block of changes or of a snapshot. known is the number of agents before it.
 func readContent(b *block, known int) (out content, err error) {
-	r := &reader{b: b.body}
-	out.agents, known = r.agents(known)
-	looks := []look{okLook}
-	for n := r.count(); n > 0; n-- {
-		looks = append(looks, r.look())
+	r := newContentReader(b, known)
+	for a := range r.agents {
+		out.agents = append(out.agents, *a)
 	}
-	id := uint64(0)
-	for len(r.b) > 0 && r.err == nil {
-		step := r.bounded(maxAgents)
-		id += step
-		s, since := r.source(uint32(min(id, maxAgents)), looks, known, b)
-		if id >= uint64(known) || step == 0 && len(out.sources) > 0 {
-			r.fail()
-		}
-		out.sources, out.since = append(out.sources, s), append(out.since, since)
+	for id, n := range r.sources {
+		changes, since := r.changes(nil, n)
+		out.sources, out.since = append(out.sources, sourceRecord{id, changes}), append(out.since, since)
 	}
 	return out, r.err
-}
-
-func (r *reader) source(id uint32, looks []look, known int, b *block) (s sourceRecord, since []int64) {
-	s.id = id
-	n, to, age := r.count(), uint64(0), int64(0)
-	s.changes = make([]change, 0, n)
-	for i := range n {
-		step := r.bounded(2 * maxAgents)
-		to += step
-		code := r.bounded(1 << 40)
-		if code>>2 >= uint64(len(looks)) || to>>1 >= uint64(known) || i > 0 && step == 0 {
-			r.fail()
-		}
-		if b.kind == snapshotBlock {
-			age += r.varint()
-			since = append(since, b.at-age)
-		}
-		if r.err != nil {
-			return s, nil
-		}
-		if b.kind == snapshotBlock && code>>2 == 0 { // what is ok is not in a snapshot
-			r.fail()
-			return s, nil
-		}
-		s.changes = append(s.changes, change{uint32(to), probe.State(code & 3), looks[code>>2]})
-	}
-	return s, since
 }
 
 // apply takes a block's content into a state.

@@ -20,6 +20,7 @@ import (
 
 	"netchecker/api"
 	"netchecker/api/store"
+	"netchecker/mesh"
 	"netchecker/test/locked"
 )
 
@@ -364,7 +365,10 @@ func FuzzBlock(f *testing.F) {
 			return
 		}
 		b, s := block{kind: kind(k), at: 1, body: body}, newState()
-		for range 2 {
+		for _, source := range []string{"", "node001"} {
+			p := &search{ctx: t.Context(), coder: h.coder, agents: make([]brief, len(s.agents)),
+				q: api.ChangeQuery{Since: time.UnixMilli(0), Until: epoch, Limit: 100, Filter: mesh.Filter{Source: source}}}
+			p.scanBlock(1, &b)
 			c, err := readContent(&b, len(s.agents))
 			if err != nil {
 				return

@@ -115,19 +115,22 @@ func (h *History) read(list []entry, each func(b *block) error) error {
 		if b.kind != snapshotBlock && b.kind != changesBlock {
 			return nil
 		}
+		if err := h.coder.expand(b); err != nil {
+			return err
+		}
 		return each(b)
 	})
 }
 
-// readNumbered unpacks the blocks of a list whose numbers follow each other, also those that wait
-// for the log. A damaged one is an error, and so is one that is missing: what comes after it would be
-// told wrong.
+// readNumbered reads the blocks of a list whose numbers follow each other, also those that wait
+// for the log, and leaves their contents packed. A damaged one is an error, and so is one that is missing: what
+// comes after it would be told wrong.
 func (h *History) readNumbered(list []entry, each func(n uint64, b *block) error) error {
 	from, to := list[0].n, list[len(list)-1].n
 	var failed error
 	next := from
 	take := func(n uint64, value []byte) bool {
-		b, err := h.coder.unpack(n, value)
+		b, err := head(n, value)
 		if err == nil && n != next {
 			err = fmt.Errorf("%w: number %d is missing", errDamaged, next)
 		}

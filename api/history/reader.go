@@ -6,6 +6,8 @@ import "encoding/binary"
 type reader struct {
 	b   []byte
 	err error
+	// whole is a copy of what was left at the first text. Texts are parts of it: 10,000 agents have 30,000.
+	whole string
 }
 
 func (r *reader) fail() {
@@ -55,9 +57,30 @@ func (r *reader) count() int {
 	return int(n)
 }
 
-func (r *reader) text() string {
+// bytes reads a length and so many bytes.
+func (r *reader) bytes() []byte {
 	n := r.count()
-	s := string(r.b[:n])
+	b := r.b[:n]
 	r.b = r.b[n:]
-	return s
+	return b
+}
+
+func (r *reader) text() string {
+	if r.whole == "" {
+		r.whole = string(r.b)
+	}
+	n := len(r.bytes())
+	end := len(r.whole) - len(r.b)
+	return r.whole[end-n : end]
+}
+
+// skip passes over so many numbers.
+func (r *reader) skip(numbers int) {
+	at := 0
+	for ; numbers > 0 && at < len(r.b); at++ {
+		numbers -= 1 - int(r.b[at]>>7) // the last byte of a number lacks the highest bit
+	}
+	if r.b = r.b[at:]; numbers > 0 {
+		r.fail()
+	}
 }
