@@ -81,22 +81,25 @@ func (s *Server) existing(c echo.Context, now time.Time) ([]*wire.Record, []Expe
 	}
 	byName := func(a, b ExpectedPod) int { return strings.Compare(a.Name, b.Name) }
 	if !slices.IsSortedFunc(pods, byName) {
-		pods = slices.SortedFunc(slices.Values(pods), byName)
+		pods = slices.Clone(pods)
+		slices.SortFunc(pods, byName)
 	}
 	records, err := s.cfg.Store.All(c.Request().Context())
 	if err != nil {
 		return nil, nil, fmt.Errorf("store: %w", err)
 	}
 	out := make([]*wire.Record, 0, len(records))
+	rest := pods
 	for _, rec := range records {
-		if _, exists := slices.BinarySearchFunc(pods, rec.Name, byPodName); exists {
+		for len(rest) > 0 && rest[0].Name < rec.Name {
+			rest = rest[1:]
+		}
+		if len(rest) > 0 && rest[0].Name == rec.Name {
 			out = append(out, rec)
 		}
 	}
 	return out, pods, nil
 }
-
-func byPodName(p ExpectedPod, name string) int { return strings.Compare(p.Name, name) }
 
 // KubernetesErrorHeader stands in every answer about agents while the API server does not say which
 // pods there are: since when and why the last list has not been renewed.

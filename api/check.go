@@ -54,7 +54,7 @@ func (s *Server) connectivityCheck(c echo.Context) error {
 	}
 	bad, unclear := "", ""
 	if matrix {
-		bad, unclear = s.judgePaths(now)
+		bad, unclear = s.judgePaths()
 	}
 	if bad != "" { // what is known to be bad needs no complete list of agents
 		return answerCheck(c, http.StatusBadRequest, CheckAnswer{Message: failsBecause + bad})
@@ -78,9 +78,9 @@ func answerCheck(c echo.Context, status int, answer CheckAnswer) error {
 }
 
 // judgePaths says what is bad about paths and findings, and what is unclear about paths; "" is nothing.
-func (s *Server) judgePaths(now time.Time) (bad, unclear string) {
+func (s *Server) judgePaths() (bad, unclear string) {
 	findings := s.Findings() // the worst comes first
-	view := s.cfg.Matrix.View(now)
+	view := s.View()
 	total, by := 0, [probe.States]int{}
 	for _, count := range view.Counts() {
 		total += count.Total

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"netchecker/api/wire"
@@ -40,8 +39,8 @@ func (e rosterExpecter) Expected(now time.Time) ([]ExpectedPod, error) {
 	for _, r := range records {
 		byName[r.Name] = r
 	}
-	var out []ExpectedPod
-	for _, m := range e.members(now) {
+	out := make([]ExpectedPod, 0, len(records))
+	for m := range e.members {
 		interval := wire.DefaultInterval
 		if r := byName[m.Name]; r != nil {
 			interval = r.Interval()
@@ -60,19 +59,28 @@ func (e rosterExpecter) Expected(now time.Time) ([]ExpectedPod, error) {
 	return out, nil
 }
 
-// members are the agents of the roster, and those whose rows come though gossip knows nothing of them.
-func (e rosterExpecter) members(now time.Time) (out []mesh.Member) {
-	roster := e.s.cfg.Roster()
-	if roster == nil {
-		roster = &mesh.Roster{}
+// members yields the agents of the roster, and those whose rows come though gossip knows nothing of them.
+func (e rosterExpecter) members(yield func(*mesh.Member) bool) {
+	var listed []mesh.Member
+	if roster := e.s.cfg.Roster(); roster != nil {
+		listed = roster.Agents
 	}
-	out = slices.Clone(roster.Agents)
-	for _, a := range e.s.cfg.Matrix.View(now).Agents() {
-		if _, known := roster.Find(a.Key); !known && a.Report == mesh.Reporting {
-			out = append(out, a.Member)
+	for i := range listed {
+		if !yield(&listed[i]) {
+			return
 		}
 	}
-	return out
+	view := e.s.View()
+	for i := range view.Len() { // both are sorted by key
+		m := view.Agent(i)
+		for len(listed) > 0 && listed[0].Key.Compare(m.Key) < 0 {
+			listed = listed[1:]
+		}
+		isListed := len(listed) > 0 && listed[0].Key == m.Key
+		if state, _ := view.Reported(i); !isListed && state == mesh.Reporting && !yield(m) {
+			return
+		}
+	}
 }
 
 // replaced reports whether the roster shows another agent for the key of a new agent's record: the

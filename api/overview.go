@@ -47,7 +47,7 @@ func (s *Server) frame() *show.Frame {
 	if last != nil && (s.isFresh(last) || now.Before(o.rest)) {
 		return last
 	}
-	f := show.DrawFrame(s.cfg.Matrix.View(now), s.Findings(), last)
+	f := show.DrawFrame(s.View(), s.Findings(), last)
 	o.latest.Store(f)
 	drawn := s.now()
 	o.rest = drawn.Add(min(frameRest*drawn.Sub(now), 10*time.Second))

@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"net/netip"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -22,7 +21,6 @@ import (
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
-	"netchecker/probe"
 )
 
 // Store keeps the last report of each agent. Its methods may be called by many goroutines. Records
@@ -166,9 +164,7 @@ type Server struct {
 	unreadyFor  string     // what was last said of /readyz, "" for ready
 	unreadySaid time.Time
 
-	// state is what stateNow said last; stateMu is held by who counts anew.
-	state   atomic.Pointer[datedState]
-	stateMu sync.Mutex
+	recent recent
 }
 
 // What the packages below count, under the names by which the metrics know it.
@@ -255,7 +251,7 @@ func (s *Server) connect() {
 	cfg := &s.cfg
 	s.book.init()
 	s.news.init()
-	s.state.Store(&datedState{})
+	s.recent.state.Store(&datedState{})
 	t := trust.Config{
 		Auth: cfg.Auth, Keys: cfg.Keys, MeshKeys: cfg.MeshKeys, AllowUnsigned: cfg.AllowUnsigned,
 		PodAddrs: cfg.PodAddrs, PodGone: cfg.PodGone, SignsOld: cfg.SignsOld,
@@ -331,9 +327,6 @@ func postOnly(c echo.Context) error {
 	return echo.ErrMethodNotAllowed
 }
 
-// View returns the matrix as it stands now.
-func (s *Server) View() *mesh.View { return s.cfg.Matrix.View(s.now()) }
-
 // Findings returns what is broken now, as far as diagnosis says.
 func (s *Server) Findings() []diagnose.Finding {
 	if s.cfg.Findings == nil {
@@ -377,22 +370,3 @@ func (s *Server) Conflicts() map[string]Conflict {
 
 // conflictShown is how long a refused second address stays visible.
 const conflictShown = 10 * time.Minute
-
-// stateNow is the matrix's state, at most a second old: every row's answer carries it, and counting
-// 10,000 agents for each of 667 rows a second would take longer than taking the rows.
-func (s *Server) stateNow(now time.Time) probe.State {
-	last := s.state.Load()
-	if now.Sub(last.at).Abs() < time.Second || !s.stateMu.TryLock() { // or somebody is counting
-		return last.state
-	}
-	defer s.stateMu.Unlock()
-	last = &datedState{s.cfg.Matrix.View(now).State(), now}
-	s.state.Store(last)
-	return last.state
-}
-
-// datedState is the state of the matrix at a moment.
-type datedState struct {
-	state probe.State
-	at    time.Time
-}

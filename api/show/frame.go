@@ -240,7 +240,11 @@ func firstVersion() uint64 { return (1 + uint64(rand.Uint32())) << 19 }
 // Zip compresses a body with gzip.
 func Zip(body []byte) ([]byte, error) {
 	var out bytes.Buffer
-	w := gzip.NewWriter(&out)
+	level := gzip.DefaultCompression
+	if len(body) > manyBytes {
+		level = gzip.BestSpeed
+	}
+	w, _ := gzip.NewWriterLevel(&out, level) // both levels exist
 	if _, err := w.Write(body); err != nil {
 		return nil, err
 	}

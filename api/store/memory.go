@@ -2,8 +2,8 @@ package store
 
 import (
 	"context"
+	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"netchecker/api"
@@ -14,7 +14,9 @@ import (
 type Memory struct {
 	mu     sync.RWMutex
 	byName map[string]*wire.Record
-	// sorted is what All returns, nil after a change of the set of names. It is shared with readers
+	// names are the keys of byName in order, nil after one came or went: most reports only replace another.
+	names []string
+	// sorted is what All returns, nil after any change. It is shared with readers
 	// and therefore replaced, never changed.
 	sorted []*wire.Record
 }
@@ -34,6 +36,14 @@ func (m *Memory) Put(_ context.Context, rec *wire.Record) error {
 func (m *Memory) set(name string, rec *wire.Record) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.replace(name, rec)
+}
+
+// replace is set for a caller that holds mu.
+func (m *Memory) replace(name string, rec *wire.Record) {
+	if m.byName[name] == nil || rec == nil {
+		m.names = nil
+	}
 	m.byName[name] = rec
 	if rec == nil {
 		delete(m.byName, name)
@@ -65,12 +75,14 @@ func (m *Memory) Get(_ context.Context, name string) (*wire.Record, error) {
 func (m *Memory) All(context.Context) ([]*wire.Record, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.names == nil {
+		m.names = slices.Sorted(maps.Keys(m.byName))
+	}
 	if m.sorted == nil {
-		m.sorted = make([]*wire.Record, 0, len(m.byName))
-		for _, rec := range m.byName {
-			m.sorted = append(m.sorted, rec)
+		m.sorted = make([]*wire.Record, len(m.names))
+		for i, name := range m.names {
+			m.sorted[i] = m.byName[name]
 		}
-		slices.SortFunc(m.sorted, func(a, b *wire.Record) int { return strings.Compare(a.Name, b.Name) })
 	}
 	return m.sorted, nil
 }

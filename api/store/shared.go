@@ -146,8 +146,7 @@ func (m *Memory) merge(rec *wire.Record) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if old := m.byName[rec.Name]; old == nil || rec.LastUpdated.After(old.LastUpdated) {
-		m.byName[rec.Name] = rec
-		m.sorted = nil
+		m.replace(rec.Name, rec)
 	}
 }
 
