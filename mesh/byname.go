@@ -98,12 +98,16 @@ func (v *View) RefsByName(f Filter) iter.Seq[Ref] {
 		order, scan := v.byName(), v.newScanner(f)
 		found, states := newBits(len(order.rank)), make([]probe.State, len(order.rank))
 		for _, i := range order.members {
+			isEmpty := true
 			scan.scan(int(i), func(col int, state probe.State) bool {
 				at := order.rank[col]
 				found.set(int(at))
-				states[at] = state
+				states[at], isEmpty = state, false
 				return true
 			})
+			if isEmpty {
+				continue
+			}
 			for w, word := range found {
 				for found[w] = 0; word != 0; word &= word - 1 {
 					at := w*64 + bits.TrailingZeros64(word)

@@ -63,7 +63,7 @@ var ErrUnknownTable = errors.New("unknown destination table")
 type Codec struct {
 	enc *zstd.Encoder
 	dec *zstd.Decoder
-	// raw holds buffers, as *[]byte, for what rows are before they are taken apart: nothing of a row points there.
+	// raw holds buffers, as *[]byte, for rows while they are not packed: nothing of a row points there.
 	raw sync.Pool
 }
 
@@ -87,7 +87,8 @@ func NewCodec() *Codec {
 
 // Encode appends the row to dst, with its table or with the table's hash alone.
 func (c *Codec) Encode(dst []byte, row *Row, withTable bool) []byte {
-	raw := make([]byte, 0, rowPlanes*row.Table.Len()+64*(len(row.Details)+len(row.HeardDetails))+1024)
+	buffer := c.buffer()
+	raw := slices.Grow(*buffer, rowPlanes*row.Table.Len()+64*(len(row.Details)+len(row.HeardDetails))+1024)
 	raw = appendSection(raw, sectionSource, row.Source.AppendMeta(appendString(nil, row.Source.Name)))
 	head := binary.AppendUvarint(nil, row.Sequence)
 	head = binary.AppendUvarint(head, uint64(row.Interval.Milliseconds()))
@@ -118,7 +119,24 @@ func (c *Codec) Encode(dst []byte, row *Row, withTable bool) []byte {
 		all := binary.BigEndian.AppendUint64(nil, row.Known.Agents)
 		raw = appendSection(raw, sectionKnown, binary.BigEndian.AppendUint64(all, row.Known.Alive))
 	}
+	defer c.recycle(buffer, raw)
 	return c.enc.EncodeAll(raw, append(append(dst, rowMagic...), rowVersion))
+}
+
+// buffer returns an empty buffer for a row that is not packed.
+func (c *Codec) buffer() *[]byte {
+	if buffer, ok := c.raw.Get().(*[]byte); ok {
+		return buffer
+	}
+	return new([]byte)
+}
+
+// recycle keeps a buffer for another row, once it has grown to raw.
+func (c *Codec) recycle(buffer *[]byte, raw []byte) {
+	if cap(raw) <= keptRaw {
+		*buffer = raw[:0]
+		c.raw.Put(buffer)
+	}
 }
 
 // The flags of a row's head. Older servers ignore those that they do not know.
@@ -157,18 +175,12 @@ func (c *Codec) Decode(body []byte, tables *Tables) (*Row, error) {
 	if body[3] != rowVersion {
 		return nil, fmt.Errorf("row: version %d: want %d", body[3], rowVersion)
 	}
-	buffer, _ := c.raw.Get().(*[]byte)
-	if buffer == nil {
-		buffer = new([]byte)
-	}
-	raw, err := c.dec.DecodeAll(body[4:], (*buffer)[:0])
+	buffer := c.buffer()
+	raw, err := c.dec.DecodeAll(body[4:], *buffer)
 	if err != nil {
 		return nil, fmt.Errorf("row: %w", err)
 	}
-	if cap(raw) <= keptRaw {
-		*buffer = raw
-		defer c.raw.Put(buffer)
-	}
+	defer c.recycle(buffer, raw)
 	return parseRow(raw, tables)
 }
 

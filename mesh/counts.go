@@ -9,7 +9,9 @@ type Counts struct {
 }
 
 // Counts counts the paths of every kind. N nodes with both agents have 4N²−2N in each family.
-func (v *View) Counts() (out [PathKinds]Counts) {
+func (v *View) Counts() [PathKinds]Counts { return v.derived.counts.get(v.countAll) }
+
+func (v *View) countAll() (out [PathKinds]Counts) {
 	for i := range v.members {
 		from := v.members[i].Network
 		counts := v.CountsFrom(i)
@@ -171,7 +173,9 @@ func (v *View) odd(i int) bool {
 
 // State is the state of the whole: the worst path. Paths from or to agents that left on purpose
 // do not count; with no path at all it is unknown.
-func (v *View) State() probe.State {
+func (v *View) State() probe.State { return v.derived.state.get(v.worstState) }
+
+func (v *View) worstState() probe.State {
 	worst, any := probe.OK, false
 	for i := range v.members {
 		if worst == probe.Failing {

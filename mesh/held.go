@@ -106,7 +106,8 @@ func (h *held) extraOf(e *entry, roster *Roster) int {
 
 // bytes is what a row takes in memory besides table and evidence, roughly.
 func (r *Row) bytes() int {
-	n := 512 + rowPlanes*r.Table.Len() + 4*len(r.bad) + 96*len(r.Details) + 80*len(r.HeardDetails)
+	kept := rowPlanes - rttPlanes + r.keptTrips()
+	n := 512 + kept*r.Table.Len() + 4*len(r.bad) + 96*len(r.Details) + 80*len(r.HeardDetails)
 	for i := range r.Services {
 		s := &r.Services[i]
 		n += 128 + len(s.Name) + len(s.Kind) + len(s.Address) + len(s.Detail)

@@ -51,6 +51,18 @@ func newLayout(roster *Roster, sources []Key, entries []*entry) *layout {
 	return l
 }
 
+// placesOf returns where each key stands among the members. The keys are sorted, and all of them are members'.
+func (l *layout) placesOf(keys []Key) []int32 {
+	places, at := make([]int32, len(keys)), 0
+	for i, key := range keys {
+		for l.members[at].Key != key {
+			at++
+		}
+		places[i] = int32(at)
+	}
+	return places
+}
+
 func (l *layout) index() {
 	var dests []Dest
 	l.columnOf = make([][Families]int, len(l.members))
@@ -105,7 +117,7 @@ func (s ReportState) String() string {
 // its successor has not spoken yet.
 func (v *View) report(i int) ReportState {
 	m, e := &v.members[i], v.entries[i]
-	if e != nil && e.row.Source.Name != m.Name && e.row.Source.Boot < m.Boot {
+	if e != nil && e.row.Source.Boot < m.Boot && e.row.Source.Name != m.Name {
 		e = nil
 	}
 	switch {

@@ -22,7 +22,9 @@ type Matrix struct {
 	sources []Key
 	entries []*entry
 	layout  *layout
-	held    held
+	// places says where each of sources stands among the layout's members; nil after a change of either.
+	places []int32
+	held   held
 }
 
 // entry is a source's last row and what the matrix knows of its coming.
@@ -62,6 +64,7 @@ func (m *Matrix) Put(row *Row, via string, now time.Time) error {
 		}
 		m.sources = slices.Insert(m.sources, at, row.Source.Key)
 		m.entries = slices.Insert(m.entries, at, fresh)
+		m.places = nil
 		m.relist(row)
 		fresh.since = sinceTimes(fresh, nil)
 		return nil
@@ -213,14 +216,13 @@ func (m *Matrix) retain(keep func(*entry) bool) {
 func (m *Matrix) View(now time.Time) *View {
 	m.mu.Lock()
 	if m.layout == nil {
-		m.layout = newLayout(m.roster, m.sources, m.entries)
+		m.layout, m.places = newLayout(m.roster, m.sources, m.entries), nil
 	}
-	v := &View{Generated: now, layout: m.layout, entries: make([]*entry, len(m.layout.members))}
-	at := 0
-	for i, key := range m.sources { // both are sorted, and every source is a member
-		for m.layout.members[at].Key != key {
-			at++
-		}
+	if m.places == nil {
+		m.places = m.layout.placesOf(m.sources)
+	}
+	v := &View{Generated: now, layout: m.layout, entries: make([]*entry, len(m.layout.members)), derived: &derived{}}
+	for i, at := range m.places {
 		v.entries[at] = m.entries[i]
 	}
 	m.mu.Unlock()

@@ -58,7 +58,7 @@ func PastView(at time.Time, agents []PastAgent, bad func(i int) []PastPath) *Vie
 			members[i].Life = Left
 		}
 	}
-	v := &View{Generated: at, layout: newLayout(&Roster{Agents: members}, nil, nil), past: true,
+	v := &View{Generated: at, layout: newLayout(&Roster{Agents: members}, nil, nil), past: true, derived: &derived{},
 		entries: make([]*entry, len(agents)), reports: make([]ReportState, len(agents))}
 	good := goodPlanes(v.table.Len())
 	kept := planeSet{seed: maphash.MakeSeed(), known: map[uint64][]byte{}, next: make([]byte, len(good)),

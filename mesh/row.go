@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"encoding/binary"
 	"slices"
 	"time"
 
@@ -89,7 +90,7 @@ func NewRow(source Agent, table *Table) *Row {
 func (r *Row) Set(i int, status *[probe.Kinds]probe.Status) {
 	c := PackCell(status)
 	r.planes[statesPlane][i] = c.States
-	for p, v := range c.RTT {
+	for p, v := range c.RTT[:r.keptTrips()] {
 		r.planes[rttPlane+p][i] = v
 	}
 	r.planes[lossPlane][i] = uint8(c.Loss)
@@ -136,9 +137,12 @@ func (r *Row) Seal() {
 			r.forget(f)
 		}
 	}
-	// One pass over two bytes a column: this is what a row costs the server besides decompression.
-	for i, s := range states {
-		r.counts[networks[i]&1][pathStates[s]&3]++
+	for i, s := range r.eachBad {
+		r.counts[networks[i]&1][s&3]++
+	}
+	for n := range r.counts {
+		c := &r.counts[n]
+		c[probe.OK] = r.Table.inNetwork[n] - c[probe.Unknown] - c[probe.Degraded] - c[probe.Failing]
 	}
 	for _, i := range r.own() {
 		if i >= 0 {
@@ -185,12 +189,37 @@ func (r *Row) badColumns(buf *[]uint32) []uint32 {
 
 func (r *Row) appendBad(to []uint32) []uint32 {
 	own := r.own()
-	for i, s := range r.planes[statesPlane] {
-		if state := pathStates[s]; state != probe.OK && i != own[IPv4] && i != own[IPv6] {
+	for i, state := range r.eachBad {
+		if i != own[IPv4] && i != own[IPv6] {
 			to = append(to, uint32(i)<<2|uint32(state))
 		}
 	}
 	return to
+}
+
+// eachBad yields the columns whose path is not ok, the source's own among them. Healthy columns mostly look alike, so
+// it passes over eight at a time where they are as the last eight healthy ones.
+func (r *Row) eachBad(yield func(column int, s probe.State) bool) {
+	const word = 8
+	states := r.planes[statesPlane]
+	healthy := uint64(probe.OK) * 0x5555555555555555 // every probe of each column
+	for at := 0; at < len(states); at += word {
+		some := states[at:min(at+word, len(states))]
+		if len(some) == word && binary.NativeEndian.Uint64(some) == healthy {
+			continue
+		}
+		isHealthy := len(some) == word
+		for i, s := range some {
+			if state := pathStates[s]; state != probe.OK {
+				if isHealthy = false; !yield(at+i, state) {
+					return
+				}
+			}
+		}
+		if isHealthy {
+			healthy = binary.NativeEndian.Uint64(some)
+		}
+	}
 }
 
 // has reports whether the row says of any path that it is in one of the states.
@@ -209,15 +238,21 @@ func (r *Row) has(states uint8) bool {
 // take another 200 MB of the server of 5,000 nodes, and nearly always tell the same.
 const manyTrips = 8192
 
+// keptTrips is how many planes of round trips the row has. Agents leave the others empty, which makes a row a third
+// as long; those of older agents are emptied when they arrive.
+func (r *Row) keptTrips() int {
+	if r.Table.Len() > manyTrips {
+		return 1
+	}
+	return rttPlanes
+}
+
 // settle copies the planes out of the buffer that they share with the rest of a message, so that that can go. Those
 // without round trips are mostly the same in all rows of a healthy mesh, and are kept once.
 func (r *Row) settle() {
 	n, columns := r.Table.Len(), r.own()
 	own := slices.DeleteFunc(columns[:], func(i int) bool { return i < 0 })
-	kept := rttPlanes
-	if n > manyTrips {
-		kept = 1
-	}
+	kept := r.keptTrips()
 	trips := slices.Concat(r.planes[rttPlane : rttPlane+kept]...)
 	for p := range kept {
 		r.planes[rttPlane+p] = trips[p*n : (p+1)*n : (p+1)*n]

@@ -39,9 +39,10 @@ type Table struct {
 	dests []Dest
 	hash  TableHash
 	// networks holds each destination's network, so that counting cells by path kind touches one
-	// byte a cell; families counts the destinations of each family.
-	networks []uint8
-	families [Families]int
+	// byte a cell; inNetwork and families count the destinations of each network and family.
+	networks  []uint8
+	inNetwork [Networks]int32
+	families  [Families]int
 	// bytes is what the table takes in memory, roughly.
 	bytes int
 	// last holds, by plane, what the last row with this table brought that was not there yet.
@@ -77,19 +78,22 @@ func oddIn(plane, other []byte) (odd []uint32, areFew bool) {
 	if bytes.Equal(plane, other) { // as nearly always
 		return nil, true
 	}
-	var list [MaxDests / oddColumns]uint32
-	n := 0
-	for i, b := range other {
-		if b == plane[i] {
+	const block = 64 // comparing so many at once takes as long as a few, one by one
+	for at := 0; at < len(plane); at += block {
+		end := min(at+block, len(plane))
+		if bytes.Equal(plane[at:end], other[at:end]) {
 			continue
 		}
-		if n == len(plane)/oddColumns {
+		for i := at; i < end; i++ {
+			if plane[i] != other[i] {
+				odd = append(odd, uint32(i)<<8|uint32(plane[i]))
+			}
+		}
+		if len(odd) > len(plane)/oddColumns {
 			return nil, false
 		}
-		list[n] = uint32(i)<<8 | uint32(plane[i])
-		n++
 	}
-	return slices.Clone(list[:n]), true
+	return odd, true
 }
 
 // NewTable returns the table of the destinations, sorted; duplicates and more than MaxDests are errors.
@@ -109,6 +113,7 @@ func NewTable(dests []Dest) (*Table, error) {
 			t.bytes += 16 + len(d.Node)
 		}
 		t.networks[i] = uint8(d.Network)
+		t.inNetwork[d.Network&1]++
 		t.families[d.Family]++
 	}
 	t.bytes += len(t.dests) * destBytes

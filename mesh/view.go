@@ -4,6 +4,7 @@ import (
 	"iter"
 	"math/bits"
 	"slices"
+	"sync"
 	"time"
 
 	"netchecker/probe"
@@ -24,7 +25,26 @@ type View struct {
 	// leftSum tells one set of agents that left from another; 0 while none did.
 	leftSum uint64
 	// past says that the rows are made of what was kept: they say nothing of what was heard.
-	past bool
+	past    bool
+	derived *derived
+}
+
+// derived is what a view works out for the first who asks: in a large mesh many readers share one view.
+type derived struct {
+	agents once[[]AgentView]
+	counts once[[PathKinds]Counts]
+	state  once[probe.State]
+}
+
+// once is a value that is made when it is first wanted.
+type once[T any] struct {
+	made  sync.Once
+	value T
+}
+
+func (o *once[T]) get(compute func() T) T {
+	o.made.Do(func() { o.value = compute() })
+	return o.value
 }
 
 // AgentView is one agent of the roster and what its rows say of itself.
@@ -44,8 +64,10 @@ type AgentView struct {
 	EvidenceAt time.Time
 }
 
-// Agents lists the agents that should exist, sorted by key.
-func (v *View) Agents() []AgentView {
+// Agents lists the agents that should exist, sorted by key. Callers share the list and must not change it.
+func (v *View) Agents() []AgentView { return v.derived.agents.get(v.listAgents) }
+
+func (v *View) listAgents() []AgentView {
 	out := make([]AgentView, len(v.members))
 	for i := range out {
 		out[i] = AgentView{Member: v.members[i], Report: v.reports[i]}
@@ -249,12 +271,24 @@ type Ref struct {
 func (v *View) Refs(f Filter) iter.Seq[Ref] {
 	return func(yield func(Ref) bool) {
 		s := v.newScanner(f)
-		for i := range v.members {
+		for i, end := v.agentsOn(f.Source); i < end; i++ {
 			if !s.scan(i, func(col int, state probe.State) bool { return yield(Ref{int32(i), int32(col), state}) }) {
 				return
 			}
 		}
 	}
+}
+
+// agentsOn returns the numbers of a node's agents as a range, and of all agents for "".
+func (v *View) agentsOn(node string) (first, end int) {
+	if node == "" {
+		return 0, len(v.members)
+	}
+	first, _ = v.Find(Key{Node: node})
+	for end = first; end < len(v.members) && v.members[end].Node == node; {
+		end++
+	}
+	return first, end
 }
 
 // scanner finds the paths that a filter chooses, one source after the other.
@@ -286,25 +320,32 @@ func (s *scanner) scan(i int, yield func(col int, state probe.State) bool) bool 
 
 // destinations are the columns a filter wants from each network, nil for all.
 func (v *View) destinations(f Filter) (out [Networks]bitset) {
+	wanted := v.columnsOn(f.Destination)
 	for from := range Network(Networks) {
 		set := newBits(v.table.Len())
 		for w := range set {
 			for to := range Network(Networks) {
 				if f.Kinds&WantKind(KindOf(from, to)) != 0 {
-					set[w] |= v.network[to][w]
-				}
-			}
-		}
-		if f.Destination != "" {
-			for col, d := range v.table.dests {
-				if d.Node != f.Destination {
-					set[col/64] &^= 1 << (col % 64)
+					set[w] |= v.network[to][w] & wanted[w]
 				}
 			}
 		}
 		out[from] = set
 	}
 	return out
+}
+
+// columnsOn returns the columns of a node's agents, and of all agents for "".
+func (v *View) columnsOn(node string) bitset {
+	set := newBits(v.table.Len())
+	for i, end := v.agentsOn(node); i < end; i++ {
+		for _, col := range v.columnOf[i] {
+			if col >= 0 {
+				set.set(col)
+			}
+		}
+	}
+	return set
 }
 
 // nothingIn reports whether agent i surely has no path in one of the states: most rows are healthy

@@ -40,6 +40,7 @@ func (v *View) EvidenceOf(i int) (*evidence.Packed, time.Time) {
 // WithoutEvidence returns the view as it were if no agent had told anything about its node.
 func (v *View) WithoutEvidence() *View {
 	out := *v
+	out.derived = &derived{}
 	out.entries = make([]*entry, len(v.entries))
 	for i, e := range v.entries {
 		if e != nil {

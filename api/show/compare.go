@@ -70,7 +70,6 @@ func (e *Explanation) compare(all []mesh.AgentView) {
 // healthy returns what the agents of one network read of healthy nodes: of those, spread over the cluster, with which
 // the diagnosis would compare the nodes concerned.
 func (e *Explanation) healthy(all []mesh.AgentView, network mesh.Network) []*evidence.Snapshot {
-	hosts := map[string]*evidence.Packed{}
 	var fit []*mesh.AgentView
 	unfit := e.blamed()
 	for _, node := range e.nodes() {
@@ -78,9 +77,6 @@ func (e *Explanation) healthy(all []mesh.AgentView, network mesh.Network) []*evi
 	}
 	for i := range all {
 		a := &all[i]
-		if a.Network == mesh.Host {
-			hosts[a.Node] = a.Evidence
-		}
 		isFresh := a.Network == network && a.Evidence != nil && a.Report == mesh.Reporting
 		if isFresh && !unfit[a.Node] {
 			fit = append(fit, a)
@@ -88,11 +84,11 @@ func (e *Explanation) healthy(all []mesh.AgentView, network mesh.Network) []*evi
 	}
 	var concerned []evidence.Links
 	for _, node := range e.nodes() {
-		concerned = append(concerned, hosts[node].Links())
+		concerned = append(concerned, hostOn(all, node).Evidence.Links())
 	}
 	some := locate.Spread(fit, causes.MaxExamined)
 	like := slices.DeleteFunc(slices.Clone(some), func(a *mesh.AgentView) bool {
-		here := hosts[a.Node].Links()
+		here := hostOn(all, a.Node).Evidence.Links()
 		return slices.ContainsFunc(concerned, func(links evidence.Links) bool { return !causes.AreAlike(here, links) })
 	})
 	var out []*evidence.Snapshot
@@ -100,6 +96,16 @@ func (e *Explanation) healthy(all []mesh.AgentView, network mesh.Network) []*evi
 		out = append(out, a.Evidence.Open())
 	}
 	return out
+}
+
+// hostOn returns the host agent of a node, among those of a view; the zero agent if there is none.
+func hostOn(all []mesh.AgentView, node string) *mesh.AgentView {
+	byKey := func(a mesh.AgentView, k mesh.Key) int { return a.Key.Compare(k) }
+	at, isThere := slices.BinarySearchFunc(all, mesh.Key{Node: node, Network: mesh.Host}, byKey)
+	if !isThere {
+		return &mesh.AgentView{}
+	}
+	return &all[at]
 }
 
 // blamed returns the nodes that findings are about, which are no examples of health.

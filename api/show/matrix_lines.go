@@ -15,9 +15,11 @@ import (
 // paths is one line.
 func (m *Matrix) textPaths(w io.Writer) {
 	l := &pathLines{m: m, w: w, silent: -1}
+	counts := m.View.Counts()
 	for _, state := range [...]probe.State{probe.Failing, probe.Degraded, probe.Unknown, probe.OK} {
 		filter := m.Filter
-		if filter.States != 0 && filter.States&mesh.WantState(state) == 0 {
+		occurs := slices.ContainsFunc(counts[:], func(c mesh.Counts) bool { return c.ByState[state] > 0 })
+		if !occurs || filter.States != 0 && filter.States&mesh.WantState(state) == 0 {
 			continue
 		}
 		filter.States = mesh.WantState(state)

@@ -24,15 +24,9 @@ func (e *Explanation) routes(all []mesh.AgentView) {
 	if e.Node != "" || e.Source == e.Destination {
 		return
 	}
-	hosts := map[string]*mesh.AgentView{}
-	for i := range all {
-		if all[i].Network == mesh.Host {
-			hosts[all[i].Node] = &all[i]
-		}
-	}
 	for _, way := range [][2]string{{e.Source, e.Destination}, {e.Destination, e.Source}} {
-		from, to := hosts[way[0]], hosts[way[1]]
-		if from == nil || to == nil {
+		from, to := hostOn(all, way[0]), hostOn(all, way[1])
+		if from.Node == "" || to.Node == "" {
 			continue
 		}
 		traces := from.Evidence.Traces()
