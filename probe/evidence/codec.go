@@ -53,10 +53,10 @@ var ErrSnapshot = errors.New("bad snapshot")
 
 // ParseSnapshot decodes what AppendSnapshot wrote. It never reads more than MaxSnapshotBytes and
 // trusts nothing in them.
-func ParseSnapshot(b []byte) (*Snapshot, error) { return parseParts(b, nil) }
+func ParseSnapshot(b []byte) (*Snapshot, error) { return new(wire).parse(b, nil) }
 
-// parseParts is ParseSnapshot of some parts alone, all when none is named.
-func parseParts(b []byte, parts []string) (*Snapshot, error) {
+// parse is ParseSnapshot of some parts alone, all when none is named.
+func (w *wire) parse(b []byte, parts []string) (*Snapshot, error) {
 	switch {
 	case len(b) > MaxSnapshotBytes:
 		return nil, fmt.Errorf("%w: %d bytes, at most %d are allowed", ErrSnapshot, len(b), MaxSnapshotBytes)
@@ -66,7 +66,6 @@ func parseParts(b []byte, parts []string) (*Snapshot, error) {
 		return nil, fmt.Errorf("%w: version %d, want %d", ErrSnapshot, b[0], snapshotVersion)
 	}
 	var s Snapshot
-	var w wire
 	last := byte(0)
 	for b = b[1:]; len(b) > 0; {
 		tag := b[0]
@@ -80,7 +79,7 @@ func parseParts(b []byte, parts []string) (*Snapshot, error) {
 		if row == nil || !row.isWanted(parts) { // nil is of a newer version
 			continue
 		}
-		row.codec(&w, &s)
+		row.codec(w, &s)
 		if w.bad || len(w.b) > 0 {
 			return nil, fmt.Errorf("%w: section %d (%s) does not hold what it should", ErrSnapshot, tag, row.part)
 		}

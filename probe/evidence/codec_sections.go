@@ -52,6 +52,10 @@ func listOf[T any](tag byte, part string, record func(*wire, *T), in func(*Snaps
 	return section{
 		tag: tag, part: part,
 		codec: func(w *wire, s *Snapshot) {
+			if w.isChecking {
+				skim(w, record)
+				return
+			}
 			l, _ := in(s)
 			list(w, l, record)
 		},

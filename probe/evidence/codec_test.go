@@ -223,6 +223,9 @@ func FuzzParseSnapshot(f *testing.F) {
 	f.Add([]byte{snapshotVersion, 200, 3, 1, 2, 3})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s, err := ParseSnapshot(b)
+		if _, checked := ParsePacked(b); (checked == nil) != (err == nil) {
+			t.Fatalf("%x: checked with %v, parsed with %v", b, checked, err)
+		}
 		if err != nil {
 			return
 		}

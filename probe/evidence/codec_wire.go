@@ -8,13 +8,14 @@ import (
 // wire writes or reads the fields of records: one description of a record serves both, so that
 // they cannot differ. Names stand once in a table and are numbers elsewhere.
 type wire struct {
-	writing  bool
-	bad      bool // while reading: something did not fit; everything after it reads as zero
-	b        []byte
-	names    []wireName        // while reading
-	strings  []string          // while writing
-	index    map[string]uint64 // of strings
-	sections []wireSection
+	writing    bool
+	isChecking bool // while reading: the long lists are not kept
+	bad        bool // while reading: something did not fit; everything after it reads as zero
+	b          []byte
+	names      []wireName        // while reading
+	strings    []string          // while writing
+	index      map[string]uint64 // of strings
+	sections   []wireSection
 }
 
 type wireSection struct {
@@ -51,11 +52,7 @@ func list[T any](w *wire, l *[]T, record func(*wire, *T)) {
 		}
 		return
 	}
-	var n uint64
-	number(w, &n)
-	if n > uint64(len(w.b)) { // no record is empty
-		w.bad = true
-	}
+	n := w.listLength()
 	if w.bad || n == 0 {
 		return
 	}
@@ -64,6 +61,23 @@ func list[T any](w *wire, l *[]T, record func(*wire, *T)) {
 		*l = append(*l, *new(T))
 		record(w, &(*l)[len(*l)-1])
 	}
+}
+
+// skim reads a list as list does, and keeps nothing of it.
+func skim[T any](w *wire, record func(*wire, *T)) {
+	var one, zero T
+	for n := w.listLength(); n > 0 && !w.bad; n-- {
+		one = zero
+		record(w, &one)
+	}
+}
+
+func (w *wire) listLength() (n uint64) {
+	number(w, &n)
+	if n > uint64(len(w.b)) { // no record is empty
+		w.bad = true
+	}
+	return n
 }
 
 // take reads n bytes, or nil when there are not as many.

@@ -15,7 +15,7 @@ func Pack(s *Snapshot) *Packed { return &Packed{AppendSnapshot(nil, s)} }
 
 // ParsePacked keeps a copy of what AppendSnapshot wrote, with the errors of ParseSnapshot.
 func ParsePacked(b []byte) (*Packed, error) {
-	if _, err := ParseSnapshot(b); err != nil {
+	if _, err := (&wire{isChecking: true}).parse(b, nil); err != nil {
 		return nil, err
 	}
 	return &Packed{bytes.Clone(b)}, nil
@@ -59,7 +59,7 @@ func (p *Packed) open(parts ...string) *Snapshot {
 	if p == nil {
 		return nil
 	}
-	s, err := parseParts(p.wire, parts)
+	s, err := new(wire).parse(p.wire, parts)
 	if err != nil {
 		panic(err) // it was checked, or comes from AppendSnapshot
 	}
