@@ -146,21 +146,29 @@ func (k *kubernetes) expect(roster *mesh.Roster) *mesh.Roster {
 		}
 		k.last[m.Key] = *m
 	}
-	for key, m := range k.last {
-		if _, there := roster.Find(key); there {
-			continue
-		}
-		if f, listed := facts[key.Node]; listed && !f.Gone {
-			out.Agents = append(out.Agents, m)
-		} else {
-			delete(k.last, key)
-		}
+	if len(k.last) > len(out.Agents) {
+		out.Agents = append(out.Agents, k.forgotten(roster, facts)...)
 	}
 	for _, p := range k.owed() {
 		a := mesh.Agent{Name: p.Name, Key: p.Key, Zone: zones[p.Node]}
 		out.Agents = append(out.Agents, mesh.Member{Agent: a, Life: mesh.Dead, Since: p.Running})
 	}
 	slices.SortFunc(out.Agents, func(a, b mesh.Member) int { return a.Key.Compare(b.Key) })
+	return out
+}
+
+// forgotten returns the agents that gossip has dropped while their nodes are still listed, and drops all others.
+func (k *kubernetes) forgotten(roster *mesh.Roster, facts map[string]diagnose.NodeFacts) (out []mesh.Member) {
+	for key, m := range k.last {
+		if _, there := roster.Find(key); there {
+			continue
+		}
+		if f, listed := facts[key.Node]; listed && !f.Gone {
+			out = append(out, m)
+		} else {
+			delete(k.last, key)
+		}
+	}
 	return out
 }
 

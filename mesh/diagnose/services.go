@@ -64,7 +64,7 @@ func wayOf(s *probe.Service) way { return way{s.Name, s.Kind, s.Address} }
 func (r *round) collect(excuses excuses) []*service {
 	where := r.endsOf(excuses.ofSilence)
 	byName := map[string]*service{}
-	views := map[way]*serviceView{}
+	byWay, views := map[way]*service{}, map[way]*serviceView{}
 	starved, most := r.starved()
 	for i := range r.View.Len() {
 		state, _ := r.View.Reported(i)
@@ -80,13 +80,14 @@ func (r *round) collect(excuses excuses) []*service {
 			if blind && !heard(s) || follows(s, row.Services) || k != first && isConfigured(s) {
 				continue
 			}
-			name := component(s)
-			if byName[name] == nil {
-				byName[name] = &service{name: name, dns: isDNS(s) && !probe.IsOutside(s.Name), nodes: map[string]bool{}}
+			of := byWay[wayOf(s)]
+			if of == nil {
+				of = serviceOf(s, byName)
+				byWay[wayOf(s)] = of
 			}
-			byName[name].nodes[r.View.Agent(i).Node] = true
-			v := byName[name].viewOf(s, views)
-			v.add(r, i, s, excuses.of(s), where[name])
+			of.nodes[r.View.Agent(i).Node] = true
+			v := of.viewOf(s, views)
+			v.add(r, i, s, excuses.of(s), where[of.name])
 		}
 	}
 	keepShared(byName)
@@ -102,6 +103,16 @@ func (r *round) collect(excuses excuses) []*service {
 	}
 	slices.SortFunc(list, func(a, b *service) int { return strings.Compare(a.name, b.name) })
 	return list
+}
+
+// serviceOf is the service that a target leads to, which is made for the first target that does.
+func serviceOf(target *probe.Service, byName map[string]*service) *service {
+	name := component(target)
+	if byName[name] == nil {
+		isClusters := isDNS(target) && !probe.IsOutside(target.Name)
+		byName[name] = &service{name: name, dns: isClusters, nodes: map[string]bool{}}
+	}
+	return byName[name]
 }
 
 // viewOf is the view of a way to the service, which is made for the first agent that names it.

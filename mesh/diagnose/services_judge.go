@@ -18,7 +18,7 @@ func (r *round) judgeService(s *service) {
 	if r.judgeHeld(s, nodes) || r.judgeCovered(s, nodes) || r.judgeHomes(s) || r.judgeEverywhere(s) {
 		return
 	}
-	if isMost(nodes, r.serviceNodes(s)) {
+	if len(nodes) > 0 && isMost(nodes, r.serviceNodes(s)) {
 		r.sayMany(s, nodes)
 		return
 	}

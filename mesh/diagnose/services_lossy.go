@@ -111,6 +111,9 @@ func (r *round) loses(node string, views []*serviceView) bool {
 // lossOf is what some ways to a service lose. A node counts when one of its agents loses by at least a third of the
 // ways that it asks: rules may be for what the node itself sends, or for its pods.
 func (r *round) lossOf(views []*serviceView, worse []string) (l loss) {
+	if !anyView(views, func(v *serviceView) bool { return len(v.lossy) > 0 }) {
+		return l
+	}
 	asking, asked, lost := map[string]bool{}, map[int]int{}, map[int][]float64{}
 	for _, v := range views {
 		for _, i := range v.agents {

@@ -224,15 +224,15 @@ func (r *round) oversized() {
 
 // reached reports whether agents of other nodes reach an agent.
 func (r *round) reached(i int) bool {
+	const asked = 16 // nodes, evenly spread
 	ok, bad := 0, 0
 	for _, p := range r.pictures {
-		all := make([]int, 0, len(p.Nodes))
-		for n := range p.Nodes {
-			if int32(n) != p.NodeOf[i] {
-				all = append(all, n)
+		others := len(p.Nodes) - 1
+		for k := range min(others, asked) {
+			n := k * others / min(others, asked)
+			if n >= int(p.NodeOf[i]) {
+				n++
 			}
-		}
-		for _, n := range locate.Spread(all, 16) {
 			for _, from := range p.Nodes[n].Agent {
 				if from < 0 || !p.Speaks[from] {
 					continue
