@@ -40,6 +40,8 @@ type crowd struct {
 	port    uint16 // where agents relay
 	// services are what all agents say of the services that the server names.
 	services []probe.Service
+	// scouts are among squads, too. They are there before anything is broken.
+	scouts []*squad
 	// cut are the nodes that reach only each other; nil for none.
 	cut atomic.Pointer[map[int]bool]
 	// isNoisy says that paths flicker.

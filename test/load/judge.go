@@ -5,6 +5,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -75,7 +76,7 @@ func (j *judge) look(found []diagnose.Finding) {
 			continue
 		}
 		j.seen[f.ID] = true
-		text := fmt.Sprintf("%s %s %s", f.Severity, f.Kind, f.Cause)
+		text := strings.TrimSpace(fmt.Sprintf("%s %s %s", f.Severity, f.Kind, f.Cause))
 		if t != nil {
 			j.right[text]++
 			continue

@@ -80,8 +80,10 @@ func groupNodes(nodes int) (out [groups][]int) {
 
 // start starts all agents at the same moment.
 func (l *load) start(ctx context.Context, _ time.Duration) (err error) {
-	l.squads, err = l.startSquads(ctx, l.groups[:]...)
-	return err
+	if l.squads, err = l.startSquads(ctx, l.groups[:]...); err != nil {
+		return err
+	}
+	return l.crowd.startScouts()
 }
 
 // startSquads starts the agents of groups of nodes, and returns a squad for each group: those of pods, then those of
@@ -131,6 +133,7 @@ func (l *load) cutOff(ctx context.Context, nodes []int, length time.Duration) er
 	}
 	t := l.judge.begin(nodes...)
 	l.crowd.cut.Store(&cut)
+	l.crowd.scout(cut)
 	sleep(ctx, length/2)
 	l.crowd.cut.Store(nil)
 	l.judge.end(t)

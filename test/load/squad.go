@@ -52,14 +52,18 @@ func (c *crowd) newSquad(network mesh.Network, nodes []int) (*squad, error) {
 			c.members.Join(a.self, a.identity)
 		}
 	})
-	first := &s.agents[0].self
-	var err error
+	return s, s.startEngine()
+}
+
+// startEngine makes the engine that measures in the name of the first agent.
+func (s *squad) startEngine() (err error) {
+	c, first := s.crowd, &s.agents[0].self
 	s.engine, err = probe.NewEngine(probe.Config{Self: first.ID(), Boot: first.Boot, Keys: c.probes, IPv4: true,
 		Transport: c.net.Port(first.IPv4), Clock: c.clock.Now})
 	if err != nil {
-		return nil, fmt.Errorf("squad of %s: %w", first.Name, err)
+		return fmt.Errorf("squad of %s: %w", first.Name, err)
 	}
-	return s, nil
+	return nil
 }
 
 // run starts the agents. They end with ctx, or with leave.
