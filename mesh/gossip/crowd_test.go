@@ -33,7 +33,7 @@ func (c *crowd) run(from, to, revision int) {
 
 func (c *crowd) WriteToAddress(b []byte, to memberlist.Address) (time.Time, error) {
 	c.net.packetBytes.Add(int64(len(b)))
-	ack, err := c.AnswerPacket(b)
+	ack, _, err := c.AnswerPacket(b)
 	if ack != nil {
 		from := net.UDPAddrFromAddrPort(netip.MustParseAddrPort(to.Addr))
 		c.packets <- &memberlist.Packet{Buf: ack, From: from, Timestamp: time.Now()}

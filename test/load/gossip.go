@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/net/ipv4"
-
 	"netchecker/cmd/cli"
 	"netchecker/mesh/gossip"
 	"netchecker/mesh/gossip/gossiptest"
@@ -26,7 +24,7 @@ type members struct {
 	*gossiptest.Crowd
 	port    uint16
 	streams net.Listener
-	packets *ipv4.PacketConn
+	packets *net.UDPConn
 }
 
 func newMembers() (*members, error) {
@@ -38,12 +36,10 @@ func newMembers() (*members, error) {
 	if m.streams, err = net.Listen("tcp4", fmt.Sprintf(":%d", m.port)); err != nil {
 		return nil, err
 	}
-	conn, err := net.ListenPacket("udp4", fmt.Sprintf(":%d", m.port))
-	if err != nil {
+	if m.packets, err = net.ListenUDP("udp4", &net.UDPAddr{Port: free[0]}); err != nil {
 		return nil, errors.Join(err, m.streams.Close())
 	}
-	m.packets = ipv4.NewPacketConn(conn)
-	return m, m.packets.SetControlMessage(ipv4.FlagDst, true)
+	return m, nil
 }
 
 // seed is where the server joins.
@@ -76,12 +72,12 @@ func (m *members) serve() {
 func (m *members) answerPings() {
 	packet := make([]byte, 2*gossip.MaxPacket)
 	for {
-		n, to, from, err := m.packets.ReadFrom(packet)
+		n, err := m.packets.Read(packet)
 		if err != nil {
 			return
 		}
-		if ack, _ := m.AnswerPacket(packet[:n]); ack != nil && to != nil {
-			m.packets.WriteTo(ack, &ipv4.ControlMessage{Src: to.Dst}, from) // as any packet, it may be lost
+		if ack, to, _ := m.AnswerPacket(packet[:n]); ack != nil {
+			m.packets.WriteToUDPAddrPort(ack, to) // as any packet, it may be lost
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 
@@ -95,16 +96,17 @@ func (c *Crowd) Tell(conn io.ReadWriter) error {
 	return err
 }
 
-// AnswerPacket returns the answer to a ping, and nil for any other packet. The error is for one of another key.
-func (c *Crowd) AnswerPacket(packet []byte) ([]byte, error) {
+// AnswerPacket returns the answer to a ping and where to send it, and nil for any other packet. The error is for one
+// of another key.
+func (c *Crowd) AnswerPacket(packet []byte) (ack []byte, to netip.AddrPort, err error) {
 	message, err := c.key.decrypt(packet, nil)
 	if err != nil {
-		return nil, err
+		return nil, to, err
 	}
-	if ack := ackOf(message); ack != nil {
-		return c.key.encrypt(nil, ack, nil), nil
+	if ack, to = ackOf(message); ack == nil {
+		return nil, to, nil
 	}
-	return nil, nil
+	return c.key.encrypt(nil, ack, nil), to, nil
 }
 
 // AnswerStream answers the greeting or the list that comes on a connection.
@@ -113,7 +115,7 @@ func (c *Crowd) AnswerStream(conn io.ReadWriter) error {
 	if err != nil {
 		return err
 	}
-	if ack := ackOf(message); ack != nil {
+	if ack, _ := ackOf(message); ack != nil {
 		_, err = conn.Write(c.key.frame(ack))
 		return err
 	}

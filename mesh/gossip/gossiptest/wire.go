@@ -5,6 +5,7 @@ import (
 	"crypto/cipher"
 	"encoding/binary"
 	"errors"
+	"net/netip"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 )
@@ -76,8 +77,8 @@ func packList(entries []entry) []byte {
 	return pack(msgPushPull, parts...)
 }
 
-// ackOf returns the answer to a ping of a real member, nil for its other messages.
-func ackOf(message []byte) []byte {
+// ackOf returns the answer to a ping of a real member and where that wants it, nil for its other messages.
+func ackOf(message []byte) (ack []byte, to netip.AddrPort) {
 	if message[0] == msgChecksum {
 		message = message[5:]
 	}
@@ -85,9 +86,14 @@ func ackOf(message []byte) []byte {
 		message = message[2+2*int(message[1]):]
 	}
 	if message[0] != msgPing {
-		return nil
+		return nil, to
 	}
-	var ping struct{ SeqNo uint32 }
+	var ping struct {
+		SeqNo      uint32
+		SourceAddr []byte
+		SourcePort uint16
+	}
 	codec.NewDecoderBytes(message[1:], &codec.MsgpackHandle{}).MustDecode(&ping)
-	return pack(msgAck, ping)
+	addr, _ := netip.AddrFromSlice(ping.SourceAddr) // a greeting names none
+	return pack(msgAck, struct{ SeqNo uint32 }{ping.SeqNo}), netip.AddrPortFrom(addr.Unmap(), ping.SourcePort)
 }
