@@ -116,7 +116,7 @@ func Run(ctx context.Context, cfg Config) error {
 	}
 	a.log.Info("agent started", "node", cfg.Node, "network", cfg.Network.String(), "name", cfg.Pod,
 		"ipv4", cfg.IPv4, "ipv6", cfg.IPv6, "mtu", cfg.MTU, "version", cfg.Version)
-	a.reporter = core.NewReporter(time.Now(), a.engine, a.echo)
+	a.reporter = core.NewReporter(time.Now(), a.gossip.Self().ID(), a.engine, a.echo)
 	return a.live(ctx, listener)
 }
 

@@ -35,8 +35,8 @@ type serverState struct {
 	services *[]wire.ServiceTarget
 }
 
-// wantsEvidence reports whether some server is to be told what was read last: one that took the last row, where any
-// did. Only the goroutine that sends rows may call it.
+// wantsEvidence reports whether some server is to be told at once what was read last: one that took the last row,
+// where any did. Only the goroutine that sends rows may call it.
 func (a *Agent) wantsEvidence() bool {
 	news, now := a.packed.Load(), time.Now()
 	if len(a.serverStates) == 0 {
@@ -44,7 +44,7 @@ func (a *Agent) wantsEvidence() bool {
 	}
 	answering := *a.answering.Load()
 	for at, s := range a.serverStates {
-		if (len(answering) == 0 || slices.Contains(answering, at)) && s.Wants(news, now) {
+		if (len(answering) == 0 || slices.Contains(answering, at)) && s.Hurries(news, now) {
 			return true
 		}
 	}
@@ -114,7 +114,7 @@ func (a *Agent) postRow(ctx context.Context, at string, s *serverState, peers []
 		answer, _, err := a.client.PostRow(ctx, at, peers, row.Sequence, body, s.roster)
 		return answer, err
 	}
-	answer, err := post(s.knows != row.Table.Hash())
+	answer, err := post(core.SendsTable(row.Table, s.knows))
 	if errors.Is(err, mesh.ErrUnknownTable) {
 		answer, err = post(true)
 	}
@@ -140,7 +140,7 @@ func (a *Agent) postRow(ctx context.Context, at string, s *serverState, peers []
 		s.services = answer.Services
 	}
 	s.lookUps, s.throughput, s.Holds = answer.LookUps, answer.Throughput, answer.HoldEvidence
-	if s.Wants(a.packed.Load(), time.Now()) { // it was restarted, or holds nothing back any longer
+	if s.Hurries(a.packed.Load(), time.Now()) { // it was restarted, or holds nothing back any longer
 		wake(a.evidenceNews)
 	}
 	a.learn(answer)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"netchecker/api/wire"
+	"netchecker/mesh"
+	core "netchecker/mesh/agent"
 	"netchecker/probe/evidence/read"
 	"netchecker/probe/service"
 )
@@ -17,7 +19,7 @@ import (
 // read. The first goes out at once, jittered, so that connectivity_check need not wait a minute.
 func (a *Agent) sendReports(ctx context.Context) error {
 	wait := rand.N(min(2*time.Second, a.cfg.ReportInterval))
-	for {
+	for isStaggered := false; ; {
 		select {
 		case <-ctx.Done():
 			return nil
@@ -25,7 +27,11 @@ func (a *Agent) sendReports(ctx context.Context) error {
 		}
 		began := time.Now()
 		a.deliverReport(ctx)
-		wait = max(a.cfg.ReportInterval-time.Since(began), 0)
+		wait = a.cfg.ReportInterval
+		if !isStaggered && a.plan.Load().Nodes > mesh.AllTell {
+			wait, isStaggered = core.Stagger(wait, a.gossip.Self().ID()), true
+		}
+		wait = max(wait-time.Since(began), 0)
 	}
 }
 

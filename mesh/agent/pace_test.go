@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -22,13 +23,39 @@ func TestWhenTheNextRowIsDue(t *testing.T) {
 		"a dead server is not hammered":   {nodes: 5, took: RowTimeout, due: RowTimeout + mesh.RowDebounce},
 	} {
 		start := time.Unix(1000, 0)
-		pace := NewPace(start)
+		pace := NewPace(start, 0)
 		pace.Sent(start, start.Add(c.took), c.nodes)
 		for _, at := range c.changes {
 			pace.Changed(start.Add(at), c.nodes)
 		}
 		if got := pace.Due().Sub(start); got != c.due {
 			t.Errorf("%s: due after %v, want %v", name, got, c.due)
+		}
+	}
+}
+
+func TestAgentsThatSawTheSameFaultDoNotStayInStep(t *testing.T) {
+	const nodes, seconds = 5000, 120
+	start := time.Unix(1000, 0)
+	var rows [seconds]int
+	for n := range nodes {
+		pace := NewPace(start, mesh.Key{Node: fmt.Sprintf("node%d", n)}.ID())
+		for hasSeen := false; pace.Due().Before(start.Add(seconds * time.Second)); {
+			if fault := start.Add(time.Minute); !hasSeen && pace.Due().After(fault) {
+				pace.Changed(fault, nodes)
+				hasSeen = true
+			}
+			now := pace.Due()
+			rows[now.Sub(start)/time.Second]++
+			if pace.Sent(now, now, nodes); pace.Due().Sub(now) > mesh.RowInterval(nodes) {
+				t.Fatalf("node %d waits %v for its next row", n, pace.Due().Sub(now))
+			}
+		}
+	}
+	usual := nodes / int(mesh.RowInterval(nodes).Seconds())
+	for second, n := range rows {
+		if isNews := second == 0 || second >= 60 && second < 64; !isNews && n > 3*usual {
+			t.Errorf("%d rows in second %d, the mean is %d", n, second, usual)
 		}
 	}
 }

@@ -25,9 +25,9 @@ type Responder interface {
 	Heard(dst []probe.Heard) []probe.Heard
 }
 
-// NewReporter returns the reporter of an agent that starts now. It only reads from engine and responder.
-func NewReporter(now time.Time, engine *probe.Engine, responder Responder) *Reporter {
-	return &Reporter{Pace: NewPace(now), engine: engine, responder: responder}
+// NewReporter returns the reporter of the agent with an ID that starts now. It only reads from engine and responder.
+func NewReporter(now time.Time, id uint64, engine *probe.Engine, responder Responder) *Reporter {
+	return &Reporter{Pace: NewPace(now, id), engine: engine, responder: responder}
 }
 
 // Inputs are the state of an agent at a step.

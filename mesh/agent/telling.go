@@ -23,6 +23,16 @@ func (r *Reading) In(row *mesh.Row, now time.Time) *mesh.Row {
 	return &with
 }
 
+// ownTable is the most destinations of a table that an agent sends without being asked. The server of a larger mesh
+// nearly always has it from another agent, and would unpack 10,000 copies after each change of the roster.
+const ownTable = 1024
+
+// SendsTable reports whether a row is to carry its table at the first attempt, to a server that last accepted a row
+// with the table known. A server that lacks the table says so.
+func SendsTable(table *mesh.Table, known mesh.TableHash) bool {
+	return table.Hash() != known && table.Len() <= ownTable
+}
+
 // Telling decides when one server gets evidence. It belongs to one goroutine at a time.
 type Telling struct {
 	// Holds says that the server wants no more evidence for now.
@@ -46,6 +56,9 @@ func (t *Telling) Wants(read *Reading, now time.Time) bool {
 	}
 	return !t.Holds || now.Sub(t.toldAt) >= mesh.HeldEvidence
 }
+
+// Hurries reports whether a reading is worth a row of its own. What a server holds back waits for the next row.
+func (t *Telling) Hurries(read *Reading, now time.Time) bool { return !t.Holds && t.Wants(read, now) }
 
 // Told records that the server accepted a row with a reading, or with nil for none. In a new session, the server has
 // forgotten earlier readings.

@@ -47,6 +47,9 @@ func TestAServerThatHoldsEvidenceBackIsToldSeldom(t *testing.T) {
 	if s.Wants(again, now.Add(mesh.HeldEvidence-time.Second)) || !s.Wants(again, now.Add(mesh.HeldEvidence)) {
 		t.Errorf("a server that holds evidence back is to be told after %s", mesh.HeldEvidence)
 	}
+	if s.Hurries(again, now.Add(mesh.HeldEvidence)) {
+		t.Error("evidence that is held back gets a row of its own")
+	}
 	if s.Told(nil, "second", now.Add(time.Second)); s.Wants(read, now.Add(2*time.Second)) {
 		t.Error("when a server has restarted, ten thousand agents tell it at once")
 	}

@@ -86,7 +86,7 @@ func (a *agent) probePort() netip.AddrPort { return netip.AddrPortFrom(a.self.IP
 // sendRows sends rows at the pace of a real agent until ctx ends, and a last one when the squad leaves.
 func (a *agent) sendRows(ctx context.Context) {
 	defer a.client.Close()
-	a.pace, a.telling = core.NewPace(time.Now()), core.NewTelling(a.crowd.size(), time.Now())
+	a.pace, a.telling = core.NewPace(time.Now(), a.self.ID()), core.NewTelling(a.crowd.size(), time.Now())
 	for a.await(ctx) {
 		began := time.Now()
 		a.deliver(ctx, false)
@@ -154,7 +154,7 @@ func (a *agent) deliver(ctx context.Context, leaving bool) {
 	a.knows, a.roster, a.questions = row.Table.Hash(), answer.Roster.Version, answer.LookUps
 	a.telling.Told(told, answer.Session, time.Now())
 	a.telling.Holds = answer.HoldEvidence
-	a.isAsked = a.telling.Wants(a.read, time.Now())
+	a.isAsked = a.telling.Hurries(a.read, time.Now())
 }
 
 // readingPause is how long an agent does not read evidence again: while bad paths change it does so more often.
@@ -167,7 +167,7 @@ func (a *agent) readingPause(row *mesh.Row) time.Duration {
 
 // post posts a row, with its table where the server does not know that.
 func (a *agent) post(ctx context.Context, row *mesh.Row) (*wire.RowAnswer, error) {
-	for withTable := a.knows != row.Table.Hash(); ; withTable = true {
+	for withTable := core.SendsTable(row.Table, a.knows); ; withTable = true {
 		codec := <-a.crowd.codecs
 		body := codec.Encode(nil, row, withTable)
 		a.crowd.codecs <- codec
@@ -215,6 +215,9 @@ func (a *agent) sendReports(ctx context.Context) {
 			return
 		case <-wait.C:
 			wait.Reset(reportInterval)
+		}
+		if sequence == 1 && a.crowd.size() > mesh.AllTell {
+			wait.Reset(core.Stagger(reportInterval, a.self.ID()))
 		}
 		if a.crowd.reaches(0, nodeAt(a.self.IPv4)) {
 			began := time.Now()

@@ -88,7 +88,7 @@ func (c *Cluster) start(p Place, skew time.Duration) (*Agent, error) {
 		return nil, err
 	}
 	a.engine = engine
-	a.rows.reporter = core.NewReporter(c.wall(), engine, a.echo)
+	a.rows.reporter = core.NewReporter(c.wall(), a.self.ID(), engine, a.echo)
 	a.reg.Alive(a.self, c.wall())
 	c.agents = append(c.agents, a)
 	for f := range mesh.Family(mesh.Families) {

@@ -108,7 +108,7 @@ func (a *Agent) relays(paths []probe.PathStatus) (out []*Agent) {
 // post encodes the row and hands it to the server after a delay, with its table where the server does not know that.
 func (a *Agent) post(row *mesh.Row, via string, delay time.Duration) {
 	c, s := a.cluster, &a.rows
-	withTable := s.knows != row.Table.Hash()
+	withTable := core.SendsTable(row.Table, s.knows)
 	s.buf = c.codec.Encode(s.buf[:0], row, withTable)
 	body := append([]byte(nil), s.buf...)
 	c.rows.count(body, row.Table.Len(), withTable)
