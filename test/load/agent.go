@@ -6,9 +6,9 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"net/http"
 	"net/netip"
 	"time"
 
@@ -38,6 +38,8 @@ type agent struct {
 	identity *mesh.Identity
 	client   *client.Client
 	relay    *client.Relay
+	// oldClient posts in place of client for an agent of the first version, which has no identity; nil for others.
+	oldClient *http.Client
 
 	// These belong to the goroutine that sends rows.
 	sequence  uint64
@@ -52,20 +54,20 @@ type agent struct {
 }
 
 // newAgent makes agent number serial of all that ever start. The caller holds the crowd's mu.
-func newAgent(s *squad, node, serial int, now time.Time) *agent {
+func newAgent(s *squad, node, serial int) *agent {
 	c := s.crowd
 	a := &agent{crowd: c, squad: s, number: len(s.agents)}
 	a.self = mesh.Agent{
-		Name:       fmt.Sprintf("netchecker-agent-%05d", serial),
-		Key:        mesh.Key{Node: nodeName(node), Network: s.network},
+		Name:       c.name("netchecker-agent-%05d", serial),
+		Key:        mesh.Key{Node: c.nodeName(node), Network: s.network},
 		IPv4:       podAddr(node, serial),
 		ProbePort:  c.port,
 		GossipPort: c.members.port,
 		MTU:        1450,
-		Boot:       uint64(now.UnixNano()),
+		Boot:       uint64(c.now(node).UnixNano()),
 	}
 	if s.network == mesh.Host {
-		a.self.Name = fmt.Sprintf("netchecker-agent-hostnet-%05d", serial)
+		a.self.Name = c.name("netchecker-agent-hostnet-%05d", serial)
 		a.self.IPv4, a.self.MTU = hostAddr(node), 1500
 	}
 	seed := sha256.Sum256([]byte(a.self.Name))
@@ -78,8 +80,14 @@ func newAgent(s *squad, node, serial int, now time.Time) *agent {
 		Self: a.self.Key, Servers: func() []string { return []string{c.server} }, MeshKeys: c.keys,
 		Known: func(netip.Addr) bool { return true }, Client: a.client, Log: slog.New(slog.DiscardHandler),
 	})
+	if c.isOld(node) {
+		a.identity, a.oldClient = nil, clientFrom(a.self.IPv4)
+	}
 	return a
 }
+
+// now is what the agent's clock says.
+func (a *agent) now() time.Time { return a.crowd.now(nodeAt(a.self.IPv4)) }
 
 func (a *agent) probePort() netip.AddrPort { return netip.AddrPortFrom(a.self.IPv4, a.self.ProbePort) }
 
@@ -137,6 +145,9 @@ func (a *agent) deliver(ctx context.Context, leaving bool) {
 	a.said = measured
 	row.Source, row.Sequence, row.Leaving, row.Services = a.self, a.sequence, leaving, a.crowd.services
 	row.Known = *a.crowd.known.Load()
+	if a.oldClient != nil {
+		row.Known, row.Heeds = mesh.Known{}, false
+	}
 	now := time.Now()
 	if a.read == nil || now.Sub(a.read.At) >= a.readingPause(&row) {
 		a.read = &core.Reading{At: now}
@@ -179,11 +190,15 @@ func (a *agent) post(ctx context.Context, row *mesh.Row) (*wire.RowAnswer, error
 }
 
 // postBody posts an encoded row. The time until this process has encoded it is not the server's.
-func (a *agent) postBody(ctx context.Context, sequence uint64, body []byte) (*wire.RowAnswer, error) {
+func (a *agent) postBody(ctx context.Context, sequence uint64, body []byte) (answer *wire.RowAnswer, err error) {
 	ctx, cancel := context.WithTimeout(ctx, core.RowTimeout)
 	defer cancel()
 	began := time.Now()
-	answer, _, err := a.client.PostRow(ctx, a.crowd.server, a.peers(), sequence, body, a.roster)
+	if a.oldClient != nil {
+		answer, err = a.postOld(ctx, wire.ForRow, sequence, body)
+	} else {
+		answer, _, err = a.client.PostRow(ctx, a.crowd.server, a.peers(), sequence, body, a.roster)
+	}
 	if !errors.Is(err, mesh.ErrUnknownTable) {
 		a.crowd.figures.note("rows", time.Since(began), 0, err)
 	}
@@ -234,7 +249,7 @@ func (a *agent) report(ctx context.Context, sequence uint64) error {
 		ReportInterval: int64(reportInterval / time.Second),
 		NodeName:       a.self.Node,
 		PodName:        a.self.Name,
-		HostDate:       time.Now().UTC(),
+		HostDate:       a.now().UTC(),
 		Network:        a.self.Network.String(),
 		Uptime:         100_000,
 		LookupHost:     map[string][]string{"netchecker-service": {"10.96.0.81"}},
@@ -243,6 +258,10 @@ func (a *agent) report(ctx context.Context, sequence uint64) error {
 			ConnectionResult: 1, HTTPCode: 200, Total: 2, Connect: 1}},
 	})
 	if err != nil {
+		return err
+	}
+	if a.oldClient != nil {
+		_, err = a.postOld(ctx, wire.ForReport, sequence, body)
 		return err
 	}
 	_, err = a.client.PostReport(ctx, a.crowd.server, a.peers(), sequence, body)

@@ -23,6 +23,7 @@ import (
 
 // crowd are all agents of the mesh, what is between them, and what gossip would tell them of each other.
 type crowd struct {
+	quirks
 	server  string // host:port
 	seed    uint64
 	members *members
@@ -61,11 +62,11 @@ type crowd struct {
 // a new address gets 20 answers a second from each.
 const responders = 64
 
-func newCrowd(server string, m *members, seed uint64, f *figures) *crowd {
+func newCrowd(server string, m *members, cfg *config, f *figures) *crowd {
 	c := &crowd{
-		server: server, members: m, seed: seed, figures: f,
+		quirks: cfg.quirks, server: server, members: m, seed: cfg.seed, figures: f,
 		keys: wire.NewKeys([]byte(secret)), probes: probe.NewKeys([]byte(secret)),
-		clock: echotest.NewClock(), luck: rand.New(rand.NewPCG(seed, 1)),
+		clock: echotest.NewClock(), luck: rand.New(rand.NewPCG(cfg.seed, 1)),
 		codecs:   make(chan *mesh.Codec, runtime.GOMAXPROCS(0)),
 		registry: mesh.NewRegistry(24*time.Hour, 2*time.Minute), byAddr: map[netip.Addr]*agent{},
 	}
@@ -81,8 +82,6 @@ func newCrowd(server string, m *members, seed uint64, f *figures) *crowd {
 	c.roster.Store(c.registry.Roster())
 	return c
 }
-
-func nodeName(n int) string { return fmt.Sprintf("node%04d", n) }
 
 // hostAddr and podAddr are loopback addresses, so that the server sees a source for each agent as in a cluster.
 // Every run of a pod has another address.

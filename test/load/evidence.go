@@ -12,7 +12,7 @@ import (
 // reading is what an agent of a healthy node with flannel reads of it: its ways to as many peers as a real agent
 // looks at, which is what makes a row large, and what the server has asked.
 func (a *agent) reading() *evidence.Snapshot {
-	s := &evidence.Snapshot{At: time.Now().UTC(), Interval: 30 * time.Second, Sysctls: map[string]int64{
+	s := &evidence.Snapshot{At: a.now().UTC(), Interval: 30 * time.Second, Sysctls: map[string]int64{
 		"net.ipv4.ip_forward": 1, "net.ipv4.conf.all.forwarding": 1, "net.ipv4.conf.all.rp_filter": 0,
 		"net.netfilter.nf_conntrack_count": 500, "net.netfilter.nf_conntrack_max": 262144,
 	}}

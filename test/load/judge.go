@@ -15,6 +15,8 @@ import (
 
 // judge knows what the load test has broken, and compares the server's findings with it. Any goroutine may use it.
 type judge struct {
+	nodeName func(n int) string
+
 	mu       sync.Mutex // guards everything below
 	troubles []*trouble
 	// right and wrong count the findings that were new since the last call of print, by what they say.
@@ -27,17 +29,18 @@ type judge struct {
 type trouble struct {
 	nodes       map[string]bool // those that were cut off; nil for paths all over the mesh
 	from, until time.Time       // until is zero while it lasts
-	// first is when a finding first said so, all when every node had been named.
-	first, all time.Time
-	named      map[string]bool
+	// shown is when the matrix first had failing paths, first when a finding first said so, all when every node had
+	// been named.
+	shown, first, all time.Time
+	named             map[string]bool
 }
 
 // aftermath is how long after a repair something may begin that the fault has caused: agents that were cut off tell
 // with their next row of what they have seen.
 const aftermath = time.Minute
 
-func newJudge() *judge {
-	return &judge{right: map[string]int{}, wrong: map[string]int{}, seen: map[string]bool{}}
+func newJudge(q quirks) *judge {
+	return &judge{nodeName: q.nodeName, right: map[string]int{}, wrong: map[string]int{}, seen: map[string]bool{}}
 }
 
 // begin notes that nodes are cut off from now on, or with none that paths fail by chance. The caller calls end.
@@ -47,7 +50,7 @@ func (j *judge) begin(nodes ...int) *trouble {
 		t.nodes = map[string]bool{}
 	}
 	for _, n := range nodes {
-		t.nodes[nodeName(n)] = true
+		t.nodes[j.nodeName(n)] = true
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -59,6 +62,17 @@ func (j *judge) end(t *trouble) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	t.until = time.Now()
+}
+
+// sawFailing notes that the matrix has failing paths.
+func (j *judge) sawFailing() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, t := range j.troubles {
+		if t.shown.IsZero() && t.until.IsZero() {
+			t.shown = time.Now()
+		}
+	}
 }
 
 // look takes in the findings that are open.
@@ -156,8 +170,8 @@ func (j *judge) print(w io.Writer, began time.Time) {
 	defer j.mu.Unlock()
 	for _, t := range j.troubles {
 		if t.nodes != nil && !t.from.Before(began) {
-			fmt.Fprintf(w, "%d nodes cut off for %.0f s: first finding %s, all nodes named %s\n", len(t.nodes),
-				t.until.Sub(t.from).Seconds(), t.after(t.first), t.after(t.all))
+			fmt.Fprintf(w, "%d nodes cut off for %.0f s: in the matrix %s, first finding %s, all nodes named %s\n",
+				len(t.nodes), t.until.Sub(t.from).Seconds(), t.after(t.shown), t.after(t.first), t.after(t.all))
 		}
 	}
 	if len(j.right) > 0 {

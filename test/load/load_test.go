@@ -177,7 +177,7 @@ func TestFindingsAreWrongWhenNothingCausedThem(t *testing.T) {
 	of := func(scope locate.Scope, since time.Time, nodes ...int) diagnose.Finding {
 		f := diagnose.Finding{ID: "1", Kind: causes.NodeDown, Since: since, Location: diagnose.Location{Scope: scope}}
 		for _, n := range nodes {
-			f.Location.Nodes = append(f.Location.Nodes, nodeName(n))
+			f.Location.Nodes = append(f.Location.Nodes, quirks{}.nodeName(n))
 		}
 		return f
 	}
@@ -195,7 +195,7 @@ func TestFindingsAreWrongWhenNothingCausedThem(t *testing.T) {
 		{"a pair in the noise", nil, of(locate.ScopePair, now, 1, 2), 0},
 		{"a node in the noise", nil, of(locate.ScopeNode, now, 1), 1},
 	} {
-		j := newJudge()
+		j := newJudge(quirks{})
 		j.begin(r.cut...)
 		j.look([]diagnose.Finding{r.found})
 		j.look([]diagnose.Finding{r.found})
@@ -203,7 +203,7 @@ func TestFindingsAreWrongWhenNothingCausedThem(t *testing.T) {
 			t.Errorf("%s: %d wrong findings, want %d", r.name, j.wrongs, r.wrong)
 		}
 	}
-	j := newJudge()
+	j := newJudge(quirks{})
 	j.look([]diagnose.Finding{of(locate.ScopeNode, now, 1)})
 	if j.wrongs != 1 {
 		t.Error("a finding while nothing is broken is taken for right")

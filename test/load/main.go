@@ -30,6 +30,7 @@ type config struct {
 	seed    uint64
 	memory  string // of the server, as in GOMEMLIMIT
 	phases  func(*load) []phase
+	quirks  quirks
 	// only names the phases to go through after the start; none means all.
 	only []string
 	// profiles is the folder for the server's profiles, "" for none.
@@ -39,7 +40,8 @@ type config struct {
 }
 
 const (
-	leastNodes, mostNodes = 20, 5000
+	// mostNodes, and a tenth more, is what the addresses have room for.
+	leastNodes, mostNodes = 20, 7400
 	// rarely is how much garbage of the agents may gather, in percent, see debug.SetGCPercent: looking for it took a
 	// third of their time.
 	rarely = 200
@@ -77,6 +79,8 @@ func main() {
 			cfg.only = cli.SplitList(text)
 			return nil
 		})
+	flag.Func("quirks", "`what` is unusual about the agents, separated by commas: names (253 characters), "+
+		"clocks (hours off), old (3 % of the first version)", cfg.quirks.parse)
 	flag.Parse()
 	if err := cfg.check(); err != nil {
 		fmt.Fprintln(os.Stderr, "load:", err)
@@ -117,7 +121,7 @@ func run(ctx context.Context, cfg *config, out io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	l := &load{nodes: cfg.nodes, groups: groupNodes(cfg.nodes), figures: &figures{}, judge: newJudge()}
+	l := &load{nodes: cfg.nodes, groups: groupNodes(cfg.nodes), figures: &figures{}, judge: newJudge(cfg.quirks)}
 	members, err := newMembers()
 	if err != nil {
 		return err
@@ -140,7 +144,7 @@ func run(ctx context.Context, cfg *config, out io.Writer) (err error) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer end()
-	l.crowd = newCrowd(l.server.host, members, cfg.seed, l.figures)
+	l.crowd = newCrowd(l.server.host, members, cfg, l.figures)
 	if l.crowd.services, err = healthyServices(); err != nil {
 		return err
 	}
@@ -189,7 +193,7 @@ func (l *load) read(ctx context.Context, work *sync.WaitGroup, seed uint64) {
 	people, script := next(), next()
 	l.reader = next()
 	luck := rand.New(rand.NewPCG(seed, 0))
-	work.Go(func() { people.queries(ctx, luck, l.nodes, l.judge.look) })
+	work.Go(func() { people.queries(ctx, luck, l.nodes, l.judge) })
 	work.Go(func() {
 		every(ctx, checkEvery, func(int) { script.get(ctx, "check", "/api/v1/connectivity_check") })
 	})

@@ -86,6 +86,9 @@ func (l *load) start(ctx context.Context, _ time.Duration) (err error) {
 	return l.crowd.startScouts()
 }
 
+// rosterLag is how long a roster takes to follow the news of gossip, that of agents as well as the server's.
+const rosterLag = time.Second
+
 // startSquads starts the agents of groups of nodes, and returns a squad for each group: those of pods, then those of
 // hosts. The server hears of them by gossip when the other agents do.
 func (l *load) startSquads(ctx context.Context, groups ...[]int) (squads []*squad, err error) {
@@ -101,6 +104,7 @@ func (l *load) startSquads(ctx context.Context, groups ...[]int) (squads []*squa
 	if err := l.crowd.members.tell(ctx, l.server.gossip); err != nil {
 		return nil, err
 	}
+	sleep(ctx, rosterLag)
 	for _, s := range squads {
 		s.run(ctx)
 	}

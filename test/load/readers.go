@@ -12,6 +12,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/netip"
 	"strconv"
 	"strings"
 	"time"
@@ -40,9 +41,13 @@ type reader struct {
 }
 
 func newReader(server string, number byte, f *figures) *reader {
-	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 1, 0, number)}, Timeout: readerTimeout}
-	transport := &http.Transport{DialContext: d.DialContext, DisableCompression: true}
-	return &reader{server, &http.Client{Transport: transport}, f}
+	return &reader{server, clientFrom(netip.AddrFrom4([4]byte{127, 1, 0, number})), f}
+}
+
+// clientFrom returns a client that connects from an address.
+func clientFrom(addr netip.Addr) *http.Client {
+	d := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(addr, 0)), Timeout: readerTimeout}
+	return &http.Client{Transport: &http.Transport{DialContext: d.DialContext, DisableCompression: true}}
 }
 
 // get asks for a path and notes under a name how long the whole answer took and how large it was.
@@ -151,18 +156,21 @@ func (r *reader) follow(ctx context.Context, version uint64) (uint64, error) {
 // mostAsked is how many queries may wait for their answers: a server that is late is not asked ever more.
 const mostAsked = 8
 
-// queries asks what people and scripts ask, in turn, until ctx ends. Each list of findings goes to look.
-func (r *reader) queries(ctx context.Context, luck *rand.Rand, nodes int, look func([]diagnose.Finding)) {
+// queries asks what people and scripts ask, in turn, until ctx ends. The judge sees matrix and findings.
+func (r *reader) queries(ctx context.Context, luck *rand.Rand, nodes int, j *judge) {
 	var asked errgroup.Group
 	asked.SetLimit(mostAsked)
 	every(ctx, queryEvery, func(i int) {
-		source, destination := nodeName(luck.IntN(nodes)), nodeName(luck.IntN(nodes))
+		source, destination := j.nodeName(luck.IntN(nodes)), j.nodeName(luck.IntN(nodes))
 		isAsked := asked.TryGo(func() error {
 			switch i % 4 {
 			case 0:
-				r.get(ctx, "matrix", "/api/v1/matrix?format=text")
+				text, _ := r.get(ctx, "matrix", "/api/v1/matrix?format=text")
+				if bytes.HasPrefix(text, []byte("FAILING")) {
+					j.sawFailing()
+				}
 			case 1:
-				r.findings(ctx, look)
+				r.findings(ctx, j.look)
 			case 2:
 				r.get(ctx, "explain", "/api/v1/explain?source="+source+"&destination="+destination)
 			case 3:

@@ -1,10 +1,6 @@
 package main
 
-import (
-	"time"
-
-	"netchecker/mesh"
-)
+import "netchecker/mesh"
 
 // scouts is how many agents must warn of a destination before others ask it out of turn.
 const scouts = 3
@@ -18,7 +14,7 @@ func (c *crowd) startScouts() error {
 	for range scouts {
 		s := &squad{crowd: c, network: mesh.Pod, news: make(chan struct{})}
 		c.started++
-		s.agents = []*agent{newAgent(s, 0, c.started, time.Now())}
+		s.agents = []*agent{newAgent(s, 0, c.started)}
 		if err := s.startEngine(); err != nil {
 			return err
 		}

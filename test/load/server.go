@@ -87,7 +87,7 @@ func (s *server) start(ctx context.Context) error {
 	}
 	defer log.Close()
 	cmd := exec.Command(s.args[0], s.args[1:]...)
-	cmd.Env = []string{"MY_NODE_NAME=" + nodeName(0), "MY_POD_NAME=netchecker-server", "MY_POD_IP=127.0.0.1",
+	cmd.Env = []string{"MY_NODE_NAME=" + quirks{}.nodeName(0), "MY_POD_NAME=netchecker-server", "MY_POD_IP=127.0.0.1",
 		"GOMEMLIMIT=" + s.memory}
 	cmd.Stderr = log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}

@@ -44,7 +44,7 @@ func (c *crowd) newSquad(network mesh.Network, nodes []int) (*squad, error) {
 		now := time.Now()
 		for _, n := range nodes {
 			c.started++
-			a := newAgent(s, n, c.started, now)
+			a := newAgent(s, n, c.started)
 			s.agents = append(s.agents, a)
 			c.byAddr[a.self.IPv4] = a
 			c.net.Attach(a.probePort(), c.answers[c.started%responders])
