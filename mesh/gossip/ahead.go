@@ -4,9 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
+	"github.com/hashicorp/memberlist"
+
+	"netchecker/mesh"
 )
 
 // Members number what is said of each of them (its incarnation), and contradict with a higher number than they hear.
@@ -63,6 +67,28 @@ func trimList(message []byte, latest uint32) ([]byte, error) {
 	if message[0] != msgPushPull {
 		return message, nil
 	}
+	return dropEntries(message, func(s state) bool { return s.isAhead(latest, s.State == 0) })
+}
+
+// maxEntries is the most entries of a list: the living and the lately dead.
+const maxEntries = 2 * mesh.MaxMembers
+
+// fitList returns a list of ours as others accept it: one that is too long for them comes without the dead and
+// the departed. Memberlist forgets these only after it has probed all members once, which takes 14 hours of 10,000,
+// and each rolling update in that time adds as many.
+func fitList(message []byte) ([]byte, error) {
+	var header listHeader
+	if err := codec.NewDecoderBytes(message[1:], &codec.MsgpackHandle{}).Decode(&header); err != nil {
+		return nil, fmt.Errorf("list of members: %w", err)
+	}
+	if header.Nodes <= maxEntries && len(message)+sealSize <= maxFrame {
+		return message, nil
+	}
+	return dropEntries(slices.Clone(message), func(s state) bool { return s.State >= int(memberlist.StateDead) })
+}
+
+// dropEntries returns a list of members without some entries. It changes the message.
+func dropEntries(message []byte, drop func(state) bool) ([]byte, error) {
 	var header listHeader
 	body := message[1:]
 	from := codec.NewDecoderBytes(body, &codec.MsgpackHandle{})
@@ -77,7 +103,7 @@ func trimList(message []byte, latest uint32) ([]byte, error) {
 		if err := from.Decode(&s); err != nil {
 			return nil, fmt.Errorf("list of members: %w", err)
 		}
-		if !s.isAhead(latest, s.State == 0) {
+		if !drop(s) {
 			end += copy(body[end:], body[at:from.NumBytesRead()])
 			kept++
 		}

@@ -8,8 +8,6 @@ import (
 	"io"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
-
-	"netchecker/mesh"
 )
 
 // The messages of memberlist, by their first byte.
@@ -94,7 +92,7 @@ func checkStream(r io.Reader, size int) (io.Reader, error) {
 		if err := codec.NewDecoder(io.TeeReader(r, read), &codec.MsgpackHandle{}).Decode(&header); err != nil {
 			return nil, fmt.Errorf("list of members: %w", err)
 		}
-		most := 2 * mesh.MaxMembers // the living and the lately dead
+		most := maxEntries
 		if size > 0 {
 			most = min(most, size/leastState)
 		}

@@ -213,12 +213,16 @@ func (eof) Read([]byte) (int, error) { return 0, io.EOF }
 
 // Write implements net.Conn. Memberlist writes each message at once.
 func (v *visitor) Write(b []byte) (int, error) {
+	out := b
 	if len(b) > 0 && b[0] == msgPushPull {
 		v.door.lastList.Store(int64(len(b)))
+		var err error
+		if out, err = fitList(b); err != nil {
+			return 0, err
+		}
 	}
-	out := b
 	if v.door.keys != nil {
-		out = seal(v.door.keys.GetPrimaryKey(), b)
+		out = seal(v.door.keys.GetPrimaryKey(), out)
 	}
 	if _, err := v.Conn.Write(out); err != nil {
 		return 0, err

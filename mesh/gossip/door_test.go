@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -318,4 +319,41 @@ func TestTheLivingCalledDeadComeBack(t *testing.T) {
 			within(t, 5*time.Second, "whole again", func() bool { return whole(members, 5) })
 		}
 	})
+}
+
+// TestAListFitsAfterManyUpdates sends what memberlist holds once 10,000 agents have been replaced a few times.
+func TestAListFitsAfterManyUpdates(t *testing.T) {
+	const living = 10_000
+	for name, c := range map[string]struct{ updates, meta int }{"too many bytes": {3, 400}, "too many entries": {4, 0}} {
+		type entry struct {
+			Name  string
+			Meta  []byte
+			State memberlist.NodeStateType
+		}
+		list := packed(t, msgPushPull, listHeader{Nodes: living * (1 + c.updates)})
+		e := entry{Name: strings.Repeat("n", 100), Meta: make([]byte, c.meta)}
+		list = append(list, bytes.Repeat(packed(t, 0, e)[1:], living)...)
+		e.State = memberlist.StateLeft
+		list = append(list, bytes.Repeat(packed(t, 0, e)[1:], living*c.updates)...)
+
+		keys, err := memberlist.NewKeyring(nil, doorKey)
+		if err != nil {
+			t.Fatal(err)
+		}
+		d := &door{keys: keys, clock: time.Now}
+		here, there := net.Pipe()
+		var sending sync.WaitGroup
+		sending.Go(func() { (&visitor{Conn: there, door: d}).Write(list) })
+		from, err := (&visitor{Conn: here, door: d, isDialled: true}).receive()
+		here.Close()
+		sending.Wait()
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		got, _ := io.ReadAll(from)
+		if want := packed(t, msgPushPull, listHeader{Nodes: living}); !bytes.HasPrefix(got, want) {
+			t.Errorf("%s: the list begins with %q, want %q", name, got[:len(want)], want)
+		}
+	}
 }
