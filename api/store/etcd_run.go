@@ -63,8 +63,10 @@ func (e *Etcd) session(ctx context.Context) error {
 	}
 	// Watch blocks until etcd confirms it, and a deadline in its context would end the watch itself.
 	limit := time.AfterFunc(e.cfg.timeout(), cancel)
+	// The watch repeats the revision that was read, which does no harm. For one that begins in the future, etcd reports
+	// no progress until somebody writes (etcd-io/etcd#20229), and would count as silent.
 	watch := e.client.Watch(clientv3.WithRequireLeader(ctx), e.prefix,
-		clientv3.WithPrefix(), clientv3.WithRev(e.revision+1))
+		clientv3.WithPrefix(), clientv3.WithRev(e.revision))
 	if !limit.Stop() {
 		return context.DeadlineExceeded
 	}

@@ -195,6 +195,20 @@ func TestAFrozenEtcdIsNoticed(t *testing.T) {
 	closed(t, e)
 }
 
+func TestAnEtcdThatNobodyWritesToIsNotSilent(t *testing.T) {
+	const timeout, pings = 3 * time.Second, 6 * time.Second
+	own := lonelyEtcd(t)
+	own.start(t)
+	e, _ := openEtcd(t, store.EtcdConfig{Tree: "t", Endpoints: []string{own.url}, Timeout: timeout})
+	defer closed(t, e)
+	ready(t, e)
+	for end := time.Now().Add(timeout + pings); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		if err := e.Behind(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func TestTLS(t *testing.T) {
 	good := store.EtcdConfig{Endpoints: []string{plane.EtcdTLSURL}, Tree: fresh(), CA: plane.EtcdTLS.CA, Cert: plane.EtcdTLS.Cert, Key: plane.EtcdTLS.Key,
 		Timeout: 3 * time.Second}
