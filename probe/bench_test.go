@@ -1,16 +1,19 @@
 package probe_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net/netip"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"netchecker/probe"
 )
@@ -25,21 +28,20 @@ func benchTargets(n int) []probe.Target {
 }
 
 // BenchmarkCPU compares the CPU that one probe costs, both ends and both ways, with fping over the
-// same veth: fping's other end is the kernel, whose work is counted to whoever sends.
+// same veth: fping's other end is the kernel, whose work is counted to whoever sends. Neither pays for its start.
 func BenchmarkCPU(b *testing.B) {
+	const warmUp, window = 2 * time.Second, 6 * time.Second
 	for _, rate := range []int{1000, 10000} {
 		b.Run(fmt.Sprintf("%d_per_second", rate), func(b *testing.B) {
 			p := newPair(b)
-			targets := benchTargets(rate)
 			answering := startChild(b, p.b, childConfig{Role: "echo", Port: 8095})
 			asking := startChild(b, p.a, childConfig{Role: "engine", Rate: rate * 10 / 6, Count: rate,
 				Off: [probe.Kinds]bool{probe.MTU: true, probe.TCP: true, probe.ICMP: true}})
-			time.Sleep(2 * time.Second)
+			time.Sleep(warmUp)
 			for range b.N {
-				ours, lost := cpuPerProbe(b, asking, answering, 6*time.Second)
+				ours := cpuPerProbe(b, asking, answering, window)
 				b.ReportMetric(ours, "µs/probe")
-				b.ReportMetric(lost, "lost-%")
-				if theirs, ok := fping(b, p, targets, 6); ok {
+				if theirs, ok := fping(b, p, benchTargets(rate), warmUp, window); ok {
 					b.ReportMetric(theirs, "fping-µs/probe")
 					b.ReportMetric(ours/theirs, "of-fping")
 				}
@@ -48,7 +50,9 @@ func BenchmarkCPU(b *testing.B) {
 	}
 }
 
-func cpuPerProbe(b *testing.B, asking, answering *child, d time.Duration) (micros, lost float64) {
+// cpuPerProbe returns the CPU of a probe in µs, and reports the losses and allocations of both children. The allocs/op
+// of -benchmem are those of this process, which sends no probe.
+func cpuPerProbe(b *testing.B, asking, answering *child, d time.Duration) float64 {
 	e0, r0 := asking.report(b), answering.report(b)
 	time.Sleep(d)
 	e1, r1 := asking.report(b), answering.report(b)
@@ -60,35 +64,68 @@ func cpuPerProbe(b *testing.B, asking, answering *child, d time.Duration) (micro
 	}
 	b.Logf("%.0f probes a second; asking %v, answering %v of CPU in %v; resident %d KiB; late %d, tick late by %v at most",
 		sent/d.Seconds(), e1.CPU-e0.CPU, r1.CPU-r0.CPU, d, e1.Resident>>10, e1.Stats.Late, e1.Stats.MaxLag)
-	return float64((e1.CPU-e0.CPU)+(r1.CPU-r0.CPU)) / 1e3 / received, 100 * failed / max(sent, 1)
+	b.ReportMetric(100*failed/max(sent, 1), "lost-%")
+	b.ReportMetric(float64((e1.Mallocs-e0.Mallocs)+(r1.Mallocs-r0.Mallocs))/received, "allocs/probe")
+	return float64((e1.CPU-e0.CPU)+(r1.CPU-r0.CPU)) / 1e3 / received
 }
 
 // fping returns the CPU of one of its probes in µs; false, with a line, when it is not installed.
-func fping(b *testing.B, p pair, targets []probe.Target, rounds int) (float64, bool) {
+func fping(b *testing.B, p pair, targets []probe.Target, warmUp, d time.Duration) (float64, bool) {
 	path, err := exec.LookPath("fping")
 	if err != nil {
 		b.Log("fping is not installed: nothing to compare with (Debian: apt-get install fping)")
 		return 0, false
 	}
-	list := new(strings.Builder)
+	list := new(bytes.Buffer)
 	for _, t := range targets {
 		fmt.Fprintln(list, t.Addr.Addr())
 	}
-	file := filepath.Join(b.TempDir(), "targets")
-	if err := os.WriteFile(file, []byte(list.String()), 0o644); err != nil {
+	rounds := int((warmUp+d)/time.Second) + 5 // not -l: with it fping prints each reply despite -q
+	cmd := exec.Command("ip", "netns", "exec", p.a, path, "-q", "-c", fmt.Sprint(rounds), "-p", "1000",
+		"-i", fmt.Sprint(1000/float64(len(targets))))
+	cmd.Stdin = list
+	if err := cmd.Start(); err != nil {
 		b.Fatal(err)
 	}
-	cmd := exec.Command("ip", "netns", "exec", p.a, path, "-q", "-c", fmt.Sprint(rounds), "-p", "1000",
-		"-i", fmt.Sprint(1000/float64(len(targets))), "-f", file)
-	start := time.Now()
-	out, err := cmd.CombinedOutput()
-	if err != nil && cmd.ProcessState == nil {
-		b.Fatalf("fping: %v: %s", err, out)
+	defer func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	}()
+	time.Sleep(warmUp)
+	pid := cmd.Process.Pid
+	cpu0, replies0 := cpuOf(b, pid), echoReplies(b, pid)
+	time.Sleep(d)
+	used, replies := cpuOf(b, pid)-cpu0, echoReplies(b, pid)-replies0
+	if replies == 0 {
+		b.Fatal("fping got no reply")
 	}
-	used := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	probes := len(targets) * rounds
-	b.Logf("fping: %d probes in %v, %v of CPU", probes, time.Since(start).Round(time.Millisecond), used)
-	return float64(used) / 1e3 / float64(probes), true
+	b.Logf("fping: %.0f probes a second; %v of CPU in %v", replies/d.Seconds(), used, d)
+	return float64(used) / 1e3 / replies, true
+}
+
+// cpuOf returns the user and system time of another process, by the clock that clock_getcpuclockid(3) names.
+func cpuOf(b *testing.B, pid int) time.Duration {
+	var t unix.Timespec
+	if err := unix.ClockGettime(int32(^pid<<3|2), &t); err != nil {
+		b.Fatalf("read the CPU time of process %d: %v", pid, err)
+	}
+	return time.Duration(t.Nano())
+}
+
+// echoReplies returns how many ICMP echo replies the network namespace of a process has received.
+func echoReplies(b *testing.B, pid int) (n float64) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/snmp", pid))
+	if err != nil {
+		b.Fatal(err)
+	}
+	words := strings.Fields(string(text))
+	names := slices.Index(words, "Icmp:") // a line of names, then one of values
+	column := slices.Index(words[names:], "InEchoReps")
+	values := names + 1 + slices.Index(words[names+1:], "Icmp:")
+	if n, err = strconv.ParseFloat(words[values+column], 64); err != nil {
+		b.Fatal(err)
+	}
+	return n
 }
 
 // BenchmarkRTTError compares each round trip that the engine reports with the kernel's own: the times

@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -32,6 +33,7 @@ type child struct {
 // report is what a child says of itself.
 type report struct {
 	CPU      time.Duration // user and system time so far
+	Mallocs  uint64        // allocations so far, those for reports among them
 	Stats    probe.Stats
 	RTT      map[uint64]int64 // by cookie, ns, since the last report
 	Resident int64            // bytes
@@ -142,7 +144,7 @@ func runChild(text string) {
 	}
 	in := bufio.NewScanner(os.Stdin)
 	for in.Scan() {
-		r := report{CPU: cpu(), Resident: resident()}
+		r := report{CPU: cpu(), Mallocs: mallocs(), Resident: resident()}
 		if fill != nil {
 			fill(&r)
 		}
@@ -258,6 +260,12 @@ func cpu() time.Duration {
 		panic(err)
 	}
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
+}
+
+func mallocs() uint64 {
+	var m runtime.MemStats
+	runtime.ReadMemStats(&m)
+	return m.Mallocs
 }
 
 func resident() int64 {
