@@ -116,10 +116,14 @@ func (l *listener) wait(conn syscall.RawConn) error {
 		uintptr(unsafe.Pointer(&event)), 0, 0); errno != 0 {
 		return errno
 	}
-	return conn.Read(func(epoll uintptr) bool {
-		n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, epoll, uintptr(unsafe.Pointer(&event)), 1, 0, 0, 0)
-		return errno != 0 && errno != unix.EINTR || n > 0
-	})
+	return conn.Read(hasEvent)
+}
+
+// hasEvent reports whether an epoll has an event or has failed. A closure in wait would be allocated at each wake-up.
+func hasEvent(epoll uintptr) bool {
+	var event unix.EpollEvent
+	n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, epoll, uintptr(unsafe.Pointer(&event)), 1, 0, 0, 0)
+	return errno != 0 && errno != unix.EINTR || n > 0
 }
 
 func bindTo(v6 bool, local netip.Addr, port uint16) unix.Sockaddr {
