@@ -296,18 +296,24 @@ func (t *Tracker) says(slot string) bool {
 // lives reports whether a finding is open.
 func (k *track) lives() bool { return !k.opened.IsZero() && k.closed.IsZero() }
 
-// swallowed reports whether a finding of the whole cluster has come to hold for all paths of its kind,
-// those of a lesser finding among them: a fault that spreads is seen at some nodes first.
+// swallowed reports whether a finding of the whole cluster, or of a split, has come to hold for the paths of a lesser
+// finding: a fault that spreads is seen at some nodes first.
 func (t *Tracker) swallowed(k *track) bool {
 	if k.class == locate.Fine || k.Location.Scope == locate.ScopeCluster {
 		return false
 	}
 	for _, by := range t.tracks {
-		if by.seen.Equal(t.now) && by.lives() && by.holdsEverywhere() && by.includes(k) {
+		if by.seen.Equal(t.now) && by.lives() && (by.holdsEverywhere() && by.includes(k) || by.cutsOff(k)) {
 			return true
 		}
 	}
 	return false
+}
+
+// cutsOff reports whether a finding is a split with all nodes on its far side that another one calls down.
+func (k *track) cutsOff(other *track) bool {
+	isDown := sortOf(other.Kind) == causes.NodeUnreachable
+	return k.Kind == causes.Partition && isDown && k.includes(other) && subset(other.nodes, k.nodes)
 }
 
 // holdsEverywhere reports whether a finding explains all paths of its kind in the cluster.

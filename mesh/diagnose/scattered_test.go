@@ -172,6 +172,27 @@ func TestASplitIsNamedBeforeTheNextRowsAreDue(t *testing.T) {
 	}
 }
 
+// A busy server hears of a split little by little, and may call its far side down before it knows that all went at once.
+func TestASplitTakesThePlaceOfItsNodes(t *testing.T) {
+	for _, takes := range []time.Duration{20 * time.Second, 40 * time.Second} {
+		w := newWorld(t, 40, nil)
+		w.interval = 15 * time.Second
+		w.start()
+		w.inject(fault{path: func(from, to place) (effect, bool) {
+			isTold := w.now.Sub(w.since) > takes*time.Duration(from.node)/32
+			return effect{fails: everything}, from.node < 32 && to.node >= 32 && isTold
+		}, silent: func(at place) bool { return at.node >= 32 }})
+		var found []Finding
+		for w.now.Sub(w.since) < takes+6*time.Second {
+			found = w.step(time.Second)
+		}
+		found = slices.DeleteFunc(found, func(f Finding) bool { return f.ClosedAt != nil })
+		if len(found) != 1 || found[0].Kind != causes.Partition {
+			t.Errorf("within %v: %+v", takes, found)
+		}
+	}
+}
+
 // A node that reports nothing answers no question either.
 func TestNobodyWaitsForTheAnswersOfADeadNode(t *testing.T) {
 	w := newWorld(t, 5, nil)
