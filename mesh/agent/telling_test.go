@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -52,5 +53,21 @@ func TestAServerThatHoldsEvidenceBackIsToldSeldom(t *testing.T) {
 	}
 	if s.Told(nil, "second", now.Add(time.Second)); s.Wants(read, now.Add(2*time.Second)) {
 		t.Error("when a server has restarted, ten thousand agents tell it at once")
+	}
+}
+
+func TestOnlySmallTablesAreSentUnasked(t *testing.T) {
+	for size, want := range map[int]bool{ownTable: true, ownTable + 1: false} {
+		dests := make([]mesh.Dest, size)
+		for i := range dests {
+			dests[i].Node = fmt.Sprint("node", i)
+		}
+		table, err := mesh.NewTable(dests)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := SendsTable(table, mesh.TableHash{}); got != want || SendsTable(table, table.Hash()) {
+			t.Errorf("%d destinations: sent when it is new: %v, want %v, and never again", size, got, want)
+		}
 	}
 }
