@@ -191,17 +191,29 @@ func (c *candidate) shrinks(k *track) bool {
 	return c.Kind == k.Kind && c.Cause == k.Cause && len(c.nodes) < len(k.nodes) && subset(c.nodes, k.nodes)
 }
 
-// echoes reports whether a candidate names the cause of a finding that was said and ends, for few of its paths or at
-// fewer of its nodes: some notice the repair later than others.
+// echoes reports whether a candidate names the cause of a finding that was said and ends, for few of its paths, at
+// fewer of its nodes or with milder effects: some notice the repair later than others, and what a counter shows is
+// as old as the losses in the windows.
 func (t *Tracker) echoes(c *candidate) bool {
 	for _, k := range t.tracks {
-		isSame := c.Kind == k.Kind && c.Cause == k.Cause && c.Cause != causes.CauseUnknown
-		isRest := !k.opened.IsZero() && (2*c.weight < k.peak || c.shrinks(k))
-		if k.slot != c.slot && isSame && isRest && shareSome(c.nodes, k.nodes) && t.ends(k) {
+		isSame := c.Cause == k.Cause && c.Cause != causes.CauseUnknown
+		if k.slot != c.slot && isSame && c.isRestOf(k) && shareSome(c.nodes, k.nodes) && t.ends(k) {
 			return true
 		}
 	}
 	return false
+}
+
+// isRestOf reports whether a candidate is less than a finding that was said.
+func (c *candidate) isRestOf(k *track) bool {
+	isMilder := k.class < c.class && c.class < locate.Fine
+	return !k.opened.IsZero() && (isMilder || c.Kind == k.Kind && (2*c.weight < k.peak || c.shrinks(k)))
+}
+
+// mayBeRepair reports whether a candidate may tell of no more than the repair of a slow link: that loses the packets
+// which were on their way, and windows remember it. After other faults loss has another slot, and recovering decides.
+func (k *track) mayBeRepair(c *candidate, held time.Duration) bool {
+	return k.Kind == causes.HighLatency && c.Kind != k.Kind && c.proof < causes.Answered && held < recovery
 }
 
 // isAbout reports whether the last paths of a finding may look like a candidate: those between its nodes, or where it

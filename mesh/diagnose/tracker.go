@@ -304,7 +304,7 @@ func (t *Tracker) update(k *track, c *candidate) {
 // replaces reports whether another reading, which has lasted a while, takes the place of the first.
 func (t *Tracker) replaces(k *track, c *candidate, held time.Duration) bool {
 	switch {
-	case t.fades(k) && c.proof < causes.Answered, t.recovering(c), t.tellsOfOutage(k, c):
+	case t.fades(k) && c.proof < causes.Answered, t.recovering(c), t.tellsOfOutage(k, c), k.mayBeRepair(c, held):
 		return false // the last paths of a fault that ends are not another fault
 	case k.Kind == causes.NodeDown && held < bareHold:
 		return false // who is heard again comes back, and first tells what it read while it was cut off

@@ -9,13 +9,13 @@ import (
 )
 
 var tunnelEntries = []Entry{
-	{Cause: OverlayDeviceMissing, Kind: OverlayBroken, When: AtOverlay, Ask: (*Case).tunnelMissing, Check: checkTunnel,
+	{Cause: OverlayDeviceMissing, Kind: OverlayBroken, When: atTunnel, Ask: (*Case).tunnelMissing, Check: checkTunnel,
 		Text: "{node}: the overlay device {device} does not exist, so its pods reach no other node. Start the CNI " +
 			"agent on {node}."},
 	{
 		Cause: OverlayDeviceDown,
 		Kind:  OverlayBroken,
-		When:  AtOverlay | AtPair | AtCluster,
+		When:  atTunnel | AtPair | AtCluster,
 		Ask:   (*Case).tunnelDown,
 		Check: checkTunnel,
 		Text:  "{node}: the overlay device {device} is down, {revival}.",
@@ -28,14 +28,14 @@ var tunnelEntries = []Entry{
 	{Cause: VXLANIDMismatch, Kind: OverlayBroken, When: AtOverlay, Ask: (*Case).tunnelIDDiffers, Check: checkTunnel,
 		Text: "{node}: the vxlan VNI of {device} is {got}, the cluster uses {want}: its overlay is dead. Align the " +
 			"CNI's backend configuration on {node}."},
-	{Cause: OverlayRoutesMissing, Kind: OverlayBroken, When: AtOverlay | AtForwarding, Ask: (*Case).tunnelUnnumbered,
+	{Cause: OverlayRoutesMissing, Kind: OverlayBroken, When: atTunnel, Ask: (*Case).tunnelUnnumbered,
 		Check: checkTunnel,
 		Text: "{node}: the overlay device {device} has lost its address, and the routes to other nodes' pods went " +
 			"with it. Restart the CNI agent on {node}."},
 	{
 		Cause: OverlayRoutesMissing,
 		Kind:  OverlayBroken,
-		When:  AtOverlay | AtForwarding,
+		When:  atTunnel,
 		Check: "ip route show dev {device}",
 		Hop:   &Broken{At: []string{walk.Routing}, Problems: []walk.Problem{walk.NoRoute}, Side: OwnSide, Tunnel: Yes},
 		Text: "{node}: the overlay device {device} is up but the routes to other nodes' pods are missing (it was " +
@@ -208,6 +208,10 @@ var tunnelEntries = []Entry{
 }
 
 const (
+	// atTunnel are the places at which a node shows that sends nothing by its tunnel: until its host agent has lost
+	// the pods of others, it seems not to forward. Entries that rely on each other's order must be asked at the same.
+	atTunnel = AtOverlay | AtForwarding
+
 	checkTunnel  = "ip -d link show {device}"
 	checkEntries = "ip neigh show dev {device}; bridge fdb show dev {device}"
 )

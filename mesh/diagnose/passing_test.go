@@ -1,0 +1,93 @@
+package diagnose
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/probe/evidence"
+)
+
+// become replaces the faults by others that agents have already noticed.
+func (w *world) become(list ...fault) {
+	w.inject(list...)
+	w.since = w.since.Add(-detect)
+}
+
+// Until the node's own agent has lost the pods of others, a dead tunnel looks like a node that does not forward.
+func TestATunnelThatIsNotUpIsNeverCalledUp(t *testing.T) {
+	for cause, change := range map[causes.Cause]func(*evidence.Snapshot){
+		causes.OverlayDeviceDown: func(*evidence.Snapshot) {},
+		causes.OverlayDeviceMissing: func(s *evidence.Snapshot) {
+			s.Links = slices.DeleteFunc(s.Links, func(l evidence.Link) bool { return l.Name == "flannel.1" })
+		},
+	} {
+		t.Run(string(cause), func(t *testing.T) {
+			w := newWorld(t, 8, nil)
+			w.evidence = true
+			w.start()
+			w.inject(fault{
+				path: func(from, to place) (effect, bool) {
+					e, isHit := overlayBoth(from, to)
+					return e, isHit && from != place{sick, mesh.Host}
+				},
+				evidence: func(at place, s *evidence.Snapshot) {
+					if hostOf(at, sick) {
+						tunnelDown(w, sick, clone, s)
+						change(s)
+					}
+				},
+			})
+			if found := w.run(8 * time.Second); len(found) != 1 || found[0].Cause != cause {
+				t.Errorf("want %s, have %d findings", cause, len(found))
+			}
+			for _, f := range w.seen {
+				if f.Cause != cause {
+					t.Errorf("said for a while: %s", f.Summary)
+				}
+			}
+		})
+	}
+}
+
+// After the repair paths show loss and counters show growth for some seconds more.
+func TestACauseThatEndsOpensNoMilderFinding(t *testing.T) {
+	w := newWorld(t, 8, nil)
+	w.evidence = true
+	w.start()
+	counted := func(at place, s *evidence.Snapshot) {
+		if hostOf(at, sick) {
+			grow(s, evidence.XfrmOutPolBlock, 300)
+		}
+	}
+	w.inject(fault{evidence: counted, path: func(from, to place) (effect, bool) {
+		return dies(from.node == sick, from.node == clone), between(from, to, sick, clone)
+	}})
+	w.run(10 * time.Second)
+	w.become(fault{evidence: counted, path: func(from, to place) (effect, bool) {
+		return effect{lossy: 0.5, forth: from.node == sick, back: from.node == clone}, between(from, to, sick, clone)
+	}})
+	w.run(10 * time.Second)
+	w.onlyEver(causes.OneWay)
+	if found := w.run(15 * time.Second); len(found) != 1 || found[0].Kind != causes.PartialLoss {
+		t.Errorf("of loss that lasts: %+v", found)
+	}
+}
+
+// A repair interrupts the link for a moment, and paths count that as loss until their windows are clean.
+func TestASlowLinkThatIsRepairedIsNotLossy(t *testing.T) {
+	w := newWorld(t, 8, nil).start()
+	all := func(e effect) fault {
+		return fault{path: func(from, to place) (effect, bool) { return e, touches(from, to, sick) }}
+	}
+	w.inject(all(effect{slow: 200 * time.Millisecond}))
+	w.run(12 * time.Second)
+	w.become(all(effect{lossy: 0.1, forth: true, back: true}))
+	w.run(12 * time.Second)
+	w.onlyEver(causes.HighLatency)
+	if found := w.run(5 * time.Second); len(found) != 1 || found[0].Kind != causes.PartialLoss {
+		t.Errorf("of loss that lasts: %+v", found)
+	}
+}
