@@ -48,7 +48,7 @@ func gossipStats(g gossip.Stats) series.GossipStats {
 		Expired:         g.Expired,
 		Foreign:         g.Foreign,
 		Refused:         g.Refused,
-		Members:         g.Members,
+		Members:         g.Processes,
 		Unread:          g.Unread,
 		Health:          g.Health,
 		Joins:           g.Joins,

@@ -27,12 +27,13 @@ type peer struct {
 
 // contacts is what the joiner needs of a roster; immutable like it.
 type contacts struct {
-	roster   *mesh.Roster
-	alive    map[netip.AddrPort]bool // gossip addresses of live members, without ourselves
-	dead     []netip.AddrPort        // those of dead ones
-	members  int                     // live members with ourselves
-	proven   []netip.AddrPort        // those of proven live ones, where they are outnumbered
-	standing standing
+	roster    *mesh.Roster
+	alive     map[netip.AddrPort]bool // gossip addresses of live members, without ourselves
+	dead      []netip.AddrPort        // those of dead ones
+	members   int                     // live members with ourselves
+	proven    []netip.AddrPort        // those of proven live ones, where they are outnumbered
+	standing  standing
+	processes int // addresses of live members, with our own
 }
 
 // owner takes the news in: one goroutine, which alone changes the registry. Memberlist asks the guard.
@@ -204,6 +205,9 @@ func (o *owner) publish() {
 		if name != o.g.cfg.Self.Name {
 			c.alive[p.addr] = true
 		}
+	}
+	if c.processes = len(c.alive); !c.alive[o.peers[o.g.cfg.Self.Name].addr] {
+		c.processes++
 	}
 	for _, list := range [][]mesh.Member{roster.Agents, roster.Servers} {
 		for _, m := range list {

@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -70,5 +71,24 @@ func TestTwoHoldersOfOneKey(t *testing.T) {
 		surge.Leave(t.Context())
 		surge.Close()
 		within(t, 10*time.Second, "the older again", func() bool { return life(members[0], second) == "agent-1 alive" })
+	})
+}
+
+// Memberlist takes most of a minute to call a killed member dead, however soon another one answers at its address.
+func TestAKilledAgentAndItsSuccessorAreOneProcess(t *testing.T) {
+	bubble(t, func(t *testing.T, net *memnet) {
+		members := net.mesh(t, 5)
+		members[2].Close()
+		a := testAgent(2)
+		a.Name, a.Boot = "agent-2-new", a.Boot+1e9
+		members[2] = start(t, net.config(a, seedOf(testAgent(0))))
+		all := func(is func(*Gossip) bool) func() bool {
+			return func() bool { return !slices.ContainsFunc(members, func(g *Gossip) bool { return !is(g) }) }
+		}
+		agreed := within(t, 10*time.Second, "the successor in all rosters, and 5 processes", all(func(g *Gossip) bool {
+			return life(g, a) == "agent-2-new alive" && g.Stats().Processes == 5
+		}))
+		buried := within(t, 5*time.Minute, "5 members", all(func(g *Gossip) bool { return g.Stats().Members == 5 }))
+		t.Logf("rosters agree after %v, memberlist drops the predecessor %v later", agreed, buried)
 	})
 }

@@ -10,6 +10,9 @@ import (
 type Stats struct {
 	// Members is how many live members there are, with ourselves and the unread.
 	Members int
+	// Processes is how many addresses they have. It is less than Members while memberlist has yet to notice the death
+	// of one whose successor has its address.
+	Processes int
 	// Proven is how many agents and servers of the roster have proven who they are. Expired have not since
 	// their certificate has ended, Foreign since an authority certified them that is none of ours.
 	Proven, Expired, Foreign int
@@ -61,7 +64,8 @@ func (g *Gossip) Stats() Stats {
 	c := g.contacts.Load()
 	n := &g.stats
 	out := Stats{
-		Members: c.members, Proven: c.standing.proven, Expired: c.standing.expired, Foreign: c.standing.foreign,
+		Members: c.members, Processes: c.processes,
+		Proven: c.standing.proven, Expired: c.standing.expired, Foreign: c.standing.foreign,
 		Unread: c.standing.unread, Health: g.list.GetHealthScore(),
 		BadMeta: n.badMeta.Load(), BadHints: n.badHints.Load(), Conflicts: n.conflicts.Load(),
 		Verified: n.verified.Load(), ForeignMessages: n.foreign.Load(), Malformed: n.malformed.Load(),
