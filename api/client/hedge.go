@@ -29,6 +29,11 @@ type attempt struct {
 // mostPatience is the longest that a way of a slow server may be silent before another one is tried besides.
 const mostPatience = 2 * time.Second
 
+// mostSpread is how many times as long as its last answer those of a server are expected to take at most. One that
+// accepts a message so much sooner was held up and is not slow: to wait for it would delay the rows of the next fault
+// until their node is called down.
+const mostSpread = 16
+
 // patience is how long a way to a server may be silent before the next is tried besides: HedgeAfter, and twice what
 // its answers took lately, or were waited for in vain. A server that is slow would get slower by every message that
 // comes once more: when ten thousand agents start at once, it would never answer any.
@@ -184,7 +189,9 @@ func (c *Client) cutOff(to string) (broken bool) {
 // worked notes the way that worked. hedged says that the direct way had begun and was silent.
 func (c *Client) worked(to string, end *attempt, hedged bool) {
 	c.learn(to, func(s *server) {
-		s.took = (3*s.took + end.took) / 4
+		if s.took = (3*s.took + end.took) / 4; end.answer.status == http.StatusOK {
+			s.took = min(s.took, mostSpread*end.took)
+		}
 		if end.via == "" {
 			s.directAfter, s.unfit = time.Time{}, nil
 			return
