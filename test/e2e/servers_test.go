@@ -71,9 +71,62 @@ func TestOneOfTwoServersFails(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer wake()
-		v := verdicts[slices.IndexFunc(verdicts, func(v verdict) bool { return v.fault == "fw-8472-in" })]
-		if s := judge(t, first, &v, []int{4}, patience); !s.caused || len(s.wrong) > 0 {
+		if s := judge(t, first, verdictOf("fw-8472-in"), []int{4}, patience); !s.caused || len(s.wrong) > 0 {
 			t.Errorf("named: %v, wrong findings: %q", s.caused, s.wrong)
 		}
 	})
+}
+
+// TestTheNetworkBetweenTwoServersIsCut checks that each server names the cut by what it still hears, says nothing else,
+// and hears all agents again afterwards.
+func TestTheNetworkBetweenTwoServersIsCut(t *testing.T) {
+	t.Parallel()
+	first := start(t, lab.Config{Nodes: 4}, cluster.Config{Secret: "a secret of the laboratory"})
+	homes := []int{first.Lab.ServerPod().Node, 3}
+	second, err := first.AddServer(homes[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer second.Stop()
+	awaitAllOK(t, second)
+	// Between the servers' nodes rows pass by relays; between the halves nothing does.
+	for _, fault := range []string{"sg-pair", "partition"} {
+		t.Run(fault, func(t *testing.T) {
+			v := verdictOf(fault)
+			var scores [2]score
+			watch := func(what string, isDone func(s *score, open int) bool) {
+				for began, done := time.Now(), 0; done < len(scores); pause(t.Context()) {
+					if done = 0; time.Since(began) > patience {
+						t.Errorf("not %s by both after %v: %+v", what, patience, scores)
+						return
+					}
+					for i, c := range []*cluster.Cluster{first, second} {
+						open := findings(t, c)
+						for _, f := range open {
+							scores[i].take(v, &f, homes, time.Since(began))
+						}
+						if isDone(&scores[i], len(open)) {
+							done++
+						}
+					}
+				}
+			}
+			heal := breakIt(t, first, v, homes)
+			watch("named", func(s *score, _ int) bool { return s.caused })
+			heal()
+			watch("closed", func(_ *score, open int) bool { return open == 0 })
+			awaitAllOK(t, first)
+			awaitAllOK(t, second)
+			for i, s := range scores {
+				t.Logf("FIGURE server %d names it after %.1f s", i+1, s.took.Seconds())
+				if len(s.wrong) > 0 {
+					t.Errorf("server %d: wrong findings: %q", i+1, s.wrong)
+				}
+			}
+		})
+	}
+}
+
+func verdictOf(fault string) *verdict {
+	return &verdicts[slices.IndexFunc(verdicts, func(v verdict) bool { return v.fault == fault })]
 }
