@@ -2,7 +2,9 @@ package sim_test
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -159,5 +161,42 @@ func TestAFaultIsFoundAmongChurn(t *testing.T) {
 	}
 	if found < 100 {
 		t.Errorf("found in %d rounds", found)
+	}
+}
+
+// No two agents agree on the hour, and all clocks are stepped again while the finding is open.
+func TestAFaultIsOneFindingWhateverTheClocksSay(t *testing.T) {
+	t.Parallel()
+	d := diagnosed(healthy(t, Config{Nodes: 8, Seed: 29}))
+	step := func(by time.Duration) {
+		for i := range d.Nodes() * mesh.Networks {
+			d.Agent(d.Place(i/mesh.Networks, mesh.Network(i%mesh.Networks))).Jump(by * time.Duration(i-d.Nodes()))
+		}
+	}
+	step(time.Hour)
+	d.live(20 * time.Second)
+	d.Break("fault", PodNetworkDown(4))
+	said := map[string]string{}
+	watch := func() (open int) {
+		for range 30 {
+			d.Run(time.Second)
+			v := d.View()
+			found := d.tracker.Round(diagnose.Input{View: v, Now: v.Generated})
+			for _, f := range found {
+				said[f.ID] = fmt.Sprint(f.Kind, f.Location.Nodes)
+			}
+			open = len(found)
+		}
+		return open
+	}
+	before := watch()
+	step(-3 * time.Hour)
+	after := watch()
+	d.Heal("fault")
+	if healed := watch(); before != 1 || after != 1 || healed != 0 {
+		t.Errorf("open findings: %d before the step, %d after it, %d after the repair", before, after, healed)
+	}
+	if got := slices.Collect(maps.Values(said)); !slices.Equal(got, []string{"overlay_broken[node04]"}) {
+		t.Errorf("said %q", got)
 	}
 }
