@@ -128,8 +128,8 @@ func TestAPartitionHealsAndRostersAreWholeAgain(t *testing.T) {
 	awaitGossip(t, c)
 }
 
-// awaitGossip waits until every agent's gossip hears all agents and the server.
-func awaitGossip(t *testing.T, c *cluster.Cluster) {
+// awaitGossip waits until every agent's gossip hears all agents and the server, and returns how long that took.
+func awaitGossip(t *testing.T, c *cluster.Cluster) time.Duration {
 	t.Helper()
 	began := time.Now()
 	var odd []string
@@ -144,11 +144,12 @@ func awaitGossip(t *testing.T, c *cluster.Cluster) {
 		}
 		if len(odd) == 0 {
 			t.Logf("FIGURE rosters whole after %.1f s", time.Since(began).Seconds())
-			return
+			return time.Since(began)
 		}
 		pause(t.Context())
 	}
 	t.Errorf("rosters not whole after %v: %s", patience, strings.Join(odd, "; "))
+	return patience
 }
 
 func TestANodeThatCannotReachTheServerReportsThroughAPeer(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"net/http"
 	"os"
 	"regexp"
 	"slices"
@@ -22,11 +23,15 @@ type endurance struct {
 	chance *rand.Rand
 	usage  usage
 	scores []score
+	kept   ledger
+	// gossip is the longest time that gossip took to agree on its members after a fault.
+	gossip time.Duration
 }
 
 // TestEndurance does to one cluster, one after the other and by chance, what happens to clusters in a long life: faults,
 // and between them what is none, such as killed, frozen and replaced programs. Each fault must be located and nothing
-// else may be said at any moment. NETCHECKER_ENDURE says how long, NETCHECKER_SEED what happens.
+// else may be said at any moment, and the server may lose nothing that it has acknowledged. NETCHECKER_ENDURE says how
+// long, NETCHECKER_SEED what happens.
 func TestEndurance(t *testing.T) {
 	t.Parallel()
 	length, err := time.ParseDuration(os.Getenv("NETCHECKER_ENDURE"))
@@ -46,10 +51,11 @@ func TestEndurance(t *testing.T) {
 		usage:  usage{},
 	}
 	began := time.Now()
+	e.kept = ledger{c: e.c, since: began}
 	for time.Since(began) < length {
 		e.everyday(t)
 		e.fault(t)
-		awaitGossip(t, e.c)
+		e.gossip = max(e.gossip, awaitGossip(t, e.c))
 		e.usage.measure(t, e.c, time.Since(began))
 	}
 	e.figures(t, time.Since(began))
@@ -89,10 +95,14 @@ func (e *endurance) everyday(t *testing.T) {
 		t.Logf("at the %s agent of %s, where it is one", network, lab.NodeName(i))
 		l := listen(t, e.c)
 		defer l.close()
+		e.kept.checkFindings(t)
+		e.kept.report(t, http.StatusOK)
 		event.do(t)
 		awaitAllOK(t, e.c)
 		time.Sleep(afterwards)
 		l.nothing(t)
+		e.kept.checkReport(t)
+		e.kept.checkFindings(t)
 	})
 }
 
@@ -110,6 +120,7 @@ func (e *endurance) fillDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitStore(false)
+	e.kept.report(t, http.StatusAccepted)
 	if err := e.c.LimitFiles(t.Context(), "unlimited"); err != nil {
 		t.Fatal(err)
 	}
@@ -151,6 +162,8 @@ func (e *endurance) figures(t *testing.T, length time.Duration) {
 	days := length.Hours() / 24 * float64(e.c.Lab.Nodes())
 	t.Logf("FIGURE %d faults in %.0f minutes: %d located, %d named; %d wrong findings in %.2f node-days",
 		len(e.scores), length.Minutes(), located, named, wrong, days)
+	t.Logf("FIGURE %d reports acknowledged, %d findings in the history; gossip agreed after %.1f s at most",
+		e.kept.reports, len(e.kept.findings), e.gossip.Seconds())
 	for _, name := range held {
 		slope, err, mean := e.usage.slope(name)
 		t.Logf("FIGURE %s: %.4g on average, %+.3g ± %.2g an hour", name, mean, slope, err)
