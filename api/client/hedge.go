@@ -59,6 +59,9 @@ func (c *Client) post(ctx context.Context, m *message, peers []string) (*answer,
 	begun, ended, began := 0, 0, time.Now()
 	begin := func() {
 		if begun < len(ways) {
+			if begun == 1 {
+				c.closeStale(m.server)
+			}
 			via := ways[begun]
 			begun++
 			running.Go(func() { ends <- c.attempt(ctx, m, via) })
@@ -98,6 +101,16 @@ func (c *Client) post(ctx context.Context, m *message, peers []string) (*answer,
 		return unsigned, Way{}, nil
 	}
 	return nil, Way{}, errors.Join(errs...)
+}
+
+// closeStale closes the idle connections when a direct way that worked until now fails or is silent. What broke it may
+// have broken those to relays as well, and only a new connection can take another route: see TryDevice.
+func (c *Client) closeStale(to string) {
+	worked := false
+	c.learn(to, func(s *server) { worked = s.directAfter.IsZero() })
+	if worked {
+		c.http.CloseIdleConnections()
+	}
 }
 
 // settleFor has an answer believed that nobody signed, since no way brought a better one: it may be of a server of an
