@@ -67,7 +67,7 @@ func (r *reading) accounts(d *reading) bool {
 	switch {
 	case r == d || r.IsSymptom() || r.Network == "pod" && d.Network == "host":
 		return false
-	case !r.spreads(d) && !r.outweighs(d):
+	case !r.spreads(d) && !r.outweighs(d) && !r.generalises(d):
 		return false
 	case r.Kind == causes.FlowBlackhole && len(r.places()) == 0 && r.spreads(d):
 		return true
@@ -97,6 +97,13 @@ func (r *reading) spreads(d *reading) bool {
 func (r *reading) outweighs(d *reading) bool {
 	return (r.Proof == causes.Shown || r.isWall()) && (d.Proof != causes.Shown || d.IsSymptom()) &&
 		(r.Class <= d.Class || r.IsChance())
+}
+
+// generalises reports whether r says of a node what d says of a pair, with no better proof: paths of a kind that fails
+// to few peers are left over by the node's suspect.
+func (r *reading) generalises(d *reading) bool {
+	isSame := r.Kind == d.Kind && r.Cause == d.Cause && r.Cause != causes.CauseUnknown
+	return isSame && r.Scope == locate.ScopeNode && d.Scope == locate.ScopePair && d.Proof < causes.Answered
 }
 
 // isWall reports whether a reading is of a firewall that lets nothing new in: single ports and

@@ -91,3 +91,21 @@ func TestASlowLinkThatIsRepairedIsNotLossy(t *testing.T) {
 		t.Errorf("of loss that lasts: %+v", found)
 	}
 }
+
+// Paths of one kind may fail to a few peers only, so that the node's suspect does not take them in.
+func TestAPairIsNoFindingBesideItsNodeWithTheSameCause(t *testing.T) {
+	w := newWorld(t, 8, nil).start()
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		isSpared := from == place{sick, mesh.Host} && to.node > 1
+		return effect{fails: onlyBig, size: 1404}, touches(from, to, sick) && !isSpared
+	}})
+	w.run(20 * time.Second)
+	for _, f := range w.seen {
+		if len(f.Location.Nodes) != 1 {
+			t.Errorf("said: %s", f.Summary)
+		}
+	}
+	if len(w.seen) == 0 {
+		t.Error("nothing is said")
+	}
+}
