@@ -16,7 +16,7 @@ import (
 func TestNewRefuses(t *testing.T) {
 	kubernetes := func(c *api.Config) {
 		c.Auth, c.MeshKeys = trust.AuthKubernetes, wire.NewKeys([]byte("a key of the gossip keyring"))
-		c.Enrolment = trust.Enrolment{Masters: &trust.Masters{}, Reviewer: &reviewer{}}
+		c.Enrolment = trust.Enrolment{Masters: &trust.Masters{}, Reviewer: newReviewer()}
 	}
 	for _, test := range []struct {
 		name   string

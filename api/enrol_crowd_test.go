@@ -11,11 +11,12 @@ import (
 
 	"netchecker/api/trust"
 	"netchecker/api/wire"
+	"netchecker/test/tokens"
 )
 
 // blocked is a Kubernetes that answers when it is let.
 type blocked struct {
-	*reviewer
+	*tokens.Reviewer
 	asked chan struct{}
 	let   chan struct{}
 }
@@ -27,7 +28,7 @@ func (b blocked) Review(ctx context.Context, token, audience string) (trust.Toke
 	case <-ctx.Done():
 		return trust.TokenHolder{}, ctx.Err()
 	}
-	return b.reviewer.Review(ctx, token, audience)
+	return b.Reviewer.Review(ctx, token, audience)
 }
 
 // TestAClaimThatComesBothWaysIsOne: an agent whose server is slow sends it through a peer too. The
@@ -60,8 +61,8 @@ func TestAClaimThatComesBothWaysIsOne(t *testing.T) {
 			t.Errorf("way %d: %v", i+1, err)
 		}
 	}
-	if e := f.server.Enrolments(); r.askedNow() != 1 || e.Granted != 1 || e.Waiting != 0 || strings.Contains(f.log.String(), "level=WARN") {
-		t.Errorf("Kubernetes was asked %d times, counted %+v, said %s", r.askedNow(), e, f.log.String())
+	if e := f.server.Enrolments(); r.Asked() != 1 || e.Granted != 1 || e.Waiting != 0 || strings.Contains(f.log.String(), "level=WARN") {
+		t.Errorf("Kubernetes was asked %d times, counted %+v, said %s", r.Asked(), e, f.log.String())
 	}
 }
 
@@ -95,8 +96,8 @@ func TestTheWayThatBreaksOffTakesNoGrantWithIt(t *testing.T) {
 	if status != 200 {
 		t.Fatalf("through the peer: %d %s", status, text)
 	}
-	if _, err := open(answer); err != nil || r.askedNow() != 1 {
-		t.Errorf("%v, Kubernetes was asked %d times", err, r.askedNow())
+	if _, err := open(answer); err != nil || r.Asked() != 1 {
+		t.Errorf("%v, Kubernetes was asked %d times", err, r.Asked())
 	}
 }
 

@@ -44,7 +44,7 @@ func TestStrangersDoNotEnrolAndCostNothing(t *testing.T) {
 		status, text := other.post(path, "{}", wire.SignatureHeader, sign("{}"))
 		wantError(t, status, text, 404, "does not enrol agents")
 	}
-	if r.askedNow() != 0 {
+	if r.Asked() != 0 {
 		t.Error("Kubernetes was asked")
 	}
 }
@@ -79,7 +79,7 @@ func TestAFloodOfClaimsIsBounded(t *testing.T) {
 	if status, text, _ := askEnrol(f, ringKeys, a.Name, request); status != 200 {
 		t.Errorf("after the wait: %d %s", status, text)
 	}
-	if asked := r.askedNow(); full != 100 || asked != 101 { // the clock stands still
+	if asked := r.Asked(); full != 100 || asked != 101 { // the clock stands still
 		t.Errorf("%d refused, Kubernetes was asked %d times, want 100 and 101", full, asked)
 	}
 	if strings.Contains(f.log.String(), "level=WARN") {

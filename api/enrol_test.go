@@ -2,12 +2,9 @@ package api_test
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -15,6 +12,7 @@ import (
 	"netchecker/api/trust"
 	"netchecker/api/wire"
 	"netchecker/mesh"
+	"netchecker/test/tokens"
 )
 
 var (
@@ -23,48 +21,19 @@ var (
 	ringKeys    = wire.NewKeys([]byte("gossip key 16 by"))
 )
 
-// reviewer stands for Kubernetes: it knows tokens by their text.
-type reviewer struct {
-	mu     sync.Mutex
-	tokens map[string]trust.TokenHolder
-	err    error
-	asked  int
-}
-
 const account = "netcheck/netchecker-agent"
 
-func newReviewer(agents ...mesh.Agent) *reviewer {
-	r := &reviewer{tokens: map[string]trust.TokenHolder{}}
+// holderOf is what Kubernetes says of an agent's token.
+func holderOf(a mesh.Agent) trust.TokenHolder {
+	return trust.TokenHolder{ServiceAccount: account, Pod: a.Name, UID: "uid-" + a.Name, Node: a.Node}
+}
+
+func newReviewer(agents ...mesh.Agent) *tokens.Reviewer {
+	r := &tokens.Reviewer{}
 	for _, a := range agents {
-		r.tokens["token-"+a.Name] = trust.TokenHolder{ServiceAccount: account, Pod: a.Name, UID: "uid-" + a.Name, Node: a.Node}
+		r.Issue("token-"+a.Name, holderOf(a))
 	}
 	return r
-}
-
-func (r *reviewer) Review(_ context.Context, token, audience string) (trust.TokenHolder, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.asked++
-	if r.err != nil {
-		return trust.TokenHolder{}, r.err
-	}
-	holder, good := r.tokens[token]
-	if !good || audience != "netchecker" {
-		return holder, fmt.Errorf("%w: unknown", trust.ErrTokenRefused)
-	}
-	return holder, nil
-}
-
-func (r *reviewer) fail(err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.err = err
-}
-
-func (r *reviewer) askedNow() int {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.asked
 }
 
 // serveKubernetes starts a server that enrols with r.
@@ -162,7 +131,7 @@ func TestAnEnrolledAgentIsKnownByEveryServerAlsoWithoutKubernetes(t *testing.T) 
 	if status, body := key.post(first, c, c.row(a, nil)); status != 200 {
 		t.Fatalf("row: %d %s", status, body)
 	}
-	r.fail(errors.New("connection refused"))
+	r.Fail(errors.New("connection refused"))
 	restarted := serveKubernetes(t, r, nil, master)
 	if status, body := key.post(restarted, c, c.row(a, nil)); status != 200 {
 		t.Errorf("after a restart without Kubernetes: %d %s", status, body)
@@ -174,7 +143,7 @@ func TestAnEnrolledAgentIsKnownByEveryServerAlsoWithoutKubernetes(t *testing.T) 
 	if rec, _ := restarted.store.Get(t.Context(), a.Name); rec == nil || !rec.Authenticated {
 		t.Errorf("record %+v, want an authenticated one", rec)
 	}
-	r.fail(nil)
+	r.Fail(nil)
 	if again := enrol(first, a); again.id != key.id {
 		t.Errorf("enrolled anew as %+v, was %+v", again.id, key.id)
 	}
@@ -192,18 +161,18 @@ func TestAClaimIsBelievedOnlyAsFarAsItsTokenGoes(t *testing.T) {
 	a, b := c.agents[0], c.agents[2]
 	r := newReviewer(a, b)
 	hold := func(token string, change func(*trust.TokenHolder)) {
-		h := r.tokens["token-"+a.Name]
+		h := holderOf(a)
 		change(&h)
-		r.tokens[token] = h
+		r.Issue(token, h)
 	}
 	hold("unbound", func(h *trust.TokenHolder) { h.Pod, h.UID = "", "" })
 	hold("stranger", func(h *trust.TokenHolder) { h.ServiceAccount = "default/default" })
 	hold("elsewhere", func(h *trust.TokenHolder) { h.Node = "node2" })
 	hold("oldest", func(h *trust.TokenHolder) { h.Node = "" })
 	hold("no uid", func(h *trust.TokenHolder) { h.UID = "" })
-	young := r.tokens["token-"+b.Name]
+	young := holderOf(b)
 	young.Network = b.Network.String()
-	r.tokens["young"] = young
+	r.Issue("young", young)
 	pods := expected{{Name: a.Name, Key: a.Key, Due: true}}
 	f := serveKubernetes(t, r, func(c *api.Config) { c.Expected = &pods }, master)
 	for _, x := range []struct {
@@ -248,7 +217,7 @@ func TestAClaimIsBelievedOnlyAsFarAsItsTokenGoes(t *testing.T) {
 	if e := f.server.Enrolments(); e != want {
 		t.Errorf("counted %+v, want %+v", e, want)
 	}
-	r.fail(errors.New("connection refused"))
+	r.Fail(errors.New("connection refused"))
 	request, _ := claim(f, a.Name, claimOf(a))
 	status, text, _ := askEnrol(f, ringKeys, a.Name, request)
 	wantError(t, status, text, 503, "Kubernetes cannot be asked", "connection refused")
@@ -315,8 +284,8 @@ func TestWhatIsSealedIsForOneServerOneNameAndOnce(t *testing.T) {
 			t.Fatalf("a grant altered at byte %d was opened", i)
 		}
 	}
-	if r.askedNow() != 2 {
-		t.Errorf("Kubernetes was asked %d times, want 2", r.askedNow())
+	if r.Asked() != 2 {
+		t.Errorf("Kubernetes was asked %d times, want 2", r.Asked())
 	}
 }
 

@@ -46,7 +46,7 @@ func FuzzEnrol(f *testing.F) {
 		w := httptest.NewRecorder()
 		handler.ServeHTTP(w, q)
 		var answer wire.EnrolAnswer
-		if w.Code == 500 || json.Unmarshal(w.Body.Bytes(), &answer) != nil || answer.Sealed != nil || r.askedNow() != 0 {
+		if w.Code == 500 || json.Unmarshal(w.Body.Bytes(), &answer) != nil || answer.Sealed != nil || r.Asked() != 0 {
 			t.Errorf("%d %s", w.Code, w.Body)
 		}
 	})

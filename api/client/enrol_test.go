@@ -2,9 +2,7 @@ package client_test
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -12,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/test/locked"
+	"netchecker/test/tokens"
 )
 
 var (
@@ -28,25 +28,15 @@ var (
 	otherMaster = []byte("the master secret that comes next")
 )
 
-// kubernetes stands for the API server: one good token, until it is broken.
-type kubernetes struct {
-	broken atomic.Bool
-	asked  atomic.Int32
-}
-
-func (k *kubernetes) Review(_ context.Context, token, _ string) (trust.TokenHolder, error) {
-	k.asked.Add(1)
-	if k.broken.Load() {
-		return trust.TokenHolder{}, errors.New("connection refused")
-	}
-	if token != "good token" {
-		return trust.TokenHolder{}, fmt.Errorf("%w: has expired", trust.ErrTokenRefused)
-	}
-	return trust.TokenHolder{ServiceAccount: "ns/agent", Pod: "agent-pod-1", UID: "uid-1", Node: "node1"}, nil
+// newReviewer stands for an API server that knows one token.
+func newReviewer() *tokens.Reviewer {
+	r := &tokens.Reviewer{}
+	r.Issue("good token", trust.TokenHolder{ServiceAccount: "ns/agent", Pod: "agent-pod-1", UID: "uid-1", Node: "node1"})
+	return r
 }
 
 // newKube is a whole server on 127.0.0.1 that enrols.
-func newKube(t *testing.T, k *kubernetes, masters ...[]byte) (*api.Server, *trust.Masters, string) {
+func newKube(t *testing.T, k *tokens.Reviewer, masters ...[]byte) (*api.Server, *trust.Masters, string) {
 	t.Helper()
 	m, err := trust.NewMasters(masters...)
 	if err != nil {
@@ -78,7 +68,7 @@ func tokenOf(text string) *atomic.Pointer[string] {
 }
 
 func TestAnAgentEnrolsOnceForAllServers(t *testing.T) {
-	k := &kubernetes{}
+	k := newReviewer()
 	s1, _, one := newKube(t, k, master)
 	s2, _, two := newKube(t, k, master)
 	c, log := newAgent(t, tokenOf("good token"))
@@ -87,15 +77,15 @@ func TestAnAgentEnrolsOnceForAllServers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	k.broken.Store(true) // from now on it must do without
+	k.Fail(syscall.ECONNREFUSED) // from now on it must do without
 	if _, _, err := post(t, c, two, nil, 4); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.PostReport(t.Context(), two, nil, 1, []byte(`{"report_interval":60,"podname":"agent-pod-1","nodename":"node1"}`)); err != nil {
 		t.Fatal(err)
 	}
-	if k.asked.Load() != 1 || s1.Rows().Accepted != 3 || s2.Rows().Accepted != 1 || s2.Reports().Accepted != 1 {
-		t.Errorf("asked %d times, %d and %d rows, %d reports", k.asked.Load(), s1.Rows().Accepted, s2.Rows().Accepted, s2.Reports().Accepted)
+	if k.Asked() != 1 || s1.Rows().Accepted != 3 || s2.Rows().Accepted != 1 || s2.Reports().Accepted != 1 {
+		t.Errorf("asked %d times, %d and %d rows, %d reports", k.Asked(), s1.Rows().Accepted, s2.Rows().Accepted, s2.Reports().Accepted)
 	}
 	if strings.Count(log.String(), "enrolled") != 1 {
 		t.Errorf("log: %s", log.String())
@@ -103,7 +93,7 @@ func TestAnAgentEnrolsOnceForAllServers(t *testing.T) {
 }
 
 func TestManyMessagesAtOnceEnrolOnce(t *testing.T) {
-	k := &kubernetes{}
+	k := newReviewer()
 	_, _, at := newKube(t, k, master)
 	c, _ := newAgent(t, tokenOf("good token"))
 	var all sync.WaitGroup
@@ -115,13 +105,13 @@ func TestManyMessagesAtOnceEnrolOnce(t *testing.T) {
 		})
 	}
 	all.Wait()
-	if k.asked.Load() != 1 {
-		t.Errorf("asked %d times", k.asked.Load())
+	if k.Asked() != 1 {
+		t.Errorf("asked %d times", k.Asked())
 	}
 }
 
 func TestAServerThatDoesNotKnowTheKeyMakesTheAgentEnrolAnew(t *testing.T) {
-	k := &kubernetes{}
+	k := newReviewer()
 	s, m, at := newKube(t, k, master)
 	c, _ := newAgent(t, tokenOf("good token"))
 	if _, _, err := post(t, c, at, nil, 1); err != nil {
@@ -131,28 +121,28 @@ func TestAServerThatDoesNotKnowTheKeyMakesTheAgentEnrolAnew(t *testing.T) {
 		if err := m.Replace(masters...); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := post(t, c, at, nil, 2+uint64(i)); err != nil || k.asked.Load() != 1 {
-			t.Fatalf("rotation, step %d: %v, asked %d times", i, err, k.asked.Load())
+		if _, _, err := post(t, c, at, nil, 2+uint64(i)); err != nil || k.Asked() != 1 {
+			t.Fatalf("rotation, step %d: %v, asked %d times", i, err, k.Asked())
 		}
 	}
 	if err := m.Replace(otherMaster); err != nil {
 		t.Fatal(err)
 	}
 	_, _, err := post(t, c, at, nil, 4)
-	if err == nil || !strings.Contains(err.Error(), "not signed with its key") || k.asked.Load() != 1 {
-		t.Errorf("right after a grant the server is not asked again: %v, asked %d times", err, k.asked.Load())
+	if err == nil || !strings.Contains(err.Error(), "not signed with its key") || k.Asked() != 1 {
+		t.Errorf("right after a grant the server is not asked again: %v, asked %d times", err, k.Asked())
 	}
 	c.ForgetEnrolment(at)
 	if _, _, err := post(t, c, at, nil, 5); err != nil {
 		t.Error(err)
 	}
-	if k.asked.Load() != 2 || s.Rows().Accepted != 4 {
-		t.Errorf("asked %d times, %d rows", k.asked.Load(), s.Rows().Accepted)
+	if k.Asked() != 2 || s.Rows().Accepted != 4 {
+		t.Errorf("asked %d times, %d rows", k.Asked(), s.Rows().Accepted)
 	}
 }
 
 func TestWhatKeepsAnAgentFromEnrollingIsSaidOnceAndTriedAgain(t *testing.T) {
-	k := &kubernetes{}
+	k := newReviewer()
 	_, _, at := newKube(t, k, master)
 	token := tokenOf("old token")
 	c, log := newAgent(t, token)
@@ -161,15 +151,15 @@ func TestWhatKeepsAnAgentFromEnrollingIsSaidOnceAndTriedAgain(t *testing.T) {
 			t.Errorf("row %d: %v", seq, err)
 		}
 	}
-	if k.asked.Load() != 1 || strings.Count(log.String(), "cannot enrol") != 1 {
-		t.Errorf("asked %d times: %s", k.asked.Load(), log.String())
+	if k.Asked() != 1 || strings.Count(log.String(), "cannot enrol") != 1 {
+		t.Errorf("asked %d times: %s", k.Asked(), log.String())
 	}
-	k.broken.Store(true)
+	k.Fail(syscall.ECONNREFUSED)
 	c.ForgetEnrolment(at)
 	if _, _, err := post(t, c, at, nil, 6); err == nil || !strings.Contains(err.Error(), "Kubernetes cannot be asked") {
 		t.Error(err)
 	}
-	k.broken.Store(false)
+	k.Fail(nil)
 	fresh := "good token" // the kubelet rotated it
 	token.Store(&fresh)
 	deadline := time.Now().Add(time.Minute)
@@ -187,7 +177,7 @@ func TestWhatKeepsAnAgentFromEnrollingIsSaidOnceAndTriedAgain(t *testing.T) {
 }
 
 func TestEnrolmentGoesThroughAPeerThatLearnsNothing(t *testing.T) {
-	k := &kubernetes{}
+	k := newReviewer()
 	s, _, at := newKube(t, k, master)
 	c, _ := newAgent(t, tokenOf("good token"))
 	var seen bytes.Buffer
@@ -212,7 +202,7 @@ func TestEnrolmentGoesThroughAPeerThatLearnsNothing(t *testing.T) {
 }
 
 func TestWhoStandsBetweenIsNotShownTheToken(t *testing.T) {
-	k := &kubernetes{}
+	k := newReviewer()
 	_, _, at := newKube(t, k, master)
 	own, err := trust.NewMasters(otherMaster)
 	if err != nil {
@@ -276,7 +266,7 @@ func TestWhoStandsBetweenIsNotShownTheToken(t *testing.T) {
 		}
 	}
 	http.DefaultClient.CloseIdleConnections()
-	if k.asked.Load() != 0 {
+	if k.Asked() != 0 {
 		t.Error("a token was shown")
 	}
 }
@@ -305,7 +295,7 @@ func TestAServerThatEnrolsNobodyGetsUnsignedMessages(t *testing.T) {
 // TestARelayKeepsNobodyFromEnrolling has a peer put an agent off, or make up what the server says.
 func TestARelayKeepsNobodyFromEnrolling(t *testing.T) {
 	for _, status := range []int{http.StatusServiceUnavailable, http.StatusForbidden, http.StatusOK} {
-		_, _, at := newKube(t, &kubernetes{}, master)
+		_, _, at := newKube(t, newReviewer(), master)
 		_, honest := newPeer(t, "node2", at)
 		peers := []string{newLiar(t, status), honest}
 		c, _ := newAgent(t, tokenOf("good token"))
@@ -326,7 +316,7 @@ func TestARelayKeepsNobodyFromEnrolling(t *testing.T) {
 // TestAnAgentComesAgainWhenItIsTold, however it asked.
 func TestAnAgentComesAgainWhenItIsTold(t *testing.T) {
 	const wait = 3 * time.Second
-	k := &kubernetes{}
+	k := newReviewer()
 	s, _, _ := newKube(t, k, master)
 	var mu sync.Mutex
 	var claims []time.Time

@@ -22,6 +22,7 @@ import (
 
 	"netchecker/cmd/agent"
 	"netchecker/cmd/server"
+	"netchecker/test/tokens"
 )
 
 // authority is a CA of one test.
@@ -193,7 +194,7 @@ func TestTrustThatCannotBeIsOneClearLine(t *testing.T) {
 		return path
 	}
 	ring, token, master := file("ring", firstKey), file("token", "a token"), file("master", masterKey)
-	kube := &kubernetes{}
+	kube := &tokens.Reviewer{}
 	agentWith := func(change func(*agent.Config)) error {
 		cfg := agent.Default
 		cfg.Node, cfg.Pod, cfg.IPv4 = "node1", "agent", loopback(30)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -12,46 +11,19 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
+	"syscall"
 	"testing"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"netchecker/api/trust"
-	"netchecker/api/wire"
 	"netchecker/cmd/agent"
 	"netchecker/cmd/server"
 	"netchecker/mesh"
 	"netchecker/test/locked"
+	"netchecker/test/tokens"
 )
-
-// kubernetes reviews the tokens of the test's agents, until it is broken.
-type kubernetes struct {
-	mu     sync.Mutex
-	pods   map[string]trust.TokenHolder
-	broken bool
-}
-
-// Review implements api.Reviewer.
-func (k *kubernetes) Review(_ context.Context, token, audience string) (trust.TokenHolder, error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	pod, known := k.pods[token]
-	switch {
-	case k.broken:
-		return pod, errors.New("connection refused")
-	case !known || audience != wire.TokenAudience:
-		return pod, trust.ErrTokenRefused
-	}
-	return pod, nil
-}
-
-func (k *kubernetes) setBroken(broken bool) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.broken = broken
-}
 
 // secretMount is a mounted Secret: the kubelet puts a new directory beside the old and swaps a link.
 type secretMount struct {
@@ -83,7 +55,7 @@ func (m *secretMount) file(name string) string { return filepath.Join(m.dir, nam
 // trusted is a mesh whose agents enrol, in this process.
 type trusted struct {
 	t    *testing.T
-	kube *kubernetes
+	kube *tokens.Reviewer
 	keys secretMount
 	log  *slog.Logger
 	said *locked.Buffer
@@ -100,7 +72,7 @@ const (
 
 func newTrusted(t *testing.T) *trusted {
 	ctx, cancel := context.WithCancel(t.Context())
-	m := &trusted{t: t, kube: &kubernetes{pods: map[string]trust.TokenHolder{}}, keys: secretMount{dir: t.TempDir()}, ctx: ctx, said: &locked.Buffer{}}
+	m := &trusted{t: t, kube: &tokens.Reviewer{}, keys: secretMount{dir: t.TempDir()}, ctx: ctx, said: &locked.Buffer{}}
 	m.log = slog.New(slog.NewTextHandler(m.said, nil))
 	m.keys.put(t, map[string]string{"gossip-key": firstKey, "master-key": masterKey})
 	t.Cleanup(func() {
@@ -162,9 +134,7 @@ func (m *trusted) agent(number int, change func(*agent.Config)) {
 	if err := os.WriteFile(cfg.TokenFile, []byte(token+"\n"), 0o600); err != nil {
 		m.t.Fatal(err)
 	}
-	m.kube.mu.Lock()
-	m.kube.pods[token] = trust.TokenHolder{ServiceAccount: "netcheck/agent", Pod: cfg.Pod, UID: "uid-" + cfg.Pod, Node: cfg.Node}
-	m.kube.mu.Unlock()
+	m.kube.Issue(token, trust.TokenHolder{ServiceAccount: "netcheck/agent", Pod: cfg.Pod, UID: "uid-" + cfg.Pod, Node: cfg.Node})
 	if change != nil {
 		change(&cfg)
 	}
@@ -213,7 +183,7 @@ func TestTwoServersAnswerAlikeAndOneMayDie(t *testing.T) {
 	m.whole(8, 4)
 	m.whole(9, 4)
 
-	m.kube.setBroken(true) // all agents are known from now on, or not at all
+	m.kube.Fail(syscall.ECONNREFUSED) // all agents are known from now on, or not at all
 	lost := 20
 	for try := 0; try < 4 && lost > 0; try++ { // on a busy machine a row may be late, with a fault of ours always
 		stopFirst()

@@ -3,7 +3,6 @@ package attack
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -12,18 +11,17 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"sync"
 	"testing"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"netchecker/api/trust"
-	"netchecker/api/wire"
 	"netchecker/cmd/agent"
 	"netchecker/cmd/server"
 	"netchecker/mesh"
 	"netchecker/mesh/gossip"
+	"netchecker/test/tokens"
 )
 
 const (
@@ -41,33 +39,12 @@ func idAddr(last byte) netip.Addr {
 	return netip.AddrFrom4([4]byte{127, 192 | byte(pid>>8)&0x3f, byte(pid), last})
 }
 
-// idPods reviews the tokens of the test's agents, until the API server is away.
-type idPods struct {
-	mu   sync.Mutex
-	pods map[string]trust.TokenHolder
-	away bool
-}
-
-// Review implements trust.Reviewer.
-func (k *idPods) Review(_ context.Context, token, audience string) (trust.TokenHolder, error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	pod, known := k.pods[token]
-	switch {
-	case k.away:
-		return pod, errors.New("connection refused")
-	case !known || audience != wire.TokenAudience:
-		return pod, trust.ErrTokenRefused
-	}
-	return pod, nil
-}
-
 // idMesh is a mesh whose agents enrol: whole programs on loopback.
 type idMesh struct {
 	t    *testing.T
 	ctx  context.Context
 	dir  string
-	kube *idPods
+	kube *tokens.Reviewer
 	jobs errgroup.Group
 }
 
@@ -75,7 +52,7 @@ type idMesh struct {
 func newIDMesh(t *testing.T) *idMesh {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	m := &idMesh{t: t, ctx: ctx, dir: t.TempDir(), kube: &idPods{pods: map[string]trust.TokenHolder{}}}
+	m := &idMesh{t: t, ctx: ctx, dir: t.TempDir(), kube: &tokens.Reviewer{}}
 	m.write("gossip-key", idKey)
 	m.write("master", idMaster)
 	m.write("other", idOther)
@@ -133,9 +110,7 @@ func (m *idMesh) agent(number int, change func(*agent.Config)) {
 	cfg.TokenFile, cfg.GossipKeyFile = m.file("token-"+cfg.Pod), m.file("gossip-key")
 	cfg.LameDuck, cfg.ReportInterval, cfg.Log = 100*time.Millisecond, time.Second, slog.New(slog.DiscardHandler)
 	m.write("token-"+cfg.Pod, "token of "+cfg.Pod)
-	m.kube.mu.Lock()
-	m.kube.pods["token of "+cfg.Pod] = trust.TokenHolder{ServiceAccount: "netcheck/agent", Pod: cfg.Pod, UID: "uid-" + cfg.Pod, Node: cfg.Node}
-	m.kube.mu.Unlock()
+	m.kube.Issue("token of "+cfg.Pod, trust.TokenHolder{ServiceAccount: "netcheck/agent", Pod: cfg.Pod, UID: "uid-" + cfg.Pod, Node: cfg.Node})
 	if change != nil {
 		change(&cfg)
 	}

@@ -15,6 +15,7 @@ import (
 	"net/netip"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -264,7 +265,7 @@ func TestIdentityBoundsStrangers(t *testing.T) {
 // ok by what the others say, and it is shown as unproven. Then it enrols.
 func TestIdentityWithoutTheAPIServer(t *testing.T) {
 	m := newIDMesh(t)
-	m.away(true)
+	m.kube.Fail(syscall.ECONNREFUSED)
 	m.agent(4, nil)
 	m.await("the new agent, unproven", func(v *idView) bool { return v.identities() == "proven proven proven proven unproven" })
 	text := ""
@@ -281,14 +282,8 @@ func TestIdentityWithoutTheAPIServer(t *testing.T) {
 		}
 		return ok == 12+4
 	})
-	m.away(false)
+	m.kube.Fail(nil)
 	m.await("it proven, all well", func(v *idView) bool { return v.calm() && !strings.Contains(v.identities(), "unproven") })
-}
-
-func (m *idMesh) away(away bool) {
-	m.kube.mu.Lock()
-	defer m.kube.mu.Unlock()
-	m.kube.away = away
 }
 
 // TestIdentityByTheServersClock has agents whose clocks are 10 years off: they go by the server's.
