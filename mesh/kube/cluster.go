@@ -12,8 +12,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/kubernetes"
 )
 
@@ -157,8 +155,8 @@ func (c *Cluster) podSource() source {
 		without: "which agents should exist cannot be known",
 		sample:  &corev1.Pod{},
 		trim:    trimPod,
-		list:    func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return api.List(ctx, o) },
-		watch:   func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) { return api.Watch(ctx, o) },
+		list:    untyped(api.List),
+		watch:   api.Watch,
 		choose:  func(o *metav1.ListOptions) { o.LabelSelector = "app in (" + podAgents + ", " + hostAgents + ")" },
 	}
 }
@@ -171,8 +169,8 @@ func (c *Cluster) nodeSource() source {
 			"until their retention ends",
 		sample: &corev1.Node{},
 		trim:   trimNode,
-		list:   func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return api.List(ctx, o) },
-		watch:  func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) { return api.Watch(ctx, o) },
+		list:   untyped(api.List),
+		watch:  api.Watch,
 		choose: func(*metav1.ListOptions) {},
 	}
 }
@@ -184,8 +182,8 @@ func (c *Cluster) serviceSource(namespace string, choose func(*metav1.ListOption
 		without: "their addresses are probed only as far as -services names them",
 		sample:  &corev1.Service{},
 		trim:    trimService,
-		list:    func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return api.List(ctx, o) },
-		watch:   func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) { return api.Watch(ctx, o) },
+		list:    untyped(api.List),
+		watch:   api.Watch,
 		choose:  choose,
 	}
 }
@@ -197,8 +195,8 @@ func (c *Cluster) sliceSource(namespace string, choose func(*metav1.ListOptions)
 		without: "what is behind their Services is not probed",
 		sample:  &discoveryv1.EndpointSlice{},
 		trim:    trimSlice,
-		list:    func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return api.List(ctx, o) },
-		watch:   func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) { return api.Watch(ctx, o) },
+		list:    untyped(api.List),
+		watch:   api.Watch,
 		choose:  choose,
 	}
 }

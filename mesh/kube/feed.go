@@ -38,6 +38,13 @@ type source struct {
 	trim func(runtime.Object) runtime.Object
 }
 
+// untyped adapts the List method of a typed client to source.list.
+func untyped[L runtime.Object](
+	list func(context.Context, metav1.ListOptions) (L, error),
+) func(context.Context, metav1.ListOptions) (runtime.Object, error) {
+	return func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return list(ctx, o) }
+}
+
 // feed follows the objects of one source and keeps what read makes of each. It is the store of a
 // client-go reflector, which lists and watches for it, rather than an informer: that would keep
 // the objects beside what we make of them, and does not tell whether its copy is still current.

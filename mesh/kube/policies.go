@@ -14,8 +14,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/watch"
 
 	"netchecker/mesh"
 )
@@ -62,8 +60,8 @@ func (c *Cluster) policySource() source {
 	api := c.client.NetworkingV1().NetworkPolicies(c.namespace)
 	return source{what: "networkpolicies", sample: &networkingv1.NetworkPolicy{}, trim: trimPolicy,
 		without: "findings cannot say whether one denies what the agents' pods send to each other",
-		list:    func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return api.List(ctx, o) },
-		watch:   func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) { return api.Watch(ctx, o) },
+		list:    untyped(api.List),
+		watch:   api.Watch,
 		choose:  func(*metav1.ListOptions) {}}
 }
 

@@ -2,7 +2,6 @@ package kube
 
 import (
 	"cmp"
-	"context"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/watch"
 
 	"netchecker/mesh"
 	"netchecker/probe/evidence"
@@ -231,7 +229,7 @@ func (c *Cluster) workloadSource(namespace string) source {
 	api := c.client.CoreV1().Pods(namespace)
 	return source{what: "pods of " + namespace, sample: &corev1.Pod{}, trim: trimWorkloadPod,
 		without: "findings cannot say which of the network's own pods are not ready there",
-		list:    func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return api.List(ctx, o) },
-		watch:   func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) { return api.Watch(ctx, o) },
+		list:    untyped(api.List),
+		watch:   api.Watch,
 		choose:  func(*metav1.ListOptions) {}}
 }
