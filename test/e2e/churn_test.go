@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"slices"
@@ -14,51 +13,6 @@ import (
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
 )
-
-// witness reads the matrix until stopped and keeps every path that was ever failing or degraded.
-type witness struct {
-	stop context.CancelFunc
-	done sync.WaitGroup
-	mu   sync.Mutex
-	bad  map[string]int
-	read int
-}
-
-func watch(t *testing.T, c *cluster.Cluster) *witness {
-	ctx, cancel := context.WithCancel(t.Context())
-	w := &witness{stop: cancel, bad: map[string]int{}}
-	w.done.Go(func() {
-		for ; ctx.Err() == nil; pause(ctx) {
-			m, err := c.Matrix(ctx, nil)
-			if err != nil {
-				continue
-			}
-			w.mu.Lock()
-			w.read++
-			for _, p := range m.Pairs {
-				if p.State == "failing" || p.State == "degraded" {
-					w.bad[fmt.Sprintf("%s>%s %s %s%s", p.Source, p.Destination, p.Path, p.State, why(p))]++
-				}
-			}
-			w.mu.Unlock()
-		}
-	})
-	return w
-}
-
-// none fails the test if any path was ever bad, or if nobody looked.
-func (w *witness) none(t *testing.T) {
-	t.Helper()
-	w.stop()
-	w.done.Wait()
-	if w.read == 0 {
-		t.Error("the matrix was never read")
-	}
-	for path, times := range w.bad {
-		t.Errorf("%s in %d of %d readings", path, times, w.read)
-	}
-	t.Logf("FIGURE no path failing or degraded in %d readings", w.read)
-}
 
 // rollout replaces every agent of a network, one node after the other, as a DaemonSet's rolling
 // update does with maxUnavailable 1.
@@ -75,6 +29,7 @@ func rollout(t *testing.T, c *cluster.Cluster, network mesh.Network) {
 func TestARollingRestartWithNewAddressesShowsNoFailingPath(t *testing.T) {
 	c := start(t, lab.Config{Nodes: 4}, cluster.Config{Secret: "a secret of the laboratory"})
 	w, l := watch(t, c), listen(t, c)
+	defer w.close()
 	defer l.close()
 	var both sync.WaitGroup
 	for network := range mesh.Network(mesh.Networks) {
@@ -82,7 +37,7 @@ func TestARollingRestartWithNewAddressesShowsNoFailingPath(t *testing.T) {
 	}
 	both.Wait()
 	awaitAllOK(t, c)
-	w.none(t)
+	w.nothing(t)
 	l.nothing(t)
 }
 
@@ -95,9 +50,10 @@ func TestSoak(t *testing.T) {
 	}
 	c := start(t, lab.Config{Nodes: 5}, cluster.Config{Secret: "a secret of the laboratory"})
 	w, l := watch(t, c), listen(t, c)
+	defer w.close()
 	defer l.close()
 	defer func() { // also when something goes wrong after hours
-		w.none(t)
+		w.nothing(t)
 		l.nothing(t)
 	}()
 	for end := time.Now().Add(length); time.Now().Before(end); {

@@ -1,10 +1,7 @@
 package e2e
 
 import (
-	"context"
-	"fmt"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -12,56 +9,6 @@ import (
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
 )
-
-// listener reads the findings until stopped and keeps what was ever said.
-type listener struct {
-	stop context.CancelFunc
-	done sync.WaitGroup
-	mu   sync.Mutex
-	said map[string]bool
-	read int
-}
-
-func listen(t *testing.T, c *cluster.Cluster) *listener {
-	ctx, cancel := context.WithCancel(t.Context())
-	l := &listener{stop: cancel, said: map[string]bool{}}
-	l.done.Go(func() {
-		for ; ctx.Err() == nil; pause(ctx) {
-			if code, _, err := c.Get(ctx, "/api/v1/ping"); err != nil || code != 200 {
-				continue // the server is just being restarted
-			}
-			found := findings(t, c)
-			l.mu.Lock()
-			l.read++
-			for _, f := range found {
-				l.said[fmt.Sprintf("%s/%s %v: %s", f.Kind, f.Cause, f.Location.Nodes, f.Summary)] = true
-			}
-			l.mu.Unlock()
-		}
-	})
-	return l
-}
-
-func (l *listener) close() {
-	l.stop()
-	l.done.Wait()
-}
-
-// nothing fails the test if anything was said since the last call.
-func (l *listener) nothing(t *testing.T) {
-	t.Helper()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.read == 0 {
-		t.Error("the findings were never read")
-	}
-	for text := range l.said {
-		t.Errorf("said: %s", text)
-	}
-	t.Logf("FIGURE nothing said in %d readings", l.read)
-	clear(l.said)
-	l.read = 0
-}
 
 // TestNothingIsFoundWhereNothingIsWrong does to a healthy cluster what happens every day; rolling restarts are
 // in TestARollingRestartWithNewAddressesShowsNoFailingPath.

@@ -55,7 +55,7 @@ func TestOneOfTwoServersFails(t *testing.T) {
 		"killed": crashServer, "frozen": freezeServer, "replaced": replaceServer,
 	} {
 		t.Run(name, func(t *testing.T) {
-			listeners := []*listener{listen(t, first), listen(t, second)}
+			listeners := []*witness{listen(t, first), listen(t, second)}
 			defer listeners[0].close()
 			defer listeners[1].close()
 			do(t, second)
