@@ -318,6 +318,7 @@ func TestAmongPeersThatAreCutOffTooTheOneThatIsNotIsFoundAndKept(t *testing.T) {
 				t.Fatal("a peer that is cut off reported")
 			}
 			cancel()
+			relay.Client().Remember(at) // else it would try again after 5 s, and hang
 		}
 		peers, relays = append(peers, addr), append(relays, relay)
 	}

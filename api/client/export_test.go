@@ -22,6 +22,15 @@ func (c *Client) Forget(to string) {
 	})
 }
 
+// Remember keeps a server that was found cut off so, however slowly the test runs.
+func (c *Client) Remember(to string) {
+	c.learn(to, func(s *server) {
+		if !s.directAfter.IsZero() {
+			s.directAfter = s.directAfter.Add(time.Hour)
+		}
+	})
+}
+
 // RelayBurst is how many messages a relay takes at once.
 const RelayBurst = relayBurst
 
