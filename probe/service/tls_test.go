@@ -47,7 +47,11 @@ var trusted = sync.OnceValue(func() *authority {
 func trustAuthority(folder string) error {
 	file := filepath.Join(folder, "ca.crt")
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: trusted().cert.Raw})
-	return errors.Join(os.WriteFile(file, text, 0o600), os.Setenv("SSL_CERT_FILE", file))
+	if err := errors.Join(os.WriteFile(file, text, 0o600), os.Setenv("SSL_CERT_FILE", file)); err != nil {
+		return err
+	}
+	_, err := x509.SystemCertPool() // else the first handshake reads hundreds of files within its time limit
+	return err
 }
 
 func (a *authority) sign(c *x509.Certificate) (*ecdsa.PrivateKey, *x509.Certificate) {
