@@ -169,10 +169,7 @@ func TestAddressOfAnotherHostIsADuplicate(t *testing.T) {
 	}
 	want := []evidence.Duplicate{{Addr: own, Dev: "node0"}}
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		s, err := Read(t.Context(), evidence.Interest{Self: []netip.Addr{own}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		s := readOnce(t, evidence.Interest{Self: []netip.Addr{own}})
 		if slices.Equal(s.Duplicates, want) && s.Link("node0").Covering(own) == (netip.Prefix{}) {
 			return
 		}

@@ -5,10 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"slices"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
@@ -37,28 +34,13 @@ func set(t testing.TB, name, value string) {
 	}
 }
 
-// readInTime reads again while a busy machine leaves a reading no time for a part of it.
-func readInTime(t *testing.T, i evidence.Interest) *evidence.Snapshot {
-	t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); ; {
-		s, err := Read(t.Context(), i)
-		if err != nil {
-			t.Fatal(err)
-		}
-		late := slices.ContainsFunc(s.Missing, func(m evidence.Missing) bool { return strings.Contains(m.Why, errTime.Error()) })
-		if !late || time.Now().After(deadline) {
-			return s
-		}
-	}
-}
-
 func ask(t *testing.T, dst, src, incoming string) evidence.Answer {
 	t.Helper()
 	q := evidence.Question{Destination: netip.MustParseAddr(dst), Incoming: incoming}
 	if src != "" {
 		q.Source = netip.MustParseAddr(src)
 	}
-	s := readInTime(t, evidence.Interest{Questions: []evidence.Question{q}})
+	s := readOnce(t, evidence.Interest{Questions: []evidence.Question{q}})
 	if len(s.Missing) > 0 || len(s.Answers) != 1 {
 		t.Fatalf("missing %v, answers %v", s.Missing, s.Answers)
 	}
@@ -157,7 +139,7 @@ func TestRefusalsAndStrangeQuestionsAreAnswers(t *testing.T) {
 	for i := range 3 * evidence.MaxQuestions {
 		many = append(many, evidence.Question{Destination: netip.AddrFrom4([4]byte{192, 0, 2, byte(i)})})
 	}
-	s := readInTime(t, evidence.Interest{Questions: append(bad, many...)})
+	s := readOnce(t, evidence.Interest{Questions: append(bad, many...)})
 	if len(s.Answers) != evidence.MaxQuestions || s.Answers[0].Destination != many[0].Destination {
 		t.Errorf("%d answers, missing %v", len(s.Answers), s.Missing)
 	}

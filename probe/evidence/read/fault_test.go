@@ -233,7 +233,7 @@ func TestFaultsAreReadableWithoutPrivileges(t *testing.T) {
 				}
 			}()
 			var wrong []string
-			for try := 0; try == 0 || try < 3 && len(wrong) > 0; try++ { // on a busy machine little is sent between two readings
+			for try := 0; try == 0 || try < 3 && len(wrong) > 0; try++ { // before a late reading the kernel forgets failed neighbours
 				got := r.read(t, false, "node1", "node3", "node4", "pod1", "pod3", "pod4")
 				wrong = nil
 				for _, sign := range faultEvidence[first : i+1] {

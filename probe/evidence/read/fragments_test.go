@@ -25,7 +25,7 @@ func TestFragmentsDoNotVanish(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer unix.Close(raw)
-	r := NewReader(false)
+	r := newReader(false, patient)
 	if _, err := r.Read(t.Context(), evidence.Interest{}); err != nil {
 		t.Fatal(err)
 	}

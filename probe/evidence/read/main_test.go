@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -16,6 +18,26 @@ import (
 // childVariable makes the test binary a reader: it reads, waits and reads again, and writes the
 // second snapshot in its wire form.
 const childVariable = "NETCHECKER_TEST_READER"
+
+// A child that waits says ready after its first reading, and does not read again before it gets trafficSent. However
+// late either process runs, all traffic thus falls between the two readings.
+const (
+	ready       = "ready"
+	trafficSent = syscall.SIGUSR1
+)
+
+// patient are the limits of readings in tests: with an agent's limits, a busy machine would leave parts unread.
+var patient = timeLimits{whole: time.Minute, part: time.Minute}
+
+// readOnce reads the namespace of the calling thread without privileges.
+func readOnce(t testing.TB, i evidence.Interest) *evidence.Snapshot {
+	t.Helper()
+	s, err := newReader(false, patient).Read(t.Context(), i)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
 
 // TestMain fails when a goroutine outlives the tests.
 func TestMain(m *testing.M) {
@@ -30,7 +52,7 @@ func TestMain(m *testing.M) {
 }
 
 // order tells a child what to read: its addresses, its peers', between two readings how long to
-// wait, and whether to read the packet filter.
+// wait at least, and whether to read the packet filter.
 func order(self, peers []netip.Addr, wait time.Duration, privileged bool) string {
 	return fmt.Sprintf("%s|%s|%s|%t", join(self), join(peers), wait, privileged)
 }
@@ -62,12 +84,17 @@ func runReader(order string) error {
 	if err != nil {
 		return err
 	}
-	r := NewReader(parts[3] == "true")
+	r := newReader(parts[3] == "true", patient)
 	if _, err := r.Read(context.Background(), i); err != nil {
 		return err
 	}
-	fmt.Fprintln(os.Stderr, "ready")
-	time.Sleep(wait)
+	if wait > 0 {
+		sent := make(chan os.Signal, 1)
+		signal.Notify(sent, trafficSent)
+		fmt.Fprintln(os.Stderr, ready)
+		time.Sleep(wait)
+		<-sent
+	}
 	s, err := r.Read(context.Background(), i)
 	if err != nil {
 		return err

@@ -15,23 +15,17 @@ const Budget = 500 * time.Millisecond
 // partBudget is the most of it that one table takes, so that a huge one leaves time for the rest.
 const partBudget = 150 * time.Millisecond
 
-// Read reads the network namespace of the process once, without any privilege. What could not be
-// read is in Missing; the error is for a reading that has not even links and counters. Growths are
-// 0: only a Reader knows what was before.
-func Read(ctx context.Context, i evidence.Interest) (*evidence.Snapshot, error) {
-	s, err := read(ctx, i, false)
-	if err == nil {
-		forgetTotals(s)
-	}
-	return s, err
-}
+// timeLimits bound a whole reading, and each of its parts.
+type timeLimits struct{ whole, part time.Duration }
 
-func read(ctx context.Context, i evidence.Interest, privileged bool) (*evidence.Snapshot, error) {
+// read reads the network namespace of the process once. What could not be read is in Missing; the error is for a
+// reading that has not even links and counters.
+func read(ctx context.Context, i evidence.Interest, privileged bool, limits timeLimits) (*evidence.Snapshot, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	began := time.Now()
-	r := &reading{stop: began.Add(Budget), wanted: want(i)}
+	r := &reading{stop: began.Add(limits.whole), perPart: limits.part, wanted: want(i)}
 	if d, ok := ctx.Deadline(); ok && d.Before(r.stop) {
 		r.stop = d
 	}
@@ -53,14 +47,15 @@ func read(ctx context.Context, i evidence.Interest, privileged bool) (*evidence.
 // reading is a snapshot in the making.
 type reading struct {
 	evidence.Snapshot
-	stop   time.Time
-	wanted *wanted
-	errs   []error
+	stop    time.Time
+	perPart time.Duration
+	wanted  *wanted
+	errs    []error
 }
 
 // part is the time by which the next part must be done.
 func (r *reading) part() time.Time {
-	if limit := time.Now().Add(partBudget); limit.Before(r.stop) {
+	if limit := time.Now().Add(r.perPart); limit.Before(r.stop) {
 		return limit
 	}
 	return r.stop

@@ -45,10 +45,12 @@ type linkKey struct {
 
 // NewReader makes a reader. With privileged it reads the packet filter as well, for which the
 // process needs NET_ADMIN.
-func NewReader(privileged bool) *Reader {
+func NewReader(privileged bool) *Reader { return newReader(privileged, timeLimits{Budget, partBudget}) }
+
+func newReader(privileged bool, limits timeLimits) *Reader {
 	return &Reader{
 		read: func(ctx context.Context, i evidence.Interest) (*evidence.Snapshot, error) {
-			return read(ctx, i, privileged)
+			return read(ctx, i, privileged, limits)
 		},
 		// One waiting request is enough: it is served by a reading that has not begun yet.
 		asked: make(chan struct{}, 1),

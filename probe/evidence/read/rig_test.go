@@ -17,12 +17,15 @@ import (
 
 	"netchecker/probe/evidence"
 	"netchecker/test/lab"
+	"netchecker/test/locked"
 )
 
 const (
 	echoPort = 7070
-	// readAfter is the time between the two readings of a child; the traffic runs meanwhile.
+	// readAfter is the least time between the two readings of a child; the traffic runs meanwhile.
 	readAfter = 1500 * time.Millisecond
+	// aftermath is the least time between the traffic and the second reading, in which the kernel repeats SYNs.
+	aftermath = 700 * time.Millisecond
 )
 
 // rig is a lab with listeners everywhere and traffic between all.
@@ -87,13 +90,10 @@ func (r *rig) current() []lab.Endpoint {
 }
 
 // traffic sends small and full-size datagrams and connections from every place to every other.
-func (r *rig) traffic(t *testing.T, names func(lab.Endpoint) bool) {
+func (r *rig) traffic(t *testing.T) {
 	all := r.current()
 	var work sync.WaitGroup
 	for _, from := range all {
-		if !names(from) {
-			continue
-		}
 		pc, err := r.ListenPacket(from.Namespace, "udp4", ":0")
 		if err != nil {
 			t.Error(err)
@@ -153,8 +153,9 @@ func nameOfPlace(e lab.Endpoint) string {
 func (r *rig) read(t *testing.T, privileged bool, names ...string) map[string]*evidence.Snapshot {
 	t.Helper()
 	type child struct {
-		p        *lab.Process
-		out, err *bytes.Buffer
+		p   *lab.Process
+		out *bytes.Buffer
+		err *locked.Buffer
 	}
 	children := map[string]child{}
 	all := r.current()
@@ -169,7 +170,7 @@ func (r *rig) read(t *testing.T, privileged bool, names ...string) map[string]*e
 				peers = append(peers, other.Addr)
 			}
 		}
-		c := child{r.Command(e.Namespace, os.Args[0]), &bytes.Buffer{}, &bytes.Buffer{}}
+		c := child{r.Command(e.Namespace, os.Args[0]), &bytes.Buffer{}, &locked.Buffer{}}
 		c.p.Env = append(os.Environ(), childVariable+"="+order(self, peers, readAfter, privileged))
 		c.p.Stdout, c.p.Stderr = c.out, c.err
 		if privileged {
@@ -180,8 +181,22 @@ func (r *rig) read(t *testing.T, privileged bool, names ...string) map[string]*e
 		}
 		children[nameOfPlace(e)] = c
 	}
-	time.Sleep(400 * time.Millisecond) // their first reading
-	r.traffic(t, func(lab.Endpoint) bool { return true })
+	for name, c := range children {
+		for !strings.Contains(c.err.String(), ready+"\n") {
+			select {
+			case <-c.p.Done():
+				t.Fatalf("reader at %s ended early: %s", name, c.err)
+			case <-time.After(10 * time.Millisecond):
+			}
+		}
+	}
+	r.traffic(t)
+	time.Sleep(aftermath)
+	for name, c := range children {
+		if err := syscall.Kill(c.p.Pid(), trafficSent); err != nil {
+			t.Fatalf("reader at %s: %v", name, err)
+		}
+	}
 	out := map[string]*evidence.Snapshot{}
 	for name, c := range children {
 		if err := c.p.Wait(t.Context()); err != nil {

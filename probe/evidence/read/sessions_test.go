@@ -29,7 +29,7 @@ func TestBGPSessionsAreFoundWhoeverOpenedThem(t *testing.T) {
 	}
 	defer l.Close()
 	question := evidence.Interest{Questions: []evidence.Question{{Destination: netip.MustParseAddr("192.0.2.9")}}}
-	if s := readInTime(t, question); s.BGP == nil || len(s.BGP.Peers) > 0 {
+	if s := readOnce(t, question); s.BGP == nil || len(s.BGP.Peers) > 0 {
 		t.Fatalf("a daemon without sessions: %+v", s.BGP)
 	}
 	dialer := net.Dialer{Timeout: 5 * time.Second, LocalAddr: &net.TCPAddr{IP: ip("192.0.2.2")}}
@@ -45,10 +45,10 @@ func TestBGPSessionsAreFoundWhoeverOpenedThem(t *testing.T) {
 	defer accepted.Close()
 	// Both ends are here: the peer of one is 192.0.2.2, that of the other 192.0.2.1.
 	want := []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")}
-	if s := readInTime(t, question); s.BGP == nil || !slices.Equal(s.BGP.Peers, want) {
+	if s := readOnce(t, question); s.BGP == nil || !slices.Equal(s.BGP.Peers, want) {
 		t.Errorf("%+v, want %v", s.BGP, want)
 	}
-	if s := readInTime(t, evidence.Interest{}); s.BGP != nil {
+	if s := readOnce(t, evidence.Interest{}); s.BGP != nil {
 		t.Errorf("nothing is asked: %+v", s.BGP)
 	}
 }

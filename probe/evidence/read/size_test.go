@@ -54,7 +54,7 @@ func TestReadingACrowdedNodeIsBounded(t *testing.T) {
 	ownNamespace(t)
 	const routes, neighbors = 5000, 50000
 	i := crowd(t, routes, neighbors)
-	s := readInTime(t, i)
+	s := readOnce(t, i)
 	if len(s.Missing) > 0 {
 		t.Fatalf("missing %v", s.Missing)
 	}
@@ -73,9 +73,7 @@ func TestReadingACrowdedNodeIsBounded(t *testing.T) {
 	allocated := testing.Benchmark(func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			if _, err := Read(t.Context(), i); err != nil {
-				b.Fatal(err)
-			}
+			readOnce(t, i)
 		}
 	})
 	t.Logf("%v and %d bytes allocated a reading, %d bytes on the wire", allocated.NsPerOp()/1000, allocated.AllocedBytesPerOp(), len(evidence.AppendSnapshot(nil, s)))
@@ -125,10 +123,7 @@ func TestBlackholeAndUnreachableRoutesAreAnswers(t *testing.T) {
 		i.Peers = append(i.Peers, dst.Next())
 	}
 	i.Peers = append(i.Peers, netip.MustParseAddr("203.0.113.9"), netip.MustParseAddr("192.0.2.9"), netip.MustParseAddr("2001:db8:1::9"))
-	s, err := Read(t.Context(), i)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := readOnce(t, i)
 	want := []probe.Code{probe.CodeInvalid, probe.CodeHostUnreachable, probe.CodeNotPermitted, probe.CodeNetUnreachable, probe.CodeNone, probe.CodeNetUnreachable}
 	for n, peer := range i.Peers {
 		if got := s.Lookup(peer, netip.Addr{}); got == nil || got.Err != want[n] {
@@ -158,10 +153,7 @@ func TestRouteOverSeveralNextHopsIsOneEach(t *testing.T) {
 	if err := c.ask(unix.RTM_NEWROUTE, unix.NLM_F_CREATE|unix.NLM_F_ACK, body, func(uint16, []byte) {}); err != nil {
 		t.Fatal(err)
 	}
-	s, err := Read(t.Context(), evidence.Interest{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := readOnce(t, evidence.Interest{})
 	if len(s.Routes) != 2 || s.Routes[0].String() != "default via 192.0.2.8 dev lan0" || s.Routes[1].Via != netip.MustParseAddr("192.0.2.9") {
 		t.Errorf("routes %v", s.Routes)
 	}
@@ -175,10 +167,7 @@ func BenchmarkRead(b *testing.B) {
 			var s *evidence.Snapshot
 			b.ReportAllocs()
 			for b.Loop() {
-				var err error
-				if s, err = Read(b.Context(), i); err != nil {
-					b.Fatal(err)
-				}
+				s = readOnce(b, i)
 			}
 			b.ReportMetric(float64(len(evidence.AppendSnapshot(nil, s))), "wire-B")
 		})
