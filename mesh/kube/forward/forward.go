@@ -74,8 +74,8 @@ type Tunnel struct {
 	core      typed.CoreV1Interface
 	namespace string
 	context   string
-	proxy     string        // before the API server, for messages
-	try       time.Duration // how long one server is waited for
+	proxy     string                         // before the API server, for messages
+	try       func(pod string) time.Duration // how long a server is waited for
 
 	// turn is held by who opens a link: a channel, so that who waits for it can give up.
 	turn chan struct{}
@@ -97,7 +97,8 @@ func New(c Config) (*Tunnel, error) {
 		return nil, &Error{context: loaded.Context, err: oneLine{err}}
 	}
 	return &Tunnel{config: loaded.REST, core: core, context: loaded.Context, namespace: cmp.Or(c.Namespace, Namespace),
-		proxy: proxyOf(loaded.REST, core.RESTClient().Get().URL()), try: tryTime, turn: make(chan struct{}, 1)}, nil
+		proxy: proxyOf(loaded.REST, core.RESTClient().Get().URL()), turn: make(chan struct{}, 1),
+		try: func(string) time.Duration { return tryTime }}, nil
 }
 
 // proxyOf names the proxy through which client-go asks the API server, without its password: that of the
@@ -144,7 +145,7 @@ func (t *Tunnel) DialContext(ctx context.Context, _, _ string) (net.Conn, error)
 		if err != nil {
 			return nil, err
 		}
-		c, err := l.dial(ctx, t.try)
+		c, err := l.dial(ctx, t.try(l.pod))
 		if err == nil {
 			return c, nil
 		}

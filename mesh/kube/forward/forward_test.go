@@ -11,6 +11,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -43,6 +44,19 @@ func open(t *testing.T, c *forwardtest.Cluster) *Tunnel {
 		t.Fatal(err)
 	}
 	t.Cleanup(tunnel.Close)
+	return tunnel
+}
+
+// impatient opens a tunnel that soon gives up the pods that hang. The others get the time that a busy machine needs.
+func impatient(t *testing.T, c *forwardtest.Cluster, hanging ...string) *Tunnel {
+	t.Helper()
+	tunnel := open(t, c)
+	tunnel.try = func(pod string) time.Duration {
+		if slices.Contains(hanging, pod) {
+			return 3 * time.Second
+		}
+		return time.Minute
+	}
 	return tunnel
 }
 
@@ -162,22 +176,17 @@ func TestANodeThatDoesNotAnswerIsGivenUp(t *testing.T) {
 			c.Pod("server-1", time.Hour, says("server-1"))
 			c.Pod("server-2", time.Minute, says("server-2"))
 			c.Hang("server-1")
-			impatient := func() *Tunnel {
-				tunnel := open(t, c)
-				tunnel.try = 3 * time.Second
-				return tunnel
-			}
-			if got, err := ask(t, client(t, impatient()), ""); err != nil || got != "server-2 ping " {
+			if got, err := ask(t, client(t, impatient(t, c, "server-1")), ""); err != nil || got != "server-2 ping " {
 				t.Errorf("%q, %v", got, err)
 			}
 			c.Hang("server-2")
-			_, err := ask(t, client(t, impatient()), "")
+			_, err := ask(t, client(t, impatient(t, c, "server-1", "server-2")), "")
 			if known, is := errors.AsType[*Error](err); !is || known.Error() != `context "prod": server pod server-1: no answer within 3s` {
 				t.Errorf("%v", err)
 			}
 			ctx, cancel := context.WithCancel(t.Context())
 			time.AfterFunc(100*time.Millisecond, cancel)
-			if _, err := impatient().TLS(ctx); !errors.Is(err, context.Canceled) {
+			if _, err := open(t, c).TLS(ctx); !errors.Is(err, context.Canceled) {
 				t.Errorf("who gives up earlier gets %v", err)
 			}
 		})
@@ -189,8 +198,7 @@ func TestAConnectionThatComesTooLateIsClosed(t *testing.T) {
 	c.WithoutWebSockets()
 	c.Pod("server-1", time.Hour, says("server-1"))
 	c.Hang("server-1")
-	tunnel := open(t, c)
-	tunnel.try = 3 * time.Second
+	tunnel := impatient(t, c, "server-1")
 	if _, err := tunnel.TLS(t.Context()); err == nil || !strings.Contains(err.Error(), "no answer within 3s") {
 		t.Fatalf("a node that hangs: %v", err)
 	}

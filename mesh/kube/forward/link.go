@@ -60,7 +60,8 @@ func (l *link) ended() bool {
 // connect opens a link to a server, by WebSocket, and where that is refused, be it by an API server
 // or proxy that is too old or since only create is granted, by SPDY: as kubectl does.
 func (t *Tunnel) connect(ctx context.Context, s server) (*link, error) {
-	ctx, cancel := context.WithTimeout(ctx, t.try)
+	within := t.try(s.pod)
+	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	pod := t.core.RESTClient().Post().Resource("pods").Namespace(t.namespace).Name(s.pod)
 	at := pod.SubResource("portforward").URL()
@@ -72,7 +73,7 @@ func (t *Tunnel) connect(ctx context.Context, s server) (*link, error) {
 	case err == nil:
 		return &link{server: s, context: t.context, conn: conn}, nil
 	case errors.Is(err, os.ErrDeadlineExceeded) || ctx.Err() != nil: // the connection's own deadline may come first
-		err = fmt.Errorf("no answer within %v", t.try)
+		err = fmt.Errorf("no answer within %v", within)
 	default:
 		err = t.refusal("create", "pods/portforward", err)
 	}
