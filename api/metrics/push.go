@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net/http"
 	"net/url"
@@ -81,6 +82,9 @@ type reporting struct {
 // Export implements sdk.Exporter.
 func (r *reporting) Export(ctx context.Context, m *metricdata.ResourceMetrics) error {
 	err := r.Exporter.Export(ctx, m)
+	if errors.Is(ctx.Err(), context.Canceled) { // the server stops, and the last push follows
+		return nil
+	}
 	if fail := err != nil; fail != r.fail {
 		r.fail = fail
 		if fail {

@@ -38,7 +38,8 @@ func TestPushSendsWhatPrometheusReads(t *testing.T) {
 	var requests atomic.Int64
 	got := make(chan *collector.ExportMetricsServiceRequest, 1)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if requests.Add(1) <= 3 {
+		n := requests.Add(1)
+		if n <= 3 {
 			http.Error(w, "starting", http.StatusServiceUnavailable)
 			return
 		}
@@ -48,9 +49,9 @@ func TestPushSendsWhatPrometheusReads(t *testing.T) {
 			r.Header.Get("api-key") != "hunter2" {
 			t.Errorf("%v %s %v", err, r.URL, r.Header)
 		}
-		select {
-		case got <- request:
-		default:
+		if n == 5 { // the fourth has arrived, and this one is under way when the server stops
+			got <- request
+			<-r.Context().Done()
 		}
 	}))
 	defer server.Close()
