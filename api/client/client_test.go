@@ -185,12 +185,11 @@ func TestASilentWayIsGoneAroundAndComesBack(t *testing.T) {
 			if via := s.View().Agents()[0].Via; via != "node2/host" {
 				t.Errorf("the server heard it via %q", via)
 			}
-			began := time.Now()
+			// From now on a message fails if it waits for the way that is known to be broken.
+			c.Patient()
+			c.Remember(at)
 			if _, way, err = post(t, c, at, []string{"127.0.0.1:1", peer}, 2); err != nil || way.Via != peer {
 				t.Fatalf("%s: %v", way, err)
-			}
-			if took := time.Since(began); took > 90*time.Millisecond {
-				t.Logf("a way known to be broken was waited for: %v", took)
 			}
 			if _, err := c.PostReport(t.Context(), at, []string{peer}, 1, []byte(`{"report_interval":60,"podname":"agent-pod-1"}`)); err != nil {
 				t.Errorf("a report: %v", err)
@@ -450,7 +449,7 @@ func TestAnOldServerTakesReportsOnly(t *testing.T) {
 
 func TestARelayRefusesWhatIsNotItsBusiness(t *testing.T) {
 	_, at := newServer(t)
-	relay, peer := newPeer(t, "node2", at)
+	relay, _ := newPeer(t, "node2", at)
 	good := "name=agent-pod-1&purpose=report&server=" + at
 	body := `{"uptime":1}`
 	sign := func(k *wire.Keys, text string) string {
@@ -485,21 +484,16 @@ func TestARelayRefusesWhatIsNotItsBusiness(t *testing.T) {
 			if x.body == nil {
 				x.body = strings.NewReader(body)
 			}
-			r, err := http.NewRequest(x.method, "http://"+peer+"/relay?"+x.query, x.body)
-			if err != nil {
-				t.Fatal(err)
-			}
+			r := httptest.NewRequest(x.method, "/relay?"+x.query, x.body)
 			if x.header[0] != "" {
 				r.Header.Set(x.header[0], x.header[1])
 			}
 			if x.relaySignature != "" {
 				r.Header.Set(wire.RelayHeader, x.relaySignature)
 			}
-			resp, err := http.DefaultClient.Do(r)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer resp.Body.Close()
+			w := httptest.NewRecorder() // over a socket, the reset of a body that is refused may overtake the answer
+			relay.ServeHTTP(w, r)
+			resp := w.Result()
 			answer, _ := io.ReadAll(resp.Body)
 			if resp.StatusCode != x.status || !strings.Contains(string(answer), x.words) || !strings.HasPrefix(string(answer), `{"error":"`) {
 				t.Errorf("%d %s, want %d %s", resp.StatusCode, answer, x.status, x.words)
@@ -509,7 +503,6 @@ func TestARelayRefusesWhatIsNotItsBusiness(t *testing.T) {
 			}
 		})
 	}
-	http.DefaultClient.CloseIdleConnections()
 	if relay.Stats().Done != 0 {
 		t.Error("something was relayed")
 	}
@@ -588,6 +581,7 @@ func TestRelaysHandNothingInCircles(t *testing.T) {
 func TestARelayLimitsItsRate(t *testing.T) {
 	_, at := newServer(t)
 	relay, _ := newPeer(t, "node2", at)
+	relay.FreezeRate()
 	for _, x := range []struct {
 		keys    *wire.Keys
 		refused int // with 403 for the wrong key, before the rate is looked at

@@ -5,6 +5,8 @@ import (
 	"net"
 	"net/http"
 	"time"
+
+	"golang.org/x/time/rate"
 )
 
 // SetDial puts a test between the client and its connections.
@@ -30,6 +32,16 @@ func (c *Client) Remember(to string) {
 		}
 	})
 }
+
+// Patient makes a client try the next way only when one has failed.
+func (c *Client) Patient() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.cfg.HedgeAfter = time.Minute
+}
+
+// FreezeRate leaves a relay its burst and no more, however slowly messages come.
+func (r *Relay) FreezeRate() { r.rate.SetLimit(rate.Every(time.Hour)) }
 
 // RelayBurst is how many messages a relay takes at once.
 const RelayBurst = relayBurst
