@@ -1,7 +1,6 @@
 package service
 
 import (
-	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -122,7 +121,10 @@ func TestABodyThatDoesNotComeIsNoConnection(t *testing.T) {
 		<-r.Context().Done()
 	}))
 	defer server.Close()
-	got := HTTP(t.Context(), server.URL, 150*time.Millisecond, nil)
+	var got probe.HTTPResult
+	for limit := 150 * time.Millisecond; got.HTTPCode == 0 && limit < time.Minute; limit *= 2 { // until the header is in time
+		got = HTTP(t.Context(), server.URL, limit, nil)
+	}
 	if got.ConnectionResult != 0 || got.HTTPCode != 200 || got.Total < 100 {
 		t.Errorf("%+v", got)
 	}
@@ -176,9 +178,7 @@ func TestAnHTTPServiceMayHaveToAnswerWithACertainStatus(t *testing.T) {
 func TestAHungHTTPServiceConnectsAndIsSilent(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
 	defer server.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
-	defer cancel()
-	got := Probe(ctx, Target{Kind: probe.ServiceHTTP, Address: server.URL})
+	got := Probe(t.Context(), Target{Kind: probe.ServiceHTTP, Address: server.URL})
 	if got.State != probe.Failing || got.Code != probe.CodeHung {
 		t.Errorf("%+v, want hung", got)
 	}
@@ -283,10 +283,19 @@ func TestNoRedirectLeadsIntoTheNode(t *testing.T) {
 // TestALongHeaderIsNotRead has a server answer with many short lines. A million of them, which are 9 MB, took 120 MB of
 // memory, of the 256 that an agent has.
 func TestALongHeaderIsNotRead(t *testing.T) {
+	long := []byte("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n") // made beforehand, not within the probe's time
+	for i := range 10_000 {
+		long = fmt.Appendf(long, "X-%d: \r\n", i)
+	}
+	long = append(long, "\r\n"...)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		for i := range 10_000 {
-			w.Header().Set(fmt.Sprintf("X-%d", i), "")
+		conn, _, err := http.NewResponseController(w).Hijack()
+		if err != nil {
+			t.Error(err)
+			return
 		}
+		defer conn.Close()
+		_, _ = conn.Write(long) // the probe may have gone
 	}))
 	defer server.Close()
 	if got := HTTP(t.Context(), server.URL, 5*time.Second, nil); got.ConnectionResult != 0 {

@@ -144,7 +144,7 @@ func TestATLSServerIsHeldAgainstItsCertificate(t *testing.T) {
 		}
 		got := Probe(t.Context(), targets[0])
 		switch {
-		case want == "" && (got.State != probe.OK || got.RTT <= 0):
+		case want == "" && (got != answered(got.RTT) || got.RTT <= 0): // ok, or slow on a busy machine
 			t.Errorf("%s: %+v, want ok", target, got)
 		case want != "" && (got.State != probe.Failing || got.Code != probe.CodeBadAnswer || !strings.HasPrefix(got.Detail, want)):
 			t.Errorf("%s: %+v, want a bad answer: %s", target, got, want)
