@@ -324,9 +324,7 @@ func TestALANRouteIsFoundWhereThereIsNoTunnel(t *testing.T) {
 				s.Routes = append(s.Routes, evidence.Route{Dst: netip.PrefixFrom(vtepIP(k), 25), Via: netip.MustParseAddr("192.0.2.254"), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast})
 			}
 		}})
-	for _, wrong := range w.check(w.run(12*time.Second), truth{kind: causes.AddressConflict, cause: causes.PodCIDROverlapsLAN, nodes: []int{k}}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(12*time.Second), truth{kind: causes.AddressConflict, cause: causes.PodCIDROverlapsLAN, nodes: []int{k}})
 	w.onlyEver(causes.AddressConflict)
 }
 
@@ -342,9 +340,7 @@ func TestAMissingRouteIsFoundWhereThereIsNoTunnel(t *testing.T) {
 			dropRoutes(s, func(r evidence.Route) bool { return r.Dst == podNet(o) })
 		}
 	}})
-	for _, wrong := range w.check(w.run(12*time.Second), truth{kind: causes.PairBroken, cause: causes.RouteMissing, nodes: []int{k, o}}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(12*time.Second), truth{kind: causes.PairBroken, cause: causes.RouteMissing, nodes: []int{k, o}})
 	w.onlyEver(causes.PairBroken)
 }
 
@@ -365,9 +361,7 @@ func TestEvidenceOfSomePeersIsEnoughInABigMesh(t *testing.T) {
 
 // What a node read while its link was down is late when it comes: packets get out again by then.
 func TestALinkThatWasDownIsNoCauseOfWhatIsLeft(t *testing.T) {
-	w := newWorld(t, 5, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 5)
 	w.inject(fault{
 		path: func(from, to place) (effect, bool) {
 			return dies(true, false), touches(from, to, 2) && to.node == 2 && kindIs(from, to, hh, ph)
@@ -397,9 +391,7 @@ func TestEvidenceNamesTheCause(t *testing.T) {
 					rng := rand.New(rand.NewPCG(seed, uint64(n)))
 					k := rng.IntN(n)
 					o := (k + 1 + rng.IntN(n-1)) % n
-					w := newWorld(t, n, nil)
-					w.evidence = true
-					w.start()
+					w := startWithEvidence(t, n)
 					truth := f.truth(w, k, o)
 					w.inject(truth.fault)
 					found := w.run(14 * time.Second)
@@ -420,9 +412,7 @@ func TestEvidenceNamesTheCause(t *testing.T) {
 // A pod that lost its default route tells nothing any more. What it told before must not clear it, or the node's
 // filters are blamed for what remains.
 func TestAPodThatFellSilentIsNotCleared(t *testing.T) {
-	w := newWorld(t, 5, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 5)
 	w.inject(fault{
 		path:   func(from, to place) (effect, bool) { return forwardingOf(sick, 0, from, to) },
 		silent: func(at place) bool { return podSilent(sick, at) },

@@ -108,9 +108,7 @@ func TestTerminatingPodsOfADeadNodeDoNotHideIt(t *testing.T) {
 	w.facts = map[string]NodeFacts{"node3": {NotReady: true}}
 	w.inject(fault{path: func(from, to place) (effect, bool) { return dies(true, true), touches(from, to, 2) },
 		silent: func(at place) bool { return at.node == 2 }})
-	for _, wrong := range w.check(w.run(10*time.Second), truth{kind: causes.NodeDown, nodes: []int{2}}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(10*time.Second), truth{kind: causes.NodeDown, nodes: []int{2}})
 }
 
 // An agent that is killed before it can say that it goes, as when its grace has run out.
@@ -207,9 +205,7 @@ func TestAClockThatJumpsYieldsNothing(t *testing.T) {
 func TestSilenceOfAllIsTheServersFault(t *testing.T) {
 	w := newWorld(t, 5, nil).start()
 	w.inject(fault{silent: func(place) bool { return true }})
-	for _, wrong := range w.check(w.run(10*time.Second), truth{kind: causes.ServerUnreachable, cause: causes.ServerDown}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(10*time.Second), truth{kind: causes.ServerUnreachable, cause: causes.ServerDown})
 	w.onlyEver(causes.ServerUnreachable)
 	w.heal()
 	if found := w.run(8 * time.Second); len(found) > 0 {
@@ -226,9 +222,7 @@ func TestAServerThatIsHeldUpDoesNotSpeakOfSilence(t *testing.T) {
 		t.Errorf("while rounds come late: %s", found[0].Summary)
 	}
 	w.late = 0
-	for _, wrong := range w.check(w.run(15*time.Second), truth{kind: causes.ServerUnreachable, cause: causes.ServerDown}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(15*time.Second), truth{kind: causes.ServerUnreachable, cause: causes.ServerDown})
 }
 
 // The server is a pod like others: when its node is cut off, it hears that node's agents and no others.
@@ -257,9 +251,7 @@ func TestAnAgentThatDoesNotReportIsSaidAfterAWhile(t *testing.T) {
 	if found := w.run(15 * time.Second); len(found) > 0 {
 		t.Errorf("too early: %s", found[0].Summary)
 	}
-	for _, wrong := range w.check(w.run(20*time.Second), truth{kind: causes.AgentUnhealthy, cause: causes.NotReporting, nodes: []int{1}}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(20*time.Second), truth{kind: causes.AgentUnhealthy, cause: causes.NotReporting, nodes: []int{1}})
 }
 
 // A fault stays said for as long as it lasts, even when those who saw it fall silent.
@@ -274,15 +266,11 @@ func TestSilenceIsNoRecovery(t *testing.T) {
 	w.inject(fault{path: dead.fault.path, silent: func(place) bool { return true }})
 	w.since = epoch
 	found := w.run(20 * time.Second)
-	for _, wrong := range w.check(found, dead, truth{kind: causes.ServerUnreachable, cause: causes.ServerDown}) {
-		t.Error(wrong)
-	}
+	w.expect(found, dead, truth{kind: causes.ServerUnreachable, cause: causes.ServerDown})
 	w.inject(fault{path: dead.fault.path})
 	w.since = epoch
 	found = w.run(8 * time.Second)
-	for _, wrong := range w.check(found, dead) {
-		t.Error(wrong)
-	}
+	w.expect(found, dead)
 	if len(first) != 1 || len(found) != 1 || first[0].ID != found[0].ID || !first[0].Since.Equal(found[0].Since) {
 		t.Error("the finding lost its identity")
 	}
@@ -332,9 +320,7 @@ func TestANodeThatComesBackPartByPartIsNotBehindAFirewall(t *testing.T) {
 	w := newWorld(t, 5, nil).start()
 	w.inject(fault{path: func(from, to place) (effect, bool) { return dies(true, true), touches(from, to, 1) },
 		silent: func(at place) bool { return at.node == 1 }})
-	for _, wrong := range w.check(w.run(8*time.Second), truth{kind: causes.NodeDown, nodes: []int{1}}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(8*time.Second), truth{kind: causes.NodeDown, nodes: []int{1}})
 	for network := range mesh.Network(mesh.Networks) {
 		w.addAgent(place{1, network}, 1)
 	}
@@ -361,9 +347,7 @@ func TestAnInterfaceThatWasDownIsNoFaultOnceItIsUp(t *testing.T) {
 		"its own are not well":         func(from, _ place) bool { return from.node == k },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, 7, nil)
-			w.evidence = true
-			w.start()
+			w := startWithEvidence(t, 7)
 			down := fault{evidence: func(at place, s *evidence.Snapshot) {
 				if at == (place{k, mesh.Host}) {
 					s.Link("eth0").Up = false
@@ -451,9 +435,7 @@ func TestTheLastRowOfADeadNodeIsNotBelieved(t *testing.T) {
 // A node whose pods come back after an outage shows loss for a while. A finding about some of its flows, which was
 // there before, must not turn into one about a bad cable.
 func TestWhatAnOutageLeavesBehindChangesNoOtherFinding(t *testing.T) {
-	w := newWorld(t, 6, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 6)
 	flows := func(from, to place) (effect, bool) {
 		return effect{flows: 0x0111}, from.node == sick && to.node != sick
 	}
@@ -483,9 +465,7 @@ func TestWhatAnOutageLeavesBehindChangesNoOtherFinding(t *testing.T) {
 
 // A node that had no routes sent "unreachable" to whoever asked. When it comes back, its counters still tell of that.
 func TestANodeThatComesBackHasNoFirewall(t *testing.T) {
-	w := newWorld(t, 5, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 5)
 	w.inject(fault{path: cutAndSilent, silent: silentSick})
 	if found := w.run(20 * time.Second); len(found) != 1 || found[0].Kind != causes.NodeDown {
 		t.Fatalf("%+v", found)

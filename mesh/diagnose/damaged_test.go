@@ -40,9 +40,7 @@ func damaged() []shown {
 
 // A busy interface drops a few packets of very many, which explains no loss that anybody notices.
 func TestAQueueThatDropsLittleIsNotBlamed(t *testing.T) {
-	w := newWorld(t, 5, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 5)
 	w.inject(fault{
 		path: func(from, to place) (effect, bool) { return effect{lossy: 0.3, forth: true}, touches(from, to, 2) },
 		evidence: func(at place, s *evidence.Snapshot) {
@@ -60,9 +58,7 @@ func TestAQueueThatDropsLittleIsNotBlamed(t *testing.T) {
 // What an agent sends to itself does not come back where UDP is dropped. That is a fault of its network, which others
 // see as well, and no busy agent.
 func TestAnAgentWithoutLoopbackIsNoBusyOne(t *testing.T) {
-	w := newWorld(t, 5, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 5)
 	sickPod := place{2, mesh.Pod}
 	w.inject(fault{
 		doubt: func(at place) probe.Doubt {
@@ -86,9 +82,7 @@ func TestAPairThatLosesOneKindOfPath(t *testing.T) {
 		ph: "Pods of node2 do not reach node4 itself, while pods reach pods",
 		hp: "node2 itself does not reach pods of node4, while pods reach pods",
 	} {
-		w := newWorld(t, 6, nil)
-		w.evidence = true
-		w.start()
+		w := startWithEvidence(t, 6)
 		w.inject(fault{path: func(from, to place) (effect, bool) {
 			return dies(true, false), from.node == 1 && to.node == 3 && kindIs(from, to, kind)
 		}})

@@ -31,9 +31,7 @@ func one(t *testing.T, f fault, prepare func(w *world)) Finding {
 }
 
 func TestASmallerZoneToWhichRoutesSaySoIsNoFault(t *testing.T) {
-	w := newWorld(t, 6, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 6)
 	small := func(n int) bool { return n >= 4 }
 	w.inject(fault{path: func(from, to place) (effect, bool) {
 		return effect{fails: onlyBig, code: probe.CodeTooBig, size: 1500}, from.network == mesh.Host && to.network == mesh.Host && from.node != to.node && (small(from.node) || small(to.node))
@@ -91,9 +89,7 @@ func TestANodeWhoseAddressIsLostAtOnceIsNotDown(t *testing.T) {
 }
 
 func TestASilentNodeThatAnswersARPLives(t *testing.T) {
-	w := newWorld(t, 6, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 6)
 	w.inject(fault{path: cutAndSilent, silent: silentSick})
 	if found := w.run(10 * time.Second); len(found) != 1 || found[0].Kind != causes.NodeDown {
 		t.Fatalf("at first: %+v", found)
@@ -163,9 +159,7 @@ func TestWhatIsLostNowAndThenIsSaid(t *testing.T) {
 
 // A rollout breaks the tunnel of many nodes.
 func TestWhatManyNodesShareIsOneFinding(t *testing.T) {
-	w := newWorld(t, 20, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 20)
 	hit := func(n int) bool { return n%4 == 1 }
 	w.inject(fault{path: func(from, to place) (effect, bool) {
 		return dies(true, true), from.node != to.node && (hit(from.node) || hit(to.node)) && kindIs(from, to, pp, hp)
@@ -219,9 +213,7 @@ func TestNodesOfAnotherCNIAreNotBlamedForIt(t *testing.T) {
 		for _, path := range []func(from, to place) (effect, bool){forwarding, func(from, to place) (effect, bool) {
 			return dies(true, true), forwardingHit(sick, from, to) || from.node == sick && to.node == sick
 		}} {
-			w := newWorld(t, 6, nil)
-			w.evidence = true
-			w.start()
+			w := startWithEvidence(t, 6)
 			w.inject(fault{path: path, evidence: func(at place, s *evidence.Snapshot) {
 				if at.network != mesh.Host {
 					return

@@ -15,9 +15,7 @@ import (
 // policy by itself.
 func TestAConflictExplainsThePodsOfBothNodes(t *testing.T) {
 	const k, o = 1, 4
-	w := newWorld(t, 6, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 6)
 	w.inject(fault{
 		path: func(from, to place) (effect, bool) {
 			if e, hit := overlayOf(true, false)(k, o, from, to); hit {
@@ -26,9 +24,7 @@ func TestAConflictExplainsThePodsOfBothNodes(t *testing.T) {
 			return dies(true, false), from.node != to.node && to == place{o, mesh.Pod}
 		},
 		evidence: func(at place, s *evidence.Snapshot) { takesPodNetwork(k, o, at, s) }})
-	for _, wrong := range w.check(w.run(14*time.Second), truth{kind: causes.AddressConflict, cause: causes.DuplicatePodCIDR, nodes: []int{k, o}}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(14*time.Second), truth{kind: causes.AddressConflict, cause: causes.DuplicatePodCIDR, nodes: []int{k, o}})
 	w.onlyEver(causes.AddressConflict)
 }
 
@@ -36,9 +32,7 @@ func TestAConflictExplainsThePodsOfBothNodes(t *testing.T) {
 // had a fault of its own. That is over when the conflict is known.
 func TestAConflictEndsWhatItExplains(t *testing.T) {
 	const k, o = 1, 4
-	w := newWorld(t, 6, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 6)
 	own := func(from, to place) (effect, bool) {
 		return dies(true, false), from.node != to.node && to == place{o, mesh.Pod}
 	}
@@ -55,9 +49,7 @@ func TestAConflictEndsWhatItExplains(t *testing.T) {
 		},
 		evidence: func(at place, s *evidence.Snapshot) { takesPodNetwork(k, o, at, s) }})
 	w.since = epoch
-	for _, wrong := range w.check(w.run(3*time.Second), truth{kind: causes.AddressConflict, cause: causes.DuplicatePodCIDR, nodes: []int{k, o}}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(3*time.Second), truth{kind: causes.AddressConflict, cause: causes.DuplicatePodCIDR, nodes: []int{k, o}})
 }
 
 // A port that is closed on one node after the other is the cluster's matter in the end.
@@ -73,17 +65,13 @@ func TestWhatSpreadsToAllNodesIsOneFinding(t *testing.T) {
 		return dies(true, true), from.node != to.node && kindIs(from, to, pp, hp)
 	}})
 	w.since = epoch
-	for _, wrong := range w.check(w.run(5*time.Second), truth{kind: causes.OverlayBroken}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(5*time.Second), truth{kind: causes.OverlayBroken})
 }
 
 // Large packets that vanish make connections hang as well: that is no fault of the agent.
 func TestAnMTUBlackHoleExplainsConnectionsThatHang(t *testing.T) {
 	const k = 2
-	w := newWorld(t, 5, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 5)
 	w.inject(fault{
 		path: func(from, to place) (effect, bool) {
 			switch {
@@ -101,18 +89,14 @@ func TestAnMTUBlackHoleExplainsConnectionsThatHang(t *testing.T) {
 				grow(s, evidence.IPOutDiscards, 344)
 			}
 		}})
-	for _, wrong := range w.check(w.run(14*time.Second), truth{kind: causes.MTUBlackhole, cause: causes.FragNeededFiltered, nodes: []int{k}}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(14*time.Second), truth{kind: causes.MTUBlackhole, cause: causes.FragNeededFiltered, nodes: []int{k}})
 	w.onlyEver(causes.MTUBlackhole)
 }
 
 // A full connection table drops by chance: a pair that it cut off altogether is no fault of its own.
 func TestACauseByChanceExplainsWhatLooksWorse(t *testing.T) {
 	const k, o = 1, 3
-	w := newWorld(t, 5, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 5)
 	w.inject(fault{
 		path: func(from, to place) (effect, bool) {
 			switch {
@@ -129,9 +113,7 @@ func TestACauseByChanceExplainsWhatLooksWorse(t *testing.T) {
 				grow(s, evidence.ConntrackDrop, 317)
 			}
 		}})
-	for _, wrong := range w.check(w.run(14*time.Second), truth{kind: causes.NodeUnreachable, cause: causes.ConntrackFull, nodes: []int{k}}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(14*time.Second), truth{kind: causes.NodeUnreachable, cause: causes.ConntrackFull, nodes: []int{k}})
 	w.onlyEver(causes.NodeUnreachable)
 }
 
@@ -139,9 +121,7 @@ func TestACauseByChanceExplainsWhatLooksWorse(t *testing.T) {
 // from one side only: they tell of themselves, and of nobody else.
 func TestFewWitnessesBlameNobodyElse(t *testing.T) {
 	const k, o = 0, 3
-	w := newWorld(t, 7, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 7)
 	w.inject(fault{
 		path: func(from, to place) (effect, bool) {
 			return dies(true, true), touches(from, to, k) && kindIs(from, to, pp, ph) && from.node == k || touches(from, to, o) && kindIs(from, to, pp, hp)
@@ -163,9 +143,7 @@ func TestAFirewallThatRejectsIsNotSaidToDropBeforeItsNodeTells(t *testing.T) {
 	const k = 3
 	for name, late := range map[string]bool{"late": true, "diluted": false} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, 8, nil)
-			w.evidence = true
-			w.start()
+			w := startWithEvidence(t, 8)
 			w.tells = func(at place) bool { return !late || at.node != k || w.now.Sub(w.since) > detect+3*time.Second }
 			w.inject(fault{
 				path: func(from, to place) (effect, bool) {
@@ -205,9 +183,7 @@ func TestAnOverlayClosedEverywhereIsNoPolicyWhileFewAreHeard(t *testing.T) {
 		"one host":  func(at place) bool { return at.network == mesh.Pod && at.node < 6 || at.node < 1 },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, 8, nil)
-			w.evidence = true
-			w.start()
+			w := startWithEvidence(t, 8)
 			w.inject(fault{
 				path: func(from, to place) (effect, bool) {
 					return dies(true, true), from.node != to.node && kindIs(from, to, pp, hp)
@@ -226,9 +202,7 @@ func TestAnOverlayClosedEverywhereIsNoPolicyWhileFewAreHeard(t *testing.T) {
 // A fault of a node is said although one of its pairs has a cause of its own.
 func TestAPairExplainsNoNode(t *testing.T) {
 	const k, o = 2, 5
-	w := newWorld(t, 7, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 7)
 	w.inject(fault{
 		path: func(from, to place) (effect, bool) {
 			switch {
@@ -245,9 +219,7 @@ func TestAPairExplainsNoNode(t *testing.T) {
 			}
 		}})
 	found := w.run(14 * time.Second)
-	for _, wrong := range w.check(found, truth{kind: causes.PodIngressBlocked, cause: causes.PolicyOrFilter, nodes: []int{k}}, truth{kind: causes.PairBroken, cause: causes.RouteMissing, nodes: []int{k, o}}) {
-		t.Error(wrong)
-	}
+	w.expect(found, truth{kind: causes.PodIngressBlocked, cause: causes.PolicyOrFilter, nodes: []int{k}}, truth{kind: causes.PairBroken, cause: causes.RouteMissing, nodes: []int{k, o}})
 }
 
 func overlayPairHit(k, o int, from, to place) bool {
@@ -261,9 +233,7 @@ func TestConnectionsThatHangAreNotFiltered(t *testing.T) {
 	for name, isPodSilent := range map[string]bool{"all report": false, "its pod does not": true} {
 		t.Run(name, func(t *testing.T) {
 			const k = 2
-			w := newWorld(t, 4, nil)
-			w.evidence = true
-			w.start()
+			w := startWithEvidence(t, 4)
 			w.inject(fault{
 				silent: func(at place) bool { return isPodSilent && at == place{k, mesh.Pod} },
 				path: func(from, to place) (effect, bool) {

@@ -25,9 +25,7 @@ func TestHostsAreCalledWellOnlyWhereTheyAre(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, 5, nil)
-			w.evidence = true
-			w.start()
+			w := startWithEvidence(t, 5)
 			w.run(20 * time.Second)
 			w.inject(f)
 			w.run(30 * time.Second)

@@ -19,9 +19,7 @@ import (
 // TestNoCommandHoldsAnother has an agent that lies call its interface $(w), and then lets its node be lost. Operators
 // paste the commands of findings into shells, mostly as root.
 func TestNoCommandHoldsAnother(t *testing.T) {
-	w := newWorld(t, 5, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 5)
 	w.inject(fault{
 		path: func(from, to place) (effect, bool) { return cutOff(2, 0, from, to) },
 		evidence: func(at place, s *evidence.Snapshot) {
@@ -122,9 +120,7 @@ func TestNobodyClaimsTheAddressOfAnother(t *testing.T) {
 		mesh.Host: cutOff,
 		mesh.Pod:  overlayOf(true, true),
 	} {
-		w := newWorld(t, 6, nil)
-		w.evidence = true
-		w.start()
+		w := startWithEvidence(t, 6)
 		liar, claimed := place{1, network}, usualAddress(place{2, network})
 		w.inject(fault{
 			path: func(from, to place) (effect, bool) { return path(2, 0, from, to) },
@@ -164,9 +160,7 @@ func TestNobodyGivesAFaultOfAnotherItsCause(t *testing.T) {
 		}},
 	} {
 		for _, n := range []int{3, 6} {
-			w := newWorld(t, n, nil)
-			w.evidence = true
-			w.start()
+			w := startWithEvidence(t, n)
 			w.inject(fault{
 				path: func(from, to place) (effect, bool) { return c.path(victim, 0, from, to) },
 				evidence: func(at place, s *evidence.Snapshot) {
@@ -188,9 +182,7 @@ func TestNobodyGivesAFaultOfAnotherItsCause(t *testing.T) {
 // TestNoFigureKeepsDiagnosisBusy has one agent say, while all is well, that more packets vanish at its node than there
 // can be. Diagnosis never came back, and took memory until the server was killed.
 func TestNoFigureKeepsDiagnosisBusy(t *testing.T) {
-	w := newWorld(t, 3, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 3)
 	w.inject(fault{evidence: func(at place, s *evidence.Snapshot) {
 		if at == (place{1, mesh.Host}) {
 			s.Interval, s.Counters[evidence.IPInReceives].Growth = 1, math.MaxUint64
@@ -259,9 +251,7 @@ func TestADeadNodeHidesNoLossOfOthers(t *testing.T) {
 // broken, and that the agent's pod has the address of the one there. No other node sends anything there.
 func TestANodeClaimsNoPodOfAnother(t *testing.T) {
 	const liar, victim = 1, 2
-	w := newWorld(t, 6, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 6)
 	w.inject(fault{
 		path: func(from, to place) (effect, bool) { return overlayOf(true, true)(victim, 0, from, to) },
 		evidence: func(at place, s *evidence.Snapshot) {

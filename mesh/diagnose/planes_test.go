@@ -20,6 +20,8 @@ type plane struct {
 	nodes int // 0 for six
 	reads dataPlane
 	setup func(w *world)
+	// healthy is set by tests that start the cluster many times, and change neither its agents nor their addresses.
+	healthy healthyReadings
 }
 
 // planeFault is a fault whose cause is known, of a cluster with a certain data plane.
@@ -47,7 +49,7 @@ type planeScenes struct {
 
 func (p plane) start(t *testing.T) *world {
 	w := newWorld(t, cmp.Or(p.nodes, 6), nil)
-	w.evidence, w.reads = true, p.reads
+	w.evidence, w.reads, w.healthy = true, p.reads, p.healthy
 	if p.setup != nil {
 		p.setup(w)
 	}
@@ -70,6 +72,7 @@ func allPlanes() []planeScenes {
 func TestPlanes(t *testing.T) {
 	var told []string
 	for _, s := range allPlanes() {
+		s.healthy = healthyReadings{}
 		t.Run(s.name, func(t *testing.T) {
 			w := s.start(t)
 			w.run(40 * time.Second)

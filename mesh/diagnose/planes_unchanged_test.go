@@ -70,17 +70,20 @@ func TestWhatWasSoBeforeIsNoCause(t *testing.T) {
 		if s.nodes > 8 {
 			continue // it takes long and shows nothing more
 		}
-		for name, path := range outsideFaults {
-			w := s.start(t)
-			w.run(40 * time.Second)
-			w.inject(fault{path: path})
-			w.run(14 * time.Second)
-			for _, f := range w.seen {
-				if !slices.Contains(patternCauses, f.Cause) {
-					t.Errorf("%s, lost: %s: said %s: %s", s.name, name, f.Cause, f.Summary)
+		s.healthy = healthyReadings{}
+		t.Run(s.name, func(t *testing.T) {
+			for name, path := range outsideFaults {
+				w := s.start(t)
+				w.run(40 * time.Second)
+				w.inject(fault{path: path})
+				w.run(14 * time.Second)
+				for _, f := range w.seen {
+					if !slices.Contains(patternCauses, f.Cause) {
+						t.Errorf("lost: %s: said %s: %s", name, f.Cause, f.Summary)
+					}
 				}
 			}
-		}
+		})
 	}
 }
 
@@ -111,9 +114,7 @@ func TestAHealthyTimeHidesNoCause(t *testing.T) {
 	for _, f := range shownFaults() {
 		var said [2][]string
 		for i, healthy := range []time.Duration{0, 40 * time.Second} {
-			w := newWorld(t, 5, nil)
-			w.evidence = true
-			w.start()
+			w := startWithEvidence(t, 5)
 			w.run(healthy)
 			w.inject(f.fault(w, 2, 3))
 			said[i] = sentences(f.name, w.run(14*time.Second))

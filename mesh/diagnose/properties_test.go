@@ -184,9 +184,7 @@ func TestSummaries(t *testing.T) {
 		lines = append(lines, sentences(f.name, w.run(16*time.Second))...)
 	}
 	for _, f := range shownFaults() {
-		w := newWorld(t, 5, nil)
-		w.evidence = true
-		w.start()
+		w := startWithEvidence(t, 5)
 		w.inject(f.fault(w, 2, 3))
 		lines = append(lines, sentences(f.name, w.run(14*time.Second))...)
 	}

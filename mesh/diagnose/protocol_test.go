@@ -12,9 +12,7 @@ import (
 
 // settledWorld is one whose agents tell what they read, and in which nothing has been wrong for a while.
 func settledWorld(t *testing.T, nodes int) *world {
-	w := newWorld(t, nodes, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, nodes)
 	w.run(20 * time.Second)
 	return w
 }

@@ -112,9 +112,7 @@ func (w *world) saysNothingOf(untrue ...string) {
 func TestAFaultThatBeginsDuringARolloutIsNamed(t *testing.T) {
 	for _, f := range shownFaults() {
 		t.Run(f.name, func(t *testing.T) {
-			w := newWorld(t, 6, nil)
-			w.evidence = true
-			w.start()
+			w := startWithEvidence(t, 6)
 			w.since = epoch
 			r := &rollout{w, map[place]int{}}
 			r.run(40 * time.Second)

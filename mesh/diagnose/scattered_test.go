@@ -195,9 +195,7 @@ func TestASplitTakesThePlaceOfItsNodes(t *testing.T) {
 
 // A node that reports nothing answers no question either.
 func TestNobodyWaitsForTheAnswersOfADeadNode(t *testing.T) {
-	w := newWorld(t, 5, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 5)
 	w.inject(fault{path: func(from, to place) (effect, bool) {
 		return effect{fails: everything}, from.node != to.node && (from.node == sick || to.node == sick)
 	}, silent: func(at place) bool { return at.node == sick }})
@@ -208,9 +206,7 @@ func TestNobodyWaitsForTheAnswersOfADeadNode(t *testing.T) {
 
 // A node that was cut off first tells, once it is back, what was wrong until then.
 func TestWhatANodeReadWhileItWasCutOffIsOldNews(t *testing.T) {
-	w := newWorld(t, 5, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 5)
 	cut := func(from, to place) (effect, bool) {
 		return effect{fails: everything}, from.node != to.node && (from.node == sick || to.node == sick)
 	}

@@ -109,9 +109,7 @@ func TestAllServiceAddressesDeadOnANodeIsOneFinding(t *testing.T) {
 	w.services = true
 	w.start()
 	w.inject(brokenService("vip", 2, probe.CodeNetUnreachable, ""))
-	for _, wrong := range w.check(w.run(8*time.Second), truth{kind: causes.ServiceBroken, cause: causes.ServiceRulesMissing, nodes: []int{2}}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(8*time.Second), truth{kind: causes.ServiceBroken, cause: causes.ServiceRulesMissing, nodes: []int{2}})
 }
 
 func TestServicesOfANodeThatIsCutOffAreNoFindingsOfTheirOwn(t *testing.T) {
@@ -124,9 +122,7 @@ func TestServicesOfANodeThatIsCutOffAreNoFindingsOfTheirOwn(t *testing.T) {
 		},
 		service: brokenService("dns server", 3, probe.CodeTimeout, "").service}}
 	w.inject(cut.fault)
-	for _, wrong := range w.check(w.run(10*time.Second), cut) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(10*time.Second), cut)
 	w.onlyEver(causes.OverlayBroken)
 }
 
@@ -144,9 +140,7 @@ func TestTheNodeOfTheDNSPodTakesDNSWithIt(t *testing.T) {
 			}
 		}}}
 	w.inject(down.fault)
-	for _, wrong := range w.check(w.run(12*time.Second), down) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(12*time.Second), down)
 }
 
 // Between two nodes alone: whoever else fails to reach what lives on one of them has another fault.
@@ -162,9 +156,7 @@ func TestABrokenPairTakesItsOwnServicesWithItAndNoOthers(t *testing.T) {
 		service: brokenService("dns", o, probe.CodeTimeout, "").service}}
 	blocked := truth{kind: causes.DNSFailing, cause: causes.DNSUDPBlocked, nodes: []int{other}, fault: brokenService("udp", other, probe.CodeTimeout, "")}
 	w.inject(pair.fault, blocked.fault)
-	for _, wrong := range w.check(w.run(12*time.Second), pair, blocked) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(12*time.Second), pair, blocked)
 	w.onlyEver(causes.PairBroken, causes.DNSFailing)
 }
 
@@ -292,9 +284,7 @@ func TestWhatIsAwaitedOnANodeThatIsCutOffIsNoFinding(t *testing.T) {
 			}
 		}}}
 	w.inject(cut.fault)
-	for _, wrong := range w.check(w.run(10*time.Second), cut) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(10*time.Second), cut)
 	w.onlyEver(causes.OverlayBroken)
 }
 
@@ -387,9 +377,7 @@ func TestAServiceThatOneAgentMadeUpBlamesNobody(t *testing.T) {
 		t.Errorf("%s", found[0].Summary)
 	}
 	w.inject(brokenService("dns", -1, probe.CodeRefused, "refused"))
-	for _, wrong := range w.check(w.run(8*time.Second), truth{kind: causes.DNSFailing, cause: causes.DNSServerDown}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(8*time.Second), truth{kind: causes.DNSFailing, cause: causes.DNSServerDown})
 }
 
 // TestOneAgentFillsNoFindings has an agent name 200 services that nobody else knows, all of which fail.

@@ -20,6 +20,30 @@ func gateway(n int) netip.Addr  { a := podAddr(n).As4(); a[3] = 1; return netip.
 func podNet(n int) netip.Prefix { return netip.PrefixFrom(vtepIP(n), 24) }
 func nodeNet() netip.Prefix     { return netip.MustParsePrefix("192.0.0.0/16") }
 
+// healthyReadings are what the agents of one cluster read at each moment while their node is as it should be. Making and
+// encoding them is half the work of a world, so tests that put the same cluster through many faults do it only once.
+type healthyReadings map[moment]*evidence.Packed
+
+// moment is one reading of one agent.
+type moment struct {
+	at   place
+	when time.Time
+}
+
+// packedSnapshot is snapshotOf as a row carries it.
+func (w *world) packedSnapshot(at place) *evidence.Packed {
+	isChanged := slices.ContainsFunc(w.faults, func(f fault) bool { return f.evidence != nil })
+	isAsked := len(w.tracker.Questions()[w.agents[at].Key]) > 0
+	if w.healthy == nil || isChanged || isAsked {
+		return evidence.Pack(w.snapshotOf(at))
+	}
+	m := moment{at, w.now}
+	if w.healthy[m] == nil {
+		w.healthy[m] = evidence.Pack(w.snapshotOf(at))
+	}
+	return w.healthy[m]
+}
+
 // snapshotOf is what an agent reads; in a healthy flannel cluster if no other data plane is given.
 func (w *world) snapshotOf(at place) *evidence.Snapshot {
 	if w.reads != nil {

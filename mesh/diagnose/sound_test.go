@@ -220,9 +220,7 @@ func TestNothingIsSaidThatTheEvidenceDoesNotShow(t *testing.T) {
 }
 
 func TestNothingIsAskedWhileNothingIsWrong(t *testing.T) {
-	w := newWorld(t, 6, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 6)
 	if w.run(5 * time.Second); len(w.tracker.Questions()) != 0 {
 		t.Fatalf("healthy, yet asked: %v", w.tracker.Questions())
 	}
@@ -308,9 +306,7 @@ func TestServicesThatWithdrawnRoutesCutOffAreTheirConsequence(t *testing.T) {
 			s.State, s.Code = probe.Failing, probe.CodeTimeout
 		}
 	}})
-	for _, wrong := range w.check(w.run(16*time.Second), truth{kind: causes.RoutingBroken, cause: causes.RoutesWithdrawn, nodes: []int{sick}}) {
-		t.Error(wrong)
-	}
+	w.expect(w.run(16*time.Second), truth{kind: causes.RoutingBroken, cause: causes.RoutesWithdrawn, nodes: []int{sick}})
 }
 
 // Where no node has a tunnel nothing is said of tunnels.
@@ -324,9 +320,7 @@ func TestWithoutATunnelADeadPodNetworkIsBrokenRouting(t *testing.T) {
 		}
 	}})
 	found := w.run(14 * time.Second)
-	for _, wrong := range w.check(found, truth{kind: causes.RoutingBroken}) {
-		t.Error(wrong)
-	}
+	w.expect(found, truth{kind: causes.RoutingBroken})
 	for _, f := range found {
 		if strings.Contains(f.Summary, "tunnel") || !strings.Contains(f.Summary, "default route") {
 			t.Error(f.Summary)

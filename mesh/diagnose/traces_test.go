@@ -78,9 +78,7 @@ func TestALossyLinkBetweenRoutersIsNamed(t *testing.T) {
 		silent bool
 	}{"all are heard": {causes.RouterLinkLossy, false}, "some routers are not heard": {causes.CauseUnknown, true}} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, 6, nil)
-			w.evidence = true
-			w.start()
+			w := startWithEvidence(t, 6)
 			w.inject(fault{
 				path: func(from, to place) (effect, bool) { return effect{lossy: 0.05}, from.node < 2 != (to.node < 2) },
 				evidence: func(at place, s *evidence.Snapshot) {
@@ -112,9 +110,7 @@ func TestALossyLinkBetweenRoutersIsNamed(t *testing.T) {
 
 // Without traces, that the physical network carries less is all there is to say.
 func TestARouterThatCarriesLessIsNamedOnceItIsTraced(t *testing.T) {
-	w := newWorld(t, 6, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 6)
 	f := spineIsSmall(true)
 	w.inject(f.fault(w, 0, 1))
 	found := w.run(30 * time.Second)
@@ -125,9 +121,7 @@ func TestARouterThatCarriesLessIsNamedOnceItIsTraced(t *testing.T) {
 
 // Where a router does not say that packets expire, the finding says why it names none.
 func TestSilentRoutersAreSaidToBeSilent(t *testing.T) {
-	w := newWorld(t, 6, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 6)
 	f := spineDropsFlows()
 	told := f.evidence
 	f.evidence = func(w *world, k, o int, at place, s *evidence.Snapshot) {
@@ -162,9 +156,7 @@ func TestTracesAreAskedForDeadFlowsOnly(t *testing.T) {
 		}
 		return n
 	}
-	w := newWorld(t, 5, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 5)
 	if n := asked(w); n != 0 {
 		t.Errorf("%d traces are asked for in a healthy mesh", n)
 	}
@@ -178,9 +170,7 @@ func TestTracesAreAskedForDeadFlowsOnly(t *testing.T) {
 
 // Nobody is believed who says that flows are dead of which all arrives.
 func TestDeadFlowsThatArriveAreNotTraced(t *testing.T) {
-	w := newWorld(t, 6, nil)
-	w.evidence = true
-	w.start()
+	w := startWithEvidence(t, 6)
 	f := spineDropsFlows()
 	f.path = func(_, _ int, from, to place) (effect, bool) { return effect{flows: 0x1111}, from.node != to.node }
 	w.inject(f.fault(w, 0, 1))

@@ -19,6 +19,14 @@ func (w *world) namesOf(list []int) []string {
 	return out
 }
 
+// expect fails the test unless the findings fit the truths.
+func (w *world) expect(found []Finding, truths ...truth) {
+	w.t.Helper()
+	for _, wrong := range w.check(found, truths...) {
+		w.t.Error(wrong)
+	}
+}
+
 // check says what of a list of findings does not fit the truths.
 func (w *world) check(found []Finding, truths ...truth) (wrong []string) {
 	left := slices.Clone(truths)

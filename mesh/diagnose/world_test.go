@@ -114,6 +114,7 @@ type world struct {
 	late               time.Duration // by which rounds come late
 	reads              dataPlane     // what agents read; nil for flannel with a tunnel
 	address            func(at place) netip.Addr
+	healthy            healthyReadings // shared with worlds of the same cluster; nil for none
 }
 
 func newWorld(t testing.TB, n int, names func(i int) string) *world {
@@ -142,6 +143,13 @@ func (w *world) start() *world {
 		w.step(500 * time.Millisecond)
 	}
 	return w
+}
+
+// startWithEvidence starts a flannel cluster of n nodes whose agents send evidence.
+func startWithEvidence(t testing.TB, n int) *world {
+	w := newWorld(t, n, nil)
+	w.evidence = true
+	return w.start()
 }
 
 func podAddr(i int) netip.Addr {
@@ -351,7 +359,7 @@ func (w *world) row(at place) *mesh.Row {
 		}
 	}
 	if w.evidence && (w.tells == nil || w.tells(at)) {
-		r.Evidence = evidence.Pack(w.snapshotOf(at))
+		r.Evidence = w.packedSnapshot(at)
 	}
 	if w.services {
 		r.Services = w.serviceList(at)
