@@ -30,6 +30,9 @@ TEST_TIMEOUT    ?= 20m
 CLUSTER_TIMEOUT ?= 30m
 TEST_SUMMARY ?=
 PKG          ?= ./...
+RUN          ?=
+COUNT        ?= 20
+JOBS         ?= 4
 BENCH        ?= .
 FUZZTIME     ?= 10s
 DEMO_SECONDS ?= 0
@@ -88,6 +91,11 @@ release: setup-release ## the release of this commit in bin/release/, built twic
 test: setup build ## everything: setup, build, check, all tests with the race detector
 	@go run ./test/run -also "$(MAKE) --no-print-directory --keep-going check" -heavy "$(HEAVY)" -beside "$(BESIDE)" \
 		-plain "$(PLAIN)" -modules "$(MODULES)" -timeout $(TEST_TIMEOUT) -summary "$(TEST_SUMMARY)" $(PKG)
+
+# Copies that run at once are the load, and a test that mostly waits is done sooner.
+.PHONY: repeat
+repeat: ## the tests of PKG (or those that match RUN) COUNT times in random order, JOBS at once, to find flaky ones
+	@test/repeat.sh "$(PKG)" "$(COUNT)" "$(JOBS)" -test.run "$(RUN)" -test.timeout $(TEST_TIMEOUT)
 
 .PHONY: test-cluster
 test-cluster: setup-lab setup-cluster setup-deploy ## the tests on a real Kubernetes on this machine (root; 10 to 30 minutes more the first time)
