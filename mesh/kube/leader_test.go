@@ -19,6 +19,9 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 )
 
+// longestTry is the longest pause between two tries for the lease: the library adds up to 120 % at random.
+const longestTry = tryEvery * 22 / 10
+
 // candidate is a server that takes part in an election until stop is called.
 type candidate struct {
 	*Leader
@@ -58,7 +61,8 @@ func TestOneOfAllServersLeads(t *testing.T) {
 		if a.Leads() {
 			t.Error("a leads although it has stopped")
 		}
-		time.Sleep(2 * tryEvery)
+		time.Sleep(longestTry)
+		synctest.Wait()
 		if !b.Leads() {
 			t.Error("b does not take over from one that stopped")
 		}
@@ -99,7 +103,8 @@ func TestALeaderThatCannotRenewItsLeaseGivesWay(t *testing.T) {
 			t.Errorf("after a is back: a leads: %t, b leads: %t", a.Leads(), b.Leads())
 		}
 		b.stop()
-		time.Sleep(2 * tryEvery)
+		time.Sleep(longestTry)
+		synctest.Wait()
 		if !a.Leads() {
 			t.Error("a does not stand again")
 		}
