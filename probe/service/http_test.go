@@ -122,8 +122,10 @@ func TestABodyThatDoesNotComeIsNoConnection(t *testing.T) {
 	}))
 	defer server.Close()
 	var got probe.HTTPResult
-	for limit := 150 * time.Millisecond; got.HTTPCode == 0 && limit < time.Minute; limit *= 2 { // until the header is in time
-		got = HTTP(t.Context(), server.URL, limit, nil)
+	for limit := 150 * time.Millisecond; limit < 20*time.Second; limit *= 2 {
+		if got = HTTP(t.Context(), server.URL, limit, nil); got.HTTPCode != 0 && got.Total >= 100 {
+			break // else a busy machine may have used the limit up before the header came
+		}
 	}
 	if got.ConnectionResult != 0 || got.HTTPCode != 200 || got.Total < 100 {
 		t.Errorf("%+v", got)

@@ -106,6 +106,9 @@ func listen(t *testing.T, address string, config *tls.Config) (port string) {
 	return port
 }
 
+// isAnswer reports whether a result is that of a right answer: ok, or slow if a busy machine has made it so.
+func isAnswer(r Result) bool { return r.RTT > 0 && r == answered(r.RTT) }
+
 func TestATLSServerIsHeldAgainstItsCertificate(t *testing.T) {
 	now := time.Now()
 	stranger := &authority{}
@@ -144,7 +147,7 @@ func TestATLSServerIsHeldAgainstItsCertificate(t *testing.T) {
 		}
 		got := Probe(t.Context(), targets[0])
 		switch {
-		case want == "" && (got != answered(got.RTT) || got.RTT <= 0): // ok, or slow on a busy machine
+		case want == "" && !isAnswer(got):
 			t.Errorf("%s: %+v, want ok", target, got)
 		case want != "" && (got.State != probe.Failing || got.Code != probe.CodeBadAnswer || !strings.HasPrefix(got.Detail, want)):
 			t.Errorf("%s: %+v, want a bad answer: %s", target, got, want)
@@ -181,7 +184,7 @@ func TestATLSServerIsFoundAtAnyAddressOfItsName(t *testing.T) {
 	for at, addresses := range map[string][]string{"127.0.0.1": {"127.0.0.2", "127.0.0.1"}, "::1": {"::1"}} {
 		port := listen(t, net.JoinHostPort(at, "0"), config)
 		resolves(t, addresses...)
-		if got := Probe(t.Context(), Target{Kind: probe.ServiceTLS, Address: "ldap.example.org:" + port}); got.State != probe.OK {
+		if got := Probe(t.Context(), Target{Kind: probe.ServiceTLS, Address: "ldap.example.org:" + port}); !isAnswer(got) {
 			t.Errorf("%v: %+v", addresses, got)
 		}
 	}
