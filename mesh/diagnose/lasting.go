@@ -191,6 +191,12 @@ func (c *candidate) shrinks(k *track) bool {
 	return c.Kind == k.Kind && c.Cause == k.Cause && len(c.nodes) < len(k.nodes) && subset(c.nodes, k.nodes)
 }
 
+// widens reports whether a candidate says of more nodes what a finding says: that they are cut off. No fault looks so
+// while it ends.
+func (c *candidate) widens(k *track) bool {
+	return k.isCut() && c.Kind == k.Kind && len(c.nodes) > len(k.nodes) && subset(k.nodes, c.nodes)
+}
+
 // echoes reports whether a candidate names the cause of a finding that was said and ends, for few of its paths, at
 // fewer of its nodes or with milder effects: some notice the repair later than others, and what a counter shows is
 // as old as the losses in the windows.
@@ -356,10 +362,11 @@ func turnOf(v *mesh.View) (turn time.Duration, heeds bool) {
 }
 
 // warnedWithin is how long it takes until all of so many agents have asked a destination of which some warn, and their
-// rows have come, of which a server takes some thousand a second.
-func warnedWithin(agents int) time.Duration {
-	return 4*time.Second + time.Duration(agents)*time.Millisecond
-}
+// rows have come.
+func warnedWithin(agents int) time.Duration { return 4*time.Second + rowsWithin(agents) }
+
+// rowsWithin is how long a server takes for a row of each of so many agents: it accepts some thousand a second.
+func rowsWithin(agents int) time.Duration { return time.Duration(agents) * time.Millisecond }
 
 // tail is how long what takes d in a small mesh takes in this one, where an agent spends its budget on thousands of
 // paths: some three turns pass until one that was dead has shown that it is well.

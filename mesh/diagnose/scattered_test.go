@@ -193,6 +193,27 @@ func TestASplitTakesThePlaceOfItsNodes(t *testing.T) {
 	}
 }
 
+// Where turns are long, a finding keeps its words for minutes, since paths recover one by one. One that grows must not.
+func TestASplitThatGrowsNamesAllItsNodesSoon(t *testing.T) {
+	w := newWorld(t, 40, nil)
+	w.interval, w.turn = 15*time.Second, 40*time.Second
+	w.start()
+	first := 35
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		return effect{fails: everything}, from.node < 30 && to.node >= first
+	}, silent: func(at place) bool { return at.node >= 30 }})
+	isSplit := func(nodes int) func(Finding) bool {
+		return func(f Finding) bool { return f.Kind == causes.Partition && len(f.Location.Nodes) == nodes }
+	}
+	if found := w.run(30 * time.Second); !slices.ContainsFunc(found, isSplit(5)) {
+		t.Fatalf("the first nodes are not named: %+v", found)
+	}
+	first = 30
+	if found := w.run(10 * time.Second); len(found) != 1 || !isSplit(10)(found[0]) {
+		t.Errorf("%+v", found)
+	}
+}
+
 // A node that reports nothing answers no question either.
 func TestNobodyWaitsForTheAnswersOfADeadNode(t *testing.T) {
 	w := startWithEvidence(t, 5)

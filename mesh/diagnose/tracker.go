@@ -35,6 +35,8 @@ type Tracker struct {
 	// warned is how much longer than in a small mesh it takes until all agents have asked for themselves where some
 	// have lost a single node, and have told.
 	warned time.Duration
+	// backlog is how much longer than in a small mesh the rows take that tell of one fault.
+	backlog time.Duration
 	// questions are what the last round wants to be asked.
 	questions map[mesh.Key][]evidence.Question
 	memory    *causes.Memory
@@ -120,7 +122,7 @@ func (t *Tracker) Round(in Input) []Finding {
 	t.awaited = t.awaitedIn(in.View)
 	turn, heeds := turnOf(in.View)
 	t.behind = turn - probe.LeastPeriod
-	t.warned = 2 * t.behind
+	t.warned, t.backlog = 2*t.behind, min(t.behind, rowsWithin(in.View.Len()))
 	if heeds {
 		t.warned = min(t.warned, warnedWithin(in.View.Len()))
 	}
@@ -230,11 +232,14 @@ func (t *Tracker) tellsOfOutage(k *track, c *candidate) bool {
 // open says a pending finding once it has lasted and the picture is settled.
 func (t *Tracker) open(k *track) {
 	age := t.now.Sub(k.appeared)
+	settling := patience
 	if k.contrasts {
 		age -= t.untilAsked(k)
+	} else if k.isCut() { // nodes that went together are found one after the other
+		settling += t.backlog
 	}
 	settled := t.now.Sub(t.changed) >= calm
-	if age < k.hold || !settled && age < k.hold+patience || age < k.hold+k.wait || t.awaits(k) {
+	if age < k.hold || !settled && age < k.hold+settling || age < k.hold+k.wait || t.awaits(k) {
 		return
 	}
 	k.opened, k.peak = t.now, k.weight
@@ -293,7 +298,7 @@ func (t *Tracker) update(k *track, c *candidate) {
 		k.rival, k.rivalSince = rival, t.now
 	}
 	held := t.now.Sub(k.rivalSince)
-	if c.proof < causes.Answered {
+	if c.proof < causes.Answered && !c.widens(k) {
 		held -= t.tail(0)
 	}
 	if t.replaces(k, c, held) {
