@@ -2,6 +2,7 @@ package main
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	"netchecker/mesh"
@@ -26,7 +27,7 @@ func (a *agent) reading() *evidence.Snapshot {
 	}
 	s.Listeners = []evidence.Listener{{Proto: "udp", Port: a.self.ProbePort}, {Proto: "tcp", Port: a.self.ProbePort}}
 	peers := a.crowd.roster.Load().Agents
-	peers = peers[:min(len(peers), evidence.MaxPeers)]
+	peers = append(slices.Clip(peers[:min(len(peers), evidence.MaxPeers)]), a.askedAbout(peers)...)
 	if a.self.Network == mesh.Pod {
 		a.readPod(s, peers)
 	} else {
@@ -37,6 +38,28 @@ func (a *agent) reading() *evidence.Snapshot {
 		s.Answers = append(s.Answers, evidencetest.Answer(s, asked))
 	}
 	return s
+}
+
+// askedAbout are the agents, beyond the first that every agent looks at, on the nodes that the server's questions name.
+// The kernel knows a route to them as well.
+func (a *agent) askedAbout(all []mesh.Member) (out []mesh.Member) {
+	if len(a.questions) == 0 {
+		return nil
+	}
+	nodes := map[int]bool{nodeAt(a.self.IPv4): true}
+	for _, q := range a.questions {
+		for _, addr := range []netip.Addr{q.Source, q.Destination} {
+			if addr.Is4() {
+				nodes[nodeAt(addr)] = true
+			}
+		}
+	}
+	for i := evidence.MaxPeers; i < len(all); i++ {
+		if nodes[nodeAt(all[i].IPv4)] {
+			out = append(out, all[i])
+		}
+	}
+	return out
 }
 
 // readPod adds what the agent on the pod network reads: everything goes to the node.

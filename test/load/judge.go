@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/locate"
 )
 
@@ -113,6 +114,9 @@ func (j *judge) causeOf(f *diagnose.Finding) *trouble {
 func (t *trouble) explains(f *diagnose.Finding) bool {
 	const clocks = time.Second // since is the server's guess
 	if f.Since.Before(t.from.Add(-clocks)) || !t.until.IsZero() && f.Since.After(t.until.Add(aftermath)) {
+		return false
+	}
+	if f.Cause != causes.CauseUnknown { // nothing that agents read of their nodes is ever broken here
 		return false
 	}
 	if t.nodes == nil { // no node is to blame for what happens by chance everywhere

@@ -28,8 +28,8 @@ func (l *load) phases() []phase {
 	return []phase{
 		{"start", "all agents at once", 2, l.start},
 		{"steady", "nothing is wrong", 1, nil},
-		{"noise", "1 % of the paths flicker", 1, l.flicker},
 		{"cut", fmt.Sprintf("%d nodes are cut off", len(l.groups[0])), 2, cut(l.groups[0])},
+		{"noise", "1 % of the paths flicker", 1, l.flicker},
 		{"update", "all agents are replaced", 2, l.update},
 		{"resize", "nodes are added and removed", 1, l.resize},
 		{"split", "two halves are apart", 2, cut(l.groups[halves:]...)},
