@@ -11,7 +11,7 @@ export CGO_ENABLED ?= 0
 export GOFLAGS     := $(strip $(filter-out -trimpath,$(GOFLAGS)) -trimpath)
 
 # Packages that build networks or load the machine: they run after the others and one at a time.
-HEAVY        ?= test/lab test/e2e test/load
+HEAVY        ?= test/lab test/e2e
 # Packages to which it does not matter when they run. Whole systems wait more than they compute, so these run
 # beside all others at a low priority, on what is left of the processors, and without the race detector:
 # - test/sim, test/tree and mesh/diagnose only compute, in one goroutine, which takes five times as long with it;
@@ -20,8 +20,8 @@ HEAVY        ?= test/lab test/e2e test/load
 BESIDE       ?= test/sim test/tree mesh/gossip mesh/diagnose tools test/deploy \
 	$(addprefix test/kube/,controlplane follow programs roles stores trust)
 # Packages that run without the race detector: with it, readings miss their time limits.
-# test/attack measures the server's memory, which the detector multiplies.
-PLAIN        ?= probe/evidence/read test/attack
+# test/attack measures the server's memory, which the detector multiplies; test/load runs 600 agents in one process.
+PLAIN        ?= probe/evidence/read test/attack test/load
 # Modules beside the product's, so that their requirements do not become its own.
 MODULES      ?= tools test/deploy test/web
 # The one whose tests make test-cluster runs: they want Kubernetes built and the machine for themselves.
@@ -41,6 +41,7 @@ DAMAGE       ?= 50
 NODES        ?= 5000
 MINUTES      ?= 10
 MEMORY       ?= 1843MiB
+LOAD_FLAGS   ?=
 HOURS        ?= 3
 SEED         ?= 1
 FAULTS       ?= all
@@ -182,7 +183,7 @@ endure: setup-lab build ## faults and restarts by chance in one lab for HOURS, o
 .PHONY: load
 load: build ## the real server under the load of NODES nodes for MINUTES, with what it costs in each phase
 	@go build -o bin/load ./test/load
-	bin/load -server bin/netchecker-server -nodes $(NODES) -length $(MINUTES)m -memory $(MEMORY) -seed $(SEED)
+	bin/load -server bin/netchecker-server -nodes $(NODES) -length $(MINUTES)m -memory $(MEMORY) -seed $(SEED) $(LOAD_FLAGS)
 
 .PHONY: clean
 clean: ## remove what make made

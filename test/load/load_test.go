@@ -49,32 +49,29 @@ func TestMain(m *testing.M) {
 // patience is how long what must come may take on a busy machine.
 const patience = time.Minute
 
-// TestASmallLoad goes through everything that the load test does, with few nodes and little time. Nodes are cut off until
-// the server has named them.
+// TestASmallLoad goes through everything that the load test does, with 300 nodes for two minutes. The first nodes are
+// cut off until the server has named them.
 func TestASmallLoad(t *testing.T) {
 	t.Parallel()
 	phases := func(l *load) []phase {
-		return []phase{
-			{"start", "", 4, l.start},
-			{"noise", "", 1, l.flicker},
-			{"update", "", 4, l.update},
-			{"resize", "", 2, l.resize},
-			{"cut off", "", 1, func(ctx context.Context, _ time.Duration) error {
-				ctx, found := context.WithCancel(ctx)
-				defer found()
-				go func() {
-					for end := time.Now().Add(patience); l.judge.named() == 0 && time.Now().Before(end); {
-						sleep(ctx, 50*time.Millisecond)
-					}
-					found()
-				}()
-				return l.cutOff(ctx, l.groups[0], 4*patience)
-			}},
-			{"restart", "", 2, l.restart},
+		all := l.phases()
+		cut := slices.IndexFunc(all, func(p phase) bool { return p.name == "cut" })
+		all[cut].do = func(ctx context.Context, _ time.Duration) error {
+			ctx, found := context.WithCancel(ctx)
+			defer found()
+			go func() {
+				for end := time.Now().Add(patience); l.judge.named() == 0 && time.Now().Before(end); {
+					sleep(ctx, 50*time.Millisecond)
+				}
+				found()
+			}()
+			return l.cutOff(ctx, l.groups[0], 4*patience)
 		}
+		return all
 	}
+	cfg := &config{program: program, nodes: 300, length: 2 * time.Minute, memory: usualMemory, seed: 1, phases: phases}
 	var out strings.Builder
-	if err := run(t.Context(), &config{program: program, nodes: 50, length: 10 * time.Second, memory: usualMemory, seed: 1, phases: phases}, &out); err != nil {
+	if err := run(t.Context(), cfg, &out); err != nil {
 		t.Error(err)
 	}
 	if !strings.Contains(out.String(), "all nodes named after") {
@@ -204,6 +201,13 @@ func TestFindingsAreWrongWhenNothingCausedThem(t *testing.T) {
 		}
 	}
 	j := newJudge(quirks{})
+	j.begin(7)
+	blamed := of(locate.ScopeNode, now, 7)
+	blamed.Cause = causes.RoutesWithdrawn
+	if j.look([]diagnose.Finding{blamed}); j.wrongs != 1 {
+		t.Error("a cause that no evidence shows is taken for right")
+	}
+	j = newJudge(quirks{})
 	j.look([]diagnose.Finding{of(locate.ScopeNode, now, 1)})
 	if j.wrongs != 1 {
 		t.Error("a finding while nothing is broken is taken for right")
