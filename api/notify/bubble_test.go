@@ -88,6 +88,14 @@ func (h *host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// hasNews reports whether take would return anything.
+func (h *host) hasNews() bool {
+	synctest.Wait()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return len(h.got) > 0
+}
+
 // take returns what arrived since it was last called.
 func (h *host) take() []delivery {
 	synctest.Wait()

@@ -41,12 +41,16 @@ func TestAfterAnOutageOnlyWhatLastsIsTold(t *testing.T) {
 			t.Errorf("log: %s", b.log.String())
 		}
 		broken.Store(false)
-		time.Sleep(longestRetry + lookEvery)
-		b.hears(hook, "after", "opened key-stays", "closed key-known")
+		retried := time.Now().Add(longestRetry + lookEvery)
+		for !manager.hasNews() && time.Now().Before(retried) { // a minute later it renews what fires
+			time.Sleep(lookEvery)
+		}
 		states := map[string]bool{}
 		for _, a := range b.alertsOf(manager, "after") {
 			states[a.Labels["node"]] = a.EndsAt.After(time.Now())
 		}
+		time.Sleep(time.Until(retried))
+		b.hears(hook, "after", "opened key-stays", "closed key-known")
 		if fmt.Sprint(states) != "map[known:false stays:true]" {
 			t.Errorf("alerts that fire: %v", states)
 		}
