@@ -90,11 +90,13 @@ func (p *Process) open() (*os.File, error) {
 		return nil, err
 	}
 	var magic [2]byte
+	var inherited []*os.File
 	if _, err := io.ReadFull(program, magic[:]); err == nil && string(magic[:]) == "#!" {
 		program.Close()
 		program = nil // its interpreter has to find it by name
 	} else {
-		path = fmt.Sprintf("/proc/self/fd/%d", program.Fd())
+		// Between fork and exec, the runtime may overwrite any descriptor that the child is not meant to inherit.
+		path, inherited = "/proc/self/fd/3", []*os.File{program}
 	}
 	p.cmd = &exec.Cmd{
 		Path:        path,
@@ -103,6 +105,7 @@ func (p *Process) open() (*os.File, error) {
 		Dir:         cmp.Or(p.Dir, "/"),
 		Stdout:      p.Stdout,
 		Stderr:      p.Stderr,
+		ExtraFiles:  inherited,
 		WaitDelay:   time.Second,
 		SysProcAttr: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true},
 	}
