@@ -203,7 +203,7 @@ func TestEveryQueryHasASocketOfItsOwn(t *testing.T) {
 }
 
 func TestAClosedPortIsRefused(t *testing.T) {
-	addr := closedPort(t)
+	addr := closedPort
 	for _, kind := range []string{probe.ServiceDNSUDP, probe.ServiceDNSTCP} {
 		got := DNS(t.Context(), addr, goodQuery, kind)
 		if got.State != probe.Failing || got.Code != probe.CodeRefused || got.RTT != 0 {
@@ -212,23 +212,13 @@ func TestAClosedPortIsRefused(t *testing.T) {
 	}
 }
 
-// closedPort returns a port of 127.0.0.1 on which nobody listens.
-func closedPort(t *testing.T) netip.AddrPort {
-	t.Helper()
-	conn, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(netip.MustParseAddrPort("127.0.0.1:0")))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
-	return conn.LocalAddr().(*net.UDPAddr).AddrPort()
-}
+// closedPort is one on which nobody listens. The kernel would give one that was free a moment ago to another test.
+var closedPort = netip.MustParseAddrPort("127.0.0.1:1")
 
 func TestSilenceIsATimeOutByUDPAndAHungProcessByTCP(t *testing.T) {
 	s := startDNS(t, func([]byte) [][]byte { return nil })
 	for kind, want := range map[string]probe.Code{probe.ServiceDNSUDP: probe.CodeTimeout, probe.ServiceDNSTCP: probe.CodeHung} {
-		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
-		got := DNS(ctx, s.addr, goodQuery, kind)
-		cancel()
+		got := DNS(t.Context(), s.addr, goodQuery, kind)
 		if got.State != probe.Failing || got.Code != want {
 			t.Errorf("%s: %+v, want %v", kind, got, want)
 		}

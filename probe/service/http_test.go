@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,20 +19,27 @@ import (
 )
 
 func TestTheHTTPProbeTellsItsPhasesApart(t *testing.T) {
+	// The pauses begin when the client has noted the time: on a busy machine, it does so late.
+	wrote, read := make(chan struct{}), make(chan struct{})
+	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{
+		WroteRequest:         func(httptrace.WroteRequestInfo) { close(wrote) },
+		GotFirstResponseByte: func() { close(read) },
+	})
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		<-wrote
 		time.Sleep(60 * time.Millisecond)
 		_, _ = w.Write([]byte("first"))
 		_ = http.NewResponseController(w).Flush()
+		<-read
 		time.Sleep(60 * time.Millisecond)
 		_, _ = w.Write([]byte("second"))
 	}))
 	defer server.Close()
-	got := HTTP(t.Context(), server.URL, 5*time.Second, nil)
+	got := HTTP(ctx, server.URL, time.Minute, nil)
 	if got.URL != server.URL || got.ConnectionResult != 1 || got.HTTPCode != 200 {
 		t.Errorf("%+v", got)
 	}
-	// The first byte may be read late, and what is left of the pause is then shorter.
-	if got.ServerProcessing < 60 || got.ContentTransfer < 30 || got.Total < got.ServerProcessing+got.ContentTransfer {
+	if got.ServerProcessing < 60 || got.ContentTransfer < 60 || got.Total < got.ServerProcessing+got.ContentTransfer {
 		t.Errorf("phases %+v", got)
 	}
 	if got.DNSLookup != 0 || got.Connect != got.TCPConnection {
@@ -106,7 +114,7 @@ func TestTheHTTPProbeFollowsRedirectsAsTheOriginalDid(t *testing.T) {
 }
 
 func TestAFailedHTTPProbeHasNoResult(t *testing.T) {
-	for _, url := range []string{"http://" + closedPort(t).String() + "/", "http://[bad", "gopher://127.0.0.1/"} {
+	for _, url := range []string{"http://" + closedPort.String() + "/", "http://[bad", "gopher://127.0.0.1/"} {
 		got := HTTP(t.Context(), url, time.Second, nil)
 		if got.URL != url || got.ConnectionResult != 0 || got.HTTPCode != 0 || got.Total < 0 || got.Total > 1000 {
 			t.Errorf("%+v", got)
@@ -149,7 +157,7 @@ func TestALongBodyIsNotReadToItsEnd(t *testing.T) {
 func TestAllURLsAreProbedInTheirOrder(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()
-	urls := []string{server.URL + "/a", "http://" + closedPort(t).String() + "/b", server.URL + "/c"}
+	urls := []string{server.URL + "/a", "http://" + closedPort.String() + "/b", server.URL + "/c"}
 	for i, got := range HTTPAll(t.Context(), urls, 5*time.Second, nil) {
 		if want := []int{1, 0, 1}[i]; got.URL != urls[i] || got.ConnectionResult != want {
 			t.Errorf("%+v, want %s with %d", got, urls[i], want)
@@ -195,7 +203,7 @@ func TestTCPConnects(t *testing.T) {
 	if got := Probe(t.Context(), Target{Kind: probe.ServiceTCP, Address: listener.Addr().String()}); got.State != probe.OK || got.RTT <= 0 {
 		t.Errorf("%+v", got)
 	}
-	if got := TCP(t.Context(), closedPort(t).String()); got.State != probe.Failing || got.Code != probe.CodeRefused {
+	if got := TCP(t.Context(), closedPort.String()); got.State != probe.Failing || got.Code != probe.CodeRefused {
 		t.Errorf("%+v, want refused", got)
 	}
 	if got := TCP(t.Context(), "no.such.name.invalid:1"); got.Code != probe.CodeLookup || !strings.HasPrefix(got.Detail, "lookup of no.such.name.invalid") {

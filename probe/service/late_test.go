@@ -233,13 +233,11 @@ func TestASilentConnectionIsKnownWhileItLasts(t *testing.T) {
 	}{
 		{Target{Kind: probe.ServiceDNSTCP, Address: address, Query: goodQuery}, true},
 		{Target{Kind: probe.ServiceHTTP, Address: "http://" + address + "/"}, true},
-		{Target{Kind: probe.ServiceDNSTCP, Address: closedPort(t).String(), Query: goodQuery}, false},
-		{Target{Kind: probe.ServiceDNSUDP, Address: closedPort(t).String(), Query: goodQuery}, false}, // a UDP socket is no connection
+		{Target{Kind: probe.ServiceDNSTCP, Address: closedPort.String(), Query: goodQuery}, false},
+		{Target{Kind: probe.ServiceDNSUDP, Address: closedPort.String(), Query: goodQuery}, false}, // a UDP socket is no connection
 	} {
 		var f flight
-		ctx, cancel := context.WithTimeout(f.follow(t.Context()), 200*time.Millisecond)
-		got := Probe(ctx, c.target)
-		cancel()
+		got := Probe(f.follow(t.Context()), c.target)
 		if f.connected.Load() != c.connected {
 			t.Errorf("%s: connected %v, want %v; %+v", c.target, f.connected.Load(), c.connected, got)
 		}

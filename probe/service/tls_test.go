@@ -208,7 +208,7 @@ func TestATLSServerThatIsSlowOrSilent(t *testing.T) {
 	if got.State != probe.Failing || got.Code != probe.CodeHung {
 		t.Errorf("a silent one: %+v", got)
 	}
-	if got := Probe(t.Context(), Target{Kind: probe.ServiceTLS, Address: closedPort(t).String()}); got.Code != probe.CodeRefused {
+	if got := Probe(t.Context(), Target{Kind: probe.ServiceTLS, Address: closedPort.String()}); got.Code != probe.CodeRefused {
 		t.Errorf("none: %+v", got)
 	}
 }
