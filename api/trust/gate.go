@@ -119,12 +119,6 @@ func (g *Gate) admitSession(m *wire.Message, header http.Header, text string) (w
 		return g.wrongSignature(m)
 	}
 	m.Verified = true
-	if g.cfg.Auth == AuthSecret {
-		var err error
-		if m.Owner, err = wire.ParseOwner(header.Get(wire.OwnerHeader), m.Purpose, m.Name, text); err != nil {
-			return wire.WrongSignature, wire.Fail(http.StatusForbidden, err)
-		}
-	}
 	latest, before := g.sessions.at(g.cfg.Now())
 	switch {
 	case m.Signature.Session == wire.Session{}: // its first message to this server
@@ -137,6 +131,12 @@ func (g *Gate) admitSession(m *wire.Message, header http.Header, text string) (w
 	case m.Proven && g.cfg.PodGone != nil && g.cfg.PodGone(m.Name, m.Signature.Agent):
 		g.sayRefused(m, "its pod is gone")
 		return wire.PodGone, wire.Failf(http.StatusForbidden, "%s of %q: its pod is gone", m.Purpose, m.Name)
+	}
+	if g.cfg.Auth == AuthSecret { // last, since it costs most: after a restart, all agents sign for another session
+		var err error
+		if m.Owner, err = wire.ParseOwner(header.Get(wire.OwnerHeader), m.Purpose, m.Name, text); err != nil {
+			return wire.WrongSignature, wire.Fail(http.StatusForbidden, err)
+		}
 	}
 	return 0, nil
 }
