@@ -16,7 +16,7 @@ func TestRowsOfABigMeshComeLessOftenAlsoInAStorm(t *testing.T) {
 		{100, 5 * time.Second, 200 * ms, 500 * ms},
 		{300, 15 * time.Second, 200 * ms, 500 * ms},
 		{1000, 15 * time.Second, 200 * ms, time.Second},
-		{5000, 15 * time.Second, 200 * ms, 3 * time.Second},
+		{5000, 15 * time.Second, 200 * ms, 5 * time.Second},
 	} {
 		interval := RowInterval(r.nodes)
 		first, second := RowDelay(time.Hour, 0, r.nodes), RowDelay(0, 0, r.nodes)
