@@ -22,6 +22,12 @@ func RowDelay(sinceLast, took time.Duration, nodes int) time.Duration {
 // less than the pause between regular readings, so that each of those is sent.
 const HeldEvidence = 25 * time.Second
 
+// EvidenceInterval is the time between two readings that an agent sends to a server that holds evidence back, while its
+// node keeps its links: all agents together send 50 a second. A reading costs the server twice as much as a row.
+func EvidenceInterval(nodes int) time.Duration {
+	return max(HeldEvidence, time.Duration(Networks*nodes)*time.Second/50)
+}
+
 // AllTell is the largest mesh, in nodes, in which agents send at once what they read. In a larger one the server asks
 // few of them, and who has had no answer yet keeps it to itself for HeldEvidence: when all agents start, ten thousand
 // would send what a healthy node says.
@@ -31,8 +37,8 @@ const AllTell = 200
 const PromptEvidence = 5 * time.Second
 
 // calmFor is how long after one row the next change waits at least: half a second, so that a fault is told in time,
-// and in a mesh of more than 500 nodes so long that all agents together make some 2,000 rows a second, up to 3 s.
+// and in a mesh of more than 500 nodes so long that all agents together make some 2,000 rows a second, up to 5 s.
 func calmFor(nodes int) time.Duration {
 	small := min(RowInterval(nodes)/5, 500*time.Millisecond)
-	return max(small, min(time.Duration(nodes)*time.Millisecond, 3*time.Second))
+	return max(small, min(time.Duration(nodes)*time.Millisecond, 5*time.Second))
 }

@@ -69,7 +69,7 @@ func (a *Agent) deliverRow(ctx context.Context, row *mesh.Row, peers []string) {
 	for i, at := range servers {
 		s := a.serverStates[at]
 		if s == nil {
-			s = &serverState{Telling: core.NewTelling(p.Nodes, time.Now())}
+			s = &serverState{Telling: core.NewTelling(time.Now(), row.Source.ID(), p.Nodes)}
 		}
 		states[at] = s
 		g.Go(func() error {
@@ -139,7 +139,8 @@ func (a *Agent) postRow(ctx context.Context, at string, s *serverState, peers []
 	if answer.Services != nil {
 		s.services = answer.Services
 	}
-	s.lookUps, s.throughput, s.Holds = answer.LookUps, answer.Throughput, answer.HoldEvidence
+	s.lookUps, s.throughput = answer.LookUps, answer.Throughput
+	s.Hold(answer.HoldEvidence, a.plan.Load().Nodes)
 	if s.Hurries(a.packed.Load(), time.Now()) { // it was restarted, or holds nothing back any longer
 		wake(a.evidenceNews)
 	}

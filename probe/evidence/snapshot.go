@@ -1,6 +1,8 @@
 package evidence
 
 import (
+	"fmt"
+	"hash/fnv"
 	"net/netip"
 	"slices"
 	"strings"
@@ -250,6 +252,18 @@ func (list Links) Holder(addr netip.Addr) *Link {
 		}
 	}
 	return nil
+}
+
+// Fingerprint returns a hash of what other nodes must know of this one to reach it: the links that have an address or
+// are tunnels, without their counters. It stays the same while pods come and go.
+func (list Links) Fingerprint() uint64 {
+	h := fnv.New64a()
+	for i := range list {
+		if l := &list[i]; l.IsNumbered() && !l.HasServices() || l.VXLAN != nil {
+			fmt.Fprintln(h, l.Name, l.Up, l.LowerUp, l.MTU, l.MAC, l.Addrs, l.VXLAN)
+		}
+	}
+	return h.Sum64()
 }
 
 // Link is Links.Named.

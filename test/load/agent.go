@@ -94,7 +94,8 @@ func (a *agent) probePort() netip.AddrPort { return netip.AddrPortFrom(a.self.IP
 // sendRows sends rows at the pace of a real agent until ctx ends, and a last one when the squad leaves.
 func (a *agent) sendRows(ctx context.Context) {
 	defer a.client.Close()
-	a.pace, a.telling = core.NewPace(time.Now(), a.self.ID()), core.NewTelling(a.crowd.size(), time.Now())
+	a.pace = core.NewPace(time.Now(), a.self.ID())
+	a.telling = core.NewTelling(time.Now(), a.self.ID(), a.crowd.size())
 	for a.await(ctx) {
 		began := time.Now()
 		a.deliver(ctx, false)
@@ -108,10 +109,15 @@ func (a *agent) sendRows(ctx context.Context) {
 // await waits until the next row is due; false says that there is none.
 func (a *agent) await(ctx context.Context) bool {
 	changed, news := a.squad.since(a.said)
-	if !changed && !a.isAsked && !a.sleep(ctx, a.pace.Due(), news) {
-		return false
+	if !changed && !a.isAsked {
+		if !a.sleep(ctx, a.pace.Due(), news) {
+			return false
+		}
+		changed, _ = a.squad.since(a.said)
 	}
-	a.pace.Changed(time.Now(), a.crowd.size())
+	if changed || a.isAsked {
+		a.pace.Changed(time.Now(), a.crowd.size())
+	}
 	if !a.sleep(ctx, a.pace.Due(), nil) {
 		return false
 	}
@@ -164,7 +170,7 @@ func (a *agent) deliver(ctx context.Context, leaving bool) {
 	}
 	a.knows, a.roster, a.questions = row.Table.Hash(), answer.Roster.Version, answer.LookUps
 	a.telling.Told(told, answer.Session, time.Now())
-	a.telling.Holds = answer.HoldEvidence
+	a.telling.Hold(answer.HoldEvidence, a.crowd.size())
 	a.isAsked = a.telling.Hurries(a.read, time.Now())
 }
 
