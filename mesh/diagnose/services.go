@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -232,7 +233,7 @@ func isDNS(s *probe.Service) bool {
 }
 
 func hasToken(name string, tokens ...string) bool {
-	for _, part := range splitName(name) {
+	for part := range splitName(name) {
 		if slices.Contains(tokens, part) {
 			return true
 		}
@@ -240,8 +241,8 @@ func hasToken(name string, tokens ...string) bool {
 	return false
 }
 
-func splitName(name string) []string {
-	return strings.FieldsFunc(name, func(r rune) bool { return r == '-' || r == '_' || r == '.' })
+func splitName(name string) iter.Seq[string] {
+	return strings.FieldsFuncSeq(name, func(r rune) bool { return r == '-' || r == '_' || r == '.' })
 }
 
 // component is the part of a target's name that its ways have in common.
@@ -250,7 +251,7 @@ func component(s *probe.Service) string {
 		return "dns"
 	}
 	var kept []string
-	for _, part := range splitName(s.Name) {
+	for part := range splitName(s.Name) {
 		if slices.Contains(
 			[]string{"vip", "clusterip", "service", "svc", "endpoint", "ep", "direct", "pod", "nodeport", "udp", "tcp"},
 			part,
