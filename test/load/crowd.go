@@ -83,6 +83,9 @@ func newCrowd(server string, m *members, cfg *config, f *figures) *crowd {
 	return c
 }
 
+// lastNode is the highest number that has addresses.
+const lastNode = 1<<13 - 1
+
 // hostAddr and podAddr are loopback addresses, so that the server sees a source for each agent as in a cluster.
 // Every run of a pod has another address.
 func hostAddr(n int) netip.Addr { return netip.AddrFrom4([4]byte{127, 32 | byte(n>>8), byte(n), 1}) }
@@ -107,6 +110,16 @@ func (c *crowd) reaches(a, b int) bool {
 	return cut == nil || (*cut)[a] == (*cut)[b]
 }
 
+// cutOff lets some nodes reach only each other.
+func (c *crowd) cutOff(nodes []int) {
+	cut := map[int]bool{}
+	for _, n := range nodes {
+		cut[n] = true
+	}
+	c.cut.Store(&cut)
+	c.scout(cut)
+}
+
 // gossip changes who is known, and lets everybody know.
 func (c *crowd) gossip(change func(*mesh.Registry)) {
 	c.mu.Lock()
@@ -123,14 +136,19 @@ func (c *crowd) probe(ctx context.Context) {
 	began := time.Now()
 	every(ctx, probe.Tick, func(int) {
 		for late := time.Since(began) - c.clock.Now().Mono; late >= probe.Tick; late -= probe.Tick {
-			c.clock.Advance(probe.Tick)
-			running := c.running()
-			for _, s := range running {
-				s.step()
-			}
-			c.warn(running)
+			c.tick()
 		}
 	})
+}
+
+// tick lets all engines work for one tick.
+func (c *crowd) tick() {
+	c.clock.Advance(probe.Tick)
+	running := c.running()
+	for _, s := range running {
+		s.step()
+	}
+	c.warn(running)
 }
 
 // warning is what one engine says of a destination.

@@ -26,7 +26,7 @@ func (l *load) phases() []phase {
 		}
 	}
 	return []phase{
-		{"start", "all agents at once", 2, l.start},
+		{"start", fmt.Sprintf("%d agents a second", startRate), 2, l.start},
 		{"steady", "nothing is wrong", 1, nil},
 		{"cut", fmt.Sprintf("%d nodes are cut off", len(l.groups[0])), 2, cut(l.groups[0])},
 		{"noise", "1 % of the paths flicker", 1, l.flicker},
@@ -78,16 +78,36 @@ func groupNodes(nodes int) (out [groups][]int) {
 	return out
 }
 
-// start starts all agents at the same moment.
-func (l *load) start(ctx context.Context, _ time.Duration) (err error) {
-	if l.squads, err = l.startSquads(ctx, l.groups[:]...); err != nil {
-		return err
+// mostJoining is about how many nodes join the gossip at once. Their agents must start soon after that: the server would
+// rightly say that they do not report.
+const mostJoining = 1250
+
+// start starts all agents.
+func (l *load) start(ctx context.Context, _ time.Duration) error {
+	var pods, hosts []*squad
+	for some := range slices.Chunk(l.groups[:], max(1, groups*mostJoining/l.nodes)) {
+		squads, err := l.startSquads(ctx, some...)
+		if err != nil {
+			return err
+		}
+		pods, hosts = append(pods, squads[:len(some)]...), append(hosts, squads[len(some):]...)
+		sleep(ctx, startTime(some))
 	}
+	l.squads = append(pods, hosts...)
 	return l.crowd.startScouts()
 }
 
 // rosterLag is how long a roster takes to follow the news of gossip, that of agents as well as the server's.
 const rosterLag = time.Second
+
+// startRate is how many agents start in a second: twelve times as many pods as kube-controller-manager creates by
+// default. With 500, this process does not get to read the server's answers in time.
+const startRate = 250
+
+// startTime is how long it takes to start the agents of groups of nodes.
+func startTime(groups [][]int) time.Duration {
+	return time.Duration(mesh.Networks*len(slices.Concat(groups...))) * time.Second / startRate
+}
 
 // startSquads starts the agents of groups of nodes, and returns a squad for each group: those of pods, then those of
 // hosts. The server hears of them by gossip when the other agents do.
@@ -106,7 +126,7 @@ func (l *load) startSquads(ctx context.Context, groups ...[]int) (squads []*squa
 	}
 	sleep(ctx, rosterLag)
 	for _, s := range squads {
-		s.run(ctx)
+		s.run(ctx, startTime(groups))
 	}
 	return squads, nil
 }
@@ -131,13 +151,8 @@ func (l *load) flicker(ctx context.Context, length time.Duration) error {
 
 // cutOff cuts nodes off from all others and mends that at half time.
 func (l *load) cutOff(ctx context.Context, nodes []int, length time.Duration) error {
-	cut := map[int]bool{}
-	for _, n := range nodes {
-		cut[n] = true
-	}
 	t := l.judge.begin(nodes...)
-	l.crowd.cut.Store(&cut)
-	l.crowd.scout(cut)
+	l.crowd.cutOff(nodes)
 	sleep(ctx, length/2)
 	l.crowd.cut.Store(nil)
 	l.judge.end(t)

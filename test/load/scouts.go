@@ -11,10 +11,10 @@ const scouts = 3
 func (c *crowd) startScouts() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for range scouts {
+	for i := range scouts {
 		s := &squad{crowd: c, network: mesh.Pod, news: make(chan struct{})}
 		c.started++
-		s.agents = []*agent{newAgent(s, 0, c.started)}
+		s.agents = []*agent{newAgent(s, lastNode-i, c.started)} // warnings of one node count once
 		if err := s.startEngine(); err != nil {
 			return err
 		}

@@ -66,15 +66,21 @@ func (s *squad) startEngine() (err error) {
 	return nil
 }
 
-// run starts the agents. They end with ctx, or with leave.
-func (s *squad) run(ctx context.Context) {
+// run starts the agents, one after the other within some time. They end with ctx, or with leave.
+func (s *squad) run(ctx context.Context, within time.Duration) {
 	s.adopt()
 	s.crowd.mu.Lock()
 	s.crowd.squads = append(s.crowd.squads, s)
 	s.crowd.mu.Unlock()
-	for _, a := range s.agents {
-		s.work.Go(func() { a.sendRows(ctx) })
-		s.work.Go(func() { a.sendReports(ctx) })
+	began := time.Now()
+	for i, a := range s.agents {
+		start := began.Add(within * time.Duration(i) / time.Duration(len(s.agents)))
+		s.work.Go(func() {
+			if a.sleep(ctx, start, nil) {
+				s.work.Go(func() { a.sendReports(ctx) })
+				a.sendRows(ctx)
+			}
+		})
 	}
 }
 
