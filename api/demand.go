@@ -55,7 +55,7 @@ func (d *demand) holdsBack(row *mesh.Row, isCopy bool, agents int, now time.Time
 		return true // it just told, or has nothing to tell of
 	case !d.each.Allow(teller{row.Source.Name, isCopy}, now):
 		return true
-	case bad >= min(row.Table.Len()/suspectShare, mesh.MaxDetails):
+	case bad >= min(row.Table.Len()/suspectShare, row.Table.MaxDetails()):
 		return !d.suspects.AllowN(now, 1)
 	}
 	return !d.witnesses.AllowN(now, 1)

@@ -111,6 +111,33 @@ func TestABigMeshKeepsTheRoundTripsOfUDP(t *testing.T) {
 	}
 }
 
+// In a split, the details of 10,000 rows took 1.4 GB.
+func TestRowsOfAHugeMeshKeepFewerDetails(t *testing.T) {
+	c, codec := newCluster(t, 5000), NewCodec()
+	row := NewRow(c.agents[0], c.table)
+	for i := range c.table.Len() {
+		row.Set(i, &[probe.Kinds]probe.Status{{State: probe.Failing, Code: probe.CodeTimeout}})
+		row.SetHeard(i, &probe.Heard{State: [len(probe.Heard{}.State)]probe.HeardState{probe.HeardSilent}})
+	}
+	if len(row.Details) != 256 || len(row.HeardDetails) != 256 {
+		t.Errorf("an agent sends %d and %d details, want 256", len(row.Details), len(row.HeardDetails))
+	}
+	for i := uint32(256); i < MaxDetails; i++ { // as older agents do
+		row.Details, row.HeardDetails = append(row.Details, Detail{Dest: i}), append(row.HeardDetails, HeardDetail{Sender: i})
+	}
+	row.Interval = time.Second
+	got, err := codec.Decode(codec.Encode(nil, row, true), &Tables{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if cap(got.Details) > 300 || cap(got.HeardDetails) > 300 || got.Detail(255) == nil || got.HeardDetail(255) == nil {
+		t.Errorf("the server keeps %d and %d details, want 256", cap(got.Details), cap(got.HeardDetails))
+	}
+	if s := got.Status(9000)[probe.UDP].State; s != probe.Failing {
+		t.Errorf("a path without details is %v", s)
+	}
+}
+
 // TestWhoIsNew tells agents that are asking their paths for the first time from those that never will ask some.
 func TestWhoIsNew(t *testing.T) {
 	c, registry := newCluster(t, 100), NewRegistry(time.Hour, time.Hour)

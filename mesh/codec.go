@@ -292,6 +292,8 @@ func (row *Row) decodeBody(sections *[16][]byte) (err error) {
 	if row.HeardDetails, err = parseHeardDetails(sections[sectionHeardDetails], dests); err != nil {
 		return err
 	}
+	most := row.Table.MaxDetails() // older agents send more
+	row.Details, row.HeardDetails = firstOf(row.Details, most), firstOf(row.HeardDetails, most)
 	if row.Services, err = parseServices(sections[sectionServices]); err != nil {
 		return err
 	}
@@ -311,6 +313,14 @@ func (row *Row) decodeBody(sections *[16][]byte) (err error) {
 		}
 	}
 	return nil
+}
+
+// firstOf returns at most the first n of a list, without keeping the memory of the rest.
+func firstOf[T any](list []T, n int) []T {
+	if len(list) <= n {
+		return list
+	}
+	return slices.Clone(list[:n])
 }
 
 // ascending reports whether the indexes grow strictly, which rules out duplicates too.

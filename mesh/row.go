@@ -80,6 +80,13 @@ func planesOf(b []byte, n int) (p planes) {
 // the server gigabytes to repeat one fact. Cells beyond it still say state and loss.
 const MaxDetails = 1024
 
+// MaxDetails returns how many details a row of this table keeps: MaxDetails up to 2,500 destinations, 256 of 10,000. In
+// a split all rows have that many, and each takes 150 bytes of the server's memory with what was heard.
+func (t *Table) MaxDetails() int {
+	const ofAllRows = 2500 * MaxDetails
+	return min(MaxDetails, ofAllRows/max(t.Len(), 1))
+}
+
 // NewRow returns an empty row with every path unknown; the caller fills it with Set and SetHeard
 // and then calls Seal.
 func NewRow(source Agent, table *Table) *Row {
@@ -94,7 +101,7 @@ func (r *Row) Set(i int, status *[probe.Kinds]probe.Status) {
 		r.planes[rttPlane+p][i] = v
 	}
 	r.planes[lossPlane][i] = uint8(c.Loss)
-	if d, needed := PackDetail(uint32(i), status); needed && len(r.Details) < MaxDetails {
+	if d, needed := PackDetail(uint32(i), status); needed && len(r.Details) < r.Table.MaxDetails() {
 		r.Details = append(r.Details, d)
 	}
 }
@@ -103,7 +110,7 @@ func (r *Row) Set(i int, status *[probe.Kinds]probe.Status) {
 func (r *Row) SetHeard(i int, h *probe.Heard) {
 	packed := PackHeard(h)
 	r.planes[heardPlane][i] = uint8(packed)
-	if packed.healthy() || len(r.HeardDetails) >= MaxDetails {
+	if packed.healthy() || len(r.HeardDetails) >= r.Table.MaxDetails() {
 		return
 	}
 	r.HeardDetails = append(r.HeardDetails, HeardDetail{

@@ -168,7 +168,7 @@ func (v *View) LacksOf(i int) []uint32 {
 // is not. A row with more trouble than its details hold is skipped: what is said of icmp there is no news.
 func (v *View) QuietOf(i int, yield func(to int, f Family, states uint8)) {
 	e := v.entries[i]
-	if e == nil || len(e.row.Details) >= MaxDetails {
+	if e == nil || len(e.row.Details) >= e.row.Table.MaxDetails() {
 		return
 	}
 	loud := int32(0)
