@@ -78,8 +78,8 @@ func groupNodes(nodes int) (out [groups][]int) {
 	return out
 }
 
-// mostJoining is about how many nodes join the gossip at once. Their agents must start soon after that: the server would
-// rightly say that they do not report.
+// mostJoining is about how many nodes join the gossip at once. Their agents must start soon after that: the server
+// would rightly say that they do not report.
 const mostJoining = 1250
 
 // start starts all agents.
