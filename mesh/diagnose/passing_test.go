@@ -109,3 +109,44 @@ func TestAPairIsNoFindingBesideItsNodeWithTheSameCause(t *testing.T) {
 		t.Error("nothing is said")
 	}
 }
+
+// An agent that loses a quarter of its probes forgets what it found well. If its next rows are lost and the nodes come
+// back, all that it is known to have asked fails.
+func TestOneRowThatKnowsLittleBlamesNobody(t *testing.T) {
+	const cutFrom = 32
+	late := place{5, mesh.Pod}
+	w := newWorld(t, 40, nil)
+	w.interval, w.turn = 15*time.Second, 2500*time.Millisecond
+	w.start()
+	w.run(30 * time.Second)
+	cut := fault{
+		path: func(from, to place) (effect, bool) {
+			return dies(true, true), from.node < cutFrom != (to.node < cutFrom)
+		},
+		silent: func(at place) bool { return at.node >= cutFrom },
+	}
+	w.inject(cut)
+	w.run(30 * time.Second)
+	cut.unasked = func(from, to place) bool { return from == late && to.node < cutFrom }
+	w.faults[0] = cut
+	w.run(time.Second)
+	w.skip = map[place]bool{late: true}
+	w.heal()
+	w.run(22 * time.Second)
+	w.onlyEver(causes.Partition)
+}
+
+func TestRowsThatKnowLittleStillNameTheirNode(t *testing.T) {
+	blocked := place{5, mesh.Pod}
+	w := newWorld(t, 40, nil)
+	w.interval, w.turn = 15*time.Second, 2500*time.Millisecond
+	w.start()
+	w.run(30 * time.Second)
+	w.inject(fault{
+		path:    func(from, to place) (effect, bool) { return dies(true, false), from == blocked && to.node != from.node },
+		unasked: func(from, to place) bool { return from == blocked && to.node > 10 },
+	})
+	if found := w.run(15 * time.Second); len(found) != 1 || found[0].Location.Culprit != w.names[blocked.node] {
+		t.Errorf("%+v", found)
+	}
+}

@@ -57,6 +57,8 @@ type candidate struct {
 	contrasts bool
 	// isPartial says that healthy paths contradict a part of it.
 	isPartial bool
+	// loneRow is when the row came on which alone it rests, if that knows little; otherwise the zero time.
+	loneRow time.Time
 	// weight is how many paths, or ways to a service, it accounts for.
 	weight int
 	// spared is what the sentence calls well.
@@ -179,7 +181,7 @@ func (r *round) candidate(p *locate.Picture, d *reading) candidate {
 	c.contrasts = c.proof < causes.Answered && (d.Partial || d.Shape != locate.ShapeCut) && !d.Silent &&
 		d.Kind != causes.AgentDown
 	if c.proof < causes.Answered {
-		c.Confidence = max(c.Confidence-0.1, 0.1)
+		c.Confidence, c.loneRow = max(c.Confidence-0.1, 0.1), p.LoneRow(d.Suspect)
 	}
 	return c
 }

@@ -245,6 +245,9 @@ func (t *Tracker) open(k *track) {
 	if age < k.hold || !settled && age < k.hold+settling || age < k.hold+k.wait || t.awaits(k) {
 		return
 	}
+	if !k.loneRow.IsZero() && !k.loneRow.After(k.appeared) { // the next row may tell that the rest is well
+		return
+	}
 	k.opened, k.peak = t.now, k.weight
 	k.since = k.Since
 	if k.since.IsZero() || k.since.After(k.appeared) {

@@ -59,6 +59,8 @@ var (
 type fault struct {
 	path   func(from, to place) (effect, bool)
 	silent func(at place) bool
+	// unasked are paths of which their source knows nothing yet.
+	unasked func(from, to place) bool
 	// service says what an agent finds of its services; nil for all well.
 	service func(at place, s *probe.Service)
 	// evidence changes what an agent reads about itself.
@@ -228,6 +230,9 @@ func (w *world) status(from, to place, age time.Duration) [probe.Kinds]probe.Sta
 	}
 	for i := range w.faults {
 		f := &w.faults[i]
+		if f.unasked != nil && f.unasked(from, to) {
+			return [probe.Kinds]probe.Status{}
+		}
 		if f.path == nil || !w.isSeen(f) {
 			continue
 		}

@@ -2,6 +2,7 @@ package locate
 
 import (
 	"slices"
+	"time"
 
 	"netchecker/mesh"
 )
@@ -213,6 +214,21 @@ func (p *Picture) plausible(s *Suspect) bool {
 		return true
 	}
 	return s.Class == Dead && (oneSided(&s.Cells) || p.isSilent(s.Node))
+}
+
+// LoneRow returns when a node last reported if nothing but its own rows speak against it, and these know less than half
+// of its paths; otherwise the zero time. An agent in trouble keeps what is bad and forgets what it had found well, so
+// the paths that it knows are no fair sample.
+func (p *Picture) LoneRow(s *Suspect) (came time.Time) {
+	if s.Scope != ScopeNode || s.Cells.Touched(In) != 0 || 2*mesh.Networks*s.Witnesses >= p.Sources {
+		return came
+	}
+	for k := range mesh.PathKind(mesh.PathKinds) {
+		if from, _ := k.Ends(); s.Cells.At(k, Out) == Broken {
+			_, came = p.View.Reported(int(p.Nodes[s.Node].Agent[from]))
+		}
+	}
+	return came
 }
 
 // isSilent reports whether no agent of a node reports any more.
