@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -37,8 +38,11 @@ func startDNS(t *testing.T, answer func(query []byte) [][]byte) *dnsServer {
 	}
 	s.addr = udp.LocalAddr().(*net.UDPAddr).AddrPort()
 	tcp, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(s.addr))
-	if err != nil {
-		t.Skipf("no TCP port like the UDP one: %v", err)
+	if errors.Is(err, syscall.EADDRINUSE) { // another test has the TCP port of this number
+		udp.Close()
+		return startDNS(t, answer)
+	} else if err != nil {
+		t.Fatal(err)
 	}
 	var g sync.WaitGroup
 	g.Go(func() { s.serveUDP(udp) })
@@ -72,7 +76,7 @@ func (s *dnsServer) serveTCP(listener *net.TCPListener) {
 		if err != nil {
 			return
 		}
-		_ = conn.SetDeadline(time.Now().Add(5 * time.Second))
+		_ = conn.SetDeadline(time.Now().Add(time.Minute)) // long after the client's
 		var head [2]byte
 		if _, err := io.ReadFull(conn, head[:]); err == nil {
 			query := make([]byte, binary.BigEndian.Uint16(head[:]))
