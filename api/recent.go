@@ -12,9 +12,9 @@ import (
 const (
 	// sharedFrom is the number of agents from which readers share a view: each takes milliseconds to make and to count.
 	sharedFrom = 1000
-	// sharedPerAgent is how long they share it for each agent: a second at 5,000 nodes, where a change waits up to
-	// five seconds for its row.
-	sharedPerAgent = 100 * time.Microsecond
+	// sharedPerAgent is how long they share it for each agent: half a second at 5,000 nodes, where a change waits up to
+	// three seconds for its row.
+	sharedPerAgent = 50 * time.Microsecond
 )
 
 // recent is what readers share of the matrix.
@@ -32,7 +32,7 @@ type datedState struct {
 	at    time.Time
 }
 
-// View returns the matrix as it stands now, or in a mesh of 500 nodes and more as it stood a moment ago: up to a
+// View returns the matrix as it stands now, or in a mesh of 500 nodes and more as it stood a moment ago: up to half a
 // second at 5,000 nodes.
 func (s *Server) View() *mesh.View {
 	r := &s.recent

@@ -22,9 +22,9 @@ func TestOnlyALargeMeshIsShownAsItWasAMomentAgo(t *testing.T) {
 		if isOld := f.server.View().Len() == before; isOld != isShared {
 			t.Errorf("%d nodes: the view is the one from before the change: %v, want %v", nodes, isOld, isShared)
 		}
-		f.pass(100 * time.Millisecond)
+		f.pass(50 * time.Millisecond)
 		if got := f.server.View().Len(); got != before+1 {
-			t.Errorf("%d nodes: %d agents after 100 ms, want %d", nodes, got, before+1)
+			t.Errorf("%d nodes: %d agents after 50 ms, want %d", nodes, got, before+1)
 		}
 	}
 }

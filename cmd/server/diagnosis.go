@@ -19,9 +19,6 @@ const (
 	// diagnoseShare bounds what diagnosis takes of a core in a big mesh: a round is followed by at
 	// least so many times its own duration of rest.
 	diagnoseShare = 4
-	// idlePerAgent is how long it rests at least for each agent while nothing is suspected: 2 s at 5,000 nodes, where
-	// the rows of a fault take longer than that to come.
-	idlePerAgent = 200 * time.Microsecond
 )
 
 // listener is told of every finding when it opens and when it closes, ClosedAt set, and of no
@@ -60,9 +57,6 @@ func (d *diagnosis) run(ctx context.Context) error {
 			Unstarted: d.s.kube.unstarted(), Now: began, Late: began.Sub(due)}), known)
 		d.ask(view, tracker.Questions())
 		pause := rest(diagnoseEvery, diagnoseShare, began)
-		if tracker.IsIdle() {
-			pause = max(pause, time.Duration(view.Len())*idlePerAgent)
-		}
 		timer.Reset(pause)
 		due = time.Now().Add(pause)
 	}

@@ -150,9 +150,6 @@ func isAboutPaths(c candidate) bool {
 // nothing is wrong.
 func (t *Tracker) Questions() map[mesh.Key][]evidence.Question { return t.questions }
 
-// IsIdle reports whether no finding is open, pending or has lately closed.
-func (t *Tracker) IsIdle() bool { return len(t.tracks) == 0 }
-
 // align gives candidates that say what an open finding says the slot of that, so that it stays the
 // same when its paths come to fail in another way.
 func (t *Tracker) align(found []candidate) {
