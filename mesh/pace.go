@@ -19,11 +19,11 @@ func RowDelay(sinceLast, took time.Duration, nodes int) time.Duration {
 }
 
 // HeldEvidence is the least time between two readings that an agent sends to a server that holds evidence back. It is
-// less than the pause between regular readings, so that each of those is sent.
+// less than the pause between regular readings, so that no change of links waits for a second one.
 const HeldEvidence = 25 * time.Second
 
 // EvidenceInterval is the time between two readings that an agent sends to a server that holds evidence back, while its
-// node keeps its links: all agents together send 50 a second. A reading costs the server twice as much as a row.
+// node keeps its links: all agents together send 50 a second.
 func EvidenceInterval(nodes int) time.Duration {
 	return max(HeldEvidence, time.Duration(Networks*nodes)*time.Second/50)
 }

@@ -65,7 +65,9 @@ func (p *Pace) delay(sinceLast time.Duration, nodes int) time.Duration {
 // Sent records a delivery, successful or not, in a mesh of so many nodes.
 func (p *Pace) Sent(began, ended time.Time, nodes int) {
 	p.last, p.took = began, ended.Sub(began)
-	if p.busy++; !p.hasNews {
+	if p.hasNews {
+		p.busy++
+	} else {
 		p.busy = 0
 	}
 	wait := mesh.RowInterval(nodes)

@@ -56,7 +56,8 @@ func NewTelling(now time.Time, id uint64, nodes int) Telling {
 
 // Hold records whether the server holds evidence back, in a mesh of so many nodes.
 func (t *Telling) Hold(holds bool, nodes int) {
-	if t.holds = 0; holds {
+	t.holds = 0
+	if holds {
 		t.holds = mesh.EvidenceInterval(nodes)
 	}
 }
