@@ -187,6 +187,30 @@ func TestKernel(t *testing.T) {
 	}
 }
 
+// TestKernel_lost_SYN_is_not_hung lets only the second SYN of each connection pass. It leaves after a second, so the
+// connection is established just as the probe's time is up.
+func TestKernel_lost_SYN_is_not_hung(t *testing.T) {
+	p := newPair(t)
+	sh(t, p.b, `nft 'add table t; add set t seen { type inet_service; flags dynamic; };`+
+		`add chain t in { type filter hook input priority 0; };`+
+		`add rule t in tcp dport 8095 tcp sport != @seen add @seen { tcp sport } drop'`)
+	startChild(t, p.b, childConfig{Role: "echo", Port: 8095})
+	target := probe.Target{ID: 100, Addr: netip.MustParseAddrPort("10.98.0.1:8095"), Bytes: 1500}
+	engine := startChild(t, p.a, childConfig{Role: "engine", Targets: []probe.Target{target}})
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
+		r := engine.report(t)
+		if s := r.Paths[0].Probes[probe.TCP]; s.Code == probe.CodeHung {
+			t.Fatalf("tcp is %v %q, though the peer answers whatever reaches it", s.State, s.Code)
+		}
+		if r.Stats.Lost[probe.TCP] >= 10 {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("too few connections were lost in a minute: %+v", r.Stats)
+		}
+	}
+}
+
 func TestKernel_without_icmp(t *testing.T) {
 	p := newPair(t)
 	startChild(t, p.b, childConfig{Role: "echo", Port: 8095})

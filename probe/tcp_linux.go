@@ -1,7 +1,6 @@
 package probe
 
 import (
-	"encoding/binary"
 	"fmt"
 	"net/netip"
 	"time"
@@ -25,6 +24,7 @@ type tcpConn struct {
 	cookie    uint64
 	to        netip.AddrPort
 	connected bool
+	isLate    bool // the handshake had to be repeated, which takes all the time of a probe
 	rtt       time.Duration
 	packet    [PacketSize]byte
 	length    int // of the body
@@ -173,7 +173,8 @@ func (s *tcpConns) write(c *tcpConn) unix.Errno {
 		return errno
 	}
 	if !c.connected {
-		c.connected, c.rtt = true, handshake(c.fd)
+		c.connected = true
+		c.rtt, c.isLate = handshake(c.fd)
 	}
 	c.written += int(n)
 	return 0
@@ -187,19 +188,20 @@ func (c *tcpConn) classify(errno unix.Errno) Code {
 	return CodeOf(errno)
 }
 
-// handshake returns the smoothed round trip of a connection that has just been made: of one sample.
-func handshake(fd int) time.Duration {
-	var info [72]byte // struct tcp_info up to and with tcpi_rtt, in µs
-	length := uint32(len(info))
+// handshake returns the smoothed round trip of a connection that has just been made, which is of one sample, and
+// whether its SYN was sent more than once.
+func handshake(fd int) (rtt time.Duration, wasRepeated bool) {
+	var info unix.TCPInfo // what an older kernel does not fill in stays 0
+	length := uint32(unix.SizeofTCPInfo)
 	_, _, errno := unix.RawSyscall6(unix.SYS_GETSOCKOPT, uintptr(fd), unix.IPPROTO_TCP, unix.TCP_INFO,
 		uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&length)), 0)
-	if errno != 0 || length < uint32(len(info)) {
-		return 0
+	if errno != 0 {
+		return 0, false
 	}
-	return time.Duration(binary.NativeEndian.Uint32(info[68:])) * time.Microsecond
+	return time.Duration(info.Rtt) * time.Microsecond, info.Total_retrans > 0
 }
 
-// abandon closes the connection of a probe that timed out: hung when it stood, else nobody answered at all.
+// abandon closes the connection of a probe that timed out: hung if the peer had time to answer the request.
 func (s *tcpConns) abandon(cookie uint64) Code {
 	for i, c := range s.active {
 		if c.cookie != cookie {
@@ -208,7 +210,7 @@ func (s *tcpConns) abandon(cookie uint64) Code {
 		s.active[i] = s.active[len(s.active)-1]
 		s.active = s.active[:len(s.active)-1]
 		s.release(c)
-		if c.connected {
+		if c.connected && !c.isLate {
 			return CodeHung
 		}
 		break
