@@ -171,7 +171,7 @@ func (w *Window) judge(now time.Duration) {
 	switch {
 	case run > 0 && run >= w.failRun(run):
 		w.set(Failing, w.lossCode, now)
-	case losses >= 2 && seen >= verdictWindow, w.bad != 0:
+	case w.isLossy(losses, seen), w.bad != 0:
 		w.set(Degraded, w.partialCode(), now)
 	case w.slow >= verdictWindow:
 		w.set(Degraded, CodeSlow, now)
@@ -184,6 +184,18 @@ func (w *Window) judge(now time.Duration) {
 	case w.state == OK && losses == 0:
 		w.first = 0
 	}
+}
+
+// isLossy reports whether so many losses among the newest outcomes degrade the path. They do not if it lost a few
+// probes in a row before it had enough outcomes for a verdict, and has answered since: that alarm would come seconds
+// after the trouble has ended.
+func (w *Window) isLossy(losses, seen int) bool {
+	if losses < 2 || seen < verdictWindow {
+		return false
+	}
+	back, isOutage := w.outage()
+	isBygone := w.state == OK && isOutage && back >= goodRun && bits.OnesCount64(w.done)-back < verdictWindow
+	return !isBygone
 }
 
 // judgeShared judges a path that lost a few probes in a shared outage and was not called bad in time; false says that
