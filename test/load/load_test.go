@@ -142,7 +142,7 @@ func TestNoServerIsLeftBehind(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if agents, server := niceOf(t, c.Process.Pid); agents != server+calm {
+			if agents, server := niceOf(t, c.Process.Pid); agents != min(server+calm, nicest) {
 				t.Errorf("the agents run with nice %d, the server with %d", agents, server)
 			}
 			host := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(line)

@@ -38,12 +38,17 @@ func (t *thread) do(f func() error) error {
 	return <-err
 }
 
-// calm is how much the agents give way, as in nice(1).
-const calm = 10
+// calm is how much the agents give way, as in nice(1), and nicest the lowest priority that there is.
+const calm, nicest = 10, 19
 
 // giveWay lowers the priority of all threads but this one, and of those that they will start. In a cluster, agents take
 // nothing of the server's processors; here thousands of them would take more than it gets.
 func (t *thread) giveWay() error {
+	priority, err := unix.Getpriority(unix.PRIO_PROCESS, t.id)
+	if err != nil {
+		return err
+	}
+	nice := min(20-priority+calm, nicest) // the system call returns 20 less the nice value
 	threads, err := os.ReadDir("/proc/self/task")
 	if err != nil {
 		return err
@@ -53,7 +58,7 @@ func (t *thread) giveWay() error {
 		if err != nil || id == t.id {
 			continue
 		}
-		if err := unix.Setpriority(unix.PRIO_PROCESS, id, calm); err != nil && !errors.Is(err, unix.ESRCH) {
+		if err := unix.Setpriority(unix.PRIO_PROCESS, id, nice); err != nil && !errors.Is(err, unix.ESRCH) {
 			return err
 		}
 	}
