@@ -2,6 +2,8 @@ package store
 
 import (
 	"fmt"
+	"io"
+	"os"
 	"runtime/debug"
 
 	bolt "go.etcd.io/bbolt"
@@ -19,6 +21,7 @@ func (b *Bolt) read() (err error) {
 	var in incoming
 	defer func() { b.adopt(&in, err) }()
 	defer damaged(&err)()
+	readAhead(b.cfg.Path)
 	db, err := bolt.Open(b.cfg.Path, 0o600, &bolt.Options{Timeout: lockWait})
 	if err != nil {
 		return err
@@ -92,6 +95,17 @@ func (b *Bolt) adopt(in *incoming, err error) {
 	if len(b.dirty) > 0 {
 		b.again()
 	}
+}
+
+// readAhead reads a file into the page cache, in large requests. bolt tells the kernel not to read ahead in its
+// mapping, so a walk through a cold file would take one request for each page: minutes on a slow disk.
+func readAhead(path string) {
+	f, err := os.Open(path)
+	if err != nil {
+		return // bolt creates the file, or says what is wrong with it
+	}
+	defer f.Close()
+	_, _ = io.Copy(io.Discard, f) // bolt meets the same error, if it needs that part
 }
 
 // damaged turns panics and faults of the calling goroutine into an error; it returns the function to defer.

@@ -3,13 +3,18 @@ package store
 import (
 	"errors"
 	"fmt"
-	"netchecker/api/wire"
-	"netchecker/test/locked"
+	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"netchecker/api/wire"
+	"netchecker/test/locked"
 )
 
 func TestAFileThatCannotBeUsedIsAnErrorNotDamage(t *testing.T) {
@@ -151,4 +156,81 @@ func TestAServerStartsOnAFullDisk(t *testing.T) {
 	if err := b.Close(); err != nil {
 		t.Error(err)
 	}
+}
+
+// TestAColdFileIsNotReadPageByPage counts the page faults that wait for the disk. Each is a request of its own, and a
+// slow disk answers a hundred of them a second.
+func TestAColdFileIsNotReadPageByPage(t *testing.T) {
+	dir := t.TempDir()
+	reports, history := filepath.Join(dir, "reports.db"), filepath.Join(dir, "history.db")
+	fill(t, reports, history)
+	for path, read := range map[string]func() (io.Closer, error){
+		reports: func() (io.Closer, error) { return OpenBolt(BoltConfig{Path: reports}, logTo(&locked.Buffer{})) },
+		history: func() (io.Closer, error) { return OpenLog(history, logTo(&locked.Buffer{})) },
+	} {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			runtime.LockOSThread()
+			defer runtime.UnlockOSThread()
+			evict(t, path)
+			before := usage(t)
+			file, err := read()
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer file.Close()
+			after := usage(t)
+			if after.Inblock == before.Inblock {
+				t.Skip("the temporary folder is not on a disk")
+			}
+			if faults := after.Majflt - before.Majflt; faults > 20 {
+				t.Errorf("%d pages were read one by one", faults)
+			}
+		})
+	}
+}
+
+// fill writes a file of reports and one of history, each of hundreds of pages.
+func fill(t *testing.T, reports, history string) {
+	t.Helper()
+	b, err := OpenBolt(BoltConfig{Path: reports, Lazy: true}, logTo(&locked.Buffer{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var values [][]byte
+	for i := range 3000 {
+		if err := b.Put(t.Context(), record(fmt.Sprint("agent", i), 1)); err != nil {
+			t.Fatal(err)
+		}
+		values = append(values, make([]byte, 500))
+	}
+	l, err := OpenLog(history, logTo(&locked.Buffer{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = l.Append(1, values)
+	if err := errors.Join(err, l.Close(), b.Close()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// evict takes a file that has been synced out of the page cache.
+func evict(t *testing.T, path string) {
+	t.Helper()
+	f, err := os.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if err := unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// usage returns what the calling thread has used.
+func usage(t *testing.T) (u unix.Rusage) {
+	t.Helper()
+	if err := unix.Getrusage(unix.RUSAGE_THREAD, &u); err != nil {
+		t.Fatal(err)
+	}
+	return u
 }

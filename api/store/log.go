@@ -127,6 +127,7 @@ func openWhole(path string) (db *bolt.DB, err error) {
 		}
 	}()
 	defer damaged(&err)()
+	readAhead(path)
 	// Not NoFreelistSync: bolt then reads the whole file in a goroutine of its own, where what is
 	// damaged ends the process.
 	db, err = bolt.Open(path, 0o600, &bolt.Options{Timeout: lockWait, FreelistType: bolt.FreelistMapType})
