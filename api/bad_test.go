@@ -265,6 +265,28 @@ func TestAnEndlessBodyIsCut(t *testing.T) {
 	}
 }
 
+// TestABodyThatBreaksOffIsNotMalformed plays an agent that gives up on a busy server.
+func TestABodyThatBreaksOffIsNotMalformed(t *testing.T) {
+	f := serve(t, nil)
+	u, _ := url.Parse(f.url)
+	conn, err := net.Dial("tcp", u.Host)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	fmt.Fprintf(conn, "POST /api/v1/agents/a HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{")
+	conn.(*net.TCPConn).CloseWrite()
+	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	body, _ := io.ReadAll(resp.Body)
+	wantError(t, resp.StatusCode, string(body), http.StatusRequestTimeout, "not complete in time: unexpected EOF")
+	if in := f.server.Reports(); in.Refused[wire.TooSlow] != 1 || in.Refused[wire.Malformed] != 0 {
+		t.Errorf("counted %+v", in)
+	}
+}
+
 func TestAnEndlessBodyToAPageThatTakesNoneIsCutToo(t *testing.T) {
 	f := serve(t, nil)
 	u, _ := url.Parse(f.url)

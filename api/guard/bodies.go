@@ -8,13 +8,14 @@ import (
 	"net/netip"
 	"os"
 	"sync"
+	"syscall"
 	"time"
 )
 
 // ErrNoRoom says that there is no room for a body now.
 var ErrNoRoom = errors.New("body: too many bytes of bodies under way, try again")
 
-// ErrTooSlow says that a body did not arrive in time.
+// ErrTooSlow says that a body did not arrive in time, or broke off.
 var ErrTooSlow = errors.New("body: not complete in time")
 
 // bodyStep is the first buffer of a body whose length nobody vouches for, and bodyGrowth by how much it
@@ -125,6 +126,9 @@ func Refuse(w http.ResponseWriter) {
 func bodyError(err error) error {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return ErrTooSlow
+	}
+	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) { // the sender gave up first
+		return fmt.Errorf("%w: %w", ErrTooSlow, err)
 	}
 	return fmt.Errorf("body: %w", err)
 }

@@ -9,7 +9,7 @@ const (
 	Malformed Refusal = iota
 	// TooLarge: beyond the limit on its size.
 	TooLarge
-	// TooSlow: the body did not arrive in time.
+	// TooSlow: the body did not arrive in time, or broke off.
 	TooSlow
 	// Unsigned: no signature where one is needed.
 	Unsigned
