@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -206,4 +207,27 @@ func BenchmarkOverview1000(b *testing.B) {
 	b.ReportMetric(float64((cpuTime()-began).Microseconds())/1000/float64(b.N), "cpu-ms/op")
 	b.ReportMetric(float64(plain)/1000, "KB")
 	b.ReportMetric(float64(zipped)/1000, "KB-gzip")
+}
+
+// BenchmarkOverviewAtTheStart1000 draws the overview of 1,000 nodes whose agents have asked half of their paths.
+func BenchmarkOverviewAtTheStart1000(b *testing.B) {
+	c, m := newCluster(b, 1000), mesh.NewMatrix()
+	m.SetRoster(c.registry.Roster(), epoch)
+	random := rand.New(rand.NewPCG(1, 1))
+	half := func(mesh.Key) (unasked [probe.Kinds]probe.Status) {
+		if random.IntN(2) == 0 {
+			return unasked
+		}
+		return good()
+	}
+	for _, a := range c.agents {
+		if err := m.Put(c.row(a, half, func(r *mesh.Row) { r.Turn = 8 * time.Second }), "", epoch); err != nil {
+			b.Fatal(err)
+		}
+	}
+	began := cpuTime()
+	for b.Loop() {
+		show.DrawFrame(m.View(epoch), nil, nil)
+	}
+	b.ReportMetric(float64((cpuTime()-began).Microseconds())/1000/float64(b.N), "cpu-ms/op")
 }

@@ -166,12 +166,12 @@ func TestAnAgentAsksItsPathsForTheFirstTime(t *testing.T) {
 	f, c := serve(t, nil), newCluster(t, 100)
 	f.setRoster(c.registry.Roster())
 	first := slices.IndexFunc(c.agents, func(a mesh.Agent) bool { return a.Key == mesh.Key{Node: "node1", Network: mesh.Host} })
-	asked := 0
+	asked, dead := 0, ""
 	post := func() {
 		row := c.row(c.agents[first], func(to mesh.Key) (s [probe.Kinds]probe.Status) {
 			asked++
 			switch {
-			case to.Node == "node3":
+			case to.Node == dead:
 				return lost(time.Second)
 			case asked%4 < 2: // of pods and hosts alike
 				return good()
@@ -191,6 +191,12 @@ func TestAnAgentAsksItsPathsForTheFirstTime(t *testing.T) {
 		}
 		return seen
 	}
+	post()
+	if got, want := words(), (map[string]int{"unknown": 99}); !maps.Equal(got, want) {
+		t.Errorf("while all is well %v, want %v", got, want)
+	}
+	dead = "node3"
+	f.pass(2 * time.Second) // the last overview is no longer shared
 	post()
 	if got, want := words(), (map[string]int{"unknown": 98, "failing": 1}); !maps.Equal(got, want) {
 		t.Errorf("at first %v, want %v", got, want)

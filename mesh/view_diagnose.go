@@ -155,6 +155,12 @@ func (v *View) HasBad(i int) bool {
 	return e != nil && (e.row.isMostBad || len(e.row.bad) > 0)
 }
 
+// HasBroken reports whether BadOf lists a path that is degraded or failing, and not merely unknown.
+func (v *View) HasBroken(i int) bool {
+	e := v.entries[i]
+	return e != nil && e.row.has(WantState(probe.Degraded)|WantState(probe.Failing))
+}
+
 // LacksOf returns the places, as PlacesOf's, that the row of agent i says nothing of: its table is of an
 // earlier roster. The agent's own may be among them. Nothing of it may be changed.
 func (v *View) LacksOf(i int) []uint32 {

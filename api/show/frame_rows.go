@@ -108,7 +108,8 @@ func (d *drawing) row(n int) []byte {
 	copy(d.cells, b.cells)
 	d.cells[n] = own
 	for network, i := range d.agents[n] {
-		if i >= 0 && reporting[network] {
+		// The blank of a new agent is unknown already, and so are thousands of its paths.
+		if reporting[network] && (key[network].knows || d.v.HasBroken(i)) {
 			d.complain(i)
 		}
 	}
