@@ -55,26 +55,15 @@ func startRig(t *testing.T, cfg lab.Config) rig {
 func overIPv4(p place) netip.Addr { return p.Addr }
 func overIPv6(p place) netip.Addr { return p.Addr6 }
 
-// measure probes everything and returns the cells that fail, with the last error.
-func (r rig) measure(addr func(place) netip.Addr) map[cell]error {
-	var mu sync.Mutex
-	failed := map[cell]error{}
-	var jobs []func()
-	add := func(c cell, probe func() error) {
-		jobs = append(jobs, func() {
-			if err := probe(); err != nil {
-				mu.Lock()
-				defer mu.Unlock()
-				failed[c] = err
-			}
-		})
-	}
+// probes returns the probe of every cell.
+func (r rig) probes(addr func(place) netip.Addr) map[cell]func() error {
+	all := map[cell]func() error{}
 	for i := 1; i <= r.Nodes(); i++ {
 		for j := 1; j <= r.Nodes(); j++ {
 			for _, kind := range kindsBetween(i, j) {
 				src, dst := r.place(kind[0], i), r.place(kind[1], j)
 				for _, probe := range probeNames {
-					add(cell{kind, probe, i, j}, func() error { return try(r.Lab, probe, src, dst, addr(dst)) })
+					all[cell{kind, probe, i, j}] = func() error { return try(r.Lab, probe, src, dst, addr(dst)) }
 				}
 			}
 		}
@@ -86,13 +75,44 @@ func (r rig) measure(addr func(place) netip.Addr) map[cell]error {
 				for _, probe := range probes {
 					src := r.place(network, i)
 					c := cell{name + ":" + string(network), probe, i, 0}
-					add(c, func() error { return r.tryService(name, probe, src.Namespace) })
+					all[c] = func() error { return r.tryService(name, probe, src.Namespace) }
 				}
 			}
 		}
 	}
+	return all
+}
+
+// measure runs probes and returns the cells that fail, with the last error.
+func measure(probes map[cell]func() error) map[cell]error {
+	var mu sync.Mutex
+	failed := map[cell]error{}
+	var jobs []func()
+	for c, probe := range probes {
+		jobs = append(jobs, func() {
+			if err := probe(); err != nil {
+				mu.Lock()
+				defer mu.Unlock()
+				failed[c] = err
+			}
+		})
+	}
 	parallel(jobs)
 	return failed
+}
+
+// confirm asks the cells that failed unexpectedly once more, one at a time, and deletes those that work then. On a
+// busy machine, a hundred probes at once make each other late, so that a flawless round may never come.
+func (e expectation) confirm(failed map[cell]error, probes map[cell]func() error) {
+	for c := range failed {
+		if e.fail[c] || e.maybe[c] {
+			continue
+		}
+		if probes[c]() != nil {
+			return // this round differs, whatever the others do
+		}
+		delete(failed, c)
+	}
 }
 
 func kindsBetween(i, j int) []string {
@@ -158,13 +178,15 @@ func (r rig) check(t *testing.T, want string) {
 
 func (r rig) checkFamily(t *testing.T, want string, addr func(place) netip.Addr) {
 	t.Helper()
-	e := parseExpectation(t, want, r.Nodes())
+	e, probes := parseExpectation(t, want, r.Nodes()), r.probes(addr)
 	var diff []string
 	// Measuring is what loads the machine most: where it is too slow for that, less of it helps.
 	pause := 100 * time.Millisecond
 	for deadline := time.Now().Add(90 * time.Second); ; time.Sleep(pause) {
 		pause = min(pause*3/2, 5*time.Second)
-		diff = e.diff(r.measure(addr))
+		failed := measure(probes)
+		e.confirm(failed, probes)
+		diff = e.diff(failed)
 		if len(diff) == 0 {
 			return
 		}
