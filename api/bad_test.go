@@ -229,15 +229,22 @@ func TestWrongQueriesNameTheAllowedValues(t *testing.T) {
 	}
 }
 
-func TestAnEndlessBodyIsCut(t *testing.T) {
-	f := serve(t, nil)
-	f.server.SetBodyTime(300 * time.Millisecond)
-	u, _ := url.Parse(f.url)
+// dialRaw connects to a server for requests that no HTTP client would send. The connection is closed with the test.
+func dialRaw(t *testing.T, server string) net.Conn {
+	t.Helper()
+	u, _ := url.Parse(server)
 	conn, err := net.Dial("tcp", u.Host)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer conn.Close()
+	t.Cleanup(func() { conn.Close() })
+	return conn
+}
+
+func TestAnEndlessBodyIsCut(t *testing.T) {
+	f := serve(t, nil)
+	f.server.SetBodyTime(300 * time.Millisecond)
+	conn := dialRaw(t, f.url)
 	fmt.Fprintf(conn, "POST /api/v1/agents/a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n")
 	done := make(chan struct{})
 	go func() {
@@ -268,12 +275,7 @@ func TestAnEndlessBodyIsCut(t *testing.T) {
 // TestABodyThatBreaksOffIsNotMalformed plays an agent that gives up on a busy server.
 func TestABodyThatBreaksOffIsNotMalformed(t *testing.T) {
 	f := serve(t, nil)
-	u, _ := url.Parse(f.url)
-	conn, err := net.Dial("tcp", u.Host)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
+	conn := dialRaw(t, f.url)
 	fmt.Fprintf(conn, "POST /api/v1/agents/a HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{")
 	conn.(*net.TCPConn).CloseWrite()
 	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
@@ -289,12 +291,7 @@ func TestABodyThatBreaksOffIsNotMalformed(t *testing.T) {
 
 func TestAnEndlessBodyToAPageThatTakesNoneIsCutToo(t *testing.T) {
 	f := serve(t, nil)
-	u, _ := url.Parse(f.url)
-	conn, err := net.Dial("tcp", u.Host)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
+	conn := dialRaw(t, f.url)
 	fmt.Fprintf(conn, "GET /api/v1/ping HTTP/1.1\r\nHost: x\r\nContent-Length: 999999999\r\n\r\nx")
 	conn.SetReadDeadline(time.Now().Add(25 * time.Second))
 	if _, err := io.Copy(io.Discard, conn); err != nil {
