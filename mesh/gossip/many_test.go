@@ -39,12 +39,10 @@ func countDeaths(members []*Gossip) (watch func(), count *atomic.Int64) {
 	}, count
 }
 
+// TestManyAtOnce starts a mesh on real sockets and in real time. Its members share the processors that each would have
+// to itself, so that GOSSIP_MEMBERS=300 takes an idle machine: on a tenth of a core they never catch up.
 func TestManyAtOnce(t *testing.T) {
-	n := 300
-	if raceEnabled { // more than 10 times the CPU: 300 take a minute of two idle cores
-		n = 100
-	}
-	n = meshSize(t, n)
+	n := meshSize(t, 100)
 	deaths := int64(1)
 	for try := 0; try < 3 && deaths > 0; try++ { // on a busy machine a member may get no processor for seconds
 		deaths = startTogether(t, n)
