@@ -70,7 +70,7 @@ func serveFixed(t *testing.T, l *lab.Lab, e lab.Endpoint, addr, name string) {
 // echoConn sends the name, then echoes what it reads.
 func echoConn(c net.Conn, name string) {
 	defer c.Close()
-	c.SetDeadline(time.Now().Add(3 * time.Second))
+	c.SetDeadline(time.Now().Add(patience))
 	io.WriteString(c, name+" ")
 	io.Copy(c, c)
 }

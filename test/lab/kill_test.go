@@ -153,7 +153,7 @@ func restart(t *testing.T, name string) {
 	if got, want := len(namespaces(t, name)), 1+2*2+2; got != want {
 		t.Errorf("%d namespaces, want %d", got, want)
 	}
-	if err := ping(l, "pod1", l.Pod(2).Addr, 56, false); err != nil {
+	if err := ping(patience, l, "pod1", l.Pod(2).Addr, 56, false); err != nil {
 		t.Error(err)
 	}
 }

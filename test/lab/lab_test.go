@@ -82,7 +82,7 @@ func TestNameInUseIsRefusedAndTheOwnerUnharmed(t *testing.T) {
 	if _, err := lab.Start(t.Context(), lab.Config{Nodes: 2, Name: ownName("taken")}); err == nil {
 		t.Fatal("two labs have one name")
 	}
-	if err := ping(l, l.Pod(1).Namespace, l.Pod(2).Addr, 56, false); err != nil {
+	if err := ping(patience, l, l.Pod(1).Namespace, l.Pod(2).Addr, 56, false); err != nil {
 		t.Errorf("the first lab is broken: %v", err)
 	}
 }
@@ -115,20 +115,20 @@ func TestReplacedPodLivesBesideTheOldOneUntilThatIsRemoved(t *testing.T) {
 		}
 	}
 	for _, addr := range []netip.Addr{old.Addr, young.Addr} {
-		if err := ping(r.Lab, r.Pod(1).Namespace, addr, 56, false); err != nil {
+		if err := ping(patience, r.Lab, r.Pod(1).Namespace, addr, 56, false); err != nil {
 			t.Errorf("pod %v: %v", addr, err)
 		}
 	}
 	if err := r.RemovePod(old); err != nil {
 		t.Fatal(err)
 	}
-	if err := ping(r.Lab, r.Pod(1).Namespace, old.Addr, 56, false); err == nil {
+	if err := ping(brief, r.Lab, r.Pod(1).Namespace, old.Addr, 56, false); err == nil {
 		t.Error("the removed pod answers")
 	}
 	if err := r.Do(old.Namespace, func() error { return nil }); err == nil {
 		t.Error("the removed pod's namespace can be entered")
 	}
-	if err := ping(r.Lab, young.Namespace, r.Pod(3).Addr, 56, false); err != nil {
+	if err := ping(patience, r.Lab, young.Namespace, r.Pod(3).Addr, 56, false); err != nil {
 		t.Errorf("the new pod cannot reach others after the removal: %v", err)
 	}
 }
@@ -176,7 +176,7 @@ func TestDNSKnowsTheServicesByAllTheirNames(t *testing.T) {
 		"netchecker-service.netchecker.svc.cluster.local.": "10.96.0.81",
 	} {
 		for _, network := range []string{"udp", "tcp"} {
-			got, err := askDNS(l, l.Pod(1).Namespace, network, lab.DNSVIP, name)
+			got, err := askDNS(patience, l, l.Pod(1).Namespace, network, lab.DNSVIP, name)
 			if want == "" {
 				if err == nil {
 					t.Errorf("%s over %s: %v, want no such name", name, network, got)

@@ -55,15 +55,20 @@ func startRig(t *testing.T, cfg lab.Config) rig {
 func overIPv4(p place) netip.Addr { return p.Addr }
 func overIPv6(p place) netip.Addr { return p.Addr6 }
 
+// prober tries a cell once, within a time limit.
+type prober func(limit time.Duration) error
+
 // probes returns the probe of every cell.
-func (r rig) probes(addr func(place) netip.Addr) map[cell]func() error {
-	all := map[cell]func() error{}
+func (r rig) probes(addr func(place) netip.Addr) map[cell]prober {
+	all := map[cell]prober{}
 	for i := 1; i <= r.Nodes(); i++ {
 		for j := 1; j <= r.Nodes(); j++ {
 			for _, kind := range kindsBetween(i, j) {
 				src, dst := r.place(kind[0], i), r.place(kind[1], j)
 				for _, probe := range probeNames {
-					all[cell{kind, probe, i, j}] = func() error { return try(r.Lab, probe, src, dst, addr(dst)) }
+					all[cell{kind, probe, i, j}] = func(limit time.Duration) error {
+						return probeOnce(limit, r.Lab, probe, src, dst, addr(dst))
+					}
 				}
 			}
 		}
@@ -75,7 +80,7 @@ func (r rig) probes(addr func(place) netip.Addr) map[cell]func() error {
 				for _, probe := range probes {
 					src := r.place(network, i)
 					c := cell{name + ":" + string(network), probe, i, 0}
-					all[c] = func() error { return r.tryService(name, probe, src.Namespace) }
+					all[c] = func(limit time.Duration) error { return r.tryService(limit, name, probe, src.Namespace) }
 				}
 			}
 		}
@@ -83,14 +88,19 @@ func (r rig) probes(addr func(place) netip.Addr) map[cell]func() error {
 	return all
 }
 
-// measure runs probes and returns the cells that fail, with the last error.
-func measure(probes map[cell]func() error) map[cell]error {
+// measure runs probes and returns the cells that fail every attempt, with the last error. Those that are meant to work
+// have limit for each attempt.
+func (e expectation) measure(probes map[cell]prober, limit time.Duration) map[cell]error {
 	var mu sync.Mutex
 	failed := map[cell]error{}
 	var jobs []func()
 	for c, probe := range probes {
+		limit := limit
+		if e.fail[c] || e.maybe[c] {
+			limit = brief
+		}
 		jobs = append(jobs, func() {
-			if err := probe(); err != nil {
+			if err := probe.retry(limit); err != nil {
 				mu.Lock()
 				defer mu.Unlock()
 				failed[c] = err
@@ -101,18 +111,13 @@ func measure(probes map[cell]func() error) map[cell]error {
 	return failed
 }
 
-// confirm asks the cells that failed unexpectedly once more, one at a time, and deletes those that work then. On a
-// busy machine, a hundred probes at once make each other late, so that a flawless round may never come.
-func (e expectation) confirm(failed map[cell]error, probes map[cell]func() error) {
-	for c := range failed {
-		if e.fail[c] || e.maybe[c] {
-			continue
+func (p prober) retry(limit time.Duration) (err error) {
+	for range attempts {
+		if err = p(limit); err == nil {
+			return nil
 		}
-		if probes[c]() != nil {
-			return // this round differs, whatever the others do
-		}
-		delete(failed, c)
 	}
+	return err
 }
 
 func kindsBetween(i, j int) []string {
@@ -130,24 +135,18 @@ func (r rig) place(network byte, i int) place {
 }
 
 // tryService asks a service from a place; the node port is that of node 2.
-func (r rig) tryService(name, probe, ns string) (err error) {
-	once := func() error { return r.dialService(name, ns) }
+func (r rig) tryService(limit time.Duration, name, probe, ns string) error {
 	switch name {
 	case "dns":
 		_, vip := r.VIPs()
-		once = func() error { return r.askService(ns, probe, vip) }
+		return r.askService(limit, ns, probe, vip)
 	case "cdns":
-		once = func() error { return r.askService(ns, probe, r.DNSPod().Addr.String()) }
+		return r.askService(limit, ns, probe, r.DNSPod().Addr.String())
 	}
-	for range attempts {
-		if err = once(); err == nil {
-			return nil
-		}
-	}
-	return err
+	return r.dialService(limit, name, ns)
 }
 
-func (r rig) dialService(name, ns string) error {
+func (r rig) dialService(limit time.Duration, name, ns string) error {
 	addr, port, want := r.ServerPod().Addr, uint16(lab.ServerPort), "server"
 	switch name {
 	case "vip":
@@ -158,11 +157,11 @@ func (r rig) dialService(name, ns string) error {
 	case "ext":
 		addr, port, want = netip.MustParseAddr(lab.ExternalHost), echoPort, "external"
 	}
-	return exchangeTCP(r.Lab, ns, netip.AddrPortFrom(addr, port).String(), want, 0)
+	return exchangeTCP(limit, r.Lab, ns, netip.AddrPortFrom(addr, port).String(), want, 0)
 }
 
-func (r rig) askService(ns, network, server string) error {
-	got, err := askDNS(r.Lab, ns, network, server, "netchecker-service.netchecker.svc.cluster.local")
+func (r rig) askService(limit time.Duration, ns, network, server string) error {
+	got, err := askDNS(limit, r.Lab, ns, network, server, "netchecker-service.netchecker.svc.cluster.local")
 	if vip, _ := r.VIPs(); err == nil && got.String() != vip {
 		err = fmt.Errorf("service resolves to %v", got)
 	}
@@ -180,13 +179,12 @@ func (r rig) checkFamily(t *testing.T, want string, addr func(place) netip.Addr)
 	t.Helper()
 	e, probes := parseExpectation(t, want, r.Nodes()), r.probes(addr)
 	var diff []string
-	// Measuring is what loads the machine most: where it is too slow for that, less of it helps.
-	pause := 100 * time.Millisecond
-	for deadline := time.Now().Add(90 * time.Second); ; time.Sleep(pause) {
-		pause = min(pause*3/2, 5*time.Second)
-		failed := measure(probes)
-		e.confirm(failed, probes)
-		diff = e.diff(failed)
+	// A busy machine makes probes late, so each round gives what is meant to work more time. The limit stays below
+	// the delay of coredns-slow, which would pass for repaired otherwise.
+	limit := brief
+	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(limit / 2) {
+		diff = e.diff(e.measure(probes, limit))
+		limit = min(2*limit, 2500*time.Millisecond)
 		if len(diff) == 0 {
 			return
 		}

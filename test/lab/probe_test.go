@@ -22,8 +22,11 @@ import (
 
 const (
 	echoPort = 7070
-	attempt  = 300 * time.Millisecond
 	attempts = 3
+	// brief is the time limit of a probe that is meant to fail.
+	brief = 300 * time.Millisecond
+	// patience is that of a probe that is sent once and is meant to work: more than the retries of ARP.
+	patience = 5 * time.Second
 )
 
 // The tests of one path, in the words of the fault tables.
@@ -42,29 +45,19 @@ func (p place) String() string {
 	return "host:" + p.NodeName
 }
 
-// try probes a path up to three times: the machine under the tests may be busy.
-func try(l *lab.Lab, probe string, src, dst place, addr netip.Addr) (err error) {
-	for range attempts {
-		if err = probeOnce(l, probe, src, dst, addr); err == nil {
-			return nil
-		}
-	}
-	return err
-}
-
-func probeOnce(l *lab.Lab, probe string, src, dst place, addr netip.Addr) error {
+func probeOnce(limit time.Duration, l *lab.Lab, probe string, src, dst place, addr netip.Addr) error {
 	target := netip.AddrPortFrom(addr, echoPort).String()
 	switch probe {
 	case "icmp56":
-		return ping(l, src.Namespace, addr, 56, false)
+		return ping(limit, l, src.Namespace, addr, 56, false)
 	case "icmpDF":
-		return ping(l, src.Namespace, addr, min(src.MTU, dst.MTU)-headers(addr), true)
+		return ping(limit, l, src.Namespace, addr, min(src.MTU, dst.MTU)-headers(addr), true)
 	case "udp":
-		return exchangeUDP(l, src.Namespace, target, dst.String())
+		return exchangeUDP(limit, l, src.Namespace, target, dst.String())
 	case "tcp":
-		return exchangeTCP(l, src.Namespace, target, dst.String(), 0)
+		return exchangeTCP(limit, l, src.Namespace, target, dst.String(), 0)
 	case "tcp8k":
-		return exchangeTCP(l, src.Namespace, target, dst.String(), 8192)
+		return exchangeTCP(limit, l, src.Namespace, target, dst.String(), 8192)
 	}
 	return fmt.Errorf("no probe %q", probe)
 }
@@ -77,15 +70,15 @@ func headers(a netip.Addr) int {
 	return 20 + 8
 }
 
-func exchangeUDP(l *lab.Lab, ns, target, want string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), attempt)
+func exchangeUDP(limit time.Duration, l *lab.Lab, ns, target, want string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	c, err := l.Dial(ctx, ns, "udp", target)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	c.SetDeadline(time.Now().Add(attempt))
+	c.SetDeadline(time.Now().Add(limit))
 	if _, err := io.WriteString(c, "hello"); err != nil {
 		return err
 	}
@@ -100,8 +93,8 @@ func exchangeUDP(l *lab.Lab, ns, target, want string) error {
 	return nil
 }
 
-func exchangeTCP(l *lab.Lab, ns, target, want string, size int) error {
-	ctx, cancel := context.WithTimeout(context.Background(), attempt)
+func exchangeTCP(limit time.Duration, l *lab.Lab, ns, target, want string, size int) error {
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	c, err := l.Dial(ctx, ns, "tcp", target)
 	if err != nil {
@@ -109,7 +102,7 @@ func exchangeTCP(l *lab.Lab, ns, target, want string, size int) error {
 	}
 	defer c.Close()
 	c.(*net.TCPConn).SetLinger(0)
-	c.SetDeadline(time.Now().Add(attempt))
+	c.SetDeadline(time.Now().Add(limit))
 	name := make([]byte, len(want)+1)
 	if _, err := io.ReadFull(c, name); err != nil {
 		return err
@@ -126,11 +119,7 @@ func exchangeTCP(l *lab.Lab, ns, target, want string, size int) error {
 }
 
 // ping sends one echo request over an unprivileged socket, as an agent without capabilities does.
-func ping(l *lab.Lab, ns string, dst netip.Addr, size int, dontFragment bool) error {
-	return pingWithin(attempt, l, ns, dst, size, dontFragment)
-}
-
-func pingWithin(limit time.Duration, l *lab.Lab, ns string, dst netip.Addr, size int, dontFragment bool) error {
+func ping(limit time.Duration, l *lab.Lab, ns string, dst netip.Addr, size int, dontFragment bool) error {
 	family, proto := unix.AF_INET, unix.IPPROTO_ICMP
 	var kind icmp.Type = ipv4.ICMPTypeEcho
 	if dst.Is6() {
@@ -202,11 +191,11 @@ func parallel(jobs []func()) {
 }
 
 // askDNS asks for an A record over udp or tcp and returns the answer's first address.
-func askDNS(l *lab.Lab, ns, network, server, name string) (netip.Addr, error) {
+func askDNS(limit time.Duration, l *lab.Lab, ns, network, server, name string) (netip.Addr, error) {
 	r := net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return l.Dial(ctx, ns, network, netip.AddrPortFrom(netip.MustParseAddr(server), 53).String())
 	}}
-	ctx, cancel := context.WithTimeout(context.Background(), attempt)
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	family := "ip4"
 	if l.Config().IPv6Only {

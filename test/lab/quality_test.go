@@ -15,9 +15,6 @@ import (
 	"netchecker/test/lab"
 )
 
-// patience is for probes that are sent once: more than the retries of ARP.
-const patience = 5 * time.Second
-
 // inject breaks the network for the rest of the test and checks the repair at its end.
 func (r rig) inject(t *testing.T, name string, args ...int) (heal func()) {
 	t.Helper()
@@ -39,7 +36,7 @@ const tries = 150
 
 // ping sends one packet from a node to another.
 func (r rig) ping(from, to int) error {
-	return pingWithin(patience, r.Lab, r.Node(from).Namespace, r.Node(to).Addr, 56, false)
+	return ping(patience, r.Lab, r.Node(from).Namespace, r.Node(to).Addr, 56, false)
 }
 
 // meet lets two nodes learn each other's link addresses. Behind a lossy link ARP may fail for good, and then all
@@ -185,7 +182,7 @@ func TestLatencyIsOnTheNodesCableOnly(t *testing.T) {
 		best := time.Hour
 		for range 5 {
 			begin := time.Now()
-			if err := ping(r.Lab, from.Namespace, to, 56, false); err == nil {
+			if err := ping(patience, r.Lab, from.Namespace, to, 56, false); err == nil {
 				best = min(best, time.Since(begin))
 			}
 		}
@@ -211,7 +208,7 @@ func TestFullConnectionTableRefusesNewFlows(t *testing.T) {
 	defer r.inject(t, "conntrack-full", 3)()
 	refused := 0
 	for range 20 {
-		if errors.Is(ping(r.Lab, "node3", r.Node(1).Addr, 56, false), unix.EPERM) {
+		if errors.Is(ping(brief, r.Lab, "node3", r.Node(1).Addr, 56, false), unix.EPERM) {
 			refused++
 		}
 	}
@@ -219,7 +216,7 @@ func TestFullConnectionTableRefusesNewFlows(t *testing.T) {
 		t.Errorf("%d of 20 pings from the full node get EPERM", refused)
 	}
 	for _, pair := range [][2]lab.Endpoint{{r.Node(1), r.Node(2)}, {r.Pod(1), r.Pod(2)}} {
-		if err := ping(r.Lab, pair[0].Namespace, pair[1].Addr, 56, false); err != nil {
+		if err := ping(patience, r.Lab, pair[0].Namespace, pair[1].Addr, 56, false); err != nil {
 			t.Errorf("%s to %s: %v", pair[0].Namespace, pair[1].Namespace, err)
 		}
 	}
@@ -229,14 +226,14 @@ func TestPodsWithTheWrongMTUSendTooBigPackets(t *testing.T) {
 	t.Parallel()
 	r := startRig(t, lab.Config{Nodes: 2})
 	heal := r.inject(t, "mtu-pods-1500")
-	if err := ping(r.Lab, "pod1", r.Pod(2).Addr, 1500-28, true); err == nil {
+	if err := ping(brief, r.Lab, "pod1", r.Pod(2).Addr, 1500-28, true); err == nil {
 		t.Error("1500 bytes cross an overlay of 1450")
 	}
-	if err := ping(r.Lab, "pod1", r.Pod(2).Addr, 1450-28, true); err != nil {
+	if err := ping(patience, r.Lab, "pod1", r.Pod(2).Addr, 1450-28, true); err != nil {
 		t.Errorf("1450 bytes: %v", err)
 	}
 	heal()
-	if err := ping(r.Lab, "pod1", r.Pod(2).Addr, 1500-28, true); !errors.Is(err, unix.EMSGSIZE) {
+	if err := ping(patience, r.Lab, "pod1", r.Pod(2).Addr, 1500-28, true); !errors.Is(err, unix.EMSGSIZE) {
 		t.Errorf("1500 bytes after the repair: %v", err)
 	}
 }
