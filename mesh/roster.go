@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -194,13 +195,16 @@ func (r *Registry) Gone(node string, now time.Time) {
 // Expire removes members whose retention has passed, and dead or left ones whose key a newer run
 // holds. A clock that jumped back keeps members longer, never shorter.
 func (r *Registry) Expire(now time.Time) {
-	holders := r.holders()
+	holders := sync.OnceValue(r.holders) // not needed while all are alive
 	for name, m := range r.members {
+		if m.Life == Alive {
+			continue
+		}
 		age := now.Sub(m.Since)
 		if at, heard := r.heard[name]; heard {
 			age = now.Sub(at)
 		}
-		superseded := m.Role == RoleAgent && m.Life != Alive && holders[m.ID()].Name != name
+		superseded := m.Role == RoleAgent && holders()[m.ID()].Name != name
 		if superseded || m.Life == Dead && age > r.Retain || m.Life == Left && age > r.LeftRetain {
 			r.bury(m, now)
 		}

@@ -264,3 +264,15 @@ func BenchmarkRoster10000(b *testing.B) {
 		r.Roster()
 	}
 }
+
+// BenchmarkExpire10000 is what every member does every few seconds while all is well.
+func BenchmarkExpire10000(b *testing.B) {
+	r := newTestRegistry()
+	for i := range 10000 {
+		r.Alive(rosterAgent(fmt.Sprint("agent-", i), fmt.Sprint("node-", i), 1), day)
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		r.Expire(day)
+	}
+}
