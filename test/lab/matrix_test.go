@@ -88,19 +88,25 @@ func (r rig) probes(addr func(place) netip.Addr) map[cell]prober {
 	return all
 }
 
-// measure runs probes and returns the cells that fail every attempt, with the last error. Those that are meant to work
-// have limit for each attempt.
-func (e expectation) measure(probes map[cell]prober, limit time.Duration) map[cell]error {
+// The time limits of a cell's attempts. A busy machine makes probes late, so what is meant to work gets more time, but
+// less than the delay of coredns-slow, which would pass for repaired otherwise.
+var (
+	meantToFail = []time.Duration{brief, brief, brief}
+	meantToWork = []time.Duration{brief, time.Second, 2500 * time.Millisecond}
+)
+
+// measure runs probes and returns the cells that fail every attempt, with the last error.
+func (e expectation) measure(probes map[cell]prober) map[cell]error {
 	var mu sync.Mutex
 	failed := map[cell]error{}
 	var jobs []func()
 	for c, probe := range probes {
-		limit := limit
+		limits := meantToWork
 		if e.fail[c] || e.maybe[c] {
-			limit = brief
+			limits = meantToFail
 		}
 		jobs = append(jobs, func() {
-			if err := probe.retry(limit); err != nil {
+			if err := probe.retry(limits); err != nil {
 				mu.Lock()
 				defer mu.Unlock()
 				failed[c] = err
@@ -111,8 +117,8 @@ func (e expectation) measure(probes map[cell]prober, limit time.Duration) map[ce
 	return failed
 }
 
-func (p prober) retry(limit time.Duration) (err error) {
-	for range attempts {
+func (p prober) retry(limits []time.Duration) (err error) {
+	for _, limit := range limits {
 		if err = p(limit); err == nil {
 			return nil
 		}
@@ -179,12 +185,11 @@ func (r rig) checkFamily(t *testing.T, want string, addr func(place) netip.Addr)
 	t.Helper()
 	e, probes := parseExpectation(t, want, r.Nodes()), r.probes(addr)
 	var diff []string
-	// A busy machine makes probes late, so each round gives what is meant to work more time. The limit stays below
-	// the delay of coredns-slow, which would pass for repaired otherwise.
-	limit := brief
-	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(limit / 2) {
-		diff = e.diff(e.measure(probes, limit))
-		limit = min(2*limit, 2500*time.Millisecond)
+	// Measuring is what loads the machine most: where it is too slow for that, less of it helps.
+	pause := 100 * time.Millisecond
+	for deadline := time.Now().Add(90 * time.Second); ; time.Sleep(pause) {
+		pause = min(pause*3/2, 5*time.Second)
+		diff = e.diff(e.measure(probes))
 		if len(diff) == 0 {
 			return
 		}

@@ -22,7 +22,6 @@ import (
 
 const (
 	echoPort = 7070
-	attempts = 3
 	// brief is the time limit of a probe that is meant to fail.
 	brief = 300 * time.Millisecond
 	// patience is that of a probe that is sent once and is meant to work: more than the retries of ARP.
