@@ -43,7 +43,7 @@ func TestMain(m *testing.M) {
 
 // patience is how long a test waits for what must come: many times what it takes, since machines
 // that run tests are slow now and then. How long it really took is logged.
-const patience = 60 * time.Second
+const patience = 2 * time.Minute
 
 // start brings up a lab and all programs in it and waits until every path is ok.
 func start(t *testing.T, labCfg lab.Config, cfg cluster.Config) *cluster.Cluster {
@@ -75,6 +75,9 @@ func start(t *testing.T, labCfg lab.Config, cfg cluster.Config) *cluster.Cluster
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
+		if t.Failed() {
+			showDoubts(t, c)
+		}
 		c.Stop()
 		if t.Failed() {
 			showLogs(t, cfg.Logs)
@@ -84,6 +87,21 @@ func start(t *testing.T, labCfg lab.Config, cfg cluster.Config) *cluster.Cluster
 	awaitAllOK(t, c)
 	t.Logf("all paths ok %.1f s after the start of the last agent", time.Since(began).Seconds())
 	return c
+}
+
+// showDoubts names the agents that doubt themselves, as they do on an overloaded machine. What they find bad is unknown.
+func showDoubts(t *testing.T, c *cluster.Cluster) {
+	m, err := c.Matrix(context.WithoutCancel(t.Context()), nil)
+	if err != nil {
+		return // the test may have stopped the server
+	}
+	for _, node := range m.Nodes {
+		for network, a := range node.Agents {
+			if a.Doubt != "" {
+				t.Logf("the %s agent of %s doubts itself: %s", network, node.Name, a.Doubt)
+			}
+		}
+	}
 }
 
 // showLogs prints the end of every program's log.

@@ -68,7 +68,7 @@ const stopGrace = time.Minute
 // Start starts the server and all agents and returns without waiting for the first rows.
 func Start(ctx context.Context, l *lab.Lab, cfg Config) (*Cluster, error) {
 	c := &Cluster{Lab: l, cfg: cfg, agents: map[mesh.Key]*Agent{}}
-	c.http = clientIn(l, l.ServerPod().Namespace, 10*time.Second)
+	c.http = clientIn(l, l.ServerPod().Namespace)
 	if err := os.MkdirAll(cfg.Logs, 0o755); err != nil {
 		return nil, err
 	}
@@ -102,9 +102,9 @@ func (c *Cluster) seeds() string {
 }
 
 // clientIn returns a client that asks from a namespace and keeps no connection.
-func clientIn(l *lab.Lab, namespace string, timeout time.Duration) *http.Client {
+func clientIn(l *lab.Lab, namespace string) *http.Client {
 	return &http.Client{
-		Timeout:   timeout,
+		Timeout:   30 * time.Second,
 		Transport: &http.Transport{DialContext: l.Dialer(namespace), DisableKeepAlives: true},
 	}
 }
@@ -266,6 +266,7 @@ type Matrix struct {
 		Agents map[string]struct {
 			State string `json:"state"`
 			Via   string `json:"via"`
+			Doubt string `json:"doubt"`
 		} `json:"agents"`
 	} `json:"nodes"`
 }

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"time"
 
 	"netchecker/mesh"
 )
@@ -31,7 +30,7 @@ func (c *Cluster) GossipMembers(ctx context.Context, i int, network mesh.Network
 func (c *Cluster) Metrics(ctx context.Context, i int, network mesh.Network) (map[string]float64, error) {
 	at := c.Agent(i, network).Endpoint
 	url := fmt.Sprintf("http://%s/metrics", net.JoinHostPort(at.Addr.String(), "8095"))
-	return metrics(ctx, clientIn(c.Lab, at.Namespace, 5*time.Second), url)
+	return metrics(ctx, clientIn(c.Lab, at.Namespace), url)
 }
 
 // ServerMetrics returns the metrics without labels of the server.

@@ -13,7 +13,7 @@ import (
 // without agents of its own, which the caller must Stop.
 func (c *Cluster) AddServer(i int) (*Cluster, error) {
 	other := &Cluster{Lab: c.Lab, cfg: c.cfg, secret: c.secret, serverNode: i}
-	other.http = clientIn(c.Lab, c.Lab.Node(i).Namespace, c.http.Timeout)
+	other.http = clientIn(c.Lab, c.Lab.Node(i).Namespace)
 	return other, other.StartServer()
 }
 
