@@ -151,6 +151,7 @@ func TestPacketsOfABusyMesh(t *testing.T) {
 	within(t, 60*time.Second, "whole", func() bool { return whole(members, 30) })
 	closeAll(members)
 	n := <-largest
+	largest <- n // memberlist may still finish a round of gossip after its shutdown
 	t.Logf("largest packet: %d bytes, %d with headers of IPv6 and UDP", n, n+48)
 	if n+48 > MaxPacket || n < 900 {
 		t.Errorf("largest packet %d bytes + 48 of headers: want below %d and the room used", n, MaxPacket)
