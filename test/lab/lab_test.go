@@ -2,6 +2,7 @@ package lab_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -162,6 +164,34 @@ func TestForwardCarriesConnectionsFromTheMachineToThePod(t *testing.T) {
 		time.Sleep(20 * time.Millisecond)
 	}
 	t.Error("the forwarder still listens")
+}
+
+// TestADialThatFindsNoPortStaysInTheLab listens on the same address inside and outside, so that a second try with a
+// socket of the machine would connect.
+func TestADialThatFindsNoPortStaysInTheLab(t *testing.T) {
+	needRoot(t)
+	l := start(t, lab.Config{Nodes: 2})
+	outside, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer outside.Close()
+	address := outside.Addr().String()
+	if _, err := l.Listen("pod1", "tcp", address); err != nil {
+		t.Fatal(err)
+	}
+	onePort := func() error { return os.WriteFile("/proc/sys/net/ipv4/ip_local_port_range", []byte("2000 2000"), 0) }
+	if err := l.Do("pod1", onePort); err != nil {
+		t.Fatal(err)
+	}
+	first, err := l.Dial(t.Context(), "pod1", "tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer first.Close()
+	if _, err := l.Dial(t.Context(), "pod1", "tcp", address); !errors.Is(err, syscall.EADDRNOTAVAIL) {
+		t.Errorf("the second connection: %v, want no local address", err)
+	}
 }
 
 func TestDNSKnowsTheServicesByAllTheirNames(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"syscall"
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netns"
@@ -31,25 +32,59 @@ type space struct {
 	gone bool
 }
 
-// inside runs fn on a thread that is in the namespace. If the thread cannot return to where it
-// came from it is given up, so that no other goroutine ever runs in the wrong namespace.
+// inside runs fn on a thread that is in the namespace.
 func (s *space) inside(fn func() error) error {
+	leave, err := s.visit()
+	if err != nil {
+		return err
+	}
+	defer leave()
+	return fn()
+}
+
+// visit moves the calling goroutine into the namespace until it calls leave, which it must do once. If its thread
+// cannot return to where it came from it is given up, so that no other goroutine ever runs in the wrong namespace.
+func (s *space) visit() (leave func(), err error) {
 	runtime.LockOSThread()
 	home, err := netns.Get()
 	if err != nil {
 		runtime.UnlockOSThread()
-		return err
+		return nil, err
 	}
-	defer func() {
+	leave = func() {
 		if netns.Set(home) == nil {
 			runtime.UnlockOSThread()
 		}
 		home.Close()
-	}()
-	if err := s.enter(); err != nil {
-		return fmt.Errorf("enter %s: %w", s.name, err)
 	}
-	return fn()
+	if err := s.enter(); err != nil {
+		leave()
+		return nil, fmt.Errorf("enter %s: %w", s.name, err)
+	}
+	return leave, nil
+}
+
+// dial leaves the namespace as soon as the socket exists. Waiting inside would take a thread for each connection, and
+// on a busy machine hundreds of them keep each other waiting for seconds.
+func (s *space) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	leave, err := s.visit()
+	if err != nil {
+		return nil, err
+	}
+	hasLeft := false
+	dialer := net.Dialer{Control: func(string, string, syscall.RawConn) error {
+		if hasLeft { // package net tries again when it found no local address; that socket is outside
+			return unix.EADDRNOTAVAIL
+		}
+		hasLeft = true
+		leave()
+		return nil
+	}}
+	conn, err := dialer.DialContext(ctx, network, address)
+	if !hasLeft {
+		leave()
+	}
+	return conn, err
 }
 
 func (s *space) enter() error {
@@ -179,15 +214,15 @@ func (l *Lab) ListenPacket(ns, network, address string) (pc net.PacketConn, err 
 
 // Dial connects from inside a namespace. The address must be an IP address with a port: a name
 // would be resolved outside.
-func (l *Lab) Dial(ctx context.Context, ns, network, address string) (conn net.Conn, err error) {
+func (l *Lab) Dial(ctx context.Context, ns, network, address string) (net.Conn, error) {
 	if _, err := netip.ParseAddrPort(address); err != nil {
 		return nil, fmt.Errorf("dial from %s: %w", ns, err)
 	}
-	err = l.Do(ns, func() (err error) {
-		conn, err = new(net.Dialer).DialContext(ctx, network, address)
-		return err
-	})
-	return conn, err
+	s, err := l.space(ns)
+	if err != nil {
+		return nil, err
+	}
+	return s.dial(ctx, network, address)
 }
 
 // Dialer returns Dial for one namespace in the shape that http.Transport.DialContext has.
