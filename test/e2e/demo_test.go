@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,7 +18,8 @@ import (
 var demoStory = []string{"all 56 paths ok after", "all failing paths named after", "FAILING", "all 56 paths ok again after", "curl http://127.0.0.1:31081/api/v1/connectivity_check"}
 
 // runDemo runs the demonstration as a user and interrupts it once it has told its story, as Ctrl-C does.
-func runDemo(t *testing.T, uid uint32) string {
+// It gets a network namespace of its own, since another demonstration on this machine may hold its port.
+func runDemo(t *testing.T, uid int) string {
 	t.Helper()
 	if os.Getuid() != 0 {
 		t.Skip("needs root: network namespaces")
@@ -25,10 +27,11 @@ func runDemo(t *testing.T, uid uint32) string {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 	defer cancel()
 	var out locked.Buffer
-	cmd := exec.CommandContext(ctx, filepath.Join(bin, "netchecker-demo"))
+	const script = `ip link set lo up && exec setpriv --reuid="$1" --regid="$1" --clear-groups "$0"`
+	cmd := exec.CommandContext(ctx, "sh", "-c", script, filepath.Join(bin, "netchecker-demo"), strconv.Itoa(uid))
 	cmd.Dir = "/"
 	cmd.Stdout, cmd.Stderr = &out, &out
-	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: uid}}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +55,7 @@ func runDemo(t *testing.T, uid uint32) string {
 	return out.String()
 }
 
-// TestTheDemonstration runs it as each user, one after the other: it serves on one port.
+// TestTheDemonstration runs it as root and without root.
 func TestTheDemonstration(t *testing.T) {
 	t.Parallel()
 	t.Run("as root it breaks a real overlay", func(t *testing.T) {
