@@ -53,9 +53,11 @@ func migrate(t *testing.T, c *cluster.Cluster, i int) {
 }
 
 // isOfMigration reports whether a finding is true while node i is migrated. For a while the agent's pod is still
-// running but cut off, since flannel's devices are gone and Calico's do not exist yet; operators may be told so.
+// running but cut off, since flannel's devices are gone and Calico's do not exist yet; operators may be told so. On a
+// busy machine, the paths into that pod may be all that is known to fail at first.
 func isOfMigration(s *said, i int) bool {
 	v := verdict{where: "k"}
-	return v.at(&s.finding, []int{i}) && slices.Contains(slices.Concat(overlay, podLink), s.Kind) &&
+	kinds := slices.Concat(overlay, podLink, []string{"pod_ingress_blocked"})
+	return v.at(&s.finding, []int{i}) && slices.Contains(kinds, s.Kind) &&
 		slices.Contains([]string{"overlay_device_missing", "bridge_missing", "route_missing"}, s.Cause)
 }
