@@ -28,17 +28,30 @@ func New(prefix string, sweep func(dir string)) (*Folder, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Not inside the folder: the lock must be there before the folder can be taken for abandoned.
-	lock, err := take(dir + ".lock")
+	lock, err := claim(dir)
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
 	return &Folder{Dir: dir, lock: lock}, nil
 }
 
+// claim makes the lock file of a folder. The file gets its name only once it is held, or another process could take
+// the folder for abandoned in between.
+func claim(dir string) (*os.File, error) {
+	inside := filepath.Join(dir, "lock")
+	lock, err := take(inside, os.O_CREATE)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Rename(inside, dir+".lock"); err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+	return lock, nil
+}
+
 // Close removes the folder.
 func (f *Folder) Close() error {
-	return errors.Join(os.RemoveAll(f.Dir), os.Remove(f.lock.Name()), f.lock.Close())
+	return errors.Join(os.RemoveAll(f.Dir), os.Remove(f.Dir+".lock"), f.lock.Close())
 }
 
 // clean removes abandoned folders: those with a lock file that nobody holds. A folder whose owner
@@ -49,15 +62,16 @@ func clean(prefix string, sweep func(dir string)) error {
 		return err
 	}
 	for _, name := range locks {
-		lock, err := take(name)
+		lock, err := take(name, 0)
 		if err != nil {
-			continue // in use, or another user's
+			continue // in use, gone, or another user's
 		}
 		dir := name[:len(name)-len(".lock")]
 		if sweep != nil {
 			sweep(dir)
 		}
-		err = errors.Join(os.RemoveAll(dir), os.Remove(name), lock.Close())
+		// Whoever held the lock until now may have removed both.
+		err = errors.Join(os.RemoveAll(dir), os.RemoveAll(name), lock.Close())
 		if err != nil {
 			return err
 		}
@@ -65,8 +79,9 @@ func clean(prefix string, sweep func(dir string)) error {
 	return nil
 }
 
-func take(name string) (*os.File, error) {
-	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
+// take opens a file with additional flags and locks it, without waiting.
+func take(name string, flags int) (*os.File, error) {
+	f, err := os.OpenFile(name, flags|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
 	}
