@@ -89,7 +89,7 @@ func start(t *testing.T, labCfg lab.Config, cfg cluster.Config) *cluster.Cluster
 	return c
 }
 
-// showDoubts names the agents that doubt themselves, as they do on an overloaded machine. What they find bad is unknown.
+// showDoubts names the agents that doubt themselves, as overloaded ones do. What they find bad is unknown.
 func showDoubts(t *testing.T, c *cluster.Cluster) {
 	m, err := c.Matrix(context.WithoutCancel(t.Context()), nil)
 	if err != nil {
