@@ -59,6 +59,9 @@ func (e *Engine) lost(p *pending, code Code) {
 	}
 	e.noteRound(p, true)
 	e.note(p, func() { c.missed = max(c.missed, p.mono) })
+	if c.win.first == 0 {
+		c.began = p.mono
+	}
 	c.win.isShared = c.win.isShared || e.trouble.since != 0
 	e.judge(t, p.kind, func(w *Window) { w.Lost(p.seq, code, e.now.Mono) })
 	t.big = t.big || p.flags&pendingBig != 0

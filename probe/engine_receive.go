@@ -29,6 +29,7 @@ func (e *Engine) receive(a *Arrival) {
 	p := e.pend.find(answer.Cookie)
 	if p == nil || !p.answeredBy(a, answer) {
 		e.reached(a, answer)
+		e.takeLate(a, answer)
 		return
 	}
 	if answer.Type == TypeReply {
@@ -48,6 +49,7 @@ func (e *Engine) receive(a *Arrival) {
 		e.lost(p, CodeWrongPeer)
 	default:
 		e.answered(p, a, answer)
+		e.noteStall(p, time.Duration(answer.Hold))
 	}
 }
 

@@ -13,6 +13,7 @@ type target struct {
 	peerBoot   uint64 // life of the peer that answered last
 	refreshed  time.Duration
 	asked      time.Duration // when the first probe left, 0 for not yet
+	woke       time.Duration // when the last stall that excused losses ended, 0 for none
 	probes     [Kinds]course
 	search     mtuSearch
 	quality    *quality // nil while nobody asks
@@ -26,6 +27,7 @@ type course struct {
 	excused  time.Duration // losses do not count before: the peer said that it holds none of our keys
 	answered time.Duration // when the newest probe that was answered left; while udp fails, the first since it does
 	missed   time.Duration // when the newest that was lost did
+	began    time.Duration // when the first that was lost in the present trouble did
 	burst    uint8         // confirmations sent since the trouble began
 	forced   uint8         // confirmations still wanted whatever the outcomes say
 	suspects uint8         // probes on their way that are unanswered for too long

@@ -85,6 +85,14 @@ func (p *pendings) find(cookie uint64) *pending {
 	return nil
 }
 
+// findExpired returns the probe of a cookie that has timed out; nil when there is none, or a newer one has its place.
+func (p *pendings) findExpired(cookie uint64) *pending {
+	if probe := &p.slots[cookie&uint64(len(p.slots)-1)]; probe.cookie == cookie && probe.t != nil {
+		return probe
+	}
+	return nil
+}
+
 // newest returns the newest unanswered probe that satisfies match, for errors that do not carry the cookie.
 func (p *pendings) newest(match func(*pending) bool) *pending {
 	for i := p.tail; i > p.head; i-- {
@@ -104,9 +112,10 @@ func (p *pendings) expire(deadline time.Duration, lost func(*pending)) {
 			if probe.mono > deadline {
 				return
 			}
-			lost(probe)
+			lost(probe) // it keeps its target, for findExpired
+		} else {
+			probe.t = nil
 		}
-		probe.t = nil
 		p.head++
 	}
 }

@@ -123,6 +123,23 @@ func (w *Window) Forget(slot uint32) {
 	w.lost &^= mask
 }
 
+// Excuse drops the losses of the present trouble, for which the peer's process and not the path is to blame. It does
+// nothing if an error, such as a refusal, has named another reason.
+func (w *Window) Excuse(now time.Duration) {
+	if w.first == 0 || w.lossCode != CodeTimeout && w.lossCode != CodeHung {
+		return
+	}
+	excused := w.lost & w.trouble()
+	w.done, w.lost = w.done&^excused, w.lost&^excused
+	if w.done == 0 {
+		w.Restart()
+		return
+	}
+	w.first, w.isShared, w.lossCode = 0, false, CodeNone
+	w.set(OK, CodeNone, now)
+	w.judge(now)
+}
+
 // Mismatch says that the peer holds none of our keys: nothing is known of the path.
 func (w *Window) Mismatch(now time.Duration) {
 	w.Restart()

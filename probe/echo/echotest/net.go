@@ -30,6 +30,7 @@ type Verdict struct {
 	Code    probe.Code    // with Drop: the error that the sender gets at once instead of silence
 	NextHop uint16        // with CodeTooBig: the MTU that it names
 	Delay   time.Duration // one way
+	Hold    time.Duration // of a request other than icmp: how long its destination keeps it unanswered
 	// Router is who says that the packet expired, with Drop and Code. Its word names no cookie.
 	Router netip.Addr
 }
@@ -170,18 +171,28 @@ func (p *Port) fail(v Verdict, out *probe.Outgoing, now probe.Instant) {
 func (p *Port) answer(out *probe.Outgoing, host *echo.Responder, there, back Verdict, now probe.Instant) {
 	from := netip.AddrPortFrom(p.addr, uint16(40000+int(out.Flow)))
 	a := probe.Arrival{Kind: out.Kind, Flow: out.Flow, Cookie: out.Cookie, From: out.To}
+	var hold time.Duration
 	switch out.Kind {
 	case probe.ICMP:
 		a.Data = slices.Clone(out.Packet)
 	default:
 		at := probe.Instant{Mono: now.Mono + there.Delay, Wall: now.Wall + int64(there.Delay)}
-		a.Data = host.Respond(out.Packet, from, at)
+		a.Data = make([]byte, probe.PacketSize)
+		if !host.Answer(a.Data, out.Packet, from, at) {
+			return
+		}
+		hold = there.Hold
+		if out.Kind == probe.TCP { // as Responder.Handler, which cannot know it
+			host.Seal(a.Data, 0)
+		} else {
+			host.Seal(a.Data, hold)
+		}
 	}
-	if a.Data == nil || back.Drop {
+	if back.Drop {
 		return
 	}
 	rtt := there.Delay + back.Delay
-	a.Stamp = now.Wall + int64(rtt)
+	a.Stamp = now.Wall + int64(rtt+hold)
 	if out.Kind == probe.MTU {
 		a.Kind = probe.UDP // they share their sockets
 	}
@@ -189,7 +200,7 @@ func (p *Port) answer(out *probe.Outgoing, host *echo.Responder, there, back Ver
 		a.RTT, a.Stamp = rtt, 0
 		rtt *= 2
 	}
-	p.put(now.Mono+rtt, a)
+	p.put(now.Mono+rtt+hold, a)
 }
 
 func (p *Port) put(due time.Duration, a probe.Arrival) {
@@ -226,6 +237,7 @@ func (p *Port) InjectExpiry(to netip.AddrPort, flow uint8, router netip.Addr) {
 func (p *Port) Abandon(k probe.Kind, cookie uint64) probe.Code {
 	if k == probe.TCP && p.hung[cookie] {
 		delete(p.hung, cookie)
+		p.queue = slices.DeleteFunc(p.queue, func(a arrival) bool { return a.Cookie == cookie })
 		return probe.CodeHung
 	}
 	return probe.CodeTimeout

@@ -1,0 +1,102 @@
+package probe_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"netchecker/probe"
+	"netchecker/probe/echo/echotest"
+)
+
+// stall has agent 1 answer nothing for a while and then all that has waited, and returns when agent 0 has seen that.
+// All packets are also subject to rule, which may be nil.
+func (m *mesh) stall(length time.Duration, rule func(echotest.Packet) echotest.Verdict) {
+	end := m.clock.Now().Mono + length
+	m.net.Rule(func(p echotest.Packet) (v echotest.Verdict) {
+		if rule != nil {
+			v = rule(p)
+		}
+		if host(p.To) == 1 && !p.Reply {
+			v.Hold = max(end-m.clock.Now().Mono, 0)
+		}
+		return v
+	})
+	m.run(length + 2*probe.Tick)
+}
+
+// staysWell fails the test if a probe from agent 0 to agent 1 is bad within the next 10 s, or not ok after them.
+func (m *mesh) staysWell(when string) {
+	m.t.Helper()
+	for range 10 * time.Second / probe.Tick {
+		for _, s := range m.path(0, 1).Probes {
+			if s.State >= probe.Degraded {
+				m.t.Fatalf("%s: %s", when, m.dump())
+			}
+		}
+		m.step()
+	}
+	m.allOK(when)
+}
+
+func TestEngine_a_stalled_peer_leaves_no_loss_behind(t *testing.T) {
+	ages := map[string]time.Duration{"new path": 0, "young path": 3 * time.Second, "old path": time.Minute}
+	for name, age := range ages {
+		t.Run(name, func(t *testing.T) {
+			for length := time.Second; length <= 4*time.Second; length += 300 * time.Millisecond {
+				for phase := time.Duration(0); phase < time.Second; phase += 2 * probe.Tick {
+					m := newMesh(t, 2, nil)
+					m.run(age + phase)
+					m.stall(length, nil)
+					m.staysWell(fmt.Sprintf("after a stall of %v that began at %v", length, age+phase))
+				}
+			}
+		})
+	}
+}
+
+func TestEngine_a_stall_each_minute_leaves_no_loss_behind(t *testing.T) {
+	m := healthy(t, 2)
+	for i := range 5 {
+		m.stall(2500*time.Millisecond, nil)
+		m.staysWell(fmt.Sprintf("after stall %d", i+1))
+		m.run(50 * time.Second)
+	}
+}
+
+func TestEngine_a_stall_excuses_no_older_fault(t *testing.T) {
+	m := healthy(t, 2)
+	blackHole := func(p echotest.Packet) echotest.Verdict { return drop(p.Kind == probe.MTU) }
+	m.net.Rule(blackHole)
+	m.run(10 * time.Second)
+	m.stall(1500*time.Millisecond, blackHole)
+	if got := m.state(0, 1, probe.MTU); got != probe.Failing {
+		t.Errorf("mtu is %v, want it failing still", got)
+	}
+}
+
+func TestEngine_a_peer_that_always_claims_to_stall_hides_no_fault(t *testing.T) {
+	m := healthy(t, 2)
+	m.net.Rule(func(p echotest.Packet) echotest.Verdict {
+		return echotest.Verdict{Drop: p.Kind == probe.MTU, Hold: 600 * time.Millisecond}
+	})
+	m.run(10 * time.Second)
+	for range 3 * time.Minute / probe.Tick {
+		if got := m.state(0, 1, probe.MTU); got != probe.Failing {
+			t.Fatalf("at %v mtu is %v, want it failing", m.clock.Now().Mono, got)
+		}
+		m.step()
+	}
+}
+
+func TestEngine_a_delay_of_the_network_is_no_stall(t *testing.T) {
+	m := healthy(t, 2)
+	const delay = 600 * time.Millisecond // there and back, more than the time-out
+	m.stall(3*time.Second, func(echotest.Packet) echotest.Verdict { return echotest.Verdict{Delay: delay} })
+	for range 5 * time.Second / probe.Tick {
+		if got := m.state(0, 1, probe.UDP); got != probe.Failing {
+			t.Fatalf("udp is %v, want it failing", got)
+		}
+		m.step()
+	}
+}
