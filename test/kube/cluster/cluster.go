@@ -257,6 +257,9 @@ func (c *Cluster) newNode(ctx context.Context, i int) (*Node, error) {
 	if err := c.PKI.User(n.Name, "https://"+gateway+":6443", subject); err != nil {
 		return nil, err
 	}
+	if err := n.keepImagesInMemory(ctx); err != nil {
+		return nil, err
+	}
 	cidr := fmt.Sprintf("10.244.%d.0/24", i)
 	_, err := c.Client().CoreV1().Nodes().Create(ctx, &corev1.Node{
 		ObjectMeta: metav1.ObjectMeta{Name: n.Name, Labels: map[string]string{NetworkLabel: "true"}},
