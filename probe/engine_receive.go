@@ -29,7 +29,7 @@ func (e *Engine) receive(a *Arrival) {
 	p := e.pend.find(answer.Cookie)
 	if p == nil || !p.answeredBy(a, answer) {
 		e.reached(a, answer)
-		e.takeLate(a, answer)
+		e.acceptLate(a, answer)
 		return
 	}
 	if answer.Type == TypeReply {

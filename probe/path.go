@@ -27,7 +27,7 @@ type course struct {
 	excused  time.Duration // losses do not count before: the peer said that it holds none of our keys
 	answered time.Duration // when the newest probe that was answered left; while udp fails, the first since it does
 	missed   time.Duration // when the newest that was lost did
-	began    time.Duration // when the first that was lost in the present trouble did
+	began    time.Duration // when the first lost probe of the present trouble left
 	burst    uint8         // confirmations sent since the trouble began
 	forced   uint8         // confirmations still wanted whatever the outcomes say
 	suspects uint8         // probes on their way that are unanswered for too long

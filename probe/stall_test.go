@@ -39,19 +39,59 @@ func (m *mesh) staysWell(when string) {
 	m.allOK(when)
 }
 
+// eachStall calls try with stalls of 1 to 4 s, each at all phases of the regular round.
+func eachStall(try func(length, phase time.Duration)) {
+	for length := time.Second; length <= 4*time.Second; length += 300 * time.Millisecond {
+		for phase := time.Duration(0); phase < time.Second; phase += 2 * probe.Tick {
+			try(length, phase)
+		}
+	}
+}
+
 func TestEngine_a_stalled_peer_leaves_no_loss_behind(t *testing.T) {
 	ages := map[string]time.Duration{"new path": 0, "young path": 3 * time.Second, "old path": time.Minute}
 	for name, age := range ages {
 		t.Run(name, func(t *testing.T) {
-			for length := time.Second; length <= 4*time.Second; length += 300 * time.Millisecond {
-				for phase := time.Duration(0); phase < time.Second; phase += 2 * probe.Tick {
-					m := newMesh(t, 2, nil)
-					m.run(age + phase)
-					m.stall(length, nil)
-					m.staysWell(fmt.Sprintf("after a stall of %v that began at %v", length, age+phase))
-				}
-			}
+			eachStall(func(length, phase time.Duration) {
+				m := newMesh(t, 2, nil)
+				m.run(age + phase)
+				m.stall(length, nil)
+				m.staysWell(fmt.Sprintf("after a stall of %v that began at %v", length, age+phase))
+			})
 		})
+	}
+}
+
+func TestEngine_a_stall_is_excused_after_harmless_trouble(t *testing.T) {
+	m := healthy(t, 2)
+	m.net.Rule(once(probe.UDP, probe.CodeRefused))
+	m.run(10 * time.Second)
+	for range 10 { // some of these hold a probe for more than half its time
+		m.stall(800*time.Millisecond, nil)
+	}
+	m.run(10 * time.Second)
+	m.stall(2500*time.Millisecond, nil)
+	m.staysWell("after the long stall")
+}
+
+// once returns a rule that answers the next request of a kind from agent 0 with an error.
+func once(k probe.Kind, code probe.Code) func(echotest.Packet) echotest.Verdict {
+	isDone := false
+	return func(p echotest.Packet) echotest.Verdict {
+		if isDone || p.Kind != k || p.Reply || host(p.From) != 0 {
+			return echotest.Verdict{}
+		}
+		isDone = true
+		return echotest.Verdict{Drop: true, Code: code}
+	}
+}
+
+func TestEngine_a_stall_excuses_no_error(t *testing.T) {
+	m := healthy(t, 2)
+	m.run(30 * time.Second)
+	m.stall(2*time.Second, once(probe.TCP, probe.CodeRefused))
+	if got := m.path(0, 1).Probes[probe.TCP]; got.Loss == 0 {
+		t.Errorf("tcp is %+v, want the refusal counted", got)
 	}
 }
 
@@ -65,14 +105,16 @@ func TestEngine_a_stall_each_minute_leaves_no_loss_behind(t *testing.T) {
 }
 
 func TestEngine_a_stall_excuses_no_older_fault(t *testing.T) {
-	m := healthy(t, 2)
 	blackHole := func(p echotest.Packet) echotest.Verdict { return drop(p.Kind == probe.MTU) }
-	m.net.Rule(blackHole)
-	m.run(10 * time.Second)
-	m.stall(1500*time.Millisecond, blackHole)
-	if got := m.state(0, 1, probe.MTU); got != probe.Failing {
-		t.Errorf("mtu is %v, want it failing still", got)
-	}
+	eachStall(func(length, phase time.Duration) {
+		m := healthy(t, 2)
+		m.net.Rule(blackHole)
+		m.run(10*time.Second + phase)
+		m.stall(length, blackHole)
+		if got := m.state(0, 1, probe.MTU); got != probe.Failing {
+			t.Fatalf("after a stall of %v at phase %v mtu is %v, want it failing still", length, phase, got)
+		}
+	})
 }
 
 func TestEngine_a_peer_that_always_claims_to_stall_hides_no_fault(t *testing.T) {

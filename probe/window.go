@@ -24,6 +24,7 @@ type Window struct {
 	brisk     uint8 // answers in a row that were not slow
 	relapses  uint8 // doubles what counts as clean
 	isShared  bool  // much else was lost at the same time: a few losses in a row were an outage
+	hasError  bool  // a loss of the present trouble was an error, not silence
 	since     time.Duration
 	healed    time.Duration // when the state last became OK after trouble
 	returned  time.Duration // when the first answer after an outage came
@@ -92,8 +93,9 @@ func (w *Window) Lost(seq uint32, code Code, now time.Duration) {
 	w.done |= bit
 	w.lost |= bit
 	if w.first == 0 {
-		w.first = seq
+		w.first, w.hasError = seq, false
 	}
+	w.hasError = w.hasError || code != CodeTimeout && code != CodeHung
 	// A time-out says less than an error does, and errors come for some of the lost probes only
 	// (the kernel reports a failed ARP once in three seconds): one stays said for 16 losses.
 	w.lossAge++
@@ -123,21 +125,24 @@ func (w *Window) Forget(slot uint32) {
 	w.lost &^= mask
 }
 
-// Excuse drops the losses of the present trouble, for which the peer's process and not the path is to blame. It does
-// nothing if an error, such as a refusal, has named another reason.
-func (w *Window) Excuse(now time.Duration) {
-	if w.first == 0 || w.lossCode != CodeTimeout && w.lossCode != CodeHung {
-		return
+// Excuse drops the losses of the present trouble, for which the peer's process and not the path is to blame, and
+// reports whether it did. It drops none if one of them was an error, such as a refusal.
+func (w *Window) Excuse(now time.Duration) bool {
+	if w.first == 0 || w.hasError {
+		return false
 	}
 	excused := w.lost & w.trouble()
 	w.done, w.lost = w.done&^excused, w.lost&^excused
 	if w.done == 0 {
 		w.Restart()
-		return
+		return true
 	}
 	w.first, w.isShared, w.lossCode = 0, false, CodeNone
-	w.set(OK, CodeNone, now)
+	if w.slow < verdictWindow {
+		w.set(OK, CodeNone, now)
+	}
 	w.judge(now)
+	return true
 }
 
 // Mismatch says that the peer holds none of our keys: nothing is known of the path.

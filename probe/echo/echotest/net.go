@@ -182,7 +182,7 @@ func (p *Port) answer(out *probe.Outgoing, host *echo.Responder, there, back Ver
 			return
 		}
 		hold = there.Hold
-		if out.Kind == probe.TCP { // as Responder.Handler, which cannot know it
+		if out.Kind == probe.TCP { // like Responder.Handler, which cannot know it
 			host.Seal(a.Data, 0)
 		} else {
 			host.Seal(a.Data, hold)

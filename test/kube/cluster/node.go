@@ -61,9 +61,9 @@ func (n *Node) Start(ctx context.Context) error {
 	return n.Proxy.Start(ctx)
 }
 
-// keepImagesInMemory mounts memory where containerd unpacks images, some 160 MB with flannel. All nodes share one disk
-// with whatever else is tested, and a pod whose pages were reclaimed would stand still for seconds while that is busy.
-// The mount belongs to the cluster, so it outlives Kill.
+// keepImagesInMemory mounts a tmpfs where containerd keeps unpacked images and writable layers, some 160 MB with
+// flannel. All nodes share one disk with whatever else is tested, and a pod whose pages were reclaimed would stall for
+// seconds while that is busy. The mount belongs to the cluster, so it outlives Kill.
 func (n *Node) keepImagesInMemory(ctx context.Context) error {
 	dir := n.path("containerd", "io.containerd.snapshotter.v1.overlayfs")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
