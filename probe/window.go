@@ -93,7 +93,7 @@ func (w *Window) Lost(seq uint32, code Code, now time.Duration) {
 	w.done |= bit
 	w.lost |= bit
 	if w.first == 0 {
-		w.first, w.hasError = seq, false
+		w.first, w.hasError, w.lossCode = seq, false, CodeNone
 	}
 	w.hasError = w.hasError || code != CodeTimeout && code != CodeHung
 	// A time-out says less than an error does, and errors come for some of the lost probes only

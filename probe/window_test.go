@@ -207,6 +207,14 @@ func TestWindow_relapse_needs_a_longer_clean_window(t *testing.T) {
 	}
 }
 
+func TestWindow_an_old_error_names_no_new_trouble(t *testing.T) {
+	w := NewWindow(0)
+	play(&w, strings.Repeat(".", 20)+"r"+strings.Repeat(".", 30)+"xxxx", 0)
+	if w.State() != Failing || w.Code() != CodeTimeout {
+		t.Errorf("got %v %v, want failing timeout", w.State(), w.Code())
+	}
+}
+
 func TestWindow_Mismatch_is_unknown(t *testing.T) {
 	var w Window
 	now := play(&w, "....xxxx", 0)
