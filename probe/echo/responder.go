@@ -201,16 +201,6 @@ func (r *Responder) Seal(reply []byte, hold time.Duration) {
 	}
 }
 
-// Respond is Answer and Seal in one, for a caller that has no use for the hold time; nil means no answer.
-func (r *Responder) Respond(packet []byte, from netip.AddrPort, now probe.Instant) []byte {
-	reply := make([]byte, probe.PacketSize)
-	if !r.Answer(reply, packet, from, now) {
-		return nil
-	}
-	r.Seal(reply, 0)
-	return reply
-}
-
 // Heard appends what was heard of every sender to dst: first those with a home, and the most recent of them first.
 func (r *Responder) Heard(dst []probe.Heard) []probe.Heard {
 	now := r.cfg.Clock().Mono
