@@ -142,3 +142,31 @@ func TestEngine_a_delay_of_the_network_is_no_stall(t *testing.T) {
 		m.step()
 	}
 }
+
+// holdForger is a transport whose answers pass somebody on the path, who has no key and lengthens their hold time.
+type holdForger struct{ *echotest.Port }
+
+func (f holdForger) Receive(take func(*probe.Arrival)) {
+	f.Port.Receive(func(a *probe.Arrival) {
+		var answer probe.Packet
+		if answer.Decode(a.Data) == nil && answer.Hold > 0 {
+			answer.Hold++
+			answer.Encode(a.Data)
+		}
+		take(a)
+	})
+}
+
+func TestEngine_a_forged_hold_time_excuses_nothing(t *testing.T) {
+	m := newMesh(t, 2, func(i int, c *probe.Config) {
+		if i == 0 {
+			c.Transport = holdForger{c.Transport.(*echotest.Port)}
+		}
+	})
+	m.run(time.Minute)
+	m.allOK("before the stall")
+	m.stall(3*time.Second, nil)
+	if got := m.state(0, 1, probe.UDP); got < probe.Degraded {
+		t.Errorf("udp is %v, want its losses counted", got)
+	}
+}

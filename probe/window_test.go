@@ -83,6 +83,17 @@ func TestWindow_verdicts(t *testing.T) {
 	}
 }
 
+func TestWindow_Excuse_leaves_a_slow_path_slow(t *testing.T) {
+	var w Window
+	now := play(&w, strings.Repeat(".", 30)+strings.Repeat("s", 20)+"xxxx", 0)
+	if w.State() != Failing || !w.Excuse(now) {
+		t.Fatalf("%v %v, want a failing path whose losses are excused", w.State(), w.Code())
+	}
+	if w.State() != Degraded || w.Code() != CodeSlow {
+		t.Errorf("%v %v, want %v %v", w.State(), w.Code(), Degraded, CodeSlow)
+	}
+}
+
 func TestWindow_order_of_arrival_does_not_matter(t *testing.T) {
 	const history = "..........x..xx.xx...........x...x.xxxxx"
 	var inOrder Window
