@@ -18,7 +18,9 @@ func TestNodesAndAgentsAreAnnotated(t *testing.T) {
 	facts, leaving := map[string]diagnose.NodeFacts(nil), map[string]bool(nil)
 	var stale error
 	f := serve(t, func(cfg *api.Config) {
-		cfg.Nodes, cfg.Leaving = func() map[string]diagnose.NodeFacts { return facts }, func() map[string]bool { return leaving }
+		cfg.Nodes, cfg.Leaving = func() map[string]diagnose.NodeFacts { return facts }, func() map[string]bool {
+			return leaving
+		}
 		cfg.PodsStale = func(time.Time) error { return stale }
 	})
 	f.setRoster(c.registry.Roster())
@@ -45,10 +47,13 @@ func TestNodesAndAgentsAreAnnotated(t *testing.T) {
 		return out.State, out.Nodes
 	}
 	_, plain := f.get("/api/v1/matrix?format=text")
-	if _, nodes := ask(); nodes[0].Schedulable != nil || nodes[0].Ready != nil || nodes[0].Agents["pod"].Terminating != nil || strings.Contains(plain, "AGENTS") {
+	if _, nodes := ask(); nodes[0].Schedulable != nil || nodes[0].Ready != nil ||
+		nodes[0].Agents["pod"].Terminating != nil || strings.Contains(plain, "AGENTS") {
 		t.Errorf("nobody knows, and yet %+v, %s", nodes[0], plain)
 	}
-	facts = map[string]diagnose.NodeFacts{"node1": {}, "node2": {Cordoned: true}, "node3": {Cordoned: true, NotReady: true}, "node4": {Gone: true}}
+	facts = map[string]diagnose.NodeFacts{
+		"node1": {}, "node2": {Cordoned: true}, "node3": {Cordoned: true, NotReady: true}, "node4": {Gone: true},
+	}
 	leaving = map[string]bool{testAgent(2, mesh.Pod).Name: true}
 	state, nodes := ask()
 	for i, want := range [][2]bool{{true, true}, {false, true}, {false, false}} {
@@ -56,7 +61,8 @@ func TestNodesAndAgentsAreAnnotated(t *testing.T) {
 			t.Errorf("%s: %v %v, want %v", n.Name, n.Schedulable, n.Ready, want)
 		}
 	}
-	if nodes[3].Ready != nil || nodes[1].Agents["pod"].Terminating == nil || nodes[1].Agents["host"].Terminating != nil || state != "ok" {
+	if nodes[3].Ready != nil || nodes[1].Agents["pod"].Terminating == nil ||
+		nodes[1].Agents["host"].Terminating != nil || state != "ok" {
 		t.Errorf("%s: %+v", state, nodes)
 	}
 	_, text := f.get("/api/v1/matrix?format=text")

@@ -63,9 +63,12 @@ func TestBadReportsAreRefusedWithTheReasonAndNothingIsStored(t *testing.T) {
 		{"a figure beyond 64 bits", "a", `{"network_probes":[{"Total":99999999999999999999}]}`, 400, []string{"Total"}},
 		{"a negative uptime", "a", `{"uptime":-1}`, 400, []string{"uptime"}},
 		{"another agent's name", "a", `{"report_interval":60,"podname":"b"}`, 400, []string{`podname is "b"`}},
-		{"a node name with a quote", "a", `{"report_interval":60,"podname":"a","nodename":"n\"} 1\nx"}`, 400, []string{"not allowed"}},
-		{"an unknown network", "a", `{"report_interval":60,"podname":"a","network":"moon"}`, 400, []string{"want pod or host"}},
-		{"a million interfaces", "a", `{"report_interval":60,"podname":"a","ips":{"e":["` + strings.Repeat(`1","`, 1<<16) + `"]}}`, 400, []string{"to keep"}},
+		{"a node name with a quote", "a", `{"report_interval":60,"podname":"a","nodename":"n\"} 1\nx"}`, 400,
+			[]string{"not allowed"}},
+		{"an unknown network", "a", `{"report_interval":60,"podname":"a","network":"moon"}`, 400,
+			[]string{"want pod or host"}},
+		{"a million interfaces", "a", `{"report_interval":60,"podname":"a","ips":{"e":["` +
+			strings.Repeat(`1","`, 1<<16) + `"]}}`, 400, []string{"to keep"}},
 		{"deeply nested", "a", strings.Repeat(`{"x":`, 20000), 400, nil},
 		{"slash in the name", "a%2Fb", "{}", 400, []string{"agent name", "not allowed"}},
 		{"quote in the name", "a%22b", "{}", 400, []string{"not allowed"}},
@@ -73,7 +76,8 @@ func TestBadReportsAreRefusedWithTheReasonAndNothingIsStored(t *testing.T) {
 		{"dots for a name", "%2E%2E", "{}", 400, []string{"begins with"}},
 		{"300 characters", strings.Repeat("a", 300), "{}", 400, []string{"at most 253"}},
 		{"no name", "", "{}", 405, []string{"not allowed"}},
-		{"more than a megabyte", "a", `{"zero_extender":[` + strings.Repeat("0,", 1<<19) + `0]}`, 413, []string{"more than 1048576 bytes"}},
+		{"more than a megabyte", "a", `{"zero_extender":[` + strings.Repeat("0,", 1<<19) + `0]}`, 413,
+			[]string{"more than 1048576 bytes"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			status, body := f.post("/api/v1/agents/"+c.agent, c.body)
@@ -83,7 +87,8 @@ func TestBadReportsAreRefusedWithTheReasonAndNothingIsStored(t *testing.T) {
 	if _, body := f.get("/api/v1/agents/"); body != "{}" {
 		t.Errorf("stored: %s", body)
 	}
-	if in := f.server.Reports(); in.Accepted != 0 || in.Refused[wire.Malformed] != 25 || in.Refused[wire.TooLarge] != 1 {
+	in := f.server.Reports()
+	if in.Accepted != 0 || in.Refused[wire.Malformed] != 25 || in.Refused[wire.TooLarge] != 1 {
 		t.Errorf("counted: %+v", in)
 	}
 }
@@ -100,7 +105,8 @@ func TestABodyThatSaysNothingReplacesNothing(t *testing.T) {
 	if after := second(f.get("/api/v1/agents/netchecker-agent-1")); after != before {
 		t.Errorf("%s, before %s", after, before)
 	}
-	if series, err := f.server.AgentSeries(t.Context()); err != nil || len(series) != 1 || series[0].Label != "n1-private_network" || series[0].Reports != 1 {
+	series, err := f.server.AgentSeries(t.Context())
+	if err != nil || len(series) != 1 || series[0].Label != "n1-private_network" || series[0].Reports != 1 {
 		t.Errorf("%v %+v", err, series)
 	}
 }
@@ -108,13 +114,17 @@ func TestABodyThatSaysNothingReplacesNothing(t *testing.T) {
 func TestNonsenseThatOldAgentsSendIsTaken(t *testing.T) {
 	f := serve(t, nil)
 	for name, body := range map[string]string{
-		"no more than it must":     `{"report_interval":60,"podname":"a"}`,
-		"without a node's name":    `{"report_interval":60,"podname":"a","hostdate":"2017-01-01T00:00:00Z","nslookup":null,"ips":{"eth0":["10.1.1.1/16"]}}`,
-		"intervals of no sense":    `{"podname":"a","report_interval":-5}`,
-		"an interval of ages":      `{"podname":"a","report_interval":9223372036854775807}`,
-		"a Total of 292 years":     `{"podname":"a","report_interval":60,"network_probes":[{"URL":"u","Total":9223372036854}]}`,
-		"null lists":               `{"podname":"a","report_interval":60,"nslookup":null,"ips":null,"network_probes":null,"zero_extender":null}`,
-		"zero_extender of 100,000": `{"podname":"a","report_interval":60,"zero_extender":[` + strings.Repeat("0,", 99_999) + `0]}`,
+		"no more than it must": `{"report_interval":60,"podname":"a"}`,
+		"without a node's name": `{"report_interval":60,"podname":"a","hostdate":"2017-01-01T00:00:00Z",` +
+			`"nslookup":null,"ips":{"eth0":["10.1.1.1/16"]}}`,
+		"intervals of no sense": `{"podname":"a","report_interval":-5}`,
+		"an interval of ages":   `{"podname":"a","report_interval":9223372036854775807}`,
+		"a Total of 292 years": `{"podname":"a","report_interval":60,` +
+			`"network_probes":[{"URL":"u","Total":9223372036854}]}`,
+		"null lists": `{"podname":"a","report_interval":60,"nslookup":null,"ips":null,` +
+			`"network_probes":null,"zero_extender":null}`,
+		"zero_extender of 100,000": `{"podname":"a","report_interval":60,"zero_extender":[` +
+			strings.Repeat("0,", 99_999) + `0]}`,
 	} {
 		if status, answer := f.post("/api/v1/agents/a", body); status != 200 {
 			t.Errorf("%s: %d %s", name, status, answer)
@@ -140,7 +150,10 @@ func TestPagesAndMethodsThatAreNotThereAnswerInJSON(t *testing.T) {
 	wantError(t, status, body, 405)
 	f.post("/api/v1/agents/a", oldReport("a", "n1", 60))
 	f.pass(71 * time.Second) // before that the check is 500: there may be others
-	for _, path := range []string{"/", "/healthz", "/readyz", "/api/v1/ping", "/api/v1/matrix", "/api/v1/agents/", "/api/v1/findings", "/api/v1/connectivity_check"} {
+	for _, path := range []string{
+		"/", "/healthz", "/readyz", "/api/v1/ping", "/api/v1/matrix", "/api/v1/agents/", "/api/v1/findings",
+		"/api/v1/connectivity_check",
+	} {
 		if status, body, _ := f.do("HEAD", path, nil); status != 200 || body != "" {
 			t.Errorf("HEAD %s: %d %q", path, status, body)
 		}
@@ -167,12 +180,15 @@ func TestBadRowsAreRefusedWithTheReason(t *testing.T) {
 		{"a table not seen", rowPath(a), c.encode(c.row(a, nil), false), 409, []string{"unknown destination table"}},
 		{"empty", rowPath(a), nil, 400, []string{"not a row"}},
 		{"JSON", rowPath(a), []byte(`{"row":1}`), 400, []string{"not a row"}},
-		{"of the next version", rowPath(a), append([]byte("NCR\x02"), whole[4:]...), 400, []string{"version 2: want 1"}},
+		{"of the next version", rowPath(a), append([]byte("NCR\x02"), whole[4:]...), 400,
+			[]string{"version 2: want 1"}},
 		{"truncated", rowPath(a), whole[:len(whole)-5], 400, []string{"row"}},
 		{"a flipped bit", rowPath(a), flip(whole, len(whole)/2), 400, []string{"row"}},
-		{"another agent's name", rowPath(c.agents[1]), whole, 400, []string{`row of "agent-pod-1" posted as "agent-host-1"`}},
+		{"another agent's name", rowPath(c.agents[1]), whole, 400,
+			[]string{`row of "agent-pod-1" posted as "agent-host-1"`}},
 		{"of a server", rowPath(a), c.encode(c.row(server, nil), true), 400, []string{"not an agent"}},
-		{"an interval of an hour", rowPath(a), c.encode(c.row(a, nil, func(r *mesh.Row) { r.Interval = time.Hour }), true), 400, []string{"60000"}},
+		{"an interval of an hour", rowPath(a),
+			c.encode(c.row(a, nil, func(r *mesh.Row) { r.Interval = time.Hour }), true), 400, []string{"60000"}},
 		{"a bad roster version", rowPath(a) + "?roster=x", whole, 400, []string{"want a version"}},
 		{"a bad name", "/api/v1/agents/a%2Fb/row", whole, 400, []string{"agent name"}},
 		{"8 MiB and a byte", rowPath(a), make([]byte, wire.MaxRowBody+1), 413, []string{"more than"}},
@@ -222,7 +238,10 @@ func TestWrongQueriesNameTheAllowedValues(t *testing.T) {
 			t.Errorf("%s: an answer of %d bytes", query[:10], len(body))
 		}
 	}
-	for _, query := range []string{"", "state=", "state=all", "state=failing,degraded&state=unknown", "source=node1&destination=node2", "path=pod-to-pod&format=csv"} {
+	for _, query := range []string{
+		"", "state=", "state=all", "state=failing,degraded&state=unknown", "source=node1&destination=node2",
+		"path=pod-to-pod&format=csv",
+	} {
 		if status, body := f.get("/api/v1/matrix?" + query); status != 200 {
 			t.Errorf("%s: %d %s", query, status, body)
 		}
@@ -337,7 +356,10 @@ func (s *slowly) Expected(time.Time) ([]api.ExpectedPod, error) {
 func TestChecksAreMadeInTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pods := &slowly{}
-		s, err := api.New(api.Config{Store: store.NewMemory(), Matrix: mesh.NewMatrix(), Expected: pods, Auth: trust.AuthNone, Log: slog.New(slog.DiscardHandler)})
+		s, err := api.New(api.Config{
+			Store: store.NewMemory(), Matrix: mesh.NewMatrix(), Expected: pods, Auth: trust.AuthNone,
+			Log: slog.New(slog.DiscardHandler),
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -411,7 +433,8 @@ func TestFiguresThatCannotBeStayOutOfTheSeries(t *testing.T) {
 		t.Fatalf("%v %+v", err, series)
 	}
 	p := series[0].Probes[0]
-	if !math.IsNaN(p.ConnectionResult) || !math.IsNaN(p.HTTPCode) || !math.IsNaN(p.Total) || !math.IsNaN(p.Connect) || p.DNSLookup != 86_400_000 {
+	if !math.IsNaN(p.ConnectionResult) || !math.IsNaN(p.HTTPCode) || !math.IsNaN(p.Total) || !math.IsNaN(p.Connect) ||
+		p.DNSLookup != 86_400_000 {
 		t.Errorf("%+v", p)
 	}
 }

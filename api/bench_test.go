@@ -50,8 +50,10 @@ func benchServer(b *testing.B, nodes, badOneIn int) (*api.Server, *mesh.Matrix, 
 			b.Fatal(err)
 		}
 	}
-	s, err := api.New(api.Config{Store: store.NewMemory(), Matrix: m, Auth: trust.AuthNone, Log: slog.New(slog.DiscardHandler),
-		Now: func() time.Time { return epoch }})
+	s, err := api.New(api.Config{
+		Store: store.NewMemory(), Matrix: m, Auth: trust.AuthNone, Log: slog.New(slog.DiscardHandler),
+		Now: func() time.Time { return epoch },
+	})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -51,7 +51,8 @@ func TestAFailingStoreIsSaidInEveryAnswerItTouches(t *testing.T) {
 	b.durable = errors.New("write reports.db:\nno space left on device")
 	for _, path := range []string{"/api/v1/agents/", "/api/v1/agents/a", "/api/v1/connectivity_check"} {
 		status, _, header := f.do(http.MethodGet, path, nil)
-		if got := header.Get(wire.StoreErrorHeader); status != 200 || got != "write reports.db:?no space left on device" {
+		got := header.Get(wire.StoreErrorHeader)
+		if status != 200 || got != "write reports.db:?no space left on device" {
 			t.Errorf("%s: %d, %q: memory goes on and says so", path, status, got)
 		}
 	}
@@ -62,7 +63,9 @@ func TestAFailingStoreIsSaidInEveryAnswerItTouches(t *testing.T) {
 	}
 
 	b.read = errors.New("etcdserver: request timed out")
-	for _, path := range []string{"/api/v1/agents/", "/api/v1/agents/a", "/api/v1/connectivity_check", "/api/v1/connectivity_check?matrix=true"} {
+	for _, path := range []string{
+		"/api/v1/agents/", "/api/v1/agents/a", "/api/v1/connectivity_check", "/api/v1/connectivity_check?matrix=true",
+	} {
 		status, body := f.get(path)
 		wantError(t, status, body, 500, "etcdserver: request timed out")
 	}
@@ -148,7 +151,8 @@ func TestWhyTheServerIsNotReadyIsLogged(t *testing.T) {
 	ask(errors.New("no space left on device"), 503)
 	ask(nil, 200)
 	log := f.log.String()
-	mustContain(t, log, `msg="not ready" error="store: etcdserver: request timed out"`, `msg="not ready" error="store: no space left on device"`,
+	mustContain(t, log, `msg="not ready" error="store: etcdserver: request timed out"`,
+		`msg="not ready" error="store: no space left on device"`,
 		`msg="ready again" earlier_error="store: no space left on device"`)
 	if strings.Count(log, "ready") != 3 {
 		t.Errorf("said %s", log)

@@ -18,7 +18,8 @@ func TestURLsThatChangeMakeFewSeries(t *testing.T) {
 		for i := range wire.MaxProbeSeries {
 			probes = append(probes, fmt.Sprintf(`{"URL":"http://made-up/%d/%d","ConnectionResult":1}`, scrape, i))
 		}
-		report := strings.Replace(oldReport("a", "n1", 60), `"network_probes":[`, `"network_probes":[`+strings.Join(probes, ",")+",", 1)
+		report := strings.Replace(oldReport("a", "n1", 60), `"network_probes":[`,
+			`"network_probes":[`+strings.Join(probes, ",")+",", 1)
 		if status, body := f.post("/api/v1/agents/a", report); status != 200 {
 			t.Fatalf("%d %s", status, body)
 		}

@@ -38,7 +38,8 @@ func TestNewRefuses(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := api.Config{
-				Store: store.NewMemory(), Matrix: mesh.NewMatrix(), Auth: trust.AuthNone, Log: slog.New(slog.DiscardHandler),
+				Store: store.NewMemory(), Matrix: mesh.NewMatrix(), Auth: trust.AuthNone,
+				Log: slog.New(slog.DiscardHandler),
 			}
 			test.change(&c)
 			if _, err := api.New(c); err == nil || !strings.Contains(err.Error(), test.want) {

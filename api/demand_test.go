@@ -67,10 +67,13 @@ func TestAnAgentWithoutBadPathsMayHaveMuchToTell(t *testing.T) {
 	}{
 		{"nothing is wrong", func(*mesh.Row) {}, true},
 		{"it hears no new connections", func(r *mesh.Row) {
-			r.SetHeard(20, &probe.Heard{State: [probe.Kinds]probe.HeardState{probe.HeardOK, probe.HeardOK, probe.HeardSilent}})
+			r.SetHeard(20,
+				&probe.Heard{State: [probe.Kinds]probe.HeardState{probe.HeardOK, probe.HeardOK, probe.HeardSilent}})
 		}, false},
 		{"it reaches no DNS", func(r *mesh.Row) {
-			r.Services = []probe.Service{{Name: "dns", Kind: probe.ServiceDNSUDP, State: probe.Failing, Code: probe.CodeTimeout}}
+			r.Services = []probe.Service{
+				{Name: "dns", Kind: probe.ServiceDNSUDP, State: probe.Failing, Code: probe.CodeTimeout},
+			}
 		}, false},
 		{"a service is off", func(r *mesh.Row) {
 			r.Services = []probe.Service{{Name: "dns", Kind: probe.ServiceDNSUDP, Code: probe.CodeOff}}
@@ -111,7 +114,9 @@ func TestAnAgentThatMeasuresIsNotHeldBack(t *testing.T) {
 		t.Error("the agent is to keep the result to itself")
 	}
 	result := func(r *mesh.Row) {
-		r.Evidence = evidence.Pack(&evidence.Snapshot{At: epoch, Throughput: &probe.Throughput{ID: o.ID, Err: "refused"}})
+		r.Evidence = evidence.Pack(&evidence.Snapshot{
+			At: epoch, Throughput: &probe.Throughput{ID: o.ID, Err: "refused"},
+		})
 	}
 	isHeld(t, f, c, from, nil, result)
 	if status := <-asked; status != 502 {

@@ -61,7 +61,8 @@ func TestAClaimThatComesBothWaysIsOne(t *testing.T) {
 			t.Errorf("way %d: %v", i+1, err)
 		}
 	}
-	if e := f.server.Enrolments(); r.Asked() != 1 || e.Granted != 1 || e.Waiting != 0 || strings.Contains(f.log.String(), "level=WARN") {
+	e := f.server.Enrolments()
+	if r.Asked() != 1 || e.Granted != 1 || e.Waiting != 0 || strings.Contains(f.log.String(), "level=WARN") {
 		t.Errorf("Kubernetes was asked %d times, counted %+v, said %s", r.Asked(), e, f.log.String())
 	}
 }
@@ -78,7 +79,8 @@ func TestTheWayThatBreaksOffTakesNoGrantWithIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx, hangUp := context.WithCancel(t.Context())
-	direct, err := http.NewRequestWithContext(ctx, http.MethodPost, f.url+"/api/v1/agents/"+a.Name+"/enrol", bytes.NewReader(body))
+	direct, err := http.NewRequestWithContext(ctx, http.MethodPost, f.url+"/api/v1/agents/"+a.Name+"/enrol",
+		bytes.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +113,8 @@ func TestBothWaysOfARefusedClaimAreRefusedAlike(t *testing.T) {
 		status, text, _ := askEnrol(f, ringKeys, a.Name, request)
 		wantError(t, status, text, 403, "token refused")
 	}
-	if e := f.server.Enrolments(); e.Refused[trust.EnrolToken] != 1 || strings.Count(f.log.String(), "not enrolled") != 1 {
+	e := f.server.Enrolments()
+	if e.Refused[trust.EnrolToken] != 1 || strings.Count(f.log.String(), "not enrolled") != 1 {
 		t.Errorf("counted %+v, said %s", e, f.log.String())
 	}
 }

@@ -26,11 +26,14 @@ func TestStrangersDoNotEnrolAndCostNothing(t *testing.T) {
 		words              []string
 	}{
 		{"no signature", `{}`, "", 401, []string{"signature"}},
-		{"another mesh", `{}`, wire.NewKeys(otherSecret).Sign(wire.ForEnrol, a.Name, 1, 0, []byte(`{}`)).String(), 403, []string{"gossip keyring"}},
-		{"a relay's signature", `{}`, ringKeys.Sign(wire.ForRelay, a.Name, 1, 0, []byte(`{}`)).String(), 403, []string{"gossip keyring"}},
+		{"another mesh", `{}`, wire.NewKeys(otherSecret).Sign(wire.ForEnrol, a.Name, 1, 0, []byte(`{}`)).String(), 403,
+			[]string{"gossip keyring"}},
+		{"a relay's signature", `{}`, ringKeys.Sign(wire.ForRelay, a.Name, 1, 0, []byte(`{}`)).String(), 403,
+			[]string{"gossip keyring"}},
 		{"garbage", `?`, sign(`?`), 400, []string{"invalid character"}},
 		{"nothing", `{}`, sign(`{}`), 403, []string{"ticket of 0 bytes"}},
-		{"a short challenge", `{"challenge":"AAAA"}`, sign(`{"challenge":"AAAA"}`), 400, []string{"challenge of 3 bytes, want 32"}},
+		{"a short challenge", `{"challenge":"AAAA"}`, sign(`{"challenge":"AAAA"}`), 400,
+			[]string{"challenge of 3 bytes, want 32"}},
 		{"a huge body", strings.Repeat(" ", wire.MaxEnrol+1), sign(""), 413, []string{"more than 16384 bytes"}},
 	} {
 		t.Run(x.name, func(t *testing.T) {
@@ -71,7 +74,8 @@ func TestAFloodOfClaimsIsBounded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	status, _, header := f.do("POST", "/api/v1/agents/"+a.Name+"/enrol", body, wire.SignatureHeader, ringKeys.Sign(wire.ForEnrol, a.Name, 1, 0, body).String())
+	status, _, header := f.do("POST", "/api/v1/agents/"+a.Name+"/enrol", body, wire.SignatureHeader,
+		ringKeys.Sign(wire.ForEnrol, a.Name, 1, 0, body).String())
 	if after := header.Get("Retry-After"); status != 503 || after != "3" { // the 101st of 50 a second
 		t.Errorf("%d, Retry-After %q, want 503 and 3", status, after)
 	}
@@ -92,13 +96,15 @@ func TestWithoutRoomForBodiesAnAgentIsToldToComeAgain(t *testing.T) {
 	a := c.agents[0]
 	f := serveKubernetes(t, newReviewer(a), nil, master)
 	f.server.TakeBodyBudget()
-	status, text, header := f.do("POST", "/api/v1/agents/"+a.Name+"/enrol", []byte("{}"), wire.SignatureHeader, ringKeys.Sign(wire.ForEnrol, a.Name, 1, 0, []byte("{}")).String())
+	status, text, header := f.do("POST", "/api/v1/agents/"+a.Name+"/enrol", []byte("{}"), wire.SignatureHeader,
+		ringKeys.Sign(wire.ForEnrol, a.Name, 1, 0, []byte("{}")).String())
 	wantError(t, status, text, 503, "too many bytes of bodies")
 	if after := header.Get("Retry-After"); after != "1" {
 		t.Errorf("Retry-After %q", after)
 	}
 	// Whoever sends a body may be a stranger: the turns of agents are not put off for it.
-	if e := f.server.Enrolments(); e.Refused[trust.EnrolBusy] != 1 || e.Refused[trust.EnrolMalformed] != 0 || e.Waiting != 0 {
+	e := f.server.Enrolments()
+	if e.Refused[trust.EnrolBusy] != 1 || e.Refused[trust.EnrolMalformed] != 0 || e.Waiting != 0 {
 		t.Errorf("counted %+v, want one that was busy, and nobody in the queue", e)
 	}
 	if strings.Contains(f.log.String(), "level=WARN") {
@@ -132,8 +138,11 @@ func TestAProvenNameHoldsForNodeNetworkAndAddress(t *testing.T) {
 	status, text = liar.post(f, c, c.row(moved, nil))
 	wantError(t, status, text, 401, "not signed with its key")
 	const said = `{"report_interval":60,"podname":"agent-pod-1"`
-	for _, report := range []string{said + `,"nodename":"node2"}`, said + `,"nodename":"node1","network":"host"}`, said + `}`} {
-		status, text = f.post("/api/v1/agents/"+a.Name, report, wire.SignatureHeader, key.header(wire.ForReport, a.Boot, 1, []byte(report)))
+	for _, report := range []string{
+		said + `,"nodename":"node2"}`, said + `,"nodename":"node1","network":"host"}`, said + `}`,
+	} {
+		status, text = f.post("/api/v1/agents/"+a.Name, report, wire.SignatureHeader,
+			key.header(wire.ForReport, a.Boot, 1, []byte(report)))
 		wantError(t, status, text, 403, "its key is of node1/pod")
 	}
 	if status, text := key.post(f, c, c.row(a, nil)); status != 200 {

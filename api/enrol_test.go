@@ -58,7 +58,8 @@ func askEnrol(f *face, keys *wire.Keys, name string, r *wire.EnrolRequest) (int,
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	status, text := f.post("/api/v1/agents/"+name+"/enrol", string(body), wire.SignatureHeader, keys.Sign(wire.ForEnrol, name, 1, 0, body).String())
+	status, text := f.post("/api/v1/agents/"+name+"/enrol", string(body), wire.SignatureHeader,
+		keys.Sign(wire.ForEnrol, name, 1, 0, body).String())
 	out := &wire.EnrolAnswer{}
 	if status == 200 {
 		if err := json.Unmarshal([]byte(text), out); err != nil {
@@ -69,7 +70,9 @@ func askEnrol(f *face, keys *wire.Keys, name string, r *wire.EnrolRequest) (int,
 }
 
 // claim asks for the key and makes the request with the claim.
-func claim(f *face, name string, c wire.EnrolClaim) (*wire.EnrolRequest, func(*wire.EnrolAnswer) (*wire.EnrolGrant, error)) {
+func claim(
+	f *face, name string, c wire.EnrolClaim,
+) (*wire.EnrolRequest, func(*wire.EnrolAnswer) (*wire.EnrolGrant, error)) {
 	f.t.Helper()
 	ask := wire.NewChallenge()
 	status, text, shown := askEnrol(f, ringKeys, name, ask)
@@ -119,7 +122,8 @@ func (g granted) header(p wire.Purpose, boot, sequence uint64, body []byte) stri
 
 func (g granted) post(f *face, c *cluster, row *mesh.Row) (int, string) {
 	body := c.encode(row, true)
-	return f.post(rowPath(row.Source), string(body), wire.SignatureHeader, g.header(wire.ForRow, row.Source.Boot, row.Sequence, body))
+	return f.post(rowPath(row.Source), string(body), wire.SignatureHeader,
+		g.header(wire.ForRow, row.Source.Boot, row.Sequence, body))
 }
 
 func TestAnEnrolledAgentIsKnownByEveryServerAlsoWithoutKubernetes(t *testing.T) {
@@ -137,7 +141,8 @@ func TestAnEnrolledAgentIsKnownByEveryServerAlsoWithoutKubernetes(t *testing.T) 
 		t.Errorf("after a restart without Kubernetes: %d %s", status, body)
 	}
 	body := []byte(`{"report_interval":60,"podname":"agent-pod-1","nodename":"node1","network":"pod"}`)
-	if status, text := restarted.post("/api/v1/agents/"+a.Name, string(body), wire.SignatureHeader, key.header(wire.ForReport, a.Boot, 1, body)); status != 200 {
+	if status, text := restarted.post("/api/v1/agents/"+a.Name, string(body), wire.SignatureHeader,
+		key.header(wire.ForReport, a.Boot, 1, body)); status != 200 {
 		t.Errorf("report: %d %s", status, text)
 	}
 	if rec, _ := restarted.store.Get(t.Context(), a.Name); rec == nil || !rec.Authenticated {
@@ -181,20 +186,32 @@ func TestAClaimIsBelievedOnlyAsFarAsItsTokenGoes(t *testing.T) {
 		status      int
 		words       []string
 	}{
-		{"forged or expired", a.Name, wire.EnrolClaim{Token: "x", Node: "node1", Network: "pod"}, 403, []string{"token refused"}},
-		{"of another pod", a.Name, wire.EnrolClaim{Token: "token-" + b.Name, Node: "node1", Network: "pod"}, 403, []string{"of pod", b.Name}},
-		{"bound to no pod", a.Name, wire.EnrolClaim{Token: "unbound", Node: "node1", Network: "pod"}, 403, []string{"bound to no pod"}},
-		{"of another service account", a.Name, wire.EnrolClaim{Token: "stranger", Node: "node1", Network: "pod"}, 403, []string{"default/default", account}},
-		{"of another node", a.Name, wire.EnrolClaim{Token: "elsewhere", Node: "node1", Network: "pod"}, 403, []string{`of node "node2", not "node1"`}},
-		{"another node claimed", a.Name, wire.EnrolClaim{Token: "token-" + a.Name, Node: "node2", Network: "pod"}, 403, []string{`of node "node1", not "node2"`}},
-		{"another network claimed", a.Name, wire.EnrolClaim{Token: "token-" + a.Name, Node: "node1", Network: "host"}, 403, []string{"its pod is node1/pod"}},
-		{"a pod without uid", a.Name, wire.EnrolClaim{Token: "no uid", Node: "node1", Network: "pod"}, 403, []string{"pod uid is empty"}},
-		{"an old Kubernetes, another node claimed", a.Name, wire.EnrolClaim{Token: "oldest", Node: "node2", Network: "pod"}, 403, []string{"its pod is node1/pod"}},
+		{"forged or expired", a.Name, wire.EnrolClaim{Token: "x", Node: "node1", Network: "pod"}, 403,
+			[]string{"token refused"}},
+		{"of another pod", a.Name, wire.EnrolClaim{Token: "token-" + b.Name, Node: "node1", Network: "pod"}, 403,
+			[]string{"of pod", b.Name}},
+		{"bound to no pod", a.Name, wire.EnrolClaim{Token: "unbound", Node: "node1", Network: "pod"}, 403,
+			[]string{"bound to no pod"}},
+		{"of another service account", a.Name, wire.EnrolClaim{Token: "stranger", Node: "node1", Network: "pod"}, 403,
+			[]string{"default/default", account}},
+		{"of another node", a.Name, wire.EnrolClaim{Token: "elsewhere", Node: "node1", Network: "pod"}, 403,
+			[]string{`of node "node2", not "node1"`}},
+		{"another node claimed", a.Name, wire.EnrolClaim{Token: "token-" + a.Name, Node: "node2", Network: "pod"}, 403,
+			[]string{`of node "node1", not "node2"`}},
+		{"another network claimed", a.Name, wire.EnrolClaim{Token: "token-" + a.Name, Node: "node1", Network: "host"},
+			403, []string{"its pod is node1/pod"}},
+		{"a pod without uid", a.Name, wire.EnrolClaim{Token: "no uid", Node: "node1", Network: "pod"}, 403,
+			[]string{"pod uid is empty"}},
+		{"an old Kubernetes, another node claimed", a.Name,
+			wire.EnrolClaim{Token: "oldest", Node: "node2", Network: "pod"}, 403, []string{"its pod is node1/pod"}},
 		{"an old Kubernetes", a.Name, wire.EnrolClaim{Token: "oldest", Node: "node1", Network: "pod"}, 200, nil},
-		{"no network", a.Name, wire.EnrolClaim{Token: "token-" + a.Name, Node: "node1"}, 400, []string{"want pod or host"}},
-		{"a bad node", a.Name, wire.EnrolClaim{Token: "token-" + a.Name, Node: "a b", Network: "pod"}, 400, []string{"not allowed"}},
+		{"no network", a.Name, wire.EnrolClaim{Token: "token-" + a.Name, Node: "node1"}, 400,
+			[]string{"want pod or host"}},
+		{"a bad node", a.Name, wire.EnrolClaim{Token: "token-" + a.Name, Node: "a b", Network: "pod"}, 400,
+			[]string{"not allowed"}},
 		{"a pod not heard of yet", b.Name, claimOf(b), 200, nil},
-		{"a pod not heard of yet, another network claimed", b.Name, wire.EnrolClaim{Token: "young", Node: b.Node, Network: "host"},
+		{"a pod not heard of yet, another network claimed", b.Name,
+			wire.EnrolClaim{Token: "young", Node: b.Node, Network: "host"},
 			403, []string{"in the pod network, not the host network"}},
 	} {
 		t.Run(x.name, func(t *testing.T) {

@@ -158,8 +158,9 @@ func TestAFailureIsNoDoubt(t *testing.T) {
 	c := newCluster(t, 1)
 	f.setRoster(c.registry.Roster())
 	for _, a := range c.agents {
-		f.post(rowPath(a), string(c.encode(c.row(a, func(mesh.Key) [probe.Kinds]probe.Status { return lost(time.Second) }),
-			true)))
+		f.post(rowPath(a),
+			string(c.encode(c.row(a, func(mesh.Key) [probe.Kinds]probe.Status { return lost(time.Second) }),
+				true)))
 	}
 	status, body := f.get("/api/v1/connectivity_check?matrix=true")
 	if mustContain(t, body, "Reason: 2 paths are failing"); status != 400 {

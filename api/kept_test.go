@@ -33,7 +33,8 @@ func TestAReportInMemoryAloneIs202(t *testing.T) {
 	f := serve(t, func(c *api.Config) { c.Store = s })
 	s.kept <- fmt.Errorf("%w: no space left on device", wire.ErrNotKept)
 	status, body, header := f.do(http.MethodPost, "/api/v1/agents/a", []byte(oldReport("a", "n1", 60)))
-	if status != http.StatusAccepted || body != "" || !strings.Contains(header.Get(wire.StoreErrorHeader), "no space left") {
+	if status != http.StatusAccepted || body != "" ||
+		!strings.Contains(header.Get(wire.StoreErrorHeader), "no space left") {
 		t.Errorf("%d %q, %v", status, body, header)
 	}
 	if status, _ := f.get("/api/v1/agents/a"); status != http.StatusOK || f.server.Reports().Accepted != 1 {
@@ -49,8 +50,10 @@ func TestAReportInMemoryAloneIs202(t *testing.T) {
 func TestACopyOfAReportWaitsForTheDiskToo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kept := &slow{store.NewMemory(), make(chan error)}
-		s, err := api.New(api.Config{Store: kept, Matrix: mesh.NewMatrix(), Auth: trust.AuthSecret, Keys: wire.NewKeys(secret),
-			SignsOld: func(string, uint64) bool { return true }, Log: slog.New(slog.DiscardHandler)})
+		s, err := api.New(api.Config{
+			Store: kept, Matrix: mesh.NewMatrix(), Auth: trust.AuthSecret, Keys: wire.NewKeys(secret),
+			SignsOld: func(string, uint64) bool { return true }, Log: slog.New(slog.DiscardHandler),
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

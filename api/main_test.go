@@ -144,8 +144,11 @@ func testAgent(node int, network mesh.Network) mesh.Agent {
 	if network == mesh.Host {
 		addr = netip.AddrFrom4([4]byte{192, 0, 2, byte(node)})
 	}
-	return mesh.Agent{Name: fmt.Sprintf("agent-%s-%d", network, node), Key: mesh.Key{Node: fmt.Sprintf("node%d", node), Network: network},
-		Zone: string(rune('a' + node%3)), IPv4: addr, ProbePort: 8095, GossipPort: 8096, MTU: 1450, Boot: 1000}
+	return mesh.Agent{
+		Name: fmt.Sprintf("agent-%s-%d", network, node),
+		Key:  mesh.Key{Node: fmt.Sprintf("node%d", node), Network: network},
+		Zone: string(rune('a' + node%3)), IPv4: addr, ProbePort: 8095, GossipPort: 8096, MTU: 1450, Boot: 1000,
+	}
 }
 
 // cluster is a full mesh whose rows the test words.
@@ -187,7 +190,8 @@ func (c *cluster) row(a mesh.Agent, say verdict, change ...func(*mesh.Row)) *mes
 				s = say(d.Key)
 			}
 			r.Set(i, &s)
-			r.SetHeard(i, &probe.Heard{State: [probe.Kinds]probe.HeardState{probe.HeardOK, probe.HeardOK, probe.HeardOK}})
+			r.SetHeard(i,
+				&probe.Heard{State: [probe.Kinds]probe.HeardState{probe.HeardOK, probe.HeardOK, probe.HeardOK}})
 		}
 	}
 	for _, f := range change {

@@ -38,16 +38,20 @@ func troubled(t testing.TB) *face {
 				s[probe.UDP].Forward = 200
 				s[probe.ICMP] = good()[probe.ICMP]
 			case "node3/host":
-				s[probe.MTU] = probe.Status{State: probe.Failing, Code: probe.CodeTimeout, Loss: 200, Forward: probe.LossUnknown,
-					Return: probe.LossUnknown, MaxBytes: 1400, Age: 30 * time.Second}
+				s[probe.MTU] = probe.Status{
+					State: probe.Failing, Code: probe.CodeTimeout, Loss: 200, Forward: probe.LossUnknown,
+					Return: probe.LossUnknown, MaxBytes: 1400, Age: 30 * time.Second,
+				}
 			}
 			return s
 		},
 		{Node: "node2", Network: mesh.Host}: func(to mesh.Key) [probe.Kinds]probe.Status {
 			s := good()
 			if to.String() == "node1/host" {
-				s[probe.UDP] = probe.Status{State: probe.Degraded, Code: probe.CodeLoss, Loss: 38, Forward: 38, Return: 0,
-					RTT: 1234567 * time.Nanosecond, BadFlows: 0x0111, Age: 90 * time.Second}
+				s[probe.UDP] = probe.Status{
+					State: probe.Degraded, Code: probe.CodeLoss, Loss: 38, Forward: 38, Return: 0,
+					RTT: 1234567 * time.Nanosecond, BadFlows: 0x0111, Age: 90 * time.Second,
+				}
 			}
 			return s
 		},
@@ -59,10 +63,12 @@ func troubled(t testing.TB) *face {
 				r.Doubt = probe.DoubtLag
 			case "node1/pod":
 				r.Services = []probe.Service{
-					{Name: "dns-vip-udp", Kind: probe.ServiceDNSUDP, Address: "10.96.0.10:53", State: probe.Failing, Code: probe.CodeTimeout,
+					{Name: "dns-vip-udp", Kind: probe.ServiceDNSUDP, Address: "10.96.0.10:53", State: probe.Failing,
+						Code: probe.CodeTimeout,
 						Loss: 200, Detail: "no answer\x1b[31m", Age: 10 * time.Second},
-					{Name: "server-vip", Kind: probe.ServiceHTTP, Address: "http://10.96.0.81:8081/api/v1/ping", State: probe.OK,
-						RTT: 2 * time.Millisecond}}
+					{Name: "server-vip", Kind: probe.ServiceHTTP, Address: "http://10.96.0.81:8081/api/v1/ping",
+						State: probe.OK,
+						RTT:   2 * time.Millisecond}}
 			}
 		})
 		headers := []string{}
@@ -70,7 +76,9 @@ func troubled(t testing.TB) *face {
 		case "node4/host":
 			continue
 		case "node3/pod":
-			headers = []string{wire.ViaHeader, wire.SignVia(nil, mesh.Key{Node: "node2", Network: mesh.Host}, "", nil).String()}
+			headers = []string{
+				wire.ViaHeader, wire.SignVia(nil, mesh.Key{Node: "node2", Network: mesh.Host}, "", nil).String(),
+			}
 		}
 		if status, body := f.post(rowPath(a), string(c.encode(row, true)), headers...); status != 200 {
 			t.Fatalf("%s: %d %s", a.Key, status, body)
@@ -89,15 +97,19 @@ func troubled(t testing.TB) *face {
 				r.Unwanted = mesh.Unwanted{Bad: 7, Replayed: 1990, From: netip.MustParseAddr("10.0.0.9")}
 			case "node1/pod":
 				r.Services = []probe.Service{
-					{Name: "dns-vip-udp", Kind: probe.ServiceDNSUDP, Address: "10.96.0.10:53", State: probe.Failing, Code: probe.CodeTimeout,
+					{Name: "dns-vip-udp", Kind: probe.ServiceDNSUDP, Address: "10.96.0.10:53", State: probe.Failing,
+						Code: probe.CodeTimeout,
 						Loss: 200, Detail: "no answer\x1b[31m", Age: 10 * time.Second},
-					{Name: "server-vip", Kind: probe.ServiceHTTP, Address: "http://10.96.0.81:8081/api/v1/ping", State: probe.OK,
-						RTT: 2 * time.Millisecond}}
+					{Name: "server-vip", Kind: probe.ServiceHTTP, Address: "http://10.96.0.81:8081/api/v1/ping",
+						State: probe.OK,
+						RTT:   2 * time.Millisecond}}
 			}
 		})
 		headers := []string{}
 		if a.Key.String() == "node3/pod" {
-			headers = []string{wire.ViaHeader, wire.SignVia(nil, mesh.Key{Node: "node2", Network: mesh.Host}, "", nil).String()}
+			headers = []string{
+				wire.ViaHeader, wire.SignVia(nil, mesh.Key{Node: "node2", Network: mesh.Host}, "", nil).String(),
+			}
 		}
 		if status, body := f.post(rowPath(a), string(c.encode(row, true)), headers...); status != 200 {
 			t.Fatalf("%s: %d %s", a.Key, status, body)
@@ -126,7 +138,8 @@ func TestNode2ComesBeforeNode10(t *testing.T) {
 	_, list := f.get("/api/v1/matrix?format=csv&state=all&path=host-to-host&source=node1")
 	_, unknown := f.get("/api/v1/matrix?source=node12")
 	for what, order := range map[string][]string{
-		text: {"\n 1 node1 ", "\n 2 node2 ", "\n10 node10 ", "\n11 node11 ", "AGENTS\nnode2/pod ", "\nnode2/host ", "\nnode10/pod ", "\nnode10/host ",
+		text: {"\n 1 node1 ", "\n 2 node2 ", "\n10 node10 ", "\n11 node11 ", "AGENTS\nnode2/pod ", "\nnode2/host ",
+			"\nnode10/pod ", "\nnode10/host ",
 			"node1 -> node9 ", "node1 -> node11 ", "unknown   node2/pod ", "unknown   node10/host "},
 		list:    {"node1,node2,", "node1,node9,", "node1,node10,", "node1,node11,"},
 		unknown: {"there are 11: node1, node2, ", ", node9, node10, node11"},
@@ -212,9 +225,9 @@ func TestAServerThatKnowsNobodyIsUnknown(t *testing.T) {
 	f := serve(t, nil)
 	status, body := f.get("/api/v1/matrix")
 	want := `{"generated_at":"2026-01-01T00:00:00.000Z","state":"unknown","nodes":[],"paths":{` +
-		`"pod-to-pod":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0},"host-to-pod":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0},` +
-		`"pod-to-host":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0},"host-to-host":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0}},` +
-		`"pairs":[],"findings":[]}` + "\n"
+		`"pod-to-pod":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0},"host-to-pod":{"total":0,"ok":0,` +
+		`"degraded":0,"failing":0,"unknown":0},"pod-to-host":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0},` +
+		`"host-to-host":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0}},"pairs":[],"findings":[]}` + "\n"
 	if status != 200 || body != want {
 		t.Errorf("%d %s", status, body)
 	}
@@ -225,7 +238,9 @@ func TestAServerThatKnowsNobodyIsUnknown(t *testing.T) {
 // Kubernetes tells of pods that should run and that nobody has heard of: they have no address.
 func TestAnAgentThatWasNeverHeardOfHasNoAddress(t *testing.T) {
 	f := serve(t, nil)
-	f.setRoster(&mesh.Roster{Agents: []mesh.Member{{Agent: mesh.Agent{Name: "agent-x", Key: mesh.Key{Node: "node1"}}, Life: mesh.Dead}}})
+	f.setRoster(&mesh.Roster{
+		Agents: []mesh.Member{{Agent: mesh.Agent{Name: "agent-x", Key: mesh.Key{Node: "node1"}}, Life: mesh.Dead}},
+	})
 	for _, path := range []string{"/api/v1/matrix", "/api/v1/explain?node=node1"} {
 		if status, body := f.get(path); status != 200 || !strings.Contains(body, `"address":""`) {
 			t.Errorf("%s: %d %s", path, status, body)
@@ -245,14 +260,17 @@ func TestNodesAreComparedWithTheirLike(t *testing.T) {
 			link = "cilium_vxlan"
 		}
 		row := c.row(c.agents[i], nil, func(r *mesh.Row) {
-			r.Evidence = evidence.Pack(&evidence.Snapshot{Links: []evidence.Link{{Name: link, Up: true, LowerUp: true, MTU: 1450}}})
+			r.Evidence = evidence.Pack(&evidence.Snapshot{
+				Links: []evidence.Link{{Name: link, Up: true, LowerUp: true, MTU: 1450}},
+			})
 		})
 		if status, body := f.post(rowPath(c.agents[i]), string(c.encode(row, true))); status != 200 {
 			t.Fatalf("%d %s", status, body)
 		}
 	}
 	var e show.Explanation
-	if _, body := f.get("/api/v1/explain?node=node4"); json.Unmarshal([]byte(body), &e) != nil || e.Compared != 2 || len(e.Different) > 0 {
+	_, body := f.get("/api/v1/explain?node=node4")
+	if json.Unmarshal([]byte(body), &e) != nil || e.Compared != 2 || len(e.Different) > 0 {
 		t.Errorf("%d nodes compared, want 2: %+v", e.Compared, e.Different)
 	}
 }
@@ -277,7 +295,8 @@ func TestFiltersChoosePaths(t *testing.T) {
 	f := troubled(t)
 	for query, want := range map[string]int{
 		"state=all": 4*16 - 8, "state=failing": 1, "state=degraded": 2, "state=failing,degraded": 3,
-		"state=unknown&source=node4": 14, "state=all&source=node1&destination=node2": 4, "state=all&path=host-to-host": 12,
+		"state=unknown&source=node4": 14, "state=all&source=node1&destination=node2": 4,
+		"state=all&path=host-to-host":                         12,
 		"state=all&path=host-to-host,pod-to-pod&source=node2": 6, "state=ok&source=node3&destination=node3": 2,
 	} {
 		_, body := f.get("/api/v1/matrix?" + query)
@@ -300,7 +319,8 @@ func TestEveryPathHasItsKeysAndUnknownFiguresAreLeftOut(t *testing.T) {
 	f := troubled(t)
 	_, body := f.get("/api/v1/matrix?state=all")
 	for _, p := range pairsOf(t, body) {
-		if p.Source == "" || p.Destination == "" || p.Path == "" || p.Family != "ipv4" || p.State == "" || len(p.Probes) != probe.Kinds {
+		if p.Source == "" || p.Destination == "" || p.Path == "" || p.Family != "ipv4" || p.State == "" ||
+			len(p.Probes) != probe.Kinds {
 			t.Fatalf("%+v", p)
 		}
 		for kind, fields := range p.Probes {
@@ -311,7 +331,9 @@ func TestEveryPathHasItsKeysAndUnknownFiguresAreLeftOut(t *testing.T) {
 			}
 		}
 	}
-	if !strings.Contains(body, `"udp":{"state":"degraded","loss":0.19,"forward_loss":0.19,"return_loss":0,"rtt_ms":1.`) || !strings.Contains(body, `"bad_flows":"3 of 16","dead_flows":[0,4,8]`) ||
+	if !strings.Contains(body,
+		`"udp":{"state":"degraded","loss":0.19,"forward_loss":0.19,"return_loss":0,"rtt_ms":1.`) ||
+		!strings.Contains(body, `"bad_flows":"3 of 16","dead_flows":[0,4,8]`) ||
 		!strings.Contains(body, `"max_bytes":1400`) {
 		t.Error("figures are missing")
 	}
@@ -337,7 +359,9 @@ func TestABigClusterHasNoGridAndABoundedList(t *testing.T) {
 	if strings.Contains(body, "FROM \\ TO") {
 		t.Error("a grid of 31 nodes")
 	}
-	mustContain(t, body, "unknown   node7/host                   61 paths        00:00:00 (0s ago)     nobody fresh reports them: the agent is absent")
+	mustContain(t, body,
+		"unknown   node7/host                   61 paths        00:00:00 (0s ago)     nobody fresh reports them: "+
+			"the agent is absent")
 	for i, a := range c.agents {
 		row := c.row(a, nil)
 		if i < 10 {

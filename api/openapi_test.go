@@ -177,7 +177,8 @@ func (s *source) reads(names ...string) (query, statuses []string) {
 			case "QueryParam":
 				query = append(query, literals(call.Args)...)
 			case "QueryParams", "QueryString", "Query":
-				s.t.Errorf("%s reads its parameters by %s, which this test does not understand: use queryOf", fn.Name.Name, name)
+				s.t.Errorf("%s reads its parameters by %s, which this test does not understand: use queryOf",
+					fn.Name.Name, name)
 			case "Fail", "Failf":
 				if status, ok := call.Args[0].(*ast.SelectorExpr); ok {
 					statuses = append(statuses, codes[status.Sel.Name])
@@ -222,9 +223,13 @@ func calledName(call *ast.CallExpr) string {
 }
 
 // codes are the statuses that these packages fail with.
-var codes = map[string]string{"StatusBadRequest": "400", "StatusUnauthorized": "401", "StatusForbidden": "403", "StatusNotFound": "404",
-	"StatusRequestTimeout": "408", "StatusConflict": "409", "StatusRequestEntityTooLarge": "413", "StatusUnsupportedMediaType": "415",
-	"StatusTooManyRequests": "429", "StatusInternalServerError": "500", "StatusBadGateway": "502", "StatusServiceUnavailable": "503", "StatusGatewayTimeout": "504"}
+var codes = map[string]string{
+	"StatusBadRequest": "400", "StatusUnauthorized": "401", "StatusForbidden": "403", "StatusNotFound": "404",
+	"StatusRequestTimeout": "408", "StatusConflict": "409", "StatusRequestEntityTooLarge": "413",
+	"StatusUnsupportedMediaType": "415",
+	"StatusTooManyRequests":      "429", "StatusInternalServerError": "500", "StatusBadGateway": "502",
+	"StatusServiceUnavailable": "503", "StatusGatewayTimeout": "504",
+}
 
 // TestTheDescriptionIsWhole compares openapi.yaml with the routes, with the parameters that the
 // handlers read, and with the statuses they fail with.
@@ -237,7 +242,8 @@ func TestTheDescriptionIsWhole(t *testing.T) {
 	method := regexp.MustCompile(`api(?:/intake)?\.(?:\(\*\w+\)\.)?(\w+)(?:-fm)?$`)
 	found := map[string]bool{}
 	for _, r := range f.server.Handler().(*echo.Echo).Routes() {
-		if r.Method == http.MethodHead || r.Path == "/*" || strings.HasSuffix(r.Name, ".postOnly") { // as GET; the files of the page; a 405
+		// as GET; the files of the page; a 405
+		if r.Method == http.MethodHead || r.Path == "/*" || strings.HasSuffix(r.Name, ".postOnly") {
 			continue
 		}
 		key := r.Method + " " + r.Path

@@ -17,23 +17,26 @@ import (
 
 // oldReport is what the original agent posts.
 func oldReport(pod, node string, interval int) string {
-	return fmt.Sprintf(`{"report_interval":%d,"nodename":%q,"podname":%q,"hostdate":"2026-01-01T01:02:03.5+01:00","uptime":12345,`+
-		`"nslookup":{"netchecker-service":["10.96.0.81"]},"ips":{"eth0":["10.244.1.2/24"],"lo":["127.0.0.1/8"]},`+
-		`"network_probes":[{"URL":"http://netchecker-service:8081/api/v1/ping","ConnectionResult":1,"HTTPCode":200,"Total":7,`+
-		`"ContentTransfer":1,"TCPConnection":2,"DNSLookup":3,"Connect":4,"ServerProcessing":5}],"zero_extender":[0,0,0],"new_field":{"x":[1]}}`,
+	return fmt.Sprintf(`{"report_interval":%d,"nodename":%q,"podname":%q,"hostdate":"2026-01-01T01:02:03.5+01:00",`+
+		`"uptime":12345,"nslookup":{"netchecker-service":["10.96.0.81"]},"ips":{"eth0":["10.244.1.2/24"],`+
+		`"lo":["127.0.0.1/8"]},"network_probes":[{"URL":"http://netchecker-service:8081/api/v1/ping",`+
+		`"ConnectionResult":1,"HTTPCode":200,"Total":7,"ContentTransfer":1,"TCPConnection":2,"DNSLookup":3,`+
+		`"Connect":4,"ServerProcessing":5}],"zero_extender":[0,0,0],"new_field":{"x":[1]}}`,
 		interval, node, pod)
 }
 
 func TestAnOldAgentsReportComesBackAsItWasWithTheServersTime(t *testing.T) {
 	f := serve(t, nil)
-	status, body, header := f.do(http.MethodPost, "/api/v1/agents/netchecker-agent-x1", []byte(oldReport("netchecker-agent-x1", "node1", 60)))
+	status, body, header := f.do(http.MethodPost, "/api/v1/agents/netchecker-agent-x1",
+		[]byte(oldReport("netchecker-agent-x1", "node1", 60)))
 	if status != http.StatusOK || body != "" || header.Get("Content-Length") != "0" {
 		t.Fatalf("POST: %d %q, Content-Length %q", status, body, header.Get("Content-Length"))
 	}
-	want := `{"report_interval":60,"nodename":"node1","podname":"netchecker-agent-x1","hostdate":"2026-01-01T01:02:03.5+01:00",` +
-		`"last_updated":"2026-01-01T00:00:00Z","nslookup":{"netchecker-service":["10.96.0.81"]},` +
-		`"network_probes":[{"URL":"http://netchecker-service:8081/api/v1/ping","ConnectionResult":1,"HTTPCode":200,"Total":7,` +
-		`"ContentTransfer":1,"TCPConnection":2,"DNSLookup":3,"Connect":4,"ServerProcessing":5}],` +
+	want := `{"report_interval":60,"nodename":"node1","podname":"netchecker-agent-x1",` +
+		`"hostdate":"2026-01-01T01:02:03.5+01:00","last_updated":"2026-01-01T00:00:00Z",` +
+		`"nslookup":{"netchecker-service":["10.96.0.81"]},` +
+		`"network_probes":[{"URL":"http://netchecker-service:8081/api/v1/ping","ConnectionResult":1,"HTTPCode":200,` +
+		`"Total":7,"ContentTransfer":1,"TCPConnection":2,"DNSLookup":3,"Connect":4,"ServerProcessing":5}],` +
 		`"ips":{"eth0":["10.244.1.2/24"],"lo":["127.0.0.1/8"]},"uptime":12345}`
 	if status, body := f.get("/api/v1/agents/netchecker-agent-x1"); status != http.StatusOK || body != want {
 		t.Errorf("GET: %d\n%s\nwant\n%s", status, body, want)
@@ -90,9 +93,11 @@ func TestConnectivityCheckAnswersLetterByLetter(t *testing.T) {
 	f.pass(61 * time.Second)
 	check("b is absent", 400, bad+`"Absent":["b"],"Outdated":[]}`)
 	f.post("/api/v1/agents/b", oldReport("b", "n2", 60))
-	check("both reported", 200, `{"Message":"All 2 pods successfully reported back to the server","Absent":null,"Outdated":null}`)
+	check("both reported", 200,
+		`{"Message":"All 2 pods successfully reported back to the server","Absent":null,"Outdated":null}`)
 	f.pass(59 * time.Second)
-	check("a is two intervals old to the second", 200, `{"Message":"All 2 pods successfully reported back to the server","Absent":null,"Outdated":null}`)
+	check("a is two intervals old to the second", 200,
+		`{"Message":"All 2 pods successfully reported back to the server","Absent":null,"Outdated":null}`)
 	f.pass(time.Second)
 	check("a is older", 400, bad+`"Absent":[],"Outdated":["a"]}`)
 	f.pass(1000 * time.Hour)
@@ -100,7 +105,8 @@ func TestConnectivityCheckAnswersLetterByLetter(t *testing.T) {
 	f.post("/api/v1/agents/young", oldReport("young", "n3", 60))
 	f.post("/api/v1/agents/b", oldReport("b", "n2", 60))
 	f.post("/api/v1/agents/a", oldReport("a", "n1", 60))
-	check("who is not due yet but reported counts", 200, `{"Message":"All 3 pods successfully reported back to the server","Absent":null,"Outdated":null}`)
+	check("who is not due yet but reported counts", 200,
+		`{"Message":"All 3 pods successfully reported back to the server","Absent":null,"Outdated":null}`)
 	kube.err = errors.New("connection refused")
 	check("nobody knows", 500, `{"error":"Error occurred while checking the agents. Details: connection refused"}`+"\n")
 	if status, body := f.get("/readyz"); status != http.StatusServiceUnavailable {
@@ -190,7 +196,8 @@ func TestAReplacedPodIsNotOutdated(t *testing.T) {
 	c := newCluster(t, 1)
 	f.setRoster(c.registry.Roster())
 	for _, a := range c.agents {
-		f.post("/api/v1/agents/"+a.Name, fmt.Sprintf(`{"report_interval":60,"nodename":%q,"podname":%q,"network":%q}`, a.Node, a.Name, a.Network))
+		f.post("/api/v1/agents/"+a.Name,
+			fmt.Sprintf(`{"report_interval":60,"nodename":%q,"podname":%q,"network":%q}`, a.Node, a.Name, a.Network))
 	}
 	f.pass(time.Minute)
 	fresh := c.agents[0]
@@ -198,13 +205,16 @@ func TestAReplacedPodIsNotOutdated(t *testing.T) {
 	c.registry.Alive(fresh, f.clock())
 	c.registry.Left(c.agents[0].Name, f.clock())
 	f.setRoster(c.registry.Roster())
-	f.post("/api/v1/agents/agent-host-1", `{"report_interval":60,"nodename":"node1","podname":"agent-host-1","network":"host"}`)
-	f.post("/api/v1/agents/agent-pod-1-new", `{"report_interval":60,"nodename":"node1","podname":"agent-pod-1-new","network":"pod"}`)
+	f.post("/api/v1/agents/agent-host-1",
+		`{"report_interval":60,"nodename":"node1","podname":"agent-host-1","network":"host"}`)
+	f.post("/api/v1/agents/agent-pod-1-new",
+		`{"report_interval":60,"nodename":"node1","podname":"agent-pod-1-new","network":"pod"}`)
 	f.pass(115 * time.Second)
 	if status, body := f.get("/api/v1/connectivity_check"); status != 200 {
 		t.Errorf("%d %s", status, body)
 	}
-	if got := keys(t, second(f.get("/api/v1/agents/"))); !slices.Equal(got, []string{"agent-host-1", "agent-pod-1-new"}) {
+	got := keys(t, second(f.get("/api/v1/agents/")))
+	if !slices.Equal(got, []string{"agent-host-1", "agent-pod-1-new"}) {
 		t.Errorf("listed %v", got)
 	}
 }
@@ -222,9 +232,13 @@ func TestMatrixTrueAlsoChecksThePaths(t *testing.T) {
 	if status, body := f.get("/api/v1/connectivity_check?matrix=true"); status != 200 {
 		t.Errorf("healthy: %d %s", status, body)
 	}
-	f.post(rowPath(c.agents[0]), string(c.encode(c.row(c.agents[0], func(mesh.Key) [probe.Kinds]probe.Status { return lost(time.Second) }), false)))
+	f.post(rowPath(c.agents[0]),
+		string(c.encode(c.row(c.agents[0], func(mesh.Key) [probe.Kinds]probe.Status { return lost(time.Second) }),
+			false)))
 	status, body := f.get("/api/v1/connectivity_check?matrix=true")
-	if want := `{"Message":"Connectivity check fails. Reason: 3 paths are failing; look up /api/v1/matrix","Absent":null,"Outdated":null}`; status != 400 || body != want {
+	want := `{"Message":"Connectivity check fails. Reason: 3 paths are failing; ` +
+		`look up /api/v1/matrix","Absent":null,"Outdated":null}`
+	if status != 400 || body != want {
 		t.Errorf("%d %s", status, body)
 	}
 	if status, _ := f.get("/api/v1/connectivity_check"); status != 200 {

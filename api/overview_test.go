@@ -135,7 +135,8 @@ func TestTheOverviewOfAChangingMesh(t *testing.T) {
 			return good()
 		}, func(r *mesh.Row) {
 			r.Leaving = a.Key == mesh.Key{Node: "node4", Network: mesh.Pod}
-			if i, ok := r.Table.Find(mesh.Dest{Key: c.agents[1].Key, Family: mesh.IPv6}); ok && a.Key == c.agents[0].Key {
+			i, ok := r.Table.Find(mesh.Dest{Key: c.agents[1].Key, Family: mesh.IPv6})
+			if ok && a.Key == c.agents[0].Key {
 				s := lost(time.Second)
 				r.Set(i, &s)
 			}
@@ -152,8 +153,10 @@ func TestTheOverviewOfAChangingMesh(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", pair, got[pair], want[pair])
 		}
 	}
-	for pair, words := range map[string][4]string{"node1>node1": {"none", "ok", "failing", "none"}, "node3>node5": {"none", "none", "unknown", "unknown"},
-		"node2>node4": {"unknown", "unknown", "failing", "failing"}, "node5>node5": {"none", "none", "none", "none"}} {
+	for pair, words := range map[string][4]string{
+		"node1>node1": {"none", "ok", "failing", "none"}, "node3>node5": {"none", "none", "unknown", "unknown"},
+		"node2>node4": {"unknown", "unknown", "failing", "failing"}, "node5>node5": {"none", "none", "none", "none"},
+	} {
 		if got[pair] != words {
 			t.Errorf("%s: got %v, want %v", pair, got[pair], words)
 		}
@@ -165,7 +168,9 @@ func TestTheOverviewOfAChangingMesh(t *testing.T) {
 func TestAnAgentAsksItsPathsForTheFirstTime(t *testing.T) {
 	f, c := serve(t, nil), newCluster(t, 100)
 	f.setRoster(c.registry.Roster())
-	first := slices.IndexFunc(c.agents, func(a mesh.Agent) bool { return a.Key == mesh.Key{Node: "node1", Network: mesh.Host} })
+	first := slices.IndexFunc(c.agents, func(a mesh.Agent) bool {
+		return a.Key == mesh.Key{Node: "node1", Network: mesh.Host}
+	})
 	asked, dead := 0, ""
 	post := func() {
 		row := c.row(c.agents[first], func(to mesh.Key) (s [probe.Kinds]probe.Status) {
@@ -272,13 +277,16 @@ func TestAChangeOfTheOverviewHoldsWhatIsNew(t *testing.T) {
 	}
 	whole := f.overview(0)
 	f.pass(time.Second)
-	if o := f.overview(whole.Version); o.Version != whole.Version || o.Since == nil || *o.Since != whole.Version || len(o.Rows) > 0 || o.Nodes != nil {
+	if o := f.overview(whole.Version); o.Version != whole.Version || o.Since == nil || *o.Since != whole.Version ||
+		len(o.Rows) > 0 || o.Nodes != nil {
 		t.Errorf("nothing changed: %+v", o)
 	}
-	f.post(rowPath(c.agents[2]), string(c.encode(c.row(c.agents[2], func(mesh.Key) [probe.Kinds]probe.Status { return lost(0) }), false)))
+	f.post(rowPath(c.agents[2]),
+		string(c.encode(c.row(c.agents[2], func(mesh.Key) [probe.Kinds]probe.Status { return lost(0) }), false)))
 	f.pass(time.Second)
 	o := f.overview(whole.Version)
-	if len(o.Rows) != 1 || o.Rows["1"] == nil || o.Nodes != nil || *o.Since != whole.Version || o.Version <= whole.Version {
+	if len(o.Rows) != 1 || o.Rows["1"] == nil || o.Nodes != nil || *o.Since != whole.Version ||
+		o.Version <= whole.Version {
 		t.Errorf("%+v", o)
 	}
 	maps.Copy(whole.Rows, o.Rows)
@@ -393,7 +401,8 @@ func TestAStreamTellsChangesAndGoesOnWhereItBroke(t *testing.T) {
 		t.Errorf("a tick: %+v", tick)
 	}
 	stop()
-	f.post(rowPath(c.agents[2]), string(c.encode(c.row(c.agents[2], func(mesh.Key) [probe.Kinds]probe.Status { return lost(0) }), false)))
+	f.post(rowPath(c.agents[2]),
+		string(c.encode(c.row(c.agents[2], func(mesh.Key) [probe.Kinds]probe.Status { return lost(0) }), false)))
 	f.pass(time.Second)
 	events, stop = f.follow("Last-Event-ID", first.id)
 	defer stop()
@@ -428,7 +437,8 @@ func TestManyStreamsCostOneLookASecond(t *testing.T) {
 		next(t, s)
 	}
 	if looks, most := m.views.Load()-before, int64(time.Since(begun)/(900*time.Millisecond))+2; looks > most {
-		t.Errorf("%d looks at the matrix in %v for %d streams, want at most %d", looks, time.Since(begun), len(streams), most)
+		t.Errorf("%d looks at the matrix in %v for %d streams, want at most %d",
+			looks, time.Since(begun), len(streams), most)
 	}
 }
 
@@ -501,7 +511,10 @@ func (r remembered) Findings(time.Time) ([]diagnose.Finding, error) { return r.f
 func TestTheOverviewOfAMoment(t *testing.T) {
 	then := troubled(t)
 	f := serve(t, func(c *api.Config) {
-		c.History = remembered{at: epoch.Add(-time.Hour), view: then.server.View(), found: []diagnose.Finding{{ID: "7", Kind: causes.NodeDown}}}
+		c.History = remembered{
+			at: epoch.Add(-time.Hour), view: then.server.View(),
+			found: []diagnose.Finding{{ID: "7", Kind: causes.NodeDown}},
+		}
 	})
 	status, body := f.get("/api/v1/overview?at=1h")
 	var o overview
@@ -512,7 +525,9 @@ func TestTheOverviewOfAMoment(t *testing.T) {
 		t.Errorf("got  %v\nwant %v", got, want)
 	}
 	mustContain(t, body, `"findings":[{"kind":"node_down"`)
-	for query, says := range map[string]string{"at=2h": "remembered is", "at=1h&since=1": "want one of them", "at=tomorrow": "want a time"} {
+	for query, says := range map[string]string{
+		"at=2h": "remembered is", "at=1h&since=1": "want one of them", "at=tomorrow": "want a time",
+	} {
 		if status, body := f.get("/api/v1/overview?" + query); status != 400 {
 			t.Errorf("%s: %d %s", query, status, body)
 		} else {
@@ -545,7 +560,9 @@ func (c *crowded) View(ctx context.Context, at time.Time) (*mesh.View, error) {
 // TestOverviewsOfThePastTakeOnePlaceEach has as many readers look at a moment as there are places. When each took two,
 // they waited for each other, all were refused, and nobody else got a place meanwhile.
 func TestOverviewsOfThePastTakeOnePlaceEach(t *testing.T) {
-	h := &crowded{remembered: remembered{at: epoch.Add(-time.Hour), view: mesh.NewMatrix().View(epoch)}, all: make(chan struct{})}
+	h := &crowded{
+		remembered: remembered{at: epoch.Add(-time.Hour), view: mesh.NewMatrix().View(epoch)}, all: make(chan struct{}),
+	}
 	f := serve(t, func(c *api.Config) { c.History = h })
 	var readers sync.WaitGroup
 	for range api.MaxAnswers {
@@ -597,7 +614,9 @@ func TestAFailingPathHasNoRoundTrip(t *testing.T) {
 	if status, body := f.post(rowPath(c.agents[0]), string(c.encode(row, true))); status != 200 {
 		t.Fatal(status, body)
 	}
-	for kind, want := range map[string][]byte{"pod-to-pod": {0, 0}, "pod-to-host": {byte(1 + math.Round(math.Log2(300)*10.5)), 0}} {
+	for kind, want := range map[string][]byte{
+		"pod-to-pod": {0, 0}, "pod-to-host": {byte(1 + math.Round(math.Log2(300)*10.5)), 0},
+	} {
 		var l struct{ Rows [][]byte }
 		_, body := f.get("/api/v1/latency?path=" + kind)
 		if err := json.Unmarshal([]byte(body), &l); err != nil || len(l.Rows) != 2 || !slices.Equal(l.Rows[0], want) {

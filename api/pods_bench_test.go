@@ -29,17 +29,22 @@ func BenchmarkPods(b *testing.B) {
 	for i := range 10000 {
 		name := fmt.Sprintf("netchecker-agent-%05d", i)
 		pods = append(pods, api.ExpectedPod{Name: name, Key: mesh.Key{Node: fmt.Sprintf("node%05d", i)}, Due: true})
-		if err := kept.Put(context.Background(), &wire.Record{Name: name, Report: wire.Report{LastUpdated: epoch}}); err != nil {
+		err := kept.Put(context.Background(), &wire.Record{Name: name, Report: wire.Report{LastUpdated: epoch}})
+		if err != nil {
 			b.Fatal(err)
 		}
 	}
-	s, err := api.New(api.Config{Store: kept, Matrix: mesh.NewMatrix(), Expected: pods, Auth: trust.AuthNone, Log: slog.New(slog.DiscardHandler),
-		Now: func() time.Time { return epoch }})
+	s, err := api.New(api.Config{
+		Store: kept, Matrix: mesh.NewMatrix(), Expected: pods, Auth: trust.AuthNone, Log: slog.New(slog.DiscardHandler),
+		Now: func() time.Time { return epoch },
+	})
 	if err != nil {
 		b.Fatal(err)
 	}
 	h := s.Handler()
-	for _, path := range []string{"/api/v1/connectivity_check", "/api/v1/agents/", "/api/v1/agents/netchecker-agent-00007"} {
+	for _, path := range []string{
+		"/api/v1/connectivity_check", "/api/v1/agents/", "/api/v1/agents/netchecker-agent-00007",
+	} {
 		b.Run(path, func(b *testing.B) {
 			b.ReportAllocs()
 			began := cpuTime()

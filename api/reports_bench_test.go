@@ -52,19 +52,23 @@ func benchName(i int) string { return fmt.Sprintf("netchecker-agent-%05d", i) }
 
 func bench700(b *testing.B, kept api.Store) {
 	const agents, rate = 10_000, 700
-	s, err := api.New(api.Config{Store: kept, Matrix: mesh.NewMatrix(), Auth: trust.AuthNone, Log: slog.New(slog.DiscardHandler)})
+	s, err := api.New(api.Config{
+		Store: kept, Matrix: mesh.NewMatrix(), Auth: trust.AuthNone, Log: slog.New(slog.DiscardHandler),
+	})
 	if err != nil {
 		b.Fatal(err)
 	}
 	h := s.Handler()
 	bodies := make([]string, agents)
 	for i := range bodies {
-		bodies[i] = strings.Replace(oldReport(benchName(i), "node1", 60), `"zero_extender":[0,0,0]`, `"zero_extender":[`+strings.Repeat("0,", 1499)+`0]`, 1)
+		bodies[i] = strings.Replace(oldReport(benchName(i), "node1", 60), `"zero_extender":[0,0,0]`,
+			`"zero_extender":[`+strings.Repeat("0,", 1499)+`0]`, 1)
 	}
 	post := func(i int) int {
 		i = i * 7919 % agents
 		w := &coded{discard{header: http.Header{}}, http.StatusOK}
-		h.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/api/v1/agents/"+benchName(i), strings.NewReader(bodies[i])))
+		h.ServeHTTP(w,
+			httptest.NewRequest(http.MethodPost, "/api/v1/agents/"+benchName(i), strings.NewReader(bodies[i])))
 		return w.status
 	}
 	took := make([]time.Duration, b.N)

@@ -23,13 +23,15 @@ func due(names ...string) (out []api.ExpectedPod) {
 func TestARestartedServerCannotKnowForOneInterval(t *testing.T) {
 	f := serve(t, func(c *api.Config) { c.Expected = &pods{list: due("a", "b", "c", "d", "e", "f", "g")} })
 	status, body, header := f.do(http.MethodGet, "/api/v1/connectivity_check", nil)
-	wantError(t, status, body, 500, "Error occurred while checking the agents. Details: the server started 0 s ago and cannot tell yet: "+
-		"7 of 7 agents have not reported since (a, b, c, d, e, …); ask again in 70 s")
+	wantError(t, status, body, 500,
+		"Error occurred while checking the agents. Details: the server started 0 s ago and cannot tell yet: "+
+			"7 of 7 agents have not reported since (a, b, c, d, e, …); ask again in 70 s")
 	if header.Get("Retry-After") != "70" {
 		t.Errorf("Retry-After %q", header.Get("Retry-After"))
 	}
 	for _, name := range []string{"a", "b", "c", "d", "e", "f"} {
-		f.post("/api/v1/agents/"+name, oldReport(name, "n-"+name, 20)) // what they say of their interval holds for the seventh
+		// what they say of their interval holds for the seventh
+		f.post("/api/v1/agents/"+name, oldReport(name, "n-"+name, 20))
 	}
 	f.pass(25 * time.Second)
 	status, body = f.get("/api/v1/connectivity_check")
@@ -82,8 +84,10 @@ func TestAfterARestartAllAreOKAsSoonAsAllReported(t *testing.T) {
 func TestRecordsFromBeforeARestartAreNotOutdatedForOneInterval(t *testing.T) {
 	kept := store.NewMemory()
 	for i, name := range []string{"fresh", "old", "slow"} {
-		kept.Put(t.Context(), &wire.Record{Name: name, Report: wire.Report{PodName: name, NodeName: name, ReportInterval: int64(60 * (1 + 9*(i/2))),
-			LastUpdated: epoch.Add(-time.Hour * time.Duration(i))}})
+		kept.Put(t.Context(), &wire.Record{
+			Name: name, Report: wire.Report{PodName: name, NodeName: name, ReportInterval: int64(60 * (1 + 9*(i/2))),
+				LastUpdated: epoch.Add(-time.Hour * time.Duration(i))},
+		})
 	}
 	f := serve(t, func(c *api.Config) { c.Store = kept; c.Expected = &pods{list: due("fresh", "old", "slow")} })
 	f.pass(time.Minute)
@@ -171,7 +175,8 @@ func TestTheFirstReportsAreNotAllWhileTheStoreCannotBeRead(t *testing.T) {
 
 func TestReadyzSaysHowFarTheStoreIsBehind(t *testing.T) {
 	f := serve(t, func(c *api.Config) { c.Store = late{store.NewMemory()} })
-	want := "ok\nstore kubernetes: 7 reports not written yet, the oldest 12.3 s old, at most 500.0 s while the store works\n"
+	want := "ok\nstore kubernetes: 7 reports not written yet, the oldest 12.3 s old, " +
+		"at most 500.0 s while the store works\n"
 	if status, body := f.get("/readyz"); status != 200 || body != want {
 		t.Errorf("%d %q", status, body)
 	}

@@ -102,10 +102,13 @@ func TestSignaturesThatAreNotRightAreRefused(t *testing.T) {
 	}{
 		{"none", "", 401, []string{"no Netchecker-Signature header"}},
 		{"garbage", "v1 x y z", 401, []string{"signature"}},
-		{"another version", strings.Replace(sign(keys, wire.ForRow, a.Name, a.Boot, row.Sequence), "v1", "v2", 1), 401, []string{"v1"}},
-		{"another secret", sign(wire.NewKeys(otherSecret), wire.ForRow, a.Name, a.Boot, row.Sequence), 403, []string{"wrong signature"}},
+		{"another version", strings.Replace(sign(keys, wire.ForRow, a.Name, a.Boot, row.Sequence), "v1", "v2", 1), 401,
+			[]string{"v1"}},
+		{"another secret", sign(wire.NewKeys(otherSecret), wire.ForRow, a.Name, a.Boot, row.Sequence), 403,
+			[]string{"wrong signature"}},
 		{"another purpose", sign(keys, wire.ForReport, a.Name, a.Boot, row.Sequence), 403, []string{"wrong signature"}},
-		{"another name", sign(keys, wire.ForRow, "agent-pod-2", a.Boot, row.Sequence), 403, []string{"wrong signature"}},
+		{"another name", sign(keys, wire.ForRow, "agent-pod-2", a.Boot, row.Sequence), 403,
+			[]string{"wrong signature"}},
 		{"another boot", sign(keys, wire.ForRow, a.Name, a.Boot+1, row.Sequence), 400, []string{"signed as"}},
 		{"another number", sign(keys, wire.ForRow, a.Name, a.Boot, row.Sequence+1), 400, []string{"signed as"}},
 	} {
@@ -116,7 +119,8 @@ func TestSignaturesThatAreNotRightAreRefused(t *testing.T) {
 		status, answer := f.post(rowPath(a), body, headers...)
 		t.Run(x.name, func(t *testing.T) { wantError(t, status, answer, x.status, x.words...) })
 	}
-	status, answer := f.post(rowPath(a), string(flip([]byte(body), 50)), wire.SignatureHeader, sign(keys, wire.ForRow, a.Name, a.Boot, row.Sequence))
+	status, answer := f.post(rowPath(a), string(flip([]byte(body), 50)), wire.SignatureHeader,
+		sign(keys, wire.ForRow, a.Name, a.Boot, row.Sequence))
 	wantError(t, status, answer, 403, "wrong signature")
 	if len(f.server.View().Agents()) != 0 || f.server.Rows().Accepted != 0 {
 		t.Error("something was taken")
@@ -200,7 +204,8 @@ func TestARelayIsBelievedOnlyWithTheMeshKey(t *testing.T) {
 		body := c.encode(row, true)
 		s := keys.Sign(wire.ForRow, row.Source.Name, row.Source.Boot, row.Sequence, body).String()
 		header := wire.SignVia(k, peer, s, body).String()
-		if status, answer := f.post(rowPath(row.Source), string(body), wire.SignatureHeader, s, wire.ViaHeader, header); status != 200 {
+		status, answer := f.post(rowPath(row.Source), string(body), wire.SignatureHeader, s, wire.ViaHeader, header)
+		if status != 200 {
 			t.Fatalf("%d %s", status, answer)
 		}
 		return f.server.View().Agents()[0].Via
@@ -238,7 +243,8 @@ func TestAnAnswerAsksTheAgentThatIsMeant(t *testing.T) {
 	})
 	f.setRoster(c.registry.Roster())
 	_, body := f.post(rowPath(a), string(c.encode(c.row(a, nil), true)))
-	if got := answerOf(t, body).LookUps; len(got) != 1 || got[0] != asked || !strings.Contains(body, `"look_ups":[{"destination":"`) {
+	got := answerOf(t, body).LookUps
+	if len(got) != 1 || got[0] != asked || !strings.Contains(body, `"look_ups":[{"destination":"`) {
 		t.Errorf("%s", body)
 	}
 	if _, body = f.post(rowPath(other), string(c.encode(c.row(other, nil), true))); strings.Contains(body, "look_ups") {
@@ -301,11 +307,14 @@ func TestAnAnswerTellsWhatTheAgentHasNotHeard(t *testing.T) {
 	a := c.agents[0]
 	f.setRoster(c.registry.Roster())
 	f.server.SetZones(map[string]string{"node1": "a", "node2": "b"})
-	f.server.SetServices([]wire.ServiceTarget{{Name: "dns", Kind: probe.ServiceDNSUDP, Address: "10.96.0.10:53", Query: "x.svc"}})
+	f.server.SetServices([]wire.ServiceTarget{
+		{Name: "dns", Kind: probe.ServiceDNSUDP, Address: "10.96.0.10:53", Query: "x.svc"},
+	})
 	version := uint64(0)
 	row := func() wire.RowAnswer {
 		t.Helper()
-		status, body := f.post(rowPath(a)+"?roster="+json.Number(formatUint(version)).String(), string(c.encode(c.row(a, nil), true)))
+		status, body := f.post(rowPath(a)+"?roster="+json.Number(formatUint(version)).String(),
+			string(c.encode(c.row(a, nil), true)))
 		if status != 200 {
 			t.Fatalf("%d %s", status, body)
 		}
@@ -314,7 +323,8 @@ func TestAnAnswerTellsWhatTheAgentHasNotHeard(t *testing.T) {
 		return out
 	}
 	got := row()
-	if !got.Roster.Full || len(got.Roster.Agents) != 6 || len(got.Zones) != 1 || got.Zones["node1"] != "a" || got.Services == nil || len(*got.Services) != 1 || got.State == "" {
+	if !got.Roster.Full || len(got.Roster.Agents) != 6 || len(got.Zones) != 1 || got.Zones["node1"] != "a" ||
+		got.Services == nil || len(*got.Services) != 1 || got.State == "" {
 		t.Errorf("first: %+v", got)
 	}
 	for _, r := range got.Roster.Agents {
@@ -323,7 +333,8 @@ func TestAnAnswerTellsWhatTheAgentHasNotHeard(t *testing.T) {
 		}
 	}
 	a.Zone = "a"
-	if got = row(); got.Roster.Full || len(got.Roster.Agents)+len(got.Zones)+len(got.Roster.Gone) != 0 || got.Services != nil {
+	if got = row(); got.Roster.Full || len(got.Roster.Agents)+len(got.Zones)+len(got.Roster.Gone) != 0 ||
+		got.Services != nil {
 		t.Errorf("nothing new: %+v", got)
 	}
 	moved := c.agents[3]
@@ -336,7 +347,8 @@ func TestAnAnswerTellsWhatTheAgentHasNotHeard(t *testing.T) {
 	f.server.SetZones(map[string]string{"node1": "c", "node2": "b"})
 	f.server.SetServices(nil)
 	got = row()
-	if len(got.Roster.Agents) != 1 || got.Roster.Agents[0].Name != "agent-host-2-new" || strings.Join(got.Roster.Gone, ",") != "node9" ||
+	if len(got.Roster.Agents) != 1 || got.Roster.Agents[0].Name != "agent-host-2-new" ||
+		strings.Join(got.Roster.Gone, ",") != "node9" ||
 		len(got.Zones) != 1 || got.Zones["node1"] != "c" || got.Services == nil || len(*got.Services) != 0 {
 		t.Errorf("changes: %+v", got)
 	}
@@ -356,13 +368,15 @@ func TestAnAnswerTellsWhatTheAgentHasNotHeard(t *testing.T) {
 // TestAnAgentIsNotToldWhatItKnows has an agent of a large mesh ask a server that was restarted.
 func TestAnAgentIsNotToldWhatItKnows(t *testing.T) {
 	f, c := serve(t, nil), newCluster(t, 600)
-	c.registry.Alive(mesh.Agent{Name: "server", Key: mesh.Key{Node: "node1"}, Role: mesh.RoleServer, IPv4: netip.MustParseAddr("10.0.0.1"),
+	c.registry.Alive(mesh.Agent{Name: "server", Key: mesh.Key{Node: "node1"}, Role: mesh.RoleServer,
+		IPv4:      netip.MustParseAddr("10.0.0.1"),
 		ProbePort: 8081, GossipPort: 8096, Boot: 1}, f.clock())
 	roster := c.registry.Roster()
 	f.setRoster(roster)
 	ask := func(known mesh.Known) wire.RosterChanges {
 		t.Helper()
-		status, body := f.post(rowPath(c.agents[0]), string(c.encode(c.row(c.agents[0], nil, func(r *mesh.Row) { r.Known = known }), true)))
+		status, body := f.post(rowPath(c.agents[0]),
+			string(c.encode(c.row(c.agents[0], nil, func(r *mesh.Row) { r.Known = known }), true)))
 		if status != 200 {
 			t.Fatalf("%d %s", status, body)
 		}
@@ -379,13 +393,15 @@ func TestAnAgentIsNotToldWhatItKnows(t *testing.T) {
 	known := c.registry.Roster().Known(nil)
 	known.Agents++ // it remembers one more that is dead, of which the server never heard
 	f.setRoster(c.registry.Roster())
-	if got := ask(known); len(got.Agents) != 2 || got.Agents[0].Name != c.agents[5].Name && got.Agents[1].Name != c.agents[5].Name {
+	got := ask(known)
+	if len(got.Agents) != 2 || got.Agents[0].Name != c.agents[5].Name && got.Agents[1].Name != c.agents[5].Name {
 		t.Errorf("who knows all living agents is told of %d, want the server and who is dead", len(got.Agents))
 	}
 	f.server.NodesGone("node9")
 	f.server.TellNoMore()
 	if got := ask(mesh.Known{}); len(got.Agents) != 1 || len(got.Gone) != 1 || got.Version != 0 {
-		t.Errorf("told of %d agents and %q up to version %d, although too many want to hear of all: want the server and the node that is gone",
+		t.Errorf("told of %d agents and %q up to version %d, although too many want to hear of all: "+
+			"want the server and the node that is gone",
 			len(got.Agents), got.Gone, got.Version)
 	}
 	if got := ask(c.registry.Roster().Known(nil)); len(got.Agents) != 1 || got.Version == 0 {
@@ -435,7 +451,8 @@ func TestALargeRosterIsToldInParts(t *testing.T) {
 	small := newCluster(t, 1)
 	seen, version, posts := map[string]bool{}, uint64(0), 0
 	for ; posts < 5; posts++ {
-		status, body := f.post(rowPath(small.agents[0])+"?roster="+formatUint(version), string(small.encode(small.row(small.agents[0], nil), true)))
+		status, body := f.post(rowPath(small.agents[0])+"?roster="+formatUint(version),
+			string(small.encode(small.row(small.agents[0], nil), true)))
 		if status != 200 || len(body) > 200_000 {
 			t.Fatalf("%d, %d bytes", status, len(body))
 		}

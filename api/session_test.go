@@ -45,7 +45,8 @@ func (r *recording) play(f *face) (int, string, http.Header) {
 // record signs a row without posting it.
 func (s *speaker) record(c *cluster, row *mesh.Row) *recording {
 	body := c.encode(row, true)
-	text := s.keys.SignFor(s.session, wire.ForRow, row.Source.Name, max(s.boot, row.Source.Boot), row.Sequence, body).String()
+	text := s.keys.SignFor(s.session, wire.ForRow, row.Source.Name, max(s.boot, row.Source.Boot), row.Sequence,
+		body).String()
 	r := &recording{rowPath(row.Source), body, []string{wire.SignatureHeader, text}}
 	if s.private != nil {
 		r.headers = append(r.headers, wire.OwnerHeader, wire.SignOwner(s.private, wire.ForRow, row.Source.Name, text))
@@ -119,8 +120,8 @@ func TestNothingRecordedIsTakenByAServerThatRestarted(t *testing.T) {
 	}
 }
 
-// TestARowHeldBackOnItsWayIsWorthless has somebody on the way keep an agent's last rows, which the server has never seen.
-// Delivered one by one after its end, they showed the agent alive.
+// TestARowHeldBackOnItsWayIsWorthless has somebody on the way keep an agent's last rows, which the server has never
+// seen. Delivered one by one after its end, they showed the agent alive.
 func TestARowHeldBackOnItsWayIsWorthless(t *testing.T) {
 	f, c, keys := serveSecret(t, secret), newCluster(t, 2), wire.NewKeys(secret)
 	a := c.agents[0]
@@ -246,9 +247,12 @@ func TestALowerBootIsNeverTakenAndToldTheKnownOne(t *testing.T) {
 func TestAWrongSignatureIsRefusedBeforeTheBody(t *testing.T) {
 	f, c := serveSecret(t, secret), newCluster(t, 2)
 	a := c.agents[0]
-	for _, s := range []*speaker{{keys: wire.NewKeys(otherSecret)}, {keys: wire.NewKeys(secret), session: wire.NewSession()}} {
+	for _, s := range []*speaker{
+		{keys: wire.NewKeys(otherSecret)}, {keys: wire.NewKeys(secret), session: wire.NewSession()},
+	} {
 		r := s.record(c, c.row(a, nil))
-		q, err := http.NewRequestWithContext(t.Context(), http.MethodPost, f.url+r.path, neverReader{t.Context().Done()})
+		q, err := http.NewRequestWithContext(t.Context(), http.MethodPost, f.url+r.path,
+			neverReader{t.Context().Done()})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -78,7 +78,8 @@ func TestAMeasurementGoesToItsAgentAndBack(t *testing.T) {
 	if err := json.Unmarshal([]byte(got.body), &m); err != nil || got.status != 200 {
 		t.Fatal(got)
 	}
-	if m.Bytes != 1e9 || m.MegabitsPerSecond != 2000 || m.Path != "pod-to-pod" || len(m.HeldUp) != 1 || m.HeldUp[0] != "node2" {
+	if m.Bytes != 1e9 || m.MegabitsPerSecond != 2000 || m.Path != "pod-to-pod" || len(m.HeldUp) != 1 ||
+		m.HeldUp[0] != "node2" {
 		t.Errorf("%+v", m)
 	}
 	asked = ask()
@@ -149,8 +150,8 @@ func TestWhatCannotBeMeasuredIsSaidAtOnce(t *testing.T) {
 	wantError(t, status, body, 400, "no agent reports from its pod network")
 }
 
-// TestMeasurementsAreAskedForInTurn has as many checks under way as may be. Whoever asks for a measurement has the server
-// look at all agents, too, and anybody may ask.
+// TestMeasurementsAreAskedForInTurn has as many checks under way as may be. Whoever asks for a measurement has the
+// server look at all agents, too, and anybody may ask.
 func TestMeasurementsAreAskedForInTurn(t *testing.T) {
 	f := reporting(t, newCluster(t, 2))
 	free := f.server.TakeCheckSlots()

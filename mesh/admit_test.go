@@ -134,12 +134,31 @@ func TestWhoStandsForAKey(t *testing.T) {
 		do   func(r *Registry)
 		want string
 	}{
-		"unproven ones by start":         {func(r *Registry) { r.Admit(good, keyed(1), false, day); r.Admit(fake, keyed(2), false, day) }, "z-9 alive"},
-		"proven before unproven":         {func(r *Registry) { r.Admit(good, proven(1), false, day); r.Admit(fake, keyed(2), false, day) }, "a-1 alive"},
-		"proven before old version":      {func(r *Registry) { r.Admit(good, proven(1), false, day); r.Alive(fake, day) }, "a-1 alive"},
-		"also dead before unproven":      {func(r *Registry) { r.Admit(good, proven(1), false, day); r.Dead("a-1", day); r.Alive(fake, day) }, "a-1 dead"},
-		"not when it left":               {func(r *Registry) { r.Admit(good, proven(1), true, day); r.Admit(fake, keyed(2), false, day) }, "z-9 alive"},
-		"not when another proves it too": {func(r *Registry) { r.Admit(good, proven(1), false, day); r.Admit(fake, proven(2), false, day) }, "z-9 alive"},
+		"unproven ones by start": {func(r *Registry) {
+			r.Admit(good, keyed(1), false, day)
+			r.Admit(fake, keyed(2), false, day)
+		}, "z-9 alive"},
+		"proven before unproven": {func(r *Registry) {
+			r.Admit(good, proven(1), false, day)
+			r.Admit(fake, keyed(2), false, day)
+		}, "a-1 alive"},
+		"proven before old version": {func(r *Registry) {
+			r.Admit(good, proven(1), false, day)
+			r.Alive(fake, day)
+		}, "a-1 alive"},
+		"also dead before unproven": {func(r *Registry) {
+			r.Admit(good, proven(1), false, day)
+			r.Dead("a-1", day)
+			r.Alive(fake, day)
+		}, "a-1 dead"},
+		"not when it left": {func(r *Registry) {
+			r.Admit(good, proven(1), true, day)
+			r.Admit(fake, keyed(2), false, day)
+		}, "z-9 alive"},
+		"not when another proves it too": {func(r *Registry) {
+			r.Admit(good, proven(1), false, day)
+			r.Admit(fake, proven(2), false, day)
+		}, "z-9 alive"},
 		"a later enrolment before a start that was made up": {func(r *Registry) {
 			early := proven(2) // of a deleted pod, whose key somebody took before
 			early.Expires--
@@ -188,7 +207,8 @@ func TestStrangersAreBounded(t *testing.T) {
 		t.Errorf("%d admitted, %d refused, %d in the roster", admitted, refused, len(r.Roster().Agents))
 	}
 	for i := range 200 { // whoever proves it is let in all the same, and makes room for two
-		if got := r.Admit(rosterAgent(fmt.Sprintf("a-%d", i), fmt.Sprintf("n%d", i), 1), proven(1), false, day); got != Admitted {
+		got := r.Admit(rosterAgent(fmt.Sprintf("a-%d", i), fmt.Sprintf("n%d", i), 1), proven(1), false, day)
+		if got != Admitted {
 			t.Fatalf("proven agent %d: %v", i, got)
 		}
 	}
@@ -255,7 +275,8 @@ func TestTheCountOfStrangersHolds(t *testing.T) {
 	now := day
 	for step := range 20_000 {
 		now = now.Add(time.Duration(random.IntN(20)) * time.Second)
-		a := rosterAgent(fmt.Sprintf("x-%d", random.IntN(40)), fmt.Sprintf("m%d", random.IntN(20)), uint64(random.IntN(5)))
+		a := rosterAgent(fmt.Sprintf("x-%d", random.IntN(40)), fmt.Sprintf("m%d", random.IntN(20)),
+			uint64(random.IntN(5)))
 		badge := []Badge{{}, keyed(byte(random.IntN(3))), proven(byte(random.IntN(3)))}[random.IntN(3)]
 		switch random.IntN(8) {
 		case 0:
@@ -280,7 +301,8 @@ func TestTheCountOfStrangersHolds(t *testing.T) {
 			}
 		}
 		if proven != r.proven || strangers != r.strangers {
-			t.Fatalf("step %d: %d proven and %d strangers counted as %d and %d", step, proven, strangers, r.proven, r.strangers)
+			t.Fatalf("step %d: %d proven and %d strangers counted as %d and %d",
+				step, proven, strangers, r.proven, r.strangers)
 		}
 	}
 }
@@ -293,7 +315,8 @@ func TestNothingUnprovenMovesAProvenMember(t *testing.T) {
 		a := rosterAgent("a-1", "n1", 100)
 		r.Admit(a, proven(1), false, day)
 		for range 100 {
-			b := rosterAgent([]string{"a-1", "z-1", "z-2"}[random.IntN(3)], []string{"n1", "n2"}[random.IntN(2)], random.Uint64N(200))
+			b := rosterAgent([]string{"a-1", "z-1", "z-2"}[random.IntN(3)], []string{"n1", "n2"}[random.IntN(2)],
+				random.Uint64N(200))
 			b.Role = Role(random.IntN(2))
 			badge := []Badge{{}, keyed(byte(random.IntN(3))), proven(1).At(at(365 * 24 * time.Hour))}[random.IntN(3)]
 			r.Admit(b, badge, random.IntN(3) == 0, at(time.Duration(random.IntN(60))*time.Second))

@@ -92,7 +92,8 @@ func TestRowsThatDifferInFewColumns(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range c.table.Len() {
-			if c.table.Dest(i).Key != sent.Source.Key && (got.Cell(i) != sent.Cell(i) || got.Heard(i) != sent.Heard(i)) {
+			if c.table.Dest(i).Key != sent.Source.Key &&
+				(got.Cell(i) != sent.Cell(i) || got.Heard(i) != sent.Heard(i)) {
 				t.Errorf("%d odd columns: column %d says %+v and %v, want %+v and %v",
 					odd, i, got.Cell(i), got.Heard(i), sent.Cell(i), sent.Heard(i))
 			}
@@ -106,7 +107,8 @@ func TestABigMeshKeepsTheRoundTripsOfUDP(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s := got.Status(5); s[probe.UDP].RTT == 0 || s[probe.TCP].RTT != 0 || s[probe.ICMP].RTT != 0 || s[probe.TCP].State != probe.OK {
+	s := got.Status(5)
+	if s[probe.UDP].RTT == 0 || s[probe.TCP].RTT != 0 || s[probe.ICMP].RTT != 0 || s[probe.TCP].State != probe.OK {
 		t.Errorf("%+v", s)
 	}
 }
@@ -123,7 +125,8 @@ func TestRowsOfAHugeMeshKeepFewerDetails(t *testing.T) {
 		t.Errorf("an agent sends %d and %d details, want 256", len(row.Details), len(row.HeardDetails))
 	}
 	for i := uint32(256); i < MaxDetails; i++ { // as older agents do
-		row.Details, row.HeardDetails = append(row.Details, Detail{Dest: i}), append(row.HeardDetails, HeardDetail{Sender: i})
+		row.Details, row.HeardDetails = append(row.Details, Detail{Dest: i}),
+			append(row.HeardDetails, HeardDetail{Sender: i})
 	}
 	row.Interval = time.Second
 	got, err := codec.Decode(codec.Encode(nil, row, true), &Tables{})

@@ -6,8 +6,8 @@ import (
 	"netchecker/probe"
 )
 
-// TestACellHoldsEveryKindOfProbe fails when a kind is added for which Cell.States has no bits: nothing else notices that
-// its state is lost.
+// TestACellHoldsEveryKindOfProbe fails when a kind is added for which Cell.States has no bits: nothing else notices
+// that its state is lost.
 func TestACellHoldsEveryKindOfProbe(t *testing.T) {
 	for _, k := range probe.AllKinds() {
 		var status [probe.Kinds]probe.Status

@@ -120,7 +120,8 @@ func TestMatrix_evidence_is_booked_as_what_it_takes(t *testing.T) {
 	before := heap()
 	for i := range 150 {
 		row := strangeRow(t, Key{Node: fmt.Sprint("stranger-", i)}, 1, 1)
-		row.Source.IPv4, row.Source.ProbePort, row.Source.GossipPort = netip.AddrFrom4([4]byte{10, 9, byte(i >> 8), byte(i)}), 1, 2
+		row.Source.IPv4, row.Source.ProbePort, row.Source.GossipPort = netip.AddrFrom4([4]byte{10, 9, byte(i >> 8),
+			byte(i)}), 1, 2
 		row.Evidence = evidence.Pack(&evidence.Snapshot{Links: []evidence.Link{{Addrs: make([]netip.Prefix, 65_000)}}})
 		read, err := codec.Decode(codec.Encode(nil, row, true), tables)
 		if err != nil {
@@ -153,7 +154,8 @@ func TestRowsOfAHealthyMeshShareWhatTheySay(t *testing.T) {
 			t.Fatal(err)
 		}
 		for col := range got.Table.Len() {
-			if got.Table.Dest(col).Key != a.Key && (got.Cell(col) != sent.Cell(col) || got.Heard(col) != sent.Heard(col)) {
+			if got.Table.Dest(col).Key != a.Key &&
+				(got.Cell(col) != sent.Cell(col) || got.Heard(col) != sent.Heard(col)) {
 				t.Errorf("%s to %s: %+v, sent %+v", a.Key, got.Table.Dest(col).Key, got.Cell(col), sent.Cell(col))
 			}
 		}
@@ -175,7 +177,9 @@ func TestRowsOfAHealthyMeshShareWhatTheySay(t *testing.T) {
 func TestRowsKeepNothingOfTheirMessage(t *testing.T) {
 	c, codec, tables := newCluster(t, 20), NewCodec(), &Tables{}
 	sent := c.row(c.agents[0], func(Key) [probe.Kinds]probe.Status { return lost(time.Second) }, nil)
-	sent.Services = []probe.Service{{Name: "dns", Kind: "dns-udp", Address: "10.96.0.10:53", State: probe.Failing, Detail: "refused"}}
+	sent.Services = []probe.Service{
+		{Name: "dns", Kind: "dns-udp", Address: "10.96.0.10:53", State: probe.Failing, Detail: "refused"},
+	}
 	sent.Evidence = evidence.Pack(&evidence.Snapshot{Links: []evidence.Link{{Name: "eth0"}}})
 	got, err := codec.Decode(codec.Encode(nil, sent, true), tables)
 	if err != nil {
@@ -194,7 +198,8 @@ func TestRowsKeepNothingOfTheirMessage(t *testing.T) {
 			t.Errorf("column %d: %+v, sent %+v", col, got.Status(col), sent.Status(col))
 		}
 	}
-	if got.Source != sent.Source || !slices.Equal(got.Services, sent.Services) || got.Evidence.Links()[0].Name != "eth0" {
+	if got.Source != sent.Source || !slices.Equal(got.Services, sent.Services) ||
+		got.Evidence.Links()[0].Name != "eth0" {
 		t.Errorf("%+v\nsent %+v", got, sent)
 	}
 }

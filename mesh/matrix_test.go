@@ -20,8 +20,10 @@ func testAgent(node int, network Network, run int) Agent {
 	if network == Host {
 		addr = netip.AddrFrom4([4]byte{192, 0, 2, host})
 	}
-	return Agent{Name: fmt.Sprintf("agent-%s-%d-%d", network, node, run), Key: Key{fmt.Sprintf("node%d", node), network},
-		IPv4: addr, ProbePort: 8095, GossipPort: 8096, MTU: 1450, Boot: uint64(1000 + run)}
+	return Agent{
+		Name: fmt.Sprintf("agent-%s-%d-%d", network, node, run), Key: Key{fmt.Sprintf("node%d", node), network},
+		IPv4: addr, ProbePort: 8095, GossipPort: 8096, MTU: 1450, Boot: uint64(1000 + run),
+	}
 }
 
 // cluster is a full mesh of n nodes of which every path is what verdict says.
@@ -129,7 +131,8 @@ func TestAHealthyMeshOfFiveNodesHas90PathsAllOK(t *testing.T) {
 	if total != 90 || ok != 90 || v.State() != probe.OK {
 		t.Errorf("total %d, ok %d, state %s: want 90, 90, ok", total, ok, v.State())
 	}
-	if got := paths(v, Filter{States: WantState(probe.Failing) | WantState(probe.Degraded) | WantState(probe.Unknown)}); got != nil {
+	got := paths(v, Filter{States: WantState(probe.Failing) | WantState(probe.Degraded) | WantState(probe.Unknown)})
+	if got != nil {
 		t.Errorf("bad paths in a healthy mesh: %v", got)
 	}
 	if got := len(paths(v, Filter{})); got != 90 {
@@ -257,7 +260,10 @@ func TestPathsByNameAreTheSamePathsWithNode2BeforeNode10(t *testing.T) {
 	c.putAll(epoch)
 	c.put(c.row(c.agents[3], func(to Key) [probe.Kinds]probe.Status { return lost(time.Second) }, nil), epoch)
 	v := c.matrix.View(epoch)
-	for _, f := range []Filter{{}, {States: WantState(probe.Failing)}, {Kinds: WantKind(HostToPod)}, {Source: "node10"}, {Destination: "node2"}, {Source: "node2", Destination: "node11"}} {
+	for _, f := range []Filter{
+		{}, {States: WantState(probe.Failing)}, {Kinds: WantKind(HostToPod)}, {Source: "node10"},
+		{Destination: "node2"}, {Source: "node2", Destination: "node11"},
+	} {
 		var plain, named, ends []string
 		for ref := range v.RefsByName(f) {
 			p := v.Path(ref)
@@ -274,7 +280,8 @@ func TestPathsByNameAreTheSamePathsWithNode2BeforeNode10(t *testing.T) {
 		if !slices.Equal(slices.Sorted(slices.Values(named)), plain) || len(plain) == 0 {
 			t.Errorf("%+v: %d paths by name, %d in all", f, len(named), len(plain))
 		}
-		if f == (Filter{}) && fmt.Sprint(ends[:6]) != "[node1/pod node1/host node2/pod node2/host node3/pod node3/host]" {
+		if f == (Filter{}) &&
+			fmt.Sprint(ends[:6]) != "[node1/pod node1/host node2/pod node2/host node3/pod node3/host]" {
 			t.Errorf("sources %v", ends)
 		}
 	}
@@ -292,7 +299,8 @@ func TestPathsByNameAreTheSamePathsWithNode2BeforeNode10(t *testing.T) {
 		t.Errorf("destinations %v", to)
 	}
 	agents, places := v.Agents(), v.ByName()
-	if len(places) != len(agents) || agents[places[2]].Node != "node2" || agents[places[19]].Key.String() != "node10/host" {
+	if len(places) != len(agents) || agents[places[2]].Node != "node2" ||
+		agents[places[19]].Key.String() != "node10/host" {
 		t.Errorf("places %v", places)
 	}
 }
@@ -300,7 +308,10 @@ func TestPathsByNameAreTheSamePathsWithNode2BeforeNode10(t *testing.T) {
 func TestMoreDestinationsThanATableHoldsBreakNothing(t *testing.T) {
 	r := &Roster{}
 	for i := range MaxDests/2 + 10 {
-		a := Agent{Name: fmt.Sprintf("a%05d", i), Key: Key{fmt.Sprintf("node%05d", i), Pod}, IPv4: netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}), Boot: 1}
+		a := Agent{
+			Name: fmt.Sprintf("a%05d", i), Key: Key{fmt.Sprintf("node%05d", i), Pod},
+			IPv4: netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}), Boot: 1,
+		}
 		a.IPv6 = netip.AddrFrom16([16]byte{0xfd, 13: byte(i >> 16), 14: byte(i >> 8), 15: byte(i)})
 		r.Agents = append(r.Agents, Member{Agent: a, Since: epoch})
 	}
@@ -350,7 +361,8 @@ func TestLossIsGivenTheDirectionTheDestinationSaw(t *testing.T) {
 		{probe.HeardSilent, 0, 0, 200, probe.LossUnknown},
 		{probe.HeardNever, 0, 0, 200, probe.LossUnknown},
 		{probe.HeardOK, 10 * time.Second, 0, 0, 200},
-		{probe.HeardOK, time.Second, 0, probe.LossUnknown, probe.LossUnknown},                    // it may be about to fall silent
+		// it may be about to fall silent
+		{probe.HeardOK, time.Second, 0, probe.LossUnknown, probe.LossUnknown},
 		{probe.HeardOK, 10 * time.Second, 9 * time.Second, probe.LossUnknown, probe.LossUnknown}, // or has by now
 	} {
 		cl := newCluster(t, 2)
@@ -376,7 +388,8 @@ func TestLossIsGivenTheDirectionTheDestinationSaw(t *testing.T) {
 		}
 		for p := range cl.matrix.View(epoch).Paths(Filter{States: WantState(probe.Failing)}) {
 			if u := p.Probes[probe.UDP]; u.Forward != c.forward || u.Return != c.return_ {
-				t.Errorf("heard %s: forward %d, return %d, want %d, %d", c.heard, u.Forward, u.Return, c.forward, c.return_)
+				t.Errorf("heard %s: forward %d, return %d, want %d, %d",
+					c.heard, u.Forward, u.Return, c.forward, c.return_)
 			}
 			if tcp := p.Probes[probe.TCP]; c.heard == probe.HeardSilent && tcp.Forward != probe.LossUnknown {
 				t.Errorf("tcp: forward %d, but a handshake that fails does not say which way", tcp.Forward)
@@ -394,10 +407,14 @@ func TestADoubtingRowIsUnknownWhereItIsBadAndOKWhereAnswersCame(t *testing.T) {
 		return good()
 	}, nil)
 	r.Doubt = probe.DoubtDrops
-	r.Services = []probe.Service{{Name: "a", State: probe.Failing, Age: time.Minute}, {Name: "b", State: probe.Degraded}, {Name: "c", State: probe.OK, Age: time.Minute}}
+	r.Services = []probe.Service{
+		{Name: "a", State: probe.Failing, Age: time.Minute}, {Name: "b", State: probe.Degraded},
+		{Name: "c", State: probe.OK, Age: time.Minute},
+	}
 	c.put(r, epoch)
 	for _, a := range c.matrix.View(epoch).Agents() {
-		if a.Key == r.Source.Key && (a.Services[0].State != probe.Unknown || a.Services[1].State != probe.Unknown || a.Services[2].State != probe.OK) {
+		if a.Key == r.Source.Key && (a.Services[0].State != probe.Unknown || a.Services[1].State != probe.Unknown ||
+			a.Services[2].State != probe.OK) {
 			t.Errorf("services of a doubting agent: %+v", a.Services)
 		}
 	}
@@ -437,14 +454,23 @@ func TestRowsSurviveTheWire(t *testing.T) {
 	r := c.row(c.agents[1], func(to Key) [probe.Kinds]probe.Status {
 		if to.Node == "node3" {
 			s := good()
-			s[probe.MTU] = probe.Status{State: probe.Failing, Code: probe.CodeTooBig, Loss: 200, Forward: 200, MaxBytes: 1400, Age: 7 * time.Second}
+			s[probe.MTU] = probe.Status{
+				State: probe.Failing, Code: probe.CodeTooBig, Loss: 200, Forward: 200, MaxBytes: 1400,
+				Age: 7 * time.Second,
+			}
 			return s
 		}
 		return good()
 	}, func(from Key) probe.Heard {
-		return probe.Heard{Boot: 9, Highest: 77, Counts: [probe.Kinds]uint64{5, 6, 7}, State: [probe.Kinds]probe.HeardState{probe.HeardSilent}, Age: time.Second}
+		return probe.Heard{
+			Boot: 9, Highest: 77, Counts: [probe.Kinds]uint64{5, 6, 7},
+			State: [probe.Kinds]probe.HeardState{probe.HeardSilent}, Age: time.Second,
+		}
 	})
-	r.Services = []probe.Service{{Name: "dns", Kind: "dns-udp", Address: "10.96.0.10:53", State: probe.Failing, Code: probe.CodeRefused, RTT: time.Millisecond, Detail: "refused", Age: time.Second}}
+	r.Services = []probe.Service{
+		{Name: "dns", Kind: "dns-udp", Address: "10.96.0.10:53", State: probe.Failing, Code: probe.CodeRefused,
+			RTT: time.Millisecond, Detail: "refused", Age: time.Second},
+	}
 	r.Doubt, r.Leaving, r.Heeds, r.Known = probe.DoubtLag, true, true, Known{1<<63 + 5, 7}
 	r.Unwanted = Unwanted{Bad: 1999, Replayed: 3, From: netip.MustParseAddr("10.0.0.9")}
 	codec, tables := NewCodec(), &Tables{}
@@ -456,10 +482,12 @@ func TestRowsSurviveTheWire(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got.Source != r.Source || got.Sequence != r.Sequence || got.Interval != r.Interval || got.Doubt != r.Doubt || !got.Leaving || !got.Heeds || got.Known != r.Known {
+		if got.Source != r.Source || got.Sequence != r.Sequence || got.Interval != r.Interval || got.Doubt != r.Doubt ||
+			!got.Leaving || !got.Heeds || got.Known != r.Known {
 			t.Errorf("head: got %+v", got)
 		}
-		if !slices.Equal(got.Services, r.Services) || !slices.Equal(got.Details, r.Details) || !slices.Equal(got.HeardDetails, r.HeardDetails) || got.Unwanted != r.Unwanted {
+		if !slices.Equal(got.Services, r.Services) || !slices.Equal(got.Details, r.Details) ||
+			!slices.Equal(got.HeardDetails, r.HeardDetails) || got.Unwanted != r.Unwanted {
 			t.Errorf("parts differ:\n%+v\n%+v", got, r)
 		}
 		for i := range r.Table.Len() {
@@ -479,12 +507,15 @@ func TestServicesSteerNoTerminal(t *testing.T) {
 	c := newCluster(t, 2)
 	r := c.row(c.agents[0], nil, nil)
 	codec := NewCodec()
-	r.Services = []probe.Service{{Name: "web", Kind: "tcp\a", Address: "10.0.0.1:1\n", Detail: "valid for \x1b]0;x\x07ö…\u202e\xff"}}
+	r.Services = []probe.Service{
+		{Name: "web", Kind: "tcp\a", Address: "10.0.0.1:1\n", Detail: "valid for \x1b]0;x\x07ö…\u202e\xff"},
+	}
 	got, err := codec.Decode(codec.Encode(nil, r, true), &Tables{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := (probe.Service{Name: "web", Kind: "tcp?", Address: "10.0.0.1:1?", Detail: "valid for ?]0;x?ö…??"}); got.Services[0] != want {
+	want := (probe.Service{Name: "web", Kind: "tcp?", Address: "10.0.0.1:1?", Detail: "valid for ?]0;x?ö…??"})
+	if got.Services[0] != want {
 		t.Errorf("%+v, want %+v", got.Services[0], want)
 	}
 	for _, name := range []string{"", "web\x1b[2J", "=1+1", "a\nb"} {
@@ -499,7 +530,9 @@ func TestServicesSteerNoTerminal(t *testing.T) {
 func TestServicesCallNobody(t *testing.T) {
 	c := newCluster(t, 1)
 	r := c.row(c.agents[0], nil, nil)
-	r.Services = []probe.Service{{Name: "web", Kind: "tls", Address: "10.0.0.1:1", Detail: "valid for <!channel> <http://a|b> [c](http://d)"}}
+	r.Services = []probe.Service{
+		{Name: "web", Kind: "tls", Address: "10.0.0.1:1", Detail: "valid for <!channel> <http://a|b> [c](http://d)"},
+	}
 	got, err := NewCodec().Decode(NewCodec().Encode(nil, r, true), &Tables{})
 	if err != nil {
 		t.Fatal(err)

@@ -22,7 +22,9 @@ func TestMetaRoundTrip(t *testing.T) {
 	longest := fullAgent()
 	longest.Name, longest.Node = strings.Repeat("p", MaxName), strings.Repeat("n", MaxName)
 	longest.Zone = strings.Repeat("z", MaxZone)
-	for name, a := range map[string]Agent{"both families": fullAgent(), "IPv6 alone": onlyV6, "a server": server, "the longest names": longest} {
+	for name, a := range map[string]Agent{
+		"both families": fullAgent(), "IPv6 alone": onlyV6, "a server": server, "the longest names": longest,
+	} {
 		t.Run(name, func(t *testing.T) {
 			meta := a.AppendMeta([]byte("before"))
 			meta = meta[len("before"):]
@@ -43,7 +45,8 @@ func TestMetaRoundTrip(t *testing.T) {
 func TestMetaGolden(t *testing.T) {
 	a := Agent{Name: "p", Key: Key{Node: "n3", Network: Host}, Zone: "z", IPv4: netip.MustParseAddr("10.1.2.3"),
 		ProbePort: 0x1f9f, GossipPort: 0x1fa0, MTU: 1500, Boot: 0x0102030405060708}
-	want := "\x01\x00\x01\x00\x1f\x9f\x1f\xa0\x05\xdc\x01\x02\x03\x04\x05\x06\x07\x08\x02n3\x01z\x04\x0a\x01\x02\x03\x00"
+	want := "\x01\x00\x01\x00\x1f\x9f\x1f\xa0\x05\xdc\x01\x02\x03\x04\x05\x06\x07\x08" +
+		"\x02n3\x01z\x04\x0a\x01\x02\x03\x00"
 	if got := a.AppendMeta(nil); string(got) != want {
 		t.Errorf("%x\nwant %x", got, want)
 	}

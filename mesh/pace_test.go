@@ -40,7 +40,8 @@ func TestChangesWaitForASlowServer(t *testing.T) {
 		{4 * time.Second, 4 * time.Second, 5, RowDebounce},
 	} {
 		if got := RowDelay(r.sinceLast, r.took, r.nodes); got != r.want {
-			t.Errorf("%v after a row that took %v in a mesh of %d nodes: %v, want %v", r.sinceLast, r.took, r.nodes, got, r.want)
+			t.Errorf("%v after a row that took %v in a mesh of %d nodes: %v, want %v",
+				r.sinceLast, r.took, r.nodes, got, r.want)
 		}
 	}
 }

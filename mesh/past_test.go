@@ -51,8 +51,8 @@ func TestRowsOfThePastThatSayTheSameShareMemory(t *testing.T) {
 	}
 }
 
-// TestRowsOfAPastOfManyLossesShareMemory has each agent lose packets on a path of its own, as on a network that loses some
-// at random. Whole rows would be different ones.
+// TestRowsOfAPastOfManyLossesShareMemory has each agent lose packets on a path of its own, as on a network that loses
+// some at random. Whole rows would be different ones.
 func TestRowsOfAPastOfManyLossesShareMemory(t *testing.T) {
 	agents := pastAgents()
 	v := PastView(epoch, agents, func(i int) []PastPath {

@@ -15,7 +15,10 @@ func at(d time.Duration) time.Time { return day.Add(d) }
 
 // rosterAgent is an agent on a node; boot counts its runs.
 func rosterAgent(name, node string, boot uint64) Agent {
-	return Agent{Name: name, Key: Key{Node: node, Network: Pod}, Boot: boot, IPv4: netip.AddrFrom4([4]byte{10, 0, 0, byte(boot)})}
+	return Agent{
+		Name: name, Key: Key{Node: node, Network: Pod}, Boot: boot,
+		IPv4: netip.AddrFrom4([4]byte{10, 0, 0, byte(boot)}),
+	}
 }
 
 func newTestRegistry() *Registry { return NewRegistry(24*time.Hour, 2*time.Minute) }
@@ -40,14 +43,22 @@ func TestRosterLife(t *testing.T) {
 		want string
 	}{
 		{"an agent that lives", func(r *Registry) { r.Alive(a, day) }, "a-1 alive"},
-		{"the dead stay", func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Expire(at(23 * time.Hour)) }, "a-1 dead"},
-		{"but not for ever", func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Expire(at(25 * time.Hour)) }, ""},
-		{"who left waits for a successor", func(r *Registry) { r.Alive(a, day); r.Left("a-1", day); r.Expire(at(time.Minute)) }, "a-1 left"},
-		{"and goes without one", func(r *Registry) { r.Alive(a, day); r.Left("a-1", day); r.Expire(at(3 * time.Minute)) }, ""},
-		{"a successor takes the key at once", func(r *Registry) { r.Alive(a, day); r.Left("a-1", day); r.Alive(b, day) }, "a-2 alive"},
-		{"who left does not die", func(r *Registry) { r.Alive(a, day); r.Left("a-1", day); r.Dead("a-1", day) }, "a-1 left"},
-		{"the dead may turn out to have left", func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Left("a-1", day) }, "a-1 left"},
-		{"who left is not called back by a peer that missed it", func(r *Registry) { r.Alive(a, day); r.Left("a-1", day); r.Alive(a, day) }, "a-1 left"},
+		{"the dead stay", func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Expire(at(23 * time.Hour)) },
+			"a-1 dead"},
+		{"but not for ever", func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Expire(at(25 * time.Hour)) },
+			""},
+		{"who left waits for a successor",
+			func(r *Registry) { r.Alive(a, day); r.Left("a-1", day); r.Expire(at(time.Minute)) }, "a-1 left"},
+		{"and goes without one",
+			func(r *Registry) { r.Alive(a, day); r.Left("a-1", day); r.Expire(at(3 * time.Minute)) }, ""},
+		{"a successor takes the key at once",
+			func(r *Registry) { r.Alive(a, day); r.Left("a-1", day); r.Alive(b, day) }, "a-2 alive"},
+		{"who left does not die", func(r *Registry) { r.Alive(a, day); r.Left("a-1", day); r.Dead("a-1", day) },
+			"a-1 left"},
+		{"the dead may turn out to have left",
+			func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Left("a-1", day) }, "a-1 left"},
+		{"who left is not called back by a peer that missed it",
+			func(r *Registry) { r.Alive(a, day); r.Left("a-1", day); r.Alive(a, day) }, "a-1 left"},
 		{"nor after it is forgotten", func(r *Registry) {
 			r.Alive(a, day)
 			r.Left("a-1", day)
@@ -71,7 +82,8 @@ func TestRosterLife(t *testing.T) {
 			r.Left("a-1", day)
 			r.Alive(rosterAgent("a-1", "n1", 3), at(time.Second))
 		}, "a-1 alive"},
-		{"the dead come back to life", func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Alive(a, day) }, "a-1 alive"},
+		{"the dead come back to life", func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Alive(a, day) },
+			"a-1 alive"},
 		{"even after they are forgotten", func(r *Registry) {
 			r.Alive(a, day)
 			r.Dead("a-1", day)
@@ -81,11 +93,15 @@ func TestRosterLife(t *testing.T) {
 		{"a hint is dead until heard", func(r *Registry) { r.Hint(a, day) }, "a-1 dead"},
 		{"a hint does not kill", func(r *Registry) { r.Alive(a, day); r.Hint(a, day) }, "a-1 alive"},
 		{"a hint of a newer run replaces the dead", func(r *Registry) { r.Hint(a, day); r.Hint(b, day) }, "a-2 dead"},
-		{"Kubernetes says the node is gone", func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Gone("n1", day) }, ""},
+		{"Kubernetes says the node is gone",
+			func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Gone("n1", day) }, ""},
 		{"but gossip still hears it", func(r *Registry) { r.Alive(a, day); r.Gone("n1", day) }, "a-1 alive"},
-		{"another node is gone", func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Gone("n2", day) }, "a-1 dead"},
+		{"another node is gone", func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Gone("n2", day) },
+			"a-1 dead"},
 		{"a gone node is not hinted back", func(r *Registry) { r.Hint(a, day); r.Gone("n1", day); r.Hint(a, day) }, ""},
-		{"but comes back by a new run", func(r *Registry) { r.Hint(a, day); r.Gone("n1", day); r.Hint(rosterAgent("a-1", "n1", 5), day) }, "a-1 dead"},
+		{"but comes back by a new run",
+			func(r *Registry) { r.Hint(a, day); r.Gone("n1", day); r.Hint(rosterAgent("a-1", "n1", 5), day) },
+			"a-1 dead"},
 		{"who answers although gossip never hears it stays", func(r *Registry) {
 			r.Hint(a, day)
 			r.Heard("a-1", at(20*time.Hour))
@@ -110,9 +126,12 @@ func TestRosterLife(t *testing.T) {
 			r.Heard("a-1", at(2*time.Minute))
 			r.Expire(at(3 * time.Minute))
 		}, ""},
-		{"also one of a node that is gone", func(r *Registry) { r.Hint(a, day); r.Heard("a-1", day); r.Gone("n1", day) }, ""},
-		{"unknown names die in silence", func(r *Registry) { r.Dead("x", day); r.Left("y", day); r.Heard("z", day) }, ""},
-		{"a clock that jumped back expires nothing", func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Expire(at(-48 * time.Hour)) }, "a-1 dead"},
+		{"also one of a node that is gone",
+			func(r *Registry) { r.Hint(a, day); r.Heard("a-1", day); r.Gone("n1", day) }, ""},
+		{"unknown names die in silence", func(r *Registry) { r.Dead("x", day); r.Left("y", day); r.Heard("z", day) },
+			""},
+		{"a clock that jumped back expires nothing",
+			func(r *Registry) { r.Alive(a, day); r.Dead("a-1", day); r.Expire(at(-48 * time.Hour)) }, "a-1 dead"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			r := newTestRegistry()

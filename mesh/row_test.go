@@ -40,7 +40,8 @@ func TestSealAgreesWithALookAtEveryColumn(t *testing.T) {
 			}
 		}
 		if row.Seal(); row.counts != counts || !slices.Equal(row.bad, bad) {
-			t.Fatalf("%x: counts %v and bad %v, want %v and %v", row.planes[statesPlane], row.counts, row.bad, counts, bad)
+			t.Fatalf("%x: counts %v and bad %v, want %v and %v",
+				row.planes[statesPlane], row.counts, row.bad, counts, bad)
 		}
 	}
 }

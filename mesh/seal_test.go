@@ -19,12 +19,17 @@ func TestSeals(t *testing.T) {
 		meta []byte
 		want Badge
 	}{
-		"an old version":            {a.AppendMeta(nil), Badge{}},
-		"not enrolled yet":          {a.SealMeta(&Identity{Private: testKey(1)}, false), Badge{Proof: Keyed, Public: public}},
-		"certified":                 {a.SealMeta(certify(a, 1, ourAuthority), false), Badge{Proof: Proven, Public: public, Expires: week}},
-		"certified and leaving":     {a.SealMeta(certify(a, 1, ourAuthority), true), Badge{Proof: Proven, Public: public, Expires: week}},
-		"another mesh":              {a.SealMeta(certify(a, 1, theirAuthority), false), Badge{Proof: Keyed, Public: public, Expires: week, Foreign: true}},
-		"an agent's as a server":    {server.SealMeta(certify(a, 1, ourAuthority), false), Badge{Proof: Keyed, Public: public, Expires: week, Foreign: true}},
+		"an old version": {a.AppendMeta(nil), Badge{}},
+		"not enrolled yet": {a.SealMeta(&Identity{Private: testKey(1)}, false),
+			Badge{Proof: Keyed, Public: public}},
+		"certified": {a.SealMeta(certify(a, 1, ourAuthority), false),
+			Badge{Proof: Proven, Public: public, Expires: week}},
+		"certified and leaving": {a.SealMeta(certify(a, 1, ourAuthority), true),
+			Badge{Proof: Proven, Public: public, Expires: week}},
+		"another mesh": {a.SealMeta(certify(a, 1, theirAuthority), false),
+			Badge{Proof: Keyed, Public: public, Expires: week, Foreign: true}},
+		"an agent's as a server": {server.SealMeta(certify(a, 1, ourAuthority), false),
+			Badge{Proof: Keyed, Public: public, Expires: week, Foreign: true}},
 		"under another name":        {renamed.SealMeta(certify(a, 1, ourAuthority), false), Badge{Proof: Bare}},
 		"a certificate of another":  {a.SealMeta(stolen, false), Badge{Proof: Keyed, Public: PublicKeyOf(testKey(2))}},
 		"nothing":                   {nil, Badge{}},
@@ -117,7 +122,9 @@ func TestABadgeEnds(t *testing.T) {
 
 func FuzzReadBadge(f *testing.F) {
 	a := fullAgent()
-	for _, id := range []*Identity{nil, {Private: testKey(1)}, certify(a, 1, ourAuthority), certify(a, 1, theirAuthority)} {
+	for _, id := range []*Identity{
+		nil, {Private: testKey(1)}, certify(a, 1, ourAuthority), certify(a, 1, theirAuthority),
+	} {
 		f.Add(a.Name, a.SealMeta(id, false))
 	}
 	f.Add("p", []byte{metaVersion})

@@ -71,8 +71,8 @@ func askViews(b *testing.B, c *cluster) {
 	}
 }
 
-// TestOneAgentsTablesLeaveRoomForTranslations has an agent send another table with each row: a small one, or the largest
-// there can be. The last one must not be compared with the roster anew for each path, nor may all be kept.
+// TestOneAgentsTablesLeaveRoomForTranslations has an agent send another table with each row: a small one, or the
+// largest there can be. The last one must not be compared with the roster anew for each path, nor may all be kept.
 func TestOneAgentsTablesLeaveRoomForTranslations(t *testing.T) {
 	c := newCluster(t, 3)
 	sequence := uint64(1)
@@ -282,6 +282,7 @@ func TestWhatIsTranslatedIsWhatIsLookedUp(t *testing.T) {
 		}
 	}
 	if moved < 100 || lacking < 100 || gone < 100 || odd < 100 {
-		t.Errorf("%d translations, in which %d columns lack and %d are gone, and %d odd rows: too few to prove anything", moved, lacking, gone, odd)
+		t.Errorf("%d translations, in which %d columns lack and %d are gone, and %d odd rows: "+
+			"too few to prove anything", moved, lacking, gone, odd)
 	}
 }

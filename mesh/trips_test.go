@@ -51,7 +51,9 @@ func TestTripsRememberWhatCameBackAndWhatDidNot(t *testing.T) {
 	}, 0)
 	round(nil, 1)
 	round(nil, 0)
-	want := []string{"pod-to-pod 300 x - 300", "host-to-pod 300 x - 300", "pod-to-host 300 900 - 300", "host-to-host 300 900 - 300"}
+	want := []string{
+		"pod-to-pod 300 x - 300", "host-to-pod 300 x - 300", "pod-to-host 300 900 - 300", "host-to-host 300 900 - 300",
+	}
 	if got := told(trips, "node1", "node2"); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("from node1 to node2: %q, want %q", got, want)
 	}
@@ -67,7 +69,8 @@ func TestTripsRememberWhatCameBackAndWhatDidNot(t *testing.T) {
 func TestNoAgentHasARoundTripToItself(t *testing.T) {
 	c, trips, codec, tables := newCluster(t, 3), &Trips{}, NewCodec(), &Tables{}
 	for _, a := range c.agents {
-		row, err := codec.Decode(codec.Encode(nil, c.row(a, func(Key) [probe.Kinds]probe.Status { return lost(time.Second) }, nil), true), tables)
+		row, err := codec.Decode(codec.Encode(nil,
+			c.row(a, func(Key) [probe.Kinds]probe.Status { return lost(time.Second) }, nil), true), tables)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -117,11 +120,14 @@ func TestTripsOutliveAChangeOfTheRoster(t *testing.T) {
 }
 
 func TestTripsStayWithinTheirBudget(t *testing.T) {
-	for nodes, step := range map[int]time.Duration{4: 10 * time.Second, 107: 10 * time.Second, 108: 15 * time.Second, 264: time.Minute, 265: 0} {
+	for nodes, step := range map[int]time.Duration{
+		4: 10 * time.Second, 107: 10 * time.Second, 108: 15 * time.Second, 264: time.Minute, 265: 0,
+	} {
 		c, trips := newCluster(t, nodes), &Trips{}
 		v := c.matrix.View(epoch)
 		trips.Take(v)
-		if kept := trips.Kept(); kept.Step != step || kept.Paths != 4*nodes*nodes || (kept.Paths > kept.Most) != (step == 0) {
+		kept := trips.Kept()
+		if kept.Step != step || kept.Paths != 4*nodes*nodes || (kept.Paths > kept.Most) != (step == 0) {
 			t.Errorf("%d nodes: %+v, want a step of %v", nodes, kept, step)
 		}
 		if step == 0 {
@@ -139,8 +145,10 @@ func TestTripsStayWithinTheirBudget(t *testing.T) {
 		for _, m := range trips.moments {
 			held += cap(m.cells)
 		}
-		if n := len(trips.moments); held > tripsBytes || trips.bytes > tripsBytes || n < int(TripsSpan/step)-2 || n > int(TripsSpan/step)+1 {
-			t.Errorf("%d nodes: %d moments of %d bytes (%d counted), want an hour's in at most %d", nodes, n, held, trips.bytes, tripsBytes)
+		if n := len(trips.moments); held > tripsBytes || trips.bytes > tripsBytes || n < int(TripsSpan/step)-2 ||
+			n > int(TripsSpan/step)+1 {
+			t.Errorf("%d nodes: %d moments of %d bytes (%d counted), want an hour's in at most %d",
+				nodes, n, held, trips.bytes, tripsBytes)
 		}
 	}
 }

@@ -22,7 +22,11 @@ import (
 func benchTargets(n int) []probe.Target {
 	targets := make([]probe.Target, n)
 	for i := range targets {
-		targets[i] = probe.Target{ID: uint64(i + 1), Addr: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 98, byte(i / 250), byte(i%250 + 1)}), 8095), Bytes: 1500}
+		targets[i] = probe.Target{
+			ID:    uint64(i + 1),
+			Addr:  netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 98, byte(i / 250), byte(i%250 + 1)}), 8095),
+			Bytes: 1500,
+		}
 	}
 	return targets
 }
@@ -62,7 +66,8 @@ func cpuPerProbe(b *testing.B, asking, answering *child, d time.Duration) float6
 		sent += float64(e1.Stats.Sent[k] - e0.Stats.Sent[k])
 		failed += float64(e1.Stats.Lost[k] - e0.Stats.Lost[k])
 	}
-	b.Logf("%.0f probes a second; asking %v, answering %v of CPU in %v; resident %d KiB; late %d, tick late by %v at most",
+	b.Logf("%.0f probes a second; asking %v, answering %v of CPU in %v; resident %d KiB; late %d, "+
+		"tick late by %v at most",
 		sent/d.Seconds(), e1.CPU-e0.CPU, r1.CPU-r0.CPU, d, e1.Resident>>10, e1.Stats.Late, e1.Stats.MaxLag)
 	b.ReportMetric(100*failed/max(sent, 1), "lost-%")
 	b.ReportMetric(float64((e1.Mallocs-e0.Mallocs)+(r1.Mallocs-r0.Mallocs))/received, "allocs/probe")
@@ -195,7 +200,8 @@ func BenchmarkTCP(b *testing.B) {
 	}
 }
 
-// BenchmarkAgent is the whole load of an agent in a mesh of 5,000 nodes: 10,000 targets, all kinds, 400 probes a second.
+// BenchmarkAgent is the whole load of an agent in a mesh of 5,000 nodes: 10,000 targets, all kinds, 400 probes a
+// second.
 func BenchmarkAgent(b *testing.B) {
 	p := newPair(b)
 	answering := startChild(b, p.b, childConfig{Role: "echo", Port: 8095})

@@ -125,7 +125,9 @@ func runChild(text string) {
 		cfg.Targets = benchTargets(cfg.Count)
 	}
 	if cfg.UID != 0 {
-		for _, err := range []error{unix.Setgroups(nil), unix.Setresgid(cfg.UID, cfg.UID, cfg.UID), unix.Setresuid(cfg.UID, cfg.UID, cfg.UID)} {
+		for _, err := range []error{
+			unix.Setgroups(nil), unix.Setresgid(cfg.UID, cfg.UID, cfg.UID), unix.Setresuid(cfg.UID, cfg.UID, cfg.UID),
+		} {
 			if err != nil {
 				panic(err)
 			}
@@ -248,7 +250,8 @@ func dialOnce(to probe.Target, seq uint32, exchange bool) {
 	_ = c.(*net.TCPConn).SetLinger(0)
 	_ = c.SetDeadline(time.Now().Add(time.Second))
 	body := make([]byte, probe.PacketSize)
-	(&probe.Packet{Type: probe.TypeRequest, Kind: probe.TCP, Sender: 1, Boot: 1, Seq: seq, Responder: to.ID}).Encode(body)
+	(&probe.Packet{Type: probe.TypeRequest, Kind: probe.TCP, Sender: 1, Boot: 1, Seq: seq,
+		Responder: to.ID}).Encode(body)
 	probe.NewKeys().Seal(body)
 	fmt.Fprintf(c, "POST /probe HTTP/1.1\r\nHost: probe\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
 	_, _ = c.Read(make([]byte, 4096))

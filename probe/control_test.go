@@ -46,17 +46,28 @@ func TestParseControl(t *testing.T) {
 		want Control
 	}{
 		{"nothing", nil, Control{}},
-		{"a stamp and a drop counter", append(message(solSocket, scmTimestampNs, stamp...), message(solSocket, soRxqOvfl, drops...)...),
+		{"a stamp and a drop counter",
+			append(message(solSocket, scmTimestampNs, stamp...), message(solSocket, soRxqOvfl, drops...)...),
 			Control{Stamp: 7_000_000_009, Drops: 42}},
-		{"the address that was asked", message(solIP, ipPktInfo, info4...), Control{Local: netip.MustParseAddr("10.0.0.1"), Link: 3}},
-		{"the same over IPv6", message(solIPv6, ipv6PktInfo, info6...), Control{Local: netip.MustParseAddr("fd00::1"), Link: 4}},
-		{"port unreachable", message(solIP, ipRecvErr, extendedError(syscall.ECONNREFUSED, 2, 0)...), Control{Code: CodeRefused}},
-		{"fragmentation needed", message(solIP, ipRecvErr, extendedError(syscall.EMSGSIZE, 2, 1400)...), Control{Code: CodeTooBig, NextHop: 1400}},
-		{"packet too big", message(solIPv6, ipv6RecvErr, extendedError(syscall.EMSGSIZE, 3, 1280)...), Control{Code: CodeTooBig, NextHop: 1280}},
-		{"an MTU that cannot be", message(solIP, ipRecvErr, extendedError(syscall.EMSGSIZE, 2, 1<<20)...), Control{Code: CodeTooBig}},
-		{"prohibited by a router over IPv6", message(solIPv6, ipv6RecvErr, extendedError(syscall.EACCES, 3, 0)...), Control{Code: CodeHostUnreachable}},
-		{"prohibited by our own kernel", message(solIPv6, ipv6RecvErr, extendedError(syscall.EACCES, originLocal, 0)...), Control{Code: CodeNotPermitted, Own: true}},
-		{"larger than our own link", message(solIP, ipRecvErr, extendedError(syscall.EMSGSIZE, originLocal, 1500)...), Control{Code: CodeTooBig, NextHop: 1500, Own: true}},
+		{"the address that was asked", message(solIP, ipPktInfo, info4...),
+			Control{Local: netip.MustParseAddr("10.0.0.1"), Link: 3}},
+		{"the same over IPv6", message(solIPv6, ipv6PktInfo, info6...),
+			Control{Local: netip.MustParseAddr("fd00::1"), Link: 4}},
+		{"port unreachable", message(solIP, ipRecvErr, extendedError(syscall.ECONNREFUSED, 2, 0)...),
+			Control{Code: CodeRefused}},
+		{"fragmentation needed", message(solIP, ipRecvErr, extendedError(syscall.EMSGSIZE, 2, 1400)...),
+			Control{Code: CodeTooBig, NextHop: 1400}},
+		{"packet too big", message(solIPv6, ipv6RecvErr, extendedError(syscall.EMSGSIZE, 3, 1280)...),
+			Control{Code: CodeTooBig, NextHop: 1280}},
+		{"an MTU that cannot be", message(solIP, ipRecvErr, extendedError(syscall.EMSGSIZE, 2, 1<<20)...),
+			Control{Code: CodeTooBig}},
+		{"prohibited by a router over IPv6", message(solIPv6, ipv6RecvErr, extendedError(syscall.EACCES, 3, 0)...),
+			Control{Code: CodeHostUnreachable}},
+		{"prohibited by our own kernel",
+			message(solIPv6, ipv6RecvErr, extendedError(syscall.EACCES, originLocal, 0)...),
+			Control{Code: CodeNotPermitted, Own: true}},
+		{"larger than our own link", message(solIP, ipRecvErr, extendedError(syscall.EMSGSIZE, originLocal, 1500)...),
+			Control{Code: CodeTooBig, NextHop: 1500, Own: true}},
 		{"no error at all", message(solIP, ipRecvErr, extendedError(0, 2, 0)...), Control{}},
 		{"cut short", message(solIP, ipRecvErr, 1, 2, 3), Control{}},
 		{"of another level", message(77, ipRecvErr, extendedError(syscall.EMSGSIZE, 2, 9)...), Control{}},
@@ -70,7 +81,8 @@ func TestParseControl(t *testing.T) {
 }
 
 func FuzzParseControl(f *testing.F) {
-	f.Add(append(message(solIP, ipRecvErr, extendedError(syscall.EMSGSIZE, 2, 1400)...), message(solSocket, soRxqOvfl, 1, 0, 0, 0)...))
+	f.Add(append(message(solIP, ipRecvErr, extendedError(syscall.EMSGSIZE, 2, 1400)...),
+		message(solSocket, soRxqOvfl, 1, 0, 0, 0)...))
 	f.Add(message(solIPv6, ipv6PktInfo, make([]byte, 20)...))
 	f.Add([]byte{255, 255, 255, 255, 255, 255, 255, 255, 0, 0, 0, 0, 11, 0, 0, 0})
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -99,7 +111,8 @@ func TestResponse(t *testing.T) {
 		{"too long for us", "HTTP/1.1 200 OK\r\nContent-Length: 99999999999999999999\r\n\r\n", false, true},
 		{"no length", "HTTP/1.1 200 OK\r\n\r\n" + packet, false, true},
 		{"a header without end", "HTTP/1.1 200 OK\r\n" + strings.Repeat("X: y\r\n", 400), false, true},
-		{"a header so long that the packet is not kept", "HTTP/1.1 200 OK\r\nContent-Length: 80\r\nX: " + strings.Repeat("y", 930) + "\r\n\r\n" + packet, false, true},
+		{"a header so long that the packet is not kept", "HTTP/1.1 200 OK\r\nContent-Length: 80\r\nX: " +
+			strings.Repeat("y", 930) + "\r\n\r\n" + packet, false, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			for _, step := range []int{1, 7, 100, 1 << 15} {

@@ -17,7 +17,9 @@ func TestEngine_finds_a_dead_node_fast_and_its_recovery(t *testing.T) {
 		m := healthy(t, 3)
 		m.run(time.Duration(phase) * 50 * time.Millisecond)
 		m.net.Rule(func(p echotest.Packet) echotest.Verdict { return drop(host(p.To) == 2 || host(p.From) == 2) })
-		found = append(found, m.until(5*time.Second, "udp failing", func() bool { return m.state(0, 2, probe.UDP) == probe.Failing }))
+		found = append(found, m.until(5*time.Second, "udp failing", func() bool {
+			return m.state(0, 2, probe.UDP) == probe.Failing
+		}))
 		m.run(20 * time.Second)
 		s := m.path(0, 2).Probes[probe.UDP]
 		if s.Code != probe.CodeTimeout || s.Loss != 200 || s.Forward != probe.LossUnknown {
@@ -27,12 +29,15 @@ func TestEngine_finds_a_dead_node_fast_and_its_recovery(t *testing.T) {
 			t.Fatalf("a healthy path suffers: %s", m.dump())
 		}
 		m.net.Rule(nil)
-		healed = append(healed, m.until(8*time.Second, "udp ok", func() bool { return m.state(0, 2, probe.UDP) == probe.OK }))
+		healed = append(healed, m.until(8*time.Second, "udp ok", func() bool {
+			return m.state(0, 2, probe.UDP) == probe.OK
+		}))
 		m.until(4*time.Second, "all ok", func() bool { return m.dump() == "" })
 	}
 	slices.Sort(found)
 	slices.Sort(healed)
-	t.Logf("fault to failing: median %v, worst %v; repair to ok: median %v, worst %v", found[10], found[19], healed[10], healed[19])
+	t.Logf("fault to failing: median %v, worst %v; repair to ok: median %v, worst %v",
+		found[10], found[19], healed[10], healed[19])
 	if found[10] > 2200*time.Millisecond || found[19] > 3*time.Second {
 		t.Errorf("fault to failing took %v (median), %v (worst)", found[10], found[19])
 	}
@@ -141,9 +146,11 @@ func TestEngine_tells_the_direction_of_loss(t *testing.T) {
 			if s.BadFlows != 0 {
 				t.Errorf("random loss called dead flows %016b", s.BadFlows)
 			}
-			// The receiver sees the same from its end: agent 1 misses requests only when they are lost on the way there.
+			// The receiver sees the same from its end: agent 1 misses requests only when they are lost on the way
+			// there.
 			heard := m.agents[1].echo.Heard(nil)[0]
-			if loss, _ := heard.Loss.Ratio(); tt.forward != (loss > 0.1) || tt.forward != (heard.State[probe.UDP] == probe.HeardLossy) {
+			loss, _ := heard.Loss.Ratio()
+			if tt.forward != (loss > 0.1) || tt.forward != (heard.State[probe.UDP] == probe.HeardLossy) {
 				t.Errorf("the destination heard %+v", heard)
 			}
 		})
@@ -172,7 +179,8 @@ func TestEngine_random_loss_is_rarely_called_failing(t *testing.T) {
 	}
 }
 
-// One of several routes carries less: flows that take it lose full-sized packets, whatever the search for the size sends.
+// One of several routes carries less: flows that take it lose full-sized packets, whatever the search for the size
+// sends.
 func TestEngine_finds_a_small_ECMP_member(t *testing.T) {
 	m := healthy(t, 2)
 	m.net.Rule(func(p echotest.Packet) echotest.Verdict {
@@ -231,8 +239,12 @@ func TestEngine_searches_the_MTU(t *testing.T) {
 				}
 				return echotest.Verdict{}
 			})
-			failing := m.until(6*time.Second, "mtu failing", func() bool { return m.state(0, 1, probe.MTU) == probe.Failing })
-			found := m.until(6*time.Second, "size", func() bool { return int(m.path(0, 1).Probes[probe.MTU].MaxBytes) == tt.mtu })
+			failing := m.until(6*time.Second, "mtu failing", func() bool {
+				return m.state(0, 1, probe.MTU) == probe.Failing
+			})
+			found := m.until(6*time.Second, "size", func() bool {
+				return int(m.path(0, 1).Probes[probe.MTU].MaxBytes) == tt.mtu
+			})
 			t.Logf("failing after %v, size found %v later", failing, found)
 			if s := m.path(0, 1).Probes; s[probe.UDP].State != probe.OK {
 				t.Errorf("udp %+v", s[probe.UDP])
@@ -256,9 +268,12 @@ func TestEngine_finds_tcp_faults(t *testing.T) {
 		rule func(p echotest.Packet) echotest.Verdict
 		want probe.Code
 	}{
-		{"the port is blocked", func(p echotest.Packet) echotest.Verdict { return drop(p.Kind == probe.TCP) }, probe.CodeTimeout},
-		{"connects but does not answer", func(p echotest.Packet) echotest.Verdict { return drop(p.Kind == probe.TCP && !p.Open) }, probe.CodeHung},
-		{"a black hole for large packets", func(p echotest.Packet) echotest.Verdict { return drop(p.Size > 1400) }, probe.CodeHung},
+		{"the port is blocked", func(p echotest.Packet) echotest.Verdict { return drop(p.Kind == probe.TCP) },
+			probe.CodeTimeout},
+		{"connects but does not answer",
+			func(p echotest.Packet) echotest.Verdict { return drop(p.Kind == probe.TCP && !p.Open) }, probe.CodeHung},
+		{"a black hole for large packets", func(p echotest.Packet) echotest.Verdict { return drop(p.Size > 1400) },
+			probe.CodeHung},
 		{"refused", func(p echotest.Packet) echotest.Verdict {
 			return echotest.Verdict{Drop: p.Kind == probe.TCP, Code: probe.CodeRefused}
 		}, probe.CodeRefused},
@@ -266,7 +281,9 @@ func TestEngine_finds_tcp_faults(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			m := healthy(t, 2)
 			m.net.Rule(tt.rule)
-			took := m.until(6*time.Second, "tcp failing", func() bool { return m.state(0, 1, probe.TCP) == probe.Failing })
+			took := m.until(6*time.Second, "tcp failing", func() bool {
+				return m.state(0, 1, probe.TCP) == probe.Failing
+			})
 			t.Logf("after %v", took)
 			s := m.path(0, 1).Probes
 			if s[probe.TCP].Code != tt.want || s[probe.UDP].State != probe.OK {
@@ -318,7 +335,8 @@ func TestEngine_names_the_wrong_peer(t *testing.T) {
 func TestEngine_key_mismatch_is_unknown_and_never_failing(t *testing.T) {
 	m := healthy(t, 2)
 	strangers := probe.NewKeys([]byte("another secret"))
-	m.net.Attach(address(1), echo.NewResponder(echo.Config{Self: identity(1), Boot: 1, Keys: strangers, Clock: m.clock.Now}))
+	m.net.Attach(address(1),
+		echo.NewResponder(echo.Config{Self: identity(1), Boot: 1, Keys: strangers, Clock: m.clock.Now}))
 	m.until(3*time.Second, "unknown", func() bool { return m.state(0, 1, probe.UDP) == probe.Unknown })
 	for range 20 * 60 {
 		m.step()
@@ -339,7 +357,9 @@ func TestEngine_high_latency(t *testing.T) {
 	m := healthy(t, 2)
 	m.run(30 * time.Second)
 	m.net.Rule(func(p echotest.Packet) echotest.Verdict { return echotest.Verdict{Delay: 100 * time.Millisecond} })
-	took := m.until(10*time.Second, "slow", func() bool { return m.path(0, 1).Probes[probe.UDP].Code == probe.CodeSlow })
+	took := m.until(10*time.Second, "slow", func() bool {
+		return m.path(0, 1).Probes[probe.UDP].Code == probe.CodeSlow
+	})
 	s := m.path(0, 1).Probes[probe.UDP]
 	t.Logf("slow after %v: %+v", took, s)
 	if s.State != probe.Degraded || s.RTT != 200*time.Millisecond || s.Loss != 0 {

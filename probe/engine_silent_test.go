@@ -29,7 +29,9 @@ func (v *victim) count(first int) func(echotest.Packet) echotest.Verdict {
 }
 
 // silentMesh is an engine with one peer that answers and others that are somebody else's addresses.
-func silentMesh(t *testing.T, others int, change func(*probe.Target)) (*probe.Engine, *echotest.Net, func(time.Duration)) {
+func silentMesh(
+	t *testing.T, others int, change func(*probe.Target),
+) (*probe.Engine, *echotest.Net, func(time.Duration)) {
 	t.Helper()
 	clock := echotest.NewClock()
 	net := echotest.New(clock.Now)
@@ -100,7 +102,9 @@ func TestEngine_slows_down_for_each_peer_that_moves(t *testing.T) {
 	run(time.Minute)
 	v = victim{}
 	for i := range 60 {
-		e.SetTargets([]probe.Target{{ID: identity(1), Addr: address(1), Bytes: 1500}, {ID: identity(2), Addr: address(2 + i%2), Bytes: 1500}})
+		e.SetTargets([]probe.Target{
+			{ID: identity(1), Addr: address(1), Bytes: 1500}, {ID: identity(2), Addr: address(2 + i%2), Bytes: 1500},
+		})
 		run(10 * time.Second)
 	}
 	if t.Logf("ten minutes: %+v", v); v.packets > 500 {

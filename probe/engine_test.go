@@ -47,7 +47,9 @@ func (c *counting) Send(out *probe.Outgoing) error {
 func TestEngine_never_exceeds_its_budget(t *testing.T) {
 	for _, n := range []int{1, 50, 240, 3000} {
 		clock := echotest.NewClock()
-		c := &counting{Port: echotest.New(clock.Now).Port(address(0).Addr()), clock: clock, sent: map[time.Duration]int{}}
+		c := &counting{
+			Port: echotest.New(clock.Now).Port(address(0).Addr()), clock: clock, sent: map[time.Duration]int{},
+		}
 		e, err := probe.NewEngine(probe.Config{Self: 1, Boot: 1, Transport: c, Clock: clock.Now})
 		if err != nil {
 			t.Fatal(err)
@@ -161,7 +163,9 @@ func TestEngine_clock_jumps_give_no_round_trips_and_no_losses(t *testing.T) {
 		c.OnRTT = func(_ probe.Kind, _ uint64, rtt time.Duration) { rtts = append(rtts, rtt) }
 	})
 	m.run(3 * time.Second)
-	for _, jump := range []time.Duration{24 * time.Hour, -24 * time.Hour, time.Second, -time.Second, 20 * time.Millisecond, -20 * time.Millisecond} {
+	for _, jump := range []time.Duration{
+		24 * time.Hour, -24 * time.Hour, time.Second, -time.Second, 20 * time.Millisecond, -20 * time.Millisecond,
+	} {
 		before := len(rtts)
 		for range 20 {
 			m.clock.Set(jump)
@@ -277,7 +281,9 @@ func TestEngine_frequent_SetTargets_starves_nobody(t *testing.T) {
 func TestEngine_peer_restart_is_no_forward_loss(t *testing.T) {
 	m := healthy(t, 2)
 	m.run(20 * time.Second)
-	fresh := echo.NewResponder(echo.Config{Self: identity(1), Boot: 2, Keys: probe.NewKeys([]byte("secret")), Clock: m.clock.Now})
+	fresh := echo.NewResponder(echo.Config{
+		Self: identity(1), Boot: 2, Keys: probe.NewKeys([]byte("secret")), Clock: m.clock.Now,
+	})
 	m.net.Attach(address(1), fresh)
 	for range 20 * 10 {
 		m.step()
@@ -330,7 +336,9 @@ func TestEngine_LossHook_drops_without_root(t *testing.T) {
 func TestEngine_many_paths_that_are_well_at_once_are_no_news(t *testing.T) {
 	clock := echotest.NewClock()
 	net, all := echotest.New(clock.Now), echo.NewResponder(echo.Config{Any: true, Clock: clock.Now})
-	e, err := probe.NewEngine(probe.Config{Self: identity(0), Boot: 1, Transport: net.Port(address(0).Addr()), Clock: clock.Now})
+	e, err := probe.NewEngine(probe.Config{
+		Self: identity(0), Boot: 1, Transport: net.Port(address(0).Addr()), Clock: clock.Now,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -399,7 +407,9 @@ func TestEngine_strangers_change_nothing(t *testing.T) {
 			m.agents[0].port.Inject(address(1), b)
 		}
 		// A well-formed answer, even a wrong peer's or a key notice, needs the cookie.
-		p := probe.Packet{Type: probe.PacketType(2 + rng.IntN(2)), Sender: identity(0), Responder: 99, Cookie: rng.Uint64()}
+		p := probe.Packet{
+			Type: probe.PacketType(2 + rng.IntN(2)), Sender: identity(0), Responder: 99, Cookie: rng.Uint64(),
+		}
 		b := make([]byte, probe.PacketSize)
 		p.Encode(b)
 		probe.NewKeys([]byte("guess")).Seal(b)
@@ -538,7 +548,9 @@ func TestEngine_large_mesh_uses_its_whole_budget(t *testing.T) {
 	for _, tick := range []time.Duration{probe.Tick, 2 * probe.Tick, 130 * time.Millisecond} {
 		clock := echotest.NewClock()
 		net := echotest.New(clock.Now)
-		e, err := probe.NewEngine(probe.Config{Self: 1, Boot: 1, Transport: net.Port(address(0).Addr()), Clock: clock.Now})
+		e, err := probe.NewEngine(probe.Config{
+			Self: 1, Boot: 1, Transport: net.Port(address(0).Addr()), Clock: clock.Now,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

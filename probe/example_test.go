@@ -29,7 +29,9 @@ func ExampleEngine() {
 	network := echotest.New(clock.Now)
 	peer := netip.MustParseAddrPort("10.0.0.2:8095")
 	network.Attach(peer, echo.NewResponder(echo.Config{Self: 2, Boot: 1, Clock: clock.Now}))
-	engine, err := probe.NewEngine(probe.Config{Self: 1, Boot: 1, Clock: clock.Now, Transport: network.Port(netip.MustParseAddr("10.0.0.1"))})
+	engine, err := probe.NewEngine(probe.Config{
+		Self: 1, Boot: 1, Clock: clock.Now, Transport: network.Port(netip.MustParseAddr("10.0.0.1")),
+	})
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -71,8 +71,10 @@ func TestTraces_follow_dead_flows_and_others(t *testing.T) {
 		silent       []int
 		dead, living []netip.Addr
 	}{
-		"all answer":        {nil, []netip.Addr{routerAddr(1), routerAddr(2)}, []netip.Addr{routerAddr(1), routerAddr(2), routerAddr(3)}},
-		"one does not":      {[]int{1}, []netip.Addr{{}, routerAddr(2)}, []netip.Addr{{}, routerAddr(2), routerAddr(3)}},
+		"all answer": {nil, []netip.Addr{routerAddr(1), routerAddr(2)},
+			[]netip.Addr{routerAddr(1), routerAddr(2), routerAddr(3)}},
+		"one does not": {[]int{1}, []netip.Addr{{}, routerAddr(2)},
+			[]netip.Addr{{}, routerAddr(2), routerAddr(3)}},
 		"the last does not": {[]int{2}, []netip.Addr{routerAddr(1)}, []netip.Addr{routerAddr(1), {}, routerAddr(3)}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -83,7 +85,8 @@ func TestTraces_follow_dead_flows_and_others(t *testing.T) {
 				if got.IsDead {
 					want = c.dead
 				}
-				if !slices.Equal(got.Hops, want) || got.To != address(1).Addr() || got.IsDead != (got.Flow >= 1 && got.Flow <= 4) {
+				if !slices.Equal(got.Hops, want) || got.To != address(1).Addr() ||
+					got.IsDead != (got.Flow >= 1 && got.Flow <= 4) {
 					t.Errorf("%+v, want %v", got, want)
 				}
 			}
@@ -173,14 +176,17 @@ func TestTraces_through_kernels(t *testing.T) {
 	sh(t, p.b, "ip link add eth1 type veth peer name eth0 netns "+far+"; ip link set eth1 up; "+
 		"ip addr add 10.95.0.1/24 dev eth1; ip addr add fd95::1/64 dev eth1 nodad; "+
 		"sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1 net.ipv6.icmp.ratelimit=0")
-	sh(t, far, "ip link set lo up; ip link set eth0 up; ip addr add 10.95.0.2/24 dev eth0; ip addr add fd95::2/64 dev eth0 nodad; "+
-		"ip route add default via 10.95.0.1; ip route add default via fd95::1")
+	sh(t, far,
+		"ip link set lo up; ip link set eth0 up; ip addr add 10.95.0.2/24 dev eth0; "+
+			"ip addr add fd95::2/64 dev eth0 nodad; ip route add default via 10.95.0.1; "+
+			"ip route add default via fd95::1")
 	sh(t, p.a, "ip route add 10.95.0.0/24 via 10.99.0.2; ip route add fd95::/64 via fd99::2")
 	startChild(t, far, childConfig{Role: "echo", Port: 8095})
 	to := []netip.AddrPort{netip.MustParseAddrPort("10.95.0.2:8095"), netip.MustParseAddrPort("[fd95::2]:8095")}
 	routers := []netip.Addr{netip.MustParseAddr("10.99.0.2"), netip.MustParseAddr("fd99::2")}
-	engine := startChild(t, p.a, childConfig{Role: "engine", UID: 65534, Trace: []netip.Addr{to[0].Addr(), to[1].Addr()},
-		Targets: []probe.Target{{ID: 1, Addr: to[0], Bytes: 1500}, {ID: 2, Addr: to[1], Bytes: 1500}}})
+	engine := startChild(t, p.a,
+		childConfig{Role: "engine", UID: 65534, Trace: []netip.Addr{to[0].Addr(), to[1].Addr()},
+			Targets: []probe.Target{{ID: 1, Addr: to[0], Bytes: 1500}, {ID: 2, Addr: to[1], Bytes: 1500}}})
 	ports := strings.Join(append(someUDPPorts(t, p.a, "udp"), someUDPPorts(t, p.a, "udp6")...), ", ")
 	sh(t, p.b, fmt.Sprintf("nft 'add table inet f; add chain inet f forward { type filter hook forward priority 0; }; "+
 		"add rule inet f forward udp sport { %s } drop'", ports))
@@ -211,7 +217,8 @@ func someUDPPorts(t *testing.T, namespace, family string) (ports []string) {
 	for line := range strings.Lines(string(out)) {
 		fields := strings.Fields(line)
 		addr, hex, found := strings.Cut(fields[1], ":")
-		if port, err := strconv.ParseUint(hex, 16, 16); found && err == nil && strings.Trim(addr, "0") == "" && len(ports) < 3 {
+		port, err := strconv.ParseUint(hex, 16, 16)
+		if found && err == nil && strings.Trim(addr, "0") == "" && len(ports) < 3 {
 			ports = append(ports, fmt.Sprint(port))
 		}
 	}

@@ -49,18 +49,40 @@ var kernelCases = []kernelCase{
 	{"no process over IPv6", "[fd98::2]:8094", 1500, "", "",
 		[4]outcome{failing(probe.CodeRefused), failing(probe.CodeRefused), failing(probe.CodeRefused), fine}},
 	{"dropped in silence", "10.98.0.3:8095", 1500, "", "iptables -A INPUT -d 10.98.0.3 -j DROP",
-		[4]outcome{failing(probe.CodeTimeout), failing(probe.CodeTimeout), failing(probe.CodeTimeout), failing(probe.CodeTimeout)}},
-	{"rejected by a firewall", "10.98.0.4:8095", 1500, "", "iptables -A INPUT -d 10.98.0.4 -j REJECT --reject-with icmp-admin-prohibited",
-		[4]outcome{failing(probe.CodeHostUnreachable), failing(probe.CodeHostUnreachable), failing(probe.CodeHostUnreachable), failing(probe.CodeHostUnreachable)}},
+		[4]outcome{
+			failing(probe.CodeTimeout), failing(probe.CodeTimeout), failing(probe.CodeTimeout),
+			failing(probe.CodeTimeout),
+		}},
+	{"rejected by a firewall", "10.98.0.4:8095", 1500, "",
+		"iptables -A INPUT -d 10.98.0.4 -j REJECT --reject-with icmp-admin-prohibited",
+		[4]outcome{
+			failing(probe.CodeHostUnreachable), failing(probe.CodeHostUnreachable), failing(probe.CodeHostUnreachable),
+			failing(probe.CodeHostUnreachable),
+		}},
 	{"dropped by our own output rule", "10.98.0.5:8095", 1500, "iptables -A OUTPUT -d 10.98.0.5 -j DROP", "",
-		[4]outcome{failing(probe.CodeNotPermitted), failing(probe.CodeNotPermitted), failing(probe.CodeTimeout), failing(probe.CodeNotPermitted)}},
+		[4]outcome{
+			failing(probe.CodeNotPermitted), failing(probe.CodeNotPermitted), failing(probe.CodeTimeout),
+			failing(probe.CodeNotPermitted),
+		}},
 	{"no route", "10.97.0.1:8095", 1500, "", "",
-		[4]outcome{failing(probe.CodeNetUnreachable), failing(probe.CodeNetUnreachable), failing(probe.CodeNetUnreachable), failing(probe.CodeNetUnreachable)}},
+		[4]outcome{
+			failing(probe.CodeNetUnreachable), failing(probe.CodeNetUnreachable), failing(probe.CodeNetUnreachable),
+			failing(probe.CodeNetUnreachable),
+		}},
 	{"a black hole route", "10.98.0.6:8095", 1500, "ip route add blackhole 10.98.0.6", "",
-		[4]outcome{failing(probe.CodeInvalid), failing(probe.CodeInvalid), failing(probe.CodeInvalid), failing(probe.CodeInvalid)}},
+		[4]outcome{
+			failing(probe.CodeInvalid), failing(probe.CodeInvalid), failing(probe.CodeInvalid),
+			failing(probe.CodeInvalid),
+		}},
 	{"nobody there", "10.99.0.9:8095", 1500, "", "",
-		[4]outcome{failing(probe.CodeHostUnreachable, probe.CodeTimeout), failing(probe.CodeHostUnreachable, probe.CodeTimeout), failing(probe.CodeHostUnreachable, probe.CodeTimeout), failing(probe.CodeHostUnreachable, probe.CodeTimeout)}},
-	{"large packets dropped in silence", "10.98.0.7:8095", 1500, "", "iptables -A INPUT -d 10.98.0.7 -m length --length 1451: -j DROP",
+		[4]outcome{
+			failing(probe.CodeHostUnreachable, probe.CodeTimeout),
+			failing(probe.CodeHostUnreachable, probe.CodeTimeout),
+			failing(probe.CodeHostUnreachable, probe.CodeTimeout),
+			failing(probe.CodeHostUnreachable, probe.CodeTimeout),
+		}},
+	{"large packets dropped in silence", "10.98.0.7:8095", 1500, "",
+		"iptables -A INPUT -d 10.98.0.7 -m length --length 1451: -j DROP",
 		[4]outcome{fine, {probe.Failing, []probe.Code{probe.CodeTimeout}, 1450}, failing(probe.CodeHung), fine}},
 	{"larger than our own link", "10.98.0.8:8095", 1600, "", "",
 		[4]outcome{fine, {probe.Failing, []probe.Code{probe.CodeTooBig}, 1500}, fine, fine}},
@@ -70,15 +92,19 @@ var kernelCases = []kernelCase{
 		[4]outcome{fine, {probe.Failing, []probe.Code{probe.CodeTooBig}, 1400}, fine, fine}},
 	{"the tcp port blocked", "10.98.0.10:8095", 1500, "", "iptables -A INPUT -d 10.98.0.10 -p tcp -j DROP",
 		[4]outcome{fine, fine, failing(probe.CodeTimeout), fine}},
-	{"ping blocked", "10.98.0.11:8095", 1500, "", "iptables -A INPUT -d 10.98.0.11 -p icmp --icmp-type echo-request -j DROP",
+	{"ping blocked", "10.98.0.11:8095", 1500, "",
+		"iptables -A INPUT -d 10.98.0.11 -p icmp --icmp-type echo-request -j DROP",
 		[4]outcome{fine, fine, fine, failing(probe.CodeTimeout)}},
 	{"a program that accepts and says nothing", "10.98.0.12:8093", 1500, "", "",
 		[4]outcome{failing(probe.CodeRefused), failing(probe.CodeRefused), failing(probe.CodeHung), fine}},
 	{"a program that says something else", "10.98.0.13:8092", 1500, "", "",
-		[4]outcome{failing(probe.CodeRefused), failing(probe.CodeRefused), failing(probe.CodeBadAnswer, probe.CodeReset), fine}},
+		[4]outcome{
+			failing(probe.CodeRefused), failing(probe.CodeRefused), failing(probe.CodeBadAnswer, probe.CodeReset), fine,
+		}},
 }
 
-// breakAll sets the scene: a third namespace behind b over a link of MTU 1400, two strange programs, and every case's fault.
+// breakAll sets the scene: a third namespace behind b over a link of MTU 1400, two strange programs, and every case's
+// fault.
 func breakAll(t *testing.T, p pair) {
 	t.Helper()
 	far := strings.Replace(p.b, "-b-", "-c-", 1)
@@ -87,8 +113,11 @@ func breakAll(t *testing.T, p pair) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	sh(t, p.b, "ip link add eth1 mtu 1400 type veth peer name eth0 mtu 1400 netns "+far+
-		"; ip link set eth1 up; ip addr add 10.95.0.1/24 dev eth1; sysctl -qw net.ipv4.ip_forward=1; ip route add 10.96.0.0/16 via 10.95.0.2")
-	sh(t, far, "ip link set lo up; ip link set eth0 up; ip addr add 10.95.0.2/24 dev eth0; ip route add default via 10.95.0.1; ip route add local 10.96.0.0/16 dev lo")
+		"; ip link set eth1 up; ip addr add 10.95.0.1/24 dev eth1; sysctl -qw net.ipv4.ip_forward=1; "+
+		"ip route add 10.96.0.0/16 via 10.95.0.2")
+	sh(t, far,
+		"ip link set lo up; ip link set eth0 up; ip addr add 10.95.0.2/24 dev eth0; "+
+			"ip route add default via 10.95.0.1; ip route add local 10.96.0.0/16 dev lo")
 	sh(t, p.a, "ip route add 10.96.0.0/16 via 10.99.0.2")
 	startChild(t, far, childConfig{Role: "echo", Port: 8095})
 	for _, c := range kernelCases {
@@ -156,7 +185,8 @@ func TestKernel(t *testing.T) {
 		for i, c := range kernelCases {
 			for k, want := range c.expect {
 				if got := r.Paths[i].Probes[k]; !want.fits(got) {
-					wrong.WriteString(fmt.Sprintf("\n%s: %v: %v %q %+v, want %v %v", c.name, probe.Kind(k), got.State, got.Code, got, want.state, want.codes))
+					wrong.WriteString(fmt.Sprintf("\n%s: %v: %v %q %+v, want %v %v",
+						c.name, probe.Kind(k), got.State, got.Code, got, want.state, want.codes))
 				}
 			}
 		}
@@ -215,7 +245,10 @@ func TestKernel_without_icmp(t *testing.T) {
 	p := newPair(t)
 	startChild(t, p.b, childConfig{Role: "echo", Port: 8095})
 	sh(t, p.a, "sysctl -qw net.ipv4.ping_group_range='1 0'")
-	engine := startChild(t, p.a, childConfig{Role: "engine", UID: 65534, Targets: []probe.Target{{ID: 1, Addr: netip.MustParseAddrPort("10.98.0.1:8095"), Bytes: 1500}}})
+	engine := startChild(t, p.a, childConfig{
+		Role: "engine", UID: 65534,
+		Targets: []probe.Target{{ID: 1, Addr: netip.MustParseAddrPort("10.98.0.1:8095"), Bytes: 1500}},
+	})
 	time.Sleep(3 * time.Second)
 	r := engine.report(t)
 	want := [probe.Kinds]outcome{fine, fine, fine, {state: probe.Unknown, codes: []probe.Code{probe.CodeOff}}}
@@ -224,7 +257,8 @@ func TestKernel_without_icmp(t *testing.T) {
 			t.Errorf("%v: %v %v", probe.Kind(k), got.State, got.Code)
 		}
 	}
-	if len(r.Notes) != 2 || !strings.HasPrefix(r.Notes[0], "icmp probes over IPv4 are off: ping socket: permission denied") {
+	if len(r.Notes) != 2 ||
+		!strings.HasPrefix(r.Notes[0], "icmp probes over IPv4 are off: ping socket: permission denied") {
 		t.Errorf("%q", r.Notes)
 	}
 }
@@ -234,7 +268,8 @@ func TestKernel_raw_icmp(t *testing.T) {
 	sh(t, p.a, "sysctl -qw net.ipv4.ping_group_range='1 0'")
 	only := [probe.Kinds]bool{probe.UDP: true, probe.MTU: true, probe.TCP: true}
 	engine := startChild(t, p.a, childConfig{Role: "engine", Off: only, Targets: []probe.Target{
-		{ID: 1, Addr: netip.MustParseAddrPort("10.98.0.1:1")}, {ID: 2, Addr: netip.MustParseAddrPort("[fd98::1]:1")}, {ID: 3, Addr: netip.MustParseAddrPort("10.97.0.1:1")}}})
+		{ID: 1, Addr: netip.MustParseAddrPort("10.98.0.1:1")}, {ID: 2, Addr: netip.MustParseAddrPort("[fd98::1]:1")},
+		{ID: 3, Addr: netip.MustParseAddrPort("10.97.0.1:1")}}})
 	time.Sleep(4 * time.Second)
 	r := engine.report(t)
 	for i, o := range []outcome{fine, fine, failing(probe.CodeNetUnreachable)} {

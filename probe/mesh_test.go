@@ -121,7 +121,8 @@ func (m *mesh) dump() string {
 		for _, p := range a.status {
 			for k, s := range p.Probes {
 				if s.State != probe.OK {
-					text.WriteString(fmt.Sprintf("\n%d>%v %v %v %v %+v", i, p.Target.Addr, probe.Kind(k), s.State, s.Code, s))
+					text.WriteString(fmt.Sprintf("\n%d>%v %v %v %v %+v",
+						i, p.Target.Addr, probe.Kind(k), s.State, s.Code, s))
 				}
 			}
 		}

@@ -36,7 +36,12 @@ func newPair(t testing.TB) pair {
 	}
 	script := `
 ip -n A link add eth0 type veth peer name eth0 netns B
-for n in A B; do ip -n $n link set lo up; ip netns exec $n sysctl -qw net.ipv6.conf.all.accept_dad=0 net.ipv6.conf.default.accept_dad=0 net.ipv6.conf.eth0.accept_dad=0; ip -n $n link set eth0 up; done
+for n in A B; do
+	ip -n $n link set lo up
+	ip netns exec $n sysctl -qw net.ipv6.conf.all.accept_dad=0 net.ipv6.conf.default.accept_dad=0 \
+		net.ipv6.conf.eth0.accept_dad=0
+	ip -n $n link set eth0 up
+done
 ip -n A addr add 10.99.0.1/24 dev eth0; ip -n B addr add 10.99.0.2/24 dev eth0
 ip -n A addr add fd99::1/64 dev eth0 nodad; ip -n B addr add fd99::2/64 dev eth0 nodad
 ip -n A route add 10.98.0.0/16 via 10.99.0.2; ip -n B route add local 10.98.0.0/16 dev lo
@@ -44,7 +49,8 @@ ip -n A route add fd98::/64 via fd99::2; ip -n B route add local fd98::/64 dev l
 ip netns exec B sysctl -qw net.ipv6.ip_nonlocal_bind=1 net.ipv4.icmp_ratelimit=0
 for n in A B; do ip netns exec $n ethtool -K eth0 tso off gso off gro off >/dev/null 2>&1 || true; done
 `
-	script = strings.NewReplacer("-n A", "-n "+p.a, "-n B", "-n "+p.b, "netns B", "netns "+p.b, "in A B", "in "+p.a+" "+p.b, "exec B", "exec "+p.b).Replace(script)
+	script = strings.NewReplacer("-n A", "-n "+p.a, "-n B", "-n "+p.b, "netns B", "netns "+p.b, "in A B",
+		"in "+p.a+" "+p.b, "exec B", "exec "+p.b).Replace(script)
 	if out, err := exec.Command("sh", "-ec", script).CombinedOutput(); err != nil {
 		t.Fatalf("set up namespaces: %v: %s", err, out)
 	}

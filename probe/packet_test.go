@@ -8,7 +8,8 @@ import (
 )
 
 var samplePacket = Packet{
-	Type: TypeReply, Kind: TCP, Flow: 13, KeyID: 0x01020304, Sender: 1 << 60, Boot: 3, Seq: 4, Period: 100, Size: 1500, Cookie: 7,
+	Type: TypeReply, Kind: TCP, Flow: 13, KeyID: 0x01020304, Sender: 1 << 60, Boot: 3, Seq: 4, Period: 100,
+	Size: 1500, Cookie: 7,
 	Responder: 8, ResponderBoot: 9, Received: 1<<63 | 5, Highest: 11, Hold: 12,
 }
 
@@ -35,7 +36,8 @@ func TestPacket_layout(t *testing.T) {
 		want      uint64
 	}{
 		{"version", 0, 1, 1}, {"type", 1, 1, 2}, {"kind", 2, 1, 2}, {"flow", 3, 1, 13}, {"key", 4, 4, 0x01020304},
-		{"sender", 8, 8, 1 << 60}, {"boot", 16, 8, 3}, {"sequence", 24, 4, 4}, {"period", 28, 2, 100}, {"size", 30, 2, 1500},
+		{"sender", 8, 8, 1 << 60}, {"boot", 16, 8, 3}, {"sequence", 24, 4, 4}, {"period", 28, 2, 100},
+		{"size", 30, 2, 1500},
 		{"cookie", 32, 8, 7}, {"responder", 40, 8, 8}, {"responder's boot", 48, 8, 9}, {"received", 56, 8, 1<<63 | 5},
 		{"highest", 64, 4, 11}, {"hold", 68, 4, 12},
 	} {

@@ -31,7 +31,8 @@ func TestEngine_knows_the_quality_of_a_path(t *testing.T) {
 	})
 	m.run(2 * time.Minute)
 	q := quality()
-	if q.Median < time.Millisecond || q.Median > 3*time.Millisecond || q.P99 < 29*time.Millisecond || q.P99 > 32*time.Millisecond {
+	if q.Median < time.Millisecond || q.Median > 3*time.Millisecond || q.P99 < 29*time.Millisecond ||
+		q.P99 > 32*time.Millisecond {
 		t.Errorf("round trips of 1 and 2 ms, one in 20 of 30: %+v", q)
 	}
 	// Of 20 differences 18 are 1 ms, two some 28.

@@ -174,7 +174,9 @@ func TestPendings_finds_expires_and_suspects_in_order(t *testing.T) {
 		}
 		c := p.cookie()
 		cookies = append(cookies, c)
-		p.push(pending{t: tg, cookie: c, seq: uint32(i), mono: time.Duration(i) * time.Millisecond, class: uint8(i % 2)})
+		p.push(pending{
+			t: tg, cookie: c, seq: uint32(i), mono: time.Duration(i) * time.Millisecond, class: uint8(i % 2),
+		})
 	}
 	if !p.full() {
 		t.Error("not full")

@@ -110,7 +110,8 @@ func TestSockets(t *testing.T) {
 	}{
 		{at("127.0.0.1", port), 7, 1500, [4]outcome{fine, fine, fine}},
 		{at("::1", port), 7, 9000, [4]outcome{fine, fine, fine}},
-		{at("127.0.0.2", port), 8, 1500, [4]outcome{failing(probe.CodeWrongPeer), failing(probe.CodeWrongPeer), failing(probe.CodeWrongPeer)}},
+		{at("127.0.0.2", port), 8, 1500,
+			[4]outcome{failing(probe.CodeWrongPeer), failing(probe.CodeWrongPeer), failing(probe.CodeWrongPeer)}},
 		{at("127.0.0.3", 1), 9, 1500, [4]outcome{refused, refused, refused}},
 		{at("127.0.0.1", closed), 10, 1500, [4]outcome{refused, refused, failing(probe.CodeHung)}},
 		{at("127.0.0.1", resets), 11, 1500, [4]outcome{refused, refused, failing(probe.CodeReset)}},
@@ -295,7 +296,8 @@ func TestSockets_replaced_ports_lose_nothing(t *testing.T) {
 	}
 	time.Sleep(4 * probe.Tick)
 	e.Step()
-	if s := e.Stats(); s.Received[probe.UDP] == 0 || s.Lost[probe.UDP] != 0 || s.Sent[probe.UDP]-s.Received[probe.UDP] > 1 {
+	s := e.Stats()
+	if s.Received[probe.UDP] == 0 || s.Lost[probe.UDP] != 0 || s.Sent[probe.UDP]-s.Received[probe.UDP] > 1 {
 		t.Errorf("%+v", s)
 	}
 }

@@ -89,7 +89,8 @@ func TestNobodyWarnsOfStrangers(t *testing.T) {
 		var targets []probe.Target
 		for j := range n {
 			if j != i {
-				targets = append(targets, probe.Target{ID: identity(j), Addr: address(j), Bytes: 1500, Stranger: j < madeUp})
+				targets = append(targets,
+					probe.Target{ID: identity(j), Addr: address(j), Bytes: 1500, Stranger: j < madeUp})
 			}
 		}
 		a.engine.SetTargets(targets)
@@ -242,7 +243,8 @@ func TestAMendedSplitLeavesNoOtherFaultBehind(t *testing.T) {
 		wrong := 0
 		for _, a := range m.agents {
 			for _, s := range a.engine.Snapshot(nil) {
-				if p := &s.Probes; p[probe.UDP].State == probe.OK && max(p[probe.TCP].State, p[probe.MTU].State) >= probe.Degraded {
+				p := &s.Probes
+				if p[probe.UDP].State == probe.OK && max(p[probe.TCP].State, p[probe.MTU].State) >= probe.Degraded {
 					wrong++
 				}
 			}

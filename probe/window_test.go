@@ -45,7 +45,8 @@ func TestWindow_verdicts(t *testing.T) {
 		{"the first loss and the burst of three fail", good + "xxxx", Failing, CodeTimeout},
 		{"a refusal is named", good + "rrrr", Failing, CodeRefused},
 		{"an error among time-outs stays named", good + "xrxxx", Failing, CodeRefused},
-		{"an error from before the last clean window is not named again", good + "rrrr" + strings.Repeat(".", 40) + "xxxxxx", Failing, CodeTimeout},
+		{"an error from before the last clean window is not named again",
+			good + "rrrr" + strings.Repeat(".", 40) + "xxxxxx", Failing, CodeTimeout},
 		{"two losses of 20 degrade", good + "x...x", Degraded, CodeLoss},
 		{"a new path is not degraded by a moment that is long over", "..xx" + strings.Repeat(".", 16), OK, CodeNone},
 		{"nor if it began with that moment", "xxx" + strings.Repeat(".", 17), OK, CodeNone},
@@ -128,7 +129,8 @@ func TestWindow_Status_counts_since_the_trouble_began(t *testing.T) {
 		t.Errorf("clean: %+v", s)
 	}
 	now = play(&w, strings.Repeat("x", 20), now)
-	if s := w.Status(now + time.Second); s.Loss != 200 || s.Forward != LossUnknown || s.Age < time.Second || s.Age > 6*time.Second {
+	s := w.Status(now + time.Second)
+	if s.Loss != 200 || s.Forward != LossUnknown || s.Age < time.Second || s.Age > 6*time.Second {
 		t.Errorf("dead: %+v", s)
 	}
 	now = play(&w, strings.Repeat(".", 64), now)
@@ -260,8 +262,10 @@ func TestBadFlows(t *testing.T) {
 		{"all lost", strings.Repeat("x", 64), 0},
 		{"one slot dead", strings.Repeat("..x.............", 3), 1 << 3},
 		{"one slot lost once", strings.Repeat(".", 40) + "x" + strings.Repeat(".", 10), 0},
-		{"four of sixteen dead of late", strings.Repeat(".", 32) + strings.Repeat("x...x...x...x...", 2), 1<<1 | 1<<5 | 1<<9 | 1<<13},
-		{"one slot dead, another healed", strings.Repeat("..x..x..........", 2) + strings.Repeat("..x.............", 1), 0},
+		{"four of sixteen dead of late", strings.Repeat(".", 32) + strings.Repeat("x...x...x...x...", 2),
+			1<<1 | 1<<5 | 1<<9 | 1<<13},
+		{"one slot dead, another healed", strings.Repeat("..x..x..........", 2) + strings.Repeat("..x.............", 1),
+			0},
 		{"fourteen of sixteen dead", strings.Repeat("xxxxxxx.xxxxxxx.", 2), 0x7f<<1 | 0x7f<<9&0xffff},
 		{"nothing known", strings.Repeat("-", 64), 0},
 	} {

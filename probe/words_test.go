@@ -37,14 +37,16 @@ func TestNames(t *testing.T) {
 		unique(h.String())
 	}
 	for got, want := range map[string]string{
-		Kind(9).String(): "probe(9)", State(9).String(): "state(9)", Code(99).String(): "code(99)", HeardState(9).String(): "heard(9)",
-		Doubt(0).String(): "", DoubtLag.String(): "lag", (DoubtLoopback | DoubtDrops).String(): "loopback+drops",
+		Kind(9).String(): "probe(9)", State(9).String(): "state(9)", Code(99).String(): "code(99)",
+		HeardState(9).String(): "heard(9)",
+		Doubt(0).String():      "", DoubtLag.String(): "lag", (DoubtLoopback | DoubtDrops).String(): "loopback+drops",
 	} {
 		if got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
-	if _, err := ParseState("up"); err == nil || err.Error() != `state "up": want one of unknown, ok, degraded, failing` {
+	_, err := ParseState("up")
+	if err == nil || err.Error() != `state "up": want one of unknown, ok, degraded, failing` {
 		t.Errorf("%v", err)
 	}
 }

@@ -61,7 +61,9 @@ func (m *memory) Stats() api.StoreStats                   { return api.StoreStat
 // server is a whole server on 127.0.0.1.
 func newServer(t *testing.T) (*api.Server, string) {
 	t.Helper()
-	s, err := api.New(api.Config{Store: &memory{}, Matrix: mesh.NewMatrix(), Auth: trust.AuthSecret, Keys: keys, MeshKeys: keys, Log: quiet})
+	s, err := api.New(api.Config{
+		Store: &memory{}, Matrix: mesh.NewMatrix(), Auth: trust.AuthSecret, Keys: keys, MeshKeys: keys, Log: quiet,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,8 +96,10 @@ func hasty(c *client.Config) { c.HedgeAfter = 100 * time.Millisecond }
 // newPeer is an agent that relays, on 127.0.0.1.
 func newPeer(t *testing.T, node string, servers ...string) (*client.Relay, string) {
 	t.Helper()
-	r := client.NewRelay(client.RelayConfig{Self: mesh.Key{Node: node, Network: mesh.Host}, Servers: func() []string { return servers },
-		MeshKeys: keys, Client: newClient(t, func(c *client.Config) { c.Name = "agent-host-" + node }), Log: quiet})
+	r := client.NewRelay(client.RelayConfig{
+		Self: mesh.Key{Node: node, Network: mesh.Host}, Servers: func() []string { return servers },
+		MeshKeys: keys, Client: newClient(t, func(c *client.Config) { c.Name = "agent-host-" + node }), Log: quiet,
+	})
 	mux := http.NewServeMux()
 	mux.Handle("/relay", r)
 	return r, listen(t, mux)
@@ -103,7 +107,9 @@ func newPeer(t *testing.T, node string, servers ...string) (*client.Relay, strin
 
 func newRow(t *testing.T, sequence uint64) *mesh.Row {
 	t.Helper()
-	self := mesh.Agent{Name: "agent-pod-1", Key: mesh.Key{Node: "node1"}, IPv4: netip.MustParseAddr("10.244.1.2"), Boot: 1000}
+	self := mesh.Agent{
+		Name: "agent-pod-1", Key: mesh.Key{Node: "node1"}, IPv4: netip.MustParseAddr("10.244.1.2"), Boot: 1000,
+	}
 	table, err := mesh.NewTable([]mesh.Dest{{Key: self.Key}, {Key: mesh.Key{Node: "node2"}}})
 	if err != nil {
 		t.Fatal(err)
@@ -115,7 +121,9 @@ func newRow(t *testing.T, sequence uint64) *mesh.Row {
 	return r
 }
 
-func post(t *testing.T, c *client.Client, to string, peers []string, sequence uint64) (*wire.RowAnswer, client.Way, error) {
+func post(
+	t *testing.T, c *client.Client, to string, peers []string, sequence uint64,
+) (*wire.RowAnswer, client.Way, error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
@@ -156,10 +164,13 @@ func TestARowGoesDirectlyAndBringsAnAnswer(t *testing.T) {
 	if _, _, err := post(t, c, at, nil, 1); err != nil {
 		t.Errorf("the same again: %v", err)
 	}
-	if _, err := c.PostReport(t.Context(), at, nil, 5, []byte(`{"report_interval":60,"podname":"agent-pod-1","zero_extender":[0]}`)); err != nil {
+	if _, err := c.PostReport(t.Context(), at, nil,
+		5, []byte(`{"report_interval":60,"podname":"agent-pod-1","zero_extender":[0]}`)); err != nil {
 		t.Error(err)
 	}
-	if _, err := c.PostReport(t.Context(), at, nil, 5, []byte(`{"report_interval":61,"podname":"agent-pod-1"}`)); err == nil || !strings.Contains(err.Error(), "status 403") {
+	if _, err := c.PostReport(t.Context(), at, nil,
+		5, []byte(`{"report_interval":61,"podname":"agent-pod-1"}`)); err == nil ||
+		!strings.Contains(err.Error(), "status 403") {
 		t.Errorf("a number used twice: %v", err)
 	}
 	if got := c.Stats(); got != (client.Stats{Direct: 5}) {
@@ -191,7 +202,8 @@ func TestASilentWayIsGoneAroundAndComesBack(t *testing.T) {
 			if _, way, err = post(t, c, at, []string{"127.0.0.1:1", peer}, 2); err != nil || way.Via != peer {
 				t.Fatalf("%s: %v", way, err)
 			}
-			if _, err := c.PostReport(t.Context(), at, []string{peer}, 1, []byte(`{"report_interval":60,"podname":"agent-pod-1"}`)); err != nil {
+			if _, err := c.PostReport(t.Context(), at, []string{peer}, 1,
+				[]byte(`{"report_interval":60,"podname":"agent-pod-1"}`)); err != nil {
 				t.Errorf("a report: %v", err)
 			}
 			mend()
@@ -294,7 +306,8 @@ func TestWithoutAnyWayTheErrorNamesThemAll(t *testing.T) {
 	if strings.Contains(err.Error(), "127.0.0.1:8") {
 		t.Error("more than six peers were asked")
 	}
-	if _, _, err = post(t, c, "127.0.0.1:1", peers, 2); err == nil || !strings.Contains(err.Error(), "via 127.0.0.1:8") {
+	_, _, err = post(t, c, "127.0.0.1:1", peers, 2)
+	if err == nil || !strings.Contains(err.Error(), "via 127.0.0.1:8") {
 		t.Errorf("the peer that was not asked did not come first the next time: %v", err)
 	}
 	if got := c.Stats(); got.Failed != 2 {
@@ -466,16 +479,24 @@ func TestARelayRefusesWhatIsNotItsBusiness(t *testing.T) {
 		{name: "a GET", method: "GET", query: good, status: 405, words: "want POST"},
 		{name: "no name", query: "purpose=report&server=" + at, status: 400, words: "agent name"},
 		{name: "a bad name", query: "name=a/b&purpose=report&server=" + at, status: 400, words: "not allowed"},
-		{name: "another purpose", query: "name=a&purpose=via&server=" + at, status: 400, words: "want row, report or enrol"},
+		{name: "another purpose", query: "name=a&purpose=via&server=" + at, status: 400,
+			words: "want row, report or enrol"},
 		{name: "a row without a version", query: "name=a&purpose=row&server=" + at, status: 400, words: "roster"},
-		{name: "another destination", query: "name=a&purpose=report&server=169.254.169.254:80", status: 403, words: "not known here"},
+		{name: "another destination", query: "name=a&purpose=report&server=169.254.169.254:80", status: 403,
+			words: "not known here"},
 		{name: "no destination", query: "name=a&purpose=report", status: 403, words: "not known here"},
-		{name: "a second hop", query: good, header: [2]string{wire.ViaHeader, "node3/host v1 0 0 00"}, status: 403, words: "one hop"},
-		{name: "a long signature", query: good, header: [2]string{wire.SignatureHeader, strings.Repeat("x", wire.MaxSignature+1)}, status: 400, words: "too long"},
+		{name: "a second hop", query: good, header: [2]string{wire.ViaHeader, "node3/host v1 0 0 00"}, status: 403,
+			words: "one hop"},
+		{name: "a long signature", query: good,
+			header: [2]string{wire.SignatureHeader, strings.Repeat("x", wire.MaxSignature+1)}, status: 400,
+			words: "too long"},
 		{name: "no key", query: good, status: 401, words: "Netchecker-Relay"},
-		{name: "another mesh's key", query: good, relaySignature: sign(wire.NewKeys([]byte("other")), body), status: 403, words: "no key of this mesh"},
-		{name: "another body", query: good, relaySignature: sign(keys, "{}"), status: 403, words: "no key of this mesh"},
-		{name: "too large", query: good, relaySignature: sign(keys, body), body: io.LimitReader(zeros{}, wire.MaxRowBody+1), status: 413, words: "more than"},
+		{name: "another mesh's key", query: good, relaySignature: sign(wire.NewKeys([]byte("other")), body),
+			status: 403, words: "no key of this mesh"},
+		{name: "another body", query: good, relaySignature: sign(keys, "{}"), status: 403,
+			words: "no key of this mesh"},
+		{name: "too large", query: good, relaySignature: sign(keys, body),
+			body: io.LimitReader(zeros{}, wire.MaxRowBody+1), status: 413, words: "more than"},
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			if x.method == "" {
@@ -495,7 +516,8 @@ func TestARelayRefusesWhatIsNotItsBusiness(t *testing.T) {
 			relay.ServeHTTP(w, r)
 			resp := w.Result()
 			answer, _ := io.ReadAll(resp.Body)
-			if resp.StatusCode != x.status || !strings.Contains(string(answer), x.words) || !strings.HasPrefix(string(answer), `{"error":"`) {
+			if resp.StatusCode != x.status || !strings.Contains(string(answer), x.words) ||
+				!strings.HasPrefix(string(answer), `{"error":"`) {
 				t.Errorf("%d %s, want %d %s", resp.StatusCode, answer, x.status, x.words)
 			}
 			if resp.Header.Get("Netchecker-Relayed") != "" {
@@ -517,12 +539,14 @@ func TestARelayPassesTheServersVerdictOn(t *testing.T) {
 	_, peer := newPeer(t, "node2", at)
 	stranger := newClient(t, func(c *client.Config) { c.Keys = wire.NewKeys([]byte("other")) })
 	breakWay(t, stranger, at, false)
-	if _, way, err := post(t, stranger, at, []string{peer}, 1); err == nil || !strings.Contains(err.Error(), "wrong signature") || way.Via != peer {
+	_, way, err := post(t, stranger, at, []string{peer}, 1)
+	if err == nil || !strings.Contains(err.Error(), "wrong signature") || way.Via != peer {
 		t.Errorf("%s: %v", way, err)
 	}
 	c := newClient(t)
 	breakWay(t, c, at, false)
-	if _, _, err := c.PostRow(t.Context(), at, []string{peer}, 1, codec.Encode(nil, newRow(t, 1), false), 0); !errors.Is(err, mesh.ErrUnknownTable) {
+	if _, _, err := c.PostRow(t.Context(), at, []string{peer},
+		1, codec.Encode(nil, newRow(t, 1), false), 0); !errors.Is(err, mesh.ErrUnknownTable) {
 		t.Errorf("%v", err)
 	}
 }
@@ -534,8 +558,10 @@ func TestARelayGoesOnForItsOwnNode(t *testing.T) {
 	_, far := newPeer(t, "node2", at)
 	sequence := uint64(0)
 	for name, shares := range map[string]bool{"agent-pod-1": true, "somebody": false} {
-		own := client.NewRelay(client.RelayConfig{Self: mesh.Key{Node: "node1"}, Servers: func() []string { return []string{at} },
-			MeshKeys: keys, Shares: func(n string) bool { return n == name }, Client: newClient(t), Log: quiet})
+		own := client.NewRelay(client.RelayConfig{
+			Self: mesh.Key{Node: "node1"}, Servers: func() []string { return []string{at} },
+			MeshKeys: keys, Shares: func(n string) bool { return n == name }, Client: newClient(t), Log: quiet,
+		})
 		breakWay(t, own.Client(), at, false)
 		if _, _, err := post(t, own.Client(), at, []string{far}, sequence+1); err != nil {
 			t.Fatal(err)
@@ -560,8 +586,10 @@ func TestRelaysHandNothingInCircles(t *testing.T) {
 	var relays [2]*client.Relay
 	var addrs [2]string
 	for i := range relays {
-		relays[i] = client.NewRelay(client.RelayConfig{Self: mesh.Key{Node: "node1"}, Servers: func() []string { return []string{dead} },
-			MeshKeys: keys, Shares: func(string) bool { return true }, Client: newClient(t), Log: quiet})
+		relays[i] = client.NewRelay(client.RelayConfig{
+			Self: mesh.Key{Node: "node1"}, Servers: func() []string { return []string{dead} },
+			MeshKeys: keys, Shares: func(string) bool { return true }, Client: newClient(t), Log: quiet,
+		})
 		addrs[i] = listen(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			asked.Add(1)
 			relays[i].ServeHTTP(w, r)
@@ -639,7 +667,9 @@ func TestBodiesThatNeverComeStopNoRelay(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		fmt.Fprintf(c, "POST /relay?name=a&purpose=report&server=%s HTTP/1.1\r\nHost: x\r\n%s: %s\r\nContent-Length: 100000\r\n\r\n",
+		fmt.Fprintf(c,
+			"POST /relay?name=a&purpose=report&server=%s HTTP/1.1\r\nHost: x\r\n%s: %s\r\n"+
+				"Content-Length: 100000\r\n\r\n",
 			at, wire.RelayHeader, keys.Sign(wire.ForRelay, "a", 1, 0, nil))
 	}
 	c := newClient(t)
@@ -707,10 +737,12 @@ func TestTheMatrixIsReadBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	m, err := c.Matrix(t.Context(), at, map[string][]string{"state": {"all"}})
-	if err != nil || m.State != s.View().State().String() || len(m.Nodes) != 1 || m.Nodes[0].Agents["pod"].State != "reporting" || m.Pairs == nil {
+	if err != nil || m.State != s.View().State().String() || len(m.Nodes) != 1 ||
+		m.Nodes[0].Agents["pod"].State != "reporting" || m.Pairs == nil {
 		t.Errorf("%v %+v", err, m)
 	}
-	if _, err := c.Matrix(t.Context(), at, map[string][]string{"state": {"odd"}}); err == nil || !strings.Contains(err.Error(), "all, ok, degraded") {
+	if _, err := c.Matrix(t.Context(), at, map[string][]string{"state": {"odd"}}); err == nil ||
+		!strings.Contains(err.Error(), "all, ok, degraded") {
 		t.Errorf("%v", err)
 	}
 }
@@ -720,7 +752,9 @@ func FuzzRelayQuery(f *testing.F) {
 	f.Add("name=a&purpose=row&roster=1&server=127.0.0.1:1", "v1 1 2 00", "v1 0 0 00")
 	f.Add("name=%zz;", "", "")
 	c := client.New(client.Config{Name: "a"})
-	relay := client.NewRelay(client.RelayConfig{Servers: func() []string { return nil }, MeshKeys: keys, Client: c, Log: quiet})
+	relay := client.NewRelay(client.RelayConfig{
+		Servers: func() []string { return nil }, MeshKeys: keys, Client: c, Log: quiet,
+	})
 	f.Fuzz(func(t *testing.T, query, signature, relaySignature string) {
 		r := httptest.NewRequest("POST", "/relay", strings.NewReader("x"))
 		r.URL.RawQuery = query

@@ -31,7 +31,8 @@ var (
 // newReviewer stands for an API server that knows one token.
 func newReviewer() *tokens.Reviewer {
 	r := &tokens.Reviewer{}
-	r.Issue("good token", trust.TokenHolder{ServiceAccount: "ns/agent", Pod: "agent-pod-1", UID: "uid-1", Node: "node1"})
+	r.Issue("good token",
+		trust.TokenHolder{ServiceAccount: "ns/agent", Pod: "agent-pod-1", UID: "uid-1", Node: "node1"})
 	return r
 }
 
@@ -42,8 +43,10 @@ func newKube(t *testing.T, k *tokens.Reviewer, masters ...[]byte) (*api.Server, 
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := api.New(api.Config{Store: &memory{}, Matrix: mesh.NewMatrix(), Auth: trust.AuthKubernetes, MeshKeys: keys, Log: quiet,
-		Enrolment: trust.Enrolment{Masters: m, Reviewer: k, Accounts: []string{"ns/agent"}}})
+	s, err := api.New(api.Config{
+		Store: &memory{}, Matrix: mesh.NewMatrix(), Auth: trust.AuthKubernetes, MeshKeys: keys, Log: quiet,
+		Enrolment: trust.Enrolment{Masters: m, Reviewer: k, Accounts: []string{"ns/agent"}},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,11 +84,14 @@ func TestAnAgentEnrolsOnceForAllServers(t *testing.T) {
 	if _, _, err := post(t, c, two, nil, 4); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.PostReport(t.Context(), two, nil, 1, []byte(`{"report_interval":60,"podname":"agent-pod-1","nodename":"node1"}`)); err != nil {
+	_, err := c.PostReport(t.Context(), two, nil, 1,
+		[]byte(`{"report_interval":60,"podname":"agent-pod-1","nodename":"node1"}`))
+	if err != nil {
 		t.Fatal(err)
 	}
 	if k.Asked() != 1 || s1.Rows().Accepted != 3 || s2.Rows().Accepted != 1 || s2.Reports().Accepted != 1 {
-		t.Errorf("asked %d times, %d and %d rows, %d reports", k.Asked(), s1.Rows().Accepted, s2.Rows().Accepted, s2.Reports().Accepted)
+		t.Errorf("asked %d times, %d and %d rows, %d reports",
+			k.Asked(), s1.Rows().Accepted, s2.Rows().Accepted, s2.Reports().Accepted)
 	}
 	if strings.Count(log.String(), "enrolled") != 1 {
 		t.Errorf("log: %s", log.String())
@@ -99,7 +105,9 @@ func TestManyMessagesAtOnceEnrolOnce(t *testing.T) {
 	var all sync.WaitGroup
 	for i := range 8 {
 		all.Go(func() {
-			if _, err := c.PostReport(t.Context(), at, nil, uint64(1+i), []byte(`{"report_interval":60,"podname":"agent-pod-1","nodename":"node1"}`)); err != nil && !strings.Contains(err.Error(), "accepted before") {
+			_, err := c.PostReport(t.Context(), at, nil, uint64(1+i),
+				[]byte(`{"report_interval":60,"podname":"agent-pod-1","nodename":"node1"}`))
+			if err != nil && !strings.Contains(err.Error(), "accepted before") {
 				t.Error(err)
 			}
 		})
@@ -147,7 +155,8 @@ func TestWhatKeepsAnAgentFromEnrollingIsSaidOnceAndTriedAgain(t *testing.T) {
 	token := tokenOf("old token")
 	c, log := newAgent(t, token)
 	for seq := range uint64(5) {
-		if _, _, err := post(t, c, at, nil, 1+seq); err == nil || !strings.Contains(err.Error(), "has expired") || strings.Contains(err.Error(), "old token") {
+		_, _, err := post(t, c, at, nil, 1+seq)
+		if err == nil || !strings.Contains(err.Error(), "has expired") || strings.Contains(err.Error(), "old token") {
 			t.Errorf("row %d: %v", seq, err)
 		}
 	}
@@ -208,8 +217,11 @@ func TestWhoStandsBetweenIsNotShownTheToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	impostor, err := api.New(api.Config{Store: &memory{}, Matrix: mesh.NewMatrix(), Auth: trust.AuthKubernetes, Log: quiet,
-		MeshKeys: wire.NewKeys([]byte("a keyring of somebody else's")), Enrolment: trust.Enrolment{Masters: own, Reviewer: k}})
+	impostor, err := api.New(api.Config{
+		Store: &memory{}, Matrix: mesh.NewMatrix(), Auth: trust.AuthKubernetes, Log: quiet,
+		MeshKeys:  wire.NewKeys([]byte("a keyring of somebody else's")),
+		Enrolment: trust.Enrolment{Masters: own, Reviewer: k},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -250,15 +262,19 @@ func TestWhoStandsBetweenIsNotShownTheToken(t *testing.T) {
 			a.Key = bytes.Repeat([]byte{9}, 32)
 			return a
 		}), "a man in the middle"},
-		"an answer to an earlier challenge": {between(func([]byte) *wire.EnrolAnswer { return old }), "a man in the middle"},
+		"an answer to an earlier challenge": {between(func([]byte) *wire.EnrolAnswer { return old }),
+			"a man in the middle"},
 		"no proof": {between(func(body []byte) *wire.EnrolAnswer {
 			a := honest(body)
 			a.Proof = ""
 			return a
 		}), "server's key: signature"},
-		"no key":            {between(func([]byte) *wire.EnrolAnswer { return &wire.EnrolAnswer{} }), "server's key: 0 bytes"},
-		"a server of his":   {listen(t, impostor.Handler()), "another gossip keyring"},
-		"nothing but noise": {listen(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Write([]byte("noise")) })), "invalid character"},
+		"no key": {between(func([]byte) *wire.EnrolAnswer { return &wire.EnrolAnswer{} }),
+			"server's key: 0 bytes"},
+		"a server of his": {listen(t, impostor.Handler()), "another gossip keyring"},
+		"nothing but noise": {listen(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Write([]byte("noise"))
+		})), "invalid character"},
 	} {
 		c, _ := newAgent(t, tokenOf("good token"))
 		if _, _, err := post(t, c, x.at, nil, 1); err == nil || !strings.Contains(err.Error(), x.err) {

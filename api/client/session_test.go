@@ -23,8 +23,10 @@ import (
 // newSecretServer is a server that knows which agents sign in version 1.
 func newSecretServer(t *testing.T, signsOld func(string, uint64) bool) *api.Server {
 	t.Helper()
-	s, err := api.New(api.Config{Store: &memory{}, Matrix: mesh.NewMatrix(), Auth: trust.AuthSecret, Keys: keys, MeshKeys: keys,
-		SignsOld: signsOld, Log: quiet})
+	s, err := api.New(api.Config{
+		Store: &memory{}, Matrix: mesh.NewMatrix(), Auth: trust.AuthSecret, Keys: keys, MeshKeys: keys,
+		SignsOld: signsOld, Log: quiet,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -223,7 +225,8 @@ func TestARelayCannotAnswerForTheServer(t *testing.T) {
 		if answer, way, err := post(t, c, at, []string{liar}, 2); err == nil {
 			t.Errorf("status %d: believed %s: %+v", status, way, answer)
 		}
-		if answer, way, err := post(t, c, at, []string{liar, honest}, 3); err != nil || way.Via != honest || !answer.Authentic {
+		answer, way, err := post(t, c, at, []string{liar, honest}, 3)
+		if err != nil || way.Via != honest || !answer.Authentic {
 			t.Errorf("status %d: %+v %s %v", status, answer, way, err)
 		}
 		if in := s.Rows(); in.Accepted != 2 {
@@ -232,8 +235,8 @@ func TestARelayCannotAnswerForTheServer(t *testing.T) {
 	}
 }
 
-// TestSomebodyAtTheServersAddressIsGoneAround has another program answer where the server was: it swallowed the rows, or
-// said that the server accepts none, and no peer was asked.
+// TestSomebodyAtTheServersAddressIsGoneAround has another program answer where the server was: it swallowed the rows,
+// or said that the server accepts none, and no peer was asked.
 func TestSomebodyAtTheServersAddressIsGoneAround(t *testing.T) {
 	for _, status := range []int{http.StatusNotFound, http.StatusOK} {
 		s, at := newServer(t)
@@ -251,7 +254,8 @@ func TestSomebodyAtTheServersAddressIsGoneAround(t *testing.T) {
 			return (&net.Dialer{}).DialContext(ctx, network, address)
 		})
 		for sequence := uint64(2); sequence < 5; sequence++ {
-			if answer, way, err := post(t, c, at, []string{honest}, sequence); err != nil || way.Via != honest || !answer.Authentic {
+			answer, way, err := post(t, c, at, []string{honest}, sequence)
+			if err != nil || way.Via != honest || !answer.Authentic {
 				t.Errorf("status %d, row %d: %+v %s %v", status, sequence, answer, way, err)
 			}
 		}
@@ -263,7 +267,9 @@ func TestSomebodyAtTheServersAddressIsGoneAround(t *testing.T) {
 
 // TestARelayThatRefusesForTheServerIsAskedLast has a peer make refusals up, while another one relays.
 func TestARelayThatRefusesForTheServerIsAskedLast(t *testing.T) {
-	for _, status := range []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusConflict, http.StatusServiceUnavailable} {
+	for _, status := range []int{
+		http.StatusUnauthorized, http.StatusForbidden, http.StatusConflict, http.StatusServiceUnavailable,
+	} {
 		s, at := newServer(t)
 		_, honest := newPeer(t, "node2", at)
 		liar := newLiar(t, status)

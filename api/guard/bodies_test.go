@@ -27,7 +27,8 @@ func TestBodiesAreReadWhole(t *testing.T) {
 		text := strings.Repeat("x", size)
 		for name, length := range map[string]int64{"told": int64(size), "chunked": -1} {
 			for _, s := range []guard.Sender{{}, {Known: true}, {Known: true, Length: int64(size)}} {
-				body, done, err := b.Read(httptest.NewRecorder(), request("10.0.0.1", iotest.OneByteReader(strings.NewReader(text)), length), 200_000, s)
+				body, done, err := b.Read(httptest.NewRecorder(),
+					request("10.0.0.1", iotest.OneByteReader(strings.NewReader(text)), length), 200_000, s)
 				if err != nil || string(body) != text {
 					t.Fatalf("%d bytes, %s, %+v: got %d, %v", size, name, s, len(body), err)
 				}
@@ -69,7 +70,8 @@ func (s *stalling) Read(b []byte) (int, error) {
 func TestBodiesThatStallTakeWhatTheySent(t *testing.T) {
 	const most = 8 << 20
 	read := func(b *guard.Bodies, from string, s guard.Sender, size int) error {
-		_, done, err := b.Read(httptest.NewRecorder(), request(from, bytes.NewReader(make([]byte, size)), int64(size)), 1<<20, s)
+		_, done, err := b.Read(httptest.NewRecorder(), request(from, bytes.NewReader(make([]byte, size)), int64(size)),
+			1<<20, s)
 		if err == nil {
 			done()
 		}
@@ -86,7 +88,8 @@ func TestBodiesThatStallTakeWhatTheySent(t *testing.T) {
 	}{
 		{"nothing sent", 4300, 0, func(int) string { return "10.9.0.1" }, 4300 * 512, 900_000, 100_000},
 		{"one source sends", 4300, 2000, func(int) string { return "10.9.0.1" }, most/2 + 2048, 900_000, 100_000},
-		{"many sources send", 4300, 2000, func(i int) string { return fmt.Sprintf("10.9.%d.%d", i/250, i%250) }, most * 3 / 4, 900_000, 0},
+		{"many sources send", 4300, 2000, func(i int) string { return fmt.Sprintf("10.9.%d.%d", i/250, i%250) },
+			most * 3 / 4, 900_000, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			b := guard.NewBodies(most, time.Minute)
@@ -94,7 +97,8 @@ func TestBodiesThatStallTakeWhatTheySent(t *testing.T) {
 			for i := range tt.bodies {
 				go func() {
 					given := bytes.NewReader(make([]byte, tt.sent))
-					_, _, _ = b.Read(httptest.NewRecorder(), request(tt.from(i), &stalling{given, stalled, end}, 100_000), 1<<20, guard.Sender{})
+					_, _, _ = b.Read(httptest.NewRecorder(),
+						request(tt.from(i), &stalling{given, stalled, end}, 100_000), 1<<20, guard.Sender{})
 					ended <- struct{}{}
 				}()
 			}
@@ -110,7 +114,8 @@ func TestBodiesThatStallTakeWhatTheySent(t *testing.T) {
 			if b.Used() > tt.atMost {
 				t.Errorf("%d bytes are held, want at most %d", b.Used(), tt.atMost)
 			}
-			if err := read(b, "10.0.0.1", guard.Sender{Known: true, Length: int64(tt.knownReads)}, tt.knownReads); err != nil {
+			err := read(b, "10.0.0.1", guard.Sender{Known: true, Length: int64(tt.knownReads)}, tt.knownReads)
+			if err != nil {
 				t.Errorf("a known sender: %v", err)
 			}
 			if tt.strange > 0 {

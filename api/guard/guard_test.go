@@ -241,14 +241,18 @@ func TestManyAgentsBehindOneAddress(t *testing.T) {
 func TestPeers(t *testing.T) {
 	var p guard.Peers
 	now := time.Unix(1_800_000_000, 0)
-	listed, proven, other := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("fd00::1")
+	listed, proven, other := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("192.0.2.1"),
+		netip.MustParseAddr("fd00::1")
 	p.List([]netip.Addr{listed})
 	p.Vouch(proven, now)
 	for _, tt := range []struct {
 		addr  netip.Addr
 		after time.Duration
 		want  bool
-	}{{listed, time.Hour, true}, {netip.AddrFrom16(listed.As16()), 0, true}, {proven, 30 * time.Second, true}, {proven, 2 * time.Minute, false}, {other, 0, false}} {
+	}{
+		{listed, time.Hour, true}, {netip.AddrFrom16(listed.As16()), 0, true}, {proven, 30 * time.Second, true},
+		{proven, 2 * time.Minute, false}, {other, 0, false},
+	} {
 		if got := p.Known(tt.addr, now.Add(tt.after)); got != tt.want {
 			t.Errorf("%v after %v: %v", tt.addr, tt.after, got)
 		}

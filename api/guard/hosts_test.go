@@ -10,7 +10,8 @@ import (
 )
 
 func TestNamed(t *testing.T) {
-	h := guard.Named(http.HandlerFunc(done), func(name string) bool { return name == "node3.dc1.acme.com" }, "ask elsewhere")
+	h := guard.Named(http.HandlerFunc(done), func(name string) bool { return name == "node3.dc1.acme.com" },
+		"ask elsewhere")
 	for _, c := range []struct {
 		host, headers string
 		status        int

@@ -66,7 +66,8 @@ func TestKilledWithoutWarningItKeepsWhatItRecorded(t *testing.T) {
 		if err := c.Start(); err != nil {
 			t.Fatal(err)
 		}
-		for deadline := time.Now().Add(time.Minute); strings.Count(out.String(), "\n") < 25 && time.Now().Before(deadline); {
+		for deadline := time.Now().Add(time.Minute); strings.Count(out.String(), "\n") < 25 &&
+			time.Now().Before(deadline); {
 			time.Sleep(time.Millisecond)
 		}
 		c.Process.Kill()
@@ -123,7 +124,8 @@ func TestADamagedFileIsMovedAsideAndSaid(t *testing.T) {
 			}
 			defer log.Close()
 			h, more := open(t, log)
-			if aside, _ := filepath.Glob(path + ".damaged-*"); len(aside) != 1 || !strings.Contains(said.String(), "moved aside") {
+			aside, _ := filepath.Glob(path + ".damaged-*")
+			if len(aside) != 1 || !strings.Contains(said.String(), "moved aside") {
 				t.Errorf("%v, log %q", aside, said)
 			}
 			w := story(t, h)
@@ -156,20 +158,23 @@ func TestOneDamagedBlockCostsOnlyItsChapter(t *testing.T) {
 	h.Record(w.view(), nil, w.now)
 	at := slices.IndexFunc(h.index, func(e entry) bool { return e.kind == changesBlock })
 	broken := h.index[at].n
-	if err := log.Read(broken, broken, func(n uint64, value []byte) bool { value[len(value)-1] ^= 1; return true }); err != nil {
+	err := log.Read(broken, broken, func(n uint64, value []byte) bool { value[len(value)-1] ^= 1; return true })
+	if err != nil {
 		t.Fatal(err)
 	}
 	h, said := open(t, log)
 	if !strings.Contains(said.String(), "parts of the history are damaged") {
 		t.Errorf("said %q", said)
 	}
-	if _, err := h.View(t.Context(), epoch.Add(40*time.Second)); err == nil || !strings.Contains(err.Error(), "damaged") {
+	if _, err := h.View(t.Context(), epoch.Add(40*time.Second)); err == nil ||
+		!strings.Contains(err.Error(), "damaged") {
 		t.Errorf("a moment after the damage: %v", err)
 	}
 	if v, err := h.View(t.Context(), w.now); err != nil || picture(v) != picture(w.view()) {
 		t.Errorf("a moment of another chapter: %v", err)
 	}
-	if page, err := h.Changes(t.Context(), api.ChangeQuery{Since: epoch, Until: w.now, Limit: 10}); err != nil || !page.LeftOut {
+	if page, err := h.Changes(t.Context(), api.ChangeQuery{Since: epoch, Until: w.now, Limit: 10}); err != nil ||
+		!page.LeftOut {
 		t.Errorf("changes: %+v, %v", page, err)
 	}
 }
@@ -214,7 +219,8 @@ func compare(t *testing.T, path string, want map[time.Time]string) (told int) {
 		}
 	}
 	if told < len(want) && h.Damaged() == 0 {
-		if aside, _ := filepath.Glob(path + ".damaged-*"); len(aside) == 0 && h.until >= epoch.Add(80*time.Second).UnixMilli() {
+		aside, _ := filepath.Glob(path + ".damaged-*")
+		if len(aside) == 0 && h.until >= epoch.Add(80*time.Second).UnixMilli() {
 			t.Errorf("%d of %d moments are told, and nothing is counted as damaged", told, len(want))
 		}
 	}
@@ -367,7 +373,9 @@ func FuzzBlock(f *testing.F) {
 		b, s := block{kind: kind(k), at: 1, body: body}, newState()
 		for _, source := range []string{"", "node001"} {
 			p := &search{ctx: t.Context(), coder: h.coder, agents: make([]brief, len(s.agents)),
-				q: api.ChangeQuery{Since: time.UnixMilli(0), Until: epoch, Limit: 100, Filter: mesh.Filter{Source: source}}}
+				q: api.ChangeQuery{
+					Since: time.UnixMilli(0), Until: epoch, Limit: 100, Filter: mesh.Filter{Source: source},
+				}}
 			p.scanBlock(1, &b)
 			c, err := readContent(&b, len(s.agents))
 			if err != nil {

@@ -48,7 +48,11 @@ func (w *world) disorder(r *rand.Rand) {
 				w.join(len(w.agents)/2 + r.IntN(3)*7)
 			}
 			seen := map[mesh.Key]bool{}
-			w.agents = slices.DeleteFunc(w.agents, func(a mesh.Agent) bool { old := seen[a.Key]; seen[a.Key] = true; return old })
+			w.agents = slices.DeleteFunc(w.agents, func(a mesh.Agent) bool {
+				old := seen[a.Key]
+				seen[a.Key] = true
+				return old
+			})
 			w.roster()
 		}
 	}
@@ -108,7 +112,8 @@ func key(node int, network mesh.Network) mesh.Key {
 
 func lines(p *show.ChangePage) (out []string) {
 	for _, c := range p.Paths {
-		out = append(out, fmt.Sprint(c.At.Sub(epoch), " ", c.Path.Source, ">", c.Path.Destination, " ", c.Was, ">", c.Path.State))
+		out = append(out,
+			fmt.Sprint(c.At.Sub(epoch), " ", c.Path.Source, ">", c.Path.Destination, " ", c.Was, ">", c.Path.State))
 	}
 	for _, c := range p.Agents {
 		out = append(out, fmt.Sprint(c.At.Sub(epoch), " ", c.Agent, " ", c.Was, ">", c.Now, " ", c.Appeared, c.Gone))
@@ -149,9 +154,11 @@ func TestChangesSayWhatHappenedAndWhen(t *testing.T) {
 		t.Fatal(err, page.Next, page.LeftOut)
 	}
 	want := []string{
-		"11s node000/pod>node002/pod ok>failing", "11s node000/host>node002/pod ok>failing", "11s node001/pod>node002/pod ok>failing",
+		"11s node000/pod>node002/pod ok>failing", "11s node000/host>node002/pod ok>failing",
+		"11s node001/pod>node002/pod ok>failing",
 		"11s node001/host>node002/pod ok>failing", "11s node002/host>node002/pod ok>failing",
-		"1m11s node000/pod>node002/pod failing>ok", "1m11s node000/host>node002/pod failing>ok", "1m11s node001/pod>node002/pod failing>ok",
+		"1m11s node000/pod>node002/pod failing>ok", "1m11s node000/host>node002/pod failing>ok",
+		"1m11s node001/pod>node002/pod failing>ok",
 		"1m11s node001/host>node002/pod failing>ok", "1m11s node002/host>node002/pod failing>ok",
 		"43s node001/host reporting>stale false false", "1m11s node001/host stale>reporting false false"}
 	if got := lines(&page); !slices.Equal(got, want) {
@@ -172,11 +179,14 @@ func TestChangesSayWhatHappenedAndWhen(t *testing.T) {
 		"state":               {func(q *api.ChangeQuery) { q.Filter.States = mesh.WantState(probe.Degraded) }, 0, 0},
 		"until":               {func(q *api.ChangeQuery) { q.Until = epoch.Add(11 * time.Second) }, 5, 0},
 		"since":               {func(q *api.ChangeQuery) { q.Since = epoch.Add(12 * time.Second) }, 5, 2},
-		"between":             {func(q *api.ChangeQuery) { q.Since, q.Until = epoch.Add(12*time.Second), epoch.Add(40*time.Second) }, 0, 0},
+		"between": {func(q *api.ChangeQuery) {
+			q.Since, q.Until = epoch.Add(12*time.Second), epoch.Add(40*time.Second)
+		}, 0, 0},
 	} {
 		q := q
 		c.change(&q)
-		if page, err := h.Changes(t.Context(), q); err != nil || len(page.Paths) != c.paths || len(page.Agents) != c.agents {
+		page, err := h.Changes(t.Context(), q)
+		if err != nil || len(page.Paths) != c.paths || len(page.Agents) != c.agents {
 			t.Errorf("%s: %v, %v", what, lines(&page), err)
 		}
 	}
@@ -217,8 +227,10 @@ func TestAMomentThatNobodyWatchedIsAnError(t *testing.T) {
 	w.pass(10 * time.Minute)
 	h.Record(w.view(), nil, w.now)
 	for at, want := range map[time.Time]string{
-		epoch:                              "2026-01-01T00:00:00.000Z: remembered is what happened from 2026-01-01T00:00:01.000Z to 2026-01-01T00:11:20.000Z",
-		ended.Add(time.Minute):             "but for 2026-01-01T00:01:20.000Z to 2026-01-01T00:11:20.000Z, when no server watched",
+		epoch: "2026-01-01T00:00:00.000Z: remembered is what happened from " +
+			"2026-01-01T00:00:01.000Z to 2026-01-01T00:11:20.000Z",
+		ended.Add(time.Minute): "but for 2026-01-01T00:01:20.000Z to 2026-01-01T00:11:20.000Z, " +
+			"when no server watched",
 		epoch.Add(time.Second):             "",
 		epoch.Add(1500 * time.Millisecond): "",
 		w.now:                              "",
@@ -235,7 +247,9 @@ func TestAMomentThatNobodyWatchedIsAnError(t *testing.T) {
 }
 
 func finding(id, summary string, closed *time.Time) diagnose.Finding {
-	return diagnose.Finding{ID: id, Kind: causes.OverlayBroken, Severity: causes.Critical, Since: epoch, Summary: summary, ClosedAt: closed}
+	return diagnose.Finding{
+		ID: id, Kind: causes.OverlayBroken, Severity: causes.Critical, Since: epoch, Summary: summary, ClosedAt: closed,
+	}
 }
 
 func summaries(list []diagnose.Finding) (out []string) {
@@ -282,9 +296,13 @@ func TestFindingsAreRememberedOverARestart(t *testing.T) {
 			t.Errorf("%s: %q, want %q", what, summaries(got), want)
 		}
 	}
-	check("since the beginning", h.FindingsSince(epoch, at(9)), "node4 was brokentrue", "node3 is broken: closed portfalse")
+	check("since the beginning", h.FindingsSince(epoch, at(9)), "node4 was brokentrue",
+		"node3 is broken: closed portfalse")
 	check("since b closed", h.FindingsSince(at(5), at(9)), "node3 is broken: closed portfalse")
-	for s, want := range map[int][]string{1: nil, 2: {"node3 is broken: closed portfalse"}, 3: {"node3 is broken: closed portfalse", "node4 was brokenfalse"}} {
+	for s, want := range map[int][]string{
+		1: nil, 2: {"node3 is broken: closed portfalse"},
+		3: {"node3 is broken: closed portfalse", "node4 was brokenfalse"},
+	} {
 		got, err := h.Findings(at(s))
 		if err != nil {
 			t.Error(err)
@@ -339,7 +357,9 @@ func TestAFullDiskIsSaidOnceAndNothingIsLost(t *testing.T) {
 			t.Errorf("%v: %v", at.Sub(epoch), err)
 		}
 	}
-	if got := said.String(); strings.Count(got, "\n") != 2 || !strings.Contains(got, "kept in memory only") || !strings.Contains(got, "written again") {
+	got := said.String()
+	if strings.Count(got, "\n") != 2 || !strings.Contains(got, "kept in memory only") ||
+		!strings.Contains(got, "written again") {
 		t.Errorf("the log says\n%s", got)
 	}
 }
@@ -391,14 +411,17 @@ func TestAClockThatIsSetBackBeginsASession(t *testing.T) {
 // A disk that hangs, as one in the network does when the network breaks, holds up Record alone: what
 // happened meanwhile nobody has seen.
 func TestATimeInWhichNobodyRecordedIsNotSaidToHaveBeenAsBefore(t *testing.T) {
-	for what, trouble := range map[string]bool{"something changed meanwhile": true, "nothing changed meanwhile": false} {
+	for what, trouble := range map[string]bool{
+		"something changed meanwhile": true, "nothing changed meanwhile": false,
+	} {
 		log := &store.MemoryLog{}
 		h, _ := open(t, log)
 		w := story(t, h)
 		w.pass(3 * time.Second)
 		h.Record(w.view(), nil, w.now)
 		last := w.now
-		if _, err := h.View(t.Context(), last.Add(5*time.Minute)); err == nil || strings.Contains(err.Error(), "no server watched") {
+		if _, err := h.View(t.Context(), last.Add(5*time.Minute)); err == nil ||
+			strings.Contains(err.Error(), "no server watched") {
 			t.Errorf("%s: minutes after the last record: %v", what, err)
 		}
 		if trouble {
@@ -459,7 +482,8 @@ func TestAfterTheClockIsSetBackThePresentIsKeptAndWhatIsOpenIsOpen(t *testing.T)
 	if got := summaries(h.FindingsSince(back, w.now)); !slices.Equal(got, []string{"node2 is brokenfalse"}) {
 		t.Errorf("found since then: %q", got)
 	}
-	if got, err := h.Findings(back.Add(30 * time.Second)); err != nil || !slices.Equal(summaries(got), []string{"node2 is brokenfalse"}) {
+	got, err := h.Findings(back.Add(30 * time.Second))
+	if err != nil || !slices.Equal(summaries(got), []string{"node2 is brokenfalse"}) {
 		t.Errorf("found at a moment: %q, %v", summaries(got), err)
 	}
 }

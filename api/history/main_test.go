@@ -42,8 +42,13 @@ func newWorld(t testing.TB, nodes int) *world {
 
 func (w *world) join(node int) {
 	for network := range mesh.Network(mesh.Networks) {
-		a := mesh.Agent{Name: fmt.Sprintf("agent-%s-%d", network, node), Key: mesh.Key{Node: fmt.Sprintf("node%03d", node), Network: network},
-			Zone: fmt.Sprint("zone", node%3), IPv4: netip.AddrFrom4([4]byte{10, 1 + byte(network), byte(node >> 8), byte(node)}), ProbePort: 8095, GossipPort: 8096, Boot: 1}
+		a := mesh.Agent{
+			Name: fmt.Sprintf("agent-%s-%d", network, node),
+			Key:  mesh.Key{Node: fmt.Sprintf("node%03d", node), Network: network},
+			Zone: fmt.Sprint("zone", node%3),
+			IPv4: netip.AddrFrom4([4]byte{10, 1 + byte(network), byte(node >> 8), byte(node)}), ProbePort: 8095,
+			GossipPort: 8096, Boot: 1,
+		}
 		w.agents = append(w.agents, a)
 	}
 }
@@ -74,7 +79,9 @@ func good() (s [probe.Kinds]probe.Status) {
 
 func dead() (s [probe.Kinds]probe.Status) {
 	for k := range s {
-		s[k] = probe.Status{State: probe.Failing, Code: probe.CodeTimeout, Loss: 200, Forward: 200, Return: probe.LossUnknown}
+		s[k] = probe.Status{
+			State: probe.Failing, Code: probe.CodeTimeout, Loss: 200, Forward: 200, Return: probe.LossUnknown,
+		}
 	}
 	return s
 }
@@ -125,7 +132,9 @@ func open(t testing.TB, log Log) (*History, *locked.Buffer) {
 		log = &store.MemoryLog{}
 	}
 	said := &locked.Buffer{}
-	h, err := Open(Config{Log: log, MaxBytes: 64 << 20, MaxAge: 24 * time.Hour, Logger: slog.New(slog.NewTextHandler(said, nil))})
+	h, err := Open(Config{
+		Log: log, MaxBytes: 64 << 20, MaxAge: 24 * time.Hour, Logger: slog.New(slog.NewTextHandler(said, nil)),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +148,9 @@ func picture(v *mesh.View) string {
 	for _, a := range v.Agents() {
 		fmt.Fprintln(&b, a.Name, a.Key, a.Zone, a.IPv4, a.IPv6, a.Report, a.Doubt)
 	}
-	bad := mesh.Filter{States: mesh.WantState(probe.Degraded) | mesh.WantState(probe.Failing) | mesh.WantState(probe.Unknown)}
+	bad := mesh.Filter{
+		States: mesh.WantState(probe.Degraded) | mesh.WantState(probe.Failing) | mesh.WantState(probe.Unknown),
+	}
 	for p := range v.Paths(bad) {
 		fmt.Fprint(&b, p.Source, p.Destination, p.Family, p.State)
 		for k := range p.Probes {

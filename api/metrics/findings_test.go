@@ -27,9 +27,11 @@ func TestAFindingHasASeriesForAsLongAsItIsOpen(t *testing.T) {
 	pair.Source, pair.Destination = "node2", "node1"
 	odd := at1(locate.ScopeNode, "odd\xff")
 	s.open = []diagnose.Finding{
-		{Kind: causes.OverlayBroken, Severity: causes.Critical, Since: epoch, Summary: "The tunnel of \"odd\xff\" is broken.\nRepair it.",
-			Cause: causes.VXLANPortBlocked, Location: at1(locate.ScopeNode, "node3")},
-		{Kind: causes.OverlayBroken, Cause: causes.VXLANPortBlocked, Location: at1(locate.ScopeNode, "node3")}, // the other family
+		{Kind: causes.OverlayBroken, Severity: causes.Critical, Since: epoch,
+			Summary: "The tunnel of \"odd\xff\" is broken.\nRepair it.",
+			Cause:   causes.VXLANPortBlocked, Location: at1(locate.ScopeNode, "node3")},
+		// the other family
+		{Kind: causes.OverlayBroken, Cause: causes.VXLANPortBlocked, Location: at1(locate.ScopeNode, "node3")},
 		{Kind: causes.AddressConflict, Cause: causes.DuplicatePodIP, Location: owner},
 		{Kind: causes.OneWay, Location: pair},
 		{Kind: causes.Partition, Location: at1(locate.ScopeGroups, "node1", "node2")},
@@ -50,7 +52,8 @@ func TestAFindingHasASeriesForAsLongAsItIsOpen(t *testing.T) {
 func TestTooManyFindingsAreCounted(t *testing.T) {
 	s := newSource(t, 2)
 	for i := range maxFindings + 7 {
-		s.open = append(s.open, diagnose.Finding{Kind: causes.NodeDown, Location: at1(locate.ScopeNode, fmt.Sprint("n", i))})
+		s.open = append(s.open,
+			diagnose.Finding{Kind: causes.NodeDown, Location: at1(locate.ScopeNode, fmt.Sprint("n", i))})
 	}
 	s.open = append(s.open, slices.Clone(s.open[:3])...)
 	c := NewServerCollector(s, "", 0)

@@ -55,7 +55,9 @@ func (s *source) PodsStale() error {
 	return errors.New("pods are those of an hour ago")
 }
 func (s *source) StoreStats() api.StoreStats {
-	return api.StoreStats{Kind: "etcd", Writes: 5, Errors: 1, Damaged: 4, Unwritten: 2, Age: 1500 * time.Millisecond, Bound: time.Second}
+	return api.StoreStats{
+		Kind: "etcd", Writes: 5, Errors: 1, Damaged: 4, Unwritten: 2, Age: 1500 * time.Millisecond, Bound: time.Second,
+	}
 }
 func (s *source) Enrolments() api.Enrolments {
 	e := api.Enrolments{Enabled: true, Granted: 6, Waiting: 3}
@@ -63,7 +65,9 @@ func (s *source) Enrolments() api.Enrolments {
 	return e
 }
 func (s *source) Deliveries() []api.Deliveries {
-	return []api.Deliveries{{Receiver: "http://alertmanager:9093", Accepted: 8, Refused: 1, Failed: 7}, {Receiver: "webhook", Accepted: 2}}
+	return []api.Deliveries{
+		{Receiver: "http://alertmanager:9093", Accepted: 8, Refused: 1, Failed: 7}, {Receiver: "webhook", Accepted: 2},
+	}
 }
 func (s *source) HistoryErr() error            { return nil }
 func (s *source) HistoryDamaged() uint64       { return 3 }
@@ -73,8 +77,11 @@ func (s *source) Conflicts() map[string]api.Conflict {
 }
 
 func agent(node int, network mesh.Network) mesh.Agent {
-	return mesh.Agent{Name: fmt.Sprintf("agent-%s-%d", network, node), Zone: []string{"zone1", ""}[node%2], Key: mesh.Key{Node: fmt.Sprintf("node%d", node), Network: network},
-		IPv4: netip.AddrFrom4([4]byte{10, 244, byte(network), byte(node)}), ProbePort: 8095, GossipPort: 8096, Boot: 1}
+	return mesh.Agent{
+		Name: fmt.Sprintf("agent-%s-%d", network, node), Zone: []string{"zone1", ""}[node%2],
+		Key:  mesh.Key{Node: fmt.Sprintf("node%d", node), Network: network},
+		IPv4: netip.AddrFrom4([4]byte{10, 244, byte(network), byte(node)}), ProbePort: 8095, GossipPort: 8096, Boot: 1,
+	}
 }
 
 // newSource is a cluster of n nodes of which node1's pod loses everything to node2's pod, and says
@@ -133,10 +140,15 @@ func path(between string) (s [probe.Kinds]probe.Status) {
 	case "node1/pod node2/pod":
 		for k := range s {
 			// The agent goes on telling the last round trip, of before.
-			s[k] = probe.Status{State: probe.Failing, Code: probe.CodeTimeout, Loss: 200, Forward: 200, Return: probe.LossUnknown, RTT: 300 * time.Microsecond}
+			s[k] = probe.Status{
+				State: probe.Failing, Code: probe.CodeTimeout, Loss: 200, Forward: 200, Return: probe.LossUnknown,
+				RTT: 300 * time.Microsecond,
+			}
 		}
 	case "node1/pod node2/host":
-		s[probe.UDP] = probe.Status{State: probe.Degraded, Code: probe.CodeLoss, Loss: 38, Forward: 38, RTT: time.Millisecond}
+		s[probe.UDP] = probe.Status{
+			State: probe.Degraded, Code: probe.CodeLoss, Loss: 38, Forward: 38, RTT: time.Millisecond,
+		}
 		s[probe.ICMP] = probe.Status{State: probe.Unknown, Code: probe.CodeOff}
 	}
 	return s
@@ -186,8 +198,9 @@ func count(t *testing.T, c prometheus.Collector, name string) int {
 func TestTheServersSeries(t *testing.T) {
 	s := newSource(t, 3)
 	nan := (&wire.Report{NetworkProbes: []probe.HTTPResult{
-		{URL: "http://netchecker-service:8081/api/v1/ping", ConnectionResult: 1, HTTPCode: 200, Total: 9223372036854, TCPConnection: 2,
-			DNSLookup: 3, Connect: 5, ServerProcessing: 1},
+		{URL: "http://netchecker-service:8081/api/v1/ping", ConnectionResult: 1, HTTPCode: 200, Total: 9223372036854,
+			TCPConnection: 2,
+			DNSLookup:     3, Connect: 5, ServerProcessing: 1},
 		{URL: "http://a\"b\n/", Total: 9},
 	}}).Series()
 	s.series[1].Probes = nan
@@ -258,7 +271,9 @@ func TestABrokenStoreTakesOnlyItsOwnSeriesAway(t *testing.T) {
 	w := httptest.NewRecorder()
 	series.Expose(Server(s, "v", 30)).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 	body := w.Body.String()
-	for _, want := range []string{"netchecker_store_up 0", "netchecker_paths{", "go_goroutines", "process_open_fds", "netchecker_build_info"} {
+	for _, want := range []string{
+		"netchecker_store_up 0", "netchecker_paths{", "go_goroutines", "process_open_fds", "netchecker_build_info",
+	} {
 		if w.Code != 200 || !strings.Contains(body, want) {
 			t.Errorf("status %d, no %s", w.Code, want)
 		}
@@ -282,11 +297,20 @@ func TestPodsThatWereNeverListedAreNoFaultOfTheStore(t *testing.T) {
 func TestTheAgentsSeries(t *testing.T) {
 	a := series.NewAgent("1.2.3", func() series.AgentSnapshot {
 		return series.AgentSnapshot{Self: mesh.Key{Node: "node1", Network: mesh.Pod}, Doubt: probe.DoubtLag,
-			Probes: probe.Stats{Sent: [4]uint64{100, 50, 10, 0}, Received: [4]uint64{90, 50, 10, 0}, Lost: [4]uint64{10, 0, 0, 0},
-				Late: 1, Bad: 2, Dropped: 3, Unsent: 4, MaxLag: 70 * time.Millisecond},
-			Requests: series.RequestStats{Answered: 900, Notices: 1, Limited: 2, Replayed: 30, Strays: 4, Bad: 50, Dropped: 6},
-			Paths: []series.AgentPath{{Destination: mesh.Key{Node: "node2", Network: mesh.Host}, Probes: path("node1/pod node2/host"),
-				Quality: probe.Quality{Median: 300 * time.Microsecond, P99: 2 * time.Millisecond, Jitter: 40 * time.Microsecond, Duplicates: 1, Reordered: 2}}},
+			Probes: probe.Stats{
+				Sent: [4]uint64{100, 50, 10, 0}, Received: [4]uint64{90, 50, 10, 0}, Lost: [4]uint64{10, 0, 0, 0},
+				Late: 1, Bad: 2, Dropped: 3, Unsent: 4, MaxLag: 70 * time.Millisecond,
+			},
+			Requests: series.RequestStats{
+				Answered: 900, Notices: 1, Limited: 2, Replayed: 30, Strays: 4, Bad: 50, Dropped: 6,
+			},
+			Paths: []series.AgentPath{
+				{Destination: mesh.Key{Node: "node2", Network: mesh.Host}, Probes: path("node1/pod node2/host"),
+					Quality: probe.Quality{
+						Median: 300 * time.Microsecond, P99: 2 * time.Millisecond, Jitter: 40 * time.Microsecond,
+						Duplicates: 1, Reordered: 2,
+					}},
+			},
 			Services: []probe.Service{{Name: "dns", Kind: probe.ServiceDNSUDP, State: probe.OK}},
 			Gossip:   series.GossipStats{Members: 10, Joins: 2, JoinsFailed: 1, PacketsSent: 5, BytesSent: 500},
 			Direct:   20, Relayed: 2, Undelivered: 1, RelayDone: 4, RelayRefused: 1}
@@ -348,7 +372,8 @@ func TestOfTooManyBadPathsTheOthersAreCounted(t *testing.T) {
 	}
 	w := httptest.NewRecorder()
 	series.Handler(c).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
-	if want := fmt.Sprint("netchecker_paths_without_series ", 59*2*(2*60-1)-maxPairs, "\n"); !strings.Contains(w.Body.String(), want) {
+	want := fmt.Sprint("netchecker_paths_without_series ", 59*2*(2*60-1)-maxPairs, "\n")
+	if !strings.Contains(w.Body.String(), want) {
 		t.Errorf("want %s", want)
 	}
 }

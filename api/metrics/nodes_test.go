@@ -27,7 +27,8 @@ func TestTheNodesCountWhatAllCount(t *testing.T) {
 			}
 		}
 	}
-	if byNode := sums["netchecker_node_paths"]; !maps.Equal(byNode, sums["netchecker_paths"]) || byNode["unknown"] != 14 || byNode["failing"] != 1 {
+	byNode := sums["netchecker_node_paths"]
+	if !maps.Equal(byNode, sums["netchecker_paths"]) || byNode["unknown"] != 14 || byNode["failing"] != 1 {
 		t.Errorf("counted %v", sums)
 	}
 }

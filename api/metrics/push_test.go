@@ -93,7 +93,8 @@ func TestPushSendsWhatPrometheusReads(t *testing.T) {
 			pushed[m.Name] = true
 			if m.Name == "netchecker_build_info" {
 				point := m.GetGauge().DataPoints[0]
-				if a := point.Attributes[0]; point.GetAsDouble() != 1 || a.Key != "version" || a.Value.GetStringValue() != "v9" {
+				a := point.Attributes[0]
+				if point.GetAsDouble() != 1 || a.Key != "version" || a.Value.GetStringValue() != "v9" {
 					t.Errorf("%v", m)
 				}
 			}

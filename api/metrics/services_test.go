@@ -15,7 +15,9 @@ func TestServiceNamesOfOneAgentFillNoMetrics(t *testing.T) {
 	known := make([]mesh.AgentView, 3)
 	for i := range known {
 		known[i].Node, known[i].Report = fmt.Sprint("node", i), mesh.Reporting
-		known[i].Services = []probe.Service{{Name: "dns", Kind: probe.ServiceDNSUDP}, {Name: "zzz", Kind: probe.ServiceTCP}}
+		known[i].Services = []probe.Service{
+			{Name: "dns", Kind: probe.ServiceDNSUDP}, {Name: "zzz", Kind: probe.ServiceTCP},
+		}
 	}
 	for i := range 1000 {
 		known[1].Services = append(known[1].Services, probe.Service{Name: fmt.Sprint("a", i), Kind: probe.ServiceTCP})
@@ -24,7 +26,9 @@ func TestServiceNamesOfOneAgentFillNoMetrics(t *testing.T) {
 	if len(common) != maxServices || others != 1002-maxServices {
 		t.Errorf("%d services have series, %d have not", len(common), others)
 	}
-	for _, k := range []series.ServiceKey{{Name: "dns", Kind: probe.ServiceDNSUDP}, {Name: "zzz", Kind: probe.ServiceTCP}} {
+	for _, k := range []series.ServiceKey{
+		{Name: "dns", Kind: probe.ServiceDNSUDP}, {Name: "zzz", Kind: probe.ServiceTCP},
+	} {
 		if !common[k] {
 			t.Errorf("%s, which all agents name, has no series", k.Name)
 		}
@@ -41,7 +45,8 @@ func TestNamesThatChangeMakeNoNewSeries(t *testing.T) {
 			known[i].Services = []probe.Service{{Name: "dns", Kind: probe.ServiceDNSUDP}}
 		}
 		for i := range 100 {
-			known[1].Services = append(known[1].Services, probe.Service{Name: fmt.Sprint("a", scrape, "-", i), Kind: probe.ServiceTCP})
+			known[1].Services = append(known[1].Services,
+				probe.Service{Name: fmt.Sprint("a", scrape, "-", i), Kind: probe.ServiceTCP})
 		}
 		common, others := commonServices(known)
 		if others != 100 {

@@ -15,7 +15,8 @@ import (
 func (b *bubble) alertsOf(h *host, when string) (all []alert) {
 	b.t.Helper()
 	got := h.take()
-	if len(got) != 1 || got[0].path != "/prefix/api/v2/alerts" || got[0].header.Get("Content-Type") != "application/json" {
+	if len(got) != 1 || got[0].path != "/prefix/api/v2/alerts" ||
+		got[0].header.Get("Content-Type") != "application/json" {
 		b.t.Fatalf("%s: %d requests: %+v", when, len(got), got)
 	}
 	if err := json.Unmarshal(got[0].body, &all); err != nil {
@@ -31,8 +32,10 @@ func TestAlertmanagerIsToldAgainWhileAFindingLasts(t *testing.T) {
 		fault := overlay("node3")
 		b.now(fault)
 		first := b.alertsOf(manager, "when it opens")[0]
-		want := map[string]string{"alertname": "NetCheckerFindingOpen", "severity": "critical", "kind": "overlay_broken",
-			"node": "node3", "network": "pod", "finding": "key-node3"}
+		want := map[string]string{
+			"alertname": "NetCheckerFindingOpen", "severity": "critical", "kind": "overlay_broken",
+			"node": "node3", "network": "pod", "finding": "key-node3",
+		}
 		if !maps.Equal(first.Labels, want) || !first.StartsAt.Equal(fault.Since) {
 			t.Errorf("labels %v since %v, want %v since %v", first.Labels, first.StartsAt, want, fault.Since)
 		}
@@ -55,11 +58,13 @@ func TestAlertmanagerIsToldAgainWhileAFindingLasts(t *testing.T) {
 		}
 		end := time.Now()
 		b.now()
-		if last := b.alertsOf(manager, "when it closes")[0]; last.EndsAt.Before(end) || last.EndsAt.After(time.Now()) || !maps.Equal(last.Labels, first.Labels) {
+		last := b.alertsOf(manager, "when it closes")[0]
+		if last.EndsAt.Before(end) || last.EndsAt.After(time.Now()) || !maps.Equal(last.Labels, first.Labels) {
 			t.Errorf("closed at %v: %+v", end, last)
 		}
 		b.now(fault)
-		if again := b.alertsOf(manager, "when it comes back")[0]; !again.EndsAt.After(time.Now()) || !maps.Equal(again.Labels, first.Labels) {
+		if again := b.alertsOf(manager, "when it comes back")[0]; !again.EndsAt.After(time.Now()) ||
+			!maps.Equal(again.Labels, first.Labels) {
 			t.Errorf("when it comes back: %+v", again)
 		}
 		b.now()
@@ -81,7 +86,8 @@ func TestAFindingKeepsItsLabels(t *testing.T) {
 		first := b.alertsOf(manager, "when it opens")
 		fault.Kind, fault.Summary = "node_unreachable", "Nobody reaches node3."
 		b.now(fault)
-		if later := b.alertsOf(manager, "when it is reworded"); len(later) != 1 || !maps.Equal(later[0].Labels, first[0].Labels) {
+		later := b.alertsOf(manager, "when it is reworded")
+		if len(later) != 1 || !maps.Equal(later[0].Labels, first[0].Labels) {
 			t.Errorf("first %v, later %+v", first[0].Labels, later)
 		}
 	})
@@ -90,18 +96,23 @@ func TestAFindingKeepsItsLabels(t *testing.T) {
 func TestCredentialsComeFromFiles(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "http.yml")
-	for name, text := range map[string]string{"http.yml": "basic_auth: {username: netchecker, password_file: password}\n", "password": "hunter2\n"} {
+	for name, text := range map[string]string{
+		"http.yml": "basic_auth: {username: netchecker, password_file: password}\n", "password": "hunter2\n",
+	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	inBubble(t, func(b *bubble) {
-		manager := b.host("am", func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) })
+		manager := b.host("am", func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, "no", http.StatusForbidden)
+		})
 		stop := b.start(Config{Alertmanagers: []*url.URL{at(t, "http://am/prefix")}, HTTPConfig: file})
 		b.now(overlay("node3"))
 		stop()
 		for _, d := range manager.take() {
-			if user, password, _ := (&http.Request{Header: d.header}).BasicAuth(); user != "netchecker" || password != "hunter2" {
+			user, password, _ := (&http.Request{Header: d.header}).BasicAuth()
+			if user != "netchecker" || password != "hunter2" {
 				t.Errorf("the Alertmanager was shown %q, %q", user, password)
 			}
 		}

@@ -199,7 +199,8 @@ func at(t *testing.T, text string) *url.URL {
 // overlay is a finding as the tracker first opens it, known is the same once its cause is.
 func overlay(node string) diagnose.Finding {
 	return diagnose.Finding{
-		ID: "id-" + node, Key: "key-" + node, Kind: causes.OverlayBroken, Severity: causes.Critical, Since: time.Now().Add(-3 * time.Second),
+		ID: "id-" + node, Key: "key-" + node, Kind: causes.OverlayBroken, Severity: causes.Critical,
+		Since:    time.Now().Add(-3 * time.Second),
 		Location: diagnose.Location{Scope: locate.ScopeNode, Nodes: []string{node}, Culprit: node, Network: "pod"},
 		Summary:  "The overlay of " + node + " is broken.", Check: "ip -d link show flannel.1",
 	}

@@ -86,18 +86,24 @@ func TestTheCollectorReceivesEachChangeAsALogRecord(t *testing.T) {
 			severity           logs.SeverityNumber
 		}{
 			{"opened", "", "The overlay of node3 is broken.", logs.SeverityNumber_SEVERITY_NUMBER_ERROR},
-			{"changed", "vxlan_port_blocked", "UDP port 8472 is blocked at node3.", logs.SeverityNumber_SEVERITY_NUMBER_ERROR},
-			{"closed", "vxlan_port_blocked", "UDP port 8472 is blocked at node3.", logs.SeverityNumber_SEVERITY_NUMBER_INFO},
+			{"changed", "vxlan_port_blocked", "UDP port 8472 is blocked at node3.",
+				logs.SeverityNumber_SEVERITY_NUMBER_ERROR},
+			{"closed", "vxlan_port_blocked", "UDP port 8472 is blocked at node3.",
+				logs.SeverityNumber_SEVERITY_NUMBER_INFO},
 		} {
 			r := got[i]
 			said := fmt.Sprint(attributes(r))
-			described := fmt.Sprint(map[string]string{"event": want.event, "cause": want.cause, "kind": "overlay_broken",
-				"id": "id-node3", "key": "key-node3", "nodes": "node3;", "network": "pod"})
+			described := fmt.Sprint(map[string]string{
+				"event": want.event, "cause": want.cause, "kind": "overlay_broken",
+				"id": "id-node3", "key": "key-node3", "nodes": "node3;", "network": "pod",
+			})
 			if said != described || r.EventName != "netchecker.finding."+want.event ||
-				r.Body.GetStringValue() != want.body || r.SeverityNumber != want.severity || r.SeverityText != "critical" {
+				r.Body.GetStringValue() != want.body || r.SeverityNumber != want.severity ||
+				r.SeverityText != "critical" {
 				t.Errorf("%d: %v, want %+v", i, r, want)
 			}
-			if at := time.Unix(0, int64(r.TimeUnixNano)); time.Since(at) < time.Hour || time.Since(at) > time.Hour+time.Minute {
+			at := time.Unix(0, int64(r.TimeUnixNano))
+			if time.Since(at) < time.Hour || time.Since(at) > time.Hour+time.Minute {
 				t.Errorf("%d: of %v", i, at)
 			}
 		}
@@ -196,9 +202,10 @@ func TestTheCollectorsCertificateAndHeadersComeFromFiles(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "http.yml")
 	for name, text := range map[string]string{
-		"http.yml": "http_headers: {Api-Key: {files: [key]}}\ntls_config: {ca_file: ca.crt, server_name: example.com}\n",
-		"key":      "hunter2",
-		"ca.crt":   string(pemOf(server.Certificate().Raw)),
+		"http.yml": "http_headers: {Api-Key: {files: [key]}}\ntls_config: {ca_file: ca.crt, server_name: " +
+			"example.com}\n",
+		"key":    "hunter2",
+		"ca.crt": string(pemOf(server.Certificate().Raw)),
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -158,7 +158,8 @@ func TestFindingsWithoutNumberAreBounded(t *testing.T) {
 	}
 }
 
-// TestWhatHasEndedKeepsNothingNewOut has findings come and go, as one agent can bring about, before one opens that lasts.
+// TestWhatHasEndedKeepsNothingNewOut has findings come and go, as one agent can bring about, before one opens that
+// lasts.
 func TestWhatHasEndedKeepsNothingNewOut(t *testing.T) {
 	b, now := book{}, time.Now()
 	told := newAlerts(at(t, "http://am"))

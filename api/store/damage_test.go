@@ -159,7 +159,8 @@ func TestAFileOfAnEarlierVersionGetsChecksums(t *testing.T) {
 		b, log := open(t, path)
 		for i := range 20 {
 			rec, _ := b.Get(t.Context(), fmt.Sprintf("agent-%02d", i))
-			if rec == nil || rec.Uptime != uint64(i) || rec.Authenticated != (i%2 == 1) || rec.LookupHost["x"][0] != "10.0.0.1" {
+			if rec == nil || rec.Uptime != uint64(i) || rec.Authenticated != (i%2 == 1) ||
+				rec.LookupHost["x"][0] != "10.0.0.1" {
 				t.Errorf("%s start: agent-%02d: %+v", start, i, rec)
 			}
 		}

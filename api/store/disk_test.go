@@ -19,7 +19,8 @@ import (
 
 func TestAFileThatCannotBeUsedIsAnErrorNotDamage(t *testing.T) {
 	dir := t.TempDir()
-	if _, err := OpenBolt(BoltConfig{Path: filepath.Join(dir, "no", "such", "reports.db")}, logTo(&locked.Buffer{})); err == nil || !errors.Is(err, os.ErrNotExist) {
+	_, err := OpenBolt(BoltConfig{Path: filepath.Join(dir, "no", "such", "reports.db")}, logTo(&locked.Buffer{}))
+	if err == nil || !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a missing directory: %v", err)
 	}
 	if _, err := OpenBolt(BoltConfig{Path: dir}, logTo(&locked.Buffer{})); err == nil {
@@ -118,7 +119,8 @@ func TestAReadOnlyFolder(t *testing.T) {
 		if err := os.Chmod(dir, 0o500); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := OpenBolt(BoltConfig{Path: filepath.Join(dir, "reports.db")}, logTo(&locked.Buffer{})); err == nil || !strings.Contains(err.Error(), dir) {
+		_, err := OpenBolt(BoltConfig{Path: filepath.Join(dir, "reports.db")}, logTo(&locked.Buffer{}))
+		if err == nil || !strings.Contains(err.Error(), dir) {
 			t.Errorf("got %v, want an error that names the folder", err)
 		}
 		return
@@ -129,7 +131,8 @@ func TestAReadOnlyFolder(t *testing.T) {
 	}
 	b, log := open(t, filepath.Join(dir, "reports.db"))
 	defer b.Close()
-	if err := b.Put(t.Context(), record("a", 1)); !errors.Is(err, wire.ErrNotKept) || !errors.Is(err, syscall.EROFS) || !strings.Contains(err.Error(), dir) {
+	err := b.Put(t.Context(), record("a", 1))
+	if !errors.Is(err, wire.ErrNotKept) || !errors.Is(err, syscall.EROFS) || !strings.Contains(err.Error(), dir) {
 		t.Errorf("%v", err)
 	}
 	if !strings.Contains(log.String(), "reports are kept in memory only") || b.Len() != 1 {

@@ -25,11 +25,14 @@ func TestEtcdConfigNamesTheFlagThatCannotBe(t *testing.T) {
 		{func(c *EtcdConfig) { c.Endpoints = []string{"a:0"} }, `-etcd-endpoints "a:0"`},
 		{func(c *EtcdConfig) { c.Endpoints = []string{"a:99999"} }, `-etcd-endpoints "a:99999"`},
 		{func(c *EtcdConfig) { c.Endpoints = []string{"fd00::1:2379"} }, `-etcd-endpoints "fd00::1:2379"`},
-		{func(c *EtcdConfig) { c.Endpoints = []string{"unix:///run/etcd"} }, `-etcd-endpoints "unix:///run/etcd": want host:port, http://host:port or https://host:port`},
+		{func(c *EtcdConfig) { c.Endpoints = []string{"unix:///run/etcd"} },
+			`-etcd-endpoints "unix:///run/etcd": want host:port, http://host:port or https://host:port`},
 		{func(c *EtcdConfig) { c.Endpoints = []string{"http://user@a:1"} }, `want host:port`},
 		{func(c *EtcdConfig) { c.Endpoints = []string{"http://a:1/v3"} }, `want host:port`},
-		{func(c *EtcdConfig) { c.Endpoints = []string{"http://a:1", "https://b:1"} }, `-etcd-endpoints "https://b:1": the others are http`},
-		{func(c *EtcdConfig) { c.Endpoints, c.CA = []string{"http://a:1"}, text }, "the endpoints are http, want https"},
+		{func(c *EtcdConfig) { c.Endpoints = []string{"http://a:1", "https://b:1"} },
+			`-etcd-endpoints "https://b:1": the others are http`},
+		{func(c *EtcdConfig) { c.Endpoints, c.CA = []string{"http://a:1"}, text },
+			"the endpoints are http, want https"},
 		{func(c *EtcdConfig) { c.CA = text }, `no certificate in PEM form`},
 		{func(c *EtcdConfig) { c.CA = text + "-none" }, `-etcd-ca: open`},
 		{func(c *EtcdConfig) { c.Cert = text }, "-etcd-cert and -etcd-key: want both or neither"},
@@ -48,7 +51,9 @@ func TestEtcdConfigNamesTheFlagThatCannotBe(t *testing.T) {
 			t.Errorf("opened: %s", bad.want)
 		}
 	}
-	for _, endpoints := range [][]string{{"127.0.0.1:2379", "[fd00::1]:2379", "etcd.example.org:2379"}, {"https://a:1/", "https://b:2"}} {
+	for _, endpoints := range [][]string{
+		{"127.0.0.1:2379", "[fd00::1]:2379", "etcd.example.org:2379"}, {"https://a:1/", "https://b:2"},
+	} {
 		c := EtcdConfig{Endpoints: endpoints, Tree: "/a/b"}
 		if err := c.Check(); err != nil {
 			t.Errorf("%v: %v", endpoints, err)

@@ -25,9 +25,13 @@ func TestMain(m *testing.M) {
 }
 
 func record(name string, uptime uint64) *wire.Record {
-	return &wire.Record{Name: name, Authenticated: uptime%2 == 1, Report: wire.Report{PodName: name, NodeName: "n", ReportInterval: 60,
-		Uptime: uptime, HostDate: time.Date(2026, 1, 1, 0, 0, 0, 5, time.FixedZone("", 3600)), LastUpdated: time.Now().Add(-time.Minute).UTC(),
-		LookupHost: map[string][]string{"x": {"10.0.0.1"}}, NetworkProbes: []probe.HTTPResult{{URL: "u", Total: 9223372036854}}}}
+	return &wire.Record{
+		Name: name, Authenticated: uptime%2 == 1, Report: wire.Report{PodName: name, NodeName: "n", ReportInterval: 60,
+			Uptime: uptime, HostDate: time.Date(2026, 1, 1, 0, 0, 0, 5, time.FixedZone("", 3600)),
+			LastUpdated:   time.Now().Add(-time.Minute).UTC(),
+			LookupHost:    map[string][]string{"x": {"10.0.0.1"}},
+			NetworkProbes: []probe.HTTPResult{{URL: "u", Total: 9223372036854}}},
+	}
 }
 
 func logTo(l *locked.Buffer) *slog.Logger { return slog.New(slog.NewTextHandler(l, nil)) }
@@ -91,7 +95,8 @@ func TestRecordsComeBackAfterARestart(t *testing.T) {
 	b, _ = open(t, path)
 	defer b.Close()
 	got, _ := b.Get(t.Context(), "a")
-	if names(t, b) != "a future" || !got.LastUpdated.Equal(want.LastUpdated) || !got.HostDate.Equal(want.HostDate) || got.Uptime != 7 ||
+	if names(t, b) != "a future" || !got.LastUpdated.Equal(want.LastUpdated) || !got.HostDate.Equal(want.HostDate) ||
+		got.Uptime != 7 ||
 		!got.Authenticated || got.NetworkProbes[0].Total != 9223372036854 || got.LookupHost["x"][0] != "10.0.0.1" {
 		t.Errorf("%s: %+v", names(t, b), got)
 	}
@@ -149,7 +154,8 @@ func waitFor(t *testing.T, ok func() bool) {
 }
 
 func BenchmarkBoltPut(b *testing.B) {
-	s, err := OpenBolt(BoltConfig{Path: filepath.Join(b.TempDir(), "reports.db"), Lazy: true}, slog.New(slog.DiscardHandler))
+	s, err := OpenBolt(BoltConfig{Path: filepath.Join(b.TempDir(), "reports.db"), Lazy: true},
+		slog.New(slog.DiscardHandler))
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -8,14 +8,16 @@ import (
 )
 
 func FuzzOpenClaim(f *testing.F) {
-	masters, err := NewMasters([]byte("the master secret that comes next"), []byte("a master secret that servers share"))
+	masters, err := NewMasters([]byte("the master secret that comes next"),
+		[]byte("a master secret that servers share"))
 	if err != nil {
 		f.Fatal(err)
 	}
 	const name = "agent-pod-1"
 	want := wire.EnrolClaim{Token: "token", Node: "node1", Network: "pod"}
 	ticket := (&tickets{}).issue(masters, name, epoch)
-	request, _, err := wire.SealClaim(name, &wire.EnrolAnswer{Key: (*masters.set.Load())[1].private.PublicKey().Bytes(), Ticket: ticket}, want)
+	request, _, err := wire.SealClaim(name,
+		&wire.EnrolAnswer{Key: (*masters.set.Load())[1].private.PublicKey().Bytes(), Ticket: ticket}, want)
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -41,7 +41,10 @@ var names = regexp.MustCompile(`(?:src|href)="([a-z]+\.[a-z]+)"|from '\./([a-z]+
 // TestThePageIsWholeAndSmall follows everything that the page loads: each file is there, of the right
 // type, strict about what may run, and all together stay small.
 func TestThePageIsWholeAndSmall(t *testing.T) {
-	types := map[string]string{"js": "text/javascript; charset=utf-8", "css": "text/css; charset=utf-8", "svg": "image/svg+xml", "html": "text/html; charset=utf-8"}
+	types := map[string]string{
+		"js": "text/javascript; charset=utf-8", "css": "text/css; charset=utf-8", "svg": "image/svg+xml",
+		"html": "text/html; charset=utf-8",
+	}
 	size, seen := int64(0), map[string]bool{}
 	for left := []string{"index.html"}; len(left) > 0; left = left[1:] {
 		name := left[0]
@@ -50,11 +53,13 @@ func TestThePageIsWholeAndSmall(t *testing.T) {
 		}
 		seen[name] = true
 		r := get(t, "/"+name)
-		if want := types[name[strings.Index(name, ".")+1:]]; r.StatusCode != 200 || r.Header.Get("Content-Type") != want {
+		want := types[name[strings.Index(name, ".")+1:]]
+		if r.StatusCode != 200 || r.Header.Get("Content-Type") != want {
 			t.Errorf("%s: %d %s, want 200 %s", name, r.StatusCode, r.Header.Get("Content-Type"), want)
 		}
 		policy := r.Header.Get("Content-Security-Policy")
-		if !strings.HasPrefix(policy, "default-src 'none'; ") || strings.Contains(policy, "unsafe") || strings.Contains(policy, "*") || strings.Contains(policy, "http") {
+		if !strings.HasPrefix(policy, "default-src 'none'; ") || strings.Contains(policy, "unsafe") ||
+			strings.Contains(policy, "*") || strings.Contains(policy, "http") {
 			t.Errorf("%s: policy %q", name, policy)
 		}
 		zipped := get(t, "/"+name, "Accept-Encoding", "br, gzip")
@@ -91,7 +96,9 @@ func TestTheRootIsThePage(t *testing.T) {
 		t.Errorf("unchanged: %d", again.StatusCode)
 	}
 	for _, path := range []string{"/nothing", "/static/main.js", "/../web.go", "/api/v1/nothing"} {
-		if r := get(t, path); r.StatusCode != 404 || r.Header.Get("Content-Type") != "application/json" || !strings.Contains(text(t, r), `"error"`) {
+		r := get(t, path)
+		if r.StatusCode != 404 || r.Header.Get("Content-Type") != "application/json" ||
+			!strings.Contains(text(t, r), `"error"`) {
 			t.Errorf("%s: %d %v", path, r.StatusCode, r.Header)
 		}
 	}

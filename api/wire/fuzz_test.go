@@ -9,7 +9,8 @@ import (
 )
 
 func FuzzDecodeReport(f *testing.F) {
-	f.Add("a", []byte(`{"podname":"a","nodename":"n1","report_interval":60,"uptime":7,"hostdate":"2026-01-01T00:00:00Z"}`))
+	f.Add("a",
+		[]byte(`{"podname":"a","nodename":"n1","report_interval":60,"uptime":7,"hostdate":"2026-01-01T00:00:00Z"}`))
 	f.Add("a", []byte(`{"network_probes":[{"Total":9223372036854}],"hostdate":"9999-12-31T23:59:59-23:59"}`))
 	f.Add("a", []byte(`{"ips":{"e":null},"report_interval":-1}`))
 	f.Fuzz(func(t *testing.T, name string, body []byte) {
@@ -64,7 +65,8 @@ func FuzzParseVia(f *testing.F) {
 }
 
 func FuzzRosterAgent(f *testing.F) {
-	f.Add([]byte(`{"name":"a","node":"n","network":"pod","ipv4":"10.0.0.1","probe_port":8095,"gossip_port":8096,"boot":"7"}`))
+	f.Add([]byte(`{"name":"a","node":"n","network":"pod","ipv4":"10.0.0.1","probe_port":8095,"gossip_port":8096,` +
+		`"boot":"7"}`))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		var r RosterAgent
 		if json.Unmarshal(body, &r) != nil {

@@ -33,7 +33,8 @@ func TestNoReportUnpacksToMuchMore(t *testing.T) {
 	}
 }
 
-// TestReportsFit has a name with as many addresses as DNS answers can hold, and an interface with those of all Services.
+// TestReportsFit has a name with as many addresses as DNS answers can hold, and an interface with those of all
+// Services.
 func TestReportsFit(t *testing.T) {
 	addresses := func(first string, n int) (out []string) {
 		for a := netip.MustParseAddr(first); len(out) < n; a = a.Next() {
@@ -59,6 +60,7 @@ func TestReportsFit(t *testing.T) {
 		t.Error(err)
 	}
 	if len(r.LookupHost["example.org"]) < 500 || len(r.LookupHost["server"]) != 1 || len(r.IPs["eth0"]) != 1 {
-		t.Errorf("%d, %d and %d addresses left", len(r.LookupHost["example.org"]), len(r.LookupHost["server"]), len(r.IPs["eth0"]))
+		t.Errorf("%d, %d and %d addresses left", len(r.LookupHost["example.org"]), len(r.LookupHost["server"]),
+			len(r.IPs["eth0"]))
 	}
 }

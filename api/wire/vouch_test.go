@@ -40,7 +40,9 @@ func TestAServerKeyIsVouchedFor(t *testing.T) {
 		"a thief's with his own authority":    {known, shown(other), false},
 		"a thief's with his own key":          {known, moved, false},
 		"signed for another question":         {known, replayed, false},
-		"nonsense":                            {known, &EnrolAnswer{Key: shown().Key, Ticket: shown().Ticket, Proof: shown().Proof, Vouched: [][]byte{nil, {1}}}, false},
+		"nonsense": {known,
+			&EnrolAnswer{Key: shown().Key, Ticket: shown().Ticket, Proof: shown().Proof, Vouched: [][]byte{nil, {1}}},
+			false},
 	} {
 		err := CheckServerKey(ring, test.known, name, ask, test.answer)
 		if (err == nil) != test.good || err != nil && !strings.Contains(err.Error(), "authority") {

@@ -38,7 +38,9 @@ func TestAServerIsNotToldWhatAnotherHasNotHeard(t *testing.T) {
 	defer s.Close()
 	dead := httptest.NewServer(nil)
 	dead.Close()
-	self := mesh.Agent{Name: "a", Key: mesh.Key{Node: "node1"}, IPv4: netip.MustParseAddr("10.0.0.1"), ProbePort: 8095, Boot: 1}
+	self := mesh.Agent{
+		Name: "a", Key: mesh.Key{Node: "node1"}, IPv4: netip.MustParseAddr("10.0.0.1"), ProbePort: 8095, Boot: 1,
+	}
 	p, err := core.NewPlan(&mesh.Roster{Agents: []mesh.Member{{Agent: self}}}, self)
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +56,8 @@ func TestAServerIsNotToldWhatAnotherHasNotHeard(t *testing.T) {
 		row.Sequence, row.Interval = uint64(i+1), mesh.MinRowInterval
 		row.Seal()
 		for url, state := range states {
-			if took := a.postRow(t.Context(), strings.TrimPrefix(url, "http://"), state, nil, row); took != (url == s.URL) {
+			took := a.postRow(t.Context(), strings.TrimPrefix(url, "http://"), state, nil, row)
+			if took != (url == s.URL) {
 				t.Errorf("taken by %s: %v", url, took)
 			}
 		}

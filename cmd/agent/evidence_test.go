@@ -18,12 +18,21 @@ func TestOnlyQuestionsAboutAgentsOfTheRosterArePut(t *testing.T) {
 	}
 	stranger := netip.MustParseAddr("203.0.113.9")
 	states := map[string]*serverState{
-		"a": {lookUps: []wire.LookUp{{Destination: addr(1), Source: addr(2)}, {Destination: stranger}, {Destination: addr(1), Source: stranger}, {}}},
-		"b": {lookUps: []wire.LookUp{{Destination: addr(1), Source: addr(2)}, {Destination: addr(3), Incoming: "../eth0"}, {Destination: addr(4), Incoming: "eth0"},
-			{Destination: addr(5), Trace: true}, {Destination: stranger, Trace: true}}},
+		"a": {lookUps: []wire.LookUp{
+			{Destination: addr(1), Source: addr(2)}, {Destination: stranger},
+			{Destination: addr(1), Source: stranger}, {},
+		}},
+		"b": {lookUps: []wire.LookUp{
+			{Destination: addr(1), Source: addr(2)}, {Destination: addr(3), Incoming: "../eth0"},
+			{Destination: addr(4), Incoming: "eth0"},
+			{Destination: addr(5), Trace: true}, {Destination: stranger, Trace: true},
+		}},
 	}
 	got := questionsOf([]string{"b", "a"}, states, known)
-	want := []evidence.Question{{Destination: addr(1), Source: addr(2)}, {Destination: addr(4), Incoming: "eth0"}, {Destination: addr(5), IsTrace: true}}
+	want := []evidence.Question{
+		{Destination: addr(1), Source: addr(2)}, {Destination: addr(4), Incoming: "eth0"},
+		{Destination: addr(5), IsTrace: true},
+	}
 	if !slices.Equal(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
@@ -42,7 +51,9 @@ func TestOnlyQuestionsAboutAgentsOfTheRosterArePut(t *testing.T) {
 func FuzzLookUps(f *testing.F) {
 	f.Add(`{"look_ups":[{"destination":"10.0.0.1","source":"10.0.0.2","incoming_interface":"eth0"}]}`)
 	f.Add(`{"look_ups":[{"destination":"fd00::1%eth0","trace":true},{"destination":"::ffff:10.0.0.1"},{}]}`)
-	roster := []netip.Addr{netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("fd00::1")}
+	roster := []netip.Addr{
+		netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("fd00::1"),
+	}
 	known := map[netip.Addr]bool{{}: true, roster[0]: true, roster[1]: true, roster[2]: true}
 	f.Fuzz(func(t *testing.T, text string) {
 		var answer wire.RowAnswer

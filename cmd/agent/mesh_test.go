@@ -67,7 +67,8 @@ func startMesh(t *testing.T, change func(*agent.Config)) (at string, stop func()
 		cfg.IPv4, cfg.MTU = loopback(byte(11+i)), 1500
 		cfg.ProbePort, cfg.GossipPort, cfg.BindAdvertised = 18095, 18096, true
 		cfg.Join, cfg.ServerEndpoint = []string{loopback(11).String() + ":18096"}, at
-		cfg.Secret, cfg.GossipKeyFile, cfg.LameDuck, cfg.ReportInterval = []byte(secret), keyring, 100*time.Millisecond, time.Second
+		cfg.Secret, cfg.GossipKeyFile, cfg.LameDuck, cfg.ReportInterval = []byte(secret), keyring,
+			100*time.Millisecond, time.Second
 		if change != nil {
 			change(&cfg)
 		}
@@ -170,9 +171,14 @@ func TestAServerThatHangsCostsTheOthersNothing(t *testing.T) {
 	}
 	at, stop := startMesh(t, nil)
 	defer stop()
-	other, err := gossip.Start(gossip.Config{Bind: netip.AddrPortFrom(loopback(8), 18096), KeyFile: keyring, Seeds: []string{loopback(11).String() + ":18096"},
-		Self: mesh.Agent{Name: "hung", Key: mesh.Key{Node: "node3"}, Role: mesh.RoleServer, IPv4: loopback(8), GossipPort: 18096,
-			ProbePort: uint16(hung.Addr().(*net.TCPAddr).Port), Boot: 1}})
+	other, err := gossip.Start(gossip.Config{
+		Bind: netip.AddrPortFrom(loopback(8), 18096), KeyFile: keyring,
+		Seeds: []string{loopback(11).String() + ":18096"},
+		Self: mesh.Agent{
+			Name: "hung", Key: mesh.Key{Node: "node3"}, Role: mesh.RoleServer, IPv4: loopback(8), GossipPort: 18096,
+			ProbePort: uint16(hung.Addr().(*net.TCPAddr).Port), Boot: 1,
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,7 +27,8 @@ func TestTheNameServerThatProgramsAskIsAsked(t *testing.T) {
 		{"127.0.0.53", targets, ""},        // another one in each container
 		{"fe80::1%eth0", targets, ""},      // a router's
 		{"169.254.20.10", targets[:1], ""}, // no name to ask for
-		{"169.254.20.10", append(targets, others...), "resolv.conf-169.254.20.10-udp=dns-udp://169.254.20.10:53/kubernetes.default"},
+		{"169.254.20.10", append(targets, others...),
+			"resolv.conf-169.254.20.10-udp=dns-udp://169.254.20.10:53/kubernetes.default"},
 	} {
 		got := ofResolver(c.targets, []netip.Addr{netip.MustParseAddr(c.first), netip.MustParseAddr("192.0.2.53")})
 		if len(got) == 0 && c.want == "" {

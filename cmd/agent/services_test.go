@@ -77,8 +77,12 @@ func TestAServerSendsNoAgentToItsOwnNode(t *testing.T) {
 	m := newTrusted(t)
 	at := inside.Addr().String()
 	m.server(8, func(c *server.Config) {
-		c.Services = []service.Target{{Name: "tcp", Kind: probe.ServiceTCP, Address: at}, {Name: "web", Kind: probe.ServiceHTTP, Address: "http://" + at},
-			{Name: "bad", Kind: probe.ServiceHTTP, Address: "http://user:secret@" + at}, {Name: "end", Kind: probe.ServiceTCP, Address: endpoint(8)}}
+		c.Services = []service.Target{
+			{Name: "tcp", Kind: probe.ServiceTCP, Address: at},
+			{Name: "web", Kind: probe.ServiceHTTP, Address: "http://" + at},
+			{Name: "bad", Kind: probe.ServiceHTTP, Address: "http://user:secret@" + at},
+			{Name: "end", Kind: probe.ServiceTCP, Address: endpoint(8)},
+		}
 	})
 	m.agent(0, nil)
 	m.agent(1, func(c *agent.Config) { c.ServicesAllow = []netip.Prefix{netip.PrefixFrom(loopback(8), 32)} })
@@ -99,8 +103,9 @@ func TestAServerSendsNoAgentToItsOwnNode(t *testing.T) {
 				seen[network+" "+s.Name] = s.State + " " + s.Error
 			}
 		}
-		return maps.Equal(seen, map[string]string{"pod tcp": "unknown off", "pod web": "unknown off", "pod end": "unknown off",
-			"host tcp": "unknown off", "host web": "unknown off", "host end": "ok "})
+		return maps.Equal(seen,
+			map[string]string{"pod tcp": "unknown off", "pod web": "unknown off", "pod end": "unknown off",
+				"host tcp": "unknown off", "host web": "unknown off", "host end": "ok "})
 	})
 	if n := asked.Load(); n != 0 {
 		t.Errorf("agents connected %d times to what listens on loopback", n)

@@ -12,8 +12,8 @@ import (
 	"netchecker/probe"
 )
 
-// TestNoThroughputIsSentToWhereNoAgentAnswers has a member name the address of a machine that is no agent's. Members may
-// say that they are anywhere, and whoever reads the API may ask for a measurement.
+// TestNoThroughputIsSentToWhereNoAgentAnswers has a member name the address of a machine that is no agent's. Members
+// may say that they are anywhere, and whoever reads the API may ask for a measurement.
 func TestNoThroughputIsSentToWhereNoAgentAnswers(t *testing.T) {
 	victim, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -41,6 +41,7 @@ func TestNoThroughputIsSentToWhereNoAgentAnswers(t *testing.T) {
 	a := &Agent{cfg: Config{ThroughputLimit: 1}, log: slog.New(slog.DiscardHandler), engine: engine, trust: &trust{}}
 	out := a.measure(t.Context(), &wire.ThroughputOrder{ID: 1, Destination: at.Addr(), Seconds: 1, Streams: 1})
 	if met.Load() != 0 || !strings.Contains(out.Err, "no agent") {
-		t.Errorf("%d connections to a machine that has nothing to do with the mesh, the result is %q", met.Load(), out.Err)
+		t.Errorf("%d connections to a machine that has nothing to do with the mesh, the result is %q",
+			met.Load(), out.Err)
 	}
 }

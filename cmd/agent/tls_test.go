@@ -80,7 +80,11 @@ func (a *authority) issue(name string) (cert, key string) {
 func (a *authority) browser() *http.Client {
 	roots := x509.NewCertPool()
 	roots.AddCert(a.cert)
-	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: "localhost"}}}
+	return &http.Client{
+		Transport: &http.Transport{
+			DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: "localhost"},
+		},
+	}
 }
 
 const webConfig = `
@@ -104,7 +108,9 @@ func TestAgentsReportOverTLSWhileReadersNeedAPassword(t *testing.T) {
 	m, ca := newTrusted(t), newAuthority(t)
 	cert, key := ca.issue("localhost")
 	mount := secretMount{dir: t.TempDir()}
-	files := map[string]string{"web.yml": webConfig + passwordHash(t) + "\n", "tls.crt": cert, "tls.key": key, "ca.crt": pemOf(ca.cert)}
+	files := map[string]string{
+		"web.yml": webConfig + passwordHash(t) + "\n", "tls.crt": cert, "tls.key": key, "ca.crt": pemOf(ca.cert),
+	}
 	mount.put(t, files)
 	m.server(8, func(c *server.Config) { c.WebConfig = mount.file("web.yml") })
 	port := strings.TrimPrefix(endpoint(8), loopback(8).String())
@@ -149,15 +155,18 @@ func TestAgentsReportOverTLSWhileReadersNeedAPassword(t *testing.T) {
 		method, path, password string
 		status                 int
 	}{
-		{"GET", "/api/v1/matrix", "", 401}, {"GET", "/", "", 401}, {"GET", "/metrics", "wrong", 401}, {"DELETE", "/api/v1/agents/a", "", 401},
-		{"GET", "/api/v1/agents/", "", 401}, {"POST", "/api/v1/matrix", "", 401}, {"GET", "/metrics", "open sesame", 200},
+		{"GET", "/api/v1/matrix", "", 401}, {"GET", "/", "", 401}, {"GET", "/metrics", "wrong", 401},
+		{"DELETE", "/api/v1/agents/a", "", 401},
+		{"GET", "/api/v1/agents/", "", 401}, {"POST", "/api/v1/matrix", "", 401},
+		{"GET", "/metrics", "open sesame", 200},
 		{"GET", "/healthz", "", 200}, {"GET", "/api/v1/ping", "", 200}, {"POST", "/api/v1/agents/a/row", "", 401},
 	} {
 		if status, body, _ := ask(x.method, x.path, x.password); status != x.status {
 			t.Errorf("%s %s with password %q: %d %s, want %d", x.method, x.path, x.password, status, body, x.status)
 		}
 	}
-	if _, body, _ := ask("POST", "/api/v1/agents/a/row", ""); !strings.Contains(string(body), "no Netchecker-Signature") {
+	if _, body, _ := ask("POST", "/api/v1/agents/a/row", ""); !strings.Contains(string(body),
+		"no Netchecker-Signature") {
 		t.Errorf("a row without a signature was refused for another reason: %s", body)
 	}
 	offer := browser.Transport.(*http.Transport).TLSClientConfig.Clone()
@@ -177,7 +186,8 @@ func TestAgentsReportOverTLSWhileReadersNeedAPassword(t *testing.T) {
 		t.Error("the certificate was not read again")
 	}
 	m.agent(2, func(c *agent.Config) { c.ServerCA, c.ServerEndpoint = mount.file("ca.crt"), "elsewhere"+port })
-	for deadline := time.Now().Add(time.Minute); !strings.Contains(m.said.String(), "not elsewhere"); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !strings.Contains(m.said.String(),
+		"not elsewhere"); time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("a certificate for another name: %s", m.said.String())
 		}
@@ -210,20 +220,40 @@ func TestTrustThatCannotBeIsOneClearLine(t *testing.T) {
 		return server.Run(t.Context(), cfg)
 	}
 	for want, err := range map[string]error{
-		"want -gossip-key-file too: it tells":     agentWith(func(c *agent.Config) { c.GossipKeyFile = "" }),
-		"-token-file: open":                       agentWith(func(c *agent.Config) { c.TokenFile = filepath.Join(dir, "gone") }),
-		"0 bytes, want a token":                   agentWith(func(c *agent.Config) { c.TokenFile = file("empty", "\n") }),
-		"-server-ca: open":                        agentWith(func(c *agent.Config) { c.ServerCA = filepath.Join(dir, "gone") }),
-		"no certificate in it":                    agentWith(func(c *agent.Config) { c.ServerCA = token }),
-		"want -gossip-key-file too: with it":      serverWith(func(c *server.Config) { c.GossipKeyFile = "" }),
-		"-secret-file: open":                      serverWith(func(c *server.Config) { c.MasterFile = filepath.Join(dir, "gone") }),
-		"line 1: master secret of 5 bytes":        serverWith(func(c *server.Config) { c.MasterFile = file("short", "short") }),
-		"no Kubernetes to ask":                    serverWith(func(c *server.Config) { c.Reviewer = nil }),
-		"-gossip-key-file: open":                  serverWith(func(c *server.Config) { c.GossipKeyFile = filepath.Join(dir, "gone") }),
-		"-web-config":                             serverWith(func(c *server.Config) { c.WebConfig = filepath.Join(dir, "gone") }),
-		"field tls_server_confg not found":        serverWith(func(c *server.Config) { c.WebConfig = file("typo.yml", "tls_server_confg: {}\n") }),
-		"missing one of cert or cert_file":        serverWith(func(c *server.Config) { c.WebConfig = file("half.yml", "tls_server_config: {key_file: k}\n") }),
-		"hashedSecret too short to be a bcrypted": serverWith(func(c *server.Config) { c.WebConfig = file("users.yml", "basic_auth_users: {operator: plain}\n") }),
+		"want -gossip-key-file too: it tells": agentWith(func(c *agent.Config) { c.GossipKeyFile = "" }),
+		"-token-file: open": agentWith(func(c *agent.Config) {
+			c.TokenFile = filepath.Join(dir, "gone")
+		}),
+		"0 bytes, want a token": agentWith(func(c *agent.Config) {
+			c.TokenFile = file("empty", "\n")
+		}),
+		"-server-ca: open": agentWith(func(c *agent.Config) {
+			c.ServerCA = filepath.Join(dir, "gone")
+		}),
+		"no certificate in it":               agentWith(func(c *agent.Config) { c.ServerCA = token }),
+		"want -gossip-key-file too: with it": serverWith(func(c *server.Config) { c.GossipKeyFile = "" }),
+		"-secret-file: open": serverWith(func(c *server.Config) {
+			c.MasterFile = filepath.Join(dir, "gone")
+		}),
+		"line 1: master secret of 5 bytes": serverWith(func(c *server.Config) {
+			c.MasterFile = file("short", "short")
+		}),
+		"no Kubernetes to ask": serverWith(func(c *server.Config) { c.Reviewer = nil }),
+		"-gossip-key-file: open": serverWith(func(c *server.Config) {
+			c.GossipKeyFile = filepath.Join(dir, "gone")
+		}),
+		"-web-config": serverWith(func(c *server.Config) {
+			c.WebConfig = filepath.Join(dir, "gone")
+		}),
+		"field tls_server_confg not found": serverWith(func(c *server.Config) {
+			c.WebConfig = file("typo.yml", "tls_server_confg: {}\n")
+		}),
+		"missing one of cert or cert_file": serverWith(func(c *server.Config) {
+			c.WebConfig = file("half.yml", "tls_server_config: {key_file: k}\n")
+		}),
+		"hashedSecret too short to be a bcrypted": serverWith(func(c *server.Config) {
+			c.WebConfig = file("users.yml", "basic_auth_users: {operator: plain}\n")
+		}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("error %v, want one line with %q", err, want)

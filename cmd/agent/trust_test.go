@@ -134,7 +134,8 @@ func (m *trusted) agent(number int, change func(*agent.Config)) {
 	if err := os.WriteFile(cfg.TokenFile, []byte(token+"\n"), 0o600); err != nil {
 		m.t.Fatal(err)
 	}
-	m.kube.Issue(token, trust.TokenHolder{ServiceAccount: "netcheck/agent", Pod: cfg.Pod, UID: "uid-" + cfg.Pod, Node: cfg.Node})
+	m.kube.Issue(token,
+		trust.TokenHolder{ServiceAccount: "netcheck/agent", Pod: cfg.Pod, UID: "uid-" + cfg.Pod, Node: cfg.Node})
 	if change != nil {
 		change(&cfg)
 	}
@@ -224,7 +225,8 @@ func TestTheGossipKeyIsReplacedWithoutARestart(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
-	for deadline := time.Now().Add(time.Minute); !strings.Contains(m.said.String(), "another gossip keyring"); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !strings.Contains(m.said.String(),
+		"another gossip keyring"); time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("an agent with the old key alone: %s", m.said.String())
 		}
@@ -243,7 +245,8 @@ func TestAnAgentThatMayNotEnrolSaysWhyAndReportsNothing(t *testing.T) {
 		var all map[string]any
 		return json.Unmarshal(body, &all) == nil && len(all) == 1 && all["agent-0"] != nil
 	})
-	for deadline := time.Now().Add(time.Minute); !strings.Contains(m.said.String(), `of node \"node1\", not \"node2\"`); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !strings.Contains(m.said.String(),
+		`of node \"node1\", not \"node2\"`); time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal(m.said.String())
 		}

@@ -46,7 +46,8 @@ func TestABadCommandLineIsOneUsageErrorThatNamesTheBadThing(t *testing.T) {
 		{nil, map[string]string{"NETCHECKER_PROBE_RATE": "fast"}, "NETCHECKER_PROBE_RATE"},
 	} {
 		_, err := parse(t, c.args, c.env)
-		if _, usage := errors.AsType[*UsageError](err); !usage || !strings.Contains(err.Error(), c.name) || strings.Contains(err.Error(), "\n") {
+		_, usage := errors.AsType[*UsageError](err)
+		if !usage || !strings.Contains(err.Error(), c.name) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%v %v: %v, want one line that names %q", c.args, c.env, err, c.name)
 		}
 	}

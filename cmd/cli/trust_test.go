@@ -29,7 +29,8 @@ func TestAuthIsWhatIsAskedForElseWhatIsThere(t *testing.T) {
 	} {
 		got, err := Auth(c.auth, c.file, c.token)
 		if got != c.want || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
-			t.Errorf("-auth %q -secret-file %q, token %v: %q, %v, want %q, %q", c.auth, c.file, c.token, got, err, c.want, c.err)
+			t.Errorf("-auth %q -secret-file %q, token %v: %q, %v, want %q, %q", c.auth, c.file, c.token, got, err,
+				c.want, c.err)
 		}
 	}
 }
@@ -45,11 +46,13 @@ func write(t *testing.T, text string) string {
 }
 
 func TestSecretFilesThatCannotBeAreOneClearLine(t *testing.T) {
-	if got, err := ReadSecret("-secret-file", write(t, " 0123456789abcdef\n")); err != nil || string(got) != "0123456789abcdef" {
+	if got, err := ReadSecret("-secret-file", write(t, " 0123456789abcdef\n")); err != nil ||
+		string(got) != "0123456789abcdef" {
 		t.Errorf("secret %q, %v", got, err)
 	}
 	good := "# next\nnext-0123456789abcdef\n\n present-0123456789abcdef \n"
-	if got, err := ReadMasters(write(t, good)); err != nil || len(got) != 2 || string(got[1]) != "present-0123456789abcdef" {
+	if got, err := ReadMasters(write(t, good)); err != nil || len(got) != 2 ||
+		string(got[1]) != "present-0123456789abcdef" {
 		t.Errorf("masters %q, %v", got, err)
 	}
 	masters := func(file string) error { _, err := ReadMasters(file); return err }
@@ -70,7 +73,8 @@ func TestSecretFilesThatCannotBeAreOneClearLine(t *testing.T) {
 	} {
 		file := write(t, c.text)
 		err := c.read(file)
-		if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), file) || strings.Contains(err.Error(), "\n") {
+		if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), file) ||
+			strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s: %v, want one line with %q and the file", c.name, err, c.want)
 		}
 		if c.text != "" && err != nil && strings.Contains(err.Error(), "0123456789") {
@@ -90,12 +94,15 @@ func TestAccountsAreOfTheOwnNamespaceUnlessTheyNameOne(t *testing.T) {
 	if err != nil || strings.Join(got, " ") != "netcheck/netchecker-agent other/agent" {
 		t.Errorf("%q, %v", got, err)
 	}
-	for list, want := range map[string]string{"": "at least one", "a/": "name is empty", "/a": "namespace is empty", "a/b/c": "not allowed"} {
+	for list, want := range map[string]string{
+		"": "at least one", "a/": "name is empty", "/a": "namespace is empty", "a/b/c": "not allowed",
+	} {
 		if _, err := Accounts(list, env); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", list, err, want)
 		}
 	}
-	if _, err := Accounts("agent", func(string) string { return "" }); err == nil || !strings.Contains(err.Error(), "MY_POD_NAMESPACE") {
+	if _, err := Accounts("agent", func(string) string { return "" }); err == nil ||
+		!strings.Contains(err.Error(), "MY_POD_NAMESPACE") {
 		t.Errorf("without a namespace: %v", err)
 	}
 }
@@ -127,7 +134,8 @@ func TestSecretsAreFollowedThroughAMountedSecret(t *testing.T) {
 		last, ended := "", make(chan struct{})
 		go func() {
 			defer close(ended)
-			Follow(ctx, file, ReadMasters, func(m [][]byte) { last = string(m[0]) }, slog.New(slog.NewTextHandler(&log, nil)))
+			Follow(ctx, file, ReadMasters, func(m [][]byte) { last = string(m[0]) },
+				slog.New(slog.NewTextHandler(&log, nil)))
 		}()
 		pass := func(want string) {
 			t.Helper()

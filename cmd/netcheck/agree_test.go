@@ -19,7 +19,9 @@ func TestCheckAgreesWithTheServersOwnCheck(t *testing.T) {
 	report := func(w *world, at time.Time, agents ...int) {
 		for _, i := range agents {
 			a := w.agents[i]
-			r := wire.Report{PodName: a.Name, NodeName: a.Node, Network: a.Network.String(), ReportInterval: 60, LastUpdated: at}
+			r := wire.Report{
+				PodName: a.Name, NodeName: a.Node, Network: a.Network.String(), ReportInterval: 60, LastUpdated: at,
+			}
 			if err := w.store.Put(t.Context(), &wire.Record{Name: a.Name, Report: r}); err != nil {
 				t.Fatal(err)
 			}
@@ -48,7 +50,8 @@ func TestCheckAgreesWithTheServersOwnCheck(t *testing.T) {
 				w.pass(false)
 			}},
 		{"reports are missing, and no row has come", 2,
-			"failing: the reports of 6 agents are missing or old: agent-host-1, agent-host-2, agent-host-3, agent-pod-1, agent-pod-2, …", func(w *world) {
+			"failing: the reports of 6 agents are missing or old: agent-host-1, agent-host-2, agent-host-3, " +
+				"agent-pod-1, agent-pod-2, …", func(w *world) {
 				w.now = epoch.Add(10 * time.Minute)
 				report(w, epoch, 0, 1, 2, 3, 4, 5)
 			}},

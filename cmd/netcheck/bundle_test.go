@@ -98,7 +98,8 @@ func TestRedact(t *testing.T) {
 		{"2026-11-27T14:35:39.123Z netcheck 1.4.0", "2026-11-27T14:35:39.123Z netcheck 1.4.0"},
 		{"127.0.0.1, ::1, 0.0.0.0 and 224.0.0.1", "127.0.0.1, ::1, 0.0.0.0 and 224.0.0.1"},
 		{"firewall-cmd --add-port=8472/udp", "firewall-cmd --add-port=8472/udp"},
-		{"node-1-10.0.3.17 is ::ffff:10.0.3.17 on 5.15.0-91-generic", "node-1-address-1 is address-1 on 5.15.0-91-generic"},
+		{"node-1-10.0.3.17 is ::ffff:10.0.3.17 on 5.15.0-91-generic",
+			"node-1-address-1 is address-1 on 5.15.0-91-generic"},
 		{"node.10.0.3.17: lost", "node.address-1: lost"},
 		{"fd00:10:244:3::/64 via fe80::1: lost", "address-5/64 via address-3: lost"},
 	} {
@@ -137,7 +138,8 @@ func TestABundleLeavesOutWhatDoesNotFit(t *testing.T) {
 		t.Fatalf("status %d: %s", status, out)
 	}
 	files := unzip(t, name)
-	if _, has := files["paths.json"]; has || !strings.Contains(files["about.txt"], "paths.json: left out: ") || files["history.json"] == "" {
+	_, has := files["paths.json"]
+	if has || !strings.Contains(files["about.txt"], "paths.json: left out: ") || files["history.json"] == "" {
 		t.Errorf("%.2000s", files["about.txt"])
 	}
 	if info, err := os.Stat(name); err != nil || info.Size() > maxBundle {

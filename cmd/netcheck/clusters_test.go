@@ -76,7 +76,8 @@ func TestSeveralClustersInOneLook(t *testing.T) {
 		"clusters: [{name: a, context: b}, {name: a, context: c}]": "two clusters are called \"a\"",
 		"clusters: [{name: a, url: b}]":                            "field url not found",
 	} {
-		if status, out := healed.types("clusters", write("bad.yaml", text)); status != 1 || !strings.Contains(out, says) {
+		status, out := healed.types("clusters", write("bad.yaml", text))
+		if status != 1 || !strings.Contains(out, says) {
 			t.Errorf("%q: status %d, want 1 and %q: %s", text, status, says, out)
 		}
 	}
@@ -84,10 +85,12 @@ func TestSeveralClustersInOneLook(t *testing.T) {
 	if _, out := healed.types("clusters", noScheme); strings.Contains(out, "hidden") {
 		t.Errorf("shows a password: %s", out)
 	}
-	if status, out := healed.types("clusters", one, "--listen", ":0"); status != 1 || !strings.Contains(out, "want a loopback") {
+	if status, out := healed.types("clusters", one, "--listen", ":0"); status != 1 ||
+		!strings.Contains(out, "want a loopback") {
 		t.Errorf("a page for the whole network: status %d: %s", status, out)
 	}
-	if status, out := healed.types("clusters", one, "--context", "x"); status != 1 || !strings.Contains(out, "--context") {
+	if status, out := healed.types("clusters", one, "--context", "x"); status != 1 ||
+		!strings.Contains(out, "--context") {
 		t.Errorf("--context beside a file: status %d: %s", status, out)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// TestNoAnswerSteersTheTerminal has somebody answer in the server's place: on the way, where it is plain HTTP, or on this
-// machine, whose port 31081 anybody may take.
+// TestNoAnswerSteersTheTerminal has somebody answer in the server's place: on the way, where it is plain HTTP, or on
+// this machine, whose port 31081 anybody may take.
 func TestNoAnswerSteersTheTerminal(t *testing.T) {
 	const title = "\x1b]0;owned\a\u009b31m"
 	const escaped, shown = `\u001b]0;owned\u0007\u009b31m\n\\u001b`, `?]0;owned??31m?\u001b`
@@ -37,7 +37,8 @@ func TestNoAnswerSteersTheTerminal(t *testing.T) {
 			w.WriteHeader(c.status)
 			io.WriteString(w, c.body)
 		}))
-		_, text := typed(func(string) string { return "" }, time.Now, append(strings.Fields(c.args), "--server", liar.URL)...)
+		_, text := typed(func(string) string { return "" }, time.Now,
+			append(strings.Fields(c.args), "--server", liar.URL)...)
 		isSteering := func(r rune) bool { return !unicode.IsPrint(r) && r != '\n' }
 		if strings.ContainsFunc(text, isSteering) || !strings.Contains(text, c.says) {
 			t.Errorf("%s: %q", c.args, text)

@@ -67,8 +67,11 @@ func newWorld(t *testing.T) *world {
 	registry := mesh.NewRegistry(time.Hour, time.Hour)
 	for i := 1; i <= 3; i++ {
 		for n := range mesh.Network(mesh.Networks) {
-			a := mesh.Agent{Name: fmt.Sprintf("agent-%s-%d", n, i), Key: mesh.Key{Node: fmt.Sprint("node", i), Network: n},
-				IPv4: netip.AddrFrom4([4]byte{10, 244 + byte(n), byte(i), 2}), ProbePort: 8095, GossipPort: 8096, Boot: 1}
+			a := mesh.Agent{
+				Name: fmt.Sprintf("agent-%s-%d", n, i), Key: mesh.Key{Node: fmt.Sprint("node", i), Network: n},
+				IPv4: netip.AddrFrom4([4]byte{10, 244 + byte(n), byte(i), 2}), ProbePort: 8095,
+				GossipPort: 8096, Boot: 1,
+			}
 			w.agents = append(w.agents, a)
 			registry.Alive(a, epoch)
 		}
@@ -81,17 +84,29 @@ func newWorld(t *testing.T) *world {
 	}
 	w.store = store.NewMemory()
 	for _, a := range w.agents {
-		r := wire.Report{PodName: a.Name, NodeName: a.Node, Network: a.Network.String(), ReportInterval: 3600, LastUpdated: epoch}
+		r := wire.Report{
+			PodName: a.Name, NodeName: a.Node, Network: a.Network.String(), ReportInterval: 3600, LastUpdated: epoch,
+		}
 		if err := w.store.Put(t.Context(), &wire.Record{Name: a.Name, Report: r}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	quiet := slog.New(slog.DiscardHandler)
-	if w.history, err = history.Open(history.Config{Log: &store.MemoryLog{}, MaxBytes: 1 << 20, MaxAge: time.Hour, Logger: quiet}); err != nil {
+	w.history, err = history.Open(history.Config{
+		Log: &store.MemoryLog{}, MaxBytes: 1 << 20, MaxAge: time.Hour, Logger: quiet,
+	})
+	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := api.New(api.Config{Store: w.store, Matrix: w.matrix, Auth: trust.AuthNone, Log: quiet, Now: w.clock, History: w.history, Trips: w.trips,
-		Roster: func() *mesh.Roster { return roster }, Findings: func() []diagnose.Finding { w.mu.Lock(); defer w.mu.Unlock(); return w.open }})
+	s, err := api.New(api.Config{
+		Store: w.store, Matrix: w.matrix, Auth: trust.AuthNone, Log: quiet, Now: w.clock, History: w.history,
+		Trips:  w.trips,
+		Roster: func() *mesh.Roster { return roster }, Findings: func() []diagnose.Finding {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			return w.open
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +142,10 @@ func (w *world) pass(broken bool) {
 			for k := range s {
 				s[k] = probe.Status{State: probe.OK, RTT: 300 * time.Microsecond}
 				if broken && to.String() == "node3/pod" && a.Node != "node3" {
-					s[k] = probe.Status{State: probe.Failing, Code: probe.CodeTimeout, Loss: 200, Forward: 200, Return: probe.LossUnknown, Age: time.Second}
+					s[k] = probe.Status{
+						State: probe.Failing, Code: probe.CodeTimeout, Loss: 200, Forward: 200,
+						Return: probe.LossUnknown, Age: time.Second,
+					}
 				}
 			}
 			r.Set(i, &s)
@@ -145,9 +163,15 @@ func (w *world) pass(broken bool) {
 
 // evidenceOf is what an agent reads of its node; node3 does not forward, and its tunnel's port is another.
 func evidenceOf(a mesh.Agent, now time.Time) *evidence.Snapshot {
-	s := &evidence.Snapshot{At: now, Interval: 30 * time.Second, Sysctls: map[string]int64{"net.ipv4.ip_forward": 1, "net.ipv4.conf.all.rp_filter": 0}}
-	s.Links = []evidence.Link{{Name: "eth0", Up: true, LowerUp: true, MTU: 1500, Addrs: []netip.Prefix{netip.PrefixFrom(a.IPv4, 24)}},
-		{Name: "flannel.1", Kind: "vxlan", Up: true, LowerUp: true, MTU: 1450, VXLAN: &evidence.VXLAN{ID: 1, Port: 8472, Local: a.IPv4}}}
+	s := &evidence.Snapshot{
+		At: now, Interval: 30 * time.Second,
+		Sysctls: map[string]int64{"net.ipv4.ip_forward": 1, "net.ipv4.conf.all.rp_filter": 0},
+	}
+	s.Links = []evidence.Link{
+		{Name: "eth0", Up: true, LowerUp: true, MTU: 1500, Addrs: []netip.Prefix{netip.PrefixFrom(a.IPv4, 24)}},
+		{Name: "flannel.1", Kind: "vxlan", Up: true, LowerUp: true, MTU: 1450,
+			VXLAN: &evidence.VXLAN{ID: 1, Port: 8472, Local: a.IPv4}},
+	}
 	s.Counters[evidence.IPInDiscards] = evidence.Count{Known: true, Growth: 1}
 	if a.Node == "node3" {
 		s.Sysctls["net.ipv4.ip_forward"], s.Links[1].VXLAN.Port = 0, 4789
@@ -158,10 +182,17 @@ func evidenceOf(a mesh.Agent, now time.Time) *evidence.Snapshot {
 
 // story is three good seconds, five bad ones with a finding, and, if it ended, three good ones.
 func (w *world) story(ended bool) {
-	f := diagnose.Finding{ID: "f1", Kind: causes.ForwardingBroken, Cause: causes.IPForwardOff, Severity: causes.Critical, Since: epoch.Add(4 * time.Second),
-		Summary: "node3 does not forward packets between its pods and the network. Set net.ipv4.ip_forward to 1.", Confidence: 0.9, Explains: 4,
-		Location: diagnose.Location{Scope: locate.ScopeNode, Nodes: []string{"node3"}, Culprit: "node3", Network: "pod"},
-		Evidence: []causes.Fact{{Node: "node3", Fact: "net.ipv4.ip_forward", Value: "0", Expected: "1"}}, Check: "sysctl net.ipv4.ip_forward"}
+	f := diagnose.Finding{
+		ID: "f1", Kind: causes.ForwardingBroken, Cause: causes.IPForwardOff, Severity: causes.Critical,
+		Since:      epoch.Add(4 * time.Second),
+		Summary:    "node3 does not forward packets between its pods and the network. Set net.ipv4.ip_forward to 1.",
+		Confidence: 0.9, Explains: 4,
+		Location: diagnose.Location{
+			Scope: locate.ScopeNode, Nodes: []string{"node3"}, Culprit: "node3", Network: "pod",
+		},
+		Evidence: []causes.Fact{{Node: "node3", Fact: "net.ipv4.ip_forward", Value: "0", Expected: "1"}},
+		Check:    "sysctl net.ipv4.ip_forward",
+	}
 	for range 3 {
 		w.pass(false)
 	}
@@ -190,7 +221,8 @@ func (w *world) story(ended bool) {
 // types runs netcheck; stderr goes behind stdout.
 func (w *world) types(args ...string) (int, string) {
 	w.t.Helper()
-	return typed(func(name string) string { return map[string]string{"NETCHECKER_SERVER": w.url}[name] }, w.clock, args...)
+	return typed(func(name string) string { return map[string]string{"NETCHECKER_SERVER": w.url}[name] },
+		w.clock, args...)
 }
 
 func typed(getenv func(string) string, now func() time.Time, args ...string) (int, string) {
@@ -319,7 +351,8 @@ func TestCheckNeedsNoListOfWhatFails(t *testing.T) {
 	}))
 	defer front.Close()
 	there := &world{t: t, url: front.URL}
-	if status, out := there.types("check", "--wait", "1s"); status != 2 || !strings.HasPrefix(out, "failing: node3 does not forward") {
+	status, out := there.types("check", "--wait", "1s")
+	if status != 2 || !strings.HasPrefix(out, "failing: node3 does not forward") {
 		t.Errorf("status %d: %.200s", status, out)
 	}
 }
@@ -331,7 +364,8 @@ func TestCheckWaitsForASilentServerNoLongerThanItIsTold(t *testing.T) {
 	defer close(release)
 	w := &world{t: t, url: silent.URL}
 	for wait, want := range map[string]string{"1s": "2s", "3s": "3s"} {
-		if status, out := w.types("check", "--wait", wait); status != 1 || out != "cannot tell: "+silent.URL+": no answer within "+want+"\n" {
+		status, out := w.types("check", "--wait", wait)
+		if status != 1 || out != "cannot tell: "+silent.URL+": no answer within "+want+"\n" {
 			t.Errorf("--wait %s: status %d: %s", wait, status, out)
 		}
 	}
@@ -341,10 +375,14 @@ func TestCheckWaitsForASilentServerNoLongerThanItIsTold(t *testing.T) {
 func TestTimesInCSVAreThoseOfTheServer(t *testing.T) {
 	w := newWorld(t)
 	w.story(true)
-	if got := (&output{form: formCSV}).moment(epoch.In(time.FixedZone("away", 5*3600))); got != "2026-01-01T00:00:00.000Z" {
+	got := (&output{form: formCSV}).moment(epoch.In(time.FixedZone("away", 5*3600)))
+	if got != "2026-01-01T00:00:00.000Z" {
 		t.Errorf("a time elsewhere: %q", got)
 	}
-	for args, columns := range map[string][]string{"pairs --state all": {"since"}, "findings --since 1h": {"since", "ended"}, "history": {"time"}, "explain node1 node3": {"since"}, "matrix --state all": {"since"}} {
+	for args, columns := range map[string][]string{
+		"pairs --state all": {"since"}, "findings --since 1h": {"since", "ended"}, "history": {"time"},
+		"explain node1 node3": {"since"}, "matrix --state all": {"since"},
+	} {
 		_, out := w.types(append(strings.Fields(args), "-o", "csv")...)
 		lines, err := csv.NewReader(strings.NewReader(out)).ReadAll()
 		if err != nil || len(lines) < 2 {
@@ -353,7 +391,8 @@ func TestTimesInCSVAreThoseOfTheServer(t *testing.T) {
 		for _, column := range columns {
 			at := slices.Index(lines[0], column)
 			for _, line := range lines[1:] {
-				if when, err := time.Parse("2006-01-02T15:04:05.000Z", line[at]); line[at] != "" && (err != nil || when.Before(epoch) || when.After(epoch.Add(time.Minute))) {
+				when, err := time.Parse("2006-01-02T15:04:05.000Z", line[at])
+				if line[at] != "" && (err != nil || when.Before(epoch) || when.After(epoch.Add(time.Minute))) {
 					t.Errorf("%s: %s %q", args, column, line[at])
 				}
 			}
@@ -364,8 +403,11 @@ func TestTimesInCSVAreThoseOfTheServer(t *testing.T) {
 func TestTheHistoryHasNoMoreChangesThanAskedFor(t *testing.T) {
 	pages := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n, _ := strconv.Atoi(r.URL.Query().Get("limit"))
-		changes := strings.Repeat(`{"at":"2026-01-01T00:00:01.000Z","source":"a","destination":"b","path":"pod-to-pod","from":"ok","state":"failing"},`, n)
-		fmt.Fprintf(w, `{"since":"2026-01-01T00:00:00.000Z","until":"2026-01-01T00:00:02.000Z","complete":true,"changes":[%s],"agents":[],"findings":[],"next":"1-1"}`,
+		changes := strings.Repeat(`{"at":"2026-01-01T00:00:01.000Z","source":"a","destination":"b",`+
+			`"path":"pod-to-pod","from":"ok","state":"failing"},`, n)
+		fmt.Fprintf(w,
+			`{"since":"2026-01-01T00:00:00.000Z","until":"2026-01-01T00:00:02.000Z","complete":true,"changes":[%s],`+
+				`"agents":[],"findings":[],"next":"1-1"}`,
 			strings.TrimSuffix(changes, ","))
 	}))
 	defer pages.Close()
@@ -380,27 +422,31 @@ func TestErrorsAreOneClearLine(t *testing.T) {
 	w := newWorld(t)
 	w.story(false)
 	for args, want := range map[string]string{
-		"matrix --state bad":                `state "bad": want one of all, ok, degraded, failing, unknown`,
-		"matrix -o yaml":                    `-o "yaml": want one of table, wide, json, csv`,
-		"matrix --at soon":                  `at "soon": want a time such as`,
-		"matrix --at 48h":                   "remembered is what happened from 2026-01-01T00:00:01.000Z to 2026-01-01T00:00:08.000Z",
-		"findings --at -5m":                 "is in the future, it is now 2026-01-01T00:00:08.000Z",
-		"findings --since 1h --at 1h":       "at and since: want one of them",
-		"history --since 5s --until 1h":     "is before since",
-		"history --limit 0":                 "--limit 0: want at least 1",
-		"history --source nobody/node":      "source",
-		"explain":                           "explain: want a node, or a source and a destination, not 0 names",
-		"explain nobody":                    `node "nobody": no such node, there are 3: node1, node2, node3`,
-		"pairs --server example":            `--server "example": want a URL such as`,
-		"pairs --server http://u:p@[::1":    `--server "…@[::1": want a URL such as`,
-		"pairs --server-ca /nowhere":        "--server-ca: open /nowhere",
-		"watch --every 1ms":                 "--every 1ms: want at least 100ms",
-		"frobnicate":                        `unknown command "frobnicate" for "netcheck": want one of bench, bundle, check, clusters, completion, explain, findings, help, history, matrix, mcp, pairs, watch` + "\n",
-		"pairz":                             `unknown command "pairz" for "netcheck": want one of bench, bundle, check, `,
+		"matrix --state bad": `state "bad": want one of all, ok, degraded, failing, unknown`,
+		"matrix -o yaml":     `-o "yaml": want one of table, wide, json, csv`,
+		"matrix --at soon":   `at "soon": want a time such as`,
+		"matrix --at 48h": "remembered is what happened " +
+			"from 2026-01-01T00:00:01.000Z to 2026-01-01T00:00:08.000Z",
+		"findings --at -5m":              "is in the future, it is now 2026-01-01T00:00:08.000Z",
+		"findings --since 1h --at 1h":    "at and since: want one of them",
+		"history --since 5s --until 1h":  "is before since",
+		"history --limit 0":              "--limit 0: want at least 1",
+		"history --source nobody/node":   "source",
+		"explain":                        "explain: want a node, or a source and a destination, not 0 names",
+		"explain nobody":                 `node "nobody": no such node, there are 3: node1, node2, node3`,
+		"pairs --server example":         `--server "example": want a URL such as`,
+		"pairs --server http://u:p@[::1": `--server "…@[::1": want a URL such as`,
+		"pairs --server-ca /nowhere":     "--server-ca: open /nowhere",
+		"watch --every 1ms":              "--every 1ms: want at least 100ms",
+		"frobnicate": `unknown command "frobnicate" for "netcheck": want one of bench, ` +
+			`bundle, check, clusters, completion, explain, findings, help, history, matrix, mcp, pairs, watch` + "\n",
+		"pairz": `unknown command "pairz" for "netcheck": want one of bench, ` +
+			`bundle, check, `,
 		"pairs --server http://u:p@127.1:1": "http://u:xxxxx@127.1:1: ",
 	} {
 		status, out := w.types(strings.Fields(args)...)
-		if status == 0 || !strings.HasPrefix(out, "netcheck: ") || !strings.Contains(out, want) || strings.Count(out, "\n") != 1 || strings.Contains(out, "u:p@") {
+		if status == 0 || !strings.HasPrefix(out, "netcheck: ") || !strings.Contains(out, want) ||
+			strings.Count(out, "\n") != 1 || strings.Contains(out, "u:p@") {
 			t.Errorf("%s: status %d: %s", args, status, out)
 		}
 	}
@@ -438,7 +484,9 @@ func TestLongWaitsAreTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	var list findingList
-	if err := s.read(t.Context(), "/api/v1/findings", nil, &list); err != nil || !strings.HasPrefix(told.String(), "\r1s  waiting for "+slow.URL) || !strings.HasSuffix(told.String(), "\r\x1b[K") {
+	err := s.read(t.Context(), "/api/v1/findings", nil, &list)
+	if err != nil || !strings.HasPrefix(told.String(), "\r1s  waiting for "+slow.URL) ||
+		!strings.HasSuffix(told.String(), "\r\x1b[K") {
 		t.Errorf("told %q, %v", told, err)
 	}
 }
@@ -468,7 +516,8 @@ func TestNodesComplete(t *testing.T) {
 	w := newWorld(t)
 	w.pass(false)
 	for _, args := range [][]string{{"explain", ""}, {"explain", "node1", ""}, {"pairs", "--source", ""}} {
-		if _, out := w.types(append([]string{cobra.ShellCompRequestCmd}, args...)...); !strings.HasPrefix(out, "node1\nnode2\nnode3\n") {
+		_, out := w.types(append([]string{cobra.ShellCompRequestCmd}, args...)...)
+		if !strings.HasPrefix(out, "node1\nnode2\nnode3\n") {
 			t.Errorf("%q: %s", args, out)
 		}
 	}
@@ -495,7 +544,8 @@ func TestWatchWithoutATerminalPrintsWhatChanges(t *testing.T) {
 		look()
 	}
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
-	if len(lines) != 3 || !strings.Contains(lines[0], "OK 3 nodes") || !strings.Contains(lines[1], "30 paths: 26 ok, 0 degraded, 4 failing, 0 unknown") {
+	if len(lines) != 3 || !strings.Contains(lines[0], "OK 3 nodes") ||
+		!strings.Contains(lines[1], "30 paths: 26 ok, 0 degraded, 4 failing, 0 unknown") {
 		t.Errorf("printed\n%s", out.String())
 	}
 }
@@ -509,16 +559,20 @@ func TestExplainSaysOfASilentNodeWhatOthersKnow(t *testing.T) {
 		w.pass(true)
 	}
 	status, out := w.types("explain", "node3")
-	if status != 0 || !strings.Contains(out, "\n  failing   node1 -> node3 pod-to-pod") || !strings.Contains(out, "\n  unknown   10 paths: nobody fresh reports them\n") ||
+	if status != 0 || !strings.Contains(out, "\n  failing   node1 -> node3 pod-to-pod") ||
+		!strings.Contains(out, "\n  unknown   10 paths: nobody fresh reports them\n") ||
 		strings.Contains(out, "unknown   node3 ->") {
 		t.Errorf("status %d: %s", status, out)
 	}
 	var e show.Explanation
-	if _, out = w.types("explain", "node3", "-o", "json"); json.Unmarshal([]byte(out), &e) != nil || len(e.Pairs) != 14 {
+	_, out = w.types("explain", "node3", "-o", "json")
+	if json.Unmarshal([]byte(out), &e) != nil || len(e.Pairs) != 14 {
 		t.Fatalf("%d paths: %s", len(e.Pairs), out)
 	}
 	for i, p := range e.Pairs {
-		if failing := strings.Contains(string(p), `"path":"pod-to-pod","family":"ipv4","state":"failing"`) || strings.Contains(string(p), `"path":"host-to-pod","family":"ipv4","state":"failing"`); failing != (i < 4) {
+		failing := strings.Contains(string(p), `"path":"pod-to-pod","family":"ipv4","state":"failing"`) ||
+			strings.Contains(string(p), `"path":"host-to-pod","family":"ipv4","state":"failing"`)
+		if failing != (i < 4) {
 			t.Errorf("path %d: %s", i, p)
 		}
 	}

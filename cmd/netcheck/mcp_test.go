@@ -13,7 +13,8 @@ func (w *world) talk() *mcp.ClientSession {
 	w.t.Helper()
 	toServer, fromClient := io.Pipe()
 	toClient, fromServer := io.Pipe()
-	root, end := rootAt("netcheck", func(name string) string { return map[string]string{"NETCHECKER_SERVER": w.url}[name] }, w.clock)
+	root, end := rootAt("netcheck",
+		func(name string) string { return map[string]string{"NETCHECKER_SERVER": w.url}[name] }, w.clock)
 	root.SetArgs([]string{"mcp"})
 	root.SetIn(toServer)
 	root.SetOut(fromServer)
@@ -86,7 +87,8 @@ func TestAnAssistantGetsTheAnswersThatAPersonGets(t *testing.T) {
 
 func TestAnAssistantIsToldWhatIsLeftOut(t *testing.T) {
 	long := strings.Repeat("0123456789\n", 20_000)
-	if text := shorten(long); len(text) > 101_000 || !strings.HasSuffix(text, "9\n… 117 KB more: ask for one node or pair\n") {
+	text := shorten(long)
+	if len(text) > 101_000 || !strings.HasSuffix(text, "9\n… 117 KB more: ask for one node or pair\n") {
 		t.Errorf("%d bytes, %q at the end", len(text), text[len(text)-100:])
 	}
 }

@@ -12,21 +12,26 @@ import (
 // TestNode2ComesBeforeNode10 has a server whose JSON is in the order of the bytes, as it always was.
 func TestNode2ComesBeforeNode10(t *testing.T) {
 	pair := func(state, from, to, path string) string {
-		return fmt.Sprintf(`{"source":%q,"destination":%q,"path":%q,"family":"ipv4","state":%q,"from":"ok","at":"2026-01-01T00:00:00Z"}`, from, to, path, state)
+		return fmt.Sprintf(`{"source":%q,"destination":%q,"path":%q,"family":"ipv4","state":%q,"from":"ok",`+
+			`"at":"2026-01-01T00:00:00Z"}`, from, to, path, state)
 	}
 	failing := func(from, to, path string) string { return pair("failing", from, to, path) }
 	answers := map[string]string{
-		"/api/v1/matrix": `{"nodes":[{"name":"node1"},{"name":"node10"},{"name":"node2"}],"pairs":[` + strings.Join([]string{
-			failing("node10", "node1", "pod-to-pod"), failing("node2", "node10", "pod-to-pod"), failing("node2", "node3",
-				"pod-to-pod"),
-			failing("node2", "node1", "host-to-host")}, ",") + `]}`,
+		"/api/v1/matrix": `{"nodes":[{"name":"node1"},{"name":"node10"},{"name":"node2"}],"pairs":[` +
+			strings.Join([]string{
+				failing("node10", "node1", "pod-to-pod"), failing("node2", "node10", "pod-to-pod"),
+				failing("node2", "node3",
+					"pod-to-pod"),
+				failing("node2", "node1", "host-to-host")}, ",") + `]}`,
 		"/api/v1/explain": `{"node":"node2","state":"failing","pairs":[` + strings.Join([]string{
-			failing("node2", "node10", "pod-to-pod"), failing("node2", "node3", "pod-to-pod"), failing("node10", "node2",
+			failing("node2", "node10", "pod-to-pod"), failing("node2", "node3", "pod-to-pod"),
+			failing("node10", "node2",
 				"pod-to-pod"),
 			failing("node9", "node2", "pod-to-pod"), pair("unknown", "node2", "node1", "pod-to-pod")}, ",") + `]}`,
 		"/api/v1/history": `{"complete":true,"changes":[` + failing("node10", "node1", "pod-to-pod") + "," +
 			failing("node2", "node1", "pod-to-pod") + `]}`,
-		"/api/v1/findings": `{"findings":[{"kind":"partition","severity":"critical","location":{"scope":"groups","nodes":["node1","node10","node2"]}}]}`,
+		"/api/v1/findings": `{"findings":[{"kind":"partition","severity":"critical","location":{"scope":"groups",` +
+			`"nodes":["node1","node10","node2"]}}]}`,
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w,

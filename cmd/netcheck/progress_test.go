@@ -17,7 +17,9 @@ func TestWaitsWithinOneAnotherAreOneLine(t *testing.T) {
 	inner.end()
 	inner.end() // once more is nothing
 	outer.now("reading the history, " + strings.Repeat("9", 100) + " changes")
-	if got := p.line(3 * time.Minute); !strings.HasPrefix(got, "3m  reading the history, 99") || len([]rune(got)) != 79 || !strings.HasSuffix(got, "…") {
+	got := p.line(3 * time.Minute)
+	if !strings.HasPrefix(got, "3m  reading the history, 99") || len([]rune(got)) != 79 ||
+		!strings.HasSuffix(got, "…") {
 		t.Errorf("%d characters: %q", len([]rune(got)), got)
 	}
 	outer.end()

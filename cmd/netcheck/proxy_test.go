@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// proxied types a command in an environment whose proxy is given, for an address that is not exempt as loopback ones are.
+// proxied types a command in an environment whose proxy is given, for an address that is not exempt as loopback ones
+// are.
 func proxied(server, proxy, args string) (int, string) {
 	env := map[string]string{"NETCHECKER_SERVER": server, "HTTP_PROXY": proxy, "https_proxy": proxy,
 		"NO_PROXY": "excepted.example"}
@@ -66,8 +67,9 @@ func TestTheProxyThatAnsweredIsNamed(t *testing.T) {
 		{"is gone", "http://0.0.0.0:9", "http://me:secret@127.0.0.1:1", "check", 1, "cannot tell: " + by +
 			"http://me:xxxxx@127.0.0.1:1 (HTTP_PROXY): "},
 		{"leads there", "http://0.0.0.0:9", forward.URL, "check", 0, "ok: "},
-		{"leads there, the server refuses", "http://0.0.0.0:9", forward.URL, "pairs --state blue", 1, "netcheck: " + by +
-			forward.URL + ` (HTTP_PROXY): state "blue": want one of`},
+		{"leads there, the server refuses", "http://0.0.0.0:9", forward.URL, "pairs --state blue", 1,
+			"netcheck: " + by +
+				forward.URL + ` (HTTP_PROXY): state "blue": want one of`},
 		{"is not for this machine", w.url, refuse.URL, "check", 0, "ok: "},
 	} {
 		t.Run(c.what, func(t *testing.T) {

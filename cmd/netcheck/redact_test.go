@@ -18,7 +18,9 @@ func FuzzRedact(f *testing.F) {
 		// Beside these characters, an address would be part of another word or address.
 		const word = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 		before, after = strings.TrimRight(before, word), strings.TrimLeft(after, word)
-		for _, address := range []string{"172.31.58.213", "172-31-58-213", "2001:db8::c0fe", "2001-db8--c0fe", "0a:58:ac:1f:3a:d5"} {
+		for _, address := range []string{
+			"172.31.58.213", "172-31-58-213", "2001:db8::c0fe", "2001-db8--c0fe", "0a:58:ac:1f:3a:d5",
+		} {
 			if strings.Contains(before+after, address) {
 				continue
 			}

@@ -45,7 +45,8 @@ func TestAServerSendsNobodyElsewhere(t *testing.T) {
 		http.Redirect(to, r, w.url, http.StatusFound) // must not be reached
 	}))
 	defer moved.Close()
-	if _, out := typed(none, time.Now, "--server", moved.URL+"/old", "pairs"); !strings.Contains(out, "another server") {
+	_, out := typed(none, time.Now, "--server", moved.URL+"/old", "pairs")
+	if !strings.Contains(out, "another server") {
 		t.Errorf("a redirect within a server is not followed, or one out of it is: %s", out)
 	}
 }

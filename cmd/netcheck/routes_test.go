@@ -8,7 +8,8 @@ import (
 	"netchecker/probe"
 )
 
-// TestAPairIsExplainedWithItsRouters has node1 trace flows to node3 and to node2, and node3 one of those that come back.
+// TestAPairIsExplainedWithItsRouters has node1 trace flows to node3 and to node2, and node3 one of those that come
+// back.
 func TestAPairIsExplainedWithItsRouters(t *testing.T) {
 	w := newWorld(t)
 	w.pass(false)

@@ -9,8 +9,8 @@ import (
 	"netchecker/mesh"
 )
 
-// TestAPairIsExplainedWithItsRoundTrips goes over a real server: nothing is said until one is remembered, then a line a path,
-// and that a path failed is not lost between the figures.
+// TestAPairIsExplainedWithItsRoundTrips goes over a real server: nothing is said until one is remembered, then a line a
+// path, and that a path failed is not lost between the figures.
 func TestAPairIsExplainedWithItsRoundTrips(t *testing.T) {
 	w := newWorld(t)
 	w.pass(false)
@@ -69,7 +69,9 @@ func TestRoundTripsAreDrawnInALine(t *testing.T) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
-	text := tripsText(&show.RoundTrips{GeneratedAt: epoch.Add(time.Hour), Times: []time.Time{epoch}, Series: []show.TripSeries{*series(0)}})
+	text := tripsText(&show.RoundTrips{
+		GeneratedAt: epoch.Add(time.Hour), Times: []time.Time{epoch}, Series: []show.TripSeries{*series(0)},
+	})
 	if want := "  pod-to-pod ipv6          -        -        -  .\n"; !strings.Contains(text, want) {
 		t.Errorf("no %q in\n%s", want, text)
 	}

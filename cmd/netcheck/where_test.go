@@ -42,13 +42,16 @@ func TestTheServerThatIsMeantIsTheOneAsked(t *testing.T) {
 		{"netcheck", other, "check --kubeconfig " + file, 0, "ok: "},
 		{"netcheck", other, "check --context spare", 0, "ok: "},
 		{"netcheck", other, "check -n netchecker", 0, "ok: "},
-		{"netcheck", other, "check -n else", 1, `cannot tell: context "prod": no service netchecker-service in namespace "else"`},
+		{"netcheck", other, "check -n else", 1,
+			`cannot tell: context "prod": no service netchecker-service in namespace "else"`},
 		{"kubectl-netcheck", "", "check", 0, "ok: "},
 		{"kubectl-netcheck", other, "check", 1, "cannot tell: http://127.0.0.1:1: "},
 		{"kubectl-netcheck", "", "check --server " + other, 1, "cannot tell: http://127.0.0.1:1: "},
-		{"netcheck", "", "pairs --context gone", 2, `netcheck: kubeconfig "` + file + `": context "gone": no such context, there are: prod, spare`},
+		{"netcheck", "", "pairs --context gone", 2,
+			`netcheck: kubeconfig "` + file + `": context "gone": no such context, there are: prod, spare`},
 		{"netcheck", "", "pairs --kubeconfig /nowhere", 2, `netcheck: kubeconfig "/nowhere": `},
-		{"netcheck", "", "pairs --kubeconfig " + file + " --server " + w.url, 2, "netcheck: --server and --kubeconfig: want one of them"},
+		{"netcheck", "", "pairs --kubeconfig " + file + " --server " + w.url,
+			2, "netcheck: --server and --kubeconfig: want one of them"},
 		{"netcheck", "", "__complete check --context s", 0, "prod\nspare\n"},
 		{"kubectl-netcheck", "", "__complete explain node1 ", 0, "node1\nnode2\nnode3\n"},
 		{"kubectl-netcheck", "", "help check", 0, "Exits with 0"},
@@ -56,15 +59,18 @@ func TestTheServerThatIsMeantIsTheOneAsked(t *testing.T) {
 	} {
 		env := func(name string) string { return map[string]string{"NETCHECKER_SERVER": test.env}[name] }
 		args := strings.Split(test.args, " ")
-		if status, out := typedAs(test.program, env, w.clock, args...); status != test.status || !strings.HasPrefix(out, test.says) {
+		status, out := typedAs(test.program, env, w.clock, args...)
+		if status != test.status || !strings.HasPrefix(out, test.says) {
 			t.Errorf("%s, %q, %s: status %d, want %d: %s", test.program, test.env, test.args, status, test.status, out)
 		}
 	}
 	alone(t, "")
-	if status, out := typedAs("kubectl-netcheck", func(string) string { return "" }, w.clock, "check"); status != 1 || !strings.HasPrefix(out, "netcheck: no kubeconfig in ") {
+	if status, out := typedAs("kubectl-netcheck", func(string) string { return "" }, w.clock, "check"); status != 1 ||
+		!strings.HasPrefix(out, "netcheck: no kubeconfig in ") {
 		t.Errorf("without a kubeconfig: status %d: %s", status, out)
 	}
-	if status, out := typedAs("kubectl-netcheck", func(string) string { return "" }, w.clock, "completion", "bash"); status != 0 || !strings.Contains(out, "bash completion") {
+	if status, out := typedAs("kubectl-netcheck", func(string) string { return "" }, w.clock,
+		"completion", "bash"); status != 0 || !strings.Contains(out, "bash completion") {
 		t.Errorf("completion needs no cluster: status %d: %.200s", status, out)
 	}
 }
@@ -76,7 +82,9 @@ func TestWithoutAWordItIsTheServerHereElseTheClusters(t *testing.T) {
 	for _, test := range []struct{ local, kubeconfig, says string }{
 		{strings.TrimPrefix(w.url, "http://"), "/nowhere", "ok: "},
 		{"127.0.0.1:1", c.Kubeconfig(), "ok: "},
-		{"127.0.0.1:1", "", "cannot tell: no server at http://127.0.0.1:1 and no kubeconfig: name the server with --server URL or --kubeconfig FILE"},
+		{"127.0.0.1:1", "",
+			"cannot tell: no server at http://127.0.0.1:1 and no kubeconfig: name the server with --server URL or " +
+				"--kubeconfig FILE"},
 	} {
 		alone(t, test.kubeconfig)
 		s := &asker{where: newWhere(false, func(string) string { return "" })}
@@ -91,7 +99,11 @@ func TestWithoutAWordItIsTheServerHereElseTheClusters(t *testing.T) {
 		}
 		s.close()
 	}
-	s := &asker{where: newWhere(false, func(name string) string { return map[string]string{"NETCHECKER_SERVER_USER": "a:b"}[name] })}
+	s := &asker{
+		where: newWhere(false, func(name string) string {
+			return map[string]string{"NETCHECKER_SERVER_USER": "a:b"}[name]
+		}),
+	}
 	s.local = strings.TrimPrefix(w.url, "http://")
 	alone(t, c.Kubeconfig())
 	if err := s.open(func(string) bool { return false }); err != nil || s.tunnel == nil || s.undecided {
@@ -139,7 +151,8 @@ func TestWatchGoesOnWithAnotherPod(t *testing.T) {
 	c.Gone("netchecker-server-2")
 	forwards := c.Forwards()["websocket"]
 	c.Cut()
-	for deadline := time.Now().Add(time.Minute); c.Forwards()["websocket"] == forwards; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); c.Forwards()["websocket"] == forwards; time.Sleep(
+		20 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("no other pod is forwarded to")
 		}

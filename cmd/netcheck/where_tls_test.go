@@ -30,8 +30,11 @@ func certificate(t *testing.T, name string) (file string, pair tls.Certificate) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), DNSNames: []string{name}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
-		IsCA: true, BasicConstraintsValid: true}
+	template := &x509.Certificate{
+		SerialNumber: big.NewInt(1), DNSNames: []string{name}, NotBefore: time.Now().Add(-time.Hour),
+		NotAfter: time.Now().Add(time.Hour),
+		IsCA:     true, BasicConstraintsValid: true,
+	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
 		t.Fatal(err)
@@ -84,20 +87,26 @@ func TestThroughTheClusterToAServerWithHTTPSAndAPassword(t *testing.T) {
 		{"operator", "--server-ca " + ca, 1, "--server-user: want NAME:PASSWORD"},
 	} {
 		env := func(name string) string { return map[string]string{"NETCHECKER_SERVER_USER": test.user}[name] }
-		status, out := typedAs("kubectl-netcheck", env, w.clock, append([]string{"check"}, strings.Fields(test.args)...)...)
+		status, out := typedAs("kubectl-netcheck", env, w.clock,
+			append([]string{"check"}, strings.Fields(test.args)...)...)
 		if status != test.status || !strings.Contains(out, test.says) || strings.Contains(out, "s3:cret") {
 			t.Errorf("%q, %s: status %d, want %d: %s", test.user, test.args, status, test.status, out)
 		}
 	}
 	// What the probes say is enough where the system knows the CA; here it does not.
 	c.Edit("server-1", func(p *corev1.Pod) {
-		p.Spec.Containers[0].ReadinessProbe = &corev1.Probe{ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Scheme: corev1.URISchemeHTTPS}}}
+		p.Spec.Containers[0].ReadinessProbe = &corev1.Probe{
+			ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Scheme: corev1.URISchemeHTTPS}},
+		}
 	})
-	if _, out := typedAs("kubectl-netcheck", func(string) string { return "" }, w.clock, "check"); !strings.Contains(out, "x509: ") {
+	if _, out := typedAs("kubectl-netcheck", func(string) string { return "" },
+		w.clock, "check"); !strings.Contains(out, "x509: ") {
 		t.Errorf("with a CA that nobody knows: %s", out)
 	}
 	c.PodAt("server-1", time.Hour, serve(strange))
-	if _, out := typedAs("kubectl-netcheck", func(string) string { return "" }, w.clock, "check", "--server-ca", strangeCA); !strings.Contains(out, "x509: certificate is valid for another-service, not netchecker-service") {
+	if _, out := typedAs("kubectl-netcheck", func(string) string { return "" }, w.clock, "check",
+		"--server-ca", strangeCA); !strings.Contains(out,
+		"x509: certificate is valid for another-service, not netchecker-service") {
 		t.Errorf("with a certificate for another name: %s", out)
 	}
 }

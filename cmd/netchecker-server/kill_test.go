@@ -54,7 +54,8 @@ func tryProgram(t *testing.T, dir string) *program {
 	}
 	endpoint := fmt.Sprintf("127.0.0.1:%d", free[0])
 	p := &program{t: t, url: "http://" + endpoint, ended: make(chan struct{})}
-	p.cmd = exec.Command(os.Args[0], "-endpoint", endpoint, "-gossip-port", "0", "-advertise", "127.0.0.1", "-data-dir", dir)
+	p.cmd = exec.Command(os.Args[0], "-endpoint", endpoint, "-gossip-port", "0", "-advertise", "127.0.0.1",
+		"-data-dir", dir)
 	p.cmd.Env = append(os.Environ(), "NETCHECKER_TEST_SERVER=1", "MY_NODE_NAME=test")
 	p.cmd.Stdout, p.cmd.Stderr = &p.said, &p.said
 	if err := p.cmd.Start(); err != nil {
@@ -101,7 +102,8 @@ func (p *program) get(path string) (status int, body []byte) {
 func (p *program) post(ctx context.Context, name string, n uint64) int {
 	body := fmt.Sprintf(`{"report_interval":60,"nodename":"n","podname":%q,"uptime":%d,"nslookup":{%q:["10.0.0.1"]}}`,
 		name, n, fmt.Sprintf("%s-%d", name, n))
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.url+"/api/v1/agents/"+name, bytes.NewReader([]byte(body)))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.url+"/api/v1/agents/"+name,
+		bytes.NewReader([]byte(body)))
 	if err != nil {
 		p.t.Error(err)
 		return 0
@@ -181,7 +183,8 @@ func TestAReportThatWasAcknowledgedOutlivesKill9(t *testing.T) {
 		for agent, want := range acknowledged {
 			got := p.report(agentName(agent))
 			if got < want {
-				t.Errorf("round %d: %s: report %d was acknowledged, the next server has %d", round, agentName(agent), want, got)
+				t.Errorf("round %d: %s: report %d was acknowledged, the next server has %d",
+					round, agentName(agent), want, got)
 			}
 			acknowledged[agent] = max(want, got)
 		}

@@ -11,7 +11,8 @@ import (
 func TestStoreFlagsThatCannotBe(t *testing.T) {
 	for _, bad := range []struct{ args, want string }{
 		{"-kubeproxyinit -etcd-endpoints a:1", "-etcd-endpoints and -kubeproxyinit: want at most one of them"},
-		{"-kubeproxyinit -endpoint 127.0.0.1:1 -gossip-port 0 -history-size 0", "-kubeproxyinit: want a pod with a service account, or -kubeconfig"},
+		{"-kubeproxyinit -endpoint 127.0.0.1:1 -gossip-port 0 -history-size 0",
+			"-kubeproxyinit: want a pod with a service account, or -kubeconfig"},
 		{"-etcd-endpoints a", `-etcd-endpoints "a": want host:port`},
 		{"-etcd-endpoints ,", "-etcd-endpoints: want at least one host:port"},
 		{"-etcd-endpoints https://a:1 -etcd-cert x", "-etcd-cert and -etcd-key: want both or neither"},

@@ -46,12 +46,15 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, text)
 	}
 	refuse := func(status int, reason string) {
-		answer(status, fmt.Sprintf(`{"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": %q, "code": %d}`, reason, status))
+		answer(status,
+			fmt.Sprintf(`{"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": %q, "code": %d}`,
+				reason, status))
 	}
 	switch {
 	case r.URL.Path == "/api/v1/nodes" && r.URL.Query().Get("watch") == "":
 		answer(http.StatusOK, `{"kind": "NodeList", "apiVersion": "v1", "metadata": {"resourceVersion": "1"},
-			"items": [{"metadata": {"name": "node1"}}, {"metadata": {"name": "node2"}}, {"metadata": {"name": "node3"}}]}`)
+			"items": [{"metadata": {"name": "node1"}}, {"metadata": {"name": "node2"}},
+				{"metadata": {"name": "node3"}}]}`)
 	case strings.HasSuffix(r.URL.Path, "/status") && r.Method == http.MethodPatch:
 		a.conditions[r.URL.Path] = string(body)
 		answer(http.StatusOK, `{"kind": "Node", "apiVersion": "v1"}`)
@@ -78,7 +81,8 @@ func (a *apiServer) kubeconfig(t *testing.T) string {
 	server := httptest.NewServer(a)
 	t.Cleanup(server.Close)
 	file := filepath.Join(t.TempDir(), "config")
-	text := `{"apiVersion": "v1", "kind": "Config", "current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a", "namespace": "netchecker"}}],
+	text := `{"apiVersion": "v1", "kind": "Config", "current-context": "a",
+		"contexts": [{"name": "a", "context": {"cluster": "a", "namespace": "netchecker"}}],
 		"clusters": [{"name": "a", "cluster": {"server": "` + server.URL + `"}}]}`
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
@@ -87,8 +91,10 @@ func (a *apiServer) kubeconfig(t *testing.T) string {
 }
 
 func overlayBroken(nodes ...string) []diagnose.Finding {
-	return []diagnose.Finding{{Kind: causes.OverlayBroken, Severity: causes.Critical, Confidence: 0.9, Summary: "The tunnel is down.",
-		Location: diagnose.Location{Scope: locate.ScopeNode, Nodes: nodes}}}
+	return []diagnose.Finding{
+		{Kind: causes.OverlayBroken, Severity: causes.Critical, Confidence: 0.9, Summary: "The tunnel is down.",
+			Location: diagnose.Location{Scope: locate.ScopeNode, Nodes: nodes}},
+	}
 }
 
 func TestTheLeaderTellsKubernetesOfBrokenNodes(t *testing.T) {
@@ -98,7 +104,10 @@ func TestTheLeaderTellsKubernetesOfBrokenNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	log := slog.New(slog.DiscardHandler)
-	s := &Server{cfg: Config{Kube: access, Pod: "server-1", NodeConditions: true, NodeConditionsMax: 10}, log: log, matrix: mesh.NewMatrix()}
+	s := &Server{
+		cfg: Config{Kube: access, Pod: "server-1", NodeConditions: true, NodeConditionsMax: 10}, log: log,
+		matrix: mesh.NewMatrix(),
+	}
 	if err := s.useKube(); err != nil {
 		t.Fatal(err)
 	}
@@ -133,17 +142,21 @@ func TestTheLeaderTellsKubernetesOfBrokenNodes(t *testing.T) {
 	}
 	until("the condition of node2", func() bool { return a.conditions["/api/v1/nodes/node2/status"] != "" })
 	var patch struct{ Status corev1.NodeStatus }
-	if err := json.Unmarshal([]byte(a.conditions["/api/v1/nodes/node2/status"]), &patch); err != nil || len(patch.Status.Conditions) != 1 {
+	if err := json.Unmarshal([]byte(a.conditions["/api/v1/nodes/node2/status"]), &patch); err != nil ||
+		len(patch.Status.Conditions) != 1 {
 		t.Fatalf("%v: %v", a.conditions, err)
 	}
-	if got := patch.Status.Conditions[0]; got.Type != kube.NetworkReady || got.Status != "False" || got.Message != "The tunnel is down." || len(a.conditions) != 1 {
+	got := patch.Status.Conditions[0]
+	if got.Type != kube.NetworkReady || got.Status != "False" || got.Message != "The tunnel is down." ||
+		len(a.conditions) != 1 {
 		t.Errorf("%v", a.conditions)
 	}
 	broken = overlayBroken("node1", "node2")
 	s.diagnosis.open.Store(&broken)
 	until("an Event", func() bool { return len(a.events) > 0 })
 	c.round(ctx)
-	if e := a.events[0]; len(a.events) != 1 || e.InvolvedObject.Name != "node1" || e.Reason != "TooManyNodes" || !strings.Contains(e.Message, "(node1 and node2)") {
+	if e := a.events[0]; len(a.events) != 1 || e.InvolvedObject.Name != "node1" || e.Reason != "TooManyNodes" ||
+		!strings.Contains(e.Message, "(node1 and node2)") {
 		t.Errorf("events %+v", a.events)
 	}
 }

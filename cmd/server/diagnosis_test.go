@@ -28,8 +28,10 @@ func TestAFindingIsToldOnceWhenItOpensAndOnceWhenItCloses(t *testing.T) {
 	began := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	end := began.Add(90 * time.Second)
 	finding := func(id string, cause causes.Cause, closed *time.Time) diagnose.Finding {
-		return diagnose.Finding{ID: id, Kind: causes.OverlayBroken, Severity: causes.Critical, Cause: cause, Since: began, ClosedAt: closed,
-			Summary: "node3 " + string(cause)}
+		return diagnose.Finding{
+			ID: id, Kind: causes.OverlayBroken, Severity: causes.Critical, Cause: cause, Since: began, ClosedAt: closed,
+			Summary: "node3 " + string(cause),
+		}
 	}
 	known := map[string]bool{}
 	for _, round := range [][]diagnose.Finding{
@@ -49,7 +51,10 @@ func TestAFindingIsToldOnceWhenItOpensAndOnceWhenItCloses(t *testing.T) {
 		t.Errorf("told\n%q\nwant\n%q", told, want)
 	}
 	log := text.String()
-	for part, n := range map[string]int{"finding opened": 3, "finding closed": 2, "\n": 5, "after=1m30s": 2, "cause=vxlan_port_blocked": 1, "level=WARN": 3} {
+	for part, n := range map[string]int{
+		"finding opened": 3, "finding closed": 2, "\n": 5, "after=1m30s": 2, "cause=vxlan_port_blocked": 1,
+		"level=WARN": 3,
+	} {
 		if got := strings.Count(log, part); got != n {
 			t.Errorf("%q stands %d times in the log, want %d:\n%s", part, got, n, log)
 		}
@@ -60,7 +65,10 @@ func TestAFindingIsToldOnceWhenItOpensAndOnceWhenItCloses(t *testing.T) {
 func TestEvidenceThatCannotBeJudgedIsLeftOut(t *testing.T) {
 	var text bytes.Buffer
 	d := &diagnosis{s: &Server{log: slog.New(slog.NewTextHandler(&text, nil))}}
-	agent := mesh.Agent{Name: "liar", Key: mesh.Key{Node: "node1"}, IPv4: netip.MustParseAddr("10.0.0.1"), ProbePort: 1, GossipPort: 2, Boot: 1}
+	agent := mesh.Agent{
+		Name: "liar", Key: mesh.Key{Node: "node1"}, IPv4: netip.MustParseAddr("10.0.0.1"), ProbePort: 1,
+		GossipPort: 2, Boot: 1,
+	}
 	table, err := mesh.NewTable([]mesh.Dest{{Key: agent.Key}})
 	if err != nil {
 		t.Fatal(err)

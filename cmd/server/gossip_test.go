@@ -12,7 +12,9 @@ import (
 func TestWhoReportsIsHeardThoughGossipIsSilent(t *testing.T) {
 	registry, matrix, now := mesh.NewRegistry(time.Hour, time.Minute), mesh.NewMatrix(), time.Now()
 	agent := func(node string, last byte) mesh.Agent {
-		return mesh.Agent{Name: "agent-" + node, Key: mesh.Key{Node: node}, IPv4: netip.AddrFrom4([4]byte{10, 0, 0, last}), Boot: 1}
+		return mesh.Agent{
+			Name: "agent-" + node, Key: mesh.Key{Node: node}, IPv4: netip.AddrFrom4([4]byte{10, 0, 0, last}), Boot: 1,
+		}
 	}
 	silent, alive, mute, stale := agent("silent", 1), agent("alive", 2), agent("mute", 3), agent("stale", 4)
 	for _, a := range []mesh.Agent{silent, mute, stale} {

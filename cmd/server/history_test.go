@@ -27,7 +27,10 @@ func (l *hanging) Append(first uint64, values [][]byte) (bool, error) {
 // A disk in the network hangs just when the network breaks, of which the history is to tell.
 func TestTheHistoryGoesOnAsSoonAsItsDiskDoes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, err := history.Open(history.Config{Log: &hanging{hangs: 10 * time.Minute}, MaxBytes: 1 << 20, MaxAge: time.Hour, Logger: slog.New(slog.DiscardHandler)})
+		h, err := history.Open(history.Config{
+			Log: &hanging{hangs: 10 * time.Minute}, MaxBytes: 1 << 20, MaxAge: time.Hour,
+			Logger: slog.New(slog.DiscardHandler),
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,7 +40,8 @@ func TestTheHistoryGoesOnAsSoonAsItsDiskDoes(t *testing.T) {
 		go func() { ended <- s.record(ctx) }()
 		time.Sleep(12 * time.Minute)
 		if _, until := h.Kept(); time.Since(until) > time.Minute {
-			t.Errorf("the disk has worked for two minutes, the last record is %v old", time.Since(until).Round(time.Second))
+			t.Errorf("the disk has worked for two minutes, the last record is %v old",
+				time.Since(until).Round(time.Second))
 		}
 		cancel()
 		if err := <-ended; err != nil {

@@ -34,7 +34,9 @@ func TestOnlyACurrentListProvesThatANodeIsGone(t *testing.T) {
 		}
 		return out
 	}
-	roster := &mesh.Roster{Agents: []mesh.Member{member("dead", mesh.Dead), member("new", mesh.Alive), member("node1", mesh.Left)}}
+	roster := &mesh.Roster{
+		Agents: []mesh.Member{member("dead", mesh.Dead), member("new", mesh.Alive), member("node1", mesh.Left)},
+	}
 	for i, step := range []struct {
 		nodes      map[string]kube.Node
 		current    bool
@@ -91,15 +93,20 @@ func TestAMachineThatOutlivedItsNodeIsGoneToo(t *testing.T) {
 func TestAPodLeavesWithItsNode(t *testing.T) {
 	now := time.Now()
 	pod := func(name string, orphan, terminating bool, age time.Duration) kube.Pod {
-		return kube.Pod{Name: name, Key: mesh.Key{Node: "of-" + name}, Running: now.Add(-age), Interval: time.Minute, Orphan: orphan, Terminating: terminating}
+		return kube.Pod{
+			Name: name, Key: mesh.Key{Node: "of-" + name}, Running: now.Add(-age), Interval: time.Minute,
+			Orphan: orphan, Terminating: terminating,
+		}
 	}
-	list, next := expectedOf([]kube.Pod{pod("gone", true, false, time.Hour), pod("going", true, true, time.Minute), pod("stays", false, false, time.Hour),
+	list, next := expectedOf([]kube.Pod{pod("gone", true, false, time.Hour), pod("going", true, true, time.Minute),
+		pod("stays", false, false, time.Hour),
 		pod("young", true, false, time.Minute), {Name: "waits"}}, now)
 	var got []string
 	for _, p := range list {
 		got = append(got, fmt.Sprintf("%s %t", p.Name, p.Due))
 	}
-	if want := []string{"stays true", "young false", "waits false"}; !slices.Equal(got, want) || !next.Equal(now.Add(time.Minute)) {
+	want := []string{"stays true", "young false", "waits false"}
+	if !slices.Equal(got, want) || !next.Equal(now.Add(time.Minute)) {
 		t.Errorf("%v, the next due at %v; want %v, in a minute", got, next.Sub(now), want)
 	}
 }
@@ -114,7 +121,8 @@ func TestAPodThatWasTerminatingLeavesUntilTheRosterForgetsIt(t *testing.T) {
 		t.Errorf("while it terminates: %v", leaving)
 	}
 	later := now.Add(time.Minute)
-	if leaving = leave(leaving, []kube.Pod{pod(two, false)}, roster, later); !leaving[one].Equal(now) || !leaving[two].IsZero() {
+	leaving = leave(leaving, []kube.Pod{pod(two, false)}, roster, later)
+	if !leaving[one].Equal(now) || !leaving[two].IsZero() {
 		t.Errorf("killed, and still known to gossip: %v, want it since %v", leaving, now)
 	}
 	roster.Agents = roster.Agents[1:]
@@ -139,7 +147,9 @@ func TestStrangersOnNodesThatDoNotExistAreNotShown(t *testing.T) {
 	k := &kubernetes{last: map[mesh.Key]mesh.Member{}}
 	named, proven := member("named", mesh.Alive), member("proven", mesh.Alive)
 	named.Vouched, proven.Badge.Proof = true, mesh.Proven
-	roster := &mesh.Roster{Agents: []mesh.Member{member("made-up", mesh.Alive), named, member("node1", mesh.Alive), proven}}
+	roster := &mesh.Roster{
+		Agents: []mesh.Member{member("made-up", mesh.Alive), named, member("node1", mesh.Alive), proven},
+	}
 	if got := k.expect(roster); len(got.Agents) != 4 {
 		t.Errorf("nobody knows the nodes, and yet the roster shows %v", got.Agents)
 	}
@@ -190,8 +200,10 @@ func TestANodeThatIsStillListedStaysExpected(t *testing.T) {
 
 func TestAnswersSayThatThePodsAreTheLastKnown(t *testing.T) {
 	var stale error
-	face, err := api.New(api.Config{Store: store.NewMemory(), Matrix: mesh.NewMatrix(), Auth: trust.AuthNone, Log: slog.New(slog.DiscardHandler),
-		PodsStale: func(time.Time) error { return stale }})
+	face, err := api.New(api.Config{
+		Store: store.NewMemory(), Matrix: mesh.NewMatrix(), Auth: trust.AuthNone, Log: slog.New(slog.DiscardHandler),
+		PodsStale: func(time.Time) error { return stale },
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,9 @@ func TestACollectorReceivesMetricsOfAServer(t *testing.T) {
 		t.Fatalf("%d requests, want 1", len(got))
 	}
 	text := got[0].String()
-	for _, want := range []string{`"netchecker-server"`, `"server1"`, `"green"`, `"netchecker_paths"`, `"netchecker_build_info"`} {
+	for _, want := range []string{
+		`"netchecker-server"`, `"server1"`, `"green"`, `"netchecker_paths"`, `"netchecker_build_info"`,
+	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %s in %.500s", want, text)
 		}

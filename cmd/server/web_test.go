@@ -15,7 +15,8 @@ import (
 // every agent took the server for broken.
 func TestHTTPSServerIsProbedByTCP(t *testing.T) {
 	told := []wire.ServiceTarget{
-		{Name: "dns-vip-udp", Kind: probe.ServiceDNSUDP, Address: "10.96.0.10:53", Query: "kubernetes.default.svc.cluster.local"},
+		{Name: "dns-vip-udp", Kind: probe.ServiceDNSUDP, Address: "10.96.0.10:53",
+			Query: "kubernetes.default.svc.cluster.local"},
 		{Name: "server-vip", Kind: probe.ServiceHTTP, Address: "http://[2001:db8::1]:8081/api/v1/ping"},
 	}
 	byTCP := []wire.ServiceTarget{told[0], {Name: "server-vip", Kind: probe.ServiceTCP, Address: "[2001:db8::1]:8081"}}
@@ -39,7 +40,10 @@ func TestHTTPSServerIsProbedByTCP(t *testing.T) {
 }
 
 func TestNamesOfTheServer(t *testing.T) {
-	s := &Server{kube: &kubernetes{}, cfg: Config{Node: "Node1.dc.acme.com", WebHosts: []string{"netchecker.acme.com", ".ops.acme.com"}}}
+	s := &Server{
+		kube: &kubernetes{},
+		cfg:  Config{Node: "Node1.dc.acme.com", WebHosts: []string{"netchecker.acme.com", ".ops.acme.com"}},
+	}
 	s.kube.nodes.Store(&map[string]diagnose.NodeFacts{"node2.dc.acme.com": {}})
 	for name, want := range map[string]bool{
 		"node1.dc.acme.com": true, "node2.dc.acme.com": true, "netchecker.acme.com": true, "a.ops.acme.com": true,

@@ -19,8 +19,9 @@ func TestWhenTheNextRowIsDue(t *testing.T) {
 		"a change waits for others":       {nodes: 100, changes: []time.Duration{1000 * ms}, due: 1200 * ms},
 		"further changes put nothing off": {nodes: 100, changes: []time.Duration{1000 * ms, 1100 * ms}, due: 1200 * ms},
 		"a large mesh keeps calm":         {nodes: 5000, changes: []time.Duration{100 * ms}, due: 5100 * ms},
-		"a slow server gets time":         {nodes: 100, took: 1000 * ms, changes: []time.Duration{1000 * ms}, due: 3000 * ms},
-		"a dead server is not hammered":   {nodes: 5, took: RowTimeout, due: RowTimeout + mesh.RowDebounce},
+		"a slow server gets time": {nodes: 100, took: 1000 * ms, changes: []time.Duration{1000 * ms},
+			due: 3000 * ms},
+		"a dead server is not hammered": {nodes: 5, took: RowTimeout, due: RowTimeout + mesh.RowDebounce},
 	} {
 		start := time.Unix(1000, 0)
 		pace := NewPace(start, 0)

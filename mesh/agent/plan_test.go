@@ -13,8 +13,11 @@ import (
 )
 
 func member(node int, network mesh.Network, mtu uint16) mesh.Agent {
-	a := mesh.Agent{Name: fmt.Sprintf("a-%d-%s", node, network), Key: mesh.Key{Node: fmt.Sprintf("node%d", node), Network: network},
-		IPv4: netip.AddrFrom4([4]byte{10, byte(network), byte(node >> 8), byte(node)}), ProbePort: 8095, MTU: mtu, Boot: 1}
+	a := mesh.Agent{
+		Name: fmt.Sprintf("a-%d-%s", node, network), Key: mesh.Key{Node: fmt.Sprintf("node%d", node), Network: network},
+		IPv4: netip.AddrFrom4([4]byte{10, byte(network), byte(node >> 8), byte(node)}), ProbePort: 8095,
+		MTU: mtu, Boot: 1,
+	}
 	return a
 }
 
@@ -27,7 +30,8 @@ func rosterOf(agents ...mesh.Agent) *mesh.Registry {
 }
 
 func TestThePlanProbesEverybodyButItselfAndThoseWhoLeft(t *testing.T) {
-	self, dead, left, other := member(1, mesh.Pod, 1450), member(2, mesh.Pod, 1450), member(3, mesh.Pod, 1450), member(1, mesh.Host, 1500)
+	self, dead, left, other := member(1, mesh.Pod, 1450), member(2, mesh.Pod, 1450), member(3, mesh.Pod, 1450),
+		member(1, mesh.Host, 1500)
 	r := rosterOf(self, dead, left, other)
 	r.Dead(dead.Name, time.Unix(1, 0))
 	r.Left(left.Name, time.Unix(1, 0))
@@ -83,7 +87,8 @@ func TestWhatAServerTellsIsKnownAfterwards(t *testing.T) {
 }
 
 func TestAnOddMTUDoesNotLowerWhatIsExpected(t *testing.T) {
-	r := rosterOf(member(1, mesh.Host, 1400), member(2, mesh.Host, 1500), member(3, mesh.Host, 1500), member(1, mesh.Pod, 0))
+	r := rosterOf(member(1, mesh.Host, 1400), member(2, mesh.Host, 1500), member(3, mesh.Host, 1500),
+		member(1, mesh.Pod, 0))
 	if got := typicalMTU(r.Roster().Agents); got[mesh.Host] != 1500 || got[mesh.Pod] != 0 {
 		t.Errorf("typical MTUs %v, want host 1500 and pod unknown", got)
 	}
@@ -108,7 +113,8 @@ func TestStrangersDoNotSayHowEverybodyProbes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(p.Targets) != 59 || p.Nodes != 20 || p.Targets[0].Bytes != 1450 {
-		t.Errorf("%d targets, %d nodes, probes of %d bytes; want 59, 20 and 1450", len(p.Targets), p.Nodes, p.Targets[0].Bytes)
+		t.Errorf("%d targets, %d nodes, probes of %d bytes; want 59, 20 and 1450",
+			len(p.Targets), p.Nodes, p.Targets[0].Bytes)
 	}
 	strangers := 0
 	for _, target := range p.Targets {
@@ -138,7 +144,9 @@ func TestFamiliesThatOnlyOneEndHasAreNoPaths(t *testing.T) {
 }
 
 func TestRelaysAreAskedInTheOrderInWhichTheyCanHelp(t *testing.T) {
-	answers := probe.PathStatus{Probes: [probe.Kinds]probe.Status{probe.UDP: {State: probe.OK}, probe.TCP: {State: probe.OK}}}
+	answers := probe.PathStatus{
+		Probes: [probe.Kinds]probe.Status{probe.UDP: {State: probe.OK}, probe.TCP: {State: probe.OK}},
+	}
 	silent := probe.PathStatus{Probes: [probe.Kinds]probe.Status{probe.UDP: {State: probe.Failing}}}
 	madeUp := probe.PathStatus{Target: probe.Target{Stranger: true}, Probes: answers.Probes}
 	last := -1
@@ -164,7 +172,8 @@ func TestRelaysAreAskedInTheOrderInWhichTheyCanHelp(t *testing.T) {
 }
 
 func TestWhoAnswersIsHeardThoughGossipIsSilent(t *testing.T) {
-	self, alive, silent, down := member(1, mesh.Pod, 0), member(2, mesh.Pod, 0), member(3, mesh.Pod, 0), member(4, mesh.Pod, 0)
+	self, alive, silent, down := member(1, mesh.Pod, 0), member(2, mesh.Pod, 0), member(3, mesh.Pod, 0),
+		member(4, mesh.Pod, 0)
 	for _, a := range []*mesh.Agent{&self, &silent} {
 		a.IPv6 = netip.AddrFrom16([16]byte{0xfd, 15: a.IPv4.As4()[3]})
 	}
@@ -185,7 +194,8 @@ func TestWhoAnswersIsHeardThoughGossipIsSilent(t *testing.T) {
 		statuses = append(statuses, s)
 	}
 	stranger := probe.Target{ID: 99, Addr: netip.MustParseAddrPort("10.0.0.99:8095")} // the roster has moved on
-	statuses = append(statuses, probe.PathStatus{Target: stranger, Probes: [probe.Kinds]probe.Status{{State: probe.OK}}})
+	statuses = append(statuses,
+		probe.PathStatus{Target: stranger, Probes: [probe.Kinds]probe.Status{{State: probe.OK}}})
 	if got := p.Answering(statuses); len(got) != 1 || got[0] != silent.Name {
 		t.Errorf("heard %q, want %q alone", got, silent.Name)
 	}
@@ -196,7 +206,10 @@ func TestWhoAnswersIsHeardThoughGossipIsSilent(t *testing.T) {
 func TestServersThatAreNoMoreTakeNobodysTime(t *testing.T) {
 	r := rosterOf()
 	server := func(i byte) mesh.Agent {
-		return mesh.Agent{Name: fmt.Sprintf("server-%d", i), Role: mesh.RoleServer, IPv4: netip.AddrFrom4([4]byte{10, 9, 0, i}), ProbePort: 8081, Boot: uint64(i)}
+		return mesh.Agent{
+			Name: fmt.Sprintf("server-%d", i), Role: mesh.RoleServer, IPv4: netip.AddrFrom4([4]byte{10, 9, 0, i}),
+			ProbePort: 8081, Boot: uint64(i),
+		}
 	}
 	const endpoint = "netchecker-service:8081"
 	for i := range byte(4) {
@@ -228,7 +241,10 @@ func TestServersThatAreNoMoreTakeNobodysTime(t *testing.T) {
 func TestAnAgentThatEnrolsPostsToProvenServers(t *testing.T) {
 	r := mesh.NewRegistry(time.Hour, time.Minute)
 	server := func(name string, last byte) mesh.Agent {
-		return mesh.Agent{Name: name, Role: mesh.RoleServer, Key: mesh.Key{Node: "node1"}, IPv4: netip.AddrFrom4([4]byte{10, 9, 0, last}), ProbePort: 8081}
+		return mesh.Agent{
+			Name: name, Role: mesh.RoleServer, Key: mesh.Key{Node: "node1"},
+			IPv4: netip.AddrFrom4([4]byte{10, 9, 0, last}), ProbePort: 8081,
+		}
 	}
 	now := time.Unix(0, 0)
 	r.Admit(server("good", 1), mesh.Badge{Proof: mesh.Proven, Public: mesh.PublicKey{1}}, false, now)
@@ -263,8 +279,10 @@ func TestSizesKeepToTheNodesOwnRoutes(t *testing.T) {
 		}
 		return out
 	}
-	routes := &evidence.Snapshot{Routes: []evidence.Route{{Dst: netip.MustParsePrefix("0.0.0.0/0"), Table: evidence.MainTable},
-		{Dst: netip.PrefixFrom(far.IPv4, 32), Table: evidence.MainTable, MTU: 1450}}}
+	routes := &evidence.Snapshot{
+		Routes: []evidence.Route{{Dst: netip.MustParsePrefix("0.0.0.0/0"), Table: evidence.MainTable},
+			{Dst: netip.PrefixFrom(far.IPv4, 32), Table: evidence.MainTable, MTU: 1450}},
+	}
 	with := SizesOf(routes)
 	if p.KeepTo(routes, &with); sizes()[near.IPv4] != 1500 || sizes()[far.IPv4] != 1450 {
 		t.Errorf("sizes %v, want 1500, and 1450 where a route says so", sizes())

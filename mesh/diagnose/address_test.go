@@ -109,11 +109,13 @@ func TestAddressesThatSeveralNodesHave(t *testing.T) {
 			cause: causes.DuplicateNodeIP, says: "delete the Node that it was", untrue: "Take it off",
 		},
 		"a node went down, and another one has leased its address since": {
-			fault: fault{silent: formerName.silent, path: formerName.path, evidence: func(at place, s *evidence.Snapshot) {
-				if hostOf(at, clone) {
-					s.Link(uplink).Addrs = []netip.Prefix{netip.PrefixFrom(hostAddr(sick), 17)}
-				}
-			}},
+			fault: fault{
+				silent: formerName.silent, path: formerName.path, evidence: func(at place, s *evidence.Snapshot) {
+					if hostOf(at, clone) {
+						s.Link(uplink).Addrs = []netip.Prefix{netip.PrefixFrom(hostAddr(sick), 17)}
+					}
+				},
+			},
 			prepare: known(hostAddr), cause: causes.DuplicateNodeIP, says: "address of node3", untrue: "Take it off",
 		},
 		"a node of Calico has the block that the nodes' own addresses are in": {

@@ -30,31 +30,46 @@ func TestWhatOnlyLooksAlikeIsNotCalledSo(t *testing.T) {
 		prepare func(w *world)
 		not     causes.Cause
 	}{
-		{"the tunnel to the one node of another subnet", fault{path: overlay, evidence: func(at place, s *evidence.Snapshot) {
-			if at.network == mesh.Host && at.node != sick {
-				dropRoutes(s, func(r evidence.Route) bool { return r.Dst == podNet(sick) })
-				s.Links = append(s.Links, evidence.Link{Name: "vxlan.calico", Kind: "vxlan", Up: true, LowerUp: true, MTU: 1450,
-					VXLAN: &evidence.VXLAN{ID: 4096, Port: 4789}})
-				s.Routes = append(s.Routes, evidence.Route{Dst: podNet(sick), Via: vtepIP(sick), Dev: "vxlan.calico",
-					Table: evidence.MainTable, Type: evidence.RouteUnicast, Onlink: true})
-			}
-		}}, func(w *world) { w.hostRoutes = true }, causes.PodCIDROverlapsLAN},
+		{"the tunnel to the one node of another subnet",
+			fault{path: overlay, evidence: func(at place, s *evidence.Snapshot) {
+				if at.network == mesh.Host && at.node != sick {
+					dropRoutes(s, func(r evidence.Route) bool { return r.Dst == podNet(sick) })
+					s.Links = append(s.Links,
+						evidence.Link{Name: "vxlan.calico", Kind: "vxlan", Up: true, LowerUp: true, MTU: 1450,
+							VXLAN: &evidence.VXLAN{ID: 4096, Port: 4789}})
+					s.Routes = append(s.Routes,
+						evidence.Route{Dst: podNet(sick), Via: vtepIP(sick), Dev: "vxlan.calico",
+							Table: evidence.MainTable, Type: evidence.RouteUnicast, Onlink: true})
+				}
+			}}, func(w *world) { w.hostRoutes = true }, causes.PodCIDROverlapsLAN},
 		{"pings pass by the tunnel, and nothing else does", fault{path: func(from, to place) (effect, bool) {
-			return effect{fails: notPing, code: probe.CodeTimeout, forth: true}, from.node != to.node && kindIs(from, to, pp, hp)
+			return effect{fails: notPing, code: probe.CodeTimeout, forth: true}, from.node != to.node &&
+				kindIs(from, to, pp, hp)
 		}}, nil, causes.VXLANBlocked},
-		{"the network checks sources, and the node forwards what it hides", fault{path: func(from, to place) (effect, bool) {
-			return dies(true, true), from.node != to.node && (touches(from, to, sick) && kindIs(from, to, pp) || to == place{sick, mesh.Pod})
-		}}, func(w *world) { w.hostRoutes = true }, causes.ForwardDropped},
-		{"kube-proxy's IPVS holds all Service addresses", fault{service: brokenService("dns-vip", sick, probe.CodeTimeout, "").service,
-			evidence: onSick(func(s *evidence.Snapshot) {
-				s.Links = append(s.Links, evidence.Link{Name: "kube-ipvs0", Kind: "dummy", Addrs: []netip.Prefix{netip.MustParsePrefix("10.96.0.10/32")}})
-			})}, func(w *world) { w.services = true }, causes.DNSCacheDown},
-		{"kube-router holds all Service addresses", fault{service: brokenService("dns-vip", sick, probe.CodeTimeout, "").service,
-			evidence: onSick(func(s *evidence.Snapshot) {
-				s.Links = append(s.Links, evidence.Link{Name: "kube-dummy-if", Kind: "dummy", Addrs: []netip.Prefix{netip.MustParsePrefix("10.96.0.10/32")}})
-			})}, func(w *world) { w.services = true }, causes.DNSCacheDown},
+		{"the network checks sources, and the node forwards what it hides",
+			fault{path: func(from, to place) (effect, bool) {
+				return dies(true, true), from.node != to.node &&
+					(touches(from, to, sick) && kindIs(from, to, pp) || to == place{sick, mesh.Pod})
+			}}, func(w *world) { w.hostRoutes = true }, causes.ForwardDropped},
+		{"kube-proxy's IPVS holds all Service addresses",
+			fault{service: brokenService("dns-vip", sick, probe.CodeTimeout, "").service,
+				evidence: onSick(func(s *evidence.Snapshot) {
+					s.Links = append(s.Links, evidence.Link{
+						Name: "kube-ipvs0", Kind: "dummy",
+						Addrs: []netip.Prefix{netip.MustParsePrefix("10.96.0.10/32")},
+					})
+				})}, func(w *world) { w.services = true }, causes.DNSCacheDown},
+		{"kube-router holds all Service addresses",
+			fault{service: brokenService("dns-vip", sick, probe.CodeTimeout, "").service,
+				evidence: onSick(func(s *evidence.Snapshot) {
+					s.Links = append(s.Links, evidence.Link{
+						Name: "kube-dummy-if", Kind: "dummy",
+						Addrs: []netip.Prefix{netip.MustParsePrefix("10.96.0.10/32")},
+					})
+				})}, func(w *world) { w.services = true }, causes.DNSCacheDown},
 		{"the other interface of the node answers ARP", fault{path: func(from, to place) (effect, bool) {
-			return dies(true, false), to == place{sick, mesh.Host} && from.node != sick || touches(from, to, sick) && kindIs(from, to, pp, hp)
+			return dies(true, false), to == place{sick, mesh.Host} && from.node != sick ||
+				touches(from, to, sick) && kindIs(from, to, pp, hp)
 		}, evidence: func(at place, s *evidence.Snapshot) {
 			if at == (place{sick, mesh.Host}) {
 				s.Links = append(s.Links, evidence.Link{Name: "eth1", Up: true, LowerUp: true, MAC: macOf(0x77, sick)})
@@ -68,20 +83,25 @@ func TestWhatOnlyLooksAlikeIsNotCalledSo(t *testing.T) {
 		{"a rule for marked packets", fault{path: func(from, to place) (effect, bool) {
 			return dies(false, true), from == place{sick, mesh.Pod} && to == place{sick, mesh.Host}
 		}, evidence: onSick(func(s *evidence.Snapshot) {
-			s.Rules = append(s.Rules, evidence.Rule{Priority: 5210, Mark: 0x80000, Mask: 0xff0000, Table: evidence.MainTable, Action: evidence.RuleLookup})
+			s.Rules = append(s.Rules, evidence.Rule{
+				Priority: 5210, Mark: 0x80000, Mask: 0xff0000, Table: evidence.MainTable, Action: evidence.RuleLookup,
+			})
 		})}, nil, causes.PolicyRuleHijack},
-		{"a dead node alone in its subnet", fault{path: cutAndSilent, silent: silentSick, evidence: func(at place, s *evidence.Snapshot) {
-			if at.network == mesh.Host && at.node != sick { // others have a route of their own, this one is behind the gateway
-				s.Links[0].Addrs = []netip.Prefix{netip.PrefixFrom(hostAddr(at.node), 32)}
-				dropRoutes(s, func(r evidence.Route) bool { return r.Dst == nodeNet() })
-				for n := range 6 {
-					if n != sick {
-						s.Routes = append([]evidence.Route{{Dst: netip.PrefixFrom(hostAddr(n), 32), Dev: "eth0", Table: evidence.MainTable,
-							Type: evidence.RouteUnicast}}, s.Routes...)
+		{"a dead node alone in its subnet",
+			fault{path: cutAndSilent, silent: silentSick, evidence: func(at place, s *evidence.Snapshot) {
+				// others have a route of their own, this one is behind the gateway
+				if at.network == mesh.Host && at.node != sick {
+					s.Links[0].Addrs = []netip.Prefix{netip.PrefixFrom(hostAddr(at.node), 32)}
+					dropRoutes(s, func(r evidence.Route) bool { return r.Dst == nodeNet() })
+					for n := range 6 {
+						if n != sick {
+							s.Routes = append([]evidence.Route{{Dst: netip.PrefixFrom(hostAddr(n), 32), Dev: "eth0",
+								Table: evidence.MainTable,
+								Type:  evidence.RouteUnicast}}, s.Routes...)
+						}
 					}
 				}
-			}
-		}}, nil, causes.RoutesWithdrawn},
+			}}, nil, causes.RoutesWithdrawn},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if f := one(t, c.fault, c.prepare); f.Cause == c.not {
@@ -93,8 +113,9 @@ func TestWhatOnlyLooksAlikeIsNotCalledSo(t *testing.T) {
 	}
 }
 
-// TestASecurityGroupIsNotTheHostFirewallInWords: a security group in front of a node lets flows of before live on. Without a rule or a counter on the node, its own
-// firewall must not be blamed in words either, see TestWhatOnlyLooksAlikeIsNotCalledSo.
+// TestASecurityGroupIsNotTheHostFirewallInWords: a security group in front of a node lets flows of before live on.
+// Without a rule or a counter on the node, its own firewall must not be blamed in words either, see
+// TestWhatOnlyLooksAlikeIsNotCalledSo.
 func TestASecurityGroupIsNotTheHostFirewallInWords(t *testing.T) {
 	f := one(t, fault{path: func(from, to place) (effect, bool) {
 		old := effect{fails: onlyTCP, lossy: 0.2, forth: true}

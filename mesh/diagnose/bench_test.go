@@ -14,18 +14,26 @@ import (
 )
 
 // largeMatrix is a mesh of n nodes in which bad says which paths are dead, and silent who does not report.
-func largeMatrix(b testing.TB, n int, bad func(from, to int, rng *rand.Rand) bool, silent func(node int) bool) (*mesh.Matrix, time.Time) {
+func largeMatrix(
+	b testing.TB, n int, bad func(from, to int, rng *rand.Rand) bool, silent func(node int) bool,
+) (*mesh.Matrix, time.Time) {
 	return tellingMatrix(b, n, bad, silent, nil)
 }
 
 // tellingMatrix is largeMatrix in which each host agent tells the same of its node.
-func tellingMatrix(b testing.TB, n int, bad func(from, to int, rng *rand.Rand) bool, silent func(node int) bool, tells *evidence.Snapshot) (*mesh.Matrix, time.Time) {
+func tellingMatrix(
+	b testing.TB, n int, bad func(from, to int, rng *rand.Rand) bool, silent func(node int) bool,
+	tells *evidence.Snapshot,
+) (*mesh.Matrix, time.Time) {
 	registry := mesh.NewRegistry(24*time.Hour, 2*time.Minute)
 	var agents []mesh.Agent
 	for i := range n {
 		for network := range mesh.Network(mesh.Networks) {
-			a := mesh.Agent{Name: fmt.Sprintf("a-%d-%d", i, network), Key: mesh.Key{Node: fmt.Sprintf("node%05d", i), Network: network},
-				IPv4: netip.AddrFrom4([4]byte{10, byte(network), byte(i >> 8), byte(i)}), ProbePort: 8095, Boot: 1}
+			a := mesh.Agent{
+				Name: fmt.Sprintf("a-%d-%d", i, network),
+				Key:  mesh.Key{Node: fmt.Sprintf("node%05d", i), Network: network},
+				IPv4: netip.AddrFrom4([4]byte{10, byte(network), byte(i >> 8), byte(i)}), ProbePort: 8095, Boot: 1,
+			}
 			agents = append(agents, a)
 			registry.Alive(a, epoch)
 		}
@@ -40,7 +48,10 @@ func tellingMatrix(b testing.TB, n int, bad func(from, to int, rng *rand.Rand) b
 	var good, lost [probe.Kinds]probe.Status
 	for k := range good {
 		good[k] = probe.Status{State: probe.OK, RTT: 300 * time.Microsecond}
-		lost[k] = probe.Status{State: probe.Failing, Code: probe.CodeTimeout, Loss: 200, Forward: probe.LossUnknown, Return: probe.LossUnknown, Age: 10 * time.Second}
+		lost[k] = probe.Status{
+			State: probe.Failing, Code: probe.CodeTimeout, Loss: 200, Forward: probe.LossUnknown,
+			Return: probe.LossUnknown, Age: 10 * time.Second,
+		}
 	}
 	h := probe.Heard{State: [probe.Kinds]probe.HeardState{probe.HeardOK, probe.HeardOK, probe.HeardOK}}
 	for i, a := range agents {
@@ -118,7 +129,8 @@ func BenchmarkRound5000TwentyFiveNodesWithEvidence(b *testing.B) {
 	for i := range snapshot.Lookups { // the world of the test has other addresses than the large matrix
 		snapshot.Lookups[i].Dst = netip.AddrFrom4([4]byte{10, byte(i % 2), byte(i >> 9), byte(i >> 1)})
 	}
-	m, now := tellingMatrix(b, large, func(from, to int, _ *rand.Rand) bool { return cut(from) || cut(to) }, nil, snapshot)
+	m, now := tellingMatrix(b, large, func(from, to int, _ *rand.Rand) bool { return cut(from) || cut(to) },
+		nil, snapshot)
 	benchRounds(b, m, now)
 }
 
@@ -130,7 +142,9 @@ func BenchmarkRound5000Partition(b *testing.B) {
 
 // Two halves do not reach each other, and one of them is silent.
 func BenchmarkRound5000PartitionSilent(b *testing.B) {
-	m, now := largeMatrix(b, large, func(from, to int, _ *rand.Rand) bool { return from%2 != to%2 }, func(n int) bool { return n%2 == 1 })
+	m, now := largeMatrix(b, large, func(from, to int, _ *rand.Rand) bool { return from%2 != to%2 }, func(n int) bool {
+		return n%2 == 1
+	})
 	benchRounds(b, m, now)
 }
 

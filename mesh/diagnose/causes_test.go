@@ -55,7 +55,9 @@ func detached(k, _ int, from, to place) (effect, bool) {
 func cutOff(k, _ int, from, to place) (effect, bool) { return dies(true, true), touches(from, to, k) }
 
 // onHost makes evidence of what the host agent of node k reads.
-func onHost(change func(w *world, k, o int, s *evidence.Snapshot)) func(w *world, k, o int, at place, s *evidence.Snapshot) {
+func onHost(
+	change func(w *world, k, o int, s *evidence.Snapshot),
+) func(w *world, k, o int, at place, s *evidence.Snapshot) {
 	return func(w *world, k, o int, at place, s *evidence.Snapshot) {
 		if at == (place{k, mesh.Host}) {
 			change(w, k, o, s)
@@ -64,7 +66,9 @@ func onHost(change func(w *world, k, o int, s *evidence.Snapshot)) func(w *world
 }
 
 // onPeers makes evidence of what all other host agents read.
-func onPeers(change func(w *world, k, o int, at place, s *evidence.Snapshot)) func(w *world, k, o int, at place, s *evidence.Snapshot) {
+func onPeers(
+	change func(w *world, k, o int, at place, s *evidence.Snapshot),
+) func(w *world, k, o int, at place, s *evidence.Snapshot) {
 	return func(w *world, k, o int, at place, s *evidence.Snapshot) {
 		if at.network == mesh.Host && at.node != k {
 			change(w, k, o, at, s)
@@ -101,70 +105,95 @@ func shownFaults() []shown {
 		return touches(from, to, k) && kindIs(from, to, set...)
 	}
 	return append(damaged(), []shown{
-		{name: "dup-podcidr", least: 4, kind: causes.AddressConflict, cause: causes.DuplicatePodCIDR, both: true, path: overlayOf(true, false),
+		{name: "dup-podcidr", least: 4, kind: causes.AddressConflict, cause: causes.DuplicatePodCIDR, both: true,
+			path:     overlayOf(true, false),
 			evidence: func(_ *world, k, o int, at place, s *evidence.Snapshot) { takesPodNetwork(k, o, at, s) }},
-		{name: "dup-podcidr-sameip", least: 5, kind: causes.AddressConflict, cause: causes.DuplicatePodIP, both: true, path: overlayOf(true, false),
+		{name: "dup-podcidr-sameip", least: 5, kind: causes.AddressConflict, cause: causes.DuplicatePodIP, both: true,
+			path: overlayOf(true, false),
 			evidence: func(_ *world, k, o int, at place, s *evidence.Snapshot) {
 				if takesPodNetwork(k, o, at, s); at == (place{o, mesh.Pod}) {
 					s.Link("eth0").Addrs = []netip.Prefix{netip.PrefixFrom(podAddr(k), 24)}
 				}
 			}},
-		{name: "podcidr-overlaps-lan", least: 3, kind: causes.AddressConflict, cause: causes.PodCIDROverlapsLAN, path: overlayOf(true, false),
+		{name: "podcidr-overlaps-lan", least: 3, kind: causes.AddressConflict, cause: causes.PodCIDROverlapsLAN,
+			path: overlayOf(true, false),
 			evidence: onPeers(func(_ *world, k, _ int, _ place, s *evidence.Snapshot) {
-				s.Routes = append([]evidence.Route{{Dst: netip.PrefixFrom(vtepIP(k), 25), Via: netip.MustParseAddr("192.0.2.254"), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast}}, s.Routes...)
+				s.Routes = append(
+					[]evidence.Route{{Dst: netip.PrefixFrom(vtepIP(k), 25), Via: netip.MustParseAddr("192.0.2.254"),
+						Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast}}, s.Routes...)
 			})},
-		{name: "docker0-overlaps-nodenet", least: 3, kind: causes.AddressConflict, cause: causes.BridgeOverlapsNodeNetwork, path: cutOff,
+		{name: "docker0-overlaps-nodenet", least: 3, kind: causes.AddressConflict,
+			cause: causes.BridgeOverlapsNodeNetwork, path: cutOff,
 			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
-				s.Links = append(s.Links, evidence.Link{Name: "docker0", Kind: "bridge", Up: true, Addrs: []netip.Prefix{netip.MustParsePrefix("192.0.3.254/17")}})
-				s.Routes = append([]evidence.Route{{Dst: netip.MustParsePrefix("192.0.0.0/17"), Dev: "docker0", Table: evidence.MainTable, Type: evidence.RouteUnicast}}, s.Routes...)
+				s.Links = append(s.Links, evidence.Link{
+					Name: "docker0", Kind: "bridge", Up: true,
+					Addrs: []netip.Prefix{netip.MustParsePrefix("192.0.3.254/17")},
+				})
+				s.Routes = append([]evidence.Route{{Dst: netip.MustParsePrefix("192.0.0.0/17"), Dev: "docker0",
+					Table: evidence.MainTable, Type: evidence.RouteUnicast}}, s.Routes...)
 			})},
-		{name: "dup-ip", least: 4, kind: causes.AddressConflict, cause: causes.DuplicateNodeIP, path: func(k, _ int, from, to place) (effect, bool) {
-			return effect{fails: notPing, code: probe.CodeRefused, forth: true}, touches(from, to, k)
-		}, evidence: onPeers(func(_ *world, k, _ int, _ place, s *evidence.Snapshot) {
-			for i := range s.Neighbors {
-				if s.Neighbors[i].IP == hostAddr(k) {
-					s.Neighbors[i].MAC = evidence.MAC{0x36, 0x59}
+		{name: "dup-ip", least: 4, kind: causes.AddressConflict, cause: causes.DuplicateNodeIP,
+			path: func(k, _ int, from, to place) (effect, bool) {
+				return effect{fails: notPing, code: probe.CodeRefused, forth: true}, touches(from, to, k)
+			}, evidence: onPeers(func(_ *world, k, _ int, _ place, s *evidence.Snapshot) {
+				for i := range s.Neighbors {
+					if s.Neighbors[i].IP == hostAddr(k) {
+						s.Neighbors[i].MAC = evidence.MAC{0x36, 0x59}
+					}
 				}
-			}
-		})},
-		{name: "iptables-flush", least: 3, kind: causes.ForwardingBroken, cause: causes.ForwardDropped, path: forwardingOf, evidence: func(*world, int, int, place, *evidence.Snapshot) {}},
+			})},
+		{name: "iptables-flush", least: 3, kind: causes.ForwardingBroken, cause: causes.ForwardDropped,
+			path: forwardingOf, evidence: func(*world, int, int, place, *evidence.Snapshot) {}},
 		{name: "ip-forward-0", least: 2, kind: causes.ForwardingBroken, cause: causes.IPForwardOff, path: forwardingOf,
 			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
 				s.Sysctls["net.ipv4.ip_forward"] = 0
 				grow(s, evidence.IPInAddrErrors, 154)
 			})},
-		{name: "nm-cni0-down", least: 3, kind: causes.PodAttachmentBroken, cause: causes.BridgeDown, path: detached, silent: podSilent,
+		{name: "nm-cni0-down", least: 3, kind: causes.PodAttachmentBroken, cause: causes.BridgeDown, path: detached,
+			silent: podSilent,
 			evidence: onHost(func(_ *world, k, _ int, s *evidence.Snapshot) {
 				s.Link("cni0").Up = false
 				dropRoutes(s, func(r evidence.Route) bool { return r.Dev == "cni0" })
 			})},
-		{name: "nm-cni0-noaddr", least: 3, kind: causes.PodAttachmentBroken, cause: causes.BridgeAddressMissing, path: detached, silent: podSilent,
+		{name: "nm-cni0-noaddr", least: 3, kind: causes.PodAttachmentBroken, cause: causes.BridgeAddressMissing,
+			path: detached, silent: podSilent,
 			evidence: onHost(func(_ *world, k, _ int, s *evidence.Snapshot) {
 				s.Link("cni0").Addrs = nil
 				dropRoutes(s, func(r evidence.Route) bool { return r.Dev == "cni0" })
 			})},
-		{name: "cni0 gone", least: 3, kind: causes.PodAttachmentBroken, cause: causes.BridgeMissing, path: detached, silent: podSilent,
+		{name: "cni0 gone", least: 3, kind: causes.PodAttachmentBroken, cause: causes.BridgeMissing, path: detached,
+			silent: podSilent,
 			evidence: onHost(func(_ *world, k, _ int, s *evidence.Snapshot) {
 				s.Links = slices.DeleteFunc(s.Links, func(l evidence.Link) bool { return l.Name == "cni0" })
 				dropRoutes(s, func(r evidence.Route) bool { return r.Dev == "cni0" })
 			})},
-		{name: "nm-flannel-down", least: 3, kind: causes.OverlayBroken, cause: causes.OverlayDeviceDown, path: overlayOf(true, true), evidence: onHost(tunnelDown)},
-		{name: "nm-flannel-bounced", least: 3, kind: causes.OverlayBroken, cause: causes.OverlayRoutesMissing, path: overlayOf(false, true),
-			evidence: onHost(func(w *world, k, o int, s *evidence.Snapshot) { tunnelDown(w, k, o, s); s.Link("flannel.1").Up = true })},
-		{name: "neighbours gone", least: 3, kind: causes.OverlayBroken, cause: causes.OverlayPeersMissing, path: overlayOf(false, true),
+		{name: "nm-flannel-down", least: 3, kind: causes.OverlayBroken, cause: causes.OverlayDeviceDown,
+			path: overlayOf(true, true), evidence: onHost(tunnelDown)},
+		{name: "nm-flannel-bounced", least: 3, kind: causes.OverlayBroken, cause: causes.OverlayRoutesMissing,
+			path: overlayOf(false, true),
+			evidence: onHost(func(w *world, k, o int, s *evidence.Snapshot) {
+				tunnelDown(w, k, o, s)
+				s.Link("flannel.1").Up = true
+			})},
+		{name: "neighbours gone", least: 3, kind: causes.OverlayBroken, cause: causes.OverlayPeersMissing,
+			path: overlayOf(false, true),
 			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
 				dropNeighbors(s, func(n evidence.Neighbor) bool { return n.Dev == "flannel.1" })
 			})},
-		{name: "vxlan-gone", least: 3, kind: causes.OverlayBroken, cause: causes.OverlayDeviceMissing, path: overlayOf(true, true),
+		{name: "vxlan-gone", least: 3, kind: causes.OverlayBroken, cause: causes.OverlayDeviceMissing,
+			path: overlayOf(true, true),
 			evidence: onHost(func(w *world, k, o int, s *evidence.Snapshot) {
 				tunnelDown(w, k, o, s)
 				s.Links = slices.DeleteFunc(s.Links, func(l evidence.Link) bool { return l.Name == "flannel.1" })
 			})},
-		{name: "vxlan-port-mismatch", least: 3, kind: causes.OverlayBroken, cause: causes.VXLANPortMismatch, path: overlayOf(true, true),
+		{name: "vxlan-port-mismatch", least: 3, kind: causes.OverlayBroken, cause: causes.VXLANPortMismatch,
+			path:     overlayOf(true, true),
 			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { s.Link("flannel.1").VXLAN.Port = 4789 })},
-		{name: "another VNI", least: 3, kind: causes.OverlayBroken, cause: causes.VXLANIDMismatch, path: overlayOf(true, true),
+		{name: "another VNI", least: 3, kind: causes.OverlayBroken, cause: causes.VXLANIDMismatch,
+			path:     overlayOf(true, true),
 			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { s.Link("flannel.1").VXLAN.ID = 7 })},
-		{name: "vtep-wrong-ip", least: 3, kind: causes.OverlayBroken, cause: causes.VTEPAddressWrong, path: overlayOf(true, false),
+		{name: "vtep-wrong-ip", least: 3, kind: causes.OverlayBroken, cause: causes.VTEPAddressWrong,
+			path: overlayOf(true, false),
 			evidence: onPeers(func(_ *world, k, _ int, _ place, s *evidence.Snapshot) {
 				for i := range s.FDB {
 					if s.FDB[i].Dst == hostAddr(k) {
@@ -172,42 +201,66 @@ func shownFaults() []shown {
 					}
 				}
 			})},
-		{name: "vtep with a new mac", least: 3, kind: causes.OverlayBroken, cause: causes.VTEPMACWrong, path: overlayOf(true, false),
-			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { s.Link("flannel.1").MAC = evidence.MAC{9, 9} })},
-		{name: "fw-8472-in", least: 3, kind: causes.OverlayBroken, cause: causes.VXLANPortBlocked, path: overlayOf(true, false),
+		{name: "vtep with a new mac", least: 3, kind: causes.OverlayBroken, cause: causes.VTEPMACWrong,
+			path: overlayOf(true, false),
+			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
+				s.Link("flannel.1").MAC = evidence.MAC{9, 9}
+			})},
+		{name: "fw-8472-in", least: 3, kind: causes.OverlayBroken, cause: causes.VXLANPortBlocked,
+			path:     overlayOf(true, false),
 			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { vanish(s, 230) })},
-		{name: "fw-8472-in, only by elimination", least: 4, kind: causes.OverlayBroken, cause: causes.VXLANPortBlocked, path: overlayOf(true, false), evidence: func(*world, int, int, place, *evidence.Snapshot) {}},
-		{name: "the tunnel's port is closed to and from a node", least: 4, kind: causes.OverlayBroken, cause: causes.VXLANPortBlocked, path: overlayOf(true, true), evidence: func(*world, int, int, place, *evidence.Snapshot) {}},
-		{name: "a key of IPsec differs", least: 3, kind: causes.PairBroken, cause: causes.IPsecDrops, pair: true, path: overlayPair,
-			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { grow(s, evidence.XfrmInStateProtoError, 60) })},
-		{name: "no key of IPsec fits", least: 3, kind: causes.OverlayBroken, cause: causes.IPsecDrops, wide: true, path: func(_, _ int, from, to place) (effect, bool) {
-			return everyOverlay(from, to)
-		}, evidence: func(_ *world, _, _ int, _ place, s *evidence.Snapshot) { grow(s, evidence.XfrmInStateProtoError, 90) }},
-		{name: "a node lacks the keys of IPsec", least: 3, kind: causes.NodeUnreachable, cause: causes.IPsecDrops, path: cutOff,
+		{name: "fw-8472-in, only by elimination", least: 4, kind: causes.OverlayBroken, cause: causes.VXLANPortBlocked,
+			path: overlayOf(true, false), evidence: func(*world, int, int, place, *evidence.Snapshot) {}},
+		{name: "the tunnel's port is closed to and from a node", least: 4, kind: causes.OverlayBroken,
+			cause: causes.VXLANPortBlocked, path: overlayOf(true, true),
+			evidence: func(*world, int, int, place, *evidence.Snapshot) {}},
+		{name: "a key of IPsec differs", least: 3, kind: causes.PairBroken, cause: causes.IPsecDrops, pair: true,
+			path: overlayPair,
+			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
+				grow(s, evidence.XfrmInStateProtoError, 60)
+			})},
+		{name: "no key of IPsec fits", least: 3, kind: causes.OverlayBroken, cause: causes.IPsecDrops, wide: true,
+			path: func(_, _ int, from, to place) (effect, bool) {
+				return everyOverlay(from, to)
+			}, evidence: func(_ *world, _, _ int, _ place, s *evidence.Snapshot) {
+				grow(s, evidence.XfrmInStateProtoError, 90)
+			}},
+		{name: "a node lacks the keys of IPsec", least: 3, kind: causes.NodeUnreachable,
+			cause: causes.IPsecDrops, path: cutOff,
 			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { grow(s, evidence.XfrmInNoStates, 300) })},
-		{name: "conntrack-full", least: 3, kind: causes.NodeUnreachable, cause: causes.ConntrackFull, path: func(k, _ int, from, to place) (effect, bool) {
-			e := dies(true, true)
-			if from.node == k {
-				e.code = probe.CodeNotPermitted
-			}
-			return e, from.node == k || to.node == k
-		}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
-			s.Sysctls["net.netfilter.nf_conntrack_count"] = 262144
-			grow(s, evidence.ConntrackDrop, 317)
-		})},
-		{name: "nm-cloud-setup", least: 2, kind: causes.NodeRoutingBroken, cause: causes.PolicyRuleHijack, path: func(k, _ int, from, to place) (effect, bool) {
-			return dies(false, true), from == place{k, mesh.Pod} && to == place{k, mesh.Host}
-		}, evidence: onHost(func(_ *world, k, _ int, s *evidence.Snapshot) {
-			s.Rules = append(s.Rules, evidence.Rule{Priority: 30400, From: netip.PrefixFrom(hostAddr(k), 32), Table: 30400, Action: evidence.RuleLookup})
-			s.Routes = append(s.Routes, evidence.Route{Dst: defaultIPv4, Via: router, Dev: "eth0", Table: 30400, Type: evidence.RouteUnicast})
-		})},
-		{name: "nic down, told by another way", least: 3, kind: causes.NodeUnreachable, cause: causes.NICDown, path: cutOff,
+		{name: "conntrack-full", least: 3, kind: causes.NodeUnreachable, cause: causes.ConntrackFull,
+			path: func(k, _ int, from, to place) (effect, bool) {
+				e := dies(true, true)
+				if from.node == k {
+					e.code = probe.CodeNotPermitted
+				}
+				return e, from.node == k || to.node == k
+			}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
+				s.Sysctls["net.netfilter.nf_conntrack_count"] = 262144
+				grow(s, evidence.ConntrackDrop, 317)
+			})},
+		{name: "nm-cloud-setup", least: 2, kind: causes.NodeRoutingBroken, cause: causes.PolicyRuleHijack,
+			path: func(k, _ int, from, to place) (effect, bool) {
+				return dies(false, true), from == place{k, mesh.Pod} && to == place{k, mesh.Host}
+			}, evidence: onHost(func(_ *world, k, _ int, s *evidence.Snapshot) {
+				s.Rules = append(s.Rules, evidence.Rule{
+					Priority: 30400, From: netip.PrefixFrom(hostAddr(k), 32), Table: 30400, Action: evidence.RuleLookup,
+				})
+				s.Routes = append(s.Routes,
+					evidence.Route{
+						Dst: defaultIPv4, Via: router, Dev: "eth0", Table: 30400, Type: evidence.RouteUnicast,
+					})
+			})},
+		{name: "nic down, told by another way", least: 3, kind: causes.NodeUnreachable,
+			cause: causes.NICDown, path: cutOff,
 			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { s.Link("eth0").LowerUp = false })},
-		{name: "fdb-missing", least: 4, kind: causes.PairBroken, cause: causes.FDBEntryMissing, pair: true, path: overlayPair,
+		{name: "fdb-missing", least: 4, kind: causes.PairBroken, cause: causes.FDBEntryMissing, pair: true,
+			path: overlayPair,
 			evidence: onHost(func(_ *world, _, o int, s *evidence.Snapshot) {
 				s.FDB = slices.DeleteFunc(s.FDB, func(e evidence.FDB) bool { return e.Dst == hostAddr(o) })
 			})},
-		{name: "neighbour entry missing", least: 4, kind: causes.PairBroken, cause: causes.NeighborEntryMissing, pair: true, path: overlayPair,
+		{name: "neighbour entry missing", least: 4, kind: causes.PairBroken, cause: causes.NeighborEntryMissing,
+			pair: true, path: overlayPair,
 			evidence: onHost(func(_ *world, _, o int, s *evidence.Snapshot) {
 				dropNeighbors(s, func(n evidence.Neighbor) bool { return n.IP == vtepIP(o) })
 			})},
@@ -217,77 +270,104 @@ func shownFaults() []shown {
 			},
 			evidence: onHost(func(_ *world, _, o int, s *evidence.Snapshot) {
 				dropNeighbors(s, func(n evidence.Neighbor) bool { return n.IP == hostAddr(o) })
-				s.Neighbors = append(s.Neighbors, evidence.Neighbor{IP: hostAddr(o), MAC: macOf(0x66, o), Dev: "eth0", State: evidence.NeighborPermanent})
+				s.Neighbors = append(s.Neighbors, evidence.Neighbor{
+					IP: hostAddr(o), MAC: macOf(0x66, o), Dev: "eth0", State: evidence.NeighborPermanent,
+				})
 			})},
-		{name: "route-missing", least: 3, kind: causes.PairBroken, cause: causes.RouteMissing, pair: true, path: overlayPair,
+		{name: "route-missing", least: 3, kind: causes.PairBroken, cause: causes.RouteMissing, pair: true,
+			path: overlayPair,
 			evidence: onHost(func(_ *world, _, o int, s *evidence.Snapshot) {
 				dropRoutes(s, func(r evidence.Route) bool { return r.Dst == podNet(o) })
 			})},
-		{name: "blackhole route", least: 3, kind: causes.PairBroken, cause: causes.RouteBlackholed, pair: true, path: overlayPair,
+		{name: "blackhole route", least: 3, kind: causes.PairBroken, cause: causes.RouteBlackholed, pair: true,
+			path: overlayPair,
 			evidence: onHost(func(_ *world, _, o int, s *evidence.Snapshot) {
-				s.Routes = append(s.Routes, evidence.Route{Dst: netip.PrefixFrom(podAddr(o), 32), Table: evidence.MainTable, Type: evidence.RouteBlackhole})
+				s.Routes = append(s.Routes, evidence.Route{
+					Dst: netip.PrefixFrom(podAddr(o), 32), Table: evidence.MainTable, Type: evidence.RouteBlackhole,
+				})
 			})},
-		{name: "a docker network over another node's pods", least: 4, kind: causes.PairBroken, cause: causes.RouteWrong, pair: true, path: overlayPair,
+		{name: "a docker network over another node's pods", least: 4, kind: causes.PairBroken, cause: causes.RouteWrong,
+			pair: true, path: overlayPair,
 			evidence: onHost(func(_ *world, _, o int, s *evidence.Snapshot) {
 				net := netip.PrefixFrom(gateway(o), 25)
-				s.Links = append(s.Links, evidence.Link{Name: "br-1", Kind: "bridge", Up: true, Addrs: []netip.Prefix{net}})
-				s.Routes = append([]evidence.Route{{Dst: net.Masked(), Dev: "br-1", Table: evidence.MainTable, Type: evidence.RouteUnicast}}, s.Routes...)
+				s.Links = append(s.Links,
+					evidence.Link{Name: "br-1", Kind: "bridge", Up: true, Addrs: []netip.Prefix{net}})
+				s.Routes = append([]evidence.Route{{Dst: net.Masked(), Dev: "br-1", Table: evidence.MainTable,
+					Type: evidence.RouteUnicast}}, s.Routes...)
 			})},
-		{name: "rp-filter-asym", least: 4, kind: causes.PairBroken, cause: causes.RPFilterDrop, pair: true, path: func(k, o int, from, to place) (effect, bool) {
-			return dies(from.node == o, from.node == k), between(from, to, k, o) && (kindIs(from, to, pp) || kindIs(from, to, hp) && from.node == o)
-		}, evidence: onHost(func(_ *world, _, o int, s *evidence.Snapshot) {
-			grow(s, evidence.IPReversePathFilter, 28)
-			dropRoutes(s, func(r evidence.Route) bool { return r.Dst == podNet(o) })
-			s.Routes = append(s.Routes, evidence.Route{Dst: podNet(o), Via: hostAddr(o), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast})
-		})},
-		{name: "mtu-flannel-low", least: 3, kind: causes.MTUMismatch, cause: causes.OverlayMTULow, path: func(k, _ int, from, to place) (effect, bool) {
-			return effect{fails: onlyBig, code: probe.CodeTooBig, size: 1400}, big(from, to, k, pp, hp) && from.node == k
-		}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
-			s.Link("flannel.1").MTU = 1400
-			grow(s, evidence.IPFragFails, 100)
-		})},
-		{name: "mtu-pmtud-blackhole", least: 3, kind: causes.MTUBlackhole, cause: causes.FragNeededFiltered, path: func(k, _ int, from, to place) (effect, bool) {
-			e := effect{fails: bigAndTCP, size: 1400}
-			if from.network == mesh.Host {
-				e.code = probe.CodeTooBig
-			}
-			return e, big(from, to, k, pp, hp) && from.node == k
-		}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
-			s.Link("flannel.1").MTU = 1400
-			grow(s, evidence.IPFragFails, 344)
-			grow(s, evidence.IPOutDiscards, 344)
-		})},
-		{name: "mtu-eth0-low", least: 3, kind: causes.MTUMismatch, cause: causes.NICMTULow, path: func(k, _ int, from, to place) (effect, bool) {
-			e := effect{fails: onlyBig, size: 1400}
-			if from.node == k {
-				e.code = probe.CodeTooBig
-			}
-			return e, touches(from, to, k)
-		}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { s.Link("eth0").MTU = 1400 })},
-		{name: "mtu-fabric-low", least: 3, kind: causes.MTUBlackhole, cause: causes.UnderlayMTULow, path: func(k, _ int, from, to place) (effect, bool) {
-			return effect{fails: bigAndTCP, size: 1450}, big(from, to, k, hh, pp, hp)
-		}, evidence: func(*world, int, int, place, *evidence.Snapshot) {}},
-		{name: "mtu-pods-1500", least: 3, kind: causes.MTUMismatch, cause: causes.PodMTUHigh, wide: true, path: func(_, _ int, from, to place) (effect, bool) {
-			return effect{fails: onlyBig, code: probe.CodeTooBig, size: 1450}, from.node != to.node && kindIs(from, to, pp, hp)
-		}, evidence: func(_ *world, _, _ int, at place, s *evidence.Snapshot) {
-			if at.network == mesh.Pod {
-				s.Link("eth0").MTU = 1500
-			} else {
-				s.Link("cni0").MTU = 1500
-			}
-		}},
-		{name: "icmp_echo_ignore_all", least: 3, kind: causes.ProtocolBlocked, cause: causes.ICMPEchoIgnored, path: func(k, _ int, from, to place) (effect, bool) {
-			return effect{fails: onlyPing, forth: true}, to == place{k, mesh.Host}
-		}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { s.Sysctls["net.ipv4.icmp_echo_ignore_all"] = 1 })},
-		{name: "icmp-blocked", least: 3, kind: causes.ProtocolBlocked, cause: causes.ICMPFiltered, path: func(k, _ int, from, to place) (effect, bool) {
-			return effect{fails: onlyPing, forth: true}, to == place{k, mesh.Host}
-		}, evidence: func(*world, int, int, place, *evidence.Snapshot) {}},
-		{name: "netem on a node", least: 4, kind: causes.HighLatency, cause: causes.QueueShaped, path: func(k, _ int, from, to place) (effect, bool) {
-			return effect{slow: 200 * time.Millisecond}, touches(from, to, k)
-		}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { s.Link("eth0").Qdisc = "netem" })},
-		{name: "a bad cable", least: 4, kind: causes.PartialLoss, cause: causes.NICErrors, path: func(k, _ int, from, to place) (effect, bool) {
-			return effect{lossy: 0.3, forth: true, back: true}, touches(from, to, k)
-		}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { s.Link("eth0").RX.Errors = 5000 })},
+		{name: "rp-filter-asym", least: 4, kind: causes.PairBroken, cause: causes.RPFilterDrop, pair: true,
+			path: func(k, o int, from, to place) (effect, bool) {
+				return dies(from.node == o, from.node == k), between(from, to, k, o) &&
+					(kindIs(from, to, pp) || kindIs(from, to, hp) && from.node == o)
+			}, evidence: onHost(func(_ *world, _, o int, s *evidence.Snapshot) {
+				grow(s, evidence.IPReversePathFilter, 28)
+				dropRoutes(s, func(r evidence.Route) bool { return r.Dst == podNet(o) })
+				s.Routes = append(s.Routes, evidence.Route{
+					Dst: podNet(o), Via: hostAddr(o), Dev: "eth0", Table: evidence.MainTable,
+					Type: evidence.RouteUnicast,
+				})
+			})},
+		{name: "mtu-flannel-low", least: 3, kind: causes.MTUMismatch, cause: causes.OverlayMTULow,
+			path: func(k, _ int, from, to place) (effect, bool) {
+				return effect{fails: onlyBig, code: probe.CodeTooBig, size: 1400}, big(from, to, k, pp, hp) &&
+					from.node == k
+			}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
+				s.Link("flannel.1").MTU = 1400
+				grow(s, evidence.IPFragFails, 100)
+			})},
+		{name: "mtu-pmtud-blackhole", least: 3, kind: causes.MTUBlackhole, cause: causes.FragNeededFiltered,
+			path: func(k, _ int, from, to place) (effect, bool) {
+				e := effect{fails: bigAndTCP, size: 1400}
+				if from.network == mesh.Host {
+					e.code = probe.CodeTooBig
+				}
+				return e, big(from, to, k, pp, hp) && from.node == k
+			}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
+				s.Link("flannel.1").MTU = 1400
+				grow(s, evidence.IPFragFails, 344)
+				grow(s, evidence.IPOutDiscards, 344)
+			})},
+		{name: "mtu-eth0-low", least: 3, kind: causes.MTUMismatch, cause: causes.NICMTULow,
+			path: func(k, _ int, from, to place) (effect, bool) {
+				e := effect{fails: onlyBig, size: 1400}
+				if from.node == k {
+					e.code = probe.CodeTooBig
+				}
+				return e, touches(from, to, k)
+			}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { s.Link("eth0").MTU = 1400 })},
+		{name: "mtu-fabric-low", least: 3, kind: causes.MTUBlackhole, cause: causes.UnderlayMTULow,
+			path: func(k, _ int, from, to place) (effect, bool) {
+				return effect{fails: bigAndTCP, size: 1450}, big(from, to, k, hh, pp, hp)
+			}, evidence: func(*world, int, int, place, *evidence.Snapshot) {}},
+		{name: "mtu-pods-1500", least: 3, kind: causes.MTUMismatch, cause: causes.PodMTUHigh, wide: true,
+			path: func(_, _ int, from, to place) (effect, bool) {
+				return effect{fails: onlyBig, code: probe.CodeTooBig, size: 1450}, from.node != to.node &&
+					kindIs(from, to, pp, hp)
+			}, evidence: func(_ *world, _, _ int, at place, s *evidence.Snapshot) {
+				if at.network == mesh.Pod {
+					s.Link("eth0").MTU = 1500
+				} else {
+					s.Link("cni0").MTU = 1500
+				}
+			}},
+		{name: "icmp_echo_ignore_all", least: 3, kind: causes.ProtocolBlocked, cause: causes.ICMPEchoIgnored,
+			path: func(k, _ int, from, to place) (effect, bool) {
+				return effect{fails: onlyPing, forth: true}, to == place{k, mesh.Host}
+			}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
+				s.Sysctls["net.ipv4.icmp_echo_ignore_all"] = 1
+			})},
+		{name: "icmp-blocked", least: 3, kind: causes.ProtocolBlocked, cause: causes.ICMPFiltered,
+			path: func(k, _ int, from, to place) (effect, bool) {
+				return effect{fails: onlyPing, forth: true}, to == place{k, mesh.Host}
+			}, evidence: func(*world, int, int, place, *evidence.Snapshot) {}},
+		{name: "netem on a node", least: 4, kind: causes.HighLatency, cause: causes.QueueShaped,
+			path: func(k, _ int, from, to place) (effect, bool) {
+				return effect{slow: 200 * time.Millisecond}, touches(from, to, k)
+			}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { s.Link("eth0").Qdisc = "netem" })},
+		{name: "a bad cable", least: 4, kind: causes.PartialLoss, cause: causes.NICErrors,
+			path: func(k, _ int, from, to place) (effect, bool) {
+				return effect{lossy: 0.3, forth: true, back: true}, touches(from, to, k)
+			}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { s.Link("eth0").RX.Errors = 5000 })},
 		spineDropsFlows(), spineIsSmall(false), spineRefuses(),
 	}...)
 }
@@ -321,10 +401,14 @@ func TestALANRouteIsFoundWhereThereIsNoTunnel(t *testing.T) {
 	w.inject(fault{path: func(from, to place) (effect, bool) { return forwardingOf(k, 0, from, to) },
 		evidence: func(at place, s *evidence.Snapshot) {
 			if at.network == mesh.Host && at.node != k {
-				s.Routes = append(s.Routes, evidence.Route{Dst: netip.PrefixFrom(vtepIP(k), 25), Via: netip.MustParseAddr("192.0.2.254"), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast})
+				s.Routes = append(s.Routes, evidence.Route{
+					Dst: netip.PrefixFrom(vtepIP(k), 25), Via: netip.MustParseAddr("192.0.2.254"), Dev: "eth0",
+					Table: evidence.MainTable, Type: evidence.RouteUnicast,
+				})
 			}
 		}})
-	w.expect(w.run(12*time.Second), truth{kind: causes.AddressConflict, cause: causes.PodCIDROverlapsLAN, nodes: []int{k}})
+	w.expect(w.run(12*time.Second),
+		truth{kind: causes.AddressConflict, cause: causes.PodCIDROverlapsLAN, nodes: []int{k}})
 	w.onlyEver(causes.AddressConflict)
 }
 

@@ -74,7 +74,8 @@ func TestAFaultEndsWithTheAgentsThatSawIt(t *testing.T) {
 	for _, nodes := range [][]int{{0, 1, 2, 3, 4}, {2}} {
 		w := newWorld(t, 5, nil).start()
 		w.inject(fault{path: func(from, to place) (effect, bool) {
-			return effect{fails: notPing, forth: true}, to.network == mesh.Host && from.node != to.node && slices.Contains(nodes, to.node)
+			return effect{fails: notPing, forth: true}, to.network == mesh.Host && from.node != to.node &&
+				slices.Contains(nodes, to.node)
 		}})
 		open := w.run(15 * time.Second)
 		if len(open) != 1 || open[0].Kind != causes.PortBlocked {
@@ -302,11 +303,14 @@ func TestAFindingComesSoonAndKeepsItsWords(t *testing.T) {
 			limit = 6 * time.Second
 		case truth.kind == causes.ProtocolBlocked && truth.cause == "":
 			limit = 11 * time.Second
-		case truth.kind == causes.HighLatency, truth.kind == causes.FlowBlackhole, truth.kind == causes.PortBlocked, truth.kind == causes.ProtocolBlocked, truth.kind == causes.PodIngressBlocked, truth.kind == causes.NodeRoutingBroken, truth.kind == causes.AgentDown:
+		case truth.kind == causes.HighLatency, truth.kind == causes.FlowBlackhole, truth.kind == causes.PortBlocked,
+			truth.kind == causes.ProtocolBlocked, truth.kind == causes.PodIngressBlocked,
+			truth.kind == causes.NodeRoutingBroken, truth.kind == causes.AgentDown:
 			limit = 4 * time.Second
 		}
 		if first == 0 || first > limit || len(said) != 1 {
-			t.Errorf("%s: first said %v after its rows, want within %v; %d findings", family.name, first, limit, len(said))
+			t.Errorf("%s: first said %v after its rows, want within %v; %d findings",
+				family.name, first, limit, len(said))
 		}
 		if testing.Verbose() {
 			fmt.Printf("%-45s %v\n", family.name, first)
@@ -398,7 +402,8 @@ func TestTheLastRowOfADeadNodeIsNotBelieved(t *testing.T) {
 		}, []causes.Kind{causes.AgentDown}, causes.AgentDown, causes.ProcessDown, true},
 		"firewall": {fault{
 			path: func(from, to place) (effect, bool) {
-				return dies(true, false), touches(from, to, k) && to.node == k || from.node != k && to == place{k, mesh.Host}
+				return dies(true, false), touches(from, to, k) && to.node == k ||
+					from.node != k && to == place{k, mesh.Host}
 			},
 		}, []causes.Kind{causes.PortBlocked}, causes.PortBlocked, causes.CauseUnknown, false},
 		// Its node notices nothing by itself and tells what it always does, when that is due.
@@ -472,7 +477,8 @@ func TestANodeThatComesBackHasNoFirewall(t *testing.T) {
 	}
 	w.inject(fault{
 		path: func(from, to place) (effect, bool) {
-			return effect{fails: everything, code: probe.CodeHostUnreachable, forth: true}, to.node == sick && from.node != sick
+			return effect{fails: everything, code: probe.CodeHostUnreachable, forth: true}, to.node == sick &&
+				from.node != sick
 		},
 		evidence: func(at place, s *evidence.Snapshot) {
 			if at == (place{sick, mesh.Host}) {

@@ -101,7 +101,8 @@ func (w *world) falseClaims(f *Finding, others ...Finding) (list []string) {
 func (w *world) areWell(isOf func(from, to place) bool) bool {
 	known, bad := 0, 0
 	for from := range w.agents {
-		if w.skip[from] || slices.ContainsFunc(w.faults, func(f fault) bool { return f.silent != nil && f.silent(from) }) {
+		if w.skip[from] ||
+			slices.ContainsFunc(w.faults, func(f fault) bool { return f.silent != nil && f.silent(from) }) {
 			continue
 		}
 		for to := range w.agents {
@@ -153,7 +154,9 @@ func TestNothingIsCalledWellThatIsNot(t *testing.T) {
 		for i, e := range effects {
 			for _, kinds := range [][]mesh.PathKind{{pp}, {hp}, {ph}, {hh}, {pp, hp}, {pp, ph}, {hh, ph}} {
 				w := newWorld(t, 6, nil).start()
-				w.inject(fault{path: func(from, to place) (effect, bool) { return e, isThere(from, to) && kindIs(from, to, kinds...) }})
+				w.inject(fault{path: func(from, to place) (effect, bool) {
+					return e, isThere(from, to) && kindIs(from, to, kinds...)
+				}})
 				for _, f := range w.run(20 * time.Second) {
 					if claims := w.falseClaims(&f); len(claims) > 0 {
 						t.Errorf("%s, effect %d, %v: %q is not so: %s", name, i, kinds, claims, f.Summary)

@@ -33,7 +33,9 @@ type conditionsByNode = map[string]mesh.NodeCondition
 
 // planned says in words what the conditions of the nodes should say. has is what they say before.
 func (w *world) planned(found []Finding, percent int, has conditionsByNode) string {
-	in := ConditionInput{View: w.matrix.View(w.now), Findings: found, Nodes: conditionsByNode{}, MaxPercent: percent, Watched: time.Hour}
+	in := ConditionInput{
+		View: w.matrix.View(w.now), Findings: found, Nodes: conditionsByNode{}, MaxPercent: percent, Watched: time.Hour,
+	}
 	for _, name := range w.names {
 		in.Nodes[name] = has[name]
 	}
@@ -80,26 +82,32 @@ func TestConditionsFollowFindingsAndPathsThatWork(t *testing.T) {
 		want    string
 	}{
 		{name: "all is well", nodes: 3, want: "ok: 1 2 3"},
-		{name: "a node that repaired itself", nodes: 3, has: conditionsByNode{"node2": is(mesh.ConditionFalse)}, want: "ok: 1 2 3"},
+		{name: "a node that repaired itself", nodes: 3, has: conditionsByNode{"node2": is(mesh.ConditionFalse)},
+			want: "ok: 1 2 3"},
 		{name: "a single node reaches nobody", nodes: 1},
-		{name: "the overlay of one of three nodes", nodes: 3, fault: overlayCut(2), want: "False OverlayBroken: 3, ok: 1 2"},
+		{name: "the overlay of one of three nodes", nodes: 3, fault: overlayCut(2),
+			want: "False OverlayBroken: 3, ok: 1 2"},
 		{name: "of two nodes either may be at fault", nodes: 2, fault: overlayCut(1),
 			has: conditionsByNode{"node1": is(mesh.ConditionTrue), "node2": is(mesh.ConditionFalse)}},
 		{name: "a dead node", nodes: 3, fault: nodeDead(2), want: "False NodeDown: 3, ok: 1 2"},
 		{name: "the overlay of all nodes", nodes: 4, fault: overlayCut(0, 1, 2, 3),
-			has:  conditionsByNode{"node1": is(mesh.ConditionTrue), "node2": is(mesh.ConditionFalse), "node3": tooManyNodes},
+			has: conditionsByNode{
+				"node1": is(mesh.ConditionTrue), "node2": is(mesh.ConditionFalse), "node3": tooManyNodes,
+			},
 			want: "Unknown TooManyNodes: 2 3, crowd: 4"},
 		{name: "as many as may be False", nodes: 12, fault: overlayCut(8, 9, 10, 11), percent: 34,
 			has: conditionsByNode{"node9": tooManyNodes}, want: "False OverlayBroken: 9 10 11 12, ok: 1 2 3 4 5 6 7 8"},
 		{name: "more than may be False", nodes: 12, fault: overlayCut(8, 9, 10, 11), percent: 33,
 			has:  conditionsByNode{"node9": is(mesh.ConditionFalse), "node10": is(mesh.ConditionTrue)},
 			want: "Unknown TooManyNodes: 9, crowd: 4, ok: 1 2 3 4 5 6 7 8"},
-		{name: "a policy lets nothing new into a node's pods", nodes: 3, fault: fault{path: func(from, to place) (effect, bool) {
-			return effect{fails: everything, forth: true}, from.node != to.node && to == place{2, mesh.Pod}
-		}}, want: "ok: 1 2 3"},
-		{name: "a policy lets nothing new into the pods of one of two nodes", nodes: 2, fault: fault{path: func(from, to place) (effect, bool) {
-			return effect{fails: everything, forth: true}, from.node != to.node && to == place{1, mesh.Pod}
-		}}, want: "ok: 2"},
+		{name: "a policy lets nothing new into a node's pods", nodes: 3,
+			fault: fault{path: func(from, to place) (effect, bool) {
+				return effect{fails: everything, forth: true}, from.node != to.node && to == place{2, mesh.Pod}
+			}}, want: "ok: 1 2 3"},
+		{name: "a policy lets nothing new into the pods of one of two nodes", nodes: 2,
+			fault: fault{path: func(from, to place) (effect, bool) {
+				return effect{fails: everything, forth: true}, from.node != to.node && to == place{1, mesh.Pod}
+			}}, want: "ok: 2"},
 		{name: "a Service fails on one node", nodes: 3, prepare: func(w *world) { w.services = true },
 			fault: brokenService("dns-vip", 2, probe.CodeTimeout, ""), want: "ok: 1 2 3"},
 		{name: "large packets vanish at a node", nodes: 4, fault: fault{path: func(from, to place) (effect, bool) {
@@ -165,7 +173,9 @@ func TestANewNodeIsReadyOnceItsPathsWork(t *testing.T) {
 // being called False one by one.
 func TestAServerThatStartedSaysNothingYet(t *testing.T) {
 	w := newWorld(t, 3, nil).start()
-	in := ConditionInput{View: w.matrix.View(w.now), MaxPercent: 10, Nodes: conditionsByNode{"node1": {Status: mesh.ConditionFalse}}}
+	in := ConditionInput{
+		View: w.matrix.View(w.now), MaxPercent: 10, Nodes: conditionsByNode{"node1": {Status: mesh.ConditionFalse}},
+	}
 	for in.Watched < firstLook {
 		if plan := PlanConditions(in); len(plan.Nodes) > 0 {
 			t.Fatalf("after %v: %s", in.Watched, plan.words())
@@ -190,14 +200,16 @@ func TestOnlySomeFindingsAreAboutTheNodesNetwork(t *testing.T) {
 		change func(*Finding)
 		want   string
 	}{
-		"as it is":                   {func(*Finding) {}, "False OverlayBroken: 2, ok: 1 3 4"},
-		"uncertain":                  {func(f *Finding) { f.Confidence = 0.4 }, "ok: 1 3 4"},
-		"no emergency":               {func(f *Finding) { f.Severity = causes.Warning }, "ok: 1 3 4"},
-		"information":                {func(f *Finding) { f.Severity = causes.Info }, "ok: 1 2 3 4"},
-		"a blocked port":             {func(f *Finding) { f.Kind = causes.PortBlocked }, "ok: 1 3 4"},
-		"a policy":                   {func(f *Finding) { f.Kind = causes.PodEgressBlocked }, "ok: 1 2 3 4"},
-		"of a pair":                  {func(f *Finding) { f.Location.Scope = locate.ScopePair }, "ok: 1 2 3 4"},
-		"of nodes that share it":     {func(f *Finding) { f.Location.Culprit, f.Location.Nodes = "", []string{"node2", "node3"} }, "crowd: 2, ok: 1 4"},
+		"as it is":       {func(*Finding) {}, "False OverlayBroken: 2, ok: 1 3 4"},
+		"uncertain":      {func(f *Finding) { f.Confidence = 0.4 }, "ok: 1 3 4"},
+		"no emergency":   {func(f *Finding) { f.Severity = causes.Warning }, "ok: 1 3 4"},
+		"information":    {func(f *Finding) { f.Severity = causes.Info }, "ok: 1 2 3 4"},
+		"a blocked port": {func(f *Finding) { f.Kind = causes.PortBlocked }, "ok: 1 3 4"},
+		"a policy":       {func(f *Finding) { f.Kind = causes.PodEgressBlocked }, "ok: 1 2 3 4"},
+		"of a pair":      {func(f *Finding) { f.Location.Scope = locate.ScopePair }, "ok: 1 2 3 4"},
+		"of nodes that share it": {func(f *Finding) {
+			f.Location.Culprit, f.Location.Nodes = "", []string{"node2", "node3"}
+		}, "crowd: 2, ok: 1 4"},
 		"of a node that was deleted": {func(f *Finding) { f.Location.Culprit = "node9" }, "ok: 1 2 3 4"},
 	} {
 		if got := w.planned([]Finding{finding(c.change)}, 10, nil); got != c.want {

@@ -67,28 +67,46 @@ func toSick(r *evidence.Route) bool { return r.Dst == podNet(sick) }
 func damagesOfHops() []damage {
 	blackhole := func(r *evidence.Route) { r.Type, r.Dev = evidence.RouteBlackhole, "" }
 	elsewhere := func(r *evidence.Route) { r.Dev, r.Via = "eth0", hostAddr(200) }
-	gone := []causes.Cause{causes.OverlayRoutesMissing, causes.RoutesWithdrawn, causes.RouteMissing, causes.OverlayPeersMissing}
+	gone := []causes.Cause{
+		causes.OverlayRoutesMissing, causes.RoutesWithdrawn, causes.RouteMissing, causes.OverlayPeersMissing,
+	}
 	ends := []causes.Cause{causes.VTEPAddressWrong, causes.VTEPMACWrong, causes.OverlayPeersMissing}
-	wrong := []causes.Cause{causes.RouteBlackholed, causes.RouteWrong, causes.RoutesWithdrawn, causes.OverlayRoutesMissing, causes.OverlayPeersMissing, causes.PodCIDROverlapsLAN, causes.RouteMissing}
+	wrong := []causes.Cause{
+		causes.RouteBlackholed, causes.RouteWrong, causes.RoutesWithdrawn, causes.OverlayRoutesMissing,
+		causes.OverlayPeersMissing, causes.PodCIDROverlapsLAN, causes.RouteMissing,
+	}
 	return []damage{
-		{"routes to others gone", false, onSick(func(s *evidence.Snapshot) { dropRoutes(s, func(r evidence.Route) bool { return toPods(&r) }) }), gone, nil},
-		{"routes to others are blackholes", false, onSick(func(s *evidence.Snapshot) { eachRoute(s, toPods, blackhole) }), wrong, nil},
-		{"routes to others lead elsewhere", false, onSick(func(s *evidence.Snapshot) { eachRoute(s, toPods, elsewhere) }), wrong, nil},
+		{"routes to others gone", false,
+			onSick(func(s *evidence.Snapshot) { dropRoutes(s, func(r evidence.Route) bool { return toPods(&r) }) }),
+			gone, nil},
+		{"routes to others are blackholes", false,
+			onSick(func(s *evidence.Snapshot) { eachRoute(s, toPods, blackhole) }), wrong, nil},
+		{"routes to others lead elsewhere", false,
+			onSick(func(s *evidence.Snapshot) { eachRoute(s, toPods, elsewhere) }), wrong, nil},
 		{"neighbours of the tunnel gone", false, onSick(func(s *evidence.Snapshot) {
 			dropNeighbors(s, func(n evidence.Neighbor) bool { return n.Dev == "flannel.1" })
 		}), []causes.Cause{causes.OverlayPeersMissing, causes.NeighborEntryMissing}, nil},
-		{"entries of the tunnel gone", false, onSick(func(s *evidence.Snapshot) { s.FDB = nil }), []causes.Cause{causes.OverlayPeersMissing, causes.FDBEntryMissing}, nil},
+		{"entries of the tunnel gone", false, onSick(func(s *evidence.Snapshot) { s.FDB = nil }),
+			[]causes.Cause{causes.OverlayPeersMissing, causes.FDBEntryMissing}, nil},
 		{"entries of the tunnel point elsewhere", false, onSick(func(s *evidence.Snapshot) {
 			for i := range s.FDB {
 				s.FDB[i].Dst = hostAddr(200)
 			}
 		}), ends, nil},
-		{"tunnel down", false, onSick(func(s *evidence.Snapshot) { s.Link("flannel.1").Up = false }), []causes.Cause{causes.OverlayDeviceDown}, nil},
-		{"tunnel with another port", false, onSick(func(s *evidence.Snapshot) { s.Link("flannel.1").VXLAN.Port = 4789 }), []causes.Cause{causes.VXLANPortMismatch, causes.OverlayDeviceDown}, nil},
-		{"checksums", false, onOthers(func(s *evidence.Snapshot) { grow(s, evidence.UDPInCsumErrors, 80) }), []causes.Cause{causes.TunnelChecksum}, nil},
-		{"routes of others to it gone", true, onOthers(func(s *evidence.Snapshot) { dropRoutes(s, func(r evidence.Route) bool { return toSick(&r) }) }), gone, nil},
-		{"routes of others to it are blackholes", true, onOthers(func(s *evidence.Snapshot) { eachRoute(s, toSick, blackhole) }), wrong, nil},
-		{"routes of others to it lead elsewhere", true, onOthers(func(s *evidence.Snapshot) { eachRoute(s, toSick, elsewhere) }), wrong, nil},
+		{"tunnel down", false, onSick(func(s *evidence.Snapshot) { s.Link("flannel.1").Up = false }),
+			[]causes.Cause{causes.OverlayDeviceDown}, nil},
+		{"tunnel with another port", false,
+			onSick(func(s *evidence.Snapshot) { s.Link("flannel.1").VXLAN.Port = 4789 }),
+			[]causes.Cause{causes.VXLANPortMismatch, causes.OverlayDeviceDown}, nil},
+		{"checksums", false, onOthers(func(s *evidence.Snapshot) { grow(s, evidence.UDPInCsumErrors, 80) }),
+			[]causes.Cause{causes.TunnelChecksum}, nil},
+		{"routes of others to it gone", true,
+			onOthers(func(s *evidence.Snapshot) { dropRoutes(s, func(r evidence.Route) bool { return toSick(&r) }) }),
+			gone, nil},
+		{"routes of others to it are blackholes", true,
+			onOthers(func(s *evidence.Snapshot) { eachRoute(s, toSick, blackhole) }), wrong, nil},
+		{"routes of others to it lead elsewhere", true,
+			onOthers(func(s *evidence.Snapshot) { eachRoute(s, toSick, elsewhere) }), wrong, nil},
 		{"entries of others for it point elsewhere", true, onOthers(func(s *evidence.Snapshot) {
 			for i := range s.FDB {
 				if s.FDB[i].Dst == hostAddr(sick) {
@@ -96,24 +114,32 @@ func damagesOfHops() []damage {
 				}
 			}
 		}), ends, nil},
-		{"forwarding off for the tunnel", true, onSick(func(s *evidence.Snapshot) { s.Sysctls["net.ipv4.conf.flannel/1.forwarding"] = 0 }),
+		{"forwarding off for the tunnel", true,
+			onSick(func(s *evidence.Snapshot) { s.Sysctls["net.ipv4.conf.flannel/1.forwarding"] = 0 }),
 			[]causes.Cause{causes.IPForwardOff}, forwarding},
-		{"forwarding off", false, onSick(func(s *evidence.Snapshot) { s.Sysctls["net.ipv4.ip_forward"] = 0 }), []causes.Cause{causes.IPForwardOff}, forwarding},
-		{"the pods' bridge down", true, onSick(func(s *evidence.Snapshot) { s.Link("cni0").Up = false }), []causes.Cause{causes.BridgeDown, causes.PodLinkDown}, cutPods},
+		{"forwarding off", false, onSick(func(s *evidence.Snapshot) { s.Sysctls["net.ipv4.ip_forward"] = 0 }),
+			[]causes.Cause{causes.IPForwardOff}, forwarding},
+		{"the pods' bridge down", true, onSick(func(s *evidence.Snapshot) { s.Link("cni0").Up = false }),
+			[]causes.Cause{causes.BridgeDown, causes.PodLinkDown}, cutPods},
 		{"nobody answers at the pod's address", true, onSick(func(s *evidence.Snapshot) {
-			s.Neighbors = append(s.Neighbors, evidence.Neighbor{IP: podAddr(sick), Dev: "cni0", State: evidence.NeighborFailed})
+			s.Neighbors = append(s.Neighbors,
+				evidence.Neighbor{IP: podAddr(sick), Dev: "cni0", State: evidence.NeighborFailed})
 		}), []causes.Cause{causes.PodLinkDown}, cutPods},
 		{"another pod has the address", true, onSick(func(s *evidence.Snapshot) {
-			s.Neighbors = append(s.Neighbors, evidence.Neighbor{IP: podAddr(sick), MAC: macOf(7, 7), Dev: "cni0", State: evidence.NeighborReachable})
+			s.Neighbors = append(s.Neighbors,
+				evidence.Neighbor{IP: podAddr(sick), MAC: macOf(7, 7), Dev: "cni0", State: evidence.NeighborReachable})
 		}), nil, cutPods},
-		{"the pod lost its address", true, podOfSick(func(s *evidence.Snapshot) { s.Links[0].Addrs = nil }), nil, cutPods},
+		{"the pod lost its address", true, podOfSick(func(s *evidence.Snapshot) { s.Links[0].Addrs = nil }),
+			nil, cutPods},
 		{"the pod has no route", true, podOfSick(func(s *evidence.Snapshot) {
 			for i := range s.Lookups {
 				s.Lookups[i] = evidence.Lookup{Dst: s.Lookups[i].Dst, Err: probe.CodeNetUnreachable}
 			}
 		}), []causes.Cause{causes.RouteMissing}, cutPods},
-		{"nobody listens for the tunnel", true, onSick(func(s *evidence.Snapshot) { s.Listeners = s.Listeners[1:] }), []causes.Cause{causes.OverlayDeviceDown}, nil},
-		{"nothing that anybody reads", true, func(place, *evidence.Snapshot) {}, []causes.Cause{causes.VXLANPortBlocked}, nil},
+		{"nobody listens for the tunnel", true, onSick(func(s *evidence.Snapshot) { s.Listeners = s.Listeners[1:] }),
+			[]causes.Cause{causes.OverlayDeviceDown}, nil},
+		{"nothing that anybody reads", true, func(place, *evidence.Snapshot) {},
+			[]causes.Cause{causes.VXLANPortBlocked}, nil},
 	}
 }
 

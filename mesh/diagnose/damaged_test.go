@@ -16,25 +16,30 @@ import (
 // damaged are faults that random damage in a lab has shown, which nobody had thought of.
 func damaged() []shown {
 	return []shown{
-		{name: "a queue that drops", least: 4, kind: causes.PartialLoss, cause: causes.QueueDrops, path: func(k, _ int, from, to place) (effect, bool) {
-			return effect{lossy: 0.3, forth: from.node == k, back: to.node == k}, touches(from, to, k)
-		}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
-			s.Link("eth0").Qdisc = "fq_codel"
-			s.Link("eth0").TX.Dropped += 3000
-		})},
-		{name: "the address of another node", least: 4, kind: causes.AddressConflict, cause: causes.DuplicateNodeIP, pair: true,
+		{name: "a queue that drops", least: 4, kind: causes.PartialLoss, cause: causes.QueueDrops,
+			path: func(k, _ int, from, to place) (effect, bool) {
+				return effect{lossy: 0.3, forth: from.node == k, back: to.node == k}, touches(from, to, k)
+			}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
+				s.Link("eth0").Qdisc = "fq_codel"
+				s.Link("eth0").TX.Dropped += 3000
+			})},
+		{name: "the address of another node", least: 4, kind: causes.AddressConflict,
+			cause: causes.DuplicateNodeIP, pair: true,
 			path: func(k, o int, from, to place) (effect, bool) {
 				return dies(from.node == k, from.node == o), between(from, to, k, o)
 			},
 			evidence: onHost(func(_ *world, _, o int, s *evidence.Snapshot) {
-				s.Links = append(s.Links, evidence.Link{Name: "docker0", Kind: "bridge", Up: true, Addrs: []netip.Prefix{netip.PrefixFrom(hostAddr(o), 32)}})
+				s.Links = append(s.Links, evidence.Link{
+					Name: "docker0", Kind: "bridge", Up: true, Addrs: []netip.Prefix{netip.PrefixFrom(hostAddr(o), 32)},
+				})
 			})},
-		{name: "a tunnel without its address", least: 3, kind: causes.OverlayBroken, cause: causes.OverlayRoutesMissing, path: func(k, _ int, from, to place) (effect, bool) {
-			return dies(from.node == k, from.node != k), touches(from, to, k) && kindIs(from, to, pp, hp)
-		}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
-			s.Link("flannel.1").Addrs = nil
-			dropRoutes(s, func(r evidence.Route) bool { return r.Dev == "flannel.1" })
-		})},
+		{name: "a tunnel without its address", least: 3, kind: causes.OverlayBroken, cause: causes.OverlayRoutesMissing,
+			path: func(k, _ int, from, to place) (effect, bool) {
+				return dies(from.node == k, from.node != k), touches(from, to, k) && kindIs(from, to, pp, hp)
+			}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
+				s.Link("flannel.1").Addrs = nil
+				dropRoutes(s, func(r evidence.Route) bool { return r.Dev == "flannel.1" })
+			})},
 	}
 }
 
@@ -68,10 +73,12 @@ func TestAnAgentWithoutLoopbackIsNoBusyOne(t *testing.T) {
 			return 0
 		},
 		path: func(from, to place) (effect, bool) {
-			return effect{fails: [probe.Kinds]bool{probe.UDP: true, probe.MTU: true}, forth: true}, to == sickPod && from != to
+			return effect{fails: [probe.Kinds]bool{probe.UDP: true, probe.MTU: true}, forth: true},
+				to == sickPod && from != to
 		}})
 	found := w.run(20 * time.Second)
-	if len(found) != 1 || !slices.Equal(found[0].Location.Nodes, []string{w.names[2]}) || !strings.Contains(found[0].Summary, "UDP") {
+	if len(found) != 1 || !slices.Equal(found[0].Location.Nodes, []string{w.names[2]}) ||
+		!strings.Contains(found[0].Summary, "UDP") {
 		t.Errorf("found %+v", found)
 	}
 }

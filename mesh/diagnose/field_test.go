@@ -34,7 +34,8 @@ func TestASmallerZoneToWhichRoutesSaySoIsNoFault(t *testing.T) {
 	w := startWithEvidence(t, 6)
 	small := func(n int) bool { return n >= 4 }
 	w.inject(fault{path: func(from, to place) (effect, bool) {
-		return effect{fails: onlyBig, code: probe.CodeTooBig, size: 1500}, from.network == mesh.Host && to.network == mesh.Host && from.node != to.node && (small(from.node) || small(to.node))
+		return effect{fails: onlyBig, code: probe.CodeTooBig, size: 1500}, from.network == mesh.Host &&
+			to.network == mesh.Host && from.node != to.node && (small(from.node) || small(to.node))
 	}, evidence: func(at place, s *evidence.Snapshot) {
 		if at.network != mesh.Host {
 			return
@@ -43,7 +44,10 @@ func TestASmallerZoneToWhichRoutesSaySoIsNoFault(t *testing.T) {
 			s.Link("eth0").MTU = 9001
 			for n := range w.n {
 				if small(n) {
-					s.Routes = append(s.Routes, evidence.Route{Dst: netip.PrefixFrom(hostAddr(n), 32), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast, MTU: 1500})
+					s.Routes = append(s.Routes, evidence.Route{
+						Dst: netip.PrefixFrom(hostAddr(n), 32), Dev: "eth0", Table: evidence.MainTable,
+						Type: evidence.RouteUnicast, MTU: 1500,
+					})
 				}
 			}
 		}
@@ -55,7 +59,8 @@ func TestASmallerZoneToWhichRoutesSaySoIsNoFault(t *testing.T) {
 
 func TestPortsForTranslationRunOut(t *testing.T) {
 	f := one(t, fault{path: func(from, to place) (effect, bool) {
-		return effect{flows: 0x0f0f, lossy: 0.5, forth: true}, from == place{sick, mesh.Pod} && to.node != sick && to.network == mesh.Host
+		return effect{flows: 0x0f0f, lossy: 0.5, forth: true}, from == place{sick, mesh.Pod} && to.node != sick &&
+			to.network == mesh.Host
 	}, evidence: func(at place, s *evidence.Snapshot) {
 		if hostOf(at, sick) {
 			grow(s, evidence.ConntrackInsertFailed, 40)
@@ -80,10 +85,12 @@ func TestANodeWhoseAddressIsLostAtOnceIsNotDown(t *testing.T) {
 			}
 		}
 	}
-	if f := one(t, fault{path: cutAndSilent, silent: silentSick, evidence: neighbours(evidence.NeighborFailed)}, nil); f.Kind != causes.NodeUnreachable || f.Cause != causes.NeighborUnresolved {
+	f := one(t, fault{path: cutAndSilent, silent: silentSick, evidence: neighbours(evidence.NeighborFailed)}, nil)
+	if f.Kind != causes.NodeUnreachable || f.Cause != causes.NeighborUnresolved {
 		t.Errorf("ARP filtered: %s/%s: %s", f.Kind, f.Cause, f.Summary)
 	}
-	if f := one(t, fault{path: cutAndSilent, silent: silentSick, evidence: neighbours(evidence.NeighborDelay)}, nil); f.Kind != causes.NodeDown {
+	if f := one(t, fault{path: cutAndSilent, silent: silentSick, evidence: neighbours(evidence.NeighborDelay)},
+		nil); f.Kind != causes.NodeDown {
 		t.Errorf("down: %s/%s: %s", f.Kind, f.Cause, f.Summary)
 	}
 }
@@ -94,7 +101,8 @@ func TestASilentNodeThatAnswersARPLives(t *testing.T) {
 	if found := w.run(10 * time.Second); len(found) != 1 || found[0].Kind != causes.NodeDown {
 		t.Fatalf("at first: %+v", found)
 	}
-	if found := w.run(90 * time.Second); len(found) != 1 || found[0].Kind != causes.NodeUnreachable || !strings.Contains(found[0].Summary, "ARP") {
+	found := w.run(90 * time.Second)
+	if len(found) != 1 || found[0].Kind != causes.NodeUnreachable || !strings.Contains(found[0].Summary, "ARP") {
 		t.Errorf("after a minute and a half: %+v", found)
 	}
 }
@@ -128,7 +136,8 @@ func TestSomeConnectionsToAServiceAddressFail(t *testing.T) {
 			s.State, s.Code, s.Loss = probe.Degraded, probe.CodeLoss, probe.LossOf(1, 2)
 		}
 	}}, func(w *world) { w.services = true })
-	if f.Kind != causes.ServiceBroken || f.Cause != causes.EndpointGone || !strings.Contains(f.Summary, "About 50 % of the connections from node3") {
+	if f.Kind != causes.ServiceBroken || f.Cause != causes.EndpointGone ||
+		!strings.Contains(f.Summary, "About 50 % of the connections from node3") {
 		t.Errorf("%s/%s: %s", f.Kind, f.Cause, f.Summary)
 	}
 }
@@ -138,7 +147,9 @@ func TestWhatIsLostNowAndThenIsSaid(t *testing.T) {
 	half := func(s *probe.Service) { s.State, s.Code, s.Loss = probe.Degraded, probe.CodeLoss, probe.LossOf(1, 2) }
 	for says, hit := range map[string]func(at place, s *probe.Service) bool{
 		"fail from most nodes": func(_ place, s *probe.Service) bool { return isDNS(s) },
-		"from node3 to server": func(at place, s *probe.Service) bool { return at.node == sick && strings.HasPrefix(s.Name, "server") },
+		"from node3 to server": func(at place, s *probe.Service) bool {
+			return at.node == sick && strings.HasPrefix(s.Name, "server")
+		},
 	} {
 		w := newWorld(t, 6, nil)
 		w.services, w.evidence = true, true
@@ -151,7 +162,8 @@ func TestWhatIsLostNowAndThenIsSaid(t *testing.T) {
 		if found := w.run(10 * time.Second); len(found) > 0 {
 			t.Errorf("it may be a moment's trouble: %s", found[0].Summary)
 		}
-		if found := w.run(50 * time.Second); len(found) != 1 || found[0].Cause != causes.CauseUnknown || !strings.Contains(found[0].Summary, says) {
+		found := w.run(50 * time.Second)
+		if len(found) != 1 || found[0].Cause != causes.CauseUnknown || !strings.Contains(found[0].Summary, says) {
 			t.Errorf("want %q: %+v", says, found)
 		}
 	}
@@ -169,7 +181,8 @@ func TestWhatManyNodesShareIsOneFinding(t *testing.T) {
 		}
 	}})
 	found := w.run(14 * time.Second)
-	if len(found) != 1 || found[0].Cause != causes.OverlayDeviceDown || len(found[0].Location.Nodes) != 5 || !strings.Contains(found[0].Summary, "5 nodes have the same fault") {
+	if len(found) != 1 || found[0].Cause != causes.OverlayDeviceDown || len(found[0].Location.Nodes) != 5 ||
+		!strings.Contains(found[0].Summary, "5 nodes have the same fault") {
 		t.Errorf("%d findings: %+v", len(found), found)
 	}
 	w.heal()
@@ -209,7 +222,9 @@ func TestNodesOfAnotherCNIAreNotBlamedForIt(t *testing.T) {
 		s.Links = slices.DeleteFunc(s.Links, func(l evidence.Link) bool { return l.Name == "flannel.1" })
 	}
 	may := []causes.Cause{causes.CauseUnknown, causes.ForwardDropped}
-	for name, change := range map[string]func(*world, *evidence.Snapshot){"cables of pods": ownCable, "plain routes": plainRoutes} {
+	for name, change := range map[string]func(*world, *evidence.Snapshot){
+		"cables of pods": ownCable, "plain routes": plainRoutes,
+	} {
 		for _, path := range []func(from, to place) (effect, bool){forwarding, func(from, to place) (effect, bool) {
 			return dies(true, true), forwardingHit(sick, from, to) || from.node == sick && to.node == sick
 		}} {
@@ -223,7 +238,8 @@ func TestNodesOfAnotherCNIAreNotBlamedForIt(t *testing.T) {
 				}
 				for i := range s.Routes { // both sides know how the other one is reached
 					for n := range w.n {
-						if name == "plain routes" && n != at.node && (n == sick || at.node == sick) && s.Routes[i].Dst == podNet(n) {
+						if name == "plain routes" && n != at.node && (n == sick || at.node == sick) &&
+							s.Routes[i].Dst == podNet(n) {
 							s.Routes[i].Dev, s.Routes[i].Via = "eth0", hostAddr(n)
 						}
 					}

@@ -18,13 +18,18 @@ func filterOf() *evidence.Firewall {
 		{Family: "ip", Table: "filter", Name: "INPUT", Hook: "input", Policy: "accept"},
 		{Family: "ip", Table: "filter", Name: "FORWARD", Hook: "forward", Policy: "drop", Rules: 4, Jumps: 4},
 		{Family: "ip", Table: "nat", Name: "KUBE-SERVICES", Rules: 4, Jumps: 4},
-	}, Drops: []evidence.DropRule{{Family: "ip", Table: "filter", Chain: "KUBE-FORWARD", Verdict: "drop", State: "invalid", ICMPType: -1}}}
+	}, Drops: []evidence.DropRule{
+		{Family: "ip", Table: "filter", Chain: "KUBE-FORWARD", Verdict: "drop", State: "invalid", ICMPType: -1},
+	}}
 }
 
 // Agents that may read the packet filter name the rule that drops, or the chain that is empty.
 func TestTheRuleThatDropsIsNamed(t *testing.T) {
 	drop := func(chain, proto string, port uint16) evidence.DropRule {
-		return evidence.DropRule{Family: "ip", Table: "filter", Chain: chain, Verdict: "drop", Proto: proto, PortLow: port, PortHigh: port, ICMPType: -1, Growth: 20}
+		return evidence.DropRule{
+			Family: "ip", Table: "filter", Chain: chain, Verdict: "drop", Proto: proto, PortLow: port, PortHigh: port,
+			ICMPType: -1, Growth: 20,
+		}
 	}
 	const k = 2
 	for _, c := range []struct {
@@ -36,9 +41,11 @@ func TestTheRuleThatDropsIsNamed(t *testing.T) {
 		cause  causes.Cause
 		fact   string
 	}{
-		{"iptables-flush", forwardingOf, fault{}, func(f *evidence.Firewall) { f.Chains[1].Rules, f.Chains[1].Jumps = 0, 0 },
+		{"iptables-flush", forwardingOf, fault{},
+			func(f *evidence.Firewall) { f.Chains[1].Rules, f.Chains[1].Jumps = 0, 0 },
 			causes.ForwardingBroken, causes.ForwardDropped, "policy drop, 0 rules"},
-		{"fw-8472-in", overlayOf(true, false), fault{}, func(f *evidence.Firewall) { f.Drops = append(f.Drops, drop("INPUT", "udp", 8472)) },
+		{"fw-8472-in", overlayOf(true, false), fault{},
+			func(f *evidence.Firewall) { f.Drops = append(f.Drops, drop("INPUT", "udp", 8472)) },
 			causes.OverlayBroken, causes.VXLANPortBlocked, "-p udp --dport 8472 -j drop"},
 		{"fw-agent-port", func(k, _ int, _, to place) (effect, bool) {
 			return effect{fails: onlyTCP, forth: true}, to == place{k, mesh.Host}
@@ -47,11 +54,15 @@ func TestTheRuleThatDropsIsNamed(t *testing.T) {
 		{"netpol-ingress", func(k, _ int, from, to place) (effect, bool) {
 			return dies(true, false), touches(from, to, k) && to == place{k, mesh.Pod}
 		}, fault{}, func(f *evidence.Firewall) {
-			f.Drops = append(f.Drops, evidence.DropRule{Family: "ip", Table: "filter", Chain: "FORWARD", Verdict: "drop", State: "new", ICMPType: -1, Growth: 9})
+			f.Drops = append(f.Drops, evidence.DropRule{
+				Family: "ip", Table: "filter", Chain: "FORWARD", Verdict: "drop", State: "new", ICMPType: -1, Growth: 9,
+			})
 		}, causes.PodIngressBlocked, causes.PolicyOrFilter, "--ctstate new -j drop"},
-		{"dns-acl-udp", nil, brokenService("udp", k, probe.CodeTimeout, ""), func(f *evidence.Firewall) { f.Drops = append(f.Drops, drop("OUTPUT", "udp", 53)) },
+		{"dns-acl-udp", nil, brokenService("udp", k, probe.CodeTimeout, ""),
+			func(f *evidence.Firewall) { f.Drops = append(f.Drops, drop("OUTPUT", "udp", 53)) },
 			causes.DNSFailing, causes.DNSUDPBlocked, "OUTPUT: -p udp --dport 53 -j drop"},
-		{"kubeproxy-rules-gone", nil, brokenService("vip", k, probe.CodeTimeout, ""), func(f *evidence.Firewall) { f.Chains[2].Rules, f.Chains[2].Jumps = 0, 0 },
+		{"kubeproxy-rules-gone", nil, brokenService("vip", k, probe.CodeTimeout, ""),
+			func(f *evidence.Firewall) { f.Chains[2].Rules, f.Chains[2].Jumps = 0, 0 },
 			causes.ServiceBroken, causes.ServiceRulesMissing, "0"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -78,7 +89,8 @@ func TestTheRuleThatDropsIsNamed(t *testing.T) {
 				t.Error(wrong)
 			}
 			for _, finding := range found {
-				if !slices.ContainsFunc(finding.Evidence, func(e causes.Fact) bool { return e.Node == w.names[k] && strings.Contains(e.Value, c.fact) }) {
+				if !slices.ContainsFunc(finding.Evidence,
+					func(e causes.Fact) bool { return e.Node == w.names[k] && strings.Contains(e.Value, c.fact) }) {
 					t.Errorf("no %q in the evidence: %+v", c.fact, finding.Evidence)
 				}
 			}
@@ -86,8 +98,8 @@ func TestTheRuleThatDropsIsNamed(t *testing.T) {
 	}
 }
 
-// TestAPairIsNotBlamedBeforeItsNodesHaveRead has connections between two nodes fail first, as where one of them takes no
-// new flows: that shows in its readings, or on its other paths a little later.
+// TestAPairIsNotBlamedBeforeItsNodesHaveRead has connections between two nodes fail first, as where one of them takes
+// no new flows: that shows in its readings, or on its other paths a little later.
 func TestAPairIsNotBlamedBeforeItsNodesHaveRead(t *testing.T) {
 	after := map[bool]time.Duration{}
 	for _, hasRead := range []bool{true, false} {
@@ -107,8 +119,8 @@ func TestAPairIsNotBlamedBeforeItsNodesHaveRead(t *testing.T) {
 	}
 }
 
-// Where a network ACL has no rule for high ports, a node hears others, and its answers are lost. Until it has told that it
-// hears them, its own firewall seems to drop what they send.
+// Where a network ACL has no rule for high ports, a node hears others, and its answers are lost. Until it has told that
+// it hears them, its own firewall seems to drop what they send.
 func TestNoFirewallIsBlamedForLostAnswers(t *testing.T) {
 	w := newWorld(t, 5, nil).start()
 	w.inject(fault{path: func(from, to place) (effect, bool) {

@@ -24,7 +24,8 @@ func TestAConflictExplainsThePodsOfBothNodes(t *testing.T) {
 			return dies(true, false), from.node != to.node && to == place{o, mesh.Pod}
 		},
 		evidence: func(at place, s *evidence.Snapshot) { takesPodNetwork(k, o, at, s) }})
-	w.expect(w.run(14*time.Second), truth{kind: causes.AddressConflict, cause: causes.DuplicatePodCIDR, nodes: []int{k, o}})
+	w.expect(w.run(14*time.Second),
+		truth{kind: causes.AddressConflict, cause: causes.DuplicatePodCIDR, nodes: []int{k, o}})
 	w.onlyEver(causes.AddressConflict)
 }
 
@@ -49,7 +50,8 @@ func TestAConflictEndsWhatItExplains(t *testing.T) {
 		},
 		evidence: func(at place, s *evidence.Snapshot) { takesPodNetwork(k, o, at, s) }})
 	w.since = epoch
-	w.expect(w.run(3*time.Second), truth{kind: causes.AddressConflict, cause: causes.DuplicatePodCIDR, nodes: []int{k, o}})
+	w.expect(w.run(3*time.Second),
+		truth{kind: causes.AddressConflict, cause: causes.DuplicatePodCIDR, nodes: []int{k, o}})
 }
 
 // A port that is closed on one node after the other is the cluster's matter in the end.
@@ -124,7 +126,8 @@ func TestFewWitnessesBlameNobodyElse(t *testing.T) {
 	w := startWithEvidence(t, 7)
 	w.inject(fault{
 		path: func(from, to place) (effect, bool) {
-			return dies(true, true), touches(from, to, k) && kindIs(from, to, pp, ph) && from.node == k || touches(from, to, o) && kindIs(from, to, pp, hp)
+			return dies(true, true), touches(from, to, k) && kindIs(from, to, pp, ph) && from.node == k ||
+				touches(from, to, o) && kindIs(from, to, pp, hp)
 		},
 		silent: func(at place) bool { return at.node != k },
 	})
@@ -162,7 +165,8 @@ func TestAFirewallThatRejectsIsNotSaidToDropBeforeItsNodeTells(t *testing.T) {
 						grow(s, evidence.ICMPOutDestUnreachs, uint64(8*w.now.Sub(w.since)/time.Second))
 					}
 				}})
-			for _, wrong := range w.check(w.run(14*time.Second), truth{kind: causes.PortBlocked, cause: causes.HostFirewallReject, nodes: []int{k}}) {
+			for _, wrong := range w.check(w.run(14*time.Second),
+				truth{kind: causes.PortBlocked, cause: causes.HostFirewallReject, nodes: []int{k}}) {
 				t.Error(wrong)
 			}
 			for _, f := range w.seen {
@@ -219,7 +223,8 @@ func TestAPairExplainsNoNode(t *testing.T) {
 			}
 		}})
 	found := w.run(14 * time.Second)
-	w.expect(found, truth{kind: causes.PodIngressBlocked, cause: causes.PolicyOrFilter, nodes: []int{k}}, truth{kind: causes.PairBroken, cause: causes.RouteMissing, nodes: []int{k, o}})
+	w.expect(found, truth{kind: causes.PodIngressBlocked, cause: causes.PolicyOrFilter, nodes: []int{k}},
+		truth{kind: causes.PairBroken, cause: causes.RouteMissing, nodes: []int{k, o}})
 }
 
 func overlayPairHit(k, o int, from, to place) bool {
@@ -239,7 +244,9 @@ func TestConnectionsThatHangAreNotFiltered(t *testing.T) {
 				path: func(from, to place) (effect, bool) {
 					hangs := effect{fails: onlyTCP, code: probe.CodeHung}
 					if to.node == k && from.node != k {
-						hangs = effect{fails: bigAndTCP, codes: [probe.Kinds]probe.Code{probe.TCP: probe.CodeHung}, size: 1000}
+						hangs = effect{
+							fails: bigAndTCP, codes: [probe.Kinds]probe.Code{probe.TCP: probe.CodeHung}, size: 1000,
+						}
 					}
 					return hangs, touches(from, to, k) && (from.node != to.node || to.network == mesh.Pod)
 				}})

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestHostsAreCalledWellOnlyWhereTheyAre breaks the pod network of two nodes whose own network is not fine either, or of
-// which nobody tells.
+// TestHostsAreCalledWellOnlyWhereTheyAre breaks the pod network of two nodes whose own network is not fine either, or
+// of which nobody tells.
 func TestHostsAreCalledWellOnlyWhereTheyAre(t *testing.T) {
 	overlay := func(from, to place) (effect, bool) {
 		return dies(true, true), between(from, to, sick, clone) && kindIs(from, to, pp, hp)

@@ -64,7 +64,8 @@ func TestTheAddressOfAServiceIsThatOfMost(t *testing.T) {
 		}
 		found = w.step(500 * time.Millisecond)
 	}
-	if len(found) != 1 || found[0].Cause != causes.DNSServerDown || !strings.Contains(found[0].Summary, "10.244.2.53:53") ||
+	if len(found) != 1 || found[0].Cause != causes.DNSServerDown ||
+		!strings.Contains(found[0].Summary, "10.244.2.53:53") ||
 		strings.Contains(found[0].Summary, "somebody") {
 		t.Errorf("found %+v", found)
 	}
@@ -80,8 +81,10 @@ func TestOneAgentFillsNoFindingsWithNameServers(t *testing.T) {
 	for range 40 {
 		row := w.row(liar)
 		for i := range 200 {
-			row.Services = append(row.Services, probe.Service{Name: fmt.Sprintf("resolv.conf-10-9-9-%d-udp", i), Kind: probe.ServiceDNSUDP,
-				Address: fmt.Sprintf("10.9.9.%d:53", i), State: probe.Failing, Code: probe.CodeRefused, Age: time.Minute})
+			row.Services = append(row.Services,
+				probe.Service{Name: fmt.Sprintf("resolv.conf-10-9-9-%d-udp", i), Kind: probe.ServiceDNSUDP,
+					Address: fmt.Sprintf("10.9.9.%d:53", i), State: probe.Failing, Code: probe.CodeRefused,
+					Age: time.Minute})
 		}
 		if err := w.matrix.Put(row, "", w.now); err != nil {
 			t.Fatal(err)
@@ -126,21 +129,23 @@ func TestNobodyClaimsTheAddressOfAnother(t *testing.T) {
 			path: func(from, to place) (effect, bool) { return path(2, 0, from, to) },
 			evidence: func(at place, s *evidence.Snapshot) {
 				if at == liar {
-					s.Links = append(s.Links, evidence.Link{Name: "dummy0", Kind: "dummy", Up: true, LowerUp: true, MTU: 1500,
-						Addrs: []netip.Prefix{netip.PrefixFrom(claimed, 32)}})
+					s.Links = append(s.Links,
+						evidence.Link{Name: "dummy0", Kind: "dummy", Up: true, LowerUp: true, MTU: 1500,
+							Addrs: []netip.Prefix{netip.PrefixFrom(claimed, 32)}})
 				}
 			},
 		})
 		found := w.run(14 * time.Second)
-		if len(found) != 1 || found[0].Kind == causes.AddressConflict || slices.Contains(found[0].Location.Nodes, "node2") {
+		if len(found) != 1 || found[0].Kind == causes.AddressConflict ||
+			slices.Contains(found[0].Location.Nodes, "node2") {
 			t.Errorf("%s: %+v", network, found)
 		}
 	}
 }
 
-// TestNobodyGivesAFaultOfAnotherItsCause has one agent say of a node whose tunnel is broken that its own bridge has that
-// pod network, or that a route of its LAN covers it, and of a node that is cut off that its address has another link
-// address. No other node says so.
+// TestNobodyGivesAFaultOfAnotherItsCause has one agent say of a node whose tunnel is broken that its own bridge has
+// that pod network, or that a route of its LAN covers it, and of a node that is cut off that its address has another
+// link address. No other node says so.
 func TestNobodyGivesAFaultOfAnotherItsCause(t *testing.T) {
 	const victim = 2
 	for name, c := range map[string]struct {
@@ -212,8 +217,8 @@ func TestTroubleThatComesAndGoesHidesNoOther(t *testing.T) {
 	}
 }
 
-// TestWhatOneAgentMakesUpHidesNoPair has one agent say that nearly half of all others do not answer it, while two others
-// really do not reach each other: there were too many pairs to tell any.
+// TestWhatOneAgentMakesUpHidesNoPair has one agent say that nearly half of all others do not answer it, while two
+// others really do not reach each other: there were too many pairs to tell any.
 func TestWhatOneAgentMakesUpHidesNoPair(t *testing.T) {
 	for name, e := range map[string]effect{"dead": dies(true, true), "big": {fails: onlyBig, size: 1400}} {
 		w := newWorld(t, 60, nil).start()
@@ -221,14 +226,15 @@ func TestWhatOneAgentMakesUpHidesNoPair(t *testing.T) {
 			return e, from.node == 0 && to.node > 0 && to.node < 30 || between(from, to, 40, 50)
 		}})
 		found := w.run(15 * time.Second)
-		if !slices.ContainsFunc(found, func(f Finding) bool { return slices.Equal(f.Location.Nodes, []string{"node41", "node51"}) }) {
+		if !slices.ContainsFunc(found,
+			func(f Finding) bool { return slices.Equal(f.Location.Nodes, []string{"node41", "node51"}) }) {
 			t.Errorf("%s: found %+v", name, found)
 		}
 	}
 }
 
-// TestADeadNodeHidesNoLossOfOthers: whoever controls one node can switch it off, and the last agents to notice that take
-// it for loss.
+// TestADeadNodeHidesNoLossOfOthers: whoever controls one node can switch it off, and the last agents to notice that
+// take it for loss.
 func TestADeadNodeHidesNoLossOfOthers(t *testing.T) {
 	const dead = 7
 	off := fault{
@@ -247,8 +253,8 @@ func TestADeadNodeHidesNoLossOfOthers(t *testing.T) {
 	}
 }
 
-// TestANodeClaimsNoPodOfAnother has both agents of a node say that its pods are in the network of a node whose tunnel is
-// broken, and that the agent's pod has the address of the one there. No other node sends anything there.
+// TestANodeClaimsNoPodOfAnother has both agents of a node say that its pods are in the network of a node whose tunnel
+// is broken, and that the agent's pod has the address of the one there. No other node sends anything there.
 func TestANodeClaimsNoPodOfAnother(t *testing.T) {
 	const liar, victim = 1, 2
 	w := startWithEvidence(t, 6)

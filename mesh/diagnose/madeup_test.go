@@ -98,16 +98,18 @@ func (f *forger) changeOne(v reflect.Value) {
 	case v.Kind() == reflect.Bool:
 		v.SetBool(!v.Bool())
 	case v.Kind() == reflect.String:
-		v.SetString(pick(f, "", "eth0", "cni0", "flannel.1", "lo", "bridge", "vxlan", "veth", "wireguard", "netem", "drop"))
+		v.SetString(pick(f, "", "eth0", "cni0", "flannel.1", "lo", "bridge", "vxlan", "veth", "wireguard",
+			"netem", "drop"))
 	}
 }
 
 func (f *forger) addr() netip.Addr {
-	return pick(f, netip.Addr{}, netip.IPv4Unspecified(), netip.IPv6Unspecified(), podAddr(1), hostAddr(2), vtepIP(0), netip.MustParseAddr("fe80::1"))
+	return pick(f, netip.Addr{}, netip.IPv4Unspecified(), netip.IPv6Unspecified(), podAddr(1), hostAddr(2), vtepIP(0),
+		netip.MustParseAddr("fe80::1"))
 }
 
-// TestNothingMadeUpMakesDiagnosisPanic has the agents of one node make up what they read, while something fails there or
-// elsewhere: the server ran no longer than until the next row of such an agent.
+// TestNothingMadeUpMakesDiagnosisPanic has the agents of one node make up what they read, while something fails there
+// or elsewhere: the server ran no longer than until the next row of such an agent.
 func TestNothingMadeUpMakesDiagnosisPanic(t *testing.T) {
 	faults := shownFaults()
 	for seed := range uint64(300) {

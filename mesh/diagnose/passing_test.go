@@ -143,7 +143,9 @@ func TestRowsThatKnowLittleStillNameTheirNode(t *testing.T) {
 	w.start()
 	w.run(30 * time.Second)
 	w.inject(fault{
-		path:    func(from, to place) (effect, bool) { return dies(true, false), from == blocked && to.node != from.node },
+		path: func(from, to place) (effect, bool) {
+			return dies(true, false), from == blocked && to.node != from.node
+		},
 		unasked: func(from, to place) bool { return from == blocked && to.node > 10 },
 	})
 	if found := w.run(15 * time.Second); len(found) != 1 || found[0].Location.Culprit != w.names[blocked.node] {

@@ -41,8 +41,10 @@ func oddLinks() []oddity {
 			l := n.link("veth433b", "veth", 1450)
 			l.Master, l.LowerUp = "cni0", false
 		}), podDetached, []string{"veth433b", "is down or gone"}},
-		{"netdata 2285: a card counts errors", atSick(func(n *node) { n.Link(uplink).RX.Errors = 30 }), lossInto, []string{"counts errors"}},
-		{"backups fill the queue", atSick(func(n *node) { n.Link(uplink).TX = evidence.Traffic{Packets: 1000, Dropped: 30} }),
+		{"netdata 2285: a card counts errors", atSick(func(n *node) { n.Link(uplink).RX.Errors = 30 }), lossInto,
+			[]string{"counts errors"}},
+		{"backups fill the queue",
+			atSick(func(n *node) { n.Link(uplink).TX = evidence.Traffic{Packets: 1000, Dropped: 30} }),
 			lossInto, []string{"the queue of"}},
 		{"its network carries 1400 bytes", atSick(func(n *node) {
 			n.Link(uplink).MTU, n.Link("flannel.1").MTU, n.Link("cni0").MTU = 1400, 1350, 1350
@@ -70,8 +72,10 @@ func oddCounters() []oddity {
 		counting(evidence.IPReversePathFilter, 20)(n)
 	}
 	return []oddity{
-		{"a processor's queue overflows", counting(evidence.SoftnetDropped, 30), lossInto, []string{"processor's queue"}},
-		{"somebody's stream has wrong checksums", counting(evidence.UDPInCsumErrors, 30), overlayIn, []string{"wrong checksum", "InCsumErrors ("}},
+		{"a processor's queue overflows", counting(evidence.SoftnetDropped, 30), lossInto,
+			[]string{"processor's queue"}},
+		{"somebody's stream has wrong checksums", counting(evidence.UDPInCsumErrors, 30), overlayIn,
+			[]string{"wrong checksum", "InCsumErrors ("}},
 		{"its connection table is nearly full", atSick(func(n *node) {
 			n.Sysctls["net.netfilter.nf_conntrack_count"] = 200_000
 			grow(n.Snapshot, evidence.ConntrackDrop, 12)
@@ -80,9 +84,11 @@ func oddCounters() []oddity {
 			n.Sysctls["net.ipv4.neigh.default.gc_thresh3"] = 1024
 			grow(n.Snapshot, evidence.NeighborTableFulls, 5)
 		}), nodeCutOff, []string{"neighbour table"}},
-		{"kubernetes 56903: DNS queries race", counting(evidence.ConntrackInsertFailed, 30), func(from, to place) (effect, bool) {
-			return effect{lossy: 0.3, forth: true}, from == place{sick, mesh.Pod} && to.node != sick && to.network == mesh.Host
-		}, []string{"no port is left"}},
+		{"kubernetes 56903: DNS queries race", counting(evidence.ConntrackInsertFailed, 30),
+			func(from, to place) (effect, bool) {
+				return effect{lossy: 0.3, forth: true}, from == place{sick, mesh.Pod} && to.node != sick &&
+					to.network == mesh.Host
+			}, []string{"no port is left"}},
 		{"systemd 21550: strays are refused", strays, podToOwnNode, []string{"rp_filter"}},
 	}
 }
@@ -157,7 +163,10 @@ var storageTunnels = flannelVXLAN.with(func(n *node) {
 
 // That host agents reach each other says nothing of another network, by which tunnels go.
 func TestTheNodesOwnNetworkIsNotThatOfTheTunnels(t *testing.T) {
-	cut := planeFault{path: overlayBoth, untrue: []string{"fine: the network between the nodes", ", the network between the nodes,", "UDP port"}}
+	cut := planeFault{
+		path:   overlayBoth,
+		untrue: []string{"fine: the network between the nodes", ", the network between the nodes,", "UDP port"},
+	}
 	cut.run(t, plane{reads: storageTunnels})
 	cut.change = atSick(func(n *node) { n.Link("eth1").LowerUp = false })
 	found := cut.run(t, plane{reads: storageTunnels})
@@ -166,7 +175,8 @@ func TestTheNodesOwnNetworkIsNotThatOfTheTunnels(t *testing.T) {
 	}
 }
 
-// calico 2522: a routing daemon forgets the tunnel, and what leaves the node beside it gets nowhere. The next hop is right.
+// calico 2522: a routing daemon forgets the tunnel, and what leaves the node beside it gets nowhere. The next hop is
+// right.
 func TestAWayThatChangedWithTheTroubleIsNotFine(t *testing.T) {
 	f := planeFault{path: overlayOut, change: atSick(func(n *node) {
 		n.peers(func(m int) { n.redirect(block(m), hostAddr(m), uplink) })
@@ -180,7 +190,9 @@ func TestAWayThatChangedWithTheTroubleIsNotFine(t *testing.T) {
 func TestAProgramThatIsGoneIsNotLookedAtFirst(t *testing.T) {
 	w := plane{reads: flannelVXLAN}.start(t)
 	isProxy := func(l evidence.Listener) bool { return l.Port == 10256 }
-	gone := fault{evidence: onSick(func(s *evidence.Snapshot) { s.Listeners = slices.DeleteFunc(s.Listeners, isProxy) })}
+	gone := fault{
+		evidence: onSick(func(s *evidence.Snapshot) { s.Listeners = slices.DeleteFunc(s.Listeners, isProxy) }),
+	}
 	w.inject(gone)
 	w.run(time.Minute)
 	w.inject(fault{path: overlayIn, evidence: gone.evidence})

@@ -14,9 +14,11 @@ func addressScenes() []planeScenes {
 	filters := []string{"firewall", "security group", "Take it off"}
 	return []planeScenes{
 		{plane{name: "flannel, a node's address moves", reads: flannelVXLAN}, []planeFault{
-			{name: "k3s 2827: DHCP gives the node another address", path: unknownAddress, change: atSick(readdress), untrue: filters},
+			{name: "k3s 2827: DHCP gives the node another address", path: unknownAddress, change: atSick(readdress),
+				untrue: filters},
 			{name: "kube-vip 741: it was known by a virtual address", path: func(from, to place) (effect, bool) {
-				return effect{fails: notPing, code: probe.CodeWrongPeer}, to == place{sick, mesh.Host} && from.node != sick
+				return effect{fails: notPing, code: probe.CodeWrongPeer}, to == place{sick, mesh.Host} &&
+					from.node != sick
 			}, change: func(n *node) {
 				if n.self == sick {
 					readdress(n)
@@ -40,7 +42,8 @@ func addressScenes() []planeScenes {
 				n.Link("flannel.1").MAC = macOf(0x99, n.self)
 			}, untrue: []string{"UDP port", "filter"}},
 			{name: "systemd 13712: the tunnels of two clones have one", path: func(from, to place) (effect, bool) {
-				return dies(to.node == sick, from.node == sick), from.node != to.node && touches(from, to, sick) && kindIs(from, to, pp, hp)
+				return dies(to.node == sick, from.node == sick), from.node != to.node && touches(from, to, sick) &&
+					kindIs(from, to, pp, hp)
 			}, change: func(n *node) {
 				cloned(n, "flannel.1", vtepIP)
 				n.FDB = slices.DeleteFunc(n.FDB, func(e evidence.FDB) bool { return e.Dst == n.host(sick) })
@@ -59,16 +62,18 @@ func addressScenes() []planeScenes {
 				n.Link(uplink).Addrs[0] = netip.PrefixFrom(n.host(n.self), 32)
 			}, untrue: []string{"cloned"}},
 		}},
-		{plane{name: "flannel, public addresses that are translated", reads: flannelVXLAN.with(translated)}, []planeFault{
-			{name: "flannel 1978: the tunnel's port is open on no node", path: everyOverlay, untrue: []string{"wrong interface"}},
-			{name: "a policy admits only pings", path: onOther(effect{fails: notPing, forth: true}, pp, hp),
-				untrue: []string{"open the tunnel"}},
-			{name: "a policy denies all ingress", path: everyOverlay, change: func(n *node) {
-				l := n.Link("flannel.1")
-				l.RX.Packets, l.TX.Packets = 400, 400
-			}, untrue: []string{"open the tunnel"}},
-			{name: "the pods' bridges are gone", path: detachedEverywhere, untrue: []string{"open the tunnel"}},
-		}},
+		{plane{name: "flannel, public addresses that are translated", reads: flannelVXLAN.with(translated)},
+			[]planeFault{
+				{name: "flannel 1978: the tunnel's port is open on no node", path: everyOverlay,
+					untrue: []string{"wrong interface"}},
+				{name: "a policy admits only pings", path: onOther(effect{fails: notPing, forth: true}, pp, hp),
+					untrue: []string{"open the tunnel"}},
+				{name: "a policy denies all ingress", path: everyOverlay, change: func(n *node) {
+					l := n.Link("flannel.1")
+					l.RX.Packets, l.TX.Packets = 400, 400
+				}, untrue: []string{"open the tunnel"}},
+				{name: "the pods' bridges are gone", path: detachedEverywhere, untrue: []string{"open the tunnel"}},
+			}},
 		{plane{name: "flannel, one node has such an address", reads: flannelVXLAN.with(func(n *node) {
 			for i := range n.FDB {
 				if n.FDB[i].Dst == n.host(sick) {
@@ -76,7 +81,8 @@ func addressScenes() []planeScenes {
 				}
 			}
 		})}, []planeFault{
-			{name: "flannel 712: its port is closed", path: overlayIn, untrue: []string{"annotation", "but its address is"}},
+			{name: "flannel 712: its port is closed", path: overlayIn,
+				untrue: []string{"annotation", "but its address is"}},
 		}},
 		{plane{name: "flannel with host-gw, four nodes", nodes: 4, reads: hostGW}, []planeFault{
 			{name: "another node takes the address of a node's bridge", path: func(from, to place) (effect, bool) {
@@ -94,7 +100,8 @@ func addressScenes() []planeScenes {
 			}, untrue: []string{"two next hops", "olicy"}},
 		}},
 		{plane{name: "Calico with BGP, a node's address moves", reads: calicoBGP}, []planeFault{
-			{name: "calico 8700: DHCP gives the node another address", path: unknownAddress, change: atSick(readdress), untrue: filters},
+			{name: "calico 8700: DHCP gives the node another address", path: unknownAddress, change: atSick(readdress),
+				untrue: filters},
 		}},
 	}
 }

@@ -18,7 +18,8 @@ func admittedScenes() []planeScenes {
 		}
 	}
 	onlyTCP, onlyPings := but(effect{fails: onlyUDP, forth: true, back: true}), but(effect{fails: notPing, forth: true})
-	at := func(hits func(from, to place) bool, path func(from, to place) (effect, bool)) func(from, to place) (effect, bool) {
+	at := func(hits func(from, to place) bool,
+		path func(from, to place) (effect, bool)) func(from, to place) (effect, bool) {
 		return func(from, to place) (effect, bool) {
 			e, isHit := path(from, to)
 			return e, isHit && hits(from, to)
@@ -39,7 +40,8 @@ func admittedScenes() []planeScenes {
 		}, change: atPeers(func(n *node) { grow(n.Snapshot, evidence.UDPInCsumErrors, 80) }),
 			untrue: []string{"security group", "exchanges no packets"}},
 		{name: "what a card does not spoil on its way in", path: overlayIn,
-			change: atSick(func(n *node) { grow(n.Snapshot, evidence.UDPInCsumErrors, 80) }), untrue: []string{"UDP port"}},
+			change: atSick(func(n *node) { grow(n.Snapshot, evidence.UDPInCsumErrors, 80) }),
+			untrue: []string{"UDP port"}},
 		{name: "pings, everywhere", path: onlyPings, untrue: untrue},
 		{name: "pings, at a node", path: at(ofNode, onlyPings), untrue: untrue},
 		{name: "pings, between two nodes", path: at(ofPair, onlyPings), untrue: untrue},

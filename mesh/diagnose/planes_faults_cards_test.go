@@ -116,7 +116,8 @@ func cardScenes() []planeScenes {
 	})
 	return []planeScenes{
 		{plane{name: "nodes that announce their address to two switches", reads: twoSwitches}, []planeFault{
-			{name: "both cables are pulled", path: nodeCutOff, change: noCarrier(uplink, "eth1"), untrue: []string{"DHCP"}},
+			{name: "both cables are pulled", path: nodeCutOff, change: noCarrier(uplink, "eth1"),
+				untrue: []string{"DHCP"}},
 			{name: "the network between all switches is down", path: onOther(dies(true, true), pp, hp, ph, hh),
 				untrue: []string{"reverse path filter"}},
 			{name: "a switch carries 1400 bytes", path: func(from, to place) (effect, bool) {
@@ -124,25 +125,30 @@ func cardScenes() []planeScenes {
 			}, untrue: []string{"65536"}},
 			{name: "a node's cards have a smaller MTU", path: func(from, to place) (effect, bool) {
 				return effect{fails: bigAndTCP, size: 1400}, touches(from, to, sick)
-			}, change: atSick(func(n *node) { n.Link(uplink).MTU, n.Link("eth1").MTU = 1400, 1400 }), untrue: []string{"physical path"}},
+			}, change: atSick(func(n *node) { n.Link(uplink).MTU, n.Link("eth1").MTU = 1400, 1400 }),
+				untrue: []string{"physical path"}},
 		}},
 		{plane{name: "pods in the nodes' own network, a cable", reads: flatNetwork, setup: flatPods}, []planeFault{
-			{name: "that of the bridge's card is pulled", path: nodeCutOff, change: noCarrier("eno1"), untrue: []string{"Checked and fine"}},
+			{name: "that of the bridge's card is pulled", path: nodeCutOff, change: noCarrier("eno1"),
+				untrue: []string{"Checked and fine"}},
 		}},
 		{plane{name: "pods in the nodes' own network, a bond", reads: bridgeOnBond, setup: flatPods}, []planeFault{
-			{name: "that of the bridge has no carrier", path: nodeCutOff, change: noCarrier("eno1", "bond0"), untrue: []string{"Checked and fine"}},
+			{name: "that of the bridge has no carrier", path: nodeCutOff, change: noCarrier("eno1", "bond0"),
+				untrue: []string{"Checked and fine"}},
 		}},
 		{plane{name: "OVN-Kubernetes, a cable", reads: ovnKubernetes}, []planeFault{
-			{name: "that of the card in br-ex is pulled", path: nodeCutOff, change: noCarrier("ens5"), untrue: []string{"Checked and fine"}},
+			{name: "that of the card in br-ex is pulled", path: nodeCutOff, change: noCarrier("ens5"),
+				untrue: []string{"Checked and fine"}},
 		}},
 		{plane{name: "flannel in a private network on a second card", reads: privateNetwork}, []planeFault{
 			{name: "it is taken from a node", path: nodeCutOff, change: atSick(func(n *node) { n.without("enp7s0") }),
 				untrue: []string{"static route"}},
-			{name: "the card has another name since the node was started", path: nodeCutOff, change: atSick(func(n *node) {
-				mac := n.Link("enp7s0").MAC
-				n.without("enp7s0")
-				n.link("ens10", "", 1500).MAC = mac
-			}), untrue: []string{"detached"}},
+			{name: "the card has another name since the node was started", path: nodeCutOff,
+				change: atSick(func(n *node) {
+					mac := n.Link("enp7s0").MAC
+					n.without("enp7s0")
+					n.link("ens10", "", 1500).MAC = mac
+				}), untrue: []string{"detached"}},
 		}},
 		{plane{name: "flannel, a card sends nothing", reads: flannelVXLAN}, []planeFault{
 			{name: "so that nobody answers", path: func(from, to place) (effect, bool) {
@@ -163,13 +169,15 @@ func cardScenes() []planeScenes {
 			}), untrue: []string{"filters ARP"}},
 		}},
 		{plane{name: "Antrea without a tunnel, its port", reads: antrea(false)}, []planeFault{
-			{name: "NetworkManager takes it down", path: podDetached, change: takenDown("antrea-gw0"), untrue: []string{"Delete the pod"}},
+			{name: "NetworkManager takes it down", path: podDetached, change: takenDown("antrea-gw0"),
+				untrue: []string{"Delete the pod"}},
 		}},
 		{plane{name: "Weave and Docker", reads: weave}, []planeFault{
-			{name: "a new bridge of Docker has a part of the pods' network", path: overlayOut, change: atSick(func(n *node) {
-				n.link("br-4f1c", "bridge", 1500, netip.MustParsePrefix("10.244.0.1/20"))
-				n.route(netip.MustParsePrefix("10.244.0.0/20"), netip.Addr{}, "br-4f1c").Proto = byKernel
-			}), untrue: []string{"Checked and fine"}},
+			{name: "a new bridge of Docker has a part of the pods' network", path: overlayOut,
+				change: atSick(func(n *node) {
+					n.link("br-4f1c", "bridge", 1500, netip.MustParsePrefix("10.244.0.1/20"))
+					n.route(netip.MustParsePrefix("10.244.0.0/20"), netip.Addr{}, "br-4f1c").Proto = byKernel
+				}), untrue: []string{"Checked and fine"}},
 		}},
 		{plane{name: "Calico with IP-in-IP beside Docker", nodes: 8, reads: withDocker}, []planeFault{
 			{name: "it takes the address of docker0 for one node's", path: overlayIn, change: atPeers(func(n *node) {
@@ -193,13 +201,17 @@ func cardScenes() []planeScenes {
 			{name: "a member of it is dead", path: deadMember(ofSick), at: "node3", untrue: manyFlows},
 		}},
 		{plane{name: "AWS, pods with security groups", reads: securityGroups, setup: awsPods}, []planeFault{
-			{name: "the pod's interface is detached", path: podDetached, change: atSick(func(n *node) { n.without("vlan.eth.1") }),
-				untrue: []string{"fine: the pod's own route, the node's end of the pod's link", "well, routes and rules"}},
+			{name: "the pod's interface is detached", path: podDetached,
+				change: atSick(func(n *node) { n.without("vlan.eth.1") }),
+				untrue: []string{
+					"fine: the pod's own route, the node's end of the pod's link", "well, routes and rules",
+				}},
 		}},
 		{plane{name: "AWS, rules for single pods", reads: awsVPC(), setup: awsPods}, []planeFault{
-			{name: "amazon-vpc-cni-k8s: one of a former pod with the address comes back", path: podsOut, change: atSick(func(n *node) {
-				n.rule(evidence.Rule{Priority: 1536, From: netip.PrefixFrom(n.pod(sick), 32), Table: 2})
-			}), untrue: []string{"Check routes and filters"}},
+			{name: "amazon-vpc-cni-k8s: one of a former pod with the address comes back", path: podsOut,
+				change: atSick(func(n *node) {
+					n.rule(evidence.Rule{Priority: 1536, From: netip.PrefixFrom(n.pod(sick), 32), Table: 2})
+				}), untrue: []string{"Check routes and filters"}},
 			{name: "a pod's link is down, and its route gone with it", path: podDetached, change: func(n *node) {
 				takenDown(n.podCable())(n)
 			}, untrue: []string{"has no route to its own pod"}},

@@ -34,10 +34,14 @@ func ebpfScenes() []planeScenes {
 			}), untrue: []string{"FORWARD", "BGP", "tunnel"}},
 		}},
 		{plane{name: "Cilium with Geneve", reads: ciliumGeneve}, []planeFault{
-			{name: "port 6081 is blocked at the node", path: overlayIn, untrue: []string{"8472", "vxlan", "bridge fdb"}},
-			{name: "its agent has left the node, whose programs are gone", path: podDetached, change: atSick(func(n *node) {
-				n.Listeners = slices.DeleteFunc(n.Listeners, func(l evidence.Listener) bool { return l.Port == 9879 })
-			}), untrue: []string{"8472", "kube-proxy", "no route to its own pod"}},
+			{name: "port 6081 is blocked at the node", path: overlayIn,
+				untrue: []string{"8472", "vxlan", "bridge fdb"}},
+			{name: "its agent has left the node, whose programs are gone", path: podDetached,
+				change: atSick(func(n *node) {
+					n.Listeners = slices.DeleteFunc(n.Listeners, func(l evidence.Listener) bool {
+						return l.Port == 9879
+					})
+				}), untrue: []string{"8472", "kube-proxy", "no route to its own pod"}},
 		}},
 		{plane{name: "Cilium on AWS", reads: ciliumENI, setup: awsPods}, []planeFault{
 			{name: "a security group drops what the node's pods send", path: podsOut,
@@ -118,7 +122,8 @@ func subnetHosts(w *world) {
 // astray loses all that the sick node and its pods send to some nodes.
 func astray(nodes ...int) func(from, to place) (effect, bool) {
 	return func(from, to place) (effect, bool) {
-		isHit := from.node == sick && slices.Contains(nodes, to.node) || to.node == sick && slices.Contains(nodes, from.node)
+		isHit := from.node == sick && slices.Contains(nodes, to.node) ||
+			to.node == sick && slices.Contains(nodes, from.node)
 		return dies(from.node == sick, to.node == sick), isHit
 	}
 }
@@ -186,7 +191,9 @@ func underlayScenes() []planeScenes {
 			}), untrue: []string{"a filter for these", "has no route"}},
 		}},
 		{plane{name: "host-gw in two subnets", nodes: 4, reads: hostGW.with(inSubnet).with(func(n *node) {
-			dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Via.IsValid() && r.Via.As4()[2] != byte(n.self/2) })
+			dropRoutes(n.Snapshot, func(r evidence.Route) bool {
+				return r.Via.IsValid() && r.Via.As4()[2] != byte(n.self/2)
+			})
 		}), setup: subnetHosts}, []planeFault{
 			{name: "the routers between them forget the pods", path: func(from, to place) (effect, bool) {
 				return dies(true, true), from.node/2 != to.node/2 && kindIs(from, to, pp, hp)

@@ -48,7 +48,8 @@ func apart(n *node, net func(n int) netip.Prefix) {
 	dropRoutes(n.Snapshot, func(r evidence.Route) bool { m, is := lost[n.self]; return is && r.Dst == net(m) })
 }
 
-// everywhereScenes are faults that all nodes have at once, as after an upgrade: no healthy node is left to compare with.
+// everywhereScenes are faults that all nodes have at once, as after an upgrade: no healthy node is left to compare
+// with.
 func everywhereScenes() []planeScenes {
 	noBGP := func(n *node) {
 		dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Proto == byBird && r.Via.IsValid() })
@@ -72,19 +73,26 @@ func everywhereScenes() []planeScenes {
 				dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dev == "flannel.1" })
 			}, untrue: []string{"routes and rules"}},
 			{name: "all pod agents are out of memory", path: refusedBy(mesh.Pod, true), silent: ofPods, untrue: dead},
-			{name: "all host agents are out of memory", path: refusedBy(mesh.Host, true), silent: ofHosts, untrue: dead},
+			{name: "all host agents are out of memory", path: refusedBy(mesh.Host, true), silent: ofHosts,
+				untrue: dead},
 			{name: "k0s 2849: kube-router's policies reject ingress", path: refusedBy(mesh.Pod, false), untrue: alive},
-			{name: "k3s 4847: they reject egress as well", path: refusedBy(mesh.Pod, false), silent: ofPods, untrue: alive},
-			{name: "rke2 6307: the hypervisor's offload spoils checksums", path: onOther(effect{fails: notPing, forth: true}, pp, hp),
-				change: func(n *node) { grow(n.Snapshot, evidence.UDPInCsumErrors, 80) }, untrue: []string{"UDP port", "filter lets"}},
-			{name: "calico 4727: the same, but nobody counts them", path: onOther(effect{fails: notPing, forth: true}, pp, hp),
+			{name: "k3s 4847: they reject egress as well", path: refusedBy(mesh.Pod, false), silent: ofPods,
+				untrue: alive},
+			{name: "rke2 6307: the hypervisor's offload spoils checksums",
+				path:   onOther(effect{fails: notPing, forth: true}, pp, hp),
+				change: func(n *node) { grow(n.Snapshot, evidence.UDPInCsumErrors, 80) },
+				untrue: []string{"UDP port", "filter lets"}},
+			{name: "calico 4727: the same, but nobody counts them",
+				path:   onOther(effect{fails: notPing, forth: true}, pp, hp),
 				untrue: []string{"UDP port", "the CNI's agents"}},
-			{name: "kubernetes 71261: too many flows for all connection tables", path: onOther(dies(true, true), pp, hp, ph, hh),
+			{name: "kubernetes 71261: too many flows for all connection tables",
+				path: onOther(dies(true, true), pp, hp, ph, hh),
 				change: func(n *node) {
 					n.Sysctls["net.netfilter.nf_conntrack_count"] = n.Sysctls["net.netfilter.nf_conntrack_max"]
 					grow(n.Snapshot, evidence.ConntrackDrop, 300)
 				}, untrue: []string{"switch"}},
-			{name: "kops 4533: too many neighbours for all tables", path: onOther(effect{lossy: 0.3, forth: true}, pp, hp, ph, hh),
+			{name: "kops 4533: too many neighbours for all tables",
+				path: onOther(effect{lossy: 0.3, forth: true}, pp, hp, ph, hh),
 				change: func(n *node) {
 					grow(n.Snapshot, evidence.NeighborTableFulls, 50)
 					n.Sysctls["net.ipv4.neigh.default.gc_thresh3"], n.NeighborTable.IPv4 = 1024, 1024
@@ -94,12 +102,15 @@ func everywhereScenes() []planeScenes {
 		}},
 		{plane{name: "Calico with VXLAN, all nodes at once", reads: calicoVXLAN}, []planeFault{
 			{name: "calico 1619: a policy drops new connections to the agents' pods",
-				path: onOther(effect{fails: onlyTCP, forth: true}, pp, hp), untrue: []string{"middlebox", "TCP connections"}},
-			{name: "rke2 208: a policy drops all packets to the agents' pods", path: onOther(dies(true, false), pp, hp), change: takeIn,
+				path:   onOther(effect{fails: onlyTCP, forth: true}, pp, hp),
+				untrue: []string{"middlebox", "TCP connections"}},
+			{name: "rke2 208: a policy drops all packets to the agents' pods", path: onOther(dies(true, false), pp, hp),
+				change: takeIn,
 				untrue: []string{"UDP port", "is filtered"}},
 			{name: "kubernetes 96137: firewalld trusts the nodes' addresses alone", path: fromPods,
 				untrue: []string{"Pods of different nodes do not", "paths between nodes are fine"}},
-			{name: "istio 37431: sidecars of the agents want TLS", path: onOther(effect{fails: onlyTCP, code: probe.CodeReset}, hp),
+			{name: "istio 37431: sidecars of the agents want TLS",
+				path:   onOther(effect{fails: onlyTCP, code: probe.CodeReset}, hp),
 				untrue: []string{"dropped", "firewall"}},
 		}},
 		{plane{name: "Cilium with a tunnel, all nodes at once", reads: ciliumVXLAN}, []planeFault{
@@ -126,7 +137,8 @@ func everywhereScenes() []planeScenes {
 			}, untrue: []string{"routes and rules"}},
 		}},
 		{plane{name: "OVN-Kubernetes, all nodes at once", reads: ovnKubernetes}, []planeFault{
-			{name: "the hypervisor's offload spoils checksums", path: onOther(effect{fails: notPing, forth: true}, pp, hp),
+			{name: "the hypervisor's offload spoils checksums",
+				path:   onOther(effect{fails: notPing, forth: true}, pp, hp),
 				untrue: []string{"ovn-k8s-mp0"}},
 		}},
 		{plane{name: "Calico with WireGuard, all nodes at once", reads: calicoWireGuard}, []planeFault{
@@ -142,7 +154,9 @@ func everywhereScenes() []planeScenes {
 					n.listen("udp", 4789)
 				}
 			}, untrue: []string{"filters pod traffic"}},
-			{name: "k3s: one node has the backend wireguard-native", path: overlayBoth, change: atSick(func(n *node) { replace(n, flannelWireGuard) }), untrue: []string{"does not exist", "Start the CNI"}},
+			{name: "k3s: one node has the backend wireguard-native", path: overlayBoth,
+				change: atSick(func(n *node) { replace(n, flannelWireGuard) }),
+				untrue: []string{"does not exist", "Start the CNI"}},
 			{name: "half of the nodes have the backend host-gw", path: func(from, to place) (effect, bool) {
 				return dies(true, true), from.node/3 != to.node/3 && kindIs(from, to, pp, hp)
 			}, change: func(n *node) {
@@ -152,15 +166,18 @@ func everywhereScenes() []planeScenes {
 			}, untrue: []string{"filters pod traffic"}},
 		}},
 		{plane{name: "Calico with BGP, all nodes at once", reads: calicoBGP}, []planeFault{
-			{name: "kubespray 2877: OpenStack knows no pods' addresses", path: detachedBetween, untrue: []string{"routing daemon"}},
+			{name: "kubespray 2877: OpenStack knows no pods' addresses", path: detachedBetween,
+				untrue: []string{"routing daemon"}},
 			{name: "no daemon runs", path: detachedBetween, change: noBGP, untrue: []string{"routes and rules"}},
 			{name: "a filter drops pods' packets, and one daemon is dead", path: detachedBetween,
 				change: func(n *node) { withdraw(n, block(sick)) }, untrue: []string{"each other's"}},
-			{name: "nodes do not reach each other, and so no daemon another", path: onOther(dies(true, true), pp, hp, ph, hh),
+			{name: "nodes do not reach each other, and so no daemon another",
+				path:   onOther(dies(true, true), pp, hp, ph, hh),
 				change: noBGP, untrue: []string{"have lost"}},
 		}},
 		{plane{name: "Calico with BGP, pods have a network of their own", reads: ownNetwork}, []planeFault{
-			{name: "that of the nodes is down", path: onOther(dies(true, true), hh, ph), untrue: []string{"port is", "is fine"}},
+			{name: "that of the nodes is down", path: onOther(dies(true, true), hh, ph),
+				untrue: []string{"port is", "is fine"}},
 			{name: "one node has lost that of the nodes", path: func(from, to place) (effect, bool) {
 				return dies(true, true), touches(from, to, sick) && kindIs(from, to, hh, ph)
 			}, untrue: []string{"its own connections are fine"}},
@@ -203,9 +220,10 @@ func everywhereScenes() []planeScenes {
 			}, untrue: []string{"birdc", "blocks", "no session"}},
 		}},
 		{plane{name: "kube-router without tunnels, three nodes", nodes: 3, reads: kubeRouter}, []planeFault{
-			{name: "a daemon is gone, and the others have dropped its routes", path: podsWithdrawn, change: func(n *node) {
-				withdraw(n, podNet(sick))
-			}, untrue: []string{"lets it pass", "Checked and fine"}},
+			{name: "a daemon is gone, and the others have dropped its routes", path: podsWithdrawn,
+				change: func(n *node) {
+					withdraw(n, podNet(sick))
+				}, untrue: []string{"lets it pass", "Checked and fine"}},
 			{name: "port 179 is closed at a node", path: func(from, to place) (effect, bool) {
 				return dies(true, true), touches(from, to, sick) && !kindIs(from, to, hh)
 			}, change: func(n *node) {
@@ -245,7 +263,8 @@ func everywhereScenes() []planeScenes {
 			{name: "it answers new connections with a reset", path: func(from, to place) (effect, bool) {
 				return effect{fails: onlyTCP, code: probe.CodeRefused, forth: true}, to == place{sick, mesh.Host}
 			}, untrue: []string{"accepts connections"}},
-			{name: "calico 2314: rules of old policies drop what is for its pods", path: overlayIn, change: atSick(takeIn),
+			{name: "calico 2314: rules of old policies drop what is for its pods", path: overlayIn,
+				change: atSick(takeIn),
 				untrue: []string{"UDP port", "never arrive"}},
 			{name: "a firewall drops what its tunnel sends", path: overlayOut, change: atSick(takeIn),
 				untrue: []string{"come in by", "NetworkPolicy"}},

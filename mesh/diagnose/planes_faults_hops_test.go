@@ -26,7 +26,8 @@ func hopScenes() []planeScenes {
 						n.Neighbors[i].MAC = macOf(0x44, clone)
 					}
 				}
-			}), silent: func(at place) bool { return at == place{sick, mesh.Pod} }, untrue: []string{"Checked and fine"}},
+			}), silent: func(at place) bool { return at == place{sick, mesh.Pod} },
+				untrue: []string{"Checked and fine"}},
 			{name: "a node has the address of another's pod", path: func(from, to place) (effect, bool) {
 				if from.node == sick && to == (place{clone, mesh.Pod}) {
 					return effect{fails: notPing, code: probe.CodeWrongPeer}, true
@@ -36,7 +37,8 @@ func hopScenes() []planeScenes {
 				n.link("lo", "loopback", 65536, netip.PrefixFrom(n.pod(clone), 32))
 			}), untrue: []string{"pod on node3", "pod address of node3", "Another machine"}},
 			{name: "a rule throws away what is for another's pods", path: pairOut, change: atSick(func(n *node) {
-				n.Rules = append(n.Rules, evidence.Rule{Priority: 100, To: podNet(clone), Action: evidence.RuleBlackhole})
+				n.Rules = append(n.Rules,
+					evidence.Rule{Priority: 100, To: podNet(clone), Action: evidence.RuleBlackhole})
 			}), untrue: []string{"a route of type blackhole", "What remains"}},
 			{name: "a node sends to one what is for another's pods", path: pairOut, change: atSick(func(n *node) {
 				n.redirect(podNet(clone), vtepIP(0), "flannel.1")
@@ -50,7 +52,8 @@ func hopScenes() []planeScenes {
 			}, untrue: []string{"broken link"}},
 			{name: "a node's firewall forbids what it sends to another", path: func(from, to place) (effect, bool) {
 				e := dies(from.node == sick, from.node == clone)
-				if from == (place{sick, mesh.Host}) && to.network == mesh.Host { // what the tunnel carries vanishes behind it
+				// what the tunnel carries vanishes behind it
+				if from == (place{sick, mesh.Host}) && to.network == mesh.Host {
 					e.code = probe.CodeNotPermitted
 				}
 				return e, between(from, to, sick, clone)
@@ -61,13 +64,14 @@ func hopScenes() []planeScenes {
 				}
 				return dies(false, true), to == place{sick, mesh.Pod} && from == place{clone, mesh.Pod}
 			}, untrue: []string{"address of node3", "pod of node3"}},
-			{name: "rules in a pod's own network forbid what it sends to another", path: func(from, to place) (effect, bool) {
-				e := dies(from.node == sick, from.node == clone)
-				if from.node == sick {
-					e.code = probe.CodeNotPermitted
-				}
-				return e, between(from, to, sick, clone) && kindIs(from, to, pp)
-			}, untrue: []string{"kernel of node3", "on node3: iptables"}},
+			{name: "rules in a pod's own network forbid what it sends to another",
+				path: func(from, to place) (effect, bool) {
+					e := dies(from.node == sick, from.node == clone)
+					if from.node == sick {
+						e.code = probe.CodeNotPermitted
+					}
+					return e, between(from, to, sick, clone) && kindIs(from, to, pp)
+				}, untrue: []string{"kernel of node3", "on node3: iptables"}},
 			{name: "rules in a pod's own network forbid all that it sends", path: func(from, to place) (effect, bool) {
 				e := dies(from.node == sick, to.node == sick)
 				if from == (place{sick, mesh.Pod}) {
@@ -82,42 +86,49 @@ func hopScenes() []planeScenes {
 				}
 				return e, from.node != to.node && (from == place{sick, mesh.Host} || to == place{sick, mesh.Host})
 			}, untrue: []string{"agent's pod", "everything that is new"}},
-			{name: "a policy admits pods alone", path: onOther(dies(true, false), hp), untrue: []string{"overlay", "reaches the pods"}},
+			{name: "a policy admits pods alone", path: onOther(dies(true, false), hp),
+				untrue: []string{"overlay", "reaches the pods"}},
 			{name: "a policy of one node admits pods alone", path: func(from, to place) (effect, bool) {
 				return dies(true, false), from.network == mesh.Host && from.node != sick && to == place{sick, mesh.Pod}
 			}, untrue: []string{"New connections into pods"}},
 			{name: "FORWARD chains of half of the nodes drop", path: forwardingOfHalf, untrue: []string{"UDP port"}},
 		}},
 		{plane{name: "Cilium with a tunnel, one hop", reads: ciliumVXLAN}, []planeFault{
-			{name: "a new rule sends what pods send to nodes by another one", path: func(from, to place) (effect, bool) {
-				return dies(true, false), from == place{sick, mesh.Pod} && to.node != sick && to.node != clone && to.network == mesh.Host
-			}, change: atSick(func(n *node) {
-				n.Rules = append(n.Rules, evidence.Rule{Priority: 100, From: podNet(sick), Table: 78, Action: evidence.RuleLookup})
-				n.route(defaultIPv4, n.host(clone), uplink).Table = 78
-			}), untrue: append(remains, "routes and rules")},
+			{name: "a new rule sends what pods send to nodes by another one",
+				path: func(from, to place) (effect, bool) {
+					return dies(true, false), from == place{sick, mesh.Pod} && to.node != sick && to.node != clone &&
+						to.network == mesh.Host
+				}, change: atSick(func(n *node) {
+					n.Rules = append(n.Rules,
+						evidence.Rule{Priority: 100, From: podNet(sick), Table: 78, Action: evidence.RuleLookup})
+					n.route(defaultIPv4, n.host(clone), uplink).Table = 78
+				}), untrue: append(remains, "routes and rules")},
 		}},
 		{plane{name: "Calico with BGP, one hop", reads: calicoBGP}, []planeFault{
-			{name: "calico 6486: two nodes have a part of the pods' network", path: func(from, to place) (effect, bool) {
-				return effect{flows: 0x0f}, forwardingHit(sick, from, to)
-			}, change: atPeers(func(n *node) {
-				if n.self != clone {
-					n.route(block(sick), n.host(clone), uplink).Proto = byBird
-				}
-			}), untrue: []string{"a queue of its interface"}},
+			{name: "calico 6486: two nodes have a part of the pods' network",
+				path: func(from, to place) (effect, bool) {
+					return effect{flows: 0x0f}, forwardingHit(sick, from, to)
+				}, change: atPeers(func(n *node) {
+					if n.self != clone {
+						n.route(block(sick), n.host(clone), uplink).Proto = byBird
+					}
+				}), untrue: []string{"a queue of its interface"}},
 			{name: "half of the nodes do not forward", path: forwardingOfHalf, change: func(n *node) {
 				if n.self < 3 {
 					n.Sysctls["net.ipv4.ip_forward"] = 0
 				}
 			}, untrue: []string{"overlay_broken"}},
-			{name: "the pod's route is gone, another pod's link is down", path: podDetached, change: atSick(func(n *node) {
-				withoutOwnPod(n)
-				n.link("cali0deadbeef", "veth", 1500).Up = false
-			}), untrue: []string{"cali0deadbeef"}},
-			{name: "the pod's route leads to the link of a former one", path: podDetached, change: atSick(func(n *node) {
-				withoutOwnPod(n)
-				n.cable("cali0000former", 1500)
-				unanswered(n)
-			}), untrue: []string{"is down"}},
+			{name: "the pod's route is gone, another pod's link is down", path: podDetached,
+				change: atSick(func(n *node) {
+					withoutOwnPod(n)
+					n.link("cali0deadbeef", "veth", 1500).Up = false
+				}), untrue: []string{"cali0deadbeef"}},
+			{name: "the pod's route leads to the link of a former one", path: podDetached,
+				change: atSick(func(n *node) {
+					withoutOwnPod(n)
+					n.cable("cali0000former", 1500)
+					unanswered(n)
+				}), untrue: []string{"is down"}},
 			{name: "the line between two racks is slow", path: func(from, to place) (effect, bool) {
 				return effect{slow: 100 * time.Millisecond}, from.node/3 != to.node/3
 			}, untrue: []string{"all nodes"}},
@@ -129,21 +140,23 @@ func hopScenes() []planeScenes {
 			}, untrue: []string{"cable"}},
 		}},
 		{plane{name: "Calico with IP-in-IP, one hop", reads: calicoIPIP}, []planeFault{
-			{name: "calico 3589: a pod has the address of its node's tunnel", path: func(from, to place) (effect, bool) {
-				if to == (place{sick, mesh.Pod}) {
-					return effect{fails: notPing, code: probe.CodeWrongPeer}, true
-				}
-				return dies(false, true), from == place{sick, mesh.Pod}
-			}, change: atSick(func(n *node) {
-				n.Link("tunl0").Addrs = []netip.Prefix{netip.PrefixFrom(n.pod(n.self), 32)}
-			}), untrue: []string{"Another machine", "CIDR"}},
+			{name: "calico 3589: a pod has the address of its node's tunnel",
+				path: func(from, to place) (effect, bool) {
+					if to == (place{sick, mesh.Pod}) {
+						return effect{fails: notPing, code: probe.CodeWrongPeer}, true
+					}
+					return dies(false, true), from == place{sick, mesh.Pod}
+				}, change: atSick(func(n *node) {
+					n.Link("tunl0").Addrs = []netip.Prefix{netip.PrefixFrom(n.pod(n.self), 32)}
+				}), untrue: []string{"Another machine", "CIDR"}},
 		}},
 		{plane{name: "flannel with host-gw, one hop", reads: hostGW}, []planeFault{
 			{name: "a new rule sends what pods send by another node", path: func(from, to place) (effect, bool) {
 				e := dies(from.node == sick, to.node == sick)
 				return e, forwardingHit(sick, from, to) && from.node != clone && to.node != clone
 			}, change: atSick(func(n *node) {
-				n.Rules = append(n.Rules, evidence.Rule{Priority: 100, From: podNet(sick), Table: 78, Action: evidence.RuleLookup})
+				n.Rules = append(n.Rules,
+					evidence.Rule{Priority: 100, From: podNet(sick), Table: 78, Action: evidence.RuleLookup})
 				n.route(defaultIPv4, n.host(clone), uplink).Table = 78
 			}), untrue: remains},
 			{name: "the leases of two nodes are swapped", path: func(from, to place) (effect, bool) {
@@ -156,23 +169,26 @@ func hopScenes() []planeScenes {
 				}
 			}, untrue: []string{"Check filters"}},
 		}},
-		{plane{name: "flannel in three subnets, one hop", reads: flannelVXLAN.with(inSubnet), setup: subnetHosts}, []planeFault{
-			{name: "the node's netmask covers the others", path: func(from, to place) (effect, bool) {
-				return dies(from.node == sick, to.node == sick), touches(from, to, sick) && from.node/2 != to.node/2
-			}, change: atSick(wideNetmask), untrue: []string{"ARP"}},
-		}},
+		{plane{name: "flannel in three subnets, one hop", reads: flannelVXLAN.with(inSubnet), setup: subnetHosts},
+			[]planeFault{
+				{name: "the node's netmask covers the others", path: func(from, to place) (effect, bool) {
+					return dies(from.node == sick, to.node == sick), touches(from, to, sick) && from.node/2 != to.node/2
+				}, change: atSick(wideNetmask), untrue: []string{"ARP"}},
+			}},
 		{plane{name: "flannel, a small bridge", reads: flannelVXLAN}, []planeFault{
 			{name: "the bridge of a node's pods has a small MTU", path: func(from, to place) (effect, bool) {
 				e := effect{fails: onlyBig, code: probe.CodeTooBig, size: 1279}
 				return e, from != to && to == place{sick, mesh.Pod}
 			}, change: atSick(func(n *node) { n.Link("cni0").MTU = 1279 }), untrue: []string{"the same MTU", "a VPN"}},
 		}},
-		{plane{name: "flannel, only hosts tell", reads: flannelVXLAN, setup: func(w *world) { w.tells = hosts }}, []planeFault{
-			{name: "pods of one node were made with another MTU", path: func(from, to place) (effect, bool) {
-				e := effect{fails: onlyBig, code: probe.CodeTooBig, size: 1450}
-				return e, from == place{sick, mesh.Pod} && to.node != sick && to.network == mesh.Pod
-			}, change: atSick(func(n *node) { n.Link("cni0").MTU = 1500 }), untrue: []string{"the interfaces on node3"}},
-		}},
+		{plane{name: "flannel, only hosts tell", reads: flannelVXLAN, setup: func(w *world) { w.tells = hosts }},
+			[]planeFault{
+				{name: "pods of one node were made with another MTU", path: func(from, to place) (effect, bool) {
+					e := effect{fails: onlyBig, code: probe.CodeTooBig, size: 1450}
+					return e, from == place{sick, mesh.Pod} && to.node != sick && to.network == mesh.Pod
+				}, change: atSick(func(n *node) { n.Link("cni0").MTU = 1500 }),
+					untrue: []string{"the interfaces on node3"}},
+			}},
 		{plane{name: "flannel on two nodes", nodes: 2, reads: flannelVXLAN}, []planeFault{
 			{name: "the connection table of one is full", path: func(from, to place) (effect, bool) {
 				e := dies(true, true)
@@ -188,9 +204,11 @@ func hopScenes() []planeScenes {
 			}, at: "node1", untrue: []string{"firewall rule"}},
 		}},
 		{plane{name: "kindnet", reads: kindnet}, []planeFault{
-			{name: "a node has no port left for what its pods send to other nodes", path: func(from, to place) (effect, bool) {
-				return effect{flows: 0x1111}, from == place{sick, mesh.Pod} && to.network == mesh.Host && to.node != sick
-			}, untrue: []string{"ECMP", "several routes"}},
+			{name: "a node has no port left for what its pods send to other nodes",
+				path: func(from, to place) (effect, bool) {
+					return effect{flows: 0x1111}, from == place{sick, mesh.Pod} && to.network == mesh.Host &&
+						to.node != sick
+				}, untrue: []string{"ECMP", "several routes"}},
 			{name: "a filter drops what is new to and from pods of a node", path: func(from, to place) (effect, bool) {
 				if from.node == sick && to.node == sick {
 					return dies(true, true), from.network != to.network
@@ -207,11 +225,12 @@ func hopScenes() []planeScenes {
 				n.Link(uplink).LowerUp = false
 			}), untrue: []string{"its firewall"}},
 		}},
-		{plane{name: "AWS, all pods use secondary interfaces", reads: awsVPC(0, 1, 2, 3, 4, 5), setup: awsPods}, []planeFault{
-			{name: "systemd-networkd takes the routes of one", path: podsOut, change: atSick(func(n *node) {
-				dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Table == 2 })
-			}), untrue: remains},
-		}},
+		{plane{name: "AWS, all pods use secondary interfaces", reads: awsVPC(0, 1, 2, 3, 4, 5), setup: awsPods},
+			[]planeFault{
+				{name: "systemd-networkd takes the routes of one", path: podsOut, change: atSick(func(n *node) {
+					dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Table == 2 })
+				}), untrue: remains},
+			}},
 		{plane{name: "GKE, a VPN on one node", reads: gke}, []planeFault{
 			{name: "wg-quick sends all by it", path: podsOut, change: atSick(fullVPN), untrue: remains},
 		}},

@@ -35,15 +35,17 @@ func ipv6Scenes() []planeScenes {
 				n.Sysctls["net.ipv6.conf.eth0.disable_ipv6"] = 1
 				withoutIPv6(n, uplink)
 			}), untrue: []string{"router advertisements", "has lost the address"}},
-			{name: "the MTU of the pods' bridge is too small for IPv6", path: podDetached, change: atSick(func(n *node) {
-				n.Link("cni0").MTU = 1279
-				withoutIPv6(n, "cni0")
-			}), untrue: []string{"has lost its address", "Add it again"}},
+			{name: "the MTU of the pods' bridge is too small for IPv6", path: podDetached,
+				change: atSick(func(n *node) {
+					n.Link("cni0").MTU = 1279
+					withoutIPv6(n, "cni0")
+				}), untrue: []string{"has lost its address", "Add it again"}},
 			{name: "another machine has the node's address", path: nodeInward, change: atSick(func(n *node) {
 				withoutIPv6(n, uplink)
 				n.Duplicates = []evidence.Duplicate{{Addr: own, Dev: uplink}}
 			}), untrue: []string{"firewall", "has lost the address"}},
-			{name: "the node's address is gone", path: nodeInward, change: atSick(func(n *node) { withoutIPv6(n, uplink) }),
+			{name: "the node's address is gone", path: nodeInward,
+				change: atSick(func(n *node) { withoutIPv6(n, uplink) }),
 				untrue: []string{"firewall"}},
 			{name: "the node's firewall drops ICMPv6", path: nodeOutward, change: atSick(func(n *node) {
 				for i := range n.Neighbors {
@@ -64,7 +66,8 @@ func ipv6Scenes() []planeScenes {
 				grow(n.Snapshot, evidence.Neighbor6TableFulls, 300)
 			}), untrue: []string{"ipv4"}},
 			{name: "a filter in front, while that of IPv4 overflows", path: nodeCutOff, change: atSick(func(n *node) {
-				n.Sysctls["net.ipv4.neigh.default.gc_thresh3"], n.Sysctls["net.ipv6.neigh.default.gc_thresh3"] = 1024, 1024
+				n.Sysctls["net.ipv4.neigh.default.gc_thresh3"], n.Sysctls["net.ipv6.neigh.default.gc_thresh3"] = 1024,
+					1024
 				grow(n.Snapshot, evidence.NeighborTableFulls, 300)
 			}), untrue: []string{"neighbour table"}},
 		}},
@@ -74,9 +77,10 @@ func ipv6Scenes() []planeScenes {
 				dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dev == "flannel-v6.1" })
 			}), untrue: []string{"flannel.1"}},
 			{name: "a firewall knows the port of IPv4's alone", path: overlayIn, untrue: []string{"flannel.1"}},
-			{name: "the same, while packets of IPv4 vanish for another reason", path: overlayIn, change: atSick(func(n *node) {
-				grow(n.Snapshot, evidence.IPInReceives, 900)
-			}), untrue: []string{"delivered to nobody"}},
+			{name: "the same, while packets of IPv4 vanish for another reason", path: overlayIn,
+				change: atSick(func(n *node) {
+					grow(n.Snapshot, evidence.IPInReceives, 900)
+				}), untrue: []string{"delivered to nobody"}},
 			{name: "a node sends to an old address", path: overlayIn, change: atPeers(func(n *node) {
 				for i := range n.FDB {
 					if e := &n.FDB[i]; e.Dst == own {
@@ -152,12 +156,19 @@ func TestFaultsOfEachFamilyAreToldApart(t *testing.T) {
 	}
 	w.run(40 * time.Second)
 	w.inject(
-		fault{path: podsBoth, spares: &v6, evidence: atHost(atSick(func(n *node) { n.Sysctls["net.ipv4.ip_forward"] = 0 }))},
+		fault{
+			path: podsBoth, spares: &v6,
+			evidence: atHost(atSick(func(n *node) { n.Sysctls["net.ipv4.ip_forward"] = 0 })),
+		},
 		fault{path: podsBoth, spares: &v4, evidence: atHost(atPeers(func(n *node) {
-			dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dst.Addr() == ipv6Addr(place{sick, mesh.Pod}) })
+			dropRoutes(n.Snapshot, func(r evidence.Route) bool {
+				return r.Dst.Addr() == ipv6Addr(place{sick, mesh.Pod})
+			})
 		}))})
 	said := strings.Join(sentences("", w.run(40*time.Second)), "\n")
-	for _, want := range []string{"net.ipv4.ip_forward=0", "(IPv4 only)", "routes of node3 are withdrawn", "(IPv6 only)"} {
+	for _, want := range []string{
+		"net.ipv4.ip_forward=0", "(IPv4 only)", "routes of node3 are withdrawn", "(IPv6 only)",
+	} {
 		if !strings.Contains(said, want) {
 			t.Errorf("%q is missing:\n%s", want, said)
 		}
@@ -175,7 +186,8 @@ func TestACauseOfOneFamilyIsNotThatOfTheOther(t *testing.T) {
 	}})
 	said := sentences("", w.run(20*time.Second))
 	text := strings.Join(said, "\n")
-	if !strings.Contains(text, "forwarding=0") || !strings.Contains(text, "(IPv6 only)") || !strings.Contains(text, "(IPv4 only)") {
+	if !strings.Contains(text, "forwarding=0") || !strings.Contains(text, "(IPv6 only)") ||
+		!strings.Contains(text, "(IPv4 only)") {
 		t.Errorf("want a finding of each family:\n%s", text)
 	}
 }
@@ -219,7 +231,8 @@ func TestOneFirewallIsFoundOnceForBothFamilies(t *testing.T) {
 	w.faults[1] = fault{path: inward(onlyTCP, everybody), spares: &v4}
 	found := w.run(20 * time.Second)
 	if len(found) != 1 || len(w.seen) != 1 || strings.Contains(found[0].Summary, "only)") {
-		t.Errorf("said at the end:\n%s\nat any time: %d findings", strings.Join(sentences("", found), "\n"), len(w.seen))
+		t.Errorf("said at the end:\n%s\nat any time: %d findings",
+			strings.Join(sentences("", found), "\n"), len(w.seen))
 		for _, f := range w.seen {
 			t.Log(f.Summary)
 		}
@@ -237,9 +250,10 @@ func TestAFullTableIsFoundOnceForBothFamilies(t *testing.T) {
 			grow(s, evidence.ConntrackDrop, 300)
 		}
 	}
-	w.inject(fault{path: nodeCutOff, spares: &v6, evidence: full}, fault{spares: &v4, path: func(from, to place) (effect, bool) {
-		return effect{fails: onlyTCP, forth: true, back: true}, touches(from, to, sick)
-	}})
+	w.inject(fault{path: nodeCutOff, spares: &v6, evidence: full},
+		fault{spares: &v4, path: func(from, to place) (effect, bool) {
+			return effect{fails: onlyTCP, forth: true, back: true}, touches(from, to, sick)
+		}})
 	if w.run(20 * time.Second); len(w.seen) != 1 {
 		for _, f := range w.seen {
 			t.Errorf("said: %s/%s %s", f.Kind, f.Cause, f.Summary)

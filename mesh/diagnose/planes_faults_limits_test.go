@@ -35,8 +35,10 @@ func limitScenes() []planeScenes {
 				untrue: []string{"connection tracking"}},
 			{name: "the table of neighbours overflows, and port 8472 is closed", path: overlayIn, change: overflows,
 				untrue: []string{"neighbour table"}},
-			{name: "large packets that a node sends are lost", path: oneWayMTU(outOf), untrue: []string{"path to node3", "join and split"}},
-			{name: "large packets that are sent to a node are lost", path: oneWayMTU(into), untrue: []string{"path from node3", "join and split"}},
+			{name: "large packets that a node sends are lost", path: oneWayMTU(outOf),
+				untrue: []string{"path to node3", "join and split"}},
+			{name: "large packets that are sent to a node are lost", path: oneWayMTU(into),
+				untrue: []string{"path from node3", "join and split"}},
 			{name: "large packets from one node to another are lost", path: func(from, to place) (effect, bool) {
 				e, _ := oneWayMTU(outOf)(from, to)
 				return e, between(from, to, sick, clone)
@@ -44,48 +46,58 @@ func limitScenes() []planeScenes {
 			{name: "a card sends in half duplex", path: func(from, to place) (effect, bool) {
 				return effect{lossy: 0.15, forth: from.node == sick, back: to.node == sick}, touches(from, to, sick)
 			}, change: atSick(func(n *node) { n.Link(uplink).TX.Errors = 300 }), untrue: []string{"policers"}},
-			{name: "a node's rules refuse some packets of its pods to another", path: func(from, to place) (effect, bool) {
-				return effect{lossy: 0.3, forth: true}, between(from, to, sick, clone) && kindIs(from, to, ph) && from.node == sick
-			}, untrue: []string{"cable", "from node3 to node5."}},
+			{name: "a node's rules refuse some packets of its pods to another",
+				path: func(from, to place) (effect, bool) {
+					return effect{lossy: 0.3, forth: true}, between(from, to, sick, clone) && kindIs(from, to, ph) &&
+						from.node == sick
+				}, untrue: []string{"cable", "from node3 to node5."}},
 			{name: "a pod's link loses a few packets that it gets", path: func(from, to place) (effect, bool) {
 				pod := place{sick, mesh.Pod}
-				return effect{lossy: 0.08, forth: to == pod, back: from == pod}, (from == pod || to == pod) && from.node != to.node
+				return effect{lossy: 0.08, forth: to == pod, back: from == pod}, (from == pod || to == pod) &&
+					from.node != to.node
 			}, untrue: []string{"cable"}},
 			{name: "a node drops some packets between two pods", path: func(from, to place) (effect, bool) {
-				return effect{lossy: 0.3, forth: true, back: true}, between(from, to, sick, clone) && kindIs(from, to, pp)
+				return effect{lossy: 0.3, forth: true, back: true}, between(from, to, sick, clone) &&
+					kindIs(from, to, pp)
 			}, untrue: []string{"cable", "between node3 and node5."}},
-			{name: "a machine that is no node has a node's address for two others", path: func(from, to place) (effect, bool) {
-				e := effect{fails: notPing, code: probe.CodeRefused, forth: true}
-				if from.node == sick {
-					e = dies(false, true)
-				}
-				return e, between(from, to, sick, 0) || between(from, to, sick, 1)
-			}, change: func(n *node) {
-				for i := range n.Neighbors {
-					if nb := &n.Neighbors[i]; n.self < 2 && nb.IP == n.host(sick) {
-						nb.MAC = macOf(0x36, 0x59)
+			{name: "a machine that is no node has a node's address for two others",
+				path: func(from, to place) (effect, bool) {
+					e := effect{fails: notPing, code: probe.CodeRefused, forth: true}
+					if from.node == sick {
+						e = dies(false, true)
 					}
-				}
-			}, untrue: []string{"ecurity groups", "ACL", "is not running", "irewall"}},
-			{name: "a machine answers a node for all others, and drops what it gets", path: func(from, to place) (effect, bool) {
-				return dies(from.node == sick, to.node == sick), between(from, to, sick, 0) || between(from, to, sick, 1)
-			}, change: atSick(func(n *node) {
-				for i := range n.Neighbors {
-					if nb := &n.Neighbors[i]; nb.IP == n.host(0) || nb.IP == n.host(1) {
-						nb.MAC = macOf(0x36, 0x59)
+					return e, between(from, to, sick, 0) || between(from, to, sick, 1)
+				}, change: func(n *node) {
+					for i := range n.Neighbors {
+						if nb := &n.Neighbors[i]; n.self < 2 && nb.IP == n.host(sick) {
+							nb.MAC = macOf(0x36, 0x59)
+						}
 					}
-				}
-			}), untrue: []string{"ecurity groups", "ACL", "irewall"}},
-			{name: "a machine is called as a node is, and gets what is for its pods", path: overlayIn, change: atPeers(namesake),
+				}, untrue: []string{"ecurity groups", "ACL", "is not running", "irewall"}},
+			{name: "a machine answers a node for all others, and drops what it gets",
+				path: func(from, to place) (effect, bool) {
+					return dies(from.node == sick, to.node == sick), between(from, to, sick, 0) ||
+						between(from, to, sick, 1)
+				}, change: atSick(func(n *node) {
+					for i := range n.Neighbors {
+						if nb := &n.Neighbors[i]; nb.IP == n.host(0) || nb.IP == n.host(1) {
+							nb.MAC = macOf(0x36, 0x59)
+						}
+					}
+				}), untrue: []string{"ecurity groups", "ACL", "irewall"}},
+			{name: "a machine is called as a node is, and gets what is for its pods", path: overlayIn,
+				change: atPeers(namesake),
 				untrue: []string{"that of another interface. "}},
-			{name: "a machine is called as a node is, and gets the answers for its pods", path: func(from, to place) (effect, bool) {
-				return dies(false, true), from == place{sick, mesh.Pod} && to.node != sick
-			}, change: atPeers(namesake), untrue: []string{"olicy", "filter or address translation"}},
+			{name: "a machine is called as a node is, and gets the answers for its pods",
+				path: func(from, to place) (effect, bool) {
+					return dies(false, true), from == place{sick, mesh.Pod} && to.node != sick
+				}, change: atPeers(namesake), untrue: []string{"olicy", "filter or address translation"}},
 		}},
 		{plane{name: "Calico with BGP, tables of a node", reads: calicoBGP}, []planeFault{
 			{name: "that of connections is full, and the network drops pods' addresses", path: podsBoth, change: full,
 				untrue: []string{"connection tracking"}},
-			{name: "that of neighbours overflows, and the network drops pods' addresses", path: podsBoth, change: overflows,
+			{name: "that of neighbours overflows, and the network drops pods' addresses", path: podsBoth,
+				change: overflows,
 				untrue: []string{"neighbour table"}},
 		}},
 		{plane{name: "flannel, a neighbour table without room", nodes: 8, reads: flannelVXLAN}, []planeFault{
@@ -102,22 +114,27 @@ func limitScenes() []planeScenes {
 				})
 			}), untrue: []string{"ecurity groups", "ACL", "firewall"}},
 		}},
-		{plane{name: "flannel in three subnets, a second card", reads: flannelVXLAN.with(inSubnet), setup: subnetHosts}, []planeFault{
-			{name: "it takes the default route, and the first one filters strictly", path: func(from, to place) (effect, bool) {
-				return dies(to.node == sick, from.node == sick), touches(from, to, sick) && from.node/2 != to.node/2
-			}, change: atSick(func(n *node) {
-				n.secondLink("eth1", "")
-				n.redirect(defaultIPv4, netip.MustParseAddr("10.0.1.254"), "eth1")
-				n.Sysctls["net.ipv4.conf.eth0.rp_filter"] = 1
-				grow(n.Snapshot, evidence.IPReversePathFilter, 200)
-				vanish(n.Snapshot, 200)
-			}), untrue: []string{"a filter for these", "irewall", "ecurity group", "a router, a switch"}},
-		}},
-		{plane{name: "nodes that announce their address to two switches, one of them", reads: twoSwitches}, []planeFault{
-			{name: "is dead for a node, which still sends by it", path: func(from, to place) (effect, bool) {
-				return effect{flows: 0x0f35}, from.node != to.node && from.node == sick
-			}, change: atSick(func(n *node) { n.unresolved(switchLink(1, sick).Addr().Prev()) }), untrue: []string{"olicy"}},
-		}},
+		{plane{name: "flannel in three subnets, a second card", reads: flannelVXLAN.with(inSubnet), setup: subnetHosts},
+			[]planeFault{
+				{name: "it takes the default route, and the first one filters strictly",
+					path: func(from, to place) (effect, bool) {
+						return dies(to.node == sick, from.node == sick), touches(from, to, sick) &&
+							from.node/2 != to.node/2
+					}, change: atSick(func(n *node) {
+						n.secondLink("eth1", "")
+						n.redirect(defaultIPv4, netip.MustParseAddr("10.0.1.254"), "eth1")
+						n.Sysctls["net.ipv4.conf.eth0.rp_filter"] = 1
+						grow(n.Snapshot, evidence.IPReversePathFilter, 200)
+						vanish(n.Snapshot, 200)
+					}), untrue: []string{"a filter for these", "irewall", "ecurity group", "a router, a switch"}},
+			}},
+		{plane{name: "nodes that announce their address to two switches, one of them", reads: twoSwitches},
+			[]planeFault{
+				{name: "is dead for a node, which still sends by it", path: func(from, to place) (effect, bool) {
+					return effect{flows: 0x0f35}, from.node != to.node && from.node == sick
+				}, change: atSick(func(n *node) { n.unresolved(switchLink(1, sick).Addr().Prev()) }),
+					untrue: []string{"olicy"}},
+			}},
 		{plane{name: "a network without pings", reads: flannelVXLAN, setup: noPings}, []planeFault{
 			{name: "a host agent hangs", path: func(_, to place) (effect, bool) {
 				return effect{fails: notPing, codes: hung, forth: true}, to == place{sick, mesh.Host}
@@ -133,11 +150,13 @@ func limitScenes() []planeScenes {
 					e.codes = hung
 				}
 				return e, isHit
-			}, silent: func(at place) bool { return at == place{sick, mesh.Pod} }, untrue: []string{"hangs", "CPU limit"}},
+			}, silent: func(at place) bool { return at == place{sick, mesh.Pod} },
+				untrue: []string{"hangs", "CPU limit"}},
 			{name: "a node is down", path: nodeCutOff, silent: silentSick, untrue: []string{"hangs", "pings pass"}},
 			{name: "an agent is gone", path: func(_, to place) (effect, bool) {
 				return effect{fails: notPing, code: probe.CodeRefused, forth: true}, to == place{sick, mesh.Pod}
-			}, silent: func(at place) bool { return at == place{sick, mesh.Pod} }, untrue: []string{"a filter", "olicy"}},
+			}, silent: func(at place) bool { return at == place{sick, mesh.Pod} },
+				untrue: []string{"a filter", "olicy"}},
 			{name: "port 8472 is closed at a node", path: overlayIn, untrue: []string{"pings pass"}},
 		}},
 	}
@@ -189,9 +208,12 @@ func TestAFullTableIsNotClearedByOldFlows(t *testing.T) {
 	}
 }
 
-// TestOtherNodesRefuseWhatANodeSends tells what others throw away when it comes in from what they cannot send themselves.
+// TestOtherNodesRefuseWhatANodeSends tells what others throw away when it comes in from what they cannot send
+// themselves.
 func TestOtherNodesRefuseWhatANodeSends(t *testing.T) {
-	for counter, want := range map[evidence.Counter]bool{evidence.XfrmInNoStates: true, evidence.XfrmOutNoStates: false} {
+	for counter, want := range map[evidence.Counter]bool{
+		evidence.XfrmInNoStates: true, evidence.XfrmOutNoStates: false,
+	} {
 		f := planeFault{path: overlayBoth, change: func(n *node) {
 			if n.self != sick {
 				grow(n.Snapshot, counter, 60)

@@ -14,7 +14,8 @@ func mistakenScenes() []planeScenes {
 	podOfSick, hostOfSick := place{sick, mesh.Pod}, place{sick, mesh.Host}
 	isRemote := func(from, to place, kind mesh.PathKind) bool { return from.node != to.node && kindIs(from, to, kind) }
 	foreign := effect{fails: onlyTCP, code: probe.CodeBadAnswer}
-	unknownToOthers := func(from, to place) (effect, bool) { // what others open to it gets there, and its answers to them
+	// what others open to it gets there, and its answers to them
+	unknownToOthers := func(from, to place) (effect, bool) {
 		isOwn := to.node == sick && kindIs(from, to, ph, hh)
 		return dies(from.node == sick, to.node == sick), touches(from, to, sick) && !isOwn
 	}
@@ -27,23 +28,26 @@ func mistakenScenes() []planeScenes {
 		{plane{name: "flannel, half way", reads: flannelVXLAN}, []planeFault{
 			{name: "hcloud: other nodes' firewalls do not list a new node", path: unknownToOthers,
 				untrue: []string{"its firewall drops", "OUTPUT"}},
-			{name: "calico: half of the nodes have been moved to another CNI", path: func(from, to place) (effect, bool) {
-				return dies(true, true), isApart(from.node, to.node) && kindIs(from, to, pp, hp)
-			}, change: func(n *node) {
-				if n.self >= 3 {
-					replace(n, calicoVXLAN)
-				}
-				n.peers(func(m int) {
-					dropRoutes(n.Snapshot, func(r evidence.Route) bool {
-						return isApart(n.self, m) && r.Dst.Addr() == vtepIP(m)
+			{name: "calico: half of the nodes have been moved to another CNI",
+				path: func(from, to place) (effect, bool) {
+					return dies(true, true), isApart(from.node, to.node) && kindIs(from, to, pp, hp)
+				}, change: func(n *node) {
+					if n.self >= 3 {
+						replace(n, calicoVXLAN)
+					}
+					n.peers(func(m int) {
+						dropRoutes(n.Snapshot, func(r evidence.Route) bool {
+							return isApart(n.self, m) && r.Dst.Addr() == vtepIP(m)
+						})
 					})
-				})
-			}, untrue: []string{"withdrew", "reflector"}},
+				}, untrue: []string{"withdrew", "reflector"}},
 		}},
 		{plane{name: "Calico with BGP, a network ACL without high ports", reads: calicoBGP}, []planeFault{
-			{name: "so that a node gets no answers", path: unanswered(func(from, to place) bool { return from.node == sick }),
+			{name: "so that a node gets no answers",
+				path:   unanswered(func(from, to place) bool { return from.node == sick }),
 				untrue: lostThemselves},
-			{name: "so that a node's answers are lost", path: unanswered(func(from, to place) bool { return to.node == sick }),
+			{name: "so that a node's answers are lost",
+				path:   unanswered(func(from, to place) bool { return to.node == sick }),
 				untrue: lostThemselves},
 			{name: "so that one node gets no answers from another", path: unanswered(func(from, to place) bool {
 				return from.node == sick && to.node == clone
@@ -63,28 +67,36 @@ func mistakenScenes() []planeScenes {
 				untrue: []string{"along the path"}},
 		}},
 		{plane{name: "flannel, somebody else", reads: flannelVXLAN}, []planeFault{
-			{name: "has the agent's port at a node: another pod's host port", path: func(from, to place) (effect, bool) {
-				return foreign, to == hostOfSick && from.node != sick
-			}, untrue: []string{"blocked", "Open the port"}},
+			{name: "has the agent's port at a node: another pod's host port",
+				path: func(from, to place) (effect, bool) {
+					return foreign, to == hostOfSick && from.node != sick
+				}, untrue: []string{"blocked", "Open the port"}},
 			{name: "answers for the agents everywhere: a service mesh denies", path: onOther(foreign, pp, hp),
 				untrue: []string{"filters them"}},
 		}},
 		{plane{name: "flannel, one of many", reads: flannelVXLAN}, []planeFault{
-			{name: "linux: a kernel has learnt that less gets to another node", path: func(from, to place) (effect, bool) {
-				return effect{fails: onlyBig, code: probe.CodeTooBig, size: 1300}, from.node == sick && to.node == clone
-			}, untrue: []string{"Align the MTU"}},
+			{name: "linux: a kernel has learnt that less gets to another node",
+				path: func(from, to place) (effect, bool) {
+					return effect{fails: onlyBig, code: probe.CodeTooBig, size: 1300}, from.node == sick &&
+						to.node == clone
+				}, untrue: []string{"Align the MTU"}},
 			{name: "its pods' packets to nodes keep their addresses", path: func(from, to place) (effect, bool) {
 				return dies(false, true), from == podOfSick && isRemote(from, to, ph)
 			}, untrue: []string{"no connections to other nodes"}},
-			{name: "flatcar 183: its card spoils the checksums of pods' connections", path: func(from, to place) (effect, bool) {
-				return effect{fails: onlyTCP, forth: from.node == sick}, touches(from, to, sick) && kindIs(from, to, pp, hp)
-			}, inPod: atPeers(func(n *node) { grow(n.Snapshot, evidence.TCPInCsumErrors, 40) }), untrue: []string{"firewall"}},
+			{name: "flatcar 183: its card spoils the checksums of pods' connections",
+				path: func(from, to place) (effect, bool) {
+					return effect{fails: onlyTCP, forth: from.node == sick}, touches(from, to, sick) &&
+						kindIs(from, to, pp, hp)
+				}, inPod: atPeers(func(n *node) { grow(n.Snapshot, evidence.TCPInCsumErrors, 40) }),
+				untrue: []string{"firewall"}},
 			{name: "a host agent gets too little processor time", path: func(from, to place) (effect, bool) {
-				return effect{slow: 60 * time.Millisecond}, from.node != to.node && (from == hostOfSick || to == hostOfSick)
+				return effect{slow: 60 * time.Millisecond}, from.node != to.node &&
+					(from == hostOfSick || to == hostOfSick)
 			}, untrue: []string{"Check the link"}},
-			{name: "it takes in so many packets a second itself and no more", path: func(from, to place) (effect, bool) {
-				return effect{lossy: 0.2, forth: true}, from.node != to.node && to == hostOfSick
-			}, untrue: []string{"Check cable"}},
+			{name: "it takes in so many packets a second itself and no more",
+				path: func(from, to place) (effect, bool) {
+					return effect{lossy: 0.2, forth: true}, from.node != to.node && to == hostOfSick
+				}, untrue: []string{"Check cable"}},
 			{name: "an agent's pod gets too little processor time", path: func(from, to place) (effect, bool) {
 				return effect{slow: 60 * time.Millisecond}, from == podOfSick || to == podOfSick
 			}, untrue: []string{"encryption"}},

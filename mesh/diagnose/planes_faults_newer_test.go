@@ -17,29 +17,33 @@ func newerScenes() []planeScenes {
 	noAgent := []string{"CPU limit", "service mesh", "firewall or middlebox"}
 	return []planeScenes{
 		{plane{name: "AWS, pods have a written entry for their gateway", reads: aws, setup: awsPods}, []planeFault{
-			{name: "amazon-eks-ami 2222: udev changes the link address of a pod's link", path: podDetached, change: atSick(udev),
-				silent: func(at place) bool { return at == place{sick, mesh.Pod} }, untrue: []string{"Looked at and well"}},
+			{name: "amazon-eks-ami 2222: udev changes the link address of a pod's link", path: podDetached,
+				change: atSick(udev),
+				silent: func(at place) bool { return at == place{sick, mesh.Pod} },
+				untrue: []string{"Looked at and well"}},
 			{name: "the same on all nodes", path: detachedEverywhere, change: udev,
 				silent: func(at place) bool { return at.network == mesh.Pod }, untrue: []string{"Looked at and well"}},
 		}},
 		{plane{name: "Cilium with native routing", reads: ciliumNative}, []planeFault{
 			{name: "cilium 18706: networkd deletes the rule for local addresses", path: hostCut,
-				silent: func(at place) bool { return at == place{sick, mesh.Host} }, untrue: []string{"its own connections"}},
+				silent: func(at place) bool { return at == place{sick, mesh.Host} },
+				untrue: []string{"its own connections"}},
 		}},
-		{plane{name: "Calico with BGP, a data network on a second card", reads: calicoBGP.with(dataNetwork)}, []planeFault{
-			{name: "that card is down on a node", path: podsBoth, change: func(n *node) {
-				withdrawn(n)
-				if n.self == sick {
-					n.Link("eth1").Up = false
-				}
-			}, untrue: []string{"routing daemon"}},
-			{name: "its cable is pulled", path: podsBoth, change: func(n *node) {
-				withdrawn(n)
-				if n.self == sick {
-					n.Link("eth1").LowerUp = false
-				}
-			}, untrue: []string{"routing daemon"}},
-		}},
+		{plane{name: "Calico with BGP, a data network on a second card", reads: calicoBGP.with(dataNetwork)},
+			[]planeFault{
+				{name: "that card is down on a node", path: podsBoth, change: func(n *node) {
+					withdrawn(n)
+					if n.self == sick {
+						n.Link("eth1").Up = false
+					}
+				}, untrue: []string{"routing daemon"}},
+				{name: "its cable is pulled", path: podsBoth, change: func(n *node) {
+					withdrawn(n)
+					if n.self == sick {
+						n.Link("eth1").LowerUp = false
+					}
+				}, untrue: []string{"routing daemon"}},
+			}},
 		{plane{name: "flannel in three subnets, the router has a new link address", reads: flannelVXLAN.with(inSubnet),
 			setup: subnetHosts}, []planeFault{
 			{name: "one node has missed that", path: astray(0, 1, 4, 5), change: func(n *node) {
@@ -47,18 +51,20 @@ func newerScenes() []planeScenes {
 					n.Neighbor(subnetRouter(n.self), uplink).MAC = macOf(0x5e, 9)
 				}
 			}, untrue: []string{"a router, a switch"}},
-			{name: "a node of another network has missed that, and port 8472 is closed", path: overlayOut, change: func(n *node) {
-				if n.self != sick {
-					n.Neighbor(subnetRouter(n.self), uplink).MAC = macOf(0x5e, 9)
-				}
-			}, untrue: []string{"link address"}},
+			{name: "a node of another network has missed that, and port 8472 is closed", path: overlayOut,
+				change: func(n *node) {
+					if n.self != sick {
+						n.Neighbor(subnetRouter(n.self), uplink).MAC = macOf(0x5e, 9)
+					}
+				}, untrue: []string{"link address"}},
 		}},
 		{plane{name: "pods in the nodes' own network", reads: flatNetwork, setup: flatPods}, []planeFault{
 			{name: "the hypervisor admits only the node's own link address", path: podsBoth, change: func(n *node) {
 				for i := range n.Neighbors {
 					nb := &n.Neighbors[i]
 					isFar := (n.self == sick) != (nb.IP == n.pod(sick))
-					if isFar && slices.ContainsFunc([]int{0, 1, 2, 3, 4, 5}, func(m int) bool { return nb.IP == n.pod(m) }) {
+					if isFar &&
+						slices.ContainsFunc([]int{0, 1, 2, 3, 4, 5}, func(m int) bool { return nb.IP == n.pod(m) }) {
 						nb.State, nb.MAC = evidence.NeighborFailed, evidence.MAC{}
 					}
 				}
@@ -67,7 +73,8 @@ func newerScenes() []planeScenes {
 		{plane{name: "nodes with a VLAN on a bond, flows", reads: flannelVXLAN.with(vlanOnBond)}, []planeFault{
 			{name: "a member has no carrier, and nothing watches that", path: func(from, to place) (effect, bool) {
 				return effect{flows: 0x0f0f}, touches(from, to, sick)
-			}, change: atSick(func(n *node) { n.Link("eno2").LowerUp = false }), untrue: []string{"address translation"}},
+			}, change: atSick(func(n *node) { n.Link("eno2").LowerUp = false }),
+				untrue: []string{"address translation"}},
 			{name: "a member's ring is full", path: func(from, to place) (effect, bool) {
 				return effect{lossy: 0.1, forth: to.node == sick, back: from.node == sick}, touches(from, to, sick)
 			}, change: atSick(func(n *node) { n.Link("eno2").RX.Errors = 200 }), untrue: []string{"policers"}},
@@ -86,9 +93,10 @@ func newerScenes() []planeScenes {
 			{name: "none are, but an agent hangs", path: func(from, to place) (effect, bool) {
 				return stalls, to == place{sick, mesh.Pod}
 			}, untrue: []string{"carry no data"}},
-			{name: "what a node sends is lost if it is large, also its reports", path: func(from, to place) (effect, bool) {
-				return stalls, to.node == sick && from.node != sick
-			}, silent: func(at place) bool { return at.node == sick }, untrue: append(noAgent, "full size pass")},
+			{name: "what a node sends is lost if it is large, also its reports",
+				path: func(from, to place) (effect, bool) {
+					return stalls, to.node == sick && from.node != sick
+				}, silent: func(at place) bool { return at.node == sick }, untrue: append(noAgent, "full size pass")},
 		}},
 		{plane{name: "GKE, a VPN client on a node", reads: gke}, []planeFault{
 			{name: "it is given a route to 10.0.0.0/8", path: podsAstray, change: atSick(func(n *node) {

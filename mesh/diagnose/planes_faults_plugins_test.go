@@ -44,16 +44,17 @@ func pluginScenes() []planeScenes {
 				return dies(true, true), isCut(from) || isCut(to)
 			}, silent: func(at place) bool { return pods(at) && at.node > 0 }, untrue: lostPods},
 		}},
-		{plane{name: "AWS, pods are neighbours", reads: pluggedPods(awsVPC().with(podsNearby)), setup: awsPods}, []planeFault{
-			{name: "amazon-vpc-cni-k8s 3628: a node has an old link address of another's pod", path: toPodOfClone,
-				change: atSick(func(n *node) {
-					for i := range n.Neighbors {
-						if n.Neighbors[i].IP == n.pod(clone) {
-							n.Neighbors[i].MAC = macOf(0x77, 9)
+		{plane{name: "AWS, pods are neighbours", reads: pluggedPods(awsVPC().with(podsNearby)), setup: awsPods},
+			[]planeFault{
+				{name: "amazon-vpc-cni-k8s 3628: a node has an old link address of another's pod", path: toPodOfClone,
+					change: atSick(func(n *node) {
+						for i := range n.Neighbors {
+							if n.Neighbors[i].IP == n.pod(clone) {
+								n.Neighbors[i].MAC = macOf(0x77, 9)
+							}
 						}
-					}
-				}), untrue: []string{"What remains", "lets its packets pass"}},
-		}},
+					}), untrue: []string{"What remains", "lets its packets pass"}},
+			}},
 		{plane{name: "flannel on two hypervisors", reads: flannelVXLAN}, []planeFault{
 			{name: "they spoil checksums between each other", path: ofPods(onlyPings, isApart), untrue: split},
 			{name: "calico 7651: large packets are lost between pods of two nodes", path: ofPods(large, areTwo),
@@ -68,12 +69,15 @@ func pluginScenes() []planeScenes {
 				change: atSick(func(n *node) { n.without("wireguard.cali") }), untrue: []string{"its firewall"}},
 		}},
 		{plane{name: "flannel, all nodes meet by WireGuard", reads: flannelVXLAN.with(overWireGuard)}, []planeFault{
-			{name: "cilium 36491: it looks for the others at addresses of pods", path: onOther(dies(true, true), pp, hp, ph, hh),
+			{name: "cilium 36491: it looks for the others at addresses of pods",
+				path:   onOther(dies(true, true), pp, hp, ph, hh),
 				untrue: []string{"recent firewall changes."}},
 		}},
 		{plane{name: "pods with IPv6 beside IPv4", reads: dualStack, setup: onlyIPv6Fails}, []planeFault{
 			{name: "k3s 8794: a route of the LAN is for their network, too", path: everyOverlay, change: func(n *node) {
-				dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dst.Addr().Is6() && n.isOfOtherPod(r.Dst.Addr()) })
+				dropRoutes(n.Snapshot, func(r evidence.Route) bool {
+					return r.Dst.Addr().Is6() && n.isOfOtherPod(r.Dst.Addr())
+				})
 				n.route(netip.MustParsePrefix("fd00::/8"), netip.MustParseAddr("fe80::ffff"), uplink)
 			}, untrue: []string{"routes and rules"}},
 			{name: "calico 6246: they have no route", path: unrouted, inPod: func(n *node) {
@@ -81,7 +85,8 @@ func pluginScenes() []planeScenes {
 			}, untrue: []string{"NetworkPolicy", "admits pods' addresses"}},
 		}},
 		{plane{name: "Cilium, routed", reads: ciliumNative}, []planeFault{
-			{name: "cilium 10939: what pods send to other nodes keeps their addresses", path: onOther(dies(false, true), ph),
+			{name: "cilium 10939: what pods send to other nodes keeps their addresses",
+				path:   onOther(dies(false, true), ph),
 				untrue: []string{"firewalls admit", "NetworkPolicy"}},
 		}},
 		{plane{name: "Kube-OVN, an underlay", reads: wholeKubeOVN}, []planeFault{

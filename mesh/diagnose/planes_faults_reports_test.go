@@ -14,45 +14,54 @@ func reportScenes() []planeScenes {
 		return effect{lossy: 0.2, forth: true, back: true}, touches(from, to, sick)
 	}
 	return []planeScenes{
-		{plane{name: "Calico with BGP, Tailscale on one node", reads: calicoBGP.with(atSick(tailscaleRules))}, []planeFault{
-			{name: "tailscale 14706: it uses an exit node", path: podsAstray, change: atSick(exitNode),
-				untrue: []string{"tunnel device does not exist"}},
-			{name: "ufw drops what its pods send to it", path: podToOwnNode, untrue: []string{"takes packets out of the main"}},
-		}},
-		{plane{name: "Calico with BGP, Tailscale on the others", reads: calicoBGP.with(atPeers(tailscaleRules))}, []planeFault{
-			{name: "the node's routes are withdrawn", path: podsBoth, change: withdrawn, untrue: []string{"policy rule is missing"}},
-		}},
+		{plane{name: "Calico with BGP, Tailscale on one node", reads: calicoBGP.with(atSick(tailscaleRules))},
+			[]planeFault{
+				{name: "tailscale 14706: it uses an exit node", path: podsAstray, change: atSick(exitNode),
+					untrue: []string{"tunnel device does not exist"}},
+				{name: "ufw drops what its pods send to it", path: podToOwnNode,
+					untrue: []string{"takes packets out of the main"}},
+			}},
+		{plane{name: "Calico with BGP, Tailscale on the others", reads: calicoBGP.with(atPeers(tailscaleRules))},
+			[]planeFault{
+				{name: "the node's routes are withdrawn", path: podsBoth, change: withdrawn,
+					untrue: []string{"policy rule is missing"}},
+			}},
 		{plane{name: "a firewall keeps the Internet out", reads: flannelVXLAN.with(atSick(scanned))}, []planeFault{
-			{name: "flannel 871: the provider blocks port 8472", path: overlayIn, untrue: []string{"firewall of node3."}},
+			{name: "flannel 871: the provider blocks port 8472", path: overlayIn,
+				untrue: []string{"firewall of node3."}},
 			{name: "the private network lets nothing new in", path: newFlowsDropped, untrue: []string{"Disable it"}},
 		}},
 		{plane{name: "flannel, a busy node", reads: flannelVXLAN}, []planeFault{
-			{name: "kubernetes 56903: a policer loses packets, DNS queries race", path: lossy, change: atSick(func(n *node) {
-				grow(n.Snapshot, evidence.ConntrackInsertFailed, 40)
-			}), untrue: []string{"no port is left"}},
+			{name: "kubernetes 56903: a policer loses packets, DNS queries race", path: lossy,
+				change: atSick(func(n *node) {
+					grow(n.Snapshot, evidence.ConntrackInsertFailed, 40)
+				}), untrue: []string{"no port is left"}},
 			{name: "kops 4533: its neighbour table overflows", path: lossy, change: atSick(func(n *node) {
 				grow(n.Snapshot, evidence.NeighborTableFulls, 50)
 				n.Sysctls["net.ipv4.neigh.default.gc_thresh3"], n.NeighborTable.IPv4 = 1024, 700
 			}), untrue: []string{"cable", "700 of 1024"}},
 		}},
 		{plane{name: "IPVS, a Service has a node's address", reads: flannelVXLAN.with(ipvsLink)}, []planeFault{
-			{name: "k3s 2804: all nodes hold it", path: answeredByOthers, silent: func(at place) bool { return at.node == sick },
+			{name: "k3s 2804: all nodes hold it", path: answeredByOthers,
+				silent: func(at place) bool { return at.node == sick },
 				change: atPeers(func(n *node) {
 					l := n.Link("kube-ipvs0")
 					l.Addrs = append(l.Addrs, netip.PrefixFrom(n.host(sick), 32))
 				}), untrue: []string{"pod address", "pod CIDRs"}},
 		}},
 		{plane{name: "kube-router with tunnels", reads: kubeRouterTunnels}, []planeFault{
-			{name: "kube-router 1437: the cloud drops protocol 4", path: everyOverlay, untrue: []string{"does not exist"}},
+			{name: "kube-router 1437: the cloud drops protocol 4", path: everyOverlay,
+				untrue: []string{"does not exist"}},
 		}},
 		{plane{name: "Cilium, a node has a new card", nodes: 8, reads: ciliumVXLAN}, []planeFault{
-			{name: "cilium 14322: older peers keep its old link address", path: cutFromOlder, change: atPeers(func(n *node) {
-				for i := range n.Neighbors {
-					if nb := &n.Neighbors[i]; n.self != newest && nb.IP == n.host(sick) {
-						nb.MAC, nb.State = macOf(0x77, sick), evidence.NeighborPermanent
+			{name: "cilium 14322: older peers keep its old link address", path: cutFromOlder,
+				change: atPeers(func(n *node) {
+					for i := range n.Neighbors {
+						if nb := &n.Neighbors[i]; n.self != newest && nb.IP == n.host(sick) {
+							nb.MAC, nb.State = macOf(0x77, sick), evidence.NeighborPermanent
+						}
 					}
-				}
-			}), untrue: []string{"Duplicate IP", "other owner"}},
+				}), untrue: []string{"Duplicate IP", "other owner"}},
 		}},
 	}
 }

@@ -126,7 +126,8 @@ func migrationScenes() []planeScenes {
 				untrue: []string{"tunl0", "calico-node", "BGP daemon"}},
 		}},
 		{plane{name: "Cilium to flannel", reads: fromCilium}, []planeFault{
-			{name: "cilium 17292: its programs live on and drop pods' packets", path: podDetached, untrue: []string{"cilium-agent"}},
+			{name: "cilium 17292: its programs live on and drop pods' packets", path: podDetached,
+				untrue: []string{"cilium-agent"}},
 		}},
 		{plane{name: "Calico with IP-in-IP, flannel.1 left over", reads: leftover}, []planeFault{
 			{name: "the cloud drops protocol 4 to the node", path: overlayIn, untrue: []string{"8472"}},
@@ -151,22 +152,25 @@ func awsScenes() []planeScenes {
 			[]planeFault{{name: "a security group drops what the node's pods send", path: podsOut,
 				untrue: []string{"rule that healthy nodes have is missing", "another way than"}},
 				{name: "a node has a wrong link address of another's pod", path: func(from, to place) (effect, bool) {
-					return dies(from.node == sick, to.node == sick), between(from, to, sick, clone) && kindIs(from, to, pp, hp)
+					return dies(from.node == sick, to.node == sick), between(from, to, sick, clone) &&
+						kindIs(from, to, pp, hp)
 				}, change: atSick(func(n *node) { n.neighbor(n.pod(clone), macOf(0x36, 0x59), uplink) }),
 					untrue: []string{"What remains", "olicy", "on the physical network"}}}},
 		{plane{name: "AWS, all nodes use secondary interfaces", reads: awsVPC(0, 1, 2, 3, 4, 5), setup: awsPods},
-			[]planeFault{{name: "what the node's pods send goes by another node", path: func(from, to place) (effect, bool) {
-				e := dies(from.node == sick, to.node == sick)
-				return e, forwardingHit(sick, from, to) && from.node != clone && to.node != clone
-			}, change: atSick(func(n *node) {
-				for i := range n.Routes {
-					if n.Routes[i].Table == 2 {
-						n.Routes[i].Via = n.host(clone)
+			[]planeFault{
+				{name: "what the node's pods send goes by another node", path: func(from, to place) (effect, bool) {
+					e := dies(from.node == sick, to.node == sick)
+					return e, forwardingHit(sick, from, to) && from.node != clone && to.node != clone
+				}, change: atSick(func(n *node) {
+					for i := range n.Routes {
+						if n.Routes[i].Table == 2 {
+							n.Routes[i].Via = n.host(clone)
+						}
 					}
-				}
-			}), untrue: []string{"every hop", "What remains"}},
+				}), untrue: []string{"every hop", "What remains"}},
 				{name: "the card with the node's own address is down", path: hostCut, change: takenDown(uplink),
-					untrue: []string{"irewall"}}}},
+					untrue: []string{"irewall"}},
+			}},
 		{plane{name: "AWS, one node uses a secondary interface", reads: awsVPC(sick), setup: awsPods}, []planeFault{
 			{name: "the interface's security group drops what the node's pods send", path: podsOut,
 				untrue: []string{"Find what put that route there"}},

@@ -18,24 +18,30 @@ func updateScenes() []planeScenes {
 	})
 	return []planeScenes{
 		{plane{name: "flannel, a node was updated", reads: flannelVXLAN}, []planeFault{
-			{name: "its filter is strict now and drops strays, and its switch drops all", path: nodeCutOff, change: strict,
+			{name: "its filter is strict now and drops strays, and its switch drops all", path: nodeCutOff,
+				change: strict,
 				untrue: []string{"rp_filter"}},
 			{name: "amazon-ec2-net-utils: it has a rule for its own address, and port 8472 is closed", path: overlayIn,
 				change: atSick(ownTable), untrue: []string{"policy rule"}},
-			{name: "its card has jumbo frames, and a VPN on the way carries less than ever", path: outsideFaults["large packets"],
+			{name: "its card has jumbo frames, and a VPN on the way carries less than ever",
+				path:   outsideFaults["large packets"],
 				change: atSick(func(n *node) { n.Link(uplink).MTU = 9001 }), untrue: []string{"other nodes have 1500"}},
-			{name: "its card has a smaller MTU, and a VPN on the way carries less still", path: outsideFaults["large packets"],
+			{name: "its card has a smaller MTU, and a VPN on the way carries less still",
+				path:   outsideFaults["large packets"],
 				change: atSick(func(n *node) { n.Link(uplink).MTU = 1440 }), untrue: []string{"Raise it"}},
 			{name: "DNS queries race there, and its INPUT chain drops what its pods send to it", path: podToOwnNode,
 				change: counting(evidence.ConntrackInsertFailed, 10), untrue: []string{"no port is left"}},
 			{name: "it has another card, and others still know the former one", path: nodeIn,
-				change: atSick(func(n *node) { n.Link(uplink).MAC = otherMAC }), untrue: []string{"Find the other owner"}},
+				change: atSick(func(n *node) { n.Link(uplink).MAC = otherMAC }),
+				untrue: []string{"Find the other owner"}},
 		}},
-		{plane{name: "nodes with a bond that takes the link address of the port in use", reads: flannelVXLAN.with(followMAC)}, []planeFault{
-			{name: "bond-cni 14: one port fails, and others still know its link address", path: nodeIn, change: atSick(func(n *node) {
-				n.Link("eno1").LowerUp = false
-				n.Link("bond0").MAC, n.Link("bond0.100").MAC = otherMAC, otherMAC
-			}), untrue: []string{"its firewall"}},
+		{plane{name: "nodes with a bond that takes the link address of the port in use",
+			reads: flannelVXLAN.with(followMAC)}, []planeFault{
+			{name: "bond-cni 14: one port fails, and others still know its link address", path: nodeIn,
+				change: atSick(func(n *node) {
+					n.Link("eno1").LowerUp = false
+					n.Link("bond0").MAC, n.Link("bond0.100").MAC = otherMAC, otherMAC
+				}), untrue: []string{"its firewall"}},
 		}},
 		{plane{name: "flannel, pods know the link address of their gateway", reads: learntGateway}, []planeFault{
 			{name: "flannel 1381: the pods' bridge takes another one", path: func(from, to place) (effect, bool) {

@@ -11,7 +11,9 @@ import (
 // wayScenes are nodes that send what is for pods another way than the others, which other checks take for a good one.
 func wayScenes() []planeScenes {
 	blameless := []string{"does not exist", "routes and rules", "Start the CNI"}
-	stray := atSick(func(n *node) { n.peers(func(m int) { n.route(podNet(m), netip.Addr{}, "tailscale0").Table = 52 }) })
+	stray := atSick(func(n *node) {
+		n.peers(func(m int) { n.route(podNet(m), netip.Addr{}, "tailscale0").Table = 52 })
+	})
 	overVPN := bridged.with(withTailnet).with(func(n *node) {
 		n.peers(func(m int) { n.route(podNet(m), netip.Addr{}, "tailscale0").Table = 52 })
 	})
@@ -40,11 +42,16 @@ func wayScenes() []planeScenes {
 				n.peers(func(m int) { n.redirect(block(m), vtepIP(m), uplink) })
 			}), untrue: blameless},
 		}},
-		{plane{name: "Calico with BGP, a storage network beside it", reads: calicoBGP.with(func(n *node) { n.secondLink("eth1", "") })},
+		{plane{
+			name:  "Calico with BGP, a storage network beside it",
+			reads: calicoBGP.with(func(n *node) { n.secondLink("eth1", "") }),
+		},
 			[]planeFault{
 				{name: "calico takes the address of one node there, where nobody answers", path: podsIn,
-					change: atPeers(func(n *node) { elsewhere(n, sick) }), untrue: []string{"the route on the physical network"}},
-				{name: "the same between two nodes", path: pairOut, change: atSick(func(n *node) { elsewhere(n, clone) }),
+					change: atPeers(func(n *node) { elsewhere(n, sick) }),
+					untrue: []string{"the route on the physical network"}},
+				{name: "the same between two nodes", path: pairOut,
+					change: atSick(func(n *node) { elsewhere(n, clone) }),
 					untrue: []string{"the route on the physical network", "What remains"}},
 			}},
 		{plane{name: "flannel, ways of the agent's pod", reads: flannelVXLAN}, []planeFault{
@@ -61,21 +68,27 @@ func wayScenes() []planeScenes {
 			}, change: atSick(func(n *node) { n.Link("flannel.1").Addrs = nil }), untrue: []string{"firewall"}},
 		}},
 		{plane{name: "Calico with VXLAN, connections within nodes", reads: calicoVXLAN}, []planeFault{
-			{name: "istio 58531: none get to pods", path: toOwnPod(0, 1, 2, 3, 4, 5), untrue: []string{"other nodes do not"}},
-			{name: "istio 58531: none get to those of one", path: toOwnPod(sick), untrue: []string{"to and from", "security groups"}},
+			{name: "istio 58531: none get to pods", path: toOwnPod(0, 1, 2, 3, 4, 5),
+				untrue: []string{"other nodes do not"}},
+			{name: "istio 58531: none get to those of one", path: toOwnPod(sick),
+				untrue: []string{"to and from", "security groups"}},
 		}},
 		{plane{name: "flannel, nodes meet by WireGuard", reads: flannelVXLAN.with(overWireGuard)}, []planeFault{
 			{name: "others have an old key of one", path: nodeCutOff, untrue: []string{"fine: tunnel entries"}},
 			{name: "two have old keys of each other", path: unmet, untrue: []string{"exactly these two."}},
 		}},
-		{plane{name: "Cilium, native and encrypted", reads: ciliumNative.with(func(n *node) { n.link("cilium_wg0", "wireguard", 1420) })},
+		{plane{
+			name:  "Cilium, native and encrypted",
+			reads: ciliumNative.with(func(n *node) { n.link("cilium_wg0", "wireguard", 1420) }),
+		},
 			[]planeFault{{name: "cilium 46687: two do not decrypt each other's packets", path: unmet,
 				untrue: []string{"exactly these two."}}}},
-		{plane{name: "flannel in three subnets, the way out", reads: flannelVXLAN.with(inSubnet), setup: subnetHosts}, []planeFault{
-			{name: "a node has lost its default route", path: astray(0, 1, 4, 5), change: atSick(func(n *node) {
-				dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dst == defaultIPv4 })
-			}), untrue: []string{"no route to other nodes"}},
-		}},
+		{plane{name: "flannel in three subnets, the way out", reads: flannelVXLAN.with(inSubnet), setup: subnetHosts},
+			[]planeFault{
+				{name: "a node has lost its default route", path: astray(0, 1, 4, 5), change: atSick(func(n *node) {
+					dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dst == defaultIPv4 })
+				}), untrue: []string{"no route to other nodes"}},
+			}},
 	}
 }
 

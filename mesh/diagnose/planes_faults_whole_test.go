@@ -9,10 +9,11 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// portOfNode is what fails when the node's port to Open vSwitch is gone: the node's own way to pods and theirs to nodes,
-// while pods reach each other in the switch.
+// portOfNode is what fails when the node's port to Open vSwitch is gone: the node's own way to pods and theirs to
+// nodes, while pods reach each other in the switch.
 func portOfNode(from, to place) (effect, bool) {
-	isHit := from == place{sick, mesh.Host} && to.network == mesh.Pod || from == place{sick, mesh.Pod} && to.network == mesh.Host
+	isHit := from == place{sick, mesh.Host} && to.network == mesh.Pod ||
+		from == place{sick, mesh.Pod} && to.network == mesh.Host
 	return dies(true, true), isHit
 }
 
@@ -36,7 +37,9 @@ func withoutRouteTo(m int) func(n *node) {
 // deaf is a node on which the programs are gone that listened at some ports.
 func deaf(ports ...uint16) func(n *node) {
 	return atSick(func(n *node) {
-		n.Listeners = slices.DeleteFunc(n.Listeners, func(l evidence.Listener) bool { return slices.Contains(ports, l.Port) })
+		n.Listeners = slices.DeleteFunc(n.Listeners, func(l evidence.Listener) bool {
+			return slices.Contains(ports, l.Port)
+		})
 	})
 }
 
@@ -44,10 +47,12 @@ func hostToPodOfClone(from, to place) (effect, bool) {
 	return dies(true, false), from == place{sick, mesh.Host} && to == place{clone, mesh.Pod}
 }
 
-// byTunnels is what fails at a node that no packet of kube-router's tunnels reaches: all but what nodes send each other.
+// byTunnels is what fails at a node that no packet of kube-router's tunnels reaches: all but what nodes send each
+// other.
 func byTunnels(isFar func(n, m int) bool) func(from, to place) (effect, bool) {
 	return func(from, to place) (effect, bool) {
-		return dies(to.node == sick, from.node == sick), touches(from, to, sick) && isFar(from.node, to.node) && !kindIs(from, to, hh)
+		return dies(to.node == sick, from.node == sick), touches(from, to, sick) && isFar(from.node, to.node) &&
+			!kindIs(from, to, hh)
 	}
 }
 
@@ -96,30 +101,38 @@ func switchScenes() []planeScenes {
 			{name: "port 6081 is closed at the node", path: overlayIn, untrue: otherTunnels},
 			{name: "the node's port is down", path: portOfNode, change: takenDown("antrea-gw0"), untrue: ownPort},
 			{name: "the node does not forward", path: podsToNodes, change: atSick(noForwarding), untrue: otherTunnels},
-			{name: "a route to one node is missing", path: hostToPodOfClone, change: withoutRouteTo(clone), untrue: ownPort},
-			{name: "pods have a larger MTU", path: bigPods, change: atSick(bigCables), inPod: atSick(bigCables), untrue: otherTunnels},
+			{name: "a route to one node is missing", path: hostToPodOfClone, change: withoutRouteTo(clone),
+				untrue: ownPort},
+			{name: "pods have a larger MTU", path: bigPods, change: atSick(bigCables), inPod: atSick(bigCables),
+				untrue: otherTunnels},
 		}},
-		{plane{name: "OVN-Kubernetes, whole", reads: wholeOVN, setup: func(w *world) { w.services = true }}, []planeFault{
-			{name: "port 6081 is closed everywhere", path: everyOverlay, untrue: otherTunnels},
-			{name: "the node's port is down", path: hostToPods, change: takenDown("ovn-k8s-mp0"), untrue: ownPort},
-			{name: "the address is back at the card", path: nodeCutOff, change: isBack, untrue: otherTunnels},
-			{name: "its agent is dead, and Service addresses are not translated", service: virtualFails, change: deaf(10256),
-				untrue: []string{"kube-proxy does", "Check kube-proxy there"}},
-		}},
+		{plane{name: "OVN-Kubernetes, whole", reads: wholeOVN, setup: func(w *world) { w.services = true }},
+			[]planeFault{
+				{name: "port 6081 is closed everywhere", path: everyOverlay, untrue: otherTunnels},
+				{name: "the node's port is down", path: hostToPods, change: takenDown("ovn-k8s-mp0"), untrue: ownPort},
+				{name: "the address is back at the card", path: nodeCutOff, change: isBack, untrue: otherTunnels},
+				{name: "its agent is dead, and Service addresses are not translated", service: virtualFails,
+					change: deaf(10256),
+					untrue: []string{"kube-proxy does", "Check kube-proxy there"}},
+			}},
 		{plane{name: "Kube-OVN, whole", reads: wholeKubeOVN}, []planeFault{
 			{name: "port 6081 is closed at the node", path: overlayBoth, untrue: otherTunnels},
 			{name: "the node's port is down", path: portOfNode, change: takenDown("ovn0"), untrue: ownPort},
 			{name: "the node has no route to pods", path: hostToPods, change: atSick(func(n *node) {
-				dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dst == netip.MustParsePrefix("10.244.0.0/16") })
+				dropRoutes(n.Snapshot, func(r evidence.Route) bool {
+					return r.Dst == netip.MustParsePrefix("10.244.0.0/16")
+				})
 			}), untrue: append(ownPort, "Check the firewall")},
 		}},
 		{plane{name: "Weave, whole", reads: wholeWeave}, []planeFault{
-			{name: "ports 6783 and 6784 are closed at the node", path: overlayBoth, change: unfound, inPod: unfound, untrue: []string{"8472"}},
+			{name: "ports 6783 and 6784 are closed at the node", path: overlayBoth, change: unfound, inPod: unfound,
+				untrue: []string{"8472"}},
 			{name: "two nodes have no connection", path: func(from, to place) (effect, bool) {
 				return dies(true, true), between(from, to, sick, clone) && kindIs(from, to, pp, hp)
 			}, untrue: []string{"every hop", "What remains", "in the network of the nodes"}},
 			{name: "the bridge is down", path: podDetached, change: takenDown("weave"), untrue: []string{"cni0"}},
-			{name: "the node does not forward", path: podsToNodes, change: atSick(noForwarding), untrue: []string{"tunnel"}},
+			{name: "the node does not forward", path: podsToNodes, change: atSick(noForwarding),
+				untrue: []string{"tunnel"}},
 		}},
 	}
 }
@@ -139,24 +152,30 @@ func tunnelScenes() []planeScenes {
 			{name: "a route to one node is missing", path: pairOut, change: withoutRouteTo(clone), untrue: remains},
 			{name: "the node does not forward", path: podsBoth, change: atSick(noForwarding), untrue: []string{"cni0"}},
 		}},
-		{plane{name: "kube-router in three subnets", reads: routerTunnels(isElsewhere).with(inSubnet), setup: subnetHosts}, []planeFault{
-			{name: "the cloud drops protocol 4 to the node", path: byTunnels(isElsewhere), untrue: []string{"UDP port", "kube-proxy"}},
-			{name: "the tunnel to one node is down", path: pairOut, change: takenDown(tunnelTo(clone)), untrue: remains},
+		{plane{name: "kube-router in three subnets", reads: routerTunnels(isElsewhere).with(inSubnet),
+			setup: subnetHosts}, []planeFault{
+			{name: "the cloud drops protocol 4 to the node", path: byTunnels(isElsewhere),
+				untrue: []string{"UDP port", "kube-proxy"}},
+			{name: "the tunnel to one node is down", path: pairOut, change: takenDown(tunnelTo(clone)),
+				untrue: remains},
 			{name: "kube-router is dead", path: podsBoth, change: deadRouter, untrue: remains},
 		}},
 		{plane{name: "kube-router with tunnels to all", reads: routerTunnels(isAnybody)}, []planeFault{
-			{name: "the cloud drops protocol 4 to the node", path: byTunnels(isAnybody), untrue: []string{"UDP port", "kube-proxy"}},
+			{name: "the cloud drops protocol 4 to the node", path: byTunnels(isAnybody),
+				untrue: []string{"UDP port", "kube-proxy"}},
 			{name: "a tunnel is gone", path: pairOut, change: unplugged(tunnelTo(clone)), untrue: remains},
 		}},
-		{plane{name: "flannel, kube-router in place of kube-proxy", reads: flannelVXLAN.with(withoutProxy)}, []planeFault{
-			{name: "the FORWARD chain drops", path: podsBoth, untrue: []string{"kube-proxy"}},
-		}},
+		{plane{name: "flannel, kube-router in place of kube-proxy", reads: flannelVXLAN.with(withoutProxy)},
+			[]planeFault{
+				{name: "the FORWARD chain drops", path: podsBoth, untrue: []string{"kube-proxy"}},
+			}},
 		{plane{name: "k3s with WireGuard in place of VXLAN", reads: wireGuardAfterVXLAN}, []planeFault{
 			{name: "port 51820 is closed at the node", path: overlayIn, untrue: []string{"8472", "flannel.1"}},
 			{name: "old routes come back on the node", path: overlayOut, change: atSick(func(n *node) {
 				n.peers(func(m int) { n.route(podNet(m), vtepIP(m), "flannel.1").Onlink = true })
 			}), untrue: remains},
-			{name: "flannel-wg is gone", path: overlayBoth, change: unplugged("flannel-wg"), untrue: []string{"flannel.1", "8472"}},
+			{name: "flannel-wg is gone", path: overlayBoth, change: unplugged("flannel-wg"),
+				untrue: []string{"flannel.1", "8472"}},
 			{name: "the route is missing", path: overlayOut, change: atSick(func(n *node) {
 				dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dev == "flannel-wg" })
 			}), untrue: remains},
@@ -172,7 +191,8 @@ func cloudRoutedScenes() []planeScenes {
 		{plane{name: "GKE with Dataplane V2, whole", reads: dataplaneV2}, []planeFault{
 			{name: "the cloud's route to the node's pods is gone", path: podsIn, untrue: tunnels},
 			{name: "its agent is dead, and pods are cut off", path: podDetached, change: deaf(9879), untrue: ofCilium},
-			{name: "the pod's cable is gone", path: podDetached, change: atSick(func(n *node) { n.without(n.podCable()) }), untrue: tunnels},
+			{name: "the pod's cable is gone", path: podDetached,
+				change: atSick(func(n *node) { n.without(n.podCable()) }), untrue: tunnels},
 		}},
 		{plane{name: "Cilium with BGP", reads: ciliumBGP}, []planeFault{
 			{name: "the routers lack the node's pods", path: podsIn, untrue: tunnels},
@@ -185,7 +205,8 @@ func cloudRoutedScenes() []planeScenes {
 		}},
 		{plane{name: "Azure CNI with a bridge", reads: azureBridge, setup: flatPods}, []planeFault{
 			{name: "the cloud forgets the node's pods", path: podsIn, untrue: tunnels},
-			{name: "the card is down", path: nodeCutOff, change: linkDownAt(uplink), untrue: []string{"azure0 is down"}},
+			{name: "the card is down", path: nodeCutOff, change: linkDownAt(uplink),
+				untrue: []string{"azure0 is down"}},
 			{name: "the pod's link is off the bridge", path: podDetached, change: atSick(func(n *node) {
 				n.Links[len(n.Links)-1].Master = ""
 				unanswered(n)
@@ -196,7 +217,8 @@ func cloudRoutedScenes() []planeScenes {
 			{name: "peers lack the node's route", path: podsIn, change: atPeers(func(n *node) {
 				dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dst == podNet(sick) })
 			}), untrue: tunnels},
-			{name: "the node does not forward", path: podsBoth, change: atSick(noForwarding), untrue: []string{"tunnel"}},
+			{name: "the node does not forward", path: podsBoth, change: atSick(noForwarding),
+				untrue: []string{"tunnel"}},
 		}},
 	}
 }

@@ -140,7 +140,8 @@ func refusal(s *evidence.Snapshot, q evidence.Question, r *evidence.Route) uint1
 	case q.Incoming == "":
 		return 0
 	}
-	if own, isSet := s.Sysctls["net.ipv4.conf."+q.Incoming+".forwarding"]; isSet && own == 0 && r.Type != evidence.RouteLocal {
+	own, isSet := s.Sysctls["net.ipv4.conf."+q.Incoming+".forwarding"]
+	if isSet && own == 0 && r.Type != evidence.RouteLocal {
 		return evidence.ErrnoNoForward
 	}
 	forwarding := "net.ipv6.conf.all.forwarding"

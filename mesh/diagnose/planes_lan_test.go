@@ -55,7 +55,8 @@ func (n *node) unresolved(addr netip.Addr) {
 	}
 }
 
-// besideNodes are pods between whose interfaces and the card below them the kernel passes nothing: none reaches its own node.
+// besideNodes are pods between whose interfaces and the card below them the kernel passes nothing: none reaches its own
+// node.
 func besideNodes(w *world) {
 	flatPods(w)
 	w.ever = func(from, to place) (effect, bool) {
@@ -89,15 +90,18 @@ func lanScenes() []planeScenes {
 		{name: "the node is powered off", path: nodeCutOff, silent: silentSick, untrue: byDesign},
 		{name: "the cable of the node is pulled", path: nodeCutOff,
 			change: atSick(func(n *node) { n.Link(uplink).LowerUp = false }),
-			inPod:  atSick(func(n *node) { n.Link(uplink).LowerUp = false }), untrue: append(byDesign, "Checked and fine")},
+			inPod:  atSick(func(n *node) { n.Link(uplink).LowerUp = false }),
+			untrue: append(byDesign, "Checked and fine")},
 		{name: "another machine has the address of its pod", path: func(from, to place) (effect, bool) {
 			pod := place{sick, mesh.Pod}
-			return effect{fails: notPing, code: probe.CodeRefused, forth: true}, from.node != to.node && (from == pod || to == pod)
+			return effect{fails: notPing, code: probe.CodeRefused, forth: true}, from.node != to.node &&
+				(from == pod || to == pod)
 		}, silent: func(at place) bool { return at == place{sick, mesh.Pod} }, change: stranger,
 			untrue: append(byDesign, "is not running", "not a network fault")},
 		{name: "the pod's process is gone", path: func(_, to place) (effect, bool) {
 			return effect{fails: notPing, code: probe.CodeRefused, forth: true}, to == place{sick, mesh.Pod}
-		}, silent: func(at place) bool { return at == place{sick, mesh.Pod} }, untrue: append(byDesign, "Another machine")},
+		}, silent: func(at place) bool { return at == place{sick, mesh.Pod} },
+			untrue: append(byDesign, "Another machine")},
 		{name: "two nodes do not find each other's pods", path: func(from, to place) (effect, bool) {
 			return dies(true, true), between(from, to, sick, clone) && kindIs(from, to, pp, hp, ph)
 		}, untrue: append(byDesign, "the CNI's entries")},
@@ -106,8 +110,11 @@ func lanScenes() []planeScenes {
 		}, untrue: byDesign},
 	}
 	shared := faults[:len(faults):len(faults)]
-	replaced := planeFault{name: "a new pod has the address, and others remember the card of the one before", path: podIngress,
-		inPod: atSick(func(n *node) { n.Link(uplink).MAC = macOf(0xab, sick) }), untrue: []string{"another machine has", "only a filter"}}
+	replaced := planeFault{
+		name: "a new pod has the address, and others remember the card of the one before", path: podIngress,
+		inPod:  atSick(func(n *node) { n.Link(uplink).MAC = macOf(0xab, sick) }),
+		untrue: []string{"another machine has", "only a filter"},
+	}
 	isShim := func(dev string) bool { return dev == "shim0" }
 	unjoined := planeFault{name: "the interface beside the card is gone", path: func(from, to place) (effect, bool) {
 		return dies(true, true), from.node == sick && to.node == sick
@@ -122,17 +129,23 @@ func lanScenes() []planeScenes {
 	})
 	return []planeScenes{
 		{plane{name: "macvlan", reads: inLAN("macvlan"), setup: besideNodes}, append(shared, replaced)},
-		{plane{name: "macvlan, nodes have an interface beside the card", reads: joined, setup: flatPods}, []planeFault{unjoined}},
+		{plane{name: "macvlan, nodes have an interface beside the card", reads: joined, setup: flatPods},
+			[]planeFault{unjoined}},
 		{plane{name: "ipvlan", reads: inLAN("ipvlan"), setup: besideNodes}, shared[1:4]},
 		{plane{name: "SR-IOV", reads: inLAN(""), setup: flatPods}, shared[:5]},
-		{plane{name: "flannel, one node has macvlan", reads: flannelVXLAN.migrating(inLAN("macvlan"), sick), setup: func(w *world) {
-			w.podAddresses(func(i int) netip.Addr {
-				if i == sick {
-					return netip.AddrFrom4([4]byte{192, 0, 2, byte(101 + i)})
+		{plane{name: "flannel, one node has macvlan", reads: flannelVXLAN.migrating(inLAN("macvlan"), sick),
+			setup: func(w *world) {
+				w.podAddresses(func(i int) netip.Addr {
+					if i == sick {
+						return netip.AddrFrom4([4]byte{192, 0, 2, byte(101 + i)})
+					}
+					return podAddr(i)
+				})
+				w.ever = func(from, to place) (effect, bool) {
+					return dies(true, true), from.node == sick && to.node == sick
 				}
-				return podAddr(i)
-			})
-			w.ever = func(from, to place) (effect, bool) { return dies(true, true), from.node == sick && to.node == sick }
-		}}, []planeFault{{name: "the node is powered off", path: nodeCutOff, silent: silentSick, untrue: byDesign}}},
+			}}, []planeFault{
+			{name: "the node is powered off", path: nodeCutOff, silent: silentSick, untrue: byDesign},
+		}},
 	}
 }

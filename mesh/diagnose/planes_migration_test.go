@@ -14,15 +14,18 @@ import (
 func toCalicoScenes() []planeScenes {
 	ofFlannel, ofCalico := []string{"flannel", "cni0", "4789"}, []string{"calico", "cali*", "4789"}
 	return []planeScenes{
-		{plane{name: "flannel to Calico, the first node", reads: flannelVXLAN.migrating(calicoAsFlannel, sick)}, []planeFault{
-			{name: "port 8472 is blocked at the node", path: overlayBoth, untrue: ofFlannel},
-			{name: "vxlan.calico is gone", path: overlayBoth, change: unplugged("vxlan.calico"), untrue: ofFlannel},
-		}},
-		{plane{name: "flannel to Calico, the last node", reads: calicoAsFlannel.migrating(flannelVXLAN, sick)}, []planeFault{
-			{name: "port 8472 is blocked at the node", path: overlayBoth, untrue: ofCalico},
-			{name: "flannel.1 is gone", path: overlayBoth, change: unplugged("flannel.1"), untrue: ofCalico},
-			{name: "flannel's devices are gone", path: podDetached, change: unplugged("flannel.1", "cni0"), untrue: ofCalico},
-		}},
+		{plane{name: "flannel to Calico, the first node", reads: flannelVXLAN.migrating(calicoAsFlannel, sick)},
+			[]planeFault{
+				{name: "port 8472 is blocked at the node", path: overlayBoth, untrue: ofFlannel},
+				{name: "vxlan.calico is gone", path: overlayBoth, change: unplugged("vxlan.calico"), untrue: ofFlannel},
+			}},
+		{plane{name: "flannel to Calico, the last node", reads: calicoAsFlannel.migrating(flannelVXLAN, sick)},
+			[]planeFault{
+				{name: "port 8472 is blocked at the node", path: overlayBoth, untrue: ofCalico},
+				{name: "flannel.1 is gone", path: overlayBoth, change: unplugged("flannel.1"), untrue: ofCalico},
+				{name: "flannel's devices are gone", path: podDetached, change: unplugged("flannel.1", "cni0"),
+					untrue: ofCalico},
+			}},
 		{plane{name: "flannel to Calico, half of the nodes", nodes: 5,
 			reads: flannelVXLAN.migrating(calicoAsFlannel, sick, 3, 4)}, []planeFault{
 			{name: "port 8472 is blocked at the node", path: overlayBoth, untrue: ofFlannel},

@@ -64,68 +64,90 @@ func reportedFaults() []reported {
 		{planeFault{name: "gardener 1197: those of all nodes", path: takenForOwn(isAny), change: localPods,
 			untrue: []string{"have the same", "Compare their addresses"}},
 			plane{reads: ciliumNative}, causes.RouteWrong, "Nodes take what is for their own pods for their own"},
-		{planeFault{name: "kubernetes 112477: KUBE-FIREWALL drops all that a node itself sends and gets", path: hostCut, silent: hostMute},
+		{planeFault{
+			name: "kubernetes 112477: KUBE-FIREWALL drops all that a node itself sends and gets", path: hostCut,
+			silent: hostMute,
+		},
 			plane{reads: awsVPC(), setup: awsPods}, "", "What is sent to node3 itself is lost"},
 		{planeFault{name: "kubernetes 112477: on all nodes", path: func(from, to place) (effect, bool) {
 			return dies(true, true), from.network == mesh.Host || to.network == mesh.Host
 		}, silent: hosts, untrue: []string{"Admit the pods", "NetworkPolicy"}},
 			plane{reads: awsVPC(), setup: awsPods}, "", "No node itself is reached, and no host agent reports"},
-		{planeFault{name: "the same, but for pings, as if all host agents hung", path: func(from, to place) (effect, bool) {
-			return effect{fails: notPing, forth: true}, from.network == mesh.Host || to.network == mesh.Host
-		}, silent: hosts, untrue: []string{"Admit the pods", "No node itself is reached"}},
+		{planeFault{
+			name: "the same, but for pings, as if all host agents hung", path: func(from, to place) (effect, bool) {
+				return effect{fails: notPing, forth: true}, from.network == mesh.Host || to.network == mesh.Host
+			}, silent: hosts, untrue: []string{"Admit the pods", "No node itself is reached"},
+		},
 			plane{reads: awsVPC(), setup: awsPods}, "", "Nodes themselves answer pings alone"},
-		{planeFault{name: "calico 2691: Calico keeps pods from their own nodes", path: func(from, to place) (effect, bool) {
-			return dies(true, false), from.node == to.node && from.network == mesh.Pod
-		}, untrue: []string{"do not reach each other"}},
+		{planeFault{
+			name: "calico 2691: Calico keeps pods from their own nodes", path: func(from, to place) (effect, bool) {
+				return dies(true, false), from.node == to.node && from.network == mesh.Pod
+			}, untrue: []string{"do not reach each other"},
+		},
 			plane{reads: calicoBGP}, "", "Traffic from pods to their own node fails on most nodes"},
-		{planeFault{name: "kube-router 138: strict filters drop what nodes send to pods in other subnets", path: hostToFarPods, change: strict,
+		{planeFault{name: "kube-router 138: strict filters drop what nodes send to pods in other subnets",
+			path: hostToFarPods, change: strict,
 			untrue: []string{"every path", "is broken", "is split"}}, inSubnets, "", "while pods reach each other"},
-		{planeFault{name: "talos-argocd-proxmox 1953: offloads spoil what others send to pods of a node", path: func(from, to place) (effect, bool) {
-			return effect{fails: onlyTCP, forth: true}, to.node == sick && from.node != sick && kindIs(from, to, pp, hp)
-		}, inPod: atSick(func(n *node) { grow(n.Snapshot, evidence.TCPInCsumErrors, 40) }), untrue: []string{"only a filter"}},
+		{planeFault{
+			name: "talos-argocd-proxmox 1953: offloads spoil what others send to pods of a node",
+			path: func(from, to place) (effect, bool) {
+				return effect{fails: onlyTCP, forth: true}, to.node == sick && from.node != sick &&
+					kindIs(from, to, pp, hp)
+			}, inPod: atSick(func(n *node) { grow(n.Snapshot, evidence.TCPInCsumErrors, 40) }),
+			untrue: []string{"only a filter"},
+		},
 			plane{reads: flannelVXLAN}, causes.TunnelChecksum, "what arrives there has a wrong checksum"},
-		{planeFault{name: "k3s 2599: a DHCP client gives the tunnel's device the node's address", path: nodeCutOff, change: atSick(func(n *node) {
-			l := n.Link("flannel.1")
-			l.Addrs = append(l.Addrs, netip.PrefixFrom(n.host(n.self), nodeNet().Bits()))
-			n.redirect(nodeNet(), netip.Addr{}, "flannel.1")
-		})}, plane{reads: flannelVXLAN}, causes.RouteWrong, "is dev flannel.1, elsewhere dev eth0"},
-		{planeFault{name: "bluefin 664: a card spoils what a node forwards in large segments", path: func(from, to place) (effect, bool) {
-			return stalled, forwardingHit(sick, from, to)
-		}, untrue: []string{"tunnel device"}}, plane{reads: hostGW}, "", "Connections to and from pods of node3 open and then carry no data"},
+		{planeFault{name: "k3s 2599: a DHCP client gives the tunnel's device the node's address", path: nodeCutOff,
+			change: atSick(func(n *node) {
+				l := n.Link("flannel.1")
+				l.Addrs = append(l.Addrs, netip.PrefixFrom(n.host(n.self), nodeNet().Bits()))
+				n.redirect(nodeNet(), netip.Addr{}, "flannel.1")
+			})}, plane{reads: flannelVXLAN}, causes.RouteWrong, "is dev flannel.1, elsewhere dev eth0"},
+		{planeFault{name: "bluefin 664: a card spoils what a node forwards in large segments",
+			path: func(from, to place) (effect, bool) {
+				return stalled, forwardingHit(sick, from, to)
+			}, untrue: []string{"tunnel device"}}, plane{reads: hostGW}, "",
+			"Connections to and from pods of node3 open and then carry no data"},
 		{planeFault{name: "rke2 11170: the blackhole of a node's former range covers pods of another", path: pairOut,
 			change: atSick(func(n *node) { n.route(netip.PrefixFrom(vtepIP(clone), 25), netip.Addr{}, "") })},
 			plane{reads: canal}, causes.RouteBlackholed, "node3 discards packets for pods of node5"},
-		{planeFault{name: "antrea 1527: a node missed that another has joined", path: pairOut, change: withoutRouteTo(clone)},
+		{planeFault{
+			name: "antrea 1527: a node missed that another has joined", path: pairOut, change: withoutRouteTo(clone),
+		},
 			plane{reads: wholeAntrea}, causes.RouteMissing, "node3 has no route to pods of node5"},
-		{planeFault{name: "openshift 17125: a node was registered again, and its pods stayed", path: overlayIn, change: func(n *node) {
-			if n.self == sick {
-				n.route(fresh, netip.Addr{}, "").Proto = byBird
-			}
-			for i := range n.Routes {
-				if n.self != sick && n.Routes[i].Dst == block(sick) {
-					n.Routes[i].Dst = fresh
+		{planeFault{name: "openshift 17125: a node was registered again, and its pods stayed", path: overlayIn,
+			change: func(n *node) {
+				if n.self == sick {
+					n.route(fresh, netip.Addr{}, "").Proto = byBird
 				}
-			}
-		}}, plane{reads: calicoVXLAN}, causes.OverlayPeersMissing, "Other nodes have no way to the pods of node3"},
-		{planeFault{name: "amazon-vpc-cni-k8s 3524: networkd leads a node's packets by its second card", path: nodeCutOff,
+				for i := range n.Routes {
+					if n.self != sick && n.Routes[i].Dst == block(sick) {
+						n.Routes[i].Dst = fresh
+					}
+				}
+			}}, plane{reads: calicoVXLAN}, causes.OverlayPeersMissing, "Other nodes have no way to the pods of node3"},
+		{planeFault{name: "amazon-vpc-cni-k8s 3524: networkd leads a node's packets by its second card",
+			path: nodeCutOff,
 			change: atSick(func(n *node) {
 				n.redirect(nodeNet(), netip.Addr{}, "eth1")
 				n.redirect(defaultIPv4, router, "eth1")
-			})}, plane{reads: awsVPC(), setup: awsPods}, causes.RouteWrong, "node3 sends packets for other nodes another way"},
-		{planeFault{name: "kubernetes 127410: two nodes have the address of another, as that of a Service", path: func(from, to place) (effect, bool) {
-			e := dies(true, false)
-			if to.network == mesh.Host {
-				e = effect{fails: notPing, code: probe.CodeWrongPeer, forth: true}
-			}
-			if from.node == sick {
-				e = dies(false, true)
-			}
-			return e, between(from, to, sick, 0) || between(from, to, sick, 1)
-		}, change: func(n *node) {
-			if l := n.Link("kube-ipvs0"); n.self < 2 {
-				l.Addrs = append(l.Addrs, netip.PrefixFrom(n.host(sick), 32))
-			}
-		}, untrue: []string{"Somebody else"}}, plane{reads: flannelVXLAN.with(ipvsLink)}, causes.DuplicateNodeIP,
+			})}, plane{reads: awsVPC(), setup: awsPods}, causes.RouteWrong,
+			"node3 sends packets for other nodes another way"},
+		{planeFault{name: "kubernetes 127410: two nodes have the address of another, as that of a Service",
+			path: func(from, to place) (effect, bool) {
+				e := dies(true, false)
+				if to.network == mesh.Host {
+					e = effect{fails: notPing, code: probe.CodeWrongPeer, forth: true}
+				}
+				if from.node == sick {
+					e = dies(false, true)
+				}
+				return e, between(from, to, sick, 0) || between(from, to, sick, 1)
+			}, change: func(n *node) {
+				if l := n.Link("kube-ipvs0"); n.self < 2 {
+					l.Addrs = append(l.Addrs, netip.PrefixFrom(n.host(sick), 32))
+				}
+			}, untrue: []string{"Somebody else"}}, plane{reads: flannelVXLAN.with(ipvsLink)}, causes.DuplicateNodeIP,
 			"has 192.0.2.3 on its own link kube-ipvs0, which is the address of node3"},
 	}
 }

@@ -61,7 +61,8 @@ func allPlanes() []planeScenes {
 		deviceScenes(), vpnScenes(), migrationScenes(), toCalicoScenes(), awsScenes(), flatScenes(), routedScenes(),
 		ovsScenes(), ebpfScenes(), cloudScenes(), encryptedScenes(), underlayScenes(),
 		shownScenes(), counterScenes(), linkScenes(), firewallScenes(), qualityScenes(), wideScenes(), reportScenes(),
-		everywhereScenes(), addressScenes(), unmannedScenes(), admittedScenes(), ipv6Scenes(), hopScenes(), newerScenes(), wayScenes(),
+		everywhereScenes(), addressScenes(), unmannedScenes(), admittedScenes(), ipv6Scenes(), hopScenes(),
+		newerScenes(), wayScenes(),
 		ownPolicyScenes(), cardScenes(), lanScenes(), limitScenes(), mistakenScenes(), updateScenes(),
 		wholeScenes(), pluginScenes(),
 	)

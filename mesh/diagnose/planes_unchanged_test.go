@@ -88,7 +88,8 @@ func TestWhatWasSoBeforeIsNoCause(t *testing.T) {
 }
 
 // TestAStrictFilterOfTheUplinkIsNoCause has the reverse path filter of Red Hat's systems on the nodes' own interface
-// while a fault outside hits all pods. Pods' packets come by other interfaces on many data planes, which no table shows.
+// while a fault outside hits all pods. Pods' packets come by other interfaces on many data planes, which no table
+// shows.
 func TestAStrictFilterOfTheUplinkIsNoCause(t *testing.T) {
 	strict := func(n *node) { n.Sysctls["net.ipv4.conf."+n.Holder(n.host(n.self)).Name+".rp_filter"] = 1 }
 	for _, s := range allPlanes() {

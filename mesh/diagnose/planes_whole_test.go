@@ -109,14 +109,15 @@ func withoutProxy(n *node) {
 // tunnelTo is kube-router's name for the tunnel to a node.
 func tunnelTo(m int) string { return fmt.Sprintf("tun-%011x", (m+3)*1299709) }
 
-// routerTunnels is kube-router, which has a tunnel for each node to which isFar says that the network does not lead. What pods send to these
-// nodes takes it, too.
+// routerTunnels is kube-router, which has a tunnel for each node to which isFar says that the network does not lead.
+// What pods send to these nodes takes it, too.
 func routerTunnels(isFar func(n, m int) bool) dataPlane {
 	return planeOf(1480, 24, func(n *node) {
 		n.bridge(1480)
 		n.rename("cni0", "kube-bridge")
 		n.Link("veth1").Master = "kube-bridge"
-		n.link("kube-dummy-if", "dummy", 1500, netip.MustParsePrefix("10.96.0.10/32"), netip.MustParsePrefix("10.96.0.81/32"))
+		n.link("kube-dummy-if", "dummy", 1500, netip.MustParsePrefix("10.96.0.10/32"),
+			netip.MustParsePrefix("10.96.0.81/32"))
 		n.rule(evidence.Rule{Priority: 32765, From: podNet(n.self), Table: 77})
 		n.peers(func(m int) {
 			if !isFar(n.self, m) {

@@ -105,23 +105,29 @@ func policyScenes() []policyScene {
 				}
 				return "", ""
 			}, kind: causes.PodIngressBlocked, cause: causes.NetworkPolicy, nodes: []int{sick},
-			says: []string{"NetworkPolicies not-this-one and nor-that in namespace netchecker select agent-pod-2-0 on " +
-				"node3 and admit nothing on UDP port 8095 from agent-pod-"}},
+			says: []string{
+				"NetworkPolicies not-this-one and nor-that in namespace netchecker select agent-pod-2-0 on " +
+					"node3 and admit nothing on UDP port 8095 from agent-pod-",
+			}},
 		{name: "policies admit what is dropped into one pod", before: admitAll, after: admitAll, path: intoSick,
 			kind: causes.PodIngressBlocked, cause: causes.PolicyOrFilter, nodes: []int{sick},
 			says:   []string{"the NetworkPolicies in namespace netchecker admit this"},
 			untrue: []string{"get networkpolicy", "default-deny"}},
 		{name: "the tunnel breaks where nobody enforces policies", before: denyIngress, after: denyIngress,
-			path: everyOverlay, kind: causes.OverlayBroken, cause: causes.VXLANBlocked, untrue: []string{"default-deny"}},
+			path: everyOverlay, kind: causes.OverlayBroken, cause: causes.VXLANBlocked,
+			untrue: []string{"default-deny"}},
 		{name: "the tunnel of one node breaks where nobody enforces policies", before: denyIngress, after: denyIngress,
 			path: toward(sick), kind: causes.OverlayBroken, cause: causes.VXLANPortBlocked, nodes: []int{sick},
 			untrue: []string{"default-deny"}},
 		{name: "policies deny DNS", before: admitAll, after: denyDNS, service: dnsFromPods,
 			kind: causes.DNSFailing, cause: causes.NetworkPolicy, untrue: []string{"Look for"},
-			says: []string{"NetworkPolicies agents-only and others in namespace netchecker select agent-pod-0-0 on node1 " +
-				"and admit nothing to UDP port 53 of 10.244.2.53"}},
-		{name: "DNS fails from pods where nobody enforces policies", before: denyDNS, after: denyDNS, service: dnsFromPods,
-			kind: causes.DNSFailing, untrue: []string{"agents-only"}},
+			says: []string{
+				"NetworkPolicies agents-only and others in namespace netchecker select agent-pod-0-0 on node1 " +
+					"and admit nothing to UDP port 53 of 10.244.2.53",
+			}},
+		{name: "DNS fails from pods where nobody enforces policies", before: denyDNS, after: denyDNS,
+			service: dnsFromPods,
+			kind:    causes.DNSFailing, untrue: []string{"agents-only"}},
 	}
 }
 

@@ -17,7 +17,8 @@ import (
 
 // related reports whether two truths touch the same nodes, or one touches all.
 func related(a, b truth) bool {
-	return a.nodes == nil || b.nodes == nil || slices.ContainsFunc(a.nodes, func(n int) bool { return slices.Contains(b.nodes, n) })
+	return a.nodes == nil || b.nodes == nil ||
+		slices.ContainsFunc(a.nodes, func(n int) bool { return slices.Contains(b.nodes, n) })
 }
 
 // TestTwoFaultsAtOnceAreBothFound draws pairs of families at places of their own.
@@ -42,7 +43,8 @@ func TestTwoFaultsAtOnceAreBothFound(t *testing.T) {
 			continue
 		}
 		if testing.Verbose() {
-			fmt.Printf("seed %d, %d nodes: %s %v + %s %v\n   %s\n", seed, n, first.name, w.namesOf(first.nodes), second.name, w.namesOf(second.nodes), strings.Join(wrong, "\n   "))
+			fmt.Printf("seed %d, %d nodes: %s %v + %s %v\n   %s\n", seed, n, first.name, w.namesOf(first.nodes),
+				second.name, w.namesOf(second.nodes), strings.Join(wrong, "\n   "))
 		}
 	}
 	t.Logf("FIGURE two faults at once, on different nodes: %d of %d right", right, runs)
@@ -86,7 +88,8 @@ func (w *world) plain(f *Finding) string {
 	if f.Kind != causes.OneWay { // both ways: whose name comes first is a matter of names
 		source, destination = min(source, destination), max(source, destination)
 	}
-	return fmt.Sprint(f.Kind, f.Cause, f.Location.Scope, numbers, source, destination, f.Explains, f.Severity, f.Confidence)
+	return fmt.Sprint(f.Kind, f.Cause, f.Location.Scope, numbers, source, destination, f.Explains,
+		f.Severity, f.Confidence)
 }
 
 // TestMoreEvidenceNeverMakesATrueFindingFalse gives evidence of more and more nodes.
@@ -136,7 +139,8 @@ func TestNoiseChangesNothing(t *testing.T) {
 			if slices.Contains(truth.nodes, liar.node) {
 				liar.node = (liar.node + 1) % n
 			}
-			w.inject(truth.fault, fault{doubt: func(at place) probe.Doubt { // one healthy agent doubts itself, and everything fails for it
+			// one healthy agent doubts itself, and everything fails for it
+			w.inject(truth.fault, fault{doubt: func(at place) probe.Doubt {
 				if at == liar {
 					return probe.DoubtLag
 				}
@@ -207,12 +211,16 @@ func TestJSONIsAsDocumented(t *testing.T) {
 	if err := json.Unmarshal(data, &got); err != nil {
 		t.Fatal(err)
 	}
-	for _, key := range []string{"kind", "severity", "since", "id", "closed_at", "summary", "location", "cause", "confidence", "explains", "paths", "alternatives", "evidence", "check"} {
+	for _, key := range []string{
+		"kind", "severity", "since", "id", "closed_at", "summary", "location", "cause", "confidence", "explains",
+		"paths", "alternatives", "evidence", "check",
+	} {
 		if _, there := got[key]; !there {
 			t.Errorf("no %q in %s", key, data)
 		}
 	}
-	if strings.Contains(string(data), ":null") != (found[0].ClosedAt == nil) || strings.Count(string(data), "null") > 1 {
+	if strings.Contains(string(data), ":null") != (found[0].ClosedAt == nil) ||
+		strings.Count(string(data), "null") > 1 {
 		t.Errorf("null where a list should be: %s", data)
 	}
 }

@@ -43,13 +43,15 @@ func TestNothingIsCalledLostBeforeConnectionsHadTheirTurn(t *testing.T) {
 				return e, hit
 			}})
 			w.run(30 * time.Second)
-			w.findsOnly(func(f *Finding) bool { return f.Cause == causes.UDPFiltered || f.Cause == causes.AgentPortBlocked })
+			w.findsOnly(func(f *Finding) bool {
+				return f.Cause == causes.UDPFiltered || f.Cause == causes.AgentPortBlocked
+			})
 		})
 	}
 }
 
-// TestTranslatedPacketsAreNoSecondOwner has another agent answer by UDP alone, for some flows or all: who has an address
-// of another gets its connections, too.
+// TestTranslatedPacketsAreNoSecondOwner has another agent answer by UDP alone, for some flows or all: who has an
+// address of another gets its connections, too.
 func TestTranslatedPacketsAreNoSecondOwner(t *testing.T) {
 	for name, e := range map[string]effect{
 		"all flows":  {fails: [probe.Kinds]bool{probe.UDP: true, probe.MTU: true}, code: probe.CodeWrongPeer},
@@ -141,7 +143,9 @@ func TestAnAddressThatIsGivenBackIsNotTranslated(t *testing.T) {
 		for _, k := range kinds {
 			e.fails[k] = true
 		}
-		return fault{path: func(from, to place) (effect, bool) { return e, to == place{sick, mesh.Pod} && from.node != sick }}
+		return fault{path: func(from, to place) (effect, bool) {
+			return e, to == place{sick, mesh.Pod} && from.node != sick
+		}}
 	}
 	w.inject(wrong(probe.UDP, probe.MTU, probe.TCP))
 	w.run(20 * time.Second)

@@ -69,12 +69,15 @@ func TestRulesForOtherPacketsHijackNothing(t *testing.T) {
 		"for another network":            {Priority: 900, Table: 100, To: netip.MustParsePrefix("198.51.100.0/24")},
 		"for what comes by another link": {Priority: 900, Table: 100, IIF: "eth1"},
 		"for what is bound to a link":    {Priority: 900, Table: 100, OIF: "eth1"},
-		"for all but this node":          {Priority: 900, Table: 100, From: netip.PrefixFrom(hostAddr(sick), 24), Not: true},
-		"for one port":                   {Priority: 900, Table: 100, Partly: true},
+		"for all but this node": {Priority: 900, Table: 100, From: netip.PrefixFrom(hostAddr(sick), 24),
+			Not: true},
+		"for one port": {Priority: 900, Table: 100, Partly: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rule.Action = evidence.RuleLookup
-			f := one(t, fault{path: inside, evidence: onSick(func(s *evidence.Snapshot) { s.Rules = append(s.Rules, rule) })}, nil)
+			f := one(t,
+				fault{path: inside, evidence: onSick(func(s *evidence.Snapshot) { s.Rules = append(s.Rules, rule) })},
+				nil)
 			if f.Cause == causes.PolicyRuleHijack {
 				t.Error(f.Summary)
 			}
@@ -88,7 +91,8 @@ func TestARuleThatRefusesTheAnswerIsNamed(t *testing.T) {
 		return dies(false, true), from == place{sick, mesh.Pod} && to == place{sick, mesh.Host}
 	}
 	rule := evidence.Rule{Priority: 900, To: podNet(sick), Action: evidence.RuleBlackhole}
-	f := one(t, fault{path: inside, evidence: onSick(func(s *evidence.Snapshot) { s.Rules = append(s.Rules, rule) })}, nil)
+	f := one(t, fault{path: inside, evidence: onSick(func(s *evidence.Snapshot) { s.Rules = append(s.Rules, rule) })},
+		nil)
 	if f.Cause != causes.PolicyRuleHijack {
 		t.Errorf("%s: %s", f.Cause, f.Summary)
 	}

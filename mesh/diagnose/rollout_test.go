@@ -166,7 +166,9 @@ func TestAPodAgentThatDoesNotComeBack(t *testing.T) {
 				if at == (place{sick, mesh.Host}) {
 					n := &node{Snapshot: s, w: w, self: sick}
 					n.without(n.podCable())
-					s.Listeners = slices.DeleteFunc(s.Listeners, func(l evidence.Listener) bool { return l.Port == 9099 })
+					s.Listeners = slices.DeleteFunc(s.Listeners, func(l evidence.Listener) bool {
+						return l.Port == 9099
+					})
 				}
 			}})
 			if isAsked {
@@ -174,7 +176,9 @@ func TestAPodAgentThatDoesNotComeBack(t *testing.T) {
 				for _, name := range r.names {
 					r.facts[name] = NodeFacts{}
 				}
-				r.unstarted = []mesh.UnstartedPod{{Key: mesh.Key{Node: r.names[sick], Network: mesh.Pod}, Name: "agent-x", Since: gone}}
+				r.unstarted = []mesh.UnstartedPod{
+					{Key: mesh.Key{Node: r.names[sick], Network: mesh.Pod}, Name: "agent-x", Since: gone},
+				}
 			}
 			r.run(90 * time.Second)
 			r.registry.Expire(r.now.Add(time.Minute))

@@ -77,7 +77,8 @@ func TestRareLossesBetweenTwoOfThreeRacks(t *testing.T) {
 		return e, from.node/4+to.node/4 == 1
 	}})
 	found := w.run(60 * time.Second)
-	if len(found) != 1 || len(w.seen) != 1 || len(found[0].Location.Groups[0]) != 4 || found[0].Location.Network != "host" {
+	if len(found) != 1 || len(w.seen) != 1 || len(found[0].Location.Groups[0]) != 4 ||
+		found[0].Location.Network != "host" {
 		t.Errorf("%+v", found)
 	}
 }
@@ -172,7 +173,8 @@ func TestASplitIsNamedBeforeTheNextRowsAreDue(t *testing.T) {
 	}
 }
 
-// A busy server hears of a split little by little, and may call its far side down before it knows that all went at once.
+// A busy server hears of a split little by little, and may call its far side down before it knows that all went at
+// once.
 func TestASplitTakesThePlaceOfItsNodes(t *testing.T) {
 	for _, takes := range []time.Duration{20 * time.Second, 40 * time.Second} {
 		w := newWorld(t, 40, nil)

@@ -32,7 +32,10 @@ func TestWhereManyAgentsDoubtTheSilenceOfAServiceSaysNothing(t *testing.T) {
 		doubting int // of 5 nodes
 		code     probe.Code
 		said     bool
-	}{{1, probe.CodeTimeout, true}, {2, probe.CodeTimeout, false}, {2, probe.CodeRefused, true}, {3, probe.CodeBadAnswer, true}} {
+	}{
+		{1, probe.CodeTimeout, true}, {2, probe.CodeTimeout, false}, {2, probe.CodeRefused, true},
+		{3, probe.CodeBadAnswer, true},
+	} {
 		w := newWorld(t, 5, nil)
 		w.services = true
 		w.start()
@@ -87,7 +90,8 @@ func TestWhereEndpointsAreHiddenANodeCutOffMayHaveThem(t *testing.T) {
 					return dies(true, true), touches(from, to, home) && kindIs(from, to, pp, hp)
 				},
 				service: func(at place, s *probe.Service) {
-					if age := w.now.Sub(broken) - detect; age >= 0 && at.node != home && (c.at < 0 || at.node == c.at) && isDNS(s) {
+					age := w.now.Sub(broken) - detect
+					if age >= 0 && at.node != home && (c.at < 0 || at.node == c.at) && isDNS(s) {
 						fails(s, probe.CodeTimeout, "no answer in time")
 						s.Age = age
 					}

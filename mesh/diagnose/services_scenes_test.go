@@ -48,7 +48,8 @@ func (c *scene) play(t *testing.T) {
 		t.Errorf("nothing is said, want %q", c.says)
 	}
 	for _, f := range w.seen {
-		if len(ofServices([]Finding{f})) > 0 && (f.Cause != c.cause || c.says == "" || !strings.Contains(f.Summary, c.says)) {
+		if len(ofServices([]Finding{f})) > 0 &&
+			(f.Cause != c.cause || c.says == "" || !strings.Contains(f.Summary, c.says)) {
 			t.Errorf("want %q for %q, got %s/%s:\n%s", c.says, c.cause, f.Kind, f.Cause, f.Summary)
 		}
 	}
@@ -84,10 +85,12 @@ func serverAt(name, address string) []probe.Service {
 }
 
 var (
-	dnsVIP      = dnsAt("dns-vip", "10.96.0.10:53")
-	onePod      = slices.Concat(dnsVIP, dnsAt("dns-endpoint", "10.244.2.53:53"), theServer)
-	twoPods     = slices.Concat(dnsVIP, dnsAt("dns-endpoint-1", "10.244.2.53:53"), dnsAt("dns-endpoint-2", "10.244.4.53:53"), theServer)
-	theServer   = slices.Concat(serverAt("server-vip", "10.96.0.81:8081"), serverAt("server-endpoint", "10.244.1.10:8081"))
+	dnsVIP  = dnsAt("dns-vip", "10.96.0.10:53")
+	onePod  = slices.Concat(dnsVIP, dnsAt("dns-endpoint", "10.244.2.53:53"), theServer)
+	twoPods = slices.Concat(dnsVIP, dnsAt("dns-endpoint-1", "10.244.2.53:53"),
+		dnsAt("dns-endpoint-2", "10.244.4.53:53"), theServer)
+	theServer = slices.Concat(serverAt("server-vip", "10.96.0.81:8081"),
+		serverAt("server-endpoint", "10.244.1.10:8081"))
 	theRegistry = slices.Concat(twoPods, tcpAt("registry", "198.51.100.7:443"))
 	// upstream has the Service by which a node's DNS cache asks the DNS pods.
 	upstream = slices.Concat(dnsAt("dns-vip-1", "10.96.0.10:53"), dnsAt("dns-vip-2", "10.96.7.7:53"),
@@ -126,16 +129,20 @@ func (c *scene) run(t *testing.T) { t.Run(c.name, c.play) }
 // What lets most packets pass is no excuse for a service that refuses, or answers with an error.
 func TestAMildFaultOfTheNetworkHidesNoOutage(t *testing.T) {
 	between := func(e effect) fault {
-		return fault{path: func(from, to place) (effect, bool) { return e, from.node != to.node && kindIs(from, to, pp, hp) }}
+		return fault{path: func(from, to place) (effect, bool) {
+			return e, from.node != to.node && kindIs(from, to, pp, hp)
+		}}
 	}
 	for name, mild := range map[string]fault{
 		"big packets are lost": between(effect{fails: onlyBig, size: 1400}),
 		"TCP is blocked":       between(effect{fails: onlyTCP}),
 		"the network is slow":  between(effect{slow: 80 * time.Millisecond}),
 	} {
-		(&scene{name: name + ", and DNS refuses", faults: []fault{mild, who(everybody).fails("dns", probe.CodeRefused, "connection refused")},
-			cause: causes.DNSServerDown, says: "its process is dead"}).run(t)
-		(&scene{name: name + ", and DNS is silent", faults: []fault{mild, who(everybody).fails("dns", probe.CodeTimeout, "")}}).run(t)
+		(&scene{name: name + ", and DNS refuses",
+			faults: []fault{mild, who(everybody).fails("dns", probe.CodeRefused, "connection refused")},
+			cause:  causes.DNSServerDown, says: "its process is dead"}).run(t)
+		(&scene{name: name + ", and DNS is silent",
+			faults: []fault{mild, who(everybody).fails("dns", probe.CodeTimeout, "")}}).run(t)
 	}
 }
 
@@ -145,17 +152,20 @@ func TestAServiceThatFailsFromSomeNodes(t *testing.T) {
 	firstOfThree := who(func(at place) bool { return at.node%3 == 0 })
 	timeout, refused := probe.CodeTimeout, probe.CodeRefused
 	for _, c := range []scene{
-		{name: "a target without a Service", asked: theRegistry, faults: []fault{who(thirdNode).fails("registry", timeout, "")},
-			says: "registry fails from node3 only (198.51.100.7:443)"},
+		{name: "a target without a Service", asked: theRegistry,
+			faults: []fault{who(thirdNode).fails("registry", timeout, "")},
+			says:   "registry fails from node3 only (198.51.100.7:443)"},
 		{name: "a Service and its pod", asked: shop, faults: []fault{who(thirdNode).fails("shop", timeout, "")},
 			says: "shop fails from node3 only (10.244.3.8:80 and 10.96.5.5:80)"},
 		{name: "one server of three, by the source's address", nodes: 9, asked: balanced,
-			faults: []fault{firstOfThree.fails("apiserver", refused, "")}, says: "apiserver fails from node1, node4 and node7 only"},
+			faults: []fault{firstOfThree.fails("apiserver", refused, "")},
+			says:   "apiserver fails from node1, node4 and node7 only"},
 		{name: "all, in no pattern, of three nodes", nodes: 3, asked: theRegistry, faults: []fault{
 			who(func(at place) bool { return at.node+int(at.network) != 1 }).fails("registry", timeout, "")},
 			says: "registry fails from node1, node2 and node3 (198.51.100.7:443), while the mesh is fine."},
-		{name: "the Service address by UDP", asked: onePod, faults: []fault{who(thirdNode).fails("dns-vip-udp", timeout, "")},
-			says: "From node3 the Service address of dns fails at 10.96.0.10:53 by UDP"},
+		{name: "the Service address by UDP", asked: onePod,
+			faults: []fault{who(thirdNode).fails("dns-vip-udp", timeout, "")},
+			says:   "From node3 the Service address of dns fails at 10.96.0.10:53 by UDP"},
 		{name: "a Service that leads half of the requests astray", faults: []fault{
 			who(func(at place) bool { return thirdNode(at) && hosts(at) }).fails("server-vip", timeout, ""),
 			who(func(at place) bool { return thirdNode(at) && pods(at) }).loses("server-vip")},
@@ -177,40 +187,53 @@ func TestAServiceThatOnlyPodsOrOnlyHostsReach(t *testing.T) {
 			says: "while their pods reach it. Look for a NetworkPolicy"},
 		{name: "pods may not ask DNS", faults: []fault{who(pods).fails("dns", timeout, "")},
 			says: "DNS fails from the pods of node1, node2, node3, node4 and node5"},
-		{name: "pods may not ask the registry", asked: theRegistry, faults: []fault{who(pods).fails("registry", timeout, "")},
-			says: "registry fails from the pods of node1, node2, node3, node4 and node5"},
+		{name: "pods may not ask the registry", asked: theRegistry,
+			faults: []fault{who(pods).fails("registry", timeout, "")},
+			says:   "registry fails from the pods of node1, node2, node3, node4 and node5"},
 		{name: "pods of two nodes", nodes: 10, faults: []fault{and(pods, firstTwo).fails("dns", timeout, "")},
-			says: "DNS fails from the pods of node1 and node2 (10.244.2.53:53, 10.244.4.53:53 and 10.96.0.10:53), while the " +
-				"nodes themselves reach it."},
+			says: "DNS fails from the pods of node1 and node2 (10.244.2.53:53, 10.244.4.53:53 and 10.96.0.10:53), " +
+				"while the nodes themselves reach it."},
 		{name: "one node itself", faults: []fault{and(hosts, thirdNode).fails("dns", timeout, "")},
 			says: "DNS fails from node3 itself"},
-		{name: "Service addresses from one node itself", faults: []fault{and(hosts, thirdNode).fails("vip", timeout, "")},
-			says: "From node3 itself Service addresses fail, while its pods reach them. Check the node's default route"},
+		{name: "Service addresses from one node itself",
+			faults: []fault{and(hosts, thirdNode).fails("vip", timeout, "")},
+			says: "From node3 itself Service addresses fail, while its pods reach them. " +
+				"Check the node's default route"},
 		{name: "Service addresses from all nodes themselves", faults: []fault{who(hosts).fails("vip", timeout, "")},
-			says: "From node1, node2, node3, node4 and node5 themselves Service addresses fail, while their pods reach them."},
-		{name: "all Service addresses from the pods of a node", faults: []fault{and(pods, thirdNode).fails("vip", timeout, "")},
-			says: "From the pods of node3 Service addresses fail, while node3 itself reaches them. Look for a rule or a filter"},
+			says: "From node1, node2, node3, node4 and node5 themselves Service addresses fail, " +
+				"while their pods reach them."},
+		{name: "all Service addresses from the pods of a node",
+			faults: []fault{and(pods, thirdNode).fails("vip", timeout, "")},
+			says: "From the pods of node3 Service addresses fail, while node3 itself reaches them. " +
+				"Look for a rule or a filter"},
 		{name: "Service addresses from all pods", faults: []fault{who(pods).fails("vip", timeout, "")},
 			says: "node4 and node5 Service addresses fail, while the nodes themselves reach them."},
-		{name: "Service addresses from the pods of a node", faults: []fault{and(pods, thirdNode).fails("server-vip", timeout, "")},
-			says: "From the pods of node3 the Service address of server (http://10.96.0.81:8081) fails, while node3 itself reaches it"},
+		{name: "Service addresses from the pods of a node",
+			faults: []fault{and(pods, thirdNode).fails("server-vip", timeout, "")},
+			says: "From the pods of node3 the Service address of server (http://10.96.0.81:8081) fails, " +
+				"while node3 itself reaches it"},
 	} {
 		c.run(t)
 	}
 }
 
 func TestAServiceThatAnswersAtSomeOfItsAddresses(t *testing.T) {
-	apiServers := slices.Concat(twoPods, tcpAt("apiserver-vip", "10.96.0.1:443"), tcpAt("apiserver-endpoint-1", "192.0.2.1:6443"),
+	apiServers := slices.Concat(twoPods, tcpAt("apiserver-vip", "10.96.0.1:443"),
+		tcpAt("apiserver-endpoint-1", "192.0.2.1:6443"),
 		tcpAt("apiserver-endpoint-2", "192.0.2.2:6443"), tcpAt("apiserver-endpoint-3", "192.0.2.3:6443"))
-	twoServers := slices.Concat(dnsVIP, serverAt("server-vip", "10.96.0.81:8081"), serverAt("server-endpoint-1", "10.244.1.10:8081"),
+	twoServers := slices.Concat(dnsVIP, serverAt("server-vip", "10.96.0.81:8081"),
+		serverAt("server-endpoint-1", "10.244.1.10:8081"),
 		serverAt("server-endpoint-2", "10.244.3.10:8081"))
-	dual := slices.Concat(dnsAt("dns-vip-1", "10.96.0.10:53"), dnsAt("dns-vip-2", "[fd00:96::a]:53"), dnsAt("dns-endpoint", "10.244.2.53:53"))
+	dual := slices.Concat(dnsAt("dns-vip-1", "10.96.0.10:53"), dnsAt("dns-vip-2", "[fd00:96::a]:53"),
+		dnsAt("dns-endpoint", "10.244.2.53:53"))
 	all, some := who(everybody), who(func(at place) bool { return (at.node+int(at.network))%2 == 0 })
 	timeout, refused := probe.CodeTimeout, probe.CodeRefused
 	const onePodDead = "DNS answers nobody at 10.244.4.53:53, and every node at 10.244.2.53:53"
 	for _, c := range []scene{
-		{name: "one of two DNS pods hangs", faults: []fault{all.fails("endpoint-2", timeout, ""), all.loses("dns-vip")}, says: onePodDead},
-		{name: "no more requests are led to it", faults: []fault{all.fails("endpoint-2", refused, "")}, says: onePodDead},
+		{name: "one of two DNS pods hangs", faults: []fault{all.fails("endpoint-2", timeout, ""), all.loses("dns-vip")},
+			says: onePodDead},
+		{name: "no more requests are led to it", faults: []fault{all.fails("endpoint-2", refused, "")},
+			says: onePodDead},
 		{name: "three nodes", nodes: 3, faults: []fault{all.fails("endpoint-2", timeout, "")}, says: onePodDead},
 		{name: "twelve nodes", nodes: 12, faults: []fault{all.fails("endpoint-2", timeout, "")}, says: onePodDead},
 		{name: "one of three API servers", asked: apiServers,
@@ -222,7 +245,8 @@ func TestAServiceThatAnswersAtSomeOfItsAddresses(t *testing.T) {
 		{name: "the pod alone", faults: []fault{all.fails("server-endpoint", timeout, "")},
 			says: "server answers nobody at http://10.244.1.10:8081, and every node at http://10.96.0.81:8081"},
 		{name: "the Service address by TCP", faults: []fault{all.fails("dns-vip-tcp", refused, "")},
-			says: "DNS answers nobody at 10.96.0.10:53 by TCP, and every node at 10.244.2.53:53, 10.244.4.53:53 and 10.96.0.10:53 by UDP"},
+			says: "DNS answers nobody at 10.96.0.10:53 by TCP, and every node at 10.244.2.53:53, " +
+				"10.244.4.53:53 and 10.96.0.10:53 by UDP"},
 		{name: "the Service address of one family", asked: dual, faults: []fault{all.fails("dns-vip-2", timeout, "")},
 			says: "DNS answers nobody at [fd00:96::a]:53, and every node at 10.244.2.53:53 and 10.96.0.10:53"},
 	} {
@@ -250,20 +274,24 @@ func TestAServiceThatAnswersSomeNodesOnly(t *testing.T) {
 	for _, c := range []scene{
 		{name: "the server admits its own node", faults: []fault{but(ownHost).fails("server", probe.CodeTimeout, "")},
 			says: "server (http://10.244.1.10:8081) answers node1 only, while the mesh is fine"},
-		{name: "DNS admits its own node", asked: onePod, faults: []fault{but(secondNode).fails("dns", probe.CodeTimeout, "")},
-			says: "DNS (10.244.2.53:53) answers node2 only, while the mesh is fine"},
-		{name: "a proxy answers for the server", faults: []fault{who(everybody).fails("server", probe.CodeBadAnswer, "status 503")},
-			cause: causes.ServiceError, says: "answers every node with an error (status 503)"},
+		{name: "DNS admits its own node", asked: onePod,
+			faults: []fault{but(secondNode).fails("dns", probe.CodeTimeout, "")},
+			says:   "DNS (10.244.2.53:53) answers node2 only, while the mesh is fine"},
+		{name: "a proxy answers for the server",
+			faults: []fault{who(everybody).fails("server", probe.CodeBadAnswer, "status 503")},
+			cause:  causes.ServiceError, says: "answers every node with an error (status 503)"},
 	} {
 		c.run(t)
 	}
 }
 
 func TestAClusterOfOneNodeHasNoOtherNodes(t *testing.T) {
-	(&scene{name: "DNS refuses", nodes: 1, faults: []fault{who(everybody).fails("dns", probe.CodeRefused, "connection refused")},
-		cause: causes.DNSServerDown, says: "its process is dead"}).run(t)
+	(&scene{name: "DNS refuses", nodes: 1,
+		faults: []fault{who(everybody).fails("dns", probe.CodeRefused, "connection refused")},
+		cause:  causes.DNSServerDown, says: "its process is dead"}).run(t)
 	(&scene{name: "the registry is silent", nodes: 1, asked: theRegistry,
-		faults: []fault{who(everybody).fails("registry", probe.CodeTimeout, "")}, says: "cannot be reached from any node"}).run(t)
+		faults: []fault{who(everybody).fails("registry", probe.CodeTimeout, "")},
+		says:   "cannot be reached from any node"}).run(t)
 }
 
 // A node that holds the DNS address itself asks its own cache there, which asks the DNS pods by another Service.
@@ -273,15 +301,18 @@ func TestDNSCachesOfNodes(t *testing.T) {
 	proxyGone := []fault{third.fails("dns-vip-2 server-vip", timeout, "")}
 	for _, c := range []scene{
 		{name: "one is dead", faults: []fault{third.fails("dns-vip", refused, "")},
-			cause: causes.DNSCacheDown, says: "The DNS cache of node3 does not answer: node3 has the address 10.96.0.10:53 itself"},
-		{name: "one is dead, and has an upstream", asked: upstream, faults: []fault{third.fails("dns-vip-1", refused, "")},
-			cause: causes.DNSCacheDown, says: "node3 has the address 10.96.0.10:53 itself"},
+			cause: causes.DNSCacheDown,
+			says:  "The DNS cache of node3 does not answer: node3 has the address 10.96.0.10:53 itself"},
+		{name: "one is dead, and has an upstream", asked: upstream,
+			faults: []fault{third.fails("dns-vip-1", refused, "")},
+			cause:  causes.DNSCacheDown, says: "node3 has the address 10.96.0.10:53 itself"},
 		{name: "one answers with an error", faults: []fault{third.fails("dns-vip", probe.CodeBadAnswer, "servfail")},
 			cause: causes.DNSServerError, says: "The DNS cache of node3 answers with an error (SERVFAIL)"},
 		{name: "all are dead", faults: []fault{all.fails("dns-vip", refused, "")},
 			cause: causes.DNSCacheDown, says: "The DNS caches of all nodes do not answer"},
-		{name: "all are dead, and have an upstream", asked: upstream, faults: []fault{all.fails("dns-vip-1", refused, "")},
-			cause: causes.DNSCacheDown, says: "each node has the address 10.96.0.10:53 itself"},
+		{name: "all are dead, and have an upstream", asked: upstream,
+			faults: []fault{all.fails("dns-vip-1", refused, "")},
+			cause:  causes.DNSCacheDown, says: "each node has the address 10.96.0.10:53 itself"},
 		{name: "all answer with an error", faults: []fault{all.fails("dns-vip", probe.CodeBadAnswer, "servfail")},
 			cause: causes.DNSServerError, says: "The DNS caches of all nodes answer with an error (SERVFAIL)"},
 		{name: "the rules of a node are gone, and its cache lives", asked: upstream, faults: proxyGone,
@@ -305,7 +336,8 @@ func TestDNSCachesThatDieAreNotLaidOnTheRules(t *testing.T) {
 		return w.now.Sub(w.since) - detect - time.Duration(at.node)*2*time.Second
 	}
 	w.tells = func(at place) bool {
-		return slices.Contains([]time.Duration{time.Second, 3 * time.Second, 7 * time.Second, 15 * time.Second}, since(at))
+		return slices.Contains([]time.Duration{time.Second, 3 * time.Second, 7 * time.Second, 15 * time.Second},
+			since(at))
 	}
 	w.inject(fault{evidence: holdsDNSAddress, service: func(at place, s *probe.Service) {
 		if age := since(at); age >= 0 && strings.Contains(s.Name, "dns-vip") {
@@ -334,7 +366,8 @@ func TestADNSCacheStaysTheCauseWhenOthersNotice(t *testing.T) {
 		return w.now.Sub(w.since) - detect - time.Duration(1-at.network)*16*time.Second
 	}
 	w.tells = func(at place) bool {
-		return slices.Contains([]time.Duration{time.Second, 3 * time.Second, 7 * time.Second, 15 * time.Second}, since(at))
+		return slices.Contains([]time.Duration{time.Second, 3 * time.Second, 7 * time.Second, 15 * time.Second},
+			since(at))
 	}
 	w.inject(fault{evidence: holdsDNSAddress, service: func(at place, s *probe.Service) {
 		if age := since(at); age >= 0 && at.node == 2 && strings.Contains(s.Name, "resolv") {

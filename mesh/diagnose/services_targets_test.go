@@ -31,21 +31,30 @@ func TestTheAPIServerIsOneMatter(t *testing.T) {
 	all, third := who(everybody), who(thirdNode)
 	timeout, refused := probe.CodeTimeout, probe.CodeRefused
 	for _, c := range []scene{
-		{name: "it does not run", asked: theAPIServer, faults: []fault{all.fails("apiserver", refused, "connection refused")},
-			cause: causes.ServiceDown, says: "apiserver (203.0.113.1:6443) refuses connections from every node"},
+		{name: "it does not run", asked: theAPIServer,
+			faults: []fault{all.fails("apiserver", refused, "connection refused")},
+			cause:  causes.ServiceDown, says: "apiserver (203.0.113.1:6443) refuses connections from every node"},
 		{name: "it is cut off", asked: theAPIServer, faults: []fault{all.fails("apiserver", timeout, "")},
 			says: "apiserver (203.0.113.1:6443) cannot be reached from any node"},
-		{name: "it is back, and handshakes are still to come", asked: theAPIServer, faults: []fault{all.fails("tls", refused, "connection refused")}},
-		{name: "one of three does not run", asked: threeServers, faults: []fault{all.fails("endpoint-2", refused, ""), all.loses("apiserver-vip")},
-			says: "apiserver answers nobody at 203.0.113.2:6443, and every node at 203.0.113.1:6443 and 203.0.113.3:6443"},
-		{name: "its Service address is dead on a node", asked: theAPIServer, faults: []fault{third.fails("apiserver-vip apiserver-tls-vip", timeout, "")},
-			cause: causes.ServiceRulesMissing, says: "node3 does not translate the Service address of apiserver (10.96.0.1:443)"},
+		{name: "it is back, and handshakes are still to come", asked: theAPIServer,
+			faults: []fault{all.fails("tls", refused, "connection refused")}},
+		{name: "one of three does not run", asked: threeServers,
+			faults: []fault{all.fails("endpoint-2", refused, ""), all.loses("apiserver-vip")},
+			says: "apiserver answers nobody at 203.0.113.2:6443, and every node at 203.0.113.1:6443 and " +
+				"203.0.113.3:6443"},
+		{name: "its Service address is dead on a node", asked: theAPIServer,
+			faults: []fault{third.fails("apiserver-vip apiserver-tls-vip", timeout, "")},
+			cause:  causes.ServiceRulesMissing,
+			says:   "node3 does not translate the Service address of apiserver (10.96.0.1:443)"},
 		{name: "a node is cut off from it", asked: theAPIServer, faults: []fault{third.fails("apiserver", timeout, "")},
 			says: "apiserver fails from node3 only (10.96.0.1:443 and 203.0.113.1:6443)"},
-		{name: "it hangs", asked: theAPIServer, faults: []fault{all.fails("tls", probe.CodeHung, "connected, then no answer")},
-			says: "apiserver-tls (203.0.113.1:6443) accepts connections from every node and then does not answer"},
-		{name: "its certificate has expired", asked: theAPIServer, faults: []fault{all.fails("tls", probe.CodeBadAnswer, "certificate expired at noon")},
-			cause: causes.ServiceError, says: "apiserver-tls (203.0.113.1:6443) answers every node with an error (certificate expired at noon)"},
+		{name: "it hangs", asked: theAPIServer,
+			faults: []fault{all.fails("tls", probe.CodeHung, "connected, then no answer")},
+			says:   "apiserver-tls (203.0.113.1:6443) accepts connections from every node and then does not answer"},
+		{name: "its certificate has expired", asked: theAPIServer,
+			faults: []fault{all.fails("tls", probe.CodeBadAnswer, "certificate expired at noon")},
+			cause:  causes.ServiceError,
+			says:   "apiserver-tls (203.0.113.1:6443) answers every node with an error (certificate expired at noon)"},
 	} {
 		c.run(t)
 	}
@@ -85,17 +94,24 @@ func TestAServiceThatFailsFromWholeZones(t *testing.T) {
 	podsFrom := func(first int) who { return func(at place) bool { return at.node >= first && pods(at) } }
 	timeout := probe.CodeTimeout
 	for _, c := range []scene{
-		{name: "one of two", nodes: 8, zones: 2, asked: theRegistry, faults: []fault{from(4).fails("registry", timeout, "")},
-			says: "registry fails from zone zone1 only (198.51.100.7:443), while the mesh and other zones are fine"},
-		{name: "two of three", nodes: 9, zones: 3, asked: theRegistry, faults: []fault{from(3).fails("registry", timeout, "")},
-			says: "registry fails from the zones zone1 and zone2 only"},
-		{name: "the pods of one", nodes: 8, zones: 2, asked: theRegistry, faults: []fault{podsFrom(4).fails("registry", timeout, "")},
-			says: "registry fails from the pods of zone zone1 (198.51.100.7:443), while the nodes themselves reach it"},
-		{name: "DNS", nodes: 8, zones: 2, faults: []fault{from(4).fails("dns", timeout, "")}, says: "DNS fails from zone zone1 only"},
-		{name: "a part of one", nodes: 8, zones: 2, asked: theRegistry, faults: []fault{from(5).fails("registry", timeout, "")},
-			says: "registry fails from node6, node7 and node8 only"},
-		{name: "one and a part", nodes: 9, zones: 3, asked: theRegistry, faults: []fault{from(5).fails("registry", timeout, "")},
-			says: "registry fails from node6, node7, node8 and node9 only"},
+		{name: "one of two", nodes: 8, zones: 2, asked: theRegistry,
+			faults: []fault{from(4).fails("registry", timeout, "")},
+			says:   "registry fails from zone zone1 only (198.51.100.7:443), while the mesh and other zones are fine"},
+		{name: "two of three", nodes: 9, zones: 3, asked: theRegistry,
+			faults: []fault{from(3).fails("registry", timeout, "")},
+			says:   "registry fails from the zones zone1 and zone2 only"},
+		{name: "the pods of one", nodes: 8, zones: 2, asked: theRegistry,
+			faults: []fault{podsFrom(4).fails("registry", timeout, "")},
+			says: "registry fails from the pods of zone zone1 (198.51.100.7:443), " +
+				"while the nodes themselves reach it"},
+		{name: "DNS", nodes: 8, zones: 2, faults: []fault{from(4).fails("dns", timeout, "")},
+			says: "DNS fails from zone zone1 only"},
+		{name: "a part of one", nodes: 8, zones: 2, asked: theRegistry,
+			faults: []fault{from(5).fails("registry", timeout, "")},
+			says:   "registry fails from node6, node7 and node8 only"},
+		{name: "one and a part", nodes: 9, zones: 3, asked: theRegistry,
+			faults: []fault{from(5).fails("registry", timeout, "")},
+			says:   "registry fails from node6, node7, node8 and node9 only"},
 		{name: "all", nodes: 8, zones: 2, asked: theRegistry, faults: []fault{from(0).fails("registry", timeout, "")},
 			says: "registry (198.51.100.7:443) cannot be reached from any node"},
 	} {
@@ -105,29 +121,37 @@ func TestAServiceThatFailsFromWholeZones(t *testing.T) {
 
 // Several targets do not fall silent for the same agents by chance.
 func TestTheWayOutIsToldFromTheTargets(t *testing.T) {
-	all, third, podsOfThird := who(everybody), who(thirdNode), who(func(at place) bool { return at == place{2, mesh.Pod} })
+	all, third, podsOfThird := who(everybody), who(thirdNode), who(func(at place) bool {
+		return at == place{2, mesh.Pod}
+	})
 	timeout := probe.CodeTimeout
 	for _, c := range []scene{
-		{name: "from the pods of a node", asked: outside, faults: []fault{podsOfThird.fails("registry login", timeout, "")},
-			says: "login and registry fail from the pods of node3 (198.51.100.7:443 and 198.51.100.9:443), while node3 itself reaches them"},
+		{name: "from the pods of a node", asked: outside,
+			faults: []fault{podsOfThird.fails("registry login", timeout, "")},
+			says: "login and registry fail from the pods of node3 (198.51.100.7:443 and 198.51.100.9:443), " +
+				"while node3 itself reaches them"},
 		{name: "from all pods", asked: outside, faults: []fault{who(pods).fails("registry login", timeout, "")},
 			says: "login and registry fail from the pods of node1, node2, node3, node4 and node5"},
 		{name: "from a node", asked: outside, faults: []fault{third.fails("registry login", timeout, "")},
 			says: "login and registry fail from node3 only"},
 		{name: "from everywhere", asked: outside, faults: []fault{all.fails("registry login", timeout, "")},
-			says: "login and registry (198.51.100.7:443 and 198.51.100.9:443) cannot be reached from any node while the mesh is fine. Check what they have in common"},
+			says: "login and registry (198.51.100.7:443 and 198.51.100.9:443) cannot be reached from any node while " +
+				"the mesh is fine. Check what they have in common"},
 		{name: "one of them", asked: outside, faults: []fault{all.fails("registry", timeout, "")},
-			says: "registry (198.51.100.7:443) cannot be reached from any node while the mesh is fine. Check the service"},
-		{name: "whose names are not resolved", asked: outside, faults: []fault{all.fails("registry login", probe.CodeLookup, "no such host")},
-			says: "login and registry (198.51.100.7:443 and 198.51.100.9:443) cannot be resolved from any node"},
+			says: "registry (198.51.100.7:443) cannot be reached from any node while the mesh is fine. " +
+				"Check the service"},
+		{name: "whose names are not resolved", asked: outside,
+			faults: []fault{all.fails("registry login", probe.CodeLookup, "no such host")},
+			says:   "login and registry (198.51.100.7:443 and 198.51.100.9:443) cannot be resolved from any node"},
 		{name: "whose names nobody resolves, since DNS is dead", asked: outside, faults: []fault{
 			all.fails("dns", probe.CodeRefused, ""), all.fails("registry login", probe.CodeLookup, "i/o timeout")},
 			cause: causes.DNSServerDown, says: "its process is dead"},
 		{name: "whose names a node does not resolve, since DNS is blocked there", asked: outside, faults: []fault{
 			third.fails("dns", timeout, ""), third.fails("registry login", probe.CodeLookup, "i/o timeout")},
 			says: "DNS fails from node3 only"},
-		{name: "both refuse", asked: outside, faults: []fault{all.fails("registry login", probe.CodeRefused, "connection refused")},
-			cause: causes.ServiceDown, says: "refuses connections from every node: it does not run"},
+		{name: "both refuse", asked: outside,
+			faults: []fault{all.fails("registry login", probe.CodeRefused, "connection refused")},
+			cause:  causes.ServiceDown, says: "refuses connections from every node: it does not run"},
 	} {
 		c.run(t)
 	}
@@ -143,15 +167,20 @@ func TestNamesOfOthersAreToldFromTheClustersOwn(t *testing.T) {
 	for _, c := range []scene{
 		{name: "nobody resolves them", asked: ofOthers, faults: []fault{
 			all.fails("outside-dns", probe.CodeBadAnswer, "servfail"), all.fails("outside-registry", lookup, "")},
-			cause: causes.DNSForwardingFails, says: "DNS at 10.96.0.10:53 resolves the cluster's own names, but not the one from outside"},
+			cause: causes.DNSForwardingFails,
+			says:  "DNS at 10.96.0.10:53 resolves the cluster's own names, but not the one from outside"},
 		{name: "they are not answered in time", asked: ofOthers, faults: []fault{all.fails("outside-dns", timeout, "")},
-			cause: causes.DNSForwardingFails, says: "DNS at 10.96.0.10:53 resolves the cluster's own names, but not the one from outside"},
+			cause: causes.DNSForwardingFails,
+			says:  "DNS at 10.96.0.10:53 resolves the cluster's own names, but not the one from outside"},
 		{name: "DNS does not run", asked: ofOthers, faults: []fault{
 			all.fails("dns", probe.CodeRefused, ""), all.fails("outside-registry", lookup, "")},
 			cause: causes.DNSServerDown, says: "its process is dead"},
-		{name: "another server does not resolve them", faults: []fault{all.fails("outside-dns", probe.CodeBadAnswer, "servfail")},
-			asked: append(slices.Clone(onePod), probe.Service{Name: "outside-dns", Kind: probe.ServiceDNSUDP, Address: "192.0.2.53:53"}),
-			cause: causes.ServiceError, says: "outside-dns (192.0.2.53:53) answers every node with an error (servfail)"},
+		{name: "another server does not resolve them",
+			faults: []fault{all.fails("outside-dns", probe.CodeBadAnswer, "servfail")},
+			asked: append(slices.Clone(onePod),
+				probe.Service{Name: "outside-dns", Kind: probe.ServiceDNSUDP, Address: "192.0.2.53:53"}),
+			cause: causes.ServiceError,
+			says:  "outside-dns (192.0.2.53:53) answers every node with an error (servfail)"},
 		{name: "a node has no way out", asked: ofOthers, faults: []fault{third.fails("outside-registry", timeout, "")},
 			says: "outside-registry fails from node3 only"},
 	} {
@@ -207,19 +236,25 @@ func TestMissingMasqueradingIsNamedWhereItShows(t *testing.T) {
 		return fault{evidence: func(at place, s *evidence.Snapshot) {
 			if at.network == mesh.Host {
 				s.Firewall = filterOf()
-				s.Firewall.Chains = append(s.Firewall.Chains, evidence.Chain{Family: "ip", Table: "nat", Name: "KUBE-POSTROUTING", Rules: 3, NATs: 1})
+				s.Firewall.Chains = append(s.Firewall.Chains,
+					evidence.Chain{Family: "ip", Table: "nat", Name: "KUBE-POSTROUTING", Rules: 3, NATs: 1})
 				if at.node != but {
-					s.Firewall.Chains = append(s.Firewall.Chains, evidence.Chain{Family: "ip", Table: "nat", Name: "FLANNEL-POSTRTG", Rules: 5, NATs: 2})
+					s.Firewall.Chains = append(s.Firewall.Chains,
+						evidence.Chain{Family: "ip", Table: "nat", Name: "FLANNEL-POSTRTG", Rules: 5, NATs: 2})
 				}
 			}
 		}}
 	}
 	podsOfThird := who(func(at place) bool { return at == place{2, mesh.Pod} })
 	for _, c := range []scene{
-		{name: "on the node", asked: theRegistry, faults: []fault{rules(2), podsOfThird.fails("registry", probe.CodeTimeout, "")},
-			cause: causes.MasqueradeMissing, says: "registry fails from the pods of node3 (198.51.100.7:443), while node3 itself reaches it. Packets leave there with the pods' own addresses"},
-		{name: "on another node", asked: theRegistry, faults: []fault{rules(3), podsOfThird.fails("registry", probe.CodeTimeout, "")},
-			says: "Look for"},
+		{name: "on the node", asked: theRegistry,
+			faults: []fault{rules(2), podsOfThird.fails("registry", probe.CodeTimeout, "")},
+			cause:  causes.MasqueradeMissing,
+			says: "registry fails from the pods of node3 (198.51.100.7:443), while node3 itself reaches it. " +
+				"Packets leave there with the pods' own addresses"},
+		{name: "on another node", asked: theRegistry,
+			faults: []fault{rules(3), podsOfThird.fails("registry", probe.CodeTimeout, "")},
+			says:   "Look for"},
 	} {
 		c.run(t)
 	}

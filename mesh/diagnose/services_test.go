@@ -50,18 +50,28 @@ func TestServicesAreToldApartByPattern(t *testing.T) {
 		fault fault
 		truth truth
 	}{
-		{"coredns dead", brokenService("dns", -1, probe.CodeRefused, "refused"), truth{kind: causes.DNSFailing, cause: causes.DNSServerDown}},
-		{"coredns servfail", brokenService("dns", -1, probe.CodeBadAnswer, "servfail"), truth{kind: causes.DNSFailing, cause: causes.DNSServerError}},
+		{"coredns dead", brokenService("dns", -1, probe.CodeRefused, "refused"),
+			truth{kind: causes.DNSFailing, cause: causes.DNSServerDown}},
+		{"coredns servfail", brokenService("dns", -1, probe.CodeBadAnswer, "servfail"),
+			truth{kind: causes.DNSFailing, cause: causes.DNSServerError}},
 		{"coredns slow", slow, truth{kind: causes.DNSFailing, cause: causes.DNSServerSlow}},
-		{"udp 53 blocked on a node", brokenService("udp", 2, probe.CodeTimeout, ""), truth{kind: causes.DNSFailing, cause: causes.DNSUDPBlocked, nodes: []int{2}}},
-		{"tcp 53 blocked on a node", brokenService("dns-vip-tcp dns-endpoint-tcp", 2, probe.CodeTimeout, ""), truth{kind: causes.DNSFailing, cause: causes.DNSTCPBlocked, nodes: []int{2}}},
-		{"udp 53 blocked at the only DNS pod", brokenService("udp", -1, probe.CodeTimeout, ""), truth{kind: causes.DNSFailing, cause: causes.DNSUDPBlocked, nodes: []int{1}}},
-		{"tcp 53 blocked at the only DNS pod", brokenService("dns-vip-tcp dns-endpoint-tcp", -1, probe.CodeTimeout, ""), truth{kind: causes.DNSFailing, cause: causes.DNSTCPBlocked, nodes: []int{1}}},
-		{"one service address on a node", brokenService("server-vip", 2, probe.CodeTimeout, ""), truth{kind: causes.ServiceBroken, cause: causes.ServiceRulesMissing, nodes: []int{2}}},
+		{"udp 53 blocked on a node", brokenService("udp", 2, probe.CodeTimeout, ""),
+			truth{kind: causes.DNSFailing, cause: causes.DNSUDPBlocked, nodes: []int{2}}},
+		{"tcp 53 blocked on a node", brokenService("dns-vip-tcp dns-endpoint-tcp", 2, probe.CodeTimeout, ""),
+			truth{kind: causes.DNSFailing, cause: causes.DNSTCPBlocked, nodes: []int{2}}},
+		{"udp 53 blocked at the only DNS pod", brokenService("udp", -1, probe.CodeTimeout, ""),
+			truth{kind: causes.DNSFailing, cause: causes.DNSUDPBlocked, nodes: []int{1}}},
+		{"tcp 53 blocked at the only DNS pod", brokenService("dns-vip-tcp dns-endpoint-tcp", -1, probe.CodeTimeout, ""),
+			truth{kind: causes.DNSFailing, cause: causes.DNSTCPBlocked, nodes: []int{1}}},
+		{"one service address on a node", brokenService("server-vip", 2, probe.CodeTimeout, ""),
+			truth{kind: causes.ServiceBroken, cause: causes.ServiceRulesMissing, nodes: []int{2}}},
 		{"service addresses dead for a host only", onHostOnly, truth{kind: causes.ServiceBroken, nodes: []int{2}}},
-		{"no endpoints", brokenService("server-vip", -1, probe.CodeRefused, "refused"), truth{kind: causes.ServiceBroken, cause: causes.NoEndpoints}},
-		{"rules missing everywhere", brokenService("server-vip", -1, probe.CodeTimeout, ""), truth{kind: causes.ServiceBroken, cause: causes.ServiceRulesMissing}},
-		{"server down, reports by another server", brokenService("server", -1, probe.CodeTimeout, ""), truth{kind: causes.ServerUnreachable, cause: causes.ServerDown}},
+		{"no endpoints", brokenService("server-vip", -1, probe.CodeRefused, "refused"),
+			truth{kind: causes.ServiceBroken, cause: causes.NoEndpoints}},
+		{"rules missing everywhere", brokenService("server-vip", -1, probe.CodeTimeout, ""),
+			truth{kind: causes.ServiceBroken, cause: causes.ServiceRulesMissing}},
+		{"server down, reports by another server", brokenService("server", -1, probe.CodeTimeout, ""),
+			truth{kind: causes.ServerUnreachable, cause: causes.ServerDown}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(t, 5, nil)
@@ -97,7 +107,8 @@ func TestWhereDNSIsBlockedIsSaidOnlyWhenItIsShown(t *testing.T) {
 			w.start()
 			w.inject(brokenService(c.parts, -1, probe.CodeTimeout, ""))
 			found := w.run(8 * time.Second)
-			if len(found) != 1 || found[0].Cause != causes.DNSUDPBlocked || found[0].Location.Culprit != c.node || !strings.Contains(found[0].Summary, c.says) {
+			if len(found) != 1 || found[0].Cause != causes.DNSUDPBlocked || found[0].Location.Culprit != c.node ||
+				!strings.Contains(found[0].Summary, c.says) {
 				t.Errorf("found %+v", found)
 			}
 		})
@@ -109,7 +120,8 @@ func TestAllServiceAddressesDeadOnANodeIsOneFinding(t *testing.T) {
 	w.services = true
 	w.start()
 	w.inject(brokenService("vip", 2, probe.CodeNetUnreachable, ""))
-	w.expect(w.run(8*time.Second), truth{kind: causes.ServiceBroken, cause: causes.ServiceRulesMissing, nodes: []int{2}})
+	w.expect(w.run(8*time.Second),
+		truth{kind: causes.ServiceBroken, cause: causes.ServiceRulesMissing, nodes: []int{2}})
 }
 
 func TestServicesOfANodeThatIsCutOffAreNoFindingsOfTheirOwn(t *testing.T) {
@@ -154,7 +166,10 @@ func TestABrokenPairTakesItsOwnServicesWithItAndNoOthers(t *testing.T) {
 			return dies(true, true), between(from, to, home, o) && kindIs(from, to, pp, hp)
 		},
 		service: brokenService("dns", o, probe.CodeTimeout, "").service}}
-	blocked := truth{kind: causes.DNSFailing, cause: causes.DNSUDPBlocked, nodes: []int{other}, fault: brokenService("udp", other, probe.CodeTimeout, "")}
+	blocked := truth{
+		kind: causes.DNSFailing, cause: causes.DNSUDPBlocked, nodes: []int{other},
+		fault: brokenService("udp", other, probe.CodeTimeout, ""),
+	}
 	w.inject(pair.fault, blocked.fault)
 	w.expect(w.run(12*time.Second), pair, blocked)
 	w.onlyEver(causes.PairBroken, causes.DNSFailing)
@@ -188,7 +203,8 @@ func TestWhatIsAwaitedIsNotCalledByAName(t *testing.T) {
 			case at.node == 2 && is(s, "vip"):
 				fails(s, probe.CodeTimeout, "no answer in time")
 			}
-		}, brokenService("vip", 2, probe.CodeTimeout, "").service, truth{kind: causes.ServiceBroken, cause: causes.ServiceRulesMissing, nodes: []int{2}}},
+		}, brokenService("vip", 2, probe.CodeTimeout, "").service,
+			truth{kind: causes.ServiceBroken, cause: causes.ServiceRulesMissing, nodes: []int{2}}},
 		{"DNS slow: connected, and no answer yet", func(_ place, s *probe.Service) {
 			switch {
 			case is(s, "dns") && is(s, "tcp"):
@@ -208,7 +224,8 @@ func TestWhatIsAwaitedIsNotCalledByAName(t *testing.T) {
 			if at.node == 2 && is(s, "udp") {
 				waits(s, probe.CodeWaiting)
 			}
-		}, brokenService("udp", 2, probe.CodeTimeout, "").service, truth{kind: causes.DNSFailing, cause: causes.DNSUDPBlocked, nodes: []int{2}}},
+		}, brokenService("udp", 2, probe.CodeTimeout, "").service,
+			truth{kind: causes.DNSFailing, cause: causes.DNSUDPBlocked, nodes: []int{2}}},
 		{"DNS gone: late, then lost, for everybody", func(_ place, s *probe.Service) {
 			if is(s, "dns") {
 				waits(s, probe.CodeWaiting)
@@ -218,7 +235,8 @@ func TestWhatIsAwaitedIsNotCalledByAName(t *testing.T) {
 			if is(s, "server") {
 				waits(s, probe.CodeHung)
 			}
-		}, brokenService("server", -1, probe.CodeHung, "").service, truth{kind: causes.ServerUnreachable, cause: causes.ServerDown}},
+		}, brokenService("server", -1, probe.CodeHung, "").service,
+			truth{kind: causes.ServerUnreachable, cause: causes.ServerDown}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(t, 5, nil)
@@ -232,7 +250,8 @@ func TestWhatIsAwaitedIsNotCalledByAName(t *testing.T) {
 				c.late(at, s)
 			}})
 			early := w.run(detect + 3500*time.Millisecond)
-			if known := c.truth.cause == causes.ServiceRulesMissing || c.truth.cause == causes.DNSServerSlow; known != (len(early) > 0) {
+			known := c.truth.cause == causes.ServiceRulesMissing || c.truth.cause == causes.DNSServerSlow
+			if known != (len(early) > 0) {
 				t.Errorf("before its probes have ended it says %+v", early)
 			}
 			for _, wrong := range w.check(w.run(6500*time.Millisecond), c.truth) {
@@ -276,7 +295,8 @@ func TestWhatIsAwaitedOnANodeThatIsCutOffIsNoFinding(t *testing.T) {
 	w.start()
 	cut := truth{kind: causes.OverlayBroken, nodes: []int{3}, fault: fault{
 		path: func(from, to place) (effect, bool) {
-			return dies(true, true), w.now.Sub(w.since) > detect+time.Second && touches(from, to, 3) && kindIs(from, to, pp, hp)
+			return dies(true, true), w.now.Sub(w.since) > detect+time.Second && touches(from, to, 3) &&
+				kindIs(from, to, pp, hp)
 		},
 		service: func(at place, s *probe.Service) {
 			if at.node == 3 {
@@ -293,7 +313,8 @@ func TestServicesThatShareAReasonSayItOnce(t *testing.T) {
 	chain := causes.Fact{Node: "node3", Fact: "rules of nat KUBE-SERVICES", Value: "0", Expected: "4"}
 	of := func(name string) candidate {
 		c := candidate{nodes: []string{"node3"}}
-		c.Cause, c.Evidence = causes.ServiceRulesMissing, []causes.Fact{chain, {Node: "node3", Fact: name, Value: "timeout", Expected: "an answer"}}
+		c.Cause, c.Evidence = causes.ServiceRulesMissing,
+			[]causes.Fact{chain, {Node: "node3", Fact: name, Value: "timeout", Expected: "an answer"}}
 		return c
 	}
 	out := (&round{}).mergeRules([]candidate{of("dns"), of("server")})
@@ -304,14 +325,18 @@ func TestServicesThatShareAReasonSayItOnce(t *testing.T) {
 
 // Nobody on Cilium looks for kube-proxy.
 func TestWhoTranslatesServicesIsCalledByItsName(t *testing.T) {
-	for port, want := range map[uint16]string{9879: "Check cilium-agent there", 10256: "kube-proxy does not listen there", 1: "Check kube-proxy (or what does its work) there"} {
+	for port, want := range map[uint16]string{
+		9879: "Check cilium-agent there", 10256: "kube-proxy does not listen there",
+		1: "Check kube-proxy (or what does its work) there",
+	} {
 		f := brokenService("vip", 2, probe.CodeTimeout, "")
 		f.evidence = func(at place, s *evidence.Snapshot) {
 			if at.network == mesh.Host && (at.node != 2 || port != 10256) {
 				s.Listeners = append(s.Listeners, evidence.Listener{Proto: "tcp", Port: port})
 			}
 		}
-		if got := one(t, f, func(w *world) { w.services = true }); got.Cause != causes.ServiceRulesMissing || !strings.Contains(got.Summary, want) {
+		got := one(t, f, func(w *world) { w.services = true })
+		if got.Cause != causes.ServiceRulesMissing || !strings.Contains(got.Summary, want) {
 			t.Errorf("port %d: %s", port, got.Summary)
 		}
 	}
@@ -322,8 +347,9 @@ func TestTheNameServerThatProgramsAskDoesNotAnswer(t *testing.T) {
 	held := func(but int) func(at place, s *evidence.Snapshot) {
 		return func(at place, s *evidence.Snapshot) {
 			if at.network == mesh.Host && at.node != but {
-				s.Links = append(s.Links, evidence.Link{Name: "nodelocaldns", Kind: "dummy", Up: true, LowerUp: true, MTU: 1500,
-					Addrs: []netip.Prefix{netip.MustParsePrefix("169.254.20.10/32")}})
+				s.Links = append(s.Links,
+					evidence.Link{Name: "nodelocaldns", Kind: "dummy", Up: true, LowerUp: true, MTU: 1500,
+						Addrs: []netip.Prefix{netip.MustParsePrefix("169.254.20.10/32")}})
 			}
 		}
 	}
@@ -343,9 +369,12 @@ func TestTheNameServerThatProgramsAskDoesNotAnswer(t *testing.T) {
 		{"the cache died", "resolv", 2, held(nobody), causes.DNSCacheDown, "link nodelocaldns"},
 		{"its address is gone", "resolv", 2, held(2), causes.DNSCacheAddressMissing, "is missing on node3"},
 		{"the link with its address was not read", "resolv", 2, leftOut, causes.CauseUnknown, "which does not answer"},
-		{"nobody knows the address", "resolv", 2, nil, causes.CauseUnknown, "the name server 169.254.20.10 first, which does not answer"},
-		{"the caches of all nodes died", "resolv", nobody, held(nobody), causes.DNSCacheDown, "node1, node2, node3, node4 and node5"},
-		{"the DNS pod died, and the caches with it", "resolv dns", nobody, held(nobody), causes.DNSServerDown, "its process is dead"},
+		{"nobody knows the address", "resolv", 2, nil, causes.CauseUnknown,
+			"the name server 169.254.20.10 first, which does not answer"},
+		{"the caches of all nodes died", "resolv", nobody, held(nobody), causes.DNSCacheDown,
+			"node1, node2, node3, node4 and node5"},
+		{"the DNS pod died, and the caches with it", "resolv dns", nobody, held(nobody), causes.DNSServerDown,
+			"its process is dead"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(t, 5, nil)
@@ -356,7 +385,8 @@ func TestTheNameServerThatProgramsAskDoesNotAnswer(t *testing.T) {
 			f.evidence = c.evidence
 			w.inject(f)
 			found := w.run(10 * time.Second)
-			if len(found) != 1 || found[0].Kind != causes.DNSFailing || found[0].Cause != c.cause || !strings.Contains(found[0].Summary, c.says) {
+			if len(found) != 1 || found[0].Kind != causes.DNSFailing || found[0].Cause != c.cause ||
+				!strings.Contains(found[0].Summary, c.says) {
 				t.Errorf("found %+v", found)
 			}
 			w.heal()
@@ -392,7 +422,8 @@ func TestOneAgentFillsNoFindings(t *testing.T) {
 		row := w.row(liar)
 		for i := range 200 {
 			row.Services = append(row.Services, probe.Service{Name: fmt.Sprintf("made%cup%c", 'a'+i/26, 'a'+i%26),
-				Kind: probe.ServiceTCP, Address: "10.9.9.9:1", State: probe.Failing, Code: probe.CodeRefused, Age: time.Minute})
+				Kind: probe.ServiceTCP, Address: "10.9.9.9:1", State: probe.Failing, Code: probe.CodeRefused,
+				Age: time.Minute})
 		}
 		if err := w.matrix.Put(row, "", w.now); err != nil {
 			t.Fatal(err)

@@ -20,8 +20,9 @@ func gateway(n int) netip.Addr  { a := podAddr(n).As4(); a[3] = 1; return netip.
 func podNet(n int) netip.Prefix { return netip.PrefixFrom(vtepIP(n), 24) }
 func nodeNet() netip.Prefix     { return netip.MustParsePrefix("192.0.0.0/16") }
 
-// healthyReadings are what the agents of one cluster read at each moment while their node is as it should be. Making and
-// encoding them is half the work of a world, so tests that put the same cluster through many faults do it only once.
+// healthyReadings are what the agents of one cluster read at each moment while their node is as it should be. Making
+// and encoding them is half the work of a world, so tests that put the same cluster through many faults do it only
+// once.
 type healthyReadings map[moment]*evidence.Packed
 
 // moment is one reading of one agent.
@@ -57,13 +58,22 @@ func (w *world) snapshotOf(at place) *evidence.Snapshot {
 		s.Counters[c].Known = true
 	}
 	s.Counters[evidence.IPInReceives].Growth, s.Counters[evidence.IPInDelivers].Growth = 1000, 995
-	s.Rules = []evidence.Rule{{Priority: 0, Table: evidence.LocalTable, Action: evidence.RuleLookup}, {Priority: 32766, Table: evidence.MainTable, Action: evidence.RuleLookup}}
+	s.Rules = []evidence.Rule{
+		{Priority: 0, Table: evidence.LocalTable, Action: evidence.RuleLookup},
+		{Priority: 32766, Table: evidence.MainTable, Action: evidence.RuleLookup},
+	}
 	if at.network == mesh.Pod {
-		s.Links = []evidence.Link{{Name: "eth0", Kind: "veth", Up: true, LowerUp: true, MTU: 1450, Addrs: []netip.Prefix{netip.PrefixFrom(podAddr(at.node), 24)}}}
+		s.Links = []evidence.Link{
+			{Name: "eth0", Kind: "veth", Up: true, LowerUp: true, MTU: 1450,
+				Addrs: []netip.Prefix{netip.PrefixFrom(podAddr(at.node), 24)}},
+		}
 		for m := range w.n {
 			if m != at.node && w.looksAt(m) {
 				for _, to := range []netip.Addr{podAddr(m), hostAddr(m)} {
-					s.Lookups = append(s.Lookups, evidence.Lookup{Dst: to, Via: gateway(at.node), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast})
+					s.Lookups = append(s.Lookups, evidence.Lookup{
+						Dst: to, Via: gateway(at.node), Dev: "eth0", Table: evidence.MainTable,
+						Type: evidence.RouteUnicast,
+					})
 				}
 			}
 		}
@@ -72,15 +82,19 @@ func (w *world) snapshotOf(at place) *evidence.Snapshot {
 	}
 	n := at.node
 	s.Links = []evidence.Link{
-		{Name: "eth0", Up: true, LowerUp: true, MTU: 1500, MAC: macOf(2, n), Addrs: []netip.Prefix{netip.PrefixFrom(hostAddr(n), 16)}},
-		{Name: "cni0", Kind: "bridge", Up: true, LowerUp: true, MTU: 1450, Addrs: []netip.Prefix{netip.PrefixFrom(gateway(n), 24)}},
-		{Name: "flannel.1", Kind: "vxlan", Up: true, LowerUp: true, MTU: 1450, MAC: macOf(0xee, n), VXLAN: &evidence.VXLAN{ID: 1, Port: 8472, Local: hostAddr(n)},
+		{Name: "eth0", Up: true, LowerUp: true, MTU: 1500, MAC: macOf(2, n),
+			Addrs: []netip.Prefix{netip.PrefixFrom(hostAddr(n), 16)}},
+		{Name: "cni0", Kind: "bridge", Up: true, LowerUp: true, MTU: 1450,
+			Addrs: []netip.Prefix{netip.PrefixFrom(gateway(n), 24)}},
+		{Name: "flannel.1", Kind: "vxlan", Up: true, LowerUp: true, MTU: 1450, MAC: macOf(0xee, n),
+			VXLAN: &evidence.VXLAN{ID: 1, Port: 8472, Local: hostAddr(n)},
 			Addrs: []netip.Prefix{netip.PrefixFrom(vtepIP(n), 32)}},
 		{Name: "veth1", Kind: "veth", Master: "cni0", Up: true, LowerUp: true, MTU: 1450},
 	}
 	s.Routes = []evidence.Route{{Dst: podNet(n), Dev: "cni0", Table: evidence.MainTable, Type: evidence.RouteUnicast},
 		{Dst: nodeNet(), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast},
-		{Dst: netip.MustParsePrefix("0.0.0.0/0"), Via: netip.MustParseAddr("192.0.2.254"), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast}}
+		{Dst: netip.MustParsePrefix("0.0.0.0/0"), Via: netip.MustParseAddr("192.0.2.254"), Dev: "eth0",
+			Table: evidence.MainTable, Type: evidence.RouteUnicast}}
 	if w.hostRoutes {
 		s.Links[0].Kind = "bond"
 		s.Links = slices.DeleteFunc(s.Links, func(l evidence.Link) bool { return l.VXLAN != nil })
@@ -91,12 +105,19 @@ func (w *world) snapshotOf(at place) *evidence.Snapshot {
 			continue
 		}
 		if w.hostRoutes {
-			s.Routes = append(s.Routes, evidence.Route{Dst: podNet(m), Via: hostAddr(m), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast})
-			s.Neighbors = append(s.Neighbors, evidence.Neighbor{IP: hostAddr(m), MAC: macOf(2, m), Dev: "eth0", State: evidence.NeighborReachable})
+			s.Routes = append(s.Routes, evidence.Route{
+				Dst: podNet(m), Via: hostAddr(m), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast,
+			})
+			s.Neighbors = append(s.Neighbors,
+				evidence.Neighbor{IP: hostAddr(m), MAC: macOf(2, m), Dev: "eth0", State: evidence.NeighborReachable})
 			continue
 		}
-		s.Routes = append(s.Routes, evidence.Route{Dst: podNet(m), Via: vtepIP(m), Dev: "flannel.1", Table: evidence.MainTable, Type: evidence.RouteUnicast, Onlink: true})
-		s.Neighbors = append(s.Neighbors, evidence.Neighbor{IP: vtepIP(m), MAC: macOf(0xee, m), Dev: "flannel.1", State: evidence.NeighborPermanent},
+		s.Routes = append(s.Routes, evidence.Route{
+			Dst: podNet(m), Via: vtepIP(m), Dev: "flannel.1", Table: evidence.MainTable,
+			Type: evidence.RouteUnicast, Onlink: true,
+		})
+		s.Neighbors = append(s.Neighbors,
+			evidence.Neighbor{IP: vtepIP(m), MAC: macOf(0xee, m), Dev: "flannel.1", State: evidence.NeighborPermanent},
 			evidence.Neighbor{IP: hostAddr(m), MAC: macOf(2, m), Dev: "eth0", State: evidence.NeighborReachable})
 		s.FDB = append(s.FDB, evidence.FDB{MAC: macOf(0xee, m), Dst: hostAddr(m), Dev: "flannel.1", Permanent: true})
 	}

@@ -49,17 +49,20 @@ func hostOf(at place, k int) bool { return at == place{k, mesh.Host} }
 func unsounds() []unsound {
 	forwardWords := []string{"FORWARD", "kube-proxy"}
 	return []unsound{
-		{name: "loss of a forwarding fault in one direction is no FORWARD chain", never: []causes.Cause{causes.ForwardDropped}, words: forwardWords,
+		{name: "loss of a forwarding fault in one direction is no FORWARD chain",
+			never: []causes.Cause{causes.ForwardDropped}, words: forwardWords,
 			path: func(from, to place) (effect, bool) {
 				return dies(to.node == sick, from.node == sick), forwardingHit(sick, from, to)
 			}},
-		{name: "peers lack the route where nodes are the next hops", routes: true, never: []causes.Cause{causes.ForwardDropped}, words: forwardWords, cause: causes.RoutesWithdrawn,
+		{name: "peers lack the route where nodes are the next hops", routes: true,
+			never: []causes.Cause{causes.ForwardDropped}, words: forwardWords, cause: causes.RoutesWithdrawn,
 			path: forwarding, evidence: func(_ *world, at place, s *evidence.Snapshot) {
 				if at.network == mesh.Host && at.node != sick {
 					dropRoutes(s, func(r evidence.Route) bool { return r.Dst == podNet(sick) })
 				}
 			}},
-		{name: "the routes are gone on both sides", routes: true, never: []causes.Cause{causes.ForwardDropped}, words: append(forwardWords, "tunnel"), cause: causes.RoutesWithdrawn,
+		{name: "the routes are gone on both sides", routes: true, never: []causes.Cause{causes.ForwardDropped},
+			words: append(forwardWords, "tunnel"), cause: causes.RoutesWithdrawn,
 			path: forwarding, evidence: func(_ *world, at place, s *evidence.Snapshot) {
 				if at.network == mesh.Host {
 					dropRoutes(s, func(r evidence.Route) bool {
@@ -67,7 +70,8 @@ func unsounds() []unsound {
 					})
 				}
 			}},
-		{name: "nobody told of the pods", never: []causes.Cause{causes.ForwardDropped}, words: forwardWords, path: forwarding,
+		{name: "nobody told of the pods", never: []causes.Cause{causes.ForwardDropped}, words: forwardWords,
+			path: forwarding,
 			evidence: func(_ *world, at place, s *evidence.Snapshot) {
 				if at.network == mesh.Pod {
 					s.Lookups = nil
@@ -79,7 +83,8 @@ func unsounds() []unsound {
 					s.Links = append(s.Links, evidence.Link{Name: "cilium_host", Kind: "veth", Up: true, LowerUp: true})
 				}
 			}},
-		{name: "a tunnel without ports or entries", never: []causes.Cause{causes.VXLANPortBlocked}, words: []string{"UDP port 0", "8472"}, path: toward(sick),
+		{name: "a tunnel without ports or entries", never: []causes.Cause{causes.VXLANPortBlocked},
+			words: []string{"UDP port 0", "8472"}, path: toward(sick),
 			evidence: func(_ *world, at place, s *evidence.Snapshot) {
 				if l := s.Link("flannel.1"); l != nil {
 					l.Kind, l.VXLAN = "wireguard", nil
@@ -87,93 +92,112 @@ func unsounds() []unsound {
 					dropNeighbors(s, func(n evidence.Neighbor) bool { return n.Dev == "flannel.1" })
 				}
 			}},
-		{name: "overlay dead everywhere, no evidence", blind: true, never: []causes.Cause{causes.VXLANBlocked}, words: []string{"8472", "nothing on the nodes differs"}, path: everyOverlay},
-		{name: "overlay dead everywhere, every tunnel end is an address that all nodes have", never: []causes.Cause{causes.VXLANBlocked}, cause: causes.VTEPAddressWrong,
+		{name: "overlay dead everywhere, no evidence", blind: true, never: []causes.Cause{causes.VXLANBlocked},
+			words: []string{"8472", "nothing on the nodes differs"}, path: everyOverlay},
+		{name: "overlay dead everywhere, every tunnel end is an address that all nodes have",
+			never: []causes.Cause{causes.VXLANBlocked}, cause: causes.VTEPAddressWrong,
 			words: []string{"8472", "nothing on the nodes differs"}, path: everyOverlay,
 			evidence: func(_ *world, at place, s *evidence.Snapshot) {
 				nat := netip.MustParsePrefix("10.0.2.15/24")
 				if at.network == mesh.Host {
-					s.Links = append(s.Links, evidence.Link{Name: "enp0s3", Up: true, LowerUp: true, Addrs: []netip.Prefix{nat}})
+					s.Links = append(s.Links,
+						evidence.Link{Name: "enp0s3", Up: true, LowerUp: true, Addrs: []netip.Prefix{nat}})
 					for i := range s.FDB {
 						s.FDB[i].Dst = nat.Addr()
 					}
 				}
 			}},
-		{name: "the peers' entry for the node is docker0's address, which every node has", cause: causes.VTEPAddressWrong, never: []causes.Cause{causes.VXLANPortBlocked}, path: toward(sick),
+		{name: "the peers' entry for the node is docker0's address, which every node has",
+			cause: causes.VTEPAddressWrong, never: []causes.Cause{causes.VXLANPortBlocked}, path: toward(sick),
 			evidence: func(_ *world, at place, s *evidence.Snapshot) {
 				docker := netip.MustParsePrefix("172.17.0.1/16")
 				if at.network != mesh.Host {
 					return
 				}
-				s.Links = append(s.Links, evidence.Link{Name: "docker0", Kind: "bridge", Up: true, Addrs: []netip.Prefix{docker}})
+				s.Links = append(s.Links,
+					evidence.Link{Name: "docker0", Kind: "bridge", Up: true, Addrs: []netip.Prefix{docker}})
 				for i := range s.FDB {
 					if s.FDB[i].Dst == hostAddr(sick) {
 						s.FDB[i].Dst = docker.Addr()
 					}
 				}
 			}},
-		{name: "connection tracking 96 % full without a drop", never: []causes.Cause{causes.ConntrackFull}, words: []string{"connection tracking"}, path: toward(sick),
+		{name: "connection tracking 96 % full without a drop", never: []causes.Cause{causes.ConntrackFull},
+			words: []string{"connection tracking"}, path: toward(sick),
 			evidence: func(_ *world, at place, s *evidence.Snapshot) {
 				if hostOf(at, sick) {
 					s.Sysctls["net.netfilter.nf_conntrack_count"] = 251658
 				}
 			}},
-		{name: "forwarding is off on an interface that is not on the way", never: []causes.Cause{causes.IPForwardOff}, path: forwarding,
+		{name: "forwarding is off on an interface that is not on the way", never: []causes.Cause{causes.IPForwardOff},
+			path: forwarding,
 			evidence: func(_ *world, at place, s *evidence.Snapshot) {
 				if hostOf(at, sick) {
 					s.Links = append(s.Links, evidence.Link{Name: "eth9", Up: true, LowerUp: true})
 					s.Sysctls["net.ipv4.conf.eth9.forwarding"] = 0
 				}
 			}},
-		{name: "a shaped queue of another pod", never: []causes.Cause{causes.QueueShaped}, path: func(from, to place) (effect, bool) {
-			return effect{lossy: 0.2, forth: to.node == sick, back: from.node == sick}, touches(from, to, sick)
-		}, evidence: func(_ *world, at place, s *evidence.Snapshot) {
-			if hostOf(at, sick) {
-				s.Links = append(s.Links, evidence.Link{Name: "bwp1234", Kind: "veth", Master: "cni0", Up: true, LowerUp: true, Qdisc: "tbf"})
-			}
-		}},
-		{name: "a policy rule that others have for another table", never: []causes.Cause{causes.PolicyRuleHijack}, words: []string{"Delete"},
+		{name: "a shaped queue of another pod", never: []causes.Cause{causes.QueueShaped},
+			path: func(from, to place) (effect, bool) {
+				return effect{lossy: 0.2, forth: to.node == sick, back: from.node == sick}, touches(from, to, sick)
+			}, evidence: func(_ *world, at place, s *evidence.Snapshot) {
+				if hostOf(at, sick) {
+					s.Links = append(s.Links,
+						evidence.Link{
+							Name: "bwp1234", Kind: "veth", Master: "cni0", Up: true, LowerUp: true, Qdisc: "tbf",
+						})
+				}
+			}},
+		{name: "a policy rule that others have for another table", never: []causes.Cause{causes.PolicyRuleHijack},
+			words: []string{"Delete"},
 			path: func(from, to place) (effect, bool) {
 				return dies(false, true), from == place{sick, mesh.Pod} && to == place{sick, mesh.Host}
 			}, evidence: func(_ *world, at place, s *evidence.Snapshot) {
 				if at.network == mesh.Host {
-					s.Rules = append(s.Rules, evidence.Rule{Priority: 1024, Table: uint32(2 + at.node), Action: evidence.RuleLookup})
+					s.Rules = append(s.Rules,
+						evidence.Rule{Priority: 1024, Table: uint32(2 + at.node), Action: evidence.RuleLookup})
 				}
 			}},
-		{name: "the route to a node's own pods leads into the tunnel", words: []string{"bridge or veth"}, cause: causes.RouteWrong, path: func(from, to place) (effect, bool) {
-			return dies(true, true), forwardingHit(sick, from, to) || from.node == sick && to.node == sick
-		}, evidence: func(_ *world, at place, s *evidence.Snapshot) {
-			if hostOf(at, sick) {
-				s.Routes = append([]evidence.Route{{Dst: podNet(sick), Via: vtepIP(92), Dev: "flannel.1", Table: evidence.MainTable, Type: evidence.RouteUnicast}}, s.Routes...)
-			}
-		}},
-		{name: "links of pods that have names of their own, as on every node", never: []causes.Cause{causes.BridgeMissing}, words: []string{"bridge cali"}, path: func(from, to place) (effect, bool) {
-			return dies(true, true), forwardingHit(sick, from, to) || from.node == sick && to.node == sick
-		}, evidence: func(_ *world, at place, s *evidence.Snapshot) {
-			if at.network != mesh.Host {
-				return
-			}
-			name := "cali1"
-			if at.node == sick {
-				name = "cali2"
-			}
-			*s.Link("cni0") = evidence.Link{Name: name, Kind: "veth", Up: true, LowerUp: true, MTU: 1450}
-			for i := range s.Routes {
-				if s.Routes[i].Dev == "cni0" {
-					s.Routes[i].Dev = name
+		{name: "the route to a node's own pods leads into the tunnel", words: []string{"bridge or veth"},
+			cause: causes.RouteWrong, path: func(from, to place) (effect, bool) {
+				return dies(true, true), forwardingHit(sick, from, to) || from.node == sick && to.node == sick
+			}, evidence: func(_ *world, at place, s *evidence.Snapshot) {
+				if hostOf(at, sick) {
+					s.Routes = append([]evidence.Route{{Dst: podNet(sick), Via: vtepIP(92), Dev: "flannel.1",
+						Table: evidence.MainTable, Type: evidence.RouteUnicast}}, s.Routes...)
 				}
-			}
-		}},
-		{name: "an MTU of routes that the CNI sets everywhere", never: []causes.Cause{causes.RouteMTULow}, words: []string{"Remove the MTU"}, path: func(from, to place) (effect, bool) {
-			return effect{fails: onlyBig, size: 1400}, touches(from, to, sick)
-		}, evidence: func(_ *world, at place, s *evidence.Snapshot) {
-			for i := range s.Routes {
-				if s.Routes[i].Dev == "flannel.1" {
-					s.Routes[i].MTU = 1400
+			}},
+		{name: "links of pods that have names of their own, as on every node",
+			never: []causes.Cause{causes.BridgeMissing}, words: []string{"bridge cali"},
+			path: func(from, to place) (effect, bool) {
+				return dies(true, true), forwardingHit(sick, from, to) || from.node == sick && to.node == sick
+			}, evidence: func(_ *world, at place, s *evidence.Snapshot) {
+				if at.network != mesh.Host {
+					return
 				}
-			}
-		}},
-		{name: "the peers throw the node's packets away for their checksum", kind: causes.OverlayBroken, cause: causes.TunnelChecksum, never: []causes.Cause{causes.VXLANPortBlocked},
+				name := "cali1"
+				if at.node == sick {
+					name = "cali2"
+				}
+				*s.Link("cni0") = evidence.Link{Name: name, Kind: "veth", Up: true, LowerUp: true, MTU: 1450}
+				for i := range s.Routes {
+					if s.Routes[i].Dev == "cni0" {
+						s.Routes[i].Dev = name
+					}
+				}
+			}},
+		{name: "an MTU of routes that the CNI sets everywhere", never: []causes.Cause{causes.RouteMTULow},
+			words: []string{"Remove the MTU"}, path: func(from, to place) (effect, bool) {
+				return effect{fails: onlyBig, size: 1400}, touches(from, to, sick)
+			}, evidence: func(_ *world, at place, s *evidence.Snapshot) {
+				for i := range s.Routes {
+					if s.Routes[i].Dev == "flannel.1" {
+						s.Routes[i].MTU = 1400
+					}
+				}
+			}},
+		{name: "the peers throw the node's packets away for their checksum", kind: causes.OverlayBroken,
+			cause: causes.TunnelChecksum, never: []causes.Cause{causes.VXLANPortBlocked},
 			path: func(from, to place) (effect, bool) {
 				return dies(from.node == sick, to.node == sick), touches(from, to, sick) && kindIs(from, to, pp, hp)
 			}, evidence: func(_ *world, at place, s *evidence.Snapshot) {
@@ -306,7 +330,8 @@ func TestServicesThatWithdrawnRoutesCutOffAreTheirConsequence(t *testing.T) {
 			s.State, s.Code = probe.Failing, probe.CodeTimeout
 		}
 	}})
-	w.expect(w.run(16*time.Second), truth{kind: causes.RoutingBroken, cause: causes.RoutesWithdrawn, nodes: []int{sick}})
+	w.expect(w.run(16*time.Second),
+		truth{kind: causes.RoutingBroken, cause: causes.RoutesWithdrawn, nodes: []int{sick}})
 }
 
 // Where no node has a tunnel nothing is said of tunnels.

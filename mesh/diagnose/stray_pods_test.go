@@ -26,7 +26,8 @@ func TestPodsThatAnotherCNIHasMadeAreNamed(t *testing.T) {
 		says    string
 	}{
 		"all nodes": {func(int) bool { return true }, detachedBetween, "Pods of node1, node2, "},
-		"one node":  {func(i int) bool { return i == sick }, podsBoth, "Pods of node3 have addresses of 10.88.0.0/16 (cni0)"},
+		"one node": {func(i int) bool { return i == sick }, podsBoth,
+			"Pods of node3 have addresses of 10.88.0.0/16 (cni0)"},
 	} {
 		p := plane{reads: flannelVXLAN.with(func(n *node) {
 			if c.isStray(n.self) {
@@ -49,8 +50,8 @@ func TestPodsThatAnotherCNIHasMadeAreNamed(t *testing.T) {
 	}
 }
 
-// TestPodsOfALostLeaseAreNamed has a node whose lease has run out while its flannel was stopped: it gets another network,
-// and its pods stay in the old one, to which nobody has a route any more.
+// TestPodsOfALostLeaseAreNamed has a node whose lease has run out while its flannel was stopped: it gets another
+// network, and its pods stay in the old one, to which nobody has a route any more.
 func TestPodsOfALostLeaseAreNamed(t *testing.T) {
 	isLost := false
 	p := plane{reads: flannelVXLAN.with(func(n *node) {

@@ -193,8 +193,11 @@ func TestPodsOutsideTheNetworkThatKubernetesGaveAreEvidence(t *testing.T) {
 		given func(i int) string
 		says  bool
 	}{
-		"the node's alone":          {func(i int) string { return map[bool]string{true: "10.244.77.0/24"}[i == 2] }, true},
-		"as well where all is well": {func(i int) string { return map[bool]string{true: "10.99.77.0/24"}[i == 2 || i == 4] }, false},
+		"the node's alone": {func(i int) string { return map[bool]string{true: "10.244.77.0/24"}[i == 2] },
+			true},
+		"as well where all is well": {func(i int) string {
+			return map[bool]string{true: "10.99.77.0/24"}[i == 2 || i == 4]
+		}, false},
 		"of no node":                {func(int) string { return "" }, false},
 		"where nobody is given one": {nil, false},
 	} {
@@ -218,8 +221,9 @@ func TestPodsOutsideTheNetworkThatKubernetesGaveAreEvidence(t *testing.T) {
 			if len(found) != 1 || found[0].Kind != causes.OverlayBroken {
 				t.Fatalf("found %+v", found)
 			}
-			const sentence = " Kubernetes has given node3 the network 10.244.77.0/24 for its pods, but the agent's pod there " +
-				"has 10.244.3.2; on the 8 other nodes such addresses are in the given network. Find out why first."
+			const sentence = " Kubernetes has given node3 the network 10.244.77.0/24 for its pods, " +
+				"but the agent's pod there has 10.244.3.2; on the 8 other nodes such addresses are in the given " +
+				"network. Find out why first."
 			if got := strings.HasSuffix(found[0].Summary, sentence); got != c.says {
 				t.Errorf("%s\nsaid %v, want %v", found[0].Summary, got, c.says)
 			}

@@ -16,7 +16,8 @@ import (
 func spineDropsFlows() shown {
 	router := func(kind, i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, byte(kind), byte(i)}) }
 	return shown{
-		name: "a router drops some flows", least: 4, kind: causes.FlowBlackhole, cause: causes.RouterLosesFlows, wide: true,
+		name: "a router drops some flows", least: 4, kind: causes.FlowBlackhole,
+		cause: causes.RouterLosesFlows, wide: true,
 		path: func(_, _ int, from, to place) (effect, bool) {
 			return effect{flows: 0x1111, forth: true}, from.node != to.node
 		},
@@ -69,8 +70,8 @@ func spineRefuses() shown {
 	return f
 }
 
-// A link from the router of the first rack to one of two others loses one packet in twenty. Other racks see losses on the
-// way back, whatever way their packets take there.
+// A link from the router of the first rack to one of two others loses one packet in twenty. Other racks see losses on
+// the way back, whatever way their packets take there.
 func TestALossyLinkBetweenRoutersIsNamed(t *testing.T) {
 	router := func(kind, i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, byte(kind), byte(i)}) }
 	for name, c := range map[string]struct {
@@ -80,7 +81,9 @@ func TestALossyLinkBetweenRoutersIsNamed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := startWithEvidence(t, 6)
 			w.inject(fault{
-				path: func(from, to place) (effect, bool) { return effect{lossy: 0.05}, from.node < 2 != (to.node < 2) },
+				path: func(from, to place) (effect, bool) {
+					return effect{lossy: 0.05}, from.node < 2 != (to.node < 2)
+				},
 				evidence: func(at place, s *evidence.Snapshot) {
 					for m := range w.n {
 						if at.network != mesh.Host || m/2 == at.node/2 {
@@ -92,7 +95,8 @@ func TestALossyLinkBetweenRoutersIsNamed(t *testing.T) {
 								hops[1] = netip.Addr{}
 							}
 							isLossy := at.node < 2 && flow%2 == 1 || at.node >= 2 && flow < 3
-							s.Traces = append(s.Traces, probe.Trace{To: hostAddr(m), Flow: flow, IsLossy: isLossy, Hops: hops})
+							s.Traces = append(s.Traces,
+								probe.Trace{To: hostAddr(m), Flow: flow, IsLossy: isLossy, Hops: hops})
 						}
 					}
 				},
@@ -101,7 +105,8 @@ func TestALossyLinkBetweenRoutersIsNamed(t *testing.T) {
 			if len(found) != 1 || found[0].Kind != causes.PartialLoss || found[0].Cause != c.cause {
 				t.Fatalf("%+v", found)
 			}
-			if says := "the link between the routers 10.0.7.0 and 10.0.9.1"; !c.silent && !strings.Contains(found[0].Summary, says) {
+			says := "the link between the routers 10.0.7.0 and 10.0.9.1"
+			if !c.silent && !strings.Contains(found[0].Summary, says) {
 				t.Errorf("%s, want %s", found[0].Summary, says)
 			}
 		})
@@ -114,7 +119,8 @@ func TestARouterThatCarriesLessIsNamedOnceItIsTraced(t *testing.T) {
 	f := spineIsSmall(true)
 	w.inject(f.fault(w, 0, 1))
 	found := w.run(30 * time.Second)
-	if len(found) != 1 || found[0].Cause != causes.RouterMTULow || !strings.Contains(found[0].Summary, "small packets of") {
+	if len(found) != 1 || found[0].Cause != causes.RouterMTULow ||
+		!strings.Contains(found[0].Summary, "small packets of") {
 		t.Errorf("%+v", found)
 	}
 }
@@ -136,7 +142,8 @@ func TestSilentRoutersAreSaidToBeSilent(t *testing.T) {
 	}
 	w.inject(f.fault(w, 0, 1))
 	found := w.run(30 * time.Second)
-	if len(found) != 1 || found[0].Cause != causes.CauseUnknown || !strings.Contains(found[0].Summary, "ICMP time exceeded is filtered") {
+	if len(found) != 1 || found[0].Cause != causes.CauseUnknown ||
+		!strings.Contains(found[0].Summary, "ICMP time exceeded is filtered") {
 		t.Errorf("%+v", found)
 	}
 }

@@ -49,7 +49,8 @@ func (w *world) fits(f *Finding, t *truth) bool {
 		return false
 	}
 	if t.kind == causes.Partition { // which part of a split is the odd one is a matter of size
-		return w.partOf(f.Location.Nodes, t.nodes, t.others) || w.partOf(f.Location.Nodes, others(w.n, t.nodes), t.others)
+		return w.partOf(f.Location.Nodes, t.nodes, t.others) ||
+			w.partOf(f.Location.Nodes, others(w.n, t.nodes), t.others)
 	}
 	return slices.Equal(f.Location.Nodes, w.namesOf(t.nodes))
 }

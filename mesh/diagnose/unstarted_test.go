@@ -13,7 +13,8 @@ import (
 func TestPodsThatDoNotStartAreNamed(t *testing.T) {
 	pods := func(waiting string, nodes ...string) (list []mesh.UnstartedPod) {
 		for _, node := range nodes {
-			list = append(list, mesh.UnstartedPod{Key: mesh.Key{Node: node}, Name: "agent-of-" + node, Since: epoch, Waiting: waiting})
+			list = append(list,
+				mesh.UnstartedPod{Key: mesh.Key{Node: node}, Name: "agent-of-" + node, Since: epoch, Waiting: waiting})
 		}
 		return list
 	}
@@ -22,13 +23,16 @@ func TestPodsThatDoNotStartAreNamed(t *testing.T) {
 		facts     NodeFacts // of node3
 		says      string
 	}{
-		"no network": {unstarted: pods("ContainerCreating", "node3"), says: "The pod of the pod agent on node3 does not start " +
-			"(ContainerCreating), although the node is ready: its events say why, such as a CNI that gives it no network, and " +
-			"then no other new pod gets one."},
-		"no image": {unstarted: pods("ImagePullBackOff", "node3"), says: "(ImagePullBackOff), although the node is ready: its " +
-			"events say why."},
+		"no network": {unstarted: pods("ContainerCreating", "node3"),
+			says: "The pod of the pod agent on node3 does not start " +
+				"(ContainerCreating), although the node is ready: its events say why, such as a CNI that gives it no " +
+				"network, and then no other new pod gets one."},
+		"no image": {unstarted: pods("ImagePullBackOff", "node3"),
+			says: "(ImagePullBackOff), although the node is ready: its " +
+				"events say why."},
 		"no image anywhere": {unstarted: pods("ErrImagePull", "node1", "node2", "node3", "node4", "node5"),
-			says: "5 pods of agents do not start (ErrImagePull) on nodes that are ready (node1, …): their events say why."},
+			says: "5 pods of agents do not start (ErrImagePull) on nodes that are ready (node1, …): " +
+				"their events say why."},
 		"the node is not ready": {unstarted: pods("", "node3"), facts: NodeFacts{NotReady: true}},
 		"the node is gone":      {unstarted: pods("", "node3"), facts: NodeFacts{Gone: true}},
 	} {
@@ -51,7 +55,8 @@ func TestPodsThatDoNotStartAreNamed(t *testing.T) {
 				}
 				return
 			}
-			if len(found) != 1 || found[0].Cause != causes.PodNotStarted || !strings.HasSuffix(found[0].Summary, c.says) {
+			if len(found) != 1 || found[0].Cause != causes.PodNotStarted ||
+				!strings.HasSuffix(found[0].Summary, c.says) {
 				t.Fatalf("found %+v\nwant %s", found, c.says)
 			}
 			w.unstarted = nil

@@ -23,14 +23,17 @@ type named struct {
 func wideFaults() []named {
 	rack := func(from, to place) (effect, bool) { return dies(true, true), from.node/3 != to.node/3 }
 	return []named{
-		{name: "the agents' port is closed on all nodes", fault: fault{path: onOther(effect{fails: notPing, forth: true}, hh, ph)}},
+		{name: "the agents' port is closed on all nodes",
+			fault: fault{path: onOther(effect{fails: notPing, forth: true}, hh, ph)}},
 		{name: "all tunnels are dead", fault: fault{path: everyOverlay}},
 		{name: "a policy denies new connections to all pods", fault: fault{path: onOther(dies(true, false), pp, hp)}},
 		{name: "pings are filtered", fault: fault{path: onOther(effect{fails: onlyPing, forth: true}, hh, ph, hp, pp)}},
 		{name: "TCP is filtered", fault: fault{path: onOther(effect{fails: onlyTCP, forth: true}, hh, ph, hp, pp)}},
-		{name: "pods' packets are too big", fault: fault{path: onOther(effect{fails: onlyBig, code: probe.CodeTooBig, size: 1400}, pp, hp)}},
+		{name: "pods' packets are too big",
+			fault: fault{path: onOther(effect{fails: onlyBig, code: probe.CodeTooBig, size: 1400}, pp, hp)}},
 		{name: "the core loses packets", fault: fault{path: onOther(effect{lossy: 0.2, forth: true}, hh, ph, hp, pp)}},
-		{name: "a member of the core's bond is dead", fault: fault{path: onOther(effect{flows: 0x1111}, hh, ph, hp, pp)}},
+		{name: "a member of the core's bond is dead",
+			fault: fault{path: onOther(effect{flows: 0x1111}, hh, ph, hp, pp)}},
 		{name: "two racks are apart", fault: fault{path: rack}},
 		{name: "pods of two racks are apart", fault: fault{path: func(from, to place) (effect, bool) {
 			e, isHit := rack(from, to)
@@ -47,7 +50,8 @@ func wideFaults() []named {
 func narrowFaults() []named {
 	podAgent := place{sick, mesh.Pod}
 	return []named{
-		{name: "a node is down", fault: fault{path: nodeCutOff, silent: silentSick}, untrue: []string{"Traffic between the pods"}},
+		{name: "a node is down", fault: fault{path: nodeCutOff, silent: silentSick},
+			untrue: []string{"Traffic between the pods"}},
 		{name: "a node is cut off", fault: fault{path: nodeCutOff}},
 		{name: "a node's tunnel takes nothing in", fault: fault{path: overlayIn}},
 		{name: "a node's tunnel is dead", fault: fault{path: overlayBoth}},
@@ -65,7 +69,8 @@ func narrowFaults() []named {
 		}}},
 		{name: "a pod agent is gone", fault: fault{path: func(_, to place) (effect, bool) {
 			return effect{fails: notPing, code: probe.CodeRefused, forth: true}, to == podAgent
-		}, silent: func(at place) bool { return at == podAgent }}, untrue: []string{"cut off", "policy rules and routes"}},
+		}, silent: func(at place) bool { return at == podAgent }},
+			untrue: []string{"cut off", "policy rules and routes"}},
 		{name: "a pod agent hangs", fault: fault{path: func(_, to place) (effect, bool) {
 			hung := [probe.Kinds]probe.Code{probe.TCP: probe.CodeHung}
 			return effect{fails: notPing, codes: hung, forth: true}, to == podAgent
@@ -73,7 +78,8 @@ func narrowFaults() []named {
 		{name: "a host agent hangs", fault: fault{path: func(_, to place) (effect, bool) {
 			hung := [probe.Kinds]probe.Code{probe.TCP: probe.CodeHung}
 			return effect{fails: notPing, codes: hung, forth: true}, hostOf(to, sick)
-		}, silent: func(at place) bool { return hostOf(at, sick) }}, untrue: []string{"firewall of node3", "is lost", "exchanges no packets"}},
+		}, silent: func(at place) bool { return hostOf(at, sick) }},
+			untrue: []string{"firewall of node3", "is lost", "exchanges no packets"}},
 		{name: "a node's pods do not reach it", fault: fault{path: podToOwnNode}},
 		{name: "a node loses packets", fault: fault{path: lossInto}},
 		{name: "a node's port carries less", fault: fault{path: func(from, to place) (effect, bool) {

@@ -120,9 +120,13 @@ type world struct {
 }
 
 func newWorld(t testing.TB, n int, names func(i int) string) *world {
-	w := &world{t: t, n: n, zones: 1, now: epoch, matrix: mesh.NewMatrix(), registry: mesh.NewRegistry(24*time.Hour, 2*time.Minute),
-		agents: map[place]mesh.Agent{}, tracker: NewTracker(), rng: rand.New(rand.NewPCG(uint64(n), 7)), seen: map[string]Finding{}, skip: map[place]bool{},
-		address: usualAddress}
+	w := &world{
+		t: t, n: n, zones: 1, now: epoch, matrix: mesh.NewMatrix(),
+		registry: mesh.NewRegistry(24*time.Hour, 2*time.Minute),
+		agents:   map[place]mesh.Agent{}, tracker: NewTracker(), rng: rand.New(rand.NewPCG(uint64(n), 7)),
+		seen: map[string]Finding{}, skip: map[place]bool{},
+		address: usualAddress,
+	}
 	if names == nil {
 		names = func(i int) string { return fmt.Sprintf("node%d", i+1) }
 	}
@@ -187,8 +191,11 @@ func (w *world) addAgent(at place, run int) {
 	if w.zones > 1 {
 		zone = fmt.Sprintf("zone%d", at.node*w.zones/w.n)
 	}
-	a := mesh.Agent{Name: fmt.Sprintf("agent-%s-%d-%d", at.network, at.node, run), Key: mesh.Key{Node: w.names[at.node], Network: at.network}, Zone: zone,
-		IPv4: w.address(at), ProbePort: 8095, GossipPort: 8096, MTU: 1450, Boot: uint64(1000 + run)}
+	a := mesh.Agent{
+		Name: fmt.Sprintf("agent-%s-%d-%d", at.network, at.node, run),
+		Key:  mesh.Key{Node: w.names[at.node], Network: at.network}, Zone: zone,
+		IPv4: w.address(at), ProbePort: 8095, GossipPort: 8096, MTU: 1450, Boot: uint64(1000 + run),
+	}
 	if w.dual {
 		a.IPv6 = ipv6Addr(at)
 	}
@@ -218,7 +225,10 @@ const detect = 1500 * time.Millisecond
 func (w *world) status(from, to place, age time.Duration) [probe.Kinds]probe.Status {
 	var s [probe.Kinds]probe.Status
 	for k := range s {
-		s[k] = probe.Status{State: probe.OK, RTT: 300 * time.Microsecond, MaxBytes: 1450, Loss: 0, Forward: 0, Return: 0, Age: time.Hour}
+		s[k] = probe.Status{
+			State: probe.OK, RTT: 300 * time.Microsecond, MaxBytes: 1450, Loss: 0, Forward: 0, Return: 0,
+			Age: time.Hour,
+		}
 	}
 	if w.ever != nil {
 		if e, hit := w.ever(from, to); hit {
@@ -260,7 +270,10 @@ func (e *effect) apply(s *[probe.Kinds]probe.Status, age time.Duration) {
 		if code == probe.CodeNone {
 			code = probe.CodeTimeout
 		}
-		*st = probe.Status{State: probe.Failing, Code: code, Loss: 200, Forward: probe.LossUnknown, Return: probe.LossUnknown, Age: age}
+		*st = probe.Status{
+			State: probe.Failing, Code: code, Loss: 200, Forward: probe.LossUnknown,
+			Return: probe.LossUnknown, Age: age,
+		}
 		if k == int(probe.MTU) {
 			st.MaxBytes = e.size
 		}
@@ -275,7 +288,10 @@ func (e *effect) apply(s *[probe.Kinds]probe.Status, age time.Duration) {
 	case e.seldom > 0:
 		udp.Loss = probe.LossOf(int(e.seldom*1000), 1000)
 	case e.lossy > 0:
-		*udp = probe.Status{State: probe.Degraded, Code: probe.CodeLoss, RTT: 300 * time.Microsecond, Loss: probe.LossOf(int(e.lossy*100), 100), Age: age}
+		*udp = probe.Status{
+			State: probe.Degraded, Code: probe.CodeLoss, RTT: 300 * time.Microsecond,
+			Loss: probe.LossOf(int(e.lossy*100), 100), Age: age,
+		}
 		if e.forth {
 			udp.Forward = udp.Loss
 		}
@@ -283,7 +299,10 @@ func (e *effect) apply(s *[probe.Kinds]probe.Status, age time.Duration) {
 			udp.Return = udp.Loss
 		}
 	case e.flows != 0:
-		*udp = probe.Status{State: probe.Degraded, Code: cmp.Or(e.code, probe.CodeLoss), RTT: 300 * time.Microsecond, Loss: 88, BadFlows: e.flows, Forward: probe.LossUnknown, Return: probe.LossUnknown, Age: age}
+		*udp = probe.Status{
+			State: probe.Degraded, Code: cmp.Or(e.code, probe.CodeLoss), RTT: 300 * time.Microsecond, Loss: 88,
+			BadFlows: e.flows, Forward: probe.LossUnknown, Return: probe.LossUnknown, Age: age,
+		}
 	case e.slow > 0:
 		*udp = probe.Status{State: probe.Degraded, Code: probe.CodeSlow, RTT: e.slow, Age: age}
 	}
@@ -391,8 +410,10 @@ func (w *world) step(d time.Duration) []Finding {
 			w.t.Fatal(err)
 		}
 	}
-	found := w.tracker.Round(Input{View: w.matrix.View(w.now), Nodes: w.facts, Workloads: w.workloads, Policies: w.policies,
-		Leaving: w.leaving, Unstarted: w.unstarted, Now: w.now, Late: w.late})
+	found := w.tracker.Round(Input{
+		View: w.matrix.View(w.now), Nodes: w.facts, Workloads: w.workloads, Policies: w.policies,
+		Leaving: w.leaving, Unstarted: w.unstarted, Now: w.now, Late: w.late,
+	})
 	for _, f := range found {
 		w.seen[f.ID+string(f.Kind)+string(f.Cause)] = f
 		if !w.madeUp && blank.MatchString(f.Summary) {
@@ -412,12 +433,16 @@ func (w *world) run(d time.Duration) (found []Finding) {
 
 func (w *world) serviceList(at place) []probe.Service {
 	list := []probe.Service{
-		{Name: "dns-vip-udp", Kind: probe.ServiceDNSUDP, Address: "10.96.0.10:53"}, {Name: "dns-vip-tcp", Kind: probe.ServiceDNSTCP, Address: "10.96.0.10:53"},
-		{Name: "dns-endpoint-udp", Kind: probe.ServiceDNSUDP, Address: "10.244.2.53:53"}, {Name: "dns-endpoint-tcp", Kind: probe.ServiceDNSTCP, Address: "10.244.2.53:53"},
-		{Name: "server-vip", Kind: probe.ServiceHTTP, Address: "http://10.96.0.81:8081/api/v1/ping"}, {Name: "server-endpoint", Kind: probe.ServiceHTTP, Address: "http://10.244.1.10:8081/api/v1/ping"},
+		{Name: "dns-vip-udp", Kind: probe.ServiceDNSUDP, Address: "10.96.0.10:53"},
+		{Name: "dns-vip-tcp", Kind: probe.ServiceDNSTCP, Address: "10.96.0.10:53"},
+		{Name: "dns-endpoint-udp", Kind: probe.ServiceDNSUDP, Address: "10.244.2.53:53"},
+		{Name: "dns-endpoint-tcp", Kind: probe.ServiceDNSTCP, Address: "10.244.2.53:53"},
+		{Name: "server-vip", Kind: probe.ServiceHTTP, Address: "http://10.96.0.81:8081/api/v1/ping"},
+		{Name: "server-endpoint", Kind: probe.ServiceHTTP, Address: "http://10.244.1.10:8081/api/v1/ping"},
 	}
 	if w.dnsTwice {
-		list = append(list, probe.Service{Name: "dns-endpoint-2-udp", Kind: probe.ServiceDNSUDP, Address: "10.244.4.53:53"},
+		list = append(list,
+			probe.Service{Name: "dns-endpoint-2-udp", Kind: probe.ServiceDNSUDP, Address: "10.244.4.53:53"},
 			probe.Service{Name: "dns-endpoint-2-tcp", Kind: probe.ServiceDNSTCP, Address: "10.244.4.53:53"})
 	}
 	if w.vipsOnly {
@@ -430,7 +455,9 @@ func (w *world) serviceList(at place) []probe.Service {
 		list = append(list, w.made)
 	}
 	if w.nameserver {
-		list = append(list, probe.Service{Name: "resolv.conf-169.254.20.10-udp", Kind: probe.ServiceDNSUDP, Address: "169.254.20.10:53"})
+		list = append(list, probe.Service{
+			Name: "resolv.conf-169.254.20.10-udp", Kind: probe.ServiceDNSUDP, Address: "169.254.20.10:53",
+		})
 	}
 	for i := range list {
 		list[i].State, list[i].RTT, list[i].Age = probe.OK, time.Millisecond, time.Hour

@@ -184,7 +184,9 @@ func TestNobodyIsSentWhatOthersAskedFor(t *testing.T) {
 	}
 	before := refusedMessages(g)
 	ask(ping{3, "", []byte{169, 254, 169, 254}, 80})
-	within(t, 10*time.Second, "a ping from the metadata service refused", func() bool { return refusedMessages(g) > before })
+	within(t, 10*time.Second, "a ping from the metadata service refused", func() bool {
+		return refusedMessages(g) > before
+	})
 }
 
 func refusedMessages(g *Gossip) uint64 { return g.Stats().ForeignMessages + g.Stats().Malformed }
@@ -324,7 +326,9 @@ func TestTheLivingCalledDeadComeBack(t *testing.T) {
 // TestAListFitsAfterManyUpdates sends what memberlist holds once 10,000 agents have been replaced a few times.
 func TestAListFitsAfterManyUpdates(t *testing.T) {
 	const living = 10_000
-	for name, c := range map[string]struct{ updates, meta int }{"too many bytes": {3, 400}, "too many entries": {4, 0}} {
+	for name, c := range map[string]struct{ updates, meta int }{
+		"too many bytes": {3, 400}, "too many entries": {4, 0},
+	} {
 		type entry struct {
 			Name  string
 			Meta  []byte

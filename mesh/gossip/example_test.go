@@ -14,7 +14,9 @@ func Example() {
 	local := netip.MustParseAddr("127.0.0.1")
 	start := func(node string, seeds ...string) *gossip.Gossip {
 		g, err := gossip.Start(gossip.Config{
-			Self: mesh.Agent{Name: "agent-on-" + node, Key: mesh.Key{Node: node}, IPv4: local, ProbePort: 8095, Boot: 1},
+			Self: mesh.Agent{
+				Name: "agent-on-" + node, Key: mesh.Key{Node: node}, IPv4: local, ProbePort: 8095, Boot: 1,
+			},
 			Bind: netip.AddrPortFrom(local, 0), Seeds: seeds,
 		})
 		if err != nil {

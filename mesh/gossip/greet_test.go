@@ -9,8 +9,8 @@ import (
 	"netchecker/mesh"
 )
 
-// TestStrangersAreSentNoList has somebody name the address of a machine that has nothing to do with the mesh: each member
-// sent it the list of all members, again and again, which is megabytes in a big mesh.
+// TestStrangersAreSentNoList has somebody name the address of a machine that has nothing to do with the mesh: each
+// member sent it the list of all members, again and again, which is megabytes in a big mesh.
 func TestStrangersAreSentNoList(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

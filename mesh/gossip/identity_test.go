@@ -52,7 +52,9 @@ func (n *memnet) provenMesh(t *testing.T, count int) []*Gossip {
 	for i := range members {
 		members[i] = start(t, n.proven(testAgent(i), i+1, seedOf(testAgent(0))))
 	}
-	within(t, 30*time.Second, "the mesh whole and proven", func() bool { return whole(members, count) && allProven(members) })
+	within(t, 30*time.Second, "the mesh whole and proven", func() bool {
+		return whole(members, count) && allProven(members)
+	})
 	return members
 }
 
@@ -164,17 +166,30 @@ func TestNobodySpeaksForAProvenMember(t *testing.T) {
 		meta   func() []byte
 		why    mesh.Refusal
 	}{
-		"a newer start elsewhere":           {victim.Name, elsewhere, func() []byte { return elsewhere.SealMeta(identityOf(elsewhere, 99, nil), false) }, mesh.RefusedUnproven},
-		"a newer start in its place":        {victim.Name, victim, func() []byte { return inPlace.SealMeta(identityOf(inPlace, 99, nil), false) }, mesh.RefusedUnproven},
-		"data of an old version":            {victim.Name, elsewhere, func() []byte { return elsewhere.AppendMeta(nil) }, mesh.RefusedUnproven},
-		"data of a version of tomorrow":     {victim.Name, victim, func() []byte { return []byte("\x09 of tomorrow") }, mesh.RefusedUnproven},
-		"a departure":                       {victim.Name, victim, func() []byte { return leaving(victim) }, mesh.RefusedUnproven},
-		"a server":                          {victim.Name, elsewhere, func() []byte { return server.SealMeta(identityOf(server, 99, nil), false) }, mesh.RefusedUnproven},
-		"a certificate of another mesh":     {victim.Name, elsewhere, func() []byte { return elsewhere.SealMeta(identityOf(elsewhere, 99, &foreigner), false) }, mesh.RefusedUnproven},
-		"a certificate of another agent":    {victim.Name, elsewhere, func() []byte { return elsewhere.SealMeta(identityOf(testAgent(2), 3, &authority), false) }, mesh.RefusedUnproven},
-		"its own data from another address": {victim.Name, elsewhere, func() []byte { return victim.SealMeta(identityOf(victim, 2, &authority), false) }, mesh.RefusedMoved},
-		"its recorded earlier run":          {victim.Name, victim, func() []byte { return old.SealMeta(identityOf(old, 98, &authority), false) }, mesh.RefusedBoot},
-		"its place under another name":      {stolen.Name, stolen, func() []byte { return stolen.SealMeta(identityOf(stolen, 99, nil), false) }, mesh.Admitted},
+		"a newer start elsewhere": {victim.Name, elsewhere,
+			func() []byte { return elsewhere.SealMeta(identityOf(elsewhere, 99, nil), false) }, mesh.RefusedUnproven},
+		"a newer start in its place": {victim.Name, victim,
+			func() []byte { return inPlace.SealMeta(identityOf(inPlace, 99, nil), false) }, mesh.RefusedUnproven},
+		"data of an old version": {victim.Name, elsewhere,
+			func() []byte { return elsewhere.AppendMeta(nil) }, mesh.RefusedUnproven},
+		"data of a version of tomorrow": {victim.Name, victim, func() []byte { return []byte("\x09 of tomorrow") },
+			mesh.RefusedUnproven},
+		"a departure": {victim.Name, victim, func() []byte { return leaving(victim) },
+			mesh.RefusedUnproven},
+		"a server": {victim.Name, elsewhere,
+			func() []byte { return server.SealMeta(identityOf(server, 99, nil), false) }, mesh.RefusedUnproven},
+		"a certificate of another mesh": {victim.Name, elsewhere,
+			func() []byte { return elsewhere.SealMeta(identityOf(elsewhere, 99, &foreigner), false) },
+			mesh.RefusedUnproven},
+		"a certificate of another agent": {victim.Name, elsewhere,
+			func() []byte { return elsewhere.SealMeta(identityOf(testAgent(2), 3, &authority), false) },
+			mesh.RefusedUnproven},
+		"its own data from another address": {victim.Name, elsewhere,
+			func() []byte { return victim.SealMeta(identityOf(victim, 2, &authority), false) }, mesh.RefusedMoved},
+		"its recorded earlier run": {victim.Name, victim,
+			func() []byte { return old.SealMeta(identityOf(old, 98, &authority), false) }, mesh.RefusedBoot},
+		"its place under another name": {stolen.Name, stolen,
+			func() []byte { return stolen.SealMeta(identityOf(stolen, 99, nil), false) }, mesh.Admitted},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, net *memnet) {
@@ -186,7 +201,8 @@ func TestNobodySpeaksForAProvenMember(t *testing.T) {
 				}
 				time.Sleep(3 * time.Second)
 				for i, g := range members {
-					if m, _ := g.Roster().Find(victim.Key); m.Agent != before.Agent || m.Badge != before.Badge || m.Life != mesh.Alive {
+					m, _ := g.Roster().Find(victim.Key)
+					if m.Agent != before.Agent || m.Badge != before.Badge || m.Life != mesh.Alive {
 						t.Errorf("member %d shows %s %+v %v", i, m.Name, m.Badge, m.Life)
 					}
 					if s := g.Stats(); i != 1 && (s.Refused[test.why] == 0) != (test.why == mesh.Admitted) {
@@ -223,7 +239,8 @@ func TestMadeUpMembersAreFew(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		for i, g := range members {
 			s := g.Stats()
-			if agents := len(g.Roster().Agents); agents > 4+256 || s.Members > 4+256 || s.Refused[mesh.RefusedStrangers] == 0 {
+			agents := len(g.Roster().Agents)
+			if agents > 4+256 || s.Members > 4+256 || s.Refused[mesh.RefusedStrangers] == 0 {
 				t.Errorf("member %d: %d agents, %d members, refused %v", i, agents, s.Members, s.Refused)
 			}
 			if s.Proven != 4 {
@@ -233,7 +250,8 @@ func TestMadeUpMembersAreFew(t *testing.T) {
 		late := start(t, net.proven(testAgent(9), 10, seedOf(testAgent(0)))) // who proves it is let in all the same
 		within(t, 2*time.Minute, "a proven agent in everybody's roster", func() bool {
 			for _, g := range append(members, late) {
-				if m, ok := g.Roster().Find(testAgent(9).Key); !ok || m.Badge.Proof != mesh.Proven || m.Life != mesh.Alive {
+				m, ok := g.Roster().Find(testAgent(9).Key)
+				if !ok || m.Badge.Proof != mesh.Proven || m.Life != mesh.Alive {
 					return false
 				}
 			}
@@ -342,7 +360,9 @@ func TestCertificatesEnd(t *testing.T) {
 			return s.Proven == 0 && s.Expired == 4 && alive == 4
 		})
 		id := identityOf(testAgent(0), 1, nil)
-		if err := members[0].Certify(authority.Certify(testAgent(0).Subject(), mesh.PublicKeyOf(id.Private), time.Now().AddDate(0, 0, 14))); err != nil {
+		err := members[0].Certify(authority.Certify(testAgent(0).Subject(), mesh.PublicKeyOf(id.Private),
+			time.Now().AddDate(0, 0, 14)))
+		if err != nil {
 			t.Fatal(err)
 		}
 		within(t, time.Minute, "renewed", func() bool { return members[1].Stats().Proven == 1 })
@@ -374,7 +394,8 @@ func TestRestartsAreTaken(t *testing.T) {
 				within(t, 3*time.Minute, "the new run everywhere", func() bool {
 					for _, g := range members {
 						m, _ := g.Roster().Find(next.Key)
-						if m.Boot != next.Boot || m.Life != mesh.Alive || m.Badge.Public != mesh.PublicKeyOf(privateKey(50)) {
+						if m.Boot != next.Boot || m.Life != mesh.Alive ||
+							m.Badge.Public != mesh.PublicKeyOf(privateKey(50)) {
 							return false
 						}
 					}
@@ -425,7 +446,10 @@ func BenchmarkJoin10000(b *testing.B) {
 	private := privateKey(1)
 	for i := range metas {
 		agents[i] = testAgent(i)
-		id := &mesh.Identity{Private: private, Certificate: authority.Certify(agents[i].Subject(), mesh.PublicKeyOf(private), time.Now().Add(time.Hour))}
+		id := &mesh.Identity{
+			Private:     private,
+			Certificate: authority.Certify(agents[i].Subject(), mesh.PublicKeyOf(private), time.Now().Add(time.Hour)),
+		}
 		metas[i] = agents[i].SealMeta(id, false)
 	}
 	g := &Gossip{cfg: Config{Self: testAgent(20_000), Authorities: []mesh.PublicKey{authority.Public()}}}
@@ -434,7 +458,9 @@ func BenchmarkJoin10000(b *testing.B) {
 		d := newGuard(g)
 		for round := range 3 { // 2 more exchanges of whole lists
 			for i := range metas {
-				n := &memberlist.Node{Name: agents[i].Name, Addr: agents[i].IPv4.AsSlice(), Port: agents[i].GossipPort, Meta: metas[i]}
+				n := &memberlist.Node{
+					Name: agents[i].Name, Addr: agents[i].IPv4.AsSlice(), Port: agents[i].GossipPort, Meta: metas[i],
+				}
 				if err := d.NotifyAlive(n); err != nil {
 					b.Fatal(err)
 				}
@@ -471,8 +497,10 @@ func TestNobodyIsSentToLoopback(t *testing.T) {
 // TestNobodyIsSentToNowhere has members gossip at addresses that are another host's for everybody, or nobody's: what
 // they say of where they are probed is all right.
 func TestNobodyIsSentToNowhere(t *testing.T) {
-	for _, addr := range []string{"0.0.0.0", "169.254.169.254", "224.0.0.1", "255.255.255.255", "127.0.0.1", "::", "fe80::1", "::1",
-		"168.63.129.16", "fd00:ec2::254"} {
+	for _, addr := range []string{
+		"0.0.0.0", "169.254.169.254", "224.0.0.1", "255.255.255.255", "127.0.0.1", "::", "fe80::1", "::1",
+		"168.63.129.16", "fd00:ec2::254",
+	} {
 		t.Run(addr, func(t *testing.T) {
 			bubble(t, func(t *testing.T, net *memnet) {
 				members := net.provenMesh(t, 2)
@@ -492,12 +520,19 @@ func TestNobodyIsSentToNowhere(t *testing.T) {
 // tells it to everybody.
 func TestNamesThatComeAndGoTakeUpRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &Gossip{cfg: Config{Self: testAgent(1), Authorities: []mesh.PublicKey{authority.Public()}, Log: slog.New(slog.DiscardHandler)}}
+		g := &Gossip{
+			cfg: Config{
+				Self: testAgent(1), Authorities: []mesh.PublicKey{authority.Public()},
+				Log: slog.New(slog.DiscardHandler),
+			},
+		}
 		g.cfg.fill()
 		d := newGuard(g)
 		claim := func(i int) error {
-			n := &memberlist.Node{Name: fmt.Sprintf("made-up-%d", i), Addr: net.IP{10, 0, 0, 9}, Port: 8096, Meta: []byte{9},
-				PMin: 1, PMax: 5, PCur: 2}
+			n := &memberlist.Node{
+				Name: fmt.Sprintf("made-up-%d", i), Addr: net.IP{10, 0, 0, 9}, Port: 8096, Meta: []byte{9},
+				PMin: 1, PMax: 5, PCur: 2,
+			}
 			if err := d.NotifyAlive(n); err != nil {
 				return err
 			}
@@ -513,7 +548,9 @@ func TestNamesThatComeAndGoTakeUpRoom(t *testing.T) {
 		}
 		a := testAgent(2)
 		meta := a.SealMeta(identityOf(a, 2, &authority), false)
-		proven := &memberlist.Node{Name: a.Name, Addr: a.IPv4.AsSlice(), Port: a.GossipPort, Meta: meta, PMin: 1, PMax: 5, PCur: 2}
+		proven := &memberlist.Node{
+			Name: a.Name, Addr: a.IPv4.AsSlice(), Port: a.GossipPort, Meta: meta, PMin: 1, PMax: 5, PCur: 2,
+		}
 		if err := d.NotifyAlive(proven); err != nil {
 			t.Errorf("an agent that proves its name is kept out: %v", err)
 		}
@@ -521,7 +558,9 @@ func TestNamesThatComeAndGoTakeUpRoom(t *testing.T) {
 		if err := claim(taken + 1); err != nil {
 			t.Errorf("later: %v", err)
 		}
-		long := &memberlist.Node{Name: strings.Repeat("a", 1100), Addr: net.IP{10, 0, 0, 9}, Port: 8096, PMin: 1, PMax: 5, PCur: 2}
+		long := &memberlist.Node{
+			Name: strings.Repeat("a", 1100), Addr: net.IP{10, 0, 0, 9}, Port: 8096, PMin: 1, PMax: 5, PCur: 2,
+		}
 		if d.NotifyAlive(long) == nil {
 			t.Error("a name that no Kubernetes object has is taken")
 		}

@@ -125,8 +125,8 @@ func (d *daemonSet) agree() bool {
 	return whole(d.members, len(d.members)) && !slices.ContainsFunc(d.members, differs)
 }
 
-// TestTheLifeOfALargeMesh starts, updates and splits a mesh in virtual time, and prints what each phase costs. Memory and
-// CPU grow with the square of GOSSIP_MEMBERS.
+// TestTheLifeOfALargeMesh starts, updates and splits a mesh in virtual time, and prints what each phase costs. Memory
+// and CPU grow with the square of GOSSIP_MEMBERS.
 func TestTheLifeOfALargeMesh(t *testing.T) {
 	n := meshSize(t, 30)
 	bubble(t, func(t *testing.T, net *memnet) {

@@ -52,7 +52,8 @@ func TestManyAtOnce(t *testing.T) {
 	}
 }
 
-// startTogether starts a mesh at once, waits until all know all, and returns how often somebody was called dead meanwhile.
+// startTogether starts a mesh at once, waits until all know all, and returns how often somebody was called dead
+// meanwhile.
 func startTogether(t *testing.T, n int) int64 {
 	t.Helper()
 	members := make([]*Gossip, 0, n)
@@ -81,8 +82,10 @@ func startTogether(t *testing.T, n int) int64 {
 		sum.BytesSent += s.BytesSent
 		sum.StreamBytesSent += s.StreamBytesSent
 	}
-	t.Logf("%d members whole after %v (since the last start: %v): %d joins, %d failed, %d repairs, %d packets of %d bytes, %d stream bytes",
-		n, took, time.Since(begin), sum.Joins, sum.JoinsFailed, sum.Repairs, sum.PacketsSent, sum.BytesSent, sum.StreamBytesSent)
+	t.Logf("%d members whole after %v (since the last start: %v): %d joins, %d failed, %d repairs, "+
+		"%d packets of %d bytes, %d stream bytes",
+		n, took, time.Since(begin), sum.Joins, sum.JoinsFailed, sum.Repairs, sum.PacketsSent, sum.BytesSent,
+		sum.StreamBytesSent)
 	return deaths.Load()
 }
 

@@ -103,7 +103,9 @@ func (e *memEnd) WriteTo(b []byte, addr string) (time.Time, error) {
 		return time.Now(), nil
 	}
 	if peer := e.net.find(e.addr, to); peer != nil {
-		p := &memberlist.Packet{Buf: append([]byte(nil), b...), From: net.UDPAddrFromAddrPort(e.addr), Timestamp: time.Now()}
+		p := &memberlist.Packet{
+			Buf: append([]byte(nil), b...), From: net.UDPAddrFromAddrPort(e.addr), Timestamp: time.Now(),
+		}
 		select {
 		case peer.packets <- p:
 		default:

@@ -145,7 +145,8 @@ func TestPacketsOfABusyMesh(t *testing.T) {
 		s := testSocket(t, "127.0.0.1:0")
 		a := loopAgent(i)
 		a.GossipPort = s.port()
-		members = append(members, start(t, Config{Self: a, KeyFile: path, Seeds: seeds, Transport: &observed{s, largest}}))
+		members = append(members,
+			start(t, Config{Self: a, KeyFile: path, Seeds: seeds, Transport: &observed{s, largest}}))
 		seeds = []string{seedOf(members[0].Self())}
 	}
 	within(t, 60*time.Second, "whole", func() bool { return whole(members, 30) })
@@ -172,7 +173,8 @@ func TestMeshOverIPv6(t *testing.T) {
 		t.Fatal(err)
 	}
 	within(t, 10*time.Second, "left", func() bool { return life(members[0], testAgent(3)) == "agent-3 left" })
-	if s := members[0].Stats(); s.PacketsReceived == 0 || s.PacketsSent == 0 || s.Streams == 0 || s.StreamBytesSent == 0 {
+	s := members[0].Stats()
+	if s.PacketsReceived == 0 || s.PacketsSent == 0 || s.Streams == 0 || s.StreamBytesSent == 0 {
 		t.Errorf("nothing counted: %+v", s)
 	}
 }

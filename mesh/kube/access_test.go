@@ -46,8 +46,10 @@ func TestAKubeconfigGivesTheServerAndTheNamespace(t *testing.T) {
 		t.Errorf("namespace %q, host %q", a.Namespace(), a.Host())
 	}
 	rest := a.REST()
-	if rest.UserAgent != "netchecker-server/1" || rest.ContentType != "" || rest.Timeout != 0 || rest.BearerToken != "secret-token" {
-		t.Errorf("the store's access: agent %q, content type %q, time-out %v", rest.UserAgent, rest.ContentType, rest.Timeout)
+	if rest.UserAgent != "netchecker-server/1" || rest.ContentType != "" || rest.Timeout != 0 ||
+		rest.BearerToken != "secret-token" {
+		t.Errorf("the store's access: agent %q, content type %q, time-out %v",
+			rest.UserAgent, rest.ContentType, rest.Timeout)
 	}
 	if rest.Host = "other"; a.Host() == "other" {
 		t.Error("who changes a copy changes the access")
@@ -57,17 +59,20 @@ func TestAKubeconfigGivesTheServerAndTheNamespace(t *testing.T) {
 func TestAWrongKubeconfigIsOneLineThatNamesTheFileAndWhatIsWrong(t *testing.T) {
 	replaced := func(old, new string) string { return strings.Replace(goodConfig, old, new, 1) }
 	for name, c := range map[string]struct{ text, wants string }{
-		"nothing in it":         {"", `current-context ""`},
-		"no YAML":               {"{]", "yaml"},
-		"another kind":          {"apiVersion: v1\nkind: Pod\n", `"Pod"`},
-		"no such context":       {replaced("current-context: here", "current-context: gone"), `"gone"`},
-		"no such cluster":       {replaced("cluster: c1, user", "cluster: c9, user"), `"c9" has no server`},
-		"cluster with no URL":   {replaced("https://192.0.2.1:6443", ""), "no server"},
-		"no such user":          {replaced("user: u1, namespace", "user: u9, namespace"), `"u9"`},
-		"URL of no kind":        {replaced("https://192.0.2.1:6443", "https://a b:1"), "https://a b:1"},
-		"CA that is not there":  {replaced("insecure-skip-tls-verify: true", "certificate-authority: /no/such/ca.crt"), "/no/such/ca.crt"},
-		"CA that is no CA":      {replaced("insecure-skip-tls-verify: true", "certificate-authority-data: bm8gQ0E="), "PEM"},
-		"key that is not there": {replaced("token: secret-token", "client-certificate: /no/such/client.crt, client-key: /no/such/client.key"), "/no/such/client"},
+		"nothing in it":       {"", `current-context ""`},
+		"no YAML":             {"{]", "yaml"},
+		"another kind":        {"apiVersion: v1\nkind: Pod\n", `"Pod"`},
+		"no such context":     {replaced("current-context: here", "current-context: gone"), `"gone"`},
+		"no such cluster":     {replaced("cluster: c1, user", "cluster: c9, user"), `"c9" has no server`},
+		"cluster with no URL": {replaced("https://192.0.2.1:6443", ""), "no server"},
+		"no such user":        {replaced("user: u1, namespace", "user: u9, namespace"), `"u9"`},
+		"URL of no kind":      {replaced("https://192.0.2.1:6443", "https://a b:1"), "https://a b:1"},
+		"CA that is not there": {replaced("insecure-skip-tls-verify: true", "certificate-authority: /no/such/ca.crt"),
+			"/no/such/ca.crt"},
+		"CA that is no CA": {replaced("insecure-skip-tls-verify: true", "certificate-authority-data: bm8gQ0E="),
+			"PEM"},
+		"key that is not there": {replaced("token: secret-token",
+			"client-certificate: /no/such/client.crt, client-key: /no/such/client.key"), "/no/such/client"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := kubeconfig(t, c.text)
@@ -75,7 +80,8 @@ func TestAWrongKubeconfigIsOneLineThatNamesTheFileAndWhatIsWrong(t *testing.T) {
 			if err == nil {
 				t.Fatal("it was taken")
 			}
-			if text := err.Error(); !strings.Contains(text, file) || !strings.Contains(text, c.wants) || strings.Contains(text, "\n") {
+			if text := err.Error(); !strings.Contains(text, file) || !strings.Contains(text, c.wants) ||
+				strings.Contains(text, "\n") {
 				t.Errorf("%s: want one line that names %s and %s", text, file, c.wants)
 			}
 		})
@@ -104,7 +110,8 @@ func TestLogsOfClientGoAreDebugging(t *testing.T) {
 	level.Set(slog.LevelDebug)
 	klog.ErrorS(errors.New("refused"), "watch of pods")
 	klog.V(2).InfoS("detail")
-	if text := said.String(); !strings.Contains(text, `level=DEBUG msg="watch of pods" err=refused`) || strings.Contains(text, "detail") {
+	text := said.String()
+	if !strings.Contains(text, `level=DEBUG msg="watch of pods" err=refused`) || strings.Contains(text, "detail") {
 		t.Errorf("said with debugging: %s", text)
 	}
 }

@@ -24,8 +24,10 @@ func (i instant) RoundTrip(r *http.Request) (*http.Response, error) {
 	var object any
 	switch {
 	case strings.HasSuffix(r.URL.Path, "/tokenreviews"):
-		object = &authenticationv1.TokenReview{TypeMeta: metav1.TypeMeta{Kind: "TokenReview", APIVersion: "authentication.k8s.io/v1"},
-			Status: boundTo("netchecker-agent-x1", "uid-1", "node1")}
+		object = &authenticationv1.TokenReview{
+			TypeMeta: metav1.TypeMeta{Kind: "TokenReview", APIVersion: "authentication.k8s.io/v1"},
+			Status:   boundTo("netchecker-agent-x1", "uid-1", "node1"),
+		}
 	case strings.HasSuffix(r.URL.Path, "/pods/netchecker-agent-x1"):
 		pod := agentPod("node1", corev1.PodRunning)
 		pod.TypeMeta = metav1.TypeMeta{Kind: "Pod", APIVersion: "v1"}
@@ -37,7 +39,8 @@ func (i instant) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		i.t.Error(err)
 	}
-	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(body)), Request: r}, nil
+	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}},
+		Body: io.NopCloser(bytes.NewReader(body)), Request: r}, nil
 }
 
 // TestReviewsHaveABudgetOfTheirOwn: with that of watches and Events 10,000 agents that started at once
@@ -77,7 +80,8 @@ func TestReviewsHaveABudgetOfTheirOwn(t *testing.T) {
 			})
 		}
 		asked := time.Now()
-		if _, err := a.client.CoreV1().Nodes().List(t.Context(), metav1.ListOptions{}); err != nil || time.Since(asked) > 0 {
+		if _, err := a.client.CoreV1().Nodes().List(t.Context(), metav1.ListOptions{}); err != nil ||
+			time.Since(asked) > 0 {
 			t.Errorf("a list waited %v for the reviews: %v", time.Since(asked), err)
 		}
 		all.Wait()

@@ -26,14 +26,18 @@ import (
 
 func testPod(name, app, node string) *corev1.Pod {
 	started := metav1.NewTime(time.Now().Add(-time.Hour))
-	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "netchecker", Name: name, Labels: map[string]string{"app": app}},
-		Spec:   corev1.PodSpec{NodeName: node},
-		Status: corev1.PodStatus{Phase: corev1.PodRunning, StartTime: &started}}
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "netchecker", Name: name, Labels: map[string]string{"app": app}},
+		Spec:       corev1.PodSpec{NodeName: node},
+		Status:     corev1.PodStatus{Phase: corev1.PodRunning, StartTime: &started},
+	}
 }
 
 func testNode(name, zone string, ready corev1.ConditionStatus) *corev1.Node {
-	return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{corev1.LabelTopologyZone: zone}},
-		Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: ready}}}}
+	return &corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{corev1.LabelTopologyZone: zone}},
+		Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: ready}}},
+	}
 }
 
 // followed runs a Cluster over a client until the test ends.
@@ -65,12 +69,14 @@ func names(c *Cluster) string {
 }
 
 func TestPodsAndNodesAreFollowed(t *testing.T) {
-	client := fake.NewClientset(testPod("a1", podAgents, "node1"), testPod("h1", hostAgents, "node1"), testNode("node1", "z1", corev1.ConditionTrue))
+	client := fake.NewClientset(testPod("a1", podAgents, "node1"), testPod("h1", hostAgents, "node1"),
+		testNode("node1", "z1", corev1.ConditionTrue))
 	c := followed(t, client)
 	eventually(t, "both pods", func() bool { return names(c) == "a1 node1/pod, h1 node1/host" })
 	eventually(t, "the node", func() bool {
 		nodes, current, err := c.Nodes()
-		return err == nil && current && len(nodes) == 1 && nodes["node1"].Zone == "z1" && !nodes["node1"].NotReady && !nodes["node1"].Cordoned
+		return err == nil && current && len(nodes) == 1 && nodes["node1"].Zone == "z1" && !nodes["node1"].NotReady &&
+			!nodes["node1"].Cordoned
 	})
 	ctx := context.Background()
 	going := testPod("a1", podAgents, "node1")
@@ -99,7 +105,8 @@ func TestPodsAndNodesAreFollowed(t *testing.T) {
 
 // A deleted Node's pod stays Running in the API server until the garbage collector comes by, which may be never.
 func TestAPodOutlivesItsNodeAndIsAnOrphan(t *testing.T) {
-	client := fake.NewClientset(testPod("a1", podAgents, "node1"), testPod("a2", podAgents, "node2"), testPod("waits", podAgents, ""),
+	client := fake.NewClientset(testPod("a1", podAgents, "node1"), testPod("a2", podAgents, "node2"),
+		testPod("waits", podAgents, ""),
 		testNode("node1", "z1", corev1.ConditionTrue), testNode("node2", "z1", corev1.ConditionTrue))
 	c := followed(t, client)
 	orphans := func() (out []string) {
@@ -127,7 +134,9 @@ func TestAPodOutlivesItsNodeAndIsAnOrphan(t *testing.T) {
 		t.Errorf("orphans by an old list of nodes, which proves nothing: %v", got)
 	}
 	c.nodes.watched()
-	if _, err := client.CoreV1().Nodes().Create(t.Context(), testNode("node2", "z1", corev1.ConditionTrue), metav1.CreateOptions{}); err != nil {
+	_, err := client.CoreV1().Nodes().Create(t.Context(), testNode("node2", "z1", corev1.ConditionTrue),
+		metav1.CreateOptions{})
+	if err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "no orphan once the Node is back", func() bool { return orphans() == nil })
@@ -153,7 +162,8 @@ func TestBeforeTheFirstListNobodyKnows(t *testing.T) {
 }
 
 func TestTheLastCopyGoesOnAndSaysHowOldItIs(t *testing.T) {
-	f := newFeed((&Cluster{client: fake.NewClientset()}).podSource(), readPod, make(chan struct{}, 1), slog.New(slog.DiscardHandler))
+	f := newFeed((&Cluster{client: fake.NewClientset()}).podSource(), readPod, make(chan struct{}, 1),
+		slog.New(slog.DiscardHandler))
 	if err := f.Replace([]any{testPod("a1", podAgents, "node1")}, "1"); err != nil {
 		t.Fatal(err)
 	}
@@ -177,10 +187,14 @@ func TestWithoutLeaveToWatchListsAreRepeated(t *testing.T) {
 	client := fake.NewClientset(testPod("a1", podAgents, "node1"))
 	no := apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, "", errors.New("no"))
 	client.PrependWatchReactor("pods", clienttesting.DefaultWatchReactor(nil, no))
-	client.PrependReactor("list", "nodes", func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, no })
+	client.PrependReactor("list", "nodes", func(clienttesting.Action) (bool, runtime.Object, error) {
+		return true, nil, no
+	})
 	c := followed(t, client)
 	eventually(t, "the pod", func() bool { return names(c) == "a1 node1/pod" })
-	if _, err := client.CoreV1().Pods("netchecker").Create(context.Background(), testPod("a2", podAgents, "node2"), metav1.CreateOptions{}); err != nil {
+	_, err := client.CoreV1().Pods("netchecker").Create(context.Background(), testPod("a2", podAgents, "node2"),
+		metav1.CreateOptions{})
+	if err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the new pod", func() bool { return names(c) == "a1 node1/pod, a2 node2/pod" })
@@ -202,7 +216,8 @@ func TestServicesAreKnownOnceTheyAreListedOrForbidden(t *testing.T) {
 		case mute.Load():
 			return true, nil, errors.New("the API server does not answer")
 		case forbid.Load():
-			return true, nil, apierrors.NewForbidden(schema.GroupResource{Resource: "endpointslices"}, "", errors.New("no"))
+			return true, nil,
+				apierrors.NewForbidden(schema.GroupResource{Resource: "endpointslices"}, "", errors.New("no"))
 		}
 		return false, nil, nil
 	})
@@ -236,23 +251,27 @@ func TestAPodIsDueTwoOfItsIntervalsAfterItsStart(t *testing.T) {
 	container := func(restarts int32) func(*corev1.Pod) {
 		return func(p *corev1.Pod) {
 			p.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: restarts,
-				State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(start.Add(time.Minute))}}}}
+				State: corev1.ContainerState{
+					Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(start.Add(time.Minute))},
+				}}}
 		}
 	}
 	for name, c := range map[string]struct {
 		change func(*corev1.Pod)
 		want   time.Duration
 	}{
-		"by its flag":           {func(*corev1.Pod) {}, 20 * time.Second},
-		"two dashes, two words": {func(p *corev1.Pod) { p.Spec.Containers[0].Args = []string{"--reportinterval", "5"} }, 10 * time.Second},
+		"by its flag": {func(*corev1.Pod) {}, 20 * time.Second},
+		"two dashes, two words": {func(p *corev1.Pod) { p.Spec.Containers[0].Args = []string{"--reportinterval", "5"} },
+			10 * time.Second},
 		"in the command": {func(p *corev1.Pod) {
 			p.Spec.Containers[0] = corev1.Container{Command: []string{"agent", "-reportinterval=7s"}}
 		}, 14 * time.Second},
 		"in the environment": {func(p *corev1.Pod) {
 			p.Spec.Containers[0] = corev1.Container{Env: []corev1.EnvVar{{Name: intervalEnv, Value: "9"}}}
 		}, 18 * time.Second},
-		"by default":              {func(p *corev1.Pod) { p.Spec.Containers = nil }, 2 * time.Minute},
-		"nonsense":                {func(p *corev1.Pod) { p.Spec.Containers[0].Args = []string{"-reportinterval"} }, 2 * time.Minute},
+		"by default": {func(p *corev1.Pod) { p.Spec.Containers = nil }, 2 * time.Minute},
+		"nonsense": {func(p *corev1.Pod) { p.Spec.Containers[0].Args = []string{"-reportinterval"} },
+			2 * time.Minute},
 		"after a slow image":      {container(0), time.Minute + 20*time.Second},
 		"also while it restarts":  {container(7), 20 * time.Second},
 		"never while it is going": {func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: start} }, -1},
@@ -269,32 +288,48 @@ func TestAPodIsDueTwoOfItsIntervalsAfterItsStart(t *testing.T) {
 
 func TestTargetsAreTheServicesAndWhatIsBehindThem(t *testing.T) {
 	service := func(namespace, name string, ips []string, ports ...corev1.ServicePort) *corev1.Service {
-		return &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{"k8s-app": "kube-dns"}},
-			Spec: corev1.ServiceSpec{ClusterIPs: ips, Ports: ports}}
+		return &corev1.Service{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: namespace, Name: name, Labels: map[string]string{"k8s-app": "kube-dns"},
+			},
+			Spec: corev1.ServiceSpec{ClusterIPs: ips, Ports: ports},
+		}
 	}
-	slice := func(namespace, name, of string, ready []bool, ips []string, ports ...discoveryv1.EndpointPort) *discoveryv1.EndpointSlice {
+	slice := func(namespace, name, of string, ready []bool, ips []string,
+		ports ...discoveryv1.EndpointPort) *discoveryv1.EndpointSlice {
 		s := &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name,
 			Labels: map[string]string{"k8s-app": "kube-dns", "kubernetes.io/service-name": of}}, Ports: ports}
 		for i, ip := range ips {
-			s.Endpoints = append(s.Endpoints, discoveryv1.Endpoint{Addresses: []string{ip}, Conditions: discoveryv1.EndpointConditions{Ready: &ready[i]}})
+			s.Endpoints = append(s.Endpoints, discoveryv1.Endpoint{
+				Addresses: []string{ip}, Conditions: discoveryv1.EndpointConditions{Ready: &ready[i]},
+			})
 		}
 		return s
 	}
 	port := func(n int32, p corev1.Protocol) discoveryv1.EndpointPort {
 		return discoveryv1.EndpointPort{Port: &n, Protocol: &p}
 	}
-	dnsPorts := []corev1.ServicePort{{Port: 53, Protocol: corev1.ProtocolUDP}, {Port: 53, Protocol: corev1.ProtocolTCP}, {Port: 9153, Protocol: corev1.ProtocolTCP}}
+	dnsPorts := []corev1.ServicePort{
+		{Port: 53, Protocol: corev1.ProtocolUDP}, {Port: 53, Protocol: corev1.ProtocolTCP},
+		{Port: 9153, Protocol: corev1.ProtocolTCP},
+	}
 	c := followed(t, fake.NewClientset(
 		service(dnsNamespace, "kube-dns", []string{"10.96.0.10", "fd00::a"}, dnsPorts...),
-		service("default", "kubernetes", []string{"10.96.0.1"}, corev1.ServicePort{Port: 443, Protocol: corev1.ProtocolTCP}),
-		service("default", "kubernetes-dashboard", []string{"10.96.0.2"}, corev1.ServicePort{Port: 443, Protocol: corev1.ProtocolTCP}),
-		slice("default", "kubernetes", "kubernetes", []bool{true, true}, []string{"192.0.2.1", "192.0.2.2"}, port(6443, corev1.ProtocolTCP)),
-		service("netchecker", ownService, []string{"10.96.0.81"}, corev1.ServicePort{Port: 8081, Protocol: corev1.ProtocolTCP}),
+		service("default", "kubernetes", []string{"10.96.0.1"},
+			corev1.ServicePort{Port: 443, Protocol: corev1.ProtocolTCP}),
+		service("default", "kubernetes-dashboard", []string{"10.96.0.2"},
+			corev1.ServicePort{Port: 443, Protocol: corev1.ProtocolTCP}),
+		slice("default", "kubernetes", "kubernetes", []bool{true, true}, []string{"192.0.2.1", "192.0.2.2"},
+			port(6443, corev1.ProtocolTCP)),
+		service("netchecker", ownService, []string{"10.96.0.81"},
+			corev1.ServicePort{Port: 8081, Protocol: corev1.ProtocolTCP}),
 		slice(dnsNamespace, "kube-dns-1", "kube-dns", []bool{true, false}, []string{"10.244.1.2", "10.244.1.3"},
 			port(53, corev1.ProtocolUDP), port(53, corev1.ProtocolTCP), port(9153, corev1.ProtocolTCP)),
-		slice("netchecker", ownService+"-1", ownService, []bool{true}, []string{"fd01::9"}, port(8081, corev1.ProtocolTCP))))
+		slice("netchecker", ownService+"-1", ownService, []bool{true}, []string{"fd01::9"},
+			port(8081, corev1.ProtocolTCP))))
 	want := []string{
-		"dns-vip-1-udp dns-udp 10.96.0.10:53", "dns-vip-1-tcp dns-tcp 10.96.0.10:53", "dns-vip-2-udp dns-udp [fd00::a]:53", "dns-vip-2-tcp dns-tcp [fd00::a]:53",
+		"dns-vip-1-udp dns-udp 10.96.0.10:53", "dns-vip-1-tcp dns-tcp 10.96.0.10:53",
+		"dns-vip-2-udp dns-udp [fd00::a]:53", "dns-vip-2-tcp dns-tcp [fd00::a]:53",
 		"dns-endpoint-udp dns-udp 10.244.1.2:53", "dns-endpoint-tcp dns-tcp 10.244.1.2:53",
 		"server-vip http http://10.96.0.81:8081/api/v1/ping", "server-endpoint http http://[fd01::9]:8081/api/v1/ping",
 		"apiserver-vip tcp 10.96.0.1:443", "apiserver-tls-vip tls 10.96.0.1:443",
@@ -315,8 +350,10 @@ func TestTargetsAreTheServicesAndWhatIsBehindThem(t *testing.T) {
 }
 
 func TestOnePodOf10000CostsLittleMemoryAndNoSortWhileNothingChanges(t *testing.T) {
-	f := newFeed((&Cluster{client: fake.NewClientset()}).podSource(), readPod, make(chan struct{}, 1), slog.New(slog.DiscardHandler))
-	nodes := newFeed((&Cluster{client: fake.NewClientset()}).nodeSource(), readNode, make(chan struct{}, 1), slog.New(slog.DiscardHandler))
+	f := newFeed((&Cluster{client: fake.NewClientset()}).podSource(), readPod, make(chan struct{}, 1),
+		slog.New(slog.DiscardHandler))
+	nodes := newFeed((&Cluster{client: fake.NewClientset()}).nodeSource(), readNode, make(chan struct{}, 1),
+		slog.New(slog.DiscardHandler))
 	c := &Cluster{pods: f, nodes: nodes}
 	var list []any
 	for i := range 10000 {

@@ -86,7 +86,8 @@ func (b *board) condition(node string) corev1.NodeCondition {
 		b.t.Fatal(err)
 	}
 	all := n.Status.Conditions
-	if i := slices.IndexFunc(all, func(c corev1.NodeCondition) bool { return c.Type == NetworkReady }); i >= 0 && len(all) == 2 {
+	i := slices.IndexFunc(all, func(c corev1.NodeCondition) bool { return c.Type == NetworkReady })
+	if i >= 0 && len(all) == 2 {
 		return all[i]
 	}
 	b.t.Fatalf("conditions %+v, want Ready and ours", all)
@@ -106,24 +107,31 @@ func TestAConditionChangesWithItsNode(t *testing.T) {
 		if n := b.run(5 * time.Minute); n != 1 {
 			t.Errorf("written %d times in five minutes", n)
 		}
-		if c := b.condition("node1"); c.Status != "True" || c.Reason != "PathsOK" || c.Message != "Fine." || !c.LastTransitionTime.Time.Equal(began) {
+		c := b.condition("node1")
+		if c.Status != "True" || c.Reason != "PathsOK" || c.Message != "Fine." ||
+			!c.LastTransitionTime.Time.Equal(began) {
 			t.Errorf("%+v, began %v", c, began)
 		}
 		b.run(30 * time.Minute)
-		if c := b.condition("node1"); !c.LastTransitionTime.Time.Equal(began) || time.Since(c.LastHeartbeatTime.Time) > heartbeatEvery*3/2+time.Second {
+		if c := b.condition("node1"); !c.LastTransitionTime.Time.Equal(began) ||
+			time.Since(c.LastHeartbeatTime.Time) > heartbeatEvery*3/2+time.Second {
 			t.Errorf("after a while: %+v, now %v", c, time.Now())
 		}
 		changed := time.Now()
 		b.want["node1"] = broken
 		b.run(time.Second)
-		if c := b.condition("node1"); c.Status != "False" || c.Reason != "OverlayBroken" || !c.LastTransitionTime.Time.Equal(changed) {
+		if c := b.condition("node1"); c.Status != "False" || c.Reason != "OverlayBroken" ||
+			!c.LastTransitionTime.Time.Equal(changed) {
 			t.Errorf("once it is broken: %+v, now %v", c, changed)
 		}
-		b.want["node1"] = mesh.NodeCondition{Status: mesh.ConditionFalse, Reason: "NodeDown", Message: strings.Repeat("ä", 1000)}
+		b.want["node1"] = mesh.NodeCondition{
+			Status: mesh.ConditionFalse, Reason: "NodeDown", Message: strings.Repeat("ä", 1000),
+		}
 		if n := b.run(time.Minute); n != 1 {
 			t.Errorf("a long message is written %d times", n)
 		}
-		if c := b.condition("node1"); c.Reason != "NodeDown" || len(c.Message) > maxEventText || !c.LastTransitionTime.Time.Equal(changed) {
+		if c := b.condition("node1"); c.Reason != "NodeDown" || len(c.Message) > maxEventText ||
+			!c.LastTransitionTime.Time.Equal(changed) {
 			t.Errorf("for another reason: %+v", c)
 		}
 		delete(b.want, "node1")

@@ -22,7 +22,8 @@ func TestOneNodeUsesUpNobodysEvents(t *testing.T) {
 		e := <-r.queue
 		taken = append(taken, e.Node+" "+e.Topic)
 	}
-	if want := []string{"node1 service_broken", "node2 service_broken", "node1 overlay_broken"}; !slices.Equal(taken, want) {
+	want := []string{"node1 service_broken", "node2 service_broken", "node1 overlay_broken"}
+	if !slices.Equal(taken, want) {
 		t.Errorf("Events %q, want %q", taken, want)
 	}
 }

@@ -144,7 +144,8 @@ func TestAForbiddenLeaseIsSaidOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client, said := fake.NewClientset(), &bytes.Buffer{}
 		client.PrependReactor("*", "leases", func(clienttesting.Action) (bool, runtime.Object, error) {
-			return true, nil, apierrors.NewForbidden(schema.GroupResource{Resource: "leases"}, leaseName, errors.New("no"))
+			return true, nil,
+				apierrors.NewForbidden(schema.GroupResource{Resource: "leases"}, leaseName, errors.New("no"))
 		})
 		a := stands(t, client, "a", slog.New(slog.NewTextHandler(said, nil)))
 		time.Sleep(time.Minute)

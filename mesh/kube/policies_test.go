@@ -43,8 +43,11 @@ func (c *Cluster) says(t *testing.T) string {
 
 func TestNetworkPoliciesAreFollowed(t *testing.T) {
 	elsewhere := &networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "deny"}}
-	client := policed(t, `team: {ingress: [{from: [{namespaceSelector: {matchLabels: {team: operations}}}]}]}`, elsewhere,
-		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "netchecker", Labels: map[string]string{"team": "operations"}}})
+	client := policed(t, `team: {ingress: [{from: [{namespaceSelector: {matchLabels: {team: operations}}}]}]}`,
+		elsewhere,
+		&corev1.Namespace{
+			ObjectMeta: metav1.ObjectMeta{Name: "netchecker", Labels: map[string]string{"team": "operations"}},
+		})
 	c := followed(t, client)
 	eventually(t, "admitted by a label of the namespace", func() bool { return c.says(t) == admitted })
 	if again := c.Policies(); again != c.Policies() {
@@ -76,7 +79,8 @@ func TestNetworkPoliciesAreFollowed(t *testing.T) {
 func TestWithoutLeaveToReadNetworkPoliciesNothingElseSuffers(t *testing.T) {
 	for resource, want := range map[string]struct{ says, log string }{
 		"networkpolicies": {"", "list of networkpolicies is forbidden: findings cannot say"},
-		"namespaces":      {notKnown, "get of namespace netchecker is forbidden: NetworkPolicies that select namespaces"},
+		"namespaces": {notKnown,
+			"get of namespace netchecker is forbidden: NetworkPolicies that select namespaces"},
 	} {
 		client := policed(t, `team: {ingress: [{from: [{namespaceSelector: {matchLabels: {team: operations}}}]}]}`)
 		client.PrependReactor("*", resource, func(clienttesting.Action) (bool, runtime.Object, error) {

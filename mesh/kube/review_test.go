@@ -40,8 +40,10 @@ func reviewer(status authenticationv1.TokenReviewStatus, fail error, pod *corev1
 }
 
 func agentPod(node string, phase corev1.PodPhase) *corev1.Pod {
-	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "netchecker", Name: "netchecker-agent-x1", UID: "uid-1"},
-		Spec: corev1.PodSpec{NodeName: node}, Status: corev1.PodStatus{Phase: phase}}
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "netchecker", Name: "netchecker-agent-x1", UID: "uid-1"},
+		Spec:       corev1.PodSpec{NodeName: node}, Status: corev1.PodStatus{Phase: phase},
+	}
 }
 
 func boundTo(pod, uid, node string) authenticationv1.TokenReviewStatus {
@@ -79,7 +81,8 @@ func TestARefusedTokenSaysWhy(t *testing.T) {
 	unaware.Audiences = nil
 	unbound := good
 	unbound.User.Extra = nil
-	forbidden := apierrors.NewForbidden(schema.GroupResource{Group: "authentication.k8s.io", Resource: "tokenreviews"}, "", errors.New("no"))
+	forbidden := apierrors.NewForbidden(schema.GroupResource{Group: "authentication.k8s.io", Resource: "tokenreviews"},
+		"", errors.New("no"))
 	running := agentPod("node1", corev1.PodRunning)
 	for name, c := range map[string]struct {
 		token  string
@@ -88,24 +91,32 @@ func TestARefusedTokenSaysWhy(t *testing.T) {
 		pod    *corev1.Pod
 		want   error
 	}{
-		"expired":              {unsigned(past), no("[invalid bearer token, service account token has expired]"), nil, running, ErrTokenExpired},
+		"expired": {unsigned(past), no("[invalid bearer token, service account token has expired]"), nil,
+			running, ErrTokenExpired},
 		"claims to be expired": {unsigned(past), no("invalid bearer token"), nil, running, ErrTokenForged},
 		"forged":               {unsigned(future), no("invalid bearer token"), nil, running, ErrTokenForged},
 		"no token at all":      {"abc", no("invalid bearer token"), nil, running, ErrTokenForged},
 		"empty":                {"", good, nil, running, ErrTokenForged},
-		"of another audience":  {unsigned(`{"aud":["vault"]}`), no(`[invalid bearer token, token audiences ["vault"] is invalid for the target audiences ["netchecker"]]`), nil, running, ErrTokenAudience},
-		"vouched for another":  {unsigned(future), other, nil, running, ErrTokenAudience},
-		"no word of audience":  {unsigned(future), unaware, nil, running, ErrTokenAudience},
-		"of a person":          {unsigned(future), stranger, nil, running, ErrTokenUnbound},
-		"of no pod":            {unsigned(future), unbound, nil, running, ErrTokenUnbound},
-		"of another node":      {unsigned(future), good, nil, agentPod("node2", corev1.PodRunning), ErrTokenPod},
-		"of an older pod":      {unsigned(future), boundTo("netchecker-agent-x1", "uid-0", "node1"), nil, running, ErrTokenPod},
-		"of a pod that ended":  {unsigned(future), good, nil, agentPod("node1", corev1.PodFailed), ErrTokenPod},
-		"of a deleted pod":     {unsigned(future), boundTo("netchecker-agent-x2", "uid-2", "node1"), nil, running, ErrTokenPod},
-		"invalidated":          {unsigned(future), no("[invalid bearer token, service account token has been invalidated]"), nil, running, ErrTokenPod},
-		"another of its name":  {unsigned(future), no("[invalid bearer token, pod UID (1) does not match service account pod ref claim (2)]"), nil, running, ErrTokenPod},
-		"we may not ask":       {unsigned(future), good, forbidden, running, ErrReviewForbidden},
-		"nobody to ask":        {unsigned(future), good, syscall.ECONNREFUSED, running, ErrUnreachable},
+		"of another audience": {unsigned(`{"aud":["vault"]}`),
+			no(`[invalid bearer token, token audiences ["vault"] is invalid for the target audiences ["netchecker"]]`),
+			nil, running, ErrTokenAudience},
+		"vouched for another": {unsigned(future), other, nil, running, ErrTokenAudience},
+		"no word of audience": {unsigned(future), unaware, nil, running, ErrTokenAudience},
+		"of a person":         {unsigned(future), stranger, nil, running, ErrTokenUnbound},
+		"of no pod":           {unsigned(future), unbound, nil, running, ErrTokenUnbound},
+		"of another node":     {unsigned(future), good, nil, agentPod("node2", corev1.PodRunning), ErrTokenPod},
+		"of an older pod": {unsigned(future), boundTo("netchecker-agent-x1", "uid-0", "node1"), nil,
+			running, ErrTokenPod},
+		"of a pod that ended": {unsigned(future), good, nil, agentPod("node1", corev1.PodFailed), ErrTokenPod},
+		"of a deleted pod": {unsigned(future), boundTo("netchecker-agent-x2", "uid-2", "node1"), nil,
+			running, ErrTokenPod},
+		"invalidated": {unsigned(future),
+			no("[invalid bearer token, service account token has been invalidated]"), nil, running, ErrTokenPod},
+		"another of its name": {unsigned(future),
+			no("[invalid bearer token, pod UID (1) does not match service account pod ref claim (2)]"), nil,
+			running, ErrTokenPod},
+		"we may not ask": {unsigned(future), good, forbidden, running, ErrReviewForbidden},
+		"nobody to ask":  {unsigned(future), good, syscall.ECONNREFUSED, running, ErrUnreachable},
 	} {
 		t.Run(name, func(t *testing.T) {
 			id, err := reviewer(c.status, c.fail, c.pod).Review(context.Background(), c.token, "netchecker")

@@ -30,7 +30,8 @@ func TestTheServerInKubeSystemIsNotTakenForDNS(t *testing.T) {
 		got = append(got, target.Name+" "+target.Address)
 	}
 	want := []string{
-		"dns-vip-udp 10.96.0.10:53", "dns-vip-tcp 10.96.0.10:53", "dns-endpoint-udp 10.244.1.2:53", "dns-endpoint-tcp 10.244.1.2:53",
+		"dns-vip-udp 10.96.0.10:53", "dns-vip-tcp 10.96.0.10:53", "dns-endpoint-udp 10.244.1.2:53",
+		"dns-endpoint-tcp 10.244.1.2:53",
 		"server-vip http://10.96.0.81:8081/api/v1/ping", "server-endpoint http://10.244.2.3:8081/api/v1/ping",
 	}
 	if !slices.Equal(got, want) {

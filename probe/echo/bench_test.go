@@ -65,8 +65,10 @@ func BenchmarkSweep(b *testing.B) {
 	packet, reply := make([]byte, probe.PacketSize), make([]byte, probe.PacketSize)
 	i := uint32(0)
 	ask := func() {
-		p := probe.Packet{Type: probe.TypeRequest, Responder: 7, Sender: uint64(i%senders + 1), Boot: 10, Seq: i/senders + 1,
-			Period: uint16(period / (10 * time.Millisecond))}
+		p := probe.Packet{
+			Type: probe.TypeRequest, Responder: 7, Sender: uint64(i%senders + 1), Boot: 10, Seq: i/senders + 1,
+			Period: uint16(period / (10 * time.Millisecond)),
+		}
 		p.Encode(packet)
 		keys.Seal(packet)
 		if !r.Answer(reply, packet, netip.MustParseAddrPort("10.0.0.1:40000"), now) {

@@ -43,7 +43,8 @@ func start(t *testing.T, cfg echo.Config) *echo.Echo {
 
 func request(kind probe.Kind, seq uint32, length int) []byte {
 	b := make([]byte, length)
-	(&probe.Packet{Type: probe.TypeRequest, Kind: kind, Sender: 1, Boot: 1, Seq: seq, Period: 100, Cookie: uint64(seq), Responder: 7}).Encode(b)
+	(&probe.Packet{Type: probe.TypeRequest, Kind: kind, Sender: 1, Boot: 1, Seq: seq, Period: 100, Cookie: uint64(seq),
+		Responder: 7}).Encode(b)
 	probe.NewKeys().Seal(b)
 	return b
 }

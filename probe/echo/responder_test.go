@@ -82,7 +82,8 @@ func TestResponder_tells_what_it_received(t *testing.T) {
 			continue
 		}
 		answer, ok := b.ask(probe.Packet{Seq: seq, Cookie: uint64(seq)})
-		if !ok || answer.Type != probe.TypeReply || answer.Responder != 7 || answer.ResponderBoot != 70 || answer.Sender != 1 ||
+		if !ok || answer.Type != probe.TypeReply || answer.Responder != 7 || answer.ResponderBoot != 70 ||
+			answer.Sender != 1 ||
 			answer.Cookie != uint64(seq) || answer.Seq != seq || answer.Highest != seq {
 			t.Fatalf("%v %+v", ok, answer)
 		}
@@ -94,7 +95,8 @@ func TestResponder_tells_what_it_received(t *testing.T) {
 		}
 	}
 	h := b.one()
-	if h.Sender != 1 || h.Boot != 10 || h.IPv6 || h.Highest != 139 || h.Counts[probe.UDP] != 36 || h.Loss != probe.LossOf(4, 40) ||
+	if h.Sender != 1 || h.Boot != 10 || h.IPv6 || h.Highest != 139 || h.Counts[probe.UDP] != 36 ||
+		h.Loss != probe.LossOf(4, 40) ||
 		h.State[probe.UDP] != probe.HeardLossy || h.State[probe.TCP] != probe.HeardNever {
 		t.Errorf("%+v", h)
 	}
@@ -245,7 +247,8 @@ func TestResponder_lives_of_a_sender(t *testing.T) {
 	if a, ok := b.ask(probe.Packet{Seq: 51, Boot: 19}); !ok || a.Highest != 0 || b.one().Counts[probe.UDP] != 1 {
 		t.Errorf("a recording of an earlier life: %+v, %+v", a, b.one())
 	}
-	if a, ok := b.ask(probe.Packet{Seq: 1, Boot: 21}); !ok || a.Highest != 1 || b.one().Counts[probe.UDP] != 1 || b.one().Boot != 21 {
+	a, ok := b.ask(probe.Packet{Seq: 1, Boot: 21})
+	if !ok || a.Highest != 1 || b.one().Counts[probe.UDP] != 1 || b.one().Boot != 21 {
 		t.Errorf("a new life: %+v, %+v", a, b.one())
 	}
 	b.pass(4 * time.Second)
@@ -504,7 +507,8 @@ func TestResponder_made_up_senders_take_nobodys_row(t *testing.T) {
 		b.askFrom(probe.Packet{Seq: seq + 3, Boot: 1 << 60}, liar)
 	}
 	rows := b.Heard(nil)
-	if h := rows[0]; h.Sender != 1 || h.Boot != 10 || h.Counts[probe.UDP] != 2 || h.State[probe.UDP] != probe.HeardSilent {
+	if h := rows[0]; h.Sender != 1 || h.Boot != 10 || h.Counts[probe.UDP] != 2 ||
+		h.State[probe.UDP] != probe.HeardSilent {
 		t.Errorf("%+v", h)
 	}
 	if len(rows) != 101 {
@@ -512,12 +516,14 @@ func TestResponder_made_up_senders_take_nobodys_row(t *testing.T) {
 	}
 }
 
-// TestResponder_a_forged_request_makes_no_replays has somebody who holds the key send one request for each of ten senders
-// before these ask: of the same life, with the last sequence and the longest interval there is. No address is known.
+// TestResponder_a_forged_request_makes_no_replays has somebody who holds the key send one request for each of ten
+// senders before these ask: of the same life, with the last sequence and the longest interval there is. No address is
+// known.
 func TestResponder_a_forged_request_makes_no_replays(t *testing.T) {
 	b := newBench(nil)
 	for id := range uint64(10) {
-		b.askFrom(probe.Packet{Sender: id + 1, Seq: 1<<32 - 1, Period: 1<<16 - 1}, netip.MustParseAddrPort("10.0.0.66:40000"))
+		b.askFrom(probe.Packet{Sender: id + 1, Seq: 1<<32 - 1, Period: 1<<16 - 1},
+			netip.MustParseAddrPort("10.0.0.66:40000"))
 	}
 	b.pass(2*longestPeriod + time.Second)
 	for seq := uint32(100); seq < 200; seq++ {

@@ -23,27 +23,46 @@ func meshSnapshot(n int) *Snapshot {
 		At: time.Unix(1_790_000_000, 12345).UTC(), Interval: 30 * time.Second, Took: 3 * time.Millisecond,
 		Sysctls:       map[string]int64{"net.ipv4.ip_forward": 1, "net.ipv4.conf.all.rp_filter": 2},
 		NeighborTable: NeighborTable{IPv4: n, IPv6: 3, Bad: 1},
-		Rules:         []Rule{{Table: LocalTable, Action: RuleLookup}, {Priority: 30400, From: netip.PrefixFrom(node(1), 32), Table: 30400, Action: RuleLookup}},
-		Listeners:     []Listener{{Proto: "udp", Addr: netip.IPv4Unspecified(), Port: 8472}, {Proto: "tcp", Addr: netip.IPv6Unspecified(), Port: 8095, Queued: 3}},
-		Lately:        []Carried{{"flannel.1", 2 * time.Second, 7, 300}},
-		Throughput: &probe.Throughput{ID: 1 << 63, To: node(2), Streams: 4, Took: 5 * time.Second, Bytes: 1e9, Segments: 1e6, Resent: 3,
-			SegmentBytes: 1398, PathMTU: 1450, RTT: time.Millisecond, Limit: 1000, SenderHeld: true, Err: "because"},
+		Rules: []Rule{
+			{Table: LocalTable, Action: RuleLookup},
+			{Priority: 30400, From: netip.PrefixFrom(node(1), 32), Table: 30400, Action: RuleLookup},
+		},
+		Listeners: []Listener{
+			{Proto: "udp", Addr: netip.IPv4Unspecified(), Port: 8472},
+			{Proto: "tcp", Addr: netip.IPv6Unspecified(), Port: 8095, Queued: 3},
+		},
+		Lately: []Carried{{"flannel.1", 2 * time.Second, 7, 300}},
+		Throughput: &probe.Throughput{
+			ID: 1 << 63, To: node(2), Streams: 4, Took: 5 * time.Second, Bytes: 1e9, Segments: 1e6, Resent: 3,
+			SegmentBytes: 1398, PathMTU: 1450, RTT: time.Millisecond, Limit: 1000, SenderHeld: true, Err: "because",
+		},
 		BGP:        &BGP{Peers: []netip.Addr{node(2), node(3)}},
 		Duplicates: []Duplicate{{netip.MustParseAddr("2001:db8::3"), "eth0"}},
-		Traces:     []probe.Trace{{To: node(2), Flow: 3, IsDead: true, IsBig: true, IsLossy: true, Hops: []netip.Addr{node(9), {}, pod(1, 1)}}, {To: node(3)}},
-		GoneRules:  []GoneRule{{Rule{Priority: 1536, From: netip.PrefixFrom(pod(1, 2), 32), Table: 2, Action: RuleLookup}, 5 * time.Second}},
-		Missing:    []Missing{{"routes", "out of time"}},
-		LeftOut:    LeftOut{Routes: 3, FirewallRules: 1},
+		Traces: []probe.Trace{
+			{To: node(2), Flow: 3, IsDead: true, IsBig: true, IsLossy: true,
+				Hops: []netip.Addr{node(9), {}, pod(1, 1)}}, {To: node(3)},
+		},
+		GoneRules: []GoneRule{
+			{Rule{Priority: 1536, From: netip.PrefixFrom(pod(1, 2), 32), Table: 2, Action: RuleLookup},
+				5 * time.Second},
+		},
+		Missing: []Missing{{"routes", "out of time"}},
+		LeftOut: LeftOut{Routes: 3, FirewallRules: 1},
 		Answers: []Answer{
-			{Question: Question{Destination: pod(2, 2), Source: pod(1, 2), Incoming: "cni0"}, Match: netip.MustParsePrefix("10.244.2.0/24"), Table: MainTable,
-				Proto: 2, Type: RouteUnicast, Dev: "flannel.1", Via: pod(2, 0), MTU: 1450, Encap: "ip", Outer: node(2), Back: "cni0"},
+			{Question: Question{Destination: pod(2, 2), Source: pod(1, 2), Incoming: "cni0"},
+				Match: netip.MustParsePrefix("10.244.2.0/24"), Table: MainTable,
+				Proto: 2, Type: RouteUnicast, Dev: "flannel.1", Via: pod(2, 0), MTU: 1450, Encap: "ip", Outer: node(2),
+				Back: "cni0"},
 			{Question: Question{Destination: pod(3, 2)}, Errno: ErrnoReversePath},
 		},
 	}
 	s.Links = []Link{
-		{Name: "lo", Kind: "loopback", Index: 1, Up: true, LowerUp: true, MTU: 65536, Addrs: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/8")}},
-		{Name: "eth0", Index: 2, Up: true, LowerUp: true, Oper: OperUp, MTU: 1500, MAC: MAC{2, 0, 0, 0, 0, 1}, Qdisc: "fq",
-			Addrs: []netip.Prefix{netip.PrefixFrom(node(1), 24)}, Offload: OffloadKnown | OffloadTSO, RX: Traffic{1000, 1, 2}},
+		{Name: "lo", Kind: "loopback", Index: 1, Up: true, LowerUp: true, MTU: 65536,
+			Addrs: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/8")}},
+		{Name: "eth0", Index: 2, Up: true, LowerUp: true, Oper: OperUp, MTU: 1500,
+			MAC: MAC{2, 0, 0, 0, 0, 1}, Qdisc: "fq",
+			Addrs: []netip.Prefix{netip.PrefixFrom(node(1), 24)}, Offload: OffloadKnown | OffloadTSO,
+			RX: Traffic{1000, 1, 2}},
 		{Name: "flannel.1", Kind: "vxlan", Index: 4, Lower: "eth0", Up: true, LowerUp: true, MTU: 1450,
 			VXLAN: &VXLAN{ID: 1, Port: 8472, Local: node(1)}},
 	}
@@ -54,10 +73,17 @@ func meshSnapshot(n int) *Snapshot {
 	}
 	for i := 2; i <= n; i++ {
 		mac := MAC{0xee, 0xee, 0, 0, 0, byte(i)}
-		s.Routes = append(s.Routes, Route{Dst: netip.PrefixFrom(pod(i, 0), 24), Via: pod(i, 0), Dev: "flannel.1", Table: MainTable, Type: RouteUnicast, Onlink: true})
+		s.Routes = append(s.Routes, Route{
+			Dst: netip.PrefixFrom(pod(i, 0), 24), Via: pod(i, 0), Dev: "flannel.1", Table: MainTable,
+			Type: RouteUnicast, Onlink: true,
+		})
 		s.Lookups = append(s.Lookups, Lookup{Dst: node(i), Dev: "eth0", Table: MainTable, Type: RouteUnicast},
-			Lookup{Dst: pod(i, 2), Via: pod(i, 0), Dev: "flannel.1", Table: MainTable, Type: RouteUnicast, Err: probe.CodeNetUnreachable})
-		s.Neighbors = append(s.Neighbors, Neighbor{pod(i, 0), mac, "flannel.1", NeighborPermanent}, Neighbor{node(i), MAC{2, 0, 0, 0, 0, byte(i)}, "eth0", NeighborReachable})
+			Lookup{
+				Dst: pod(i, 2), Via: pod(i, 0), Dev: "flannel.1", Table: MainTable, Type: RouteUnicast,
+				Err: probe.CodeNetUnreachable,
+			})
+		s.Neighbors = append(s.Neighbors, Neighbor{pod(i, 0), mac, "flannel.1", NeighborPermanent},
+			Neighbor{node(i), MAC{2, 0, 0, 0, 0, byte(i)}, "eth0", NeighborReachable})
 		s.FDB = append(s.FDB, FDB{MAC: mac, Dst: node(i), Dev: "flannel.1", Permanent: true})
 	}
 	return s
@@ -65,9 +91,16 @@ func meshSnapshot(n int) *Snapshot {
 
 func withFirewall(s *Snapshot) *Snapshot {
 	s.Firewall = &Firewall{
-		Chains: []Chain{{Family: "ip", Table: "filter", Name: "FORWARD", Hook: "forward", Priority: -300, Policy: "drop", Rules: 4, Jumps: 4}},
-		Drops: []DropRule{{Family: "ip", Table: "filter", Chain: "INPUT", Verdict: "drop", Proto: "udp", PortLow: 8472, PortHigh: 8472, ICMPType: -1,
-			Src: netip.MustParsePrefix("10.0.0.0/8"), SrcNot: true, Packets: 12, Growth: 2, SYN: true, State: "new", Partly: true}},
+		Chains: []Chain{
+			{Family: "ip", Table: "filter", Name: "FORWARD", Hook: "forward", Priority: -300, Policy: "drop",
+				Rules: 4, Jumps: 4},
+		},
+		Drops: []DropRule{
+			{Family: "ip", Table: "filter", Chain: "INPUT", Verdict: "drop", Proto: "udp", PortLow: 8472,
+				PortHigh: 8472, ICMPType: -1,
+				Src: netip.MustParsePrefix("10.0.0.0/8"), SrcNot: true, Packets: 12, Growth: 2, SYN: true, State: "new",
+				Partly: true},
+		},
 	}
 	return s
 }
@@ -111,8 +144,10 @@ func TestPartsOfAPackedSnapshotAreThoseOfTheWhole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for part, both := range map[string][2]any{"all": {p.Open(), s}, "links": {p.Links(), s.Links}, "routes": {p.Routes(), s.Routes},
-		"traces": {p.Traces(), s.Traces}, "throughput": {p.Throughput(), s.Throughput}} {
+	for part, both := range map[string][2]any{
+		"all": {p.Open(), s}, "links": {p.Links(), s.Links}, "routes": {p.Routes(), s.Routes},
+		"traces": {p.Traces(), s.Traces}, "throughput": {p.Throughput(), s.Throughput},
+	} {
 		if !reflect.DeepEqual(both[0], both[1]) {
 			t.Errorf("%s:\ngot  %+v\nwant %+v", part, both[0], both[1])
 		}
@@ -143,7 +178,8 @@ func TestSnapshotIsShortenedToItsLimit(t *testing.T) {
 		t.Errorf("%d routes lost, left out %d", lost, got.LeftOut.Routes)
 	}
 	const why = "too long for a report"
-	if want := append(slices.Clone(s.Missing), Missing{"neighbors", why}, Missing{"routes", why}); !equalMissing(got.Missing, want) {
+	want := append(slices.Clone(s.Missing), Missing{"neighbors", why}, Missing{"routes", why})
+	if !equalMissing(got.Missing, want) {
 		t.Errorf("missing %v, want %v", got.Missing, want)
 	}
 	if len(s.Routes) != 5001 || s.LeftOut.Routes != 3 || len(got.FDB) != 1 {
@@ -179,8 +215,10 @@ func TestSnapshotFromElsewhereIsNotTrusted(t *testing.T) {
 	long := append([]byte{snapshotVersion, 200, 0xff, 0xff, 0x07}, make([]byte, MaxSnapshotBytes)...)
 	for name, b := range map[string][]byte{
 		"empty": nil, "version": {9}, "too long": long, "length": {snapshotVersion, tagOf("head"), 0xff, 0xff},
-		"order": {snapshotVersion, tagOf("rules"), 1, 0, tagOf("routes"), 1, 0}, "count": {snapshotVersion, tagOf("routes"), 2, 0xff, 0x7f},
-		"trailing": {snapshotVersion, tagOf("routes"), 2, 0, 0}, "control character": {snapshotVersion, tagOf("names"), 2, 1, 0x1b},
+		"order":             {snapshotVersion, tagOf("rules"), 1, 0, tagOf("routes"), 1, 0},
+		"count":             {snapshotVersion, tagOf("routes"), 2, 0xff, 0x7f},
+		"trailing":          {snapshotVersion, tagOf("routes"), 2, 0, 0},
+		"control character": {snapshotVersion, tagOf("names"), 2, 1, 0x1b},
 		"prefix of 99 bits": {snapshotVersion, tagOf("routes"), 7, 1, 4, 10, 0, 0, 0, 99},
 	} {
 		if _, err := ParseSnapshot(b); !errors.Is(err, ErrSnapshot) {
@@ -200,8 +238,8 @@ func TestTextThatCannotBePrintedIsReplaced(t *testing.T) {
 	}
 }
 
-// TestANameThatManyRecordsShareIsReadOnce: such a snapshot compresses to almost nothing, and an agent that sent one with
-// each row kept the server busy.
+// TestANameThatManyRecordsShareIsReadOnce: such a snapshot compresses to almost nothing, and an agent that sent one
+// with each row kept the server busy.
 func TestANameThatManyRecordsShareIsReadOnce(t *testing.T) {
 	s := &Snapshot{Duplicates: make([]Duplicate, 20_000)}
 	for i := range s.Duplicates {

@@ -14,9 +14,12 @@ func TestVanishedIsWhatNoCounterExplains(t *testing.T) {
 		by   map[Counter]uint64
 		want uint64
 	}{
-		"all is delivered or sent on":     {map[Counter]uint64{IPInReceives: 100, IPInDelivers: 60, IPForwarded: 40}, 0},
-		"a rule drops":                    {map[Counter]uint64{IPInReceives: 100, IPInDelivers: 60}, 40},
-		"five fragments make one packet":  {map[Counter]uint64{IPInReceives: 50, IPInDelivers: 10, IPReasmReqds: 50, IPReasmOKs: 10}, 0},
+		"all is delivered or sent on": {map[Counter]uint64{IPInReceives: 100, IPInDelivers: 60, IPForwarded: 40},
+			0},
+		"a rule drops": {map[Counter]uint64{IPInReceives: 100, IPInDelivers: 60}, 40},
+		"five fragments make one packet": {map[Counter]uint64{
+			IPInReceives: 50, IPInDelivers: 10, IPReasmReqds: 50, IPReasmOKs: 10,
+		}, 0},
 		"fragments wait for the last one": {map[Counter]uint64{IPInReceives: 4, IPReasmReqds: 4}, 0},
 		"packets are made of earlier fragments": {
 			map[Counter]uint64{IPInReceives: 9, IPInDelivers: 2, IPReasmReqds: 1, IPReasmOKs: 2}, 7},

@@ -32,11 +32,12 @@ func TestWhatAServerHandsOutIsConfined(t *testing.T) {
 	var asked atomic.Int32
 	web := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked.Add(1) }))
 	defer web.Close()
-	secure := listen(t, "127.0.0.1:0", &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-		asked.Add(1)
-		c := trusted().issue(time.Now())
-		return &c, nil
-	}})
+	secure := listen(t, "127.0.0.1:0",
+		&tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+			asked.Add(1)
+			c := trusted().issue(time.Now())
+			return &c, nil
+		}})
 	dns := startDNS(t, one(dnsmessage.RCodeSuccess, nil))
 	_, port, _ := net.SplitHostPort(web.Listener.Addr().String())
 	for _, target := range []Target{
@@ -72,13 +73,19 @@ func TestWhatAServerHandsOutIsConfined(t *testing.T) {
 }
 
 func TestWhereAToldTargetMayLead(t *testing.T) {
-	r := reach{confined: true, allow: []netip.Prefix{netip.MustParsePrefix("169.254.20.10/32"), netip.MustParsePrefix("fe80::/64")}}
+	r := reach{
+		confined: true,
+		allow:    []netip.Prefix{netip.MustParsePrefix("169.254.20.10/32"), netip.MustParsePrefix("fe80::/64")},
+	}
 	for addr, want := range map[string]bool{
-		"10.96.0.10": true, "192.0.2.1": true, "fd00::a": true, "2001:db8::1": true, "100.64.0.1": true, "::ffff:10.0.0.1": true,
-		"127.0.0.1": false, "127.1.2.3": false, "::1": false, "::ffff:127.0.0.1": false, "0.0.0.0": false, "0.1.2.3": false, "::": false,
+		"10.96.0.10": true, "192.0.2.1": true, "fd00::a": true, "2001:db8::1": true, "100.64.0.1": true,
+		"::ffff:10.0.0.1": true,
+		"127.0.0.1":       false, "127.1.2.3": false, "::1": false, "::ffff:127.0.0.1": false, "0.0.0.0": false,
+		"0.1.2.3": false, "::": false,
 		"169.254.169.254": false, "fe80:1::1": false, "fe80:1::1%lo": false, "::ffff:169.254.169.254": false,
 		"224.0.0.1": false, "ff02::1": false, "255.255.255.255": false,
-		"fd00:ec2::254": false, "fd20:ce::254": false, "168.63.129.16": false, "100.100.100.200": false, // metadata of clouds
+		// metadata of clouds
+		"fd00:ec2::254": false, "fd20:ce::254": false, "168.63.129.16": false, "100.100.100.200": false,
 		"64:ff9b::a9fe:a9fe": false, "2002:a9fe:a9fe::1": false, "::a9fe:a9fe": false, "64:ff9b::8.8.8.8": true,
 		"169.254.20.10": true, "fe80::7": true, "fe80::7%eth0": true, "::ffff:169.254.20.10": true,
 	} {

@@ -121,11 +121,14 @@ func TestDNSAnswersAreJudgedByTheirCode(t *testing.T) {
 		detail string
 	}{
 		{"a good answer", one(dnsmessage.RCodeSuccess, nil), probe.OK, probe.CodeNone, ""},
-		{"a truncated answer is one", one(dnsmessage.RCodeSuccess, func(m *dnsmessage.Message) { m.Truncated = true }), probe.OK, probe.CodeNone, ""},
+		{"a truncated answer is one", one(dnsmessage.RCodeSuccess, func(m *dnsmessage.Message) { m.Truncated = true }),
+			probe.OK, probe.CodeNone, ""},
 		{"servfail", one(dnsmessage.RCodeServerFailure, nil), probe.Failing, probe.CodeBadAnswer, "servfail"},
-		{"nxdomain of a name that must exist", one(dnsmessage.RCodeNameError, nil), probe.Failing, probe.CodeBadAnswer, "nxdomain"},
+		{"nxdomain of a name that must exist", one(dnsmessage.RCodeNameError, nil), probe.Failing,
+			probe.CodeBadAnswer, "nxdomain"},
 		{"a policy", one(dnsmessage.RCodeRefused, nil), probe.Failing, probe.CodeBadAnswer, "query refused"},
-		{"formerr without the question", one(dnsmessage.RCodeFormatError, func(m *dnsmessage.Message) { m.Questions = nil }),
+		{"formerr without the question",
+			one(dnsmessage.RCodeFormatError, func(m *dnsmessage.Message) { m.Questions = nil }),
 			probe.Failing, probe.CodeBadAnswer, "formerr"},
 		{"an unknown code", one(11, nil), probe.Failing, probe.CodeBadAnswer, "rcode 11"},
 	} {
@@ -163,22 +166,27 @@ func TestAStrangerNeedNotKnowTheName(t *testing.T) {
 
 func TestOnlyTheAnswerToOurQueryCounts(t *testing.T) {
 	strange := map[string]func(m *dnsmessage.Message){
-		"another id":       func(m *dnsmessage.Message) { m.ID++ },
-		"another question": func(m *dnsmessage.Message) { m.Questions[0].Name = dnsmessage.MustNewName("evil.example.org.") },
-		"another type":     func(m *dnsmessage.Message) { m.Questions[0].Type = dnsmessage.TypeTXT },
-		"a query":          func(m *dnsmessage.Message) { m.Response = false },
-		"no question":      func(m *dnsmessage.Message) { m.Questions = nil },
+		"another id": func(m *dnsmessage.Message) { m.ID++ },
+		"another question": func(m *dnsmessage.Message) {
+			m.Questions[0].Name = dnsmessage.MustNewName("evil.example.org.")
+		},
+		"another type": func(m *dnsmessage.Message) { m.Questions[0].Type = dnsmessage.TypeTXT },
+		"a query":      func(m *dnsmessage.Message) { m.Response = false },
+		"no question":  func(m *dnsmessage.Message) { m.Questions = nil },
 	}
 	for says, edit := range strange {
 		t.Run(says, func(t *testing.T) {
 			s := startDNS(t, func(q []byte) [][]byte {
-				return [][]byte{{1, 2, 3}, reply(q, dnsmessage.RCodeSuccess, edit), reply(q, dnsmessage.RCodeServerFailure, nil)}
+				return [][]byte{
+					{1, 2, 3}, reply(q, dnsmessage.RCodeSuccess, edit), reply(q, dnsmessage.RCodeServerFailure, nil),
+				}
 			})
 			if got := DNS(t.Context(), s.addr, goodQuery, probe.ServiceDNSUDP); got.Detail != "servfail" {
 				t.Errorf("udp: %+v, want the last answer's servfail", got)
 			}
 			only := startDNS(t, one(dnsmessage.RCodeSuccess, edit))
-			if got := DNS(t.Context(), only.addr, goodQuery, probe.ServiceDNSTCP); got.Code != probe.CodeBadAnswer || got.Detail != errNotAnAnswer.Error() {
+			got := DNS(t.Context(), only.addr, goodQuery, probe.ServiceDNSTCP)
+			if got.Code != probe.CodeBadAnswer || got.Detail != errNotAnAnswer.Error() {
 				t.Errorf("tcp: %+v, want %v", got, errNotAnAnswer)
 			}
 		})
@@ -221,7 +229,9 @@ var closedPort = netip.MustParseAddrPort("127.0.0.1:1")
 
 func TestSilenceIsATimeOutByUDPAndAHungProcessByTCP(t *testing.T) {
 	s := startDNS(t, func([]byte) [][]byte { return nil })
-	for kind, want := range map[string]probe.Code{probe.ServiceDNSUDP: probe.CodeTimeout, probe.ServiceDNSTCP: probe.CodeHung} {
+	for kind, want := range map[string]probe.Code{
+		probe.ServiceDNSUDP: probe.CodeTimeout, probe.ServiceDNSTCP: probe.CodeHung,
+	} {
 		got := DNS(t.Context(), s.addr, goodQuery, kind)
 		if got.State != probe.Failing || got.Code != want {
 			t.Errorf("%s: %+v, want %v", kind, got, want)
@@ -243,7 +253,8 @@ func TestACancelledProbeSaysNothingOfTheService(t *testing.T) {
 }
 
 func TestALateAnswerIsSlow(t *testing.T) {
-	if got := answered(3 * time.Second); got.State != probe.Degraded || got.Code != probe.CodeSlow || got.Detail != "answered after 3.0 s" {
+	got := answered(3 * time.Second)
+	if got.State != probe.Degraded || got.Code != probe.CodeSlow || got.Detail != "answered after 3.0 s" {
 		t.Errorf("%+v", got)
 	}
 	if got := answered(SlowAfter); got.State != probe.OK {

@@ -42,7 +42,9 @@ func iptables(t *testing.T, rule string) {
 	if _, err := exec.LookPath("iptables"); err != nil {
 		t.Skip("needs iptables")
 	}
-	if out, err := exec.Command("iptables", append([]string{"-w", "-A", "OUTPUT"}, strings.Fields(rule)...)...).CombinedOutput(); err != nil {
+	out, err := exec.Command("iptables",
+		append([]string{"-w", "-A", "OUTPUT"}, strings.Fields(rule)...)...).CombinedOutput()
+	if err != nil {
 		t.Skipf("iptables %s: %v: %s", rule, err, out)
 	}
 }
@@ -52,7 +54,8 @@ func TestTheKernelsErrorNamesTheFault(t *testing.T) {
 	iptables(t, "-p udp -d 127.0.0.2 -j DROP")
 	iptables(t, "-p tcp -d 127.0.0.2 -j DROP")
 	iptables(t, "-p udp -d 127.0.0.3 -j REJECT --reject-with icmp-host-prohibited")
-	if err := netlink.RouteAdd(&netlink.Route{Dst: netlink.NewIPNet([]byte{192, 0, 2, 1}), Type: unix.RTN_BLACKHOLE}); err != nil {
+	err := netlink.RouteAdd(&netlink.Route{Dst: netlink.NewIPNet([]byte{192, 0, 2, 1}), Type: unix.RTN_BLACKHOLE})
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
@@ -76,14 +79,16 @@ func TestTheKernelsErrorNamesTheFault(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
 	got := DNS(ctx, netip.MustParseAddrPort("127.0.0.3:53"), goodQuery, probe.ServiceDNSUDP)
-	if got.Code != probe.CodeHostUnreachable && got.Code != probe.CodeNotPermitted { // by how REJECT treats our own packets
+	// by how REJECT treats our own packets
+	if got.Code != probe.CodeHostUnreachable && got.Code != probe.CodeNotPermitted {
 		t.Errorf("a rule rejects: %+v", got)
 	}
 }
 
 func TestAllLocalPortsAreInUse(t *testing.T) {
 	ownNamespace(t)
-	if err := netlink.RouteAdd(&netlink.Route{Dst: netlink.NewIPNet(netip.MustParseAddr("2001:db8::1").AsSlice()), LinkIndex: 1}); err != nil {
+	if err := netlink.RouteAdd(&netlink.Route{Dst: netlink.NewIPNet(netip.MustParseAddr("2001:db8::1").AsSlice()),
+		LinkIndex: 1}); err != nil {
 		t.Fatal(err)
 	}
 	own, err := netlink.ParseAddr("::1/128")
@@ -106,7 +111,8 @@ func TestAllLocalPortsAreInUse(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, kind := range []string{probe.ServiceDNSUDP, probe.ServiceDNSTCP} {
-		if got := DNS(t.Context(), netip.MustParseAddrPort("127.0.0.1:53"), goodQuery, kind); got.Detail != probe.NoLocalPort {
+		got := DNS(t.Context(), netip.MustParseAddrPort("127.0.0.1:53"), goodQuery, kind)
+		if got.Detail != probe.NoLocalPort {
 			t.Errorf("%s: %+v", kind, got)
 		}
 	}

@@ -7,7 +7,8 @@ import (
 )
 
 func ExampleParse() {
-	targets, err := service.Parse("dns=dns://10.96.0.10/kubernetes.default.svc.cluster.local, db=tcp://db.example.org:5432")
+	targets, err := service.Parse("dns=dns://10.96.0.10/kubernetes.default.svc.cluster.local, " +
+		"db=tcp://db.example.org:5432")
 	for _, t := range targets {
 		fmt.Println(t)
 	}
@@ -19,5 +20,7 @@ func ExampleParse() {
 	// dns-tcp=dns-tcp://10.96.0.10:53/kubernetes.default.svc.cluster.local
 	// db=tcp://db.example.org:5432
 	// <nil>
-	// service "db=udp://db.example.org": kind "udp": not known here: want NAME=KIND://ADDRESS with dns-udp://IP[:PORT]/QUERY, dns-tcp://IP[:PORT]/QUERY, dns://IP[:PORT]/QUERY for both, tcp://HOST:PORT, tls://HOST:PORT[/NAME], icmp://HOST, ntp://HOST[:PORT], http://…[#STATUS] or https://…[#STATUS]
+	// service "db=udp://db.example.org": kind "udp": not known here: want NAME=KIND://ADDRESS with
+	// dns-udp://IP[:PORT]/QUERY, dns-tcp://IP[:PORT]/QUERY, dns://IP[:PORT]/QUERY for both, tcp://HOST:PORT,
+	// tls://HOST:PORT[/NAME], icmp://HOST, ntp://HOST[:PORT], http://…[#STATUS] or https://…[#STATUS]
 }

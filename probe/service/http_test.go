@@ -105,7 +105,8 @@ func TestTheHTTPProbeFollowsRedirectsAsTheOriginalDid(t *testing.T) {
 	mux.HandleFunc("/new", func(http.ResponseWriter, *http.Request) {})
 	server := httptest.NewServer(mux)
 	defer server.Close()
-	if got := HTTP(t.Context(), server.URL+"/old", 5*time.Second, nil); got.HTTPCode != 200 || got.ConnectionResult != 1 {
+	got := HTTP(t.Context(), server.URL+"/old", 5*time.Second, nil)
+	if got.HTTPCode != 200 || got.ConnectionResult != 1 {
 		t.Errorf("%+v", got)
 	}
 	if got := Probe(t.Context(), Target{Kind: probe.ServiceHTTP, Address: server.URL + "/old"}); got.State != probe.OK {
@@ -177,7 +178,9 @@ func TestAWatchedHTTPServiceIsJudgedByItsStatus(t *testing.T) {
 func TestAnHTTPServiceMayHaveToAnswerWithACertainStatus(t *testing.T) {
 	server := httptest.NewServer(http.RedirectHandler("/login", http.StatusFound))
 	defer server.Close()
-	for query, want := range map[string]string{"": "", "302": "", "200": "status 302, want 200", "401": "status 302, want 401"} {
+	for query, want := range map[string]string{
+		"": "", "302": "", "200": "status 302, want 200", "401": "status 302, want 401",
+	} {
 		got := Probe(t.Context(), Target{Kind: probe.ServiceHTTP, Address: server.URL, Query: query})
 		if got.Detail != want || (got.State == probe.OK) != (want == "") {
 			t.Errorf("wanting %q: %+v, want %q", query, got, want)
@@ -186,7 +189,9 @@ func TestAnHTTPServiceMayHaveToAnswerWithACertainStatus(t *testing.T) {
 }
 
 func TestAHungHTTPServiceConnectsAndIsSilent(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		<-r.Context().Done()
+	}))
 	defer server.Close()
 	got := Probe(t.Context(), Target{Kind: probe.ServiceHTTP, Address: server.URL})
 	if got.State != probe.Failing || got.Code != probe.CodeHung {
@@ -200,13 +205,15 @@ func TestTCPConnects(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer listener.Close()
-	if got := Probe(t.Context(), Target{Kind: probe.ServiceTCP, Address: listener.Addr().String()}); got.State != probe.OK || got.RTT <= 0 {
+	got := Probe(t.Context(), Target{Kind: probe.ServiceTCP, Address: listener.Addr().String()})
+	if got.State != probe.OK || got.RTT <= 0 {
 		t.Errorf("%+v", got)
 	}
 	if got := TCP(t.Context(), closedPort.String()); got.State != probe.Failing || got.Code != probe.CodeRefused {
 		t.Errorf("%+v, want refused", got)
 	}
-	if got := TCP(t.Context(), "no.such.name.invalid:1"); got.Code != probe.CodeLookup || !strings.HasPrefix(got.Detail, "lookup of no.such.name.invalid") {
+	if got := TCP(t.Context(), "no.such.name.invalid:1"); got.Code != probe.CodeLookup ||
+		!strings.HasPrefix(got.Detail, "lookup of no.such.name.invalid") {
 		t.Errorf("%+v, want the lookup named", got)
 	}
 }
@@ -259,7 +266,8 @@ func TestAServerThatIsNotBelievedHasAnswered(t *testing.T) {
 		"https" + strings.TrimPrefix(plain.URL, "http"): "HTTP response to HTTPS client",
 	} {
 		r := Probe(t.Context(), Target{Name: "api", Kind: probe.ServiceHTTP, Address: url})
-		if r.State != probe.Failing || r.Code != probe.CodeBadAnswer || !strings.Contains(r.Detail, says) || len(r.Detail) > maxDetail {
+		if r.State != probe.Failing || r.Code != probe.CodeBadAnswer || !strings.Contains(r.Detail, says) ||
+			len(r.Detail) > maxDetail {
 			t.Errorf("%s: %s, %s, %q; want a bad answer that says %q", url, r.State, r.Code, r.Detail, says)
 		}
 		if r.RTT < 0 || r.RTT > time.Minute {
@@ -268,8 +276,8 @@ func TestAServerThatIsNotBelievedHasAnswered(t *testing.T) {
 	}
 }
 
-// TestNoRedirectLeadsIntoTheNode has a server answer with a redirect to this machine, as if an agent of the host network
-// had asked: there it reaches what trusts everybody on its node.
+// TestNoRedirectLeadsIntoTheNode has a server answer with a redirect to this machine, as if an agent of the host
+// network had asked: there it reaches what trusts everybody on its node.
 func TestNoRedirectLeadsIntoTheNode(t *testing.T) {
 	var visits atomic.Int32
 	inside := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { visits.Add(1) }))
@@ -311,7 +319,8 @@ func TestALongHeaderIsNotRead(t *testing.T) {
 	if got := HTTP(t.Context(), server.URL, 5*time.Second, nil); got.ConnectionResult != 0 {
 		t.Errorf("%+v", got)
 	}
-	if got := Probe(t.Context(), Target{Kind: probe.ServiceHTTP, Address: server.URL}); got.Code != probe.CodeBadAnswer {
+	got := Probe(t.Context(), Target{Kind: probe.ServiceHTTP, Address: server.URL})
+	if got.Code != probe.CodeBadAnswer {
 		t.Errorf("a watched service: %+v", got)
 	}
 }

@@ -41,7 +41,8 @@ func TestALateServiceIsDegradedBeforeItsProbesHaveEnded(t *testing.T) {
 func TestEveryServiceThatFallsSilentFailsSoon(t *testing.T) {
 	for range 20 { // each has beats of its own
 		bubble(t, Config{}, func(r *rig) {
-			targets := named("dns-vip-udp", "dns-vip-tcp", "dns-endpoint-udp", "dns-endpoint-tcp", "server-vip", "server-endpoint")
+			targets := named("dns-vip-udp", "dns-vip-tcp", "dns-endpoint-udp", "dns-endpoint-tcp", "server-vip",
+				"server-endpoint")
 			r.SetTargets(targets)
 			time.Sleep(20 * time.Second)
 			r.set("dns-vip-udp", silent(DatagramLimit))
@@ -129,8 +130,12 @@ func TestWhoSleepsDoesNotBlameTheServices(t *testing.T) {
 			time.Sleep(time.Millisecond)
 			return answered(1600 * time.Millisecond)
 		},
-		"timed out": func(context.Context) Result { return failed(context.Background(), context.DeadlineExceeded, false) },
-		"hung":      func(context.Context) Result { return failed(context.Background(), context.DeadlineExceeded, true) },
+		"timed out": func(context.Context) Result {
+			return failed(context.Background(), context.DeadlineExceeded, false)
+		},
+		"hung": func(context.Context) Result {
+			return failed(context.Background(), context.DeadlineExceeded, true)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -189,7 +194,10 @@ func TestWhoNapsNowAndThenStillSeesAFailure(t *testing.T) {
 }
 
 func TestTheIntervalGrowsWithTheMesh(t *testing.T) {
-	for nodes, want := range map[int]time.Duration{0: 2 * time.Second, 3: 2 * time.Second, 400: 2 * time.Second, 401: 4 * time.Second, 800: 4 * time.Second, 5000: 32 * time.Second} {
+	for nodes, want := range map[int]time.Duration{
+		0: 2 * time.Second, 3: 2 * time.Second, 400: 2 * time.Second, 401: 4 * time.Second, 800: 4 * time.Second,
+		5000: 32 * time.Second,
+	} {
 		if got := IntervalFor(nodes); got != want {
 			t.Errorf("%d nodes: %v, want %v", nodes, got, want)
 		}
@@ -209,7 +217,10 @@ func TestTheIntervalGrowsWithTheMesh(t *testing.T) {
 func TestAHandshakeIsGivenUpSoon(t *testing.T) {
 	ownNamespace(t)
 	iptables(t, "-p tcp -d 127.0.0.2 -j DROP")
-	for _, target := range []Target{{Kind: probe.ServiceDNSTCP, Address: "127.0.0.2:53", Query: goodQuery}, {Kind: probe.ServiceTCP, Address: "127.0.0.2:53"}} {
+	for _, target := range []Target{
+		{Kind: probe.ServiceDNSTCP, Address: "127.0.0.2:53", Query: goodQuery},
+		{Kind: probe.ServiceTCP, Address: "127.0.0.2:53"},
+	} {
 		start := time.Now()
 		got := Probe(t.Context(), target)
 		took := time.Since(start)
@@ -234,7 +245,8 @@ func TestASilentConnectionIsKnownWhileItLasts(t *testing.T) {
 		{Target{Kind: probe.ServiceDNSTCP, Address: address, Query: goodQuery}, true},
 		{Target{Kind: probe.ServiceHTTP, Address: "http://" + address + "/"}, true},
 		{Target{Kind: probe.ServiceDNSTCP, Address: closedPort.String(), Query: goodQuery}, false},
-		{Target{Kind: probe.ServiceDNSUDP, Address: closedPort.String(), Query: goodQuery}, false}, // a UDP socket is no connection
+		// a UDP socket is no connection
+		{Target{Kind: probe.ServiceDNSUDP, Address: closedPort.String(), Query: goodQuery}, false},
 	} {
 		var f flight
 		got := Probe(f.follow(t.Context()), c.target)

@@ -8,7 +8,8 @@ import (
 	"netchecker/test/leak"
 )
 
-// TestMain has the system believe the tests' authority, and fails when a goroutine is left: nothing here may outlive the call that started it.
+// TestMain has the system believe the tests' authority, and fails when a goroutine is left: nothing here may outlive
+// the call that started it.
 func TestMain(m *testing.M) {
 	folder, err := os.MkdirTemp("", "netchecker-service")
 	if err == nil {

@@ -41,8 +41,9 @@ func TestATimeServerIsAsked(t *testing.T) {
 		state  probe.State
 		detail string
 	}{
-		"a good one":              {func([]byte) {}, probe.OK, ""},
-		"one that refuses":        {func(a []byte) { a[ntpStratum] = 0; copy(a[ntpKissCode:], "RATE") }, probe.Failing, "refused: RATE"},
+		"a good one": {func([]byte) {}, probe.OK, ""},
+		"one that refuses": {func(a []byte) { a[ntpStratum] = 0; copy(a[ntpKissCode:], "RATE") }, probe.Failing,
+			"refused: RATE"},
 		"one without a time":      {func(a []byte) { a[0] |= ntpLeap }, probe.Failing, "its clock is not synchronised"},
 		"somebody else's answers": {func(a []byte) { a[ntpOrigin]++ }, probe.Failing, ""},
 	} {
@@ -54,7 +55,8 @@ func TestATimeServerIsAsked(t *testing.T) {
 			t.Errorf("%s: %+v, want %v %q", name, got, c.state, c.detail)
 		}
 	}
-	if targets, err := Parse("time=ntp://time.example.org"); err != nil || targets[0].Address != "time.example.org:123" {
+	if targets, err := Parse("time=ntp://time.example.org"); err != nil ||
+		targets[0].Address != "time.example.org:123" {
 		t.Errorf("without a port: %+v, %v", targets, err)
 	}
 	for _, bad := range []string{"time=ntp://", "time=ntp://a:b", "time=ntp://a/b"} {

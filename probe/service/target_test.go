@@ -17,19 +17,38 @@ func TestParse(t *testing.T) {
 	}{
 		{"", nil},
 		{" , ,", nil},
-		{"a=dns-udp://10.96.0.10:53/x.example.org", []Target{{"a", probe.ServiceDNSUDP, "10.96.0.10:53", "x.example.org", false, false}}},
-		{"a=dns-tcp://10.96.0.10/x.example.org.", []Target{{"a", probe.ServiceDNSTCP, "10.96.0.10:53", "x.example.org", false, false}}},
+		{"a=dns-udp://10.96.0.10:53/x.example.org",
+			[]Target{{"a", probe.ServiceDNSUDP, "10.96.0.10:53", "x.example.org", false, false}}},
+		{"a=dns-tcp://10.96.0.10/x.example.org.",
+			[]Target{{"a", probe.ServiceDNSTCP, "10.96.0.10:53", "x.example.org", false, false}}},
 		{"a=dns-udp://[fd00::a]:5353/x", []Target{{"a", probe.ServiceDNSUDP, "[fd00::a]:5353", "x", false, false}}},
-		{"a=dns-udp://[fd00::a]/x, b=dns-udp://fd00::a/x", []Target{{"a", probe.ServiceDNSUDP, "[fd00::a]:53", "x", false, false}, {"b", probe.ServiceDNSUDP, "[fd00::a]:53", "x", false, false}}},
-		{"dns=dns://10.96.0.10/x.example.org", []Target{{"dns-udp", probe.ServiceDNSUDP, "10.96.0.10:53", "x.example.org", false, false},
-			{"dns-tcp", probe.ServiceDNSTCP, "10.96.0.10:53", "x.example.org", false, false}}},
-		{"a=tcp://192.0.2.1:22,b=tcp://db.example.org:5432", []Target{{"a", probe.ServiceTCP, "192.0.2.1:22", "", false, false}, {"b", probe.ServiceTCP, "db.example.org:5432", "", false, false}}},
-		{"server-vip=http://10.96.0.81:8081/api/v1/ping", []Target{{"server-vip", probe.ServiceHTTP, "http://10.96.0.81:8081/api/v1/ping", "", false, false}}},
-		{"a=https://example.org/#401,b=http://h/#", []Target{{"a", probe.ServiceHTTP, "https://example.org/", "401", false, false}, {"b", probe.ServiceHTTP, "http://h/", "", false, false}}},
-		{"a=tls://example.org:443,b=tls://[fd00::1]:636/ldap.example.org.,c=tls://192.0.2.1:6443/*", []Target{{"a", probe.ServiceTLS, "example.org:443", "", false, false},
-			{"b", probe.ServiceTLS, "[fd00::1]:636", "ldap.example.org", false, false}, {"c", probe.ServiceTLS, "192.0.2.1:6443", probe.AnyCertificate, false, false}}},
-		{"a=icmp://gw.example.org,b=icmp://[fd00::1]", []Target{{"a", probe.ServiceICMP, "gw.example.org", "", false, false}, {"b", probe.ServiceICMP, "fd00::1", "", false, false}}},
-		{"a=https://example.org/?q=1%2C2", []Target{{"a", probe.ServiceHTTP, "https://example.org/?q=1%2C2", "", false, false}}},
+		{"a=dns-udp://[fd00::a]/x, b=dns-udp://fd00::a/x", []Target{
+			{"a", probe.ServiceDNSUDP, "[fd00::a]:53", "x", false, false},
+			{"b", probe.ServiceDNSUDP, "[fd00::a]:53", "x", false, false},
+		}},
+		{"dns=dns://10.96.0.10/x.example.org",
+			[]Target{{"dns-udp", probe.ServiceDNSUDP, "10.96.0.10:53", "x.example.org", false, false},
+				{"dns-tcp", probe.ServiceDNSTCP, "10.96.0.10:53", "x.example.org", false, false}}},
+		{"a=tcp://192.0.2.1:22,b=tcp://db.example.org:5432", []Target{
+			{"a", probe.ServiceTCP, "192.0.2.1:22", "", false, false},
+			{"b", probe.ServiceTCP, "db.example.org:5432", "", false, false},
+		}},
+		{"server-vip=http://10.96.0.81:8081/api/v1/ping",
+			[]Target{{"server-vip", probe.ServiceHTTP, "http://10.96.0.81:8081/api/v1/ping", "", false, false}}},
+		{"a=https://example.org/#401,b=http://h/#", []Target{
+			{"a", probe.ServiceHTTP, "https://example.org/", "401", false, false},
+			{"b", probe.ServiceHTTP, "http://h/", "", false, false},
+		}},
+		{"a=tls://example.org:443,b=tls://[fd00::1]:636/ldap.example.org.,c=tls://192.0.2.1:6443/*",
+			[]Target{{"a", probe.ServiceTLS, "example.org:443", "", false, false},
+				{"b", probe.ServiceTLS, "[fd00::1]:636", "ldap.example.org", false, false},
+				{"c", probe.ServiceTLS, "192.0.2.1:6443", probe.AnyCertificate, false, false}}},
+		{"a=icmp://gw.example.org,b=icmp://[fd00::1]", []Target{
+			{"a", probe.ServiceICMP, "gw.example.org", "", false, false},
+			{"b", probe.ServiceICMP, "fd00::1", "", false, false},
+		}},
+		{"a=https://example.org/?q=1%2C2",
+			[]Target{{"a", probe.ServiceHTTP, "https://example.org/?q=1%2C2", "", false, false}}},
 	} {
 		got, err := Parse(c.text)
 		if err != nil || !slices.Equal(got, c.want) {
@@ -88,7 +107,8 @@ func TestParseNamesWhatIsWrongAndWhatIsAllowed(t *testing.T) {
 }
 
 func TestTargetsTravelAsJSON(t *testing.T) {
-	want, err := Parse("dns=dns://10.96.0.10/x.example.org,b=tcp://[fd00::1]:22,c=https://example.org/?q=1%2C2#204,d=tls://h:1/*")
+	want, err := Parse("dns=dns://10.96.0.10/x.example.org,b=tcp://[fd00::1]:22,c=https://example.org/?q=1%2C2#204," +
+		"d=tls://h:1/*")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +120,8 @@ func TestTargetsTravelAsJSON(t *testing.T) {
 	if err := json.Unmarshal(text, &got); err != nil || !slices.Equal(got, want) {
 		t.Errorf("%s became %+v, %v", text, got, err)
 	}
-	if err := json.Unmarshal([]byte(`["a=tcp://nobody"]`), &got); err == nil || !strings.Contains(err.Error(), "HOST:PORT") {
+	if err := json.Unmarshal([]byte(`["a=tcp://nobody"]`), &got); err == nil ||
+		!strings.Contains(err.Error(), "HOST:PORT") {
 		t.Errorf("a bad target was taken: %v", err)
 	}
 }
@@ -119,7 +140,8 @@ func TestAKindOfANewerServerIsTakenAndKept(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	for _, text := range []string{
 		"a=dns-udp://10.96.0.10:53/x.example.org", "dns=dns://[fd00::a]/x.", "a=tcp://h:1,b=http://h/%2C?x#y",
-		"a=tls://[::1]:443/x.,b=icmp://[::1],c=icmp://::ffff:1.2.3.4,d=http://h/#200", "a=https://[::1]:443/ x", "a=http://H%41/", "a=b=c://d", "a=tcp://[fe80::1%25eth0]:1", "a=http://h?,",
+		"a=tls://[::1]:443/x.,b=icmp://[::1],c=icmp://::ffff:1.2.3.4,d=http://h/#200", "a=https://[::1]:443/ x",
+		"a=http://H%41/", "a=b=c://d", "a=tcp://[fe80::1%25eth0]:1", "a=http://h?,",
 	} {
 		f.Add(text)
 	}

@@ -112,7 +112,9 @@ func isAnswer(r Result) bool { return r.RTT > 0 && r == answered(r.RTT) }
 func TestATLSServerIsHeldAgainstItsCertificate(t *testing.T) {
 	now := time.Now()
 	stranger := &authority{}
-	stranger.key, stranger.cert = stranger.sign(&x509.Certificate{IsCA: true, BasicConstraintsValid: true, NotAfter: now.Add(time.Hour)})
+	stranger.key, stranger.cert = stranger.sign(&x509.Certificate{
+		IsCA: true, BasicConstraintsValid: true, NotAfter: now.Add(time.Hour),
+	})
 	serve := func(c tls.Certificate) string {
 		return listen(t, "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{c}})
 	}
@@ -121,25 +123,30 @@ func TestATLSServerIsHeldAgainstItsCertificate(t *testing.T) {
 	expired := serve(trusted().issue(now.Add(-24*time.Hour), "localhost"))
 	early := serve(trusted().issue(now.Add(24*time.Hour), "localhost"))
 	strange := serve(stranger.issue(now, "localhost"))
-	refusing := listen(t, "127.0.0.1:0", &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		return nil, errors.New("not you")
-	}})
+	refusing := listen(t, "127.0.0.1:0",
+		&tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+			return nil, errors.New("not you")
+		}})
 	plain := httptest.NewServer(http.NotFoundHandler())
 	defer plain.Close()
 	for target, want := range map[string]string{
 		"localhost:" + good:                       "",
 		"127.0.0.1:" + good:                       "",
 		"127.0.0.1:" + good + "/LDAP.example.org": "",
-		"127.0.0.1:" + good + "/mail.example.org": "x509: certificate is valid for localhost, ldap.example.org, not mail.example.org",
-		"localhost:" + other:                      "x509: certificate is valid for other.example.org, not localhost",
-		"localhost:" + other + "/*":               "",
-		"localhost:" + expired:                    "certificate expired at " + now.Add(-23*time.Hour).UTC().Format(time.RFC3339),
-		"localhost:" + expired + "/*":             "certificate expired at " + now.Add(-23*time.Hour).UTC().Format(time.RFC3339),
-		"localhost:" + early:                      "certificate is not valid before " + now.Add(23*time.Hour).UTC().Format(time.RFC3339),
-		"localhost:" + strange:                    "x509: certificate signed by unknown authority",
-		"localhost:" + strange + "/*":             "",
-		"localhost:" + refusing + "/*":            "remote error: tls: ",
-		plain.Listener.Addr().String() + "/*":     "tls: first record does not look like a TLS handshake",
+		"127.0.0.1:" + good +
+			"/mail.example.org": "x509: certificate is valid for localhost, ldap.example.org, not mail.example.org",
+		"localhost:" + other:        "x509: certificate is valid for other.example.org, not localhost",
+		"localhost:" + other + "/*": "",
+		"localhost:" + expired: "certificate expired at " +
+			now.Add(-23*time.Hour).UTC().Format(time.RFC3339),
+		"localhost:" + expired + "/*": "certificate expired at " +
+			now.Add(-23*time.Hour).UTC().Format(time.RFC3339),
+		"localhost:" + early: "certificate is not valid before " +
+			now.Add(23*time.Hour).UTC().Format(time.RFC3339),
+		"localhost:" + strange:                "x509: certificate signed by unknown authority",
+		"localhost:" + strange + "/*":         "",
+		"localhost:" + refusing + "/*":        "remote error: tls: ",
+		plain.Listener.Addr().String() + "/*": "tls: first record does not look like a TLS handshake",
 	} {
 		targets, err := Parse("a=tls://" + target)
 		if err != nil {
@@ -149,7 +156,8 @@ func TestATLSServerIsHeldAgainstItsCertificate(t *testing.T) {
 		switch {
 		case want == "" && !isAnswer(got):
 			t.Errorf("%s: %+v, want ok", target, got)
-		case want != "" && (got.State != probe.Failing || got.Code != probe.CodeBadAnswer || !strings.HasPrefix(got.Detail, want)):
+		case want != "" &&
+			(got.State != probe.Failing || got.Code != probe.CodeBadAnswer || !strings.HasPrefix(got.Detail, want)):
 			t.Errorf("%s: %+v, want a bad answer: %s", target, got, want)
 		}
 	}
@@ -160,7 +168,9 @@ func resolves(t *testing.T, addresses ...string) {
 	server := startDNS(t, one(dnsmessage.RCodeSuccess, func(m *dnsmessage.Message) {
 		for _, text := range addresses {
 			addr := netip.MustParseAddr(text)
-			answer := dnsmessage.Resource{Header: dnsmessage.ResourceHeader{Name: m.Questions[0].Name, Class: dnsmessage.ClassINET}}
+			answer := dnsmessage.Resource{
+				Header: dnsmessage.ResourceHeader{Name: m.Questions[0].Name, Class: dnsmessage.ClassINET},
+			}
 			switch kind := m.Questions[0].Type; {
 			case kind == dnsmessage.TypeA && addr.Is4():
 				answer.Body = &dnsmessage.AResource{A: addr.As4()}
@@ -174,9 +184,11 @@ func resolves(t *testing.T, addresses ...string) {
 	}))
 	usual := net.DefaultResolver
 	t.Cleanup(func() { net.DefaultResolver = usual })
-	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, network, server.addr.String())
-	}}
+	net.DefaultResolver = &net.Resolver{
+		PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return (&net.Dialer{}).DialContext(ctx, network, server.addr.String())
+		},
+	}
 }
 
 func TestATLSServerIsFoundAtAnyAddressOfItsName(t *testing.T) {
@@ -184,7 +196,8 @@ func TestATLSServerIsFoundAtAnyAddressOfItsName(t *testing.T) {
 	for at, addresses := range map[string][]string{"127.0.0.1": {"127.0.0.2", "127.0.0.1"}, "::1": {"::1"}} {
 		port := listen(t, net.JoinHostPort(at, "0"), config)
 		resolves(t, addresses...)
-		if got := Probe(t.Context(), Target{Kind: probe.ServiceTLS, Address: "ldap.example.org:" + port}); !isAnswer(got) {
+		got := Probe(t.Context(), Target{Kind: probe.ServiceTLS, Address: "ldap.example.org:" + port})
+		if !isAnswer(got) {
 			t.Errorf("%v: %+v", addresses, got)
 		}
 	}
@@ -196,7 +209,9 @@ func TestATLSServerThatIsSlowOrSilent(t *testing.T) {
 		time.Sleep(SlowAfter)
 		return config, nil
 	}})
-	if got := Probe(t.Context(), Target{Kind: probe.ServiceTLS, Address: "127.0.0.1:" + slow}); got.State != probe.Degraded || got.Code != probe.CodeSlow {
+	if got := Probe(t.Context(),
+		Target{Kind: probe.ServiceTLS, Address: "127.0.0.1:" + slow}); got.State != probe.Degraded ||
+		got.Code != probe.CodeSlow {
 		t.Errorf("a slow one: %+v", got)
 	}
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // the kernel connects, nobody accepts
@@ -204,11 +219,13 @@ func TestATLSServerThatIsSlowOrSilent(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer silent.Close()
-	got := Probe(t.Context(), Target{Kind: probe.ServiceTLS, Address: silent.Addr().String(), Query: probe.AnyCertificate})
+	got := Probe(t.Context(),
+		Target{Kind: probe.ServiceTLS, Address: silent.Addr().String(), Query: probe.AnyCertificate})
 	if got.State != probe.Failing || got.Code != probe.CodeHung {
 		t.Errorf("a silent one: %+v", got)
 	}
-	if got := Probe(t.Context(), Target{Kind: probe.ServiceTLS, Address: closedPort.String()}); got.Code != probe.CodeRefused {
+	if got := Probe(t.Context(),
+		Target{Kind: probe.ServiceTLS, Address: closedPort.String()}); got.Code != probe.CodeRefused {
 		t.Errorf("none: %+v", got)
 	}
 }

@@ -269,7 +269,8 @@ func TestLateAnswersAreDegradedAndSlow(t *testing.T) {
 		r.until(0, probe.OK, DefaultInterval)
 		r.set("dns", late(3*time.Second))
 		took := r.until(0, probe.Degraded, time.Minute)
-		if s := r.Snapshot()[0]; s.Code != probe.CodeWaiting || s.Detail != "no answer yet" || took > DefaultInterval+1500*time.Millisecond {
+		s := r.Snapshot()[0]
+		if s.Code != probe.CodeWaiting || s.Detail != "no answer yet" || took > DefaultInterval+1500*time.Millisecond {
 			t.Errorf("after %v %+v", took, s)
 		}
 		time.Sleep(2200 * time.Millisecond)

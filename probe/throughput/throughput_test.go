@@ -28,7 +28,8 @@ func open(*http.Request) error { return nil }
 func TestMeasureCountsWhatArrived(t *testing.T) {
 	o := Order{ID: 7, To: serve(t, &Sink{Allow: open, Limit: 80}), Streams: 3, Time: time.Second, Limit: 80}
 	got := Measure(t.Context(), o)
-	if got.Err != "" || got.Bytes == 0 || got.Segments == 0 || got.SegmentBytes == 0 || got.PathMTU == 0 || got.RTT == 0 {
+	if got.Err != "" || got.Bytes == 0 || got.Segments == 0 || got.SegmentBytes == 0 || got.PathMTU == 0 ||
+		got.RTT == 0 {
 		t.Fatalf("%+v", got)
 	}
 	// The kernel paces: 10 MB a second, of which a slow machine sends less.

@@ -15,7 +15,8 @@ func TestAPageInABrowserReportsNothing(t *testing.T) {
 	s := startServer(t, "none")
 	const report = `{"report_interval":1,"podname":"made-up","nodename":"node7"}`
 	post := func(headers ...string) int {
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.url+"/api/v1/agents/made-up", strings.NewReader(report))
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.url+"/api/v1/agents/made-up",
+			strings.NewReader(report))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -58,7 +59,8 @@ func TestAPageUnderAnotherNameReadsNothing(t *testing.T) {
 	open := func(name string) string {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
-		out, err := exec.CommandContext(ctx, browser, "--headless", "--no-sandbox", "--disable-gpu", "--no-proxy-server",
+		out, err := exec.CommandContext(ctx, browser,
+			"--headless", "--no-sandbox", "--disable-gpu", "--no-proxy-server",
 			"--disable-background-networking", "--disable-component-update", "--user-data-dir="+t.TempDir(),
 			"--host-resolver-rules=MAP rebound.attacker.net "+loopback(9).String(), "--dump-dom",
 			"http://"+name+":"+port+"/api/v1/").Output()
@@ -70,7 +72,8 @@ func TestAPageUnderAnotherNameReadsNothing(t *testing.T) {
 	if page := open(loopback(9).String()); !strings.Contains(page, "/api/v1/matrix") {
 		t.Errorf("under its address, a browser sees %s", page)
 	}
-	if page := open("rebound.attacker.net"); strings.Contains(page, "/api/v1/matrix") || !strings.Contains(page, "-web-hosts") {
+	page := open("rebound.attacker.net")
+	if strings.Contains(page, "/api/v1/matrix") || !strings.Contains(page, "-web-hosts") {
 		t.Errorf("under the name of another page, a browser sees %s", page)
 	}
 }

@@ -13,11 +13,15 @@ func TestBytesIdleConnectionsToAnAgentStopNoProbe(t *testing.T) {
 	allOK(t, s)
 	probes := func(agent int) (answered, lost float64) {
 		_, page := fetch("http://" + agentAt(agent) + "/metrics")
-		return series(page, `netchecker_agent_probes_answered_total{probe="tcp"}`), series(page, `netchecker_agent_probes_lost_total{probe="tcp"}`)
+		return series(page, `netchecker_agent_probes_answered_total{probe="tcp"}`),
+			series(page, `netchecker_agent_probes_lost_total{probe="tcp"}`)
 	}
 	const attacked = 1
-	for i, begin := range []string{"", "POST /probe HTTP/1.1\r\nHost: x\r\n", "POST /relay?name=a HTTP/1.1\r\nHost: x\r\nContent-Length: 8000\r\n\r\n",
-		"POST /probe HTTP/1.1\r\nHost: x\r\nContent-Length: 8000\r\n\r\n"} {
+	for i, begin := range []string{
+		"", "POST /probe HTTP/1.1\r\nHost: x\r\n",
+		"POST /relay?name=a HTTP/1.1\r\nHost: x\r\nContent-Length: 8000\r\n\r\n",
+		"POST /probe HTTP/1.1\r\nHost: x\r\nContent-Length: 8000\r\n\r\n",
+	} {
 		flood(t, agentAt(attacked), stranger(i), 300, begin)
 	}
 	peers := []int{0, 2, 3}

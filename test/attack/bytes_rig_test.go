@@ -51,7 +51,8 @@ const childEnv = "NETCHECKER_ATTACKED"
 func startServer(t *testing.T, auth string, seeds ...string) *bytesServer {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), os.Args[0])
-	c.Env = append(os.Environ(), childEnv+"="+strings.Join([]string{loopback(9).String(), auth, strings.Join(seeds, ",")}, " "))
+	c.Env = append(os.Environ(),
+		childEnv+"="+strings.Join([]string{loopback(9).String(), auth, strings.Join(seeds, ",")}, " "))
 	c.Stderr = os.Stderr
 	in, err := c.StdinPipe()
 	if err != nil {

@@ -42,7 +42,8 @@ func agentsGoOn(t *testing.T, s *bytesServer, rounds float64) {
 				t.Errorf("%.0f agents of the %s network are stale", n, network)
 			}
 		}
-		return rows >= rows0+4*rounds && reports >= reports0+4*rounds, fmt.Sprintf("%.0f rows and %.0f reports more", rows-rows0, reports-reports0)
+		return rows >= rows0+4*rounds && reports >= reports0+4*rounds,
+			fmt.Sprintf("%.0f rows and %.0f reports more", rows-rows0, reports-reports0)
 	})
 }
 
@@ -54,16 +55,20 @@ func TestBytesBodiesThatNeverComeSilenceNobody(t *testing.T) {
 			startAgents(t, auth, s)
 			allOK(t, s)
 			before, _ := s.resident(t)
-			for i, target := range []string{"agents/made-up/row?roster=0", "agents/made-up", "agents/agent-1/row?roster=0", "agents/agent-1"} {
+			for i, target := range []string{
+				"agents/made-up/row?roster=0", "agents/made-up", "agents/agent-1/row?roster=0", "agents/agent-1",
+			} {
 				signature := ""
 				if i%2 == 0 { // no key of ours made it
 					signature = "Netchecker-Signature: v1 1 1 " + strings.Repeat("00", 32) + "\r\n"
 				}
-				flood(t, s.host, stranger(i), 1075, "POST /api/v1/"+target+" HTTP/1.1\r\nHost: x\r\n"+signature+"Content-Length: 100000\r\n\r\n")
+				flood(t, s.host, stranger(i), 1075,
+					"POST /api/v1/"+target+" HTTP/1.1\r\nHost: x\r\n"+signature+"Content-Length: 100000\r\n\r\n")
 			}
 			agentsGoOn(t, s, 4)
 			now, most := s.resident(t)
-			t.Logf("4,300 bodies that never come: the server's memory is %d MiB, was at most %d MiB, before %d MiB", now>>20, most>>20, before>>20)
+			t.Logf("4,300 bodies that never come: the server's memory is %d MiB, was at most %d MiB, before %d MiB",
+				now>>20, most>>20, before>>20)
 			if most-before > 256<<20 { // 95 to 168 in ten runs, by when garbage is collected
 				t.Errorf("the server's memory grew from %d to %d MiB", before>>20, most>>20)
 			}
@@ -89,13 +94,15 @@ func TestBytesTablesOfTheirOwnFillNoMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 		self := mesh.Agent{Name: fmt.Sprintf("made-up-%d", i), Key: mesh.Key{Node: fmt.Sprintf("made-up-%d", i)},
-			IPv4: netip.AddrFrom4([4]byte{10, 9, byte(i >> 8), byte(i)}), ProbePort: probePort, GossipPort: gossipPort, Boot: uint64(time.Now().UnixNano())}
+			IPv4: netip.AddrFrom4([4]byte{10, 9, byte(i >> 8), byte(i)}), ProbePort: probePort, GossipPort: gossipPort,
+			Boot: uint64(time.Now().UnixNano())}
 		row := mesh.NewRow(self, table)
 		row.Sequence, row.Interval = 1, time.Minute
 		row.Seal()
 		body := codec.Encode(nil, row, true)
 		sent += len(body)
-		resp, err := client.Post(s.url+"/api/v1/agents/"+self.Name+"/row?roster=0", "application/octet-stream", bytes.NewReader(body))
+		resp, err := client.Post(s.url+"/api/v1/agents/"+self.Name+"/row?roster=0", "application/octet-stream",
+			bytes.NewReader(body))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -105,7 +112,8 @@ func TestBytesTablesOfTheirOwnFillNoMemory(t *testing.T) {
 	}
 	agentsGoOn(t, s, 2)
 	now, most := s.resident(t)
-	t.Logf("%d bytes sent, answers %v: the server's memory is %d MiB, was at most %d MiB, before %d MiB", sent, answers, now>>20, most>>20, before>>20)
+	t.Logf("%d bytes sent, answers %v: the server's memory is %d MiB, was at most %d MiB, before %d MiB",
+		sent, answers, now>>20, most>>20, before>>20)
 	if most > 512<<20 {
 		t.Errorf("the server's memory grew from %d to %d MiB", before>>20, most>>20)
 	}

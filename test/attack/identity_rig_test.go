@@ -67,7 +67,9 @@ func newIDMesh(t *testing.T) *idMesh {
 	for i := range 4 {
 		m.agent(i, nil)
 	}
-	m.await("all four agents proven, all paths ok", func(v *idView) bool { return v.calm() && v.identities() == "proven proven proven proven" })
+	m.await("all four agents proven, all paths ok", func(v *idView) bool {
+		return v.calm() && v.identities() == "proven proven proven proven"
+	})
 	return m
 }
 
@@ -104,13 +106,16 @@ func idSeed() string { return fmt.Sprintf("%s:%d", idAddr(11), idGossip) }
 func (m *idMesh) agent(number int, change func(*agent.Config)) {
 	m.t.Helper()
 	cfg := agent.Default
-	cfg.Node, cfg.Network, cfg.Pod = fmt.Sprintf("node%d", 1+number/2), mesh.Network(number%2), fmt.Sprintf("agent-%d", number)
-	cfg.IPv4, cfg.MTU, cfg.ProbePort, cfg.GossipPort, cfg.BindAdvertised = idAddr(byte(11+number)), 1500, idProbe, idGossip, true
+	cfg.Node, cfg.Network, cfg.Pod = fmt.Sprintf("node%d", 1+number/2), mesh.Network(number%2),
+		fmt.Sprintf("agent-%d", number)
+	cfg.IPv4, cfg.MTU, cfg.ProbePort, cfg.GossipPort, cfg.BindAdvertised = idAddr(byte(11+number)), 1500, idProbe,
+		idGossip, true
 	cfg.Join, cfg.ServerEndpoint = []string{idSeed()}, fmt.Sprintf("%s:%d", idAddr(8), idAPI)
 	cfg.TokenFile, cfg.GossipKeyFile = m.file("token-"+cfg.Pod), m.file("gossip-key")
 	cfg.LameDuck, cfg.ReportInterval, cfg.Log = 100*time.Millisecond, time.Second, slog.New(slog.DiscardHandler)
 	m.write("token-"+cfg.Pod, "token of "+cfg.Pod)
-	m.kube.Issue("token of "+cfg.Pod, trust.TokenHolder{ServiceAccount: "netcheck/agent", Pod: cfg.Pod, UID: "uid-" + cfg.Pod, Node: cfg.Node})
+	m.kube.Issue("token of "+cfg.Pod,
+		trust.TokenHolder{ServiceAccount: "netcheck/agent", Pod: cfg.Pod, UID: "uid-" + cfg.Pod, Node: cfg.Node})
 	if change != nil {
 		change(&cfg)
 	}
@@ -211,8 +216,10 @@ func idNumber(node, network string) int {
 // join has somebody who holds the gossip key join as what they say to be.
 func (m *idMesh) join(a mesh.Agent, id *mesh.Identity) *gossip.Gossip {
 	m.t.Helper()
-	g, err := gossip.Start(gossip.Config{Self: a, Bind: netip.AddrPortFrom(a.IPv4, a.GossipPort), Seeds: []string{idSeed()},
-		KeyFile: m.file("gossip-key"), Identity: id})
+	g, err := gossip.Start(gossip.Config{
+		Self: a, Bind: netip.AddrPortFrom(a.IPv4, a.GossipPort), Seeds: []string{idSeed()},
+		KeyFile: m.file("gossip-key"), Identity: id,
+	})
 	if err != nil {
 		m.t.Fatal(err)
 	}

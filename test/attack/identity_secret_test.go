@@ -50,10 +50,14 @@ func TestIdentityOfAMeshWithASecret(t *testing.T) {
 		jobs.Go(func() error { return agent.Run(ctx, a) })
 	}
 	m := &idMesh{t: t, ctx: ctx}
-	m.await("both agents", func(v *idView) bool { return v.calm() && len(v.Nodes) == 1 && v.identities() == "unproven unproven" })
+	m.await("both agents", func(v *idView) bool {
+		return v.calm() && len(v.Nodes) == 1 && v.identities() == "unproven unproven"
+	})
 	join := func(name string, last byte, keys [][]byte) *gossip.Gossip {
 		a := liar(name, name, mesh.Pod, last)
-		g, err := gossip.Start(gossip.Config{Self: a, Bind: netip.AddrPortFrom(a.IPv4, idGossip), Seeds: []string{idSeed()}, Keys: keys})
+		g, err := gossip.Start(gossip.Config{
+			Self: a, Bind: netip.AddrPortFrom(a.IPv4, idGossip), Seeds: []string{idSeed()}, Keys: keys,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -36,7 +36,8 @@ func idKeyed(t *testing.T) *mesh.Identity {
 func idCertified(t *testing.T, s mesh.Subject, master string, until time.Duration) *mesh.Identity {
 	t.Helper()
 	id := idKeyed(t)
-	id.Certificate = mesh.NewAuthority([]byte(strings.TrimSpace(master))).Certify(s, mesh.PublicKeyOf(id.Private), time.Now().Add(until))
+	id.Certificate = mesh.NewAuthority([]byte(strings.TrimSpace(master))).Certify(s, mesh.PublicKeyOf(id.Private),
+		time.Now().Add(until))
 	return id
 }
 
@@ -52,9 +53,11 @@ func TestIdentityOfAnAgentIsNotTaken(t *testing.T) {
 	m.join(other, nil)
 	m.join(liar("agent-3", "node2", mesh.Host, 53), idCertified(t, agent1.Subject(), idMaster, -time.Hour))
 	m.join(liar("agent-1", "node1", mesh.Host, 54), idCertified(t, early.Subject(), idMaster, time.Hour))
-	m.join(liar("agent-0", "node1", mesh.Pod, 55), idCertified(t, liar("agent-0", "node1", mesh.Pod, 55).Subject(), idOther, time.Hour))
+	m.join(liar("agent-0", "node1", mesh.Pod, 55),
+		idCertified(t, liar("agent-0", "node1", mesh.Pod, 55).Subject(), idOther, time.Hour))
 	m.staysCalm(10*time.Second, func() {})
-	if page := idFetch(t, fmt.Sprintf("http://%s:%d/metrics", idAddr(11), idProbe)); !strings.Contains(page, `netchecker_gossip_identities{identity="proven"} 5`) ||
+	page := idFetch(t, fmt.Sprintf("http://%s:%d/metrics", idAddr(11), idProbe))
+	if !strings.Contains(page, `netchecker_gossip_identities{identity="proven"} 5`) ||
 		strings.Contains(page, `netchecker_gossip_refused_total{reason="unproven"} 0`) {
 		t.Errorf("the agent's metrics do not show it:\n%s", idLines(page, "netchecker_gossip_"))
 	}
@@ -85,7 +88,11 @@ func TestIdentityOfAServerIsProven(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		trap := &httptest.Server{Listener: listener, Config: &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked.Add(1) })}}
+		trap := &httptest.Server{
+			Listener: listener, Config: &http.Server{
+				Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked.Add(1) }),
+			},
+		}
 		trap.Start()
 		defer trap.Close()
 		m.join(a, id(a))
@@ -106,7 +113,9 @@ func TestIdentityOfAnotherMesh(t *testing.T) {
 		t.Errorf("the other mesh's server shows rows: %.2000s", text)
 	}
 	page := idFetch(t, fmt.Sprintf("http://%s:%d/metrics", idAddr(9), idAPI))
-	for _, name := range []string{"netchecker_rows_refused_total", "netchecker_reports_refused_total", "netchecker_enrolments_refused_total"} {
+	for _, name := range []string{
+		"netchecker_rows_refused_total", "netchecker_reports_refused_total", "netchecker_enrolments_refused_total",
+	} {
 		for line := range strings.Lines(idLines(page, name)) {
 			if !strings.HasSuffix(strings.TrimSpace(line), " 0") {
 				t.Errorf("an agent posted to the other mesh's server: %s", line)
@@ -176,7 +185,8 @@ func idDead(t *testing.T, name string) []byte {
 func idTell(t *testing.T, conn net.PacketConn, packet []byte) {
 	t.Helper()
 	for _, last := range []byte{8, 11, 12, 13, 14} {
-		if _, err := conn.WriteTo(packet, net.UDPAddrFromAddrPort(netip.AddrPortFrom(idAddr(last), idGossip))); err != nil {
+		_, err := conn.WriteTo(packet, net.UDPAddrFromAddrPort(netip.AddrPortFrom(idAddr(last), idGossip)))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -201,9 +211,11 @@ func TestIdentityMakesNoDeparture(t *testing.T) {
 		for i := range 4 {
 			a := liar(fmt.Sprintf("agent-%d", i), fmt.Sprintf("node%d", 1+i/2), mesh.Network(i%2), byte(11+i))
 			incarnation++
-			idTell(t, conn, idAlive(t, a.Name, netip.AddrPortFrom(a.IPv4, idGossip), incarnation, a.SealMeta(nil, true)))
+			idTell(t, conn,
+				idAlive(t, a.Name, netip.AddrPortFrom(a.IPv4, idGossip), incarnation, a.SealMeta(nil, true)))
 			incarnation++
-			idTell(t, conn, idAlive(t, a.Name, netip.AddrPortFrom(a.IPv4, idGossip), incarnation, a.SealMeta(idKeyed(t), true)))
+			idTell(t, conn,
+				idAlive(t, a.Name, netip.AddrPortFrom(a.IPv4, idGossip), incarnation, a.SealMeta(idKeyed(t), true)))
 		}
 	})
 }
@@ -237,8 +249,11 @@ func TestIdentityBoundsStrangers(t *testing.T) {
 	m := newIDMesh(t)
 	conn := idSocket(t)
 	for i := range 3000 {
-		a := mesh.Agent{Name: fmt.Sprintf("made-up-%d", i), Key: mesh.Key{Node: fmt.Sprintf("m%d", i/2), Network: mesh.Network(i % 2)},
-			IPv4: idAddr(200), ProbePort: 9, GossipPort: 9, Boot: 1}
+		a := mesh.Agent{
+			Name: fmt.Sprintf("made-up-%d", i),
+			Key:  mesh.Key{Node: fmt.Sprintf("m%d", i/2), Network: mesh.Network(i % 2)},
+			IPv4: idAddr(200), ProbePort: 9, GossipPort: 9, Boot: 1,
+		}
 		idTell(t, conn, idAlive(t, a.Name, netip.AddrPortFrom(a.IPv4, 9), 1, a.SealMeta(nil, false)))
 		if i%20 == 0 {
 			time.Sleep(5 * time.Millisecond)
@@ -252,7 +267,8 @@ func TestIdentityBoundsStrangers(t *testing.T) {
 		}
 		for _, n := range v.Nodes {
 			for network, a := range n.Agents {
-				if real := strings.HasPrefix(n.Name, "node"); real != (a.Identity == "proven") || real && a.State != "reporting" {
+				real := strings.HasPrefix(n.Name, "node")
+				if real != (a.Identity == "proven") || real && a.State != "reporting" {
 					t.Fatalf("%s %s is %s and %s", n.Name, network, a.State, a.Identity)
 				}
 			}
@@ -267,9 +283,12 @@ func TestIdentityWithoutTheAPIServer(t *testing.T) {
 	m := newIDMesh(t)
 	m.kube.Fail(syscall.ECONNREFUSED)
 	m.agent(4, nil)
-	m.await("the new agent, unproven", func(v *idView) bool { return v.identities() == "proven proven proven proven unproven" })
+	m.await("the new agent, unproven", func(v *idView) bool {
+		return v.identities() == "proven proven proven proven unproven"
+	})
 	text := ""
-	for deadline := time.Now().Add(time.Minute); !strings.Contains(text, "identity unproven") && time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !strings.Contains(text, "identity unproven") &&
+		time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		text = idFetch(t, fmt.Sprintf("http://%s:%d/api/v1/matrix?format=text", idAddr(8), idAPI))
 	}
 	if !strings.Contains(text, "node3/pod") {
@@ -283,7 +302,9 @@ func TestIdentityWithoutTheAPIServer(t *testing.T) {
 		return ok == 12+4
 	})
 	m.kube.Fail(nil)
-	m.await("it proven, all well", func(v *idView) bool { return v.calm() && !strings.Contains(v.identities(), "unproven") })
+	m.await("it proven, all well", func(v *idView) bool {
+		return v.calm() && !strings.Contains(v.identities(), "unproven")
+	})
 }
 
 // TestIdentityByTheServersClock has agents whose clocks are 10 years off: they go by the server's.
@@ -297,8 +318,10 @@ func TestIdentityByTheServersClock(t *testing.T) {
 	})
 	for _, last := range []byte{15, 16} {
 		ok := false
-		for deadline := time.Now().Add(time.Minute); !ok && time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
-			ok = strings.Contains(idFetch(t, fmt.Sprintf("http://%s:%d/metrics", idAddr(last), idProbe)), `netchecker_gossip_identities{identity="proven"} 7`)
+		for deadline := time.Now().Add(time.Minute); !ok &&
+			time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
+			ok = strings.Contains(idFetch(t, fmt.Sprintf("http://%s:%d/metrics", idAddr(last), idProbe)),
+				`netchecker_gossip_identities{identity="proven"} 7`)
 		}
 		if !ok {
 			t.Errorf("agent at %v does not see all as proven", idAddr(last))

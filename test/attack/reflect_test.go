@@ -36,8 +36,11 @@ func TestReflectedProbesAreFew(t *testing.T) {
 	}()
 	liar := idSocket(t)
 	for i := range 200 {
-		a := mesh.Agent{Name: fmt.Sprintf("made-up-%d", i), Key: mesh.Key{Node: fmt.Sprintf("m%d", i/2), Network: mesh.Network(i % 2)},
-			IPv4: victim.Addr(), ProbePort: victim.Port(), GossipPort: 9, MTU: 1500, Boot: 1}
+		a := mesh.Agent{
+			Name: fmt.Sprintf("made-up-%d", i),
+			Key:  mesh.Key{Node: fmt.Sprintf("m%d", i/2), Network: mesh.Network(i % 2)},
+			IPv4: victim.Addr(), ProbePort: victim.Port(), GossipPort: 9, MTU: 1500, Boot: 1,
+		}
 		idTell(t, liar, idAlive(t, a.Name, netip.AddrPortFrom(a.IPv4, 9), 1, a.SealMeta(nil, false)))
 		time.Sleep(2 * time.Millisecond)
 	}
@@ -52,6 +55,7 @@ func TestReflectedProbesAreFew(t *testing.T) {
 	sent := packets.Load() - before
 	t.Logf("four agents sent %d packets in 10 s, %d large ones in all", sent, large.Load())
 	if sent > 1000 || large.Load() > 0 {
-		t.Errorf("four agents sent %d packets in 10 s to an address where nobody answers, %d large ones in all", sent, large.Load())
+		t.Errorf("four agents sent %d packets in 10 s to an address where nobody answers, %d large ones in all",
+			sent, large.Load())
 	}
 }

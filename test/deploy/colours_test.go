@@ -30,7 +30,8 @@ func TestUnknownIsNeverGreen(t *testing.T) {
 				t.Errorf("%s: colour %s is not of the palette", file, m[1])
 			}
 		}
-		for _, m := range regexp.MustCompile(`"color": "([^"]+)",\s*"index": \d+,\s*"text": "(\w+)"`).FindAllStringSubmatch(content, -1) {
+		for _, m := range regexp.MustCompile(`"color": "([^"]+)",\s*"index": \d+,\s*"text": "(\w+)"`).
+			FindAllStringSubmatch(content, -1) {
 			if want := colours[m[2]]; want != "" && m[1] != want {
 				t.Errorf("%s: %s is %s", file, m[2], m[1])
 			}
@@ -44,7 +45,8 @@ func TestUnknownIsNeverGreen(t *testing.T) {
 	}
 	for uid, b := range boards(t) {
 		for _, p := range b.panels {
-			if th := p.FieldConfig.Defaults.Thresholds; th != nil && len(th.Steps) > 0 && th.Steps[0].Color == colours["ok"] {
+			th := p.FieldConfig.Defaults.Thresholds
+			if th != nil && len(th.Steps) > 0 && th.Steps[0].Color == colours["ok"] {
 				t.Errorf("%s: %s is green without news", uid, text(p.Title))
 			}
 		}

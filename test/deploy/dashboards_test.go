@@ -108,14 +108,17 @@ func text[T any](v *T) (out T) {
 // TestDashboards: what Grafana would take either way but a person would miss.
 func TestDashboards(t *testing.T) {
 	for uid, b := range boards(t) {
-		if b.SchemaVersion < 39 || text(b.Title) == "" || text(b.Description) == "" || text(b.Id) != 0 || !slices.Contains(b.Tags, "netchecker") {
+		if b.SchemaVersion < 39 || text(b.Title) == "" || text(b.Description) == "" || text(b.Id) != 0 ||
+			!slices.Contains(b.Tags, "netchecker") {
 			t.Errorf("%s: schema %d, title %q, id %v, tags %q", uid, b.SchemaVersion, text(b.Title), b.Id, b.Tags)
 		}
-		if v := b.variables["datasource"]; v == nil || v.Type != dashboard.VariableTypeDatasource || b.Templating.List[0].Name != "datasource" {
+		if v := b.variables["datasource"]; v == nil || v.Type != dashboard.VariableTypeDatasource ||
+			b.Templating.List[0].Name != "datasource" {
 			t.Errorf("%s: the first variable is not the data source", uid)
 		}
 		for _, v := range b.variables {
-			if v.Name != "datasource" && (v.Datasource == nil || text(v.Datasource.Uid) != "${datasource}" || text(v.Label) == "" || text(v.Description) == "") {
+			if v.Name != "datasource" && (v.Datasource == nil || text(v.Datasource.Uid) != "${datasource}" ||
+				text(v.Label) == "" || text(v.Description) == "") {
 				t.Errorf("%s: variable %s asks another data source, or has no label or description", uid, v.Name)
 			}
 		}
@@ -144,7 +147,8 @@ func checkPanel(t *testing.T, uid string, p *dashboard.Panel) {
 	refs := map[string]bool{}
 	for _, target := range p.Targets {
 		q, ok := target.(*prometheus.Dataquery)
-		if !ok || q.Expr == "" || q.Datasource == nil || text(q.Datasource.Uid) != "${datasource}" || text(q.RefId) == "" || refs[*q.RefId] {
+		if !ok || q.Expr == "" || q.Datasource == nil || text(q.Datasource.Uid) != "${datasource}" ||
+			text(q.RefId) == "" || refs[*q.RefId] {
 			t.Errorf("%s: query %+v", name, target)
 			continue
 		}

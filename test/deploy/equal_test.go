@@ -23,34 +23,91 @@ type values = map[string]any
 func installs() []install {
 	return []install{
 		{"as it comes", "netchecker", nil, nil},
-		{"other names", "ops", []string{"NS=ops", "SERVER_IMAGE_NAME=r.example.org:5000/a/server", "AGENT_IMAGE_NAME=r.example.org/agent", "IMAGE_TAG=v9",
+		{"other names", "ops", []string{
+			"NS=ops", "SERVER_IMAGE_NAME=r.example.org:5000/a/server", "AGENT_IMAGE_NAME=r.example.org/agent",
+			"IMAGE_TAG=v9",
 			"AGENT_IMAGE_TAG=v8@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef",
-			"MON_NS=prom", "MON_LABELS=release=kps,team=net", "MON_ACCOUNT=kps"},
-			values{"images": values{"server": values{"name": "r.example.org:5000/a/server", "tag": "v9"}, "agent": values{"name": "r.example.org/agent", "tag": "v8@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"}},
-				"monitoring": values{"namespace": "prom", "labels": values{"release": "kps", "team": "net"}, "serviceAccount": "kps"}}},
-		{"other numbers", "netchecker", []string{"SERVER_PORT=9081", "NODE_PORT=32000", "PROBE_PORT=9095", "GOSSIP_PORT=9096", "AGENT_REPORT_INTERVAL=15", "SERVER_REPLICAS=2"},
-			values{"server": values{"port": 9081, "nodePort": 32000, "replicas": 2}, "agent": values{"probePort": 9095, "gossipPort": 9096, "reportInterval": 15}}},
-		{"flags", "netchecker", []string{"AUTH=none", "ALLOW_OLD_AGENTS=true", "SERVER_ARGS=-report-ttl=60 -diagnose", "AGENT_ARGS=-probeurls=https://example.org/it's;http://example.net", "EVIDENCE=privileged"},
-			values{"auth": "none", "server": values{"allowOldAgents": true, "args": []any{"-report-ttl=60", "-diagnose"}},
-				"agent": values{"args": []any{"-probeurls=https://example.org/it's;http://example.net"}, "evidence": "privileged"}}},
-		{"etcd", "netchecker", []string{"USE_ETCD_ENDPOINT=true", "ETCD_ENDPOINT=https://192.0.2.1:2379,https://[2001:db8::1]:2379", "ETCD_SECRET=etcd-client", "DATA_VOLUME=pvc:history"},
-			values{"store": values{"etcd": values{"endpoints": []any{"https://192.0.2.1:2379", "https://[2001:db8::1]:2379"}, "secret": "etcd-client"}, "data": values{"existingClaim": "history"}}}},
-		{"HTTPS", "netchecker", []string{"WEB_CONFIG_SECRET=web", "WEB_CONFIG_TLS=true", "MON_CA_SECRET=netchecker-ca", "MON_AUTH_SECRET=netchecker-reader", "EVIDENCE=privileged"},
-			values{"server": values{"webConfig": values{"secretName": "web", "tls": true}}, "agent": values{"evidence": "privileged"},
-				"monitoring": values{"caSecret": "netchecker-ca", "authSecret": "netchecker-reader"}}},
-		{"HTTPS with a certificate that everybody believes", "netchecker", []string{"WEB_CONFIG_SECRET=web", "WEB_CONFIG_TLS=true", "ETCD_SECRET=unused"},
+			"MON_NS=prom", "MON_LABELS=release=kps,team=net", "MON_ACCOUNT=kps",
+		},
+			values{
+				"images": values{
+					"server": values{"name": "r.example.org:5000/a/server", "tag": "v9"},
+					"agent": values{
+						"name": "r.example.org/agent",
+						"tag":  "v8@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef",
+					},
+				},
+				"monitoring": values{
+					"namespace": "prom", "labels": values{"release": "kps", "team": "net"}, "serviceAccount": "kps",
+				},
+			}},
+		{"other numbers", "netchecker", []string{
+			"SERVER_PORT=9081", "NODE_PORT=32000", "PROBE_PORT=9095", "GOSSIP_PORT=9096", "AGENT_REPORT_INTERVAL=15",
+			"SERVER_REPLICAS=2",
+		},
+			values{
+				"server": values{"port": 9081, "nodePort": 32000, "replicas": 2},
+				"agent":  values{"probePort": 9095, "gossipPort": 9096, "reportInterval": 15},
+			}},
+		{"flags", "netchecker", []string{
+			"AUTH=none", "ALLOW_OLD_AGENTS=true", "SERVER_ARGS=-report-ttl=60 -diagnose",
+			"AGENT_ARGS=-probeurls=https://example.org/it's;http://example.net", "EVIDENCE=privileged",
+		},
+			values{
+				"auth": "none", "server": values{"allowOldAgents": true, "args": []any{"-report-ttl=60", "-diagnose"}},
+				"agent": values{
+					"args": []any{"-probeurls=https://example.org/it's;http://example.net"}, "evidence": "privileged",
+				},
+			}},
+		{"etcd", "netchecker", []string{
+			"USE_ETCD_ENDPOINT=true", "ETCD_ENDPOINT=https://192.0.2.1:2379,https://[2001:db8::1]:2379",
+			"ETCD_SECRET=etcd-client", "DATA_VOLUME=pvc:history",
+		},
+			values{
+				"store": values{
+					"etcd": values{"endpoints": []any{"https://192.0.2.1:2379", "https://[2001:db8::1]:2379"},
+						"secret": "etcd-client"}, "data": values{"existingClaim": "history"},
+				},
+			}},
+		{"HTTPS", "netchecker", []string{
+			"WEB_CONFIG_SECRET=web", "WEB_CONFIG_TLS=true", "MON_CA_SECRET=netchecker-ca",
+			"MON_AUTH_SECRET=netchecker-reader", "EVIDENCE=privileged",
+		},
+			values{
+				"server":     values{"webConfig": values{"secretName": "web", "tls": true}},
+				"agent":      values{"evidence": "privileged"},
+				"monitoring": values{"caSecret": "netchecker-ca", "authSecret": "netchecker-reader"},
+			}},
+		{"HTTPS with a certificate that everybody believes", "netchecker",
+			[]string{"WEB_CONFIG_SECRET=web", "WEB_CONFIG_TLS=true", "ETCD_SECRET=unused"},
 			values{"server": values{"webConfig": values{"secretName": "web", "tls": true}}}},
 		{"a password", "netchecker", []string{"WEB_CONFIG_SECRET=web", "MON_AUTH_SECRET=netchecker-reader"},
-			values{"server": values{"webConfig": values{"secretName": "web"}}, "monitoring": values{"authSecret": "netchecker-reader"}}},
+			values{
+				"server":     values{"webConfig": values{"secretName": "web"}},
+				"monitoring": values{"authSecret": "netchecker-reader"},
+			}},
 		{"pods of other namespaces", "ops", []string{"NS=ops", "READ_PODS_IN=kube-system,calico-system"},
 			values{"server": values{"readPodsIn": []any{"kube-system", "calico-system"}}}},
-		{"conditions of nodes", "ops", []string{"NS=ops", "NODE_CONDITIONS=true"}, values{"server": values{"nodeConditions": true}}},
-		{"notifications", "netchecker", []string{"ALERTMANAGER_URLS=http://am-0.monitoring:9093/am,https://[2001:db8::1]", "ALERTMANAGER_SECRET=alertmanager",
-			"WEBHOOK_URL=https://example.org/hook?team=net&a=b", "WEBHOOK_SECRET=hook", "OTLP_ENDPOINT=http://otel.monitoring:4318", "OTLP_SECRET=otel"},
-			values{"notifications": values{"alertmanager": values{"urls": []any{"http://am-0.monitoring:9093/am", "https://[2001:db8::1]"}, "secretName": "alertmanager"},
-				"webhook": values{"url": "https://example.org/hook?team=net&a=b", "secretName": "hook"},
-				"otlp":    values{"endpoint": "http://otel.monitoring:4318", "secretName": "otel"}}}},
-		{"a volume", "netchecker", []string{"DATA_VOLUME=pvc:reports"}, values{"store": values{"data": values{"existingClaim": "reports"}}}},
+		{"conditions of nodes", "ops", []string{"NS=ops", "NODE_CONDITIONS=true"},
+			values{"server": values{"nodeConditions": true}}},
+		{"notifications", "netchecker", []string{
+			"ALERTMANAGER_URLS=http://am-0.monitoring:9093/am,https://[2001:db8::1]",
+			"ALERTMANAGER_SECRET=alertmanager",
+			"WEBHOOK_URL=https://example.org/hook?team=net&a=b", "WEBHOOK_SECRET=hook",
+			"OTLP_ENDPOINT=http://otel.monitoring:4318", "OTLP_SECRET=otel",
+		},
+			values{
+				"notifications": values{
+					"alertmanager": values{
+						"urls":       []any{"http://am-0.monitoring:9093/am", "https://[2001:db8::1]"},
+						"secretName": "alertmanager",
+					},
+					"webhook": values{"url": "https://example.org/hook?team=net&a=b", "secretName": "hook"},
+					"otlp":    values{"endpoint": "http://otel.monitoring:4318", "secretName": "otel"},
+				},
+			}},
+		{"a volume", "netchecker", []string{"DATA_VOLUME=pvc:reports"},
+			values{"store": values{"data": values{"existingClaim": "reports"}}}},
 		{"a folder", "netchecker", []string{"DATA_VOLUME=hostpath:/srv/netchecker", "SERVER_NODE=node-3"},
 			values{"store": values{"data": values{"hostPath": "/srv/netchecker"}}, "server": values{"node": "node-3"}}},
 	}
@@ -114,7 +171,8 @@ func TestWithoutMonitoring(t *testing.T) {
 		t.Fatal(err)
 	}
 	for key := range charted {
-		if slices.Contains([]string{"ServiceMonitor monitoring/netchecker-server", "PodMonitor monitoring/netchecker-agent", "PrometheusRule monitoring/netchecker"}, key) ||
+		if slices.Contains([]string{"ServiceMonitor monitoring/netchecker-server",
+			"PodMonitor monitoring/netchecker-agent", "PrometheusRule monitoring/netchecker"}, key) ||
 			strings.HasPrefix(key, "ConfigMap") {
 			t.Errorf("%s without being asked for", key)
 		}

@@ -25,23 +25,35 @@ func TestHelmRefusesBadValues(t *testing.T) {
 		{[]string{"/agent/args/0"}, values{"agent": values{"args": []any{"probe-rate=100"}}}},
 		{[]string{"/auth", "kubernetes"}, values{"auth": "tokens"}},
 		{[]string{"/images/server/name"}, values{"images": values{"server": values{"name": "Upper"}}}},
-		{[]string{"/store/etcd/endpoints/0"}, values{"store": values{"etcd": values{"endpoints": []any{"192.0.2.1:2379"}}}}},
+		{[]string{"/store/etcd/endpoints/0"},
+			values{"store": values{"etcd": values{"endpoints": []any{"192.0.2.1:2379"}}}}},
 		{[]string{"/store/data/hostPath"}, values{"store": values{"data": values{"hostPath": "srv"}}}},
 		{[]string{"/monitoring/create"}, values{"monitoring": values{"create": "yes"}}},
-		{[]string{"/monitoring/dashboards", "namspace"}, values{"monitoring": values{"dashboards": values{"namspace": "a"}}}},
-		{[]string{"/monitoring/dashboards/labels"}, values{"monitoring": values{"dashboards": values{"labels": values{"grafana_dashboard": 1}}}}},
+		{[]string{"/monitoring/dashboards", "namspace"},
+			values{"monitoring": values{"dashboards": values{"namspace": "a"}}}},
+		{[]string{"/monitoring/dashboards/labels"},
+			values{"monitoring": values{"dashboards": values{"labels": values{"grafana_dashboard": 1}}}}},
 		{[]string{"server.node"}, values{"store": values{"data": values{"hostPath": "/srv"}}}},
-		{[]string{"not both"}, values{"store": values{"data": values{"hostPath": "/srv", "existingClaim": "a"}}, "server": values{"node": "n"}}},
-		{[]string{"server.replicas"}, values{"store": values{"data": values{"existingClaim": "a"}}, "server": values{"replicas": 2}}},
+		{[]string{"not both"}, values{
+			"store": values{"data": values{"hostPath": "/srv", "existingClaim": "a"}}, "server": values{"node": "n"},
+		}},
+		{[]string{"server.replicas"},
+			values{"store": values{"data": values{"existingClaim": "a"}}, "server": values{"replicas": 2}}},
 		{[]string{"/server/webConfig/secretName"}, values{"server": values{"webConfig": values{"secretName": "a/b"}}}},
 		{[]string{"server.webConfig.secretName"}, values{"server": values{"webConfig": values{"tls": true}}}},
-		{[]string{"monitoring.caSecret"}, values{"server": values{"webConfig": values{"secretName": "web"}}, "monitoring": values{"caSecret": "ca"}}},
+		{[]string{"monitoring.caSecret"},
+			values{"server": values{"webConfig": values{"secretName": "web"}}, "monitoring": values{"caSecret": "ca"}}},
 		{[]string{"monitoring.authSecret"}, values{"monitoring": values{"authSecret": "reader"}}},
-		{[]string{"/notifications/alertmanager/urls/0"}, values{"notifications": values{"alertmanager": values{"urls": []any{"http://user:password@am"}}}}},
-		{[]string{"notifications.alertmanager.urls"}, values{"notifications": values{"alertmanager": values{"secretName": "am"}}}},
-		{[]string{"notifications.webhook"}, values{"notifications": values{"webhook": values{"url": "https://example.org/"}}}},
-		{[]string{"/notifications/otlp/endpoint"}, values{"notifications": values{"otlp": values{"endpoint": "otel:4317"}}}},
-		{[]string{"notifications.otlp.endpoint"}, values{"notifications": values{"otlp": values{"secretName": "otel"}}}},
+		{[]string{"/notifications/alertmanager/urls/0"},
+			values{"notifications": values{"alertmanager": values{"urls": []any{"http://user:password@am"}}}}},
+		{[]string{"notifications.alertmanager.urls"},
+			values{"notifications": values{"alertmanager": values{"secretName": "am"}}}},
+		{[]string{"notifications.webhook"},
+			values{"notifications": values{"webhook": values{"url": "https://example.org/"}}}},
+		{[]string{"/notifications/otlp/endpoint"},
+			values{"notifications": values{"otlp": values{"endpoint": "otel:4317"}}}},
+		{[]string{"notifications.otlp.endpoint"},
+			values{"notifications": values{"otlp": values{"secretName": "otel"}}}},
 		{[]string{"agent.gossipPort"}, values{"agent": values{"gossipPort": 8095}}},
 		{[]string{"agent.gossipPort"}, values{"server": values{"port": 8096}}},
 	} {
@@ -60,22 +72,31 @@ func TestHelmRefusesBadValues(t *testing.T) {
 
 // TestHelmParts: what can be left out or replaced is.
 func TestHelmParts(t *testing.T) {
-	o, err := helmed(t, "netchecker", values{"crd": values{"create": false}, "networkPolicy": values{"create": false}, "keys": values{"existingSecret": "mine"},
-		"priorityClass": values{"create": false, "name": "system-node-critical"}, "images": values{"pullPolicy": "Never", "pullSecrets": []any{"registry"}},
-		"agent":  values{"nodeSelector": values{"pool": "a"}, "resources": values{"limits": values{"memory": "1Gi"}}},
-		"server": values{"resources": values{"limits": values{"memory": "4Gi"}}}})
+	o, err := helmed(t, "netchecker", values{
+		"crd": values{"create": false}, "networkPolicy": values{"create": false},
+		"keys":          values{"existingSecret": "mine"},
+		"priorityClass": values{"create": false, "name": "system-node-critical"},
+		"images":        values{"pullPolicy": "Never", "pullSecrets": []any{"registry"}},
+		"agent": values{
+			"nodeSelector": values{"pool": "a"}, "resources": values{"limits": values{"memory": "1Gi"}},
+		},
+		"server": values{"resources": values{"limits": values{"memory": "4Gi"}}},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for key := range o {
-		if slices.Contains([]string{"CustomResourceDefinition", "NetworkPolicy", "Secret", "PriorityClass"}, strings.Fields(key)[0]) {
+		if slices.Contains([]string{"CustomResourceDefinition", "NetworkPolicy", "Secret", "PriorityClass"},
+			strings.Fields(key)[0]) {
 			t.Errorf("%s is made", key)
 		}
 	}
 	for name, template := range workloads(t, o) {
 		spec := template.Spec
-		if spec.PriorityClassName != "system-node-critical" || spec.ImagePullSecrets[0].Name != "registry" || spec.Containers[0].ImagePullPolicy != corev1.PullNever {
-			t.Errorf("%s: %q %v %s", name, spec.PriorityClassName, spec.ImagePullSecrets, spec.Containers[0].ImagePullPolicy)
+		if spec.PriorityClassName != "system-node-critical" || spec.ImagePullSecrets[0].Name != "registry" ||
+			spec.Containers[0].ImagePullPolicy != corev1.PullNever {
+			t.Errorf("%s: %q %v %s",
+				name, spec.PriorityClassName, spec.ImagePullSecrets, spec.Containers[0].ImagePullPolicy)
 		}
 		for _, volume := range spec.Volumes {
 			if volume.Secret != nil && volume.Secret.SecretName != "mine" {
@@ -113,7 +134,9 @@ func TestEveryValueIsSaid(t *testing.T) {
 	}
 	lines := strings.Split(read(chart+"/values.yaml"), "\n")
 	for i, line := range lines {
-		if text := strings.TrimSpace(line); text != "" && text[0] != '#' && !strings.HasSuffix(text, ":") && !strings.HasPrefix(text, "requests") && !strings.HasPrefix(text, "limits") &&
+		text := strings.TrimSpace(line)
+		if text != "" && text[0] != '#' && !strings.HasSuffix(text, ":") && !strings.HasPrefix(text, "requests") &&
+			!strings.HasPrefix(text, "limits") &&
 			!strings.HasPrefix(strings.TrimSpace(lines[i-1]), "#") {
 			t.Errorf("values.yaml:%d: %s has no comment", i+1, text)
 		}
@@ -150,8 +173,13 @@ func TestOneVersion(t *testing.T) {
 	if heading := "## " + meta.Version + " / "; !strings.HasPrefix(read(root+"/../CHANGELOG.md"), heading) {
 		t.Errorf("CHANGELOG.md does not begin with %q", heading)
 	}
-	for file, want := range map[string]string{"deploy.sh": "IMAGE_TAG=${IMAGE_TAG:-" + meta.AppVersion + "}", "base/server.yaml": "netchecker-server:" + meta.AppVersion + " ",
-		"base/agent.yaml": "netchecker-agent:" + meta.AppVersion + " ", "base/agent-hostnet.yaml": "netchecker-agent:" + meta.AppVersion + " ", "Dockerfile": ":" + meta.AppVersion + " "} {
+	for file, want := range map[string]string{
+		"deploy.sh":        "IMAGE_TAG=${IMAGE_TAG:-" + meta.AppVersion + "}",
+		"base/server.yaml": "netchecker-server:" + meta.AppVersion + " ",
+		"base/agent.yaml":  "netchecker-agent:" + meta.AppVersion + " ",
+		"base/agent-hostnet.yaml": "netchecker-agent:" +
+			meta.AppVersion + " ", "Dockerfile": ":" + meta.AppVersion + " ",
+	} {
 		if !strings.Contains(read(root+"/"+file), want) {
 			t.Errorf("deploy/%s has no %q", file, want)
 		}
@@ -160,14 +188,19 @@ func TestOneVersion(t *testing.T) {
 
 // TestHelmDashboards: they go where Grafana's sidecar looks, also without the Prometheus operator.
 func TestHelmDashboards(t *testing.T) {
-	o, err := helmed(t, "netchecker", values{"monitoring": values{"dashboards": values{"enabled": true, "namespace": "grafana", "labels": values{"dash": "yes"}}}})
+	o, err := helmed(t, "netchecker", values{
+		"monitoring": values{
+			"dashboards": values{"enabled": true, "namespace": "grafana", "labels": values{"dash": "yes"}},
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, file := range dashboardFiles(t) {
 		name := filepath.Base(file)
 		m, ok := o["ConfigMap grafana/netchecker-dashboard-"+strings.TrimSuffix(name, ".json")].(*corev1.ConfigMap)
-		if !ok || m.Data["netchecker-"+name] != read(file) || m.Labels["dash"] != "yes" || m.Labels["grafana_dashboard"] != "" {
+		if !ok || m.Data["netchecker-"+name] != read(file) || m.Labels["dash"] != "yes" ||
+			m.Labels["grafana_dashboard"] != "" {
 			t.Errorf("%s: made %v, labels %v", name, ok, m)
 		}
 	}

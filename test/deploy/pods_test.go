@@ -26,7 +26,8 @@ func workloads(t *testing.T, o objects) map[string]*corev1.PodTemplateSpec {
 			out[w.Name] = &w.Spec.Template
 		}
 	}
-	if got := slices.Sorted(maps.Keys(out)); !slices.Equal(got, []string{"netchecker-agent", "netchecker-agent-hostnet", "netchecker-server"}) {
+	got := slices.Sorted(maps.Keys(out))
+	if !slices.Equal(got, []string{"netchecker-agent", "netchecker-agent-hostnet", "netchecker-server"}) {
 		t.Fatalf("workloads %q", got)
 	}
 	return out
@@ -41,9 +42,12 @@ func TestPodSecurity(t *testing.T) {
 	}
 	level := api.LevelVersion{Level: api.LevelRestricted, Version: api.LatestVersion()}
 	for _, evidence := range []string{"basic", "privileged"} {
-		want := map[string]string{"netchecker-agent": "", "netchecker-server": "", "netchecker-agent-hostnet": "host namespaces, hostPort"}
+		want := map[string]string{
+			"netchecker-agent": "", "netchecker-server": "", "netchecker-agent-hostnet": "host namespaces, hostPort",
+		}
 		if evidence == "privileged" {
-			want["netchecker-agent-hostnet"] = "host namespaces, hostPort, runAsNonRoot != true, runAsUser=0, unrestricted capabilities"
+			want["netchecker-agent-hostnet"] = "host namespaces, hostPort, runAsNonRoot != true, runAsUser=0, " +
+				"unrestricted capabilities"
 		}
 		for name, template := range workloads(t, script(t, nil, []string{"EVIDENCE=" + evidence}).written(t)) {
 			spec := template.Spec.DeepCopy()
@@ -79,7 +83,8 @@ func TestPods(t *testing.T) {
 				t.Errorf("the API server's token is mounted: %v", got)
 			}
 			if agent && !slices.ContainsFunc(spec.Tolerations, func(t corev1.Toleration) bool {
-				return t.Operator == corev1.TolerationOpExists && t.Key == "" && t.Effect == "" && t.TolerationSeconds == nil
+				return t.Operator == corev1.TolerationOpExists && t.Key == "" && t.Effect == "" &&
+					t.TolerationSeconds == nil
 			}) {
 				t.Error("some taint keeps it away")
 			}
@@ -94,7 +99,8 @@ func TestPods(t *testing.T) {
 			if _, limited := container.Resources.Limits[corev1.ResourceCPU]; limited {
 				t.Error("a CPU limit falsifies latency")
 			}
-			if container.Resources.Requests.Cpu().MilliValue() > 100 || container.Resources.Requests.Memory().Value() > 128<<20 {
+			if container.Resources.Requests.Cpu().MilliValue() > 100 ||
+				container.Resources.Requests.Memory().Value() > 128<<20 {
 				t.Errorf("requests %v", container.Resources.Requests)
 			}
 			if spec.PriorityClassName == "" || all["PriorityClass /"+spec.PriorityClassName] == nil {
@@ -117,8 +123,11 @@ func TestPods(t *testing.T) {
 			for _, v := range container.Env {
 				env[v.Name] = v.ValueFrom.FieldRef.FieldPath
 			}
-			if want := map[string]string{"MY_NODE_NAME": "spec.nodeName", "MY_POD_NAME": "metadata.name", "MY_POD_IP": "status.podIP",
-				"MY_POD_IPS": "status.podIPs", "MY_HOST_IP": "status.hostIP"}; !maps.Equal(env, want) {
+			want := map[string]string{
+				"MY_NODE_NAME": "spec.nodeName", "MY_POD_NAME": "metadata.name", "MY_POD_IP": "status.podIP",
+				"MY_POD_IPS": "status.podIPs", "MY_HOST_IP": "status.hostIP",
+			}
+			if !maps.Equal(env, want) {
 				t.Errorf("environment %v", env)
 			}
 			for _, volume := range spec.Volumes {
@@ -161,8 +170,10 @@ func checkSelector(t *testing.T, name string, labels map[string]string) {
 func TestServices(t *testing.T) {
 	all := kustomized(t, root+"/base")
 	pods := workloads(t, all)
-	want := map[string][]string{"netchecker-service": {"netchecker-server"}, "netchecker-servers": {"netchecker-server"},
-		"netchecker-agents": {"netchecker-agent", "netchecker-agent-hostnet"}}
+	want := map[string][]string{
+		"netchecker-service": {"netchecker-server"}, "netchecker-servers": {"netchecker-server"},
+		"netchecker-agents": {"netchecker-agent", "netchecker-agent-hostnet"},
+	}
 	for name, names := range want {
 		service := all["Service netchecker/"+name].(*corev1.Service)
 		var found []string
@@ -173,7 +184,8 @@ func TestServices(t *testing.T) {
 			found = append(found, workload)
 			for _, port := range service.Spec.Ports {
 				if !slices.ContainsFunc(template.Spec.Containers[0].Ports, func(p corev1.ContainerPort) bool {
-					return p.Name == port.TargetPort.StrVal && p.Protocol == port.Protocol && p.ContainerPort == port.Port
+					return p.Name == port.TargetPort.StrVal && p.Protocol == port.Protocol &&
+						p.ContainerPort == port.Port
 				}) {
 					t.Errorf("%s: %s has no port %s", name, workload, port.Name)
 				}
@@ -186,8 +198,10 @@ func TestServices(t *testing.T) {
 			t.Errorf("%s leaves out what is not ready", name)
 		}
 	}
-	if s := all["Service netchecker/netchecker-service"].(*corev1.Service); s.Spec.Type != corev1.ServiceTypeNodePort || s.Spec.Ports[0].Port != 8081 ||
-		s.Spec.Ports[0].NodePort != 31081 || s.Spec.Ports[0].Name != "http-metrics" || s.Labels["app"] != "netchecker-server" {
+	s := all["Service netchecker/netchecker-service"].(*corev1.Service)
+	if s.Spec.Type != corev1.ServiceTypeNodePort || s.Spec.Ports[0].Port != 8081 ||
+		s.Spec.Ports[0].NodePort != 31081 || s.Spec.Ports[0].Name != "http-metrics" ||
+		s.Labels["app"] != "netchecker-server" {
 		t.Errorf("netchecker-service is not the original's: %+v", s.Spec)
 	}
 }
@@ -281,7 +295,9 @@ func rights(where string, rules []rbacv1.PolicyRule) (out []string) {
 	for _, r := range rules {
 		for _, group := range r.APIGroups {
 			for _, resource := range r.Resources {
-				out = append(out, strings.TrimSpace(fmt.Sprintf("%s: %s %s/%s %s", where, strings.Join(r.Verbs, " "), group, resource, strings.Join(r.ResourceNames, " "))))
+				out = append(out,
+					strings.TrimSpace(fmt.Sprintf("%s: %s %s/%s %s",
+						where, strings.Join(r.Verbs, " "), group, resource, strings.Join(r.ResourceNames, " "))))
 			}
 		}
 	}

@@ -113,7 +113,9 @@ func helmed(t *testing.T, namespace string, values map[string]any) (objects, err
 	if err != nil {
 		t.Fatal(err)
 	}
-	rendered, err := util.ToRenderValues(c, values, common.ReleaseOptions{Name: "netchecker", Namespace: namespace, Revision: 1, IsInstall: true}, common.DefaultCapabilities)
+	rendered, err := util.ToRenderValues(c, values,
+		common.ReleaseOptions{Name: "netchecker", Namespace: namespace, Revision: 1, IsInstall: true},
+		common.DefaultCapabilities)
 	if err != nil {
 		return nil, err
 	}

@@ -93,8 +93,10 @@ func TestOriginalAlerts(t *testing.T) {
 	if i < 0 {
 		t.Fatal("no group netchecker")
 	}
-	want := map[string]string{"NetCheckerAgentErrors": "> 10", "NetCheckerReportsMissing": "absent(ncagent_report_count_total)",
-		"NetCheckerTCPServerDelay": "> 100", "NetCheckerDNSSlow": "> 300"}
+	want := map[string]string{
+		"NetCheckerAgentErrors": "> 10", "NetCheckerReportsMissing": "absent(ncagent_report_count_total)",
+		"NetCheckerTCPServerDelay": "> 100", "NetCheckerDNSSlow": "> 300",
+	}
 	for _, rule := range spec.Groups[i].Rules {
 		if part, ok := want[rule.Alert]; !ok || !strings.Contains(rule.Expr.String(), part) {
 			t.Errorf("%q: %s", rule.Alert, rule.Expr.String())
@@ -137,7 +139,8 @@ func exported(t *testing.T) map[string]bool {
 		if strings.HasSuffix(file, "_test.go") {
 			continue
 		}
-		for _, m := range regexp.MustCompile(`"((?:netchecker|ncagent)_[a-z_]+)"`).FindAllStringSubmatch(read(file), -1) {
+		for _, m := range regexp.MustCompile(`"((?:netchecker|ncagent)_[a-z_]+)"`).FindAllStringSubmatch(read(file),
+			-1) {
 			out[m[1]] = true
 		}
 	}
@@ -202,7 +205,8 @@ func indent(text, by string) string {
 func copied(t *testing.T, file, want string) {
 	t.Helper()
 	if *update {
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(want), 0o644)); err != nil {
+		err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(want), 0o644))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -76,16 +76,19 @@ func TestBadValues(t *testing.T) {
 			t.Errorf("%s: kubectl was called: %q", bad.env, r.calls)
 		}
 	}
-	if r := script(t, nil, []string{"DATA_VOLUME=pvc:a", "SERVER_REPLICAS=2"}); !strings.Contains(r.output, "SERVER_REPLICAS=2: only one server") {
+	if r := script(t, nil, []string{"DATA_VOLUME=pvc:a", "SERVER_REPLICAS=2"}); !strings.Contains(r.output,
+		"SERVER_REPLICAS=2: only one server") {
 		t.Errorf("two servers with one volume: %q", r.output)
 	}
 	if r := script(t, nil, nil, "a", "b"); !strings.Contains(r.output, "2 arguments: want one at most") {
 		t.Errorf("two arguments: %q", r.output)
 	}
-	if r := script(t, nil, []string{"KUBE_DIR=/proc/nowhere"}); r.err == nil || !strings.Contains(r.output, "KUBE_DIR=/proc/nowhere: cannot write there") {
+	if r := script(t, nil, []string{"KUBE_DIR=/proc/nowhere"}); r.err == nil ||
+		!strings.Contains(r.output, "KUBE_DIR=/proc/nowhere: cannot write there") {
 		t.Errorf("no such folder: %q", r.output)
 	}
-	if r := script(t, nil, []string{"KUBE_USER=no-such-user"}); r.err == nil || !strings.Contains(r.output, "KUBE_USER=no-such-user: cannot") {
+	if r := script(t, nil, []string{"KUBE_USER=no-such-user"}); r.err == nil ||
+		!strings.Contains(r.output, "KUBE_USER=no-such-user: cannot") {
 		t.Errorf("no such user: %q", r.output)
 	}
 }
@@ -93,11 +96,15 @@ func TestBadValues(t *testing.T) {
 // TestEtcdOnLocalhost: the pod's localhost is not the operator's.
 func TestEtcdOnLocalhost(t *testing.T) {
 	r := script(t, nil, []string{"USE_ETCD_ENDPOINT=true"})
-	if _, err := exec.LookPath("etcdctl"); err != nil && !strings.Contains(r.output, "ETCD_ENDPOINT=https://localhost:2379: the server's pod cannot reach this address") {
+	_, err := exec.LookPath("etcdctl")
+	if err != nil &&
+		!strings.Contains(r.output,
+			"ETCD_ENDPOINT=https://localhost:2379: the server's pod cannot reach this address") {
 		t.Errorf("%q", r.output)
 	}
 	bin := t.TempDir()
-	answer := "#!/bin/sh\necho '8211f1d0f64f3269, started, n1, https://192.0.2.1:2380, https://192.0.2.1:2379, false'\necho '91bc3c398fb3c146, started, n2, https://192.0.2.2:2380, https://192.0.2.2:2379, false'\n"
+	answer := "#!/bin/sh\necho '8211f1d0f64f3269, started, n1, https://192.0.2.1:2380, https://192.0.2.1:2379, " +
+		"false'\necho '91bc3c398fb3c146, started, n2, https://192.0.2.2:2380, https://192.0.2.2:2379, false'\n"
 	if err := os.WriteFile(filepath.Join(bin, "etcdctl"), []byte(answer), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +134,10 @@ func TestDeploy(t *testing.T) {
 		}
 	}
 	want := []string{"apply -f netchecker-ns.yml", "create -f -"}
-	for _, name := range []string{"crd", "rbac", "priority", "networkpolicy", "server-dep", "server-svc", "mesh-svc", "agent-ds", "agent-hostnet-ds"} {
+	for _, name := range []string{
+		"crd", "rbac", "priority", "networkpolicy", "server-dep", "server-svc", "mesh-svc", "agent-ds",
+		"agent-hostnet-ds",
+	} {
 		want = append(want, "apply -f netchecker-"+name+".yml")
 	}
 	if !slices.Equal(changes, want) {
@@ -141,7 +151,10 @@ func TestDeploy(t *testing.T) {
 			t.Errorf("output has no %q:\n%s", line, r.output)
 		}
 	}
-	for _, name := range []string{"netchecker-server-dep.yml", "netchecker-server-svc.yml", "netchecker-agent-ds.yml", "netchecker-agent-hostnet-ds.yml", "netchecker-rbac.yml", "mon.yml"} {
+	for _, name := range []string{
+		"netchecker-server-dep.yml", "netchecker-server-svc.yml", "netchecker-agent-ds.yml",
+		"netchecker-agent-hostnet-ds.yml", "netchecker-rbac.yml", "mon.yml",
+	} {
 		if read(filepath.Join(r.folder, name)) == "" {
 			t.Errorf("no %s, which the original writes or wants", name)
 		}
@@ -166,11 +179,13 @@ func TestKeys(t *testing.T) {
 	if a.StringData["gossip-key"] == a.StringData["master-key"] {
 		t.Error("agents know the master key")
 	}
-	r := script(t, cluster{"*'get secret netchecker-keys --ignore'*": "echo secret/netchecker-keys", "*'{.data.'*": "echo x"}, nil)
+	r := script(t,
+		cluster{"*'get secret netchecker-keys --ignore'*": "echo secret/netchecker-keys", "*'{.data.'*": "echo x"}, nil)
 	if r.err != nil || r.stdin != "" {
 		t.Errorf("a Secret that is there is not kept: %v %s", r.err, r.output)
 	}
-	r = script(t, cluster{"*'get secret netchecker-keys --ignore'*": "echo secret/netchecker-keys", "*'{.data.gossip-key}'*": "echo x"}, nil)
+	r = script(t, cluster{"*'get secret netchecker-keys --ignore'*": "echo secret/netchecker-keys",
+		"*'{.data.gossip-key}'*": "echo x"}, nil)
 	if r.err == nil || !strings.Contains(r.output, "Secret netchecker/netchecker-keys has no master-key") {
 		t.Errorf("half a Secret: %v %s", r.err, r.output)
 	}
@@ -183,7 +198,10 @@ func TestKeys(t *testing.T) {
 
 // operator is a cluster with the Prometheus operator.
 func operator() cluster {
-	return cluster{"'get crd '*'.monitoring.coreos.com --ignore-not-found -o name'": "echo found", "'get namespace monitoring '*": "echo namespace/monitoring"}
+	return cluster{
+		"'get crd '*'.monitoring.coreos.com --ignore-not-found -o name'": "echo found",
+		"'get namespace monitoring '*":                                   "echo namespace/monitoring",
+	}
 }
 
 func TestWithOperator(t *testing.T) {
@@ -216,7 +234,10 @@ func TestPurge(t *testing.T) {
 	if err != nil || len(files) != len(written) || files[len(files)-1] != "netchecker-ns.yml" {
 		t.Errorf("deletes %q of %q, %v", files, written, err)
 	}
-	for _, call := range []string{"-n netchecker delete --ignore-not-found secret/netchecker-keys lease/netchecker-server", "delete clusterrolebinding rds-admin-binding"} {
+	for _, call := range []string{
+		"-n netchecker delete --ignore-not-found secret/netchecker-keys lease/netchecker-server",
+		"delete clusterrolebinding rds-admin-binding",
+	} {
 		if !slices.Contains(r.calls, call) {
 			t.Errorf("no call %q in %q", call, r.calls)
 		}
@@ -229,7 +250,8 @@ func TestPurge(t *testing.T) {
 // TestConditionsAreForgotten: what the server wrote into the nodes goes with the last run that wants it.
 func TestConditionsAreForgotten(t *testing.T) {
 	had := cluster{"'get clusterrole netchecker-server-conditions '*": "echo found",
-		"'get nodes -o jsonpath='*": `printf 'node1 Ready NetcheckerNetworkReady\nnode2 Ready\nnode3 NetcheckerNetworkReady Ready\n'`}
+		"'get nodes -o jsonpath='*": `printf 'node1 Ready NetcheckerNetworkReady\n` +
+			`node2 Ready\nnode3 NetcheckerNetworkReady Ready\n'`}
 	for _, c := range []struct {
 		env  []string
 		had  cluster
@@ -269,11 +291,14 @@ func TestConditionsAreForgotten(t *testing.T) {
 func TestForeignNamespace(t *testing.T) {
 	for _, purge := range []string{"false", "true"} {
 		r := script(t, cluster{"'get namespace ops '*": "printf ops//"}, []string{"PURGE=" + purge}, "ops")
-		if r.err != nil || slices.ContainsFunc(r.calls, func(c string) bool { return strings.Contains(c, "netchecker-ns.yml") }) {
+		if r.err != nil ||
+			slices.ContainsFunc(r.calls, func(c string) bool { return strings.Contains(c, "netchecker-ns.yml") }) {
 			t.Errorf("PURGE=%s: %v %q", purge, r.err, r.calls)
 		}
-		r = script(t, cluster{"'get namespace ops '*": "printf ops/netchecker/privileged"}, []string{"PURGE=" + purge}, "ops")
-		if r.err != nil || !slices.ContainsFunc(r.calls, func(c string) bool { return strings.Contains(c, "netchecker-ns.yml") }) {
+		r = script(t, cluster{"'get namespace ops '*": "printf ops/netchecker/privileged"},
+			[]string{"PURGE=" + purge}, "ops")
+		if r.err != nil ||
+			!slices.ContainsFunc(r.calls, func(c string) bool { return strings.Contains(c, "netchecker-ns.yml") }) {
 			t.Errorf("PURGE=%s in our own: %v %q", purge, r.err, r.calls)
 		}
 	}
@@ -286,14 +311,18 @@ func TestForeignNamespace(t *testing.T) {
 // TestNoCluster: without an answer nothing is written or changed.
 func TestNoCluster(t *testing.T) {
 	r := script(t, cluster{"'get nodes'": "echo refused >&2; exit 1"}, nil)
-	if r.err == nil || !strings.Contains(r.output, "kubectl get nodes: failed, so nothing was changed") || len(r.calls) != 1 {
+	if r.err == nil || !strings.Contains(r.output, "kubectl get nodes: failed, so nothing was changed") ||
+		len(r.calls) != 1 {
 		t.Errorf("%v %q %s", r.err, r.calls, r.output)
 	}
 }
 
 // TestKubectlFails: whatever fails ends the script, which says so in its exit status.
 func TestKubectlFails(t *testing.T) {
-	for _, pattern := range []string{"*'get namespace'*", "*netchecker-ns.yml", "*'get secret'*", "'create -f -'", "*netchecker-rbac.yml", "*agent-ds.yml", "'get crd'*"} {
+	for _, pattern := range []string{
+		"*'get namespace'*", "*netchecker-ns.yml", "*'get secret'*", "'create -f -'", "*netchecker-rbac.yml",
+		"*agent-ds.yml", "'get crd'*",
+	} {
 		r := script(t, cluster{pattern: "echo forbidden >&2; exit 1"}, nil)
 		if r.err == nil || strings.Contains(r.output, "DONE") {
 			t.Errorf("%s failed and the script went on: %s", pattern, r.output)

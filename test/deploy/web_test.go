@@ -12,17 +12,22 @@ import (
 
 // TestHTTPS: whoever asks the server speaks HTTPS then, and no agent gets the server's key.
 func TestHTTPS(t *testing.T) {
-	o := script(t, nil, []string{"WEB_CONFIG_SECRET=web", "WEB_CONFIG_TLS=true", "MON_CA_SECRET=ca", "MON_AUTH_SECRET=reader"}).written(t)
+	o := script(t, nil,
+		[]string{"WEB_CONFIG_SECRET=web", "WEB_CONFIG_TLS=true", "MON_CA_SECRET=ca", "MON_AUTH_SECRET=reader"}).
+		written(t)
 	for name, template := range workloads(t, o) {
 		container := &template.Spec.Containers[0]
 		secret := mounted(t, template, "/etc/netchecker/web")
 		if name == "netchecker-server" {
-			for what, probe := range map[string]*corev1.Probe{"liveness": container.LivenessProbe, "readiness": container.ReadinessProbe} {
+			for what, probe := range map[string]*corev1.Probe{
+				"liveness": container.LivenessProbe, "readiness": container.ReadinessProbe,
+			} {
 				if probe.HTTPGet.Scheme != corev1.URISchemeHTTPS {
 					t.Errorf("the %s probe asks by %s", what, probe.HTTPGet.Scheme)
 				}
 			}
-			if !slices.Contains(container.Args, "-web-config=/etc/netchecker/web/web.yml") || secret.SecretName != "web" || len(secret.Items) != 0 {
+			if !slices.Contains(container.Args, "-web-config=/etc/netchecker/web/web.yml") ||
+				secret.SecretName != "web" || len(secret.Items) != 0 {
 				t.Errorf("%s: args %q, Secret %+v", name, container.Args, secret)
 			}
 			if template.Annotations["prometheus.io/scheme"] != "https" {
@@ -39,12 +44,14 @@ func TestHTTPS(t *testing.T) {
 		}
 	}
 	endpoint := o["ServiceMonitor monitoring/netchecker-server"].(*monitoringv1.ServiceMonitor).Spec.Endpoints[0]
-	if endpoint.Scheme == nil || endpoint.Scheme.String() != "https" || *endpoint.TLSConfig.ServerName != "netchecker-service" ||
+	if endpoint.Scheme == nil || endpoint.Scheme.String() != "https" ||
+		*endpoint.TLSConfig.ServerName != "netchecker-service" ||
 		endpoint.TLSConfig.CA.Secret.Name != "ca" || endpoint.TLSConfig.CA.Secret.Key != "ca.crt" ||
 		endpoint.BasicAuth.Username.Name != "reader" || endpoint.BasicAuth.Password.Key != "password" {
 		t.Errorf("Prometheus scrapes by %+v", endpoint)
 	}
-	if e := o["PodMonitor monitoring/netchecker-agent"].(*monitoringv1.PodMonitor).Spec.PodMetricsEndpoints[0]; e.Scheme != nil {
+	e := o["PodMonitor monitoring/netchecker-agent"].(*monitoringv1.PodMonitor).Spec.PodMetricsEndpoints[0]
+	if e.Scheme != nil {
 		t.Errorf("agents are scraped by %s", *e.Scheme)
 	}
 }
@@ -71,7 +78,8 @@ func TestPasswordAlone(t *testing.T) {
 			t.Errorf("%s: %q", name, argsOf(t, with, name))
 		}
 	}
-	if p := workloads(t, with)["netchecker-server"].Spec.Containers[0].ReadinessProbe; p.HTTPGet.Scheme != corev1.URISchemeHTTP {
+	p := workloads(t, with)["netchecker-server"].Spec.Containers[0].ReadinessProbe
+	if p.HTTPGet.Scheme != corev1.URISchemeHTTP {
 		t.Errorf("probed by %s", p.HTTPGet.Scheme)
 	}
 }
@@ -81,7 +89,8 @@ func TestWebConfigSecret(t *testing.T) {
 	holding := func(keys map[string]string) cluster {
 		c := cluster{"*'get secret web --ignore'*": "echo secret/web"}
 		for key, text := range keys {
-			c["*'get secret web '*'"+strings.ReplaceAll(key, ".", `\.`)+"}'*"] = "printf " + base64.StdEncoding.EncodeToString([]byte(text))
+			c["*'get secret web '*'"+strings.ReplaceAll(key, ".", `\.`)+"}'*"] = "printf " +
+				base64.StdEncoding.EncodeToString([]byte(text))
 		}
 		return c
 	}
@@ -95,15 +104,19 @@ func TestWebConfigSecret(t *testing.T) {
 		{"HTTPS", map[string]string{"web.yml": tls, "ca.crt": "x"}, "true", ""},
 		{"a password", map[string]string{"web.yml": "# tls_server_config:\nbasic_auth_users: {a: b}\n"}, "false", ""},
 		{"no file", map[string]string{"web.yaml": tls}, "false", "Secret netchecker/web has no web.yml"},
-		{"HTTPS that nobody told the kubelet", map[string]string{"web.yml": tls, "ca.crt": "x"}, "false", "WEB_CONFIG_TLS=false: web.yml in the Secret netchecker/web has a tls_server_config"},
-		{"no HTTPS", map[string]string{"web.yml": "basic_auth_users: {a: b}\n"}, "true", "WEB_CONFIG_TLS=true: web.yml in the Secret netchecker/web has no tls_server_config"},
-		{"nothing for agents to believe", map[string]string{"web.yml": tls}, "true", "Secret netchecker/web has no ca.crt"},
+		{"HTTPS that nobody told the kubelet", map[string]string{"web.yml": tls, "ca.crt": "x"}, "false",
+			"WEB_CONFIG_TLS=false: web.yml in the Secret netchecker/web has a tls_server_config"},
+		{"no HTTPS", map[string]string{"web.yml": "basic_auth_users: {a: b}\n"}, "true",
+			"WEB_CONFIG_TLS=true: web.yml in the Secret netchecker/web has no tls_server_config"},
+		{"nothing for agents to believe", map[string]string{"web.yml": tls}, "true",
+			"Secret netchecker/web has no ca.crt"},
 	} {
 		r := script(t, holding(x.keys), []string{"WEB_CONFIG_SECRET=web", "WEB_CONFIG_TLS=" + x.tls})
 		if x.want == "" && r.err != nil || x.want != "" && (r.err == nil || !strings.Contains(r.output, x.want)) {
 			t.Errorf("%s: %v %q, want %q", x.why, r.err, r.output, x.want)
 		}
-		if x.want != "" && slices.ContainsFunc(r.calls, func(call string) bool { return strings.Contains(call, "apply") }) {
+		if x.want != "" &&
+			slices.ContainsFunc(r.calls, func(call string) bool { return strings.Contains(call, "apply") }) {
 			t.Errorf("%s: something was applied: %q", x.why, r.calls)
 		}
 	}
@@ -111,7 +124,8 @@ func TestWebConfigSecret(t *testing.T) {
 	if r.err != nil || !strings.Contains(r.output, "no Secret netchecker/web yet: the pods wait for it") {
 		t.Errorf("no Secret yet: %v %q", r.err, r.output)
 	}
-	if !strings.Contains(r.output, "curl 'https://netchecker-service:31081/metrics'") || !strings.Contains(r.output, "--cacert") {
+	if !strings.Contains(r.output, "curl 'https://netchecker-service:31081/metrics'") ||
+		!strings.Contains(r.output, "--cacert") {
 		t.Errorf("hints: %q", r.output)
 	}
 }

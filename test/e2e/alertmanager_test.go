@@ -138,7 +138,8 @@ receivers:
 
 func (m *alertmanager) start() {
 	m.t.Helper()
-	m.process = exec.Command("prometheus-alertmanager", "--config.file="+m.dir+"/config.yml", "--storage.path="+m.dir+"/data",
+	m.process = exec.Command("prometheus-alertmanager", "--config.file="+m.dir+"/config.yml",
+		"--storage.path="+m.dir+"/data",
 		"--web.listen-address="+strings.TrimPrefix(m.url, "http://"), "--cluster.listen-address=")
 	var log bytes.Buffer
 	m.process.Stdout, m.process.Stderr = &log, &log

@@ -55,7 +55,8 @@ func TestThroughputIsMeasuredOnRequest(t *testing.T) {
 func TestAgentsThatWereNotToldToMeasureSaySo(t *testing.T) {
 	t.Parallel()
 	p := meet(t, start(t, lab.Config{Nodes: 2}, cluster.Config{}))
-	if status, out := p.types("bench", "node1", "node2"); status != 1 || !strings.Contains(out, "-throughput-limit is 0") {
+	status, out := p.types("bench", "node1", "node2")
+	if status != 1 || !strings.Contains(out, "-throughput-limit is 0") {
 		t.Errorf("status %d: %s", status, out)
 	}
 }

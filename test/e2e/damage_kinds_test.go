@@ -121,7 +121,8 @@ func (w *wrecker) rollout() (d damage) {
 // move gives an address of the node to another one.
 func (w *wrecker) move() damage {
 	w.at = lab.NodeName(w.node)
-	line := pick(w, w.lines(w.ip()+`-o addr show scope global | sed 's/^[0-9]*: \([^ ]*\) *inet6* \([^ ]*\).*/\2 dev \1/'`)...)
+	line := pick(w,
+		w.lines(w.ip()+`-o addr show scope global | sed 's/^[0-9]*: \([^ ]*\) *inet6* \([^ ]*\).*/\2 dev \1/'`)...)
 	add, del := "ip addr add "+line, "ip addr del "+line
 	return damage{[]int{w.node, w.peer}, []step{{w.at, del, add}, {lab.NodeName(w.peer), add, del}}}
 }
@@ -200,23 +201,29 @@ func (w *wrecker) entry() (do, undo string) {
 		if at := slices.IndexFunc(neighbors, func(n string) bool { return strings.HasPrefix(n, line+" ") }); at >= 0 {
 			was = "ip neigh replace " + neighbors[at] + " nud permanent"
 		}
-		return "ip neigh replace " + line + " lladdr 02:00:00:65:43:21 nud permanent", "ip neigh del " + line + "; " + was
+		return "ip neigh replace " + line + " lladdr 02:00:00:65:43:21 nud permanent",
+			"ip neigh del " + line + "; " + was
 	}
 	return "", ""
 }
 
 func (w *wrecker) sysctl() (do, undo string) {
 	link := pick(w, append(w.links(), "all")...)
-	set := pick(w, "ip_forward=0", "conf/"+link+"/forwarding=0", "conf/"+link+"/rp_filter=1", "conf/"+link+"/arp_ignore=8",
+	set := pick(w, "ip_forward=0", "conf/"+link+"/forwarding=0", "conf/"+link+"/rp_filter=1",
+		"conf/"+link+"/arp_ignore=8",
 		"conf/"+link+"/arp_filter=1", "conf/"+link+"/arp_announce=2", "icmp_echo_ignore_all=1", "ip_default_ttl=1",
-		"ip_local_port_range=40000 40004", "tcp_max_syn_backlog=1", "conf/"+link+"/proxy_arp=1", "conf/"+link+"/route_localnet=1",
+		"ip_local_port_range=40000 40004", "tcp_max_syn_backlog=1", "conf/"+link+"/proxy_arp=1",
+		"conf/"+link+"/route_localnet=1",
 		"ping_group_range=1 0", "ip_local_reserved_ports=1024-65000", "conf/"+link+"/accept_local=1", "tcp_ecn=1",
-		"conf/"+link+"/disable_policy=1", "conf/"+link+"/proxy_arp_pvlan=1", "ip_early_demux=0", "conf/"+link+"/bc_forwarding=1")
+		"conf/"+link+"/disable_policy=1", "conf/"+link+"/proxy_arp_pvlan=1", "ip_early_demux=0",
+		"conf/"+link+"/bc_forwarding=1")
 	family := "ipv4/"
 	if w.isIPv6 {
 		family = "ipv6/"
-		set = pick(w, "conf/all/forwarding=0", "conf/"+link+"/disable_ipv6=1", "conf/"+link+"/hop_limit=1", "conf/"+link+"/mtu=1280",
-			"conf/"+link+"/proxy_ndp=1", "conf/"+link+"/accept_dad=0", "icmp/echo_ignore_all=1", "conf/"+link+"/forwarding=0")
+		set = pick(w, "conf/all/forwarding=0", "conf/"+link+"/disable_ipv6=1", "conf/"+link+"/hop_limit=1",
+			"conf/"+link+"/mtu=1280",
+			"conf/"+link+"/proxy_ndp=1", "conf/"+link+"/accept_dad=0", "icmp/echo_ignore_all=1",
+			"conf/"+link+"/forwarding=0")
 	}
 	name, value, _ := strings.Cut(set, "=")
 	file := "/proc/sys/net/" + family + name
@@ -248,7 +255,8 @@ func (w *wrecker) rule() (do, undo string) {
 	which = fmt.Sprintf("pref %d %s ", pick(w, 1, 100, 32000), which)
 	if w.IntN(3) == 0 { // a table that leads, but elsewhere, as that of a VPN or of a second interface
 		table := w.ip() + "route replace default via " + w.addr(l.Node(w.peer)) + " dev eth0 onlink table 78; "
-		return table + rule + "add " + which + "lookup 78", rule + "del " + which + "; " + w.ip() + "route flush table 78"
+		return table + rule + "add " + which + "lookup 78",
+			rule + "del " + which + "; " + w.ip() + "route flush table 78"
 	}
 	which += pick(w, "blackhole", "unreachable", "prohibit", "lookup 77")
 	return rule + "add " + which, rule + "del " + which

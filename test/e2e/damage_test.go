@@ -15,15 +15,15 @@ import (
 	"netchecker/test/lab"
 )
 
-// TestRandomDamage breaks NETCHECKER_DAMAGE things by chance, one after the other, and prints what is said of each, for a
-// person to read. A finding that names no broken node fails the test.
+// TestRandomDamage breaks NETCHECKER_DAMAGE things by chance, one after the other, and prints what is said of each, for
+// a person to read. A finding that names no broken node fails the test.
 func TestRandomDamage(t *testing.T) {
 	t.Parallel()
 	text := os.Getenv("NETCHECKER_DAMAGE")
 	count, err := strconv.Atoi(text)
 	if err != nil && !strings.Contains(text, repair) {
-		t.Skip("NETCHECKER_DAMAGE=100 breaks as many things by chance; 'COMMAND // REPAIR' breaks node2, or its pod with " +
-			"NETCHECKER_POD=1; several lines break one thing after the other")
+		t.Skip("NETCHECKER_DAMAGE=100 breaks as many things by chance; 'COMMAND // REPAIR' breaks node2, " +
+			"or its pod with NETCHECKER_POD=1; several lines break one thing after the other")
 	}
 	seed := uint64(time.Now().UnixNano())
 	if text := os.Getenv("NETCHECKER_SEED"); text != "" {
@@ -112,7 +112,8 @@ func (w *wrecker) judge(t *testing.T, d damage) {
 				continue
 			}
 			said[f.Summary] = true
-			t.Logf("  %s %.1f s: %s/%s (%.2f) %s", when, time.Since(began).Seconds(), f.Kind, f.Cause, f.Confidence, f.Summary)
+			t.Logf("  %s %.1f s: %s/%s (%.2f) %s",
+				when, time.Since(began).Seconds(), f.Kind, f.Cause, f.Confidence, f.Summary)
 			where := f.Location
 			named := append(slices.Clone(where.Nodes), where.Source, where.Destination, where.Culprit)
 			if len(where.Nodes) > 0 && !slices.ContainsFunc(named, isHere) {

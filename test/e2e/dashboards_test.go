@@ -125,11 +125,13 @@ func empty(ctx context.Context, p *prometheus, all []board, chosen map[string]st
 				asked++
 				expr := fill(target.Expr, values)
 				if left.MatchString(expr) {
-					out = append(out, fmt.Sprintf("%s: %s %s: a variable is left in %s", b.UID, panel.Title, target.RefID, expr))
+					out = append(out,
+						fmt.Sprintf("%s: %s %s: a variable is left in %s", b.UID, panel.Title, target.RefID, expr))
 					continue
 				}
 				if data, err := p.query(ctx, expr, !target.Instant); err != nil || len(data) == 0 {
-					out = append(out, fmt.Sprintf("%s: %s %s: no data, %v: %s", b.UID, panel.Title, target.RefID, err, expr))
+					out = append(out,
+						fmt.Sprintf("%s: %s %s: no data, %v: %s", b.UID, panel.Title, target.RefID, err, expr))
 				}
 			}
 		}
@@ -143,7 +145,8 @@ func (p *prometheus) full(t *testing.T, what string, all []board) {
 	var missing []string
 	var asked int
 	for began := time.Now(); time.Since(began) < patience; pause(t.Context()) {
-		if missing, asked = empty(t.Context(), p, all, map[string]string{"source": "node1", "destination": "node2"}); len(missing) == 0 {
+		missing, asked = empty(t.Context(), p, all, map[string]string{"source": "node1", "destination": "node2"})
+		if len(missing) == 0 {
 			t.Logf("%s: %d queries return data after %.1f s", what, asked, time.Since(began).Seconds())
 			return
 		}
@@ -165,24 +168,28 @@ func (p *prometheus) says(t *testing.T, expr string, want float64) {
 }
 
 // TestEveryPanelShowsData runs what the dashboards ask, while the overlay of a node is broken and the way to its
-// host is lossy, against Prometheus as shipped: once in a small cluster, and once as in one that is too big for a series
-// for every path, where server and agents tell only of what is bad.
+// host is lossy, against Prometheus as shipped: once in a small cluster, and once as in one that is too big for a
+// series for every path, where server and agents tell only of what is bad.
 func TestEveryPanelShowsData(t *testing.T) {
 	t.Parallel()
 	const victim = 2
-	services := fmt.Sprintf("-services=dns-vip=dns://%s:53/netchecker-service,server-vip=http://%s:%d/api/v1/ping", lab.DNSVIP, lab.ServerVIP, lab.ServerPort)
-	c := start(t, lab.Config{Nodes: 4, Zones: 2}, cluster.Config{ServerArgs: []string{services, "-data-dir=" + openFolder(t)}})
+	services := fmt.Sprintf("-services=dns-vip=dns://%s:53/netchecker-service,server-vip=http://%s:%d/api/v1/ping",
+		lab.DNSVIP, lab.ServerVIP, lab.ServerPort)
+	c := start(t, lab.Config{Nodes: 4, Zones: 2},
+		cluster.Config{ServerArgs: []string{services, "-data-dir=" + openFolder(t)}})
 	big := secondServer(t, c, 1, services, "-pair-metrics-nodes=1", "-data-dir="+openFolder(t))
 	central := []*prometheus{centralStore(t, c, 9092), victoriaMetrics(t, c, 9093)}
 	small := scrape(t, c, 9090, strings.TrimPrefix(c.URL(), "http://"), nil, central)
-	large := scrape(t, c, 9091, big, []string{`{action: drop, source_labels: [__name__], regex: "netchecker_path_.*"}`}, nil, "--enable-feature=native-histograms")
+	large := scrape(t, c, 9091, big, []string{`{action: drop, source_labels: [__name__], regex: "netchecker_path_.*"}`},
+		nil, "--enable-feature=native-histograms")
 	for _, p := range []*prometheus{small, large} {
 		p.says(t, `sum(netchecker_paths{state="ok"})`, float64(paths4N(4)))
 	}
 	if _, err := c.Lab.Inject(t.Context(), "fw-8472-in", victim); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Lab.Inject(t.Context(), "loss", 1, victim); err != nil { // what fails has no round trip, what is lossy has
+	// what fails has no round trip, what is lossy has
+	if _, err := c.Lab.Inject(t.Context(), "loss", 1, victim); err != nil {
 		t.Fatal(err)
 	}
 	all := boards(t)
@@ -196,14 +203,20 @@ func TestEveryPanelShowsData(t *testing.T) {
 
 	for _, p := range []*prometheus{small, large} {
 		p.says(t, `source_destination:netchecker_path_state:worst{source="node1",destination="node2"}`, 3)
-		p.says(t, `count(netchecker_path_state{destination="node2"} == 3) and on () count(netchecker_finding_since_timestamp_seconds{node="node2",summary=~".*8472.*"})`, 6)
+		p.says(t,
+			`count(netchecker_path_state{destination="node2"} == 3) and on () `+
+				`count(netchecker_finding_since_timestamp_seconds{node="node2",summary=~".*8472.*"})`, 6)
 		p.says(t, `count by (zone) (node:netchecker_node_info:topk{zone="zone2"})`, 2)
 	}
 	small.says(t, `source_destination:netchecker_path_state:worst{source="node1",destination="node3"}`, 1)
 	large.says(t, `count(netchecker_path_state == 1) or vector(0)`, 0)
 	for _, p := range central {
-		p.says(t, `max(source_destination:netchecker_path_state:worst{cluster="berlin",source="node1",destination="node2"})`, 3)
-		p.says(t, `count(ALERTS{cluster="berlin",alertname="NetCheckerFindingOpen",alertstate="firing",node="node2",kind="overlay_broken"})`, 1)
+		p.says(t,
+			`max(source_destination:netchecker_path_state:worst{cluster="berlin",source="node1",destination="node2"})`,
+			3)
+		p.says(t,
+			`count(ALERTS{cluster="berlin",alertname="NetCheckerFindingOpen",alertstate="firing",node="node2",`+
+				`kind="overlay_broken"})`, 1)
 	}
 	silence(t, c, small)
 }

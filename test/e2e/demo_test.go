@@ -15,7 +15,10 @@ import (
 )
 
 // demoStory is what a demonstration must have said when it has shown everything.
-var demoStory = []string{"all 56 paths ok after", "all failing paths named after", "FAILING", "all 56 paths ok again after", "curl http://127.0.0.1:31081/api/v1/connectivity_check"}
+var demoStory = []string{
+	"all 56 paths ok after", "all failing paths named after", "FAILING", "all 56 paths ok again after",
+	"curl http://127.0.0.1:31081/api/v1/connectivity_check",
+}
 
 // runDemo runs the demonstration as a user and interrupts it once it has told its story, as Ctrl-C does.
 // It gets a network namespace of its own, since another demonstration on this machine may hold its port.

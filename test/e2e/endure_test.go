@@ -28,10 +28,10 @@ type endurance struct {
 	gossip time.Duration
 }
 
-// TestEndurance does to one cluster, one after the other and by chance, what happens to clusters in a long life: faults,
-// and between them what is none, such as killed, frozen and replaced programs. Each fault must be located and nothing
-// else may be said at any moment, and the server may lose nothing that it has acknowledged. NETCHECKER_ENDURE says how
-// long, NETCHECKER_SEED what happens.
+// TestEndurance does to one cluster, one after the other and by chance, what happens to clusters in a long life:
+// faults, and between them what is none, such as killed, frozen and replaced programs. Each fault must be located and
+// nothing else may be said at any moment, and the server may lose nothing that it has acknowledged. NETCHECKER_ENDURE
+// says how long, NETCHECKER_SEED what happens.
 func TestEndurance(t *testing.T) {
 	t.Parallel()
 	length, err := time.ParseDuration(os.Getenv("NETCHECKER_ENDURE"))

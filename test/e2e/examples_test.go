@@ -21,7 +21,8 @@ var (
 	injected = regexp.MustCompile("`inject (\\S+) 3`")
 	// stable finds the lines of an output that depend on neither time nor chance: findings, commands to check, headings
 	// and the grid.
-	stable = regexp.MustCompile(`(?m)^ +((?:critical|warning|check|each cell): .*|(?:PATHS|FROM) .*|[A-Z][A-Z ]+|\d node\d .*)$`)
+	stable = regexp.MustCompile(`(?m)^ +((?:critical|warning|check|each cell): .*|(?:PATHS|FROM) .*|[A-Z][A-Z ]+|\d ` +
+		`node\d .*)$`)
 )
 
 // examples returns the lines that the documentation promises, by fault and command.
@@ -61,7 +62,8 @@ func TestTheExamplesOfTheDocumentation(t *testing.T) {
 	for fault, commands := range examples(t) {
 		t.Run(fault, func(t *testing.T) {
 			c := start(t, lab.Config{Nodes: 5}, cluster.Config{})
-			at, err := c.Lab.Forward(t.Context(), "127.0.0.1:0", c.Lab.ServerPod().Namespace, strings.TrimPrefix(c.URL(), "http://"))
+			at, err := c.Lab.Forward(t.Context(), "127.0.0.1:0", c.Lab.ServerPod().Namespace,
+				strings.TrimPrefix(c.URL(), "http://"))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -82,7 +84,8 @@ func awaitLines(t *testing.T, args, missing []string) {
 		out, err := exec.CommandContext(t.Context(), filepath.Join(bin, "netcheck"), args...).CombinedOutput()
 		missing = slices.DeleteFunc(missing, func(line string) bool { return strings.Contains(string(out), line) })
 		if len(missing) > 0 && time.Since(began) > patience {
-			t.Fatalf("the documentation shows\n%s\nbut netcheck %s prints (error: %v)\n%s", strings.Join(missing, "\n"), args, err, out)
+			t.Fatalf("the documentation shows\n%s\nbut netcheck %s prints (error: %v)\n%s",
+				strings.Join(missing, "\n"), args, err, out)
 		}
 	}
 }

@@ -31,7 +31,8 @@ func TestFaultsOfRoutersAreLocated(t *testing.T) {
 		{"uplink-dead", []int{1, 1}, "flow_blackhole", "router_loses_flows", lab.LeafAddr(1), rack},
 		{"uplink-mtu-low", []int{1, 2}, "mtu_blackhole", "router_mtu_low", lab.LeafAddr(1), rack},
 		{"downlink-mtu-told", []int{1, 2}, "mtu_mismatch", "router_mtu_low", lab.SpineAddr(2), rack},
-		{"uplink-loss", []int{1, 2}, "partial_loss", "router_link_lossy", lab.LeafAddr(1) + " and " + lab.SpineAddr(2), rack},
+		{"uplink-loss", []int{1, 2}, "partial_loss", "router_link_lossy", lab.LeafAddr(1) + " and " + lab.SpineAddr(2),
+			rack},
 		{"spine-drops-flows", []int{1}, "flow_blackhole", "router_loses_flows", lab.SpineAddr(1), nil},
 	}
 	if os.Getenv("NETCHECKER_FAULTS") == "" { // the last one takes a minute

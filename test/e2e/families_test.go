@@ -79,7 +79,8 @@ func TestAClusterWithoutIPv4IsWatchedLikeAnyOther(t *testing.T) {
 	for began := time.Now(); ; pause(t.Context()) {
 		n, err := c.GossipMembers(t.Context(), 3, mesh.Pod)
 		services := servicesOf(t, c)
-		if err == nil && n == 2*c.Lab.Nodes()+1 && services["ok"] == 6*c.Lab.Nodes()*mesh.Networks && len(services) == 1 {
+		if err == nil && n == 2*c.Lab.Nodes()+1 && services["ok"] == 6*c.Lab.Nodes()*mesh.Networks &&
+			len(services) == 1 {
 			break
 		}
 		if time.Since(began) > patience {

@@ -112,7 +112,8 @@ func TestEveryFaultShowsOnExactlyItsPathsAndGoesAway(t *testing.T) {
 func report(t *testing.T, fault string, seen, healed []time.Duration) {
 	slices.Sort(seen)
 	slices.Sort(healed)
-	t.Logf("FIGURE %-20s runs %d  seen after median %.1f s (%.1f to %.1f)  gone after median %.1f s (%.1f to %.1f)", fault, len(seen),
+	t.Logf("FIGURE %-20s runs %d  seen after median %.1f s (%.1f to %.1f)  gone after median %.1f s (%.1f to %.1f)",
+		fault, len(seen),
 		seen[len(seen)/2].Seconds(), seen[0].Seconds(), seen[len(seen)-1].Seconds(),
 		healed[len(healed)/2].Seconds(), healed[0].Seconds(), healed[len(healed)-1].Seconds())
 }

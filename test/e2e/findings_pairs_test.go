@@ -40,7 +40,8 @@ func TestTwoFaultsAtOnce(t *testing.T) {
 	if 10*located < 9*pairs {
 		t.Errorf("both located in %d of %d pairs", located, pairs)
 	}
-	t.Logf("TABLE two faults at once: %d pairs, both located %d, both named %d, nothing wrong said %d", pairs, located, named, clean)
+	t.Logf("TABLE two faults at once: %d pairs, both located %d, both named %d, nothing wrong said %d",
+		pairs, located, named, clean)
 }
 
 // judgePair judges two faults that can be made at once: of some the second finds no more what it would
@@ -122,7 +123,8 @@ func judgeBoth(t *testing.T, c *cluster.Cluster, a, b *verdict) (s [2]score, err
 	heal[0]()
 	awaitQuiet(t, c, func() { take(0) })
 	s[0].wrong = wrong
-	t.Logf("VERDICT %s at %v and %s at %v: located %v %v named %v %v wrong %d, broken at %s", a.fault, at[0], b.fault, at[1],
+	t.Logf("VERDICT %s at %v and %s at %v: located %v %v named %v %v wrong %d, broken at %s",
+		a.fault, at[0], b.fault, at[1],
 		s[0].located, s[1].located, s[0].caused, s[1].caused, len(wrong), began.UTC().Format("15:04:05"))
 	for _, w := range wrong {
 		t.Logf("  wrong: %s", w)

@@ -83,8 +83,9 @@ func flap(t *testing.T, c *cluster.Cluster, d time.Duration) {
 	t.Helper()
 	node := c.Lab.Node(2).Namespace
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(300 * time.Millisecond) {
-		line := "ip -6 neigh replace 2001:db8::99 lladdr 02:00:00:00:00:99 dev eth0; ip -6 addr add 2001:db8::42/128 dev eth0 nodad; sleep 0.2; " +
-			"ip -6 addr del 2001:db8::42/128 dev eth0; ip -6 neigh del 2001:db8::99 dev eth0; ip -6 neigh flush dev eth0"
+		line := "ip -6 neigh replace 2001:db8::99 lladdr 02:00:00:00:00:99 dev eth0; " +
+			"ip -6 addr add 2001:db8::42/128 dev eth0 nodad; sleep 0.2; ip -6 addr del 2001:db8::42/128 dev eth0; " +
+			"ip -6 neigh del 2001:db8::99 dev eth0; ip -6 neigh flush dev eth0"
 		if out, err := c.Lab.Run(node, "sh", "-ec", line); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
@@ -97,7 +98,9 @@ func TestTheServersNodeIsCutOff(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Config{Nodes: 4}, cluster.Config{})
 	home := c.Lab.ServerPod().Node
-	for _, broken := range [][2]string{{"nic-down", "node_unreachable"}, {"dup-ip", "node_unreachable"}, {"iptables-flush", "forwarding_broken"}} {
+	for _, broken := range [][2]string{
+		{"nic-down", "node_unreachable"}, {"dup-ip", "node_unreachable"}, {"iptables-flush", "forwarding_broken"},
+	} {
 		t.Run(broken[0], func(t *testing.T) {
 			heal, err := c.Lab.Inject(t.Context(), broken[0], home)
 			if err != nil {

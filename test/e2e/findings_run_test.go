@@ -61,7 +61,8 @@ func judge(t *testing.T, c *cluster.Cluster, v *verdict, nodes []int, limit time
 		}
 	}
 	awaitAllOK(t, c)
-	t.Logf("VERDICT %-26s at %v of %d located %-5v named %-5v wrong %d after %.1f s, broken at %s", v.fault, nodes[:v.args], c.Lab.Nodes(),
+	t.Logf("VERDICT %-26s at %v of %d located %-5v named %-5v wrong %d after %.1f s, broken at %s",
+		v.fault, nodes[:v.args], c.Lab.Nodes(),
 		s.located, s.caused, len(s.wrong), s.took.Seconds(), began.UTC().Format("15:04:05"))
 	for _, w := range s.wrong {
 		t.Logf("  wrong: %s", w)
@@ -72,7 +73,10 @@ func judge(t *testing.T, c *cluster.Cluster, v *verdict, nodes []int, limit time
 // cutsServer are faults of a node that take the server with them where it lives: then that node alone
 // is heard, or nobody, and that is what must be said (TestTheServersNodeIsCutOff, and
 // TestSilenceOfAllIsTheServersFault of mesh/diagnose).
-var cutsServer = []string{"dup-podcidr", "dup-podcidr-sameip", "node-dead", "dup-ip", "nic-down", "nm-cni0-down", "nm-cni0-noaddr", "iptables-flush", "ip-forward-0", "docker0-overlaps-nodenet", "firewalld", "input-drop"}
+var cutsServer = []string{
+	"dup-podcidr", "dup-podcidr-sameip", "node-dead", "dup-ip", "nic-down", "nm-cni0-down", "nm-cni0-noaddr",
+	"iptables-flush", "ip-forward-0", "docker0-overlaps-nodenet", "firewalld", "input-drop",
+}
 
 // places are the nodes at which a fault is tried: the first of those given, as far as it can be told there.
 func (v *verdict) places(c *cluster.Cluster, nodes []int) []int {
@@ -94,7 +98,8 @@ func shuffled(n int) []int {
 // take notes what a finding is worth.
 func (s *score) take(v *verdict, f *finding, nodes []int, after time.Duration) {
 	if f.Kind != v.kind || !v.at(f, nodes) || f.Cause != "" && !v.caused(f) {
-		text := fmt.Sprintf("%s/%s %v %s>%s: %s", f.Kind, f.Cause, f.Location.Nodes, f.Location.Source, f.Location.Destination, f.Summary)
+		text := fmt.Sprintf("%s/%s %v %s>%s: %s",
+			f.Kind, f.Cause, f.Location.Nodes, f.Location.Source, f.Location.Destination, f.Summary)
 		if after <= 0 {
 			text = "while it heals: " + text
 		}
@@ -169,7 +174,8 @@ func restart(t *testing.T, c *cluster.Cluster, i int, network mesh.Network) {
 
 // everyDay are faults of every part of a node and of the network between, by which each change of
 // the diagnosis is tried; all of them take a quarter of an hour.
-const everyDay = "dup-podcidr-sameip,docker0-overlaps-nodenet,firewalld,mtu-pmtud-blackhole,kubeproxy-rules-gone,node-dead"
+const everyDay = "dup-podcidr-sameip,docker0-overlaps-nodenet,firewalld,mtu-pmtud-blackhole," +
+	"kubeproxy-rules-gone,node-dead"
 
 // labNodes is how large the lab of a run is: NETCHECKER_NODES, or by chance 3 to 8 nodes. With
 // NETCHECKER_PLANE it has another data plane than flannel's tunnel.

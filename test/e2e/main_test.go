@@ -163,7 +163,8 @@ func await(t *testing.T, c *cluster.Cluster, want expectation) time.Duration {
 		}
 		pause(t.Context())
 	}
-	t.Errorf("after %v\nmissing:\n  %s\nunexpected:\n  %s", patience, strings.Join(missing, "\n  "), strings.Join(unexpected, "\n  "))
+	t.Errorf("after %v\nmissing:\n  %s\nunexpected:\n  %s",
+		patience, strings.Join(missing, "\n  "), strings.Join(unexpected, "\n  "))
 	return patience
 }
 

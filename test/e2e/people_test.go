@@ -101,7 +101,8 @@ func TestAPersonSeesAFaultBeforeDuringAndAfterIt(t *testing.T) {
 	p.expects(2, "failing: ")
 	awaitFinding(t, c, "overlay_broken")
 	p.reads([]string{"critical: ", "overlay_broken", "check: "}, "findings")
-	p.reads([]string{"node2: FAILING", "overlay_broken", "node2/host", "udp   failing", "100% lost, there 100%", "HEALTHY NODES"}, "explain", "node2")
+	p.reads([]string{"node2: FAILING", "overlay_broken", "node2/host", "udp   failing", "100% lost, there 100%",
+		"HEALTHY NODES"}, "explain", "node2")
 	p.reads([]string{"node1 -> node2: FAILING", "pod-to-pod", "host-to-host"}, "explain", "node1", "node2")
 	p.reads([]string{"failing  node1", "pod-to-pod"}, "pairs", "--state", "failing", "--destination", "node2")
 	p.reads([]string{"FAILING", "overlay"}, "matrix")
@@ -132,11 +133,16 @@ func TestAPersonSeesAFaultBeforeDuringAndAfterIt(t *testing.T) {
 	}
 	p.expects(0, "ok: 56 paths")
 	past(t, c, p, before, during)
-	if status, out := p.types("matrix", "--at", stopped.Add(time.Second).Format(time.RFC3339Nano)); status != 1 || !strings.Contains(out, "when no server watched") {
+	status, out := p.types("matrix", "--at", stopped.Add(time.Second).Format(time.RFC3339Nano))
+	if status != 1 || !strings.Contains(out, "when no server watched") {
 		t.Errorf("a moment without a server: status %d: %s", status, out)
 	}
-	for bad, says := range map[string]string{"yesterday": "want a time such as", "2100-01-01T00:00:00Z": "is in the future", "48h": "remembered is what happened from"} {
-		if status, out := p.types("matrix", "--at", bad); status != 1 || !strings.Contains(out, says) || strings.Count(out, "\n") != 1 {
+	for bad, says := range map[string]string{
+		"yesterday": "want a time such as", "2100-01-01T00:00:00Z": "is in the future",
+		"48h": "remembered is what happened from",
+	} {
+		status, out := p.types("matrix", "--at", bad)
+		if status != 1 || !strings.Contains(out, says) || strings.Count(out, "\n") != 1 {
 			t.Errorf("at %s: status %d: %s", bad, status, out)
 		}
 	}
@@ -146,7 +152,8 @@ func TestAPersonSeesAFaultBeforeDuringAndAfterIt(t *testing.T) {
 func past(t *testing.T, c *cluster.Cluster, p *person, before, during time.Time) {
 	t.Helper()
 	form := func(at time.Time) string { return at.Format(time.RFC3339Nano) }
-	p.reads([]string{"node1", "node2", "pod-to-pod", "ok > failing", "  failing > ", "finding", "began", "ended"}, "history", "--since", form(before), "--state", "failing", "--destination", "node2")
+	p.reads([]string{"node1", "node2", "pod-to-pod", "ok > failing", "  failing > ", "finding", "began", "ended"},
+		"history", "--since", form(before), "--state", "failing", "--destination", "node2")
 	p.reads([]string{"overlay_broken", " to "}, "findings", "--since", form(before))
 	p.reads([]string{"nothing is found"}, "findings", "--at", form(before))
 	p.reads([]string{"overlay_broken"}, "findings", "--at", form(during))
@@ -170,7 +177,8 @@ func past(t *testing.T, c *cluster.Cluster, p *person, before, during time.Time)
 		t.Errorf("failing in between: %v", got)
 	}
 	var list struct{ Findings []finding }
-	if status, out := p.types("findings", "--since", form(before), "-o", "json"); status != 0 || json.Unmarshal([]byte(out), &list) != nil ||
+	status, out := p.types("findings", "--since", form(before), "-o", "json")
+	if status != 0 || json.Unmarshal([]byte(out), &list) != nil ||
 		len(list.Findings) == 0 || list.Findings[0].ClosedAt == nil {
 		t.Errorf("findings as JSON: %d: %s", status, out)
 	}

@@ -155,9 +155,11 @@ func tryFault(t *testing.T, c *cluster.Cluster, p *planeFault, limit time.Durati
 	t.Run(p.fault, func(t *testing.T) {
 		r := onPlane(t, c, p, limit)
 		silent := len(p.kinds) == 0
-		t.Logf("VERDICT %s %-22s located %-5v named %-5v wrong %d after %.1f s", c.Lab.Config().Network(), p.fault, r.located || silent && r.wrong == 0,
+		t.Logf("VERDICT %s %-22s located %-5v named %-5v wrong %d after %.1f s",
+			c.Lab.Config().Network(), p.fault, r.located || silent && r.wrong == 0,
 			r.named, r.wrong, r.took.Seconds())
-		t.Logf("TABLE | %s | %s | %v | %v | %d | %s |", c.Lab.Config().Network(), p.fault, r.located || silent && r.wrong == 0, r.named, r.wrong, strings.Join(r.heard, "<br>"))
+		t.Logf("TABLE | %s | %s | %v | %v | %d | %s |", c.Lab.Config().Network(), p.fault, r.located ||
+			silent && r.wrong == 0, r.named, r.wrong, strings.Join(r.heard, "<br>"))
 		if !r.located && !silent {
 			t.Error("not located")
 		}

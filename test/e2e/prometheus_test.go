@@ -36,9 +36,11 @@ var (
 )
 
 // scrape starts a Prometheus with the shipped configuration and rules, but for addresses, which no
-// DNS tells here, and for its pace. Each line of relabel is one of the agents' metric_relabel_configs. It also writes to
-// the stores, as docs/dashboards.md has it for several clusters.
-func scrape(t *testing.T, c *cluster.Cluster, port int, server string, relabel []string, stores []*prometheus, args ...string) *prometheus {
+// DNS tells here, and for its pace. Each line of relabel is one of the agents' metric_relabel_configs. It also writes
+// to the stores, as docs/dashboards.md has it for several clusters.
+func scrape(
+	t *testing.T, c *cluster.Cluster, port int, server string, relabel []string, stores []*prometheus, args ...string,
+) *prometheus {
 	t.Helper()
 	dir := openFolder(t)
 	agents := []string{}
@@ -64,7 +66,8 @@ func scrape(t *testing.T, c *cluster.Cluster, port int, server string, relabel [
 			return out
 		})
 		if len(stores) > 0 && file == "prometheus.yml" {
-			content = strings.Replace(content, "global:\n", "global:\n  external_labels: {cluster: berlin}\n", 1) + "\nremote_write:\n"
+			content = strings.Replace(content, "global:\n", "global:\n  external_labels: {cluster: berlin}\n", 1) +
+				"\nremote_write:\n"
 			for _, store := range stores {
 				content += "  - url: " + store.url + "/api/v1/write\n"
 			}
@@ -93,7 +96,8 @@ func centralStore(t *testing.T, c *cluster.Cluster, port int) *prometheus {
 func victoriaMetrics(t *testing.T, c *cluster.Cluster, port int) *prometheus {
 	t.Helper()
 	dir := openFolder(t)
-	return startStore(t, c, port, dir, "victoria-metrics", "-storageDataPath="+dir+"/data", fmt.Sprintf("-httpListenAddr=127.0.0.1:%d", port))
+	return startStore(t, c, port, dir, "victoria-metrics", "-storageDataPath="+dir+"/data",
+		fmt.Sprintf("-httpListenAddr=127.0.0.1:%d", port))
 }
 
 // startPrometheus starts one in the server's pod with the prometheus.yml of a folder.
@@ -115,7 +119,10 @@ func startStore(t *testing.T, c *cluster.Cluster, port int, dir, program string,
 	}
 	t.Cleanup(func() { log.Close() })
 	transport := &http.Transport{DialContext: c.Lab.Dialer(c.Lab.ServerPod().Namespace), DisableKeepAlives: true}
-	p := &prometheus{url: fmt.Sprintf("http://127.0.0.1:%d", port), http: &http.Client{Timeout: 10 * time.Second, Transport: transport}}
+	p := &prometheus{
+		url:  fmt.Sprintf("http://127.0.0.1:%d", port),
+		http: &http.Client{Timeout: 10 * time.Second, Transport: transport},
+	}
 	process := c.Lab.Command(c.Lab.ServerPod().Namespace, program, args...)
 	process.Stdout, process.Stderr = log, log
 	if err := process.Start(); err != nil {
@@ -180,7 +187,8 @@ func (p *prometheus) query(ctx context.Context, expr string, ranged bool) ([]sam
 	path, query, now := "/api/v1/query", url.Values{"query": {expr}}, time.Now()
 	if ranged {
 		path = "/api/v1/query_range"
-		query["start"], query["end"] = []string{now.Add(-time.Minute).Format(time.RFC3339)}, []string{now.Format(time.RFC3339)}
+		query["start"], query["end"] = []string{now.Add(-time.Minute).Format(time.RFC3339)},
+			[]string{now.Format(time.RFC3339)}
 		query["step"] = []string{strconv.Itoa(seconds)}
 	}
 	var data struct {
@@ -210,8 +218,9 @@ func secondServer(t *testing.T, c *cluster.Cluster, node int, args ...string) (a
 	t.Helper()
 	at := c.Lab.Node(node)
 	address = net.JoinHostPort(at.Addr.String(), strconv.Itoa(lab.ServerPort+1))
-	process := c.Lab.Command(at.Namespace, filepath.Join(bin, "netchecker-server"), append([]string{"-endpoint=" + address, "-advertise=" + at.Addr.String(),
-		"-gossip-port=8097", "-join=" + net.JoinHostPort(at.Addr.String(), "8096"), "-auth=none"}, args...)...)
+	process := c.Lab.Command(at.Namespace, filepath.Join(bin, "netchecker-server"),
+		append([]string{"-endpoint=" + address, "-advertise=" + at.Addr.String(),
+			"-gossip-port=8097", "-join=" + net.JoinHostPort(at.Addr.String(), "8096"), "-auth=none"}, args...)...)
 	if err := process.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -40,8 +40,8 @@ func freezeServer(t *testing.T, c *cluster.Cluster) {
 	wake()
 }
 
-// TestOneOfTwoServersFails checks that neither server takes the other's trouble, or its own, for a fault of the network,
-// and that one server alone names a fault.
+// TestOneOfTwoServersFails checks that neither server takes the other's trouble, or its own, for a fault of the
+// network, and that one server alone names a fault.
 func TestOneOfTwoServersFails(t *testing.T) {
 	t.Parallel()
 	first := start(t, lab.Config{Nodes: 4}, cluster.Config{Secret: "a secret of the laboratory"})

@@ -50,7 +50,8 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-var labLink = regexp.MustCompile(`^((p|br|up|down|veth|x|d|e|q)\d+|cni0|flannel\.1|vxlan\.calico|docker0|cilium_.+|(cali|eni|lxc)[0-9a-f]{11}|nodelocaldns)$`)
+var labLink = regexp.MustCompile(`^((p|br|up|down|veth|x|d|e|q)\d+|cni0|flannel\.1|vxlan\.calico|docker0|cilium_.+|` +
+	`(cali|eni|lxc)[0-9a-f]{11}|nodelocaldns)$`)
 
 // links are those of the machine's own network.
 func links() (names []string) {

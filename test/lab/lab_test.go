@@ -56,7 +56,8 @@ func TestRacksHoldContiguousNodes(t *testing.T) {
 
 func TestImpossibleConfigsAreRefused(t *testing.T) {
 	for _, cfg := range []lab.Config{
-		{Nodes: -1}, {Nodes: lab.MaxNodes + 1}, {Nodes: 2, Zones: 3}, {Plane: "ipip"}, {Plane: lab.CalicoBGP, IPv6: true}, {Plane: lab.FlannelVXLAN, IPv6Only: true},
+		{Nodes: -1}, {Nodes: lab.MaxNodes + 1}, {Nodes: 2, Zones: 3}, {Plane: "ipip"},
+		{Plane: lab.CalicoBGP, IPv6: true}, {Plane: lab.FlannelVXLAN, IPv6Only: true},
 		{Name: "with-dash"}, {Name: "Upper"},
 	} {
 		if l, err := lab.Start(t.Context(), cfg); err == nil {

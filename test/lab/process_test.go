@@ -21,7 +21,8 @@ func TestProgramRunsUnprivilegedInAContainerLikePlace(t *testing.T) {
 	l := start(t, lab.Config{Nodes: 2})
 	var out bytes.Buffer
 	p := l.Command(l.Pod(2).Namespace, "sh", "-c",
-		"id -u; id -g; id -G; grep -E 'CapEff|CapPrm|CapAmb|NoNewPrivs' /proc/self/status; ls /sys/class/net; cat /etc/resolv.conf; ip -4 -o addr; cat /proc/self/comm")
+		"id -u; id -g; id -G; grep -E 'CapEff|CapPrm|CapAmb|NoNewPrivs' /proc/self/status; ls /sys/class/net; "+
+			"cat /etc/resolv.conf; ip -4 -o addr; cat /proc/self/comm")
 	p.Stdout, p.Stderr = &out, &out
 	if err := p.Start(); err != nil {
 		t.Fatal(err)
@@ -30,8 +31,10 @@ func TestProgramRunsUnprivilegedInAContainerLikePlace(t *testing.T) {
 		t.Errorf("%v: %s", err, out.String())
 	}
 	got := strings.Join(strings.Fields(out.String()), " ")
-	for _, want := range []string{"65534 65534 65534 ", "CapPrm: 0000000000000000", "CapEff: 0000000000000000", "NoNewPrivs: 1",
-		" eth0 lo nameserver 10.96.0.10", "10.244.2.2/24"} {
+	for _, want := range []string{
+		"65534 65534 65534 ", "CapPrm: 0000000000000000", "CapEff: 0000000000000000", "NoNewPrivs: 1",
+		" eth0 lo nameserver 10.96.0.10", "10.244.2.2/24",
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %q in %s", want, got)
 		}
@@ -123,7 +126,9 @@ func TestPowerOffKillsTheNodesProgramsAndCallsTheHooks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dead := []*lab.Process{startProgram(t, l, "node3", "sleep", "1000"), startProgram(t, l, young.Namespace, "sleep", "1000")}
+	dead := []*lab.Process{
+		startProgram(t, l, "node3", "sleep", "1000"), startProgram(t, l, young.Namespace, "sleep", "1000"),
+	}
 	other := startProgram(t, l, l.Pod(2).Namespace, "sleep", "1000")
 	heal, err := l.Inject(t.Context(), "node-dead", 3)
 	if err != nil {

@@ -167,7 +167,8 @@ func (r rig) fromPort(port int, text string) error {
 	}
 	defer pc.Close()
 	pc.SetDeadline(time.Now().Add(patience))
-	if _, err := pc.WriteTo([]byte(text), net.UDPAddrFromAddrPort(netip.AddrPortFrom(r.Node(2).Addr, echoPort))); err != nil {
+	if _, err := pc.WriteTo([]byte(text),
+		net.UDPAddrFromAddrPort(netip.AddrPortFrom(r.Node(2).Addr, echoPort))); err != nil {
 		return err
 	}
 	_, _, err = pc.ReadFrom(make([]byte, 100))
@@ -253,7 +254,8 @@ func TestFaultsRefuseWrongArguments(t *testing.T) {
 		name string
 		args []int
 	}{
-		{"no-such-fault", nil}, {"nic-down", nil}, {"nic-down", []int{1, 2}}, {"nic-down", []int{3}}, {"nic-down", []int{0}},
+		{"no-such-fault", nil}, {"nic-down", nil}, {"nic-down", []int{1, 2}}, {"nic-down", []int{3}},
+		{"nic-down", []int{0}},
 		{"sg-pair", []int{1}}, {"sg-pair", []int{1, 1}}, {"coredns-dead", []int{1}}, {"fw-agent-port", []int{1, 2, 3}},
 	} {
 		if _, err := l.Inject(t.Context(), c.name, c.args...); err == nil {
@@ -288,7 +290,8 @@ func TestFaultThatFailsHalfWayIsUndone(t *testing.T) {
 func TestOverlayFaultsAreRefusedWithoutOverlay(t *testing.T) {
 	r := startRig(t, lab.Config{Nodes: 2, Plane: lab.FlannelHostGW})
 	for name, args := range map[string][]int{
-		"vxlan-gone": {1}, "fw-8472-in": {1}, "fw-8472-all": nil, "mtu-flannel-low": {1}, "fdb-missing": {1, 2}, "dup-podcidr": {1, 2},
+		"vxlan-gone": {1}, "fw-8472-in": {1}, "fw-8472-all": nil, "mtu-flannel-low": {1}, "fdb-missing": {1, 2},
+		"dup-podcidr":   {1, 2},
 		"vtep-wrong-ip": {1}, "mtu-pods-1500": nil, "rp-filter-asym": {1, 2},
 	} {
 		if _, err := r.Inject(t.Context(), name, args...); err == nil {

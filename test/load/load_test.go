@@ -37,7 +37,8 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	program = filepath.Join(dir, "netchecker-server")
-	if out, err := exec.Command("go", "build", "-o", program, "netchecker/cmd/netchecker-server").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-o", program,
+		"netchecker/cmd/netchecker-server").CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "go build: %v\n%s", err, out)
 		os.Exit(1)
 	}
@@ -80,8 +81,8 @@ func TestASmallLoad(t *testing.T) {
 	t.Log(out.String())
 }
 
-// usualNice returns the median priority of a process's threads. The one that starts the server keeps its own, and may be
-// the main thread.
+// usualNice returns the median priority of a process's threads. The one that starts the server keeps its own, and may
+// be the main thread.
 func usualNice(t *testing.T, pid int) int {
 	t.Helper()
 	threads, err := procfs.AllThreads(pid)

@@ -96,8 +96,9 @@ func TestLongOutputLosesItsMiddle(t *testing.T) {
 func TestARealRunEndsWithTheClosingLine(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":    "module m\n\ngo 1.26.0\n",
-		"a_test.go": "package m\n\nimport \"testing\"\n\nfunc TestGood(t *testing.T) {}\n\nfunc TestBad(t *testing.T) { t.Fatal(\"the reason\") }\n",
+		"go.mod": "module m\n\ngo 1.26.0\n",
+		"a_test.go": "package m\n\nimport \"testing\"\n\nfunc TestGood(t *testing.T) {}\n" +
+			"\nfunc TestBad(t *testing.T) { t.Fatal(\"the reason\") }\n",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
@@ -107,7 +108,8 @@ func TestARealRunEndsWithTheClosingLine(t *testing.T) {
 	var out strings.Builder
 	summary := filepath.Join(dir, "summary")
 	ok, err := run(context.Background(), options{
-		timeout: time.Minute, summary: summary, failed: "the build", also: "ls no-such-file", targets: []string{"./..."},
+		timeout: time.Minute, summary: summary, failed: "the build", also: "ls no-such-file",
+		targets: []string{"./..."},
 	}, &out)
 	if err != nil || ok {
 		t.Fatalf("run returned %v, %v, want false and no error", ok, err)

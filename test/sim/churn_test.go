@@ -33,7 +33,8 @@ func TestHalfAnHourOfChurnYieldsNoBadPath(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 3))
 	replaced := 0
 	for l.Now() < 30*time.Minute {
-		if a := l.Agent(l.Place(random.IntN(size), mesh.Network(random.IntN(mesh.Networks)))); a != nil && random.IntN(3) == 0 {
+		a := l.Agent(l.Place(random.IntN(size), mesh.Network(random.IntN(mesh.Networks))))
+		if a != nil && random.IntN(3) == 0 {
 			l.Replace(a)
 			replaced++
 		}
@@ -72,7 +73,9 @@ func TestRollingUpdateTouchesNobodyElse(t *testing.T) {
 						}
 					}
 					// The next goes when this one's successor is there: some successors are news to some still.
-					l.stays(14*time.Second, quiet(func(p Place) bool { return p.Node == node || p.Node == (node+l.Nodes()-1)%l.Nodes() }))
+					l.stays(14*time.Second, quiet(func(p Place) bool {
+						return p.Node == node || p.Node == (node+l.Nodes()-1)%l.Nodes()
+					}))
 				}
 			}
 			took := l.settle(10 * time.Second)

@@ -50,7 +50,8 @@ func TestEachFaultShowsOnItsPathsAndNoOthers(t *testing.T) {
 			l.Heal("fault")
 			healed := l.until(r.gone, Healthy, r.truth)
 			l.stays(30*time.Second, Healthy)
-			t.Logf("%d nodes: found after %v, gone after %v; peak %d probes/s; %s", l.Nodes(), found, healed, l.Peak(), l.Rows())
+			t.Logf("%d nodes: found after %v, gone after %v; peak %d probes/s; %s",
+				l.Nodes(), found, healed, l.Peak(), l.Rows())
 		})
 	}
 }
@@ -83,22 +84,32 @@ func faults() []row {
 	zone := between(func(p Place) bool { return p.Zone == 1 }, func(p Place) bool { return p.Zone != 1 }, Degraded)
 	return []row{
 		{"one way between two nodes is cut", OneWayCut(1, 2), pairFails(1, 2), soon, gone, lostOnTheWay},
-		{"a zone is split off and its reports are relayed by nobody", ZoneSplit(1), splitZone, soon + staleIn(*nodes), gone, nil},
+		{"a zone is split off and its reports are relayed by nobody", ZoneSplit(1), splitZone,
+			soon + staleIn(*nodes), gone, nil},
 		{"the pod network of a node is down", PodNetworkDown(1), podsFail(1), soon, gone, nil},
 		{"a node is cut off", CutNode(1), silent(1, Failing), soon + staleIn(*nodes), gone, nil},
 		{"a node is deaf", InboundDropped(1), silent(1, Failing), soon + staleIn(*nodes), gone, nil},
 		{"a node is mute", OutboundDropped(1), silent(1, Failing), soon + staleIn(*nodes), gone, nil},
-		{"large packets to a node vanish", MTUBlackHole(1, 1400), touching(1, OK|Degraded, Degraded), later, clean, largest},
+		{"large packets to a node vanish", MTUBlackHole(1, 1400), touching(1, OK|Degraded, Degraded), later,
+			clean, largest},
 		{"large packets to a node are refused", MTUMismatch(1, 1400), touching(1, OK, Degraded), later, clean, largest},
-		{"30 % of what goes to a node is lost", Loss(1, 0.3, 7), touching(1, Degraded|Failing, Degraded|Failing), chance, clean, lossByDirection},
+		{"30 % of what goes to a node is lost", Loss(1, 0.3, 7), touching(1, Degraded|Failing, Degraded|Failing),
+			chance, clean, lossByDirection},
 		{"one of four equal ways out of a zone is dead", DeadMember(1), zone, later, clean, deadFlows},
-		{"a path is slow", SlowPath(1, 2, 100*time.Millisecond), between(onNode(1), onNode(2), Degraded), 10 * time.Second, clean, slow},
-		{"tcp to a node is dropped", PortBlocked(1, probe.TCP), touching(1, OK, Degraded), later, clean, code(probe.TCP, probe.CodeTimeout)},
-		{"tcp to a node is rejected", PortRejected(1, probe.TCP), touching(1, OK, Degraded), later, clean, code(probe.TCP, probe.CodeHostUnreachable)},
-		{"udp to a node is dropped", PortBlocked(1, probe.UDP), touching(1, OK, Failing), soon, gone, code(probe.UDP, probe.CodeTimeout)},
-		{"udp to a node is rejected", PortRejected(1, probe.UDP), touching(1, OK, Failing), soon, gone, code(probe.UDP, probe.CodeHostUnreachable)},
-		{"icmp to a node is dropped", PortBlocked(1, probe.ICMP), Healthy, later, clean, code(probe.ICMP, probe.CodeTimeout)},
-		{"a node cannot report", Unreported(func(p Place) bool { return p.Node == 1 }), silent(1, OK), staleIn(*nodes), gone, nil},
+		{"a path is slow", SlowPath(1, 2, 100*time.Millisecond), between(onNode(1), onNode(2), Degraded),
+			10 * time.Second, clean, slow},
+		{"tcp to a node is dropped", PortBlocked(1, probe.TCP), touching(1, OK, Degraded), later, clean,
+			code(probe.TCP, probe.CodeTimeout)},
+		{"tcp to a node is rejected", PortRejected(1, probe.TCP), touching(1, OK, Degraded), later, clean,
+			code(probe.TCP, probe.CodeHostUnreachable)},
+		{"udp to a node is dropped", PortBlocked(1, probe.UDP), touching(1, OK, Failing), soon, gone,
+			code(probe.UDP, probe.CodeTimeout)},
+		{"udp to a node is rejected", PortRejected(1, probe.UDP), touching(1, OK, Failing), soon, gone,
+			code(probe.UDP, probe.CodeHostUnreachable)},
+		{"icmp to a node is dropped", PortBlocked(1, probe.ICMP), Healthy, later, clean,
+			code(probe.ICMP, probe.CodeTimeout)},
+		{"a node cannot report", Unreported(func(p Place) bool { return p.Node == 1 }), silent(1, OK),
+			staleIn(*nodes), gone, nil},
 	}
 }
 
@@ -115,7 +126,8 @@ func TestRowsComeByRelayWhereTheDirectWayIsBroken(t *testing.T) {
 	}
 	l.Break("fault", ServerBlocked(1))
 	l.stays(20*time.Second, Healthy)
-	if got, want := relayed(), []mesh.Key{l.Place(1, mesh.Pod).Key(), l.Place(1, mesh.Host).Key()}; !slices.Equal(got, want) {
+	got, want := relayed(), []mesh.Key{l.Place(1, mesh.Pod).Key(), l.Place(1, mesh.Host).Key()}
+	if !slices.Equal(got, want) {
 		t.Errorf("relayed are the rows of %v, want %v", got, want)
 	}
 	l.Heal("fault")
@@ -149,7 +161,8 @@ func splitZone(s, d Place, _ mesh.Family) uint8 {
 	return OK
 }
 
-// silent is the truth that nothing is known of any path from a node, also within it, and that paths to it are in a state.
+// silent is the truth that nothing is known of any path from a node, also within it, and that paths to it are in a
+// state.
 func silent(node int, to uint8) Truth {
 	return func(s, d Place, f mesh.Family) uint8 {
 		if s.Node == node {
@@ -191,7 +204,8 @@ func lossByDirection(t *testing.T, l *lab) {
 		p := l.path(l.Place(tt.from, mesh.Host), l.Place(tt.to, mesh.Pod))
 		s := &p.Probes[probe.UDP]
 		if share, _ := s.Loss.Ratio(); direction(s) != tt.want || share < 0.1 || share > 0.55 {
-			t.Errorf("%s > %s: loss %.2f is %s, want 0.3 %s: %+v", p.Source, p.Destination, share, direction(s), tt.want, *s)
+			t.Errorf("%s > %s: loss %.2f is %s, want 0.3 %s: %+v",
+				p.Source, p.Destination, share, direction(s), tt.want, *s)
 		}
 	}
 }
@@ -199,7 +213,8 @@ func lossByDirection(t *testing.T, l *lab) {
 func largest(t *testing.T, l *lab) {
 	p := l.path(l.Place(0, mesh.Host), l.Place(1, mesh.Host))
 	if s := p.Probes[probe.MTU]; s.State != probe.Failing || s.MaxBytes != 1400 {
-		t.Errorf("%s > %s: mtu is %s with %d bytes, want failing with 1400", p.Source, p.Destination, s.State, s.MaxBytes)
+		t.Errorf("%s > %s: mtu is %s with %d bytes, want failing with 1400",
+			p.Source, p.Destination, s.State, s.MaxBytes)
 	}
 	p = l.path(l.Place(1, mesh.Host), l.Place(0, mesh.Host))
 	if s := p.Probes[probe.MTU]; s.State != probe.OK {
@@ -219,14 +234,16 @@ func deadFlows(t *testing.T, l *lab) {
 			bad += int(s.BadFlows >> i & 1)
 		}
 		if direction(s) != tt.want || bad != probe.Flows/4 {
-			t.Errorf("%s > %s: %d dead flows, %s, want 4, %s: %+v", p.Source, p.Destination, bad, direction(s), tt.want, *s)
+			t.Errorf("%s > %s: %d dead flows, %s, want 4, %s: %+v",
+				p.Source, p.Destination, bad, direction(s), tt.want, *s)
 		}
 	}
 }
 
 func slow(t *testing.T, l *lab) {
 	p := l.path(l.Place(1, mesh.Pod), l.Place(2, mesh.Pod))
-	if s := p.Probes[probe.UDP]; s.Code != probe.CodeSlow || s.Loss != 0 || s.RTT < 95*time.Millisecond || s.RTT > 108*time.Millisecond {
+	s := p.Probes[probe.UDP]
+	if s.Code != probe.CodeSlow || s.Loss != 0 || s.RTT < 95*time.Millisecond || s.RTT > 108*time.Millisecond {
 		t.Errorf("%s > %s: %+v, want slow, 100 ms, no loss", p.Source, p.Destination, s)
 	}
 }

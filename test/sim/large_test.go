@@ -22,7 +22,8 @@ func TestAHundredAgentsAreHealthyForAMinute(t *testing.T) {
 	if v.State() != probe.OK {
 		t.Errorf("the whole is %s", v.State())
 	}
-	t.Logf("%v of virtual time took %v; peak %d probes/s; %s", l.Now(), time.Since(start).Round(time.Millisecond), l.Peak(), l.Rows())
+	t.Logf("%v of virtual time took %v; peak %d probes/s; %s",
+		l.Now(), time.Since(start).Round(time.Millisecond), l.Peak(), l.Rows())
 }
 
 // others is a truth about what all but a part of the cluster say; what that part says does not matter.
@@ -49,11 +50,14 @@ func TestAHundredAgentsSeeAFaultInTime(t *testing.T) {
 		within      time.Duration
 		gone, clean time.Duration // as the others and as everybody says
 	}{
-		{"one way between two nodes is cut", OneWayCut(1, 2), pairFails(1, 2), func(Place) bool { return false }, soon, gone, gone},
+		{"one way between two nodes is cut", OneWayCut(1, 2), pairFails(1, 2), func(Place) bool { return false },
+			soon, gone, gone},
 		{"a node is cut off", CutNode(1), touching(1, OK, Failing), one, soon, gone, clean},
-		{"a zone is split off", ZoneSplit(1), splitZone, func(p Place) bool { return p.Zone == 1 }, soon + 2*time.Second, gone + 5*time.Second, clean},
+		{"a zone is split off", ZoneSplit(1), splitZone, func(p Place) bool { return p.Zone == 1 },
+			soon + 2*time.Second, gone + 5*time.Second, clean},
 		{"the pod network of a node is down", PodNetworkDown(1), podsFail(1), one, soon, gone, clean},
-		{"30 % of what goes to a node is lost", Loss(1, 0.3, 7), touching(1, OK, Degraded|Failing), one, chance + 5*time.Second, clean, clean},
+		{"30 % of what goes to a node is lost",
+			Loss(1, 0.3, 7), touching(1, OK, Degraded|Failing), one, chance + 5*time.Second, clean, clean},
 	} {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
@@ -67,7 +71,8 @@ func TestAHundredAgentsSeeAFaultInTime(t *testing.T) {
 			l.until(r.clean, Healthy, others(r.sick, Healthy))
 			all := l.Now() - start
 			l.stays(10*time.Second, Healthy)
-			t.Logf("found after %v; after the repair the others said ok after %v, all after %v; peak %d probes/s", found, healed, all, l.Peak())
+			t.Logf("found after %v; after the repair the others said ok after %v, all after %v; peak %d probes/s",
+				found, healed, all, l.Peak())
 		})
 	}
 }

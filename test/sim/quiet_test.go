@@ -84,7 +84,9 @@ func TestNothingIsFoundWhenANodeIsDrained(t *testing.T) {
 
 // Agents without processor miss probes, answer late, and say so.
 func TestNothingIsFoundWhenAgentsStarve(t *testing.T) {
-	for _, pause := range []time.Duration{800 * time.Millisecond, 1500 * time.Millisecond, 2500 * time.Millisecond, 4 * time.Second} {
+	for _, pause := range []time.Duration{
+		800 * time.Millisecond, 1500 * time.Millisecond, 2500 * time.Millisecond, 4 * time.Second,
+	} {
 		t.Run(pause.String(), func(t *testing.T) {
 			t.Parallel()
 			d := diagnosed(healthy(t, Config{Nodes: 8, Seed: 24}))
@@ -151,7 +153,8 @@ func TestAFaultIsFoundAmongChurn(t *testing.T) {
 			l.Run(time.Second)
 			v := l.View()
 			for _, f := range d.tracker.Round(diagnose.Input{View: v, Now: v.Generated}) {
-				if got := fmt.Sprint(f.Kind, f.Location.Nodes); got != "overlay_broken[node04]" && got != "forwarding_broken[node04]" {
+				got := fmt.Sprint(f.Kind, f.Location.Nodes)
+				if got != "overlay_broken[node04]" && got != "forwarding_broken[node04]" {
 					t.Errorf("%s: %s", got, f.Summary)
 				} else {
 					found++

@@ -124,7 +124,10 @@ func touching(node int, from, to uint8) Truth {
 // path returns a path of the view.
 func (l *lab) path(from, to Place) mesh.Path {
 	l.t.Helper()
-	f := mesh.Filter{Source: from.Key().Node, Destination: to.Key().Node, Kinds: mesh.WantKind(mesh.KindOf(from.Network, to.Network))}
+	f := mesh.Filter{
+		Source: from.Key().Node, Destination: to.Key().Node,
+		Kinds: mesh.WantKind(mesh.KindOf(from.Network, to.Network)),
+	}
 	for p := range l.View().Paths(f) {
 		return p
 	}

@@ -15,8 +15,8 @@ import (
 
 // A path of a large mesh has its turn but every few seconds, and meanwhile most of what an agent says is as old as
 // that. Few agents with a small budget are as slow as thousands with the usual one: with 31 probes a second the turns
-// of 24 nodes take what those of 300 take, with 10 what those of 900 do. From 100 probes a second on agents also warn each
-// other, which 130 nodes with that many show: a turn takes 4 seconds there.
+// of 24 nodes take what those of 300 take, with 10 what those of 900 do. From 100 probes a second on agents also warn
+// each other, which 130 nodes with that many show: a turn takes 4 seconds there.
 func TestFaultsAreCalledTheSameWhereTurnsAreLong(t *testing.T) {
 	for _, r := range []struct {
 		name  string
@@ -25,8 +25,10 @@ func TestFaultsAreCalledTheSameWhereTurnsAreLong(t *testing.T) {
 	}{
 		{"a node is cut off", CutNode(1), []string{"node_down [node01]"}},
 		{"the pod network of a node is down", PodNetworkDown(4), []string{"overlay_broken [node04]"}},
-		{"one way between two nodes is cut", OneWayCut(4, 5), []string{"pair_broken [node04 node05]", "one_way [node04 node05]"}},
-		{"udp to a node is dropped", PortBlocked(4, probe.UDP), []string{"port_blocked [node04]", "protocol_blocked [node04]"}},
+		{"one way between two nodes is cut", OneWayCut(4, 5),
+			[]string{"pair_broken [node04 node05]", "one_way [node04 node05]"}},
+		{"udp to a node is dropped", PortBlocked(4, probe.UDP),
+			[]string{"port_blocked [node04]", "protocol_blocked [node04]"}},
 		{"tcp to a node is dropped", PortBlocked(4, probe.TCP), []string{"protocol_blocked [node04]"}},
 	} {
 		for _, size := range []struct {

@@ -133,7 +133,9 @@ func (c *cluster) start(name, version, pod string) {
 	c.t.Helper()
 	node, network, _ := strings.Cut(name, "-")
 	program := "netchecker-agent"
-	args := []string{"-serverendpoint", c.api, "-network", network, "-reportinterval", "2", "-probe-port", c.ports[name]}
+	args := []string{
+		"-serverendpoint", c.api, "-network", network, "-reportinterval", "2", "-probe-port", c.ports[name],
+	}
 	if name == "server" {
 		node, program, args = "node1", "netchecker-server", []string{"-endpoint", c.api}
 	}

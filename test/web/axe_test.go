@@ -20,7 +20,8 @@ func (p *tab) axe(what string) {
 		ID, Impact, Help string
 		Nodes            []string
 	}
-	for _, v := range eval[[]violation](p, `axe.run(document, { resultTypes: ['violations'] }).then(r => r.violations.map(v =>
+	for _, v := range eval[[]violation](p,
+		`axe.run(document, { resultTypes: ['violations'] }).then(r => r.violations.map(v =>
 		({ ID: v.id, Impact: v.impact, Help: v.help, Nodes: v.nodes.slice(0, 3).map(n => n.html.slice(0, 200)) })))`) {
 		if v.Impact == "serious" || v.Impact == "critical" {
 			p.t.Errorf("%s: %s: %s: %s %q", what, v.Impact, v.ID, v.Help, v.Nodes)
@@ -32,7 +33,9 @@ func (p *tab) axe(what string) {
 
 func TestAccessibility(t *testing.T) {
 	s := serve(t, "-nodes", "6")
-	for name, l := range map[string]look{"light": desk, "dark": {wide: 1400, high: 900, dark: true}, "phone": {wide: 390, high: 844}} {
+	for name, l := range map[string]look{
+		"light": desk, "dark": {wide: 1400, high: 900, dark: true}, "phone": {wide: 390, high: 844},
+	} {
 		t.Run(name, func(t *testing.T) {
 			p := open(t, s.url, l)
 			p.expected = true

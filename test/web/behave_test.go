@@ -62,7 +62,8 @@ func (p *tab) at(from, to string) (x, y float64) {
 		const at = name => m.items.findIndex(item => item.name === name);
 		m.canvas.scrollIntoView({block: 'center'});
 		const r = m.canvas.getBoundingClientRect();
-		return [r.left + m.left + (at(%q) + .5) * m.size - m.x, r.top + m.top + (at(%q) + .5) * m.size - m.y]; })()`, to, from))
+		return [r.left + m.left + (at(%q) + .5) * m.size - m.x, r.top + m.top + (at(%q) + .5) * m.size - m.y]; })()`,
+		to, from))
 	return xy[0], xy[1]
 }
 
@@ -72,10 +73,12 @@ func (p *tab) hover(from, to, words string) {
 	p.t.Helper()
 	about, _ := json.Marshal(from + " → " + to)
 	quoted, _ := json.Marshal(words)
-	shown := fmt.Sprintf("!!(t => t?.includes(%s) && t.includes(%s))(document.querySelector('#tip')?.innerText)", about, quoted)
+	shown := fmt.Sprintf("!!(t => t?.includes(%s) && t.includes(%s))(document.querySelector('#tip')?.innerText)",
+		about, quoted)
 	for begun := time.Now(); !eval[bool](p, shown); time.Sleep(50 * time.Millisecond) {
 		if time.Since(begun) > patience {
-			p.t.Fatalf("not within %v: %s\nthe tip says: %s", patience, shown, eval[string](p, "document.querySelector('#tip')?.innerText ?? ''"))
+			p.t.Fatalf("not within %v: %s\nthe tip says: %s",
+				patience, shown, eval[string](p, "document.querySelector('#tip')?.innerText ?? ''"))
 		}
 		x, y := p.at(from, to)
 		p.run(chromedp.ActionFunc(input.DispatchMouseEvent(input.MouseMoved, x, y).Do))
@@ -87,7 +90,8 @@ func TestAFaultAppearsIsLitAndGoesAway(t *testing.T) {
 	p := open(t, s.url, desk)
 	p.says("#headline", "All 90 paths between 5 nodes are ok.")
 	p.says("#fresh", "All 10 agents report")
-	if p.await("document.getElementById('verdict').dataset.state === 'ok'"); eval[int](p, "document.querySelectorAll('.finding').length") != 0 {
+	p.await("document.getElementById('verdict').dataset.state === 'ok'")
+	if eval[int](p, "document.querySelectorAll('.finding').length") != 0 {
 		t.Error("a finding while all is well")
 	}
 	s.do("fault overlay node3")
@@ -158,10 +162,14 @@ func TestAServerThatGoesAwayIsSaidAndNothingStaysGreen(t *testing.T) {
 	p := open(t, s.url, desk)
 	p.expected = true
 	p.says("#headline", "are ok")
-	green := `(() => { const m = document.getElementById('matrix').matrix, c = new OffscreenCanvas(m.canvas.width, m.canvas.height), g = c.getContext('2d', {willReadFrequently: true});
+	green := `(() => { const m = document.getElementById('matrix').matrix;
+		const c = new OffscreenCanvas(m.canvas.width, m.canvas.height);
+		const g = c.getContext('2d', {willReadFrequently: true});
 		g.drawImage(m.canvas, 0, 0);
 		const d = g.getImageData(0, 0, m.canvas.width, m.canvas.height).data;
-		const ok = m.palette.pixels[0] & 0xffffff; let n = 0; for (let i = 0; i < d.length; i += 4) if ((d[i] | d[i + 1] << 8 | d[i + 2] << 16) === ok) n++; return n; })()`
+		const ok = m.palette.pixels[0] & 0xffffff; let n = 0;
+		for (let i = 0; i < d.length; i += 4) if ((d[i] | d[i + 1] << 8 | d[i + 2] << 16) === ok) n++;
+		return n; })()`
 	if n := eval[int](p, green); n < 1000 {
 		t.Fatalf("%d pixels in the colour of ok while all is well", n)
 	}
@@ -214,7 +222,11 @@ func TestSmallMeshesAndLongNames(t *testing.T) {
 					s.do("heal")
 				}
 				if over := eval[int](p, "document.documentElement.scrollWidth - innerWidth"); over > 0 {
-					t.Errorf("%d pixels wide: the page scrolls sideways by %d because of %s", l.wide, over, eval[string](p, `[...document.querySelectorAll('body *')].filter(e => e.getBoundingClientRect().right > innerWidth + 1).map(e => e.tagName + '.' + e.className).slice(0, 5).join(' ')`))
+					t.Errorf("%d pixels wide: the page scrolls sideways by %d because of %s",
+						l.wide, over,
+						eval[string](p,
+							`[...document.querySelectorAll('body *')].filter(e => e.getBoundingClientRect().right `+
+								`> innerWidth + 1).map(e => e.tagName + '.' + e.className).slice(0, 5).join(' ')`))
 				}
 			}
 		})
@@ -238,7 +250,8 @@ func TestManyNodesAreGroupedSearchedAndSorted(t *testing.T) {
 	x, y := p.at("zone-b", "zone-a")
 	p.run(chromedp.MouseClickXY(x, y))
 	p.await("document.getElementById('matrix').matrix.items.length > 3") // a click opened a zone
-	p.run(chromedp.Click("#expand", chromedp.ByQuery), chromedp.Click("#zones", chromedp.ByQuery), chromedp.Click("#worst", chromedp.ByQuery))
+	p.run(chromedp.Click("#expand", chromedp.ByQuery), chromedp.Click("#zones", chromedp.ByQuery),
+		chromedp.Click("#worst", chromedp.ByQuery))
 	p.await("document.getElementById('matrix').matrix.items[0].name === 'node31'")
 	p.run(chromedp.Click("#worst", chromedp.ByQuery), chromedp.SendKeys("#q", "node44", chromedp.ByQuery))
 	p.await("document.getElementById('matrix').matrix.items[0].name === 'node44'")
@@ -252,7 +265,8 @@ func TestFlowsAreShownOneByOne(t *testing.T) {
 	s.do("fault loss node1 node2")
 	p := open(t, s.url+"#from=node1&to=node2", desk)
 	p.says("#card .flows", "3 of 16 source ports lose everything")
-	if label := eval[string](p, "document.querySelector('#card .flows [role=img]').getAttribute('aria-label')"); label != "by source port: 1, 5, 9 of 16 lose everything" {
+	label := eval[string](p, "document.querySelector('#card .flows [role=img]').getAttribute('aria-label')")
+	if label != "by source port: 1, 5, 9 of 16 lose everything" {
 		t.Errorf("the flows are called %q", label)
 	}
 	p.says("#card .way", "30 % of the requests get lost on the way from node1 to node2.")
@@ -299,7 +313,8 @@ func TestTheSliderShowsTheMomentBefore(t *testing.T) {
 	p.says("#headline", "12 of 56 paths between 4 nodes are failing")
 	p.await("document.querySelectorAll('#card .path.failing').length === 2")
 	p.says("#card .trips figcaption", "round trip: 0.") // a moment every ten seconds
-	if label := eval[string](p, "document.querySelector('#card .trips svg').getAttribute('aria-label')"); !strings.Contains(label, "Round trips from node1 to node3, host → host, from ") {
+	label := eval[string](p, "document.querySelector('#card .trips svg').getAttribute('aria-label')")
+	if !strings.Contains(label, "Round trips from node1 to node3, host → host, from ") {
 		t.Errorf("the chart is called %q", label)
 	}
 	p.await("document.querySelectorAll('#card .path.failing .trips .lost').length > 0")

@@ -18,12 +18,14 @@ import (
 func TestThePageOfSeveralClusters(t *testing.T) {
 	dir := t.TempDir()
 	netcheck, file := filepath.Join(dir, "netcheck"), filepath.Join(dir, "clusters.yaml")
-	if out, err := exec.Command("go", "-C", "../..", "build", "-o", netcheck, "./cmd/netcheck").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "-C", "../..", "build", "-o", netcheck,
+		"./cmd/netcheck").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	berlin, paris := serve(t, "-nodes", "4"), serve(t, "-nodes", "3")
 	withPassword := strings.Replace(paris.url, "//", "//user:hidden@", 1)
-	list := "clusters:\n- {name: <i>paris, server: '" + withPassword + "'}\n- {name: berlin, server: '" + berlin.url + "'}"
+	list := "clusters:\n- {name: <i>paris, server: '" + withPassword + "'}\n- {name: berlin, server: '" +
+		berlin.url + "'}"
 	if err := os.WriteFile(file, []byte(list), 0o600); err != nil {
 		t.Fatal(err)
 	}

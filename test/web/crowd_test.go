@@ -34,16 +34,19 @@ func TestMoreWindowsThanABrowserHasConnections(t *testing.T) {
 	}
 }
 
-// TestWindowsThatOpenTogether opens nine windows at the same moment, as a browser does that restores its session: each must
-// get through to the server.
+// TestWindowsThatOpenTogether opens nine windows at the same moment, as a browser does that restores its session: each
+// must get through to the server.
 func TestWindowsThatOpenTogether(t *testing.T) {
 	s := serve(t, "-nodes", "3")
 	first := open(t, s.url, desk)
 	first.says("#headline", "All 30 paths between 3 nodes are ok.")
-	first.run(chromedp.Evaluate(`window.others = Array.from({ length: 8 }, () => open(location.href, '_blank', 'popup')); null`, nil))
+	first.run(
+		chromedp.Evaluate(`window.others = Array.from({ length: 8 }, () => open(location.href, `+
+			`'_blank', 'popup')); null`, nil))
 	say := func(words string) {
 		t.Helper()
-		first.await(fmt.Sprintf(`others.every(w => w.document.querySelector('#headline')?.innerText.includes(%q))`, words))
+		first.await(fmt.Sprintf(`others.every(w => w.document.querySelector('#headline')?.innerText.includes(%q))`,
+			words))
 	}
 	say("All 30 paths between 3 nodes are ok.")
 	time.Sleep(5 * time.Second) // by now each has asked for a stream

@@ -22,7 +22,8 @@ const figures = `(async () => {
 	}
 	took.sort((a, b) => a - b);
 	const paints = performance.getEntriesByName('first-contentful-paint');
-	return { Median: took[60], Worst: took[119], Heap: performance.memory.usedJSHeapSize / 2**20, Paint: paints.length ? paints[0].startTime : 0 };
+	return { Median: took[60], Worst: took[119], Heap: performance.memory.usedJSHeapSize / 2**20,
+		Paint: paints.length ? paints[0].startTime : 0 };
 })()`
 
 // measured is what figures returns, in milliseconds and MiB.
@@ -39,7 +40,8 @@ func TestFigures(t *testing.T) {
 		s.do("noise 1")
 		p.await("document.querySelector('.finding')")
 		got := eval[measured](p, figures)
-		t.Logf("%4d nodes: first paint %.0f ms; a panned frame %.2f ms in the median, %.2f at worst; heap %.1f MiB", nodes, got.Paint, got.Median, got.Worst, got.Heap)
+		t.Logf("%4d nodes: first paint %.0f ms; a panned frame %.2f ms in the median, %.2f at worst; heap %.1f MiB",
+			nodes, got.Paint, got.Median, got.Worst, got.Heap)
 		if got.Heap > 100 {
 			t.Errorf("%d nodes: a heap of %.1f MiB, want at most 100", nodes, got.Heap)
 		}
@@ -47,7 +49,8 @@ func TestFigures(t *testing.T) {
 		pictures(t, s.url, p, fmt.Sprint(nodes), "from=node1&to=node3")
 		p.run(chromedp.Focus("#matrix", chromedp.ByQuery), chromedp.KeyEvent("n"))
 		p.await("document.getElementById('spoken').textContent")
-		if text := eval[string](p, "document.getElementById('spoken').textContent"); !strings.Contains(text, "failing") {
+		text := eval[string](p, "document.getElementById('spoken').textContent")
+		if !strings.Contains(text, "failing") {
 			t.Errorf("the first pair that is not ok: %q", text)
 		}
 	}

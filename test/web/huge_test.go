@@ -60,20 +60,36 @@ func hugeOverview(zones int) map[string]any {
 		nodes[i] = map[string]any{"name": fmt.Sprintf("node%d", i+1), "zone": zone, "pod": state, "host": state}
 	}
 	paths := map[string]any{}
-	for kind, total := range map[string]int{"pod-to-pod": hugeNodes * (hugeNodes - 1), "host-to-pod": hugeNodes * hugeNodes, "pod-to-host": hugeNodes * hugeNodes, "host-to-host": hugeNodes * (hugeNodes - 1)} {
+	for kind, total := range map[string]int{
+		"pod-to-pod": hugeNodes * (hugeNodes - 1), "host-to-pod": hugeNodes * hugeNodes,
+		"pod-to-host": hugeNodes * hugeNodes, "host-to-host": hugeNodes * (hugeNodes - 1),
+	} {
 		failing, unknown := 2*(hugeNodes-2), 2*hugeNodes
-		paths[kind] = map[string]int{"total": total, "ok": total - failing - unknown, "degraded": 0, "failing": failing, "unknown": unknown}
+		paths[kind] = map[string]int{
+			"total": total, "ok": total - failing - unknown, "degraded": 0, "failing": failing, "unknown": unknown,
+		}
 	}
-	return map[string]any{"version": 7, "since": nil, "state": "failing", "agents": map[string]any{"expected": 2 * hugeNodes, "reporting": 2*hugeNodes - 4, "oldest_report": time.Now().UTC()},
-		"paths": paths, "nodes": nodes, "rows": rows, "findings": []any{nodeDown("node31"), nodeDown("node4711")}}
+	return map[string]any{
+		"version": 7, "since": nil, "state": "failing", "agents": map[string]any{
+			"expected": 2 * hugeNodes, "reporting": 2*hugeNodes - 4, "oldest_report": time.Now().UTC(),
+		},
+		"paths": paths, "nodes": nodes, "rows": rows, "findings": []any{nodeDown("node31"), nodeDown("node4711")},
+	}
 }
 
 func nodeDown(name string) map[string]any {
-	return map[string]any{"kind": "node_down", "severity": "critical", "since": time.Now().UTC(), "id": "dead-" + name, "closed_at": nil,
-		"summary":  name + " is down: nothing reaches it on either network, and it reports nothing. Check its power and its console.",
-		"location": map[string]any{"scope": "node", "nodes": []string{name}, "source": "", "destination": "", "culprit": name, "network": "", "groups": []any{}},
-		"cause":    "", "confidence": 0.9, "explains": 8*hugeNodes - 6, "paths": []any{map[string]string{"path": "", "source": "", "destination": name}},
-		"alternatives": []string{}, "evidence": []any{}, "check": "ping " + name}
+	return map[string]any{
+		"kind": "node_down", "severity": "critical", "since": time.Now().UTC(), "id": "dead-" + name, "closed_at": nil,
+		"summary": name +
+			" is down: nothing reaches it on either network, and it reports nothing. Check its power and its console.",
+		"location": map[string]any{
+			"scope": "node", "nodes": []string{name}, "source": "", "destination": "", "culprit": name, "network": "",
+			"groups": []any{},
+		},
+		"cause": "", "confidence": 0.9, "explains": 8*hugeNodes - 6,
+		"paths":        []any{map[string]string{"path": "", "source": "", "destination": name}},
+		"alternatives": []string{}, "evidence": []any{}, "check": "ping " + name,
+	}
 }
 
 // huge puts that overview in front of a small server: to the page the answer is what counts, and 10,000
@@ -123,7 +139,8 @@ func TestFiveThousandNodes(t *testing.T) {
 			p.await(fmt.Sprintf("document.getElementById('matrix').matrix.items.length === %d", groups))
 			p.await("location.hash.includes('zones=1')")
 			got := eval[measured](p, figures)
-			t.Logf("5000 nodes in %d groups: first paint %.0f ms; a panned frame %.2f ms in the median, %.2f at worst; heap %.1f MiB", groups, got.Paint, got.Median, got.Worst, got.Heap)
+			t.Logf("5000 nodes in %d groups: first paint %.0f ms; a panned frame %.2f ms in the median, "+
+				"%.2f at worst; heap %.1f MiB", groups, got.Paint, got.Median, got.Worst, got.Heap)
 			p.run(click("#fit"))
 			if p.shot(fmt.Sprintf("5000-%d-groups", groups)); zones > 0 {
 				pictures(t, front, p, "5000", "from=node5&to=node9")
@@ -139,13 +156,17 @@ func TestFiveThousandNodes(t *testing.T) {
 			p.await("document.getElementById('matrix').matrix.items.length === 5000")
 			got = eval[measured](p, figures)
 			// A dead node is seen wherever it stands, though one pixel stands for four pairs.
-			if missed := eval[[]string](p, `(() => { const m = document.getElementById('matrix').matrix, failing = 3;
+			missed := eval[[]string](p, `(() => { const m = document.getElementById('matrix').matrix, failing = 3;
 				return ['node31', 'node4711', 'node32', 'node4710'].filter(name => {
-					const to = m.items.findIndex(item => item.name === name) & ~1, seen = (m.plane.worst(2500, to, 2) >> 9 & 7) === failing;
-					return seen !== [m.items[to], m.items[to + 1]].some(item => /^node(31|4711)$/.test(item.name)); }); })()`); len(missed) > 0 {
+					const to = m.items.findIndex(item => item.name === name) & ~1;
+					const seen = (m.plane.worst(2500, to, 2) >> 9 & 7) === failing;
+					return seen !== [m.items[to], m.items[to + 1]].some(item => /^node(31|4711)$/.test(item.name));
+					}); })()`)
+			if len(missed) > 0 {
 				t.Errorf("what fails is not drawn, or more than that, at %v", missed)
 			}
-			t.Logf("5000 nodes, every one by itself: a panned frame %.2f ms in the median, %.2f at worst; heap %.1f MiB", got.Median, got.Worst, got.Heap)
+			t.Logf("5000 nodes, every one by itself: a panned frame %.2f ms in the median, %.2f at worst; "+
+				"heap %.1f MiB", got.Median, got.Worst, got.Heap)
 			p.run(click("#zones"))
 			p.await("location.hash.includes('zones=0')")
 			p.run(chromedp.Reload())

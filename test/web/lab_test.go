@@ -108,7 +108,8 @@ func stage(t *testing.T) *synthetic {
 	if os.Getuid() != 0 {
 		t.Skip("needs root: network namespaces")
 	}
-	build := exec.Command("go", "build", "-o", programs+"/", "./cmd/netchecker-server", "./cmd/netchecker-agent", "./test/lab/cmd/stage")
+	build := exec.Command("go", "build", "-o", programs+"/", "./cmd/netchecker-server", "./cmd/netchecker-agent",
+		"./test/lab/cmd/stage")
 	build.Dir = filepath.Join("..", "..")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)

@@ -39,8 +39,10 @@ var elsewhere = map[string]string{
 // server that knows agents and of one that keeps nothing and takes signed reports alone.
 func TestEveryAnswerIsAsDescribed(t *testing.T) {
 	d, s := watched(t)
-	report := []byte(`{"report_interval":5,"nodename":"node1","podname":"agent-pod-1","hostdate":"2026-11-23T09:21:46.5Z","nslookup":{"a":["10.96.0.1"]},` +
-		`"network_probes":[{"URL":"http://x","ConnectionResult":1,"HTTPCode":200,"Total":2}],"ips":{"eth0":["10.244.1.2/24"]},"uptime":5356,"zero_extender":[0]}`)
+	report := []byte(`{"report_interval":5,"nodename":"node1","podname":"agent-pod-1",` +
+		`"hostdate":"2026-11-23T09:21:46.5Z","nslookup":{"a":["10.96.0.1"]},"network_probes":[{"URL":"http://x",` +
+		`"ConnectionResult":1,"HTTPCode":200,"Total":2}],"ips":{"eth0":["10.244.1.2/24"]},"uptime":5356,` +
+		`"zero_extender":[0]}`)
 	d.ask(http.MethodGet, "/api/v1/matrix", nil, 200)
 	d.ask(http.MethodPost, "/api/v1/agents/agent-pod-1", report, 200)
 	waitFor(t, "server that is old enough to know who reports", func() bool {
@@ -53,7 +55,9 @@ func TestEveryAnswerIsAsDescribed(t *testing.T) {
 	})
 	d.wellAsked()
 	s.looksBack()
-	for _, fault := range []string{"fault overlay node3", "fault mtu node4", "fault loss node1 node2", "fault doubt node5"} {
+	for _, fault := range []string{
+		"fault overlay node3", "fault mtu node4", "fault loss node1 node2", "fault doubt node5",
+	} {
 		s.do(fault)
 	}
 	waitFor(t, "findings", func() bool {
@@ -68,7 +72,8 @@ func TestEveryAnswerIsAsDescribed(t *testing.T) {
 	d.ask(http.MethodGet, "/api/v1/findings?since=15m", nil, 200)
 	s.do("fault dead node2")
 	waitFor(t, "failing path", func() bool {
-		return bytes.Contains(d.ask(http.MethodGet, "/api/v1/matrix?state=failing", nil, 200), []byte(`"state":"failing"`))
+		return bytes.Contains(d.ask(http.MethodGet, "/api/v1/matrix?state=failing", nil, 200),
+			[]byte(`"state":"failing"`))
 	})
 	d.badlyAsked()
 	d.askSigned(t)
@@ -101,12 +106,16 @@ func watched(t *testing.T) (*described, *synthetic) {
 			text, err := io.ReadAll(answer.Body)
 			answer.Body = io.NopCloser(bytes.NewReader(text))
 			if d := d.Load(); d != nil && err == nil {
-				d.hold(answer.Request, &http.Response{StatusCode: answer.StatusCode, Header: answer.Header, Body: io.NopCloser(bytes.NewReader(text)), Request: answer.Request})
+				d.hold(answer.Request, &http.Response{
+					StatusCode: answer.StatusCode, Header: answer.Header, Body: io.NopCloser(bytes.NewReader(text)),
+					Request: answer.Request,
+				})
 				rows.Add(1)
 			}
 			return err
 		},
-		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }, // the server is not known yet
+		// the server is not known yet
+		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) },
 	})
 	t.Cleanup(proxy.Close)
 	s := serve(t, "-nodes", "5", "-through", proxy.URL)
@@ -118,12 +127,20 @@ func watched(t *testing.T) (*described, *synthetic) {
 // wellAsked asks what has an answer at any time.
 func (d *described) wellAsked() {
 	d.t.Helper()
-	for _, path := range []string{"/api/v1/matrix", "/api/v1/matrix?state=all", "/api/v1/matrix?state=failing,degraded&path=pod-to-pod,host-to-host",
-		"/api/v1/matrix?source=node1&destination=node3&state=all", "/api/v1/matrix?format=text", "/api/v1/matrix?format=csv", "/api/v1/findings", "/api/v1/findings?since=15m",
-		"/api/v1/explain?node=node3", "/api/v1/explain?node=node2", "/api/v1/explain?source=node1&destination=node3", "/api/v1/explain?source=node4&destination=node4",
-		"/api/v1/overview", "/api/v1/overview?since=1", "/api/v1/latency?path=host-to-pod", "/api/v1/latency/history?source=node1&destination=node3", "/api/v1/history", "/api/v1/history?since=15m&limit=10&state=failing",
-		"/api/v1/history?source=node3&path=pod-to-pod&until=1s", "/api/v1/agents", "/api/v1/agents/", "/api/v1/agents/agent-pod-1", "/api/v1/connectivity_check",
-		"/api/v1/ping", "/api/v1/", "/api/v1/openapi.yaml", "/healthz", "/readyz", "/", "/metrics"} {
+	for _, path := range []string{
+		"/api/v1/matrix", "/api/v1/matrix?state=all",
+		"/api/v1/matrix?state=failing,degraded&path=pod-to-pod,host-to-host",
+		"/api/v1/matrix?source=node1&destination=node3&state=all", "/api/v1/matrix?format=text",
+		"/api/v1/matrix?format=csv", "/api/v1/findings", "/api/v1/findings?since=15m",
+		"/api/v1/explain?node=node3", "/api/v1/explain?node=node2", "/api/v1/explain?source=node1&destination=node3",
+		"/api/v1/explain?source=node4&destination=node4",
+		"/api/v1/overview", "/api/v1/overview?since=1", "/api/v1/latency?path=host-to-pod",
+		"/api/v1/latency/history?source=node1&destination=node3", "/api/v1/history",
+		"/api/v1/history?since=15m&limit=10&state=failing",
+		"/api/v1/history?source=node3&path=pod-to-pod&until=1s", "/api/v1/agents", "/api/v1/agents/",
+		"/api/v1/agents/agent-pod-1", "/api/v1/connectivity_check",
+		"/api/v1/ping", "/api/v1/", "/api/v1/openapi.yaml", "/healthz", "/readyz", "/", "/metrics",
+	} {
 		d.ask(http.MethodGet, path, nil, 200)
 	}
 	d.ask(http.MethodGet, "/api/v1/overview?since="+d.version(), nil, 200)
@@ -167,7 +184,9 @@ func (d *described) events(change func()) {
 		d.t.Fatal(err)
 	}
 	defer answer.Body.Close()
-	d.hold(r, &http.Response{StatusCode: answer.StatusCode, Header: answer.Header, Body: io.NopCloser(strings.NewReader("")), Request: r})
+	d.hold(r, &http.Response{
+		StatusCode: answer.StatusCode, Header: answer.Header, Body: io.NopCloser(strings.NewReader("")), Request: r,
+	})
 	overview, err := http.NewRequest(http.MethodGet, d.url+"/api/v1/overview", nil)
 	if err != nil {
 		d.t.Fatal(err)
@@ -180,7 +199,10 @@ func (d *described) events(change func()) {
 		if !ok || data == "" {
 			continue
 		}
-		d.hold(overview, &http.Response{StatusCode: 200, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(strings.NewReader(data)), Request: overview})
+		d.hold(overview, &http.Response{
+			StatusCode: 200, Header: http.Header{"Content-Type": {"application/json"}},
+			Body: io.NopCloser(strings.NewReader(data)), Request: overview,
+		})
 		if held++; held == 1 {
 			change()
 		}
@@ -198,12 +220,21 @@ func (d *described) events(change func()) {
 func (d *described) badlyAsked() {
 	d.t.Helper()
 	long := url.QueryEscape(strings.Repeat("x", 300))
-	for _, path := range []string{"/api/v1/matrix?state=bad", "/api/v1/matrix?sauce=node1", "/api/v1/matrix?source=nobody", "/api/v1/matrix?path=up", "/api/v1/matrix?format=xml",
-		"/api/v1/matrix?at=tomorrow", "/api/v1/matrix?source=" + long, "/api/v1/findings?at=1h&since=1h", "/api/v1/findings?since=2100-01-01T00:00:00Z", "/api/v1/findings?x=1",
-		"/api/v1/explain", "/api/v1/explain?node=nobody", "/api/v1/explain?node=node1&source=node2&destination=node3", "/api/v1/explain?source=node1", "/api/v1/explain?node=%3Cb%3E", "/api/v1/explain?at=1m",
-		"/api/v1/overview?since=x", "/api/v1/overview?at=2100-01-01T00:00:00Z", "/api/v1/overview?at=1h&since=1", "/api/v1/events?since=x", "/api/v1/events?x=1",
-		"/api/v1/latency", "/api/v1/latency?path=all", "/api/v1/latency/history", "/api/v1/latency/history?source=node1&destination=nobody", "/api/v1/history?since=tomorrow", "/api/v1/history?limit=0", "/api/v1/history?limit=1000000", "/api/v1/history?after=x",
-		"/api/v1/history?since=1m&until=2m", "/api/v1/connectivity_check?matrix=perhaps", "/api/v1/connectivity_check?matrix=true", "/api/v1/agents/" + long} {
+	for _, path := range []string{
+		"/api/v1/matrix?state=bad", "/api/v1/matrix?sauce=node1", "/api/v1/matrix?source=nobody",
+		"/api/v1/matrix?path=up", "/api/v1/matrix?format=xml",
+		"/api/v1/matrix?at=tomorrow", "/api/v1/matrix?source=" + long, "/api/v1/findings?at=1h&since=1h",
+		"/api/v1/findings?since=2100-01-01T00:00:00Z", "/api/v1/findings?x=1",
+		"/api/v1/explain", "/api/v1/explain?node=nobody", "/api/v1/explain?node=node1&source=node2&destination=node3",
+		"/api/v1/explain?source=node1", "/api/v1/explain?node=%3Cb%3E", "/api/v1/explain?at=1m",
+		"/api/v1/overview?since=x", "/api/v1/overview?at=2100-01-01T00:00:00Z", "/api/v1/overview?at=1h&since=1",
+		"/api/v1/events?since=x", "/api/v1/events?x=1",
+		"/api/v1/latency", "/api/v1/latency?path=all", "/api/v1/latency/history",
+		"/api/v1/latency/history?source=node1&destination=nobody", "/api/v1/history?since=tomorrow",
+		"/api/v1/history?limit=0", "/api/v1/history?limit=1000000", "/api/v1/history?after=x",
+		"/api/v1/history?since=1m&until=2m", "/api/v1/connectivity_check?matrix=perhaps",
+		"/api/v1/connectivity_check?matrix=true", "/api/v1/agents/" + long,
+	} {
 		d.ask(http.MethodGet, path, nil, 400)
 	}
 	d.ask(http.MethodGet, "/api/v1/agents/nobody", nil, 404)
@@ -236,7 +267,8 @@ func (d *described) askSigned(t *testing.T) {
 	}
 	at := free.Addr().String()
 	free.Close()
-	cmd := exec.Command(filepath.Join(programs, "netchecker-server"), "-endpoint", at, "-gossip-port", "0", "-auth", "secret", "-secret-file", secret, "-history-size", "0")
+	cmd := exec.Command(filepath.Join(programs, "netchecker-server"), "-endpoint", at, "-gossip-port", "0",
+		"-auth", "secret", "-secret-file", secret, "-history-size", "0")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -252,12 +284,16 @@ func (d *described) askSigned(t *testing.T) {
 		return err == nil
 	})
 	d.url = "http://" + at
-	for _, path := range []string{"/api/v1/matrix?at=1m", "/api/v1/findings?since=1m", "/api/v1/findings?at=1m", "/api/v1/overview?at=1m", "/api/v1/history"} {
+	for _, path := range []string{
+		"/api/v1/matrix?at=1m", "/api/v1/findings?since=1m", "/api/v1/findings?at=1m", "/api/v1/overview?at=1m",
+		"/api/v1/history",
+	} {
 		d.ask(http.MethodGet, path, nil, 404)
 	}
 	d.ask(http.MethodPost, "/api/v1/agents/agent-pod-1", []byte("{}"), 401)
 	d.ask(http.MethodPost, "/api/v1/agents/agent-pod-1/row", []byte("NCR"), 401)
-	d.askWith(http.MethodPost, "/api/v1/agents/agent-pod-1", []byte("{}"), 403, "Netchecker-Signature", "v1 1 1 "+strings.Repeat("0", 64))
+	d.askWith(http.MethodPost, "/api/v1/agents/agent-pod-1", []byte("{}"), 403, "Netchecker-Signature",
+		"v1 1 1 "+strings.Repeat("0", 64))
 }
 
 // TestUnknownPathsAndMethodsAreErrorsAsDescribed: the description promises it for what it does not list.
@@ -266,8 +302,11 @@ func TestUnknownPathsAndMethodsAreErrorsAsDescribed(t *testing.T) {
 	for _, c := range []struct {
 		method, path string
 		want         int
-	}{{http.MethodGet, "api/v1/matrices", 404}, {http.MethodGet, "nothing", 404}, {http.MethodPost, "api/v1/matrix", 405}, {http.MethodDelete, "api/v1/agents/a", 405},
-		{http.MethodGet, "api/v1/agents/a/row", 405}, {http.MethodGet, "api/v1/agents/a/enrol", 405}} {
+	}{
+		{http.MethodGet, "api/v1/matrices", 404}, {http.MethodGet, "nothing", 404},
+		{http.MethodPost, "api/v1/matrix", 405}, {http.MethodDelete, "api/v1/agents/a", 405},
+		{http.MethodGet, "api/v1/agents/a/row", 405}, {http.MethodGet, "api/v1/agents/a/enrol", 405},
+	} {
 		ask, err := http.NewRequest(c.method, s.url+c.path, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -279,7 +318,8 @@ func TestUnknownPathsAndMethodsAreErrorsAsDescribed(t *testing.T) {
 		var answer struct{ Error string }
 		err = json.NewDecoder(r.Body).Decode(&answer)
 		r.Body.Close()
-		if err != nil || r.StatusCode != c.want || answer.Error == "" || r.Header.Get("Content-Type") != "application/json" {
+		if err != nil || r.StatusCode != c.want || answer.Error == "" ||
+			r.Header.Get("Content-Type") != "application/json" {
 			t.Errorf("%s %s: %d %v %+v %v, want %d", c.method, c.path, r.StatusCode, r.Header, answer, err, c.want)
 		}
 	}
@@ -324,7 +364,10 @@ func TestExamplesAreAsDescribed(t *testing.T) {
 							t.Fatal(err)
 						}
 						code, _ := strconv.Atoi(status) // "default" is of no code in particular
-						d.hold(r, &http.Response{StatusCode: code, Header: http.Header{"Content-Type": {mime}}, Body: io.NopCloser(bytes.NewReader(body)), Request: r})
+						d.hold(r, &http.Response{
+							StatusCode: code, Header: http.Header{"Content-Type": {mime}},
+							Body: io.NopCloser(bytes.NewReader(body)), Request: r,
+						})
 					}
 				}
 			}

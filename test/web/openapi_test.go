@@ -67,7 +67,10 @@ func describe(t *testing.T, url string) *described {
 	if err := yaml.Unmarshal(text, &all); err != nil {
 		t.Fatal(err)
 	}
-	d := &described{t: t, url: strings.TrimSuffix(url, "/"), check: check, seen: map[string]bool{}, paths: map[string]map[string]operation{}}
+	d := &described{
+		t: t, url: strings.TrimSuffix(url, "/"), check: check, seen: map[string]bool{},
+		paths: map[string]map[string]operation{},
+	}
 	for path, methods := range all.Paths {
 		d.paths[path] = map[string]operation{}
 		for method, node := range methods {

@@ -54,10 +54,12 @@ func open(t *testing.T, url string, l look) *tab {
 	}
 	// A window of its own: a tab behind another one is hidden, and a hidden page rests.
 	var id target.ID
-	if err := chromedp.Run(browser, chromedp.ActionFunc(func(ctx context.Context) (err error) {
-		id, err = target.CreateTarget("about:blank").WithNewWindow(true).Do(cdp.WithExecutor(ctx, chromedp.FromContext(ctx).Browser))
+	err := chromedp.Run(browser, chromedp.ActionFunc(func(ctx context.Context) (err error) {
+		id, err = target.CreateTarget("about:blank").WithNewWindow(true).
+			Do(cdp.WithExecutor(ctx, chromedp.FromContext(ctx).Browser))
 		return err
-	})); err != nil {
+	}))
+	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, end := chromedp.NewContext(browser, chromedp.WithTargetID(id))
@@ -84,7 +86,9 @@ func open(t *testing.T, url string, l look) *tab {
 	}
 	scale := max(l.scale, 1)
 	p.run(network.Enable(), log.Enable(),
-		emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}, {Name: "prefers-reduced-motion", Value: "reduce"}}),
+		emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{
+			{Name: "prefers-color-scheme", Value: scheme}, {Name: "prefers-reduced-motion", Value: "reduce"},
+		}),
 		chromedp.EmulateViewport(l.wide, l.high, chromedp.EmulateScale(scale)), chromedp.Navigate(url))
 	return p
 }
@@ -108,7 +112,8 @@ func (p *tab) heard(event any, origin string) {
 			p.errors = append(p.errors, e.Entry.Text+" "+e.Entry.URL)
 		}
 	case *network.EventRequestWillBeSent:
-		if u := e.Request.URL; !strings.HasPrefix(u, origin) && !strings.HasPrefix(u, "data:") && !strings.HasPrefix(u, "blob:") {
+		u := e.Request.URL
+		if !strings.HasPrefix(u, origin) && !strings.HasPrefix(u, "data:") && !strings.HasPrefix(u, "blob:") {
 			p.strange = append(p.strange, u)
 		}
 	}
@@ -126,7 +131,9 @@ func (p *tab) run(actions ...chromedp.Action) {
 // eval returns the value of an expression of JavaScript; a promise is waited for.
 func eval[T any](p *tab, expression string) (out T) {
 	p.t.Helper()
-	p.run(chromedp.Evaluate(expression, &out, func(e *runtime.EvaluateParams) *runtime.EvaluateParams { return e.WithAwaitPromise(true) }))
+	p.run(chromedp.Evaluate(expression, &out, func(e *runtime.EvaluateParams) *runtime.EvaluateParams {
+		return e.WithAwaitPromise(true)
+	}))
 	return out
 }
 
@@ -136,7 +143,8 @@ func (p *tab) await(expression string) time.Duration {
 	begun := time.Now()
 	for !eval[bool](p, "!!("+expression+")") {
 		if time.Since(begun) > patience {
-			p.t.Fatalf("not within %v: %s\nthe page says: %s", patience, expression, eval[string](p, "document.visibilityState + ' ' + document.body.innerText.slice(0, 2000)"))
+			p.t.Fatalf("not within %v: %s\nthe page says: %s", patience, expression,
+				eval[string](p, "document.visibilityState + ' ' + document.body.innerText.slice(0, 2000)"))
 		}
 		time.Sleep(50 * time.Millisecond)
 	}

@@ -29,16 +29,19 @@ func (s *synthetic) looksBack() {
 // moment that is reached is the right one to a few seconds: a second is a few pixels wide.
 func (p *tab) slide(to time.Time) {
 	p.t.Helper()
-	p.await("!document.getElementById('time').hidden && +document.querySelector('#time input').min < " + fmt.Sprint(to.UnixMilli()))
+	p.await("!document.getElementById('time').hidden && +document.querySelector('#time input').min < " +
+		fmt.Sprint(to.UnixMilli()))
 	// The thumb's middle travels over the track but for half of the thumb at either end.
-	xy := eval[[]float64](p, fmt.Sprintf(`(() => { const r = document.querySelector('#time input'); r.scrollIntoView({block: 'center'});
+	xy := eval[[]float64](p,
+		fmt.Sprintf(`(() => { const r = document.querySelector('#time input'); r.scrollIntoView({block: 'center'});
 		const at = r.getBoundingClientRect(), share = (%d - r.min) / (r.max - r.min);
 		return [at.left + 8 + (at.width - 16) * share, at.top + at.height / 2]; })()`, to.UnixMilli()))
 	p.run(chromedp.MouseEvent(input.MousePressed, xy[0], xy[1], chromedp.ButtonLeft, chromedp.ClickCount(1)),
 		chromedp.MouseEvent(input.MouseReleased, xy[0], xy[1], chromedp.ButtonLeft, chromedp.ClickCount(1)))
 	p.says("#time .when", "As it was at")
 	p.says("#fresh", "As it was at")
-	p.await(fmt.Sprintf("Math.abs(Date.parse(new URLSearchParams(location.hash.slice(1)).get('at')) - %d) < 3000", to.UnixMilli()))
+	p.await(fmt.Sprintf("Math.abs(Date.parse(new URLSearchParams(location.hash.slice(1)).get('at')) - %d) < 3000",
+		to.UnixMilli()))
 }
 
 // now goes on with what happens.
@@ -54,6 +57,8 @@ func (p *tab) now() {
 func (p *tab) cardShows(there, back string) {
 	p.t.Helper()
 	for selector, want := range map[string]string{"#card .path": there, "#card .back tbody tr": back} {
-		p.await(fmt.Sprintf("[...document.querySelectorAll(%q)].map(s => s.className.replace('path ', '')).join(' ') === %q", selector, want))
+		p.await(
+			fmt.Sprintf("[...document.querySelectorAll(%q)].map(s => s.className.replace('path ', "+
+				"'')).join(' ') === %q", selector, want))
 	}
 }

@@ -69,7 +69,8 @@ func TestMarkupIsText(t *testing.T) {
 	p.run(chromedp.Click(".finding .say", chromedp.ByQuery), chromedp.Click("#list summary", chromedp.ByQuery))
 	p.says("#list", "<img src=x")
 	p.says(".finding .facts", "<img src=x")
-	if n := eval[int](p, "document.querySelectorAll('main img, main script').length"); n != 0 || eval[string](p, "document.title") == "caught" {
+	n := eval[int](p, "document.querySelectorAll('main img, main script').length")
+	if n != 0 || eval[string](p, "document.title") == "caught" {
 		t.Errorf("%d elements came out of names, the title is %q", n, eval[string](p, "document.title"))
 	}
 }

@@ -35,7 +35,10 @@ func none(string) string { return "" }
 
 func TestImage(t *testing.T) {
 	dir := t.TempDir()
-	args := []string{"-name", "netchecker-test:v1", "-version", "v1-3-gabc", "linux/amd64=" + program(t, "amd64"), "linux/arm64=" + program(t, "arm64")}
+	args := []string{
+		"-name", "netchecker-test:v1", "-version", "v1-3-gabc", "linux/amd64=" + program(t, "amd64"),
+		"linux/arm64=" + program(t, "arm64"),
+	}
 	first, second := filepath.Join(dir, "first.tar"), filepath.Join(dir, "again", "second.tar")
 	for _, out := range []string{first, second} {
 		if err := run(append([]string{"-out", out}, args...), none); err != nil {
@@ -84,7 +87,9 @@ func checkImage(t *testing.T, image v1.Image, d v1.Descriptor, arch string) {
 	if d.Platform.Architecture != arch || config.Architecture != arch || config.OS != "linux" {
 		t.Errorf("platform %v, %s/%s", d.Platform, config.OS, config.Architecture)
 	}
-	if c := config.Config; strings.Join(c.Entrypoint, " ") != "/netchecker-test" || c.User != "65532:65532" || c.Labels["org.opencontainers.image.version"] != "v1-3-gabc" {
+	c := config.Config
+	if strings.Join(c.Entrypoint, " ") != "/netchecker-test" || c.User != "65532:65532" ||
+		c.Labels["org.opencontainers.image.version"] != "v1-3-gabc" {
 		t.Errorf("config %+v", c)
 	}
 	files := mutate.Extract(image)
@@ -108,7 +113,8 @@ func checkImage(t *testing.T, image v1.Image, d v1.Descriptor, arch string) {
 			}
 		}
 	}
-	if got := strings.Join(names, " "); got != "etc etc/ssl etc/ssl/certs etc/ssl/certs/ca-certificates.crt netchecker-test" {
+	if got := strings.Join(names, " "); got != "etc etc/ssl etc/ssl/certs etc/ssl/certs/ca-certificates.crt "+
+		"netchecker-test" {
 		t.Errorf("holds %s", got)
 	}
 }
@@ -176,8 +182,10 @@ func TestBadInput(t *testing.T) {
 		{want: `"linux/amd64": want OS/ARCHITECTURE=FILE`, args: []string{"-out", out, "-name", "a:b", "linux/amd64"}},
 		{want: `no such file`, args: []string{"-out", out, "-name", "a:b", "linux/amd64=/nowhere"}},
 		{want: `bad magic number`, args: []string{"-out", out, "-name", "a:b", "linux/amd64=" + text}},
-		{want: `is for EM_X86_64`, args: []string{"-out", out, "-name", "a:b", strings.Replace(good, "amd64", "arm64", 1)}},
-		{want: `SOURCE_DATE_EPOCH "yesterday": want seconds`, epoch: "yesterday", args: []string{"-out", out, "-name", "a:b", good}},
+		{want: `is for EM_X86_64`,
+			args: []string{"-out", out, "-name", "a:b", strings.Replace(good, "amd64", "arm64", 1)}},
+		{want: `SOURCE_DATE_EPOCH "yesterday": want seconds`, epoch: "yesterday",
+			args: []string{"-out", out, "-name", "a:b", good}},
 	} {
 		err := run(bad.args, func(string) string { return bad.epoch })
 		if err == nil || !strings.Contains(err.Error(), bad.want) {
@@ -195,7 +203,8 @@ func TestDynamicProgramIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := static(shell, runtime.GOARCH); err == nil || !strings.Contains(err.Error(), "build it with CGO_ENABLED=0") {
+	if err := static(shell, runtime.GOARCH); err == nil ||
+		!strings.Contains(err.Error(), "build it with CGO_ENABLED=0") {
 		t.Errorf("%v", err)
 	}
 }

@@ -72,7 +72,9 @@ func checkout(t *testing.T) (dir, key string) {
 	if err := os.CopyFS(filepath.Join(dir, "deploy"), os.DirFS("../../deploy")); err != nil {
 		t.Fatal(err)
 	}
-	must(t, dir, "git init -q . && git add -A && git -c user.name=t -c user.email=t@example.org commit -qm all && ssh-keygen -q -t ed25519 -N '' -C release -f "+key)
+	must(t, dir,
+		"git init -q . && git add -A && git -c user.name=t -c user.email=t@example.org commit -qm all && ssh-keygen "+
+			"-q -t ed25519 -N '' -C release -f "+key)
 	return dir, key
 }
 
@@ -114,7 +116,8 @@ func TestARelease(t *testing.T) {
 	}
 	out := filepath.Join(dir, "bin", "release")
 	want := []string{"SHA256SUMS", "SHA256SUMS.sig", "images.txt", "netcheck-v2.0.0-linux-amd64",
-		"netcheck-v2.0.0-linux-amd64.cdx.json", "netcheck-v2.0.0-linux-amd64.tar.gz", "netcheck.yaml", "netchecker-2.0.0.tgz",
+		"netcheck-v2.0.0-linux-amd64.cdx.json", "netcheck-v2.0.0-linux-amd64.tar.gz", "netcheck.yaml",
+		"netchecker-2.0.0.tgz",
 		"netchecker-agent-v2.0.0-linux-amd64", "netchecker-agent-v2.0.0-linux-amd64.cdx.json",
 		"netchecker-agent-v2.0.0.oci.tar", "netchecker-deploy-v2.0.0.tar.gz",
 		"netchecker-server-v2.0.0-linux-amd64", "netchecker-server-v2.0.0-linux-amd64.cdx.json",
@@ -145,11 +148,13 @@ func verified(t *testing.T, out, key string) {
 	signers := filepath.Join(t.TempDir(), "allowed_signers")
 	write(t, signers, "netchecker-release "+must(t, out, "cat "+key+".pub"))
 	verify := "ssh-keygen -Y verify -f " + signers +
-		" -I netchecker-release -n netchecker-release -s SHA256SUMS.sig < SHA256SUMS && sha256sum --check --quiet SHA256SUMS"
+		" -I netchecker-release -n netchecker-release -s SHA256SUMS.sig < SHA256SUMS && sha256sum --check " +
+		"--quiet SHA256SUMS"
 	must(t, out, verify)
 	text, err := os.ReadFile("../../docs/release.md")
 	if err != nil || !strings.Contains(string(text),
-		"ssh-keygen -Y verify -f allowed_signers -I netchecker-release -n netchecker-release -s SHA256SUMS.sig < SHA256SUMS") {
+		"ssh-keygen -Y verify -f allowed_signers -I netchecker-release -n netchecker-release -s SHA256SUMS.sig < "+
+			"SHA256SUMS") {
 		t.Errorf("docs/release.md tells something else: %v", err)
 	}
 	for _, file := range []string{"images.txt", "SHA256SUMS"} {
@@ -159,7 +164,9 @@ func verified(t *testing.T, out, key string) {
 		}
 		must(t, out, "mv ../kept "+file)
 	}
-	must(t, out, "ssh-keygen -q -t ed25519 -N '' -f ../other && mv SHA256SUMS.sig ../kept && ssh-keygen -q -Y sign -f ../other -n netchecker-release SHA256SUMS")
+	must(t, out,
+		"ssh-keygen -q -t ed25519 -N '' -f ../other && mv SHA256SUMS.sig ../kept && ssh-keygen -q -Y sign -f "+
+			"../other -n netchecker-release SHA256SUMS")
 	if said, err := shell(t, out, verify); err == nil {
 		t.Errorf("another key signed, and that is verified: %s", said)
 	}
@@ -221,7 +228,8 @@ func pinned(t *testing.T, out string) {
 	t.Helper()
 	digest := func(program string) string {
 		var index struct{ Manifests []struct{ Digest string } }
-		if err := json.Unmarshal([]byte(must(t, out, "tar -xOf "+program+"-v2.0.0.oci.tar index.json")), &index); err != nil {
+		err := json.Unmarshal([]byte(must(t, out, "tar -xOf "+program+"-v2.0.0.oci.tar index.json")), &index)
+		if err != nil {
 			t.Fatal(err)
 		}
 		return index.Manifests[0].Digest
@@ -252,10 +260,15 @@ func pinned(t *testing.T, out string) {
 		}
 	}
 	// The script's own defaults: alone, with another tag for both, with another for one.
-	defaults := `unset SERVER_IMAGE_TAG AGENT_IMAGE_TAG IMAGE_TAG; %s eval "$(grep -E '^(SERVER_|AGENT_)?IMAGE_TAG=' <<<"$SCRIPT")"; echo "$SERVER_IMAGE_TAG $AGENT_IMAGE_TAG $IMAGE_TAG"`
-	for given, want := range map[string]string{"": server + " " + agent + " v2.0.0", "IMAGE_TAG=v9;": "v9 v9 v9", "SERVER_IMAGE_TAG=v8;": "v8 " + agent + " v2.0.0"} {
-		script := "SCRIPT=$(tar -xzOf netchecker-deploy-v2.0.0.tar.gz deploy/deploy.sh)\n" + strings.Replace(defaults, "%s",
-			given, 1)
+	defaults := `unset SERVER_IMAGE_TAG AGENT_IMAGE_TAG IMAGE_TAG; %s eval "$(grep -E '^(SERVER_|AGENT_)?IMAGE_TAG=' ` +
+		`<<<"$SCRIPT")"; echo "$SERVER_IMAGE_TAG $AGENT_IMAGE_TAG $IMAGE_TAG"`
+	for given, want := range map[string]string{
+		"": server + " " + agent + " v2.0.0", "IMAGE_TAG=v9;": "v9 v9 v9",
+		"SERVER_IMAGE_TAG=v8;": "v8 " + agent + " v2.0.0",
+	} {
+		script := "SCRIPT=$(tar -xzOf netchecker-deploy-v2.0.0.tar.gz deploy/deploy.sh)\n" +
+			strings.Replace(defaults, "%s",
+				given, 1)
 		if got := strings.TrimSpace(must(t, out, script)); got != want {
 			t.Errorf("deploy.sh with %q: %s, want %s", given, got, want)
 		}
@@ -274,7 +287,8 @@ func TestWhatCannotBeReleasedIsRefusedBeforeAnythingIsBuilt(t *testing.T) {
 		{"no key", "", "", "-key=", "no key: KEY=FILE names"},
 		{"a key that is not there", "", "", "-key /nowhere", "key: stat /nowhere"},
 		{"no platform", "", "", "-platforms=", "no platform"},
-		{"no HTTPS", "", "", "-url http://example.org", `-url "http://example.org": want one that begins with https://`},
+		{"no HTTPS", "", "",
+			"-url http://example.org", `-url "http://example.org": want one that begins with https://`},
 		{"a vulnerability", "mkdir bin && touch bin/vulnerable", "rm bin/vulnerable", "",
 			"tools/govulncheck.sh -strict: vulnerable"},
 	} {
@@ -317,8 +331,11 @@ func TestGovulncheckThatCannotAskFailsARelease(t *testing.T) {
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "go"),
 		"#!/bin/sh\necho 'govulncheck: fetching vulnerabilities: dial tcp: no route to host'\nexit 1\n")
-	for args, want := range map[string]string{"": "govulncheck: skipped, the vulnerability database could not be reached\n",
-		"-strict": "govulncheck: the vulnerability database could not be reached, and a release needs it: GOVULNDB names a copy\n"} {
+	for args, want := range map[string]string{
+		"": "govulncheck: skipped, the vulnerability database could not be reached\n",
+		"-strict": "govulncheck: the vulnerability database could not be reached, and a release needs it: " +
+			"GOVULNDB names a copy\n",
+	} {
 		said, err := shell(t, "..", "PATH="+dir+":$PATH ./govulncheck.sh "+args)
 		if said != want || (err == nil) != (args == "") {
 			t.Errorf("govulncheck.sh %s: %q %v", args, said, err)

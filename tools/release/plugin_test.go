@@ -61,7 +61,9 @@ func annotated(t *testing.T, out string) {
 	if err := yaml.Unmarshal([]byte(packed["netchecker/Chart.yaml"]), &chart); err != nil {
 		t.Fatal(err)
 	}
-	for name, want := range map[string]string{"category": "networking", "license": "Apache-2.0", "prerelease": "false"} {
+	for name, want := range map[string]string{
+		"category": "networking", "license": "Apache-2.0", "prerelease": "false",
+	} {
 		if got := chart.Annotations["artifacthub.io/"+name]; got != want {
 			t.Errorf("%s %q, want %q", name, got, want)
 		}

@@ -97,22 +97,25 @@ func TestTheRouterBehindWhichFlowsAreLostIsFound(t *testing.T) {
 	}{
 		{"a link up is dead", link(leafAt(1), spineAt(0)), nil, leafAt(1), spineAt(0)},
 		{"a link down is dead", link(spineAt(1), leafAt(2)), nil, spineAt(1), leafAt(2)},
-		{"so is what the spine says to that rack", link(spineAt(1), leafAt(2)), func(d direction, routers []netip.Addr) {
-			if i := slices.Index(routers, spineAt(1)); i >= 0 && d.from/2 == 2 {
-				routers[i] = none
-			}
-		}, spineAt(1), none},
+		{"so is what the spine says to that rack", link(spineAt(1), leafAt(2)),
+			func(d direction, routers []netip.Addr) {
+				if i := slices.Index(routers, spineAt(1)); i >= 0 && d.from/2 == 2 {
+					routers[i] = none
+				}
+			}, spineAt(1), none},
 		{"a spine drops some flows", some(spineAt(1)), nil, spineAt(1), none},
 		{"a link up drops some flows", func(from, to netip.Addr, _ direction, flow int) bool {
 			return from == leafAt(1) && to == spineAt(0) && flow%8 == 0
 		}, nil, leafAt(1), none},
-		{"a spine is dead", func(_, to netip.Addr, _ direction, _ int) bool { return to == spineAt(0) }, nil, none, none},
+		{"a spine is dead", func(_, to netip.Addr, _ direction, _ int) bool { return to == spineAt(0) },
+			nil, none, none},
 		{"two links are dead", func(from, to netip.Addr, _ direction, _ int) bool {
 			return from == leafAt(1) && to == spineAt(0) || from == spineAt(1) && to == leafAt(2)
 		}, nil, none, none},
 		{"the router behind it is silent", link(spineAt(1), leafAt(2)), silent(spineAt(1)), none, none},
 		{"a router elsewhere is silent", link(spineAt(1), leafAt(2)), silent(spineAt(0)), none, none},
-		{"all are silent", link(spineAt(1), leafAt(2)), func(_ direction, routers []netip.Addr) { clear(routers) }, none, none},
+		{"all are silent", link(spineAt(1), leafAt(2)), func(_ direction, routers []netip.Addr) { clear(routers) },
+			none, none},
 		{"all leaves have the gateway's address, and a spine is dead",
 			func(_, to netip.Addr, _ direction, _ int) bool { return to == spineAt(0) },
 			func(d direction, routers []netip.Addr) {

@@ -26,29 +26,61 @@ func up(l evidence.Link) evidence.Link {
 func flannel(n int) []*End {
 	ends := make([]*End, n+1)
 	for i := 1; i <= n; i++ {
-		h := &evidence.Snapshot{Sysctls: map[string]int64{"net.ipv4.ip_forward": 1, "net.ipv4.conf.cni0.forwarding": 1, "net.ipv4.conf.flannel/1.forwarding": 1}}
+		h := &evidence.Snapshot{
+			Sysctls: map[string]int64{
+				"net.ipv4.ip_forward": 1, "net.ipv4.conf.cni0.forwarding": 1, "net.ipv4.conf.flannel/1.forwarding": 1,
+			},
+		}
 		h.Links = []evidence.Link{
-			up(evidence.Link{Name: "eth0", Index: 2, MAC: mac(0, i), Addrs: []netip.Prefix{netip.PrefixFrom(node(i), 24)}}),
-			up(evidence.Link{Name: "cni0", Kind: "bridge", Index: 3, Addrs: []netip.Prefix{netip.PrefixFrom(pod(i).Prev(), 24)}}),
-			up(evidence.Link{Name: "flannel.1", Kind: "vxlan", Index: 4, Lower: "eth0", MAC: mac(1, i), VXLAN: &evidence.VXLAN{ID: 1, Port: 8472, Local: node(i)}}),
+			up(evidence.Link{
+				Name: "eth0", Index: 2, MAC: mac(0, i), Addrs: []netip.Prefix{netip.PrefixFrom(node(i), 24)},
+			}),
+			up(evidence.Link{
+				Name: "cni0", Kind: "bridge", Index: 3, Addrs: []netip.Prefix{netip.PrefixFrom(pod(i).Prev(), 24)},
+			}),
+			up(evidence.Link{
+				Name: "flannel.1", Kind: "vxlan", Index: 4, Lower: "eth0", MAC: mac(1, i),
+				VXLAN: &evidence.VXLAN{ID: 1, Port: 8472, Local: node(i)},
+			}),
 		}
 		h.Listeners = []evidence.Listener{{Proto: "udp", Port: 8472}}
 		h.Neighbors = []evidence.Neighbor{{IP: pod(i), MAC: mac(2, i), Dev: "cni0", State: evidence.NeighborReachable}}
-		h.Lookups = []evidence.Lookup{{Dst: pod(i), Dev: "cni0", Table: evidence.MainTable, Type: evidence.RouteUnicast}}
-		h.Routes = []evidence.Route{{Dst: netip.PrefixFrom(vtep(i), 24), Dev: "cni0", Table: evidence.MainTable, Type: evidence.RouteUnicast},
-			{Dst: netip.MustParsePrefix("0.0.0.0/0"), Via: node(254), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast}}
-		p := &evidence.Snapshot{Links: []evidence.Link{up(evidence.Link{Name: "eth0", Kind: "veth", Index: 2, MAC: mac(2, i), Addrs: []netip.Prefix{netip.PrefixFrom(pod(i), 24)}})}}
+		h.Lookups = []evidence.Lookup{
+			{Dst: pod(i), Dev: "cni0", Table: evidence.MainTable, Type: evidence.RouteUnicast},
+		}
+		h.Routes = []evidence.Route{
+			{Dst: netip.PrefixFrom(vtep(i), 24), Dev: "cni0", Table: evidence.MainTable, Type: evidence.RouteUnicast},
+			{Dst: netip.MustParsePrefix("0.0.0.0/0"), Via: node(254), Dev: "eth0", Table: evidence.MainTable,
+				Type: evidence.RouteUnicast},
+		}
+		p := &evidence.Snapshot{
+			Links: []evidence.Link{
+				up(evidence.Link{
+					Name: "eth0", Kind: "veth", Index: 2, MAC: mac(2, i),
+					Addrs: []netip.Prefix{netip.PrefixFrom(pod(i), 24)},
+				}),
+			},
+		}
 		for j := 1; j <= n; j++ {
 			if j == i {
 				continue
 			}
-			h.Lookups = append(h.Lookups, evidence.Lookup{Dst: node(j), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast},
-				evidence.Lookup{Dst: pod(j), Via: vtep(j), Dev: "flannel.1", Table: evidence.MainTable, Type: evidence.RouteUnicast})
-			h.Routes = append(h.Routes, evidence.Route{Dst: netip.PrefixFrom(vtep(j), 24), Via: vtep(j), Dev: "flannel.1", Table: evidence.MainTable, Type: evidence.RouteUnicast})
-			h.Neighbors = append(h.Neighbors, evidence.Neighbor{IP: node(j), MAC: mac(0, j), Dev: "eth0", State: evidence.NeighborReachable},
+			h.Lookups = append(h.Lookups,
+				evidence.Lookup{Dst: node(j), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast},
+				evidence.Lookup{
+					Dst: pod(j), Via: vtep(j), Dev: "flannel.1", Table: evidence.MainTable, Type: evidence.RouteUnicast,
+				})
+			h.Routes = append(h.Routes, evidence.Route{
+				Dst: netip.PrefixFrom(vtep(j), 24), Via: vtep(j), Dev: "flannel.1", Table: evidence.MainTable,
+				Type: evidence.RouteUnicast,
+			})
+			h.Neighbors = append(h.Neighbors,
+				evidence.Neighbor{IP: node(j), MAC: mac(0, j), Dev: "eth0", State: evidence.NeighborReachable},
 				evidence.Neighbor{IP: vtep(j), MAC: mac(1, j), Dev: "flannel.1", State: evidence.NeighborPermanent})
 			h.FDB = append(h.FDB, evidence.FDB{MAC: mac(1, j), Dst: node(j), Dev: "flannel.1", Permanent: true})
-			p.Lookups = append(p.Lookups, evidence.Lookup{Dst: pod(j), Via: pod(i).Prev(), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast})
+			p.Lookups = append(p.Lookups, evidence.Lookup{
+				Dst: pod(j), Via: pod(i).Prev(), Dev: "eth0", Table: evidence.MainTable, Type: evidence.RouteUnicast,
+			})
 		}
 		ends[i] = &End{Node: fmt.Sprint("node", i), Host: h, Pod: p, HostAddr: node(i), PodAddr: pod(i)}
 	}
@@ -121,41 +153,57 @@ var damages = []struct {
 	}, SourcePod, "node3", Refused},
 	{"pod's link down", func(a, _ *End) { a.Pod.Links[0].Up = false }, SourcePod, "node3", LinkDown},
 	{"pod finds no gateway", func(a, _ *End) {
-		a.Pod.Neighbors = append(a.Pod.Neighbors, evidence.Neighbor{IP: pod(3).Prev(), Dev: "eth0", State: evidence.NeighborFailed})
+		a.Pod.Neighbors = append(a.Pod.Neighbors,
+			evidence.Neighbor{IP: pod(3).Prev(), Dev: "eth0", State: evidence.NeighborFailed})
 	}, SourcePod, "node3", NoNeighbor},
 	{"bridge down", func(a, _ *End) { a.Host.Link("cni0").Up = false }, IntoNode, "node3", LinkDown},
 	{"forwarding off", func(a, _ *End) { a.Host.Sysctls["net.ipv4.ip_forward"] = 0 }, IntoNode, "node3", NoForwarding},
-	{"forwarding off on the bridge", func(a, _ *End) { a.Host.Sysctls["net.ipv4.conf.cni0.forwarding"] = 0 }, IntoNode, "node3", NoForwarding},
+	{"forwarding off on the bridge", func(a, _ *End) { a.Host.Sysctls["net.ipv4.conf.cni0.forwarding"] = 0 }, IntoNode,
+		"node3", NoForwarding},
 	{"the kernel refuses the pod's address", func(a, _ *End) {
-		a.Host.Answers = []evidence.Answer{{Question: question(3, 4, "cni0"), Errno: evidence.ErrnoReversePath, Back: "eth0"}}
+		a.Host.Answers = []evidence.Answer{
+			{Question: question(3, 4, "cni0"), Errno: evidence.ErrnoReversePath, Back: "eth0"},
+		}
 	}, IntoNode, "node3", ReversePath},
 	{"a rule takes the packet elsewhere", func(a, _ *End) {
-		a.Host.Answers = []evidence.Answer{{Question: question(3, 4, "cni0"), Dev: "eth0", Via: node(254), Table: 30400, Type: evidence.RouteUnicast}}
+		a.Host.Answers = []evidence.Answer{
+			{Question: question(3, 4, "cni0"), Dev: "eth0", Via: node(254), Table: 30400, Type: evidence.RouteUnicast},
+		}
 	}, Routing, "node3", WrongTable},
-	{"blackhole", func(a, _ *End) { l := lookup(a.Host, pod(4)); l.Type, l.Err = evidence.RouteBlackhole, 7 }, Routing, "node3", Refused},
+	{"blackhole", func(a, _ *End) { l := lookup(a.Host, pod(4)); l.Type, l.Err = evidence.RouteBlackhole, 7 }, Routing,
+		"node3", Refused},
 	{"route gone", func(a, _ *End) {
 		l := lookup(a.Host, pod(4))
 		l.Dev, l.Via = "eth0", node(254)
-		a.Host.Routes = slices.DeleteFunc(a.Host.Routes, func(r evidence.Route) bool { return r.Dst.Bits() > 0 && r.Dst.Contains(pod(4)) })
+		a.Host.Routes = slices.DeleteFunc(a.Host.Routes, func(r evidence.Route) bool {
+			return r.Dst.Bits() > 0 && r.Dst.Contains(pod(4))
+		})
 	}, Routing, "node3", NoRoute},
-	{"another route", func(a, _ *End) { l := lookup(a.Host, pod(4)); l.Dev, l.Via = "eth0", node(254) }, Routing, "node3", WrongWay},
-	{"no route", func(a, _ *End) { l := lookup(a.Host, pod(4)); l.Dev, l.Via, l.Err, l.Type = "", netip.Addr{}, 4, 0 }, Routing, "node3", NoRoute},
+	{"another route", func(a, _ *End) { l := lookup(a.Host, pod(4)); l.Dev, l.Via = "eth0", node(254) }, Routing,
+		"node3", WrongWay},
+	{"no route", func(a, _ *End) { l := lookup(a.Host, pod(4)); l.Dev, l.Via, l.Err, l.Type = "", netip.Addr{}, 4, 0 },
+		Routing, "node3", NoRoute},
 	{"tunnel down", func(a, _ *End) { a.Host.Link("flannel.1").Up = false }, Encapsulation, "node3", LinkDown},
 	{"neighbour gone", func(a, _ *End) {
-		a.Host.Neighbors = slices.DeleteFunc(a.Host.Neighbors, func(n evidence.Neighbor) bool { return n.IP == vtep(4) })
+		a.Host.Neighbors = slices.DeleteFunc(a.Host.Neighbors, func(n evidence.Neighbor) bool {
+			return n.IP == vtep(4)
+		})
 	}, Encapsulation, "node3", NoNeighbor},
 	{"entry gone", func(a, _ *End) {
 		a.Host.FDB = slices.DeleteFunc(a.Host.FDB, func(e evidence.FDB) bool { return e.Dst == node(4) })
 	}, Encapsulation, "node3", NoEntry},
-	{"another tunnel end", func(a, _ *End) { entry(a.Host, node(4)).Dst = node(200) }, Encapsulation, "node3", WrongEnd},
+	{"another tunnel end", func(a, _ *End) { entry(a.Host, node(4)).Dst = node(200) }, Encapsulation,
+		"node3", WrongEnd},
 	{"a tunnel end that every node has", func(a, b *End) {
 		docker := netip.MustParsePrefix("172.17.0.1/16")
 		entry(a.Host, node(4)).Dst = docker.Addr()
 		for _, e := range []*End{a, b} {
-			e.Host.Links = append(e.Host.Links, up(evidence.Link{Name: "docker0", Kind: "bridge", Addrs: []netip.Prefix{docker}}))
+			e.Host.Links = append(e.Host.Links,
+				up(evidence.Link{Name: "docker0", Kind: "bridge", Addrs: []netip.Prefix{docker}}))
 		}
 	}, Encapsulation, "node3", WrongEnd},
-	{"another link address", func(_, b *End) { b.Host.Link("flannel.1").MAC = mac(9, 9) }, Encapsulation, "node3", WrongMAC},
+	{"another link address", func(_, b *End) { b.Host.Link("flannel.1").MAC = mac(9, 9) }, Encapsulation,
+		"node3", WrongMAC},
 	{"no carrier", func(a, _ *End) { a.Host.Link("eth0").LowerUp = false }, OuterRoute, "node3", LinkDown},
 	{"nobody answers on the LAN", func(a, _ *End) {
 		a.Host.Neighbor(node(4), "eth0").State = evidence.NeighborFailed
@@ -164,18 +212,25 @@ var damages = []struct {
 		b.Host.Links = slices.DeleteFunc(b.Host.Links, func(l evidence.Link) bool { return l.Name == "flannel.1" })
 	}, Arrival, "node4", LinkMissing},
 	{"other end down", func(_, b *End) { b.Host.Link("flannel.1").Up = false }, Arrival, "node4", LinkDown},
-	{"other end at another port", func(_, b *End) { b.Host.Link("flannel.1").VXLAN.Port = 4789 }, Arrival, "node4", Unlike},
+	{"other end at another port", func(_, b *End) { b.Host.Link("flannel.1").VXLAN.Port = 4789 }, Arrival,
+		"node4", Unlike},
 	{"nobody listens", func(_, b *End) { b.Host.Listeners[0].Port = 4789 }, Arrival, "node4", NoListener},
 	{"checksums", func(_, b *End) {
 		b.Host.Interval = 10e9
 		b.Host.Counters[evidence.UDPInCsumErrors] = evidence.Count{Growth: 100, Known: true}
 	}, Arrival, "node4", BadChecksum},
 	{"refused on arrival", func(_, b *End) {
-		b.Host.Answers = []evidence.Answer{{Question: question(3, 4, "flannel.1"), Errno: evidence.ErrnoReversePath, Back: "eth0"}}
+		b.Host.Answers = []evidence.Answer{
+			{Question: question(3, 4, "flannel.1"), Errno: evidence.ErrnoReversePath, Back: "eth0"},
+		}
 	}, Arrival, "node4", ReversePath},
-	{"own block leads into the tunnel", func(_, b *End) { l := lookup(b.Host, pod(4)); l.Dev, l.Via = "flannel.1", vtep(93) }, Delivery, "node4", WrongWay},
-	{"pod's neighbour failed", func(_, b *End) { b.Host.Neighbor(pod(4), "cni0").State = evidence.NeighborFailed }, Delivery, "node4", NoNeighbor},
-	{"another pod has the address", func(_, b *End) { b.Host.Neighbor(pod(4), "cni0").MAC = mac(7, 7) }, Delivery, "node4", NotThere},
+	{"own block leads into the tunnel",
+		func(_, b *End) { l := lookup(b.Host, pod(4)); l.Dev, l.Via = "flannel.1", vtep(93) }, Delivery,
+		"node4", WrongWay},
+	{"pod's neighbour failed", func(_, b *End) { b.Host.Neighbor(pod(4), "cni0").State = evidence.NeighborFailed },
+		Delivery, "node4", NoNeighbor},
+	{"another pod has the address", func(_, b *End) { b.Host.Neighbor(pod(4), "cni0").MAC = mac(7, 7) }, Delivery,
+		"node4", NotThere},
 	{"address gone", func(_, b *End) { b.Pod.Links[0].Addrs = nil }, DestinationPod, "node4", NotThere},
 	{"no route back", func(_, b *End) { lookup(b.Pod, pod(3)).Err = 4 }, DestinationPod, "node4", NoRoute},
 }
@@ -268,7 +323,9 @@ func TestQuestionsAreOfTheVeryPacket(t *testing.T) {
 }
 
 func TestOneInterfaceMayForwardIPv6WhereTheNodeDoesNot(t *testing.T) {
-	s := &evidence.Snapshot{Sysctls: map[string]int64{"net.ipv6.conf.all.forwarding": 0, "net.ipv6.conf.eth0/7.force_forwarding": 1}}
+	s := &evidence.Snapshot{
+		Sysctls: map[string]int64{"net.ipv6.conf.all.forwarding": 0, "net.ipv6.conf.eth0/7.force_forwarding": 1},
+	}
 	for dev, want := range map[string]bool{"eth0.7": false, "cni0": true} {
 		if name, off := forwardingOff(s, dev, netip.IPv6Loopback()); off != want {
 			t.Errorf("%s: off %v (%s), want %v", dev, off, name, want)

@@ -141,7 +141,10 @@ func TestAnotherServerIsFoundWhenOneIsGone(t *testing.T) {
 	c.Pod("server-3", time.Minute, says("server-3"))
 	web.CloseIdleConnections()
 	_, err := ask(t, web, "")
-	if known, is := errors.AsType[*Error](err); !is || known.Error() != `context "prod": server pod server-2 does not answer: failed to connect to localhost:8081 inside namespace: connection refused` {
+	known, is := errors.AsType[*Error](err)
+	if !is ||
+		known.Error() != `context "prod": server pod server-2 does not answer: failed to connect to localhost:8081 `+
+			`inside namespace: connection refused` {
 		t.Errorf("a server that has stopped: %v", err)
 	}
 	if got, err := ask(t, web, ""); err != nil || got != "server-3 ping " {
@@ -181,7 +184,8 @@ func TestANodeThatDoesNotAnswerIsGivenUp(t *testing.T) {
 			}
 			c.Hang("server-2")
 			_, err := ask(t, client(t, impatient(t, c, "server-1", "server-2")), "")
-			if known, is := errors.AsType[*Error](err); !is || known.Error() != `context "prod": server pod server-1: no answer within 3s` {
+			known, is := errors.AsType[*Error](err)
+			if !is || known.Error() != `context "prod": server pod server-1: no answer within 3s` {
 				t.Errorf("%v", err)
 			}
 			ctx, cancel := context.WithCancel(t.Context())
@@ -203,7 +207,8 @@ func TestAConnectionThatComesTooLateIsClosed(t *testing.T) {
 		t.Fatalf("a node that hangs: %v", err)
 	}
 	c.Wake("server-1")
-	for end := time.Now().Add(time.Minute); c.Forwards()["spdy"] != 1 || c.Open() != 0; time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(time.Minute); c.Forwards()["spdy"] != 1 ||
+		c.Open() != 0; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("%v connections came, %d are open: want one by spdy, which is closed", c.Forwards(), c.Open())
 		}
@@ -214,7 +219,9 @@ func TestTheProbesSayWhetherTheServerWantsHTTPS(t *testing.T) {
 	c := forwardtest.New(t)
 	c.Pod("server-1", time.Hour, says("server-1"))
 	c.Edit("server-1", func(p *corev1.Pod) {
-		p.Spec.Containers[0].ReadinessProbe = &corev1.Probe{ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Scheme: corev1.URISchemeHTTPS}}}
+		p.Spec.Containers[0].ReadinessProbe = &corev1.Probe{
+			ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Scheme: corev1.URISchemeHTTPS}},
+		}
 	})
 	if wants, err := open(t, c).TLS(t.Context()); err != nil || !wants {
 		t.Errorf("HTTPS %v, %v", wants, err)
@@ -245,25 +252,40 @@ func TestWhatIsWrongIsOneLine(t *testing.T) {
 		prepare func(*forwardtest.Cluster)
 		want    string
 	}{
-		"may not get services": {deny("get services"), `no permission to get services in namespace "netchecker": services "netchecker-service" is forbidden: User "eve"`},
-		"may not list pods":    {deny("list pods"), `no permission to list pods in namespace "netchecker": `},
+		"may not get services": {deny("get services"),
+			`no permission to get services in namespace "netchecker": services "netchecker-service" is forbidden: ` +
+				`User "eve"`},
+		"may not list pods": {deny("list pods"), `no permission to list pods in namespace "netchecker": `},
 		"may not create": {deny("get pods/portforward", "create pods/portforward"),
 			`server pod server-1: no permission to create pods/portforward in namespace "netchecker": `},
-		"no pod": {func(c *forwardtest.Cluster) { c.Gone("server-1") }, `no server pod in namespace "netchecker": none has the labels app=netchecker-server`},
+		"no pod": {func(c *forwardtest.Cluster) { c.Gone("server-1") },
+			`no server pod in namespace "netchecker": none has the labels app=netchecker-server`},
 		"no image": {pod(func(p *corev1.Pod) {
 			p.Status.Phase = corev1.PodPending
-			p.Status.ContainerStatuses[0].State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff", Message: "Back-off pulling\nimage"}}
+			p.Status.ContainerStatuses[0].State = corev1.ContainerState{
+				Waiting: &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff", Message: "Back-off pulling\nimage"},
+			}
 		}), `server pod server-1 is not running: ImagePullBackOff: Back-off pulling image`},
 		"not scheduled": {pod(func(p *corev1.Pod) {
-			p.Status = corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable", Message: "0/3 nodes"}}}
+			p.Status = corev1.PodStatus{
+				Phase: corev1.PodPending, Conditions: []corev1.PodCondition{
+					{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable",
+						Message: "0/3 nodes"},
+				},
+			}
 		}), `server pod server-1 is not running: Pending, Unschedulable: 0/3 nodes`},
-		"terminating": {pod(func(p *corev1.Pod) { p.DeletionTimestamp = new(metav1.Now()) }), `server pod server-1 is terminating`},
-		"not ready, and the service leads to ready ones alone": {both(unready, service(func(s *corev1.Service) { s.Spec.PublishNotReadyAddresses = false })),
+		"terminating": {pod(func(p *corev1.Pod) { p.DeletionTimestamp = new(metav1.Now()) }),
+			`server pod server-1 is terminating`},
+		"not ready, and the service leads to ready ones alone": {both(unready, service(func(s *corev1.Service) {
+			s.Spec.PublishNotReadyAddresses = false
+		})),
 			`server pod server-1 is not ready: ContainersNotReady`},
 		"not ready, and it does not work": {both(unready, deny("get pods/portforward", "create pods/portforward")),
 			`server pod server-1 is not ready (ContainersNotReady): no permission to create`},
-		"no such port":  {service(func(s *corev1.Service) { s.Spec.Ports[0].TargetPort = intstr.FromString("web") }), `server pod server-1 has no port web`},
-		"no selector":   {service(func(s *corev1.Service) { s.Spec.Selector = nil }), `service netchecker-service in namespace "netchecker" selects no pods`},
+		"no such port": {service(func(s *corev1.Service) { s.Spec.Ports[0].TargetPort = intstr.FromString("web") }),
+			`server pod server-1 has no port web`},
+		"no selector": {service(func(s *corev1.Service) { s.Spec.Selector = nil }),
+			`service netchecker-service in namespace "netchecker" selects no pods`},
 		"no API server": {func(c *forwardtest.Cluster) { c.Down() }, `get services at https://127.0.0.1:`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -285,7 +307,8 @@ func TestWhatIsWrongIsOneLine(t *testing.T) {
 func isOneLine(t *testing.T, tunnel *Tunnel, want string) {
 	t.Helper()
 	_, err := tunnel.TLS(t.Context())
-	if _, is := errors.AsType[*Error](err); !is || !strings.HasPrefix(err.Error(), `context "prod": `+want) || strings.Contains(err.Error(), "\n") {
+	_, is := errors.AsType[*Error](err)
+	if !is || !strings.HasPrefix(err.Error(), `context "prod": `+want) || strings.Contains(err.Error(), "\n") {
 		t.Errorf("%v\nwant %s", err, want)
 	}
 }
@@ -317,7 +340,8 @@ func TestTheClusterIsNamedAsKubectlDoes(t *testing.T) {
 			t.Error("a closed tunnel opens")
 		}
 	}
-	if _, err := New(Config{Context: "gone"}); err == nil || !strings.HasSuffix(err.Error(), `context "gone": no such context, there are: prod, spare`) {
+	if _, err := New(Config{Context: "gone"}); err == nil ||
+		!strings.HasSuffix(err.Error(), `context "gone": no such context, there are: prod, spare`) {
 		t.Errorf("a context that is not there: %v", err)
 	}
 	t.Setenv("KUBECONFIG", "")
@@ -329,14 +353,17 @@ func TestTheClusterIsNamedAsKubectlDoes(t *testing.T) {
 func TestTheProxyBeforeTheAPIServerIsNamed(t *testing.T) {
 	c := forwardtest.New(t)
 	c.Pod("server-1", time.Hour, says("server-1"))
-	refuse := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) }))
+	refuse := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "no", http.StatusForbidden)
+	}))
 	t.Cleanup(refuse.Close)
 	text, err := os.ReadFile(c.Kubeconfig())
 	if err != nil {
 		t.Fatal(err)
 	}
 	file := filepath.Join(t.TempDir(), "config")
-	behind := strings.Replace(string(text), `"certificate-authority"`, `"proxy-url": "http://me:secret@`+strings.TrimPrefix(refuse.URL, "http://")+`", "certificate-authority"`, 1)
+	behind := strings.Replace(string(text), `"certificate-authority"`,
+		`"proxy-url": "http://me:secret@`+strings.TrimPrefix(refuse.URL, "http://")+`", "certificate-authority"`, 1)
 	if err := os.WriteFile(file, []byte(behind), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -345,8 +372,10 @@ func TestTheProxyBeforeTheAPIServerIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(tunnel.Close)
-	want := `context "prod" through proxy ` + strings.Replace(refuse.URL, "http://", "http://me:xxxxx@", 1) + ": get services at "
-	if _, err := tunnel.TLS(t.Context()); err == nil || !strings.HasPrefix(err.Error(), want) || !strings.HasSuffix(err.Error(), "Forbidden") {
+	want := `context "prod" through proxy ` + strings.Replace(refuse.URL, "http://", "http://me:xxxxx@", 1) +
+		": get services at "
+	if _, err := tunnel.TLS(t.Context()); err == nil || !strings.HasPrefix(err.Error(), want) ||
+		!strings.HasSuffix(err.Error(), "Forbidden") {
 		t.Errorf("%v, want %s…", err, want)
 	}
 }

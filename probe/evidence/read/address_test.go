@@ -99,7 +99,9 @@ func TestDefaultAddressIsThatOfTheBestDefaultRoute(t *testing.T) {
 			t.Errorf("DefaultAddress(%v) = %v, %d, %v, want %s, 1450", c.v6, addr, mtu, err, c.want)
 		}
 	}
-	for text, want := range map[string]int{"10.1.0.2": 1400, "10.2.0.3": 1450, "::ffff:10.1.0.2": 1400, "2001:db8::2": 1450} {
+	for text, want := range map[string]int{
+		"10.1.0.2": 1400, "10.2.0.3": 1450, "::ffff:10.1.0.2": 1400, "2001:db8::2": 1450,
+	} {
 		if mtu, err := MTUOf(netip.MustParseAddr(text)); mtu != want || err != nil {
 			t.Errorf("MTUOf(%s) = %d, %v, want %d", text, mtu, err, want)
 		}

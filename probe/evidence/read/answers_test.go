@@ -54,11 +54,13 @@ func TestTheKernelAnswersForAPacketThatArrives(t *testing.T) {
 		{"2001:db8:3::2", "2001:db8:1::2", "2001:db8::3", "2001:db8:3::/64"},
 	} {
 		a := ask(t, c.dst, c.src, "")
-		if a.Errno != 0 || a.Incoming != "cni0" || a.Back != "cni0" || a.Dev != "lan0" || a.Via.String() != c.gateway || a.Match.String() != c.match {
+		if a.Errno != 0 || a.Incoming != "cni0" || a.Back != "cni0" || a.Dev != "lan0" || a.Via.String() != c.gateway ||
+			a.Match.String() != c.match {
 			t.Errorf("%+v", a)
 		}
 		own := ask(t, c.dst, "", "")
-		if own.Errno != 0 || own.Dev != "lan0" || own.Incoming != "" || own.Table != evidence.MainTable || own.Proto == 0 {
+		if own.Errno != 0 || own.Dev != "lan0" || own.Incoming != "" || own.Table != evidence.MainTable ||
+			own.Proto == 0 {
 			t.Errorf("a packet of the node itself: %+v", own)
 		}
 	}
@@ -144,7 +146,8 @@ func TestRefusalsAndStrangeQuestionsAreAnswers(t *testing.T) {
 		t.Errorf("%d answers, missing %v", len(s.Answers), s.Missing)
 	}
 	before := len(evidence.AppendSnapshot(nil, &evidence.Snapshot{Links: s.Links}))
-	if grown := len(evidence.AppendSnapshot(nil, &evidence.Snapshot{Links: s.Links, Answers: s.Answers})) - before; grown > 4<<10 {
+	grown := len(evidence.AppendSnapshot(nil, &evidence.Snapshot{Links: s.Links, Answers: s.Answers})) - before
+	if grown > 4<<10 {
 		t.Errorf("%d bytes for the answers", grown)
 	}
 }
@@ -174,7 +177,10 @@ func BenchmarkAnswers(b *testing.B) {
 			}
 			list := make([]evidence.Question, n)
 			for i := range list {
-				list[i] = evidence.Question{Destination: netip.AddrFrom4([4]byte{10, 244, 3, byte(i)}), Source: netip.MustParseAddr("10.244.1.2")}
+				list[i] = evidence.Question{
+					Destination: netip.AddrFrom4([4]byte{10, 244, 3, byte(i)}),
+					Source:      netip.MustParseAddr("10.244.1.2"),
+				}
 			}
 			b.ReportAllocs()
 			for b.Loop() {

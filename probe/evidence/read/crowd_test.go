@@ -31,9 +31,11 @@ func TestNeighborsOfPeersAreKeptInALargeCluster(t *testing.T) {
 	for _, n := range rand.Perm(nodes) {
 		mac := []byte{2, 0, 0, 3, byte(n >> 8), byte(n)}
 		for _, entry := range []netlink.Neigh{
-			{LinkIndex: lan.Attrs().Index, IP: host(n).AsSlice(), HardwareAddr: []byte{2, 0, 0, 2, byte(n >> 8), byte(n)}},
+			{LinkIndex: lan.Attrs().Index, IP: host(n).AsSlice(),
+				HardwareAddr: []byte{2, 0, 0, 2, byte(n >> 8), byte(n)}},
 			{LinkIndex: tunnel.Index, IP: vtep(n).AsSlice(), HardwareAddr: mac},
-			{LinkIndex: tunnel.Index, IP: host(n).AsSlice(), HardwareAddr: mac, Family: 7, Flags: netlink.NTF_SELF}, // AF_BRIDGE
+			// AF_BRIDGE
+			{LinkIndex: tunnel.Index, IP: host(n).AsSlice(), HardwareAddr: mac, Family: 7, Flags: netlink.NTF_SELF},
 		} {
 			if entry.State = netlink.NUD_PERMANENT; netlink.NeighSet(&entry) != nil {
 				t.Fatalf("entry %+v", entry)
@@ -60,7 +62,8 @@ func TestNeighborsOfPeersAreKeptInALargeCluster(t *testing.T) {
 	s.Neighbors, _, _, missing[0] = readNeighbors(soon(), w, nextHops(nil, lookups, nil), fdb, links)
 	s.FDB, _, missing[1] = keepFDB(fdb, w, s.Neighbors, links)
 	if err := errors.Join(missing[:]...); err != nil || len(s.Neighbors) != 2*peers || len(s.FDB) != peers {
-		t.Errorf("%d neighbours and %d forwarding entries are kept, %v; want %d and %d", len(s.Neighbors), len(s.FDB), err, 2*peers, peers)
+		t.Errorf("%d neighbours and %d forwarding entries are kept, %v; want %d and %d",
+			len(s.Neighbors), len(s.FDB), err, 2*peers, peers)
 	}
 	for n := range peers {
 		if s.Neighbor(vtep(n), "flannel.1") == nil || s.Neighbor(host(n), "eth0") == nil {
@@ -73,20 +76,30 @@ func TestNeighborsOfPeersAreKeptInALargeCluster(t *testing.T) {
 func cables(addr string) map[int]*device {
 	links := map[int]*device{2: {used: true, Link: evidence.Link{Index: 2, Name: "eth0", Up: true, LowerUp: true}}}
 	for i := range 250 {
-		d := &device{cable: true, Link: evidence.Link{Index: 10 + i, Name: fmt.Sprintf("veth%d", i), Kind: "veth", Up: true, LowerUp: true}}
+		d := &device{
+			cable: true, Link: evidence.Link{
+				Index: 10 + i, Name: fmt.Sprintf("veth%d", i), Kind: "veth", Up: true, LowerUp: true,
+			},
+		}
 		if addr != "" {
 			d.Addrs = []netip.Prefix{netip.MustParsePrefix(addr)}
 		}
 		links[d.Index] = d
 	}
-	links[499] = &device{Link: evidence.Link{Index: 499, Name: "bpfin.cali", Kind: "veth", Up: true, LowerUp: true}} // both ends are here
-	links[500] = &device{Link: evidence.Link{Index: 500, Name: "vxlan.calico", Kind: "vxlan", VXLAN: &evidence.VXLAN{ID: 4096, Port: 4789}}}
+	// both ends are here
+	links[499] = &device{Link: evidence.Link{Index: 499, Name: "bpfin.cali", Kind: "veth", Up: true, LowerUp: true}}
+	links[500] = &device{
+		Link: evidence.Link{
+			Index: 500, Name: "vxlan.calico", Kind: "vxlan", VXLAN: &evidence.VXLAN{ID: 4096, Port: 4789},
+		},
+	}
 	return links
 }
 
 func TestCablesOfPodsDisplaceNoTunnel(t *testing.T) {
 	for name, addr := range map[string]string{
-		"no address": "", "the kernel's link-local address": "fe80::ecee:eeff:feee:eeee/64", "a gateway's address on each": "10.244.3.1/32",
+		"no address": "", "the kernel's link-local address": "fe80::ecee:eeff:feee:eeee/64",
+		"a gateway's address on each": "10.244.3.1/32",
 	} {
 		t.Run(name, func(t *testing.T) {
 			kept, _, err := keepLinks(cables(addr))
@@ -100,7 +113,8 @@ func TestCablesOfPodsDisplaceNoTunnel(t *testing.T) {
 
 func TestTheCableThatIsOffTheBridgeIsKept(t *testing.T) {
 	links := cables("")
-	if kept, _, _ := keepLinks(links); slices.ContainsFunc(kept, func(l evidence.Link) bool { return l.Name == "veth7" }) {
+	if kept, _, _ := keepLinks(links); slices.ContainsFunc(kept,
+		func(l evidence.Link) bool { return l.Name == "veth7" }) {
 		t.Error("a cable is kept where no pod has a bridge")
 	}
 	for i := range 250 {
@@ -117,7 +131,9 @@ func TestTheCableThatIsOffTheBridgeIsKept(t *testing.T) {
 func TestWhatIsTooMuchIsSaidToBeMissing(t *testing.T) {
 	links := cables("")
 	for i := range evidence.MaxLinks {
-		links[1000+i] = &device{used: true, Link: evidence.Link{Index: 1000 + i, Name: fmt.Sprintf("eth0.%d", i), Kind: "vlan"}}
+		links[1000+i] = &device{
+			used: true, Link: evidence.Link{Index: 1000 + i, Name: fmt.Sprintf("eth0.%d", i), Kind: "vlan"},
+		}
 	}
 	if kept, _, err := keepLinks(links); !errors.Is(err, errMany) {
 		t.Errorf("%d links of %d are kept: %v", len(kept), len(links), err)
@@ -127,7 +143,8 @@ func TestWhatIsTooMuchIsSaidToBeMissing(t *testing.T) {
 	for i := range fdb {
 		fdb[i].Dst = peer
 	}
-	if kept, _, err := keepFDB(fdb, want(evidence.Interest{Peers: []netip.Addr{peer}}), nil, nil); !errors.Is(err, errMany) {
+	kept, _, err := keepFDB(fdb, want(evidence.Interest{Peers: []netip.Addr{peer}}), nil, nil)
+	if !errors.Is(err, errMany) {
 		t.Errorf("%d forwarding entries of %d are kept: %v", len(kept), len(fdb), err)
 	}
 }
@@ -143,7 +160,8 @@ func TestOwnAddressIsReadBehindManyOthers(t *testing.T) {
 	for kind, missing := range map[string]error{"dummy": nil, "": errMany} {
 		links := map[int]*device{index: {Link: evidence.Link{Kind: kind}}}
 		_, _, err := readAddrs(soon(), want(evidence.Interest{Self: []netip.Addr{own}}), links)
-		if got := links[index].Addrs; !errors.Is(err, missing) || len(got) != evidence.MaxAddrs+1 || got[evidence.MaxAddrs].Addr() != own {
+		got := links[index].Addrs
+		if !errors.Is(err, missing) || len(got) != evidence.MaxAddrs+1 || got[evidence.MaxAddrs].Addr() != own {
 			t.Errorf("a link of kind %q has %v (%v), want the first %d and %v", kind, got, err, evidence.MaxAddrs, own)
 		}
 	}

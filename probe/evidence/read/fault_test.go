@@ -113,7 +113,8 @@ func (f *faultSign) wrong(got map[string]*evidence.Snapshot) (list []string) {
 		}
 		for place := range strings.FieldsSeq(f.spared) {
 			if says(got[place]) {
-				list = append(list, fmt.Sprintf("%s shows %q, which is the other's: %s", place, what, summary(got[place])))
+				list = append(list,
+					fmt.Sprintf("%s shows %q, which is the other's: %s", place, what, summary(got[place])))
 			}
 		}
 	}
@@ -122,42 +123,60 @@ func (f *faultSign) wrong(got map[string]*evidence.Snapshot) (list []string) {
 
 // faultEvidence says what must be read where.
 var faultEvidence = []faultSign{
-	{"dup-podcidr", []int{3, 4}, "node4", "node1", map[string]hears{"cni0 has node3's address": holds("cni0", "10.244.3.1/24")}},
-	{"dup-podcidr", []int{3, 4}, "node1", "node3", map[string]hears{"node3's overlay address is node4's MAC": resolves("10.244.3.0", vtep(4))}},
-	{"dup-podcidr-sameip", []int{3, 4}, "pod3 pod4", "pod1", map[string]hears{"the same pod address": holds("eth0", "10.244.3.2/24")}},
-	{"podcidr-overlaps-lan", []int{3}, "node1 node4", "node3", map[string]hears{"route": routed(pod3, "eth0"), "way": goes(pod3, none, "eth0")}},
-	{"docker0-overlaps-nodenet", []int{3}, "node3", "node1", map[string]hears{"way": goes(host1, none, "docker0"), "neighbour": unresolved("192.0.2.1")}},
-	{"firewalld", []int{3}, "node3", "node1", map[string]hears{"vanished": vanish, "errors sent": grows(evidence.ICMPOutDestUnreachs)}},
+	{"dup-podcidr", []int{3, 4}, "node4", "node1",
+		map[string]hears{"cni0 has node3's address": holds("cni0", "10.244.3.1/24")}},
+	{"dup-podcidr", []int{3, 4}, "node1", "node3",
+		map[string]hears{"node3's overlay address is node4's MAC": resolves("10.244.3.0", vtep(4))}},
+	{"dup-podcidr-sameip", []int{3, 4}, "pod3 pod4", "pod1",
+		map[string]hears{"the same pod address": holds("eth0", "10.244.3.2/24")}},
+	{"podcidr-overlaps-lan", []int{3}, "node1 node4", "node3",
+		map[string]hears{"route": routed(pod3, "eth0"), "way": goes(pod3, none, "eth0")}},
+	{"docker0-overlaps-nodenet", []int{3}, "node3", "node1",
+		map[string]hears{"way": goes(host1, none, "docker0"), "neighbour": unresolved("192.0.2.1")}},
+	{"firewalld", []int{3}, "node3", "node1",
+		map[string]hears{"vanished": vanish, "errors sent": grows(evidence.ICMPOutDestUnreachs)}},
 	{"nm-cni0-down", []int{3}, "node3", "node1", map[string]hears{"link": down("cni0")}},
-	{"nm-flannel-down", []int{3}, "node3", "node1", map[string]hears{"link": down("flannel.1"), "listener": not(listens(8472)),
-		"no ports": grows(evidence.UDPNoPorts), "route": not(routed(pod4, "flannel.1"))}},
-	{"nm-flannel-down", []int{3}, "node1 node4", "", map[string]hears{"errors received": grows(evidence.ICMPInDestUnreachs)}},
-	{"nm-flannel-bounced", []int{3}, "node3", "node1", map[string]hears{"route": not(routed(pod4, "flannel.1")), "neighbour": not(resolves("10.244.4.0", vtep(4)))}},
-	{"nm-flannel-bounced", []int{3}, "node3", "", map[string]hears{"link is up": not(down("flannel.1")), "listener": listens(8472),
-		"entry survives": behind(vtep(4), "192.0.2.4")}},
+	{"nm-flannel-down", []int{3}, "node3", "node1",
+		map[string]hears{"link": down("flannel.1"), "listener": not(listens(8472)),
+			"no ports": grows(evidence.UDPNoPorts), "route": not(routed(pod4, "flannel.1"))}},
+	{"nm-flannel-down", []int{3}, "node1 node4", "",
+		map[string]hears{"errors received": grows(evidence.ICMPInDestUnreachs)}},
+	{"nm-flannel-bounced", []int{3}, "node3", "node1",
+		map[string]hears{"route": not(routed(pod4, "flannel.1")), "neighbour": not(resolves("10.244.4.0", vtep(4)))}},
+	{"nm-flannel-bounced", []int{3}, "node3", "",
+		map[string]hears{"link is up": not(down("flannel.1")), "listener": listens(8472),
+			"entry survives": behind(vtep(4), "192.0.2.4")}},
 	{"nm-cni0-noaddr", []int{3}, "node3", "node1", map[string]hears{"filter": grows(evidence.IPReversePathFilter),
 		"address": func(s *evidence.Snapshot) bool {
 			l := s.Link("cni0")
 			return l != nil && l.Up && !strings.Contains(netipJoin(l.Addrs), "10.244.")
 		}}},
-	{"nm-cloud-setup", []int{3}, "node3", "node1", map[string]hears{"way from the node's address": goes(pod3, host3, "eth0"),
-		"rule": func(s *evidence.Snapshot) bool {
-			for _, r := range s.Rules {
-				if r.Priority == 30400 && r.From == netip.PrefixFrom(host3, 32) && r.Table == 30400 && !r.Usual() {
-					return s.RouteTo(pod3, 30400) != nil
+	{"nm-cloud-setup", []int{3}, "node3", "node1",
+		map[string]hears{"way from the node's address": goes(pod3, host3, "eth0"),
+			"rule": func(s *evidence.Snapshot) bool {
+				for _, r := range s.Rules {
+					if r.Priority == 30400 && r.From == netip.PrefixFrom(host3, 32) && r.Table == 30400 && !r.Usual() {
+						return s.RouteTo(pod3, 30400) != nil
+					}
 				}
-			}
-			return false
-		}}},
-	{"mtu-flannel-low", []int{3}, "node3", "node1", map[string]hears{"mtu": mtu("flannel.1", 1400), "too big": grows(evidence.IPFragFails)}},
+				return false
+			}}},
+	{"mtu-flannel-low", []int{3}, "node3", "node1",
+		map[string]hears{"mtu": mtu("flannel.1", 1400), "too big": grows(evidence.IPFragFails)}},
 	{"mtu-eth0-low", []int{3}, "node3", "node1", map[string]hears{"mtu": mtu("eth0", 1400)}},
-	{"mtu-pmtud-blackhole", []int{3}, "node3", "node1", map[string]hears{"mtu": mtu("flannel.1", 1400), "too big": grows(evidence.IPFragFails),
-		"errors dropped": grows(evidence.IPOutDiscards), "errors made": grows(evidence.ICMPOutDestUnreachs)}},
-	{"mtu-pods-1500", nil, "node3 node1", "", map[string]hears{"bridge": mtu("cni0", 1500), "overlay": mtu("flannel.1", 1450)}},
-	{"ip-forward-0", []int{3}, "node3", "node1", map[string]hears{"setting": sysctl("net.ipv4.ip_forward", 0), "dropped": grows(evidence.IPInAddrErrors)}},
-	{"rp-filter-strict", []int{3}, "node3", "node1", map[string]hears{"setting": sysctl("net.ipv4.conf.flannel/1.rp_filter", 1)}},
-	{"rp-filter-strict", []int{3}, "node3", "", map[string]hears{"does no harm": not(grows(evidence.IPReversePathFilter))}},
-	{"rp-filter-asym", []int{3, 4}, "node3", "node1", map[string]hears{"filter": grows(evidence.IPReversePathFilter), "route": routed(pod4, "eth0")}},
+	{"mtu-pmtud-blackhole", []int{3}, "node3", "node1",
+		map[string]hears{"mtu": mtu("flannel.1", 1400), "too big": grows(evidence.IPFragFails),
+			"errors dropped": grows(evidence.IPOutDiscards), "errors made": grows(evidence.ICMPOutDestUnreachs)}},
+	{"mtu-pods-1500", nil, "node3 node1",
+		"", map[string]hears{"bridge": mtu("cni0", 1500), "overlay": mtu("flannel.1", 1450)}},
+	{"ip-forward-0", []int{3}, "node3", "node1",
+		map[string]hears{"setting": sysctl("net.ipv4.ip_forward", 0), "dropped": grows(evidence.IPInAddrErrors)}},
+	{"rp-filter-strict", []int{3}, "node3", "node1",
+		map[string]hears{"setting": sysctl("net.ipv4.conf.flannel/1.rp_filter", 1)}},
+	{"rp-filter-strict", []int{3}, "node3", "",
+		map[string]hears{"does no harm": not(grows(evidence.IPReversePathFilter))}},
+	{"rp-filter-asym", []int{3, 4}, "node3", "node1",
+		map[string]hears{"filter": grows(evidence.IPReversePathFilter), "route": routed(pod4, "eth0")}},
 	{"conntrack-full", []int{3}, "node3", "node1", map[string]hears{"dropped": grows(evidence.ConntrackDrop),
 		"level": func(s *evidence.Snapshot) bool {
 			level, limit := s.Sysctls["net.netfilter.nf_conntrack_count"], s.Sysctls["net.netfilter.nf_conntrack_max"]
@@ -165,22 +184,28 @@ var faultEvidence = []faultSign{
 		}}},
 	{"fdb-missing", []int{3, 4}, "node3", "node1", map[string]hears{"entry": not(behind(vtep(4), "192.0.2.4")),
 		"dropped": func(s *evidence.Snapshot) bool { return s.Link("flannel.1").TX.Dropped > 5 }}},
-	{"route-missing", []int{3, 4}, "node3", "node1", map[string]hears{"way": goes(pod4, none, "eth0"), "route": routed(pod4, "eth0")}},
-	{"vtep-wrong-ip", []int{3}, "node1 node4", "node3", map[string]hears{"entry": behind(vtep(3), "192.0.2.200"), "end": unresolved("192.0.2.200")}},
+	{"route-missing", []int{3, 4}, "node3", "node1",
+		map[string]hears{"way": goes(pod4, none, "eth0"), "route": routed(pod4, "eth0")}},
+	{"vtep-wrong-ip", []int{3}, "node1 node4", "node3",
+		map[string]hears{"entry": behind(vtep(3), "192.0.2.200"), "end": unresolved("192.0.2.200")}},
 	{"vxlan-port-mismatch", []int{3}, "node3", "node1", map[string]hears{"listener": listens(4789),
 		"port": func(s *evidence.Snapshot) bool {
 			l := s.Link("flannel.1")
 			return l.VXLAN != nil && l.VXLAN.Port == 4789
 		}}},
-	{"vxlan-port-mismatch", []int{3}, "node1 node3 node4", "", map[string]hears{"no ports": grows(evidence.UDPNoPorts)}},
-	{"vxlan-gone", []int{3}, "node3", "node1", map[string]hears{"link": gone("flannel.1"), "listener": not(listens(8472)), "route": not(routed(pod4, "flannel.1"))}},
+	{"vxlan-port-mismatch", []int{3}, "node1 node3 node4", "",
+		map[string]hears{"no ports": grows(evidence.UDPNoPorts)}},
+	{"vxlan-gone", []int{3}, "node3", "node1", map[string]hears{
+		"link": gone("flannel.1"), "listener": not(listens(8472)), "route": not(routed(pod4, "flannel.1")),
+	}},
 	{"fw-8472-in", []int{3}, "node3", "node1 node4", map[string]hears{"vanished": vanish}},
 	{"fw-agent-port", []int{3, echoPort}, "node3", "node1 node4", map[string]hears{"vanished": vanish}},
 	{"tcp-syn-drop", []int{3}, "node3", "node1 node4", map[string]hears{"vanished": vanish}},
-	{"nic-down", []int{3}, "node3", "node1", map[string]hears{"link": down("eth0"), "no way": func(s *evidence.Snapshot) bool {
-		l := s.Lookup(host1, none)
-		return l != nil && l.Err == probe.CodeNetUnreachable
-	}}},
+	{"nic-down", []int{3}, "node3", "node1",
+		map[string]hears{"link": down("eth0"), "no way": func(s *evidence.Snapshot) bool {
+			l := s.Lookup(host1, none)
+			return l != nil && l.Err == probe.CodeNetUnreachable
+		}}},
 	{"dup-ip", []int{3}, "node1", "", map[string]hears{"a stranger's MAC": func(s *evidence.Snapshot) bool {
 		n := s.Neighbor(host3, "eth0")
 		return n != nil && n.MAC[0] == 0x36
@@ -233,7 +258,8 @@ func TestFaultsAreReadableWithoutPrivileges(t *testing.T) {
 				}
 			}()
 			var wrong []string
-			for try := 0; try == 0 || try < 3 && len(wrong) > 0; try++ { // before a late reading the kernel forgets failed neighbours
+			// before a late reading the kernel forgets failed neighbours
+			for try := 0; try == 0 || try < 3 && len(wrong) > 0; try++ {
 				got := r.read(t, false, "node1", "node3", "node4", "pod1", "pod3", "pod4")
 				wrong = nil
 				for _, sign := range faultEvidence[first : i+1] {

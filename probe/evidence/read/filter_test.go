@@ -35,19 +35,27 @@ var filterEvidence = []struct {
 	args  []int
 	says  map[string]hears
 }{
-	{"iptables-flush", []int{3}, map[string]hears{"FORWARD": rules("filter", "FORWARD", 0), "KUBE-SERVICES": rules("nat", "KUBE-SERVICES", 0)}},
+	{"iptables-flush", []int{3},
+		map[string]hears{"FORWARD": rules("filter", "FORWARD", 0), "KUBE-SERVICES": rules("nat", "KUBE-SERVICES", 0)}},
 	{"kubeproxy-rules-gone", []int{3}, map[string]hears{"KUBE-SERVICES": rules("nat", "KUBE-SERVICES", 0)}},
 	{"vip-broken", []int{3}, map[string]hears{"KUBE-SERVICES": rules("nat", "KUBE-SERVICES", 3)}},
-	{"firewalld", []int{3}, map[string]hears{"input": drops("inet firewalld input: -j reject", false), "forward": drops("inet firewalld forward: -j reject", false)}},
+	{"firewalld", []int{3}, map[string]hears{
+		"input":   drops("inet firewalld input: -j reject", false),
+		"forward": drops("inet firewalld forward: -j reject", false),
+	}},
 	{"fw-8472-in", []int{3}, map[string]hears{"rule": drops("ip filter INPUT: -p udp --dport 8472 -j drop", true)}},
-	{"fw-agent-port", []int{3, echoPort}, map[string]hears{"rule": drops("ip filter INPUT: -p tcp --dport 7070 -j drop", true)}},
-	{"icmp-blocked", []int{3}, map[string]hears{"rule": drops("ip filter INPUT: -p icmp --icmp-type 8 -j drop", false)}},
-	{"netpol-ingress", []int{3}, map[string]hears{"rule": drops("ip filter FORWARD: -d 10.244.3.2/32 --ctstate new -j drop", true)}},
+	{"fw-agent-port", []int{3, echoPort},
+		map[string]hears{"rule": drops("ip filter INPUT: -p tcp --dport 7070 -j drop", true)}},
+	{"icmp-blocked", []int{3},
+		map[string]hears{"rule": drops("ip filter INPUT: -p icmp --icmp-type 8 -j drop", false)}},
+	{"netpol-ingress", []int{3},
+		map[string]hears{"rule": drops("ip filter FORWARD: -d 10.244.3.2/32 --ctstate new -j drop", true)}},
 	{"dns-acl-udp", []int{3}, map[string]hears{"forward": drops("ip filter FORWARD: -p udp --dport 53 -j drop", false),
 		"output": drops("ip filter OUTPUT: -p udp --dport 53 -j drop", false)}},
 	{"dns-acl-tcp", []int{3}, map[string]hears{"output": drops("ip filter OUTPUT: -p tcp --dport 53 -j drop", false)}},
 	{"tcp-syn-drop", []int{3}, map[string]hears{"input": drops("ip filter INPUT: -i eth0 -p tcp --syn -j drop", true)}},
-	{"mtu-pmtud-blackhole", []int{3}, map[string]hears{"output": drops("ip filter OUTPUT: -p icmp --icmp-type 3 … -j drop", true)}},
+	{"mtu-pmtud-blackhole", []int{3},
+		map[string]hears{"output": drops("ip filter OUTPUT: -p icmp --icmp-type 3 … -j drop", true)}},
 }
 
 func TestFilterFaultsAreReadableWithNetAdmin(t *testing.T) {
@@ -58,13 +66,17 @@ func TestFilterFaultsAreReadableWithNetAdmin(t *testing.T) {
 	if len(healthy.Missing) > 0 || f == nil {
 		t.Fatalf("missing %v, firewall %v", healthy.Missing, f)
 	}
-	if c := f.Chain("ip", "filter", "FORWARD"); c == nil || c.Hook != "forward" || c.Policy != "drop" || c.Rules != 4 || c.Jumps != 4 || c.Priority != 0 {
+	if c := f.Chain("ip", "filter", "FORWARD"); c == nil || c.Hook != "forward" || c.Policy != "drop" || c.Rules != 4 ||
+		c.Jumps != 4 || c.Priority != 0 {
 		t.Errorf("FORWARD is %+v", c)
 	}
 	if c := f.Chain("ip", "nat", "KUBE-SERVICES"); c == nil || c.Hook != "" || c.Rules != 4 || c.Jumps != 4 {
 		t.Errorf("KUBE-SERVICES is %+v", c)
 	}
-	for _, want := range []string{"ip filter KUBE-FORWARD: --ctstate invalid -j drop", "ip filter KUBE-FIREWALL: ! -s 127.0.0.0/8 -d 127.0.0.0/8 … -j drop"} {
+	for _, want := range []string{
+		"ip filter KUBE-FORWARD: --ctstate invalid -j drop",
+		"ip filter KUBE-FIREWALL: ! -s 127.0.0.0/8 -d 127.0.0.0/8 … -j drop",
+	} {
 		if !drops(want, false)(healthy) {
 			t.Errorf("no rule %q in %v", want, f.Drops)
 		}
@@ -86,7 +98,8 @@ func TestFilterFaultsAreReadableWithNetAdmin(t *testing.T) {
 			got := r.read(t, true, "node1", "node3")
 			for what, says := range c.says {
 				if !says(got["node3"]) {
-					t.Errorf("node3 does not show %s: %v %+v", what, got["node3"].Firewall.Drops, got["node3"].Firewall.Chains)
+					t.Errorf("node3 does not show %s: %v %+v",
+						what, got["node3"].Firewall.Drops, got["node3"].Firewall.Chains)
 				}
 				if says(got["node1"]) {
 					t.Errorf("node1 shows %s", what)

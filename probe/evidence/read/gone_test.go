@@ -13,7 +13,9 @@ import (
 func TestRulesThatAreGoneAreRemembered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		local := evidence.Rule{Table: evidence.LocalTable, Action: evidence.RuleLookup}
-		pod := evidence.Rule{Priority: 1536, From: netip.MustParsePrefix("192.0.2.9/32"), Table: 2, Action: evidence.RuleLookup}
+		pod := evidence.Rule{
+			Priority: 1536, From: netip.MustParsePrefix("192.0.2.9/32"), Table: 2, Action: evidence.RuleLookup,
+		}
 		rules, missing := []evidence.Rule{local, pod}, []evidence.Missing(nil)
 		r := NewReader(false)
 		r.read = func(context.Context, evidence.Interest) (*evidence.Snapshot, error) {
@@ -37,7 +39,8 @@ func TestRulesThatAreGoneAreRemembered(t *testing.T) {
 		}
 		rules, missing = []evidence.Rule{local}, nil
 		read(time.Second)
-		if got := read(5 * time.Second); len(got) != 1 || got[0] != (evidence.GoneRule{Rule: pod, Ago: 5 * time.Second}) {
+		got := read(5 * time.Second)
+		if len(got) != 1 || got[0] != (evidence.GoneRule{Rule: pod, Ago: 5 * time.Second}) {
 			t.Errorf("%+v, want the rule of the pod, gone for 5 s", got)
 		}
 		if got := read(2 * time.Hour); len(got) != 0 {

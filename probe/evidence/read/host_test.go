@@ -55,11 +55,12 @@ func TestResolversAreTheNameserverLines(t *testing.T) {
 func TestTheClustersDomainIsInTheSearchList(t *testing.T) {
 	for text, want := range map[string]string{
 		"search netchecker.svc.cluster.local svc.cluster.local cluster.local\nnameserver 10.96.0.10\n": "cluster.local",
-		"nameserver 10.96.0.10\nsearch a.svc.prod.example.org. svc.prod.example.org. example.org\n":    "prod.example.org",
-		"search svc.svc.k8s svc.k8s k8s svc.example.org":                                               "k8s",
-		"search svc.example.org example.org":                                                           "",
-		"search":                                                                                       "",
-		"":                                                                                             "",
+		"nameserver 10.96.0.10\n" +
+			"search a.svc.prod.example.org. svc.prod.example.org. example.org\n": "prod.example.org",
+		"search svc.svc.k8s svc.k8s k8s svc.example.org": "k8s",
+		"search svc.example.org example.org":             "",
+		"search":                                         "",
+		"":                                               "",
 	} {
 		if got := parseClusterDomain(text); got != want {
 			t.Errorf("domain of %q is %q, want %q", text, got, want)

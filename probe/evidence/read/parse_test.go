@@ -17,11 +17,19 @@ Ip: 1 64 1000 1 2 300
 Tcp: RtoAlgorithm MaxConn RetransSegs
 Tcp: 1 -1 7
 `
-	snmp6Text    = "Ip6InReceives                   \t518\nUdp6NoPorts   \t3\nIcmp6OutType133\t1\n"
-	statText     = "entries  clashres found new invalid drop early_drop\n00000010  00000000 0000000a 00000000 00000001 00000011 00000001\n00000010  00000000 00000001 00000000 00000000 00000001 00000000\n"
-	softnetText  = "0000000a 00000001 00000002 00000000\n00000005 00000001 00000000 00000000\n"
-	udpText      = "   sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode ref pointer drops\n 1234: 00000000:2118 00000000:0000 07 00000000:00000100 00:00000000 00000000     0        0 1 2 0 12\n 1235: 030200C0:1F9F 00000000:0000 07 00000000:00000000 00:00000000 00000000     0        0 1 2 0 0\n"
-	tcp6Text     = "  sl  local_address remote_address st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n   0: 00000000000000000000000000000000:1F9F 00000000000000000000000000000000:0000 0A 00000000:00000002 00:00000000 00000000 0 0 1 1 0 100 0 0 10 0\n   1: 0000000000000000FFFF0000030200C0:1F9F 00000000000000000000000000000000:0000 01 00000000:00000000 00:00000000 00000000 0 0 1 1 0 100 0 0 10 0\n"
+	snmp6Text = "Ip6InReceives                   \t518\nUdp6NoPorts   \t3\nIcmp6OutType133\t1\n"
+	statText  = "entries  clashres found new invalid drop early_drop\n00000010  00000000 0000000a 00000000 " +
+		"00000001 00000011 00000001\n00000010  00000000 00000001 00000000 00000000 00000001 00000000\n"
+	softnetText = "0000000a 00000001 00000002 00000000\n00000005 00000001 00000000 00000000\n"
+	udpText     = "   sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout " +
+		"inode ref pointer drops\n 1234: 00000000:2118 00000000:0000 07 00000000:00000100 00:00000000 00000000     " +
+		"0        0 1 2 0 12\n 1235: 030200C0:1F9F 00000000:0000 07 00000000:00000000 00:00000000 00000000     " +
+		"0        0 1 2 0 0\n"
+	tcp6Text = "  sl  local_address remote_address st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout " +
+		"inode\n   0: 00000000000000000000000000000000:1F9F 00000000000000000000000000000000:0000 " +
+		"0A 00000000:00000002 00:00000000 00000000 0 0 1 1 0 100 0 0 10 0\n" +
+		"   1: 0000000000000000FFFF0000030200C0:1F9F 00000000000000000000000000000000:0000 01 00000000:00000000 " +
+		"00:00000000 00000000 0 0 1 1 0 100 0 0 10 0\n"
 	wantedPort   = 0x1F9F
 	overlayPort8 = 0x2118
 )
@@ -34,9 +42,11 @@ func TestCountersAreFoundByTheirNames(t *testing.T) {
 	parseColumns(statText, "conntrack.", &c)
 	parseSoftnet(softnetText, &c)
 	for counter, want := range map[evidence.Counter]uint64{
-		evidence.IPInReceives: 1000, evidence.IPInAddrErrors: 2, evidence.IPForwarded: 300, evidence.TCPRetransSegs: 7, evidence.IP6InReceives: 518,
-		evidence.UDP6NoPorts: 3, evidence.ConntrackDrop: 18, evidence.ConntrackFound: 11, evidence.ConntrackEarlyDrop: 1,
-		evidence.SoftnetProcessed: 15, evidence.SoftnetDropped: 2, evidence.SoftnetSqueezed: 2,
+		evidence.IPInReceives: 1000, evidence.IPInAddrErrors: 2, evidence.IPForwarded: 300, evidence.TCPRetransSegs: 7,
+		evidence.IP6InReceives: 518,
+		evidence.UDP6NoPorts:   3, evidence.ConntrackDrop: 18, evidence.ConntrackFound: 11,
+		evidence.ConntrackEarlyDrop: 1,
+		evidence.SoftnetProcessed:   15, evidence.SoftnetDropped: 2, evidence.SoftnetSqueezed: 2,
 		evidence.XfrmInNoStates: 12,
 	} {
 		if got := c[counter]; got != (evidence.Count{Total: want, Known: true}) {
@@ -55,8 +65,10 @@ func TestCounterNamesAreTheKernels(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	optional := map[string]string{"conntrack.found": "stat/nf_conntrack", "Ip6.InReceives": "snmp6", "arp_cache.table_fulls": "stat/arp_cache",
-		"ndisc_cache.table_fulls": "stat/ndisc_cache"}
+	optional := map[string]string{
+		"conntrack.found": "stat/nf_conntrack", "Ip6.InReceives": "snmp6", "arp_cache.table_fulls": "stat/arp_cache",
+		"ndisc_cache.table_fulls": "stat/ndisc_cache",
+	}
 	for name, file := range optional {
 		if _, err := os.Stat(procNet + file); err == nil && !c[counterByName[name]].Known {
 			t.Errorf("%s is not in %s", name, file)
@@ -106,12 +118,17 @@ func TestSysctlPathsKeepTheDotsOfLinks(t *testing.T) {
 
 func TestInterestCoversPrefixesOfItsAddresses(t *testing.T) {
 	w := want(evidence.Interest{
-		Self:  []netip.Addr{netip.MustParseAddr("10.244.1.2"), netip.MustParseAddr("fd00::1")},
-		Peers: []netip.Addr{netip.MustParseAddr("10.244.3.2"), netip.MustParseAddr("::ffff:192.0.2.3"), netip.MustParseAddr("fd00::3%eth0"), {}},
+		Self: []netip.Addr{netip.MustParseAddr("10.244.1.2"), netip.MustParseAddr("fd00::1")},
+		Peers: []netip.Addr{
+			netip.MustParseAddr("10.244.3.2"), netip.MustParseAddr("::ffff:192.0.2.3"),
+			netip.MustParseAddr("fd00::3%eth0"), {},
+		},
 	})
 	for text, want := range map[string][2]bool{
-		"10.244.3.0/24": {true, true}, "10.244.1.0/24": {true, false}, "10.244.2.0/24": {false, false}, "192.0.2.3/32": {true, true},
-		"192.0.2.128/25": {false, false}, "fd00::/64": {true, true}, "fd00::1/128": {true, false}, "0.0.0.0/0": {true, true}, "fe80::/64": {false, false},
+		"10.244.3.0/24": {true, true}, "10.244.1.0/24": {true, false}, "10.244.2.0/24": {false, false},
+		"192.0.2.3/32":   {true, true},
+		"192.0.2.128/25": {false, false}, "fd00::/64": {true, true}, "fd00::1/128": {true, false},
+		"0.0.0.0/0": {true, true}, "fe80::/64": {false, false},
 		"10.244.3.2/25": {true, true},
 	} {
 		p := netip.MustParsePrefix(text)
@@ -133,7 +150,9 @@ func TestWhatACardHasNoRoomForCountsAsErrors(t *testing.T) {
 }
 
 func FuzzProcTexts(f *testing.F) {
-	for _, text := range []string{snmpText, snmp6Text, statText, softnetText, udpText, tcp6Text, "", "\n", ":", "Ip:\nIp:"} {
+	for _, text := range []string{
+		snmpText, snmp6Text, statText, softnetText, udpText, tcp6Text, "", "\n", ":", "Ip:\nIp:",
+	} {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -145,20 +164,25 @@ func FuzzProcTexts(f *testing.F) {
 		parseColumns(text, "conntrack.", &c)
 		parseSoftnet(text, &c)
 		for _, proto := range []string{"udp", "tcp"} {
-			if got := appendListeners(nil, b, proto, map[uint16]bool{8472: true, 8095: true}); len(got) > evidence.MaxListeners+1 {
+			got := appendListeners(nil, b, proto, map[uint16]bool{8472: true, 8095: true})
+			if len(got) > evidence.MaxListeners+1 {
 				t.Errorf("%d listeners", len(got))
 			}
 		}
 	})
 }
 
-var expressionNames = map[string]bool{"meta": true, "ct": true, "payload": true, "bitwise": true, "cmp": true, "range": true, "immediate": true,
-	"reject": true, "counter": true, "match": true, "target": true, "lookup": true}
+var expressionNames = map[string]bool{
+	"meta": true, "ct": true, "payload": true, "bitwise": true, "cmp": true, "range": true, "immediate": true,
+	"reject": true, "counter": true, "match": true, "target": true, "lookup": true,
+}
 
 func FuzzNetlinkMessages(f *testing.F) {
 	links := map[int]*device{2: {Link: evidence.Link{Name: "eth0", Index: 2}}}
 	f.Add([]byte{2, 24, 0, 0, 254, 3, 0, 1, 0, 0, 0, 0, 8, 0, 1, 0, 10, 244, 3, 0, 8, 0, 4, 0, 2, 0, 0, 0})
-	f.Add([]byte{7, 0, 0, 0, 2, 0, 0, 0, 0x80, 0, 2, 0, 10, 0, 2, 0, 0xee, 0xee, 0, 0, 0, 3, 0, 0, 8, 0, 1, 0, 192, 0, 2, 3})
+	f.Add([]byte{
+		7, 0, 0, 0, 2, 0, 0, 0, 0x80, 0, 2, 0, 10, 0, 2, 0, 0xee, 0xee, 0, 0, 0, 3, 0, 0, 8, 0, 1, 0, 192, 0, 2, 3,
+	})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		w := want(evidence.Interest{Peers: []netip.Addr{netip.MustParseAddr("10.244.3.2")}})
 		parseLink(b)
@@ -178,7 +202,8 @@ func FuzzNetlinkMessages(f *testing.F) {
 		}
 		for _, what := range []string{"network", "transport", "l4proto", "ctstate", "iif"} {
 			for offset := range uint32(26) {
-				r.compare(operand{what: what, offset: offset, size: uint32(len(b)), mask: b[:len(b)/2]}, uint32(offset%2), b)
+				r.compare(operand{what: what, offset: offset, size: uint32(len(b)), mask: b[:len(b)/2]},
+					uint32(offset%2), b)
 				r.compare(operand{what: what, offset: offset, size: uint32(len(b))}, uint32(offset%2), b)
 			}
 		}

@@ -19,7 +19,9 @@ func fakeReader(t *testing.T) (*Reader, *[]time.Duration) {
 	r.read = func(context.Context, evidence.Interest) (*evidence.Snapshot, error) {
 		*at = append(*at, time.Since(began))
 		n := 1000 + uint64(time.Since(began)/time.Second)*10
-		s := &evidence.Snapshot{At: time.Now().UTC(), Links: []evidence.Link{{Name: "eth0", Index: 2, TX: evidence.Traffic{Packets: n}}}}
+		s := &evidence.Snapshot{
+			At: time.Now().UTC(), Links: []evidence.Link{{Name: "eth0", Index: 2, TX: evidence.Traffic{Packets: n}}},
+		}
 		s.Counters[evidence.IPInReceives] = evidence.Count{Total: n, Known: true}
 		return s, nil
 	}
@@ -33,7 +35,9 @@ func TestReaderReadsEvery30SecondsAndSoonWhenAsked(t *testing.T) {
 		var done bool
 		var last *evidence.Snapshot
 		go func() {
-			r.Run(ctx, func() evidence.Interest { return evidence.Interest{} }, func(s *evidence.Snapshot, err error) { last = s })
+			r.Run(ctx, func() evidence.Interest { return evidence.Interest{} }, func(s *evidence.Snapshot, err error) {
+				last = s
+			})
 			done = true
 		}()
 		time.Sleep(100 * time.Second)
@@ -57,7 +61,8 @@ func TestReaderReadsEvery30SecondsAndSoonWhenAsked(t *testing.T) {
 				t.Errorf("reading %d at %v, want %v", i, (*at)[i], w*time.Second)
 			}
 		}
-		if got := last.Growth(evidence.IPInReceives); got != 300 || last.Interval != 30*time.Second || last.Links[0].TX.Packets != 300 {
+		got := last.Growth(evidence.IPInReceives)
+		if got != 300 || last.Interval != 30*time.Second || last.Links[0].TX.Packets != 300 {
 			t.Errorf("growth %d and %+v over %v, want 300 over 30 s", got, last.Links[0].TX, last.Interval)
 		}
 	})
@@ -72,8 +77,10 @@ func TestGrowthCoversTenSecondsWhenReadingsComeFast(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := min(time.Duration(i)*time.Second, 10*time.Second)
-			if s.Interval != want || s.Growth(evidence.IPInReceives) != uint64(want/time.Second*10) || s.Links[0].TX.Packets != s.Growth(evidence.IPInReceives) {
-				t.Fatalf("reading %d: growth %d, link %d over %v, want 10 a second over %v", i, s.Growth(evidence.IPInReceives), s.Links[0].TX.Packets, s.Interval, want)
+			if s.Interval != want || s.Growth(evidence.IPInReceives) != uint64(want/time.Second*10) ||
+				s.Links[0].TX.Packets != s.Growth(evidence.IPInReceives) {
+				t.Fatalf("reading %d: growth %d, link %d over %v, want 10 a second over %v",
+					i, s.Growth(evidence.IPInReceives), s.Links[0].TX.Packets, s.Interval, want)
 			}
 			time.Sleep(time.Second)
 		}
@@ -108,7 +115,8 @@ func TestATunnelThatFallsSilentIsSeenAfterTwoReadings(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if want := (evidence.Carried{Dev: "flannel.1", Over: 2 * time.Second, Out: 2}); len(last.Lately) != 1 || last.Lately[0] != want {
+		want := (evidence.Carried{Dev: "flannel.1", Over: 2 * time.Second, Out: 2})
+		if len(last.Lately) != 1 || last.Lately[0] != want {
 			t.Errorf("lately %+v, want %+v", last.Lately, want)
 		}
 		if got := last.Carried("eth0"); got.Over != 14*time.Second {
@@ -140,7 +148,8 @@ func TestGrowthIsOfTheLastSecondsWhateverIsDoneToTheClock(t *testing.T) {
 					}
 					want := min(time.Duration(i)*time.Second, 10*time.Second)
 					if s.Interval != want || s.Growth(evidence.IPInReceives) != uint64(want/time.Second*10) {
-						t.Fatalf("reading %d: growth %d over %v, want 10 a second over %v", i, s.Growth(evidence.IPInReceives), s.Interval, want)
+						t.Fatalf("reading %d: growth %d over %v, want 10 a second over %v",
+							i, s.Growth(evidence.IPInReceives), s.Interval, want)
 					}
 					time.Sleep(time.Second)
 				}
@@ -157,7 +166,9 @@ func TestErrorIsHandedOnAndReadingGoesOn(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 65*time.Second)
 		defer cancel()
 		var errs []error
-		r.Run(ctx, func() evidence.Interest { return evidence.Interest{} }, func(s *evidence.Snapshot, err error) { errs = append(errs, err) })
+		r.Run(ctx, func() evidence.Interest { return evidence.Interest{} }, func(s *evidence.Snapshot, err error) {
+			errs = append(errs, err)
+		})
 		if len(errs) != 3 || !errors.Is(errs[2], broken) {
 			t.Errorf("errors %v, want the same three times", errs)
 		}
@@ -168,7 +179,10 @@ func TestCounterThatWasSetBackCountsAnew(t *testing.T) {
 	r := NewReader(false)
 	total := uint64(5000)
 	r.read = func(context.Context, evidence.Interest) (*evidence.Snapshot, error) {
-		s := &evidence.Snapshot{At: time.Now(), Links: []evidence.Link{{Name: "eth0", Index: int(total), TX: evidence.Traffic{Packets: total}}}}
+		s := &evidence.Snapshot{
+			At:    time.Now(),
+			Links: []evidence.Link{{Name: "eth0", Index: int(total), TX: evidence.Traffic{Packets: total}}},
+		}
 		s.Counters[evidence.IPInReceives] = evidence.Count{Total: total, Known: true}
 		return s, nil
 	}
@@ -176,6 +190,7 @@ func TestCounterThatWasSetBackCountsAnew(t *testing.T) {
 	total = 7
 	second, _ := r.Read(t.Context(), evidence.Interest{})
 	if first.Links[0].TX.Packets != 0 || second.Growth(evidence.IPInReceives) != 7 || second.Links[0].TX.Packets != 7 {
-		t.Errorf("first %+v, then %d and %+v", first.Links[0].TX, second.Growth(evidence.IPInReceives), second.Links[0].TX)
+		t.Errorf("first %+v, then %d and %+v",
+			first.Links[0].TX, second.Growth(evidence.IPInReceives), second.Links[0].TX)
 	}
 }

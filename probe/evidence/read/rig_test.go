@@ -129,7 +129,8 @@ func (r *rig) traffic(t *testing.T) {
 func (r *rig) connect(from lab.Endpoint, all []lab.Endpoint) {
 	r.Do(from.Namespace, func() error {
 		for _, to := range all {
-			fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_NONBLOCK|syscall.SOCK_CLOEXEC, 0)
+			fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_NONBLOCK|syscall.SOCK_CLOEXEC,
+				0)
 			if err != nil {
 				return err
 			}
@@ -215,14 +216,17 @@ func (r *rig) read(t *testing.T, privileged bool, names ...string) map[string]*e
 func summary(s *evidence.Snapshot) string {
 	var b strings.Builder
 	for _, l := range s.Links {
-		fmt.Fprintf(&b, "\n  %s %s up=%t/%t mtu=%d %v %v tx dropped %d rx dropped %d", l.Name, l.Kind, l.Up, l.LowerUp, l.MTU, l.MAC, l.Addrs, l.TX.Dropped, l.RX.Dropped)
+		fmt.Fprintf(&b, "\n  %s %s up=%t/%t mtu=%d %v %v tx dropped %d rx dropped %d",
+			l.Name, l.Kind, l.Up, l.LowerUp, l.MTU, l.MAC, l.Addrs, l.TX.Dropped, l.RX.Dropped)
 	}
-	fmt.Fprintf(&b, "\n  routes %v\n  rules %v\n  lookups %v\n  neighbors %v\n  fdb %v\n  growth over %v:", s.Routes, s.Rules, s.Lookups, s.Neighbors, s.FDB, s.Interval)
+	fmt.Fprintf(&b, "\n  routes %v\n  rules %v\n  lookups %v\n  neighbors %v\n  fdb %v\n  growth over %v:",
+		s.Routes, s.Rules, s.Lookups, s.Neighbors, s.FDB, s.Interval)
 	for c := range evidence.Counter(evidence.Counters) {
 		if n := s.Growth(c); n > 0 {
 			fmt.Fprintf(&b, " %v=%d", c, n)
 		}
 	}
-	fmt.Fprintf(&b, " vanished=%d\n  listeners %v missing %v firewall %+v", s.Vanished(), s.Listeners, s.Missing, s.Firewall)
+	fmt.Fprintf(&b, " vanished=%d\n  listeners %v missing %v firewall %+v",
+		s.Vanished(), s.Listeners, s.Missing, s.Firewall)
 	return b.String()
 }

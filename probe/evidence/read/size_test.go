@@ -27,7 +27,8 @@ func crowd(t testing.TB, routes, neighbors int) evidence.Interest {
 	}
 	defer c.close()
 	add := func(kind uint16, flags uint16, body []byte) {
-		if err := c.ask(kind, flags|unix.NLM_F_CREATE|unix.NLM_F_REPLACE|unix.NLM_F_ACK, body, func(uint16, []byte) {}); err != nil {
+		err := c.ask(kind, flags|unix.NLM_F_CREATE|unix.NLM_F_REPLACE|unix.NLM_F_ACK, body, func(uint16, []byte) {})
+		if err != nil {
 			t.Fatalf("entry: %v", err)
 		}
 	}
@@ -41,7 +42,8 @@ func crowd(t testing.TB, routes, neighbors int) evidence.Interest {
 		body := binary.NativeEndian.AppendUint32([]byte{unix.AF_INET, 0, 0, 0}, index)
 		body = append(binary.NativeEndian.AppendUint16(body, unix.NUD_PERMANENT), 0, 1)
 		body = attribute(body, unix.NDA_DST, []byte{10, byte(1 + i>>16), byte(i >> 8), byte(i)})
-		add(unix.RTM_NEWNEIGH, 0, attribute(body, unix.NDA_LLADDR, []byte{2, 0, 0, byte(i >> 16), byte(i >> 8), byte(i)}))
+		add(unix.RTM_NEWNEIGH, 0,
+			attribute(body, unix.NDA_LLADDR, []byte{2, 0, 0, byte(i >> 16), byte(i >> 8), byte(i)}))
 	}
 	i := evidence.Interest{Self: []netip.Addr{netip.MustParseAddr("192.0.2.1")}}
 	for n := range 100 {
@@ -59,7 +61,8 @@ func TestReadingACrowdedNodeIsBounded(t *testing.T) {
 		t.Fatalf("missing %v", s.Missing)
 	}
 	if len(s.Routes) != 101 || len(s.Neighbors) != 100 || len(s.Lookups) != 101 {
-		t.Errorf("kept %d routes, %d neighbours, %d lookups: want 101, 100, 101", len(s.Routes), len(s.Neighbors), len(s.Lookups))
+		t.Errorf("kept %d routes, %d neighbours, %d lookups: want 101, 100, 101",
+			len(s.Routes), len(s.Neighbors), len(s.Lookups))
 	}
 	if s.LeftOut.Routes < routes-100 || s.LeftOut.Neighbors != neighbors-100 {
 		t.Errorf("left out %+v", s.LeftOut)
@@ -76,7 +79,8 @@ func TestReadingACrowdedNodeIsBounded(t *testing.T) {
 			readOnce(t, i)
 		}
 	})
-	t.Logf("%v and %d bytes allocated a reading, %d bytes on the wire", allocated.NsPerOp()/1000, allocated.AllocedBytesPerOp(), len(evidence.AppendSnapshot(nil, s)))
+	t.Logf("%v and %d bytes allocated a reading, %d bytes on the wire",
+		allocated.NsPerOp()/1000, allocated.AllocedBytesPerOp(), len(evidence.AppendSnapshot(nil, s)))
 	if got := allocated.AllocedBytesPerOp(); got > 4<<20 {
 		t.Errorf("%d bytes allocated", got)
 	}
@@ -117,20 +121,26 @@ func TestBlackholeAndUnreachableRoutesAreAnswers(t *testing.T) {
 		dst := netip.AddrFrom4([4]byte{10, 0, byte(n), 0})
 		body := []byte{unix.AF_INET, 24, 0, 0, 254, 4, 0, kind, 0, 0, 0, 0}
 		body = attribute(body, unix.RTA_DST, dst.AsSlice())
-		if err := c.ask(unix.RTM_NEWROUTE, unix.NLM_F_CREATE|unix.NLM_F_ACK, body, func(uint16, []byte) {}); err != nil {
+		err := c.ask(unix.RTM_NEWROUTE, unix.NLM_F_CREATE|unix.NLM_F_ACK, body, func(uint16, []byte) {})
+		if err != nil {
 			t.Fatal(err)
 		}
 		i.Peers = append(i.Peers, dst.Next())
 	}
-	i.Peers = append(i.Peers, netip.MustParseAddr("203.0.113.9"), netip.MustParseAddr("192.0.2.9"), netip.MustParseAddr("2001:db8:1::9"))
+	i.Peers = append(i.Peers, netip.MustParseAddr("203.0.113.9"), netip.MustParseAddr("192.0.2.9"),
+		netip.MustParseAddr("2001:db8:1::9"))
 	s := readOnce(t, i)
-	want := []probe.Code{probe.CodeInvalid, probe.CodeHostUnreachable, probe.CodeNotPermitted, probe.CodeNetUnreachable, probe.CodeNone, probe.CodeNetUnreachable}
+	want := []probe.Code{
+		probe.CodeInvalid, probe.CodeHostUnreachable, probe.CodeNotPermitted, probe.CodeNetUnreachable, probe.CodeNone,
+		probe.CodeNetUnreachable,
+	}
 	for n, peer := range i.Peers {
 		if got := s.Lookup(peer, netip.Addr{}); got == nil || got.Err != want[n] {
 			t.Errorf("%v: %+v, want %v", peer, got, want[n])
 		}
 	}
-	if r := s.RouteTo(i.Peers[0], evidence.MainTable); r == nil || r.Type != evidence.RouteBlackhole || r.String() != "blackhole 10.0.0.0/24" {
+	r := s.RouteTo(i.Peers[0], evidence.MainTable)
+	if r == nil || r.Type != evidence.RouteBlackhole || r.String() != "blackhole 10.0.0.0/24" {
 		t.Errorf("route %v", r)
 	}
 }
@@ -154,7 +164,8 @@ func TestRouteOverSeveralNextHopsIsOneEach(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := readOnce(t, evidence.Interest{})
-	if len(s.Routes) != 2 || s.Routes[0].String() != "default via 192.0.2.8 dev lan0" || s.Routes[1].Via != netip.MustParseAddr("192.0.2.9") {
+	if len(s.Routes) != 2 || s.Routes[0].String() != "default via 192.0.2.8 dev lan0" ||
+		s.Routes[1].Via != netip.MustParseAddr("192.0.2.9") {
 		t.Errorf("routes %v", s.Routes)
 	}
 }

@@ -39,7 +39,8 @@ func TestAClusterRunsPodsResolvesNamesAndLeavesNothing(t *testing.T) {
 	if err != nil || strings.TrimSpace(out) != "node/node1\nnode/node2" {
 		t.Errorf("kubectl get nodes: %q, %v", out, err)
 	}
-	pods, err := c.Client().CoreV1().Pods("kube-system").List(ctx, metav1.ListOptions{LabelSelector: "k8s-app=kube-dns"})
+	pods, err := c.Client().CoreV1().Pods("kube-system").List(ctx,
+		metav1.ListOptions{LabelSelector: "k8s-app=kube-dns"})
 	if err != nil || len(pods.Items) != 1 {
 		t.Fatalf("pods of CoreDNS: %v, %v", pods, err)
 	}

@@ -41,7 +41,8 @@ func TestATokenIsForItsAudienceAndBoundToItsPod(t *testing.T) {
 	if _, err := plane.Node(ctx, "token-node", nil, "192.0.2.11"); err != nil {
 		t.Fatal(err)
 	}
-	pod, err := plane.Pod(ctx, controlplane.Pod{Namespace: "tokens", Name: "agent", Node: "token-node", IPs: []string{"10.244.1.2"}})
+	pod, err := plane.Pod(ctx,
+		controlplane.Pod{Namespace: "tokens", Name: "agent", Node: "token-node", IPs: []string{"10.244.1.2"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +66,9 @@ func TestATokenIsForItsAudienceAndBoundToItsPod(t *testing.T) {
 	if !got.Authenticated || got.User.Username != "system:serviceaccount:tokens:default" {
 		t.Errorf("review says %+v", got)
 	}
-	for key, want := range map[string]string{"authentication.kubernetes.io/pod-name": "agent", "authentication.kubernetes.io/node-name": "token-node"} {
+	for key, want := range map[string]string{
+		"authentication.kubernetes.io/pod-name": "agent", "authentication.kubernetes.io/node-name": "token-node",
+	} {
 		if values := got.User.Extra[key]; len(values) != 1 || values[0] != want {
 			t.Errorf("%s is %q, want %q", key, values, want)
 		}

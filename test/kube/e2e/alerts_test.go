@@ -34,7 +34,8 @@ func everyAlertFires(t *testing.T, w *world) {
 		{"ANodeIsDead", kill, boot, []string{"NetCheckerAgentsMissing", "NetCheckerPairFailing"}},
 		{"ReportsCannotBeKept", mayWriteReports(false), mayWriteReports(true), []string{"NetCheckerStoreFailing"}},
 		{"TheServerIsGone", scaleServer(0), scaleServer(1), []string{
-			"NetCheckerMatrixStale", "NetCheckerAgentErrors", "NetCheckerReportsMissing", "NetCheckerTCPServerDelay", "NetCheckerDNSSlow"}},
+			"NetCheckerMatrixStale", "NetCheckerAgentErrors", "NetCheckerReportsMissing", "NetCheckerTCPServerDelay",
+			"NetCheckerDNSSlow"}},
 	} {
 		t.Run(f.name, func(t *testing.T) {
 			victim := w.victim(t)
@@ -74,7 +75,9 @@ func mayWriteReports(may bool) func(*testing.T, *world, *cluster.Node) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		at := slices.IndexFunc(role.Rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, "agents") })
+		at := slices.IndexFunc(role.Rules, func(r rbacv1.PolicyRule) bool {
+			return slices.Contains(r.Resources, "agents")
+		})
 		role.Rules[at].Verbs = []string{"get", "list", "watch"}
 		if _, err := roles.Update(t.Context(), role, metav1.UpdateOptions{}); err != nil {
 			t.Fatal(err)
@@ -84,7 +87,9 @@ func mayWriteReports(may bool) func(*testing.T, *world, *cluster.Node) {
 
 func scaleServer(replicas int) func(*testing.T, *world, *cluster.Node) {
 	return func(t *testing.T, w *world, _ *cluster.Node) {
-		if _, err := w.Kubectl(t.Context(), "", "-n", "netchecker", "scale", "deployment/netchecker-server", fmt.Sprintf("--replicas=%d", replicas)); err != nil {
+		_, err := w.Kubectl(t.Context(), "", "-n", "netchecker", "scale", "deployment/netchecker-server",
+			fmt.Sprintf("--replicas=%d", replicas))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -185,7 +185,8 @@ func apiServerIsProbed(t *testing.T, w *world) {
 // pods lists pods of netchecker by their label app.
 func (w *world) pods(t *testing.T, app string) []corev1.Pod {
 	t.Helper()
-	list, err := w.Client().CoreV1().Pods("netchecker").List(t.Context(), metav1.ListOptions{LabelSelector: "app=" + app})
+	list, err := w.Client().CoreV1().Pods("netchecker").List(t.Context(),
+		metav1.ListOptions{LabelSelector: "app=" + app})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -211,7 +212,8 @@ func (w *world) serverNode(t *testing.T) *cluster.Node {
 func (w *world) victim(t *testing.T) *cluster.Node {
 	t.Helper()
 	busy := map[string]bool{w.serverNode(t).Name: true}
-	list, err := w.Client().CoreV1().Pods("kube-system").List(t.Context(), metav1.ListOptions{LabelSelector: "k8s-app=kube-dns"})
+	list, err := w.Client().CoreV1().Pods("kube-system").List(t.Context(),
+		metav1.ListOptions{LabelSelector: "k8s-app=kube-dns"})
 	if err != nil {
 		t.Fatal(err)
 	}

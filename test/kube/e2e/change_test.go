@@ -94,7 +94,9 @@ func (x *watcher) end(t *testing.T) {
 func rollingUpdate(t *testing.T, w *world) {
 	before := w.pods(t, "netchecker-agent")
 	x := w.watch(t)
-	if _, err := w.Kubectl(t.Context(), "", "-n", "netchecker", "rollout", "restart", "daemonset/netchecker-agent", "daemonset/netchecker-agent-hostnet"); err != nil {
+	_, err := w.Kubectl(t.Context(), "", "-n", "netchecker", "rollout", "restart", "daemonset/netchecker-agent",
+		"daemonset/netchecker-agent-hostnet")
+	if err != nil {
 		t.Fatal(err)
 	}
 	w.rolledOut(t)
@@ -118,7 +120,8 @@ func drains(t *testing.T, w *world) {
 				node = w.victim(t)
 			}
 			x := w.watch(t)
-			_, err := w.Kubectl(t.Context(), "", "drain", node.Name, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=120s")
+			_, err := w.Kubectl(t.Context(), "", "drain", node.Name,
+				"--ignore-daemonsets", "--delete-emptydir-data", "--timeout=120s")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -134,8 +137,8 @@ func drains(t *testing.T, w *world) {
 	}
 }
 
-// apiServerAway takes the API server away for longer than watches take to notice: the network is watched on, and nothing
-// is found but that; the server says that it does not keep reports for now.
+// apiServerAway takes the API server away for longer than watches take to notice: the network is watched on, and
+// nothing is found but that; the server says that it does not keep reports for now.
 func apiServerAway(t *testing.T, w *world) {
 	x := w.watchFor(t, "apiserver (")
 	w.API.Kill()

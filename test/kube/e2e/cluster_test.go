@@ -169,8 +169,11 @@ func (w *world) script(ctx context.Context, env ...string) (string, error) {
 // rolledOut waits until all that was asked for runs, and until no server that it replaced can answer any more.
 func (w *world) rolledOut(t *testing.T) {
 	t.Helper()
-	for _, what := range []string{"deployment/netchecker-server", "daemonset/netchecker-agent", "daemonset/netchecker-agent-hostnet"} {
-		if _, err := w.Kubectl(t.Context(), "", "-n", "netchecker", "rollout", "status", what, "--timeout=300s"); err != nil {
+	for _, what := range []string{
+		"deployment/netchecker-server", "daemonset/netchecker-agent", "daemonset/netchecker-agent-hostnet",
+	} {
+		_, err := w.Kubectl(t.Context(), "", "-n", "netchecker", "rollout", "status", what, "--timeout=300s")
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

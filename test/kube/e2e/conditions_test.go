@@ -66,7 +66,8 @@ func (w *world) redeploy(t *testing.T, env ...string) {
 func (w *world) networks(t *testing.T) map[string]string {
 	t.Helper()
 	out := w.kubectl(t, "get", "nodes", "-o",
-		`jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="NetcheckerNetworkReady")].status}{"\n"}{end}`)
+		`jsonpath={range `+
+			`.items[*]}{.metadata.name}={.status.conditions[?(@.type=="NetcheckerNetworkReady")].status}{"\n"}{end}`)
 	by := map[string]string{}
 	for line := range strings.Lines(out) {
 		node, status, _ := strings.Cut(strings.TrimSpace(line), "=")

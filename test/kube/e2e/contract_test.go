@@ -61,7 +61,8 @@ func contractHolds(t *testing.T, w *world) {
 	}
 	for _, node := range w.Nodes {
 		for _, network := range []string{"private", "host"} {
-			if series := fmt.Sprintf(`ncagent_report_count_total{agent="%s-%s_network"}`, node.Name, network); !strings.Contains(metrics, series) {
+			series := fmt.Sprintf(`ncagent_report_count_total{agent="%s-%s_network"}`, node.Name, network)
+			if !strings.Contains(metrics, series) {
 				t.Errorf("no %s", series)
 			}
 		}

@@ -92,7 +92,8 @@ func (f fault) checkServices(m *matrix, victim string) error {
 					failing++
 				}
 				if s.State != want {
-					wrong = append(wrong, fmt.Sprintf("%s/%s %s %s is %s, want %s", n.Name, network, s.Name, s.Address, s.State, want))
+					wrong = append(wrong,
+						fmt.Sprintf("%s/%s %s %s is %s, want %s", n.Name, network, s.Name, s.Address, s.State, want))
 				}
 			}
 		}
@@ -211,7 +212,8 @@ func cutAPI(t *testing.T, _ *world, n *cluster.Node) {
 
 // dropNew is what a network policy without a rule for the agents does.
 func dropNew(t *testing.T, w *world, n *cluster.Node) {
-	nft(t, n, "chain forward { type filter hook forward priority -1; ip daddr "+w.agentOf(t, n).Status.PodIP+" ct state new drop; }")
+	nft(t, n, "chain forward { type filter hook forward priority -1; ip daddr "+w.agentOf(t, n).Status.PodIP+
+		" ct state new drop; }")
 }
 
 // agentOf is the agent's pod on a node.
@@ -239,7 +241,8 @@ func denyNew(t *testing.T, w *world, n *cluster.Node) {
 	for _, args := range [][]string{
 		{"label", "pod", w.agentOf(t, n).Name, "denied=true"},
 		{"patch", "networkpolicy", "netchecker-agent", "--type=json", "-p",
-			`[{"op": "add", "path": "/spec/podSelector/matchExpressions", "value": [{"key": "denied", "operator": "DoesNotExist"}]}]`},
+			`[{"op": "add", "path": "/spec/podSelector/matchExpressions", "value": [{"key": "denied", "operator": ` +
+				`"DoesNotExist"}]}]`},
 		{"apply", "-f", "-"},
 	} {
 		if _, err := w.Kubectl(t.Context(), denied, append([]string{"-n", "netchecker"}, args...)...); err != nil {
@@ -292,7 +295,9 @@ func startProxy(t *testing.T, _ *world, n *cluster.Node) {
 
 func scaleDNS(replicas int) func(*testing.T, *world, *cluster.Node) {
 	return func(t *testing.T, w *world, _ *cluster.Node) {
-		if _, err := w.Kubectl(t.Context(), "", "-n", "kube-system", "scale", "deployment/coredns", fmt.Sprintf("--replicas=%d", replicas)); err != nil {
+		_, err := w.Kubectl(t.Context(), "", "-n", "kube-system", "scale", "deployment/coredns",
+			fmt.Sprintf("--replicas=%d", replicas))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

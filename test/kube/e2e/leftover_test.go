@@ -14,7 +14,8 @@ func podsAreCalm(t *testing.T, w *world) {
 			for _, s := range p.Status.ContainerStatuses {
 				lost := s.LastTerminationState.Terminated
 				if s.RestartCount > 0 && (lost == nil || lost.Reason != "Unknown") { // that is: with its node
-					t.Errorf("%s on %s was restarted %d times: %+v", p.Name, p.Spec.NodeName, s.RestartCount, s.LastTerminationState)
+					t.Errorf("%s on %s was restarted %d times: %+v",
+						p.Name, p.Spec.NodeName, s.RestartCount, s.LastTerminationState)
 				}
 			}
 			log, err := w.Kubectl(t.Context(), "", "-n", "netchecker", "logs", p.Name)
@@ -22,7 +23,8 @@ func podsAreCalm(t *testing.T, w *world) {
 				t.Error(err)
 			}
 			for line := range strings.Lines(log) {
-				if strings.Contains(line, "unexpected node") || strings.Contains(line, "level=ERROR") || strings.Contains(line, "panic") {
+				if strings.Contains(line, "unexpected node") || strings.Contains(line, "level=ERROR") ||
+					strings.Contains(line, "panic") {
 					t.Errorf("%s says: %s", p.Name, line)
 				}
 			}
@@ -44,7 +46,8 @@ func (w *world) objects(t *testing.T) []string {
 		case "events", "events.events.k8s.io", "leases.coordination.k8s.io", "pods", "replicasets.apps":
 			continue
 		}
-		out, err := w.Kubectl(t.Context(), "", "get", kind, "-A", "--ignore-not-found", "--no-headers", "-o", "custom-columns=:metadata.namespace,:metadata.name")
+		out, err := w.Kubectl(t.Context(), "", "get", kind,
+			"-A", "--ignore-not-found", "--no-headers", "-o", "custom-columns=:metadata.namespace,:metadata.name")
 		if err != nil {
 			t.Fatal(err)
 		}

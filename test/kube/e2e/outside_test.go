@@ -64,7 +64,8 @@ func outsideIsWatched(t *testing.T, w *world) {
 				}
 			}
 		}
-		if asked["outside-dns"] != 6 || asked["outside-time"] != 6 || asked["outside-metadata"] != 3 || asked["outside-registry"] != 0 {
+		if asked["outside-dns"] != 6 || asked["outside-time"] != 6 || asked["outside-metadata"] != 3 ||
+			asked["outside-registry"] != 0 {
 			return fmt.Errorf("agents ask %v", asked)
 		}
 		return nil
@@ -162,8 +163,10 @@ func serveNames(t *testing.T, w *world) (stop func()) {
 	server := &dns.Server{PacketConn: conn, Handler: dns.HandlerFunc(func(to dns.ResponseWriter, query *dns.Msg) {
 		answer := new(dns.Msg).SetReply(query)
 		if q := query.Question[0]; q.Qtype == dns.TypeA && strings.Contains(q.Name, ".") {
-			answer.Answer = []dns.RR{&dns.A{Hdr: dns.RR_Header{Name: q.Name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 1},
-				A: net.ParseIP(beside)}}
+			answer.Answer = []dns.RR{
+				&dns.A{Hdr: dns.RR_Header{Name: q.Name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 1},
+					A: net.ParseIP(beside)},
+			}
 		}
 		_ = to.WriteMsg(answer)
 	})}

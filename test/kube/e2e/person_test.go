@@ -19,7 +19,9 @@ type person struct {
 
 // runs runs a command as that person; with no cluster's error it is what was printed.
 func (p person) runs(ctx context.Context, args ...string) (string, error) {
-	env := []string{"KUBECONFIG=" + p.kubeconfig, "PATH=" + filepath.Join(p.root, "bin") + ":" + p.Bin() + ":" + os.Getenv("PATH")}
+	env := []string{
+		"KUBECONFIG=" + p.kubeconfig, "PATH=" + filepath.Join(p.root, "bin") + ":" + p.Bin() + ":" + os.Getenv("PATH"),
+	}
 	return p.ExecEnv(ctx, env, args[0], args[1:]...)
 }
 
@@ -43,7 +45,8 @@ func kubectlNetcheck(t *testing.T, w *world) {
 	admin.reads("node1/host", "kubectl", "netcheck", "explain", "node1")
 	admin.reads("node1\nnode2\n", "kubectl", "__complete", "netcheck", "explain", "")
 	admin.reads("matrix\t", "kubectl", "__complete", "netcheck", "ma")
-	if out, err := admin.runs(t.Context(), "kubectl", "netcheck", "check", "--context", "elsewhere"); err == nil || !strings.Contains(out, `context "elsewhere": no such context`) {
+	out, err := admin.runs(t.Context(), "kubectl", "netcheck", "check", "--context", "elsewhere")
+	if err == nil || !strings.Contains(out, `context "elsewhere": no such context`) {
 		t.Errorf("another context: %v: %s", err, out)
 	}
 	leastRole(t, w, ok)
@@ -72,14 +75,17 @@ func leastRole(t *testing.T, w *world, ok string) {
 		}
 	}
 	p := person{w, t, w.account(t, "person")}
-	w.kubectl(t, "-n", "netchecker", "create", "rolebinding", "netcheck", "--role=netcheck", "--serviceaccount=default:person")
+	w.kubectl(t, "-n", "netchecker", "create", "rolebinding", "netcheck", "--role=netcheck",
+		"--serviceaccount=default:person")
 	for n := range len(rules) + 1 {
 		want := ok
 		if n < len(rules) {
-			want = fmt.Sprintf(`no permission to %s in namespace "netchecker"`, [...]string{"get services", "list pods", "create pods/portforward"}[n])
+			want = fmt.Sprintf(`no permission to %s in namespace "netchecker"`,
+				[...]string{"get services", "list pods", "create pods/portforward"}[n])
 		}
 		if n > 0 {
-			if _, err := w.Kubectl(t.Context(), head.String()+strings.Join(rules[:n], ""), "apply", "-f", "-"); err != nil {
+			_, err := w.Kubectl(t.Context(), head.String()+strings.Join(rules[:n], ""), "apply", "-f", "-")
+			if err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -25,7 +25,8 @@ func routesWithdrawn(t *testing.T, w *world) {
 	victim := w.victim(t)
 	w.kubectl(t, "label", "node", victim.Name, cluster.NetworkLabel+"-")
 	fault{finding: "routing_broken", says: "have no route to its pods"}.awaitFinding(t, w)
-	fault{finding: "routing_broken", says: "There is no pod of " + cluster.KubeRouter + " on " + victim.Name}.awaitFinding(t, w)
+	fault{finding: "routing_broken",
+		says: "There is no pod of " + cluster.KubeRouter + " on " + victim.Name}.awaitFinding(t, w)
 	w.kubectl(t, "label", "node", victim.Name, cluster.NetworkLabel+"=true")
 	t.Logf("all ok %.1f s after healing", w.awaitAllOK(t).Seconds())
 }
@@ -54,8 +55,8 @@ func TestCalico(t *testing.T) {
 	})
 }
 
-// TestCilium looks at netchecker where Cilium connects the pods by VXLAN, with eBPF programs in place of a bridge, routes
-// and entries.
+// TestCilium looks at netchecker where Cilium connects the pods by VXLAN, with eBPF programs in place of a bridge,
+// routes and entries.
 func TestCilium(t *testing.T) {
 	w := bringUpOnRequest(t, cluster.Cilium)
 	w.try(t, []part{

@@ -52,7 +52,8 @@ func (w *world) prometheus(t *testing.T, name string, change func(text string) s
 		t.Fatal(err)
 	}
 	p := &prometheus{node: w.serverNode(t)}
-	start := fmt.Sprintf("mount --bind %s /etc/resolv.conf && exec prometheus --config.file=%s/prometheus.yml --storage.tsdb.path=%s/data --web.listen-address=127.0.0.1:9090",
+	start := fmt.Sprintf("mount --bind %s /etc/resolv.conf && exec prometheus --config.file=%s/prometheus.yml "+
+		"--storage.tsdb.path=%s/data --web.listen-address=127.0.0.1:9090",
 		resolv, dir, dir)
 	p.daemon = &child.Daemon{
 		Name: "prometheus", Log: filepath.Join(dir, "prometheus.log"),
@@ -185,7 +186,8 @@ func prometheusFires(t *testing.T, w *world) {
 		}
 		// Findings have names of their own.
 		alerts = slices.DeleteFunc(alerts, func(a string) bool {
-			return a == "NetCheckerWatchdog" || strings.HasPrefix(a, "NetCheckerFindingOpen") && strings.Contains(a, "node="+victim.Name)
+			return a == "NetCheckerWatchdog" || strings.HasPrefix(a, "NetCheckerFindingOpen") &&
+				strings.Contains(a, "node="+victim.Name)
 		})
 		slices.Sort(want)
 		if !slices.Equal(alerts, want) {

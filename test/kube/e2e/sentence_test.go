@@ -28,13 +28,15 @@ func (w *world) pager(t *testing.T, n *cluster.Node) *alertmanager {
 		t.Fatal("no Alertmanager: make setup installs it: ", err)
 	}
 	config := w.Path("alertmanager.yml")
-	if err := os.WriteFile(config, []byte("route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"), 0o644); err != nil {
+	if err := os.WriteFile(config,
+		[]byte("route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	m := &alertmanager{node: n, url: "http://" + n.Address + ":9093"}
 	daemon := &child.Daemon{
 		Name: "alertmanager", Log: w.Path("alertmanager.log"),
-		Command: append(n.Enter(), "prometheus-alertmanager", "--config.file="+config, "--storage.path="+w.Path("alertmanager"),
+		Command: append(n.Enter(), "prometheus-alertmanager", "--config.file="+config,
+			"--storage.path="+w.Path("alertmanager"),
 			"--web.listen-address="+n.Address+":9093", "--cluster.listen-address="),
 		Ready: func(ctx context.Context) error {
 			_, err := m.alerts(ctx)

@@ -42,7 +42,8 @@ func kustomize(t *testing.T, w *world, before []string) {
 	base := filepath.Join(w.root, "deploy", "base")
 	w.kubectl(t, "apply", "-f", filepath.Join(base, "namespace.yaml"))
 	w.kubectl(t, "-n", "netchecker", "create", "secret", "generic", "netchecker-keys",
-		"--from-literal=gossip-key=bmV0Y2hlY2tlciBvbiBhIHJlYWwgY2x1c3Rlci4uLi4=", "--from-literal=master-key=bWFzdGVyIG9mIGEgcmVhbCBjbHVzdGVyLi4uLi4uLi4=")
+		"--from-literal=gossip-key=bmV0Y2hlY2tlciBvbiBhIHJlYWwgY2x1c3Rlci4uLi4=",
+		"--from-literal=master-key=bWFzdGVyIG9mIGEgcmVhbCBjbHVzdGVyLi4uLi4uLi4=")
 	w.dryRun(t, "deploy/base")
 	w.kubectl(t, "apply", "-k", base)
 	w.rolledOut(t)
@@ -110,7 +111,8 @@ func helm(t *testing.T, w *world) {
 	t.Logf("all paths ok %.1f s after helm", w.awaitAllOK(t).Seconds())
 	keys := w.kubectl(t, "-n", "netchecker", "get", "secret", "netchecker-keys", "-o", "jsonpath={.data}")
 	run("upgrade", "netchecker", chart, "--set=monitoring.create=true", "--wait", "--timeout=5m")
-	if after := w.kubectl(t, "-n", "netchecker", "get", "secret", "netchecker-keys", "-o", "jsonpath={.data}"); after != keys {
+	after := w.kubectl(t, "-n", "netchecker", "get", "secret", "netchecker-keys", "-o", "jsonpath={.data}")
+	if after != keys {
 		t.Error("an upgrade makes other keys")
 	}
 	for _, app := range []string{"netchecker-server", "netchecker-agent", "netchecker-agent-hostnet"} {

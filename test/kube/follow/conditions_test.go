@@ -77,7 +77,8 @@ func forget(t *testing.T) []string {
 	must(t, err)
 	script, err := os.ReadFile("../../../deploy/deploy.sh")
 	must(t, err)
-	found := regexp.MustCompile(`kubectl patch \{\} (--subresource=\S+) (--type=\S+) \\\n *-p '(.*)'`).FindSubmatch(page)
+	found := regexp.MustCompile(`kubectl patch \{\} (--subresource=\S+) (--type=\S+) \\\n *-p '(.*)'`).
+		FindSubmatch(page)
 	if found == nil || !strings.Contains(string(script), string(found[3])) {
 		t.Fatal("the page has no command that removes the condition, or another one than deploy.sh")
 	}

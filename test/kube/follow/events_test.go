@@ -22,12 +22,16 @@ func TestFindingsBecomeEventsOfTheNodeOnceFromAllServersTogether(t *testing.T) {
 		r := access.Recorder(server, slog.New(slog.DiscardHandler))
 		go func() { done <- r.Run(run) }()
 		for range 3 {
-			r.Record(kube.Event{Node: "events-node", Reason: "Finding", Topic: "overlay_broken", Warning: true, Text: strings.Repeat("ä", 1000)})
+			r.Record(kube.Event{
+				Node: "events-node", Reason: "Finding", Topic: "overlay_broken", Warning: true,
+				Text: strings.Repeat("ä", 1000),
+			})
 		}
 		r.Record(kube.Event{Node: "events-node", Reason: "FindingClosed", Topic: "overlay_broken", Text: "No longer."})
 	}
 	eventually(t, "both events", func() bool {
-		list, err := client(t).CoreV1().Events("default").List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.name=events-node"})
+		list, err := client(t).CoreV1().Events("default").List(ctx,
+			metav1.ListOptions{FieldSelector: "involvedObject.name=events-node"})
 		must(t, err)
 		return len(list.Items) >= 2
 	})

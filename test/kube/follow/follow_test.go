@@ -54,11 +54,14 @@ func account(t *testing.T, namespace string, rules ...rbacv1.PolicyRule) *kube.A
 	must(t, err)
 	must(t, plane.Namespace(ctx, namespace))
 	must(t, plane.ServiceAccount(ctx, namespace, "server"))
-	_, err = admin.RbacV1().ClusterRoles().Create(ctx, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: namespace}, Rules: rules}, metav1.CreateOptions{})
+	_, err = admin.RbacV1().ClusterRoles().Create(ctx,
+		&rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: namespace}, Rules: rules}, metav1.CreateOptions{})
 	must(t, err)
-	_, err = admin.RbacV1().ClusterRoleBindings().Create(ctx, &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: namespace},
-		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: namespace},
-		Subjects: []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: namespace, Name: "server"}}}, metav1.CreateOptions{})
+	_, err = admin.RbacV1().ClusterRoleBindings().Create(ctx,
+		&rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: namespace},
+			RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: namespace},
+			Subjects: []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: namespace, Name: "server"}}},
+		metav1.CreateOptions{})
 	must(t, err)
 	file := filepath.Join(t.TempDir(), "kubeconfig")
 	must(t, plane.KubeconfigAs(ctx, namespace, "server", file))
@@ -74,9 +77,12 @@ func rule(group, resource string, verbs ...string) rbacv1.PolicyRule {
 // shipped are the rules of the shipped role for what is followed.
 func shipped() []rbacv1.PolicyRule {
 	all := []string{"get", "list", "watch"}
-	return []rbacv1.PolicyRule{rule("", "pods", all...), rule("", "nodes", all...), rule("", "services", all...), rule("discovery.k8s.io", "endpointslices", all...),
+	return []rbacv1.PolicyRule{
+		rule("", "pods", all...), rule("", "nodes", all...), rule("", "services", all...),
+		rule("discovery.k8s.io", "endpointslices", all...),
 		rule("networking.k8s.io", "networkpolicies", all...), rule("", "namespaces", "get"),
-		rule("authentication.k8s.io", "tokenreviews", "create"), rule("", "events", "create")}
+		rule("authentication.k8s.io", "tokenreviews", "create"), rule("", "events", "create"),
+	}
 }
 
 // follow runs a Cluster until the test ends.
@@ -125,14 +131,17 @@ func TestThreeHundredNodesAddedAtOnceARenamedOneAndTheAPIServersRestart(t *testi
 		name := fmt.Sprintf("crowd-%d", i)
 		_, err := plane.Node(ctx, name, zone(i), fmt.Sprintf("fd00::%x", i+1))
 		must(t, err)
-		agent(t, "crowd", "netchecker-agent-"+name, name, fmt.Sprintf("fd01::%x", i+1), fmt.Sprintf("10.1.%d.%d", i/250, i%250+1))
+		agent(t, "crowd", "netchecker-agent-"+name, name, fmt.Sprintf("fd01::%x", i+1),
+			fmt.Sprintf("10.1.%d.%d", i/250, i%250+1))
 	}
 	t.Logf("300 nodes and pods made in %v", time.Since(began).Round(time.Millisecond))
 	eventually(t, "all pods and nodes", func() bool {
 		nodes, current, _ := c.Nodes()
 		return current && pods(c) == 300 && nodes["crowd-299"].Zone == "z2" && !nodes["crowd-299"].NotReady
 	})
-	stranger, err := plane.Pod(ctx, controlplane.Pod{Namespace: "crowd", Name: "other", Node: "crowd-1", Labels: map[string]string{"app": "netchecker-server"}})
+	stranger, err := plane.Pod(ctx, controlplane.Pod{
+		Namespace: "crowd", Name: "other", Node: "crowd-1", Labels: map[string]string{"app": "netchecker-server"},
+	})
 	must(t, err)
 
 	// A renamed node is one that goes and one that comes.
@@ -144,7 +153,8 @@ func TestThreeHundredNodesAddedAtOnceARenamedOneAndTheAPIServersRestart(t *testi
 		_, old := nodes["crowd-7"]
 		return current && !old && nodes["crowd-seven"].Zone == "z1"
 	})
-	_, err = admin.CoreV1().Nodes().Patch(ctx, "crowd-3", "application/merge-patch+json", []byte(`{"spec":{"unschedulable":true}}`), metav1.PatchOptions{})
+	_, err = admin.CoreV1().Nodes().Patch(ctx, "crowd-3", "application/merge-patch+json",
+		[]byte(`{"spec":{"unschedulable":true}}`), metav1.PatchOptions{})
 	must(t, err)
 	eventually(t, "the cordon", func() bool { nodes, _, _ := c.Nodes(); return nodes["crowd-3"].Cordoned })
 
@@ -155,15 +165,19 @@ func TestThreeHundredNodesAddedAtOnceARenamedOneAndTheAPIServersRestart(t *testi
 		t.Errorf("while the API server is away: %d pods, %d nodes, %v; want what was known", pods(c), len(nodes), err)
 	}
 	must(t, plane.API.Start(context.Background()))
-	must(t, admin.CoreV1().Pods("crowd").Delete(ctx, "netchecker-agent-crowd-7", metav1.DeleteOptions{GracePeriodSeconds: new(int64)}))
+	must(t,
+		admin.CoreV1().Pods("crowd").Delete(ctx, "netchecker-agent-crowd-7",
+			metav1.DeleteOptions{GracePeriodSeconds: new(int64)}))
 	eventually(t, "what changed since, and the copy is current", func() bool {
 		_, current, _ := c.Nodes()
 		return pods(c) == 299 && current && c.PodsStale(time.Now()) == nil
 	})
-	if strings.Count(said.String(), "pods may be out of date") < 1 || strings.Count(said.String(), "pods are current") < 1 {
+	if strings.Count(said.String(), "pods may be out of date") < 1 ||
+		strings.Count(said.String(), "pods are current") < 1 {
 		t.Error("the log does not say that the API server was away and came back")
 	}
-	must(t, admin.CoreV1().Pods("crowd").Delete(ctx, stranger.Name, metav1.DeleteOptions{GracePeriodSeconds: new(int64)}))
+	must(t,
+		admin.CoreV1().Pods("crowd").Delete(ctx, stranger.Name, metav1.DeleteOptions{GracePeriodSeconds: new(int64)}))
 }
 
 func client(t *testing.T) *kubernetes.Clientset {
@@ -181,9 +195,12 @@ func TestEachVerbThatIsMissingCostsWhatItIsForAndIsSaidOnce(t *testing.T) {
 		says, saysNothingOf string
 	}{
 		{"shipped", shipped(), true, true, "", "forbidden"},
-		{"podsonly", []rbacv1.PolicyRule{rule("", "pods", "get", "list", "watch")}, true, false, "list of nodes is forbidden: zones", "list of pods"},
-		{"oldrole", []rbacv1.PolicyRule{rule("", "pods", "get", "list")}, true, false, "watch of pods is forbidden", "list of pods"},
-		{"watchonly", []rbacv1.PolicyRule{rule("", "pods", "watch")}, true, false, "list of nodes is forbidden", "list of pods"},
+		{"podsonly", []rbacv1.PolicyRule{rule("", "pods", "get", "list", "watch")}, true, false,
+			"list of nodes is forbidden: zones", "list of pods"},
+		{"oldrole", []rbacv1.PolicyRule{rule("", "pods", "get", "list")}, true, false, "watch of pods is forbidden",
+			"list of pods"},
+		{"watchonly", []rbacv1.PolicyRule{rule("", "pods", "watch")}, true, false, "list of nodes is forbidden",
+			"list of pods"},
 		{"nothing", nil, false, false, "list of pods is forbidden: which agents should exist cannot be known", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -197,7 +214,9 @@ func TestEachVerbThatIsMissingCostsWhatItIsForAndIsSaidOnce(t *testing.T) {
 					t.Errorf("pods: %v", err)
 				}
 			}
-			eventually(t, "the log says "+c.says, func() bool { return c.says == "" || strings.Contains(said.String(), c.says) })
+			eventually(t, "the log says "+c.says, func() bool {
+				return c.says == "" || strings.Contains(said.String(), c.says)
+			})
 			if c.nodes {
 				eventually(t, "nodes", func() bool { _, current, _ := cluster.Nodes(); return current })
 			} else if _, current, err := cluster.Nodes(); current || err == nil {

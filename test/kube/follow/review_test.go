@@ -87,9 +87,11 @@ func TestTokensAreReviewedByTheRealAPIServer(t *testing.T) {
 	must(t, plane.ServiceAccount(ctx, "tokens", "agent"))
 	_, err := plane.Node(ctx, "tokens-node", nil)
 	must(t, err)
-	pod, err := plane.Pod(ctx, controlplane.Pod{Namespace: "tokens", Name: "netchecker-agent-1", Node: "tokens-node", ServiceAccount: "agent"})
+	pod, err := plane.Pod(ctx,
+		controlplane.Pod{Namespace: "tokens", Name: "netchecker-agent-1", Node: "tokens-node", ServiceAccount: "agent"})
 	must(t, err)
-	doomed, err := plane.Pod(ctx, controlplane.Pod{Namespace: "tokens", Name: "netchecker-agent-2", Node: "tokens-node", ServiceAccount: "agent"})
+	doomed, err := plane.Pod(ctx,
+		controlplane.Pod{Namespace: "tokens", Name: "netchecker-agent-2", Node: "tokens-node", ServiceAccount: "agent"})
 	must(t, err)
 	good, err := plane.Token(ctx, "tokens", "agent", audience, pod, 0)
 	must(t, err)
@@ -99,14 +101,19 @@ func TestTokensAreReviewedByTheRealAPIServer(t *testing.T) {
 	must(t, err)
 	orphan, err := plane.Token(ctx, "tokens", "agent", audience, doomed, 0)
 	must(t, err)
-	must(t, client(t).CoreV1().Pods("tokens").Delete(ctx, doomed.Name, metav1.DeleteOptions{GracePeriodSeconds: new(int64)}))
+	must(t,
+		client(t).CoreV1().Pods("tokens").Delete(ctx, doomed.Name,
+			metav1.DeleteOptions{GracePeriodSeconds: new(int64)}))
 	past := func(claims map[string]any) {
-		claims["iat"], claims["nbf"], claims["exp"] = time.Now().Add(-2*time.Hour).Unix(), time.Now().Add(-2*time.Hour).Unix(), time.Now().Add(-time.Hour).Unix()
+		claims["iat"], claims["nbf"], claims["exp"] = time.Now().Add(-2*time.Hour).Unix(),
+			time.Now().Add(-2*time.Hour).Unix(), time.Now().Add(-time.Hour).Unix()
 	}
 	same := func(map[string]any) {}
 
 	id, err := access.Review(ctx, good, audience)
-	want := kube.Identity{Namespace: "tokens", ServiceAccount: "agent", Pod: pod.Name, PodUID: string(pod.UID), Node: "tokens-node"}
+	want := kube.Identity{
+		Namespace: "tokens", ServiceAccount: "agent", Pod: pod.Name, PodUID: string(pod.UID), Node: "tokens-node",
+	}
 	if err != nil || id != want {
 		t.Fatalf("%+v, %v, want %+v", id, err, want)
 	}
@@ -137,7 +144,8 @@ func TestTokensAreReviewedByTheRealAPIServer(t *testing.T) {
 				break
 			}
 		}
-		if _, err := account(t, "tokens-no-"+right, rest...).Review(ctx, good, audience); !errors.Is(err, kube.ErrReviewForbidden) {
+		_, err := account(t, "tokens-no-"+right, rest...).Review(ctx, good, audience)
+		if !errors.Is(err, kube.ErrReviewForbidden) {
 			t.Errorf("without leave for %s: %v", right, err)
 		}
 	}

@@ -23,7 +23,8 @@ func TestTheFolderIsInTheUsersCacheAndDependsOnTheSources(t *testing.T) {
 	if s.Dir != again.Dir || !strings.HasPrefix(s.Dir, filepath.Join(cache, "netchecker", "kube-")) {
 		t.Errorf("folders %s and %s, want twice the same below %s", s.Dir, again.Dir, cache)
 	}
-	if text, err := os.ReadFile(filepath.Join(s.source, "kubernetes", "go.mod")); err != nil || !strings.Contains(string(text), "k8s.io/kubernetes "+Version+"\n") {
+	if text, err := os.ReadFile(filepath.Join(s.source, "kubernetes", "go.mod")); err != nil ||
+		!strings.Contains(string(text), "k8s.io/kubernetes "+Version+"\n") {
 		t.Errorf("kubernetes/go.mod does not require %s: %v", Version, err)
 	}
 }

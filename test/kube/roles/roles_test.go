@@ -168,7 +168,8 @@ func world(t *testing.T, namespace string) (token string) {
 		must(t, err)
 	}
 	pod, err := plane.Pod(ctx, controlplane.Pod{Namespace: namespace, Name: "netchecker-agent-1", Node: node,
-		ServiceAccount: "netchecker-agent", Labels: map[string]string{"app": "netchecker-agent"}, IPs: []string{"10.244.9.2"}})
+		ServiceAccount: "netchecker-agent", Labels: map[string]string{"app": "netchecker-agent"},
+		IPs: []string{"10.244.9.2"}})
 	must(t, err)
 	token, err = plane.Token(ctx, namespace, "netchecker-agent", audience, pod, 0)
 	must(t, err)
@@ -193,7 +194,8 @@ ports: [{name: dns, port: 53, protocol: UDP}, {name: dns-tcp, port: 53, protocol
 `, vip, endpoint), "apply", "-f", "-")
 	definition, err := os.ReadFile(crdFile)
 	must(t, err)
-	older := strings.Replace(string(definition), `network-checker.ext/schema: "1"`, `network-checker.ext/schema: "0"`, 1)
+	older := strings.Replace(string(definition), `network-checker.ext/schema: "1"`,
+		`network-checker.ext/schema: "0"`, 1)
 	if older == string(definition) {
 		t.Fatal("the definition's number of its schema was not found")
 	}
@@ -250,8 +252,10 @@ func deeds(t *testing.T, a *kube.Access, namespace, token string) map[string]fun
 		"the API VIP is probed":  target(apiVIP + ":"),
 		"API servers are probed": target(apiEndpoint + ":"),
 		"agents enrol":           func() bool { _, err := a.Review(ctx, token, audience); return err == nil },
-		"findings become Events": func() bool { return strings.Contains(kubectl(t, "", "get", "events"), "of "+namespace) },
-		"one server leads":       leader.Leads,
+		"findings become Events": func() bool {
+			return strings.Contains(kubectl(t, "", "get", "events"), "of "+namespace)
+		},
+		"one server leads": leader.Leads,
 		"conditions are written": func() bool {
 			conditions.Write(ctx, map[string]kube.Node{node: {}}, map[string]mesh.NodeCondition{node: works})
 			return strings.Contains(kubectl(t, "", "describe", "node", node), works.Message)
@@ -260,7 +264,8 @@ func deeds(t *testing.T, a *kube.Access, namespace, token string) map[string]fun
 			return strings.Contains(kubectl(t, "", "-n", namespace, "get", "agents.network-checker.ext"), "a ")
 		},
 		"the definition is renewed": func() bool {
-			return strings.Contains(kubectl(t, "", "get", "crd/agents.network-checker.ext", "-o", "yaml"), `schema: "1"`)
+			return strings.Contains(kubectl(t, "", "get", "crd/agents.network-checker.ext", "-o", "yaml"),
+				`schema: "1"`)
 		},
 	}
 }

@@ -32,8 +32,9 @@ func oldBody(pod string, n int) string {
 	made := time.Date(2026, 1, 1, 0, 0, 0, n, time.UTC).Format(time.RFC3339Nano)
 	return fmt.Sprintf(`{"report_interval":60,"nodename":"node1","podname":%q,"hostdate":%q,"uptime":%d,`+
 		`"nslookup":{"netchecker-service":["10.96.0.81"]},"ips":{"eth0":["10.244.1.2/24"],"lo":["127.0.0.1/8"]},`+
-		`"network_probes":[{"URL":"http://netchecker-service:8081/api/v1/ping","ConnectionResult":1,"HTTPCode":200,"Total":7,`+
-		`"ContentTransfer":1,"TCPConnection":2,"DNSLookup":3,"Connect":4,"ServerProcessing":5}],"zero_extender":[%s0]}`,
+		`"network_probes":[{"URL":"http://netchecker-service:8081/api/v1/ping","ConnectionResult":1,`+
+		`"HTTPCode":200,"Total":7,"ContentTransfer":1,"TCPConnection":2,"DNSLookup":3,"Connect":4,`+
+		`"ServerProcessing":5}],"zero_extender":[%s0]}`,
 		pod, made, n, strings.Repeat("0,", 1499))
 }
 
@@ -54,7 +55,8 @@ func BenchmarkIntake(b *testing.B) {
 			return store.OpenBolt(store.BoltConfig{Path: filepath.Join(b.TempDir(), "reports.db"), Lazy: true}, quiet)
 		},
 		"etcd": func(*testing.B) (api.Store, error) {
-			return store.OpenEtcd(store.EtcdConfig{Endpoints: []string{plane.EtcdURL}, Tree: fresh(), TTL: time.Hour}, quiet)
+			return store.OpenEtcd(store.EtcdConfig{Endpoints: []string{plane.EtcdURL}, Tree: fresh(), TTL: time.Hour},
+				quiet)
 		},
 		"kubernetes": func(b *testing.B) (api.Store, error) {
 			ns := fresh()
@@ -83,7 +85,9 @@ func BenchmarkIntake(b *testing.B) {
 			began, n := cpuTime(), 0
 			for b.Loop() {
 				w := httptest.NewRecorder()
-				h.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/api/v1/agents/"+podName(n), strings.NewReader(bodies[n%len(bodies)])))
+				h.ServeHTTP(w,
+					httptest.NewRequest(http.MethodPost, "/api/v1/agents/"+podName(n),
+						strings.NewReader(bodies[n%len(bodies)])))
 				if w.Code != http.StatusOK {
 					b.Fatal(w.Code, w.Body)
 				}

@@ -86,17 +86,23 @@ func TestTheServerMakesTheDefinitionAndUpdatesAnOlderOne(t *testing.T) {
 	put(t, k, storetest.Report("a", 1))
 	storetest.Settle(t, k)
 	shut(t, k)
-	if out := kubectl(t, "", "-n", ns, "get", "agents.network-checker.ext", "a"); !strings.Contains(out, "node-a") || !strings.Contains(out, "REPORTED") {
+	out := kubectl(t, "", "-n", ns, "get", "agents.network-checker.ext", "a")
+	if !strings.Contains(out, "node-a") || !strings.Contains(out, "REPORTED") {
 		t.Errorf("kubectl shows\n%s", out)
 	}
 
 	withDefinition(t, olderDefinition)
-	kubectl(t, fmt.Sprintf(`{"apiVersion":"network-checker.ext/v1","kind":"Agent","metadata":{"name":"old","namespace":%q},
-		"spec":{"report_interval":30,"nodename":"n1","podname":"old","last_updated":"2026-01-01T00:00:00Z","network_probes":[{"URL":"u","Total":5,"more":true}]}}`, ns), "create", "-f", "-")
-	kubectl(t, fmt.Sprintf(`{"apiVersion":"network-checker.ext/v1","kind":"Agent","metadata":{"name":"bare","namespace":%q}}`, ns), "create", "-f", "-")
+	kubectl(t,
+		fmt.Sprintf(`{"apiVersion":"network-checker.ext/v1","kind":"Agent","metadata":{"name":"old","namespace":%q},
+		"spec":{"report_interval":30,"nodename":"n1","podname":"old","last_updated":"2026-01-01T00:00:00Z",
+			"network_probes":[{"URL":"u","Total":5,"more":true}]}}`, ns), "create", "-f", "-")
+	kubectl(t,
+		fmt.Sprintf(`{"apiVersion":"network-checker.ext/v1","kind":"Agent","metadata":{"name":"bare","namespace":%q}}`,
+			ns), "create", "-f", "-")
 	k, _ = openKube(t, plane.Admin(), ns)
 	storetest.Await(t, "the old objects", func() bool { return storetest.Names(t, k) == "bare old" })
-	if rec, _ := k.Get(t.Context(), "old"); rec.NodeName != "n1" || rec.ReportInterval != 30 || rec.NetworkProbes[0].Total != 5 {
+	if rec, _ := k.Get(t.Context(), "old"); rec.NodeName != "n1" || rec.ReportInterval != 30 ||
+		rec.NetworkProbes[0].Total != 5 {
 		t.Errorf("%+v", rec)
 	}
 	storetest.Await(t, "the new definition", func() bool {
@@ -123,7 +129,9 @@ func TestTheDefinitionOfTheOriginalIsMended(t *testing.T) {
 	if err != nil || len(answer.Kvs) != 1 {
 		t.Fatalf("%v, %v", answer, err)
 	}
-	old := strings.Replace(string(answer.Kvs[0].Value), `"preserveUnknownFields":false`, `"preserveUnknownFields":true`, 1) // no API server makes it any more
+	// no API server makes it any more
+	old := strings.Replace(string(answer.Kvs[0].Value), `"preserveUnknownFields":false`,
+		`"preserveUnknownFields":true`, 1)
 	if old == string(answer.Kvs[0].Value) {
 		t.Fatalf("the API server keeps %.200q", old)
 	}
@@ -159,7 +167,8 @@ func TestApplyingTheDefinitionAgainChangesNothing(t *testing.T) {
 }
 
 func TestANewerDefinitionIsLeftAlone(t *testing.T) {
-	withDefinition(t, strings.Replace(definition(t), `network-checker.ext/schema: "1"`, `network-checker.ext/schema: "99"`, 1))
+	withDefinition(t,
+		strings.Replace(definition(t), `network-checker.ext/schema: "1"`, `network-checker.ext/schema: "99"`, 1))
 	k, _ := openKube(t, plane.Admin(), namespace(t))
 	storetest.Await(t, "it works with it", func() bool { return k.Behind() == nil })
 	shut(t, k)

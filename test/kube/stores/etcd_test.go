@@ -77,7 +77,8 @@ func TestRecordsStandUnderTheTreeAsJSON(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(resp.Kvs) != 1 || !strings.Contains(string(resp.Kvs[0].Value), `"nodename":"node-netchecker-agent-1"`) || resp.Kvs[0].Lease == 0 {
+	if len(resp.Kvs) != 1 || !strings.Contains(string(resp.Kvs[0].Value), `"nodename":"node-netchecker-agent-1"`) ||
+		resp.Kvs[0].Lease == 0 {
 		t.Errorf("%v", resp.Kvs)
 	}
 	closed(t, e)
@@ -164,8 +165,11 @@ func TestAnOlderReportNeverTakesTheNewerOnesPlace(t *testing.T) {
 
 func TestOthersKeysDoNoHarm(t *testing.T) {
 	tree, c := fresh(), etcdctl(t)
-	for key, value := range map[string]string{"broken": "{", "of/another": "{}", "": "{}", "b\x00d": "{}", "wrong-type": `{"report_interval":"x"}`,
-		"old": `{"report_interval":60,"nodename":"n","podname":"old","last_updated":"2026-01-01T00:00:00Z","more":{"x":1}}`} {
+	for key, value := range map[string]string{
+		"broken": "{", "of/another": "{}", "": "{}", "b\x00d": "{}", "wrong-type": `{"report_interval":"x"}`,
+		"old": `{"report_interval":60,"nodename":"n","podname":"old","last_updated":"2026-01-01T00:00:00Z",` +
+			`"more":{"x":1}}`,
+	} {
 		if _, err := c.Put(t.Context(), "/"+tree+"/agents/"+key, value); err != nil {
 			t.Fatal(err)
 		}
@@ -185,7 +189,9 @@ func TestAFrozenEtcdIsNoticed(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { plane.Etcd.Thaw() }) // the other tests need it, also when this one fails
-	storetest.Await(t, "the silence is noticed though nothing is written", func() bool { return e.Err() != nil && e.Behind() != nil })
+	storetest.Await(t, "the silence is noticed though nothing is written", func() bool {
+		return e.Err() != nil && e.Behind() != nil
+	})
 	put(t, e, storetest.Report("x", 1))
 	if err := plane.Etcd.Thaw(); err != nil {
 		t.Fatal(err)
@@ -210,8 +216,11 @@ func TestAnEtcdThatNobodyWritesToIsNotSilent(t *testing.T) {
 }
 
 func TestTLS(t *testing.T) {
-	good := store.EtcdConfig{Endpoints: []string{plane.EtcdTLSURL}, Tree: fresh(), CA: plane.EtcdTLS.CA, Cert: plane.EtcdTLS.Cert, Key: plane.EtcdTLS.Key,
-		Timeout: 3 * time.Second}
+	good := store.EtcdConfig{
+		Endpoints: []string{plane.EtcdTLSURL}, Tree: fresh(), CA: plane.EtcdTLS.CA, Cert: plane.EtcdTLS.Cert,
+		Key:     plane.EtcdTLS.Key,
+		Timeout: 3 * time.Second,
+	}
 	bare := good
 	bare.Endpoints = []string{strings.TrimPrefix(plane.EtcdTLSURL, "https://")}
 	for _, cfg := range []store.EtcdConfig{good, bare} {
@@ -225,7 +234,8 @@ func TestTLS(t *testing.T) {
 	stranger.CA = otherCA(t)
 	system.CA = ""
 	nobody.Cert, nobody.Key = "", ""
-	plain.CA, plain.Cert, plain.Key, plain.Endpoints = "", "", "", []string{strings.Replace(plane.EtcdTLSURL, "https", "http", 1)}
+	plain.CA, plain.Cert, plain.Key, plain.Endpoints = "", "", "",
+		[]string{strings.Replace(plane.EtcdTLSURL, "https", "http", 1)}
 	for _, bad := range []struct {
 		what string
 		cfg  store.EtcdConfig
@@ -234,15 +244,20 @@ func TestTLS(t *testing.T) {
 		{"another CA", stranger, "certificate signed by unknown authority"},
 		{"no CA", system, "certificate signed by unknown authority"},
 		{"no certificate of ours", nobody, "certificate required"},
-		{"nobody listens", store.EtcdConfig{Endpoints: []string{"127.0.0.1:1"}, Tree: "t", Timeout: 2 * time.Second}, "connection refused"},
-		{"a name that is none", store.EtcdConfig{Endpoints: []string{"etcd.invalid:2379"}, Tree: "t", Timeout: 2 * time.Second}, "etcd.invalid"},
+		{"nobody listens", store.EtcdConfig{Endpoints: []string{"127.0.0.1:1"}, Tree: "t", Timeout: 2 * time.Second},
+			"connection refused"},
+		{"a name that is none",
+			store.EtcdConfig{Endpoints: []string{"etcd.invalid:2379"}, Tree: "t", Timeout: 2 * time.Second},
+			"etcd.invalid"},
 		{"no TLS where it is asked for", plain, "https is missing in -etcd-endpoints"},
 	} {
 		e, log := openEtcd(t, bad.cfg)
 		storetest.Await(t, bad.what, func() bool { // the log comes last
 			return !strings.Contains(e.Err().Error(), "not read yet") && strings.Contains(log.String(), "error=")
 		})
-		if text := e.Err().Error(); !strings.Contains(text, bad.want) || strings.Contains(text, "\n") || !strings.Contains(log.String(), bad.want) {
+		text := e.Err().Error()
+		if !strings.Contains(text, bad.want) || strings.Contains(text, "\n") ||
+			!strings.Contains(log.String(), bad.want) {
 			t.Errorf("%s: %v\n%s", bad.what, e.Err(), log)
 		} else {
 			t.Logf("%s: %v", bad.what, e.Err())
@@ -314,7 +329,8 @@ func TestAFullEtcdIsSaidAndMemoryGoesOn(t *testing.T) {
 	}
 	put(t, e, storetest.Report("x", 1))
 	storetest.Await(t, "the refusal is said", func() bool { return e.Err() != nil })
-	if !strings.Contains(e.Err().Error(), "database space exceeded") || e.Behind() != nil || storetest.Names(t, e) != "x" {
+	if !strings.Contains(e.Err().Error(), "database space exceeded") || e.Behind() != nil ||
+		storetest.Names(t, e) != "x" {
 		t.Errorf("%v, behind %v, %s\n%s", e.Err(), e.Behind(), storetest.Names(t, e), log)
 	}
 	resp, err := c.Delete(t.Context(), "ballast")

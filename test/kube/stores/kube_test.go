@@ -85,8 +85,10 @@ func allowed(t *testing.T, ns string, verbs ...string) *rest.Config {
 	if _, err := roles.Roles(ns).Create(t.Context(), role, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	binding := &rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Name: "server"}, RoleRef: rbacv1.RoleRef{Kind: "Role", Name: "server"},
-		Subjects: []rbacv1.Subject{{Kind: "ServiceAccount", Name: "server", Namespace: ns}}}
+	binding := &rbacv1.RoleBinding{
+		ObjectMeta: metav1.ObjectMeta{Name: "server"}, RoleRef: rbacv1.RoleRef{Kind: "Role", Name: "server"},
+		Subjects: []rbacv1.Subject{{Kind: "ServiceAccount", Name: "server", Namespace: ns}},
+	}
 	if _, err := roles.RoleBindings(ns).Create(t.Context(), binding, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +107,9 @@ func TestWithoutADefinitionTheServerSaysWhatToDo(t *testing.T) {
 	withDefinition(t, "")
 	k, _ := openKube(t, allowed(t, ns, verbs()...), ns)
 	put(t, k, storetest.Report("a", 1))
-	storetest.Await(t, "what is missing", func() bool { return strings.Contains(fmt.Sprint(k.Err()), "apply deploy/base/crd.yaml") })
+	storetest.Await(t, "what is missing", func() bool {
+		return strings.Contains(fmt.Sprint(k.Err()), "apply deploy/base/crd.yaml")
+	})
 	kubectl(t, definition(t), "apply", "-f", "-")
 	storetest.Await(t, "it works", func() bool { return k.Err() == nil })
 	storetest.Settle(t, k)
@@ -132,8 +136,11 @@ func TestEachMissingVerbIsNamed(t *testing.T) {
 			continue // get: only after somebody else changed an object; list: an API server of before 1.32
 		}
 		ns := namespace(t)
-		k, _ := openKube(t, allowed(t, ns, slices.DeleteFunc(verbs(), func(v string) bool { return v == missing })...), ns)
-		storetest.Await(t, "a first answer", func() bool { return !strings.Contains(fmt.Sprint(k.Err()), "not read yet") })
+		k, _ := openKube(t, allowed(t, ns, slices.DeleteFunc(verbs(), func(v string) bool { return v == missing })...),
+			ns)
+		storetest.Await(t, "a first answer", func() bool {
+			return !strings.Contains(fmt.Sprint(k.Err()), "not read yet")
+		})
 		put(t, k, storetest.Report("a", 1))
 		if missing != "create" && missing != "watch" {
 			storetest.Settle(t, k)
@@ -145,7 +152,9 @@ func TestEachMissingVerbIsNamed(t *testing.T) {
 				}
 			}
 		}
-		storetest.Await(t, "cannot "+missing, func() bool { return strings.Contains(fmt.Sprint(k.Err()), "cannot "+missing) })
+		storetest.Await(t, "cannot "+missing, func() bool {
+			return strings.Contains(fmt.Sprint(k.Err()), "cannot "+missing)
+		})
 		t.Log(k.Err())
 		if err := k.Close(); missing != "watch" && err == nil {
 			t.Errorf("%s: all written", missing)

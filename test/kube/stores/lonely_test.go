@@ -27,7 +27,8 @@ func lonelyEtcd(t *testing.T, flags ...string) *lonely {
 	own := &lonely{url: fmt.Sprintf("http://127.0.0.1:%d", free[0]), data: filepath.Join(dir, "data")}
 	peer := fmt.Sprintf("http://127.0.0.1:%d", free[1])
 	own.daemon = &child.Daemon{Name: "lonely etcd", Log: filepath.Join(dir, "etcd.log"),
-		Command: append([]string{plane.Etcd.Command[0], "--name=one", "--data-dir=" + own.data, "--listen-client-urls=" + own.url,
+		Command: append([]string{plane.Etcd.Command[0], "--name=one", "--data-dir=" + own.data,
+			"--listen-client-urls=" + own.url,
 			"--advertise-client-urls=" + own.url, "--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer,
 			"--initial-cluster=one=" + peer, "--unsafe-no-fsync", "--log-level=warn"}, flags...),
 		Ready: func(ctx context.Context) error {

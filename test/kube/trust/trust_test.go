@@ -68,8 +68,12 @@ func newPlace(t *testing.T) *place {
 	must(t, err)
 	masters, err := trust.NewMasters([]byte("the master secret of one test"))
 	must(t, err)
-	p.server, err = api.New(api.Config{Store: store.NewMemory(), Matrix: mesh.NewMatrix(), Log: quiet, Auth: trust.AuthKubernetes, MeshKeys: meshKeys,
-		Enrolment: trust.Enrolment{Masters: masters, Reviewer: server.Reviewer(access), Accounts: []string{p.namespace + "/netchecker-agent"}}})
+	p.server, err = api.New(api.Config{
+		Store: store.NewMemory(), Matrix: mesh.NewMatrix(), Log: quiet, Auth: trust.AuthKubernetes, MeshKeys: meshKeys,
+		Enrolment: trust.Enrolment{
+			Masters: masters, Reviewer: server.Reviewer(access), Accounts: []string{p.namespace + "/netchecker-agent"},
+		},
+	})
 	must(t, err)
 	web := httptest.NewServer(p.server.Handler())
 	t.Cleanup(web.Close)
@@ -88,8 +92,9 @@ func (p *place) node(n int) string { return fmt.Sprintf("%s-node%d", p.namespace
 
 func (p *place) pod(name, account string, node int) *corev1.Pod {
 	p.t.Helper()
-	pod, err := plane.Pod(p.t.Context(), controlplane.Pod{Namespace: p.namespace, Name: name, Node: p.node(node), ServiceAccount: account,
-		IPs: []string{"10.244.1.2"}})
+	pod, err := plane.Pod(p.t.Context(),
+		controlplane.Pod{Namespace: p.namespace, Name: name, Node: p.node(node), ServiceAccount: account,
+			IPs: []string{"10.244.1.2"}})
 	must(p.t, err)
 	return pod
 }
@@ -105,8 +110,14 @@ func (p *place) token(account, audience string, pod *corev1.Pod) string {
 func (p *place) report(name string, node int, token string) error {
 	p.t.Helper()
 	key := mesh.Key{Node: p.node(node)}
-	self := mesh.Agent{Name: name, Key: key, IPv4: netip.MustParseAddr("10.244.1.2"), Boot: uint64(time.Now().UnixNano())}
-	c := client.New(client.Config{Name: name, MeshKeys: meshKeys, Boot: self.Boot, Agent: key, Token: func() (string, error) { return token, nil }})
+	self := mesh.Agent{
+		Name: name, Key: key, IPv4: netip.MustParseAddr("10.244.1.2"), Boot: uint64(time.Now().UnixNano()),
+	}
+	c := client.New(client.Config{
+		Name: name, MeshKeys: meshKeys, Boot: self.Boot, Agent: key, Token: func() (string, error) {
+			return token, nil
+		},
+	})
 	defer c.Close()
 	table, err := mesh.NewTable([]mesh.Dest{{Key: key}, {Key: mesh.Key{Node: "other"}}})
 	must(p.t, err)
@@ -132,10 +143,13 @@ func TestAnAgentEnrolsWithTheTokenOfItsPod(t *testing.T) {
 func TestTokensThatDoNotProveItAreRefused(t *testing.T) {
 	p := newPlace(t)
 	must(t, plane.ServiceAccount(t.Context(), p.namespace, "other"))
-	agent, second, foreign := p.pod("agent-1", "netchecker-agent", 1), p.pod("agent-2", "netchecker-agent", 2), p.pod("stranger", "other", 1)
+	agent, second, foreign := p.pod("agent-1", "netchecker-agent", 1), p.pod("agent-2", "netchecker-agent", 2),
+		p.pod("stranger", "other", 1)
 	gone := p.pod("gone", "netchecker-agent", 1)
 	good, ofGone := p.token("netchecker-agent", "netchecker", agent), p.token("netchecker-agent", "netchecker", gone)
-	must(t, plane.Client().CoreV1().Pods(p.namespace).Delete(t.Context(), "gone", metav1.DeleteOptions{GracePeriodSeconds: new(int64(0))}))
+	must(t,
+		plane.Client().CoreV1().Pods(p.namespace).Delete(t.Context(), "gone",
+			metav1.DeleteOptions{GracePeriodSeconds: new(int64(0))}))
 	p.pod("gone", "netchecker-agent", 1) // another pod of that name
 	parts := strings.Split(good, ".")
 	for _, x := range []struct {
@@ -151,7 +165,8 @@ func TestTokensThatDoNotProveItAreRefused(t *testing.T) {
 		{"another node claimed", "agent-1", 2, good, "of node"},
 		{"of a pod that is gone", "gone", 1, ofGone, "pod of the token does not run"},
 		{"expired", "agent-1", 1, expired(t, good), "token has expired"},
-		{"forged", "agent-1", 1, parts[0] + "." + parts[1] + "." + strings.Repeat("A", len(parts[2])), "not made by this cluster"},
+		{"forged", "agent-1", 1, parts[0] + "." + parts[1] + "." + strings.Repeat("A", len(parts[2])),
+			"not made by this cluster"},
 		{"garbage", "agent-1", 1, "garbage", "not made by this cluster"},
 	} {
 		t.Run(x.name, func(t *testing.T) {
@@ -164,7 +179,9 @@ func TestTokensThatDoNotProveItAreRefused(t *testing.T) {
 			}
 		})
 	}
-	if e := p.server.Enrolments(); e.Granted != 0 || e.Refused[trust.EnrolToken] != 7 || e.Refused[trust.EnrolIdentity] != 3 || p.server.Rows().Accepted != 0 {
+	e := p.server.Enrolments()
+	if e.Granted != 0 || e.Refused[trust.EnrolToken] != 7 || e.Refused[trust.EnrolIdentity] != 3 ||
+		p.server.Rows().Accepted != 0 {
 		t.Errorf("enrolments %+v, rows %+v", e, p.server.Rows())
 	}
 }
@@ -199,17 +216,21 @@ func TestAKnownAgentIsTakenWhileTheAPIServerIsDown(t *testing.T) {
 	pod := p.pod("agent-1", "netchecker-agent", 1)
 	token := p.token("netchecker-agent", "netchecker", pod)
 	key := mesh.Key{Node: p.node(1)}
-	c := client.New(client.Config{Name: "agent-1", MeshKeys: meshKeys, Boot: 1, Agent: key, Token: func() (string, error) { return token, nil }})
+	c := client.New(client.Config{
+		Name: "agent-1", MeshKeys: meshKeys, Boot: 1, Agent: key, Token: func() (string, error) { return token, nil },
+	})
 	defer c.Close()
 	post := func(sequence uint64) error {
-		_, err := c.PostReport(t.Context(), p.at, nil, sequence, []byte(`{"report_interval":60,"podname":"agent-1","nodename":"`+key.Node+`"}`))
+		_, err := c.PostReport(t.Context(), p.at, nil, sequence,
+			[]byte(`{"report_interval":60,"podname":"agent-1","nodename":"`+key.Node+`"}`))
 		return err
 	}
 	must(t, post(1))
 	plane.API.Kill()
 	t.Cleanup(func() { must(t, plane.API.Start(context.Background())) })
 	must(t, post(2))
-	if err := p.report("agent-1", 1, token); err == nil || !strings.Contains(err.Error(), "Kubernetes cannot be asked") {
+	if err := p.report("agent-1", 1, token); err == nil ||
+		!strings.Contains(err.Error(), "Kubernetes cannot be asked") {
 		t.Errorf("an agent that has no key yet: %v", err)
 	}
 }

@@ -23,14 +23,17 @@ func TestLabStaysUntilItIsInterrupted(t *testing.T) {
 	var out locked.Buffer
 	done := make(chan error)
 	go func() {
-		done <- run(ctx, []string{"-nodes", "3", "-zones", "3", "-ipv6", "-name", name, "-fault", "sg-pair:1,2", "-fault", "coredns-dead"}, &out)
+		done <- run(ctx, []string{"-nodes", "3", "-zones", "3", "-ipv6", "-name", name, "-fault", "sg-pair:1,2",
+			"-fault", "coredns-dead"}, &out)
 	}()
 	for begin := time.Now(); !strings.Contains(out.String(), "Ctrl-C"); time.Sleep(10 * time.Millisecond) {
 		if time.Since(begin) > 20*time.Second {
 			t.Fatalf("not up: %s", out.String())
 		}
 	}
-	for _, want := range []string{"nc-" + name + "-pod3", "fd00:10:244:3::2", "zone3", "10.96.0.81:8081", "sg-pair 1,2 is in force"} {
+	for _, want := range []string{
+		"nc-" + name + "-pod3", "fd00:10:244:3::2", "zone3", "10.96.0.81:8081", "sg-pair 1,2 is in force",
+	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in %s", want, out.String())
 		}
