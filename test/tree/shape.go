@@ -50,7 +50,7 @@ func size(t *Tree) (bad []Violation) {
 
 func width(t *Tree) (bad []Violation) {
 	for _, f := range t.Go {
-		if f.Test || f.generated() {
+		if f.generated() {
 			continue
 		}
 		line := 0
