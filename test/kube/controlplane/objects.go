@@ -2,6 +2,7 @@ package controlplane
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os/exec"
@@ -12,7 +13,9 @@ import (
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
@@ -152,6 +155,27 @@ func (p *Plane) KubeconfigAs(ctx context.Context, namespace, serviceAccount, fil
 		Clusters:       map[string]*clientcmdapi.Cluster{"c": cluster},
 		AuthInfos:      map[string]*clientcmdapi.AuthInfo{"c": {Token: config.BearerToken}},
 	}, file)
+}
+
+// AwaitDefinition waits until the CustomResourceDefinition with this name is established, for a minute at most.
+// It replaces kubectl wait, which gives up at once if the definition is so new that its conditions are still null.
+func (p *Plane) AwaitDefinition(ctx context.Context, name string) error {
+	isEstablished := func(ctx context.Context) (bool, error) {
+		const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+		text, err := p.client.RESTClient().Get().AbsPath(definitions, name).DoRaw(ctx)
+		if err != nil {
+			return false, err
+		}
+		var definition struct {
+			Status struct{ Conditions []metav1.Condition }
+		}
+		err = json.Unmarshal(text, &definition)
+		return meta.IsStatusConditionTrue(definition.Status.Conditions, "Established"), err
+	}
+	if err := wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, time.Minute, true, isEstablished); err != nil {
+		return fmt.Errorf("waiting for the definition %s: %w", name, err)
+	}
+	return nil
 }
 
 // Kubectl runs kubectl as an administrator and returns what it wrote; stdin may be empty.

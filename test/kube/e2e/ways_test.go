@@ -69,7 +69,9 @@ func (w *world) withOperator(t *testing.T) {
 	crds := filepath.Join(module.Dir, "example", "prometheus-operator-crd")
 	for _, kind := range []string{"servicemonitors", "podmonitors", "prometheusrules"} {
 		w.kubectl(t, "create", "-f", filepath.Join(crds, "monitoring.coreos.com_"+kind+".yaml"))
-		w.kubectl(t, "wait", "--for=condition=Established", "crd/"+kind+".monitoring.coreos.com", "--timeout=60s")
+		if err := w.AwaitDefinition(t.Context(), kind+".monitoring.coreos.com"); err != nil {
+			t.Fatal(err)
+		}
 	}
 	w.kubectl(t, "create", "namespace", "monitoring")
 }

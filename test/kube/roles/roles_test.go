@@ -200,7 +200,7 @@ ports: [{name: dns, port: 53, protocol: UDP}, {name: dns-tcp, port: 53, protocol
 		t.Fatal("the definition's number of its schema was not found")
 	}
 	kubectl(t, older, "apply", "-f", "-")
-	kubectl(t, "", "wait", "--for=condition=Established", "--timeout=60s", "crd/agents.network-checker.ext")
+	must(t, plane.AwaitDefinition(t.Context(), "agents.network-checker.ext"))
 	return token
 }
 

@@ -27,7 +27,9 @@ const crdName = "crd/agents.network-checker.ext"
 // defined waits until objects can be made.
 func defined(t *testing.T) {
 	t.Helper()
-	kubectl(t, "", "wait", "--for=condition=Established", "--timeout=60s", crdName)
+	if err := plane.AwaitDefinition(t.Context(), strings.TrimPrefix(crdName, "crd/")); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // olderDefinition is that of a server which knew less: no network, no uptime, nothing nullable.
