@@ -57,14 +57,14 @@ func (m *meshState) judge() []Check {
 	return checks
 }
 
-// faults returns the findings that fail the test, and the number of bad paths that the other findings explain.
-func (m *meshState) faults() (list []*diagnose.Finding, excused int) {
+// faults separates the findings that fail the test from those that are excused.
+func (m *meshState) faults() (list, excused []*diagnose.Finding) {
 	for i := range m.Findings {
 		f := &m.Findings[i]
 		blamed := f.Location.Blamed()
 		isSettled := func(node string) bool { return !m.nodes.inTransit[node] }
 		if f.Severity == causes.Info || len(blamed) > 0 && !slices.ContainsFunc(blamed, isSettled) {
-			excused += f.Explains
+			excused = append(excused, f)
 		} else {
 			list = append(list, f)
 		}
@@ -109,7 +109,17 @@ func (m *meshState) checkReports() Check {
 	return failed(checkReports, string(causes.NotReporting), text).after(silenceTime)
 }
 
-func (m *meshState) checkPaths(name string, excused int, kinds ...string) Check {
+// explained returns the number of bad paths of the findings that concern one of the kinds of path.
+func explained(findings []*diagnose.Finding, kinds []string) (paths int) {
+	for _, f := range findings {
+		if slices.ContainsFunc(f.Paths, func(s diagnose.Selector) bool { return slices.Contains(kinds, s.Path) }) {
+			paths += f.Explains
+		}
+	}
+	return paths
+}
+
+func (m *meshState) checkPaths(name string, excused []*diagnose.Finding, kinds ...string) Check {
 	var sum client.Counts
 	for _, kind := range kinds {
 		sum = addCounts(sum, m.Paths[kind])
@@ -117,7 +127,7 @@ func (m *meshState) checkPaths(name string, excused int, kinds ...string) Check 
 	switch {
 	case name == checkHostNetwork && m.hostRefusal != "":
 		return skipped(name, sentence("not tested, because no pod may use the host network: "+m.hostRefusal))
-	case sum.Failing+sum.Degraded > excused:
+	case sum.Failing+sum.Degraded > explained(excused, kinds):
 		return failed(name, causeUndiagnosed, fmt.Sprintf("Of %s, %d are failing and %d degraded.",
 			count(sum.Total, "path"), sum.Failing, sum.Degraded))
 	case sum.Total == 0 && len(m.nodes.ready) == 1 && name == checkHostNetwork:
@@ -172,13 +182,14 @@ func named(prefix string) func(*service) bool {
 func (m *meshState) checkService(name string, belongs func(*service) bool) Check {
 	var sum client.Counts
 	var nodes []string
-	example, fewest := "", len(m.agents)
+	example, fewest, unlisted := "", len(m.agents), 0
 	for i := range m.Services {
 		s := &m.Services[i]
 		if !belongs(s) {
 			continue
 		}
 		sum, fewest = addCounts(sum, addCounts(s.Pod, s.Host)), min(fewest, s.Pod.OK+s.Host.OK)
+		unlisted += s.Pod.Failing + s.Pod.Degraded + s.Host.Failing + s.Host.Degraded - len(s.Problems)
 		for _, p := range s.Problems {
 			if !m.nodes.inTransit[p.Node] && !slices.Contains(nodes, p.Node) {
 				nodes = append(nodes, p.Node)
@@ -189,6 +200,8 @@ func (m *meshState) checkService(name string, belongs func(*service) bool) Check
 	switch {
 	case len(nodes) > 0:
 		return failed(name, causeUndiagnosed, fmt.Sprintf("It fails from %s (%s).", enumerate(nodes), example))
+	case unlisted > 0: // nodes that join or leave fill the server's list of problems
+		return waiting(name, "It fails for more agents than the server lists.")
 	case sum.OK == 0 || sum.Unknown > 0 && !m.expectsUnknown():
 		return waiting(name, "Not every agent has a result for it.")
 	}

@@ -35,7 +35,7 @@ func healthy(t *testing.T) *meshState {
 
 func finding(kind causes.Kind, cause causes.Cause, node string) diagnose.Finding {
 	return diagnose.Finding{Kind: kind, Cause: cause, Severity: causes.Critical, Summary: "It is broken.", Explains: 1,
-		Location: diagnose.Location{Nodes: []string{node}}}
+		Location: diagnose.Location{Nodes: []string{node}}, Paths: []diagnose.Selector{{Path: "pod-to-pod"}}}
 }
 
 func TestJudge_Verdicts(t *testing.T) {
@@ -66,6 +66,12 @@ func TestJudge_Verdicts(t *testing.T) {
 			breakPath(m)
 			m.nodes.inTransit["c"], m.Findings = true, append(m.Findings, finding(causes.NodeDown, "", "c"))
 		}, Passed, ""},
+		"node that left, and a fault in the other network": {func(m *meshState) {
+			m.Paths["host-to-host"] = client.Counts{Total: 2, OK: 1, Failing: 1}
+			m.nodes.inTransit["c"], m.Findings = true, append(m.Findings, finding(causes.OverlayBroken, "", "c"))
+		}, Failed, causeUndiagnosed},
+		"problems that the server does not list": {
+			func(m *meshState) { m.Services[0].Pod.Failing = 1 }, Unknown, causeTimeout},
 	} {
 		m := healthy(t)
 		c.change(m)
