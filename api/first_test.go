@@ -3,6 +3,7 @@ package api_test
 import (
 	"net/http"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -168,4 +169,22 @@ func TestAFailureIsNoDoubt(t *testing.T) {
 	}
 	status, body = f.get("/api/v1/connectivity_check")
 	wantError(t, status, body, 500, "2 of 2 agents have not reported since")
+}
+
+func TestTextMatrix_VerdictIncludesFindings(t *testing.T) {
+	var open []diagnose.Finding
+	f := serve(t, func(c *api.Config) { c.Findings = func() []diagnose.Finding { return open } })
+	c := newCluster(t, 2)
+	f.setRoster(c.registry.Roster())
+	for _, a := range c.agents {
+		f.post(rowPath(a), string(c.encode(c.row(a, nil), true)))
+	}
+	for severity, want := range map[causes.Severity]string{
+		causes.Info: "OK ", causes.Warning: "DEGRADED ", causes.Critical: "FAILING ",
+	} {
+		open = []diagnose.Finding{{Kind: causes.DNSFailing, Severity: severity, Summary: "DNS does not answer."}}
+		if _, text := f.get("/api/v1/matrix?format=text"); !strings.HasPrefix(text, want) {
+			t.Errorf("with a finding of severity %s, want %s:\n%s", severity, want, text)
+		}
+	}
 }

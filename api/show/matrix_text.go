@@ -64,7 +64,7 @@ func (m *Matrix) textSummary(w io.Writer) {
 			fmt.Fprintf(&parts, ", %d %s", byReport[r], r)
 		}
 	}
-	state := m.Coverage.Limit(m.View.State())
+	state := m.Coverage.Limit(Verdict(m.View.State(), m.Findings))
 	fmt.Fprintf(w, "%s  %s  %d nodes, %d agents%s\n\n", strings.ToUpper(state.String()),
 		m.View.Generated.UTC().Format(time.RFC3339), len(m.nodeNames()), len(m.Agents), parts.String())
 }

@@ -15,6 +15,7 @@ import (
 	"netchecker/api/client"
 	"netchecker/api/show"
 	"netchecker/cmd/cli"
+	"netchecker/probe"
 )
 
 func newExplain(s *asker, o *output) *cobra.Command {
@@ -86,10 +87,11 @@ func explainText(e *show.Explanation, pairs []client.Pair, trips string, wide bo
 	if about == "" {
 		about = e.Source + " -> " + e.Destination
 	}
-	fmt.Fprintf(&b, "%s: %s at %s", about, strings.ToUpper(e.State), e.GeneratedAt.UTC().Format(time.RFC3339))
-	if e.State == "ok" && len(e.Findings) > 0 {
-		b.WriteString(" for its paths, but a finding is open")
+	state, remark := e.State, ""
+	if verdict := show.Verdict(probe.OK, e.Findings); state == probe.OK.String() && verdict != probe.OK {
+		state, remark = verdict.String(), ", although its paths are ok"
 	}
+	fmt.Fprintf(&b, "%s: %s at %s%s", about, strings.ToUpper(state), e.GeneratedAt.UTC().Format(time.RFC3339), remark)
 	b.WriteString("\n\n")
 	if len(e.Findings) == 0 {
 		b.WriteString("FINDINGS\n  none\n\n")
@@ -180,8 +182,8 @@ func explainPaths(b *strings.Builder, e *show.Explanation, pairs []client.Pair, 
 		}
 		b.WriteByte('\n')
 		for _, name := range probeNames {
-			probe := p.Probes[name]
-			line := fmt.Sprintf("    %-5s %-9s %s", name, probe.State, probeText(&probe))
+			result := p.Probes[name]
+			line := fmt.Sprintf("    %-5s %-9s %s", name, result.State, probeText(&result))
 			b.WriteString(strings.TrimRight(line, " ") + "\n")
 		}
 	}
