@@ -1025,7 +1025,10 @@ components:
         since: {$ref: "#/components/schemas/Time"}
         id: {type: string, description: the same for as long as the finding lasts}
         closed_at: {$ref: "#/components/schemas/TimeOrNone"}
-        summary: {type: string, minLength: 1}
+        summary: {type: string, minLength: 1, description: "title, detail and remediation in one text"}
+        title: {type: string, description: the fault in about twelve words; absent in findings that an earlier release stored}
+        detail: {type: string, description: what was observed}
+        remediation: {type: string, description: what to do}
         location:
           type: object
           additionalProperties: false
@@ -1038,14 +1041,33 @@ components:
             culprit: {$ref: "#/components/schemas/NameOrNone", description: the node to look at first}
             network: {type: string, enum: [host, pod, ""]}
             groups: {type: array, items: {type: array, items: {$ref: "#/components/schemas/Name"}}}
-        cause: {type: string, description: why; empty when the evidence does not decide}
+        cause: {type: string, description: why; empty when the evidence does not decide. Its claim says whether it is proven}
         confidence: {$ref: "#/components/schemas/Share"}
         explains: {type: integer, minimum: 0, description: number of paths}
         paths: {type: array, items: {$ref: "#/components/schemas/Selector"}}
         alternatives: {type: array, items: {type: string}}
         evidence: {type: array, items: {$ref: "#/components/schemas/Fact"}}
         walk: {type: array, description: "the walk of a lost packet, hop by hop; empty when none was followed", items: {$ref: "#/components/schemas/Hop"}}
-        check: {type: string, description: a command to run there}
+        walked: {$ref: "#/components/schemas/Selector", description: the path of that packet}
+        check: {type: string, description: "commands that show more, and where to run them"}
+        claims: {type: array, items: {$ref: "#/components/schemas/Claim"}}
+    Claim:
+      description: one statement of a finding
+      type: object
+      additionalProperties: false
+      required: [grade, node, subject]
+      properties:
+        grade: {type: string, enum: [observed, concluded, possible], description: the possible causes are never a complete list}
+        node: {type: string, description: one or several nodes; empty for the network between them and where none is singled out}
+        hops: {type: array, items: {type: string}, description: hops of a walk. A cause lies in one of them; packets pass all of them}
+        paths: {type: array, items: {$ref: "#/components/schemas/Selector"}}
+        subject: {type: string, description: "what was observed, or the cause in words"}
+        value: {type: string}
+        expected: {type: string}
+        time: {$ref: "#/components/schemas/Time", description: when the observation reached the server}
+        passes: {type: boolean, description: packets were seen to pass these hops or paths}
+        cause: {type: string}
+        check: {type: string, description: the command that confirms or rules out the cause}
     FindingEvent:
       description: what is new about a finding
       type: object
@@ -1083,7 +1105,8 @@ components:
       properties:
         hop: {type: string, enum: [source_pod, into_node, routing, encapsulation, outer_route, fabric, arrival, delivery, destination_pod]}
         node: {type: string, description: the node asked; both of them for the fabric}
-        state: {type: string, enum: [ok, broken, opaque, not_told]}
+        state: {type: string, enum: [ok, broken, opaque, not_told], description: "its configuration; packets may be lost at a hop that is ok"}
+        packet: {type: string, enum: [seen, lost, not_reached, unknown], description: the packets are lost at one of the hops marked lost}
         fact: {type: string}
         value: {type: string}
         expected: {type: string, description: what it should be or is on a healthy path; may be empty}

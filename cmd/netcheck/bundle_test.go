@@ -47,7 +47,7 @@ func TestABundleHoldsWhatTheServerKnows(t *testing.T) {
 	files := unzip(t, name)
 	for name, says := range map[string]string{
 		"about.txt":         "node3 does not forward packets",
-		"findings.txt":      "net.ipv4.ip_forward is 0, expected 1",
+		"findings.txt":      "net.ipv4.ip_forward: 0 (expected: 1)",
 		"findings.json":     `"id":"f1"`,
 		"matrix.txt":        "FROM",
 		"explain/node3.txt": "node3: FAILING",

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/track"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
@@ -26,10 +27,14 @@ type Finding struct {
 	Key string `json:"-"`
 	// ClosedAt is when the finding ended; nil while it lasts.
 	ClosedAt *time.Time `json:"closed_at"`
-	// Summary is one or two sentences that an operator can act on.
-	Summary  string   `json:"summary"`
-	Location Location `json:"location"`
-	// Cause is why; "" when the evidence does not decide.
+	// Summary joins Title, Detail and Remediation. Findings that an earlier release stored have nothing else.
+	Summary string `json:"summary"`
+	// Title names the fault in about twelve words, Detail says what was observed, and Remediation what to do.
+	Title       string   `json:"title,omitempty"`
+	Detail      string   `json:"detail,omitempty"`
+	Remediation string   `json:"remediation,omitempty"`
+	Location    Location `json:"location"`
+	// Cause is why; "" when the evidence does not decide. Its claim says whether it is proven or only the likeliest.
 	Cause causes.Cause `json:"cause"`
 	// Confidence is between 0 and 1.
 	Confidence float64 `json:"confidence"`
@@ -41,8 +46,12 @@ type Finding struct {
 	Evidence     []causes.Fact `json:"evidence"`
 	// Walk is the way of a packet that is lost, hop by hop; empty when none was followed.
 	Walk []walk.Hop `json:"walk"`
-	// Check is a command to run there.
+	// Walked is the path of that packet.
+	Walked Selector `json:"walked,omitzero"`
+	// Check has the commands that show more, and says where to run them.
 	Check string `json:"check"`
+	// Claims are the statements that the text, the walk and the commands are made of.
+	Claims []causes.Claim `json:"claims,omitempty"`
 }
 
 // Location says where it is broken.
@@ -92,16 +101,8 @@ func (l *Location) Blamed() []string {
 	return l.Nodes
 }
 
-// Selector names a set of paths: "" stands for any node or kind.
-type Selector struct {
-	Path        string `json:"path"`
-	Source      string `json:"source"`
-	Destination string `json:"destination"`
-	// Family is set when only one of two families is concerned.
-	Family string `json:"family,omitempty"`
-	// Probe is set when not all probes of the paths are concerned.
-	Probe string `json:"probe,omitempty"`
-}
+// Selector names a set of paths.
+type Selector = causes.Selector
 
 // Headline is the severity and the summary in a line.
 func (f *Finding) Headline() string { return fmt.Sprintf("%s: %s", f.Severity, f.Summary) }
@@ -144,18 +145,18 @@ func severityRank(s causes.Severity) int {
 func findingOf(a *track.Alert) Finding {
 	f := Finding{
 		Kind: a.Kind, Severity: a.Severity, Cause: a.Cause, Confidence: a.Confidence, Explains: a.Explains,
-		ID: a.ID, Key: a.Key.String(), Since: a.Since.UTC(), Summary: a.Text.Summary, Check: a.Text.Check,
-		Location: Location(a.Location), Paths: make([]Selector, len(a.Paths)),
+		ID: a.ID, Key: a.Key.String(), Since: a.Since.UTC(), Check: a.Text.Check,
+		Title: a.Text.Title, Detail: a.Text.Detail, Remediation: a.Text.Remediation,
+		Location: Location(a.Location), Paths: orEmpty(slices.Clone(a.Paths)), Walked: a.Walked,
 		Alternatives: orEmpty(a.Alternatives), Evidence: orEmpty(a.Evidence), Walk: orEmpty(a.Walk),
 	}
 	f.Location.Nodes, f.Location.Groups = orEmpty(f.Location.Nodes), orEmpty(f.Location.Groups)
-	for i, s := range a.Paths {
-		f.Paths[i] = Selector(s)
-	}
 	if !a.Closed.IsZero() {
 		f.ClosedAt = new(a.Closed)
 	}
 	f.addNote(&a.Note)
+	f.Summary = message.Text{Title: f.Title, Detail: f.Detail, Remediation: f.Remediation}.String()
+	f.Claims = a.ClaimsOf(&a.Text, f.Evidence)
 	return f
 }
 

@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
 )
 
@@ -90,9 +91,9 @@ func (f *Finding) addNote(n *finding.Note) {
 	if n.Text.Summary == "" {
 		return
 	}
-	f.Summary += " " + n.Text.Summary
+	f.Detail = message.Join(f.Detail, n.Text.Summary)
 	if f.Cause == causes.CauseUnknown {
-		f.Summary += " Find out why first."
+		f.Detail += " Find out why first."
 		f.Check = n.Text.Check + "; " + f.Check
 	}
 }

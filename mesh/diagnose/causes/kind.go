@@ -3,6 +3,7 @@ package causes
 import (
 	"fmt"
 	"strings"
+	"time"
 )
 
 // Kind says what is broken. The names are part of the API: append only.
@@ -165,16 +166,18 @@ type Fact struct {
 	Amount float64 `json:"-"`
 	// IsExternal is set if it comes from probes or Kubernetes, not from a snapshot.
 	IsExternal bool `json:"-"`
+	// At is when it reached the server.
+	At time.Time `json:"-"`
 }
 
-// String returns the fact as people read it, such as "node3: net.ipv4.ip_forward is 0, expected 1".
+// String returns the fact as people read it, such as "node3: net.ipv4.ip_forward: 0 (expected: 1)".
 func (f Fact) String() string {
-	text := f.Fact + " is " + f.Value
+	text := f.Fact + ": " + f.Value
 	if f.Node != "" {
 		text = f.Node + ": " + text
 	}
 	if f.Expected != "" {
-		text += ", expected " + f.Expected
+		text += " (expected: " + f.Expected + ")"
 	}
 	return text
 }

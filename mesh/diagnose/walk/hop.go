@@ -7,7 +7,7 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// State is what is known of a hop.
+// State is what look-ups show of a hop's configuration. Packets may be lost at a hop that is ok.
 type State string
 
 // The states of a hop.
@@ -17,6 +17,19 @@ const (
 	// Opaque hops are passed by something that tells nobody: eBPF, Open vSwitch, keys.
 	Opaque  State = "opaque"
 	NotTold State = "not_told"
+)
+
+// Packet is what became of the lost packets at a hop.
+type Packet string
+
+// What is known of the lost packets.
+const (
+	// Seen means that a counter or a receipt at or beyond the hop shows them.
+	Seen Packet = "seen"
+	// Lost marks the bracket: the packets are lost at one of these hops.
+	Lost       Packet = "lost"
+	NotReached Packet = "not_reached"
+	Unknown    Packet = "unknown"
 )
 
 // The names of the hops, in the order of the way.
@@ -38,6 +51,8 @@ type Hop struct {
 	// Node is the node asked, both with an arrow between them for the fabric.
 	Node  string `json:"node"`
 	State State  `json:"state"`
+	// Packet is set in the walk of a finding.
+	Packet Packet `json:"packet,omitempty"`
 	// Fact is what was looked at, Value what it is there, Expected what it should be or is on the
 	// healthy way beside it; "" where nothing needs saying.
 	Fact     string `json:"fact"`

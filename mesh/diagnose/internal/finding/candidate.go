@@ -28,11 +28,14 @@ type Candidate struct {
 	Alternatives []string
 	Evidence     []causes.Fact
 	Walk         []walk.Hop
+	Walked       Selector
 
 	Key Key
 	// Class is how its paths fail: locate.Fine if it is not about paths.
 	Class locate.Class
 	Proof causes.Proof
+	// At is where the cause lies; 0 if it is on no packet's way.
+	At walk.Layer
 	// Nodes relate it to other findings. They are those of its location, except that a group of agents has none.
 	Nodes []string
 	// Weight is the number of failing paths or service probes that it accounts for.
@@ -75,8 +78,8 @@ func (l *Location) equal(o *Location) bool {
 		l.Network == o.Network && slices.Equal(l.Nodes, o.Nodes) && slices.EqualFunc(l.Groups, o.Groups, slices.Equal)
 }
 
-// Selector has the fields of diagnose.Selector.
-type Selector struct{ Path, Source, Destination, Family, Probe string }
+// Selector names a set of paths.
+type Selector = causes.Selector
 
 // SortSelectors orders selectors by kind of path, source and destination.
 func SortSelectors(list []Selector) {
@@ -149,15 +152,6 @@ func (c *Candidate) Narrows(o *Candidate) bool {
 // CutsOff reports whether the candidate's nodes cannot be reached at all.
 func (c *Candidate) CutsOff() bool {
 	return c.Kind == causes.NodeDown || c.Kind == causes.NodeUnreachable || c.Kind == causes.Partition
-}
-
-// Render returns the text of the message.
-func (c *Candidate) Render() message.Text {
-	text := c.Message()
-	if c.IsOneFamily {
-		text.Summary += [...]string{mesh.IPv4: " (IPv4 only)", mesh.IPv6: " (IPv6 only)"}[c.Family]
-	}
-	return text
 }
 
 // Note is what Kubernetes adds to a finding. It names no cause, since a pod that is not ready may be a victim of the

@@ -215,7 +215,7 @@ func mergeGroup(members []*finding.Candidate, key finding.Key) {
 		text := ofFirst()
 		text.Summary = fmt.Sprintf(
 			"%d nodes have the same fault (%s): look for what changed on all of them. Of the first one: %s",
-			len(nodes), causes.Enumerate(nodes), text.Summary)
+			len(nodes), causes.Enumerate(nodes), text.String())
 		return text
 	}
 }

@@ -3,19 +3,95 @@
 package message
 
 import (
+	"cmp"
 	"iter"
 	"regexp"
+	"slices"
+	"strings"
+
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/walk"
 )
 
 // Text is what an operator reads of a finding, or the template for it.
 type Text struct {
-	// Summary is one or two sentences, and Check a command that shows more.
-	Summary, Check string
+	// Title has at most twelve words and no final period. Detail says what was observed, and Remediation what to do.
+	Title, Detail, Remediation string
+	// Summary replaces these three in a text that is not yet divided into them.
+	Summary string
+	// Check has commands that show more, separated by semicolons.
+	Check    string
+	Possible []Possible
 }
 
-// Render fills in both parts of a template. arg returns the value of an argument, which is inserted as it is.
+// Possible is a cause that nothing proves or rules out.
+type Possible struct {
+	// Text is a noun phrase, such as "a firewall rule on node3", and Check the command that decides it.
+	Text, Check string
+	// Cause may be empty.
+	Cause causes.Cause
+	// At is where it would lie, on Node or else on the finding's culprit.
+	At   walk.Layer
+	Node string
+}
+
+// String returns the summary.
+func (t Text) String() string { return cmp.Or(t.Summary, Join(t.Title+".", t.Detail, t.Remediation)) }
+
+// Join joins the sentences that are not empty.
+func Join(sentences ...string) string { return join(" ", sentences) }
+
+func join(separator string, parts []string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
+}
+
+// Or returns the text with the parts of another one where it has none.
+func (t Text) Or(other Text) Text {
+	if t.Possible == nil {
+		t.Possible = other.Possible
+	}
+	return Text{
+		Title: cmp.Or(t.Title, other.Title), Detail: cmp.Or(t.Detail, other.Detail),
+		Remediation: cmp.Or(t.Remediation, other.Remediation), Summary: cmp.Or(t.Summary, other.Summary),
+		Check: cmp.Or(t.Check, other.Check), Possible: t.Possible,
+	}
+}
+
+// Map applies a function to all parts.
+func (t Text) Map(f func(string) string) Text {
+	out := Text{
+		Title: f(t.Title), Detail: f(t.Detail), Remediation: f(t.Remediation), Summary: f(t.Summary), Check: f(t.Check),
+	}
+	for _, p := range t.Possible {
+		p.Text, p.Check, p.Node = f(p.Text), f(p.Check), f(p.Node)
+		out.Possible = append(out.Possible, p)
+	}
+	return out
+}
+
+// Render fills in a template. arg returns the value of an argument, which is inserted as it is.
 func (t Text) Render(isPlainHosts bool, arg func(name string) string) Text {
-	return Text{Expand(Choose(t.Summary, isPlainHosts), arg), Expand(Choose(t.Check, isPlainHosts), arg)}
+	return t.Map(func(part string) string { return strings.TrimSpace(Expand(Choose(part, isPlainHosts), arg)) })
+}
+
+// Complete adds the possible causes of a rendered text to its detail, and their commands to its own.
+func (t Text) Complete() Text {
+	if t.Summary != "" {
+		t.Title, t.Detail, _ = strings.Cut(t.Summary+" ", ". ")
+		t.Detail, t.Remediation, t.Summary = strings.TrimSpace(t.Detail), "", ""
+	}
+	var names []string
+	checks := []string{t.Check}
+	for _, p := range t.Possible {
+		if names = append(names, p.Text); !slices.Contains(checks, p.Check) {
+			checks = append(checks, p.Check)
+		}
+	}
+	if len(names) > 0 {
+		t.Detail = Join(t.Detail, "Likely causes include "+causes.Enumerate(names)+".")
+	}
+	t.Check = join("; ", checks)
+	return t
 }
 
 var (

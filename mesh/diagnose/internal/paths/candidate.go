@@ -20,7 +20,8 @@ func (d *Diagnosis) candidate(isDualStack, fewReport bool) *finding.Candidate {
 		Message: d.text, Claims: d.claims, Variant: d.variant(), Suspect: d.suspect(fewReport),
 	}
 	c.Kind, c.Severity, c.Cause, c.Confidence, c.Explains = d.Kind, d.Severity, d.Cause, d.Confidence, d.Weight
-	c.Since, c.Evidence, c.Alternatives, c.Walk = d.began, d.Result.Facts, d.Alternatives, d.shownWalk()
+	c.Since, c.Evidence, c.Alternatives, c.Walk = d.began, d.facts(), d.Alternatives, d.shownWalk()
+	c.At, c.Walked = cmp.Or(d.Result.At, d.rule.At), d.walked()
 	c.Location, c.Paths = d.location(), d.selectors(isDualStack)
 	c.Nodes, c.Key = c.Location.Nodes, d.key()
 	if d.Proof < causes.Answered {
@@ -28,6 +29,19 @@ func (d *Diagnosis) candidate(isDualStack, fewReport bool) *finding.Candidate {
 		c.NeedsFreshControls = (d.Partial || d.Shape != locate.ShapeCut) && !d.Silent && d.Kind != causes.AgentDown
 	}
 	return c
+}
+
+// facts returns the result's facts with the time of their observation.
+func (d *Diagnosis) facts() []causes.Fact {
+	facts := slices.Clone(d.Result.Facts)
+	for i := range facts {
+		facts[i].At = d.Stats.View.Generated.UTC()
+		if n := d.NumberOf(facts[i].Node); n != none && !facts[i].IsExternal && d.Host(n) != nil {
+			_, at := d.Snapshot(n, mesh.Host)
+			facts[i].At = at.UTC()
+		}
+	}
+	return facts
 }
 
 func (d *Diagnosis) key() finding.Key {

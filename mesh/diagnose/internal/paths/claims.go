@@ -89,7 +89,7 @@ func (c claim) when(holds bool) claim {
 
 // claims returns the set of claims in the summary.
 func (d *Diagnosis) claims() (set finding.Claims) {
-	for name := range message.Arguments(d.template().Summary) {
+	for name := range message.Arguments(d.template().String()) {
 		if check := claimArguments[name]; check != nil {
 			set |= 1 << check(d)
 		}

@@ -20,15 +20,17 @@ import (
 
 // text renders the message.
 func (d *Diagnosis) text() message.Text {
-	render := func(template string) string {
-		return message.Expand(d.inFamily(message.Choose(template, d.isPlainHosts)), d.argument)
+	text := d.template().Map(d.inFamily).Render(d.isPlainHosts, d.argument)
+	if text.Summary != "" {
+		text.Summary += d.absentWords()
+	} else {
+		text.Detail = strings.TrimSpace(text.Detail + d.absentWords())
 	}
-	template := d.template()
-	return message.Text{Summary: render(template.Summary) + d.absentWords(), Check: render(template.Check)}
+	return text
 }
 
 func (d *Diagnosis) template() message.Text {
-	if template := d.rule.Template(d.Scope); template.Summary != "" {
+	if template := d.rule.Template(d.Scope); template.Summary != "" || template.Title != "" {
 		return template
 	}
 	return d.fallback()
@@ -45,7 +47,7 @@ func (d *Diagnosis) argument(name string) string {
 func (d *Diagnosis) variant() finding.Variant {
 	const ownText, lostAnswers = 4, 7 // and 1 for each absent program
 	v := finding.Variant{Detail: len(d.absent)}
-	if d.Cause == causes.CauseUnknown && d.rule.Text != "" {
+	if d.Cause == causes.CauseUnknown && d.rule.Text+d.rule.Title != "" {
 		v.Detail += ownText
 	}
 	if d.Unanswered || d.Kind == causes.PodEgressBlocked && areAnswersLost(d) {
@@ -76,6 +78,7 @@ var arguments = map[string]func(*Diagnosis) string{
 	"want":    func(d *Diagnosis) string { return d.Args.Want },
 
 	// Phrases.
+	"healthy":             func(*Diagnosis) string { return "" },
 	"asker":               func(d *Diagnosis) string { asker, _ := d.misled(); return asker },
 	"owner":               func(d *Diagnosis) string { _, owner := d.misled(); return owner },
 	"admitted":            func(d *Diagnosis) string { return d.Admitted },

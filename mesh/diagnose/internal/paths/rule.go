@@ -9,6 +9,7 @@ import (
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/walk"
 )
 
 // Rule is a rule about paths.
@@ -55,6 +56,8 @@ type Result struct {
 	Cause    causes.Cause
 	Proof    causes.Proof
 	Severity causes.Severity
+	// At is where the cause lies, if that differs from Rule.At.
+	At walk.Layer
 	// Network is "host" if the physical network is affected, "pod" if only the virtual one is.
 	Network    string
 	Confidence float64

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/locate"
 )
 
 func checkTemplate(t *testing.T, of, template string) {
@@ -21,8 +22,11 @@ func checkTemplate(t *testing.T, of, template string) {
 
 func TestTemplatesNameArgumentsThatExist(t *testing.T) {
 	for _, r := range slices.Concat(tables...) {
-		for _, template := range []string{r.Text, r.PairText, r.ClusterText, r.Check} {
-			checkTemplate(t, string(r.Cause), template)
+		for _, scope := range []locate.Scope{locate.ScopeNode, locate.ScopePair, locate.ScopeCluster} {
+			r.Template(scope).Map(func(part string) string {
+				checkTemplate(t, string(r.Cause), part)
+				return part
+			})
 		}
 	}
 	for _, list := range fallbacks {
@@ -43,7 +47,7 @@ func TestRulesAreWhole(t *testing.T) {
 			t.Errorf("%s %q: it applies to no symptom", r.Cause, r.Text)
 		}
 		if strings.Contains(runtime.FuncForPC(reflect.ValueOf(r.Eval).Pointer()).Name(), "brokenAt.by") {
-			if walkRules++; r.Text == "" {
+			if walkRules++; r.Text+r.Title == "" {
 				t.Errorf("%s: a broken hop without a text", r.Cause)
 			}
 		}

@@ -281,17 +281,36 @@ func (d *Diagnosis) shownWalk() []walk.Hop {
 	if len(d.walks) == 0 {
 		return nil
 	}
-	f := &d.walks[max(0, slices.IndexFunc(d.walks, func(f followed) bool { return f.broken != nil }))]
-	hops := slices.Clone(f.hops)
+	f := d.shownPacket()
+	hops, packet := slices.Clone(f.hops), walk.Unknown
 	for i := range hops {
 		switch h := &hops[i]; {
 		case f.broken != nil && h.Name == f.broken.Name:
 			*h = *f.broken
+			h.Packet, packet = walk.Lost, walk.NotReached
+			continue
 		case f.broken == nil && slices.Contains(d.suspectHops(f.direction), h.Name):
 			d.markSuspect(h)
 		}
+		hops[i].Packet = packet
 	}
 	return hops
+}
+
+func (d *Diagnosis) shownPacket() *followed {
+	return &d.walks[max(0, slices.IndexFunc(d.walks, func(f followed) bool { return f.broken != nil }))]
+}
+
+// walked returns the path of the walk that is shown.
+func (d *Diagnosis) walked() causes.Selector {
+	if len(d.walks) == 0 {
+		return causes.Selector{}
+	}
+	f := d.shownPacket()
+	return causes.Selector{
+		Path: d.kindToFollow().String(), Source: d.Name(f.from), Destination: d.Name(f.to),
+		Family: d.Stats.Family.String(),
+	}
 }
 
 // suspectHops returns the hops at which a packet may be lost although its route is right. Lookups do not show what
@@ -453,6 +472,7 @@ func (in *Input) hopResult(h *brokenHop) *Result {
 		expected += " (" + example + ")"
 	}
 	v := in.shown(culprit, causes.Fact{Node: h.Node, Fact: h.Fact, Value: h.Value, Expected: expected})
+	v.At = h.Layer()
 	if in.Scope == locate.ScopePair {
 		v.From, v.To, v.Both = h.from, h.to, false
 	}

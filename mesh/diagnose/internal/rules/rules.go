@@ -12,6 +12,7 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
 
@@ -27,9 +28,14 @@ type Rule[In, Out any] struct {
 	Eval func(In) *Out
 	// For is the least time for which the rule must match before its finding opens. Most symptoms have a default.
 	For time.Duration
-	// Text and Check are the templates of the summary and the command, see package message. PairText and ClusterText
-	// replace Text for these scopes.
-	Text, PairText, ClusterText, Check string
+	// At is where on a packet's way the cause lies.
+	At walk.Layer
+	// These are the templates of the parts of message.Text. Pair and Cluster replace some of them for these scopes.
+	Title, Detail, Remediation, Check string
+	Possible                          []message.Possible
+	Pair, Cluster                     message.Text
+	// Text, PairText and ClusterText are the summaries of a rule that has no title yet.
+	Text, PairText, ClusterText string
 	// Counters are added to the evidence if they grow at the blamed node.
 	Counters []evidence.Counter
 	// Intermittent causes hit some packets and spare others, so that their paths fail in changing ways.
@@ -59,14 +65,19 @@ func Matches[In, Out any](symptoms Symptoms, in In, tables ...[]Rule[In, Out]) i
 
 // Template returns the rule's template for a finding of a scope.
 func (r *Rule[In, Out]) Template(scope locate.Scope) message.Text {
-	text := r.Text
+	text := message.Text{
+		Title: r.Title, Detail: r.Detail, Remediation: r.Remediation, Summary: r.Text, Check: r.Check,
+		Possible: r.Possible,
+	}
 	switch scope {
 	case locate.ScopePair:
-		text = cmp.Or(r.PairText, text)
+		text.Summary = cmp.Or(r.PairText, r.Text)
+		return r.Pair.Or(text)
 	case locate.ScopeCluster:
-		text = cmp.Or(r.ClusterText, text)
+		text.Summary = cmp.Or(r.ClusterText, r.Text)
+		return r.Cluster.Or(text)
 	}
-	return message.Text{Summary: text, Check: r.Check}
+	return text
 }
 
 // Round is what the rules of one round can read.

@@ -84,14 +84,14 @@ func (a *alert) refine(c *finding.Candidate, now time.Time) {
 		a.untrue.stop()
 	}
 	if a.IsOneFamily && !c.IsOneFamily {
-		a.text.Summary, a.Paths, a.IsOneFamily = c.Render().Summary, c.Paths, false
+		a.text, a.Paths, a.IsOneFamily = c.Render(), c.Paths, false
 	}
 	a.Confidence = max(a.Confidence, c.Confidence)
 	if c.Severity == causes.Critical { // it may have opened while only some probes had failed
 		a.Severity = c.Severity
 	}
 	if knownHops(c.Walk) > knownHops(a.Walk) {
-		a.Walk = c.Walk
+		a.Walk, a.Walked = c.Walk, c.Walked
 	}
 }
 
