@@ -22,6 +22,11 @@ func factsOf(s *evidence.Snapshot) map[fact]string {
 	for i := range s.Links {
 		linkFacts(&s.Links[i], out)
 	}
+	for _, c := range s.Controls {
+		if text := c.String(); text != "" {
+			out[fact{"links", "filters and flags of " + c.Dev}] = text
+		}
+	}
 	routeFacts(s, out)
 	ruleFacts(s, out)
 	tunnelFacts(s, out)

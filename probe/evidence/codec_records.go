@@ -44,6 +44,15 @@ func (w *wire) link(l *Link) {
 	w.flags(&l.VXLAN.Learning)
 }
 
+func (w *wire) control(c *Control) {
+	w.text(&c.Dev)
+	w.flags(&c.NoARP, &c.XDP, &c.Blocked, &c.Isolated)
+	w.text(&c.Ingress)
+	w.text(&c.Egress)
+	number(w, &c.Dropped)
+	w.count(&c.Peer)
+}
+
 func (w *wire) traffic(t *Traffic) {
 	number(w, &t.Packets)
 	number(w, &t.Errors)

@@ -46,6 +46,11 @@ func meshSnapshot(n int) *Snapshot {
 			{Rule{Priority: 1536, From: netip.PrefixFrom(pod(1, 2), 32), Table: 2, Action: RuleLookup},
 				5 * time.Second},
 		},
+		Controls: []Control{
+			{Dev: "lo"},
+			{Dev: "eth0", NoARP: true, XDP: true, Blocked: true, Isolated: true, Ingress: "bpf,u32", Egress: "u32",
+				Dropped: 7, Peer: 9},
+		},
 		ForwardedLate: true,
 		Missing:       []Missing{{"routes", "out of time"}},
 		LeftOut:       LeftOut{Routes: 3, FirewallRules: 1},

@@ -32,6 +32,7 @@ type Snapshot struct {
 	FDB       []FDB      // entries of tunnel devices and of bridges, for the same
 	Listeners []Listener // ports of the overlay and of the agent itself
 	Answers   []Answer   // to questions that a server has put; mostly none
+	Controls  []Control  // one for each link
 
 	// Counters are those of the namespace (of the machine where Counter says so).
 	Counters [Counters]Count
@@ -75,7 +76,7 @@ type Snapshot struct {
 // Missing is a part of a snapshot that could not be read.
 type Missing struct {
 	// Part is "links", "addresses", "routes", "rules", "lookups", "neighbors", "fdb", "counters", "sysctls",
-	// "listeners", "firewall", "offload", "queues", "bgp" or "answers".
+	// "listeners", "firewall", "offload", "queues", "controls", "bgp" or "answers".
 	Part string
 	Why  string // an error's text
 }

@@ -20,6 +20,9 @@ type device struct {
 	used          bool // a kept route, neighbour or entry names it
 	cable         bool // its other end is in another namespace, as of a pod's
 	loose         bool // on no bridge, while most cables of pods are on one
+	filtered      bool // one of few cables with a filter
+	control       evidence.Control
+	filterQdisc   string // "ingress", "clsact" or ""
 }
 
 const (
@@ -28,6 +31,8 @@ const (
 	linkNetNSID = 37
 	// statsMissed is where struct rtnl_link_stats64 has rx_missed_errors: what a card had no room for.
 	statsMissed = 120
+	// portForwarding is BR_STATE_FORWARDING.
+	portForwarding = 3
 )
 
 // readLinks reads all links, by index. More than maxLinksSeen are counted only, and said to be too many.
@@ -61,6 +66,7 @@ func parseLink(b []byte) *device {
 	flags := number32(b[8:])
 	d := &device{Link: evidence.Link{Index: int(int32(number32(b[4:])))}}
 	d.Up, d.LowerUp = flags&unix.IFF_UP != 0, flags&unix.IFF_LOWER_UP != 0
+	d.control.NoARP = flags&unix.IFF_NOARP != 0
 	if flags&unix.IFF_LOOPBACK != 0 {
 		d.Kind = "loopback"
 	}
@@ -68,6 +74,9 @@ func parseLink(b []byte) *device {
 		d.readAttribute(kind, value)
 	}
 	d.cable = d.abroad && (d.Kind == "veth" || d.Kind == "netkit")
+	if d.cable {
+		d.control.Peer = d.lower
+	}
 	if d.abroad || d.Kind == "veth" {
 		d.lower = 0
 	}
@@ -99,7 +108,21 @@ func (d *device) readAttribute(kind uint16, value []byte) {
 		d.RX.Errors += number64(value, statsMissed)
 	case unix.IFLA_LINKINFO:
 		parseLinkInfo(value, d)
+		d.readPort(value)
+	case unix.IFLA_XDP:
+		d.control.XDP = numberByte(field(value, unix.IFLA_XDP_ATTACHED)) != 0
 	}
+}
+
+// readPort reads the state of a bridge port from IFLA_LINKINFO.
+func (d *device) readPort(info []byte) {
+	if text(field(info, unix.IFLA_INFO_SLAVE_KIND)) != "bridge" {
+		return
+	}
+	port := field(info, unix.IFLA_INFO_SLAVE_DATA)
+	state := field(port, unix.IFLA_BRPORT_STATE)
+	d.control.Blocked = len(state) > 0 && state[0] != portForwarding
+	d.control.Isolated = numberByte(field(port, unix.IFLA_BRPORT_ISOLATED)) != 0
 }
 
 // trafficAt reads one direction of a struct rtnl_link_stats64, in which the counters of the two alternate.
@@ -220,6 +243,7 @@ func keepLinks(links map[int]*device) (kept []evidence.Link, cut int, err error)
 	for _, d := range all {
 		d.loose = balance > 0 && d.Master == ""
 	}
+	markFiltered(all)
 	slices.SortFunc(all, func(a, b *device) int {
 		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.Index, b.Index))
 	})
@@ -237,12 +261,25 @@ func keepLinks(links map[int]*device) (kept []evidence.Link, cut int, err error)
 	return kept, cut, err
 }
 
+// maxFiltered is how many cables may have tc filters or XDP programs before that is taken for the CNI's doing.
+const maxFiltered = 4
+
+// markFiltered marks the cables that have filters, if they are few. A filter may drop all that would name its cable.
+func markFiltered(all []*device) {
+	filtered := slices.DeleteFunc(slices.Clone(all), func(d *device) bool {
+		return !d.cable || d.filterQdisc == "" && !d.control.XDP
+	})
+	for _, d := range filtered {
+		d.filtered = len(filtered) <= maxFiltered
+	}
+}
+
 // The ranks of links: those of the lowest are kept first.
 const (
 	rankMain     = iota // no cable, and in use
 	rankCable           // a pod's cable that something kept names
 	rankIdle            // no cable, and not in use
-	rankBroken          // a cable that is down, or on no bridge where most are
+	rankBroken          // a cable that is down, blocked or filtered, or on no bridge where most are
 	rankNumbered        // a cable with an address of its own, as in a pod or on nodes without a bridge
 	rankPlain           // any other cable; never kept
 )
@@ -257,7 +294,7 @@ func (d *device) rank() int {
 		return rankCable
 	case !d.cable:
 		return rankIdle
-	case !d.Up || !d.LowerUp || d.loose:
+	case !d.Up, !d.LowerUp, d.loose, d.filtered, d.control.Blocked:
 		return rankBroken
 	case d.IsNumbered():
 		return rankNumbered

@@ -24,7 +24,7 @@ func readLookups(stop time.Time, w *wanted, links map[int]*device, rules []evide
 	defer c.close()
 	sources := localSources(w, links, rules)
 	out := make([]evidence.Lookup, 0, len(w.self)+len(w.peers))
-	for _, dst := range slices.Concat(w.self, w.peers) {
+	for _, dst := range slices.Concat(w.self, w.peers, gateways(w, links)) {
 		plain, err := lookup(c, dst, netip.Addr{}, links)
 		if err != nil {
 			return out, err
@@ -46,6 +46,21 @@ func readLookups(stop time.Time, w *wanted, links map[int]*device, rules []evide
 		}
 	}
 	return out, nil
+}
+
+// gateways are the node's addresses on its pods' bridge and its vxlan devices. Packets of the agents depend on the
+// kernel treating them as local.
+func gateways(w *wanted, links map[int]*device) (list []netip.Addr) {
+	for _, d := range links {
+		for _, p := range d.Addrs {
+			isUsed := d.VXLAN != nil || d.Kind == "bridge" && slices.ContainsFunc(w.self, p.Masked().Contains)
+			if isUsed && !w.known[p.Addr()] && !p.Addr().IsLinkLocalUnicast() {
+				list = append(list, p.Addr())
+			}
+		}
+	}
+	slices.SortFunc(list, netip.Addr.Compare)
+	return slices.Compact(list[:min(len(list), evidence.MaxAddrs)])
 }
 
 // localSources are the agent's addresses that this namespace holds and packets can leave from; the

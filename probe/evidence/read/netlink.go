@@ -187,6 +187,13 @@ func attribute(b []byte, kind uint16, value []byte) []byte {
 	return append(b, make([]byte, -len(value)&3)...)
 }
 
+func numberByte(b []byte) byte {
+	if len(b) == 0 {
+		return 0
+	}
+	return b[0]
+}
+
 func number32(b []byte) uint32 {
 	if len(b) < 4 {
 		return 0

@@ -77,7 +77,7 @@ func (r *reading) tables() {
 	links, cut, err := readLinks(r.part())
 	r.missing("links", err)
 	r.LeftOut.Links += cut
-	r.missing("queues", addQueueDrops(r.part(), links))
+	r.missing("queues", readQdiscs(r.part(), links))
 
 	r.LeftOut.Addrs, r.Duplicates, err = readAddrs(r.part(), r.wanted, links)
 	r.missing("addresses", err)
@@ -98,6 +98,10 @@ func (r *reading) tables() {
 	r.Links, cut, err = keepLinks(links)
 	r.missing("links", err)
 	r.LeftOut.Links += cut
+	if r.HasRead("queues") {
+		r.Controls, err = readControls(r.part(), r.Links, links)
+		r.missing("controls", err)
+	}
 	r.missing("offload", readOffloads(r.part(), r.Links))
 }
 
@@ -121,7 +125,7 @@ func (r *reading) files() {
 	r.Counters, err = readCounters(r.part())
 	r.missing("counters", err)
 	r.ForwardedLate = countsForwardedLate(kernelRelease())
-	r.Sysctls, err = readSysctls(r.part(), r.Links)
+	r.Sysctls, err = readSysctls(r.part(), r.Links, r.wanted.self)
 	r.missing("sysctls", err)
 	r.Listeners, err = readListeners(r.part(), r.wanted.ports)
 	r.missing("listeners", err)

@@ -35,6 +35,7 @@ type memory struct {
 	counters counts
 	links    map[linkKey][2]evidence.Traffic
 	drops    map[evidence.DropRule]uint64
+	filtered map[string]uint64 // Control.Dropped by link
 }
 
 // linkKey tells a link from a later one of the same name.
@@ -168,6 +169,10 @@ func remember(s *evidence.Snapshot, at time.Time) memory {
 	for _, l := range s.Links {
 		m.links[linkKey{l.Index, l.Name}] = [2]evidence.Traffic{l.RX, l.TX}
 	}
+	m.filtered = make(map[string]uint64, len(s.Controls))
+	for _, c := range s.Controls {
+		m.filtered[c.Dev] = c.Dropped
+	}
 	if s.Firewall != nil {
 		m.drops = make(map[evidence.DropRule]uint64, len(s.Firewall.Drops))
 		for _, d := range s.Firewall.Drops {
@@ -197,6 +202,10 @@ func grow(s *evidence.Snapshot, before *memory) {
 		}
 		l.RX, l.TX = trafficSince(l.RX, old[0]), trafficSince(l.TX, old[1])
 	}
+	for i := range s.Controls {
+		c := &s.Controls[i]
+		c.Dropped = since(c.Dropped, before.filtered[c.Dev])
+	}
 	if s.Firewall == nil {
 		return
 	}
@@ -212,6 +221,9 @@ func grow(s *evidence.Snapshot, before *memory) {
 func forgetTotals(s *evidence.Snapshot) {
 	for i := range s.Links {
 		s.Links[i].RX, s.Links[i].TX = evidence.Traffic{}, evidence.Traffic{}
+	}
+	for i := range s.Controls {
+		s.Controls[i].Dropped = 0
 	}
 }
 

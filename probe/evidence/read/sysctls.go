@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"net/netip"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -21,9 +23,12 @@ var sysctlNames = []string{
 	"net.ipv4.conf.default.rp_filter",
 	"net.ipv4.conf.all.arp_ignore",
 	"net.ipv4.conf.all.arp_announce",
+	"net.ipv4.conf.all.arp_filter",
+	"net.ipv4.conf.all.proxy_arp",
 	"net.ipv4.conf.all.accept_local",
 	"net.ipv4.conf.all.route_localnet",
 	"net.ipv4.icmp_echo_ignore_all",
+	"net.ipv4.ip_default_ttl",
 	"net.ipv4.ip_no_pmtu_disc",
 	"net.ipv4.tcp_mtu_probing",
 	"net.ipv4.neigh.default.gc_thresh1",
@@ -45,18 +50,31 @@ var sysctlNames = []string{
 }
 
 // linkSysctls are read for each link that routes packets, that is all but the ports of bridges.
-var linkSysctls = []struct{ before, after string }{
+var linkSysctls = []linkSysctl{
 	{"net.ipv4.conf.", ".rp_filter"},
 	{"net.ipv4.conf.", ".forwarding"},
+	{"net.ipv4.conf.", ".arp_ignore"},
+	{"net.ipv4.conf.", ".arp_filter"},
+	{"net.ipv4.conf.", ".proxy_arp"},
 	{"net.ipv6.conf.", ".disable_ipv6"},
 	{"net.ipv6.conf.", ".accept_ra"},
 	{"net.ipv6.conf.", ".force_forwarding"}, // since 6.17
 }
 
+// ipv6LinkSysctls are read as well on a node whose agents have IPv6 addresses.
+var ipv6LinkSysctls = []linkSysctl{{"net.ipv6.conf.", ".hop_limit"}, {"net.ipv6.conf.", ".mtu"}}
+
+// linkSysctl is the name of a sysctl around that of its link.
+type linkSysctl struct{ before, after string }
+
 // readSysctls reads what is there; what is not there is not a problem, since most of it depends on
 // modules and on the namespace.
-func readSysctls(stop time.Time, links []evidence.Link) (map[string]int64, error) {
-	out := make(map[string]int64, len(sysctlNames)+3*len(links))
+func readSysctls(stop time.Time, links []evidence.Link, self []netip.Addr) (map[string]int64, error) {
+	ofLinks := linkSysctls
+	if slices.ContainsFunc(self, netip.Addr.Is6) {
+		ofLinks = slices.Concat(ofLinks, ipv6LinkSysctls)
+	}
+	out := make(map[string]int64, len(sysctlNames)+len(ofLinks)*len(links))
 	var failed error // one unreadable setting must not hide the others
 	read := func(name string) error {
 		data, err := readProc(stop, sysctlPath(name), 64)
@@ -80,7 +98,7 @@ func readSysctls(stop time.Time, links []evidence.Link) (map[string]int64, error
 		if l.Kind == "loopback" || l.Master != "" && l.Kind == "veth" {
 			continue
 		}
-		for _, s := range linkSysctls {
+		for _, s := range ofLinks {
 			if err := read(s.before + strings.ReplaceAll(l.Name, ".", "/") + s.after); err != nil {
 				return out, err
 			}
