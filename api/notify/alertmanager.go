@@ -107,7 +107,8 @@ func annotations(f *diagnose.Finding) map[string]string {
 		facts = append(facts, fact.String())
 	}
 	all := map[string]string{
-		"summary": f.Summary, "cause": string(f.Cause), "check": f.Check, "evidence": strings.Join(facts, "\n"),
+		"summary": f.Summary, "title": f.Title, "detail": f.Detail, "remediation": f.Remediation,
+		"cause": string(f.Cause), "check": f.Check, "evidence": strings.Join(facts, "\n"),
 	}
 	maps.DeleteFunc(all, func(_, value string) bool { return value == "" })
 	return all

@@ -51,6 +51,7 @@ func TestAlertmanagerIsToldAgainWhileAFindingLasts(t *testing.T) {
 		b.now(fault)
 		later := b.alertsOf(manager, "when the cause becomes known")[0]
 		want = map[string]string{"summary": "UDP port 8472 is blocked at node3.", "cause": "vxlan_port_blocked",
+			"title": "A port is blocked", "detail": "Nothing arrives.", "remediation": "Open it.",
 			"check": "ip -d link show flannel.1", "evidence": "node3: udp/8472: closed (expected: open)"}
 		if !maps.Equal(later.Labels, first.Labels) || !maps.Equal(later.Annotations, want) {
 			t.Errorf("labels %v, annotations %v, want %v", later.Labels, later.Annotations, want)

@@ -208,6 +208,7 @@ func overlay(node string) diagnose.Finding {
 
 func known(f diagnose.Finding) diagnose.Finding {
 	f.Cause, f.Summary = causes.VXLANPortBlocked, "UDP port 8472 is blocked at "+f.Location.Culprit+"."
+	f.Title, f.Detail, f.Remediation = "A port is blocked", "Nothing arrives.", "Open it."
 	f.Evidence = []causes.Fact{{Node: f.Location.Culprit, Fact: "udp/8472", Value: "closed", Expected: "open"}}
 	return f
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"strconv"
@@ -86,10 +87,13 @@ func placeOf(f *diagnose.Finding) string {
 	return string(l.Scope)
 }
 
-// findingText lays a finding out: the sentence first, then what it rests on.
+// findingText lays a finding out: what is broken, the observations, and what to do. Older servers send no title.
 func findingText(f *diagnose.Finding, now time.Time) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s\n", f.Severity, clean(f.Summary))
+	fmt.Fprintf(&b, "%s: %s\n", f.Severity, clean(cmp.Or(f.Title, f.Summary)))
+	if f.Detail != "" {
+		fmt.Fprintf(&b, "    %s\n", clean(f.Detail))
+	}
 	when := fmt.Sprintf("since %s (%s)", moment(f.Since), ago(now.Sub(f.Since)))
 	if f.ClosedAt != nil {
 		when = fmt.Sprintf("from %s to %s (%s)", moment(f.Since), moment(*f.ClosedAt), ago(f.ClosedAt.Sub(f.Since)))
@@ -106,33 +110,62 @@ func findingText(f *diagnose.Finding, now time.Time) string {
 	for _, e := range f.Evidence {
 		fmt.Fprintf(&b, "    %s\n", clean(e.String()))
 	}
-	b.WriteString(walkText(f.Walk))
+	writeWalk(&b, f)
 	if f.Check != "" && f.ClosedAt == nil {
 		fmt.Fprintf(&b, "    check: %s\n", clean(f.Check))
+	}
+	if f.Remediation != "" && f.ClosedAt == nil {
+		fmt.Fprintf(&b, "    remediation: %s\n", clean(f.Remediation))
 	}
 	return b.String()
 }
 
-// walkText lays out the walk of a lost packet, one hop a line; what needs no saying is left out.
-func walkText(hops []walk.Hop) string {
-	var b strings.Builder
-	for i := range hops {
-		h := &hops[i]
-		if i == 0 {
-			b.WriteString("    walk of a lost packet:\n")
+// writeWalk writes a line for each hop: what is known of the lost packets there, and the hop's configuration.
+func writeWalk(b *strings.Builder, f *diagnose.Finding) {
+	if len(f.Walk) == 0 {
+		return
+	}
+	b.WriteString("    walk of a lost packet")
+	if w := f.Walked; w.Path != "" {
+		fmt.Fprintf(b, ", %s -> %s %s", clean(w.Source), clean(w.Destination), clean(w.Path))
+	}
+	b.WriteString(":\n")
+	for i := range f.Walk {
+		h := &f.Walk[i]
+		fmt.Fprintf(b, "      %-11s %-15s %s", packetText(h, f.Walk), clean(strings.ReplaceAll(h.Name, "_", " ")),
+			clean(h.Node))
+		for _, part := range []string{h.Fact, h.Value} {
+			if part != "" {
+				b.WriteString(": " + clean(part))
+			}
 		}
-		state, name := strings.ReplaceAll(string(h.State), "_", " "), strings.ReplaceAll(h.Name, "_", " ")
-		fmt.Fprintf(&b, "      %-9s %-15s %s", state, name, clean(h.Node))
-		if h.Fact != "" {
-			b.WriteString(": " + clean(h.Fact))
-		}
-		if h.Value != "" {
-			b.WriteString(": " + clean(h.Value))
-		}
-		if h.State == walk.Broken && h.Expected != "" {
-			b.WriteString(", expected " + clean(h.Expected))
+		switch {
+		case h.State == walk.Broken && h.Expected != "":
+			b.WriteString(" (expected: " + clean(h.Expected) + ")")
+		case h.State == walk.NotTold:
+			b.WriteString(" (not reported)")
 		}
 		b.WriteByte('\n')
 	}
-	return b.String()
+}
+
+// packetText says what became of the lost packets at a hop. Older servers tell only whether a hop is broken.
+func packetText(h *walk.Hop, hops []walk.Hop) string {
+	lost := 0
+	for i := range hops {
+		if hops[i].Packet == walk.Lost {
+			lost++
+		}
+	}
+	switch {
+	case h.Packet == walk.Lost && lost > 1:
+		return "suspect"
+	case h.Packet == walk.Lost, h.Packet == "" && h.State == walk.Broken:
+		return "LOST HERE"
+	case h.Packet == walk.Seen:
+		return "seen"
+	case h.Packet == walk.NotReached:
+		return "not reached"
+	}
+	return "unknown"
 }

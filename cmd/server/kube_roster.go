@@ -235,7 +235,7 @@ func (k *kubernetes) record(f diagnose.Finding) {
 			With:    slices.Concat(nodes[:i], nodes[i+1:]),
 		}
 		if f.ClosedAt != nil {
-			e.Reason, e.Warning, e.Text = "FindingClosed", false, "No longer: "+f.Summary
+			e.Reason, e.Warning, e.Text = "FindingClosed", false, "No longer: "+f.Title
 		}
 		k.events.Record(e)
 	}

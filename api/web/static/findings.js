@@ -6,6 +6,9 @@ import { Light, badPaths, worst } from './model.js';
 const FIRST = 3; // findings shown before the rest is folded away
 const SIGN = { critical: 'failing', warning: 'degraded', info: 'info' };
 
+/** title falls back on the summary, which is all that the history has of older findings. */
+const title = f => f.title || f.summary;
+
 /** place says where a finding is. */
 function place(l) {
   if (l.scope === 'cluster') return 'the whole cluster';
@@ -41,9 +44,9 @@ export function findings(root, model, chosen) {
   if (focused) root.querySelector(`[data-finding="${CSS.escape(focused)}"]`)?.focus({ preventScroll: true });
 }
 
-/** findingLinks lists findings by their summaries, each of which expands its finding. */
+/** findingLinks lists findings by their titles, each of which expands its finding. */
 export function findingLinks(list) {
-  const item = f => el('li', {}, mark(SIGN[f.severity]), link(f.summary, { finding: f.id }));
+  const item = f => el('li', {}, mark(SIGN[f.severity]), link(title(f), { finding: f.id }));
   return list.length > 0 && el('ul', { class: 'because' }, list.map(item));
 }
 
@@ -72,7 +75,7 @@ function one(f, chosen, now) {
   ];
   const content = [
     mark(SIGN[f.severity]),
-    el('span', { class: 'summary' }, f.summary),
+    el('span', { class: 'summary' }, el('strong', {}, title(f)), f.detail && el('span', {}, ` ${f.detail}`)),
     el(
       'span',
       { class: 'facts' },
@@ -95,6 +98,7 @@ function more(f) {
   const { culprit, source, destination, nodes } = f.location;
   const named = [...new Set([culprit, source, destination, ...(nodes ?? [])])].filter(Boolean).slice(0, 5);
   return [
+    f.remediation && el('p', { class: 'remediation' }, f.remediation),
     f.check &&
       el(
         'p',
@@ -104,7 +108,7 @@ function more(f) {
         navigator.clipboard && el('button', { type: 'button', class: 'copy', onclick: copy }, 'copy'),
       ),
     f.alternatives?.length > 0 && el('p', {}, 'It could also be: ', f.alternatives.join('; ')),
-    f.walk?.length > 0 && way(f.walk),
+    f.walk?.length > 0 && walk(f),
     f.evidence?.length > 0 && evidence(f.evidence),
     note(
       f.explains > 0 && 'The matrix dims the paths that this does not explain. ',
@@ -113,7 +117,7 @@ function more(f) {
   ];
 }
 
-/** HOPS are the places on a packet's way, and how each is marked by what is known of it. */
+/** HOPS are the names of the hops of a walk. */
 const HOPS = {
   source_pod: 'pod',
   into_node: 'into its node',
@@ -125,36 +129,49 @@ const HOPS = {
   delivery: 'to the pod',
   destination_pod: 'pod',
 };
-const HOP_MARKS = { ok: 'ok', broken: 'failing', opaque: 'info', not_told: 'unknown' };
+const PACKET_MARKS = { seen: 'ok', lost: 'failing', not_reached: 'info', unknown: 'unknown' };
 
-/** way draws the way of a lost packet: well up to where it stops, and what is wrong there. */
-function way(hops) {
-  const broken = hops.findIndex(h => h.state === 'broken'),
-    stop = hops[broken];
+/** packet is what became of the lost packets at a hop. Older findings tell only whether a hop is broken. */
+const packet = h => h.packet || (h.state === 'broken' ? 'lost' : 'unknown');
+
+const hopName = h => HOPS[h.hop] || words(h.hop);
+const hopFact = h => [h.fact, h.value].filter(Boolean).join(': ');
+
+/** walk draws the hops of a lost packet. Only those that it was seen to pass are green. */
+function walk({ walk: hops, walked }) {
+  const lost = hops.filter(h => packet(h) === 'lost');
+  const label = h => (packet(h) !== 'lost' ? words(packet(h)) : lost.length > 1 ? 'suspect' : 'lost here');
   const hop = (h, i) =>
     el(
       'li',
-      { class: stop && i > broken && 'past', title: [h.fact, h.value].filter(Boolean).join(': ') },
-      mark(HOP_MARKS[h.state] || 'unknown', words(h.state)),
-      HOPS[h.hop] || words(h.hop),
+      { class: packet(h), title: hopFact(h) },
+      mark(PACKET_MARKS[packet(h)]),
+      hopName(h),
       hops[i - 1]?.node !== h.node && el('small', {}, ` ${h.node}`),
+      el('small', { class: 'packet' }, label(h)),
     );
-  const elsewhere = stop?.expected ? `, elsewhere ${stop.expected}` : '';
-  const outcome = stop
-    ? `It stops at ${stop.node}: ${stop.fact} is ${stop.value}${elsewhere}.`
-    : 'No visible hop stops it.';
+  const path = walked ? `A packet from ${walked.source} to ${walked.destination} (${walked.path})` : 'The packet';
   return el(
     'div',
-    { class: 'way' },
-    el('ol', { 'aria-label': 'The way of a lost packet' }, hops.map(hop)),
-    el('p', {}, outcome),
+    { class: 'walk' },
+    el('ol', { 'aria-label': 'The hops of a lost packet' }, hops.map(hop)),
+    el('p', {}, `${path} is lost ${whereLost(lost)}.`),
   );
+}
+
+function whereLost(lost) {
+  const place = h => `“${hopName(h)}” (${h.node})`;
+  const [first] = lost;
+  if (!first) return 'at an unknown hop';
+  if (lost.length > 1) return `at one of the hops from ${place(first)} to ${place(lost.at(-1))}`;
+  if (first.state !== 'broken') return `at ${place(first)}`;
+  return `at ${place(first)}, ${hopFact(first)}${first.expected ? ` (expected: ${first.expected})` : ''}`;
 }
 
 /** evidence is a table of facts. */
 export function evidence(facts) {
   const rows = facts.map(e => [e.node, words(e.fact), e.value, e.expected].map(text => text || '–'));
-  return table('Evidence', ['node', 'fact', 'is', 'should be'], rows);
+  return table('Evidence', ['node', 'fact', 'value', 'expected'], rows);
 }
 
 /** copy puts the command before the clicked button on the clipboard. */
