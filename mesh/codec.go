@@ -20,6 +20,8 @@ import (
 const (
 	rowMagic   = "NCR"
 	rowVersion = 1
+	// updateVersion marks an Update, which servers that know only rows refuse.
+	updateVersion = 2
 )
 
 // The sections of a row. Append only.
@@ -38,6 +40,12 @@ const (
 	sectionKnown        = 12 // present unless it is empty
 	sectionEvidenceAge  = 13 // present with evidence that was kept for a while
 	sectionGaps         = 14 // present when there are any
+	// An update has these in place of the table, its hash, the planes and the details.
+	sectionDelta            = 15 // base, digest, troubled paths, hash of the index
+	sectionChanges          = 16
+	sectionOutcomes         = 17
+	sectionDestDetails      = 18
+	sectionDestHeardDetails = 19
 )
 
 // MaxRow is the most bytes a row may have before compression: 65,536 columns with every detail.
@@ -90,11 +98,7 @@ func NewCodec() *Codec {
 func (c *Codec) Encode(dst []byte, row *Row, withTable bool) []byte {
 	buffer := c.buffer()
 	raw := slices.Grow(*buffer, rowPlanes*row.Table.Len()+64*(len(row.Details)+len(row.HeardDetails))+1024)
-	raw = appendSection(raw, sectionSource, row.Source.AppendMeta(appendString(nil, row.Source.Name)))
-	head := binary.AppendUvarint(nil, row.Sequence)
-	head = binary.AppendUvarint(head, uint64(row.Interval.Milliseconds()))
-	head = append(head, byte(row.Doubt), flagsOf(row))
-	raw = appendSection(raw, sectionHead, head)
+	raw = row.appendHead(raw)
 	raw = appendSection(raw, sectionTableHash, row.Table.hash[:])
 	if withTable {
 		raw = appendSection(raw, sectionTable, row.Table.append(nil))
@@ -102,6 +106,17 @@ func (c *Codec) Encode(dst []byte, row *Row, withTable bool) []byte {
 	raw = appendSection(raw, sectionPlanes, row.planes[:]...)
 	raw = appendSection(raw, sectionDetails, appendDetails(nil, row.Details))
 	raw = appendSection(raw, sectionHeardDetails, appendHeardDetails(nil, row.HeardDetails))
+	defer c.recycle(buffer, raw)
+	return c.enc.EncodeAll(raw, append(append(dst, rowMagic...), rowVersion))
+}
+
+// appendHead appends the sections that rows and updates have in common.
+func (row *Row) appendHead(raw []byte) []byte {
+	raw = appendSection(raw, sectionSource, row.Source.AppendMeta(appendString(nil, row.Source.Name)))
+	head := binary.AppendUvarint(nil, row.Sequence)
+	head = binary.AppendUvarint(head, uint64(row.Interval.Milliseconds()))
+	head = append(head, byte(row.Doubt), flagsOf(row))
+	raw = appendSection(raw, sectionHead, head)
 	raw = appendSection(raw, sectionServices, appendServices(nil, row.Services))
 	if row.Evidence != nil {
 		raw = appendSection(raw, sectionEvidence, row.Evidence.Append(nil))
@@ -123,8 +138,7 @@ func (c *Codec) Encode(dst []byte, row *Row, withTable bool) []byte {
 		all := binary.BigEndian.AppendUint64(nil, row.Known.Agents)
 		raw = appendSection(raw, sectionKnown, binary.BigEndian.AppendUint64(all, row.Known.Alive))
 	}
-	defer c.recycle(buffer, raw)
-	return c.enc.EncodeAll(raw, append(append(dst, rowMagic...), rowVersion))
+	return raw
 }
 
 // buffer returns an empty buffer for a row that is not packed.
@@ -209,7 +223,10 @@ func parseRow(raw []byte, tables *Tables) (*Row, error) {
 	return row, nil
 }
 
-func splitSections(raw []byte) (out [16][]byte, err error) {
+// sectionSet holds the sections of a message by their tags.
+type sectionSet [32][]byte
+
+func splitSections(raw []byte) (out sectionSet, err error) {
 	for r := (reader{b: raw}); len(r.b) > 0; {
 		tag := r.byte()
 		body := r.take(int(r.bounded(MaxRow)))
@@ -226,7 +243,7 @@ func splitSections(raw []byte) (out [16][]byte, err error) {
 	return out, nil
 }
 
-func (row *Row) decodeHead(sections *[16][]byte) (err error) {
+func (row *Row) decodeHead(sections *sectionSet) (err error) {
 	r := reader{b: sections[sectionSource]}
 	name := r.string()
 	if r.err != nil {
@@ -263,7 +280,7 @@ func (row *Row) decodeHead(sections *[16][]byte) (err error) {
 	return nil
 }
 
-func rowTable(sections *[16][]byte, tables *Tables, owner string) (*Table, error) {
+func rowTable(sections *sectionSet, tables *Tables, owner string) (*Table, error) {
 	var hash TableHash
 	if copy(hash[:], sections[sectionTableHash]) != len(hash) {
 		return nil, errors.New("table hash: cut short")
@@ -284,7 +301,7 @@ func rowTable(sections *[16][]byte, tables *Tables, owner string) (*Table, error
 	return tables.Add(t, owner), nil
 }
 
-func (row *Row) decodeBody(sections *[16][]byte) (err error) {
+func (row *Row) decodeBody(sections *sectionSet) (err error) {
 	dests := row.Table.Len()
 	if have, want := len(sections[sectionPlanes]), rowPlanes*dests; have != want {
 		return fmt.Errorf("planes: %d bytes for %d destinations, want %d", have, dests, want)
@@ -298,6 +315,11 @@ func (row *Row) decodeBody(sections *[16][]byte) (err error) {
 	}
 	most := row.Table.MaxDetails() // older agents send more
 	row.Details, row.HeardDetails = firstOf(row.Details, most), firstOf(row.HeardDetails, most)
+	return row.decodeNode(sections)
+}
+
+// decodeNode reads what rows and updates say besides paths.
+func (row *Row) decodeNode(sections *sectionSet) (err error) {
 	if row.Services, err = parseServices(sections[sectionServices]); err != nil {
 		return err
 	}

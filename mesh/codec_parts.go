@@ -14,15 +14,30 @@ import (
 func appendDetails(dst []byte, details []Detail) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(details)))
 	for i := range details {
-		dst = binary.AppendUvarint(dst, uint64(details[i].Dest))
-		for _, p := range details[i].Probes {
-			dst = append(dst, byte(p.Code), byte(p.Loss), byte(p.Forward), byte(p.Return))
-			dst = binary.AppendUvarint(dst, uint64(p.MaxBytes))
-			dst = binary.AppendUvarint(dst, uint64(p.BadFlows))
-			dst = binary.AppendUvarint(dst, uint64(p.AgeMillis))
-		}
+		dst = details[i].append(binary.AppendUvarint(dst, uint64(details[i].Dest)))
 	}
 	return dst
+}
+
+// append writes all of the detail but its destination.
+func (d *Detail) append(dst []byte) []byte {
+	for _, p := range d.Probes {
+		dst = append(dst, byte(p.Code), byte(p.Loss), byte(p.Forward), byte(p.Return))
+		dst = binary.AppendUvarint(dst, uint64(p.MaxBytes))
+		dst = binary.AppendUvarint(dst, uint64(p.BadFlows))
+		dst = binary.AppendUvarint(dst, uint64(p.AgeMillis))
+	}
+	return dst
+}
+
+func (d *Detail) read(r *reader) {
+	for k := range d.Probes {
+		p := &d.Probes[k]
+		p.Code = probe.Code(r.byte())
+		p.Loss, p.Forward, p.Return = probe.Loss(r.byte()), probe.Loss(r.byte()), probe.Loss(r.byte())
+		p.MaxBytes, p.BadFlows = uint16(r.bounded(math.MaxUint16)), uint16(r.bounded(math.MaxUint16))
+		p.AgeMillis = uint32(r.bounded(math.MaxUint32))
+	}
 }
 
 func parseDetails(b []byte, dests int) ([]Detail, error) {
@@ -30,13 +45,7 @@ func parseDetails(b []byte, dests int) ([]Detail, error) {
 	out := make([]Detail, 0, r.count(MaxDetails))
 	for range cap(out) {
 		d := Detail{Dest: uint32(r.bounded(math.MaxUint32))}
-		for k := range d.Probes {
-			p := &d.Probes[k]
-			p.Code = probe.Code(r.byte())
-			p.Loss, p.Forward, p.Return = probe.Loss(r.byte()), probe.Loss(r.byte()), probe.Loss(r.byte())
-			p.MaxBytes, p.BadFlows = uint16(r.bounded(math.MaxUint16)), uint16(r.bounded(math.MaxUint16))
-			p.AgeMillis = uint32(r.bounded(math.MaxUint32))
-		}
+		d.read(&r)
 		if r.err == nil && int(d.Dest) >= dests {
 			return nil, fmt.Errorf("detail: destination %d of %d", d.Dest, dests)
 		}
@@ -54,31 +63,38 @@ func parseDetails(b []byte, dests int) ([]Detail, error) {
 func appendHeardDetails(dst []byte, details []HeardDetail) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(details)))
 	for i := range details {
-		h := &details[i]
-		dst = binary.AppendUvarint(dst, uint64(h.Sender))
-		dst = binary.BigEndian.AppendUint64(dst, h.Boot)
-		dst = binary.AppendUvarint(dst, uint64(h.Highest))
-		for _, c := range h.Counts {
-			dst = binary.AppendUvarint(dst, c)
-		}
-		dst = append(dst, byte(h.Loss))
-		dst = binary.AppendUvarint(dst, uint64(h.BadFlows))
-		dst = binary.AppendUvarint(dst, uint64(h.AgeMillis))
+		dst = details[i].append(binary.AppendUvarint(dst, uint64(details[i].Sender)))
 	}
 	return dst
+}
+
+// append writes all of the detail but its sender.
+func (h *HeardDetail) append(dst []byte) []byte {
+	dst = binary.BigEndian.AppendUint64(dst, h.Boot)
+	dst = binary.AppendUvarint(dst, uint64(h.Highest))
+	for _, c := range h.Counts {
+		dst = binary.AppendUvarint(dst, c)
+	}
+	dst = append(dst, byte(h.Loss))
+	dst = binary.AppendUvarint(dst, uint64(h.BadFlows))
+	return binary.AppendUvarint(dst, uint64(h.AgeMillis))
+}
+
+func (h *HeardDetail) read(r *reader) {
+	h.Boot, h.Highest = r.uint64(), uint32(r.bounded(math.MaxUint32))
+	for k := range h.Counts {
+		h.Counts[k] = r.uvarint()
+	}
+	h.Loss = probe.Loss(r.byte())
+	h.BadFlows, h.AgeMillis = uint16(r.bounded(math.MaxUint16)), uint32(r.bounded(math.MaxUint32))
 }
 
 func parseHeardDetails(b []byte, dests int) ([]HeardDetail, error) {
 	r := reader{b: b}
 	out := make([]HeardDetail, 0, r.count(MaxDetails))
 	for range cap(out) {
-		h := HeardDetail{Sender: uint32(r.bounded(math.MaxUint32)), Boot: r.uint64()}
-		h.Highest = uint32(r.bounded(math.MaxUint32))
-		for k := range h.Counts {
-			h.Counts[k] = r.uvarint()
-		}
-		h.Loss = probe.Loss(r.byte())
-		h.BadFlows, h.AgeMillis = uint16(r.bounded(math.MaxUint16)), uint32(r.bounded(math.MaxUint32))
+		h := HeardDetail{Sender: uint32(r.bounded(math.MaxUint32))}
+		h.read(&r)
 		if r.err == nil && int(h.Sender) >= dests {
 			return nil, fmt.Errorf("heard: sender %d of %d", h.Sender, dests)
 		}

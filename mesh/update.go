@@ -3,6 +3,7 @@ package mesh
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"time"
 
 	"netchecker/probe"
@@ -21,7 +22,10 @@ func (d Dest) ID() DestID { return DestID{d.Key.ID(), d.Family} }
 
 // Compare orders by agent, then IPv4 before IPv6.
 func (d DestID) Compare(other DestID) int {
-	return cmp.Or(cmp.Compare(d.Agent, other.Agent), cmp.Compare(d.Family, other.Family))
+	if d.Agent != other.Agent {
+		return cmp.Compare(d.Agent, other.Agent)
+	}
+	return int(d.Family) - int(other.Family)
 }
 
 // Update is what an agent tells one server: how its row has changed, and what it has just measured.
@@ -36,6 +40,9 @@ type Update struct {
 	Changes []Change
 	// Digest is the sum of Change.Digest over the agent's whole row, with Changes applied.
 	Digest uint64
+	// Troubled is the number of paths with a degraded or failing probe, or of senders whose probes do not all arrive,
+	// whichever is larger.
+	Troubled int
 	// Outcomes are the regular probes that ended since the last update, oldest first. None is sent twice.
 	Outcomes []Outcome
 	// Details and HeardDetails replace those of the last update. They are in the order of DestID.Compare, and as many
@@ -69,19 +76,42 @@ func (c Change) Digest() uint64 {
 	return x ^ x>>29
 }
 
+// Trouble reports whether some probe of the path is degraded or failing, and whether some of the destination's own
+// probes do not arrive.
+func (c Change) Trouble() (outgoing, incoming bool) {
+	const upper = 0b10101010 // of each two bits: set in degraded and failing, and in lossy and silent
+	return c.Cell.States&upper != 0, c.Heard&upper != 0
+}
+
 // Outcome is the result of one probe. It is a vote for diagnosis, and does not change the state of the path.
 type Outcome struct {
 	Dest DestID
 	Kind probe.Kind
 	Lost bool
+	// Requested says that a server asked for the probe.
+	Requested bool
 	// RTT is the path's entry in Cell.RTT for this kind of probe when the update was made; 0 for mtu, which has none.
 	RTT uint8
 	// Age is how long before the update the probe ended, in steps of OutcomeStep.
 	Age time.Duration
 }
 
-// OutcomeStep is the precision of Outcome.Age.
-const OutcomeStep = 50 * time.Millisecond
+const (
+	// OutcomeStep is the precision of Outcome.Age.
+	OutcomeStep = 50 * time.Millisecond
+	// MaxOutcomes bounds the outcomes of one update. The newest are kept.
+	MaxOutcomes = 2048
+	// MaxOutcomeAge is the age beyond which an outcome is not sent.
+	MaxOutcomeAge = MaxRowInterval
+)
+
+// KindRTT returns the entry of RTT for a kind of probe; 0 for mtu.
+func (c Cell) KindRTT(k probe.Kind) uint8 {
+	if i := slices.Index(rttKinds[:], k); i >= 0 {
+		return c.RTT[i]
+	}
+	return 0
+}
 
 // DestDetail is a Detail in an update. Detail.Dest is not used.
 type DestDetail struct {

@@ -1,0 +1,180 @@
+package agent
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"netchecker/mesh"
+)
+
+// Source is the row of which a Sender makes updates.
+type Source interface {
+	// Columns returns all columns in the order of mesh.DestID.Compare. The result is used until the update is encoded.
+	Columns() []mesh.Change
+	// Details returns at most so many details of each kind, in the same order.
+	Details(most int) ([]mesh.DestDetail, []mesh.DestHeardDetail)
+}
+
+// Sender makes the updates for one server, and says when they are due. It keeps the changes that the server has not
+// acknowledged, one for each column, so nothing queues up while a server is away. One update is under way at a time:
+// Next is followed by Acked or Failed. It belongs to one goroutine.
+type Sender struct {
+	schedule
+	// base is the last update that the server acknowledged since the last full one was made, else 0.
+	base uint64
+	// needsFull says that the next update is a full one. Changes are not kept meanwhile.
+	needsFull bool
+	// pending are the changes since the last update was made, and those of updates that failed.
+	pending  map[mesh.DestID]mesh.Change
+	totals   totals
+	outcomes []timedOutcome
+	details  int // as many as the server allows
+	// underWay is the number of the update that is not answered yet, 0 for none; carried are its changes.
+	underWay uint64
+	carried  []mesh.Change
+}
+
+type timedOutcome struct {
+	mesh.Outcome
+	at time.Time
+}
+
+// totals are sums over all columns of a row.
+type totals struct {
+	digest                      uint64
+	columns, outgoing, incoming int
+}
+
+// add counts a column in, or with sign -1 out.
+func (t *totals) add(c mesh.Change, sign int) {
+	t.digest += uint64(sign) * c.Digest()
+	if c.Cell.States != 0 {
+		t.columns += sign
+	}
+	outgoing, incoming := c.Trouble()
+	if outgoing {
+		t.outgoing += sign
+	}
+	if incoming {
+		t.incoming += sign
+	}
+}
+
+// NewSender returns the sender of the agent with an ID to a server that knows nothing of it, in a mesh of so many
+// nodes.
+func NewSender(now time.Time, id uint64, nodes int) *Sender {
+	return &Sender{schedule: newSchedule(now, id, nodes), needsFull: true,
+		details: mesh.DetailsFor(mesh.Networks * nodes)}
+}
+
+// Change records that a column has changed from old. A new state brings the next update forward.
+func (s *Sender) Change(now time.Time, old, current mesh.Change) {
+	if old.Cell.States != current.Cell.States || old.Heard != current.Heard {
+		s.Hurry(now)
+	}
+	if s.needsFull {
+		return
+	}
+	s.totals.add(old, -1)
+	s.totals.add(current, +1)
+	s.keep(current)
+	if len(s.pending) > max(manyChanges, s.totals.columns/2) {
+		s.startOver()
+	}
+}
+
+// manyChanges is the number of pending changes from which a full update may be cheaper than a delta.
+const manyChanges = 1024
+
+func (s *Sender) startOver() { s.needsFull, s.pending, s.carried = true, nil, nil }
+
+func (s *Sender) keep(c mesh.Change) {
+	if s.pending == nil {
+		s.pending = map[mesh.DestID]mesh.Change{}
+	}
+	s.pending[c.Dest] = c
+}
+
+// Outcome records a probe that ended at a moment, which is not before that of the last one. Next sets its age.
+func (s *Sender) Outcome(at time.Time, o mesh.Outcome) {
+	if len(s.outcomes) == mesh.MaxOutcomes {
+		s.outcomes = s.outcomes[1:]
+	}
+	s.outcomes = append(s.outcomes, timedOutcome{o, at})
+	if o.Requested {
+		s.Hurry(at)
+	}
+}
+
+// Next returns the update to send now. head.Sequence must be above 0 and above that of the last one. head.Interval is
+// set unless the caller has done so.
+func (s *Sender) Next(now time.Time, head mesh.Row, row Source) *mesh.Update {
+	if s.needsFull {
+		s.base, s.needsFull = 0, false
+	}
+	u := &mesh.Update{Head: head, Base: s.base}
+	if u.Head.Interval == 0 {
+		u.Head.Interval = s.pace().Latest
+	}
+	if u.IsFull() {
+		u.Changes, s.totals, s.carried = row.Columns(), totals{}, nil
+		for _, c := range u.Changes {
+			s.totals.add(c, +1)
+		}
+	} else {
+		byDest := func(a, b mesh.Change) int { return a.Dest.Compare(b.Dest) }
+		u.Changes = slices.SortedFunc(maps.Values(s.pending), byDest)
+		s.carried = u.Changes
+	}
+	u.Digest, u.Troubled = s.totals.digest, max(s.totals.outgoing, s.totals.incoming)
+	u.Details, u.HeardDetails = row.Details(s.details)
+	u.Outcomes = make([]mesh.Outcome, 0, len(s.outcomes))
+	for _, o := range s.outcomes {
+		if o.Age = max(now.Sub(o.at), 0); o.Age <= mesh.MaxOutcomeAge {
+			u.Outcomes = append(u.Outcomes, o.Outcome)
+		}
+	}
+	s.pending, s.outcomes, s.underWay = nil, s.outcomes[:0], head.Sequence
+	s.begin(now)
+	return u
+}
+
+// Acked records the server's answer to the update that was under way.
+func (s *Sender) Acked(now time.Time, ack mesh.Ack) {
+	s.granted, s.details = ack.Pace(), min(max(ack.Details, 0), mesh.MaxDetails)
+	wasFull := s.base == 0
+	switch {
+	case ack.Full:
+		s.startOver()
+	case ack.Sequence == s.underWay:
+		s.base = s.underWay
+	default: // the answer to a copy
+		s.restore()
+	}
+	s.underWay, s.carried = 0, nil
+	s.end(now, 0)
+	if ack.Full && !wasFull {
+		s.Hurry(now)
+	}
+}
+
+// Failed records that the update that was under way got no acknowledgement. Its changes go with the next one, its
+// outcomes are dropped. retryAfter is how long the server asked to be left alone, or 0.
+func (s *Sender) Failed(now time.Time, retryAfter time.Duration) {
+	s.restore()
+	s.underWay, s.carried = 0, nil
+	s.end(now, retryAfter)
+}
+
+// restore makes the changes of the last update pending again, unless newer ones are.
+func (s *Sender) restore() {
+	if s.base == 0 {
+		s.startOver()
+	}
+	for _, c := range s.carried {
+		if _, isNewer := s.pending[c.Dest]; !isNewer {
+			s.keep(c)
+		}
+	}
+}

@@ -1,0 +1,253 @@
+package mesh
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"netchecker/probe"
+)
+
+// IsUpdate reports whether a body is meant to be an update and not a row.
+func IsUpdate(body []byte) bool {
+	return len(body) >= 4 && string(body[:3]) == rowMagic && body[3] == updateVersion
+}
+
+// EncodeUpdate appends the update to dst. Destinations in index, which may be nil, are written as numbers.
+func (c *Codec) EncodeUpdate(dst []byte, u *Update, index *Index) []byte {
+	buffer := c.buffer()
+	raw := u.append(*buffer, index)
+	defer c.recycle(buffer, raw)
+	return c.enc.EncodeAll(raw, append(append(dst, rowMagic...), updateVersion))
+}
+
+func (u *Update) append(raw []byte, index *Index) []byte {
+	raw = u.Head.appendHead(raw)
+	part := make([]byte, 0, 64+8*len(u.Changes)+4*len(u.Outcomes))
+	part = binary.BigEndian.AppendUint64(binary.AppendUvarint(part, u.Base), u.Digest)
+	part = binary.BigEndian.AppendUint64(binary.AppendUvarint(part, uint64(u.Troubled)), index.Hash())
+	raw = appendSection(raw, sectionDelta, part)
+	raw = appendSection(raw, sectionChanges, appendChanges(part[:0], u.Changes, index))
+	raw = appendSection(raw, sectionOutcomes, appendOutcomes(part[:0], u.Outcomes, index))
+
+	part = appendDestIDs(part[:0], u.Details, index, (*DestDetail).dest)
+	for i := range u.Details {
+		part = u.Details[i].append(part)
+	}
+	raw = appendSection(raw, sectionDestDetails, part)
+	part = appendDestIDs(part[:0], u.HeardDetails, index, (*DestHeardDetail).dest)
+	for i := range u.HeardDetails {
+		part = u.HeardDetails[i].append(part)
+	}
+	return appendSection(raw, sectionDestHeardDetails, part)
+}
+
+// DecodeUpdate reads an update. The error is ErrUnknownTable if it names an index that indexes does not have. Whatever
+// body holds, DecodeUpdate does not panic, and its memory is bounded by MaxRow and the limits of an Update.
+func (c *Codec) DecodeUpdate(body []byte, indexes *Indexes) (*Update, error) {
+	if !IsUpdate(body) {
+		return nil, fmt.Errorf("update: want it to begin with %s and version %d", rowMagic, updateVersion)
+	}
+	buffer := c.buffer()
+	raw, err := c.dec.DecodeAll(body[4:], *buffer)
+	if err != nil {
+		return nil, fmt.Errorf("update: %w", err)
+	}
+	defer c.recycle(buffer, raw)
+	return parseUpdate(raw, indexes)
+}
+
+// parseUpdate reads an update that is no longer packed, and keeps nothing of raw.
+func parseUpdate(raw []byte, indexes *Indexes) (*Update, error) {
+	sections, err := splitSections(raw)
+	if err != nil {
+		return nil, fmt.Errorf("update: %w", err)
+	}
+	u := &Update{}
+	if err := u.Head.decodeHead(&sections); err != nil {
+		return nil, fmt.Errorf("update: %w", err)
+	}
+	if err := u.decodeBody(&sections, indexes); err != nil {
+		return nil, fmt.Errorf("update from %q: %w", u.Head.Source.Name, err)
+	}
+	return u, nil
+}
+
+func (u *Update) decodeBody(sections *sectionSet, indexes *Indexes) error {
+	r := reader{b: sections[sectionDelta]}
+	u.Base, u.Digest, u.Troubled = r.uvarint(), r.uint64(), int(r.bounded(MaxDests))
+	hash := r.uint64()
+	if r.err != nil {
+		return fmt.Errorf("base: %w", r.err)
+	}
+	if u.Base >= u.Head.Sequence {
+		return fmt.Errorf("base %d is not before the update's own number, %d", u.Base, u.Head.Sequence)
+	}
+	index := indexes.Get(hash)
+	if index == nil && hash != 0 {
+		return ErrUnknownTable
+	}
+	for _, part := range [...]struct {
+		name string
+		tag  byte
+		read func(*reader, *Index)
+	}{
+		{"changes", sectionChanges, u.readChanges},
+		{"outcomes", sectionOutcomes, u.readOutcomes},
+		{"details", sectionDestDetails, u.readDetails},
+		{"heard", sectionDestHeardDetails, u.readHeardDetails},
+	} {
+		r = reader{b: sections[part.tag]}
+		if part.read(&r, index); r.err != nil {
+			return fmt.Errorf("%s: %w", part.name, r.err)
+		}
+	}
+	return u.Head.decodeNode(sections)
+}
+
+func (c *Change) dest() *DestID          { return &c.Dest }
+func (o *Outcome) dest() *DestID         { return &o.Dest }
+func (d *DestDetail) dest() *DestID      { return &d.ID }
+func (h *DestHeardDetail) dest() *DestID { return &h.ID }
+
+// appendDestIDs begins a list with its length and its destinations. Each is 1 plus its distance in the index from the
+// last, which is mostly the same in a sorted list; or 0 and the DestID if the index lacks it.
+func appendDestIDs[T any](dst []byte, list []T, index *Index, dest func(*T) *DestID) []byte {
+	dst = binary.AppendUvarint(dst, uint64(len(list)))
+	last, ids := 0, index.IDs()
+	size := len(ids)
+	for i := range list {
+		id := *dest(&list[i])
+		if last+1 < size && ids[last+1] == id { // as nearly always in a full update
+			dst, last = append(dst, 2), last+1
+		} else if at, ok := index.Find(id); ok {
+			dst, last = binary.AppendUvarint(dst, uint64(1+(at-last+size)%size)), at
+		} else {
+			dst = id.append(append(dst, 0))
+		}
+	}
+	return dst
+}
+
+// readDestIDs is the inverse of appendDestIDs. It returns a list that has its destinations set.
+func readDestIDs[T any](r *reader, most int, index *Index, dest func(*T) *DestID) []T {
+	n := r.count(most)
+	if n == 0 {
+		return nil
+	}
+	list, last, ids := make([]T, n), 0, index.IDs()
+	for i := range list {
+		id := dest(&list[i])
+		if step := int(r.bounded(uint64(len(ids)))); step > 0 {
+			if last += step - 1; last >= len(ids) {
+				last -= len(ids)
+			}
+			*id = ids[last]
+		} else {
+			id.Agent, id.Family = r.uint64(), Family(r.bounded(Families-1))
+		}
+	}
+	return list
+}
+
+// readSorted is readDestIDs for a list that must be in the order of DestID.Compare.
+func readSorted[T any](r *reader, most int, index *Index, dest func(*T) *DestID) []T {
+	list := readDestIDs(r, most, index, dest)
+	for i := 1; i < len(list) && r.err == nil; i++ {
+		if dest(&list[i-1]).Compare(*dest(&list[i])) >= 0 {
+			r.err = errors.New("not in order, or a destination twice")
+		}
+	}
+	return list
+}
+
+// appendChanges writes the values plane by plane, as a row has them, since that compresses best.
+func appendChanges(dst []byte, changes []Change, index *Index) []byte {
+	dst = appendDestIDs(dst, changes, index, (*Change).dest)
+	n := len(changes)
+	dst = append(dst, make([]byte, rowPlanes*n)...)
+	p := planesOf(dst[len(dst)-rowPlanes*n:], n)
+	for i := range changes {
+		c := &changes[i]
+		p[statesPlane][i], p[lossPlane][i], p[heardPlane][i] = c.Cell.States, byte(c.Cell.Loss), byte(c.Heard)
+		for k, rtt := range c.Cell.RTT {
+			p[rttPlane+k][i] = rtt
+		}
+	}
+	return dst
+}
+
+func (u *Update) readChanges(r *reader, index *Index) {
+	u.Changes = readSorted(r, MaxDests, index, (*Change).dest)
+	values := r.take(rowPlanes * len(u.Changes))
+	if r.err != nil {
+		return
+	}
+	p := planesOf(values, len(u.Changes))
+	for i := range u.Changes {
+		c := &u.Changes[i]
+		c.Cell.States, c.Cell.Loss, c.Heard = p[statesPlane][i], probe.Loss(p[lossPlane][i]), Heard(p[heardPlane][i])
+		for k := range c.Cell.RTT {
+			c.Cell.RTT[k] = p[rttPlane+k][i]
+		}
+	}
+}
+
+const outcomeLost, outcomeRequested = 1 << 2, 1 << 3
+
+// appendOutcomes writes the round trips, and then from the newest outcome to the oldest a number each: how many steps
+// it is older than the last, whether it was requested and lost (1 bit each), and its kind (2 bits).
+func appendOutcomes(dst []byte, outcomes []Outcome, index *Index) []byte {
+	dst = appendDestIDs(dst, outcomes, index, (*Outcome).dest)
+	for i := range outcomes {
+		dst = append(dst, outcomes[i].RTT)
+	}
+	age := time.Duration(0)
+	for i := len(outcomes) - 1; i >= 0; i-- {
+		o := &outcomes[i]
+		steps := max(min(o.Age, MaxOutcomeAge)-age, 0) / OutcomeStep
+		age += steps * OutcomeStep
+		v := uint64(steps)<<4 | uint64(o.Kind&3)
+		if o.Lost {
+			v |= outcomeLost
+		}
+		if o.Requested {
+			v |= outcomeRequested
+		}
+		dst = binary.AppendUvarint(dst, v)
+	}
+	return dst
+}
+
+func (u *Update) readOutcomes(r *reader, index *Index) {
+	u.Outcomes = readDestIDs(r, MaxOutcomes, index, (*Outcome).dest)
+	for i, rtt := range r.take(len(u.Outcomes)) {
+		u.Outcomes[i].RTT = rtt
+	}
+	age := time.Duration(0)
+	for i := len(u.Outcomes) - 1; i >= 0; i-- {
+		v := r.bounded(uint64(MaxOutcomeAge/OutcomeStep)<<4 | 15)
+		age += time.Duration(v>>4) * OutcomeStep
+		o := &u.Outcomes[i]
+		o.Kind, o.Lost, o.Requested, o.Age = probe.Kind(v&3), v&outcomeLost != 0, v&outcomeRequested != 0, age
+	}
+	if age > MaxOutcomeAge {
+		r.err = cmp.Or(r.err, fmt.Errorf("age %v: at most %v is allowed", age, MaxOutcomeAge))
+	}
+}
+
+func (u *Update) readDetails(r *reader, index *Index) {
+	u.Details = readSorted(r, MaxDetails, index, (*DestDetail).dest)
+	for i := range u.Details {
+		u.Details[i].read(r)
+	}
+}
+
+func (u *Update) readHeardDetails(r *reader, index *Index) {
+	u.HeardDetails = readSorted(r, MaxDetails, index, (*DestHeardDetail).dest)
+	for i := range u.HeardDetails {
+		u.HeardDetails[i].read(r)
+	}
+}

@@ -1,0 +1,147 @@
+package mesh
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"netchecker/probe"
+)
+
+// rosterOfNodes has both agents of so many nodes.
+func rosterOfNodes(nodes int) *Roster {
+	r := &Roster{}
+	for i := range nodes {
+		for n := range Network(Networks) {
+			a := testAgent(1, n, 0)
+			a.Node = fmt.Sprint("node", i)
+			r.Agents = append(r.Agents, Member{Agent: a})
+		}
+	}
+	return r
+}
+
+// sampleUpdate has a part of each kind about the destinations of index, and about one that it lacks.
+func sampleUpdate(index *Index) *Update {
+	ids, stranger := index.IDs(), DestID{Agent: 1<<64 - 1, Family: IPv6}
+	return &Update{
+		Head: Row{
+			Source: testAgent(1, Pod, 0), Sequence: 9, Interval: time.Second, Turn: time.Minute, Known: Known{1, 2},
+			Services: []probe.Service{{Name: "dns", Kind: probe.ServiceDNSUDP, State: probe.OK}},
+		},
+		Base: 7, Digest: 1 << 60, Troubled: 3,
+		Changes: []Change{
+			{Dest: ids[0], Cell: Cell{States: 0x57, RTT: [3]uint8{1, 2, 3}, Loss: 200}, Heard: 3},
+			{Dest: ids[3]}, {Dest: stranger, Heard: 1},
+		},
+		Outcomes: []Outcome{
+			{Dest: ids[3], Kind: probe.ICMP, RTT: 40, Age: MaxOutcomeAge},
+			{Dest: stranger, Lost: true, Age: time.Second},
+			{Dest: ids[1], Requested: true, RTT: 1, Age: OutcomeStep}, {Dest: ids[1], Kind: probe.MTU},
+		},
+		Details:      []DestDetail{{ids[0], Detail{Probes: [probe.Kinds]ProbeDetail{{MaxBytes: 1400, AgeMillis: 5}}}}},
+		HeardDetails: []DestHeardDetail{{stranger, HeardDetail{Boot: 5, Highest: 6, BadFlows: 2, AgeMillis: 7}}},
+	}
+}
+
+func TestUpdate_RoundTrip(t *testing.T) {
+	roster, codec := rosterOfNodes(3), NewCodec()
+	var indexes Indexes
+	indexes.Follow(roster)
+	want := sampleUpdate(IndexOf(roster))
+	for _, index := range []*Index{nil, IndexOf(roster)} {
+		body := codec.EncodeUpdate(nil, want, index)
+		got, err := codec.DecodeUpdate(body, &indexes)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("with index %x:\n got %+v\nwant %+v", index.Hash(), got, want)
+		}
+		if _, err := codec.Decode(body, &Tables{}); err == nil {
+			t.Error("read as a row")
+		}
+	}
+}
+
+// An update that is under way while the roster changes must still mean the destinations that it was made for.
+func TestUpdate_KeepsItsDestinationsWhenTheRosterChanges(t *testing.T) {
+	var indexes Indexes
+	roster, codec := rosterOfNodes(3), NewCodec()
+	indexes.Follow(roster)
+	want := sampleUpdate(IndexOf(roster))
+	body := codec.EncodeUpdate(nil, want, IndexOf(roster))
+	for i := range keptIndexes {
+		if got, err := codec.DecodeUpdate(body, &indexes); err != nil || !reflect.DeepEqual(got, want) {
+			t.Fatalf("after %d changes: %+v, %v", i, got, err)
+		}
+		indexes.Follow(rosterOfNodes(4 + i))
+	}
+	for i := range keptIndexes {
+		indexes.Follow(rosterOfNodes(100 + i))
+	}
+	if _, err := codec.DecodeUpdate(body, &indexes); !errors.Is(err, ErrUnknownTable) {
+		t.Errorf("with an index that was forgotten: %v", err)
+	}
+}
+
+func TestDecodeUpdate_NamesWhatIsWrong(t *testing.T) {
+	codec := NewCodec()
+	for want, spoil := range map[string]func(*Update){
+		"changes: not in order":  func(u *Update) { u.Changes[1] = u.Changes[0] },
+		"changes: number 2":      func(u *Update) { u.Changes[2].Dest.Family = 2 },
+		"details: not in order":  func(u *Update) { u.Details = append(u.Details, u.Details...) },
+		"heard: number 1025":     func(u *Update) { u.HeardDetails = make([]DestHeardDetail, MaxDetails+1) },
+		"outcomes: number 2049":  func(u *Update) { u.Outcomes = make([]Outcome, MaxOutcomes+1) },
+		"base 9 is not before":   func(u *Update) { u.Base = u.Head.Sequence },
+		"interval 0s: want 500m": func(u *Update) { u.Head.Interval = 0 },
+	} {
+		u := sampleUpdate(IndexOf(rosterOfNodes(3)))
+		spoil(u)
+		_, err := codec.DecodeUpdate(codec.EncodeUpdate(nil, u, nil), &Indexes{})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func TestPaceFor_BoundsTheRate(t *testing.T) {
+	for agents, want := range map[int]Pace{
+		0:      {200 * time.Millisecond, time.Second},
+		40:     {200 * time.Millisecond, time.Second},
+		400:    {500 * time.Millisecond, 5 * time.Second},
+		2_000:  {time.Second, 5 * time.Second},
+		10_000: {5 * time.Second, 5 * time.Second},
+		30_000: {15 * time.Second, 15 * time.Second},
+	} {
+		if got := PaceFor(agents, UpdateRate); got != want {
+			t.Errorf("%d agents: %v, want %v", agents, got, want)
+		}
+	}
+}
+
+// FuzzUpdateSections fuzzes behind the compression. What is accepted must survive being encoded again.
+func FuzzUpdateSections(f *testing.F) {
+	var indexes Indexes
+	roster := rosterOfNodes(3)
+	indexes.Follow(roster)
+	index := IndexOf(roster)
+	f.Add(sampleUpdate(index).append(nil, index))
+	f.Add(sampleUpdate(index).append(nil, nil))
+	f.Fuzz(func(t *testing.T, raw []byte) {
+		u, err := parseUpdate(raw, &indexes)
+		if err != nil {
+			return
+		}
+		again, err := parseUpdate(u.append(nil, index), &indexes)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if u.Head, again.Head = (Row{}), (Row{}); !reflect.DeepEqual(u, again) {
+			t.Errorf("got %+v, want %+v", again, u)
+		}
+	})
+}

@@ -1,0 +1,120 @@
+package mesh
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"slices"
+	"sync"
+)
+
+// Index numbers the destinations of a roster, so that an update can name one in two bytes instead of ten. An agent
+// and a server with the same roster derive the same index; it is never sent. It is immutable. A nil *Index is empty.
+type Index struct {
+	ids     []DestID
+	hash    uint64
+	numbers func() map[DestID]int32 // only agents need it
+}
+
+// NewIndex returns the index of destinations in any order.
+func NewIndex(ids []DestID) *Index {
+	x := &Index{ids: slices.Clone(ids)}
+	slices.SortFunc(x.ids, DestID.Compare)
+	text := make([]byte, 0, 9*len(ids))
+	for _, id := range x.ids {
+		text = id.append(text)
+	}
+	sum := sha256.Sum256(text)
+	x.hash = binary.BigEndian.Uint64(sum[:]) | 1 // 0 stands for none
+	x.numbers = sync.OnceValue(func() map[DestID]int32 {
+		numbers := make(map[DestID]int32, len(x.ids))
+		for i, id := range x.ids {
+			numbers[id] = int32(i)
+		}
+		return numbers
+	})
+	return x
+}
+
+// IndexOf returns the index of a roster: every agent in each family that it advertises.
+func IndexOf(r *Roster) *Index {
+	ids := make([]DestID, 0, len(r.Agents))
+	for i := range r.Agents {
+		m := &r.Agents[i]
+		for f := range Family(Families) {
+			if m.Addr(f).IsValid() {
+				ids = append(ids, Dest{m.Key, f}.ID())
+			}
+		}
+	}
+	return NewIndex(ids)
+}
+
+// Hash names the content of the index; 0 for nil.
+func (x *Index) Hash() uint64 {
+	if x == nil {
+		return 0
+	}
+	return x.hash
+}
+
+// IDs returns the destinations in the order of DestID.Compare. The caller must not modify them.
+func (x *Index) IDs() []DestID {
+	if x == nil {
+		return nil
+	}
+	return x.ids
+}
+
+// Find returns the position of a destination in IDs.
+func (x *Index) Find(id DestID) (int, bool) {
+	if x == nil {
+		return 0, false
+	}
+	i, ok := x.numbers()[id]
+	return int(i), ok
+}
+
+func (d DestID) append(dst []byte) []byte {
+	return append(binary.BigEndian.AppendUint64(dst, d.Agent), byte(d.Family))
+}
+
+// keptIndexes is how many indexes a server keeps. An agent stays with one until its roster equals the server's again.
+const keptIndexes = 32
+
+// Indexes holds the indexes of a server's latest rosters. Any goroutine may use it.
+type Indexes struct {
+	mu      sync.Mutex // guards everything below
+	roster  *Roster
+	current *Index
+	kept    []*Index // the one used last is at the end
+}
+
+// Follow adds the index of a roster, which may be nil, and returns its hash.
+func (s *Indexes) Follow(r *Roster) uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r != nil && r != s.roster {
+		s.roster, s.current = r, IndexOf(r)
+		if s.use(s.current.hash) == nil {
+			s.kept = append(s.kept[max(0, len(s.kept)+1-keptIndexes):], s.current)
+		}
+	}
+	return s.current.Hash()
+}
+
+// Get returns the index with a hash, or nil.
+func (s *Indexes) Get(hash uint64) *Index {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.use(hash)
+}
+
+func (s *Indexes) use(hash uint64) *Index {
+	for i, x := range slices.Backward(s.kept) {
+		if x.hash == hash {
+			s.kept = append(slices.Delete(s.kept, i, i+1), x)
+			return x
+		}
+	}
+	return nil
+}

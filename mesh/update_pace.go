@@ -1,0 +1,58 @@
+package mesh
+
+import "time"
+
+// UpdateRate is how many updates a second all agents together send to one server at most.
+const UpdateRate = 2000
+
+// Pace says how often an agent sends updates.
+type Pace struct {
+	// Earliest is the least time between two updates, Latest the time between them while nothing changes.
+	Earliest, Latest time.Duration
+}
+
+// PaceFor returns the pace at which so many agents send at most rate updates a second, whatever changes.
+func PaceFor(agents int, rate float64) Pace {
+	const quietest, promptest = 5 * time.Second, 500 * time.Millisecond
+	quiet := min(RowInterval(agents/Networks), quietest)
+	share := min(time.Duration(float64(agents)/rate*float64(time.Second)), MaxRowInterval)
+	return Pace{Earliest: max(min(quiet/5, promptest), share), Latest: max(quiet, share)}
+}
+
+// AtLeast returns the slower of two paces.
+func (p Pace) AtLeast(other Pace) Pace {
+	return Pace{max(p.Earliest, other.Earliest), max(p.Latest, other.Latest)}
+}
+
+// DetailsFor returns how many details of each kind an update may carry in a mesh of so many agents. In a partition all
+// agents use their share, so the total is fixed.
+func DetailsFor(agents int) int {
+	const total, least = 640_000, 32
+	return min(max(total/max(agents, 1), least), MaxDetails)
+}
+
+// Ack is a server's answer to an update. In the answer to a row, it says that the server accepts updates too.
+type Ack struct {
+	// Sequence is that of the update if it was applied, else 0.
+	Sequence uint64 `json:"sequence"`
+	// Full asks for a full update.
+	Full bool `json:"full,omitempty"`
+	// EarliestMillis and LatestMillis are the Pace.
+	EarliestMillis uint32 `json:"earliest_ms"`
+	LatestMillis   uint32 `json:"latest_ms"`
+	// Details is how many details of each kind the next update may carry.
+	Details int `json:"details"`
+	// Index is the hash of the Index of the server's roster, as text since JavaScript's numbers cannot hold it.
+	Index uint64 `json:"index,string"`
+}
+
+// SetPace states the pace.
+func (a *Ack) SetPace(p Pace) {
+	a.EarliestMillis, a.LatestMillis = uint32(p.Earliest.Milliseconds()), uint32(p.Latest.Milliseconds())
+}
+
+// Pace returns the pace, limited to what an update may claim as its interval.
+func (a Ack) Pace() Pace {
+	limited := func(ms uint32) time.Duration { return min(time.Duration(ms)*time.Millisecond, MaxRowInterval) }
+	return Pace{limited(a.EarliestMillis), limited(max(a.EarliestMillis, a.LatestMillis))}
+}
