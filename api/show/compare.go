@@ -221,6 +221,7 @@ func volume(c evidence.Counter) bool {
 	switch c {
 	case evidence.IPInReceives, evidence.IPInDelivers, evidence.IPForwarded, evidence.IPOutRequests,
 		evidence.IP6InReceives, evidence.IP6InDelivers, evidence.IP6Forwarded,
+		evidence.IPOutTransmits, evidence.IP6OutRequests, evidence.IP6OutTransmits,
 		evidence.TCPActiveOpens, evidence.TCPOutSegs, evidence.ConntrackFound, evidence.SoftnetProcessed:
 		return true
 	}

@@ -90,10 +90,13 @@ const (
 	XfrmOutNoStates    // no key to send with
 	XfrmOutStateExpired
 	XfrmOutPolBlock // a policy forbids to send
+	IPOutTransmits  // made here or forwarded, and handed to a link; since Linux 6.7
+	IP6OutRequests
+	IP6OutTransmits
 )
 
 // Counters is the number of counters.
-const Counters = int(XfrmOutPolBlock) + 1
+const Counters = int(IP6OutTransmits) + 1
 
 // Count is the state of one counter.
 type Count struct {
@@ -135,6 +138,40 @@ func (s *Snapshot) Vanished() uint64 {
 		return 0
 	}
 	return in - out
+}
+
+// Vanished6 is Vanished for IPv6. It includes multicast that nobody on the node listens to.
+func (s *Snapshot) Vanished6() uint64 {
+	if s.BalancesByIPVS() {
+		return 0
+	}
+	return s.excess([]Counter{IP6InReceives}, IP6InDelivers, IP6Forwarded, IP6InHdrErrors, IP6InTooBigErrors,
+		IP6InNoRoutes, IP6InAddrErrors, IP6InDiscards)
+}
+
+// Unsent returns how many IPv4 packets were made or accepted for forwarding over Interval and were not handed to a
+// link: OUTPUT, FORWARD and POSTROUTING rules drop in this way. It is 0 where the kernel or the agent does not tell.
+func (s *Snapshot) Unsent() uint64 {
+	return s.excess([]Counter{IPOutRequests, IPForwarded}, IPOutTransmits, IPFragFails)
+}
+
+// Unsent6 is Unsent for IPv6.
+func (s *Snapshot) Unsent6() uint64 {
+	return s.excess([]Counter{IP6OutRequests, IP6Forwarded}, IP6OutTransmits, IP6InTooBigErrors)
+}
+
+// excess returns how much more some counters grew than others; 0 if one of the others is unknown.
+func (s *Snapshot) excess(in []Counter, out ...Counter) (n uint64) {
+	for _, c := range in {
+		n += s.Counters[c].Growth
+	}
+	for _, c := range out {
+		if !s.Counters[c].Known {
+			return 0
+		}
+		n -= min(n, s.Counters[c].Growth)
+	}
+	return n
 }
 
 // BalancesByIPVS reports whether Services are balanced by IPVS.
@@ -237,4 +274,7 @@ var counterNames = [Counters]string{
 	XfrmOutNoStates:       "xfrm_stat.XfrmOutNoStates",
 	XfrmOutStateExpired:   "xfrm_stat.XfrmOutStateExpired",
 	XfrmOutPolBlock:       "xfrm_stat.XfrmOutPolBlock",
+	IPOutTransmits:        "Ip.OutTransmits",
+	IP6OutRequests:        "Ip6.OutRequests",
+	IP6OutTransmits:       "Ip6.OutTransmits",
 }

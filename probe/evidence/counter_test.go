@@ -33,3 +33,33 @@ func TestVanishedIsWhatNoCounterExplains(t *testing.T) {
 		t.Error("what IPVS takes is said to vanish")
 	}
 }
+
+// The counters are those of Linux 7.3 for 20 packets that a rule of each hook drops.
+func TestDropsShowInTheCounters(t *testing.T) {
+	for hook, c := range map[string]struct {
+		grown            []Counter
+		vanished, unsent uint64
+	}{
+		"none": {grown: []Counter{
+			IPInReceives, IPForwarded, IPOutTransmits, IP6InReceives, IP6Forwarded, IP6OutTransmits,
+		}},
+		"input":   {[]Counter{IPInReceives, IP6InReceives}, 20, 0},
+		"forward": {[]Counter{IPInReceives, IPForwarded, IP6InReceives, IP6Forwarded}, 0, 20},
+		"output":  {[]Counter{IPOutRequests, IPOutDiscards, IP6OutRequests, IP6OutDiscards}, 0, 20},
+	} {
+		var s Snapshot
+		for i := range s.Counters {
+			s.Counters[i].Known = true
+		}
+		for _, counter := range c.grown {
+			s.Counters[counter].Growth = 20
+		}
+		got := [...]uint64{s.Vanished(), s.Vanished6(), s.Unsent(), s.Unsent6()}
+		if want := [...]uint64{c.vanished, c.vanished, c.unsent, c.unsent}; got != want {
+			t.Errorf("%s: got %v, want %v", hook, got, want)
+		}
+		if s.Counters[IPOutTransmits].Known = false; s.Unsent() != 0 {
+			t.Errorf("%s: %d unsent without Ip.OutTransmits", hook, s.Unsent())
+		}
+	}
+}
