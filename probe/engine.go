@@ -51,6 +51,7 @@ type Engine struct {
 	rotations [Kinds][2]rotation
 	reserve   reserve
 	trouble   trouble
+	outcomes  outcomes
 	rotated   time.Duration // when a source port was last replaced by plan
 	flow      int           // which one is next
 	renewed   time.Duration // when source ports were last replaced out of suspicion

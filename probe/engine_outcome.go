@@ -60,7 +60,7 @@ func (e *Engine) lost(p *pending, code Code) {
 	if e.now.Mono < c.excused {
 		return
 	}
-	e.noteRound(p, true)
+	e.noteOutcome(p, true)
 	e.note(p, func() { c.missed = max(c.missed, p.mono) })
 	if c.win.first == 0 {
 		c.began = p.mono
@@ -105,7 +105,7 @@ func (e *Engine) suspected(p *pending) {
 	if e.now.Mono < c.excused {
 		return
 	}
-	e.noteRound(p, true)
+	e.noteOutcome(p, true)
 	p.flags |= pendingSuspect
 	p.t.big = p.t.big || p.flags&pendingBig != 0
 	if c.suspects++; c.suspects == suspicious {

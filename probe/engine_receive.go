@@ -175,7 +175,7 @@ func (e *Engine) answered(p *pending, a *Arrival, answer *Packet) {
 		return
 	}
 	c.excused = 0
-	e.noteRound(p, false)
+	e.noteOutcome(p, false)
 	e.askRest(t, p.kind)
 	p.flags |= pendingAnswered
 	if p.kind == UDP && t.quality != nil {

@@ -32,6 +32,7 @@ func (e *Engine) Step() {
 	}
 	e.serveRechecks()
 	e.heed()
+	e.confirmTrouble()
 	e.sendDue()
 	e.trace()
 	e.self.check(e.now.Mono, e.tr.Health)
@@ -217,7 +218,7 @@ func (e *Engine) send(t *target, k Kind, searchSize uint16, flags pendingFlags) 
 	}
 	c := &t.probes[k]
 	p := pending{t: t, cookie: e.pend.cookie(), kind: k, seq: c.win.Next(), class: suspectClass(k, c.win.Baseline()),
-		flags: flags, size: searchSize}
+		flags: flags | t.outcomeFlags(k, flags), size: searchSize}
 	e.compose(t, &p)
 	now := e.clock()
 	p.mono, p.wall = now.Mono, now.Wall

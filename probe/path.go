@@ -5,21 +5,23 @@ import "time"
 // target is a Target with everything the engine knows about it. Guarded by Engine.mu.
 type target struct {
 	Target
-	gone       bool   // no longer wanted; probes on their way count for nothing
-	isPeer     bool   // a packet of ours has come back: there is an agent
-	offset     uint8  // sequence q leaves by source port (q+offset) mod 16
-	isWarnedOf bool   // peers warn of it, and udp has not been answered since
-	big        bool   // a tcp probe of 8 KiB failed: confirm with such
-	peerBoot   uint64 // life of the peer that answered last
-	refreshed  time.Duration
-	asked      time.Duration // when the first probe left, 0 for not yet
-	woke       time.Duration // when the last stall that excused losses ended, 0 for none
-	watched    time.Duration // until when a recheck probes it at the fastest pace
-	named      time.Duration // when a peer last asked for a recheck of its node, 0 for never
-	warned     time.Duration // when several peers last warned of it, 0 for never
-	probes     [Kinds]course
-	search     mtuSearch
-	quality    *quality // nil while nobody asks
+	gone        bool          // no longer wanted; probes on their way count for nothing
+	isPeer      bool          // a packet of ours has come back: there is an agent
+	offset      uint8         // sequence q leaves by source port (q+offset) mod 16
+	isWarnedOf  bool          // peers warn of it, and udp has not been answered since
+	big         bool          // a tcp probe of 8 KiB failed: confirm with such
+	isRequested bool          // Engine.Request named it, and no udp probe has had a result since
+	requested   time.Duration // when it did, 0 for never
+	peerBoot    uint64        // life of the peer that answered last
+	refreshed   time.Duration
+	asked       time.Duration // when the first probe left, 0 for not yet
+	woke        time.Duration // when the last stall that excused losses ended, 0 for none
+	watched     time.Duration // until when a recheck probes it at the fastest pace
+	named       time.Duration // when a peer last asked for a recheck of its node, 0 for never
+	warned      time.Duration // when several peers last warned of it, 0 for never
+	probes      [Kinds]course
+	search      mtuSearch
+	quality     *quality // nil while nobody asks
 }
 
 // course is one kind of probing of one target.

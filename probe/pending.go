@@ -25,16 +25,18 @@ type pending struct {
 type pendingFlags uint16
 
 const (
-	pendingDone     pendingFlags = 1 << iota // answered, failed or of no interest any more
-	pendingSuspect                           // unanswered for longer than usual
-	pendingSearch                            // belongs to the mtu search, not to the window
-	pendingBig                               // a tcp probe of 8 KiB
-	pendingHop                               // of a trace: its flow is given
-	pendingCount                             // its loss is counted for its flow
-	pendingShort                             // an mtu probe without its filling
-	pendingAnswered                          // its answer has come in time
-	pendingRound                             // of the regular round
-	pendingRotation                          // of a rotation, which chooses the size of a tcp probe
+	pendingDone      pendingFlags = 1 << iota // answered, failed or of no interest any more
+	pendingSuspect                            // unanswered for longer than usual
+	pendingSearch                             // belongs to the mtu search, not to the window
+	pendingBig                                // a tcp probe of 8 KiB
+	pendingHop                                // of a trace: its flow is given
+	pendingCount                              // its loss is counted for its flow
+	pendingShort                              // an mtu probe without its filling
+	pendingAnswered                           // its answer has come in time
+	pendingRound                              // of the regular round
+	pendingRotation                           // of a rotation, which chooses the size of a tcp probe
+	pendingOutcome                            // its result is an Outcome
+	pendingRequested                          // of Engine.Request
 )
 
 // suspectAfter are the waits after which an unanswered probe makes its target suspect; a target's

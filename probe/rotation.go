@@ -2,6 +2,7 @@ package probe
 
 import (
 	"cmp"
+	"math/bits"
 	"slices"
 	"time"
 )
@@ -32,7 +33,7 @@ func (e *Engine) planRotations(fastest [Kinds]time.Duration, now time.Duration) 
 	if e.cfg.Budget == 0 {
 		return
 	}
-	groups := e.ring()
+	ring := e.ring()
 	for _, k := range AllKinds() {
 		var bytes [2]float64
 		for _, t := range e.order {
@@ -46,6 +47,10 @@ func (e *Engine) planRotations(fastest [Kinds]time.Duration, now time.Duration) 
 		if fastest[k] > 0 {
 			periods[nearby], periods[distant] = intervals(bytes[nearby], bytes[distant], share, fastest[k])
 		}
+		groups := ring
+		if k == UDP && periods[nearby] > staggerFrom {
+			groups, periods = e.stagger(), [2]time.Duration{roundUp(periods[nearby]), roundUp(periods[distant])}
+		}
 		e.periods[k], e.rotates[k] = periods[distant], periods[distant] > fastest[k]
 		for d := range groups {
 			r := &e.rotations[k][d]
@@ -57,15 +62,48 @@ func (e *Engine) planRotations(fastest [Kinds]time.Duration, now time.Duration) 
 
 // ring returns the targets by distance. All agents put identities on the same ring, and each starts behind its own.
 // Agents that are at the same index therefore probe different targets, and every target is probed by one of them.
-func (e *Engine) ring() (groups [2][]*target) {
+func (e *Engine) ring() [2][]*target {
+	self := phase(0, e.cfg.Self)
+	return e.sortedBy(func(t *target) uint64 { return phase(0, t.ID) - self })
+}
+
+// staggerFrom is the udp period above which the eight paths between two nodes are staggered.
+const staggerFrom = 8 * time.Second
+
+// stagger returns the targets by distance, in an order that spreads the eight paths between two nodes evenly over the
+// period. Both nodes derive the same phase for the pair, and each path adds its own number of eighths.
+func (e *Engine) stagger() [2][]*target {
+	const eighth = 1 << 61
+	var sibling uint64
+	if i := slices.IndexFunc(e.order, func(t *target) bool { return t.Sibling == e.cfg.Self }); i >= 0 {
+		sibling = e.order[i].ID
+	}
+	own := e.cfg.Self ^ sibling
+	return e.sortedBy(func(t *target) uint64 {
+		other := t.ID ^ t.Sibling
+		at := phase(min(own, other), max(own, other))
+		for bit, isSet := range [...]bool{e.cfg.Self < sibling, t.ID < t.Sibling, own < other} {
+			if isSet {
+				at += eighth << bit
+			}
+		}
+		return at
+	})
+}
+
+// roundUp rounds a period up by at most a sixteenth. Agents can only be in phase if their periods are equal, although
+// their rosters and zones differ a little.
+func roundUp(period time.Duration) time.Duration {
+	step := time.Millisecond << max(bits.Len64(uint64(period/time.Millisecond))-5, 0)
+	return (period + step - 1) / step * step
+}
+
+func (e *Engine) sortedBy(key func(*target) uint64) (groups [2][]*target) {
 	for _, t := range e.order {
 		groups[t.distance()] = append(groups[t.distance()], t)
 	}
-	self := phase(0, e.cfg.Self)
 	for _, g := range groups {
-		slices.SortStableFunc(g, func(a, b *target) int {
-			return cmp.Compare(phase(0, a.ID)-self, phase(0, b.ID)-self)
-		})
+		slices.SortStableFunc(g, func(a, b *target) int { return cmp.Compare(key(a), key(b)) })
 	}
 	return groups
 }
@@ -130,7 +168,7 @@ func (e *Engine) sendRotation(k Kind, r *rotation) {
 				e.reserve.spent += bigBody
 			}
 		}
-		if k != UDP {
+		if k != UDP || r.period > staggerFrom {
 			r.align(k, e.now)
 		}
 		r.advance()

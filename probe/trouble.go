@@ -15,6 +15,7 @@ type trouble struct {
 	recent uint32 // the last outcomes, the newest in the lowest bit; 1 is bad
 	// since is when it began, 0 while there is none, ended when the last one did.
 	since, ended time.Duration
+	isConfirmed  bool // it has lasted for troubledAfter
 }
 
 // noteRound notes the outcome of a probe of the regular udp round. Strangers do not count: whoever has the mesh's key
@@ -35,6 +36,24 @@ func (e *Engine) noteRound(p *pending, isBad bool) {
 	case own.since != 0 && bad <= recovered:
 		own.since, own.ended, e.dirty = 0, e.now.Mono, true
 	}
+}
+
+// troubledAfter is the time in which an agent in trouble gets its first verdicts, and its peers get theirs. Only a
+// message that is sent after theirs shows a server that the agent is still running.
+const troubledAfter = 2 * time.Second
+
+// Troubled reports whether the agent has been losing a quarter of its regular probes for two seconds. It is never set
+// while every path is probed each second. Changed signals when it begins.
+func (e *Engine) Troubled() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.trouble.isConfirmed
+}
+
+func (e *Engine) confirmTrouble() {
+	own := &e.trouble
+	isConfirmed := own.since != 0 && e.now.Mono-own.since >= troubledAfter
+	own.isConfirmed, e.dirty = isConfirmed, e.dirty || isConfirmed != own.isConfirmed
 }
 
 // isOutdated reports whether what a course says was found well before the agent's own trouble, or bad in it and not

@@ -29,8 +29,8 @@ type Config struct {
 	Any bool
 	// PerSource and Total limit answers per second, to one source address (0: 400) and in all (0: 40,000).
 	PerSource, Total int
-	// Senders bounds the tables of who was heard (0: 20,000 rows), one of senders with a home and one of others; the
-	// least recent goes first.
+	// Senders bounds the rows of senders without a home (0: 20,000); the least recent goes first. Senders with a home
+	// have a table of their own, which grows with SetHomes.
 	Senders int
 	// Warned, when set, takes what senders say of other agents, as Engine.Warned does. It must return at once.
 	Warned func(by, about uint64)

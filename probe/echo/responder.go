@@ -28,6 +28,9 @@ type Responder struct {
 	stats   Stats
 	odd     oddSource
 	silence time.Duration // no sender that is heard counts as silent before
+	// lastProbe is when the last udp probe arrived, 0 for never, and isIdle whether that is idleAfter ago.
+	lastProbe time.Duration
+	isIdle    bool
 }
 
 const (
@@ -83,6 +86,7 @@ func (r *Responder) SetHomes(homes map[uint64]Home) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.homes, r.heeded = homes, heeded
+	r.senders.homes = 2 * len(homes) // a row for each family
 }
 
 // pass hands a warning on as that of the agent whose address it comes from, whatever name it is under: with the key of
@@ -187,6 +191,9 @@ func (r *Responder) enterNew(p *probe.Packet, key senderKey, addr netip.Addr, no
 	_, isKnown := r.homes[p.Sender]
 	s := r.senders.get(key, isKnown || r.homes == nil, now)
 	s.enter(p, addr, now)
+	if p.Kind == probe.UDP {
+		r.lastProbe = now
+	}
 	if s.judge(p.Kind, now) {
 		r.signal()
 	}
@@ -228,6 +235,17 @@ func (r *Responder) Stats() Stats {
 	return r.stats
 }
 
+// idleAfter is longer than the gaps between udp probes in a mesh of any size, and than peers need for a verdict.
+const idleAfter = 2*probe.LeastPeriod + 2*silenceSlack
+
+// Idle reports whether udp probes have stopped arriving from all senders. Changed signals when that begins: in a large
+// mesh, a single sender counts as silent only after minutes.
+func (r *Responder) Idle() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.isIdle
+}
+
 // sweepEvery is how often silence is looked for.
 const sweepEvery = 250 * time.Millisecond
 
@@ -237,6 +255,11 @@ func (r *Responder) Sweep() {
 	now := r.cfg.Clock().Mono
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	isIdle := r.lastProbe != 0 && now-r.lastProbe >= idleAfter
+	if isIdle && !r.isIdle {
+		r.signal()
+	}
+	r.isIdle = isIdle
 	if now <= r.silence {
 		return
 	}

@@ -559,3 +559,32 @@ func TestResponder_nobody_warns_in_the_name_of_others(t *testing.T) {
 		t.Errorf("warned by %v, want only those who are where the warnings come from", by)
 	}
 }
+
+func TestResponder_KeepsEverySenderOfTheRoster(t *testing.T) {
+	b := newBench(func(c *Config) { c.Senders = 100 })
+	homes := map[uint64]Home{}
+	for id := range uint64(1000) {
+		homes[id+1] = Home{IPv4: source.Addr()}
+	}
+	b.SetHomes(homes)
+	for id := range homes {
+		b.pass(10 * time.Millisecond)
+		b.ask(probe.Packet{Seq: 1, Sender: id})
+	}
+	if rows := b.Heard(nil); len(rows) != len(homes) {
+		t.Errorf("%d rows for %d senders", len(rows), len(homes))
+	}
+}
+
+func TestResponder_IsIdleWhenProbesStop(t *testing.T) {
+	b := newBench(nil)
+	for seq, gap := range []time.Duration{time.Second, 2 * time.Second, 3 * time.Second, time.Second} {
+		b.pass(time.Millisecond)
+		b.ask(probe.Packet{Seq: uint32(seq + 1), Period: 13_400})
+		b.pass(gap)
+		b.Sweep()
+		if want := gap > 2*time.Second; b.Idle() != want || (len(b.Changed()) > 0) != (seq >= 2) {
+			t.Errorf("%v after a probe: idle %v, %d signals", gap, b.Idle(), len(b.Changed()))
+		}
+	}
+}

@@ -10,7 +10,8 @@ import (
 type table struct {
 	rows             map[senderKey]*sender
 	known, strangers ranks
-	limit            int // of each
+	// limit bounds each list; that of the roster has room for homes more.
+	limit, homes int
 }
 
 // ranks are senders in order, the most recent first.
@@ -29,9 +30,9 @@ func newTable(limit int) table { return table{rows: make(map[senderKey]*sender),
 
 // get returns the row of a sender, new if need be, and makes it the most recent of its list.
 func (t *table) get(key senderKey, isKnown bool, now time.Duration) *sender {
-	to := &t.strangers
+	to, limit := &t.strangers, t.limit
 	if isKnown {
-		to = &t.known
+		to, limit = &t.known, t.limit+t.homes
 	}
 	s := t.rows[key]
 	switch {
@@ -43,7 +44,7 @@ func (t *table) get(key senderKey, isKnown bool, now time.Duration) *sender {
 	default:
 		s.in.remove(s)
 	}
-	if to.count >= t.limit {
+	if to.count >= limit {
 		delete(t.rows, to.last.key)
 		to.remove(to.last)
 	}

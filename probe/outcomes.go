@@ -1,0 +1,103 @@
+package probe
+
+import (
+	"slices"
+	"time"
+)
+
+// Outcome is the result of a probe that was not sent because of an earlier loss on its path. Such probes are a fair
+// sample of the paths, which confirmations are not.
+type Outcome struct {
+	// Target is the ID of the target, and IPv6 the family of its address.
+	Target uint64
+	IPv6   bool
+	Kind   Kind
+	// Lost is set if the probe failed, or its answer is overdue.
+	Lost bool
+	// Requested marks the udp probes of Engine.Request, which are no part of the sample.
+	Requested bool
+	// Age is the time since the result.
+	Age time.Duration
+}
+
+const (
+	// maxOutcomes is how many outcomes the engine keeps for Outcomes.
+	maxOutcomes = 1024
+	// maxRequested is how many agents one call of Request probes, and requestGap the least time between two requested
+	// probes of a target.
+	maxRequested, requestGap = 16, 2 * time.Second
+)
+
+// outcomes is a ring of the newest outcomes. Their Age holds the time of the result.
+type outcomes struct {
+	list   []Outcome
+	oldest int
+}
+
+func (o *outcomes) add(outcome Outcome) {
+	if len(o.list) < maxOutcomes {
+		o.list = append(o.list, outcome)
+		return
+	}
+	o.list[o.oldest] = outcome
+	o.oldest = (o.oldest + 1) % maxOutcomes
+}
+
+// Outcomes appends the outcomes since the last call to dst, oldest first. Of more than 1,024 it returns the newest.
+func (e *Engine) Outcomes(dst []Outcome) []Outcome {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	o, first, now := &e.outcomes, len(dst), e.clock().Mono
+	dst = append(append(dst, o.list[o.oldest:]...), o.list[:o.oldest]...)
+	for i := first; i < len(dst); i++ {
+		dst[i].Age = now - dst[i].Age
+	}
+	o.list, o.oldest = o.list[:0], 0
+	return dst
+}
+
+// Request probes the agents with these IDs out of turn, by every kind that the reserve pays for.
+func (e *Engine) Request(ids []uint64) {
+	if len(ids) == 0 {
+		return
+	}
+	ids = ids[:min(len(ids), maxRequested)]
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, t := range e.order {
+		if !t.isPeer || e.isWithin(requestGap, t.requested) || !slices.Contains(ids, t.ID) {
+			continue
+		}
+		t.requested, t.isRequested = e.now.Mono, true
+		e.want(t, UDP, 1)
+		e.watch(t, RecheckOnce)
+	}
+}
+
+// outcomeFlags returns the flags that make the next probe of kind k to t an Outcome. Rechecks count, since they choose
+// their paths before any loss on them.
+func (t *target) outcomeFlags(k Kind, flags pendingFlags) pendingFlags {
+	c := &t.probes[k]
+	switch {
+	case k == UDP && t.isRequested:
+		return pendingOutcome | pendingRequested
+	case flags&pendingRound != 0, k != UDP && c.win.state == OK && c.suspects == 0 && !c.win.Dirty():
+		return pendingOutcome
+	}
+	return 0
+}
+
+// noteOutcome records the first result of a probe: an overdue one may still be answered.
+func (e *Engine) noteOutcome(p *pending, isLost bool) {
+	e.noteRound(p, isLost)
+	if p.flags&pendingOutcome == 0 {
+		return
+	}
+	p.flags &^= pendingOutcome
+	isRequested := p.flags&pendingRequested != 0
+	if isRequested {
+		p.t.isRequested, e.dirty = false, true
+	}
+	e.outcomes.add(Outcome{Target: p.t.ID, IPv6: p.t.Addr.Addr().Is6(), Kind: p.kind, Lost: isLost,
+		Requested: isRequested, Age: e.now.Mono})
+}
