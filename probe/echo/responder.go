@@ -28,9 +28,9 @@ type Responder struct {
 	stats   Stats
 	odd     oddSource
 	silence time.Duration // no sender that is heard counts as silent before
-	// lastProbe is when the last udp probe arrived, 0 for never, and isIdle whether that is idleAfter ago.
-	lastProbe time.Duration
-	isIdle    bool
+	// idleAt is when the responder is idle unless another udp probe arrives; 0 before the first.
+	idleAt time.Duration
+	isIdle bool
 }
 
 const (
@@ -192,7 +192,7 @@ func (r *Responder) enterNew(p *probe.Packet, key senderKey, addr netip.Addr, no
 	s := r.senders.get(key, isKnown || r.homes == nil, now)
 	s.enter(p, addr, now)
 	if p.Kind == probe.UDP {
-		r.lastProbe = now
+		r.idleAt = now + max(idleAfter, idleGaps*s.streams[probe.UDP].period/time.Duration(len(r.senders.rows)))
 	}
 	if s.judge(p.Kind, now) {
 		r.signal()
@@ -235,8 +235,9 @@ func (r *Responder) Stats() Stats {
 	return r.stats
 }
 
-// idleAfter is longer than the gaps between udp probes in a mesh of any size, and than peers need for a verdict.
-const idleAfter = 2*probe.LeastPeriod + 2*silenceSlack
+// A responder is idle after idleGaps mean gaps between udp probes, but not before idleAfter, when its peers have their
+// verdicts.
+const idleGaps, idleAfter = 20, 2*probe.LeastPeriod + 2*silenceSlack
 
 // Idle reports whether udp probes have stopped arriving from all senders. Changed signals when that begins: in a large
 // mesh, a single sender counts as silent only after minutes.
@@ -255,7 +256,7 @@ func (r *Responder) Sweep() {
 	now := r.cfg.Clock().Mono
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	isIdle := r.lastProbe != 0 && now-r.lastProbe >= idleAfter
+	isIdle := r.idleAt != 0 && now >= r.idleAt
 	if isIdle && !r.isIdle {
 		r.signal()
 	}

@@ -578,6 +578,10 @@ func TestResponder_KeepsEverySenderOfTheRoster(t *testing.T) {
 
 func TestResponder_IsIdleWhenProbesStop(t *testing.T) {
 	b := newBench(nil)
+	for id := range uint64(2000) {
+		b.pass(10 * time.Millisecond)
+		b.ask(probe.Packet{Seq: 1, Sender: id + 2, Period: 13_400})
+	}
 	for seq, gap := range []time.Duration{time.Second, 2 * time.Second, 3 * time.Second, time.Second} {
 		b.pass(time.Millisecond)
 		b.ask(probe.Packet{Seq: uint32(seq + 1), Period: 13_400})
