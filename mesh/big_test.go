@@ -33,10 +33,10 @@ func TestARowThatIsMostlyBad(t *testing.T) {
 				c.put(left, epoch)
 			}
 			v := c.matrix.View(epoch)
-			if !row.isMostBad {
+			from, _ := v.Find(row.Source.Key)
+			if !v.entries[from].cells.isMostBad {
 				t.Fatal("the row has a list")
 			}
-			from, _ := v.Find(row.Source.Key)
 			all, counts := map[probe.State][]Ref{}, [probe.States]int{}
 			for ref := range v.Refs(Filter{Source: row.Source.Node}) { // looks at every path
 				if int(ref.source) == from {
@@ -68,11 +68,11 @@ func TestARowThatIsMostlyBad(t *testing.T) {
 	}
 }
 
-// TestRowsThatDifferInFewColumns share their losses, and none tells those of another.
+// TestRowsThatDifferInFewColumns are stored with a list of these, or whole.
 func TestRowsThatDifferInFewColumns(t *testing.T) {
 	c, codec, tables := newCluster(t, 160), NewCodec(), &Tables{}
-	few := c.table.Len() / oddColumns
-	for _, odd := range []int{0, 1, few, few + 1, 2 * few, 3} {
+	few := c.table.Len() / listedShare
+	for _, odd := range []int{0, 1, few, few + 2, 3} {
 		at := map[int]bool{0: odd > 0, c.table.Len() - 1: odd > 1}
 		for i := 2; i < odd; i++ {
 			at[5*i] = true
@@ -91,6 +91,10 @@ func TestRowsThatDifferInFewColumns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		c.put(got, epoch)
+		v := c.matrix.View(epoch)
+		source, _ := v.Find(sent.Source.Key)
+		got, _ = v.RowOf(source) // its slots are in the order of the roster
 		for i := range c.table.Len() {
 			if c.table.Dest(i).Key != sent.Source.Key &&
 				(got.Cell(i) != sent.Cell(i) || got.Heard(i) != sent.Heard(i)) {

@@ -3,12 +3,9 @@ package mesh
 import (
 	"cmp"
 	"iter"
-	"math/bits"
 	"slices"
 	"strings"
 	"unicode"
-
-	"netchecker/probe"
 )
 
 // CompareNames orders names as the page and people do, node2 before node10: digits by the number that they
@@ -65,26 +62,21 @@ func weight(c byte) int {
 	return int(c)
 }
 
-// nameOrder is the order of a layout's agents and columns by CompareNames.
+// nameOrder is the order of a layout's agents by CompareNames.
 type nameOrder struct {
-	members, columns []int32
-	// rank is the place of each column in columns.
+	members []int32
+	// rank is the index of each agent in members.
 	rank []int32
 }
 
 func (l *layout) orderByName() *nameOrder {
-	o := &nameOrder{members: make([]int32, len(l.members)), columns: make([]int32, l.table.Len()), rank: make([]int32,
-		l.table.Len())}
-	sorted := func(order []int32, name func(int32) string) {
-		for i := range order {
-			order[i] = int32(i)
-		}
-		slices.SortStableFunc(order, func(a, b int32) int { return CompareNames(name(a), name(b)) })
+	o := &nameOrder{members: make([]int32, len(l.members)), rank: make([]int32, len(l.members))}
+	for i := range o.members {
+		o.members[i] = int32(i)
 	}
-	sorted(o.members, func(i int32) string { return l.members[i].Node })
-	sorted(o.columns, func(i int32) string { return l.table.dests[i].Node })
-	for at, col := range o.columns {
-		o.rank[col] = int32(at)
+	slices.SortStableFunc(o.members, func(a, b int32) int { return CompareNames(l.members[a].Node, l.members[b].Node) })
+	for at, i := range o.members {
+		o.rank[i] = int32(at)
 	}
 	return o
 }
@@ -96,26 +88,24 @@ func (v *View) ByName() []int32 { return v.byName().members }
 func (v *View) RefsByName(f Filter) iter.Seq[Ref] {
 	return func(yield func(Ref) bool) {
 		order, scan := v.byName(), v.newScanner(f)
-		found, states := newBits(len(order.rank)), make([]probe.State, len(order.rank))
+		found, refs := v.newBits(), make([]Ref, len(v.slotOf))
 		for _, i := range order.members {
 			isEmpty := true
-			scan.scan(int(i), func(col int, state probe.State) bool {
-				at := order.rank[col]
-				found.set(int(at))
-				states[at], isEmpty = state, false
+			scan.scan(int(i), func(ref Ref) bool {
+				at := placeAt(int(order.rank[ref.place>>1]), Family(ref.place&1))
+				found.set(at)
+				refs[at], isEmpty = ref, false
 				return true
 			})
 			if isEmpty {
 				continue
 			}
-			for w, word := range found {
-				for found[w] = 0; word != 0; word &= word - 1 {
-					at := w*64 + bits.TrailingZeros64(word)
-					if !yield(Ref{i, order.columns[at], states[at]}) {
-						return
-					}
+			for at := range found.all {
+				if !yield(refs[at]) {
+					return
 				}
 			}
+			clear(found)
 		}
 	}
 }

@@ -1,97 +1,100 @@
 package mesh
 
 import (
+	"math/bits"
+	"slices"
 	"sync"
 	"time"
 )
 
-// layout is what views share until the roster changes or somebody reports whom it does not list: the agents in order
-// and the table of all destinations.
+// NoPlace stands for a column that leads to no agent of the view. A place is an agent's number <<1, with the family in
+// the lowest bit.
+const NoPlace = 1<<32 - 1
+
+// layout is what views share until the members change: the agents in order, and the slots of their addresses.
 type layout struct {
 	members []Member
-	table   *Table
-	// agentOf is the index in members of each column's agent.
-	agentOf []int
-	// columnOf is each agent's column in each family, or -1.
-	columnOf [][Families]int
-	// family and network have a bit for each column of that family or network.
+	// slotOf has the slot of each place, -1 where the agent has no address. placeOf is its inverse.
+	slotOf  []int32
+	placeOf []uint32
+	// table has the destination of each slot, the zero Dest where no member has it.
+	table *Table
+	// family and network have a bit for each place of that family or network that has a slot.
 	family  [Families]bitset
 	network [Networks]bitset
-	// columns counts the columns by family and network.
+	// columns counts these places by family and network, and dests in all.
 	columns [Families][Networks]int
-	// same is the translation of table itself.
-	same translation
-	// byName orders the agents and columns by CompareNames, once somebody asks.
+	dests   int
+	// byName orders the agents by CompareNames, once somebody asks.
 	byName func() *nameOrder
-
-	mu           sync.Mutex                 // guards the two below
-	moved        map[TableHash]*translation // of the other tables that rows were found to have
-	movedNumbers int                        // what they hold
 }
 
-func newLayout(roster *Roster, sources []Key, entries []*entry) *layout {
-	l := &layout{}
-	var listed []Member
-	if roster != nil {
-		listed = roster.Agents
-	}
-	l.members = make([]Member, 0, max(len(listed), len(sources)))
-	for i, key := range sources { // both lists are sorted; thousands may report before the roster knows them
-		for len(listed) > 0 && listed[0].Key.Compare(key) < 0 {
-			l.members, listed = append(l.members, listed[0]), listed[1:]
-		}
-		if len(listed) == 0 || listed[0].Key != key {
-			reporter := Member{Agent: entries[i].row.Source, Life: Alive, Since: entries[i].first}
-			l.members = append(l.members, reporter)
+// newLayout gives the members their slots. It keeps the last table, which may be nil, if that still holds. Of two
+// members with one ID, only one that isListed has paths.
+func newLayout(members []Member, s *slots, last *Table, isListed func(Key) bool) *layout {
+	l := &layout{members: members, slotOf: slices.Repeat([]int32{-1}, Families*len(members))}
+	for place := range l.slotOf {
+		if m, f := &members[place>>1], Family(place&1); m.Addr(f).IsValid() {
+			l.slotOf[place] = s.assign(DestID{m.ID(), f})
 		}
 	}
-	l.members = append(l.members, listed...)
+	l.placeOf = slices.Repeat([]uint32{NoPlace}, len(s.ids))
+	for place, slot := range l.slotOf {
+		if slot >= 0 && (l.placeOf[slot] == NoPlace || isListed(members[place>>1].Key)) {
+			l.placeOf[slot] = uint32(place)
+		}
+	}
 	l.index()
+	if last != nil && slices.Equal(last.dests, l.table.dests) {
+		l.table = last
+	}
+	s.members = l.dests
 	l.byName = sync.OnceValue(l.orderByName)
 	return l
 }
 
-// placesOf returns where each key stands among the members. The keys are sorted, and all of them are members'.
-func (l *layout) placesOf(keys []Key) []int32 {
-	places, at := make([]int32, len(keys)), 0
-	for i, key := range keys {
-		for l.members[at].Key != key {
-			at++
+func (l *layout) index() {
+	l.table = &Table{dests: make([]Dest, len(l.placeOf)), isBySlot: true}
+	l.family = [Families]bitset{l.newBits(), l.newBits()}
+	l.network = [Networks]bitset{l.newBits(), l.newBits()}
+	for place, slot := range l.slotOf {
+		if slot < 0 || l.placeOf[slot] != uint32(place) {
+			l.slotOf[place] = -1
+			continue
 		}
-		places[i] = int32(at)
+		d := Dest{l.members[place>>1].Key, Family(place & 1)}
+		l.table.dests[slot] = d
+		l.family[d.Family].set(place)
+		l.network[d.Network&1].set(place)
+		l.columns[d.Family][d.Network&1]++
+		l.dests++
 	}
-	return places
 }
 
-func (l *layout) index() {
-	var dests []Dest
-	l.columnOf = make([][Families]int, len(l.members))
-	for i, m := range l.members {
-		l.columnOf[i] = [Families]int{-1, -1}
-		for _, d := range appendDests(nil, m.Agent) {
-			if len(dests) == MaxDests { // the rest get no column, like agents without an address
-				break
-			}
-			l.columnOf[i][d.Family] = len(dests)
-			l.agentOf = append(l.agentOf, i)
-			dests = append(dests, d)
+func placeAt(agent int, f Family) int { return agent<<1 | int(f) }
+
+// slot returns the slot of an agent's address, or -1.
+func (l *layout) slot(agent int, f Family) int { return int(l.slotOf[placeAt(agent, f)]) }
+
+// newBits returns an empty set of places.
+func (l *layout) newBits() bitset { return make(bitset, (len(l.slotOf)+63)/64) }
+
+// classify notes the agents that left, and returns the class of each slot.
+func (v *View) classify() []class {
+	out := slices.Repeat([]class{classNone}, len(v.placeOf))
+	for place, slot := range v.slotOf {
+		if slot < 0 {
+			continue
+		}
+		agent, f := place>>1, Family(place&1)
+		out[slot] = classOf(f, v.members[agent].Network)
+		if v.reports[agent] == ReportLeft {
+			out[slot] = classLeft
+			v.left.set(place)
+			v.leftIn[f]++
 		}
 	}
-	// Members are sorted and unique and so are dests: NewTable has nothing to refuse.
-	l.table, _ = NewTable(dests)
-	for f := range l.family {
-		l.family[f] = newBits(len(dests))
-	}
-	for n := range l.network {
-		l.network[n] = newBits(len(dests))
-	}
-	l.same.place = make([]uint32, len(dests))
-	for col, d := range dests {
-		l.same.place[col] = uint32(l.agentOf[col])<<1 | uint32(d.Family)
-		l.family[d.Family].set(col)
-		l.network[d.Network].set(col)
-		l.columns[d.Family][d.Network]++
-	}
+	return out
 }
 
 // ReportState is what the server knows of an agent's rows.
@@ -142,11 +145,20 @@ func (v *View) unknownSince(i int) time.Time {
 	return time.Time{}
 }
 
-// bitset has one bit a column.
+// bitset has one bit for each place.
 type bitset []uint64
-
-func newBits(n int) bitset { return make(bitset, (n+63)/64) }
 
 func (b bitset) set(i int) { b[i/64] |= 1 << (i % 64) }
 
-func (b bitset) has(i int) bool { return b[i/64]>>(i%64)&1 != 0 }
+func (b bitset) unset(i int) { b[i/64] &^= 1 << (i % 64) }
+
+// all yields the places of the set, in order.
+func (b bitset) all(yield func(place int) bool) {
+	for w, word := range b {
+		for ; word != 0; word &= word - 1 {
+			if !yield(w*64 + bits.TrailingZeros64(word)) {
+				return
+			}
+		}
+	}
+}

@@ -1,36 +1,42 @@
 package mesh
 
 import (
-	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
-	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
 
 // staleAfter is how many of its own intervals a row is believed: it survives one row lost and one late.
 const staleAfter = 2.5
 
-// Matrix holds the last row of every agent and the roster. It may be used by many goroutines; a
-// row is stored as it came and never changed, so readers share it with no copy and no lock.
+// Matrix holds the row of every agent and the roster. It may be used by many goroutines. A row that changes is replaced
+// by a copy that shares the rest, so views read it without a lock.
 type Matrix struct {
-	mu      sync.RWMutex
+	mu      sync.Mutex
 	roster  *Roster
-	sources []Key
-	entries []*entry
-	layout  *layout
-	// places says where each of sources stands among the layout's members; nil after a change of either.
-	places []int32
-	held   held
+	entries map[Key]*entry
+	slots   slots
+	// layout is nil after the members have changed. table is that of the last layout, and of all entries.
+	layout *layout
+	table  *Table
+	used   usage
+	swept  time.Time
+	// draft and changed are buffers for the row that is being stored.
+	draft   draft
+	changed []int32
 }
 
-// entry is a source's last row and what the matrix knows of its coming.
+// entry is a source's row and what the matrix knows of its coming. It is immutable once stored.
 type entry struct {
-	row      *Row
+	row   Row
+	cells cells
+	// width is the number of columns that the row came with; 0 if it came as an update.
+	width    int
 	received time.Time
+	// postponed is until when the server has put the agent off.
+	postponed time.Time
 	// first is when the first row of this run of the agent came.
 	first time.Time
 	via   string
@@ -39,137 +45,48 @@ type entry struct {
 	// evidence is the last that this run of the agent sent, and when.
 	evidence   *evidence.Packed
 	evidenceAt time.Time
-	// extra is what the row takes beyond what the roster has room for, in bytes.
-	extra int
-	// counted is what a view counted last.
-	counted atomic.Pointer[counted]
+	// unlistedBytes is what the row takes of unlistedPool; 0 if the roster lists its source.
+	unlistedBytes int
 }
 
-// NewMatrix returns an empty matrix.
-func NewMatrix() *Matrix { return &Matrix{} }
-
-// Put takes in a row that arrived at now, directly (via is "") or relayed by the agent via names.
-// A row older than the one already there is refused; one of another run of the agent is taken
-// when it started later or is known by another name, or when the earlier one is stale. ErrNoRoom is
-// for rows beyond what the roster has room for.
-func (m *Matrix) Put(row *Row, via string, now time.Time) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	at, known := slices.BinarySearchFunc(m.sources, row.Source.Key, Key.Compare)
-	fresh := &entry{row: row, received: now, first: now, via: via,
-		evidence: row.Evidence, evidenceAt: now.Add(-row.EvidenceAge)}
-	if !known {
-		if err := m.hold(nil, fresh); err != nil {
-			return err
-		}
-		m.sources = slices.Insert(m.sources, at, row.Source.Key)
-		m.entries = slices.Insert(m.entries, at, fresh)
-		m.places = nil
-		m.relist(row)
-		fresh.since = sinceTimes(fresh, nil)
-		return nil
-	}
-	old := m.entries[at]
-	if err := supersedes(row, old, now); err != nil {
-		return err
-	}
-	fresh.since = sinceTimes(fresh, old)
-	if old.row.Source == row.Source {
-		fresh.first = old.first
-	}
-	if row.Evidence == nil && old.row.Source.Boot == row.Source.Boot {
-		fresh.evidence, fresh.evidenceAt = old.evidence, old.evidenceAt
-	}
-	if err := m.hold(old, fresh); err != nil {
-		return err
-	}
-	m.entries[at] = fresh
-	if old.row.Source != row.Source {
-		m.relist(row)
-	}
-	return nil
+func (e *entry) clone() *entry {
+	out := *e
+	out.row.cells = &out.cells
+	return &out
 }
 
-// relist drops the layout if the source of a row, which is new or has changed, is not in the roster.
-func (m *Matrix) relist(row *Row) {
-	if m.roster != nil {
-		if _, isListed := m.roster.Find(row.Source.Key); isListed {
-			return // the layout goes by the roster
-		}
-	}
-	m.layout = nil
+func (e *entry) withoutEvidence() *entry {
+	out := e.clone()
+	out.row.Evidence, out.evidence, out.evidenceAt = nil, nil, time.Time{}
+	return out
 }
 
-// hold finds room for an entry, if need be for its paths alone: they say more than what the node read of itself.
-func (m *Matrix) hold(old, fresh *entry) error {
-	err := m.held.swap(old, fresh, m.roster)
-	if err == nil || fresh.evidence == nil {
-		return err
-	}
-	bare := *fresh.row
-	bare.Evidence = nil
-	fresh.row, fresh.evidence = &bare, nil
-	return m.held.swap(old, fresh, m.roster)
-}
-
-func supersedes(row *Row, old *entry, now time.Time) error {
-	was := old.row
-	if row.Source.Name == was.Source.Name && row.Source.Boot == was.Source.Boot {
-		if row.Sequence <= was.Sequence {
-			return fmt.Errorf("row %d of %q: row %d is already here", row.Sequence, row.Source.Name, was.Sequence)
-		}
-		return nil
-	}
-	if row.Source.Boot < was.Source.Boot && !was.Leaving && !old.stale(now) {
-		return fmt.Errorf("row of %q for %s: a later run, %q, reports",
-			row.Source.Name, row.Source.Key, was.Source.Name)
-	}
-	return nil
+func (e *entry) isOfRun(a *Agent) bool {
+	return e.row.Source.Name == a.Name && e.row.Source.Boot == a.Boot
 }
 
 func (e *entry) stale(now time.Time) bool { return now.After(e.staleAt()) }
 
 func (e *entry) staleAt() time.Time {
-	return e.received.Add(time.Duration(staleAfter * float64(e.row.Interval)))
+	from := e.received
+	if e.postponed.After(from) {
+		from = e.postponed
+	}
+	return from.Add(time.Duration(staleAfter * float64(e.row.Interval)))
 }
 
-// sinceJitter is how far two estimates of one beginning may lie apart: the age comes in whole
-// rows whose way here differs.
-const sinceJitter = 3 * time.Second
+// NewMatrix returns an empty matrix.
+func NewMatrix() *Matrix { return &Matrix{} }
 
-// sinceTimes dates the details of e by our clock, keeping the date already given to the same spell
-// so that `since` does not wander from row to row.
-func sinceTimes(e, old *entry) []time.Time {
-	if len(e.row.Details) == 0 {
-		return nil
+// Postpone notes that the server has asked an agent to wait until a moment. Its row goes stale as if it had come then.
+func (m *Matrix) Postpone(source Key, until time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if old := m.entries[source]; old != nil && until.After(old.postponed) {
+		e := old.clone()
+		e.postponed = until
+		m.replace(old, e)
 	}
-	out := make([]time.Time, len(e.row.Details))
-	for i := range e.row.Details {
-		d := &e.row.Details[i]
-		out[i] = e.received.Add(-d.age(e.row.Cell(int(d.Dest))))
-		if old == nil || old.row.Table != e.row.Table {
-			continue
-		}
-		if at := old.row.detailIndex(int(d.Dest)); at >= 0 && old.since[at].Sub(out[i]).Abs() < sinceJitter {
-			out[i] = old.since[at]
-		}
-	}
-	return out
-}
-
-// age is how long the path's state has lasted: the longest age of the probes that make it bad,
-// or udp's.
-func (d *Detail) age(c Cell) time.Duration {
-	longest := d.Probes[probe.UDP].AgeMillis
-	if c.ProbeState(probe.UDP) < probe.Degraded {
-		longest = 0
-		for k := probe.UDP; k <= probe.TCP; k++ {
-			if c.ProbeState(k) >= probe.Degraded {
-				longest = max(longest, d.Probes[k].AgeMillis)
-			}
-		}
-	}
-	return time.Duration(longest) * time.Millisecond
 }
 
 // SetRoster tells the matrix which agents should exist. Rows of agents that are in neither the
@@ -178,8 +95,23 @@ func (m *Matrix) SetRoster(roster *Roster, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.roster, m.layout = roster, nil
-	m.held.recount(m.entries, roster)
-	m.retain(func(e *entry) bool { return !e.stale(now) && !e.row.Leaving })
+	for _, old := range m.entries {
+		if n := m.unlistedBytes(&old.row); (n > 0) != (old.unlistedBytes > 0) {
+			e := old.clone()
+			e.unlistedBytes = n
+			m.replace(old, e)
+		}
+	}
+	m.dropUnlisted(func(e *entry) bool { return e.stale(now) || e.row.Leaving })
+	m.view(now) // members get their slots before rows ask for them
+}
+
+func (m *Matrix) isListed(key Key) bool {
+	if m.roster == nil {
+		return false
+	}
+	_, isListed := m.roster.Find(key)
+	return isListed
 }
 
 // Forget drops the rows that came before a moment, but for those of agents in the roster: where there is
@@ -187,64 +119,116 @@ func (m *Matrix) SetRoster(roster *Roster, now time.Time) {
 func (m *Matrix) Forget(before time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.retain(func(e *entry) bool { return !e.received.Before(before) })
+	m.dropUnlisted(func(e *entry) bool { return e.received.Before(before) })
 }
 
-// retain drops the rows of agents that are not in the roster, but for those that keep wants.
-func (m *Matrix) retain(keep func(*entry) bool) {
-	kept := 0
-	for i, key := range m.sources {
-		expected := false
-		if m.roster != nil {
-			_, expected = m.roster.Find(key)
+// dropUnlisted drops the chosen rows of agents that are not in the roster.
+func (m *Matrix) dropUnlisted(isChosen func(*entry) bool) {
+	for _, e := range m.entries {
+		if e.unlistedBytes > 0 && isChosen(e) {
+			m.replace(e, nil)
+			m.layout = nil
 		}
-		if expected || keep(m.entries[i]) {
-			m.sources[kept], m.entries[kept] = key, m.entries[i]
-			kept++
-			continue
-		}
-		m.held.drop(m.entries[i])
 	}
-	if kept == len(m.sources) {
-		return
-	}
-	clear(m.entries[kept:])
-	m.sources, m.entries, m.layout = m.sources[:kept], m.entries[:kept], nil
 }
 
-// View returns the matrix as it stands at now. It is immutable and cheap: rows are shared.
+// View returns the matrix as it stands at now. It is cheap, since rows are shared, and immutable, except that the round
+// trips of agents that send updates stay current.
 func (m *Matrix) View(now time.Time) *View {
 	m.mu.Lock()
-	if m.layout == nil {
-		m.layout, m.places = newLayout(m.roster, m.sources, m.entries), nil
+	defer m.mu.Unlock()
+	v := m.view(now)
+	if now.Sub(m.swept).Abs() >= sweepEvery {
+		m.sweep(now)
 	}
-	if m.places == nil {
-		m.places = m.layout.placesOf(m.sources)
-	}
-	v := &View{Generated: now, layout: m.layout, entries: make([]*entry, len(m.layout.members)), derived: &derived{}}
-	for i, at := range m.places {
-		v.entries[at] = m.entries[i]
-	}
-	m.mu.Unlock()
-	v.reports = make([]ReportState, len(v.entries))
-	for i := range v.entries {
-		v.reports[i] = v.report(i)
-	}
-	v.noteLeft()
 	return v
 }
 
-// noteLeft notes the columns of agents that left on purpose.
-func (v *View) noteLeft() {
-	v.leftBits = newBits(v.table.Len())
-	for col, agent := range v.agentOf {
-		if v.reports[agent] == ReportLeft {
-			v.leftBits.set(col)
-			v.leftIn[v.table.dests[col].Family]++
-			v.leftCols = append(v.leftCols, col)
+// view makes a view, and first updates the counts of all rows for the agents that have joined, left or gone.
+func (m *Matrix) view(now time.Time) *View {
+	if m.layout == nil || len(m.layout.placeOf) < len(m.slots.ids) {
+		m.layout = newLayout(m.members(), &m.slots, m.table, m.isListed)
+	}
+	v := newView(m.layout, now)
+	for i := range v.members {
+		v.entries[i] = m.entries[v.members[i].Key]
+		v.reports[i] = v.report(i)
+	}
+	was, changed := m.slots.reclassify(v.classify())
+	if len(changed) == 0 && m.table == v.table {
+		return v
+	}
+	m.table = v.table
+	for i, old := range v.entries {
+		if old == nil {
+			continue
+		}
+		e := old.clone()
+		e.row.Table = m.table
+		if e.cells.reclassify(changed, was, m.slots.classes) {
+			e.cells.listBad(&m.slots, e.row.Source.ID())
+		}
+		v.entries[i], m.entries[e.row.Source.Key] = e, e
+	}
+	return v
+}
+
+// members returns the agents of the roster and those that report without being in it, sorted by key.
+func (m *Matrix) members() []Member {
+	var listed, others []Member
+	if m.roster != nil {
+		listed = m.roster.Agents
+	}
+	for _, e := range m.entries {
+		if e.unlistedBytes > 0 {
+			others = append(others, Member{Agent: e.row.Source, Life: Alive, Since: e.first})
 		}
 	}
-	for _, word := range v.leftBits { // as FNV-1a does with bytes
-		v.leftSum = (v.leftSum ^ word) * 1099511628211
+	if len(others) == 0 {
+		return listed
 	}
+	slices.SortFunc(others, func(a, b Member) int { return a.Key.Compare(b.Key) })
+	out := make([]Member, 0, len(listed)+len(others))
+	for _, other := range others {
+		before, _ := slices.BinarySearchFunc(listed, other.Key, func(m Member, k Key) int { return m.Key.Compare(k) })
+		out, listed = append(append(out, listed[:before]...), other), listed[before:]
+	}
+	return append(out, listed...)
+}
+
+// sweepEvery is how often the matrix looks for slots to free.
+const sweepEvery = 10 * time.Second
+
+// sweep frees the slots of destinations that are no members and that no fresh row has. A stale row that has one loses
+// all its cells. If its agent comes back with a delta, the digest makes it send them again.
+func (m *Matrix) sweep(now time.Time) {
+	m.swept = now
+	unused := m.slots.idle()
+	for _, e := range m.entries {
+		if len(unused) > 0 && !e.stale(now) {
+			unused = slices.DeleteFunc(unused, e.has)
+		}
+	}
+	if len(unused) == 0 {
+		return
+	}
+	for _, old := range m.entries {
+		if slices.ContainsFunc(unused, old.has) {
+			e := old.clone()
+			e.cells, e.row.Details, e.row.HeardDetails, e.since = cells{}, nil, nil, nil
+			m.replace(old, e)
+			continue
+		}
+		for _, rtt := range old.cells.rtt {
+			for _, slot := range unused {
+				rtt.set(int(slot), 0)
+			}
+		}
+	}
+	m.slots.release(unused)
+}
+
+// has reports whether the row says anything about a slot.
+func (e *entry) has(slot int32) bool {
+	return !e.cells.isBlank(int(slot)) || e.row.Detail(int(slot)) != nil || e.row.HeardDetail(int(slot)) != nil
 }

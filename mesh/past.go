@@ -12,19 +12,15 @@ import (
 
 // Ends returns the numbers of the agents that a path of this view leads from and to, and its family.
 func (v *View) Ends(ref Ref) (from, to int, f Family) {
-	return int(ref.source), v.agentOf[ref.column], v.table.dests[ref.column].Family
+	return int(ref.source), int(ref.place >> 1), Family(ref.place & 1)
 }
 
 // BadFrom yields the paths from agent i that are not ok, in the order of their destinations.
 func (v *View) BadFrom(i int) iter.Seq[Ref] {
-	const bad = allStates &^ (1 << probe.OK)
 	return func(yield func(Ref) bool) {
-		if v.nothingIn(i, bad) {
-			return
+		if v.hasAny(i, badStates, 1<<PathKinds-1) {
+			v.newScanner(Filter{States: badStates}).scan(i, yield)
 		}
-		set := newBits(v.table.Len())
-		v.allowed(i, nil, set)
-		v.scan(i, set, bad, func(col int, s probe.State) bool { return yield(Ref{int32(i), int32(col), s}) })
 	}
 }
 
@@ -58,97 +54,84 @@ func PastView(at time.Time, agents []PastAgent, bad func(i int) []PastPath) *Vie
 			members[i].Life = Left
 		}
 	}
-	v := &View{Generated: at, layout: newLayout(&Roster{Agents: members}, nil, nil), past: true, derived: &derived{},
-		entries: make([]*entry, len(agents)), reports: make([]ReportState, len(agents))}
-	good := goodPlanes(v.table.Len())
-	kept := planeSet{seed: maphash.MakeSeed(), known: map[uint64][]byte{}, next: make([]byte, len(good)),
-		good: planesOf(good, v.table.Len())}
+	p := &pastRows{seed: maphash.MakeSeed(), states: map[uint64][]byte{}}
+	v := newView(newLayout(members, &p.slots, nil, func(Key) bool { return true }), at)
+	v.past = true
 	for i := range agents {
 		v.reports[i] = agents[i].Report
+	}
+	p.slots.reclassify(v.classify())
+	p.makeHealthy()
+	for i := range agents {
 		if v.reports[i] == Reporting || v.reports[i] == ReportStale {
-			v.entries[i] = v.pastEntry(&agents[i], good, bad(i), &kept)
+			v.entries[i] = p.entry(v, &agents[i], bad(i), pastDetails/len(agents))
 		}
 	}
-	v.noteLeft()
 	return v
 }
 
-// goodPlanes are those of a row whose paths are all ok.
-func goodPlanes(n int) []byte {
-	var ok [probe.Kinds]probe.Status
-	for k := range ok {
-		ok[k].Loss = probe.LossUnknown
-		if probe.Kind(k) != probe.ICMP {
-			ok[k].State = probe.OK
-		}
-	}
-	c, all := PackCell(&ok), make([]byte, rowPlanes*n)
-	p := planesOf(all, n)
-	for i := range n {
-		p[statesPlane][i], p[lossPlane][i] = c.States, uint8(c.Loss)
-	}
-	return all
+const (
+	// pastInterval makes the last row of a stale agent as old as it must be.
+	pastInterval = time.Second
+	// pastDetails is how many details the rows of a past view share.
+	pastDetails = detailPool / detailBytes
+)
+
+// pastRows makes the rows of a past view.
+type pastRows struct {
+	slots   slots
+	draft   draft
+	healthy cells
+	// states holds each plane of states once, by its hash.
+	seed   maphash.Seed
+	states map[uint64][]byte
 }
 
-// pastInterval makes the last row of a stale agent as old as it must be.
-const pastInterval = time.Second
-
-// planeSet holds the planes of rows that are not all ok, each once.
-type planeSet struct {
-	seed  maphash.Seed
-	known map[uint64][]byte
-	good  planes
-	next  []byte // those of the row that is being made
+// makeHealthy makes the cells of a row whose paths are all ok.
+func (p *pastRows) makeHealthy() {
+	ok := PackCell(&[probe.Kinds]probe.Status{
+		probe.UDP: {State: probe.OK}, probe.MTU: {State: probe.OK}, probe.TCP: {State: probe.OK},
+	})
+	p.draft.open(&p.healthy, &p.slots, true)
+	for slot := range p.slots.ids {
+		p.draft.set(int32(slot), ok.States, probe.LossUnknown, 0)
+	}
+	p.draft.commit(&p.healthy, &p.slots, 0)
 }
 
-// keep has a row share its planes, which lie in next, with others, and frees next for another row. Where each row has
-// lost packets of its own, only the states are its own.
-func (s *planeSet) keep(r *Row) {
-	for k, plane := range r.planes {
-		if k >= lossPlane {
-			if odd, areFew := oddIn(plane, s.good[k]); areFew {
-				r.planes[k], r.odd[k-lossPlane] = s.good[k], odd
-				continue
-			}
-		}
-		hash := maphash.Bytes(s.seed, plane)
-		if same := s.known[hash]; !bytes.Equal(same, plane) {
-			s.known[hash] = bytes.Clone(plane)
-		}
-		r.planes[k] = s.known[hash]
-	}
-}
-
-func (v *View) pastEntry(a *PastAgent, good []byte, bad []PastPath, kept *planeSet) *entry {
-	row := &Row{Source: a.Agent, Sequence: 1, Interval: pastInterval, Doubt: a.Doubt, Table: v.table}
-	row.planes = planesOf(good, v.table.Len())
-	lacks := false
-	for f := range Family(Families) {
-		lacks = lacks || v.table.families[f] > 0 && !a.Addr(f).IsValid()
-	}
-	isOwn := len(bad) > 0 || lacks
-	if isOwn {
-		row.planes = planesOf(kept.next, v.table.Len())
-		copy(kept.next, good)
-	}
-	e := &entry{row: row, received: v.Generated}
+// entry makes the row of an agent, with so many details at most.
+func (p *pastRows) entry(v *View, a *PastAgent, bad []PastPath, details int) *entry {
+	e := &entry{cells: p.healthy, received: v.Generated}
+	e.row = Row{Source: a.Agent, Sequence: 1, Interval: pastInterval, Doubt: a.Doubt, Table: v.table, cells: &e.cells}
 	if a.Report == ReportStale {
 		e.received = a.Since.Add(-time.Duration(staleAfter * float64(pastInterval)))
 	}
+	if len(bad) == 0 {
+		return e
+	}
 	bad = slices.Clone(bad)
-	slices.SortFunc(bad, func(a, b PastPath) int { return a.Dest.Compare(b.Dest) })
+	slices.SortFunc(bad, func(a, b PastPath) int { return a.Dest.Compare(b.Dest) }) // the order of the slots
+	p.draft.open(&e.cells, &p.slots, false)
 	for i := range bad {
-		col, ok := v.table.Find(bad[i].Dest)
-		if !ok {
+		slot := p.slots.find(bad[i].ID())
+		if slot < 0 {
 			continue
 		}
-		if row.Set(col, &bad[i].Probes); len(row.Details) > len(e.since) { // it needed a detail
-			e.since = append(e.since, bad[i].Since)
+		c := PackCell(&bad[i].Probes)
+		p.draft.set(slot, c.States, c.Loss, 0)
+		if c.RTT != [rttPlanes]uint8{} { // kept only of a path that was slow
+			e.cells.growRTT(1, len(p.slots.ids))
+			e.cells.rtt[0].set(int(slot), c.RTT[0])
+		}
+		if d, needed := PackDetail(uint32(slot), &bad[i].Probes); needed && len(e.since) < min(details, MaxDetails) {
+			e.row.Details, e.since = append(e.row.Details, d), append(e.since, bad[i].Since)
 		}
 	}
-	row.Seal()
-	if isOwn {
-		kept.keep(row)
+	p.draft.commit(&e.cells, &p.slots, a.ID())
+	hash := maphash.Bytes(p.seed, e.cells.states)
+	if same := p.states[hash]; bytes.Equal(same, e.cells.states) {
+		e.cells.states = same
 	}
+	p.states[hash] = e.cells.states
 	return e
 }

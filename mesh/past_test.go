@@ -37,7 +37,7 @@ func TestRowsOfThePastThatSayTheSameShareMemory(t *testing.T) {
 	})
 	planes := map[*byte]int{}
 	for _, e := range v.entries {
-		planes[&e.row.planes[0][0]]++
+		planes[&e.cells.states[0]]++
 	}
 	if len(planes) != 3 {
 		t.Errorf("%d rows have %d sets of planes, want 3", len(agents), len(planes))
@@ -63,10 +63,9 @@ func TestRowsOfAPastOfManyLossesShareMemory(t *testing.T) {
 		probes[probe.UDP].State, probes[probe.UDP].Loss = probe.Degraded, probe.LossOf(i%10+1, 20)
 		return []PastPath{{Dest: Dest{Key: agents[(i+1)%len(agents)].Key}, Since: epoch, Probes: probes}}
 	})
-	planes := map[*byte]bool{}
 	for i, e := range v.entries {
-		for _, plane := range e.row.planes {
-			planes[&plane[0]] = true
+		if c := &e.cells; c.loss.dense != nil || c.heard.dense != nil || c.rtt[0] != nil {
+			t.Errorf("row %d has more planes than that of the states", i)
 		}
 		to := (i + 1) % len(agents)
 		if c := e.row.Cell(to); c.State() != probe.Degraded || c.Loss != probe.LossOf(i%10+1, 20) {
@@ -75,8 +74,5 @@ func TestRowsOfAPastOfManyLossesShareMemory(t *testing.T) {
 		if c := e.row.Cell((i + 2) % len(agents)); c.State() != probe.OK || c.Loss != probe.LossUnknown {
 			t.Errorf("from %d to the next: %+v", i, c)
 		}
-	}
-	if most := len(agents) + 12; len(planes) > most {
-		t.Errorf("%d rows have %d planes, want at most %d", len(agents), len(planes), most)
 	}
 }

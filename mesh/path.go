@@ -21,9 +21,9 @@ func (p *Path) Kind() PathKind { return KindOf(p.Source.Network, p.Destination.N
 
 // Path tells everything about a path that Refs of this same view named.
 func (v *View) Path(ref Ref) Path {
-	i, col, state := int(ref.source), int(ref.column), ref.State
-	dest := v.table.dests[col]
-	p := Path{Source: v.members[i].Key, Destination: dest.Key, Family: dest.Family, State: state}
+	i, to, family := v.Ends(ref)
+	state := ref.State
+	p := Path{Source: v.members[i].Key, Destination: v.members[to].Key, Family: family, State: state}
 	for k := range p.Probes {
 		s := &p.Probes[k]
 		s.Loss, s.Forward, s.Return = probe.LossUnknown, probe.LossUnknown, probe.LossUnknown
@@ -32,15 +32,11 @@ func (v *View) Path(ref Ref) Path {
 		p.Since = v.unknownSince(i)
 		return p
 	}
-	if to := v.agentOf[col]; v.reports[to] == ReportLeft {
+	if v.reports[to] == ReportLeft {
 		p.Since = v.unknownSince(to)
 		return p
 	}
-	e := v.entries[i]
-	at := v.translation(e.row.Table).column(col)
-	if at < 0 {
-		return p
-	}
+	e, at := v.entries[i], v.slot(to, family)
 	p.Probes = e.row.Status(at)
 	if d := e.row.detailIndex(at); d >= 0 {
 		p.Since = e.since[d]
@@ -54,21 +50,16 @@ func (v *View) Path(ref Ref) Path {
 		return p
 	}
 	if state != probe.OK && !v.past {
-		v.joinHeard(&p, i, col)
+		v.joinHeard(&p, i, to)
 	}
 	return p
 }
 
 // joinHeard fills in the direction of loss from what the destination reports that it heard. While
 // nothing comes back the source cannot know where its probes are lost, but the destination can.
-func (v *View) joinHeard(p *Path, src, col int) {
-	to := v.agentOf[col]
-	if v.reports[to] != Reporting || v.entries[to].row.Doubt != 0 {
-		return
-	}
-	row := v.entries[to].row
-	at := v.translation(row.Table).column(v.columnOf[src][p.Family])
-	if at < 0 {
+func (v *View) joinHeard(p *Path, src, to int) {
+	row, at := v.heardBy(to, src, p.Family)
+	if row == nil {
 		return
 	}
 	heard := row.Heard(at)
@@ -118,6 +109,6 @@ func mayLoseReplies(p *Path, k probe.Kind) bool {
 // intervals of its udp probes and the time for the row.
 func (v *View) settled(src int) time.Duration {
 	const udpRate = probe.DefaultRate * 6 / 10 // for rows that do not state their turn
-	interval := max(time.Second, time.Duration(v.table.Len())*time.Second/udpRate, v.entries[src].row.Turn)
+	interval := max(time.Second, time.Duration(v.dests)*time.Second/udpRate, v.entries[src].row.Turn)
 	return 2*interval + time.Second
 }

@@ -1,7 +1,6 @@
 package mesh
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
@@ -13,8 +12,8 @@ import (
 // 20,000 destinations.
 const MaxDests = 1 << 16
 
-// destBytes is what a destination takes in a table besides the node's name: Dest, and a byte in networks.
-const destBytes = 25
+// destBytes is what a destination takes in a table besides the node's name: Dest, and its slot.
+const destBytes = 28
 
 // Dest is one destination of paths: an agent in one address family.
 type Dest struct {
@@ -38,62 +37,14 @@ type TableHash [16]byte
 type Table struct {
 	dests []Dest
 	hash  TableHash
-	// networks holds each destination's network, so that counting cells by path kind touches one
-	// byte a cell; inNetwork and families count the destinations of each network and family.
-	networks  []uint8
-	inNetwork [Networks]int32
-	families  [Families]int
+	// families counts the destinations of each family.
+	families [Families]int
 	// bytes is what the table takes in memory, roughly.
 	bytes int
-	// last holds, by plane, what the last row with this table brought that was not there yet.
-	last [rowPlanes]atomic.Pointer[[]byte]
-}
-
-// share returns a copy of a plane, or an equal one of another row.
-func (t *Table) share(k int, plane []byte) []byte {
-	if last := t.last[k].Load(); last != nil && bytes.Equal(*last, plane) {
-		return *last
-	}
-	plane = bytes.Clone(plane)
-	t.last[k].Store(&plane)
-	return plane
-}
-
-// oddColumns is the part of a plane in which a row may differ from another and share it nevertheless, 1 in so many.
-const oddColumns = 16
-
-// shareMost is share for rows that differ in few columns: where paths lose packets by chance, no two are the same. It
-// lists the differences as Row.odd does.
-func (t *Table) shareMost(k int, plane []byte) (shared []byte, odd []uint32) {
-	if last := t.last[k].Load(); last != nil {
-		if odd, areFew := oddIn(plane, *last); areFew {
-			return *last, odd
-		}
-	}
-	return t.share(k, plane), nil
-}
-
-// oddIn lists as Row.odd does where a plane differs from another one, if that is in few columns.
-func oddIn(plane, other []byte) (odd []uint32, areFew bool) {
-	if bytes.Equal(plane, other) { // as nearly always
-		return nil, true
-	}
-	const block = 64 // comparing so many at once takes as long as a few, one by one
-	for at := 0; at < len(plane); at += block {
-		end := min(at+block, len(plane))
-		if bytes.Equal(plane[at:end], other[at:end]) {
-			continue
-		}
-		for i := at; i < end; i++ {
-			if plane[i] != other[i] {
-				odd = append(odd, uint32(i)<<8|uint32(plane[i]))
-			}
-		}
-		if len(odd) > len(plane)/oddColumns {
-			return nil, false
-		}
-	}
-	return odd, true
+	// isBySlot marks the table of the rows that a matrix stores. It is not sorted, and has no hash.
+	isBySlot bool
+	// slots is where a matrix last stored the columns.
+	slots atomic.Pointer[tableSlots]
 }
 
 // NewTable returns the table of the destinations, sorted; duplicates and more than MaxDests are errors.
@@ -101,7 +52,7 @@ func NewTable(dests []Dest) (*Table, error) {
 	if len(dests) > MaxDests {
 		return nil, fmt.Errorf("table of %d destinations: at most %d are allowed", len(dests), MaxDests)
 	}
-	t := &Table{dests: slices.Clone(dests), networks: make([]uint8, len(dests))}
+	t := &Table{dests: slices.Clone(dests)}
 	slices.SortFunc(t.dests, Dest.Compare)
 	for i, d := range t.dests {
 		if i > 0 && d == t.dests[i-1] {
@@ -112,8 +63,6 @@ func NewTable(dests []Dest) (*Table, error) {
 		} else {
 			t.bytes += 16 + len(d.Node)
 		}
-		t.networks[i] = uint8(d.Network)
-		t.inNetwork[d.Network&1]++
 		t.families[d.Family]++
 	}
 	t.bytes += len(t.dests) * destBytes
@@ -151,7 +100,13 @@ func (t *Table) Dest(i int) Dest { return t.dests[i] }
 func (t *Table) Hash() TableHash { return t.hash }
 
 // Find returns the index of a destination.
-func (t *Table) Find(d Dest) (int, bool) { return slices.BinarySearchFunc(t.dests, d, Dest.Compare) }
+func (t *Table) Find(d Dest) (int, bool) {
+	if t.isBySlot {
+		at := slices.Index(t.dests, d)
+		return max(at, 0), at >= 0
+	}
+	return slices.BinarySearchFunc(t.dests, d, Dest.Compare)
+}
 
 // append writes the table: count, then for each destination network|family<<1 and the node's name.
 func (t *Table) append(dst []byte) []byte {

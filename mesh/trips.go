@@ -36,7 +36,7 @@ type Trips struct {
 	bytes   int
 }
 
-// tripMoment holds the bytes of all paths at a moment: agent by agent, one a column of the table.
+// tripMoment holds the bytes of all paths at a moment: agent by agent, one for each destination.
 type tripMoment struct {
 	at    time.Time
 	slots *tripSlots
@@ -47,7 +47,7 @@ type tripMoment struct {
 // tripSlots say whose path a byte is of. Moments share them until an agent comes or goes.
 type tripSlots struct {
 	agents []Key
-	table  *Table
+	dests  []Dest
 }
 
 // Take remembers a view, unless the last one remembered is too near. It is called every TripsEvery or so,
@@ -55,7 +55,7 @@ type tripSlots struct {
 func (t *Trips) Take(v *View) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.paths = len(v.members) * v.table.Len()
+	t.paths = len(v.members) * v.dests
 	t.step = 0
 	for _, step := range tripSteps {
 		if t.paths*int(TripsSpan/step) <= tripsBytes {
@@ -67,7 +67,7 @@ func (t *Trips) Take(v *View) {
 		t.moments, t.bytes = nil, 0
 		return
 	}
-	m := tripMoment{at: v.Generated, slots: &tripSlots{table: v.table}}
+	m := tripMoment{at: v.Generated, slots: &tripSlots{}}
 	if n := len(t.moments); n > 0 {
 		last := &t.moments[n-1]
 		if v.Generated.Sub(last.at) < t.step-TripsEvery/2 {
@@ -77,7 +77,7 @@ func (t *Trips) Take(v *View) {
 	}
 	if !m.slots.of(v) {
 		m.slots = newTripSlots(v)
-		m.cost = slotBytes * (len(v.members) + v.table.Len())
+		m.cost = slotBytes * (len(v.members) + v.dests)
 	}
 	m.cells = tripCells(v)
 	m.cost += len(m.cells)
@@ -97,7 +97,7 @@ func (t *Trips) forget(before time.Time) {
 }
 
 func newTripSlots(v *View) *tripSlots {
-	s := &tripSlots{agents: make([]Key, len(v.members)), table: v.table}
+	s := &tripSlots{agents: make([]Key, len(v.members)), dests: v.sortedDests()}
 	for i := range v.members {
 		s.agents[i] = v.members[i].Key
 	}
@@ -107,33 +107,45 @@ func newTripSlots(v *View) *tripSlots {
 // of reports whether these are the slots of a view.
 func (s *tripSlots) of(v *View) bool {
 	isOf := func(k Key, m Member) bool { return k == m.Key }
-	return s.table.hash == v.table.hash && slices.EqualFunc(s.agents, v.members, isOf)
+	return slices.Equal(s.dests, v.sortedDests()) && slices.EqualFunc(s.agents, v.members, isOf)
+}
+
+// sortedDests lists the destinations in the order of their places.
+func (v *View) sortedDests() []Dest {
+	out := make([]Dest, 0, v.dests)
+	for _, slot := range v.slotOf {
+		if slot >= 0 {
+			out = append(out, v.table.dests[slot])
+		}
+	}
+	return out
 }
 
 // tripCells makes the bytes of a moment.
 func tripCells(v *View) []byte {
-	n := v.table.Len()
-	out := make([]byte, len(v.members)*n)
+	out := make([]byte, 0, len(v.members)*v.dests)
 	for i := range v.members {
-		if v.reports[i] != Reporting || v.entries[i].row.Doubt != 0 {
-			continue
-		}
-		row, cells := v.entries[i].row, out[i*n:(i+1)*n]
-		tr := v.translation(row.Table)
-		for col := range cells {
-			at := tr.column(col)
-			if at < 0 || v.agentOf[col] == i || v.reports[v.agentOf[col]] == ReportLeft {
-				continue
-			}
-			switch probe.State(row.planes[statesPlane][at] >> (2 * probe.UDP) & 3) {
-			case probe.Failing:
-				cells[col] = tripFailing
-			case probe.OK, probe.Degraded:
-				cells[col] = min(row.planes[rttPlane][at], tripFailing-1)
+		for place, slot := range v.slotOf {
+			if slot >= 0 {
+				out = append(out, v.tripCell(i, place>>1, int(slot)))
 			}
 		}
 	}
 	return out
+}
+
+func (v *View) tripCell(from, to, slot int) byte {
+	e := v.entries[from]
+	if v.reports[from] != Reporting || e.row.Doubt != 0 || to == from || v.reports[to] == ReportLeft {
+		return 0
+	}
+	switch c := e.cells.cell(slot); c.ProbeState(probe.UDP) {
+	case probe.Failing:
+		return tripFailing
+	case probe.OK, probe.Degraded:
+		return min(c.RTT[probe.UDP], tripFailing-1)
+	}
+	return 0
 }
 
 // TripSeries is the round trips of one path at the moments that Between returns with it.
@@ -204,9 +216,9 @@ func (t *Trips) Between(source, destination string) (moments []time.Time, out []
 // place is where the byte of a path stands, -1 for nowhere.
 func (s *tripSlots) place(from Key, to Dest) int {
 	i, known := slices.BinarySearchFunc(s.agents, from, Key.Compare)
-	col, there := s.table.Find(to)
+	col, there := slices.BinarySearchFunc(s.dests, to, Dest.Compare)
 	if !known || !there {
 		return -1
 	}
-	return i*s.table.Len() + col
+	return i*len(s.dests) + col
 }

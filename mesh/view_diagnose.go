@@ -1,6 +1,8 @@
 package mesh
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"netchecker/probe"
@@ -21,10 +23,11 @@ func (v *View) Reported(i int) (ReportState, time.Time) {
 	return v.reports[i], time.Time{}
 }
 
-// RowOf returns the last row of agent i and the agent that relayed it; a nil row when none came.
+// RowOf returns the last row of agent i and the agent that relayed it; a nil row when none came. Its
+// columns are the slots of the matrix, see PlacesOf.
 func (v *View) RowOf(i int) (row *Row, via string) {
 	if e := v.entries[i]; e != nil {
-		return e.row, e.via
+		return &e.row, e.via
 	}
 	return nil, ""
 }
@@ -44,7 +47,7 @@ func (v *View) WithoutEvidence() *View {
 	out.entries = make([]*entry, len(v.entries))
 	for i, e := range v.entries {
 		if e != nil {
-			out.entries[i] = &entry{row: e.row, received: e.received, first: e.first, via: e.via, since: e.since}
+			out.entries[i] = e.withoutEvidence()
 		}
 	}
 	return &out
@@ -66,11 +69,11 @@ func (v *View) Find(key Key) (int, bool) {
 
 // PathBetween returns the path from agent i to agent j in a family; false when there is none.
 func (v *View) PathBetween(i, j int, f Family) (Path, bool) {
-	col := v.columnOf[j][f]
-	if col < 0 || v.columnOf[i][f] < 0 || i == j {
+	if v.slot(j, f) < 0 || v.slot(i, f) < 0 || i == j {
 		return Path{}, false
 	}
-	return v.Path(Ref{int32(i), int32(col), v.stateOf(i, col)}), true
+	place := placeAt(j, f)
+	return v.Path(Ref{int32(i), int32(place), v.stateOf(i, place)}), true
 }
 
 // MissedFlows returns from which source ports of agent i nothing arrives at agent j while others do, by what j says.
@@ -92,14 +95,13 @@ func (v *View) Hears(j, i int, f Family) bool {
 
 // heardBy returns the row of agent j and where it tells of agent i; nil if it tells nothing that may be believed.
 func (v *View) heardBy(j, i int, f Family) (row *Row, at int) {
-	if i < 0 || j < 0 || v.reports[j] != Reporting || v.entries[j].row.Doubt != 0 || v.columnOf[i][f] < 0 {
+	if i < 0 || j < 0 || v.reports[j] != Reporting || v.entries[j].row.Doubt != 0 || v.slot(i, f) < 0 {
 		return nil, 0
 	}
-	row = v.entries[j].row
-	if at = v.translation(row.Table).column(int(v.columnOf[i][f])); at < 0 {
-		return nil, 0
+	if e, slot := v.entries[j], v.slot(i, f); !e.cells.isBlank(slot) { // or j may not know of i
+		return &e.row, slot
 	}
-	return row, at
+	return nil, 0
 }
 
 // BadOf returns what the row of agent i says is not ok: the columns, each <<2 and with the path's
@@ -109,17 +111,25 @@ func (v *View) heardBy(j, i int, f Family) (row *Row, at int) {
 // It takes some nanoseconds a path, where Refs would take twenty: diagnosis looks at every bad path
 // several times a second.
 func (v *View) BadOf(i int, buf *[]uint32) (bad []uint32, states []byte) {
-	if e := v.entries[i]; e != nil {
-		return e.row.badColumns(buf), e.row.planes[statesPlane]
+	e := v.entries[i]
+	if e == nil {
+		return nil, nil
 	}
-	return nil, nil
+	if !e.cells.isMostBad {
+		return e.cells.bad, e.cells.states
+	}
+	*buf = e.cells.appendBad((*buf)[:0], func(slot int) bool {
+		place := v.placeOf[slot]
+		return place != NoPlace && int(place>>1) != i
+	})
+	return *buf, e.cells.states
 }
 
 // PlacesOf returns where each column of agent i's row leads, as agent<<1 | family, NoPlace for nowhere. Nothing of it
 // may be changed.
 func (v *View) PlacesOf(i int) []uint32 {
-	if e := v.entries[i]; e != nil {
-		return v.translation(e.row.Table).place
+	if v.entries[i] != nil {
+		return v.placeOf
 	}
 	return nil
 }
@@ -135,10 +145,10 @@ const (
 // when something is wrong or it hears of the others little by little: it knows a random part of them.
 func (v *View) IsNew(i int) bool {
 	e := v.entries[i]
-	if e == nil || e.row.Table.Len() == 0 {
+	if e == nil || v.dests == 0 {
 		return false
 	}
-	turn := min(e.row.Turn*time.Duration(v.table.Len())/time.Duration(e.row.Table.Len()), longestTurn)
+	turn := min(e.row.Turn*time.Duration(v.dests)/time.Duration(cmp.Or(e.width, v.dests)), longestTurn)
 	if !e.received.Before(e.first.Add(2 * turn)) {
 		return false
 	}
@@ -152,22 +162,27 @@ func (v *View) IsNew(i int) bool {
 // HasBad reports whether BadOf lists anything.
 func (v *View) HasBad(i int) bool {
 	e := v.entries[i]
-	return e != nil && (e.row.isMostBad || len(e.row.bad) > 0)
+	return e != nil && (e.cells.isMostBad || len(e.cells.bad) > 0)
 }
 
 // HasBroken reports whether BadOf lists a path that is degraded or failing, and not merely unknown.
 func (v *View) HasBroken(i int) bool {
 	e := v.entries[i]
-	return e != nil && e.row.has(WantState(probe.Degraded)|WantState(probe.Failing))
+	return e != nil && e.cells.count(brokenStates) > 0
 }
 
-// LacksOf returns the places, as PlacesOf's, that the row of agent i says nothing of: its table is of an
-// earlier roster. The agent's own may be among them. Nothing of it may be changed.
+// LacksOf returns the places, as PlacesOf's, that the row of agent i has no column for: they joined after
+// it came. The agent's own may be among them. Nothing of it may be changed.
 func (v *View) LacksOf(i int) []uint32 {
-	if e := v.entries[i]; e != nil {
-		return v.translation(e.row.Table).lacks
+	e := v.entries[i]
+	if e == nil {
+		return nil
 	}
-	return nil
+	lacks := v.placeOf[len(e.cells.states):]
+	if slices.Contains(lacks, NoPlace) {
+		return slices.DeleteFunc(slices.Clone(lacks), func(place uint32) bool { return place == NoPlace })
+	}
+	return lacks
 }
 
 // QuietOf calls yield with the paths from agent i that are ok although a probe that never decides, icmp,
@@ -177,19 +192,14 @@ func (v *View) QuietOf(i int, yield func(to int, f Family, states uint8)) {
 	if e == nil || len(e.row.Details) >= e.row.Table.MaxDetails() {
 		return
 	}
-	loud := int32(0)
-	for n := range e.row.counts {
-		loud += e.row.counts[n][probe.Degraded] + e.row.counts[n][probe.Failing]
-	}
-	if len(e.row.Details) <= int(loud) { // every detail is of a path that is not ok
+	if len(e.row.Details) <= e.cells.count(brokenStates) { // every detail is of a path that is not ok
 		return
 	}
-	place := v.translation(e.row.Table).place
 	for d := range e.row.Details {
-		at := e.row.Details[d].Dest
-		states := e.row.planes[statesPlane][at]
-		if pathStates[states] == probe.OK && place[at] != NoPlace {
-			yield(int(place[at]>>1), Family(place[at]&1), states)
+		slot := e.row.Details[d].Dest
+		states, place := e.cells.statesAt(int(slot)), v.placeOf[slot]
+		if pathStates[states] == probe.OK && place != NoPlace {
+			yield(int(place>>1), Family(place&1), states)
 		}
 	}
 }

@@ -72,31 +72,34 @@ func TestTables_are_bounded_by_bytes_and_keep_what_is_used(t *testing.T) {
 func TestMatrix_rows_beyond_the_roster_have_a_bound(t *testing.T) {
 	c := newCluster(t, 3)
 	c.matrix.SetRoster(c.roster, epoch)
-	refused := 0
-	for i := range 300 {
-		err := c.matrix.Put(strangeRow(t, Key{Node: fmt.Sprint("stranger-", i)}, 1, 10_000), "", epoch)
+	refused, before := 0, heap()
+	for i := range 800 {
+		err := c.matrix.Put(strangeRow(t, Key{Node: fmt.Sprint("stranger-", i)}, 1, 1000), "", epoch)
 		if errors.Is(err, ErrNoRoom) {
 			refused++
 		} else if err != nil {
 			t.Fatal(err)
 		}
 	}
-	if h := &c.matrix.held; refused == 0 || h.tableBytes > maxHeldTables+ownTables*h.size || h.extra > maxExtra {
-		t.Errorf("%d of 300 are refused; %d bytes of tables, %d of rows are held", refused, h.tableBytes, h.extra)
+	if took := heap() - before; refused == 0 || took > unlistedPool || len(c.matrix.slots.ids) > minSlots {
+		t.Errorf("%d rows are refused; %d bytes and %d slots are taken", refused, took, len(c.matrix.slots.ids))
 	}
 	for _, a := range c.agents {
 		if err := c.matrix.Put(c.row(a, nil, nil), "", epoch); err != nil {
 			t.Errorf("an agent of the roster: %v", err)
 		}
 	}
-	// An agent of the roster may have one too, as long as there is room for its table.
-	if err := c.matrix.Put(strangeRow(t, Key{Node: "stranger-0"}, 2, 100), "", epoch); err != nil {
-		t.Errorf("a smaller row in place of a larger one: %v", err)
+	if got := c.matrix.View(epoch).CountsFrom(0)[Host][probe.OK]; got != 3 {
+		t.Errorf("%d paths of an agent of the roster to hosts are ok, want 3", got)
+	}
+	if err := c.matrix.Put(strangeRow(t, Key{Node: "stranger-100"}, 2, 100), "", epoch); err != nil {
+		t.Errorf("a row in place of another: %v", err)
 	}
 	later := epoch.Add(time.Hour)
 	c.matrix.SetRoster(c.roster, later)
-	if h := &c.matrix.held; h.extra != 0 || len(h.tables) != 1 {
-		t.Errorf("after all strangers are gone %d bytes of rows and %d tables are booked", h.extra, len(h.tables))
+	c.matrix.View(later)
+	if m := c.matrix; m.used != (usage{}) || len(m.slots.ids)-len(m.slots.free) != len(c.agents) {
+		t.Errorf("after all strangers are gone, %+v and %d slots are taken", m.used, len(m.slots.ids)-len(m.slots.free))
 	}
 }
 
@@ -131,45 +134,66 @@ func TestMatrix_evidence_is_booked_as_what_it_takes(t *testing.T) {
 			t.Fatalf("row %d, whose paths have room: %v", i, err)
 		}
 	}
-	if took := heap() - before; took > 3*maxExtra/2 {
-		t.Errorf("%d MiB are held, want %d at most", took>>20, maxExtra>>20)
+	if took := heap() - before; took > 3*unlistedPool/2 {
+		t.Errorf("%d MiB are held, want %d at most", took>>20, unlistedPool>>20)
 	}
 	runtime.KeepAlive(m)
 }
 
-// TestRowsOfAHealthyMeshShareWhatTheySay decodes those of a mesh in which one path fails.
-func TestRowsOfAHealthyMeshShareWhatTheySay(t *testing.T) {
-	c, codec, tables := newCluster(t, 20), NewCodec(), &Tables{}
-	kept, losses := map[*byte]int{}, map[*byte]int{}
-	for i, a := range c.agents {
-		verdict := func(to Key) [probe.Kinds]probe.Status {
-			if i == 10 && to == c.agents[3].Key {
-				return lost(time.Second)
-			}
-			return good()
-		}
-		sent := c.row(a, verdict, nil)
-		got, err := codec.Decode(codec.Encode(nil, sent, true), tables)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for col := range got.Table.Len() {
-			if got.Table.Dest(col).Key != a.Key &&
-				(got.Cell(col) != sent.Cell(col) || got.Heard(col) != sent.Heard(col)) {
-				t.Errorf("%s to %s: %+v, sent %+v", a.Key, got.Table.Dest(col).Key, got.Cell(col), sent.Cell(col))
-			}
-		}
-		if got.counts != sent.counts || !slices.Equal(got.bad, sent.bad) {
-			t.Errorf("%s counts %v and %v, sent %v and %v", a.Key, got.counts, got.bad, sent.counts, sent.bad)
-		}
-		kept[&got.planes[statesPlane][0]]++
-		losses[&got.planes[lossPlane][0]]++
+func TestMatrix_EvidencePoolKeepsSuspectsAndTheNewest(t *testing.T) {
+	c := newCluster(t, 100)
+	links := []evidence.Link{{Addrs: make([]netip.Prefix, 65_000)}}
+	packed := evidence.Pack(&evidence.Snapshot{Links: links})
+	count := evidencePool/packed.Size() + 50
+	roster := &Roster{}
+	for i := range count {
+		a := testAgent(1, Pod, 0)
+		a.Node = fmt.Sprintf("other%05d", i)
+		roster.Agents = append(roster.Agents, Member{Agent: a})
 	}
-	if len(losses) != 1 { // in the odd row a single column differs
-		t.Errorf("the losses of %d rows are kept %d times, want once", len(c.agents), len(losses))
+	c.matrix.SetRoster(&Roster{Agents: slices.Concat(c.roster.Agents, roster.Agents)}, epoch)
+	suspect := c.row(c.agents[0], func(Key) [probe.Kinds]probe.Status { return lost(0) }, nil)
+	suspect.Evidence = packed
+	c.put(suspect, epoch)
+	none, _ := NewTable(nil)
+	for i, m := range roster.Agents {
+		row := NewRow(m.Agent, none)
+		row.Sequence, row.Interval, row.Evidence = 1, time.Minute, packed
+		c.put(row, epoch.Add(time.Duration(i+1)*time.Millisecond))
 	}
-	if len(kept) != 3 { // those before the odd row, its own, and those after it
-		t.Errorf("the states of %d rows are kept %d times, want 3", len(c.agents), len(kept))
+	v, total := c.matrix.View(epoch), 0
+	has := map[Key]bool{}
+	for _, a := range v.Agents() {
+		total += a.Evidence.Size()
+		has[a.Key] = a.Evidence != nil
+	}
+	if total > evidencePool || total < evidencePool/2 || total != c.matrix.used.evidence {
+		t.Errorf("%d bytes of evidence are kept and %d booked", total, c.matrix.used.evidence)
+	}
+	oldest, newest := roster.Agents[0].Key, roster.Agents[count-1].Key
+	if !has[suspect.Source.Key] || has[oldest] || !has[newest] {
+		t.Errorf("evidence of the suspect, the oldest and the newest: %v, %v, %v",
+			has[suspect.Source.Key], has[oldest], has[newest])
+	}
+}
+
+func TestMatrix_DetailPoolLeavesSomeForEveryRow(t *testing.T) {
+	c := newCluster(t, 520)
+	sample := c.row(c.agents[0], func(Key) [probe.Kinds]probe.Status { return lost(0) }, func(Key) probe.Heard {
+		return probe.Heard{State: [probe.Kinds]probe.HeardState{probe.HeardSilent}}
+	})
+	for _, a := range c.agents {
+		row := *sample
+		row.Source = a
+		c.put(&row, epoch)
+	}
+	v, most, least := c.matrix.View(epoch), 0, MaxDetails
+	for i := range v.Len() {
+		row, _ := v.RowOf(i)
+		most, least = max(most, len(row.Details)), min(least, len(row.Details), len(row.HeardDetails))
+	}
+	if used := c.matrix.used.details; used > detailPool || most != MaxDetails || least < 200 {
+		t.Errorf("%d bytes are taken by %d to %d details a row", used, least, most)
 	}
 }
 

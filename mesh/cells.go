@@ -1,0 +1,203 @@
+package mesh
+
+import (
+	"bytes"
+	"slices"
+
+	"netchecker/probe"
+)
+
+// cells are the paths of one source as the matrix stores them, by slot. Slots beyond len(states) are unknown. Only the
+// round trips are ever written in place: a change of anything else makes a copy, so that views need no lock.
+type cells struct {
+	// states has Cell.States.
+	states []byte
+	// loss has Cell.Loss XOR usualLoss, which leaves it sparse in a partition too.
+	loss  plane
+	heard plane
+	rtt   [rttPlanes]rttBytes
+	// digest is the sum of Change.Digest.
+	digest uint64
+	// counts counts the slots by their class and the state of the path.
+	counts [classes][probe.States]int32
+	// bad lists the paths to other members that are not ok, as slot<<2 | state. With isMostBad there is no list: it
+	// would be larger than the planes.
+	bad       []uint32
+	isMostBad bool
+}
+
+// usualLoss is the loss that the state of the udp probe implies.
+func usualLoss(states byte) byte {
+	const all = 200
+	return [probe.States]byte{probe.Unknown: byte(probe.LossUnknown), probe.Failing: all}[states>>(2*probe.UDP)&3]
+}
+
+func (c *cells) statesAt(slot int) byte {
+	if slot >= len(c.states) {
+		return 0
+	}
+	return c.states[slot]
+}
+
+func (c *cells) state(slot int) probe.State { return pathStates[c.statesAt(slot)] }
+
+func (c *cells) cell(slot int) Cell {
+	if slot >= len(c.states) {
+		return Cell{Loss: probe.LossUnknown}
+	}
+	out := Cell{States: c.states[slot], Loss: probe.Loss(c.loss.at(slot) ^ usualLoss(c.states[slot]))}
+	for p := range out.RTT {
+		out.RTT[p] = c.rtt[p].at(slot)
+	}
+	return out
+}
+
+func (c *cells) heardAt(slot int) Heard {
+	if slot >= len(c.states) {
+		return 0
+	}
+	return Heard(c.heard.at(slot))
+}
+
+// isBlank reports whether nothing is stored for a slot but round trips.
+func (c *cells) isBlank(slot int) bool {
+	return slot >= len(c.states) || c.states[slot] == 0 && c.heard.at(slot) == 0 && c.loss.at(slot) == 0
+}
+
+// count returns how many paths to members are in the states, as in Filter.States. The source's own slots count too.
+func (c *cells) count(states uint8) (n int) {
+	for _, counts := range c.counts[:classNone] {
+		for s, count := range counts {
+			if states&WantState(probe.State(s)) != 0 {
+				n += int(count)
+			}
+		}
+	}
+	return n
+}
+
+// A path is ok if udp is ok and neither mtu nor tcp has the bit of degraded and failing.
+const (
+	okMask = 3<<(2*probe.UDP) | 2<<(2*probe.MTU) | 2<<(2*probe.TCP)
+	okBits = byte(probe.OK) << (2 * probe.UDP)
+)
+
+// appendBad appends what cells.bad lists. isOther reports whether a slot is that of another member.
+func (c *cells) appendBad(dst []uint32, isOther func(slot int) bool) []uint32 {
+	for slot := range unlike(c.states, okMask, okBits) {
+		if isOther(slot) {
+			dst = append(dst, uint32(slot)<<2|uint32(pathStates[c.states[slot]]))
+		}
+	}
+	return dst
+}
+
+// listBad renews the list of bad paths, for the source with an ID.
+func (c *cells) listBad(s *slots, source uint64) {
+	const alwaysListed = 1024
+	n := c.count(badStates)
+	c.bad, c.isMostBad = nil, n > max(len(c.states)/listedShare, alwaysListed)
+	if !c.isMostBad {
+		c.bad = c.appendBad(make([]uint32, 0, n), func(slot int) bool {
+			return s.classes[slot] != classNone && s.ids[slot].Agent != source
+		})
+	}
+}
+
+// reclassify moves the counts of slots whose class has changed. It reports whether the list of bad paths is outdated.
+func (c *cells) reclassify(changed []int, was, now []class) (isOutdated bool) {
+	for _, slot := range changed {
+		if slot >= len(c.states) {
+			break
+		}
+		state := pathStates[c.states[slot]]
+		c.counts[was[slot]][state]--
+		c.counts[now[slot]][state]++
+		isOutdated = isOutdated || state != probe.OK && (was[slot] == classNone || now[slot] == classNone)
+	}
+	return isOutdated
+}
+
+// growRTT makes room for so many round trips of the first planes, and drops the other planes.
+func (c *cells) growRTT(planes, slots int) {
+	for p, old := range c.rtt {
+		if p >= planes {
+			c.rtt[p] = nil
+		} else if 4*len(old) < slots {
+			c.rtt[p] = newRTTBytes(slots)
+			copy(c.rtt[p], old)
+		}
+	}
+}
+
+// flatCells are the planes of cells with a byte for every slot.
+type flatCells struct{ states, loss, heard []byte }
+
+// load copies cells, padded to so many slots.
+func (f *flatCells) load(c *cells, slots int) {
+	n := len(c.states)
+	for _, p := range [...]*[]byte{&f.states, &f.loss, &f.heard} {
+		*p = slices.Grow((*p)[:0], slots)[:slots]
+		clear((*p)[n:])
+	}
+	copy(f.states, c.states)
+	c.loss.expand(f.loss[:n])
+	c.heard.expand(f.heard[:n])
+}
+
+// draft is where the cells of one source are edited: open, set, commit. Its buffers serve one source after the other.
+type draft struct{ was, now flatCells }
+
+// open begins to edit cells. With isFull all start out unknown.
+func (d *draft) open(c *cells, s *slots, isFull bool) {
+	d.was.load(c, len(s.ids))
+	if isFull {
+		c = &cells{}
+	}
+	d.now.load(c, len(s.ids))
+}
+
+func (d *draft) set(slot int32, states byte, loss probe.Loss, heard Heard) {
+	if states == 0 && loss == 0 { // the zero Cell: nothing is known
+		loss = probe.LossUnknown
+	}
+	d.now.states[slot], d.now.loss[slot], d.now.heard[slot] = states, byte(loss)^usualLoss(states), byte(heard)
+}
+
+// commit brings the cells that were opened up to date, with their counts and digest. Planes that have not changed stay
+// shared with earlier copies.
+func (d *draft) commit(c *cells, s *slots, source uint64) {
+	was, now := &d.was, &d.now
+	digest := func(slot int, states, heard byte) uint64 {
+		return Change{s.ids[slot], Cell{States: states}, Heard(heard)}.Digest()
+	}
+	hasGrown := len(c.states) < len(now.states)
+	for _, class := range s.classes[len(c.states):] {
+		c.counts[class][probe.Unknown]++
+	}
+	isNewStates, isNewList := hasGrown, hasGrown
+	for slot := range differing(was.states, now.states) {
+		before, after := was.states[slot], now.states[slot]
+		c.digest += digest(slot, after, was.heard[slot]) - digest(slot, before, was.heard[slot])
+		c.counts[s.classes[slot]][pathStates[before]]--
+		c.counts[s.classes[slot]][pathStates[after]]++
+		isNewStates, isNewList = true, isNewList || pathStates[before] != pathStates[after]
+	}
+	isNewHeard := hasGrown
+	for slot := range differing(was.heard, now.heard) {
+		c.digest += digest(slot, now.states[slot], now.heard[slot]) - digest(slot, now.states[slot], was.heard[slot])
+		isNewHeard = true
+	}
+	if isNewStates {
+		c.states = bytes.Clone(now.states)
+	}
+	if isNewHeard {
+		c.heard = packPlane(now.heard)
+	}
+	if hasGrown || !bytes.Equal(was.loss, now.loss) {
+		c.loss = packPlane(now.loss)
+	}
+	if isNewList {
+		c.listBad(s, source)
+	}
+}

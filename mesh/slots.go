@@ -1,0 +1,124 @@
+package mesh
+
+import "slices"
+
+// class says how the paths to a slot are counted: by family and network, or not at all.
+type class uint8
+
+const (
+	// classLeft is for an agent that left on purpose. Paths to it are unknown, whatever a row says.
+	classLeft class = Families*Networks + iota
+	// classNone is for a slot that is free, or whose destination is no member.
+	classNone
+	classes
+)
+
+func classOf(f Family, n Network) class { return class(f)*Networks + class(n&1) }
+
+// minSlots is how many slots rows may fill whatever the roster says. After a restart, rows arrive before it is whole.
+const minSlots = 1 << 14
+
+// slots numbers the destinations. All stored rows have their cells in this order, and a destination keeps its number
+// while it is a member or a fresh row has a cell for it. So a change of the roster moves no cell.
+type slots struct {
+	byID    [Families]map[uint64]int32
+	ids     []DestID
+	classes []class
+	// free lists unused slots. No row has a cell for them.
+	free []int32
+	// version changes whenever a slot is assigned or freed.
+	version uint64
+	// members is the number of destinations that the members have.
+	members int
+}
+
+// find returns the slot of a destination, or -1.
+func (s *slots) find(id DestID) int32 {
+	if slot, ok := s.byID[id.Family&1][id.Agent]; ok {
+		return slot
+	}
+	return -1
+}
+
+// assign returns the slot of a destination, and gives it one if it has none.
+func (s *slots) assign(id DestID) int32 {
+	slot := s.find(id)
+	if slot >= 0 {
+		return slot
+	}
+	if n := len(s.free); n > 0 {
+		slot, s.free = s.free[n-1], s.free[:n-1]
+		s.ids[slot] = id
+	} else {
+		slot = int32(len(s.ids))
+		s.ids, s.classes = append(s.ids, id), append(s.classes, classNone)
+	}
+	if s.byID[id.Family&1] == nil {
+		s.byID[id.Family&1] = map[uint64]int32{}
+	}
+	s.byID[id.Family&1][id.Agent] = slot
+	s.version++
+	return slot
+}
+
+// request is assign for a destination that a row names. It returns -1 when there are too many that are no members,
+// since each slot costs memory in every row.
+func (s *slots) request(id DestID) int32 {
+	if slot := s.find(id); slot >= 0 || len(s.ids)-len(s.free) >= max(minSlots, s.members+s.members/4) {
+		return slot
+	}
+	return s.assign(id)
+}
+
+// idle lists the slots that are assigned to destinations that are no members.
+func (s *slots) idle() (out []int32) {
+	for slot, c := range s.classes {
+		if c == classNone && s.find(s.ids[slot]) == int32(slot) {
+			out = append(out, int32(slot))
+		}
+	}
+	return out
+}
+
+// release frees slots.
+func (s *slots) release(list []int32) {
+	for _, slot := range list {
+		id := s.ids[slot]
+		delete(s.byID[id.Family&1], id.Agent)
+	}
+	s.free = append(s.free, list...)
+	s.version++
+}
+
+// reclassify sets the classes of all slots, and returns what they were and which have changed.
+func (s *slots) reclassify(now []class) (was []class, changed []int) {
+	was, s.classes = s.classes, now
+	if !slices.Equal(was, now) {
+		for slot := range now {
+			if was[slot] != now[slot] {
+				changed = append(changed, slot)
+			}
+		}
+	}
+	return was, changed
+}
+
+// tableSlots has the slot of each column of a table, or -1. It holds for one version of one matrix's slots.
+type tableSlots struct {
+	owner   *slots
+	version uint64
+	slots   []int32
+}
+
+// ofTable returns the slot of each column of a table, or -1. The table remembers them: thousands of rows share it.
+func (s *slots) ofTable(t *Table) []int32 {
+	if known := t.slots.Load(); known != nil && known.owner == s && known.version == s.version {
+		return known.slots
+	}
+	list := make([]int32, t.Len())
+	for col, d := range t.dests {
+		list[col] = s.request(d.ID())
+	}
+	t.slots.Store(&tableSlots{s, s.version, list})
+	return list
+}

@@ -1,0 +1,221 @@
+package mesh
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"netchecker/probe"
+)
+
+// Put takes in a row that arrived at now, directly (via is "") or relayed by the agent via names.
+// A row older than the one already there is refused; one of another run of the agent is taken
+// when it started later or is known by another name, or when the earlier one is stale. ErrNoRoom is
+// for rows beyond what the roster has room for.
+func (m *Matrix) Put(row *Row, via string, now time.Time) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	old := m.entries[row.Source.Key]
+	e, err := m.admit(row, old, via, now)
+	if err != nil {
+		return err
+	}
+	e.width = row.Table.Len()
+	slotOf, c := m.slots.ofTable(row.Table), &e.cells
+	from, kept := row.flat(), keptTrips(m.slots.members)
+	c.rtt = [rttPlanes]rttBytes{}
+	c.growRTT(kept, len(m.slots.ids))
+	m.draft.open(c, &m.slots, true)
+	for col, slot := range slotOf {
+		if slot < 0 {
+			continue
+		}
+		m.draft.set(slot, from[statesPlane][col], probe.Loss(from[lossPlane][col]), Heard(from[heardPlane][col]))
+		for p, rtt := range c.rtt[:kept] {
+			rtt.fill(int(slot), from[rttPlane+p][col])
+		}
+	}
+	m.draft.commit(c, &m.slots, row.Source.ID())
+	room := m.detailRoom(old)
+	e.row.Details = bySlot(row.Details, room, func(d Detail) (Detail, int32) { return d, slotOf[d.Dest] })
+	e.row.HeardDetails = bySlot(row.HeardDetails, room,
+		func(d HeardDetail) (HeardDetail, int32) { return d, slotOf[d.Sender] })
+	m.store(old, e)
+	return nil
+}
+
+// Apply takes in an update as Put takes a row. A delta needs the row that it is based on, or the error is ErrNoBase.
+// inSync reports whether the stored row now has the digest of the update; if not, the agent should send a full one.
+func (m *Matrix) Apply(u *Update, via string, now time.Time) (inSync bool, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	old := m.entries[u.Head.Source.Key]
+	if !u.IsFull() && (old == nil || !old.isOfRun(&u.Head.Source) || old.row.Sequence < u.Base) {
+		return false, ErrNoBase
+	}
+	e, err := m.admit(&u.Head, old, via, now)
+	if err != nil {
+		return false, err
+	}
+	m.applyChanges(&e.cells, u)
+	for _, o := range u.Outcomes {
+		p, slot := slices.Index(rttKinds[:], o.Kind), m.slots.find(o.Dest)
+		if p >= 0 && slot >= 0 {
+			e.cells.rtt[p].set(int(slot), o.RTT)
+		}
+	}
+	room := m.detailRoom(old)
+	e.row.Details = bySlot(u.Details, room, func(d DestDetail) (Detail, int32) { return d.Detail, m.slots.find(d.ID) })
+	e.row.HeardDetails = bySlot(u.HeardDetails, room,
+		func(d DestHeardDetail) (HeardDetail, int32) { return d.HeardDetail, m.slots.find(d.ID) })
+	m.store(old, e)
+	return e.cells.digest == u.Digest, nil
+}
+
+func (m *Matrix) applyChanges(c *cells, u *Update) {
+	m.changed = m.changed[:0]
+	for _, change := range u.Changes {
+		if change == (Change{Dest: change.Dest}) { // needs no slot
+			m.changed = append(m.changed, m.slots.find(change.Dest))
+		} else {
+			m.changed = append(m.changed, m.slots.request(change.Dest))
+		}
+	}
+	if u.IsFull() {
+		c.rtt = [rttPlanes]rttBytes{}
+	}
+	c.growRTT(keptTrips(m.slots.members), len(m.slots.ids))
+	if !u.IsFull() && len(u.Changes) == 0 && len(c.states) == len(m.slots.ids) {
+		return
+	}
+	m.draft.open(c, &m.slots, u.IsFull())
+	for i, slot := range m.changed {
+		if slot < 0 {
+			continue
+		}
+		change := &u.Changes[i]
+		m.draft.set(slot, change.Cell.States, change.Cell.Loss, change.Heard)
+		for p, rtt := range c.rtt {
+			rtt.set(int(slot), change.Cell.RTT[p])
+		}
+	}
+	m.draft.commit(c, &m.slots, u.Head.Source.ID())
+}
+
+// admit returns the entry that follows old, which may be nil. It has the head of the new row and the old cells.
+func (m *Matrix) admit(head *Row, old *entry, via string, now time.Time) (*entry, error) {
+	e := &entry{row: *head, received: now, first: now, via: via,
+		evidence: head.Evidence, evidenceAt: now.Add(-head.EvidenceAge)}
+	e.row.planes, e.row.cells, e.row.Table = planes{}, &e.cells, m.table
+	if old != nil {
+		if err := supersedes(head, old, now); err != nil {
+			return nil, err
+		}
+		e.cells = old.cells
+		if old.row.Source == head.Source {
+			e.first = old.first
+		}
+		if head.Evidence == nil && old.row.Source.Boot == head.Source.Boot {
+			e.evidence, e.evidenceAt = old.evidence, old.evidenceAt
+		}
+	}
+	return e, m.reserve(old, e)
+}
+
+func supersedes(row *Row, old *entry, now time.Time) error {
+	was := &old.row
+	if old.isOfRun(&row.Source) {
+		if row.Sequence <= was.Sequence {
+			return fmt.Errorf("row %d of %q: row %d is already here", row.Sequence, row.Source.Name, was.Sequence)
+		}
+		return nil
+	}
+	if row.Source.Boot < was.Source.Boot && !was.Leaving && !old.stale(now) {
+		return fmt.Errorf("row of %q for %s: a later run, %q, reports",
+			row.Source.Name, row.Source.Key, was.Source.Name)
+	}
+	return nil
+}
+
+// store puts a complete entry in the place of old, which may be nil.
+func (m *Matrix) store(old, e *entry) {
+	e.since = sinceTimes(e, old)
+	if e.unlistedBytes > 0 && (old == nil || old.row.Source != e.row.Source) {
+		m.layout = nil // it has the agent as its row describes it
+	}
+	m.replace(old, e)
+	m.trimEvidence()
+}
+
+// slotted is a detail that has an index in a row's table.
+type slotted[T any] interface {
+	*T
+	index() *uint32
+}
+
+func (d *Detail) index() *uint32 { return &d.Dest }
+
+func (d *HeardDetail) index() *uint32 { return &d.Sender }
+
+// bySlot returns at most so many details, numbered and sorted by slot. It drops those whose slot is -1.
+func bySlot[From, T any, P slotted[T]](list []From, most int, convert func(From) (T, int32)) []T {
+	if len(list) == 0 {
+		return nil
+	}
+	out := make([]T, 0, min(len(list), most))
+	for _, from := range list {
+		if len(out) == cap(out) {
+			break
+		}
+		if d, slot := convert(from); slot >= 0 {
+			out = append(out, d)
+			*P(&out[len(out)-1]).index() = uint32(slot)
+		}
+	}
+	var pair [2]T // index would move each argument to the heap
+	slices.SortFunc(out, func(a, b T) int {
+		pair = [2]T{a, b}
+		return cmp.Compare(*P(&pair[0]).index(), *P(&pair[1]).index())
+	})
+	return out
+}
+
+// sinceJitter is how far two estimates of one beginning may lie apart: the age comes in whole
+// rows whose way here differs.
+const sinceJitter = 3 * time.Second
+
+// sinceTimes dates the details of e by our clock, keeping the date already given to the same spell
+// so that `since` does not wander from row to row.
+func sinceTimes(e, old *entry) []time.Time {
+	if len(e.row.Details) == 0 {
+		return nil
+	}
+	out := make([]time.Time, len(e.row.Details))
+	for i := range e.row.Details {
+		d := &e.row.Details[i]
+		out[i] = e.received.Add(-d.age(Cell{States: e.cells.statesAt(int(d.Dest))}))
+		if old == nil {
+			continue
+		}
+		if at := old.row.detailIndex(int(d.Dest)); at >= 0 && old.since[at].Sub(out[i]).Abs() < sinceJitter {
+			out[i] = old.since[at]
+		}
+	}
+	return out
+}
+
+// age is how long the path's state has lasted: the longest age of the probes that make it bad,
+// or udp's.
+func (d *Detail) age(c Cell) time.Duration {
+	longest := d.Probes[probe.UDP].AgeMillis
+	if c.ProbeState(probe.UDP) < probe.Degraded {
+		longest = 0
+		for k := probe.UDP; k <= probe.TCP; k++ {
+			if c.ProbeState(k) >= probe.Degraded {
+				longest = max(longest, d.Probes[k].AgeMillis)
+			}
+		}
+	}
+	return time.Duration(longest) * time.Millisecond
+}

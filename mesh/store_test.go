@@ -1,0 +1,365 @@
+package mesh
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"netchecker/probe"
+)
+
+// changesOf returns the columns of a row as an update has them, and their digest.
+func changesOf(row *Row) (out map[DestID]Change, digest uint64) {
+	out = map[DestID]Change{}
+	for col, d := range row.Table.dests {
+		c := Change{d.ID(), row.Cell(col), row.Heard(col)}
+		out[c.Dest], digest = c, digest+c.Digest()
+	}
+	return out, digest
+}
+
+// updateOf returns the update that leads from one row to the next; a full one if base is nil.
+func updateOf(base, row *Row) *Update {
+	u := &Update{Head: *row}
+	u.Head.Table, u.Head.planes, u.Head.Details, u.Head.HeardDetails = nil, planes{}, nil, nil
+	var now map[DestID]Change
+	now, u.Digest = changesOf(row)
+	if base != nil {
+		u.Base = base.Sequence
+		before, _ := changesOf(base)
+		for id, old := range before {
+			if c, isKept := now[id]; !isKept {
+				now[id] = Change{Dest: id}
+			} else if c == old {
+				delete(now, id)
+			}
+		}
+	}
+	u.Changes = slices.SortedFunc(maps.Values(now), func(a, b Change) int { return a.Dest.Compare(b.Dest) })
+	for _, d := range row.Details {
+		u.Details = append(u.Details, DestDetail{row.Table.Dest(int(d.Dest)).ID(), d})
+	}
+	for _, d := range row.HeardDetails {
+		u.HeardDetails = append(u.HeardDetails, DestHeardDetail{row.Table.Dest(int(d.Sender)).ID(), d})
+	}
+	return u
+}
+
+// model is what a matrix should say: the last row of each agent, as it was sent.
+type model map[Key]*Row
+
+// column returns the row that counts for the path from agent i to agent j, and the path's column; nil if there is none.
+func (m model) column(v *View, i, j int, f Family) (*Row, int) {
+	if v.reports[i] != Reporting || v.reports[j] == ReportLeft {
+		return nil, 0
+	}
+	row := m[v.members[i].Key]
+	if col, known := row.Table.Find(Dest{v.members[j].Key, f}); known {
+		return row, col
+	}
+	return nil, 0
+}
+
+// refs lists all paths by their definition, and checks what the stored rows say of each.
+func (m model) refs(t *testing.T, v *View) (out []Ref) {
+	for i := range v.members {
+		for place := range Families * v.Len() {
+			j, f := place>>1, Family(place&1)
+			if i == j || !v.members[i].Addr(f).IsValid() || !v.members[j].Addr(f).IsValid() {
+				continue
+			}
+			ref := Ref{int32(i), int32(place), probe.Unknown}
+			if row, col := m.column(v, i, j, f); row != nil {
+				if s := row.Cell(col).State(); row.Doubt == 0 || s < probe.Degraded {
+					ref.State = s
+				}
+				stored, _ := v.RowOf(i)
+				slot, _ := stored.Table.Find(row.Table.Dest(col))
+				if v.PlacesOf(i)[slot] != uint32(place) || stored.Heard(slot) != row.Heard(col) ||
+					row.Cell(col).States != 0 && stored.Status(slot) != row.Status(col) {
+					t.Errorf("%v: stored %+v, sent %+v", ref, stored.Status(slot), row.Status(col))
+				}
+			}
+			out = append(out, ref)
+		}
+	}
+	return out
+}
+
+// check compares all that a view says of states with the model.
+func (m model) check(t *testing.T, v *View) {
+	all := m.refs(t, v)
+	for _, states := range []uint8{allStates, WantState(probe.Failing), WantState(probe.Unknown), badStates} {
+		want := slices.DeleteFunc(slices.Clone(all), func(r Ref) bool { return states&WantState(r.State) == 0 })
+		if got := slices.Collect(v.Refs(Filter{States: states})); !slices.Equal(got, want) {
+			t.Errorf("states %b: paths %v, want %v", states, got, want)
+		}
+	}
+	counts, bad := make([][Networks][probe.States]int, v.Len()), make([][]Ref, v.Len())
+	worst, hasPath := probe.OK, false
+	for _, r := range all {
+		from, to, _ := v.Ends(r)
+		counts[from][v.members[to].Network][r.State]++
+		if r.State != probe.OK {
+			bad[from] = append(bad[from], r)
+		}
+		if v.reports[from] != ReportLeft && v.reports[to] != ReportLeft {
+			worst, hasPath = probe.Worst(worst, r.State), true
+		}
+	}
+	for i := range counts {
+		if got := v.CountsFrom(i); got != counts[i] {
+			t.Errorf("%s counts %v, want %v", v.members[i].Key, got, counts[i])
+		}
+		if got := slices.Collect(v.BadFrom(i)); !slices.Equal(got, bad[i]) {
+			t.Errorf("bad from %s: %v, want %v", v.members[i].Key, got, bad[i])
+		}
+	}
+	if got := v.State(); hasPath && got != worst || !hasPath && got != probe.Unknown {
+		t.Errorf("state %s, want %s", got, worst)
+	}
+}
+
+// reshuffle makes a roster of a few of 40 nodes, with any families.
+func (c *cluster) reshuffle(rng *rand.Rand, first int, now time.Time) {
+	registry := NewRegistry(24*time.Hour, 2*time.Minute)
+	c.agents = nil
+	for node := first + rng.IntN(2); node <= first+2+rng.IntN(4); node++ {
+		for network := range Network(Networks) {
+			a := testAgent(node, network, 0)
+			if rng.IntN(3) > 0 {
+				a.IPv6 = netip.AddrFrom16([16]byte{0: 0xfd, 14: byte(network), 15: byte(node)})
+			}
+			if a.IPv6.IsValid() && rng.IntN(4) == 0 {
+				a.IPv4 = netip.Addr{}
+			}
+			if rng.IntN(8) > 0 {
+				c.agents = append(c.agents, a)
+				registry.Alive(a, epoch)
+			}
+		}
+	}
+	c.table, _ = TableOf(registry.Roster())
+	if rng.IntN(4) > 0 { // or the agents know more than the server
+		c.matrix.SetRoster(registry.Roster(), now)
+	}
+}
+
+func (c *cluster) randomRow(rng *rand.Rand, a Agent) *Row {
+	if a.IPv4.IsValid() && rng.IntN(6) == 0 {
+		a.IPv6 = netip.Addr{} // it has lost one that its roster still shows
+	}
+	row := c.row(a, func(Key) [probe.Kinds]probe.Status {
+		if s := lost(time.Second); rng.IntN(3) == 0 {
+			s[probe.UDP].State, s[probe.UDP].Loss = probe.State(rng.IntN(probe.States)), probe.Loss(rng.IntN(3)*100)
+			return s
+		}
+		return good()
+	}, func(Key) probe.Heard {
+		return probe.Heard{State: [probe.Kinds]probe.HeardState{probe.HeardState(rng.IntN(probe.HeardStates))}}
+	})
+	row.Leaving, row.Doubt = rng.IntN(10) == 0, Doubt(rng.IntN(6)/5)
+	return row
+}
+
+// send delivers a row whole, as a full update or as a delta, and mends a wrong digest as an agent would.
+func (c *cluster) send(rng *rand.Rand, last, row *Row, now time.Time) (isDelta bool) {
+	switch rng.IntN(4) {
+	case 0:
+		c.put(row, now)
+		return false
+	case 1:
+		last = nil
+	}
+	inSync, err := c.matrix.Apply(updateOf(last, row), "", now)
+	if inSync {
+		return last != nil
+	}
+	if err != nil && !errors.Is(err, ErrNoBase) || last == nil {
+		c.t.Fatalf("update of %s: not in sync: %v", row.Source.Key, err)
+	}
+	c.seq++
+	row.Sequence = c.seq
+	return c.send(rng, nil, row, now)
+}
+
+func TestMatrix_AgreesWithTheRowsThroughChurn(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	deltas := 0
+	for range 20 {
+		c, sent, now := &cluster{t: t, matrix: NewMatrix()}, model{}, epoch
+		earlier, earlierRefs := c.matrix.View(now), []Ref(nil)
+		for step := range 100 {
+			now = now.Add(time.Duration(rng.IntN(3)) * time.Second)
+			c.reshuffle(rng, 1+step/3, now)
+			for _, a := range c.agents {
+				if rng.IntN(3) == 0 {
+					continue // its row stays of an earlier roster
+				}
+				row := c.randomRow(rng, a)
+				if c.send(rng, sent[a.Key], row, now) {
+					deltas++
+				}
+				sent[a.Key] = row
+			}
+			v := c.matrix.View(now)
+			sent.check(t, v)
+			if got := slices.Collect(earlier.Refs(Filter{})); !slices.Equal(got, earlierRefs) {
+				t.Errorf("an earlier view has changed: %v, want %v", got, earlierRefs)
+			}
+			if t.Failed() {
+				t.Fatalf("step %d", step)
+			}
+			earlier, earlierRefs = v, slices.Collect(v.Refs(Filter{}))
+		}
+		if n := len(c.matrix.slots.ids); n > 70 {
+			t.Errorf("%d slots for 24 destinations at a time, of 150 in all: they are not used again", n)
+		}
+	}
+	if deltas < 1000 {
+		t.Errorf("only %d deltas were applied", deltas)
+	}
+}
+
+func TestMatrix_DeltaNeedsItsBase(t *testing.T) {
+	c := newCluster(t, 2)
+	a := c.agents[0]
+	first, second, third := c.row(a, nil, nil), c.row(a, nil, nil), c.row(a, nil, nil)
+	a.Boot++
+	otherRun := c.row(a, nil, nil)
+	for _, step := range []struct {
+		name   string
+		update *Update
+		want   error
+	}{
+		{"no row", updateOf(first, second), ErrNoBase},
+		{"full", updateOf(nil, first), nil},
+		{"after a lost one", updateOf(second, third), ErrNoBase},
+		{"another run", updateOf(first, otherRun), ErrNoBase},
+		{"delta", updateOf(first, second), nil},
+		{"after a lost answer", updateOf(first, third), nil},
+	} {
+		if inSync, err := c.matrix.Apply(step.update, "", epoch); !errors.Is(err, step.want) || inSync != (err == nil) {
+			t.Errorf("%s: %v, %v, want %v", step.name, inSync, err, step.want)
+		}
+	}
+	if _, err := c.matrix.Apply(updateOf(first, second), "", epoch); err == nil {
+		t.Error("an older update replaced a newer one")
+	}
+	wrong := updateOf(third, c.row(c.agents[0], nil, nil))
+	wrong.Digest++
+	if inSync, err := c.matrix.Apply(wrong, "", epoch); inSync || err != nil {
+		t.Errorf("a wrong digest: %v, %v", inSync, err)
+	}
+}
+
+func TestMatrix_OutcomesRenewRoundTripsAndNoState(t *testing.T) {
+	c := newCluster(t, 2)
+	first := c.row(c.agents[0], nil, nil)
+	c.put(first, epoch)
+	u, to := updateOf(first, c.row(c.agents[0], nil, nil)), Dest{Key: c.agents[3].Key}.ID()
+	u.Outcomes = []Outcome{
+		{Dest: to, Kind: probe.TCP, Lost: true, RTT: 99}, {Dest: to, Kind: probe.MTU}, {Dest: DestID{Agent: 7}, RTT: 1},
+	}
+	if _, err := c.matrix.Apply(u, "", epoch); err != nil {
+		t.Fatal(err)
+	}
+	p, _ := c.matrix.View(epoch).PathBetween(0, 3, IPv4)
+	if udp := first.Status(3)[probe.UDP]; p.State != probe.OK || p.Probes[probe.TCP].RTT != unpackRTT(99) ||
+		p.Probes[probe.UDP].RTT != udp.RTT {
+		t.Errorf("%+v", p)
+	}
+}
+
+func TestMatrix_PostponedAgentIsNotStale(t *testing.T) {
+	c := newCluster(t, 1)
+	c.putAll(epoch)
+	c.matrix.Postpone(c.agents[0].Key, epoch.Add(time.Minute))
+	for after, want := range map[time.Duration]ReportState{62 * time.Second: Reporting, 63 * time.Second: ReportStale} {
+		v := c.matrix.View(epoch.Add(after))
+		if v.reports[0] != want || v.reports[1] != ReportStale {
+			t.Errorf("after %v: %v, want %v and stale", after, v.reports, want)
+		}
+	}
+}
+
+func TestMatrix_ChangeOfRosterCopiesNoCells(t *testing.T) {
+	c := newCluster(t, 5)
+	c.putAll(epoch)
+	before := c.matrix.View(epoch).entries[9]
+	c.setRoster(&Roster{Agents: c.roster.Agents[2:]})
+	if after := c.matrix.View(epoch).entries[9]; &after.cells.states[0] != &before.cells.states[0] {
+		t.Error("the states were copied")
+	}
+}
+
+// fiveThousand is a healthy mesh of 5,000 nodes, and the row that its agents have sent.
+func fiveThousand(b *testing.B) (*cluster, *Row) {
+	c := newCluster(b, 5000)
+	sample := c.row(testAgent(0, Pod, 0), nil, nil)
+	sample.Interval = time.Minute
+	for _, sample.Source = range c.agents {
+		c.put(sample, epoch)
+	}
+	return c, sample
+}
+
+// BenchmarkMatrix has 5,000 nodes. An agent sends 400 outcomes in an update.
+func BenchmarkMatrix(b *testing.B) {
+	c, row := fiveThousand(b)
+	next := func() {
+		row.Sequence++
+		row.Source = c.agents[int(row.Sequence)%len(c.agents)]
+	}
+	b.Run("Put", func(b *testing.B) {
+		for b.Loop() {
+			next()
+			c.put(row, epoch)
+		}
+	})
+	for _, changes := range []int{0, 1, 400} {
+		u := &Update{Base: 1}
+		for i := range 400 {
+			id := c.table.Dest(25 * i).ID()
+			u.Outcomes = append(u.Outcomes, Outcome{Dest: id, RTT: uint8(i)})
+			u.Changes = append(u.Changes, Change{Dest: id, Cell: Cell{States: 0xff, Loss: probe.Loss(200 - changes%7)}})
+		}
+		u.Changes = u.Changes[:changes]
+		b.Run(fmt.Sprint("Apply-", changes), func(b *testing.B) {
+			for b.Loop() {
+				next()
+				u.Head = *row
+				if _, err := c.matrix.Apply(u, "", epoch); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+	b.Run("Counts", func(b *testing.B) {
+		for b.Loop() {
+			c.matrix.View(epoch).Counts()
+		}
+	})
+	b.Run("Leave", func(b *testing.B) {
+		for i := 0; b.Loop(); i++ {
+			roster := &Roster{Agents: slices.Clone(c.roster.Agents)}
+			roster.Agents[i%len(c.agents)].Life = Left
+			c.matrix.SetRoster(roster, epoch)
+		}
+	})
+}
+
+func TestView_DestinationThatDoesNotKnowTheSourceGivesNoDirection(t *testing.T) {
+	c := newCluster(t, 2)
+	c.put(c.row(c.agents[0], func(Key) [probe.Kinds]probe.Status { return lost(time.Minute) }, nil), epoch)
+	c.table, _ = TableOf(&Roster{Agents: c.roster.Agents[1:]})
+	c.put(c.row(c.agents[2], nil, nil), epoch)
+	if p, _ := c.matrix.View(epoch).PathBetween(0, 2, IPv4); p.Probes[probe.UDP].Forward != probe.LossUnknown {
+		t.Errorf("%+v", p)
+	}
+}
