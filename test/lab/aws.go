@@ -135,9 +135,13 @@ func (p awsVPC) detach(l *Lab, e Endpoint) error {
 }
 
 // rules are the plugin's: only what leaves the VPC gets the node's address. Nothing forbids forwarding.
+// Connections to the node's own address are marked, so that a pod's replies to a NodePort leave by eth0.
 func (awsVPC) rules(subnet int) rules {
 	return rules{filter: `
 :FORWARD ACCEPT [0:0]
+`, mangle: `
+-A PREROUTING -i eth0 -m addrtype --dst-type LOCAL --limit-iface-in -j CONNMARK --set-xmark 0x80/0x80
+-A PREROUTING -i eni+ -j CONNMARK --restore-mark --nfmask 0x80 --ctmask 0x80
 `, nat: fill(`
 :AWS-SNAT-CHAIN-0 -
 -A POSTROUTING -m comment --comment "AWS SNAT CHAIN" -j AWS-SNAT-CHAIN-0

@@ -8,19 +8,24 @@ import (
 
 // rules are lines of the tables of iptables. Their order is that of the chains; a chain is declared
 // where its owner's rules begin.
-type rules struct{ filter, nat string }
+type rules struct{ filter, nat, mangle string }
 
 // fill replaces the words of a text that stand for what differs from lab to lab.
 func fill(text string, pairs ...string) string { return strings.NewReplacer(pairs...).Replace(text) }
 
 // restore is what iptables-restore reads: the tables of several owners in one.
 func restore(owners ...rules) string {
-	var filter, nat strings.Builder
+	var filter, nat, mangle strings.Builder
 	for _, o := range owners {
 		filter.WriteString(o.filter)
 		nat.WriteString(o.nat)
+		mangle.WriteString(o.mangle)
 	}
-	return "*filter\n" + filter.String() + "COMMIT\n*nat\n" + nat.String() + "COMMIT\n"
+	text := "*filter\n" + filter.String() + "COMMIT\n*nat\n" + nat.String() + "COMMIT\n"
+	if mangle.Len() > 0 {
+		text += "*mangle\n" + mangle.String() + "COMMIT\n"
+	}
+	return text
 }
 
 // nodeRules are the policies, of which FORWARD's is docker's, and kubelet's and docker's own chains.
