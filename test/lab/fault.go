@@ -24,7 +24,7 @@ func Faults() []Fault {
 	all := slices.Concat(fabricFaults, nodeFaults, mtuFaults, overlayFaults, serviceFaults, addressFaults, otherFaults,
 		calicoFaults, bgpFaults, awsFaults,
 		ciliumFaults, nftablesFaults, nodeLocalFaults, ipv6Faults, generalFaults, fieldFaults, hopFaults,
-		routerFaults)
+		routerFaults, reportedFaults, reportedIPv6Faults)
 	slices.SortFunc(all, func(a, b Fault) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }
@@ -36,7 +36,8 @@ var homes = homesOf([]home{
 		"mtu-pmtud-blackhole mtu-pods-1500 nm-flannel-bounced nm-flannel-down rp-filter-asym vtep-wrong-ip " +
 		"vxlan-gone vxlan-port-mismatch", []Plane{FlannelVXLAN}},
 	{"vxlan-bad-csum flannel-nat-everywhere leftover-vxlan own-route-clash multi-nic-rpf jumbo-node " +
-		"gen-conntrack96 gen-bwp-loss route-to-another", []Plane{FlannelVXLAN}},
+		"gen-conntrack96 gen-bwp-loss route-to-another gen-direct-routing direct-routing-8472-in acl-port-range " +
+		"legacy-nat-stale two-nics-strict-rpf v6-tunnel-mtu v6-tunnel-end-gone", []Plane{FlannelVXLAN}},
 	{"nm-cni0-down nm-cni0-noaddr route-missing route-blackhole bridge-overlaps-pods podcidr-overlaps-lan " +
 		"hostport-stale nat-ports-exhausted bgp-session-down pod-off-bridge pod-mac-stale",
 		[]Plane{FlannelVXLAN, FlannelHostGW}},
@@ -57,6 +58,7 @@ var proxies = map[string]Proxy{
 	"vip-broken":           IPTables,
 	"vip-no-endpoints":     IPTables,
 	"gen-proxy-migration":  IPTables,
+	"endpoint-dead":        IPTables,
 	"nft-flushed":          NFTables,
 	"nft-stale-endpoint":   NFTables,
 }
@@ -70,8 +72,8 @@ func (f Fault) On(cfg Config) bool {
 	isOf := func(group []Fault) bool {
 		return slices.ContainsFunc(group, func(g Fault) bool { return g.Name == f.Name })
 	}
-	if isOf(nodeLocalFaults) && !cfg.NodeLocalDNS || isOf(ipv6Faults) && !cfg.IPv6 ||
-		isOf(routerFaults) && !cfg.Routers {
+	if isOf(nodeLocalFaults) && !cfg.NodeLocalDNS || isOf(routerFaults) && !cfg.Routers ||
+		isOf(slices.Concat(ipv6Faults, reportedIPv6Faults)) && !cfg.IPv6 {
 		return false
 	}
 	return (home == nil || slices.Contains(home, cfg.Plane)) && (proxy == "" || proxy == cfg.Proxy)

@@ -23,6 +23,10 @@ var ipv6Cases = []faultCase{
 	{"v6-duplicate", []int{3}, "HH,PH: udp[*>3] tcp[*>3] tcp8k[*>3]; PHL: 3; ~HH,PP,HP,PH: 3<>*"},
 	{"v6-ra-expired", []int{3}, "HH,PH: 3<>*; HP: *>3"},
 	{"v6-disabled", []int{3}, "HH,PP,HP,PH: 3<>*; PHL: 3"},
+	{"v6-tunnel-mtu", nil, "PP,HP: icmpDF[ALL]"},
+	{"v6-tunnel-end-gone", []int{3}, "PP,HP: 3<>*; PP,HP: icmpDF[ALL]"},
+	{"v6-ndp-dropped", []int{3}, "PP: 3<>*; HP: *>3; PH: 3>*; HPL,PHL: 3"},
+	{"v6-fabric-drop", nil, "HH,PP,HP,PH: ALL"},
 	{"v6-mtu-1279", []int{3}, "PP: 3<>*; HP: *>3; PH: 3>*; HPL,PHL: 3"},
 }
 

@@ -105,6 +105,13 @@ var faultCases = []faultCase{
 	{"pod-address-taken", []int{3, 4}, "PP,HP: udp[3>4] tcp[3>4] tcp8k[3>4]; PP: 4>3"},
 	{"output-drop", []int{3, 4}, "HH: 3<>4; ~PP,HP,PH: 3<>4"},
 	{"route-to-another", []int{3, 4}, "PP,HP: 4>3"},
+	{"gen-direct-routing", nil, ""},
+	{"direct-routing-8472-in", []int{3}, "PP,HP: 3<>45"},
+	{"legacy-nat-stale", []int{3}, "dns = 3"},
+	{"endpoint-dead", nil, "~vip npt = ALL"},
+	{"two-nics-strict-rpf", []int{3}, "PP,HP: 3<>*; HH,PH: *>3; srv vip dns cdns = 3"},
+	{"default-route-gone", []int{3}, "vip:H dns:H ext = 3"},
+	{"vpn-drops-pods", []int{3}, "HPL,PHL: 3; HP: 3>*; srv:H vip:H dns:H cdns:H = 3"},
 	{"node-port-filtered", []int{2}, "npt = 1345; npt:P = 2"},
 }
 
