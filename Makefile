@@ -42,7 +42,8 @@ BENCH        ?= .
 FUZZTIME     ?= 10s
 DEMO_SECONDS ?= 0
 SOAK_MINUTES ?= 30
-DAMAGE       ?= 50
+export DAMAGE ?= 50
+LABS         ?= 10
 NODES        ?= 5000
 MINUTES      ?= 10
 MEMORY       ?= 1843MiB
@@ -272,11 +273,12 @@ demo: setup-lab build ## a small mesh on this machine for DEMO_SECONDS
 
 .PHONY: faults
 faults: setup-lab setup-planes build ## FAULTS (all) on data plane PLANE called by their names, NETCHECKER_RUNS times each, and PAIRS at once (root)
-	NETCHECKER_PLANE=$(PLANE) NETCHECKER_FAULTS=$(FAULTS) NETCHECKER_PAIRS=$(PAIRS) go test -count=1 -v -run "FaultsAreCalled|TwoFaults|FaultsOfDataPlanes" -parallel 1 -timeout 5h ./test/e2e | grep -e VERDICT -e wrong: -e says -e TABLE
+	NETCHECKER_PLANE=$(PLANE) NETCHECKER_FAULTS=$(FAULTS) NETCHECKER_PAIRS=$(PAIRS) go test -count=1 -v -run "FaultsAreCalled|TwoFaults|FaultsOfDataPlanes|ReportedFaults" -parallel 1 -timeout 5h ./test/e2e | grep -e VERDICT -e wrong: -e says -e TABLE
 
 .PHONY: damage
-damage: setup-lab setup-planes build ## DAMAGE things broken by chance on data plane PLANE, and what is said of each, for a person to judge (root)
-	NETCHECKER_PLANE=$(PLANE) NETCHECKER_DAMAGE=$(DAMAGE) go test -count=1 -v -run RandomDamage -timeout 5h ./test/e2e | grep -v "^==="
+damage: private SHELL := bash -o pipefail
+damage: setup-lab setup-planes build ## DAMAGE random damages from SEED on, in LABS labs at a time, judged by the oracle (root)
+	NETCHECKER_PLANE=$(PLANE) NETCHECKER_DAMAGE="$$DAMAGE" NETCHECKER_SEED=$(SEED) NETCHECKER_LABS=$(LABS) go test -count=1 -v -run 'RandomDamage$$' -timeout 5h ./test/e2e | grep --line-buffered -v -e "^===" -e "--- PASS" -e "all paths ok"
 
 .PHONY: soak
 soak: setup-lab setup-race build ## the whole system under load for SOAK_MINUTES (root)

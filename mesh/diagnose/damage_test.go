@@ -1,27 +1,32 @@
 package diagnose
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"netchecker/mesh"
-	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
+	"netchecker/test/oracle"
 )
 
-// damage is something wrong with a fact of a hop of the packets that the sick node sends to others, or of
-// those that others send to it. The causes are those that may be named; any other is wrong.
+// damage is something wrong at a hop of the packets that the sick node sends to others, or that others send to it.
 type damage struct {
-	name   string
-	inward bool
-	do     func(at place, s *evidence.Snapshot)
-	causes []causes.Cause
-	// path says which paths suffer; nil for those of the tunnel in the damaged direction.
+	name string
+	do   func(at place, s *evidence.Snapshot)
+	// isOnOthers is set if all other nodes are damaged, not the sick one.
+	isOnOthers bool
+	// path says which paths suffer.
 	path func(from, to place) (effect, bool)
+	// hops lose the packets. causes name the damage, and effects a true consequence; any other cause is false.
+	hops, causes, effects string
 }
 
 // onSick is damage of what the host agent of the sick node reads, onOthers of what all others read.
@@ -64,127 +69,203 @@ func eachRoute(s *evidence.Snapshot, is func(*evidence.Route) bool, do func(*evi
 func toPods(r *evidence.Route) bool { return r.Dev == "flannel.1" }
 func toSick(r *evidence.Route) bool { return r.Dst == podNet(sick) }
 
+// outward is a tunnel that carries nothing from the sick node.
+func outward(from, to place) (effect, bool) {
+	return dies(from.node == sick, to.node == sick), touches(from, to, sick) && kindIs(from, to, pp, hp)
+}
+
 func damagesOfHops() []damage {
+	const (
+		gone     = "route_missing routes_withdrawn overlay_routes_missing overlay_peers_missing"
+		astray   = "routing outer_route fabric"
+		podsLink = "source_pod into_node delivery destination_pod"
+	)
+	inward := toward(sick)
+	routes := func(is func(*evidence.Route) bool, do func(*evidence.Route)) func(*evidence.Snapshot) {
+		return func(s *evidence.Snapshot) { eachRoute(s, is, do) }
+	}
+	without := func(is func(*evidence.Route) bool) func(*evidence.Snapshot) {
+		return func(s *evidence.Snapshot) { dropRoutes(s, func(r evidence.Route) bool { return is(&r) }) }
+	}
 	blackhole := func(r *evidence.Route) { r.Type, r.Dev = evidence.RouteBlackhole, "" }
 	elsewhere := func(r *evidence.Route) { r.Dev, r.Via = "eth0", hostAddr(200) }
-	gone := []causes.Cause{
-		causes.OverlayRoutesMissing, causes.RoutesWithdrawn, causes.RouteMissing, causes.OverlayPeersMissing,
-	}
-	ends := []causes.Cause{causes.VTEPAddressWrong, causes.VTEPMACWrong, causes.OverlayPeersMissing}
-	wrong := []causes.Cause{
-		causes.RouteBlackholed, causes.RouteWrong, causes.RoutesWithdrawn, causes.OverlayRoutesMissing,
-		causes.OverlayPeersMissing, causes.PodCIDROverlapsLAN, causes.RouteMissing,
+	neighbor := func(n evidence.Neighbor) func(*evidence.Snapshot) {
+		return func(s *evidence.Snapshot) { s.Neighbors = append(s.Neighbors, n) }
 	}
 	return []damage{
-		{"routes to others gone", false,
-			onSick(func(s *evidence.Snapshot) { dropRoutes(s, func(r evidence.Route) bool { return toPods(&r) }) }),
-			gone, nil},
-		{"routes to others are blackholes", false,
-			onSick(func(s *evidence.Snapshot) { eachRoute(s, toPods, blackhole) }), wrong, nil},
-		{"routes to others lead elsewhere", false,
-			onSick(func(s *evidence.Snapshot) { eachRoute(s, toPods, elsewhere) }), wrong, nil},
-		{"neighbours of the tunnel gone", false, onSick(func(s *evidence.Snapshot) {
+		{name: "routes to others gone", do: onSick(without(toPods)), path: outward, hops: astray, causes: gone},
+		{name: "routes to others are blackholes", do: onSick(routes(toPods, blackhole)), path: outward,
+			hops: "routing", causes: "route_blackholed"},
+		{name: "routes to others lead elsewhere", do: onSick(routes(toPods, elsewhere)), path: outward,
+			hops: astray, causes: "route_wrong pod_cidr_overlaps_lan", effects: "overlay_routes_missing"},
+		{name: "neighbours of the tunnel gone", do: onSick(func(s *evidence.Snapshot) {
 			dropNeighbors(s, func(n evidence.Neighbor) bool { return n.Dev == "flannel.1" })
-		}), []causes.Cause{causes.OverlayPeersMissing, causes.NeighborEntryMissing}, nil},
-		{"entries of the tunnel gone", false, onSick(func(s *evidence.Snapshot) { s.FDB = nil }),
-			[]causes.Cause{causes.OverlayPeersMissing, causes.FDBEntryMissing}, nil},
-		{"entries of the tunnel point elsewhere", false, onSick(func(s *evidence.Snapshot) {
+		}), path: outward, hops: "encapsulation", causes: "overlay_peers_missing neighbor_entry_missing"},
+		{name: "entries of the tunnel gone", do: onSick(func(s *evidence.Snapshot) { s.FDB = nil }), path: outward,
+			hops: "encapsulation", causes: "overlay_peers_missing fdb_entry_missing"},
+		{name: "entries of the tunnel point elsewhere", do: onSick(func(s *evidence.Snapshot) {
 			for i := range s.FDB {
 				s.FDB[i].Dst = hostAddr(200)
 			}
-		}), ends, nil},
-		{"tunnel down", false, onSick(func(s *evidence.Snapshot) { s.Link("flannel.1").Up = false }),
-			[]causes.Cause{causes.OverlayDeviceDown}, nil},
-		{"tunnel with another port", false,
-			onSick(func(s *evidence.Snapshot) { s.Link("flannel.1").VXLAN.Port = 4789 }),
-			[]causes.Cause{causes.VXLANPortMismatch, causes.OverlayDeviceDown}, nil},
-		{"checksums", false, onOthers(func(s *evidence.Snapshot) { grow(s, evidence.UDPInCsumErrors, 80) }),
-			[]causes.Cause{causes.TunnelChecksum}, nil},
-		{"routes of others to it gone", true,
-			onOthers(func(s *evidence.Snapshot) { dropRoutes(s, func(r evidence.Route) bool { return toSick(&r) }) }),
-			gone, nil},
-		{"routes of others to it are blackholes", true,
-			onOthers(func(s *evidence.Snapshot) { eachRoute(s, toSick, blackhole) }), wrong, nil},
-		{"routes of others to it lead elsewhere", true,
-			onOthers(func(s *evidence.Snapshot) { eachRoute(s, toSick, elsewhere) }), wrong, nil},
-		{"entries of others for it point elsewhere", true, onOthers(func(s *evidence.Snapshot) {
+		}), path: outward, hops: "encapsulation outer_route fabric", causes: "vtep_address_wrong"},
+		{name: "tunnel down", do: onSick(func(s *evidence.Snapshot) { s.Link("flannel.1").Up = false }),
+			path: outward, hops: "encapsulation arrival", causes: "overlay_device_down"},
+		{name: "tunnel with another port",
+			do:   onSick(func(s *evidence.Snapshot) { s.Link("flannel.1").VXLAN.Port = 4789 }),
+			path: outward, hops: "encapsulation arrival", causes: "vxlan_port_mismatch", isOnOthers: true},
+		{name: "checksums", do: onOthers(func(s *evidence.Snapshot) { grow(s, evidence.UDPInCsumErrors, 80) }),
+			path: outward, hops: "encapsulation outer_route arrival", causes: "tunnel_checksum", isOnOthers: true},
+		{name: "routes of others to it gone", do: onOthers(without(toSick)), isOnOthers: true, path: inward,
+			hops: astray, causes: gone},
+		{name: "routes of others to it are blackholes", do: onOthers(routes(toSick, blackhole)), isOnOthers: true,
+			path: inward, hops: "routing", causes: "route_blackholed"},
+		{name: "routes of others to it lead elsewhere", do: onOthers(routes(toSick, elsewhere)), isOnOthers: true,
+			path: inward, hops: astray, causes: "route_wrong pod_cidr_overlaps_lan"},
+		{name: "entries of others for it point elsewhere", do: onOthers(func(s *evidence.Snapshot) {
 			for i := range s.FDB {
 				if s.FDB[i].Dst == hostAddr(sick) {
 					s.FDB[i].Dst = hostAddr(200)
 				}
 			}
-		}), ends, nil},
-		{"forwarding off for the tunnel", true,
-			onSick(func(s *evidence.Snapshot) { s.Sysctls["net.ipv4.conf.flannel/1.forwarding"] = 0 }),
-			[]causes.Cause{causes.IPForwardOff}, forwarding},
-		{"forwarding off", false, onSick(func(s *evidence.Snapshot) { s.Sysctls["net.ipv4.ip_forward"] = 0 }),
-			[]causes.Cause{causes.IPForwardOff}, forwarding},
-		{"the pods' bridge down", true, onSick(func(s *evidence.Snapshot) { s.Link("cni0").Up = false }),
-			[]causes.Cause{causes.BridgeDown, causes.PodLinkDown}, cutPods},
-		{"nobody answers at the pod's address", true, onSick(func(s *evidence.Snapshot) {
-			s.Neighbors = append(s.Neighbors,
-				evidence.Neighbor{IP: podAddr(sick), Dev: "cni0", State: evidence.NeighborFailed})
-		}), []causes.Cause{causes.PodLinkDown}, cutPods},
-		{"another pod has the address", true, onSick(func(s *evidence.Snapshot) {
-			s.Neighbors = append(s.Neighbors,
-				evidence.Neighbor{IP: podAddr(sick), MAC: macOf(7, 7), Dev: "cni0", State: evidence.NeighborReachable})
-		}), nil, cutPods},
-		{"the pod lost its address", true, podOfSick(func(s *evidence.Snapshot) { s.Links[0].Addrs = nil }),
-			nil, cutPods},
-		{"the pod has no route", true, podOfSick(func(s *evidence.Snapshot) {
+		}), isOnOthers: true, path: inward, hops: "encapsulation outer_route fabric", causes: "vtep_address_wrong"},
+		{name: "forwarding off for the tunnel",
+			do:   onSick(func(s *evidence.Snapshot) { s.Sysctls["net.ipv4.conf.flannel/1.forwarding"] = 0 }),
+			path: forwarding, hops: "arrival delivery", causes: "ip_forward_off"},
+		{name: "forwarding off", do: onSick(func(s *evidence.Snapshot) { s.Sysctls["net.ipv4.ip_forward"] = 0 }),
+			path: forwarding, hops: "into_node routing arrival delivery", causes: "ip_forward_off"},
+		{name: "the pods' bridge down", do: onSick(func(s *evidence.Snapshot) { s.Link("cni0").Up = false }),
+			path: cutPods, hops: podsLink, causes: "bridge_down"},
+		{name: "the pod does not answer ARP",
+			do:   onSick(neighbor(evidence.Neighbor{IP: podAddr(sick), Dev: "cni0", State: evidence.NeighborFailed})),
+			path: cutPods, hops: podsLink, causes: "pod_link_down neighbor_unresolved"},
+		{name: "another pod has the address", do: onSick(neighbor(evidence.Neighbor{
+			IP: podAddr(sick), MAC: macOf(7, 7), Dev: "cni0", State: evidence.NeighborReachable,
+		})), path: cutPods, hops: podsLink, causes: "duplicate_pod_ip neighbor_wrong"},
+		{name: "the pod lost its address", do: podOfSick(func(s *evidence.Snapshot) { s.Links[0].Addrs = nil }),
+			path: cutPods, hops: podsLink},
+		{name: "the pod has no route", do: podOfSick(func(s *evidence.Snapshot) {
 			for i := range s.Lookups {
 				s.Lookups[i] = evidence.Lookup{Dst: s.Lookups[i].Dst, Err: probe.CodeNetUnreachable}
 			}
-		}), []causes.Cause{causes.RouteMissing}, cutPods},
-		{"nobody listens for the tunnel", true, onSick(func(s *evidence.Snapshot) { s.Listeners = s.Listeners[1:] }),
-			[]causes.Cause{causes.OverlayDeviceDown}, nil},
-		{"nothing that anybody reads", true, func(place, *evidence.Snapshot) {},
-			[]causes.Cause{causes.VXLANPortBlocked}, nil},
+		}), path: cutPods, hops: "source_pod destination_pod", causes: "route_missing"},
+		{name: "the tunnel has no socket", do: onSick(func(s *evidence.Snapshot) { s.Listeners = s.Listeners[1:] }),
+			path: inward, hops: "arrival", causes: "overlay_device_down"},
+		{name: "the node drops the tunnel's packets", do: onSick(func(s *evidence.Snapshot) { vanish(s, 400) }),
+			path: inward, hops: "arrival", causes: "vxlan_port_blocked host_firewall_drops"},
 	}
 }
 
-// TestWhateverFactIsDamagedIsNamedOrNothingIs damages facts of hops in clusters of several sizes, with some
-// agents that tell nothing.
-func TestWhateverFactIsDamagedIsNamedOrNothingIs(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
+// truth describes the damage for the oracle.
+func (d *damage) truth(w *world) oracle.Damage {
+	truth := oracle.Damage{Nodes: []string{w.names[sick]}, Hops: strings.Fields(d.hops),
+		Causes: strings.Fields(d.causes), Effects: strings.Fields(d.effects)}
+	if d.isOnOthers {
+		truth.Nodes = w.names
 	}
-	named, abstained, wrong := 0, 0, 0
-	for _, d := range damagesOfHops() {
-		for seed := range uint64(6) {
-			rng := rand.New(rand.NewPCG(seed, 11))
-			w := newWorld(t, 4+rng.IntN(6), nil)
-			w.evidence = true
-			if share := rng.IntN(3); share > 0 { // of some agents nothing is heard
-				w.tells = func(at place) bool { return at.node == sick || (at.node*7+int(at.network))%4 != share }
-			}
-			w.start()
-			path := toward(sick)
-			if !d.inward {
-				path = func(from, to place) (effect, bool) {
-					return dies(from.node == sick, to.node == sick), touches(from, to, sick) && kindIs(from, to, pp, hp)
-				}
-			}
-			if d.path != nil {
-				path = d.path
-			}
-			w.inject(fault{path: path, evidence: d.do})
-			found := w.run(14 * time.Second)
-			what := fmt.Sprintf("%s, %d nodes, seed %d", d.name, w.n, seed)
-			if len(found) != 1 || !slices.Contains(found[0].Location.Nodes, w.names[sick]) {
-				t.Errorf("%s: not located: %d findings", what, len(found))
+	return truth
+}
+
+// kernel returns the true configuration of a namespace. The pods of a world have lookups in place of routes.
+func (w *world) kernel(node string, inPod bool) *oracle.Kernel {
+	at := place{slices.Index(w.names, node), mesh.Host}
+	if inPod {
+		at.network = mesh.Pod
+	}
+	s := w.snapshotOf(at)
+	k := &oracle.Kernel{Sysctl: func(name string) string {
+		if value, isSet := s.Sysctls[name]; isSet {
+			return fmt.Sprint(value)
+		}
+		return ""
+	}}
+	for _, l := range s.Links {
+		link := oracle.Link{Name: l.Name, MAC: l.MAC.String(), Up: l.Up, Carrier: l.LowerUp, MTU: int(l.MTU)}
+		for _, p := range l.Addrs {
+			link.Addrs = append(link.Addrs, p.Addr())
+		}
+		k.Links = append(k.Links, link)
+	}
+	for _, r := range s.Routes {
+		k.Routes = append(k.Routes, oracle.Route{Dst: r.Dst, Via: r.Via, Dev: r.Dev})
+	}
+	for _, l := range s.Lookups {
+		if inPod {
+			k.Routes = append(k.Routes, oracle.Route{Dst: netip.PrefixFrom(l.Dst, 32), Via: l.Via, Dev: l.Dev})
+		}
+	}
+	for _, r := range s.Rules {
+		k.Rules = append(k.Rules, int(r.Priority))
+	}
+	return k
+}
+
+// results returns the true state of every probe.
+func (w *world) results() (list []oracle.Result) {
+	for from := range w.agents {
+		for to := range w.agents {
+			if from == to {
 				continue
 			}
-			switch f := found[0]; {
-			case f.Cause == causes.CauseUnknown:
-				abstained++
-			case slices.Contains(d.causes, f.Cause):
-				named++
-			default:
-				wrong++
-				t.Errorf("%s: %s/%s: %s", what, f.Kind, f.Cause, f.Summary)
+			for kind, s := range w.status(from, to, time.Minute) {
+				list = append(list, oracle.Result{State: s.State.String(), Selector: oracle.Selector{
+					Path: mesh.KindOf(from.network, to.network).String(), Family: "ipv4",
+					Source: w.names[from.node], Destination: w.names[to.node], Probe: probe.Kind(kind).String(),
+				}})
 			}
 		}
 	}
-	t.Logf("named %d, abstained %d, wrong %d", named, abstained, wrong)
+	return list
+}
+
+// judge does the damage and passes the findings of each second to the oracle, as JSON.
+func (w *world) judge(d *damage) oracle.Verdict {
+	trial := oracle.Trial{Nodes: w.names, Kernel: w.kernel, Damage: []oracle.Damage{d.truth(w)}}
+	w.inject(fault{path: d.path, evidence: d.do})
+	for range 14 {
+		var open []oracle.Finding
+		text, err := json.Marshal(w.run(time.Second))
+		if err := errors.Join(err, json.Unmarshal(text, &open)); err != nil {
+			w.t.Fatal(err)
+		}
+		trial.Observe(w.now.Sub(epoch), w.results(), open)
+	}
+	if open := trial.Open(); len(open) != 1 || !slices.Contains(open[0].Location.Nodes, w.names[sick]) {
+		w.t.Errorf("want one finding about %s, got %+v", w.names[sick], open)
+	}
+	return trial.Verdict()
+}
+
+func TestRandomDamage(t *testing.T) { judgeDamage(t, 0, 1) }
+
+func TestRandomDamage_Sweep(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs hundreds of clusters")
+	}
+	judgeDamage(t, 1, 6)
+}
+
+// judgeDamage does each damage in clusters whose size, and whose agents without evidence, follow from seeds.
+func judgeDamage(t *testing.T, fromSeed, toSeed uint64) {
+	var totals oracle.Totals
+	for i, d := range damagesOfHops() {
+		for seed := fromSeed; seed < toSeed; seed++ {
+			t.Run(fmt.Sprintf("%s/seed%d", d.name, seed), func(t *testing.T) {
+				rng := rand.New(rand.NewPCG(seed, uint64(i)))
+				w := newWorld(t, 4+rng.IntN(6), nil)
+				w.evidence = true
+				if share := rng.IntN(3); share > 0 {
+					w.tells = func(at place) bool { return at.node == sick || (at.node*7+int(at.network))%4 != share }
+				}
+				v := w.start().judge(&d)
+				totals.Add(v)
+				if !v.Located {
+					t.Error(v)
+				}
+				for _, e := range v.Errors {
+					t.Errorf("%s: %s; in %q", e.Rule, e.Detail, e.Summary)
+				}
+			})
+		}
+	}
+	t.Log(totals)
 }

@@ -1,206 +1,208 @@
 package e2e
 
 import (
+	"cmp"
 	"fmt"
-	"math/rand/v2"
+	"maps"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
-	"github.com/vishvananda/netlink"
-
 	"netchecker/test/lab"
+	"netchecker/test/lab/damage"
+	"netchecker/test/oracle"
 )
 
-// TestRandomDamage breaks NETCHECKER_DAMAGE things by chance, one after the other, and prints what is said of each, for
-// a person to read. A finding that names no broken node fails the test.
+const (
+	// baseline is how long a lab stays healthy before its damage, so that the server knows each node's past.
+	baseline = 50 * time.Second
+	// harmless is how long all must stay ok after a damage for it to count as harmless.
+	harmless = 12 * time.Second
+	// A trial ends when its findings have not changed for settled, or for undecided while they lack the right cause.
+	settled, undecided = 6 * time.Second, 12 * time.Second
+	// longest is when a trial ends in any case.
+	longest = 45 * time.Second
+	// leastNamed is the percentage of damages that must get their cause, in runs of at least manyDamages.
+	leastNamed, manyDamages = 80, 100
+)
+
+// numberFrom reads a number from the environment.
+func numberFrom(t *testing.T, name string, fallback uint64) uint64 {
+	n, err := strconv.ParseUint(cmp.Or(os.Getenv(name), fmt.Sprint(fallback)), 10, 64)
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return n
+}
+
+// TestRandomDamage has the oracle judge NETCHECKER_DAMAGE damages, with seeds from NETCHECKER_SEED on, in
+// NETCHECKER_LABS labs at a time. A shell command in place of the number is run on node2, or with NETCHECKER_POD=1 in
+// its pod; several lines are tried one by one.
 func TestRandomDamage(t *testing.T) {
 	t.Parallel()
 	text := os.Getenv("NETCHECKER_DAMAGE")
-	count, err := strconv.Atoi(text)
-	if err != nil && !strings.Contains(text, repair) {
-		t.Skip("NETCHECKER_DAMAGE=100 breaks as many things by chance; 'COMMAND // REPAIR' breaks node2, " +
-			"or its pod with NETCHECKER_POD=1; several lines break one thing after the other")
+	if text == "" {
+		t.Skip("NETCHECKER_DAMAGE=100 judges as many random damages")
 	}
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("NETCHECKER_SEED"); text != "" {
-		if seed, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Logf("NETCHECKER_SEED=%d", seed)
-	cfg := onPlaneOfRun(t, labNodes())
-	c := start(t, cfg, trial(cfg))
-	w := &wrecker{Rand: rand.New(rand.NewPCG(seed, 0)), c: c}
-	if count == 0 {
-		w.node, w.peer = 2, 3
-		at := lab.NodeName(2)
-		if os.Getenv("NETCHECKER_POD") != "" {
-			at = c.Lab.Pod(2).Namespace
-		}
-		for line := range strings.Lines(text) {
-			if do, undo, ok := strings.Cut(strings.TrimSpace(line), repair); ok {
-				w.judge(t, damage{[]int{2}, []step{{at, do, undo}}})
-			}
-		}
-	}
-	for range count {
-		nodes := w.Perm(c.Lab.Nodes())
-		w.node, w.peer = nodes[0]+1, nodes[1]+1
-		if d := w.draw(); len(d.steps) > 0 {
-			w.judge(t, d)
-		}
-	}
-}
-
-// repair is between a command that breaks something and the one that mends it.
-const repair = " // "
-
-// watching is how long a damage is looked at.
-const watching = 16 * time.Second
-
-// String lists the commands of the damage.
-func (d damage) String() string {
-	var out []string
-	for _, s := range d.steps {
-		out = append(out, s.at+": "+s.do)
-	}
-	return strings.Join(out, " && ")
-}
-
-// do takes all steps; those that came before one that fails are taken back.
-func (d damage) do(l *lab.Lab) error {
-	for i, s := range d.steps {
-		if out, err := l.Run(s.at, "sh", "-c", s.do); err != nil {
-			damage{d.nodes, d.steps[:i+1]}.undo(l)
-			return fmt.Errorf("%s: %.100s", s.do, out)
-		}
-	}
-	return nil
-}
-
-// undo takes back all steps, and makes the kernel forget how it translated connections meanwhile.
-func (d damage) undo(l *lab.Lab) {
-	for _, s := range slices.Backward(d.steps) {
-		_, _ = l.Run(s.at, "sh", "-c", s.undo) // what is missing then, mend brings back
-		_ = l.Do(s.at, func() error { return netlink.ConntrackTableFlush(netlink.ConntrackTable) })
-	}
-}
-
-// judge does the damage, prints what is said of it, and repairs it.
-func (w *wrecker) judge(t *testing.T, d damage) {
-	before := w.state(d.nodes)
-	if err := d.do(w.c.Lab); err != nil {
-		t.Logf("cannot: %v", err)
-		w.mend(d.nodes, before)
-		return
-	}
-	t.Logf("DAMAGE node%d (peer node%d) %v", d.nodes, w.peer, d)
-	names := make([]string, 0, len(d.nodes))
-	for _, n := range d.nodes {
-		names = append(names, lab.NodeName(n))
-	}
-	isHere := func(name string) bool { return slices.Contains(names, name) }
-	said := map[string]bool{}
-	listen := func(when string, began time.Time) bool {
-		list := allSaid(t, w.c)
-		for _, f := range list {
-			if said[f.Summary] {
-				continue
-			}
-			said[f.Summary] = true
-			t.Logf("  %s %.1f s: %s/%s (%.2f) %s",
-				when, time.Since(began).Seconds(), f.Kind, f.Cause, f.Confidence, f.Summary)
-			where := f.Location
-			named := append(slices.Clone(where.Nodes), where.Source, where.Destination, where.Culprit)
-			if len(where.Nodes) > 0 && !slices.ContainsFunc(named, isHere) {
-				t.Errorf("  MISPLACED: %v: %s", d, f.Summary)
-			}
-		}
-		return len(list) > 0
-	}
-	for began := time.Now(); time.Since(began) < watching; pause(t.Context()) {
-		listen("after", began)
-	}
-	w.log(t)
-	for _, f := range findings(t, w.c) {
-		t.Logf("  in the end: %s/%s %v", f.Kind, f.Cause, f.Location.Nodes)
-	}
-	if text := os.Getenv("NETCHECKER_ASK"); text != "" {
-		_, body, err := w.c.Get(t.Context(), text)
-		t.Logf("%v %s", err, body)
-	}
-	d.undo(w.c.Lab)
-	w.mend(d.nodes, before)
-	for began := time.Now(); listen("while it heals", began); pause(t.Context()) {
-		if time.Since(began) > patience {
-			t.Errorf("  still found after the repair of %v", d)
-			break
-		}
-	}
-	awaitAllOK(t, w.c)
-}
-
-// log prints how the paths of the broken node are.
-func (w *wrecker) log(t *testing.T) {
-	m, err := w.c.Matrix(t.Context(), map[string][]string{"state": {"failing,degraded"}})
+	count, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		t.Log(err)
+		for line := range strings.Lines(text) {
+			t.Run("command", func(t *testing.T) { tryCommand(t, line) })
+		}
 		return
 	}
-	bad := map[string]int{}
-	for _, p := range m.Pairs {
-		way := "elsewhere"
-		switch name := lab.NodeName(w.node); {
-		case p.Source == name:
-			way = "from"
-		case p.Destination == name:
-			way = "to"
-		}
-		bad[fmt.Sprintf("%s %s %s", way, p.Path, p.State)]++
+	var (
+		mu      sync.Mutex
+		wg      sync.WaitGroup
+		total   oracle.Totals
+		byClass = map[string]*oracle.Totals{}
+	)
+	first := numberFrom(t, "NETCHECKER_SEED", 1)
+	labs := make(chan struct{}, max(1, numberFrom(t, "NETCHECKER_LABS", 10)))
+	for seed := first; seed < first+count; seed++ {
+		labs <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-labs }()
+			t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
+				class, v := trySeed(t, seed)
+				mu.Lock()
+				defer mu.Unlock()
+				byClass[class] = cmp.Or(byClass[class], new(oracle.Totals))
+				byClass[class].Add(v)
+				total.Add(v)
+			})
+		})
+		time.Sleep(time.Second) // labs that start at once would starve those that run
 	}
-	t.Logf("  paths: %v", bad)
+	wg.Wait()
+	for _, class := range slices.Sorted(maps.Keys(byClass)) {
+		fmt.Printf("TOTAL %-20s %v\n", class, byClass[class])
+	}
+	fmt.Printf("TOTAL seeds %d to %d: %v\n", first, first+count-1, total)
+	if total.Errors > 0 || total.Located < total.Broke {
+		t.Error("want no false claim, and every damage located that broke something")
+	}
+	if count >= manyDamages && 100*total.Named < leastNamed*total.Broke {
+		t.Errorf("fewer than %d %% got the right cause", leastNamed)
+	}
 }
 
-// state is what a repair has to bring back to nodes, by the command that does so.
-func (w *wrecker) state(nodes []int) (commands [][2]string) {
-	for _, n := range nodes {
-		for _, at := range []string{lab.NodeName(n), w.c.Lab.Pod(n).Namespace} {
-			w.at = at
-			commands = append(commands, w.stateOf("ip -4 ")...)
-			commands = append(commands, w.stateOf("ip -6 ")...)
-			for _, line := range w.lines(tunnelEnds) {
-				commands = append(commands, [2]string{at, "bridge fdb replace " + line})
+// TestRandomDamage_Sample is the short form that always runs. It waits for the right cause however long that takes.
+func TestRandomDamage_Sample(t *testing.T) {
+	t.Parallel()
+	for _, seed := range []uint64{1, 5, 7, 9} {
+		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
+			s, j := startSetting(t, seed, "")
+			list := damage.Draw(seed, j.c.Lab)
+			j.do(list...)
+			for !j.Verdict().Named && time.Since(j.damaged) < patience {
+				j.poll()
 			}
-		}
+			if v := j.conclude(fmt.Sprintf("seed %d (%v)", seed, s), list); !v.Named {
+				t.Error(v)
+			}
+			j.failIfFalse()
+		})
 	}
-	return commands
 }
 
-// stateOf is the part of state that belongs to one family.
-func (w *wrecker) stateOf(ip string) (commands [][2]string) {
-	for _, kind := range [][2]string{
-		{`-o addr show | sed 's/^[0-9]*: \([^ ]*\) *inet6* \([^ ]*\).*/\2 dev \1/'`, "addr replace "},
-		{"route show table all scope link", "route replace "},
-		{"route show table all", "route replace "},
-		{"neigh show nud permanent | sed 's/PERMANENT/nud permanent/'", "neigh replace "},
-	} {
-		for _, line := range w.lines(ip+kind[0], "broadcast", "multicast", "anycast", "127.", "linkdown", "fe80::/") {
-			commands = append(commands, [2]string{w.at, ip + kind[1] + line})
-		}
+// startSetting starts the lab of a seed with all programs.
+func startSetting(t *testing.T, seed uint64, plane string) (damage.Setting, *judged) {
+	s, err := damage.SettingOf(seed, plane)
+	if err != nil {
+		t.Fatal(err)
 	}
-	return commands
+	l, logs := startLab(t, s.Config)
+	if err := s.Prepare(t.Context(), l); err != nil {
+		t.Fatal(err)
+	}
+	return s, newJudged(t, startIn(t, l, logs, trial(l.Config())))
 }
 
-// mend brings back what the damage took with it.
-func (w *wrecker) mend(nodes []int, before [][2]string) {
-	now := w.state(nodes)
-	for _, command := range before {
-		if !slices.Contains(now, command) {
-			_, _ = w.c.Lab.Run(command[0], "sh", "-c", command[1])
+// trySeed judges the damage of one seed. Every other seed meets a server that has no baseline yet.
+func trySeed(t *testing.T, seed uint64) (class string, v oracle.Verdict) {
+	s, j := startSetting(t, seed, os.Getenv("NETCHECKER_PLANE"))
+	if seed%2 == 0 {
+		j.wait(baseline)
+	}
+	list := damage.Draw(seed, j.c.Lab)
+	class = list[0].Class
+	if len(list) > 1 {
+		class = "two at once"
+	}
+	j.do(list...)
+	j.settle()
+	return class, j.conclude(fmt.Sprintf("seed %d (%s; %v)", seed, class, s), list)
+}
+
+// tryCommand judges the place, the paths and the values of what is reported after a shell command.
+func tryCommand(t *testing.T, command string) {
+	cfg := onPlaneOfRun(t, 5)
+	j := newJudged(t, start(t, cfg, trial(cfg)))
+	namespace := lab.NodeName(2)
+	if os.Getenv("NETCHECKER_POD") != "" {
+		namespace = j.c.Lab.Pod(2).Namespace
+	}
+	j.wait(baseline)
+	d := damage.Custom(2, namespace, strings.TrimSpace(command))
+	j.do(d)
+	j.settle()
+	j.conclude(d.Class, []damage.Damage{d})
+	j.failIfFalse()
+}
+
+// do damages the lab once all is ok and no finding is open.
+func (j *judged) do(list ...damage.Damage) {
+	began := time.Now()
+	for j.poll(); j.IsDisturbed() || len(j.open) > 0; j.poll() {
+		if time.Since(began) > patience {
+			j.t.Fatalf("the lab is not healthy: %v %v", j.badPaths(), j.report)
 		}
 	}
+	var truth []oracle.Damage
+	for _, d := range list {
+		if err := d.Do(j.c.Lab); err != nil {
+			j.t.Fatal(err)
+		}
+		truth = append(truth, d.Damage)
+	}
+	j.broke(truth...)
+}
+
+// settle polls until the findings have settled.
+func (j *judged) settle() {
+	for lastBad := j.damaged; time.Since(j.damaged) < longest; {
+		j.poll()
+		if j.IsDisturbed() {
+			lastBad = time.Now()
+		}
+		v, unchanged := j.Verdict(), time.Since(j.changed)
+		if v.Named && unchanged >= settled || v.Located && unchanged >= undecided || time.Since(lastBad) >= harmless {
+			return
+		}
+	}
+}
+
+// conclude prints the verdict in one piece, since labs run side by side.
+func (j *judged) conclude(name string, list []damage.Damage) oracle.Verdict {
+	v := j.Verdict()
+	lines := []string{fmt.Sprintf("VERDICT %s: %v, after %.0f s", name, v, time.Since(j.damaged).Seconds())}
+	for _, d := range list {
+		lines = append(lines, "damage: "+d.String())
+	}
+	if j.HasStalled {
+		lines = append(lines, "the machine stalled")
+	}
+	if v.Broke && !v.Named {
+		lines = append(lines, fmt.Sprint("bad probes: ", j.badPaths()))
+	}
+	for _, e := range v.Errors {
+		lines = append(lines, fmt.Sprintf("FALSE %s: %s", e.Rule, e.Detail))
+	}
+	fmt.Println(strings.Join(append(lines, j.report...), "\n  | "))
+	return v
 }

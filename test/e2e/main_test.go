@@ -85,6 +85,12 @@ func startLab(t *testing.T, labCfg lab.Config) (*lab.Lab, string) {
 func start(t *testing.T, labCfg lab.Config, cfg cluster.Config) *cluster.Cluster {
 	t.Helper()
 	l, logs := startLab(t, labCfg)
+	return startIn(t, l, logs, cfg)
+}
+
+// startIn is start for a lab that is up.
+func startIn(t *testing.T, l *lab.Lab, logs string, cfg cluster.Config) *cluster.Cluster {
+	t.Helper()
 	cfg.Bin, cfg.Logs = bin, logs
 	c, err := cluster.Start(t.Context(), l, cfg)
 	if err != nil {

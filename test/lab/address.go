@@ -48,6 +48,9 @@ type Endpoint struct {
 	cable string // a pod's cable, named at the node's end
 }
 
+// HostLink returns the name of the node's end of a pod's veth.
+func (e Endpoint) HostLink() string { return e.cable }
+
 // NodeName returns the name of node i, which starts at 1.
 func NodeName(i int) string { return fmt.Sprintf("node%d", i) }
 

@@ -1,0 +1,148 @@
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"netchecker/api/client"
+	"netchecker/test/lab"
+	"netchecker/test/lab/cluster"
+	"netchecker/test/lab/damage"
+	"netchecker/test/oracle"
+)
+
+// judged is a cluster whose findings go to the oracle.
+type judged struct {
+	oracle.Trial
+	t *testing.T
+	c *cluster.Cluster
+	// began is when the trial began, damaged when the damage was done.
+	began, damaged time.Time
+	// state is the verdict of the matrix, and open are its findings, as of the last poll.
+	state   string
+	open    []oracle.Finding
+	results []oracle.Result
+	// diagnosis is what the open findings come to, and changed when that last changed.
+	diagnosis string
+	changed   time.Time
+	// report has a line for each new summary.
+	report []string
+}
+
+func newJudged(t *testing.T, c *cluster.Cluster) *judged {
+	l := c.Lab
+	j := &judged{t: t, c: c, began: time.Now(), damaged: time.Now()}
+	j.Server, j.DNS = l.ServerPod().NodeName, l.DNSPod().NodeName
+	for n := 1; n <= l.Nodes(); n++ {
+		j.Nodes = append(j.Nodes, lab.NodeName(n))
+	}
+	j.Kernel = func(node string, inPod bool) *oracle.Kernel {
+		if inPod {
+			node = l.Pod(slices.Index(j.Nodes, node) + 1).Namespace
+		}
+		k, err := damage.ReadKernel(l, node)
+		if err != nil {
+			t.Error(err)
+		}
+		return k
+	}
+	return j
+}
+
+// broke tells the oracle of damage that was just done.
+func (j *judged) broke(list ...oracle.Damage) {
+	j.Damage, j.damaged, j.changed = list, time.Now(), time.Now()
+}
+
+// wait sleeps, and notes whether the machine stalls meanwhile.
+func (j *judged) wait(d time.Duration) {
+	const tick, stall = 100 * time.Millisecond, 500 * time.Millisecond
+	for range d / tick {
+		began := time.Now()
+		time.Sleep(tick)
+		j.HasStalled = j.HasStalled || time.Since(began) > stall
+	}
+}
+
+// poll waits a second and passes the matrix with its findings to the oracle.
+func (j *judged) poll() {
+	j.wait(time.Second)
+	_, body, err := j.c.Get(j.t.Context(), "/api/v1/matrix?state=all")
+	if err != nil {
+		j.t.Fatal(err)
+	}
+	var m struct {
+		client.Matrix
+		Findings []oracle.Finding `json:"findings"`
+	}
+	if err := json.Unmarshal(body, &m); err != nil {
+		j.t.Fatalf("matrix: %v: %.200s", err, body)
+	}
+	j.state, j.results = m.State, resultsOf(&m.Matrix)
+	j.Observe(time.Since(j.began), j.results, m.Findings)
+	j.open = j.Open()
+	var diagnosis []string
+	for _, f := range j.open {
+		name := fmt.Sprintf("%s/%s %v", f.Kind, f.Cause, f.Location.Nodes)
+		diagnosis = append(diagnosis, name)
+		text := fmt.Sprintf("%s: %s [%s]%s", name, f.Summary, f.Check, bracketOf(&f))
+		if !slices.ContainsFunc(j.report, func(old string) bool { return strings.HasSuffix(old, text) }) {
+			j.report = append(j.report, fmt.Sprintf("%.0f s %s", time.Since(j.damaged).Seconds(), text))
+		}
+	}
+	if text := fmt.Sprint(diagnosis); text != j.diagnosis {
+		j.diagnosis, j.changed = text, time.Now()
+	}
+}
+
+// bracketOf lists the hops at which a finding puts the loss.
+func bracketOf(f *oracle.Finding) (text string) {
+	for _, h := range f.Walk {
+		if h.Packet == "lost" {
+			text += " " + h.Name + "@" + h.Node
+		}
+	}
+	return text
+}
+
+func resultsOf(m *client.Matrix) (list []oracle.Result) {
+	hasLoss := func(loss *float64) bool { return loss != nil && *loss > 0 }
+	for _, p := range m.Pairs {
+		for name, probe := range p.Probes {
+			list = append(list, oracle.Result{State: probe.State, HasLoss: hasLoss(probe.Loss),
+				Selector: oracle.Selector{
+					Path: p.Path, Source: p.Source, Destination: p.Destination, Family: p.Family, Probe: name}})
+		}
+	}
+	for _, n := range m.Nodes {
+		for network, a := range n.Agents {
+			for _, s := range a.Services {
+				list = append(list, oracle.Result{State: s.State, HasLoss: hasLoss(s.Loss), Selector: oracle.Selector{
+					Path: oracle.Service, Source: n.Name, Destination: s.Name, Probe: network}})
+			}
+		}
+	}
+	return list
+}
+
+// badPaths counts the probes that are not ok, by kind of path and state.
+func (j *judged) badPaths() map[string]int {
+	bad := map[string]int{}
+	for _, r := range j.results {
+		if r.State != "ok" && r.Probe != "icmp" {
+			bad[strings.Join(strings.Fields(r.Path+" "+r.Family+" "+r.State), " ")]++
+		}
+	}
+	return bad
+}
+
+// failIfFalse fails the test for each false claim.
+func (j *judged) failIfFalse() {
+	for _, e := range j.Verdict().Errors {
+		j.t.Errorf("wrong: %s: %s; in %q", e.Rule, e.Detail, e.Summary)
+	}
+}

@@ -1,0 +1,204 @@
+// Package damage draws random damage for a lab from a seed, together with what test/oracle needs to judge its
+// diagnosis. Each seed has a lab of its own, so damage is never repaired.
+package damage
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"netchecker/test/lab"
+	"netchecker/test/oracle"
+)
+
+// Setting is the healthy lab in which the damage of a seed is done.
+type Setting struct {
+	Config lab.Config
+	// Oddity is a harmless fault of the lab that is in force from the start; "" for none.
+	Oddity string
+}
+
+// SettingOf draws the lab of a seed. A plane other than "" replaces the one that is drawn.
+func SettingOf(seed uint64, plane string) (Setting, error) {
+	g := generator{Rand: rand.New(rand.NewPCG(seed, 1))}
+	drawn := pick(&g, "flannel-vxlan", "flannel-vxlan", "flannel-vxlan+ipv6", "flannel-hostgw", "flannel-hostgw+ipv6",
+		"calico-vxlan", "calico-bgp", "aws-vpc")
+	if plane == "" {
+		plane = drawn
+	}
+	s := Setting{Config: lab.Config{Nodes: pick(&g, 4, 4, 5)}}
+	if err := s.Config.SetPlane(plane); err != nil {
+		return s, err
+	}
+	oddities := slices.DeleteFunc(
+		[]string{"gen-direct-routing", "gen-arpflux", "gen-cni-leftover", "leftover-vxlan"},
+		func(name string) bool {
+			f, err := lab.FindFault(name)
+			return err != nil || !f.On(s.Config)
+		})
+	if g.IntN(3) == 0 {
+		s.Oddity = pick(&g, oddities...)
+	}
+	return s, nil
+}
+
+// Prepare brings the oddity into force.
+func (s Setting) Prepare(ctx context.Context, l *lab.Lab) error {
+	if s.Oddity == "" {
+		return nil
+	}
+	_, err := l.Inject(ctx, s.Oddity)
+	return err
+}
+
+// String returns the setting as "calico-bgp, 4 nodes, gen-arpflux".
+func (s Setting) String() string {
+	return strings.TrimSuffix(fmt.Sprintf("%s, %d nodes, %s", s.Config.Network(), s.Config.Nodes, s.Oddity), ", ")
+}
+
+// Damage is one change to a lab.
+type Damage struct {
+	oracle.Damage
+	// Class is the part that is damaged, such as "route".
+	Class string
+	steps []step
+}
+
+// step is a shell command and the namespace in which it runs.
+type step struct{ namespace, command string }
+
+// Custom is a shell command for a namespace of a node, of which only the place is known.
+func Custom(node int, namespace, command string) Damage {
+	return Damage{Class: "custom", steps: []step{{namespace, command}},
+		Damage: oracle.Damage{Nodes: names(node), RemoteHops: oracle.AllHops(), AnyCause: true}}
+}
+
+// Do runs the commands.
+func (d *Damage) Do(l *lab.Lab) error {
+	for _, s := range d.steps {
+		if _, err := l.Run(s.namespace, "sh", "-ec", s.command); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// String lists the commands.
+func (d *Damage) String() string {
+	var out []string
+	for _, s := range d.steps {
+		out = append(out, s.namespace+": "+s.command)
+	}
+	return strings.Join(out, " && ")
+}
+
+// class draws one sort of damage. It returns no steps if the lab lacks the part that it chose.
+type class struct {
+	name string
+	draw func(*generator) Damage
+	// rollsOut is set if the same command makes sense on several nodes.
+	rollsOut bool
+}
+
+// classes are equally likely.
+func classes() []class {
+	return []class{
+		{"policy rule", (*generator).policyRule, false},
+		{"route", (*generator).route, false},
+		{"route on other nodes", (*generator).remoteRoute, false},
+		{"address", (*generator).address, false},
+		{"neighbour", (*generator).neighbour, false},
+		{"link", (*generator).link, false},
+		{"MTU", (*generator).mtu, false},
+		{"sysctl", (*generator).sysctl, true},
+		{"rp_filter", (*generator).rpFilter, false},
+		{"ARP", (*generator).arp, false},
+		{"nftables", (*generator).nftables, true},
+		{"iptables", (*generator).iptables, true},
+		{"tc", (*generator).trafficControl, false},
+		{"pod", (*generator).insidePod, false},
+		{"NAT", (*generator).nat, false},
+		{"fabric", (*generator).fabric, false},
+	}
+}
+
+// Draw returns the damage of a seed: one change, or for one seed in ten, two changes at different nodes.
+func Draw(seed uint64, l *lab.Lab) []Damage {
+	g := generator{Rand: rand.New(rand.NewPCG(seed, 2)), lab: l}
+	order := g.Perm(l.Nodes())
+	list := []Damage{g.drawAt(order[0]+1, order[1]+1)}
+	switch g.IntN(10) {
+	case 0:
+		list = append(list, g.drawAt(order[2]+1, order[3]+1))
+	case 1:
+		list[0].rollOut(order[2] + 1)
+	}
+	return list
+}
+
+// drawAt draws a class, and then damage of that class until the lab has the part.
+func (g *generator) drawAt(node, peer int) Damage {
+	g.node, g.peer = node, peer
+	c := pick(g, classes()...)
+	for {
+		g.isIPv6 = g.lab.Config().IPv6Only || g.lab.Config().IPv6 && g.IntN(3) > 0
+		if d := c.draw(g); len(d.steps) > 0 {
+			d.Class = c.name
+			return d
+		}
+	}
+}
+
+// rollOut repeats the damage on another node if its class allows that, as a bad configuration change would.
+func (d *Damage) rollOut(node int) {
+	if slices.ContainsFunc(classes(), func(c class) bool { return c.name == d.Class && c.rollsOut }) {
+		d.Nodes = append(d.Nodes, lab.NodeName(node))
+		d.steps = append(d.steps, step{lab.NodeName(node), d.steps[0].command})
+	}
+}
+
+func names(nodes ...int) (list []string) {
+	for _, n := range nodes {
+		list = append(list, lab.NodeName(n))
+	}
+	return list
+}
+
+// causedBy sets the causes that name the damage.
+func (d Damage) causedBy(causes ...string) Damage {
+	d.Causes = slices.Concat(d.Causes, causes)
+	return d
+}
+
+// leadingTo sets the causes that are true consequences of the damage.
+func (d Damage) leadingTo(effects ...string) Damage {
+	d.Effects = slices.Concat(d.Effects, effects)
+	return d
+}
+
+// harming adds a node that may be blamed as well.
+func (d Damage) harming(node int) Damage {
+	d.Victims = slices.Concat(d.Victims, names(node))
+	return d
+}
+
+// then adds a command.
+func (d Damage) then(namespace, command string) Damage {
+	d.steps = slices.Concat(d.steps, []step{{namespace, command}})
+	return d
+}
+
+// silencingARP marks damage after which ARP or NDP requests of peers or pods can go unanswered.
+func (d Damage) silencingARP() Damage {
+	d.RemoteHops = slices.Concat(d.RemoteHops, []string{oracle.OuterRoute})
+	d.Hops = slices.Concat(d.Hops, []string{oracle.SourcePod, oracle.Delivery})
+	return d.leadingTo("neighbor_unresolved")
+}
+
+// misdirecting marks damage that sends packets astray: they are lost wherever they end up.
+func (d Damage) misdirecting() Damage {
+	d.RemoteHops = slices.Concat(d.RemoteHops, []string{oracle.Fabric})
+	return d.silencingARP()
+}

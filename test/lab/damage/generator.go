@@ -1,0 +1,172 @@
+package damage
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"netchecker/test/lab"
+	"netchecker/test/oracle"
+)
+
+// generator draws damage for one node. It reads only what the lab configures, never what the kernel learns, so that a
+// seed always gives the same damage.
+type generator struct {
+	*rand.Rand
+	lab        *lab.Lab
+	node, peer int
+	isIPv6     bool // the family to damage
+}
+
+// strayMAC belongs to no interface of a lab.
+const strayMAC = "02:00:00:65:43:21"
+
+// pick returns a random element, or the zero value of an empty list.
+func pick[T any](g *generator, list ...T) (chosen T) {
+	if len(list) > 0 {
+		chosen = list[g.IntN(len(list))]
+	}
+	return chosen
+}
+
+// family returns what belongs to the family to damage.
+func (g *generator) family(ipv4, ipv6 string) string {
+	if g.isIPv6 {
+		return ipv6
+	}
+	return ipv4
+}
+
+func (g *generator) ip() string { return g.family("ip", "ip -6") }
+
+func (g *generator) addr(e lab.Endpoint) netip.Addr {
+	if g.isIPv6 {
+		return e.Addr6
+	}
+	return e.Addr
+}
+
+func (g *generator) nodeAddr(node int) netip.Addr { return g.addr(g.lab.Node(node)) }
+func (g *generator) podAddr(node int) netip.Addr  { return g.addr(g.lab.Pod(node)) }
+
+// unusedAddr is in the nodes' network and belongs to no machine.
+func (g *generator) unusedAddr() string { return g.family("192.0.2.200", "2001:db8:2::200") }
+
+func (g *generator) host() string { return lab.NodeName(g.node) }
+func (g *generator) pod() string  { return fmt.Sprintf("pod%d", g.node) }
+
+// onNode is a command for the node that loses packets at the given hops.
+func (g *generator) onNode(hops []string, format string, args ...any) Damage {
+	return g.in(g.host(), hops, format, args...)
+}
+
+// in is onNode for any namespace.
+func (g *generator) in(namespace string, hops []string, format string, args ...any) Damage {
+	return Damage{Damage: oracle.Damage{Nodes: names(g.node), Hops: hops},
+		steps: []step{{namespace, fmt.Sprintf(format, args...)}}}
+}
+
+// lines returns the output of a command. A command that fails has none.
+func (g *generator) lines(namespace, command string) (out []string) {
+	text, err := g.lab.Run(namespace, "sh", "-c", command)
+	if err != nil {
+		return nil
+	}
+	for line := range strings.Lines(text) {
+		out = append(out, strings.TrimSpace(line))
+	}
+	return out
+}
+
+// routeTo returns the route of a node that matches an address, as `ip route` prints it.
+func (g *generator) routeTo(node int, to netip.Addr) string {
+	return pick(g, g.lines(lab.NodeName(node), fmt.Sprintf("%s route get fibmatch %v", g.ip(), to))...)
+}
+
+// after returns the word that follows a keyword.
+func after(line, keyword string) string {
+	words := strings.Fields(line)
+	if at := slices.Index(words, keyword); at >= 0 && at+1 < len(words) {
+		return words[at+1]
+	}
+	return ""
+}
+
+// role is what a device does for the packets of the agents.
+type role int
+
+const (
+	nic role = iota
+	tunnel
+	bridge
+	veth   // the node's end of the pod's link
+	podNIC // the pod's end
+)
+
+// device is a link that carries the agents' packets.
+type device struct {
+	role      role
+	namespace string
+	name      string
+}
+
+// devices returns those of the node and its pod that have one of the roles.
+func (g *generator) devices(roles ...role) []device {
+	list := []device{{nic, g.host(), "eth0"}, {veth, g.host(), g.lab.Pod(g.node).HostLink()}, {podNIC, g.pod(), "eth0"}}
+	switch g.lab.Config().Plane {
+	case lab.FlannelVXLAN:
+		list = append(list, device{bridge, g.host(), "cni0"}, device{tunnel, g.host(), "flannel.1"})
+	case lab.FlannelHostGW:
+		list = append(list, device{bridge, g.host(), "cni0"})
+	case lab.CalicoVXLAN:
+		list = append(list, device{tunnel, g.host(), "vxlan.calico"})
+	case lab.AWSVPC:
+		list = append(list, device{nic, g.host(), "eth1"})
+	}
+	return slices.DeleteFunc(list, func(d device) bool { return !slices.Contains(roles, d.role) })
+}
+
+func (g *generator) anyDevice() device {
+	return pick(g, g.devices(nic, tunnel, bridge, veth, podNIC)...)
+}
+
+// onDevice is a command that loses packets where they pass the device.
+func (g *generator) onDevice(d device, format string, args ...any) Damage {
+	hops := []string{oracle.SourcePod, oracle.IntoNode, oracle.Delivery, oracle.DestinationPod}
+	switch d.role {
+	case nic:
+		hops = []string{oracle.OuterRoute, oracle.Arrival}
+	case tunnel:
+		hops = []string{oracle.Encapsulation, oracle.Arrival}
+	}
+	return g.in(d.namespace, hops, format, args...)
+}
+
+// tunnelPort is the UDP port of the data plane's tunnel; 0 without one.
+func (g *generator) tunnelPort() int {
+	switch g.lab.Config().Plane {
+	case lab.FlannelVXLAN, lab.Cilium:
+		return lab.VXLANPort
+	case lab.CalicoVXLAN:
+		return 4789
+	}
+	return 0
+}
+
+// lookupHops are those at which a node looks up routes: forwards, and backwards to validate the source.
+func lookupHops() []string {
+	return []string{oracle.IntoNode, oracle.Routing, oracle.OuterRoute, oracle.Arrival, oracle.Delivery}
+}
+
+// podHops are those inside the pod.
+func podHops() []string { return []string{oracle.SourcePod, oracle.DestinationPod} }
+
+// flushNeighbours makes all nodes and the node's pod resolve addresses again, as they would within a minute.
+func (g *generator) flushNeighbours(d Damage) Damage {
+	for n := 1; n <= g.lab.Nodes(); n++ {
+		d = d.then(lab.NodeName(n), "ip neigh flush all")
+	}
+	return d.then(g.pod(), "ip neigh flush all")
+}

@@ -1,0 +1,106 @@
+package oracle
+
+import (
+	"slices"
+	"time"
+)
+
+// Result is the state of one probe of one path, or with the Path Service, of the service Destination from one node.
+type Result struct {
+	Selector
+	// State is ok, degraded, failing or unknown.
+	State string
+	// HasLoss is set if packets are lost, even too few to change the state.
+	HasLoss bool
+}
+
+// Service is the Path of a Result that is not about a path between agents.
+const Service = "service"
+
+const (
+	// Lasting is how long a probe must be bad without interruption for the damage to have broken it. Anything shorter
+	// may be reported but need not be.
+	Lasting = 10 * time.Second
+	// expiry is how long a probe may fail before a claim that it passes is false.
+	expiry = 5 * time.Second
+)
+
+// history is what the probes have shown since the trial began.
+type history struct {
+	now       time.Duration
+	states    map[Selector]since
+	disturbed map[Selector]bool // ever bad or lossy
+}
+
+// since is a state, when it began, and when the probe was last ok.
+type since struct {
+	state       string
+	began, okAt time.Duration
+}
+
+func (h *history) add(now time.Duration, results []Result) {
+	if h.states == nil {
+		h.states, h.disturbed = map[Selector]since{}, map[Selector]bool{}
+	}
+	h.now = now
+	for _, r := range results {
+		s, isKnown := h.states[r.Selector]
+		if r.State == "unknown" && !isKnown { // never probed
+			continue
+		}
+		if s.state != r.State {
+			s.state, s.began = r.State, now
+		}
+		if r.State == "ok" || !isKnown {
+			s.okAt = now
+		}
+		h.states[r.Selector] = s
+		if r.State != "ok" || r.HasLoss {
+			h.disturbed[r.Selector] = true
+		}
+	}
+}
+
+// bad returns the probes that have not been ok for a duration. Ping is left out, since it breaks no path.
+func (h *history) bad(d time.Duration) (list []Selector) {
+	for one, s := range h.states {
+		if s.state != "ok" && h.now-s.okAt >= d && one.Probe != "icmp" {
+			list = append(list, one)
+		}
+	}
+	return list
+}
+
+// fails reports whether a selected probe has failed for so long that no claim may call it healthy.
+func (h *history) fails(selectors []Selector) bool {
+	for one, s := range h.states {
+		if s.state == "failing" && h.now-s.began > expiry && selectsAny(selectors, one) {
+			return true
+		}
+	}
+	return false
+}
+
+// worked reports whether a selected probe got an answer a moment ago.
+func (h *history) worked(selectors []Selector) bool {
+	for one, s := range h.states {
+		if (s.state == "degraded" || h.now-s.okAt <= expiry) && selectsAny(selectors, one) {
+			return true
+		}
+	}
+	return false
+}
+
+// wasDisturbed reports whether a selected probe has ever been bad or lossy.
+func (h *history) wasDisturbed(selectors []Selector) bool {
+	for one := range h.disturbed {
+		if selectsAny(selectors, one) {
+			return true
+		}
+	}
+	return false
+}
+
+func selectsAny(selectors []Selector, one Selector) bool {
+	return one.Path != Service && slices.ContainsFunc(selectors, func(s Selector) bool { return s.selects(one) })
+}

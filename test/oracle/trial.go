@@ -1,0 +1,189 @@
+// Package oracle judges findings by known damage. It reads their JSON and shares no code with the diagnosis.
+//
+// A finding is false if it appears while no probe was disturbed, blames a node that is not involved, names a cause
+// that the damage does not have, puts the loss at hops where the damage does not act, calls failing paths healthy, or
+// quotes a value that the kernel does not have.
+package oracle
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Trial collects the findings about one damaged cluster.
+type Trial struct {
+	// Damage is empty until something is broken.
+	Damage []Damage
+	// Nodes are all nodes. Server and DNS are those that run these pods.
+	Nodes       []string
+	Server, DNS string
+	// Kernel reads the namespace of a node or of its agent's pod.
+	Kernel func(node string, inPod bool) *Kernel
+	// HasStalled is set if the machine that runs the cluster has stalled.
+	HasStalled bool
+
+	probes history
+	open   []Finding
+	// values are the observed values that were compared, and whether they were true when they appeared.
+	values map[observation]bool
+	broken []Selector
+	errors []Error
+}
+
+// Error is a false claim.
+type Error struct {
+	// Rule is the rule that it breaks, such as "bracket".
+	Rule   string
+	Detail string
+	// Summary is that of the first finding that made the claim.
+	Summary string
+}
+
+// Observe judges the findings that are open at a moment of the trial.
+func (t *Trial) Observe(now time.Duration, results []Result, open []Finding) {
+	t.probes.add(now, results)
+	t.broken = t.probes.bad(Lasting)
+	t.open = slices.DeleteFunc(slices.Clone(open), func(f Finding) bool { return t.isOfStall(&f) })
+	for i := range t.open {
+		f := &t.open[i]
+		report := func(rule, format string, args ...any) {
+			e := Error{rule, f.Kind + ": " + fmt.Sprintf(format, args...), f.Summary}
+			if !slices.ContainsFunc(t.errors, func(old Error) bool { return old.Detail == e.Detail }) {
+				t.errors = append(t.errors, e)
+			}
+		}
+		for _, rule := range []func(*Finding, reporter){t.alarm, t.place, t.cause, t.bracket, t.paths, t.observed} {
+			rule(f, report)
+		}
+	}
+}
+
+// isOfStall reports whether a stall explains a finding that the damage does not: agents fail their self-check, and
+// answers come late.
+func (t *Trial) isOfStall(f *Finding) bool {
+	isLate := f.Kind == "high_latency" || f.Kind == "dns_failing" || f.Cause == "service_slow"
+	return t.HasStalled && (f.Cause == "self_doubt" || isLate && !t.isPlaced(f, t.isInvolved))
+}
+
+// Open returns the findings that were last judged.
+func (t *Trial) Open() []Finding { return t.open }
+
+// IsDisturbed reports whether a path or service is bad at present.
+func (t *Trial) IsDisturbed() bool { return len(t.probes.bad(0)) > 0 }
+
+// Verdict is the outcome of a trial.
+type Verdict struct {
+	// Broke is set if a path or service is broken: it has been bad for Lasting, or is bad and has a finding.
+	Broke bool
+	// Located is set if open findings name the place of each damage that broke something, Named if also its cause.
+	Located, Named bool
+	// Suggested is set if each has its cause at least among the possible ones.
+	Suggested bool
+	// Values counts the observed values that were compared with the kernel.
+	Values int
+	Errors []Error
+}
+
+// Verdict judges the trial as it stands.
+func (t *Trial) Verdict() Verdict {
+	v := Verdict{Values: len(t.values), Errors: t.errors}
+	if v.Broke = len(t.broken) > 0 || len(t.open) > 0 && t.IsDisturbed(); !v.Broke {
+		return v
+	}
+	v.Located = t.foundAll(func(*Damage, *Finding) bool { return true })
+	v.Named = t.foundAll(func(d *Damage, f *Finding) bool { return slices.Contains(d.Causes, f.Cause) })
+	v.Suggested = v.Named || t.foundAll(func(d *Damage, f *Finding) bool {
+		return slices.ContainsFunc(f.Claims, func(c Claim) bool { return slices.Contains(d.Causes, c.Cause) })
+	})
+	return v
+}
+
+// foundAll reports whether some damage, and each that alone explains a broken path, has a finding that locates it and
+// passes a test.
+func (t *Trial) foundAll(test func(*Damage, *Finding) bool) bool {
+	found := false
+	for i := range t.Damage {
+		d := &t.Damage[i]
+		has := slices.ContainsFunc(t.open, func(f Finding) bool { return t.locates(d, &f) && test(d, &f) })
+		if !has && slices.ContainsFunc(t.broken, func(path Selector) bool { return t.soleSuspect(path) == d }) {
+			return false
+		}
+		found = found || has
+	}
+	return found
+}
+
+// soleSuspect returns the only damage that can have broken a path; nil if there are several or none.
+func (t *Trial) soleSuspect(path Selector) (sole *Damage) {
+	for i := range t.Damage {
+		d := &t.Damage[i]
+		isUnheard := t.probes.states[path].state == "unknown" && d.involves(t.Server)
+		if d.involves(path.Source) || d.involves(path.Destination) || isUnheard ||
+			path.Path == Service && t.hostsService(d) {
+			if sole != nil {
+				return nil
+			}
+			sole = d
+		}
+	}
+	return sole
+}
+
+func (t *Trial) isInvolved(node string) bool {
+	return slices.ContainsFunc(t.Damage, func(d Damage) bool { return d.involves(node) })
+}
+
+func (t *Trial) hostsService(d *Damage) bool { return d.involves(t.Server) || d.involves(t.DNS) }
+
+// nodesIn returns the nodes that a text such as "node1, node2 and node4" names.
+func (t *Trial) nodesIn(text string) []string {
+	words := strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == ',' })
+	return slices.DeleteFunc(words, func(word string) bool { return !slices.Contains(t.Nodes, word) })
+}
+
+// Totals adds up verdicts.
+type Totals struct {
+	Trials, Broke, Located, Named, Suggested, Values, Errors int
+}
+
+// Add counts a verdict.
+func (s *Totals) Add(v Verdict) {
+	count := func(n *int, is bool) {
+		if is {
+			*n++
+		}
+	}
+	s.Trials, s.Values, s.Errors = s.Trials+1, s.Values+v.Values, s.Errors+len(v.Errors)
+	count(&s.Broke, v.Broke)
+	count(&s.Located, v.Located)
+	count(&s.Named, v.Named)
+	count(&s.Suggested, v.Suggested)
+}
+
+// String returns the totals in a line.
+func (s Totals) String() string {
+	return fmt.Sprintf("%d damages, %d broke something: %d located, %d right cause (%d %%), %d more as a candidate; "+
+		"%d false claims; %d values compared", s.Trials, s.Broke, s.Located, s.Named, 100*s.Named/max(s.Broke, 1),
+		s.Suggested-s.Named, s.Errors, s.Values)
+}
+
+// String returns the verdict in a few words.
+func (v Verdict) String() string {
+	text := "NOT LOCATED"
+	switch {
+	case !v.Broke:
+		text = "harmless"
+	case v.Named:
+		text = "located, right cause"
+	case v.Suggested:
+		text = "located, cause among the candidates"
+	case v.Located:
+		text = "located, no right cause"
+	}
+	if len(v.Errors) > 0 {
+		text += fmt.Sprintf(", %d FALSE", len(v.Errors))
+	}
+	return text
+}
