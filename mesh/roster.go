@@ -110,10 +110,12 @@ type Registry struct {
 	proven, strangers int // see count
 	// heard is when somebody else than gossip last had a sign of life of a dead member. It is no part of
 	// Member: a roster does not change by it.
-	heard   map[string]time.Time
-	tombs   map[string]tomb
-	version uint64
-	cached  *Roster
+	heard map[string]time.Time
+	tombs map[string]tomb
+	// preferred has, by ID, the name that Prefer was last given.
+	preferred map[uint64]string
+	version   uint64
+	cached    *Roster
 }
 
 // tomb remembers, for Retain, a run that was removed: servers and peers forget at other moments
@@ -128,7 +130,7 @@ type tomb struct {
 // NewRegistry returns an empty registry. Both durations must be positive.
 func NewRegistry(retain, leftRetain time.Duration) *Registry {
 	return &Registry{Retain: retain, LeftRetain: leftRetain, members: map[string]Member{},
-		heard: map[string]time.Time{}, tombs: map[string]tomb{}}
+		heard: map[string]time.Time{}, tombs: map[string]tomb{}, preferred: map[uint64]string{}}
 }
 
 // Alive admits a without a seal, as an old version sends it, and ignores a refusal.
@@ -151,6 +153,17 @@ func (r *Registry) Hint(a Agent, now time.Time) {
 	case !old.Vouched:
 		old.Vouched = true
 		r.put(old)
+	}
+}
+
+// Prefer notes that a, a known agent, stands for its key in a server's roster. It then replaces earlier runs in this
+// roster too, although gossip has yet to hear that it came or that they left.
+func (r *Registry) Prefer(a Agent) {
+	m := r.members[a.Name]
+	isSame := m.Boot == a.Boot && m.Key == a.Key && m.Primary() == a.Primary()
+	if isSame && m.Role == RoleAgent && r.preferred[m.ID()] != m.Name {
+		r.preferred[m.ID()] = m.Name
+		r.changed()
 	}
 }
 
@@ -242,7 +255,7 @@ func (r *Registry) Roster() *Roster {
 // holders picks the member that stands for each key, by its ID, which is all that probes say: a node's name can be
 // made up to have the ID of another. A proven member that did not leave beats one that is not proven, of two such the
 // one that enrolled later wins, a live one beats a dead or left one, then the newer start wins, then the greater name,
-// so that everybody picks alike.
+// so that everybody picks alike. A preferred member that did not leave beats an earlier run in any case.
 func (r *Registry) holders() map[uint64]Member {
 	best := make(map[uint64]Member, len(r.members))
 	for _, m := range r.members {
@@ -251,6 +264,11 @@ func (r *Registry) holders() map[uint64]Member {
 		}
 		id := m.ID()
 		if old, taken := best[id]; !taken || outranks(m, old) {
+			best[id] = m
+		}
+	}
+	for id, name := range r.preferred {
+		if m := r.members[name]; m.Life != Left && m.Boot > best[id].Boot && m.ID() == id {
 			best[id] = m
 		}
 	}
@@ -284,6 +302,9 @@ func (r *Registry) set(m Member) {
 func (r *Registry) bury(m Member, now time.Time) {
 	r.count(m, -1)
 	delete(r.members, m.Name)
+	if r.preferred[m.ID()] == m.Name {
+		delete(r.preferred, m.ID())
+	}
 	delete(r.heard, m.Name)
 	r.remember(m, now)
 	r.changed()

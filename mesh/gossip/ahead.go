@@ -34,6 +34,14 @@ type state struct {
 	Incarnation uint32
 	// State is 0 for an entry of a list that calls its member alive.
 	State int
+	// Node is the member's name in a message, Name in a list.
+	Node, Name string
+}
+
+// decodeState reads an alive, suspect or dead message.
+func decodeState(message []byte) (s state, err error) {
+	err = codec.NewDecoderBytes(message[1:], &codec.MsgpackHandle{}).Decode(&s)
+	return s, err
 }
 
 func (s state) isAhead(latest uint32, isAlive bool) bool {
@@ -45,8 +53,8 @@ func (s state) isAhead(latest uint32, isAlive bool) bool {
 
 // checkIncarnation returns an error for a message that says something of a member in an incarnation which cannot be.
 func checkIncarnation(message []byte, latest uint32) error {
-	var s state
-	if err := codec.NewDecoderBytes(message[1:], &codec.MsgpackHandle{}).Decode(&s); err != nil {
+	s, err := decodeState(message)
+	if err != nil {
 		return fmt.Errorf("news of a member: %w", err)
 	}
 	if s.isAhead(latest, message[0] == msgAlive) {
@@ -62,12 +70,16 @@ type listHeader struct {
 }
 
 // trimList returns a list of members that checkStream accepted without the entries whose incarnation cannot be: whoever
-// sends it may have believed them. Other messages stay as they are. It changes the message.
-func trimList(message []byte, latest uint32) ([]byte, error) {
-	if message[0] != msgPushPull {
-		return message, nil
-	}
-	return dropEntries(message, func(s state) bool { return s.isAhead(latest, s.State == 0) })
+// sends it may have believed them. It changes the message. Alive has the incarnations of the live members.
+func trimList(message []byte, latest uint32) (trimmed []byte, alive map[string]uint32, err error) {
+	alive = map[string]uint32{}
+	trimmed, err = dropEntries(message, func(s state) bool {
+		if s.State == 0 {
+			alive[s.Name] = s.Incarnation
+		}
+		return s.isAhead(latest, s.State == 0)
+	})
+	return trimmed, alive, err
 }
 
 // maxEntries is the most entries of a list: the living and the lately dead.

@@ -68,15 +68,15 @@ func TestListsLoseWhatCannotBe(t *testing.T) {
 		list(bad[0], good[0], bad[1], good[1], good[2], bad[2]),
 		list(good[0], good[1], bad[0], bad[1], bad[2], good[2]),
 	} {
-		if got, err := trimList(mixed, latest); err != nil || string(got) != want {
+		if got, _, err := trimList(mixed, latest); err != nil || string(got) != want {
 			t.Errorf("%q, %v, want %q", got, err, want)
 		}
 	}
-	if got, err := trimList(list(bad...), latest); err != nil || string(got) != string(list()) {
+	if got, _, err := trimList(list(bad...), latest); err != nil || string(got) != string(list()) {
 		t.Errorf("%q, %v, want an empty list", got, err)
 	}
 	cut := list(good...)
-	if _, err := trimList(cut[:len(cut)-3], latest); err == nil {
+	if _, _, err := trimList(cut[:len(cut)-3], latest); err == nil {
 		t.Error("a list that is cut short is taken")
 	}
 }

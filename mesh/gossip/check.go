@@ -31,28 +31,38 @@ const (
 // checkPacket returns an error for what no member of this mesh sends in a packet, else what the packet has memberlist
 // send. Latest is that of incarnationAt.
 func checkPacket(b []byte, latest uint32) (sent errands, err error) {
+	messages, err := splitPacket(b)
+	if err != nil {
+		return sent, err
+	}
+	for _, message := range messages {
+		if err := checkMessage(message, latest, &sent); err != nil {
+			return sent, err
+		}
+	}
+	return sent, nil
+}
+
+// splitPacket returns the messages of a packet.
+func splitPacket(b []byte) (messages [][]byte, err error) {
 	if len(b) >= 5 && b[0] == msgChecksum { // memberlist compares it
 		b = b[5:]
 	}
 	if len(b) == 0 || b[0] != msgCompound {
-		err = checkMessage(b, latest, &sent)
-		return sent, err
+		return [][]byte{b}, nil
 	}
 	if len(b) < 2 || len(b) < 2+2*int(b[1]) {
-		return sent, errors.New("compound message: cut short")
+		return nil, errors.New("compound message: cut short")
 	}
 	lengths, rest := b[2:2+2*int(b[1])], b[2+2*int(b[1]):]
 	for ; len(lengths) > 0; lengths = lengths[2:] {
 		n := int(binary.BigEndian.Uint16(lengths))
 		if n > len(rest) {
-			return sent, errors.New("compound message: cut short")
+			return nil, errors.New("compound message: cut short")
 		}
-		if err := checkMessage(rest[:n], latest, &sent); err != nil {
-			return sent, err
-		}
-		rest = rest[n:]
+		messages, rest = append(messages, rest[:n]), rest[n:]
 	}
-	return sent, nil
+	return messages, nil
 }
 
 // checkMessage is checkPacket for one message, and adds to sent.

@@ -129,9 +129,7 @@ func tuning(name string, encrypted bool, logs *logWriter) *memberlist.Config {
 	c.SuspicionMult = 6
 	c.SuspicionMaxTimeoutMult = 6
 	c.AwarenessMaxMultiplier = 4
-	// At 10,000 members memberlist stretches this to 20 minutes, which is 8 kB a second: four times
-	// 2.3 MB, sent and received, asked and answered. The digest repairs sooner.
-	c.PushPullInterval = 2 * time.Minute
+	c.PushPullInterval = 0 // the joiner exchanges lists, within the budget
 	c.TCPTimeout = 10 * time.Second
 	// News reaches N members in about log4(N) rounds of this: 10,000 within 2 s.
 	c.GossipInterval = 200 * time.Millisecond

@@ -70,7 +70,7 @@ func heapMiB() float64 {
 	return float64(m.HeapAlloc) / (1 << 20)
 }
 
-// TestOneMemberOfTenThousand joins the largest mesh in the middle of a rolling update, and prints what that costs.
+// TestOneMemberOfTenThousand joins the largest mesh in the middle of a rolling update, and stays within the budget.
 func TestOneMemberOfTenThousand(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates a large cluster")
@@ -81,6 +81,8 @@ func TestOneMemberOfTenThousand(t *testing.T) {
 		c := &crowd{cfg.Transport.(*memEnd), gossiptest.NewCrowd(meshKey)}
 		c.run(0, others, 0)
 		c.run(0, 5*wave, 1)
+		server := cloudServer()
+		c.Join(server, identityOf(server, serverKey, &authority))
 		cfg.Transport, cfg.Known = c, func(netip.Addr) bool { return false } // a newcomer knows no peer
 		net.setName(headless, cloudAgent(0, 1).IPv4, cloudAgent(1, 1).IPv4)
 		list := c.List()
@@ -89,23 +91,57 @@ func TestOneMemberOfTenThousand(t *testing.T) {
 		hearsAll := func() bool { return whole([]*Gossip{g}, others+1) && allProven([]*Gossip{g}) }
 		net.measure(t, 1, "it joins", func() { within(t, time.Minute, "all are heard", hearsAll) })
 		t.Logf("a list has %.1f MB, the member holds %.0f MiB", float64(len(list))/1e6, heapMiB()-before)
-		net.measure(t, 1, "the news dies down", func() { net.awaitCalm(t, 1) })
-		net.measure(t, 1, "at rest", func() { time.Sleep(time.Hour) })
+		if rate := net.measure(t, 1, "after joining", func() { time.Sleep(10 * time.Minute) }); rate > 100 {
+			t.Errorf("%.0f bytes a second after joining, want only pings: the list is no news", rate)
+		}
 
 		if grown := c.knock(t, 50); grown > 64 {
 			t.Errorf("50 newcomers at once take %.0f MiB, want at most 64", grown)
 		}
 
-		// A server names a thousand new agents, which are in no list yet.
-		var named []mesh.Agent
-		for i := range wave {
-			named = append(named, cloudAgent(others+1+i, 1))
-		}
-		g.Hint(named)
+		// The other half is replaced: a server names the successors, and gossip brings some of the news.
 		c.Lists.Store(0)
-		net.measure(t, 1, "1,000 are missing", func() { time.Sleep(time.Minute) })
+		rate := net.measure(t, 1, "rolling update", func() {
+			for i := 5 * wave; i < others; i += 50 {
+				c.replace(g, i, min(i+50, others))
+				time.Sleep(10 * time.Second)
+			}
+		})
+		if rate > newsRate+listRate {
+			t.Errorf("%.0f bytes a second in a rolling update, want at most %d", rate, newsRate+listRate)
+		}
+		if m, _ := g.Roster().Find(cloudAgent(others-1, 1).Key); m.Name != cloudAgent(others-1, 1).Name {
+			t.Errorf("the roster has %s, want its successor", m.Name)
+		}
+
+		// Without a server only gossip can find the missing.
+		c.send(server, aliveOf(server, serverKey, 2, true))
+		time.Sleep(time.Minute)
 		if n := c.Lists.Load(); n < 2 || n > 16 {
-			t.Errorf("%d lists were exchanged in a minute, want one every 5 s", n)
+			t.Errorf("%d lists were exchanged in a minute without a server, want one every 5 s", n)
 		}
 	})
+}
+
+// replace has a server name successors on the nodes from..to-1. Gossip brings the news of every second one.
+func (c *crowd) replace(g *Gossip, from, to int) {
+	var named []mesh.Agent
+	for i := from; i < to; i++ {
+		a := cloudAgent(i, 1)
+		named = append(named, a)
+		if i%2 == 0 {
+			c.send(a, aliveOf(a, i+1, 1, false))
+		}
+	}
+	g.Hint(named)
+}
+
+func aliveOf(a mesh.Agent, key int, incarnation uint32, leaving bool) []byte {
+	return forge(a.Name, addressOfAgent(a), incarnation, a.SealMeta(identityOf(a, key, &authority), leaving))
+}
+
+// send delivers a message to the real member.
+func (c *crowd) send(from mesh.Agent, message []byte) {
+	c.packets <- &memberlist.Packet{Buf: encrypt(nil, meshKey, message, nil),
+		From: net.UDPAddrFromAddrPort(addressOfAgent(from)), Timestamp: time.Now()}
 }

@@ -18,11 +18,18 @@
 //
 // News travels in packets of at most 1,200 bytes, 3 every 200 ms. What a member misses is repaired
 // by digest: every answer to a ping (one each 5 s) carries 64 bits over all live members, and who
-// hears another digest twice asks that peer for its whole list. So the full exchange that memberlist
-// does by the clock, megabytes at 10,000 members, can be rare.
+// hears another digest twice asks that peer for its whole list. While digests agree, no lists,
+// megabytes at 10,000 members, are exchanged.
 //
 // Memberlist forgets its dead and does not heal a partition. The joiner tries the dead of the
 // roster and the seeds for ever. One exchange does not heal: both sides still hold each other dead
 // by the same incarnation, and only learn to refute it; the second one, a second later, does. In a
 // large mesh, a member begins one such exchange every 5 s at most.
+//
+// # Traffic
+//
+// An agent that knows a server passes on news and exchanges lists only within a budget (budget.go). In a
+// rolling update of a large mesh its gossip then lags, but its roster does not: each member sends its own news
+// straight to the servers (announce.go), and their answers name it to all agents (Gossip.Hint). The first list, and
+// those that heal a partition, are outside the budget. Without a server, gossip runs at full speed.
 package gossip

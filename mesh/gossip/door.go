@@ -38,15 +38,16 @@ type door struct {
 	mayBeAt func(netip.Addr) bool
 	errands *rate.Limiter
 	// contacts and lastList, the bytes of the last list that we sent, say how large the next one will be.
-	contacts func() *contacts
-	lastList atomic.Int64
+	contacts   func() *contacts
+	lastList   atomic.Int64
+	broadcasts *broadcastFilter
 }
 
 var _ memberlist.NodeAwareTransport = (*door)(nil)
 
 func newDoor(g *Gossip, inner memberlist.NodeAwareTransport) *door {
 	d := &door{NodeAwareTransport: inner, keys: g.keyring, known: g.cfg.Known, clock: g.cfg.Clock,
-		stats: &g.stats, log: g.cfg.Log, contacts: g.contacts.Load,
+		stats: &g.stats, log: g.cfg.Log, contacts: g.contacts.Load, broadcasts: newBroadcastFilter(g),
 		packets: make(chan *memberlist.Packet), streams: make(chan net.Conn), done: make(chan struct{}),
 		said:    rate.NewLimiter(rate.Every(10*time.Second), 5),
 		mayBeAt: g.guard.mayBeAt, errands: rate.NewLimiter(errandRate, errandBurst)}
@@ -68,6 +69,10 @@ func (d *door) WriteTo(b []byte, addr string) (time.Time, error) {
 
 // WriteToAddress implements memberlist.NodeAwareTransport.
 func (d *door) WriteToAddress(b []byte, a memberlist.Address) (time.Time, error) {
+	now := time.Now()
+	if b = d.broadcasts.apply(b, now); b == nil {
+		return now, nil
+	}
 	if d.keys != nil {
 		b = encrypt(nil, d.keys.GetPrimaryKey(), b, nil)
 	}

@@ -344,7 +344,7 @@ func TestAListFitsAfterManyUpdates(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := &door{keys: keys, clock: time.Now}
+		d := &door{keys: keys, clock: time.Now, broadcasts: &broadcastFilter{}}
 		here, there := net.Pipe()
 		var sending sync.WaitGroup
 		sending.Go(func() { (&visitor{Conn: there, door: d}).Write(list) })

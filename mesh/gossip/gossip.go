@@ -19,20 +19,21 @@ import (
 
 // Gossip is our membership of the mesh. Any goroutine may call any method at any time.
 type Gossip struct {
-	cfg      Config
-	list     *memberlist.Memberlist
-	keyring  *memberlist.Keyring // nil: in clear
-	join     *joiner
-	guard    *guard
-	door     *door
-	box      inbox
-	stats    counters
-	digest   atomic.Uint64
-	contacts atomic.Pointer[contacts]
-	changed  chan struct{}
-	ctx      context.Context
-	cancel   context.CancelFunc
-	work     sync.WaitGroup
+	cfg       Config
+	list      *memberlist.Memberlist
+	keyring   *memberlist.Keyring // nil: in clear
+	join      *joiner
+	announcer *announcer
+	guard     *guard
+	door      *door
+	box       inbox
+	stats     counters
+	digest    atomic.Uint64
+	contacts  atomic.Pointer[contacts]
+	changed   chan struct{}
+	ctx       context.Context
+	cancel    context.CancelFunc
+	work      sync.WaitGroup
 	// joinCtx ends before ctx does: who leaves stops joining.
 	joinCtx     context.Context
 	cancelJoins context.CancelFunc
@@ -83,11 +84,11 @@ func Start(cfg Config) (*Gossip, error) {
 		transport = s
 	}
 	g.self, g.identity = g.cfg.Self, g.cfg.Identity
-	g.guard = newGuard(g)
+	g.guard, g.announcer = newGuard(g), newAnnouncer()
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	g.joinCtx, g.cancelJoins = context.WithCancel(g.ctx)
-	g.join = g.newJoiner(seeds)
 	g.door = newDoor(g, transport)
+	g.join = g.newJoiner(seeds)
 	transport = g.door
 	if err := g.create(transport); err != nil {
 		g.cancel()
@@ -106,6 +107,8 @@ func (g *Gossip) newJoiner(seeds []*seed) *joiner {
 		self:     g.cfg.address(),
 		exchange: g.exchange,
 		greet:    g.greet,
+		listSize: g.door.listSize,
+		budget:   newListBudget(time.Now()),
 		contacts: g.contacts.Load,
 		resolver: g.cfg.Resolver,
 		stats:    &g.stats,
@@ -137,6 +140,7 @@ func (g *Gossip) create(transport memberlist.NodeAwareTransport) error {
 	o.publish()
 	g.work.Go(func() { o.run(g.ctx) })
 	g.work.Go(func() { g.join.run(g.joinCtx) })
+	g.work.Go(func() { g.announce(g.ctx) })
 	if g.cfg.KeyFile != "" {
 		g.work.Go(func() { g.pollKeys(g.ctx) })
 	}
@@ -193,7 +197,8 @@ func (g *Gossip) Roster() *mesh.Roster { return g.contacts.Load().roster }
 func (g *Gossip) Changed() <-chan struct{} { return g.changed }
 
 // Hint takes in agents that a server named: who is not known is dead in the roster until gossip
-// hears it, and is joined. Agents that cannot be right are counted and left out.
+// hears it, and is joined. On an agent it replaces earlier runs for its key at once.
+// Agents that cannot be right are counted and left out.
 func (g *Gossip) Hint(agents []mesh.Agent) {
 	g.box.put(event{kind: eventHint, agents: append([]mesh.Agent(nil), agents...)})
 }
@@ -276,6 +281,7 @@ func (g *Gossip) advertise(wait time.Duration) error {
 	if g.closed {
 		return errClosed
 	}
+	g.announcer.raise(g.announcer.incarnation.Load() + 1)
 	_ = g.list.UpdateNode(wait) // its only error is the wait's end; the news goes out all the same
 	return nil
 }

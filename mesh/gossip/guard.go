@@ -265,6 +265,14 @@ func (d *guard) down(name string, now time.Time) {
 	d.reg.Dead(name, now)
 }
 
+// wasHeard reports whether gossip itself has ever heard a member of the roster.
+func (d *guard) wasHeard(name string) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	_, wasHeard := d.checked[name]
+	return wasHeard
+}
+
 // registry lets f change the registry.
 func (d *guard) registry(f func(*mesh.Registry)) {
 	d.mu.Lock()
@@ -344,8 +352,11 @@ func (d *guard) roster() (*mesh.Roster, standing) {
 				s.proven++
 				continue
 			}
-			s.unproven++
-			switch c := d.checked[list[i].Name].badge; {
+			heard, wasHeard := d.checked[list[i].Name]
+			if wasHeard { // no packets go to members that only a server has named
+				s.unproven++
+			}
+			switch c := heard.badge; {
 			case c.Proof == mesh.Proven:
 				s.expired++
 			case c.Foreign && len(d.authorities) > 0:

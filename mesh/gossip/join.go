@@ -27,6 +27,8 @@ const (
 	provenPause  = 10 * time.Second
 	roundMost    = 30 * time.Second
 	roundMembers = 100 // members per second of a round
+	// refreshLeast and refreshMember give the time without an equal digest after which lists are exchanged.
+	refreshLeast, refreshMember = 2 * time.Minute, 100 * time.Millisecond
 )
 
 // joiner tries to reach the dead and the seeds, for ever. It knows them by address: one process
@@ -35,7 +37,9 @@ type joiner struct {
 	self     netip.AddrPort
 	exchange func(netip.AddrPort) error // push and pull whole lists; blocks for seconds
 	greet    func(netip.AddrPort) error
-	budget   listBudget
+	listSize func() int
+	pace     joinPace
+	budget   *listBudget
 	contacts func() *contacts
 	resolver Resolver
 	stats    *counters
@@ -44,12 +48,13 @@ type joiner struct {
 	slots    chan struct{}
 	jobs     *sync.WaitGroup // the caller's, who waits for run and for every attempt
 
-	mu    sync.Mutex // guards what follows and the seeds
-	tries map[netip.AddrPort]*try
-	since time.Time // since when we are lonely; zero while we are not
-	again time.Time // when to ask for a second list after the first company; zero: asked
-	hot   time.Time // until then look every second: an exchange may have to be repeated
-	calm  time.Time // no exchange among the proven before
+	mu     sync.Mutex // guards what follows and the seeds
+	tries  map[netip.AddrPort]*try
+	since  time.Time // since when we are lonely; zero while we are not
+	again  time.Time // when to ask for a second list after the first company; zero: asked
+	hot    time.Time // until then look every second: an exchange may have to be repeated
+	calm   time.Time // no exchange among the proven before
+	agreed time.Time // when a digest was last equal to ours, or the list refreshed
 }
 
 // try is what became of the attempts at one address.
@@ -93,17 +98,18 @@ func (j *joiner) round(ctx context.Context, now time.Time) time.Duration {
 	case lonely && j.since.IsZero():
 		j.since = now
 	case !lonely && !j.since.IsZero():
-		j.since = time.Time{}
+		j.since, j.agreed = time.Time{}, now
 		j.again = now.Add(secondAfter/2 + rand.N(secondAfter))
 		for _, t := range j.tries { // what failed while nobody answered says nothing about that address
 			t.fails, t.next = 0, now
 		}
 	}
 	j.secondList(ctx, c, now)
+	j.refresh(ctx, c, now)
 	j.amongProven(ctx, c, now)
 	j.resolveDue(ctx, lonely, len(c.alive), now)
-	if wait := j.budget.wait(now); wait > 0 {
-		return wait + rand.N(listBurst)
+	if wait := j.pace.wait(now); wait > 0 {
+		return wait + rand.N(joinBurst)
 	}
 	j.joinDue(ctx, c, now)
 	if lonely || now.Before(j.hot) {
@@ -119,9 +125,13 @@ func (j *joiner) joinDue(ctx context.Context, c *contacts, now time.Time) {
 	if len(c.alive) == 0 {
 		left = joinsLonely
 	}
+	hasBudget := !c.isServed || j.budget.has(2*j.listSize(), now)
 	for _, addr := range j.candidates(c, now) {
 		if left == 0 {
 			break
+		}
+		if !hasBudget && !c.lost[addr] {
+			continue
 		}
 		if t := j.tries[addr]; !t.busy && !now.Before(t.next) && j.start(ctx, addr, t) {
 			left--
@@ -143,11 +153,36 @@ func (j *joiner) secondList(ctx context.Context, c *contacts, now time.Time) {
 		return
 	}
 	for addr := range c.alive { // in random order enough
-		if j.spawn(ctx, func() { j.exchange(addr) }, func() {}) {
+		if !j.afford(now) || j.spawn(ctx, func() { j.exchange(addr) }, func() {}) {
 			j.again = time.Time{}
 		}
 		return
 	}
+}
+
+// refresh exchanges lists with a live member if no digest has confirmed ours for long: where only TCP gets through
+// there are none. The caller holds j.mu.
+func (j *joiner) refresh(ctx context.Context, c *contacts, now time.Time) {
+	if now.Sub(j.agreed) < refreshLeast+time.Duration(c.members)*refreshMember {
+		return
+	}
+	for addr := range c.alive { // in random order enough
+		if j.repair(ctx, addr) {
+			j.agreed = now
+		}
+		return
+	}
+}
+
+func (j *joiner) postponeRefresh(now time.Time) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.agreed = now
+}
+
+// afford pays for an exchange of lists, and reports whether it may begin.
+func (j *joiner) afford(now time.Time) bool {
+	return !j.contacts().isServed || j.budget.spend(2*j.listSize(), now)
 }
 
 // amongProven exchanges lists with a proven member where most members prove nothing: news goes to members
@@ -213,7 +248,8 @@ func (j *joiner) start(ctx context.Context, addr netip.AddrPort, t *try) bool {
 }
 
 // join exchanges lists with a seed or a dead member. It greets first, so that the dead cost nothing of the budget; only
-// a lonely member, whose list is short, goes straight to its seeds.
+// a lonely member, whose list is short, goes straight to its seeds. A member that was lost and answers again ends a
+// partition, which only lists heal: that does not wait for the traffic budget.
 func (j *joiner) join(addr netip.AddrPort, isSeed bool) error {
 	if !isSeed || len(j.contacts().alive) > 0 {
 		if err := j.greet(addr); err != nil {
@@ -221,8 +257,8 @@ func (j *joiner) join(addr netip.AddrPort, isSeed bool) error {
 		}
 	}
 	members := j.contacts().members
-	time.Sleep(rand.N(1 + listPause(members)/10)) // or the nearest would always get the budget, made up or not
-	if !j.budget.spend(members, time.Now()) {
+	time.Sleep(rand.N(1 + joinPause(members)/10)) // or the nearest would always get the budget, made up or not
+	if now := time.Now(); !j.pace.spend(members, now) || !j.contacts().lost[addr] && !j.afford(now) {
 		return errNoBudget
 	}
 	return j.exchange(addr)
@@ -266,9 +302,9 @@ func (j *joiner) settle(addr netip.AddrPort, t *try, ok bool, now time.Time) {
 	t.next = now.Add(pause(t.fails, most))
 }
 
-// repair exchanges lists with a live member, if a slot is free: the next digest asks again.
-func (j *joiner) repair(ctx context.Context, addr netip.AddrPort) {
-	j.spawn(ctx, func() { j.resync(addr) }, func() {})
+// repair exchanges lists with a live member, if the budget allows and a slot is free.
+func (j *joiner) repair(ctx context.Context, addr netip.AddrPort) bool {
+	return j.afford(time.Now()) && j.spawn(ctx, func() { j.resync(addr) }, func() {})
 }
 
 // spawn runs job in a goroutine that run waits for, after begin, unless all slots are taken.

@@ -51,8 +51,8 @@ func (n *memnet) deployed(i, revision int) Config {
 	return cfg
 }
 
-// measure prints how long a phase takes, and what it costs one of so many members.
-func (n *memnet) measure(t *testing.T, members int, name string, phase func()) {
+// measure prints how long a phase takes, and what it costs one of so many members. It returns the bytes a second.
+func (n *memnet) measure(t *testing.T, members int, name string, phase func()) float64 {
 	t.Helper()
 	began, cpu, udp, tcp := time.Now(), cpuTime(), n.packetBytes.Load(), n.streamBytes.Load()
 	phase()
@@ -61,6 +61,7 @@ func (n *memnet) measure(t *testing.T, members int, name string, phase func()) {
 	t.Logf("%-22s %5.0f s; a member, per second: %6.2f kB in packets, %7.2f kB in lists, %6.2f ms of CPU", name, took,
 		float64(n.packetBytes.Load()-udp)/per, float64(n.streamBytes.Load()-tcp)/per,
 		float64((cpuTime()-cpu).Microseconds())/per)
+	return 1000 * float64(n.packetBytes.Load()-udp+n.streamBytes.Load()-tcp) / per
 }
 
 // awaitCalm waits until no news is passed on any more.

@@ -3,6 +3,7 @@ package gossip
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"time"
 
 	"netchecker/mesh"
@@ -17,6 +18,8 @@ const (
 	publishMember = 50 * time.Microsecond
 	// goneRemember is how long Gone holds for agents that gossip still heard when it was said.
 	goneRemember = time.Hour
+	// maxServers bounds the servers that get announcements, since members may make servers up.
+	maxServers = 8
 )
 
 // peer is a live member of the gossip, also one whose meta we cannot read.
@@ -34,6 +37,19 @@ type contacts struct {
 	proven    []netip.AddrPort        // those of proven live ones, where they are outnumbered
 	standing  standing
 	processes int // addresses of live members, with our own
+	// lost are those of dead that gossip has heard before, unlike members that only a server has named.
+	lost map[netip.AddrPort]bool
+	// servers are the other servers that have not left and are not lost.
+	servers []server
+	// isServed is set on an agent that has joined and knows a server. That server distributes the roster, so
+	// gossip may lag and keeps to the traffic budget.
+	isServed bool
+}
+
+// server is one run of a server.
+type server struct {
+	addr netip.AddrPort
+	boot uint64
 }
 
 // owner takes the news in: one goroutine, which alone changes the registry. Memberlist asks the guard.
@@ -104,10 +120,7 @@ func (o *owner) handle(e *event, now time.Time) bool {
 	case eventConflict:
 		o.conflict(e, now)
 	case eventDigest:
-		if o.fix.differs(e.digest, len(o.peers), now) {
-			o.g.stats.repairs.Add(1)
-			o.g.join.repair(o.g.joinCtx, e.addr)
-		}
+		o.compareDigest(e, now)
 		return false
 	case eventHint:
 		o.hint(e.agents, now)
@@ -133,6 +146,15 @@ func (o *owner) handle(e *event, now time.Time) bool {
 		o.guard.trust(e.keys)
 	}
 	return true
+}
+
+func (o *owner) compareDigest(e *event, now time.Time) {
+	if e.digest == o.fix.own {
+		o.g.join.postponeRefresh(now)
+	}
+	if o.fix.differs(e.digest, len(o.peers), now) && o.g.join.repair(o.g.joinCtx, e.addr) {
+		o.g.stats.repairs.Add(1)
+	}
 }
 
 func (o *owner) alive(e *event, now time.Time) {
@@ -173,8 +195,12 @@ func (o *owner) hint(agents []mesh.Agent, now time.Time) {
 				o.g.stats.badHints.Add(1)
 				continue
 			}
-			if a.Name != o.g.cfg.Self.Name {
-				r.Hint(a, now)
+			if a.Name == o.g.cfg.Self.Name {
+				continue
+			}
+			r.Hint(a, now)
+			if o.g.cfg.Self.Role == mesh.RoleAgent { // a server's hints are the agents' own word
+				r.Prefer(a)
 			}
 		}
 	})
@@ -200,7 +226,8 @@ func (o *owner) publish() {
 	if old != nil && old.roster == roster && old.members == len(o.peers) && old.standing == standing {
 		return
 	}
-	c := &contacts{roster: roster, alive: make(map[netip.AddrPort]bool, len(o.peers)), standing: standing}
+	c := &contacts{roster: roster, alive: make(map[netip.AddrPort]bool, len(o.peers)), standing: standing,
+		lost: map[netip.AddrPort]bool{}}
 	for name, p := range o.peers {
 		if name != o.g.cfg.Self.Name {
 			c.alive[p.addr] = true
@@ -211,20 +238,37 @@ func (o *owner) publish() {
 	}
 	for _, list := range [][]mesh.Member{roster.Agents, roster.Servers} {
 		for _, m := range list {
-			c.add(&m, o.g.cfg.Self.Name)
+			c.add(&m, o.g.cfg.Self.Name, m.Life == mesh.Dead && o.guard.wasHeard(m.Name))
 		}
 	}
 	c.members = len(o.peers)
+	c.findServers(&o.g.cfg.Self)
 	o.g.contacts.Store(c)
+	if old == nil || !slices.Equal(old.servers, c.servers) {
+		poke(o.g.announcer.newServer)
+	}
 	if old == nil || old.roster != roster {
 		poke(o.g.changed)
 	}
 }
 
-// add notes where a member of the roster can be reached. Self is our own name.
-func (c *contacts) add(m *mesh.Member, self string) {
+// findServers sets servers and isServed.
+func (c *contacts) findServers(self *mesh.Agent) {
+	for _, m := range c.roster.Servers {
+		addr := netip.AddrPortFrom(m.Primary(), m.GossipPort)
+		isGone, isImpostor := m.Life == mesh.Left || c.lost[addr], m.Stranger() && c.standing.proven > 0
+		if !isGone && !isImpostor && m.Name != self.Name && m.GossipPort != 0 && len(c.servers) < maxServers {
+			c.servers = append(c.servers, server{addr, m.Boot})
+		}
+	}
+	c.isServed = self.Role == mesh.RoleAgent && len(c.alive) > 0 && len(c.servers) > 0
+}
+
+// add notes where a member of the roster can be reached.
+func (c *contacts) add(m *mesh.Member, self string, isLost bool) {
 	if m.Life == mesh.Dead && m.GossipPort != 0 {
-		c.dead = append(c.dead, netip.AddrPortFrom(m.Primary(), m.GossipPort))
+		addr := netip.AddrPortFrom(m.Primary(), m.GossipPort)
+		c.dead, c.lost[addr] = append(c.dead, addr), isLost
 	}
 	if m.Life != mesh.Alive || m.Name == self {
 		return

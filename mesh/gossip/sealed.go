@@ -129,14 +129,14 @@ const (
 	listCopies = 3
 )
 
-// answerSize estimates the memory that it takes to answer with our list: 10 MB at 10,000 members, however short the
-// request. Memberlist itself answers 127 requests at a time.
-func (d *door) answerSize() int {
+// listSize estimates the bytes of our list: 3.5 MB at 10,000 members. It is the answer to a request of any size, and
+// memberlist answers 127 of them at a time.
+func (d *door) listSize() int {
 	size := int(d.lastList.Load())
 	if c := d.contacts(); c != nil {
 		size = max(size, c.members*entryBytes)
 	}
-	return min(listCopies*size, maxHeld)
+	return size
 }
 
 // receive reads the message that a connection brings, and checks it. io.EOF is a connection without any.
@@ -168,12 +168,18 @@ func (v *visitor) receive() (io.Reader, error) {
 	if _, err := checkStream(bytes.NewReader(message), len(message)); err != nil {
 		return nil, err
 	}
-	wantsList := message[0] == msgPushPull && !v.isDialled
-	if wantsList && !v.answer.take(&v.door.answers, v.door.answerSize(), true) {
+	if message[0] != msgPushPull {
+		return bytes.NewReader(message), nil
+	}
+	if !v.isDialled && !v.answer.take(&v.door.answers, min(listCopies*v.door.listSize(), maxHeld), true) {
 		return nil, errBusy
 	}
-	if message, err = trimList(message, incarnationAt(v.door.clock())); err != nil {
+	message, alive, err := trimList(message, incarnationAt(v.door.clock()))
+	if err != nil {
 		return nil, err
+	}
+	if v.isDialled {
+		v.door.broadcasts.fetched.Store(&alive)
 	}
 	return bytes.NewReader(message), nil
 }
