@@ -52,8 +52,8 @@ func (f *broadcastFilter) apply(packet []byte, now time.Time) []byte {
 	if len(messages) < all {
 		packet = compound(messages)
 	}
-	if isPaced && hasBudget {
-		f.budget.ReserveN(now, len(packet)+packetOverhead) // may leave a debt of one packet
+	if isPaced {
+		f.budget.ReserveN(now, len(packet)+packetOverhead) // may leave a debt
 	}
 	return packet
 }

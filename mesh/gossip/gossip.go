@@ -108,6 +108,8 @@ func (g *Gossip) newJoiner(seeds []*seed) *joiner {
 		exchange: g.exchange,
 		greet:    g.greet,
 		listSize: g.door.listSize,
+		members:  func() int { return g.list.NumMembers() },
+		first:    make(chan struct{}, 1),
 		budget:   newListBudget(time.Now()),
 		contacts: g.contacts.Load,
 		resolver: g.cfg.Resolver,

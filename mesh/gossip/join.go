@@ -27,6 +27,8 @@ const (
 	provenPause  = 10 * time.Second
 	roundMost    = 30 * time.Second
 	roundMembers = 100 // members per second of a round
+	// lameDuck is how long an agent that left is not joined, although DNS still lists it.
+	lameDuck = 15 * time.Second
 	// refreshLeast and refreshMember give the time without an equal digest after which lists are exchanged.
 	refreshLeast, refreshMember = 2 * time.Minute, 100 * time.Millisecond
 )
@@ -38,6 +40,10 @@ type joiner struct {
 	exchange func(netip.AddrPort) error // push and pull whole lists; blocks for seconds
 	greet    func(netip.AddrPort) error
 	listSize func() int
+	// members counts memberlist's live members, of which contacts hears later.
+	members func() int
+	// first lets a lonely member fetch one list at a time.
+	first    chan struct{}
 	pace     joinPace
 	budget   *listBudget
 	contacts func() *contacts
@@ -62,7 +68,6 @@ type try struct {
 	fails, wins int // in a row
 	next        time.Time
 	busy        bool
-	isSeed      bool      // the configuration names it
 	round       time.Time // last round in which the address was a candidate
 }
 
@@ -201,8 +206,8 @@ func (j *joiner) amongProven(ctx context.Context, c *contacts, now time.Time) {
 // candidates returns in random order the dead and the seeds that no live member answers for.
 func (j *joiner) candidates(c *contacts, now time.Time) []netip.AddrPort {
 	var list []netip.AddrPort
-	add := func(addr netip.AddrPort, isSeed bool) {
-		if addr == j.self || c.alive[addr] {
+	add := func(addr netip.AddrPort) {
+		if addr == j.self || c.alive[addr] || now.Sub(c.left[addr]) < lameDuck {
 			return
 		}
 		t := j.tries[addr]
@@ -210,18 +215,17 @@ func (j *joiner) candidates(c *contacts, now time.Time) []netip.AddrPort {
 			t = &try{}
 			j.tries[addr] = t
 		}
-		t.isSeed = isSeed
 		if t.round != now {
 			t.round = now
 			list = append(list, addr)
 		}
 	}
 	for _, addr := range c.dead {
-		add(addr, false)
+		add(addr)
 	}
 	for _, s := range j.seeds {
 		for _, addr := range s.addrs {
-			add(addr, true)
+			add(addr)
 		}
 	}
 	rand.Shuffle(len(list), func(a, b int) { list[a], list[b] = list[b], list[a] })
@@ -230,9 +234,8 @@ func (j *joiner) candidates(c *contacts, now time.Time) []netip.AddrPort {
 
 // start begins an attempt unless all slots are taken. The caller holds j.mu.
 func (j *joiner) start(ctx context.Context, addr netip.AddrPort, t *try) bool {
-	isSeed := t.isSeed
 	return j.spawn(ctx, func() {
-		err := j.join(addr, isSeed)
+		err := j.join(addr)
 		j.mu.Lock()
 		defer j.mu.Unlock()
 		t.busy = false
@@ -247,14 +250,14 @@ func (j *joiner) start(ctx context.Context, addr netip.AddrPort, t *try) bool {
 	}, func() { t.busy = true })
 }
 
-// join exchanges lists with a seed or a dead member. It greets first, so that the dead cost nothing of the budget; only
-// a lonely member, whose list is short, goes straight to its seeds. A member that was lost and answers again ends a
-// partition, which only lists heal: that does not wait for the traffic budget.
-func (j *joiner) join(addr netip.AddrPort, isSeed bool) error {
-	if !isSeed || len(j.contacts().alive) > 0 {
-		if err := j.greet(addr); err != nil {
-			return err
-		}
+// join exchanges lists with a seed or a dead member. It greets first, so that the dead cost nothing of the budget. A
+// member that was lost and answers again ends a partition, which only lists heal: that does not wait for the budget.
+func (j *joiner) join(addr netip.AddrPort) error {
+	if err := j.greet(addr); err != nil {
+		return err
+	}
+	if len(j.contacts().alive) == 0 {
+		return j.firstList(addr)
 	}
 	members := j.contacts().members
 	time.Sleep(rand.N(1 + joinPause(members)/10)) // or the nearest would always get the budget, made up or not
@@ -262,6 +265,18 @@ func (j *joiner) join(addr netip.AddrPort, isSeed bool) error {
 		return errNoBudget
 	}
 	return j.exchange(addr)
+}
+
+// firstList fetches the list of a lonely member, unless another attempt has brought one.
+func (j *joiner) firstList(addr netip.AddrPort) error {
+	j.first <- struct{}{}
+	defer func() { <-j.first }()
+	if j.members() > 1 {
+		return errNoBudget
+	}
+	err := j.exchange(addr)
+	j.pace.spend(j.members(), time.Now()) // by then the roster shows whether there is a server
+	return err
 }
 
 // resync exchanges lists with a live member. Its callers keep a pace of their own: made-up members could use up the

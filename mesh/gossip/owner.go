@@ -39,6 +39,8 @@ type contacts struct {
 	processes int // addresses of live members, with our own
 	// lost are those of dead that gossip has heard before, unlike members that only a server has named.
 	lost map[netip.AddrPort]bool
+	// left says since when the agents at these addresses have left. They still answer for some seconds.
+	left map[netip.AddrPort]time.Time
 	// servers are the other servers that have not left and are not lost.
 	servers []server
 	// isServed is set on an agent that has joined and knows a server. That server distributes the roster, so
@@ -227,7 +229,7 @@ func (o *owner) publish() {
 		return
 	}
 	c := &contacts{roster: roster, alive: make(map[netip.AddrPort]bool, len(o.peers)), standing: standing,
-		lost: map[netip.AddrPort]bool{}}
+		lost: map[netip.AddrPort]bool{}, left: map[netip.AddrPort]time.Time{}}
 	for name, p := range o.peers {
 		if name != o.g.cfg.Self.Name {
 			c.alive[p.addr] = true
@@ -266,15 +268,18 @@ func (c *contacts) findServers(self *mesh.Agent) {
 
 // add notes where a member of the roster can be reached.
 func (c *contacts) add(m *mesh.Member, self string, isLost bool) {
+	addr := netip.AddrPortFrom(m.Primary(), m.GossipPort)
+	if m.Life == mesh.Left && m.Role == mesh.RoleAgent {
+		c.left[addr] = m.Since
+	}
 	if m.Life == mesh.Dead && m.GossipPort != 0 {
-		addr := netip.AddrPortFrom(m.Primary(), m.GossipPort)
 		c.dead, c.lost[addr] = append(c.dead, addr), isLost
 	}
 	if m.Life != mesh.Alive || m.Name == self {
 		return
 	}
 	if m.Badge.Proof == mesh.Proven && c.standing.outnumbered() {
-		c.proven = append(c.proven, netip.AddrPortFrom(m.Primary(), m.GossipPort))
+		c.proven = append(c.proven, addr)
 	}
 	if m.IPv6.IsValid() {
 		c.alive[netip.AddrPortFrom(m.IPv6, m.GossipPort)] = true
