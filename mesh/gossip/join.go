@@ -27,7 +27,7 @@ const (
 	provenPause  = 10 * time.Second
 	roundMost    = 30 * time.Second
 	roundMembers = 100 // members per second of a round
-	// lameDuck is how long an agent that left is not joined, although DNS still lists it.
+	// lameDuck is how long an agent that left may still answer, and be listed in DNS.
 	lameDuck = 15 * time.Second
 	// refreshLeast and refreshMember give the time without an equal digest after which lists are exchanged.
 	refreshLeast, refreshMember = 2 * time.Minute, 100 * time.Millisecond
@@ -135,7 +135,7 @@ func (j *joiner) joinDue(ctx context.Context, c *contacts, now time.Time) {
 		if left == 0 {
 			break
 		}
-		if !hasBudget && !c.lost[addr] {
+		if !hasBudget && !c.isCutOff(addr, now) {
 			continue
 		}
 		if t := j.tries[addr]; !t.busy && !now.Before(t.next) && j.start(ctx, addr, t) {
@@ -261,7 +261,7 @@ func (j *joiner) join(addr netip.AddrPort) error {
 	}
 	members := j.contacts().members
 	time.Sleep(rand.N(1 + joinPause(members)/10)) // or the nearest would always get the budget, made up or not
-	if now := time.Now(); !j.pace.spend(members, now) || !j.contacts().lost[addr] && !j.afford(now) {
+	if now := time.Now(); !j.pace.spend(members, now) || !j.contacts().isCutOff(addr, now) && !j.afford(now) {
 		return errNoBudget
 	}
 	return j.exchange(addr)

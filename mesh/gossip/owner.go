@@ -37,8 +37,8 @@ type contacts struct {
 	proven    []netip.AddrPort        // those of proven live ones, where they are outnumbered
 	standing  standing
 	processes int // addresses of live members, with our own
-	// lost are those of dead that gossip has heard before, unlike members that only a server has named.
-	lost map[netip.AddrPort]bool
+	// lost says since when those of dead are so that gossip has heard before, unlike members that only a server named.
+	lost map[netip.AddrPort]time.Time
 	// left says since when the agents at these addresses have left. They still answer for some seconds.
 	left map[netip.AddrPort]time.Time
 	// servers are the other servers that have not left and are not lost.
@@ -229,7 +229,7 @@ func (o *owner) publish() {
 		return
 	}
 	c := &contacts{roster: roster, alive: make(map[netip.AddrPort]bool, len(o.peers)), standing: standing,
-		lost: map[netip.AddrPort]bool{}, left: map[netip.AddrPort]time.Time{}}
+		lost: map[netip.AddrPort]time.Time{}, left: map[netip.AddrPort]time.Time{}}
 	for name, p := range o.peers {
 		if name != o.g.cfg.Self.Name {
 			c.alive[p.addr] = true
@@ -254,11 +254,18 @@ func (o *owner) publish() {
 	}
 }
 
+// isCutOff reports whether gossip has lost the member at an address for some time. Before that it may be a lame duck
+// whose farewell did not arrive.
+func (c *contacts) isCutOff(addr netip.AddrPort, now time.Time) bool {
+	since, isLost := c.lost[addr]
+	return isLost && now.Sub(since) > lameDuck
+}
+
 // findServers sets servers and isServed.
 func (c *contacts) findServers(self *mesh.Agent) {
 	for _, m := range c.roster.Servers {
 		addr := netip.AddrPortFrom(m.Primary(), m.GossipPort)
-		isGone, isImpostor := m.Life == mesh.Left || c.lost[addr], m.Stranger() && c.standing.proven > 0
+		isGone, isImpostor := m.Life == mesh.Left || !c.lost[addr].IsZero(), m.Stranger() && c.standing.proven > 0
 		if !isGone && !isImpostor && m.Name != self.Name && m.GossipPort != 0 && len(c.servers) < maxServers {
 			c.servers = append(c.servers, server{addr, m.Boot})
 		}
@@ -273,7 +280,10 @@ func (c *contacts) add(m *mesh.Member, self string, isLost bool) {
 		c.left[addr] = m.Since
 	}
 	if m.Life == mesh.Dead && m.GossipPort != 0 {
-		c.dead, c.lost[addr] = append(c.dead, addr), isLost
+		c.dead = append(c.dead, addr)
+	}
+	if isLost {
+		c.lost[addr] = m.Since
 	}
 	if m.Life != mesh.Alive || m.Name == self {
 		return
