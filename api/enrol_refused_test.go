@@ -76,10 +76,10 @@ func TestAFloodOfClaimsIsBounded(t *testing.T) {
 	}
 	status, _, header := f.do("POST", "/api/v1/agents/"+a.Name+"/enrol", body, wire.SignatureHeader,
 		ringKeys.Sign(wire.ForEnrol, a.Name, 1, 0, body).String())
-	if after := header.Get("Retry-After"); status != 503 || after != "3" { // the 101st of 50 a second
-		t.Errorf("%d, Retry-After %q, want 503 and 3", status, after)
+	if after := header.Get("Retry-After"); status != 503 || after != "1" { // the 101st of 250 a second
+		t.Errorf("%d, Retry-After %q, want 503 and 1", status, after)
 	}
-	f.pass(3 * time.Second)
+	f.pass(time.Second)
 	if status, text, _ := askEnrol(f, ringKeys, a.Name, request); status != 200 {
 		t.Errorf("after the wait: %d %s", status, text)
 	}

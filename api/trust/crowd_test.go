@@ -42,7 +42,7 @@ func TestACrowdEnrolsAsFastAsItIsServed(t *testing.T) {
 		}
 	}
 	t.Logf("the last after %v, %.2f tries each", last.Sub(epoch).Round(time.Second), float64(tries)/agents)
-	if last.Sub(epoch) > 5*time.Minute || tries > 4*agents {
+	if last.Sub(epoch) > time.Minute || tries > 4*agents {
 		t.Errorf("the last one enrolled after %v, all took %d tries", last.Sub(epoch), tries)
 	}
 	if n := queue.waiting(last.Add(5 * time.Minute)); n != 0 {

@@ -12,9 +12,10 @@ import (
 )
 
 const (
-	// enrolRate is how many claims a second are reviewed: 10,000 agents started at once have enrolled
-	// after 200 s, and the API server, which is asked twice for each, hardly notices.
-	enrolRate  = 50
+	// enrolRate is how many claims a second are reviewed at most: 10,000 agents started at once have enrolled after
+	// 40 s. The API server is asked twice for each, less than it took to start the pod; if it is slow, maxReviews
+	// lowers the rate.
+	enrolRate  = 250
 	enrolBurst = 100
 	// maxEnrolWait is the longest that an agent is told to wait, so that whoever makes claims on end
 	// keeps nobody out for longer.

@@ -21,7 +21,7 @@ const (
 	// requests, by a client of their own: 10,000 agents that start at once would otherwise wait for a
 	// quarter of an hour, and watches and Events with them. Who reviews admits fewer than that, so that
 	// nobody waits in the client, unseen.
-	reviewsPerSecond, reviewBurst, reviewQueries = 60, 120, 2
+	reviewsPerSecond, reviewBurst, reviewQueries = 300, 120, 2
 	// requestTime bounds a request that is no watch. The client has no time-out of its own: it would
 	// end the watches too.
 	requestTime = 15 * time.Second
