@@ -7,6 +7,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"netchecker/api/guard"
+	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/probe"
 )
@@ -18,14 +19,7 @@ type demand struct {
 	// witnesses bounds agents that see few failures, suspects those that see many.
 	witnesses, suspects *rate.Limiter
 	// each bounds what one agent takes of both, however many rows it sends.
-	each *guard.Rates[teller]
-}
-
-// teller is an agent. Copies of its rows count apart: anybody on the way can send them, and an agent that is badly
-// connected sends them by two ways.
-type teller struct {
-	name   string
-	isCopy bool
+	each *guard.Rates[string]
 }
 
 const (
@@ -40,23 +34,36 @@ const (
 
 func newDemand() demand {
 	return demand{rate.NewLimiter(tellRate, 2*tellRate), rate.NewLimiter(tellRate, 2*tellRate),
-		guard.NewRates[teller](ownRate, ownBurst)}
+		guard.NewRates[string](ownRate, ownBurst)}
 }
 
-// holdsBack reports whether the agent of a row, or of a copy of it, keeps to itself what it reads, in a mesh of so many
-// agents.
-func (d *demand) holdsBack(row *mesh.Row, isCopy bool, agents int, now time.Time) bool {
-	isFailing := func(s probe.Service) bool { return s.State >= probe.Degraded && !probe.IsNodePort(s.Name) }
-	bad := max(len(row.Details), len(row.HeardDetails))
-	switch {
-	case agents <= mesh.AllTell*mesh.Networks:
+// holdsBack reports whether the agent of a message keeps to itself what it reads, in a mesh of so many agents.
+func (d *demand) holdsBack(m *wire.Message, agents int, now time.Time) bool {
+	if agents <= mesh.AllTell*mesh.Networks {
 		return false
+	}
+	if m.IsCopy { // anybody on the way can send it
+		return true
+	}
+	isFailing := func(s probe.Service) bool { return s.State >= probe.Degraded && !probe.IsNodePort(s.Name) }
+	row := m.Row
+	bad, many := troubleOf(m, agents)
+	switch {
 	case row.Evidence != nil && row.EvidenceAge == 0, bad == 0 && !slices.ContainsFunc(row.Services, isFailing):
 		return true // it just told, or has nothing to tell of
-	case !d.each.Allow(teller{row.Source.Name, isCopy}, now):
+	case !d.each.Allow(m.Name, now):
 		return true
-	case bad >= min(row.Table.Len()/suspectShare, row.Table.MaxDetails()):
+	case bad >= many:
 		return !d.suspects.AllowN(now, 1)
 	}
 	return !d.witnesses.AllowN(now, 1)
+}
+
+// troubleOf returns how many paths of an agent are in trouble, and from how many on it is a suspect.
+func troubleOf(m *wire.Message, agents int) (bad, many int) {
+	if m.Update != nil {
+		return m.Update.Troubled, agents / suspectShare
+	}
+	table := m.Row.Table
+	return max(len(m.Row.Details), len(m.Row.HeardDetails)), min(table.Len()/suspectShare, table.MaxDetails())
 }

@@ -129,7 +129,7 @@ func TestOneAgentCannotTakeThePlacesOfOthers(t *testing.T) {
 	f, c := serve(t, nil), newCluster(t, 201)
 	f.setRoster(c.registry.Roster())
 	for range 250 {
-		isHeld(t, f, c, c.agents[0], deadNode(7))
+		f.post(rowPath(c.agents[0]), string(c.encode(c.row(c.agents[0], deadNode(7)), true)))
 	}
 	if isHeld(t, f, c, c.agents[1], deadNode(7)) {
 		t.Error("one agent has used up the places of all")

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -245,10 +244,10 @@ const (
 	maxGone = 5000
 )
 
-// answer makes the answer to the row in a message, nil for a copy, whose agent has the version have.
+// answer makes the answer to the row or update in a message, whose agent has the version have.
 func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAnswer {
 	r := s.cfg.Roster()
-	row := cmp.Or(m.Row, &mesh.Row{})
+	row := m.Row
 	s.news.mu.Lock()
 	s.news.follow(r)
 	out, items := s.news.since(have, row.Known)
@@ -265,9 +264,12 @@ func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAns
 	if s.cfg.LookUps != nil {
 		out.LookUps = s.cfg.LookUps(m.Name)
 	}
+	if s.cfg.Rechecks != nil && m.Update != nil {
+		out.Rechecks = s.cfg.Rechecks(m.Name)
+	}
 	out.Throughput = s.measuring.orderFor(m.Name)
 	isAsked := len(out.LookUps) > 0 || out.Throughput != nil // it answers with what it reads
-	out.HoldEvidence = r != nil && !isAsked && s.demand.holdsBack(row, m.IsCopy, len(r.Agents), now)
+	out.HoldEvidence = r != nil && !isAsked && s.demand.holdsBack(m, len(r.Agents), now)
 	out.Time = now
 	if s.cfg.Auth == trust.AuthKubernetes {
 		out.Authorities = s.cfg.Enrolment.Masters.Authorities()

@@ -445,10 +445,12 @@ paths:
     post:
       security: [{}]
       tags: [agents]
-      summary: Accepts an agent's row, the state of all its paths
+      summary: Accepts an agent's update, or its whole row
       description: |
-        The row's encoding is netchecker's own and versioned: bytes that begin with NCR. Its destinations are named by a
-        table, and the table by its hash; a row with a hash that the server does not know is answered 409, and the agent sends it again with the table.
+        The encoding is netchecker's own: bytes that begin with NCR and a version. Version 2 is an update: what has changed
+        since the last one that the server acknowledged, and the outcomes of the latest probes. Version 1 is a row, the state
+        of all paths, which older agents send. Both name a list of destinations by its hash; if the server does not know it,
+        it answers 409, and the agent sends the message again with the destinations.
       operationId: postRow
       parameters:
         - name: roster
@@ -475,6 +477,7 @@ paths:
         "409": {$ref: "#/components/responses/Error"}
         "413": {$ref: "#/components/responses/Error"}
         "415": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Busy"}
         "503": {$ref: "#/components/responses/Busy"}
   /api/v1/agents/{name}/enrol:
     parameters:
@@ -1401,6 +1404,18 @@ components:
       additionalProperties: false
       required: [roster, state]
       properties:
+        ack:
+          description: what became of an update, and when to send the next; absent from servers that accept only rows
+          type: object
+          additionalProperties: false
+          required: [sequence, earliest_ms, latest_ms, details, index]
+          properties:
+            sequence: {type: integer, minimum: 0, description: "the update's number if it was applied, else 0"}
+            full: {type: boolean, description: the next update is to have the whole row}
+            earliest_ms: {type: integer, minimum: 0, description: the least time between two updates}
+            latest_ms: {type: integer, minimum: 0, description: the time between two updates while nothing changes}
+            details: {type: integer, minimum: 0, description: for how many paths and senders the next update may have details}
+            index: {type: string, description: "the hash of the server's list of destinations, as text"}
         roster:
           type: object
           additionalProperties: false
@@ -1436,6 +1451,10 @@ components:
               source: {type: string}
               incoming_interface: {type: string, description: by which the packet arrives; absent for the one that leads to its source}
               trace: {type: boolean, description: "the agent traces some of its flows to the destination, from router to router"}
+        rechecks:
+          description: the IDs of the agents to probe now, by every probe
+          type: array
+          items: {type: integer, minimum: 0}
         hold_evidence:
           type: boolean
           description: >-

@@ -267,8 +267,11 @@ func TestFewAgentsOfABigMeshAreToTellWhatTheyRead(t *testing.T) {
 			return nil
 		}
 	})
+	sequence := uint64(0)
 	told := func(nodes int, isBad func(to mesh.Key) bool) (free int) {
 		c := newCluster(t, nodes)
+		sequence += all
+		c.sequence = sequence // or the rows would be copies
 		f.setRoster(c.registry.Roster())
 		for _, a := range c.agents {
 			_, body := f.post(rowPath(a), string(c.encode(c.row(a, func(to mesh.Key) [probe.Kinds]probe.Status {

@@ -101,6 +101,8 @@ type Config struct {
 	Deliveries func() []Deliveries
 	// LookUps returns what diagnosis wants an agent's kernel to be asked, by the agent's name; nil for nothing.
 	LookUps func(name string) []wire.LookUp
+	// Rechecks returns the IDs of the agents that diagnosis wants an agent to probe now; nil for none.
+	Rechecks func(name string) []uint64
 	// History is what is remembered of earlier; nil remembers nothing.
 	History History
 	// Trips remembers round trips; nil remembers none.
@@ -263,7 +265,7 @@ func (s *Server) connect() {
 	s.gate, s.enroller = trust.NewGate(t), trust.NewEnroller(t, cfg.Enrolment, s.place)
 	reported := func(rec *wire.Record, now time.Time) { s.book.reported(rec.Label(), rec.Interval(), now, now) }
 	s.intake = intake.New(intake.Config{
-		Trust: s.gate, Store: cfg.Store, Matrix: cfg.Matrix,
+		Trust: s.gate, Store: cfg.Store, Matrix: cfg.Matrix, Roster: cfg.Roster,
 		Answer: s.answer, Sighted: cfg.Sighted, Measured: s.measuring.measured, Reported: reported,
 		Peers: cfg.Peers, MaxAgents: cfg.MaxAgents, Now: s.now, Log: s.log,
 	})

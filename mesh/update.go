@@ -124,3 +124,17 @@ type DestHeardDetail struct {
 	ID DestID
 	HeardDetail
 }
+
+// PackHeardDetail returns the detail of the sender at an index.
+func PackHeardDetail(sender uint32, h *probe.Heard) HeardDetail {
+	return HeardDetail{
+		Sender: sender, Boot: h.Boot, Highest: h.Highest, Counts: h.Counts, Loss: h.Loss, BadFlows: h.BadFlows,
+		AgeMillis: ageMillis(h.Age),
+	}
+}
+
+// RowOf is NewRow with the fields of a head.
+func RowOf(head Row, table *Table) *Row {
+	head.Table, head.planes = table, NewRow(head.Source, table).planes
+	return &head
+}

@@ -34,7 +34,7 @@ type Config struct {
 	// Local is the address to connect from, for load tests, where one process stands for thousands of agents;
 	// the zero Addr leaves it to the kernel.
 	Local netip.Addr
-	// HedgeAfter is how long a way may be silent at least before the next is tried besides; 0 means 500 ms.
+	// HedgeAfter is how long a message may go unacknowledged on one way before the next is tried too; 0 means 500 ms.
 	HedgeAfter time.Duration
 	// TLS returns how servers are spoken to over TLS, for each connection anew, so that a CA may change;
 	// nil means plain HTTP. Peers are always plain: what they relay is signed, or sealed.
@@ -51,14 +51,17 @@ type Config struct {
 	Authorities func() []mesh.PublicKey
 	// Granted is told of every grant; nil for nobody.
 	Granted func(*wire.EnrolGrant)
+	// Codec encodes updates. Many clients may share one; nil makes one when it is needed.
+	Codec *mesh.Codec
 	// Log is told of enrolments; nil for none.
 	Log *slog.Logger
 }
 
 // Client posts to servers. Any goroutine may use it.
 type Client struct {
-	cfg  Config
-	http *http.Client
+	cfg   Config
+	http  *http.Client
+	codec func() *mesh.Codec
 
 	delivered, around, failed atomic.Uint64
 
@@ -76,12 +79,14 @@ type server struct {
 	directAfter time.Time
 	// peer is the one that relayed last, "" when none did; it may have failed since.
 	peer string
-	// took is how long its answers take, a mean of the last few.
-	took time.Duration
+	// timeouts counts the last messages that arrived directly and were never answered.
+	timeouts int
 	// unfit are the peers that lately could not relay, and until when they are asked last.
 	unfit map[string]time.Time
 	// rowsAfter is when a server that knows no rows is asked again.
 	rowsAfter time.Time
+	// index is the last that the server knew; nil for none.
+	index *mesh.Index
 	// certificate is what was last wrong with the server's.
 	certificate string
 	// signedLast is when the last answer came that the server had signed.
@@ -120,7 +125,11 @@ func New(cfg Config) *Client {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Client{cfg: cfg, http: newHTTP(&cfg), servers: map[string]*server{}, boot: cfg.Boot}
+	codec := func() *mesh.Codec { return cfg.Codec }
+	if cfg.Codec == nil {
+		codec = sync.OnceValue(mesh.NewCodec)
+	}
+	return &Client{cfg: cfg, http: newHTTP(&cfg), codec: codec, servers: map[string]*server{}, boot: cfg.Boot}
 }
 
 // Close closes the idle connections.
@@ -197,7 +206,7 @@ func (c *Client) PostRow(
 		c.learn(to, func(s *server) { s.rowsAfter = time.Now().Add(retryRows) })
 		return nil, way, fmt.Errorf("row to %q: %w", to, ErrNoRows)
 	}
-	return nil, way, fmt.Errorf("row to %q: %w", to, a.err())
+	return nil, way, fmt.Errorf("row to %q: %w", to, refusalOf(a, way))
 }
 
 // PostReport posts a report, an api.Report as JSON, with its own sequence number, like PostRow. A

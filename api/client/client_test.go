@@ -222,69 +222,80 @@ func TestASilentWayIsGoneAroundAndComesBack(t *testing.T) {
 	}
 }
 
-// A server that is slow for everybody would get slower by each row that comes by several ways.
-func TestASlowServerIsNotAskedByEveryWay(t *testing.T) {
-	var posted atomic.Int32
-	slow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+// slowServer answers nothing until release is called, and counts what is posted.
+func slowServer(t *testing.T) (at string, posted *atomic.Int32, release func()) {
+	posted = &atomic.Int32{}
+	released := make(chan struct{})
+	at = listen(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		posted.Add(1)
+		io.Copy(io.Discard, r.Body) // only then does the server see the client go
 		select {
-		case <-time.After(500 * time.Millisecond):
+		case <-released:
+			w.Write([]byte("{}"))
 		case <-r.Context().Done():
 		}
-		w.Write([]byte("{}"))
 	}))
-	defer slow.Close()
-	at := strings.TrimPrefix(slow.URL, "http://")
-	var peers []string
-	for i := range 4 {
-		_, peer := newPeer(t, fmt.Sprint("node", i+2), at)
-		peers = append(peers, peer)
-	}
-	var first, last int32
-	for try := 0; try < 5 && (first < 4 || last > 2); try++ { // on a busy machine one may come less often or more
-		c := newClient(t, hasty, func(c *client.Config) { c.Keys = nil })
-		count := func(sequence uint64) int32 {
-			posted.Store(0)
-			if _, _, err := post(t, c, at, peers, sequence); err != nil {
-				t.Fatal(err)
+	return at, posted, func() { close(released) }
+}
+
+// A server that is slow for everybody would get slower by each message that comes by several ways.
+func TestASlowServerGetsNoCopies(t *testing.T) {
+	for name, isCutOff := range map[string]bool{"directly": false, "through a relay": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			copies := int32(0)
+			// On a starved machine a request may not even have left in time.
+			for wait := 100 * time.Millisecond; copies != 1 && wait < 2*time.Second; wait *= 2 {
+				at, posted, release := slowServer(t)
+				var peers []string
+				for i := range 4 {
+					relay, peer := newPeer(t, fmt.Sprint("node", i+2), at)
+					relay.Client().SetHedgeAfter(wait)
+					peers = append(peers, peer)
+				}
+				c := newClient(t, func(c *client.Config) { c.Keys, c.HedgeAfter = nil, wait })
+				if isCutOff {
+					breakWay(t, c, at, false)
+				}
+				time.AfterFunc(6*wait, release)
+				if _, _, err := post(t, c, at, peers, 1); err != nil {
+					t.Fatal(err)
+				}
+				copies = posted.Load()
 			}
-			return posted.Load()
-		}
-		first = count(1)
-		for i := range uint64(8) {
-			last = count(i + 2)
-		}
-	}
-	if first < 4 || last > 2 {
-		t.Errorf("a row came %d times at first and %d times at last", first, last)
+			if copies != 1 {
+				t.Errorf("the row came %d times", copies)
+			}
+		})
 	}
 }
 
-// A server that has answered nobody yet may have too much to do.
-func TestASilentServerIsNotAskedByEveryWay(t *testing.T) {
-	var posted atomic.Int32
-	at := listen(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		posted.Add(1)
-		io.Copy(io.Discard, r.Body) // only then does the server see the client go
-		<-r.Context().Done()
-	}))
-	var peers []string
-	for i := range 4 {
-		_, peer := newPeer(t, fmt.Sprint("node", i+2), at)
-		peers = append(peers, peer)
-	}
+// A proxy may acknowledge what it never delivers.
+func TestAWayThatAcknowledgesAndNeverAnswersIsGoneAroundInTheEnd(t *testing.T) {
+	_, at := newServer(t)
+	_, peer := newPeer(t, "node2", at)
+	proxy, posted, _ := slowServer(t)
 	c := newClient(t, hasty)
-	count := func(sequence uint64) int32 {
-		posted.Store(0)
-		ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond) // less than the patience that it teaches
-		defer cancel()
-		if _, _, err := c.PostRow(ctx, at, peers, sequence, []byte("x"), 0); !errors.Is(err, context.DeadlineExceeded) {
+	c.SetDial(func(ctx context.Context, network, address string) (net.Conn, error) {
+		if address == at {
+			address = proxy
+		}
+		return (&net.Dialer{}).DialContext(ctx, network, address)
+	})
+	for timeouts, sequence := 0, uint64(1); timeouts < 2; sequence++ {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(sequence)*300*time.Millisecond)
+		before := posted.Load()
+		_, _, err := c.PostRow(ctx, at, nil, sequence, []byte("x"), 0)
+		cancel()
+		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Fatal(err)
 		}
-		return posted.Load()
+		timeouts += int(posted.Load() - before)
 	}
-	if first, then := count(1), count(2); then >= first { // five and one, unless the machine is busy
-		t.Errorf("a row came %d times at first and %d times then", first, then)
+	c.Patient()
+	c.Remember(at)
+	if _, way, err := post(t, c, at, []string{peer}, 100); err != nil || way.Via != peer {
+		t.Errorf("%s: %v", way, err)
 	}
 }
 

@@ -40,6 +40,9 @@ func (c *Client) Patient() {
 	c.cfg.HedgeAfter = time.Minute
 }
 
+// SetHedgeAfter is called before the first post.
+func (c *Client) SetHedgeAfter(d time.Duration) { c.cfg.HedgeAfter = d }
+
 // FreezeRate leaves a relay its burst and no more, however slowly messages come.
 func (r *Relay) FreezeRate() { r.rate.SetLimit(rate.Every(time.Hour)) }
 

@@ -16,91 +16,104 @@ import (
 	"netchecker/api/wire"
 )
 
-// attempt is one way's end, and how long it took.
+// attempt is how a message fared on one way.
 type attempt struct {
 	via    string
-	took   time.Duration
 	answer *answer
 	err    error
 	// unsigned is what came directly and may not be the server's, as err says.
 	unsigned *answer
 }
 
-// mostPatience is the longest that a way of a slow server may be silent before another one is tried besides.
-const mostPatience = 2 * time.Second
-
-// mostSpread is how many times as long as its last answer those of a server are expected to take at most. One that
-// accepts a message so much sooner was held up and is not slow: to wait for it would delay the rows of the next fault
-// until their node is called down.
-const mostSpread = 16
-
-// patience is how long a way to a server may be silent before the next is tried besides: HedgeAfter, and twice what
-// its answers took lately, or were waited for in vain. A server that is slow would get slower by every message that
-// comes once more: when ten thousand agents start at once, it would never answer any.
-func (c *Client) patience(to string) (wait time.Duration) {
-	c.learn(to, func(s *server) { wait = max(c.cfg.HedgeAfter, min(2*s.took, mostPatience)) })
-	return wait
+// flight is a message on its ways. Only the goroutine that posts it uses it.
+type flight struct {
+	ways []string
+	// trips has an entry for each way that was begun.
+	trips []*trip
+	errs  []error
+	// unsigned is the first answer that may not be the server's.
+	unsigned *answer
 }
 
-// post delivers a message: directly first; once that failed or was silent for too long through the peer that
-// last worked, then through others, each beginning when the one before failed or was silent as long. The first
-// answer of a server wins, whatever its status: no other way would bring a better one. The server takes a
-// message that comes twice for one.
+// hasArrived reports whether the server has the message, and owes an answer.
+func (f *flight) hasArrived() bool { return slices.ContainsFunc(f.trips, (*trip).hasArrived) }
+
+// post delivers a message: directly first, then through the peer that last worked, then through others. The next way is
+// begun when one has failed, or after HedgeAfter if the message has not arrived by then. It is never begun because an
+// answer is slow: copies would make a busy server slower still. The first answer of a server wins, whatever its status.
 func (c *Client) post(ctx context.Context, m *message, peers []string) (*answer, Way, error) {
-	ways := c.ways(m.server, peers)
+	f := flight{ways: c.ways(m.server, peers)}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait() // after cancel: nothing outlives the call
 	defer cancel()
-	ends := make(chan attempt, len(ways))
-	wait := c.patience(m.server)
-	timer := time.NewTimer(wait)
+	ends := make(chan attempt, len(f.ways))
+	timer := time.NewTimer(c.cfg.HedgeAfter)
 	defer timer.Stop()
-	begun, ended, began := 0, 0, time.Now()
 	begin := func() {
-		if begun < len(ways) {
-			if begun == 1 {
-				c.closeStale(m.server)
-			}
-			via := ways[begun]
-			begun++
-			running.Go(func() { ends <- c.attempt(ctx, m, via) })
-			timer.Reset(wait)
+		timer.Reset(c.cfg.HedgeAfter)
+		if len(f.trips) == len(f.ways) || f.hasArrived() {
+			return
 		}
+		if len(f.trips) == 1 {
+			c.closeStale(m.server)
+		}
+		t := &trip{via: f.ways[len(f.trips)]}
+		f.trips = append(f.trips, t)
+		running.Go(func() { ends <- c.attempt(ctx, m, t) })
 	}
-	var errs []error
-	var unsigned *answer
-	for begin(); ended < begun; {
+	for begin(); len(f.errs) < len(f.trips); begin() {
 		select {
 		case <-timer.C:
-			begin()
 		case end := <-ends:
-			ended++
 			if end.err == nil {
-				c.worked(m.server, &end, ways[0] == "" && begun > 1)
-				if end.answer.isDoubtful = end.via != "" && c.isDoubtful(m, end.answer); end.answer.isDoubtful {
-					c.doubt(m.server)
-				}
+				c.worked(m, &end, f.ways[0] == "" && len(f.trips) > 1)
 				return end.answer, Way{end.via}, nil
 			}
-			if !errors.Is(end.err, errBusy) { // a way that is only narrow is still the way
-				c.broke(m.server, end.via)
+			if ctx.Err() != nil {
+				return nil, Way{}, c.timedOut(m.server, &f, ctx.Err())
 			}
-			c.sayCertificate(m.server, end.err)
-			unsigned = cmp.Or(unsigned, end.unsigned)
-			errs = append(errs, fmt.Errorf("%s: %w", Way{end.via}, end.err))
-			begin()
+			c.failedOn(m.server, &f, &end)
 		case <-ctx.Done():
-			c.broke(m.server, ways[0])
-			c.learn(m.server, func(s *server) { s.took = max(s.took, time.Since(began)) })
-			return nil, Way{}, errors.Join(append(errs, ctx.Err())...)
+			return nil, Way{}, c.timedOut(m.server, &f, ctx.Err())
 		}
 	}
-	if unsigned != nil {
-		c.settleFor(m.server, errs)
-		return unsigned, Way{}, nil
+	if f.unsigned != nil {
+		c.settleFor(m.server, f.errs)
+		return f.unsigned, Way{}, nil
 	}
-	return nil, Way{}, errors.Join(errs...)
+	return nil, Way{}, errors.Join(f.errs...)
+}
+
+// failedOn notes a way that has failed.
+func (c *Client) failedOn(to string, f *flight, end *attempt) {
+	if !errors.Is(end.err, errPeerBusy) { // a way that is only narrow is still the way
+		c.broke(to, end.via)
+	}
+	c.sayCertificate(to, end.err)
+	f.trips[slices.Index(f.ways, end.via)].hasFailed = true
+	f.unsigned = cmp.Or(f.unsigned, end.unsigned)
+	f.errs = append(f.errs, fmt.Errorf("%s: %w", Way{end.via}, end.err))
+}
+
+// maxTimeouts is how many messages in a row may arrive directly and get no answer before that way counts as broken. A
+// server that is behind still refuses in time, but a proxy may acknowledge what it cannot deliver.
+const maxTimeouts = 2
+
+// timedOut notes that a message got no answer in time, and returns its error.
+func (c *Client) timedOut(to string, f *flight, err error) error {
+	for i, t := range f.trips {
+		isBroken := t.wasSeen || i == 0
+		if t.wasSeen && t.via == "" {
+			c.learn(to, func(s *server) { s.timeouts++; isBroken = s.timeouts >= maxTimeouts })
+		}
+		if isBroken {
+			c.broke(to, t.via)
+		} else if t.wasSeen {
+			err = fmt.Errorf("%w: %w", ErrBusy, err)
+		}
+	}
+	return errors.Join(append(f.errs, err)...)
 }
 
 // closeStale closes the idle connections when a direct way that worked until now fails or is silent. What broke it may
@@ -200,13 +213,10 @@ func (c *Client) cutOff(to string) (broken bool) {
 }
 
 // worked notes the way that worked. hedged says that the direct way had begun and was silent.
-func (c *Client) worked(to string, end *attempt, hedged bool) {
-	c.learn(to, func(s *server) {
-		if s.took = (3*s.took + end.took) / 4; end.answer.status == http.StatusOK {
-			s.took = min(s.took, mostSpread*end.took)
-		}
+func (c *Client) worked(m *message, end *attempt, hedged bool) {
+	c.learn(m.server, func(s *server) {
 		if end.via == "" {
-			s.directAfter, s.unfit = time.Time{}, nil
+			s.directAfter, s.unfit, s.timeouts = time.Time{}, nil, 0
 			return
 		}
 		s.peer = end.via
@@ -215,6 +225,9 @@ func (c *Client) worked(to string, end *attempt, hedged bool) {
 			s.directAfter = time.Now().Add(retryDirect)
 		}
 	})
+	if end.answer.isDoubtful = end.via != "" && c.isDoubtful(m, end.answer); end.answer.isDoubtful {
+		c.doubt(m.server)
+	}
 }
 
 // broke notes a way that did not work.
@@ -245,22 +258,21 @@ func (c *Client) doubt(to string) {
 	}
 }
 
-func (c *Client) attempt(ctx context.Context, m *message, via string) attempt {
-	began, end := time.Now(), attempt{via: via}
-	if via == "" {
+func (c *Client) attempt(ctx context.Context, m *message, t *trip) attempt {
+	ctx, end := t.trace(ctx), attempt{via: t.via}
+	if t.via == "" {
 		end.answer, end.err = c.direct(ctx, m)
 		if end.err == nil && settles(end.answer.status) && c.isDoubtful(m, end.answer) {
 			end.unsigned, end.err = end.answer, errForged // another program may have the server's address
 		}
 	} else {
-		end.answer, end.err = c.relayed(ctx, m, via)
+		end.answer, end.err = c.relayed(ctx, m, t.via)
 	}
-	end.took = time.Since(began)
 	return end
 }
 
-// errBusy says that a peer has enough to relay for now.
-var errBusy = errors.New("peer is busy")
+// errPeerBusy says that a peer has enough to relay for now.
+var errPeerBusy = errors.New("peer is busy")
 
 // errForged says that somebody else may have answered in the server's place.
 var errForged = errors.New("the answer is not the server's")
@@ -290,7 +302,7 @@ func (c *Client) relayed(ctx context.Context, m *message, peer string) (*answer,
 	}
 	if header.Get(relayedHeader) == "" {
 		if a.status == http.StatusServiceUnavailable {
-			return nil, fmt.Errorf("%w: %w", errBusy, a.err())
+			return nil, fmt.Errorf("%w: %w", errPeerBusy, a.err())
 		}
 		return nil, a.err()
 	}

@@ -54,9 +54,9 @@ type Relay struct {
 
 const (
 	// relayRate and relayBurst bound the messages a second: those who share a node with the server are
-	// asked first, and with the overlay closed everywhere nobody else can. It is enough for the rows of
+	// asked first, and with the overlay closed everywhere nobody else can. It is enough for the updates of
 	// 1,000 nodes; who is refused asks others.
-	relayRate  = 200
+	relayRate  = 600
 	relayBurst = 400
 	// peerRate and peerBurst are one peer's share: it has a row a second for each server, and a report now and then.
 	peerRate  = 20
@@ -146,7 +146,10 @@ func (r *Relay) carry(w http.ResponseWriter, q *http.Request) (*answer, int, err
 	default:
 		return nil, http.StatusServiceUnavailable, errors.New("too many messages at once")
 	}
-	a, err := r.bring(q.Context(), m, next)
+	t := &trip{via: next}
+	stop := t.announce(w, r.cfg.Client.cfg.HedgeAfter/2)
+	a, err := r.bring(t.trace(q.Context()), m, next)
+	stop()
 	if err != nil {
 		return nil, http.StatusBadGateway, fmt.Errorf("server %q: %w", m.server, err)
 	}
@@ -177,7 +180,7 @@ func (r *Relay) bring(ctx context.Context, m *message, next string) (a *answer, 
 		a, err = r.cfg.Client.relayed(ctx, m, next)
 	}
 	// It may be that the peer found another way, or that the server waits for Kubernetes, which reviews a claim.
-	saysNothing := asked.Err() != nil || errors.Is(err, errBusy) || m.purpose == wire.ForEnrol
+	saysNothing := asked.Err() != nil || errors.Is(err, errPeerBusy) || m.purpose == wire.ForEnrol
 	if err != nil && !saysNothing {
 		r.cfg.Client.broke(m.server, next)
 	}

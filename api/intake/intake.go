@@ -1,6 +1,6 @@
-// Package intake accepts what agents post: it reads bodies within limits, decodes rows and reports,
-// has package trust decide on their senders, and puts them into the matrix and the store. It serves
-// no reader, and does not decide itself who is believed.
+// Package intake accepts what agents post: it reads bodies within limits, decodes updates, rows and reports,
+// has package trust decide on their senders, and puts them into the matrix and the store. It sets the agents' pace.
+// It serves no reader, and does not decide itself who is believed.
 package intake
 
 import (
@@ -37,15 +37,23 @@ type Store interface {
 	Len() int
 }
 
+// Updates is the part of a *mesh.Matrix that takes updates.
+type Updates interface {
+	Apply(u *mesh.Update, via string, now time.Time) (inSync bool, err error)
+	Postpone(source mesh.Key, until time.Time)
+}
+
 // Config says where messages go. Sighted may be nil.
 type Config struct {
-	Trust  Trust
-	Store  Store
+	Trust Trust
+	Store Store
+	// Matrix takes rows, and updates too if it implements Updates.
 	Matrix interface {
 		Put(row *mesh.Row, via string, now time.Time) error
 	}
-	// Answer makes the answer to the row in a message, whose agent has the version have of the roster. The row is nil
-	// where a copy of the message was read before.
+	// Roster returns the agents whose number sets the pace, or nil.
+	Roster func() *mesh.Roster
+	// Answer makes the answer to the row or update in a message, whose agent has the version have of the roster.
 	Answer func(m *wire.Message, have uint64, now time.Time) wire.RowAnswer
 	// Sighted is told of every agent whose row shows it new or changed.
 	Sighted func(mesh.Agent)
@@ -68,6 +76,11 @@ type Intake struct {
 	codec  *mesh.Codec
 	tables mesh.Tables
 
+	updates  Updates // nil if the matrix takes none
+	indexes  mesh.Indexes
+	throttle throttle
+	senders  senders
+
 	// Bodies bounds the bodies being read; a field for tests that want other bounds.
 	Bodies *guard.Bodies
 
@@ -86,12 +99,17 @@ func New(cfg Config) *Intake {
 	if cfg.Peers == nil {
 		cfg.Peers = new(guard.Peers)
 	}
+	if cfg.Roster == nil {
+		cfg.Roster = func() *mesh.Roster { return nil }
+	}
+	updates, _ := cfg.Matrix.(Updates)
 	places := func() *guard.Places { return guard.NewPlaces(4*runtime.GOMAXPROCS(0), 0) }
 	return &Intake{cfg: cfg, log: cfg.Log, codec: mesh.NewCodec(), Bodies: guard.NewBodies(maxInFlight, bodyTime),
-		rowPlaces: places(), reportPlaces: places()}
+		rowPlaces: places(), reportPlaces: places(), updates: updates,
+		throttle: throttle{rate: mesh.UpdateRate}, senders: senders{byName: map[string]sender{}}}
 }
 
-// Rows counts the rows that agents posted since the server started.
+// Rows counts the rows and updates that agents posted since the server started.
 func (s *Intake) Rows() Counts { return s.rows.snapshot() }
 
 // Reports counts the reports that agents posted since the server started.

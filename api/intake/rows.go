@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"strconv"
+	"time"
 
 	"github.com/labstack/echo/v4"
 
@@ -13,7 +14,7 @@ import (
 	"netchecker/mesh"
 )
 
-// PostRow takes an agent's row: POST /api/v1/agents/{name}/row. The query parameter roster is the
+// PostRow takes an agent's update or row: POST /api/v1/agents/{name}/row. The query parameter roster is the
 // version of the roster that the agent got last; without it the answer begins anew.
 func (s *Intake) PostRow(c echo.Context) error {
 	have := uint64(0)
@@ -24,15 +25,22 @@ func (s *Intake) PostRow(c echo.Context) error {
 			return wire.Failf(http.StatusBadRequest, "roster %q: want a version, a number", wire.Clip(text))
 		}
 	}
-	m := wire.Message{Purpose: wire.ForRow}
-	why, err := s.takeRow(c, &m)
-	m.IsCopy = errors.Is(err, wire.ErrDuplicate)
-	if err != nil && !m.IsCopy {
+	m, t := wire.Message{Purpose: wire.ForRow}, s.terms()
+	why, err := s.takeRow(c, &m, &t)
+	if err != nil && !errors.Is(err, wire.ErrDuplicate) {
+		if why == wire.Overloaded {
+			s.postpone(&m, &t)
+		}
 		s.rows.refused[why].Add(1)
 		s.log.Debug("row refused", "reason", why.String(), "from", c.RealIP(), "error", err)
 		return s.refuse(c, &m, err)
 	}
-	body, err := json.Marshal(s.cfg.Answer(&m, have, s.cfg.Now()))
+	m.IsCopy = err != nil
+	answer := s.cfg.Answer(&m, have, s.cfg.Now())
+	if s.updates != nil {
+		answer.Ack = t.ack
+	}
+	body, err := json.Marshal(answer)
 	if err != nil {
 		return err
 	}
@@ -40,11 +48,12 @@ func (s *Intake) PostRow(c echo.Context) error {
 	return c.JSONBlob(http.StatusOK, body)
 }
 
-// refuse answers with an error. What an agent is to act upon, another session, boot or table (409), is signed.
+// refuse answers with an error. What an agent is to act upon is signed: another session, boot or table (409), or a time
+// to come again.
 func (s *Intake) refuse(c echo.Context, m *wire.Message, err error) error {
 	request, answer := c.Request().Header, c.Response().Header()
 	f, ok := errors.AsType[*wire.Failure](err)
-	if !ok || f.Status != http.StatusConflict {
+	if !ok || f.Status != http.StatusConflict && answer.Get("Retry-After") == "" {
 		s.cfg.Trust.Sign(&wire.Message{}, request, answer, 0, nil) // names the session
 		return err
 	}
@@ -56,11 +65,16 @@ func (s *Intake) refuse(c echo.Context, m *wire.Message, err error) error {
 	return c.JSONBlob(f.Status, body)
 }
 
-func (s *Intake) takeRow(c echo.Context, m *wire.Message) (why wire.Refusal, err error) {
+// takeRow accepts a message, and notes in t.ack what became of it.
+func (s *Intake) takeRow(c echo.Context, m *wire.Message, t *terms) (why wire.Refusal, err error) {
 	if m.Name, err = AgentName(c); err != nil {
 		return wire.Malformed, err
 	}
-	if why, err := s.cfg.Trust.Admit(m, c.Request().Header); err != nil {
+	queued := guard.Queued(c.Request())
+	if why, err = s.cfg.Trust.Admit(m, c.Request().Header); err == nil {
+		why, err = wire.Overloaded, s.keepPace(c, m, t, queued)
+	}
+	if err != nil {
 		guard.Refuse(c.Response())
 		return why, err
 	}
@@ -69,13 +83,21 @@ func (s *Intake) takeRow(c echo.Context, m *wire.Message) (why wire.Refusal, err
 		return RefusalOf(err), err
 	}
 	defer done()
+	began := time.Now()
 	give, err := takeDecode(c, s.rowPlaces)
+	if !m.IsCopy {
+		s.throttle.observe(queued + time.Since(began))
+	}
 	if err != nil {
 		return wire.Overloaded, err
 	}
 	defer give()
 	if why, err := s.cfg.Trust.Verify(m, body); err != nil {
 		return why, err
+	}
+	if known, ok := s.senders.get(m.Name); ok && m.IsCopy { // not worth decoding
+		m.Row = &mesh.Row{Source: known.source, Known: known.known}
+		return wire.Replayed, wire.ErrDuplicate
 	}
 	s.vouch(c, m)
 	if why, err := s.decodeRow(m, body); err != nil {
@@ -85,11 +107,24 @@ func (s *Intake) takeRow(c echo.Context, m *wire.Message) (why wire.Refusal, err
 		return why, err
 	}
 	m.Via = s.cfg.Trust.Via(m, c.Request().Header, body)
-	return s.keepRow(m, len(body))
+	return s.keepRow(m, t, len(body))
+}
+
+// decode reads a row, or an update with its head as the row.
+func (s *Intake) decode(body []byte) (*mesh.Row, *mesh.Update, error) {
+	if s.updates == nil || !mesh.IsUpdate(body) {
+		row, err := s.codec.Decode(body, &s.tables)
+		return row, nil, err
+	}
+	u, err := s.codec.DecodeUpdate(body, &s.indexes)
+	if err != nil {
+		return nil, nil, err
+	}
+	return new(u.Head), u, nil
 }
 
 func (s *Intake) decodeRow(m *wire.Message, body []byte) (wire.Refusal, error) {
-	row, err := s.codec.Decode(body, &s.tables)
+	row, update, err := s.decode(body)
 	switch {
 	case errors.Is(err, mesh.ErrUnknownTable):
 		return wire.UnknownTable, wire.Fail(http.StatusConflict, err)
@@ -107,17 +142,21 @@ func (s *Intake) decodeRow(m *wire.Message, body []byte) (wire.Refusal, error) {
 			"row of %q: signed as number %d of run %d, is number %d of run %d",
 			m.Name, m.Signature.Sequence, m.Signature.Boot, row.Sequence, row.Source.Boot)
 	}
-	m.Row = row
+	m.Row, m.Update = row, update
 	return 0, nil
 }
 
-func (s *Intake) keepRow(m *wire.Message, size int) (wire.Refusal, error) {
+func (s *Intake) keepRow(m *wire.Message, t *terms, size int) (wire.Refusal, error) {
 	now := s.cfg.Now()
+	if u := m.Update; u != nil && u.Head.Interval > mesh.MinRowInterval { // the least is that of an agent that stops
+		u.Head.Interval = max(u.Head.Interval, t.ack.Pace().Latest)
+		m.Row.Interval = u.Head.Interval
+	}
 	fresh, why, err := s.cfg.Trust.Accept(m, now)
 	if err != nil {
 		return why, err
 	}
-	err = s.cfg.Matrix.Put(m.Row, m.Via, now)
+	err = s.store(m, t, now)
 	hasNoRoom := errors.Is(err, mesh.ErrNoRoom)
 	if fresh && s.cfg.Sighted != nil && (err == nil || hasNoRoom) { // there is room once the roster has the agent
 		s.cfg.Sighted(m.Row.Source)
@@ -135,4 +174,24 @@ func (s *Intake) keepRow(m *wire.Message, size int) (wire.Refusal, error) {
 	}
 	s.rows.took(m, size)
 	return 0, nil
+}
+
+// store gives a row or update to the matrix. An update without a base is no error: its answer asks for a full one.
+func (s *Intake) store(m *wire.Message, t *terms, now time.Time) (err error) {
+	inSync, isFull := true, m.Update == nil || m.Update.IsFull()
+	if m.Update == nil {
+		err = s.cfg.Matrix.Put(m.Row, m.Via, now)
+	} else {
+		inSync, err = s.updates.Apply(m.Update, m.Via, now)
+	}
+	hasNoBase := errors.Is(err, mesh.ErrNoBase)
+	if err != nil && !hasNoBase {
+		return err
+	}
+	lastFull := s.senders.accepted(m.Row, isFull, t.share, s.cfg.MaxAgents, now)
+	t.ack.Full = hasNoBase || !inSync && now.Sub(lastFull).Abs() >= resyncPause
+	if !hasNoBase {
+		t.ack.Sequence = m.Row.Sequence
+	}
+	return nil
 }

@@ -101,11 +101,11 @@ func (g *Gate) Admit(m *wire.Message, header http.Header) (wire.Refusal, error) 
 			m.Purpose, m.Name)
 	}
 	err = g.runs.check(m, g.cfg.Now())
-	isCopy := errors.Is(err, wire.ErrDuplicate)
-	if err != nil && !isCopy {
+	m.IsCopy = errors.Is(err, wire.ErrDuplicate)
+	if err != nil && !m.IsCopy {
 		return g.refused(m, err)
 	}
-	if m.Verified && !g.rates.Allow(stream{m.Name, isCopy}, g.cfg.Now()) {
+	if m.Verified && !g.rates.Allow(stream{m.Name, m.IsCopy}, g.cfg.Now()) {
 		g.sayRefused(m, "it sends more often than agents do")
 		return wire.Overloaded, wire.Failf(http.StatusServiceUnavailable,
 			"%s of %q: more than %d messages a second", m.Purpose, m.Name, messageRate)
@@ -142,7 +142,10 @@ func (g *Gate) admitSession(m *wire.Message, header http.Header, text string) (w
 }
 
 func (g *Gate) keysOf(m *wire.Message) *wire.Keys {
-	return g.cfg.Keys.KeysOf(wire.Identity{Name: m.Name, Agent: m.Signature.Agent, UID: m.Signature.UID})
+	if m.Keys == nil {
+		m.Keys = g.cfg.Keys.KeysOf(wire.Identity{Name: m.Name, Agent: m.Signature.Agent, UID: m.Signature.UID})
+	}
+	return m.Keys
 }
 
 // Verify checks the message's signature against its body. Status 401 makes an agent enrol anew.

@@ -7,8 +7,10 @@ import (
 	"netchecker/mesh"
 )
 
-// RowAnswer is the answer to a row.
+// RowAnswer is the answer to a row or update.
 type RowAnswer struct {
+	// Ack is zero from a server that accepts only rows.
+	Ack    mesh.Ack      `json:"ack,omitzero"`
 	Roster RosterChanges `json:"roster"`
 	// Zones holds the zone of the agent's node, while the agent says that it is in another one.
 	Zones map[string]string `json:"zones,omitempty"`
@@ -28,6 +30,8 @@ type RowAnswer struct {
 	// LookUps are what the server wants the agent's kernel to be asked; the answers come with the evidence
 	// of its next row. There are none while nothing is wrong.
 	LookUps []LookUp `json:"look_ups,omitempty"`
+	// Rechecks are the IDs of the agents that the server wants probed now.
+	Rechecks []uint64 `json:"rechecks,omitempty"`
 	// HoldEvidence says that the agent need not send what it reads of its node when something fails, until an answer
 	// says otherwise. It still sends what it reads regularly.
 	HoldEvidence bool `json:"hold_evidence,omitempty"`

@@ -1,9 +1,11 @@
 package wire
 
 import (
+	"bytes"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
+	"sync"
 	"sync/atomic"
 
 	"netchecker/mesh"
@@ -65,7 +67,8 @@ type Keys struct {
 	derived atomic.Pointer[[]keySet]
 }
 
-type keySet [purposes][]byte
+// keySet derives each key when it is first used: a server makes the keys of an agent for each message, and needs two.
+type keySet [purposes]func() []byte
 
 // NewKeys derives the keys of every purpose from each secret; nil when there is none.
 func NewKeys(secrets ...[]byte) *Keys {
@@ -84,9 +87,12 @@ func (k *Keys) Replace(secrets ...[]byte) bool {
 		if len(secret) == 0 {
 			continue
 		}
+		secret = bytes.Clone(secret)
 		var keys keySet
 		for p := range keys {
-			keys[p] = mesh.DeriveKey(secret, "http/"+Purpose(p).String(), sha256.Size)
+			keys[p] = sync.OnceValue(func() []byte {
+				return mesh.DeriveKey(secret, "http/"+Purpose(p).String(), sha256.Size)
+			})
 		}
 		derived = append(derived, keys)
 	}
@@ -112,7 +118,7 @@ func (k *Keys) KeysOf(Identity) *Keys { return k }
 func (k *Keys) Sign(p Purpose, name string, boot, sequence uint64, body []byte) Signature {
 	s := Signature{Version: 1, Boot: boot, Sequence: sequence}
 	if k != nil {
-		mac(s.MAC[:0], (*k.derived.Load())[0][p], p, name, s, body)
+		mac(s.MAC[:0], (*k.derived.Load())[0][p](), p, name, s, body)
 	}
 	return s
 }

@@ -2,7 +2,7 @@ package wire
 
 import "netchecker/mesh"
 
-// Message is one report or row on its way in.
+// Message is one report, row or update on its way in.
 type Message struct {
 	Purpose   Purpose
 	Name      string
@@ -18,8 +18,12 @@ type Message struct {
 	Owner mesh.PublicKey
 	// IsCopy says that it was accepted before, and is answered once more.
 	IsCopy bool
-	// Row is nil for a report.
+	// Keys are those of the agent that it names, once they were needed.
+	Keys *Keys
+	// Row is nil for a report. For an update it is the head; for a copy it may have only Source and Known.
 	Row *mesh.Row
+	// Update is nil for a report or row.
+	Update *mesh.Update
 	// Via is the agent that relayed it, "" when it came directly.
 	Via string
 }

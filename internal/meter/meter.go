@@ -75,6 +75,9 @@ func (c *counted) Write(b []byte) (int, error) {
 	return n, err
 }
 
+// NetConn returns the connection that is counted.
+func (c *counted) NetConn() net.Conn { return c.Conn }
+
 // SetLinger is that of net.TCPConn. It does nothing for UDP.
 func (c *counted) SetLinger(seconds int) error {
 	if tcp, ok := c.Conn.(*net.TCPConn); ok {

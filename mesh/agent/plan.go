@@ -14,6 +14,8 @@ type Plan struct {
 	Roster *mesh.Roster
 	// Table names the columns of the rows.
 	Table *mesh.Table
+	// Index numbers the same destinations for updates.
+	Index *mesh.Index
 	// Targets are those of the probe engine.
 	Targets []probe.Target
 	// Nodes is the size of the mesh, which sets the pace.
@@ -50,7 +52,7 @@ func NewPlan(roster *mesh.Roster, self mesh.Agent) (*Plan, error) {
 		return nil, err
 	}
 	p := &Plan{
-		Roster: roster, Table: table, self: self.Key, isProving: proves(roster),
+		Roster: roster, Table: table, Index: mesh.IndexOf(roster), self: self.Key, isProving: proves(roster),
 		columns: make(map[columnKey]int, table.Len()), silent: map[int]string{},
 	}
 	for i := range table.Len() {

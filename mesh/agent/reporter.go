@@ -23,6 +23,8 @@ type Reporter struct {
 type Responder interface {
 	// Heard appends what was received from each sender to dst.
 	Heard(dst []probe.Heard) []probe.Heard
+	// Idle reports whether probes have stopped arriving.
+	Idle() bool
 }
 
 // NewReporter returns the reporter of the agent with an ID that starts now. It only reads from engine and responder.

@@ -1,7 +1,7 @@
 package agent
 
 import (
-	"math/bits"
+	"math/rand/v2"
 	"time"
 
 	"netchecker/mesh"
@@ -9,6 +9,9 @@ import (
 
 // alarmDelay is how long an alarm waits at most, alarmPause the least time between two.
 const alarmDelay, alarmPause = time.Second, 30 * time.Second
+
+// maxSkipped is how many intervals a Retry-After may last. It is not signed, and may be that of a proxy.
+const maxSkipped = 6
 
 // schedule says when the next update to one server is due: at the pace that the server granted, and no faster than
 // the agent's own roster calls for, since a server that has just started does not know all agents yet.
@@ -20,16 +23,18 @@ type schedule struct {
 	last, notBefore time.Time
 	// news is when news that no update has carried yet is to be sent; zero without news.
 	news time.Time
-	// spread is the time over which the updates of agents that began together are spread.
-	spread time.Duration
+	// spreadFor is the interval for which the agent last chose its phase.
+	spreadFor time.Duration
 	// alarm is when an alarm is to be sent, zero for none; alarmed is when the last was raised.
 	alarm, alarmed time.Time
+	// isExtra says that the last update was an alarm before its time.
+	isExtra bool
 }
 
 func newSchedule(now time.Time, id uint64, nodes int) schedule {
 	s := schedule{id: id}
 	s.Resize(nodes)
-	s.due, s.spread = now.Add(s.delay()), s.own.Earliest
+	s.due, s.spreadFor = now.Add(s.delay()), s.own.Earliest
 	return s
 }
 
@@ -41,8 +46,8 @@ func (s *schedule) pace() mesh.Pace { return s.granted.AtLeast(s.own) }
 // Due returns when to send the next update.
 func (s *schedule) Due() time.Time {
 	due := s.due
-	if !s.news.IsZero() {
-		due = earlier(due, later(s.news, s.last.Add(s.pace().Earliest)))
+	if pace := s.pace(); !s.news.IsZero() && pace.Earliest < pace.Latest {
+		due = earlier(due, later(s.news, s.last.Add(pace.Earliest)))
 	}
 	if !s.alarm.IsZero() {
 		due = earlier(due, s.alarm)
@@ -77,8 +82,7 @@ func (s *schedule) Alarm(now time.Time) {
 // begin records that an update is made.
 func (s *schedule) begin(now time.Time) {
 	// An alarm leaves the rhythm alone. Else all agents that saw one fault would send together from then on.
-	isExtra := !s.alarm.IsZero() && now.Before(s.due) && now.Before(s.last.Add(s.pace().Earliest))
-	if !isExtra {
+	if s.isExtra = !s.alarm.IsZero() && now.Before(s.due) && !s.last.IsZero(); !s.isExtra {
 		s.last = now
 	}
 	s.news, s.alarm = time.Time{}, time.Time{}
@@ -86,16 +90,30 @@ func (s *schedule) begin(now time.Time) {
 
 // end records that an update was answered or has failed.
 func (s *schedule) end(now time.Time, retryAfter time.Duration) {
-	wait := s.pace().Latest
-	if spread := s.spread; wait > spread*3/2 { // else the agents would stay bunched in a part of the longer interval
-		s.spread, wait = wait, spread+Stagger(wait-spread, bits.Reverse64(s.id))
-	} else {
-		s.spread = min(spread, wait)
+	if !s.isExtra {
+		s.due = s.last.Add(s.interval())
 	}
-	s.due, s.notBefore = s.last.Add(wait), now.Add(mesh.RowDebounce)
+	s.notBefore = now.Add(mesh.RowDebounce)
 	if retryAfter > 0 {
+		retryAfter = min(retryAfter, maxSkipped*s.pace().Latest)
 		s.notBefore = now.Add(retryAfter + Stagger(retryAfter/2, s.id))
 	}
+}
+
+// interval returns the time to the next regular update. When the pace has changed the agent chooses a new phase by
+// chance: agents that began together, or heard of the change at different times, would else stay bunched for good.
+func (s *schedule) interval() time.Duration {
+	pace := s.pace()
+	if (pace.Latest - s.spreadFor).Abs() <= pace.Latest/20 {
+		return pace.Latest
+	}
+	s.spreadFor = pace.Latest
+	least, most := pace.Earliest, pace.Latest
+	if least == most { // the mean stays the same
+		least, most = least/2, most*3/2
+	}
+	random := rand.New(rand.NewPCG(s.id, uint64(s.last.UnixNano())))
+	return least + time.Duration(random.Int64N(int64(most-least)))
 }
 
 func earlier(a, b time.Time) time.Time {

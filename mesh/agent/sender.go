@@ -178,3 +178,28 @@ func (s *Sender) restore() {
 		}
 	}
 }
+
+// beginRow records that a row is sent in place of an update.
+func (s *Sender) beginRow(now time.Time) {
+	s.startOver()
+	s.outcomes = s.outcomes[:0]
+	s.begin(now)
+}
+
+// RowAccepted records that a server which sets no pace has accepted a row, in a mesh of so many nodes.
+func (s *Sender) RowAccepted(now time.Time, nodes int) {
+	s.granted = mesh.Pace{Earliest: mesh.RowDelay(0, 0, nodes), Latest: mesh.RowInterval(nodes)}
+	s.end(now, 0)
+}
+
+// Fork returns a sender for another address of the same server. It goes on with deltas: every row that a server has of
+// this run from the base on differs from the present one only in the changes that are pending.
+func (s *Sender) Fork() *Sender {
+	fork := *s
+	fork.pending, fork.outcomes = maps.Clone(s.pending), nil
+	if fork.underWay != 0 {
+		fork.restore()
+		fork.underWay, fork.carried = 0, nil
+	}
+	return &fork
+}

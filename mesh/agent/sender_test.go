@@ -132,8 +132,10 @@ func TestSender_Due(t *testing.T) {
 			s.Alarm(now)
 		}, 4001 * ms, 6000 * ms},
 		{"a slower pace", 5000, func(s *Sender, now time.Time) {
-			s.Next(now, mesh.Row{Sequence: 9}, columns{})
-			s.Acked(now, slower)
+			for range 2 { // the first interval only chooses a phase
+				s.Next(now, mesh.Row{Sequence: 9}, columns{})
+				s.Acked(now, slower)
+			}
 		}, 7000 * ms, 7000 * ms},
 		{"a server that knows few agents yet", 5000, func(s *Sender, now time.Time) {
 			s.Acked(now, ackOf(s.Next(now, mesh.Row{Sequence: 9}, columns{}), 3))

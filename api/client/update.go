@@ -1,0 +1,74 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"netchecker/api/wire"
+	"netchecker/mesh"
+)
+
+// ErrNoUpdates says that the server cannot read updates. It gets rows until an answer has an Ack.
+var ErrNoUpdates = errors.New("server does not accept updates")
+
+// ErrBusy says that a server was reached, and is too busy to accept the message or to answer in time.
+var ErrBusy = errors.New("server is busy")
+
+// PostUpdate encodes an update and posts it like PostRow. index is that of the agent's roster; it is used as far as the
+// server knows it. errors.Is tells ErrNoUpdates, ErrNoRows and ErrBusy.
+func (c *Client) PostUpdate(
+	ctx context.Context, to string, peers []string, u *mesh.Update, index *mesh.Index, roster uint64,
+) (*wire.RowAnswer, Way, error) {
+	used := index // a full update is worth the guess: it is seven times as long without
+	if !u.IsFull() {
+		c.learn(to, func(s *server) { used = s.index })
+	}
+	post := func() (*wire.RowAnswer, Way, error) {
+		return c.PostRow(ctx, to, peers, u.Head.Sequence, c.codec().EncodeUpdate(nil, u, used), roster)
+	}
+	answer, way, err := post()
+	if errors.Is(err, mesh.ErrUnknownTable) && used != nil {
+		used = nil
+		answer, way, err = post()
+	}
+	if refused, ok := errors.AsType[*refusal](err); ok && refused.status == http.StatusBadRequest {
+		return nil, way, fmt.Errorf("%w: %w", ErrNoUpdates, err)
+	}
+	if err != nil {
+		return nil, way, err
+	}
+	if answer.Ack.Index == index.Hash() {
+		used = index
+	}
+	c.learn(to, func(s *server) { s.index = used })
+	return answer, way, nil
+}
+
+// refusal is the error of an answer with an error status.
+type refusal struct {
+	error
+	status int
+	after  time.Duration
+}
+
+func refusalOf(a *answer, way Way) error {
+	if way.Via != "" { // a relay could silence the agent with a long wait
+		a.after = min(a.after, time.Second)
+	}
+	r := &refusal{a.err(), a.status, a.after}
+	if a.after > 0 && a.authentic {
+		return fmt.Errorf("%w: %w", ErrBusy, r)
+	}
+	return r
+}
+
+// RetryAfter returns how long the server asked to be left alone, given the error of PostRow or PostUpdate; else 0.
+func RetryAfter(err error) time.Duration {
+	if refused, ok := errors.AsType[*refusal](err); ok {
+		return refused.after
+	}
+	return 0
+}

@@ -1,0 +1,62 @@
+package intake
+
+import (
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"netchecker/api/wire"
+	"netchecker/mesh"
+)
+
+// terms are the pace and limits that the server sets for all agents at one moment.
+type terms struct {
+	ack mesh.Ack
+	// share is the interval at which each agent may send if all do.
+	share time.Duration
+}
+
+func (s *Intake) terms() terms {
+	roster, agents, rate := s.cfg.Roster(), 0, s.throttle.current()
+	if roster != nil {
+		agents = len(roster.Agents)
+	}
+	pace := mesh.PaceFor(agents, rate)
+	t := terms{share: min(time.Duration(float64(agents)/rate*float64(time.Second)), pace.Earliest)}
+	t.ack.SetPace(pace)
+	t.ack.Details, t.ack.Index = mesh.DetailsFor(agents), s.indexes.Follow(roster)
+	return t
+}
+
+// keepPace refuses a message, before its body is read, if its agent ignores the pace or the server is behind.
+func (s *Intake) keepPace(c echo.Context, m *wire.Message, t *terms, queued time.Duration) error {
+	if m.IsCopy || m.Signed && !m.Verified { // anybody may have sent it
+		return nil
+	}
+	now := s.cfg.Now()
+	known, _ := s.senders.get(m.Name)
+	if wait := known.excess(t.share, now); wait > 0 {
+		setRetryAfter(c, wait)
+		return wire.Failf(http.StatusTooManyRequests, "row of %q: too soon: want one in %v at most", m.Name, t.share)
+	}
+	if !s.throttle.admit(now, queued) {
+		s.throttle.observe(queued)
+		setRetryAfter(c, t.ack.Pace().Latest)
+		return wire.Failf(http.StatusServiceUnavailable, "row of %q: the server is behind, try again later", m.Name)
+	}
+	return nil
+}
+
+func setRetryAfter(c echo.Context, wait time.Duration) {
+	c.Response().Header().Set("Retry-After", strconv.Itoa(int((wait+time.Second-1)/time.Second)))
+}
+
+// postpone keeps an agent that was refused for load from counting as silent until it may send again.
+func (s *Intake) postpone(m *wire.Message, t *terms) {
+	known, ok := s.senders.get(m.Name)
+	if ok && s.updates != nil && !m.IsCopy && m.Signed == m.Verified {
+		s.updates.Postpone(known.source.Key, s.cfg.Now().Add(t.ack.Pace().Latest))
+	}
+}

@@ -1,0 +1,14 @@
+//go:build !linux
+
+package tcpinfo
+
+import (
+	"net"
+	"time"
+)
+
+// Acknowledged returns false: only Linux is asked.
+func Acknowledged(net.Conn) bool { return false }
+
+// SinceData returns 0: only Linux is asked.
+func SinceData(net.Conn) time.Duration { return 0 }
