@@ -493,7 +493,7 @@ func TestARelayRefusesWhatIsNotItsBusiness(t *testing.T) {
 		{name: "another purpose", query: "name=a&purpose=via&server=" + at, status: 400,
 			words: "want row, report or enrol"},
 		{name: "a row without a version", query: "name=a&purpose=row&server=" + at, status: 400, words: "roster"},
-		{name: "another destination", query: "name=a&purpose=report&server=169.254.169.254:80", status: 403,
+		{name: "another destination", query: "name=a&purpose=report&server=127.0.0.1:1", status: 403,
 			words: "not known here"},
 		{name: "no destination", query: "name=a&purpose=report", status: 403, words: "not known here"},
 		{name: "a second hop", query: good, header: [2]string{wire.ViaHeader, "node3/host v1 0 0 00"}, status: 403,
