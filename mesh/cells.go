@@ -18,6 +18,8 @@ type cells struct {
 	rtt   [rttPlanes]rttBytes
 	// digest is the sum of Change.Digest.
 	digest uint64
+	// revision is that of View.Revision.
+	revision uint64
 	// counts counts the slots by their class and the state of the path.
 	counts [classes][probe.States]int32
 	// bad lists the paths to other members that are not ok, as slot<<2 | state. With isMostBad there is no list: it
@@ -146,7 +148,10 @@ func (f *flatCells) load(c *cells, slots int) {
 }
 
 // draft is where the cells of one source are edited: open, set, commit. Its buffers serve one source after the other.
-type draft struct{ was, now flatCells }
+type draft struct {
+	was, now flatCells
+	revision uint64
+}
 
 // open begins to edit cells. With isFull all start out unknown.
 func (d *draft) open(c *cells, s *slots, isFull bool) {
@@ -198,6 +203,8 @@ func (d *draft) commit(c *cells, s *slots, source uint64) {
 		c.loss = packPlane(now.loss)
 	}
 	if isNewList {
+		d.revision++
+		c.revision = d.revision
 		c.listBad(s, source)
 	}
 }

@@ -55,6 +55,30 @@ func (v *View) CountsFrom(i int) (out [Networks][probe.States]int) {
 	return out
 }
 
+// CountBad counts the paths from agent i that are not ok, except those to agents that left.
+func (v *View) CountBad(i int) (n int) {
+	for _, counts := range v.CountsFrom(i) {
+		n += counts[probe.Unknown] + counts[probe.Degraded] + counts[probe.Failing]
+	}
+	for f, left := range v.leftIn {
+		if v.slot(i, Family(f)) < 0 {
+			continue
+		}
+		if n -= left; v.reports[i] == ReportLeft {
+			n++ // it has no path to itself
+		}
+	}
+	return n
+}
+
+// Revision changes whenever the row of agent i gives a path another state. Revisions of one matrix never repeat.
+func (v *View) Revision(i int) uint64 {
+	if e := v.entries[i]; e != nil {
+		return e.cells.revision
+	}
+	return 0
+}
+
 // believe returns the state of a path by what the row says of it. What a doubting agent finds bad is unknown.
 func (e *entry) believe(s probe.State) probe.State {
 	if e.row.Doubt != 0 && s >= probe.Degraded {

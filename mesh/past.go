@@ -31,6 +31,8 @@ type PastAgent struct {
 	// Since is when Report began.
 	Since time.Time
 	Doubt Doubt
+	// IsUnrecorded says that its paths were not kept. They are all unknown.
+	IsUnrecorded bool
 }
 
 // PastPath is a path that was not ok at a moment gone by. Its probes say what was known then;
@@ -105,6 +107,10 @@ func (p *pastRows) entry(v *View, a *PastAgent, bad []PastPath, details int) *en
 	e.row = Row{Source: a.Agent, Sequence: 1, Interval: pastInterval, Doubt: a.Doubt, Table: v.table, cells: &e.cells}
 	if a.Report == ReportStale {
 		e.received = a.Since.Add(-time.Duration(staleAfter * float64(pastInterval)))
+	}
+	if a.IsUnrecorded {
+		e.cells = cells{}
+		return e
 	}
 	if len(bad) == 0 {
 		return e

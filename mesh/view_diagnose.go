@@ -137,24 +137,24 @@ func (v *View) PlacesOf(i int) []uint32 {
 const (
 	// fewUnasked is how many paths an agent may not have asked yet while it still counts as one that knows them.
 	fewUnasked = 64
-	// longestTurn is the longest time in which an agent that is new should have asked each path once.
-	longestTurn = time.Minute
+	// longestWait is how long an agent that is new may take to hear of all others.
+	longestWait = time.Minute
 )
 
-// IsNew reports whether agent i is still asking its paths for the first time, which takes 42 s of 10,000, and longer
-// when something is wrong or it hears of the others little by little: it knows a random part of them.
+// IsNew reports whether agent i is still asking its paths for the first time, which takes one Row.Turn, and longer when
+// something is wrong or it hears of the others little by little: it knows a random part of them.
 func (v *View) IsNew(i int) bool {
 	e := v.entries[i]
 	if e == nil || v.dests == 0 {
 		return false
 	}
-	turn := min(e.row.Turn*time.Duration(v.dests)/time.Duration(cmp.Or(e.width, v.dests)), longestTurn)
-	if !e.received.Before(e.first.Add(2 * turn)) {
+	turnOfAll := e.row.Turn * time.Duration(v.dests) / time.Duration(cmp.Or(e.width, v.dests))
+	if !e.received.Before(e.first.Add(2 * min(turnOfAll, max(e.row.Turn, longestWait)))) {
 		return false
 	}
-	unknown := 0
+	unknown := v.CountBad(i)
 	for _, counts := range v.CountsFrom(i) {
-		unknown += counts[probe.Unknown]
+		unknown -= counts[probe.Degraded] + counts[probe.Failing]
 	}
 	return unknown > fewUnasked
 }

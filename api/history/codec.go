@@ -121,6 +121,9 @@ func appendAgents(b []byte, list []agentRecord) []byte {
 		if r.gone {
 			flags |= 1 << 3
 		}
+		if r.IsUnrecorded {
+			flags |= 1 << 4
+		}
 		b = append(b, flags, byte(r.Doubt))
 		b = appendText(b, r.Name)
 		b = appendText(b, r.Node)
@@ -136,7 +139,7 @@ func appendText(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
 }
 
-// maxAgents bounds the agents of one chapter: 20,000 at once, and those that came and went.
+// maxAgents bounds the agents of one chapter: mesh.MaxMembers at once, and those that came and went.
 const maxAgents = 1 << 18
 
 // contentReader reads a block of changes or of a snapshot: its agents first, then its sources.
@@ -165,6 +168,7 @@ func (r *contentReader) agents(yield func(*agentRecord) bool) {
 		flags, doubt := r.byte(), r.byte()
 		a.id, a.Doubt = uint32(min(id, maxAgents)), mesh.Doubt(doubt)
 		a.Network, a.Report, a.gone = mesh.Network(flags&1), mesh.ReportState(flags>>1&3), flags>>3&1 == 1
+		a.IsUnrecorded = flags>>4&1 == 1
 		a.Name, a.Node, a.Zone = r.text(), r.text(), r.text()
 		a.IPv4, a.IPv6 = r.addr(), r.addr()
 		a.Since = time.UnixMilli(int64(r.bounded(1 << 62)))
@@ -267,7 +271,6 @@ func (s *state) apply(b *block, c *content) {
 	for i := range c.sources {
 		id := c.sources[i].id
 		if b.kind == snapshotBlock {
-			s.total -= len(s.bad[id])
 			s.bad[id] = nil
 		}
 		s.applyPaths(&c.sources[i], b.at)

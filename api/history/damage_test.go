@@ -382,13 +382,6 @@ func FuzzBlock(f *testing.F) {
 				return
 			}
 			s.apply(&b, &c)
-			total := 0
-			for _, list := range s.bad {
-				total += len(list)
-			}
-			if total != s.total {
-				t.Fatalf("%d paths, counted %d", total, s.total)
-			}
 			s.view(epoch)
 		}
 	})

@@ -200,7 +200,8 @@ func (h *History) Record(v *mesh.View, open []diagnose.Finding, now time.Time) {
 			blocks[i].flags |= flagLeftOut
 		}
 		if !h.warned {
-			h.cfg.Logger.Warn("too many paths are not ok: the history keeps only some of them", "kept", maxBad)
+			h.cfg.Logger.Warn("too many paths are not ok: the history leaves out the agents with the most",
+				"limit", maxBad)
 		}
 	}
 	h.warned, h.last = h.seen.leftOut, at

@@ -2,6 +2,7 @@ package history
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"netchecker/api"
 	"netchecker/api/store"
 	"netchecker/mesh"
+	"netchecker/probe"
 )
 
 func TestTheLargestMeshWithTheLongestNamesCanBeReadBack(t *testing.T) {
@@ -37,5 +39,54 @@ func TestTheLargestMeshWithTheLongestNamesCanBeReadBack(t *testing.T) {
 	page, err := h.Changes(t.Context(), api.ChangeQuery{Since: epoch, Until: now, Limit: 10, Filter: last})
 	if err != nil || len(page.Agents) != mesh.Networks || page.LeftOut {
 		t.Errorf("%d agents of the last node appeared, left out: %v, error: %v", len(page.Agents), page.LeftOut, err)
+	}
+}
+
+func TestHistory_LeavesOutSourcesWithTooManyBadPaths(t *testing.T) {
+	w := newWorld(t, 10)
+	h, _ := open(t, nil)
+	record := func() time.Time {
+		w.pass(time.Second)
+		h.Record(w.view(), nil, w.now)
+		return w.now
+	}
+	record()
+	h.seen.most = 100
+	mild := w.agents[0].Key
+	w.bad[[2]mesh.Key{mild, w.agents[5].Key}], w.bad[[2]mesh.Key{w.agents[2].Key, mild}] = dead(), dead()
+	before, wantBefore := record(), picture(w.view())
+	for _, from := range w.agents[2:] {
+		for _, to := range w.agents[10:] {
+			w.bad[[2]mesh.Key{from.Key, to.Key}] = dead()
+		}
+	}
+	during := record()
+	kept := 0
+	for _, marks := range h.seen.bad {
+		kept += len(marks)
+	}
+	clear(w.bad)
+	after, wantAfter := record(), picture(w.view())
+
+	for at, want := range map[time.Time]string{before: wantBefore, after: wantAfter} {
+		if v, err := h.View(t.Context(), at); err != nil || picture(v) != want {
+			t.Errorf("at %v: %v\n%s\nwant\n%s", at, err, picture(v), want)
+		}
+	}
+	v, err := h.View(t.Context(), during)
+	if err != nil {
+		t.Fatal(err)
+	}
+	states := map[probe.State]int{}
+	for ref := range v.Refs(mesh.Filter{}) {
+		states[ref.State]++
+	}
+	want := map[probe.State]int{probe.OK: 2*19 - 1, probe.Failing: 1, probe.Unknown: 18 * 19}
+	if !maps.Equal(states, want) || kept != 1 {
+		t.Errorf("paths by state: %v, want %v; %d are kept", states, want, kept)
+	}
+	page, err := h.Changes(t.Context(), api.ChangeQuery{Since: before, Until: after, Limit: 100})
+	if err != nil || !page.LeftOut || len(page.Agents) > 0 {
+		t.Errorf("%+v, %v: want an incomplete page without changes of agents", page, err)
 	}
 }

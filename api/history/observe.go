@@ -13,9 +13,9 @@ const (
 	// settle is how long after a change the look of a path is renewed, once: a failure begins with a
 	// few lost probes, and which way they are lost is known two intervals later.
 	settle = 10 * time.Second
-	// maxBad bounds the paths that are remembered as not ok at one moment: 80 MB. When more fail at
-	// once, in a cluster of thousands of nodes that falls apart, the further ones are left out, which
-	// the answers say.
+	// maxBad bounds the paths that are remembered as not ok at one moment: 64 MB. When there are more, in a cluster of
+	// thousands of nodes that falls apart, only sources with no more than their equal share are recorded. The paths of
+	// the others are unknown in the past, and the answers say that they are incomplete.
 	maxBad = 2 << 20
 )
 
@@ -26,29 +26,41 @@ type observer struct {
 	// ids holds the number of each agent of the last view.
 	ids []uint32
 	// rows are the rows last seen, by number: a row that is still the same needs no second look.
-	rows []*mesh.Row
+	rows []rowID
 	// unsettled are sources with looks to be renewed, by when.
 	unsettled map[uint32]int64
-	leftOut   bool
-	fresh     []mark
+	// leftOut says that more paths are not ok than can be recorded.
+	leftOut bool
+	fresh   []mark
+}
+
+// rowID tells one row of a source from the next. The zero value stands for none.
+type rowID struct {
+	received int64
+	sequence uint64
 }
 
 func newObserver(most int) *observer {
 	return &observer{state: newState(), most: most, unsettled: map[uint32]int64{}}
 }
 
-// observe takes in a view and returns what has changed; at is its moment in Unix ms.
+// observe takes in a view and returns what has changed; at is its moment in Unix ms. It reads only the rows that are
+// new and that have, or had, paths that are not ok.
 func (o *observer) observe(v *mesh.View, at int64) (agents []agentRecord, sources []sourceRecord) {
 	agents, again := o.observeAgents(v, at)
-	o.leftOut = false
-	for i := range v.Len() {
-		id := o.ids[i]
-		if reported(v, i) != mesh.Reporting {
+	for i, id := range o.ids {
+		if o.agents[id].IsUnrecorded {
+			o.rows[id] = rowID{}
+			continue
+		}
+		if o.agents[id].Report != mesh.Reporting {
 			continue
 		}
 		row, _ := v.RowOf(i)
+		_, received := v.Reported(i)
+		latest := rowID{received.UnixNano(), row.Sequence}
 		due, waiting := o.unsettled[id]
-		if row == o.rows[id] && !again && (!waiting || due > at) {
+		if latest == o.rows[id] && !again && (!waiting || due > at) {
 			continue
 		}
 		if waiting && due <= at {
@@ -59,15 +71,45 @@ func (o *observer) observe(v *mesh.View, at int64) (agents []agentRecord, source
 			o.applyPaths(&r, at)
 			sources = append(sources, r)
 		}
-		o.rows[id] = row
+		o.rows[id] = latest
 	}
 	slices.SortFunc(sources, func(a, b sourceRecord) int { return cmp.Compare(a.id, b.id) })
 	return agents, sources
 }
 
+// toRecord is how many paths of agent i there are to record. Those of an agent that does not report stay as they were.
+func (o *observer) toRecord(v *mesh.View, i int, report mesh.ReportState) int {
+	if report == mesh.Reporting {
+		return v.CountBad(i)
+	}
+	if id, known := o.byKey[v.Agent(i).Key]; known {
+		return len(o.bad[id])
+	}
+	return 0
+}
+
+// pastAgents returns the agents of a view as they are to be recorded, without Since.
+func (o *observer) pastAgents(v *mesh.View) []mesh.PastAgent {
+	out, counts, total := make([]mesh.PastAgent, v.Len()), make([]int, v.Len()), 0
+	for i := range out {
+		out[i] = mesh.PastAgent{Agent: v.Agent(i).Agent, Report: reported(v, i)}
+		if row, _ := v.RowOf(i); out[i].Report == mesh.Reporting {
+			out[i].Doubt = row.Doubt
+		}
+		counts[i] = o.toRecord(v, i, out[i].Report)
+		total += counts[i]
+	}
+	// To resume only at half keeps a total near the limit from recording millions of paths again and again.
+	o.leftOut = total > o.most || o.leftOut && total > o.most/2
+	for i := range out {
+		out[i].IsUnrecorded = o.leftOut && counts[i] > o.most/len(out)
+	}
+	return out
+}
+
 // reported is what is known of an agent's rows. One that is still asking its paths for the first time has not reported
 // yet: nearly all of 100 million paths are unknown while 5,000 nodes start, and none of that is worth remembering. What
-// it finds bad meanwhile is remembered once it has asked all, after up to 84 s there.
+// it finds bad meanwhile is remembered once it has asked all.
 func reported(v *mesh.View, i int) mesh.ReportState {
 	state, _ := v.Reported(i)
 	if state == mesh.Reporting && v.IsNew(i) {
@@ -77,22 +119,18 @@ func reported(v *mesh.View, i int) mesh.ReportState {
 }
 
 // observeAgents takes in the agents; again says that rows mean something else than before, since an
-// agent left, came back or is new.
+// agent came back or is new.
 func (o *observer) observeAgents(v *mesh.View, at int64) (out []agentRecord, again bool) {
 	seen := make([]bool, len(o.agents)+v.Len())
 	o.ids = slices.Grow(o.ids[:0], v.Len())[:v.Len()]
-	for i := range v.Len() {
-		m := v.Agent(i)
+	for i, m := range o.pastAgents(v) {
 		id, known := o.byKey[m.Key]
 		if !known {
 			id = uint32(len(o.agents))
 		}
 		o.ids[i], seen[id] = id, true
-		now := agent{PastAgent: mesh.PastAgent{Agent: m.Agent, Since: time.UnixMilli(at)}}
-		now.Report = reported(v, i)
-		if row, _ := v.RowOf(i); row != nil && now.Report == mesh.Reporting {
-			now.Doubt = row.Doubt
-		}
+		now := agent{PastAgent: m}
+		now.Since = time.UnixMilli(at)
 		if known && !o.agents[id].gone {
 			old := &o.agents[id]
 			if old.Report == now.Report {
@@ -101,7 +139,7 @@ func (o *observer) observeAgents(v *mesh.View, at int64) (out []agentRecord, aga
 			if *old == now {
 				continue
 			}
-			again = again || (old.Report == mesh.ReportLeft) != (now.Report == mesh.ReportLeft)
+			again = again || old.Report == mesh.ReportLeft && now.Report != mesh.ReportLeft
 		} else {
 			again = true
 		}
@@ -114,7 +152,7 @@ func (o *observer) observeAgents(v *mesh.View, at int64) (out []agentRecord, aga
 			r := agentRecord{uint32(id), o.agents[id]}
 			r.gone = true
 			o.applyAgent(r)
-			out, again, o.rows[id] = append(out, r), true, nil
+			out, o.rows[id] = append(out, r), rowID{}
 		}
 	}
 	slices.SortFunc(out, func(a, b agentRecord) int { return cmp.Compare(a.id, b.id) })
@@ -123,14 +161,14 @@ func (o *observer) observeAgents(v *mesh.View, at int64) (out []agentRecord, aga
 
 func (o *observer) grow() {
 	for len(o.rows) < len(o.agents) {
-		o.rows = append(o.rows, nil)
+		o.rows = append(o.rows, rowID{})
 	}
 }
 
 // observePaths compares the paths of agent i with what is known of them.
 func (o *observer) observePaths(v *mesh.View, i int, at int64) (out []change) {
 	id := o.ids[i]
-	isNew := o.rows[id] == nil
+	isNew := o.rows[id] == rowID{}
 	fresh, old := o.look(v, i), o.bad[id]
 	for a, b := 0, 0; a < len(old) || b < len(fresh); {
 		switch {
@@ -140,12 +178,8 @@ func (o *observer) observePaths(v *mesh.View, i int, at int64) (out []change) {
 			}
 			a++
 		case a == len(old) || fresh[b].to < old[a].to:
-			if o.total+len(out) < o.most {
-				out = append(out, change{fresh[b].to, stateBefore(&fresh[b].look, isNew), fresh[b].look})
-				o.expect(id, at)
-			} else {
-				o.leftOut = true
-			}
+			out = append(out, change{fresh[b].to, stateBefore(&fresh[b].look, isNew), fresh[b].look})
+			o.expect(id, at)
 			b++
 		default:
 			tell, again := old[a].judge(&fresh[b].look, at)
@@ -195,6 +229,9 @@ func (o *observer) expect(id uint32, at int64) {
 // are unknown goes without saying. What it returns is good until the next call.
 func (o *observer) look(v *mesh.View, i int) []mark {
 	out := o.fresh[:0]
+	if v.CountBad(i) == 0 {
+		return out
+	}
 	for ref := range v.BadFrom(i) {
 		_, to, family := v.Ends(ref)
 		if report, _ := v.Reported(to); report == mesh.ReportLeft {
@@ -214,7 +251,7 @@ func (o *observer) look(v *mesh.View, i int) []mark {
 func (o *observer) renumber() {
 	moved := o.compact()
 	rows, unsettled := o.rows, o.unsettled
-	o.rows, o.unsettled = make([]*mesh.Row, len(o.agents)), map[uint32]int64{}
+	o.rows, o.unsettled = make([]rowID, len(o.agents)), map[uint32]int64{}
 	for from, to := range moved {
 		if int(to) < len(o.agents) {
 			o.rows[to] = rows[from]

@@ -31,8 +31,7 @@ type state struct {
 	agents []agent
 	byKey  map[mesh.Key]uint32
 	// bad holds, by source, the paths that are not ok, sorted by destination.
-	bad   [][]mark
-	total int
+	bad [][]mark
 }
 
 func newState() *state { return &state{byKey: map[mesh.Key]uint32{}} }
@@ -68,17 +67,17 @@ func (s *state) applyAgent(r agentRecord) {
 	if s.byKey[r.Key] = r.id; r.gone && !old.gone {
 		s.forget(r.id)
 	}
+	if r.IsUnrecorded {
+		s.bad[r.id] = nil
+	}
 	*old = r.agent
 }
 
 // forget drops the paths from and to an agent.
 func (s *state) forget(id uint32) {
-	s.total -= len(s.bad[id])
 	s.bad[id] = nil
 	for i, list := range s.bad {
-		kept := slices.DeleteFunc(list, func(m mark) bool { return m.to>>1 == id })
-		s.total -= len(list) - len(kept)
-		s.bad[i] = kept
+		s.bad[i] = slices.DeleteFunc(list, func(m mark) bool { return m.to>>1 == id })
 	}
 }
 
@@ -103,8 +102,9 @@ func (s *state) applyPaths(r *sourceRecord, at int64) {
 			out = append(out, mark{to: c.to, look: c.now, since: since, settled: settled})
 		}
 	}
-	out = append(out, old[i:]...)
-	s.total += len(out) - len(old)
+	if out = append(out, old[i:]...); len(out) < cap(out)*3/4 {
+		out = append([]mark(nil), out...) // frees the room of paths that have recovered
+	}
 	s.bad[r.id] = out
 }
 
@@ -168,7 +168,6 @@ func (s *state) compact() (moved []uint32) {
 		}
 		slices.SortFunc(list, func(a, b mark) int { return cmp.Compare(a.to, b.to) })
 		s.bad[to] = list
-		s.total += len(list)
 	}
 	return moved
 }
