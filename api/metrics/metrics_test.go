@@ -272,7 +272,7 @@ func TestABrokenStoreTakesOnlyItsOwnSeriesAway(t *testing.T) {
 	s := newSource(t, 2)
 	s.series, s.err = nil, errors.New("etcd is down")
 	w := httptest.NewRecorder()
-	series.Expose(Server(s, "v", 30)).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	Handler(s, "v", 30).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 	body := w.Body.String()
 	for _, want := range []string{
 		"netchecker_store_up 0", "netchecker_paths{", "go_goroutines", "process_open_fds", "netchecker_build_info",
@@ -289,7 +289,7 @@ func TestPodsThatWereNeverListedAreNoFaultOfTheStore(t *testing.T) {
 	s.current, s.series, s.err = true, nil, fmt.Errorf("%w: pods have not been listed yet: forbidden",
 		api.ErrPodsUnknown)
 	w := httptest.NewRecorder()
-	series.Expose(Server(s, "v", 30)).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	Handler(s, "v", 30).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 	for _, want := range []string{"netchecker_store_up 1", "netchecker_pods_current 0"} {
 		if body := w.Body.String(); !strings.Contains(body, want+"\n") {
 			t.Errorf("no %s", want)
@@ -388,7 +388,7 @@ func BenchmarkScrapeApart1000(b *testing.B) { benchScrape(b, apart(b, 1000)) }
 func BenchmarkScrape30(b *testing.B) { benchScrape(b, newSource(b, 30)) }
 
 func benchScrape(b *testing.B, s Source) {
-	h := series.Expose(Server(s, "v", 30))
+	h := Handler(s, "v", 30)
 	for b.Loop() {
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))

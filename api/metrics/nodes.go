@@ -3,25 +3,23 @@ package metrics
 import (
 	"cmp"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"netchecker/api/metrics/series"
 	"netchecker/mesh"
 	"netchecker/probe"
 )
 
 var (
-	nodeInfo = prometheus.NewDesc("netchecker_node_info",
+	nodeInfo = series.NewFamily("netchecker_node_info",
 		"Always 1 for a node that should have agents; zone is its failure domain, empty if not known.",
-		[]string{"node", "zone"}, nil)
-	nodePaths = prometheus.NewDesc("netchecker_node_paths",
+		[]string{"node", "zone"})
+	nodePaths = series.NewFamily("netchecker_node_paths",
 		"Number of paths from the node by state and network: host is host-to-host, pod are the three other kinds.",
-		[]string{"node", "network", "state"}, nil)
+		[]string{"node", "network", "state"})
 )
 
 // collectNodes makes the series of every node, however many there are: without them nobody sees in a
 // large cluster, where healthy and unknown paths have no series, which nodes are silent.
-func collectNodes(ch chan<- prometheus.Metric, view *mesh.View, known []mesh.AgentView) {
+func collectNodes(sink series.Sink, view *mesh.View, known []mesh.AgentView) {
 	for first := 0; first < len(known); {
 		node, zone := known[first].Node, ""
 		var count [mesh.Networks][probe.States]int
@@ -35,10 +33,10 @@ func collectNodes(ch chan<- prometheus.Metric, view *mesh.View, known []mesh.Age
 			}
 		}
 		first = last
-		series.Gauge(ch, nodeInfo, 1, node, series.Valid(zone))
+		sink.Add(nodeInfo, 1, node, series.Valid(zone))
 		for network := range mesh.Network(mesh.Networks) {
 			for state, n := range count[network] {
-				series.Gauge(ch, nodePaths, float64(n), node, network.String(), probe.State(state).String())
+				sink.Add(nodePaths, float64(n), node, network.String(), probe.State(state).String())
 			}
 		}
 	}

@@ -3,21 +3,20 @@ package metrics
 import (
 	"math"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"netchecker/api"
+	"netchecker/api/metrics/series"
 	"netchecker/api/wire"
 )
 
 // The series of the original server, with its names and labels: alert rules rely on them.
 var (
-	reportCount = prometheus.NewDesc("ncagent_report_count_total",
-		"Total number of reports (keepalive messages) from the agent.", []string{"agent"}, nil)
-	errorCount = prometheus.NewDesc("ncagent_error_count_total",
-		"Total number of errors (keepalive miss count) for the agent.", []string{"agent"}, nil)
+	reportCount = series.NewFamily("ncagent_report_count_total",
+		"Total number of reports (keepalive messages) from the agent.", []string{"agent"})
+	errorCount = series.NewFamily("ncagent_error_count_total",
+		"Total number of errors (keepalive miss count) for the agent.", []string{"agent"})
 	httpProbes = [...]struct {
-		desc  *prometheus.Desc
-		value func(*wire.ProbeSeries) float64
+		family *series.Family
+		value  func(*wire.ProbeSeries) float64
 	}{
 		{httpProbe("ncagent_http_probe_connection_result", "Connection result: 0 - error, 1 - success."),
 			func(p *wire.ProbeSeries) float64 { return p.ConnectionResult }},
@@ -40,19 +39,19 @@ var (
 	}
 )
 
-func httpProbe(name, help string) *prometheus.Desc {
-	return prometheus.NewDesc(name, help, []string{"agent", "url"}, nil)
+func httpProbe(name, help string) *series.Family {
+	return series.NewFamily(name, help, []string{"agent", "url"})
 }
 
-func collectOriginal(ch chan<- prometheus.Metric, agents []api.AgentSeries) {
+func collectOriginal(sink series.Sink, agents []api.AgentSeries) {
 	for i := range agents {
 		a := &agents[i]
-		ch <- prometheus.MustNewConstMetric(reportCount, prometheus.CounterValue, float64(a.Reports), a.Label)
-		ch <- prometheus.MustNewConstMetric(errorCount, prometheus.CounterValue, float64(a.Missed), a.Label)
+		sink.Add(reportCount, float64(a.Reports), a.Label)
+		sink.Add(errorCount, float64(a.Missed), a.Label)
 		for j := range a.Probes {
 			for _, p := range httpProbes {
 				if v := p.value(&a.Probes[j]); !math.IsNaN(v) {
-					ch <- prometheus.MustNewConstMetric(p.desc, prometheus.GaugeValue, v, a.Label, a.Probes[j].URL)
+					sink.Add(p.family, v, a.Label, a.Probes[j].URL)
 				}
 			}
 		}

@@ -1,19 +1,17 @@
 package metrics
 
 import (
-	"github.com/prometheus/client_golang/prometheus"
-
 	"netchecker/api/metrics/series"
 	"netchecker/mesh"
 	"netchecker/probe"
 )
 
 var (
-	pathState = prometheus.NewDesc("netchecker_path_state",
+	pathState = series.NewFamily("netchecker_path_state",
 		"State of the path: 0 unknown, 1 ok, 2 degraded, 3 failing.",
-		[]string{"source", "destination", "path", "family"}, nil)
-	pathsLeftOut = prometheus.NewDesc("netchecker_paths_without_series",
-		"Number of paths that are not ok and have no series of their own, since there are too many.", nil, nil)
+		[]string{"source", "destination", "path", "family"})
+	pathsLeftOut = series.NewFamily("netchecker_paths_without_series",
+		"Number of paths that are not ok and have no series of their own, since there are too many.", nil)
 )
 
 // maxPairs bounds the paths with series of their own: when a cluster of 5,000 nodes falls apart,
@@ -21,7 +19,7 @@ var (
 const maxPairs = 10_000
 
 // collectPairs makes the series of every path, or of those that are not ok.
-func collectPairs(ch chan<- prometheus.Metric, view *mesh.View, counts *[mesh.PathKinds]mesh.Counts, all bool) {
+func collectPairs(sink series.Sink, view *mesh.View, counts *[mesh.PathKinds]mesh.Counts, all bool) {
 	filter, n, bad := mesh.Filter{}, 0, 0
 	if !all {
 		filter.States = mesh.WantState(probe.Degraded) | mesh.WantState(probe.Failing)
@@ -34,8 +32,8 @@ func collectPairs(ch chan<- prometheus.Metric, view *mesh.View, counts *[mesh.Pa
 			break // counting the rest this way would take far longer than a scrape may
 		}
 		source, destination, kind := p.Source.Node, p.Destination.Node, p.Kind()
-		series.Gauge(ch, pathState, float64(p.State), source, destination, kind.String(), p.Family.String())
-		series.CollectPath(ch, source, destination, kind, p.Family, &p.Probes)
+		sink.Add(pathState, float64(p.State), source, destination, kind.String(), p.Family.String())
+		series.CollectPath(sink, source, destination, kind, p.Family, &p.Probes)
 	}
-	series.Gauge(ch, pathsLeftOut, float64(max(bad-maxPairs, 0)))
+	sink.Add(pathsLeftOut, float64(max(bad-maxPairs, 0)))
 }

@@ -105,7 +105,10 @@ var (
 func (c *ServerCollector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
-func (c *ServerCollector) Collect(ch chan<- prometheus.Metric) {
+func (c *ServerCollector) Collect(ch chan<- prometheus.Metric) { c.collect(ch, series.Channel(ch)) }
+
+// collect sends the families that grow with the cluster to large, and the others to ch.
+func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink) {
 	series.CollectBuild(ch, c.version)
 	original, err := c.source.AgentSeries(context.Background())
 	unlisted := errors.Is(err, api.ErrPodsUnknown) // which is no fault of the store
@@ -117,14 +120,14 @@ func (c *ServerCollector) Collect(ch chan<- prometheus.Metric) {
 	collectStore(ch, c.source.StoreStats())
 	series.Gauge(ch, historyUp, series.Truth(c.source.HistoryErr() == nil))
 	series.Counter(ch, historyDamaged, c.source.HistoryDamaged())
-	collectOriginal(ch, original)
+	collectOriginal(large, original)
 	view := c.source.View()
 	counts := view.Counts()
 	collectCounts(ch, &counts)
 	known := view.Agents()
-	collectAgents(ch, known)
-	collectNodes(ch, view, known)
-	collectPairs(ch, view, &counts, countNodes(known) <= c.pairNodes)
+	collectAgents(ch, large, known)
+	collectNodes(large, view, known)
+	collectPairs(large, view, &counts, countNodes(known) <= c.pairNodes)
 	collectFindings(ch, c.source.Findings())
 	collectCoverage(ch, c.source.Coverage())
 	series.Gauge(ch, conflicts, float64(len(c.source.Conflicts())))
@@ -143,7 +146,7 @@ func collectCounts(ch chan<- prometheus.Metric, all *[mesh.PathKinds]mesh.Counts
 	}
 }
 
-func collectAgents(ch chan<- prometheus.Metric, known []mesh.AgentView) {
+func collectAgents(ch chan<- prometheus.Metric, large series.Sink, known []mesh.AgentView) {
 	var count [mesh.Networks][mesh.ReportLeft + 1]int
 	common, others := commonServices(known)
 	series.Gauge(ch, servicesLeftOut, float64(others))
@@ -153,7 +156,7 @@ func collectAgents(ch chan<- prometheus.Metric, known []mesh.AgentView) {
 		if a.Report != mesh.Reporting {
 			continue
 		}
-		series.CollectServices(ch, a, common)
+		series.CollectServices(large, a, common)
 		if u := a.Unwanted; u.Rate() > 0 {
 			series.Gauge(ch, unwantedPackets, float64(u.Bad), a.Node, a.Network.String(), "bad")
 			series.Gauge(ch, unwantedPackets, float64(u.Replayed), a.Node, a.Network.String(), "replayed")

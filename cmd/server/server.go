@@ -20,7 +20,6 @@ import (
 	"netchecker/api/guard"
 	"netchecker/api/history"
 	"netchecker/api/metrics"
-	"netchecker/api/metrics/series"
 	"netchecker/api/notify"
 	"netchecker/api/store"
 	"netchecker/api/trust"
@@ -341,7 +340,7 @@ func (s *Server) face(kept api.Store) (*api.Server, error) {
 		s.publishNodePort(face, &kube.OwnService{})
 	}
 	s.registry = metrics.Server(face, s.cfg.Version, s.cfg.PairMetricsNodes)
-	face.Mount("/metrics", series.Expose(s.registry))
+	face.Mount("/metrics", metrics.Handler(face, s.cfg.Version, s.cfg.PairMetricsNodes))
 	page, err := web.Handler()
 	if err != nil {
 		return nil, err

@@ -85,7 +85,7 @@ var libraryOwners = []owner{
 	{"k8s.io/", []string{"mesh/kube/", "api/store/", "internal/oneshot/"}},
 	{"sigs.k8s.io/", []string{"mesh/kube/", "api/store/", "internal/chart/"}},
 	{"github.com/prometheus/client_golang", []string{"api/metrics/"}},
-	{"github.com/prometheus/common", []string{"api/notify/"}},
+	{"github.com/prometheus/common", []string{"api/notify/", "api/metrics/"}},
 	{"github.com/prometheus/exporter-toolkit", []string{"cmd/server/"}},
 	{"crypto/hpke", []string{"api/"}},
 	{"github.com/labstack/echo/v4", []string{"api/"}},

@@ -112,6 +112,9 @@ var metricName = regexp.MustCompile(`^(netchecker|ncagent)_[a-z][a-z0-9_]*$`)
 
 func metricNames(t *Tree) (bad []Violation) {
 	const prometheus = "github.com/prometheus/client_golang"
+	declares := func(pkg, function string) bool {
+		return hasPath(pkg, prometheus) && function == "NewDesc" || function == "NewFamily"
+	}
 	for _, f := range t.Go {
 		if f.Test {
 			continue
@@ -124,7 +127,7 @@ func metricNames(t *Tree) (bad []Violation) {
 		ast.Inspect(f.AST, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.CallExpr:
-				if pkg, name := f.picked(n.Fun); hasPath(pkg, prometheus) && name == "NewDesc" && len(n.Args) > 0 {
+				if pkg, name := f.picked(n.Fun); len(n.Args) > 0 && declares(pkg, name) {
 					check(n.Args[0])
 				}
 			case *ast.CompositeLit:

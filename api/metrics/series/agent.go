@@ -183,11 +183,11 @@ func (a *Agent) Collect(ch chan<- prometheus.Metric) {
 	for i := range s.Paths {
 		p := &s.Paths[i]
 		kind := mesh.KindOf(s.Self.Network, p.Destination.Network)
-		CollectPath(ch, s.Self.Node, p.Destination.Node, kind, p.Family, &p.Probes)
+		CollectPath(Channel(ch), s.Self.Node, p.Destination.Node, kind, p.Family, &p.Probes)
 		collectQuality(ch, &p.Quality, s.Self.Node, p.Destination.Node, kind.String(), p.Family.String())
 	}
 	self := mesh.AgentView{Member: mesh.Member{Agent: mesh.Agent{Key: s.Self}}, Services: s.Services}
-	CollectServices(ch, &self, nil)
+	CollectServices(Channel(ch), &self, nil)
 	Counter(ch, agentDeliveries, s.Direct, "direct")
 	Counter(ch, agentDeliveries, s.Relayed, "relayed")
 	Counter(ch, agentDeliveries, s.Undelivered, "failed")

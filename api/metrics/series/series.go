@@ -33,19 +33,19 @@ func Expose(registry *prometheus.Registry) http.Handler {
 var (
 	buildInfo = prometheus.NewDesc("netchecker_build_info",
 		"Always 1; the label says which program this is.", []string{"version"}, nil)
-	serviceUp = prometheus.NewDesc("netchecker_service_up",
+	serviceUp = NewFamily("netchecker_service_up",
 		"1 when the agent's last probes of the service came back, 0 when they are lost in a row; "+
 			"absent without a recent report.",
-		[]string{"node", "network", "service", "kind"}, nil)
+		[]string{"node", "network", "service", "kind"})
 	pairLabels = []string{"source", "destination", "path", "family", "probe"}
-	pathUp     = prometheus.NewDesc("netchecker_path_up",
+	pathUp     = NewFamily("netchecker_path_up",
 		"1 while the probe comes back over the path, 0 while it is lost in a row; absent without a recent report.",
-		pairLabels, nil)
-	pathLoss = prometheus.NewDesc("netchecker_path_loss_ratio",
+		pairLabels)
+	pathLoss = NewFamily("netchecker_path_loss_ratio",
 		"Share of probes lost on the way there (forward), back (return) and in all (round_trip), 0 to 1.",
-		[]string{"source", "destination", "path", "family", "probe", "direction"}, nil)
-	pathRTT = prometheus.NewDesc("netchecker_path_rtt_seconds",
-		"Round trip of the path; absent while nothing comes back.", pairLabels, nil)
+		[]string{"source", "destination", "path", "family", "probe", "direction"})
+	pathRTT = NewFamily("netchecker_path_rtt_seconds",
+		"Round trip of the path; absent while nothing comes back.", pairLabels)
 )
 
 // CollectBuild makes the series that names the program's version.
@@ -73,7 +73,7 @@ func Truth(v bool) float64 {
 type ServiceKey struct{ Name, Kind string }
 
 // CollectServices makes the series of an agent's services, of those that only says; nil for all.
-func CollectServices(ch chan<- prometheus.Metric, a *mesh.AgentView, only map[ServiceKey]bool) {
+func CollectServices(to Sink, a *mesh.AgentView, only map[ServiceKey]bool) {
 	seen := make(map[ServiceKey]bool, len(a.Services))
 	for i := range a.Services {
 		s := &a.Services[i]
@@ -85,19 +85,19 @@ func CollectServices(ch chan<- prometheus.Metric, a *mesh.AgentView, only map[Se
 			continue // a series that is there twice would cost the reader all of them
 		}
 		seen[key] = true
-		Gauge(ch, serviceUp, Truth(s.State != probe.Failing), a.Node, a.Network.String(), Valid(s.Name), Valid(s.Kind))
+		to.Add(serviceUp, Truth(s.State != probe.Failing), a.Node, a.Network.String(), Valid(s.Name), Valid(s.Kind))
 	}
 }
 
 // CollectPath makes the series of one path.
 func CollectPath(
-	ch chan<- prometheus.Metric, source, destination string, kind mesh.PathKind, family mesh.Family,
+	to Sink, source, destination string, kind mesh.PathKind, family mesh.Family,
 	probes *[probe.Kinds]probe.Status,
 ) {
 	path, fam := kind.String(), family.String()
 	for k := range probes {
 		if s := probes[k].State; s != probe.Unknown {
-			Gauge(ch, pathUp, Truth(s != probe.Failing), source, destination, path, fam, probe.Kind(k).String())
+			to.Add(pathUp, Truth(s != probe.Failing), source, destination, path, fam, probe.Kind(k).String())
 		}
 	}
 	udp := &probes[probe.UDP]
@@ -109,11 +109,11 @@ func CollectPath(
 		loss      probe.Loss
 	}{{"forward", udp.Forward}, {"return", udp.Return}, {"round_trip", udp.Loss}} {
 		if ratio, known := l.loss.Ratio(); known {
-			Gauge(ch, pathLoss, ratio, source, destination, path, fam, "udp", l.direction)
+			to.Add(pathLoss, ratio, source, destination, path, fam, "udp", l.direction)
 		}
 	}
 	if udp.RTT > 0 && udp.State != probe.Failing { // of what fails it is of earlier
-		Gauge(ch, pathRTT, udp.RTT.Seconds(), source, destination, path, fam, "udp")
+		to.Add(pathRTT, udp.RTT.Seconds(), source, destination, path, fam, "udp")
 	}
 }
 
