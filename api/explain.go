@@ -37,6 +37,6 @@ func (s *Server) getExplain(c echo.Context) error {
 	if (e.Node == "") == (e.Source == "" || e.Destination == "") || (e.Source == "") != (e.Destination == "") {
 		return wire.Failf(http.StatusBadRequest, "want node, or source and destination")
 	}
-	e.Explain(view, found)
+	e.Explain(view, found, &s.readings)
 	return sendJSON(c, "explain", &e)
 }

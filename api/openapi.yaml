@@ -1247,6 +1247,11 @@ components:
             properties:
               name: {$ref: "#/components/schemas/Name"}
               zone: {$ref: "#/components/schemas/NameOrNone"}
+              coarse:
+                const: true
+                description: |
+                  The node's row had more runs than its share of two million, so neighbouring destinations all have the worst
+                  cell among them. Such a row may be 10 s old. It occurs only above 1,448 nodes.
               pod: {$ref: "#/components/schemas/OverviewAgent"}
               host: {$ref: "#/components/schemas/OverviewAgent"}
         findings:

@@ -17,6 +17,7 @@ import (
 
 	"netchecker/api/guard"
 	"netchecker/api/intake"
+	"netchecker/api/show"
 	"netchecker/api/trust"
 	"netchecker/api/wire"
 	"netchecker/internal/coverage"
@@ -169,7 +170,8 @@ type Server struct {
 	unreadyFor  string     // what was last said of /readyz, "" for ready
 	unreadySaid time.Time
 
-	recent recent
+	state    recentState
+	readings show.Readings
 }
 
 // What the packages below count, under the names by which the metrics know it.
@@ -256,7 +258,6 @@ func (s *Server) connect() {
 	cfg := &s.cfg
 	s.book.init()
 	s.news.init()
-	s.recent.state.Store(&datedState{})
 	t := trust.Config{
 		Auth: cfg.Auth, Keys: cfg.Keys, MeshKeys: cfg.MeshKeys, AllowUnsigned: cfg.AllowUnsigned,
 		PodAddrs: cfg.PodAddrs, PodGone: cfg.PodGone, SignsOld: cfg.SignsOld,

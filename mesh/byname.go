@@ -87,25 +87,60 @@ func (v *View) ByName() []int32 { return v.byName().members }
 // RefsByName yields the chosen paths like Refs, but the names of nodes are in the order of CompareNames.
 func (v *View) RefsByName(f Filter) iter.Seq[Ref] {
 	return func(yield func(Ref) bool) {
-		order, scan := v.byName(), v.newScanner(f)
-		found, refs := v.newBits(), make([]Ref, len(v.slotOf))
-		for _, i := range order.members {
-			isEmpty := true
-			scan.scan(int(i), func(ref Ref) bool {
-				at := placeAt(int(order.rank[ref.place>>1]), Family(ref.place&1))
-				found.set(at)
-				refs[at], isEmpty = ref, false
-				return true
-			})
-			if isEmpty {
-				continue
+		s := v.newNameScanner(f)
+		for _, i := range v.ByName() {
+			if !s.scanByName(int(i), yield) {
+				return
 			}
-			for at := range found.all {
-				if !yield(refs[at]) {
-					return
-				}
-			}
-			clear(found)
 		}
 	}
+}
+
+// FoldedByName is RefsByName with a count for each path. It is 1, except that one path stands for all chosen ones of an
+// agent that does not report: they are all unknown alike.
+func (v *View) FoldedByName(f Filter) iter.Seq2[Ref, int] {
+	return func(yield func(Ref, int) bool) {
+		s := v.newNameScanner(f)
+		for _, i := range v.ByName() {
+			if v.reports[i] == Reporting {
+				if !s.scanByName(int(i), func(ref Ref) bool { return yield(ref, 1) }) {
+					return
+				}
+			} else if ref, n := s.fold(int(i)); n > 0 && !yield(ref, n) {
+				return
+			}
+		}
+	}
+}
+
+// nameScanner sorts the paths of each source by the names of their destinations.
+type nameScanner struct {
+	*scanner
+	// found and refs are indexed by the places that the destinations would have in that order.
+	found bitset
+	refs  []Ref
+}
+
+func (v *View) newNameScanner(f Filter) *nameScanner {
+	return &nameScanner{v.newScanner(f), v.newBits(), make([]Ref, len(v.slotOf))}
+}
+
+func (s *nameScanner) scanByName(i int, yield func(Ref) bool) bool {
+	rank, isEmpty := s.byName().rank, true
+	s.scan(i, func(ref Ref) bool {
+		at := placeAt(int(rank[ref.place>>1]), Family(ref.place&1))
+		s.found.set(at)
+		s.refs[at], isEmpty = ref, false
+		return true
+	})
+	if isEmpty {
+		return true
+	}
+	defer clear(s.found)
+	for at := range s.found.all {
+		if !yield(s.refs[at]) {
+			return false
+		}
+	}
+	return true
 }

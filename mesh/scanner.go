@@ -6,9 +6,11 @@ import "netchecker/probe"
 type scanner struct {
 	*View
 	Filter
-	// wanted are the places that the filter chooses for a source in each network.
+	// wanted are the places that kinds and families choose for a source in each network.
 	wanted [Networks]bitset
 	set    bitset
+	// first and end are the range of the agents on Filter.Destination.
+	first, end int
 }
 
 func (v *View) newScanner(f Filter) *scanner {
@@ -18,10 +20,11 @@ func (v *View) newScanner(f Filter) *scanner {
 	if f.Kinds == 0 {
 		f.Kinds = 1<<PathKinds - 1
 	}
-	return &scanner{v, f, v.destinations(f), v.newBits()}
+	first, end := v.agentsOn(f.Destination)
+	return &scanner{v, f, v.destinations(f), v.newBits(), first, end}
 }
 
-// destinations are the places that a filter chooses for a source in each network.
+// destinations are the places that the kinds and families of a filter choose for a source in each network.
 func (v *View) destinations(f Filter) (out [Networks]bitset) {
 	out = [Networks]bitset{v.newBits(), v.newBits()}
 	for k := range PathKind(PathKinds) {
@@ -35,32 +38,49 @@ func (v *View) destinations(f Filter) (out [Networks]bitset) {
 			}
 		}
 	}
-	if f.Destination != "" {
-		onNode := v.newBits()
-		for i, end := v.agentsOn(f.Destination); i < end; i++ {
-			onNode.set(placeAt(i, IPv4))
-			onNode.set(placeAt(i, IPv6))
-		}
-		for w := range onNode {
-			out[Pod][w] &= onNode[w]
-			out[Host][w] &= onNode[w]
-		}
-	}
 	return out
 }
 
 // scan calls yield with every chosen path from agent i, in order, and reports whether to go on.
 func (s *scanner) scan(i int, yield func(Ref) bool) bool {
-	if s.Source != "" && s.members[i].Node != s.Source || !s.hasAny(i, s.States, s.Kinds) {
+	if s.Source != "" && s.members[i].Node != s.Source {
+		return true
+	}
+	visit := func(place int) bool {
+		state := s.stateOf(i, place)
+		return s.States&WantState(state) == 0 || yield(Ref{int32(i), int32(place), state})
+	}
+	if s.Destination != "" {
+		wanted := s.wanted[s.members[i].Network&1]
+		for place := placeAt(s.first, IPv4); place < placeAt(s.end, IPv4); place++ {
+			if wanted.has(place) && place>>1 != i && s.slot(i, Family(place&1)) >= 0 && !visit(place) {
+				return false
+			}
+		}
+		return true
+	}
+	if !s.hasAny(i, s.States, s.Kinds) {
 		return true
 	}
 	s.candidates(i)
 	for place := range s.set.all {
-		if state := s.stateOf(i, place); s.States&WantState(state) != 0 && !yield(Ref{int32(i), int32(place), state}) {
+		if !visit(place) {
 			return false
 		}
 	}
 	return true
+}
+
+// fold returns one of the chosen paths from agent i, which does not report, and how many there are.
+func (s *scanner) fold(i int) (first Ref, n int) {
+	s.scan(i, func(ref Ref) bool {
+		first, n = ref, n+1
+		return s.Destination != ""
+	})
+	if n > 0 && s.Destination == "" { // the scan has left them all in the set
+		n = s.set.count()
+	}
+	return first, n
 }
 
 // hasAny reports whether agent i has a path in one of the states and of one of the kinds. Most rows are healthy, and

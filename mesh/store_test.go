@@ -100,6 +100,12 @@ func (m model) check(t *testing.T, v *View) {
 			t.Errorf("states %b: paths %v, want %v", states, got, want)
 		}
 	}
+	for _, to := range v.members {
+		want := slices.DeleteFunc(slices.Clone(all), func(r Ref) bool { return v.members[r.place>>1].Node != to.Node })
+		if got := slices.Collect(v.Refs(Filter{Destination: to.Node})); !slices.Equal(got, want) {
+			t.Errorf("paths to %s: %v, want %v", to.Node, got, want)
+		}
+	}
 	counts, bad := make([][Networks][probe.States]int, v.Len()), make([][]Ref, v.Len())
 	worst, hasPath := probe.OK, false
 	for _, r := range all {
@@ -115,6 +121,10 @@ func (m model) check(t *testing.T, v *View) {
 	for i := range counts {
 		if got := v.CountsFrom(i); got != counts[i] {
 			t.Errorf("%s counts %v, want %v", v.members[i].Key, got, counts[i])
+		}
+		toLeft := func(r Ref) bool { return v.reports[r.place>>1] == ReportLeft }
+		if got, want := v.CountBad(i), len(slices.DeleteFunc(slices.Clone(bad[i]), toLeft)); got != want {
+			t.Errorf("%s has %d bad paths, want %d", v.members[i].Key, got, want)
 		}
 		if got := slices.Collect(v.BadFrom(i)); !slices.Equal(got, bad[i]) {
 			t.Errorf("bad from %s: %v, want %v", v.members[i].Key, got, bad[i])

@@ -49,10 +49,10 @@ const (
 type fact struct{ sort, name string }
 
 // compare holds what the agents of the nodes concerned read against those of healthy nodes.
-func (e *Explanation) compare(all []mesh.AgentView) {
+func (e *Explanation) compare(all []mesh.AgentView, readings *Readings) {
 	concerned := e.nodes()
 	for network := range mesh.Network(mesh.Networks) {
-		others := e.healthy(all, network)
+		others := e.healthy(all, network, readings)
 		e.Compared = max(e.Compared, len(others))
 		if len(others) == 0 {
 			continue
@@ -68,16 +68,13 @@ func (e *Explanation) compare(all []mesh.AgentView) {
 
 // healthy returns what the agents of one network read of healthy nodes: of those, spread over the cluster, with which
 // the diagnosis would compare the nodes concerned.
-func (e *Explanation) healthy(all []mesh.AgentView, network mesh.Network) []*evidence.Snapshot {
+func (e *Explanation) healthy(all []mesh.AgentView, network mesh.Network, readings *Readings) []*reading {
 	var fit []*mesh.AgentView
-	unfit := e.blamed()
-	for _, node := range e.nodes() {
-		unfit[node] = true
-	}
+	blamed := e.blamed()
 	for i := range all {
 		a := &all[i]
 		isFresh := a.Network == network && a.Evidence != nil && a.Report == mesh.Reporting
-		if isFresh && !unfit[a.Node] {
+		if isFresh && !blamed[a.Node] {
 			fit = append(fit, a)
 		}
 	}
@@ -86,13 +83,15 @@ func (e *Explanation) healthy(all []mesh.AgentView, network mesh.Network) []*evi
 		concerned = append(concerned, hostOn(all, node).Evidence.Links())
 	}
 	some := locate.Spread(fit, locate.MaxExamined)
+	// The nodes concerned are left out only now, so that explanations of different nodes choose the same others.
 	like := slices.DeleteFunc(slices.Clone(some), func(a *mesh.AgentView) bool {
-		here := hostOn(all, a.Node).Evidence.Links()
-		return slices.ContainsFunc(concerned, func(links evidence.Links) bool { return !locate.AreAlike(here, links) })
+		here := readings.of(hostOn(all, a.Node).Evidence).links()
+		isUnlike := func(links evidence.Links) bool { return !locate.AreAlike(here, links) }
+		return slices.Contains(e.nodes(), a.Node) || slices.ContainsFunc(concerned, isUnlike)
 	})
-	var out []*evidence.Snapshot
+	var out []*reading
 	for _, a := range locate.Spread(like, locate.MaxCompared) {
-		out = append(out, a.Evidence.Open())
+		out = append(out, readings.of(a.Evidence))
 	}
 	return out
 }
@@ -123,10 +122,10 @@ func (e *Explanation) blamed() map[string]bool {
 }
 
 // against compares one agent's evidence.
-func (e *Explanation) against(a *mesh.AgentView, others []*evidence.Snapshot) {
+func (e *Explanation) against(a *mesh.AgentView, others []*reading) {
 	values := map[fact]map[string]int{}
-	for _, s := range others {
-		for f, v := range factsOf(s) {
+	for _, other := range others {
+		for f, v := range other.facts() {
 			if values[f] == nil {
 				values[f] = map[string]int{}
 			}
@@ -198,7 +197,7 @@ func ownName(name string) bool {
 }
 
 // ratesOf holds, by counter, the growth per second here and the highest elsewhere, as far as both were read.
-func ratesOf(here *evidence.Snapshot, others []*evidence.Snapshot) map[string][2]float64 {
+func ratesOf(here *evidence.Snapshot, others []*reading) map[string][2]float64 {
 	out := map[string][2]float64{}
 	if here.Interval <= 0 {
 		return out
@@ -208,8 +207,8 @@ func ratesOf(here *evidence.Snapshot, others []*evidence.Snapshot) map[string][2
 			continue
 		}
 		highest := 0.0
-		for _, s := range others {
-			highest = max(highest, s.Rate(c))
+		for _, other := range others {
+			highest = max(highest, other.rates()[c])
 		}
 		out[c.String()] = [2]float64{here.Rate(c), highest}
 	}

@@ -72,7 +72,7 @@ const maxExplained = 200
 
 // Explain lays out what is known of e.Node, or of the pair of e.Source and e.Destination, which must be agents' nodes
 // of the view.
-func (e *Explanation) Explain(view *mesh.View, open []diagnose.Finding) {
+func (e *Explanation) Explain(view *mesh.View, open []diagnose.Finding, readings *Readings) {
 	// Lists are empty in JSON, not null.
 	e.Findings, e.Pairs, e.Routes = []diagnose.Finding{}, []json.RawMessage{}, []Route{}
 	e.Agents, e.Different, e.Same = []AgentSummary{}, []Difference{}, []Sameness{}
@@ -82,7 +82,7 @@ func (e *Explanation) Explain(view *mesh.View, open []diagnose.Finding) {
 	e.paths(view)
 	e.routes(agents)
 	e.agents(agents)
-	e.compare(agents)
+	e.compare(agents, readings)
 }
 
 // nodes are those concerned.
@@ -128,13 +128,12 @@ func (e *Explanation) paths(view *mesh.View) {
 		for i, way := range ways {
 			way.States = states
 			for ref := range view.Refs(way) {
-				p := view.Path(ref)
-				switch {
-				case e.Node != "" && i == 1 && p.Source.Node == e.Node: // it was listed as from
+				switch from, _, _ := view.Ends(ref); {
+				case e.Node != "" && i == 1 && view.Agent(from).Node == e.Node: // it was listed as from
 				case len(e.Pairs) == maxExplained:
 					e.PairsLeftOut++
 				default:
-					j := &jsonBuf{}
+					j, p := &jsonBuf{}, view.Path(ref)
 					j.pair(&p)
 					e.Pairs = append(e.Pairs, j.b)
 				}
@@ -150,12 +149,12 @@ func (e *Explanation) count(view *mesh.View, ways []mesh.Filter) probe.State {
 	for i, way := range ways {
 		var counts [mesh.PathKinds][probe.States]int
 		for ref := range view.Refs(way) {
-			p := view.Path(ref)
-			if e.Node != "" && i == 1 && p.Source.Node == e.Node {
+			from, to, _ := view.Ends(ref)
+			if e.Node != "" && i == 1 && view.Agent(from).Node == e.Node {
 				continue // it was counted as from
 			}
-			counts[p.Kind()][p.State]++
-			worst, any = probe.Worst(worst, p.State), true
+			counts[mesh.KindOf(view.Agent(from).Network, view.Agent(to).Network)][ref.State]++
+			worst, any = probe.Worst(worst, ref.State), true
 		}
 		for k := range counts {
 			n := &counts[k]
@@ -177,9 +176,10 @@ func (e *Explanation) count(view *mesh.View, ways []mesh.Filter) probe.State {
 }
 
 func (e *Explanation) agents(all []mesh.AgentView) {
+	concerned := e.nodes()
 	for i := range all {
 		a := &all[i]
-		if !slices.Contains(e.nodes(), a.Node) {
+		if !slices.Contains(concerned, a.Node) {
 			continue
 		}
 		out := AgentSummary{

@@ -36,28 +36,59 @@ type Frame struct {
 	names               []string
 	nodes, findings     []byte
 	nodesAt, findingsAt uint64
-	rows                [][]byte
-	rowAt               []uint64
-	// familyRows is nil in a mesh with one address family.
-	familyRows [][][]byte
+	rows                []frameRow
+	targets             []target
+	// hasFamilies says that the mesh has both address families.
+	hasFamilies bool
 
 	mu       sync.Mutex // guards the two below
 	messages map[uint64][]byte
 	zips     map[uint64][]byte
 }
 
-// DrawFrame makes the frame that follows prev, which is nil for the first.
+// frameRow is the row of one node.
+type frameRow struct {
+	runs []byte
+	// byFamily has the runs of each family alone, nil where they are the same as runs.
+	byFamily [mesh.Families][]byte
+	isCoarse bool
+	// from and drawn are what it was drawn from, and when. version is that in which it last changed.
+	from    source
+	drawn   time.Time
+	version uint64
+}
+
+// coarseKept is how long a coarse row is shown although its paths have changed. Each costs as much as a thousand
+// others, and changes with every update while a partition is being confirmed.
+const coarseKept = 10 * time.Second
+
+// isCurrent reports whether the row need not be drawn again.
+func (r *frameRow) isCurrent(from source, now time.Time) bool {
+	if r.isCoarse && now.Sub(r.drawn).Abs() < coarseKept {
+		for network := range from {
+			if from[network].revision != 0 {
+				from[network].revision = r.from[network].revision
+			}
+		}
+	}
+	return from == r.from
+}
+
+func (r *frameRow) looksLike(other *frameRow) bool {
+	return bytes.Equal(r.runs, other.runs) && slices.EqualFunc(r.byFamily[:], other.byFamily[:], bytes.Equal)
+}
+
+// DrawFrame makes the frame that follows prev, which is nil for the first. It draws only the rows that have changed.
 func DrawFrame(v *mesh.View, findings []diagnose.Finding, gaps *coverage.Report, prev *Frame) *Frame {
-	d := newDrawing(v)
-	f := &Frame{At: v.Generated, names: d.names, messages: map[uint64][]byte{}, zips: map[uint64][]byte{}}
-	f.nodes, f.rows, f.findings = d.nodesJSON(), d.rowsJSON(), findingsJSON(findings)
-	f.familyRows, f.now = d.familyRows(f.rows), nowJSON(v, gaps)
 	if prev == nil {
 		prev = &Frame{Version: firstVersion()}
 	}
-	f.Version, f.base = prev.Version, prev.base
-	next := prev.Version + 1
-	changed := func() uint64 { f.Version = next; return next }
+	d := newDrawing(v)
+	f := &Frame{At: v.Generated, names: d.names, targets: d.targets, Version: prev.Version, base: prev.base,
+		messages: map[uint64][]byte{}, zips: map[uint64][]byte{}}
+	f.drawRows(d, prev)
+	f.nodes, f.findings, f.now = d.nodesJSON(f.rows), findingsJSON(findings), nowJSON(v, gaps)
+	changed := func() uint64 { f.Version = prev.Version + 1; return f.Version }
 	f.nodesAt, f.findingsAt = prev.nodesAt, prev.findingsAt
 	if !bytes.Equal(f.nodes, prev.nodes) {
 		f.nodesAt = changed()
@@ -65,26 +96,36 @@ func DrawFrame(v *mesh.View, findings []diagnose.Finding, gaps *coverage.Report,
 	if !bytes.Equal(f.findings, prev.findings) {
 		f.findingsAt = changed()
 	}
-	f.rowAt = make([]uint64, len(f.rows))
-	if !slices.Equal(f.names, prev.names) || prev.rows == nil || len(f.familyRows) != len(prev.familyRows) {
+	if !slices.Equal(f.names, prev.names) || prev.rows == nil || f.hasFamilies != prev.hasFamilies {
 		f.base = changed()
 		return f
 	}
 	for i := range f.rows {
-		if f.rowAt[i] = prev.rowAt[i]; !f.sameRow(prev, i) {
-			f.rowAt[i] = changed()
+		if f.rows[i].version = prev.rows[i].version; !f.rows[i].looksLike(&prev.rows[i]) {
+			f.rows[i].version = changed()
 		}
 	}
 	return f
 }
 
-func (f *Frame) sameRow(prev *Frame, i int) bool {
-	for family, rows := range f.familyRows {
-		if !bytes.Equal(rows[i], prev.familyRows[family][i]) {
-			return false
+func (f *Frame) drawRows(d *drawing, prev *Frame) {
+	families := d.byFamily()
+	f.rows, f.hasFamilies = make([]frameRow, len(f.names)), families != nil
+	hasSameColumns := slices.Equal(f.names, prev.names) && slices.Equal(f.targets, prev.targets)
+	for n := range f.rows {
+		from, r := d.source(n), &f.rows[n]
+		if hasSameColumns && prev.rows[n].isCurrent(from, f.At) {
+			*r = prev.rows[n]
+			continue
+		}
+		r.from, r.drawn = from, f.At
+		r.runs, r.isCoarse = d.row(n, from)
+		for family, one := range families {
+			if runs, isCoarse := one.row(n, from); !bytes.Equal(runs, r.runs) {
+				r.byFamily[family], r.isCoarse = runs, r.isCoarse || isCoarse
+			}
 		}
 	}
-	return bytes.Equal(f.rows[i], prev.rows[i])
 }
 
 // sizeSince is about how long the message is for somebody who has a version.
@@ -96,12 +137,9 @@ func (f *Frame) sizeSince(have uint64) int {
 	if f.findingsAt > have {
 		n += len(f.findings)
 	}
-	for i, row := range f.rows {
-		if f.rowAt[i] > have || have == 0 {
-			n += len(row) + len(`"1234":[],`)
-			for _, rows := range f.familyRows {
-				n += len(rows[i])
-			}
+	for i := range f.rows {
+		if r := &f.rows[i]; r.version > have || have == 0 {
+			n += len(r.runs) + len(`"1234":[],`) + len(r.byFamily[mesh.IPv4]) + len(r.byFamily[mesh.IPv6])
 		}
 	}
 	return n
@@ -140,7 +178,8 @@ func (f *Frame) message(have uint64) []byte {
 	if m := f.messages[have]; m != nil {
 		return m
 	}
-	b := append([]byte(`{"version":`), strconv.FormatUint(f.Version, 10)...)
+	b := append(make([]byte, 0, f.sizeSince(have)+256), `{"version":`...)
+	b = strconv.AppendUint(b, f.Version, 10)
 	b = append(b, `,"since":`...)
 	if have == 0 {
 		b = append(b, "null"...)
@@ -154,10 +193,12 @@ func (f *Frame) message(have uint64) []byte {
 	if f.findingsAt > have {
 		b = append(append(b, `,"findings":`...), f.findings...)
 	}
-	b = f.appendRows(append(b, `,"rows":`...), f.rows, have)
-	if f.familyRows != nil {
-		b = f.appendRows(append(b, `,"families":{"ipv4":`...), f.familyRows[mesh.IPv4], have)
-		b = f.appendRows(append(b, `,"ipv6":`...), f.familyRows[mesh.IPv6], have)
+	b = f.appendRows(append(b, `,"rows":`...), have, func(r *frameRow) []byte { return r.runs })
+	if f.hasFamilies {
+		b = append(b, `,"families":{"ipv4":`...)
+		b = f.appendRows(b, have, func(r *frameRow) []byte { return r.byFamily[mesh.IPv4] })
+		b = append(b, `,"ipv6":`...)
+		b = f.appendRows(b, have, func(r *frameRow) []byte { return r.byFamily[mesh.IPv6] })
 		b = append(b, '}')
 	}
 	b = append(b, "}\n"...)
@@ -169,11 +210,12 @@ func (f *Frame) message(have uint64) []byte {
 
 // appendRows writes the rows that changed after a version, except nil ones. A node's row is never empty, because it
 // has a run for the node itself.
-func (f *Frame) appendRows(b []byte, rows [][]byte, have uint64) []byte {
+func (f *Frame) appendRows(b []byte, have uint64, runs func(*frameRow) []byte) []byte {
 	b = append(b, '{')
 	start := len(b)
-	for i, row := range rows {
-		if row == nil || have != 0 && f.rowAt[i] <= have {
+	for i := range f.rows {
+		row := runs(&f.rows[i])
+		if row == nil || have != 0 && f.rows[i].version <= have {
 			continue
 		}
 		if len(b) > start {

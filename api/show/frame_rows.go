@@ -1,7 +1,8 @@
 package show
 
 import (
-	"bytes"
+	"math/bits"
+	"slices"
 	"strconv"
 
 	"netchecker/mesh"
@@ -27,19 +28,32 @@ var marks = [probe.States]uint16{
 	probe.Failing:  markFailing,
 }
 
+// maxRuns bounds the runs of all rows of a frame, some 20 MB. Each row has an equal share, which is one for every node
+// up to 1,448 nodes. A partition of 5,000 nodes would have 15 million.
+const maxRuns = 2 << 20
+
 // drawing draws the rows of one view. Rows of healthy nodes, nearly all, cost next to nothing.
 type drawing struct {
 	v     *mesh.View
 	names []string
 	// only has a bit for each address family that is drawn.
 	only uint8
-	// agents are each node's, -1 for none; node is each agent's.
+	// agents are each node's, -1 for none.
 	agents [][mesh.Networks]int
-	node   []int
+	// targets are by the agents' numbers.
+	targets []target
 	// blanks are the rows of sources that see nothing wrong, by what the source is.
 	blanks map[blankKey]*blank
 	cells  []uint16
 	bad    []uint32 // for mesh.View.BadOf
+}
+
+// target is what the rows of other nodes depend on of an agent.
+type target struct {
+	node     int32
+	network  mesh.Network
+	families uint8
+	hasLeft  bool
 }
 
 // blankKey is what of a source decides how its row looks when it has no complaint: for each network
@@ -58,7 +72,9 @@ type blank struct {
 const bothFamilies = 1<<mesh.IPv4 | 1<<mesh.IPv6
 
 func newDrawing(v *mesh.View) *drawing {
-	d := &drawing{v: v, only: bothFamilies, node: make([]int, v.Len()), blanks: map[blankKey]*blank{}}
+	nodes := v.Len() / mesh.Networks // nearly always
+	d := &drawing{v: v, only: bothFamilies, targets: make([]target, v.Len()), blanks: map[blankKey]*blank{},
+		names: make([]string, 0, nodes), agents: make([][mesh.Networks]int, 0, nodes)}
 	for i := range v.Len() {
 		a := v.Agent(i)
 		if n := len(d.names); n == 0 || d.names[n-1] != a.Node {
@@ -66,85 +82,106 @@ func newDrawing(v *mesh.View) *drawing {
 			d.agents = append(d.agents, [mesh.Networks]int{-1, -1})
 		}
 		n := len(d.names) - 1
-		d.agents[n][a.Network], d.node[i] = i, n
+		state, _ := v.Reported(i)
+		d.agents[n][a.Network] = i
+		d.targets[i] = target{node: int32(n), network: a.Network, hasLeft: state == mesh.ReportLeft}
+		for f := range mesh.Family(mesh.Families) {
+			if a.Addr(f).IsValid() {
+				d.targets[i].families |= 1 << f
+			}
+		}
 	}
 	d.cells = make([]uint16, len(d.names))
 	return d
 }
 
 // families returns the drawn families in which agent i has an address.
-func (d *drawing) families(i int) (set uint8) {
-	a := d.v.Agent(i)
-	if a.IPv4.IsValid() {
-		set |= 1 << mesh.IPv4
-	}
-	if a.IPv6.IsValid() {
-		set |= 1 << mesh.IPv6
-	}
-	return set & d.only
-}
+func (d *drawing) families(i int) uint8 { return d.targets[i].families & d.only }
 
-// familyRows returns, for each family, the rows that differ from those of both families together; the others are nil.
-// It returns nil unless the mesh has addresses of both families.
-func (d *drawing) familyRows(together [][]byte) (out [][][]byte) {
-	var present uint8
-	for i := range d.v.Len() {
-		present |= d.families(i)
-	}
-	if present != bothFamilies {
+// byFamily returns a drawing for each family alone; nil unless the mesh has addresses of both.
+func (d *drawing) byFamily() (out []*drawing) {
+	if !d.v.HasFamily(mesh.IPv4) || !d.v.HasFamily(mesh.IPv6) {
 		return nil
 	}
 	for family := range mesh.Families {
 		one := *d
 		one.only, one.blanks = 1<<family, map[blankKey]*blank{}
-		rows := one.rowsJSON()
-		for n := range rows {
-			if bytes.Equal(rows[n], together[n]) {
-				rows[n] = nil
-			}
-		}
-		out = append(out, rows)
+		out = append(out, &one)
 	}
 	return out
 }
 
-// rowsJSON returns the runs of what is not ok of every node, "" for a row that is ok.
-func (d *drawing) rowsJSON() [][]byte {
-	rows := make([][]byte, len(d.names))
-	for n := range rows {
-		rows[n] = d.row(n)
-	}
-	return rows
+// source is what a node's row depends on of its own agents.
+type source [mesh.Networks]struct {
+	isReporting, isNew, hasDoubt bool
+	revision                     uint64
 }
 
-func (d *drawing) row(n int) []byte {
-	var key blankKey
-	var reporting [mesh.Networks]bool
-	quiet := true
+func (d *drawing) source(n int) (out source) {
 	for network, i := range d.agents[n] {
 		if i < 0 {
 			continue
 		}
-		state, _ := d.v.Reported(i)
-		reporting[network] = state == mesh.Reporting
-		key[network].families, key[network].knows = d.families(i), reporting[network] && !d.v.IsNew(i)
-		quiet = quiet && key[network].knows && !d.v.HasBad(i) && len(d.v.LacksOf(i)) == 0
+		if state, _ := d.v.Reported(i); state == mesh.Reporting {
+			row, _ := d.v.RowOf(i)
+			s := &out[network]
+			s.isReporting, s.isNew, s.hasDoubt = true, d.v.IsNew(i), row.Doubt != 0
+			// The blank of a new agent is unknown already, and so are thousands of its paths.
+			if !s.isNew && d.v.CountBad(i) > 0 || s.isNew && d.v.HasBroken(i) {
+				s.revision = d.v.Revision(i) + 1
+			}
+		}
+	}
+	return out
+}
+
+// row returns the runs of what is not ok of a node. If they would be too many, it is coarse: see coarsen.
+func (d *drawing) row(n int, from source) (runs []byte, isCoarse bool) {
+	var key blankKey
+	for network, i := range d.agents[n] {
+		if i >= 0 {
+			key[network].families, key[network].knows = d.families(i), from[network].isReporting && !from[network].isNew
+		}
 	}
 	b := d.blank(key)
 	own := b.cells[n] | 7<<(3*mesh.PodToPod) | 7<<(3*mesh.HostToHost)
 	own ^= 3<<(3*mesh.PodToPod) | 3<<(3*mesh.HostToHost) // both become markNone
-	if quiet && b.clear {
-		return appendRun(nil, n, 1, own)
+	if b.clear && from[mesh.Pod].revision == 0 && from[mesh.Host].revision == 0 {
+		return appendRun(nil, n, 1, own), false
 	}
 	copy(d.cells, b.cells)
 	d.cells[n] = own
 	for network, i := range d.agents[n] {
-		// The blank of a new agent is unknown already, and so are thousands of its paths.
-		if reporting[network] && (key[network].knows || d.v.HasBroken(i)) {
-			d.complain(i)
+		if from[network].revision != 0 {
+			d.complain(i, from[network].hasDoubt)
 		}
 	}
-	return appendRuns(d.cells)
+	if most := max(maxRuns/len(d.cells), 1); countRuns(d.cells) > most {
+		own = d.cells[n]
+		coarsen(d.cells, (len(d.cells)+most-1)/most)
+		d.cells[n], isCoarse = own, true
+	}
+	return appendRuns(d.cells), isCoarse
+}
+
+// coarsen gives all cells of each block of so many the block's worst mark of each path kind.
+func coarsen(cells []uint16, size int) {
+	for block := range slices.Chunk(cells, size) {
+		var worst uint16
+		for shift := 0; shift < 3*mesh.PathKinds; shift += 3 {
+			var present uint8
+			for _, cell := range block {
+				present |= 1 << (cell >> shift & 7)
+			}
+			if present != 1<<markNone {
+				present &^= 1 << markNone
+			}
+			worst |= uint16(bits.Len8(present)-1) << shift
+		}
+		for i := range block {
+			block[i] = worst
+		}
+	}
 }
 
 // blank returns the row of a source without complaints.
@@ -159,7 +196,7 @@ func (d *drawing) blank(key blankKey) *blank {
 			mark := uint16(markNone)
 			if i := d.agents[n][to]; i >= 0 && d.families(i)&key[from].families != 0 {
 				mark = markOK
-				if state, _ := d.v.Reported(i); !key[from].knows || state == mesh.ReportLeft {
+				if !key[from].knows || d.targets[i].hasLeft {
 					mark = markUnknown
 				}
 			}
@@ -172,38 +209,42 @@ func (d *drawing) blank(key blankKey) *blank {
 }
 
 // complain enters what the row of agent i says is not ok.
-func (d *drawing) complain(i int) {
-	bad, _ := d.v.BadOf(i, &d.bad)
-	place := d.v.PlacesOf(i)
-	row, _ := d.v.RowOf(i)
-	for _, b := range bad {
-		if p := place[b>>2]; p != mesh.NoPlace {
-			mark := marks[b&3]
-			if row.Doubt != 0 {
-				mark = markUnknown
-			}
-			d.enter(i, p, mark)
+func (d *drawing) complain(i int, hasDoubt bool) {
+	from, families := d.targets[i].network, d.families(i)
+	enter := func(place uint32, mark uint16) { // where no path is, none becomes
+		if place == mesh.NoPlace || int(place>>1) == i || families>>(place&1)&1 == 0 {
+			return
+		}
+		to := d.targets[place>>1]
+		shift, cell := 3*mesh.KindOf(from, to.network), &d.cells[to.node]
+		if !to.hasLeft && *cell>>shift&7 < mark { // one that left is unknown, whatever is said of it
+			*cell = *cell&^(7<<shift) | mark<<shift
 		}
 	}
+	bad, _ := d.v.BadOf(i, &d.bad)
+	place := d.v.PlacesOf(i)
+	for _, b := range bad {
+		mark := marks[b&3]
+		if hasDoubt {
+			mark = markUnknown
+		}
+		enter(place[b>>2], mark)
+	}
 	for _, p := range d.v.LacksOf(i) {
-		d.enter(i, p, markUnknown)
+		enter(p, markUnknown)
 	}
 }
 
-// enter makes the path from agent i to a place at least as bad as mark. Where no path is, none becomes.
-func (d *drawing) enter(i int, place uint32, mark uint16) {
-	to := int(place >> 1)
-	if to == i || d.families(i)>>(place&1)&1 == 0 {
-		return
+// countRuns counts the runs of equal cells that are not 0.
+func countRuns(cells []uint16) (n int) {
+	last := uint16(0)
+	for _, cell := range cells {
+		if cell != last && cell != 0 {
+			n++
+		}
+		last = cell
 	}
-	if state, _ := d.v.Reported(to); state == mesh.ReportLeft {
-		return // unknown, whatever is said of it
-	}
-	shift := 3 * mesh.KindOf(d.v.Agent(i).Network, d.v.Agent(to).Network)
-	cell := &d.cells[d.node[to]]
-	if old := *cell >> shift & 7; old < mark {
-		*cell = *cell&^(7<<shift) | mark<<shift
-	}
+	return n
 }
 
 // appendRuns writes the runs of equal cells that are not 0: start, length, cell, and so on.
@@ -231,8 +272,9 @@ func appendRun(b []byte, at, n int, cell uint16) []byte {
 }
 
 // nodesJSON lists the nodes in the order of the rows and columns.
-func (d *drawing) nodesJSON() []byte {
-	j := &jsonBuf{}
+func (d *drawing) nodesJSON(rows []frameRow) []byte {
+	const usualSize = 128
+	j := &jsonBuf{b: make([]byte, 0, usualSize*len(d.names))}
 	j.raw("[")
 	for n, name := range d.names {
 		if n > 0 {
@@ -248,6 +290,9 @@ func (d *drawing) nodesJSON() []byte {
 		j.text(name)
 		j.raw(`,"zone":`)
 		j.text(zone)
+		if rows[n].isCoarse {
+			j.raw(`,"coarse":true`)
+		}
 		for network, i := range d.agents[n] {
 			if i < 0 {
 				continue

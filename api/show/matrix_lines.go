@@ -14,7 +14,7 @@ import (
 // textPaths lists the paths, the worst first. What an agent that does not report would say of its
 // paths is one line.
 func (m *Matrix) textPaths(w io.Writer) {
-	l := &pathLines{m: m, w: w, silent: -1, hasIPv6: m.View.HasFamily(mesh.IPv6)}
+	l := &pathLines{m: m, w: w, hasIPv6: m.View.HasFamily(mesh.IPv6)}
 	counts := m.View.Counts()
 	for _, state := range [...]probe.State{probe.Failing, probe.Degraded, probe.Unknown, probe.OK} {
 		filter := m.Filter
@@ -23,12 +23,12 @@ func (m *Matrix) textPaths(w io.Writer) {
 			continue
 		}
 		filter.States = mesh.WantState(state)
-		for ref := range m.View.RefsByName(filter) {
-			if l.path(ref); l.isFull {
+		for ref, count := range m.View.FoldedByName(filter) {
+			if l.path(ref, count); l.isFull {
 				break
 			}
 		}
-		if l.silence(); l.isFull {
+		if l.isFull {
 			break
 		}
 	}
@@ -63,44 +63,22 @@ type pathLines struct {
 	n       int
 	isFull  bool // there are more than MaxLines
 	hasIPv6 bool // lines then name their family
-	// silent is the number of the agent whose unknown paths are being counted, -1 for none.
-	silent       int
-	unknownPaths int
-	since        time.Time
 }
 
-func (l *pathLines) path(ref mesh.Ref) {
-	view := l.m.View
-	from, _, _ := view.Ends(ref)
-	if l.silent == from {
-		l.unknownPaths++
+// path writes the line of a path, or of so many of an agent that does not report.
+func (l *pathLines) path(ref mesh.Ref, count int) {
+	from, _, _ := l.m.View.Ends(ref)
+	p := l.m.View.Path(ref)
+	if a := &l.m.Agents[from]; a.Report != mesh.Reporting {
+		why := "nobody fresh reports them: the agent is " + a.Report.String()
+		l.line(probe.Unknown, a.Key.String(), fmt.Sprintf("%d paths", count), p.Since, why)
 		return
 	}
-	l.silence()
-	if l.m.Agents[from].Report != mesh.Reporting {
-		p := view.Path(ref)
-		l.silent, l.unknownPaths, l.since = from, 1, p.Since
-		return
-	}
-	if l.isFull = l.n == MaxLines; l.isFull { // nobody has 100 million paths counted
-		return
-	}
-	p := view.Path(ref)
 	kind := p.Kind().String()
 	if l.hasIPv6 {
 		kind += [mesh.Families]string{" v4", " v6"}[p.Family]
 	}
 	l.line(p.State, p.Source.Node+" -> "+p.Destination.Node, kind, p.Since, pathText(&p))
-}
-
-// silence writes the line of an agent that does not report.
-func (l *pathLines) silence() {
-	if l.silent >= 0 {
-		a := &l.m.Agents[l.silent]
-		why := "nobody fresh reports them: the agent is " + a.Report.String()
-		l.line(probe.Unknown, a.Key.String(), fmt.Sprintf("%d paths", l.unknownPaths), l.since, why)
-	}
-	l.silent = -1
 }
 
 func (l *pathLines) line(state probe.State, from, kind string, since time.Time, text string) {

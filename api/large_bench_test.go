@@ -1,0 +1,109 @@
+package api_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"netchecker/api"
+	"netchecker/api/history"
+	"netchecker/api/metrics"
+	"netchecker/api/show"
+	"netchecker/api/store"
+	"netchecker/api/trust"
+	"netchecker/api/wire"
+	"netchecker/mesh"
+	"netchecker/probe"
+)
+
+// withSeries is a server whose agents have all reported one URL.
+type withSeries struct {
+	*api.Server
+	series []api.AgentSeries
+}
+
+func (s withSeries) AgentSeries(context.Context) ([]api.AgentSeries, error) { return s.series, nil }
+
+// BenchmarkReaders5000 reads a matrix of 5,000 nodes: healthy, with 25 nodes cut off, and split in two with half of the
+// lost paths confirmed.
+func BenchmarkReaders5000(b *testing.B) {
+	c, m, luck := newCluster(b, 5000), mesh.NewMatrix(), rand.New(rand.NewPCG(1, 1))
+	m.SetRoster(c.registry.Roster(), epoch)
+	s, err := api.New(api.Config{Store: store.NewMemory(), Matrix: m, Auth: trust.AuthNone,
+		Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return epoch }})
+	if err != nil {
+		b.Fatal(err)
+	}
+	source := withSeries{Server: s}
+	for _, a := range c.agents {
+		source.series = append(source.series, api.AgentSeries{Label: a.Name, Probes: make([]wire.ProbeSeries, 1)})
+	}
+	s.Mount("/metrics", metrics.Handler(source, "", 30))
+	for _, phase := range []struct {
+		name   string
+		isLost func(node string) bool
+	}{
+		{"healthy", func(string) bool { return false }},
+		{"cut", func(node string) bool { return strings.HasSuffix(node, "00") && node < "node33" }},
+		{"split", func(node string) bool { return node[len(node)-1]%2 == 0 && luck.IntN(2) == 0 }},
+	} {
+		row := c.row(testAgent(0, mesh.Pod), func(to mesh.Key) [probe.Kinds]probe.Status {
+			if phase.isLost(to.Node) {
+				return lost(time.Minute)
+			}
+			return good()
+		})
+		for i := range 4 {
+			row.Services = append(row.Services, probe.Service{Name: fmt.Sprint("s", i), Kind: "tcp", State: probe.OK})
+		}
+		for _, row.Source = range c.agents {
+			if err := m.Put(row, "", epoch); err != nil {
+				b.Fatal(err)
+			}
+		}
+		b.Run(phase.name, func(b *testing.B) { benchReaders(b, s) })
+	}
+}
+
+func benchReaders(b *testing.B, s *api.Server) {
+	run := func(name string, read func()) {
+		b.Run(name, func(b *testing.B) {
+			b.ReportAllocs()
+			began := cpuTime()
+			for b.Loop() {
+				read()
+			}
+			b.ReportMetric((cpuTime()-began).Seconds()*1000/float64(b.N), "cpu-ms/op")
+		})
+	}
+	handler := s.Handler()
+	for _, query := range [][2]string{
+		{"text", "/api/v1/matrix?format=text"}, {"node", "/api/v1/matrix?source=node7"},
+		{"explain", "/api/v1/explain?node=node7"}, {"scrape", "/metrics"},
+	} {
+		run(query[0], func() {
+			r := httptest.NewRequest("GET", query[1], nil)
+			r.Header.Set("Accept-Encoding", "gzip")
+			handler.ServeHTTP(&discard{header: http.Header{}}, r)
+		})
+	}
+	run("counts", func() { s.View().Counts() })
+	var frame *show.Frame
+	run("first-frame", func() { frame = show.DrawFrame(s.View(), nil, nil, nil) })
+	run("next-frame", func() { frame = show.DrawFrame(s.View(), nil, nil, frame) })
+	run("first-record", func() {
+		h, err := history.Open(history.Config{Log: &store.MemoryLog{}, MaxBytes: 1 << 30, MaxAge: time.Hour,
+			Logger: slog.New(slog.DiscardHandler)})
+		if err != nil {
+			b.Fatal(err)
+		}
+		h.Record(s.View(), nil, epoch)
+		h.Close()
+	})
+}
