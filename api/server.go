@@ -128,7 +128,7 @@ type Config struct {
 	Peers *guard.Peers
 	// ReportTTL is how long an agent nobody expects is remembered after its last report; 0 means an hour.
 	ReportTTL time.Duration
-	// MaxAgents bounds the agents and records; 0 means 20,200, those of 5,000 nodes in a rolling update.
+	// MaxAgents bounds the agents and records; 0 means twice the Peers, and at least 20,200.
 	MaxAgents int
 	// Version is what the index says of this program.
 	Version string
@@ -201,7 +201,6 @@ func New(cfg Config) (*Server, error) {
 		cfg.Keys = cfg.Enrolment.Masters
 	}
 	cfg.ReportTTL = cmp.Or(cfg.ReportTTL, time.Hour)
-	cfg.MaxAgents = cmp.Or(cfg.MaxAgents, 20_200)
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
@@ -258,17 +257,18 @@ func (s *Server) connect() {
 	cfg := &s.cfg
 	s.book.init()
 	s.news.init()
+	maxAgents := func() int { return cmp.Or(cfg.MaxAgents, cfg.Peers.Room()) }
 	t := trust.Config{
 		Auth: cfg.Auth, Keys: cfg.Keys, MeshKeys: cfg.MeshKeys, AllowUnsigned: cfg.AllowUnsigned,
 		PodAddrs: cfg.PodAddrs, PodGone: cfg.PodGone, SignsOld: cfg.SignsOld,
-		MaxAgents: cfg.MaxAgents, Now: s.now, Log: s.log,
+		MaxAgents: maxAgents, Now: s.now, Log: s.log,
 	}
 	s.gate, s.enroller = trust.NewGate(t), trust.NewEnroller(t, cfg.Enrolment, s.place)
 	reported := func(rec *wire.Record, now time.Time) { s.book.reported(rec.Label(), rec.Interval(), now, now) }
 	s.intake = intake.New(intake.Config{
 		Trust: s.gate, Store: cfg.Store, Matrix: cfg.Matrix, Roster: cfg.Roster,
 		Answer: s.answer, Sighted: cfg.Sighted, Measured: s.measuring.measured, Reported: reported,
-		Peers: cfg.Peers, MaxAgents: cfg.MaxAgents, Now: s.now, Log: s.log,
+		Peers: cfg.Peers, MaxAgents: maxAgents, Now: s.now, Log: s.log,
 	})
 }
 

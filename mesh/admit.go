@@ -37,8 +37,9 @@ var refusalNames = [Refusals]string{
 func (r Refusal) String() string { return refusalNames[min(r, Refusals-1)] }
 
 const (
-	// MaxMembers is the most members that a registry holds: twice the agents of 5,000 nodes.
-	MaxMembers = 20_000
+	// MaxMembers is the most members that a registry holds: as many as a table has room for in both families. The
+	// roster is what the server's other limits grow with.
+	MaxMembers = MaxDests / Families
 	// leastStrangers and strangersPerProven bound the unproven members where an authority is known: a
 	// mesh that is being upgraded has many, made-up ones are without number.
 	leastStrangers     = 256

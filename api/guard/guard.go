@@ -8,6 +8,7 @@ package guard
 import (
 	"container/heap"
 	"container/list"
+	"math"
 	"net"
 	"net/http"
 	"net/netip"
@@ -16,8 +17,8 @@ import (
 )
 
 const (
-	// wantedConns is room for the connections of 10,000 agents, twice over in a rolling update.
-	wantedConns = 24_000
+	// otherConns are for readers, and for agents that have a second connection.
+	otherConns = 3_800
 	// otherFiles are left for everything but connections: the store, gossip, probes.
 	otherFiles = 512
 	// idleTime is how long a connection may be silent between requests: agents post a row at least every
@@ -33,21 +34,12 @@ const (
 	secondChances = 64
 )
 
-// MaxConns is how many connections the process can afford: 24,000, or what the limit on open files leaves.
-func MaxConns() int {
-	limit, known := openFileLimit()
-	if !known {
-		return 512
-	}
-	return int(min(max(limit-otherFiles, 64), wantedConns))
-}
-
 // Guard bounds the connections of one listener. A new connection always gets in: when there are too many,
 // another one is closed. It is one of the source address that holds most, where known addresses count
 // knownConns fewer: first one that is idle or whose request does not arrive, then one whose request is being
 // handled. Below the bound nobody is limited, so many agents may share an address. Any goroutine may use it.
 type Guard struct {
-	most  int
+	most  func() int
 	known func(netip.Addr) bool
 
 	mu      sync.Mutex // guards everything below
@@ -63,8 +55,22 @@ func New(conns int, known func(netip.Addr) bool) *Guard {
 	if known == nil {
 		known = func(netip.Addr) bool { return false }
 	}
-	return &Guard{most: conns, known: known, sources: map[netip.Addr]*source{}}
+	return &Guard{most: func() int { return conns }, known: known, sources: map[netip.Addr]*source{}}
 }
+
+// ForPeers returns the guard of a server. Its bound grows with the peers, as far as the limit on open files allows.
+func ForPeers(peers *Peers) *Guard {
+	affordable := 512
+	if limit, known := openFileLimit(); known {
+		affordable = int(min(max(limit-otherFiles, 64), math.MaxInt32))
+	}
+	g := New(0, func(a netip.Addr) bool { return peers.Known(a, time.Now()) })
+	g.most = func() int { return min(affordable, peers.Room()+otherConns) }
+	return g
+}
+
+// MaxConns is how many connections may be open now.
+func (g *Guard) MaxConns() int { return g.most() }
 
 // Stats counts connections: those open now, and those that had to go for others since the start.
 type Stats struct {
@@ -138,7 +144,7 @@ func (g *Guard) admit(raw net.Conn) *conn {
 	s.conns++
 	heap.Fix(&g.ranking, s.rank)
 	var victim *conn
-	if g.open++; g.open > g.most {
+	if g.open++; g.open > g.most() {
 		victim = g.ranking.victim(c)
 		g.drop(victim)
 		g.evicted++

@@ -156,9 +156,24 @@ func TestABusyConnectionIsNotClosedForANewOne(t *testing.T) {
 	}
 }
 
-func TestMaxConnsLeavesRoomForOtherFiles(t *testing.T) {
-	if n := guard.MaxConns(); n < 64 || n > 24_000 {
-		t.Errorf("%d", n)
+func TestForPeers_GrowsWithTheRoster(t *testing.T) {
+	var peers guard.Peers
+	g := guard.ForPeers(&peers)
+	few := g.MaxConns()
+	if few < 64 || few > 24_000 || peers.Room() != 20_200 {
+		t.Errorf("without a roster: %d connections and %d agents", few, peers.Room())
+	}
+	addrs := make([]netip.Addr, 30_000)
+	for i := range addrs {
+		addrs[i] = netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)})
+	}
+	peers.List(addrs)
+	var files syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files); err != nil {
+		t.Fatal(err)
+	}
+	if want := int(min(64_000, files.Cur-512)); g.MaxConns() != want || peers.Room() != 60_200 {
+		t.Errorf("15,000 nodes: %d connections and %d agents, want %d and 60,200", g.MaxConns(), peers.Room(), want)
 	}
 }
 

@@ -12,8 +12,10 @@ const (
 	// vouchTime is how long an address stays known after somebody proved there who they are: agents do so
 	// at least every 15 seconds.
 	vouchTime = time.Minute
-	// maxVouched bounds the addresses known that way: those of 10,000 agents, twice over.
-	maxVouched = 20_000
+	// minRoom is for a server that has no roster: the agents of 5,000 nodes in a rolling update.
+	minRoom = 20_000
+	// spareRoom is for senders that no roster lists.
+	spareRoom = 200
 )
 
 // Peers are the addresses of known peers: those listed, and those where somebody proved lately who they
@@ -35,6 +37,17 @@ func (p *Peers) List(addrs []netip.Addr) {
 	p.listed.Store(&listed)
 }
 
+// Room is how many agents a server makes room for: those listed, twice over in a rolling update. p may be nil.
+func (p *Peers) Room() int {
+	listed := 0
+	if p != nil {
+		if all := p.listed.Load(); all != nil {
+			listed = len(*all)
+		}
+	}
+	return max(minRoom, 2*listed) + spareRoom
+}
+
 // Vouch notes that somebody at an address proved at now who they are.
 func (p *Peers) Vouch(addr netip.Addr, now time.Time) {
 	addr = addr.Unmap().WithZone("")
@@ -50,7 +63,7 @@ func (p *Peers) Vouch(addr netip.Addr, now time.Time) {
 		p.swept = now
 		maps.DeleteFunc(p.vouched, func(_ netip.Addr, at time.Time) bool { return now.Sub(at) > vouchTime })
 	}
-	if _, there := p.vouched[addr]; there || len(p.vouched) < maxVouched {
+	if _, there := p.vouched[addr]; there || len(p.vouched) < p.Room() {
 		p.vouched[addr] = now
 	}
 }

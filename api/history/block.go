@@ -52,8 +52,8 @@ const (
 	// maxBody bounds the paths of one block before compression: blocks of some 64 KB in a bolt file
 	// fit into the room that old ones leave.
 	maxBody = 1 << 18
-	// maxContent bounds what a block unpacks to. One block has all agents: 65,536 with the longest names take 40 MB.
-	maxContent = 64 << 20
+	// maxContent bounds what a block unpacks to. One block has all agents: 32,768 with the longest names take 20 MB.
+	maxContent = 32 << 20
 )
 
 var errDamaged = errors.New("block is damaged")

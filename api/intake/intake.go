@@ -64,7 +64,7 @@ type Config struct {
 	// Peers tells the addresses of peers from those of strangers, and is told of more; nil for none.
 	Peers *guard.Peers
 	// MaxAgents bounds the agents with reports.
-	MaxAgents int
+	MaxAgents func() int
 	Now       func() time.Time
 	Log       *slog.Logger
 }

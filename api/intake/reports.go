@@ -112,7 +112,7 @@ func (s *Intake) keepReport(
 		return why, err
 	}
 	if old == nil {
-		if known := s.cfg.Store.Len(); known >= s.cfg.MaxAgents {
+		if known := s.cfg.Store.Len(); known >= s.cfg.MaxAgents() {
 			return wire.Overloaded, wire.Failf(http.StatusServiceUnavailable,
 				"agent %q: %d are known: no more agents are allowed", m.Name, known)
 		}

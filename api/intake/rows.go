@@ -188,7 +188,7 @@ func (s *Intake) store(m *wire.Message, t *terms, now time.Time) (err error) {
 	if err != nil && !hasNoBase {
 		return err
 	}
-	lastFull := s.senders.accepted(m.Row, isFull, t.share, s.cfg.MaxAgents, now)
+	lastFull := s.senders.accepted(m.Row, isFull, t.share, s.cfg.MaxAgents(), now)
 	t.ack.Full = hasNoBase || !inSync && now.Sub(lastFull).Abs() >= resyncPause
 	if !hasNoBase {
 		t.ack.Sequence = m.Row.Sequence

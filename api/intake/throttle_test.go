@@ -89,11 +89,12 @@ func (u unread) Read([]byte) (int, error) {
 
 func TestPostRow_BehindRefusesUnreadAndCallsNobodySilent(t *testing.T) {
 	now, matrix, log := epoch, mesh.NewMatrix(), slog.New(slog.DiscardHandler)
+	ten := func() int { return 10 }
 	clock := func() time.Time { return now }
 	s := New(Config{
-		Trust:  trust.NewGate(trust.Config{Auth: trust.AuthNone, MaxAgents: 10, Now: clock, Log: log}),
+		Trust:  trust.NewGate(trust.Config{Auth: trust.AuthNone, MaxAgents: ten, Now: clock, Log: log}),
 		Answer: func(*wire.Message, uint64, time.Time) wire.RowAnswer { return wire.RowAnswer{} },
-		Matrix: matrix, MaxAgents: 10, Now: clock, Log: log,
+		Matrix: matrix, MaxAgents: ten, Now: clock, Log: log,
 	})
 	e := echo.New()
 	e.POST("/:name", s.PostRow)

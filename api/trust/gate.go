@@ -32,7 +32,7 @@ type Config struct {
 	// Version 1 has no session, so only this check can reject a replay after the server has restarted.
 	SignsOld func(name string, boot uint64) bool
 	// MaxAgents bounds the names remembered.
-	MaxAgents int
+	MaxAgents func() int
 	Now       func() time.Time
 	Log       *slog.Logger
 }

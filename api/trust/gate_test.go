@@ -13,7 +13,7 @@ import (
 // another agent as often. Neither may cost that agent a row.
 func TestNoAgentKeepsTheServerBusyByItself(t *testing.T) {
 	keys, now := wire.NewKeys([]byte("0123456789abcdef0123456789abcdef")), epoch
-	gate := NewGate(Config{Auth: AuthSecret, Keys: keys, MeshKeys: keys, MaxAgents: 10,
+	gate := NewGate(Config{Auth: AuthSecret, Keys: keys, MeshKeys: keys, MaxAgents: func() int { return 10 },
 		Now: func() time.Time { return now }, Log: slog.New(slog.DiscardHandler)})
 	admit := func(name string, sequence uint64) bool {
 		m := wire.Message{Purpose: wire.ForRow, Name: name}

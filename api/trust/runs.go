@@ -45,10 +45,10 @@ type runs struct {
 	byName map[string]*run
 	// holders are the names that last reported from a node and network.
 	holders map[mesh.Key]string
-	most    int
+	most    func() int
 }
 
-func newRuns(most int) runs {
+func newRuns(most func() int) runs {
 	return runs{byName: map[string]*run{}, holders: map[mesh.Key]string{}, most: most}
 }
 
@@ -134,7 +134,7 @@ func (r *runs) accept(m *wire.Message, now time.Time) (fresh bool, err error) {
 	}
 	known := r.byName[m.Name]
 	if known == nil {
-		if len(r.byName) >= r.most && !r.evict(m.Signed, now) {
+		if len(r.byName) >= r.most() && !r.evict(m.Signed, now) {
 			return false, fmt.Errorf("agent %q: %d are known: %w", m.Name, len(r.byName), errFull)
 		}
 		known = &run{boot: m.Signature.Boot, owner: m.Owner, quiet: reportQuiet}

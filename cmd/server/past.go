@@ -22,7 +22,7 @@ type pastPods struct {
 const (
 	// rememberPast is how long a pod that is gone is remembered, maxPast how many are at most.
 	rememberPast = 24 * time.Hour
-	maxPast      = 20_000
+	maxPast      = 2 * mesh.MaxMembers
 )
 
 // podLister is the part of kube.Cluster that pastPods asks.

@@ -212,7 +212,7 @@ func Run(ctx context.Context, cfg Config) error {
 }
 
 func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listener) error {
-	door := guard.New(guard.MaxConns(), func(a netip.Addr) bool { return s.peers.Known(a, time.Now()) })
+	door := guard.ForPeers(&s.peers)
 	front := door.Server(s.named(face.Handler()))
 	front.RegisterOnShutdown(face.EndStreams)
 	front.ErrorLog = slog.NewLogLogger(s.log.Handler(), slog.LevelDebug)

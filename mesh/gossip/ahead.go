@@ -9,8 +9,6 @@ import (
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/memberlist"
-
-	"netchecker/mesh"
 )
 
 // Members number what is said of each of them (its incarnation), and contradict with a higher number than they hear.
@@ -82,8 +80,8 @@ func trimList(message []byte, latest uint32) (trimmed []byte, alive map[string]u
 	return trimmed, alive, err
 }
 
-// maxEntries is the most entries of a list: the living and the lately dead.
-const maxEntries = 2 * mesh.MaxMembers
+// maxEntries is the most entries of a list: the living and the lately dead. Released members accept no more.
+const maxEntries = 40_000
 
 // fitList returns a list of ours as others accept it: one that is too long for them comes without the dead and
 // the departed. Memberlist forgets these only after it has probed all members once, which takes 14 hours of 10,000,
