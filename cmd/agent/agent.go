@@ -76,14 +76,22 @@ type Agent struct {
 	// orders are measurements that a server wants, measured is the last one's result.
 	orders   chan wire.ThroughputOrder // length 1
 	measured atomic.Pointer[probe.Throughput]
-	// unheard says that no server that gossip tells of took the last row, answering lists the addresses that did.
+	// unheard says that no server that gossip tells of got the last update, answering lists the addresses that did.
 	unheard   atomic.Bool
 	answering atomic.Pointer[[]string]
 
-	// These belong to the goroutine that sends rows.
-	reporter     *core.Reporter
-	statuses     []probe.PathStatus
+	// These belong to the goroutine that sends updates.
+	measurements *core.Measurements
+	// posted are the addresses to post to, best first, and serverStates has an entry for each.
+	posted       []string
 	serverStates map[string]*serverState
+	// underWay counts the deliveries that have not come out of delivered yet.
+	underWay  int
+	delivered chan *delivery
+	// pathsChanged says that paths have changed since pathsSeen, when statuses were read.
+	pathsChanged bool
+	pathsSeen    time.Time
+	statuses     []probe.PathStatus
 	unwanted     unwanted
 	ordered      []uint64 // the last measurements taken on
 
@@ -101,7 +109,7 @@ func Run(ctx context.Context, cfg Config) error {
 	}
 	a := &Agent{cfg: cfg, log: cfg.Log, boot: uint64(time.Now().UnixNano()), codec: mesh.NewCodec(),
 		reader: read.NewReader(cfg.Privileged), evidenceNews: make(chan struct{}, 1), sizesNews: make(chan struct{}, 1),
-		orders: make(chan wire.ThroughputOrder, 1)}
+		orders: make(chan wire.ThroughputOrder, 1), delivered: make(chan *delivery)}
 	var err error
 	if a.trust, err = newTrust(&cfg); err != nil {
 		return err
@@ -126,7 +134,7 @@ func Run(ctx context.Context, cfg Config) error {
 	}
 	a.log.Info("agent started", "node", cfg.Node, "network", cfg.Network.String(), "name", cfg.Pod,
 		"ipv4", cfg.IPv4, "ipv6", cfg.IPv6, "mtu", cfg.MTU, "version", cfg.Version)
-	a.reporter = core.NewReporter(time.Now(), a.gossip.Self().ID(), a.engine, a.echo)
+	a.measurements = core.NewMeasurements(a.engine, a.echo)
 	return a.live(ctx, listener)
 }
 
@@ -150,7 +158,7 @@ func (a *Agent) live(ctx context.Context, listener net.Listener) error {
 	})
 	asking.Go(func() error { return a.engine.Run(ask) })
 	asking.Go(func() error { return a.followRoster(ask) })
-	asking.Go(func() error { return a.sendRows(a.toServers(ask)) })
+	asking.Go(func() error { return a.sendUpdates(a.toServers(ask)) })
 	asking.Go(func() error { return a.sendReports(a.toServers(ask)) })
 	asking.Go(func() error { return a.watch.Run(a.toServices(ask)) })
 	asking.Go(func() error { return a.trust.follow(ask, a.log) })
@@ -184,7 +192,7 @@ func (a *Agent) stop() {
 	ctx, cancel := context.WithTimeout(context.Background(), lastRowExpires)
 	defer cancel()
 	a.log.Info("stopping: this agent is reported as down unless it restarts; SIGINT would have retired it")
-	a.step(ctx, core.Inputs{Stopping: true})
+	a.sendLast(ctx, func(head *mesh.Row) { head.Interval = mesh.MinRowInterval })
 	time.Sleep(lastRowExpires)
 }
 
@@ -192,7 +200,7 @@ func (a *Agent) goodbye() {
 	ctx, cancel := context.WithTimeout(context.Background(), a.cfg.LameDuck)
 	defer cancel()
 	a.log.Info("leaving", "answering_for", a.cfg.LameDuck)
-	a.step(ctx, core.Inputs{Leaving: true})
+	a.sendLast(ctx, func(head *mesh.Row) { head.Leaving = true })
 	if err := a.gossip.Leave(ctx); err != nil {
 		a.log.Warn("cannot leave the gossip", "error", err)
 	}

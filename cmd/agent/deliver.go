@@ -6,7 +6,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -17,12 +16,17 @@ import (
 	core "netchecker/mesh/agent"
 )
 
-// serverState is what the agent remembers of one server between rows.
+// serverState is what the agent remembers of one server between updates.
 type serverState struct {
 	core.Telling
+	sender *core.Sender
+	// isBusy says that a delivery is under way. isReached and isUnreached say how the last ended, if there was one.
+	isBusy, isReached, isUnreached bool
+	// wantsRows says that the server accepts no updates.
+	wantsRows bool
 	// roster is the version that the server's last answer told.
 	roster uint64
-	// knows is the table that the server has seen.
+	// knows is the table of the last row that the server accepted.
 	knows mesh.TableHash
 	// zone is the last in which the server said that the node is: two may disagree, and neither is to be believed with
 	// each row.
@@ -37,127 +41,249 @@ type serverState struct {
 	nodePort wire.NodePort
 }
 
-// wantsEvidence reports whether some server is to be told at once what was read last: one that took the last row,
-// where any did. Only the goroutine that sends rows may call it.
-func (a *Agent) wantsEvidence() bool {
-	news, now := a.packed.Load(), time.Now()
-	if len(a.serverStates) == 0 {
-		return news != nil
-	}
-	answering := *a.answering.Load()
-	for at, s := range a.serverStates {
-		if (len(answering) == 0 || slices.Contains(answering, at)) && s.Hurries(news, now) {
-			return true
-		}
-	}
-	return false
+// delivery is one update or row on its way to a server.
+type delivery struct {
+	at    string
+	state *serverState
+	// Either update or row is set. read is the evidence that it carries, or nil.
+	update *mesh.Update
+	row    *mesh.Row
+	read   *core.Reading
+	plan   *core.Plan
+
+	answer *wire.RowAnswer
+	err    error
 }
 
-// deliverRow posts the row to every server at once and takes in what they answer. What could not
-// be delivered is forgotten: the next row says everything anew. Once one has taken it the others have not
-// much time: for minutes gossip hears a server whose machine has died, and to wait for that one would make
-// the rows of all others overdue.
-func (a *Agent) deliverRow(ctx context.Context, row *mesh.Row, peers []string) {
-	ctx, cancel := context.WithTimeout(ctx, core.RowTimeout)
-	defer cancel()
-	p := a.plan.Load()
+const (
+	// maxDeliveries bounds the deliveries under way: where gossip is blocked, every former server is tried.
+	maxDeliveries = 4
+	// lastGrace is how long other servers may take over the last update once one has it. It is enough for a relay.
+	lastGrace = 700 * time.Millisecond
+)
+
+// followServers gives each address to post to a state, and forgets the others.
+func (a *Agent) followServers(now time.Time) {
 	servers := a.servers()
+	if slices.Equal(servers, a.posted) {
+		return
+	}
+	id, nodes := a.gossip.Self().ID(), a.plan.Load().Nodes
 	states := make(map[string]*serverState, len(servers))
-	took := make([]bool, len(servers))
-	var first sync.Once
-	var end *time.Timer
-	var g errgroup.Group
-	g.SetLimit(4)
-	for i, at := range servers {
-		s := a.serverStates[at]
-		if s == nil {
-			s = &serverState{Telling: core.NewTelling(time.Now(), row.Source.ID(), p.Nodes)}
+	for _, at := range servers {
+		if states[at] = a.serverStates[at]; states[at] != nil {
+			continue
 		}
-		states[at] = s
-		g.Go(func() error {
-			if took[i] = a.postRow(ctx, at, s, peers, row); took[i] {
-				first.Do(func() { end = time.AfterFunc(graceFor(row.Interval), cancel) })
-			}
-			return nil
-		})
+		states[at] = &serverState{Telling: core.NewTelling(now, id, nodes), sender: core.NewSender(now, id, nodes)}
+		// A new server is reached through the Service before gossip tells its own address.
+		if service := a.serverStates[a.cfg.ServerEndpoint]; service != nil && service.isReached {
+			states[at].sender, states[at].wantsRows = service.sender.Fork(), service.wantsRows
+		}
 	}
-	_ = g.Wait() // nothing returns an error
-	if end != nil {
-		end.Stop()
+	a.posted, a.serverStates = servers, states
+}
+
+// startDue starts the deliveries that are due, and returns how long it is until the next.
+func (a *Agent) startDue(ctx context.Context, now time.Time) (wait time.Duration) {
+	wait = mesh.MaxRowInterval
+	var due []string
+	for _, at := range a.posted {
+		switch s := a.serverStates[at]; {
+		case s.isBusy:
+		case s.sender.Due().After(now):
+			wait = min(wait, s.sender.Due().Sub(now))
+		case a.underWay+len(due) < maxDeliveries:
+			due = append(due, at)
+		}
 	}
-	roster := a.gossip.Roster()
-	dead := core.AcceptedBy(roster, mesh.Dead, servers, took)
-	a.unheard.Store(len(core.AcceptedBy(roster, mesh.Alive, servers, took))+len(dead) == 0)
-	a.gossip.Heard(dead)
+	if len(due) > 0 {
+		a.start(ctx, due, a.readHead(now), now)
+		wait = 0 // reading may have found news for the others
+	}
+	return wait
+}
+
+// readHead reads all that the agent has measured, and returns the head of the messages that tell it.
+func (a *Agent) readHead(now time.Time) mesh.Row {
+	plan := a.plan.Load()
+	head := a.measurements.Read(now, a.gossip.Self(), plan, a.senders()...)
+	head.Services, head.Gaps = a.watch.Snapshot(), a.gaps.current()
+	head.Unwanted = a.unwanted.look(a.echo.Stats(), a.echo.OddSource, now)
+	a.gossip.Heard(plan.Answering(a.measurements.Paths()))
+	return head
+}
+
+// start starts a delivery to each of the servers. Each comes out of a.delivered, and must be given to finish.
+func (a *Agent) start(ctx context.Context, servers []string, head mesh.Row, now time.Time) {
+	peers := a.peers(a.measurements.Paths())
+	for _, at := range servers {
+		s := a.serverStates[at]
+		d, own := &delivery{at: at, state: s, plan: a.measurements.Plan()}, &head
+		if read := a.packed.Load(); s.Wants(read, now) {
+			d.read, own = read, read.In(own, now)
+		}
+		if s.nodePort.Port == 0 {
+			own = withoutNodePorts(own)
+		}
+		if s.wantsRows {
+			d.row = a.measurements.Row(now, s.sender, *own)
+		} else {
+			d.update = a.measurements.Update(now, s.sender, *own)
+		}
+		s.isBusy = true
+		a.underWay++
+		roster, knows := s.roster, s.knows
+		go func() {
+			d.answer, d.err = a.post(ctx, d, peers, roster, knows)
+			a.delivered <- d
+		}()
+	}
+}
+
+// post posts a delivery to a server that last told a version of the roster, and accepted a row with a table.
+func (a *Agent) post(
+	ctx context.Context, d *delivery, peers []string, roster uint64, knows mesh.TableHash,
+) (answer *wire.RowAnswer, err error) {
+	timeout := core.RowTimeout
+	if d.update != nil { // to give up before the next is due would only cost a busy server another connection
+		timeout = max(timeout, d.update.Head.Interval)
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if d.update != nil {
+		answer, _, err = a.client.PostUpdate(ctx, d.at, peers, d.update, d.plan.Index, roster)
+		return answer, err
+	}
+	postRow := func(withTable bool) {
+		body := a.codec.Encode(nil, d.row, withTable)
+		answer, _, err = a.client.PostRow(ctx, d.at, peers, d.row.Sequence, body, roster)
+	}
+	if postRow(core.SendsTable(d.row.Table, knows)); errors.Is(err, mesh.ErrUnknownTable) {
+		postRow(true)
+	}
+	return answer, err
+}
+
+// sendLast sends every server one more update, whose head last changes. For minutes gossip hears a server whose machine
+// has died, so it does not wait long for the others once one has it.
+func (a *Agent) sendLast(ctx context.Context, last func(head *mesh.Row)) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	send := func(servers ...string) {
+		now := time.Now()
+		head := a.readHead(now)
+		last(&head)
+		a.start(ctx, servers, head, now)
+	}
+	a.followServers(time.Now())
+	send(a.posted[:min(len(a.posted), maxDeliveries)]...)
+	for a.underWay > 0 {
+		d := <-a.delivered
+		a.finish(d)
+		switch {
+		case d.update != nil && !d.update.IsFull() && d.err == nil && d.answer.Ack.Full,
+			errors.Is(d.err, client.ErrNoUpdates):
+			send(d.at)
+		case d.err == nil:
+			defer time.AfterFunc(lastGrace, cancel).Stop()
+		}
+	}
+}
+
+// finish takes in how a delivery has ended.
+func (a *Agent) finish(d *delivery) {
+	s, now := d.state, time.Now()
+	a.underWay--
+	s.isBusy, s.isReached = false, true
+	switch {
+	case d.err == nil:
+		a.accepted(d, now)
+	case errors.Is(d.err, client.ErrNoRows): // a server of the original kind: it gets reports
+		s.wantsRows = true
+		s.sender.Failed(now, 0)
+	case errors.Is(d.err, client.ErrNoUpdates):
+		a.log.Debug("sending rows in place of updates", "server", d.at, "error", d.err)
+		s.wantsRows = true
+		s.sender.Failed(now, 0)
+		s.sender.Hurry(now)
+	default:
+		a.log.Debug("cannot deliver update", "server", d.at, "error", d.err)
+		s.isReached = errors.Is(d.err, client.ErrBusy) // to try its other addresses too would add to its load
+		s.sender.Failed(now, client.RetryAfter(d.err))
+	}
+	s.isUnreached = !s.isReached
+	a.noteReached()
+	a.wonder(a.posted, a.serverStates)
+	a.takeOrder(a.posted, a.serverStates)
+	a.watchServices(a.posted, a.serverStates)
+}
+
+// noteReached publishes which servers are reached, and tells gossip of those that it calls dead.
+func (a *Agent) noteReached() {
 	var answering []string
-	for i, at := range servers {
-		if took[i] {
+	reached, hoped := make([]bool, len(a.posted)), make([]bool, len(a.posted))
+	for i, at := range a.posted {
+		s := a.serverStates[at]
+		reached[i] = s.isReached
+		hoped[i] = s.isReached || !s.isUnreached && !a.unheard.Load() // one that is not tried yet changes nothing
+		if s.isReached {
 			answering = append(answering, at)
 		}
 	}
+	roster := a.gossip.Roster()
+	dead := core.AcceptedBy(roster, mesh.Dead, a.posted, reached)
+	a.unheard.Store(len(core.AcceptedBy(roster, mesh.Alive, a.posted, hoped))+len(dead) == 0)
 	a.answering.Store(&answering)
-	a.serverStates = states
-	a.wonder(servers, states)
-	a.takeOrder(servers, states)
-	a.watchServices(servers, states)
+	a.gossip.Heard(dead)
 }
 
-// postRow posts the row to one server, with what was read of the node if that server wants it, and reports whether it
-// took the row.
-func (a *Agent) postRow(ctx context.Context, at string, s *serverState, peers []string, row *mesh.Row) (taken bool) {
-	read := a.packed.Load()
-	if now := time.Now(); s.Wants(read, now) {
-		row = read.In(row, now)
-	} else {
-		read = nil
-	}
-	if s.nodePort.Port == 0 {
-		row = withoutNodePorts(row)
-	}
-	post := func(withTable bool) (*wire.RowAnswer, error) {
-		body := a.codec.Encode(nil, row, withTable)
-		answer, _, err := a.client.PostRow(ctx, at, peers, row.Sequence, body, s.roster)
-		return answer, err
-	}
-	answer, err := post(core.SendsTable(row.Table, s.knows))
-	if errors.Is(err, mesh.ErrUnknownTable) {
-		answer, err = post(true)
-	}
-	if errors.Is(err, client.ErrNoRows) { // a server of the original kind: it gets reports
-		return true
-	}
-	if err != nil {
-		a.log.Debug("cannot deliver row", "server", at, "error", err)
-		return false
-	}
-	s.knows = row.Table.Hash()
-	session := s.Session
-	if answer.Authentic {
-		session = answer.Session
-	}
-	s.Told(read, session, time.Now())
+// accepted takes in the answer to a delivery.
+func (a *Agent) accepted(d *delivery, now time.Time) {
+	s, answer, head := d.state, d.answer, d.row
 	if !answer.Authentic { // of a server of an old version, or of somebody else
-		a.log.Debug("answer not signed with this agent's key: nothing of it is adopted", "server", at)
-		return true
+		a.log.Debug("answer not signed with this agent's key: nothing of it is adopted", "server", d.at)
+		answer = &wire.RowAnswer{Session: s.Session}
 	}
+	if d.update != nil {
+		head = &d.update.Head
+		s.sender.Acked(now, answer.Ack)
+		if answer.Ack.Sequence == 0 { // not applied
+			d.read = nil
+		}
+		if answer.Ack.Sequence == 0 && answer.Ack.Full { // without keys there is no session to show a restart
+			s.Telling = core.NewTelling(now, head.Source.ID(), d.plan.Nodes)
+		}
+	} else {
+		s.sender.RowAccepted(now, d.plan.Nodes)
+		s.knows = d.row.Table.Hash()
+	}
+	s.wantsRows = answer.Ack == mesh.Ack{}
+	s.Told(d.read, answer.Session, now)
+	if answer.Authentic {
+		a.obey(s, answer, head.Known)
+	}
+}
+
+// obey does what an authentic answer says to a message that named the known agents.
+func (a *Agent) obey(s *serverState, answer *wire.RowAnswer, known mesh.Known) {
 	s.roster = answer.Roster.Version
 	if answer.Services != nil {
 		s.services = answer.Services
 	}
 	s.lookUps, s.throughput, s.nodePort = answer.LookUps, answer.Throughput, answer.NodePort
 	s.Hold(answer.HoldEvidence, a.plan.Load().Nodes)
-	if s.Hurries(a.packed.Load(), time.Now()) { // it was restarted, or holds nothing back any longer
-		wake(a.evidenceNews)
+	if now := time.Now(); s.Hurries(a.packed.Load(), now) { // it was restarted, or holds nothing back any longer
+		s.sender.Hurry(now)
 	}
+	a.engine.Request(answer.Rechecks)
 	a.learn(answer)
 	if zone, isSaid := answer.Zones[a.cfg.Node]; isSaid && zone != s.zone {
 		s.zone = zone
 		a.adoptZone(zone)
 	}
-	if p := a.plan.Load(); answer.Roster.Known && p.Known == row.Known && len(p.Unvouched) > 0 {
+	if p := a.plan.Load(); answer.Roster.Known && p.Known == known && len(p.Unvouched) > 0 {
 		a.gossip.Hint(p.Unvouched) // as if the answer named them
 	}
-	return true
 }
 
 // learn takes in what a server's answer says about the mesh.

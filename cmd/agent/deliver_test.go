@@ -1,83 +1,146 @@
 package agent
 
 import (
+	"context"
 	"encoding/json"
 	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
-	"netchecker/api/client"
 	"netchecker/api/wire"
 	"netchecker/mesh"
-	core "netchecker/mesh/agent"
-	"netchecker/probe/evidence"
 )
 
-// For minutes, gossip may hear a server that has died. Meanwhile the other one got the evidence of all agents again
-// with each row, whether it wanted any or not.
-func TestAServerIsNotToldWhatAnotherHasNotHeard(t *testing.T) {
-	codec, tables := mesh.NewCodec(), mesh.Tables{}
-	var told []bool
+// received is a row, or an update and its head.
+type received struct {
+	head   *mesh.Row
+	update *mesh.Update
+}
+
+// playServer runs a lone agent against a server that the test plays. The function returned waits for the next row or
+// update, and answers it with what reply returns.
+func playServer(t *testing.T) func(reply func(received) (int, wire.RowAnswer)) received {
+	type request struct {
+		received
+		w    http.ResponseWriter
+		done chan struct{}
+	}
+	requests := make(chan request)
+	codec, tables := mesh.NewCodec(), &mesh.Tables{}
+	ctx, cancel := context.WithCancel(t.Context())
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		row, err := codec.Decode(body, &tables)
-		if err != nil {
-			t.Error(err)
+		if !strings.HasSuffix(r.URL.Path, "/row") {
 			return
 		}
-		if told = append(told, row.Evidence != nil); row.Evidence != nil && row.EvidenceAge < time.Minute {
-			t.Errorf("told as %v old, was read a minute ago", row.EvidenceAge)
+		body, _ := io.ReadAll(r.Body)
+		q := request{w: w, done: make(chan struct{})}
+		var err error
+		if !mesh.IsUpdate(body) {
+			q.head, err = codec.Decode(body, tables)
+		} else if q.update, err = codec.DecodeUpdate(body, &mesh.Indexes{}); err == nil {
+			q.head = &q.update.Head
 		}
-		json.NewEncoder(w).Encode(wire.RowAnswer{HoldEvidence: true})
+		if err != nil {
+			w.WriteHeader(http.StatusConflict)
+			return
+		}
+		select {
+		case requests <- q:
+			<-q.done
+		case <-ctx.Done():
+		}
 	}))
-	defer s.Close()
-	dead := httptest.NewServer(nil)
-	dead.Close()
-	self := mesh.Agent{
-		Name: "a", Key: mesh.Key{Node: "node1"}, IPv4: netip.MustParseAddr("10.0.0.1"), ProbePort: 8095, Boot: 1,
-	}
-	p, err := core.NewPlan(&mesh.Roster{Agents: []mesh.Member{{Agent: self}}}, self)
-	if err != nil {
-		t.Fatal(err)
-	}
-	a := &Agent{log: slog.New(slog.DiscardHandler), codec: codec, client: client.New(client.Config{Name: self.Name}),
-		evidenceNews: make(chan struct{}, 1), identity: &identity{}}
-	defer a.client.Close()
-	a.plan.Store(p)
-	a.packed.Store(&core.Reading{Packed: evidence.Pack(&evidence.Snapshot{}), At: time.Now().Add(-time.Minute)})
-	states := map[string]*serverState{s.URL: {}, dead.URL: {}}
-	for i := range 3 {
-		row := mesh.NewRow(self, p.Table)
-		row.Sequence, row.Interval = uint64(i+1), mesh.MinRowInterval
-		row.Seal()
-		for url, state := range states {
-			took := a.postRow(t.Context(), strings.TrimPrefix(url, "http://"), state, nil, row)
-			if took != (url == s.URL) {
-				t.Errorf("taken by %s: %v", url, took)
-			}
+	t.Cleanup(s.Close)
+
+	cfg, pid := Default, os.Getpid()
+	cfg.Node, cfg.Pod, cfg.Log = "node1", "agent", slog.New(slog.DiscardHandler)
+	cfg.IPv4, cfg.MTU = netip.AddrFrom4([4]byte{127, 64 | byte(pid>>8)&0x3f, byte(pid), 30}), 1500
+	cfg.ProbePort, cfg.GossipPort, cfg.BindAdvertised = 18095, 18096, true
+	cfg.Join, cfg.ServerEndpoint, cfg.LameDuck = nil, s.Listener.Addr().String(), 100*time.Millisecond
+	ended := make(chan error)
+	go func() { ended <- Run(ctx, cfg) }()
+	t.Cleanup(func() {
+		cancel()
+		if err := <-ended; err != nil {
+			t.Error(err)
 		}
-	}
-	if len(told) != 3 || !told[0] || told[1] || told[2] {
-		t.Errorf("rows that told what was read: %v", told)
+	})
+	return func(reply func(received) (int, wire.RowAnswer)) received {
+		t.Helper()
+		select {
+		case q := <-requests:
+			defer close(q.done)
+			status, answer := reply(q.received)
+			q.w.WriteHeader(status)
+			json.NewEncoder(q.w).Encode(answer)
+			return q.received
+		case <-time.After(time.Minute):
+			t.Fatal("the agent sends nothing")
+			return received{}
+		}
 	}
 }
 
-func TestNoRowGoesEarlyForADeadServer(t *testing.T) {
-	news := &core.Reading{}
-	a := &Agent{serverStates: map[string]*serverState{"alive": {}, "dead": {}}}
-	a.serverStates["alive"].Told(news, "", time.Now())
-	a.packed.Store(news)
-	a.answering.Store(&[]string{"alive"})
-	if a.wantsEvidence() {
-		t.Error("a row is sent for evidence that only a dead server lacks")
+func acknowledge(r received) (int, wire.RowAnswer) {
+	return http.StatusOK, wire.RowAnswer{Ack: mesh.Ack{Sequence: r.head.Sequence, LatestMillis: 1000}}
+}
+
+func TestAgent_FollowsAServerThatIsUpgradedAndRestarted(t *testing.T) {
+	next := playServer(t)
+	released := func(r received) (int, wire.RowAnswer) {
+		if r.update != nil {
+			return http.StatusBadRequest, wire.RowAnswer{}
+		}
+		return http.StatusOK, wire.RowAnswer{}
 	}
-	a.answering.Store(&[]string{})
-	if !a.wantsEvidence() {
-		t.Error("no server answers, and none is told as soon as it could be")
+	restarted := func(received) (int, wire.RowAnswer) {
+		return http.StatusOK, wire.RowAnswer{Ack: mesh.Ack{Full: true, LatestMillis: 1000}}
+	}
+	for i, step := range []struct {
+		want  string
+		reply func(received) (int, wire.RowAnswer)
+	}{
+		{"full", released}, {"row", released}, {"row", acknowledge},
+		{"full", acknowledge}, {"delta", restarted}, {"full", acknowledge}, {"delta", acknowledge},
+	} {
+		got := "row"
+		if u := next(step.reply).update; u != nil && u.IsFull() {
+			got = "full"
+		} else if u != nil {
+			got = "delta"
+		}
+		if got != step.want {
+			t.Fatalf("message %d: got %s, want %s", i, got, step.want)
+		}
+	}
+}
+
+func TestAgent_SendsEvidenceUntilItIsApplied(t *testing.T) {
+	next := playServer(t)
+	holding := func(applies bool) func(received) (int, wire.RowAnswer) {
+		return func(r received) (int, wire.RowAnswer) {
+			status, answer := acknowledge(r)
+			if answer.HoldEvidence = applies; !applies {
+				answer.Ack.Sequence = 0
+			}
+			return status, answer
+		}
+	}
+	for tries := 0; next(holding(false)).head.Evidence == nil; tries++ {
+		if tries == 100 {
+			t.Fatal("no evidence comes")
+		}
+	}
+	if next(holding(true)).head.Evidence == nil {
+		t.Error("evidence that the server did not apply is not sent again")
+	}
+	if next(holding(true)).head.Evidence != nil {
+		t.Error("evidence is sent to a server that has it and wants no more")
 	}
 }

@@ -79,8 +79,10 @@ func (a *Agent) interest() evidence.Interest {
 // wonder takes in what the servers ask, and reads at once when that is new.
 func (a *Agent) wonder(servers []string, states map[string]*serverState) {
 	known := map[netip.Addr]bool{}
-	for _, m := range a.plan.Load().Roster.Agents {
-		known[m.IPv4], known[m.IPv6] = true, true
+	if slices.ContainsFunc(servers, func(at string) bool { return len(states[at].lookUps) > 0 }) {
+		for _, m := range a.plan.Load().Roster.Agents {
+			known[m.IPv4], known[m.IPv6] = true, true
+		}
 	}
 	var before []evidence.Question
 	if asked := a.questions.Load(); asked != nil {

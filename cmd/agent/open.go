@@ -48,7 +48,9 @@ func (a *Agent) open() error {
 	a.door = guard.New(maxConns, known)
 	a.identity.use(a.gossip)
 	a.metrics = series.NewAgent(a.cfg.Version, a.snapshot)
-	a.client = client.New(a.trust.client(self, a.identity, a.log))
+	posting := a.trust.client(self, a.identity, a.log)
+	posting.Codec = a.codec
+	a.client = client.New(posting)
 	if a.cfg.Network == mesh.Host && !a.cfg.BindAdvertised {
 		a.tryDevice(self.Primary(), client.CheckDevice)
 	}

@@ -12,63 +12,80 @@ import (
 	"netchecker/probe/service"
 )
 
-// leastGrace is enough for a way round a broken one, which is known from then on, and does not yet make
-// rows overdue that are due each second.
-const leastGrace = 700 * time.Millisecond
+const (
+	// lookInterval is how long new servers and requested probes go unnoticed at most.
+	lookInterval = 500 * time.Millisecond
+	// snapshotPause is the time between two looks for bad paths, for each node of the mesh: 70 times what one takes.
+	snapshotPause = 50 * time.Microsecond
+)
 
-// graceFor is how long the other servers may take once one has taken a row.
-func graceFor(interval time.Duration) time.Duration { return max(leastGrace, interval/5) }
-
-// sendRows sends rows when they are due, until ctx ends.
-func (a *Agent) sendRows(ctx context.Context) error {
+// sendUpdates sends each server its updates when they are due, until ctx ends. Deliveries run beside it, so that a dead
+// server delays no other.
+func (a *Agent) sendUpdates(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
-		changed := true
 		select {
 		case <-ctx.Done():
+			for a.underWay > 0 {
+				a.finish(<-a.delivered)
+			}
 			return nil
 		case <-timer.C:
-			changed = false
+		case d := <-a.delivered:
+			a.finish(d)
 		case <-a.engine.Changed():
-			a.triggerEvidence()
+			a.pathsChanged = true
+			a.hurry()
 		case <-a.evidenceNews:
-			if !a.wantsEvidence() {
-				continue
-			}
+			a.hurryEvidence()
 		case <-a.echo.Changed():
 			a.reader.Trigger()
+			a.hurry()
 		case <-a.watch.Changed():
 			a.triggerForServices()
+			a.hurry()
 		}
-		a.step(ctx, core.Inputs{Changed: changed})
-		timer.Reset(time.Until(a.reporter.Due()))
+		now := time.Now()
+		a.triggerEvidence(now)
+		a.followServers(now)
+		a.measurements.Collect(now, a.senders()...)
+		timer.Reset(min(lookInterval, a.startDue(ctx, now)))
 	}
 }
 
-// step completes the inputs of the reporter, and does what it says.
-func (a *Agent) step(ctx context.Context, in core.Inputs) {
-	in.Self, in.Plan = a.gossip.Self(), a.plan.Load()
-	now := time.Now()
-	do := a.reporter.Step(now, in)
-	if do.Row == nil {
+func (a *Agent) senders() (out []*core.Sender) {
+	for _, s := range a.serverStates {
+		out = append(out, s.sender)
+	}
+	return out
+}
+
+// hurry brings the next update to every server forward.
+func (a *Agent) hurry() {
+	for _, s := range a.serverStates {
+		s.sender.Hurry(time.Now())
+	}
+}
+
+// hurryEvidence brings it forward to the servers that want the last reading at once.
+func (a *Agent) hurryEvidence() {
+	for _, s := range a.serverStates {
+		if now := time.Now(); s.Hurries(a.packed.Load(), now) {
+			s.sender.Hurry(now)
+		}
+	}
+}
+
+// triggerEvidence asks for a reading when paths have changed and one is bad: the moment when it matters.
+func (a *Agent) triggerEvidence(now time.Time) {
+	if !a.pathsChanged || now.Sub(a.pathsSeen) < snapshotPause*time.Duration(a.plan.Load().Nodes) {
 		return
 	}
-	do.Row.Services, do.Row.Gaps = a.watch.Snapshot(), a.gaps.current()
-	do.Row.Unwanted = a.unwanted.look(a.echo.Stats(), a.echo.OddSource, now)
-	a.deliverRow(ctx, do.Row, a.peers(do.Paths))
-	a.reporter.Sent(now, time.Now(), in.Plan.Nodes)
-	a.gossip.Heard(in.Plan.Answering(do.Paths))
-}
-
-// triggerEvidence asks for a reading when a path is bad: the moment when it matters.
-func (a *Agent) triggerEvidence() {
+	a.pathsChanged, a.pathsSeen = false, now
 	a.statuses = a.engine.Snapshot(a.statuses[:0])
-	for i := range a.statuses {
-		if badPath(&a.statuses[i].Probes) {
-			a.reader.Trigger()
-			return
-		}
+	if slices.ContainsFunc(a.statuses, func(s probe.PathStatus) bool { return badPath(&s.Probes) }) {
+		a.reader.Trigger()
 	}
 }
 
