@@ -332,14 +332,19 @@ func BenchmarkMatrix(b *testing.B) {
 			c.put(row, epoch)
 		}
 	})
-	for _, changes := range []int{0, 1, 400} {
+	for _, changes := range []int{0, 1, 400, c.table.Len()} {
 		u := &Update{Base: 1}
 		for i := range 400 {
-			id := c.table.Dest(25 * i).ID()
-			u.Outcomes = append(u.Outcomes, Outcome{Dest: id, RTT: uint8(i)})
-			u.Changes = append(u.Changes, Change{Dest: id, Cell: Cell{States: 0xff, Loss: probe.Loss(200 - changes%7)}})
+			u.Outcomes = append(u.Outcomes, Outcome{Dest: c.table.Dest(25 * i).ID(), RTT: uint8(i)})
 		}
-		u.Changes = u.Changes[:changes]
+		for i := range changes {
+			cell := Cell{States: []uint8{0x15, 0xff}[(i+changes)%3%2], RTT: [rttPlanes]uint8{99}}
+			u.Changes = append(u.Changes, Change{Dest: c.table.Dest(i * (c.table.Len() / changes)).ID(), Cell: cell})
+		}
+		slices.SortFunc(u.Changes, func(a, b Change) int { return a.Dest.Compare(b.Dest) })
+		if changes == c.table.Len() {
+			u.Base = 0
+		}
 		b.Run(fmt.Sprint("Apply-", changes), func(b *testing.B) {
 			for b.Loop() {
 				next()
