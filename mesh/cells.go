@@ -16,7 +16,7 @@ type cells struct {
 	loss  plane
 	heard plane
 	rtt   [rttPlanes]rttBytes
-	// digest is the sum of Change.Digest.
+	// digest is the sum of Change.Digest; 0 for a row that came whole, on which no delta is based.
 	digest uint64
 	// revision is that of View.Revision.
 	revision uint64
@@ -169,34 +169,27 @@ func (d *draft) set(slot int32, states byte, loss probe.Loss, heard Heard) {
 	d.now.states[slot], d.now.loss[slot], d.now.heard[slot] = states, byte(loss)^usualLoss(states), byte(heard)
 }
 
-// commit brings the cells that were opened up to date, with their counts and digest. Planes that have not changed stay
-// shared with earlier copies.
+// commit brings the cells that were opened up to date, with their counts. Planes that have not changed stay shared
+// with earlier copies.
 func (d *draft) commit(c *cells, s *slots, source uint64) {
 	was, now := &d.was, &d.now
-	digest := func(slot int, states, heard byte) uint64 {
-		return Change{s.ids[slot], Cell{States: states}, Heard(heard)}.Digest()
-	}
 	hasGrown := len(c.states) < len(now.states)
 	for _, class := range s.classes[len(c.states):] {
 		c.counts[class][probe.Unknown]++
 	}
 	isNewStates, isNewList := hasGrown, hasGrown
 	for slot := range differing(was.states, now.states) {
-		before, after := was.states[slot], now.states[slot]
-		c.digest += digest(slot, after, was.heard[slot]) - digest(slot, before, was.heard[slot])
-		c.counts[s.classes[slot]][pathStates[before]]--
-		c.counts[s.classes[slot]][pathStates[after]]++
-		isNewStates, isNewList = true, isNewList || pathStates[before] != pathStates[after]
-	}
-	isNewHeard := hasGrown
-	for slot := range differing(was.heard, now.heard) {
-		c.digest += digest(slot, now.states[slot], now.heard[slot]) - digest(slot, now.states[slot], was.heard[slot])
-		isNewHeard = true
+		isNewStates = true
+		if before, after := pathStates[was.states[slot]], pathStates[now.states[slot]]; before != after {
+			c.counts[s.classes[slot]][before]--
+			c.counts[s.classes[slot]][after]++
+			isNewList = true
+		}
 	}
 	if isNewStates {
 		c.states = bytes.Clone(now.states)
 	}
-	if isNewHeard {
+	if hasGrown || !bytes.Equal(was.heard, now.heard) {
 		c.heard = packPlane(now.heard)
 	}
 	if hasGrown || !bytes.Equal(was.loss, now.loss) {

@@ -15,6 +15,9 @@ const (
 
 func classOf(f Family, n Network) class { return class(f)*Networks + class(n&1) }
 
+// noFamily is that of the ID of a free slot.
+const noFamily = Families
+
 // minSlots is how many slots rows may fill whatever the roster says. After a restart, rows arrive before it is whole.
 const minSlots = 1 << 14
 
@@ -24,6 +27,8 @@ type slots struct {
 	byID    [Families]map[uint64]int32
 	ids     []DestID
 	classes []class
+	// next has the slot that followed each one in the last full update.
+	next []int32
 	// free lists unused slots. No row has a cell for them.
 	free []int32
 	// version changes whenever a slot is assigned or freed.
@@ -51,7 +56,7 @@ func (s *slots) assign(id DestID) int32 {
 		s.ids[slot] = id
 	} else {
 		slot = int32(len(s.ids))
-		s.ids, s.classes = append(s.ids, id), append(s.classes, classNone)
+		s.ids, s.classes, s.next = append(s.ids, id), append(s.classes, classNone), append(s.next, 0)
 	}
 	if s.byID[id.Family&1] == nil {
 		s.byID[id.Family&1] = map[uint64]int32{}
@@ -70,10 +75,34 @@ func (s *slots) request(id DestID) int32 {
 	return s.assign(id)
 }
 
+// ofChange returns the slot for a change, or -1. One that says nothing needs none.
+func (s *slots) ofChange(c *Change) int32 {
+	if c.Cell == (Cell{}) && c.Heard == 0 {
+		return s.find(c.Dest)
+	}
+	return s.request(c.Dest)
+}
+
+// ofRow appends the slots for the changes of a full update. All agents list nearly the same destinations in the same
+// order, so a guess from the last one saves most look-ups.
+func (s *slots) ofRow(dst []int32, changes []Change) []int32 {
+	last := int32(-1)
+	for i := range changes {
+		slot := int32(-1)
+		if last >= 0 && s.ids[s.next[last]] == changes[i].Dest {
+			slot = s.next[last]
+		} else if slot = s.ofChange(&changes[i]); last >= 0 && slot >= 0 {
+			s.next[last] = slot
+		}
+		dst, last = append(dst, slot), slot
+	}
+	return dst
+}
+
 // idle lists the slots that are assigned to destinations that are no members.
 func (s *slots) idle() (out []int32) {
 	for slot, c := range s.classes {
-		if c == classNone && s.find(s.ids[slot]) == int32(slot) {
+		if c == classNone && s.ids[slot].Family != noFamily {
 			out = append(out, int32(slot))
 		}
 	}
@@ -85,6 +114,7 @@ func (s *slots) release(list []int32) {
 	for _, slot := range list {
 		id := s.ids[slot]
 		delete(s.byID[id.Family&1], id.Agent)
+		s.ids[slot].Family = noFamily
 	}
 	s.free = append(s.free, list...)
 	s.version++

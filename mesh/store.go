@@ -24,7 +24,7 @@ func (m *Matrix) Put(row *Row, via string, now time.Time) error {
 	e.width = row.Table.Len()
 	slotOf, c := m.slots.ofTable(row.Table), &e.cells
 	from, kept := row.flat(), keptTrips(m.slots.members)
-	c.rtt = [rttPlanes]rttBytes{}
+	c.rtt, c.digest = [rttPlanes]rttBytes{}, 0
 	c.growRTT(kept, len(m.slots.ids))
 	m.draft.open(c, &m.slots, true)
 	for col, slot := range slotOf {
@@ -58,7 +58,11 @@ func (m *Matrix) Apply(u *Update, via string, now time.Time) (inSync bool, err e
 	if err != nil {
 		return false, err
 	}
-	m.applyChanges(&e.cells, u)
+	if u.IsFull() {
+		m.replaceCells(&e.cells, u)
+	} else {
+		m.changeCells(&e.cells, u)
+	}
 	for _, o := range u.Outcomes {
 		p, slot := slices.Index(rttKinds[:], o.Kind), m.slots.find(o.Dest)
 		if p >= 0 && slot >= 0 {
@@ -73,28 +77,45 @@ func (m *Matrix) Apply(u *Update, via string, now time.Time) (inSync bool, err e
 	return e.cells.digest == u.Digest, nil
 }
 
-func (m *Matrix) applyChanges(c *cells, u *Update) {
-	m.changed = m.changed[:0]
-	for _, change := range u.Changes {
-		if change == (Change{Dest: change.Dest}) { // needs no slot
-			m.changed = append(m.changed, m.slots.find(change.Dest))
-		} else {
-			m.changed = append(m.changed, m.slots.request(change.Dest))
-		}
-	}
-	if u.IsFull() {
-		c.rtt = [rttPlanes]rttBytes{}
-	}
-	c.growRTT(keptTrips(m.slots.members), len(m.slots.ids))
-	if !u.IsFull() && len(u.Changes) == 0 && len(c.states) == len(m.slots.ids) {
-		return
-	}
-	m.draft.open(c, &m.slots, u.IsFull())
+// replaceCells applies the changes of a full update.
+func (m *Matrix) replaceCells(c *cells, u *Update) {
+	m.changed = m.slots.ofRow(m.changed[:0], u.Changes)
+	kept := keptTrips(m.slots.members)
+	c.rtt, c.digest = [rttPlanes]rttBytes{}, 0
+	c.growRTT(kept, len(m.slots.ids))
+	m.draft.open(c, &m.slots, true)
 	for i, slot := range m.changed {
 		if slot < 0 {
 			continue
 		}
 		change := &u.Changes[i]
+		c.digest += change.Digest()
+		m.draft.set(slot, change.Cell.States, change.Cell.Loss, change.Heard)
+		for p, rtt := range c.rtt[:kept] {
+			rtt.fill(int(slot), change.Cell.RTT[p])
+		}
+	}
+	m.draft.commit(c, &m.slots, u.Head.Source.ID())
+}
+
+// changeCells applies the changes of a delta.
+func (m *Matrix) changeCells(c *cells, u *Update) {
+	m.changed = m.changed[:0]
+	for i := range u.Changes {
+		m.changed = append(m.changed, m.slots.ofChange(&u.Changes[i]))
+	}
+	c.growRTT(keptTrips(m.slots.members), len(m.slots.ids))
+	if len(u.Changes) == 0 && len(c.states) == len(m.slots.ids) {
+		return
+	}
+	m.draft.open(c, &m.slots, false)
+	for i, slot := range m.changed {
+		if slot < 0 {
+			continue
+		}
+		change, now := &u.Changes[i], &m.draft.now
+		was := Change{change.Dest, Cell{States: now.states[slot]}, Heard(now.heard[slot])}
+		c.digest += change.Digest() - was.Digest()
 		m.draft.set(slot, change.Cell.States, change.Cell.Loss, change.Heard)
 		for p, rtt := range c.rtt {
 			rtt.set(int(slot), change.Cell.RTT[p])
