@@ -20,8 +20,8 @@ type cells struct {
 	digest uint64
 	// revision is that of View.Revision.
 	revision uint64
-	// counts counts the slots by their class and the state of the path.
-	counts [classes][probe.States]int32
+	// broken counts the paths to members that are degraded or failing.
+	broken int
 	// bad lists the paths to other members that are not ok, as slot<<2 | state. With isMostBad there is no list: it
 	// would be larger than the planes.
 	bad       []uint32
@@ -66,18 +66,6 @@ func (c *cells) isBlank(slot int) bool {
 	return slot >= len(c.states) || c.states[slot] == 0 && c.heard.at(slot) == 0 && c.loss.at(slot) == 0
 }
 
-// count returns how many paths to members are in the states, as in Filter.States. The source's own slots count too.
-func (c *cells) count(states uint8) (n int) {
-	for _, counts := range c.counts[:classNone] {
-		for s, count := range counts {
-			if states&WantState(probe.State(s)) != 0 {
-				n += int(count)
-			}
-		}
-	}
-	return n
-}
-
 // A path is ok if udp is ok and neither mtu nor tcp has the bit of degraded and failing.
 const (
 	okMask = 3<<(2*probe.UDP) | 2<<(2*probe.MTU) | 2<<(2*probe.TCP)
@@ -95,29 +83,16 @@ func (c *cells) appendBad(dst []uint32, isOther func(slot int) bool) []uint32 {
 }
 
 // listBad renews the list of bad paths, for the source with an ID.
-func (c *cells) listBad(s *slots, source uint64) {
+func (c *cells) listBad(t *tally, s *slots, source uint64) {
 	const alwaysListed = 1024
-	n := c.count(badStates)
+	n := t.count(badStates)
+	c.broken = t.count(brokenStates)
 	c.bad, c.isMostBad = nil, n > max(len(c.states)/listedShare, alwaysListed)
 	if !c.isMostBad {
 		c.bad = c.appendBad(make([]uint32, 0, n), func(slot int) bool {
 			return s.classes[slot] != classNone && s.ids[slot].Agent != source
 		})
 	}
-}
-
-// reclassify moves the counts of slots whose class has changed. It reports whether the list of bad paths is outdated.
-func (c *cells) reclassify(changed []int, was, now []class) (isOutdated bool) {
-	for _, slot := range changed {
-		if slot >= len(c.states) {
-			break
-		}
-		state := pathStates[c.states[slot]]
-		c.counts[was[slot]][state]--
-		c.counts[now[slot]][state]++
-		isOutdated = isOutdated || state != probe.OK && (was[slot] == classNone || now[slot] == classNone)
-	}
-	return isOutdated
 }
 
 // growRTT makes room for so many round trips of the first planes, and drops the other planes.
@@ -169,20 +144,20 @@ func (d *draft) set(slot int32, states byte, loss probe.Loss, heard Heard) {
 	d.now.states[slot], d.now.loss[slot], d.now.heard[slot] = states, byte(loss)^usualLoss(states), byte(heard)
 }
 
-// commit brings the cells that were opened up to date, with their counts. Planes that have not changed stay shared
+// commit brings the cells that were opened up to date, and their tally. Planes that have not changed stay shared
 // with earlier copies.
-func (d *draft) commit(c *cells, s *slots, source uint64) {
+func (d *draft) commit(c *cells, t *tally, s *slots, source uint64) {
 	was, now := &d.was, &d.now
 	hasGrown := len(c.states) < len(now.states)
 	for _, class := range s.classes[len(c.states):] {
-		c.counts[class][probe.Unknown]++
+		t[class][probe.Unknown]++
 	}
 	isNewStates, isNewList := hasGrown, hasGrown
 	for slot := range differing(was.states, now.states) {
 		isNewStates = true
 		if before, after := pathStates[was.states[slot]], pathStates[now.states[slot]]; before != after {
-			c.counts[s.classes[slot]][before]--
-			c.counts[s.classes[slot]][after]++
+			t[s.classes[slot]][before]--
+			t[s.classes[slot]][after]++
 			isNewList = true
 		}
 	}
@@ -198,6 +173,6 @@ func (d *draft) commit(c *cells, s *slots, source uint64) {
 	if isNewList {
 		d.revision++
 		c.revision = d.revision
-		c.listBad(s, source)
+		c.listBad(t, s, source)
 	}
 }

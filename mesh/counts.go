@@ -8,6 +8,36 @@ type Counts struct {
 	ByState [probe.States]int
 }
 
+// tally counts the cells of a row by the class of their slot and the state of the path. The source's own slots count
+// too.
+type tally [classes][probe.States]int32
+
+// count returns how many paths to members are in the states, as in Filter.States.
+func (t *tally) count(states uint8) (n int) {
+	for _, counts := range t[:classNone] {
+		for s, count := range counts {
+			if states&WantState(probe.State(s)) != 0 {
+				n += int(count)
+			}
+		}
+	}
+	return n
+}
+
+// reclassify moves the counts of slots whose class has changed. It reports whether that outdates cells.bad.
+func (t *tally) reclassify(c *cells, changed []int, was, now []class) (isOutdated bool) {
+	for _, slot := range changed {
+		if slot >= len(c.states) {
+			break
+		}
+		state := pathStates[c.states[slot]]
+		t[was[slot]][state]--
+		t[now[slot]][state]++
+		isOutdated = isOutdated || state != probe.OK && (was[slot] == classNone || now[slot] == classNone)
+	}
+	return isOutdated
+}
+
 // Counts counts the paths of every kind. N nodes with both agents have 4N²−2N in each family.
 func (v *View) Counts() [PathKinds]Counts { return v.derived.counts.get(v.countAll) }
 
@@ -46,7 +76,7 @@ func (v *View) CountsFrom(i int) (out [Networks][probe.States]int) {
 			out[n][e.believe(s)] += count
 		}
 		for n := range Network(Networks) {
-			for s, count := range e.cells.counts[classOf(f, n)] {
+			for s, count := range v.tallies[i][classOf(f, n)] {
 				move(n, probe.State(s), int(count))
 			}
 		}

@@ -32,6 +32,9 @@ type Matrix struct {
 type entry struct {
 	row   Row
 	cells cells
+	// tally is shared with the source's earlier entries and changes in place, also when another agent leaves. Only the
+	// matrix uses it, under its lock; views have a copy.
+	tally *tally
 	// width is the number of columns that the row came with; 0 if it came as an update.
 	width    int
 	received time.Time
@@ -94,7 +97,18 @@ func (m *Matrix) Postpone(source Key, until time.Time) {
 func (m *Matrix) SetRoster(roster *Roster, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	hasSameKeys := m.roster != nil && roster != nil &&
+		slices.EqualFunc(m.roster.Agents, roster.Agents, func(a, b Member) bool { return a.Key == b.Key })
 	m.roster, m.layout = roster, nil
+	if !hasSameKeys {
+		m.relist()
+	}
+	m.dropUnlisted(func(e *entry) bool { return e.stale(now) || e.row.Leaving })
+	m.view(now) // members get their slots before rows ask for them
+}
+
+// relist moves the rows of agents that have entered or left the roster out of or into unlistedPool.
+func (m *Matrix) relist() {
 	for _, old := range m.entries {
 		if n := m.unlistedBytes(&old.row); (n > 0) != (old.unlistedBytes > 0) {
 			e := old.clone()
@@ -102,8 +116,6 @@ func (m *Matrix) SetRoster(roster *Roster, now time.Time) {
 			m.replace(old, e)
 		}
 	}
-	m.dropUnlisted(func(e *entry) bool { return e.stale(now) || e.row.Leaving })
-	m.view(now) // members get their slots before rows ask for them
 }
 
 func (m *Matrix) isListed(key Key) bool {
@@ -124,6 +136,9 @@ func (m *Matrix) Forget(before time.Time) {
 
 // dropUnlisted drops the chosen rows of agents that are not in the roster.
 func (m *Matrix) dropUnlisted(isChosen func(*entry) bool) {
+	if m.used.unlisted == 0 {
+		return
+	}
 	for _, e := range m.entries {
 		if e.unlistedBytes > 0 && isChosen(e) {
 			m.replace(e, nil)
@@ -155,20 +170,20 @@ func (m *Matrix) view(now time.Time) *View {
 		v.reports[i] = v.report(i)
 	}
 	was, changed := m.slots.reclassify(v.classify())
-	if len(changed) == 0 && m.table == v.table {
-		return v
-	}
 	m.table = v.table
-	for i, old := range v.entries {
-		if old == nil {
+	for i, e := range v.entries {
+		if e == nil {
 			continue
 		}
-		e := old.clone()
-		e.row.Table = m.table
-		if e.cells.reclassify(changed, was, m.slots.classes) {
-			e.cells.listBad(&m.slots, e.row.Source.ID())
+		isOutdated := e.tally.reclassify(&e.cells, changed, was, m.slots.classes)
+		if isOutdated || e.row.Table != m.table {
+			e = e.clone()
+			if e.row.Table = m.table; isOutdated {
+				e.cells.listBad(e.tally, &m.slots, e.row.Source.ID())
+			}
+			v.entries[i], m.entries[e.row.Source.Key] = e, e
 		}
-		v.entries[i], m.entries[e.row.Source.Key] = e, e
+		v.tallies[i] = *e.tally
 	}
 	return v
 }
@@ -215,7 +230,7 @@ func (m *Matrix) sweep(now time.Time) {
 	for _, old := range m.entries {
 		if slices.ContainsFunc(unused, old.has) {
 			e := old.clone()
-			e.cells, e.row.Details, e.row.HeardDetails, e.since = cells{}, nil, nil, nil
+			e.cells, e.tally, e.row.Details, e.row.HeardDetails, e.since = cells{}, &tally{}, nil, nil, nil
 			m.replace(old, e)
 			continue
 		}

@@ -66,7 +66,7 @@ func PastView(at time.Time, agents []PastAgent, bad func(i int) []PastPath) *Vie
 	p.makeHealthy()
 	for i := range agents {
 		if v.reports[i] == Reporting || v.reports[i] == ReportStale {
-			v.entries[i] = p.entry(v, &agents[i], bad(i), pastDetails/len(agents))
+			v.entries[i] = p.entry(v, &agents[i], &v.tallies[i], bad(i), pastDetails/len(agents))
 		}
 	}
 	return v
@@ -84,6 +84,7 @@ type pastRows struct {
 	slots   slots
 	draft   draft
 	healthy cells
+	tally   tally // of healthy
 	// states holds each plane of states once, by its hash.
 	seed   maphash.Seed
 	states map[uint64][]byte
@@ -98,11 +99,11 @@ func (p *pastRows) makeHealthy() {
 	for slot := range p.slots.ids {
 		p.draft.set(int32(slot), ok.States, probe.LossUnknown, 0)
 	}
-	p.draft.commit(&p.healthy, &p.slots, 0)
+	p.draft.commit(&p.healthy, &p.tally, &p.slots, 0)
 }
 
-// entry makes the row of an agent, with so many details at most.
-func (p *pastRows) entry(v *View, a *PastAgent, bad []PastPath, details int) *entry {
+// entry makes the row of an agent and its tally, with so many details at most.
+func (p *pastRows) entry(v *View, a *PastAgent, t *tally, bad []PastPath, details int) *entry {
 	e := &entry{cells: p.healthy, received: v.Generated}
 	e.row = Row{Source: a.Agent, Sequence: 1, Interval: pastInterval, Doubt: a.Doubt, Table: v.table, cells: &e.cells}
 	if a.Report == ReportStale {
@@ -112,7 +113,7 @@ func (p *pastRows) entry(v *View, a *PastAgent, bad []PastPath, details int) *en
 		e.cells = cells{}
 		return e
 	}
-	if len(bad) == 0 {
+	if *t = p.tally; len(bad) == 0 {
 		return e
 	}
 	bad = slices.Clone(bad)
@@ -133,7 +134,7 @@ func (p *pastRows) entry(v *View, a *PastAgent, bad []PastPath, details int) *en
 			e.row.Details, e.since = append(e.row.Details, d), append(e.since, bad[i].Since)
 		}
 	}
-	p.draft.commit(&e.cells, &p.slots, a.ID())
+	p.draft.commit(&e.cells, t, &p.slots, a.ID())
 	hash := maphash.Bytes(p.seed, e.cells.states)
 	if same := p.states[hash]; bytes.Equal(same, e.cells.states) {
 		e.cells.states = same

@@ -100,7 +100,7 @@ func (m *Matrix) trimEvidence() {
 		if e.unlistedBytes > 0 {
 			return -1
 		}
-		return e.cells.count(brokenStates)
+		return e.cells.broken
 	}
 	for _, e := range slices.SortedFunc(maps.Values(m.entries), func(a, b *entry) int {
 		return cmp.Or(worth(a)-worth(b), a.evidenceAt.Compare(b.evidenceAt))

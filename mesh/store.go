@@ -36,7 +36,7 @@ func (m *Matrix) Put(row *Row, via string, now time.Time) error {
 			rtt.fill(int(slot), from[rttPlane+p][col])
 		}
 	}
-	m.draft.commit(c, &m.slots, row.Source.ID())
+	m.draft.commit(c, e.tally, &m.slots, row.Source.ID())
 	room := m.detailRoom(old)
 	e.row.Details = bySlot(row.Details, room, func(d Detail) (Detail, int32) { return d, slotOf[d.Dest] })
 	e.row.HeardDetails = bySlot(row.HeardDetails, room,
@@ -59,9 +59,9 @@ func (m *Matrix) Apply(u *Update, via string, now time.Time) (inSync bool, err e
 		return false, err
 	}
 	if u.IsFull() {
-		m.replaceCells(&e.cells, u)
+		m.replaceCells(e, u)
 	} else {
-		m.changeCells(&e.cells, u)
+		m.changeCells(e, u)
 	}
 	for _, o := range u.Outcomes {
 		p, slot := slices.Index(rttKinds[:], o.Kind), m.slots.find(o.Dest)
@@ -78,7 +78,8 @@ func (m *Matrix) Apply(u *Update, via string, now time.Time) (inSync bool, err e
 }
 
 // replaceCells applies the changes of a full update.
-func (m *Matrix) replaceCells(c *cells, u *Update) {
+func (m *Matrix) replaceCells(e *entry, u *Update) {
+	c := &e.cells
 	m.changed = m.slots.ofRow(m.changed[:0], u.Changes)
 	kept := keptTrips(m.slots.members)
 	c.rtt, c.digest = [rttPlanes]rttBytes{}, 0
@@ -95,11 +96,12 @@ func (m *Matrix) replaceCells(c *cells, u *Update) {
 			rtt.fill(int(slot), change.Cell.RTT[p])
 		}
 	}
-	m.draft.commit(c, &m.slots, u.Head.Source.ID())
+	m.draft.commit(c, e.tally, &m.slots, u.Head.Source.ID())
 }
 
 // changeCells applies the changes of a delta.
-func (m *Matrix) changeCells(c *cells, u *Update) {
+func (m *Matrix) changeCells(e *entry, u *Update) {
+	c := &e.cells
 	m.changed = m.changed[:0]
 	for i := range u.Changes {
 		m.changed = append(m.changed, m.slots.ofChange(&u.Changes[i]))
@@ -121,7 +123,7 @@ func (m *Matrix) changeCells(c *cells, u *Update) {
 			rtt.set(int(slot), change.Cell.RTT[p])
 		}
 	}
-	m.draft.commit(c, &m.slots, u.Head.Source.ID())
+	m.draft.commit(c, e.tally, &m.slots, u.Head.Source.ID())
 }
 
 // admit returns the entry that follows old, which may be nil. It has the head of the new row and the old cells.
@@ -129,17 +131,19 @@ func (m *Matrix) admit(head *Row, old *entry, via string, now time.Time) (*entry
 	e := &entry{row: *head, received: now, first: now, via: via,
 		evidence: head.Evidence, evidenceAt: now.Add(-head.EvidenceAge)}
 	e.row.planes, e.row.cells, e.row.Table = planes{}, &e.cells, m.table
-	if old != nil {
-		if err := supersedes(head, old, now); err != nil {
-			return nil, err
-		}
-		e.cells = old.cells
-		if old.row.Source == head.Source {
-			e.first = old.first
-		}
-		if head.Evidence == nil && old.row.Source.Boot == head.Source.Boot {
-			e.evidence, e.evidenceAt = old.evidence, old.evidenceAt
-		}
+	if old == nil {
+		e.tally = &tally{}
+		return e, m.reserve(nil, e)
+	}
+	if err := supersedes(head, old, now); err != nil {
+		return nil, err
+	}
+	e.cells, e.tally = old.cells, old.tally
+	if old.row.Source == head.Source {
+		e.first = old.first
+	}
+	if head.Evidence == nil && old.row.Source.Boot == head.Source.Boot {
+		e.evidence, e.evidenceAt = old.evidence, old.evidenceAt
 	}
 	return e, m.reserve(old, e)
 }

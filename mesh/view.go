@@ -17,6 +17,7 @@ type View struct {
 	*layout
 	entries []*entry
 	reports []ReportState
+	tallies []tally
 	// left has the places of agents that left on purpose, and leftIn counts them by family.
 	left   bitset
 	leftIn [Families]int
@@ -27,7 +28,8 @@ type View struct {
 
 func newView(l *layout, at time.Time) *View {
 	return &View{Generated: at, layout: l, entries: make([]*entry, len(l.members)),
-		reports: make([]ReportState, len(l.members)), left: l.newBits(), derived: &derived{}}
+		reports: make([]ReportState, len(l.members)), tallies: make([]tally, len(l.members)), left: l.newBits(),
+		derived: &derived{}}
 }
 
 // derived is what a view works out when it is first needed.

@@ -168,7 +168,7 @@ func (v *View) HasBad(i int) bool {
 // HasBroken reports whether BadOf lists a path that is degraded or failing, and not merely unknown.
 func (v *View) HasBroken(i int) bool {
 	e := v.entries[i]
-	return e != nil && e.cells.count(brokenStates) > 0
+	return e != nil && e.cells.broken > 0
 }
 
 // LacksOf returns the places, as PlacesOf's, that the row of agent i has no column for: they joined after
@@ -192,7 +192,7 @@ func (v *View) QuietOf(i int, yield func(to int, f Family, states uint8)) {
 	if e == nil || len(e.row.Details) >= e.row.Table.MaxDetails() {
 		return
 	}
-	if len(e.row.Details) <= e.cells.count(brokenStates) { // every detail is of a path that is not ok
+	if len(e.row.Details) <= e.cells.broken { // every detail is of a path that is not ok
 		return
 	}
 	for d := range e.row.Details {
