@@ -32,6 +32,8 @@ type Config struct {
 	ProbeRate int
 	// TrafficBudget limits the regular probes and their replies, in bytes per second.
 	TrafficBudget int
+	// PathMetricsTargets is up to how many targets every path has its own series.
+	PathMetricsTargets uint
 	// ThroughputLimit is the most that a measurement of throughput may send, in Mbit/s; 0 takes part in none.
 	ThroughputLimit uint32
 	// Retain is how long a dead agent is probed.
@@ -85,7 +87,7 @@ type Config struct {
 var Default = Config{
 	ProbePort: 8095, GossipPort: 8096, ProbeRate: probe.DefaultRate, Retain: 24 * time.Hour,
 	ServerEndpoint: "netchecker-service:8081", ReportInterval: time.Minute, LameDuck: 10 * time.Second,
-	TrafficBudget: probe.DefaultBudget,
+	TrafficBudget: probe.DefaultBudget, PathMetricsTargets: 200,
 }
 
 // minTrafficBudget, in bytes per second, pays for three udp probes a second. A smaller number was probably meant as kB.

@@ -9,10 +9,6 @@ import (
 	"netchecker/probe"
 )
 
-// maxOwnSeries is up to how many targets the agent exports a series for every path; a bigger mesh
-// is the server's to look at.
-const maxOwnSeries = 200
-
 // snapshot is what the agent's metrics say at a scrape.
 func (a *Agent) snapshot() series.AgentSnapshot {
 	p, g := a.plan.Load(), a.gossip.Stats()
@@ -29,7 +25,7 @@ func (a *Agent) snapshot() series.AgentSnapshot {
 	s.Direct, s.Relayed, s.Undelivered = c.Direct, c.Relayed, c.Failed
 	s.RelayDone, s.RelayRefused = r.Done, r.Refused
 	s.Throttle = a.throttleSeries()
-	if len(p.Targets) > maxOwnSeries {
+	if uint(len(p.Targets)) > a.cfg.PathMetricsTargets {
 		return s
 	}
 	qualities := a.engine.Qualities()

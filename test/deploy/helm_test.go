@@ -21,6 +21,7 @@ func TestHelmRefusesBadValues(t *testing.T) {
 		{[]string{"/server/nodePort", "65,535"}, values{"server": values{"nodePort": 70000}}},
 		{[]string{"/server/port", "1,024"}, values{"server": values{"port": 80}}},
 		{[]string{"/agent/trafficBudget"}, values{"agent": values{"trafficBudget": 0}}},
+		{[]string{"/agent/pathMetricsTargets"}, values{"agent": values{"pathMetricsTargets": -1}}},
 		{[]string{"/agent/reportInterval"}, values{"agent": values{"reportInterval": "1m"}}},
 		{[]string{"/agent/evidence", "basic"}, values{"agent": values{"evidence": "all"}}},
 		{[]string{"/agent/args/0"}, values{"agent": values{"args": []any{"probe-rate=100"}}}},

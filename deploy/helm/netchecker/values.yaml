@@ -62,6 +62,8 @@ agent:
   reportInterval: 60
   # Bytes per second for each agent's regular probes; empty is the agent's default, 22000. [TRAFFIC_BUDGET]
   trafficBudget: null
+  # An agent exports series for every path up to this many targets, two per node and family; empty is 200.
+  pathMetricsTargets: null
   # Port of echo, identity and /metrics, UDP and TCP, also on the nodes. [PROBE_PORT]
   probePort: 8095
   # Port of the gossip of agents and servers, UDP and TCP, also on the nodes. [GOSSIP_PORT]

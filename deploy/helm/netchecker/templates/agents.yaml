@@ -113,6 +113,10 @@ spec:
             {{- with get .Values.agent "trafficBudget" }}
             - -traffic-budget={{ int64 . }}
             {{- end }}
+            {{- $targets := get .Values.agent "pathMetricsTargets" }}
+            {{- if or $targets (eq (toString $targets) "0") }}
+            - -path-metrics-targets={{ int64 $targets }}
+            {{- end }}
             {{- range .Values.agent.args }}
             - {{ . | quote }}
             {{- end }}
