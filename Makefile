@@ -45,7 +45,6 @@ SOAK_MINUTES ?= 30
 export DAMAGE ?= 50
 LABS         ?= 10
 NODES        ?= 5000
-MINUTES      ?= 10
 MEMORY       ?= 1843MiB
 LOAD_FLAGS   ?=
 HOURS        ?= 3
@@ -289,9 +288,9 @@ endure: setup-lab build ## faults and restarts by chance in one lab for HOURS, o
 	NETCHECKER_ENDURE=$(HOURS)h NETCHECKER_SEED=$(SEED) go test -count=1 -v -run Endurance -timeout 48h ./test/e2e | grep -v "^==="
 
 .PHONY: load
-load: build ## the real server under the load of NODES nodes for MINUTES, with what it costs in each phase
+load: build ## the real server under the load of NODES nodes, with what it costs and finds in each phase
 	@go build -o bin/load ./test/load
-	bin/load -server bin/netchecker-server -nodes $(NODES) -length $(MINUTES)m -memory $(MEMORY) -seed $(SEED) $(LOAD_FLAGS)
+	bin/load -server bin/netchecker-server -nodes $(NODES) -memory $(MEMORY) -seed $(SEED) $(LOAD_FLAGS)
 
 .PHONY: clean
 clean: ## remove what make made

@@ -5,11 +5,10 @@ import (
 	"crypto/ed25519"
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
-	"log/slog"
+	"fmt"
 	"math/rand/v2"
-	"net/http"
-	"net/netip"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"netchecker/api/client"
@@ -17,245 +16,154 @@ import (
 	"netchecker/mesh"
 	core "netchecker/mesh/agent"
 	"netchecker/probe"
-	"netchecker/probe/evidence"
-	"netchecker/probe/evidence/read"
 )
 
-const (
-	// reportTimeout bounds the delivery of a report.
-	reportTimeout  = 2 * core.RowTimeout
-	reportInterval = time.Minute
-	// relays is how many peers an agent knows to relay through; its client asks no more.
-	relays = 6
-)
+const reportInterval = time.Minute
 
-// agent is one agent as the server knows it: with a name, an address, keys, a session and connections of its own.
+// agent is one agent as a server knows it: with a name, an address, keys, sessions and connections of its own.
 type agent struct {
-	crowd    *crowd
-	squad    *squad
-	number   int // in the squad
-	self     mesh.Agent
-	identity *mesh.Identity
-	client   *client.Client
-	relay    *client.Relay
-	// oldClient posts in place of client for an agent of the first version, which has no identity; nil for others.
-	oldClient *http.Client
-
-	// These belong to the goroutine that sends rows.
-	sequence  uint64
-	knows     mesh.TableHash // the table that the server has seen
-	roster    uint64         // the version that the server's last answer told
-	questions []wire.LookUp
-	pace      core.Pace
-	telling   core.Telling
-	said      time.Time     // when what the last row says was measured
-	read      *core.Reading // the last one; it is packed only while a row carries it
-	isAsked   bool          // the server wants it
+	cluster     *cluster
+	reference   *reference
+	column      int
+	revision    int
+	seed        uint64
+	self        mesh.Agent
+	private     ed25519.PrivateKey
+	client      *client.Client
+	predecessor *agent // until it has left
+	// leave is closed when the agent is to go, gone when it has.
+	leave, gone chan struct{}
 }
 
-// newAgent makes agent number serial of all that ever start. The caller holds the crowd's mu.
-func newAgent(s *squad, node, serial int) *agent {
-	c := s.crowd
-	a := &agent{crowd: c, squad: s, number: len(s.agents)}
-	a.self = mesh.Agent{
-		Name:       c.name("netchecker-agent-%05d", serial),
-		Key:        mesh.Key{Node: c.nodeName(node), Network: s.network},
-		IPv4:       podAddr(node, serial),
-		ProbePort:  c.port,
-		GossipPort: c.members.port,
-		MTU:        1450,
-		Boot:       uint64(c.now(node).UnixNano()),
+func newAgent(c *cluster, column int, predecessor *agent) *agent {
+	a := &agent{cluster: c, reference: c.references[c.groupOf(column)], column: column, predecessor: predecessor,
+		leave: make(chan struct{}), gone: make(chan struct{})}
+	if predecessor != nil {
+		a.revision = predecessor.revision + 1
 	}
-	if s.network == mesh.Host {
-		a.self.Name = c.name("netchecker-agent-hostnet-%05d", serial)
-		a.self.IPv4, a.self.MTU = hostAddr(node), 1500
+	a.seed = rand.NewPCG(c.cfg.seed, uint64(a.revision*c.columns()+column)).Uint64()
+	a.self = mesh.Agent{Key: keyOf(column), IPv4: addrOf(column, a.revision), ProbePort: probePort,
+		GossipPort: c.members.port, MTU: 1450, Boot: uint64(time.Now().UnixNano())}
+	if a.self.Network == mesh.Host {
+		a.self.MTU = 1500
 	}
-	seed := sha256.Sum256([]byte(a.self.Name))
-	a.identity = &mesh.Identity{Private: ed25519.NewKeyFromSeed(seed[:])}
-	a.client = client.New(client.Config{
-		Name: a.self.Name, Keys: c.keys, MeshKeys: c.keys, Boot: a.self.Boot, Local: a.self.IPv4,
-		Private: a.identity.Private,
-	})
-	a.relay = client.NewRelay(client.RelayConfig{
-		Self: a.self.Key, Servers: func() []string { return []string{c.server} }, MeshKeys: c.keys,
-		Known: func(netip.Addr) bool { return true }, Client: a.client, Log: slog.New(slog.DiscardHandler),
-	})
-	if c.isOld(node) {
-		a.identity, a.oldClient = nil, clientFrom(a.self.IPv4)
-	}
+	a.self.Name = fmt.Sprintf("%s-%d%05d", appOf(a.self.Network), a.revision, nodeOf(column))
 	return a
 }
 
-// now is what the agent's clock says.
-func (a *agent) now() time.Time { return a.crowd.now(nodeAt(a.self.IPv4)) }
+// appOf returns the name of a network's DaemonSet.
+func appOf(network mesh.Network) string {
+	if network == mesh.Host {
+		return "netchecker-agent-hostnet"
+	}
+	return "netchecker-agent"
+}
 
-func (a *agent) probePort() netip.AddrPort { return netip.AddrPortFrom(a.self.IPv4, a.self.ProbePort) }
-
-// sendRows sends rows at the pace of a real agent until ctx ends, and a last one when the squad leaves.
-func (a *agent) sendRows(ctx context.Context) {
+// run replaces the predecessor and then reports to all servers, until ctx ends or the agent is to leave.
+func (a *agent) run(ctx context.Context) {
+	defer close(a.gone)
+	if a.predecessor != nil {
+		close(a.predecessor.leave)
+		<-a.predecessor.gone
+		a.predecessor = nil
+	}
+	c := a.cluster
+	identity := a.connect()
 	defer a.client.Close()
-	a.pace = core.NewPace(time.Now(), a.self.ID())
-	a.telling = core.NewTelling(time.Now(), a.self.ID(), a.crowd.size())
-	for a.await(ctx) {
-		began := time.Now()
-		a.deliver(ctx, false)
-		a.pace.Sent(began, time.Now(), a.crowd.size())
+	c.kube.createPod(a.self)
+	c.members.join(a.self, identity())
+	var links sync.WaitGroup
+	for _, s := range c.servers {
+		links.Go(func() { newLink(a, s).run(ctx) })
 	}
+	a.sendReports(ctx)
+	links.Wait()
 	if ctx.Err() == nil {
-		a.deliver(ctx, true)
+		c.members.leave(a.self, identity())
+		c.kube.deletePod(a.self.Name)
 	}
 }
 
-// await waits until the next row is due; false says that there is none.
-func (a *agent) await(ctx context.Context) bool {
-	changed, news := a.squad.since(a.said)
-	if !changed && !a.isAsked {
-		if !a.sleep(ctx, a.pace.Due(), news) {
-			return false
+// connect makes the agent's key and client. It returns a function for what the agent proves in gossip.
+func (a *agent) connect() func() *mesh.Identity {
+	c, seed := a.cluster, sha256.Sum256([]byte(a.self.Name))
+	a.private = ed25519.NewKeyFromSeed(seed[:])
+	cfg := client.Config{Name: a.self.Name, Agent: a.self.Key, Boot: a.self.Boot, Local: a.self.IPv4,
+		Private: a.private, Keys: c.secrets.keys, MeshKeys: c.secrets.meshKeys, Codec: c.codec}
+	var certificate atomic.Pointer[mesh.Certificate]
+	identity := func() *mesh.Identity { return &mesh.Identity{Private: a.private, Certificate: certificate.Load()} }
+	if c.kube != nil {
+		cfg.Public = mesh.PublicKeyOf(a.private)
+		cfg.Token = func() (string, error) { return a.self.Name, nil }
+		cfg.Granted = func(grant *wire.EnrolGrant) {
+			granted, _ := mesh.ParseCertificate(grant.Certificate) // without one, the agent stays unproven
+			certificate.Store(granted)
+			c.members.join(a.self, identity())
 		}
-		changed, _ = a.squad.since(a.said)
 	}
-	if changed || a.isAsked {
-		a.pace.Changed(time.Now(), a.crowd.size())
-	}
-	if !a.sleep(ctx, a.pace.Due(), nil) {
-		return false
-	}
-	a.crowd.figures.late(time.Since(a.pace.Due()))
-	return true
+	a.client = client.New(cfg)
+	return identity
 }
 
-// sleep returns at a moment, or when news is closed; false says that the agent is to go.
-func (a *agent) sleep(ctx context.Context, until time.Time, news <-chan struct{}) bool {
+// isSilenced reports whether the agent can reach no server.
+func (a *agent) isSilenced() bool {
+	f := a.cluster.fault.Load()
+	return f.isSilent && f.isApart(a.reference.group)
+}
+
+// sleep returns at a moment, or when alert is closed. False means that the agent is to end.
+func (a *agent) sleep(ctx context.Context, until time.Time, alert <-chan struct{}) bool {
 	timer := time.NewTimer(time.Until(until))
 	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 		return false
-	case <-a.squad.leaving:
+	case <-a.leave:
 		return false
-	case <-news:
+	case <-alert:
 	case <-timer.C:
 	}
 	return true
 }
 
-// deliver posts a row as a real agent does. Where no packet gets through there is nothing to post: each way to the
-// server would time out.
-func (a *agent) deliver(ctx context.Context, leaving bool) {
-	a.sequence++
-	if !a.crowd.reaches(0, nodeAt(a.self.IPv4)) {
-		return
-	}
-	row, measured := a.squad.row(a.number)
-	a.said = measured
-	row.Source, row.Sequence, row.Leaving, row.Services = a.self, a.sequence, leaving, a.crowd.services
-	row.Known = *a.crowd.known.Load()
-	if a.oldClient != nil {
-		row.Known, row.Heeds = mesh.Known{}, false
-	}
-	now := time.Now()
-	if a.read == nil || now.Sub(a.read.At) >= a.readingPause(&row) {
-		a.read = &core.Reading{At: now}
-	}
-	var told *core.Reading
-	if a.telling.Wants(a.read, now) {
-		packed := core.Reading{Packed: evidence.Pack(a.reading()), At: a.read.At}
-		told, row = a.read, *packed.In(&row, now)
-	}
-	answer, err := a.post(ctx, &row)
-	if err != nil {
-		a.crowd.figures.refuse(a.crowd.server, err)
-		return
-	}
-	a.knows, a.roster, a.questions = row.Table.Hash(), answer.Roster.Version, answer.LookUps
-	a.telling.Told(told, answer.Session, time.Now())
-	a.telling.Hold(answer.HoldEvidence, a.crowd.size())
-	a.isAsked = a.telling.Hurries(a.read, time.Now())
-}
-
-// readingPause is how long an agent does not read evidence again: while bad paths change it does so more often.
-func (a *agent) readingPause(row *mesh.Row) time.Duration {
-	if changed, _ := a.squad.since(a.read.At); changed && len(row.Details) > 0 {
-		return read.Spacing
-	}
-	return read.Every
-}
-
-// post posts a row, with its table where the server does not know that.
-func (a *agent) post(ctx context.Context, row *mesh.Row) (*wire.RowAnswer, error) {
-	for withTable := core.SendsTable(row.Table, a.knows); ; withTable = true {
-		codec := <-a.crowd.codecs
-		body := codec.Encode(nil, row, withTable)
-		a.crowd.codecs <- codec
-		answer, err := a.postBody(ctx, row.Sequence, body)
-		if withTable || !errors.Is(err, mesh.ErrUnknownTable) {
-			return answer, err
+// sendReports sends the original agent's reports until the agent ends.
+func (a *agent) sendReports(ctx context.Context) {
+	wait := time.Second + time.Duration(a.seed%uint64(time.Second))
+	for sequence := uint64(1); a.sleep(ctx, time.Now().Add(wait), nil); sequence++ {
+		if wait = reportInterval; sequence == 1 {
+			wait = core.Stagger(reportInterval, a.self.ID())
+		}
+		for _, s := range a.cluster.servers {
+			if !a.isSilenced() {
+				a.post(ctx, s, "report", 2*core.RowTimeout, func(ctx context.Context) error {
+					_, err := a.client.PostReport(ctx, s.host, nil, sequence, a.report())
+					return err
+				})
+			}
 		}
 	}
 }
 
-// postBody posts an encoded row. The time until this process has encoded it is not the server's.
-func (a *agent) postBody(ctx context.Context, sequence uint64, body []byte) (answer *wire.RowAnswer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, core.RowTimeout)
+// post makes a request and records how it went, unless the test ends or has stopped the server.
+func (a *agent) post(
+	ctx context.Context, s *server, kind string, timeout time.Duration, request func(context.Context) error,
+) error {
+	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	began := time.Now()
-	if a.oldClient != nil {
-		answer, err = a.postOld(ctx, wire.ForRow, sequence, body)
-	} else {
-		answer, _, err = a.client.PostRow(ctx, a.crowd.server, a.peers(), sequence, body, a.roster)
+	err := request(limited)
+	if ctx.Err() == nil && s.wasUpSince(began) {
+		a.cluster.requests.add(kind, time.Since(began), err)
 	}
-	if !errors.Is(err, mesh.ErrUnknownTable) {
-		a.crowd.figures.note("rows", time.Since(began), 0, err)
-	}
-	return answer, err
+	return err
 }
 
-// peers are some agents to relay through, others for each: those on the hosts that can be reached.
-func (a *agent) peers() (out []string) {
-	agents := a.crowd.roster.Load().Agents
-	for i := range relays * mesh.Networks {
-		m := &agents[(int(a.self.ID()%uint64(len(agents)))+i)%len(agents)]
-		if m.Network == mesh.Host && m.Key != a.self.Key && a.crowd.reaches(nodeAt(a.self.IPv4), nodeAt(m.IPv4)) {
-			out = append(out, netip.AddrPortFrom(m.IPv4, m.ProbePort).String())
-		}
-	}
-	return out
-}
-
-// sendReports sends the original agent's reports until ctx ends.
-func (a *agent) sendReports(ctx context.Context) {
-	luck := rand.New(rand.NewPCG(a.crowd.seed, a.self.ID()))
-	wait := time.NewTimer(time.Duration(luck.Int64N(int64(2 * time.Second))))
-	defer wait.Stop()
-	for sequence := uint64(1); ; sequence++ {
-		select {
-		case <-ctx.Done():
-			return
-		case <-a.squad.leaving:
-			return
-		case <-wait.C:
-			wait.Reset(reportInterval)
-		}
-		if sequence == 1 && a.crowd.size() > mesh.AllTell {
-			wait.Reset(core.Stagger(reportInterval, a.self.ID()))
-		}
-		if a.crowd.reaches(0, nodeAt(a.self.IPv4)) {
-			began := time.Now()
-			err := a.report(ctx, sequence)
-			a.crowd.figures.note("reports", time.Since(began), 0, err)
-		}
-	}
-}
-
-func (a *agent) report(ctx context.Context, sequence uint64) error {
-	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
-	defer cancel()
-	body, err := json.Marshal(wire.Report{
+func (a *agent) report() []byte {
+	body, _ := json.Marshal(wire.Report{ // it has only plain values
 		ReportInterval: int64(reportInterval / time.Second),
 		NodeName:       a.self.Node,
 		PodName:        a.self.Name,
-		HostDate:       a.now().UTC(),
+		HostDate:       time.Now().UTC(),
 		Network:        a.self.Network.String(),
 		Uptime:         100_000,
 		LookupHost:     map[string][]string{"netchecker-service": {"10.96.0.81"}},
@@ -263,13 +171,5 @@ func (a *agent) report(ctx context.Context, sequence uint64) error {
 		NetworkProbes: []probe.HTTPResult{{URL: "http://netchecker-service:8081/api/v1/ping",
 			ConnectionResult: 1, HTTPCode: 200, Total: 2, Connect: 1}},
 	})
-	if err != nil {
-		return err
-	}
-	if a.oldClient != nil {
-		_, err = a.postOld(ctx, wire.ForReport, sequence, body)
-		return err
-	}
-	_, err = a.client.PostReport(ctx, a.crowd.server, a.peers(), sequence, body)
-	return err
+	return body
 }

@@ -5,15 +5,16 @@ import (
 	"slices"
 	"time"
 
+	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/probe/evidence"
 	"netchecker/probe/evidence/evidencetest"
 )
 
-// reading is what an agent of a healthy node with flannel reads of it: its ways to as many peers as a real agent
+// readNode returns what an agent of a healthy node with flannel reads of it: its ways to as many peers as a real agent
 // looks at, which is what makes a row large, and what the server has asked.
-func (a *agent) reading() *evidence.Snapshot {
-	s := &evidence.Snapshot{At: a.now().UTC(), Interval: 30 * time.Second, Sysctls: map[string]int64{
+func (a *agent) readNode(questions []wire.LookUp) *evidence.Snapshot {
+	s := &evidence.Snapshot{At: time.Now().UTC(), Interval: 30 * time.Second, Sysctls: map[string]int64{
 		"net.ipv4.ip_forward": 1, "net.ipv4.conf.all.forwarding": 1, "net.ipv4.conf.all.rp_filter": 0,
 		"net.netfilter.nf_conntrack_count": 500, "net.netfilter.nf_conntrack_max": 262144,
 	}}
@@ -26,14 +27,14 @@ func (a *agent) reading() *evidence.Snapshot {
 		{Priority: 32766, Table: evidence.MainTable, Action: evidence.RuleLookup},
 	}
 	s.Listeners = []evidence.Listener{{Proto: "udp", Port: a.self.ProbePort}, {Proto: "tcp", Port: a.self.ProbePort}}
-	peers := a.crowd.roster.Load().Agents
-	peers = append(slices.Clip(peers[:min(len(peers), evidence.MaxPeers)]), a.askedAbout(peers)...)
+	peers := a.cluster.roster.Load().Agents
+	peers = append(slices.Clip(peers[:min(len(peers), evidence.MaxPeers)]), a.askedAbout(peers, questions)...)
 	if a.self.Network == mesh.Pod {
 		a.readPod(s, peers)
 	} else {
 		a.readHost(s, peers)
 	}
-	for _, q := range a.questions {
+	for _, q := range questions {
 		asked := evidence.Question{Destination: q.Destination, Source: q.Source, Incoming: q.Incoming}
 		s.Answers = append(s.Answers, evidencetest.Answer(s, asked))
 	}
@@ -42,12 +43,12 @@ func (a *agent) reading() *evidence.Snapshot {
 
 // askedAbout are the agents, beyond the first that every agent looks at, on the nodes that the server's questions name.
 // The kernel knows a route to them as well.
-func (a *agent) askedAbout(all []mesh.Member) (out []mesh.Member) {
-	if len(a.questions) == 0 {
+func (a *agent) askedAbout(all []mesh.Member, questions []wire.LookUp) (out []mesh.Member) {
+	if len(questions) == 0 {
 		return nil
 	}
 	nodes := map[int]bool{nodeAt(a.self.IPv4): true}
-	for _, q := range a.questions {
+	for _, q := range questions {
 		for _, addr := range []netip.Addr{q.Source, q.Destination} {
 			if addr.Is4() {
 				nodes[nodeAt(addr)] = true
@@ -65,7 +66,7 @@ func (a *agent) askedAbout(all []mesh.Member) (out []mesh.Member) {
 // readPod adds what the agent on the pod network reads: everything goes to the node.
 func (a *agent) readPod(s *evidence.Snapshot, peers []mesh.Member) {
 	node := nodeAt(a.self.IPv4)
-	s.Links = []evidence.Link{link("eth0", "veth", 1450, netip.PrefixFrom(a.self.IPv4, 24))}
+	s.Links = []evidence.Link{device("eth0", "veth", 1450, netip.PrefixFrom(a.self.IPv4, 24))}
 	s.Routes = []evidence.Route{route(podNet(node), netip.Addr{}, "eth0"), route(anywhere, gateway(node), "eth0")}
 	for i := range peers {
 		if peers[i].Key != a.self.Key {
@@ -77,11 +78,11 @@ func (a *agent) readPod(s *evidence.Snapshot, peers []mesh.Member) {
 // readHost adds what the agent on the host network reads: the overlay's entries of each node.
 func (a *agent) readHost(s *evidence.Snapshot, peers []mesh.Member) {
 	node := nodeAt(a.self.IPv4)
-	overlay := link("flannel.1", "vxlan", 1450, netip.PrefixFrom(podNet(node).Addr(), 32))
+	overlay := device("flannel.1", "vxlan", 1450, netip.PrefixFrom(podNet(node).Addr(), 32))
 	overlay.MAC, overlay.VXLAN = mac(0xee, node), &evidence.VXLAN{ID: 1, Port: vxlanPort, Local: a.self.IPv4}
-	hosts := netip.PrefixFrom(a.self.IPv4, 11)
-	s.Links = []evidence.Link{link("eth0", "", 1500, hosts),
-		link("cni0", "bridge", 1450, netip.PrefixFrom(gateway(node), 24)), overlay}
+	hosts := netip.PrefixFrom(a.self.IPv4, 10)
+	s.Links = []evidence.Link{device("eth0", "", 1500, hosts),
+		device("cni0", "bridge", 1450, netip.PrefixFrom(gateway(node), 24)), overlay}
 	s.Listeners = append(s.Listeners, evidence.Listener{Proto: "udp", Port: vxlanPort})
 	s.Routes = []evidence.Route{route(podNet(node), netip.Addr{}, "cni0"), route(hosts.Masked(), netip.Addr{}, "eth0")}
 	for i := range peers {
@@ -117,7 +118,7 @@ func mac(kind byte, n int) evidence.MAC {
 	return evidence.MAC{kind, 0, 0, 0, byte(n >> 8), byte(n)}
 }
 
-func link(name, kind string, mtu int, addr netip.Prefix) evidence.Link {
+func device(name, kind string, mtu int, addr netip.Prefix) evidence.Link {
 	return evidence.Link{Name: name, Kind: kind, Up: true, LowerUp: true, MTU: mtu, Addrs: []netip.Prefix{addr}}
 }
 

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -9,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"netchecker/cmd/cli"
+	"netchecker/mesh"
 	"netchecker/mesh/gossip"
 	"netchecker/mesh/gossip/gossiptest"
 	"netchecker/test/ports"
@@ -25,14 +24,15 @@ type members struct {
 	port    uint16
 	streams net.Listener
 	packets *net.UDPConn
+	servers []netip.AddrPort
 }
 
-func newMembers() (*members, error) {
+func newMembers(key []byte) (*members, error) {
 	free, err := ports.Free(1)
 	if err != nil {
 		return nil, err
 	}
-	m := &members{Crowd: gossiptest.NewCrowd(cli.GossipKeys([]byte(secret))[0]), port: uint16(free[0])}
+	m := &members{Crowd: gossiptest.NewCrowd(key), port: uint16(free[0])}
 	if m.streams, err = net.Listen("tcp4", fmt.Sprintf(":%d", m.port)); err != nil {
 		return nil, err
 	}
@@ -82,17 +82,14 @@ func (m *members) answerPings() {
 	}
 }
 
-// tell tells the gossip at host:port who has joined and left.
-func (m *members) tell(ctx context.Context, to string) error {
-	d := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(hostAddr(1), 0))}
-	conn, err := d.DialContext(ctx, "tcp", to)
-	if err != nil {
-		return fmt.Errorf("gossip: %w", err)
+// join adds an agent to the list or changes it there, and announces that to the servers.
+func (m *members) join(a mesh.Agent, id *mesh.Identity) { m.announce(m.Join(a, id)) }
+
+func (m *members) leave(a mesh.Agent, id *mesh.Identity) { m.announce(m.Leave(a, id)) }
+
+// announce sends a packet to the servers. One that misses it fetches the list when the agent reports.
+func (m *members) announce(packet []byte) {
+	for _, server := range m.servers {
+		m.packets.WriteToUDPAddrPort(packet, server)
 	}
-	defer conn.Close()
-	conn.SetDeadline(time.Now().Add(exchangeTime))
-	if err := m.Tell(conn); err != nil {
-		return fmt.Errorf("gossip: %w", err)
-	}
-	return nil
 }

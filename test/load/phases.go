@@ -5,197 +5,198 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
-
-	"netchecker/mesh"
 )
 
-// phase is a part of the test. Its figures are printed at its end.
+// phase is a part of the test. It lasts until play returns, and at least for the configured time.
 type phase struct {
 	name, about string
-	// share is its part of the whole time.
-	share int
-	// do is called at its beginning and told how long it lasts; nil where nothing happens.
-	do func(ctx context.Context, length time.Duration) error
+	// prepare, if set, is the beginning of play, before the server can be profiled.
+	prepare, play func(*load, context.Context) error
+	// isExtreme phases run only on request, and no target but that of false findings applies to them.
+	isExtreme bool
 }
 
-func (l *load) phases() []phase {
-	cut := func(nodes ...[]int) func(context.Context, time.Duration) error {
-		return func(ctx context.Context, length time.Duration) error {
-			return l.cutOff(ctx, slices.Concat(nodes...), length)
-		}
-	}
+// phases returns all phases in their order. The first starts the agents.
+func phases() []phase {
 	return []phase{
-		{"start", fmt.Sprintf("%d agents a second", startRate), 2, l.start},
-		{"steady", "nothing is wrong", 1, nil},
-		{"cut", fmt.Sprintf("%d nodes are cut off", len(l.groups[0])), 2, cut(l.groups[0])},
-		{"noise", "1 % of the paths flicker", 1, l.flicker},
-		{"update", "all agents are replaced", 2, l.update},
-		{"resize", "nodes are added and removed", 1, l.resize},
-		{"split", "two halves are apart", 2, cut(l.groups[halves:]...)},
-		{"restart", "the server is replaced", 1, l.restart},
+		{name: "start", about: "all agents start, and probe every path once", play: (*load).start},
+		{name: "steady", about: "nothing is wrong", play: func(*load, context.Context) error { return nil }},
+		{name: "restart", about: "the server is replaced", prepare: (*load).restart, play: (*load).refill},
+		{name: "hasty", about: "agents send twice as often as they may", play: (*load).hasten, isExtreme: true},
+		{name: "overload", about: "the server gets half of the CPU time that it needs", play: (*load).overload,
+			isExtreme: true},
+		{name: "cut", about: "some nodes are cut off", play: (*load).cut},
+		{name: "failover", about: "one of two servers is killed during a fault", play: (*load).failover},
+		{name: "update", about: "agents are replaced", play: (*load).update},
+		{name: "partition", about: "two halves are apart, and both report", play: (*load).partition},
 	}
 }
 
-// choose returns the first phase, which starts the agents, and those with the names; all of them for no names.
-func choose(all []phase, names []string) ([]phase, error) {
-	if len(names) == 0 {
-		return all, nil
-	}
+// choosePhases returns the first phase and those with the names. No names mean all usual ones.
+func choosePhases(names []string, servers int) ([]phase, error) {
 	var known []string
-	for _, p := range all[1:] {
-		known = append(known, p.name)
-	}
-	chosen := []phase{all[0]}
-	for _, name := range names {
-		at := slices.Index(known, name)
-		if at < 0 {
-			return nil, fmt.Errorf("-phases %q: want some of %s", name, strings.Join(known, ", "))
+	var chosen []phase
+	for i, p := range phases() {
+		if p.name == "failover" && servers < 2 {
+			continue
 		}
-		chosen = append(chosen, all[1+at])
+		known = append(known, p.name)
+		if i == 0 || slices.Contains(names, p.name) || len(names) == 0 && !p.isExtreme {
+			chosen = append(chosen, p)
+		}
+	}
+	for _, name := range names {
+		if !slices.Contains(known, name) {
+			return nil, fmt.Errorf("-phases %q: want some of %s, or failover with -servers 2", name,
+				strings.Join(known, ", "))
+		}
 	}
 	return chosen, nil
 }
 
 const (
-	// groups is how many groups of nodes there are. The agents of one are replaced together, and never cut off from
-	// each other. Those from halves on are one of two halves; the first is the one that is cut off by itself.
-	groups, halves = 7, 4
-	// mostCut is the most nodes of the first group.
-	mostCut = 25
+	// startRate is how many agents start in a second: fewer than a server enrols.
+	startRate = 200
+	// updateRate is how many agents are replaced in a second. By default, kube-controller-manager makes 20 requests a
+	// second for all DaemonSets, and a replacement takes two.
+	updateRate = 10
 )
 
-// groupNodes deals the nodes to the groups. The server is on node 0, and that is not cut off.
-func groupNodes(nodes int) (out [groups][]int) {
-	cut := min(max(nodes/10, 2), mostCut)
-	for n := range nodes {
-		group := 1 + n*(groups-1)/(nodes-cut)
-		if n >= nodes-cut {
-			group = 0
-		}
-		out[group] = append(out[group], n)
-	}
-	return out
-}
-
-// mostJoining is about how many nodes join the gossip at once. Their agents must start soon after that: the server
-// would rightly say that they do not report.
-const mostJoining = 1250
-
-// start starts all agents.
-func (l *load) start(ctx context.Context, _ time.Duration) error {
-	var pods, hosts []*squad
-	for some := range slices.Chunk(l.groups[:], max(1, groups*mostJoining/l.nodes)) {
-		squads, err := l.startSquads(ctx, some...)
-		if err != nil {
-			return err
-		}
-		pods, hosts = append(pods, squads[:len(some)]...), append(hosts, squads[len(some):]...)
-		sleep(ctx, startTime(some))
-	}
-	l.squads = append(pods, hosts...)
-	return l.crowd.startScouts()
-}
-
-// rosterLag is how long a roster takes to follow the news of gossip, that of agents as well as the server's.
-const rosterLag = time.Second
-
-// startRate is how many agents start in a second: twelve times as many pods as kube-controller-manager creates by
-// default. With 500, this process does not get to read the server's answers in time.
-const startRate = 250
-
-// startTime is how long it takes to start the agents of groups of nodes.
-func startTime(groups [][]int) time.Duration {
-	return time.Duration(mesh.Networks*len(slices.Concat(groups...))) * time.Second / startRate
-}
-
-// startSquads starts the agents of groups of nodes, and returns a squad for each group: those of pods, then those of
-// hosts. The server hears of them by gossip when the other agents do.
-func (l *load) startSquads(ctx context.Context, groups ...[]int) (squads []*squad, err error) {
-	for network := range mesh.Network(mesh.Networks) {
-		for _, nodes := range groups {
-			s, err := l.crowd.newSquad(network, nodes)
-			if err != nil {
-				return nil, err
-			}
-			squads = append(squads, s)
-		}
-	}
-	if err := l.crowd.members.tell(ctx, l.server.gossip); err != nil {
-		return nil, err
-	}
-	sleep(ctx, rosterLag)
-	for _, s := range squads {
-		s.run(ctx, startTime(groups))
-	}
-	return squads, nil
-}
-
-// stopSquads makes agents leave, and tells the server's gossip.
-func (l *load) stopSquads(ctx context.Context, squads ...*squad) error {
-	for _, s := range squads {
-		s.leave()
-	}
-	return l.crowd.members.tell(ctx, l.server.gossip)
-}
-
-// flicker makes 1 % of the paths fail at any time, each for some seconds.
-func (l *load) flicker(ctx context.Context, length time.Duration) error {
-	t := l.judge.begin()
-	l.crowd.isNoisy.Store(true)
-	sleep(ctx, length*2/3)
-	l.crowd.isNoisy.Store(false)
-	l.judge.end(t)
+func (l *load) start(ctx context.Context) error {
+	l.isStarting.Store(true)
+	defer l.isStarting.Store(false)
+	l.deploy(ctx, l.columns(), startRate)
+	sleep(ctx, l.references[majority].last.Load().head.Turn)
+	l.awaitComplete(ctx, "matrix complete after the first turn", time.Now())
 	return nil
 }
 
-// cutOff cuts nodes off from all others and mends that at half time.
-func (l *load) cutOff(ctx context.Context, nodes []int, length time.Duration) error {
-	t := l.judge.begin(nodes...)
-	l.crowd.cutOff(nodes)
-	sleep(ctx, length/2)
-	l.crowd.cut.Store(nil)
-	l.judge.end(t)
+func (l *load) restart(ctx context.Context) error {
+	l.servers[0].stop(syscall.SIGTERM)
+	l.stopped = time.Now()
+	return l.servers[0].start(ctx)
+}
+
+func (l *load) refill(ctx context.Context) error {
+	l.awaitComplete(ctx, completeAfterRestart, l.stopped)
 	return nil
 }
 
-// update replaces the agents of one group after the other, on both networks, as two DaemonSets do.
-func (l *load) update(ctx context.Context, length time.Duration) error {
-	pause := length / (groups + 2) / 2
-	for i := range groups {
-		if err := l.stopSquads(ctx, l.squads[i], l.squads[groups+i]); err != nil {
-			return err
-		}
-		sleep(ctx, pause)
-		fresh, err := l.startSquads(ctx, l.groups[i])
-		if err != nil {
-			return err
-		}
-		l.squads[i], l.squads[groups+i] = fresh[mesh.Pod], fresh[mesh.Host]
-		sleep(ctx, pause)
-	}
+func (l *load) hasten(ctx context.Context) error {
+	l.isHasty.Store(true)
+	sleep(ctx, l.cfg.length)
+	l.isHasty.Store(false)
+	l.awaitComplete(ctx, "matrix complete after the haste", time.Now())
 	return nil
 }
 
-// resize adds a tenth more nodes and removes them again.
-func (l *load) resize(ctx context.Context, length time.Duration) error {
-	var nodes []int
-	for n := range max(l.nodes/10, 2) {
-		nodes = append(nodes, l.nodes+n)
+func (l *load) overload(ctx context.Context) error {
+	cores := l.results[len(l.results)-1].cores
+	if at := slices.IndexFunc(l.results, func(r result) bool { return r.name == "steady" }); at >= 0 {
+		cores = l.results[at].cores
 	}
-	added, err := l.startSquads(ctx, nodes)
-	if err != nil {
+	if err := l.servers[0].limit(ctx, cores/2, l.cfg.length); err != nil {
 		return err
 	}
-	sleep(ctx, length/2)
-	return l.stopSquads(ctx, added...)
+	l.awaitComplete(ctx, "matrix complete after the overload", time.Now())
+	return nil
 }
 
-// restart ends the server and starts it again with the same data.
-func (l *load) restart(ctx context.Context, _ time.Duration) error {
-	l.server.stop()
-	l.before = counters{} // it counts anew
-	return l.server.start(ctx)
+func (l *load) update(ctx context.Context) error {
+	seconds := int(l.cfg.length / time.Second)
+	count := min(updateRate*seconds, l.columns())
+	l.deploy(ctx, count, (count+seconds-1)/seconds)
+	return nil
+}
+
+func (l *load) cut(ctx context.Context) error {
+	began := l.breakNetwork(ctx, cutOff, cutNamed)
+	sleep(ctx, time.Until(began.Add(l.cfg.length/2)))
+	l.repair(ctx)
+	return nil
+}
+
+func (l *load) partition(ctx context.Context) error {
+	began := l.breakNetwork(ctx, partition, partitionNamed)
+	sleep(ctx, time.Until(began.Add(l.cfg.length)))
+	l.repair(ctx)
+	return nil
+}
+
+// failover kills the second server while both name a fault. The first must keep the same findings open, and the second
+// must find the fault again when it is back.
+func (l *load) failover(ctx context.Context) error {
+	l.breakNetwork(ctx, cutOff, "named by both servers")
+	sleep(ctx, l.cfg.length/2) // findings of single nodes may still be merged
+	before := l.judges[0].findings()
+	l.servers[1].stop(syscall.SIGKILL)
+	for killed := time.Now(); time.Since(killed) < l.cfg.length && ctx.Err() == nil; sleep(ctx, pollEvery) {
+		if now := l.judges[0].findings(); !slices.Equal(now, before) {
+			l.fail("the findings were %v, and %v after the other server was killed", before, now)
+			break
+		}
+	}
+	l.judges[1].expect(l.apart(cutOff), true)
+	if err := l.servers[1].start(ctx); err != nil {
+		return err
+	}
+	isNamed := func() bool { return l.judges[1].findings() != nil }
+	l.await(ctx, "named again by the restarted server", time.Now(), isNamed)
+	l.repair(ctx)
+	return nil
+}
+
+// breakNetwork begins a fault, and waits until all servers have named it. It returns when the fault began.
+func (l *load) breakNetwork(ctx context.Context, f fault, event string) time.Time {
+	for _, j := range l.judges {
+		j.expect(l.apart(f), f.isSilent)
+	}
+	began := time.Now()
+	l.fault.Store(&f)
+	l.await(ctx, event, began, func() bool {
+		return !slices.ContainsFunc(l.judges, func(j *judge) bool { return j.findings() == nil })
+	})
+	return began
+}
+
+// repair ends the fault, and waits until its findings have closed. One that opens later is false.
+func (l *load) repair(ctx context.Context) {
+	began := time.Now()
+	l.fault.Store(&noFault)
+	l.await(ctx, "closed after the repair", began, func() bool {
+		return !slices.ContainsFunc(l.judges, func(j *judge) bool { return !j.isQuietSince(began) })
+	})
+	for _, j := range l.judges {
+		j.expect(nil, false)
+	}
+}
+
+const (
+	// patience is how long the test waits for what must come.
+	patience  = 2 * time.Minute
+	pollEvery = 50 * time.Millisecond
+)
+
+// await waits for an event, and records how long after a moment it came.
+func (l *load) await(ctx context.Context, name string, since time.Time, hasCome func() bool) {
+	for !hasCome() {
+		if time.Since(since) > patience || ctx.Err() != nil {
+			l.fail("not within %v: %s", patience, name)
+			return
+		}
+		sleep(ctx, pollEvery)
+	}
+	l.current.events = append(l.current.events, event{name, time.Since(since)})
+}
+
+// awaitComplete waits until the first server has all paths ok.
+func (l *load) awaitComplete(ctx context.Context, name string, since time.Time) {
+	l.await(ctx, name, since, func() bool {
+		m := l.matrix.Load()
+		return m != nil && m.asked.After(since) && m.ok == l.columns()*(l.columns()-1)
+	})
 }
 
 // sleep returns after d, or when ctx ends.

@@ -13,63 +13,89 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"netchecker/mesh/diagnose"
 )
 
 const (
 	pages = 20
-	// scrapeEvery is how often the metrics are read, queryEvery how often one of the queries is asked, checkEvery
-	// how often the connectivity check.
-	scrapeEvery = 15 * time.Second
-	queryEvery  = 100 * time.Millisecond
-	checkEvery  = time.Second
-	// readerTimeout is how long whoever asks waits, as Prometheus and the page do.
+	// queryEvery is how often each of four queries is asked, findingsEvery how often the findings are.
+	queryEvery, findingsEvery = 500 * time.Millisecond, 200 * time.Millisecond
+	scrapeEvery               = 15 * time.Second
+	// readerTimeout is how long a reader waits, as Prometheus and the page do.
 	readerTimeout = 10 * time.Second
 )
 
-// reader asks the server from an address of its own.
+// read starts what people and programs ask of the first server, and the judges of all. They end with ctx.
+func (l *load) read(ctx context.Context) {
+	readers := byte(0)
+	start := func(s *server, interval time.Duration, ask func(*reader)) {
+		readers++
+		r := newReader(s, readers, l.requests)
+		l.running.Go(func() {
+			for tick := time.Tick(interval); ctx.Err() == nil; {
+				ask(r)
+				select {
+				case <-ctx.Done():
+				case <-tick:
+				}
+			}
+		})
+	}
+	for i, s := range l.servers {
+		start(s, findingsEvery, func(r *reader) { r.findings(ctx, l.judges[i]) })
+	}
+	first, node := l.servers[0], func() string { return nodeName(rand.N(l.nodes)) }
+	for range pages {
+		start(first, time.Second, func(r *reader) { r.page(ctx) })
+	}
+	start(first, queryEvery, func(r *reader) { l.matrix.Store(r.matrix(ctx)) })
+	start(first, queryEvery, func(r *reader) {
+		r.get(ctx, "explain", "/api/v1/explain?source="+node()+"&destination="+node())
+	})
+	start(first, queryEvery, func(r *reader) {
+		r.get(ctx, "history", "/api/v1/history?since=1m&limit=100&source="+node())
+	})
+	start(first, queryEvery, func(r *reader) { r.get(ctx, "check", "/api/v1/connectivity_check") })
+	start(first, scrapeEvery, func(r *reader) { r.get(ctx, "scrape", "/metrics") })
+}
+
+// reader asks a server from an address of its own.
 type reader struct {
-	server  string
-	client  *http.Client
-	figures *figures
+	server   *server
+	client   *http.Client
+	requests *requests
 }
 
-func newReader(server string, number byte, f *figures) *reader {
-	return &reader{server, clientFrom(netip.AddrFrom4([4]byte{127, 1, 0, number})), f}
+func newReader(s *server, number byte, r *requests) *reader {
+	from := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 1, 0, number}), 0)
+	d := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(from), Timeout: readerTimeout}
+	return &reader{s, &http.Client{Transport: &http.Transport{DialContext: d.DialContext, DisableCompression: true}}, r}
 }
 
-// clientFrom returns a client that connects from an address.
-func clientFrom(addr netip.Addr) *http.Client {
-	d := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(addr, 0)), Timeout: readerTimeout}
-	return &http.Client{Transport: &http.Transport{DialContext: d.DialContext, DisableCompression: true}}
-}
-
-// get asks for a path and notes under a name how long the whole answer took and how large it was.
-func (r *reader) get(ctx context.Context, name, path string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, readerTimeout)
+// get asks for a path, and records how long the whole answer took.
+func (r *reader) get(ctx context.Context, kind, path string) ([]byte, error) {
+	limited, cancel := context.WithTimeout(ctx, readerTimeout)
 	defer cancel()
 	began := time.Now()
-	body, err := r.fetch(ctx, path)
-	if ctx.Err() != nil && !errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return nil, ctx.Err() // the test ends
+	body, err := fetch(limited, r.client, "http://"+r.server.host+path)
+	if ctx.Err() == nil && r.server.wasUpSince(began) {
+		r.requests.add(kind, time.Since(began), err)
 	}
-	r.figures.note(name, time.Since(began), len(body), err)
 	return body, err
 }
 
-func (r *reader) fetch(ctx context.Context, path string) ([]byte, error) {
-	q, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.server+path, nil)
+func fetch(ctx context.Context, client *http.Client, url string) ([]byte, error) {
+	q, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, err
 	}
 	q.Header.Set("Accept-Encoding", "gzip")
-	answer, err := r.client.Do(q)
+	answer, err := client.Do(q)
 	if err != nil {
 		return nil, err
 	}
@@ -81,52 +107,63 @@ func (r *reader) fetch(ctx context.Context, path string) ([]byte, error) {
 	return body, err
 }
 
-// every calls do at a pace until ctx ends. What takes longer than an interval delays the next.
-func every(ctx context.Context, interval time.Duration, do func(i int)) {
-	tick := time.NewTicker(interval)
-	defer tick.Stop()
-	for i := 0; ; i++ {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			do(i)
-		}
+// unpacked returns a reader of a body that may be compressed.
+func unpacked(body []byte) io.Reader {
+	if text, err := gzip.NewReader(bytes.NewReader(body)); err == nil {
+		return text
+	}
+	return bytes.NewReader(body)
+}
+
+func (r *reader) findings(ctx context.Context, j *judge) {
+	var answer struct{ Findings []diagnose.Finding }
+	asked := time.Now()
+	body, err := r.get(ctx, "findings", "/api/v1/findings")
+	if err == nil && json.NewDecoder(unpacked(body)).Decode(&answer) == nil {
+		j.look(asked, answer.Findings)
 	}
 }
 
-// page is what an open page does: it fetches the overview, then it follows the events and fetches what is too large
-// for one.
+// matrixCounts is how many paths were ok when the server was asked.
+type matrixCounts struct {
+	asked time.Time
+	ok    int
+}
+
+// countsLine is a kind of path in the text of the matrix, with the numbers of all and of those that are ok.
+var countsLine = regexp.MustCompile(`(?m)^\w+-to-\w+ +\d+ +(\d+) `)
+
+func (r *reader) matrix(ctx context.Context) *matrixCounts {
+	m := &matrixCounts{asked: time.Now()}
+	body, _ := r.get(ctx, "matrix", "/api/v1/matrix?format=text") // without an answer no path is ok
+	text, _ := io.ReadAll(unpacked(body))
+	for _, line := range countsLine.FindAllSubmatch(text, -1) {
+		ok, _ := strconv.Atoi(string(line[1])) // it has only digits
+		m.ok += ok
+	}
+	return m
+}
+
+// page is what an open page does until an error: it fetches the overview, then follows the events and fetches what is
+// too large for one.
 func (r *reader) page(ctx context.Context) {
-	for version := uint64(0); ctx.Err() == nil; {
+	for version := uint64(0); ; {
 		body, err := r.get(ctx, "overview", "/api/v1/overview?since="+strconv.FormatUint(version, 10))
 		if err == nil {
-			version, err = versionOf(body)
+			_, err = fmt.Fscanf(unpacked(body), `{"version":%d,`, &version)
 		}
 		if err == nil {
 			version, err = r.follow(ctx, version)
 		}
-		if err != nil { // a real page tries again after as long
-			sleep(ctx, time.Second)
+		if err != nil {
+			return
 		}
 	}
-}
-
-// versionOf reads the version that a compressed overview begins with.
-func versionOf(body []byte) (version uint64, err error) {
-	var text io.Reader = bytes.NewReader(body)
-	if bytes.HasPrefix(body, []byte{0x1f, 0x8b}) {
-		if text, err = gzip.NewReader(text); err != nil {
-			return 0, err
-		}
-	}
-	_, err = fmt.Fscanf(text, `{"version":%d,`, &version)
-	return version, err
 }
 
 // follow reads events until one asks to fetch the overview, and returns the version that the page has then.
 func (r *reader) follow(ctx context.Context, version uint64) (uint64, error) {
-	path := fmt.Sprintf("http://%s/api/v1/events?since=%d", r.server, version)
+	path := fmt.Sprintf("http://%s/api/v1/events?since=%d", r.server.host, version)
 	q, err := http.NewRequestWithContext(ctx, http.MethodGet, path, nil)
 	if err != nil {
 		return 0, err
@@ -147,50 +184,7 @@ func (r *reader) follow(ctx context.Context, version uint64) (uint64, error) {
 			return version, nil
 		case key == "data":
 			version = id
-			r.figures.note("events", 0, len(value), nil)
 		}
 	}
 	return 0, errors.New("the stream of events ended")
-}
-
-// mostAsked is how many queries may wait for their answers: a server that is late is not asked ever more.
-const mostAsked = 8
-
-// queries asks what people and scripts ask, in turn, until ctx ends. The judge sees matrix and findings.
-func (r *reader) queries(ctx context.Context, luck *rand.Rand, nodes int, j *judge) {
-	var asked errgroup.Group
-	asked.SetLimit(mostAsked)
-	every(ctx, queryEvery, func(i int) {
-		source, destination := j.nodeName(luck.IntN(nodes)), j.nodeName(luck.IntN(nodes))
-		isAsked := asked.TryGo(func() error {
-			switch i % 4 {
-			case 0:
-				text, _ := r.get(ctx, "matrix", "/api/v1/matrix?format=text")
-				if bytes.HasPrefix(text, []byte("FAILING")) {
-					j.sawFailing()
-				}
-			case 1:
-				r.findings(ctx, j.look)
-			case 2:
-				r.get(ctx, "explain", "/api/v1/explain?source="+source+"&destination="+destination)
-			case 3:
-				r.get(ctx, "history", "/api/v1/history?since=1m&limit=100&source="+source)
-			}
-			return nil // the figures have the errors
-		})
-		if !isAsked {
-			r.figures.note("queries", 0, 0, errTooMany)
-		}
-	})
-	_ = asked.Wait()
-}
-
-var errTooMany = fmt.Errorf("not asked while %d wait", mostAsked)
-
-func (r *reader) findings(ctx context.Context, look func([]diagnose.Finding)) {
-	var answer struct{ Findings []diagnose.Finding }
-	body, err := r.get(ctx, "findings", "/api/v1/findings")
-	if err == nil && json.Unmarshal(body, &answer) == nil {
-		look(answer.Findings)
-	}
 }

@@ -1,117 +1,156 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
-	"cmp"
-	"compress/gzip"
-	"context"
 	"fmt"
 	"io"
-	"strconv"
-	"strings"
+	"maps"
+	"slices"
+	"text/tabwriter"
 	"time"
-
-	"github.com/prometheus/procfs"
 )
 
-// mark is how things stood when a phase began.
-type mark struct {
-	at     time.Time
-	server usage
-	own    float64 // seconds of CPU
+// The events that have targets.
+const (
+	cutNamed             = "cut-off nodes named"
+	partitionNamed       = "partition named"
+	completeAfterRestart = "matrix complete after the restart"
+)
+
+// result is what was measured in one phase.
+type result struct {
+	phase
+	tally
+	length time.Duration
+	// cores and peak are the first server's CPU time per second and its largest resident memory, ownCores the CPU time
+	// of this process.
+	cores, ownCores float64
+	peak            uint64
+	events          []event
+	// wrong has the headlines of false findings, failures what else a server did wrong.
+	wrong, failures []string
 }
 
-// begin makes the figures those of a new phase.
-func (l *load) begin() (mark, error) {
-	l.figures.take()
-	if err := l.server.resetPeak(); err != nil {
-		return mark{}, err
-	}
-	return l.now()
+// event is something that a phase has waited for.
+type event struct {
+	name  string
+	after time.Duration
 }
 
-func (l *load) now() (m mark, err error) {
-	m.at = time.Now()
-	if m.server, err = l.server.usage(); err != nil {
-		return m, err
+const gibibyte = 1 << 30
+
+func (r *result) print(w io.Writer) {
+	fmt.Fprintf(w, "\n%s: %s (%.0f s)\n", r.name, r.about, r.length.Seconds())
+	fmt.Fprintf(w, "server %.2f cores, at most %d MiB; generator %.2f cores, p99 of its updates %d ms late\n",
+		r.cores, r.peak>>20, r.ownCores, percentile(r.lag, 0.99).Milliseconds())
+	for _, e := range r.events {
+		fmt.Fprintf(w, "%s: %.1f s\n", e.name, e.after.Seconds())
 	}
-	self, err := procfs.Self()
-	if err != nil {
-		return m, err
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprintln(t, "request\ta second\tp50 ms\tp99 ms\tdeferred\t  errors")
+	for _, kind := range slices.Sorted(maps.Keys(r.byKind)) {
+		a := r.byKind[kind]
+		fmt.Fprintf(t, "%s\t%.1f\t%.1f\t%.1f\t%d\t  %s\n", kind, float64(len(a.took))/r.length.Seconds(),
+			1000*percentile(a.took, 0.5).Seconds(), 1000*percentile(a.took, 0.99).Seconds(), a.deferred,
+			counted(a.failed))
 	}
-	stat, err := self.Stat()
-	m.own = stat.CPUTime()
-	return m, err
+	t.Flush()
+	for _, headline := range r.wrong[:min(len(r.wrong), 10)] {
+		fmt.Fprintln(w, "FALSE FINDING:", headline)
+	}
+	for _, failure := range r.failures {
+		fmt.Fprintln(w, "FAILED:", failure)
+	}
 }
 
-// report prints the figures of the phase that began with a mark.
-func (l *load) report(ctx context.Context, before mark, out io.Writer) error {
-	after, err := l.now()
-	if err != nil {
-		return err
+// target is a figure of a whole run, and the most that it may be up to 5,000 nodes and above.
+type target struct {
+	name, unit   string
+	usual, large float64
+	// of returns the figure of the results; false if they do not have it.
+	of func([]result) (float64, bool)
+}
+
+func targets() []target {
+	cores := func(r *result) (float64, bool) { return r.cores, true }
+	steadyCores := func(r *result) (float64, bool) { return r.cores, r.name == "steady" }
+	memory := func(r *result) (float64, bool) { return float64(r.peak) / gibibyte, true }
+	return []target{
+		{"CPU, steady", "cores", 0.5, 1, largest(steadyCores)},
+		{"CPU in any phase", "cores", 0.8, 1.3, largest(cores)},
+		{"peak memory", "GiB", 1.2, 4, largest(memory)},
+		{cutNamed, "s", 6, 8, timeOf(cutNamed)},
+		{partitionNamed, "s", 8, 10, timeOf(partitionNamed)},
+		{completeAfterRestart, "s", 30, 60, timeOf(completeAfterRestart)},
+		{"matrix query, p99", "s", 0.25, 0.5, latency("matrix", 0.99)},
+		{"scrape, median", "s", 0.3, 1, latency("scrape", 0.5)},
 	}
-	length := after.at.Sub(before.at)
-	asked, lag := l.figures.take()
-	const mib = 1 << 20
-	fmt.Fprintf(out, "server: %.2f cores, %d MiB, at most %d MiB\n",
-		(after.server.cpu-before.server.cpu)/length.Seconds(), after.server.resident/mib, after.server.most/mib)
-	fmt.Fprintf(out, "load generator: %.2f cores, rows late by %.1f ms (p50), %.1f ms (p99)\n",
-		(after.own-before.own)/length.Seconds(), millis(percentile(lag, 0.5)), millis(percentile(lag, 0.99)))
-	printAsked(out, asked, length)
-	l.reportCounters(ctx, out)
-	l.judge.print(out, before.at)
+}
+
+func largest(figure func(*result) (float64, bool)) func([]result) (float64, bool) {
+	return func(results []result) (most float64, isKnown bool) {
+		for i := range results {
+			if value, ok := figure(&results[i]); ok {
+				most, isKnown = max(most, value), true
+			}
+		}
+		return most, isKnown
+	}
+}
+
+func timeOf(name string) func([]result) (float64, bool) {
+	return largest(func(r *result) (float64, bool) {
+		at := slices.IndexFunc(r.events, func(e event) bool { return e.name == name })
+		if at < 0 {
+			return 0, false
+		}
+		return r.events[at].after.Seconds(), true
+	})
+}
+
+// latency is a percentile of a kind of request over all phases. One that failed counts as a timeout.
+func latency(kind string, share float64) func([]result) (float64, bool) {
+	return func(results []result) (float64, bool) {
+		var took []time.Duration
+		for i := range results {
+			if a := results[i].byKind[kind]; a != nil {
+				took = slices.Concat(took, a.took, slices.Repeat([]time.Duration{readerTimeout}, a.failures()))
+			}
+		}
+		return percentile(took, share).Seconds(), len(took) > 0
+	}
+}
+
+// summarize prints the figures of a run beside their targets. It returns an error if a server was wrong: a figure that
+// depends on the machine is none.
+func summarize(w io.Writer, nodes int, all []result) error {
+	usual := slices.DeleteFunc(slices.Clone(all), func(r result) bool { return r.isExtreme })
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(t, "\n%d nodes\tmeasured\ttarget\t\n", nodes)
+	line := func(name, measured, limit string, isMet bool) {
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", name, measured, limit, map[bool]string{true: "met", false: "MISSED"}[isMet])
+	}
+	for _, goal := range targets() {
+		limit := goal.usual
+		if nodes > 5000 {
+			limit = goal.large
+		}
+		if value, ok := goal.of(usual); ok {
+			line(goal.name, fmt.Sprintf("%.3g %s", value, goal.unit), fmt.Sprint(limit, " ", goal.unit), value <= limit)
+		}
+	}
+	wrong, unanswered, failures := 0, 0, 0
+	for i := range all {
+		wrong, failures = wrong+len(all[i].wrong), failures+len(all[i].failures)
+	}
+	for i := range usual {
+		unanswered += usual[i].unanswered()
+	}
+	line("false findings", fmt.Sprint(wrong), "0", wrong == 0)
+	line("messages unanswered", fmt.Sprint(unanswered), "0", unanswered == 0)
+	line("other failures", fmt.Sprint(failures), "0", failures == 0)
+	t.Flush()
+	if wrong+failures > 0 {
+		return fmt.Errorf("%d false findings and %d other failures", wrong, failures)
+	}
 	return nil
-}
-
-// reportCounters prints what the server itself has counted since the last time.
-func (l *load) reportCounters(ctx context.Context, out io.Writer) {
-	body, err := l.reader.get(ctx, "metrics", "/metrics")
-	if err != nil {
-		fmt.Fprintf(out, "metrics not read: %v\n", err)
-		return
-	}
-	now, err := readCounters(body)
-	if err != nil {
-		fmt.Fprintf(out, "metrics not read: %v\n", err)
-		return
-	}
-	news := map[string]int{}
-	for why, n := range now.refused {
-		news[why] = n - l.before.refused[why]
-	}
-	fmt.Fprintf(out, "metrics: %d series; rows through relays: %d; asked for again or not taken: %s\n",
-		now.series, now.relayed-l.before.relayed, cmp.Or(counted(news), "none"))
-	l.before = now
-}
-
-// counters are those of the server that concern rows.
-type counters struct {
-	series, relayed int
-	refused         map[string]int
-}
-
-// readCounters reads a compressed page of metrics.
-func readCounters(body []byte) (c counters, err error) {
-	c.refused = map[string]int{}
-	text, err := gzip.NewReader(bytes.NewReader(body))
-	if err != nil {
-		return c, err
-	}
-	for lines := bufio.NewScanner(text); lines.Scan(); {
-		line := lines.Text()
-		if strings.HasPrefix(line, "#") {
-			continue
-		}
-		c.series++
-		name, value, _ := strings.Cut(line, " ")
-		n, _ := strconv.ParseFloat(value, 64) // only counters are used
-		if name == "netchecker_rows_relayed_total" {
-			c.relayed = int(n)
-		}
-		if why, is := strings.CutPrefix(name, `netchecker_rows_refused_total{reason="`); is {
-			c.refused[strings.TrimSuffix(why, `"}`)] = int(n)
-		}
-	}
-	return c, nil
 }

@@ -2,14 +2,16 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -21,61 +23,44 @@ import (
 const (
 	// usualMemory is what the Go runtime keeps to in the deployment: 90 % of the container's 2 GiB.
 	usualMemory = "1843MiB"
-	// serverStarts is how long a server may take to answer, serverStops how long Kubernetes gives it to end.
-	serverStarts, serverStops = time.Minute, 30 * time.Second
-	// secret is shared by the server and the agents.
-	secret = "the secret of a load test"
+	// serverStops is how long Kubernetes gives a server to end.
+	serverStops = 30 * time.Second
 )
 
 // server is netchecker-server in a process of its own. It dies with this one, however that ends.
 type server struct {
-	host string // host:port
-	// gossip and profiles are the host:port of these.
-	gossip, profiles string
-	args             []string
-	log              string // file
-	// memory is the limit of the Go runtime, as in GOMEMLIMIT.
-	memory string
-	thread *thread
+	// host and profiles are the host:port of the API and of Go's profiles.
+	host, profiles string
+	gossip         netip.AddrPort
+	args, env      []string
+	log            string // file
+	// rosterVersion is the highest that the server has told any agent.
+	rosterVersion atomic.Uint64
 
-	mu    sync.Mutex // guards what follows
-	cmd   *exec.Cmd
-	ended chan struct{}
-	cpu   float64 // seconds that earlier processes used
+	mu sync.Mutex // guards what follows
+	// process is nil while the test has stopped the server; up is since when it answers.
+	process *os.Process
+	up      time.Time
+	ended   chan struct{}
+	cpu     time.Duration // of earlier processes
 }
 
-// startServer starts a server that keeps everything in a folder. A port that is found free may be another's by the time
-// that the server wants it.
-func startServer(ctx context.Context, program, dir, memory string, args ...string) (s *server, err error) {
-	t := newThread()
-	for range 5 {
-		if s, err = newServer(program, dir, args...); err != nil {
-			return nil, err
-		}
-		s.memory, s.thread = memory, t
-		if err = s.start(ctx); err == nil || ctx.Err() != nil {
-			break
-		}
-	}
-	return s, err
-}
-
-func newServer(program, dir string, args ...string) (*server, error) {
-	chosen, err := ports.Free(3)
+// newServer prepares the server on a node, which keeps everything in a directory.
+func newServer(cfg *config, node int, dir string) (*server, error) {
+	free, err := ports.Free(3)
 	if err != nil {
 		return nil, err
 	}
-	secretFile := filepath.Join(dir, "secret")
-	if err := os.WriteFile(secretFile, []byte(secret), 0o600); err != nil {
-		return nil, err
+	at := func(i int) netip.AddrPort {
+		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), uint16(free[i]))
 	}
-	s := &server{host: fmt.Sprintf("127.0.0.1:%d", chosen[0]), log: filepath.Join(dir, "server.log")}
-	s.gossip, s.profiles = fmt.Sprintf("127.0.0.1:%d", chosen[1]), fmt.Sprintf("127.0.0.1:%d", chosen[2])
-	s.args = append([]string{
-		program, "-v=5", "-logtostderr", "-endpoint=" + s.host, fmt.Sprintf("-gossip-port=%d", chosen[1]),
-		"-auth=secret", "-secret-file=" + secretFile, "-data-dir=" + filepath.Join(dir, "data"),
-		fmt.Sprintf("-pprof-port=%d", chosen[2]),
-	}, args...)
+	name := fmt.Sprint("netchecker-server-", node)
+	s := &server{host: at(0).String(), gossip: at(1), profiles: at(2).String(), log: filepath.Join(dir, name+".log")}
+	s.args = []string{cfg.program, "-v=5", "-logtostderr", "-endpoint=" + s.host, "-services=" + serviceText,
+		fmt.Sprint("-gossip-port=", free[1]), fmt.Sprint("-pprof-port=", free[2]),
+		"-data-dir=" + filepath.Join(dir, name)}
+	s.env = []string{"MY_NODE_NAME=" + nodeName(node), "MY_POD_NAME=" + name, "MY_POD_NAMESPACE=" + namespace,
+		"MY_POD_IP=127.0.0.1", "GOMEMLIMIT=" + cfg.memory}
 	return s, nil
 }
 
@@ -87,116 +72,119 @@ func (s *server) start(ctx context.Context) error {
 	}
 	defer log.Close()
 	cmd := exec.Command(s.args[0], s.args[1:]...)
-	cmd.Env = []string{"MY_NODE_NAME=" + quirks{}.nodeName(0), "MY_POD_NAME=netchecker-server", "MY_POD_IP=127.0.0.1",
-		"GOMEMLIMIT=" + s.memory}
-	cmd.Stderr = log
+	cmd.Env, cmd.Stderr = s.env, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
-	if err := s.thread.do(cmd.Start); err != nil {
+	started, ended := make(chan error), make(chan struct{})
+	go func() {
+		runtime.LockOSThread() // the kernel sends Pdeathsig when the thread that started a process ends
+		defer close(ended)
+		err := cmd.Start()
+		if started <- err; err == nil {
+			cmd.Wait() // its log says why
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.cpu += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+		}
+	}()
+	if err := <-started; err != nil {
 		return err
 	}
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		cmd.Wait() // its log says why
-	}()
 	s.mu.Lock()
-	s.cmd, s.ended = cmd, ended
+	s.process, s.ended = cmd.Process, ended
 	s.mu.Unlock()
 	return s.awaitAnswer(ctx, ended)
 }
 
 func (s *server) awaitAnswer(ctx context.Context, ended <-chan struct{}) error {
-	deadline := time.After(serverStarts)
+	deadline := time.After(patience)
 	for {
 		if r, err := http.Get("http://" + s.host + "/healthz"); err == nil {
 			r.Body.Close()
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.up = time.Now()
 			return nil
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-ended:
-			return errors.New("the server ended:\n" + s.lastWords())
+			return s.failure("ended")
 		case <-deadline:
-			return fmt.Errorf("the server does not answer within %v:\n%s", serverStarts, s.lastWords())
+			return s.failure("does not answer")
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }
 
-// lastWords is the end of the server's log.
-func (s *server) lastWords() string {
-	text, err := os.ReadFile(s.log)
-	if err != nil {
-		return err.Error()
-	}
+// failure returns an error with the end of the server's log.
+func (s *server) failure(what string) error {
+	text, _ := os.ReadFile(s.log) // the error stands without it
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	return strings.Join(lines[max(0, len(lines)-20):], "\n")
+	return fmt.Errorf("the server %s:\n%s", what, strings.Join(lines[max(0, len(lines)-20):], "\n"))
 }
 
-// stop ends the process as Kubernetes does.
-func (s *server) stop() {
-	s.mu.Lock()
-	cmd, ended := s.cmd, s.ended
-	s.cmd = nil
-	s.mu.Unlock()
-	if cmd == nil {
-		return
-	}
-	cmd.Process.Signal(syscall.SIGTERM) // it may have ended
-	select {
-	case <-ended:
-	case <-time.After(serverStops):
-		cmd.Process.Kill()
-		<-ended
-	}
-	s.mu.Lock()
-	s.cpu += (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
-	s.mu.Unlock()
-}
-
-// usage is what the server has used since the first start: seconds of CPU, and bytes of memory now and at most
-// since the last resetPeak.
-type usage struct {
-	cpu            float64
-	resident, most uint64
-}
-
-func (s *server) usage() (u usage, err error) {
+// wasUpSince reports whether the test has let the server run from a moment until now.
+func (s *server) wasUpSince(moment time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	u.cpu = s.cpu
-	if s.cmd == nil {
-		return u, nil
+	return !s.up.IsZero() && s.up.Before(moment)
+}
+
+// stop ends the process with a signal, and kills it if that takes too long.
+func (s *server) stop(signal syscall.Signal) {
+	s.mu.Lock()
+	process, ended := s.process, s.ended
+	s.process, s.up = nil, time.Time{}
+	s.mu.Unlock()
+	if process == nil {
+		return
 	}
+	process.Signal(signal) // it may have ended
+	defer time.AfterFunc(serverStops, func() { process.Kill() }).Stop()
+	<-ended
+}
+
+// usage returns the CPU time of the server since its first start, and its largest resident memory since resetPeak.
+// Like limit and resetPeak it is for the goroutine that starts and stops the server.
+func (s *server) usage() (cpu time.Duration, peak uint64, err error) {
 	select {
 	case <-s.ended:
-		return u, errors.New("the server ended:\n" + s.lastWords())
+		return 0, 0, s.failure("ended")
 	default:
 	}
-	p, err := procfs.NewProc(s.cmd.Process.Pid)
+	p, err := procfs.NewProc(s.process.Pid)
 	if err != nil {
-		return u, err
+		return 0, 0, err
 	}
 	stat, err := p.Stat()
 	if err != nil {
-		return u, err
+		return 0, 0, err
 	}
 	status, err := p.NewStatus()
-	if err != nil {
-		return u, err
-	}
-	u.cpu += stat.CPUTime()
-	u.resident, u.most = status.VmRSS, status.VmHWM
-	return u, nil
-}
-
-// resetPeak makes the kernel begin anew to look for the most memory.
-func (s *server) resetPeak() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.cmd == nil {
-		return nil
+	return s.cpu + time.Duration(stat.CPUTime()*float64(time.Second)), status.VmHWM, err
+}
+
+func (s *server) resetPeak() error {
+	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", s.process.Pid), []byte("5"), 0)
+}
+
+// limit gives the server only so many cores for some time. Like a CPU limit of a container, it stops the process
+// whenever that has used its share.
+func (s *server) limit(ctx context.Context, cores float64, length time.Duration) error {
+	defer s.process.Signal(syscall.SIGCONT)
+	before, _, err := s.usage()
+	for began := time.Now(); err == nil && time.Since(began) < length && ctx.Err() == nil; {
+		var cpu time.Duration
+		cpu, _, err = s.usage()
+		signal := syscall.SIGCONT
+		if (cpu - before).Seconds() > cores*time.Since(began).Seconds() {
+			signal = syscall.SIGSTOP
+		}
+		s.process.Signal(signal) // usage reports a server that has ended
+		sleep(ctx, 10*time.Millisecond)
 	}
-	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", s.cmd.Process.Pid), []byte("5"), 0)
+	return err
 }

@@ -25,7 +25,6 @@ type Crowd struct {
 	entries []entry
 	byName  map[string]int // in entries
 	list    []byte         // entries as they are sent, nil after a change
-	news    []entry        // since the last Tell
 }
 
 // entry is one member in memberlist's list.
@@ -42,34 +41,33 @@ func NewCrowd(gossipKey []byte) *Crowd {
 	return &Crowd{key: newKey(gossipKey), byName: map[string]int{}}
 }
 
-// Join adds a live member.
-func (c *Crowd) Join(a mesh.Agent, id *mesh.Identity) {
-	c.put(entryOf(a, a.SealMeta(id, false), 1))
+// Join adds a live member or changes it. It returns the packet in which a real one announces that to a server.
+func (c *Crowd) Join(a mesh.Agent, id *mesh.Identity) []byte {
+	return c.put(a, a.SealMeta(id, false), memberlist.StateAlive)
 }
 
-// Leave makes a member go on purpose: it says so in its meta first, as a real one does.
-func (c *Crowd) Leave(a mesh.Agent, id *mesh.Identity) {
-	e := entryOf(a, a.SealMeta(id, true), 2)
-	c.put(e)
-	e.State = memberlist.StateLeft
-	c.put(e)
+// Leave makes a member go on purpose, and returns the packet with its farewell.
+func (c *Crowd) Leave(a mesh.Agent, id *mesh.Identity) []byte {
+	return c.put(a, a.SealMeta(id, true), memberlist.StateLeft)
 }
 
-func entryOf(a mesh.Agent, meta []byte, incarnation uint32) entry {
-	return entry{Name: a.Name, Addr: a.Primary().AsSlice(), Port: a.GossipPort, Incarnation: incarnation, Meta: meta,
-		Vsn: []byte{1, 5, 2, 0, 0, 0}}
-}
-
-func (c *Crowd) put(e entry) {
+func (c *Crowd) put(a mesh.Agent, meta []byte, state memberlist.NodeStateType) []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.list, c.news = nil, append(c.news, e)
-	if at, isKnown := c.byName[e.Name]; isKnown {
-		c.entries[at] = e
-		return
+	at, isKnown := c.byName[a.Name]
+	if !isKnown {
+		at, c.byName[a.Name], c.entries = len(c.entries), len(c.entries), append(c.entries, entry{})
 	}
-	c.byName[e.Name] = len(c.entries)
-	c.entries = append(c.entries, e)
+	e := entry{Name: a.Name, Addr: a.Primary().AsSlice(), Port: a.GossipPort, Meta: meta, State: state,
+		Incarnation: c.entries[at].Incarnation + 1, Vsn: []byte{1, 5, 2, 0, 0, 0}}
+	c.entries[at], c.list = e, nil
+	alive := struct {
+		Node            string
+		Addr, Meta, Vsn []byte
+		Port            uint16
+		Incarnation     uint32
+	}{e.Name, e.Addr, e.Meta, e.Vsn, e.Port, e.Incarnation}
+	return c.key.encrypt(nil, pack(msgAlive, alive), nil)
 }
 
 // List returns the list of all members as it is sent. Callers must not change it.
@@ -80,20 +78,6 @@ func (c *Crowd) List() []byte {
 		c.list = c.key.frame(packList(c.entries))
 	}
 	return c.list
-}
-
-// Tell tells a real member, on a new connection to it, who has joined and left since the last call, and waits for
-// its answer.
-func (c *Crowd) Tell(conn io.ReadWriter) error {
-	c.mu.Lock()
-	news := c.news
-	c.news = nil
-	c.mu.Unlock()
-	if _, err := conn.Write(c.key.frame(packList(news))); err != nil {
-		return err
-	}
-	_, err := c.read(conn)
-	return err
 }
 
 // AnswerPacket returns the answer to a ping and where to send it, and nil for any other packet. The error is for one

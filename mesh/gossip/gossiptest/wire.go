@@ -14,6 +14,7 @@ import (
 const (
 	msgPing      = 0
 	msgAck       = 2
+	msgAlive     = 4
 	msgPushPull  = 6
 	msgCompound  = 7
 	msgEncrypted = 10

@@ -1,0 +1,126 @@
+package main
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/probe"
+	"netchecker/probe/service"
+)
+
+// serviceText are the services that the server has all agents probe. Their results are made up.
+const serviceText = "dns-vip=dns://10.96.0.10:53/netchecker-service,server-vip=http://10.96.0.81:8081/api/v1/ping"
+
+// cluster is everything but the servers' processes: nodes, agents, and the network between them.
+type cluster struct {
+	*topology
+	cfg        *config
+	secrets    *secrets
+	servers    []*server
+	members    *members
+	kube       *apiServer // nil with -auth secret
+	references [groups]*reference
+	table      *mesh.Table // of all columns
+	codec      *mesh.Codec
+	services   []probe.Service
+	requests   *requests
+
+	fault  atomic.Pointer[fault]
+	roster atomic.Pointer[roster]
+	// isStarting is set while agents start faster than Kubernetes could start them. They then get the roster for free.
+	isStarting atomic.Bool
+	// isHasty has agents ignore the pace.
+	isHasty atomic.Bool
+
+	// These belong to the goroutine that plays the phases.
+	registry *mesh.Registry
+	agents   []*agent // by column
+	running  sync.WaitGroup
+}
+
+// roster is what agents know of each other at one time.
+type roster struct {
+	*mesh.Roster
+	known mesh.Known
+	index *mesh.Index
+	boots []uint64 // by column; 0 without an agent
+}
+
+func (r *roster) nodes() int { return len(r.Agents) / mesh.Networks }
+
+func newCluster(cfg *config, secrets *secrets) (c *cluster, err error) {
+	c = &cluster{topology: newTopology(cfg.nodes), cfg: cfg, secrets: secrets, requests: &requests{},
+		codec: mesh.NewCodec(), registry: mesh.NewRegistry(time.Hour, time.Minute)}
+	c.agents = make([]*agent, c.columns())
+	c.fault.Store(&noFault)
+	c.publish()
+	all := &mesh.Roster{}
+	for column := range c.columns() {
+		all.Agents = append(all.Agents, mesh.Member{Agent: mesh.Agent{Key: keyOf(column), IPv4: addrOf(column, 0)}})
+	}
+	if c.table, err = mesh.TableOf(all); err != nil {
+		return nil, err
+	}
+	for g := range group(groups) {
+		if c.references[g], err = newReference(c.topology, g, cfg.seed); err != nil {
+			return nil, err
+		}
+	}
+	targets, err := service.Parse(serviceText)
+	for _, t := range targets {
+		c.services = append(c.services, probe.Service{Name: t.Name, Kind: t.Kind, Address: t.Address,
+			State: probe.OK, RTT: time.Millisecond, Age: time.Hour})
+	}
+	return c, err
+}
+
+// probe runs the references until ctx ends.
+func (c *cluster) probe(ctx context.Context) {
+	for at := time.Now(); ctx.Err() == nil; {
+		f := *c.fault.Load() // a fault begins with the next whole frame, never before it was set
+		at = at.Add(frameTicks * probe.Tick)
+		sleep(ctx, time.Until(at))
+		for _, r := range c.references {
+			r.advance(at, f)
+		}
+	}
+}
+
+// publish makes the registry the agents' roster.
+func (c *cluster) publish() {
+	c.registry.Expire(time.Now())
+	r := &roster{Roster: c.registry.Roster(), boots: make([]uint64, c.columns())}
+	r.known, r.index = r.Known(nil), mesh.IndexOf(r.Roster)
+	for i := range r.Agents {
+		r.boots[c.columnOf[r.Agents[i].ID()]] = r.Agents[i].Boot
+	}
+	c.roster.Store(r)
+}
+
+// deploy starts new agents in the first count columns, perSecond at a time, each after its predecessor has left. They
+// run until ctx ends.
+func (c *cluster) deploy(ctx context.Context, count, perSecond int) {
+	for from := 0; from < count && ctx.Err() == nil; from += perSecond {
+		began := time.Now()
+		var batch []*agent
+		for column := from; column < min(from+perSecond, count); column++ {
+			a := newAgent(c, column, c.agents[column])
+			batch, c.agents[column] = append(batch, a), a
+			if a.predecessor != nil {
+				c.registry.Left(a.predecessor.self.Name, began)
+			}
+			c.registry.Alive(a.self, began)
+		}
+		c.publish()
+		for i, a := range batch {
+			c.running.Go(func() {
+				sleep(ctx, time.Second*time.Duration(i)/time.Duration(len(batch)))
+				a.run(ctx)
+			})
+		}
+		sleep(ctx, time.Until(began.Add(time.Second)))
+	}
+}

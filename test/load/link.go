@@ -1,0 +1,190 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"netchecker/api/client"
+	"netchecker/api/wire"
+	"netchecker/mesh"
+	core "netchecker/mesh/agent"
+	"netchecker/probe/evidence"
+	"netchecker/probe/evidence/read"
+)
+
+// errSilenced is the result of a message of an agent that is cut off.
+var errSilenced = errors.New("no route to the server")
+
+// link is one agent's conversation with one server.
+type link struct {
+	*agent
+	server   *server
+	sequence uint64
+	// roster is what the agent knows, and version what the server has last told it.
+	roster  *roster
+	version uint64
+	// isBehind is set while the agent needs the server to tell it the roster.
+	isBehind bool
+	// interval is that of the update under way, which also bounds its delivery.
+	interval  time.Duration
+	telling   core.Telling
+	reading   *core.Reading // it is packed only while a message carries it
+	questions []wire.LookUp
+}
+
+func newLink(a *agent, s *server) *link {
+	l := &link{agent: a, server: s, roster: a.cluster.roster.Load()}
+	l.isBehind = a.revision > 0 // the list that it gets from gossip lags in a rolling update
+	l.telling = core.NewTelling(time.Now(), a.self.ID(), l.roster.nodes())
+	return l
+}
+
+func (l *link) run(ctx context.Context) {
+	if nodeOf(l.column)%100 < l.cluster.cfg.released {
+		l.sendRows(ctx)
+	} else {
+		l.sendUpdates(ctx)
+	}
+}
+
+// sendUpdates sends updates through a real sender until the agent ends.
+func (l *link) sendUpdates(ctx context.Context) {
+	sender := core.NewSender(time.Now(), l.self.ID(), l.roster.nodes())
+	measured := newReplay(l.reference, l.column, l.seed, l.roster, sender)
+	for last, isLeaving := time.Now(), false; !isLeaving; {
+		due := sender.Due()
+		if l.cluster.isHasty.Load() {
+			due = last.Add(mesh.PaceFor(l.cluster.columns(), mesh.UpdateRate).Earliest / 2)
+		}
+		isLeaving = !l.sleep(ctx, due, measured.frame.alert)
+		now := time.Now()
+		measured.catchUp(now)
+		if ctx.Err() != nil || now.Before(due) && !isLeaving {
+			continue
+		}
+		l.cluster.requests.late(now.Sub(due))
+		last = now
+		answer, err := l.deliver(ctx, "update", measured.frame.head, isLeaving, func(head mesh.Row) poster {
+			measured.adopt(now, l.roster)
+			u := sender.Next(now, head, measured)
+			l.interval = u.Head.Interval
+			return func(ctx context.Context) (*wire.RowAnswer, error) {
+				answer, _, err := l.client.PostUpdate(ctx, l.server.host, nil, u, l.roster.index, l.version)
+				return answer, err
+			}
+		})
+		measured.release()
+		if err != nil {
+			sender.Failed(time.Now(), client.RetryAfter(err))
+			continue
+		}
+		if sender.Acked(time.Now(), answer.Ack); l.telling.Hurries(l.reading, now) {
+			sender.Hurry(now)
+		}
+	}
+}
+
+// sendRows sends whole rows at their own pace, as released agents do, until the agent ends.
+func (l *link) sendRows(ctx context.Context) {
+	pace, known := core.NewPace(time.Now(), l.self.ID()), mesh.TableHash{}
+	alert := l.reference.last.Load().alert
+	for isLeaving := false; !isLeaving; {
+		isLeaving = !l.sleep(ctx, pace.Due(), alert)
+		began := time.Now()
+		if ctx.Err() != nil || began.Before(pace.Due()) && !isLeaving {
+			pace.Changed(began, l.cluster.nodes)
+			alert = nil
+			continue
+		}
+		frame := l.reference.last.Load()
+		row := l.reference.row(int(l.seed%rowVariants), l.cluster.table)
+		row.Turn, row.Heeds, row.Interval = frame.head.Turn, frame.head.Heeds, mesh.RowInterval(l.cluster.nodes)
+		_, err := l.deliver(ctx, "row", row, isLeaving, func(row mesh.Row) poster {
+			return func(ctx context.Context) (*wire.RowAnswer, error) {
+				return l.postRow(ctx, &row, core.SendsTable(row.Table, known))
+			}
+		})
+		if err == nil {
+			known = row.Table.Hash()
+		}
+		pace.Sent(began, time.Now(), l.cluster.nodes)
+		if alert = frame.alert; l.telling.Hurries(l.reading, began) {
+			pace.Changed(time.Now(), l.cluster.nodes)
+		}
+	}
+}
+
+func (l *link) postRow(ctx context.Context, row *mesh.Row, withTable bool) (*wire.RowAnswer, error) {
+	body := l.cluster.codec.Encode(nil, row, withTable)
+	answer, _, err := l.client.PostRow(ctx, l.server.host, nil, row.Sequence, body, l.version)
+	if !withTable && errors.Is(err, mesh.ErrUnknownTable) {
+		return l.postRow(ctx, row, true)
+	}
+	return answer, err
+}
+
+type poster func(context.Context) (*wire.RowAnswer, error)
+
+// deliver completes the head of a message, has prepare make the message, posts it and takes in the answer.
+func (l *link) deliver(
+	ctx context.Context, kind string, head mesh.Row, isLeaving bool, prepare func(mesh.Row) poster,
+) (answer *wire.RowAnswer, err error) {
+	latest := l.cluster.roster.Load()
+	if l.cluster.isStarting.Load() {
+		l.roster, l.version = latest, l.server.rosterVersion.Load()
+	}
+	l.sequence++
+	head.Source, head.Sequence, head.Leaving, head.Services = l.self, l.sequence, isLeaving, l.cluster.services
+	if !l.isBehind {
+		head.Known = l.roster.known
+	}
+	told := l.addEvidence(&head)
+	post := prepare(head)
+	if l.isSilenced() {
+		return nil, errSilenced
+	}
+	err = l.post(ctx, l.server, kind, max(core.RowTimeout, l.interval), func(ctx context.Context) (err error) {
+		answer, err = post(ctx)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	l.adopt(&answer.Roster, latest)
+	l.questions = answer.LookUps
+	l.telling.Told(told, answer.Session, time.Now())
+	l.telling.Hold(answer.HoldEvidence, l.roster.nodes())
+	return answer, nil
+}
+
+// fullNews is how many agents one answer names at most.
+const fullNews = 500
+
+// adopt takes the latest roster for the agent's own once the server has told it all that is new.
+func (l *link) adopt(news *wire.RosterChanges, latest *roster) {
+	if news.Known || news.Version != l.version && len(news.Agents) < fullNews {
+		l.roster, l.isBehind = latest, false
+	}
+	if l.version = news.Version; l.cluster.isStarting.Load() && l.version > l.server.rosterVersion.Load() {
+		l.server.rosterVersion.Store(l.version)
+	}
+}
+
+// addEvidence reads the node as often as an agent does, and adds the reading to a message if the server wants it. It
+// returns what it added.
+func (l *link) addEvidence(head *mesh.Row) *core.Reading {
+	now, pause := time.Now(), read.Every
+	if len(l.reference.last.Load().details) > 0 || len(l.questions) > 0 {
+		pause = read.Spacing
+	}
+	if l.reading == nil || now.Sub(l.reading.At) >= pause {
+		l.reading = &core.Reading{At: now}
+	}
+	if !l.telling.Wants(l.reading, now) {
+		return nil
+	}
+	packed := core.Reading{Packed: evidence.Pack(l.readNode(l.questions)), At: l.reading.At}
+	*head = *packed.In(head, now)
+	return l.reading
+}

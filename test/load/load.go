@@ -1,0 +1,183 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"runtime/pprof"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+// load is one test under way.
+type load struct {
+	*cluster
+	judges []*judge // by server
+	matrix atomic.Pointer[matrixCounts]
+
+	// These belong to the goroutine that plays the phases.
+	results []result
+	current *result
+	stopped time.Time // when the first server last ended
+}
+
+// run plays the phases and prints their figures. The error says what a server did wrong.
+func run(ctx context.Context, cfg *config, out io.Writer) ([]result, error) {
+	dir, err := os.MkdirTemp("", "netchecker-load-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	chosen, err := choosePhases(cfg.phases, cfg.servers)
+	if err != nil {
+		return nil, err
+	}
+	secrets, err := newSecrets(cfg.auth, dir)
+	if err != nil {
+		return nil, err
+	}
+	l := &load{}
+	if l.cluster, err = newCluster(cfg, secrets); err != nil {
+		return nil, err
+	}
+	ctx, end := context.WithCancel(ctx)
+	defer l.close()
+	defer end()
+	if err := l.open(ctx, dir); err != nil {
+		return nil, err
+	}
+	fmt.Fprintf(out, "%d nodes, -auth %s, seed %d; the page: http://%s/\n", cfg.nodes, cfg.auth, cfg.seed,
+		l.servers[0].host)
+	l.running.Go(func() { l.probe(ctx) })
+	l.read(ctx)
+	for _, p := range chosen {
+		if err := l.play(ctx, p); err != nil {
+			return l.results, fmt.Errorf("%s: %w", p.name, err)
+		}
+		l.current.print(out)
+		l.results = append(l.results, *l.current)
+	}
+	return l.results, summarize(out, cfg.nodes, l.results)
+}
+
+// open starts gossip, Kubernetes and the servers.
+func (l *load) open(ctx context.Context, dir string) (err error) {
+	if l.members, err = newMembers(l.secrets.gossipKey); err != nil {
+		return err
+	}
+	l.running.Go(l.members.serve)
+	flags, seeds := l.secrets.flags, []string{l.members.seed()}
+	if l.cfg.auth == "kubernetes" {
+		if l.kube, err = startAPIServer(l.nodes, dir); err != nil {
+			return err
+		}
+		flags = append(flags, "-kubeconfig="+l.kube.kubeconfig)
+	}
+	for node := range l.cfg.servers {
+		s, err := newServer(l.cfg, node, dir)
+		if err != nil {
+			return err
+		}
+		if l.cfg.profiles != "" {
+			s.log = filepath.Join(l.cfg.profiles, filepath.Base(s.log))
+			if err := os.MkdirAll(l.cfg.profiles, 0o755); err != nil {
+				return err
+			}
+		}
+		s.args = append(append(s.args, flags...), "-join="+strings.Join(seeds, ","))
+		seeds, l.members.servers = append(seeds, s.gossip.String()), append(l.members.servers, s.gossip)
+		l.servers, l.judges = append(l.servers, s), append(l.judges, newJudge())
+		if err := s.start(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// close stops what open has started, once the context of the test has ended.
+func (l *load) close() {
+	for _, s := range l.servers {
+		s.stop(syscall.SIGKILL)
+	}
+	if l.kube != nil {
+		l.kube.Close()
+	}
+	if l.members != nil {
+		l.members.close()
+	}
+	l.running.Wait()
+}
+
+// fail records that a server did something wrong.
+func (l *load) fail(format string, args ...any) {
+	l.current.failures = append(l.current.failures, fmt.Sprintf(format, args...))
+}
+
+// play goes through one phase, and leaves its figures in current.
+func (l *load) play(ctx context.Context, p phase) error {
+	r, first := &result{phase: p}, l.servers[0]
+	l.current = r
+	began, own := time.Now(), ownCPU()
+	before, _, err := first.usage()
+	if err = errors.Join(err, first.resetPeak()); err == nil && p.prepare != nil {
+		err = p.prepare(l, ctx)
+	}
+	if err != nil {
+		return err
+	}
+	saveProfiles := l.profile(ctx, p.name)
+	err = p.play(l, ctx)
+	sleep(ctx, time.Until(began.Add(l.cfg.length)))
+	if err := errors.Join(err, saveProfiles(), context.Cause(ctx)); err != nil {
+		return err
+	}
+	after, peak, err := first.usage()
+	r.length, r.peak, r.tally = time.Since(began), peak, l.requests.take()
+	r.cores, r.ownCores = float64(after-before)/float64(r.length), float64(ownCPU()-own)/float64(r.length)
+	for _, j := range l.judges {
+		r.wrong = append(r.wrong, j.takeWrong()...)
+	}
+	return err
+}
+
+func ownCPU() time.Duration {
+	var usage syscall.Rusage
+	syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // fails only for a bad argument
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+// profile begins to profile a phase, if there is a directory for that. It saves the first server's CPU profile of the
+// least length of a phase and its heap at the end of that, and this process's CPU profile. The function waits for them.
+func (l *load) profile(ctx context.Context, name string) func() error {
+	if l.cfg.profiles == "" {
+		return func() error { return nil }
+	}
+	save := func(suffix, path string) error {
+		body, err := fetch(ctx, http.DefaultClient, "http://"+l.servers[0].profiles+"/debug/pprof/"+path)
+		if err != nil {
+			return fmt.Errorf("profile: %w", err)
+		}
+		return os.WriteFile(filepath.Join(l.cfg.profiles, name+suffix), body, 0o644)
+	}
+	own, err := os.Create(filepath.Join(l.cfg.profiles, name+".generator"))
+	if err == nil {
+		err = pprof.StartCPUProfile(own)
+	}
+	var saving sync.WaitGroup
+	saving.Go(func() {
+		seconds := max(int(l.cfg.length.Seconds())-1, 1)
+		err = errors.Join(err, save(".cpu", fmt.Sprint("profile?seconds=", seconds)), save(".heap", "heap"))
+	})
+	return func() error {
+		saving.Wait()
+		pprof.StopCPUProfile()
+		return errors.Join(err, own.Close())
+	}
+}

@@ -1,0 +1,215 @@
+package main
+
+import (
+	"math/rand/v2"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/probe"
+	"netchecker/probe/echo"
+	"netchecker/probe/echo/echotest"
+)
+
+const (
+	// frameTicks is after how many ticks of its engine a reference publishes a frame.
+	frameTicks = 5
+	probePort  = 8095
+	// hintsAfter is how long after a cut peers have lost the nodes and begin to send hints about them.
+	hintsAfter = 500 * time.Millisecond
+)
+
+// value is a column of a row without its destination.
+type value struct {
+	cell  mesh.Cell
+	heard mesh.Heard
+}
+
+// frame is the state of a reference at one moment, and what happened since the frame before. It is immutable but for
+// next. Frames form a list that each agent walks at its own pace.
+type frame struct {
+	at       time.Time
+	values   []value // by column
+	changed  []int32 // the columns whose value differs in more than round trips
+	outcomes []outcome
+	// details and heardDetails have columns as their Dest and Sender.
+	details      []mesh.Detail
+	heardDetails []mesh.HeardDetail
+	// head has the engine's part of a row's head.
+	head       mesh.Row
+	isTroubled bool
+	// losesFew is set if probes of the group few get lost.
+	losesFew bool
+	// alert is closed when a later frame has news that wakes a real agent.
+	alert chan struct{}
+	next  atomic.Pointer[frame]
+}
+
+type outcome struct {
+	probe.Outcome
+	column int
+}
+
+// reference is a real probe engine with the default budget, on a simulated network. It stands on a node of one group
+// and probes all columns. A real responder answers for them, and keeps each path apart. Faults are the same in both
+// directions, so what it receives on a path is also what the reference would receive from that destination.
+type reference struct {
+	*topology
+	group     group
+	id        uint64
+	clock     *echotest.Clock
+	engine    *probe.Engine
+	responder *echo.Responder
+	fault     fault
+	hintsAt   time.Time // zero for none
+	last      atomic.Pointer[frame]
+
+	mu    sync.Mutex // guards what follows
+	paths []probe.PathStatus
+	heard []probe.Heard
+	rows  [rowVariants]*mesh.Row // of paths and heard, made on demand
+}
+
+// newReference returns a reference that has probed every path.
+func newReference(t *topology, g group, seed uint64) (r *reference, err error) {
+	r = &reference{topology: t, group: g, id: seed<<8 | uint64(1+g), clock: echotest.NewClock(), fault: noFault}
+	r.responder = echo.NewResponder(echo.Config{Any: true, Clock: r.clock.Now, PerSource: 10 * probe.DefaultRate})
+	network, random := echotest.New(r.clock.Now), rand.New(rand.NewPCG(seed, uint64(g)))
+	network.Rule(func(p echotest.Packet) echotest.Verdict {
+		from, to := t.groupOf(mesh.Networks*nodeAt(p.From.Addr())), t.groupOf(mesh.Networks*nodeAt(p.To.Addr()))
+		delay := time.Duration(100+random.IntN(200)) * time.Microsecond
+		return echotest.Verdict{Drop: !r.fault.connects(from, to), Delay: delay}
+	})
+	r.engine, err = probe.NewEngine(probe.Config{Self: r.id, Boot: 1, IPv4: true, Budget: probe.DefaultBudget,
+		Transport: network.Port(podAddr(nodeOf(t.first[g]), 200)), Clock: r.clock.Now})
+	if err != nil {
+		return nil, err
+	}
+	targets := make([]probe.Target, t.columns())
+	for column := range targets {
+		targets[column] = probe.Target{ID: t.ids[column].Agent, Sibling: t.ids[column^1].Agent, Bytes: 1450,
+			Addr: netip.AddrPortFrom(addrOf(column, 0), probePort)}
+		network.Attach(targets[column].Addr, r.responder)
+	}
+	r.engine.SetTargets(targets)
+	for r.clock.Now().Mono < r.engine.Periods()[probe.UDP]+15*time.Second {
+		r.clock.Advance(probe.Tick)
+		r.engine.Step()
+	}
+	r.last.Store(&frame{values: make([]value, t.columns()), alert: make(chan struct{})})
+	r.publish(time.Now())
+	return r, nil
+}
+
+// advance runs the engine until a moment, frameTicks after the last one, and publishes a frame. The engine has its own
+// clock, which leaves out no tick: an engine that ran late would doubt itself instead of the network.
+func (r *reference) advance(now time.Time, f fault) {
+	if f != r.fault && f == cutOff && r.group != few {
+		r.hintsAt = now.Add(hintsAfter - frameTicks*probe.Tick)
+	}
+	if !r.hintsAt.IsZero() && now.After(r.hintsAt) {
+		r.hintsAt = time.Time{}
+		r.hint()
+	}
+	r.fault = f
+	for range frameTicks {
+		r.clock.Advance(probe.Tick)
+		r.engine.Step()
+	}
+	r.responder.Sweep()
+	r.publish(now)
+}
+
+// hint passes the engine what its peers would send it about the nodes that are cut off.
+func (r *reference) hint() {
+	const witnesses = 3
+	for _, about := range r.ids[r.first[few]:] {
+		for by := range witnesses {
+			r.engine.Warned(r.ids[mesh.Networks*by].Agent, about.Agent)
+		}
+	}
+}
+
+func (r *reference) publish(now time.Time) {
+	last := r.last.Load()
+	f := &frame{at: now, values: make([]value, r.columns()), alert: last.alert,
+		isTroubled: r.engine.Troubled() || r.responder.Idle(),
+		losesFew:   !r.fault.connects(r.group, few),
+		head:       mesh.Row{Turn: r.engine.Periods()[probe.UDP], Heeds: r.engine.Heeds(), Doubt: r.engine.Doubt()}}
+	r.measure(f)
+	for column, v := range f.values {
+		old := last.values[column]
+		if v.cell.States != old.cell.States || v.cell.Loss != old.cell.Loss || v.heard != old.heard {
+			f.changed = append(f.changed, int32(column))
+		}
+	}
+	for _, o := range r.engine.Outcomes(nil) {
+		f.outcomes = append(f.outcomes, outcome{o, r.columnOf[o.Target]})
+	}
+	select {
+	case <-r.engine.Changed():
+	case <-r.responder.Changed():
+	default:
+		last.next.Store(f)
+		r.last.Store(f)
+		return
+	}
+	f.alert = make(chan struct{})
+	last.next.Store(f)
+	r.last.Store(f)
+	close(last.alert)
+}
+
+// measure fills in a frame's values and details.
+func (r *reference) measure(f *frame) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.paths, r.heard = r.engine.Snapshot(r.paths[:0]), r.responder.Heard(r.heard[:0])
+	r.rows = [rowVariants]*mesh.Row{}
+	for i := range r.paths {
+		column := r.columnOf[r.paths[i].Target.ID]
+		f.values[column].cell = mesh.PackCell(&r.paths[i].Probes)
+		if isBad, _ := (mesh.Change{Cell: f.values[column].cell}).Trouble(); isBad && len(f.details) < mesh.MaxDetails {
+			detail, _ := mesh.PackDetail(uint32(column), &r.paths[i].Probes)
+			f.details = append(f.details, detail)
+		}
+	}
+	for i := range r.heard {
+		h := &r.heard[i]
+		column := r.senderOf(h)
+		f.values[column].heard = mesh.PackHeard(h)
+		_, isBad := mesh.Change{Heard: f.values[column].heard}.Trouble()
+		if isBad && len(f.heardDetails) < mesh.MaxDetails {
+			f.heardDetails = append(f.heardDetails, mesh.HeardDetail{Sender: uint32(column), Boot: h.Boot,
+				Highest: h.Highest, Counts: h.Counts, Loss: h.Loss, AgeMillis: uint32(h.Age.Milliseconds())})
+		}
+	}
+}
+
+// senderOf returns the column of a path that a responder for any identity has heard.
+func (r *reference) senderOf(h *probe.Heard) int { return r.columnOf[h.Sender^r.id] }
+
+// rowVariants is how many different rows the agents of a group send that cannot send updates. Making one takes a
+// millisecond at 5,000 nodes.
+const rowVariants = 4
+
+// row returns one of the variants of the present row. The caller must not change what the copy refers to.
+func (r *reference) row(variant int, table *mesh.Table) mesh.Row {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.rows[variant] == nil {
+		row := mesh.NewRow(mesh.Agent{IPv4: hostAddr(0)}, table)
+		rotated := r.rotation(uint64(variant * r.nodes / 11))
+		for i := range r.paths {
+			row.Set(rotated.apply(r.columnOf[r.paths[i].Target.ID]), &r.paths[i].Probes)
+		}
+		for i := range r.heard {
+			row.SetHeard(rotated.apply(r.senderOf(&r.heard[i])), &r.heard[i])
+		}
+		row.Seal()
+		r.rows[variant] = row
+	}
+	return *r.rows[variant]
+}
