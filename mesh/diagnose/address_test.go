@@ -116,7 +116,7 @@ func TestAddressesThatSeveralNodesHave(t *testing.T) {
 					}
 				},
 			},
-			prepare: known(hostAddr), cause: causes.DuplicateNodeIP, says: "address of node3", untrue: "Take it off",
+			prepare: known(hostAddr), cause: causes.DuplicateNodeIP, says: "answers for node3", untrue: "Take it off",
 		},
 		"a node of Calico has the block that the nodes' own addresses are in": {
 			fault:   fault{path: func(from, to place) (effect, bool) { return dies(true, true), from.node != to.node }},

@@ -1,97 +1,43 @@
 package diagnose
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe"
 )
 
 // choice is of paths by the node that a sentence is about.
 type choice func(n int, from, to place) bool
 
-func kindsOf(n int, is choice, kinds ...mesh.PathKind) func(from, to place) bool {
-	return func(from, to place) bool { return is(n, from, to) && kindIs(from, to, kinds...) }
-}
+func outOf(n int, from, to place) bool { return from.node == n && to.node != n }
+func into(n int, from, to place) bool  { return to.node == n && from.node != n }
 
-func around(n int, from, to place) bool { return touches(from, to, n) }
-func outOf(n int, from, to place) bool  { return from.node == n && to.node != n }
-func into(n int, from, to place) bool   { return to.node == n && from.node != n }
-func within(n int, from, to place) bool { return from.node == n && to.node == n }
-
-// claim is a phrase by which sentences call something well.
-type claim struct {
-	phrase string
-	// are are the paths that must be well then, each set for itself.
-	are []func(n int) func(from, to place) bool
-}
-
-func pathsOf(is choice, kinds ...mesh.PathKind) func(n int) func(from, to place) bool {
-	return func(n int) func(from, to place) bool { return kindsOf(n, is, kinds...) }
-}
-
-func anywhere(_ int, from, to place) bool { return from.node != to.node }
-
-func claims() []claim {
-	hosts, inside := pathsOf(around, hh), pathsOf(within, hp, ph)
-	list := func(are ...func(n int) func(from, to place) bool) []func(n int) func(from, to place) bool { return are }
-	return []claim{
-		{"host network is fine", list(hosts)},
-		{"node's own traffic", list(hosts)},
-		{"paths inside it are fine", list(inside)},
-		{"host network and paths inside the node are fine", list(hosts, inside)},
-		{"while its other paths are fine", list(pathsOf(around, pp), pathsOf(around, ph), hosts)},
-		{"while its pods and its own connections are fine", list(pathsOf(around, pp), pathsOf(outOf, hh))},
-		{"its own connections are fine", list(pathsOf(outOf, hh))},
-		{"its pods open connections outward and get the answers", list(pathsOf(outOf, pp))},
-		{"open no connections to other nodes, while others reach them", list(pathsOf(into, pp), pathsOf(into, hp))},
-		{"itself reaches others", list(pathsOf(outOf, hh))},
-		{"though they reach these nodes themselves", list(pathsOf(outOf, ph))},
-		{"though these nodes themselves do", list(pathsOf(into, hp))},
-		{"itself, while these nodes do", list(pathsOf(into, hh))},
-		{"while the nodes themselves do reach pods", list(pathsOf(anywhere, hp))},
-		{"its pods exchange packets with other nodes", list(pathsOf(around, pp))},
-		{"while their pods do", list(pathsOf(around, pp))},
-		{"while host-to-host works", list(pathsOf(anywhere, hh))},
-		{"while hosts do reach pods", list(pathsOf(anywhere, hp))},
-		{"while pods do reach", list(pathsOf(anywhere, ph))},
-		{"while pods reach each other", list(pathsOf(anywhere, pp))},
-		{"all paths between nodes are fine", list(pathsOf(anywhere, pp), pathsOf(anywhere, hh))},
-		{"all is well between nodes", list(pathsOf(anywhere, pp), pathsOf(anywhere, hh))},
-	}
-}
-
-// falseClaims are the phrases of a finding that call something well of which nobody tells, or more than one path in
-// five of which is bad. What is said of the whole cluster need not hold for nodes that have a finding of their own.
+// falseClaims returns the sets of paths that a finding calls healthy although none is known, or more than one in five
+// is bad. What is said of the whole cluster need not hold for nodes that have a finding of their own.
 func (w *world) falseClaims(f *Finding, others ...Finding) (list []string) {
-	exempt := map[int]bool{}
-	for _, other := range others {
-		for _, name := range other.Location.Nodes {
-			exempt[slices.Index(w.names, name)] = f.Location.Scope == locate.ScopeCluster
-		}
+	isExempt := func(at place) bool {
+		return f.Location.Scope == locate.ScopeCluster && slices.ContainsFunc(others, func(o Finding) bool {
+			return slices.Contains(o.Location.Nodes, w.names[at.node])
+		})
 	}
-	nodes := f.Location.Nodes
-	if f.Location.Scope != locate.ScopeNode || len(nodes) != 1 {
-		nodes = []string{""}
-	}
-	for _, c := range claims() {
-		if !strings.Contains(f.Summary, c.phrase) {
-			continue
-		}
-		at := slices.Index(w.names, nodes[0])
-		isTrue := at >= 0 || f.Location.Scope == locate.ScopeCluster
-		for _, set := range c.are {
-			isOf := set(at)
-			isTrue = isTrue && w.areWell(func(from, to place) bool {
-				return isOf(from, to) && !exempt[from.node] && !exempt[to.node]
-			})
-		}
-		if !isTrue && (at >= 0 || f.Location.Scope == locate.ScopeCluster) {
-			list = append(list, c.phrase)
+	is := func(name string, at place) bool { return name == w.names[at.node] || name == "" && !isExempt(at) }
+	for _, c := range f.Claims {
+		for _, s := range c.Paths {
+			if c.Passes && !w.areWell(func(from, to place) bool {
+				return from.node != to.node && is(s.Source, from) && is(s.Destination, to) &&
+					mesh.KindOf(from.network, to.network).String() == s.Path
+			}) {
+				list = append(list, fmt.Sprint(s))
+			}
 		}
 	}
 	return list
@@ -165,4 +111,58 @@ func TestNothingIsCalledWellThatIsNot(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestClaims_SilenceExpiresWithTheNextReport(t *testing.T) {
+	const clause = "node3 sends no reports."
+	w := newWorld(t, 5, nil).start()
+	w.inject(fault{
+		path:   func(from, to place) (effect, bool) { return dies(true, true), touches(from, to, sick) },
+		silent: func(at place) bool { return at.node == sick },
+	})
+	found := w.run(15 * time.Second)
+	if len(found) != 1 || found[0].Kind != causes.NodeDown || !strings.Contains(found[0].Detail, clause) {
+		t.Fatalf("want %q, got %+v", clause, found)
+	}
+	w.heal()
+	found = w.step(500 * time.Millisecond)
+	if len(found) != 1 || found[0].ClosedAt != nil {
+		t.Fatalf("the finding should wait for its paths to recover: %+v", found)
+	}
+	isSilence := func(c causes.Claim) bool { return c.Subject == finding.Reports }
+	if f := found[0]; strings.Contains(f.Summary, "report") || slices.ContainsFunc(f.Claims, isSilence) {
+		t.Errorf("node3 reports, but: %s %+v", f.Summary, f.Claims)
+	}
+}
+
+// A stateless ACL drops the replies to the low ports that masquerading picks.
+func TestClaims_PortRangeACLLeavesTheNetworkSuspect(t *testing.T) {
+	f := one(t, fault{path: func(from, to place) (effect, bool) {
+		return effect{flows: 0x5a5a, back: true}, outOf(sick, from, to) && kindIs(from, to, ph)
+	}}, nil)
+	isACL := func(c causes.Claim) bool {
+		return c.Grade == causes.Possible && strings.Contains(c.Subject, "ACL") && slices.Contains(c.Hops, walk.Fabric)
+	}
+	if f.Kind != causes.FlowBlackhole || f.Location.Culprit != "node3" || f.Cause != causes.CauseUnknown ||
+		!strings.Contains(f.Detail, "pod-to-host paths from it are affected") || !slices.ContainsFunc(f.Claims, isACL) {
+		t.Errorf("got %s/%s: %s", f.Kind, f.Cause, f.Summary)
+	}
+	if slices.ContainsFunc(f.Claims, func(c causes.Claim) bool { return c.Passes && len(c.Hops) > 0 }) {
+		t.Errorf("a hop is cleared: %+v", f.Claims)
+	}
+}
+
+// malformed says what is wrong with the form of a finding; "" for nothing.
+func malformed(f *Finding) string {
+	concluded := slices.DeleteFunc(slices.Clone(f.Claims),
+		func(c causes.Claim) bool { return c.Grade != causes.Concluded })
+	switch {
+	case len(concluded) > 1 || len(concluded) == 1 && concluded[0].Cause != f.Cause:
+		return "it concludes another cause than its own"
+	case slices.ContainsFunc(f.Walk, func(h walk.Hop) bool { return h.Packet == "" }):
+		return "a hop says nothing of the packet"
+	case len(f.Walk) > 0 && !slices.ContainsFunc(f.Walk, func(h walk.Hop) bool { return h.State != walk.OK }):
+		return "all hops of a lost packet are ok"
+	}
+	return ""
 }

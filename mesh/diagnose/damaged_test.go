@@ -86,8 +86,8 @@ func TestAnAgentWithoutLoopbackIsNoBusyOne(t *testing.T) {
 // Only what pods send to the other node itself is lost: to say that the pod network is broken would be wrong.
 func TestAPairThatLosesOneKindOfPath(t *testing.T) {
 	for kind, says := range map[mesh.PathKind]string{
-		ph: "Pods of node2 do not reach node4 itself, while pods reach pods",
-		hp: "node2 itself does not reach pods of node4, while pods reach pods",
+		ph: "Packets from node2 to node4 (pod-to-host) are lost",
+		hp: "Packets from node2 to node4 (host-to-pod) are lost",
 	} {
 		w := startWithEvidence(t, 6)
 		w.inject(fault{path: func(from, to place) (effect, bool) {

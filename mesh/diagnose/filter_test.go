@@ -131,7 +131,7 @@ func TestNoFirewallIsBlamedForLostAnswers(t *testing.T) {
 		t.Errorf("%d findings", len(w.seen))
 	}
 	for _, f := range w.seen {
-		if !strings.HasPrefix(f.Summary, "The answers of") {
+		if !strings.HasPrefix(f.Summary, "Replies from node3 are lost") {
 			t.Error(f.Summary)
 		}
 	}

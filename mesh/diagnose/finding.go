@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/track"
 	"netchecker/mesh/diagnose/locate"
@@ -41,7 +43,7 @@ type Finding struct {
 	// Explains is the number of bad paths that the finding accounts for.
 	Explains int        `json:"explains"`
 	Paths    []Selector `json:"paths"`
-	// Alternatives are other explanations that fit as well.
+	// Alternatives are the possible causes. There may be others.
 	Alternatives []string      `json:"alternatives"`
 	Evidence     []causes.Fact `json:"evidence"`
 	// Walk is the way of a packet that is lost, hop by hop; empty when none was followed.
@@ -142,22 +144,39 @@ func severityRank(s causes.Severity) int {
 }
 
 // findingOf converts an alert for the API, where lists are empty instead of null.
-func findingOf(a *track.Alert) Finding {
+func findingOf(a *track.Alert, v *mesh.View) Finding {
 	f := Finding{
 		Kind: a.Kind, Severity: a.Severity, Cause: a.Cause, Confidence: a.Confidence, Explains: a.Explains,
 		ID: a.ID, Key: a.Key.String(), Since: a.Since.UTC(), Check: a.Text.Check,
 		Title: a.Text.Title, Detail: a.Text.Detail, Remediation: a.Text.Remediation,
 		Location: Location(a.Location), Paths: orEmpty(slices.Clone(a.Paths)), Walked: a.Walked,
-		Alternatives: orEmpty(a.Alternatives), Evidence: orEmpty(a.Evidence), Walk: orEmpty(a.Walk),
+		Alternatives: []string{}, Evidence: orEmpty(a.Evidence), Walk: orEmpty(a.Walk),
 	}
 	f.Location.Nodes, f.Location.Groups = orEmpty(f.Location.Nodes), orEmpty(f.Location.Groups)
 	if !a.Closed.IsZero() {
 		f.ClosedAt = new(a.Closed)
 	}
+	for _, p := range a.Text.Possible {
+		f.Alternatives = append(f.Alternatives, p.Text)
+	}
 	f.addNote(&a.Note)
-	f.Summary = message.Text{Title: f.Title, Detail: f.Detail, Remediation: f.Remediation}.String()
 	f.Claims = a.ClaimsOf(&a.Text, f.Evidence)
+	f.stateSilence(v)
+	f.Summary = message.Text{Title: f.Title, Detail: f.Detail, Remediation: f.Remediation}.String()
 	return f
+}
+
+// stateSilence says that a node does not report, or drops that claim if it has reported since. The finding outlasts
+// the silence until the node's paths have recovered.
+func (f *Finding) stateSilence(v *mesh.View) {
+	i := slices.IndexFunc(f.Claims, func(c causes.Claim) bool { return c.Subject == finding.Reports })
+	switch {
+	case i < 0:
+	case finding.LastReport(v, f.Claims[i].Node).After(f.Claims[i].Time):
+		f.Claims = slices.Delete(f.Claims, i, i+1)
+	default:
+		f.Detail = message.Join(f.Claims[i].Node+" sends no reports.", f.Detail)
+	}
 }
 
 func orEmpty[T any](list []T) []T {

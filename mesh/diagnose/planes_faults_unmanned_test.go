@@ -6,7 +6,7 @@ import "netchecker/probe"
 // pods admit none to the nodes' own: nobody measures it, and nothing may be said of it.
 func unmannedScenes() []planeScenes {
 	podsToo := []string{"its pods", "their pods", "between pods", "neither of its agents", "The pod network"}
-	untold := []string{"host network is fine", "host-to-host works", "hosts do reach", "open connections outward"}
+	untold := []string{"host-to-host paths work", "the other paths work"}
 	return []planeScenes{
 		{plane{name: "only pods have agents", reads: flannelVXLAN, setup: func(w *world) { w.lacks = hosts }},
 			[]planeFault{

@@ -68,26 +68,26 @@ func reportedFaults() []reported {
 			name: "kubernetes 112477: KUBE-FIREWALL drops all that a node itself sends and gets", path: hostCut,
 			silent: hostMute,
 		},
-			plane{reads: awsVPC(), setup: awsPods}, "", "What is sent to node3 itself is lost"},
+			plane{reads: awsVPC(), setup: awsPods}, "", "New connections to node3 are blocked"},
 		{planeFault{name: "kubernetes 112477: on all nodes", path: func(from, to place) (effect, bool) {
 			return dies(true, true), from.network == mesh.Host || to.network == mesh.Host
 		}, silent: hosts, untrue: []string{"Admit the pods", "NetworkPolicy"}},
-			plane{reads: awsVPC(), setup: awsPods}, "", "No node itself is reached, and no host agent reports"},
+			plane{reads: awsVPC(), setup: awsPods}, "", "Connections to the nodes' own addresses fail everywhere"},
 		{planeFault{
 			name: "the same, but for pings, as if all host agents hung", path: func(from, to place) (effect, bool) {
 				return effect{fails: notPing, forth: true}, from.network == mesh.Host || to.network == mesh.Host
-			}, silent: hosts, untrue: []string{"Admit the pods", "No node itself is reached"},
+			}, silent: hosts, untrue: []string{"Admit the pods", "No node is reached"},
 		},
-			plane{reads: awsVPC(), setup: awsPods}, "", "Nodes themselves answer pings alone"},
+			plane{reads: awsVPC(), setup: awsPods}, "", "On the same paths, pings pass"},
 		{planeFault{
 			name: "calico 2691: Calico keeps pods from their own nodes", path: func(from, to place) (effect, bool) {
 				return dies(true, false), from.node == to.node && from.network == mesh.Pod
 			}, untrue: []string{"do not reach each other"},
 		},
-			plane{reads: calicoBGP}, "", "Traffic from pods to their own node fails on most nodes"},
+			plane{reads: calicoBGP}, "", "Calico's setting defaultEndpointToHostAction"},
 		{planeFault{name: "kube-router 138: strict filters drop what nodes send to pods in other subnets",
 			path: hostToFarPods, change: strict,
-			untrue: []string{"every path", "is broken", "is split"}}, inSubnets, "", "while pods reach each other"},
+			untrue: []string{"every path", "is broken", "is split"}}, inSubnets, "", "while pod-to-pod, pod-to-host"},
 		{planeFault{
 			name: "talos-argocd-proxmox 1953: offloads spoil what others send to pods of a node",
 			path: func(from, to place) (effect, bool) {
@@ -107,7 +107,7 @@ func reportedFaults() []reported {
 			path: func(from, to place) (effect, bool) {
 				return stalled, forwardingHit(sick, from, to)
 			}, untrue: []string{"tunnel device"}}, plane{reads: hostGW}, "",
-			"Connections to and from pods of node3 open and then carry no data"},
+			"Connections to and from pods of node3 open and then stall"},
 		{planeFault{name: "rke2 11170: the blackhole of a node's former range covers pods of another", path: pairOut,
 			change: atSick(func(n *node) { n.route(netip.PrefixFrom(vtepIP(clone), 25), netip.Addr{}, "") })},
 			plane{reads: canal}, causes.RouteBlackholed, "node3 discards packets for pods of node5"},

@@ -202,7 +202,7 @@ func TestPoliciesThatMayNotBeEnforcedAreAnAlternative(t *testing.T) {
 	w.faults, w.since = []fault{{path: intoPods}}, epoch.Add(-time.Hour)
 	w.start()
 	found := w.run(16 * time.Second)
-	const want = "NetworkPolicy default-deny in namespace netchecker, if the CNI enforces such policies"
+	const want = "NetworkPolicy default-deny in namespace netchecker (if the CNI enforces it)"
 	if len(found) != 1 || found[0].Cause == causes.NetworkPolicy || !slices.Contains(found[0].Alternatives, want) {
 		t.Errorf("%+v", found)
 	}

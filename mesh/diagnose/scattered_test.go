@@ -108,7 +108,8 @@ func TestASmallPortBetweenRacksIsOneFinding(t *testing.T) {
 	}})
 	found := w.run(30 * time.Second)
 	if len(found) != 1 || found[0].Kind != causes.MTUBlackhole || !strings.Contains(found[0].Summary,
-		"Large packets of some flows from {node1 and node2} to {node3, node4, node5 and node6} vanish") {
+		"Large packets of some flows vanish without an error, so connections stall. Between {node3, node4, node5 and "+
+			"node6} and {node1 and node2}, all paths to the first are affected") {
 		t.Errorf("%+v", found)
 	}
 }

@@ -225,7 +225,7 @@ func TestPodsOutsideTheNetworkThatKubernetesGaveAreEvidence(t *testing.T) {
 			const sentence = " Kubernetes has given node3 the network 10.244.77.0/24 for its pods, " +
 				"but the agent's pod there has 10.244.3.2; on the 8 other nodes such addresses are in the given " +
 				"network. Find out why first."
-			if got := strings.HasSuffix(found[0].Summary, sentence); got != c.says {
+			if got := strings.HasSuffix(found[0].Detail, sentence); got != c.says {
 				t.Errorf("%s\nsaid %v, want %v", found[0].Summary, got, c.says)
 			}
 			if !c.says && strings.Contains(found[0].Summary, "Kubernetes has given") {

@@ -58,7 +58,7 @@ func (t *Tracker) Round(in Input) []Finding {
 	t.baseline.LearnPolicies(in.Policies, workingConnections(r, found.services), in.View.Len(), in.Now)
 	var findings []Finding
 	for i := range alerts {
-		findings = append(findings, findingOf(&alerts[i]))
+		findings = append(findings, findingOf(&alerts[i], in.View))
 	}
 	slices.SortFunc(findings, func(a, b Finding) int { return a.Compare(&b) })
 	return findings

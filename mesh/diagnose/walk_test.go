@@ -1,31 +1,36 @@
 package diagnose
 
 import (
-	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe/evidence"
 )
 
-// notOK lists the hops of a walk that are known and not healthy.
-func notOK(hops []walk.Hop) string {
-	var list []string
+// packets draws a walk with a letter for each hop: seen, lost, not reached or unknown.
+func packets(hops []walk.Hop) (letters string) {
 	for _, h := range hops {
-		if h.State != walk.OK && h.State != walk.NotTold {
-			list = append(list, fmt.Sprint(h.State, " ", h.Name, " ", h.Node))
+		letters += string(h.Packet[:1])
+	}
+	return letters
+}
+
+// conclusion returns the node and hops of a finding's concluded cause, or "".
+func conclusion(f *Finding) string {
+	for _, c := range f.Claims {
+		if c.Grade == causes.Concluded {
+			return strings.Join(append([]string{c.Node}, c.Hops...), " ")
 		}
 	}
-	return strings.Join(list, ", ")
+	return ""
 }
 
 func TestWalk_NeverClearsAllHopsOfALostPacket(t *testing.T) {
-	want := map[string]string{
-		"fw-8472-in":                      "broken arrival node3",
-		"fw-8472-in, only by elimination": "opaque fabric node1 → node3, opaque arrival node3",
-		"iptables-flush":                  "opaque into_node node3, opaque fabric node3 → node1",
-	}
 	for _, f := range shownFaults() {
 		t.Run(f.name, func(t *testing.T) {
 			w := startWithEvidence(t, 5)
@@ -34,27 +39,124 @@ func TestWalk_NeverClearsAllHopsOfALostPacket(t *testing.T) {
 			if len(found) != 1 {
 				t.Fatalf("got %d findings, want 1", len(found))
 			}
-			got := notOK(found[0].Walk)
-			if len(found[0].Walk) > 0 && got == "" {
-				t.Errorf("no hop is marked for %s: %+v", found[0].Summary, found[0].Walk)
-			}
-			if hops, isListed := want[f.name]; isListed && got != hops {
-				t.Errorf("got %q, want %q", got, hops)
+			if got := packets(found[0].Walk); got != "" && !strings.ContainsAny(got, "lu") {
+				t.Errorf("the packet is lost nowhere: %s, %s", got, found[0].Summary)
 			}
 		})
 	}
 }
 
-func TestWalk_DoesNotClearTheFilterOfAPlainHost(t *testing.T) {
-	w := plainWorld(t, 4).start()
-	w.inject(fault{path: func(from, to place) (effect, bool) { // node3 drops what node2 sends
-		return dies(from.node == 1, from.node == 2), between(from, to, 1, 2)
-	}})
-	found := w.run(14 * time.Second)
-	if len(found) != 1 {
-		t.Fatalf("got %d findings, want 1", len(found))
+// tunnelIdles makes a tunnel send and receive nothing.
+func tunnelIdles(s *evidence.Snapshot) { s.Link("flannel.1").TX.Packets = 200 }
+
+// directRouting gives the first three nodes plain routes to each other's pods, and the rest likewise.
+func directRouting(at place, s *evidence.Snapshot) {
+	for m := range 5 {
+		for i := range s.Routes {
+			if r := &s.Routes[i]; r.Dst == podNet(m) && m != at.node && m < 3 == (at.node < 3) {
+				r.Via, r.Dev, r.Onlink = hostAddr(m), "eth0", false
+			}
+		}
 	}
-	if got, want := notOK(found[0].Walk), "opaque outer_route node2, opaque arrival node3"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+}
+
+func TestWalk_BracketsTheLoss(t *testing.T) {
+	type path = func(from, to place) (effect, bool)
+	at := func(of func(k, o int, from, to place) (effect, bool)) path {
+		return func(from, to place) (effect, bool) { return of(sick, 0, from, to) }
+	}
+	undelivered := func(s *evidence.Snapshot) { vanish(s, 230) }
+	forwardDrops := func(s *evidence.Snapshot) {
+		grow(s, evidence.IPInReceives, 230)
+		grow(s, evidence.IPForwarded, 230)
+	}
+	fromNode2 := func(from, to place) (effect, bool) {
+		return dies(from.node == 1, from.node == sick), between(from, to, 1, sick)
+	}
+	plainHosts := func(w *world) { w.lacks, w.reads = pods, planeOf(1500, 24, func(*node) {}) }
+	routed := func(w *world) { w.hostRoutes = true }
+	for _, c := range []struct {
+		name  string
+		setup func(*world)
+		path  path
+		// change is made on node3, and everywhere on all nodes.
+		change     func(*evidence.Snapshot)
+		everywhere func(place, *evidence.Snapshot)
+
+		cause              causes.Cause
+		concluded, packets string
+		check              string
+	}{
+		{name: "the tunnel's port is closed", path: at(overlayOf(true, false)), change: undelivered,
+			cause: causes.VXLANPortBlocked, concluded: "node3 arrival", packets: "sssssslnn",
+			check: "on node3: iptables -S; iptables-legacy -S; nft list ruleset"},
+		{name: "the tunnel's port is closed in front of the node", path: at(overlayOf(true, false)),
+			change: tunnelIdles,
+			cause:  causes.VXLANPortBlocked, packets: "lllllllnn",
+			check: "on both ends: tcpdump -ni any udp port 8472"},
+		{name: "the tunnel's port is closed outbound", path: at(overlayOf(false, true)),
+			change: func(s *evidence.Snapshot) {
+				grow(s, evidence.IPOutRequests, 230)
+				s.Link("flannel.1").TX.Dropped = 230
+			}, cause: causes.VXLANPortBlocked, concluded: "node3 routing outer_route", packets: "sslllnnnn"},
+		{name: "the tunnel's port is closed with direct routing", everywhere: directRouting,
+			path: func(from, to place) (effect, bool) {
+				e, isHit := overlayOf(true, false)(sick, 0, from, to)
+				return e, isHit && max(from.node, to.node) > sick
+			}, change: func(s *evidence.Snapshot) { undelivered(s); tunnelIdles(s) },
+			cause: causes.VXLANPortBlocked, concluded: "node3 arrival", packets: "sssssslnn"},
+		{name: "a VPN drops what pods send to the node", change: undelivered,
+			path: func(from, to place) (effect, bool) {
+				isLocal := from.node == sick && to.node == sick
+				return dies(from.network == mesh.Pod, from.network == mesh.Host),
+					isLocal || from == place{sick, mesh.Host} && to.network == mesh.Pod
+			}, cause: causes.HostFirewallDrop, concluded: "node3 arrival", check: "on node3: iptables -S"},
+		{name: "FORWARD is flushed on a routed network", setup: routed, path: at(forwardingOf), change: forwardDrops,
+			cause: causes.ForwardDropped, concluded: "node3 into_node routing arrival delivery", packets: "sllnnnnn",
+			check: "on node3: iptables -S FORWARD; iptables-legacy -S FORWARD"},
+		{name: "the same with an agent that does not count sent packets", setup: routed, path: at(forwardingOf),
+			change: func(s *evidence.Snapshot) {
+				forwardDrops(s)
+				s.Counters[evidence.IPOutTransmits].Known = false
+			}, packets: "llllllll"},
+		{name: "a plain host drops one peer", setup: plainHosts, path: fromNode2, change: undelivered,
+			cause: causes.HostFirewallDrop, concluded: "node3 arrival", packets: "sssl"},
+		{name: "the network drops one direction", setup: plainHosts, path: fromNode2, packets: "llll",
+			cause: causes.UnderlayFiltered},
+		{name: "a rule drops some packets", change: undelivered, path: func(from, to place) (effect, bool) {
+			return effect{lossy: 0.3, forth: to.node == sick, back: from.node == sick}, touches(from, to, sick)
+		}, cause: causes.HostFirewallDrop, concluded: "node3 arrival"},
+		{name: "rp_filter is no firewall", setup: plainHosts, path: fromNode2, packets: "llll",
+			change: func(s *evidence.Snapshot) { undelivered(s); grow(s, evidence.IPReversePathFilter, 230) }},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := newWorld(t, 5, nil)
+			if w.evidence = true; c.setup != nil {
+				c.setup(w)
+			}
+			w.start().inject(fault{path: c.path, evidence: func(at place, s *evidence.Snapshot) {
+				if c.everywhere != nil {
+					c.everywhere(at, s)
+				}
+				if c.change != nil && at == (place{sick, mesh.Host}) {
+					c.change(s)
+				}
+			}})
+			found := w.run(14 * time.Second)
+			if len(found) != 1 {
+				t.Fatalf("want one finding, got %s", sentences("", found))
+			}
+			f := &found[0]
+			if f.Cause != c.cause || conclusion(f) != c.concluded || packets(f.Walk) != c.packets ||
+				!strings.Contains(f.Check, c.check) {
+				t.Errorf("got cause %q at %q, walk %q, check %q: %s", f.Cause, conclusion(f), packets(f.Walk), f.Check,
+					f.Summary)
+			}
+			if slices.ContainsFunc(f.Walk, func(h walk.Hop) bool {
+				return h.Node == "node3" && h.Packet == walk.Lost && h.State == walk.OK
+			}) {
+				t.Errorf("a hop of node3 is ok inside the bracket: %+v", f.Walk)
+			}
+		})
 	}
 }

@@ -421,6 +421,9 @@ func (w *world) step(d time.Duration) []Finding {
 		if !w.madeUp && blank.MatchString(f.Summary) {
 			w.t.Errorf("something has no name: %s", f.Summary)
 		}
+		if wrong := malformed(&f); wrong != "" && !w.madeUp {
+			w.t.Errorf("%s: %s", wrong, f.Summary)
+		}
 	}
 	return found
 }

@@ -14,7 +14,7 @@ type State string
 const (
 	OK     State = "ok"
 	Broken State = "broken"
-	// Opaque hops are passed by something that tells nobody: eBPF, Open vSwitch, keys.
+	// Opaque hops may lose packets in a way that no look-up shows: by eBPF, Open vSwitch, keys or a packet filter.
 	Opaque  State = "opaque"
 	NotTold State = "not_told"
 )

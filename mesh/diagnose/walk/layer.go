@@ -32,6 +32,8 @@ const (
 	// Input and Output are where a node filters its own packets, including those of its tunnels.
 	Input  = atArrival
 	Output = atRouting | atOuterRoute
+	// Inbound is all of the destination's node.
+	Inbound = atArrival | atDelivery | atDestinationPod
 	// Network is everything between two nodes.
 	Network = atFabric
 )

@@ -97,6 +97,16 @@ func (p *Path) arrivesSurelyBy() (dev string, isSure bool) {
 	return "", false
 }
 
+// Tunnel returns the tunnel of the destination's node that the packet comes out of, or nil.
+func (p *Path) Tunnel() *evidence.Link {
+	if dev, isSure := p.arrivesSurelyBy(); isSure {
+		if l := p.To.Host.Link(dev); isTunnel(l) {
+			return l
+		}
+	}
+	return nil
+}
+
 // IsInner reports whether packets neither leave a node by a link nor come in by it.
 func IsInner(l *evidence.Link) bool { return l != nil && (l.Kind == "loopback" || l.Kind == "dummy") }
 

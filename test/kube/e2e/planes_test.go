@@ -117,7 +117,7 @@ func mapLacksNode(t *testing.T, w *world) {
 	for _, entry := range []string{address + "/32", network} {
 		w.kubectl(t, "-n", "kube-system", "exec", agent, "--", "cilium-dbg", "bpf", "ipcache", "delete", entry)
 	}
-	says := "Check the routes and the CNI's entries for " + victim.Name + " on " + other.Name
+	says := "a drop in cilium (eBPF)"
 	fault{finding: "pair_broken", says: says}.awaitFinding(t, w)
 	w.kubectl(t, "-n", "kube-system", "delete", agent)
 	t.Logf("all ok %.1f s after the agent's restart", w.awaitAllOK(t).Seconds())

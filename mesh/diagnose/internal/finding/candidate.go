@@ -17,25 +17,25 @@ import (
 // its text.
 type Candidate struct {
 	// These fields become those of diagnose.Finding.
-	Kind         causes.Kind
-	Cause        causes.Cause
-	Severity     causes.Severity
-	Confidence   float64
-	Since        time.Time
-	Location     Location
-	Explains     int
-	Paths        []Selector
-	Alternatives []string
-	Evidence     []causes.Fact
-	Walk         []walk.Hop
-	Walked       Selector
+	Kind       causes.Kind
+	Cause      causes.Cause
+	Severity   causes.Severity
+	Confidence float64
+	Since      time.Time
+	Location   Location
+	Explains   int
+	Paths      []Selector
+	Evidence   []causes.Fact
+	Walk       []walk.Hop
+	Walked     Selector
 
 	Key Key
 	// Class is how its paths fail: locate.Fine if it is not about paths.
 	Class locate.Class
 	Proof causes.Proof
-	// At is where the cause lies; 0 if it is on no packet's way.
-	At walk.Layer
+	// At is where the cause lies, on AtNodes or else on the culprit; 0 if it is on no packet's way.
+	At      walk.Layer
+	AtNodes []string
 	// Nodes relate it to other findings. They are those of its location, except that a group of agents has none.
 	Nodes []string
 	// Weight is the number of failing paths or service probes that it accounts for.
@@ -53,9 +53,9 @@ type Candidate struct {
 	// LoneRow is the arrival time of the only row that supports it, if that row covers few paths.
 	LoneRow time.Time
 
-	// Message renders the text. Claims, which may be nil, returns what that text calls healthy.
+	// Message renders the text. Claims, which may be nil, returns what the probes show.
 	Message func() message.Text
-	Claims  func() Claims
+	Claims  func() []causes.Claim
 	Variant Variant
 	Note    Note
 
@@ -88,9 +88,6 @@ func SortSelectors(list []Selector) {
 			cmp.Compare(a.Destination, b.Destination))
 	})
 }
-
-// Claims is a set of statements that parts of the network are healthy. A later fault can make them untrue.
-type Claims uint32
 
 // Suspect is what inhibition needs to know of a candidate about paths.
 type Suspect struct {

@@ -2,16 +2,37 @@ package finding
 
 import (
 	"cmp"
+	"slices"
+	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
 )
 
-// Render returns the text of the message, with the possible causes and their commands in it.
+// Reports is the subject of the claim that a node sends none. It expires with the node's next report.
+const Reports = "reports of the node's agents"
+
+// LastReport returns when an agent of a node last reported.
+func LastReport(v *mesh.View, node string) (last time.Time) {
+	for network := range mesh.Network(mesh.Networks) {
+		if i, isKnown := v.Find(mesh.Key{Node: node, Network: network}); isKnown {
+			if _, at := v.Reported(i); at.After(last) {
+				last = at
+			}
+		}
+	}
+	return last
+}
+
+// Render returns the text of the message, with the claims that it makes.
 func (c *Candidate) Render() message.Text {
 	text := c.Message()
+	if c.Claims != nil {
+		text.Observed = c.Claims()
+	}
 	family := [...]string{mesh.IPv4: "(IPv4 only)", mesh.IPv6: "(IPv6 only)"}[c.Family]
 	switch {
 	case c.IsOneFamily && text.Summary != "":
@@ -19,15 +40,35 @@ func (c *Candidate) Render() message.Text {
 	case c.IsOneFamily:
 		text.Title += " " + family
 	}
-	return text.Complete()
+	place := cmp.Or(c.Location.Culprit, "any node")
+	if nodes := c.Location.Nodes; c.Location.Culprit == "" && len(nodes) > 0 {
+		if place = nodes[0]; c.Location.Scope == locate.ScopePair {
+			place = causes.Enumerate(nodes)
+		}
+	}
+	return text.Complete("on " + place)
 }
 
-// ClaimsOf returns the claims of the candidate, given its rendered text and its evidence.
-func (c *Candidate) ClaimsOf(text *message.Text, evidence []causes.Fact) (list []causes.Claim) {
+// Outdates reports whether the candidate observes something else than an earlier text states.
+func (c *Candidate) Outdates(text *message.Text) bool {
+	return c.Claims != nil && !slices.EqualFunc(c.Claims(), text.Observed, func(a, b causes.Claim) bool {
+		return a.Subject == b.Subject && a.Value == b.Value
+	})
+}
+
+// ClaimsOf returns all claims of the candidate, given its rendered text and its evidence.
+func (c *Candidate) ClaimsOf(text *message.Text, evidence []causes.Fact) []causes.Claim {
+	list := slices.Clone(text.Observed)
 	for _, f := range evidence {
 		list = append(list, causes.Claim{
 			Grade: causes.Observed, Node: f.Node, Subject: f.Fact, Value: f.Value, Expected: f.Expected, Time: f.At,
 		})
+	}
+	for _, h := range c.Walk {
+		if h.Packet == walk.Seen {
+			list = append(list, causes.Claim{Grade: causes.Observed, Node: hopNode(&h), Hops: []string{h.Name},
+				Subject: "the lost packets", Value: "seen beyond this hop", Passes: true})
+		}
 	}
 	if c.Cause != causes.CauseUnknown {
 		cause := c.possible(message.Possible{Text: text.Title, Cause: c.Cause, At: c.At, Check: text.Check})
@@ -42,10 +83,17 @@ func (c *Candidate) ClaimsOf(text *message.Text, evidence []causes.Fact) (list [
 	return list
 }
 
+func hopNode(h *walk.Hop) string {
+	if h.Name == walk.Fabric {
+		return ""
+	}
+	return h.Node
+}
+
 func (c *Candidate) possible(p message.Possible) causes.Claim {
 	claim := causes.Claim{Grade: causes.Possible, Hops: p.At.Hops(), Subject: p.Text, Cause: p.Cause, Check: p.Check}
-	if p.At != walk.Network {
-		claim.Node = cmp.Or(p.Node, c.Location.Culprit)
+	if p.At != walk.Network && !p.IsElsewhere {
+		claim.Node = cmp.Or(causes.Enumerate(c.AtNodes), c.Location.Culprit)
 	}
 	return claim
 }

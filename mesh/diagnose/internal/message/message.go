@@ -22,6 +22,8 @@ type Text struct {
 	// Check has commands that show more, separated by semicolons.
 	Check    string
 	Possible []Possible
+	// Observed are the claims about paths from which the text was rendered.
+	Observed []causes.Claim
 }
 
 // Possible is a cause that nothing proves or rules out.
@@ -30,19 +32,26 @@ type Possible struct {
 	Text, Check string
 	// Cause may be empty.
 	Cause causes.Cause
-	// At is where it would lie, on Node or else on the finding's culprit.
-	At   walk.Layer
-	Node string
+	// At is where it would lie: on the finding's nodes, or on others if IsElsewhere is set.
+	At          walk.Layer
+	IsElsewhere bool
 }
 
 // String returns the summary.
 func (t Text) String() string { return cmp.Or(t.Summary, Join(t.Title+".", t.Detail, t.Remediation)) }
 
 // Join joins the sentences that are not empty.
-func Join(sentences ...string) string { return join(" ", sentences) }
+func Join(sentences ...string) string {
+	return strings.Join(slices.DeleteFunc(sentences, func(s string) bool { return s == "" }), " ")
+}
 
-func join(separator string, parts []string) string {
-	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), separator)
+// List joins phrases as "a, b and c".
+func List(phrases []string) string {
+	last := len(phrases) - 1
+	if last < 1 {
+		return strings.Join(phrases, "")
+	}
+	return strings.Join(phrases[:last], ", ") + " and " + phrases[last]
 }
 
 // Or returns the text with the parts of another one where it has none.
@@ -63,7 +72,7 @@ func (t Text) Map(f func(string) string) Text {
 		Title: f(t.Title), Detail: f(t.Detail), Remediation: f(t.Remediation), Summary: f(t.Summary), Check: f(t.Check),
 	}
 	for _, p := range t.Possible {
-		p.Text, p.Check, p.Node = f(p.Text), f(p.Check), f(p.Node)
+		p.Text, p.Check = f(p.Text), f(p.Check)
 		out.Possible = append(out.Possible, p)
 	}
 	return out
@@ -74,23 +83,24 @@ func (t Text) Render(isPlainHosts bool, arg func(name string) string) Text {
 	return t.Map(func(part string) string { return strings.TrimSpace(Expand(Choose(part, isPlainHosts), arg)) })
 }
 
-// Complete adds the possible causes of a rendered text to its detail, and their commands to its own.
-func (t Text) Complete() Text {
+// Complete adds the possible causes of a rendered text to its detail, and their commands to its own. place says where
+// to run the commands that name none, such as "on node3".
+func (t Text) Complete(place string) Text {
 	if t.Summary != "" {
 		t.Title, t.Detail, _ = strings.Cut(t.Summary+" ", ". ")
 		t.Detail, t.Remediation, t.Summary = strings.TrimSpace(t.Detail), "", ""
 	}
 	var names []string
 	checks := []string{t.Check}
-	for _, p := range t.Possible {
-		if names = append(names, p.Text); !slices.Contains(checks, p.Check) {
-			checks = append(checks, p.Check)
-		}
+	t.Possible = slices.Clone(t.Possible)
+	for i, p := range t.Possible {
+		names, checks = append(names, p.Text), append(checks, p.Check)
+		t.Possible[i].Check = joinChecks(place, p.Check)
 	}
 	if len(names) > 0 {
-		t.Detail = Join(t.Detail, "Likely causes include "+causes.Enumerate(names)+".")
+		t.Detail = Join(t.Detail, "Likely causes include "+List(names)+".")
 	}
-	t.Check = join("; ", checks)
+	t.Check = joinChecks(place, checks...)
 	return t
 }
 

@@ -9,6 +9,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/walk"
 )
 
 // candidate converts a diagnosis for the later stages.
@@ -20,8 +21,9 @@ func (d *Diagnosis) candidate(isDualStack, fewReport bool) *finding.Candidate {
 		Message: d.text, Claims: d.claims, Variant: d.variant(), Suspect: d.suspect(fewReport),
 	}
 	c.Kind, c.Severity, c.Cause, c.Confidence, c.Explains = d.Kind, d.Severity, d.Cause, d.Confidence, d.Weight
-	c.Since, c.Evidence, c.Alternatives, c.Walk = d.began, d.facts(), d.Alternatives, d.shownWalk()
-	c.At, c.Walked = cmp.Or(d.Result.At, d.rule.At), d.walked()
+	c.Since, c.Evidence = d.began, d.facts()
+	c.At, c.AtNodes = d.site()
+	c.Walk, c.Walked = d.shownWalk()
 	c.Location, c.Paths = d.location(), d.selectors(isDualStack)
 	c.Nodes, c.Key = c.Location.Nodes, d.key()
 	if d.Proof < causes.Answered {
@@ -29,6 +31,20 @@ func (d *Diagnosis) candidate(isDualStack, fewReport bool) *finding.Candidate {
 		c.NeedsFreshControls = (d.Partial || d.Shape != locate.ShapeCut) && !d.Silent && d.Kind != causes.AgentDown
 	}
 	return c
+}
+
+// site returns the layer and the nodes in which the cause lies. A hop that is broken on the peers may be wrong there,
+// or outdated by a change on the culprit.
+func (d *Diagnosis) site() (walk.Layer, []string) {
+	nodes := d.suspects()
+	if d.Culprit != none {
+		nodes = []int{d.Culprit}
+	}
+	h := d.broken
+	if h == nil || d.Result.At != h.Layer() || h.side != peersSide || !isNode(d.Input) {
+		return d.layer(), d.Stats.Names(nodes)
+	}
+	return d.withoutPods(h.Layer() | d.rule.At), []string{d.Name(d.Node), h.Hop.Node}
 }
 
 // facts returns the result's facts with the time of their observation.
@@ -105,31 +121,15 @@ func (d *Diagnosis) location() finding.Location {
 var classProbes = [locate.Classes + 1]string{locate.MTU: "mtu", locate.TCPOnly: "tcp", locate.ICMPOnly: "icmp"}
 
 // selectors names the paths that the diagnosis explains.
-func (d *Diagnosis) selectors(isDualStack bool) (list []finding.Selector) {
-	add := func(k mesh.PathKind, from, to string) {
-		s := finding.Selector{Path: k.String(), Source: from, Destination: to, Probe: classProbes[d.Class]}
-		if isDualStack {
-			s.Family = d.Stats.Family.String()
-		}
-		if !d.isPlainHosts || k == hh {
-			list = append(list, s)
-		}
+func (d *Diagnosis) selectors(isDualStack bool) []finding.Selector {
+	set := d.failingPaths()
+	if d.Kind == causes.NodeDown { // which makes its paths unknown
+		set.ways[locate.Out] = locate.AllKinds
 	}
-	from, to := d.Name(max(d.Node, d.A)), d.Name(d.B)
-	for k := range mesh.PathKind(mesh.PathKinds) {
-		if d.Cells.At(k, locate.Out) >= locate.Mixed || d.Kind == causes.NodeDown { // which makes its paths unknown
-			add(k, from, to)
-		}
-		if from != "" && d.Cells.At(k, locate.In) >= locate.Mixed {
-			add(k, to, from)
-		}
+	list := d.selectorsOf(set, choose(isDualStack, d.Stats.Family.String(), ""))
+	for i := range list {
+		list[i].Probe = classProbes[d.Class]
 	}
-	for i, k := range [2]mesh.PathKind{hp, ph} {
-		if d.Scope == locate.ScopeNode && d.Cells.Heard[i] && d.Cells.Local[i] == d.Class {
-			add(k, from, from)
-		}
-	}
-	finding.SortSelectors(list)
 	return list
 }
 

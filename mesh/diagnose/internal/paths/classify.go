@@ -1,514 +1,130 @@
 package paths
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
 
-// Short names of the kinds of path.
+// Short names of the kinds of path, and of the networks.
 const (
 	pp = mesh.PodToPod
 	hp = mesh.HostToPod
 	ph = mesh.PodToHost
 	hh = mesh.HostToHost
+
+	podNet, hostNet = mesh.Pod, mesh.Host
 )
 
-// Signature is what a suspect means by the paths that fail alone, before any evidence.
+// Signature is what the failing paths of a suspect say by themselves, before any evidence.
 type Signature struct {
-	// Kind, and Cause and Proof where the pattern itself has no other explanation.
-	Kind  causes.Kind
-	Cause causes.Cause
-	Proof causes.Proof
-	// Severity and Network are those of the finding; Network is "host" when the physical one is hurt.
-	Severity causes.Severity
-	Network  string
-	Shape    locate.Shape
-	Lost     locate.Direction
-	// From and To are those of a pair, in the direction in which packets are lost; Both when in both.
+	// pattern is the first of the patterns that matches. Kind, Cause and Proof are its result.
+	pattern *Rule
+	Kind    causes.Kind
+	Cause   causes.Cause
+	Proof   causes.Proof
+	// Network is "host" if the physical network is affected, and "pod" otherwise.
+	Network string
+	Shape   locate.Shape
+	Lost    locate.Direction
+	// From and To are the nodes of a pair in the direction of loss. Both is set if packets are lost both ways.
 	From, To int
 	Both     bool
-	// Confidence grows with the witnesses.
-	Confidence float64
-	// Admitted is what alone passes between nodes while nothing does between their pods; "" for nothing.
-	Admitted string
-	// Unanswered says that packets are lost in a direction in which others pass: only answers are.
+	// Unanswered is set if only replies are lost: new packets pass in their direction.
 	Unanswered bool
-	// Pending says that what tells this kind or cause from another has not been told yet.
+	// Pending is set while probes or reports that may change the pattern are on their way.
 	Pending bool
-	// Connects says that connections pass where small packets do not: no route, link or tunnel is broken.
+	// Connects is set if TCP passes where UDP does not, so that no route, link or tunnel is broken.
 	Connects bool
-	// Alone says that nobody but the node itself reports.
-	Alone bool
-	// Alternatives are other explanations that fit as well.
-	Alternatives []string
-	reports      reportStatus
+	// Alone is set if no other node reports.
+	Alone   bool
+	reports reportStatus
 }
 
-// classifier is a signature in the making.
-type classifier struct {
-	*locate.Suspect
-	Signature
+// cutKinds are the kinds of the patterns that apply to several symptoms.
+var cutKinds = map[rules.Symptoms]causes.Kind{
+	AtNodeCut: causes.NodeUnreachable, AtCluster: causes.NodeUnreachable, AtPair: causes.PairBroken,
+	AtGroups: causes.Partition,
 }
 
-// classify reads the signature of a suspect. alone says that its agents alone report.
-func classify(p *locate.PathStats, s *locate.Suspect, alone bool) (Signature, *locate.Suspect) {
-	own := *s
-	c := classifier{
-		Suspect: &own,
-		Signature: Signature{
-			From:     s.A,
-			To:       s.B,
-			Both:     true,
-			Severity: causes.Critical,
-			Lost:     s.Facts.Direction(),
-			Network:  "pod",
-		},
+// classify sets the signature.
+func (in *Input) classify() {
+	in.Lost, in.Network = in.Facts.Direction(), "pod"
+	if touches(&in.Cells, hh) || in.Class == locate.ICMPOnly && touches(&in.Cells, ph) {
+		in.Network = "host"
 	}
-	if c.touches(hh) || s.Class == locate.ICMPOnly && c.touches(ph) {
-		c.Network = "host"
+	if isNode(in) {
+		in.reports = in.reportStatus()
+		in.readShape()
 	}
-	if s.Scope == locate.ScopeNode {
-		c.reports = c.reportStatus(p)
-		c.Shape = c.reports.shapeOf(&c.Cells)
+	if in.Class == locate.TCPOnly && in.isByChance() {
+		in.Class = locate.Lossy
 	}
-	c.Confidence = confidence(s)
-	if c.Class == locate.TCPOnly && c.isByChance() {
-		c.Class = locate.Lossy
+	symptom := in.symptom()
+	if in.isCutOff() {
+		symptom = in.place()
 	}
-	switch c.Class {
-	case locate.Unreachable:
-		c.classifyUnreachable(p)
-	case locate.MTU:
-		c.classifyMTU()
-	case locate.TCPOnly:
-		c.classifyTCP()
-	case locate.Lossy:
-		c.classifyLossy()
-	case locate.ICMPOnly:
-		c.Kind, c.Severity = causes.ProtocolBlocked, causes.Info
+	for rule, v := range rules.Matches(symptom, in, patterns) {
+		in.pattern, in.Kind, in.Cause, in.Proof = rule, cmp.Or(rule.Kind, cutKinds[symptom]), rule.Cause, v.Proof
+		break
 	}
-	if c.Unanswered = c.isUnanswered(); c.Unanswered {
-		c.is(c.Kind)
-	}
-	c.Pending = c.Pending || c.mayBeUnanswered(p.View.Generated)
-	if s.Scope == locate.ScopePair {
-		c.orient()
-	}
-	if alone && s.Scope == locate.ScopeNode && s.Class == locate.Unreachable {
-		c.isolatedReporter()
-	}
-	return c.Signature, c.Suspect
+	in.refine(symptom)
 }
 
-// is sets the kind without a cause, remains with the one that is left when nothing else explains the
-// pattern, and shows with one that the answers themselves show.
-func (c *classifier) is(k causes.Kind) {
-	c.Kind, c.Cause, c.Proof = k, causes.CauseUnknown, causes.Unproven
-}
-
-func (c *classifier) remains(k causes.Kind, cause causes.Cause) {
-	c.Kind, c.Cause, c.Proof = k, cause, causes.Eliminated
-}
-
-func (c *classifier) shows(k causes.Kind, cause causes.Cause) {
-	c.Kind, c.Cause, c.Proof = k, cause, causes.Shown
-}
-
-// confidence grows with witnesses: with fewer than three it is low.
-func confidence(s *locate.Suspect) float64 {
-	c := 0.9
-	switch {
-	case s.Witnesses < 2:
-		c = 0.5
-	case s.Witnesses < 3:
-		c = 0.6
+// refine completes the signature by the pattern that matched.
+func (in *Input) refine(symptom rules.Symptoms) {
+	isFiltered := in.Kind == causes.ProtocolBlocked || in.Cause == causes.AgentPortBlocked && isNode(in)
+	in.Connects = in.Cause == causes.AddressTranslated || isFiltered && isUDPOnly(in)
+	in.Unanswered = in.Proof < causes.Answered && !in.Connects && isUnanswered(in)
+	in.From, in.To, in.Both = in.orient()
+	if in.Kind == causes.AgentDown && isCluster(in) {
+		in.Network, in.reports.silent[in.refusingNetwork()] = in.refusingNetwork().String(), true
 	}
-	if s.Scope == locate.ScopePair {
-		c = 0.8 // all others bear witness that it is only these two
-	}
-	if s.Partial {
-		c -= 0.3
-	}
-	return max(c, 0.1)
-}
-
-// touches reports whether paths of a kind are among those the suspect explains.
-func (c *classifier) touches(k mesh.PathKind) bool { return touches(&c.Cells, k) }
-
-func touches(c *locate.Cells, k mesh.PathKind) bool {
-	return c.At(k, locate.Out) >= locate.Mixed || c.At(k, locate.In) >= locate.Mixed
-}
-
-func (c *classifier) classifyUnreachable(p *locate.PathStats) {
-	if c.answersWrongly() {
-		return
-	}
-	switch c.Scope {
-	case locate.ScopeNode:
-		c.classifyNode()
-	case locate.ScopePair:
-		c.classifyPair()
-	case locate.ScopeGroups:
-		c.is(causes.Partition)
-		if c.isOneWay() {
-			c.is(causes.OneWay)
-		}
-	case locate.ScopeCluster:
-		c.classifyCluster(p)
-	}
-	if c.Scope != locate.ScopeCluster && c.Kind != causes.AgentDown && c.onlyUDP() {
-		c.remains(causes.ProtocolBlocked, causes.UDPFiltered)
-		c.Severity, c.Connects = causes.Warning, true
-		if c.Shape == locate.ShapeHostIn || c.Shape == locate.ShapePodIn {
-			c.remains(causes.PortBlocked, causes.AgentPortBlocked)
-		}
-		return
-	}
-	c.classifyPassing()
-}
-
-// classifyPassing reads what still passes between nodes where nothing seems to, and their pods exchange nothing: a
-// filter admits that alone, and not the packets in which those of pods travel.
-func (c *classifier) classifyPassing() {
-	isAll := c.Kind == causes.NodeUnreachable || c.Kind == causes.PairBroken || c.Kind == causes.Partition
-	areHostsApart := (c.Cells.Broken(locate.Out) | c.Cells.Broken(locate.In)).Has(hh)
-	if !isAll || !areHostsApart || !c.touches(pp) && !c.touches(hp) {
-		return
-	}
-	connects, isConnectSure := c.Facts.Hosts.Pass(probe.TCP)
-	pings, isPingSure := c.Facts.Hosts.Pass(probe.ICMP)
-	switch {
-	case connects && pings:
-		c.Admitted = "TCP connections and pings"
-	case connects:
-		c.Admitted = "TCP connections"
-	case pings:
-		c.Admitted = "pings"
-	default:
-		return
-	}
-	if c.is(c.Kind); connects {
-		c.remains(c.Kind, causes.UDPFiltered)
-	}
-	c.Pending = !isConnectSure || !isPingSure
-}
-
-// answersWrongly reports whether somebody else answers at an address, that of a pod or of a node itself.
-func (c *classifier) answersWrongly() bool {
-	_, isTranslated := c.Facts.IsTranslated()
-	switch at := c.Facts.Strangers; {
-	case isTranslated:
-		c.shows(causes.AddressConflict, causes.AddressTranslated)
-		c.Connects = true
-	case at[mesh.Pod] > 0:
-		c.shows(causes.AddressConflict, causes.DuplicatePodIP)
-	case at[mesh.Host] > 0:
-		c.shows(causes.AddressConflict, causes.DuplicateNodeIP)
-	default:
-		return false
-	}
-	return true
-}
-
-// isOneWay reports whether packets are lost in one direction only.
-func (s *Signature) isOneWay() bool { return s.Lost == locate.OutOnly || s.Lost == locate.InOnly }
-
-func (c *classifier) classifyPair() {
-	switch {
-	case c.Network != "host":
-		c.is(causes.PairBroken)
-	case c.isOneWay():
-		c.is(causes.OneWay)
-	case c.touches(pp) || c.touches(hp):
-		c.remains(causes.PairBroken, causes.UnderlayFiltered)
-	default:
-		c.classifyHosts(causes.PairBroken)
+	in.Pending = slices.ContainsFunc(unsettled, func(holds condition) bool { return holds(in) })
+	if lives, _ := in.lives(); symptom&atAgent != 0 && !lives && !isRefusedIn(in) {
+		in.reports.news = 0 // it will not turn out to be a dead process
 	}
 }
 
-// onlyUDP reports whether connections go on where small udp probes have been dead for long enough.
-func (c *classifier) onlyUDP() bool {
-	f := &c.Facts
-	for w := range locate.Way(locate.Ways) {
-		if f.Paths[w] > 0 && !f.Still(w, probe.TCP, probe.OK) {
-			return false
-		}
-	}
-	return f.Paths[locate.Out]+f.Paths[locate.In] > 0
-}
-
-// shapeKinds are the kinds that the shapes of a node mean.
-var shapeKinds = map[locate.Shape]causes.Kind{
-	locate.ShapeCut: causes.NodeUnreachable, locate.ShapeOverlay: causes.OverlayBroken,
-	locate.ShapeForward: causes.ForwardingBroken,
-	locate.ShapeAttach:  causes.PodAttachmentBroken, locate.ShapeRouting: causes.NodeRoutingBroken,
-	locate.NoShape: causes.Unexplained,
-}
-
-func (c *classifier) classifyNode() {
-	pod, host := mesh.Pod, mesh.Host
-	switch c.Shape {
-	case locate.ShapeCut:
-		silent := c.reports.areAll(c.reports.silent)
-		if c.agentDown(silent, c.reports.areAll(c.reports.late)) {
-			return
-		}
-		if c.is(causes.NodeUnreachable); silent {
-			c.is(causes.NodeDown)
-		}
-		return
-	case locate.ShapeForward, locate.ShapeAttach, locate.ShapePodIn:
-		if c.agentDown(c.reports.silent[pod], c.reports.late[pod]) {
-			return
-		}
-	case locate.ShapeHostIn:
-		if c.agentDown(c.reports.silent[host], c.reports.late[host]) {
-			return
-		}
-	}
-	if c.Shape == locate.ShapeRouting && c.refusesOwn() {
-		return
-	}
-	switch c.Shape {
-	case locate.ShapePodIn:
-		c.remains(causes.PodIngressBlocked, causes.PolicyOrFilter)
-	case locate.ShapePodOut:
-		if c.remains(causes.PodEgressBlocked, causes.PolicyOrFilter); !c.touches(pp) {
-			c.classifyUnheard()
-		}
-	case locate.ShapeHostIn, locate.ShapeWall, locate.ShapeHostOut:
-		c.remains(causes.PortBlocked, causes.HostFirewallDrop)
-		isHeard := c.Cells.Known[hh][locate.Out]+c.Cells.Known[hp][locate.Out] > 0 // else ARP may fail
-		if c.Shape != locate.ShapeHostOut && isHeard && c.Facts.Any(locate.In, probe.CodeHostUnreachable) {
-			c.Cause = causes.HostFirewallReject
-		}
-	default:
-		c.is(shapeKinds[c.Shape])
-		c.Pending = c.Pending || c.IsWithinNode() && c.Cells.IsNewLost() // more than that may be broken
+// readShape finds the part of the suspect node that its failing paths point to.
+func (in *Input) readShape() {
+	in.Shape = in.reports.shapeOf(&in.Cells)
+	switch isInside := in.Shape == locate.ShapeRouting && in.isCutOff(); {
+	case isAlone(in) && in.Cells.At(hh, locate.Out) == locate.Broken: // nobody reports the way back
+		in.Shape = locate.ShapeCut
+	case isAlone(in) && in.Shape == locate.ShapePodOut:
+		in.Shape = locate.ShapeForward
+	case isInside && in.isRefusedInside(podNet): // only the node's other agent gets this far
+		in.Shape = locate.ShapePodIn
+	case isInside && in.isRefusedInside(hostNet):
+		in.Shape = locate.ShapeHostIn
 	}
 }
 
-// classifyUnheard tells pods that do not get through to nodes from those that get no answer from there.
-func (c *classifier) classifyUnheard() {
-	if c.Facts.AreAnswersLost() {
-		c.is(causes.PodEgressBlocked)
-	}
-	c.Pending = c.Pending || !c.Facts.IsDirected()
+// isRefusedInside reports whether an agent of the suspect node is silent and its port refuses the other one.
+func (in *Input) isRefusedInside(agent mesh.Network) bool {
+	return in.reports.silent[agent] && in.Facts.IsRefusedInside(int(agent))
 }
 
-// refusesOwn reports whether an agent of the node is gone, where only the node's other agent tells: others do not get
-// there for another reason.
-func (c *classifier) refusesOwn() bool {
-	for i, at := range [...]struct {
-		network mesh.Network
-		shape   locate.Shape
-	}{{mesh.Pod, locate.ShapePodIn}, {mesh.Host, locate.ShapeHostIn}} {
-		if c.reports.silent[at.network] && c.Facts.IsRefusedInside(i) {
-			c.shows(causes.AgentDown, causes.ProcessDown)
-			c.Proof, c.Severity, c.Shape = causes.Answered, causes.Warning, at.shape
-			return true
-		}
-	}
-	return false
+// isCutOff reports whether all probes fail, or at a node all that are new: then it is no matter of one protocol.
+func (in *Input) isCutOff() bool {
+	isNewLost, _ := in.losesNew()
+	return in.Class == locate.Unreachable || in.Class == locate.TCPOnly && isNode(in) && isNewLost
 }
 
-// agentDown reports whether it is but an agent that is gone or hangs: its node's kernel refuses, or answers
-// ping, and the agent says nothing. silent and late are what is heard of it.
-func (c *classifier) agentDown(silent, late bool) bool {
-	f := &c.Facts
-	refused := f.Mostly(locate.In, probe.UDP, probe.CodeRefused) || f.Mostly(locate.In, probe.TCP, probe.CodeRefused)
-	lives, sure := c.lives()
-	hung := lives && sure && f.Mostly(locate.In, probe.TCP, probe.CodeHung)
-	c.Pending = late && (!silent || !refused && lives && !sure)
-	if !refused && !lives { // it will not turn out to be a dead process
-		c.reports.news = 0
-	}
-	if !silent || !refused && !hung {
-		return false
-	}
-	c.shows(causes.AgentDown, causes.ProcessDown)
-	c.Proof = causes.Answered
-	if !refused {
-		c.Cause = causes.ProcessHung
-	}
-	c.Severity = causes.Warning
-	return true
-}
-
-// lives reports whether the kernel behind the suspect's address answers, and whether that is known for sure. Where
-// pings are filtered, connections that are accepted show it, but only those from the node itself: others may be
-// accepted by a proxy or a firewall in its place.
-func (c *classifier) lives() (yes, sure bool) {
-	f := &c.Facts
-	if yes, sure = f.AnswersPing(locate.In); yes || c.Shape == locate.ShapeCut {
-		return yes, sure
-	}
-	inside := 0
-	if c.Shape == locate.ShapeHostIn {
-		inside = 1
-	}
-	isAccepted := f.IsHungInside(inside) && f.Mostly(locate.In, probe.TCP, probe.CodeHung)
-	return isAccepted, f.Still(locate.In, probe.TCP, probe.Failing)
-}
-
-func (c *classifier) classifyMTU() {
-	c.Severity = causes.Warning
-	if c.is(causes.MTUBlackhole); c.isTooBig() {
-		c.is(causes.MTUMismatch)
-	} else if c.Network == "host" {
-		c.remains(causes.MTUBlackhole, causes.UnderlayMTULow)
-	}
-}
-
-// isTooBig reports whether senders are told that their packets are too big.
-func (c *classifier) isTooBig() bool {
-	f := &c.Facts
-	count := func(n mesh.Network) (told, silence int) {
-		return f.BigFrom[n][probe.CodeTooBig], f.BigFrom[n][probe.CodeTimeout] + f.BigFrom[n][probe.CodeLoss]
-	}
-	told, silence := count(mesh.Pod)
-	if told+silence == 0 {
-		told, silence = count(mesh.Host)
-	}
-	return told > 0 && 2*told >= silence
-}
-
-func (c *classifier) classifyLossy() {
-	f := &c.Facts
-	c.Severity = causes.Warning
-	switch {
-	case c.answersWrongly():
-	case f.Mostly(locate.Out, probe.UDP, probe.CodeSlow) || f.Mostly(locate.In, probe.UDP, probe.CodeSlow):
-		c.is(causes.HighLatency)
-	case 2*f.Flows > f.Paths[locate.Out]+f.Paths[locate.In]:
-		c.is(causes.FlowBlackhole)
-	case 2*f.BigFlows > f.Paths[locate.Out]+f.Paths[locate.In]:
-		if c.is(causes.MTUBlackhole); c.isTooBig() {
-			c.is(causes.MTUMismatch)
-		}
-	case c.Partial && c.Scope == locate.ScopeCluster:
-		c.is(causes.Unexplained)
-	default:
-		c.is(causes.PartialLoss)
-	}
-}
-
-// isolatedReporter reads a node that alone reports by what it does not reach: nobody tells of the way back.
-// That the others are not heard says that it is broken as well.
-func (c *classifier) isolatedReporter() {
-	c.Alone, c.Cause, c.Proof = true, causes.CauseUnknown, causes.Unproven
-	switch {
-	case c.Cells.At(hh, locate.Out) == locate.Broken:
-		c.is(causes.NodeUnreachable)
-		c.Shape, c.Severity, c.Network = locate.ShapeCut, causes.Critical, "host"
-	case c.Kind == causes.PodEgressBlocked:
-		c.is(causes.ForwardingBroken)
-		c.Shape = locate.ShapeForward
-	}
-}
-
-func (c *classifier) classifyTCP() {
-	isNewLost, isSure := c.loseNew()
-	if c.Scope == locate.ScopeNode && isNewLost {
-		c.classifyNode()
-		return
-	}
-	c.Severity, c.Pending = causes.Warning, !isSure
-	switch {
-	case c.answersWrongly():
-	case isLocal(c.Suspect):
-		c.is(causes.ProtocolBlocked)
-	case c.Facts.IsForeign():
-		c.is(causes.AgentUnhealthy)
-	case c.stalls():
-		c.is(causes.ProtocolBlocked)
-	case c.Scope == locate.ScopeNode:
-		c.classifyTCPNode()
-	case c.Scope == locate.ScopeCluster:
-		c.classifyTCPCluster()
-	default:
-		c.remains(causes.ProtocolBlocked, causes.TCPFiltered)
-	}
-}
-
-// isLocal reports whether only paths within nodes are bad.
-func isLocal(s *locate.Suspect) bool {
-	isNode := s.Scope == locate.ScopeNode
-	return s.Inside || isNode && s.Cells.Touched(locate.Out) == 0 && s.Cells.Touched(locate.In) == 0
-}
-
-// stalls reports whether connections open and then carry no data, and no agent is to blame: one that hangs answers
-// nobody, its own node neither, and sends nothing itself. Both of a node do not hang at once while they answer packets.
-func (c *classifier) stalls() bool {
-	f := &c.Facts
-	if !f.Mostly(locate.Out, probe.TCP, probe.CodeHung) && !f.Mostly(locate.In, probe.TCP, probe.CodeHung) {
-		return false
-	}
-	isHit := [mesh.Networks]bool{mesh.Pod: c.touches(pp) || c.touches(hp), mesh.Host: c.touches(ph) || c.touches(hh)}
-	answers := func(of mesh.Network) bool {
-		return isHit[of] && c.Cells.Heard[of] && c.Cells.Local[of] == locate.Fine
-	}
-	areBoth := isHit == [mesh.Networks]bool{true, true} && c.Cells.Heard == [2]bool{}
-	isNode := c.Scope == locate.ScopeNode && (c.Cells.Touched(locate.Out) != 0 || areBoth)
-	return c.Scope == locate.ScopePair || isNode || answers(mesh.Pod) || answers(mesh.Host)
-}
-
-func (c *classifier) classifyTCPNode() {
-	f, pods := &c.Facts, c.touches(pp) || c.touches(hp)
-	hosts := c.touches(hh) || c.Cells.At(ph, locate.In) >= locate.Mixed
-	switch {
-	case f.Mostly(locate.In, probe.TCP, probe.CodeRefused):
-		c.is(causes.AgentUnhealthy)
-	case f.Mostly(locate.In, probe.TCP, probe.CodeHung, probe.CodeReset):
-		c.shows(causes.AgentUnhealthy, causes.ProcessHung)
-		c.Proof = causes.Answered
-	case pods && !hosts && c.Cells.Broken(locate.Out) == 0:
-		c.classifyNewIntoPods()
-	case hosts != pods && c.Cells.Broken(locate.In) != 0 && c.Cells.Broken(locate.Out) == 0:
-		c.remains(causes.PortBlocked, causes.AgentPortBlocked)
-	default: // what nobody else lacks is not the port of all others
-		c.remains(causes.ProtocolBlocked, causes.TCPFiltered)
-	}
-}
-
-// classifyTCPCluster reads what fails for new connections alone, all over the cluster.
-func (c *classifier) classifyTCPCluster() {
-	pods, hosts := c.touches(pp) || c.touches(hp), c.touches(hh)
-	switch {
-	case c.Facts.Mostly(locate.Out, probe.TCP, probe.CodeHung, probe.CodeReset):
-		c.is(causes.AgentUnhealthy)
-	case pods && !hosts && !c.touches(ph):
-		c.classifyNewIntoPods()
-	case hosts && !pods && c.hearsPods():
-		c.remains(causes.PortBlocked, causes.AgentPortBlocked)
-	default:
-		c.remains(causes.ProtocolBlocked, causes.TCPFiltered)
-	}
-}
-
-// classifyNewIntoPods reads that pods take no new connections. Flows from before a policy live on in the connection
-// tracker: for minutes only what opens connections shows it.
-func (c *classifier) classifyNewIntoPods() {
-	c.remains(causes.PodIngressBlocked, causes.PolicyOrFilter)
-	c.Severity = causes.Critical
-	c.Alternatives = []string{"only the TCP port of the agent is blocked"}
-}
-
-// loseNew reports whether small probes fail as well where connections do, as far as their flows are new: a stateful
-// filter, which is no matter of one protocol. It is not sure while few have failed: agents ask one peer after the other
-// by new flows.
-func (c *classifier) loseNew() (yes, sure bool) {
-	f := &c.Facts
+// losesNew reports whether UDP probes fail as well where connections do, as far as their flows are new. That is not
+// sure while few have failed, since agents renew their flows one peer at a time.
+func (in *Input) losesNew() (yes, sure bool) {
 	lossy, all := 0, 0
 	for w := range locate.Way(locate.Ways) {
-		for state, n := range f.States[w][probe.UDP] {
-			all += n
-			if probe.State(state) >= probe.Degraded {
+		for state, n := range in.Facts.States[w][probe.UDP] {
+			if all += n; probe.State(state) >= probe.Degraded {
 				lossy += n
 			}
 		}
@@ -517,196 +133,283 @@ func (c *classifier) loseNew() (yes, sure bool) {
 	return yes, yes || lossy == 0
 }
 
-// isByChance reports whether connections fail only since packets are lost at random: full-sized probes are then lost
-// now and then as well. A filter of what is new loses all of a flow, or none.
-func (c *classifier) isByChance() bool {
-	paths, lossy := 0, 0
-	for w := range locate.Way(locate.Ways) {
-		paths += c.Facts.Paths[w]
-		lossy += c.Facts.States[w][probe.MTU][probe.Degraded]
+// isByChance reports whether connections fail only because of random loss, which hits full-size probes now and then as
+// well. A filter of new flows loses all of a flow or none.
+func (in *Input) isByChance() bool {
+	lossy := in.Facts.States[locate.Out][probe.MTU][probe.Degraded] +
+		in.Facts.States[locate.In][probe.MTU][probe.Degraded]
+	return in.isMost(lossy) && !losesFlows(in)
+}
+
+// isMost reports whether a number is more than half of the sampled paths.
+func (in *Input) isMost(n int) bool {
+	return 2*n > in.Facts.Paths[locate.Out]+in.Facts.Paths[locate.In]
+}
+
+func (in *Input) severity() causes.Severity {
+	switch {
+	case in.Class == locate.ICMPOnly:
+		return causes.Info
+	case in.Kind == causes.AgentDown, in.Kind == causes.Unexplained && isCluster(in),
+		in.Connects && in.Kind != causes.AddressConflict && !isCluster(in):
+		return causes.Warning
+	case in.isCutOff(), in.Kind == causes.PodIngressBlocked:
+		return causes.Critical
 	}
-	return 2*lossy > paths && 2*c.Facts.Flows <= paths
+	return causes.Warning
 }
 
-// isUnanswered reports whether nodes lose only answers: what they send each other of their own accord gets there.
-func (c *classifier) isUnanswered() bool { return c.losesAnswers(c.Lost) }
-
-// losesAnswers reports whether only answers are lost if packets are lost in a direction.
-func (c *classifier) losesAnswers(lost locate.Direction) bool {
-	isAsked := c.Scope == locate.ScopePair || c.Scope == locate.ScopeNode
-	if c.Class != locate.Unreachable || c.Proof >= causes.Answered || c.Connects || !c.touches(hh) || !isAsked {
-		return false
+func (in *Input) confidence() float64 {
+	c := [...]float64{0.5, 0.5, 0.6, 0.9}[min(in.Witnesses, 3)]
+	if in.Scope == locate.ScopePair {
+		c = 0.8 // all other nodes show that it is only these two
 	}
-	isWell := func(w locate.Way) bool { return c.Cells.Known[hh][w] > 0 && c.Cells.Touched(w) == 0 }
-	return lost == locate.InOnly && isWell(locate.In) || lost == locate.OutOnly && isWell(locate.Out)
+	if in.Partial {
+		c -= 0.3
+	}
+	return c
 }
 
-// untilHeard is how long it may take until nodes tell whether they hear those who get no answers.
-const untilHeard = 6 * time.Second
-
-// mayBeUnanswered reports whether only answers may be lost, which the nodes at the other end have not told yet: a
-// firewall would be blamed there for dropping what arrives.
-func (c *classifier) mayBeUnanswered(now time.Time) bool {
-	began, _ := c.Facts.Began()
-	return c.Lost == locate.Unclear && now.Sub(began) < untilHeard &&
-		(c.losesAnswers(locate.InOnly) || c.losesAnswers(locate.OutOnly))
-}
-
-// orient gives a pair the direction in which packets are lost, or in which connections fail; where only answers are
-// lost, that in which nobody gets one.
-func (c *classifier) orient() {
-	forth, back, lost := c.Cells.Broken(locate.Out), c.Cells.Broken(locate.In), c.Lost
-	if c.Unanswered {
+// orient returns a pair in the direction in which packets are lost or connections fail; where only replies are lost, in
+// that of the requests.
+func (in *Input) orient() (from, to int, both bool) {
+	forth, back, lost := in.Cells.Broken(locate.Out), in.Cells.Broken(locate.In), in.Lost
+	if in.Unanswered {
 		lost = locate.Unclear
 	}
 	switch {
+	case in.Scope != locate.ScopePair:
 	case lost == locate.OutOnly || lost == locate.Unclear && forth != 0 && back == 0:
-		c.Both = false
+		return in.A, in.B, false
 	case lost == locate.InOnly || lost == locate.Unclear && back != 0 && forth == 0:
-		c.Both, c.From, c.To = false, c.B, c.A
+		return in.B, in.A, false
 	}
+	return in.A, in.B, true
 }
 
-// classifyCluster reads what fails all over the cluster.
-func (c *classifier) classifyCluster(p *locate.PathStats) {
-	podNet, hosts := c.touches(pp) || c.touches(hp), c.touches(hh)
-	switch {
-	case c.Inside:
-		c.is(causes.NodeRoutingBroken)
-	case c.Partial:
-		c.is(causes.Unexplained)
-		c.Severity = causes.Warning
-	case c.isRefused():
-		c.classifyRefused(p, podNet)
-	case hosts && !podNet:
-		c.classifyHosts(causes.NodeUnreachable)
-	case c.onlyUDP():
-		c.remains(causes.ProtocolBlocked, causes.UDPFiltered)
-		c.Connects = true
-	case hosts:
-		c.is(causes.NodeUnreachable)
-	default:
-		c.classifyPods(p, podNet)
+// condition is a test of a suspect's paths.
+type condition = func(*Input) bool
+
+func not(c condition) condition { return func(in *Input) bool { return !c(in) } }
+
+// touches reports whether paths of a kind are among those that a suspect explains.
+func touches(c *locate.Cells, k mesh.PathKind) bool {
+	return c.At(k, locate.Out) >= locate.Mixed || c.At(k, locate.In) >= locate.Mixed
+}
+
+func fails(k mesh.PathKind) condition { return func(in *Input) bool { return touches(&in.Cells, k) } }
+
+func spares(k mesh.PathKind) condition {
+	return func(in *Input) bool { return in.Cells.Known[k][locate.Out] > 0 && !touches(&in.Cells, k) }
+}
+
+func hasStranger(at mesh.Network) condition {
+	return func(in *Input) bool { return in.Facts.Strangers[at] > 0 }
+}
+
+func isNode(in *Input) bool         { return in.Scope == locate.ScopeNode }
+func isCluster(in *Input) bool      { return in.Scope == locate.ScopeCluster }
+func isScattered(in *Input) bool    { return isCluster(in) && in.Partial }
+func isAlone(in *Input) bool        { return in.Alone && in.Class == locate.Unreachable }
+func isOneWay(in *Input) bool       { return in.Lost == locate.OutOnly || in.Lost == locate.InOnly }
+func isUnencrypted(in *Input) bool  { return in.encrypts() == "" }
+func isTranslated(in *Input) bool   { _, isSure := in.Facts.IsTranslated(); return isSure }
+func isUnanswered(in *Input) bool   { return in.losesReplies(in.Lost) }
+func areRepliesLost(in *Input) bool { return in.Facts.AreAnswersLost() }
+func hasNoHostAgent(in *Input) bool { return in.reports.missing[hostNet] }
+func podsFail(in *Input) bool       { return touches(&in.Cells, pp) || touches(&in.Cells, hp) }
+func arePinged(in *Input) bool      { yes, _ := in.Facts.AnswersPing(locate.Out); return yes }
+func hostsConnect(in *Input) bool   { yes, _ := in.Facts.Hosts.Pass(probe.TCP); return yes }
+func hostsPing(in *Input) bool      { yes, _ := in.Facts.Hosts.Pass(probe.ICMP); return yes }
+func losesFlows(in *Input) bool     { return in.isMost(in.Facts.Flows) }
+func losesLarge(in *Input) bool     { return in.Class == locate.MTU || in.isMost(in.Facts.BigFlows) }
+func isSlow(in *Input) bool         { return in.eitherWay(probe.UDP, probe.CodeSlow) }
+
+func isAnsweredByOther(in *Input) bool { return in.Facts.IsForeign() }
+func isTCPRefused(in *Input) bool      { return in.Facts.Mostly(locate.In, probe.TCP, probe.CodeRefused) }
+func isRefusedOut(in *Input) bool      { return in.isRefused(locate.Out) }
+
+func isRefusedIn(in *Input) bool {
+	return in.isRefused(locate.In) || in.Cells.Touched(locate.In) == 0 &&
+		(in.isRefusedInside(podNet) || in.isRefusedInside(hostNet))
+}
+
+// isRefused reports whether most probes are refused at once, so that they do arrive.
+func (in *Input) isRefused(w locate.Way) bool {
+	return in.Facts.Mostly(w, probe.UDP, probe.CodeRefused) || in.Facts.Mostly(w, probe.TCP, probe.CodeRefused)
+}
+
+func (in *Input) eitherWay(k probe.Kind, code probe.Code) bool {
+	return in.Facts.Mostly(locate.Out, k, code) || in.Facts.Mostly(locate.In, k, code)
+}
+
+// inward is the way of the paths into the suspect. Those of the whole cluster all count as outward.
+func (in *Input) inward() locate.Way {
+	if isCluster(in) {
+		return locate.Out
 	}
+	return locate.In
 }
 
-// classifyHosts reads that host agents do not reach each other. Where pings do, it is the agents' port. That pods do
-// shows little: they may have a network of their own. Without pings it is of another kind.
-func (c *classifier) classifyHosts(other causes.Kind) {
-	pings, sure := c.Facts.AnswersPing(locate.Out)
-	if pings {
-		c.remains(causes.PortBlocked, causes.AgentPortBlocked)
-	} else {
-		c.is(other)
+func isTCPHung(in *Input) bool {
+	return in.Facts.Mostly(in.inward(), probe.TCP, probe.CodeHung, probe.CodeReset)
+}
+
+// isLocal reports whether only paths inside nodes fail.
+func isLocal(s *locate.Suspect) bool {
+	return s.Inside || s.Scope == locate.ScopeNode && s.Cells.Touched(locate.Out)|s.Cells.Touched(locate.In) == 0
+}
+
+func isInside(in *Input) bool { return isLocal(in.Suspect) }
+
+// isUDPOnly reports whether connections go on where UDP has been dead for long enough.
+func isUDPOnly(in *Input) bool {
+	f := &in.Facts
+	connects := func(w locate.Way) bool { return f.Paths[w] == 0 || f.Still(w, probe.TCP, probe.OK) }
+	return in.Class == locate.Unreachable && f.Paths != [locate.Ways]int{} && connects(locate.Out) &&
+		connects(locate.In)
+}
+
+// areHostsCut reports whether the host network fails, and with it the pod network.
+func areHostsCut(in *Input) bool {
+	return in.Class == locate.Unreachable && (in.Cells.Broken(locate.Out) | in.Cells.Broken(locate.In)).Has(hh) &&
+		podsFail(in)
+}
+
+// losesReplies reports whether packets that are lost in a direction can only be replies between hosts.
+func (in *Input) losesReplies(lost locate.Direction) bool {
+	isWell := func(w locate.Way) bool { return in.Cells.Known[hh][w] > 0 && in.Cells.Touched(w) == 0 }
+	return in.Class == locate.Unreachable && touches(&in.Cells, hh) && len(in.suspects()) > 0 &&
+		(lost == locate.InOnly && isWell(locate.In) || lost == locate.OutOnly && isWell(locate.Out))
+}
+
+// seemsRejected reports whether peers get ICMP errors from a node that is alive. Its counters decide, once they arrive.
+func seemsRejected(in *Input) bool {
+	isHeard := in.Cells.Known[hh][locate.Out]+in.Cells.Known[hp][locate.Out] > 0 // else ARP may fail
+	return isHeard && in.Facts.Any(locate.In, probe.CodeHostUnreachable) && !in.isFresh(in.Node)
+}
+
+// ofAgents reports whether something holds for the agents that the suspect's shape points to.
+func (in *Input) ofAgents(holds [mesh.Networks]bool) bool {
+	switch in.Shape {
+	case locate.ShapeCut:
+		return in.reports.areAll(holds)
+	case locate.ShapeHostIn:
+		return holds[hostNet]
 	}
-	c.Pending = !sure
+	return holds[podNet]
 }
 
-// hearsPods reports whether it is known how pods of other nodes are reached.
-func (c *classifier) hearsPods() bool {
-	return c.Cells.Known[pp][locate.Out]+c.Cells.Known[hp][locate.Out] > 0
+func isAgentSilent(in *Input) bool { return in.ofAgents(in.reports.silent) }
+
+func isHung(in *Input) bool {
+	lives, sure := in.lives()
+	return lives && sure && in.Facts.Mostly(locate.In, probe.TCP, probe.CodeHung)
 }
 
-// classifyPods reads what is wrong with pods everywhere while nodes reach each other.
-func (c *classifier) classifyPods(p *locate.PathStats, podNet bool) {
-	switch {
-	case podNet && c.arePodsLost():
-		c.is(causes.PodAttachmentBroken)
-	case podNet && c.touches(ph):
-		c.classifyForwarding()
-	case podNet && !c.touches(pp) && c.Cells.Known[pp][locate.Out] > 0:
-		c.is(causes.PodIngressBlocked)
-	case podNet && (c.touches(hp) || !hasHosts(p)):
-		c.is(causes.OverlayBroken)
-	case podNet:
-		c.remains(causes.PodIngressBlocked, causes.PolicyOrFilter)
-		c.Pending = c.Cells.Known[hp][locate.Out] == 0 // none of them is heard yet
-	case hostsAreUnheard(&c.Cells):
-		_, isSure := c.Facts.AnswersPing(locate.Out)
-		c.is(causes.PortBlocked)
-		c.Pending = !isSure
-	default:
-		c.is(causes.PodEgressBlocked)
-		c.classifyUnheard()
+// lives reports whether the kernel behind the suspect's address answers, and whether that is sure. Where pings are
+// filtered, accepted connections show it, but only those from the node itself: a proxy may accept others.
+func (in *Input) lives() (yes, sure bool) {
+	f := &in.Facts
+	if yes, sure = f.AnswersPing(locate.In); yes || in.Shape == locate.ShapeCut {
+		return yes, sure
 	}
+	isAccepted := in.ofAgents([...]bool{podNet: f.IsHungInside(0), hostNet: f.IsHungInside(1)})
+	return isAccepted && f.Mostly(locate.In, probe.TCP, probe.CodeHung), f.Still(locate.In, probe.TCP, probe.Failing)
 }
 
-// arePodsLost reports whether hardly any pod is heard, and nodes do not reach even their own ones: what is between the
-// nodes has no part in that.
-func (c *classifier) arePodsLost() bool {
-	known := &c.Cells.Known
-	ofPods, ofHosts := known[pp][locate.Out]+known[ph][locate.Out], known[hp][locate.Out]+known[hh][locate.Out]
-	pings, _ := c.Facts.AnswersPing(locate.Out)
-	return 5*ofPods <= ofHosts && c.Cells.Heard[0] && c.Cells.Local[0] == c.Class && !pings
-}
-
-// hostsAreUnheard reports whether nobody hears of any path that begins at a node itself.
-func hostsAreUnheard(c *locate.Cells) bool {
-	return c.Known[hh][locate.Out]+c.Known[hp][locate.Out]+c.Known[hh][locate.In]+c.Known[hp][locate.In] == 0
-}
-
-// classifyForwarding reads what is wrong where pods reach neither those of other nodes nor these.
-func (c *classifier) classifyForwarding() {
-	switch {
-	case c.Cells.Local == [2]locate.Class{c.Class, c.Class}:
-		c.is(causes.PodAttachmentBroken)
-	case c.Cells.Known[hp][locate.Out] > 0 && !c.touches(hp):
-		c.is(causes.PodEgressBlocked)
-	default:
-		c.is(causes.ForwardingBroken)
+// isTooBig reports whether senders are told that their packets are too big.
+func isTooBig(in *Input) bool {
+	for _, codes := range in.Facts.BigFrom { // pods first
+		told, silence := codes[probe.CodeTooBig], codes[probe.CodeTimeout]+codes[probe.CodeLoss]
+		if told+silence > 0 {
+			return 2*told >= silence
+		}
 	}
+	return false
 }
 
-// hasHosts reports whether there are agents of the host network.
-func hasHosts(p *locate.PathStats) bool {
-	return slices.ContainsFunc(p.Nodes, func(n locate.Node) bool { return n.Agent[mesh.Host] >= 0 })
+// stalls reports whether connections open and then carry no data, and no agent is to blame: one that hangs does not
+// answer its own node either, and both of a node do not hang at once while they answer UDP.
+func stalls(in *Input) bool {
+	c := &in.Cells
+	isHit := [mesh.Networks]bool{podNet: podsFail(in), hostNet: touches(c, ph) || touches(c, hh)}
+	answers := func(of mesh.Network) bool { return isHit[of] && c.Heard[of] && c.Local[of] == locate.Fine }
+	areBoth := isHit == [mesh.Networks]bool{true, true} && c.Heard == [2]bool{}
+	return in.eitherWay(probe.TCP, probe.CodeHung) && (in.Scope == locate.ScopePair ||
+		isNode(in) && (c.Touched(locate.Out) != 0 || areBoth) || answers(podNet) || answers(hostNet))
 }
 
-// isRefused reports whether most paths are refused at once: then packets do arrive.
-func (c *classifier) isRefused() bool {
-	return c.Facts.Mostly(locate.Out, probe.UDP, probe.CodeRefused) ||
-		c.Facts.Mostly(locate.Out, probe.TCP, probe.CodeRefused)
-}
-
-// classifyRefused tells agents that are gone everywhere from filters that refuse in their place. A filter for pods
-// admits the pod's own node.
-func (c *classifier) classifyRefused(p *locate.PathStats, toPods bool) {
-	network, local := mesh.Host, 1
-	if toPods {
-		network, local = mesh.Pod, 0
+// blockedNetworks reports which networks of a node, or of all nodes, take no connections, if they can open them.
+func (in *Input) blockedNetworks() (pods, hosts bool) {
+	if !isCluster(in) && (!isNode(in) || in.Cells.Broken(locate.Out) != 0) {
+		return false, false
 	}
-	report, fallSilent := c.reporting(p, network)
-	switch {
-	case !report && !(c.Cells.Heard[local] && c.Cells.Local[local] == locate.Fine):
-		c.shows(causes.AgentDown, causes.ProcessDown)
-		c.Severity, c.Network, c.reports.silent[network], c.Pending = causes.Warning, network.String(), true,
-			!fallSilent
-	case toPods:
-		c.shows(causes.PodIngressBlocked, causes.PolicyOrFilter)
-	case c.touches(hh):
-		c.shows(causes.PortBlocked, causes.AgentPortBlocked)
-	default: // pods alone are refused
-		c.is(causes.PodEgressBlocked)
-		return
-	}
-	c.Proof = causes.Answered
+	return podsFail(in), touches(&in.Cells, hh) || in.Cells.At(ph, in.inward()) >= locate.Mixed
 }
 
-// reporting says whether most agents of a network have reported since the trouble began, and whether most have been
-// silent for long.
-func (c *classifier) reporting(p *locate.PathStats, network mesh.Network) (report, fallSilent bool) {
-	began, _ := c.Facts.Began()
+// isIntoPods reports whether only pods take no new connections. Flows from before a policy live on in conntrack.
+func isIntoPods(in *Input) bool {
+	pods, hosts := in.blockedNetworks()
+	return pods && !hosts
+}
+
+// isIntoHosts reports whether only hosts take no connections.
+func isIntoHosts(in *Input) bool {
+	pods, hosts := in.blockedNetworks()
+	if isCluster(in) {
+		return !pods && touches(&in.Cells, hh) && (spares(pp)(in) || spares(hp)(in))
+	}
+	return hosts && !pods && in.Cells.Broken(locate.In) != 0
+}
+
+// arePodsDetached reports whether nodes do not reach even their own pods, and these are unheard or as badly off.
+func arePodsDetached(in *Input) bool {
+	c := &in.Cells
+	ofPods := c.Known[pp][locate.Out] + c.Known[ph][locate.Out]
+	areUnheard := 5*ofPods <= c.Known[hp][locate.Out]+c.Known[hh][locate.Out] && c.Heard[0] && !arePinged(in)
+	return c.Local[0] == in.Class && (areUnheard || touches(c, ph) && c.Local[1] == in.Class)
+}
+
+// isOverlayWide reports whether nodes do not reach the pods of others either, or have no agents that could tell.
+func isOverlayWide(in *Input) bool {
+	return touches(&in.Cells, hp) ||
+		!slices.ContainsFunc(in.Stats.Nodes, func(n locate.Node) bool { return n.Agent[hostNet] >= 0 })
+}
+
+// areHostsUnheard reports whether no path that begins at a host is known.
+func areHostsUnheard(in *Input) bool {
+	return in.Cells.Known[hh] == [locate.Ways]int32{} && in.Cells.Known[hp] == [locate.Ways]int32{}
+}
+
+// refusingNetwork is the network whose agents refuse probes all over the cluster.
+func (in *Input) refusingNetwork() mesh.Network {
+	if podsFail(in) {
+		return podNet
+	}
+	return hostNet
+}
+
+// areAgentsGone tells agents that are gone from filters that refuse in their place, which admit a pod's own node.
+func areAgentsGone(in *Input) bool {
+	at := in.refusingNetwork()
+	report, _ := in.reporting(at)
+	return !report && !(in.Cells.Heard[at] && in.Cells.Local[at] == locate.Fine)
+}
+
+// reporting says whether most agents of a network have reported since the fault began, and whether most are overdue.
+func (in *Input) reporting(network mesh.Network) (report, areOverdue bool) {
 	agents, heard, silent := 0, 0, 0
-	for n := range p.Nodes {
-		at := p.Nodes[n].Agent[network]
+	for n := range in.Stats.Nodes {
+		at := in.Stats.Nodes[n].Agent[network]
 		if at < 0 {
 			continue
 		}
 		agents++
-		switch state, last := p.View.Reported(int(at)); {
+		switch state, last := in.Stats.View.Reported(int(at)); {
 		case state != mesh.Reporting:
 			silent++
-		case last.After(began.Add(time.Second)):
+		case last.After(in.began.Add(time.Second)):
 			heard++
 		}
 	}
@@ -727,12 +430,12 @@ type reportStatus struct {
 // to 15 s apart while nothing changes, and the last one of a node that died is still young when the others
 // have lost it. If all that lead to the node fail, what such a row said of its own paths was before that,
 // and no longer counts.
-func (c *classifier) reportStatus(p *locate.PathStats) (h reportStatus) {
-	began, _ := c.Facts.Began()
-	before := c.Cells
+func (in *Input) reportStatus() (h reportStatus) {
+	p := in.Stats
+	before := in.Cells
 	var old [mesh.Networks]time.Duration // the intervals of those who have told nothing since
 	for n := range h.silent {
-		at := p.Nodes[c.Node].Agent[n]
+		at := p.Nodes[in.Node].Agent[n]
 		if at < 0 {
 			h.missing[n] = true
 			continue
@@ -740,7 +443,7 @@ func (c *classifier) reportStatus(p *locate.PathStats) (h reportStatus) {
 		state, last := p.View.Reported(int(at))
 		h.silent[n] = state == mesh.ReportStale || state == mesh.ReportAbsent
 		h.late[n] = !p.Speaks[at]
-		if c.Class != locate.Unreachable || state != mesh.Reporting || last.After(began) {
+		if in.Class != locate.Unreachable || state != mesh.Reporting || last.After(in.began) {
 			continue
 		}
 		h.late[n] = true
@@ -752,10 +455,10 @@ func (c *classifier) reportStatus(p *locate.PathStats) (h reportStatus) {
 			}
 		}
 	}
-	h.pinged = h.late[mesh.Host] && isPinged(p, c.Node)
+	h.pinged = h.late[mesh.Host] && isPinged(p, in.Node)
 	cut := h.shapeOf(&before) == locate.ShapeCut
 	if cut {
-		c.Cells = before
+		in.Cells = before
 	}
 	for n, interval := range old {
 		if interval == 0 {
@@ -766,7 +469,7 @@ func (c *classifier) reportStatus(p *locate.PathStats) (h reportStatus) {
 			soon = interval / 5
 		}
 		h.news = min(interval*5/2, soon+newsTime)
-		h.silent[n] = h.silent[n] || p.View.Generated.Sub(began) > h.news
+		h.silent[n] = h.silent[n] || p.View.Generated.Sub(in.began) > h.news
 	}
 	return h
 }

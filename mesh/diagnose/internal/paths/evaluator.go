@@ -1,9 +1,10 @@
 // Package paths names the cause of failing paths.
 //
-// For each suspect, classify.go derives the signature from which paths fail and how, and walk.go follows a lost packet.
-// The first rule that matches then names the cause; there is one file of rules for each subsystem. A match is ignored
-// if the rule finds the same in the baseline, since a node may differ from the others on purpose. message.go has the
-// arguments of the rules' templates, and fallback.go the templates for results without one.
+// For each suspect, the table in patterns.go gives the kind from which paths fail and how, and walk.go follows a lost
+// packet. The first rule with evidence that matches then names the cause; there is one file of rules for each
+// subsystem. A match is ignored if the rule finds the same in the baseline, since a node may differ from the others on
+// purpose. claims.go states what the probes show, bracket.go where the packets are lost, and message.go has the
+// arguments of the rules' templates.
 package paths
 
 import (
@@ -62,14 +63,14 @@ func (e *Evaluator) Evaluate(p *locate.PathStats) (list []*finding.Candidate) {
 // input gathers what rules can know of a suspect. isAlone is set if no other node reports.
 func (e *Evaluator) input(p *locate.PathStats, suspect *locate.Suspect, isAlone bool) *Input {
 	in := &Input{baseline: e.Snapshots.Baseline, recallsLeft: &e.recallsLeft, isPlainHosts: e.IsPlainHosts}
-	in.Signature, in.Suspect = classify(p, suspect, isAlone)
+	in.Suspect, in.Alone = new(*suspect), isAlone
 	in.Comparison = e.Snapshots.Compare(p, in.suspects()...)
 	in.began, _ = in.Facts.Began()
+	in.classify()
 	in.walk(&e.walksLeft)
 	in.ask(e.Questions)
 	in.askTraces(e.Questions)
 	in.policies = in.askPolicies(e.Policies, &e.policiesLeft)
-	in.Alternatives = append(in.Alternatives, in.policies.perhaps()...)
 	return in
 }
 
@@ -93,22 +94,19 @@ func (in *Input) diagnose() *Diagnosis {
 	d.Pending = d.Pending || slices.ContainsFunc(awaited, func(is func(*Input, *Result) bool) bool {
 		return is(in, &d.Result)
 	})
-	if d.isUnfounded() {
-		d.Cause, d.rule, d.isSignature = causes.CauseUnknown, &Rule{}, true // nor does its text apply
-	}
 	isPodFilter := d.Kind == causes.PodIngressBlocked || d.Kind == causes.PodEgressBlocked
 	if by := in.policies.admitting; by != "" && isPodFilter {
 		d.Result.Facts = append(d.Result.Facts,
 			in.NewFact(d.Culprit, "answer of the NetworkPolicies in namespace "+by, "admitted", "admitted"))
 	}
-	if d.rule.Intermittent && d.Proof == causes.Shown && in.Scope == locate.ScopePair {
+	if (d.isOfNode || d.rule.Intermittent && d.Proof == causes.Shown) && in.Scope == locate.ScopePair {
 		in.moveTo(d.Culprit)
 	}
 	d.addAbsent()
 	return d
 }
 
-// match returns the result of the first rule that finds something new.
+// match returns the result of the first rule that finds something new, or else that of the pattern.
 func (in *Input) match() *Diagnosis {
 	before := sync.OnceValue(in.before)
 	for rule, v := range rules.Matches(in.symptom(), in, tables...) {
@@ -116,13 +114,15 @@ func (in *Input) match() *Diagnosis {
 			continue
 		}
 		v.Kind, v.Cause = cmp.Or(rule.Kind, v.Kind), cmp.Or(v.Cause, rule.Cause)
-		if v.Proof == causes.Shown && !v.isSignature {
+		if v.Proof == causes.Shown {
 			v.Confidence = min(v.Confidence+0.05, 0.97)
 			v.Facts = append(v.Facts, in.growing(v.Culprit, rule.Counters)...)
 		}
 		return &Diagnosis{Input: in, Result: *v, rule: rule}
 	}
-	panic("signatureRules match every suspect")
+	d := &Diagnosis{Input: in, Result: *in.result(), rule: in.pattern}
+	d.Cause, d.Proof = in.Cause, in.Proof
+	return d
 }
 
 // growing returns the facts about those counters that grow at a node and not at healthy ones.
@@ -136,24 +136,12 @@ func (in *Input) growing(n int, counters []evidence.Counter) (facts []causes.Fac
 	return facts
 }
 
-// isUnfounded reports whether a filter is blamed that may as well be elsewhere: in front of the node, or a WireGuard
-// device with a wrong key.
-func (d *Diagnosis) isUnfounded() bool {
-	switch d.Cause {
-	case causes.UnderlayFiltered:
-		return d.encrypts() != ""
-	case causes.HostFirewallDrop:
-		return d.Proof < causes.Shown
-	case causes.HostFirewallReject: // a node that rejects counts the errors that it sends
-		return d.Proof < causes.Shown && d.isFresh(d.Node) &&
-			!d.IsOutlier(d.Node, 1, nodestate.Growth(d.unreachables()))
-	}
-	return false
-}
-
 // moveTo turns a pair into one of its nodes. An intermittent fault there shows on one pair now and on another next.
 func (in *Input) moveTo(node int) {
 	if node == in.B {
+		if isOneWay(in) {
+			in.Lost = locate.OutOnly + locate.InOnly - in.Lost
+		}
 		for k := range in.Cells.Bad {
 			slices.Reverse(in.Cells.Bad[k][:])
 			slices.Reverse(in.Cells.Known[k][:])

@@ -1,12 +1,15 @@
 package paths
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
@@ -14,134 +17,269 @@ import (
 	"netchecker/probe/evidence"
 )
 
-const checkInput = "iptables -S INPUT; nft list ruleset"
+const (
+	atWalls = AtOverlay | AtForwarding | AtPodLink
 
-// firewallRules are asked last: a filter is what remains where every hop that can be seen is well, unless a
-// rule or a counter shows it.
+	checkForward = "iptables -S FORWARD; nft list ruleset"
+	findRule     = "Find the rule whose counter grows, and accept the traffic ahead of it."
+	findOffload  = "Try ethtool -K {device} tx-checksum-ip-generic off{there}."
+)
+
+// firewallRules come last. Look-ups do not show packet filters: a filter is concluded from a rule or a counter, and is
+// otherwise only the likeliest cause where all look-ups succeed.
 var firewallRules = []Rule{
 	{
-		Cause: causes.HostFirewallReject, Kind: causes.PortBlocked, Symptoms: atWalls, Eval: wallRejects,
-		Check: checkInput,
-		Text:  wallText("rejects"),
+		Cause: causes.HostFirewallReject, Kind: causes.PortBlocked, Symptoms: atWalls | atHost | AtConnections,
+		Eval: firewallRejects, At: walk.Input, Check: checkInput,
+		Title: hostRejects.Title, Detail: hostRejects.Detail, Remediation: hostRejects.Remediation,
 	},
 	{
-		Cause: causes.HostFirewallDrop, Kind: causes.PortBlocked, Symptoms: atWalls, Eval: wallDrops,
-		Check: checkInput,
-		Text:  wallText("drops"),
+		Cause: causes.HostFirewallDrop, Kind: causes.PortBlocked, Symptoms: atWalls | atHost | AtConnections,
+		Eval: firewallBlocks, Check: checkFilter,
+		Title: "The host firewall of {node} drops new connections", Detail: "{observed}", Remediation: findRule,
+	},
+	{
+		Kind: causes.PortBlocked, Symptoms: atWalls, Eval: walled, Possible: likely(hostFirewall, networkFilter),
+		Title:  "New connections to {node}[[ and its pods||]] are blocked",
+		Detail: "{observed} New connections to the node itself fail as well.", Remediation: checkCandidates,
 	},
 	{
 		Cause: causes.ForwardDropped, Kind: causes.ForwardingBroken, Symptoms: AtForwarding, Eval: forwardRuleDrops,
-		Check: checkForward,
-		Text: "{node} drops what it should forward to and from pods (rules that drop or a missing accept): " +
-			restoreForward,
-	},
-	{
-		Cause: causes.ForwardDropped, Kind: causes.ForwardingBroken, Symptoms: AtForwarding, Eval: forwardDrops,
-		Check: checkForward,
-		Text: "{node} drops what it should forward to and from pods (what remains, since its settings, links and " +
-			"routes are right, " +
-			"is its FORWARD chain): " + restoreForward,
-	},
-	{
-		Kind: causes.PodEgressBlocked, Symptoms: AtForwarding, Eval: lostOutside,
-		Check: "on another node: tcpdump -ni any host POD-IP; on {node}: nft list ruleset",
-		Text: "What pods of {node} send to other nodes is lost{lossDirection}, though every hop on both nodes lets " +
-			"it pass.{checkedHops} What remains is a filter for these addresses: a rule on {node} for what it " +
-			"forwards, or in the network between them a source check, anti-spoofing or a security group that does " +
-			"not know pods.",
-	},
-	{
-		Kind: causes.RoutingBroken, Symptoms: AtForwarding, Eval: lostOnTheWay,
-		Check: "on {node}: tcpdump -ni any host POD-IP; nft list ruleset",
-		Text: "What other nodes send to pods of {node} is lost{lossDirection}, though every hop on both nodes lets " +
-			"it pass.{checkedHops} What remains is a route table of the network between them that lacks the pods of " +
-			"{node}, or a filter, there or on {node}.",
+		At: walk.Forward, Check: checkForward, Title: "{node} drops packets that it should forward",
+		Detail: "{observed} Its FORWARD chain differs from that of healthy nodes.", Remediation: restoreForward,
 	},
 	{
 		Cause: causes.PolicyOrFilter, Kind: causes.PodIngressBlocked, Symptoms: AtOverlay | AtCluster,
-		Eval: droppedBehindTunnel, Check: "{showPolicies}; on a node: nft list ruleset",
-		Text: "Packets for pods of {node} come in by {device} and are dropped there, while its pods reach other " +
-			"nodes: by {policy}, or by rules that the CNI left behind. Check the policies, then restart the CNI " +
-			"agent on {node}.",
-		ClusterText: "Packets for pods come in by {device} on all nodes and are dropped there, while pods do reach " +
-			"the nodes: {policy}, or a filter for pod traffic, is in force everywhere.",
+		Eval: droppedBehindTunnel, At: walk.Inbound, Check: "{showPolicies}; {showForwardFilter}",
+		Title: "{node} drops packets for its pods after the tunnel", Detail: "{observed}",
+		Cluster:     message.Text{Title: "All nodes drop packets for their pods after the tunnel"},
+		Remediation: "Look for {policy}, and for rules that the CNI left behind.",
 	},
 	{
-		Cause: causes.VXLANPortBlocked, Kind: causes.OverlayBroken, Symptoms: AtOverlay, Eval: tunnelPortDrops,
-		Check: checkInput,
-		Text: "UDP port {want} (vxlan) is blocked inbound at {node}: overlay packets to it never arrive, those from " +
-			"it do. Open it in the firewall of {node}.",
-	},
-	{
-		Cause: causes.VXLANPortBlocked, Kind: causes.OverlayBroken, Symptoms: AtOverlay, Eval: tunnelPortRemains,
-		Check: checkInput,
-		Text: "UDP port {want} (vxlan) is blocked inbound at {node}: overlay packets to it never arrive, those " +
-			"from it do (device, routes and entries are right on both sides). Open it in the firewall of {node}, " +
-			"or in what stands in front of it.",
-	},
-	{
-		Cause: causes.VXLANPortBlocked, Kind: causes.OverlayBroken, Symptoms: AtOverlay, Eval: tunnelPortRemainsBoth,
-		Check: checkInput,
-		Text: "UDP port {want} (vxlan) is blocked to and from {node}: overlay packets are lost in both directions, " +
-			"though device, routes and entries are right on both sides. Open it in the firewall of {node}, or in " +
-			"what stands in front of it (security group, hypervisor).",
-	},
-	{
-		Cause: causes.VXLANBlocked, Kind: causes.OverlayBroken, Symptoms: AtCluster, Eval: tunnelPortRemainsEverywhere,
-		Check: "nc -u NODE {want}; tcpdump -ni any udp port {want} on two nodes",
-		Text: "The pod network is broken between all nodes while host-to-host works. Every hop of the ways looked " +
-			"at is well: the tunnel's port (UDP {want}) is filtered on the way, or by a firewall of the nodes. " +
-			"Open it in the firewall or hypervisor, or change the port.",
-	},
-	{
-		Kind: causes.OverlayBroken, Symptoms: AtOverlay | AtCluster, Eval: spoiledOrFiltered,
-		Check: "ethtool -k {device}; kubectl get networkpolicy -A",
-		Text: "Between pods of {node} and other nodes only pings pass{lossDirection}, UDP and TCP do not: an offload " +
-			"spoils the checksums of what {device} sends, or a filter lets only pings pass. Try ethtool -K {device} " +
-			"tx-checksum-ip-generic off on {node}.",
-		ClusterText: "Only pings get to pods of other nodes, UDP and TCP do not: an offload of the cards or the " +
-			"hypervisor (VMware) spoils the checksums of what {device} sends, or a filter lets only pings pass. Try " +
-			"ethtool -K {device} tx-checksum-ip-generic off on two nodes.",
-	},
-	{
-		Symptoms: AtPair | AtGroups, Eval: spoiledBetween, Check: "ethtool -k {device}; kubectl get networkpolicy -A",
-		Text: "Only pings get to pods {where}, UDP and TCP do not: an offload of the cards or the hypervisor " +
-			"(VMware) spoils the checksums of what {device} sends there, or a filter lets only pings pass. Try " +
-			"ethtool -K {device} tx-checksum-ip-generic off on a node of each side.",
+		Cause: causes.VXLANPortBlocked, Kind: causes.OverlayBroken, Symptoms: AtOverlay | AtPair, Eval: tunnelPortDrops,
+		Title: "UDP port {want} ({tunnelKind}) is blocked {what} at {node}", Detail: "{observed}",
+		Remediation: "Open the port in the firewall of {node}.", Check: "{showTunnelFilter}",
 	},
 	{
 		Cause: causes.ICMPEchoIgnored, Kind: causes.ProtocolBlocked, Symptoms: AtPing, Eval: echoIgnored,
-		Check: "sysctl {what}",
-		Text:  "{node} ignores pings ({what}=1); UDP and TCP are fine, so this is not a network fault.",
+		At:    walk.Input,
+		Title: "{node} ignores pings", Detail: "{what} is 1. " + pingFiltered.Detail,
+		Remediation: "Set it to 0 if you rely on ping.", Check: "sysctl {what}",
 	},
-	{Cause: causes.ICMPFiltered, Kind: causes.ProtocolBlocked, Symptoms: AtPing, Eval: echoFiltered},
+	{Cause: causes.ICMPFiltered, Kind: causes.ProtocolBlocked, Symptoms: AtPing, Eval: echoFiltered, At: anyFilter},
+	{Symptoms: atDead | AtConnections, Eval: patternFilterDrops},
 	{
-		Cause: causes.HostFirewallReject, Kind: causes.PortBlocked,
-		Symptoms: AtNodeIngress | AtNodeEgress | AtNodeWall | AtConnections, Eval: firewallRejects,
+		Cause: causes.HostFirewallDrop, Symptoms: atDead | AtQuality, Eval: countedAt(walk.Input, walk.Output),
+		Check: checkFilter, Title: "The host firewall of {node} drops {some}{what} packets",
+		Detail: "{observed}", Remediation: findRule,
 	},
 	{
-		Symptoms: AtNodeCut | AtNodeIngress | AtNodeEgress | AtNodeWall | AtNodeInside |
-			AtPodIngress | AtPodEgress | AtConnections,
-		Eval: filterShows,
+		Cause: causes.ForwardDropped, Symptoms: atDead | AtQuality, Eval: countedAt(walk.Forward),
+		Check: checkForward, Title: "{node} drops {some}packets that it should forward",
+		Detail: "{observed}", Remediation: restoreForward,
+	},
+	{
+		Cause: causes.UnderlayFiltered, Symptoms: AtPair, Eval: lostBetweenHosts, At: walk.Network,
+		Title: "The network probably drops packets from {from} to {to}", Remediation: checkCandidates,
+		Detail: "{observed} Neither node counts a drop.", Possible: likely(networkFilter, networkFault),
+	},
+	{
+		Cause: causes.ForwardDropped, Kind: causes.ForwardingBroken, Symptoms: AtForwarding, Eval: forwardRemains,
+		At: walk.Forward, Check: checkForward, Title: "{node} probably drops packets that it should forward",
+		Detail: "{observed} " + lookupsSucceed, Remediation: "Check its FORWARD chain first.",
+		Possible: likely(forwardFilter, podPolicy),
+	},
+	{
+		Kind: causes.PodEgressBlocked, Symptoms: AtForwarding, Eval: lostUntunnelled(locate.OutOnly),
+		Title: "Packets from pods of {node} to other nodes are lost", Detail: "{observed} " + lookupsSucceed,
+		Remediation: checkCandidates, Possible: likely(forwardFilter, message.Possible{At: walk.Network,
+			Text: "a source check or security group that does not know pod addresses", Check: networkFilter.Check}),
+	},
+	{
+		Kind: causes.RoutingBroken, Symptoms: AtForwarding, Eval: lostUntunnelled(locate.InOnly),
+		Title: "Packets from other nodes to pods of {node} are lost", Detail: "{observed} " + lookupsSucceed,
+		Remediation: checkCandidates, Possible: likely(forwardFilter, networkFilter, message.Possible{At: walk.Network,
+			Text: "a router or cloud route table that lacks these pods", Check: networkFilter.Check}),
+	},
+	{
+		Cause: causes.VXLANPortBlocked, Kind: causes.OverlayBroken, Symptoms: AtOverlay, Eval: tunnelPortRemains,
+		At: anyFilter, Title: "UDP port {want} ({tunnelKind}) is probably blocked at {node}",
+		Detail: "{observed} " + lookupsSucceed, Possible: portFilters,
+		Remediation: "Check that the port is open on {node} and in front of it.",
+	},
+	{
+		Cause: causes.VXLANBlocked, Kind: causes.OverlayBroken, Symptoms: AtCluster, Eval: tunnelPortRemains,
+		At: anyFilter, Title: "UDP port {want} ({tunnelKind}) is probably blocked between all nodes",
+		Detail: "{observed} " + lookupsSucceed, Possible: portFilters,
+		Remediation: "Check that firewalls and the hypervisor pass the port, or change it.",
+	},
+	{
+		Symptoms: AtOverlay | AtCluster, Eval: spoiledOrFiltered, Possible: pingOnlyFaults, Remediation: findOffload,
+		Title: "Only pings pass through {device} {scope}", Detail: "{observed}",
+	},
+	{
+		Symptoms: AtPair | AtGroups, Eval: spoiledBetween, Possible: pingOnlyFaults, Remediation: findOffload,
+		Title: "Only pings pass through {device} {scope}", Detail: "{observed}",
 	},
 }
 
 const (
-	atWalls = AtOverlay | AtForwarding | AtPodLink
-
-	checkForward   = "iptables -S FORWARD; iptables-legacy -S FORWARD; nft list ruleset"
-	restoreForward = "rules were flushed while the policy is DROP, or a firewall forbids it. Restart {ruleWriters}, " +
-		"stop the tool that flushes, or set iptables -P FORWARD ACCEPT."
+	lookupsSucceed = "Route look-ups on both ends succeed; they do not show packet filters."
+	restoreForward = "Find the rule or chain policy that drops them. If rules were flushed, restart {ruleWriters}."
 )
 
-func wallText(does string) string {
-	return "The host firewall of {node} " + does + " everything that is new[[, to the node and to its pods||]], " +
-		"while {node} itself reaches others. Disable it (firewalld, ufw) or add the cluster's ports and networks."
+var (
+	portFilters = likely(
+		message.Possible{Text: hostFirewall.Text, At: hostFirewall.At, Check: "{showTunnelFilter}"},
+		message.Possible{Text: "a security group, ACL or hypervisor between the nodes", At: walk.Network,
+			Check: "on both ends: tcpdump -ni any udp port {want}"})
+	pingOnlyFaults = likely(
+		message.Possible{Text: "wrong checksums from an offload of the NIC or hypervisor (VMware)", At: offloads.At,
+			Check: "ethtool -k {device}"},
+		podPolicy, forwardFilter)
+)
+
+// dropCounter counts packets that a node loses without any error, as it does where a packet filter drops them.
+type dropCounter struct {
+	direction, fact, fate string
+	ipv4, ipv6            func(*evidence.Snapshot) uint64
 }
 
-// isWalled reports whether what is broken is but a part of it: where new connections to the node itself fail
-// as well, its firewall lets in nothing new, neither packets of the tunnel nor what it would forward.
-// Flows from before it was raised live on, so that the node's own small probes die one by one.
+const vanishedFact = "packets that came in and were delivered to nobody"
+
+var (
+	undelivered = dropCounter{"inbound", vanishedFact, "arrive and are not delivered",
+		(*evidence.Snapshot).Vanished, (*evidence.Snapshot).Vanished6}
+	unsent = dropCounter{"outbound", "packets that were routed and not sent",
+		"are routed and never leave it",
+		(*evidence.Snapshot).Unsent, (*evidence.Snapshot).Unsent6}
+)
+
+// rate returns how fast the counter grows, less the drops that the kernel counts under another reason.
+func (c dropCounter) rate(s *evidence.Snapshot, isIPv6 bool) float64 {
+	count, explained := c.ipv4(s), s.Rate(evidence.ConntrackDrop)+s.Rate(evidence.ConntrackInsertFailed)
+	if isIPv6 {
+		count = c.ipv6(s)
+	} else {
+		explained += s.Rate(evidence.IPReversePathFilter)
+	}
+	return max(float64(count)/max(s.Interval.Seconds(), 1)-explained, 0)
+}
+
+// countedDrop returns the result that a counter grows at a node since the fault began, unlike at healthy nodes and
+// unlike before; or nil.
+func (in *Input) countedDrop(n int, c dropCounter, isIPv6 bool, at walk.Layer) *Result {
+	least := 1.0
+	if in.Scope == locate.ScopePair {
+		least = 0.5
+	}
+	rate := func(s *evidence.Snapshot) float64 { return c.rate(s, isIPv6) }
+	// Where the count includes the drops of NetworkPolicies, other nodes are no baseline.
+	if !in.isFresh(n) || !in.IsOutlier(n, least, rate) || in.Host(n).ForwardedLate && in.HostBaseline(n) == nil {
+		return nil
+	}
+	v := in.shown(n, in.GrowthFact(n, c.fact, rate))
+	v.At, v.isDrop, v.Args.What = at, true, c.direction
+	v.counted = fmt.Sprintf("Counters of %s show packets that %s.", in.Name(n), c.fate)
+	return v
+}
+
+// isEnd reports whether a suspect node itself, and not only its pods, is an end of failing paths.
+func (in *Input) isEnd(n int) bool {
+	out, back := locate.Out, locate.In
+	if n == in.B {
+		out, back = back, out
+	}
+	return touches(&in.Cells, hh) || in.Cells.At(hp, out) >= locate.Mixed || in.Cells.At(ph, back) >= locate.Mixed ||
+		in.Cells.Heard[hostNet] && in.Cells.Local[hostNet] == in.Class || isInside(in)
+}
+
+// directionsAt reports whether the receipts allow that packets are lost on their way to a suspect node, and from it.
+func (in *Input) directionsAt(n int) (inbound, outbound bool) {
+	if inbound, outbound = in.Lost != locate.OutOnly, in.Lost != locate.InOnly; n == in.B {
+		return outbound, inbound
+	}
+	return inbound, outbound
+}
+
+// drop returns the first drop that a suspect counts on the way of the lost packets, or nil.
+func (in *Input) drop() (v *Result) {
+	isIPv6 := in.Stats.Family == mesh.IPv6
+	for _, n := range in.suspects() {
+		inbound, outbound := in.directionsAt(n)
+		if !in.isEnd(n) {
+			v = cmp.Or(v, in.countedDrop(n, unsent, isIPv6, walk.Forward), in.countedDrop(n, undelivered, isIPv6,
+				walk.Forward))
+			continue
+		}
+		if inbound {
+			v = cmp.Or(v, in.countedDrop(n, undelivered, isIPv6, walk.Input))
+		}
+		if outbound {
+			v = cmp.Or(v, in.countedDrop(n, unsent, isIPv6, walk.Output))
+		}
+	}
+	return v
+}
+
+// filter returns the result that counters or unusual rules of a suspect show a packet filter, or nil.
+func (in *Input) filter() *Result {
+	v := in.drop()
+	for _, n := range in.suspects() {
+		if facts := in.DropsOf(n, func(r *evidence.DropRule) bool { return in.IsFiltered(r.Family) }); facts != nil {
+			v = cmp.Or(v, in.shown(n))
+			v.Facts = append(facts, v.Facts...)
+		}
+	}
+	if v != nil && v.At == 0 {
+		v.At = anyFilter &^ walk.Network
+	}
+	return v
+}
+
+// countedAt makes the Eval of a filter in one of some layers that only a counter shows. A wrong route drops in the same
+// way, so the look-ups must not have found one.
+func countedAt(layers ...walk.Layer) func(*Input) *Result {
+	return func(in *Input) *Result {
+		isLoss := in.Kind != causes.NodeDown && in.Kind != causes.HighLatency
+		if v := in.drop(); v == nil || !slices.Contains(layers, v.At) || in.broken != nil || !isLoss {
+			return nil
+		}
+		return in.filter()
+	}
+}
+
+// lostBetweenHosts holds where one direction between two hosts is lost, and their counters have had time to show a drop
+// and show none.
+func lostBetweenHosts(in *Input) *Result {
+	const enough = 5 * time.Second
+	if in.Kind != causes.OneWay || in.Unanswered || in.broken != nil || !isUnencrypted(in) {
+		return nil
+	}
+	for _, n := range in.suspects() {
+		s, at := in.Snapshot(n, mesh.Host)
+		if !in.isFresh(n) || at.Sub(in.began) < enough || s.BalancesByIPVS() || !s.HasRead("counters") ||
+			float64(s.Vanished()+s.Vanished6()+s.Unsent()+s.Unsent6()) >= s.Interval.Seconds() {
+			return nil
+		}
+	}
+	return in.remaining()
+}
+
+// patternFilterDrops confirms the filter that the pattern of failing paths suggests.
+func patternFilterDrops(in *Input) *Result {
+	if in.Proof != causes.Eliminated || in.Cause == causes.UnderlayFiltered {
+		return nil
+	}
+	v := in.filter()
+	if v != nil {
+		v.Cause = in.Cause
+	}
+	return v
+}
+
+// isWalled reports whether new connections to the node itself fail too, so that the failing pod paths are only a part
+// of the fault. Established flows live on, and the node's UDP probes die one by one.
 func (in *Input) isWalled() bool {
 	onlyNew := func(w locate.Way) bool {
 		fresh, rest := in.Cells.Fresh[hh][w], in.Cells.Known[hh][w]-in.Cells.Bad[hh][w]
@@ -150,33 +288,51 @@ func (in *Input) isWalled() bool {
 	return onlyNew(locate.In) && !onlyNew(locate.Out) && in.Cells.At(hh, locate.In) != locate.Broken
 }
 
-func (in *Input) wall(v *Result) *Result {
-	v.Network, v.IsWall = "host", true
-	if facts := in.filterFacts(in.Node); len(facts) > 0 {
-		v.Proof, v.Facts = causes.Shown, append(v.Facts, facts...)
+func walled(in *Input) *Result {
+	if !in.isWalled() {
+		return nil
+	}
+	return in.blocking(in.result())
+}
+
+// blocking returns a result, which may be nil, if the suspect's host takes no new connections; otherwise nil.
+func (in *Input) blocking(v *Result) *Result {
+	switch {
+	case v == nil:
+	case in.symptom()&atWalls != 0 && in.isWalled():
+		v.Network, v.IsWall = "host", true
+	case in.Kind != causes.PortBlocked || in.Cause == causes.AgentPortBlocked || !isNode(in):
+		return nil
 	}
 	return v
 }
 
-func wallRejects(in *Input) *Result {
-	if !in.isWalled() || !in.IsOutlier(in.Node, 1, nodestate.Growth(in.unreachables())) && !in.isRejected() {
+func firewallBlocks(in *Input) *Result { return in.blocking(in.filter()) }
+
+// firewallRejects tells a firewall that rejects from one that drops by its ICMP errors. Where a neighbour does not
+// answer, the kernels send the same ones.
+func firewallRejects(in *Input) *Result {
+	if !isNode(in) || in.Unanswered || slices.ContainsFunc(in.walks, func(f followed) bool { return f.broken != nil }) {
 		return nil
 	}
-	return in.wall(in.shown(in.Node))
-}
-
-func wallDrops(in *Input) *Result {
-	if !in.isWalled() {
+	v, errors := in.filter(), nodestate.Growth(in.unreachables())
+	switch {
+	case in.IsOutlier(in.Node, 1, errors):
+		v = cmp.Or(v, in.shown(in.Node))
+		v.Facts = append(v.Facts, in.GrowthFact(in.Node, in.unreachables().String(), errors))
+	case in.symptom()&atWalls != 0 && in.isWalled() && in.isRejected():
+		v = cmp.Or(v, in.shown(in.Node))
+	case in.Cause != causes.HostFirewallReject:
 		return nil
 	}
-	return in.wall(in.remaining())
+	return in.blocking(v)
 }
 
-// unreachables counts what the kernel or a firewall tells senders, in the address family.
+// unreachables counts the ICMP errors that the kernel or a firewall sends.
 func (in *Input) unreachables() evidence.Counter { return in.InFamily(evidence.ICMPOutDestUnreachs) }
 
-// isRejected reports whether some peer is told at once that the suspect's host is prohibited. A kernel tells each
-// peer but once a second, so that any kind of probe may be the one that hears it.
+// isRejected reports whether some peer is told that the suspect's host is prohibited. The kernel tells each peer only
+// once a second, so any kind of probe may be the one that hears it.
 func (in *Input) isRejected() bool {
 	isTold := func(s probe.Status) bool { return s.Code == probe.CodeHostUnreachable }
 	if in.Facts.Any(locate.In, probe.CodeHostUnreachable) {
@@ -198,68 +354,34 @@ func (in *Input) isRejected() bool {
 	return false
 }
 
-// forwardRuleDrops looks for rules that drop what is forwarded, where the agent may read them.
+// forwardRuleDrops looks for rules that drop forwarded packets, where the agent may read them.
 func forwardRuleDrops(in *Input) *Result {
 	s := in.Host(in.Node)
 	if s == nil || s.Firewall == nil {
 		return nil
 	}
-	f := s.Firewall
-	for i := range f.Chains {
-		chain := &f.Chains[i]
-		if !in.IsFiltered(chain.Family) || chain.Hook != "forward" || chain.Policy != "drop" ||
-			chain.Accepts+chain.Jumps > 0 && !in.hasFewerRules(chain) {
-			continue
-		}
-		return in.shown(
-			in.Node,
-			in.NewFact(
-				in.Node, chain.Family+" "+chain.Table+" "+chain.Name,
-				fmt.Sprintf("policy drop, %d rules", chain.Rules), "rules of kube-proxy and the CNI that accept",
-			),
-		)
-	}
-	for _, rule := range in.Drops(s) {
-		chain := f.Chain(rule.Family, rule.Table, rule.Chain)
-		if !in.IsFiltered(rule.Family) {
-			continue
-		}
-		if strings.EqualFold(rule.Chain, "forward") || chain != nil && chain.Hook == "forward" {
-			return in.shown(in.Node, in.NewFact(in.Node, "firewall", rule.String(), "no such rule"))
+	for i := range s.Firewall.Chains {
+		c := &s.Firewall.Chains[i]
+		if in.IsFiltered(c.Family) && c.Hook == "forward" && c.Policy == "drop" &&
+			(c.Accepts+c.Jumps == 0 || in.hasFewerRules(c)) {
+			return in.dropped(in.Node, in.NewFact(in.Node, c.Family+" "+c.Table+" "+c.Name,
+				fmt.Sprintf("policy drop, %d rules", c.Rules), "rules of kube-proxy and the CNI that accept"))
 		}
 	}
-	return nil
+	return in.dropped(in.Node, in.DropsOf(in.Node, func(r *evidence.DropRule) bool {
+		c := s.Firewall.Chain(r.Family, r.Table, r.Chain)
+		return in.IsFiltered(r.Family) && (strings.EqualFold(r.Chain, "forward") || c != nil && c.Hook == "forward")
+	})...)
 }
 
-// forwardDrops is what remains when every hop is well and packets are lost in both directions: the FORWARD
-// chain, which loses both. Where pods' packets leave the node as they are, the network outside may refuse them as well.
-func forwardDrops(in *Input) *Result {
-	s := in.Host(in.Node)
-	name := "net.ipv4.ip_forward"
-	if in.Stats.Family == mesh.IPv6 {
-		name = "net.ipv6.conf.all.forwarding"
-	}
-	isBoth := in.Lost != locate.OutOnly && in.Lost != locate.InOnly
-	if s == nil || in.tunnel == "" || !isBoth || !in.Cells.Heard[0] || !in.isFresh(in.Node) || !in.isThrough() ||
-		in.Cells.At(ph, locate.Out) < locate.Mixed { // what its pods send to other nodes themselves is forwarded
+// dropped returns the result that facts show a drop on a node; nil without facts.
+func (in *Input) dropped(n int, facts ...causes.Fact) *Result {
+	if len(facts) == 0 {
 		return nil
 	}
-	if forward, known := s.Sysctl(name); !known || forward == 0 {
-		return nil
-	}
-	return in.remaining(in.NewFact(in.Node, name+", links, routes and neighbours", "right", "right"))
-}
-
-// lostOutside and lostOnTheWay are for plain routes, where each hop of both nodes was told and is well, and packets
-// are lost in one direction: a FORWARD chain would lose both.
-func lostOutside(in *Input) *Result  { return in.lostBetween(locate.OutOnly) }
-func lostOnTheWay(in *Input) *Result { return in.lostBetween(locate.InOnly) }
-
-func (in *Input) lostBetween(lost locate.Direction) *Result {
-	if in.tunnel != "" || in.Lost != lost || !in.isFresh(in.Node) || !in.isThrough() {
-		return nil
-	}
-	return in.result()
+	v := in.shown(n, facts...)
+	v.isDrop = true
+	return v
 }
 
 // hasFewerRules reports whether a chain has far fewer rules than on healthy nodes.
@@ -274,54 +396,28 @@ func (in *Input) hasFewerRules(chain *evidence.Chain) bool {
 	return asked > 0 && 2*chain.Rules < rules
 }
 
-// swallows reports whether packets vanish at a node, as they do not at others and did not there before. Where that
-// count includes the drops of NetworkPolicies, other nodes are no baseline: it takes the node's own earlier reading.
-func (in *Input) swallows(n int, least float64) bool {
-	return in.IsOutlier(n, least, nodestate.Vanished) && (!in.Host(n).ForwardedLate || in.HostBaseline(n) != nil)
-}
-
-const vanishedFact = "packets that came in and were delivered to nobody"
-
-// firewallRejects tells a firewall that rejects from one that drops by what the suspect sends out.
-func firewallRejects(in *Input) *Result {
-	if in.Kind != causes.PortBlocked || in.Cause != causes.HostFirewallDrop ||
-		!in.IsOutlier(in.Node, 1, nodestate.Growth(in.unreachables())) {
+// forwardRemains holds where all that a node forwards is lost, both ways, while its own packets pass the same tunnel.
+// Without a tunnel, the network may refuse the addresses of pods as well.
+func forwardRemains(in *Input) *Result {
+	if in.tunnel == "" || isOneWay(in) || !in.Cells.Heard[podNet] || !in.isFresh(in.Node) || !in.isThrough() ||
+		in.Cells.At(ph, locate.Out) < locate.Mixed {
 		return nil
 	}
-	return in.shown(
-		in.Node,
-		append(in.filterFacts(in.Node),
-			in.GrowthFact(in.Node, in.unreachables().String(), nodestate.Growth(in.unreachables())))...)
+	return in.remaining()
 }
 
-// filterFacts are the rules that drop at a node, and what vanishes there.
-func (in *Input) filterFacts(n int) []causes.Fact {
-	facts := in.DropsOf(n, func(rule *evidence.DropRule) bool { return in.IsFiltered(rule.Family) })
-	if in.Stats.Family == mesh.IPv4 && in.Shape != locate.ShapePodOut && in.swallows(n, 1) {
-		facts = append(facts, in.GrowthFact(n, vanishedFact, nodestate.Vanished))
+// lostUntunnelled makes the Eval for routed pod traffic that is lost in one direction only.
+func lostUntunnelled(lost locate.Direction) func(*Input) *Result {
+	return func(in *Input) *Result {
+		if in.tunnel != "" || in.Lost != lost || !in.isFresh(in.Node) || !in.isThrough() {
+			return nil
+		}
+		return in.result()
 	}
-	return facts
 }
 
-// filterShows shows the filter that the pattern alone left as the remaining cause.
-func filterShows(in *Input) *Result {
-	var facts []causes.Fact
-	for _, n := range in.suspects() {
-		facts = append(facts, in.filterFacts(n)...)
-	}
-	if len(facts) == 0 {
-		return nil
-	}
-	v := in.result()
-	v.Cause, v.Proof, v.Facts = in.Cause, in.Proof, facts
-	if v.Proof == causes.Eliminated {
-		v.Proof = causes.Shown
-	}
-	return v
-}
-
-// carrier is the link of a node that wraps pods' packets into UDP, nil where there is none. Where something hands
-// packets to a tunnel that no route names, it is the only one there is.
+// carrier returns the link of a node that wraps the packets of pods in UDP, or nil. Where eBPF hands packets to a
+// tunnel that no route names, it is the only such link.
 func (in *Input) carrier(n int) (found *evidence.Link) {
 	s := in.Host(n)
 	if s == nil || in.tunnel == "" {
@@ -345,105 +441,107 @@ func (in *Input) carrier(n int) (found *evidence.Link) {
 	return found
 }
 
-// tunnelPort is the port of the tunnel's device on a node, 0 where a filter can be for none.
-func (in *Input) tunnelPort(n int) uint16 {
-	if l := in.carrier(n); l != nil && l.VXLAN != nil {
-		return l.VXLAN.Port
-	}
-	return 0
-}
-
-// tunnelPortDrops looks for a rule that drops packets for the tunnel, or, where only these are lost, for as many that
-// come in and are delivered to nobody.
-func tunnelPortDrops(in *Input) *Result {
-	n, port := in.Node, in.tunnelPort(in.Node)
-	if port == 0 {
-		return nil
-	}
-	args := Args{Device: in.tunnel, Want: fmt.Sprint(port)}
-	isOverIPv6 := in.carrier(n).VXLAN.Local.Is6()
-	for _, rule := range in.Drops(in.Host(n)) {
-		isForPort := rule.Proto == "udp" && rule.PortLow <= port && port <= rule.PortHigh
-		if isForPort && evidence.FiltersOf(rule.Family, isOverIPv6) {
-			v := in.shown(n, in.NewFact(n, "firewall", rule.String(), "no such rule"))
-			v.Args = args
-			return v
+// lossyTunnel returns the UDP tunnel of a node that the lost packets take, or nil. With direct routing, only the
+// packets for some peers take one.
+func (in *Input) lossyTunnel(n int) *evidence.Link {
+	l := in.carrier(n)
+	for i := range in.walks {
+		if f := &in.walks[i]; l == nil && (f.to == n || f.from == n) {
+			l = in.path(direction{f.from + f.to - n, n}).Tunnel()
 		}
 	}
-	if isOverIPv6 { // what vanishes is counted for IPv4 alone
+	if l == nil || l.VXLAN == nil || l.VXLAN.Port == 0 || in.passesPings() {
 		return nil
 	}
-	if in.Lost != locate.InOnly || !in.swallows(n, 2) || in.comeIn(n) != packetsDoNot ||
-		in.IsOutlier(n, 1, nodestate.Growth(evidence.IPReversePathFilter)) {
-		return nil
-	}
-	v := in.shown(n, in.GrowthFact(n, vanishedFact, nodestate.Vanished))
-	v.Args = args
+	return l
+}
+
+func withPort(v *Result, l *evidence.Link) *Result {
+	v.Args.Device, v.Args.Want = l.Name, fmt.Sprint(l.VXLAN.Port)
 	return v
 }
 
-// tunnelPortRemains, tunnelPortRemainsBoth and tunnelPortRemainsEverywhere are what remains when nothing is to be
-// seen on either side of the tunnel: its packets are filtered. What a node alone sends may be lost for a bad checksum.
-func tunnelPortRemains(in *Input) *Result     { return in.tunnelFilterOf(locate.InOnly) }
-func tunnelPortRemainsBoth(in *Input) *Result { return in.tunnelFilterOf(locate.BothWays) }
-
-func (in *Input) tunnelFilterOf(lost locate.Direction) *Result {
-	areHostsReached := in.Cells.At(ph, locate.Out) < locate.Mixed // no tunnel leads to nodes themselves
-	if !areHostsReached || !in.isFresh(in.Node) || in.Lost != lost || len(in.Healthy) < 2 ||
-		in.comeIn(in.Node) != packetsDoNot {
+// tunnelPortDrops looks for a suspect that drops the packets of its tunnel. Between two nodes, these carry the
+// requests and replies of both hosts to the other's pods.
+func tunnelPortDrops(in *Input) *Result {
+	if in.Network == "host" || in.Scope == locate.ScopePair && min(in.Cells.Bad[hp][0], in.Cells.Bad[hp][1]) == 0 {
 		return nil
 	}
-	return in.tunnelFilter(in.Node, in.Name(in.Node))
+	for _, n := range in.suspects() {
+		if l := in.lossyTunnel(n); l != nil {
+			if v := in.portDrop(n, l); v != nil {
+				v.isOfNode = in.isTunnelIdle(n)
+				return withPort(v, l)
+			}
+		}
+	}
+	return nil
 }
 
-func tunnelPortRemainsEverywhere(in *Input) *Result {
-	if in.Kind != causes.OverlayBroken || len(in.Healthy) == 0 || in.comeIn(in.Healthy...) != packetsDoNot {
-		return nil
+func (in *Input) portDrop(n int, l *evidence.Link) (v *Result) {
+	port, isIPv6 := l.VXLAN.Port, l.VXLAN.Local.Is6()
+	inbound, outbound := in.directionsAt(n)
+	if inbound && (!isNode(in) || in.arrivalsBy(cmp.Or(in.tunnel, l.Name), n) == packetsDoNot) {
+		v = in.countedDrop(n, undelivered, isIPv6, walk.Input)
 	}
-	return in.tunnelFilter(in.Healthy[0], in.Names(in.Healthy))
-}
-
-// tunnelFilter names the port of the tunnel on node n where every hop is well at the nodes of a text.
-func (in *Input) tunnelFilter(n int, where string) *Result {
-	port := in.tunnelPort(n)
-	if port == 0 || !in.isThrough() || in.passesPings() {
-		return nil
+	if v == nil && outbound && l.TX.Dropped+l.TX.Errors > 0 {
+		v = in.countedDrop(n, unsent, isIPv6, walk.Output)
 	}
-	v := in.remaining(
-		causes.Fact{
-			Node:     where,
-			Fact:     "device " + in.tunnel + ", routes, neighbours and entries, here and on peers",
-			Value:    "right",
-			Expected: "right",
-		},
-	)
-	v.Args = Args{Device: in.tunnel, Want: fmt.Sprint(port)}
+	facts := in.DropsOf(n, func(r *evidence.DropRule) bool {
+		return r.Proto == "udp" && r.PortLow <= port && port <= r.PortHigh && evidence.FiltersOf(r.Family, isIPv6)
+	})
+	switch {
+	case v != nil:
+		v.Facts = append(facts, v.Facts...)
+	case facts != nil:
+		v = in.dropped(n, facts...)
+		if v.At, v.Args.What = walk.Input, "inbound"; !inbound {
+			v.At, v.Args.What = walk.Output, "outbound"
+		}
+	}
 	return v
 }
 
-// arrivals says whether packets of the tunnel get to nodes.
+// tunnelPortRemains holds where all look-ups succeed and nothing comes out of the tunnel of a node, or of all nodes. If
+// only what a node sends is lost, a wrong checksum is as likely.
+func tunnelPortRemains(in *Input) *Result {
+	nodes := in.receivers()
+	isInbound := in.Lost == locate.InOnly || in.Lost == locate.BothWays
+	reachHosts := in.Cells.At(ph, locate.Out) < locate.Mixed // which no tunnel leads to
+	if isNode(in) && !(isInbound && reachHosts && in.isFresh(in.Node) && len(in.Healthy) > 1) {
+		return nil
+	}
+	if in.Kind != causes.OverlayBroken || len(nodes) == 0 || in.comeIn(nodes...) != packetsDoNot || !in.isThrough() {
+		return nil
+	}
+	if l := in.lossyTunnel(nodes[0]); l != nil {
+		return withPort(in.remaining(), l)
+	}
+	return nil
+}
+
+// arrivals says whether packets come out of the tunnels of nodes.
 type arrivals int
 
 const (
 	packetsDoNot arrivals = iota // as far as anybody tells
-	packetsMay                   // they did, but the reading tells of the time before the trouble as well
+	packetsMay                   // they did, but the reading covers time before the fault
 	packetsDo
 )
 
-// comeIn compares what tunnels' devices took in with what they sent: a filter for the tunnel's port leaves them next to
-// nothing, and one for the pods behind it has them take in all.
-func (in *Input) comeIn(nodes ...int) arrivals {
+func (in *Input) comeIn(nodes ...int) arrivals { return in.arrivalsBy(in.tunnel, nodes...) }
+
+// arrivalsBy compares what a tunnel device received with what it sent. A filter for its port leaves it almost nothing,
+// and one behind it everything.
+func (in *Input) arrivalsBy(device string, nodes ...int) arrivals {
 	var inbound, out uint64
 	came := packetsDo
 	for _, n := range nodes {
-		s, at := in.Snapshot(n, mesh.Host)
-		if s == nil || s.Link(in.tunnel) == nil {
-			continue
-		}
-		l := s.Carried(in.tunnel)
-		inbound, out = inbound+l.In, out+l.Out
-		if at.Sub(in.began) < l.Over {
-			came = packetsMay
+		if s, at := in.Snapshot(n, mesh.Host); s != nil {
+			l := s.Carried(device)
+			if inbound, out = inbound+l.In, out+l.Out; at.Sub(in.began) < l.Over {
+				came = packetsMay
+			}
 		}
 	}
 	if inbound == 0 || 2*inbound < out {
@@ -452,8 +550,14 @@ func (in *Input) comeIn(nodes ...int) arrivals {
 	return came
 }
 
-// receivers are the nodes whose tunnels tell whether lost packets get there: the suspect or, where all suffer, those
-// that stand for them. Between two nodes it does not show, since others send by the same device.
+// isTunnelIdle reports whether a node's tunnel is seen to send and to receive almost nothing.
+func (in *Input) isTunnelIdle(n int) bool {
+	l := in.lossyTunnel(n)
+	return l != nil && in.isFresh(n) && 2*in.Host(n).Carried(l.Name).In < in.Host(n).Carried(l.Name).Out
+}
+
+// receivers are the nodes whose tunnels show whether the lost packets arrive. Those of a pair do not, since other nodes
+// send by the same device.
 func (in *Input) receivers() []int {
 	switch in.Scope {
 	case locate.ScopeNode:
@@ -471,111 +575,96 @@ func (in *Input) passesPings() bool {
 	return pingsOut || pingsIn
 }
 
-// droppedBehindTunnel looks for packets that come out of the tunnel and are dropped then. Where only what a node sends
-// is lost, those that come in reach its pods.
+// droppedBehindTunnel looks for packets that come out of the tunnel and do not reach the pods.
 func droppedBehindTunnel(in *Input) *Result {
-	if in.Scope == locate.ScopeNode && in.Lost != locate.InOnly && in.Lost != locate.BothWays {
+	isInbound := isCluster(in) || in.Lost == locate.InOnly || in.Lost == locate.BothWays
+	reachHosts := in.Cells.At(ph, locate.Out) < locate.Mixed && in.Cells.Known[ph][locate.Out] > 0
+	if !isInbound || !reachHosts || in.passesPings() || !in.isThrough() || in.comeIn(in.receivers()...) != packetsDo {
 		return nil
 	}
-	isInto := in.Cells.At(ph, locate.Out) < locate.Mixed && in.Cells.Known[ph][locate.Out] > 0
-	if !isInto || in.passesPings() || !in.isThrough() || in.comeIn(in.receivers()...) != packetsDo {
-		return nil
-	}
-	return in.atLink(in.Node, in.tunnel,
-		causes.Fact{Node: in.Names(in.receivers()), Fact: "packets that come in by " + in.tunnel,
-			Value: "about as many as go out", Expected: "next to none, if they were lost on the way"})
-}
-
-// sendingRules are about kernels that tell their own agents that they may not send. What a node forwards for its pods
-// passes no rule for outgoing packets: a pod is told so by its own network alone.
-var sendingRules = []Rule{
-	{
-		Cause: causes.HostFirewallDrop, Symptoms: AtPair | AtNodeCut | AtNodeIngress | AtNodeEgress | AtNodeWall,
-		Eval: hostMayNotSend, Check: "on {from}: iptables -S OUTPUT; nft list ruleset; ip xfrm policy",
-		Text: "The kernel of {from} refuses to send packets to other nodes: a firewall rule for outgoing packets " +
-			"forbids it, or an IPsec policy. Find what wrote it.",
-		PairText: "The kernel of {from} refuses to send packets to {to}: a firewall rule for outgoing packets " +
-			"forbids it, or an IPsec policy. Find what wrote it.",
-	},
-	{
-		Cause: causes.PolicyOrFilter, Symptoms: AtPair | atPods, Eval: podMayNotSend,
-		Check: "in the agent's pod on {from}: nft list ruleset; iptables -S OUTPUT",
-		Text: "The agent's pod on {from} may not send packets to other nodes: the kernel refuses them before they " +
-			"leave the pod. " + inPod,
-		PairText: "The agent's pod on {from} may not send packets to {to}: the kernel refuses them before they leave " +
-			"the pod. " + inPod,
-	},
-}
-
-const inPod = "Check the rules in the pod's own network (a sidecar or service mesh writes such), and what the CNI " +
-	"attaches to pods' sockets."
-
-func hostMayNotSend(in *Input) *Result { return in.mayNotSend(mesh.Host) }
-func podMayNotSend(in *Input) *Result  { return in.mayNotSend(mesh.Pod) }
-
-// mayNotSend looks for a suspect whose own kernel tells the agent of a network that it may not send to others. What the
-// node read since then must rule out a full connection table and a route that prohibits it.
-func (in *Input) mayNotSend(network mesh.Network) *Result {
-	from, to := in.Node, none
-	if in.Scope == locate.ScopePair {
-		from, to = in.A, in.B
-	}
-	switch {
-	case in.Facts.IsBarred(locate.Out, network):
-	case in.Scope == locate.ScopePair && in.Facts.IsBarred(locate.In, network):
-		from, to = to, from
-	default:
-		return nil
-	}
-	_, at := in.Snapshot(from, network)
-	if !in.isFresh(from) || !at.After(in.began) || in.conntrackFullOn(from) != nil {
-		return nil
-	}
-	what := "packets to other nodes"
-	if to != none {
-		what = "packets to " + in.Name(to)
-	}
-	if network == mesh.Pod {
-		what += " from the agent's pod"
-	}
-	v := in.shown(from, in.ProbeFact(from, what, "not permitted", "sent"))
-	if v.From, v.To, v.Both = from, to, false; network == mesh.Pod && to == none {
-		v.Kind = causes.PodEgressBlocked
-	}
+	v := in.dropped(in.Node, causes.Fact{Node: in.Names(in.receivers()), Fact: "packets that come in by " + in.tunnel,
+		Value: "about as many as go out", Expected: "next to none, if they were lost on the way"})
+	v.counted = "The counters of " + in.tunnel + " show that they arrive."
 	return v
 }
 
-// echoSetting is the setting that makes a kernel ignore pings.
-func (in *Input) echoSetting() string {
-	if in.Stats.Family == mesh.IPv6 {
-		return "net.ipv6.icmp.echo_ignore_all"
+// sendingRules are about kernels that refuse what their own agents send. Forwarded packets pass no OUTPUT rule, so a
+// pod is refused only by its own network namespace.
+var sendingRules = []Rule{
+	{
+		Cause: causes.HostFirewallDrop, Symptoms: AtPair | AtNodeCut | atHost, Eval: mayNotSend(mesh.Host),
+		At: walk.Output, Check: "iptables -S OUTPUT; nft list ruleset; ip xfrm policy",
+		Title:       "The kernel of {node} refuses to send packets to other nodes",
+		Pair:        message.Text{Title: "The kernel of {from} refuses to send packets to {to}"},
+		Detail:      "Sending fails with \"operation not permitted\". {observed}",
+		Remediation: "Find the outbound firewall rule or IPsec policy that forbids it.",
+	},
+	{
+		Cause: causes.PolicyOrFilter, Symptoms: AtPair | atPods, Eval: mayNotSend(mesh.Pod), At: walk.Pod,
+		Check:  "on {node}, in the agent's pod: iptables -S OUTPUT; nft list ruleset",
+		Title:  "The agent's pod on {node} may not send to other nodes",
+		Pair:   message.Text{Title: "The agent's pod on {from} may not send to {to}"},
+		Detail: "The kernel refuses its packets before they leave the pod. {observed}",
+		Remediation: "Check the rules inside the pod, which a sidecar or service mesh may write, and what the CNI " +
+			"attaches to its sockets.",
+	},
+}
+
+// mayNotSend makes the Eval for a suspect whose kernel refuses what the agent of a network sends. A fresh snapshot must
+// rule out a full conntrack table and a route of type prohibit.
+func mayNotSend(network mesh.Network) func(*Input) *Result {
+	return func(in *Input) *Result {
+		from, to := max(in.Node, in.A), in.B
+		if !in.Facts.IsBarred(locate.Out, network) {
+			if from, to = to, from; from == none || !in.Facts.IsBarred(locate.In, network) {
+				return nil
+			}
+		}
+		if !in.isFresh(from) || !in.hasReadSince(from, network) || in.conntrackFullOn(from) != nil {
+			return nil
+		}
+		what := "packets to " + cmp.Or(in.Name(to), "other nodes")
+		if network == mesh.Pod {
+			what += " from the agent's pod"
+		}
+		v := in.dropped(from, in.ProbeFact(from, what, "not permitted", "sent"))
+		if v.From, v.To, v.Both = from, to, false; network == mesh.Pod && to == none {
+			v.Kind = causes.PodEgressBlocked
+		}
+		return v
 	}
-	return "net.ipv4.icmp_echo_ignore_all"
+}
+
+// echoSetting returns a fresh suspect on which the sysctl that ignores pings has a value, and that fact.
+func (in *Input) echoSetting(value int64) (n int, fact causes.Fact) {
+	name := in.inFamily("net.ipv4.icmp_echo_ignore_all")
+	for _, n := range in.suspects() {
+		if in.isFresh(n) {
+			if got, isKnown := in.Host(n).Sysctl(name); isKnown && got == value {
+				return n, in.NewFact(n, name, fmt.Sprint(value), "0")
+			}
+		}
+	}
+	return none, fact
 }
 
 func echoIgnored(in *Input) *Result {
-	name := in.echoSetting()
-	for _, n := range in.suspects() {
-		if s := in.Host(n); s != nil {
-			if v, known := s.Sysctl(name); known && v == 1 {
-				out := in.shown(n, in.NewFact(n, name, "1", "0"))
-				out.Args.What = name
-				return out
-			}
-		}
+	n, fact := in.echoSetting(1)
+	if n == none {
+		return nil
 	}
-	return nil
+	v := in.shown(n, fact)
+	v.Args.What = fact.Fact
+	return v
 }
 
-// echoFiltered is what remains where a node does not ignore pings by itself.
+// echoFiltered holds where a node does not ignore pings by itself.
 func echoFiltered(in *Input) *Result {
-	name := in.echoSetting()
-	for _, n := range in.suspects() {
-		if s := in.Host(n); s != nil && in.isFresh(n) {
-			if v, known := s.Sysctl(name); known && v == 0 {
-				return in.remaining(append([]causes.Fact{in.NewFact(n, name, "0", "0")}, in.filterFacts(n)...)...)
-			}
-		}
+	n, fact := in.echoSetting(0)
+	if n == none {
+		return nil
 	}
-	return nil
+	v := cmp.Or(in.filter(), in.remaining())
+	v.Facts = append(v.Facts, fact)
+	return v
 }

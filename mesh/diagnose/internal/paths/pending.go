@@ -11,17 +11,68 @@ import (
 	"netchecker/probe/evidence"
 )
 
+// unsettled are the conditions under which the pattern of failing paths may still change.
+var unsettled = []condition{awaitsAgent, awaitsReceipts, awaitsOtherProbes, awaitsHostRows}
+
+// awaitsAgent holds while a late agent may turn out to be dead or hung.
+func awaitsAgent(in *Input) bool {
+	if isCluster(in) && in.Kind == causes.AgentDown {
+		_, areOverdue := in.reporting(in.refusingNetwork())
+		return !areOverdue
+	}
+	lives, isSure := in.lives()
+	return in.isCutOff() && in.place()&atAgent != 0 && in.ofAgents(in.reports.late) &&
+		(!isAgentSilent(in) || !isRefusedIn(in) && lives && !isSure)
+}
+
+// awaitsReceipts holds while the destinations have not said whether they receive the requests. If they do, no filter
+// there is to blame.
+func awaitsReceipts(in *Input) bool {
+	const untilHeard = 6 * time.Second
+	if in.Kind == causes.PodEgressBlocked && !podsFail(in) && !isRefusedOut(in) {
+		return !in.Facts.IsDirected()
+	}
+	return in.Lost == locate.Unclear && in.Stats.View.Generated.Sub(in.began) < untilHeard && !in.Connects &&
+		in.Proof < causes.Answered && (in.losesReplies(locate.InOnly) || in.losesReplies(locate.OutOnly))
+}
+
+// awaitsOtherProbes holds while probes that seem to pass have not had their turn since the fault began.
+func awaitsOtherProbes(in *Input) bool {
+	if !in.isCutOff() {
+		_, isSure := in.losesNew()
+		return in.Class == locate.TCPOnly && !isSure
+	}
+	_, isPingSure := in.Facts.AnswersPing(locate.Out)
+	_, isHostPingSure := in.Facts.Hosts.Pass(probe.ICMP)
+	_, isHostTCPSure := in.Facts.Hosts.Pass(probe.TCP)
+	switch in.Kind {
+	case causes.NodeUnreachable, causes.PairBroken, causes.Partition:
+		return areHostsCut(in) && !(isHostPingSure && isHostTCPSure)
+	case causes.PortBlocked:
+		return !isNode(in) && in.Proof < causes.Answered && !isPingSure
+	}
+	return isNode(in) && in.IsWithinNode() && in.Cells.IsNewLost() // more than its local paths may be broken
+}
+
+// awaitsHostRows holds while it is unknown whether the hosts still reach the pods that other pods do not.
+func awaitsHostRows(in *Input) bool {
+	return isCluster(in) && in.Class == locate.Unreachable && in.Cause == causes.PolicyOrFilter &&
+		in.Proof < causes.Answered && in.Cells.Known[hp][locate.Out] == 0
+}
+
 // awaited are the conditions under which a result is pending, because a rule that does not match yet soon may.
 var awaited = []func(*Input, *Result) bool{
 	awaitsRejectCounter, awaitsPairSnapshots, awaitsTCP, awaitsNewFlows, awaitsSenderSnapshot, awaitsLookups,
 }
 
-// awaitsRejectCounter holds while it is unknown whether a firewall drops or rejects. A snapshot of which the fault
-// covers only a small part shows no rate.
+// awaitsRejectCounter holds while it is unknown whether a firewall drops, rejects or passes. A snapshot of which
+// the fault covers only a small part shows no rate.
 func awaitsRejectCounter(in *Input, v *Result) bool {
 	s, at := in.Snapshot(in.Node, mesh.Host)
 	isDropping := func(rule *evidence.DropRule) bool { return in.IsFiltered(rule.Family) }
-	return v.Cause == causes.HostFirewallDrop && s != nil && len(in.DropsOf(in.Node, isDropping)) == 0 &&
+	isOpen := v.Cause == causes.HostFirewallDrop || v.Kind == causes.PortBlocked && v.Cause == causes.CauseUnknown ||
+		v.Cause == causes.VXLANPortBlocked && v.Proof < causes.Shown
+	return isOpen && !in.Unanswered && s != nil && len(in.DropsOf(in.Node, isDropping)) == 0 &&
 		at.Sub(in.began) <= max(time.Second, s.Interval/4)
 }
 
@@ -34,7 +85,7 @@ func awaitsPairSnapshots(in *Input, v *Result) bool {
 // awaitsTCP holds while connections may still pass where UDP does not, which would mean a filter or NAT. Those from
 // before the fault do not count.
 func awaitsTCP(in *Input, v *Result) bool {
-	if v.isSignature && v.Kind == causes.AddressConflict {
+	if len(v.Facts) == 0 && v.Kind == causes.AddressConflict {
 		isTranslated, isSure := in.Facts.IsTranslated()
 		return isTranslated && !isSure
 	}

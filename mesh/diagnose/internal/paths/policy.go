@@ -10,16 +10,14 @@ import (
 	"netchecker/mesh/diagnose/locate"
 )
 
-const admitAgents = "Pods in other namespaces are not affected. Admit UDP and TCP port {want} between all agents, or " +
-	"apply the NetworkPolicy netchecker-agent that comes with them."
-
 var policyRules = []Rule{{
-	Cause:       causes.NetworkPolicy,
-	Symptoms:    AtOverlay | AtForwarding | AtPodIngress | AtPodEgress | AtPair | AtGroups | AtCluster | AtConnections,
-	Eval:        policyDenies,
-	Check:       "{showDenial}",
-	Text:        "{denial}. " + admitAgents,
-	ClusterText: "The agents' pods on different nodes do not reach each other: {denial}. " + admitAgents,
+	Cause:    causes.NetworkPolicy,
+	Symptoms: AtOverlay | AtForwarding | AtPodIngress | AtPodEgress | AtPair | AtGroups | AtCluster | AtConnections,
+	Eval:     policyDenies, At: podPolicy.At, Check: "{showDenial}",
+	Title:  "A NetworkPolicy blocks the agents' probes {scope}",
+	Detail: "{denial}. It does not apply to pods in other namespaces.",
+	Remediation: "Admit UDP and TCP port {want} between all agents, or apply the NetworkPolicy netchecker-agent that " +
+		"comes with them.",
 }}
 
 // policyAnswer is what the NetworkPolicies of the agents' namespace say of a suspect's paths.
@@ -32,12 +30,12 @@ type policyAnswer struct {
 	admitting string
 }
 
-// perhaps are the policies that are the cause if anybody enforces them, which is not known.
-func (a *policyAnswer) perhaps() (alternatives []string) {
-	if len(a.denials) > 0 && !a.isEnforced {
-		alternatives = append(alternatives, a.denials[0].Name()+", if the CNI enforces such policies")
+// perhaps names the policies that are the cause if the CNI enforces them, which is not known; "" for none.
+func (a *policyAnswer) perhaps() string {
+	if len(a.denials) == 0 || a.isEnforced {
+		return ""
 	}
-	return alternatives
+	return a.denials[0].Name() + " (if the CNI enforces it)"
 }
 
 // askPolicies asks the policies about failing paths of the suspect, and about healthy ones beside them.

@@ -15,20 +15,10 @@ import (
 // Rule is a rule about paths.
 type Rule = rules.Rule[*Input, Result]
 
-// tables have the rules in the order of evaluation. Causes that break more come first, and those that remain when
-// nothing else explains a fault come last.
+// tables have the rules that read evidence, in the order of evaluation. Causes that break more come first.
 var tables = [][]Rule{
 	linkRules, ipv6Rules, addressRules, overlapRules, limitRules, ipsecRules, podRules, tunnelRules, nextHopRules,
-	routeRules, mtuRules, qualityRules, policyRules, sendingRules, firewallRules, signatureRules,
-}
-
-// signatureRules match any suspect, with the cause that its signature implies, if any.
-var signatureRules = []Rule{{Symptoms: ^rules.Symptoms(0), Eval: bySignature}}
-
-func bySignature(in *Input) *Result {
-	v := in.result()
-	v.Cause, v.Proof, v.isSignature = in.Cause, in.Proof, true
-	return v
+	routeRules, mtuRules, qualityRules, policyRules, sendingRules, firewallRules,
 }
 
 // Input is a suspect with all that rules can know of it. They do not change it.
@@ -74,8 +64,12 @@ type Result struct {
 	Pending bool
 	Facts   []causes.Fact
 	Args    Args
-	// isSignature is set if no evidence adds to the signature.
-	isSignature bool
+	// isDrop is set if the packets are known to be dropped at At on the culprit. counted, which may be empty, is the
+	// sentence about the counters that show them there.
+	isDrop  bool
+	counted string
+	// isOfNode is set if the fault of a pair is that of its culprit with any peer.
+	isOfNode bool
 }
 
 // Args are the values that a rule's templates name besides nodes.
@@ -145,7 +139,12 @@ func (in *Input) symptom() rules.Symptoms {
 	if in.Connects {
 		return AtConnections
 	}
-	return cmp.Or(classSymptoms[in.Class], scopeSymptoms[in.Scope], shapeSymptoms[in.Shape], AtNodeSomehow)
+	return cmp.Or(classSymptoms[in.Class], in.place())
+}
+
+// place returns the symptom of a suspect whose paths are unreachable.
+func (in *Input) place() rules.Symptoms {
+	return cmp.Or(scopeSymptoms[in.Scope], shapeSymptoms[in.Shape], AtNodeSomehow)
 }
 
 // suspects returns the suspect node or pair; none for groups and the cluster.
@@ -171,7 +170,7 @@ func (in *Input) hasReadSince(n int, of mesh.Network) bool {
 // result returns what the signature implies, without a cause.
 func (in *Input) result() *Result {
 	return &Result{
-		Kind: in.Kind, Severity: in.Severity, Network: in.Network, Confidence: in.Confidence,
+		Kind: in.Kind, Severity: in.severity(), Network: in.Network, Confidence: in.confidence(),
 		Culprit: in.Node, Peer: none, From: in.From, To: in.To, Both: in.Both,
 		Pending: in.Pending, IsWall: in.Shape == locate.ShapeWall,
 	}
@@ -187,7 +186,7 @@ func (in *Input) shown(culprit int, facts ...causes.Fact) *Result {
 	return v
 }
 
-// remaining returns a result that holds because everything else was checked and is healthy.
+// remaining returns a result whose cause is only the likeliest, since the look-ups show no other.
 func (in *Input) remaining(facts ...causes.Fact) *Result {
 	v := in.result()
 	v.Proof, v.Facts = causes.Eliminated, facts

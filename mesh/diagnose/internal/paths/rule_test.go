@@ -14,14 +14,14 @@ import (
 func checkTemplate(t *testing.T, of, template string) {
 	t.Helper()
 	for name := range message.Arguments(template) {
-		if arguments[name] == nil && claimArguments[name] == nil {
+		if arguments[name] == nil {
 			t.Errorf("%s: no argument {%s} in %q", of, name, template)
 		}
 	}
 }
 
 func TestTemplatesNameArgumentsThatExist(t *testing.T) {
-	for _, r := range slices.Concat(tables...) {
+	for _, r := range slices.Concat(append(tables, patterns)...) {
 		for _, scope := range []locate.Scope{locate.ScopeNode, locate.ScopePair, locate.ScopeCluster} {
 			r.Template(scope).Map(func(part string) string {
 				checkTemplate(t, string(r.Cause), part)
@@ -29,17 +29,11 @@ func TestTemplatesNameArgumentsThatExist(t *testing.T) {
 			})
 		}
 	}
-	for _, list := range fallbacks {
-		for i := range list {
-			checkTemplate(t, string(list[i].kind), list[i].text)
-			checkTemplate(t, string(list[i].kind), list[i].check)
-		}
-	}
 }
 
 func TestRulesAreWhole(t *testing.T) {
 	walkRules := 0
-	for _, r := range slices.Concat(tables...) {
+	for _, r := range slices.Concat(append(tables, patterns)...) {
 		if r.Eval == nil {
 			t.Fatalf("%s %q: no Eval", r.Cause, r.Text)
 		}

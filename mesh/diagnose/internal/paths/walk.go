@@ -75,6 +75,9 @@ func (in *Input) toFollow() (list []direction) {
 	case in.Scope == locate.ScopePair:
 		add(in.A, in.B)
 	case in.Scope == locate.ScopeNode:
+		if len(in.Peers) > 0 { // the others work
+			few = locate.Spread(in.Peers, nodestate.MaxWitnesses)
+		}
 		for _, m := range few {
 			add(in.Node, m)
 		}
@@ -274,87 +277,6 @@ func (in *Input) isThrough() bool {
 		isOdd := f.broken != nil && (f.broken.Problem() != walk.WrongTable || !in.isOnPurpose(f.broken, f.direction))
 		return isOdd || !walk.Through(f.hops)
 	})
-}
-
-// shownWalk returns the walk for the finding: the first with a broken hop, else the first of all.
-func (d *Diagnosis) shownWalk() []walk.Hop {
-	if len(d.walks) == 0 {
-		return nil
-	}
-	f := d.shownPacket()
-	hops, packet := slices.Clone(f.hops), walk.Unknown
-	for i := range hops {
-		switch h := &hops[i]; {
-		case f.broken != nil && h.Name == f.broken.Name:
-			*h = *f.broken
-			h.Packet, packet = walk.Lost, walk.NotReached
-			continue
-		case f.broken == nil && slices.Contains(d.suspectHops(f.direction), h.Name):
-			d.markSuspect(h)
-		}
-		hops[i].Packet = packet
-	}
-	return hops
-}
-
-func (d *Diagnosis) shownPacket() *followed {
-	return &d.walks[max(0, slices.IndexFunc(d.walks, func(f followed) bool { return f.broken != nil }))]
-}
-
-// walked returns the path of the walk that is shown.
-func (d *Diagnosis) walked() causes.Selector {
-	if len(d.walks) == 0 {
-		return causes.Selector{}
-	}
-	f := d.shownPacket()
-	return causes.Selector{
-		Path: d.kindToFollow().String(), Source: d.Name(f.from), Destination: d.Name(f.to),
-		Family: d.Stats.Family.String(),
-	}
-}
-
-// suspectHops returns the hops at which a packet may be lost although its route is right. Lookups do not show what
-// netfilter, tc or the fabric does with it.
-func (d *Diagnosis) suspectHops(dir direction) (names []string) {
-	sending, receiving := walk.OuterRoute, walk.Arrival
-	switch d.Kind {
-	case causes.PodIngressBlocked, causes.PodEgressBlocked, causes.ForwardingBroken, causes.PodAttachmentBroken:
-		sending, receiving = walk.IntoNode, walk.Delivery
-	}
-	isAtNode := d.Scope == locate.ScopeNode
-	if !isAtNode || dir.from == d.Node {
-		names = append(names, sending)
-	}
-	if !isAtNode || dir.to == d.Node {
-		names = append(names, receiving)
-	}
-	if !d.isFilterShown() {
-		names = append(names, walk.Fabric)
-	}
-	return names
-}
-
-// isFilterShown reports whether a rule or a counter shows that the suspect node's filter stops what is sent to it.
-func (d *Diagnosis) isFilterShown() bool {
-	filters := []causes.Cause{causes.VXLANPortBlocked, causes.HostFirewallDrop, causes.HostFirewallReject}
-	return d.Proof == causes.Shown && d.Scope == locate.ScopeNode && d.Lost == locate.InOnly &&
-		slices.Contains(filters, d.Cause)
-}
-
-// markSuspect keeps a hop at which packets may be lost from looking healthy.
-func (d *Diagnosis) markSuspect(h *walk.Hop) {
-	switch {
-	case h.Name == walk.Arrival && d.isFilterShown():
-		h.State, h.Fact, h.Value, h.Expected = walk.Broken, "verdict of the packet filter", "drop", "accept"
-		if d.Cause == causes.HostFirewallReject {
-			h.Value = "reject"
-		}
-	case h.State != walk.OK:
-	case h.Name == walk.Fabric:
-		h.State, h.Value = walk.Opaque, "ok, but a filter for other traffic is not visible"
-	default:
-		h.State, h.Value = walk.Opaque, h.Value+", but packet filters are not visible"
-	}
 }
 
 // brokenAt describes where the walks of a suspect break. Empty fields match anything.

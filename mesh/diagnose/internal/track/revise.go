@@ -14,8 +14,7 @@ import (
 // that operators do not read a new sentence every second.
 type revision struct {
 	text message.Text
-	// claims are those of the text, and untrue runs while the candidate has others.
-	claims finding.Claims
+	// untrue runs while the candidate observes something else than the text states.
 	untrue timer
 	// rival is a different diagnosis with the same key, and nextNote a different note.
 	rival                 *finding.Candidate
@@ -31,14 +30,8 @@ func (a *alert) adopt(c finding.Candidate) {
 }
 
 func (a *alert) render(c *finding.Candidate) {
-	a.text, a.IsOneFamily, a.claims = c.Render(), c.IsOneFamily, claimsOf(c)
-}
-
-func claimsOf(c *finding.Candidate) finding.Claims {
-	if c.Claims == nil {
-		return 0
-	}
-	return c.Claims()
+	a.text, a.IsOneFamily = c.Render(), c.IsOneFamily
+	a.Evidence, a.Walk, a.Walked = c.Evidence, c.Walk, c.Walked
 }
 
 // revise applies a later candidate to an open finding.
@@ -79,7 +72,7 @@ func (a *alert) followNote(note *finding.Note, now time.Time) {
 
 // refine takes what a candidate with the same diagnosis adds.
 func (a *alert) refine(c *finding.Candidate, now time.Time) {
-	if a.untrue.observe(a.claims != 0 && claimsOf(c) != a.claims, now) >= TextHold {
+	if a.untrue.observe(c.Outdates(&a.text), now) >= TextHold {
 		a.render(c)
 		a.untrue.stop()
 	}

@@ -1,0 +1,160 @@
+package paths
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/walk"
+)
+
+// bracket is the run of hops within which a walk's packets are lost.
+type bracket struct {
+	first, last int
+	// before is what is known of the packets at the earlier hops.
+	before walk.Packet
+}
+
+func (b bracket) packetAt(hop int) walk.Packet {
+	switch {
+	case hop < b.first:
+		return b.before
+	case hop <= b.last:
+		return walk.Lost
+	}
+	return walk.NotReached
+}
+
+// span returns the bracket from the first to the last hop that fits, and whether there is any.
+func span(hops []walk.Hop, before walk.Packet, fits func(*walk.Hop) bool) (bracket, bool) {
+	b := bracket{first: len(hops), before: before}
+	for i := range hops {
+		if fits(&hops[i]) {
+			b.first, b.last = min(b.first, i), i
+		}
+	}
+	return b, b.first < len(hops)
+}
+
+// answeredBy is, for a hop at which no neighbour answers or a link is down, the hop at the other end of that link.
+var answeredBy = map[string]string{
+	walk.SourcePod: walk.IntoNode, walk.OuterRoute: walk.Arrival, walk.Delivery: walk.DestinationPod,
+}
+
+// bracket places the loss by the best observation: a drop that the node counts or reports, a look-up that fails, or
+// the receipts, which show only that the packets are lost somewhere. Look-ups that succeed narrow nothing.
+func (d *Diagnosis) bracket(f *followed) bracket {
+	before := walk.Unknown
+	if d.counted != "" {
+		before = walk.Seen
+	}
+	if b, ok := span(f.hops, before, d.isDroppedAt); ok {
+		return b
+	}
+	if h := f.broken; h != nil && d.isProven(h) {
+		isLink := h.Problem() == walk.NoNeighbor || h.Problem() == walk.LinkDown
+		b, _ := span(f.hops, walk.Unknown, func(o *walk.Hop) bool {
+			return o.Name == h.Name || isLink && o.Name == answeredBy[h.Name]
+		})
+		return b
+	}
+	isIdle := f.to == d.Node && d.Shape == locate.ShapeOverlay && d.isTunnelIdle(d.Node)
+	b, _ := span(f.hops, walk.Unknown, func(h *walk.Hop) bool {
+		return d.Lost != locate.Unclear && !(isIdle && h.Layer()&walk.Inbound&^walk.Input != 0)
+	})
+	return b
+}
+
+// isDroppedAt reports whether the result places a drop on a hop.
+func (d *Diagnosis) isDroppedAt(h *walk.Hop) bool {
+	return d.isDrop && h.Layer()&d.layer() != 0 && (d.Culprit == none || h.Node == d.Name(d.Culprit))
+}
+
+// isProven reports whether a broken hop stops the packets. Another routing table or a translated tunnel address may be
+// intended, and failing host paths say nothing of the place.
+func (d *Diagnosis) isProven(h *walk.Hop) bool {
+	mayBeIntended := h.Problem() == walk.WrongTable || h.Problem() == walk.OutsideEnd
+	return d.Proof >= causes.Answered && h.Name != walk.Fabric && (!mayBeIntended || d.Result.At == h.Layer())
+}
+
+// followsOtherPackets reports whether a walk follows requests between a pod and a host where only replies are lost,
+// which take another way.
+func (in *Input) followsOtherPackets(f *followed) bool {
+	kind := in.kindToFollow()
+	class, isKnown := in.classOf(f.direction, kind)
+	return (kind == hp || kind == ph) && (isKnown && class == locate.Fine || areRepliesLost(in))
+}
+
+// bestWalk returns the walk that shows most, or nil if none shows anything.
+func (d *Diagnosis) bestWalk() (best *followed) {
+	most := 0
+	for i := range d.walks {
+		f, rank := &d.walks[i], 1
+		_, hasDrop := span(f.hops, "", d.isDroppedAt)
+		switch {
+		case d.broken != nil && f.broken == d.broken.Hop && !d.isDrop:
+			rank = 5
+		case f.broken != nil:
+			rank = 2
+		case d.followsOtherPackets(f), d.isDrop && !hasDrop:
+			rank = 0
+		case hasDrop && f.from == d.From:
+			rank = 4
+		case hasDrop:
+			rank = 3
+		}
+		if rank > most {
+			best, most = f, rank
+		}
+	}
+	return best
+}
+
+// shownWalk returns the walk of the finding and its path. No hop that may be at fault has the state ok.
+func (d *Diagnosis) shownWalk() ([]walk.Hop, causes.Selector) {
+	f := d.bestWalk()
+	if f == nil {
+		return nil, causes.Selector{}
+	}
+	hops, b, blamed := slices.Clone(f.hops), d.bracket(f), d.Stats.Names(d.suspects())
+	for i := range hops {
+		h, packet := &hops[i], b.packetAt(i)
+		isBlamed := len(blamed) == 0 || h.Name == walk.Fabric || slices.Contains(blamed, h.Node)
+		switch {
+		case f.broken != nil && h.Name == f.broken.Name:
+			*h = *f.broken
+		case b.first == b.last && d.isDroppedAt(h):
+			fact := d.Result.Facts[0]
+			h.State, h.Fact, h.Value, h.Expected = walk.Broken, fact.Fact, fact.Value, fact.Expected
+		case h.State == walk.OK && isBlamed && (packet == walk.Lost || b.first == len(hops)):
+			h.State = walk.Opaque
+		}
+		h.Packet = packet
+	}
+	return hops, causes.Selector{
+		Path: d.kindToFollow().String(), Source: d.Name(f.from), Destination: d.Name(f.to),
+		Family: d.Stats.Family.String(),
+	}
+}
+
+// layer returns where the cause lies.
+func (d *Diagnosis) layer() walk.Layer { return d.withoutPods(cmp.Or(d.Result.At, d.rule.At)) }
+
+func (in *Input) withoutPods(l walk.Layer) walk.Layer {
+	if in.isPlainHosts {
+		return l &^ (walk.Pod | walk.PodLink)
+	}
+	return l
+}
+
+// oddHop describes a broken hop that no rule explains, unless it may be intended.
+func (d *Diagnosis) oddHop() string {
+	h := d.broken
+	if h == nil || d.rule != d.pattern || isCluster(d.Input) || h.Name == walk.Fabric ||
+		h.Problem() == walk.WrongTable || h.Problem() == walk.OutsideEnd {
+		return ""
+	}
+	return fmt.Sprintf("On %s, one hop differs from healthy paths (%s: %s).", d.hopNode(), h.Fact, h.Value)
+}
