@@ -63,6 +63,7 @@ func (m *Matrix) Apply(u *Update, via string, now time.Time) (inSync bool, err e
 	} else {
 		m.changeCells(e, u)
 	}
+	e.outcomes = nextOutcomes(old, u, now, m.slots.find)
 	for _, o := range u.Outcomes {
 		p, slot := slices.Index(rttKinds[:], o.Kind), m.slots.find(o.Dest)
 		if p >= 0 && slot >= 0 {

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// diagnoseEvery is how often the matrix is diagnosed.
-	diagnoseEvery = time.Second
+	// firstRound is how long the first round waits.
+	firstRound = time.Second
 	// diagnoseShare bounds what diagnosis takes of a core in a big mesh: a round is followed by at
 	// least so many times its own duration of rest.
 	diagnoseShare = 4
@@ -35,6 +35,8 @@ type diagnosis struct {
 	open      atomic.Pointer[[]diagnose.Finding]
 	// asks are what agents should be asked, by name.
 	asks atomic.Pointer[map[string][]wire.LookUp]
+	// rechecks are the agents that each should probe now, by name.
+	rechecks atomic.Pointer[map[string][]uint64]
 	// nodePorts is how far the last round has checked NodePorts; nil if there was no port.
 	nodePorts atomic.Pointer[coverage.NodePorts]
 	// panicked is when it was last logged that a round panicked; run alone touches it.
@@ -45,7 +47,7 @@ type diagnosis struct {
 func (d *diagnosis) run(ctx context.Context) error {
 	tracker := diagnose.NewTracker()
 	known := map[string]bool{}
-	timer, due := time.NewTimer(diagnoseEvery), time.Now().Add(diagnoseEvery)
+	timer, due := time.NewTimer(firstRound), time.Now().Add(firstRound)
 	defer timer.Stop()
 	for {
 		select {
@@ -64,7 +66,8 @@ func (d *diagnosis) run(ctx context.Context) error {
 			d.nodePorts.Store(tracker.NodePorts())
 		}
 		d.ask(view, tracker.Questions())
-		pause := rest(diagnoseEvery, diagnoseShare, began)
+		d.recheck(view, tracker.Rechecks())
+		pause := rest(tracker.Pause(), diagnoseShare, began)
 		timer.Reset(pause)
 		due = time.Now().Add(pause)
 	}
@@ -156,6 +159,25 @@ func (d *diagnosis) ask(view *mesh.View, questions map[mesh.Key][]evidence.Quest
 func (d *diagnosis) lookUps(name string) []wire.LookUp {
 	if asks := d.asks.Load(); asks != nil {
 		return (*asks)[name]
+	}
+	return nil
+}
+
+// recheck publishes which agents the answers to the next updates ask to probe.
+func (d *diagnosis) recheck(view *mesh.View, ids map[mesh.Key][]uint64) {
+	byName := make(map[string][]uint64, len(ids))
+	for key, list := range ids {
+		if i, isThere := view.Find(key); isThere {
+			byName[view.Agent(i).Name] = list
+		}
+	}
+	d.rechecks.Store(&byName)
+}
+
+// rechecksOf returns the IDs of the agents that the agent of a name should probe now.
+func (d *diagnosis) rechecksOf(name string) []uint64 {
+	if byName := d.rechecks.Load(); byName != nil {
+		return (*byName)[name]
 	}
 	return nil
 }

@@ -315,6 +315,7 @@ func (s *Server) face(kept api.Store) (*api.Server, error) {
 		Coverage:      s.coverage.Load,
 		Deliveries:    s.deliveries,
 		LookUps:       s.diagnosis.lookUps,
+		Rechecks:      s.diagnosis.rechecksOf,
 		Trips:         &s.trips,
 		AllowUnsigned: s.cfg.AllowUnsigned,
 		ReportTTL:     s.cfg.ReportTTL,

@@ -28,6 +28,8 @@ type Tracker struct {
 	nodePorts services.NodePorts
 	alerts    track.Tracker
 	questions map[mesh.Key][]evidence.Question
+	// pending are the locations of the faults of paths that have no finding yet, in a large mesh.
+	pending []finding.Location
 }
 
 // NewTracker returns a Tracker without findings.
@@ -52,8 +54,19 @@ func (t *Tracker) Round(in Input) []Finding {
 	found := t.evaluate(&in, r)
 	alerts := t.alerts.Update(track.Round{
 		Candidates: found.candidates, Explained: found.explained, Awaited: t.roster.awaited(&in),
-		Sample: func(c *finding.Candidate) [probe.States]int { return sampleStates(&in, r.Stats, c) },
+		Sample: func(c *finding.Candidate) [probe.States]int {
+			if hasRecovered(r.Stats, c) {
+				return [probe.States]int{probe.OK: 1}
+			}
+			return sampleStates(&in, r.Stats, c)
+		},
 	})
+	t.pending = nil
+	for _, c := range found.candidates {
+		if in.View.IsSampled() && c.Class != locate.Fine && t.alerts.Firing(c.Key) == nil {
+			t.pending = append(t.pending, c.Location)
+		}
+	}
 	t.baseline.Learn(in.View, !slices.ContainsFunc(found.candidates, hidesBaseline), in.Now)
 	t.baseline.LearnPolicies(in.Policies, workingConnections(r, found.services), in.View.Len(), in.Now)
 	var findings []Finding
@@ -62,6 +75,12 @@ func (t *Tracker) Round(in Input) []Finding {
 	}
 	slices.SortFunc(findings, func(a, b Finding) int { return a.Compare(&b) })
 	return findings
+}
+
+// hasRecovered reports whether the newest votes clear a finding. They are too few to clear a pair.
+func hasRecovered(stats []*locate.PathStats, c *finding.Candidate) bool {
+	isBad := func(p *locate.PathStats) bool { return !p.HasRecovered(c.Class, c.Nodes) }
+	return c.Location.Scope != locate.ScopePair && !c.IsPartial && len(stats) > 0 && !slices.ContainsFunc(stats, isBad)
 }
 
 // locate reads the paths of each address family in use.
@@ -129,6 +148,34 @@ func hidesBaseline(c *finding.Candidate) bool {
 
 // Questions are the look-ups that each agent should make for the next round; none while nothing is wrong.
 func (t *Tracker) Questions() map[mesh.Key][]evidence.Question { return t.questions }
+
+// Pause returns how long to wait for the next round. It is shorter while a large mesh has a fault without a finding,
+// since its rows take longer to come.
+func (t *Tracker) Pause() time.Duration {
+	if len(t.pending) > 0 {
+		return time.Second / 4
+	}
+	return time.Second
+}
+
+// Rechecks returns the IDs of the agents that each agent should probe now: those of the other node of a pair that is
+// suspected. In a large mesh, its other paths would have their turn minutes later.
+func (t *Tracker) Rechecks() map[mesh.Key][]uint64 {
+	rechecks := map[mesh.Key][]uint64{}
+	for _, l := range t.pending {
+		if l.Scope != locate.ScopePair {
+			continue
+		}
+		for k := range mesh.PathKind(mesh.PathKinds) {
+			from, to := k.Ends()
+			for i, node := range l.Nodes {
+				source := mesh.Key{Node: node, Network: from}
+				rechecks[source] = append(rechecks[source], mesh.Key{Node: l.Nodes[len(l.Nodes)-1-i], Network: to}.ID())
+			}
+		}
+	}
+	return rechecks
+}
 
 // NodePorts returns how far the last round has checked Input.NodePort, which must not have been 0.
 func (t *Tracker) NodePorts() *coverage.NodePorts {

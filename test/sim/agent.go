@@ -33,7 +33,7 @@ type Agent struct {
 	held        []held
 	swept       time.Duration
 	expired     time.Duration
-	rows        sender
+	rows        reporting
 }
 
 const (
@@ -92,7 +92,7 @@ func (c *Cluster) start(p Place, skew time.Duration) (*Agent, error) {
 		return nil, err
 	}
 	a.engine = engine
-	a.rows.reporter = core.NewReporter(c.wall(), a.self.ID(), engine, a.echo)
+	a.rows.measurements, a.rows.sender = core.NewMeasurements(engine, a.echo), core.NewSender(c.wall(), a.self.ID(), 1)
 	a.reg.Alive(a.self, c.wall())
 	c.agents = append(c.agents, a)
 	for f := range mesh.Family(mesh.Families) {

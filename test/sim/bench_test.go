@@ -1,6 +1,7 @@
 package sim_test
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -49,11 +50,12 @@ func newExcerpt(b *testing.B, nodes, few int, isDropped func(from, to mesh.Netwo
 		key := mesh.Key{Node: fmt.Sprint("node", i/2), Network: mesh.Network(i % 2)}
 		at := netip.AddrPortFrom(agentAddr(i/2, key.Network), 8095)
 		net.Attach(at, responder)
-		targets = append(targets, probe.Target{ID: key.ID(), Addr: at, Bytes: 1450})
+		sibling := mesh.Key{Node: key.Node, Network: 1 - key.Network}
+		targets = append(targets, probe.Target{ID: key.ID(), Sibling: sibling.ID(), Addr: at, Bytes: 1450})
 	}
 	for i, self := range targets[:few*mesh.Networks] {
 		e, err := probe.NewEngine(probe.Config{Self: self.ID, Boot: 1, IPv4: true, Clock: s.clock.Now,
-			Transport: net.Port(self.Addr.Addr())})
+			Budget: probe.DefaultBudget, Transport: net.Port(self.Addr.Addr())})
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -96,38 +98,45 @@ func (s *excerpt) hasLost(e *probe.Engine, node int) bool {
 	})
 }
 
-// BenchmarkPairAmong5000 prints how long it takes, in virtual time, until one of two nodes that lose each other has a
-// failing path. Nobody else sees such a fault, so nobody warns of it.
-func BenchmarkPairAmong5000(b *testing.B) {
-	const few, turn = 16, 45 * time.Second
-	for name, isDropped := range map[string]func(from, to mesh.Network) bool{
-		"all paths":  func(_, _ mesh.Network) bool { return true },
-		"pod-to-pod": func(from, to mesh.Network) bool { return from == mesh.Pod && to == mesh.Pod },
-	} {
-		b.Run(name, func(b *testing.B) {
-			s := newExcerpt(b, 5000, few, isDropped)
-			s.run(2 * turn)
-			var took []time.Duration
-			for other := 1; other < few; other++ { // every pair once
-				s.partner = make([]int, few)
-				for n := range s.partner {
-					s.partner[n] = n ^ other
-				}
-				found := s.run(turn)
-				for n, partner := range s.partner {
-					if found[n] == 0 {
-						b.Fatalf("node %d has not lost node %d within %v", n, partner, turn)
-					}
-					if n < partner {
-						took = append(took, min(found[n], found[partner]))
-					}
-				}
-			}
-			slices.Sort(took)
-			b.ReportMetric(0, "ns/op")
-			b.ReportMetric(took[len(took)/2].Seconds(), "p50-s")
-			b.ReportMetric(took[len(took)*95/100].Seconds(), "p95-s")
-			b.ReportMetric(took[len(took)-1].Seconds(), "max-s")
+// BenchmarkPair prints how long it takes, in virtual time, until one of two nodes that lose each other has a failing
+// path. No other agent sees such a fault, so none warns of it.
+func BenchmarkPair(b *testing.B) {
+	for _, nodes := range []int{5000, 15000} {
+		b.Run(fmt.Sprint(nodes, "/all paths"), func(b *testing.B) {
+			benchmarkPair(b, nodes, 4, func(_, _ mesh.Network) bool { return true })
+		})
+		b.Run(fmt.Sprint(nodes, "/pod-to-pod"), func(b *testing.B) {
+			benchmarkPair(b, nodes, 1, func(from, to mesh.Network) bool { return from == mesh.Pod && to == mesh.Pod })
 		})
 	}
+}
+
+// benchmarkPair cuts every pair of a few nodes once, for one in so many parts of a turn.
+func benchmarkPair(b *testing.B, nodes int, parts time.Duration, isDropped func(from, to mesh.Network) bool) {
+	const few = 8
+	s := newExcerpt(b, nodes, few, isDropped)
+	turn := s.engines[0][0].Periods()[probe.UDP]
+	s.run(4 * turn) // until the rotations are in phase
+	var took []time.Duration
+	for other := 1; other < few; other++ {
+		s.partner = make([]int, few)
+		for n := range s.partner {
+			s.partner[n] = n ^ other
+		}
+		found := s.run(turn / parts)
+		for n, partner := range s.partner {
+			first := min(cmp.Or(found[n], turn), cmp.Or(found[partner], turn))
+			if first == turn {
+				b.Fatalf("nodes %d and %d have not lost each other within %v", n, partner, turn/parts)
+			}
+			if n < partner {
+				took = append(took, first)
+			}
+		}
+	}
+	slices.Sort(took)
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(took[len(took)/2].Seconds(), "p50-s")
+	b.ReportMetric(took[len(took)*95/100].Seconds(), "p95-s")
+	b.ReportMetric(took[len(took)-1].Seconds(), "max-s")
 }

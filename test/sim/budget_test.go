@@ -211,6 +211,7 @@ func (f *follower) until(limit time.Duration, open int) (took time.Duration, isR
 		took += time.Second
 		v := f.c.View()
 		found := f.tracker.Round(diagnose.Input{View: v, Now: v.Generated})
+		f.c.Recheck(f.tracker.Rechecks())
 		found = slices.DeleteFunc(found, func(x diagnose.Finding) bool { return x.ClosedAt != nil })
 		for i := range found {
 			if got := fmt.Sprint(found[i].Kind, " ", found[i].Location.Nodes); got != f.want {

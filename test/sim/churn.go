@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"netchecker/mesh"
-	core "netchecker/mesh/agent"
 )
 
 const (
@@ -93,7 +92,7 @@ func (c *Cluster) Start(p Place, skew time.Duration) error {
 // Leave lets an agent go on purpose: it says so to the server and to gossip, answers on as a lame
 // duck, and ends.
 func (c *Cluster) Leave(a *Agent) {
-	a.report(core.Inputs{Leaving: true})
+	a.report(true)
 	a.asking, a.left = false, true
 	c.tell(a)
 	c.at(c.now+lameDuck, func() { c.end(a, true) })

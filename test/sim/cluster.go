@@ -27,9 +27,11 @@ type Config struct {
 	Rate  int // -probe-rate of every agent; 0: the default
 	// Budget returns -traffic-budget of the agent in a place; nil: the default.
 	Budget func(Place) int
-	MTU    uint16 // of the host network; 0: 1500
-	Seed   uint64
-	Dual   bool // IPv4 and IPv6
+	// Released chooses the agents that send rows, as released versions do; nil: none.
+	Released func(Place) bool
+	MTU      uint16 // of the host network; 0: 1500
+	Seed     uint64
+	Dual     bool // IPv4 and IPv6
 	// NewsDelay is how long what happens to an agent takes to reach a member, itself among them
 	// when it learns of the mesh; nil: 0.1 to 1 s.
 	NewsDelay func(random *rand.Rand) time.Duration
@@ -168,7 +170,10 @@ func (c *Cluster) Agents() []*Agent { return c.agents }
 // View is what the server says now.
 func (c *Cluster) View() *mesh.View { return c.server.matrix.View(c.server.clock()) }
 
-// Rows returns what the rows since the start cost.
+// Recheck sets which agents the server's answers ask each agent to probe.
+func (c *Cluster) Recheck(ids map[mesh.Key][]uint64) { c.server.rechecks = ids }
+
+// Rows returns what the updates since the start cost.
 func (c *Cluster) Rows() RowStats { return c.rows }
 
 // Peak is the most probes that any agent sent within one second.

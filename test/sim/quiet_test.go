@@ -32,6 +32,7 @@ func (d *doctor) live(length time.Duration) {
 		d.Run(time.Second)
 		v := d.View()
 		d.rounds++
+		d.Recheck(d.tracker.Rechecks())
 		for _, f := range d.tracker.Round(diagnose.Input{View: v, Now: v.Generated}) {
 			if !d.said[f.Summary] {
 				d.said[f.Summary] = true

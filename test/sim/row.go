@@ -3,19 +3,18 @@ package sim
 import (
 	"time"
 
-	"netchecker/mesh"
 	core "netchecker/mesh/agent"
 	"netchecker/probe"
 )
 
-// sender is the part of an agent that sends its rows: the real reporter, and a model of api/client.
-type sender struct {
-	reporter  *core.Reporter
-	busyUntil time.Duration // when the last delivery ends
-	buf       []byte
-	knows     mesh.TableHash // the table that the server has seen
-	relay     *Agent         // who relayed last; nil while the direct way works
-	directAt  time.Duration  // when the direct way is tried again
+// reporting is the part of an agent that sends its updates: the real sender, and a model of api/client.
+type reporting struct {
+	measurements *core.Measurements
+	sender       *core.Sender
+	isBusy       bool          // a delivery is under way
+	index        uint64        // the hash of the server's index
+	relay        *Agent        // who relayed last; nil while the direct way works
+	directAt     time.Duration // when the direct way is tried again
 }
 
 const (
@@ -27,24 +26,56 @@ const (
 	maxRelays = 6
 )
 
-// sendRows sends a row when one is due.
+// sendRows sends an update when one is due.
 func (a *Agent) sendRows() {
-	if a.cluster.now < a.rows.busyUntil {
-		return
+	r, now := &a.rows, a.cluster.wall()
+	if asked, heard := signalled(a.engine.Changed()), signalled(a.echo.Changed()); asked || heard {
+		r.sender.Hurry(now)
+		r.measurements.Collect(now, r.sender)
 	}
-	asked, heard := signalled(a.engine.Changed()), signalled(a.echo.Changed())
-	a.report(core.Inputs{Changed: asked || heard})
+	if !r.isBusy && !now.Before(r.sender.Due()) {
+		a.report(false)
+	}
 }
 
-// report completes the inputs of the reporter, and does what it says.
-func (a *Agent) report(in core.Inputs) {
-	in.Self, in.Plan = a.self, a.plan
-	now := a.cluster.wall()
-	if do := a.rows.reporter.Step(now, in); do.Row != nil {
-		took := a.deliver(do.Row, do.Paths)
-		a.rows.reporter.Sent(now, now.Add(took), a.plan.Nodes)
-		a.rows.busyUntil = a.cluster.now + took
+// report sends an update, or a row if the agent is of a released version.
+func (a *Agent) report(isLeaving bool) {
+	c, r, now := a.cluster, &a.rows, a.cluster.wall()
+	if r.isBusy {
+		r.sender = r.sender.Fork()
 	}
+	sender, nodes := r.sender, a.plan.Nodes
+	head := r.measurements.Read(now, a.self, a.plan, sender)
+	head.Leaving = isLeaving
+	var deliver func(via string)
+	if c.cfg.Released != nil && c.cfg.Released(a.Place) {
+		row := r.measurements.Row(now, sender, head)
+		deliver = func(via string) {
+			c.server.put(row, via)
+			sender.RowAccepted(c.wall(), nodes)
+		}
+	} else {
+		u, index := r.measurements.Update(now, sender, head), a.plan.Index
+		if index.Hash() != r.index {
+			index = nil
+		}
+		deliver = func(via string) {
+			ack, rechecks := c.server.apply(u, index, via)
+			sender.Acked(c.wall(), ack)
+			r.index = ack.Index
+			a.engine.Request(rechecks)
+		}
+	}
+	via, wait, isFound := a.findWay()
+	r.isBusy = true
+	c.at(c.now+wait+wayDelay(a.Place, serverPlace), func() {
+		if r.isBusy = false; isFound {
+			deliver(via)
+			return
+		}
+		c.rows.Undelivered++
+		sender.Failed(c.wall(), 0)
+	})
 }
 
 func signalled(ch <-chan struct{}) bool {
@@ -56,40 +87,37 @@ func signalled(ch <-chan struct{}) bool {
 	}
 }
 
-// deliver sends the row to the server, directly or through a peer, and returns how long that takes
-// the agent.
-func (a *Agent) deliver(row *mesh.Row, paths []probe.PathStatus) time.Duration {
+// findWay returns the peer that relays a message, "" for the direct way, and how long it takes to find that out.
+func (a *Agent) findWay() (via string, wait time.Duration, isFound bool) {
 	c, s := a.cluster, &a.rows
-	wait := time.Duration(0)
 	if c.now >= s.directAt {
 		if c.exchange(a.Place, serverPlace) {
 			s.relay = nil
-			a.post(row, "", 0)
-			return 0
+			return "", 0, true
 		}
 		wait = hedgeAfter
 		s.directAt = c.now + retryDirect
 	}
-	for _, peer := range a.relays(paths) {
+	for _, peer := range a.relays(s.measurements.Paths()) {
 		if peer.pausedUntil <= c.now && c.exchange(a.Place, peer.Place) && c.exchange(peer.Place, serverPlace) {
 			s.relay = peer
-			a.post(row, peer.Key().String(), wait)
-			return wait
+			return peer.Key().String(), wait, true
 		}
 	}
 	s.relay = nil
-	c.rows.Undelivered++
-	return core.RowTimeout
+	return "", core.RowTimeout, false
 }
 
-// exchange reports whether a small tcp exchange from one place to another succeeds.
+// exchange reports whether a small tcp exchange from one place to another succeeds. Each way has one retransmission
+// before the client gives up.
 func (c *Cluster) exchange(from, to Place) bool {
 	p := Packet{Source: from, Destination: to, Kind: probe.TCP, Size: 1200, Flow: 1 << 30, Row: true}
-	if c.judge(&p).Drop {
-		return false
+	for _, p.Reply = range [...]bool{false, true} {
+		if first := c.judge(&p); first.Drop && c.judge(&p).Drop {
+			return false
+		}
 	}
-	p.Reply = true
-	return !c.judge(&p).Drop
+	return true
 }
 
 // relays are the running peers to ask, beginning with the one that relayed last.
@@ -103,24 +131,4 @@ func (a *Agent) relays(paths []probe.PathStatus) (out []*Agent) {
 		}
 	}
 	return out[:min(len(out), maxRelays)]
-}
-
-// post encodes the row and hands it to the server after a delay, with its table where the server does not know that.
-func (a *Agent) post(row *mesh.Row, via string, delay time.Duration) {
-	c, s := a.cluster, &a.rows
-	withTable := core.SendsTable(row.Table, s.knows)
-	s.buf = c.codec.Encode(s.buf[:0], row, withTable)
-	body := append([]byte(nil), s.buf...)
-	c.rows.count(body, row.Table.Len(), withTable)
-	s.knows = row.Table.Hash()
-	c.at(c.now+delay+wayDelay(a.Place, serverPlace), func() {
-		if c.server.accept(body, via) {
-			return
-		}
-		full := c.codec.Encode(nil, row, true)
-		c.rows.count(full, row.Table.Len(), true)
-		if !c.server.accept(full, via) {
-			panic("sim: the server refuses a row with its table")
-		}
-	})
 }

@@ -8,23 +8,23 @@ import (
 	"netchecker/mesh"
 )
 
-// server takes rows as the real one does, without HTTP.
+// server takes updates and rows as the real one does, without HTTP.
 type server struct {
-	cluster *Cluster
-	matrix  *mesh.Matrix
-	tables  *mesh.Tables
-	reg     *mesh.Registry
-	roster  *mesh.Roster
-	seen    map[mesh.Agent]bool
-	skew    time.Duration // of its clock
-	expired time.Duration
+	cluster  *Cluster
+	matrix   *mesh.Matrix
+	indexes  mesh.Indexes
+	rechecks map[mesh.Key][]uint64
+	reg      *mesh.Registry
+	roster   *mesh.Roster
+	seen     map[mesh.Agent]bool
+	skew     time.Duration // of its clock
+	expired  time.Duration
 }
 
 func newServer(c *Cluster) *server {
 	return &server{
 		cluster: c,
 		matrix:  mesh.NewMatrix(),
-		tables:  &mesh.Tables{},
 		reg:     mesh.NewRegistry(retain, leftRetain),
 		seen:    map[mesh.Agent]bool{},
 	}
@@ -32,23 +32,45 @@ func newServer(c *Cluster) *server {
 
 func (s *server) clock() time.Time { return s.cluster.wall().Add(s.skew) }
 
-// accept reads a row; false asks for it once more with its table.
-func (s *server) accept(body []byte, via string) bool {
-	row, err := s.cluster.codec.Decode(body, s.tables)
+// apply takes an update over the wire, and returns the answer.
+func (s *server) apply(sent *mesh.Update, index *mesh.Index, via string) (ack mesh.Ack, rechecks []uint64) {
+	c := s.cluster
+	body := c.codec.EncodeUpdate(nil, sent, index)
+	c.rows.count(body)
+	u, err := c.codec.DecodeUpdate(body, &s.indexes)
 	if errors.Is(err, mesh.ErrUnknownTable) {
-		return false
+		return s.apply(sent, nil, via)
 	}
 	if err != nil {
-		panic(fmt.Sprintf("sim: a row that an agent encoded: %v", err))
+		panic(fmt.Sprintf("sim: an update that an agent encoded: %v", err))
 	}
-	if !s.seen[row.Source] {
-		s.seen[row.Source] = true
-		s.reg.Hint(row.Source, s.clock())
+	s.sight(u.Head.Source)
+	inSync, err := s.matrix.Apply(u, via, s.clock())
+	if err != nil {
+		c.rows.Refused++
+	} else if ack.Sequence = u.Head.Sequence; !inSync {
+		panic("sim: the matrix differs from the row of " + u.Head.Source.Name)
 	}
+	agents := len(s.reg.Roster().Agents)
+	ack.SetPace(mesh.PaceFor(agents, mesh.UpdateRate))
+	ack.Full, ack.Details = errors.Is(err, mesh.ErrNoBase), mesh.DetailsFor(agents)
+	ack.Index = s.indexes.Follow(s.reg.Roster())
+	return ack, s.rechecks[u.Head.Source.Key]
+}
+
+// put takes the row of a released agent.
+func (s *server) put(row *mesh.Row, via string) {
+	s.sight(row.Source)
 	if err := s.matrix.Put(row, via, s.clock()); err != nil {
 		s.cluster.rows.Refused++
 	}
-	return true
+}
+
+func (s *server) sight(a mesh.Agent) {
+	if !s.seen[a] {
+		s.seen[a] = true
+		s.reg.Hint(a, s.clock())
+	}
 }
 
 func (s *server) step() {
@@ -63,36 +85,20 @@ func (s *server) step() {
 	}
 }
 
-// RowStats counts the rows that were encoded.
+// RowStats counts the updates that were encoded.
 type RowStats struct {
-	Rows, Bytes, Largest int
-	// Tables and TableBytes count those that carried their table.
-	Tables, TableBytes int
-	// Columns sums the paths that the rows spoke of.
-	Columns int
-	// Undelivered rows found no way to the server; Refused ones the matrix did not take.
+	Updates, Bytes, Largest int
+	// Undelivered messages found no way to the server; Refused ones the matrix did not take.
 	Undelivered, Refused int
 }
 
-func (r *RowStats) count(body []byte, columns int, withTable bool) {
-	if withTable {
-		r.Tables++
-		r.TableBytes += len(body)
-		return
-	}
-	r.Rows++
+func (r *RowStats) count(body []byte) {
+	r.Updates++
 	r.Bytes += len(body)
-	r.Columns += columns
 	r.Largest = max(r.Largest, len(body))
 }
 
-// String says what a row and a path cost.
+// String says what an update costs.
 func (r RowStats) String() string {
-	if r.Rows == 0 || r.Columns == 0 {
-		return "no rows"
-	}
-	return fmt.Sprintf("%d rows, %d bytes on average, %.2f bytes a path, largest %d; "+
-		"%d rows with their table, %d bytes on average",
-		r.Rows, r.Bytes/r.Rows, float64(r.Bytes)/float64(r.Columns), r.Largest,
-		r.Tables, r.TableBytes/max(r.Tables, 1))
+	return fmt.Sprintf("%d updates, %d bytes on average, largest %d", r.Updates, r.Bytes/max(r.Updates, 1), r.Largest)
 }

@@ -51,6 +51,7 @@ func TestFaultsAreCalledTheSameWhereTurnsAreLong(t *testing.T) {
 						c.Run(time.Second)
 						v := c.View()
 						found := tracker.Round(diagnose.Input{View: v, Now: v.Generated})
+						c.Recheck(tracker.Rechecks())
 						open = 0
 						for i := range found {
 							f := &found[i]

@@ -1,43 +1,28 @@
 package locate
 
 import (
-	"hash/fnv"
+	"cmp"
 	"slices"
 
 	"netchecker/mesh"
 )
 
-// bucket is a set of nodes that fail to reach exactly the same nodes.
-type bucket struct {
-	members []int
-	// own and set are hashes of the members and of the nodes that they fail to reach.
-	own, set uint64
-}
-
-// misses says of every node, for each kind of path, how many nodes it fails to reach and a hash of
-// which.
-type misses struct {
-	hash  []uint64
-	sets  [mesh.PathKinds][]uint64
-	fails [mesh.PathKinds][]int32
-}
-
-// divided looks for a split: nodes that all fail to reach the same other nodes, and vice versa,
-// while each part is well inside. Sets are compared by their hashes, so that half of all paths
-// being dead costs one look at each.
+// divided looks for a split: parts that do not reach each other by a kind of path, while each is well inside.
 func (p *PathStats) divided(c Class, x *excuse) (Suspect, bool) {
-	if len(p.Nodes) < 4 {
+	if len(p.Nodes) < 4 || x.groups > 0 && x.between[c] != 0 {
 		return Suspect{}, false
 	}
-	var m *misses
-	for _, k := range [...]mesh.PathKind{hh, pp, hp, ph} {
-		if !p.mayDivide(c, k) {
+	concerned, kinds := p.concerned(c, x), [...]mesh.PathKind{hh, pp, hp, ph}
+	for _, k := range kinds {
+		if concerned[k] == nil {
 			continue
 		}
-		if m == nil {
-			m = p.misses(c, x)
-		}
-		if parts := p.parts(c, k, m); parts != nil {
+		if parts := p.newGraph(c, k, x).colour(concerned[k]); parts != nil {
+			for _, other := range kinds { // a node may have only one agent that reports
+				if len(slices.Concat(parts...)) < len(p.Nodes) {
+					p.newGraph(c, other, x).addOthers(parts)
+				}
+			}
 			return p.excuseGroups(parts, false, c, x), true
 		}
 	}
@@ -47,81 +32,90 @@ func (p *PathStats) divided(c Class, x *excuse) (Suspect, bool) {
 	return Suspect{}, false
 }
 
-// mayDivide reports whether the counts allow a split: if m nodes fail to reach f others each, then
-// as many nodes are missed by m. Parts of one size cannot be told apart here, hence the least of
-// what m may be; a few nodes may be dead besides.
-func (p *PathStats) mayDivide(c Class, k mesh.PathKind) bool {
-	alike := map[int32]int32{}
-	into := make([]int32, len(p.Nodes))
-	for n := range p.Nodes {
-		t := &p.tallies[n]
-		into[n] = t.reached(c, k, In)
-		if f := t.reached(c, k, Out); f >= 2 {
-			alike[f]++
-		}
-	}
-	slices.Sort(into)
-	for f, m := range alike {
-		least := max(f-f/4-2, 2)
-		if m >= 2 && into[int32(len(into))-least] >= min(m, f, int32(len(p.Nodes))-f) {
-			return true
-		}
-	}
-	return false
-}
+// isOf reports whether a path of one class speaks for a split of class c.
+func isOf(path, c Class) bool { return path == c || c == Lossy && path == Unreachable }
 
-// reached is the number of bad paths that speak for class c in a search for splits.
-func (t *tally) reached(c Class, k mesh.PathKind, w Way) int32 {
-	if c == Lossy {
-		return t.bad[Lossy][k][w] + t.bad[Unreachable][k][w]
-	}
-	return t.bad[c][k][w]
-}
-
-// misses makes one pass over all bad paths.
-func (p *PathStats) misses(c Class, x *excuse) *misses {
-	m := &misses{hash: make([]uint64, len(p.Nodes))}
-	for n := range p.Nodes {
-		m.hash[n] = nameHash(p.Nodes[n].Name)
-	}
-	for k := range m.sets {
-		m.sets[k], m.fails[k] = make([]uint64, len(p.Nodes)), make([]int32, len(p.Nodes))
-	}
-	p.eachOf(c, func(a, b int32, k mesh.PathKind, bad Class) {
-		if bad != c && (c != Lossy || bad != Unreachable) || x.any && x.explained(c, k, a, b) {
-			return
+// concerned returns the nodes that fail to reach several others by each kind of path. They are nil unless at least two
+// of them are missed by several others too.
+func (p *PathStats) concerned(c Class, x *excuse) (nodes [mesh.PathKinds][]int) {
+	cells := make([][mesh.PathKinds][Ways]int32, len(p.Nodes))
+	p.eachBad(c, func(v vote) {
+		if isOf(v.class, c) && !x.explained(c, v.kind, v.a, v.b) {
+			cells[v.a][v.kind][Out]++
+			cells[v.b][v.kind][In]++
 		}
-		m.sets[k][a] ^= m.hash[b]
-		m.fails[k][a]++
 	})
-	return m
-}
-
-func nameHash(name string) uint64 {
-	h := fnv.New64a()
-	h.Write([]byte(name))
-	return h.Sum64()
-}
-
-// missed are the nodes that a node fails to reach by a kind of path.
-func (p *PathStats) missed(c Class, n int, k mesh.PathKind) (list []int) {
-	from, to := k.Ends()
-	at := p.Nodes[n].Agent[from]
-	if at < 0 {
-		return nil
-	}
-	ends := p.ends()
-	bad, states := p.View.BadOf(int(at), new([]uint32))
-	place := p.View.PlacesOf(int(at))
-	for _, col := range bad {
-		at := place[col>>2]
-		if at == mesh.NoPlace || ends[at] == noEnd || mesh.Network(ends[at]&1) != to || int(ends[at]>>1) == n {
-			continue
+	for k := range mesh.PathKind(mesh.PathKinds) {
+		missed := 0
+		for n := range p.Nodes {
+			several := func(w Way) bool { return max(cells[n][k][w], p.tallies[n].bad[c][k][w]) >= 2 }
+			if !several(Out) {
+				continue
+			}
+			if nodes[k] = append(nodes[k], n); several(In) {
+				missed++
+			}
 		}
-		if got := badClass(col, states); got == c || c == Lossy && got == Unreachable {
-			list = append(list, int(ends[at]>>1))
+		if missed < 2 {
+			nodes[k] = nil
 		}
 	}
-	slices.Sort(list)
-	return list
+	return nodes
+}
+
+// excuseGroups makes a split a suspect and excuses the paths between its parts.
+func (p *PathStats) excuseGroups(parts [][]int, silent bool, c Class, x *excuse) Suspect {
+	for n := range x.group {
+		x.group[n] = -1
+	}
+	for _, part := range parts {
+		slices.Sort(part)
+	}
+	slices.SortFunc(parts, func(a, b []int) int { return cmp.Or(len(b)-len(a), slices.Compare(a, b)) })
+	members := len(slices.Concat(parts...))
+	paths := 0
+	for g, part := range parts {
+		for _, n := range part {
+			if x.group[n] = int16(g); !p.isSilent(n) {
+				paths += members - len(part)
+			}
+		}
+	}
+	s := newSuspect(c, ScopeGroups)
+	s.Groups, s.Silent, s.Witnesses = parts, silent, len(parts[0])
+	across := p.across(parts, c, x)
+	for k := range mesh.PathKind(mesh.PathKinds) {
+		s.Cells.Bad[k][Out], s.Cells.Known[k][Out] = effective(&across, c, k, Out), across.known[k][Out]
+		if s.Cells.At(k, Out) != good {
+			s.Weight += p.weight(&s.Cells, k, Out, paths)
+			x.between[c] |= 1 << k
+		}
+	}
+	if c == Unreachable {
+		for other := range x.between {
+			x.between[other] |= x.between[c]
+		}
+	}
+	x.groups, x.any = len(parts), true
+	p.count(c, x)
+	return s
+}
+
+// across counts the votes between the parts of a split. Small parts of a large mesh have few, so it adds some cells.
+func (p *PathStats) across(parts [][]int, c Class, x *excuse) (t tally) {
+	for _, v := range p.poll(c).votes {
+		a, b := x.group[v.a], x.group[v.b]
+		if v.counts[In] && a >= 0 && b >= 0 && a != b {
+			t.add(v.kind, Out, v.class)
+		}
+	}
+	if !p.View.IsSampled() || t.known[hh][Out]+t.known[pp][Out] >= 2*witnesses {
+		return t
+	}
+	for _, a := range Spread(parts[0], 8) {
+		for _, b := range Spread(parts[1], 8) {
+			p.between(a, b, func(path *mesh.Path, _ Way, is Class) { t.add(path.Kind(), Out, is) })
+		}
+	}
+	return t
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"netchecker/mesh"
-	"netchecker/probe"
 )
 
 // goneTogether finds nodes that nobody reaches by any kind of path, that do not report and that went
@@ -18,14 +17,21 @@ func (p *PathStats) goneTogether(c Class, x *excuse) [][]int {
 	}
 	quiet := p.quiet()
 	if len(quiet) < 2 {
-		return p.gone(x)
+		return p.gone()
 	}
-	speaks := slices.Clone(p.Speaks)
-	p.hush(quiet)
+	speaks, polls := slices.Clone(p.Speaks), p.polls
+	for _, n := range quiet {
+		for _, at := range p.Nodes[n].Agent {
+			if at >= 0 {
+				p.Speaks[at] = false
+			}
+		}
+	}
+	clear(p.polls[:])
 	p.count(c, x)
-	parts := p.gone(x)
+	parts := p.gone()
 	if parts == nil { // then they may have nothing to tell
-		p.Speaks = speaks
+		p.Speaks, p.polls = speaks, polls
 		p.count(c, x)
 	}
 	return parts
@@ -34,29 +40,46 @@ func (p *PathStats) goneTogether(c Class, x *excuse) [][]int {
 // quiet are the nodes that others have lost without a word from them since, though an agent tells at once when it loses
 // others, or hears no more of them. What their last rows say was before that.
 func (p *PathStats) quiet() (list []int) {
-	patience := mesh.RowDelay(0, 0, len(p.Nodes)) + 5*time.Second // the row, and all ways on which it may come
+	isOverdue := false
 	for n := range p.Nodes {
-		if p.isSilent(n) || p.tallies[n].bad[Unreachable][hh][In]+p.tallies[n].bad[Unreachable][pp][In] < 2 {
+		if t := &p.tallies[n]; !t.losesMany(In) || t.losesMany(Out) || p.isSilent(n) {
 			continue
 		}
-		last, lost, asked := p.lastWord(n), 0, 0
-		if p.View.Generated.Sub(last) <= patience { // nobody can have lost it so long before
+		silence, patience := p.View.Generated.Sub(p.lastWord(n)), p.Patience(n)
+		if silence <= patience {
 			continue
 		}
-		for _, a := range Spread(p.All(), 16) {
-			if a == n || p.isSilent(a) {
-				continue
-			}
-			asked++
-			if began, _ := p.lostSince(a, n); began.After(last) && p.View.Generated.Sub(began) > patience {
-				lost++
-			}
+		lostFor := p.poll(Unreachable).nodes[n].lostFor - verdictTime
+		if began, _ := p.lostAt(n); !began.IsZero() {
+			lostFor = max(lostFor, p.View.Generated.Sub(began))
 		}
-		if 4*lost >= asked && lost >= 2 {
-			list = append(list, n)
+		if lostFor < silence {
+			list, isOverdue = append(list, n), isOverdue || lostFor > patience
 		}
 	}
+	if !isOverdue { // the few votes of one node seldom show when the loss of all began
+		return nil
+	}
 	return list
+}
+
+// losesMany reports whether a quarter of the paths of a way are dead.
+func (t *tally) losesMany(w Way) bool {
+	lost := t.bad[Unreachable][hh][w] + t.bad[Unreachable][pp][w]
+	return lost >= 2 && 4*lost >= t.known[hh][w]+t.known[pp][w]
+}
+
+// verdictTime is how long after the first lost vote its path fails.
+const verdictTime = time.Second
+
+// Patience is how long after the others have lost a node its own agents may take to report, if they still can.
+func (p *PathStats) Patience(n int) time.Duration {
+	for _, i := range p.Nodes[n].Agent {
+		if i >= 0 && !p.View.SendsUpdates(int(i)) {
+			return mesh.RowDelay(0, 0, len(p.Nodes)) + 5*time.Second // the row, and all ways on which it may come
+		}
+	}
+	return 2500 * time.Millisecond
 }
 
 // lastWord is when the last row of a node came.
@@ -72,51 +95,36 @@ func (p *PathStats) lastWord(n int) (last time.Time) {
 	return last
 }
 
-// hush takes the word from nodes.
-func (p *PathStats) hush(nodes []int) {
-	for _, n := range nodes {
-		for _, at := range p.Nodes[n].Agent {
-			if at >= 0 {
-				p.Speaks[at] = false
-			}
-		}
-	}
-}
-
 // gone is goneTogether for nodes that do not speak.
-func (p *PathStats) gone(x *excuse) [][]int {
+func (p *PathStats) gone() [][]int {
 	var gone []moment
 	var rest []int
 	for n := range p.Nodes {
 		switch {
 		case !p.isSilent(n):
 			rest = append(rest, n)
-		case p.unreached(n, x):
+		case p.unreached(n):
 			gone = append(gone, moment{n, time.Time{}})
 		}
 	}
 	if len(gone) < 2 || len(rest) < 2 {
 		return nil
 	}
-	list := together(gone, p.date(gone, rest))
+	list := together(gone, p.date(gone))
 	if len(list) < 2 || len(list) <= 3 && !p.zonesAgree(list) {
 		return nil
 	}
 	return [][]int{rest, list}
 }
 
-// date finds out when nodes were lost, as far as some of the rest tell, and returns how far apart the beginnings
-// of one event may be seen.
-func (p *PathStats) date(gone []moment, rest []int) (slack time.Duration) {
-	slack = sameMoment
+// date finds out when nodes were lost, and returns how far apart the beginnings of one event may be seen. An agent
+// confirms the loss of many nodes one after the other.
+func (p *PathStats) date(gone []moment) (slack time.Duration) {
+	const perNode = 200 * time.Millisecond
+	slack = max(sameMoment, time.Duration(len(gone))*perNode)
 	for i := range gone {
-		for _, a := range Spread(rest, 4) {
-			began, interval := p.lostSince(a, gone[i].node)
-			slack = max(slack, interval*3/2)
-			if !began.IsZero() && (gone[i].at.IsZero() || began.Before(gone[i].at)) {
-				gone[i].at = began
-			}
-		}
+		began, interval := p.lostAt(gone[i].node)
+		gone[i].at, slack = began, max(slack, interval*3/2)
 	}
 	return slack
 }
@@ -161,40 +169,32 @@ type moment struct {
 	at   time.Time
 }
 
-// unreached reports whether the known paths to a node from others are dead by every kind, host paths among them
-// where there are any. In a large mesh the last of thousands are asked after most of a minute.
-func (p *PathStats) unreached(n int, x *excuse) bool {
-	own := p.cellsOf(n, Unreachable, x)
-	sum := int32(0)
-	for k := range own.Known {
-		if 10*own.Bad[k][In] < 9*own.Known[k][In] {
+// unreached reports whether the newest paths to a node from others are dead, of every kind.
+func (p *PathStats) unreached(n int) bool {
+	own, all := p.cellsOf(n, Unreachable), share{}
+	for k := range mesh.PathKind(mesh.PathKinds) {
+		if own.At(k, In) == good {
 			return false
 		}
-		sum += own.Known[k][In]
+		all.bad, all.known = all.bad+int(own.Bad[k][In]), all.known+int(own.Known[k][In])
 	}
-	return sum >= 2
+	return all.known >= 2 && (all.isNearlyAll() || p.View.IsSampled() && judge(all.bad, all.known) == Broken)
 }
 
-// lostSince is when the paths from node a to node b died, the zero time when a does not say, and
-// the interval of a's rows.
-func (p *PathStats) lostSince(a, b int) (began time.Time, interval time.Duration) {
-	for from := range mesh.Network(mesh.Networks) {
-		i := p.Nodes[a].Agent[from]
-		if i < 0 || !p.Speaks[i] {
-			continue
-		}
-		row, _ := p.View.RowOf(int(i))
-		interval = max(interval, row.Interval)
-		for _, j := range p.Nodes[b].Agent {
-			if j < 0 {
-				continue
+// lostAt is when the first of some paths to a node died, the zero time if no row says so, and the longest interval of
+// these rows.
+func (p *PathStats) lostAt(n int) (began time.Time, interval time.Duration) {
+	isMute := func(m int) bool { return m == n || p.isSilent(m) }
+	for _, peer := range Spread(slices.DeleteFunc(slices.Clone(p.peersOf(n, Unreachable)), isMute), 4) {
+		p.between(peer, n, func(path *mesh.Path, w Way, is Class) {
+			if w != Out || is != Unreachable || path.Since.IsZero() {
+				return
 			}
-			path, ok := p.View.PathBetween(int(i), int(j), p.Family)
-			if ok && path.State == probe.Failing && !path.Since.IsZero() &&
-				(began.IsZero() || path.Since.Before(began)) {
+			row, _ := p.View.RowOf(int(p.Nodes[peer].Agent[path.Source.Network]))
+			if interval = max(interval, row.Interval); began.IsZero() || path.Since.Before(began) {
 				began = path.Since
 			}
-		}
+		})
 	}
 	return began, interval
 }

@@ -1,6 +1,7 @@
 package locate
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -16,9 +17,18 @@ const (
 // Suspects returns the places that account for all bad paths, each with what some of its paths say.
 func (p *PathStats) Suspects() (all []Suspect) {
 	x := newExcuse(len(p.Nodes))
+	var occurs [Classes + 1]bool
+	for _, c := range [...]Class{Unreachable, ICMPOnly} {
+		p.eachBad(c, func(v vote) { occurs[v.class] = true })
+	}
 	for c := range Class(Classes) {
-		for _, s := range p.locate(c, x) {
+		var found []Suspect
+		if occurs[c] {
+			found = p.locate(c, x)
+		}
+		for _, s := range append(found, p.inside(c, x, found)...) {
 			p.look(&s)
+			s.Lag = p.lagOf(&s)
 			all = append(all, s)
 		}
 	}
@@ -29,12 +39,7 @@ func (p *PathStats) Suspects() (all []Suspect) {
 // the worst first, and what is left by pairs. Whatever a suspect explains is taken off the rest, so
 // that its peers are not blamed for it; a node that healthy paths clear is none.
 func (p *PathStats) locate(c Class, x *excuse) (found []Suspect) {
-	if !p.occurs(c) {
-		return p.inside(c, x, nil)
-	}
-	if c != Unreachable {
-		p.count(c, x)
-	}
+	p.count(c, x)
 	wide := []func(Class, *excuse) (Suspect, bool){p.everywhere, p.divided}
 	if c == Lossy { // half of all paths are enough for the first, and all that a split may have
 		wide = []func(Class, *excuse) (Suspect, bool){p.divided, p.everywhere, p.lossyGroups}
@@ -44,50 +49,25 @@ func (p *PathStats) locate(c Class, x *excuse) (found []Suspect) {
 			found = append(found, s)
 		}
 	}
-	for p.anyBad(c) {
-		chosen := p.worst(c, x)
-		if len(chosen) == 0 {
-			break
-		}
+	before := len(found)
+	for chosen := p.worst(c, x); len(chosen) > 0; chosen = p.worst(c, x) {
 		found = append(found, chosen...)
 		p.count(c, x)
 	}
-	if p.anyBad(c) {
-		found = append(found, p.pairs(c, x)...)
-	}
-	return append(found, p.inside(c, x, found)...)
-}
-
-// occurs reports whether there are paths of a class at all; the first count of a round is for the
-// dead ones and tells of all others but the quiet, which lie elsewhere.
-func (p *PathStats) occurs(c Class) bool {
-	switch c {
-	case Unreachable:
-		p.count(c, newExcuse(len(p.Nodes)))
-		for c := range p.present {
-			p.present[c] = p.anyBad(Class(c))
-		}
-	case ICMPOnly:
-		return true
-	}
-	return p.present[c]
-}
-
-func (p *PathStats) anyBad(c Class) bool {
-	for k := range mesh.PathKind(mesh.PathKinds) {
-		if p.total.bad[c][k][Out] > 0 {
-			return true
+	if len(found) > before { // faults of single nodes can hide a split
+		if s, ok := p.divided(c, x); ok {
+			found = append(found, s)
 		}
 	}
-	return false
+	return append(found, p.pairs(c, x)...)
 }
 
 // everywhere looks for kinds of path that fail all over the cluster.
 func (p *PathStats) everywhere(c Class, x *excuse) (Suspect, bool) {
-	s := Suspect{Class: c, Scope: ScopeCluster, family: p.Family, Node: -1, A: -1, B: -1}
+	s := newSuspect(c, ScopeCluster)
 	var all [mesh.PathKinds]extent
 	for n := range p.Nodes {
-		own := p.cellsOf(n, c, x)
+		own := p.cellsOf(n, c)
 		for k := range mesh.PathKind(mesh.PathKinds) {
 			e, bad, known := &all[k], own.Bad[k][Out], own.Known[k][Out]
 			if around := bad + own.Bad[k][In]; around > e.worst[0] {
@@ -113,7 +93,7 @@ func (p *PathStats) everywhere(c Class, x *excuse) (Suspect, bool) {
 			s.Cells.Bad[k][Out] = 0
 			continue
 		}
-		s.Weight += int(s.Cells.Bad[k][Out])
+		s.Weight += p.weight(&s.Cells, k, Out, len(p.Nodes)*(len(p.Nodes)-1))
 		s.Witnesses = max(s.Witnesses, all[k].sources)
 	}
 	x.any = true
@@ -176,26 +156,24 @@ func (s *Suspect) wide(c Class, all *[mesh.PathKinds]extent) (set Kinds) {
 	return set
 }
 
-// oneAtATime is up to how many nodes suspects are taken one by one: in small clusters each suspect
-// changes the picture of the others.
-const oneAtATime = 64
-
-// worst returns the most suspicious nodes and excuses what they explain.
+// worst returns the most suspicious nodes and excuses what they explain. In a small mesh it takes them one by one,
+// since each changes the picture of the others.
 func (p *PathStats) worst(c Class, x *excuse) (chosen []Suspect) {
 	best, bestBad := 0.0, 0
 	for n := range p.Nodes {
-		if p.tallies[n].empty(c) {
+		if p.tallies[n].bad[c] == [mesh.PathKinds][Ways]int32{} {
 			continue
 		}
-		s := Suspect{Class: c, Scope: ScopeNode, family: p.Family, Node: n, A: -1, B: -1, Cells: p.cellsOf(n, c, x)}
+		s := newSuspect(c, ScopeNode)
+		s.Node, s.Cells = n, p.cellsOf(n, c)
 		p.ownInside(&s.Cells)
 		share, bad := s.Cells.share()
 		if share < 0.8 || !p.plausible(&s) {
 			continue
 		}
-		s.Weight, s.Witnesses = s.Cells.Weight(), s.Cells.peers()
+		s.Weight, s.Witnesses = p.nodeWeight(&s.Cells), s.Cells.peers()
 		switch {
-		case len(p.Nodes) > oneAtATime:
+		case p.View.IsSampled():
 			chosen = append(chosen, s)
 		case share > best || share == best && bad > bestBad:
 			best, bestBad, chosen = share, bad, []Suspect{s}
@@ -210,10 +188,29 @@ func (p *PathStats) worst(c Class, x *excuse) (chosen []Suspect) {
 // plausible reports whether a node may be suspected on its own. With a single witness both ends of
 // a path look alike, unless the kinds of path that fail tell them apart.
 func (p *PathStats) plausible(s *Suspect) bool {
-	if s.Cells.peers() >= 2 {
+	switch {
+	case p.View.IsSampled():
+		return p.isSignificant(s)
+	case s.Cells.peers() >= 2:
 		return true
 	}
 	return s.Class == Unreachable && (oneSided(&s.Cells) || p.isSilent(s.Node))
+}
+
+// isSignificant reports whether chance is unlikely to have drawn so many bad votes for a node, given their share in the
+// whole mesh. A healthy vote cancels three bad ones, which bounds the binomial coefficient.
+func (p *PathStats) isSignificant(s *Suspect) bool {
+	const unlikely = 1e-5
+	chance := 1.0
+	for k := range mesh.PathKind(mesh.PathKinds) {
+		usual := float64(effective(&p.total, s.Class, k, Out)+1) / float64(p.total.known[k][Out]+1)
+		for w := range Way(Ways) {
+			if bad, known := s.Cells.Bad[k][w], s.Cells.Known[k][w]; s.Cells.At(k, w) == Broken {
+				chance *= math.Pow(usual, float64(max(bad-3*(known-bad), 0)))
+			}
+		}
+	}
+	return chance < unlikely && s.Cells.peers() >= 3
 }
 
 // LoneRow returns when a node last reported if nothing but its own rows speak against it, and these know less than half
@@ -258,15 +255,6 @@ func (p *PathStats) excuseNode(s *Suspect, x *excuse) {
 	}
 }
 
-func (t *tally) empty(c Class) bool {
-	for k := range t.bad[c] {
-		if t.bad[c][k][Out]+t.bad[c][k][In] > 0 {
-			return false
-		}
-	}
-	return true
-}
-
 // inside finds nodes of which only the paths within are bad.
 func (p *PathStats) inside(c Class, x *excuse, found []Suspect) (more []Suspect) {
 	for n := range p.Nodes {
@@ -276,16 +264,11 @@ func (p *PathStats) inside(c Class, x *excuse, found []Suspect) (more []Suspect)
 			slices.ContainsFunc(found, func(s Suspect) bool { return s.Node == n }) {
 			continue
 		}
-		s := Suspect{
-			Class:     c,
-			Scope:     ScopeNode,
-			family:    p.Family,
-			Node:      n,
-			A:         -1,
-			B:         -1,
-			Cells:     p.cellsOf(n, c, x),
-			Witnesses: 1,
+		if len(more) == 0 {
+			p.count(c, x)
 		}
+		s := newSuspect(c, ScopeNode)
+		s.Node, s.Cells, s.Witnesses = n, p.cellsOf(n, c), 1
 		for _, l := range node.local {
 			if l == c {
 				s.Weight++
@@ -296,7 +279,7 @@ func (p *PathStats) inside(c Class, x *excuse, found []Suspect) (more []Suspect)
 	if len(more) >= 3 && 2*len(more) > len(p.Nodes) {
 		return []Suspect{p.allInside(c, more)}
 	}
-	isByChance := len(more) > 0 && slices.ContainsFunc(found, func(s Suspect) bool { return p.strikesInside(&s, c, x) })
+	isByChance := len(more) > 0 && slices.ContainsFunc(found, func(s Suspect) bool { return p.strikesInside(&s) })
 	for i := range more {
 		more[i].ByChance = isByChance
 	}
@@ -305,23 +288,19 @@ func (p *PathStats) inside(c Class, x *excuse, found []Suspect) (more []Suspect)
 
 // strikesInside reports whether a suspect is paths all over the mesh in no pattern, so many that some inside nodes are
 // to be expected among them.
-func (p *PathStats) strikesInside(s *Suspect, c Class, x *excuse) bool {
+func (p *PathStats) strikesInside(s *Suspect) bool {
 	if s.Scope != ScopeCluster || !s.Partial {
 		return false
 	}
-	known := 0
-	for n := range p.Nodes {
-		for k := range mesh.PathKind(mesh.PathKinds) {
-			known += p.known(n, k, Out, c, x)
-		}
-	}
+	known := p.Sources * (p.View.Len() - mesh.Networks)
 	const rarely = 100 // one such picture in so many may blame a node for chance
 	return rarely*s.Weight*len(localKinds)*len(p.Nodes) > known
 }
 
 // allInside makes one suspect of most nodes.
 func (p *PathStats) allInside(c Class, list []Suspect) Suspect {
-	s := Suspect{Class: c, Scope: ScopeCluster, family: p.Family, Node: -1, A: -1, B: -1, Inside: true}
+	s := newSuspect(c, ScopeCluster)
+	s.Inside = true
 	for i := range list {
 		s.Weight += list[i].Weight
 		s.Witnesses++

@@ -27,21 +27,15 @@ type fewPaths struct{ known, some Kinds }
 func (p *PathStats) weigh(x *excuse) *losses {
 	n := len(p.Nodes)
 	l := &losses{n: n, paths: make([]fewPaths, n*n)}
-	ends := p.ends()
 	for i := range p.View.Len() {
 		if !p.Speaks[i] {
 			continue
 		}
-		a, from := p.NodeOf[i], p.View.Agent(i).Network
 		row, _ := p.View.RowOf(i)
-		place := p.View.PlacesOf(i)
-		for col, at := range place {
-			if at == mesh.NoPlace || ends[at] == noEnd {
-				continue
-			}
-			b, kind := int32(ends[at]>>1), mesh.KindOf(from, mesh.Network(ends[at]&1))
-			if b != a && !x.explained(Lossy, kind, a, b) {
-				l.paths[int(a)*n+int(b)].add(kind, row.Cell(col))
+		for col, at := range p.View.PlacesOf(i) {
+			var v vote
+			if at != mesh.NoPlace && p.resolve(&v, i, mesh.Vote{Place: at}) && !x.explained(Lossy, v.kind, v.a, v.b) {
+				l.paths[int(v.a)*n+int(v.b)].add(v.kind, row.Cell(col))
 			}
 		}
 	}
@@ -188,7 +182,8 @@ func (p *PathStats) lossyGroups(c Class, x *excuse) (s Suspect, isSplit bool) {
 	if len(parts[0]) < len(parts[1]) {
 		slices.Reverse(parts)
 	}
-	s = Suspect{Class: c, Scope: ScopeGroups, family: p.Family, Node: -1, A: -1, B: -1, Groups: parts, Partial: true}
+	s = newSuspect(c, ScopeGroups)
+	s.Groups, s.Partial = parts, true
 	s.Witnesses = len(parts[0])
 	if x.any = true; x.pairs == nil {
 		x.pairs = map[[2]int32]Kinds{}

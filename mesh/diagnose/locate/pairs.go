@@ -21,32 +21,14 @@ func (p *PathStats) pairs(c Class, x *excuse) (found []Suspect) {
 		found, keys = p.stars(c, l, keys)
 	}
 	if len(keys) > maxTold {
-		found = append(
-			found,
-			Suspect{
-				Class:   c,
-				Scope:   ScopeCluster,
-				family:  p.Family,
-				Node:    -1,
-				A:       -1,
-				B:       -1,
-				Weight:  weight,
-				Partial: true,
-				Cells:   p.scattered(c),
-			},
-		)
+		s := newSuspect(c, ScopeCluster)
+		s.Weight, s.Partial, s.Cells = weight, true, p.scattered(c)
+		found = append(found, s)
 		keys = besides(keys)
 	}
 	for _, key := range keys {
-		s := Suspect{
-			Class:     c,
-			Scope:     ScopePair,
-			family:    p.Family,
-			Node:      -1,
-			A:         int(key[0]),
-			B:         int(key[1]),
-			Witnesses: 1,
-		}
+		s := newSuspect(c, ScopePair)
+		s.A, s.B, s.Witnesses = int(key[0]), int(key[1]), 1
 		s.Cells = p.pairCells(s.A, s.B, c)
 		s.Weight = s.Cells.Weight()
 		if (c == Unreachable || c == TCPOnly) && p.lossy(&s, c) {
@@ -81,15 +63,20 @@ func besides(keys [][2]int32) [][2]int32 {
 // paths these are.
 func (p *PathStats) badPairs(c Class, x *excuse) (keys [][2]int32, weight int) {
 	met := map[[2]int32]bool{}
-	p.eachOf(c, func(a, b int32, k mesh.PathKind, bad Class) {
-		if bad != c && !(c == Lossy && bad == Unreachable) || x.explained(c, k, a, b) {
+	hasOwn := false
+	p.eachBad(c, func(v vote) {
+		if !isOf(v.class, c) || x.explained(c, v.kind, v.a, v.b) {
 			return
 		}
+		hasOwn = hasOwn || v.class == c
 		weight++
 		if len(met) < maxPairs {
-			met[[2]int32{min(a, b), max(a, b)}] = true
+			met[[2]int32{min(v.a, v.b), max(v.a, v.b)}] = true
 		}
 	})
+	if !hasOwn {
+		return nil, 0
+	}
 	keys = make([][2]int32, 0, len(met))
 	for key := range met {
 		keys = append(keys, key)
@@ -153,16 +140,8 @@ func (p *PathStats) stars(c Class, l *losses, keys [][2]int32) (found []Suspect,
 		if best < 0 {
 			return found, keys
 		}
-		s := Suspect{
-			Class:     c,
-			Scope:     ScopeNode,
-			family:    p.Family,
-			Node:      int(best),
-			A:         -1,
-			B:         -1,
-			Partial:   true,
-			Witnesses: most,
-		}
+		s := newSuspect(c, ScopeNode)
+		s.Node, s.Partial, s.Witnesses = int(best), true, most
 		keys = slices.DeleteFunc(keys, func(key [2]int32) bool {
 			if key[0] != best && key[1] != best {
 				return false

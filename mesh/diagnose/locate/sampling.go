@@ -1,6 +1,10 @@
 package locate
 
-import "netchecker/mesh"
+import (
+	"slices"
+
+	"netchecker/mesh"
+)
 
 // look fills in the facts of a suspect from some of its paths.
 func (p *PathStats) look(s *Suspect) {
@@ -39,7 +43,7 @@ func (p *PathStats) look(s *Suspect) {
 func (p *PathStats) lookAround(s *Suspect) {
 	peers := s.Peers
 	if peers == nil {
-		peers = p.All()
+		peers = p.peersOf(s.Node, s.Class)
 	}
 	for _, peer := range Spread(peers, maxSample) {
 		if peer != s.Node {
@@ -60,6 +64,14 @@ func (p *PathStats) lookAround(s *Suspect) {
 			}
 		}
 	}
+}
+
+// peersOf returns the nodes among which to look for the bad paths of a node.
+func (p *PathStats) peersOf(n int, c Class) []int {
+	if !p.View.IsSampled() {
+		return p.All()
+	}
+	return slices.Compact(slices.Sorted(slices.Values(p.poll(c).nodes[n].peers)))
 }
 
 // lookInside samples the bad paths within a node.

@@ -11,20 +11,19 @@ import (
 // PathStats is one view in one address family, read for diagnosis: which agents may be believed, and
 // how many paths of each class lead from and to each node.
 type PathStats struct {
-	View   *mesh.View
-	Family mesh.Family
-	Nodes  []Node
-	NodeOf []int32
+	View     *mesh.View
+	Family   mesh.Family
+	Nodes    []Node
+	NodeOf   []int32
+	networks []mesh.Network // of the agents; the view's members are too large to look up for every vote
 	// Speaks and counts say of each agent whether its row, and paths to it, may be believed.
 	Speaks, Counts []bool
 	tallies        []tally
-	// eligible counts the agents that paths of a kind may start from or lead to, by group.
-	eligible [mesh.PathKinds][Ways][]int32
-	total    tally
-	Sources  int
-	// endOf is made by ends. present says which classes occur at all.
-	endOf   []uint32
-	present [Classes]bool
+	total          tally
+	Sources        int
+	polls          [probe.Kinds]*poll
+	// matrixLag is how much longer than in a small mesh it takes to probe every path twice.
+	matrixLag time.Duration
 	// everyNode is made by all.
 	everyNode []int
 	// Splits are the parts of each recent split of the cluster. The caller of New sets them.
@@ -42,17 +41,24 @@ type Node struct {
 	heard [2]bool
 }
 
-// tally counts paths that leave or reach a node.
+// tally counts the votes on paths that leave or reach a node.
 type tally struct {
-	bad     [Classes][mesh.PathKinds][Ways]int32
-	unknown [mesh.PathKinds][Ways]int32
+	bad   [Classes][mesh.PathKinds][Ways]int32
+	known [mesh.PathKinds][Ways]int32
+}
+
+func (t *tally) add(k mesh.PathKind, w Way, c Class) {
+	if t.known[k][w]++; c != Fine {
+		t.bad[c][k][w]++
+	}
 }
 
 // New reads a view in one address family. ignored says which agents are of no account: those that
 // left, that were just replaced, whose node is gone.
 func New(view *mesh.View, family mesh.Family, ignored func(i int) bool) *PathStats {
 	p := &PathStats{View: view, Family: family, NodeOf: make([]int32, view.Len()),
-		Speaks: make([]bool, view.Len()), Counts: make([]bool, view.Len())}
+		Speaks: make([]bool, view.Len()), Counts: make([]bool, view.Len()),
+		matrixLag: 2 * (view.Turn() - probe.LeastPeriod)}
 	for i := range view.Len() {
 		m := view.Agent(i)
 		if n := len(p.Nodes); n == 0 || p.Nodes[n-1].Name != m.Node {
@@ -62,7 +68,7 @@ func New(view *mesh.View, family mesh.Family, ignored func(i int) bool) *PathSta
 			)
 		}
 		at := len(p.Nodes) - 1
-		p.NodeOf[i] = int32(at)
+		p.NodeOf[i], p.networks = int32(at), append(p.networks, m.Network)
 		if !m.Addr(family).IsValid() {
 			continue
 		}
@@ -82,7 +88,6 @@ func New(view *mesh.View, family mesh.Family, ignored func(i int) bool) *PathSta
 			p.Sources++
 		}
 	}
-	p.tallies = make([]tally, len(p.Nodes))
 	p.locals()
 	return p
 }
@@ -141,11 +146,7 @@ func (p *PathStats) ownInside(c *Cells) {
 
 // States are those of the path between two agents; false when its state is unknown.
 func (p *PathStats) States(from, to int) (uint8, bool) {
-	path, ok := p.View.PathBetween(from, to, p.Family)
-	if !ok || path.State == probe.Unknown {
-		return 0, false
-	}
-	return statesOf(&path), true
+	return p.View.StatesBetween(from, to, p.Family)
 }
 
 // statesOf packs the states of a path's probes as Cell.States does.
@@ -225,166 +226,61 @@ func newExcuse(nodes int) *excuse {
 }
 
 func (x *excuse) explained(c Class, k mesh.PathKind, a, b int32) bool {
-	return (x.mask[a][c][Out] | x.mask[b][c][In] | x.all[c]).Has(k) || x.split(c, k, a, b) ||
-		len(x.pairs) > 0 && x.pairs[[2]int32{min(a, b), max(a, b)}].Has(k)
+	return x.any && (x.covers(c, k, a, b) || x.isOfPair(k, a, b))
+}
+
+// covers reports whether a path belongs to a suspect other than a pair.
+func (x *excuse) covers(c Class, k mesh.PathKind, a, b int32) bool {
+	return (x.mask[a][c][Out] | x.mask[b][c][In] | x.all[c]).Has(k) || x.split(c, k, a, b)
+}
+
+func (x *excuse) isOfPair(k mesh.PathKind, a, b int32) bool {
+	return len(x.pairs) > 0 && x.pairs[[2]int32{min(a, b), max(a, b)}].Has(k)
 }
 
 func (x *excuse) split(c Class, k mesh.PathKind, a, b int32) bool {
 	return x.groups > 0 && x.between[c].Has(k) && x.group[a] != x.group[b] && x.group[a] >= 0 && x.group[b] >= 0
 }
 
-// endInfo says of an agent, or of a family of it, what a path to it needs: its node<<1 | network,
-// noEnd when paths to it do not count.
-const noEnd = 1<<32 - 1
-
-func (p *PathStats) ends() []uint32 {
-	if p.endOf == nil {
-		p.endOf = make([]uint32, 2*p.View.Len())
-		for i := range p.endOf {
-			p.endOf[i] = noEnd
-			if p.Counts[i>>1] && mesh.Family(i&1) == p.Family {
-				p.endOf[i] = uint32(p.NodeOf[i>>1])<<1 | uint32(p.View.Agent(i>>1).Network)
-			}
-		}
+// eachBad calls yield with the bad cells between nodes, however old, as far as they may be believed. For ICMPOnly these
+// are the paths that are ok although ping fails.
+func (p *PathStats) eachBad(c Class, yield func(vote)) {
+	var list []mesh.Vote
+	quiet := func(to int, f mesh.Family, states uint8) {
+		list = append(list, mesh.Vote{Place: uint32(to)<<1 | uint32(f), States: states})
 	}
-	return p.endOf
-}
-
-// each calls yield with every bad path between two nodes that may be believed; class fine stands
-// for one whose state is unknown. In a split cluster these are half of all paths, so that this
-// loop is most of what a round costs.
-func (p *PathStats) each(yield func(a, b int32, k mesh.PathKind, c Class)) {
-	ends, buf := p.ends(), []uint32(nil)
-	for i := range p.View.Len() {
-		if !p.Speaks[i] {
-			continue
+	for i, speaks := range p.Speaks {
+		switch list = list[:0]; {
+		case !speaks:
+		case c == ICMPOnly:
+			p.View.QuietOf(i, quiet)
+		default:
+			list = p.View.BadPaths(list, i)
 		}
-		a, from := p.NodeOf[i], p.View.Agent(i).Network
-		towards := [mesh.Networks]mesh.PathKind{mesh.KindOf(from, mesh.Pod), mesh.KindOf(from, mesh.Host)}
-		bad, states := p.View.BadOf(i, &buf)
-		place := p.View.PlacesOf(i)
-		for _, col := range bad {
-			at := place[col>>2]
-			if at == mesh.NoPlace {
-				continue
+		for _, path := range list {
+			if v := (vote{}); p.resolve(&v, i, path) {
+				yield(v)
 			}
-			end := ends[at]
-			b := int32(end >> 1)
-			if end == noEnd || b == a {
-				continue
-			}
-			yield(a, b, towards[end&1], badClass(col, states))
 		}
 	}
 }
 
-// eachOf is each for what concerns a class: quiet paths are not bad, and lie elsewhere.
-func (p *PathStats) eachOf(c Class, yield func(a, b int32, k mesh.PathKind, c Class)) {
-	if c != ICMPOnly {
-		p.each(yield)
-		return
-	}
-	for i := range p.View.Len() {
-		if !p.Speaks[i] {
-			continue
-		}
-		a, from := p.NodeOf[i], p.View.Agent(i).Network
-		p.View.QuietOf(i, func(to int, f mesh.Family, states uint8) {
-			if b := p.NodeOf[to]; f == p.Family && b != a && p.Counts[to] {
-				yield(a, b, mesh.KindOf(from, p.View.Agent(to).Network), ClassOf[states])
-			}
-		})
-	}
-}
-
-// badClass is the class of a path that a scan calls bad: it fails if, and only if, its small probes do.
-func badClass(col uint32, states []byte) Class {
-	switch probe.State(col & 3) {
-	case probe.Unknown:
-		return Fine
-	case probe.Degraded:
-		return ClassOf[states[col>>2]]
-	}
-	return Unreachable
-}
-
-// count fills the tallies with what is not explained yet under the excuse for class c.
+// count fills the tallies with the votes on class c that are not explained yet.
 func (p *PathStats) count(c Class, x *excuse) {
-	if c == ICMPOnly { // what is bad has been counted
-		for n := range p.tallies {
-			p.tallies[n].bad[ICMPOnly] = [mesh.PathKinds][Ways]int32{}
+	p.total, p.tallies = tally{}, append(p.tallies[:0], make([]tally, len(p.Nodes))...)
+	for _, v := range p.poll(c).votes {
+		if x.any && x.covers(c, v.kind, v.a, v.b) {
+			continue
 		}
-	} else {
-		clear(p.tallies)
-	}
-	p.eachOf(c, func(a, b int32, k mesh.PathKind, bad Class) {
-		if x.any && x.explained(c, k, a, b) {
-			return
+		if v.class != Fine && x.isOfPair(v.kind, v.a, v.b) {
+			v.class = Fine
 		}
-		if bad == Fine {
-			p.tallies[a].unknown[k][Out]++
-			p.tallies[b].unknown[k][In]++
-			return
+		if v.counts[Out] {
+			p.tallies[v.a].add(v.kind, Out, v.class)
+			p.total.add(v.kind, Out, v.class)
 		}
-		p.tallies[a].bad[bad][k][Out]++
-		p.tallies[b].bad[bad][k][In]++
-	})
-	p.sum()
-	p.eligibles(c, x)
-}
-
-// sum adds up the tallies.
-func (p *PathStats) sum() {
-	p.total = tally{}
-	for n := range p.tallies {
-		for c := range p.total.bad {
-			for k := range p.total.bad[c] {
-				p.total.bad[c][k][Out] += p.tallies[n].bad[c][k][Out]
-			}
+		if v.counts[In] {
+			p.tallies[v.b].add(v.kind, In, v.class)
 		}
 	}
-}
-
-// eligibles counts who takes part in paths of each kind, by group: column 0 is for nodes outside.
-func (p *PathStats) eligibles(c Class, x *excuse) {
-	for k := range p.eligible {
-		from, to := mesh.PathKind(k).Ends()
-		for w := range p.eligible[k] {
-			p.eligible[k][w] = slices.Grow(p.eligible[k][w][:0], x.groups+1)[:x.groups+1]
-			clear(p.eligible[k][w])
-		}
-		for n := range p.Nodes {
-			if at := p.Nodes[n].Agent[from]; at >= 0 && p.Speaks[at] && !x.mask[n][c][Out].Has(mesh.PathKind(k)) {
-				p.eligible[k][Out][x.group[n]+1]++
-			}
-			if at := p.Nodes[n].Agent[to]; at >= 0 && p.Counts[at] && !x.mask[n][c][In].Has(mesh.PathKind(k)) {
-				p.eligible[k][In][x.group[n]+1]++
-			}
-		}
-	}
-}
-
-// known is how many unexplained paths of a kind and way a node has whose state is known.
-func (p *PathStats) known(n int, k mesh.PathKind, w Way, c Class, x *excuse) int {
-	from, to := k.Ends()
-	own, peer := from, to
-	takes, peers := p.Speaks, p.Counts
-	if w == In {
-		own, peer = to, from
-		takes, peers = p.Counts, p.Speaks
-	}
-	at := p.Nodes[n].Agent[own]
-	if at < 0 || !takes[at] || x.mask[n][c][w].Has(k) || x.all[c].Has(k) {
-		return 0
-	}
-	sum := int32(0)
-	for g, count := range p.eligible[k][1-w] {
-		if !x.between[c].Has(k) || g == 0 || x.group[n] < 0 || g == int(x.group[n])+1 {
-			sum += count
-		}
-	}
-	if other := p.Nodes[n].Agent[peer]; other >= 0 && peers[other] && !x.mask[n][c][1-w].Has(k) {
-		sum-- // itself
-	}
-	return int(sum - p.tallies[n].unknown[k][w])
 }

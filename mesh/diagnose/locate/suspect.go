@@ -2,6 +2,7 @@ package locate
 
 import (
 	"slices"
+	"time"
 
 	"netchecker/mesh"
 )
@@ -21,9 +22,8 @@ const (
 
 // Suspect is one place that accounts for bad paths of one class.
 type Suspect struct {
-	Class  Class
-	Scope  Scope
-	family mesh.Family
+	Class Class
+	Scope Scope
 	// Node is the suspect of scope node; a and b those of scope pair, a < b. -1 for none.
 	Node, A, B int
 	// Groups are the parts of a split, by node number, the largest first.
@@ -36,6 +36,8 @@ type Suspect struct {
 	Peers []int
 	// Weight is the number of bad paths, witnesses that of nodes on the other side.
 	Weight, Witnesses int
+	// Lag is by how much the healthy paths that set it apart are older than they would be in a small mesh.
+	Lag time.Duration
 	// Inside says that it is about paths within nodes, those of peers.
 	Inside bool
 	// ByChance says that as many paths fail everywhere in no pattern: only evidence makes this a fault of its own.
@@ -48,10 +50,14 @@ type Suspect struct {
 	Facts    Sample
 }
 
+func newSuspect(c Class, scope Scope) Suspect {
+	return Suspect{Class: c, Scope: scope, Node: -1, A: -1, B: -1}
+}
+
 // IsWithinNode reports whether a suspect is about the ways between a node and its own pods, and no others.
 func (s *Suspect) IsWithinNode() bool { return s.Scope == ScopeNode && s.Cells.Weight() == 0 }
 
-// Cells are the counts of a suspect's paths.
+// Cells are the counts of a suspect's paths; in a large mesh, of the newest ones.
 type Cells struct {
 	Bad, Known [mesh.PathKinds][Ways]int32
 	// Fresh are those of which only what is new fails.
@@ -161,11 +167,11 @@ func effective(t *tally, c Class, k mesh.PathKind, w Way) int32 {
 }
 
 // cellsOf counts a node's unexplained paths.
-func (p *PathStats) cellsOf(n int, c Class, x *excuse) (out Cells) {
+func (p *PathStats) cellsOf(n int, c Class) (out Cells) {
 	t := &p.tallies[n]
 	for k := range mesh.PathKind(mesh.PathKinds) {
 		for w := range Way(Ways) {
-			known := int32(p.known(n, k, w, c, x))
+			known := t.known[k][w]
 			if c > Unreachable && c != Lossy {
 				known -= t.bad[Unreachable][k][w]
 			}
@@ -176,6 +182,28 @@ func (p *PathStats) cellsOf(n int, c Class, x *excuse) (out Cells) {
 	}
 	out.Local, out.Heard = p.Nodes[n].local, p.Nodes[n].heard
 	return out
+}
+
+// weight returns how many paths the bad ones of a cell stand for, of so many. If nearly all votes are bad, the paths
+// that have not been probed yet belong to the fault too.
+func (p *PathStats) weight(c *Cells, k mesh.PathKind, w Way, paths int) int {
+	switch {
+	case !p.View.IsSampled():
+		return int(c.Bad[k][w])
+	case c.At(k, w) == Broken:
+		return paths
+	case c.At(k, w) == Mixed:
+		return paths * int(c.Bad[k][w]) / int(c.Known[k][w])
+	}
+	return 0
+}
+
+// nodeWeight is weight for all cells of a node.
+func (p *PathStats) nodeWeight(c *Cells) (sum int) {
+	for k := range mesh.PathKind(mesh.PathKinds) {
+		sum += p.weight(c, k, Out, len(p.Nodes)-1) + p.weight(c, k, In, len(p.Nodes)-1)
+	}
+	return sum
 }
 
 // pairCells reads the eight paths between two nodes. That some of a kind get something through while none is dead is

@@ -48,8 +48,8 @@ type Candidate struct {
 
 	// For is how long it must last before it opens, and Awaits how much longer decisive evidence may take to arrive.
 	For, Awaits time.Duration
-	// NeedsFreshControls is set if it depends on healthy paths, which must first be probed again.
-	NeedsFreshControls bool
+	// ControlsLag is how much longer it must last until the healthy paths that it depends on have been probed again.
+	ControlsLag time.Duration
 	// LoneRow is the arrival time of the only row that supports it, if that row covers few paths.
 	LoneRow time.Time
 

@@ -28,7 +28,9 @@ func (d *Diagnosis) candidate(isDualStack, fewReport bool) *finding.Candidate {
 	c.Nodes, c.Key = c.Location.Nodes, d.key()
 	if d.Proof < causes.Answered {
 		c.Confidence, c.LoneRow = max(c.Confidence-0.1, 0.1), d.Stats.LoneRow(d.Suspect)
-		c.NeedsFreshControls = (d.Partial || d.Shape != locate.ShapeCut) && !d.Silent && d.Kind != causes.AgentDown
+		if (d.Partial || d.Shape != locate.ShapeCut) && !d.Silent && d.Kind != causes.AgentDown {
+			c.ControlsLag = d.Lag
+		}
 	}
 	return c
 }

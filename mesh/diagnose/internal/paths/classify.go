@@ -464,12 +464,12 @@ func (in *Input) reportStatus() (h reportStatus) {
 		if interval == 0 {
 			continue
 		}
-		soon := interval // nothing that the agent itself notices need be wrong
+		soon := interval + newsTime // nothing that the agent itself notices need be wrong
 		if cut {
-			soon = interval / 5
+			soon = p.Patience(in.Node)
 		}
-		h.news = min(interval*5/2, soon+newsTime)
 		h.silent[n] = h.silent[n] || p.View.Generated.Sub(in.began) > h.news
+		h.news = min(interval*5/2, soon)
 	}
 	return h
 }

@@ -4,8 +4,6 @@ import (
 	"time"
 
 	"netchecker/mesh"
-	"netchecker/mesh/diagnose/internal/finding"
-	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
 
@@ -29,51 +27,14 @@ const (
 	TextHold = 10 * time.Second
 )
 
-// Timing says how much longer things take in this mesh than in a small one.
-type Timing struct {
-	// turn is for probing each path once. A healthy result may be that old.
-	turn time.Duration
-	// recheck is for all agents to probe a node that some have lost, and to report it.
-	recheck time.Duration
-	// backlog is for the rows about one fault to arrive.
-	backlog time.Duration
-}
+// Timing says how much longer paths take to recover in this mesh than in a small one.
+type Timing struct{ turn time.Duration }
 
-// TimingOf derives the timing from the rows of a sample of agents.
-func TimingOf(v *mesh.View) Timing {
-	const (
-		sample   = 32
-		perRow   = time.Millisecond // of the server's time
-		reaction = 4 * time.Second  // of agents to a warning
-	)
-	turns, deaf := []time.Duration{probe.LeastPeriod}, 0
-	for i := 0; i < v.Len(); i += 1 + v.Len()/sample {
-		if row, _ := v.RowOf(i); row != nil {
-			turns = append(turns, max(row.Turn, probe.LeastPeriod))
-			if !row.Heeds {
-				deaf++
-			}
-		}
-	}
-	turn, allRows := locate.Median(turns)-probe.LeastPeriod, time.Duration(v.Len())*perRow
-	t := Timing{turn: turn, recheck: 2 * turn, backlog: min(turn, allRows)}
-	if 8*deaf < len(turns) { // nearly all agents act on warnings
-		t.recheck = min(t.recheck, reaction+allRows)
-	}
-	return t
-}
+// TimingOf derives the timing from the time in which agents probe each path once.
+func TimingOf(v *mesh.View) Timing { return Timing{v.Turn() - probe.LeastPeriod} }
 
 // scale extends a wait for recovery: a repaired path needs about three turns to show that it is healthy.
 func (t Timing) scale(d time.Duration) time.Duration { return d + 3*t.turn }
-
-// untilControls is the extra time until the healthy paths that a candidate depends on have been probed again: one
-// turn, and one to be sure. Agents warn each other of single nodes and of nodes that are cut off.
-func (t Timing) untilControls(c *finding.Candidate) time.Duration {
-	if c.Location.Scope == locate.ScopeNode || c.CutsOff() {
-		return t.recheck
-	}
-	return 2 * t.turn
-}
 
 // timer measures how long a condition has held without interruption. The zero value is stopped.
 type timer struct{ since time.Time }

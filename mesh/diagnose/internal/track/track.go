@@ -236,14 +236,9 @@ func (t *Tracker) blamesStaleCounters(a *alert, c *finding.Candidate) bool {
 
 // hasLasted reports whether a pending alert is old enough to fire. It waits a little for other candidates to settle.
 func (t *Tracker) hasLasted(a *alert) bool {
-	age, maxSettling := t.now.Sub(a.stable), settling
-	if a.NeedsFreshControls {
-		age -= t.timing.untilControls(&a.Candidate)
-	} else if a.CutsOff() { // nodes that fail together are found one after the other
-		maxSettling += t.timing.backlog
-	}
+	age := t.now.Sub(a.stable) - a.ControlsLag
 	isSettled := t.now.Sub(t.changed) >= settled
-	return age >= a.For+a.Awaits && (isSettled || age >= a.For+maxSettling)
+	return age >= a.For+a.Awaits && (isSettled || age >= a.For+settling)
 }
 
 // awaitsRow reports whether a row is due that may name the cause, or contradict the only one that supports the alert.

@@ -1,0 +1,208 @@
+package locate
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/probe"
+)
+
+const (
+	// witnesses is how many of the newest votes count for a node, a kind of path and a way. To the node, those of rows
+	// that are younger than recentRow count besides.
+	witnesses = 16
+	// recentRow and recentProbe are ages that rows and probes have in the smallest mesh too. Holds allow for them.
+	recentRow, recentProbe = 2 * time.Second, 3 * time.Second
+	// warnedWithin is how soon agents that heed warnings probe a node that their peers have lost.
+	warnedWithin = 4 * time.Second
+)
+
+// vote is the class of a path from node a to node b.
+type vote struct {
+	a, b  int32
+	kind  mesh.PathKind
+	class Class
+	// counts says whether it is among the newest from a, and among the newest to b.
+	counts [Ways]bool
+}
+
+// poll is the votes by one kind of probe.
+type poll struct {
+	votes []vote
+	nodes []polled
+}
+
+// polled is what a poll has of one node.
+type polled struct {
+	votes [mesh.PathKinds][Ways]int32
+	// lag is by how much its oldest healthy vote is older than those of a small mesh.
+	lag [Ways]time.Duration
+	// peers are the other ends of some bad votes, and lostFor is the age of the oldest bad vote to the node.
+	peers   []int
+	lostFor time.Duration
+}
+
+// classProbes are the probes that tell the paths of a class from healthy ones.
+var classProbes = [Classes]probe.Kind{MTU: probe.MTU, TCPOnly: probe.TCP, ICMPOnly: probe.ICMP}
+
+// poll returns the votes about a class. In a small mesh these are all paths.
+func (p *PathStats) poll(c Class) *poll {
+	k := classProbes[c]
+	if !p.View.IsSampled() {
+		k = probe.UDP
+	}
+	if p.polls[k] != nil {
+		return p.polls[k]
+	}
+	out := &poll{nodes: make([]polled, len(p.Nodes))}
+	out.votes = make([]vote, 0, p.Sources*min(p.View.Len(), 5*witnesses))
+	var list []mesh.Vote
+	for _, i := range p.newestFirst() {
+		list = p.View.Votes(list[:0], i, k)
+		rowLag, isDated := p.rowLag(i, true), p.View.HasDatedVotes(i)
+		isRecent := !p.View.IsSampled() || rowLag == 0
+		for _, path := range list {
+			v, lag := vote{}, rowLag
+			if isDated {
+				lag = min(path.Age-recentProbe, p.matrixLag) // one slow agent must not delay a finding for ever
+			}
+			if p.resolve(&v, i, path) {
+				out.add(v, isRecent, !p.View.IsSampled(), lag, path.Age)
+			}
+		}
+	}
+	p.polls[k] = out
+	return out
+}
+
+func (l *poll) add(v vote, isRecent, isAll bool, lag, age time.Duration) {
+	from, to := &l.nodes[v.a], &l.nodes[v.b]
+	if v.class == Unreachable {
+		to.lostFor = max(to.lostFor, age)
+	}
+	v.counts[Out] = isAll || from.votes[v.kind][Out] < witnesses
+	v.counts[In] = isRecent || to.votes[v.kind][In] < witnesses
+	for w, end := range [Ways]*polled{from, to} {
+		if !v.counts[w] {
+			continue
+		}
+		end.votes[v.kind][w]++
+		if v.class == Fine {
+			end.lag[w] = max(end.lag[w], lag)
+		} else if len(end.peers) < maxSample {
+			end.peers = append(end.peers, int([Ways]int32{v.b, v.a}[w]))
+		}
+	}
+	if v.counts != [Ways]bool{} {
+		l.votes = append(l.votes, v)
+	}
+}
+
+// resolve fills in the vote of agent i about a path. It returns false if the path does not count, or is inside a node.
+func (p *PathStats) resolve(v *vote, i int, path mesh.Vote) bool {
+	to := int32(path.Place >> 1)
+	v.a, v.b, v.class = p.NodeOf[i], p.NodeOf[to], ClassOf[path.States]
+	v.kind = mesh.KindOf(p.networks[i], p.networks[to])
+	return mesh.Family(path.Place&1) == p.Family && p.Counts[to] && v.a != v.b
+}
+
+// newestFirst returns the agents that speak, in the order of the age of their votes.
+func (p *PathStats) newestFirst() (agents []int) {
+	ages := make([]time.Duration, p.View.Len())
+	for i, speaks := range p.Speaks {
+		if speaks {
+			agents, ages[i] = append(agents, i), p.rowLag(i, true)
+		}
+	}
+	slices.SortStableFunc(agents, func(i, j int) int { return cmp.Compare(ages[i], ages[j]) })
+	return agents
+}
+
+// rowLag returns by how much the healthy votes of agent i may be older than those of a small mesh. Votes without a date
+// may be from one turn ago, and another is added to be sure; a change of them would have come within the time that all
+// rows take. isShared says that peers see the fault too.
+func (p *PathStats) rowLag(i int, isShared bool) time.Duration {
+	_, came := p.View.Reported(i)
+	age, unprobed := max(p.View.Generated.Sub(came)-recentRow, 0), p.matrixLag
+	switch row, _ := p.View.RowOf(i); {
+	case isShared && p.View.HasDatedVotes(i):
+		return age
+	case isShared && row.Heeds:
+		unprobed = min(unprobed, warnedWithin)
+	}
+	return unprobed + min(age, time.Duration(p.View.Len())*time.Second/mesh.UpdateRate)
+}
+
+// lagOf returns Suspect.Lag.
+func (p *PathStats) lagOf(s *Suspect) time.Duration {
+	nodes := p.poll(Unreachable).nodes
+	switch {
+	case s.Scope == ScopeNode:
+		return slices.Max(nodes[s.Node].lag[:])
+	case s.Scope == ScopePair:
+		return max(slices.Max(nodes[s.A].lag[:]), slices.Max(nodes[s.B].lag[:]), p.pairLag(s))
+	case s.Partial:
+		return p.matrixLag
+	}
+	var lags []time.Duration
+	for _, n := range Spread(p.All(), maxSample) {
+		lags = append(lags, nodes[n].lag[In])
+	}
+	return Median(lags)
+}
+
+// pairLag returns the lag of the oldest healthy path of a pair.
+func (p *PathStats) pairLag(s *Suspect) (lag time.Duration) {
+	p.between(s.A, s.B, func(path *mesh.Path, _ Way, _ Class) {
+		if path.Probes[probe.UDP].State != probe.OK {
+			return
+		}
+		i, _ := p.View.Find(path.Source)
+		j, _ := p.View.Find(path.Destination)
+		own := p.rowLag(i, false)
+		if age, ok := p.View.ProbeAge(i, j, p.Family); ok && p.View.IsSampled() {
+			own = min(own, age-recentProbe)
+		}
+		lag = max(lag, own)
+	})
+	return lag
+}
+
+// HasRecovered reports whether some nodes report and nearly all of their newest votes are healthy. It is for a large
+// mesh, whose cells may take minutes to follow. names are sorted; none stands for all.
+func (p *PathStats) HasRecovered(c Class, names []string) bool {
+	if !p.View.IsSampled() || c == Fine {
+		return false
+	}
+	var mute share
+	isNamed := make([]bool, len(p.Nodes))
+	for i, n := range p.NodeOf {
+		if _, isListed := slices.BinarySearch(names, p.Nodes[n].Name); isListed || len(names) == 0 {
+			isNamed[n] = true
+			mute.add(!p.Speaks[i])
+		}
+	}
+	var lost [Ways]share
+	for _, v := range p.poll(c).votes {
+		for w, n := range [Ways]int32{v.a, v.b} {
+			if v.counts[w] && isNamed[n] {
+				lost[w].add(v.class <= c)
+			}
+		}
+	}
+	return mute.isRare() && lost[Out].isRare() && lost[In].isRare()
+}
+
+// share counts the bad ones among some paths.
+type share struct{ bad, known int }
+
+func (s *share) add(isBad bool) {
+	if s.known++; isBad {
+		s.bad++
+	}
+}
+
+func (s share) isRare() bool      { return s.known > 0 && 20*s.bad <= s.known }
+func (s share) isNearlyAll() bool { return s.known > 0 && 10*s.bad >= 9*s.known }

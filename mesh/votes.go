@@ -1,0 +1,227 @@
+package mesh
+
+import (
+	"math/bits"
+	"slices"
+	"time"
+
+	"netchecker/probe"
+)
+
+// A cell does not say when it was measured, and in a large mesh most are minutes old. So the matrix keeps each agent's
+// newest outcomes, which show the cells that are current.
+const (
+	// sampleSize is how many paths of an agent vote. A row that has no more votes with all of them.
+	sampleSize = 128
+	// rareSampleSize is that for the probes other than udp, and for requested probes.
+	rareSampleSize = 32
+	// requestedList is the index of the requested probes in outcomes.
+	requestedList = probe.Kinds
+	// mostListed is how many paths of a row may be other than ok for BadPaths to return them all.
+	mostListed = 512
+)
+
+// outcomes are an agent's newest outcomes of each kind of probe, the newest first and one for each destination. They
+// are immutable.
+type outcomes [probe.Kinds + 1][]outcome
+
+type outcome struct {
+	slot   uint32
+	isLost bool
+	// age is in steps of OutcomeStep, when the agent's last update arrived.
+	age uint16
+}
+
+func (o outcome) after(d time.Duration) outcome {
+	o.age = uint16(min(int64(o.age)+int64(max(d, 0).Round(OutcomeStep)/OutcomeStep), 1<<16-1))
+	return o
+}
+
+// nextOutcomes returns the outcomes of an update, followed by those of the entry old, which may be nil.
+func nextOutcomes(old *entry, u *Update, now time.Time, slotOf func(DestID) int32) *outcomes {
+	const all = sampleSize + probe.Kinds*rareSampleSize
+	next, rest := &outcomes{}, make([]outcome, all)
+	for k := range next {
+		size := rareSampleSize
+		if k == int(probe.UDP) {
+			size = sampleSize
+		}
+		next[k], rest = rest[:0:size], rest[size:]
+	}
+	for _, o := range slices.Backward(u.Outcomes) {
+		list := &next[o.Kind%probe.Kinds]
+		if o.Requested {
+			list = &next[requestedList]
+		}
+		if len(*list) == cap(*list) {
+			continue
+		}
+		if slot := slotOf(o.Dest); slot >= 0 {
+			*list = appendNew(*list, outcome{slot: uint32(slot), isLost: o.Lost}.after(o.Age))
+		}
+	}
+	if old == nil || old.outcomes == nil || !old.isOfRun(&u.Head.Source) {
+		return next
+	}
+	for k, list := range old.outcomes {
+		for _, o := range list {
+			next[k] = appendNew(next[k], o.after(now.Sub(old.received)))
+		}
+	}
+	return next
+}
+
+// appendNew appends an outcome if the list has room, and none for the same destination.
+func appendNew(list []outcome, o outcome) []outcome {
+	if len(list) == cap(list) || slices.ContainsFunc(list, func(other outcome) bool { return other.slot == o.slot }) {
+		return list
+	}
+	return append(list, o)
+}
+
+// Vote is the state of one path of an agent.
+type Vote struct {
+	// Place is the destination, as in PlacesOf.
+	Place uint32
+	// States are as in Cell.States.
+	States uint8
+	// Age is how long ago the path was probed if HasDatedVotes, else 0.
+	Age time.Duration
+}
+
+// IsSampled reports whether agents have more paths than Votes returns.
+func (v *View) IsSampled() bool { return v.dests > sampleSize }
+
+// SendsUpdates reports whether agent i sends updates and the server has not put it off. Such an agent reports within
+// seconds when it is cut off from many peers.
+func (v *View) SendsUpdates(i int) bool {
+	e := v.entries[i]
+	return e != nil && e.outcomes != nil && !e.postponed.After(e.received)
+}
+
+// HasDatedVotes reports whether the votes of agent i are the paths that it probed last. Other votes may be as old as
+// Row.Turn.
+func (v *View) HasDatedVotes(i int) bool {
+	return v.IsSampled() && v.entries[i] != nil && v.entries[i].outcomes != nil
+}
+
+// Votes appends a fair sample of the paths of agent i whose state is known, the newest first by one kind of probe. Like
+// BadOf, it takes no account of the row's age and doubt.
+func (v *View) Votes(dst []Vote, i int, k probe.Kind) []Vote {
+	e := v.entries[i]
+	if !v.HasDatedVotes(i) {
+		return v.appendSample(dst, i, sampleSize)
+	}
+	rowAge := v.Generated.Sub(e.received)
+	// Reading cells is most of what a round of diagnosis costs, and most rows need none read.
+	isClean := k == probe.UDP && !e.cells.isMostBad && len(e.cells.bad) == 0
+	for _, o := range e.outcomes[k] {
+		states := okBits
+		if o.isLost || !isClean {
+			states = o.weigh(k, e.cells.statesAt(int(o.slot)))
+		}
+		if place := v.placeOf[o.slot]; place != NoPlace && pathStates[states] != probe.Unknown {
+			dst = append(dst, Vote{place, states, rowAge + time.Duration(o.age)*OutcomeStep})
+		}
+	}
+	return dst
+}
+
+// weigh returns the states for which an outcome of kind k votes, given those of its cell. It returns 0 if the two
+// disagree: a loss may be chance, and an answer may precede the fault. But an agent with thousands of paths in doubt
+// takes minutes for its verdicts and calls these paths unknown meanwhile; then the loss decides.
+func (o outcome) weigh(k probe.Kind, states uint8) uint8 {
+	switch state := (Cell{States: states}).ProbeState(k); {
+	case k == probe.UDP && o.isLost && state == probe.Unknown:
+		return uint8(probe.Failing) << (2 * probe.UDP)
+	case o.isLost && state <= probe.OK, k == probe.UDP && !o.isLost && state == probe.Failing:
+		return 0
+	}
+	return states
+}
+
+// appendSample appends the known paths among so many of agent i, or among all in a small mesh. Every agent takes
+// the same offsets from its own slot, so that every destination is in as many samples.
+func (v *View) appendSample(dst []Vote, i int, size uint8) []Vote {
+	e, slots := v.entries[i], len(v.placeOf)
+	if e == nil {
+		return dst
+	}
+	add := func(slot int) {
+		place, states := v.placeOf[slot], e.cells.statesAt(slot)
+		if place != NoPlace && int(place>>1) != i && pathStates[states] != probe.Unknown {
+			dst = append(dst, Vote{Place: place, States: states})
+		}
+	}
+	if !v.IsSampled() {
+		for slot := range slots {
+			add(slot)
+		}
+		return dst
+	}
+	own := max(v.slot(i, IPv4), v.slot(i, IPv6), 0)
+	for n := range size {
+		stretch := int(bits.Reverse8(n) >> 1) // the first few are spread over the row too
+		from, to := stretch*slots/sampleSize, (stretch+1)*slots/sampleSize
+		scatter := int(uint32(stretch) * 0x9e3779b9 >> 16)
+		add((own + from + scatter%(to-from)) % slots)
+	}
+	return dst
+}
+
+// BadPaths appends the degraded and failing paths of agent i, however old. Of a row with hundreds of paths that are not
+// ok it appends a sample.
+func (v *View) BadPaths(dst []Vote, i int) []Vote {
+	if !v.HasBroken(i) {
+		return dst
+	}
+	c, first := &v.entries[i].cells, len(dst)
+	if c.isMostBad || len(c.bad) > mostListed {
+		dst = v.appendSample(dst, i, rareSampleSize)
+		bad := slices.DeleteFunc(dst[first:], func(vote Vote) bool { return pathStates[vote.States] == probe.OK })
+		return dst[:first+len(bad)]
+	}
+	for _, bad := range c.bad {
+		if place := v.placeOf[bad>>2]; place != NoPlace && probe.State(bad&3) != probe.Unknown {
+			dst = append(dst, Vote{Place: place, States: c.states[bad>>2]})
+		}
+	}
+	return dst
+}
+
+// StatesBetween returns Cell.States of the path from agent i to agent j; false if its state is unknown.
+func (v *View) StatesBetween(i, j int, f Family) (uint8, bool) {
+	if i == j || v.slot(i, f) < 0 || v.slot(j, f) < 0 || v.stateOf(i, placeAt(j, f)) == probe.Unknown {
+		return 0, false
+	}
+	return v.entries[i].cells.statesAt(v.slot(j, f)), true
+}
+
+// ProbeAge returns how long ago agent i last sent a udp probe to agent j; false if that is not among its newest or
+// requested ones.
+func (v *View) ProbeAge(i, j int, f Family) (age time.Duration, ok bool) {
+	e := v.entries[i]
+	if e == nil || e.outcomes == nil {
+		return 0, false
+	}
+	for _, o := range slices.Concat(e.outcomes[probe.UDP], e.outcomes[requestedList]) {
+		at := v.Generated.Sub(e.received) + time.Duration(o.age)*OutcomeStep
+		if int(o.slot) == v.slot(j, f) && !o.isLost && (!ok || at < age) {
+			age, ok = at, true
+		}
+	}
+	return age, ok
+}
+
+// Turn returns how long most agents take to probe each of their paths once.
+func (v *View) Turn() time.Duration {
+	const sample = 32
+	turns := []time.Duration{probe.LeastPeriod}
+	for i := 0; i < v.Len(); i += 1 + v.Len()/sample {
+		if row, _ := v.RowOf(i); row != nil {
+			turns = append(turns, max(row.Turn, probe.LeastPeriod))
+		}
+	}
+	slices.Sort(turns)
+	return turns[len(turns)/2]
+}

@@ -1,0 +1,115 @@
+package mesh
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"netchecker/probe"
+)
+
+// ballot is a matrix of 200 agents in which the first sends updates and all others have sent a healthy row.
+type ballot struct {
+	*Matrix
+	t      *testing.T
+	agents []Member
+	now    time.Time
+	sent   uint64
+}
+
+func cellOf(udp probe.State) Cell { return Cell{States: uint8(udp)} }
+
+func newBallot(t *testing.T) *ballot {
+	b := &ballot{Matrix: NewMatrix(), t: t, now: time.Unix(1e9, 0), sent: 1}
+	for i := range 200 {
+		b.agents = append(b.agents, Member{Life: Alive, Agent: Agent{Name: fmt.Sprint("a", i), Boot: 1,
+			Key: Key{Node: fmt.Sprintf("n%03d", i), Network: Host}, IPv4: netip.AddrFrom4([4]byte{10, 0, 0, byte(i)})}})
+	}
+	roster := &Roster{Agents: b.agents}
+	b.SetRoster(roster, b.now)
+	table, err := TableOf(roster)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, a := range b.agents {
+		row := NewRow(a.Agent, table)
+		row.Sequence, row.Interval = 1, time.Minute
+		for col := range table.Len() {
+			row.Set(col, &[probe.Kinds]probe.Status{{State: probe.OK}})
+		}
+		if err := b.Put(row, "", b.now); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return b
+}
+
+func (b *ballot) id(i int) DestID { return DestID{Agent: b.agents[i].ID()} }
+
+// send lets a second pass and applies an update of the first agent.
+func (b *ballot) send(changes []Change, outcomes ...Outcome) *View {
+	b.now, b.sent = b.now.Add(time.Second), b.sent+1
+	u := &Update{Head: Row{Source: b.agents[0].Agent, Sequence: b.sent, Interval: time.Minute}, Base: 1,
+		Changes: changes, Outcomes: outcomes}
+	if _, err := b.Apply(u, "", b.now); err != nil {
+		b.t.Fatal(err)
+	}
+	return b.View(b.now)
+}
+
+func TestVotes_CountEachPathOnceNewestFirst(t *testing.T) {
+	b := newBallot(t)
+	b.send(nil, Outcome{Dest: b.id(1)}, Outcome{Dest: b.id(2)}, Outcome{Dest: b.id(3), Kind: probe.TCP})
+	v := b.send(nil, Outcome{Dest: b.id(1), Age: time.Second / 2}, Outcome{Dest: b.id(4), Requested: true},
+		Outcome{Dest: DestID{Agent: 12345}}, Outcome{Dest: b.id(1)})
+	want := []Vote{{Place: 1 << 1, States: okBits}, {Place: 2 << 1, States: okBits, Age: time.Second}}
+	if got := v.Votes(nil, 0, probe.UDP); !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	if age, ok := b.send(nil).ProbeAge(0, 4, IPv4); !ok || age != time.Second {
+		t.Errorf("the requested probe is %v old, known: %v", age, ok)
+	}
+}
+
+func TestVotes_AbstainWhereOutcomeAndCellDisagree(t *testing.T) {
+	for _, tt := range []struct {
+		cell   probe.State
+		isLost bool
+		want   probe.State
+	}{
+		{probe.OK, false, probe.OK}, {probe.OK, true, probe.Unknown},
+		{probe.Degraded, false, probe.Degraded}, {probe.Degraded, true, probe.Degraded},
+		{probe.Failing, false, probe.Unknown}, {probe.Failing, true, probe.Failing},
+		{probe.Unknown, false, probe.Unknown}, {probe.Unknown, true, probe.Failing},
+	} {
+		b, got := newBallot(t), probe.Unknown
+		v := b.send([]Change{{Dest: b.id(1), Cell: cellOf(tt.cell)}}, Outcome{Dest: b.id(1), Lost: tt.isLost})
+		for _, vote := range v.Votes(nil, 0, probe.UDP) {
+			got = pathStates[vote.States]
+		}
+		if got != tt.want {
+			t.Errorf("cell %v, lost %v: votes %v, want %v", tt.cell, tt.isLost, got, tt.want)
+		}
+	}
+}
+
+func TestVotes_OfRowsCoverAllDestinationsAlike(t *testing.T) {
+	b := newBallot(t)
+	v, witnesses := b.View(b.now), map[uint32]int{}
+	for i := range v.Len() {
+		seen := map[uint32]bool{}
+		for _, vote := range v.Votes(nil, i, probe.UDP) {
+			if !seen[vote.Place] {
+				witnesses[vote.Place]++
+			}
+			seen[vote.Place] = true
+		}
+	}
+	for i := range v.Len() {
+		if n := witnesses[uint32(i)<<1]; n < sampleSize-1 || n > sampleSize {
+			t.Fatalf("agent %d has %d witnesses", i, n)
+		}
+	}
+}

@@ -1,0 +1,369 @@
+package sim_test
+
+import (
+	"fmt"
+	"math/bits"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose"
+	"netchecker/probe"
+)
+
+// The behaviour of a modelled agent, as that of the real engine with default flags.
+const (
+	regularRate, troubledRate = 72, 240     // udp probes a second
+	verdictRate               = 36          // paths that an agent confirms as failing in a second
+	warnedAfter               = time.Second // of a few nodes that most peers lose
+	verdictAfter, alarmAfter  = 1300 * time.Millisecond, 2300 * time.Millisecond
+)
+
+// model is a mesh of thousands of nodes with the real matrix and diagnosis, in virtual time. Its agents are a few lines
+// each. Agents 2n and 2n+1 are on node n.
+type model struct {
+	now     time.Time
+	matrix  *mesh.Matrix
+	tracker *diagnose.Tracker
+	agents  []*modelAgent
+	ids     []mesh.DestID
+	index   map[uint64]int
+	random  *rand.Rand
+	pace    mesh.Pace
+	turn    time.Duration
+	// fault has been in force since began.
+	fault     modelFault
+	began     time.Time
+	rechecks  map[mesh.Key][]uint64
+	nextRound time.Time
+	slowest   time.Duration // of the rounds, in real time
+}
+
+type modelFault struct {
+	drops    func(from, to int) bool // of agents
+	isSilent func(node int) bool
+	loss     float64
+}
+
+type modelAgent struct {
+	mesh.Agent
+	sequence          uint64
+	due, alarm, until time.Time // until: up to when it has probed
+	position, stride  int
+	recent            uint32 // its last outcomes, 1 for lost
+	isTroubled        bool
+	requested         []uint64
+	requestedAt       time.Time
+	doubts, failing   []lostPath
+	lastVerdict       time.Time
+}
+
+type lostPath struct {
+	to int
+	at time.Time
+}
+
+// heard never changes here: a sender counts as silent only after two turns.
+var heard = probe.Heard{State: [probe.Kinds]probe.HeardState{probe.HeardOK, probe.HeardOK, probe.HeardOK}}
+
+func statuses(state probe.State, age time.Duration) (s [probe.Kinds]probe.Status) {
+	for k := range s {
+		if s[k] = (probe.Status{State: state, Age: age}); state == probe.Failing {
+			s[k].Code, s[k].Loss = probe.CodeTimeout, probe.LossOf(1, 1)
+			s[k].Forward, s[k].Return = probe.LossUnknown, probe.LossUnknown
+		}
+	}
+	return s
+}
+
+func newModel(tb testing.TB, nodes int) *model {
+	count := nodes * mesh.Networks
+	m := &model{now: time.Unix(1_790_000_000, 0), matrix: mesh.NewMatrix(), tracker: diagnose.NewTracker(),
+		index: map[uint64]int{}, random: rand.New(rand.NewPCG(1, 2)), pace: mesh.PaceFor(count, mesh.UpdateRate),
+		turn: time.Duration(count) * time.Second / regularRate}
+	roster := &mesh.Roster{}
+	for i := range count {
+		self := mesh.Agent{Name: fmt.Sprint("agent", i), ProbePort: 8095, Boot: 1,
+			Key:  mesh.Key{Node: fmt.Sprintf("node%05d", i/2), Network: mesh.Network(i % 2)},
+			IPv4: netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)})}
+		a := &modelAgent{Agent: self, sequence: 1, until: m.now, position: m.random.IntN(count),
+			due: m.now.Add(time.Duration(m.random.Int64N(int64(m.pace.Latest))))}
+		for a.stride%2 == 0 || a.stride%3 == 0 || a.stride%5 == 0 { // the sizes have no other factors
+			a.stride = m.random.IntN(count)
+		}
+		m.agents, m.ids = append(m.agents, a), append(m.ids, mesh.DestID{Agent: self.ID()})
+		m.index[self.ID()], roster.Agents = i, append(roster.Agents, mesh.Member{Agent: self, Life: mesh.Alive})
+	}
+	m.matrix.SetRoster(roster, m.now)
+	table, err := mesh.TableOf(roster)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	row, healthy := mesh.NewRow(mesh.Agent{}, table), statuses(probe.OK, time.Hour)
+	for col := range count {
+		row.Set(col, &healthy)
+		row.SetHeard(col, &heard)
+	}
+	for _, a := range m.agents {
+		row.Source, row.Sequence, row.Interval, row.Turn = a.Agent, 1, m.pace.Latest, m.turn
+		if err := m.matrix.Put(row, "", m.now); err != nil {
+			tb.Fatal(err)
+		}
+	}
+	m.run(tb, m.pace.Latest+time.Second, "")
+	return m
+}
+
+func (m *model) inject(f modelFault) {
+	m.fault, m.began = f, m.now
+	var troubled []int
+	for i, a := range m.agents {
+		lost := 0
+		for n := range 64 {
+			if m.isDropped(i, (a.position+n*a.stride)%len(m.agents), m.now) {
+				lost++
+			}
+		}
+		if lost >= 16 {
+			troubled = append(troubled, i)
+			a.alarm = m.now.Add(alarmAfter + time.Duration(m.random.Int64N(int64(time.Second))))
+		}
+	}
+	if len(troubled) > 64 { // warnings about more come too slowly to matter
+		return
+	}
+	for i, a := range m.agents {
+		m.random.Shuffle(len(troubled), func(x, y int) { troubled[x], troubled[y] = troubled[y], troubled[x] })
+		for _, to := range troubled {
+			if a.alarm.IsZero() && m.isDropped(i, to, m.now) {
+				a.doubts = append(a.doubts, lostPath{to, m.now.Add(warnedAfter)})
+			}
+		}
+	}
+}
+
+func (m *model) isDropped(from, to int, at time.Time) bool {
+	return m.fault.drops != nil && !at.Before(m.began) && m.fault.drops(from, to)
+}
+
+// run lets time pass until the open findings are as wanted, and fails on any other. It returns 0 if they never are.
+func (m *model) run(tb testing.TB, limit time.Duration, want string) (took time.Duration) {
+	const step = 100 * time.Millisecond
+	for took < limit {
+		m.now, took = m.now.Add(step), took+step
+		for i, a := range m.agents {
+			isDue := !m.now.Before(a.due) || !a.alarm.IsZero() && !m.now.Before(a.alarm)
+			if isDue && (m.fault.isSilent == nil || !m.fault.isSilent(i/2)) {
+				if _, err := m.matrix.Apply(m.update(i), "", m.now); err != nil {
+					tb.Fatal(err)
+				}
+			}
+		}
+		if m.now.Before(m.nextRound) {
+			continue
+		}
+		got := m.round()
+		kinds, _, _ := strings.Cut(got, "]")
+		if !strings.HasPrefix(want, kinds) {
+			tb.Fatalf("after %v: %s, want %q", took, got, want)
+		}
+		if got == want && want != "" {
+			return took
+		}
+	}
+	return 0
+}
+
+// round holds a round as the server does, and returns the kinds of the open findings and how many nodes they name.
+func (m *model) round() string {
+	start := time.Now()
+	found := m.tracker.Round(diagnose.Input{View: m.matrix.View(m.now), Now: m.now})
+	m.slowest = max(m.slowest, time.Since(start))
+	m.rechecks, m.nextRound = m.tracker.Rechecks(), m.now.Add(m.tracker.Pause())
+	var kinds []string
+	nodes := 0
+	for _, f := range found {
+		kinds, nodes = append(kinds, string(f.Kind)), nodes+len(f.Location.Nodes)
+	}
+	if len(found) == 0 {
+		return ""
+	}
+	return fmt.Sprint(slices.Compact(kinds), " ", nodes)
+}
+
+// update returns what agent i has found since its last update.
+func (m *model) update(i int) *mesh.Update {
+	a := m.agents[i]
+	u := &mesh.Update{Base: a.sequence}
+	a.sequence++
+	u.Head = mesh.Row{Source: a.Agent, Sequence: a.sequence, Interval: m.pace.Latest, Turn: m.turn}
+	if !m.now.Before(a.due) {
+		a.due = a.due.Add(m.pace.Latest)
+	}
+	if !m.now.Before(a.alarm) {
+		a.alarm = time.Time{}
+	}
+	for _, id := range a.requested {
+		m.probe(i, m.index[id], a.requestedAt, true, u)
+	}
+	a.requested, a.requestedAt = m.rechecks[a.Key], m.now
+	for a.until.Before(m.now) {
+		rate := time.Duration(regularRate)
+		if a.isTroubled {
+			rate = troubledRate
+		}
+		a.until, a.position = a.until.Add(time.Second/rate), (a.position+a.stride)%len(m.agents)
+		if a.position != i {
+			m.probe(i, a.position, a.until, false, u)
+		}
+	}
+	m.addVerdicts(a, u)
+	return u
+}
+
+func (m *model) probe(i, to int, at time.Time, isRequested bool, u *mesh.Update) {
+	a, isDropped := m.agents[i], m.isDropped(i, to, at)
+	isLost := isDropped || m.fault.loss > 0 && m.random.Float64() < m.fault.loss
+	if age := m.now.Sub(at); age < 2*time.Second || isRequested { // the matrix keeps no older ones
+		u.Outcomes = append(u.Outcomes, mesh.Outcome{Dest: m.ids[to], Lost: isLost, Requested: isRequested, Age: age})
+	}
+	if a.recent <<= 1; isLost && !isRequested {
+		a.recent |= 1
+	}
+	if !a.isTroubled && bits.OnesCount32(a.recent) >= 8 { // it forgets what it found healthy
+		a.isTroubled, u.Base, u.Changes = true, 0, nil
+	}
+	if isDropped {
+		a.doubts = append(a.doubts, lostPath{to, at})
+	} else if a.isTroubled && !isLost {
+		u.Changes = append(u.Changes, m.change(to, probe.OK))
+	}
+}
+
+func (m *model) change(to int, state probe.State) mesh.Change {
+	s := statuses(state, 0)
+	return mesh.Change{Dest: m.ids[to], Cell: mesh.PackCell(&s), Heard: mesh.PackHeard(&heard)}
+}
+
+func (m *model) addVerdicts(a *modelAgent, u *mesh.Update) {
+	for ; len(a.doubts) > 0; a.doubts = a.doubts[1:] {
+		path := a.doubts[0]
+		at := slices.MaxFunc([]time.Time{path.at.Add(verdictAfter), a.lastVerdict.Add(time.Second / verdictRate)},
+			time.Time.Compare)
+		if at.After(m.now) {
+			break
+		}
+		a.lastVerdict, a.failing = at, append(a.failing, lostPath{path.to, at})
+		u.Changes = append(u.Changes, m.change(path.to, probe.Failing))
+	}
+	a.failing = a.failing[max(len(a.failing)-mesh.DetailsFor(len(m.agents)), 0):]
+	for _, path := range a.failing {
+		s := statuses(probe.Failing, m.now.Sub(path.at))
+		d, _ := mesh.PackDetail(0, &s)
+		u.Details = append(u.Details, mesh.DestDetail{ID: m.ids[path.to], Detail: d})
+	}
+}
+
+type modelCase struct {
+	name  string
+	fault modelFault
+	want  string
+}
+
+// modelCases are faults of a mesh in which 1 % of all probes are lost by chance.
+func modelCases(nodes int) []modelCase {
+	const loss = 0.01
+	split := func(isFar func(node int) bool) func(from, to int) bool {
+		return func(from, to int) bool { return isFar(from/2) != isFar(to/2) }
+	}
+	cut := func(isCut func(node int) bool) func(from, to int) bool {
+		return func(from, to int) bool { return from/2 != to/2 && (isCut(from/2) || isCut(to/2)) }
+	}
+	one, some := func(n int) bool { return n == 7 }, func(n int) bool { return n%(nodes/25) == 7 }
+	half, fifth := func(n int) bool { return n >= nodes/2 }, func(n int) bool { return n%5 == 1 }
+	zones := func(from, to int) bool { return from/2%3+to/2%3 == 1 }
+	return []modelCase{
+		{"a node is down", modelFault{cut(one), one, loss}, "[node_down] 1"},
+		{"25 nodes are cut off", modelFault{cut(some), some, loss}, "[partition] 25"},
+		{"25 nodes are cut off and report", modelFault{cut(some), nil, loss}, "[node_unreachable] 25"},
+		{"a half is split off", modelFault{split(half), half, loss}, fmt.Sprint("[partition] ", nodes/2)},
+		{"a half is split off and reports", modelFault{split(half), nil, loss}, fmt.Sprint("[partition] ", nodes/2)},
+		{"a fifth is split off and reports", modelFault{split(fifth), nil, loss}, fmt.Sprint("[partition] ", nodes/5)},
+		{"two of three zones are split", modelFault{zones, nil, loss}, fmt.Sprint("[partition] ", (nodes+1)/3)},
+	}
+}
+
+// run returns how long it takes to name a fault, and checks that nothing else is said for a while.
+func (c *modelCase) run(tb testing.TB, nodes int, stays time.Duration) (took, slowest time.Duration) {
+	m := newModel(tb, nodes)
+	m.inject(c.fault)
+	if took = m.run(tb, 30*time.Second, c.want); took == 0 {
+		tb.Fatalf("not named: want %s, got %s", c.want, m.round())
+	}
+	for end := m.now.Add(stays); m.now.Before(end); {
+		if m.run(tb, 1100*time.Millisecond, c.want) == 0 {
+			tb.Fatalf("want still %s, got %s", c.want, m.round())
+		}
+	}
+	return took, m.slowest
+}
+
+// pair returns how long it takes to name a pair that loses all paths, from the first lost probe.
+func (m *model) pair(tb testing.TB) time.Duration {
+	m.inject(modelFault{drops: func(from, to int) bool { return from/2*(to/2) == 3*11 && from/2+to/2 == 3+11 }})
+	first := m.agents[2*3]
+	first.doubts = append(first.doubts, lostPath{2 * 11, m.now})
+	return m.run(tb, time.Minute, "[pair_broken] 2")
+}
+
+func TestVotes_NameFaultsOfALargeMesh(t *testing.T) {
+	const nodes = 600
+	for _, c := range modelCases(nodes) {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			if took, _ := c.run(t, nodes, 8*time.Second); took > 8*time.Second {
+				t.Errorf("named after %v", took)
+			}
+		})
+	}
+}
+
+func TestVotes_NameAPairOnRequest(t *testing.T) {
+	t.Parallel()
+	m := newModel(t, 1500) // a turn takes 42 s
+	if took := m.pair(t); took == 0 || took > 20*time.Second {
+		t.Errorf("named after %v", took)
+	}
+}
+
+// With half of all paths dead by chance, the few votes of some nodes are all bad.
+func TestVotes_BlameNoNodeForScatteredLoss(t *testing.T) {
+	t.Parallel()
+	m := newModel(t, 600)
+	m.inject(modelFault{drops: func(from, to int) bool {
+		return from/2 != to/2 && rand.NewPCG(uint64(from), uint64(to)).Uint64()%2 == 0
+	}})
+	m.run(t, 20*time.Second, "")
+}
+
+// BenchmarkVotes prints after how long a fault is named, in virtual time, and how long the slowest round takes.
+func BenchmarkVotes(b *testing.B) {
+	for _, nodes := range []int{5000, 15000} {
+		for _, c := range modelCases(nodes) {
+			b.Run(fmt.Sprint(nodes, "/", c.name), func(b *testing.B) {
+				took, slowest := c.run(b, nodes, 0)
+				b.ReportMetric(0, "ns/op")
+				b.ReportMetric(took.Seconds(), "named-s")
+				b.ReportMetric(float64(slowest.Milliseconds()), "round-ms")
+			})
+		}
+		b.Run(fmt.Sprint(nodes, "/a pair after its first loss"), func(b *testing.B) {
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(newModel(b, nodes).pair(b).Seconds(), "named-s")
+		})
+	}
+}
