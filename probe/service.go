@@ -20,7 +20,7 @@ type Service struct {
 	Code Code
 	// RTT is the time of the last good probe from the first packet to the last byte; 0 when there is none.
 	RTT time.Duration
-	// Loss is the share of the last probes (20 at most) that failed.
+	// Loss is the share of the last probes (20 at most) that failed; if many do, of those since the loss began.
 	Loss Loss
 	// Detail says in a word or a short clause what was wrong, for instance "servfail" or "status 503"; "" when ok.
 	Detail string

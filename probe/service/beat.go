@@ -49,6 +49,8 @@ type target struct {
 type flight struct {
 	sent    time.Time
 	regular bool // neither a confirmation nor for another's news
+	// overtaken counts the later probes that have ended before it.
+	overtaken int
 	// slept is how long the Watch had overslept when it was sent.
 	slept time.Duration
 	// connected says that a TCP connection stands; the probe's own goroutine sets it.
@@ -173,9 +175,22 @@ func (t *target) started(f *flight, now time.Time, interval time.Duration) {
 // ended notes that a probe is over, well or not.
 func (t *target) ended(f *flight, well bool) {
 	t.flights = slices.DeleteFunc(t.flights, func(other *flight) bool { return other == f })
+	for _, other := range t.flights {
+		if other.sent.Before(f.sent) {
+			other.overtaken++
+		}
+	}
 	if well && f.sent.After(t.answered) {
 		t.answered = f.sent
 	}
+}
+
+// fold adds the result of a probe to the record, and reports whether the state or its code changed.
+func (t *target) fold(f *flight, res Result, now time.Time) (changed bool) {
+	if !res.late() || f.sent.After(t.answered) {
+		return t.add(res, now)
+	}
+	return !f.sent.Before(t.cleared) && t.addLost(res, f.overtaken, now) // else it is part of a failure that has ended
 }
 
 // earliest returns wake, or the moment before it at which this target has something to do.

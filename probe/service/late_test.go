@@ -322,3 +322,23 @@ func TestADoubtAlsoConcernsWhoHasJustBeenProbed(t *testing.T) {
 		})
 	}
 }
+
+// A probe times out after later ones were answered, and must still count after a long run of good answers.
+func TestWatch_CountsTimeoutsAmongAnswers(t *testing.T) {
+	bubble(t, Config{}, func(r *rig) {
+		r.SetTargets(named("a"))
+		time.Sleep(2 * time.Minute)
+		var sent atomic.Int32
+		r.set("a", func(ctx context.Context) Result {
+			if sent.Add(1)%2 == 1 {
+				return silent(DatagramLimit)(ctx)
+			}
+			return answered(time.Millisecond)
+		})
+		time.Sleep(10 * time.Second)
+		got := r.Snapshot()[0]
+		if share, _ := got.Loss.Ratio(); got.Code != probe.CodeLoss || share < 0.35 || share > 0.6 {
+			t.Errorf("got %+v, want about half lost", got)
+		}
+	})
+}

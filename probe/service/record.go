@@ -33,13 +33,15 @@ type record struct {
 	connected         bool          // one of those has a TCP connection
 	outcomes          uint32        // bit 0 is the newest; set: bad
 	count             int           // of outcomes that count
+	sinceClean        int           // outcomes since the window last had no bad one
+	cleared           time.Time     // when the end of a failure emptied the window
 	lastBad, lastSlow Result
 }
 
 // addLost folds in a probe that was lost, or answered late, before another that was sent after it was
-// answered well: it counts as loss, but before the good ones, and not in a row with those that follow.
-func (r *record) addLost(res Result, now time.Time) (changed bool) {
-	r.note(res.State == probe.Failing, r.good)
+// answered well: it counts as loss, but before the newer outcomes, and not in a row with those that follow.
+func (r *record) addLost(res Result, newer int, now time.Time) (changed bool) {
+	r.note(res.State == probe.Failing, newer)
 	if res.State == probe.Failing {
 		r.lastBad = res
 	}
@@ -49,9 +51,12 @@ func (r *record) addLost(res Result, now time.Time) (changed bool) {
 // note counts one outcome, so many of which are newer.
 func (r *record) note(bad bool, newer int) {
 	newer = min(newer, window)
+	if r.outcomes == 0 {
+		r.sinceClean = 0
+	}
 	recent := r.outcomes & (1<<newer - 1)
 	r.outcomes = (r.outcomes>>newer<<1|b2u(bad))<<newer&(1<<window-1) | recent
-	r.count = min(r.count+1, window)
+	r.count, r.sinceClean = min(r.count+1, window), max(r.sinceClean+1, bits.Len32(r.outcomes))
 }
 
 // add folds in one result and reports whether the state or its code changed.
@@ -94,7 +99,7 @@ func (r *record) settle(now time.Time) (changed bool) {
 	r.state = r.next()
 	if was == probe.Failing && r.state != probe.Failing && !r.mixed() {
 		// What was lost while it was down is no loss now.
-		r.outcomes, r.count = 0, max(r.good, r.slow)
+		r.outcomes, r.count, r.cleared = 0, max(r.good, r.slow), now
 	}
 	r.code, r.detail = r.reason()
 	if r.state != was || r.since.IsZero() {
@@ -177,7 +182,15 @@ func (r *record) unsettled() int {
 	return 0
 }
 
-func (r *record) loss() probe.Loss { return probe.LossOf(bits.OnesCount32(r.outcomes), r.count) }
+// loss returns the share of bad outcomes. While many are lost, the good ones from before the loss began do not count,
+// except two that make up for starting with a bad one. The share rises only with a new loss, which diagnosis relies on.
+func (r *record) loss() probe.Loss {
+	count := r.count
+	if r.lossy() {
+		count = min(count, r.sinceClean+2)
+	}
+	return probe.LossOf(bits.OnesCount32(r.outcomes), count)
+}
 
 func b2u(b bool) uint32 {
 	if b {

@@ -128,12 +128,8 @@ func (w *Watch) record(o outcome) {
 	if w.slept != o.flight.slept && o.result.late() { // we may have slept through its answer
 		return
 	}
-	fold := t.add
-	if o.result.late() && !o.flight.sent.After(t.answered) {
-		fold = t.addLost
-	}
 	was := t.state
-	if fold(o.result, now) {
+	if t.fold(o.flight, o.result, now) {
 		notify(w.changed)
 	}
 	n := t.unsettled()
