@@ -55,7 +55,8 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 		c.WebHosts, err = webHosts(text)
 		return err
 	})
-	fs.StringVar(&f.services, "services", "", "`services` that all agents check, as NAME=URL, separated by commas")
+	fs.StringVar(&f.services, "services", "", "`services` that all agents check, as NAME=URL or NAME:ROLE=URL, "+
+		"separated by commas; ROLE is clusterip, endpoint or external")
 	fs.Func("outside", "external `dependencies` that a sample of the agents checks, separated by commas: "+
 		"dns, metadata, registry, time", func(text string) error {
 		c.Outside = parse.List(strings.ToLower(text))

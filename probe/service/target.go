@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"netchecker/internal/parse"
+	"netchecker/internal/role"
 	"netchecker/probe"
 )
 
@@ -71,21 +72,24 @@ var (
 	goodName   = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$`)
 	goodLabel  = regexp.MustCompile(`^[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?$`)
 
-	// targetStart matches NAME=KIND://, and nextTarget the same after another separator than a comma.
-	targetStart = regexp.MustCompile(`^[\w.-]+ *= *[\w-]+://`)
-	nextTarget  = regexp.MustCompile(`([;\s]+)[\w.-]+ *= *[\w-]+://`)
+	// targetStart matches NAME[:ROLE]=KIND://, and nextTarget the same after another separator than a comma.
+	targetStart = regexp.MustCompile(`^` + startPattern)
+	nextTarget  = regexp.MustCompile(`([;\s]+)` + startPattern)
 )
 
+const startPattern = `([\w.-]+)( *: *(?:[A-Za-z][\w-]*)?)? *= *([\w-]+)://`
+
 // Parse reads targets in text form, separated by commas. "NAME=dns://…" stands for the two targets
-// NAME-udp and NAME-tcp. Errors name the target and what is allowed.
+// NAME-udp and NAME-tcp. "NAME:ROLE=…" gives the service NAME a target with a role, clusterip, endpoint or external,
+// and is named NAME.ROLE, then NAME.ROLE.2 and so on. Errors name the target and what is allowed.
 func Parse(text string) ([]Target, error) {
 	var out []Target
-	seen := map[string]bool{}
+	seen, withRole := map[string]bool{}, map[string]int{}
 	for _, item := range splitTargets(parse.Trim(text)) {
 		if item = parse.Trim(item); item == "" {
 			continue
 		}
-		targets, err := parseItem(item)
+		targets, err := parseItem(item, withRole)
 		if err != nil {
 			return nil, fmt.Errorf("service %q: %w", item, err)
 		}
@@ -119,11 +123,21 @@ func splitTargets(text string) (items []string) {
 	return items
 }
 
-func parseItem(item string) ([]Target, error) {
-	item = targetStart.ReplaceAllStringFunc(item, func(start string) string {
-		name, kind, _ := strings.Cut(start, "=")
-		return strings.TrimSpace(name) + "=" + strings.ToLower(strings.TrimSpace(kind))
-	})
+// parseItem reads one entry of a list. withRole counts the earlier ones by service and role.
+func parseItem(item string, withRole map[string]int) ([]Target, error) {
+	if m := targetStart.FindStringSubmatch(item); m != nil {
+		name := m[1]
+		if m[2] != "" {
+			r, err := role.Parse(strings.Trim(m[2], ": "))
+			if err != nil {
+				return nil, err
+			}
+			first := r.Name(name, 1)
+			withRole[first]++
+			name = r.Name(name, withRole[first])
+		}
+		item = name + "=" + strings.ToLower(m[3]) + "://" + item[len(m[0]):]
+	}
 	name, rest, found := strings.Cut(item, "=")
 	if found {
 		if plain, both := strings.CutPrefix(rest, "dns://"); both {
@@ -150,6 +164,9 @@ func parseTarget(item string) (Target, error) {
 	}
 	if !goodName.MatchString(name) {
 		return Target{}, fmt.Errorf("name %q: want 1 to 63 letters, digits, dots, dashes and underscores", name)
+	}
+	if before, after, hasRole := strings.Cut(kind, ":"); hasRole { // NAME=ROLE:KIND://
+		return Target{}, fmt.Errorf("kind %q: a role follows the name, as in %s:%s=%s://…", kind, name, before, after)
 	}
 	switch kind {
 	case probe.ServiceDNSUDP, probe.ServiceDNSTCP:

@@ -106,6 +106,34 @@ func TestParseNamesWhatIsWrongAndWhatIsAllowed(t *testing.T) {
 	}
 }
 
+func TestParse_Roles(t *testing.T) {
+	got, err := Parse("shop:clusterip=tcp://10.96.5.5:80, shop : Endpoint = tcp://a:80;shop:endpoint=tcp://b:80\n" +
+		"corp:external=dns://192.0.2.53/a")
+	var names []string
+	for _, target := range got {
+		names = append(names, target.Name)
+		if err := target.Check(); err != nil { // as agents of every release do
+			t.Error(err)
+		}
+	}
+	want := "shop.clusterip shop.endpoint shop.endpoint.2 corp.external-udp corp.external-tcp"
+	if err != nil || strings.Join(names, " ") != want {
+		t.Errorf("got %q, %v, want %q", names, err, want)
+	}
+	for text, want := range map[string]string{
+		"shop:vip=tcp://a:80":                            `role "vip": want clusterip, endpoint or external`,
+		"shop:=tcp://a:80":                               `role "": want clusterip`,
+		"shop=clusterip:tcp://a:80":                      "a role follows the name, as in shop:clusterip=tcp://",
+		"shop:endpoint=a:80":                             "want NAME=KIND://ADDRESS",
+		"a:endpoint=tcp://a:80,a.endpoint=tcp://b:80":    "the name a.endpoint is taken",
+		strings.Repeat("a", 60) + ":endpoint=tcp://a:80": "want 1 to 63 letters",
+	} {
+		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Parse(%q): %v, want %q in it", text, err, want)
+		}
+	}
+}
+
 func TestTargetsTravelAsJSON(t *testing.T) {
 	want, err := Parse("dns=dns://10.96.0.10/x.example.org,b=tcp://[fd00::1]:22,c=https://example.org/?q=1%2C2#204," +
 		"d=tls://h:1/*")
