@@ -137,7 +137,7 @@ func TestSomeConnectionsToAServiceAddressFail(t *testing.T) {
 		}
 	}}, func(w *world) { w.services = true })
 	if f.Kind != causes.ServiceBroken || f.Cause != causes.EndpointGone ||
-		!strings.Contains(f.Summary, "About 50 % of the connections from node3") {
+		!strings.Contains(f.Summary, "About 50 % of the requests from node3") {
 		t.Errorf("%s/%s: %s", f.Kind, f.Cause, f.Summary)
 	}
 }
@@ -146,8 +146,8 @@ func TestSomeConnectionsToAServiceAddressFail(t *testing.T) {
 func TestWhatIsLostNowAndThenIsSaid(t *testing.T) {
 	half := func(s *probe.Service) { s.State, s.Code, s.Loss = probe.Degraded, probe.CodeLoss, probe.LossOf(1, 2) }
 	for says, hit := range map[string]func(at place, s *probe.Service) bool{
-		"fail from most nodes": func(_ place, s *probe.Service) bool { return isDNS(s) },
-		"from node3 to server": func(at place, s *probe.Service) bool {
+		"DNS fail from all nodes": func(_ place, s *probe.Service) bool { return isDNS(s) },
+		"to server fail from node3": func(at place, s *probe.Service) bool {
 			return at.node == sick && strings.HasPrefix(s.Name, "server")
 		},
 	} {

@@ -73,11 +73,11 @@ func TestNodePorts_NamesTheBrokenNode(t *testing.T) {
 		want   string
 	}{
 		"filtered": {nil, []fault{remote.closesNodePort(false, 1)},
-			"(no answer in time), while it answers node2 itself"},
-		"no rules": {nil, []fault{all.closesNodePort(false, 1)}, "and from node2 itself, while it works"},
-		"IPv6":     {dual, []fault{all.closesNodePort(true, 1)}, "node2 ([fd00::102]:31081) fails"},
+			"(no answer in time), while those from node2 itself"},
+		"no rules": {nil, []fault{all.closesNodePort(false, 1)}, "as do those from node2 itself"},
+		"IPv6":     {dual, []fault{all.closesNodePort(true, 1)}, "to [fd00::102]:31081 on node2 fail"},
 		"both families": {dual, []fault{all.closesNodePort(false, 1), all.closesNodePort(true, 1)},
-			"node2 (192.0.2.2:31081 and [fd00::102]:31081) fails"},
+			"to 192.0.2.2:31081 and [fd00::102]:31081 on node2 fail"},
 	} {
 		for _, n := range []int{2, 3, 8} {
 			t.Run(fmt.Sprint(name, "/", n), func(t *testing.T) {
@@ -136,7 +136,7 @@ func TestNodePorts_SilentIfIntendedOrExplained(t *testing.T) {
 					t.Errorf("want no finding about a NodePort, got: %s", f.Summary)
 				}
 			}
-			if got := finding.SortedSet(w.tracker.nodePorts.Results.Closed); !slices.Equal(got, c.closed) {
+			if got := finding.SortedSet(w.tracker.services.Results.Closed); !slices.Equal(got, c.closed) {
 				t.Errorf("closed on purpose: got %v, want %v", got, c.closed)
 			}
 		})

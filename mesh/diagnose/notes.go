@@ -28,41 +28,8 @@ var dependsOn = map[causes.Kind][]mesh.WorkloadRole{
 	causes.ServerUnreachable:   {mesh.TranslatesServices, mesh.ConnectsPods},
 }
 
-// standing is what a node has of a workload.
-type standing uint8
-
-const (
-	// notKnown is the standing at nodes that Kubernetes has lost or deleted.
-	notKnown standing = iota
-	podReady
-	podNotReady
-	podMissing
-)
-
-// isLost reports whether Kubernetes knows nothing of the pods of a node.
-func (r *annotator) isLost(node string) bool { return r.Nodes[node].Gone || r.Nodes[node].Lost }
-
-func (r *annotator) standingOf(w *mesh.Workload, node string) standing {
-	if r.isLost(node) {
-		return notKnown
-	}
-	pod, there := w.ByNode[node]
-	switch {
-	case !there:
-		return podMissing
-	case pod.Ready:
-		return podReady
-	}
-	return podNotReady
-}
-
-// lack is a workload that the nodes of a finding do not have ready, while others do.
-type lack struct {
-	*mesh.Workload
-	nodes     []string
-	isMissing bool
-	elsewhere string
-}
+// minControls is how many healthy nodes it takes to show what is usual.
+const minControls = 2
 
 // annotator adds what Kubernetes knows to the candidates of a round.
 type annotator struct {
@@ -77,9 +44,10 @@ func addNotes(in *Input, candidates []*finding.Candidate) {
 	for _, c := range candidates {
 		switch {
 		case c.Location.Scope == locate.ScopeNode:
-			c.Note = joinNotes(r.noteOnCIDR(c), r.noteOn(r.lacksOf(c)))
+			r.noteCIDR(c)
+			r.notePods(c)
 		case c.Location.Scope == locate.ScopeCluster && c.Kind == causes.DNSFailing:
-			c.Note = r.noteOnDNS()
+			r.noteDNS(&c.Note)
 		}
 		c.Note.IsUnknown = len(r.Workloads) == 0 || slices.ContainsFunc(c.Location.Nodes, r.isLost)
 	}
@@ -87,34 +55,42 @@ func addNotes(in *Input, candidates []*finding.Candidate) {
 
 // addNote appends a note to a finding. If that has no cause, the note is the first thing to check.
 func (f *Finding) addNote(n *finding.Note) {
-	f.Evidence = append(slices.Clip(f.Evidence), n.Facts...)
-	if n.Text.Summary == "" {
-		return
-	}
-	f.Detail = message.Join(f.Detail, n.Text.Summary)
-	if f.Cause == causes.CauseUnknown {
-		f.Detail += " Find out why first."
-		f.Check = n.Text.Check + "; " + f.Check
+	f.Evidence, f.Detail = append(slices.Clip(f.Evidence), n.Facts...), message.Join(f.Detail, n.Text.Detail)
+	if n.Text.Detail != "" && f.Cause == causes.CauseUnknown {
+		f.Remediation = message.Join(n.Text.Remediation, f.Remediation)
+		f.Check = strings.TrimSuffix(n.Text.Check+"; "+f.Check, "; ")
 	}
 }
 
-// noteOn has all lacks as evidence, and the likeliest reason as a sentence.
-func (r *annotator) noteOn(lacks []*lack) (out finding.Note) {
-	for i, l := range lacks {
-		if i == 0 {
-			out.Text.Summary, out.Text.Check = l.sentence(r.Now), l.check()
-		}
-		for _, node := range l.nodes[:min(len(l.nodes), maxWitnesses)] {
-			f := l.fact(node, r.Now)
-			out.Subjects = append(out.Subjects, causes.Fact{Node: node, Fact: f.Fact})
-			out.Facts = append(out.Facts, f)
+// isLost reports whether Kubernetes knows nothing of the pods of a node.
+func (r *annotator) isLost(node string) bool { return r.Nodes[node].Gone || r.Nodes[node].Lost }
+
+// controls returns the nodes without a finding that workloads of a role could explain.
+func (r *annotator) controls(role mesh.WorkloadRole) (list []string) {
+	suspect := map[string]bool{}
+	for _, c := range r.candidates {
+		for _, node := range c.Location.Nodes {
+			suspect[node] = suspect[node] || c.Kind == causes.NodeDown || slices.Contains(dependsOn[c.Kind], role)
 		}
 	}
-	return out
+	for i := range r.View.Len() { // in the order of their nodes
+		if node := r.View.Agent(i).Node; !suspect[node] {
+			list = append(list, node)
+		}
+	}
+	return slices.Compact(list)
 }
 
-// noteOnDNS says how many pods of DNS are ready, where DNS fails for everybody.
-func (r *annotator) noteOnDNS() (out finding.Note) {
+func otherNodes(n int) string {
+	return fmt.Sprintf("%d other %s", n, message.Plural(n, "node", "nodes"))
+}
+
+func describe(w *mesh.Workload) string {
+	return fmt.Sprintf("kubectl -n %s describe %s %s", w.Namespace, strings.ToLower(w.Kind), w.Name)
+}
+
+// noteDNS says how many DNS pods are ready.
+func (r *annotator) noteDNS(note *finding.Note) {
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
 		if w.Role != mesh.AnswersDNS || w.ByNode != nil || w.Ready == w.Pods {
@@ -122,240 +98,154 @@ func (r *annotator) noteOnDNS() (out finding.Note) {
 		}
 		f := causes.Fact{Fact: "ready pods of " + w.Kind + " " + w.Name,
 			Value: fmt.Sprintf("%d of %d", w.Ready, w.Pods), Expected: fmt.Sprint(w.Pods)}
-		out.Subjects = append(out.Subjects, causes.Fact{Fact: f.Fact, Value: f.Value})
-		out.Facts = append(out.Facts, f)
+		note.Subjects, note.Facts = append(note.Subjects, f), append(note.Facts, f)
 		if w.Ready == 0 {
-			out.Text.Summary = fmt.Sprintf("No pod of %s is ready.", w.Name)
-			out.Text.Check = fmt.Sprintf("kubectl -n %s describe %s %s", w.Namespace, strings.ToLower(w.Kind), w.Name)
+			note.Text = message.Text{
+				Detail: "No pod of " + w.Name + " is ready.", Remediation: "Start with these pods.", Check: describe(w),
+			}
 		}
 	}
-	return out
 }
 
-// lacksOf are the workloads that tell the nodes of a finding from others, the likeliest reason first.
-func (r *annotator) lacksOf(c *finding.Candidate) (list []*lack) {
+// podState is what a node has of a workload; "" if Kubernetes does not know.
+type podState string
+
+const podReady, podNotReady, podMissing podState = "ready", "not ready", "missing"
+
+// count returns on how many of some nodes a workload's pod is in each state.
+func (r *annotator) count(w *mesh.Workload, nodes []string) map[podState]int {
+	counts := map[podState]int{}
+	for _, node := range nodes {
+		switch pod, isThere := w.ByNode[node]; {
+		case r.isLost(node):
+		case !isThere:
+			counts[podMissing]++
+		case pod.Ready:
+			counts[podReady]++
+		default:
+			counts[podNotReady]++
+		}
+	}
+	return counts
+}
+
+// notePods lists the workloads that all of a candidate's nodes lack. One healthy node that lacks it too proves that it
+// does not matter. A DaemonSet need not be for every node, and in a migration each node has one of two.
+func (r *annotator) notePods(c *finding.Candidate) {
+	nodes := c.Location.Nodes
 	for _, role := range dependsOn[c.Kind] {
+		runsThere := func(w mesh.Workload) bool {
+			return w.Role == role && w.ByNode != nil && r.count(&w, nodes)[podMissing] < len(nodes)
+		}
 		for i := range r.Workloads {
-			if w := &r.Workloads[i]; w.Role == role && w.ByNode != nil {
-				if l := r.compare(w, c.Location.Nodes); l != nil {
-					list = append(list, l)
-				}
+			w := &r.Workloads[i]
+			if w.Role != role || w.ByNode == nil || len(nodes) == 0 {
+				continue
+			}
+			controls := r.controls(role)
+			here, elsewhere := r.count(w, nodes), r.count(w, controls)
+			isTheirs := func(s podState) bool { return here[s] == len(nodes) && elsewhere[s] == 0 }
+			switch ready := elsewhere[podReady]; {
+			case isTheirs(podNotReady) && ready > 0:
+				r.noteLack(c, w, podNotReady, ready)
+			case isTheirs(podMissing) && ready >= max(minControls, len(controls)/2+1) &&
+				!slices.ContainsFunc(r.Workloads, runsThere):
+				r.noteLack(c, w, podMissing, ready)
 			}
 		}
 	}
-	return list
 }
 
-// compare returns what the nodes of a finding lack of a workload, nil for nothing that tells them from others: one
-// node without a like fault that lacks it too proves that it does not matter.
-func (r *annotator) compare(w *mesh.Workload, nodes []string) *lack {
-	at := r.standingOfAll(w, nodes)
-	if at != podNotReady && at != podMissing {
-		return nil
+// noteLack adds a workload to the evidence. The first one, which is the likeliest reason, also gets a sentence.
+func (r *annotator) noteLack(c *finding.Candidate, w *mesh.Workload, state podState, ready int) {
+	const maxFacts = 5
+	note, nodes, of := &c.Note, c.Location.Nodes, ""
+	if w.Kind != "" {
+		of = " of " + w.Kind + " " + w.Name
 	}
-	ready, well := 0, r.without(w.Role)
-	for _, node := range well {
-		switch r.standingOf(w, node) {
-		case at:
-			return nil
-		case podReady:
-			ready++
-		}
-	}
-	isMissing := at == podMissing
-	if ready == 0 || isMissing && (ready < leastOthers || 2*ready <= len(well) || r.hasOther(w, nodes)) {
-		return nil
-	}
-	return &lack{Workload: w, nodes: nodes, isMissing: isMissing, elsewhere: r.others(ready, len(nodes))}
-}
-
-// standingOfAll is the standing that nodes have in common.
-func (r *annotator) standingOfAll(w *mesh.Workload, nodes []string) (at standing) {
-	for i, node := range nodes {
-		if own := r.standingOf(w, node); i == 0 {
-			at = own
-		} else if own != at {
-			return notKnown
-		}
-	}
-	return at
-}
-
-// leastOthers is how many other nodes must have a pod before one is missed: not every DaemonSet is for every node.
-const leastOthers = 2
-
-// hasOther reports whether one of the nodes has a pod of another workload that does the same: in the middle of a
-// migration each has one of the two.
-func (r *annotator) hasOther(w *mesh.Workload, nodes []string) bool {
-	return slices.ContainsFunc(r.Workloads, func(other mesh.Workload) bool {
-		return other.Role == w.Role && slices.ContainsFunc(nodes, func(node string) bool {
-			_, there := other.ByNode[node]
-			return there
-		})
-	})
-}
-
-// without are the nodes that no finding names which workloads of a role could explain.
-func (r *annotator) without(role mesh.WorkloadRole) (list []string) {
-	suspect := map[string]bool{}
-	for _, c := range r.candidates {
-		if c.Kind == causes.NodeDown || slices.Contains(dependsOn[c.Kind], role) {
-			for _, node := range c.Location.Nodes {
-				suspect[node] = true
-			}
-		}
-	}
-	return slices.DeleteFunc(r.nodeNames(), func(node string) bool { return suspect[node] })
-}
-
-// nodeNames are those of all nodes that have agents. A view has its agents in the order of their nodes.
-func (r *annotator) nodeNames() (list []string) {
-	for i := range r.View.Len() {
-		list = append(list, r.View.Agent(i).Node)
-	}
-	return slices.Compact(list)
-}
-
-// others says on how many nodes but those of a finding something is so.
-func (r *annotator) others(n, concerned int) string {
-	the, nodes := "", "nodes"
-	if n+concerned == len(r.nodeNames()) {
-		the = "the "
-	}
-	if n == 1 {
-		nodes = "node"
-	}
-	if n == 1 && the != "" {
-		return "the other node"
-	}
-	return fmt.Sprintf("%s%d other %s", the, n, nodes)
-}
-
-// maxWitnesses is of how many nodes of a crowd each pod is evidence of its own.
-const maxWitnesses = 5
-
-// fact is the evidence at one node.
-func (l *lack) fact(node string, now time.Time) causes.Fact {
-	pod, of := l.ByNode[node], " of "+l.Kind+" "+l.Name
-	if l.Kind == "" {
-		of = ""
-	}
-	f := causes.Fact{Node: node, Fact: "pod " + pod.Name + of, Value: "not ready" + sinceWords(pod.Since, now),
-		Expected: "ready, as on " + l.elsewhere}
-	if l.isMissing {
-		f.Fact, f.Value = "pod"+cmp.Or(of, " "+l.Name), "missing"
-		return f
-	}
-	if pod.Waiting != "" {
-		f.Value += ", " + pod.Waiting
-	}
-	if pod.Restarts > 0 {
-		f.Value += fmt.Sprintf(", restarts: %d", pod.Restarts)
-	}
-	return f
-}
-
-// sentence says what is lacking where, and that others have it.
-func (l *lack) sentence(now time.Time) string {
-	where, since := causes.Enumerate(l.nodes), ""
-	if l.isMissing {
-		return fmt.Sprintf("There is no pod of %s on %s; on %s there is.", l.Name, where, l.elsewhere)
-	}
-	if len(l.nodes) == 1 {
-		since = sinceWords(l.ByNode[l.nodes[0]].Since, now)
-	}
-	return fmt.Sprintf("%s on %s is not ready%s; on %s it is.", l.Name, where, since, l.elsewhere)
-}
-
-// check is a command that shows why.
-func (l *lack) check() string {
+	text := message.Text{Remediation: "Start with that pod.", Check: "kubectl -n " + w.Namespace + " get pods -o wide"}
 	switch {
-	case !l.isMissing:
-		return fmt.Sprintf("kubectl -n %s describe pod %s", l.Namespace, l.ByNode[l.nodes[0]].Name)
-	case l.Kind != "":
-		return fmt.Sprintf("kubectl -n %s describe %s %s", l.Namespace, strings.ToLower(l.Kind), l.Name)
+	case state == podNotReady:
+		text.Check = "kubectl -n " + w.Namespace + " describe pod " + w.ByNode[nodes[0]].Name
+	case w.Kind != "":
+		text.Check = describe(w)
 	}
-	return fmt.Sprintf("kubectl -n %s get pods -o wide", l.Namespace)
+	if len(note.Subjects) == 0 || note.Subjects[len(note.Subjects)-1].Fact == agentAddress {
+		text.Detail = message.Join(note.Text.Detail, fmt.Sprintf("The pod of %s is %s on %s, and ready on %s.",
+			w.Name, state, causes.Enumerate(nodes), otherNodes(ready)))
+		note.Text = message.Text{Detail: text.Detail}.Or(note.Text).Or(text)
+	}
+	for _, node := range nodes[:min(len(nodes), maxFacts)] {
+		f := causes.Fact{Node: node, Fact: "pod" + cmp.Or(of, " "+w.Name), Value: string(state)}
+		if pod, isThere := w.ByNode[node]; isThere {
+			f.Fact, f.Value = "pod "+pod.Name+of, f.Value+since(pod.Since, r.Now)
+			if pod.Waiting != "" {
+				f.Value += ", " + pod.Waiting
+			}
+			if pod.Restarts > 0 {
+				f.Value += fmt.Sprintf(", restarts: %d", pod.Restarts)
+			}
+		}
+		f.Expected = "ready, as on " + otherNodes(ready)
+		note.Subjects, note.Facts = append(note.Subjects, causes.Fact{Node: node, Fact: f.Fact}), append(note.Facts, f)
+	}
 }
 
-// sinceWords say since when something is so: with the date, unless that is today's.
-func sinceWords(at, now time.Time) string {
-	if at.IsZero() {
+// since words a time, with the date unless that is today's.
+func since(at, now time.Time) string {
+	switch at, now = at.UTC(), now.UTC(); {
+	case at.IsZero():
 		return ""
+	case at.Format(time.DateOnly) == now.Format(time.DateOnly):
+		return " since " + at.Format(time.TimeOnly) + " UTC"
 	}
-	layout := "2006-01-02 15:04:05"
-	if at, now = at.UTC(), now.UTC(); at.Truncate(24 * time.Hour).Equal(now.Truncate(24 * time.Hour)) {
-		layout = time.TimeOnly
-	}
-	return " since " + at.Format(layout) + " UTC"
+	return " since " + at.Format(time.DateTime) + " UTC"
 }
 
-// noteOnCIDR says that the pods of a node have addresses of another network than Kubernetes gave the node, as after
-// it was registered anew: others send what is for them elsewhere. Many CNIs do not heed that network; then healthy
-// nodes differ from it as well, and nothing is said.
-func (r *annotator) noteOnCIDR(c *finding.Candidate) (out finding.Note) {
+const agentAddress = "address of the agent's pod"
+
+// noteCIDR says that the pods of a node have addresses outside its podCIDR, as after it was registered anew. Many CNIs
+// ignore that network; then healthy nodes differ from it as well, and there is no note.
+func (r *annotator) noteCIDR(c *finding.Candidate) {
 	if len(c.Nodes) != 1 || c.Kind != causes.AddressConflict && !slices.Contains(dependsOn[c.Kind], mesh.ConnectsPods) {
-		return finding.Note{}
+		return
 	}
-	node := c.Nodes[0]
-	addr, given, isOutside := r.outsideCIDR(node)
-	if !isOutside {
-		return finding.Note{}
+	node, inside := c.Nodes[0], 0
+	addr, given := r.podCIDR(node)
+	if !given.IsValid() || given.Contains(addr) {
+		return
 	}
-	inside := 0
-	for _, other := range r.without(mesh.ConnectsPods) {
-		if other == node {
-			continue
-		}
-		_, cidr, isOutside := r.outsideCIDR(other)
-		if isOutside {
-			return finding.Note{}
-		}
-		if cidr.IsValid() {
+	for _, other := range r.controls(mesh.ConnectsPods) {
+		if own, cidr := r.podCIDR(other); cidr.Contains(own) {
 			inside++
+		} else if cidr.IsValid() && other != node {
+			return
 		}
 	}
-	if inside < leastOthers {
-		return finding.Note{}
+	if inside < minControls {
+		return
 	}
-	elsewhere := r.others(inside, 1)
-	out.Facts = []causes.Fact{{Node: node, Fact: "address of the agent's pod", Value: addr.String(),
-		Expected: fmt.Sprintf("in %s, its Node's podCIDR, as on %s", given, elsewhere)}}
-	out.Subjects = []causes.Fact{{Node: node, Value: addr.String(), Expected: given.String()}}
-	out.Text.Summary = fmt.Sprintf("Kubernetes has given %s the network %s for its pods, but the agent's "+
-		"pod there has %s; on %s such addresses are in the given network.", node, given, addr, elsewhere)
-	out.Text.Check = "kubectl get nodes -o custom-columns=NAME:.metadata.name,CIDR:.spec.podCIDRs"
-	return out
+	f := causes.Fact{Node: node, Fact: agentAddress, Value: addr.String(), Expected: "in " + given.String()}
+	c.Note = finding.Note{Subjects: []causes.Fact{f}, Facts: []causes.Fact{f}, Text: message.Text{
+		Detail: fmt.Sprintf("The agent's pod on %s has %s, outside the node's podCIDR %s; on %s it is inside.",
+			node, addr, given, otherNodes(inside)),
+		Remediation: "Start with that podCIDR.",
+		Check:       "kubectl get nodes -o custom-columns=NAME:.metadata.name,CIDR:.spec.podCIDRs",
+	}}
 }
 
-// outsideCIDR compares the address of a node's pod agent with the networks that Kubernetes gave the node. It returns
-// one that does not fit, else one that does; given is the zero Prefix where there is nothing to compare.
-func (r *annotator) outsideCIDR(node string) (addr netip.Addr, given netip.Prefix, isOutside bool) {
-	i, ok := r.View.Find(mesh.Key{Node: node, Network: mesh.Pod})
-	if !ok {
-		return addr, given, false
-	}
-	for f := range mesh.Family(mesh.Families) {
-		own := r.View.Agent(i).Addr(f)
-		for _, cidr := range r.Nodes[node].PodCIDRs {
-			if own.IsValid() && cidr.Addr().BitLen() == own.BitLen() {
-				if addr, given = own, cidr; !cidr.Contains(own) {
-					return addr, given, true
+// podCIDR returns an address of a node's pod agent and the node's podCIDR of that family: a pair that does not fit if
+// there is one, and zero values if there is nothing to compare.
+func (r *annotator) podCIDR(node string) (addr netip.Addr, given netip.Prefix) {
+	i, isKnown := r.View.Find(mesh.Key{Node: node, Network: mesh.Pod})
+	for _, cidr := range r.Nodes[node].PodCIDRs {
+		for f := range mesh.Family(mesh.Families) {
+			if isKnown && r.View.Agent(i).Addr(f).BitLen() == cidr.Addr().BitLen() {
+				if addr, given = r.View.Agent(i).Addr(f), cidr; !cidr.Contains(addr) {
+					return addr, given
 				}
 			}
 		}
 	}
-	return addr, given, false
-}
-
-// joinNotes joins two notes, of which the first is the likelier reason.
-func joinNotes(first, second finding.Note) finding.Note {
-	if len(first.Subjects) == 0 {
-		return second
-	}
-	first.Subjects, first.Facts = append(first.Subjects, second.Subjects...), append(first.Facts, second.Facts...)
-	if second.Text.Summary != "" {
-		first.Text.Summary += " " + second.Text.Summary
-	}
-	return first
+	return addr, given
 }

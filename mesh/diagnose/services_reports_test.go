@@ -20,6 +20,7 @@ func TestServiceFaultsFromReports(t *testing.T) {
 	timeout, refused := probe.CodeTimeout, probe.CodeRefused
 	workers := who(func(at place) bool { return at.node > 1 })
 	thirdPod := who(func(at place) bool { return at == place{2, mesh.Pod} })
+	thirdHost := who(func(at place) bool { return at == place{2, mesh.Host} })
 	balanced := slices.Concat(twoPods, tcpAt("apiserver", "192.0.2.250:6443"))
 	shop := slices.Concat(twoPods, tcpAt("shop-vip", "10.96.5.5:80"), tcpAt("shop-endpoint", "10.244.3.8:80"))
 	behindVPN := slices.Concat(twoPods, tcpAt("registry", "172.17.3.4:443"))
@@ -27,59 +28,77 @@ func TestServiceFaultsFromReports(t *testing.T) {
 		{name: "kubernetes 28674: a node's rules keep a DNS pod that is gone, of three",
 			asked:  slices.Concat(twoPods, dnsAt("dns-endpoint-3", "10.244.5.53:53")),
 			faults: []fault{third.loses("dns-vip")},
-			cause:  causes.DNSQueriesLost, says: "of the DNS queries of node3 fail"},
+			cause:  causes.DNSQueriesLost, says: "50 % of DNS queries are lost on node3."},
 		{name: "a rule drops half of the UDP queries that a node itself sends", asked: onePod,
 			faults: []fault{who(func(at place) bool { return at == place{2, mesh.Host} }).loses("udp")},
-			cause:  causes.DNSQueriesLost, says: "About 50 % of the DNS queries of node3 fail"},
+			cause:  causes.DNSQueriesLost, says: "50 % of DNS queries are lost on node3 (host network)"},
 		{name: "cilium 20055: the DNS address leads to caches that have nobody to ask",
 			faults: []fault{all.fails("dns-vip-udp", timeout, ""), all.fails("dns-vip-tcp", probe.CodeHung, "")},
-			says:   "DNS answers nobody at 10.96.0.10:53, and every node at 10.244.2.53:53"},
+			says:   "ClusterIP requests to DNS fail from all nodes"},
 		{name: "cilium 20055, on one node",
 			faults: []fault{third.fails("dns-vip-udp", timeout, ""), third.fails("dns-vip-tcp", probe.CodeHung, "")},
-			says:   "From node3 the Service address of dns fails at 10.96.0.10:53"},
+			says:   "ClusterIP requests to DNS fail from node3."},
 		{name: "kubernetes 57111: one of two DNS pods knows no names",
 			faults: []fault{all.fails("endpoint-2", probe.CodeBadAnswer, "nxdomain"), all.loses("dns-vip")},
 			cause:  causes.DNSServerError,
-			says:   "DNS answers with an error (NXDOMAIN) at 10.244.4.53:53, but not at 10.244.2.53:53"},
+			says: "to 10.244.4.53:53 get an error (NXDOMAIN). About 50 % of the requests from all nodes to " +
+				"10.96.0.10:53 fail. Requests to 10.244.2.53:53 succeed."},
 		{name: "kubernetes 109811: rules of another iptables lead some requests to former pods",
 			faults: []fault{all.loses("server-vip")},
-			says: "of the requests to the Service address of server (http://10.96.0.81:8081) fail from most nodes, " +
-				"while what is behind it answers directly"},
+			says: "50 % of the requests from all nodes to http://10.96.0.81:8081 fail. Requests to " +
+				"http://10.244.1.10:8081 succeed. Likely causes include stale NAT rules"},
 		{name: "kubernetes 109811: and those to DNS", faults: []fault{all.loses("dns-vip")},
-			says: "of the requests to the Service address of DNS (10.96.0.10:53) fail from most nodes"},
+			says: "50 % of the requests from all nodes to 10.96.0.10:53 fail"},
+		{name: "kubernetes 109811: on one node they lead all requests astray",
+			faults: []fault{third.fails("dns-vip", timeout, "")},
+			says:   "as do those from 4 other nodes. Likely causes include stale NAT rules"},
+		{name: "kubernetes 123120: a node has no default route", asked: theRegistry,
+			faults: []fault{
+				thirdHost.fails("vip", probe.CodeNetUnreachable, "network is unreachable"),
+				third.fails("registry", probe.CodeNetUnreachable, "network is unreachable"),
+				{evidence: func(at place, s *evidence.Snapshot) {
+					s.Routes = slices.DeleteFunc(s.Routes, func(r evidence.Route) bool {
+						return thirdHost(at) && r.Dst.Bits() == 0
+					})
+				}},
+			},
+			cause: causes.RouteMissing, says: "No route to 3 services from node3"},
+		{name: "a router has no route, and the node has its default route",
+			faults: []fault{thirdHost.fails("vip", probe.CodeNetUnreachable, "network is unreachable")},
+			says:   "ClusterIP requests to DNS and server fail from node3 (host network)"},
 		{name: "kubernetes 66966: a Service has the API server's address, which IPVS gives to all nodes",
 			asked:  balanced,
 			faults: []fault{all.fails("apiserver", refused, "connection refused"), {evidence: ipvsHoldsBalancer}},
-			says:   "all nodes have the address 192.0.2.250 on a link of their own, kube-ipvs0"},
+			says:   "from all nodes to 192.0.2.250:6443 are refused. 192.0.2.250 is on the link kube-ipvs0"},
 		{name: "kubernetes 66966: those that have the API server reach it", asked: balanced,
 			faults: []fault{workers.fails("apiserver", refused, "connection refused"), {evidence: ipvsHoldsBalancer}},
-			says:   "node3, node4 and node5 have the address 192.0.2.250 on a link of their own, kube-ipvs0"},
+			says:   "node3, node4 and node5 to 192.0.2.250:6443 are refused. 192.0.2.250 is on the link kube-ipvs0"},
 		{name: "the API server does not run, IPVS beside it", asked: theAPIServer,
 			faults: []fault{all.fails("apiserver", refused, "connection refused"), {evidence: ipvsHoldsBalancer}},
 			cause:  causes.ServiceDown,
-			says:   "apiserver (203.0.113.1:6443) refuses connections from every node: it does not run"},
+			says:   "apiserver is probably down: connections are refused"},
 		{name: "acs-engine 750: Docker's bridge has the network of a VPN", asked: behindVPN,
 			faults: []fault{all.fails("registry", timeout, ""), {evidence: dockerOn(everybody)}},
-			says:   "the bridge docker0 there has the network 172.17.0.0/16"},
+			says:   "Its network 172.17.0.0/16 contains 172.17.3.4"},
 		{name: "acs-engine 750: on one node", asked: behindVPN,
 			faults: []fault{
 				third.fails("registry", probe.CodeHostUnreachable, "no route to host"), {evidence: dockerOn(thirdNode)},
 			},
-			says: "cannot be reached from node3: the bridge docker0 there"},
+			says: "Bridge docker0 hides registry from node3"},
 		{name: "a registry behind a VPN fails from one node, and all have Docker's bridge", asked: behindVPN,
 			faults: []fault{third.fails("registry", timeout, ""), {evidence: dockerOn(everybody)}},
-			says:   "registry fails from node3 only"},
+			says:   "Requests to registry fail from node3."},
 		{name: "kubernetes 66651: an old UDP flow of a node's pods leads to a former pod",
 			faults: []fault{thirdPod.fails("dns-vip-udp", timeout, "")},
-			says:   "From the pods of node3 the Service address of dns (10.96.0.10:53 by UDP) fails"},
+			says:   "from pods on node3 to 10.96.0.10:53 over UDP time out"},
 		{name: "a firewall drops half of what a node sends to one of two DNS pods", asked: shop,
 			faults: []fault{third.loses("shop-endpoint")},
-			says:   "of the requests from node3 to shop (10.244.3.8:80) fail"},
+			says:   "50 % of the requests from node3 to 10.244.3.8:80 fail"},
 		{name: "the DNS pods are busy", faults: []fault{all.loses("dns")},
-			says: "of the requests to DNS (10.244.2.53:53, 10.244.4.53:53 and 10.96.0.10:53) fail from most nodes"},
+			says: "of the requests from all nodes to 10.244.2.53:53, 10.244.4.53:53 and 10.96.0.10:53 fail"},
 		{name: "cilium 45184: a Service without endpoints refuses to send", asked: shop,
 			faults: []fault{all.fails("shop-vip", probe.CodeNotPermitted, "operation not permitted")},
-			cause:  causes.NoEndpoints, says: "Service shop (10.96.5.5:80) has no ready endpoints"},
+			cause:  causes.NoEndpoints, says: "Service shop probably has no ready endpoints"},
 		{name: "flannel 1243: the tunnel spoils checksums of what nodes send to Services", asked: onePod,
 			faults: []fault{
 				who(func(at place) bool { return hosts(at) && at.node != 1 }).fails("dns-vip", timeout, ""),
@@ -90,7 +109,7 @@ func TestServiceFaultsFromReports(t *testing.T) {
 					}
 				}},
 			},
-			cause: causes.TunnelChecksum, says: "What they send there arrives with a wrong checksum"},
+			cause: causes.TunnelChecksum, says: "discard UDP packets with a wrong checksum"},
 		{name: "kubernetes 21613: answers on the node's bridge pass by the rules", asked: onePod,
 			faults: []fault{
 				who(func(at place) bool { return at == place{1, mesh.Pod} }).fails("dns-vip", timeout, ""),
@@ -101,31 +120,32 @@ func TestServiceFaultsFromReports(t *testing.T) {
 					}
 				}},
 			},
-			cause: causes.BridgeSkipsRules, says: "load br_netfilter"},
+			cause: causes.BridgeSkipsRules, says: "Load br_netfilter"},
 		{name: "internalTrafficPolicy is Local: a Service leads only to pods of the same node", nodes: 10,
 			faults: []fault{
 				who(func(at place) bool { return at.node != 1 && at.node != 3 }).fails("dns-vip", timeout, ""),
 			},
-			says: "works only on node2 and node4, where its pods run"},
+			says: "as do those from node2 and node4. Likely causes include internalTrafficPolicy"},
 		{name: "a node's clock is behind", asked: slices.Concat(twoPods, []probe.Service{
 			{Name: "apiserver-tls", Kind: probe.ServiceTLS, Address: "192.0.2.250:6443"}}),
 			faults: []fault{
 				third.fails("apiserver", probe.CodeBadAnswer, "certificate is not valid before 2026-01-01"),
 			},
-			says: "answers node3 with an error (certificate is not valid before 2026-01-01)"},
+			says: "from node3 to 192.0.2.250:6443 get an error (certificate is not valid before 2026-01-01)"},
 		{name: "a firewall between zones parts half of the nodes from one of two DNS pods", nodes: 6,
 			faults: []fault{lastHalf.fails("endpoint-1", timeout, ""), lastHalf.loses("dns-vip")},
-			cause:  causes.DNSQueriesLost, says: "10.244.2.53:53 does not answer there"},
+			cause:  causes.DNSQueriesLost, says: "from node4, node5 and node6 to 10.244.2.53:53 time out"},
 		{name: "dns 745: a node's DNS cache answers by UDP only", cached: true,
 			faults: []fault{third.fails("dns-vip-tcp", probe.CodeHung, "")},
 			cause:  causes.DNSCacheDown,
-			says:   "The DNS cache of node3 does not answer by TCP: node3 has the address 10.96.0.10:53 itself"},
+			says: "from node3 to 10.96.0.10:53 over TCP connect and then get no answer. 10.96.0.10 is on the local " +
+				"link"},
 		{name: "kubespray 9328: the DNS cache that programs ask fails to resolve", cached: true,
 			asked: slices.Concat(twoPods, []probe.Service{
 				{Name: "resolv.conf-169.254.20.10-udp", Kind: probe.ServiceDNSUDP, Address: "169.254.20.10:53"}}),
 			faults: []fault{third.fails("resolv", probe.CodeBadAnswer, "servfail")},
 			cause:  causes.DNSServerError,
-			says:   "The DNS cache of node3 answers with an error (SERVFAIL) at 169.254.20.10"},
+			says:   "from node3 to 169.254.20.10:53 get an error (SERVFAIL)"},
 	} {
 		c.run(t)
 	}
@@ -159,10 +179,10 @@ func TestEachNodeIsJudgedByItsOwnAnswers(t *testing.T) {
 		one, others probe.Code
 		says        string // of the third node
 	}{
-		{"resolv", probe.CodeTimeout, probe.CodeBadAnswer, "The DNS cache of node3 does not answer"},
-		{"resolv", probe.CodeBadAnswer, probe.CodeTimeout, "The DNS cache of node3 answers with an error"},
-		{"dns-vip", probe.CodeTimeout, probe.CodeBadAnswer, "The DNS cache of node3 does not answer"},
-		{"dns-vip", probe.CodeBadAnswer, probe.CodeTimeout, "The DNS cache of node3 answers with an error"},
+		{"resolv", probe.CodeTimeout, probe.CodeBadAnswer, "The DNS cache does not answer on node3"},
+		{"resolv", probe.CodeBadAnswer, probe.CodeTimeout, "The DNS cache answers with errors on node3"},
+		{"dns-vip", probe.CodeTimeout, probe.CodeBadAnswer, "The DNS cache does not answer on node3"},
+		{"dns-vip", probe.CodeBadAnswer, probe.CodeTimeout, "The DNS cache answers with errors on node3"},
 	} {
 		w := newWorld(t, 7, nil)
 		w.services, w.evidence, w.asked = true, true, configured

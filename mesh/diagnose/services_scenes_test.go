@@ -48,6 +48,9 @@ func (c *scene) play(t *testing.T) {
 		t.Errorf("nothing is said, want %q", c.says)
 	}
 	for _, f := range w.seen {
+		if len(ofServices([]Finding{f})) > 0 && (len(strings.Fields(f.Title)) > 12 || f.Check == "") {
+			t.Errorf("want a title of 12 words at most and a check, got %q and %q", f.Title, f.Check)
+		}
 		if len(ofServices([]Finding{f})) > 0 &&
 			(f.Cause != c.cause || c.says == "" || !strings.Contains(f.Summary, c.says)) {
 			t.Errorf("want %q for %q, got %s/%s:\n%s", c.says, c.cause, f.Kind, f.Cause, f.Summary)
@@ -140,7 +143,7 @@ func TestAMildFaultOfTheNetworkHidesNoOutage(t *testing.T) {
 	} {
 		(&scene{name: name + ", and DNS refuses",
 			faults: []fault{mild, who(everybody).fails("dns", probe.CodeRefused, "connection refused")},
-			cause:  causes.DNSServerDown, says: "its process is dead"}).run(t)
+			cause:  causes.DNSServerDown, says: "DNS is probably down"}).run(t)
 		(&scene{name: name + ", and DNS is silent",
 			faults: []fault{mild, who(everybody).fails("dns", probe.CodeTimeout, "")}}).run(t)
 	}
@@ -154,22 +157,22 @@ func TestAServiceThatFailsFromSomeNodes(t *testing.T) {
 	for _, c := range []scene{
 		{name: "a target without a Service", asked: theRegistry,
 			faults: []fault{who(thirdNode).fails("registry", timeout, "")},
-			says:   "registry fails from node3 only (198.51.100.7:443)"},
+			says:   "from node3 to 198.51.100.7:443 time out. Requests from 4 other nodes succeed."},
 		{name: "a Service and its pod", asked: shop, faults: []fault{who(thirdNode).fails("shop", timeout, "")},
-			says: "shop fails from node3 only (10.244.3.8:80 and 10.96.5.5:80)"},
+			says: "from node3 to 10.244.3.8:80 and 10.96.5.5:80 time out"},
 		{name: "one server of three, by the source's address", nodes: 9, asked: balanced,
 			faults: []fault{firstOfThree.fails("apiserver", refused, "")},
-			says:   "apiserver fails from node1, node4 and node7 only"},
+			says:   "from node1, node4 and node7 to 192.0.2.250:6443 are refused"},
 		{name: "all, in no pattern, of three nodes", nodes: 3, asked: theRegistry, faults: []fault{
 			who(func(at place) bool { return at.node+int(at.network) != 1 }).fails("registry", timeout, "")},
-			says: "registry fails from node1, node2 and node3 (198.51.100.7:443), while the mesh is fine."},
+			says: "from all nodes to 198.51.100.7:443 time out. Likely"},
 		{name: "the Service address by UDP", asked: onePod,
 			faults: []fault{who(thirdNode).fails("dns-vip-udp", timeout, "")},
-			says:   "From node3 the Service address of dns fails at 10.96.0.10:53 by UDP"},
+			says:   "from node3 to 10.96.0.10:53 over UDP time out"},
 		{name: "a Service that leads half of the requests astray", faults: []fault{
 			who(func(at place) bool { return thirdNode(at) && hosts(at) }).fails("server-vip", timeout, ""),
 			who(func(at place) bool { return thirdNode(at) && pods(at) }).loses("server-vip")},
-			cause: causes.EndpointGone, says: "Some connections from node3 to the Service address of server"},
+			cause: causes.EndpointGone, says: "of the requests from node3 to http://10.96.0.81:8081 fail"},
 	} {
 		c.run(t)
 	}
@@ -182,36 +185,35 @@ func TestAServiceThatOnlyPodsOrOnlyHostsReach(t *testing.T) {
 	timeout := probe.CodeTimeout
 	for _, c := range []scene{
 		{name: "DNS admits pods only", faults: []fault{who(hosts).fails("dns", timeout, "")},
-			says: "DNS fails from node1, node2, node3, node4 and node5 themselves"},
+			says: "Requests to DNS fail from all nodes (host network)"},
 		{name: "DNS admits pods only, three nodes", nodes: 3, faults: []fault{who(hosts).fails("dns", timeout, "")},
-			says: "while their pods reach it. Look for a NetworkPolicy"},
+			says: "Requests from pods on all nodes succeed. Likely causes include a firewall rule on these nodes, a " +
+				"NetworkPolicy"},
 		{name: "pods may not ask DNS", faults: []fault{who(pods).fails("dns", timeout, "")},
-			says: "DNS fails from the pods of node1, node2, node3, node4 and node5"},
+			says: "Requests to DNS fail from pods on all nodes"},
 		{name: "pods may not ask the registry", asked: theRegistry,
 			faults: []fault{who(pods).fails("registry", timeout, "")},
-			says:   "registry fails from the pods of node1, node2, node3, node4 and node5"},
+			says:   "Requests to registry fail from pods on all nodes"},
 		{name: "pods of two nodes", nodes: 10, faults: []fault{and(pods, firstTwo).fails("dns", timeout, "")},
-			says: "DNS fails from the pods of node1 and node2 (10.244.2.53:53, 10.244.4.53:53 and 10.96.0.10:53), " +
-				"while the nodes themselves reach it."},
+			says: "from pods on node1 and node2 to 10.244.2.53:53, 10.244.4.53:53 and 10.96.0.10:53 time out. " +
+				"Requests from node1 and node2 (host network) succeed"},
 		{name: "one node itself", faults: []fault{and(hosts, thirdNode).fails("dns", timeout, "")},
-			says: "DNS fails from node3 itself"},
+			says: "Requests to DNS fail from node3 (host network)"},
 		{name: "Service addresses from one node itself",
 			faults: []fault{and(hosts, thirdNode).fails("vip", timeout, "")},
-			says: "From node3 itself Service addresses fail, while its pods reach them. " +
-				"Check the node's default route"},
+			says: "as do those from pods on node3 and from 4 other nodes. Likely causes include a missing or wrong " +
+				"route"},
 		{name: "Service addresses from all nodes themselves", faults: []fault{who(hosts).fails("vip", timeout, "")},
-			says: "From node1, node2, node3, node4 and node5 themselves Service addresses fail, " +
-				"while their pods reach them."},
+			says: "ClusterIP requests to DNS and server fail from all nodes (host network)"},
 		{name: "all Service addresses from the pods of a node",
 			faults: []fault{and(pods, thirdNode).fails("vip", timeout, "")},
-			says: "From the pods of node3 Service addresses fail, while node3 itself reaches them. " +
-				"Look for a rule or a filter"},
+			says:   "ClusterIP requests to DNS and server fail from pods on node3"},
 		{name: "Service addresses from all pods", faults: []fault{who(pods).fails("vip", timeout, "")},
-			says: "node4 and node5 Service addresses fail, while the nodes themselves reach them."},
+			says: "ClusterIP requests to DNS and server fail from pods on all nodes"},
 		{name: "Service addresses from the pods of a node",
 			faults: []fault{and(pods, thirdNode).fails("server-vip", timeout, "")},
-			says: "From the pods of node3 the Service address of server (http://10.96.0.81:8081) fails, " +
-				"while node3 itself reaches it"},
+			says: "from pods on node3 to http://10.96.0.81:8081 time out. Requests to http://10.244.1.10:8081 " +
+				"succeed, as do those from node3 (host network)"},
 	} {
 		c.run(t)
 	}
@@ -228,7 +230,7 @@ func TestAServiceThatAnswersAtSomeOfItsAddresses(t *testing.T) {
 		dnsAt("dns-endpoint", "10.244.2.53:53"))
 	all, some := who(everybody), who(func(at place) bool { return (at.node+int(at.network))%2 == 0 })
 	timeout, refused := probe.CodeTimeout, probe.CodeRefused
-	const onePodDead = "DNS answers nobody at 10.244.4.53:53, and every node at 10.244.2.53:53"
+	const onePodDead = "An endpoint of DNS is unreachable. Requests from all nodes to 10.244.4.53:53 "
 	for _, c := range []scene{
 		{name: "one of two DNS pods hangs", faults: []fault{all.fails("endpoint-2", timeout, ""), all.loses("dns-vip")},
 			says: onePodDead},
@@ -238,17 +240,19 @@ func TestAServiceThatAnswersAtSomeOfItsAddresses(t *testing.T) {
 		{name: "twelve nodes", nodes: 12, faults: []fault{all.fails("endpoint-2", timeout, "")}, says: onePodDead},
 		{name: "one of three API servers", asked: apiServers,
 			faults: []fault{all.fails("apiserver-endpoint-2", refused, ""), all.loses("apiserver-vip")},
-			says:   "apiserver answers nobody at 192.0.2.2:6443, and every node at 192.0.2.1:6443 and 192.0.2.3:6443"},
+			says: "to 192.0.2.2:6443 are refused. About 50 % of the requests from all nodes to 10.96.0.1:443 fail. " +
+				"Requests to 192.0.2.1:6443 and 192.0.2.3:6443 succeed."},
 		{name: "each client is led to the same pod", asked: twoServers,
 			faults: []fault{all.fails("server-endpoint-2", timeout, ""), some.fails("server-vip", timeout, "")},
-			says:   "server answers nobody at http://10.244.3.10:8081, and every node at http://10.244.1.10:8081"},
+			says: "An endpoint of server is unreachable. Requests from all nodes to http://10.244.3.10:8081 time " +
+				"out."},
 		{name: "the pod alone", faults: []fault{all.fails("server-endpoint", timeout, "")},
-			says: "server answers nobody at http://10.244.1.10:8081, and every node at http://10.96.0.81:8081"},
+			says: "to http://10.244.1.10:8081 time out. Requests to http://10.96.0.81:8081 succeed."},
 		{name: "the Service address by TCP", faults: []fault{all.fails("dns-vip-tcp", refused, "")},
-			says: "DNS answers nobody at 10.96.0.10:53 by TCP, and every node at 10.244.2.53:53, " +
-				"10.244.4.53:53 and 10.96.0.10:53 by UDP"},
+			says: "to 10.96.0.10:53 over TCP are refused. Requests to 10.244.2.53:53, 10.244.4.53:53 and " +
+				"10.96.0.10:53 over UDP succeed."},
 		{name: "the Service address of one family", asked: dual, faults: []fault{all.fails("dns-vip-2", timeout, "")},
-			says: "DNS answers nobody at [fd00:96::a]:53, and every node at 10.244.2.53:53 and 10.96.0.10:53"},
+			says: "to [fd00:96::a]:53 time out. Requests to 10.244.2.53:53 and 10.96.0.10:53 succeed."},
 	} {
 		c.run(t)
 	}
@@ -273,13 +277,13 @@ func TestAServiceThatAnswersSomeNodesOnly(t *testing.T) {
 	secondNode := who(func(at place) bool { return at.node == 1 })
 	for _, c := range []scene{
 		{name: "the server admits its own node", faults: []fault{but(ownHost).fails("server", probe.CodeTimeout, "")},
-			says: "server (http://10.244.1.10:8081) answers node1 only, while the mesh is fine"},
+			says: "Requests from node1 (host network) succeed."},
 		{name: "DNS admits its own node", asked: onePod,
 			faults: []fault{but(secondNode).fails("dns", probe.CodeTimeout, "")},
-			says:   "DNS (10.244.2.53:53) answers node2 only, while the mesh is fine"},
+			says:   "Requests from node2 succeed."},
 		{name: "a proxy answers for the server",
 			faults: []fault{who(everybody).fails("server", probe.CodeBadAnswer, "status 503")},
-			cause:  causes.ServiceError, says: "answers every node with an error (status 503)"},
+			cause:  causes.ServiceError, says: "get an error (status 503)"},
 	} {
 		c.run(t)
 	}
@@ -288,10 +292,10 @@ func TestAServiceThatAnswersSomeNodesOnly(t *testing.T) {
 func TestAClusterOfOneNodeHasNoOtherNodes(t *testing.T) {
 	(&scene{name: "DNS refuses", nodes: 1,
 		faults: []fault{who(everybody).fails("dns", probe.CodeRefused, "connection refused")},
-		cause:  causes.DNSServerDown, says: "its process is dead"}).run(t)
+		cause:  causes.DNSServerDown, says: "DNS is probably down"}).run(t)
 	(&scene{name: "the registry is silent", nodes: 1, asked: theRegistry,
 		faults: []fault{who(everybody).fails("registry", probe.CodeTimeout, "")},
-		says:   "cannot be reached from any node"}).run(t)
+		says:   "Requests from node1 to 198.51.100.7:443 time out. Likely"}).run(t)
 }
 
 // A node that holds the DNS address itself asks its own cache there, which asks the DNS pods by another Service.
@@ -302,24 +306,26 @@ func TestDNSCachesOfNodes(t *testing.T) {
 	for _, c := range []scene{
 		{name: "one is dead", faults: []fault{third.fails("dns-vip", refused, "")},
 			cause: causes.DNSCacheDown,
-			says:  "The DNS cache of node3 does not answer: node3 has the address 10.96.0.10:53 itself"},
+			says:  "The DNS cache does not answer on node3."},
 		{name: "one is dead, and has an upstream", asked: upstream,
 			faults: []fault{third.fails("dns-vip-1", refused, "")},
-			cause:  causes.DNSCacheDown, says: "node3 has the address 10.96.0.10:53 itself"},
+			cause:  causes.DNSCacheDown,
+			says:   "from node3 to 10.96.0.10:53 are refused. 10.96.0.10 is on the local link nodelocaldns"},
 		{name: "one answers with an error", faults: []fault{third.fails("dns-vip", probe.CodeBadAnswer, "servfail")},
-			cause: causes.DNSServerError, says: "The DNS cache of node3 answers with an error (SERVFAIL)"},
+			cause: causes.DNSServerError, says: "from node3 to 10.96.0.10:53 get an error (SERVFAIL)"},
 		{name: "all are dead", faults: []fault{all.fails("dns-vip", refused, "")},
-			cause: causes.DNSCacheDown, says: "The DNS caches of all nodes do not answer"},
+			cause: causes.DNSCacheDown, says: "The DNS cache does not answer on all nodes"},
 		{name: "all are dead, and have an upstream", asked: upstream,
 			faults: []fault{all.fails("dns-vip-1", refused, "")},
-			cause:  causes.DNSCacheDown, says: "each node has the address 10.96.0.10:53 itself"},
+			cause:  causes.DNSCacheDown,
+			says:   "from all nodes to 10.96.0.10:53 are refused. 10.96.0.10 is on the local link"},
 		{name: "all answer with an error", faults: []fault{all.fails("dns-vip", probe.CodeBadAnswer, "servfail")},
-			cause: causes.DNSServerError, says: "The DNS caches of all nodes answer with an error (SERVFAIL)"},
+			cause: causes.DNSServerError, says: "from all nodes to 10.96.0.10:53 get an error (SERVFAIL)"},
 		{name: "the rules of a node are gone, and its cache lives", asked: upstream, faults: proxyGone,
-			cause: causes.ServiceRulesMissing, says: "node3 does not translate Service addresses"},
+			cause: causes.ServiceRulesMissing, says: "Service rules are probably missing or stale on node3"},
 		{name: "the rules of a node are gone, and its cache has no upstream", asked: upstream,
 			faults: append(proxyGone, third.fails("dns-vip-1", probe.CodeBadAnswer, "servfail")),
-			cause:  causes.ServiceRulesMissing, says: "node3 does not translate Service addresses"},
+			cause:  causes.ServiceRulesMissing, says: "Service rules are probably missing or stale on node3"},
 	} {
 		c.cached = true
 		c.run(t)

@@ -32,28 +32,30 @@ func TestTheAPIServerIsOneMatter(t *testing.T) {
 	for _, c := range []scene{
 		{name: "it does not run", asked: theAPIServer,
 			faults: []fault{all.fails("apiserver", refused, "connection refused")},
-			cause:  causes.ServiceDown, says: "apiserver (203.0.113.1:6443) refuses connections from every node"},
+			cause:  causes.ServiceDown, says: "from all nodes to 10.96.0.1:443 and 203.0.113.1:6443 are refused"},
 		{name: "it is cut off", asked: theAPIServer, faults: []fault{all.fails("apiserver", timeout, "")},
-			says: "apiserver (203.0.113.1:6443) cannot be reached from any node"},
+			says: "from all nodes to 10.96.0.1:443 and 203.0.113.1:6443 time out"},
 		{name: "it is back, and handshakes are still to come", asked: theAPIServer,
 			faults: []fault{all.fails("tls", refused, "connection refused")}},
 		{name: "one of three does not run", asked: threeServers,
 			faults: []fault{all.fails("endpoint-2", refused, ""), all.loses("apiserver-vip")},
-			says: "apiserver answers nobody at 203.0.113.2:6443, and every node at 203.0.113.1:6443 and " +
-				"203.0.113.3:6443"},
+			says: "to 203.0.113.2:6443 are refused. About 50 % of the requests from all nodes to 10.96.0.1:443 " +
+				"fail. Requests to 203.0.113.1:6443 and 203.0.113.3:6443 succeed."},
 		{name: "its Service address is dead on a node", asked: theAPIServer,
-			faults: []fault{third.fails("apiserver-vip apiserver-tls-vip", timeout, "")},
-			cause:  causes.ServiceRulesMissing,
-			says:   "node3 does not translate the Service address of apiserver (10.96.0.1:443)"},
+			faults: []fault{
+				third.fails("apiserver-vip apiserver-tls-vip", probe.CodeNetUnreachable, "network is unreachable"),
+			},
+			cause: causes.ServiceRulesMissing,
+			says:  "from node3 to 10.96.0.1:443 fail (network is unreachable)"},
 		{name: "a node is cut off from it", asked: theAPIServer, faults: []fault{third.fails("apiserver", timeout, "")},
-			says: "apiserver fails from node3 only (10.96.0.1:443 and 203.0.113.1:6443)"},
+			says: "from node3 to 10.96.0.1:443 and 203.0.113.1:6443 time out"},
 		{name: "it hangs", asked: theAPIServer,
 			faults: []fault{all.fails("tls", probe.CodeHung, "connected, then no answer")},
-			says:   "apiserver-tls (203.0.113.1:6443) accepts connections from every node and then does not answer"},
+			says:   "apiserver-tls accepts connections and does not answer"},
 		{name: "its certificate has expired", asked: theAPIServer,
 			faults: []fault{all.fails("tls", probe.CodeBadAnswer, "certificate expired at noon")},
 			cause:  causes.ServiceError,
-			says:   "apiserver-tls (203.0.113.1:6443) answers every node with an error (certificate expired at noon)"},
+			says:   "203.0.113.1:6443 get an error (certificate expired at noon)"},
 	} {
 		c.run(t)
 	}
@@ -84,24 +86,24 @@ func TestAServiceThatFailsFromWholeZones(t *testing.T) {
 	for _, c := range []scene{
 		{name: "one of two", nodes: 8, zones: 2, asked: theRegistry,
 			faults: []fault{from(4).fails("registry", timeout, "")},
-			says:   "registry fails from zone zone1 only (198.51.100.7:443), while the mesh and other zones are fine"},
+			says:   "from zone zone1 to 198.51.100.7:443 time out. Requests from 4 other nodes succeed."},
 		{name: "two of three", nodes: 9, zones: 3, asked: theRegistry,
 			faults: []fault{from(3).fails("registry", timeout, "")},
-			says:   "registry fails from the zones zone1 and zone2 only"},
+			says:   "Requests from zones zone1 and zone2 to"},
 		{name: "the pods of one", nodes: 8, zones: 2, asked: theRegistry,
 			faults: []fault{podsFrom(4).fails("registry", timeout, "")},
-			says: "registry fails from the pods of zone zone1 (198.51.100.7:443), " +
-				"while the nodes themselves reach it"},
+			says: "from pods in zone zone1 to 198.51.100.7:443 time out. Requests from zone zone1 (host network) " +
+				"succeed"},
 		{name: "DNS", nodes: 8, zones: 2, faults: []fault{from(4).fails("dns", timeout, "")},
-			says: "DNS fails from zone zone1 only"},
+			says: "Requests to DNS fail from zone zone1."},
 		{name: "a part of one", nodes: 8, zones: 2, asked: theRegistry,
 			faults: []fault{from(5).fails("registry", timeout, "")},
-			says:   "registry fails from node6, node7 and node8 only"},
+			says:   "Requests from node6, node7 and node8 to"},
 		{name: "one and a part", nodes: 9, zones: 3, asked: theRegistry,
 			faults: []fault{from(5).fails("registry", timeout, "")},
-			says:   "registry fails from node6, node7, node8 and node9 only"},
+			says:   "Requests from node6, node7, node8 and node9 to"},
 		{name: "all", nodes: 8, zones: 2, asked: theRegistry, faults: []fault{from(0).fails("registry", timeout, "")},
-			says: "registry (198.51.100.7:443) cannot be reached from any node"},
+			says: "Requests to registry fail from all nodes."},
 	} {
 		c.run(t)
 	}
@@ -116,30 +118,29 @@ func TestTheWayOutIsToldFromTheTargets(t *testing.T) {
 	for _, c := range []scene{
 		{name: "from the pods of a node", asked: outside,
 			faults: []fault{podsOfThird.fails("registry login", timeout, "")},
-			says: "login and registry fail from the pods of node3 (198.51.100.7:443 and 198.51.100.9:443), " +
-				"while node3 itself reaches them"},
+			says: "from pods on node3 to 198.51.100.7:443 and 198.51.100.9:443 time out. Requests from node3 (host " +
+				"network) succeed"},
 		{name: "from all pods", asked: outside, faults: []fault{who(pods).fails("registry login", timeout, "")},
-			says: "login and registry fail from the pods of node1, node2, node3, node4 and node5"},
+			says: "login and registry fail from pods on all nodes"},
 		{name: "from a node", asked: outside, faults: []fault{third.fails("registry login", timeout, "")},
-			says: "login and registry fail from node3 only"},
+			says: "login and registry fail from node3."},
 		{name: "from everywhere", asked: outside, faults: []fault{all.fails("registry login", timeout, "")},
-			says: "login and registry (198.51.100.7:443 and 198.51.100.9:443) cannot be reached from any node while " +
-				"the mesh is fine. Check what they have in common"},
+			says: "from all nodes to 198.51.100.7:443 and 198.51.100.9:443 time out. Likely causes include a fault " +
+				"of the gateway"},
 		{name: "one of them", asked: outside, faults: []fault{all.fails("registry", timeout, "")},
-			says: "registry (198.51.100.7:443) cannot be reached from any node while the mesh is fine. " +
-				"Check the service"},
+			says: "from all nodes to 198.51.100.7:443 time out. Likely causes include a dead"},
 		{name: "whose names are not resolved", asked: outside,
 			faults: []fault{all.fails("registry login", probe.CodeLookup, "no such host")},
-			says:   "login and registry (198.51.100.7:443 and 198.51.100.9:443) cannot be resolved from any node"},
+			says:   "No node resolves the name of login and registry"},
 		{name: "whose names nobody resolves, since DNS is dead", asked: outside, faults: []fault{
 			all.fails("dns", probe.CodeRefused, ""), all.fails("registry login", probe.CodeLookup, "i/o timeout")},
-			cause: causes.DNSServerDown, says: "its process is dead"},
+			cause: causes.DNSServerDown, says: "DNS is probably down"},
 		{name: "whose names a node does not resolve, since DNS is blocked there", asked: outside, faults: []fault{
 			third.fails("dns", timeout, ""), third.fails("registry login", probe.CodeLookup, "i/o timeout")},
-			says: "DNS fails from node3 only"},
+			says: "Requests to DNS fail from node3."},
 		{name: "both refuse", asked: outside,
 			faults: []fault{all.fails("registry login", probe.CodeRefused, "connection refused")},
-			cause:  causes.ServiceDown, says: "refuses connections from every node: it does not run"},
+			cause:  causes.ServiceDown, says: "is probably down: connections are refused"},
 	} {
 		c.run(t)
 	}
@@ -156,21 +157,21 @@ func TestNamesOfOthersAreToldFromTheClustersOwn(t *testing.T) {
 		{name: "nobody resolves them", asked: ofOthers, faults: []fault{
 			all.fails("outside-dns", probe.CodeBadAnswer, "servfail"), all.fails("outside-registry", lookup, "")},
 			cause: causes.DNSForwardingFails,
-			says:  "DNS at 10.96.0.10:53 resolves the cluster's own names, but not the one from outside"},
+			says:  "DNS resolves cluster names but not external ones"},
 		{name: "they are not answered in time", asked: ofOthers, faults: []fault{all.fails("outside-dns", timeout, "")},
 			cause: causes.DNSForwardingFails,
-			says:  "DNS at 10.96.0.10:53 resolves the cluster's own names, but not the one from outside"},
+			says:  "DNS resolves cluster names but not external ones"},
 		{name: "DNS does not run", asked: ofOthers, faults: []fault{
 			all.fails("dns", probe.CodeRefused, ""), all.fails("outside-registry", lookup, "")},
-			cause: causes.DNSServerDown, says: "its process is dead"},
+			cause: causes.DNSServerDown, says: "DNS is probably down"},
 		{name: "another server does not resolve them",
 			faults: []fault{all.fails("outside-dns", probe.CodeBadAnswer, "servfail")},
 			asked: append(slices.Clone(onePod),
 				probe.Service{Name: "outside-dns", Kind: probe.ServiceDNSUDP, Address: "192.0.2.53:53"}),
 			cause: causes.ServiceError,
-			says:  "outside-dns (192.0.2.53:53) answers every node with an error (servfail)"},
+			says:  "to 192.0.2.53:53 get an error (SERVFAIL)"},
 		{name: "a node has no way out", asked: ofOthers, faults: []fault{third.fails("outside-registry", timeout, "")},
-			says: "outside-registry fails from node3 only"},
+			says: "Requests to outside-registry fail from node3."},
 	} {
 		c.run(t)
 	}
@@ -188,7 +189,7 @@ func TestAFailureOfOthersIsSaidOnceAllHaveAsked(t *testing.T) {
 	}
 	w.run(40 * time.Second)
 	for _, f := range w.seen {
-		if !strings.Contains(f.Summary, "outside-registry (198.51.100.7:443) cannot be reached from any node") {
+		if !strings.Contains(f.Summary, "Requests to outside-registry fail from all nodes") {
 			t.Errorf("found %s", f.Summary)
 		}
 	}
@@ -211,7 +212,7 @@ func TestServices_NTPFindingWaitsForAllAgents(t *testing.T) {
 	}
 	w.run(40 * time.Second)
 	for _, f := range w.seen {
-		if !strings.Contains(f.Summary, "time (192.0.2.1:123) cannot be reached from any node") {
+		if !strings.Contains(f.Summary, "Requests to time fail from all nodes") {
 			t.Errorf("found %s", f.Summary)
 		}
 	}
@@ -229,7 +230,7 @@ func TestATargetThatIsBackIsNoLongerNamed(t *testing.T) {
 	w.run(15 * time.Second)
 	w.inject(third.fails("login", probe.CodeTimeout, ""))
 	found := w.run(20 * time.Second)
-	if len(found) != 1 || found[0].ClosedAt != nil || found[0].Summary[:len("login fails")] != "login fails" {
+	if len(found) != 1 || found[0].ClosedAt != nil || found[0].Title != "Requests to login fail from node3" {
 		t.Errorf("found %+v", found)
 	}
 }
@@ -238,7 +239,7 @@ func TestANodeWithoutLocalPortsIsNamed(t *testing.T) {
 	third := who(func(at place) bool { return at == place{2, mesh.Host} })
 	c := scene{name: "no local port is left", asked: theRegistry,
 		faults: []fault{third.fails("registry", probe.CodeOther, probe.NoLocalPort)},
-		cause:  causes.LocalPortsUsedUp, says: "registry fails from node3: all local ports there are in use"}
+		cause:  causes.LocalPortsUsedUp, says: "All local ports are in use on node3"}
 	c.run(t)
 }
 
@@ -261,11 +262,10 @@ func TestMissingMasqueradingIsNamedWhereItShows(t *testing.T) {
 		{name: "on the node", asked: theRegistry,
 			faults: []fault{rules(2), podsOfThird.fails("registry", probe.CodeTimeout, "")},
 			cause:  causes.MasqueradeMissing,
-			says: "registry fails from the pods of node3 (198.51.100.7:443), while node3 itself reaches it. " +
-				"Packets leave there with the pods' own addresses"},
+			says:   "The masquerading rules that other nodes have are missing on node3"},
 		{name: "on another node", asked: theRegistry,
 			faults: []fault{rules(3), podsOfThird.fails("registry", probe.CodeTimeout, "")},
-			says:   "Look for"},
+			says:   "Likely causes include"},
 	} {
 		c.run(t)
 	}

@@ -63,12 +63,14 @@ func TestServicesAreToldApartByPattern(t *testing.T) {
 			truth{kind: causes.DNSFailing, cause: causes.DNSUDPBlocked, nodes: []int{1}}},
 		{"tcp 53 blocked at the only DNS pod", brokenService("dns-vip-tcp dns-endpoint-tcp", -1, probe.CodeTimeout, ""),
 			truth{kind: causes.DNSFailing, cause: causes.DNSTCPBlocked, nodes: []int{1}}},
-		{"one service address on a node", brokenService("server-vip", 2, probe.CodeTimeout, ""),
+		{"one service address times out on a node", brokenService("server-vip", 2, probe.CodeTimeout, ""),
+			truth{kind: causes.ServiceBroken, nodes: []int{2}}},
+		{"one service address reaches a router", brokenService("server-vip", 2, probe.CodeNetUnreachable, ""),
 			truth{kind: causes.ServiceBroken, cause: causes.ServiceRulesMissing, nodes: []int{2}}},
 		{"service addresses dead for a host only", onHostOnly, truth{kind: causes.ServiceBroken, nodes: []int{2}}},
 		{"no endpoints", brokenService("server-vip", -1, probe.CodeRefused, "refused"),
 			truth{kind: causes.ServiceBroken, cause: causes.NoEndpoints}},
-		{"rules missing everywhere", brokenService("server-vip", -1, probe.CodeTimeout, ""),
+		{"rules missing everywhere", brokenService("vip", -1, probe.CodeTimeout, ""),
 			truth{kind: causes.ServiceBroken, cause: causes.ServiceRulesMissing}},
 		{"server down, reports by another server", brokenService("server", -1, probe.CodeTimeout, ""),
 			truth{kind: causes.ServerUnreachable, cause: causes.ServerDown}},
@@ -96,10 +98,11 @@ func TestWhereDNSIsBlockedIsSaidOnlyWhenItIsShown(t *testing.T) {
 		parts           string
 		node, says      string
 	}{
-		{"one pod", false, true, "udp", "node2", "(10.244.2.53:53)"},
-		{"one pod, and nobody shows where it is", false, false, "udp", "", "(10.244.2.53:53)"},
+		{"one pod", false, true, "udp", "node2", "to 10.244.2.53:53 over UDP"},
+		{"one pod, and nobody shows where it is", false, false, "udp", "", "to 10.244.2.53:53 over UDP"},
 		{"pods on two nodes", true, true, "udp", "", "10.244.4.53:53"},
-		{"one of two pods", true, true, "dns-endpoint-udp", "node2", "at 1 of 2 DNS pods"},
+		{"one of two pods", true, true, "dns-endpoint-udp", "node2",
+			"to 10.244.2.53:53 over UDP time out. All failing servers run on node2."},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(t, 5, nil)
@@ -311,8 +314,8 @@ func TestWhatIsAwaitedOnANodeThatIsCutOffIsNoFinding(t *testing.T) {
 // Nobody on Cilium looks for kube-proxy.
 func TestWhoTranslatesServicesIsCalledByItsName(t *testing.T) {
 	for port, want := range map[uint16]string{
-		9879: "Check cilium-agent there", 10256: "kube-proxy does not listen there",
-		1: "Check kube-proxy (or what does its work) there",
+		9879: "Check cilium-agent on node3", 10256: "kube-proxy listens on other nodes, but not there",
+		1: "Check kube-proxy (or what does its work) on node3",
 	} {
 		f := brokenService("vip", 2, probe.CodeTimeout, "")
 		f.evidence = func(at place, s *evidence.Snapshot) {
@@ -353,13 +356,14 @@ func TestTheNameServerThatProgramsAskDoesNotAnswer(t *testing.T) {
 	}{
 		{"the cache died", "resolv", 2, held(nobody), causes.DNSCacheDown, "link nodelocaldns"},
 		{"its address is gone", "resolv", 2, held(2), causes.DNSCacheAddressMissing, "is missing on node3"},
-		{"the link with its address was not read", "resolv", 2, leftOut, causes.CauseUnknown, "which does not answer"},
+		{"the link with its address was not read", "resolv", 2, leftOut, causes.CauseUnknown,
+			"The name server in resolv.conf fails from node3"},
 		{"nobody knows the address", "resolv", 2, nil, causes.CauseUnknown,
-			"the name server 169.254.20.10 first, which does not answer"},
+			"to 169.254.20.10:53 are refused. The cluster's DNS answers there."},
 		{"the caches of all nodes died", "resolv", nobody, held(nobody), causes.DNSCacheDown,
-			"node1, node2, node3, node4 and node5"},
+			"does not answer on all nodes"},
 		{"the DNS pod died, and the caches with it", "resolv dns", nobody, held(nobody), causes.DNSServerDown,
-			"its process is dead"},
+			"DNS is probably down"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(t, 5, nil)

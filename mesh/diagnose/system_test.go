@@ -51,7 +51,7 @@ func tunnelsOf(nodes ...int) (list []fault) {
 }
 
 func TestPodsThatAreNotReadyWhereAFindingIsAreEvidence(t *testing.T) {
-	const lookFirst, others = " Find out why first.", "ready, as on the 8 other nodes"
+	const lookFirst, others = " Start with that pod.", "ready, as on 8 other nodes"
 	unready := map[string]NodeFacts{"node3": {NotReady: true}}
 	lost := map[string]NodeFacts{"node3": {NotReady: true, Lost: true}}
 	for name, c := range map[string]struct {
@@ -63,11 +63,11 @@ func TestPodsThatAreNotReadyWhereAFindingIsAreEvidence(t *testing.T) {
 		fact              causes.Fact
 	}{
 		"not ready on the node alone": {notReady: "node3", broken: []int{2},
-			says: " calico-node on node3 is not ready since 00:00:01 UTC; on the 8 other nodes it is." + lookFirst,
+			says: " The pod of calico-node is not ready on node3, and ready on 8 other nodes." + lookFirst,
 			fact: causes.Fact{Node: "node3", Fact: "pod calico-node-of-node3 of DaemonSet calico-node",
 				Value: "not ready since 00:00:01 UTC, CrashLoopBackOff, restarts: 7", Expected: others}},
 		"missing on the node alone": {missing: "node3", broken: []int{2},
-			says: " There is no pod of calico-node on node3; on the 8 other nodes there is." + lookFirst,
+			says: " The pod of calico-node is missing on node3, and ready on 8 other nodes." + lookFirst,
 			fact: causes.Fact{Node: "node3", Fact: "pod of DaemonSet calico-node", Value: "missing", Expected: others}},
 		"the same where all is well":           {notReady: "node3 node5", broken: []int{2}},
 		"missing where all is well":            {missing: "node3 node5", broken: []int{2}},
@@ -75,11 +75,11 @@ func TestPodsThatAreNotReadyWhereAFindingIsAreEvidence(t *testing.T) {
 		"another CNI there, as in a migration": {missing: "node3", others: "node3", broken: []int{2}},
 		"the control plane has lost the node":  {notReady: "node3", broken: []int{2}, facts: lost},
 		"a node that says itself it isn't ready": {notReady: "node3", broken: []int{2}, facts: unready,
-			says: "on the 8 other nodes it is."},
+			says: "and ready on 8 other nodes."},
 		"two nodes with the same fault": {notReady: "node3 node6", broken: []int{2, 5},
-			says: "on 7 other nodes it is."},
+			says: "and ready on 7 other nodes."},
 		"a crowd with the same fault": {notReady: "node1 node2 node3 node4", broken: []int{0, 1, 2, 3},
-			says: " calico-node on node1, node2, node3 and node4 is not ready; on the 5 other nodes it is." +
+			says: " is not ready on node1, node2, node3 and node4, and ready on 5 other nodes." +
 				lookFirst},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -123,8 +123,8 @@ func TestPodsThatAreNotReadyChangeNoCause(t *testing.T) {
 	w.start()
 	w.inject(brokenService("vip", 2, probe.CodeTimeout, ""))
 	found := w.run(8 * time.Second)
-	const says = " kube-proxy on node3 is not ready since 00:00:01 UTC; on the 4 other nodes it is."
-	if len(found) != 1 || found[0].Cause != causes.ServiceRulesMissing || !strings.HasSuffix(found[0].Summary, says) ||
+	const says = " The pod of kube-proxy is not ready on node3, and ready on 4 other nodes."
+	if len(found) != 1 || found[0].Cause != causes.ServiceRulesMissing || !strings.HasSuffix(found[0].Detail, says) ||
 		strings.HasPrefix(found[0].Check, "kubectl") {
 		t.Errorf("found %+v", found)
 	}
@@ -164,7 +164,7 @@ func TestAnOpenFindingLearnsOfPodsThatStayNotReady(t *testing.T) {
 		if len(found) != 1 {
 			t.Fatalf("found %+v", found)
 		}
-		return strings.Contains(found[0].Summary, "calico-node on node3")
+		return strings.Contains(found[0].Summary, "calico-node is not ready on node3")
 	}
 	set("")
 	w.start()
@@ -222,13 +222,12 @@ func TestPodsOutsideTheNetworkThatKubernetesGaveAreEvidence(t *testing.T) {
 			if len(found) != 1 || found[0].Kind != causes.OverlayBroken {
 				t.Fatalf("found %+v", found)
 			}
-			const sentence = " Kubernetes has given node3 the network 10.244.77.0/24 for its pods, " +
-				"but the agent's pod there has 10.244.3.2; on the 8 other nodes such addresses are in the given " +
-				"network. Find out why first."
+			const sentence = " The agent's pod on node3 has 10.244.3.2, outside the node's podCIDR 10.244.77.0/24; " +
+				"on 8 other nodes it is inside."
 			if got := strings.HasSuffix(found[0].Detail, sentence); got != c.says {
 				t.Errorf("%s\nsaid %v, want %v", found[0].Summary, got, c.says)
 			}
-			if !c.says && strings.Contains(found[0].Summary, "Kubernetes has given") {
+			if !c.says && strings.Contains(found[0].Summary, "podCIDR") {
 				t.Errorf("said: %s", found[0].Summary)
 			}
 		})

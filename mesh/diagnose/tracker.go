@@ -25,7 +25,7 @@ type Tracker struct {
 	now       time.Time
 	roster    roster
 	baseline  *nodestate.Baseline
-	nodePorts services.NodePorts
+	services  services.History
 	alerts    track.Tracker
 	questions map[mesh.Key][]evidence.Question
 	// pending are the locations of the faults of paths that have no finding yet, in a large mesh.
@@ -120,9 +120,9 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round) (out evaluation) {
 	out.candidates, out.explained = inhibit.Paths(byFamily)
 	out.candidates = append(out.candidates, agents.Evaluate(r, in.overduePods())...)
 	if !slices.ContainsFunc(r.Stats, (*locate.PathStats).FewSpeak) {
-		out.services = services.New(r, t.alerts.Outages(out.candidates))
+		out.services = services.New(r, &t.services, t.alerts.Outages(out.candidates))
 		out.candidates = slices.Concat(out.candidates, out.services.Evaluate(),
-			out.services.NodePorts(&t.nodePorts, t.nodePortInput(in)))
+			out.services.NodePorts(t.nodePortInput(in)))
 	}
 	addNotes(in, out.candidates)
 	return out
@@ -180,8 +180,8 @@ func (t *Tracker) Rechecks() map[mesh.Key][]uint64 {
 // NodePorts returns how far the last round has checked Input.NodePort, which must not have been 0.
 func (t *Tracker) NodePorts() *coverage.NodePorts {
 	switch {
-	case t.nodePorts.Checked.Equal(t.now):
-		return t.nodePorts.Results.Summarize()
+	case t.services.Checked.Equal(t.now):
+		return t.services.Results.Summarize()
 	case !t.roster.hasReport:
 		return coverage.AwaitedNodePort("no agent has reported")
 	}

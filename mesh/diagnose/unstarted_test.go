@@ -24,15 +24,13 @@ func TestPodsThatDoNotStartAreNamed(t *testing.T) {
 		says      string
 	}{
 		"no network": {unstarted: pods("ContainerCreating", "node3"),
-			says: "The pod of the pod agent on node3 does not start " +
-				"(ContainerCreating), although the node is ready: its events say why, such as a CNI that gives it no " +
-				"network, and then no other new pod gets one."},
+			says: "on node3. The node is ready, and the pod is waiting (ContainerCreating). Likely causes include a " +
+				"CNI that gives new pods no network. Read its events."},
 		"no image": {unstarted: pods("ImagePullBackOff", "node3"),
-			says: "(ImagePullBackOff), although the node is ready: its " +
-				"events say why."},
+			says: "the pod is waiting (ImagePullBackOff). Read its events."},
 		"no image anywhere": {unstarted: pods("ErrImagePull", "node1", "node2", "node3", "node4", "node5"),
-			says: "5 pods of agents do not start (ErrImagePull) on nodes that are ready (node1, …): " +
-				"their events say why."},
+			says: "5 agent pods do not start. Their nodes (node1, node2, node3, node4 and node5) are ready, and the " +
+				"pods are waiting (ErrImagePull). Read their events."},
 		"the node is not ready": {unstarted: pods("", "node3"), facts: NodeFacts{NotReady: true}},
 		"the node is gone":      {unstarted: pods("", "node3"), facts: NodeFacts{Gone: true}},
 	} {

@@ -16,8 +16,8 @@ func TestUnwantedPacketsAreAFindingOfTheAgentThatGetsThem(t *testing.T) {
 		want string
 	}{
 		{netip.MustParseAddr("10.0.0.9"),
-			"2007 packets a second that no agent sends (7 without a right tag, 2000 replayed), " +
-				"most of them with the source address 10.0.0.9"},
+			"2007 packets a second that it does not answer (7 without a valid tag, 2000 replayed), most of them with " +
+				"the source address 10.0.0.9"},
 		{netip.Addr{}, "from many addresses"},
 	} {
 		w := newWorld(t, 3, nil)

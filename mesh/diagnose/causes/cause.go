@@ -211,7 +211,7 @@ const (
 	// Remedy: Check `ip neigh show dev DEV`. Restart the CNI agent.
 	NeighborEntryMissing Cause = "neighbor_entry_missing"
 	// RouteMissing means that a route is missing: to another node or its pods, in the table that a policy rule selects,
-	// or the default route that Calico's pods need to find their gateway.
+	// or the default route, which a node needs for Service addresses and Calico's pods to find their gateway.
 	// Remedy: Run `ip route get ADDRESS`. Check the CNI agent, DHCP and NetworkManager. A forwarding node ignores IPv6
 	// router advertisements unless `net.ipv6.conf.DEV.accept_ra` is 2.
 	RouteMissing Cause = "route_missing"
@@ -349,9 +349,9 @@ const (
 	// DNSForwardingFails means that cluster names resolve and external names do not. It needs `-outside dns`.
 	// Remedy: Check CoreDNS's upstream servers, in its Corefile or in `/etc/resolv.conf` on its nodes.
 	DNSForwardingFails Cause = "dns_forwarding_fails"
-	// ServiceRulesMissing means that a node does not translate a Service's address, while the endpoints answer
-	// directly.
-	// Remedy: Check kube-proxy on the named node, and `iptables -t nat -S KUBE-SERVICES`.
+	// ServiceRulesMissing means that a node's Service rules are missing or stale: Service addresses fail there, while
+	// their endpoints answer directly. Timeouts of a single Service are not enough to name it.
+	// Remedy: Check kube-proxy on the named node, and `-t nat -S` of both `iptables-nft` and `iptables-legacy`.
 	ServiceRulesMissing Cause = "service_rules_missing"
 	// NoEndpoints means that a Service refuses connections from every node because it has no ready endpoints.
 	// Remedy: Run `kubectl get endpointslices -A -l kubernetes.io/service-name=NAME`. Check the selector and the pods'

@@ -31,7 +31,7 @@ func gapsAreReported(t *testing.T, w *world) {
 	prints("matrix", "LIMITED  No DNS Service was found", true)
 
 	scaleDNS(0)(t, w, nil)
-	prints("check", "failing: DNS at 10.96.0.10:53", false)
+	prints("check", "Requests from all nodes to 10.96.0.10:53", false)
 
 	scaleDNS(1)(t, w, nil)
 	configure("privileged", "kube-dns")

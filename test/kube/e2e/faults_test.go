@@ -28,13 +28,13 @@ func faults(t *testing.T, w *world) {
 	for _, f := range []fault{
 		{"TheOverlayOfANodeIsCut", cutOverlay, mend, overlayOf, beyondTheTunnel, "overlay_broken", "UDP port 8472"},
 		{"FlannelOfANodeIsGone", stopFlannel, startFlannel, overlayOf, beyondTheTunnel, "overlay_broken",
-			"There is no pod of " + cluster.Flannel + " on "},
+			"The pod of " + cluster.Flannel + " is missing on "},
 		{"NewConnectionsToAPodAreDropped", dropNew, mend, newToPod, nil, "pod_ingress_blocked",
 			"the NetworkPolicies in namespace netchecker admit this"},
 		{"ANetworkPolicyDeniesAPod", denyNew, admitNew, newToPod, nil, "pod_ingress_blocked",
 			"NetworkPolicy default-deny in namespace netchecker selects netchecker-agent-"},
 		{"ANodeIsCutOffFromTheAPIServer", cutAPI, mend, noPath, apiServerOf, "service_broken", ""},
-		{"DNSIsGone", scaleDNS(0), scaleDNS(1), noPath, dnsEverywhere, "dns_failing", "coredns"},
+		{"DNSIsGone", scaleDNS(0), scaleDNS(1), noPath, dnsEverywhere, "dns_failing", "10.96.0.10:53"},
 		{"ANodeIsDead", kill, boot, deadNode, nil, "node_down", ""},
 	} {
 		t.Run(f.name, func(t *testing.T) { f.run(t, w) })

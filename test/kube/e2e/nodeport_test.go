@@ -31,7 +31,7 @@ func nodePortIsChecked(t *testing.T, w *world) {
 			w.port, "reject with tcp reset"))
 	}
 	fault{"ANodePortIsClosed", reject, mend, noPath, nil, "service_broken",
-		"The NodePort of " + w.victim(t).Name}.run(t, w)
+		"The NodePort is unreachable on " + w.victim(t).Name}.run(t, w)
 
 	setPolicy := func(policy string) {
 		w.kubectl(t, "-n", "netchecker", "patch", "service/netchecker-service", "-p",

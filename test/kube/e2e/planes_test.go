@@ -26,7 +26,7 @@ func routesWithdrawn(t *testing.T, w *world) {
 	w.kubectl(t, "label", "node", victim.Name, cluster.NetworkLabel+"-")
 	fault{finding: "routing_broken", says: "have no route to its pods"}.awaitFinding(t, w)
 	fault{finding: "routing_broken",
-		says: "There is no pod of " + cluster.KubeRouter + " on " + victim.Name}.awaitFinding(t, w)
+		says: "The pod of " + cluster.KubeRouter + " is missing on " + victim.Name}.awaitFinding(t, w)
 	w.kubectl(t, "label", "node", victim.Name, cluster.NetworkLabel+"=true")
 	t.Logf("all ok %.1f s after healing", w.awaitAllOK(t).Seconds())
 }

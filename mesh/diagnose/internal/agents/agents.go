@@ -3,6 +3,7 @@
 package agents
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -60,11 +61,13 @@ func evaluate(s *suspect) *finding.Candidate {
 	for rule, out := range rules.Matches(s.symptom, s, table) {
 		c := &finding.Candidate{Class: locate.Fine, Proof: causes.Eliminated, For: rule.For}
 		c.Kind, c.Cause, c.Since = rule.Kind, rule.Cause, s.since
-		c.Severity, c.Confidence, c.Evidence = out.severity, out.confidence, out.facts
+		c.Severity, c.Confidence, c.Evidence = cmp.Or(out.severity, causes.Warning), cmp.Or(out.confidence, 0.8),
+			out.facts
 		s.place(c)
 		c.Message = func() message.Text {
+			args := s.arguments()
 			return rule.Template(c.Location.Scope).Render(s.IsPlainHosts,
-				func(name string) string { return out.args[name] })
+				func(name string) string { return cmp.Or(out.args[name], args[name]) })
 		}
 		return c
 	}

@@ -61,8 +61,6 @@ type Candidate struct {
 
 	// Suspect is set for a candidate about paths.
 	Suspect *Suspect
-	// Shared is set if candidates about other services may be the same fault.
-	Shared *Shared
 }
 
 // Location has the fields of diagnose.Location.
@@ -107,14 +105,6 @@ type Suspect struct {
 	IsUnconfirmed bool
 	// HostsFail reports whether most host paths of a pair or split fail as well.
 	HostsFail func() bool
-}
-
-// Shared describes a fault that is not specific to one service.
-type Shared struct {
-	// Key is equal for the candidates that are one finding.
-	Key Key
-	// Summary renders the sentence for all of them.
-	Summary func() string
 }
 
 // Variant distinguishes the messages of one diagnosis.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
@@ -213,33 +214,13 @@ func mergeGroup(members []*finding.Candidate, key finding.Key) {
 	first.Key, first.Nodes, first.Location.Nodes, first.Location.Culprit = key, nodes, nodes, ""
 	first.Message = func() message.Text {
 		text := ofFirst()
-		text.Summary = fmt.Sprintf(
-			"%d nodes have the same fault (%s): look for what changed on all of them. Of the first one: %s",
-			len(nodes), causes.Enumerate(nodes), text.String())
+		if text.Summary != "" {
+			text.Title, text.Summary = strings.TrimSuffix(text.Summary, "."), ""
+		}
+		text.Title += fmt.Sprintf(" (+%d nodes)", len(nodes)-1)
+		text.Detail = message.Join(fmt.Sprintf("%d nodes have the same fault (%s); the evidence is that of the first.",
+			len(nodes), causes.Enumerate(nodes)), text.Detail)
+		text.Remediation = message.Join("Look for what changed on all of them.", text.Remediation)
 		return text
 	}
-}
-
-// Services merges the candidates about several services that share a fault, such as missing rules on a node.
-func Services(all []*finding.Candidate) (kept []*finding.Candidate) {
-	for _, c := range all {
-		at := slices.IndexFunc(kept, func(o *finding.Candidate) bool {
-			return c.Shared != nil && o.Shared != nil && c.Shared.Key == o.Shared.Key
-		})
-		if at < 0 {
-			kept = append(kept, c)
-			continue
-		}
-		first, ofFirst, shared := kept[at], kept[at].Message, kept[at].Shared
-		addWeight(first, c)
-		for _, fact := range c.Evidence {
-			if !slices.Contains(first.Evidence, fact) {
-				first.Evidence = append(first.Evidence, fact)
-			}
-		}
-		first.Variant.Detail++
-		first.Variant.Services = append(first.Variant.Services, c.Variant.Services...)
-		first.Message = func() message.Text { return message.Text{Summary: shared.Summary(), Check: ofFirst().Check} }
-	}
-	return kept
 }

@@ -3,167 +3,193 @@ package services
 import (
 	"cmp"
 	"iter"
-	"maps"
 	"math/bits"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"netchecker/internal/coverage"
+	"netchecker/internal/role"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/probe"
 )
 
 // service is one thing that agents depend on, with all the ways in which they probe it.
 type service struct {
-	// name is "dns", "server", or the common part of its targets' names.
-	name  string
+	// names has one name, unless several services fail alike.
+	names []string
 	isDNS bool
-	// endpoints are the vips, which are Service addresses, and the backends behind them.
-	endpoints, vips, backends endpoints
+	endpoints
 	// resolvers are name servers that only /etc/resolv.conf names.
 	resolvers endpoints
-	// isJoined is set if it stands for several targets, see joinTargets.
-	isJoined bool
-	// probedFrom has the nodes whose agents list it.
-	probedFrom map[string]bool
+	// clientNodes counts the nodes that have a result.
+	clientNodes int
+	// losing are the nodes that have lately lost requests, see pool.
+	losing lossRuns
 }
 
-// isTarget reports whether an operator named the service, so that no Service address leads to it.
-func (s *service) isTarget() bool { return !s.isDNS && len(s.vips) == 0 && s.name != server }
+func (s *service) isServer() bool { return s.names[0] == server }
 
-// server is the name of the service that is netchecker's own server.
-const server = "server"
+// isTarget reports whether an operator named the service, and no Service address leads to it.
+func (s *service) isTarget() bool { return !s.isDNS && !s.isServer() && !s.any((*endpoint).isVIP) }
 
 // kind is that of a finding about the service itself.
 func (s *service) kind() causes.Kind {
 	switch {
 	case s.isDNS:
 		return causes.DNSFailing
-	case s.name == server:
+	case s.isServer():
 		return causes.ServerUnreachable
 	}
 	return causes.ServiceBroken
 }
 
-// clientNodes counts the nodes that have a result for the service.
-func (s *service) clientNodes() int { return len(s.endpoints.clientNodes()) }
-
-// target identifies an endpoint. All three parts count, or the first agent to name one would define it for all.
-type target struct{ name, kind, address string }
-
-func targetOf(s *probe.Service) target { return target{s.Name, s.Kind, s.Address} }
-
-// isVIP reports whether the target is a Service address, which each node translates itself.
-func (t target) isVIP() bool { return t.hasToken("vip", "clusterip", "service", "svc", "nodeport") }
-
-func (t target) isDNS() bool { return t.kind == probe.ServiceDNSUDP || t.kind == probe.ServiceDNSTCP }
-
-func (t target) isTCPDNS() bool { return t.kind == probe.ServiceDNSTCP }
-
-func (t target) isOutside() bool { return probe.IsOutside(t.name) }
-
-// isResolver reports whether the target is a name server that /etc/resolv.conf names and Kubernetes does not: a node's
-// DNS cache, or a wrong address.
-func (t target) isResolver() bool { return t.isDNS() && t.hasToken("resolv") }
-
-func (t target) tokens() []string {
-	return strings.FieldsFunc(t.name, func(r rune) bool { return r == '-' || r == '_' || r == '.' })
-}
-
-func (t target) hasToken(tokens ...string) bool { return finding.Intersect(t.tokens(), tokens) }
-
-// service returns the part of the target's name that all endpoints of its service share.
-func (t target) service() string {
-	if t.isDNS() && !t.isOutside() && !t.hasToken("resolver", "upstream", "node") {
-		return "dns"
+// nearest returns the backends, or the Service addresses if no backend is known.
+func (s *service) nearest() endpoints {
+	if backends := s.backends(); len(backends) > 0 {
+		return backends
 	}
-	roles := []string{"vip", "clusterip", "service", "svc", "endpoint", "ep", "direct", "pod", "nodeport", "udp", "tcp"}
-	tokens := t.tokens()
-	isSuffix := func(token string) bool {
-		return slices.Contains(roles, token) || strings.Trim(token, "0123456789") == ""
-	}
-	if at := slices.IndexFunc(tokens, isSuffix); at >= 0 {
-		tokens = tokens[:at]
-	}
-	return cmp.Or(strings.Join(tokens, "-"), t.name)
+	return s.endpoints
 }
 
 // collect returns the services in order of name.
-func (e *Evaluator) collect() []*service {
-	backends := e.locateBackends()
-	services, known := map[string]*service{}, map[target]*endpoint{}
-	for agent, result := range e.results() {
-		t := targetOf(result)
-		p := known[t]
-		if p == nil {
-			p = &endpoint{target: t, view: e.View, serviceName: t.service(), details: map[string]int{}}
-			p.isTranslated = t.isVIP() && !e.IsPlainHosts
-			known[t] = p
-			addEndpoint(services, p)
+func (e *Evaluator) collect() (list []*service) {
+	all := e.readRows()
+	assignRoles(all)
+	slices.SortFunc(all, func(a, b *endpoint) int {
+		return cmp.Or(cmp.Compare(a.service, b.service), cmp.Compare(a.name, b.name), cmp.Compare(a.address, b.address))
+	})
+	// A forged row could list hundreds of services that no other node has, and each would be a finding.
+	const fewNodes = 3
+	isShared := len(all.nodes(anyStatus)) > fewNodes
+	for _, own := range inhibit.GroupBy(all, func(p *endpoint) string { return p.service }) {
+		if s := e.newService(own); s != nil && (!isShared || len(s.resolvers) > 0 || s.isListedTwice()) {
+			list = append(list, s)
 		}
-		node := e.View.Agent(agent).Node
-		services[p.serviceName].probedFrom[node] = true
-		_, reported := e.View.Reported(agent)
-		began := reported.Add(-result.Age)
-		p.add(agent, result, began, func() bool {
-			return e.outages.For(result).Explains(node, backends[p.serviceName], began)
-		})
-	}
-	dropUnshared(services)
-	list := slices.SortedFunc(maps.Values(services), func(a, b *service) int { return cmp.Compare(a.name, b.name) })
-	for _, s := range list {
-		s.finish()
 	}
 	return list
 }
 
-func addEndpoint(services map[string]*service, p *endpoint) {
-	s := services[p.serviceName]
-	if s == nil {
-		s = &service{name: p.serviceName, isDNS: p.isDNS() && !p.isOutside(), probedFrom: map[string]bool{}}
-		services[s.name] = s
+// isListedTwice reports whether more than one node has the service.
+func (s *service) isListedTwice() bool {
+	return s.clientNodes > 1 || s.any(func(p *endpoint) bool { return p.listedBy > mesh.Networks })
+}
+
+// newService leaves out the reports that an outage explains, and returns nil if none is left.
+func (e *Evaluator) newService(own endpoints) *service {
+	isResolver := func(p *endpoint) bool { return p.isResolver() }
+	s := &service{names: []string{own[0].service}, resolvers: own.filter(isResolver)}
+	s.isDNS = own[0].isDNS() && !own[0].isOutside()
+	s.endpoints = slices.DeleteFunc(slices.Clone(own), isResolver)
+	at := e.locate(s.common(func(p *endpoint) int { return p.listedBy }))
+	for _, p := range own {
+		e.dropExplained(p, at)
+		if e.IsPlainHosts { // nothing translates addresses
+			p.role = role.External
+		}
 	}
-	if p.isResolver() {
-		s.resolvers = append(s.resolvers, p)
-	} else {
-		s.endpoints = append(s.endpoints, p)
+	s.endpoints = s.common(func(p *endpoint) int { return len(p.reports) })
+	if s.clientNodes = len(s.nodes(anyStatus)); s.clientNodes == 0 {
+		return nil
+	}
+	return s
+}
+
+// common drops the endpoints that few agents have. Servers name the same ones to all, so such an endpoint is new, or
+// forged to have another node blamed.
+func (list endpoints) common(agents func(*endpoint) int) endpoints {
+	most := 1
+	for _, p := range list {
+		most = max(most, agents(p))
+	}
+	return list.filter(func(p *endpoint) bool { return 2*agents(p) >= most })
+}
+
+// dropExplained removes the failures that an outage of the network accounts for. Slow answers stay.
+func (e *Evaluator) dropExplained(p *endpoint, at inhibit.Backends) {
+	kept := p.reports[:0]
+	for _, r := range p.reports {
+		switch {
+		case r.status == clean, r.Code == probe.CodeSlow:
+		case !e.outages.Explain(r.Service, e.View.Agent(r.agent).Node, at, p.began(&r)):
+		case r.status&(tainted|lossy) == 0:
+			continue
+		default:
+			r.status = clean
+		}
+		kept = append(kept, r)
+	}
+	p.reports = kept
+}
+
+// readRows returns the targets that any agent lists, with the results that count.
+func (e *Evaluator) readRows() (all endpoints) {
+	isStarved, hasResolver := e.starvedNodes(), e.hasResolverAnswered()
+	e.known = map[target]*endpoint{}
+	for i := range e.View.Len() {
+		row, _ := e.View.RowOf(i)
+		if row == nil {
+			continue
+		}
+		state, _ := e.View.Reported(i)
+		isTrusted := state == mesh.Reporting && row.Doubt == 0 && !e.Ignored[i]
+		for s := range diagnosed(row.Services, hasResolver) {
+			p := e.known[targetOf(s)]
+			if p == nil {
+				p = &endpoint{target: targetOf(s), view: e.View}
+				e.known[p.target], all = p, append(all, p)
+			}
+			p.listedBy++
+			if status := statusOf(s, isStarved(e.View.Agent(i).Node)); isTrusted && status != 0 &&
+				!isConsequence(s, row.Services) {
+				p.reports = append(p.reports, report{s, i, status})
+			}
+		}
+	}
+	return all
+}
+
+// diagnosed yields the services of a row apart from NodePorts, which have a diagnosis of their own.
+func diagnosed(all []probe.Service, hasResolver bool) iter.Seq[*probe.Service] {
+	return func(yield func(*probe.Service) bool) {
+		resolvers := 0 // agents list one, a forged row could list hundreds
+		for k := range all {
+			s := &all[k]
+			if targetOf(s).isResolver() {
+				if resolvers++; resolvers > 1 {
+					continue
+				}
+			}
+			if !probe.IsNodePort(s.Name) && (s.Name != coverage.SoleResolver || hasResolver) && !yield(s) {
+				return
+			}
+		}
 	}
 }
 
-// finish sorts the endpoints, and drops those that few clients probe. Servers name the same ones to all agents, so such
-// an endpoint is new, or forged to have another node blamed.
-func (s *service) finish() {
-	most := 0
-	for _, p := range s.endpoints {
-		most = max(most, len(p.clients))
+// statusOf returns 0 for a result that shows nothing, such as a timeout on a node that is short of CPU.
+func statusOf(s *probe.Service, isStarved bool) status {
+	share, _ := s.Loss.Ratio()
+	switch {
+	case s.State == probe.OK && (share == 0 || isStarved):
+		return clean
+	case s.State == probe.OK:
+		return tainted
+	case s.State == probe.Unknown, isStarved && !inhibit.HasResponse(s):
+		return 0
+	case s.State == probe.Failing:
+		return failed
+	case s.Code == probe.CodeLoss:
+		return lossy
+	case s.Code == probe.CodeSlow, s.Code == probe.CodeHung && targetOf(s).isDNS(): // for DNS both mean a busy server
+		return slow
 	}
-	s.endpoints = s.endpoints.filter(func(p *endpoint) bool { return 2*len(p.clients) >= most })
-	slices.SortFunc(s.endpoints, func(a, b *endpoint) int {
-		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.address, b.address))
-	})
-	s.vips = s.endpoints.filter(func(p *endpoint) bool { return p.isTranslated })
-	s.backends = s.endpoints.filter((*endpoint).isBackend)
+	return waiting
 }
 
-// dropUnshared removes the services that one node alone probes while many probe others. A forged row could list
-// hundreds, and each would be a finding.
-func dropUnshared(all map[string]*service) {
-	const fewNodes = 3
-	most := 0
-	for _, s := range all {
-		most = max(most, len(s.probedFrom))
-	}
-	maps.DeleteFunc(all, func(_ string, s *service) bool {
-		return len(s.probedFrom) == 1 && most > fewNodes && len(s.resolvers) == 0
-	})
-}
-
-// reports yields the rows of the agents that report, by their index in the view.
-func (e *Evaluator) reports(yield func(int, *mesh.Row) bool) {
+// rows yields the rows of the agents that report, by their index in the view.
+func (e *Evaluator) rows(yield func(int, *mesh.Row) bool) {
 	for i := range e.View.Len() {
 		if state, _ := e.View.Reported(i); state == mesh.Reporting {
 			if row, _ := e.View.RowOf(i); !yield(i, row) {
@@ -173,38 +199,11 @@ func (e *Evaluator) reports(yield func(int, *mesh.Row) bool) {
 	}
 }
 
-// results yields the probe results that count, with the index of their agent.
-func (e *Evaluator) results() iter.Seq2[int, *probe.Service] {
-	isStarved, hasResolver := e.starvedNodes(), e.hasResolverAnswered()
-	return func(yield func(int, *probe.Service) bool) {
-		for i, row := range e.reports {
-			if row.Doubt != 0 || e.Ignored[i] {
-				continue
-			}
-			needsResponse := isStarved(e.View.Agent(i).Node)
-			firstResolver := slices.IndexFunc(row.Services, func(s probe.Service) bool {
-				return targetOf(&s).isResolver()
-			})
-			for k := range row.Services {
-				s := &row.Services[k]
-				switch {
-				case probe.IsNodePort(s.Name), needsResponse && !inhibit.HasResponse(s), isConsequence(s, row.Services):
-				case s.Name == coverage.SoleResolver && !hasResolver:
-				case k != firstResolver &&
-					targetOf(s).isResolver(): // agents list one, a forged row could list hundreds
-				case !yield(i, s):
-					return
-				}
-			}
-		}
-	}
-}
-
 // starvedNodes returns whether a node's timeouts may be due to its CPU, because one of its agents fails its self-check.
 // If a third of all agents do, too few are left to report broken paths, and that holds for every node.
 func (e *Evaluator) starvedNodes() func(node string) bool {
 	nodes, reporting, doubting := map[string]bool{}, 0, 0
-	for i, row := range e.reports {
+	for i, row := range e.rows {
 		if reporting++; row.Doubt != 0 {
 			doubting++
 			nodes[e.View.Agent(i).Node] = true
@@ -250,36 +249,18 @@ func isConsequence(s *probe.Service, all []probe.Service) bool {
 	return all[at].State >= probe.Degraded || !slices.Contains(afterConnecting, s.Code)
 }
 
-// locateBackends returns where each service runs, as far as addresses tell. Only an outage makes that matter.
-func (e *Evaluator) locateBackends() map[string]inhibit.Backends {
-	if e.outages.Any().IsEmpty() {
-		return nil
+// locate returns where a service runs, as far as addresses tell. Only an outage makes that matter.
+func (e *Evaluator) locate(list endpoints) (at inhibit.Backends) {
+	if len(e.outages) == 0 {
+		return at
 	}
-	probed, most := map[target]int{}, map[string]int{}
-	for i := range e.View.Len() {
-		if row, _ := e.View.RowOf(i); row != nil {
-			for k := range row.Services {
-				probed[targetOf(&row.Services[k])]++
-			}
-		}
-	}
-	for t, n := range probed {
-		most[t.service()] = max(most[t.service()], n)
-	}
-	all := map[string]inhibit.Backends{}
-	for t, n := range probed {
-		name := t.service()
-		if t.isResolver() || 2*n < most[name] { // as in service.finish
-			continue
-		}
-		at, isKnown := all[name]
-		at.AreUnknown = (at.AreUnknown || !isKnown) && t.isVIP()
-		if node := e.nodeNear(t.addr()); node != "" && !slices.Contains(at.Nodes, node) {
+	for _, p := range list {
+		if node := e.nodeNear(p.addr()); node != "" {
 			at.Nodes = append(at.Nodes, node)
 		}
-		all[name] = at
 	}
-	return all
+	at.AreUnknown = list.all((*endpoint).isVIP)
+	return at
 }
 
 // nodeNear returns the node that has an address, or whose pod agent has the nearest one in the same subnet; "" if
@@ -316,63 +297,21 @@ func commonBits(a, b netip.Addr) int {
 	return a.BitLen()
 }
 
-// joinTargets makes one service of the targets that time out for the same clients, since that has one cause.
-func (e *Evaluator) joinTargets(all []*service) (list []*service) {
-	var silent []*service
-	for _, s := range all {
-		if s.isTarget() && !s.endpoints.any((*endpoint).isForwardedDNS) && s.endpoints.all((*endpoint).isSilent) {
-			silent = append(silent, s)
-		} else {
-			list = append(list, s)
-		}
-	}
-	type affected struct {
-		isOneNetwork bool
-		network      mesh.Network
-		nodes        finding.Key // zero for all
-	}
-	groups := inhibit.GroupBy(silent, func(s *service) affected {
-		if s.endpoints.all((*endpoint).failsForAll) {
-			return affected{}
-		}
-		c := s.clientsOn(s.endpoints.troubledNodes())
-		return affected{c.isOneNetwork, c.network, finding.NewKey(finding.Service, c.nodes...)}
-	})
-	for _, group := range groups {
-		list = append(list, join(group))
-	}
-	return list
-}
-
-func join(list []*service) *service {
-	if len(list) == 1 {
-		return list[0]
-	}
-	all := &service{isJoined: true}
-	var names []string
-	for _, s := range list {
-		names, all.endpoints = append(names, s.name), append(all.endpoints, s.endpoints...)
-	}
-	all.name, all.backends = causes.Enumerate(names), all.endpoints
-	return all
-}
-
 // WorkingConnections returns connections that succeed from pods to the backends of services, from two nodes each.
 func (e *Evaluator) WorkingConnections() (list []mesh.Connection) {
+	isHost := func(i int) bool { return e.View.Agent(i).Network != mesh.Pod }
 	for _, s := range e.services {
-		for _, p := range s.backends {
-			pods := slices.DeleteFunc(p.untroubled(), func(i int) bool { return e.View.Agent(i).Network != mesh.Pod })
+		for _, p := range s.backends() {
+			pods := slices.DeleteFunc(endpoints{p}.agents(well|lossy), isHost)
 			if p.addrPort().IsValid() && len(pods) > 0 {
-				list = append(list, s.connection(pods[0], p), s.connection(pods[len(pods)-1], p))
+				list = append(list, p.connection(pods[0]), p.connection(pods[len(pods)-1]))
 			}
 		}
 	}
 	return list
 }
 
-// connection returns the connection that an agent opens to an endpoint.
-func (s *service) connection(agent int, to *endpoint) mesh.Connection {
-	return mesh.Connection{From: &to.view.Agent(agent).Agent, Dst: to.addrPort(), IsTCP: s.usesTCP(to)}
+// connection returns the connection that an agent opens to the endpoint.
+func (p *endpoint) connection(agent int) mesh.Connection {
+	return mesh.Connection{From: &p.view.Agent(agent).Agent, Dst: p.addrPort(), IsTCP: p.protocol() == "TCP"}
 }
-
-func (s *service) usesTCP(p *endpoint) bool { return p.isTCPDNS() || !s.isDNS }

@@ -5,194 +5,155 @@ import (
 	"net/netip"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
+	"netchecker/internal/role"
 	"netchecker/mesh"
-	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
-	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
 
-// endpoint is one address and protocol of a service, with the results of all agents. Agents are indexes into the view,
-// in ascending order.
-type endpoint struct {
-	target
-	serviceName string
-	// isTranslated is set for a Service address.
-	isTranslated bool
-	view         *mesh.View
-	// clients have a result. The slow ones get late answers; for the waiting ones it is not known yet whether an answer
-	// will come.
-	clients, failed, slow, waiting []int
-	// lossy clients lose some requests, and shares has the fraction for each.
-	lossy  []int
-	shares []float64
-	// failures has the result of each failed client, which codes and details count.
-	failures []failure
-	codes    [probe.Codes]int
-	details  map[string]int
-}
+// status classifies the result of one agent at one endpoint. The values combine to sets.
+type status uint8
 
-type failure struct {
+const (
+	clean   status = 1 << iota
+	tainted        // some requests were lost, too few to tell alone
+	lossy          // a part of the requests is lost
+	slow           // answers are late
+	waiting        // it is not known yet whether answers will come
+	failed
+
+	well       = clean | tainted
+	unanswered = waiting | failed
+	troubled   = slow | unanswered
+	bad        = lossy | troubled
+	anyStatus  = well | bad
+)
+
+// report is the result of the agent with an index in the view.
+type report struct {
 	*probe.Service
-	began time.Time
+	agent  int
+	status status
 }
 
-// add records a result. isExplained reports whether an outage of the network accounts for it.
-func (p *endpoint) add(agent int, s *probe.Service, began time.Time, isExplained func() bool) {
-	answers := s.State == probe.OK ||
-		s.State == probe.Degraded && (s.Code == probe.CodeSlow || s.Code == probe.CodeLoss)
-	if s.State == probe.Unknown || !answers && isExplained() {
-		return
+// share returns the fraction of its last requests that failed.
+func (r *report) share() float64 {
+	share, _ := r.Loss.Ratio()
+	return share
+}
+
+// target identifies an endpoint. All three parts count, or the first agent to name one would define it for all.
+type target struct{ name, kind, address string }
+
+func targetOf(s *probe.Service) target { return target{s.Name, s.Kind, s.Address} }
+
+func (t target) isDNS() bool { return t.kind == probe.ServiceDNSUDP || t.kind == probe.ServiceDNSTCP }
+
+func (t target) isOutside() bool { return probe.IsOutside(t.name) }
+
+// protocol returns "TCP", "UDP" or "ICMP".
+func (t target) protocol() string {
+	switch t.kind {
+	case probe.ServiceDNSUDP, probe.ServiceNTP:
+		return "UDP"
+	case probe.ServiceICMP:
+		return "ICMP"
 	}
-	p.clients = append(p.clients, agent)
-	switch {
-	case s.State == probe.Failing:
-		p.fail(agent, failure{s, began})
-	case s.State != probe.Degraded:
-	case s.Code == probe.CodeLoss:
-		if !isExplained() {
-			share, _ := s.Loss.Ratio()
-			p.lossy, p.shares = append(p.lossy, agent), append(p.shares, share)
-		}
-	case s.Code == probe.CodeSlow, s.Code == probe.CodeHung && p.isDNS(): // for DNS both mean a busy server
-		p.slow = append(p.slow, agent)
-	default:
-		p.waiting = append(p.waiting, agent)
-	}
+	return "TCP"
 }
 
-func (p *endpoint) fail(agent int, f failure) {
-	p.failed, p.failures = append(p.failed, agent), append(p.failures, f)
-	p.codes[min(f.Code, probe.Codes-1)]++
-	p.details[f.Detail]++
-}
-
-// hostPort returns the address without the rest of a URL.
-func (t target) hostPort() string {
+// url returns the address as a URL, which may have only a host.
+func (t target) url() *url.URL {
 	if u, err := url.Parse(t.address); err == nil && u.Host != "" {
-		return u.Host
+		return u
 	}
-	return t.address
+	return &url.URL{Host: t.address}
 }
 
 // addrPort and addr return the zero value if the address is a name.
 func (t target) addrPort() netip.AddrPort {
-	to, _ := netip.ParseAddrPort(t.hostPort())
+	to, _ := netip.ParseAddrPort(t.url().Host)
 	return to
 }
 
 func (t target) addr() netip.Addr {
-	addr, _ := netip.ParseAddr(t.hostPort())
-	return cmp.Or(t.addrPort().Addr(), addr)
+	bare, _ := netip.ParseAddr(t.address)
+	host, _ := netip.ParseAddr(t.url().Hostname())
+	return cmp.Or(bare, host)
 }
 
-func (p *endpoint) isBackend() bool { return !p.isTranslated }
-
-// isForwardedDNS reports whether a DNS server is asked for a name from outside the cluster.
-func (p *endpoint) isForwardedDNS() bool { return p.isOutside() && p.kind == probe.ServiceDNSUDP }
-
-// troubled returns the clients for which the endpoint fails or is late, and untroubled the others.
-func (p *endpoint) troubled() []int { return slices.Concat(p.failed, p.slow, p.waiting) }
-
-func (p *endpoint) untroubled() []int {
-	return slices.DeleteFunc(slices.Clone(p.clients), func(i int) bool {
-		return has(p.failed, i) || has(p.slow, i) || has(p.waiting, i)
-	})
+// endpoint is one address and protocol of a service, with the reports of agents in the order of the view.
+type endpoint struct {
+	target
+	service string
+	role    role.Role
+	view    *mesh.View
+	reports []report
+	// listedBy counts the agents that have it, with or without a result.
+	listedBy int
 }
 
-func has(agents []int, agent int) bool {
-	_, isThere := slices.BinarySearch(agents, agent)
-	return isThere
+func (p *endpoint) isVIP() bool     { return p.role == role.ClusterIP }
+func (p *endpoint) isBackend() bool { return !p.isVIP() }
+
+// began returns when the state of a report began.
+func (p *endpoint) began(r *report) time.Time {
+	_, reported := p.view.Reported(r.agent)
+	return reported.Add(-r.Age)
 }
 
-// isNearlyAll reports whether a part is at least four fifths of a whole.
-func isNearlyAll(part, whole int) bool { return part > 0 && 5*part >= 4*whole }
-
-func (p *endpoint) failsForAll() bool  { return isNearlyAll(len(p.failed), len(p.clients)) }
-func (p *endpoint) isLateForAll() bool { return isNearlyAll(len(p.troubled()), len(p.clients)) }
-
-func (p *endpoint) isHealthy() bool {
-	return isNearlyAll(len(p.clients)-len(p.troubled()), len(p.clients))
-}
-
-func (p *endpoint) isLossless() bool { return p.isHealthy() && len(p.lossy) == 0 }
-
-// mostly reports whether most failures have one of the codes.
-func (p *endpoint) mostly(codes ...probe.Code) bool {
-	n := 0
-	for _, c := range codes {
-		n += p.codes[c]
-	}
-	return 2*n > len(p.failed)
-}
-
-func (p *endpoint) answersWrongly() bool { return p.mostly(probe.CodeBadAnswer) }
-
-// isConnected reports whether most failed probes reached a process that took the connection or answered.
-func (p *endpoint) isConnected() bool { return p.mostly(probe.CodeHung, probe.CodeBadAnswer) }
-
-// isSilent reports whether probes fail without any sign of the service.
-func (p *endpoint) isSilent() bool {
-	return len(p.failed) > 0 && len(p.slow)+len(p.lossy) == 0 && !p.isConnected() &&
-		!p.mostly(probe.CodeRefused, probe.CodeReset)
-}
-
-// countOn counts the agents of a node in one of the endpoint's lists.
-func (p *endpoint) countOn(agents []int, node string) (n int) {
-	for _, i := range agentsOf(p.view, node) {
-		if has(agents, i) {
+func (p *endpoint) count(of status) (n int) {
+	for i := range p.reports {
+		if p.reports[i].status&of != 0 {
 			n++
 		}
 	}
 	return n
 }
 
-// failedSince returns when the endpoint first failed on a node.
-func (p *endpoint) failedSince(node string) (first time.Time) {
-	for _, i := range agentsOf(p.view, node) {
-		if at, isThere := slices.BinarySearch(p.failed, i); isThere &&
-			(first.IsZero() || p.failures[at].began.Before(first)) {
-			first = p.failures[at].began
+// isNearlyAll reports whether a part is at least four fifths of a whole.
+func isNearlyAll(part, whole int) bool { return part > 0 && 5*part >= 4*whole }
+
+func (p *endpoint) nearlyAll(are status) bool { return isNearlyAll(p.count(are), len(p.reports)) }
+func (p *endpoint) failsForAll() bool         { return p.nearlyAll(failed) }
+func (p *endpoint) isHealthy() bool           { return p.nearlyAll(well | lossy) }
+func (p *endpoint) isLossless() bool          { return p.nearlyAll(well) }
+
+// failures counts the failed reports with one of some codes.
+func (p *endpoint) failures(codes ...probe.Code) (n int) {
+	for _, r := range p.reports {
+		if r.status == failed && slices.Contains(codes, r.Code) {
+			n++
 		}
 	}
-	return first
+	return n
 }
 
-func agentsOf(v *mesh.View, node string) (agents []int) {
-	for network := range mesh.Network(mesh.Networks) {
-		if i, isKnown := v.Find(mesh.Key{Node: node, Network: network}); isKnown {
-			agents = append(agents, i)
-		}
-	}
-	return agents
+// mostly returns a test of whether most failures of an endpoint have one of the codes.
+func mostly(codes ...probe.Code) func(*endpoint) bool {
+	return func(p *endpoint) bool { return 2*p.failures(codes...) > p.count(failed) }
 }
 
-// nodesOf returns the nodes of some agents, sorted.
-func (p *endpoint) nodesOf(agents []int) []string {
-	nodes := make([]string, len(agents))
-	for i, agent := range agents {
-		nodes[i] = p.view.Agent(agent).Node
-	}
-	return finding.SortedSet(nodes)
-}
+func (p *endpoint) answersWrongly() bool { return mostly(probe.CodeBadAnswer)(p) }
+
+// isConnected reports whether most failed probes reached a process that took the connection or answered.
+func (p *endpoint) isConnected() bool { return mostly(probe.CodeHung, probe.CodeBadAnswer)(p) }
 
 // hold returns how long the endpoint's results must last before a finding opens.
 func (p *endpoint) hold() time.Duration {
 	const perHandshake = 20 * time.Millisecond // all agents together begin at most 100 a second
-	timeouts := p.codes[probe.CodeTimeout] + p.codes[probe.CodeHung]
-	responses := p.codes[probe.CodeRefused] + p.codes[probe.CodeReset] + p.codes[probe.CodeBadAnswer]
+	responses := p.failures(probe.CodeRefused, probe.CodeReset, probe.CodeBadAnswer)
 	hold := afterTimeouts
 	switch {
-	case len(p.failed) > timeouts+responses:
+	case p.count(failed) > p.failures(probe.CodeTimeout, probe.CodeHung)+responses:
 		hold = afterLocalErrors
-	case len(p.slow)+responses > 0:
+	case p.count(slow)+responses > 0:
 		hold = afterResponses
 	}
 	if p.kind == probe.ServiceTLS {
-		hold = max(hold, time.Duration(len(p.clients))*perHandshake)
+		hold = max(hold, time.Duration(len(p.reports))*perHandshake)
 	}
 	if p.kind == probe.ServiceNTP {
 		hold += probe.NTPInterval + probe.NTPGap
@@ -200,24 +161,6 @@ func (p *endpoint) hold() time.Duration {
 		hold += probe.OutsideInterval
 	}
 	return hold
-}
-
-// fact summarises the results of the troubled clients.
-func (p *endpoint) fact() causes.Fact {
-	troubled, what := p.troubled(), p.name+" "+p.address
-	network := p.view.Agent(troubled[0]).Network
-	if !slices.ContainsFunc(troubled, func(i int) bool { return p.view.Agent(i).Network != network }) {
-		what += " (" + network.String() + " agents)"
-	}
-	code := probe.Code(slices.Index(p.codes[:], slices.Max(p.codes[:])))
-	value := strings.TrimSpace(code.String() + " " + locate.Commonest(p.details))
-	switch {
-	case len(p.slow) > max(len(p.failed), len(p.waiting)):
-		value = probe.CodeSlow.String()
-	case len(p.waiting) > len(p.failed):
-		value = "no answer yet"
-	}
-	return causes.Fact{Node: causes.Enumerate(p.nodesOf(troubled)), Fact: what, Value: value, Expected: "an answer"}
 }
 
 type endpoints []*endpoint
@@ -229,110 +172,96 @@ func (list endpoints) all(is func(*endpoint) bool) bool {
 	return len(list) > 0 && !list.any(func(p *endpoint) bool { return !is(p) })
 }
 
-func (list endpoints) filter(is func(*endpoint) bool) (out endpoints) {
+func (list endpoints) filter(is func(*endpoint) bool) endpoints {
+	return slices.DeleteFunc(slices.Clone(list), func(p *endpoint) bool { return !is(p) })
+}
+
+func (list endpoints) vips() endpoints     { return list.filter((*endpoint).isVIP) }
+func (list endpoints) backends() endpoints { return list.filter((*endpoint).isBackend) }
+
+// over returns the endpoints of a protocol, and with those that have a report of a status.
+func (list endpoints) over(protocol string) endpoints {
+	return list.filter(func(p *endpoint) bool { return p.protocol() == protocol })
+}
+
+func (list endpoints) with(s status) endpoints {
+	return list.filter(func(p *endpoint) bool { return p.count(s) > 0 })
+}
+
+// from returns copies of the endpoints with only the reports of some agents, which are sorted.
+func (list endpoints) from(agents []int) (out endpoints) {
+	byAgent := func(r report, agent int) int { return r.agent - agent }
 	for _, p := range list {
-		if is(p) {
-			out = append(out, p)
+		part := *p
+		part.reports = nil
+		for _, agent := range agents {
+			if at, isThere := slices.BinarySearchFunc(p.reports, agent, byAgent); isThere {
+				part.reports = append(part.reports, p.reports[at])
+			}
+		}
+		if len(part.reports) > 0 {
+			out = append(out, &part)
 		}
 	}
 	return out
 }
 
-// overTCP returns the endpoints of DNS over TCP or, with false, all others.
-func (list endpoints) overTCP(isTCP bool) endpoints {
-	return list.filter(func(p *endpoint) bool { return p.isTCPDNS() == isTCP })
+func (list endpoints) count(of status) (n int) {
+	for _, p := range list {
+		n += p.count(of)
+	}
+	return n
 }
 
-// nodes returns the nodes of the agents that a function selects from each endpoint, sorted.
-func (list endpoints) nodes(of func(*endpoint) []int) []string {
+// answer reports whether there is a report, and none that is troubled.
+func (list endpoints) answer() bool { return len(list) > 0 && list.count(troubled) == 0 }
+
+// reports returns those with a status.
+func (list endpoints) reports(of status) (out []report) {
+	for _, p := range list {
+		for _, r := range p.reports {
+			if r.status&of != 0 {
+				out = append(out, r)
+			}
+		}
+	}
+	return out
+}
+
+// agents returns those that report a status, sorted.
+func (list endpoints) agents(of status) (agents []int) {
+	for _, r := range list.reports(of) {
+		agents = append(agents, r.agent)
+	}
+	slices.Sort(agents)
+	return slices.Compact(agents)
+}
+
+// nodes returns those that report a status, sorted.
+func (list endpoints) nodes(of status) (nodes []string) {
+	for _, agent := range list.agents(of) {
+		nodes = append(nodes, list[0].view.Agent(agent).Node)
+	}
+	return finding.SortedSet(nodes)
+}
+
+// agentsOn returns the agents of some nodes, sorted.
+func agentsOn(v *mesh.View, nodes ...string) (agents []int) {
+	for _, node := range nodes {
+		for network := range mesh.Network(mesh.Networks) {
+			if i, isKnown := v.Find(mesh.Key{Node: node, Network: network}); isKnown {
+				agents = append(agents, i)
+			}
+		}
+	}
+	slices.Sort(agents)
+	return agents
+}
+
+// on returns copies of the endpoints with only the reports of some nodes.
+func (list endpoints) on(nodes ...string) endpoints {
 	if len(list) == 0 {
 		return nil
 	}
-	var agents []int
-	for _, p := range list {
-		agents = append(agents, of(p)...)
-	}
-	return list[0].nodesOf(agents)
-}
-
-func (list endpoints) clientNodes() []string {
-	return list.nodes(func(p *endpoint) []int { return p.clients })
-}
-
-// troubledNodes returns the nodes on which an endpoint fails or has not answered yet.
-func (list endpoints) troubledNodes() []string { return list.nodes((*endpoint).unanswered) }
-
-func (p *endpoint) unanswered() []int { return slices.Concat(p.failed, p.waiting) }
-
-// failingOn returns the endpoints that fail or have not answered yet on any of some nodes.
-func (list endpoints) failingOn(nodes []string) endpoints {
-	on := setOf(nodes)
-	return list.filter(func(p *endpoint) bool {
-		return slices.ContainsFunc(p.unanswered(), func(i int) bool { return on[p.view.Agent(i).Node] })
-	})
-}
-
-// lossyOn returns the endpoints that lose requests on any of some nodes.
-func (list endpoints) lossyOn(nodes ...string) endpoints {
-	return list.filter(func(p *endpoint) bool {
-		return slices.ContainsFunc(nodes, func(n string) bool { return p.countOn(p.lossy, n) > 0 })
-	})
-}
-
-// failuresOn returns copies of the endpoints that fail on some nodes, with the failures of these nodes alone.
-func (list endpoints) failuresOn(nodes ...string) (out endpoints) {
-	on := setOf(nodes)
-	for _, p := range list {
-		there := &endpoint{target: p.target, view: p.view, details: map[string]int{}}
-		for at, agent := range p.failed {
-			if on[p.view.Agent(agent).Node] {
-				there.fail(agent, p.failures[at])
-			}
-		}
-		if len(there.failed) > 0 {
-			out = append(out, there)
-		}
-	}
-	return out
-}
-
-func setOf(names []string) map[string]bool {
-	set := make(map[string]bool, len(names))
-	for _, n := range names {
-		set[n] = true
-	}
-	return set
-}
-
-func (list endpoints) hold() (longest time.Duration) {
-	for _, p := range list {
-		longest = max(longest, p.hold())
-	}
-	return longest
-}
-
-func (list endpoints) facts() (facts []causes.Fact) {
-	for _, p := range list {
-		if len(p.troubled()) > 0 {
-			facts = append(facts, p.fact())
-		}
-	}
-	return facts
-}
-
-// probeCount counts the probes of one node's agents. The troubled ones fail or are late.
-type probeCount struct{ total, failed, troubled int }
-
-func (c probeCount) isHealthy() bool { return c.total > 0 && c.troubled == 0 }
-func (c probeCount) isBroken() bool  { return c.failed > 0 && 2*c.failed >= c.total }
-func (c probeCount) allFail() bool   { return c.failed > 0 && c.failed == c.total }
-
-func (list endpoints) count(node string) (c probeCount) {
-	for _, p := range list {
-		failed := p.countOn(p.failed, node)
-		c.total += p.countOn(p.clients, node)
-		c.failed += failed
-		c.troubled += failed + p.countOn(p.slow, node) + p.countOn(p.waiting, node)
-	}
-	return c
+	return list.from(agentsOn(list[0].view, nodes...))
 }

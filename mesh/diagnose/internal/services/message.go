@@ -3,195 +3,239 @@ package services
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
-	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
 
-// arguments are those that any template of a rule may name.
-var arguments = map[string]func(*input) string{
-	// The service.
-	"service": (*input).title,
-	"name":    func(in *input) string { return in.service.name },
-	"fails":   func(in *input) string { return in.ofJoined("fails", "fail") },
-	"it":      func(in *input) string { return in.ofJoined("it", "them") },
-
-	// Its addresses.
-	"nearest":  func(in *input) string { return in.service.nearest().addresses() },
-	"backends": func(in *input) string { return in.service.backends.addresses() },
-	"vips":     func(in *input) string { return in.service.vips.addresses() },
-	"vip":      func(in *input) string { return in.service.vips[0].address },
-	"dead":     func(in *input) string { return in.list(in.service.dead()) },
-	"healthy":  func(in *input) string { return in.list(in.service.endpoints.filter((*endpoint).isLossless)) },
-	"protocol": func(in *input) string { return in.service.dead().onlyProtocol(in.service.vips) },
-	"lossy":    (*input).lossyEndpoints,
-
-	// Those that fail for the clients, with and without the protocol.
-	"failing":     func(in *input) string { return in.list(in.service.endpoints.failingOn(in.clients.nodes)) },
-	"failingVIPs": func(in *input) string { return in.list(in.service.vips.failingOn(in.clients.nodes)) },
-	"failingAddresses": func(in *input) string {
-		return in.service.endpoints.failingOn(in.clients.nodes).addresses()
-	},
-	"failingVIPAddresses": func(in *input) string { return in.service.vips.failingOn(in.clients.nodes).addresses() },
-
-	// Nodes.
-	"clients":     func(in *input) string { return in.clients.String() },
-	"othersReach": func(in *input) string { return in.clients.othersReach() },
-	"nodes":       func(in *input) string { return causes.Enumerate(in.clients.nodes) },
-	"node":        func(in *input) string { return in.clients.nodes[0] },
-	"count":       func(in *input) string { return strconv.Itoa(len(in.clients.nodes)) },
-	"does":        func(in *input) string { return message.Plural(len(in.clients.nodes), "does", "do") },
-	"has":         func(in *input) string { return message.Plural(len(in.clients.nodes), "has", "have") },
-	"answered": func(in *input) string {
-		return causes.Enumerate(in.service.nearest().nodes((*endpoint).untroubled))
-	},
-	"backendNodes": func(in *input) string { return causes.Enumerate(in.nodesRunning(in.service.backends)) },
-
-	// Observations.
-	"detail":      (*input).detail,
-	"error":       func(in *input) string { return strings.ToUpper(in.detail()) },
-	"share":       func(in *input) string { return percent(in.loss.share) },
-	"outputRule":  (*input).outputRule,
-	"proxy":       func(in *input) string { return in.proxy().Name },
-	"proxyCheck":  func(in *input) string { return in.proxy().check },
-	"proxyAbsent": (*input).proxyAbsent,
+// render fills in a rule's template. What the probes observed surrounds its detail.
+func (in *input) render(template message.Text, c *finding.Candidate, own map[string]string) message.Text {
+	args := in.arguments(c)
+	maps.Copy(args, own)
+	template.Title = cmp.Or(template.Title, "Requests to {service} fail from {clients}")
+	text := in.fill(template, args)
+	text.Detail = message.Join(in.failures(), text.Detail, in.successes())
+	return text
 }
 
-// defaultCheck returns the template of the command for a rule that has none.
-func (in *input) defaultCheck(scope locate.Scope) string {
-	switch {
-	case in.symptom&onSomeNodes != 0 && in.getsWrongAnswers():
-		return "on {node}: timedatectl; env | grep -i proxy"
-	case scope == locate.ScopeNode:
-		return "[[{proxyCheck}||ip route; nft list ruleset]]"
+// fill renders a template. It adds the arguments about the proxy, and drops the causes that are not possible here.
+func (e *Evaluator) fill(template message.Text, args map[string]string) message.Text {
+	arg := func(name string) string { return args[name] }
+	maps.Copy(args, map[string]string{"proxy": e.proxy().Name, "proxyCheck": message.Expand(e.proxy().check, arg)})
+	text := template.Render(e.IsPlainHosts, arg)
+	text.Possible = slices.DeleteFunc(text.Possible, func(p message.Possible) bool { return p.Text == "" })
+	return text
+}
+
+// arguments returns those that any template may name.
+func (in *input) arguments(c *finding.Candidate) map[string]string {
+	first := in.worst()[0]
+	args := map[string]string{
+		"service": in.service.title(), "clients": in.clients.brief(), "share": percent(in.results.with(lossy)),
+		"address": first.host(), "link": cmp.Or(in.link, in.cacheLink(first, in.clients.nodes[0])),
+		"nodes": "the nodes", "node": cmp.Or(c.Location.Culprit, in.clients.nodes[0]), "iptables": first.iptables(),
 	}
-	return "[[kubectl get endpointslices,pods -A -o wide||netcheck matrix]]"
-}
-
-func (in *input) title() string {
-	if in.service.isDNS {
-		return "DNS"
+	if len(c.Nodes) > 0 {
+		args["nodes"] = cmp.Or(c.Location.Culprit, "these nodes")
 	}
-	return in.service.name
+	return args
 }
 
-func (in *input) ofJoined(one, many string) string {
-	if in.service.isJoined {
-		return many
+func (t target) iptables() string {
+	if t.addr().Is6() {
+		return "ip6tables"
 	}
-	return one
+	return "iptables"
 }
 
-func (in *input) lossyEndpoints() string {
-	if in.loss.isOnMost {
-		return in.list(in.loss.endpoints)
+func (s *service) title() string {
+	names := slices.Clone(s.names)
+	if len(names) > 2 {
+		return fmt.Sprintf("%d services", len(names))
 	}
-	return in.list(in.service.endpoints.lossyOn(in.clients.nodes...))
+	if at := slices.Index(names, dns); at >= 0 {
+		names[at] = "DNS"
+	}
+	return causes.Enumerate(names)
 }
 
-// detail is the error that most nodes get from the service itself, or else from its dead endpoints.
-func (in *input) detail() string {
-	return cmp.Or(in.service.nearest()[:1].detail(), in.service.dead().detail())
+// worst returns the endpoints at which the clients have trouble, the most affected first.
+func (in *input) worst() endpoints {
+	list := in.results.with(bad)
+	slices.SortStableFunc(list, func(a, b *endpoint) int { return b.count(bad) - a.count(bad) })
+	return list.common(func(p *endpoint) int { return p.count(bad) })
 }
 
-func (in *input) outputRule() string {
-	nodes := in.clients.nodes
-	isRefused := func(p *endpoint) bool { return p.codes[probe.CodeNotPermitted] > 0 }
-	if len(nodes) != 1 || !in.service.endpoints.failuresOn(nodes...).any(isRefused) {
+// failures says which requests fail, and how.
+func (in *input) failures() (text string) {
+	type manner struct {
+		outcome  string
+		isForAll bool
+	}
+	mannerOf := func(p *endpoint) manner { return manner{p.outcome(), p.nearlyAll(bad)} }
+	for _, group := range inhibit.GroupBy(in.worst(), mannerOf) {
+		alike, requests := endpoints(group), "Requests"
+		if alike[0].typical().status == lossy {
+			requests = "About " + percent(alike) + " of the requests"
+		}
+		from := in.clientsOf(in.service, alike.agents(bad))
+		text = message.Join(text, requests, "from", from.String(), "to", in.list(alike), alike[0].outcome()+".")
+	}
+	return text
+}
+
+// successes says which requests succeed: those to the other endpoints, and those of the other agents.
+func (in *input) successes() string {
+	var parts []string
+	if good := in.results.filter(func(p *endpoint) bool { return p.count(bad) == 0 }); len(good) > 0 {
+		parts = append(parts, "to "+in.list(good))
+	}
+	affected, near := in.service.agents(bad), agentsOn(in.View, in.clients.nodes...)
+	others := slices.DeleteFunc(in.service.agents(well), func(i int) bool { return has(affected, i) })
+	for _, group := range inhibit.GroupBy(others, func(i int) bool { return has(near, i) }) {
+		switch c := in.clientsOf(in.service, group); {
+		case in.isWhole && in.symptom != down: // the others may be spared by chance
+		case !has(near, group[0]) && len(c.nodes) > 2:
+			parts = append(parts, fmt.Sprintf("from %d other nodes", len(c.nodes)))
+		case !has(near, group[0]), c.isOneNetwork:
+			parts = append(parts, "from "+c.String())
+		}
+	}
+	slices.SortFunc(parts, func(a, b string) int { return strings.Compare(b, a) }) // "to" comes first
+	if len(parts) == 0 {
 		return ""
 	}
-	return "; sending is not permitted, so it is an OUTPUT rule on " + nodes[0] + " itself"
-}
-
-func (in *input) proxyAbsent() string {
-	if nodes := in.clients.nodes; len(nodes) != 1 || !in.isProxyAbsent(nodes[0]) {
-		return ""
+	text := "Requests " + parts[0] + " succeed"
+	if len(parts) > 1 {
+		text += ", as do those " + causes.Enumerate(parts[1:])
 	}
-	return " " + in.proxy().Name + " does not listen there, on other nodes it does."
+	return text + "."
 }
 
-func percent(share float64) string { return fmt.Sprintf("%.0f", share*100) }
+func has(agents []int, agent int) bool {
+	_, isThere := slices.BinarySearch(agents, agent)
+	return isThere
+}
 
-// list names some endpoints of the service, with the protocol if their address is also probed over the other one.
+// typical returns the most common one of the endpoint's bad reports.
+func (p *endpoint) typical() report {
+	type result struct {
+		status status
+		code   probe.Code
+	}
+	groups := inhibit.GroupBy(endpoints{p}.reports(bad), func(r report) result {
+		if r.status == failed {
+			return result{r.status, r.Code}
+		}
+		return result{status: r.status}
+	})
+	return slices.MaxFunc(groups, func(a, b []report) int { return len(a) - len(b) })[0]
+}
+
+// outcome says what happens to the endpoint's requests.
+func (p *endpoint) outcome() string {
+	switch r := p.typical(); {
+	case r.status == lossy:
+		return "fail"
+	case r.status == slow:
+		return "take more than 1 s"
+	case r.status == waiting:
+		return "have no answer yet"
+	case r.Code == probe.CodeTimeout:
+		return "time out"
+	case r.Code == probe.CodeRefused:
+		return "are refused"
+	case r.Code == probe.CodeHung:
+		return "connect and then get no answer"
+	case r.Code == probe.CodeBadAnswer && p.isDNS():
+		return "get an error (" + strings.ToUpper(cmp.Or(r.Detail, "unknown")) + ")"
+	case r.Code == probe.CodeBadAnswer:
+		return "get an error (" + cmp.Or(r.Detail, "unknown") + ")"
+	default:
+		return "fail (" + cmp.Or(r.Detail, r.Code.String()) + ")"
+	}
+}
+
+// facts returns the clients' results as evidence.
+func (in *input) facts() (facts []causes.Fact) {
+	for _, p := range in.results.with(bad) {
+		f := causes.Fact{
+			Node: causes.Enumerate(endpoints{p}.nodes(bad)), Fact: "requests to " + p.name + " " + p.address,
+			Value: p.outcome(), Expected: "an answer", IsExternal: true,
+		}
+		if r := p.typical(); r.status == lossy {
+			f.Value = strings.TrimSuffix(fmt.Sprintf("%.0f %% fail: %s", 100*endpoints{p}.share(), r.Detail), ": ")
+		}
+		facts = append(facts, f)
+	}
+	return facts
+}
+
+// percent rounds the share of lost requests to a simple fraction, since it varies from round to round.
+func percent(list endpoints) string {
+	share := 100 * list.share()
+	nearest := slices.MinFunc([]float64{5, 10, 15, 25, 33, 50, 67, 75, 90}, func(a, b float64) int {
+		return cmp.Compare(math.Abs(a-share), math.Abs(b-share))
+	})
+	return fmt.Sprintf("%.0f %%", nearest)
+}
+
+// list names some endpoints of the service, with the protocol if their address is also probed over another one.
 func (in *input) list(some endpoints) string {
 	var names []string
 	for _, p := range some {
-		name := p.shortAddress()
-		if in.service.endpoints.any(func(o *endpoint) bool {
-			return o.address == p.address && !slices.Contains(some, o)
-		}) {
-			name += p.protocol()
+		name, isSame := strings.TrimSuffix(p.address, pingPath),
+			func(o *endpoint) bool { return o.address == p.address }
+		if len(some.filter(isSame)) < len(in.service.filter(isSame)) && p.isDNS() {
+			name += " over " + p.protocol()
 		}
 		names = append(names, name)
 	}
 	return causes.Enumerate(finding.SortedSet(names))
 }
 
-func (p *endpoint) shortAddress() string { return strings.TrimSuffix(p.address, "/api/v1/ping") }
-
-func (p *endpoint) protocol() string {
-	if p.isTCPDNS() {
-		return " by TCP"
+// host returns the target's IP address or name.
+func (t target) host() string {
+	if addr := t.addr(); addr.IsValid() {
+		return addr.String()
 	}
-	return " by UDP"
+	return t.url().Hostname()
 }
 
-func (list endpoints) addresses() string {
-	var names []string
-	for _, p := range list {
-		names = append(names, p.shortAddress())
-	}
-	return causes.Enumerate(finding.SortedSet(names))
-}
-
-// onlyProtocol names the protocol of the endpoints, if they have only one and another is probed among all.
-func (list endpoints) onlyProtocol(all endpoints) string {
-	if len(list) == 0 {
-		return ""
-	}
-	if other := !list[0].isTCPDNS(); len(list.overTCP(other)) > 0 || len(all.overTCP(other)) == 0 {
-		return ""
-	}
-	return list[0].protocol()
-}
-
-// detail is the error that most failed probes report.
-func (list endpoints) detail() string {
-	all := map[string]int{}
-	for _, p := range list {
-		for detail, n := range p.details {
-			all[detail] += n
-		}
-	}
-	return locate.Commonest(all)
-}
-
-func (c clients) String() string {
+func (c *clients) String() string {
 	who := causes.Enumerate(c.nodes)
-	if len(c.zones) > 0 {
-		who = message.Plural(len(c.zones), "zone ", "the zones ") + causes.Enumerate(c.zones)
-	}
 	switch {
-	case !c.isOneNetwork:
-		return who
-	case c.arePods():
-		return "the pods of " + who
+	case c.isAll && len(c.nodes) > 1:
+		who = "all nodes"
 	case len(c.zones) > 0:
-		return "the nodes of " + who + " themselves"
+		who = message.Plural(len(c.zones), "zone ", "zones ") + causes.Enumerate(c.zones)
 	}
-	return who + message.Plural(len(c.nodes), " itself", " themselves")
+	return c.qualify(who)
 }
 
-// othersReach names the agents on the same nodes that reach the service.
-func (c clients) othersReach() string {
-	if c.areHosts() {
-		return message.Plural(len(c.nodes), "its", "their") + " pods reach"
+// brief counts the nodes where their names would not fit into a title.
+func (c *clients) brief() string {
+	if len(c.nodes) == 1 || len(c.nodes) == 2 && !c.isOneNetwork || c.isAll || len(c.zones) == 1 {
+		return c.String()
 	}
-	return message.Plural(len(c.nodes), c.nodes[0]+" itself reaches", "the nodes themselves reach")
+	return c.qualify(fmt.Sprintf("%d nodes", len(c.nodes)))
+}
+
+func (c *clients) qualify(who string) string {
+	switch {
+	case c.arePods() && len(c.zones) > 0:
+		return "pods in " + who
+	case c.arePods():
+		return "pods on " + who
+	case c.areHosts():
+		return who + " (host network)"
+	}
+	return who
 }

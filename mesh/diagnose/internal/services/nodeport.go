@@ -83,7 +83,6 @@ type NodePortInput struct {
 type nodePortRound struct {
 	*Evaluator
 	NodePortInput
-	history *NodePorts
 }
 
 // nodePortVerdict is the result for one node. Of those for two address families the greater counts.
@@ -98,19 +97,20 @@ const (
 )
 
 // NodePorts returns the candidate, if any, for the nodes whose NodePort fails while that of others works.
-func (e *Evaluator) NodePorts(history *NodePorts, in NodePortInput) []*finding.Candidate {
+func (e *Evaluator) NodePorts(in NodePortInput) []*finding.Candidate {
+	history := &e.history.NodePorts
 	if history.port != in.Port {
 		*history = NodePorts{port: in.Port, reached: map[nodePortKey]bool{}}
 	}
 	if in.Port == 0 {
 		return nil
 	}
-	r := &nodePortRound{e, in, history}
+	r := &nodePortRound{e, in}
 	ports := r.collectNodePorts()
 	for _, family := range inhibit.GroupBy(ports, func(p *nodePort) bool { return p.isIPv6 }) {
 		r.judgeNodePorts(family)
 	}
-	maps.DeleteFunc(history.reached, func(k nodePortKey, _ bool) bool { return len(agentsOf(r.View, k.node)) == 0 })
+	maps.DeleteFunc(history.reached, func(k nodePortKey, _ bool) bool { return len(agentsOn(r.View, k.node)) == 0 })
 	history.Results, history.Checked = r.nodePortResults(ports), r.Now
 	if broken := slices.DeleteFunc(ports, func(p *nodePort) bool { return p.verdict != portBroken }); len(broken) > 0 {
 		return []*finding.Candidate{r.evaluate(broken)}
@@ -191,11 +191,11 @@ func (r *nodePortRound) nodePortHold() time.Duration {
 // collectNodePorts matches each node's probe of its own NodePort with those of other nodes, by address.
 func (r *nodePortRound) collectNodePorts() (ports []*nodePort) {
 	own, remote := r.nodePortProbes()
-	outage, troubled := r.outages.Any(), r.serverFailsFrom()
+	troubled := r.serverFailsFrom()
 	for _, o := range own {
 		p := &nodePort{nodePortKey: nodePortKey{o.from, strings.HasSuffix(o.Name, probe.NodePortIPv6)}, own: o}
 		p.isExplained, p.isPending = troubled[p.node], o.State != probe.OK && o.State != probe.Failing
-		witnesses := remote[o.Address]
+		witnesses, at := remote[o.Address], inhibit.Backends{Nodes: []string{p.node}}
 		if len(remote) == 0 && own[len(own)-1].from == own[0].from { // a single node can only check itself
 			witnesses = []nodePortProbe{o}
 		}
@@ -203,7 +203,7 @@ func (r *nodePortRound) collectNodePorts() (ports []*nodePort) {
 			switch {
 			case w.State == probe.OK:
 				p.isReached = true
-			case troubled[w.from] || outage.Explains(w.from, inhibit.Backends{Nodes: []string{p.node}}, w.began):
+			case troubled[w.from], r.outages.Explain(&probe.Service{}, w.from, at, w.began): // whatever the result
 				p.hasCutWitness = true
 			case w.State == probe.Failing:
 				p.failed = append(p.failed, w)
@@ -219,10 +219,9 @@ func (r *nodePortRound) collectNodePorts() (ports []*nodePort) {
 // nodePortProbes returns the probes of each node's own NodePort, and those of other nodes by address.
 func (r *nodePortRound) nodePortProbes() (own []nodePortProbe, remote map[string][]nodePortProbe) {
 	remote, port := map[string][]nodePortProbe{}, fmt.Sprint(":", r.Port)
-	for i := range r.View.Len() {
-		state, at := r.View.Reported(i)
-		row, _ := r.View.RowOf(i)
-		if state != mesh.Reporting || row.Doubt != 0 || r.Ignored[i] || r.View.Agent(i).Network != mesh.Host {
+	for i, row := range r.rows {
+		_, at := r.View.Reported(i)
+		if row.Doubt != 0 || r.Ignored[i] || r.View.Agent(i).Network != mesh.Host {
 			continue
 		}
 		for k := range row.Services {
@@ -244,11 +243,12 @@ func (r *nodePortRound) nodePortProbes() (own []nodePortProbe, remote map[string
 // is the endpoint of the NodePort, so failures at and from these nodes do not show a fault of the port.
 func (r *nodePortRound) serverFailsFrom() map[string]bool {
 	nodes := map[string]bool{}
-	isBad := func(s probe.Service) bool { return s.State >= probe.Degraded && targetOf(&s).service() == server }
-	for i := range r.View.Len() {
-		state, _ := r.View.Reported(i)
-		row, _ := r.View.RowOf(i)
-		if state == mesh.Reporting && slices.ContainsFunc(row.Services, isBad) {
+	isBad := func(s probe.Service) bool {
+		p := r.known[targetOf(&s)]
+		return s.State >= probe.Degraded && p != nil && p.service == server
+	}
+	for i, row := range r.rows {
+		if slices.ContainsFunc(row.Services, isBad) {
 			nodes[r.View.Agent(i).Node] = true
 		}
 	}
@@ -259,23 +259,22 @@ const (
 	// brokenNodePort is the only symptom of NodePorts.
 	brokenNodePort rules.Symptoms = 1
 
-	nodePortFails = "{others}The NodePort of {node} ({addresses}) fails from {sources} ({result})"
+	nodePortTitle = "The NodePort is unreachable on {nodes}"
+	nodePortFails = "Connections from {sources} to {addresses} on {node} fail ({result}), "
 )
 
 // nodePortRules describe the broken ports by the first of them. Their result is the message's variant.
 var nodePortRules = []rules.Rule[*nodePort, finding.Variant]{
 	{
 		Cause: causes.NodePortUnreachable, Kind: causes.ServiceBroken, Symptoms: brokenNodePort, Eval: worksLocally,
-		Text: nodePortFails + ", while it answers {node} itself and works on other nodes. Check the firewall of " +
-			"{node} and its security group.",
-		Check: "on {node}: nft list ruleset; iptables-save",
+		Title: nodePortTitle, Detail: nodePortFails + "while those from {node} itself and to other nodes succeed.",
+		Possible: possible(filter, outerFilter),
 	},
 	{
 		Cause: causes.NodePortUnreachable, Kind: causes.ServiceBroken, Symptoms: brokenNodePort,
-		Eval: func(*nodePort) *finding.Variant { return &finding.Variant{Detail: 1} },
-		Text: nodePortFails + " and from {node} itself, while it works on other nodes. Check {proxy} on {node}, its " +
-			"nodePortAddresses, and the firewall there.",
-		Check: "{proxyCheck}",
+		Eval:  func(*nodePort) *finding.Variant { return &finding.Variant{Detail: 1} },
+		Title: nodePortTitle, Detail: nodePortFails + "as do those from {node} itself. Those to other nodes succeed.",
+		Remediation: "Check {proxy} on {node}, and its nodePortAddresses.", Possible: possible(missingRules, filter),
 	},
 }
 
@@ -294,7 +293,7 @@ func (r *nodePortRound) evaluate(broken []*nodePort) *finding.Candidate {
 	for i, p := range broken {
 		c.Nodes, c.Weight = append(c.Nodes, p.node), c.Weight+len(p.failed)
 		if i < maxDescribed {
-			c.Evidence = append(c.Evidence, p.facts()...)
+			c.Evidence = append(c.Evidence, p.facts(r.Now)...)
 		}
 	}
 	nodes := finding.SortedSet(c.Nodes)
@@ -305,16 +304,15 @@ func (r *nodePortRound) evaluate(broken []*nodePort) *finding.Candidate {
 	for rule, variant := range rules.Matches(brokenNodePort, broken[0], nodePortRules) {
 		c.Kind, c.Cause, c.Severity, c.Confidence, c.Variant = rule.Kind, rule.Cause, causes.Warning, 0.8, *variant
 		c.Message = func() message.Text {
-			args := r.arguments(broken, nodes)
-			return rule.Template(locate.ScopeNode).Render(r.IsPlainHosts,
-				func(name string) string { return args[name] })
+			return r.fill(rule.Template(locate.ScopeNode),
+				nodePortArguments(broken, nodes))
 		}
 		break
 	}
 	return c
 }
 
-func (r *nodePortRound) arguments(broken []*nodePort, nodes []string) map[string]string {
+func nodePortArguments(broken []*nodePort, nodes []string) map[string]string {
 	first := broken[0]
 	var addresses, sources []string
 	for _, p := range broken {
@@ -326,16 +324,17 @@ func (r *nodePortRound) arguments(broken []*nodePort, nodes []string) map[string
 		sources = append(sources, w.from)
 	}
 	return map[string]string{
-		"others": message.Plural(len(nodes), "", "The NodePorts of "+causes.Enumerate(nodes)+" fail. "),
-		"node":   first.node, "addresses": causes.Enumerate(addresses), "sources": causes.Enumerate(sources),
-		"result": first.failed[0].result(), "proxy": r.proxy().Name, "proxyCheck": r.proxy().check,
+		"nodes": causes.Enumerate(nodes), "address": targetOf(first.own.Service).host(),
+		"iptables": targetOf(first.own.Service).iptables(),
+		"node":     first.node, "addresses": causes.Enumerate(addresses), "sources": causes.Enumerate(sources),
+		"result": first.failed[0].result(),
 	}
 }
 
-func (p *nodePort) facts() (list []causes.Fact) {
+func (p *nodePort) facts(now time.Time) (list []causes.Fact) {
 	for _, w := range append(slices.Clip(p.failed), p.own) {
 		list = append(list, causes.Fact{
-			Node: w.from, Fact: "connection to " + w.Address, Value: w.result(), Expected: "accepted",
+			Node: w.from, Fact: "connection to " + w.Address, Value: w.result(), Expected: "accepted", At: now,
 		})
 	}
 	return list

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/nodestate"
+	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
 
@@ -50,7 +52,7 @@ func (e *Evaluator) nodeRunning(p *endpoint) string {
 	if state.holders == nil && state.all != nil { // all at once, since decoding the routes of all nodes is slow
 		var addrs []netip.Addr
 		for _, s := range e.services {
-			for _, backend := range s.backends {
+			for _, backend := range s.backends() {
 				if addr := backend.addr(); addr.IsValid() && !slices.Contains(addrs, addr) {
 					addrs = append(addrs, addr)
 				}
@@ -79,52 +81,77 @@ func (e *Evaluator) cacheLink(p *endpoint, node string) string {
 	return e.state().all.LinkWith(n, p.addr())
 }
 
-// cachedOn returns the Service addresses of DNS that a node has itself, and so does not translate.
-func (e *Evaluator) cachedOn(s *service, node string) endpoints {
-	return s.vips.filter(func(p *endpoint) bool { return s.isDNS && e.cacheLink(p, node) != "" })
+// resolverSymptom returns how a name server fails from a node. c compares the failing nodes with the others. There is
+// no symptom for errors from a remote server, which need not know the name.
+func (e *Evaluator) resolverSymptom(c *nodestate.Comparison, p *endpoint, node string) nodeSymptom {
+	found, n := nodeSymptom{symptom: resolverSilent}, e.state().numbers[node]
+	first := slices.MinFunc(endpoints{p}.reports(failed),
+		func(a, b report) int { return p.began(&a).Compare(p.began(&b)) })
+	if c != nil && c.IsReadAfter(n, p.began(&first)) {
+		if link := c.LinkWith(n, p.addr()); link != "" {
+			return nodeSymptom{symptom: cacheSymptom(endpoints{p}), link: link}
+		}
+		if link, lacks := c.LacksAddress(n, p.addr()); lacks {
+			found = nodeSymptom{symptom: cacheMissing, link: link}
+		}
+	}
+	if p.answersWrongly() {
+		return nodeSymptom{}
+	}
+	return found
 }
 
-// filterFacts returns what a node's packet filter has, or lacks, that makes the service fail there.
-func (in *input) filterFacts(node string, cause causes.Cause) []causes.Fact {
-	c, numbers := in.compare(node)
-	switch {
-	case c == nil:
+// missingRoutes returns the evidence that each of the clients' nodes lacks a route to where its requests fail, or nil.
+func (in *input) missingRoutes() []causes.Fact {
+	failing := in.results.with(failed)
+	if !failing.all(mostly(probe.CodeNetUnreachable)) || in.state().all == nil {
 		return nil
-	case cause == causes.ServiceRulesMissing:
-		return c.MissingTranslation(numbers[0])
+	}
+	for _, node := range in.clients.nodes {
+		s := in.state().all.Host(in.state().numbers[node])
+		isRouted := func(p *endpoint) bool {
+			return slices.ContainsFunc(s.Routes, func(r evidence.Route) bool { return r.Dst.Contains(p.addr()) })
+		}
+		if s == nil || !s.HasRead("routes") || len(s.Routes) == 0 || !failing[0].addr().IsValid() ||
+			failing.any(isRouted) {
+			return nil
+		}
+	}
+	return in.fact("route to "+failing[0].host(), "none", "a default route")
+}
+
+// dropRules returns the rules of a node, and of no healthy one, that match the failing requests.
+func (in *input) dropRules(node string) []causes.Fact {
+	c, numbers := in.compare(node)
+	if c == nil {
+		return nil
 	}
 	return c.DropsOf(numbers[0], func(rule *evidence.DropRule) bool {
-		return in.service.endpoints.any(func(p *endpoint) bool {
-			return len(p.failed) > 0 && drops(rule, in.service.usesTCP(p), p.addrPort())
-		})
+		return in.results.with(failed).any(func(p *endpoint) bool { return p.matches(rule) })
 	})
 }
 
-// drops reports whether a rule matches the packets to an address.
-func drops(rule *evidence.DropRule, isTCP bool, to netip.AddrPort) bool {
-	proto := "udp"
-	if isTCP {
-		proto = "tcp"
-	}
-	switch {
+// matches reports whether a rule applies to the packets to the target.
+func (t target) matches(rule *evidence.DropRule) bool {
+	switch to, proto := t.addrPort(), strings.ToLower(t.protocol()); {
 	case !to.IsValid(), !evidence.FiltersOf(rule.Family, to.Addr().Is6()), cmp.Or(rule.Proto, proto) != proto:
 		return false
 	case rule.PortHigh != 0 && (to.Port() < rule.PortLow || to.Port() > rule.PortHigh):
 		return false
 	}
-	return !rule.Dst.IsValid() || rule.Dst.Contains(to.Addr()) != rule.DstNot
+	return !rule.Dst.IsValid() || rule.Dst.Contains(t.addr()) != rule.DstNot
 }
 
-// proxy is the program that translates Service addresses, with the command that shows its rules.
+// proxy is the program that translates Service addresses, with the template of the command that shows its rules.
 type proxy struct {
 	dataplane.Program
 	check string
 }
 
 func (e *Evaluator) findProxy() proxy {
-	c, check := e.state().all, "nft list ruleset; "+dataplane.KubeProxyPods
+	c, check := e.state().all, checkNAT+"; "+dataplane.KubeProxyPods
 	if c != nil && c.UsesIPVS() {
-		check = "ipvsadm -Ln; " + dataplane.KubeProxyPods
+		check = "on {node}: ipvsadm -Ln; " + dataplane.KubeProxyPods
 	}
 	if slices.ContainsFunc(e.Workloads, func(w mesh.Workload) bool { return w.Role == mesh.TranslatesServices }) {
 		return proxy{dataplane.KubeProxy, check}

@@ -3,261 +3,388 @@ package services
 import (
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/internal/policy"
-	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
 
-// tables have the rules in the order of evaluation. The first match counts. rules_all.go has those for a service that
-// fails for all nodes.
-var tables = [][]rule{addressRules, cacheRules, downRules, partRules, slowRules, nodeRules, lossRules, resolverRules}
+const (
+	checkRules = "{proxyCheck}"
+	checkPods  = "[[kubectl get endpointslices,pods -A -o wide||netcheck matrix]]"
+	checkWay   = "on {node}: tcpdump -ni any host {address}"
+	checkNAT   = "on {node}: {iptables} -t nat -S; nft list ruleset"
+	checkCache = "on {node}: cat /etc/resolv.conf; ss -lnp 'sport = 53'"
 
-// always is the Eval of a rule that its symptom proves.
-func always(*input) *result { return &result{} }
+	dnsServer = "[[the DNS pods||the DNS server]]"
+	vipFails  = "ClusterIP requests to {service} fail from {clients}"
+	partFails = "{share} of requests to {service} fail from {clients}"
+)
 
-// when makes an Eval of a condition.
-func when(holds func(*input) bool) func(*input) *result {
-	return func(in *input) *result {
-		if !holds(in) {
-			return nil
-		}
-		return &result{}
+// The possible causes that several rules share. Those without a text are left out.
+var (
+	filter = message.Possible{
+		Text:  "a firewall rule on {nodes}",
+		Check: "on {node}: {iptables} -S; nft list ruleset",
 	}
-}
+	outerFilter = message.Possible{Text: "a security group or ACL on the way",
+		Check: checkWay}
+	vipFilter     = message.Possible{Text: "a filter for Service addresses", Check: checkWay}
+	networkPolicy = message.Possible{Text: "[[a NetworkPolicy||]]", Check: "kubectl get networkpolicies -A"}
+	wrongRoute    = message.Possible{Text: "a missing or wrong route", Check: "on {node}: ip route get {address}"}
+	missingRules  = message.Possible{Text: "missing Service rules", Cause: causes.ServiceRulesMissing,
+		Check: checkRules}
+	staleRules = message.Possible{
+		Text: "[[stale NAT rules that point to a removed pod||]]", Cause: causes.EndpointGone, Check: checkRules,
+	}
+	deadServer = message.Possible{Text: "a dead or overloaded [[pod||server]]", Check: checkPods}
+)
+
+func possible(list ...message.Possible) []message.Possible { return list }
+
+// tables have the rules in the order of evaluation; the first match counts. Each finding also states the probes'
+// results, and a rule without a title gets one that says where requests fail.
+var tables = [][]rule{addressRules, serverRules, dnsRules, vipRules, lossRules, otherRules}
 
 // addressRules are about where the address of a service leads.
 var addressRules = []rule{
 	{
-		Kind: causes.ServiceBroken, Symptoms: failsSomewhere, Eval: heldByIPVS,
-		Text: "{service} ({failingAddresses}) is not reached: {holders} {have} the address {address} on a link of " +
-			"their own, {link}, and refuse what is sent there. It is the address of a Service: if that is what you " +
-			"ask for, check its ports and endpoints; if not, take the address out of its externalIPs.",
-		Check: "ip addr show {link}; kubectl get services -A -o wide",
+		Cause: causes.RouteMissing, Kind: causes.ServiceBroken, Symptoms: unrouted,
+		Eval:  func(in *input) *result { return shown(in.missingRoutes()) },
+		Title: "No route to {service} from {clients}",
+		Detail: "No route on {nodes} covers {address}, and there is no default route.[[ The kernel needs one for a " +
+			"Service address too, before it translates it.||]]",
+		Remediation: "Restore the default route[[, or add one for the Service range||]].",
+		Check:       "on {node}: ip route get {address}; ip route show table all",
 	},
 	{
-		Kind: causes.ServiceBroken, Symptoms: failsSomewhere, Eval: coveredByBridge,
-		Text: "{service} ({failingAddresses}) cannot be reached from {nodes}: the bridge {link} there has the " +
-			"network {network}, which takes in that address, so that packets for it stay on the node. Give the " +
-			"bridge another network; for Docker's, see bip and default-address-pools.",
-		Check: "ip route get {address}",
+		Kind: causes.ServiceBroken, Symptoms: down | partlyDown | unspecific, Eval: heldByIPVS,
+		Title:       "IPVS holds the address of {service} on {clients}",
+		Detail:      "{address} is on the link {link} there, so these requests never leave the node.",
+		Remediation: "Remove it from the externalIPs of the Service that has it, or check that Service's endpoints.",
+		Check:       "on {node}: ip addr show {link}; kubectl get services -A -o wide",
 	},
 	{
-		Kind: causes.ServiceBroken, Symptoms: worksOnBackends,
-		Eval: func(*input) *result { return &result{hold: whileUndecided} },
-		Text: "The Service address of {service} ({vips}) works only on {backendNodes}, where its pods run, while " +
-			"these answer all nodes directly. If its internalTrafficPolicy is Local, that is why: set it to Cluster, " +
-			"or run a pod of it on each node. If not, look for what drops packets for Service addresses between nodes.",
-		Check: "kubectl get services -A -o custom-columns=NAME:.metadata.name,POLICY:.spec.internalTrafficPolicy",
+		Kind: causes.ServiceBroken, Symptoms: down | partlyDown | unspecific, Eval: coveredByBridge,
+		Title:       "Bridge {link} hides {service} from {clients}",
+		Detail:      "Its network {network} contains {address}, so these requests never leave the node.",
+		Remediation: "Give the bridge another network; for Docker, see bip and default-address-pools.",
+		Check:       "on {node}: ip route get {address}",
+	},
+	{
+		Cause: causes.NetworkPolicy, Symptoms: blocked, Eval: deniedByPolicy,
+		Title:       "A NetworkPolicy blocks {service} for {clients}",
+		Detail:      "{denial}. Pods in other namespaces are not affected by it.",
+		Remediation: "Allow what the agents probe, or apply the NetworkPolicy netchecker-agent that comes with them.",
+		Check:       "{denialCheck}",
 	},
 }
 
-// heldByIPVS matches a target whose address all failing nodes have on the link where IPVS keeps Service addresses.
-// What they send to it never leaves them.
-func heldByIPVS(in *input) *result {
-	nodes, state := in.clients.nodes, in.state()
-	linkOf := func(p *endpoint) (link string) {
-		for _, n := range nodes {
-			if link = state.all.ServiceLinkWith(state.numbers[n], p.addr()); link == "" {
-				break
-			}
+// serverRules are about a service that fails for nearly all nodes.
+var serverRules = []rule{
+	{
+		Symptoms: down, Eval: when(answersFew), For: whileUndecided,
+		Title: "Only a few nodes reach {service}", Possible: possible(networkPolicy, outerFilter),
+	},
+	{
+		Cause: causes.DNSForwardingFails, Kind: causes.DNSFailing, Symptoms: down, Eval: when(resolvesClusterNames),
+		Title:  "DNS resolves cluster names but not external ones",
+		Detail: "The same address answers for names of the cluster.",
+		Remediation: "Check the upstream servers in [[the Corefile, or in /etc/resolv.conf on CoreDNS's nodes||its " +
+			"configuration]].",
+		Check: checkPods,
+	},
+	{
+		Cause: causes.DNSServerDown, Symptoms: down, Eval: when(isDNS, failsWith(probe.CodeRefused)),
+		Title:       "{service} is probably down: queries are refused",
+		Remediation: "Check that " + dnsServer + " [[are running and ready||is running]].", Check: checkPods,
+	},
+	{
+		Cause: causes.DNSServerError, Symptoms: down | partlyDown,
+		Eval:        answered(isDNS, failsWith(probe.CodeBadAnswer)),
+		Title:       "{service} answers with errors",
+		Remediation: "Check the log and the upstream servers of " + dnsServer + ".", Check: checkPods,
+	},
+	{
+		Cause: causes.DNSServerSlow, Symptoms: down | allSlow, Eval: when(isDNS, isBusy),
+		Title:       "{service} answers too slowly",
+		Remediation: "Check the CPU limit and the upstream servers of " + dnsServer + ".", Check: checkPods,
+	},
+	{
+		Cause: causes.ServiceError, Kind: causes.ServiceBroken, Symptoms: down | partlyDown,
+		Eval:  answered(failsWith(probe.CodeBadAnswer)),
+		Title: "{service} answers with errors", Remediation: "Check the service's log.", Check: checkPods,
+	},
+	{
+		Cause: causes.ServerDown, Symptoms: down, Eval: when(func(in *input) bool { return in.service.isServer() }),
+		Title:       "A netchecker server is probably down",
+		Remediation: "Check its [[pod and that pod's interface||process]].", Check: checkPods,
+		Possible: possible(deadServer, outerFilter),
+	},
+	{
+		Cause: causes.ServiceDown, Symptoms: down, Eval: when(failsWith(probe.CodeRefused)),
+		Title:       "{service} is probably down: connections are refused",
+		Remediation: "Check that it runs and listens on that port.", Check: checkPods,
+	},
+	{
+		Cause: causes.ServiceSlow, Kind: causes.ServiceBroken, Symptoms: allSlow, Eval: when(),
+		Title: "{service} answers too slowly", Remediation: "Check the service's load.", Check: checkPods,
+	},
+	{
+		Symptoms: down, Eval: when(failsWith(probe.CodeLookup)),
+		Title: "No node resolves the name of {service}", Check: "on {node}: getent hosts {address}",
+		Possible: possible(message.Possible{Text: "a misspelt name"},
+			message.Possible{Text: "a failing upstream DNS server"}),
+	},
+	{
+		Symptoms: down, Eval: when(failsWith(probe.CodeHung)),
+		Title: "{service} accepts connections and does not answer",
+		Possible: possible(deadServer,
+			message.Possible{Text: "an MTU black hole", Check: "on {node}: tracepath {address}"}),
+	},
+	{
+		Symptoms: down, Eval: when(func(in *input) bool { return len(in.service.names) > 1 }),
+		Possible: possible(message.Possible{Text: "a fault of the gateway or NAT that they share"}, outerFilter),
+	},
+	{Symptoms: down, Eval: when(), Possible: possible(deadServer, outerFilter, wrongRoute)},
+	{
+		Symptoms: partlyDown, Eval: partlyDownIf(true), Title: "An endpoint of {service} is unreachable",
+		Possible: possible(deadServer, outerFilter),
+	},
+	{
+		Symptoms: partlyDown, Eval: partlyDownIf(false), Title: vipFails,
+		Possible: possible(message.Possible{Text: "a wrong port in the Service", Check: checkPods}, staleRules, filter),
+	},
+}
+
+// dnsRules are about DNS that fails over one protocol, or at a node's own resolver.
+var dnsRules = []rule{
+	{
+		Cause: causes.DNSUDPBlocked, Symptoms: udpOnly, Eval: blockedAtBackends,
+		Title: "DNS over UDP is probably blocked for {clients}", Detail: "{shared}",
+		Remediation: "Allow UDP port 53.", Possible: possible(filter, networkPolicy, outerFilter),
+	},
+	{
+		Cause: causes.DNSTCPBlocked, Symptoms: tcpOnly, Eval: blockedAtBackends,
+		Title: "DNS over TCP is probably blocked for {clients}", Detail: "{shared}",
+		Remediation: "Allow TCP port 53, which large answers need.",
+		Possible:    possible(filter, networkPolicy, outerFilter),
+	},
+	{
+		Cause: causes.DNSCacheDown, Symptoms: cacheSilent, Eval: proven(causes.Shown),
+		Title: "The DNS cache does not answer on {clients}", Detail: "{address} is on the local link {link}.",
+		Remediation: "Restart [[the cache's pod||the cache]] there.", Check: checkCache,
+	},
+	{
+		Cause: causes.DNSServerError, Symptoms: cacheErrors, Eval: proven(causes.Shown),
+		Title: "The DNS cache answers with errors on {clients}", Detail: "{address} is on the local link {link}.",
+		Remediation: "Check the cache's log and its upstream servers.", Check: checkCache,
+	},
+	{
+		Cause: causes.DNSCacheAddressMissing, Symptoms: cacheMissing, Eval: cacheAddressMissing,
+		Title:       "The DNS cache's address is missing on {clients}",
+		Detail:      "Programs send their queries to {address}, which other nodes have on {link}.",
+		Remediation: "Restart [[the cache's pod||the cache]] there.", Check: checkCache,
+	},
+	{
+		Symptoms: resolverSilent, Eval: when(), Title: "The name server in resolv.conf fails from {clients}",
+		Detail:      "The cluster's DNS answers there.",
+		Remediation: "Compare /etc/resolv.conf[[ and the kubelet's clusterDNS||]] with those of other nodes.",
+		Check:       checkCache,
+	},
+}
+
+// vipRules are about Service addresses that fail while the backends answer.
+var vipRules = []rule{
+	{
+		Kind: causes.ServiceBroken, Symptoms: onBackendNodes, Eval: when(), For: whileUndecided,
+		Title: "The ClusterIP of {service} works only where its pods run",
+		Possible: possible(message.Possible{
+			Text:  "internalTrafficPolicy: Local",
+			Check: "kubectl get services -A -o custom-columns=NAME:.metadata.name,POLICY:.spec.internalTrafficPolicy",
+		}, outerFilter),
+	},
+	{
+		Cause: causes.NoEndpoints, Kind: causes.ServiceBroken, Symptoms: rejected, Eval: when(),
+		Title:       "Service {service} probably has no ready endpoints",
+		Remediation: "Check the pods' readiness and the Service's selector.", Check: checkPods,
+	},
+	{
+		Cause: causes.ServiceRulesMissing, Kind: causes.ServiceBroken, Symptoms: vipsSilent, Eval: rulesNotThere,
+		Title:       "Service rules are missing on {clients}",
+		Detail:      "The chain KUBE-SERVICES is shorter than on other nodes.",
+		Remediation: "Check {proxy} on {nodes}.", Check: checkRules,
+	},
+	{
+		Cause: causes.ServiceRulesMissing, Kind: causes.ServiceBroken, Symptoms: vipsSilent, Eval: rulesSuspected,
+		Title: "Service rules are probably missing or stale on {clients}", Detail: "{absent}",
+		Remediation: "Check {proxy} on {nodes}.", Possible: possible(missingRules, staleRules, vipFilter),
+	},
+	{
+		Kind: causes.ServiceBroken, Symptoms: vipsSilent, Eval: when(), For: afterLocalErrors, Title: vipFails,
+		Remediation: "Compare the rules for {address} on {nodes} with the Service's endpoints.",
+		Possible:    possible(staleRules, missingRules, vipFilter),
+	},
+	{
+		Cause: causes.TunnelChecksum, Symptoms: vipOnly, Eval: badChecksums, Title: vipFails,
+		Detail:      "The nodes of its pods discard UDP packets with a wrong checksum.",
+		Remediation: "Switch off the tunnel's offload on {nodes}: ethtool -K DEV tx-checksum-ip-generic off.",
+		Check:       "on {node}: ethtool -k DEV",
+	},
+	{
+		Cause: causes.BridgeSkipsRules, Symptoms: vipOnly, Eval: bridgeSkipsRules, Title: vipFails,
+		Detail:      "The endpoint is on the same bridge, where its replies bypass NAT.",
+		Remediation: "Load br_netfilter and set net.bridge.bridge-nf-call-{iptables} to 1.",
+		Check:       "on {node}: sysctl net.bridge.bridge-nf-call-{iptables}",
+	},
+	{
+		Symptoms: vipOnly, Eval: when(fromHosts), Title: vipFails,
+		Possible: possible(wrongRoute, staleRules, filter),
+	},
+	{Symptoms: vipOnly, Eval: when(), Title: vipFails, Possible: possible(staleRules, missingRules, filter)},
+}
+
+// lossRules are about a service that loses a part of its requests.
+var lossRules = []rule{
+	{
+		Cause: causes.DNSQueriesLost, Symptoms: losing | losingAtVIP, Eval: when(isDNS, onSomeNodes),
+		Title:  "{share} of DNS queries are lost on {clients}",
+		Detail: "Each lost query delays a lookup, usually by 5 s.",
+		Possible: possible(filter, staleRules,
+			message.Possible{Text: "conntrack races", Check: "on {node}: conntrack -S"}),
+	},
+	{
+		Cause: causes.EndpointGone, Kind: causes.ServiceBroken, Symptoms: losingAtVIP, Eval: when(onSomeNodes),
+		Title: partFails, Remediation: "Compare the rules of {proxy} on {nodes} with the Service's endpoints.",
+		Possible: possible(staleRules, filter),
+	},
+	{Symptoms: losingAtVIP, Eval: stillReachable, Title: partFails, Possible: possible(staleRules, deadServer)},
+	{Symptoms: losing, Eval: when(onSomeNodes), Title: partFails, Possible: possible(filter, outerFilter)},
+	{Symptoms: losing, Eval: when(), Title: partFails, Possible: possible(deadServer, staleRules, outerFilter)},
+}
+
+// otherRules are about a service that fails from some nodes in no particular way.
+var otherRules = []rule{
+	{
+		Cause: causes.LocalPortsUsedUp, Symptoms: unspecific, Eval: answered(lacksLocalPorts),
+		Title:       "All local ports are in use on {clients}",
+		Remediation: "Find what holds so many, or widen net.ipv4.ip_local_port_range.", Check: "on {node}: ss -s",
+	},
+	{
+		Cause: causes.MasqueradeMissing, Symptoms: unspecific, Eval: masqueradeMissing,
+		Detail:      "The masquerading rules that other nodes have are missing on {nodes}.",
+		Remediation: "Restart the CNI's agent there, or restore its rules.", Check: checkNAT,
+	},
+	{
+		Symptoms: unspecific, Eval: when(failsWith(probe.CodeBadAnswer), func(in *input) bool { return !isDNS(in) }),
+		Title: "{service} answers {clients} with errors",
+		Possible: possible(message.Possible{Text: "a wrong clock", Check: "on {node}: timedatectl"},
+			message.Possible{Text: "a proxy on the way", Check: "on {node}: tracepath {address}"}),
+	},
+	{
+		Symptoms: unspecific, Eval: when(fromPods, func(in *input) bool { return in.service.isTarget() }),
+		Possible: possible(networkPolicy, filter,
+			message.Possible{Text: "missing masquerading", Cause: causes.MasqueradeMissing, Check: checkNAT}),
+	},
+	{Symptoms: unspecific, Eval: when(onSomeNodes), Possible: possible(filter, networkPolicy, outerFilter, wrongRoute)},
+	{Symptoms: unspecific, Eval: when(), Possible: possible(deadServer, outerFilter)},
+}
+
+type condition = func(*input) bool
+
+// proven makes an Eval that matches if all conditions hold.
+func proven(proof causes.Proof, conditions ...condition) func(*input) *result {
+	return func(in *input) *result {
+		if slices.ContainsFunc(conditions, func(holds condition) bool { return !holds(in) }) {
+			return nil
 		}
-		return link
+		return &result{proof: proof}
 	}
-	failing := in.service.endpoints.failingOn(nodes)
-	isHeld := func(p *endpoint) bool { return p.isBackend() && p.mostly(probe.CodeRefused) && linkOf(p) != "" }
+}
+
+func when(conditions ...condition) func(*input) *result {
+	return proven(causes.Unproven, conditions...)
+}
+
+func answered(conditions ...condition) func(*input) *result {
+	return proven(causes.Answered, conditions...)
+}
+
+// shown returns the result that some facts prove, or nil without any.
+func shown(facts []causes.Fact) *result {
+	if len(facts) == 0 {
+		return nil
+	}
+	return &result{proof: causes.Shown, facts: facts}
+}
+
+func isDNS(in *input) bool       { return in.service.isDNS }
+func fromPods(in *input) bool    { return in.clients.arePods() }
+func fromHosts(in *input) bool   { return in.clients.areHosts() }
+func onSomeNodes(in *input) bool { return !in.isWhole }
+
+// failing returns the endpoints that fail for the clients; of a service that is down, those that are nearest to it.
+func (in *input) failing() endpoints {
+	switch in.symptom {
+	case down:
+		return in.service.nearest()[:1]
+	case partlyDown:
+		return in.service.filter((*endpoint).failsForAll)
+	}
+	return in.results.with(failed)
+}
+
+func failsWith(code probe.Code) condition {
+	return func(in *input) bool { return in.failing().all(mostly(code)) }
+}
+
+// heldByIPVS matches a target whose address all failing nodes have on the link where IPVS keeps Service addresses.
+func heldByIPVS(in *input) *result {
+	state, failing, link := in.state(), in.results.with(unanswered), ""
+	isHeld := func(p *endpoint) bool {
+		return p.isBackend() && mostly(probe.CodeRefused)(p) &&
+			!slices.ContainsFunc(in.clients.nodes, func(n string) bool {
+				link = state.all.ServiceLinkWith(state.numbers[n], p.addr())
+				return link == ""
+			})
+	}
 	if state.all == nil || !failing.all(isHeld) {
 		return nil
 	}
-	holders, have := causes.Enumerate(nodes), message.Plural(len(nodes), "has", "have")
-	if len(nodes) == in.service.clientNodes() {
-		holders, have = "all nodes", "have"
-	}
-	addr, link := failing[0].addr().String(), linkOf(failing[0])
-	return &result{
-		isShown: true,
-		details: []causes.Fact{
-			{Node: holders, Fact: "address " + addr, Value: "on " + link, Expected: "on no node that asks for it"},
-		},
-		args: map[string]string{"holders": holders, "have": have, "address": addr, "link": link},
-	}
+	out := shown(in.fact("address "+failing[0].host(), "on "+link, "on no client"))
+	out.args = map[string]string{"link": link}
+	return out
+}
+
+// fact returns one that holds on all the clients' nodes.
+func (in *input) fact(what, value, expected string) []causes.Fact {
+	return []causes.Fact{{Node: causes.Enumerate(in.clients.nodes), Fact: what, Value: value, Expected: expected}}
 }
 
 // coveredByBridge matches a target in the network of a bridge, such as docker0, on exactly the nodes where it fails.
 func coveredByBridge(in *input) *result {
-	failing := in.service.endpoints.failingOn(in.clients.nodes)
+	state, link, own := in.state(), "", netip.Prefix{}
 	isCovered := func(p *endpoint) bool {
-		if !p.isBackend() || !p.mostly(probe.CodeTimeout, probe.CodeHostUnreachable) {
-			return false
+		fits := func(node string) bool {
+			bridge, network := state.all.BridgeOver(state.numbers[node], p.addr())
+			if bridge != "" {
+				link, own = bridge, network
+			}
+			_, fails := slices.BinarySearch(in.clients.nodes, node)
+			return fails == (bridge != "")
 		}
-		link, _ := in.bridgeOver(p)
-		return link != ""
+		return p.isBackend() && p.addr().IsValid() && mostly(probe.CodeTimeout, probe.CodeHostUnreachable)(p) &&
+			!slices.ContainsFunc(in.service.nodes(anyStatus), func(n string) bool { return !fits(n) })
 	}
-	if !failing.all(isCovered) {
+	if state.all == nil || !in.results.with(unanswered).all(isCovered) {
 		return nil
 	}
-	link, own := in.bridgeOver(failing[0])
-	return &result{
-		isShown: true,
-		details: []causes.Fact{{
-			Node: causes.Enumerate(in.clients.nodes), Fact: "address of " + link, Value: own.String(),
-			Expected: "in another one",
-		}},
-		args: map[string]string{"address": failing[0].addr().String(), "link": link, "network": own.Masked().String()},
-	}
-}
-
-// bridgeOver returns the bridge that covers an endpoint on all failing nodes and on no other client, with its address.
-func (in *input) bridgeOver(p *endpoint) (link string, own netip.Prefix) {
-	addr, state, fails := p.addr(), in.state(), setOf(in.clients.nodes)
-	if !addr.IsValid() || state.all == nil {
-		return "", netip.Prefix{}
-	}
-	for _, node := range p.nodesOf(p.clients) {
-		bridge, network := state.all.BridgeOver(state.numbers[node], addr)
-		if (bridge != "") != fails[node] {
-			return "", netip.Prefix{}
-		}
-		if bridge != "" {
-			link, own = bridge, network
-		}
-	}
-	return link, own
-}
-
-const (
-	checkCache  = "ss -lnp 'sport = 53'; kubectl get pods -A -o wide --field-selector spec.nodeName={node}"
-	checkHosts  = "Check the node's default route, and the source address and masquerading of its own packets."
-	checkPods   = "Look for a rule or a filter there that concerns packets of pods."
-	cacheHolds  = "{nodes} {has} the address {address} itself (link {link})"
-	vipFails    = "From {clients} the Service address of {name} fails ({failingVIPs}), while {othersReach} it. "
-	vipsFail    = "From {clients} Service addresses fail, while {othersReach} them. "
-	failsFor    = "{service} {fails} from {clients} ({failing}), while {othersReach} {it}. "
-	misdirected = " connections from {nodes} to the Service address of {name} ({vips}) fail, while its pods answer " +
-		"directly: they are sent to an address where nothing answers. Compare the Service's endpoints with the rules " +
-		"that {proxy} has there."
-)
-
-// nodeRules are about a service that fails from some nodes only.
-var nodeRules = []rule{
-	{
-		Symptoms: failsOnMost, Eval: failsWithoutPattern,
-		Text: "{service} fails on {count} nodes ({nodes}), in no pattern that names the cause.",
-	},
-	{
-		Cause: causes.NetworkPolicy, Symptoms: onSomeNodes, Eval: deniedByPolicy,
-		Text: "{service} fails from {clients}, while {othersReach} it: {denial}. Pods in other namespaces are not " +
-			"affected. Admit what the agents probe, or apply the NetworkPolicy netchecker-agent that comes with them.",
-		Check: "{denialCheck}",
-	},
-	{
-		Cause: causes.DNSUDPBlocked, Symptoms: udpOnly, Eval: always,
-		Text: "UDP port 53 is blocked on or near {nodes} (TCP 53 works, the mesh is fine){outputRule}. Check " +
-			"firewall[[, NetworkPolicy||]] and security groups for UDP 53 from {nodes} to {backends}.",
-	},
-	{
-		Cause: causes.DNSTCPBlocked, Symptoms: tcpOnly, Eval: always,
-		Text: "TCP port 53 is blocked on or near {nodes}: big (truncated) DNS answers fail, small ones work. Check " +
-			"firewall[[, NetworkPolicy||]] and security groups for TCP 53 from {nodes} to {backends}.",
-	},
-	{
-		Cause: causes.ServiceRulesMissing, Symptoms: untranslated, Eval: rulesMissing,
-		Text: "{nodes} {does} not translate the Service address of {name} ({failingVIPAddresses}), which works " +
-			"elsewhere, and its pod answers directly.{proxyAbsent} Check {proxy} there, and its rules for this " +
-			"Service.",
-	},
-	{
-		Cause: causes.DNSCacheDown, Symptoms: cacheSilent, Eval: cacheFails, Check: checkCache,
-		Text: "The DNS cache of {nodes} does not answer{protocol}: " + cacheHolds + ", so nothing else is asked " +
-			"there. Other nodes and the DNS pods are fine. Restart the cache's pod on {nodes}.",
-	},
-	{
-		Cause: causes.DNSServerError, Symptoms: cacheErrors, Eval: cacheFails, Check: checkCache,
-		Text: "The DNS cache of {nodes} answers with an error ({error}): " + cacheHolds + ". Other nodes and the " +
-			"DNS pods are fine. Check the cache's upstream servers, and its log.",
-	},
-	{Cause: causes.EndpointGone, Symptoms: vipUnsteady, Eval: always, Text: "Some" + misdirected},
-	{
-		Cause: causes.TunnelChecksum, Symptoms: vipOnly, Eval: badChecksums,
-		Text: vipFails + "What they send there arrives with a wrong checksum: switch off the tunnel's offload where " +
-			"it is sent (ethtool -K DEV tx-checksum-ip-generic off).",
-	},
-	{
-		Cause: causes.BridgeSkipsRules, Symptoms: vipOnly, Eval: bridgeSkipsRules,
-		Text: vipFails + "The endpoint is on the same bridge, and its answers pass by the rules that translate them " +
-			"back: load br_netfilter, and set net.bridge.bridge-nf-call-iptables (IPv6: ip6tables) to 1.",
-	},
-	{
-		Symptoms: vipOnly, Eval: sharedBy(clients.areHosts, vipsFail+checkHosts),
-		Text: "From {clients} the Service address of {name} ({failingVIPs}) fails, while {othersReach} it. " +
-			checkHosts,
-	},
-	{
-		Symptoms: vipOnly, Eval: sharedBy(clients.arePods, vipsFail+checkPods),
-		Text: "From {clients} the Service address of {name} ({failingVIPs}) fails, while {othersReach} it and what " +
-			"is behind it answers directly. " + checkPods,
-	},
-	{
-		Symptoms: vipOnly, Eval: always,
-		Text: "From {clients} the Service address of {name} fails at {failingVIPs}, while what is behind it answers " +
-			"directly. Compare the rules for that address there with those of other nodes.",
-	},
-	{
-		Cause: causes.LocalPortsUsedUp, Symptoms: unspecific, Eval: when(lacksLocalPorts),
-		Text: "{service} {fails} from {nodes}: all local ports there are in use, so the kernel refuses new " +
-			"connections. Find what holds so many (ss -s), or widen net.ipv4.ip_local_port_range.",
-	},
-	{
-		Cause: causes.MasqueradeMissing, Symptoms: unspecific, Eval: masqueradeMissing,
-		Text: failsFor + "Packets leave there with the pods' own addresses, since the masquerading rules that other " +
-			"nodes have are missing. Restart the agent of the pod network there, or restore its rules.",
-	},
-	{
-		Symptoms: unspecific, Eval: when(func(in *input) bool { return in.clients.areHosts() }),
-		Text: failsFor + "Look for a NetworkPolicy that admits only pods, and for filters of what a node itself sends.",
-	},
-	{
-		Symptoms: unspecific, Eval: when(func(in *input) bool { return in.clients.arePods() && in.service.isTarget() }),
-		Text: failsFor + "Look for a NetworkPolicy that concerns what these pods send, for filters, and for what " +
-			"gives their packets the node's address (masquerading, SNAT).",
-	},
-	{
-		Symptoms: unspecific, Eval: when(func(in *input) bool { return in.clients.arePods() }),
-		Text: failsFor + "Look for a NetworkPolicy that concerns these pods, and for filters of what pods send.",
-	},
-	{
-		Symptoms: unspecific, Eval: wrongAnswers,
-		Text: "{service} ({addresses}) answers {clients} with an error ({detail}), and other nodes as it should: the " +
-			"network is fine. Look for what is particular to {clients}: its clock, if a certificate is said not to " +
-			"be valid, or a proxy.",
-	},
-	{
-		Symptoms: unspecific,
-		Eval:     when(func(in *input) bool { return len(in.clients.nodes) == in.service.clientNodes() }),
-		Text:     "{service} {fails} from {clients} ({failing}), while the mesh is fine. No pattern names the cause.",
-	},
-	{
-		Symptoms: unspecific, Eval: when(func(in *input) bool { return len(in.clients.zones) > 0 }),
-		Text: "{service} {fails} from {clients} only ({failing}), while the mesh and other zones are fine. Look for " +
-			"what is particular to {clients}: routes, gateways, firewalls.",
-	},
-	{
-		Symptoms: unspecific, Eval: always,
-		Text: "{service} {fails} from {clients} only ({failing}), while the mesh and other nodes are fine. Look for " +
-			"what is particular to {clients}: filters, [[rules for Service addresses||routes]], a DNS cache.",
-	},
-}
-
-func failsWithoutPattern(in *input) *result {
-	if !in.service.endpoints.any(func(p *endpoint) bool { return len(p.failed) > 0 }) {
-		return &result{hold: whileUndecided}
-	}
-	return &result{}
+	out := shown(in.fact("address of "+link, own.String(), "in another network"))
+	out.args = map[string]string{"link": link, "network": own.Masked().String()}
+	return out
 }
 
 // deniedByPolicy matches if enforced NetworkPolicies deny all failing connections from pods to the backends. What a
@@ -266,70 +393,118 @@ func deniedByPolicy(in *input) *result {
 	if in.Policies == nil || !in.clients.arePods() {
 		return nil
 	}
-	s, out := in.service, &result{severity: causes.Warning, isShown: true}
+	out, failing := &result{severity: causes.Warning, proof: causes.Shown}, in.failing().backends()
 	var began time.Time
-	udpFirst := slices.Concat(s.backends.overTCP(false), s.backends.overTCP(true))
-	for _, p := range udpFirst.failuresOn(in.clients.nodes...) {
+	for _, p := range slices.Concat(failing.over("UDP"), failing.over("TCP")) {
 		if !p.addrPort().IsValid() {
 			continue
 		}
-		denials, _ := policy.Denials(in.Policies, s.connection(p.failed[0], p))
+		first := endpoints{p}.reports(failed)[0]
+		denials, _ := policy.Denials(in.Policies, p.connection(first.agent))
 		if len(denials) == 0 {
 			return nil
 		}
-		if began = p.failures[0].began; out.args == nil {
+		if began = p.began(&first); out.args == nil {
 			out.args = map[string]string{"denial": denials[0].String(), "denialCheck": denials[0].Check()}
 		}
 		for i := range denials {
-			out.details = append(out.details, denials[i].Fact())
+			out.facts = append(out.facts, denials[i].Fact())
 		}
 	}
-	if len(out.details) == 0 || in.Snapshots.Baseline.EnforcesPolicies(began) != nodestate.Yes {
+	if len(out.facts) == 0 || in.Snapshots.Baseline.EnforcesPolicies(began) != nodestate.Yes {
 		return nil
 	}
 	return out
 }
 
-// rulesMissing waits longer if the same agents reach other Service addresses: connections that fail by chance soon
-// succeed.
-func rulesMissing(in *input) *result {
-	out := &result{shared: "{nodes} {does} not translate Service addresses, while the pods behind them answer " +
-		"directly.{proxyAbsent} Check {proxy} there, and its rules."}
-	for _, agent := range agentsOf(in.View, in.clients.nodes[0]) {
-		fails := func(p *endpoint) bool { return has(p.failed, agent) }
-		works := func(p *endpoint) bool { return has(p.clients, agent) && !slices.Contains(p.troubled(), agent) }
-		reaches := func(s *service) bool { return s != in.service && s.vips.any(works) }
-		if in.service.endpoints.any(fails) && slices.ContainsFunc(in.services, reaches) {
-			out.hold = max(in.service.endpoints.hold(), afterLocalErrors)
+// answersFew reports whether a service that is down without a sign of life still answers some nodes.
+func answersFew(in *input) bool {
+	return !isBusy(in) && in.service.nearest().count(well|lossy) > 0 &&
+		!in.failing().all(mostly(probe.CodeBadAnswer, probe.CodeReset))
+}
+
+// isBusy reports whether the service answers late, or takes connections and then does not answer in time.
+func isBusy(in *input) bool {
+	isLate := func(p *endpoint) bool {
+		return mostly(probe.CodeHung, probe.CodeSlow)(p) || 2*p.count(slow) > len(p.reports)
+	}
+	return in.symptom == allSlow || in.failing().any(isLate) || in.service.backends().over("TCP").any(isLate)
+}
+
+// resolvesClusterNames reports whether a server that is asked for an outside name answers for those of the cluster.
+func resolvesClusterNames(in *input) bool {
+	first := in.failing()[0]
+	isHealthyThere := func(p *endpoint) bool { return p.address == first.address && p.isHealthy() }
+	return first.isOutside() && first.isDNS() &&
+		slices.ContainsFunc(in.services, func(s *service) bool { return s.isDNS && s.any(isHealthyThere) })
+}
+
+// stillReachable matches a service that fails in part. If that is the server, it is not unreachable.
+func stillReachable(in *input) *result {
+	if in.service.isServer() {
+		return &result{kind: causes.ServiceBroken}
+	}
+	return &result{}
+}
+
+func partlyDownIf(isBackend bool) func(*input) *result {
+	return func(in *input) *result {
+		if in.failing().any((*endpoint).isBackend) != isBackend {
+			return nil
 		}
+		return stillReachable(in)
+	}
+}
+
+// blockedAtBackends blames the node of the backends that fail for all clients, if they run on one.
+func blockedAtBackends(in *input) *result {
+	if !in.isWhole {
+		return &result{}
+	}
+	out := &result{severity: causes.Critical}
+	if nodes := in.nodesRunning(in.service.backends().filter((*endpoint).failsForAll)); len(nodes) == 1 &&
+		nodes[0] != "" {
+		out.blamed, out.args = nodes[0], map[string]string{"shared": "All failing servers run on " + nodes[0] + "."}
 	}
 	return out
 }
 
-func cacheFails(in *input) *result {
-	nodes := in.clients.nodes
-	cached := in.cachedOn(in.service, nodes[0])
-	failing := cached.failingOn(nodes)
-	return &result{isShown: true, args: map[string]string{
-		"address":  failing.addresses(),
-		"link":     in.cacheLink(failing[0], nodes[0]),
-		"protocol": failing.onlyProtocol(cached),
-		"error":    strings.ToUpper(cached.failuresOn(nodes...).detail()),
-	}}
+func cacheAddressMissing(in *input) *result {
+	return shown(in.fact("address "+in.results[0].host(), "missing", "on "+in.link+", as on other nodes"))
+}
+
+// rulesNotThere matches a node whose chain for Services is shorter than that of others.
+func rulesNotThere(in *input) *result {
+	if nodes := in.nodes(); len(nodes) == 1 {
+		if c, numbers := in.compare(nodes[0]); c != nil {
+			return shown(c.MissingTranslation(numbers[0]))
+		}
+	}
+	return nil
+}
+
+// rulesSuspected matches if more than timeouts of one Service point to the rules: several Services fail, the proxy does
+// not run, or a router has no route for what it received. It has one to the backends, which answer.
+func rulesSuspected(in *input) *result {
+	if nodes := in.nodes(); len(nodes) == 1 && in.isProxyAbsent(nodes[0]) {
+		return &result{args: map[string]string{"absent": in.proxy().Name + " listens on other nodes, but not there."}}
+	}
+	isUnrouted := func(p *endpoint) bool { return p.isVIP() && p.failures(probe.CodeNetUnreachable) > 0 }
+	if len(in.service.names) == 1 && !in.results.any(isUnrouted) {
+		return nil
+	}
+	return &result{}
 }
 
 // badChecksums matches if the nodes of the backends discard tunnel packets, and only the nodes themselves are affected.
 func badChecksums(in *input) *result {
-	if !in.clients.areHosts() {
-		return nil
-	}
 	var facts []causes.Fact
-	for _, node := range in.nodesRunning(in.service.backends) {
-		if n, isKnown := in.state().numbers[node]; isKnown {
+	for _, node := range in.nodesRunning(in.service.backends()) {
+		if n, isKnown := in.state().numbers[node]; isKnown && in.clients.areHosts() {
 			facts = append(facts, in.state().all.BadChecksums(n)...)
 		}
 	}
-	return provenBy(facts)
+	return shown(facts)
 }
 
 // bridgeSkipsRules matches if a backend shares a bridge with the failing pods, and its answers bypass netfilter.
@@ -337,9 +512,9 @@ func bridgeSkipsRules(in *input) *result {
 	if !in.clients.arePods() || len(in.clients.nodes) > 1 {
 		return nil
 	}
-	for _, p := range in.service.backends {
+	for _, p := range in.service.backends() {
 		if node := in.clients.nodes[0]; in.nodeRunning(p) == node {
-			if out := provenBy(in.state().all.SkippedRules(in.state().numbers[node], p.addr())); out != nil {
+			if out := shown(in.state().all.SkippedRules(in.state().numbers[node], p.addr())); out != nil {
 				return out
 			}
 		}
@@ -347,30 +522,11 @@ func bridgeSkipsRules(in *input) *result {
 	return nil
 }
 
-func provenBy(facts []causes.Fact) *result {
-	if len(facts) == 0 {
-		return nil
-	}
-	return &result{proof: facts}
-}
-
-// sharedBy makes the Eval of a fault of certain clients that several services may share. text is then their message.
-func sharedBy(are func(clients) bool, text string) func(*input) *result {
-	return func(in *input) *result {
-		if !are(in.clients) {
-			return nil
-		}
-		return &result{shared: text}
-	}
-}
-
 // lacksLocalPorts reports whether the kernel had no local port for most failed connections.
 func lacksLocalPorts(in *input) bool {
-	failed, refused := 0, 0
-	for _, p := range in.service.endpoints.failuresOn(in.clients.nodes...) {
-		failed, refused = failed+len(p.failed), refused+p.details[probe.NoLocalPort]
-	}
-	return !in.clients.arePods() && 2*refused > failed
+	others := slices.DeleteFunc(in.results.reports(failed),
+		func(r report) bool { return r.Detail == probe.NoLocalPort })
+	return !in.clients.arePods() && 2*len(others) < in.results.count(failed)
 }
 
 // masqueradeMissing matches if each node whose pods do not reach a target lacks the masquerading rules of other nodes.
@@ -387,145 +543,5 @@ func masqueradeMissing(in *input) *result {
 		}
 		facts = append(facts, *fact)
 	}
-	return provenBy(facts)
-}
-
-func wrongAnswers(in *input) *result {
-	if !in.getsWrongAnswers() {
-		return nil
-	}
-	failing := in.service.endpoints.failuresOn(in.clients.nodes...)
-	return &result{args: map[string]string{"addresses": failing.addresses(), "detail": failing.detail()}}
-}
-
-// getsWrongAnswers reports whether a service other than DNS answers the clients with errors.
-func (in *input) getsWrongAnswers() bool {
-	return !in.service.isDNS && in.service.endpoints.failuresOn(in.clients.nodes...).all((*endpoint).answersWrongly)
-}
-
-const slowLookups = "About {share} % of the DNS queries of {nodes} fail, so that lookups there take 5 s longer now " +
-	"and then"
-
-// lossRules are about a service that loses a part of its requests.
-var lossRules = []rule{
-	{
-		Symptoms: lossyOnMost, Eval: lossAtVIPs,
-		Text: "About {share} % of the requests to the Service address of {service} ({lossy}) fail from most nodes, " +
-			"while what is behind it answers directly. Some may be led to a pod that is gone: compare the Service's " +
-			"endpoints with the rules on the nodes, and look for old ones, such as those of iptables-legacy.",
-	},
-	{
-		Symptoms: lossyOnMost, Eval: requestsLost,
-		Text: "About {share} % of the requests to {service} ({lossy}) fail from most nodes, while the mesh is fine. " +
-			"Ask its endpoints one by one: one may be dead, or all busy.",
-	},
-	{
-		Cause: causes.DNSQueriesLost, Symptoms: lossyOnSome, Eval: queriesLostAtBackend,
-		Text: slowLookups + ": {addresses} does not answer there, and answers other nodes. Look for what filters " +
-			"packets between them and that [[pod||server]], and for routes.",
-	},
-	{
-		Cause: causes.DNSQueriesLost, Symptoms: lossyOnSome, Eval: queriesLost,
-		Text: slowLookups + "; most nodes and the mesh are fine. Look for a rule or a limit that drops some of them " +
-			"there, for conntrack races (insert_failed) and for an endpoint that is gone in the rules there.",
-	},
-	{
-		Cause: causes.EndpointGone, Kind: causes.ServiceBroken, Symptoms: lossyAtVIP, Eval: requestsLost,
-		Text: "About {share} % of the" + misdirected,
-	},
-	{
-		Symptoms: lossyOnSome, Eval: requestsLost,
-		Text: "About {share} % of the requests from {nodes} to {name} ({lossy}) fail, while most nodes and the mesh " +
-			"are fine. Look for a rule or a limit that drops some of them there.",
-	},
-}
-
-// requestsLost waits until an agent would have seen the end of a short outage, which takes six good answers and longer
-// in a large mesh. It waits longer still if most nodes are affected, since a server may be busy for a while.
-func requestsLost(in *input) *result {
-	out := &result{hold: max(14*time.Second, 2*time.Second+time.Duration(in.service.clientNodes())*60*time.Millisecond)}
-	if in.loss.isOnMost {
-		out.hold = 45 * time.Second
-	}
-	for _, p := range in.service.endpoints {
-		if len(p.lossy) > 0 {
-			out.details = append(out.details, causes.Fact{
-				Node: causes.Enumerate(p.nodesOf(p.lossy)), Fact: p.name + " " + p.address,
-				Value: percent(locate.Median(p.shares)) + " % failed", Expected: "0 %",
-			})
-		}
-	}
-	return out
-}
-
-func lossAtVIPs(in *input) *result {
-	isSound := func(p *endpoint) bool { return p.isHealthy() && 5*len(p.lossy) <= len(p.clients) }
-	if !in.service.backends.all(isSound) || in.loss.endpoints.any((*endpoint).isBackend) {
-		return nil
-	}
-	out := requestsLost(in)
-	if !in.service.isDNS {
-		out.kind = causes.ServiceBroken
-	}
-	return out
-}
-
-func queriesLost(in *input) *result {
-	if !in.service.isDNS {
-		return nil
-	}
-	return requestsLost(in)
-}
-
-func queriesLostAtBackend(in *input) *result {
-	out, dead := queriesLost(in), in.service.backends.failingOn(in.clients.nodes)
-	if out == nil || len(dead) == 0 {
-		return nil
-	}
-	out.args = map[string]string{"addresses": dead.addresses()}
-	return out
-}
-
-const checkResolver = "cat /etc/resolv.conf; ss -lnp 'sport = 53'"
-
-// resolverRules are about a name server in /etc/resolv.conf that fails while the DNS Service works.
-var resolverRules = []rule{
-	{
-		Cause: causes.DNSCacheDown, Symptoms: resolverSilent, Eval: resolverFails, Check: checkResolver,
-		Text: "The DNS cache of {nodes} does not answer: the address {address} that programs ask there is the " +
-			"node's own (link {link}). The DNS [[pods||servers]] are fine. Restart [[the cache's pod||the cache]] " +
-			"there.",
-	},
-	{
-		Cause: causes.DNSServerError, Symptoms: resolverErrors, Eval: resolverFails, Check: checkResolver,
-		Text: "The DNS cache of {nodes} answers with an error ({error}) at {address}, the node's own address (link " +
-			"{link}). The DNS [[pods||servers]] are fine. Check the cache's upstream servers, and its log.",
-	},
-	{
-		Cause: causes.DNSCacheAddressMissing, Symptoms: resolverMissing, Eval: resolverFails, Check: checkResolver,
-		Text: "The address {address} of the DNS cache, which programs ask and which other nodes have on {link}, is " +
-			"missing on {nodes}: names are not resolved there. Restart [[the cache's pod||the cache]] there.",
-	},
-	{
-		Symptoms: resolverRemote, Eval: resolverFails, Check: checkResolver,
-		Text: "Programs on {nodes} are told to ask the name server {address} first, which does not answer, while the " +
-			"cluster's DNS does. Compare /etc/resolv.conf[[ and the kubelet's clusterDNS||]] with those of other " +
-			"nodes.",
-	},
-}
-
-// resolverFails waits as if there were no cause, since the cluster's DNS may turn out to fail as well.
-func resolverFails(in *input) *result {
-	list := in.service.endpoints
-	addr := list[0].addr().String()
-	out := &result{hold: withoutCause, isShown: in.symptom != resolverRemote, args: map[string]string{
-		"address": addr, "link": in.link, "error": strings.ToUpper(list.failuresOn(in.clients.nodes...).detail()),
-	}}
-	if in.symptom == resolverMissing {
-		out.proof = []causes.Fact{{
-			Node: causes.Enumerate(in.clients.nodes), Fact: "address " + addr, Value: "missing",
-			Expected: "on " + in.link + ", as on other nodes",
-		}}
-	}
-	return out
+	return shown(facts)
 }

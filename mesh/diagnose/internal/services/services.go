@@ -1,9 +1,9 @@
 // Package services diagnoses what agents probe besides each other: DNS, the server, the API server, NodePorts and the
 // targets that an operator names.
 //
-// collect.go groups the probe results by service and endpoint. suspects.go finds the pattern: the Service address
-// against its backends, UDP against TCP, one node against all. The rules in rules.go name a cause for each pattern, and
-// message.go has the arguments of their templates.
+// collect.go and roles.go group the probe results by service and endpoint, and loss.go adds up lost requests across
+// agents. suspects.go finds the pattern: the Service address against its backends, UDP against TCP, one node against
+// all. The rules in rules.go name the causes of each pattern, and message.go words the observations.
 package services
 
 import (
@@ -37,10 +37,18 @@ const (
 	perNode = 15 * time.Millisecond
 )
 
+// History is what the diagnosis of services keeps between rounds. The zero value is empty.
+type History struct {
+	NodePorts
+	losses lossHistory
+}
+
 // Evaluator diagnoses the services of one round.
 type Evaluator struct {
 	*rules.Round
-	outages  *inhibit.Outages
+	history  *History
+	outages  inhibit.Outages
+	known    map[target]*endpoint
 	services []*service
 	// state and proxy are computed on first use.
 	state func() *nodeState
@@ -48,50 +56,55 @@ type Evaluator struct {
 }
 
 // New collects the results of service probes, apart from those that the outages of the network explain.
-func New(r *rules.Round, outages *inhibit.Outages) *Evaluator {
-	e := &Evaluator{Round: r, outages: outages}
+func New(r *rules.Round, history *History, outages inhibit.Outages) *Evaluator {
+	e := &Evaluator{Round: r, history: history, outages: outages}
 	e.state, e.proxy = sync.OnceValue(e.readNodes), sync.OnceValue(e.findProxy)
-	e.services = e.joinTargets(e.collect())
+	e.services = e.collect()
+	history.losses = e.followLosses(history.losses)
+	for _, s := range e.services {
+		s.pool()
+	}
 	return e
 }
 
 // Evaluate returns the candidates about services other than NodePorts.
 func (e *Evaluator) Evaluate() (list []*finding.Candidate) {
+	var suspects []*input
 	for _, s := range e.services {
-		list = append(list, e.evaluateService(s)...)
-		for _, in := range e.resolverSuspects(s) {
-			list = append(list, in.evaluate())
-		}
+		suspects = slices.Concat(suspects, e.suspects(s), e.resolverSuspects(s))
 	}
-	return inhibit.Services(list)
-}
-
-// evaluateService returns one candidate for the whole service if a rule matches, else one for each group of nodes.
-func (e *Evaluator) evaluateService(s *service) (list []*finding.Candidate) {
-	troubled := s.endpoints.troubledNodes()
-	for in := range e.serviceSuspects(s, troubled) {
-		if c := in.evaluate(); c != nil {
-			return []*finding.Candidate{c}
+	for _, in := range e.joinAlike(suspects) {
+		for r, out := range rules.Matches(in.symptom, in, tables...) {
+			list = append(list, in.candidate(r, out))
+			break
 		}
-	}
-	for _, in := range e.nodeSuspects(s, troubled) {
-		list = append(list, in.evaluate())
 	}
 	return list
 }
 
-// input is a suspect: a service, the nodes from which it fails, and how.
+// input is a suspect: a service, the agents for which it fails, and how.
 type input struct {
 	*Evaluator
 	service *service
 	symptom rules.Symptoms
 	kind    causes.Kind
 	scope   locate.Scope
-	// clients has no nodes if the service fails everywhere.
+	// results has the reports of the clients alone.
 	clients clients
-	// loss is set for the lossy symptoms, link for a resolver whose address is or should be on the node.
-	loss loss
+	results endpoints
+	// isWhole is set if the fault is the service's, so that the finding names no node.
+	isWhole bool
+	// hold replaces the time that follows from the probes' results.
+	hold time.Duration
 	link string
+}
+
+// nodes returns those that the finding names.
+func (in *input) nodes() []string {
+	if in.isWhole {
+		return nil
+	}
+	return in.clients.nodes
 }
 
 type rule = rules.Rule[*input, result]
@@ -102,121 +115,83 @@ type result struct {
 	severity causes.Severity
 	// blamed is a node that the finding names in place of the clients.
 	blamed string
-	// hold replaces the time that follows from the probes' results.
-	hold time.Duration
-	// proof precedes the probes' results in the evidence and makes the cause shown, as isShown does. details follow.
-	proof, details []causes.Fact
-	isShown        bool
-	// shared is the template for several services with this fault, if they can share it.
-	shared string
+	// facts precede the probes' results in the evidence.
+	proof causes.Proof
+	facts []causes.Fact
 	// args are the rule's own arguments of its templates.
 	args map[string]string
 }
 
-// evaluate returns the candidate of the first rule that matches, or nil.
-func (in *input) evaluate() *finding.Candidate {
-	for r, out := range rules.Matches(in.symptom, in, tables...) {
-		if in.symptom&onSomeNodes != 0 && r.Cause != causes.NetworkPolicy {
-			in.addNodeEvidence(r.Cause, out)
-		}
-		c := &finding.Candidate{Class: locate.Fine, For: in.hold(r, out), Weight: in.weight()}
-		c.Kind, c.Cause, c.Confidence = cmp.Or(out.kind, r.Kind, in.kind), r.Cause, 0.8
-		c.Evidence = slices.Concat(out.proof, in.service.endpoints.facts(), out.details)
-		switch {
-		case out.isShown || len(out.proof) > 0:
-			c.Proof = causes.Shown
-		case r.Cause != causes.CauseUnknown:
-			c.Proof = causes.Eliminated
-		}
-		in.place(c, out)
-		in.describe(c, r, out)
-		return c
+func (in *input) candidate(r *rule, out *result) *finding.Candidate {
+	c := &finding.Candidate{Class: locate.Fine, For: in.holdFor(r), Weight: in.service.count(bad)}
+	c.Kind, c.Cause, c.Confidence, c.Proof = cmp.Or(out.kind, r.Kind, in.kind), r.Cause, 0.8, out.proof
+	if r.Cause != causes.CauseUnknown {
+		c.Proof = max(c.Proof, causes.Eliminated)
 	}
-	return nil
+	if in.isWhole && in.symptom&(losing|losingAtVIP) != 0 { // which agents lose varies, and the tracker would wait
+		c.Weight = in.service.count(anyStatus)
+	}
+	in.place(c, out)
+	if node := c.Location.Culprit; node != "" && in.symptom&(blocked|vipsSilent) != 0 && c.Proof < causes.Answered {
+		if drops := in.dropRules(node); len(drops) > 0 {
+			out.facts = append(out.facts, drops...)
+			if in.symptom&(udpOnly|tcpOnly) != 0 {
+				c.Proof = causes.Shown
+			}
+		}
+	}
+	c.Evidence = append(out.facts, in.facts()...)
+	for i := range c.Evidence {
+		c.Evidence[i].At = cmp.Or(c.Evidence[i].At, in.Now)
+	}
+	c.Variant.Services = in.service.names
+	c.Message = func() message.Text { return in.render(r.Template(c.Location.Scope), c, out.args) }
+	return c
 }
 
-// addNodeEvidence completes the result for a service that fails from some nodes only.
-func (in *input) addNodeEvidence(cause causes.Cause, out *result) {
-	nodes := in.clients.nodes
-	if len(nodes) == 1 {
-		out.proof = append(out.proof, in.filterFacts(nodes[0], cause)...)
+func (in *input) holdFor(r *rule) (hold time.Duration) {
+	switch {
+	case in.hold > 0:
+		return in.hold
+	case in.symptom == partlyDown && in.service.losesOnMost(): // requests are still sent to the dead address
+		return afterTimeouts
+	case in.symptom != allSlow && in.results.count(failed) == 0:
+		return whileUndecided
+	case in.symptom == partlyDown: // agents probe a removed endpoint until they hear of it
+		hold = whileUndecided + time.Duration(in.service.clientNodes)*perNode
+	case r.For > 0:
+		hold = r.For + time.Duration(in.service.clientNodes)*perNode
+	case r.Cause == causes.CauseUnknown:
+		hold = withoutCause
 	}
-	if !slices.ContainsFunc(nodes, func(n string) bool { return in.service.endpoints.count(n).failed > 0 }) {
-		out.hold = whileUndecided
-	}
-}
-
-func (in *input) hold(r *rule, out *result) time.Duration {
-	if out.hold > 0 {
-		return out.hold
-	}
-	hold := in.service.endpoints.hold()
-	if r.Cause == causes.CauseUnknown {
-		hold = max(hold, withoutCause)
-	}
-	if r.For > 0 {
-		hold = max(hold, r.For+time.Duration(in.service.clientNodes())*perNode)
+	for _, p := range in.service.endpoints {
+		hold = max(hold, p.hold())
 	}
 	return hold
 }
 
-func (in *input) weight() (n int) {
-	for _, p := range in.service.endpoints {
-		if in.symptom&lossy != 0 {
-			n += len(p.lossy)
-		} else {
-			n += len(p.troubled())
-		}
-	}
-	return n
-}
-
-// place sets the location of a candidate, and the key and severity that follow from it.
+// place sets the location of a candidate, and the key and severity that follow from it. A fault of the whole service
+// is a warning if the Service addresses, which programs use, are not affected.
 func (in *input) place(c *finding.Candidate, out *result) {
-	at := finding.Location{Scope: in.scope, Nodes: in.clients.nodes}
+	at := finding.Location{Scope: in.scope, Nodes: in.nodes()}
 	if out.blamed != "" {
 		at = finding.Location{Scope: locate.ScopeNode, Nodes: []string{out.blamed}}
 	}
 	c.Severity = cmp.Or(out.severity, causes.Critical)
-	if at.Scope == locate.ScopeNode {
+	if at.Scope == locate.ScopeNode || in.isWhole && in.service.vips().all((*endpoint).isLossless) {
 		c.Severity = cmp.Or(out.severity, causes.Warning)
-		if len(at.Nodes) == 1 {
-			at.Culprit = at.Nodes[0]
-		}
 	}
-	c.Location, c.Nodes = at, at.Nodes
+	if at.Scope == locate.ScopeNode && len(at.Nodes) == 1 {
+		at.Culprit = at.Nodes[0]
+	}
+	c.Location, c.Nodes, c.Key = at, at.Nodes, finding.NewKey(finding.Service, in.service.names[0])
+	if in.service.isTarget() {
+		c.Key = finding.NewKey(finding.Service, causes.Enumerate(in.service.names))
+	}
 	switch {
-	case c.Cause == causes.ServiceRulesMissing: // one finding for all services
+	case in.symptom == vipsSilent: // one finding for all services
 		c.Key = finding.NewKey(finding.ServiceRules, strings.Join(at.Nodes, "\x00"))
-	case at.Scope == locate.ScopeCluster:
-		c.Key = finding.NewKey(finding.Service, in.service.name)
-	default:
-		c.Key = finding.NewKey(finding.Service, in.service.name).With(at.Nodes...)
-	}
-}
-
-// describe sets the message of a candidate.
-func (in *input) describe(c *finding.Candidate, r *rule, out *result) {
-	arg := func(name string) string {
-		if value, isOwn := out.args[name]; isOwn {
-			return value
-		}
-		return arguments[name](in)
-	}
-	scope := c.Location.Scope
-	c.Message = func() message.Text {
-		template := r.Template(scope)
-		template.Check = cmp.Or(template.Check, in.defaultCheck(scope))
-		return template.Render(in.IsPlainHosts, arg)
-	}
-	if c.Cause == causes.ServiceRulesMissing || in.service.isTarget() {
-		c.Variant.Services = []string{in.service.name}
-	}
-	if out.shared == "" {
-		return
-	}
-	c.Shared = &finding.Shared{Key: c.Key, Summary: func() string { return message.Expand(out.shared, arg) }}
-	if c.Cause != causes.ServiceRulesMissing {
-		c.Shared.Key = finding.NewKey(finding.Service, in.clients.network.String()).With(c.Nodes...)
+	case at.Scope != locate.ScopeCluster:
+		c.Key = c.Key.With(at.Nodes...)
 	}
 }

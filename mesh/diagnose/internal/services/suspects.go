@@ -1,213 +1,251 @@
 package services
 
 import (
-	"iter"
+	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
 )
 
 // The symptoms of services.
 const (
-	// Of a whole service, in the order in which they are tried.
-	failsSomewhere  rules.Symptoms = 1 << iota // it fails from at least one node
-	worksOnBackends                            // its Service address works only on the nodes of its backends
-	anyService                                 // enough nodes probe it to tell whether it fails for all
-	failsOnMost                                // it fails from most nodes in no pattern
+	// Of a service as nearly all nodes see it.
+	down           rules.Symptoms = 1 << iota // it answers nowhere
+	partlyDown                                // some addresses fail, the others answer
+	allSlow                                   // it answers late
+	rejected                                  // its Service addresses are refused at once, the backends answer
+	onBackendNodes                            // its Service addresses work only on the nodes of its backends
 
-	// Of the nodes from which it fails in the same way.
-	udpOnly      // DNS over UDP fails, over TCP it works
-	tcpOnly      // the reverse
-	untranslated // all Service addresses fail without a connection, the backends answer
-	cacheSilent  // DNS fails at an address of the node itself, the backends answer
-	cacheErrors  // the same, with error responses
-	vipUnsteady  // one Service address fails and one loses requests, the backends answer
-	vipOnly      // Service addresses fail in another way, the backends answer
-	unspecific   // none of these
+	// Of the nodes from which it fails in the same way, which may be all.
+	unrouted       // the nodes have no route to it
+	udpOnly        // DNS over UDP fails, over TCP it works
+	tcpOnly        // the reverse
+	vipsSilent     // all Service addresses fail without a connection, the backends answer
+	vipOnly        // Service addresses fail in another way, the backends answer
+	cacheSilent    // DNS fails at an address of the node itself, the backends answer
+	cacheErrors    // the same, with error responses
+	cacheMissing   // the node lacks the address in its resolv.conf, and other nodes have it
+	resolverSilent // the name server in resolv.conf fails in another way, the DNS Service works
+	losing         // a part of the requests is lost
+	losingAtVIP    // the same, only at Service addresses
+	unspecific     // none of these
 
-	// Of nodes that lose a part of their requests.
-	lossyOnMost
-	lossyAtVIP // some nodes, and only at Service addresses
-	lossyOnSome
-
-	// Of a name server in /etc/resolv.conf that fails while the DNS Service works.
-	resolverSilent  // the node has its address
-	resolverErrors  // the same, with error responses
-	resolverMissing // other nodes have its address, and this one does not
-	resolverRemote  // none of these
-
-	onSomeNodes = udpOnly | tcpOnly | untranslated | cacheSilent | cacheErrors | vipUnsteady | vipOnly | unspecific
-	lossy       = lossyOnMost | lossyAtVIP | lossyOnSome
+	// blocked are the symptoms that a filter on the clients' side can cause.
+	blocked = udpOnly | tcpOnly | vipOnly | unspecific
 )
 
-// clients are the agents for which a service fails.
+// clients are some of the agents that probe a service.
 type clients struct {
 	nodes []string
-	// isOneNetwork is set if only the agents of network fail on these nodes.
+	// isOneNetwork is set if they are those of network alone, although the nodes have others.
 	isOneNetwork bool
 	network      mesh.Network
-	// zones are set if the nodes are whole zones.
+	// isAll is set if the nodes are all, and zones if they are whole zones.
+	isAll bool
 	zones []string
 }
 
-func (c clients) arePods() bool  { return c.isOneNetwork && c.network == mesh.Pod }
-func (c clients) areHosts() bool { return c.isOneNetwork && c.network == mesh.Host }
+func (c *clients) arePods() bool  { return c.isOneNetwork && c.network == mesh.Pod }
+func (c *clients) areHosts() bool { return c.isOneNetwork && c.network == mesh.Host }
 
-// clientsOn returns which agents on some nodes fail to reach the service.
-func (s *service) clientsOn(nodes []string) clients {
-	var fails, probes [mesh.Networks]bool
-	on, inside, outside := setOf(nodes), map[string]bool{}, map[string]bool{}
-	for _, p := range s.endpoints {
-		for _, i := range slices.Concat(p.troubled(), p.lossy) {
-			if m := p.view.Agent(i); on[m.Node] {
-				fails[m.Network] = true
-			}
-		}
-		for _, i := range p.clients {
-			if m := p.view.Agent(i); on[m.Node] {
-				probes[m.Network], inside[m.Zone] = true, true
-			} else {
-				outside[m.Zone] = true
-			}
+func (e *Evaluator) clientsOf(s *service, agents []int) clients {
+	var has, probes [mesh.Networks]bool
+	on, inside, outside := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for _, i := range agents {
+		m := e.View.Agent(i)
+		on[m.Node], has[m.Network] = true, true
+	}
+	for _, i := range s.agents(anyStatus) {
+		if m := e.View.Agent(i); on[m.Node] {
+			probes[m.Network], inside[m.Zone] = true, true
+		} else {
+			outside[m.Zone] = true
 		}
 	}
-	c := clients{nodes: nodes, zones: wholeZones(inside, outside, len(on))}
+	c := clients{nodes: slices.Sorted(maps.Keys(on)), isAll: len(outside) == 0}
 	for n := range mesh.Network(mesh.Networks) {
-		if other := 1 - n; fails[n] && !fails[other] && probes[other] {
+		if other := 1 - n; has[n] && !has[other] && probes[other] {
 			c.isOneNetwork, c.network = true, n
 		}
+	}
+	// Zones count if they have several of these nodes on average, and no other.
+	zones := slices.Sorted(maps.Keys(inside))
+	isMixed := func(zone string) bool { return zone == "" || outside[zone] }
+	if !c.isAll && len(on) >= 2*len(zones) && !slices.ContainsFunc(zones, isMixed) {
+		c.zones = zones
 	}
 	return c
 }
 
-// wholeZones returns the zones of the failing nodes, if these have several nodes on average and no healthy one.
-func wholeZones(failing, healthy map[string]bool, nodes int) []string {
-	zones := slices.Sorted(maps.Keys(failing))
-	isMixed := func(zone string) bool { return zone == "" || healthy[zone] }
-	if len(healthy) == 0 || nodes < 2*len(zones) || slices.ContainsFunc(zones, isMixed) {
-		return nil
-	}
-	return zones
-}
-
 func (s *service) isMost(nodes []string) bool {
-	return len(nodes) >= inhibit.MinGroupSize && 2*len(nodes) > s.clientNodes()
+	return len(nodes) >= inhibit.MinGroupSize && 2*len(nodes) > s.clientNodes
 }
 
-// suspectAll returns a suspect about a service as a whole.
-func (e *Evaluator) suspectAll(s *service, symptom rules.Symptoms) *input {
-	return &input{Evaluator: e, service: s, symptom: symptom, kind: s.kind(), scope: locate.ScopeCluster}
-}
-
-// suspect returns a suspect about the clients on some nodes.
+// suspect returns a suspect about the agents on some nodes for which a service is not well.
 func (e *Evaluator) suspect(s *service, symptom rules.Symptoms, nodes []string) *input {
-	in := e.suspectAll(s, symptom)
-	switch in.clients = s.clientsOn(nodes); {
+	agents := s.on(nodes...).agents(bad)
+	in := &input{Evaluator: e, service: s, symptom: symptom, kind: s.kind(), scope: locate.ScopeCluster}
+	switch in.clients, in.results = e.clientsOf(s, agents), s.from(agents); {
 	case len(in.clients.zones) > 0:
 		in.scope = locate.ScopeZone
 	case !s.isMost(nodes):
 		in.scope = locate.ScopeNode
 	}
-	if symptom == unspecific && s.failsAtVIPsOnly(nodes) {
+	if symptom == unspecific && !slices.ContainsFunc(nodes, func(n string) bool { return !s.on(n).failAtVIPsOnly() }) {
 		in.symptom = vipOnly
+	}
+	if in.missingRoutes() != nil {
+		in.symptom = unrouted
 	}
 	return in
 }
 
-// serviceSuspects yields the suspects that would each explain all failures of a service.
-func (e *Evaluator) serviceSuspects(s *service, troubled []string) iter.Seq[*input] {
-	return func(yield func(*input) bool) {
-		if len(troubled) > 0 && !yield(e.suspect(s, failsSomewhere, troubled)) {
-			return
-		}
-		if nodes := e.failsOffBackends(s); len(nodes) > 1 && !yield(e.suspect(s, worksOnBackends, nodes)) {
-			return
-		}
-		if (s.clientNodes() > 1 || e.hasOneNode()) && !yield(e.suspectAll(s, anyService)) || !s.isMost(troubled) {
-			return
-		}
-		in := e.suspect(s, unspecific, troubled)
-		switch {
-		case !in.clients.isOneNetwork && len(in.clients.zones) == 0:
-			in.symptom = failsOnMost
-		case in.symptom == vipOnly:
-			in.kind = causes.ServiceBroken
-		}
-		yield(in)
+// suspects returns one suspect for the whole service if it has a pattern, else one for each group of nodes.
+func (e *Evaluator) suspects(s *service) []*input {
+	if s.count(bad) == 0 {
+		return nil
 	}
+	nodes := s.nodes(unanswered)
+	if e.worksOnBackendNodes(s) {
+		return []*input{e.suspect(s, onBackendNodes, nodes)}
+	}
+	if symptom := e.symptomOfAll(s); symptom != 0 && (s.clientNodes > 1 || e.hasOneNode()) {
+		in := e.suspect(s, symptom, s.nodes(bad))
+		in.scope, in.isWhole = locate.ScopeCluster, true
+		if symptom == unspecific {
+			in.hold = whileUndecided
+		}
+		return []*input{in}
+	}
+	if !s.isMost(nodes) {
+		return e.nodeSuspects(s, nodes)
+	}
+	in := e.suspect(s, unspecific, nodes)
+	if in.symptom == vipOnly && (in.clients.isOneNetwork || len(in.clients.zones) > 0) {
+		in.kind = causes.ServiceBroken
+	}
+	return []*input{in}
 }
 
 // hasOneNode reports whether the whole mesh is one node.
 func (e *Evaluator) hasOneNode() bool {
-	first := ""
-	for i := range e.View.Len() {
-		state, _ := e.View.Reported(i)
-		node := e.View.Agent(i).Node
-		if state == mesh.ReportLeft || e.Ignored[i] || node == first {
-			continue
+	nodes := map[string]bool{}
+	for i := 0; i < e.View.Len() && len(nodes) < 2; i++ {
+		if state, _ := e.View.Reported(i); state != mesh.ReportLeft && !e.Ignored[i] {
+			nodes[e.View.Agent(i).Node] = true
 		}
-		if first != "" {
-			return false
-		}
-		first = node
 	}
-	return true
+	return len(nodes) < 2
 }
 
-// failsOffBackends returns the nodes on which a Service address fails, if the backends answer all nodes and it works on
-// exactly those where they run.
-func (e *Evaluator) failsOffBackends(s *service) (fails []string) {
-	if len(s.vips.troubledNodes()) == 0 || !s.backends.all((*endpoint).isHealthy) {
-		return nil
-	}
-	var works []string
-	for _, n := range s.vips.clientNodes() {
-		switch c := s.vips.count(n); {
-		case c.isHealthy():
-			works = append(works, n)
-		case c.allFail():
-			fails = append(fails, n)
-		default:
-			return nil
-		}
-	}
-	if !slices.Equal(works, e.nodesRunning(s.backends)) {
-		return nil
-	}
-	return fails
+// worksOnBackendNodes reports whether the backends answer all nodes, and their Service addresses work on exactly the
+// nodes where they run.
+func (e *Evaluator) worksOnBackendNodes(s *service) bool {
+	vips, backends := s.vips(), s.backends()
+	return len(vips.nodes(failed)) > 1 && backends.all((*endpoint).isHealthy) &&
+		vips.on(vips.nodes(troubled)...).count(anyStatus&^failed) == 0 &&
+		slices.Equal(vips.nodes(well|lossy), e.nodesRunning(backends))
 }
 
-// failsAtVIPsOnly reports whether a Service address fails on each of some nodes, while the backends answer them.
-func (s *service) failsAtVIPsOnly(nodes []string) bool {
-	return !slices.ContainsFunc(nodes, func(n string) bool {
-		return s.vips.count(n).failed == 0 || !s.backends.count(n).isHealthy()
+// symptomOfAll returns 0 unless nearly all nodes see the service fail in the same way.
+func (e *Evaluator) symptomOfAll(s *service) rules.Symptoms {
+	vips, dead := s.vips(), s.filter((*endpoint).failsForAll)
+	isLate := func(p *endpoint) bool { return p.nearlyAll(troubled) }
+	switch {
+	case e.cachesFail(s, dead):
+		return cacheSymptom(dead)
+	case s.nearest().all((*endpoint).failsForAll) && !vips.all((*endpoint).isLossless):
+		return down
+	case vips.all((*endpoint).failsForAll) && !vips.any((*endpoint).isConnected) &&
+		s.backends().all((*endpoint).isHealthy):
+		if mostly(probe.CodeRefused, probe.CodeHostUnreachable, probe.CodeNotPermitted)(vips[0]) {
+			return rejected
+		}
+		return vipsSilent
+	case s.failsForAllOver("TCP", "UDP"):
+		return tcpOnly
+	case s.failsForAllOver("UDP", "TCP"):
+		return udpOnly
+	case s.isPartlyDown(dead):
+		return partlyDown
+	case s.isSlow():
+		return allSlow
+	case s.nearest().all(isLate):
+		return unspecific
+	}
+	return 0
+}
+
+// cachesFail reports whether DNS fails only at addresses that nearly all nodes have themselves.
+func (e *Evaluator) cachesFail(s *service, dead endpoints) bool {
+	isDecided := func(p *endpoint) bool { return p.failsForAll() || p.isHealthy() }
+	isCached := func(p *endpoint) bool {
+		nodes := endpoints{p}.nodes(anyStatus)
+		holders := slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return e.cacheLink(p, n) == "" })
+		return isNearlyAll(len(holders), len(nodes))
+	}
+	return s.isDNS && s.all(isDecided) && s.backends().all((*endpoint).isHealthy) && dead.all(isCached)
+}
+
+func cacheSymptom(failing endpoints) rules.Symptoms {
+	if failing.all((*endpoint).answersWrongly) {
+		return cacheErrors
+	}
+	return cacheSilent
+}
+
+func (s *service) failsForAllOver(protocol, other string) bool {
+	return s.isDNS && s.nearest().over(protocol).any((*endpoint).failsForAll) &&
+		s.over(other).all((*endpoint).isHealthy)
+}
+
+// isPartlyDown reports whether some endpoints fail for all clients and the others for none. A Service address that
+// leads to a dead backend may fail for some.
+func (s *service) isPartlyDown(dead endpoints) bool {
+	return len(dead) > 0 && s.any((*endpoint).isHealthy) && s.all(func(p *endpoint) bool {
+		return p.failsForAll() || p.isHealthy() || p.isVIP() && dead.any((*endpoint).isBackend)
 	})
 }
 
-// nodeSymptom is how a service fails from one node.
+func (s *service) isSlow() bool {
+	isSlow := func(p *endpoint) bool { return 10*p.count(slow) >= 7*len(p.reports) && len(p.reports) > 1 }
+	return s.any(isSlow) &&
+		s.all(func(p *endpoint) bool { return isSlow(p) || p.nearlyAll(troubled) || p.kind == probe.ServiceDNSTCP })
+}
+
+// nodeSymptom is how a service fails from one node. link is the one that has, or should have, a cache's address.
 type nodeSymptom struct {
 	symptom rules.Symptoms
 	kind    causes.Kind
+	link    string
+}
+
+// groupNodes returns a suspect for each group of nodes with the same symptom, other than none, and all their nodes.
+func (e *Evaluator) groupNodes(s *service, nodes []string, of func(string) nodeSymptom) (list []*input, all []string) {
+	symptoms := map[string]nodeSymptom{}
+	all = slices.DeleteFunc(nodes, func(n string) bool {
+		symptoms[n] = of(n)
+		return symptoms[n].symptom == 0
+	})
+	for _, alike := range inhibit.GroupBy(all, func(n string) nodeSymptom { return symptoms[n] }) {
+		found := symptoms[alike[0]]
+		in := e.suspect(s, found.symptom, alike)
+		in.kind, in.link = cmp.Or(found.kind, in.kind), found.link
+		list = append(list, in)
+	}
+	return list, all
 }
 
 // nodeSuspects returns a suspect for each group of nodes from which a service fails alike, and one for lost requests.
-func (e *Evaluator) nodeSuspects(s *service, troubled []string) (list []*input) {
-	symptoms := map[string]nodeSymptom{}
-	failing := slices.DeleteFunc(slices.Clone(troubled), func(n string) bool {
-		symptoms[n] = e.symptomOn(s, n)
-		return symptoms[n].symptom == 0
-	})
-	for _, nodes := range inhibit.GroupBy(failing, func(n string) nodeSymptom { return symptoms[n] }) {
-		in := e.suspect(s, symptoms[nodes[0]].symptom, nodes)
-		in.kind = symptoms[nodes[0]].kind
-		list = append(list, in)
-	}
+func (e *Evaluator) nodeSuspects(s *service, nodes []string) []*input {
+	list, failing := e.groupNodes(s, nodes, func(n string) nodeSymptom { return e.symptomOn(s, n) })
 	if in := e.lossSuspect(s, failing); in != nil {
 		list = append(list, in)
 	}
@@ -217,165 +255,114 @@ func (e *Evaluator) nodeSuspects(s *service, troubled []string) (list []*input) 
 // symptomOn returns the zero value if the service works where programs use it. A late probe may yet fail, so it counts
 // neither for nor against a symptom.
 func (e *Evaluator) symptomOn(s *service, node string) nodeSymptom {
-	switch vips := s.vips.count(node); {
-	case s.failsOver(false, node):
-		return nodeSymptom{udpOnly, causes.DNSFailing}
-	case s.failsOver(true, node) && !e.hasTCPTrouble(node):
-		return nodeSymptom{tcpOnly, causes.DNSFailing}
-	case vips.failed > 0 && s.backends.count(node).isHealthy():
-		return e.vipSymptomOn(s, node)
-	case vips.isHealthy():
+	there := s.on(node)
+	hasTCPTrouble := func(o *service) bool { return !o.isDNS && o.on(node).count(troubled) > 0 }
+	switch {
+	case s.isDNS && there.failOver("UDP", "TCP"):
+		return nodeSymptom{symptom: udpOnly}
+	case s.isDNS && there.failOver("TCP", "UDP") && !slices.ContainsFunc(e.services, hasTCPTrouble):
+		return nodeSymptom{symptom: tcpOnly}
+	case there.failAtVIPsOnly():
+		return e.vipSymptomOn(s, there.vips(), node)
+	case there.vips().answer():
 		return nodeSymptom{}
 	}
-	return nodeSymptom{unspecific, s.kind()}
+	return nodeSymptom{symptom: unspecific}
 }
 
-// failsOver reports whether DNS fails from a node over one protocol, also at the backends, and works over the other.
-func (s *service) failsOver(isTCP bool, node string) bool {
-	return s.isDNS && s.endpoints.overTCP(isTCP).count(node).isBroken() &&
-		s.endpoints.overTCP(!isTCP).count(node).isHealthy() && !s.backends.overTCP(isTCP).count(node).isHealthy()
+// failOver reports whether half of the reports of a protocol fail, also at the backends, and the other one works.
+func (list endpoints) failOver(protocol, other string) bool {
+	over := list.over(protocol)
+	return over.count(failed) > 0 && 2*over.count(failed) >= over.count(anyStatus) && over.count(lossy) == 0 &&
+		!over.backends().answer() && list.over(other).answer()
 }
 
-// hasTCPTrouble reports whether a node has trouble with a service other than DNS.
-func (e *Evaluator) hasTCPTrouble(node string) bool {
-	return slices.ContainsFunc(e.services, func(s *service) bool {
-		return !s.isDNS && s.endpoints.count(node).troubled > 0
-	})
+func (list endpoints) failAtVIPsOnly() bool {
+	return list.vips().count(failed) > 0 && list.backends().answer()
 }
 
-// vipSymptomOn returns how a Service address fails on a node that reaches the backends.
-func (e *Evaluator) vipSymptomOn(s *service, node string) nodeSymptom {
-	cached := e.cachedOn(s, node)
-	translated := s.vips.filter(func(p *endpoint) bool { return !slices.Contains(cached, p) })
+// vipSymptomOn returns how Service addresses fail on a node that reaches the backends. The node does not translate
+// those of DNS that it has itself.
+func (e *Evaluator) vipSymptomOn(s *service, vips endpoints, node string) nodeSymptom {
+	isCached := func(p *endpoint) bool { return s.isDNS && e.cacheLink(p, node) != "" }
+	cached, translated := vips.filter(isCached).with(failed), slices.DeleteFunc(vips, isCached)
 	switch {
-	case translated.count(node).allFail() && !translated.failuresOn(node).any((*endpoint).isConnected):
-		return nodeSymptom{untranslated, causes.ServiceBroken} // a cache there has no upstream either
-	case cached.failuresOn(node).all((*endpoint).answersWrongly):
-		return nodeSymptom{cacheErrors, causes.DNSFailing}
-	case cached.count(node).failed > 0:
-		return nodeSymptom{cacheSilent, causes.DNSFailing}
-	case !s.isDNS && len(translated.lossyOn(node)) > 0:
-		return nodeSymptom{vipUnsteady, causes.ServiceBroken}
+	case translated.count(failed) > 0 && translated.count(anyStatus&^unanswered) == 0 &&
+		!translated.any((*endpoint).isConnected):
+		return nodeSymptom{vipsSilent, causes.ServiceBroken, ""} // a cache there has no upstream either
+	case len(cached) > 0:
+		return nodeSymptom{symptom: cacheSymptom(cached)}
+	case !s.isDNS && translated.count(lossy) > 0:
+		return nodeSymptom{losingAtVIP, causes.ServiceBroken, ""}
 	}
-	return nodeSymptom{unspecific, causes.ServiceBroken} // some connections pass, so there are rules
+	return nodeSymptom{vipOnly, causes.ServiceBroken, ""}
 }
 
-// loss describes the nodes that lose a part of their requests.
-type loss struct {
-	nodes []string
-	// share is the median fraction lost.
-	share    float64
-	isOnMost bool
-	// endpoints are those that are lossy on most nodes.
-	endpoints endpoints
-}
-
-// lossSuspect returns the suspect for lost requests, or nil. The nodes in failing have a worse fault.
-func (e *Evaluator) lossSuspect(s *service, failing []string) *input {
-	l, atVIPs, symptom := s.endpoints.loss(failing), s.vips.loss(failing), lossyOnSome
-	losesAtBackends := func(n string) bool { return !s.backends.count(n).isHealthy() || len(s.backends.lossyOn(n)) > 0 }
-	if !s.isDNS && len(atVIPs.nodes) > 0 && !slices.ContainsFunc(atVIPs.nodes, losesAtBackends) {
-		l, symptom = atVIPs, lossyAtVIP
-	}
-	if len(l.nodes) == 0 { // many healthy backends do not outweigh the address that programs use
-		l = atVIPs
-	}
-	in := e.suspectAll(s, symptom)
-	switch in.loss = l; {
-	case len(l.nodes) == 0:
-		return nil
-	case !l.isOnMost:
-		in.scope, in.clients.nodes = locate.ScopeNode, l.nodes
-		return in
-	}
-	in.symptom = lossyOnMost
-	in.loss.endpoints = s.endpoints.filter(func(p *endpoint) bool { return endpoints{p}.loss(failing).isOnMost })
-	if len(in.loss.endpoints) == 0 { // each is lossy on other nodes
-		in.loss.endpoints = s.endpoints
-	}
-	return in
-}
-
-// loss counts a node if one of its agents loses requests at a third of the endpoints that it probes. A rule may apply
-// to the node itself or to its pods.
-func (list endpoints) loss(except []string) (l loss) {
-	if !list.any(func(p *endpoint) bool { return len(p.lossy) > 0 }) {
-		return l
-	}
-	view, probed, lost := list[0].view, map[int]int{}, map[int][]float64{}
-	for _, p := range list {
-		for _, i := range p.clients {
-			probed[i]++
-		}
-		for k, i := range p.lossy {
-			if !slices.Contains(except, view.Agent(i).Node) {
-				lost[i] = append(lost[i], p.shares[k])
-			}
-		}
-	}
-	var shares []float64
-	for i, each := range lost {
-		if 3*len(each) >= probed[i] {
-			l.nodes, shares = append(l.nodes, view.Agent(i).Node), append(shares, each...)
-		}
-	}
-	l.nodes, l.share = finding.SortedSet(l.nodes), locate.Median(shares)
-	l.isOnMost = 2*len(l.nodes) > len(list.clientNodes())
-	return l
-}
-
-// resolverSymptom is how a name server fails from one node, with the link that has or should have its address.
-type resolverSymptom struct {
-	symptom rules.Symptoms
-	link    string
-}
-
-// resolverSuspects finds name servers in /etc/resolv.conf that fail on nodes where the DNS Service works.
-func (e *Evaluator) resolverSuspects(s *service) (list []*input) {
-	usual := s.vips
+// resolverSuspects finds name servers in /etc/resolv.conf that fail on nodes where the DNS Service works. They wait
+// as if there were no cause, since the cluster's DNS may turn out to fail as well.
+func (e *Evaluator) resolverSuspects(s *service) (all []*input) {
+	usual := s.vips()
 	if len(usual) == 0 {
 		usual = s.endpoints
 	}
-	for _, p := range s.resolvers {
-		nodes := slices.DeleteFunc(p.nodesOf(p.failed), func(n string) bool { return !usual.count(n).isHealthy() })
-		symptoms := e.resolverSymptoms(p, nodes)
-		own := &service{name: "resolv.conf " + p.address, isDNS: true, endpoints: endpoints{p}}
-		for _, alike := range inhibit.GroupBy(nodes, func(n string) resolverSymptom { return symptoms[n] }) {
-			in := e.suspectAll(own, symptoms[alike[0]].symptom)
-			in.clients.nodes, in.link = alike, symptoms[alike[0]].link
-			if 2*len(alike) <= s.clientNodes() {
-				in.scope = locate.ScopeNode
-			}
-			if in.symptom != 0 {
-				list = append(list, in)
+	for _, p := range s.resolvers.with(failed) {
+		own := &service{names: []string{"resolv.conf " + p.address}, isDNS: true, endpoints: endpoints{p}}
+		nodes := slices.DeleteFunc(own.nodes(failed), func(n string) bool { return !usual.on(n).answer() })
+		c, _ := e.compare(nodes...)
+		list, _ := e.groupNodes(own, nodes, func(n string) nodeSymptom { return e.resolverSymptom(c, own.on(n)[0], n) })
+		for _, in := range list {
+			if in.hold, in.scope = withoutCause, locate.ScopeNode; 2*len(in.clients.nodes) > s.clientNodes {
+				in.scope = locate.ScopeCluster
 			}
 		}
+		all = append(all, list...)
+	}
+	return all
+}
+
+// joinAlike makes one suspect of those whose services fail for the same clients without a sign of life, or only at
+// their Service addresses, since that has one cause.
+func (e *Evaluator) joinAlike(all []*input) (list []*input) {
+	type fault struct {
+		symptom     rules.Symptoms
+		nodes       string
+		pods, hosts bool
+		single      *input
+	}
+	groups := inhibit.GroupBy(all, func(in *input) fault {
+		f := fault{symptom: in.symptom, nodes: strings.Join(in.nodes(), " ")}
+		switch {
+		case in.symptom&(unrouted|vipsSilent) != 0:
+		case in.symptom == vipOnly && in.clients.isOneNetwork, in.isSilentTarget():
+			f.pods, f.hosts = in.clients.arePods(), in.clients.areHosts()
+		default:
+			f.single = in
+		}
+		return f
+	})
+	for _, group := range groups {
+		in := group[0]
+		if len(group) > 1 {
+			in.service = &service{
+				names: slices.Clone(in.service.names), endpoints: slices.Clone(in.service.endpoints),
+				clientNodes: in.service.clientNodes,
+			}
+		}
+		for _, o := range group[1:] {
+			s := in.service
+			s.names, s.endpoints = append(s.names, o.service.names...), append(s.endpoints, o.service.endpoints...)
+			in.results = append(in.results, o.results...)
+			in.clients = e.clientsOf(s, in.results.agents(bad))
+		}
+		list = append(list, in)
 	}
 	return list
 }
 
-// resolverSymptoms has no entry for a node that gets errors from a remote name server, which need not know the name.
-func (e *Evaluator) resolverSymptoms(p *endpoint, nodes []string) map[string]resolverSymptom {
-	if len(nodes) == 0 {
-		return nil
-	}
-	symptoms := map[string]resolverSymptom{}
-	c, numbers := e.compare(nodes...)
-	for i, node := range nodes {
-		found := resolverSymptom{symptom: resolverRemote}
-		if c != nil && c.IsReadAfter(numbers[i], p.failedSince(node)) {
-			if link := c.LinkWith(numbers[i], p.addr()); link != "" {
-				found = resolverSymptom{resolverSilent, link}
-			} else if link, lacks := c.LacksAddress(numbers[i], p.addr()); lacks {
-				found = resolverSymptom{resolverMissing, link}
-			}
-		}
-		switch hasErrors := (endpoints{p}).failuresOn(node).all((*endpoint).answersWrongly); {
-		case !hasErrors:
-			symptoms[node] = found
-		case found.symptom == resolverSilent:
-			symptoms[node] = resolverSymptom{resolverErrors, found.link}
-		}
-	}
-	return symptoms
+// isSilentTarget reports whether probes of an operator's target fail without any sign of it.
+func (in *input) isSilentTarget() bool {
+	signs := mostly(probe.CodeHung, probe.CodeBadAnswer, probe.CodeRefused, probe.CodeReset)
+	return in.symptom&(down|unspecific) != 0 && in.service.isTarget() && in.results.all(func(p *endpoint) bool {
+		return !p.isDNS() && p.count(failed) > 0 && p.count(slow|lossy) == 0 && !signs(p)
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
 )
 
@@ -14,6 +15,8 @@ import (
 // that operators do not read a new sentence every second.
 type revision struct {
 	text message.Text
+	// confirmed is the last round with a candidate of the published kind.
+	confirmed time.Time
 	// untrue runs while the candidate observes something else than the text states.
 	untrue timer
 	// rival is a different diagnosis with the same key, and nextNote a different note.
@@ -26,7 +29,7 @@ type revision struct {
 func (a *alert) adopt(c finding.Candidate) {
 	a.render(&c)
 	a.Candidate = c
-	a.Message, a.Claims, a.Suspect, a.Shared = nil, nil, nil, nil
+	a.Message, a.Claims, a.Suspect = nil, nil, nil
 }
 
 func (a *alert) render(c *finding.Candidate) {
@@ -37,6 +40,9 @@ func (a *alert) render(c *finding.Candidate) {
 // revise applies a later candidate to an open finding.
 func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 	a.followNote(&c.Note, t.now)
+	if c.Kind == a.Kind {
+		a.confirmed = t.now
+	}
 	a.Explains, a.Weight, a.peak = c.Explains, c.Weight, max(a.peak, c.Weight)
 	a.fading.observe(2*a.Weight < a.peak, t.now)
 	if a.SameDiagnosis(c) && !c.Variant.Adds(a.Variant) {
@@ -54,7 +60,7 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 	}
 	if !t.mayBeRecovery(a, c, held) && t.replaces(a, c, held) {
 		a.adopt(*c)
-		a.rival = nil
+		a.rival, a.confirmed = nil, t.now
 	}
 }
 
@@ -72,7 +78,9 @@ func (a *alert) followNote(note *finding.Note, now time.Time) {
 
 // refine takes what a candidate with the same diagnosis adds.
 func (a *alert) refine(c *finding.Candidate, now time.Time) {
-	if a.untrue.observe(c.Outdates(&a.text), now) >= TextHold {
+	// Findings that are not about paths have their observations in the detail.
+	isUntrue := c.Outdates(&a.text) || c.Class == locate.Fine && c.Render().Detail != a.text.Detail
+	if a.untrue.observe(isUntrue, now) >= TextHold {
 		a.render(c)
 		a.untrue.stop()
 	}

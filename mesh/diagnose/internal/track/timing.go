@@ -11,9 +11,8 @@ import (
 const (
 	// settled is how long the candidates must be unchanged before one opens, and settling the longest wait for that.
 	settled, settling = 900 * time.Millisecond, 2 * time.Second
-	// closing is how long a finding must be absent before it closes. It doubles each time the finding returns within
-	// flapping, up to maxClosing.
-	closing, maxClosing, flapping = 3 * time.Second, 14 * time.Second, 2 * time.Minute
+	// closing is how long a finding must be absent before it closes, and retention how long its alert is kept then.
+	closing, retention = 3 * time.Second, 2 * time.Minute
 	// recovery is how long repaired paths may still show loss: their windows need 20 clean probes.
 	recovery = 15 * time.Second
 	// lastPaths is how much later than most paths of a fault the last ones may recover.

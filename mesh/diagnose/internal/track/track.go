@@ -7,7 +7,8 @@
 //	firing   → resolved  the candidate is gone and its paths have recovered, or another finding covers them
 //	lapsed, resolved → pending   the candidate returns
 //
-// Lapsed and resolved alerts are kept for a while, since they inhibit what their fault leaves behind.
+// Lapsed and resolved alerts are kept for a while, since they inhibit what their fault leaves behind. The alerts of a
+// fault that keeps returning are published as one finding, see recurrence.go.
 package track
 
 import (
@@ -45,8 +46,8 @@ type alert struct {
 	// peak is its highest weight, and fading runs while it has less than half of that.
 	peak   int
 	fading timer
-	// flaps counts how often it has returned soon after closing.
-	flaps int
+	// isSuperseded is set if it was resolved because another finding covers it.
+	isSuperseded bool
 	// wasDown is when its node was last down.
 	wasDown time.Time
 	revision
@@ -57,6 +58,7 @@ func (a *alert) hasFired() bool { return a.state == firing || a.state == resolve
 // Tracker holds the alerts. The zero value is empty. It is not safe for concurrent use.
 type Tracker struct {
 	alerts map[finding.Key]*alert
+	series map[finding.Key]*series
 	now    time.Time
 	timing Timing
 	// digest summarises the last round's candidates, and changed is when it last changed.
@@ -81,6 +83,9 @@ type Alert struct {
 	Text message.Text
 	// Closed is zero while it is open.
 	Closed time.Time
+
+	began, confirmed time.Time
+	isSuperseded     bool
 }
 
 // Begin starts a round.
@@ -108,8 +113,7 @@ func (t *Tracker) Splits() (list [][][]string) {
 }
 
 // Outages indexes this round's candidates and the recent findings: services take longer to recover than paths.
-func (t *Tracker) Outages(current []*finding.Candidate) *inhibit.Outages {
-	var o inhibit.Outages
+func (t *Tracker) Outages(current []*finding.Candidate) (o inhibit.Outages) {
 	for _, c := range current {
 		o.Add(c, t.now.Add(time.Hour))
 	}
@@ -118,13 +122,13 @@ func (t *Tracker) Outages(current []*finding.Candidate) *inhibit.Outages {
 			o.Add(&a.Candidate, a.seen.Add(time.Second))
 		}
 	}
-	return &o
+	return o
 }
 
 // Update ends a round. It returns the open findings and those that this round closed.
 func (t *Tracker) Update(r Round) (list []Alert) {
 	if t.alerts == nil {
-		t.alerts = map[finding.Key]*alert{}
+		t.alerts, t.series = map[finding.Key]*alert{}, map[finding.Key]*series{}
 	}
 	t.keepKeys(r.Candidates)
 	t.noteChanges(r.Candidates)
@@ -140,7 +144,7 @@ func (t *Tracker) Update(r Round) (list []Alert) {
 			list = append(list, a.publish())
 		}
 	}
-	return list
+	return t.joinOccurrences(list)
 }
 
 // keepKeys gives a candidate the key of an open finding with the same message, so that the finding keeps its ID when
@@ -181,9 +185,12 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 	if a == nil && t.isDelayed(c) {
 		return
 	}
-	if a == nil || a.state == lapsed || a.state == resolved {
-		a = t.newAlert(c, a)
+	if a == nil {
+		a = &alert{state: lapsed}
 		t.alerts[c.Key] = a
+	}
+	if a.state == lapsed || a.state == resolved {
+		*a = alert{Candidate: *c, began: t.now, stable: t.now, wasDown: a.wasDown}
 	}
 	a.seen = t.now
 	if c.Kind == causes.NodeDown || c.Kind == causes.NodeUnreachable && a.state == firing {
@@ -205,18 +212,6 @@ func (t *Tracker) consider(a *alert, c *finding.Candidate, awaited map[string]bo
 	if !t.isDelayed(c) && !t.blamesStaleCounters(a, c) && t.hasLasted(a) && !a.awaitsRow(awaited) {
 		t.fire(a)
 	}
-}
-
-// newAlert returns a pending alert. previous is the lapsed or resolved one with the same key, or nil.
-func (t *Tracker) newAlert(c *finding.Candidate, previous *alert) *alert {
-	a := &alert{Candidate: *c, began: t.now, stable: t.now}
-	if previous != nil {
-		a.wasDown = previous.wasDown
-		if previous.state == resolved && t.now.Sub(previous.entered) <= flapping {
-			a.flaps = previous.flaps + 1
-		}
-	}
-	return a
 }
 
 // jumpsTo reports whether many more or fewer paths fail than before. Agents of a large mesh find the paths of a split
@@ -249,7 +244,7 @@ func (a *alert) awaitsRow(awaited map[string]bool) bool {
 
 func (t *Tracker) fire(a *alert) {
 	a.adopt(a.Candidate) // first, so that a panic over forged evidence opens no finding without a text
-	a.state, a.entered, a.peak, a.since = firing, t.now, a.Weight, a.Since
+	a.state, a.entered, a.confirmed, a.peak, a.since = firing, t.now, t.now, a.Weight, a.Since
 	if a.since.IsZero() || a.since.After(a.stable) {
 		a.since = a.stable
 	}
@@ -261,9 +256,9 @@ func (t *Tracker) expire(a *alert, r *Round) bool {
 	absent := t.now.Sub(a.seen)
 	switch {
 	case a.state == resolved:
-		return t.now.Sub(a.entered) > flapping
+		return t.now.Sub(a.entered) > retention
 	case a.state == firing:
-		if t.hasRecovered(a, r) || absent > 0 && t.isCovered(a, r) {
+		if a.isSuperseded = absent > 0 && t.isCovered(a, r); a.isSuperseded || t.hasRecovered(a, r) {
 			a.state, a.entered = resolved, t.now
 		}
 	case absent > settled:
@@ -277,7 +272,7 @@ func (t *Tracker) expire(a *alert, r *Round) bool {
 // reports have not recovered.
 func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
 	absent := t.now.Sub(a.seen)
-	if absent < min(closing<<min(a.flaps, 4), maxClosing) {
+	if absent < closing {
 		return false
 	}
 	states := r.Sample(&a.Candidate)
@@ -331,6 +326,7 @@ func (t *Tracker) isFading(a *alert) bool {
 
 func (a *alert) publish() Alert {
 	out := Alert{Candidate: a.Candidate, ID: a.id, Text: a.text}
+	out.began, out.confirmed, out.isSuperseded = a.began, a.confirmed, a.isSuperseded
 	if out.Since = a.since; a.state == resolved {
 		out.Closed = a.entered
 	}

@@ -1,0 +1,194 @@
+package diagnose
+
+import (
+	"context"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
+	"netchecker/probe/service"
+)
+
+// lossyWorld is a world whose agents run the real schedule of service probes, in the time of a synctest bubble.
+type lossyWorld struct {
+	*world
+	mu sync.Mutex
+	// isLost decides the fate of one request; nil while all are answered.
+	isLost func(at place, name string) bool
+	random *rand.Rand
+}
+
+// inLossyWorld plays a scenario in several worlds of five nodes, which returns whether all went as it should. Agents
+// choose their schedule at random, so a few worlds may go wrong by chance.
+func inLossyWorld(t *testing.T, name string, play func(w *lossyWorld) bool) {
+	const runs, byChance = 7, 2
+	var wrong [][]string
+	for seed := range uint64(runs) {
+		synctest.Test(t, func(t *testing.T) {
+			w := &lossyWorld{world: newWorld(t, 5, nil), random: rand.New(rand.NewPCG(seed, 3))}
+			w.services, w.asked = true, onePod
+			w.start()
+			ctx, stop := context.WithCancel(t.Context())
+			var running sync.WaitGroup
+			defer running.Wait()
+			defer stop()
+			watches := map[place]*service.Watch{}
+			for at := range w.agents {
+				watch := w.watch(at)
+				watches[at] = watch
+				running.Go(func() { _ = watch.Run(ctx) })
+			}
+			w.inject(fault{service: func(at place, s *probe.Service) {
+				all := watches[at].Snapshot()
+				*s = all[slices.IndexFunc(all, func(o probe.Service) bool { return o.Name == s.Name })]
+			}})
+			time.Sleep(time.Minute) // fills the windows
+			w.wait(3 * time.Second)
+			if !play(w) {
+				wrong = append(wrong, w.titles())
+			}
+		})
+	}
+	if len(wrong) > byChance {
+		t.Errorf("%s: %d of %d runs went wrong, with the findings %q", name, len(wrong), runs, wrong)
+	}
+}
+
+func (w *lossyWorld) watch(at place) *service.Watch {
+	watch := service.New(service.Config{Prober: func(ctx context.Context, t service.Target) service.Result {
+		w.mu.Lock()
+		isLost := w.isLost != nil && w.isLost(at, t.Name)
+		w.mu.Unlock()
+		limit := service.HandshakeLimit
+		if t.Kind == probe.ServiceDNSUDP {
+			limit = service.DatagramLimit
+		}
+		if !isLost {
+			return service.Result{State: probe.OK, RTT: time.Millisecond}
+		}
+		select {
+		case <-time.After(limit):
+		case <-ctx.Done():
+		}
+		return service.Result{State: probe.Failing, Code: probe.CodeTimeout, Detail: "no answer in time"}
+	}})
+	var targets []service.Target
+	for _, s := range w.asked {
+		targets = append(targets, service.Target{Name: s.Name, Kind: s.Kind, Address: s.Address})
+	}
+	watch.SetTargets(targets)
+	return watch
+}
+
+func (w *lossyWorld) lose(isLost func(at place, name string) bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.isLost = isLost
+}
+
+// loseShare loses a share of all agents' requests to the targets whose names contain a part.
+func (w *lossyWorld) loseShare(part string, share float64) {
+	w.lose(func(_ place, name string) bool { return strings.Contains(name, part) && w.random.Float64() < share })
+}
+
+// wait holds a round each second. It returns the last findings, and when the first one opened; 0 for never.
+func (w *lossyWorld) wait(d time.Duration) (found []Finding, first time.Duration) {
+	for passed := time.Second; passed <= d; passed += time.Second {
+		time.Sleep(time.Second)
+		if found = w.step(time.Second); first == 0 && len(found) > 0 {
+			first = passed
+		}
+	}
+	return found, first
+}
+
+func TestServices_LossAddsUpAcrossAgents(t *testing.T) {
+	for _, part := range []string{"server-vip", "dns-vip"} {
+		var delays []time.Duration
+		inLossyWorld(t, part, func(w *lossyWorld) bool {
+			w.loseShare(part, 1.0/3)
+			found, first := w.wait(40 * time.Second)
+			delays = append(delays, first)
+			w.lose(nil)
+			left, _ := w.wait(25 * time.Second)
+			return len(found) == 1 && len(w.seen) == 1 && len(left) == 0 &&
+				found[0].Location.Scope == locate.ScopeCluster && found[0].Severity == causes.Critical &&
+				regexp.MustCompile(`^(25|33|50) % of requests`).MatchString(found[0].Title)
+		})
+		if median := locate.Median(delays); median > 15*time.Second {
+			t.Errorf("%s: found after %v, want 15 s at most", part, delays)
+		}
+	}
+}
+
+func (w *world) titles() (list []string) {
+	for _, f := range w.seen {
+		list = append(list, f.Title)
+	}
+	return list
+}
+
+func TestServices_HalfOfANodesQueriesLost(t *testing.T) {
+	var delays []time.Duration
+	inLossyWorld(t, "every second query", func(w *lossyWorld) bool {
+		isOdd := map[place]bool{} // one counter in FORWARD, and one in OUTPUT
+		w.lose(func(at place, name string) bool {
+			if !thirdNode(at) || !strings.HasSuffix(name, "udp") {
+				return false
+			}
+			isOdd[at] = !isOdd[at]
+			return isOdd[at]
+		})
+		found, first := w.wait(30 * time.Second)
+		delays = append(delays, first)
+		return len(found) == 1 && len(w.seen) == 1 && found[0].Cause == causes.DNSQueriesLost &&
+			found[0].Location.Culprit == "node3"
+	})
+	if median := locate.Median(delays); median > 10*time.Second {
+		t.Errorf("found after %v, want 10 s at most", delays)
+	}
+}
+
+func TestServices_HarmlessLossIsNoFinding(t *testing.T) {
+	for name, play := range map[string]func(w *lossyWorld){
+		"one request in 200 is lost": func(w *lossyWorld) {
+			w.loseShare("", 0.005)
+			w.wait(time.Minute)
+		},
+		"pods are replaced one after the other": func(w *lossyWorld) {
+			for range 3 {
+				w.loseShare("dns-vip", 0.5)
+				w.wait(3 * time.Second)
+				w.lose(nil)
+				w.wait(20 * time.Second)
+			}
+		},
+		"a starved node loses half": func(w *lossyWorld) {
+			w.faults = append(w.faults, fault{doubt: func(at place) probe.Doubt {
+				if thirdNode(at) && pods(at) {
+					return probe.DoubtLag
+				}
+				return 0
+			}})
+			w.lose(func(at place, _ string) bool { return thirdNode(at) && w.random.IntN(2) == 0 })
+			w.wait(30 * time.Second)
+			w.lose(nil)
+			w.wait(5 * time.Second)
+			w.faults = w.faults[:1]
+			w.wait(20 * time.Second)
+		},
+	} {
+		inLossyWorld(t, name, func(w *lossyWorld) bool {
+			play(w)
+			return len(w.seen) == 0
+		})
+	}
+}
