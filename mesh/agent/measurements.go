@@ -32,6 +32,14 @@ type Measurements struct {
 	outcomes []probe.Outcome
 }
 
+// Responder is the side of an agent that answers probes.
+type Responder interface {
+	// Heard appends what was received from each sender to dst.
+	Heard(dst []probe.Heard) []probe.Heard
+	// Idle reports whether probes have stopped arriving.
+	Idle() bool
+}
+
 // ranked is a detail. Where not all can be sent, the youngest are: the others were sent when they were new.
 type ranked[T any] struct {
 	id     mesh.DestID

@@ -80,14 +80,15 @@ func (s *Sender) Change(now time.Time, old, current mesh.Change) {
 	s.totals.add(current, +1)
 	s.keep(current)
 	if len(s.pending) > max(manyChanges, s.totals.columns/2) {
-		s.startOver()
+		s.StartOver()
 	}
 }
 
 // manyChanges is the number of pending changes from which a full update may be cheaper than a delta.
 const manyChanges = 1024
 
-func (s *Sender) startOver() { s.needsFull, s.pending, s.carried = true, nil, nil }
+// StartOver makes the next update a full one.
+func (s *Sender) StartOver() { s.needsFull, s.pending, s.carried = true, nil, nil }
 
 func (s *Sender) keep(c mesh.Change) {
 	if s.pending == nil {
@@ -142,11 +143,14 @@ func (s *Sender) Next(now time.Time, head mesh.Row, row Source) *mesh.Update {
 
 // Acked records the server's answer to the update that was under way.
 func (s *Sender) Acked(now time.Time, ack mesh.Ack) {
-	s.granted, s.details = ack.Pace(), min(max(ack.Details, 0), mesh.MaxDetails)
+	s.granted, s.details = ack.Pace(), mesh.MaxDetails
+	if ack.Details > 0 {
+		s.details = min(ack.Details, mesh.MaxDetails)
+	}
 	wasFull := s.base == 0
 	switch {
 	case ack.Full:
-		s.startOver()
+		s.StartOver()
 	case ack.Sequence == s.underWay:
 		s.base = s.underWay
 	default: // the answer to a copy
@@ -170,7 +174,7 @@ func (s *Sender) Failed(now time.Time, retryAfter time.Duration) {
 // restore makes the changes of the last update pending again, unless newer ones are.
 func (s *Sender) restore() {
 	if s.base == 0 {
-		s.startOver()
+		s.StartOver()
 	}
 	for _, c := range s.carried {
 		if _, isNewer := s.pending[c.Dest]; !isNewer {
@@ -181,7 +185,7 @@ func (s *Sender) restore() {
 
 // beginRow records that a row is sent in place of an update.
 func (s *Sender) beginRow(now time.Time) {
-	s.startOver()
+	s.StartOver()
 	s.outcomes = s.outcomes[:0]
 	s.begin(now)
 }
