@@ -47,6 +47,7 @@ type newsItem struct {
 	key     newsKey
 	version uint64
 	agent   mesh.Agent
+	packed  []byte // the agent, see mesh.AppendAgent
 	isAlive bool
 	dropped bool // no longer so; it is left out
 }
@@ -101,7 +102,7 @@ func (n *newsLog) follow(r *mesh.Roster) {
 			present[m.Name] = true
 			key := newsKey{newsAgent, m.Name}
 			if old := n.items[key]; old == nil || old.agent != m.Agent {
-				n.put(key, newsItem{agent: m.Agent})
+				n.put(key, newsItem{agent: m.Agent, packed: mesh.AppendAgent(nil, m.Agent)})
 			}
 			n.items[key].isAlive = m.Life == mesh.Alive
 		}
@@ -164,14 +165,16 @@ func (n *newsLog) pick(items []*newsItem, isKnown func(*newsItem) bool) (out []*
 }
 
 // tell adds items to an answer. Nothing that it reads of them ever changes.
-func tell(out *wire.RosterChanges, items []*newsItem) {
-	out.Agents, out.Gone = make([]wire.RosterAgent, 0, len(items)), []string{}
+func tell(out *wire.RosterChanges, items []*newsItem, isPacked bool) {
+	out.Agents, out.Gone = []wire.RosterAgent{}, []string{}
 	for _, item := range items {
-		switch item.key.kind {
-		case newsAgent:
-			out.Agents = append(out.Agents, wire.RosterAgentOf(item.agent))
-		case newsGone:
+		switch {
+		case item.key.kind == newsGone:
 			out.Gone = append(out.Gone, item.key.name)
+		case isPacked:
+			out.Packed = append(out.Packed, item.packed...)
+		default:
+			out.Agents = append(out.Agents, wire.RosterAgentOf(item.agent))
 		}
 	}
 }
@@ -256,7 +259,7 @@ func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAns
 		out.NodePort = s.news.nodePort
 	}
 	s.news.mu.Unlock()
-	tell(&out.Roster, items) // not under the lock, since it allocates much
+	tell(&out.Roster, items, m.Update != nil) // not under the lock, since it allocates much
 	if zone != "" && zone != row.Source.Zone {
 		out.Zones = map[string]string{row.Source.Node: zone}
 	}

@@ -1413,14 +1413,13 @@ components:
           description: what became of an update, and when to send the next; absent from servers that accept only rows
           type: object
           additionalProperties: false
-          required: [sequence, earliest_ms, latest_ms, details, index]
           properties:
-            sequence: {type: integer, minimum: 0, description: "the update's number if it was applied, else 0"}
+            sequence: {type: integer, minimum: 0, description: "the update's number if it was applied"}
             full: {type: boolean, description: the next update is to have the whole row}
-            earliest_ms: {type: integer, minimum: 0, description: the least time between two updates}
-            latest_ms: {type: integer, minimum: 0, description: the time between two updates while nothing changes}
-            details: {type: integer, minimum: 0, description: for how many paths and senders the next update may have details}
-            index: {type: string, description: "the hash of the server's list of destinations, as text"}
+            earliest_ms: {type: integer, minimum: 0, description: "the least time between two updates; absent for 200"}
+            latest_ms: {type: integer, minimum: 0, description: "the time between two updates while nothing changes; absent for 1000"}
+            details: {type: integer, minimum: 0, description: "for how many paths and senders the next update may have details; absent for 1024"}
+            index: {type: string, description: "the hash of the server's list of destinations, as text; absent if the update has used it"}
         roster:
           type: object
           additionalProperties: false
@@ -1429,6 +1428,7 @@ components:
             version: {type: integer, minimum: 0}
             full: {type: boolean}
             agents: {type: array, items: {$ref: "#/components/schemas/RosterAgent"}}
+            packed: {type: string, contentEncoding: base64, description: "in the answer to an update, the agents in a binary form; `agents` is then empty"}
             known: {type: boolean, description: the server knows the same living agents as the row that it answers and leaves them out}
             gone: {type: [array, "null"], items: {$ref: "#/components/schemas/Name"}}
         zones: {type: object, additionalProperties: {type: string}}
@@ -1465,6 +1465,10 @@ components:
           description: >-
             the agent need not send what it reads of its node when something fails, until an answer says otherwise; it still
             sends what it reads regularly
+        owner_key:
+          description: with `-auth secret`, the X25519 key with which the agent can prove its process by an HMAC in later messages
+          type: string
+          contentEncoding: base64
         authorities:
           description: the public keys that certify members of the mesh; absent where agents do not enrol
           type: array

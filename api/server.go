@@ -366,6 +366,9 @@ func (s *Server) Reports() Intake { return s.intake.Reports() }
 // Rows counts the rows that agents posted since the server started.
 func (s *Server) Rows() Intake { return s.intake.Rows() }
 
+// BusyUntil returns until when an agent may be silent only because this server was too busy to hear it.
+func (s *Server) BusyUntil() time.Time { return s.intake.BusyUntil() }
+
 // PodsStale says since when and why the list of the agents' pods is not current, nil while it is.
 func (s *Server) PodsStale() error {
 	if s.cfg.PodsStale == nil {

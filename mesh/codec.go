@@ -71,7 +71,9 @@ var ErrUnknownTable = errors.New("unknown destination table")
 // Codec encodes and decodes rows. It may be used by many goroutines.
 type Codec struct {
 	enc *zstd.Encoder
-	dec *zstd.Decoder
+	// light leaves out entropy coding. Only agents of large meshes need it.
+	light func() *zstd.Encoder
+	dec   *zstd.Decoder
 	// raw holds buffers, as *[]byte, for rows while they are not packed: nothing of a row points there.
 	raw sync.Pool
 }
@@ -81,17 +83,23 @@ const keptRaw = 256 << 10
 
 // NewCodec returns a codec whose memory for decoding is bounded by MaxRow.
 func NewCodec() *Codec {
-	enc, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest),
-		zstd.WithEncoderCRC(true), zstd.WithLowerEncoderMem(true), zstd.WithWindowSize(1<<18))
-	if err != nil {
-		panic(err) // options are constants
-	}
 	dec, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecoderMaxMemory(MaxRow),
 		zstd.WithDecoderLowmem(true))
 	if err != nil {
-		panic(err)
+		panic(err) // options are constants
 	}
-	return &Codec{enc: enc, dec: dec}
+	light := sync.OnceValue(func() *zstd.Encoder { return newEncoder(true) })
+	return &Codec{enc: newEncoder(false), light: light, dec: dec}
+}
+
+func newEncoder(isLight bool) *zstd.Encoder {
+	enc, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest),
+		zstd.WithEncoderCRC(true), zstd.WithLowerEncoderMem(true), zstd.WithWindowSize(1<<18),
+		zstd.WithNoEntropyCompression(isLight))
+	if err != nil {
+		panic(err) // options are constants
+	}
+	return enc
 }
 
 // Encode appends the row to dst, with its table or with the table's hash alone.

@@ -15,12 +15,20 @@ func IsUpdate(body []byte) bool {
 	return len(body) >= 4 && string(body[:3]) == rowMagic && body[3] == updateVersion
 }
 
+// manyOutcomes is the number from which an update that has little else is not entropy coded. That would save a quarter
+// of its bytes, and cost a server more than reading them.
+const manyOutcomes = 256
+
 // EncodeUpdate appends the update to dst. Destinations in index, which may be nil, are written as numbers.
 func (c *Codec) EncodeUpdate(dst []byte, u *Update, index *Index) []byte {
 	buffer := c.buffer()
 	raw := u.append(*buffer, index)
 	defer c.recycle(buffer, raw)
-	return c.enc.EncodeAll(raw, append(append(dst, rowMagic...), updateVersion))
+	enc := c.enc
+	if len(u.Outcomes) >= manyOutcomes && len(raw) < 8*len(u.Outcomes) {
+		enc = c.light()
+	}
+	return enc.EncodeAll(raw, append(append(dst, rowMagic...), updateVersion))
 }
 
 func (u *Update) append(raw []byte, index *Index) []byte {
@@ -78,15 +86,15 @@ func parseUpdate(raw []byte, indexes *Indexes) (*Update, error) {
 func (u *Update) decodeBody(sections *sectionSet, indexes *Indexes) error {
 	r := reader{b: sections[sectionDelta]}
 	u.Base, u.Digest, u.Troubled = r.uvarint(), r.uint64(), int(r.bounded(MaxDests))
-	hash := r.uint64()
+	u.Index = r.uint64()
 	if r.err != nil {
 		return fmt.Errorf("base: %w", r.err)
 	}
 	if u.Base >= u.Head.Sequence {
 		return fmt.Errorf("base %d is not before the update's own number, %d", u.Base, u.Head.Sequence)
 	}
-	index := indexes.Get(hash)
-	if index == nil && hash != 0 {
+	index := indexes.Get(u.Index)
+	if index == nil && u.Index != 0 {
 		return ErrUnknownTable
 	}
 	for _, part := range [...]struct {
@@ -131,34 +139,37 @@ func appendDestIDs[T any](dst []byte, list []T, index *Index, dest func(*T) *Des
 	return dst
 }
 
-// readDestIDs is the inverse of appendDestIDs. It returns a list that has its destinations set.
-func readDestIDs[T any](r *reader, most int, index *Index, dest func(*T) *DestID) []T {
+// readDestIDs is the inverse of appendDestIDs. It returns a list that has its destinations set, and whether they are
+// in the order of DestID.Compare, none twice.
+func readDestIDs[T any](r *reader, most int, index *Index, dest func(*T) *DestID) (list []T, isSorted bool) {
 	n := r.count(most)
 	if n == 0 {
-		return nil
+		return nil, true
 	}
-	list, last, ids := make([]T, n), 0, index.IDs()
+	list, isSorted = make([]T, n), true
+	var before DestID
+	last, ids := 0, index.IDs()
 	for i := range list {
-		id := dest(&list[i])
+		var id DestID
 		if step := int(r.bounded(uint64(len(ids)))); step > 0 {
 			if last += step - 1; last >= len(ids) {
 				last -= len(ids)
 			}
-			*id = ids[last]
+			id = ids[last]
 		} else {
-			id.Agent, id.Family = r.uint64(), Family(r.bounded(Families-1))
+			id = DestID{r.uint64(), Family(r.bounded(Families - 1))}
 		}
+		isSorted = isSorted && (i == 0 || before.Agent < id.Agent || before.Compare(id) < 0)
+		*dest(&list[i]), before = id, id
 	}
-	return list
+	return list, isSorted
 }
 
-// readSorted is readDestIDs for a list that must be in the order of DestID.Compare.
+// readSorted is readDestIDs for a list that must be sorted.
 func readSorted[T any](r *reader, most int, index *Index, dest func(*T) *DestID) []T {
-	list := readDestIDs(r, most, index, dest)
-	for i := 1; i < len(list) && r.err == nil; i++ {
-		if dest(&list[i-1]).Compare(*dest(&list[i])) >= 0 {
-			r.err = errors.New("not in order, or a destination twice")
-		}
+	list, isSorted := readDestIDs(r, most, index, dest)
+	if !isSorted && r.err == nil {
+		r.err = errors.New("not in order, or a destination twice")
 	}
 	return list
 }
@@ -222,7 +233,7 @@ func appendOutcomes(dst []byte, outcomes []Outcome, index *Index) []byte {
 }
 
 func (u *Update) readOutcomes(r *reader, index *Index) {
-	u.Outcomes = readDestIDs(r, MaxOutcomes, index, (*Outcome).dest)
+	u.Outcomes, _ = readDestIDs(r, MaxOutcomes, index, (*Outcome).dest)
 	for i, rtt := range r.take(len(u.Outcomes)) {
 		u.Outcomes[i].RTT = rtt
 	}

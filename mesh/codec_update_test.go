@@ -32,7 +32,7 @@ func sampleUpdate(index *Index) *Update {
 			Source: testAgent(1, Pod, 0), Sequence: 9, Interval: time.Second, Turn: time.Minute, Known: Known{1, 2},
 			Services: []probe.Service{{Name: "dns", Kind: probe.ServiceDNSUDP, State: probe.OK}},
 		},
-		Base: 7, Digest: 1 << 60, Troubled: 3,
+		Base: 7, Index: index.Hash(), Digest: 1 << 60, Troubled: 3,
 		Changes: []Change{
 			{Dest: ids[0], Cell: Cell{States: 0x57, RTT: [3]uint8{1, 2, 3}, Loss: 200}, Heard: 3},
 			{Dest: ids[3]}, {Dest: stranger, Heard: 1},
@@ -53,6 +53,7 @@ func TestUpdate_RoundTrip(t *testing.T) {
 	indexes.Follow(roster)
 	want := sampleUpdate(IndexOf(roster))
 	for _, index := range []*Index{nil, IndexOf(roster)} {
+		want.Index = index.Hash()
 		body := codec.EncodeUpdate(nil, want, index)
 		got, err := codec.DecodeUpdate(body, &indexes)
 		if err != nil {
@@ -140,8 +141,32 @@ func FuzzUpdateSections(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		u.Index = index.Hash()
 		if u.Head, again.Head = (Row{}), (Row{}); !reflect.DeepEqual(u, again) {
 			t.Errorf("got %+v, want %+v", again, u)
+		}
+	})
+}
+
+func TestIndex_FindsEachFamily(t *testing.T) {
+	index := NewIndex([]DestID{{3, IPv4}, {2, IPv6}, {1, IPv6}, {1, IPv4}})
+	for id, want := range map[DestID]int{
+		{1, IPv4}: 0, {1, IPv6}: 1, {2, IPv4}: -1, {2, IPv6}: 2, {3, IPv4}: 3, {3, IPv6}: -1, {4, IPv4}: -1,
+	} {
+		if got, ok := index.Find(id); ok != (want >= 0) || ok && got != want {
+			t.Errorf("%v: got %d, %v; want %d", id, got, ok, want)
+		}
+	}
+}
+
+func FuzzParseAgents(f *testing.F) {
+	f.Add(AppendAgent(AppendAgent(nil, testAgent(1, Pod, 0)), testAgent(2, Host, 1)))
+	f.Fuzz(func(t *testing.T, list []byte) {
+		agents, _ := ParseAgents(list)
+		for _, a := range agents {
+			if err := a.Check(); err != nil {
+				t.Errorf("%+v: %v", a, err)
+			}
 		}
 	})
 }

@@ -40,6 +40,8 @@ type Update struct {
 	Changes []Change
 	// Digest is the sum of Change.Digest over the agent's whole row, with Changes applied.
 	Digest uint64
+	// Index is the hash of the index with which the update was encoded, 0 for none. Codec.DecodeUpdate sets it.
+	Index uint64
 	// Troubled is the number of paths with a degraded or failing probe, or of senders whose probes do not all arrive,
 	// whichever is larger.
 	Troubled int

@@ -10,9 +10,10 @@ import (
 // Index numbers the destinations of a roster, so that an update can name one in two bytes instead of ten. An agent
 // and a server with the same roster derive the same index; it is never sent. It is immutable. A nil *Index is empty.
 type Index struct {
-	ids     []DestID
-	hash    uint64
-	numbers func() map[DestID]int32 // only agents need it
+	ids  []DestID
+	hash uint64
+	// firsts returns where the destinations of each agent begin. Only agents need it.
+	firsts func() map[uint64]int32
 }
 
 // NewIndex returns the index of destinations in any order.
@@ -25,12 +26,12 @@ func NewIndex(ids []DestID) *Index {
 	}
 	sum := sha256.Sum256(text)
 	x.hash = binary.BigEndian.Uint64(sum[:]) | 1 // 0 stands for none
-	x.numbers = sync.OnceValue(func() map[DestID]int32 {
-		numbers := make(map[DestID]int32, len(x.ids))
-		for i, id := range x.ids {
-			numbers[id] = int32(i)
+	x.firsts = sync.OnceValue(func() map[uint64]int32 {
+		firsts := make(map[uint64]int32, len(x.ids))
+		for i, id := range slices.Backward(x.ids) {
+			firsts[id.Agent] = int32(i)
 		}
-		return numbers
+		return firsts
 	})
 	return x
 }
@@ -70,8 +71,12 @@ func (x *Index) Find(id DestID) (int, bool) {
 	if x == nil {
 		return 0, false
 	}
-	i, ok := x.numbers()[id]
-	return int(i), ok
+	first, ok := x.firsts()[id.Agent]
+	i := int(first)
+	if ok && x.ids[i].Family < id.Family {
+		i++
+	}
+	return i, ok && i < len(x.ids) && x.ids[i] == id
 }
 
 func (d DestID) append(dst []byte) []byte {

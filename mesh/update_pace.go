@@ -31,28 +31,34 @@ func DetailsFor(agents int) int {
 	return min(max(total/max(agents, 1), least), MaxDetails)
 }
 
-// Ack is a server's answer to an update. In the answer to a row, it says that the server accepts updates too.
+// Ack is a server's answer to an update. In the answer to a row it asks for a full update, which shows that the server
+// accepts them. What does not restrict the agent is left out, so that small meshes send next to nothing more.
 type Ack struct {
 	// Sequence is that of the update if it was applied, else 0.
-	Sequence uint64 `json:"sequence"`
+	Sequence uint64 `json:"sequence,omitempty"`
 	// Full asks for a full update.
 	Full bool `json:"full,omitempty"`
-	// EarliestMillis and LatestMillis are the Pace.
-	EarliestMillis uint32 `json:"earliest_ms"`
-	LatestMillis   uint32 `json:"latest_ms"`
-	// Details is how many details of each kind the next update may carry.
-	Details int `json:"details"`
-	// Index is the hash of the Index of the server's roster, as text since JavaScript's numbers cannot hold it.
-	Index uint64 `json:"index,string"`
+	// EarliestMillis and LatestMillis are the Pace; 0 for the fastest.
+	EarliestMillis uint32 `json:"earliest_ms,omitempty"`
+	LatestMillis   uint32 `json:"latest_ms,omitempty"`
+	// Details is how many details of each kind the next update may carry; 0 for MaxDetails.
+	Details int `json:"details,omitempty"`
+	// Index is the hash of the Index of the server's roster, unless the update has used it. It is text since
+	// JavaScript's numbers cannot hold it.
+	Index uint64 `json:"index,string,omitempty"`
 }
 
 // SetPace states the pace.
 func (a *Ack) SetPace(p Pace) {
-	a.EarliestMillis, a.LatestMillis = uint32(p.Earliest.Milliseconds()), uint32(p.Latest.Milliseconds())
+	a.EarliestMillis, a.LatestMillis = 0, 0
+	if p != PaceFor(0, UpdateRate) {
+		a.EarliestMillis, a.LatestMillis = uint32(p.Earliest.Milliseconds()), uint32(p.Latest.Milliseconds())
+	}
 }
 
 // Pace returns the pace, limited to what an update may claim as its interval.
 func (a Ack) Pace() Pace {
 	limited := func(ms uint32) time.Duration { return min(time.Duration(ms)*time.Millisecond, MaxRowInterval) }
-	return Pace{limited(a.EarliestMillis), limited(max(a.EarliestMillis, a.LatestMillis))}
+	stated := Pace{limited(a.EarliestMillis), limited(max(a.EarliestMillis, a.LatestMillis))}
+	return stated.AtLeast(PaceFor(0, UpdateRate))
 }

@@ -274,7 +274,7 @@ func TestASlowServerGetsNoCopies(t *testing.T) {
 func TestAWayThatAcknowledgesAndNeverAnswersIsGoneAroundInTheEnd(t *testing.T) {
 	_, at := newServer(t)
 	_, peer := newPeer(t, "node2", at)
-	proxy, posted, _ := slowServer(t)
+	proxy, _, _ := slowServer(t)
 	c := newClient(t, hasty)
 	c.SetDial(func(ctx context.Context, network, address string) (net.Conn, error) {
 		if address == at {
@@ -282,20 +282,30 @@ func TestAWayThatAcknowledgesAndNeverAnswersIsGoneAroundInTheEnd(t *testing.T) {
 		}
 		return (&net.Dialer{}).DialContext(ctx, network, address)
 	})
-	for timeouts, sequence := 0, uint64(1); timeouts < 2; sequence++ {
+	busy := 0
+	for sequence := uint64(1); c.Timeouts(at) < 3; sequence++ { // a starved machine may not even send one in time
 		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(sequence)*300*time.Millisecond)
-		before := posted.Load()
 		_, _, err := c.PostRow(ctx, at, nil, sequence, []byte("x"), 0)
 		cancel()
-		if !errors.Is(err, context.DeadlineExceeded) {
+		if !errors.Is(err, context.DeadlineExceeded) || sequence == 20 {
 			t.Fatal(err)
 		}
-		timeouts += int(posted.Load() - before)
+		if errors.Is(err, client.ErrBusy) {
+			busy++
+		}
+	}
+	if busy != 2 {
+		t.Errorf("the server was taken for busy %d times, want 2", busy)
 	}
 	c.Patient()
 	c.Remember(at)
 	if _, way, err := post(t, c, at, []string{peer}, 100); err != nil || way.Via != peer {
 		t.Errorf("%s: %v", way, err)
+	}
+	c.SetHedgeAfter(100 * time.Millisecond)
+	c.Forget(at)
+	if _, way, err := post(t, c, at, []string{peer}, 101); err != nil || way.Via != peer {
+		t.Errorf("when the direct way is tried again: %s: %v", way, err)
 	}
 }
 

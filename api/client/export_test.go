@@ -40,8 +40,14 @@ func (c *Client) Patient() {
 	c.cfg.HedgeAfter = time.Minute
 }
 
-// SetHedgeAfter is called before the first post.
+// SetHedgeAfter is called while nothing is posted.
 func (c *Client) SetHedgeAfter(d time.Duration) { c.cfg.HedgeAfter = d }
+
+// Timeouts is how many messages in a row have arrived at a server and got no answer.
+func (c *Client) Timeouts(to string) (n int) {
+	c.learn(to, func(s *server) { n = s.timeouts })
+	return n
+}
 
 // FreezeRate leaves a relay its burst and no more, however slowly messages come.
 func (r *Relay) FreezeRate() { r.rate.SetLimit(rate.Every(time.Hour)) }

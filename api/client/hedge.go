@@ -28,6 +28,8 @@ type attempt struct {
 // flight is a message on its ways. Only the goroutine that posts it uses it.
 type flight struct {
 	ways []string
+	// doubtsDirect says that what arrived directly has not been answered for long.
+	doubtsDirect bool
 	// trips has an entry for each way that was begun.
 	trips []*trip
 	errs  []error
@@ -36,13 +38,17 @@ type flight struct {
 }
 
 // hasArrived reports whether the server has the message, and owes an answer.
-func (f *flight) hasArrived() bool { return slices.ContainsFunc(f.trips, (*trip).hasArrived) }
+func (f *flight) hasArrived() bool {
+	counts := func(t *trip) bool { return (t.via != "" || !f.doubtsDirect) && t.hasArrived() }
+	return slices.ContainsFunc(f.trips, counts)
+}
 
 // post delivers a message: directly first, then through the peer that last worked, then through others. The next way is
 // begun when one has failed, or after HedgeAfter if the message has not arrived by then. It is never begun because an
 // answer is slow: copies would make a busy server slower still. The first answer of a server wins, whatever its status.
 func (c *Client) post(ctx context.Context, m *message, peers []string) (*answer, Way, error) {
 	f := flight{ways: c.ways(m.server, peers)}
+	c.learn(m.server, func(s *server) { f.doubtsDirect = s.timeouts >= maxTimeouts })
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait() // after cancel: nothing outlives the call
@@ -52,7 +58,7 @@ func (c *Client) post(ctx context.Context, m *message, peers []string) (*answer,
 	defer timer.Stop()
 	begin := func() {
 		timer.Reset(c.cfg.HedgeAfter)
-		if len(f.trips) == len(f.ways) || f.hasArrived() {
+		if f.hasArrived() || len(f.trips) == len(f.ways) { // in this order: timedOut needs the first
 			return
 		}
 		if len(f.trips) == 1 {
@@ -98,14 +104,17 @@ func (c *Client) failedOn(to string, f *flight, end *attempt) {
 
 // maxTimeouts is how many messages in a row may arrive directly and get no answer before that way counts as broken. A
 // server that is behind still refuses in time, but a proxy may acknowledge what it cannot deliver.
-const maxTimeouts = 2
+const maxTimeouts = 3
 
 // timedOut notes that a message got no answer in time, and returns its error.
 func (c *Client) timedOut(to string, f *flight, err error) error {
 	for i, t := range f.trips {
 		isBroken := t.wasSeen || i == 0
 		if t.wasSeen && t.via == "" {
-			c.learn(to, func(s *server) { s.timeouts++; isBroken = s.timeouts >= maxTimeouts })
+			c.learn(to, func(s *server) {
+				s.timeouts++
+				isBroken = s.timeouts >= maxTimeouts
+			})
 		}
 		if isBroken {
 			c.broke(to, t.via)
@@ -136,7 +145,7 @@ func (c *Client) settleFor(to string, errs []error) {
 		}
 	}
 	if forged > 1 {
-		c.learn(to, func(s *server) { s.session.now, s.directAfter = wire.Session{}, time.Time{} })
+		c.learn(to, func(s *server) { s.now, s.owner, s.directAfter = wire.Session{}, nil, time.Time{} })
 	}
 }
 

@@ -14,6 +14,8 @@ import (
 type session struct {
 	// now is the session that the server's last answer named; the zero one before.
 	now wire.Session
+	// owner signs in place of Config.Private for this run of the server; nil until it has shown its key.
+	owner *wire.OwnerMAC
 	// oldUntil is until when a server that names no session is taken for one that knows version 1 alone.
 	oldUntil time.Time
 }
@@ -65,10 +67,27 @@ func (c *Client) sign(m *message, sequence uint64, held *credential) (s wire.Sig
 	}
 	s.Agent, s.UID = held.agent, held.uid
 	m.signature = s.String()
-	if c.cfg.Private != nil && s.Version == 2 && held.uid == "" {
+	switch {
+	case c.cfg.Private == nil || s.Version != 2 || held.uid != "":
+	case known.owner != nil:
+		m.owner = known.owner.Sign(m.purpose, m.signature)
+	default:
 		m.owner = wire.SignOwner(c.cfg.Private, m.purpose, c.cfg.Name, m.signature)
 	}
 	return s
+}
+
+// meet agrees on a key with a server that has shown its own.
+func (c *Client) meet(to string, answer *wire.RowAnswer) {
+	if c.cfg.Private == nil || !answer.Authentic || answer.OwnerKey == nil {
+		return
+	}
+	owner, _ := wire.NewOwnerMAC(c.cfg.Private, c.cfg.Name, answer.OwnerKey) // without one, signatures do
+	c.learn(to, func(s *server) {
+		if s.now.Start() == answer.Session {
+			s.owner = owner
+		}
+	})
 }
 
 // settles reports whether an agent acts on an answer of this status alone: it takes its message for delivered, or the
@@ -105,9 +124,12 @@ func (c *Client) resign(to string, a *answer, s wire.Signature) (again bool) {
 	now, err := wire.ParseSession(a.session)
 	named := err == nil
 	c.learn(to, func(known *server) {
+		if a.status == http.StatusForbidden || now.Start() != known.now.Start() { // it may not have that key
+			known.owner = nil
+		}
 		switch {
 		case named && (s.Version == 1 || s.Session != now):
-			known.session = session{now: now}
+			known.session = session{now: now, owner: known.owner}
 			again = a.status == http.StatusConflict || s.Version == 1 && a.status == http.StatusForbidden
 		case named && a.boot != "" && a.authentic:
 			again = c.raiseBoot(a.boot)

@@ -11,21 +11,36 @@ import (
 	"netchecker/mesh"
 )
 
-// ErrNoUpdates says that the server cannot read updates. It gets rows until an answer has an Ack.
+// ErrNoUpdates says that the server cannot read updates. It gets rows until an answer asks for a full update.
 var ErrNoUpdates = errors.New("server does not accept updates")
 
 // ErrBusy says that a server was reached, and is too busy to accept the message or to answer in time.
 var ErrBusy = errors.New("server is busy")
 
+// worthAGuess is the size of a full update from which it uses an index that the server may not know. Without, it is
+// eight times as long.
+const worthAGuess = 1024
+
+// leastTimeout is enough to try all relays.
+const leastTimeout = 4 * time.Second
+
 // PostUpdate encodes an update and posts it like PostRow. index is that of the agent's roster; it is used as far as the
 // server knows it. errors.Is tells ErrNoUpdates, ErrNoRows and ErrBusy.
+//
+// ctx needs no deadline. PostUpdate waits until the next update is due, and twice as long after each that the server
+// got and did not answer: to give up would waste the server's work on it, and cost it another connection.
 func (c *Client) PostUpdate(
 	ctx context.Context, to string, peers []string, u *mesh.Update, index *mesh.Index, roster uint64,
 ) (*wire.RowAnswer, Way, error) {
-	used := index // a full update is worth the guess: it is seven times as long without
-	if !u.IsFull() {
-		c.learn(to, func(s *server) { used = s.index })
-	}
+	used, timeout := index, max(leastTimeout, u.Head.Interval)
+	c.learn(to, func(s *server) {
+		if !u.IsFull() || len(u.Changes) < worthAGuess {
+			used = s.index
+		}
+		timeout <<= min(s.timeouts, maxTimeouts-1)
+	})
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	post := func() (*wire.RowAnswer, Way, error) {
 		return c.PostRow(ctx, to, peers, u.Head.Sequence, c.codec().EncodeUpdate(nil, u, used), roster)
 	}
@@ -40,6 +55,10 @@ func (c *Client) PostUpdate(
 	if err != nil {
 		return nil, way, err
 	}
+	if err := answer.Roster.Unpack(); err != nil {
+		return nil, way, fmt.Errorf("update to %q: answer: %w", to, err)
+	}
+	c.meet(to, answer)
 	if answer.Ack.Index == index.Hash() {
 		used = index
 	}

@@ -3,21 +3,28 @@ package client_test
 import (
 	"errors"
 	"net/http"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"netchecker/api"
 	"netchecker/api/client"
+	"netchecker/api/trust"
 	"netchecker/api/wire"
 	"netchecker/mesh"
 )
 
 func newUpdate(t *testing.T, sequence uint64) (*mesh.Update, *mesh.Index) {
-	dest := mesh.Dest{Key: mesh.Key{Node: "node2"}}.ID()
-	change := mesh.Change{Dest: dest, Cell: mesh.Cell{States: 1}}
-	return &mesh.Update{
+	u := &mesh.Update{
 		Head: mesh.Row{Source: newRow(t, sequence).Source, Sequence: sequence, Interval: time.Second},
-		Base: sequence - 1, Changes: []mesh.Change{change}, Digest: change.Digest(),
-	}, mesh.NewIndex([]mesh.DestID{dest})
+		Base: sequence - 1,
+	}
+	var ids []mesh.DestID
+	for agent := range uint64(2000) {
+		c := mesh.Change{Dest: mesh.DestID{Agent: agent}, Cell: mesh.Cell{States: 1}}
+		ids, u.Changes, u.Digest = append(ids, c.Dest), append(u.Changes, c), u.Digest+c.Digest()
+	}
+	return u, mesh.NewIndex(ids)
 }
 
 // The server has no roster, so it knows no index.
@@ -69,5 +76,56 @@ func TestPostUpdate_Errors(t *testing.T) {
 				t.Errorf("got %v and a wait of %v, want %v and %v", err, client.RetryAfter(err), tt.want, tt.after)
 			}
 		})
+	}
+}
+
+func TestPostUpdate_SignsOnceForEachRunOfAServer(t *testing.T) {
+	var handler atomic.Pointer[http.Handler]
+	var signed atomic.Int32
+	at := listen(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !wire.IsOwnerMAC(r.Header.Get(wire.OwnerHeader)) {
+			signed.Add(1)
+		}
+		(*handler.Load()).ServeHTTP(w, r)
+	}))
+	_, peer := newPeer(t, "node2", at)
+	c, sequence := newClient(t, withPrivate(t)), uint64(0)
+	breakWay(t, c, at, false)
+	for run := range 2 {
+		s, _ := newServer(t)
+		handler.Store(new(s.Handler()))
+		for i := range 5 {
+			sequence++
+			u, _ := newUpdate(t, sequence)
+			u.Base = 0
+			if _, _, err := c.PostUpdate(t.Context(), at, []string{peer}, u, nil, 0); err != nil {
+				t.Fatal(err)
+			}
+			if n := signed.Swap(0); (n > 0) != (i == 0) {
+				t.Errorf("run %d, update %d: %d requests with a signature", run, i, n)
+			}
+		}
+		u, _ := newUpdate(t, sequence+1)
+		if _, _, err := newClient(t, withPrivate(t)).PostUpdate(t.Context(), at, nil, u, nil, 0); err == nil {
+			t.Error("another holder of the secret reports under the name")
+		}
+	}
+}
+
+func TestPostUpdate_BringsTheRoster(t *testing.T) {
+	other := newRow(t, 1).Source
+	other.Name, other.Node, other.Zone = "agent-pod-2", "node2", "a"
+	roster := &mesh.Roster{Agents: []mesh.Member{{Agent: other}}}
+	s, err := api.New(api.Config{
+		Store: &memory{}, Matrix: mesh.NewMatrix(), Auth: trust.AuthSecret, Keys: keys, Log: quiet,
+		Roster: func() *mesh.Roster { return roster },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	u, _ := newUpdate(t, 1)
+	answer, _, err := newClient(t).PostUpdate(t.Context(), listen(t, s.Handler()), nil, u, nil, 0)
+	if err != nil || len(answer.Roster.Agents) != 1 || answer.Roster.Agents[0] != wire.RosterAgentOf(other) {
+		t.Errorf("%+v, %v", answer, err)
 	}
 }

@@ -26,6 +26,7 @@ type Trust interface {
 	CheckReport(m *wire.Message, r *wire.Report) (wire.Refusal, error)
 	CheckUnsigned(m *wire.Message, signed bool) (wire.Refusal, error)
 	Via(m *wire.Message, header http.Header, body []byte) string
+	OwnerKey(m *wire.Message, header http.Header) []byte
 	Accept(m *wire.Message, now time.Time) (fresh bool, why wire.Refusal, err error)
 	Sign(m *wire.Message, request, answer http.Header, status int, body []byte)
 }

@@ -26,7 +26,10 @@ func (s *Intake) terms() terms {
 	pace := mesh.PaceFor(agents, rate)
 	t := terms{share: min(time.Duration(float64(agents)/rate*float64(time.Second)), pace.Earliest)}
 	t.ack.SetPace(pace)
-	t.ack.Details, t.ack.Index = mesh.DetailsFor(agents), s.indexes.Follow(roster)
+	t.ack.Index = s.indexes.Follow(roster)
+	if details := mesh.DetailsFor(agents); details < mesh.MaxDetails {
+		t.ack.Details = details
+	}
 	return t
 }
 
@@ -59,4 +62,14 @@ func (s *Intake) postpone(m *wire.Message, t *terms) {
 	if ok && s.updates != nil && !m.IsCopy && m.Signed == m.Verified {
 		s.updates.Postpone(known.source.Key, s.cfg.Now().Add(t.ack.Pace().Latest))
 	}
+}
+
+// BusyUntil returns until when an agent may be missing only because the server was behind: its update may still wait,
+// or have been refused before the matrix had any to postpone. It is the zero time if the server never was.
+func (s *Intake) BusyUntil() time.Time {
+	behind := s.throttle.lastBehind()
+	if behind.IsZero() {
+		return behind
+	}
+	return behind.Add(s.terms().ack.Pace().Latest * 5 / 2)
 }

@@ -40,6 +40,9 @@ func (s *Intake) PostRow(c echo.Context) error {
 	if s.updates != nil {
 		answer.Ack = t.ack
 	}
+	if m.Update != nil {
+		answer.OwnerKey = s.cfg.Trust.OwnerKey(&m, c.Request().Header)
+	}
 	body, err := json.Marshal(answer)
 	if err != nil {
 		return err
@@ -177,18 +180,24 @@ func (s *Intake) keepRow(m *wire.Message, t *terms, size int) (wire.Refusal, err
 }
 
 // store gives a row or update to the matrix. An update without a base is no error: its answer asks for a full one.
-func (s *Intake) store(m *wire.Message, t *terms, now time.Time) (err error) {
-	inSync, isFull := true, m.Update == nil || m.Update.IsFull()
+func (s *Intake) store(m *wire.Message, t *terms, now time.Time) error {
 	if m.Update == nil {
-		err = s.cfg.Matrix.Put(m.Row, m.Via, now)
-	} else {
-		inSync, err = s.updates.Apply(m.Update, m.Via, now)
+		err := s.cfg.Matrix.Put(m.Row, m.Via, now)
+		if err == nil {
+			s.senders.accepted(m.Row, true, t.share, s.cfg.MaxAgents(), now)
+			t.ack.Full = true
+		}
+		return err
 	}
+	if m.Update.Index == t.ack.Index {
+		t.ack.Index = 0
+	}
+	inSync, err := s.updates.Apply(m.Update, m.Via, now)
 	hasNoBase := errors.Is(err, mesh.ErrNoBase)
 	if err != nil && !hasNoBase {
 		return err
 	}
-	lastFull := s.senders.accepted(m.Row, isFull, t.share, s.cfg.MaxAgents(), now)
+	lastFull := s.senders.accepted(m.Row, m.Update.IsFull(), t.share, s.cfg.MaxAgents(), now)
 	t.ack.Full = hasNoBase || !inSync && now.Sub(lastFull).Abs() >= resyncPause
 	if !hasNoBase {
 		t.ack.Sequence = m.Row.Sequence

@@ -29,6 +29,8 @@ type throttle struct {
 	rate float64
 	// lateWindows counts the last windows in which most messages were late.
 	lateWindows int
+	// behind is when the server last was.
+	behind time.Time
 	// These are of the present window.
 	began        time.Time
 	admitted     int
@@ -69,6 +71,13 @@ func (t *throttle) current() float64 {
 	return t.rate
 }
 
+// lastBehind returns when the server was last behind; the zero time if never.
+func (t *throttle) lastBehind() time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.behind
+}
+
 // adjust begins a new window if it is time. The caller holds mu.
 func (t *throttle) adjust(now time.Time) {
 	elapsed := now.Sub(t.began)
@@ -82,6 +91,9 @@ func (t *throttle) adjust(now time.Time) {
 		t.rate = max(slowDown*min(t.rate, float64(t.admitted)/elapsed.Seconds()), leastRate)
 	case t.lateWindows > behindAfter && (t.lateWindows-behindAfter)%slowDownPause == 0:
 		t.rate = max(slowDown*t.rate, leastRate)
+	}
+	if t.lateWindows >= behindAfter {
+		t.behind = now
 	}
 	t.began, t.admitted, t.prompt, t.late = now, 0, 0, 0
 }

@@ -74,6 +74,9 @@ func TestThrottle_SlowsAgentsDownAndRecovers(t *testing.T) {
 	if slowest < 10*time.Second || slowest > 30*time.Second {
 		t.Errorf("the slowest pace was %v; the server can do one update of each agent in 10 s", slowest)
 	}
+	if last := throttle.lastBehind().Sub(epoch); last < 30*time.Second || last > 100*time.Second {
+		t.Errorf("last behind after %v, want during the overload", last)
+	}
 	if rate := throttle.current(); rate != mesh.UpdateRate {
 		t.Errorf("a minute after the overload the rate is %.0f", rate)
 	}

@@ -44,6 +44,7 @@ type Gate struct {
 	runs runs
 	// sessions are what messages must be signed for.
 	sessions *sessions
+	owners   *wire.Owners
 	// said bounds the log lines on what was well signed and is refused.
 	said *rate.Limiter
 	// rates bound how often one agent has the server read and answer.
@@ -64,7 +65,7 @@ const messageRate, messageBurst = 20, 100
 // NewGate returns a gate that has seen no message yet.
 func NewGate(cfg Config) *Gate {
 	return &Gate{cfg: cfg, log: cfg.Log, runs: newRuns(cfg.MaxAgents),
-		sessions: newSessions(cfg.Now()), said: rate.NewLimiter(1, 20),
+		sessions: newSessions(cfg.Now()), owners: wire.NewOwners(cfg.MaxAgents), said: rate.NewLimiter(1, 20),
 		rates: guard.NewRates[stream](messageRate, messageBurst)}
 }
 
@@ -134,11 +135,20 @@ func (g *Gate) admitSession(m *wire.Message, header http.Header, text string) (w
 	}
 	if g.cfg.Auth == AuthSecret { // last, since it costs most: after a restart, all agents sign for another session
 		var err error
-		if m.Owner, err = wire.ParseOwner(header.Get(wire.OwnerHeader), m.Purpose, m.Name, text); err != nil {
+		if m.Owner, err = g.owners.Parse(header.Get(wire.OwnerHeader), m.Purpose, m.Name, text); err != nil {
 			return wire.WrongSignature, wire.Fail(http.StatusForbidden, err)
 		}
 	}
 	return 0, nil
+}
+
+// OwnerKey returns the key with which the agent of a message can prove its process more cheaply; nil if it does so
+// already, or need not.
+func (g *Gate) OwnerKey(m *wire.Message, header http.Header) []byte {
+	if m.Owner == (mesh.PublicKey{}) || wire.IsOwnerMAC(header.Get(wire.OwnerHeader)) {
+		return nil
+	}
+	return g.owners.Public()
 }
 
 func (g *Gate) keysOf(m *wire.Message) *wire.Keys {

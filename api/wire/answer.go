@@ -9,7 +9,7 @@ import (
 
 // RowAnswer is the answer to a row or update.
 type RowAnswer struct {
-	// Ack is zero from a server that accepts only rows.
+	// Ack is zero from a server that accepts only rows, and may be for a copy.
 	Ack    mesh.Ack      `json:"ack,omitzero"`
 	Roster RosterChanges `json:"roster"`
 	// Zones holds the zone of the agent's node, while the agent says that it is in another one.
@@ -37,6 +37,8 @@ type RowAnswer struct {
 	HoldEvidence bool `json:"hold_evidence,omitempty"`
 	// Throughput asks the agent to measure; nil for nothing. It stands in every answer until the result is here.
 	Throughput *ThroughputOrder `json:"throughput,omitempty"`
+	// OwnerKey is the key for NewOwnerMAC. It answers an update whose OwnerHeader had a signature.
+	OwnerKey []byte `json:"owner_key,omitempty"`
 	// Authorities are the public keys that certify members, as in a grant; none where nobody enrols.
 	Authorities [][]byte `json:"authorities,omitempty"`
 	// Time is the server's, by which certificates end.
@@ -77,10 +79,23 @@ type RosterChanges struct {
 	// several answers to be complete, and nothing follows from an agent's absence.
 	Full   bool          `json:"full"`
 	Agents []RosterAgent `json:"agents"`
+	// Packed has the agents in the answer to an update, see mesh.AppendAgent: it is cheaper to make and shorter. Unpack
+	// moves them to Agents.
+	Packed []byte `json:"packed,omitempty"`
 	// Known says that the server knows the same living agents as the row that it answers: the list leaves them out.
 	Known bool `json:"known,omitempty"`
 	// Gone names nodes that Kubernetes says no longer exist.
 	Gone []string `json:"gone"`
+}
+
+// Unpack moves the agents of Packed to Agents.
+func (r *RosterChanges) Unpack() error {
+	agents, err := mesh.ParseAgents(r.Packed)
+	for _, a := range agents {
+		r.Agents = append(r.Agents, RosterAgentOf(a))
+	}
+	r.Packed = nil
+	return err
 }
 
 // RosterAgent is an agent of the roster.

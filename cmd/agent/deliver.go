@@ -144,16 +144,12 @@ func (a *Agent) start(ctx context.Context, servers []string, head mesh.Row, now 
 func (a *Agent) post(
 	ctx context.Context, d *delivery, peers []string, roster uint64, knows mesh.TableHash,
 ) (answer *wire.RowAnswer, err error) {
-	timeout := core.RowTimeout
-	if d.update != nil { // to give up before the next is due would only cost a busy server another connection
-		timeout = max(timeout, d.update.Head.Interval)
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 	if d.update != nil {
 		answer, _, err = a.client.PostUpdate(ctx, d.at, peers, d.update, d.plan.Index, roster)
 		return answer, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, core.RowTimeout)
+	defer cancel()
 	postRow := func(withTable bool) {
 		body := a.codec.Encode(nil, d.row, withTable)
 		answer, _, err = a.client.PostRow(ctx, d.at, peers, d.row.Sequence, body, roster)
@@ -257,7 +253,7 @@ func (a *Agent) accepted(d *delivery, now time.Time) {
 		s.sender.RowAccepted(now, d.plan.Nodes)
 		s.knows = d.row.Table.Hash()
 	}
-	s.wantsRows = answer.Ack == mesh.Ack{}
+	s.wantsRows = !answer.Authentic || d.row != nil && !answer.Ack.Full
 	s.Told(d.read, answer.Session, now)
 	if answer.Authentic {
 		a.obey(s, answer, head.Known)

@@ -106,7 +106,7 @@ func TestAgent_FollowsAServerThatIsUpgradedAndRestarted(t *testing.T) {
 		want  string
 		reply func(received) (int, wire.RowAnswer)
 	}{
-		{"full", released}, {"row", released}, {"row", acknowledge},
+		{"full", released}, {"row", released}, {"row", restarted},
 		{"full", acknowledge}, {"delta", restarted}, {"full", acknowledge}, {"delta", acknowledge},
 	} {
 		got := "row"
