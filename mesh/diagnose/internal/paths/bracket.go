@@ -112,9 +112,32 @@ func (d *Diagnosis) bestWalk() (best *followed) {
 	return best
 }
 
+// replyWalk follows what a pod replies to a host: to the address of the host's tunnel, if the request came by one.
+func (in *Input) replyWalk(from, to int) *followed {
+	p := in.path(direction{from, to})
+	if l := p.Tunnel(); l != nil {
+		for _, own := range l.Addrs {
+			if own.Addr().Is6() == p.To.HostAddr.Is6() && !own.Addr().IsLinkLocalUnicast() {
+				p.To.HostAddr = own.Addr()
+			}
+		}
+	}
+	p.FromPod, p.ToPod = true, false
+	f := &followed{direction: direction{from, to}, hops: p.Follow()}
+	for i, h := range f.hops {
+		if h.State == walk.Broken { // there is no healthy walk to compare it with
+			f.hops[i] = walk.Hop{Name: h.Name, Node: h.Node, State: walk.NotTold, Fact: h.Fact}
+		}
+	}
+	return f
+}
+
 // shownWalk returns the walk of the finding and its path. No hop that may be at fault has the state ok.
 func (d *Diagnosis) shownWalk() ([]walk.Hop, causes.Selector) {
-	f := d.bestWalk()
+	f, kind := d.bestWalk(), d.kindToFollow()
+	if f == nil && kind == hp && len(d.walks) > 0 && d.isDrop && d.layer() == walk.Input {
+		f, kind = d.replyWalk(d.walks[0].from+d.walks[0].to-d.Culprit, d.Culprit), ph
+	}
 	if f == nil {
 		return nil, causes.Selector{}
 	}
@@ -134,7 +157,7 @@ func (d *Diagnosis) shownWalk() ([]walk.Hop, causes.Selector) {
 		h.Packet = packet
 	}
 	return hops, causes.Selector{
-		Path: d.kindToFollow().String(), Source: d.Name(f.from), Destination: d.Name(f.to),
+		Path: kind.String(), Source: d.Name(f.from), Destination: d.Name(f.to),
 		Family: d.Stats.Family.String(),
 	}
 }

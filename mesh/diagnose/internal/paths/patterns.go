@@ -171,7 +171,7 @@ var (
 		Check: checkReverse}
 	offloads = message.Possible{Text: "a faulty offload{there}", At: walk.Uplink | walk.Tunnel,
 		Check: "ethtool -k DEV; nstat -az | grep -i csum"}
-	queues = message.Possible{Text: "a queue or rate limit{there}", At: walk.Uplink | walk.Tunnel | walk.PodLink,
+	queues = message.Possible{Text: "traffic shaping{there}", At: walk.Uplink | walk.Tunnel | walk.PodLink,
 		Check: "tc -s qdisc"}
 	busyCPU      = message.Possible{Text: "a busy or throttled CPU{there}", Check: "top"}
 	physicalLink = message.Possible{Text: "a cable, port or link on the way", At: walk.Uplink | walk.Network,
