@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"netchecker/mesh"
@@ -112,35 +111,15 @@ func (f *Finding) Headline() string { return fmt.Sprintf("%s: %s", f.Severity, f
 // Compare orders findings: open before closed, then by severity, weight and place, so that lists
 // are the same however they came about.
 func (f *Finding) Compare(other *Finding) int {
-	if a, b := f.ClosedAt == nil, other.ClosedAt == nil; a != b {
-		if a {
-			return -1
+	rank := func(f *Finding) int {
+		severities := []causes.Severity{causes.Info, causes.Warning, causes.Critical}
+		if f.ClosedAt == nil {
+			return slices.Index(severities, f.Severity) + len(severities) + 1
 		}
-		return 1
+		return slices.Index(severities, f.Severity)
 	}
-	if c := severityRank(f.Severity) - severityRank(other.Severity); c != 0 {
-		return c
-	}
-	if f.Explains != other.Explains {
-		return other.Explains - f.Explains
-	}
-	if c := slices.Compare(f.Location.Nodes, other.Location.Nodes); c != 0 {
-		return c
-	}
-	if c := strings.Compare(string(f.Kind), string(other.Kind)); c != 0 {
-		return c
-	}
-	return strings.Compare(f.ID, other.ID)
-}
-
-func severityRank(s causes.Severity) int {
-	switch s {
-	case causes.Critical:
-		return 0
-	case causes.Warning:
-		return 1
-	}
-	return 2
+	return cmp.Or(rank(other)-rank(f), other.Explains-f.Explains,
+		slices.Compare(f.Location.Nodes, other.Location.Nodes), cmp.Compare(f.Kind, other.Kind), cmp.Compare(f.ID, other.ID))
 }
 
 // findingOf converts an alert for the API, where lists are empty instead of null.

@@ -1,6 +1,7 @@
 package walk
 
 import (
+	"cmp"
 	"strings"
 
 	"netchecker/mesh/diagnose/internal/dataplane"
@@ -30,11 +31,11 @@ func (f *follower) arrival() {
 	case isRefused && isSure:
 		f.broken(
 			Arrival, e, ReversePath, "reverse path filter on "+dev,
-			"refuses "+f.source().String()+", the way back is "+orNone(a.Back),
+			"refuses "+f.source().String()+", the way back is "+cmp.Or(a.Back, "none"),
 			"accepts it",
 		)
 	case f.toOpaque != "":
-		f.add(Hop{Name: Arrival, Node: e.Node, State: Opaque, Fact: "packets that arrive", Value: f.toOpaque})
+		f.opaqueHop(Arrival, e, "packets that arrive", f.toOpaque)
 	case dev == "" || isRefused:
 		f.untold(Arrival, e, "packets that arrive")
 	default:
@@ -42,16 +43,7 @@ func (f *follower) arrival() {
 			f.broken(Arrival, e, NoForwarding, name, "0", "1")
 			return
 		}
-		f.add(
-			Hop{
-				Name:    Arrival,
-				Node:    e.Node,
-				State:   OK,
-				Fact:    "packets that arrive by " + dev,
-				Value:   "routed",
-				guessed: a == nil,
-			},
-		)
+		f.routed(Arrival, e, "packets that arrive by "+dev, a)
 	}
 }
 
@@ -71,13 +63,6 @@ func (f *follower) isIdle(s *evidence.Snapshot, dev string) bool {
 	}
 	f.linkDown(Arrival, f.To, l.Name, what, value)
 	return true
-}
-
-func orNone(dev string) string {
-	if dev == "" {
-		return "none"
-	}
-	return dev
 }
 
 // tunnelArrival looks at the other end of the tunnel, and reports whether it has said something.
@@ -161,7 +146,7 @@ func (f *follower) delivery() {
 	}
 	switch {
 	case f.toOpaque != "":
-		f.add(Hop{Name: Delivery, Node: e.Node, State: Opaque, Fact: fact, Value: f.toOpaque})
+		f.opaqueHop(Delivery, e, fact, f.toOpaque)
 	case w.specified && !w.special: // out of the node again
 		f.broken(Delivery, e, NoRoute, fact, w.String(), "a route to the pod's link")
 	default:

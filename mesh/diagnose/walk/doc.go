@@ -1,5 +1,4 @@
-// Package walk follows a packet through both nodes of a path, hop by hop, by what the nodes' own
-// kernels say of it. A hop is ok, broken, opaque (something takes the packet that nobody can look
-// into) or not told. It is pure: it looks at snapshots and decides nothing about causes. Comparing a
-// walk that fails with healthy ones beside it shows the first hop that only the failing one lacks.
+// Package walk follows a packet through both nodes of a path, hop by hop, by the look-ups of their kernels. A look-up
+// shows how a hop is configured, not that packets pass it. Comparing a failing walk with healthy ones shows the first
+// hop that only it has broken; the package decides nothing about causes.
 package walk

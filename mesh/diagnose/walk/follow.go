@@ -77,18 +77,17 @@ func (f *follower) refused(name string, e *End, fact string, w *way) {
 
 // linkDown is broken for an interface that does not carry packets.
 func (f *follower) linkDown(name string, e *End, device, fact, value string) {
-	f.add(
-		Hop{
-			Name:     name,
-			Node:     e.Node,
-			State:    Broken,
-			Fact:     fact,
-			Value:    value,
-			Expected: "up",
-			Device:   device,
-			problem:  LinkDown,
-		},
-	)
+	f.broken(name, e, LinkDown, fact, value, "up")
+	f.hops[len(f.hops)-1].Device = device
+}
+
+func (f *follower) opaqueHop(name string, e *End, fact, why string) {
+	f.add(Hop{Name: name, Node: e.Node, State: Opaque, Fact: fact, Value: why})
+}
+
+// routed is ok for a packet that enters a node. answer is the kernel's about this very packet, or nil.
+func (f *follower) routed(name string, e *End, fact string, answer *evidence.Answer) {
+	f.add(Hop{Name: name, Node: e.Node, State: OK, Fact: fact, Value: "routed", guessed: answer == nil})
 }
 
 func (f *follower) ok(name string, e *End, fact, value string) {
@@ -234,20 +233,11 @@ func (f *follower) intoNode() {
 	}
 	switch {
 	case f.opaque != "":
-		f.add(Hop{Name: IntoNode, Node: e.Node, State: Opaque, Fact: fact, Value: f.opaque})
+		f.opaqueHop(IntoNode, e, fact, f.opaque)
 	case a == nil && !known:
 		f.untold(IntoNode, e, fact)
 	default:
-		f.add(
-			Hop{
-				Name:    IntoNode,
-				Node:    e.Node,
-				State:   OK,
-				Fact:    fact,
-				Value:   "routed",
-				guessed: a == nil,
-			},
-		)
+		f.routed(IntoNode, e, fact, a)
 	}
 }
 

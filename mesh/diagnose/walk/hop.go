@@ -152,7 +152,7 @@ func First(hops []Hop, healthy [][]Hop, before []Hop) *Hop {
 			return h.strayed(beside)
 		case h.hasLostRoute(was, beside):
 			return h.unrouted(was, beside)
-		case h.State == Broken && !anyBroken(beside) && !slices.ContainsFunc(was, h.isAsBroken):
+		case h.State == Broken && !slices.ContainsFunc(beside, isBroken) && !slices.ContainsFunc(was, h.isAsBroken):
 			if h.Expected == "" {
 				h.Expected, h.example = h.usual(beside)
 			}
@@ -254,14 +254,7 @@ func hopsNamed(name string, all [][]Hop) (list []Hop) {
 	return list
 }
 
-func anyBroken(list []Hop) bool {
-	for i := range list {
-		if list[i].State == Broken {
-			return true
-		}
-	}
-	return false
-}
+func isBroken(h Hop) bool { return h.State == Broken }
 
 // usual is what a healthy way has in the hop's place, and which way that is.
 func (h *Hop) usual(list []Hop) (value, example string) {

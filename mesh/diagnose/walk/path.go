@@ -137,22 +137,11 @@ func (p *Path) twinOf(l *evidence.Link) *evidence.Link {
 	return nil
 }
 
-// tunnels are the kinds of links that put a packet into another.
-var tunnels = map[string]bool{
-	"vxlan":     true,
-	"geneve":    true,
-	"ipip":      true,
-	"sit":       true,
-	"gre":       true,
-	"ip6tnl":    true,
-	"ip6gre":    true,
-	"wireguard": true,
-	"tun":       true,
-	"bareudp":   true,
-}
-
 // IsTunnel reports whether links of a kind put a packet into another.
-func IsTunnel(kind string) bool { return tunnels[kind] }
+func IsTunnel(kind string) bool {
+	return slices.Contains(
+		[]string{"vxlan", "geneve", "ipip", "sit", "gre", "ip6tnl", "ip6gre", "wireguard", "tun", "bareudp"}, kind)
+}
 
 func isTunnel(l *evidence.Link) bool { return IsTunnel(l.Kind) }
 

@@ -92,7 +92,7 @@ var hidden = map[string]string{
 func hidesEnds(l *evidence.Link) bool { return hidden[l.Kind] != "" }
 
 func (f *follower) opaqueTunnel(l *evidence.Link, why string) {
-	f.add(Hop{Name: Encapsulation, Node: f.From.Node, State: Opaque, Fact: "link " + l.Name, Value: why})
+	f.opaqueHop(Encapsulation, f.From, "link "+l.Name, why)
 	f.outer = f.To.HostAddr
 }
 
@@ -101,15 +101,7 @@ func (f *follower) routeEncap() {
 		f.remoteEnd("tunnel end in the route", f.out.outer)
 		return
 	}
-	f.add(
-		Hop{
-			Name:  Encapsulation,
-			Node:  f.From.Node,
-			State: Opaque,
-			Fact:  "encapsulation by the route",
-			Value: f.out.encap,
-		},
-	)
+	f.opaqueHop(Encapsulation, f.From, "encapsulation by the route", f.out.encap)
 }
 
 // vxlan follows next hop, link address and forwarding entry to the outer address.
@@ -208,9 +200,7 @@ func (f *follower) remoteEnd(fact string, outer netip.Addr) {
 	switch {
 	case outer == f.To.HostAddr:
 		f.ok(Encapsulation, e, fact, outer.String())
-	case f.To.Host == nil:
-		f.untold(Encapsulation, e, fact)
-	case f.To.Host.Holder(outer) == nil && !(f.To.Host.HasRead("addresses") && f.To.Host.HasRead("links")):
+	case f.To.Host == nil, f.To.Host.Holder(outer) == nil && !(f.To.Host.HasRead("addresses") && f.To.Host.HasRead("links")):
 		f.untold(Encapsulation, e, fact)
 	case f.isOutside(outer):
 		f.broken(
