@@ -161,3 +161,21 @@ func TestWalk_BracketsTheLoss(t *testing.T) {
 		})
 	}
 }
+
+// After a repair, the paths show loss and the counters show drops for a while.
+func TestWalk_CountersOfARepairedFilterOpenNoFinding(t *testing.T) {
+	w := startWithEvidence(t, 5)
+	counts := onSick(func(s *evidence.Snapshot) { grow(s, evidence.IPOutRequests, 230) })
+	intoPod := func(e effect) fault {
+		return fault{evidence: counts, path: func(from, to place) (effect, bool) {
+			return e, from.node != sick && to == place{sick, mesh.Pod}
+		}}
+	}
+	w.inject(intoPod(dies(true, false)))
+	w.run(14 * time.Second)
+	w.faults = []fault{intoPod(effect{lossy: 0.3, forth: true})}
+	w.run(10 * time.Second)
+	w.heal()
+	w.run(10 * time.Second)
+	w.onlyEver(causes.PodIngressBlocked)
+}

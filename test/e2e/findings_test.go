@@ -80,7 +80,7 @@ var verdicts = []verdict{
 
 // beyond are faults that the diagnosis was not made for: NETCHECKER_FAULTS=beyond.
 var beyond = []verdict{
-	{"one-way", 2, "one_way", "", "k,b", false, 3},
+	{"one-way", 2, "one_way", "underlay_filtered", "k,b", false, 3},
 	{"ipsec-block", 2, "one_way", "ipsec_drops", "k,b", false, 3},
 	{"sg-tcp-only", 1, "node_unreachable", "udp_filtered", "k", false, 3},
 	{"input-drop", 1, "port_blocked", "host_firewall_drops", "k", true, 3},

@@ -200,7 +200,8 @@ func (f *follower) remoteEnd(fact string, outer netip.Addr) {
 	switch {
 	case outer == f.To.HostAddr:
 		f.ok(Encapsulation, e, fact, outer.String())
-	case f.To.Host == nil, f.To.Host.Holder(outer) == nil && !(f.To.Host.HasRead("addresses") && f.To.Host.HasRead("links")):
+	case f.To.Host == nil, f.To.Host.Holder(outer) == nil && !(f.To.Host.HasRead("addresses") &&
+		f.To.Host.HasRead("links")):
 		f.untold(Encapsulation, e, fact)
 	case f.isOutside(outer):
 		f.broken(

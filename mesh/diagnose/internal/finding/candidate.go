@@ -33,6 +33,8 @@ type Candidate struct {
 	// Class is how its paths fail: locate.Fine if it is not about paths.
 	Class locate.Class
 	Proof causes.Proof
+	// IsByCounter is set if the proof is a count of dropped packets, which outlasts the repair of any fault that drops.
+	IsByCounter bool
 	// At is where the cause lies, on AtNodes or else on the culprit; 0 if it is on no packet's way.
 	At      walk.Layer
 	AtNodes []string
@@ -135,6 +137,9 @@ func (c *Candidate) SameMessage(o *Candidate) bool {
 func (c *Candidate) Narrows(o *Candidate) bool {
 	return c.Kind == o.Kind && c.Cause == o.Cause && len(c.Nodes) < len(o.Nodes) && Subset(c.Nodes, o.Nodes)
 }
+
+// MayBeRemnant reports whether the candidate rests on nothing that a repaired fault does not leave behind.
+func (c *Candidate) MayBeRemnant() bool { return c.Proof < causes.Answered || c.IsByCounter }
 
 // CutsOff reports whether the candidate's nodes cannot be reached at all.
 func (c *Candidate) CutsOff() bool {

@@ -189,7 +189,7 @@ func isSideEffect(s Source, t *target) bool {
 
 func isConclusive(s Source) bool    { return s.Proof == causes.Shown || s.Suspect.BlocksInbound }
 func isInconclusive(t *target) bool { return t.Proof != causes.Shown || t.Suspect.IsSecondary }
-func isUnproven(t *target) bool     { return t.Proof < causes.Answered && t.Weight > 0 }
+func isUnproven(t *target) bool     { return t.MayBeRemnant() && t.Weight > 0 }
 func isUnprovenLoss(t *target) bool { return isUnproven(t) && t.Class == locate.Lossy }
 
 func isLocalPathFault(t *target) bool {

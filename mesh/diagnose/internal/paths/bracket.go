@@ -112,9 +112,14 @@ func (d *Diagnosis) bestWalk() (best *followed) {
 	return best
 }
 
-// replyWalk follows what a pod replies to a host: to the address of the host's tunnel, if the request came by one.
-func (in *Input) replyWalk(from, to int) *followed {
-	p := in.path(direction{from, to})
+// replyWalk follows the replies of a pod to a host that drops them, or returns nil. They go to the address of the
+// host's tunnel if the request came by one.
+func (d *Diagnosis) replyWalk() *followed {
+	if d.kindToFollow() != hp || len(d.walks) == 0 || !d.isDrop || d.layer() != walk.Input {
+		return nil
+	}
+	f := &followed{direction: direction{d.walks[0].from + d.walks[0].to - d.Culprit, d.Culprit}}
+	p := d.path(f.direction)
 	if l := p.Tunnel(); l != nil {
 		for _, own := range l.Addrs {
 			if own.Addr().Is6() == p.To.HostAddr.Is6() && !own.Addr().IsLinkLocalUnicast() {
@@ -123,7 +128,7 @@ func (in *Input) replyWalk(from, to int) *followed {
 		}
 	}
 	p.FromPod, p.ToPod = true, false
-	f := &followed{direction: direction{from, to}, hops: p.Follow()}
+	f.hops = p.Follow()
 	for i, h := range f.hops {
 		if h.State == walk.Broken { // there is no healthy walk to compare it with
 			f.hops[i] = walk.Hop{Name: h.Name, Node: h.Node, State: walk.NotTold, Fact: h.Fact}
@@ -135,8 +140,8 @@ func (in *Input) replyWalk(from, to int) *followed {
 // shownWalk returns the walk of the finding and its path. No hop that may be at fault has the state ok.
 func (d *Diagnosis) shownWalk() ([]walk.Hop, causes.Selector) {
 	f, kind := d.bestWalk(), d.kindToFollow()
-	if f == nil && kind == hp && len(d.walks) > 0 && d.isDrop && d.layer() == walk.Input {
-		f, kind = d.replyWalk(d.walks[0].from+d.walks[0].to-d.Culprit, d.Culprit), ph
+	if f == nil {
+		f, kind = d.replyWalk(), ph
 	}
 	if f == nil {
 		return nil, causes.Selector{}

@@ -15,7 +15,7 @@ import (
 // candidate converts a diagnosis for the later stages.
 func (d *Diagnosis) candidate(isDualStack, fewReport bool) *finding.Candidate {
 	c := &finding.Candidate{
-		Class: d.Class, Proof: d.Proof, Weight: d.Weight, IsPartial: d.Partial,
+		Class: d.Class, Proof: d.Proof, Weight: d.Weight, IsPartial: d.Partial, IsByCounter: d.counted != "",
 		IsOneFamily: isDualStack, Family: d.Stats.Family,
 		For: cmp.Or(d.rule.For, d.hold()), Awaits: d.awaits(),
 		Message: d.text, Claims: d.claims, Variant: d.variant(), Suspect: d.suspect(fewReport),

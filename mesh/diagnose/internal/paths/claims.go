@@ -35,6 +35,9 @@ func (d *Diagnosis) observed() string {
 		text += ", while " + healthy.Subject + " work"
 	}
 	sentences := []string{text + "."}
+	if d.IsWall && !touches(&d.Cells, hh) {
+		sentences = append(sentences, "New connections to the node itself fail as well.")
+	}
 	if peers := d.somePeers(); peers != nil {
 		sentences = append(sentences, "This affects "+d.Names(peers)+".")
 	}

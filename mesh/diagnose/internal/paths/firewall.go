@@ -41,7 +41,7 @@ var firewallRules = []Rule{
 	{
 		Kind: causes.PortBlocked, Symptoms: atWalls, Eval: walled, Possible: likely(hostFirewall, networkFilter),
 		Title:  "New connections to {node}[[ and its pods||]] are blocked",
-		Detail: "{observed} New connections to the node itself fail as well.", Remediation: checkCandidates,
+		Detail: "{observed}", Remediation: checkCandidates,
 	},
 	{
 		Cause: causes.ForwardDropped, Kind: causes.ForwardingBroken, Symptoms: AtForwarding, Eval: forwardRuleDrops,

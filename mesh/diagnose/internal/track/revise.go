@@ -112,7 +112,7 @@ func (a *alert) spreadsTo(c *finding.Candidate) bool {
 
 // mayBeRecovery reports whether a rival diagnosis that has been held for a time may only show that the fault ends.
 func (t *Tracker) mayBeRecovery(a *alert, c *finding.Candidate, held time.Duration) bool {
-	isUnproven := c.Proof < causes.Answered
+	isUnproven := c.MayBeRemnant()
 	switch {
 	case isUnproven && t.isFading(a):
 		return true

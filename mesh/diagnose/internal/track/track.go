@@ -226,7 +226,8 @@ func (a *alert) jumpsTo(c *finding.Candidate) bool {
 // blamesStaleCounters reports whether a filter is blamed at a node that was just down. Its counters still show the
 // packets that it refused for lack of a route.
 func (t *Tracker) blamesStaleCounters(a *alert, c *finding.Candidate) bool {
-	return c.Kind == causes.PortBlocked && t.now.Sub(a.wasDown) < t.timing.scale(recovery)
+	isFilter := c.Kind == causes.PortBlocked || c.IsByCounter && !c.CutsOff()
+	return isFilter && t.now.Sub(a.wasDown) < t.timing.scale(recovery)
 }
 
 // hasLasted reports whether a pending alert is old enough to fire. It waits a little for other candidates to settle.
