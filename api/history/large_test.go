@@ -90,3 +90,29 @@ func TestHistory_LeavesOutSourcesWithTooManyBadPaths(t *testing.T) {
 		t.Errorf("%+v, %v: want an incomplete page without changes of agents", page, err)
 	}
 }
+
+func TestHistory_ManyBadPathsDelayDetailsButNoState(t *testing.T) {
+	w := newWorld(t, 10)
+	h, _ := open(t, nil)
+	for _, from := range w.agents {
+		for _, to := range w.agents[10:] {
+			w.bad[[2]mesh.Key{from.Key, to.Key}] = dead()
+		}
+	}
+	// isCurrent records a moment later, and reports whether the history then shows what the matrix shows.
+	isCurrent := func(after time.Duration) bool {
+		w.pass(after)
+		h.Record(w.view(), nil, w.now)
+		v, err := h.View(t.Context(), w.now)
+		return err == nil && picture(v) == picture(w.view())
+	}
+	isCurrent(time.Second)
+	pair, turned := [2]mesh.Key{w.agents[0].Key, w.agents[10].Key}, dead()
+	turned[probe.UDP].Forward = 0
+	if w.bad[pair] = turned; isCurrent(time.Millisecond) || !isCurrent(5*time.Millisecond) {
+		t.Error("among 190 bad paths, another direction should wait for 3 ms")
+	}
+	if delete(w.bad, pair); !isCurrent(time.Millisecond) {
+		t.Error("a change of state was not recorded at once")
+	}
+}

@@ -17,6 +17,8 @@ const (
 	// thousands of nodes that falls apart, only sources with no more than their equal share are recorded. The paths of
 	// the others are unknown in the past, and the answers say that they are incomplete.
 	maxBad = 2 << 20
+	// rereadsPerMilli bounds how many paths are read again although their state is the same.
+	rereadsPerMilli = 50
 )
 
 // observer compares views with the state it keeps. It is not safe for concurrent use.
@@ -26,41 +28,44 @@ type observer struct {
 	// ids holds the number of each agent of the last view.
 	ids []uint32
 	// rows are the rows last seen, by number: a row that is still the same needs no second look.
-	rows []rowID
+	rows []seenRow
 	// unsettled are sources with looks to be renewed, by when.
 	unsettled map[uint32]int64
 	// leftOut says that more paths are not ok than can be recorded.
 	leftOut bool
-	fresh   []mark
+	// total is how many paths of the last view were to be recorded.
+	total int
+	fresh []mark
 }
 
-// rowID tells one row of a source from the next. The zero value stands for none.
-type rowID struct {
-	received int64
-	sequence uint64
+// seenRow is the row of a source that was last read. The zero value stands for none.
+type seenRow struct {
+	received           int64
+	sequence, revision uint64
+	doubt              mesh.Doubt
+	// at is when it was read, in Unix ms.
+	at int64
 }
 
 func newObserver(most int) *observer {
 	return &observer{state: newState(), most: most, unsettled: map[uint32]int64{}}
 }
 
-// observe takes in a view and returns what has changed; at is its moment in Unix ms. It reads only the rows that are
-// new and that have, or had, paths that are not ok.
+// observe takes in a view and returns what has changed; at is its moment in Unix ms. It reads only the rows that
+// have, or had, paths that are not ok.
 func (o *observer) observe(v *mesh.View, at int64) (agents []agentRecord, sources []sourceRecord) {
 	agents, again := o.observeAgents(v, at)
 	for i, id := range o.ids {
 		if o.agents[id].IsUnrecorded {
-			o.rows[id] = rowID{}
+			o.rows[id] = seenRow{}
 			continue
 		}
 		if o.agents[id].Report != mesh.Reporting {
 			continue
 		}
-		row, _ := v.RowOf(i)
-		_, received := v.Reported(i)
-		latest := rowID{received.UnixNano(), row.Sequence}
+		latest, isNeeded := o.latestRow(v, i, at, again)
 		due, waiting := o.unsettled[id]
-		if latest == o.rows[id] && !again && (!waiting || due > at) {
+		if !isNeeded && (!waiting || due > at) {
 			continue
 		}
 		if waiting && due <= at {
@@ -75,6 +80,19 @@ func (o *observer) observe(v *mesh.View, at int64) (agents []agentRecord, source
 	}
 	slices.SortFunc(sources, func(a, b sourceRecord) int { return cmp.Compare(a.id, b.id) })
 	return agents, sources
+}
+
+// latestRow returns the row of agent i, and whether it must be read. One in which no path has changed its state can
+// only differ in details, such as the direction of loss, and waits the longer the more paths are not ok.
+func (o *observer) latestRow(v *mesh.View, i int, at int64, again bool) (latest seenRow, isNeeded bool) {
+	row, _ := v.RowOf(i)
+	_, received := v.Reported(i)
+	latest, seen := seenRow{received.UnixNano(), row.Sequence, v.Revision(i), row.Doubt, at}, o.rows[o.ids[i]]
+	if seen == (seenRow{}) || latest.revision != seen.revision || latest.doubt != seen.doubt {
+		return latest, true
+	}
+	isNew := again || latest.received != seen.received || latest.sequence != seen.sequence
+	return latest, isNew && at-seen.at >= int64(o.total/rereadsPerMilli)
 }
 
 // toRecord is how many paths of agent i there are to record. Those of an agent that does not report stay as they were.
@@ -102,8 +120,11 @@ func (o *observer) pastAgents(v *mesh.View) []mesh.PastAgent {
 	// To resume only at half keeps a total near the limit from recording millions of paths again and again.
 	o.leftOut = total > o.most || o.leftOut && total > o.most/2
 	for i := range out {
-		out[i].IsUnrecorded = o.leftOut && counts[i] > o.most/len(out)
+		if out[i].IsUnrecorded = o.leftOut && counts[i] > o.most/len(out); out[i].IsUnrecorded {
+			total -= counts[i]
+		}
 	}
+	o.total = total
 	return out
 }
 
@@ -152,7 +173,7 @@ func (o *observer) observeAgents(v *mesh.View, at int64) (out []agentRecord, aga
 			r := agentRecord{uint32(id), o.agents[id]}
 			r.gone = true
 			o.applyAgent(r)
-			out, o.rows[id] = append(out, r), rowID{}
+			out, o.rows[id] = append(out, r), seenRow{}
 		}
 	}
 	slices.SortFunc(out, func(a, b agentRecord) int { return cmp.Compare(a.id, b.id) })
@@ -161,14 +182,14 @@ func (o *observer) observeAgents(v *mesh.View, at int64) (out []agentRecord, aga
 
 func (o *observer) grow() {
 	for len(o.rows) < len(o.agents) {
-		o.rows = append(o.rows, rowID{})
+		o.rows = append(o.rows, seenRow{})
 	}
 }
 
 // observePaths compares the paths of agent i with what is known of them.
 func (o *observer) observePaths(v *mesh.View, i int, at int64) (out []change) {
 	id := o.ids[i]
-	isNew := o.rows[id] == rowID{}
+	isNew := o.rows[id] == seenRow{}
 	fresh, old := o.look(v, i), o.bad[id]
 	for a, b := 0, 0; a < len(old) || b < len(fresh); {
 		switch {
@@ -251,7 +272,7 @@ func (o *observer) look(v *mesh.View, i int) []mark {
 func (o *observer) renumber() {
 	moved := o.compact()
 	rows, unsettled := o.rows, o.unsettled
-	o.rows, o.unsettled = make([]rowID, len(o.agents)), map[uint32]int64{}
+	o.rows, o.unsettled = make([]seenRow, len(o.agents)), map[uint32]int64{}
 	for from, to := range moved {
 		if int(to) < len(o.agents) {
 			o.rows[to] = rows[from]
