@@ -230,11 +230,21 @@ func (list endpoints) reports(of status) (out []report) {
 
 // agents returns those that report a status, sorted.
 func (list endpoints) agents(of status) (agents []int) {
-	for _, r := range list.reports(of) {
-		agents = append(agents, r.agent)
+	if len(list) == 0 {
+		return nil
 	}
-	slices.Sort(agents)
-	return slices.Compact(agents)
+	has := make([]bool, list[0].view.Len())
+	for _, p := range list {
+		for _, r := range p.reports {
+			has[r.agent] = has[r.agent] || r.status&of != 0
+		}
+	}
+	for agent := range has {
+		if has[agent] {
+			agents = append(agents, agent)
+		}
+	}
+	return agents
 }
 
 // nodes returns those that report a status, sorted.
