@@ -111,17 +111,20 @@ func (w *lossyWorld) wait(d time.Duration) (found []Finding, first time.Duration
 }
 
 func TestServices_LossAddsUpAcrossAgents(t *testing.T) {
-	for _, part := range []string{"server-vip", "dns-vip"} {
+	for part, c := range map[string]struct {
+		share float64
+		title string
+	}{"server-vip": {1.0 / 3, `^(25|33|50) % of requests`}, "dns-vip": {2.0 / 3, `^(50|67|75) % of requests`}} {
 		var delays []time.Duration
 		inLossyWorld(t, part, func(w *lossyWorld) bool {
-			w.loseShare(part, 1.0/3)
+			w.loseShare(part, c.share)
 			found, first := w.wait(40 * time.Second)
 			delays = append(delays, first)
 			w.lose(nil)
 			left, _ := w.wait(25 * time.Second)
 			return len(found) == 1 && len(w.seen) == 1 && len(left) == 0 &&
 				found[0].Location.Scope == locate.ScopeCluster && found[0].Severity == causes.Critical &&
-				regexp.MustCompile(`^(25|33|50) % of requests`).MatchString(found[0].Title)
+				regexp.MustCompile(c.title).MatchString(found[0].Title)
 		})
 		if median := locate.Median(delays); median > 15*time.Second {
 			t.Errorf("%s: found after %v, want 15 s at most", part, delays)

@@ -103,25 +103,29 @@ func (s *service) pool() {
 	for _, p := range s.with(tainted | lossy) {
 		nodes := slices.DeleteFunc(endpoints{p}.nodes(tainted|lossy),
 			func(n string) bool { return s.losing[n].rises == 0 })
-		isShared := len(nodes) >= fewNodes && 3*len(nodes) >= s.clientNodes
+		isShared := len(nodes) >= fewNodes && (isOnMost || 3*len(nodes) >= s.clientNodes)
 		addsUp := isOnMost && 2*len(nodes) > s.clientNodes && meanShare(p.reports) >= minShare
 		for i := range p.reports {
 			r := &p.reports[i]
 			_, isOnNode := slices.BinarySearch(nodes, p.view.Agent(r.agent).Node)
-			isChance := r.status&unanswered != 0 && r.Age < s.lossGap() && r.share() > 0
-			if isChance && (isShared || isOnNode) || r.status == tainted && addsUp {
+			if r.mayBeChance() && (isShared || isOnNode && r.Age < s.lossGap()) || r.status == tainted && addsUp {
 				r.status = lossy
 			}
 		}
 	}
 }
 
+// mayBeChance reports whether the last requests got no answer, while some others in the window did.
+func (r *report) mayBeChance() bool {
+	return r.status&unanswered != 0 && r.share() > 0 && r.share() < 1
+}
+
 // share returns the fraction of lost requests. Agents that report loss measure it from its beginning, the others over
-// their whole window.
+// their whole window. A few of the former are just the unlucky ones.
 func (list endpoints) share() float64 {
 	all := list.reports(anyStatus)
 	if sure := slices.DeleteFunc(slices.Clone(all),
-		func(r report) bool { return r.Code != probe.CodeLoss }); len(sure) > 0 {
+		func(r report) bool { return r.Code != probe.CodeLoss }); 3*len(sure) > len(all) {
 		return meanShare(sure)
 	}
 	return meanShare(all)
@@ -150,7 +154,7 @@ func (e *Evaluator) lossSuspect(s *service, failing []string) *input {
 	in.scope, in.hold = locate.ScopeNode,
 		max(14*time.Second, 2*time.Second+time.Duration(s.clientNodes)*60*time.Millisecond)
 	isSeen := s.losing.lasted(nodes) >= lossOnSome && 10*(len(s.losing)-len(nodes)) <= s.clientNodes
-	if 2*len(nodes) > s.clientNodes {
+	if 2*max(len(nodes), len(s.losing)) > s.clientNodes {
 		in.scope, in.isWhole, in.hold, isSeen = locate.ScopeCluster, true, max(in.hold, 45*time.Second), s.losesOnMost()
 	}
 	if isSeen {

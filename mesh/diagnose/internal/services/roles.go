@@ -64,6 +64,7 @@ func assignRoles(all endpoints) {
 	for _, p := range all {
 		if p.service, p.role = role.Split(p.name); p.role != "" {
 			hasVIP[p.service] = hasVIP[p.service] || p.isVIP()
+			hasEndpoint[p.service] = hasEndpoint[p.service] || p.role == role.Endpoint
 			continue
 		}
 		h := hintOf(p)

@@ -240,10 +240,7 @@ var vipRules = []rule{
 		Remediation: "Load br_netfilter and set net.bridge.bridge-nf-call-{iptables} to 1.",
 		Check:       "on {node}: sysctl net.bridge.bridge-nf-call-{iptables}",
 	},
-	{
-		Symptoms: vipOnly, Eval: when(fromHosts), Title: vipFails,
-		Possible: possible(wrongRoute, staleRules, filter),
-	},
+	{Symptoms: vipOnly, Eval: when(fromHosts), Title: vipFails, Possible: possible(wrongRoute, staleRules, filter)},
 	{Symptoms: vipOnly, Eval: when(), Title: vipFails, Possible: possible(staleRules, missingRules, filter)},
 }
 
