@@ -131,7 +131,7 @@ func TestTheWayOutIsToldFromTheTargets(t *testing.T) {
 			says: "from all nodes to 198.51.100.7:443 time out. Likely causes include a dead"},
 		{name: "whose names are not resolved", asked: outside,
 			faults: []fault{all.fails("registry login", probe.CodeLookup, "no such host")},
-			says:   "No node resolves the name of login and registry"},
+			says:   "The name of login and registry is not resolved"},
 		{name: "whose names nobody resolves, since DNS is dead", asked: outside, faults: []fault{
 			all.fails("dns", probe.CodeRefused, ""), all.fails("registry login", probe.CodeLookup, "i/o timeout")},
 			cause: causes.DNSServerDown, says: "DNS is probably down"},

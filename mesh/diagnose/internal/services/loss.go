@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"netchecker/mesh"
@@ -18,6 +19,9 @@ const (
 	lossGap, lossGapPerNode = 10 * time.Second, 30 * time.Millisecond
 	// lossOnSome and lossOnMost are how long new losses must keep coming. The second outlasts the replacement of a pod.
 	lossOnSome, lossOnMost = 3 * time.Second, 6 * time.Second
+	// Without new losses, a finding waits until agents would have seen the end of a short outage, which takes six good
+	// answers. It waits longer if most nodes are affected, since a server may be busy for a while.
+	steadyOnSome, steadyOnMost, steadyPerNode = 14 * time.Second, 45 * time.Second, 70 * time.Millisecond
 	// minShare is the least share of all nodes' requests to an endpoint that is a fault.
 	minShare = 0.05
 )
@@ -66,10 +70,11 @@ type prober struct {
 func (e *Evaluator) followLosses(before lossHistory) lossHistory {
 	next := lossHistory{map[string]lossRuns{}, map[prober]float64{}}
 	for _, s := range e.services {
-		key := s.names[0]
+		parts := slices.Clone(s.names)
 		for _, p := range s.endpoints {
-			key += " " + p.address
+			parts = append(parts, p.address)
 		}
+		key := strings.Join(parts, " ")
 		s.losing = lossRuns{}
 		maps.Copy(s.losing, before.runs[key])
 		maps.DeleteFunc(s.losing, func(_ string, run lossRun) bool { return e.Now.Sub(run.last) > s.lossGap() })
@@ -100,9 +105,9 @@ func (s *service) losesOnMost() bool {
 func (s *service) pool() {
 	const fewNodes = 2
 	isOnMost := s.losesOnMost()
+	isPast := func(node string) bool { return s.losing[node].rises == 0 }
 	for _, p := range s.with(tainted | lossy) {
-		nodes := slices.DeleteFunc(endpoints{p}.nodes(tainted|lossy),
-			func(n string) bool { return s.losing[n].rises == 0 })
+		nodes := slices.DeleteFunc(endpoints{p}.nodes(tainted|lossy), isPast)
 		isShared := len(nodes) >= fewNodes && (isOnMost || 3*len(nodes) >= s.clientNodes)
 		addsUp := isOnMost && 2*len(nodes) > s.clientNodes && meanShare(p.reports) >= minShare
 		for i := range p.reports {
@@ -124,8 +129,8 @@ func (r *report) mayBeChance() bool {
 // their whole window. A few of the former are just the unlucky ones.
 func (list endpoints) share() float64 {
 	all := list.reports(anyStatus)
-	if sure := slices.DeleteFunc(slices.Clone(all),
-		func(r report) bool { return r.Code != probe.CodeLoss }); 3*len(sure) > len(all) {
+	sure := slices.DeleteFunc(slices.Clone(all), func(r report) bool { return r.Code != probe.CodeLoss })
+	if 3*len(sure) > len(all) {
 		return meanShare(sure)
 	}
 	return meanShare(all)
@@ -142,25 +147,22 @@ func meanShare(reports []report) (mean float64) {
 func (e *Evaluator) lossSuspect(s *service, failing []string) *input {
 	nodes := slices.DeleteFunc(s.nodes(lossy), func(n string) bool {
 		there := s.on(n) // it counts if one of two agents loses at a Service address, or at a third of all
-		return slices.Contains(failing, n) || there.vips().count(lossy) == 0 &&
-			6*there.count(lossy) < there.count(anyStatus)
+		isMinor := there.vips().count(lossy) == 0 && 6*there.count(lossy) < there.count(anyStatus)
+		return isMinor || slices.Contains(failing, n)
 	})
 	if len(nodes) == 0 {
 		return nil
 	}
 	in := e.suspect(s, losing, nodes)
-	// Without new losses, it waits until agents would have seen the end of a short outage, which takes six good
-	// answers.
-	in.scope, in.hold = locate.ScopeNode,
-		max(14*time.Second, 2*time.Second+time.Duration(s.clientNodes)*60*time.Millisecond)
+	in.scope, in.hold = locate.ScopeNode, max(steadyOnSome, time.Duration(s.clientNodes)*steadyPerNode)
 	isSeen := s.losing.lasted(nodes) >= lossOnSome && 10*(len(s.losing)-len(nodes)) <= s.clientNodes
 	if 2*max(len(nodes), len(s.losing)) > s.clientNodes {
-		in.scope, in.isWhole, in.hold, isSeen = locate.ScopeCluster, true, max(in.hold, 45*time.Second), s.losesOnMost()
+		in.scope, in.isWhole, in.hold, isSeen = locate.ScopeCluster, true, max(in.hold, steadyOnMost), s.losesOnMost()
 	}
 	if isSeen {
-		in.hold = time.Millisecond
+		in.hold = time.Millisecond // the losses themselves have lasted
 	}
-	if backends := in.results.backends(); backends.all((*endpoint).isLossless) {
+	if in.results.backends().all((*endpoint).isLossless) {
 		in.symptom = losingAtVIP
 	}
 	return in

@@ -13,11 +13,12 @@ import (
 )
 
 const (
-	checkRules = "{proxyCheck}"
-	checkPods  = "[[kubectl get endpointslices,pods -A -o wide||netcheck matrix]]"
-	checkWay   = "on {node}: tcpdump -ni any host {address}"
-	checkNAT   = "on {node}: {iptables} -t nat -S; nft list ruleset"
-	checkCache = "on {node}: cat /etc/resolv.conf; ss -lnp 'sport = 53'"
+	checkRules  = "{proxyCheck}"
+	checkPods   = "[[kubectl get endpointslices,pods -A -o wide||netcheck matrix]]"
+	checkWay    = "on {node}: tcpdump -ni any host {address}"
+	checkNAT    = "on {node}: {iptables} -t nat -S; nft list ruleset"
+	checkFilter = "on {node}: {iptables} -S; nft list ruleset"
+	checkCache  = "on {node}: cat /etc/resolv.conf; ss -lnp 'sport = 53'"
 
 	dnsServer = "[[the DNS pods||the DNS server]]"
 	vipFails  = "ClusterIP requests to {service} fail from {clients}"
@@ -26,17 +27,14 @@ const (
 
 // The possible causes that several rules share. Those without a text are left out.
 var (
-	filter = message.Possible{
-		Text:  "a firewall rule on {nodes}",
-		Check: "on {node}: {iptables} -S; nft list ruleset",
-	}
-	outerFilter = message.Possible{Text: "a security group or ACL on the way",
-		Check: checkWay}
+	filter        = message.Possible{Text: "a firewall rule on {nodes}", Check: checkFilter}
+	outerFilter   = message.Possible{Text: "a security group or ACL on the way", Check: checkWay}
 	vipFilter     = message.Possible{Text: "a filter for Service addresses", Check: checkWay}
 	networkPolicy = message.Possible{Text: "[[a NetworkPolicy||]]", Check: "kubectl get networkpolicies -A"}
 	wrongRoute    = message.Possible{Text: "a missing or wrong route", Check: "on {node}: ip route get {address}"}
-	missingRules  = message.Possible{Text: "missing Service rules", Cause: causes.ServiceRulesMissing,
-		Check: checkRules}
+	missingRules  = message.Possible{
+		Text: "missing Service rules", Cause: causes.ServiceRulesMissing, Check: checkRules,
+	}
 	staleRules = message.Possible{
 		Text: "[[stale NAT rules that point to a removed pod||]]", Cause: causes.EndpointGone, Check: checkRules,
 	}
@@ -135,7 +133,7 @@ var serverRules = []rule{
 	},
 	{
 		Symptoms: down, Eval: when(failsWith(probe.CodeLookup)),
-		Title: "No node resolves the name of {service}", Check: "on {node}: getent hosts {address}",
+		Title: "The name of {service} is not resolved", Check: "on {node}: getent hosts {address}",
 		Possible: possible(message.Possible{Text: "a misspelt name"},
 			message.Possible{Text: "a failing upstream DNS server"}),
 	},
