@@ -189,6 +189,7 @@ func (g *generator) trafficControl() Damage {
 			map[string]int{"tcp": 6, "udp": 17}[protocol]).
 			causedBy(protocol + "_filtered").leadingTo("dns_" + protocol + "_blocked")
 	}
+	d.Hops = []string{dev.hop(direction == "ingress")}
 	if dev.role == nic && direction == "ingress" {
 		d = d.leadingTo("vxlan_port_blocked")
 	}

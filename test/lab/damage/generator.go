@@ -132,14 +132,28 @@ func (g *generator) anyDevice() device {
 	return pick(g, g.devices(nic, tunnel, bridge, veth, podNIC)...)
 }
 
-// onDevice is a command that loses packets where they pass the device.
-func (g *generator) onDevice(d device, format string, args ...any) Damage {
-	hops := []string{oracle.SourcePod, oracle.IntoNode, oracle.Delivery, oracle.DestinationPod}
+// hop is where the device receives packets, or sends them.
+func (d device) hop(receives bool) string {
+	in, out := oracle.IntoNode, oracle.Delivery
 	switch d.role {
 	case nic:
-		hops = []string{oracle.OuterRoute, oracle.Arrival}
+		in, out = oracle.Arrival, oracle.OuterRoute
 	case tunnel:
-		hops = []string{oracle.Encapsulation, oracle.Arrival}
+		in, out = oracle.Arrival, oracle.Encapsulation
+	case podNIC:
+		in, out = oracle.DestinationPod, oracle.SourcePod
+	}
+	if receives {
+		return in
+	}
+	return out
+}
+
+// onDevice is a command that loses packets where they pass the device. Damage to a pod's link shows at both its ends.
+func (g *generator) onDevice(d device, format string, args ...any) Damage {
+	hops := []string{d.hop(true), d.hop(false)}
+	if d.role != nic && d.role != tunnel {
+		hops = append(podHops(), oracle.IntoNode, oracle.Delivery)
 	}
 	return g.in(d.namespace, hops, format, args...)
 }
