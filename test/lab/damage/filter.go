@@ -196,7 +196,7 @@ func (g *generator) trafficControl() Damage {
 	if g.isIPv6 {
 		d = d.silencingARP()
 	}
-	return d.causedBy("policy_or_filter")
+	return d.causedBy("tc_filter", "policy_or_filter")
 }
 
 // nat translates packets to a wrong address, or removes translations that the cluster needs.

@@ -65,8 +65,10 @@ func (g *generator) mtu() Damage {
 		return d.causedBy("pod_mtu_high")
 	case dev.role == tunnel:
 		return d.causedBy("overlay_mtu_low")
+	case dev.role == nic:
+		return d.causedBy("nic_mtu_low")
 	}
-	return d.causedBy("nic_mtu_low")
+	return d.causedBy("pod_mtu_low")
 }
 
 // address removes an address, takes one of a peer, or adds a subnet that covers addresses in use.
@@ -98,11 +100,11 @@ func (g *generator) address() Damage {
 	case nic:
 		return d.causedBy("node_address_moved").leadingTo("routes_withdrawn", "bgp_session_down")
 	case tunnel:
-		return d.causedBy("overlay_routes_missing").leadingTo("overlay_peers_missing")
+		return d.causedBy("overlay_address_missing").leadingTo("overlay_routes_missing", "overlay_peers_missing")
 	case bridge:
 		return d.causedBy("bridge_address_missing")
 	}
-	return d
+	return d.causedBy("pod_address_missing")
 }
 
 // neighbour writes a wrong neighbour entry, or damages the tunnel's entries for a peer.
@@ -195,5 +197,5 @@ func (g *generator) sysctl() Damage {
 	}
 	d := set([]string{oracle.Routing}, g.family("ipv4/ip_default_ttl=1", "ipv6/conf/eth0/hop_limit=1"))
 	d.RemoteHops = []string{oracle.Arrival, oracle.Delivery} // where the packet expires
-	return d
+	return d.causedBy("sysctl_wrong")
 }
