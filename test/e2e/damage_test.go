@@ -127,7 +127,7 @@ func startSetting(t *testing.T, seed uint64, plane string) (damage.Setting, *jud
 func trySeed(t *testing.T, seed uint64) (class string, v oracle.Verdict) {
 	s, j := startSetting(t, seed, os.Getenv("NETCHECKER_PLANE"))
 	if seed%2 == 0 {
-		j.wait(baseline)
+		time.Sleep(baseline)
 	}
 	list := damage.Draw(seed, j.c.Lab)
 	class = list[0].Class
@@ -147,7 +147,7 @@ func tryCommand(t *testing.T, command string) {
 	if os.Getenv("NETCHECKER_POD") != "" {
 		namespace = j.c.Lab.Pod(2).Namespace
 	}
-	j.wait(baseline)
+	time.Sleep(baseline)
 	d := damage.Custom(2, namespace, strings.TrimSpace(command))
 	j.do(d)
 	j.settle()

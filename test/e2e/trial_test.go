@@ -3,8 +3,10 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -30,7 +32,8 @@ type judged struct {
 	diagnosis string
 	changed   time.Time
 	// report has a line for each new summary.
-	report []string
+	report  []string
+	stalled atomic.Bool
 }
 
 func newJudged(t *testing.T, c *cluster.Cluster) *judged {
@@ -50,6 +53,7 @@ func newJudged(t *testing.T, c *cluster.Cluster) *judged {
 		}
 		return k
 	}
+	go j.watchForStalls()
 	return j
 }
 
@@ -58,23 +62,34 @@ func (j *judged) broke(list ...oracle.Damage) {
 	j.Damage, j.damaged, j.changed = list, time.Now(), time.Now()
 }
 
-// wait sleeps, and notes whether the machine stalls meanwhile.
-func (j *judged) wait(d time.Duration) {
-	const tick, stall = 100 * time.Millisecond, 500 * time.Millisecond
-	for range d / tick {
+// watchForStalls notes when this process, which also serves the lab's DNS, gets no processor for a while.
+func (j *judged) watchForStalls() {
+	const stall = 500 * time.Millisecond
+	for ctx := j.t.Context(); ctx.Err() == nil; {
 		began := time.Now()
-		time.Sleep(tick)
-		j.HasStalled = j.HasStalled || time.Since(began) > stall
+		if pause(ctx); time.Since(began) > stall {
+			j.stalled.Store(true)
+		}
+	}
+}
+
+// matrix asks for all paths. A server on a starved machine may drop a request.
+func (j *judged) matrix() []byte {
+	for began := time.Now(); ; pause(j.t.Context()) {
+		status, body, err := j.c.Get(j.t.Context(), "/api/v1/matrix?state=all")
+		if err == nil && status == http.StatusOK {
+			return body
+		}
+		if time.Since(began) > patience {
+			j.t.Fatalf("matrix: status %d, %v", status, err)
+		}
 	}
 }
 
 // poll waits a second and passes the matrix with its findings to the oracle.
 func (j *judged) poll() {
-	j.wait(time.Second)
-	_, body, err := j.c.Get(j.t.Context(), "/api/v1/matrix?state=all")
-	if err != nil {
-		j.t.Fatal(err)
-	}
+	time.Sleep(time.Second)
+	body := j.matrix()
 	var m struct {
 		client.Matrix
 		Findings []oracle.Finding `json:"findings"`
@@ -83,6 +98,7 @@ func (j *judged) poll() {
 		j.t.Fatalf("matrix: %v: %.200s", err, body)
 	}
 	j.state, j.results = m.State, resultsOf(&m.Matrix)
+	j.HasStalled = j.stalled.Load()
 	j.Observe(time.Since(j.began), j.results, m.Findings)
 	j.open = j.Open()
 	var diagnosis []string

@@ -64,7 +64,7 @@ var readings = []reading{
 	ofLink(`MTU of (\S*\d\S*)`, `\d+`, func(l *Link, v string) bool { return strconv.Itoa(l.MTU) == v }),
 	ofLink(`link (\S+)`, `up|down`, func(l *Link, v string) bool { return l.Up == (v == "up") }),
 	ofLink(`carrier of (\S+)`, `none`, func(l *Link, _ string) bool { return !l.Carrier }),
-	ofLink(`link address of ([a-z]\S*\d)`, `[0-9a-f:]{17}`, func(l *Link, v string) bool { return l.MAC == v }),
+	ofLink(`link address of ([a-z][\w.-]*\d)`, `[0-9a-f:]{17}`, func(l *Link, v string) bool { return l.MAC == v }),
 	ofLink(`address of (\S*\d)`, address+`(/\d+)?`, func(l *Link, v string) bool {
 		v, _, _ = strings.Cut(v, "/")
 		return slices.Contains(l.Addrs, parse(v))

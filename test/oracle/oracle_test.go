@@ -44,6 +44,7 @@ func rightFinding() Finding {
 			{Grade: "observed", Paths: []Selector{{Path: "pod-to-pod", Destination: "node3"}}},
 			{Grade: "observed", Node: "node3", Subject: "MTU of eth0", Value: "1500"},
 			{Grade: "observed", Node: "node3", Subject: "MTU of eth0 in the pod", Value: "1450"},
+			{Grade: "observed", Node: "node3", Subject: "link address of fd00::1", Value: "02:00:00:65:43:21"},
 			{Grade: "possible", Hops: []string{Fabric}, Cause: "underlay_filtered"},
 		},
 		Walk: []Hop{
@@ -73,7 +74,7 @@ func rulesOf(v Verdict) (rules []string) {
 
 func TestTrial_AcceptsTheTruth(t *testing.T) {
 	v := judge(blockedTunnel(), "failing", rightFinding())
-	if !v.Broke || !v.Located || !v.Named || v.Values != 3 || len(v.Errors) > 0 {
+	if !v.Broke || !v.Located || !v.Named || !v.Proven || v.Values != 3 || len(v.Errors) > 0 {
 		t.Errorf("%+v", v)
 	}
 }

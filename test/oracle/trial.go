@@ -79,8 +79,8 @@ type Verdict struct {
 	Broke bool
 	// Located is set if open findings name the place of each damage that broke something, Named if also its cause.
 	Located, Named bool
-	// Suggested is set if each has its cause at least among the possible ones.
-	Suggested bool
+	// Proven is set if each has its cause as a concluded claim, Suggested if at least among the possible ones.
+	Proven, Suggested bool
 	// Values counts the observed values that were compared with the kernel.
 	Values int
 	Errors []Error
@@ -94,9 +94,14 @@ func (t *Trial) Verdict() Verdict {
 	}
 	v.Located = t.foundAll(func(*Damage, *Finding) bool { return true })
 	v.Named = t.foundAll(func(d *Damage, f *Finding) bool { return slices.Contains(d.Causes, f.Cause) })
-	v.Suggested = v.Named || t.foundAll(func(d *Damage, f *Finding) bool {
-		return slices.ContainsFunc(f.Claims, func(c Claim) bool { return slices.Contains(d.Causes, c.Cause) })
-	})
+	claimed := func(grades ...string) bool {
+		return t.foundAll(func(d *Damage, f *Finding) bool {
+			return slices.ContainsFunc(f.Claims, func(c Claim) bool {
+				return slices.Contains(grades, c.Grade) && slices.Contains(d.Causes, c.Cause)
+			})
+		})
+	}
+	v.Proven, v.Suggested = v.Named && claimed("concluded"), v.Named || claimed("concluded", "possible")
 	return v
 }
 
@@ -145,7 +150,7 @@ func (t *Trial) nodesIn(text string) []string {
 
 // Totals adds up verdicts.
 type Totals struct {
-	Trials, Broke, Located, Named, Suggested, Values, Errors int
+	Trials, Broke, Located, Named, Proven, Suggested, Values, Errors int
 }
 
 // Add counts a verdict.
@@ -159,14 +164,15 @@ func (s *Totals) Add(v Verdict) {
 	count(&s.Broke, v.Broke)
 	count(&s.Located, v.Located)
 	count(&s.Named, v.Named)
+	count(&s.Proven, v.Proven)
 	count(&s.Suggested, v.Suggested)
 }
 
 // String returns the totals in a line.
 func (s Totals) String() string {
-	return fmt.Sprintf("%d damages, %d broke something: %d located, %d right cause (%d %%), %d more as a candidate; "+
-		"%d false claims; %d values compared", s.Trials, s.Broke, s.Located, s.Named, 100*s.Named/max(s.Broke, 1),
-		s.Suggested-s.Named, s.Errors, s.Values)
+	return fmt.Sprintf("%d damages, %d broke something: %d located, %d right cause (%d %%; %d concluded), "+
+		"%d more as a candidate; %d false claims; %d values compared", s.Trials, s.Broke, s.Located,
+		s.Named, 100*s.Named/max(s.Broke, 1), s.Proven, s.Suggested-s.Named, s.Errors, s.Values)
 }
 
 // String returns the verdict in a few words.
