@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"net/http"
@@ -104,8 +105,10 @@ func omits(text string) requirement {
 	})
 }
 
+// isNotOK requires that the verdict shown to a person is not ok. The state in JSON is that of the paths alone.
 func isNotOK(j *judged) string {
-	if j.state == "ok" {
+	_, text, err := j.c.Get(j.t.Context(), "/api/v1/matrix?format=text")
+	if err != nil || !bytes.HasPrefix(text, []byte("DEGRADED")) && !bytes.HasPrefix(text, []byte("FAILING")) {
 		return "a verdict other than ok"
 	}
 	return ""
