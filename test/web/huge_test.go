@@ -58,6 +58,9 @@ func hugeOverview(zones int) map[string]any {
 			zone = fmt.Sprintf("zone-%c", 'a'+i%zones)
 		}
 		nodes[i] = map[string]any{"name": fmt.Sprintf("node%d", i+1), "zone": zone, "pod": state, "host": state}
+		if slices.Contains(dead, i) {
+			nodes[i]["coarse"] = true
+		}
 	}
 	paths := map[string]any{}
 	for kind, total := range map[string]int{
@@ -136,6 +139,7 @@ func TestFiveThousandNodes(t *testing.T) {
 			p := open(t, front, desk)
 			p.expected = true
 			p.says("#headline", "39,984 of 99,990,000 paths between 5,000 nodes are failing, 40,000 unknown.")
+			p.says("#fresh", "cells show the worst of several destinations")
 			p.await(fmt.Sprintf("document.getElementById('matrix').matrix.items.length === %d", groups))
 			p.await("location.hash.includes('zones=1')")
 			got := eval[measured](p, figures)

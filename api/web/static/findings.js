@@ -190,7 +190,7 @@ function unexplained(model) {
     example = { state: 0 };
   const visit = (i, j, cell) => {
     const rest = cell & ~light.mask(i, j);
-    if (!badPaths(rest)) return;
+    if (!badPaths(rest) || model.nodes[i].coarse) return; // a coarse row shows some healthy paths as bad
     paths += badPaths(rest);
     if (worst(rest) > example.state) example = { i, j, state: worst(rest) };
   };

@@ -58,5 +58,8 @@ function freshness(model, at) {
     `${reporting === expected ? 'All' : `${number(reporting)} of`} ${count(expected, 'agent')} report`,
     oldest ? `, the oldest report is ${span(model.generated - Date.parse(oldest))} old` : '',
     relayed ? `; ${number(relayed)} only through a peer.` : '.',
+    model.nodes.some(node => node.coarse)
+      ? ' So many paths are not ok that cells show the worst of several destinations. Open a pair for its own state.'
+      : '',
   ].join('');
 }
