@@ -1488,6 +1488,7 @@ components:
         probe_port: {type: integer}
         gossip_port: {type: integer}
         mtu: {type: integer}
+        path_mtu: {type: array, items: {type: integer}, description: "what path MTU discovery found for IPv4 and IPv6; 0 for nothing"}
         boot: {type: string, description: "nanoseconds since 1970, as text: JavaScript's numbers cannot hold them"}
         server: {type: boolean}
     ServiceTarget:

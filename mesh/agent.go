@@ -166,6 +166,8 @@ type Agent struct {
 	GossipPort uint16
 	// MTU is that of the interface holding the advertised address, in bytes; 0 when not known.
 	MTU uint16
+	// PathMTU is, by family, a smaller MTU to which path MTU discovery lowers the agent's paths; 0 for none.
+	PathMTU [Families]uint16
 	// Boot is the process's start in Unix nanoseconds: it tells one run from the next.
 	Boot uint64
 }

@@ -13,7 +13,7 @@ import (
 const MaxMeta = 512
 
 // MaxZone is the longest name of a zone: it is the value of a node's label. With node names of
-// MaxName characters the largest meta has 358 bytes.
+// MaxName characters the largest meta has 362 bytes.
 const MaxZone = 63
 
 // metaVersion is the first byte of every meta. A reader takes what it knows of a newer minor
@@ -24,6 +24,7 @@ const metaVersion = 1
 const (
 	metaFlags   = 3
 	metaLeaving = 1
+	metaPathMTU = 2
 )
 
 // ErrMetaVersion says that a meta is of a version this program does not know.
@@ -33,7 +34,9 @@ var ErrMetaVersion = errors.New("unknown version of member data")
 //
 //	version(1) role(1) network(1) flags(1) probe-port(2) gossip-port(2) mtu(2) boot(8)
 //	node zone ipv4 ipv6, each as length(1) and bytes; integers are big-endian
+//	path-mtu-ipv4(2) path-mtu-ipv6(2), with the flag metaPathMTU
 func (a Agent) AppendMeta(dst []byte) []byte {
+	flags := len(dst) + metaFlags
 	dst = append(dst, metaVersion, byte(a.Role), byte(a.Network), 0)
 	dst = binary.BigEndian.AppendUint16(dst, a.ProbePort)
 	dst = binary.BigEndian.AppendUint16(dst, a.GossipPort)
@@ -42,7 +45,12 @@ func (a Agent) AppendMeta(dst []byte) []byte {
 	dst = appendString(dst, a.Node)
 	dst = appendString(dst, a.Zone)
 	dst = appendString(dst, string(a.IPv4.AsSlice()))
-	return appendString(dst, string(a.IPv6.AsSlice()))
+	dst = appendString(dst, string(a.IPv6.AsSlice()))
+	if a.PathMTU == [Families]uint16{} {
+		return dst
+	}
+	dst[flags] |= metaPathMTU
+	return binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint16(dst, a.PathMTU[IPv4]), a.PathMTU[IPv6])
 }
 
 // MarkLeaving sets, in a meta that AppendMeta made, the flag of a member that goes on purpose.
@@ -85,6 +93,9 @@ func ParseMeta(name string, meta []byte) (Agent, error) {
 			return Agent{}, errors.New("member data: cut short")
 		}
 		fields[i], rest = string(rest[1:end]), rest[end:]
+	}
+	if meta[metaFlags]&metaPathMTU != 0 && len(rest) >= 4 {
+		a.PathMTU[IPv4], a.PathMTU[IPv6] = binary.BigEndian.Uint16(rest), binary.BigEndian.Uint16(rest[2:])
 	}
 	a.Node, a.Zone = fields[0], fields[1]
 	var err error

@@ -28,7 +28,7 @@ func (e *Engine) compose(t *target, p *pending) {
 		}
 	case MTU:
 		if p.flags&pendingSearch == 0 {
-			p.size = t.Bytes
+			p.size = t.mtuSize(e.now.Mono)
 		}
 		length = max(int(p.size)-Headers(t.Addr.Addr()), PacketSize)
 		if t.isShort() {

@@ -1,6 +1,7 @@
 package probe_test
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -218,6 +219,40 @@ func TestEngine_finds_dead_ECMP_member(t *testing.T) {
 	if s := m.path(0, 1).Probes[probe.UDP]; s.BadFlows != 0 {
 		t.Errorf("flows still bad after repair: %016b", s.BadFlows)
 	}
+}
+
+func TestEngine_AcceptsSharedPathMTU(t *testing.T) {
+	m := healthy(t, 2)
+	limit := func(mtu int, code probe.Code) {
+		m.net.Rule(func(p echotest.Packet) echotest.Verdict {
+			return echotest.Verdict{Drop: p.Size > mtu, Code: code, NextHop: uint16(mtu)}
+		})
+	}
+	awaitMTU := func(state probe.State, size uint16) {
+		t.Helper()
+		m.until(90*time.Second, fmt.Sprint("mtu ", state, " with ", size), func() bool {
+			s := m.path(0, 1).Probes[probe.MTU]
+			return s.State == state && s.MaxBytes == size
+		})
+	}
+	limit(1430, probe.CodeTooBig)
+	awaitMTU(probe.Failing, 1430)
+
+	target := m.path(0, 1).Target
+	target.PathMTU = 1430
+	m.agents[0].engine.SetTargets([]probe.Target{target})
+	awaitMTU(probe.OK, 1430)
+	for range 45 { // the full size is tried again twice
+		if m.run(time.Second); m.state(0, 1, probe.MTU) != probe.OK {
+			t.Fatalf("%+v", m.path(0, 1).Probes[probe.MTU])
+		}
+	}
+	m.net.Rule(nil)
+	awaitMTU(probe.OK, 1500)
+	limit(1400, probe.CodeTooBig)
+	awaitMTU(probe.Failing, 1400)
+	limit(1430, probe.CodeNone) // a black hole
+	awaitMTU(probe.Failing, 1430)
 }
 
 func TestEngine_searches_the_MTU(t *testing.T) {

@@ -56,6 +56,9 @@ func (e *Engine) lost(p *pending, code Code) {
 	if code == CodeTimeout && p.supposed != CodeNone {
 		code = p.supposed
 	}
+	if e.lowerMTU(p, code) {
+		return
+	}
 	e.stats.Lost[p.kind]++
 	if e.now.Mono < c.excused {
 		return

@@ -135,7 +135,8 @@ func (e *Engine) live(p *pending) bool {
 
 // stale reports whether p's outcome interests nobody: its target is gone, or its size has changed.
 func (e *Engine) stale(p *pending) bool {
-	return p.t == nil || p.t.gone || p.kind == MTU && p.flags&pendingSearch == 0 && p.size != p.t.Bytes
+	return p.t == nil || p.t.gone || p.kind == MTU && p.flags&pendingSearch == 0 &&
+		p.size != p.t.Bytes && p.size != p.t.PathMTU
 }
 
 func (e *Engine) hooked(p *pending) bool {
@@ -186,8 +187,8 @@ func (e *Engine) answered(p *pending, a *Arrival, answer *Packet) {
 	if rtt > 0 && e.cfg.OnRTT != nil {
 		e.cfg.OnRTT(p.kind, t.ID, rtt)
 	}
-	if p.kind == MTU && c.win.state == OK && t.search != (mtuSearch{}) {
-		t.search.stop(true)
+	if p.kind == MTU {
+		t.notePassed(p.size)
 	}
 }
 

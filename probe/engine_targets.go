@@ -48,7 +48,7 @@ func (e *Engine) SetTargets(targets []Target) {
 			t.Bytes, t.search = wanted.Bytes, mtuSearch{}
 			t.probes[MTU].off = e.off(MTU, t)
 		}
-		t.Stranger, t.Zone, t.Sibling = wanted.Stranger, wanted.Zone, wanted.Sibling
+		t.Stranger, t.Zone, t.Sibling, t.PathMTU = wanted.Stranger, wanted.Zone, wanted.Sibling, wanted.PathMTU
 		if t.gone { // not listed twice
 			t.gone = false
 			e.order = append(e.order, t)

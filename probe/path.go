@@ -21,7 +21,10 @@ type target struct {
 	warned      time.Duration // when several peers last warned of it, 0 for never
 	probes      [Kinds]course
 	search      mtuSearch
-	quality     *quality // nil while nobody asks
+	// loweredUntil is when mtu probes return from PathMTU to the full size, and passed the size last answered.
+	loweredUntil time.Duration
+	passed       uint16
+	quality      *quality // nil while nobody asks
 }
 
 // course is one kind of probing of one target.
@@ -151,7 +154,7 @@ func (t *target) status(k Kind, now time.Duration) Status {
 		s.BadFlows = c.win.BadFlows(t.offset)
 		s.MaxBytes = t.search.found
 		if s.State == OK {
-			s.MaxBytes = t.Bytes
+			s.MaxBytes = t.passed
 		}
 		s.Forward, s.Return = LossUnknown, LossUnknown
 	default:

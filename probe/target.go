@@ -11,6 +11,8 @@ type Target struct {
 	ID    uint64         // identity that must answer
 	Addr  netip.AddrPort // probe port, UDP and TCP; icmp uses the address alone
 	Bytes uint16         // size of the mtu probe as an IP packet in bytes; 0: no mtu probe
+	// PathMTU, if not 0, is a smaller size that is no fault if larger probes return "packet too big".
+	PathMTU uint16
 	// Stranger says that nobody answers for the target: it may be made up, and its address somebody else's.
 	Stranger bool
 	// Zone says whether the target is in the agent's zone; those in other zones get a smaller share of the budget.

@@ -109,6 +109,8 @@ type RosterAgent struct {
 	ProbePort  uint16     `json:"probe_port"`
 	GossipPort uint16     `json:"gossip_port"`
 	MTU        uint16     `json:"mtu,omitempty"`
+	// PathMTU has that of IPv4, then that of IPv6.
+	PathMTU [mesh.Families]uint16 `json:"path_mtu,omitzero"`
 	// Boot is in Unix nanoseconds, as text since JavaScript's numbers cannot hold it.
 	Boot uint64 `json:"boot,string"`
 	// Server says that this is a server, which is no target.
@@ -139,6 +141,7 @@ func RosterAgentOf(a mesh.Agent) RosterAgent {
 		ProbePort:  a.ProbePort,
 		GossipPort: a.GossipPort,
 		MTU:        a.MTU,
+		PathMTU:    a.PathMTU,
 		Boot:       a.Boot,
 		Server:     a.Role == mesh.RoleServer,
 	}
@@ -159,6 +162,7 @@ func (r *RosterAgent) Agent() (mesh.Agent, error) {
 		ProbePort:  r.ProbePort,
 		GossipPort: r.GossipPort,
 		MTU:        r.MTU,
+		PathMTU:    r.PathMTU,
 		Boot:       r.Boot,
 	}
 	if r.Server {

@@ -69,6 +69,11 @@ func (a *Agent) interest() evidence.Interest {
 		}
 	}
 	out.Peers = append(out.Peers, good...)
+	if self := a.gossip.Self(); a.candidate.Load() != nil && !self.IPv6.IsValid() { // for carriesPods
+		for _, pod := range randomPeers(ipv6Peers(p.Roster, self, mesh.Pod, true)) {
+			out.Peers = append(out.Peers, pod.IPv6)
+		}
+	}
 	if asked := a.questions.Load(); asked != nil {
 		isTrace := func(q evidence.Question) bool { return q.IsTrace }
 		out.Questions = slices.DeleteFunc(slices.Clone(*asked), isTrace)

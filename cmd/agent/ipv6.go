@@ -14,12 +14,13 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/probe/evidence"
 	"netchecker/probe/evidence/read"
 )
 
 // A node that is registered with IPv4 only may have an IPv6 address that was never meant to reach other nodes. Its host
 // agent therefore advertises the address only after a trial: TCP connections in both directions with most of a sample
-// of peers. From then on its IPv6 paths are probed like any others.
+// of peers. From then on its IPv6 paths are probed like any others. An address that carries pod traffic needs no trial.
 const (
 	// ipv6Poll is how often the agent checks whether a trial is due.
 	ipv6Poll = 2 * time.Second
@@ -83,7 +84,10 @@ func (a *Agent) reviewIPv6(ctx context.Context, self mesh.Agent, roster *mesh.Ro
 	}
 	self.IPv6 = addrs[0]
 	a.candidate.Store(&addrs[0])
-	result := tryIPv6(roster, self, newIPv6Trial(ctx, self.IPv6))
+	result := trialResult{passed: carriesPods(a.evidence.Load(), roster, self)}
+	if !result.passed {
+		result = tryIPv6(roster, self, newIPv6Trial(ctx, self.IPv6))
+	}
 	var details []string
 	if result.failed > 0 && !result.passed {
 		details = []string{"IPv6 is not probed, because the node's address does not connect with most peers"}
@@ -99,6 +103,21 @@ func (a *Agent) reviewIPv6(ctx context.Context, self mesh.Agent, roster *mesh.Ro
 		a.log.Warn("cannot advertise IPv6", "error", err)
 	}
 	return result.passed
+}
+
+// carriesPods reports whether the node sends IPv6 packets for pods of other nodes from the agent's IPv6 address:
+// through a tunnel that ends at it, or to next hops in its subnet.
+func carriesPods(s *evidence.Snapshot, roster *mesh.Roster, self mesh.Agent) bool {
+	if s == nil {
+		return false
+	}
+	isTunnel := func(l evidence.Link) bool { return l.Up && l.VXLAN != nil && l.VXLAN.Local == self.IPv6 }
+	isRouted := func(pod *mesh.Agent) bool {
+		r := s.RouteTo(pod.IPv6, evidence.MainTable)
+		return r != nil && r.Dst.Bits() > 0 && s.Holder(self.IPv6).Covering(r.Via).Addr() == self.IPv6
+	}
+	pods := ipv6Peers(roster, self, mesh.Pod, true)
+	return len(pods) > 0 && (slices.ContainsFunc(s.Links, isTunnel) || slices.ContainsFunc(pods, isRouted))
 }
 
 // ipv6Peers returns the live agents of other nodes in a network that do or do not advertise IPv6, sorted by node.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"netchecker/mesh"
+	"netchecker/probe/evidence"
 )
 
 func TestTryIPv6_AdmitsOneConnectedGroup(t *testing.T) {
@@ -59,6 +60,34 @@ func TestTryIPv6_AdmitsOneConnectedGroup(t *testing.T) {
 		}
 		if got.String() != tt.want {
 			t.Errorf("%s: got %s, want %s", tt.name, &got, tt.want)
+		}
+	}
+}
+
+func TestCarriesPods(t *testing.T) {
+	own, pod := netip.MustParseAddr("2001:db8::1"), netip.MustParseAddr("fd00:2::2")
+	self := mesh.Agent{Key: mesh.Key{Node: "node1", Network: mesh.Host}, IPv6: own}
+	roster := &mesh.Roster{Agents: []mesh.Member{
+		{Agent: mesh.Agent{Key: mesh.Key{Node: "node2", Network: mesh.Pod}, IPv6: pod}, Life: mesh.Alive},
+	}}
+	nic := evidence.Link{Name: "eth0", Addrs: []netip.Prefix{netip.PrefixFrom(own, 64)}}
+	routed := func(dst, via string) *evidence.Snapshot {
+		r := evidence.Route{Dst: netip.MustParsePrefix(dst), Via: netip.MustParseAddr(via), Table: evidence.MainTable}
+		return &evidence.Snapshot{Links: evidence.Links{nic}, Routes: evidence.Routes{r}}
+	}
+	tunnel := evidence.Link{Name: "flannel-v6.1", Up: true, VXLAN: &evidence.VXLAN{Local: own}}
+	for name, c := range map[string]struct {
+		s    *evidence.Snapshot
+		want bool
+	}{
+		"no evidence":   {nil, false},
+		"tunnel":        {&evidence.Snapshot{Links: evidence.Links{nic, tunnel}}, true},
+		"next hop":      {routed("fd00:2::/64", "2001:db8::2"), true},
+		"IPv4 tunnel":   {routed("fd00:2::/64", "fd00:2::"), false},
+		"default route": {routed("::/0", "2001:db8::fe"), false},
+	} {
+		if got := carriesPods(c.s, roster, self); got != c.want {
+			t.Errorf("%s: %t, want %t", name, got, c.want)
 		}
 	}
 }

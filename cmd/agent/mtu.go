@@ -7,32 +7,39 @@ import (
 	"netchecker/probe/evidence/read"
 )
 
-// mtuEvery is how often the MTU of the agent's own interface is looked at.
-const mtuEvery = 3 * time.Second
+const (
+	// mtuEvery is how often the agent checks its MTUs.
+	mtuEvery = 3 * time.Second
+	// nodesPerMTUCheck spreads out the check of path MTUs, which reads all paths, in a large mesh.
+	nodesPerMTUCheck = 200
+)
 
-// followMTU tells the mesh when the MTU of the agent's interface changes: what most agents state is
-// what a path is expected to carry, and pods that were given a larger MTU than their tunnel has are
-// a fault that only probes of the new size show. An MTU that cannot be read stays as it was,
-// and one that was unknown at the start is advertised once it can be read.
+// followMTU advertises changes of the MTU of the agent's interface, and of what path MTU discovery finds. The values of
+// most agents set the size that a path must carry. An MTU that cannot be read stays as it was.
 func (a *Agent) followMTU(ctx context.Context) error {
-	for tick := time.NewTicker(mtuEvery); ; {
+	tick := time.NewTicker(mtuEvery)
+	defer tick.Stop()
+	for n := 0; ; n++ {
 		select {
 		case <-ctx.Done():
-			tick.Stop()
 			return nil
 		case <-tick.C:
 		}
-		self := a.gossip.Self()
-		mtu, err := read.MTUOf(self.Primary())
-		if err != nil || mtu <= 0 || mtu >= 1<<16 || uint16(mtu) == self.MTU {
+		was := a.gossip.Self()
+		self := was
+		if mtu, err := read.MTUOf(self.Primary()); err == nil && mtu > 0 && mtu < 1<<16 {
+			self.MTU = uint16(mtu)
+		}
+		if p := a.plan.Load(); n%(1+p.Nodes/nodesPerMTUCheck) == 0 {
+			self.PathMTU = p.PathMTUs(a.engine.Snapshot(nil))
+		}
+		if self == was {
 			continue
 		}
-		was := self.MTU
-		self.MTU = uint16(mtu)
 		if err := a.gossip.UpdateSelf(self); err != nil {
-			a.log.Warn("cannot advertise MTU", "mtu", mtu, "error", err)
+			a.log.Warn("cannot advertise MTU", "mtu", self.MTU, "error", err)
 			continue
 		}
-		a.log.Info("MTU changed", "was", was, "is", mtu)
+		a.log.Info("MTU changed", "was", was.MTU, "is", self.MTU, "path_mtu", self.PathMTU)
 	}
 }

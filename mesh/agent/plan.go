@@ -67,6 +67,7 @@ func NewPlan(roster *mesh.Roster, self mesh.Agent) (*Plan, error) {
 		typical[self.Network] = self.MTU
 	}
 	p.Nodes = countNodes(heeded)
+	pathMTU := sharedPathMTUs(heeded, self.Network)
 	p.Known = roster.Known(func(m *mesh.Member) bool { return m.Key == self.Key || !m.Stranger() })
 	for _, m := range roster.Agents {
 		if m.Key == self.Key || m.Life == mesh.Left {
@@ -79,7 +80,7 @@ func NewPlan(roster *mesh.Roster, self mesh.Agent) (*Plan, error) {
 			if addr := m.Addr(f); addr.IsValid() && self.Addr(f).IsValid() {
 				p.Targets = append(p.Targets, probe.Target{ID: m.Key.ID(), Addr: netip.AddrPortFrom(addr, m.ProbePort),
 					Bytes: min(typical[self.Network], typical[m.Network]), Stranger: p.IsStranger(&m),
-					Zone: zoneOf(&self, &m.Agent), Sibling: siblingOf(m.Key).ID()})
+					Zone: zoneOf(&self, &m.Agent), Sibling: siblingOf(m.Key).ID(), PathMTU: pathMTU[f]})
 				if m.Life == mesh.Dead {
 					p.silent[p.Column(m.Key.ID(), f)] = m.Name
 				}

@@ -96,7 +96,7 @@ func TestAddressesThatSeveralNodesHave(t *testing.T) {
 				return dies(true, true), from.node != to.node
 			}},
 			prepare: known(func(int) netip.Addr { return netip.MustParseAddr("10.0.2.15") }),
-			cause:   causes.DuplicateNodeIP, says: "known by the same address, 10.0.2.15", untrue: "pod address",
+			cause:   causes.DuplicateNodeIP, says: "registered with the address 10.0.2.15", untrue: "pod address",
 		},
 		"a machine was renamed, and its former Node is still there": {
 			fault: formerName,
@@ -106,7 +106,7 @@ func TestAddressesThatSeveralNodesHave(t *testing.T) {
 				}
 				return hostAddr(i)
 			}),
-			cause: causes.DuplicateNodeIP, says: "delete the Node that it was", untrue: "Take it off",
+			cause: causes.DuplicateNodeIP, says: "Delete the old Node", untrue: "Remove it there",
 		},
 		"a node went down, and another one has leased its address since": {
 			fault: fault{
@@ -116,22 +116,23 @@ func TestAddressesThatSeveralNodesHave(t *testing.T) {
 					}
 				},
 			},
-			prepare: known(hostAddr), cause: causes.DuplicateNodeIP, says: "answers for node3", untrue: "Take it off",
+			prepare: known(hostAddr), cause: causes.DuplicateNodeIP, says: "answers for node3",
+			untrue: "Remove it there",
 		},
 		"a node of Calico has the block that the nodes' own addresses are in": {
 			fault:   fault{path: func(from, to place) (effect, bool) { return dies(true, true), from.node != to.node }},
-			prepare: calicoAtHome, cause: causes.PodCIDROverlapsLAN, says: "into tunl0, by the route 192.168.1.0/26",
+			prepare: calicoAtHome, cause: causes.PodCIDROverlapsLAN, says: "take the route \"192.168.1.0/26",
 			untrue: "switch",
 		},
 		"cri-o without a CNI": {
 			fault:   fault{path: onOther(dies(true, true), pp, hp)},
 			prepare: crioPods(func(i int) byte { return byte(2 + i) }),
-			cause:   causes.DuplicatePodCIDR, says: "in the network 10.85.0.0/16 (cni0)", untrue: "port security",
+			cause:   causes.DuplicatePodCIDR, says: "same pod network 10.85.0.0/16", untrue: "port security",
 		},
 		"the same, and all pods have one address": {
 			fault:   fault{path: onOther(ownAnswer, pp, hp)},
 			prepare: crioPods(func(int) byte { return 2 }),
-			cause:   causes.DuplicatePodCIDR, says: "in the network 10.85.0.0/16 (cni0)", untrue: "address of :",
+			cause:   causes.DuplicatePodCIDR, says: "same pod network 10.85.0.0/16", untrue: "address of :",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

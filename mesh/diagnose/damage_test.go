@@ -142,7 +142,7 @@ func damagesOfHops() []damage {
 			IP: podAddr(sick), MAC: macOf(7, 7), Dev: "cni0", State: evidence.NeighborReachable,
 		})), path: cutPods, hops: podsLink, causes: "duplicate_pod_ip neighbor_wrong"},
 		{name: "the pod lost its address", do: podOfSick(func(s *evidence.Snapshot) { s.Links[0].Addrs = nil }),
-			path: cutPods, hops: podsLink},
+			causes: "pod_address_missing", path: cutPods, hops: podsLink},
 		{name: "the pod has no route", do: podOfSick(func(s *evidence.Snapshot) {
 			for i := range s.Lookups {
 				s.Lookups[i] = evidence.Lookup{Dst: s.Lookups[i].Dst, Err: probe.CodeNetUnreachable}

@@ -40,7 +40,7 @@ func oddLinks() []oddity {
 		{"docker for-linux 109: a deleted pod's link is left on the bridge", atSick(func(n *node) {
 			l := n.link("veth433b", "veth", 1450)
 			l.Master, l.LowerUp = "cni0", false
-		}), podDetached, []string{"veth433b", "is down or gone"}},
+		}), podDetached, []string{"veth433b", "agent's pod is down"}},
 		{"netdata 2285: a card counts errors", atSick(func(n *node) { n.Link(uplink).RX.Errors = 30 }), lossInto,
 			[]string{"counts errors"}},
 		{"backups fill the queue",
@@ -48,7 +48,7 @@ func oddLinks() []oddity {
 			lossInto, []string{"the queue of"}},
 		{"its network carries 1400 bytes", atSick(func(n *node) {
 			n.Link(uplink).MTU, n.Link("flannel.1").MTU, n.Link("cni0").MTU = 1400, 1350, 1350
-		}), outsideFaults["large packets"], []string{"other nodes have 1500", "the cluster uses"}},
+		}), outsideFaults["large packets"], []string{"1500 on other nodes", "too low"}},
 		{"ansible 64774: a clone in another segment has its link address", func(n *node) {
 			if n.self == sick || n.self == clone {
 				n.Link(uplink).MAC = macOf(0x42, 1)
@@ -73,7 +73,7 @@ func oddCounters() []oddity {
 	}
 	return []oddity{
 		{"a processor's queue overflows", counting(evidence.SoftnetDropped, 30), lossInto,
-			[]string{"processor's queue"}},
+			[]string{"backlog queue"}},
 		{"somebody's stream has wrong checksums", counting(evidence.UDPInCsumErrors, 30), overlayIn,
 			[]string{"wrong checksum", "InCsumErrors ("}},
 		{"its connection table is nearly full", atSick(func(n *node) {
@@ -88,7 +88,7 @@ func oddCounters() []oddity {
 			func(from, to place) (effect, bool) {
 				return effect{lossy: 0.3, forth: true}, from == place{sick, mesh.Pod} && to.node != sick &&
 					to.network == mesh.Host
-			}, []string{"no port is left"}},
+			}, []string{"no free ports"}},
 		{"systemd 21550: strays are refused", strays, podToOwnNode, []string{"rp_filter"}},
 	}
 }

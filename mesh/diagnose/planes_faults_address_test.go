@@ -11,7 +11,7 @@ import (
 
 // addressScenes are nodes that have other addresses than the others think.
 func addressScenes() []planeScenes {
-	filters := []string{"firewall", "security group", "Take it off"}
+	filters := []string{"firewall", "security group", "Remove it there"}
 	return []planeScenes{
 		{plane{name: "flannel, a node's address moves", reads: flannelVXLAN}, []planeFault{
 			{name: "k3s 2827: DHCP gives the node another address", path: unknownAddress, change: atSick(readdress),
@@ -67,12 +67,13 @@ func addressScenes() []planeScenes {
 				{name: "flannel 1978: the tunnel's port is open on no node", path: everyOverlay,
 					untrue: []string{"wrong interface"}},
 				{name: "a policy admits only pings", path: onOther(effect{fails: notPing, forth: true}, pp, hp),
-					untrue: []string{"open the tunnel"}},
+					untrue: []string{"translated public address"}},
 				{name: "a policy denies all ingress", path: everyOverlay, change: func(n *node) {
 					l := n.Link("flannel.1")
 					l.RX.Packets, l.TX.Packets = 400, 400
-				}, untrue: []string{"open the tunnel"}},
-				{name: "the pods' bridges are gone", path: detachedEverywhere, untrue: []string{"open the tunnel"}},
+				}, untrue: []string{"translated public address"}},
+				{name: "the pods' bridges are gone", path: detachedEverywhere,
+					untrue: []string{"translated public address"}},
 			}},
 		{plane{name: "flannel, one node has such an address", reads: flannelVXLAN.with(func(n *node) {
 			for i := range n.FDB {
@@ -82,7 +83,7 @@ func addressScenes() []planeScenes {
 			}
 		})}, []planeFault{
 			{name: "flannel 712: its port is closed", path: overlayIn,
-				untrue: []string{"annotation", "but its address is"}},
+				untrue: []string{"annotation", "wrong tunnel endpoint"}},
 		}},
 		{plane{name: "flannel with host-gw, four nodes", nodes: 4, reads: hostGW}, []planeFault{
 			{name: "another node takes the address of a node's bridge", path: func(from, to place) (effect, bool) {
@@ -97,7 +98,7 @@ func addressScenes() []planeScenes {
 					n.Link("cni0").Addrs = append(n.Link("cni0").Addrs, netip.PrefixFrom(gateway(sick), 24))
 					n.route(network, netip.Addr{}, "cni0")
 				}
-			}, untrue: []string{"two next hops", "olicy"}},
+			}, untrue: []string{"second next hop", "olicy"}},
 		}},
 		{plane{name: "Calico with BGP, a node's address moves", reads: calicoBGP}, []planeFault{
 			{name: "calico 8700: DHCP gives the node another address", path: unknownAddress, change: atSick(readdress),

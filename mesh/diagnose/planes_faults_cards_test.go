@@ -126,7 +126,7 @@ func cardScenes() []planeScenes {
 			{name: "a node's cards have a smaller MTU", path: func(from, to place) (effect, bool) {
 				return effect{fails: bigAndTCP, size: 1400}, touches(from, to, sick)
 			}, change: atSick(func(n *node) { n.Link(uplink).MTU, n.Link("eth1").MTU = 1400, 1400 }),
-				untrue: []string{"physical path"}},
+				untrue: []string{"The network of"}},
 		}},
 		{plane{name: "pods in the nodes' own network, a cable", reads: flatNetwork, setup: flatPods}, []planeFault{
 			{name: "that of the bridge's card is pulled", path: nodeCutOff, change: noCarrier("eno1"),

@@ -13,9 +13,9 @@ func ovsScenes() []planeScenes {
 	podCut := planeFault{name: "the node's flows are gone", path: podDetached,
 		untrue: []string{"FORWARD", "ovn-k8s-mp0 does not", "Delete the pod", "overlaps"}}
 	geneve := planeFault{name: "port 6081 is blocked at the node", path: overlayIn,
-		untrue: []string{"overlaps", "FORWARD", "another way than", "8472"}}
+		untrue: []string{"overlaps", "FORWARD", "Wrong route", "8472"}}
 	policy := planeFault{name: "a policy denies ingress of the node's pods", path: podIngress,
-		untrue: []string{"overlaps", "another way than", "tunnel", "iptables", "no part of the node is broken"}}
+		untrue: []string{"overlaps", "Wrong route", "tunnel", "iptables", "no part of the node is broken"}}
 	faults := []planeFault{podCut, geneve, policy}
 	return []planeScenes{
 		{plane{name: "OVN-Kubernetes", reads: ovnKubernetes}, faults},
@@ -45,7 +45,7 @@ func ebpfScenes() []planeScenes {
 		}},
 		{plane{name: "Cilium on AWS", reads: ciliumENI, setup: awsPods}, []planeFault{
 			{name: "a security group drops what the node's pods send", path: podsOut,
-				untrue: []string{"tunnel", "another way than", "rule that healthy nodes have is missing"}},
+				untrue: []string{"tunnel", "Wrong route", "policy rule is missing"}},
 			{name: "the node's interface was detached", path: podsBoth, change: atSick(func(n *node) {
 				dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dev == "ens6" })
 				n.Links = slices.DeleteFunc(n.Links, func(l evidence.Link) bool { return l.Name == "ens6" })
@@ -67,7 +67,7 @@ func cloudScenes() []planeScenes {
 			{name: "the cloud's route to the node's pods is gone", path: podsIn,
 				untrue: []string{"FORWARD", "is missing", "no route to", "tunnel", "has no route"}},
 			{name: "a firewall of the VPC denies what is for the node's pods", path: podIngress,
-				untrue: []string{"tunnel", "another way than"}},
+				untrue: []string{"tunnel", "Wrong route"}},
 			{name: "the node's FORWARD chain drops", path: podsBoth, untrue: []string{"tunnel", "default route"}},
 		}},
 		{plane{name: "GKE with Dataplane V2", reads: gkeWithCilium}, []planeFault{
@@ -91,16 +91,16 @@ func cloudScenes() []planeScenes {
 func encryptedScenes() []planeScenes {
 	faults := []planeFault{
 		{name: "WireGuard's port is blocked at the node", path: overlayIn,
-			untrue: []string{"FORWARD", "8472", "vxlan", "has no route", "another way than", "BGP"}},
+			untrue: []string{"FORWARD", "8472", "vxlan", "has no route", "Wrong route", "BGP"}},
 		{name: "the peers have an old key of the node", path: overlayBoth,
-			untrue: []string{"FORWARD", "8472", "vxlan", "has no route", "another way than", "BGP"}},
+			untrue: []string{"FORWARD", "8472", "vxlan", "has no route", "Wrong route", "BGP"}},
 	}
 	return []planeScenes{
 		{plane{name: "flannel with WireGuard", reads: flannelWireGuard}, faults},
 		{plane{name: "Calico with WireGuard", reads: calicoWireGuard}, faults},
 		{plane{name: "Cilium with WireGuard", reads: ciliumWireGuard}, []planeFault{
 			{name: "port 51871 is blocked at the node", path: overlayIn,
-				untrue: []string{"FORWARD", "port 8472", "has no route", "another way than"}},
+				untrue: []string{"FORWARD", "port 8472", "has no route", "Wrong route"}},
 		}},
 	}
 }
@@ -170,7 +170,7 @@ func underlayScenes() []planeScenes {
 			netip.MustParsePrefix("10.96.0.81/32")).Up = false
 	})
 	crossing := calicoIPIP.with(crossSubnet)
-	subnets := []string{"another way than", "FORWARD", "has no route", "no route to", "overlaps"}
+	subnets := []string{"Wrong route", "FORWARD", "has no route", "no route to", "overlaps"}
 	return []planeScenes{
 		{plane{name: "nodes with a VLAN on a bond", reads: flannelVXLAN.with(vlanOnBond)}, []planeFault{
 			{name: "the VLAN is missing on the node's switch port", path: nodeCutOff, change: portDown,

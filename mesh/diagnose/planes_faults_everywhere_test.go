@@ -199,7 +199,7 @@ func everywhereScenes() []planeScenes {
 			{name: "a daemon has no session", path: podsWithdrawn, change: func(n *node) {
 				withdraw(n, block(sick))
 				n.sessions(func(m int) bool { return n.self != sick && m != sick })
-			}, untrue: []string{"Find what withdrew them", "does not announce"}},
+			}, untrue: []string{"Find what withdrew them", "daemon announces"}},
 			{name: "a daemon announces nothing", path: podsWithdrawn, change: func(n *node) {
 				withdraw(n, block(sick))
 				n.sessions(func(int) bool { return true })
@@ -211,7 +211,7 @@ func everywhereScenes() []planeScenes {
 					dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Proto == byBird && r.Via.IsValid() })
 				}
 				n.sessions(func(int) bool { return true })
-			}, untrue: []string{"does not announce", "no session"}},
+			}, untrue: []string{"daemon announces", "no session"}},
 		}},
 		{plane{name: "kube-router without tunnels", reads: kubeRouter}, []planeFault{
 			{name: "a daemon announces nothing", path: podsWithdrawn, change: func(n *node) {

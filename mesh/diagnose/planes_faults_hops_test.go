@@ -39,10 +39,10 @@ func hopScenes() []planeScenes {
 			{name: "a rule throws away what is for another's pods", path: pairOut, change: atSick(func(n *node) {
 				n.Rules = append(n.Rules,
 					evidence.Rule{Priority: 100, To: podNet(clone), Action: evidence.RuleBlackhole})
-			}), untrue: []string{"a route of type blackhole", "What remains"}},
+			}), untrue: []string{"A route or rule on", "What remains"}},
 			{name: "a node sends to one what is for another's pods", path: pairOut, change: atSick(func(n *node) {
 				n.redirect(podNet(clone), vtepIP(0), "flannel.1")
-			}), untrue: []string{"made anew"}},
+			}), untrue: []string{"wrong MAC address"}},
 			{name: "an IPsec policy forbids what a node sends to another", path: func(from, to place) (effect, bool) {
 				e := dies(from.node == sick, from.node == clone)
 				if from == (place{sick, mesh.Host}) {

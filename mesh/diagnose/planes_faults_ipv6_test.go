@@ -34,7 +34,7 @@ func ipv6Scenes() []planeScenes {
 			{name: "a sysctl switches IPv6 off on a node", path: nodeCutOff, change: atSick(func(n *node) {
 				n.Sysctls["net.ipv6.conf.eth0.disable_ipv6"] = 1
 				withoutIPv6(n, uplink)
-			}), untrue: []string{"router advertisements", "has lost the address"}},
+			}), untrue: []string{"router advertisements", "has lost its address"}},
 			{name: "the MTU of the pods' bridge is too small for IPv6", path: podDetached,
 				change: atSick(func(n *node) {
 					n.Link("cni0").MTU = 1279
@@ -43,7 +43,7 @@ func ipv6Scenes() []planeScenes {
 			{name: "another machine has the node's address", path: nodeInward, change: atSick(func(n *node) {
 				withoutIPv6(n, uplink)
 				n.Duplicates = []evidence.Duplicate{{Addr: own, Dev: uplink}}
-			}), untrue: []string{"firewall", "has lost the address"}},
+			}), untrue: []string{"firewall", "has lost its address"}},
 			{name: "the node's address is gone", path: nodeInward,
 				change: atSick(func(n *node) { withoutIPv6(n, uplink) }),
 				untrue: []string{"firewall"}},
@@ -167,7 +167,7 @@ func TestFaultsOfEachFamilyAreToldApart(t *testing.T) {
 		}))})
 	said := strings.Join(sentences("", w.run(40*time.Second)), "\n")
 	for _, want := range []string{
-		"net.ipv4.ip_forward=0", "(IPv4 only)", "routes of node3 are withdrawn", "(IPv6 only)",
+		"net.ipv4.ip_forward=0", "(IPv4 only)", "Routes to pods of node3 are missing", "(IPv6 only)",
 	} {
 		if !strings.Contains(said, want) {
 			t.Errorf("%q is missing:\n%s", want, said)

@@ -220,7 +220,7 @@ func TestOtherNodesRefuseWhatANodeSends(t *testing.T) {
 			}
 		}}
 		isSaid := slices.ContainsFunc(f.run(t, plane{reads: flannelVXLAN}), func(x Finding) bool {
-			return strings.Contains(x.Summary, "throws away what node3 sends")
+			return strings.Contains(x.Summary, "drops packets from node3")
 		})
 		if isSaid != want {
 			t.Errorf("%v grows on all others: said %v, want %v", counter, isSaid, want)

@@ -21,7 +21,7 @@ func counterScenes() []planeScenes {
 	return []planeScenes{
 		{plane{name: "Calico with BGP, a counter grows", reads: calicoBGP}, []planeFault{
 			{name: "routes are withdrawn, DNS queries race for entries", path: podsBoth,
-				change: both(withdrawn, grows(evidence.ConntrackInsertFailed)), untrue: []string{"no port is left"}},
+				change: both(withdrawn, grows(evidence.ConntrackInsertFailed)), untrue: []string{"no free ports"}},
 			{name: "routes are withdrawn, strays come in on a storage interface", path: podsBoth,
 				change: both(withdrawn, grows(evidence.IPReversePathFilter)), untrue: []string{"rp_filter"}},
 		}},
@@ -31,7 +31,7 @@ func counterScenes() []planeScenes {
 		}},
 		{plane{name: "flannel, a counter grows", reads: flannelVXLAN}, []planeFault{
 			{name: "the FORWARD chain drops, DNS queries race for entries", path: podsBoth,
-				change: grows(evidence.ConntrackInsertFailed), untrue: []string{"no port is left"}},
+				change: grows(evidence.ConntrackInsertFailed), untrue: []string{"no free ports"}},
 			{name: "a switch drops VXLAN, IPVS takes packets from INPUT", path: overlayBoth,
 				change: vanishing(4000), untrue: []string{"those from it do"}},
 			{name: "a switch drops VXLAN, multicast of keepalived vanishes", path: overlayBoth,
@@ -197,7 +197,7 @@ func wideScenes() []planeScenes {
 		}},
 		{plane{name: "a rule for a storage interface of one node", reads: storageRule}, []planeFault{
 			{name: "the node's INPUT chain drops what its pods send to it", path: podToOwnNode,
-				untrue: []string{"takes packets out of the main routing table"}},
+				untrue: []string{"diverts packets"}},
 		}},
 	}
 }

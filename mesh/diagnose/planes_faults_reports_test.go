@@ -19,7 +19,7 @@ func reportScenes() []planeScenes {
 				{name: "tailscale 14706: it uses an exit node", path: podsAstray, change: atSick(exitNode),
 					untrue: []string{"tunnel device does not exist"}},
 				{name: "ufw drops what its pods send to it", path: podToOwnNode,
-					untrue: []string{"takes packets out of the main"}},
+					untrue: []string{"diverts packets"}},
 			}},
 		{plane{name: "Calico with BGP, Tailscale on the others", reads: calicoBGP.with(atPeers(tailscaleRules))},
 			[]planeFault{
@@ -35,7 +35,7 @@ func reportScenes() []planeScenes {
 			{name: "kubernetes 56903: a policer loses packets, DNS queries race", path: lossy,
 				change: atSick(func(n *node) {
 					grow(n.Snapshot, evidence.ConntrackInsertFailed, 40)
-				}), untrue: []string{"no port is left"}},
+				}), untrue: []string{"no free ports"}},
 			{name: "kops 4533: its neighbour table overflows", path: lossy, change: atSick(func(n *node) {
 				grow(n.Snapshot, evidence.NeighborTableFulls, 50)
 				n.Sysctls["net.ipv4.neigh.default.gc_thresh3"], n.NeighborTable.IPv4 = 1024, 700

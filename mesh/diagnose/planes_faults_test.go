@@ -150,7 +150,7 @@ func awsScenes() []planeScenes {
 	return []planeScenes{
 		{plane{name: "AWS, all nodes but one use secondary interfaces", reads: awsVPC(0, 1, 3, 4, 5), setup: awsPods},
 			[]planeFault{{name: "a security group drops what the node's pods send", path: podsOut,
-				untrue: []string{"rule that healthy nodes have is missing", "another way than"}},
+				untrue: []string{"policy rule is missing", "Wrong route"}},
 				{name: "a node has a wrong link address of another's pod", path: func(from, to place) (effect, bool) {
 					return dies(from.node == sick, to.node == sick), between(from, to, sick, clone) &&
 						kindIs(from, to, pp, hp)
@@ -173,7 +173,7 @@ func awsScenes() []planeScenes {
 			}},
 		{plane{name: "AWS, one node uses a secondary interface", reads: awsVPC(sick), setup: awsPods}, []planeFault{
 			{name: "the interface's security group drops what the node's pods send", path: podsOut,
-				untrue: []string{"Find what put that route there"}},
+				untrue: []string{"Wrong route"}},
 			{name: "the node's INPUT chain drops what its pods send to it", path: podToOwnNode,
 				untrue: []string{"1536"}},
 		}},
@@ -248,11 +248,11 @@ func routedScenes() []planeScenes {
 		}},
 		{plane{name: "Calico on a data network, where one node has a bond", reads: dataNetwork}, []planeFault{
 			{name: "a switch filters what the node's pods send", path: podsOut,
-				untrue: []string{"another way than healthy"}},
+				untrue: []string{"Wrong route"}},
 		}},
 		{plane{name: "Calico, one node of which peers with the switches", reads: switches}, []planeFault{
 			{name: "a switch drops what is for the node's pods", path: overlayIn,
-				untrue: []string{"DHCP option 121", "Find what put that route there"}},
+				untrue: []string{"DHCP option 121", "Wrong route"}},
 		}},
 		borrowedAddress(),
 	}

@@ -113,7 +113,7 @@ func lanScenes() []planeScenes {
 	replaced := planeFault{
 		name: "a new pod has the address, and others remember the card of the one before", path: podIngress,
 		inPod:  atSick(func(n *node) { n.Link(uplink).MAC = macOf(0xab, sick) }),
-		untrue: []string{"another machine has", "only a filter"},
+		untrue: []string{"nother machine", "only a filter"},
 	}
 	isShim := func(dev string) bool { return dev == "shim0" }
 	unjoined := planeFault{name: "the interface beside the card is gone", path: func(from, to place) (effect, bool) {

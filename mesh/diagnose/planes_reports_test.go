@@ -60,10 +60,10 @@ func reportedFaults() []reported {
 	return []reported{
 		{planeFault{name: "cilium 36817: the cloud's guest agent takes the pods of a node for the node's own",
 			path: takenForOwn(isSick), change: atSick(localPods), untrue: []string{"used twice", "nother machine"}},
-			plane{reads: ciliumNative}, causes.RouteWrong, "node3 takes what is for its own pods for its own"},
+			plane{reads: ciliumNative}, causes.RouteWrong, "A local route covers the pods of node3"},
 		{planeFault{name: "gardener 1197: those of all nodes", path: takenForOwn(isAny), change: localPods,
 			untrue: []string{"have the same", "Compare their addresses"}},
-			plane{reads: ciliumNative}, causes.RouteWrong, "Nodes take what is for their own pods for their own"},
+			plane{reads: ciliumNative}, causes.RouteWrong, "A local route covers the pods of most nodes"},
 		{planeFault{
 			name: "kubernetes 112477: KUBE-FIREWALL drops all that a node itself sends and gets", path: hostCut,
 			silent: hostMute,
@@ -96,13 +96,13 @@ func reportedFaults() []reported {
 			}, inPod: atSick(func(n *node) { grow(n.Snapshot, evidence.TCPInCsumErrors, 40) }),
 			untrue: []string{"only a filter"},
 		},
-			plane{reads: flannelVXLAN}, causes.TunnelChecksum, "what arrives there has a wrong checksum"},
+			plane{reads: flannelVXLAN}, causes.TunnelChecksum, "node3 discards packets for a wrong checksum"},
 		{planeFault{name: "k3s 2599: a DHCP client gives the tunnel's device the node's address", path: nodeCutOff,
 			change: atSick(func(n *node) {
 				l := n.Link("flannel.1")
 				l.Addrs = append(l.Addrs, netip.PrefixFrom(n.host(n.self), nodeNet().Bits()))
 				n.redirect(nodeNet(), netip.Addr{}, "flannel.1")
-			})}, plane{reads: flannelVXLAN}, causes.RouteWrong, "is dev flannel.1, elsewhere dev eth0"},
+			})}, plane{reads: flannelVXLAN}, causes.RouteWrong, "is \"dev flannel.1\" (expected: \"dev eth0"},
 		{planeFault{name: "bluefin 664: a card spoils what a node forwards in large segments",
 			path: func(from, to place) (effect, bool) {
 				return stalled, forwardingHit(sick, from, to)
@@ -110,11 +110,11 @@ func reportedFaults() []reported {
 			"Connections to and from pods of node3 open and then stall"},
 		{planeFault{name: "rke2 11170: the blackhole of a node's former range covers pods of another", path: pairOut,
 			change: atSick(func(n *node) { n.route(netip.PrefixFrom(vtepIP(clone), 25), netip.Addr{}, "") })},
-			plane{reads: canal}, causes.RouteBlackholed, "node3 discards packets for pods of node5"},
+			plane{reads: canal}, causes.RouteBlackholed, "A route or rule on node3 discards packets"},
 		{planeFault{
 			name: "antrea 1527: a node missed that another has joined", path: pairOut, change: withoutRouteTo(clone),
 		},
-			plane{reads: wholeAntrea}, causes.RouteMissing, "node3 has no route to pods of node5"},
+			plane{reads: wholeAntrea}, causes.RouteMissing, "node3 has no route to 10.244.5."},
 		{planeFault{name: "openshift 17125: a node was registered again, and its pods stayed", path: overlayIn,
 			change: func(n *node) {
 				if n.self == sick {
@@ -125,14 +125,14 @@ func reportedFaults() []reported {
 						n.Routes[i].Dst = fresh
 					}
 				}
-			}}, plane{reads: calicoVXLAN}, causes.OverlayPeersMissing, "Other nodes have no way to the pods of node3"},
+			}}, plane{reads: calicoVXLAN}, causes.OverlayPeersMissing, "node3, so that it registers again"},
 		{planeFault{name: "amazon-vpc-cni-k8s 3524: networkd leads a node's packets by its second card",
 			path: nodeCutOff,
 			change: atSick(func(n *node) {
 				n.redirect(nodeNet(), netip.Addr{}, "eth1")
 				n.redirect(defaultIPv4, router, "eth1")
 			})}, plane{reads: awsVPC(), setup: awsPods}, causes.RouteWrong,
-			"node3 sends packets for other nodes another way"},
+			"Wrong route on node3"},
 		{planeFault{name: "kubernetes 127410: two nodes have the address of another, as that of a Service",
 			path: func(from, to place) (effect, bool) {
 				e := dies(true, false)
@@ -148,7 +148,7 @@ func reportedFaults() []reported {
 					l.Addrs = append(l.Addrs, netip.PrefixFrom(n.host(sick), 32))
 				}
 			}, untrue: []string{"Somebody else"}}, plane{reads: flannelVXLAN.with(ipvsLink)}, causes.DuplicateNodeIP,
-			"has 192.0.2.3 on its own link kube-ipvs0, which is the address of node3"},
+			"192.0.2.3 is on kube-ipvs0 of node"},
 	}
 }
 

@@ -27,7 +27,7 @@ func TestPodsThatAnotherCNIHasMadeAreNamed(t *testing.T) {
 	}{
 		"all nodes": {func(int) bool { return true }, detachedBetween, "Pods of node1, node2, "},
 		"one node": {func(i int) bool { return i == sick }, podsBoth,
-			"Pods of node3 have addresses of 10.88.0.0/16 (cni0)"},
+			"Pods of node3 are in 10.88.0.0/16 (cni0)"},
 	} {
 		p := plane{reads: flannelVXLAN.with(func(n *node) {
 			if c.isStray(n.self) {
@@ -44,7 +44,7 @@ func TestPodsThatAnotherCNIHasMadeAreNamed(t *testing.T) {
 		w := p.start(t)
 		w.inject(fault{path: c.path})
 		found := w.run(20 * time.Second)
-		if len(found) != 1 || found[0].Cause != causes.PodNetworkWrong || !strings.HasPrefix(found[0].Summary, c.says) {
+		if len(found) != 1 || found[0].Cause != causes.PodNetworkWrong || !strings.HasPrefix(found[0].Detail, c.says) {
 			t.Errorf("%s: want %q, got %v", name, c.says, sentences("", found))
 		}
 	}

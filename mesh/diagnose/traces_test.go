@@ -105,7 +105,7 @@ func TestALossyLinkBetweenRoutersIsNamed(t *testing.T) {
 			if len(found) != 1 || found[0].Kind != causes.PartialLoss || found[0].Cause != c.cause {
 				t.Fatalf("%+v", found)
 			}
-			says := "the link between the routers 10.0.7.0 and 10.0.9.1"
+			says := "The link between routers 10.0.7.0 and 10.0.9.1"
 			if !c.silent && !strings.Contains(found[0].Summary, says) {
 				t.Errorf("%s, want %s", found[0].Summary, says)
 			}
@@ -143,7 +143,7 @@ func TestSilentRoutersAreSaidToBeSilent(t *testing.T) {
 	w.inject(f.fault(w, 0, 1))
 	found := w.run(30 * time.Second)
 	if len(found) != 1 || found[0].Cause != causes.CauseUnknown ||
-		!strings.Contains(found[0].Summary, "ICMP time exceeded is filtered") {
+		!strings.Contains(found[0].Summary, "return no ICMP time exceeded") {
 		t.Errorf("%+v", found)
 	}
 }

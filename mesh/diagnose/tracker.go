@@ -142,7 +142,7 @@ func (t *Tracker) nodePortInput(in *Input) services.NodePortInput {
 
 // hidesBaseline reports whether a candidate means that packets are lost, or that this cannot be ruled out.
 func hidesBaseline(c *finding.Candidate) bool {
-	return c.Class < locate.ICMPOnly ||
+	return c.Class < locate.ICMPOnly && c.Severity != causes.Info ||
 		slices.Contains([]causes.Cause{causes.SelfDoubt, causes.NotReporting, causes.ServerDown}, c.Cause)
 }
 

@@ -237,7 +237,7 @@ func (g *Gossip) UpdateSelf(a mesh.Agent) error {
 		a.IPv6 = g.self.IPv6
 	}
 	fixed := a
-	fixed.Zone, fixed.ProbePort, fixed.MTU = g.self.Zone, g.self.ProbePort, g.self.MTU
+	fixed.Zone, fixed.ProbePort, fixed.MTU, fixed.PathMTU = g.self.Zone, g.self.ProbePort, g.self.MTU, g.self.PathMTU
 	if fixed != g.self {
 		g.selfMu.Unlock()
 		return fmt.Errorf("gossip: agent %q: only zone, probe port and MTU may change", a.Name)

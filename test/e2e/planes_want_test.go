@@ -56,7 +56,7 @@ var planeFaults = map[lab.Plane][]planeFault{
 		{"pod-mac-stale", 1, "k", podLink, "neighbor_wrong", noFilter},
 		{"pod-address-taken", 2, "k,b", []string{"address_conflict"}, "duplicate_pod_ip", "nother machine"},
 		{"output-drop", 2, "k,b", []string{"one_way", "pair_broken"}, "host_firewall_drops", "link between"},
-		{"route-to-another", 2, "k,b", []string{"pair_broken"}, "route_wrong", "made anew"},
+		{"route-to-another", 2, "k,b", []string{"pair_broken"}, "route_wrong", "wrong MAC address"},
 		{"gen-conntrack96", 1, "k", overlay, "vxlan_port_blocked", "onnection track|connection table"},
 		{"gen-bwp-loss", 1, "k", []string{"partial_loss"}, "", "tbf|queue"},
 		{"gen-proxy-migration", 0, "", nil, "", ""},

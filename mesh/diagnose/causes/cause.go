@@ -52,6 +52,9 @@ const (
 	// IPv6Off means that IPv6 is disabled on the node's interface or pod bridge, by a sysctl or by an MTU below 1280.
 	// Remedy: Check `sysctl net.ipv6.conf.DEV.disable_ipv6` and `ip link show DEV`. Add the addresses again afterwards.
 	IPv6Off Cause = "ipv6_off"
+	// PodAddressMissing means that the interface of the agent's pod has lost its address in one address family.
+	// Remedy: Check `ip addr` in the pod, then delete the pod.
+	PodAddressMissing Cause = "pod_address_missing"
 )
 
 // Filters and forwarding.
@@ -108,6 +111,14 @@ const (
 	// Remedy: Check `nstat -az TcpExtIPReversePathFilter`. Correct the route, or set `rp_filter` to 2 (0 on an
 	// interface without an address).
 	RPFilterDrop Cause = "rp_filter_drop"
+	// TCFilter means that a device on the packets' path has a tc filter or XDP program that healthy nodes do not have,
+	// or that it did not have before. The cause is proven only if the filter counts drops.
+	// Remedy: Check `tc -s filter show dev DEV ingress`, the same for `egress`, and `ip link show DEV`.
+	TCFilter Cause = "tc_filter"
+	// SysctlWrong means that a sysctl on the packets' path differs from healthy nodes or from before: the
+	// default TTL or hop limit, or the MTU of IPv6.
+	// Remedy: Restore the value that the finding names, and look for it in `/etc/sysctl.d`.
+	SysctlWrong Cause = "sysctl_wrong"
 )
 
 // Interfaces, queues and routers.
@@ -145,7 +156,7 @@ const (
 	// Remedy: Run `ip addr add GATEWAY/24 dev cni0`, or re-create the bridge. Mark `cni*` as unmanaged in
 	// NetworkManager.
 	BridgeAddressMissing Cause = "bridge_address_missing"
-	// PodLinkDown means that the veth of the agent's pod is down or detached from the bridge.
+	// PodLinkDown means that the veth of the agent's pod is down, detached from the bridge or blocked there.
 	// Remedy: Delete the pod, and restart the CNI agent if other pods are affected too. Mark `veth*` as unmanaged in
 	// NetworkManager.
 	PodLinkDown Cause = "pod_link_down"
@@ -164,6 +175,9 @@ const (
 	// when it goes down briefly.
 	// Remedy: Restart the CNI agent. Mark the device as unmanaged in NetworkManager.
 	OverlayRoutesMissing Cause = "overlay_routes_missing"
+	// OverlayAddressMissing means that the tunnel device has lost the address from which the node itself reaches pods.
+	// Remedy: Restart the CNI agent.
+	OverlayAddressMissing Cause = "overlay_address_missing"
 	// OverlayPeersMissing means that the tunnel's neighbour or FDB entries for the peers are missing, or the peers have
 	// no route to this node.
 	// Remedy: Check `ip neigh show dev DEV` and `bridge fdb show dev DEV`. Restart the CNI agent.
@@ -210,8 +224,9 @@ const (
 	// NeighborEntryMissing means that the neighbour entry for another node's tunnel endpoint is missing.
 	// Remedy: Check `ip neigh show dev DEV`. Restart the CNI agent.
 	NeighborEntryMissing Cause = "neighbor_entry_missing"
-	// RouteMissing means that a route is missing: to another node or its pods, in the table that a policy rule selects,
-	// or the default route, which a node needs for Service addresses and Calico's pods to find their gateway.
+	// RouteMissing means that a route is missing on a node or in a pod: to another node or its pods, in the table that
+	// a policy rule selects, the local route of an own address, or the default route, which a node needs for Service
+	// addresses and Calico's pods to find their gateway.
 	// Remedy: Run `ip route get ADDRESS`. Check the CNI agent, DHCP and NetworkManager. A forwarding node ignores IPv6
 	// router advertisements unless `net.ipv6.conf.DEV.accept_ra` is 2.
 	RouteMissing Cause = "route_missing"
@@ -229,11 +244,13 @@ const (
 	// Remedy: Check the CNI agent or its routing daemon: `birdcl show protocols`, `vtysh -c "show bgp summary"`, or
 	// `gobgp neighbor` in kube-router's pod.
 	RoutesWithdrawn Cause = "routes_withdrawn"
-	// PolicyRuleHijack means that a policy routing rule that no healthy node has diverts packets from the main table.
+	// PolicyRuleHijack means that a policy routing rule discards packets, or diverts them and is new or absent on
+	// healthy nodes.
 	// Remedy: Check `ip rule` and find what wrote it. Priority 30400 belongs to nm-cloud-setup: `systemctl disable
 	// --now nm-cloud-setup.service nm-cloud-setup.timer`.
 	PolicyRuleHijack Cause = "policy_rule_hijack"
-	// PolicyRuleMissing means that a policy routing rule that all healthy nodes have is missing.
+	// PolicyRuleMissing means that a policy routing rule is missing that the node had, that healthy nodes have,
+	// or that selects the table `local` or `main`.
 	// Remedy: Check `ip rule` and the CNI agent, which writes the rule.
 	PolicyRuleMissing Cause = "policy_rule_missing"
 	// IPsecDrops means that IPsec drops packets because no key or policy matches them.
@@ -248,7 +265,8 @@ const (
 	// `net.ipv6.neigh.default`.
 	NeighborTableFull Cause = "neighbor_table_full"
 	// NeighborUnresolved means that ARP or NDP gets no reply: for a node from the moment it became unreachable, on a
-	// node that still receives other traffic, or for pods in the nodes' own subnet.
+	// node that still receives other traffic, for pods in the nodes' own subnet, or for a pod in one address family.
+	// The finding names the flag NOARP, `arp_ignore` or `proxy_arp` if one of them is the reason.
 	// Remedy: Check `ip neigh`, the VLAN, and the switch's port security and ARP inspection. For IPv6, check that the
 	// firewall allows ICMPv6.
 	NeighborUnresolved Cause = "neighbor_unresolved"
@@ -284,6 +302,9 @@ const (
 	// one node than on the others.
 	// Remedy: Correct the CNI's MTU setting and re-create the pods.
 	PodMTUHigh Cause = "pod_mtu_high"
+	// PodMTULow means that the pod bridge, or the veth of the agent's pod, has a lower MTU than on other nodes.
+	// Remedy: Run `ip link set DEV mtu SIZE`, or correct the CNI's MTU setting and re-create the pods.
+	PodMTULow Cause = "pod_mtu_low"
 	// RouteMTULow means that a route has a lower MTU than its interface and than the same route on healthy nodes.
 	// Remedy: Check `ip route` and find what set `mtu`.
 	RouteMTULow Cause = "route_mtu_low"

@@ -24,7 +24,7 @@ func TestKubeRouter(t *testing.T) {
 func routesWithdrawn(t *testing.T, w *world) {
 	victim := w.victim(t)
 	w.kubectl(t, "label", "node", victim.Name, cluster.NetworkLabel+"-")
-	fault{finding: "routing_broken", says: "have no route to its pods"}.awaitFinding(t, w)
+	fault{finding: "routing_broken", says: "Routes to pods of "}.awaitFinding(t, w)
 	fault{finding: "routing_broken",
 		says: "The pod of " + cluster.KubeRouter + " is missing on " + victim.Name}.awaitFinding(t, w)
 	w.kubectl(t, "label", "node", victim.Name, cluster.NetworkLabel+"=true")

@@ -58,6 +58,14 @@ type plane struct {
 
 var planes = []plane{
 	{
+		tunnel:        regexp.MustCompile(`^flannel.*-v6`),
+		tunnelAddress: "the Node's annotation flannel.alpha.coreos.com/public-ipv6; --iface",
+	},
+	{
+		tunnel:        regexp.MustCompile(`-v6\.cali`),
+		tunnelAddress: "the Node's annotation projectcalico.org/IPv6Address; IP6_AUTODETECTION_METHOD",
+	},
+	{
 		tunnel:        regexp.MustCompile(`^flannel`),
 		tunnelAddress: "the Node's annotation flannel.alpha.coreos.com/public-ip; --iface",
 		masquerading:  "FLANNEL-POSTRTG",

@@ -1,14 +1,12 @@
 package nodestate
 
 import (
-	"cmp"
 	"net/netip"
 	"slices"
 	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/dataplane"
-	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
 
@@ -174,11 +172,6 @@ func (b *Baseline) Snapshot(k mesh.Key) *evidence.Snapshot {
 	return s
 }
 
-// host is what the host agent of a node read then; an empty reading where nobody remembers.
-func (b *Baseline) host(node string) *evidence.Snapshot {
-	return cmp.Or(b.Snapshot(mesh.Key{Node: node, Network: mesh.Host}), &evidence.Snapshot{})
-}
-
 // running are the programs of dataplane.Programs that listen, a bit each.
 func running(s *evidence.Snapshot) (bits uint) {
 	for i, a := range dataplane.Programs {
@@ -199,68 +192,6 @@ func (b *Baseline) neverRan(node string, program int) bool {
 func (b *Baseline) hasMoved(a *mesh.Member) bool {
 	r := b.agents[a.Key]
 	return r == nil || r.proven.snapshot == nil || r.proven.addrs != addrsOf(a)
-}
-
-// HasWorked reports whether a node sent packets to an address by the same route while nothing was wrong. Unusual rules
-// may send each packet by another one.
-func (b *Baseline) HasWorked(node string, dst, via netip.Addr, dev string, table uint32) bool {
-	s := b.host(node)
-	isUnusual := func(r evidence.Rule) bool { return !r.Usual() }
-	return s.HasRead("rules") && !slices.ContainsFunc(s.Rules, isUnusual) &&
-		slices.ContainsFunc(s.Lookups, func(l evidence.Lookup) bool {
-			return l.Err == 0 && l.Dst == dst && l.Via == via && l.Dev == dev && l.Table == table
-		})
-}
-
-// HadPod reports whether a node sent packets to an address by some pod's link while nothing was wrong.
-func (b *Baseline) HadPod(node string, addr netip.Addr) bool { return b.PodLink(node, addr) != "" }
-
-// PodLink names the pod's link by which a node itself sent packets to an address while nothing was wrong; "" for none.
-func (b *Baseline) PodLink(node string, addr netip.Addr) string {
-	s := b.host(node)
-	if l := s.Lookup(addr, netip.Addr{}); l != nil && l.Err == 0 && walk.IsPodLink(s.Link(l.Dev)) {
-		return l.Dev
-	}
-	return ""
-}
-
-// HadAddress reports whether a node was known by the same address, or its VXLAN device had it, while nothing was wrong:
-// routes may lead to its old one.
-func (b *Baseline) HadAddress(node string, addr netip.Addr) bool {
-	if r := b.agents[mesh.Key{Node: node, Network: mesh.Host}]; r != nil && slices.Contains(r.proven.addrs[:], addr) {
-		return true
-	}
-	l := b.host(node).Holder(addr)
-	return l != nil && l.VXLAN != nil
-}
-
-// KnewRouter reports whether a node knew its router by a link address while nothing was wrong.
-func (b *Baseline) KnewRouter(node string, router netip.Addr, mac evidence.MAC) bool {
-	family := mesh.IPv4
-	if router.Is6() {
-		family = mesh.IPv6
-	}
-	addr, nb := routerIn(b.host(node), family)
-	return nb != nil && addr == router && nb.MAC == mac
-}
-
-// HadRule reports whether a node had a policy rule while nothing was wrong.
-func (b *Baseline) HadRule(node string, rule evidence.Rule) bool {
-	return slices.Contains(b.host(node).Rules, rule)
-}
-
-// LackedRule reports whether a node surely had no such policy rule then.
-func (b *Baseline) LackedRule(node string, rule evidence.Rule) bool {
-	s := b.Snapshot(mesh.Key{Node: node, Network: mesh.Host})
-	return s != nil && s.HasRead("rules") && !slices.Contains(s.Rules, rule)
-}
-
-// HadNetwork reports whether a link of a node had an address in the same network while nothing was wrong.
-func (b *Baseline) HadNetwork(node string, network netip.Prefix) bool {
-	isIn := func(a netip.Prefix) bool { return !a.IsSingleIP() && a.Masked() == network }
-	return slices.ContainsFunc(b.host(node).Links, func(l evidence.Link) bool {
-		return slices.ContainsFunc(l.Addrs, isIn)
-	})
 }
 
 // RecalledAt stands for the time at which agents read what is remembered of them.
@@ -322,13 +253,17 @@ func (s *Set) hasMoved(n int) bool {
 	return false
 }
 
-// HostBaseline is what the host agent of a node read while nothing was wrong, nil where nobody remembers.
-func (s *Set) HostBaseline(n int) *evidence.Snapshot {
+// BaselineOf returns what an agent read before the fault, or nil.
+func (s *Set) BaselineOf(n int, network mesh.Network) *evidence.Snapshot {
 	if s.baseline == nil {
 		return nil
 	}
-	return s.Recall(n).Host(n)
+	was, _ := s.Recall(n).Snapshot(n, network)
+	return was
 }
+
+// HostBaseline is BaselineOf the host agent.
+func (s *Set) HostBaseline(n int) *evidence.Snapshot { return s.BaselineOf(n, mesh.Host) }
 
 // Answer is yes, no, or either.
 type Answer uint8

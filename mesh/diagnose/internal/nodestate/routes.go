@@ -202,26 +202,17 @@ func (c *Comparison) Announced(s *evidence.Snapshot) string {
 	return ""
 }
 
-// RouterOf is the next hop of a node's default route in the address family, and what the node knows of it; nil for
-// nothing.
+// RouterOf returns the next hop of a node's default route in the address family, and its neighbour entry or nil.
 func (c *Comparison) RouterOf(n int) (netip.Addr, *evidence.Neighbor) {
-	s := c.Host(n)
-	if s == nil {
-		return netip.Addr{}, nil
-	}
-	return routerIn(s, c.Stats.Family)
-}
-
-func routerIn(s *evidence.Snapshot, family mesh.Family) (netip.Addr, *evidence.Neighbor) {
 	anywhere := netip.IPv4Unspecified()
-	if family == mesh.IPv6 {
+	if c.Stats.Family == mesh.IPv6 {
 		anywhere = netip.IPv6Unspecified()
 	}
-	r := s.RouteTo(anywhere, evidence.MainTable)
+	r := c.Host(n).RouteTo(anywhere, evidence.MainTable)
 	if r == nil || !r.Via.IsValid() {
 		return netip.Addr{}, nil
 	}
-	return r.Via, s.Neighbor(r.Via, r.Dev)
+	return r.Via, c.Host(n).Neighbor(r.Via, r.Dev)
 }
 
 // Uplinks are a node's uplink and what is below it: a VLAN's bond, a bridge's ports, the cards that are joined in them.

@@ -49,7 +49,7 @@ func (e *Evaluator) Evaluate(p *locate.PathStats) (list []*finding.Candidate) {
 	if fewReport {
 		onlyReporter = p.OnlySpeaker()
 	}
-	suspects := p.Suspects()
+	suspects := withSharedPathMTU(p, p.Suspects())
 	for i := range suspects {
 		s := &suspects[i]
 		d := e.input(p, s, s.Node != none && s.Node == onlyReporter).diagnose()

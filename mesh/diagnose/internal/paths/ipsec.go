@@ -3,101 +3,94 @@ package paths
 import (
 	"slices"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
 
-// ipsecRules are about packets that the kernel throws away for want of a fitting key or policy, which it counts.
+// ipsecRules are about packets that the kernel drops, and counts, for lack of a matching key or policy.
 var ipsecRules = []Rule{
 	{
-		Cause: causes.IPsecDrops, Symptoms: ipsecPlaces | AtPair | AtCluster, Eval: ipsecDrops, Check: checkIPsec,
-		Text: "IPsec on {node} throws packets away: {what}. Compare the keys and policies of both ends, and check " +
-			"what writes them.",
-		PairText: "IPsec on {node} throws away packets {between}: {what}. Compare the keys and policies of both " +
-			"nodes, and check what writes them.",
-		ClusterText: "IPsec throws packets away on {others}: {what}. Compare the keys and policies of the nodes, and " +
-			"check what writes them.",
+		Cause: causes.IPsecDrops, Symptoms: atIPsec | AtPair | AtCluster, Eval: ipsecDrops, At: ipsecLayers,
+		Title: "IPsec drops packets on {holder}", Detail: ipsecDetail, Remediation: compareIPsec, Check: checkIPsec,
 	},
 	{
-		Cause: causes.IPsecDrops, Symptoms: ipsecPlaces, Eval: ipsecRefusesSuspect, Check: checkIPsec,
-		Text: "IPsec on other nodes throws away what {node} sends: {what}. Compare its keys and policies with " +
-			"theirs, and check what writes them.",
+		Cause: causes.IPsecDrops, Symptoms: atIPsec, Eval: ipsecRefusesSuspect, At: ipsecLayers,
+		Title: "IPsec on other nodes drops packets from {node}", Detail: ipsecDetail, Remediation: compareIPsec,
+		Check: checkIPsec,
 	},
 }
 
 const (
-	ipsecPlaces = atNodes | atPods | AtNodeIngress | AtNodeEgress | AtNodeWall | AtNodeSomehow | AtConnections |
-		AtQuality
-	checkIPsec = "cat /proc/net/xfrm_stat; ip -s xfrm state; ip xfrm policy"
+	atIPsec     = atNodeItself | atPods | AtNodeSomehow | AtConnections | AtQuality
+	ipsecLayers = walk.Forward | walk.Output
+
+	ipsecDetail  = "{what} ({setting})."
+	compareIPsec = "Compare the SAs and policies of both ends, and check what writes them."
+	checkIPsec   = "cat /proc/net/xfrm_stat; ip -s xfrm state; ip xfrm policy"
 )
 
-// ipsecRefusal is a counter of what IPsec throws away, in the words of people.
+// ipsecRefusal is a counter of IPsec drops, and its meaning.
 type ipsecRefusal struct {
 	counter evidence.Counter
 	text    string
 }
 
-// incomingRefusals are about what others have sent, and ipsecRefusals about what the node sends as well.
 var (
 	incomingRefusals = []ipsecRefusal{
-		{evidence.XfrmInNoStates, "there is no key for what comes in"},
-		{evidence.XfrmInStateProtoError, "what comes in does not fit its key"},
-		{evidence.XfrmInStateSeqError, "what comes in has been there before, or is far too late"},
-		{evidence.XfrmInStateExpired, "the key for what comes in has expired"},
-		{evidence.XfrmInTmplMismatch, "what comes in is not encrypted as a policy demands"},
-		{evidence.XfrmInNoPols, "no policy admits what comes in"},
-		{evidence.XfrmInPolBlock, "a policy forbids what comes in"},
+		{evidence.XfrmInNoStates, "Inbound packets match no SA"},
+		{evidence.XfrmInStateProtoError, "Inbound packets fail decryption"},
+		{evidence.XfrmInStateSeqError, "Inbound packets are outside the replay window"},
+		{evidence.XfrmInStateExpired, "The inbound SA has expired"},
+		{evidence.XfrmInTmplMismatch, "Inbound packets are not encrypted as a policy demands"},
+		{evidence.XfrmInNoPols, "No policy admits inbound packets"},
+		{evidence.XfrmInPolBlock, "A policy blocks inbound packets"},
 	}
 	ipsecRefusals = append(slices.Clone(incomingRefusals),
-		ipsecRefusal{evidence.XfrmOutNoStates, "there is no key for what it sends"},
-		ipsecRefusal{evidence.XfrmOutStateExpired, "the key for what it sends has expired"},
-		ipsecRefusal{evidence.XfrmOutPolBlock, "a policy forbids what it sends"},
+		ipsecRefusal{evidence.XfrmOutNoStates, "Outbound packets match no SA"},
+		ipsecRefusal{evidence.XfrmOutStateExpired, "The outbound SA has expired"},
+		ipsecRefusal{evidence.XfrmOutPolBlock, "A policy blocks outbound packets"},
 	)
 )
 
-// ipsecDrops looks for a suspect on which such counters grow, or for most nodes where all suffer.
-func ipsecDrops(in *Input) *Result { return in.onMost(in.ipsecDropsOn) }
-
-// ipsecDropsOn looks for the counter that grows most on a node. Of one that also grows where nothing is wrong, or grew
-// while nothing was, no packet need be missed.
-func (in *Input) ipsecDropsOn(n int) (v *Result) {
-	s, was, most := in.Host(n), in.HostBaseline(n), 0.0
-	if s == nil {
-		return nil
-	}
+// ipsecDrops looks for the IPsec counter that grows most on a node or in its pod, unless it usually does.
+func ipsecDrops(in *Input) *Result {
 	const least = 1 // a second: between two nodes, several probes are lost in that time
-	for _, refusal := range ipsecRefusals {
-		grows := nodestate.Growth(refusal.counter)
-		isGrowing := func(s *evidence.Snapshot) bool { return grows(s) >= least }
-		isUsual := was != nil && isGrowing(was) || in.Scope != locate.ScopeCluster && in.Most(isGrowing)
-		if rate := grows(s); rate > most && isGrowing(s) && !isUsual {
-			most = rate
-			v = in.shown(n, in.RateFact(n, refusal.counter.String(), rate, "0"))
-			v.Args.What = refusal.text
+	return in.onMost(func(n int) (v *Result) {
+		most := 0.0
+		for _, network := range []mesh.Network{mesh.Host, mesh.Pod} {
+			s, _ := in.Snapshot(n, network)
+			for _, r := range ipsecRefusals {
+				grows := func(s *evidence.Snapshot) bool { return s != nil && s.Rate(r.counter) >= least }
+				if !grows(s) || s.Rate(r.counter) <= most || grows(in.BaselineOf(n, network)) ||
+					in.Scope != locate.ScopeCluster && in.Most(grows) {
+					continue
+				}
+				most = s.Rate(r.counter)
+				v = in.inNamespace(n, network, r.counter.String(), nodestate.PerSecond(most), "0")
+				if v.Facts[0].Amount, v.Args.What = most, r.text; network == mesh.Pod {
+					v.At = walk.Pod
+				}
+			}
 		}
-	}
-	return v
+		return v
+	})
 }
 
-// ipsecRefusesSuspect asks whether most healthy nodes count what they throw away, and the suspect does not: then it is
-// what the suspect sends.
+// ipsecRefusesSuspect looks for inbound drops that most healthy nodes count and the suspect does not.
 func ipsecRefusesSuspect(in *Input) *Result {
-	if in.Scope != locate.ScopeNode || len(in.Healthy) < 2 {
+	if in.Host(in.Node) == nil {
 		return nil
 	}
-	for _, refusal := range incomingRefusals {
-		of := func(n int) float64 { return in.Host(n).Rate(refusal.counter) }
-		counting, rate := in.Counting(of)
-		if 3*len(counting) < 2*len(in.Healthy) || in.Host(in.Node) == nil || of(in.Node) >= rate {
-			continue
+	for _, r := range incomingRefusals {
+		rateOf := func(n int) float64 { return in.Host(n).Rate(r.counter) }
+		if v := in.countedByPeers(r.counter.String(), rateOf); v != nil {
+			v.Args.What, v.Args.Setting = r.text, r.counter.String()
+			return v
 		}
-		v := in.shown(in.Node,
-			causes.Fact{Node: in.Names(counting), Fact: refusal.counter.String(), Value: nodestate.PerSecond(rate),
-				Expected: "0, as on " + in.Name(in.Node)})
-		v.Args.What = refusal.text
-		return v
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package paths
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -16,36 +15,39 @@ import (
 var limitRules = []Rule{
 	{
 		Cause: causes.ConntrackFull, Kind: causes.NodeUnreachable,
-		Symptoms: atNodes | AtNodeIngress | AtNodeEgress | AtNodeWall | AtNodeSomehow | AtPair | AtCluster |
-			AtConnections | AtQuality,
-		Eval: conntrackFull, Intermittent: true,
-		Check: "sysctl net.netfilter.nf_conntrack_count net.netfilter.nf_conntrack_max; conntrack -S",
-		Text: "{node}: the connection tracking table is full ({got} of {want}): new flows are dropped in every " +
-			"direction[[, to local pods too||]]. Raise net.netfilter.nf_conntrack_max and find what opens so many " +
-			"flows.",
-		ClusterText: "The connection tracking tables of {others} are full ({got} of {want}): new flows are dropped " +
-			"everywhere. Raise net.netfilter.nf_conntrack_max and find what opens so many flows.",
+		Symptoms: atNodes | atNodeItself | AtNodeSomehow | AtPair | AtCluster | AtConnections | AtQuality,
+		Eval:     conntrackFull, Intermittent: true, At: walk.Forward | walk.Output,
+		Title:       "The connection tracking table is full on {holder}",
+		Detail:      "It has {got} of {want} entries, so new flows are dropped.",
+		Remediation: "Raise net.netfilter.nf_conntrack_max, and find what opens so many flows.",
+		Check:       "sysctl net.netfilter.nf_conntrack_count net.netfilter.nf_conntrack_max; conntrack -S",
 	},
 	{
 		Cause: causes.NeighborTableFull,
 		Symptoms: atPods | AtNodeCut | AtNodeIngress | AtNodeEgress | AtNodeSomehow | AtPair | AtCluster |
 			AtConnections | AtQuality,
-		Eval: neighborTableFull, Intermittent: true, Check: "sysctl {setting}; ip -s neigh | wc -l",
-		Text: "{node}: the kernel's neighbour table is full (room for {want}[[, shared by the node and all its " +
-			"pods||]]): addresses cannot be resolved. Raise it, and gc_thresh1 and 2 beside it ({setting}).",
-		ClusterText: "The kernels' neighbour tables are full on {others} (room for {want}): addresses cannot be " +
-			"resolved. Raise it on all nodes, and gc_thresh1 and 2 beside it ({setting}): the cluster has outgrown " +
-			"them.",
+		Eval: neighborTableFull, Intermittent: true, At: walk.Uplink | walk.PodLink | walk.Pod,
+		Title:       "The neighbour table is full on {holder}",
+		Detail:      "It has room for {want} entries[[, shared by the node and all its pods||]].",
+		Remediation: "Raise {setting}, and gc_thresh1 and gc_thresh2 with it.",
+		Check:       "sysctl {setting}; ip -s neigh | wc -l",
 	},
 	{
 		Cause:    causes.NATPortsExhausted,
 		Symptoms: AtForwarding | AtPodEgress | AtNodeSomehow | AtConnections | AtQuality, Eval: natPortsExhausted,
-		Intermittent: true, Check: "conntrack -S; iptables -t nat -S POSTROUTING",
-		Text: "{node}: new connections of its pods are dropped since no port is left to translate them to " +
-			"(conntrack insert_failed grows). Give masquerading there more ports or addresses, or find what opens " +
-			"so many connections.",
+		Intermittent: true, At: walk.Forward | walk.Output, Title: "Source NAT has no free ports on {node}",
+		Detail:      "conntrack insert_failed grows, and only translated connections of its pods fail.",
+		Remediation: "Give masquerading more ports or addresses, or find what opens so many connections.",
+		Check:       "conntrack -S; iptables -t nat -S POSTROUTING",
 	},
 }
+
+// The thresholds for the kernel's tables, in percent of their size.
+const (
+	conntrackNearlyFull = 95
+	conntrackHovering   = 70 // with steady drops: old flows end and new ones come
+	neighborsNearlyFull = 98
+)
 
 // natPortsExhausted looks for connections that could not be entered since another one has their translated
 // address and port. Races of two packets of a flow count there as well, but a few only. What pods send to each other
@@ -80,10 +82,10 @@ func (in *Input) conntrackFullOn(n int) *Result {
 	}
 	drops := s.Rate(evidence.ConntrackDrop)
 	switch {
-	case count*100 >= limit*95 && drops > 0:
+	case count*100 >= limit*conntrackNearlyFull && drops > 0:
 	case count >= limit && (in.Class == locate.Unreachable || !s.Counters[evidence.ConntrackDrop].Known):
 		// the next reading will show the drops
-	case count*100 >= limit*70 && drops >= 1: // it hovers: old flows end, new ones come
+	case count*100 >= limit*conntrackHovering && drops >= 1:
 	default:
 		return nil
 	}
@@ -105,18 +107,9 @@ func neighborTableFull(in *Input) *Result {
 
 // resolvesPods reports whether a node resolves the addresses of others' pods itself.
 func (in *Input) resolvesPods(n int) bool {
-	return in.sendsToPods(n, func(l *evidence.Link) bool { return !walk.IsTunnel(l.Kind) })
-}
-
-// sendsToPods reports whether a node sends to pods of others without a next hop, by a link that fits.
-func (in *Input) sendsToPods(n int, fits func(l *evidence.Link) bool) bool {
 	return slices.ContainsFunc(in.Healthy, func(m int) bool {
-		r, isKnown := nodestate.RouteTo(in.Host(n), in.Addr(m, mesh.Pod))
-		if !isKnown || !r.IsSpecific() || r.Via.IsValid() {
-			return false
-		}
-		l := in.Host(n).Link(r.Dev)
-		return l != nil && fits(l)
+		r, _ := nodestate.RouteTo(in.Host(n), in.Addr(m, mesh.Pod))
+		return r.IsSpecific() && !r.Via.IsValid() && in.Host(n).Link(r.Dev) != nil && !in.isTunnel(n, r.Dev)
 	})
 }
 
@@ -134,7 +127,7 @@ func (in *Input) neighborTableFullOn(n int) *Result {
 	if !ok {
 		return nil
 	}
-	full := limit > 0 && int64(entries)*100 >= limit*98
+	full := limit > 0 && int64(entries)*100 >= limit*neighborsNearlyFull
 	overflows, isCounted := s.Rate(counter), s.Counters[counter].Known
 	if isCounted && overflows < 0.2 || !isCounted && !full {
 		return nil
@@ -164,27 +157,4 @@ func (in *Input) sparesNode() bool {
 		}
 	}
 	return true
-}
-
-// onMost asks a question of the suspect node or, where all suffer, of those that stand for them: most must say yes.
-func (in *Input) onMost(ask func(n int) *Result) (v *Result) {
-	for _, n := range in.suspects() {
-		if v = ask(n); v != nil {
-			return v
-		}
-	}
-	if in.Scope != locate.ScopeCluster {
-		return nil
-	}
-	var hit []int
-	for _, n := range in.Healthy {
-		if found := ask(n); found != nil {
-			hit, v = append(hit, n), cmp.Or(v, found)
-		}
-	}
-	if 2*len(hit) <= len(in.Healthy) {
-		return nil
-	}
-	v.Culprit, v.Args.Others = none, in.Names(hit)
-	return v
 }

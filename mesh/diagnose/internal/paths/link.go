@@ -3,77 +3,235 @@ package paths
 import (
 	"cmp"
 	"fmt"
+	"math"
+	"net/netip"
 	"slices"
 	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
+	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
 
+const (
+	atNodeItself = AtNodeCut | atHost
+
+	sysctlDetail  = "{setting} is {got} ({want} {reference})."
+	settingDetail = "The " + sysctlDetail
+)
+
 var linkRules = []Rule{
 	{
 		Kind: causes.NodeUnreachable, Symptoms: AtNodeCut, Eval: answersPing,
-		Check: "console of {node}: uptime; free; nft list ruleset",
-		Text: "{node} answers ping and nothing else, and {missingReports}: its kernel runs. Look at its " +
-			"console for programs that all hang (memory, disk), or for a firewall that lets only ping pass.",
+		Title: "{node} answers ping and nothing else", Remediation: "Look at its console.",
+		Possible: []message.Possible{
+			{Text: "programs that all hang (memory, disk)", Check: "on the console of {node}: uptime; free"},
+			{Text: "a firewall that passes only ping", At: walk.Input, Check: "nft list ruleset"},
+		},
 	},
 	{
 		Kind: causes.NodeUnreachable, Symptoms: AtNodeCut, Eval: answersARP,
-		Check: "console of {node}: ip rule; ip route; ip -s link",
-		Text: "{node} is down or cut off: {missingReports} and no other node reaches it. ARP for its " +
-			"address is still answered: by the node, which then runs, or by a cloud's network in its place. Look at " +
-			"its console; if it runs, check its routes, policy rules and filters.",
+		Title: "{node} is down or cut off",
+		Detail: "No other node reaches it. ARP for its address is still answered, by the node " +
+			"or by a cloud's network in its place.",
+		Remediation: "Look at its console. If it runs, check its routes, policy rules and filters.",
+		Check:       "on the console of {node}: ip rule; ip route; ip -s link",
 	},
 	{
-		Cause: causes.NICDown, Symptoms: AtNodeCut | AtNodeIngress, Eval: nicTaken,
-		Check: "ip -d link show {device}; ip addr; ip route",
-		Text: "{node}: the interface {device}, which has the address {address}, has been joined to {want}, so " +
-			"answers to its ARP requests end there. Take it off {want}, or give {want} its address and routes.",
+		Cause: causes.NICDown, Symptoms: AtNodeCut | AtNodeIngress,
+		Eval:        linkMaster.differs(onUplink, func(_ *Input, _, want string) bool { return want == "none" }),
+		Title:       "Interface {device} of {node} has become a port of {got}",
+		Detail:      "{device} has the node's address, but {got} receives its packets.",
+		Remediation: "Remove it from {got}, or move its address and routes to {got}.",
+		Check:       "ip -d link show {device}; ip addr; ip route",
 	},
 	{
 		Cause: causes.NeighborUnresolved, Kind: causes.NodeUnreachable, Symptoms: AtNodeCut, Eval: neighborUnresolved,
-		Check: "ip neigh show {address}",
-		Text: "Nobody on the LAN finds {node}: ARP for {address} is not answered, and was not from the moment on " +
-			"at which the node was lost (of one that is down neighbours remember the address for a while). Check " +
-			"what filters ARP there: " + arpFilters,
+		At:    walk.Uplink | walk.Network,
+		Title: "ARP for {node} is not answered",
+		Detail: "Its neighbours lost the MAC address of {address} when the fault began. They would keep that of a " +
+			"node that went down for several seconds.",
+		Remediation: "Check what filters ARP there: port security, ARP inspection, the VLAN.",
+		Check:       "on another node: ip neigh show {address}",
 	},
 	{
-		Cause: causes.NeighborUnresolved, Symptoms: AtNodeCut, Eval: asksInVain,
-		Check: "ip neigh; ip -s link; " + checkInput,
-		Text: "{node} hears other nodes, but none hears it, and nobody answers its ARP requests ({what}: {got}). " +
-			"Either something filters ARP there (port security, ARP inspection, the VLAN), or its card sends " +
-			"nothing at all: see whether its count of sent packets still grows.",
+		Cause: causes.NeighborUnresolved, Symptoms: AtNodeCut, Eval: requestsUnanswered,
+		Title:  "ARP requests of {node} are not answered",
+		Detail: "It receives packets of other nodes, but they receive none of its own ({what}: {got}).",
+		Remediation: "Check whether its interface still counts sent packets, and what filters ARP there: port " +
+			"security, ARP inspection, the VLAN.",
+		Check: "ip neigh; ip -s link; nft list ruleset",
 	},
 	{
-		Cause: causes.NICDown, Symptoms: AtNodeCut | AtNodeIngress, Eval: nicGone, Check: "ip -d link; ip addr",
-		Text: "{node}: the interface {device}, which had the address {address}, is gone: {what}.",
+		Cause: causes.NICDown, Symptoms: AtNodeCut | AtNodeIngress, Eval: nicGone,
+		Title: "Interface {device} of {node} is gone", Detail: "It had the node's address before the fault. {found}",
+		Remediation: "Restore the interface, or adapt the node's network settings.", Check: "ip -d link; ip addr",
+	},
+
+	{
+		Cause: causes.NICDown, Symptoms: AtNodeCut | AtNodeIngress | AtPair, Eval: nicDown, At: walk.Uplink,
+		Title:       "Interface {device} of {node} is down or has no carrier",
+		Remediation: "Check cable, port and driver.", Check: "ip -s link show {device}",
 	},
 	{
-		Cause: causes.NICDown, Symptoms: AtNodeCut | AtPair, Eval: nicDown, Check: "ip -s link show {device}",
-		Text: "{node}: the interface {device} is down or has no carrier; the node lives but is cut off. Check " +
-			"cable, port and driver.",
-	},
-	{
-		Cause: causes.NICDown, Kind: causes.NodeUnreachable, Symptoms: AtNodeIngress, Eval: nicDown,
-		Check: "ip -s link show {device}",
-		Text: "{node}: the interface {device} is down or has no carrier, so the node itself is cut off[[; its pods " +
-			"have another one||]]. Check cable, port and driver.",
-	},
-	{
-		Cause: causes.NeighborWrong, Kind: causes.NodeUnreachable, Symptoms: atNodeItself, Eval: knownByFormer,
-		Check: "ip link show {device}; on another node: ip neigh show {address}",
-		Text: "Other nodes send what is for {node} to the link address that {device} had before ({got}): it has " +
-			"{want} now, as after a bond has failed over or a machine was replaced. They should learn that within a " +
-			"minute, unless another machine still has {address}. To announce it on {node}: arping -U -I {device} " +
-			"{address}.",
+		Cause: causes.NeighborWrong, Symptoms: atDead, Eval: macChanged,
+		Title: "Neighbours still use a former MAC address of {holder}", Detail: settingDetail,
+		Remediation: "Find what changed it, such as a bond failover or udev. Learned entries follow within a minute, " +
+			"or at once after arping -U -I {device} ADDRESS. Permanent ones must be rewritten.",
+		Check: "ip link show {device}; ip neigh",
 	},
 }
 
-const arpFilters = "port security, ARP inspection, the VLAN."
+// settingRules are about settings that stop packets on any device of their path.
+var settingRules = []Rule{
+	{
+		Cause: causes.IPv6Off, Symptoms: atDead,
+		Eval: firstOf(
+			sysctl(mesh.IPv6, "net.ipv6.conf.DEV.disable_ipv6").normally(0).becomes(1, onPath),
+			linkMTU.differs(onPath, func(in *Input, got, _ int) bool {
+				return in.Stats.Family == mesh.IPv6 && got < minIPv6MTU
+			})),
+		Title: "IPv6 is off on {device} of {holder}", Detail: sysctlDetail,
+		Remediation: "Restore that value, then the addresses of {device}, which the kernel has dropped.",
+		Check:       "ip link show {device}; ip -6 addr show {device}",
+	},
+	{
+		Cause: causes.NeighborUnresolved, Symptoms: atDead,
+		Eval: firstOf(arpIgnore.becomes(ignoresAllARP, onPath&^onTunnel),
+			arpIgnore.becomes(ignoresOtherSubnets, onPodPort|onPodInterface),
+			sysctl(mesh.IPv4, "net.ipv4.conf.DEV.proxy_arp", "net.ipv4.conf.all.proxy_arp").becomes(0, onPodPort)),
+		Title: "{device} of {holder} does not answer ARP requests", Detail: sysctlDetail,
+		Remediation: restoreSysctl, Check: "sysctl {setting}",
+	},
+	{
+		Cause: causes.SysctlWrong, Symptoms: atDead,
+		Eval: firstOf(sysctl(mesh.IPv4, "net.ipv4.ip_default_ttl").differs(onPath, expiresEarly),
+			sysctl(mesh.IPv6, "net.ipv6.conf.DEV.hop_limit").differs(onPath, expiresEarly)),
+		Title: "Packets from {holder} expire on their way", Detail: sysctlDetail,
+		Remediation: restoreSysctl, Check: "sysctl {setting}",
+	},
+	{
+		Cause: causes.NeighborUnresolved, Symptoms: atDead, Eval: arpFlag.becomes("NOARP", onPath),
+		Title: "ARP is switched off on {device} of {holder}", Detail: settingDetail,
+		Remediation: "Switch it on: ip link set {device} arp on.", Check: "ip link show {device}",
+	},
+	{
+		Cause: causes.TCFilter, Symptoms: ^rules.Symptoms(0), Eval: filterDrops,
+		Title:       "A tc filter on {device} of {holder} drops packets",
+		Detail:      settingDetail + " The filters of {device} drop {what}.",
+		Remediation: "Find what attached it, and correct or remove that filter.", Check: checkFilters,
+	},
+}
+
+// changeRules are about changes on the path that may be harmless. They apply if nothing else is proven.
+var changeRules = []Rule{
+	{
+		Cause: causes.TCFilter, Symptoms: ^rules.Symptoms(0),
+		Eval:   probably(firstOf(tcFilters.differs(onPath, isAttached), xdpProgram.differs(onPath, isAttached))),
+		Title:  "A filter on {device} of {holder} probably takes packets",
+		Detail: settingDetail, Remediation: "Find what attached it, and what it does with these packets.",
+		Check: checkFilters + "; ip link show {device}",
+	},
+}
+
+const (
+	checkFilters  = "tc -s filter show dev {device} ingress; tc -s filter show dev {device} egress"
+	restoreSysctl = "Set it to {want}, and find what changed it (/etc/sysctl.d)."
+
+	absent = "does not exist"
+	// minIPv6MTU is the smallest MTU of a link with IPv6.
+	minIPv6MTU = 1280
+	// These are values of arp_ignore. A pod with a /32 address shares no subnet with its node.
+	ignoresOtherSubnets, ignoresAllARP = 2, 8
+	// minTTL lets a packet pass two nodes and two routers.
+	minTTL = 5
+)
+
+// The settings of links.
+var (
+	linkState   = setting[string]{read: readLinkState, normal: new("up")}
+	linkAddress = setting[string]{read: func(in *Input, s *evidence.Snapshot, dev string) (string, string) {
+		if s.Link(dev) == nil || !s.HasRead("addresses") {
+			return "", ""
+		}
+		return "address of " + dev, choose(in.isNumbered(s.Link(dev)), "one", "none")
+	}}
+	// linkMaster is the bridge or bond that takes the packets of a link with an address.
+	linkMaster = setting[string]{read: func(in *Input, s *evidence.Snapshot, dev string) (string, string) {
+		l := s.Link(dev)
+		if l == nil || !in.isNumbered(l) {
+			return "", ""
+		}
+		m := s.Link(l.Master)
+		isTaken := m != nil && !in.isNumbered(m) && slices.Contains([]string{"bridge", "bond", "team"}, m.Kind)
+		return "master of " + dev, choose(isTaken, l.Master, "none")
+	}}
+	linkMTU = ofLink("MTU of %s", allPeers, func(l *evidence.Link) (int, bool) { return l.MTU, true })
+	linkMAC = ofLink("link address of %s", past, func(l *evidence.Link) (evidence.MAC, bool) {
+		return l.MAC, !l.MAC.IsZero() && l.Master == "" // packets are not addressed to a port
+	})
+
+	arpFlag    = ofControl("ARP flag of %s", func(c *evidence.Control) string { return choose(c.NoARP, "NOARP", "on") })
+	xdpProgram = ofControl("XDP program of %s", func(c *evidence.Control) string {
+		return choose(c.XDP, "attached", "none")
+	})
+	tcFilters = ofControl("tc filter of %s", func(c *evidence.Control) string {
+		in, out := choose(c.Ingress != "", "ingress "+c.Ingress, ""), choose(c.Egress != "", "egress "+c.Egress, "")
+		return cmp.Or(message.Join(in, out), "none")
+	})
+
+	arpIgnore = sysctl(mesh.IPv4, "net.ipv4.conf.DEV.arp_ignore", "net.ipv4.conf.all.arp_ignore")
+	rpFilter  = sysctl(mesh.IPv4, "net.ipv4.conf.DEV.rp_filter", "net.ipv4.conf.all.rp_filter")
+)
+
+func readLinkState(_ *Input, s *evidence.Snapshot, dev string) (name, state string) {
+	if l := s.Link(dev); l != nil {
+		return "link " + dev, choose(l.Up, "up", "down")
+	}
+	return choose(s.HasRead("links"), "link "+dev, ""), absent
+}
+
+func isAttached(_ *Input, got, _ string) bool     { return got != "none" }
+func expiresEarly(_ *Input, got, want int64) bool { return got < min(want, minTTL) }
+
+// probably turns the results of an Eval into possible causes.
+func probably(eval func(*Input) *Result) func(*Input) *Result {
+	return func(in *Input) *Result {
+		v := eval(in)
+		if v == nil || in.Proof >= causes.Answered {
+			return nil
+		}
+		v.Proof = causes.Eliminated
+		return v
+	}
+}
+
+// filterDrops looks for a tc filter that healthy nodes lack and that counts drops.
+func filterDrops(in *Input) *Result {
+	return in.onMost(func(n int) *Result {
+		for _, d := range in.devices(n, onPath) {
+			s, _ := in.Snapshot(n, d.network())
+			if s == nil || s.Interval <= 0 || s.Control(d.name) == nil {
+				continue
+			}
+			rate := float64(s.Control(d.name).Dropped) / s.Interval.Seconds()
+			if v := tcFilters.compare(in, d, isAttached); v != nil && rate >= minFilterDrops {
+				v.Facts = append(v.Facts, in.RateFact(n, "packets dropped by tc filters of "+d.name, rate, "0"))
+				v.Args.What = nodestate.PerSecond(rate)
+				return v
+			}
+		}
+		return nil
+	})
+}
+
+// minFilterDrops, a second, is low because the first reading after a fault spreads its drops over up to 40 s.
+const minFilterDrops = 0.1
 
 // answersPing looks for a silent node whose kernel still answers.
 func answersPing(in *Input) *Result {
@@ -83,167 +241,123 @@ func answersPing(in *Input) *Result {
 	return in.shown(in.Node, in.ProbeFact(in.Node, "ping from other nodes", "answered", "unanswered, if it were down"))
 }
 
-// arpTime is how long after a node fell silent its neighbours know for sure whether it still answers ARP: an entry
-// that was confirmed last is good for up to 45 s, and is then asked for during 8 s.
-const arpTime = time.Minute
+// The kernel keeps the entry of a neighbour that falls silent for 5 s and then probes it for 3 s. An entry that was
+// just confirmed lasts up to 45 s longer.
+const minNeighborLife, maxNeighborLife = 8 * time.Second, time.Minute
 
-// answersARP looks for a silent node whose neighbours still get answers to ARP: its kernel may live. Switches of
-// clouds answer for everybody.
-func answersARP(in *Input) *Result {
-	if in.Kind != causes.NodeDown {
-		return nil
-	}
-	own, reached, asked := in.Addr(in.Node, mesh.Host), 0, 0
+// neighborVotes counts the healthy nodes that read an entry for the suspect within a period after the fault began, and
+// those whose entry has a state.
+func (in *Input) neighborVotes(after, until time.Duration, is func(evidence.NeighborState) bool) (have, asked int) {
 	for _, m := range in.Healthy {
 		s, at := in.Snapshot(m, mesh.Host)
-		if at.Sub(in.began) < arpTime {
-			continue
-		}
-		if nb := s.Neighbor(own, ""); nb != nil {
-			if asked++; nb.State == evidence.NeighborReachable {
-				reached++
+		nb, age := s.Neighbor(in.Addr(in.Node, mesh.Host), ""), at.Sub(in.began)
+		if nb != nil && after < age && age <= until {
+			if asked++; is(nb.State) {
+				have++
 			}
 		}
 	}
-	if reached < 2 || 2*reached <= asked {
-		return nil
-	}
-	return in.shown(in.Node,
-		causes.Fact{Node: fmt.Sprintf("%d of %d nodes", reached, asked), Fact: "neighbour " + own.String(),
-			Value: "reachable", Expected: "failed, if it were down"})
+	return have, asked
 }
 
-// earlyTime is how long a kernel at least keeps the link address of a neighbour that falls silent: it waits 5 s, and
-// then asks for 3 s.
-const earlyTime = 8 * time.Second
-
-// neighborUnresolved looks for a node whose link address its neighbours lost sooner than they would if it were down.
-func neighborUnresolved(in *Input) *Result {
-	own, lost, asked := in.Addr(in.Node, mesh.Host), 0, 0
-	for _, m := range in.Healthy {
-		s, at := in.Snapshot(m, mesh.Host)
-		nb := s.Neighbor(own, "")
-		if after := at.Sub(in.began); nb == nil || after <= 0 || after > earlyTime {
-			continue
-		}
-		if asked++; !nb.State.Good() {
-			lost++
-		}
-	}
-	if lost < 3 || lost < asked {
-		return nil
-	}
-	v := in.shown(
-		in.Node,
-		causes.Fact{Node: fmt.Sprintf("%d of %d nodes", lost, asked), Fact: "neighbour " + own.String(),
-			Value:    "failed",
-			Expected: "known for 8 s and more after a node goes down"},
-	)
-	v.Args.Address = own.String()
+func (in *Input) neighborResult(have, asked int, state, expected string) *Result {
+	own := in.Addr(in.Node, mesh.Host).String()
+	v := in.shown(in.Node, causes.Fact{
+		Node: fmt.Sprintf("%d of %d nodes", have, asked), Fact: "neighbour " + own, Value: state, Expected: expected,
+	})
+	v.Args.Address = own
 	return v
 }
 
-// asksInVain looks for a node that hears others, but not which link addresses they have.
-func asksInVain(in *Input) *Result {
+// answersARP looks for a silent node for which ARP is still answered.
+func answersARP(in *Input) *Result {
+	isReachable := func(s evidence.NeighborState) bool { return s == evidence.NeighborReachable }
+	have, asked := in.neighborVotes(maxNeighborLife, math.MaxInt64, isReachable)
+	if in.Kind != causes.NodeDown || have < 2 || 2*have <= asked {
+		return nil
+	}
+	return in.neighborResult(have, asked, "reachable", "failed, if it were down")
+}
+
+// neighborUnresolved looks for a node whose MAC address its neighbours lost sooner than if it were down.
+func neighborUnresolved(in *Input) *Result {
+	have, asked := in.neighborVotes(0, minNeighborLife, func(s evidence.NeighborState) bool { return !s.Good() })
+	if have < 3 || have < asked {
+		return nil
+	}
+	return in.neighborResult(have, asked, "failed", "known for 8 s and more after a node goes down")
+}
+
+// requestsUnanswered looks for a node that receives packets but resolves no neighbour.
+func requestsUnanswered(in *Input) *Result {
 	if in.Lost != locate.OutOnly || netmaskWrong(in) != nil { // it asks for what is behind a router
 		return nil
 	}
 	return brokenAt{at: []string{walk.OuterRoute}, side: ownSide}.by(walk.NoNeighbor)(in)
 }
 
-// nicGone looks for a suspect without the interface that had its address while nothing was wrong.
+// macChanged looks for a device whose former MAC address is in more neighbour entries than its present one.
+func macChanged(in *Input) *Result {
+	v := linkMAC.differs(onPath&^onTunnel, func(in *Input, got, want evidence.MAC) bool {
+		entries := map[evidence.MAC]int{}
+		for _, n := range append(in.suspects(), in.Healthy...) {
+			for network := range mesh.Network(mesh.Networks) {
+				if s, _ := in.Snapshot(n, network); s != nil {
+					for _, nb := range s.Neighbors {
+						entries[nb.MAC]++
+					}
+				}
+			}
+		}
+		return entries[want] > entries[got]
+	})(in)
+	if v != nil && in.symptom()&atNodeItself != 0 {
+		v.Kind = causes.NodeUnreachable
+	}
+	return v
+}
+
+// nicGone looks for a suspect without the interface that had its address.
 func nicGone(in *Input) *Result {
-	n, own := in.Node, in.Addr(in.Node, mesh.Host)
-	was := in.HostBaseline(n)
-	if was == nil || was.Holder(own) == nil || !in.hasLost(n) {
+	v, was := linkState.own().becomes(absent, onUplink)(in), in.HostBaseline(in.Node)
+	if v == nil || was == nil || was.Link(v.Args.Device) == nil || !in.hasLost(in.Node) {
 		return nil
 	}
-	l, s := was.Holder(own), in.Host(n)
-	if s.Link(l.Name) != nil {
-		return nil
-	}
-	v := in.atLink(n, l.Name, in.NewFact(n, "link "+l.Name, "does not exist", "there, with "+own.String()))
-	v.Args.Address, v.Args.What = own.String(), "its card was detached, or its network taken from the node"
-	isSame := func(o evidence.Link) bool { return o.MAC == l.MAC && !o.MAC.IsZero() }
-	if at := slices.IndexFunc(s.Links, isSame); at >= 0 {
-		v.Args.What = "its card is called " + s.Links[at].Name + " now, which the settings of the network may not know"
-	}
-	return v
-}
-
-// knownByFormer looks for a suspect whose interface has another link address than while nothing was wrong, which most
-// peers have missed.
-func knownByFormer(in *Input) *Result {
-	n, own := in.Node, in.Addr(in.Node, mesh.Host)
-	l, was := in.Holder(n, own), in.HostBaseline(n)
-	if l == nil || was == nil || was.Holder(own) == nil || l.MAC.IsZero() || was.Holder(own).MAC == l.MAC {
-		return nil
-	}
-	former, witness, misled, asked := was.Holder(own).MAC, none, 0, 0
-	for _, m := range in.Healthy {
-		nb := in.Host(m).Neighbor(own, "")
-		if !nb.HasAnswered() {
-			continue
-		}
-		if asked++; nb.MAC == former {
-			misled, witness = misled+1, m
+	for _, l := range in.Host(in.Node).Links {
+		if !l.MAC.IsZero() && l.MAC == was.Link(v.Args.Device).MAC {
+			v.Args.Found = "Its card is called " + l.Name + " now."
 		}
 	}
-	if 2*misled <= asked {
-		return nil
-	}
-	v := in.atLink(n, l.Name, in.NewFact(witness, "link address of "+own.String(), former.String(), l.MAC.String()))
-	v.Args.Address, v.Args.Got, v.Args.Want = own.String(), former.String(), l.MAC.String()
 	return v
 }
 
-// nicTaken looks for the interface with the suspect's address where it has become a port: the kernel hands all that
-// comes in by a port to the link that it belongs to.
-func nicTaken(in *Input) *Result {
-	n, own := in.Node, in.Addr(in.Node, mesh.Host)
-	l, was := in.Uplink(n), in.HostBaseline(n)
-	if l == nil || l.Master == "" || was == nil || !in.isFresh(n) {
-		return nil
-	}
-	before, owner := was.Link(l.Name), in.Host(n).Link(l.Master)
-	if before == nil || before.Master != "" || owner == nil || owner.Covering(own).IsValid() ||
-		!slices.Contains([]string{"bridge", "bond", "team"}, owner.Kind) {
-		return nil
-	}
-	v := in.atLink(n, l.Name, in.NewFact(n, "link that "+l.Name+" is a port of", owner.Name, "none, as before"))
-	v.Args.Address, v.Args.Want = own.String(), owner.Name
-	return v
-}
-
-// nicDown looks at the interface that holds the suspect's address. One that has lost it while no card is up is taken
-// for the interface that other nodes use. Of two nodes alone either may be it.
+// nicDown looks at the interface that has the suspect's address. If none has it and no card is up, it looks at the
+// interface that other nodes use. In a cluster of two nodes, either may be at fault.
 func nicDown(in *Input) *Result {
 	if in.Scope == locate.ScopePair && (len(in.Stats.Nodes) > 2 || in.Network != "host") {
 		return nil
 	}
-	heard := in.Cells.Known[hh][locate.Out] > 0
-	if heard && in.Cells.At(hh, locate.Out) != locate.Broken { // what was read before it came up again
+	if in.Cells.Known[hh][locate.Out] > 0 && in.Cells.At(hh, locate.Out) != locate.Broken { // it is up again
 		return nil
 	}
-	name := in.UsualUplink()
-	for _, n := range in.suspects() {
-		s := in.Host(n)
+	return in.onMost(func(n int) *Result {
+		s, l := in.Host(n), in.Uplink(n)
 		if s == nil {
-			continue
+			return nil
 		}
-		l := in.Uplink(n)
+		isCardUp := func(l evidence.Link) bool { return l.Kind == "" && !isIdle(&l) }
 		if l == nil && !slices.ContainsFunc(s.Links, isCardUp) {
-			l = s.Link(name)
+			l = s.Link(in.UsualUplink())
 		}
-		if v := cmp.Or(in.idleLink(n, l), in.idleLink(n, in.idleCard(n))); v != nil {
-			return v
+		v := cmp.Or(in.idleLink(n, l), in.idleLink(n, in.idleCard(n)))
+		if v != nil && in.Shape == locate.ShapeHostIn {
+			v.Kind = causes.NodeUnreachable
 		}
-	}
-	return nil
+		return v
+	})
 }
 
-// idleCard is a card below a node's uplink where none works; nil where one does, or none is known. A bridge has a
-// carrier as long as one of its ports does, such as a pod's.
+// idleCard returns a card below a node's uplink if none of them works. A bridge keeps its carrier by any other port.
 func (in *Input) idleCard(n int) (idle *evidence.Link) {
 	for _, l := range in.Uplinks(n) {
 		switch {
@@ -257,33 +371,31 @@ func (in *Input) idleCard(n int) (idle *evidence.Link) {
 	return idle
 }
 
-// idleLink is the result that a link of a node is down or has no carrier; nil where neither is so, or no link.
+// idleLink returns a result if a link is down or has no carrier. It names the lowest link that lacks one.
 func (in *Input) idleLink(n int, l *evidence.Link) *Result {
 	switch {
 	case l == nil:
 	case !l.Up:
 		return in.atLink(n, l.Name, in.NewFact(n, "link "+l.Name, "down", "up"))
 	case !l.LowerUp && nodestate.HasCable(l):
-		l = withoutCarrier(in.Host(n), l)
+		for range 4 { // a VLAN on a bond; more is a loop
+			if lower := in.Host(n).Link(l.Lower); lower != nil && !lower.LowerUp {
+				l = lower
+			}
+		}
 		return in.atLink(n, l.Name, in.NewFact(n, "carrier of "+l.Name, "none", "a link partner"))
 	}
 	return nil
 }
 
-// withoutCarrier returns the lowest link that lacks the carrier which a link lacks.
-func withoutCarrier(s *evidence.Snapshot, l *evidence.Link) *evidence.Link {
-	for range 4 { // a VLAN on a bond; more is a loop
-		lower := s.Link(l.Lower)
-		if lower == nil || lower.LowerUp {
-			break
-		}
-		l = lower
-	}
-	return l
-}
+func isIdle(l *evidence.Link) bool { return !l.Up || !l.LowerUp }
 
-// isCardUp reports whether a link is an interface card that works.
-func isCardUp(l evidence.Link) bool { return l.Kind == "" && l.Up && l.LowerUp }
+// isNumbered reports whether a link has an address of the address family.
+func (in *Input) isNumbered(l *evidence.Link) bool {
+	return slices.ContainsFunc(l.Addrs, func(a netip.Prefix) bool {
+		return a.Addr().Is4() == (in.Stats.Family == mesh.IPv4) && !a.Addr().IsLinkLocalUnicast()
+	})
+}
 
 func (in *Input) atLink(n int, device string, facts ...causes.Fact) *Result {
 	v := in.shown(n, facts...)

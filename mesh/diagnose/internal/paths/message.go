@@ -74,14 +74,17 @@ func (d *Diagnosis) variant() finding.Variant {
 // arguments are what templates may name in braces.
 var arguments = map[string]func(*Diagnosis) string{
 	// The values of the rule.
-	"device":  func(d *Diagnosis) string { return d.Args.Device },
-	"route":   func(d *Diagnosis) string { return d.Args.Route },
-	"address": func(d *Diagnosis) string { return d.Args.Address },
-	"setting": func(d *Diagnosis) string { return d.Args.Setting },
-	"others":  func(d *Diagnosis) string { return d.Args.Others },
-	"what":    func(d *Diagnosis) string { return d.Args.What },
-	"got":     func(d *Diagnosis) string { return d.Args.Got },
-	"want":    func(d *Diagnosis) string { return d.Args.Want },
+	"device":    func(d *Diagnosis) string { return d.Args.Device },
+	"route":     func(d *Diagnosis) string { return d.Args.Route },
+	"address":   func(d *Diagnosis) string { return d.Args.Address },
+	"setting":   func(d *Diagnosis) string { return d.Args.Setting },
+	"others":    func(d *Diagnosis) string { return d.Args.Others },
+	"what":      func(d *Diagnosis) string { return d.Args.What },
+	"got":       func(d *Diagnosis) string { return d.Args.Got },
+	"want":      func(d *Diagnosis) string { return d.Args.Want },
+	"reference": func(d *Diagnosis) string { return d.Args.Reference },
+	"found":     func(d *Diagnosis) string { return d.Args.Found },
+	"holder":    func(d *Diagnosis) string { return cmp.Or(d.Args.Holder, d.culpritName()) },
 
 	// Nodes: the one to look at, the ends of a pair in the direction of loss, the two owners of an address, and the
 	// one with the broken hop.
@@ -112,6 +115,9 @@ var arguments = map[string]func(*Diagnosis) string{
 	"network": func(d *Diagnosis) string {
 		return choose(d.Network == "pod", "The pod network", "The network")
 	},
+	"discovery": func(d *Diagnosis) string {
+		return choose(d.isDiscovered(), " Path MTU discovery handles this, and large transfers succeed.", "")
+	},
 	"connections":       func(d *Diagnosis) string { return message.Join("New", d.onlyKind(), "connections") },
 	"stillReports":      (*Diagnosis).stillReports,
 	"some":              func(d *Diagnosis) string { return choose(d.Class == locate.Lossy, "some ", "") },
@@ -131,34 +137,20 @@ var arguments = map[string]func(*Diagnosis) string{
 	"onlyDefaultRoutes": (*Diagnosis).onlyDefaultRoutes,
 
 	// What depends on the data plane.
-	"policy":            (*Diagnosis).policyWords,
-	"denial":            func(d *Diagnosis) string { return d.policies.denials[0].String() },
-	"ruleWriters":       func(d *Diagnosis) string { return d.RuleWriters() },
-	"forwardFilter":     (*Diagnosis).forwardFilter,
-	"showAgents":        (*Diagnosis).showAgents,
-	"showDenial":        func(d *Diagnosis) string { return d.policies.denials[0].Check() },
-	"showForwardFilter": (*Diagnosis).showForwardFilter,
-	"showPolicies":      (*Diagnosis).showPolicies,
-	"showTunnel":        (*Diagnosis).showTunnel,
-	"showTunnelFilter":  (*Diagnosis).showTunnelFilter,
-
-	// OLD
-	"between":             (*Diagnosis).where,
-	"cutOffPeers":         func(d *Diagnosis) string { return cmp.Or(d.Names(d.somePeers()), "other nodes") },
-	"checkedHops":         (*Diagnosis).healthySentence,
-	"hostAndInsideFine":   func(*Diagnosis) string { return "" },
-	"missingReports":      func(*Diagnosis) string { return "it has stopped reporting" },
+	"policy":              (*Diagnosis).policyWords,
+	"denial":              func(d *Diagnosis) string { return d.policies.denials[0].String() },
+	"ruleWriters":         func(d *Diagnosis) string { return d.RuleWriters() },
+	"forwardFilter":       (*Diagnosis).forwardFilter,
+	"showAgents":          (*Diagnosis).showAgents,
+	"showDenial":          func(d *Diagnosis) string { return d.policies.denials[0].Check() },
+	"showForwardFilter":   (*Diagnosis).showForwardFilter,
+	"showPolicies":        (*Diagnosis).showPolicies,
+	"showTunnel":          (*Diagnosis).showTunnel,
+	"showTunnelFilter":    (*Diagnosis).showTunnelFilter,
 	"showAnnounced":       (*Diagnosis).showAnnounced,
 	"showTunnelEnds":      (*Diagnosis).showTunnelEnds,
-	"fixForwarding":       (*Diagnosis).fixForwarding,
-	"localTraffic":        func(*Diagnosis) string { return "traffic between the node itself and pods" },
 	"addressSource":       (*Diagnosis).addressSource,
 	"tunnelAddressSource": func(d *Diagnosis) string { return dataplane.TunnelAddress(d.Args.Device) },
-	"bringTunnelUp":       (*Diagnosis).bringTunnelUp,
-	"size":                (*Diagnosis).sizeWords,
-	"stoppedPackets":      (*Diagnosis).stoppedPackets,
-	"target":              (*Diagnosis).target,
-	"missingRoutes":       (*Diagnosis).missingRoutes,
 }
 
 func choose(condition bool, yes, no string) string {
@@ -512,17 +504,6 @@ func (d *Diagnosis) showTunnelEnds() string {
 	return "bridge fdb show dev " + d.Args.Device
 }
 
-// fixForwarding says how to correct the setting without which nothing is forwarded. That of a pod's own link comes from
-// the one for new links.
-func (d *Diagnosis) fixForwarding() string {
-	name, _ := strings.CutPrefix(d.Args.What, "net.ipv4.conf.")
-	name, _ = strings.CutSuffix(name, ".forwarding")
-	if s := d.Host(d.culprit()); s != nil && walk.IsPodLink(s.Link(name)) && s.Link(name).Kind != "bridge" {
-		return "Set it to 1, and net.ipv4.conf.default.forwarding as well: the links of new pods take it from there."
-	}
-	return "Set it to 1 in /etc/sysctl.d and find what resets it."
-}
-
 // addressSource says what usually gives a node its addresses and routes.
 func (d *Diagnosis) addressSource() string {
 	if d.Stats.Family == mesh.IPv4 {
@@ -537,95 +518,4 @@ func (d *Diagnosis) addressSource() string {
 		return fmt.Sprintf("router advertisements, which it ignores: %s=%d", name, s.Sysctls[name])
 	}
 	return "router advertisements"
-}
-
-// bringTunnelUp says what went with a tunnel's device, and how it comes back. The kernel drops the routes by a device
-// that goes down; where eBPF leads packets to it, there are none.
-func (d *Diagnosis) bringTunnelUp() string {
-	if name, port := d.portHolder(); name != "" {
-		return fmt.Sprintf("and cannot come up while %s has its UDP port %d. If %s is left of a former CNI, delete it "+
-			"(ip link delete %s), then restart the CNI agent on %s", name, port, name, name, d.culpritName())
-	}
-	isBy := func(route evidence.Route) bool { return route.Dev == d.Args.Device }
-	if d.Most(func(s *evidence.Snapshot) bool { return s.HasRead("routes") && !slices.ContainsFunc(s.Routes, isBy) }) {
-		return "which carries pods' packets between nodes. Bring it up"
-	}
-	return "and everything that needs it went with it. Bring it up and restart the CNI agent on " + d.culpritName() +
-		": routes and neighbours do not come back by themselves"
-}
-
-// portHolder names the VXLAN device that keeps a tunnel's device of the same node from its port: the kernel shares one
-// among devices that all have a network of their own, or all take it from whoever hands them a packet, as Cilium's do.
-func (d *Diagnosis) portHolder() (name string, port uint16) {
-	s := d.Host(d.culprit())
-	if s == nil || s.Link(d.Args.Device) == nil || s.Link(d.Args.Device).VXLAN == nil {
-		return "", 0
-	}
-	own := s.Link(d.Args.Device).VXLAN
-	for i := range s.Links {
-		l := &s.Links[i]
-		if l.Up && l.VXLAN != nil && l.VXLAN.Port == own.Port && (l.VXLAN.ID == 0) != (own.ID == 0) {
-			return l.Name, l.VXLAN.Port
-		}
-	}
-	return "", 0
-}
-
-func (d *Diagnosis) sizeWords() string {
-	if size := locate.Median(d.Input.Facts.Sizes); size > 0 {
-		return fmt.Sprintf("only %d bytes", size)
-	}
-	return "less than its interfaces"
-}
-
-// stoppedPackets says which packets do not get past the broken hop.
-func (d *Diagnosis) stoppedPackets() string {
-	h := d.broken
-	switch {
-	case h == nil || d.Scope == locate.ScopeCluster:
-		return "between nodes"
-	case d.Scope == locate.ScopePair:
-		return fmt.Sprintf("from %s to %s", d.Name(h.from), d.Name(h.to))
-	case h.from == d.Node && h.at == d.Node:
-		return "for other nodes"
-	case h.from == d.Node:
-		return "from " + d.Name(d.Node)
-	case h.at == d.Node && d.Result.Network == "pod":
-		return "for its own pods"
-	}
-	return "to " + d.Name(d.Node)
-}
-
-// target is what packets are for: a node, or its pods.
-func (d *Diagnosis) target() string {
-	if d.Result.Network == "host" {
-		return d.Name(d.To)
-	}
-	return "pods of " + d.Name(d.To)
-}
-
-// missingRoutes says how many routes are missing on which side.
-func (d *Diagnosis) missingRoutes() string {
-	var lacks, asked [locate.Ways]int
-	for i := range d.walks {
-		side := locate.In
-		if d.walks[i].from == d.Node {
-			side = locate.Out
-		}
-		asked[side]++
-		if h := d.walks[i].broken; h != nil && h.Name == walk.Routing {
-			lacks[side]++
-		}
-	}
-	in := fmt.Sprintf("%d of %d nodes looked at", lacks[locate.In], asked[locate.In])
-	out := fmt.Sprintf("%d of %d nodes looked at", lacks[locate.Out], asked[locate.Out])
-	switch {
-	case d.Scope == locate.ScopeCluster:
-		return in
-	case lacks[locate.In] > 0 && lacks[locate.Out] > 0:
-		return in + " have no route to its pods, and it has none to those of " + out
-	case lacks[locate.In] > 0:
-		return in + " have no route to its pods"
-	}
-	return "it has no route to the pods of " + out
 }

@@ -1,161 +1,178 @@
 package paths
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
 
 const checkMTU = "ip link | grep mtu"
 
-var mtuRules = []Rule{
+var mtuRules = excuseDiscovered([]Rule{
 	{Symptoms: AtSize, Eval: sizeIntended},
 	{
-		Cause: causes.PodMTUHigh, Kind: causes.MTUMismatch, Symptoms: AtSize, Eval: podMTUHigh, Check: checkMTU,
-		Text: "Pods use MTU {got} over an overlay of {want} ({device}) on all nodes. Set the MTU of the CNI to " +
-			"{want} and re-create the pods.",
+		Cause: causes.PodMTUHigh, Kind: causes.MTUMismatch, Symptoms: AtSize, Eval: podMTUOverTunnel, At: atPodMTU,
+		Title: "Pods use MTU {got} over an overlay of {want}", Detail: "On most nodes, {device} has MTU {want}.",
+		Remediation: fixPodMTU, Check: checkMTU,
 	},
 	{
-		Cause: causes.PodMTUHigh, Symptoms: AtSize, Eval: podMTUOverUplink, Check: checkMTU,
-		Text: "Pods use MTU {got} on all nodes, but only packets of up to {want} bytes fit through {device} (MTU " +
-			"{what}), with the header of the tunnel if there is one. Set the MTU of the CNI to {want} and re-create " +
-			"the pods.",
+		Cause: causes.PodMTUHigh, Symptoms: AtSize, Eval: podMTUOverUplink, At: atPodMTU | walk.Uplink,
+		Title:       "Pods use MTU {got}, but only {want} bytes fit through {device}",
+		Detail:      "On most nodes, {device} has MTU {what}, which must also hold the header of any tunnel.",
+		Remediation: fixPodMTU, Check: checkMTU,
 	},
 	{
-		Cause: causes.NICMTULow, Kind: causes.MTUMismatch, Symptoms: AtSize, Eval: nicMTULow, Check: checkMTU,
-		Text: "{node}: the MTU of {device} is {got}, other nodes have {want}: large packets fail. Raise it, or if " +
-			"its network carries no more, lower that of [[all pods||all nodes]].",
+		Cause: causes.NICMTULow, Kind: causes.MTUMismatch, Symptoms: AtSize, Eval: linkMTU.differs(onUplink, nicTooLow),
+		Title: lowMTU, Detail: settingDetail, Check: checkMTU,
+		Remediation: "Raise it or, if its network carries no more, lower that of [[all pods||all nodes]].",
 	},
 	{
-		Cause: causes.NICMTUHigh, Kind: causes.MTUMismatch, Symptoms: AtSize, Eval: nicMTUHigh, Check: checkMTU,
-		Text: "{node}: the MTU of {device} is {got}, other nodes have {want}: what {node} sends in full size the " +
-			"network between them does not carry. Align it with the network.",
+		Cause: causes.NICMTUHigh, Kind: causes.MTUMismatch, Symptoms: AtSize,
+		Eval: linkMTU.differs(onUplink, func(in *Input, got, want int) bool {
+			return got > want && in.Cells.Touched(locate.Out) != 0 && !in.passesLess(want-maxHeader)
+		}),
+		Title: highMTU, Detail: settingDetail, Remediation: "Align it with the network.", Check: checkMTU,
 	},
 	{
-		Cause: causes.PodMTUHigh, Kind: causes.MTUMismatch, Symptoms: AtSize, Eval: podMTUOdd, Check: checkMTU,
-		Text: "Pods of {node} have MTU {got}, those of other nodes {want}: they were made before the CNI's MTU was " +
-			"changed, or its configuration there is another. Align it, and re-create the pods of {node}.",
+		Cause: causes.PodMTUHigh, Kind: causes.MTUMismatch, Symptoms: AtSize,
+		Eval: linkMTU.differs(onPodInterface|onBridge, func(in *Input, got, want int) bool {
+			return got > want && in.Cells.Touched(locate.Out) != 0
+		}),
+		Title: highMTU, Detail: settingDetail, Check: checkMTU,
+		Remediation: "Align the CNI's MTU there, and re-create the pods that were started before.",
 	},
 	{
 		Cause: causes.FragNeededFiltered, Kind: causes.MTUBlackhole, Symptoms: AtSize, Eval: fragNeededFiltered,
-		Counters: []evidence.Counter{
-			evidence.IPFragFails, evidence.IPOutDiscards,
+		Counters:    []evidence.Counter{evidence.IPFragFails, evidence.IPOutDiscards},
+		Title:       "MTU black hole at {device} of {holder}",
+		Detail:      settingDetail + " ICMP fragmentation-needed does not reach the senders, so connections can stall.",
+		Remediation: "Allow ICMP type 3 code 4, fix the MTU, or clamp the MSS.",
+		Check:       "iptables -S OUTPUT | grep icmp; " + checkMTU,
+	},
+	{
+		Cause: causes.OverlayMTULow, Kind: causes.MTUMismatch, Symptoms: AtSize,
+		Eval: linkMTU.differs(onTunnel, tooLow), Counters: []evidence.Counter{evidence.IPFragFails},
+		Title: lowMTU, Detail: settingDetail, Remediation: "Align the MTU.", Check: checkMTU,
+	},
+	{
+		Cause: causes.PodMTULow, Kind: causes.MTUMismatch, Symptoms: AtSize, Eval: linkMTU.differs(onPodSide, tooLow),
+		Title: lowMTU, Detail: settingDetail, Remediation: "Align the MTU, or re-create the pod.", Check: checkMTU,
+	},
+	{
+		Cause: causes.SysctlWrong, Kind: causes.MTUMismatch, Symptoms: AtSize,
+		Eval: sysctl(mesh.IPv6, "net.ipv6.conf.DEV.mtu").differs(onPath, func(in *Input, got, want int64) bool {
+			return tooLow(in, int(got), int(want))
+		}),
+		Title: "IPv6 has a low MTU on {device} of {holder}", Detail: sysctlDetail,
+		Remediation: "Set it to {want}. Router advertisements can lower it.", Check: "sysctl {setting}",
+	},
+	{
+		Cause: causes.RouteMTULow, Kind: causes.MTUMismatch, Symptoms: AtSize, Eval: routeMTULow, At: walk.Routes,
+		Title: "A route on {holder} has the low MTU {got}", Check: "ip route",
+		Detail:      "The link of \"{route}\" has MTU {want}, and healthy nodes do not set {got} there.",
+		Remediation: "Find what wrote it.",
+	},
+	{
+		Cause: causes.RouterMTULow, Symptoms: AtSize | AtQuality, Eval: routerOf(causes.MTUBlackhole), At: walk.Network,
+		Title:       "MTU black hole at or after router {address}",
+		Detail:      "Full-size packets {where} vanish without an error. {found}",
+		Remediation: "Check the MTU at both ends of its links.", Check: "on {address}: the MTUs of its ports",
+	},
+	{
+		Cause: causes.RouterMTULow, Symptoms: AtSize | AtQuality, Eval: routerOf(causes.MTUMismatch), At: walk.Network,
+		Title:       "Router {address} refuses full-size packets",
+		Detail:      "Packets {where} are too big for a link behind it{passingSize}. {found}",
+		Remediation: "Align the MTU of that link, or lower that of [[nodes and pods||the nodes]].",
+		Check:       "on {address}: the MTUs of its ports",
+	},
+	{
+		Cause: causes.UnderlayMTULow, Kind: causes.MTUBlackhole, Symptoms: AtSize, Eval: fabricMTULow, At: walk.Network,
+		Title:  "The network of {node} probably has a low MTU",
+		Detail: "Large packets {where} vanish without an error{passingSize}. Its interface has MTU {want}.",
+		Possible: []message.Possible{
+			{Text: "a filter for large packets on {node}", At: walk.Input | walk.Output, Check: "nft list ruleset"},
 		},
-		Check: "iptables -S OUTPUT | grep icmp; " + checkMTU,
-		Text: "{node}: the MTU of {device} is {got} (others have {want}) and ICMP fragmentation-needed is " +
-			"filtered: connections open and then stall on data. Allow ICMP type 3 code 4, fix the MTU, or clamp " +
-			"the MSS.",
+		Remediation: "Check the MTU of the switch port, VM network or VPN, or lower that of nodes[[ and pods||]].",
+		Check:       "tracepath -n PEER; " + checkMTU,
 	},
 	{
-		Cause: causes.OverlayMTULow, Kind: causes.MTUMismatch, Symptoms: AtSize, Eval: tunnelMTULow,
-		Counters: []evidence.Counter{evidence.IPFragFails}, Check: checkMTU,
-		Text: "{node}: the MTU of {device} is {got}, the cluster uses {want}: larger packets from {node} that may " +
-			"not be fragmented fail. Align the MTU.",
+		Kind: causes.MTUMismatch, Symptoms: AtSize, Eval: when((*Input).isDiscovered, (*Input).result),
+		Title: "Paths between nodes have a smaller MTU than their ends", Check: checkMTU,
+		Detail:      "Senders are told that full-size packets are too big{passingSize}.",
+		Remediation: "Lower the MTU of [[the pods||the nodes]] to that size to avoid depending on ICMP.",
 	},
-	{
-		Cause: causes.RouteMTULow, Kind: causes.MTUMismatch, Symptoms: AtSize, Eval: routeMTULow, Check: "ip route",
-		Text: "{node}: the route {route} has MTU {got}, its link {want}. Healthy nodes have no such MTU there: find " +
-			"what wrote it.",
-	},
-	{
-		Cause: causes.RouterMTULow, Symptoms: AtSize | AtQuality, Eval: smallBehindRouter,
-		Check: "on {address}: the MTUs of its ports, and of those at their other ends",
-		Text: "Large packets{what} {where} vanish without an error: all {got} flows traced with such packets are " +
-			"last heard of at the router {address}, while {others}. It, or something behind it, carries less{route}.",
-	},
-	{
-		Cause: causes.RouterMTULow, Symptoms: AtSize | AtQuality, Eval: refusedByRouter,
-		Check: "on {address}: the MTUs of its ports",
-		Text: "Large packets{what} {where} are refused as too big{passingSize} by the router {address}: the link " +
-			"behind it has a smaller MTU. Align it, or have [[nodes and pods||the nodes]] use an MTU that fits.",
-	},
-	{
-		Cause: causes.UnderlayMTULow, Kind: causes.MTUBlackhole, Symptoms: AtSize, Eval: fabricMTULow,
-		Check: "on {node} and on another node: tracepath -n to the other; " + checkMTU,
-		Text: "The physical path {where} carries {size} while its interface has MTU {want}: a silent MTU black " +
-			"hole[[ for host and pod traffic||]]. Fix the MTU of the switch port, VM network or VPN, or lower that " +
-			"of [[nodes and pods||the nodes]].",
-	},
-}
+})
 
-// mtuOf is the MTU of a link of a node, false for none.
-type mtuOf func(n int, s *evidence.Snapshot) (int, bool)
-
-func (in *Input) nicMTU(n int, _ *evidence.Snapshot) (int, bool) {
-	if l := in.Uplink(n); l != nil {
-		return l.MTU, true
-	}
-	return 0, false
-}
-
-func (in *Input) podMTU(n int, _ *evidence.Snapshot) (int, bool) {
-	mtu := in.podLinkMTU(n)
-	return mtu, mtu > 0
-}
-
-// homeMTU is that of the link by which a node sends to its own pods.
-func (in *Input) homeMTU(n int, s *evidence.Snapshot) (int, bool) {
-	r := s.RouteTo(in.Addr(n, mesh.Pod), evidence.MainTable)
-	if r == nil || s.Link(r.Dev) == nil {
-		return 0, false
-	}
-	return s.Link(r.Dev).MTU, true
-}
-
-func (in *Input) tunnelMTU(_ int, s *evidence.Snapshot) (int, bool) {
-	if l := s.Link(in.tunnel); l != nil && in.tunnel != "" {
-		return l.MTU, true
-	}
-	return 0, false
-}
-
-// oddMTU is the first suspect whose MTU is not that of most healthy nodes, both MTUs, and none where there
-// is no such suspect.
-func (in *Input) oddMTU(of mtuOf) (n, got, want int) {
-	want, have, asked := nodestate.Usual(in.Comparison, of)
-	if asked == 0 || 2*have < asked {
-		return none, 0, 0
-	}
-	for _, n := range in.suspects() {
-		if s := in.Host(n); s != nil {
-			if got, known := of(n, s); known && got != want {
-				return n, got, want
+// excuseDiscovered makes the findings of MTU rules informational where path MTU discovery handles the fault.
+func excuseDiscovered(list []Rule) []Rule {
+	for i := range list {
+		eval := list[i].Eval
+		list[i].Detail += "{discovery}"
+		list[i].Eval = func(in *Input) *Result {
+			v := eval(in)
+			if v != nil && in.isDiscovered() {
+				v.Kind, v.Severity = causes.MTUMismatch, causes.Info
 			}
+			return v
 		}
 	}
-	return none, 0, 0
+	return list
 }
 
-func (in *Input) mtuResult(n int, device string, got, want int) *Result {
-	v := in.shown(n, in.NewFact(n, "MTU of "+device, fmt.Sprint(got), fmt.Sprint(want)))
-	v.Args = Args{Device: device, Got: fmt.Sprint(got), Want: fmt.Sprint(want)}
-	return v
+// isDiscovered reports whether senders on all nodes get an error for packets that are too big, and TCP works.
+func (in *Input) isDiscovered() bool {
+	connects, _ := in.Facts.Pass(probe.TCP)
+	return in.Class == locate.MTU && in.Scope == locate.ScopeCluster && !in.Inside && !in.Partial &&
+		(in.Weight == 0 || in.Kind == causes.MTUMismatch && connects)
 }
 
-func nicMTULow(in *Input) *Result {
-	n, got, want := in.oddMTU(in.nicMTU)
-	if n == none || got > want || in.passesLess(got-headers["wireguard"]) {
-		return nil
+// withSharedPathMTU adds a suspect without failing paths if the agents have agreed on a smaller MTU.
+func withSharedPathMTU(p *locate.PathStats, suspects []locate.Suspect) []locate.Suspect {
+	members := func(yield func(*mesh.Member) bool) {
+		for i := 0; i < p.View.Len() && yield(p.View.Agent(i)); i++ {
+		}
 	}
-	return in.mtuResult(n, in.Uplink(n).Name, got, want)
+	mtu := cmp.Or(mesh.SharedPathMTU(members, mesh.Pod, p.Family), mesh.SharedPathMTU(members, mesh.Host, p.Family))
+	isFailing := func(s locate.Suspect) bool { return s.Class == locate.MTU && s.Scope == locate.ScopeCluster }
+	if mtu == 0 || slices.ContainsFunc(suspects, isFailing) {
+		return suspects
+	}
+	return append(suspects, locate.Suspect{
+		Class: locate.MTU, Scope: locate.ScopeCluster, Node: none, A: none, B: none, Witnesses: len(p.Nodes),
+		Facts: locate.Sample{Sizes: []int{int(mtu)}},
+	})
 }
 
-// sizeIntended looks for nodes in a zone of smaller packets to which the others have routes that say so: senders
-// are told by their own kernel, and nothing is lost.
+const (
+	lowMTU    = "The MTU of {device} is too low on {holder}"
+	highMTU   = "The MTU of {device} is too high on {holder}"
+	fixPodMTU = "Set the MTU of the CNI to {want} and re-create the pods."
+	atPodMTU  = walk.Pod | walk.PodLink | walk.Tunnel
+
+	// maxHeader is the largest of headers.
+	maxHeader = 60
+)
+
+// tooLow and nicTooLow report whether an MTU is lower than expected and explains the size that passes.
+func tooLow(in *Input, got, want int) bool    { return got < want && !in.passesLess(got) }
+func nicTooLow(in *Input, got, want int) bool { return got < want && !in.passesLess(got-maxHeader) }
+
+// sizeIntended looks for a node with a smaller MTU to which the others have routes that say so.
 func sizeIntended(in *Input) *Result {
-	n, got, want := in.oddMTU(in.nicMTU)
-	if n == none || got > want {
-		return nil
-	}
-	knows := func(s *evidence.Snapshot) bool {
-		r := s.RouteTo(in.Addr(n, mesh.Host), evidence.MainTable)
-		return r != nil && r.MTU > 0 && int(r.MTU) <= got
-	}
-	if !in.Most(knows) {
+	low := linkMTU.differs(onUplink, func(_ *Input, got, want int) bool { return got < want })(in)
+	if low == nil || low.Culprit == none || !in.Most(func(s *evidence.Snapshot) bool {
+		r := s.RouteTo(in.Addr(low.Culprit, mesh.Host), evidence.MainTable)
+		return r != nil && r.MTU > 0 && int(r.MTU) <= in.Host(low.Culprit).Link(low.Args.Device).MTU
+	}) {
 		return nil
 	}
 	v := in.result()
@@ -163,117 +180,112 @@ func sizeIntended(in *Input) *Result {
 	return v
 }
 
-// nicMTUHigh looks for a suspect that alone sends larger packets than others do. Of nodes that differ on
-// purpose nothing is lost, so that they are no suspects.
-func nicMTUHigh(in *Input) *Result {
-	n, got, want := in.oddMTU(in.nicMTU)
-	if n == none || got < want || in.Cells.Touched(locate.Out) == 0 || in.passesLess(want-headers["wireguard"]) {
-		return nil
-	}
-	return in.mtuResult(n, in.Uplink(n).Name, got, want)
-}
-
-// fragNeededFiltered tells a tunnel with a smaller MTU, of which senders are told, from one where the
-// telling is filtered: then as many errors are dropped on the way out as packets did not fit.
+// fragNeededFiltered looks for a tunnel with a smaller MTU whose errors are lost. If the node itself filters them, it
+// discards about as many packets as did not fit.
 func fragNeededFiltered(in *Input) *Result {
-	n, got, want := in.oddMTU(in.tunnelMTU)
-	if n == none || got > want {
+	const minDiscarded = 0.7
+	v := linkMTU.differs(onTunnel, func(_ *Input, got, want int) bool { return got < want })(in)
+	if v == nil || v.Culprit == none {
 		return nil
 	}
-	s := in.Host(n)
+	s := in.Host(v.Culprit)
 	fails, discards := s.Rate(in.InFamily(evidence.IPFragFails)), s.Rate(in.InFamily(evidence.IPOutDiscards))
-	isSilent := in.Kind == causes.MTUBlackhole && (fails == 0 || discards*2 >= fails)
-	if !isSilent && (fails == 0 || discards < 0.7*fails) {
+	isSilent := in.Kind == causes.MTUBlackhole && discards*2 >= fails
+	if !isSilent && (fails == 0 || discards < minDiscarded*fails) {
 		return nil
-	}
-	return in.mtuResult(n, in.tunnel, got, want)
-}
-
-func tunnelMTULow(in *Input) *Result {
-	n, got, want := in.oddMTU(in.tunnelMTU)
-	if n == none || got > want || in.passesLess(got) {
-		return nil
-	}
-	return in.mtuResult(n, in.tunnel, got, want)
-}
-
-// routeMTULow looks for a route with an MTU of its own that healthy nodes do not give it.
-func routeMTULow(in *Input) *Result {
-	for _, n := range in.suspects() {
-		s := in.Host(n)
-		if s == nil {
-			continue
-		}
-		for _, m := range append(in.suspects(), in.Healthy...) {
-			for _, network := range []mesh.Network{mesh.Pod, mesh.Host} {
-				r := s.RouteTo(in.Addr(m, network), evidence.MainTable)
-				if r == nil || r.MTU == 0 || m == n {
-					continue
-				}
-				if l := s.Link(r.Dev); l != nil && int(r.MTU) < l.MTU && !in.isRoutedAlike(r, n, m, network) {
-					v := in.shown(n, in.NewFact(n, "MTU of route "+r.String(), fmt.Sprint(r.MTU), fmt.Sprint(l.MTU)))
-					v.Args = Args{Route: r.String(), Got: fmt.Sprint(r.MTU), Want: fmt.Sprint(l.MTU)}
-					return v
-				}
-			}
-		}
-	}
-	return nil
-}
-
-// isRoutedAlike reports whether healthy nodes give routes to the same kind of agents the same MTU.
-func (in *Input) isRoutedAlike(r *evidence.Route, n, m int, network mesh.Network) bool {
-	same, asked := 0, 0
-	for _, from := range in.Healthy {
-		for _, to := range []int{n, m} {
-			if from == to {
-				continue
-			}
-			if other := in.Host(from).RouteTo(in.Addr(to, network), evidence.MainTable); other != nil {
-				if asked++; other.MTU == r.MTU {
-					same++
-				}
-			}
-		}
-	}
-	return 2*same > asked
-}
-
-// podMTUHigh looks for pods whose MTU is larger than that of the tunnel, where all suffer.
-func podMTUHigh(in *Input) *Result {
-	if in.tunnel == "" || in.Scope != locate.ScopeCluster {
-		return nil
-	}
-	var hit []int
-	v := in.shown(none)
-	for _, n := range in.Healthy {
-		l, pod := in.Host(n).Link(in.tunnel), in.podLinkMTU(n)
-		if l != nil && pod > l.MTU {
-			hit = append(hit, n)
-			v.Args = Args{Device: in.tunnel, Got: fmt.Sprint(pod), Want: fmt.Sprint(l.MTU)}
-		}
-	}
-	if 2*len(hit) <= len(in.Healthy) {
-		return nil
-	}
-	v.Facts = []causes.Fact{
-		{
-			Node:     in.Names(hit),
-			Fact:     "MTU of pods over " + in.tunnel,
-			Value:    v.Args.Got,
-			Expected: "at most " + v.Args.Want,
-		},
 	}
 	return v
 }
 
-// podMTUOdd looks for a suspect whose pods alone have larger packets, where what they send is lost.
-func podMTUOdd(in *Input) *Result {
-	n, got, want := in.oddMTU(in.podMTU)
-	if n == none || got < want || in.Network == "host" || in.Cells.Touched(locate.Out) == 0 {
+// routeMTULow looks for a route with an MTU of its own, which healthy nodes do not set.
+func routeMTULow(in *Input) *Result {
+	return in.onMost(func(n int) *Result {
+		for _, network := range []mesh.Network{mesh.Host, mesh.Pod} {
+			s, _ := in.Snapshot(n, network)
+			if s == nil {
+				continue
+			}
+			for _, r := range s.Routes {
+				isUsual := func(m int) bool {
+					other, _ := in.Snapshot(m, network)
+					return other != nil &&
+						slices.ContainsFunc(other.Routes, func(o evidence.Route) bool { return o.MTU == r.MTU })
+				}
+				l := s.Link(r.Dev)
+				if r.MTU == 0 || l == nil || !tooLow(in, int(r.MTU), l.MTU) || !in.isOnPath(s, &r) ||
+					2*len(slices.DeleteFunc(slices.Clone(in.Healthy), isUsual)) < len(in.Healthy) {
+					continue
+				}
+				v := in.inNamespace(n, network, "MTU of route "+r.String(), fmt.Sprint(r.MTU), fmt.Sprint(l.MTU))
+				v.Args.Route = r.String()
+				return v
+			}
+		}
+		return nil
+	})
+}
+
+// isOnPath reports whether a route is the one to an agent of the suspects or of the nodes that they are compared with.
+func (in *Input) isOnPath(s *evidence.Snapshot, r *evidence.Route) bool {
+	return slices.ContainsFunc(append(in.suspects(), in.Healthy...), func(m int) bool {
+		pod, host := s.RouteTo(in.Addr(m, mesh.Pod), r.Table), s.RouteTo(in.Addr(m, mesh.Host), r.Table)
+		return pod != nil && *pod == *r || host != nil && *host == *r
+	})
+}
+
+// podMTUOver looks for pods whose MTU exceeds the room that most nodes have for their packets.
+func (in *Input) podMTUOver(room func(n int) (*evidence.Link, int)) *Result {
+	if in.Scope != locate.ScopeCluster {
 		return nil
 	}
-	return in.mtuResult(n, "pods", got, want)
+	v := in.onMost(func(n int) *Result {
+		l, most := room(n)
+		if l == nil || in.podLinkMTU(n) <= most {
+			return nil
+		}
+		v := in.shown(n)
+		v.Args = Args{Device: l.Name, What: fmt.Sprint(l.MTU), Got: fmt.Sprint(in.podLinkMTU(n)),
+			Want: fmt.Sprint(most)}
+		return v
+	})
+	if v != nil {
+		v.Facts = []causes.Fact{{Node: v.Args.Others, Fact: "MTU of pods", Value: v.Args.Got,
+			Expected: "at most " + v.Args.Want}}
+	}
+	return v
+}
+
+func podMTUOverTunnel(in *Input) *Result {
+	return in.podMTUOver(func(n int) (*evidence.Link, int) {
+		if l := in.Host(n).Link(in.tunnel); l != nil {
+			return l, l.MTU
+		}
+		return nil, 0
+	})
+}
+
+func podMTUOverUplink(in *Input) *Result {
+	return in.podMTUOver(func(n int) (*evidence.Link, int) {
+		l, header := in.Uplink(n), 0
+		if tunnel := in.Host(n).Link(in.tunnel); tunnel != nil {
+			header = headers[tunnel.Kind]
+		}
+		if l == nil || in.Network == "host" || in.tunnel != "" && header == 0 || in.passesLess(l.MTU-header) {
+			return nil, 0
+		}
+		return l, l.MTU - header
+	})
+}
+
+// fabricMTULow is what remains if large packets of a node itself vanish and no MTU on it differs.
+func fabricMTULow(in *Input) *Result {
+	l := in.Uplink(in.Node)
+	if in.Network != "host" || in.Kind != causes.MTUBlackhole || l == nil {
+		return nil
+	}
+	v := in.remaining(in.NewFact(in.Node, "MTU of "+l.Name, fmt.Sprint(l.MTU), "what the path carries, which is less"))
+	v.Args.Want = fmt.Sprint(l.MTU)
+	return v
 }
 
 // passesLess reports whether even packets smaller than some size are lost: something on the way carries less still.
@@ -285,38 +297,6 @@ func (in *Input) passesLess(size int) bool {
 
 // headers are the bytes that tunnels add to a packet at least.
 var headers = map[string]int{"vxlan": 50, "geneve": 50, "ipip": 20, "sit": 20, "gre": 24, "wireguard": 60}
-
-// podMTUOverUplink looks for pods whose packets do not fit through the interfaces of the nodes, within their tunnel if
-// they have one, where all suffer.
-func podMTUOverUplink(in *Input) *Result {
-	if in.Scope != locate.ScopeCluster || in.Network == "host" {
-		return nil
-	}
-	var args Args
-	var hit []int
-	for _, n := range in.Healthy {
-		s, pod := in.Host(n), in.podLinkMTU(n)
-		l, tunnel := in.Uplink(n), s.Link(in.tunnel)
-		if l == nil || tunnel == nil && in.tunnel != "" || tunnel != nil && headers[tunnel.Kind] == 0 {
-			continue
-		}
-		room := l.MTU
-		if tunnel != nil {
-			room -= headers[tunnel.Kind]
-		}
-		if pod > room && !in.passesLess(room) {
-			hit = append(hit, n)
-			args = Args{Device: l.Name, What: fmt.Sprint(l.MTU), Got: fmt.Sprint(pod), Want: fmt.Sprint(room)}
-		}
-	}
-	if 2*len(hit) <= len(in.Healthy) {
-		return nil
-	}
-	v := in.shown(none,
-		causes.Fact{Node: in.Names(hit), Fact: "MTU of pods", Value: args.Got, Expected: "at most " + args.Want})
-	v.Args = args
-	return v
-}
 
 // podLinkMTU is the MTU of a pod agent's interface: as it says itself, else that of its bridge.
 func (in *Input) podLinkMTU(n int) int {
@@ -332,28 +312,4 @@ func (in *Input) podLinkMTU(n int) int {
 		}
 	}
 	return 0
-}
-
-// fabricMTULow is what remains where interfaces, tunnels and routes are as on healthy nodes, and large packets
-// of the nodes themselves vanish as well.
-func fabricMTULow(in *Input) *Result {
-	if in.Network != "host" || in.Kind != causes.MTUBlackhole || in.Scope != locate.ScopeNode {
-		return nil
-	}
-	s := in.Host(in.Node)
-	if s == nil {
-		return nil
-	}
-	mtu, known := in.nicMTU(in.Node, s)
-	if !known {
-		return nil
-	}
-	v := in.remaining(
-		in.NewFact(
-			in.Node, "MTU of "+in.Uplink(in.Node).Name, fmt.Sprint(mtu),
-			"what the path carries, which is less",
-		),
-	)
-	v.Args.Want = fmt.Sprint(mtu)
-	return v
 }

@@ -1,13 +1,16 @@
 package paths
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/dataplane"
+	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
@@ -16,97 +19,143 @@ import (
 var podRules = []Rule{
 	{Symptoms: AtNodeInside | AtCluster, Eval: apartByDesign},
 	{
-		Cause: causes.BridgeMissing, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink, Eval: bridgeMissing,
-		Check: "ip link show type bridge",
-		Text: "{node}: the bridge {device} does not exist, so its pods are cut off, even from their own node. " +
-			"Restart the CNI on {node} and re-create its pods.",
+		Cause: causes.BridgeMissing, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink,
+		Eval:        when(needsUsualBridge, linkState.becomes(absent, onBridge)),
+		Title:       "Bridge {device} does not exist on {node}",
+		Remediation: "Restart the CNI agent on {node} and re-create its pods.", Check: "ip link show type bridge",
 	},
 	{
-		Cause: causes.BridgeDown, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink, Eval: bridgeDown,
-		Check: "ip link show {device}",
-		Text: "{node}: the bridge {device} is down, so all pods of {node} are cut off, even from their own node. Run " +
-			"`ip link set {device} up` and mark {device} and veth* unmanaged in NetworkManager.",
+		Cause: causes.BridgeDown, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink,
+		Eval: linkState.becomes("down", onBridge), Title: "Bridge {device} is down on {node}",
+		Remediation: "Run `ip link set {device} up`, and find what took it down, such as NetworkManager.",
+		Check:       "ip link show {device}",
 	},
 	{
 		Cause: causes.BridgeAddressMissing, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink | AtPodIngress,
-		Eval: bridgeWithoutAddress, Check: "ip addr show {device}",
-		Text: "{node}: {device} has lost its address, the gateway of all pods there. Add it again or re-create " +
-			"{device}, and restart the CNI.",
+		Eval: linkAddress.becomes("none", onBridge), Title: "Bridge {device} has no address on {node}",
+		Detail:      "It has one {reference}, as the gateway of the node's pods.",
+		Remediation: "Add it again or re-create {device}, and restart the CNI agent.", Check: "ip addr show {device}",
 	},
 	{
 		Cause: causes.PodLinkDown, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink, Eval: podLinkDown,
-		Check: "ip link; ip route; ip neigh",
-		Text: "{node}: the link of the agent's pod is down or gone, so the pod is cut off from its own node. " +
-			"Delete the pod; if others suffer too, restart the CNI on {node}.",
+		At: walk.PodLink | walk.Pod, Title: "The link of the agent's pod is down on {node}",
+		Detail: "{device} is down or has no carrier.", Remediation: recreatePod, Check: "ip link show {device}",
 	},
 	{
 		Cause: causes.PodLinkDown, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink, Eval: podLinkLoose,
-		Check: "ip -d link show {device}",
-		Text: "{node}: {device}, the link of a pod, is on no bridge, so the pod is cut off from its own node. Find " +
-			"what removed it from {want} (NetworkManager, systemd-networkd), then put it back or delete the pod.",
+		At: walk.PodLink, Title: "A pod's link {device} is on no bridge on {node}", Detail: podUnanswered,
+		Remediation: "Put it back into {want} or delete the pod, and find what removed it, such as NetworkManager.",
+		Check:       "ip -d link show {device}",
 	},
 	{
-		Cause: causes.OverlayDeviceDown, Symptoms: AtPodLink | AtNodeInside, Eval: podDeviceDown,
-		Check: "ip -d link show {device}",
-		Text:  podDeviceText,
+		Cause: causes.PodLinkDown, Kind: causes.PodAttachmentBroken, Symptoms: atPods,
+		Eval:  portState.becomes("not forwarding", onPodPort),
+		Title: "The bridge port of the agent's pod is blocked on {node}", Detail: settingDetail,
+		Remediation: "Check STP on the bridge, and what else sets the state of its ports.",
+		Check:       "bridge link show dev {device}",
+	},
+	{
+		Cause: causes.PodAddressMissing, Kind: causes.PodAttachmentBroken, Symptoms: atPods,
+		Eval: linkAddress.becomes("none", onPodInterface), Title: "{holder} has lost its address",
+		Detail: "{device} has none in this address family.", Remediation: recreatePod,
+		Check: "in the agent's pod on {node}: ip addr",
+	},
+	{
+		Cause: causes.OverlayDeviceDown, Symptoms: AtPodLink | AtNodeInside,
+		Eval: firstOf(linkState.becomes("down", onGateway), when(func(in *Input) bool {
+			return in.Shape == locate.ShapeRouting
+		}, brokenAt{side: ownSide}.by(walk.LinkDown))),
+		Title: "Interface {device} is down on {node}", Detail: "The node itself reaches pods through it.",
+		Remediation: "Bring it up, and restart the CNI agent on {node} if routes are missing then.",
+		Check:       "ip -d link show {device}",
 	},
 	{
 		Cause: causes.RouteMissing, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink, Eval: podRouteMissing,
-		Check: "ip route; ip link",
-		Text: "{node} has no route to its own pod {address}, so the pod is cut off. Delete the pod, or restart the " +
-			"CNI on {node}, which writes the route.",
+		At: walk.Routes | walk.PodLink, Title: "{node} has no route to its own pod {address}",
+		Remediation: "Restart the CNI agent on {node}, or delete the pod.", Check: "ip route; ip link",
 	},
 	{
 		Cause: causes.NeighborWrong, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink | AtForwarding,
-		Eval: brokenAt{at: []string{walk.Delivery}, side: ownSide}.by(walk.NotThere), Check: "ip neigh show {address}",
-		Text: "{node} sends what is for its own pod {address} to link address {got}, but the pod has {want}: a " +
-			"neighbour entry made by hand, or another pod that has the same address. Delete the entry, and see what " +
-			"comes in its place.",
+		Eval:   brokenAt{at: []string{walk.Delivery}, side: ownSide}.by(walk.NotThere),
+		Title:  "{node} has a wrong ARP entry for its own pod",
+		Detail: "It resolves {address} to {got}, but the pod has {want}.", Remediation: deleteEntry,
+		Check: "ip neigh show {address}",
 	},
 	{
 		Cause: causes.NeighborWrong, Kind: causes.PodAttachmentBroken,
 		Symptoms: AtPodLink | AtForwarding | AtPodEgress | AtCluster,
 		Eval:     brokenAt{at: []string{walk.IntoNode, walk.DestinationPod}}.by(walk.WrongMAC),
-		Check:    "ip link show {device}; in the pod: ip neigh",
-		Text: "The agent's pod on {node} sends everything to link address {got}, which the CNI wrote down for its " +
-			"gateway, but {device}, the node's end of its link, has {want} by now. " + strayLink,
-		ClusterText: "Pods send everything to link addresses that the CNI wrote down for their gateway, but the " +
-			"nodes' ends of their links have others by now ({what} on {hopNode}: {got}, not {want}). " + strayLink,
+		Title:    "The agent's pod on {node} has a wrong gateway MAC address",
+		Cluster:  message.Text{Title: "Pods have wrong MAC addresses for their gateways"},
+		Detail:   "On {hopNode}, the pod's permanent entry has {got}, but the node's {device} has {want}.",
+		Remediation: "Find what changed one of them, such as udev (MACAddressPolicy=persistent), then re-create the " +
+			"affected pods.",
+		Check: "ip link show {device}; in the pod: ip neigh",
 	},
 	{
 		Cause: causes.RouteWrong, Kind: causes.PodAttachmentBroken, Symptoms: atPods | AtPair | AtCluster,
-		Eval: podsTaken, Check: "ip route show table local; ip route get {address}",
-		Text: "{node} takes what is for its own pods for its own: a route of type local leads to the pod {address}. " +
-			localRoute,
-		ClusterText: "Nodes take what is for their own pods for their own: routes of type local lead to these, such " +
-			"as {address}, on {others}. " + localRoute,
-	},
-	{
-		Cause: causes.RouteWrong, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink, Eval: podMisled,
-		Check: "ip route get {address}; ip neigh show {address}",
-		Text: "{node} sends what is for its own pod {address} by {got}, while it reached the pod by another link " +
-			"before: the route is that of a former pod. Restart the CNI agent on {node}, or delete the pod.",
-	},
-	{
-		Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink, Eval: podSilent,
-		Check: "ip neigh show dev {device}; ip link; bridge link",
-		Text: "The pod {address} does not answer the ARP requests of {node}, its own node, on {device}: the pod has " +
-			"lost its interface or address, or its link passes nothing (a bridge port that is disabled, a VLAN, a " +
-			"filter). Delete the pod; if others suffer too, restart the CNI on {node}.",
+		Eval: podAddressLocal, At: walk.Routes, Title: "A local route covers the pods of {holder}",
+		Detail:      "The kernel delivers packets for the pod {address} to the node itself.",
+		Remediation: "Find what wrote it, such as Google Cloud's guest agent (ip_aliases), and delete it.",
+		Check:       "ip route show table local; ip route get {address}",
 	},
 }
 
-const podDeviceText = "{node}: the interface {device} is down, through which the node itself reaches pods. Bring it " +
-	"up, and restart the CNI agent on {node} if routes are missing then."
+// unresolvedRules describe what was observed where no difference explains it.
+var unresolvedRules = []Rule{
+	{
+		Kind: causes.RoutingBroken, Symptoms: AtCluster, Eval: plainRoutes,
+		Title:  "Pods of different nodes do not reach each other",
+		Detail: "Only routes carry their packets.{onlyDefaultRoutes}{healthy}",
+		Possible: []message.Possible{
+			{Text: "a network that rejects pod addresses (source checks, route tables)", At: walk.Network},
+			{Text: "a policy or filter on the nodes", At: walk.Forward, Check: "kubectl get networkpolicy -A"},
+		},
+		Remediation: "Check the CNI agents, and what was rolled out last.", Check: "ip route",
+	},
+	{
+		Cause: causes.NeighborUnresolved, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink,
+		Eval: podUnresolvedInFamily, At: atPodFilters,
+		Title:       "ARP fails between {node} and its pod",
+		Detail:      podUnanswered + " {got} passes on the same link.",
+		Possible:    []message.Possible{{Text: "a filter on {what}", At: atPodFilters, Check: "nft list ruleset"}},
+		Remediation: "Check that NetworkPolicies and firewall rules on the node and in the pod let {what} pass.",
+		Check:       "ip neigh show dev {device}; iptables -S INPUT",
+	},
+	{
+		Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink, Eval: podUnresolved,
+		Title: "The agent's pod on {node} does not answer its node", Detail: podUnanswered,
+		Possible: []message.Possible{
+			{Text: "a lost interface, address or route in the pod", At: walk.Pod, Check: "ip link; bridge link"},
+			{Text: "a filter on its link", At: walk.PodLink | walk.Pod, Check: "nft list ruleset"},
+		},
+		Remediation: "Check the pod's interface and its port on the node.", Check: "ip neigh show dev {device}",
+	},
+}
 
-const strayLink = "Find what changed it, such as udev (MACAddressPolicy=persistent), and set that to none for pods' " +
-	"links; then re-create the pods that were there before."
+const (
+	atPodFilters = walk.Pod | walk.PodLink | walk.Input | walk.Output
 
-const localRoute = "Find what wrote it, such as Google Cloud's guest agent for alias addresses (ip_aliases in its " +
-	"configuration), and delete it."
+	podUnanswered = "The pod {address} does not answer the ARP requests of {node}."
+	recreatePod   = "Delete the pod. If other pods are affected too, restart the CNI agent on {node}."
+	deleteEntry   = "Delete the entry and check which MAC address is learned."
+)
 
-// podsTaken looks for nodes that take the address of their own pod for one of theirs, though no link has it.
-func podsTaken(in *Input) *Result {
+var portState = ofControl("state of bridge port %s", func(c *evidence.Control) string {
+	return choose(c.Blocked, "not forwarding", "forwarding")
+})
+
+// needsUsualBridge reports whether the suspect attaches its pods as healthy nodes do.
+func needsUsualBridge(in *Input) bool { return !in.hasPodLink(in.Node) && in.tunnel == in.TunnelName() }
+
+// hasPodLink reports whether a node routes to its own pod by a link that leads to pods.
+func (in *Input) hasPodLink(n int) bool {
+	r, ok := nodestate.RouteTo(in.Host(n), in.Addr(n, mesh.Pod))
+	return ok && r.IsSpecific() && walk.IsPodLink(in.Host(n).Link(r.Dev))
+}
+
+// podAddressLocal looks for nodes that take the address of their own pod for one of theirs, though no link has it.
+func podAddressLocal(in *Input) *Result {
 	return in.onMost(func(n int) *Result {
 		s, to := in.Host(n), in.Addr(n, mesh.Pod)
 		if s == nil || !to.IsValid() || !s.HasRead("addresses") || s.Holder(to) != nil {
@@ -120,184 +169,6 @@ func podsTaken(in *Input) *Result {
 		v.Args.Address = to.String()
 		return v
 	})
-}
-
-// bridge is the bridge that healthy nodes have between their pods and themselves; "" where each pod has a
-// link of its own name.
-func (in *Input) bridge() string {
-	name, have, asked := nodestate.Usual(in.Comparison, func(m int, s *evidence.Snapshot) (string, bool) {
-		r, ok := nodestate.RouteTo(s, in.Addr(m, mesh.Pod))
-		return r.Dev, ok
-	})
-	isBridge := func(s *evidence.Snapshot) bool {
-		l := s.Link(name)
-		return l != nil && l.Kind == "bridge"
-	}
-	if asked == 0 || 2*have <= asked || !in.Most(isBridge) {
-		return ""
-	}
-	return name
-}
-
-func bridgeMissing(in *Input) *Result {
-	s, name := in.Host(in.Node), in.bridge()
-	if s == nil || name == "" || s.Link(name) != nil || !s.HasRead("links") || in.hasPodLink(in.Node) ||
-		in.isOfAnotherPlane() {
-		return nil
-	}
-	return in.atLink(in.Node, name, in.NewFact(in.Node, "link "+name, "does not exist", "up, as on other nodes"))
-}
-
-// podDeviceDown looks for a suspect on which the interface is down by which healthy nodes reach their own pods, such as
-// a port of Open vSwitch. The kernel has dropped the routes that went by it.
-func podDeviceDown(in *Input) *Result {
-	name, have, asked := nodestate.Usual(in.Comparison, func(m int, s *evidence.Snapshot) (string, bool) {
-		r, ok := nodestate.RouteTo(s, in.Addr(m, mesh.Pod))
-		return r.Dev, ok
-	})
-	s := in.Host(in.Node)
-	if s == nil || 2*have <= asked || s.Link(name) == nil || s.Link(name).Up {
-		return nil
-	}
-	return in.atLink(in.Node, name, in.NewFact(in.Node, "link "+name, "down", "up"))
-}
-
-// podBridge is the suspect's own bridge, nil where there is none.
-func (in *Input) podBridge() *evidence.Link {
-	if s := in.Host(in.Node); s != nil {
-		return s.Link(in.bridge())
-	}
-	return nil
-}
-
-func bridgeDown(in *Input) *Result {
-	l := in.podBridge()
-	if l == nil || l.Up {
-		return nil
-	}
-	return in.atLink(in.Node, l.Name, in.NewFact(in.Node, "link "+l.Name, "down", "up"))
-}
-
-func bridgeWithoutAddress(in *Input) *Result {
-	l := in.podBridge()
-	if l == nil || in.isNumbered(l) || !in.Host(in.Node).HasRead("addresses") {
-		return nil
-	}
-	isNumbered := func(s *evidence.Snapshot) bool {
-		other := s.Link(l.Name)
-		return other != nil && in.isNumbered(other)
-	}
-	if !in.Most(isNumbered) { // the pods' gateway may be a link-local address, or none
-		return nil
-	}
-	return in.atLink(in.Node, l.Name,
-		in.NewFact(in.Node, "address of "+l.Name, "none", "the gateway of the node's pods"))
-}
-
-// isNumbered reports whether a link has an address of the address family.
-func (in *Input) isNumbered(l *evidence.Link) bool {
-	for _, a := range l.Addrs {
-		if a.Addr().Is4() == (in.Stats.Family == mesh.IPv4) && !a.Addr().IsLinkLocalUnicast() {
-			return true
-		}
-	}
-	return false
-}
-
-// podLinkDown looks at the link from the node to its own pod. Its route goes with it.
-func podLinkDown(in *Input) *Result {
-	n := in.Node
-	s, to := in.Host(n), in.Addr(n, mesh.Pod)
-	r, ok := nodestate.RouteTo(s, to)
-	if !ok {
-		return nil
-	}
-	l := s.Link(r.Dev)
-	switch {
-	case l != nil && l.Kind == "bridge": // it takes most of a minute until the node finds the pod's address dead
-		l = in.oddPodLink(s, isIdle)
-	case l == nil || l.IsNumbered(): // the node's own: the route to the pod's is gone as well
-		if l = nil; !dataplane.HasForwarder(s) || in.baseline.HadPod(in.Name(n), to) { // else it may be any pod's
-			l = in.oddPodLink(s, func(l *evidence.Link) bool { return isIdle(l) && in.reachedPodBy(l) })
-		}
-	}
-	if l == nil || l.Kind != "veth" || !isIdle(l) {
-		return nil
-	}
-	return in.atLink(n, l.Name, in.NewFact(n, "link "+l.Name, "down", "up"))
-}
-
-// podLinkLoose looks for a pod's link that has been taken off the pods' bridge.
-func podLinkLoose(in *Input) *Result {
-	b, s := in.podBridge(), in.Host(in.Node)
-	if b == nil {
-		return nil
-	}
-	nb := s.Neighbor(in.Addr(in.Node, mesh.Pod), b.Name)
-	l := in.oddPodLink(s, func(l *evidence.Link) bool { return l.Master == "" && !l.IsNumbered() })
-	if l == nil || nb == nil || nb.State.Good() {
-		return nil
-	}
-	v := in.atLink(in.Node, l.Name, in.NewFact(in.Node, "bridge of "+l.Name, "none", b.Name))
-	v.Args.Want = b.Name
-	return v
-}
-
-// podMisled looks for a pod to which another link leads than before, where it does not answer.
-func podMisled(in *Input) *Result {
-	s, to := in.Host(in.Node), in.Addr(in.Node, mesh.Pod)
-	r, ok := nodestate.RouteTo(s, to)
-	if !ok || r.Err != probe.CodeNone || podSilent(in) == nil {
-		return nil
-	}
-	if l := s.Link(r.Dev); l == nil || in.reachedPodBy(l) {
-		return nil
-	}
-	v := in.shown(in.Node,
-		in.NewFact(in.Node, "route to its own pod "+to.String(), r.String(), "by the link as before"))
-	v.Args = Args{Address: to.String(), Got: r.Dev}
-	return v
-}
-
-// podSilent looks for a pod that does not answer its own node, which may have many reasons.
-func podSilent(in *Input) *Result {
-	s, to := in.Host(in.Node), in.Addr(in.Node, mesh.Pod)
-	r, ok := nodestate.RouteTo(s, to)
-	if !ok {
-		return nil
-	}
-	nb := s.Neighbor(to, r.Dev)
-	if nb == nil || nb.State.Good() {
-		return nil
-	}
-	v := in.result()
-	v.Facts = []causes.Fact{in.NewFact(in.Node, "neighbour "+to.String()+" on "+r.Dev, nb.State.String(), "reachable")}
-	v.Args = Args{Address: to.String(), Device: r.Dev}
-	return v
-}
-
-func isIdle(l *evidence.Link) bool { return !(l.Up && l.LowerUp) }
-
-// reachedPodBy reports whether a link may be the one by which a node reached its pod before the trouble.
-func (in *Input) reachedPodBy(l *evidence.Link) bool {
-	was := in.baseline.PodLink(in.Name(in.Node), in.Addr(in.Node, mesh.Pod))
-	return was == "" || was == l.Name
-}
-
-// oddPodLink is a pod's link that is odd where healthy nodes have none such; nil when there is none.
-func (in *Input) oddPodLink(s *evidence.Snapshot, isOdd func(*evidence.Link) bool) *evidence.Link {
-	odd := func(s *evidence.Snapshot) *evidence.Link {
-		for i := range s.Links {
-			if l := &s.Links[i]; l.Kind == "veth" && l.Name != in.UsualUplink() && isOdd(l) {
-				return l
-			}
-		}
-		return nil
-	}
-	if in.Most(func(s *evidence.Snapshot) bool { return odd(s) != nil }) {
-		return nil
-	}
-	return odd(s)
 }
 
 // podRouteMissing looks for a node without the route to its pod that healthy nodes have to theirs: a wider one
@@ -323,13 +194,87 @@ func podRouteMissing(in *Input) *Result {
 	if !ok || isRefused || asked == 0 || r.Err == probe.CodeNone && !r.Dst.IsValid() || width(r) >= usually {
 		return nil
 	}
-	v := in.shown(
-		n,
-		in.NewFact(
-			n, "route to its own pod "+to.String(), r.String(),
-			fmt.Sprintf("a route of /%d to the pod's link", usually),
-		),
-	)
+	want := fmt.Sprintf("a route of /%d to the pod's link", usually)
+	v := in.shown(n, in.NewFact(n, "route to its own pod "+to.String(), r.String(), want))
 	v.Args.Address = to.String()
+	return v
+}
+
+// podLinkDown looks at the node's end of its pod's link.
+func podLinkDown(in *Input) *Result {
+	if s := in.Host(in.Node); s == nil || dataplane.HasForwarder(s) && in.podPort(in.Node) == "" {
+		return nil // any pod's link may be down
+	}
+	return in.idleLink(in.Node, in.oddPodLink(isIdle))
+}
+
+// podLinkLoose looks for a pod's link that has been taken off the pods' bridge.
+func podLinkLoose(in *Input) *Result {
+	bridge, kind := in.usualPodDevice()
+	v := podUnresolved(in)
+	if v == nil || kind != "bridge" {
+		return nil
+	}
+	l := in.oddPodLink(func(l *evidence.Link) bool { return l.Master == "" && !l.IsNumbered() })
+	if l == nil {
+		return nil
+	}
+	v.Proof, v.Facts = causes.Shown, []causes.Fact{in.NewFact(in.Node, "bridge of "+l.Name, "none", bridge)}
+	v.Args.Device, v.Args.Want = l.Name, bridge
+	return v
+}
+
+// oddPodLink returns the veth of the suspect's pod if it is odd. If it is unknown which one that is, any odd one counts
+// where healthy nodes have none.
+func (in *Input) oddPodLink(isOdd func(*evidence.Link) bool) *evidence.Link {
+	own := in.podPort(in.Node)
+	find := func(s *evidence.Snapshot) *evidence.Link {
+		for i := range s.Links {
+			l := &s.Links[i]
+			if l.Kind == "veth" && l.Name != in.UsualUplink() && isOdd(l) && cmp.Or(own, l.Name) == l.Name {
+				return l
+			}
+		}
+		return nil
+	}
+	if in.Most(func(s *evidence.Snapshot) bool { return find(s) != nil }) {
+		return nil
+	}
+	return find(in.Host(in.Node))
+}
+
+// podUnresolved looks for a pod that does not answer the ARP requests of its node.
+func podUnresolved(in *Input) *Result {
+	s, to := in.Host(in.Node), in.Addr(in.Node, mesh.Pod)
+	r, ok := nodestate.RouteTo(s, to)
+	if !ok || !in.isFresh(in.Node) {
+		return nil
+	}
+	nb := s.Neighbor(to, r.Dev)
+	if nb == nil || nb.State.Good() {
+		return nil
+	}
+	v := in.result()
+	v.Facts = []causes.Fact{in.NewFact(in.Node, "neighbour "+to.String()+" on "+r.Dev, nb.State.String(), "reachable")}
+	v.Args = Args{Address: to.String(), Device: r.Dev}
+	return v
+}
+
+// podUnresolvedInFamily is podUnresolved where the link works in the other address family.
+func podUnresolvedInFamily(in *Input) *Result {
+	v, agents := podUnresolved(in), in.Stats.Nodes[in.Node].Agent
+	if v == nil {
+		return nil
+	}
+	other, name, protocol := mesh.IPv4, "IPv4", "ICMPv6"
+	if in.Stats.Family == mesh.IPv4 {
+		other, name, protocol = mesh.IPv6, "IPv6", "ARP"
+	}
+	path, ok := in.Stats.View.PathBetween(int(agents[mesh.Host]), int(agents[mesh.Pod]), other)
+	if !ok || path.Probes[probe.UDP].State != probe.OK {
+		return nil
+	}
+	v.Proof, v.Args.Got, v.Args.What = causes.Shown, name, protocol
+	v.Facts = append(v.Facts, in.ProbeFact(in.Node, name+" path to its own pod", "ok", "ok"))
 	return v
 }

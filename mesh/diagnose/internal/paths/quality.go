@@ -1,124 +1,123 @@
 package paths
 
 import (
+	"cmp"
 	"slices"
 
-	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
 
 var qualityRules = []Rule{
 	{
 		Cause: causes.QueueDrops, Kind: causes.PartialLoss,
-		Symptoms: AtQuality | AtConnections | atNodes | atPods | AtPair, Eval: queueDrops, Intermittent: true,
-		Check: "tc -s qdisc show dev {device}",
-		Text: "{node}: the queue of {device} ({got}) drops {what}, unlike on other nodes: more is to be sent there " +
-			"than {device} carries, or is allowed to. Find what sends so much, or who limits it.",
+		Symptoms: AtQuality | AtConnections | AtSize | atNodes | atPods | AtPair, Eval: queueDrops, Intermittent: true,
+		Title:       "The queue of {device} drops packets on {holder}",
+		Detail:      "Its qdisc {got} drops {what}, unlike on other nodes.",
+		Remediation: "Find what sends so much, or what limits the rate.", Check: checkQueue,
 	},
 	{
 		Cause: causes.QueueShaped, Symptoms: AtQuality, Eval: queueShaped, Intermittent: true,
-		Check: "tc -s qdisc show dev {device}",
-		Text: "{node}: the queue of {device} is {got}, unlike on other nodes: it delays or drops packets. Find who " +
-			"set it; without it (tc qdisc del dev {device} root) nothing is delayed there.",
+		Title: "Traffic is shaped on {device} of {holder}", Detail: settingDetail,
+		Remediation: "Find what set it. To remove it: tc qdisc del dev {device} root.", Check: checkQueue,
 	},
 	{
 		Cause: causes.BacklogFull, Kind: causes.PartialLoss, Symptoms: AtQuality | AtConnections, Eval: backlogFull,
-		Intermittent: true, Check: "cat /proc/net/softnet_stat; sysctl net.core.netdev_max_backlog",
-		Text: "{node} discards packets that it has received, since a processor's queue is full (softnet.dropped " +
-			"grows, unlike on other nodes). Raise net.core.netdev_max_backlog there, and spread its interfaces' " +
-			"interrupts over more processors.",
+		Intermittent: true, At: walk.Forward, Title: "A CPU's backlog queue overflows on {node}",
+		Detail:      "softnet.dropped grows, unlike on other nodes.",
+		Remediation: "Raise net.core.netdev_max_backlog there, and spread the interfaces' interrupts over more CPUs.",
+		Check:       "cat /proc/net/softnet_stat; sysctl net.core.netdev_max_backlog",
 	},
 	{
-		Symptoms: AtQuality, Eval: bondLacksMember, Check: "cat /proc/net/bonding/{device}",
-		Text: "Some flows {where} are dead, always those from the same source ports, while all others are fine: " +
-			"{node} sends each flow by one member of {device}, and {others} has no carrier. If {device} does not " +
-			"watch that (miimon is 0), it still sends flows there; else look at its other members and at the " +
-			"switch's side (LACP).",
+		Symptoms: AtQuality, Eval: bondLacksMember, Title: "Some flows of {node} are lost completely",
+		Detail: deadFlows + " {others}, a member of {device}, has no carrier.",
+		Remediation: "Check that {device} monitors its members (miimon is not 0), then the other members and the " +
+			"switch (LACP).",
+		Check: "cat /proc/net/bonding/{device}",
 	},
 	{
-		Cause: causes.RouterLosesFlows, Symptoms: AtQuality, Eval: lostBehindRouter,
-		Check: "on {address}: the counters of its ports, its ECMP next hops",
-		Text: "Some flows {where} are dead, always those from the same source ports: all {got} that were traced are " +
-			"last heard of at the router {address}, while {others}. It, or something behind it, drops them{route}.",
+		Cause: causes.RouterLosesFlows, Symptoms: AtQuality, Eval: routerOf(causes.FlowBlackhole), At: walk.Network,
+		Title: "Some flows are lost at or after router {address}", Detail: deadFlows + " {found}",
+		Remediation: "Check its ECMP next hops.", Check: "on {address}: the counters of its ports",
 	},
 	{
-		Cause: causes.RouterLinkLossy, Symptoms: AtQuality, Eval: lossyLink,
-		Check: "the ports and the cable between {address} and {route}",
-		Text: "{loss} packet loss {where}: it hits the flows that take the link between the routers {address} and " +
-			"{route}, and no others. Check its ports and cable.",
+		Cause: causes.RouterLinkLossy, Symptoms: AtQuality, Eval: lossyLink, At: walk.Network,
+		Title:       "The link between routers {address} and {route} loses packets",
+		Detail:      "{loss} packet loss {where} hits the traced flows that take this link, and no others.",
+		Remediation: "Check its ports and cable.", Check: "on {address}: the counters of its port to {route}",
 	},
 	{
-		Symptoms: AtQuality, Eval: hiddenByRouters,
-		Check: "traceroute with fixed source ports; the routers' ECMP counters",
-		Text: "Some flows {where} are dead, always those from the same source ports, while all others are fine. Some " +
-			"routers on the way are not heard to say where packets end (ICMP time exceeded is filtered, or lost by " +
-			"the same fault), so that none can be named. Check the counters of their ECMP and LAG groups.",
+		Symptoms: AtQuality, Eval: hiddenByRouters, Title: "Some flows are lost completely",
+		Detail:      deadFlows + " No router can be named, because some return no ICMP time exceeded.",
+		Remediation: "Check the counters of the routers' ECMP and LAG groups.",
+		Check:       "traceroute --sport=PORT PEER",
 	},
 	{
-		Cause: causes.NICErrors, Symptoms: AtQuality, Eval: nicErrors, Intermittent: true,
-		Check: "ethtool -S {device}",
-		Text: "{node}: the interface {device} counts errors, unlike on other nodes: packets are lost there. Check " +
-			"cable, port, duplex and driver, and whether its ring is too small (ethtool -g {device}).",
+		Cause: causes.NICErrors, Symptoms: AtQuality, Eval: nicErrors, Intermittent: true, At: walk.Uplink,
+		Title: "Interface {device} of {node} counts errors", Detail: "Those of other nodes count far fewer.",
+		Remediation: "Check cable, port, duplex, driver and ring size.",
+		Check:       "ethtool -S {device}; ethtool -g {device}",
 	},
 }
+
+const (
+	checkQueue = "tc -s qdisc show dev {device}"
+	deadFlows  = "Packets {where} are lost from some source ports, and pass from the others."
+)
+
+var qdisc = ofLink("queue of %s", peersUnlessOld, func(l *evidence.Link) (string, bool) {
+	return cmp.Or(l.Qdisc, "noqueue"), true
+})
 
 // shapers are queues that delay or drop by order.
 var shapers = []string{"netem", "tbf", "htb", "cake"}
 
-// queueDrops looks for a queue on the packets' way that drops one in a hundred at least, and hardly any on healthy
-// nodes. Only one that is limited by order lets nothing through.
+// queueDrops looks for a queue on the path that drops at least one packet in a hundred, unlike on healthy nodes. Only a
+// shaper lets nothing through.
 func queueDrops(in *Input) *Result {
-	for _, n := range in.suspects() {
-		s := in.Host(n)
-		if s == nil || s.Interval <= 0 {
-			continue
-		}
-		for _, name := range in.onWay(n) {
-			drops := func(s *evidence.Snapshot) float64 {
-				l := s.Link(name)
-				if l != nil && l.HasQueue() && s.Interval > 0 && 100*l.TX.Dropped >= l.TX.Packets {
-					return float64(l.TX.Dropped) / s.Interval.Seconds()
-				}
-				return 0
-			}
-			isLimited := slices.Contains(shapers, s.Link(name).Qdisc)
-			if in.Class == locate.Unreachable && !isLimited || !in.IsOutlier(n, 1, drops) {
+	return in.onMost(func(n int) *Result {
+		for _, d := range in.devices(n, onPath) {
+			s, _ := in.Snapshot(n, d.network())
+			here, usual := queueDropRate(s, d.name), queueDropRate(in.BaselineOf(n, d.network()), d.name)
+			if here < 1 || in.Class == locate.Unreachable && !slices.Contains(shapers, s.Link(d.name).Qdisc) {
 				continue
 			}
-			v := in.atLink(n, name, in.GrowthFact(n, "packets dropped by the queue of "+name, drops))
-			v.Args.Got, v.Args.What = s.Link(name).Qdisc, nodestate.PerSecond(drops(s))
-			return v
+			for _, m := range in.Healthy {
+				other, _ := in.Snapshot(m, d.network())
+				usual = max(usual, queueDropRate(other, in.counterpart(d, m)))
+			}
+			if here >= 4*usual {
+				v := in.inNamespace(n, d.network(), "packets dropped by the queue of "+d.name,
+					nodestate.PerSecond(here), "at most "+nodestate.PerSecond(usual))
+				v.Facts[0].Amount, v.At = here, d.layer()
+				v.Args.Device, v.Args.What, v.Args.Got = d.name, v.Args.Got, s.Link(d.name).Qdisc
+				return v
+			}
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
-// queueShaped looks for a shaping queue on the packets' way that healthy nodes do not have there, nor the suspect had
-// before.
-func queueShaped(in *Input) *Result {
-	for _, n := range in.suspects() {
-		s := in.Host(n)
-		if s == nil || in.Node == n && in.Lost == locate.InOnly { // a queue holds what the node sends
-			continue
-		}
-		way := in.onWay(n)
-		for _, l := range s.Links {
-			isCommon := func(s *evidence.Snapshot) bool {
-				other := s.Link(l.Name)
-				return other != nil && other.Qdisc == l.Qdisc
-			}
-			if !slices.Contains(way, l.Name) || !slices.Contains(shapers, l.Qdisc) || in.Most(isCommon) {
-				continue
-			}
-			v := in.atLink(n, l.Name, in.NewFact(n, "queue of "+l.Name, l.Qdisc, "as on other nodes"))
-			v.Args.Got = l.Qdisc
-			return v
-		}
+func queueDropRate(s *evidence.Snapshot, name string) float64 {
+	if s == nil || s.Interval <= 0 {
+		return 0
 	}
-	return nil
+	if l := s.Link(name); l != nil && l.HasQueue() && 100*l.TX.Dropped >= l.TX.Packets {
+		return float64(l.TX.Dropped) / s.Interval.Seconds()
+	}
+	return 0
+}
+
+// queueShaped looks for a shaper on the path. A queue holds only what its device sends.
+func queueShaped(in *Input) *Result {
+	roles := onPath
+	if isNode(in) && in.Lost == locate.InOnly {
+		roles = onPodPort | onBridge
+	}
+	return qdisc.differs(roles, func(_ *Input, got, _ string) bool { return slices.Contains(shapers, got) })(in)
 }
 
 // bondLacksMember looks for a bond on the way of dead flows that has a member without a carrier.
@@ -137,39 +136,6 @@ func bondLacksMember(in *Input) *Result {
 		return v
 	}
 	return nil
-}
-
-// onWay are the interfaces that packets of a node's pods pass on their way to and from other nodes.
-func (in *Input) onWay(n int) (list []string) {
-	s := in.Host(n)
-	add := func(dev string) {
-		for range 3 { // what is below it is on the way, too
-			l := s.Link(dev)
-			if l == nil || slices.Contains(list, dev) {
-				return
-			}
-			list = append(list, dev)
-			dev = l.Lower
-		}
-	}
-	if l := in.Uplink(n); l != nil {
-		add(l.Name)
-	}
-	if r, ok := nodestate.RouteTo(s, in.Addr(n, mesh.Pod)); ok {
-		add(r.Dev)
-		if nb := s.Neighbor(in.Addr(n, mesh.Pod), r.Dev); nb != nil {
-			add(s.PortOf(nb.MAC, r.Dev))
-		}
-	}
-	for i := range s.Answers { // pods may leave by another than the node itself
-		add(s.Answers[i].Dev)
-	}
-	for _, m := range in.Healthy[:min(len(in.Healthy), nodestate.MaxWitnesses)] {
-		if r, ok := nodestate.RouteTo(s, in.Addr(m, mesh.Pod)); ok {
-			add(r.Dev)
-		}
-	}
-	return list
 }
 
 // backlogFull looks for a suspect whose processors do not keep up with what it receives.

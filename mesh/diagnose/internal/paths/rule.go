@@ -17,8 +17,9 @@ type Rule = rules.Rule[*Input, Result]
 
 // tables have the rules that read evidence, in the order of evaluation. Causes that break more come first.
 var tables = [][]Rule{
-	linkRules, ipv6Rules, addressRules, overlapRules, limitRules, ipsecRules, podRules, tunnelRules, nextHopRules,
-	routeRules, mtuRules, qualityRules, policyRules, sendingRules, firewallRules,
+	settingRules, linkRules, addressRules, overlapRules, limitRules, ipsecRules, policyRoutingRules, podRules,
+	tunnelRules, nextHopRules, routeRules, changedRouteRules, mtuRules, qualityRules, policyRules, sendingRules,
+	changeRules, unresolvedRules, firewallRules,
 }
 
 // Input is a suspect with all that rules can know of it. They do not change it.
@@ -77,6 +78,10 @@ type Args struct {
 	Device, Route, Address, Setting, Others string
 	// What has the value Got, and Want elsewhere.
 	What, Got, Want string
+	// Holder has the value: a node, its pod or "most nodes". Reference says where or when it is Want.
+	Holder, Reference string
+	// Found are sentences that depend on what was read.
+	Found string
 }
 
 // none is the number of no node.

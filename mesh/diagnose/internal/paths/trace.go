@@ -150,36 +150,9 @@ func hiddenByRouters(in *Input) *Result {
 	return in.result()
 }
 
-// lostBehindRouter looks for the one router that all dead flows come to, and no further.
-func lostBehindRouter(in *Input) *Result {
-	if in.Kind != causes.FlowBlackhole {
-		return nil
-	}
-	return in.behindRouter()
-}
-
-// smallBehindRouter looks for the one router that all packets of full size which are lost come to, and no further.
-func smallBehindRouter(in *Input) *Result {
-	if in.Kind != causes.MTUBlackhole {
-		return nil
-	}
-	return in.atRouterBySize()
-}
-
-// refusedByRouter looks for the one router that says of all large packets that they are too big.
-func refusedByRouter(in *Input) *Result {
-	if in.Kind != causes.MTUMismatch {
-		return nil
-	}
-	return in.atRouterBySize()
-}
-
-func (in *Input) atRouterBySize() *Result {
-	v := in.behindRouter()
-	if v != nil && in.Class == locate.Lossy {
-		v.Args.What = " of some flows"
-	}
-	return v
+// routerOf returns behindRouter as the Eval for one kind of fault.
+func routerOf(kind causes.Kind) func(*Input) *Result {
+	return when(func(in *Input) bool { return in.Kind == kind }, (*Input).behindRouter)
 }
 
 // behindRouter names the last router that all lost packets come to.
@@ -204,9 +177,10 @@ func (in *Input) behindRouter() *Result {
 		Expected: "another one behind it: " + others,
 	})
 	v.Network = "host"
-	v.Args = Args{Address: at.String(), Got: fmt.Sprint(dead), Others: others}
+	v.Args.Address = at.String()
+	v.Args.Found = fmt.Sprintf("It is the last router of all %d traced flows that fail, while %s.", dead, others)
 	if next.IsValid() {
-		v.Args.Route = fmt.Sprintf(" on its way to %v, which no living flow takes", next)
+		v.Args.Found += fmt.Sprintf(" No working flow takes its link to %v.", next)
 	}
 	return v
 }

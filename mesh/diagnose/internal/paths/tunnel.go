@@ -6,6 +6,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
@@ -14,299 +15,193 @@ import (
 
 var tunnelRules = []Rule{
 	{
-		Cause: causes.OverlayDeviceMissing, Kind: causes.OverlayBroken, Symptoms: atTunnel, Eval: tunnelMissing,
-		Check: checkTunnel,
-		Text: "{node}: the overlay device {device} does not exist, so its pods reach no other node. Start the CNI " +
-			"agent on {node}.",
+		Cause: causes.OverlayDeviceMissing, Kind: causes.OverlayBroken, Symptoms: atTunnel,
+		Eval: linkState.own().becomes(absent, onTunnel), Title: "Overlay device {device} does not exist on {node}",
+		Remediation: "Start the CNI agent on {node}.", Check: checkTunnel,
 	},
 	{
 		Cause: causes.OverlayDeviceDown, Kind: causes.OverlayBroken, Symptoms: atTunnel | AtPair | AtCluster,
-		Eval: tunnelDown, Check: checkTunnel,
-		Text: "{node}: the overlay device {device} is down, {bringTunnelUp}.",
-		ClusterText: "The overlay device {device} is down on most nodes: the pod network between nodes is dead. " +
-			"Check what took it down everywhere and restart the CNI agents.",
+		Eval: tunnelDown, Title: "Overlay device {device} is down on {holder}", Detail: "{found}",
+		Remediation: "{what}", Check: checkTunnel,
 	},
 	{
-		Cause: causes.VXLANPortMismatch, Kind: causes.OverlayBroken, Symptoms: AtOverlay, Eval: tunnelPortDiffers,
-		Check: checkTunnel,
-		Text: "{node}: the vxlan UDP port of {device} is {got}, the cluster uses {want}: its overlay is dead. Align " +
-			"the CNI's backend port on {node}.",
+		Cause: causes.VXLANPortMismatch, Kind: causes.OverlayBroken, Symptoms: AtOverlay | AtPair,
+		Eval: vxlanPort.differs(onTunnel, anyChange), Title: "{node} uses another vxlan port than the cluster",
+		Detail: settingDetail, Remediation: "Align the CNI's backend port on {node}.", Check: checkTunnel,
 	},
 	{
-		Cause: causes.VXLANIDMismatch, Kind: causes.OverlayBroken, Symptoms: AtOverlay, Eval: tunnelIDDiffers,
-		Check: checkTunnel,
-		Text: "{node}: the vxlan VNI of {device} is {got}, the cluster uses {want}: its overlay is dead. Align the " +
-			"CNI's backend configuration on {node}.",
-	},
-	{
-		Cause: causes.OverlayRoutesMissing, Kind: causes.OverlayBroken, Symptoms: atTunnel, Eval: tunnelUnnumbered,
-		Check: checkTunnel,
-		Text: "{node}: the overlay device {device} has lost its address, and the routes to other nodes' pods went " +
-			"with it. Restart the CNI agent on {node}.",
+		Cause: causes.VXLANIDMismatch, Kind: causes.OverlayBroken, Symptoms: AtOverlay | AtPair,
+		Eval: vxlanID.differs(onTunnel, anyChange), Title: "{node} uses another vxlan VNI than the cluster",
+		Detail: settingDetail, Remediation: "Align the CNI's backend configuration on {node}.", Check: checkTunnel,
 	},
 	{
 		Cause: causes.OverlayRoutesMissing, Kind: causes.OverlayBroken, Symptoms: atTunnel,
-		Eval:  brokenAt{at: []string{walk.Routing}, side: ownSide, tunnel: nodestate.Yes}.by(walk.NoRoute),
-		Check: "ip route show dev {device}",
-		Text: "{node}: the overlay device {device} is up but the routes to other nodes' pods are missing (it was " +
-			"probably taken down and up again). Restart the CNI agent on {node} and keep NetworkManager away from " +
-			"{device}.",
+		Eval: linkAddress.becomes("none", onTunnel), Title: "Overlay device {device} has lost its address on {node}",
+		Detail: "It has one {reference}.", Remediation: restartCNI, Check: "ip addr show {device}; ip route",
 	},
 	{
-		Cause: causes.OverlayPeersMissing, Kind: causes.OverlayBroken, Symptoms: AtOverlay,
-		Eval:  brokenAt{at: []string{walk.Encapsulation}, side: ownSide}.by(walk.NoNeighbor, walk.NoEntry),
-		Check: checkEntries,
-		Text: "{node}: the neighbour or forwarding entries of its peers are missing on {device}. Restart the CNI " +
-			"agent on {node}, which writes them.",
+		Cause: causes.OverlayAddressMissing, Symptoms: AtNodeInside, Eval: linkAddress.becomes("none", onTunnel),
+		Title:  "Overlay device {device} has lost its address on {node}",
+		Detail: "It has one {reference}, as the source of the node's own packets to pods.", Remediation: restartCNI,
+		Check: "ip addr show {device}",
 	},
 	{
-		Cause: causes.OverlayPeersMissing, Kind: causes.OverlayBroken, Symptoms: AtCluster,
-		Eval: brokenAt{at: []string{walk.Encapsulation}}.by(walk.NoNeighbor, walk.NoEntry), Check: checkEntries,
-		Text: "The neighbour or forwarding entries of other nodes are missing on {device} ({what} on {hopNode}: " +
-			"{got}). Find what deleted them everywhere, and restart the CNI's agents, which write them.",
+		Cause: causes.OverlayRoutesMissing, Kind: causes.OverlayBroken, Symptoms: atTunnel,
+		Eval:  brokenAt{at: []string{walk.Routing}, side: ownSide, tunnel: nodestate.Yes}.withoutRoute(),
+		Title: "Routes to other nodes' pods are missing on {node}", Detail: routeDetail,
+		Remediation: restartCNI + " Routes vanish when {device} is taken down, for example by NetworkManager.",
+		Check:       "ip route show dev {device}",
 	},
 	{
-		Cause: causes.OverlayPeersMissing, Kind: causes.OverlayBroken, Symptoms: AtOverlay,
-		Eval: brokenAt{at: []string{walk.Routing, walk.Encapsulation}, side: peersSide,
-			tunnel: nodestate.Yes}.by(walk.NoRoute, walk.NoNeighbor, walk.NoEntry),
-		Check: "ip route; " + checkEntries,
-		Text: "Other nodes have no way to the pods of {node} by {device}: its lease is missing or old. Restart the " +
-			"CNI agent on {node} so that it registers again, then check the peers' routes.",
+		Cause: causes.OverlayPeersMissing, Kind: causes.OverlayBroken, Symptoms: AtOverlay | AtCluster,
+		Eval: firstOf(
+			brokenAt{at: []string{walk.Encapsulation}}.by(walk.NoNeighbor, walk.NoEntry),
+			when(isNode,
+				brokenAt{at: []string{walk.Routing}, side: peersSide, tunnel: nodestate.Yes}.withoutRoute())),
+		Title: "Overlay entries for pod traffic are missing on {hopNode}", Detail: hopDetail,
+		Remediation: "Restart the CNI agent on {node}, so that it registers again and rewrites its entries.",
+		Cluster:     message.Text{Remediation: "Find what deleted them everywhere, and restart the CNI agents."},
+		Check:       "ip route; ip neigh show dev {device}; bridge fdb show dev {device}",
 	},
 	{
 		Cause: causes.NeighborEntryMissing, Symptoms: AtPair,
-		Eval: brokenAt{at: []string{walk.Encapsulation}}.by(walk.NoNeighbor), Check: "ip neigh show dev {device}",
-		Text: "{from}: the neighbour entry for the tunnel of {to} is missing on {device}, so packets from {from} " +
-			"to pods of {to} are dropped. Restart the CNI agent on {from}.",
+		Eval:  brokenAt{at: []string{walk.Encapsulation}}.by(walk.NoNeighbor),
+		Title: "{from} has no neighbour entry for the tunnel of {to}", Detail: hopDetail, Remediation: restartCNI,
+		Check: "ip neigh show dev {device}",
 	},
 	{
 		Cause: causes.FDBEntryMissing, Symptoms: AtPair,
-		Eval: brokenAt{at: []string{walk.Encapsulation}}.by(walk.NoEntry), Check: "bridge fdb show dev {device}",
-		Text: "{from}: the forwarding entry for the tunnel of {to} is missing on {device}, so packets from {from} " +
-			"to pods of {to} are dropped before they leave. Restart the CNI agent on {from}.",
+		Eval:  brokenAt{at: []string{walk.Encapsulation}}.by(walk.NoEntry),
+		Title: "{from} has no FDB entry for the tunnel of {to}", Detail: hopDetail, Remediation: restartCNI,
+		Check: "bridge fdb show dev {device}",
 	},
 	{
-		Cause: causes.VTEPMACWrong, Symptoms: AtOverlay | AtPodIngress | AtPodEgress | AtPair | AtCluster,
-		Eval:  brokenAt{at: []string{walk.Encapsulation}}.by(walk.WrongMAC),
+		Cause: causes.VTEPMACWrong, Symptoms: atTunnelEnds,
+		Eval:   brokenAt{at: []string{walk.Encapsulation}}.by(walk.WrongMAC),
+		Title:  "Pod traffic of {node} goes to a wrong MAC address",
+		Pair:   message.Text{Title: "{from} has a wrong MAC address for the tunnel of {to}"},
+		Detail: "On {hopNode}, the {what} is {got}, but that device has {want}.", Remediation: restartCNI,
+		Cluster: message.Text{
+			Title: "Nodes send pod traffic to wrong MAC addresses",
+			Remediation: "Find what changes them after the CNI has registered them, such as udev (set " +
+				"MACAddressPolicy=none for {device}), then restart the CNI agents.",
+		},
 		Check: "ip neigh show dev {device}; ip link show {device}",
-		Text: "Peers send the pod traffic of {node} to link address {got}, which is not that of its {device}: the " +
-			"device was made anew and its lease is old. Restart the CNI agent on {node}.",
-		PairText: "{from} sends the pod traffic of {to} to link address {got}, but {device} of {to} has {want}, and " +
-			"other nodes reach it: the neighbour entry of {from} is wrong. Restart the CNI agent on {from}.",
-		ClusterText: "Nodes send the pod traffic of others to link addresses that their {device} no longer has: " +
-			"something changes them after the CNI has registered them, usually udev. Set MACAddressPolicy=none for " +
-			"{device} in a systemd .link file on all nodes, then restart the CNI agents.",
 	},
 	{
-		Cause: causes.VTEPAddressWrong, Symptoms: AtOverlay | AtPodIngress | AtPodEgress | AtPair | AtCluster,
-		Eval: brokenAt{at: []string{walk.Encapsulation}}.by(walk.WrongEnd), Check: "{showTunnelEnds}",
-		Text: "Peers send the pod traffic of {node} to {got}, but its address is {want}: the node's address has " +
-			"changed, or the CNI took that of another interface, or of another machine with the name {node}. Correct " +
-			"what it registered ({tunnelAddressSource}), then restart the CNI agent.",
-		PairText: "{from} sends pod traffic for {to} to {got}, but its address is {want}: a stale tunnel entry on " +
-			"{device}. Restart the CNI agent there.",
-		ClusterText: "Nodes send the pod traffic of others to {got}, but their addresses are others ({want}): the " +
-			"CNI registered the wrong interface of each node. Name the right one in its configuration " +
-			"({tunnelAddressSource}), then restart its agents.",
+		Cause: causes.VTEPAddressWrong, Symptoms: atTunnelEnds,
+		Eval:  brokenAt{at: []string{walk.Encapsulation}}.by(walk.WrongEnd),
+		Title: "Pod traffic of {node} goes to a wrong tunnel endpoint", Detail: hopDetail + " The node has {want}.",
+		Remediation: "Correct the address that the CNI registered ({tunnelAddressSource}), then restart the CNI agent.",
+		Pair:        message.Text{Title: "{from} has a wrong tunnel endpoint for {to}", Remediation: restartCNI},
+		Cluster:     message.Text{Title: "Nodes send pod traffic to wrong tunnel endpoints"}, Check: "{showTunnelEnds}",
 	},
 	{
 		Kind: causes.OverlayBroken, Symptoms: AtOverlay | AtPair | AtCluster, Eval: outsideEnd,
-		Check: "bridge fdb show dev {device}; kubectl get nodes -o wide",
-		Text: "Peers send the pod traffic of {node} to {got}, an address that {node} itself does not have. If it is " +
-			"a public one that is translated, open the tunnel's UDP port for it; if it is an old one, restart the " +
-			"CNI agent on {node}.",
-		PairText: "{from} sends pod traffic for {to} to {got}, an address that {to} itself does not have. If it is a " +
-			"public one that is translated, open the tunnel's UDP port for it; if it is an old one, restart the CNI " +
-			"agents of both.",
-		ClusterText: "Nodes send the pod traffic of others to addresses like {got}, which these do not have " +
-			"themselves. If they are public ones that are translated, open the tunnel's UDP port for them; else the " +
-			"CNI registered wrong ones.",
+		Title: "Pod traffic goes to a tunnel endpoint that no node has", Detail: hopDetail,
+		Possible: []message.Possible{
+			{Text: "a translated public address at which the tunnel's UDP port is closed", At: walk.Network},
+			{Text: "an outdated address", Cause: causes.VTEPAddressWrong, At: walk.Tunnel},
+		},
+		Remediation: "Compare it with the node's addresses, and with what the CNI registered ({tunnelAddressSource}).",
+		Check:       "bridge fdb show dev {device}; kubectl get nodes -o wide",
 	},
 	{
 		Cause: causes.OverlayDeviceDown, Kind: causes.OverlayBroken, Symptoms: AtOverlay,
-		Eval: brokenAt{}.by(walk.NoListener), Check: "ss -lun; " + checkTunnel,
-		Text: "{node}: nobody listens for the tunnel {device} there ({what}: none), though the device is there. " +
-			"Make it anew: restart the CNI agent on {node}.",
+		Eval: brokenAt{}.by(walk.NoListener), Title: "No socket listens for the tunnel {device} on {node}",
+		Detail: hopDetail, Remediation: restartCNI, Check: "ss -lun; " + checkTunnel,
 	},
 	{
-		Cause: causes.OverlayDeviceDown, Kind: causes.NodeRoutingBroken, Symptoms: AtNodeInside,
-		Eval: brokenAt{side: ownSide}.by(walk.LinkDown), Check: "ip -d link show {device}",
-		Text: podDeviceText,
+		Cause: causes.TunnelChecksum, Symptoms: AtOverlay | AtNodeCut | AtConnections, Eval: sendsBadChecksums,
+		At: atChecksums, Title: "Packets from {node} arrive with a wrong checksum",
+		Detail: "Other nodes count and discard them, and {node} counts none.",
+		Remediation: "Switch off checksum offload on its interface and tunnel (ethtool -K DEV tx off, or " +
+			"tx-udp_tnl-segmentation off), or update kernel or driver.",
+		Check: "on another node: " + checkChecksums,
 	},
 	{
-		Cause: causes.TunnelChecksum, Kind: causes.OverlayBroken, Symptoms: AtOverlay, Eval: badChecksums,
-		Check: "on another node: nstat -az UdpInCsumErrors; ethtool -k DEV",
-		Text: "What the tunnel of {node} sends arrives with a wrong checksum: other nodes count it and throw it " +
-			"away. Its offload makes them wrong: switch it off (ethtool -K DEV tx-udp_tnl-segmentation off, or tx " +
-			"off), or update kernel or driver.",
-	},
-	{
-		Cause: causes.TunnelChecksum, Kind: causes.NodeUnreachable, Symptoms: AtNodeCut, Eval: badChecksums,
-		Check: "on another node: nstat -az UdpInCsumErrors; ethtool -k DEV",
-		Text: "What {node} sends arrives with a wrong checksum, except for pings: other nodes count it and discard " +
-			"it. Switch off the offload that makes it wrong (ethtool -K DEV tx off), or update kernel or driver.",
-	},
-	{
-		Cause: causes.TunnelChecksum, Kind: causes.OverlayBroken, Symptoms: AtOverlay, Eval: refusesChecksums,
-		Check: "nstat -az UdpInCsumErrors; ethtool -k DEV",
-		Text: "{node} discards what comes by tunnels from other nodes, since its checksum is wrong there: the " +
-			"interface of {node}, or its hypervisor, spoils it. Switch off the offload there (ethtool -K DEV rx " +
-			"off), or update kernel or driver.",
-	},
-	{
-		Cause: causes.TunnelChecksum, Kind: causes.ProtocolBlocked, Symptoms: AtConnections, Eval: badSegments,
-		Check: "on another node and in its pods: nstat -az TcpInCsumErrors; ethtool -k DEV",
-		Text: "TCP connections {where} fail since what {node} sends arrives with a wrong checksum: other nodes, or " +
-			"their pods, count it and discard it. Switch off the offload that makes it wrong (ethtool -K DEV tx off, " +
-			"on interfaces and tunnels), or update kernel or driver.",
-	},
-	{
-		Cause: causes.TunnelChecksum, Kind: causes.ProtocolBlocked, Symptoms: AtConnections, Eval: refusesSegments,
-		Check: "on {node} and in its pods: nstat -az TcpInCsumErrors; ethtool -k DEV",
-		Text: "TCP connections {where} fail since what arrives there has a wrong checksum: {node}, or its pod, " +
-			"counts it and discards it. An offload may spoil it, where it is sent or on {node}: try without (ethtool " +
-			"-K DEV tx off, or rx off, on interfaces and tunnels), and with another kernel or driver.",
+		Cause: causes.TunnelChecksum, Symptoms: AtOverlay | AtConnections, Eval: receivesBadChecksums, At: atChecksums,
+		Title: "{node} discards packets for a wrong checksum", Detail: "{setting} grows there, unlike on other nodes.",
+		Remediation: "Try without checksum offload there (ethtool -K DEV rx off) and at the senders (tx off), or " +
+			"update kernel or driver.",
+		Check: checkChecksums,
 	},
 	{
 		Cause: causes.TunnelChecksum, Kind: causes.OverlayBroken, Symptoms: AtCluster, Eval: badChecksumsEverywhere,
-		Check: "nstat -az UdpInCsumErrors TcpInCsumErrors; ethtool -k {device}",
-		ClusterText: "What tunnels carry between nodes arrives with wrong checksums and is discarded, only pings " +
-			"pass: an offload spoils them, of the cards' driver or of the hypervisor (VMware). Switch it off on all " +
-			"nodes (ethtool -K {device} tx-checksum-ip-generic off), or update the driver.",
+		At: atChecksums, Title: "Tunnel packets arrive with wrong checksums on most nodes",
+		Detail: "The nodes count and discard them. Only pings pass.",
+		Remediation: "Switch off checksum offload on all nodes (ethtool -K {device} tx-checksum-ip-generic off), or " +
+			"update the driver. This is known of VMware.",
+		Check: checkChecksums,
 	},
 }
 
 const (
-	// atTunnel are the places at which a node shows that sends nothing by its tunnel: until its host agent has lost
-	// the pods of others, it seems not to forward. Rules that rely on each other's order must be asked at the same.
-	atTunnel = AtOverlay | AtForwarding
+	// atTunnel are the symptoms of a node that sends nothing through its tunnel. Until its host agent has lost the pods
+	// of other nodes, it seems not to forward.
+	atTunnel     = AtOverlay | AtForwarding
+	atTunnelEnds = AtOverlay | AtPodIngress | AtPodEgress | AtPair | AtCluster
+	atChecksums  = walk.Tunnel | walk.Uplink | walk.Network
 
-	checkTunnel  = "ip -d link show {device}"
-	checkEntries = "ip neigh show dev {device}; bridge fdb show dev {device}"
+	restartCNI     = "Restart the CNI agent on {node}."
+	checkTunnel    = "ip -d link show {device}"
+	checkChecksums = "nstat -az UdpInCsumErrors TcpInCsumErrors; ethtool -k DEV"
 )
 
-// ownTunnel is the suspect's own device of the tunnel that healthy nodes use; nil where there is none.
-func (in *Input) ownTunnel() *evidence.Link {
-	if s := in.Host(in.Node); s != nil && in.tunnel != "" {
-		return s.Link(in.tunnel)
+var (
+	vxlanPort = ofVXLAN("%s UDP port", func(v *evidence.VXLAN) uint32 { return uint32(v.Port) })
+	vxlanID   = ofVXLAN("%s VNI", func(v *evidence.VXLAN) uint32 { return v.ID })
+)
+
+// ofVXLAN is a setting of vxlan devices. It is 0 where a program chooses it for each packet.
+func ofVXLAN(name string, get func(*evidence.VXLAN) uint32) setting[uint32] {
+	return ofLink(name, allPeers, func(l *evidence.Link) (uint32, bool) {
+		if l.VXLAN == nil {
+			return 0, false
+		}
+		return get(l.VXLAN), get(l.VXLAN) != 0
+	})
+}
+
+// tunnelDown looks for a tunnel device that is down, and says what it takes to bring it up.
+func tunnelDown(in *Input) *Result {
+	v := linkState.becomes("down", onTunnel)(in)
+	if v == nil || in.Scope == locate.ScopeCluster && in.Kind != causes.OverlayBroken {
+		return nil
+	}
+	isRouted := func(s *evidence.Snapshot) bool {
+		return !s.HasRead("routes") ||
+			slices.ContainsFunc(s.Routes, func(r evidence.Route) bool { return r.Dev == v.Args.Device })
+	}
+	v.Args.What = "Bring it up."
+	if l := portHolder(in.Host(v.Culprit), v.Args.Device); l != nil {
+		v.Args.Found = fmt.Sprintf("It cannot come up while %s has its UDP port %d.", l.Name, l.VXLAN.Port)
+		v.Args.What = fmt.Sprintf("If %s is left from a former CNI, delete it, then restart the CNI agent.", l.Name)
+	} else if in.Scope == locate.ScopeCluster || in.Most(isRouted) {
+		v.Args.What = "Bring it up and restart the CNI agent, since routes and neighbours do not return by themselves."
+	}
+	return v
+}
+
+// portHolder returns the vxlan device that keeps another from its port. The kernel shares a port only among devices
+// that all have a VNI, or all have none.
+func portHolder(s *evidence.Snapshot, name string) *evidence.Link {
+	if s == nil || s.Link(name).VXLAN == nil {
+		return nil
+	}
+	own := s.Link(name).VXLAN
+	for i := range s.Links {
+		if l := &s.Links[i]; l.Up && l.VXLAN != nil && l.VXLAN.Port == own.Port && (l.VXLAN.ID == 0) != (own.ID == 0) {
+			return l
+		}
 	}
 	return nil
-}
-
-// tunnelMissing looks for a tunnel that most healthy nodes have, and the suspect lacks.
-func tunnelMissing(in *Input) *Result {
-	s := in.Host(in.Node)
-	if s == nil || !s.HasRead("links") || in.reachesPods(in.Node, in.tunnel) {
-		return nil
-	}
-	name := in.oddTunnel(func(name string) bool { return s.Link(name) == nil })
-	if name == "" {
-		return nil
-	}
-	expected := "up, as on other nodes"
-	if !in.Most(func(s *evidence.Snapshot) bool { return s.Link(name) != nil }) {
-		expected = "up, as before"
-	}
-	return in.atLink(in.Node, name, in.NewFact(in.Node, "link "+name, "does not exist", expected))
-}
-
-// oddTunnel is the first tunnel that is up on most healthy nodes and is odd on the suspect, that by which they send
-// before others; "" for none.
-func (in *Input) oddTunnel(isOdd func(name string) bool) string {
-	if in.tunnel != "" && isOdd(in.tunnel) {
-		return in.tunnel
-	}
-	if len(in.Healthy) == 0 || in.tunnel == "" || in.isTunnel(in.Healthy[0], in.tunnel) ||
-		in.Node != none && in.isTunnel(in.Node, in.tunnel) {
-		return "" // any other tunnel carries something else than pods' packets
-	}
-	for _, l := range in.Host(in.Healthy[0]).Links {
-		isUp := func(s *evidence.Snapshot) bool {
-			other := s.Link(l.Name)
-			return other != nil && other.Up
-		}
-		isOverlay := l.Kind == "vxlan" || l.Kind == "geneve"
-		if isOverlay && isOdd(l.Name) && len(in.Healthy) > 1 && in.Most(isUp) {
-			return l.Name
-		}
-	}
-	return ""
 }
 
 // isTunnel reports whether a link of a node is a tunnel.
 func (in *Input) isTunnel(n int, name string) bool {
 	l := in.Host(n).Link(name)
 	return l != nil && walk.IsTunnel(l.Kind)
-}
-
-func tunnelDown(in *Input) *Result {
-	isDown := func(s *evidence.Snapshot, name string) bool {
-		l := s.Link(name)
-		return l != nil && !l.Up
-	}
-	if in.Scope == locate.ScopeCluster {
-		if in.tunnel == "" || in.Kind != causes.OverlayBroken ||
-			!in.Most(func(s *evidence.Snapshot) bool { return isDown(s, in.tunnel) }) {
-			return nil
-		}
-		return in.atLink(
-			none, in.tunnel,
-			causes.Fact{Node: in.Names(in.Healthy), Fact: "link " + in.tunnel, Value: "down", Expected: "up"},
-		)
-	}
-	for _, n := range in.suspects() {
-		s := in.Host(n)
-		if s == nil || in.reachesPods(n, in.tunnel) {
-			continue
-		}
-		if name := in.oddTunnel(func(name string) bool { return isDown(s, name) }); name != "" {
-			return in.atLink(n, name, in.NewFact(n, "link "+name, "down", "up"))
-		}
-	}
-	return nil
-}
-
-// tunnelUnnumbered looks for an overlay device without the address that those of healthy nodes have.
-func tunnelUnnumbered(in *Input) *Result {
-	isNumbered := func(s *evidence.Snapshot) bool {
-		return s.Link(in.tunnel) != nil && in.isNumbered(s.Link(in.tunnel))
-	}
-	s := in.Host(in.Node)
-	if in.tunnel == "" || s == nil || !s.HasRead("addresses") || s.Link(in.tunnel) == nil || isNumbered(s) ||
-		in.reachesPods(in.Node, in.tunnel) || !in.Most(isNumbered) {
-		return nil
-	}
-	return in.atLink(in.Node, in.tunnel,
-		in.NewFact(in.Node, "address of "+in.tunnel, "none", "one, as on healthy nodes"))
-}
-
-func tunnelPortDiffers(in *Input) *Result {
-	return in.tunnelDiffers("UDP port", func(v *evidence.VXLAN) uint32 { return uint32(v.Port) })
-}
-
-func tunnelIDDiffers(in *Input) *Result {
-	return in.tunnelDiffers("VNI", func(v *evidence.VXLAN) uint32 { return v.ID })
-}
-
-// tunnelDiffers compares an attribute of the suspect's vxlan device with that of healthy nodes.
-func (in *Input) tunnelDiffers(what string, of func(*evidence.VXLAN) uint32) *Result {
-	l := in.ownTunnel()
-	if l == nil || l.VXLAN == nil {
-		return nil
-	}
-	want, have, asked := nodestate.Usual(in.Comparison, func(_ int, s *evidence.Snapshot) (uint32, bool) {
-		l := s.Link(in.tunnel)
-		if l == nil || l.VXLAN == nil {
-			return 0, false
-		}
-		return of(l.VXLAN), true
-	})
-	if want == 0 || 2*have <= asked || of(l.VXLAN) == want {
-		return nil
-	}
-	v := in.shown(in.Node, in.NewFact(in.Node, in.tunnel+" "+what, fmt.Sprint(of(l.VXLAN)), fmt.Sprint(want)))
-	v.Args = Args{Device: in.tunnel, Got: fmt.Sprint(of(l.VXLAN)), Want: fmt.Sprint(want)}
-	return v
 }
 
 // passesOnlyPings is the device of a tunnel through UDP that lets pings through and loses the rest, "" where that is
@@ -364,35 +259,61 @@ func outsideEnd(in *Input) *Result {
 	return v
 }
 
-// badChecksums asks whether the peers throw away what the suspect's tunnel sends since its checksum is wrong:
-// they count it, and the suspect, which gets nothing of its own, does not.
-func badChecksums(in *Input) *Result {
-	s, counter := in.Host(in.Node), evidence.UDPInCsumErrors
-	if l := in.carrier(in.Node); l != nil && l.VXLAN != nil {
-		counter = l.VXLAN.ChecksumErrors()
-	}
-	if s == nil || in.Lost != locate.OutOnly || len(in.Healthy) < 2 || s.Rate(counter) > 0 {
+// sendsBadChecksums looks for healthy nodes that discard packets for their checksum, while the suspect discards none.
+func sendsBadChecksums(in *Input) *Result {
+	isSent := in.Lost == locate.OutOnly || in.symptom() == AtConnections
+	if !isNode(in) || !isSent || in.Host(in.Node) == nil {
 		return nil
 	}
-	counting, rate := in.Counting(func(m int) float64 { return in.Host(m).Rate(counter) })
-	if 3*len(counting) < 2*len(in.Healthy) {
-		return nil
+	v := in.countedByPeers("packets with a wrong checksum", in.checksumErrors)
+	switch {
+	case v == nil:
+	case in.symptom() == AtNodeCut:
+		v.Kind = causes.NodeUnreachable
+	case in.symptom() == AtConnections:
+		v.Kind = causes.ProtocolBlocked
 	}
-	return in.shown(
-		in.Node,
-		causes.Fact{Node: in.Names(counting), Fact: counter.String(), Value: nodestate.PerSecond(rate),
-			Expected: "0, as on " + in.Name(in.Node)},
-	)
+	return v
 }
 
-// refusesChecksums asks whether the suspect alone throws away what comes by tunnels for its checksum: about as many
-// packets as are lost, and not a stray one.
-func refusesChecksums(in *Input) *Result {
-	h, errors := in.broken, nodestate.Growth(evidence.UDPInCsumErrors)
-	if h == nil || h.Problem() != walk.BadChecksum || h.at != in.Node || !in.IsOutlier(in.Node, 2, errors) {
+// countedByPeers returns a result if two thirds of the healthy nodes count drops and the suspect does not.
+func (in *Input) countedByPeers(what string, rateOf func(n int) float64) *Result {
+	counting, rate := in.Counting(rateOf)
+	if len(in.Healthy) < 2 || 3*len(counting) < 2*len(in.Healthy) || rateOf(in.Node) >= walk.LeastDrops {
 		return nil
 	}
-	return in.shown(in.Node, in.GrowthFact(in.Node, evidence.UDPInCsumErrors.String(), errors))
+	return in.shown(in.Node, causes.Fact{
+		Node: in.Names(counting), Fact: what, Value: nodestate.PerSecond(rate),
+		Expected: "0, as on " + in.Name(in.Node),
+	})
+}
+
+// receivesBadChecksums looks for a suspect that alone discards tunnel packets, or TCP segments, for their checksum.
+func receivesBadChecksums(in *Input) (v *Result) {
+	const minTunnelErrors = 2 // a second: about as many as probes are lost
+	udp, tcp := evidence.UDPInCsumErrors, evidence.TCPInCsumErrors
+	if in.symptom() == AtOverlay {
+		isAtHop := brokenAt{side: ownSide}.by(walk.BadChecksum)(in) != nil
+		if !isAtHop || !in.IsOutlier(in.Node, minTunnelErrors, nodestate.Growth(udp)) {
+			return nil
+		}
+		v = in.shown(in.Node, in.GrowthFact(in.Node, udp.String(), nodestate.Growth(udp)))
+		v.Args.Setting = udp.String()
+		return v
+	}
+	counting, _ := in.Counting(func(m int) float64 { return in.rateOf(m, tcp) })
+	if len(in.Healthy) < 2 || len(counting) > 0 || in.rateOf(in.Node, tcp) < walk.LeastDrops {
+		return nil
+	}
+	v = in.shown(in.Node, in.RateFact(in.Node, tcp.String(), in.rateOf(in.Node, tcp), "0, as on other nodes"))
+	v.Kind, v.Args.Setting = causes.ProtocolBlocked, tcp.String()
+	return v
+}
+
+// checksumErrors is how many packets a second a node and its agent's pod discard for their checksum.
+func (in *Input) checksumErrors(n int) float64 {
+	return in.rateOf(n, evidence.UDPInCsumErrors) + in.rateOf(n, evidence.UDP6InCsumErrors) +
+		in.rateOf(n, evidence.TCPInCsumErrors)
 }
 
 // badChecksumsEverywhere asks whether most nodes or pods throw away what comes by tunnels for its checksum.
@@ -406,14 +327,6 @@ func badChecksumsEverywhere(in *Input) *Result {
 		Value: nodestate.PerSecond(rate), Expected: "0"})
 }
 
-// checksumErrors counts what a node and the pod of its agent throw away for its checksum, and segmentErrors what of
-// that are connections.
-func (in *Input) checksumErrors(n int) float64 {
-	return in.rateOf(n, evidence.UDPInCsumErrors) + in.segmentErrors(n)
-}
-
-func (in *Input) segmentErrors(n int) float64 { return in.rateOf(n, evidence.TCPInCsumErrors) }
-
 // rateOf is how much a counter grows in a second on a node and in the pod of its agent.
 func (in *Input) rateOf(n int, counter evidence.Counter) (rate float64) {
 	for network := range mesh.Network(mesh.Networks) {
@@ -422,34 +335,6 @@ func (in *Input) rateOf(n int, counter evidence.Counter) (rate float64) {
 		}
 	}
 	return rate
-}
-
-// badSegments asks whether most healthy nodes, or their pods, throw away connections for their checksum, and the
-// suspect does not: then what it sends is wrong.
-func badSegments(in *Input) *Result {
-	if in.Scope != locate.ScopeNode || len(in.Healthy) < 2 || in.checksumErrors(in.Node) >= walk.LeastDrops {
-		return nil
-	}
-	counting, rate := in.Counting(in.checksumErrors)
-	if 3*len(counting) < 2*len(in.Healthy) {
-		return nil
-	}
-	return in.shown(in.Node,
-		causes.Fact{Node: in.Names(counting), Fact: "packets with a wrong checksum", Value: nodestate.PerSecond(rate),
-			Expected: "0, as on " + in.Name(in.Node)})
-}
-
-// refusesSegments asks whether the suspect or its pod alone throws away connections for their checksum.
-func refusesSegments(in *Input) *Result {
-	rate := in.segmentErrors(in.Node)
-	if in.Scope != locate.ScopeNode || len(in.Healthy) < 2 || rate < walk.LeastDrops {
-		return nil
-	}
-	if counting, _ := in.Counting(in.segmentErrors); len(counting) > 0 {
-		return nil
-	}
-	return in.shown(in.Node,
-		in.NewFact(in.Node, evidence.TCPInCsumErrors.String(), nodestate.PerSecond(rate), "0, as on other nodes"))
 }
 
 // encrypts names the WireGuard device that most nodes have, and both of a pair: it may carry all that nodes send each
