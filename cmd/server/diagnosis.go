@@ -44,7 +44,7 @@ type diagnosis struct {
 }
 
 // run diagnoses the matrix until ctx ends. It alone touches the tracker.
-func (d *diagnosis) run(ctx context.Context) error {
+func (d *diagnosis) run(ctx context.Context, busyUntil func() time.Time) error {
 	tracker := diagnose.NewTracker()
 	known := map[string]bool{}
 	timer, due := time.NewTimer(firstRound), time.Now().Add(firstRound)
@@ -59,7 +59,8 @@ func (d *diagnosis) run(ctx context.Context) error {
 		view, port := d.s.matrix.View(began), d.s.nodePort.Load().port.Port
 		d.publish(d.round(tracker.Round, diagnose.Input{View: view, Nodes: d.s.kube.facts(),
 			Workloads: d.s.kube.workloads(), Policies: d.s.kube.policies(), Leaving: d.s.kube.leavers(),
-			Unstarted: d.s.kube.unstarted(), NodePort: port, Now: began, Late: began.Sub(due)}), known)
+			Unstarted: d.s.kube.unstarted(), NodePort: port, Now: began, Late: began.Sub(due),
+			BusyUntil: busyUntil()}), known)
 		if port == 0 {
 			d.nodePorts.Store(nil)
 		} else {

@@ -245,7 +245,7 @@ func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listen
 		g.Go(func() error { return s.record(ctx) })
 	}
 	if s.cfg.Diagnose {
-		g.Go(func() error { return s.diagnosis.run(ctx) })
+		g.Go(func() error { return s.diagnosis.run(ctx, face.BusyUntil) })
 	}
 	for _, r := range s.receivers {
 		g.Go(func() error { return r.Run(ctx) })

@@ -226,6 +226,19 @@ func TestAServerThatIsHeldUpDoesNotSpeakOfSilence(t *testing.T) {
 	w.expect(w.run(15*time.Second), truth{kind: causes.ServerUnreachable, cause: causes.ServerDown})
 }
 
+func TestTracker_CallsNoAgentSilentWhileTheServerIsBusy(t *testing.T) {
+	for _, silent := range []int{1, 5, 8} {
+		w := newWorld(t, 8, nil).start()
+		w.busyUntil = w.now.Add(time.Minute)
+		w.inject(fault{silent: func(at place) bool { return at.node < silent }})
+		w.run(59 * time.Second)
+		w.onlyEver()
+		if len(w.run(30*time.Second)) == 0 {
+			t.Errorf("%d nodes stay silent, and there is no finding", silent)
+		}
+	}
+}
+
 // The server is a pod like others: when its node is cut off, it hears that node's agents and no others.
 func TestTheServersNodeThatIsCutOffIsSaid(t *testing.T) {
 	for _, n := range []int{3, 5, 20} {

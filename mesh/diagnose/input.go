@@ -26,6 +26,8 @@ type Input struct {
 	Now      time.Time
 	// Late is how long after its time the round came. A server that does not get its turn hears nobody.
 	Late time.Duration
+	// BusyUntil is until when agents may be silent only because the server has put them off.
+	BusyUntil time.Time
 }
 
 // NodeFacts is what Kubernetes says of one node.

@@ -52,6 +52,10 @@ func (t *Tracker) Round(in Input) []Finding {
 		IsPlainHosts: in.isPlainHosts(),
 	}
 	found := t.evaluate(&in, r)
+	found.candidates = slices.DeleteFunc(found.candidates, func(c *finding.Candidate) bool {
+		isSilence := c.Cause == causes.NotReporting || c.Key.Topic == finding.NoReports
+		return isSilence && in.Now.Before(in.BusyUntil) && t.alerts.Firing(c.Key) == nil
+	})
 	alerts := t.alerts.Update(track.Round{
 		Candidates: found.candidates, Explained: found.explained, Awaited: t.roster.awaited(&in),
 		Sample: func(c *finding.Candidate) [probe.States]int {

@@ -116,6 +116,7 @@ type world struct {
 	interval           time.Duration // that the rows state; 0 for a second
 	turn               time.Duration // the same; 0 for the least
 	late               time.Duration // by which rounds come late
+	busyUntil          time.Time     // of the server
 	reads              dataPlane     // what agents read; nil for flannel with a tunnel
 	address            func(at place) netip.Addr
 	healthy            healthyReadings // shared with worlds of the same cluster; nil for none
@@ -415,6 +416,7 @@ func (w *world) step(d time.Duration) []Finding {
 	found := w.tracker.Round(Input{
 		View: w.matrix.View(w.now), Nodes: w.facts, Workloads: w.workloads, Policies: w.policies,
 		Leaving: w.leaving, Unstarted: w.unstarted, NodePort: w.nodePort, Now: w.now, Late: w.late,
+		BusyUntil: w.busyUntil,
 	})
 	for _, f := range found {
 		w.seen[f.ID+string(f.Kind)+string(f.Cause)] = f

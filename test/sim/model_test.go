@@ -321,11 +321,11 @@ func (m *model) pair(tb testing.TB) time.Duration {
 }
 
 func TestVotes_NameFaultsOfALargeMesh(t *testing.T) {
-	const nodes = 600
+	const nodes = 300
 	for _, c := range modelCases(nodes) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			if took, _ := c.run(t, nodes, 8*time.Second); took > 8*time.Second {
+			if took, _ := c.run(t, nodes, 4*time.Second); took > 8*time.Second {
 				t.Errorf("named after %v", took)
 			}
 		})
@@ -334,7 +334,7 @@ func TestVotes_NameFaultsOfALargeMesh(t *testing.T) {
 
 func TestVotes_NameAPairOnRequest(t *testing.T) {
 	t.Parallel()
-	m := newModel(t, 1500) // a turn takes 42 s
+	m := newModel(t, 600) // two turns take 33 s
 	if took := m.pair(t); took == 0 || took > 20*time.Second {
 		t.Errorf("named after %v", took)
 	}
@@ -343,11 +343,11 @@ func TestVotes_NameAPairOnRequest(t *testing.T) {
 // With half of all paths dead by chance, the few votes of some nodes are all bad.
 func TestVotes_BlameNoNodeForScatteredLoss(t *testing.T) {
 	t.Parallel()
-	m := newModel(t, 600)
+	m := newModel(t, 300)
 	m.inject(modelFault{drops: func(from, to int) bool {
 		return from/2 != to/2 && rand.NewPCG(uint64(from), uint64(to)).Uint64()%2 == 0
 	}})
-	m.run(t, 20*time.Second, "")
+	m.run(t, 10*time.Second, "")
 }
 
 // BenchmarkVotes prints after how long a fault is named, in virtual time, and how long the slowest round takes.

@@ -57,7 +57,9 @@ func (p *PathStats) quiet() (list []int) {
 			list, isOverdue = append(list, n), isOverdue || lostFor > patience
 		}
 	}
-	if !isOverdue { // the few votes of one node seldom show when the loss of all began
+	// The few votes of one node seldom show when the loss of all began. As suspects of their own, hundreds of nodes
+	// would take a round seconds.
+	if !isOverdue && len(list) < 256 {
 		return nil
 	}
 	return list
