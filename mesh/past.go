@@ -120,7 +120,7 @@ func (p *pastRows) entry(v *View, a *PastAgent, t *tally, bad []PastPath, detail
 	slices.SortFunc(bad, func(a, b PastPath) int { return a.Dest.Compare(b.Dest) }) // the order of the slots
 	p.draft.open(&e.cells, &p.slots, false)
 	for i := range bad {
-		slot := p.slots.find(bad[i].ID())
+		slot := p.slots.find(bad[i].DestID())
 		if slot < 0 {
 			continue
 		}

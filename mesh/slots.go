@@ -147,7 +147,7 @@ func (s *slots) ofTable(t *Table) []int32 {
 	}
 	list := make([]int32, t.Len())
 	for col, d := range t.dests {
-		list[col] = s.request(d.ID())
+		list[col] = s.request(d.DestID())
 	}
 	t.slots.Store(&tableSlots{s, s.version, list})
 	return list

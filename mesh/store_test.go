@@ -17,7 +17,7 @@ import (
 func changesOf(row *Row) (out map[DestID]Change, digest uint64) {
 	out = map[DestID]Change{}
 	for col, d := range row.Table.dests {
-		c := Change{d.ID(), row.Cell(col), row.Heard(col)}
+		c := Change{d.DestID(), row.Cell(col), row.Heard(col)}
 		out[c.Dest], digest = c, digest+c.Digest()
 	}
 	return out, digest
@@ -42,10 +42,10 @@ func updateOf(base, row *Row) *Update {
 	}
 	u.Changes = slices.SortedFunc(maps.Values(now), func(a, b Change) int { return a.Dest.Compare(b.Dest) })
 	for _, d := range row.Details {
-		u.Details = append(u.Details, DestDetail{row.Table.Dest(int(d.Dest)).ID(), d})
+		u.Details = append(u.Details, DestDetail{row.Table.Dest(int(d.Dest)).DestID(), d})
 	}
 	for _, d := range row.HeardDetails {
-		u.HeardDetails = append(u.HeardDetails, DestHeardDetail{row.Table.Dest(int(d.Sender)).ID(), d})
+		u.HeardDetails = append(u.HeardDetails, DestHeardDetail{row.Table.Dest(int(d.Sender)).DestID(), d})
 	}
 	return u
 }
@@ -272,7 +272,7 @@ func TestMatrix_OutcomesRenewRoundTripsAndNoState(t *testing.T) {
 	c := newCluster(t, 2)
 	first := c.row(c.agents[0], nil, nil)
 	c.put(first, epoch)
-	u, to := updateOf(first, c.row(c.agents[0], nil, nil)), Dest{Key: c.agents[3].Key}.ID()
+	u, to := updateOf(first, c.row(c.agents[0], nil, nil)), Dest{Key: c.agents[3].Key}.DestID()
 	u.Outcomes = []Outcome{
 		{Dest: to, Kind: probe.TCP, Lost: true, RTT: 99}, {Dest: to, Kind: probe.MTU}, {Dest: DestID{Agent: 7}, RTT: 1},
 	}
@@ -335,11 +335,12 @@ func BenchmarkMatrix(b *testing.B) {
 	for _, changes := range []int{0, 1, 400, c.table.Len()} {
 		u := &Update{Base: 1}
 		for i := range 400 {
-			u.Outcomes = append(u.Outcomes, Outcome{Dest: c.table.Dest(25 * i).ID(), RTT: uint8(i)})
+			u.Outcomes = append(u.Outcomes, Outcome{Dest: c.table.Dest(25 * i).DestID(), RTT: uint8(i)})
 		}
 		for i := range changes {
 			cell := Cell{States: []uint8{0x15, 0xff}[(i+changes)%3%2], RTT: [rttPlanes]uint8{99}}
-			u.Changes = append(u.Changes, Change{Dest: c.table.Dest(i * (c.table.Len() / changes)).ID(), Cell: cell})
+			dest := c.table.Dest(i * (c.table.Len() / changes))
+			u.Changes = append(u.Changes, Change{Dest: dest.DestID(), Cell: cell})
 		}
 		slices.SortFunc(u.Changes, func(a, b Change) int { return a.Dest.Compare(b.Dest) })
 		if changes == c.table.Len() {

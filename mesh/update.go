@@ -17,8 +17,8 @@ type DestID struct {
 	Family Family
 }
 
-// ID returns the name that updates have for the destination.
-func (d Dest) ID() DestID { return DestID{d.Key.ID(), d.Family} }
+// DestID returns the name that updates have for the destination.
+func (d Dest) DestID() DestID { return DestID{d.Key.ID(), d.Family} }
 
 // Compare orders by agent, then IPv4 before IPv6.
 func (d DestID) Compare(other DestID) int {

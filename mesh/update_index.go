@@ -43,7 +43,7 @@ func IndexOf(r *Roster) *Index {
 		m := &r.Agents[i]
 		for f := range Family(Families) {
 			if m.Addr(f).IsValid() {
-				ids = append(ids, Dest{m.Key, f}.ID())
+				ids = append(ids, Dest{m.Key, f}.DestID())
 			}
 		}
 	}

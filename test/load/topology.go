@@ -89,7 +89,7 @@ func newTopology(nodes int) *topology {
 		t.first[g] = mesh.Networks * node
 	}
 	for column := range t.columns() {
-		t.ids = append(t.ids, mesh.Dest{Key: keyOf(column)}.ID())
+		t.ids = append(t.ids, mesh.Dest{Key: keyOf(column)}.DestID())
 		t.columnOf[t.ids[column].Agent] = column
 	}
 	for _, id := range mesh.NewIndex(t.ids).IDs() {
