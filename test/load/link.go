@@ -57,13 +57,14 @@ func (l *link) sendUpdates(ctx context.Context) {
 		if l.cluster.isHasty.Load() {
 			due = last.Add(mesh.PaceFor(l.cluster.columns(), mesh.UpdateRate).Earliest / 2)
 		}
+		idle := time.Now()
 		isLeaving = !l.sleep(ctx, due, measured.frame.alert)
 		now := time.Now()
 		measured.catchUp(now)
 		if ctx.Err() != nil || now.Before(due) && !isLeaving {
 			continue
 		}
-		l.cluster.requests.late(now.Sub(due))
+		l.cluster.requests.late(min(now.Sub(due), now.Sub(idle)))
 		last = now
 		answer, err := l.deliver(ctx, "update", measured.frame.head, isLeaving, func(head mesh.Row) poster {
 			measured.adopt(now, l.roster)

@@ -124,7 +124,8 @@ func (l *load) fail(format string, args ...any) {
 func (l *load) play(ctx context.Context, p phase) error {
 	r, first := &result{phase: p}, l.servers[0]
 	l.current = r
-	began, own := time.Now(), ownCPU()
+	began := time.Now()
+	own, _ := ownUsage()
 	before, _, err := first.usage()
 	if err = errors.Join(err, first.resetPeak()); err == nil && p.prepare != nil {
 		err = p.prepare(l, ctx)
@@ -140,17 +141,20 @@ func (l *load) play(ctx context.Context, p phase) error {
 	}
 	after, peak, err := first.usage()
 	r.length, r.peak, r.tally = time.Since(began), peak, l.requests.take()
-	r.cores, r.ownCores = float64(after-before)/float64(r.length), float64(ownCPU()-own)/float64(r.length)
+	ownAfter, ownPeak := ownUsage()
+	r.cores = float64(after-before) / float64(r.length)
+	r.ownCores, r.ownPeak = float64(ownAfter-own)/float64(r.length), ownPeak
 	for _, j := range l.judges {
 		r.wrong = append(r.wrong, j.takeWrong()...)
 	}
 	return err
 }
 
-func ownCPU() time.Duration {
+// ownUsage returns the CPU time and the largest resident memory of this process so far.
+func ownUsage() (cpu time.Duration, peak uint64) {
 	var usage syscall.Rusage
 	syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // fails only for a bad argument
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano()), uint64(usage.Maxrss) << 10
 }
 
 // profile begins to profile a phase, if there is a directory for that. It saves the first server's CPU profile of the

@@ -41,7 +41,7 @@ func (c *config) check() error {
 	case c.servers != 1 && c.servers != 2:
 		return fmt.Errorf("-servers %d: want 1 or 2", c.servers)
 	case c.auth != "secret" && c.auth != "kubernetes":
-		return fmt.Errorf("-auth %q: want secret or kubernetes", c.auth)
+		return fmt.Errorf("-auth %q: want kubernetes or secret", c.auth)
 	case c.released < 0 || c.released > 100:
 		return fmt.Errorf("-released %d: want 0 to 100", c.released)
 	case c.length < time.Second:
@@ -59,7 +59,7 @@ func main() {
 	flag.StringVar(&cfg.program, "server", "bin/netchecker-server", "`file` of the server's program")
 	flag.IntVar(&cfg.nodes, "nodes", 5000, "number of nodes, each with two agents")
 	flag.IntVar(&cfg.servers, "servers", 1, "number of servers; 2 adds the phase failover")
-	flag.StringVar(&cfg.auth, "auth", "secret", "`secret or kubernetes`, as for the server")
+	flag.StringVar(&cfg.auth, "auth", "kubernetes", "`kubernetes or secret`, as for the server")
 	flag.IntVar(&cfg.released, "released", 0, "`percent` of the nodes whose agents send rows, as released ones do")
 	flag.StringVar(&cfg.memory, "memory", usualMemory, "what the server's Go runtime keeps to, as in `GOMEMLIMIT`")
 	flag.DurationVar(&cfg.length, "length", 30*time.Second, "least `time` of a phase")

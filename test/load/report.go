@@ -21,10 +21,10 @@ type result struct {
 	phase
 	tally
 	length time.Duration
-	// cores and peak are the first server's CPU time per second and its largest resident memory, ownCores the CPU time
+	// cores and peak are the first server's CPU time per second and its largest resident memory; the others are those
 	// of this process.
 	cores, ownCores float64
-	peak            uint64
+	peak, ownPeak   uint64
 	events          []event
 	// wrong has the headlines of false findings, failures what else a server did wrong.
 	wrong, failures []string
@@ -40,8 +40,8 @@ const gibibyte = 1 << 30
 
 func (r *result) print(w io.Writer) {
 	fmt.Fprintf(w, "\n%s: %s (%.0f s)\n", r.name, r.about, r.length.Seconds())
-	fmt.Fprintf(w, "server %.2f cores, at most %d MiB; generator %.2f cores, p99 of its updates %d ms late\n",
-		r.cores, r.peak>>20, r.ownCores, percentile(r.lag, 0.99).Milliseconds())
+	fmt.Fprintf(w, "server %.2f cores, at most %d MiB; generator %.2f cores, %d MiB, p99 of its updates %d ms late\n",
+		r.cores, r.peak>>20, r.ownCores, r.ownPeak>>20, percentile(r.lag, 0.99).Milliseconds())
 	for _, e := range r.events {
 		fmt.Fprintf(w, "%s: %.1f s\n", e.name, e.after.Seconds())
 	}
