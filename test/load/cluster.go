@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"net/http/httptrace"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,6 +28,8 @@ type cluster struct {
 	codec      *mesh.Codec
 	services   []probe.Service
 	requests   *requests
+	// makers has a token for each agent that is making a message.
+	makers chan struct{}
 
 	fault  atomic.Pointer[fault]
 	roster atomic.Pointer[roster]
@@ -54,7 +57,7 @@ func (r *roster) nodes() int { return len(r.Agents) / mesh.Networks }
 func newCluster(cfg *config, secrets *secrets) (c *cluster, err error) {
 	c = &cluster{topology: newTopology(cfg.nodes), cfg: cfg, secrets: secrets, requests: &requests{},
 		codec: mesh.NewCodec(), registry: mesh.NewRegistry(time.Hour, time.Minute)}
-	c.agents = make([]*agent, c.columns())
+	c.agents, c.makers = make([]*agent, c.columns()), make(chan struct{}, mostMakers)
 	c.fault.Store(&noFault)
 	c.publish()
 	all := &mesh.Roster{}
@@ -87,6 +90,28 @@ func (c *cluster) probe(ctx context.Context) {
 			r.advance(at, f)
 		}
 	}
+}
+
+const (
+	// mostMakers is how many agents may have a turn at once.
+	mostMakers = 64
+	// longestTurn ends the turn of an agent that waits for something else, such as its enrolment.
+	longestTurn = time.Second
+)
+
+// turn waits until an agent may make a message that is due. The turn ends when the message is sent with the returned
+// context, or by the function. Thousands of messages are due at once in a fault, and time that they spent waiting for a
+// processor here would otherwise count against the server.
+func (c *cluster) turn(ctx context.Context, due time.Time) (context.Context, func()) {
+	c.makers <- struct{}{}
+	c.requests.late(max(time.Since(due), 0))
+	release := sync.OnceFunc(func() { <-c.makers })
+	limit := time.AfterFunc(longestTurn, release)
+	end := func() {
+		limit.Stop()
+		release()
+	}
+	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GetConn: func(string) { end() }}), end
 }
 
 // publish makes the registry the agents' roster.

@@ -25,9 +25,7 @@ type link struct {
 	roster  *roster
 	version uint64
 	// isBehind is set while the agent needs the server to tell it the roster.
-	isBehind bool
-	// interval is that of the update under way, which also bounds its delivery.
-	interval  time.Duration
+	isBehind  bool
 	telling   core.Telling
 	reading   *core.Reading // it is packed only while a message carries it
 	questions []wire.LookUp
@@ -57,32 +55,39 @@ func (l *link) sendUpdates(ctx context.Context) {
 		if l.cluster.isHasty.Load() {
 			due = last.Add(mesh.PaceFor(l.cluster.columns(), mesh.UpdateRate).Earliest / 2)
 		}
-		idle := time.Now()
+		if now := time.Now(); due.Before(now) { // the last answer came late
+			due = now
+		}
 		isLeaving = !l.sleep(ctx, due, measured.frame.alert)
-		now := time.Now()
-		measured.catchUp(now)
-		if ctx.Err() != nil || now.Before(due) && !isLeaving {
+		if now := time.Now(); ctx.Err() != nil || now.Before(due) && !isLeaving {
+			measured.catchUp(now)
 			continue
 		}
-		l.cluster.requests.late(min(now.Sub(due), now.Sub(idle)))
-		last = now
-		answer, err := l.deliver(ctx, "update", measured.frame.head, isLeaving, func(head mesh.Row) poster {
-			measured.adopt(now, l.roster)
-			u := sender.Next(now, head, measured)
-			l.interval = u.Head.Interval
-			return func(ctx context.Context) (*wire.RowAnswer, error) {
-				answer, _, err := l.client.PostUpdate(ctx, l.server.host, nil, u, l.roster.index, l.version)
-				return answer, err
-			}
-		})
-		measured.release()
-		if err != nil {
-			sender.Failed(time.Now(), client.RetryAfter(err))
-			continue
-		}
-		if sender.Acked(time.Now(), answer.Ack); l.telling.Hurries(l.reading, now) {
-			sender.Hurry(now)
-		}
+		ctx, endTurn := l.cluster.turn(ctx, due)
+		last = time.Now()
+		l.sendUpdate(ctx, measured, isLeaving)
+		endTurn()
+	}
+}
+
+func (l *link) sendUpdate(ctx context.Context, measured *replay, isLeaving bool) {
+	now, sender := time.Now(), measured.sender
+	measured.catchUp(now)
+	head := measured.frame.head
+	told := l.complete(&head, isLeaving)
+	measured.adopt(now, l.roster)
+	u := sender.Next(now, head, measured)
+	defer measured.release()
+	answer, err := l.deliver(ctx, "update", u.Head.Interval, told, func(ctx context.Context) (*wire.RowAnswer, error) {
+		answer, _, err := l.client.PostUpdate(ctx, l.server.host, nil, u, l.roster.index, l.version)
+		return answer, err
+	})
+	if err != nil {
+		sender.Failed(time.Now(), client.RetryAfter(err))
+		return
+	}
+	if sender.Acked(time.Now(), answer.Ack); l.telling.Hurries(l.reading, now) {
+		sender.Hurry(now)
 	}
 }
 
@@ -98,14 +103,15 @@ func (l *link) sendRows(ctx context.Context) {
 			alert = nil
 			continue
 		}
+		ctx, endTurn := l.cluster.turn(ctx, began)
 		frame := l.reference.last.Load()
 		row := l.reference.row(int(l.seed%rowVariants), l.cluster.table)
 		row.Turn, row.Heeds, row.Interval = frame.head.Turn, frame.head.Heeds, mesh.RowInterval(l.cluster.nodes)
-		_, err := l.deliver(ctx, "row", row, isLeaving, func(row mesh.Row) poster {
-			return func(ctx context.Context) (*wire.RowAnswer, error) {
-				return l.postRow(ctx, &row, core.SendsTable(row.Table, known))
-			}
+		told := l.complete(&row, isLeaving)
+		_, err := l.deliver(ctx, "row", 0, told, func(ctx context.Context) (*wire.RowAnswer, error) {
+			return l.postRow(ctx, &row, core.SendsTable(row.Table, known))
 		})
+		endTurn()
 		if err == nil {
 			known = row.Table.Hash()
 		}
@@ -125,27 +131,29 @@ func (l *link) postRow(ctx context.Context, row *mesh.Row, withTable bool) (*wir
 	return answer, err
 }
 
-type poster func(context.Context) (*wire.RowAnswer, error)
-
-// deliver completes the head of a message, has prepare make the message, posts it and takes in the answer.
-func (l *link) deliver(
-	ctx context.Context, kind string, head mesh.Row, isLeaving bool, prepare func(mesh.Row) poster,
-) (answer *wire.RowAnswer, err error) {
-	latest := l.cluster.roster.Load()
+// complete fills in the agent's part of a message's head. It returns the evidence that it has added.
+func (l *link) complete(head *mesh.Row, isLeaving bool) *core.Reading {
 	if l.cluster.isStarting.Load() {
-		l.roster, l.version = latest, l.server.rosterVersion.Load()
+		l.roster, l.version = l.cluster.roster.Load(), l.server.rosterVersion.Load()
 	}
 	l.sequence++
 	head.Source, head.Sequence, head.Leaving, head.Services = l.self, l.sequence, isLeaving, l.cluster.services
 	if !l.isBehind {
 		head.Known = l.roster.known
 	}
-	told := l.addEvidence(&head)
-	post := prepare(head)
+	return l.addEvidence(head)
+}
+
+// deliver posts a message with an interval and evidence, and takes in the answer.
+func (l *link) deliver(
+	ctx context.Context, kind string, interval time.Duration, told *core.Reading,
+	post func(context.Context) (*wire.RowAnswer, error),
+) (answer *wire.RowAnswer, err error) {
+	latest := l.cluster.roster.Load()
 	if l.isSilenced() {
 		return nil, errSilenced
 	}
-	err = l.post(ctx, l.server, kind, max(core.RowTimeout, l.interval), func(ctx context.Context) (err error) {
+	err = l.post(ctx, l.server, kind, max(core.RowTimeout, interval), func(ctx context.Context) (err error) {
 		answer, err = post(ctx)
 		return err
 	})

@@ -40,7 +40,7 @@ const gibibyte = 1 << 30
 
 func (r *result) print(w io.Writer) {
 	fmt.Fprintf(w, "\n%s: %s (%.0f s)\n", r.name, r.about, r.length.Seconds())
-	fmt.Fprintf(w, "server %.2f cores, at most %d MiB; generator %.2f cores, %d MiB, p99 of its updates %d ms late\n",
+	fmt.Fprintf(w, "server %.2f cores, at most %d MiB; generator %.2f cores, %d MiB, lag p99 %d ms\n",
 		r.cores, r.peak>>20, r.ownCores, r.ownPeak>>20, percentile(r.lag, 0.99).Milliseconds())
 	for _, e := range r.events {
 		fmt.Fprintf(w, "%s: %.1f s\n", e.name, e.after.Seconds())
@@ -74,6 +74,7 @@ func targets() []target {
 	cores := func(r *result) (float64, bool) { return r.cores, true }
 	steadyCores := func(r *result) (float64, bool) { return r.cores, r.name == "steady" }
 	memory := func(r *result) (float64, bool) { return float64(r.peak) / gibibyte, true }
+	lag := func(r *result) (float64, bool) { return percentile(r.lag, 0.99).Seconds(), true }
 	return []target{
 		{"CPU, steady", "cores", 0.5, 1, largest(steadyCores)},
 		{"CPU in any phase", "cores", 0.8, 1.3, largest(cores)},
@@ -83,6 +84,7 @@ func targets() []target {
 		{completeAfterRestart, "s", 30, 60, timeOf(completeAfterRestart)},
 		{"matrix query, p99", "s", 0.25, 0.5, latency("matrix", 0.99)},
 		{"scrape, median", "s", 0.3, 1, latency("scrape", 0.5)},
+		{"lag of the generator, p99", "s", 1, 1, largest(lag)},
 	}
 }
 

@@ -20,7 +20,7 @@ type requests struct {
 
 type tally struct {
 	byKind map[string]*answers
-	// lag is by how much updates left late, because this process had no processor.
+	// lag is by how much messages were made late, because this process had no processor.
 	lag []time.Duration
 }
 
