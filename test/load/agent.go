@@ -135,7 +135,9 @@ func (a *agent) sendReports(ctx context.Context) {
 		}
 		for _, s := range a.cluster.servers {
 			if !a.isSilenced() {
-				a.post(ctx, s, "report", 2*core.RowTimeout, func(ctx context.Context) error {
+				a.post(ctx, s, "report", func(ctx context.Context) error {
+					ctx, cancel := context.WithTimeout(ctx, 2*core.RowTimeout)
+					defer cancel()
 					_, err := a.client.PostReport(ctx, s.host, nil, sequence, a.report())
 					return err
 				})
@@ -145,13 +147,9 @@ func (a *agent) sendReports(ctx context.Context) {
 }
 
 // post makes a request and records how it went, unless the test ends or has stopped the server.
-func (a *agent) post(
-	ctx context.Context, s *server, kind string, timeout time.Duration, request func(context.Context) error,
-) error {
-	limited, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
+func (a *agent) post(ctx context.Context, s *server, kind string, request func(context.Context) error) error {
 	began := time.Now()
-	err := request(limited)
+	err := request(ctx)
 	if ctx.Err() == nil && s.wasUpSince(began) {
 		a.cluster.requests.add(kind, time.Since(began), err)
 	}

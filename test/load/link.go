@@ -78,7 +78,7 @@ func (l *link) sendUpdate(ctx context.Context, measured *replay, isLeaving bool)
 	measured.adopt(now, l.roster)
 	u := sender.Next(now, head, measured)
 	defer measured.release()
-	answer, err := l.deliver(ctx, "update", u.Head.Interval, told, func(ctx context.Context) (*wire.RowAnswer, error) {
+	answer, err := l.deliver(ctx, "update", told, func(ctx context.Context) (*wire.RowAnswer, error) {
 		answer, _, err := l.client.PostUpdate(ctx, l.server.host, nil, u, l.roster.index, l.version)
 		return answer, err
 	})
@@ -93,13 +93,13 @@ func (l *link) sendUpdate(ctx context.Context, measured *replay, isLeaving bool)
 
 // sendRows sends whole rows at their own pace, as released agents do, until the agent ends.
 func (l *link) sendRows(ctx context.Context) {
-	pace, known := core.NewPace(time.Now(), l.self.ID()), mesh.TableHash{}
+	pace, known := newRowPace(time.Now(), l.self.ID()), mesh.TableHash{}
 	alert := l.reference.last.Load().alert
 	for isLeaving := false; !isLeaving; {
-		isLeaving = !l.sleep(ctx, pace.Due(), alert)
+		isLeaving = !l.sleep(ctx, pace.due, alert)
 		began := time.Now()
-		if ctx.Err() != nil || began.Before(pace.Due()) && !isLeaving {
-			pace.Changed(began, l.cluster.nodes)
+		if ctx.Err() != nil || began.Before(pace.due) && !isLeaving {
+			pace.changed(began, l.cluster.nodes)
 			alert = nil
 			continue
 		}
@@ -108,16 +108,18 @@ func (l *link) sendRows(ctx context.Context) {
 		row := l.reference.row(int(l.seed%rowVariants), l.cluster.table)
 		row.Turn, row.Heeds, row.Interval = frame.head.Turn, frame.head.Heeds, mesh.RowInterval(l.cluster.nodes)
 		told := l.complete(&row, isLeaving)
-		_, err := l.deliver(ctx, "row", 0, told, func(ctx context.Context) (*wire.RowAnswer, error) {
+		_, err := l.deliver(ctx, "row", told, func(ctx context.Context) (*wire.RowAnswer, error) {
+			ctx, cancel := context.WithTimeout(ctx, core.RowTimeout)
+			defer cancel()
 			return l.postRow(ctx, &row, core.SendsTable(row.Table, known))
 		})
 		endTurn()
 		if err == nil {
 			known = row.Table.Hash()
 		}
-		pace.Sent(began, time.Now(), l.cluster.nodes)
+		pace.sent(began, time.Now(), l.cluster.nodes)
 		if alert = frame.alert; l.telling.Hurries(l.reading, began) {
-			pace.Changed(time.Now(), l.cluster.nodes)
+			pace.changed(time.Now(), l.cluster.nodes)
 		}
 	}
 }
@@ -144,16 +146,16 @@ func (l *link) complete(head *mesh.Row, isLeaving bool) *core.Reading {
 	return l.addEvidence(head)
 }
 
-// deliver posts a message with an interval and evidence, and takes in the answer.
+// deliver posts a message that has some evidence or none, and takes in the answer.
 func (l *link) deliver(
-	ctx context.Context, kind string, interval time.Duration, told *core.Reading,
+	ctx context.Context, kind string, told *core.Reading,
 	post func(context.Context) (*wire.RowAnswer, error),
 ) (answer *wire.RowAnswer, err error) {
 	latest := l.cluster.roster.Load()
 	if l.isSilenced() {
 		return nil, errSilenced
 	}
-	err = l.post(ctx, l.server, kind, max(core.RowTimeout, interval), func(ctx context.Context) (err error) {
+	err = l.post(ctx, l.server, kind, func(ctx context.Context) (err error) {
 		answer, err = post(ctx)
 		return err
 	})

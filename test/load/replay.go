@@ -43,6 +43,9 @@ func (r *replay) catchUp(now time.Time) {
 	for f := r.frame.next.Load(); f != nil; f = f.next.Load() {
 		last := r.frame
 		r.frame = f
+		if len(f.changed) > r.columns()/2 { // the sender would find that out for itself, after thousands of changes
+			r.sender.StartOver()
+		}
 		for _, from := range f.changed {
 			column := r.apply(int(from))
 			if r.isKnown(column) {
