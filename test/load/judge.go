@@ -53,7 +53,9 @@ func (j *judge) look(asked time.Time, open []diagnose.Finding) {
 		}
 		j.naming = append(j.naming, f.ID)
 		for _, node := range f.Location.Nodes {
-			named[node] = true
+			if j.apart[node] {
+				named[node] = true
+			}
 		}
 	}
 	if slices.Sort(j.naming); len(named) < len(j.apart) {
@@ -62,12 +64,16 @@ func (j *judge) look(asked time.Time, open []diagnose.Finding) {
 }
 
 // isRight reports whether a finding is about the fault's nodes and no others. Nothing that agents read of their nodes
-// is ever broken here, so no cause is right. Nodes that report from both sides are only right as a partition.
+// is ever broken here, so no cause is right. Nodes that report from both sides are only right as a partition, of which
+// a finding lists the side that it takes for the smaller one.
 func (j *judge) isRight(f *diagnose.Finding) bool {
 	nodes := f.Location.Nodes
-	isWhole := func(node string) bool { return !j.apart[node] }
-	return len(nodes) > 0 && !slices.ContainsFunc(nodes, isWhole) && f.Cause == causes.CauseUnknown &&
-		(j.isSilent || f.Location.Scope == locate.ScopeGroups)
+	if len(j.apart) == 0 || len(nodes) == 0 || f.Cause != causes.CauseUnknown {
+		return false
+	}
+	isApart := j.isSilent || j.apart[nodes[0]]
+	isOnOtherSide := func(node string) bool { return j.apart[node] != isApart }
+	return !slices.ContainsFunc(nodes, isOnOtherSide) && (j.isSilent || f.Location.Scope == locate.ScopeGroups)
 }
 
 // findings returns the IDs of the findings that name the whole fault, or nil.

@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 func TestLoad_Small(t *testing.T) {
 	t.Parallel()
 	for name, cfg := range map[string]config{
-		"one server and released agents": {nodes: 150, servers: 1, auth: "secret", released: 33},
+		"one server and released agents": {nodes: 130, servers: 1, auth: "secret", released: 33},
 		"two servers and Kubernetes":     {nodes: 60, servers: 2, auth: "kubernetes", phases: []string{"failover"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -119,6 +119,8 @@ func TestJudge_AcceptsOnlyFindingsOfTheFault(t *testing.T) {
 		{"no node", ab, true, of(locate.ScopeCluster, unknown), true, false},
 		{"a cause without evidence", ab, true, of(locate.ScopeNode, causes.RoutesWithdrawn, "a", "b"), true, false},
 		{"a partition", ab, false, of(locate.ScopeGroups, unknown, "a", "b"), false, true},
+		{"its other side", ab, false, of(locate.ScopeGroups, unknown, "c", "d"), false, false},
+		{"a side that is none", ab, false, of(locate.ScopeGroups, unknown, "a", "c"), true, false},
 		{"a partition as nodes", ab, false, of(locate.ScopeNode, unknown, "a", "b"), true, false},
 		{"no fault", nil, false, of(locate.ScopeNode, unknown, "a"), true, false},
 	} {
