@@ -16,5 +16,5 @@ func (e *Engine) Throttle(rate int) bool {
 	}
 	fastest := e.rounds[UDP].period
 	return rate > 0 && fastest > LeastPeriod &&
-		slices.ContainsFunc(e.order, func(t *target) bool { return e.period(t, UDP) <= fastest })
+		slices.ContainsFunc(e.order, func(t *target) bool { return e.period(t, UDP) <= roundUp(fastest) })
 }

@@ -96,7 +96,8 @@ func TestThrottle_SlowsBothAgentsUntilTheLimitIsRaised(t *testing.T) {
 				t.Errorf("%v: the change to %d woke nothing", self.Key, c.size)
 			}
 			a.throttle(self)
-			if got := a.engine.Periods()[probe.UDP]; got != c.period || !slices.Equal(a.gaps.current(), c.gaps) {
+			got := a.engine.Periods()[probe.UDP] // the engine rounds it up by at most a sixteenth
+			if got < c.period || got > c.period*17/16 || !slices.Equal(a.gaps.current(), c.gaps) {
 				t.Errorf("%v at %d: every %v, want %v; gaps %v", self.Key, c.size, got, c.period, a.gaps.current())
 			}
 			scrape := httptest.NewRecorder()
