@@ -152,6 +152,10 @@ func TestDifferences_IgnoreWhatExplainsNothing(t *testing.T) {
 		"a filter that only an upgraded agent reads": {flannelVXLAN, atSick(func(n *node) {
 			n.Controls = []evidence.Control{{Dev: "flannel.1", Ingress: "bpf", Dropped: 300}}
 		})},
+		"a filter beside a firewall that counts drops": {flannel, atSick(func(n *node) {
+			n.Control("flannel.1").Ingress = "bpf"
+			vanish(n.Snapshot, 2300)
+		})},
 		"a new rule for an empty table": {flannel, atSick(func(n *node) {
 			n.rule(evidence.Rule{Priority: 9, Table: 9})
 		})},
@@ -173,6 +177,22 @@ func TestDifferences_IgnoreWhatExplainsNothing(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestLocalRoute_OnlyUnicastIsWrong(t *testing.T) {
+	const anycast = 4
+	for kind, isNamed := range map[evidence.RouteType]bool{
+		evidence.RouteUnicast: true, evidence.RouteLocal: false, evidence.RouteBroadcast: false, anycast: false,
+	} {
+		w := plane{nodes: 4, reads: flannelVXLAN}.start(t)
+		(&planeFault{path: overlayIn, change: atSick(func(n *node) {
+			n.Lookups = append(n.Lookups, evidence.Lookup{Dst: vtepIP(sick), Dev: "cni0", Type: kind})
+		})}).into(w)
+		found := w.run(10 * time.Second)
+		if len(found) != 1 || strings.Contains(found[0].Title, "is not local") != isNamed {
+			t.Errorf("%v: %v", kind, sentences("", found))
+		}
 	}
 }
 

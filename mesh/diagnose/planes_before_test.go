@@ -89,7 +89,7 @@ func oddCounters() []oddity {
 				return effect{lossy: 0.3, forth: true}, from == place{sick, mesh.Pod} && to.node != sick &&
 					to.network == mesh.Host
 			}, []string{"no free ports"}},
-		{"systemd 21550: strays are refused", strays, podToOwnNode, []string{"rp_filter"}},
+		{"systemd 21550: strays are refused", strays, podToOwnNode, []string{"reverse path filter"}},
 	}
 }
 

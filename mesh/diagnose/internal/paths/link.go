@@ -176,7 +176,13 @@ var (
 		return l.MAC, !l.MAC.IsZero() && l.Master == "" // packets are not addressed to a port
 	})
 
-	arpFlag    = ofControl("ARP flag of %s", func(c *evidence.Control) string { return choose(c.NoARP, "NOARP", "on") })
+	arpFlag = setting[string]{read: func(_ *Input, s *evidence.Snapshot, dev string) (string, string) {
+		l := s.Link(dev)
+		if s.Control(dev) == nil || l == nil || walk.IsTunnel(l.Kind) && l.VXLAN == nil { // a VPN needs no ARP
+			return "", ""
+		}
+		return "ARP flag of " + dev, choose(s.Control(dev).NoARP, "NOARP", "on")
+	}}
 	xdpProgram = ofControl("XDP program of %s", func(c *evidence.Control) string {
 		return choose(c.XDP, "attached", "none")
 	})
@@ -199,12 +205,17 @@ func readLinkState(_ *Input, s *evidence.Snapshot, dev string) (name, state stri
 func isAttached(_ *Input, got, _ string) bool     { return got != "none" }
 func expiresEarly(_ *Input, got, want int64) bool { return got < min(want, minTTL) }
 
-// probably turns the results of an Eval into possible causes.
+// probably turns the results of an Eval into possible causes, unless a packet filter is proven.
 func probably(eval func(*Input) *Result) func(*Input) *Result {
 	return func(in *Input) *Result {
 		v := eval(in)
 		if v == nil || in.Proof >= causes.Answered {
 			return nil
+		}
+		for _, filter := range rules.Matches(in.symptom(), in, firewallRules) {
+			if filter.Proof == causes.Shown {
+				return nil
+			}
 		}
 		v.Proof = causes.Eliminated
 		return v

@@ -460,7 +460,7 @@ var inIPv6 = strings.NewReplacer(
 	"arping -D the address", "ndisc6 the address",
 	"port security, ARP inspection", "rules against ICMPv6, port security, ND inspection",
 	"clear ARP", "clear the neighbour entries",
-	"ARP", "neighbour discovery",
+	"ARP", "NDP",
 	"DHCP option 121", "router advertisements",
 	"DHCP server", "DHCPv6 server",
 	"ICMP fragmentation-needed", "ICMPv6 packet-too-big",

@@ -12,6 +12,7 @@ import (
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
 
@@ -406,8 +407,7 @@ func addressNotLocal(in *Input) *Result {
 			}
 			for _, a := range s.Link(d.name).Addrs {
 				l := s.Lookup(a.Addr(), netip.Addr{})
-				isOfFamily := a.Addr().Is4() == (in.Stats.Family == mesh.IPv4)
-				if l == nil || l.Type == evidence.RouteLocal || !isOfFamily || s.Link(d.name).Master != "" {
+				if !isSentOn(l) || a.Addr().Is4() != (in.Stats.Family == mesh.IPv4) || s.Link(d.name).Master != "" {
 					continue
 				}
 				route, _ := nodestate.RouteTo(s, a.Addr())
@@ -418,6 +418,12 @@ func addressNotLocal(in *Input) *Result {
 		}
 		return nil
 	})
+}
+
+// isSentOn reports whether a look-up ends anywhere but on the node. flannel's tunnel address is also the broadcast or
+// anycast address of the pods' bridge.
+func isSentOn(l *evidence.Lookup) bool {
+	return l != nil && (l.Type == evidence.RouteUnicast || l.Err != probe.CodeNone)
 }
 
 // hopLookup returns the look-up of a walk's packet on the node of a hop, or nil.
