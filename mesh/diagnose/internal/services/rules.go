@@ -16,7 +16,7 @@ const (
 	checkRules  = "{proxyCheck}"
 	checkPods   = "[[kubectl get endpointslices,pods -A -o wide||netcheck matrix]]"
 	checkWay    = "on {node}: tcpdump -ni any host {address}"
-	checkNAT    = "on {node}: {iptables} -t nat -S; nft list ruleset"
+	checkNAT    = "on {node}: nft list ruleset; {iptables}-nft -t nat -S; {iptables}-legacy -t nat -S"
 	checkFilter = "on {node}: {iptables} -S; nft list ruleset"
 	checkCache  = "on {node}: cat /etc/resolv.conf; ss -lnp 'sport = 53'"
 
