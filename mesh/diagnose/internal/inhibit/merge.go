@@ -49,13 +49,35 @@ func Paths(byFamily [][]*finding.Candidate) (kept []*finding.Candidate, explaine
 	return kept, explained
 }
 
-// drop removes duplicates, and candidates that another one explains.
+// drop removes duplicates, and candidates that another one explains. Only those with a node in common, and those
+// without nodes, are compared, since there may be thousands.
 func (e Explained) drop(all []*finding.Candidate) (kept []*finding.Candidate) {
+	byNode, firsts := map[string][]int{}, map[finding.Key]*finding.Candidate{}
+	for i, c := range all {
+		for _, node := range c.Suspect.Nodes {
+			byNode[node] = append(byNode[node], i)
+		}
+		if len(c.Suspect.Nodes) == 0 || c.Suspect.Scope == locate.ScopeCluster {
+			byNode[""] = append(byNode[""], i)
+		}
+	}
 	for _, c := range all {
-		if at := slices.IndexFunc(kept, func(k *finding.Candidate) bool { return isDuplicate(k, c) }); at >= 0 {
-			addWeight(kept[at], c)
-		} else if e.explain(c, all) == nil {
-			kept = append(kept, c)
+		places := faultsOf(c)
+		if first := cmp.Or(firsts[places[0]], firsts[places[1]]); first != nil {
+			addWeight(first, c)
+			continue
+		}
+		related := slices.Clone(byNode[""])
+		for _, node := range c.Suspect.Nodes {
+			related = append(related, byNode[node]...)
+		}
+		var sources []*finding.Candidate
+		for _, i := range slices.Sorted(slices.Values(related)) {
+			sources = append(sources, all[i])
+		}
+		if e.explain(c, sources) == nil {
+			kept, firsts[places[0]], firsts[places[1]] = append(kept, c), c, c
+			delete(firsts, finding.Key{})
 		}
 	}
 	return kept
@@ -73,14 +95,16 @@ func (e Explained) explain(c *finding.Candidate, sources []*finding.Candidate) *
 	return nil
 }
 
-// isDuplicate reports whether two candidates are one fault whose paths fail in two ways, or which has two owners.
-func isDuplicate(a, b *finding.Candidate) bool {
-	if a.Kind != b.Kind || a.Cause != b.Cause {
-		return false
+// faultsOf returns the keys under which a candidate is one fault with others: its paths may fail in two ways, or the
+// object of a conflict has two owners. A key that does not apply is zero.
+func faultsOf(c *finding.Candidate) (keys [2]finding.Key) {
+	if s := c.Suspect; len(s.Nodes) > 0 {
+		keys[0] = finding.NewKey(finding.Topic(s.Scope), string(c.Kind), string(c.Cause)).With(s.Nodes...)
 	}
-	s, o := a.Suspect, b.Suspect
-	return s.Conflict != finding.Key{} && s.Conflict == o.Conflict ||
-		s.Scope == o.Scope && len(s.Nodes) > 0 && slices.Equal(s.Nodes, o.Nodes)
+	if conflict := c.Suspect.Conflict; conflict != (finding.Key{}) {
+		keys[1] = conflict.With(string(c.Kind), string(c.Cause))
+	}
+	return keys
 }
 
 func addWeight(to, c *finding.Candidate) {
