@@ -69,3 +69,22 @@ func TestTracker_KeepsAnotherFaultAtTheSamePlaceApart(t *testing.T) {
 		t.Errorf("first %v, then %v", sentences("", first), sentences("", found))
 	}
 }
+
+// Paths that relapse stay degraded for longer than the gap, so the finding never closes.
+func TestTracker_CountsReturnsWhileTheFindingIsOpen(t *testing.T) {
+	w := newWorld(t, 5, nil).start()
+	isHanging := func() bool { return w.now.Sub(w.since)%(18*time.Second) < 7*time.Second }
+	w.inject(fault{
+		path: func(from, to place) (effect, bool) {
+			if isHanging() {
+				return dies(true, true), touches(from, to, 2)
+			}
+			return effect{lossy: 0.3, forth: true}, touches(from, to, 2)
+		},
+		silent: func(at place) bool { return thirdNode(at) && isHanging() },
+	})
+	found := w.run(60 * time.Second)
+	if len(found) != 1 || len(w.seen) != 1 || !strings.Contains(found[0].Detail, "4 times, about every 1") {
+		t.Errorf("got %q at the end, of %q", sentences("", found), w.titles())
+	}
+}

@@ -1,6 +1,7 @@
 package track
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -45,7 +46,7 @@ func (t *Tracker) joinOccurrences(alerts []Alert) (list []Alert) {
 			s = &series{first: t.now}
 			t.series[a.Key] = s
 		}
-		if s.last.ID != a.ID {
+		if s.last.ID != a.ID || s.last.returns != a.returns {
 			s.add(&a, t.now)
 		}
 		s.last = a
@@ -74,9 +75,9 @@ func (s *series) isResumedBy(a *Alert) bool {
 		slices.Equal(a.Nodes, s.last.Nodes)
 }
 
-// add counts an occurrence that has just opened.
+// add counts an occurrence that has just begun.
 func (s *series) add(a *Alert, now time.Time) {
-	gap, period := a.began.Sub(s.last.Closed), now.Sub(s.latest)
+	gap, period := a.began.Sub(cmp.Or(s.last.Closed, s.last.paused)), now.Sub(s.latest)
 	isSteady := s.count > 1 && (period-s.period).Abs() <= period/5
 	switch {
 	case s.isOpen, s.count > 0 && gap <= shortGap, isSteady:

@@ -48,6 +48,10 @@ type alert struct {
 	fading timer
 	// isSuperseded is set if it was resolved because another finding covers it.
 	isSuperseded bool
+	// paused is when its paths answered again, if they did while it was firing, and returns counts how often the fault
+	// has come back after that.
+	paused  time.Time
+	returns int
 	// wasDown is when its node was last down.
 	wasDown time.Time
 	revision
@@ -84,8 +88,9 @@ type Alert struct {
 	// Closed is zero while it is open.
 	Closed time.Time
 
-	began, confirmed time.Time
-	isSuperseded     bool
+	began, confirmed, paused time.Time
+	returns                  int
+	isSuperseded             bool
 }
 
 // Begin starts a round.
@@ -197,6 +202,9 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 		a.wasDown = t.now
 	}
 	if a.state == firing {
+		if !a.paused.IsZero() && c.Kind == a.Kind {
+			a.paused, a.began, a.returns = time.Time{}, t.now, a.returns+1
+		}
 		t.revise(a, c)
 	} else {
 		t.consider(a, c, r.Awaited)
@@ -270,13 +278,17 @@ func (t *Tracker) expire(a *alert, r *Round) bool {
 }
 
 // hasRecovered reports whether a finding has been absent for long enough and its paths are healthy. Paths that no agent
-// reports have not recovered.
+// reports have not recovered. It also notes a pause of the fault.
 func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
 	absent := t.now.Sub(a.seen)
 	if absent < closing {
 		return false
 	}
 	states := r.Sample(&a.Candidate)
+	if a.paused.IsZero() && a.Class == locate.Unreachable &&
+		states[probe.OK]+states[probe.Degraded] > states[probe.Failing]+states[probe.Unknown] {
+		a.paused = t.now // paths that relapse take long to count as healthy
+	}
 	ok, bad := states[probe.OK], states[probe.Degraded]+states[probe.Failing]
 	return states[probe.Unknown] <= 2*(ok+bad) && (bad <= ok || absent >= t.timing.scale(recovery))
 }
@@ -327,7 +339,8 @@ func (t *Tracker) isFading(a *alert) bool {
 
 func (a *alert) publish() Alert {
 	out := Alert{Candidate: a.Candidate, ID: a.id, Text: a.text}
-	out.began, out.confirmed, out.isSuperseded = a.began, a.confirmed, a.isSuperseded
+	out.began, out.confirmed, out.paused = a.began, a.confirmed, a.paused
+	out.returns, out.isSuperseded = a.returns, a.isSuperseded
 	if out.Since = a.since; a.state == resolved {
 		out.Closed = a.entered
 	}
