@@ -137,7 +137,8 @@ func reportedFaults() []reportedFault {
 	return []reportedFault{
 		{fault: "acl-port-range", hops: fabric, causes: []string{"underlay_filtered", "policy_or_filter"},
 			want: []requirement{suspects(oracle.Fabric), mentions(`node3.*ACL`), mentions(`port`)}},
-		{fault: "legacy-nat-stale", hops: ownRules, causes: []string{"endpoint_gone", "address_translated"},
+		{fault: "legacy-nat-stale", isCheap: true, hops: ownRules,
+			causes: []string{"endpoint_gone", "address_translated"},
 			want: []requirement{atNode3, mentions(`(?i)stale`), checks(`iptables-legacy`),
 				checks(`iptables(-nft|-save)? `)}},
 		{fault: "endpoint-dead", hops: ownRules, causes: []string{"endpoint_gone"},
@@ -148,7 +149,7 @@ func reportedFaults() []reportedFault {
 				mentions(`eth1`)}},
 		{fault: "direct-routing-8472-in", hops: arrival, causes: tunnelFilter,
 			want: []requirement{atNode3, mentions(`8472`), lostOnNode3(oracle.Arrival)}},
-		{fault: "fw-8472-in", hops: arrival, causes: tunnelFilter,
+		{fault: "fw-8472-in", isCheap: true, hops: arrival, causes: tunnelFilter,
 			want: []requirement{atNode3, hasCause("vxlan_port_blocked"), lostOnNode3(oracle.Arrival)}},
 		{fault: "nic-tx-hang", hops: fabric, hold: 20 * time.Second, // longer than a period
 			want: []requirement{atNode3, mentions(`\d+ times`), omits("neither")}},
@@ -156,7 +157,7 @@ func reportedFaults() []reportedFault {
 			want: []requirement{atNode3, hasCause("route_missing"), checks(`ip route`)}},
 		{fault: "vpn-drops-pods", hops: arrival, causes: inputFilter,
 			want: []requirement{atNode3, lostOnNode3(oracle.Arrival), checks(`iptables|nft`)}},
-		{fault: "iptables-flush", plane: "calico-bgp", hops: forwarding,
+		{fault: "iptables-flush", plane: "calico-bgp", isCheap: true, hops: forwarding,
 			causes: append([]string{"forward_dropped"}, inputFilter...),
 			want:   []requirement{atNode3, lostOnNode3(forwarding...), checks(`FORWARD`)}},
 		{fault: "dns-half-lost", hops: ownRules, causes: []string{"dns_queries_lost"},
@@ -246,7 +247,7 @@ func (r *reportedFault) inject(t *testing.T, j *judged) oracle.Damage {
 func (r *reportedFault) await(j *judged) (met time.Duration, missing []string) {
 	hold, limit := cmp.Or(r.hold, settled), patience
 	if os.Getenv("NETCHECKER_FAULTS") != "" { // a test is patient, figures are not
-		limit = longest
+		limit = time.Minute
 	}
 	for met < limit {
 		j.poll()

@@ -71,12 +71,13 @@ var readings = []reading{
 	}),
 	newReading(`link (\S+)`, `does not exist`, func(k *Kernel, s, _ []string) bool { return k.link(s[1]) == nil }),
 	newReading(`address `+address, `missing|on none of its links`, func(k *Kernel, s, _ []string) bool {
-		return !slices.ContainsFunc(k.Links, func(l Link) bool { return slices.Contains(l.Addrs, parse(s[1])) })
+		return !k.owns(parse(s[1]))
 	}),
 	newReading(`(?:route|way) (?:back )?to (?:its own pod )?`+address, `(?:via (\S+) )?dev ([^\s,]+).*`,
 		func(k *Kernel, s, v []string) bool {
-			return slices.ContainsFunc(k.Routes, func(r Route) bool {
-				to := parse(s[1]) // without a gateway, it is its own next hop
+			to := parse(s[1])
+			return v[2] == "lo" && k.owns(to) || slices.ContainsFunc(k.Routes, func(r Route) bool {
+				// Without a gateway, the destination is the next hop.
 				return r.Dst.Contains(to) && cmp.Or(r.Via, to) == cmp.Or(parse(v[1]), to) && r.Dev == v[2]
 			})
 		}),
@@ -96,6 +97,10 @@ func (k *Kernel) link(name string) *Link {
 		return &k.Links[at]
 	}
 	return nil
+}
+
+func (k *Kernel) owns(addr netip.Addr) bool {
+	return slices.ContainsFunc(k.Links, func(l Link) bool { return slices.Contains(l.Addrs, addr) })
 }
 
 // comparison returns the test of an observed value; nil if it is of no form that can be compared.
