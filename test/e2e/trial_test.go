@@ -156,9 +156,14 @@ func (j *judged) badPaths() map[string]int {
 	return bad
 }
 
-// failIfFalse fails the test for each false claim.
+// failIfFalse fails the test for each false claim. After a stall, when reports arrive in any order, one that has been
+// withdrawn is only logged.
 func (j *judged) failIfFalse() {
 	for _, e := range j.Verdict().Errors {
-		j.t.Errorf("wrong: %s: %s; in %q", e.Rule, e.Detail, e.Summary)
+		report := j.t.Errorf
+		if j.HasStalled && !e.IsOpen {
+			report = j.t.Logf
+		}
+		report("wrong: %s: %s; in %q", e.Rule, e.Detail, e.Summary)
 	}
 }

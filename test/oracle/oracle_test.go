@@ -155,8 +155,10 @@ func TestTrial_GradesWhatIsTrue(t *testing.T) {
 func TestTrial_RemembersAFalseClaimThatWasCorrected(t *testing.T) {
 	trial, f := blockedTunnel(), rightFinding()
 	f.Cause = "route_missing"
-	judge(trial, "failing", f)
-	if v := judge(trial, "failing", rightFinding()); !v.Named || len(v.Errors) != 1 {
+	if v := judge(trial, "failing", f); len(v.Errors) != 1 || !v.Errors[0].IsOpen {
+		t.Errorf("%+v", v)
+	}
+	if v := judge(trial, "failing", rightFinding()); !v.Named || len(v.Errors) != 1 || v.Errors[0].IsOpen {
 		t.Errorf("%+v", v)
 	}
 }

@@ -39,6 +39,8 @@ type Error struct {
 	Detail string
 	// Summary is that of the first finding that made the claim.
 	Summary string
+	// IsOpen is set if the last findings still make it.
+	IsOpen bool
 }
 
 // Observe judges the findings that are open at a moment of the trial.
@@ -46,11 +48,16 @@ func (t *Trial) Observe(now time.Duration, results []Result, open []Finding) {
 	t.probes.add(now, results)
 	t.broken = t.probes.bad(Lasting)
 	t.open = slices.DeleteFunc(slices.Clone(open), func(f Finding) bool { return t.isOfStall(&f) })
+	for i := range t.errors {
+		t.errors[i].IsOpen = false
+	}
 	for i := range t.open {
 		f := &t.open[i]
 		report := func(rule, format string, args ...any) {
-			e := Error{rule, f.Kind + ": " + fmt.Sprintf(format, args...), f.Summary}
-			if !slices.ContainsFunc(t.errors, func(old Error) bool { return old.Detail == e.Detail }) {
+			e := Error{rule, f.Kind + ": " + fmt.Sprintf(format, args...), f.Summary, true}
+			if at := slices.IndexFunc(t.errors, func(old Error) bool { return old.Detail == e.Detail }); at >= 0 {
+				t.errors[at].IsOpen = true
+			} else {
 				t.errors = append(t.errors, e)
 			}
 		}
