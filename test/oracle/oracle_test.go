@@ -199,3 +199,11 @@ func TestTrial_ExcusesSlownessOnlyAfterAStall(t *testing.T) {
 		}
 	}
 }
+
+func TestTrial_RemembersAMissAfterTheDamageHeals(t *testing.T) {
+	trial := blockedTunnel()
+	judge(trial, "failing")
+	if v := judge(trial, "ok"); !v.Broke || v.Located {
+		t.Errorf("%+v", v)
+	}
+}

@@ -27,9 +27,10 @@ type Trial struct {
 	probes history
 	open   []Finding
 	// values are the observed values that were compared, and whether they were true when they appeared.
-	values map[observation]bool
-	broken []Selector
-	errors []Error
+	values  map[observation]bool
+	broken  []Selector
+	errors  []Error
+	verdict Verdict
 }
 
 // Error is a false claim.
@@ -65,6 +66,9 @@ func (t *Trial) Observe(now time.Duration, results []Result, open []Finding) {
 			rule(f, report)
 		}
 	}
+	if len(t.Damage) > 0 && (len(t.broken) > 0 || len(t.open) > 0 && t.IsDisturbed()) {
+		t.verdict = t.grade()
+	}
 }
 
 // isOfStall reports whether a stall explains a finding that the damage does not: agents fail their self-check, and
@@ -93,12 +97,16 @@ type Verdict struct {
 	Errors []Error
 }
 
-// Verdict judges the trial as it stands.
+// Verdict judges the trial as it stands, or if the damage has healed by itself, as it stood before that.
 func (t *Trial) Verdict() Verdict {
-	v := Verdict{Values: len(t.values), Errors: t.errors}
-	if v.Broke = len(t.broken) > 0 || len(t.open) > 0 && t.IsDisturbed(); !v.Broke {
-		return v
-	}
+	v := t.verdict
+	v.Values, v.Errors = len(t.values), t.errors
+	return v
+}
+
+// grade judges the open findings while something is broken.
+func (t *Trial) grade() Verdict {
+	v := Verdict{Broke: true}
 	v.Located = t.foundAll(func(*Damage, *Finding) bool { return true })
 	v.Named = t.foundAll(func(d *Damage, f *Finding) bool { return slices.Contains(d.Causes, f.Cause) })
 	claimed := func(grades ...string) bool {

@@ -18,8 +18,11 @@ func (g *generator) link() Damage {
 			d.RemoteHops = []string{oracle.Encapsulation}
 			return d.causedBy("vtep_mac_wrong", "overlay_peers_missing", "neighbor_entry_missing")
 		}
-		if dev.role == nic { // a cloud's fabric checks the source
+		if dev.role == nic { // every peer has a stale entry now, and a cloud's fabric checks the source
 			d.Hops = append(d.Hops, oracle.Fabric)
+			for n := 1; n <= g.lab.Nodes(); n++ {
+				d = d.harming(n)
+			}
 		}
 		return d.silencingARP()
 	case 1:
