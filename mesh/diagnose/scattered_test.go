@@ -250,3 +250,17 @@ func TestWhatANodeReadWhileItWasCutOffIsOldNews(t *testing.T) {
 		}
 	}
 }
+
+// The first rows by name, or the newest, may all be from one side. The other side then has only bad witnesses.
+func TestVotes_OfRowsNameASplitOfALargeMesh(t *testing.T) {
+	w := newWorld(t, 70, nil)
+	w.turn = 2 * time.Second
+	w.start()
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		return dies(true, true), w.names[from.node] < "node4" != (w.names[to.node] < "node4")
+	}})
+	if found := w.run(8 * time.Second); len(found) != 1 || len(found[0].Location.Nodes) != 33 {
+		t.Errorf("%d findings", len(found))
+	}
+	w.onlyEver(causes.Partition)
+}

@@ -2,6 +2,7 @@ package locate
 
 import (
 	"cmp"
+	"math/bits"
 	"slices"
 	"time"
 
@@ -62,19 +63,33 @@ func (p *PathStats) poll(c Class) *poll {
 	for _, i := range p.newestFirst() {
 		list = p.View.Votes(list[:0], i, k)
 		rowLag, isDated := p.rowLag(i, true), p.View.HasDatedVotes(i)
-		isRecent := !p.View.IsSampled() || rowLag == 0
+		isRecent, isRenewed := !p.View.IsSampled() || rowLag == 0, p.View.IsSampled() && isTroubled(list)
 		for _, path := range list {
 			v, lag := vote{}, rowLag
 			if isDated {
 				lag = min(path.Age-recentProbe, p.matrixLag) // one slow agent must not delay a finding for ever
 			}
-			if p.resolve(&v, i, path) {
-				out.add(v, isRecent, !p.View.IsSampled(), lag, path.Age)
+			if !p.resolve(&v, i, path) {
+				continue
 			}
+			if isRenewed && out.nodes[v.b].votes[v.kind][In] >= witnesses { // it only adds to the newest
+				lag = 0
+			}
+			out.add(v, isRecent || isRenewed, !p.View.IsSampled(), lag, path.Age)
 		}
 	}
 	p.polls[k] = out
 	return out
+}
+
+// isTroubled reports whether an agent loses a quarter of its probes. It has then dropped its older results, so all of
+// its votes count: in a split, the newest few may happen to be from one side.
+func isTroubled(votes []mesh.Vote) bool {
+	var lost share
+	for _, v := range votes {
+		lost.add(ClassOf[v.States] == Unreachable)
+	}
+	return 4*lost.bad >= lost.known
 }
 
 func (l *poll) add(v vote, isRecent, isAll bool, lag, age time.Duration) {
@@ -116,7 +131,9 @@ func (p *PathStats) newestFirst() (agents []int) {
 			agents, ages[i] = append(agents, i), p.rowLag(i, true)
 		}
 	}
-	slices.SortStableFunc(agents, func(i, j int) int { return cmp.Compare(ages[i], ages[j]) })
+	slices.SortFunc(agents, func(i, j int) int { // not by name, which often follows the racks
+		return cmp.Or(cmp.Compare(ages[i], ages[j]), cmp.Compare(bits.Reverse(uint(i/2)), bits.Reverse(uint(j/2))), i-j)
+	})
 	return agents
 }
 
