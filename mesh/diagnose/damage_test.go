@@ -152,6 +152,8 @@ func damagesOfHops() []damage {
 			path: inward, hops: "arrival", causes: "overlay_device_down"},
 		{name: "the node drops the tunnel's packets", do: onSick(func(s *evidence.Snapshot) { vanish(s, 400) }),
 			path: inward, hops: "arrival", causes: "vxlan_port_blocked host_firewall_drops"},
+		{name: "the fabric drops the tunnel's packets", do: func(place, *evidence.Snapshot) {},
+			path: inward, hops: "fabric", causes: "vxlan_port_blocked underlay_filtered policy_or_filter"},
 	}
 }
 

@@ -232,8 +232,12 @@ func (g *generator) nat() Damage {
 // fabric drops frames at the node's switch port.
 func (g *generator) fabric() Damage {
 	m := g.statelessMatch()
+	direction := pick(g, "iifname", "oifname")
 	d := g.in("fabric", []string{oracle.Fabric}, "%s", nftTable("bridge", "filter hook forward priority 0",
-		fmt.Sprintf("%s p%d %s drop", pick(g, "iifname", "oifname"), g.node, m.nft)))
+		fmt.Sprintf("%s p%d %s drop", direction, g.node, m.nft)))
+	if direction == "oifname" {
+		d = m.inbound(d)
+	}
 	if strings.Contains(m.nft, "length") {
 		d = d.causedBy("underlay_mtu_low")
 	}
