@@ -3,6 +3,7 @@ package lab
 import (
 	"fmt"
 	"net/netip"
+	"strings"
 	"time"
 )
 
@@ -128,17 +129,18 @@ func (b *breaker) tunnel6(end func(node int) netip.Addr) {
 	b.forgetMTUs()
 	for i := 1; i <= b.lab.cfg.Nodes; i++ {
 		b.step(nil, func() error { return b.lab.buildOverlay(i) })
-		script := fmt.Sprintf(`ip link add flannel-v6.1 address ee:ee:00:00:06:%02x mtu 1430 \
+		var script strings.Builder
+		fmt.Fprintf(&script, `ip link add flannel-v6.1 address ee:ee:00:00:06:%02x mtu 1430 \
  type vxlan id 1 dstport %d local %v dev eth0 nolearning
 ip addr add %v/128 dev flannel-v6.1 nodad; ip link set flannel-v6.1 up`, i, VXLANPort, end(i), podCIDR6(i).Addr())
 		for j := 1; j <= b.lab.cfg.Nodes; j++ {
 			if j != i {
-				script += fmt.Sprintf(`
+				fmt.Fprintf(&script, `
 ip neigh add %[1]v lladdr ee:ee:00:00:06:%02[2]x dev flannel-v6.1 nud permanent
 bridge fdb add ee:ee:00:00:06:%02[2]x dev flannel-v6.1 dst %[3]v self permanent
 ip route replace %[4]v via %[1]v dev flannel-v6.1 onlink`, podCIDR6(j).Addr(), j, end(j), podCIDR6(j))
 			}
 		}
-		b.node(i, script, "ip link del flannel-v6.1")
+		b.node(i, script.String(), "ip link del flannel-v6.1")
 	}
 }
