@@ -226,7 +226,10 @@ func TestPathMTUDiscovery_IsNoAlarm(t *testing.T) {
 	}})
 	before := w.run(10 * time.Second)
 
-	w.heal() // the agents have agreed
+	w.inject(fault{path: func(from, to place) (effect, bool) { // the agents have agreed, but for one
+		isLate := from == place{sick, mesh.Host} && to.node != sick && to.network == mesh.Pod
+		return effect{fails: onlyBig, code: probe.CodeTooBig, size: 1430}, isLate
+	}})
 	for at, a := range w.agents {
 		a.PathMTU[mesh.IPv4] = 1430
 		w.agents[at] = a
@@ -241,5 +244,17 @@ func TestPathMTUDiscovery_IsNoAlarm(t *testing.T) {
 		if f.Severity != causes.Info || f.Cause != causes.PodMTUHigh || !strings.Contains(f.Summary, "1430") {
 			t.Error(sentences("", []Finding{f}))
 		}
+	}
+}
+
+func TestMTUFault_AsksHostAgentsToRead(t *testing.T) {
+	w := plane{nodes: 4, reads: flannelVXLAN}.start(t)
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		isHit := from == place{sick, mesh.Pod} && to == place{0, mesh.Pod}
+		return effect{fails: onlyBig, code: probe.CodeTooBig, size: 1300}, isHit
+	}})
+	w.run(3 * time.Second)
+	if len(w.tracker.Questions()[mesh.Key{Node: w.names[sick], Network: mesh.Host}]) == 0 {
+		t.Errorf("questions: %v", w.tracker.Questions())
 	}
 }

@@ -70,6 +70,7 @@ func (e *Evaluator) input(p *locate.PathStats, suspect *locate.Suspect, isAlone 
 	in.walk(&e.walksLeft)
 	in.ask(e.Questions)
 	in.askTraces(e.Questions)
+	in.askSnapshots(e.Questions)
 	in.policies = in.askPolicies(e.Policies, &e.policiesLeft)
 	return in
 }

@@ -128,6 +128,17 @@ func excuseDiscovered(list []Rule) []Rule {
 	return list
 }
 
+// askSnapshots makes the suspects of an MTU fault read their nodes. A route's MTU may affect only forwarded packets, so
+// that no path of the host agent fails.
+func (in *Input) askSnapshots(questions map[mesh.Key][]evidence.Question) {
+	for _, n := range in.suspects() {
+		key, q := mesh.Key{Node: in.Name(n), Network: mesh.Host}, evidence.Question{Destination: in.Addr(n, mesh.Pod)}
+		if in.Class == locate.MTU && q.Destination.IsValid() && len(questions[key]) == 0 {
+			questions[key] = []evidence.Question{q}
+		}
+	}
+}
+
 // isDiscovered reports whether senders on all nodes get an error for packets that are too big, and TCP works.
 func (in *Input) isDiscovered() bool {
 	connects, _ := in.Facts.Pass(probe.TCP)
@@ -135,7 +146,8 @@ func (in *Input) isDiscovered() bool {
 		(in.Weight == 0 || in.Kind == causes.MTUMismatch && connects)
 }
 
-// withSharedPathMTU adds a suspect without failing paths if the agents have agreed on a smaller MTU.
+// withSharedPathMTU adds a suspect without failing paths if the agents have agreed on a smaller MTU. It replaces the
+// nodes whose agents are told the same MTU but have not accepted it yet, or are of an earlier release.
 func withSharedPathMTU(p *locate.PathStats, suspects []locate.Suspect) []locate.Suspect {
 	members := func(yield func(*mesh.Member) bool) {
 		for i := 0; i < p.View.Len() && yield(p.View.Agent(i)); i++ {
@@ -146,6 +158,11 @@ func withSharedPathMTU(p *locate.PathStats, suspects []locate.Suspect) []locate.
 	if mtu == 0 || slices.ContainsFunc(suspects, isFailing) {
 		return suspects
 	}
+	suspects = slices.DeleteFunc(suspects, func(s locate.Suspect) bool {
+		connects, _ := s.Facts.Pass(probe.TCP)
+		return s.Class == locate.MTU && locate.Median(s.Facts.Sizes) == int(mtu) && connects &&
+			isTooBig(&Input{Suspect: &s})
+	})
 	return append(suspects, locate.Suspect{
 		Class: locate.MTU, Scope: locate.ScopeCluster, Node: none, A: none, B: none, Witnesses: len(p.Nodes),
 		Facts: locate.Sample{Sizes: []int{int(mtu)}},

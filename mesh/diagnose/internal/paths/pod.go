@@ -114,7 +114,7 @@ var unresolvedRules = []Rule{
 		Remediation: "Check the CNI agents, and what was rolled out last.", Check: "ip route",
 	},
 	{
-		Cause: causes.NeighborUnresolved, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink,
+		Cause: causes.NeighborUnresolved, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink | AtForwarding,
 		Eval: podUnresolvedInFamily, At: atPodFilters,
 		Title:       "ARP fails between {node} and its pod",
 		Detail:      podUnanswered + " {got} passes on the same link.",
