@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"netchecker/mesh"
-	"netchecker/probe"
 )
 
 // pairs makes suspects of what is left. Many pairs of one node are one suspect, that node; too many
@@ -105,9 +104,9 @@ func (p *PathStats) between(a, b int, visit func(path *mesh.Path, w Way, is Clas
 			if i < 0 || j < 0 || !p.Speaks[i] || !p.Counts[j] {
 				continue
 			}
-			path, ok := p.View.PathBetween(int(i), int(j), p.Family)
-			if ok && path.State != probe.Unknown {
-				visit(&path, Way(w), ClassOf[statesOf(&path)])
+			if states, isKnown := p.States(int(i), int(j)); isKnown {
+				path, _ := p.View.PathBetween(int(i), int(j), p.Family)
+				visit(&path, Way(w), ClassOf[states])
 			}
 		}
 	}

@@ -62,10 +62,8 @@ func New(view *mesh.View, family mesh.Family, ignored func(i int) bool) *PathSta
 	for i := range view.Len() {
 		m := view.Agent(i)
 		if n := len(p.Nodes); n == 0 || p.Nodes[n-1].Name != m.Node {
-			p.Nodes = append(
-				p.Nodes,
-				Node{Name: m.Node, zone: m.Zone, Agent: [mesh.Networks]int32{-1, -1}, local: [2]Class{Fine, Fine}},
-			)
+			p.Nodes = append(p.Nodes,
+				Node{Name: m.Node, zone: m.Zone, Agent: [mesh.Networks]int32{-1, -1}, local: [2]Class{Fine, Fine}})
 		}
 		at := len(p.Nodes) - 1
 		p.NodeOf[i], p.networks = int32(at), append(p.networks, m.Network)
@@ -147,14 +145,6 @@ func (p *PathStats) ownInside(c *Cells) {
 // States are those of the path between two agents; false when its state is unknown.
 func (p *PathStats) States(from, to int) (uint8, bool) {
 	return p.View.StatesBetween(from, to, p.Family)
-}
-
-// statesOf packs the states of a path's probes as Cell.States does.
-func statesOf(path *mesh.Path) (states uint8) {
-	for k := range path.Probes {
-		states |= uint8(path.Probes[k].State) << (2 * k)
-	}
-	return states
 }
 
 // FewSpeak reports whether most of the agents that should report do not: what the few others see of
