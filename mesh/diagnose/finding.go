@@ -119,8 +119,8 @@ func (f *Finding) Compare(other *Finding) int {
 		return slices.Index(severities, f.Severity)
 	}
 	return cmp.Or(rank(other)-rank(f), other.Explains-f.Explains,
-		slices.Compare(f.Location.Nodes, other.Location.Nodes), cmp.Compare(f.Kind, other.Kind), cmp.Compare(f.ID,
-			other.ID))
+		slices.Compare(f.Location.Nodes, other.Location.Nodes), cmp.Compare(f.Kind, other.Kind),
+		cmp.Compare(f.ID, other.ID))
 }
 
 // findingOf converts an alert for the API, where lists are empty instead of null.

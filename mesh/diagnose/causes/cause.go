@@ -63,20 +63,21 @@ const (
 	// `net.ipv6.conf.all.forwarding` is 0.
 	// Remedy: Run `sysctl -w net.ipv4.ip_forward=1`, then find what resets it: `grep -r ip_forward /etc/sysctl.d`.
 	IPForwardOff Cause = "ip_forward_off"
-	// ForwardDropped means that the FORWARD chain drops packets: its rules were flushed while its policy is DROP, or a
-	// firewall forbids forwarding.
-	// Remedy: Check `iptables -S FORWARD`. Restart kube-proxy and the CNI agent and stop whatever flushes the rules, or
-	// run `iptables -P FORWARD ACCEPT`.
+	// ForwardDropped means that a node drops packets that it should forward: a rule forbids it, or the FORWARD chain
+	// was flushed while its policy is DROP.
+	// Remedy: Check `iptables -S FORWARD` and `nft list ruleset`. If rules were flushed, restart kube-proxy and the CNI
+	// agent and stop whatever flushes them.
 	ForwardDropped Cause = "forward_dropped"
 	// HostFirewallReject means that the host firewall rejects new connections with ICMP "prohibited".
-	// Remedy: Check `firewall-cmd --state`. Add the cluster's networks to the trusted zone, or disable firewalld.
+	// Remedy: Check `firewall-cmd --state`. Add the cluster's networks to the trusted zone.
 	HostFirewallReject Cause = "host_firewall_rejects"
-	// HostFirewallDrop means that the host firewall silently drops new connections. It is reported only with evidence
-	// from the node (a rule, inbound packets that reach no socket, or a refused send), because a security group looks
-	// the same from outside.
+	// HostFirewallDrop means that the host firewall silently drops the node's own packets. It is reported only with
+	// evidence from the node (a rule, a count of packets that are not delivered or not sent, or a refused send),
+	// because a security group looks the same from outside.
 	// Remedy: Check `iptables -S INPUT` and `nft list ruleset`. Accept the cluster's networks before the final DROP.
 	HostFirewallDrop Cause = "host_firewall_drops"
-	// AgentPortBlocked means that only the agents' probe port is blocked.
+	// AgentPortBlocked means that the agents' probe port is blocked, while other kinds of probe pass.
+	// Other ports are not probed and may be blocked too.
 	// Remedy: Open port 8095, UDP and TCP, between all nodes.
 	AgentPortBlocked Cause = "agent_port_blocked"
 	// PolicyOrFilter means that a NetworkPolicy, packet filter or security group drops pod traffic: new connections
@@ -103,7 +104,7 @@ const (
 	// ICMPEchoIgnored means that the node ignores pings: `net.ipv4.icmp_echo_ignore_all` is 1.
 	// Remedy: None is needed unless you rely on ping.
 	ICMPEchoIgnored Cause = "icmp_echo_ignored"
-	// UnderlayFiltered means that no traffic passes between two nodes, and neither shows a local reason.
+	// UnderlayFiltered means that packets between two nodes are lost, and neither node shows a local reason.
 	// Remedy: Check security groups, switch ACLs and the link between these two nodes.
 	UnderlayFiltered Cause = "underlay_filtered"
 	// RPFilterDrop means that strict reverse path filtering drops packets that arrive on an interface other than that
@@ -196,7 +197,8 @@ const (
 	// VXLANIDMismatch means that the node's VNI differs from the rest of the cluster.
 	// Remedy: Compare `ip -d link show DEV` and align the setting (flannel: `Backend.VNI`).
 	VXLANIDMismatch Cause = "vxlan_id_mismatch"
-	// VXLANPortBlocked means that the node drops inbound tunnel packets.
+	// VXLANPortBlocked means that the tunnel's port is blocked for one node: on it or, if it counts no drop, perhaps
+	// in front of it.
 	// Remedy: Check `iptables -S INPUT`. Open UDP port 8472 (flannel, Cilium) or 4789 (Calico).
 	VXLANPortBlocked Cause = "vxlan_port_blocked"
 	// VXLANBlocked means that the tunnel's port is filtered between all nodes: every hop on the nodes is ok, and no

@@ -33,12 +33,8 @@ func (c *Candidate) Render() message.Text {
 	if c.Claims != nil {
 		text.Observed = c.Claims()
 	}
-	family := [...]string{mesh.IPv4: "(IPv4 only)", mesh.IPv6: "(IPv6 only)"}[c.Family]
-	switch {
-	case c.IsOneFamily && text.Summary != "":
-		text.Summary += " " + family
-	case c.IsOneFamily:
-		text.Title += " " + family
+	if c.IsOneFamily {
+		text.Title += [...]string{mesh.IPv4: " (IPv4 only)", mesh.IPv6: " (IPv6 only)"}[c.Family]
 	}
 	place := cmp.Or(c.Location.Culprit, "any node")
 	if nodes := c.Location.Nodes; c.Location.Culprit == "" && len(nodes) > 0 {

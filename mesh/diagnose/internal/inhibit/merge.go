@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
@@ -238,9 +237,6 @@ func mergeGroup(members []*finding.Candidate, key finding.Key) {
 	first.Key, first.Nodes, first.Location.Nodes, first.Location.Culprit = key, nodes, nodes, ""
 	first.Message = func() message.Text {
 		text := ofFirst()
-		if text.Summary != "" {
-			text.Title, text.Summary = strings.TrimSuffix(text.Summary, "."), ""
-		}
 		text.Title += fmt.Sprintf(" (+%d nodes)", len(nodes)-1)
 		text.Detail = message.Join(fmt.Sprintf("%d nodes have the same fault (%s); the evidence is that of the first.",
 			len(nodes), causes.Enumerate(nodes)), text.Detail)

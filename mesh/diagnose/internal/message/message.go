@@ -17,8 +17,6 @@ import (
 type Text struct {
 	// Title has at most twelve words and no final period. Detail says what was observed, and Remediation what to do.
 	Title, Detail, Remediation string
-	// Summary replaces these three in a text that is not yet divided into them.
-	Summary string
 	// Check has commands that show more, separated by semicolons.
 	Check    string
 	Possible []Possible
@@ -28,7 +26,8 @@ type Text struct {
 
 // Possible is a cause that nothing proves or rules out.
 type Possible struct {
-	// Text is a noun phrase, such as "a firewall rule on node3", and Check the command that decides it.
+	// Text is a noun phrase, such as "a firewall rule on node3", and Check the command that decides it, if
+	// that is not the finding's own.
 	Text, Check string
 	// Cause may be empty.
 	Cause causes.Cause
@@ -38,7 +37,7 @@ type Possible struct {
 }
 
 // String returns the summary.
-func (t Text) String() string { return cmp.Or(t.Summary, Join(t.Title+".", t.Detail, t.Remediation)) }
+func (t Text) String() string { return Join(t.Title+".", t.Detail, t.Remediation) }
 
 // Join joins the sentences that are not empty.
 func Join(sentences ...string) string {
@@ -61,16 +60,14 @@ func (t Text) Or(other Text) Text {
 	}
 	return Text{
 		Title: cmp.Or(t.Title, other.Title), Detail: cmp.Or(t.Detail, other.Detail),
-		Remediation: cmp.Or(t.Remediation, other.Remediation), Summary: cmp.Or(t.Summary, other.Summary),
-		Check: cmp.Or(t.Check, other.Check), Possible: t.Possible,
+		Remediation: cmp.Or(t.Remediation, other.Remediation), Check: cmp.Or(t.Check, other.Check),
+		Possible: t.Possible,
 	}
 }
 
 // Map applies a function to all parts.
 func (t Text) Map(f func(string) string) Text {
-	out := Text{
-		Title: f(t.Title), Detail: f(t.Detail), Remediation: f(t.Remediation), Summary: f(t.Summary), Check: f(t.Check),
-	}
+	out := Text{Title: f(t.Title), Detail: f(t.Detail), Remediation: f(t.Remediation), Check: f(t.Check)}
 	for _, p := range t.Possible {
 		p.Text, p.Check = f(p.Text), f(p.Check)
 		out.Possible = append(out.Possible, p)
@@ -86,16 +83,12 @@ func (t Text) Render(isPlainHosts bool, arg func(name string) string) Text {
 // Complete adds the possible causes of a rendered text to its detail, and their commands to its own. place says where
 // to run the commands that name none, such as "on node3".
 func (t Text) Complete(place string) Text {
-	if t.Summary != "" {
-		t.Title, t.Detail, _ = strings.Cut(t.Summary+" ", ". ")
-		t.Detail, t.Remediation, t.Summary = strings.TrimSpace(t.Detail), "", ""
-	}
 	var names []string
 	checks := []string{t.Check}
 	t.Possible = slices.Clone(t.Possible)
 	for i, p := range t.Possible {
 		names, checks = append(names, p.Text), append(checks, p.Check)
-		t.Possible[i].Check = joinChecks(place, p.Check)
+		t.Possible[i].Check = joinChecks(place, cmp.Or(p.Check, t.Check))
 	}
 	if len(names) > 0 {
 		t.Detail = Join(t.Detail, "Likely causes include "+List(names)+".")

@@ -43,8 +43,9 @@ var answeredBy = map[string]string{
 	walk.SourcePod: walk.IntoNode, walk.OuterRoute: walk.Arrival, walk.Delivery: walk.DestinationPod,
 }
 
-// bracket places the loss by the best observation: a drop that the node counts or reports, a look-up that fails, or
-// the receipts, which show only that the packets are lost somewhere. Look-ups that succeed narrow nothing.
+// bracket places the loss by the best observation: a drop that the node counts or reports, a look-up that fails,
+// another proven cause, or the receipts, which show only that the packets are lost somewhere. Look-ups that succeed
+// narrow nothing.
 func (d *Diagnosis) bracket(f *followed) bracket {
 	before := walk.Unknown
 	if d.counted != "" {
@@ -60,6 +61,15 @@ func (d *Diagnosis) bracket(f *followed) bracket {
 		})
 		return b
 	}
+	if b, ok := span(f.hops, walk.Unknown, d.isCauseAt); ok && d.Proof == causes.Shown && d.Lost != locate.Unclear &&
+		d.Kind != causes.AddressConflict && f.broken == nil { // packets for a taken address get to another machine
+		return b
+	}
+	return d.bracketByReceipts(f)
+}
+
+// bracketByReceipts is the whole walk, up to a tunnel that receives nothing; no hop if the direction is unknown.
+func (d *Diagnosis) bracketByReceipts(f *followed) bracket {
 	isIdle := f.to == d.Node && d.Shape == locate.ShapeOverlay && d.isTunnelIdle(d.Node)
 	b, _ := span(f.hops, walk.Unknown, func(h *walk.Hop) bool {
 		return d.Lost != locate.Unclear && !(isIdle && h.Layer()&walk.Inbound&^walk.Input != 0)
@@ -67,10 +77,12 @@ func (d *Diagnosis) bracket(f *followed) bracket {
 	return b
 }
 
-// isDroppedAt reports whether the result places a drop on a hop.
-func (d *Diagnosis) isDroppedAt(h *walk.Hop) bool {
-	return d.isDrop && h.Layer()&d.layer() != 0 && (d.Culprit == none || h.Node == d.Name(d.Culprit))
+// isCauseAt reports whether the cause may lie on a hop.
+func (d *Diagnosis) isCauseAt(h *walk.Hop) bool {
+	return h.Layer()&d.layer() != 0 && (d.Culprit == none || h.Name == walk.Fabric || h.Node == d.Name(d.Culprit))
 }
+
+func (d *Diagnosis) isDroppedAt(h *walk.Hop) bool { return d.isDrop && d.isCauseAt(h) }
 
 // isProven reports whether a broken hop stops the packets. Another routing table or a translated tunnel address may be
 // intended, and failing host paths say nothing of the place.

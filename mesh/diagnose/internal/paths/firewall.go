@@ -208,8 +208,10 @@ func (in *Input) drop() (v *Result) {
 	for _, n := range in.suspects() {
 		inbound, outbound := in.directionsAt(n)
 		if !in.isEnd(n) {
-			v = cmp.Or(v, in.countedDrop(n, unsent, isIPv6, walk.Forward), in.countedDrop(n, undelivered, isIPv6,
-				walk.Forward))
+			v = cmp.Or(v, in.countedDrop(n, unsent, isIPv6, walk.Forward))
+			if isNode(in) || in.lossyTunnel(n) == nil { // else the count may be of the tunnel's own packets
+				v = cmp.Or(v, in.countedDrop(n, undelivered, isIPv6, walk.Forward))
+			}
 			continue
 		}
 		if inbound {
@@ -464,11 +466,12 @@ func withPort(v *Result, l *evidence.Link) *Result {
 // tunnelPortDrops looks for a suspect that drops the packets of its tunnel. Between two nodes, these carry the
 // requests and replies of both hosts to the other's pods.
 func tunnelPortDrops(in *Input) *Result {
-	if in.Network == "host" || in.Scope == locate.ScopePair && min(in.Cells.Bad[hp][0], in.Cells.Bad[hp][1]) == 0 {
+	if in.Network == "host" {
 		return nil
 	}
+	losesAll := isNode(in) || min(in.Cells.Bad[hp][locate.Out], in.Cells.Bad[hp][locate.In]) > 0
 	for _, n := range in.suspects() {
-		if l := in.lossyTunnel(n); l != nil {
+		if l := in.lossyTunnel(n); l != nil && (losesAll || in.isTunnelIdle(n)) {
 			if v := in.portDrop(n, l); v != nil {
 				v.isOfNode = in.isTunnelIdle(n)
 				return withPort(v, l)

@@ -12,7 +12,6 @@ import (
 	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
-	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe"
@@ -22,7 +21,7 @@ import (
 // text renders the message of the rule, or that of the pattern if the rule has none.
 func (d *Diagnosis) text() message.Text {
 	template := d.rule.Template(d.Scope)
-	if template.Title+template.Summary == "" {
+	if template.Title == "" {
 		if template = d.pattern.Template(d.Scope); d.Proof == causes.Shown { // a filter on the culprit
 			template.Remediation = findRule
 			template.Possible = slices.DeleteFunc(slices.Clone(template.Possible), func(p message.Possible) bool {
@@ -32,9 +31,6 @@ func (d *Diagnosis) text() message.Text {
 	}
 	template.Possible = d.possible(template.Possible)
 	text := template.Map(d.inFamily).Render(d.isPlainHosts, func(name string) string { return arguments[name](d) })
-	if text.Summary != "" {
-		text.Summary = message.Join(text.Summary, d.absentWords())
-	}
 	text.Detail = message.Join(text.Detail, d.absentWords())
 	if by := d.policies.perhaps(); by != "" {
 		text.Possible = append(text.Possible, message.Possible{Text: by, Cause: causes.NetworkPolicy, At: podPolicy.At,
@@ -95,7 +91,6 @@ var arguments = map[string]func(*Diagnosis) string{
 	"second":     func(d *Diagnosis) string { return d.Name(max(d.Peer, d.B)) },
 	"hopNode":    (*Diagnosis).hopNode,
 	"groups":     func(d *Diagnosis) string { return d.parts(d.Groups) },
-	"peers":      func(d *Diagnosis) string { return cmp.Or(d.Names(d.somePeers()), "other nodes") },
 	"otherNodes": func(d *Diagnosis) string { return choose(d.somePeers() != nil, "some nodes", "other nodes") },
 
 	// Places, such as "to and from node3" and " on node3". A title takes scope, which lists no groups.
@@ -109,12 +104,8 @@ var arguments = map[string]func(*Diagnosis) string{
 
 	// Other observations.
 	"probably": func(d *Diagnosis) string { return choose(d.Proof < causes.Answered, "probably ", "") },
-	"packets": func(d *Diagnosis) string {
-		return choose(d.Class == locate.TCPOnly, "New connections", "Packets")
-	},
-	"network": func(d *Diagnosis) string {
-		return choose(d.Network == "pod", "The pod network", "The network")
-	},
+	"packets":  func(d *Diagnosis) string { return choose(d.Class == locate.TCPOnly, "New connections", "Packets") },
+	"network":  func(d *Diagnosis) string { return choose(d.Network == "pod", "The pod network", "The network") },
 	"discovery": func(d *Diagnosis) string {
 		return choose(d.isDiscovered(), " Path MTU discovery handles this, and large transfers succeed.", "")
 	},
@@ -325,7 +316,7 @@ func (d *Diagnosis) passingProbes() string {
 			names = append(names, name)
 		}
 	}
-	return choose(names == nil, "", "On the same paths, "+message.List(names)+" pass.")
+	return choose(names == nil, "", " On the same paths, "+message.List(names)+" pass.")
 }
 
 // signOfLife says what shows that the kernel of a hung agent is running.
@@ -457,12 +448,10 @@ var inIPv6 = strings.NewReplacer(
 	"gobgp global rib", "gobgp global rib -a ipv6",
 	"net.ipv4.icmp_echo_ignore_all", "net.ipv6.icmp.echo_ignore_all",
 	"arping -D -I {device} {address}", "ndisc6 {address} {device}",
-	"arping -D the address", "ndisc6 the address",
 	"port security, ARP inspection", "rules against ICMPv6, port security, ND inspection",
 	"clear ARP", "clear the neighbour entries",
 	"ARP", "NDP",
 	"DHCP option 121", "router advertisements",
-	"DHCP server", "DHCPv6 server",
 	"ICMP fragmentation-needed", "ICMPv6 packet-too-big",
 	"ICMP type 3 code 4", "ICMPv6 type 2",
 )
@@ -472,7 +461,7 @@ func (in *Input) inFamily(text string) string {
 	return choose(in.Stats.Family == mesh.IPv6, inIPv6.Replace(text), text)
 }
 
-// showAnnounced is that command on healthy nodes.
+// showAnnounced returns the command that shows what the routing daemon of healthy nodes announces.
 func (d *Diagnosis) showAnnounced() (command string) {
 	for _, m := range d.Healthy {
 		if command = d.Announced(d.Host(m)); command != "" {
@@ -482,23 +471,9 @@ func (d *Diagnosis) showAnnounced() (command string) {
 	return d.inFamily(command)
 }
 
-// tunnelKind is the kind of the device by which healthy nodes send to pods of others, "" where that is not known.
-func (in *Input) tunnelKind() string {
-	kind, _, _ := nodestate.Usual(in.Comparison, func(_ int, s *evidence.Snapshot) (string, bool) {
-		if l := s.Link(in.tunnel); l != nil {
-			return l.Kind, true
-		}
-		return "", false
-	})
-	return kind
-}
-
-// areEndsRouted reports whether the next hops of routes are the other ends of tunnels of a kind.
-func areEndsRouted(kind string) bool { return slices.Contains([]string{"ipip", "sit", "gre"}, kind) }
-
 // showTunnelEnds is the command that shows the other ends of a tunnel.
 func (d *Diagnosis) showTunnelEnds() string {
-	if areEndsRouted(d.tunnelKind()) {
+	if slices.Contains([]string{"ipip", "sit", "gre"}, d.linkKind(d.tunnel)) { // next hops are their ends
 		return "ip route show dev " + d.Args.Device
 	}
 	return "bridge fdb show dev " + d.Args.Device

@@ -136,6 +136,7 @@ func likely(list ...message.Possible) []message.Possible { return list }
 
 const (
 	checkCandidates = "Check these, starting with what changed last."
+	onePort         = "Other ports were not probed."
 
 	checkFilter = "iptables -S; nft list ruleset"
 	checkInput  = "iptables -S INPUT; nft list ruleset"
@@ -263,7 +264,7 @@ var (
 
 	hostIngressBlocked = Rule{Kind: causes.PortBlocked, Title: "{connections} to {node} are blocked",
 		Cluster: message.Text{Title: "Connections to the nodes' own addresses fail everywhere"},
-		Detail:  "{observed} {passingProbes}", Possible: likely(hostFirewall, networkFilter, wrongRoute, silentHosts)}
+		Detail:  "{observed}{passingProbes}", Possible: likely(hostFirewall, networkFilter, wrongRoute, silentHosts)}
 	hostEgressBlocked = Rule{Kind: causes.PortBlocked, Title: "{connections} from {node} are blocked",
 		Possible: likely(peerFirewalls, networkFilter, hostFirewall)}
 	hostRejects = Rule{Kind: causes.PortBlocked, Cause: causes.HostFirewallReject, At: walk.Input,
@@ -272,15 +273,15 @@ var (
 		Remediation: "Find the rule that rejects them, and accept the cluster's traffic ahead of it.",
 		Check:       checkInput}
 	agentPortBlocked = Rule{Kind: causes.PortBlocked, Cause: causes.AgentPortBlocked, At: anyFilter,
-		Title: "The agents' port is {probably}blocked {scope}", Detail: "{observed} {passingProbes}",
+		Title: "The agents' port is {probably}blocked {scope}", Detail: "{observed}{passingProbes} " + onePort,
 		Remediation: "Allow the agents' port, UDP and TCP, between all nodes.", Check: checkFilter,
 		Possible: likely(hostFirewall, networkFilter)}
 	udpFiltered = Rule{Kind: causes.ProtocolBlocked, Cause: causes.UDPFiltered, At: anyFilter,
-		Title: "UDP {scope} is {probably}filtered", Detail: "{observed} {passingProbes}",
+		Title: "UDP {scope} is {probably}filtered", Detail: "{observed}{passingProbes} " + onePort,
 		Remediation: "Find what filters or redirects UDP.", Check: checkFilter,
 		Possible: likely(hostFirewall, networkFilter, masquerading)}
 	tcpFiltered = Rule{Kind: causes.ProtocolBlocked, Cause: causes.TCPFiltered, At: anyFilter,
-		Title: "TCP {scope} is {probably}filtered", Detail: "{observed} {passingProbes}",
+		Title: "TCP {scope} is {probably}filtered", Detail: "{observed}{passingProbes} " + onePort,
 		Remediation: "Find what filters or redirects TCP.", Check: checkFilter,
 		Possible: likely(hostFirewall, networkFilter, masquerading, offloads)}
 	pingFiltered = Rule{Kind: causes.ProtocolBlocked, Title: "Pings {scope} are filtered or ignored",
@@ -308,10 +309,10 @@ var (
 	agentStalls = Rule{Kind: causes.AgentUnhealthy, Cause: causes.ProcessHung, Check: checkAgents,
 		Title: "The agent of {node} accepts connections but does not answer", Remediation: agentHung.Remediation}
 	agentRefuses = Rule{Kind: causes.AgentUnhealthy, Title: "TCP connections to the agent of {node} are refused",
-		Detail:   "{observed} {passingProbes}",
+		Detail:   "{observed}{passingProbes}",
 		Possible: likely(hostFirewall, message.Possible{Text: "an agent that has stopped listening", Check: "ss -ltn"})}
 	answeredByOther = Rule{Kind: causes.AgentUnhealthy, Title: "TCP connections {scope} are not answered by agents",
-		Detail: "{observed} Something accepts them. {passingProbes}", Remediation: "Exclude the agents' port from it.",
+		Detail: "{observed} Something accepts them.{passingProbes}", Remediation: "Exclude the agents' port from it.",
 		Possible: likely(serviceMesh, message.Possible{Text: "a NAT rule for the agents' port", Check: checkNAT})}
 
 	highLatency = Rule{Kind: causes.HighLatency, Title: "Round trips {scope} are slow",

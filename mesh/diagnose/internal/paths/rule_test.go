@@ -35,13 +35,13 @@ func TestRulesAreWhole(t *testing.T) {
 	walkRules := 0
 	for _, r := range slices.Concat(append(tables, patterns)...) {
 		if r.Eval == nil {
-			t.Fatalf("%s %q: no Eval", r.Cause, r.Text)
+			t.Fatalf("%s %q: no Eval", r.Cause, r.Title)
 		}
 		if r.Symptoms == 0 {
-			t.Errorf("%s %q: it applies to no symptom", r.Cause, r.Text)
+			t.Errorf("%s %q: it applies to no symptom", r.Cause, r.Title)
 		}
 		if strings.Contains(runtime.FuncForPC(reflect.ValueOf(r.Eval).Pointer()).Name(), "brokenAt.by") {
-			if walkRules++; r.Text+r.Title == "" {
+			if walkRules++; r.Title == "" {
 				t.Errorf("%s: a broken hop without a text", r.Cause)
 			}
 		}

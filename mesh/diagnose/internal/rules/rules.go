@@ -3,7 +3,6 @@
 package rules
 
 import (
-	"cmp"
 	"iter"
 	"time"
 
@@ -34,8 +33,6 @@ type Rule[In, Out any] struct {
 	Title, Detail, Remediation, Check string
 	Possible                          []message.Possible
 	Pair, Cluster                     message.Text
-	// Text, PairText and ClusterText are the summaries of a rule that has no title yet.
-	Text, PairText, ClusterText string
 	// Counters are added to the evidence if they grow at the blamed node.
 	Counters []evidence.Counter
 	// Intermittent causes hit some packets and spare others, so that their paths fail in changing ways.
@@ -66,15 +63,12 @@ func Matches[In, Out any](symptoms Symptoms, in In, tables ...[]Rule[In, Out]) i
 // Template returns the rule's template for a finding of a scope.
 func (r *Rule[In, Out]) Template(scope locate.Scope) message.Text {
 	text := message.Text{
-		Title: r.Title, Detail: r.Detail, Remediation: r.Remediation, Summary: r.Text, Check: r.Check,
-		Possible: r.Possible,
+		Title: r.Title, Detail: r.Detail, Remediation: r.Remediation, Check: r.Check, Possible: r.Possible,
 	}
 	switch scope {
 	case locate.ScopePair:
-		text.Summary = cmp.Or(r.PairText, r.Text)
 		return r.Pair.Or(text)
 	case locate.ScopeCluster:
-		text.Summary = cmp.Or(r.ClusterText, r.Text)
 		return r.Cluster.Or(text)
 	}
 	return text
