@@ -2,6 +2,8 @@ package diagnose
 
 import (
 	"context"
+	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"regexp"
 	"slices"
@@ -23,17 +25,25 @@ type lossyWorld struct {
 	mu sync.Mutex
 	// isLost decides the fate of one request; nil while all are answered.
 	isLost func(at place, name string) bool
-	random *rand.Rand
+	seed   uint64
+	// streams keep a world repeatable, in whatever order its goroutines run.
+	streams map[string]*rand.Rand
 }
 
-// inLossyWorld plays a scenario in several worlds of five nodes, which returns whether all went as it should. Agents
-// choose their schedule at random, so a few worlds may go wrong by chance.
+// random returns the next number from 0 to 1 for a purpose of an agent.
+func (w *lossyWorld) random(at place, purpose string) float64 {
+	key := fmt.Sprint(at, purpose)
+	if w.streams[key] == nil {
+		w.streams[key] = rand.New(rand.NewPCG(w.seed, uint64(crc32.ChecksumIEEE([]byte(key)))))
+	}
+	return w.streams[key].Float64()
+}
+
+// inLossyWorld plays a scenario in several worlds of five nodes, which returns whether all went as it should.
 func inLossyWorld(t *testing.T, name string, play func(w *lossyWorld) bool) {
-	const runs, byChance = 7, 2
-	var wrong [][]string
-	for seed := range uint64(runs) {
+	for seed := range uint64(7) {
 		synctest.Test(t, func(t *testing.T) {
-			w := &lossyWorld{world: newWorld(t, 5, nil), random: rand.New(rand.NewPCG(seed, 3))}
+			w := &lossyWorld{world: newWorld(t, 5, nil), seed: seed, streams: map[string]*rand.Rand{}}
 			w.services, w.asked = true, onePod
 			w.start()
 			ctx, stop := context.WithCancel(t.Context())
@@ -53,17 +63,14 @@ func inLossyWorld(t *testing.T, name string, play func(w *lossyWorld) bool) {
 			time.Sleep(time.Minute) // fills the windows
 			w.wait(3 * time.Second)
 			if !play(w) {
-				wrong = append(wrong, w.titles())
+				t.Errorf("%s, seed %d: the findings were %q", name, seed, w.titles())
 			}
 		})
-	}
-	if len(wrong) > byChance {
-		t.Errorf("%s: %d of %d runs went wrong, with the findings %q", name, len(wrong), runs, wrong)
 	}
 }
 
 func (w *lossyWorld) watch(at place) *service.Watch {
-	watch := service.New(service.Config{Prober: func(ctx context.Context, t service.Target) service.Result {
+	prober := func(ctx context.Context, t service.Target) service.Result {
 		w.mu.Lock()
 		isLost := w.isLost != nil && w.isLost(at, t.Name)
 		w.mu.Unlock()
@@ -79,7 +86,10 @@ func (w *lossyWorld) watch(at place) *service.Watch {
 		case <-ctx.Done():
 		}
 		return service.Result{State: probe.Failing, Code: probe.CodeTimeout, Detail: "no answer in time"}
-	}})
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	watch := service.New(service.Config{Prober: prober, Offset: w.random(at, "offset")})
 	var targets []service.Target
 	for _, s := range w.asked {
 		targets = append(targets, service.Target{Name: s.Name, Kind: s.Kind, Address: s.Address})
@@ -96,7 +106,7 @@ func (w *lossyWorld) lose(isLost func(at place, name string) bool) {
 
 // loseShare loses a share of all agents' requests to the targets whose names contain a part.
 func (w *lossyWorld) loseShare(part string, share float64) {
-	w.lose(func(_ place, name string) bool { return strings.Contains(name, part) && w.random.Float64() < share })
+	w.lose(func(at place, name string) bool { return strings.Contains(name, part) && w.random(at, name) < share })
 }
 
 // wait holds a round each second. It returns the last findings, and when the first one opened; 0 for never.
@@ -181,7 +191,7 @@ func TestServices_HarmlessLossIsNoFinding(t *testing.T) {
 				}
 				return 0
 			}})
-			w.lose(func(at place, _ string) bool { return thirdNode(at) && w.random.IntN(2) == 0 })
+			w.lose(func(at place, name string) bool { return thirdNode(at) && w.random(at, name) < 0.5 })
 			w.wait(30 * time.Second)
 			w.lose(nil)
 			w.wait(5 * time.Second)

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"math/rand/v2"
@@ -23,6 +24,9 @@ type Config struct {
 	Allow []netip.Prefix
 	// Prober replaces Probe in tests. It must return soon after ctx ends.
 	Prober func(ctx context.Context, t Target) Result
+	// Offset is the share of the interval after which the first target is probed. By default it is random, so that
+	// agents do not probe together.
+	Offset float64
 }
 
 // Watch probes a set of targets for as long as Run runs, each on its own beat within the interval.
@@ -48,7 +52,7 @@ type Watch struct {
 
 // New returns a Watch without targets; it does nothing before Run.
 func New(c Config) *Watch {
-	w := &Watch{prober: c.Prober, width: c.Width, interval: c.Interval, begin: rand.Float64(),
+	w := &Watch{prober: c.Prober, width: c.Width, interval: c.Interval, begin: cmp.Or(c.Offset, rand.Float64()),
 		changed: make(chan struct{}, 1), kick: make(chan struct{}, 1)}
 	if w.prober == nil {
 		w.prober = func(ctx context.Context, t Target) Result {
