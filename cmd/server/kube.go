@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -102,16 +101,11 @@ func (k *kubernetes) apply(c *api.Config) {
 // addrs are the addresses of an agent's pod. While the API server does not answer nobody knows: the
 // pod may have got another one meanwhile.
 func (k *kubernetes) addrs(name string) (out []netip.Addr) {
-	pods, err := k.cluster.Pods()
-	if err != nil || k.cluster.PodsStale(time.Now()) != nil {
+	pod, isListed := k.cluster.Pod(name)
+	if !isListed || k.cluster.PodsStale(time.Now()) != nil {
 		return nil
 	}
-	byName := func(p kube.Pod, name string) int { return strings.Compare(p.Name, name) }
-	i, known := slices.BinarySearchFunc(pods, name, byName)
-	if !known {
-		return nil
-	}
-	for _, addr := range pods[i].Addrs {
+	for _, addr := range pod.Addrs {
 		if addr.IsValid() {
 			out = append(out, addr)
 		}

@@ -17,17 +17,23 @@ type pastPods struct {
 	names map[string]bool
 	held  map[mesh.Key]bool // by the pods that are listed
 	past  map[string]time.Time
+	// followed is when the whole list was last asked for.
+	followed time.Time
 }
 
 const (
 	// rememberPast is how long a pod that is gone is remembered, maxPast how many are at most.
 	rememberPast = 24 * time.Hour
 	maxPast      = 2 * mesh.MaxMembers
+	// followPause is how often the messages of listed pods have the whole list read. In a rolling update of 5,000 nodes
+	// it changes a hundred times a second, and each reading would hold up all messages.
+	followPause = 5 * time.Second
 )
 
 // podLister is the part of kube.Cluster that pastPods asks.
 type podLister interface {
 	Pods() ([]kube.Pod, error)
+	Pod(name string) (kube.Pod, bool)
 	PodsStale(now time.Time) error
 }
 
@@ -35,6 +41,9 @@ type podLister interface {
 func (p *pastPods) gone(from podLister) func(name string, at mesh.Key) bool {
 	return func(name string, at mesh.Key) bool {
 		now := time.Now()
+		if _, isListed := from.Pod(name); isListed && !p.note(name, now) {
+			return false
+		}
 		pods, err := from.Pods()
 		if err != nil || from.PodsStale(now) != nil {
 			return false
@@ -45,6 +54,18 @@ func (p *pastPods) gone(from podLister) func(name string, at mesh.Key) bool {
 		_, gone := p.past[name]
 		return gone || !p.names[name] && p.held[at]
 	}
+}
+
+// note remembers that a pod is listed, and reports whether it is time to read the whole list.
+func (p *pastPods) note(name string, now time.Time) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.names == nil || now.Sub(p.followed) >= followPause {
+		p.followed = now
+		return true
+	}
+	p.names[name] = true
+	return false
 }
 
 func (p *pastPods) follow(pods []kube.Pod, now time.Time) {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -12,6 +13,13 @@ type podList []kube.Pod
 
 func (l *podList) Pods() ([]kube.Pod, error) { return *l, nil }
 func (*podList) PodsStale(time.Time) error   { return nil }
+
+func (l *podList) Pod(name string) (kube.Pod, bool) {
+	if i := slices.IndexFunc(*l, func(p kube.Pod) bool { return p.Name == name }); i >= 0 {
+		return (*l)[i], true
+	}
+	return kube.Pod{}, false
+}
 
 // TestThePodsOfThePast asks who may still speak for a node after its pod was replaced.
 func TestThePodsOfThePast(t *testing.T) {
@@ -31,5 +39,10 @@ func TestThePodsOfThePast(t *testing.T) {
 	*list = podList{{Name: "agent-c", Key: node2}}
 	if !gone("agent-b", node1) {
 		t.Error("a pod that is listed no more is not gone")
+	}
+	*list = podList{{Name: "agent-d", Key: node1}}
+	wasGone := gone("agent-d", node1)
+	if *list = nil; wasGone || !gone("agent-d", node1) {
+		t.Error("a pod that came and went between two readings of the list is misjudged")
 	}
 }

@@ -100,9 +100,22 @@ func (c *Cluster) Changed() <-chan struct{} { return c.changed }
 // Pods lists the agents' pods by name; callers share the list and must not change it. An error
 // means that the API server never told: nobody knows.
 func (c *Cluster) Pods() ([]Pod, error) {
-	f, nodes := c.pods, c.nodes
 	c.listMu.Lock()
 	defer c.listMu.Unlock()
+	list, err := c.changedPods()
+	if err != nil {
+		return nil, err
+	}
+	if list != nil { // sorted without the locks of the feeds, for which every message of an agent waits
+		slices.SortFunc(list, func(a, b Pod) int { return strings.Compare(a.Name, b.Name) })
+		c.list = list
+	}
+	return c.list, nil
+}
+
+// changedPods returns the pods in any order, or nil if c.list is current. The caller holds listMu.
+func (c *Cluster) changedPods() ([]Pod, error) {
+	f, nodes := c.pods, c.nodes
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err := f.unlisted(); err != nil {
@@ -111,17 +124,25 @@ func (c *Cluster) Pods() ([]Pod, error) {
 	nodes.mu.Lock()
 	defer nodes.mu.Unlock()
 	now := basis{pods: f.version, nodes: nodes.names, proven: nodes.listed && nodes.failed == nil}
-	if c.basis != now || c.list == nil {
-		list := make([]Pod, 0, len(f.items))
-		for _, p := range f.items {
-			_, exists := nodes.items[p.Node]
-			p.Orphan = now.proven && !exists && p.Node != ""
-			list = append(list, p)
-		}
-		slices.SortFunc(list, func(a, b Pod) int { return strings.Compare(a.Name, b.Name) })
-		c.list, c.basis = list, now
+	if c.basis == now && c.list != nil {
+		return nil, nil
 	}
-	return c.list, nil
+	c.basis = now
+	list := make([]Pod, 0, len(f.items))
+	for _, p := range f.items {
+		_, exists := nodes.items[p.Node]
+		p.Orphan = now.proven && !exists && p.Node != ""
+		list = append(list, p)
+	}
+	return list, nil
+}
+
+// Pod returns one of the agents' pods, with Orphan unset. Unlike Pods, it stays cheap while pods change.
+func (c *Cluster) Pod(name string) (p Pod, isListed bool) {
+	c.pods.mu.Lock()
+	defer c.pods.mu.Unlock()
+	p, isListed = c.pods.items[name]
+	return p, isListed
 }
 
 // PodsStale says since when and why the list of pods is not current; nil while it is, and while

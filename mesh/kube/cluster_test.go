@@ -73,6 +73,12 @@ func TestPodsAndNodesAreFollowed(t *testing.T) {
 		testNode("node1", "z1", corev1.ConditionTrue))
 	c := followed(t, client)
 	eventually(t, "both pods", func() bool { return names(c) == "a1 node1/pod, h1 node1/host" })
+	if p, isListed := c.Pod("h1"); !isListed || p.Key.String() != "node1/host" {
+		t.Errorf("Pod(h1) = %+v, %v", p, isListed)
+	}
+	if _, isListed := c.Pod("h2"); isListed {
+		t.Error("a pod that does not exist is listed")
+	}
 	eventually(t, "the node", func() bool {
 		nodes, current, err := c.Nodes()
 		return err == nil && current && len(nodes) == 1 && nodes["node1"].Zone == "z1" && !nodes["node1"].NotReady &&
