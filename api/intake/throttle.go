@@ -10,16 +10,19 @@ import (
 const (
 	// lateAfter is the wait from which a message counts as late, tooLateAfter that from which a server that is behind
 	// refuses it: the backlog must go before agents time out.
-	lateAfter, tooLateAfter = 100 * time.Millisecond, time.Second
+	lateAfter, tooLateAfter = 500 * time.Millisecond, 1500 * time.Millisecond
 	// throttleWindow is how often the rate is adjusted. The server is behind when most messages were late in
 	// behindAfter windows in a row; one alone may be a pause of the process.
 	throttleWindow = time.Second
 	behindAfter    = 2
 	// The rate falls by slowDown when the server gets behind, and again after each slowDownPause windows: agents follow
 	// only from their next answer on. Else it rises by speedUp, which is a part of mesh.UpdateRate.
-	slowDown, slowDownPause, speedUp = 0.7, 5, 0.015
-	// leastRate leaves small meshes their pace: it is not their messages that keep a server busy.
-	leastRate = 100
+	slowDown, slowDownPause, speedUp = 0.7, 5, 0.025
+	// leastRate is as far as a slower pace helps. Below it updates only get longer, since the changes remain, and those
+	// of 5,000 nodes would outlast the session that they are signed for.
+	leastRate = mesh.UpdateRate / 4
+	// leastAdmitted is how many messages of a window are read however late: small meshes are never refused.
+	leastAdmitted = 100
 )
 
 // throttle finds the rate of rows and updates that the server keeps up with, from how long they wait. Any goroutine may
@@ -44,7 +47,7 @@ func (t *throttle) admit(now time.Time, waited time.Duration) bool {
 	t.adjust(now)
 	most := t.rate
 	if waited >= tooLateAfter {
-		most = leastRate
+		most = leastAdmitted
 	}
 	if t.lateWindows >= behindAfter && float64(t.admitted) >= most*throttleWindow.Seconds() {
 		return false
