@@ -191,7 +191,11 @@ func appendChanges(dst []byte, changes []Change, index *Index) []byte {
 }
 
 func (u *Update) readChanges(r *reader, index *Index) {
-	u.Changes = readSorted(r, MaxDests, index, (*Change).dest)
+	if u.IsFull() {
+		u.Changes = readSorted(r, MaxDests, index, (*Change).dest)
+	} else {
+		u.Changes, _ = readDestIDs(r, MaxDests, index, (*Change).dest)
+	}
 	values := r.take(rowPlanes * len(u.Changes))
 	if r.err != nil {
 		return

@@ -92,7 +92,7 @@ func TestUpdate_KeepsItsDestinationsWhenTheRosterChanges(t *testing.T) {
 func TestDecodeUpdate_NamesWhatIsWrong(t *testing.T) {
 	codec := NewCodec()
 	for want, spoil := range map[string]func(*Update){
-		"changes: not in order":  func(u *Update) { u.Changes[1] = u.Changes[0] },
+		"changes: not in order":  func(u *Update) { u.Base, u.Changes[1] = 0, u.Changes[0] },
 		"changes: number 2":      func(u *Update) { u.Changes[2].Dest.Family = 2 },
 		"details: not in order":  func(u *Update) { u.Details = append(u.Details, u.Details...) },
 		"heard: number 1025":     func(u *Update) { u.HeardDetails = make([]DestHeardDetail, MaxDetails+1) },

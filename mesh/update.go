@@ -35,8 +35,9 @@ type Update struct {
 	// Base is the sequence number of the last update that the server acknowledged. With 0 the update is full: it
 	// replaces the row, and the paths that Changes does not list are unknown.
 	Base uint64
-	// Changes has the present value of every path that changed after Base, in the order of DestID.Compare. The values
-	// are absolute, so the update also applies to a row that is newer than Base.
+	// Changes has the present value of every path that changed after Base; of two for one path, the later counts. The
+	// values are absolute, so the update also applies to a row that is newer than Base. A full update lists each path
+	// once, in the order of DestID.Compare.
 	Changes []Change
 	// Digest is the sum of Change.Digest over the agent's whole row, with Changes applied.
 	Digest uint64

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -17,27 +16,24 @@ type Source interface {
 }
 
 // Sender makes the updates for one server, and says when they are due. It keeps the changes that the server has not
-// acknowledged, one for each column, so nothing queues up while a server is away. One update is under way at a time:
-// Next is followed by Acked or Failed. It belongs to one goroutine.
+// acknowledged, until a full update is cheaper, so nothing queues up while a server is away. One update is under way at
+// a time: Next is followed by Acked or Failed. It belongs to one goroutine.
 type Sender struct {
 	schedule
 	// base is the last update that the server acknowledged since the last full one was made, else 0.
 	base uint64
 	// needsFull says that the next update is a full one. Changes are not kept meanwhile.
 	needsFull bool
-	// pending are the changes since the last update was made, and those of updates that failed.
-	pending  map[mesh.DestID]mesh.Change
-	totals   totals
-	outcomes []timedOutcome
+	// pending are the changes of updates that failed and those since the last was made, oldest first.
+	pending []mesh.Change
+	totals  totals
+	// outcomes have, in place of their age, how long after created they ended.
+	outcomes []mesh.Outcome
+	created  time.Time
 	details  int // as many as the server allows
 	// underWay is the number of the update that is not answered yet, 0 for none; carried are its changes.
 	underWay uint64
 	carried  []mesh.Change
-}
-
-type timedOutcome struct {
-	mesh.Outcome
-	at time.Time
 }
 
 // totals are sums over all columns of a row.
@@ -64,7 +60,7 @@ func (t *totals) add(c mesh.Change, sign int) {
 // NewSender returns the sender of the agent with an ID to a server that knows nothing of it, in a mesh of so many
 // nodes.
 func NewSender(now time.Time, id uint64, nodes int) *Sender {
-	return &Sender{schedule: newSchedule(now, id, nodes), needsFull: true,
+	return &Sender{schedule: newSchedule(now, id, nodes), needsFull: true, created: now,
 		details: mesh.DetailsFor(mesh.Networks * nodes)}
 }
 
@@ -78,7 +74,7 @@ func (s *Sender) Change(now time.Time, old, current mesh.Change) {
 	}
 	s.totals.add(old, -1)
 	s.totals.add(current, +1)
-	s.keep(current)
+	s.pending = append(s.pending, current)
 	if len(s.pending) > max(manyChanges, s.totals.columns/2) {
 		s.StartOver()
 	}
@@ -90,19 +86,13 @@ const manyChanges = 1024
 // StartOver makes the next update a full one.
 func (s *Sender) StartOver() { s.needsFull, s.pending, s.carried = true, nil, nil }
 
-func (s *Sender) keep(c mesh.Change) {
-	if s.pending == nil {
-		s.pending = map[mesh.DestID]mesh.Change{}
-	}
-	s.pending[c.Dest] = c
-}
-
 // Outcome records a probe that ended at a moment, which is not before that of the last one. Next sets its age.
 func (s *Sender) Outcome(at time.Time, o mesh.Outcome) {
 	if len(s.outcomes) == mesh.MaxOutcomes {
-		s.outcomes = s.outcomes[1:]
+		s.outcomes = slices.Delete(s.outcomes, 0, mesh.MaxOutcomes/4) // many at once, since the rest must move
 	}
-	s.outcomes = append(s.outcomes, timedOutcome{o, at})
+	o.Age = at.Sub(s.created)
+	s.outcomes = append(s.outcomes, o)
 	if o.Requested {
 		s.Hurry(at)
 	}
@@ -124,16 +114,15 @@ func (s *Sender) Next(now time.Time, head mesh.Row, row Source) *mesh.Update {
 			s.totals.add(c, +1)
 		}
 	} else {
-		byDest := func(a, b mesh.Change) int { return a.Dest.Compare(b.Dest) }
-		u.Changes = slices.SortedFunc(maps.Values(s.pending), byDest)
-		s.carried = u.Changes
+		u.Changes, s.carried = s.pending, s.pending
 	}
 	u.Digest, u.Troubled = s.totals.digest, max(s.totals.outgoing, s.totals.incoming)
 	u.Details, u.HeardDetails = row.Details(s.details)
 	u.Outcomes = make([]mesh.Outcome, 0, len(s.outcomes))
+	elapsed := now.Sub(s.created)
 	for _, o := range s.outcomes {
-		if o.Age = max(now.Sub(o.at), 0); o.Age <= mesh.MaxOutcomeAge {
-			u.Outcomes = append(u.Outcomes, o.Outcome)
+		if o.Age = max(elapsed-o.Age, 0); o.Age <= mesh.MaxOutcomeAge {
+			u.Outcomes = append(u.Outcomes, o)
 		}
 	}
 	s.pending, s.outcomes, s.underWay = nil, s.outcomes[:0], head.Sequence
@@ -171,16 +160,12 @@ func (s *Sender) Failed(now time.Time, retryAfter time.Duration) {
 	s.end(now, retryAfter)
 }
 
-// restore makes the changes of the last update pending again, unless newer ones are.
+// restore makes the changes of the last update pending again.
 func (s *Sender) restore() {
 	if s.base == 0 {
 		s.StartOver()
 	}
-	for _, c := range s.carried {
-		if _, isNewer := s.pending[c.Dest]; !isNewer {
-			s.keep(c)
-		}
-	}
+	s.pending = slices.Concat(s.carried, s.pending)
 }
 
 // beginRow records that a row is sent in place of an update.
@@ -200,7 +185,7 @@ func (s *Sender) RowAccepted(now time.Time, nodes int) {
 // this run from the base on differs from the present one only in the changes that are pending.
 func (s *Sender) Fork() *Sender {
 	fork := *s
-	fork.pending, fork.outcomes = maps.Clone(s.pending), nil
+	fork.pending, fork.outcomes = slices.Clone(s.pending), nil
 	if fork.underWay != 0 {
 		fork.restore()
 		fork.underWay, fork.carried = 0, nil
