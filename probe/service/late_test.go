@@ -325,7 +325,7 @@ func TestADoubtAlsoConcernsWhoHasJustBeenProbed(t *testing.T) {
 
 // A probe times out after later ones were answered, and must still count after a long run of good answers.
 func TestWatch_CountsTimeoutsAmongAnswers(t *testing.T) {
-	bubble(t, Config{}, func(r *rig) {
+	bubble(t, Config{Offset: 0.25}, func(r *rig) {
 		r.SetTargets(named("a"))
 		time.Sleep(2 * time.Minute)
 		var sent atomic.Int32
