@@ -32,7 +32,7 @@ type throttle struct {
 	rate float64
 	// lateWindows counts the last windows in which most messages were late.
 	lateWindows int
-	// behind is when the server last was.
+	// behind is when the last window ended in which most messages were late.
 	behind time.Time
 	// These are of the present window.
 	began        time.Time
@@ -74,7 +74,7 @@ func (t *throttle) current() float64 {
 	return t.rate
 }
 
-// lastBehind returns when the server was last behind; the zero time if never.
+// lastBehind returns when most messages were last late; the zero time if never.
 func (t *throttle) lastBehind() time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -95,7 +95,7 @@ func (t *throttle) adjust(now time.Time) {
 	case t.lateWindows > behindAfter && (t.lateWindows-behindAfter)%slowDownPause == 0:
 		t.rate = max(slowDown*t.rate, leastRate)
 	}
-	if t.lateWindows >= behindAfter {
+	if t.lateWindows > 0 { // after a pause, too, it takes a while to hear everybody
 		t.behind = now
 	}
 	t.began, t.admitted, t.prompt, t.late = now, 0, 0, 0
