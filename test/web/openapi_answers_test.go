@@ -29,6 +29,7 @@ var elsewhere = map[string]string{
 	"POST /api/v1/agents/{name} 202":           "a disk that is full: api/store",
 	"POST /api/v1/agents/{name} 409":           "a signature of another session of the server: api",
 	"POST /api/v1/agents/{name}/row 403":       "a signature of the wrong secret, whose form is that of a report's",
+	"POST /api/v1/agents/{name}/row 429":       "an update that comes too soon: api",
 	"POST /api/v1/agents/{name}/enrol 200":     "needs tokens: api and test/kube",
 	"POST /api/v1/agents/{name}/enrol default": "404 is asked for",
 	"POST /api/v1/throughput 200":              "needs agents that measure: api and test/e2e",

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,14 +19,14 @@ type watcher struct {
 	unknown  int // readings with a path that nobody knows
 	errors   int
 	bad      map[string]int // what was wrong → number of readings
-	// expected begins the sentence of the only finding that may be seen; "" for none. It was seen in so many readings.
+	// expected is the only service that may be found broken; "" for none. That was seen in so many readings.
 	expected string
 	seen     int
 }
 
 func (w *world) watch(t *testing.T) *watcher { return w.watchFor(t, "") }
 
-// watchFor is watch where one finding is expected, by the beginning of its sentence.
+// watchFor is watch where a service is expected to fail for the whole cluster.
 func (w *world) watchFor(t *testing.T, expected string) *watcher {
 	ctx, cancel := context.WithCancel(t.Context())
 	x := &watcher{cancel: cancel, bad: map[string]int{}, expected: expected}
@@ -60,12 +61,21 @@ func (x *watcher) note(m *matrix, err error) {
 		x.unknown++
 	}
 	for _, f := range m.Findings {
-		if x.expected != "" && strings.Contains(string(f), `"summary":"`+x.expected) {
+		if x.isExpected(f) {
 			x.seen++
 			continue
 		}
 		x.bad["finding "+string(f)]++
 	}
+}
+
+func (x *watcher) isExpected(finding json.RawMessage) bool {
+	var f struct {
+		Kind, Title string
+		Location    struct{ Scope string }
+	}
+	return x.expected != "" && json.Unmarshal(finding, &f) == nil && f.Kind == "service_broken" &&
+		f.Location.Scope == "cluster" && slices.Contains(strings.Fields(f.Title), x.expected)
 }
 
 // end stops the watcher and wants nothing wrong in what it saw.
@@ -78,7 +88,7 @@ func (x *watcher) end(t *testing.T) {
 		t.Errorf("%d readings are too few to prove anything", x.readings-x.errors)
 	}
 	if x.expected != "" && x.seen == 0 {
-		t.Errorf("no finding that begins with %q", x.expected)
+		t.Errorf("no finding about the service %q", x.expected)
 	}
 	var lines []string
 	for what, n := range x.bad {
@@ -140,7 +150,7 @@ func drains(t *testing.T, w *world) {
 // apiServerAway takes the API server away for longer than watches take to notice: the network is watched on, and
 // nothing is found but that; the server says that it does not keep reports for now.
 func apiServerAway(t *testing.T, w *world) {
-	x := w.watchFor(t, "apiserver (")
+	x := w.watchFor(t, "apiserver")
 	w.API.Kill()
 	back := false
 	defer func() {

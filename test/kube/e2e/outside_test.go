@@ -72,7 +72,7 @@ func outsideIsWatched(t *testing.T, w *world) {
 	})
 	names := fault{"NamesFromOutsideAreNotResolved", func(*testing.T, *world, *cluster.Node) { stopNames() },
 		func(t *testing.T, w *world, _ *cluster.Node) { stopNames = serveNames(t, w) },
-		noPath, isOf("dns", "time"), "dns_failing", "resolves the cluster's own names, but not the one from outside"}
+		noPath, isOf("dns", "time"), "dns_failing", "DNS resolves cluster names but not external ones"}
 	t.Run(names.name, func(t *testing.T) { names.run(t, w) })
 }
 

@@ -66,7 +66,7 @@ func TestCilium(t *testing.T) {
 		{"TheTunnelsPortIsClosed", fault{"TheTunnelsPortIsClosed", closePort, mend, overlayOf, beyondTheTunnel,
 			"overlay_broken", "UDP port 8472 (vxlan) is blocked inbound"}.run},
 		{"TheTunnelsDeviceIsDown", fault{"TheTunnelsDeviceIsDown", setCilium("down"), setCilium("up"), overlayOf,
-			beyondTheTunnel, "overlay_broken", "cilium_vxlan is down, which carries"}.run},
+			beyondTheTunnel, "overlay_broken", "Overlay device cilium_vxlan is down on "}.run},
 		{"ItsMapLacksANode", mapLacksNode},
 		{"ItsOwnPolicyDeniesAPod", fault{"ItsOwnPolicyDeniesAPod", denyByCilium, admitByCilium, intoPod, nil,
 			"pod_ingress_blocked", "a policy of the CNI or of the whole cluster"}.run},

@@ -63,6 +63,7 @@ func (m *alertmanager) alerts(ctx context.Context) (string, error) {
 func (w *world) sameSentence(t *testing.T, m *alertmanager, victim string) {
 	t.Helper()
 	admin := person{w, t, w.Kubeconfig}
+	const explain = "kubectl netcheck explain"
 	places := map[string]func(ctx context.Context) (string, error){
 		"the page": func(ctx context.Context) (string, error) {
 			_, body, err := w.get(ctx, "/api/v1/overview")
@@ -72,7 +73,7 @@ func (w *world) sameSentence(t *testing.T, m *alertmanager, victim string) {
 			return admin.runs(ctx, "kubectl", "describe", "node", victim)
 		},
 		"Alertmanager": m.alerts,
-		"kubectl netcheck explain": func(ctx context.Context) (string, error) {
+		explain: func(ctx context.Context) (string, error) {
 			return admin.runs(ctx, "kubectl", "netcheck", "explain", victim)
 		},
 		"kubectl netcheck bundle": func(ctx context.Context) (string, error) {
@@ -89,15 +90,22 @@ func (w *world) sameSentence(t *testing.T, m *alertmanager, victim string) {
 		await(t, where, func() error {
 			_, body, err := w.get(t.Context(), "/api/v1/findings")
 			var answer struct {
-				Findings []struct{ Kind, Summary string }
+				Findings []struct{ Summary, Title, Detail, Remediation string }
 			}
 			if err != nil || json.Unmarshal([]byte(body), &answer) != nil || len(answer.Findings) != 1 {
 				return fmt.Errorf("findings: %s %w", body, err)
 			}
-			summary = answer.Findings[0].Summary
+			f := answer.Findings[0]
+			summary = f.Summary
+			parts := []string{summary}
+			if where == explain { // which gives each part a line
+				parts = []string{f.Title, f.Detail, f.Remediation}
+			}
 			text, err := look(t.Context())
-			if err != nil || !strings.Contains(text, summary) {
-				return fmt.Errorf("no %q (%w) in\n%s", summary, err, text)
+			for _, part := range parts {
+				if err != nil || part == "" || !strings.Contains(text, part) {
+					return fmt.Errorf("no %q (%w) in\n%s", part, err, text)
+				}
 			}
 			return nil
 		})
