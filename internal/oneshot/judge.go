@@ -167,6 +167,11 @@ func (m *meshState) checkMTU() Check {
 		return passed(checkMTU, fmt.Sprintf("Full-size packets pass on %d of %s; the others lose small ones too.",
 			p.passed, paths))
 	}
+	for i := range m.Findings { // where path MTU discovery works, the probes shrink and pass
+		if f := &m.Findings[i]; f.Kind == causes.MTUMismatch && f.Severity == causes.Info {
+			return passed(checkMTU, "Large packets pass on all "+paths+". "+f.Summary)
+		}
+	}
 	return passed(checkMTU, "Full-size packets pass on all "+paths+".")
 }
 

@@ -159,3 +159,12 @@ func TestJUnit_TextStaysText(t *testing.T) {
 		t.Errorf("got %s", text)
 	}
 }
+
+func TestCheckMTU_NamesASmallerPathMTU(t *testing.T) {
+	m := healthy(t)
+	m.Findings = []diagnose.Finding{{Kind: causes.MTUMismatch, Severity: causes.Info, Summary: "The MTU is 1400."}}
+	got := m.checkMTU()
+	if got.Status != Passed || got.Message != "Large packets pass on all 4 paths. The MTU is 1400." {
+		t.Errorf("got %s: %s", got.Status, got.Message)
+	}
+}
