@@ -102,8 +102,8 @@ func (l *Location) Blamed() []string {
 	return l.Nodes
 }
 
-// Selector names a set of paths.
-type Selector = causes.Selector
+// Selector names a set of paths. It is no alias, because releases declare the type in this package.
+type Selector causes.Selector
 
 // Headline is the severity and the summary in a line.
 func (f *Finding) Headline() string { return fmt.Sprintf("%s: %s", f.Severity, f.Summary) }
@@ -129,10 +129,13 @@ func findingOf(a *track.Alert, v *mesh.View) Finding {
 		Kind: a.Kind, Severity: a.Severity, Cause: a.Cause, Confidence: a.Confidence, Explains: a.Explains,
 		ID: a.ID, Key: a.Key.String(), Since: a.Since.UTC(), Check: a.Text.Check,
 		Title: a.Text.Title, Detail: a.Text.Detail, Remediation: a.Text.Remediation,
-		Location: Location(a.Location), Paths: orEmpty(slices.Clone(a.Paths)), Walked: a.Walked,
+		Location: Location(a.Location), Paths: make([]Selector, len(a.Paths)), Walked: Selector(a.Walked),
 		Alternatives: []string{}, Evidence: orEmpty(a.Evidence), Walk: orEmpty(a.Walk),
 	}
 	f.Location.Nodes, f.Location.Groups = orEmpty(f.Location.Nodes), orEmpty(f.Location.Groups)
+	for i, s := range a.Paths {
+		f.Paths[i] = Selector(s)
+	}
 	if !a.Closed.IsZero() {
 		f.ClosedAt = new(a.Closed)
 	}
