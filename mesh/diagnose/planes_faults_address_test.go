@@ -37,7 +37,7 @@ func addressScenes() []planeScenes {
 						n.Neighbors[i].MAC = macOf(2, clone)
 					}
 				}
-			}), untrue: []string{"exchanges no packets", "switch"}},
+			}), untrue: []string{"and other nodes are lost", "switch"}},
 			{name: "flannel 1155: udev changes those of all tunnels", path: everyOverlay, change: func(n *node) {
 				n.Link("flannel.1").MAC = macOf(0x99, n.self)
 			}, untrue: []string{"UDP port", "filter"}},
@@ -54,13 +54,13 @@ func addressScenes() []planeScenes {
 				}
 				toOne, fromOne := to.node == sick || to.node == clone, from.node == sick || from.node == clone
 				return effect{lossy: 0.5, forth: toOne, back: fromOne}, from.node != to.node && (toOne || fromOne)
-			}, change: func(n *node) { cloned(n, uplink, n.host) }, untrue: []string{"cable", "ACLs"}},
+			}, change: func(n *node) { cloned(n, uplink, n.host) }, untrue: []string{"cable", "ACL"}},
 			{name: "the tunnels of two clones have one, and the port of all is closed", path: everyOverlay,
-				change: func(n *node) { cloned(n, "flannel.1", vtepIP) }, untrue: []string{"cloned"}},
+				change: func(n *node) { cloned(n, "flannel.1", vtepIP) }, untrue: []string{"same link address"}},
 			{name: "cards in two networks have one, and a cable is cut", path: nodeCutOff, change: func(n *node) {
 				cloned(n, uplink, n.host)
 				n.Link(uplink).Addrs[0] = netip.PrefixFrom(n.host(n.self), 32)
-			}, untrue: []string{"cloned"}},
+			}, untrue: []string{"same link address"}},
 		}},
 		{plane{name: "flannel, public addresses that are translated", reads: flannelVXLAN.with(translated)},
 			[]planeFault{

@@ -28,7 +28,7 @@ func admittedScenes() []planeScenes {
 	ofNode := func(from, to place) bool { return touches(from, to, sick) }
 	ofPair := func(from, to place) bool { return between(from, to, sick, 4) }
 	ofHalf := func(from, to place) bool { return from.node/3 != to.node/3 }
-	untrue := []string{"No node reaches", "exchanges no packets", "Nothing passes", "every path", "cable", "the switch"}
+	untrue := []string{"do not reach each other", "and other nodes are lost", "cable", "the switch"}
 	return []planeScenes{{plane{name: "flannel, filtered but for", reads: flannelVXLAN}, []planeFault{
 		{name: "TCP, everywhere", path: onlyTCP, untrue: untrue},
 		{name: "TCP, at a node", path: at(ofNode, onlyTCP), untrue: untrue},
@@ -38,7 +38,7 @@ func admittedScenes() []planeScenes {
 			e := effect{fails: notPing, forth: from.node == sick, back: to.node == sick}
 			return e, from.node != to.node && ofNode(from, to)
 		}, change: atPeers(func(n *node) { grow(n.Snapshot, evidence.UDPInCsumErrors, 80) }),
-			untrue: []string{"security group", "exchanges no packets"}},
+			untrue: []string{"security group", "and other nodes are lost"}},
 		{name: "what a card does not spoil on its way in", path: overlayIn,
 			change: atSick(func(n *node) { grow(n.Snapshot, evidence.UDPInCsumErrors, 80) }),
 			untrue: []string{"UDP port"}},

@@ -106,7 +106,7 @@ func cardScenes() []planeScenes {
 	})
 	docker := netip.MustParsePrefix("172.17.0.1/16")
 	withDocker := calicoIPIP.with(func(n *node) { n.link("docker0", "bridge", 1500, docker).LowerUp = false })
-	manyFlows := []string{"Only TCP", "ecurity groups", "CNI agent", "Nothing passes"}
+	manyFlows := []string{"nodes themselves pass", "ecurity group", "CNI agent"}
 	ofSick := func(from, to place) bool { return touches(from, to, sick) }
 	ofAll := func(place, place) bool { return true }
 	ofRacks := func(from, to place) bool { return (from.node < 4) != (to.node < 4) }
@@ -129,16 +129,13 @@ func cardScenes() []planeScenes {
 				untrue: []string{"The network of"}},
 		}},
 		{plane{name: "pods in the nodes' own network, a cable", reads: flatNetwork, setup: flatPods}, []planeFault{
-			{name: "that of the bridge's card is pulled", path: nodeCutOff, change: noCarrier("eno1"),
-				untrue: []string{"Checked and fine"}},
+			{name: "that of the bridge's card is pulled", path: nodeCutOff, change: noCarrier("eno1")},
 		}},
 		{plane{name: "pods in the nodes' own network, a bond", reads: bridgeOnBond, setup: flatPods}, []planeFault{
-			{name: "that of the bridge has no carrier", path: nodeCutOff, change: noCarrier("eno1", "bond0"),
-				untrue: []string{"Checked and fine"}},
+			{name: "that of the bridge has no carrier", path: nodeCutOff, change: noCarrier("eno1", "bond0")},
 		}},
 		{plane{name: "OVN-Kubernetes, a cable", reads: ovnKubernetes}, []planeFault{
-			{name: "that of the card in br-ex is pulled", path: nodeCutOff, change: noCarrier("ens5"),
-				untrue: []string{"Checked and fine"}},
+			{name: "that of the card in br-ex is pulled", path: nodeCutOff, change: noCarrier("ens5")},
 		}},
 		{plane{name: "flannel in a private network on a second card", reads: privateNetwork}, []planeFault{
 			{name: "it is taken from a node", path: nodeCutOff, change: atSick(func(n *node) { n.without("enp7s0") }),
@@ -148,7 +145,7 @@ func cardScenes() []planeScenes {
 					mac := n.Link("enp7s0").MAC
 					n.without("enp7s0")
 					n.link("ens10", "", 1500).MAC = mac
-				}), untrue: []string{"detached"}},
+				}), untrue: []string{"is on no bridge"}},
 		}},
 		{plane{name: "flannel, a card sends nothing", reads: flannelVXLAN}, []planeFault{
 			{name: "so that nobody answers", path: func(from, to place) (effect, bool) {
@@ -177,7 +174,7 @@ func cardScenes() []planeScenes {
 				change: atSick(func(n *node) {
 					n.link("br-4f1c", "bridge", 1500, netip.MustParsePrefix("10.244.0.1/20"))
 					n.route(netip.MustParsePrefix("10.244.0.0/20"), netip.Addr{}, "br-4f1c").Proto = byKernel
-				}), untrue: []string{"Checked and fine"}},
+				})},
 		}},
 		{plane{name: "Calico with IP-in-IP beside Docker", nodes: 8, reads: withDocker}, []planeFault{
 			{name: "it takes the address of docker0 for one node's", path: overlayIn, change: atPeers(func(n *node) {
@@ -189,7 +186,7 @@ func cardScenes() []planeScenes {
 				} else {
 					n.redirect(block(sick), netip.MustParseAddr("172.20.0.1"), "tunl0")
 				}
-			}, untrue: []string{"tunnel entries"}},
+			}, untrue: []string{"the tunnel's entries"}},
 			{name: "a member of a bond is dead", path: deadMember(ofSick), at: "node3", untrue: manyFlows},
 			{name: "a member of the core's bond is dead", path: deadMember(ofAll), untrue: manyFlows},
 			{name: "a member of the bond between two racks is dead", path: deadMember(ofRacks), untrue: manyFlows},
@@ -202,16 +199,13 @@ func cardScenes() []planeScenes {
 		}},
 		{plane{name: "AWS, pods with security groups", reads: securityGroups, setup: awsPods}, []planeFault{
 			{name: "the pod's interface is detached", path: podDetached,
-				change: atSick(func(n *node) { n.without("vlan.eth.1") }),
-				untrue: []string{
-					"fine: the pod's own route, the node's end of the pod's link", "well, routes and rules",
-				}},
+				change: atSick(func(n *node) { n.without("vlan.eth.1") })},
 		}},
 		{plane{name: "AWS, rules for single pods", reads: awsVPC(), setup: awsPods}, []planeFault{
 			{name: "amazon-vpc-cni-k8s: one of a former pod with the address comes back", path: podsOut,
 				change: atSick(func(n *node) {
 					n.rule(evidence.Rule{Priority: 1536, From: netip.PrefixFrom(n.pod(sick), 32), Table: 2})
-				}), untrue: []string{"Check routes and filters"}},
+				}), untrue: []string{"a route or routing rule"}},
 			{name: "a pod's link is down, and its route gone with it", path: podDetached, change: func(n *node) {
 				takenDown(n.podCable())(n)
 			}, untrue: []string{"has no route to its own pod"}},

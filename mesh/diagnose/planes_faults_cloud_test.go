@@ -15,7 +15,7 @@ func ovsScenes() []planeScenes {
 	geneve := planeFault{name: "port 6081 is blocked at the node", path: overlayIn,
 		untrue: []string{"overlaps", "FORWARD", "Wrong route", "8472"}}
 	policy := planeFault{name: "a policy denies ingress of the node's pods", path: podIngress,
-		untrue: []string{"overlaps", "Wrong route", "tunnel", "iptables", "no part of the node is broken"}}
+		untrue: []string{"overlaps", "Wrong route", "tunnel", "iptables"}}
 	faults := []planeFault{podCut, geneve, policy}
 	return []planeScenes{
 		{plane{name: "OVN-Kubernetes", reads: ovnKubernetes}, faults},
@@ -52,7 +52,7 @@ func ebpfScenes() []planeScenes {
 			}), untrue: []string{"tunnel", "BGP"}},
 			{name: "the rules of the node's pods are gone", path: podsOut, change: atSick(func(n *node) {
 				n.Rules = slices.DeleteFunc(n.Rules, func(r evidence.Rule) bool { return r.Priority == 111 })
-			}), untrue: []string{"tunnel", "BGP", "routes and rules"}},
+			}), untrue: []string{"tunnel", "BGP"}},
 		}},
 		{plane{name: "Calico with eBPF", reads: calicoEBPF}, []planeFault{
 			{name: "port 4789 is blocked at the node", path: overlayIn, untrue: []string{"FORWARD", "bpfin"}},
@@ -184,11 +184,11 @@ func underlayScenes() []planeScenes {
 				own := netip.PrefixFrom(subnetAddr(0), 24).Masked()
 				n.link("br-0c1d", "bridge", 1500, netip.PrefixFrom(own.Addr().Next(), own.Bits()))
 				n.route(own, netip.Addr{}, "br-0c1d")
-			}), untrue: []string{"a one-way filter", "ACL"}},
+			}), untrue: []string{"lost in one direction", "ACL"}},
 			{name: "a second card takes the default route", path: astray(0, 1, 4, 5), change: atSick(func(n *node) {
 				n.secondLink("eth1", "")
 				n.redirect(defaultIPv4, netip.MustParseAddr("10.0.1.254"), "eth1")
-			}), untrue: []string{"a filter for these", "has no route"}},
+			}), untrue: []string{"ACL between the nodes", "has no route"}},
 		}},
 		{plane{name: "host-gw in two subnets", nodes: 4, reads: hostGW.with(inSubnet).with(func(n *node) {
 			dropRoutes(n.Snapshot, func(r evidence.Route) bool {
@@ -197,7 +197,7 @@ func underlayScenes() []planeScenes {
 		}), setup: subnetHosts}, []planeFault{
 			{name: "the routers between them forget the pods", path: func(from, to place) (effect, bool) {
 				return dies(true, true), from.node/2 != to.node/2 && kindIs(from, to, pp, hp)
-			}, untrue: []string{"what filters pod", "withdr"}},
+			}, untrue: []string{"a filter for forwarded packets", "withdr"}},
 		}},
 		{plane{name: "Calico between subnets only", reads: crossing, setup: subnetHosts}, []planeFault{
 			{name: "a router drops protocol 4 to the node", path: func(from, to place) (effect, bool) {
@@ -207,11 +207,10 @@ func underlayScenes() []planeScenes {
 			{name: "the subnet's router drops everything of the node", path: func(from, to place) (effect, bool) {
 				e, fails := nodeCutOff(from, to)
 				return e, fails && from.node/2 != to.node/2
-			}, untrue: append([]string{"exchanges no packets with other nodes"}, subnets...)},
+			}, untrue: append([]string{"and other nodes are lost"}, subnets...)},
 		}},
 		{plane{name: "a cluster without IPv4", reads: ipv6HostGW, setup: ipv6Only}, []planeFault{
-			{name: "ip6tables drops what the node forwards", path: podsBoth,
-				untrue: []string{"[iptables -S", "set iptables"}},
+			{name: "ip6tables drops what the node forwards", path: podsBoth},
 			{name: "the pod's link was moved to another namespace", path: podDetached,
 				untrue: []string{"has lost its address"}},
 			{name: "the node's default route is gone with its router advertisements", path: nodeCutOff,

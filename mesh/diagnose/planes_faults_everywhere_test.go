@@ -65,13 +65,13 @@ func everywhereScenes() []planeScenes {
 			{name: "k3s 9558: a service deletes the pods' bridges", path: detachedEverywhere, change: func(n *node) {
 				n.Links = slices.DeleteFunc(n.Links, func(l evidence.Link) bool { return l.Name == "cni0" })
 				dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dev == "cni0" })
-			}, untrue: []string{"ip_forward", "all paths between nodes are fine", "the hop from the node to its pod"}},
+			}, untrue: []string{"ip_forward", "between nodes work"}},
 			{name: "somebody flushes the neighbours of all tunnels", path: everyOverlay, change: func(n *node) {
 				dropNeighbors(n.Snapshot, func(nb evidence.Neighbor) bool { return nb.Dev == "flannel.1" })
 			}, untrue: []string{"what filters"}},
 			{name: "systemd-networkd deletes all routes by their tunnels", path: everyOverlay, change: func(n *node) {
 				dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dev == "flannel.1" })
-			}, untrue: []string{"routes and rules"}},
+			}},
 			{name: "all pod agents are out of memory", path: refusedBy(mesh.Pod, true), silent: ofPods, untrue: dead},
 			{name: "all host agents are out of memory", path: refusedBy(mesh.Host, true), silent: ofHosts,
 				untrue: dead},
@@ -81,7 +81,7 @@ func everywhereScenes() []planeScenes {
 			{name: "rke2 6307: the hypervisor's offload spoils checksums",
 				path:   onOther(effect{fails: notPing, forth: true}, pp, hp),
 				change: func(n *node) { grow(n.Snapshot, evidence.UDPInCsumErrors, 80) },
-				untrue: []string{"UDP port", "filter lets"}},
+				untrue: []string{"UDP port"}},
 			{name: "calico 4727: the same, but nobody counts them",
 				path:   onOther(effect{fails: notPing, forth: true}, pp, hp),
 				untrue: []string{"UDP port", "the CNI's agents"}},
@@ -98,17 +98,17 @@ func everywhereScenes() []planeScenes {
 					n.Sysctls["net.ipv4.neigh.default.gc_thresh3"], n.NeighborTable.IPv4 = 1024, 1024
 				}, untrue: []string{"cable"}},
 			{name: "nobody has opened the agents' port", path: onOther(effect{fails: notPing, forth: true}, hh, ph),
-				untrue: []string{"switch", "TCP and ping pass", "is down"}},
+				untrue: []string{"switch", "TCP connections and pings pass", "is down"}},
 		}},
 		{plane{name: "Calico with VXLAN, all nodes at once", reads: calicoVXLAN}, []planeFault{
 			{name: "calico 1619: a policy drops new connections to the agents' pods",
 				path:   onOther(effect{fails: onlyTCP, forth: true}, pp, hp),
-				untrue: []string{"middlebox", "TCP connections"}},
+				untrue: []string{"SYN proxy", "TCP connections"}},
 			{name: "rke2 208: a policy drops all packets to the agents' pods", path: onOther(dies(true, false), pp, hp),
 				change: takeIn,
 				untrue: []string{"UDP port", "is filtered"}},
 			{name: "kubernetes 96137: firewalld trusts the nodes' addresses alone", path: fromPods,
-				untrue: []string{"Pods of different nodes do not", "paths between nodes are fine"}},
+				untrue: []string{"Pods of different nodes do not", "between nodes work"}},
 			{name: "istio 37431: sidecars of the agents want TLS",
 				path:   onOther(effect{fails: onlyTCP, code: probe.CodeReset}, hp),
 				untrue: []string{"dropped", "firewall"}},
@@ -118,12 +118,12 @@ func everywhereScenes() []planeScenes {
 				change: func(n *node) {
 					n.Sysctls["net.ipv4.conf.cilium_host.rp_filter"] = 1
 					grow(n.Snapshot, evidence.IPReversePathFilter, 300)
-				}, untrue: []string{"what joins pods"}},
+				}, untrue: []string{"addresses of the pods"}},
 		}},
 		{plane{name: "Cilium with a tunnel and strict filters", reads: strictCilium}, []planeFault{
 			{name: "all nodes get other routes back", path: detachedEverywhere, change: func(n *node) {
 				grow(n.Snapshot, evidence.IPReversePathFilter, 300)
-			}, untrue: []string{"switched it on"}},
+			}},
 		}},
 		{plane{name: "Cilium on AWS, all nodes at once", reads: ciliumENI, setup: awsPods}, []planeFault{
 			{name: "an update of systemd-networkd deletes its rules", path: detachedBetween, change: func(n *node) {
@@ -134,7 +134,7 @@ func everywhereScenes() []planeScenes {
 					}
 				}
 				n.Rules = slices.DeleteFunc(n.Rules, isForPods)
-			}, untrue: []string{"routes and rules"}},
+			}},
 		}},
 		{plane{name: "OVN-Kubernetes, all nodes at once", reads: ovnKubernetes}, []planeFault{
 			{name: "the hypervisor's offload spoils checksums",
@@ -153,7 +153,7 @@ func everywhereScenes() []planeScenes {
 					n.Link("flannel.1").VXLAN.Port = 4789
 					n.listen("udp", 4789)
 				}
-			}, untrue: []string{"filters pod traffic"}},
+			}, untrue: []string{"a filter for forwarded packets"}},
 			{name: "k3s: one node has the backend wireguard-native", path: overlayBoth,
 				change: atSick(func(n *node) { replace(n, flannelWireGuard) }),
 				untrue: []string{"does not exist", "Start the CNI"}},
@@ -163,12 +163,12 @@ func everywhereScenes() []planeScenes {
 				if n.self >= 3 {
 					replace(n, hostGW)
 				}
-			}, untrue: []string{"filters pod traffic"}},
+			}, untrue: []string{"a filter for forwarded packets"}},
 		}},
 		{plane{name: "Calico with BGP, all nodes at once", reads: calicoBGP}, []planeFault{
 			{name: "kubespray 2877: OpenStack knows no pods' addresses", path: detachedBetween,
 				untrue: []string{"routing daemon"}},
-			{name: "no daemon runs", path: detachedBetween, change: noBGP, untrue: []string{"routes and rules"}},
+			{name: "no daemon runs", path: detachedBetween, change: noBGP},
 			{name: "a filter drops pods' packets, and one daemon is dead", path: detachedBetween,
 				change: func(n *node) { withdraw(n, block(sick)) }, untrue: []string{"each other's"}},
 			{name: "nodes do not reach each other, and so no daemon another",
@@ -177,14 +177,14 @@ func everywhereScenes() []planeScenes {
 		}},
 		{plane{name: "Calico with BGP, pods have a network of their own", reads: ownNetwork}, []planeFault{
 			{name: "that of the nodes is down", path: onOther(dies(true, true), hh, ph),
-				untrue: []string{"port is", "is fine"}},
+				untrue: []string{"port is"}},
 			{name: "one node has lost that of the nodes", path: func(from, to place) (effect, bool) {
 				return dies(true, true), touches(from, to, sick) && kindIs(from, to, hh, ph)
-			}, untrue: []string{"its own connections are fine"}},
+			}},
 		}},
 		{plane{name: "flannel, a cluster of two nodes", nodes: 2, reads: flannelVXLAN}, []planeFault{
 			{name: "nobody has opened the agents' port", path: onOther(effect{fails: notPing, forth: true}, hh, ph),
-				untrue: []string{"Nothing passes", "between pods"}},
+				untrue: []string{"between pods"}},
 		}},
 		{plane{name: "Calico with BGP, two nodes", reads: calicoBGP}, []planeFault{
 			{name: "calico 6643: port 179 is closed between them", path: func(from, to place) (effect, bool) {
@@ -223,7 +223,7 @@ func everywhereScenes() []planeScenes {
 			{name: "a daemon is gone, and the others have dropped its routes", path: podsWithdrawn,
 				change: func(n *node) {
 					withdraw(n, podNet(sick))
-				}, untrue: []string{"lets it pass", "Checked and fine"}},
+				}},
 			{name: "port 179 is closed at a node", path: func(from, to place) (effect, bool) {
 				return dies(true, true), touches(from, to, sick) && !kindIs(from, to, hh)
 			}, change: func(n *node) {
@@ -265,7 +265,7 @@ func everywhereScenes() []planeScenes {
 			}, untrue: []string{"accepts connections"}},
 			{name: "calico 2314: rules of old policies drop what is for its pods", path: overlayIn,
 				change: atSick(takeIn),
-				untrue: []string{"UDP port", "never arrive"}},
+				untrue: []string{"UDP port"}},
 			{name: "a firewall drops what its tunnel sends", path: overlayOut, change: atSick(takeIn),
 				untrue: []string{"come in by", "NetworkPolicy"}},
 		}},

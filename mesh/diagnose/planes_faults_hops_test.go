@@ -11,7 +11,6 @@ import (
 
 // hopScenes are faults of one hop that looked like those of another.
 func hopScenes() []planeScenes {
-	remains := []string{"every hop", "What remains"}
 	return []planeScenes{
 		{plane{name: "flannel, one hop", reads: pluggedPods(flannelVXLAN)}, []planeFault{
 			{name: "the pod's link is taken off its bridge", path: podDetached, change: atSick(func(n *node) {
@@ -26,8 +25,7 @@ func hopScenes() []planeScenes {
 						n.Neighbors[i].MAC = macOf(0x44, clone)
 					}
 				}
-			}), silent: func(at place) bool { return at == place{sick, mesh.Pod} },
-				untrue: []string{"Checked and fine"}},
+			}), silent: func(at place) bool { return at == place{sick, mesh.Pod} }},
 			{name: "a node has the address of another's pod", path: func(from, to place) (effect, bool) {
 				if from.node == sick && to == (place{clone, mesh.Pod}) {
 					return effect{fails: notPing, code: probe.CodeWrongPeer}, true
@@ -39,7 +37,7 @@ func hopScenes() []planeScenes {
 			{name: "a rule throws away what is for another's pods", path: pairOut, change: atSick(func(n *node) {
 				n.Rules = append(n.Rules,
 					evidence.Rule{Priority: 100, To: podNet(clone), Action: evidence.RuleBlackhole})
-			}), untrue: []string{"A route or rule on", "What remains"}},
+			}), untrue: []string{"A route or rule on"}},
 			{name: "a node sends to one what is for another's pods", path: pairOut, change: atSick(func(n *node) {
 				n.redirect(podNet(clone), vtepIP(0), "flannel.1")
 			}), untrue: []string{"wrong MAC address"}},
@@ -49,7 +47,7 @@ func hopScenes() []planeScenes {
 					e.code = probe.CodeNotPermitted
 				}
 				return e, between(from, to, sick, clone)
-			}, untrue: []string{"broken link"}},
+			}, untrue: []string{"a cable, port or link"}},
 			{name: "a node's firewall forbids what it sends to another", path: func(from, to place) (effect, bool) {
 				e := dies(from.node == sick, from.node == clone)
 				// what the tunnel carries vanishes behind it
@@ -57,7 +55,7 @@ func hopScenes() []planeScenes {
 					e.code = probe.CodeNotPermitted
 				}
 				return e, between(from, to, sick, clone)
-			}, untrue: []string{"broken link"}},
+			}, untrue: []string{"a cable, port or link"}},
 			{name: "a pod has the address of another on its loopback", path: func(from, to place) (effect, bool) {
 				if from == (place{sick, mesh.Pod}) && to == (place{clone, mesh.Pod}) {
 					return effect{fails: notPing, code: probe.CodeWrongPeer}, true
@@ -85,9 +83,9 @@ func hopScenes() []planeScenes {
 					e.code = probe.CodeNotPermitted
 				}
 				return e, from.node != to.node && (from == place{sick, mesh.Host} || to == place{sick, mesh.Host})
-			}, untrue: []string{"agent's pod", "everything that is new"}},
+			}, untrue: []string{"agent's pod"}},
 			{name: "a policy admits pods alone", path: onOther(dies(true, false), hp),
-				untrue: []string{"overlay", "reaches the pods"}},
+				untrue: []string{"overlay"}},
 			{name: "a policy of one node admits pods alone", path: func(from, to place) (effect, bool) {
 				return dies(true, false), from.network == mesh.Host && from.node != sick && to == place{sick, mesh.Pod}
 			}, untrue: []string{"New connections into pods"}},
@@ -102,7 +100,7 @@ func hopScenes() []planeScenes {
 					n.Rules = append(n.Rules,
 						evidence.Rule{Priority: 100, From: podNet(sick), Table: 78, Action: evidence.RuleLookup})
 					n.route(defaultIPv4, n.host(clone), uplink).Table = 78
-				}), untrue: append(remains, "routes and rules")},
+				})},
 		}},
 		{plane{name: "Calico with BGP, one hop", reads: calicoBGP}, []planeFault{
 			{name: "calico 6486: two nodes have a part of the pods' network",
@@ -158,7 +156,7 @@ func hopScenes() []planeScenes {
 				n.Rules = append(n.Rules,
 					evidence.Rule{Priority: 100, From: podNet(sick), Table: 78, Action: evidence.RuleLookup})
 				n.route(defaultIPv4, n.host(clone), uplink).Table = 78
-			}), untrue: remains},
+			})},
 			{name: "the leases of two nodes are swapped", path: func(from, to place) (effect, bool) {
 				isOf := func(at place) bool { return at.node == sick || at.node == clone }
 				return dies(isOf(to), isOf(from)), isOf(from) != isOf(to) && kindIs(from, to, pp, hp)
@@ -167,7 +165,7 @@ func hopScenes() []planeScenes {
 					n.redirect(podNet(sick), n.host(clone), uplink)
 					n.redirect(podNet(clone), n.host(sick), uplink)
 				}
-			}, untrue: []string{"Check filters"}},
+			}, untrue: []string{"a filter for forwarded packets"}},
 		}},
 		{plane{name: "flannel in three subnets, one hop", reads: flannelVXLAN.with(inSubnet), setup: subnetHosts},
 			[]planeFault{
@@ -187,7 +185,7 @@ func hopScenes() []planeScenes {
 					e := effect{fails: onlyBig, code: probe.CodeTooBig, size: 1450}
 					return e, from == place{sick, mesh.Pod} && to.node != sick && to.network == mesh.Pod
 				}, change: atSick(func(n *node) { n.Link("cni0").MTU = 1500 }),
-					untrue: []string{"the interfaces on node3"}},
+					untrue: []string{"an interface or route on node3"}},
 			}},
 		{plane{name: "flannel on two nodes", nodes: 2, reads: flannelVXLAN}, []planeFault{
 			{name: "the connection table of one is full", path: func(from, to place) (effect, bool) {
@@ -215,7 +213,7 @@ func hopScenes() []planeScenes {
 				}
 				old := effect{fails: onlyTCP, lossy: 0.2, forth: true}
 				return old, forwardingHit(sick, from, to)
-			}, untrue: []string{"traffic between the node and its own pods"}},
+			}, untrue: []string{"itself and pods is lost"}},
 			{name: "the pod's link is down", path: podDetached, change: atSick(func(n *node) {
 				name := n.RouteTo(n.pod(n.self), evidence.MainTable).Dev
 				n.Link(name).Up = false
@@ -229,10 +227,10 @@ func hopScenes() []planeScenes {
 			[]planeFault{
 				{name: "systemd-networkd takes the routes of one", path: podsOut, change: atSick(func(n *node) {
 					dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Table == 2 })
-				}), untrue: remains},
+				})},
 			}},
 		{plane{name: "GKE, a VPN on one node", reads: gke}, []planeFault{
-			{name: "wg-quick sends all by it", path: podsOut, change: atSick(fullVPN), untrue: remains},
+			{name: "wg-quick sends all by it", path: podsOut, change: atSick(fullVPN)},
 		}},
 		{plane{name: "flannel, a VPN on one node", reads: flannelVXLAN.with(atSick(splitVPN))}, []planeFault{
 			{name: "port 8472 is blocked at the node", path: overlayIn, untrue: []string{"51820", "policy rule"}},

@@ -36,16 +36,16 @@ func limitScenes() []planeScenes {
 			{name: "the table of neighbours overflows, and port 8472 is closed", path: overlayIn, change: overflows,
 				untrue: []string{"neighbour table"}},
 			{name: "large packets that a node sends are lost", path: oneWayMTU(outOf),
-				untrue: []string{"path to node3", "join and split"}},
+				untrue: []string{"path to node3"}},
 			{name: "large packets that are sent to a node are lost", path: oneWayMTU(into),
-				untrue: []string{"path from node3", "join and split"}},
+				untrue: []string{"path from node3"}},
 			{name: "large packets from one node to another are lost", path: func(from, to place) (effect, bool) {
 				e, _ := oneWayMTU(outOf)(from, to)
 				return e, between(from, to, sick, clone)
-			}, untrue: []string{"from node5 to node3", "join and split"}},
+			}, untrue: []string{"from node5 to node3"}},
 			{name: "a card sends in half duplex", path: func(from, to place) (effect, bool) {
 				return effect{lossy: 0.15, forth: from.node == sick, back: to.node == sick}, touches(from, to, sick)
-			}, change: atSick(func(n *node) { n.Link(uplink).TX.Errors = 300 }), untrue: []string{"policers"}},
+			}, change: atSick(func(n *node) { n.Link(uplink).TX.Errors = 300 }), untrue: []string{"traffic shaping"}},
 			{name: "a node's rules refuse some packets of its pods to another",
 				path: func(from, to place) (effect, bool) {
 					return effect{lossy: 0.3, forth: true}, between(from, to, sick, clone) && kindIs(from, to, ph) &&
@@ -73,7 +73,7 @@ func limitScenes() []planeScenes {
 							nb.MAC = macOf(0x36, 0x59)
 						}
 					}
-				}, untrue: []string{"ecurity groups", "ACL", "is not running", "irewall"}},
+				}, untrue: []string{"ecurity group", "ACL", "is not running", "irewall"}},
 			{name: "a machine answers a node for all others, and drops what it gets",
 				path: func(from, to place) (effect, bool) {
 					return dies(from.node == sick, to.node == sick), between(from, to, sick, 0) ||
@@ -84,14 +84,14 @@ func limitScenes() []planeScenes {
 							nb.MAC = macOf(0x36, 0x59)
 						}
 					}
-				}), untrue: []string{"ecurity groups", "ACL", "irewall"}},
+				}), untrue: []string{"ecurity group", "ACL", "irewall"}},
 			{name: "a machine is called as a node is, and gets what is for its pods", path: overlayIn,
 				change: atPeers(namesake),
 				untrue: []string{"that of another interface. "}},
 			{name: "a machine is called as a node is, and gets the answers for its pods",
 				path: func(from, to place) (effect, bool) {
 					return dies(false, true), from == place{sick, mesh.Pod} && to.node != sick
-				}, change: atPeers(namesake), untrue: []string{"olicy", "filter or address translation"}},
+				}, change: atPeers(namesake), untrue: []string{"olicy", "address translation"}},
 		}},
 		{plane{name: "Calico with BGP, tables of a node", reads: calicoBGP}, []planeFault{
 			{name: "that of connections is full, and the network drops pods' addresses", path: podsBoth, change: full,
@@ -112,7 +112,7 @@ func limitScenes() []planeScenes {
 				n.Neighbors = slices.DeleteFunc(n.Neighbors, func(nb evidence.Neighbor) bool {
 					return nb.IP == n.host(5) || nb.IP == n.host(6)
 				})
-			}), untrue: []string{"ecurity groups", "ACL", "firewall"}},
+			}), untrue: []string{"ecurity group", "ACL", "firewall"}},
 		}},
 		{plane{name: "flannel in three subnets, a second card", reads: flannelVXLAN.with(inSubnet), setup: subnetHosts},
 			[]planeFault{
@@ -126,7 +126,7 @@ func limitScenes() []planeScenes {
 						n.Sysctls["net.ipv4.conf.eth0.rp_filter"] = 1
 						grow(n.Snapshot, evidence.IPReversePathFilter, 200)
 						vanish(n.Snapshot, 200)
-					}), untrue: []string{"a filter for these", "irewall", "ecurity group", "a router, a switch"}},
+					}), untrue: []string{"ACL between the nodes", "irewall", "ecurity group", "a switch or router"}},
 			}},
 		{plane{name: "nodes that announce their address to two switches, one of them", reads: twoSwitches},
 			[]planeFault{

@@ -22,12 +22,12 @@ func mistakenScenes() []planeScenes {
 	unanswered := func(is func(from, to place) bool) func(from, to place) (effect, bool) {
 		return func(from, to place) (effect, bool) { return dies(false, true), from.node != to.node && is(from, to) }
 	}
-	lostThemselves := []string{"New packets from", "Packets from", "No new connections", "its firewall"}
+	lostThemselves := []string{"New packets from", "Packets from", "are blocked", "its firewall"}
 	isApart := func(n, m int) bool { return n/3 != m/3 }
 	return []planeScenes{
 		{plane{name: "flannel, half way", reads: flannelVXLAN}, []planeFault{
 			{name: "hcloud: other nodes' firewalls do not list a new node", path: unknownToOthers,
-				untrue: []string{"its firewall drops", "OUTPUT"}},
+				untrue: []string{"The host firewall of", "OUTPUT"}},
 			{name: "calico: half of the nodes have been moved to another CNI",
 				path: func(from, to place) (effect, bool) {
 					return dies(true, true), isApart(from.node, to.node) && kindIs(from, to, pp, hp)
@@ -64,7 +64,7 @@ func mistakenScenes() []planeScenes {
 		}},
 		{plane{name: "Cilium, encrypted since", reads: ciliumVXLAN}, []planeFault{
 			{name: "packets of older pods are too large", path: onOther(effect{fails: onlyBig, size: 1370}, pp, hp),
-				untrue: []string{"along the path"}},
+				untrue: []string{"on the way"}},
 		}},
 		{plane{name: "flannel, somebody else", reads: flannelVXLAN}, []planeFault{
 			{name: "has the agent's port at a node: another pod's host port",
@@ -82,7 +82,7 @@ func mistakenScenes() []planeScenes {
 				}, untrue: []string{"Align the MTU"}},
 			{name: "its pods' packets to nodes keep their addresses", path: func(from, to place) (effect, bool) {
 				return dies(false, true), from == podOfSick && isRemote(from, to, ph)
-			}, untrue: []string{"no connections to other nodes"}},
+			}, untrue: []string{"from node3 are blocked"}},
 			{name: "flatcar 183: its card spoils the checksums of pods' connections",
 				path: func(from, to place) (effect, bool) {
 					return effect{fails: onlyTCP, forth: from.node == sick}, touches(from, to, sick) &&
@@ -92,7 +92,7 @@ func mistakenScenes() []planeScenes {
 			{name: "a host agent gets too little processor time", path: func(from, to place) (effect, bool) {
 				return effect{slow: 60 * time.Millisecond}, from.node != to.node &&
 					(from == hostOfSick || to == hostOfSick)
-			}, untrue: []string{"Check the link"}},
+			}, untrue: []string{"the interface or its link"}},
 			{name: "it takes in so many packets a second itself and no more",
 				path: func(from, to place) (effect, bool) {
 					return effect{lossy: 0.2, forth: true}, from.node != to.node && to == hostOfSick
@@ -104,7 +104,7 @@ func mistakenScenes() []planeScenes {
 		{plane{name: "Cilium, whose pods these are", reads: ciliumVXLAN}, []planeFault{
 			{name: "cilium 20243: is not known elsewhere of a node's", path: func(from, to place) (effect, bool) {
 				return dies(true, false), from == podOfSick && isRemote(from, to, pp)
-			}, untrue: []string{"no connections to other nodes"}},
+			}, untrue: []string{"from node3 are blocked"}},
 			{name: "cilium 26023: is not known on a node of others", path: func(from, to place) (effect, bool) {
 				return dies(true, false), to == podOfSick && isRemote(from, to, pp)
 			}, untrue: []string{"New connections into pods"}},

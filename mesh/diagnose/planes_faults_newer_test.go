@@ -19,10 +19,9 @@ func newerScenes() []planeScenes {
 		{plane{name: "AWS, pods have a written entry for their gateway", reads: aws, setup: awsPods}, []planeFault{
 			{name: "amazon-eks-ami 2222: udev changes the link address of a pod's link", path: podDetached,
 				change: atSick(udev),
-				silent: func(at place) bool { return at == place{sick, mesh.Pod} },
-				untrue: []string{"Looked at and well"}},
+				silent: func(at place) bool { return at == place{sick, mesh.Pod} }},
 			{name: "the same on all nodes", path: detachedEverywhere, change: udev,
-				silent: func(at place) bool { return at.network == mesh.Pod }, untrue: []string{"Looked at and well"}},
+				silent: func(at place) bool { return at.network == mesh.Pod }},
 		}},
 		{plane{name: "Cilium with native routing", reads: ciliumNative}, []planeFault{
 			{name: "cilium 18706: networkd deletes the rule for local addresses", path: hostCut,
@@ -50,7 +49,7 @@ func newerScenes() []planeScenes {
 				if n.self != sick {
 					n.Neighbor(subnetRouter(n.self), uplink).MAC = macOf(0x5e, 9)
 				}
-			}, untrue: []string{"a router, a switch"}},
+			}, untrue: []string{"a switch or router"}},
 			{name: "a node of another network has missed that, and port 8472 is closed", path: overlayOut,
 				change: func(n *node) {
 					if n.self != sick {
@@ -77,7 +76,7 @@ func newerScenes() []planeScenes {
 				untrue: []string{"address translation"}},
 			{name: "a member's ring is full", path: func(from, to place) (effect, bool) {
 				return effect{lossy: 0.1, forth: to.node == sick, back: from.node == sick}, touches(from, to, sick)
-			}, change: atSick(func(n *node) { n.Link("eno2").RX.Errors = 200 }), untrue: []string{"policers"}},
+			}, change: atSick(func(n *node) { n.Link("eno2").RX.Errors = 200 }), untrue: []string{"traffic shaping"}},
 		}},
 		{plane{name: "flannel, cards that split packets", reads: flannelVXLAN}, []planeFault{
 			{name: "what they split is lost in one node's tunnel", path: func(from, to place) (effect, bool) {

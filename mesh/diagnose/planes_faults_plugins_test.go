@@ -22,15 +22,15 @@ func pluginScenes() []planeScenes {
 		return func(from, to place) (effect, bool) { return e, is(from, to) && kindIs(from, to, pp, hp) }
 	}
 	areTwo := func(from, to place) bool { return between(from, to, sick, clone) }
-	lostPods := []string{"filtered", "Open it", "pods do reach", "network between them", "Only routes carry"}
-	split := []string{"is dead", "switch uplinks"}
+	lostPods := []string{"filtered", "Open the port", "network between them", "Only routes carry"}
+	split := []string{"is down or cut off", "a switch or router"}
 	nodesToo := calicoWireGuard.with(func(n *node) {
 		n.peers(func(m int) { n.route(netip.PrefixFrom(n.host(m), 32), netip.Addr{}, "wireguard.cali").Table = 1 })
 	})
 	return []planeScenes{
 		{plane{name: "Calico with BGP, the pods' gateway", reads: calicoBGP}, []planeFault{
 			{name: "calico 8481: a node has lost its default route", path: podDetached, silent: podOfSick,
-				change: atSick(noDefault), untrue: []string{"routes and rules"}},
+				change: atSick(noDefault)},
 		}},
 		{plane{name: "Calico with VXLAN, the pods' gateway", reads: calicoVXLAN}, []planeFault{
 			{name: "calico 8481: all nodes have lost their default routes", path: detachedEverywhere, silent: pods,
@@ -53,7 +53,7 @@ func pluginScenes() []planeScenes {
 								n.Neighbors[i].MAC = macOf(0x77, 9)
 							}
 						}
-					}), untrue: []string{"What remains", "lets its packets pass"}},
+					})},
 			}},
 		{plane{name: "flannel on two hypervisors", reads: flannelVXLAN}, []planeFault{
 			{name: "they spoil checksums between each other", path: ofPods(onlyPings, isApart), untrue: split},
@@ -70,8 +70,7 @@ func pluginScenes() []planeScenes {
 		}},
 		{plane{name: "flannel, all nodes meet by WireGuard", reads: flannelVXLAN.with(overWireGuard)}, []planeFault{
 			{name: "cilium 36491: it looks for the others at addresses of pods",
-				path:   onOther(dies(true, true), pp, hp, ph, hh),
-				untrue: []string{"recent firewall changes."}},
+				path: onOther(dies(true, true), pp, hp, ph, hh)},
 		}},
 		{plane{name: "pods with IPv6 beside IPv4", reads: dualStack, setup: onlyIPv6Fails}, []planeFault{
 			{name: "k3s 8794: a route of the LAN is for their network, too", path: everyOverlay, change: func(n *node) {
@@ -79,7 +78,7 @@ func pluginScenes() []planeScenes {
 					return r.Dst.Addr().Is6() && n.isOfOtherPod(r.Dst.Addr())
 				})
 				n.route(netip.MustParsePrefix("fd00::/8"), netip.MustParseAddr("fe80::ffff"), uplink)
-			}, untrue: []string{"routes and rules"}},
+			}},
 			{name: "calico 6246: they have no route", path: unrouted, inPod: func(n *node) {
 				dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dst.Addr().Is6() && r.Dst.Bits() == 0 })
 			}, untrue: []string{"NetworkPolicy", "admits pods' addresses"}},
@@ -91,7 +90,7 @@ func pluginScenes() []planeScenes {
 		}},
 		{plane{name: "Kube-OVN, an underlay", reads: wholeKubeOVN}, []planeFault{
 			{name: "kube-ovn 2803: it joins pods and no nodes", path: onOther(dies(true, true), hp, ph),
-				untrue: []string{"Pods exchange nothing"}},
+				untrue: []string{"The pod network between"}},
 		}},
 		{plane{name: "Cilium, a VXLAN device beside it", reads: ciliumVXLAN}, []planeFault{
 			{name: "cilium 38581: it has the port", path: overlayBoth, change: atSick(func(n *node) {

@@ -4,7 +4,7 @@ package diagnose
 // Calico's GlobalNetworkPolicy.
 func ownPolicyScenes() []planeScenes {
 	admitted := func(w *world) { w.policies = policiesOf(admitAll) }
-	untrue := []string{"get networkpolicy", "the agents' namespace", "default-deny"}
+	untrue := []string{"get networkpolicy", "a NetworkPolicy", "default-deny"}
 	return []planeScenes{
 		{plane{name: "Calico with VXLAN, its own policies", reads: calicoVXLAN, setup: admitted}, []planeFault{
 			{name: "one drops all packets to the agents' pods", path: onOther(dies(true, false), pp, hp),

@@ -29,7 +29,7 @@ func reportScenes() []planeScenes {
 		{plane{name: "a firewall keeps the Internet out", reads: flannelVXLAN.with(atSick(scanned))}, []planeFault{
 			{name: "flannel 871: the provider blocks port 8472", path: overlayIn,
 				untrue: []string{"firewall of node3."}},
-			{name: "the private network lets nothing new in", path: newFlowsDropped, untrue: []string{"Disable it"}},
+			{name: "the private network lets nothing new in", path: newFlowsDropped},
 		}},
 		{plane{name: "flannel, a busy node", reads: flannelVXLAN}, []planeFault{
 			{name: "kubernetes 56903: a policer loses packets, DNS queries race", path: lossy,

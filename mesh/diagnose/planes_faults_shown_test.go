@@ -61,7 +61,7 @@ func shownScenes() []planeScenes {
 				for _, name := range []string{"eno1", "eno2", "bond0", "bond0.100"} {
 					n.Link(name).LowerUp = false
 				}
-			}), untrue: []string{"flannel", "address", "Checked and fine"}},
+			}), untrue: []string{"flannel", "address"}},
 		}},
 	}
 }

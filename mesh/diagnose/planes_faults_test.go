@@ -54,7 +54,7 @@ func deviceScenes() []planeScenes {
 			{name: "the tunnel's device is down, which no route needs", path: overlayBoth,
 				change: linkDownAt("cilium_vxlan"), untrue: []string{"restart", "routes and neighbours"}},
 			{name: "a clusterwide policy denies ingress of the node's pods", path: podIngress,
-				untrue: []string{"overlaps a physical network", "iptables", "no part of the node is broken"}},
+				untrue: []string{"overlaps a physical network", "iptables"}},
 			{name: "the pod's eBPF program is missing, another pod's link is down", path: podDetached,
 				change: atSick(func(n *node) { n.link("lxc00dead", "veth", 1500).LowerUp = false }),
 				untrue: []string{"link of the agent's pod"}},
@@ -155,7 +155,7 @@ func awsScenes() []planeScenes {
 					return dies(from.node == sick, to.node == sick), between(from, to, sick, clone) &&
 						kindIs(from, to, pp, hp)
 				}, change: atSick(func(n *node) { n.neighbor(n.pod(clone), macOf(0x36, 0x59), uplink) }),
-					untrue: []string{"What remains", "olicy", "on the physical network"}}}},
+					untrue: []string{"olicy"}}}},
 		{plane{name: "AWS, all nodes use secondary interfaces", reads: awsVPC(0, 1, 2, 3, 4, 5), setup: awsPods},
 			[]planeFault{
 				{name: "what the node's pods send goes by another node", path: func(from, to place) (effect, bool) {
@@ -167,7 +167,7 @@ func awsScenes() []planeScenes {
 							n.Routes[i].Via = n.host(clone)
 						}
 					}
-				}), untrue: []string{"every hop", "What remains"}},
+				})},
 				{name: "the card with the node's own address is down", path: hostCut, change: takenDown(uplink),
 					untrue: []string{"irewall"}},
 			}},

@@ -5,7 +5,7 @@ import "netchecker/probe"
 // unmannedScenes are clusters in which one of the networks has no agents. GKE Autopilot and namespaces with restricted
 // pods admit none to the nodes' own: nobody measures it, and nothing may be said of it.
 func unmannedScenes() []planeScenes {
-	podsToo := []string{"its pods", "their pods", "between pods", "neither of its agents", "The pod network"}
+	podsToo := []string{"its pods", "their pods", "between pods", "pod and host agent", "The pod network"}
 	untold := []string{"host-to-host paths work", "the other paths work"}
 	return []planeScenes{
 		{plane{name: "only pods have agents", reads: flannelVXLAN, setup: func(w *world) { w.lacks = hosts }},

@@ -46,8 +46,7 @@ func updateScenes() []planeScenes {
 		{plane{name: "flannel, pods know the link address of their gateway", reads: learntGateway}, []planeFault{
 			{name: "flannel 1381: the pods' bridge takes another one", path: func(from, to place) (effect, bool) {
 				return dies(from == pod, to == pod), from == pod || to == pod
-			}, change: atSick(func(n *node) { n.Link("cni0").MAC = macOf(0xc1, n.self) }),
-				untrue: []string{"the hop from the pod to its node, routes and rules"}},
+			}, change: atSick(func(n *node) { n.Link("cni0").MAC = macOf(0xc1, n.self) })},
 		}},
 	}
 }

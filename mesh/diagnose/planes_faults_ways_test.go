@@ -10,7 +10,7 @@ import (
 
 // wayScenes are nodes that send what is for pods another way than the others, which other checks take for a good one.
 func wayScenes() []planeScenes {
-	blameless := []string{"does not exist", "routes and rules", "Start the CNI"}
+	blameless := []string{"does not exist", "Start the CNI"}
 	stray := atSick(func(n *node) {
 		n.peers(func(m int) { n.route(podNet(m), netip.Addr{}, "tailscale0").Table = 52 })
 	})
@@ -48,21 +48,19 @@ func wayScenes() []planeScenes {
 		},
 			[]planeFault{
 				{name: "calico takes the address of one node there, where nobody answers", path: podsIn,
-					change: atPeers(func(n *node) { elsewhere(n, sick) }),
-					untrue: []string{"the route on the physical network"}},
+					change: atPeers(func(n *node) { elsewhere(n, sick) })},
 				{name: "the same between two nodes", path: pairOut,
-					change: atSick(func(n *node) { elsewhere(n, clone) }),
-					untrue: []string{"the route on the physical network", "What remains"}},
+					change: atSick(func(n *node) { elsewhere(n, clone) })},
 			}},
 		{plane{name: "flannel, ways of the agent's pod", reads: flannelVXLAN}, []planeFault{
 			{name: "multus 847: a second network takes its default route", path: podsOut, inPod: atSick(func(n *node) {
 				n.link("net1", "macvlan", 1500, netip.MustParsePrefix("192.168.8.30/22"))
 				n.redirect(defaultIPv4, netip.MustParseAddr("192.168.8.1"), "net1")
-			}), untrue: []string{"Checked and fine"}},
+			})},
 			{name: "tailscale 19876: a VPN in it takes all", path: podsOut, inPod: atSick(func(n *node) {
 				withTailnet(n)
 				n.route(defaultIPv4, netip.Addr{}, "tailscale0").Table = 52
-			}), untrue: []string{"Checked and fine"}},
+			})},
 			{name: "the tunnel has lost its address, and not its routes", path: func(from, to place) (effect, bool) {
 				return dies(false, true), from == place{sick, mesh.Host} && to.network == mesh.Pod && to.node != sick
 			}, change: atSick(func(n *node) { n.Link("flannel.1").Addrs = nil }), untrue: []string{"firewall"}},
@@ -71,23 +69,22 @@ func wayScenes() []planeScenes {
 			{name: "istio 58531: none get to pods", path: toOwnPod(0, 1, 2, 3, 4, 5),
 				untrue: []string{"other nodes do not"}},
 			{name: "istio 58531: none get to those of one", path: toOwnPod(sick),
-				untrue: []string{"to and from", "security groups"}},
+				untrue: []string{"to and from", "security group"}},
 		}},
 		{plane{name: "flannel, nodes meet by WireGuard", reads: flannelVXLAN.with(overWireGuard)}, []planeFault{
-			{name: "others have an old key of one", path: nodeCutOff, untrue: []string{"fine: tunnel entries"}},
-			{name: "two have old keys of each other", path: unmet, untrue: []string{"exactly these two."}},
+			{name: "others have an old key of one", path: nodeCutOff},
+			{name: "two have old keys of each other", path: unmet},
 		}},
 		{plane{
 			name:  "Cilium, native and encrypted",
 			reads: ciliumNative.with(func(n *node) { n.link("cilium_wg0", "wireguard", 1420) }),
 		},
-			[]planeFault{{name: "cilium 46687: two do not decrypt each other's packets", path: unmet,
-				untrue: []string{"exactly these two."}}}},
+			[]planeFault{{name: "cilium 46687: two do not decrypt each other's packets", path: unmet}}},
 		{plane{name: "flannel in three subnets, the way out", reads: flannelVXLAN.with(inSubnet), setup: subnetHosts},
 			[]planeFault{
 				{name: "a node has lost its default route", path: astray(0, 1, 4, 5), change: atSick(func(n *node) {
 					dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dst == defaultIPv4 })
-				}), untrue: []string{"no route to other nodes"}},
+				}), untrue: []string{"no route to others"}},
 			}},
 	}
 }

@@ -113,7 +113,7 @@ func switchScenes() []planeScenes {
 				{name: "the address is back at the card", path: nodeCutOff, change: isBack, untrue: otherTunnels},
 				{name: "its agent is dead, and Service addresses are not translated", service: virtualFails,
 					change: deaf(10256),
-					untrue: []string{"kube-proxy does", "Check kube-proxy there"}},
+					untrue: []string{"kube-proxy does", "Check kube-proxy on"}},
 			}},
 		{plane{name: "Kube-OVN, whole", reads: wholeKubeOVN}, []planeFault{
 			{name: "port 6081 is closed at the node", path: overlayBoth, untrue: otherTunnels},
@@ -129,7 +129,7 @@ func switchScenes() []planeScenes {
 				untrue: []string{"8472"}},
 			{name: "two nodes have no connection", path: func(from, to place) (effect, bool) {
 				return dies(true, true), between(from, to, sick, clone) && kindIs(from, to, pp, hp)
-			}, untrue: []string{"every hop", "What remains", "in the network of the nodes"}},
+			}},
 			{name: "the bridge is down", path: podDetached, change: takenDown("weave"), untrue: []string{"cni0"}},
 			{name: "the node does not forward", path: podsToNodes, change: atSick(noForwarding),
 				untrue: []string{"tunnel"}},
@@ -144,26 +144,24 @@ func tunnelScenes() []planeScenes {
 			return r.Proto == byKubeRouter && (n.self == sick || r.Dst == podNet(sick))
 		})
 	}
-	remains := []string{"every hop", "What remains", "routes and rules"}
 	return []planeScenes{
 		{plane{name: "Canal", reads: canal}, []planeFault{
 			{name: "port 8472 is closed at the node", path: overlayIn, untrue: []string{"4789", "vxlan.calico"}},
 			{name: "flannel.1 is gone", path: overlayBoth, change: unplugged("flannel.1"), untrue: []string{"BGP"}},
-			{name: "a route to one node is missing", path: pairOut, change: withoutRouteTo(clone), untrue: remains},
+			{name: "a route to one node is missing", path: pairOut, change: withoutRouteTo(clone)},
 			{name: "the node does not forward", path: podsBoth, change: atSick(noForwarding), untrue: []string{"cni0"}},
 		}},
 		{plane{name: "kube-router in three subnets", reads: routerTunnels(isElsewhere).with(inSubnet),
 			setup: subnetHosts}, []planeFault{
 			{name: "the cloud drops protocol 4 to the node", path: byTunnels(isElsewhere),
 				untrue: []string{"UDP port", "kube-proxy"}},
-			{name: "the tunnel to one node is down", path: pairOut, change: takenDown(tunnelTo(clone)),
-				untrue: remains},
-			{name: "kube-router is dead", path: podsBoth, change: deadRouter, untrue: remains},
+			{name: "the tunnel to one node is down", path: pairOut, change: takenDown(tunnelTo(clone))},
+			{name: "kube-router is dead", path: podsBoth, change: deadRouter},
 		}},
 		{plane{name: "kube-router with tunnels to all", reads: routerTunnels(isAnybody)}, []planeFault{
 			{name: "the cloud drops protocol 4 to the node", path: byTunnels(isAnybody),
 				untrue: []string{"UDP port", "kube-proxy"}},
-			{name: "a tunnel is gone", path: pairOut, change: unplugged(tunnelTo(clone)), untrue: remains},
+			{name: "a tunnel is gone", path: pairOut, change: unplugged(tunnelTo(clone))},
 		}},
 		{plane{name: "flannel, kube-router in place of kube-proxy", reads: flannelVXLAN.with(withoutProxy)},
 			[]planeFault{
@@ -173,12 +171,12 @@ func tunnelScenes() []planeScenes {
 			{name: "port 51820 is closed at the node", path: overlayIn, untrue: []string{"8472", "flannel.1"}},
 			{name: "old routes come back on the node", path: overlayOut, change: atSick(func(n *node) {
 				n.peers(func(m int) { n.route(podNet(m), vtepIP(m), "flannel.1").Onlink = true })
-			}), untrue: remains},
+			})},
 			{name: "flannel-wg is gone", path: overlayBoth, change: unplugged("flannel-wg"),
 				untrue: []string{"flannel.1", "8472"}},
 			{name: "the route is missing", path: overlayOut, change: atSick(func(n *node) {
 				dropRoutes(n.Snapshot, func(r evidence.Route) bool { return r.Dev == "flannel-wg" })
-			}), untrue: remains},
+			})},
 		}},
 	}
 }

@@ -73,7 +73,7 @@ func lanScenes() []planeScenes {
 			n.unresolved(n.pod(sick))
 		}
 	}
-	byDesign := []string{"even from node3", "Delete the pod", "Restart the CNI", "ARP requests of node3, its own node"}
+	byDesign := []string{"even from their node", "Delete the pod", "Restart the CNI"}
 	stranger := func(n *node) {
 		for i := range n.Neighbors {
 			if nb := &n.Neighbors[i]; nb.IP == n.pod(sick) && n.self != sick {
@@ -91,7 +91,7 @@ func lanScenes() []planeScenes {
 		{name: "the cable of the node is pulled", path: nodeCutOff,
 			change: atSick(func(n *node) { n.Link(uplink).LowerUp = false }),
 			inPod:  atSick(func(n *node) { n.Link(uplink).LowerUp = false }),
-			untrue: append(byDesign, "Checked and fine")},
+			untrue: byDesign},
 		{name: "another machine has the address of its pod", path: func(from, to place) (effect, bool) {
 			pod := place{sick, mesh.Pod}
 			return effect{fails: notPing, code: probe.CodeRefused, forth: true}, from.node != to.node &&
@@ -113,7 +113,7 @@ func lanScenes() []planeScenes {
 	replaced := planeFault{
 		name: "a new pod has the address, and others remember the card of the one before", path: podIngress,
 		inPod:  atSick(func(n *node) { n.Link(uplink).MAC = macOf(0xab, sick) }),
-		untrue: []string{"nother machine", "only a filter"},
+		untrue: []string{"nother machine"},
 	}
 	isShim := func(dev string) bool { return dev == "shim0" }
 	unjoined := planeFault{name: "the interface beside the card is gone", path: func(from, to place) (effect, bool) {

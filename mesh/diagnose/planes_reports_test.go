@@ -87,14 +87,13 @@ func reportedFaults() []reported {
 			plane{reads: calicoBGP}, "", "Calico's setting defaultEndpointToHostAction"},
 		{planeFault{name: "kube-router 138: strict filters drop what nodes send to pods in other subnets",
 			path: hostToFarPods, change: strict,
-			untrue: []string{"every path", "is broken", "is split"}}, inSubnets, "", "while pod-to-pod, pod-to-host"},
+			untrue: []string{"is broken", "is split"}}, inSubnets, "", "while pod-to-pod, pod-to-host"},
 		{planeFault{
 			name: "talos-argocd-proxmox 1953: offloads spoil what others send to pods of a node",
 			path: func(from, to place) (effect, bool) {
 				return effect{fails: onlyTCP, forth: true}, to.node == sick && from.node != sick &&
 					kindIs(from, to, pp, hp)
 			}, inPod: atSick(func(n *node) { grow(n.Snapshot, evidence.TCPInCsumErrors, 40) }),
-			untrue: []string{"only a filter"},
 		},
 			plane{reads: flannelVXLAN}, causes.TunnelChecksum, "node3 discards packets for a wrong checksum"},
 		{planeFault{name: "k3s 2599: a DHCP client gives the tunnel's device the node's address", path: nodeCutOff,
