@@ -157,14 +157,19 @@ func malformed(f *Finding) string {
 	concluded := slices.DeleteFunc(slices.Clone(f.Claims),
 		func(c causes.Claim) bool { return c.Grade != causes.Concluded })
 	title, _, _ := strings.Cut(f.Title, " (") // the address family and the number of nodes come on top
+	ofServices := []causes.Kind{
+		causes.DNSFailing, causes.ServiceBroken, causes.ServerUnreachable, causes.AgentUnhealthy,
+	}
 	switch {
 	case len(strings.Fields(title)) > 12 || strings.HasSuffix(title, ".") || title == "":
 		return "it needs a title of at most 12 words"
 	case len(concluded) > 1 || len(concluded) == 1 && concluded[0].Cause != f.Cause:
 		return "it concludes another cause than its own"
-	case len(f.Paths) == 0: // the rest is about paths
 	case len(concluded) == 1 && strings.Contains(f.Title, "probably"):
 		return "its title doubts what it concludes"
+	case slices.Contains(ofServices, f.Kind) && (f.Detail == "" || f.Remediation == ""):
+		return "it needs a detail and a remediation"
+	case len(f.Paths) == 0: // the rest is about paths
 	case slices.ContainsFunc(f.Claims, func(c causes.Claim) bool {
 		return c.Grade == causes.Possible && c.Check == ""
 	}):

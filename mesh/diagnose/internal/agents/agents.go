@@ -59,7 +59,7 @@ func Evaluate(r *rules.Round, pods []mesh.UnstartedPod) (list []*finding.Candida
 
 func evaluate(s *suspect) *finding.Candidate {
 	for rule, out := range rules.Matches(s.symptom, s, table) {
-		c := &finding.Candidate{Class: locate.Fine, Proof: causes.Eliminated, For: rule.For}
+		c := &finding.Candidate{Class: locate.Fine, Proof: cmp.Or(out.proof, causes.Answered), For: rule.For}
 		c.Kind, c.Cause, c.Since = rule.Kind, rule.Cause, s.since
 		c.Severity, c.Confidence, c.Evidence = cmp.Or(out.severity, causes.Warning), cmp.Or(out.confidence, 0.8),
 			out.facts

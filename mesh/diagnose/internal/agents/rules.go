@@ -16,8 +16,10 @@ import (
 
 type rule = rules.Rule[*suspect, result]
 
-// result is what a rule reports of a suspect. The default is a warning with a confidence of 0.8.
+// result is what a rule reports of a suspect. The default is a warning with a confidence of 0.8, whose cause is
+// proven, since it is the symptom itself.
 type result struct {
+	proof      causes.Proof
 	severity   causes.Severity
 	confidence float64
 	facts      []causes.Fact
@@ -42,9 +44,10 @@ const (
 var table = []rule{
 	{
 		Cause: causes.ServerDown, Kind: causes.ServerUnreachable, Symptoms: noReports, For: 3 * time.Second,
-		Eval:   func(*suspect) *result { return &result{severity: causes.Critical} },
+		Eval:   func(*suspect) *result { return &result{severity: causes.Critical, proof: causes.Eliminated} },
 		Title:  "No agent reports to the server",
 		Detail: "No agent has reported since {since}, so the state of the network is unknown.", Check: checkServer,
+		Remediation: "Check that the agents run and that they can connect to the server.",
 		Possible: []message.Possible{
 			{Text: "a fault of the server's [[pod interface or node||host]]"},
 			{Text: "a filter in front of the server"},
@@ -84,7 +87,8 @@ var table = []rule{
 		Detail: "Its probe port gets {rate} packets a second that it does not answer ({untagged} without a valid " +
 			"tag, " +
 			"{replayed} replayed), {sources}.",
-		Check: "on {node}: tcpdump -eni any -c 20 udp port {port}",
+		Remediation: "Capture some of them to find the sender.",
+		Check:       "on {node}: tcpdump -eni any -c 20 udp port {port}",
 		Possible: []message.Possible{
 			{Text: "agents with another gossip key"}, {Text: "a NAT rule that redirects packets to it"},
 			{Text: "an attacker"},

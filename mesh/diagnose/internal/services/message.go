@@ -29,6 +29,7 @@ func (in *input) render(template message.Text, c *finding.Candidate, own map[str
 func (e *Evaluator) fill(template message.Text, args map[string]string) message.Text {
 	arg := func(name string) string { return args[name] }
 	maps.Copy(args, map[string]string{"proxy": e.proxy().Name, "proxyCheck": message.Expand(e.proxy().check, arg)})
+	template.Remediation = cmp.Or(template.Remediation, "Check the likely causes, starting with what changed last.")
 	text := template.Render(e.IsPlainHosts, arg)
 	text.Possible = slices.DeleteFunc(text.Possible, func(p message.Possible) bool { return p.Text == "" })
 	return text
@@ -41,6 +42,9 @@ func (in *input) arguments(c *finding.Candidate) map[string]string {
 		"service": in.service.title(), "clients": in.clients.brief(), "share": percent(in.results.with(lossy)),
 		"address": first.host(), "link": cmp.Or(in.link, in.cacheLink(first, in.clients.nodes[0])),
 		"nodes": "the nodes", "node": cmp.Or(c.Location.Culprit, in.clients.nodes[0]), "iptables": first.iptables(),
+	}
+	if c.Proof < causes.Answered {
+		args["probably"] = "probably "
 	}
 	if len(c.Nodes) > 0 {
 		args["nodes"] = cmp.Or(c.Location.Culprit, "these nodes")

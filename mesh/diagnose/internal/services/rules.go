@@ -44,7 +44,8 @@ var (
 func possible(list ...message.Possible) []message.Possible { return list }
 
 // tables have the rules in the order of evaluation; the first match counts. Each finding also states the probes'
-// results, and a rule without a title gets one that says where requests fail.
+// results. A rule without a title gets one that says where requests fail, and the default remediation is to check
+// the possible causes.
 var tables = [][]rule{addressRules, serverRules, dnsRules, vipRules, lossRules, otherRules}
 
 // addressRules are about where the address of a service leads.
@@ -162,12 +163,12 @@ var serverRules = []rule{
 var dnsRules = []rule{
 	{
 		Cause: causes.DNSUDPBlocked, Symptoms: udpOnly, Eval: blockedAtBackends,
-		Title: "DNS over UDP is probably blocked for {clients}", Detail: "{shared}",
+		Title: "DNS over UDP is {probably}blocked for {clients}", Detail: "{shared}",
 		Remediation: "Allow UDP port 53.", Possible: possible(filter, networkPolicy, outerFilter),
 	},
 	{
 		Cause: causes.DNSTCPBlocked, Symptoms: tcpOnly, Eval: blockedAtBackends,
-		Title: "DNS over TCP is probably blocked for {clients}", Detail: "{shared}",
+		Title: "DNS over TCP is {probably}blocked for {clients}", Detail: "{shared}",
 		Remediation: "Allow TCP port 53, which large answers need.",
 		Possible:    possible(filter, networkPolicy, outerFilter),
 	},
