@@ -79,12 +79,12 @@ func narrowFaults() []named {
 			hung := [probe.Kinds]probe.Code{probe.TCP: probe.CodeHung}
 			return effect{fails: notPing, codes: hung, forth: true}, hostOf(to, sick)
 		}, silent: func(at place) bool { return hostOf(at, sick) }},
-			untrue: []string{"firewall of node3", "is lost", "exchanges no packets"}},
+			untrue: []string{"firewall of node3", "lost on their way", "to node3 are blocked", "other nodes are lost"}},
 		{name: "a node's pods do not reach it", fault: fault{path: podToOwnNode}},
 		{name: "a node loses packets", fault: fault{path: lossInto}},
 		{name: "a node's port carries less", fault: fault{path: func(from, to place) (effect, bool) {
 			return effect{fails: bigAndTCP, size: 1400}, touches(from, to, sick)
-		}}, untrue: []string{"exchanges no packets"}},
+		}}, untrue: []string{"Packets between node3 and other nodes are lost"}},
 		{name: "two nodes do not meet", fault: fault{path: unmet}},
 		{name: "pods of two nodes do not meet", fault: fault{path: pairOut}},
 	}
