@@ -221,6 +221,9 @@ func TestFaultsAreCalledByTheirNames(t *testing.T) {
 				if !slices.Contains(chosen, v.fault) && !slices.Contains(chosen, set) || c.Lab.Nodes() < v.least {
 					continue
 				}
+				if v.fault == "nic-down" && cfg.Plane == lab.AWSVPC { // the node reports through its second interface
+					v.kind, v.cause, v.blind = "node_unreachable", "nic_down", false
+				}
 				t.Run(v.fault, func(t *testing.T) {
 					s := judge(t, c, &v, v.places(c, shuffled(c.Lab.Nodes())), limit)
 					scores[v.fault] = append(scores[v.fault], s)

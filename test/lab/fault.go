@@ -48,6 +48,8 @@ var homes = homesOf([]home{
 	{"cil-8472-in cil-vxlan-down cil-rpf", []Plane{Cilium}},
 	{"gen-arpflux gen-mtu-zones sg-pair one-way ipsec-block dup-ip iptables-flush",
 		[]Plane{FlannelVXLAN, FlannelHostGW, CalicoVXLAN, CalicoBGP}},
+	{"nm-cloud-setup", // the AWS plugin's rules for its pods come first
+		[]Plane{FlannelVXLAN, FlannelHostGW, CalicoVXLAN, CalicoBGP, Cilium}},
 	{"rp-filter-strict", // it harms Cilium
 		[]Plane{FlannelVXLAN, FlannelHostGW, CalicoVXLAN, CalicoBGP, AWSVPC}},
 })

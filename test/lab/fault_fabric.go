@@ -30,6 +30,11 @@ var fabricFaults = []Fault{
 		b.forgetMTUs()
 		b.sh("fabric", fmt.Sprintf("ip link set %s mtu 1450", portName(a[0])),
 			fmt.Sprintf("ip link set %s mtu %d", portName(a[0]), NodeMTU))
+		// A bridge takes the MTU of its smallest port unless it is given one, and this one routes for all pods.
+		if cfg := b.lab.cfg; cfg.Plane == AWSVPC {
+			rack := rackName(zone(a[0], cfg.Nodes, cfg.Zones))
+			b.sh("fabric", fmt.Sprintf("ip link set %s mtu %d", rack, NodeMTU), "")
+		}
 	}},
 	{"ecmp-blackhole", "", "one of four parallel links is dead: a fixed quarter of all flows is lost",
 		func(b *breaker, _ []int) {
