@@ -61,7 +61,13 @@ var table = [...][]rule{
 			target:  isInconclusive,
 			overlap: func(s Source, t *target) bool { return isAsSevere(s, t) && coversNodes(s, t) },
 		},
-		// So does a cluster-wide one for other cluster-wide candidates, apart from its side effects.
+		// Its drops are in the node's counters, which therefore prove no second, milder fault there.
+		{
+			source:  isConclusive,
+			target:  func(t *target) bool { return t.IsByCounter || t.Kind == causes.PortBlocked },
+			overlap: func(s Source, t *target) bool { return isMilder(s, t) && coversNodes(s, t) },
+		},
+		// A cluster-wide cause explains other cluster-wide candidates, apart from its side effects.
 		{
 			source:  func(s Source) bool { return isConclusive(s) && s.Suspect.Scope == locate.ScopeCluster },
 			target:  func(t *target) bool { return isInconclusive(t) && t.Suspect.Scope == locate.ScopeCluster },

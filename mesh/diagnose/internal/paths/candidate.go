@@ -143,6 +143,8 @@ func (d *Diagnosis) hold() time.Duration {
 		return d.holdAgent()
 	case d.Class == locate.Unreachable && d.Scope == locate.ScopePair:
 		return 1500 * time.Millisecond
+	case d.Class == locate.Unreachable && d.IsWithinNode():
+		return 4 * time.Second // local errors show at once, while peers must wait for their probes to time out
 	case d.Class == locate.Unreachable:
 		return time.Second
 	case d.Class == locate.MTU && (d.Inside || d.IsWithinNode()):

@@ -2,6 +2,7 @@ package paths
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -361,6 +362,29 @@ func isIntoHosts(in *Input) bool {
 		return !pods && touches(&in.Cells, hh) && (spares(pp)(in) || spares(hp)(in))
 	}
 	return hosts && !pods && in.Cells.Broken(locate.In) != 0
+}
+
+// losesNodePort reports whether another node lost the suspect's NodePort at about the time when the fault began.
+func losesNodePort(in *Input) bool {
+	const coincident = 15 * time.Second
+	view, host := in.Stats.View, in.Addr(in.Node, hostNet)
+	for i, speaks := range in.Stats.Speaks {
+		if !speaks || int(in.Stats.NodeOf[i]) == in.Node {
+			continue
+		}
+		row, _ := view.RowOf(i)
+		_, at := view.Reported(i)
+		if slices.ContainsFunc(row.Services, func(s probe.Service) bool {
+			if s.State != probe.Failing || !probe.IsNodePort(s.Name) {
+				return false
+			}
+			to, _ := netip.ParseAddrPort(s.Address)
+			return to.Addr() == host && at.Add(-s.Age).Sub(in.began).Abs() <= coincident
+		}) {
+			return true
+		}
+	}
+	return false
 }
 
 // arePodsDetached reports whether nodes do not reach even their own pods, and these are unheard or as badly off.

@@ -172,10 +172,19 @@ func (in *Input) countedDrop(n int, c dropCounter, isIPv6 bool, at walk.Layer) *
 	least := 1.0
 	if in.Scope == locate.ScopePair {
 		least = 0.5
+		// A filter would count the probes of each dead path, and not just the stale packets of broken connections.
+		if in.Class == locate.Unreachable {
+			least = max(least, least*float64(in.Weight)/in.Stats.View.Turn().Seconds())
+		}
 	}
 	rate := func(s *evidence.Snapshot) float64 { return c.rate(s, isIPv6) }
+	if !in.isFresh(n) || !in.IsOutlier(n, least, rate) {
+		return nil
+	}
 	// Where the count includes the drops of NetworkPolicies, other nodes are no baseline.
-	if !in.isFresh(n) || !in.IsOutlier(n, least, rate) || in.Host(n).ForwardedLate && in.HostBaseline(n) == nil {
+	isComparable := !in.Host(n).ForwardedLate &&
+		slices.ContainsFunc(in.Healthy, func(m int) bool { return in.Host(m) != nil })
+	if !isComparable && in.HostBaseline(n) == nil {
 		return nil
 	}
 	v := in.shown(n, in.GrowthFact(n, c.fact, rate))
@@ -209,7 +218,8 @@ func (in *Input) drop() (v *Result) {
 		inbound, outbound := in.directionsAt(n)
 		if !in.isEnd(n) {
 			v = cmp.Or(v, in.countedDrop(n, unsent, isIPv6, walk.Forward))
-			if isNode(in) || in.lossyTunnel(n) == nil { // else the count may be of the tunnel's own packets
+			isPastTunnel := isNode(in) && (in.Cells.At(ph, locate.Out) >= locate.Mixed || in.comeIn(n) == packetsDo)
+			if isPastTunnel || in.lossyTunnel(n) == nil { // else the count may be of the tunnel's own packets
 				v = cmp.Or(v, in.countedDrop(n, undelivered, isIPv6, walk.Forward))
 			}
 			continue
@@ -240,11 +250,11 @@ func (in *Input) filter() *Result {
 }
 
 // countedAt makes the Eval of a filter in one of some layers that only a counter shows. A wrong route drops in the same
-// way, so the look-ups must not have found one.
+// way, so the look-ups must not have found one. Nor may the count of a wider fault explain only its local part.
 func countedAt(layers ...walk.Layer) func(*Input) *Result {
 	return func(in *Input) *Result {
-		isLoss := in.Kind != causes.NodeDown && in.Kind != causes.HighLatency
-		if v := in.drop(); v == nil || !slices.Contains(layers, v.At) || in.broken != nil || !isLoss {
+		isOther := in.Kind == causes.NodeDown || in.Kind == causes.HighLatency || isLocalPartOfMore(in)
+		if v := in.drop(); v == nil || !slices.Contains(layers, v.At) || in.broken != nil || isOther {
 			return nil
 		}
 		return in.filter()
@@ -324,6 +334,7 @@ func firewallRejects(in *Input) *Result {
 		v.Facts = append(v.Facts, in.GrowthFact(in.Node, in.unreachables().String(), errors))
 	case in.symptom()&atWalls != 0 && in.isWalled() && in.isRejected():
 		v = cmp.Or(v, in.shown(in.Node))
+	case in.Class == locate.TCPOnly && v != nil && in.isRejected(): // old flows pass, so its neighbours answer
 	case in.Cause != causes.HostFirewallReject:
 		return nil
 	}

@@ -61,7 +61,7 @@ func (d *Diagnosis) variant() finding.Variant {
 	if d.Cause == causes.CauseUnknown && d.rule != d.pattern {
 		v.Detail += ownText
 	}
-	if d.Unanswered || d.Kind == causes.PodEgressBlocked && spares(pp)(d.Input) && areRepliesLost(d.Input) {
+	if d.Unanswered || d.Kind == causes.PodEgressBlocked && areRepliesLost(d.Input) {
 		v.Detail += lostReplies
 	}
 	return v

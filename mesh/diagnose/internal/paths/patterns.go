@@ -43,7 +43,7 @@ var patterns = []Rule{
 	pattern(AtForwarding, forwardingBroken),
 	pattern(AtPodLink, podsDetached),
 	pattern(AtPodIngress, because(causes.PolicyOrFilter, podIngressBlocked)),
-	pattern(AtPodEgress, podRepliesLost, not(fails(pp)), areRepliesLost),
+	pattern(AtPodEgress, podRepliesLost, areRepliesLost),
 	pattern(AtPodEgress, because(causes.PolicyOrFilter, podEgressBlocked)),
 	pattern(AtNodeIngress|AtNodeWall, hostRejects, seemsRejected),
 	pattern(AtNodeIngress|AtNodeWall, hostIngressBlocked),
@@ -88,6 +88,7 @@ var patterns = []Rule{
 	proven(causes.Answered, AtConnections, agentStalls, isNode, isTCPHung),
 	pattern(AtConnections, answeredByOther, isCluster, isTCPHung),
 	pattern(AtConnections, because(causes.PolicyOrFilter, podIngressBlocked), isIntoPods),
+	pattern(AtConnections, twoPortsFiltered, isNode, isIntoHosts, losesNodePort),
 	pattern(AtConnections, agentPortBlocked, isIntoHosts),
 	pattern(AtConnections, tcpFiltered),
 
@@ -284,6 +285,9 @@ var (
 		Title: "TCP {scope} is {probably}filtered", Detail: "{observed}{passingProbes} " + onePort,
 		Remediation: "Find what filters or redirects TCP.", Check: checkFilter,
 		Possible: likely(hostFirewall, networkFilter, masquerading, offloads)}
+	twoPortsFiltered = Rule{Kind: causes.ProtocolBlocked, Cause: causes.TCPFiltered, At: anyFilter,
+		Title: tcpFiltered.Title, Detail: "{observed}{passingProbes} Connections to its NodePort fail as well.",
+		Remediation: tcpFiltered.Remediation, Check: checkFilter, Possible: agentPortBlocked.Possible}
 	pingFiltered = Rule{Kind: causes.ProtocolBlocked, Title: "Pings {scope} are filtered or ignored",
 		Detail:      "UDP and TCP pass, so this is not a network fault.",
 		Remediation: "Allow ICMP echo if you rely on ping.",
@@ -379,7 +383,7 @@ var relevant = map[message.Possible]condition{
 		return isPodNetwork(in) && !(isNode(in) && in.isEnd(in.Node) && podsFail(in))
 	},
 	podMTU:        func(in *Input) bool { return isCluster(in) && isPodNetwork(in) },
-	masquerading:  isPodToHost,
+	masquerading:  func(in *Input) bool { return isPodToHost(in) || in.Shape == locate.ShapePodOut && fails(ph)(in) },
 	nodeFirewalls: isPodToHost,
 	networkFault:  not(spares(hh)),
 	physicalLink:  not(areHostsSpared),

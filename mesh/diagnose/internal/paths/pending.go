@@ -29,7 +29,7 @@ func awaitsAgent(in *Input) bool {
 // there is to blame.
 func awaitsReceipts(in *Input) bool {
 	const untilHeard = 6 * time.Second
-	if in.Kind == causes.PodEgressBlocked && !podsFail(in) && !isRefusedOut(in) {
+	if in.Kind == causes.PodEgressBlocked && !isRefusedOut(in) {
 		return !in.Facts.IsDirected()
 	}
 	return in.Lost == locate.Unclear && in.Stats.View.Generated.Sub(in.began) < untilHeard && !in.Connects &&
@@ -51,8 +51,11 @@ func awaitsOtherProbes(in *Input) bool {
 	case causes.PortBlocked:
 		return !isNode(in) && in.Proof < causes.Answered && !isPingSure
 	}
-	return isNode(in) && in.IsWithinNode() && in.Cells.IsNewLost() // more than its local paths may be broken
+	return isLocalPartOfMore(in)
 }
+
+// isLocalPartOfMore reports whether the suspect's local paths are dead, and only established flows keep others alive.
+func isLocalPartOfMore(in *Input) bool { return in.IsWithinNode() && in.Cells.IsNewLost() }
 
 // awaitsHostRows holds while it is unknown whether the hosts still reach the pods that other pods do not.
 func awaitsHostRows(in *Input) bool {
@@ -63,6 +66,27 @@ func awaitsHostRows(in *Input) bool {
 // awaited are the conditions under which a result is pending, because a rule that does not match yet soon may.
 var awaited = []func(*Input, *Result) bool{
 	awaitsRejectCounter, awaitsPairSnapshots, awaitsTCP, awaitsNewFlows, awaitsSenderSnapshot, awaitsLookups,
+	awaitsBusyWitness, awaitsHostPaths,
+}
+
+// awaitsHostPaths holds while a node seems not to forward, but its tunnel receives nothing: its own paths may follow.
+func awaitsHostPaths(in *Input, v *Result) bool {
+	return in.Shape == locate.ShapeForward && v.Proof < causes.Answered && in.isTunnelIdle(in.Node)
+}
+
+// awaitsBusyWitness holds while an agent of a small mesh is too busy to count. Its paths may be the only healthy ones
+// that clear the suspect node or the cluster.
+func awaitsBusyWitness(in *Input, v *Result) bool {
+	const small = 5
+	if len(in.Stats.Nodes) > small || v.Proof >= causes.Answered || in.Scope == locate.ScopePair {
+		return false
+	}
+	for i, counts := range in.Stats.Counts {
+		if state, _ := in.Stats.View.Reported(i); !counts && state == mesh.Reporting {
+			return true
+		}
+	}
+	return false
 }
 
 // awaitsRejectCounter holds while it is unknown whether a firewall drops, rejects or passes. A snapshot of which

@@ -190,14 +190,23 @@ func podRouteMissing(in *Input) *Result {
 		return width(r), ok && (r.Err != probe.CodeNone || r.Dst.IsValid())
 	})
 	r, ok := nodestate.RouteTo(s, to)
-	isRefused := r.Err != probe.CodeNone && r.Err != probe.CodeNetUnreachable // by a route or rule, which is there
-	if !ok || isRefused || asked == 0 || r.Err == probe.CodeNone && !r.Dst.IsValid() || width(r) >= usually {
+	if !ok || isRefusedBy(r, s.RouteTo(to, evidence.MainTable), usually) {
+		return nil
+	}
+	if asked == 0 || r.Err == probe.CodeNone && !r.Dst.IsValid() || width(r) >= usually {
 		return nil
 	}
 	want := fmt.Sprintf("a route of /%d to the pod's link", usually)
 	v := in.shown(n, in.NewFact(n, "route to its own pod "+to.String(), r.String(), want))
 	v.Args.Address = to.String()
 	return v
+}
+
+// isRefusedBy reports whether a route or rule refuses a look-up that a route with a prefix length should answer. A
+// wider blackhole, such as Calico's for its block, shows only if that route is missing.
+func isRefusedBy(r nodestate.Route, inMain *evidence.Route, bits int) bool {
+	isWider := inMain != nil && inMain.Type != evidence.RouteUnicast && inMain.Dst.Bits() < bits
+	return r.Err != probe.CodeNone && r.Err != probe.CodeNetUnreachable && !isWider
 }
 
 // podLinkDown looks at the node's end of its pod's link.

@@ -284,6 +284,12 @@ func (in *Input) countsRefusals(n int, dev string) *Result {
 		if (mode == 1 || name == "") && l.Kind != "loopback" && cmp.Or(dev, l.Name) == l.Name {
 			v := in.shown(n)
 			in.addFilter(v, n, l.Name)
+			if dev == "" && isNode(in) && touches(&in.Cells, hh) && len(in.Healthy) > 0 {
+				peer := in.Addr(in.Healthy[0], mesh.Host)
+				if back, _ := nodestate.RouteTo(s, peer); back.Dev != l.Name && in.Uplink(n) == s.Link(l.Name) {
+					in.addRouteBack(v, n, peer, l.Name)
+				}
+			}
 			return v
 		}
 	}

@@ -35,6 +35,9 @@ func (a *alert) adopt(c finding.Candidate) {
 func (a *alert) render(c *finding.Candidate) {
 	a.text, a.IsOneFamily = c.Render(), c.IsOneFamily
 	a.Evidence, a.Walk, a.Walked = c.Evidence, c.Walk, c.Walked
+	if c.Class == locate.Fine { // the title says "probably" or not, and the claim's grade must agree
+		a.Proof = c.Proof
+	}
 }
 
 // revise applies a later candidate to an open finding.
@@ -127,14 +130,15 @@ func (t *Tracker) mayBeRecovery(a *alert, c *finding.Candidate, held time.Durati
 // replaces reports whether a rival diagnosis has been held for long enough. Elimination alone does not change the kind
 // at once, since a node that recovers part by part looks like many faults.
 func (t *Tracker) replaces(a *alert, c *finding.Candidate, held time.Duration) bool {
+	isNew := t.now.Sub(a.entered) < rivalHold
 	switch {
 	case held >= weakerHold:
 		return true
 	case c.Narrows(&a.Candidate), c.Proof < a.Proof:
 		return false
 	case c.Proof > a.Proof && (c.Proof >= causes.Answered || c.Kind == a.Kind):
-		return true
+		// A count that begins this late may be of the stale packets that a repair lets through.
+		return !c.IsByCounter || isNew || held >= rivalHold
 	}
-	isNew := t.now.Sub(a.entered) < rivalHold
 	return held >= unprovenHold || held >= rivalHold && a.Proof > causes.Unproven || held >= settled && isNew
 }

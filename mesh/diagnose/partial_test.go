@@ -1,0 +1,135 @@
+package diagnose
+
+import (
+	"testing"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/probe"
+	"netchecker/probe/evidence"
+)
+
+// The tests in this file show one fault in parts, which must not become findings of their own.
+
+// countsDrops makes packets vanish on the sick node.
+func countsDrops(at place, s *evidence.Snapshot) {
+	if hostOf(at, sick) {
+		vanish(s, 400)
+	}
+}
+
+// saidOnly checks that one finding was ever open, and that it never had another kind or cause.
+func (w *world) saidOnly(kind causes.Kind, cause causes.Cause) {
+	w.t.Helper()
+	if len(w.seen) == 0 {
+		w.t.Error("nothing was said")
+	}
+	for _, f := range w.seen {
+		if len(w.seen) > 1 || f.Kind != kind || f.Cause != cause {
+			w.t.Errorf("said %s/%s: %s", f.Kind, f.Cause, f.Summary)
+		}
+	}
+}
+
+func TestLocalPathsThatFailFirst_AreNoFinding(t *testing.T) {
+	w := plane{reads: calicoBGP}.start(t)
+	f := planeFault{change: atSick(withoutOwnPod), path: func(from, to place) (effect, bool) {
+		e, fails := podDetached(from, to)
+		return e, fails && (from.node == to.node || w.now.Sub(w.since) > detect+3*time.Second)
+	}}
+	f.into(w)
+	w.run(15 * time.Second)
+	w.saidOnly(causes.PodAttachmentBroken, causes.RouteMissing)
+}
+
+func TestDetachedPodWithEstablishedFlows_IsNoHostFirewall(t *testing.T) {
+	w := startWithEvidence(t, 5)
+	w.inject(fault{evidence: countsDrops, path: func(from, to place) (effect, bool) {
+		e, fails := podDetached(from, to)
+		if from.node != to.node {
+			e = effect{fails: onlyTCP, flows: 0x1f}
+		}
+		return e, fails
+	}})
+	w.run(20 * time.Second)
+	w.saidOnly(causes.PodAttachmentBroken, causes.CauseUnknown)
+}
+
+func TestFirewallOfNodeAndPods_IsOneFinding(t *testing.T) {
+	w := startWithEvidence(t, 5)
+	w.inject(fault{evidence: countsDrops, path: func(from, to place) (effect, bool) {
+		e, fails := newFlowsDropped(from, to)
+		e.lossy = 0
+		return e, fails
+	}})
+	w.run(20 * time.Second)
+	w.saidOnly(causes.PortBlocked, causes.HostFirewallDrop)
+}
+
+func TestDropsDuringRepair_NameNoCause(t *testing.T) {
+	w := startWithEvidence(t, 5)
+	cut := fault{path: func(from, to place) (effect, bool) { return dies(true, true), between(from, to, sick, clone) }}
+	w.inject(cut)
+	w.run(15 * time.Second)
+	w.faults[0].evidence = countsDrops
+	w.run(2 * time.Second)
+	w.heal()
+	w.run(10 * time.Second)
+	w.saidOnly(causes.PairBroken, causes.UnderlayFiltered)
+}
+
+func TestPodWhoseRequestsArrive_HasNoEgressFilter(t *testing.T) {
+	w := startWithEvidence(t, 5)
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		return dies(false, true), from == place{sick, mesh.Pod} && to.node != sick
+	}})
+	w.run(15 * time.Second)
+	w.saidOnly(causes.PodEgressBlocked, causes.CauseUnknown)
+}
+
+func TestAgentPortAndNodePort_AreOneTCPFilter(t *testing.T) {
+	w := nodePortWorld(t, 5, nil).start()
+	w.inject(fault{
+		path: func(from, to place) (effect, bool) {
+			return effect{fails: onlyTCP, forth: true}, from.node != sick && hostOf(to, sick)
+		},
+		service: func(at place, s *probe.Service) {
+			if at.node != sick && s.Address == nodePortAt(sick, false) {
+				fails(s, probe.CodeTimeout, "no answer in time")
+				s.Age = w.now.Sub(w.since) - detect
+			}
+		}})
+	w.run(20 * time.Second)
+	w.saidOnly(causes.ProtocolBlocked, causes.TCPFiltered)
+}
+
+func TestFewerDropsThanLostProbes_NameNoCause(t *testing.T) {
+	w := startWithEvidence(t, 5)
+	w.inject(fault{
+		path: func(from, to place) (effect, bool) { return dies(true, true), between(from, to, sick, clone) },
+		evidence: func(at place, s *evidence.Snapshot) {
+			if hostOf(at, sick) {
+				vanish(s, 2*uint64(s.Interval.Seconds()))
+			}
+		}})
+	w.run(15 * time.Second)
+	w.saidOnly(causes.PairBroken, causes.UnderlayFiltered)
+}
+
+func TestUndeliveredTunnelPackets_AreNoForwardDrop(t *testing.T) {
+	w := startWithEvidence(t, 4)
+	w.inject(fault{
+		evidence: countsDrops, path: overlayIn,
+		unasked: func(from, to place) bool { return hostOf(from, sick) && to.network == mesh.Pod },
+	})
+	w.run(15 * time.Second)
+	for _, f := range w.seen {
+		if f.Cause == causes.ForwardDropped {
+			t.Error(f.Summary)
+		}
+	}
+	if len(w.seen) == 0 {
+		t.Error("nothing was said")
+	}
+}
