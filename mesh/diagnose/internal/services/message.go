@@ -42,9 +42,10 @@ func (in *input) arguments(c *finding.Candidate) map[string]string {
 		"service": in.service.title(), "clients": in.clients.brief(), "share": percent(in.results.with(lossy)),
 		"address": first.host(), "link": cmp.Or(in.link, in.cacheLink(first, in.clients.nodes[0])),
 		"nodes": "the nodes", "node": cmp.Or(c.Location.Culprit, in.clients.nodes[0]), "iptables": first.iptables(),
+		"probably": "probably ",
 	}
-	if c.Proof < causes.Answered {
-		args["probably"] = "probably "
+	if c.Proof >= causes.Answered {
+		args["probably"] = ""
 	}
 	if len(c.Nodes) > 0 {
 		args["nodes"] = cmp.Or(c.Location.Culprit, "these nodes")
