@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -51,7 +52,10 @@ func TestDocumentsQuoteFindings(t *testing.T) {
 		t.Errorf("found %d findings in documents only: does the pattern still fit?", len(quotes))
 	}
 	for sentence, file := range quotes {
-		if said[sentence] == "" {
+		// An example may show only the title, or break off after a sentence.
+		start := strings.TrimSuffix(sentence, " …")
+		isQuoted := func(summary string) bool { return strings.HasPrefix(summary, start) }
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(said)), isQuoted) {
 			t.Errorf("%s quotes what no finding says: %s", file, sentence)
 		}
 	}
