@@ -64,6 +64,7 @@ func TestEveryAnswerIsAsDescribed(t *testing.T) {
 	waitFor(t, "findings", func() bool {
 		return bytes.Contains(d.ask(http.MethodGet, "/api/v1/findings", nil, 200), []byte(`"severity":"critical"`))
 	})
+	d.ask(http.MethodPost, "/api/v1/agents/agent-pod-1", report, 200) // the first may be outdated by now
 	d.wellAsked()
 	for _, path := range []string{
 		"/api/v1/matrix?at=2s", "/api/v1/overview?at=2s", "/api/v1/findings?at=2s", "/api/v1/explain?node=node3&at=2s",
