@@ -105,7 +105,9 @@ func findingText(f *diagnose.Finding, now time.Time) string {
 	fmt.Fprintf(&b, "    %s; %s, cause %s, confidence %.0f%%, explains %d paths\n",
 		when, f.Kind, cause, f.Confidence*100, f.Explains)
 	for _, a := range f.Alternatives {
-		fmt.Fprintf(&b, "    or: %s\n", clean(a))
+		if !strings.Contains(f.Detail, a) {
+			fmt.Fprintf(&b, "    or: %s\n", clean(a))
+		}
 	}
 	for _, e := range f.Evidence {
 		fmt.Fprintf(&b, "    %s\n", clean(e.String()))

@@ -97,6 +97,7 @@ function one(f, chosen, now) {
 function more(f) {
   const { culprit, source, destination, nodes } = f.location;
   const named = [...new Set([culprit, source, destination, ...(nodes ?? [])])].filter(Boolean).slice(0, 5);
+  const others = f.alternatives?.filter(text => !f.detail?.includes(text));
   return [
     f.remediation && el('p', { class: 'remediation' }, f.remediation),
     f.check &&
@@ -107,7 +108,7 @@ function more(f) {
         el('code', {}, f.check),
         navigator.clipboard && el('button', { type: 'button', class: 'copy', onclick: copy }, 'copy'),
       ),
-    f.alternatives?.length > 0 && el('p', {}, 'It could also be: ', f.alternatives.join('; ')),
+    others?.length > 0 && el('p', {}, 'It could also be: ', others.join('; ')),
     f.walk?.length > 0 && walk(f),
     f.evidence?.length > 0 && evidence(f.evidence),
     note(
