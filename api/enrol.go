@@ -61,6 +61,9 @@ func claimant(c echo.Context) trust.Claimant {
 
 // place returns where Kubernetes says that an agent's pod runs.
 func (s *Server) place(name string) (at mesh.Key, known bool) {
+	if s.cfg.PodPlace != nil {
+		return s.cfg.PodPlace(name)
+	}
 	if !s.podsProven {
 		return at, false
 	}

@@ -35,15 +35,18 @@ func (s *Server) missing(
 	doubt.behind = s.cfg.Store.Behind()
 	common := commonInterval(records)
 	for _, pod := range pods {
+		for len(records) > 0 && records[0].Name < pod.Name { // both are sorted by name
+			records = records[1:]
+		}
 		if !pod.Due {
 			continue
 		}
 		doubt.due++
 		interval := common
-		at, reported := find(records, pod.Name)
+		reported := len(records) > 0 && records[0].Name == pod.Name
 		if reported {
-			interval = records[at].Interval()
-			if now.Sub(records[at].LastUpdated) <= 2*interval {
+			interval = records[0].Interval()
+			if now.Sub(records[0].LastUpdated) <= 2*interval {
 				continue
 			}
 		}

@@ -118,6 +118,8 @@ type Config struct {
 	Enrolment trust.Enrolment
 	// PodAddrs returns the addresses of a pod, none where they are not known; nil where they never are.
 	PodAddrs func(name string) []netip.Addr
+	// PodPlace returns where a pod runs; nil searches what Expected lists.
+	PodPlace func(name string) (at mesh.Key, isKnown bool)
 	// PodGone and SignsOld are as in trust.Config; nil where nobody knows.
 	PodGone  func(name string, at mesh.Key) bool
 	SignsOld func(name string, boot uint64) bool
@@ -170,6 +172,7 @@ type Server struct {
 	unreadyFor  string     // what was last said of /readyz, "" for ready
 	unreadySaid time.Time
 
+	shared   sharedView
 	state    recentState
 	readings show.Readings
 }

@@ -76,6 +76,8 @@ type Codec struct {
 	dec   *zstd.Decoder
 	// raw holds buffers, as *[]byte, for rows while they are not packed: nothing of a row points there.
 	raw sync.Pool
+	// updates holds what Recycle was given.
+	updates sync.Pool
 }
 
 // keptRaw is the most bytes of a buffer that is used again: rows of 10,000 agents have 70 to 130 KB.

@@ -64,16 +64,22 @@ func (c *Codec) DecodeUpdate(body []byte, indexes *Indexes) (*Update, error) {
 		return nil, fmt.Errorf("update: %w", err)
 	}
 	defer c.recycle(buffer, raw)
-	return parseUpdate(raw, indexes)
+	u, _ := c.updates.Get().(*Update)
+	return parseUpdate(cmp.Or(u, &Update{}), raw, indexes)
 }
 
-// parseUpdate reads an update that is no longer packed, and keeps nothing of raw.
-func parseUpdate(raw []byte, indexes *Indexes) (*Update, error) {
+// Recycle takes the lists from an update, for DecodeUpdate to use them again.
+func (c *Codec) Recycle(u *Update) {
+	c.updates.Put(&Update{Changes: u.Changes, Outcomes: u.Outcomes, Details: u.Details, HeardDetails: u.HeardDetails})
+	u.Changes, u.Outcomes, u.Details, u.HeardDetails = nil, nil, nil, nil
+}
+
+// parseUpdate reads an update that is no longer packed into u, and keeps nothing of raw.
+func parseUpdate(u *Update, raw []byte, indexes *Indexes) (*Update, error) {
 	sections, err := splitSections(raw)
 	if err != nil {
 		return nil, fmt.Errorf("update: %w", err)
 	}
-	u := &Update{}
 	if err := u.Head.decodeHead(&sections); err != nil {
 		return nil, fmt.Errorf("update: %w", err)
 	}
@@ -139,14 +145,10 @@ func appendDestIDs[T any](dst []byte, list []T, index *Index, dest func(*T) *Des
 	return dst
 }
 
-// readDestIDs is the inverse of appendDestIDs. It returns a list that has its destinations set, and whether they are
-// in the order of DestID.Compare, none twice.
-func readDestIDs[T any](r *reader, most int, index *Index, dest func(*T) *DestID) (list []T, isSorted bool) {
-	n := r.count(most)
-	if n == 0 {
-		return nil, true
-	}
-	list, isSorted = make([]T, n), true
+// readDestIDs is the inverse of appendDestIDs. It returns a list, in the memory of old, that has its destinations set,
+// and whether they are in the order of DestID.Compare, none twice.
+func readDestIDs[T any](r *reader, old []T, most int, index *Index, dest func(*T) *DestID) (list []T, isSorted bool) {
+	list, isSorted = append(old[:0], make([]T, r.count(most))...), true
 	var before DestID
 	last, ids := 0, index.IDs()
 	for i := range list {
@@ -166,8 +168,8 @@ func readDestIDs[T any](r *reader, most int, index *Index, dest func(*T) *DestID
 }
 
 // readSorted is readDestIDs for a list that must be sorted.
-func readSorted[T any](r *reader, most int, index *Index, dest func(*T) *DestID) []T {
-	list, isSorted := readDestIDs(r, most, index, dest)
+func readSorted[T any](r *reader, old []T, most int, index *Index, dest func(*T) *DestID) []T {
+	list, isSorted := readDestIDs(r, old, most, index, dest)
 	if !isSorted && r.err == nil {
 		r.err = errors.New("not in order, or a destination twice")
 	}
@@ -192,9 +194,9 @@ func appendChanges(dst []byte, changes []Change, index *Index) []byte {
 
 func (u *Update) readChanges(r *reader, index *Index) {
 	if u.IsFull() {
-		u.Changes = readSorted(r, MaxDests, index, (*Change).dest)
+		u.Changes = readSorted(r, u.Changes, MaxDests, index, (*Change).dest)
 	} else {
-		u.Changes, _ = readDestIDs(r, MaxDests, index, (*Change).dest)
+		u.Changes, _ = readDestIDs(r, u.Changes, MaxDests, index, (*Change).dest)
 	}
 	values := r.take(rowPlanes * len(u.Changes))
 	if r.err != nil {
@@ -237,7 +239,7 @@ func appendOutcomes(dst []byte, outcomes []Outcome, index *Index) []byte {
 }
 
 func (u *Update) readOutcomes(r *reader, index *Index) {
-	u.Outcomes, _ = readDestIDs(r, MaxOutcomes, index, (*Outcome).dest)
+	u.Outcomes, _ = readDestIDs(r, u.Outcomes, MaxOutcomes, index, (*Outcome).dest)
 	for i, rtt := range r.take(len(u.Outcomes)) {
 		u.Outcomes[i].RTT = rtt
 	}
@@ -254,14 +256,14 @@ func (u *Update) readOutcomes(r *reader, index *Index) {
 }
 
 func (u *Update) readDetails(r *reader, index *Index) {
-	u.Details = readSorted(r, MaxDetails, index, (*DestDetail).dest)
+	u.Details = readSorted(r, u.Details, MaxDetails, index, (*DestDetail).dest)
 	for i := range u.Details {
 		u.Details[i].read(r)
 	}
 }
 
 func (u *Update) readHeardDetails(r *reader, index *Index) {
-	u.HeardDetails = readSorted(r, MaxDetails, index, (*DestHeardDetail).dest)
+	u.HeardDetails = readSorted(r, u.HeardDetails, MaxDetails, index, (*DestHeardDetail).dest)
 	for i := range u.HeardDetails {
 		u.HeardDetails[i].read(r)
 	}

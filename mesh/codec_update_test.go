@@ -115,7 +115,7 @@ func TestPaceFor_BoundsTheRate(t *testing.T) {
 		40:     {200 * time.Millisecond, time.Second},
 		400:    {500 * time.Millisecond, 5 * time.Second},
 		2_000:  {time.Second, 5 * time.Second},
-		10_000: {5 * time.Second, 5 * time.Second},
+		10_000: {5 * time.Second, 10 * time.Second},
 		30_000: {15 * time.Second, 15 * time.Second},
 	} {
 		if got := PaceFor(agents, UpdateRate); got != want {
@@ -133,11 +133,11 @@ func FuzzUpdateSections(f *testing.F) {
 	f.Add(sampleUpdate(index).append(nil, index))
 	f.Add(sampleUpdate(index).append(nil, nil))
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		u, err := parseUpdate(raw, &indexes)
+		u, err := parseUpdate(&Update{}, raw, &indexes)
 		if err != nil {
 			return
 		}
-		again, err := parseUpdate(u.append(nil, index), &indexes)
+		again, err := parseUpdate(&Update{}, u.append(nil, index), &indexes)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -83,11 +83,12 @@ func (e *entry) staleAt() time.Time {
 // NewMatrix returns an empty matrix.
 func NewMatrix() *Matrix { return &Matrix{} }
 
-// Postpone notes that the server has asked an agent to wait until a moment. Its row goes stale as if it had come then.
-func (m *Matrix) Postpone(source Key, until time.Time) {
+// Postpone notes that the server has asked an agent to wait until a moment. Its row goes stale as if it had come then,
+// unless it is stale already.
+func (m *Matrix) Postpone(source Key, now, until time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if old := m.entries[source]; old != nil && until.After(old.postponed) {
+	if old := m.entries[source]; old != nil && !old.stale(now) && until.After(old.postponed) {
 		e := old.clone()
 		e.postponed = until
 		m.replace(old, e)

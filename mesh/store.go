@@ -23,10 +23,7 @@ func (m *Matrix) Put(row *Row, via string, now time.Time) error {
 	}
 	e.width = row.Table.Len()
 	slotOf, c := m.slots.ofTable(row.Table), &e.cells
-	from, kept := row.flat(), keptTrips(m.slots.members)
-	c.rtt, c.digest = [rttPlanes]rttBytes{}, 0
-	c.growRTT(kept, len(m.slots.ids))
-	m.draft.open(c, &m.slots, true)
+	from, kept := row.flat(), m.openFull(c)
 	for col, slot := range slotOf {
 		if slot < 0 {
 			continue
@@ -78,14 +75,20 @@ func (m *Matrix) Apply(u *Update, via string, now time.Time) (inSync bool, err e
 	return e.cells.digest == u.Digest, nil
 }
 
+// openFull begins to replace all cells of a row. It returns how many planes of round trips they have.
+func (m *Matrix) openFull(c *cells) (kept int) {
+	kept = keptTrips(m.slots.members)
+	c.rtt, c.digest = [rttPlanes]rttBytes{}, 0
+	c.growRTT(kept, len(m.slots.ids))
+	m.draft.open(c, &m.slots, true)
+	return kept
+}
+
 // replaceCells applies the changes of a full update.
 func (m *Matrix) replaceCells(e *entry, u *Update) {
 	c := &e.cells
 	m.changed = m.slots.ofRow(m.changed[:0], u.Changes)
-	kept := keptTrips(m.slots.members)
-	c.rtt, c.digest = [rttPlanes]rttBytes{}, 0
-	c.growRTT(kept, len(m.slots.ids))
-	m.draft.open(c, &m.slots, true)
+	kept := m.openFull(c)
 	for i, slot := range m.changed {
 		if slot < 0 {
 			continue

@@ -289,7 +289,8 @@ func TestMatrix_OutcomesRenewRoundTripsAndNoState(t *testing.T) {
 func TestMatrix_PostponedAgentIsNotStale(t *testing.T) {
 	c := newCluster(t, 1)
 	c.putAll(epoch)
-	c.matrix.Postpone(c.agents[0].Key, epoch.Add(time.Minute))
+	c.matrix.Postpone(c.agents[0].Key, epoch, epoch.Add(time.Minute))
+	c.matrix.Postpone(c.agents[1].Key, epoch.Add(30*time.Second), epoch.Add(time.Minute)) // too late
 	for after, want := range map[time.Duration]ReportState{62 * time.Second: Reporting, 63 * time.Second: ReportStale} {
 		v := c.matrix.View(epoch.Add(after))
 		if v.reports[0] != want || v.reports[1] != ReportStale {

@@ -3,6 +3,7 @@ package mesh
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"math/bits"
 	"slices"
 	"sync"
 )
@@ -12,8 +13,10 @@ import (
 type Index struct {
 	ids  []DestID
 	hash uint64
-	// firsts returns where the destinations of each agent begin. Only agents need it.
-	firsts func() map[uint64]int32
+	// starts has, for each value of an agent's ID shifted right by shift, the first position with that or a higher one.
+	// IDs are hashes, so this leaves Find few to search.
+	starts []int32
+	shift  int
 }
 
 // NewIndex returns the index of destinations in any order.
@@ -26,13 +29,14 @@ func NewIndex(ids []DestID) *Index {
 	}
 	sum := sha256.Sum256(text)
 	x.hash = binary.BigEndian.Uint64(sum[:]) | 1 // 0 stands for none
-	x.firsts = sync.OnceValue(func() map[uint64]int32 {
-		firsts := make(map[uint64]int32, len(x.ids))
-		for i, id := range slices.Backward(x.ids) {
-			firsts[id.Agent] = int32(i)
-		}
-		return firsts
-	})
+	width := bits.Len(uint(len(ids)))
+	x.starts, x.shift = make([]int32, 1<<width+1), 64-width
+	for _, id := range x.ids {
+		x.starts[id.Agent>>x.shift+1]++
+	}
+	for i := range 1 << width {
+		x.starts[i+1] += x.starts[i]
+	}
 	return x
 }
 
@@ -71,12 +75,13 @@ func (x *Index) Find(id DestID) (int, bool) {
 	if x == nil {
 		return 0, false
 	}
-	first, ok := x.firsts()[id.Agent]
-	i := int(first)
-	if ok && x.ids[i].Family < id.Family {
-		i++
+	bucket := id.Agent >> x.shift
+	for i := x.starts[bucket]; i < x.starts[bucket+1]; i++ {
+		if x.ids[i] == id {
+			return int(i), true
+		}
 	}
-	return i, ok && i < len(x.ids) && x.ids[i] == id
+	return 0, false
 }
 
 func (d DestID) append(dst []byte) []byte {

@@ -11,12 +11,14 @@ type Pace struct {
 	Earliest, Latest time.Duration
 }
 
-// PaceFor returns the pace at which so many agents send at most rate updates a second, whatever changes.
+// PaceFor returns the pace at which so many agents send at most rate updates a second, whatever changes. While nothing
+// changes they use half of the rate at most, as long as that is no slower than rows.
 func PaceFor(agents int, rate float64) Pace {
 	const quietest, promptest = 5 * time.Second, 500 * time.Millisecond
 	quiet := min(RowInterval(agents/Networks), quietest)
 	share := min(time.Duration(float64(agents)/rate*float64(time.Second)), MaxRowInterval)
-	return Pace{Earliest: max(min(quiet/5, promptest), share), Latest: max(quiet, share)}
+	halved := min(2*share, RowInterval(agents/Networks))
+	return Pace{Earliest: max(min(quiet/5, promptest), share), Latest: max(quiet, share, halved)}
 }
 
 // AtLeast returns the slower of two paces.

@@ -177,11 +177,12 @@ func (e *Engine) sendRotation(k Kind, r *rotation) {
 
 // sendFast handles a target's turn in the round at the pace of the rate. It returns false if a probe is needed and
 // cannot be sent in this tick. A kind that rotates needs one while the path's state is unknown or under a recheck.
+// Of the expensive kinds only a sample is probed for being unknown, or every start of an agent would cost 4 kB a peer.
 func (e *Engine) sendFast(t *target, k Kind) bool {
 	c, now := &t.probes[k], e.now.Mono
 	isUnknown := c.win.state == Unknown && t.probes[UDP].win.code != CodeKeyMismatch
 	switch {
-	case !e.rotates[k], isUnknown, k == UDP && e.predatesTrouble(c):
+	case !e.rotates[k], isUnknown && (k == UDP || e.isSampled(t)), k == UDP && e.predatesTrouble(c):
 		return e.send(t, k, 0, pendingRound)
 	case k == UDP, !t.isPeer, c.hot: // a course in doubt has its confirmations
 		return true
@@ -191,6 +192,11 @@ func (e *Engine) sendFast(t *target, k Kind) bool {
 		return e.sendExtra(t, k)
 	}
 	return true
+}
+
+// isSampled reports whether a target is among some askers that are always the same.
+func (e *Engine) isSampled(t *target) bool {
+	return phase(t.ID, e.cfg.Self)%uint64(len(e.order)) < askers
 }
 
 // period returns the regular interval of a kind for one target.

@@ -196,7 +196,7 @@ func (e *Engine) askRest(t *target, k Kind) {
 		return
 	}
 	for _, k := range [...]Kind{MTU, TCP, ICMP} {
-		if t.probes[k].win.state == OK {
+		if t.probes[k].win.state <= OK {
 			e.want(t, k, 1)
 		}
 	}

@@ -23,6 +23,9 @@ func (w *Window) Status(now time.Duration) Status {
 	span := w.span()
 	done, lost := w.done&span, w.lost&span
 	s.Loss = LossOf(bits.OnesCount64(lost), bits.OnesCount64(done))
+	if done == 0 && w.state == OK { // a path that is probed rarely outlives the source ports of all its outcomes
+		s.Loss = 0
+	}
 	s.RTT = w.rtts.min()
 	if w.state == Failing {
 		return s // nothing comes back: which direction loses is for the destination to say

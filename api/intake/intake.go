@@ -41,7 +41,7 @@ type Store interface {
 // Updates is the part of a *mesh.Matrix that takes updates.
 type Updates interface {
 	Apply(u *mesh.Update, via string, now time.Time) (inSync bool, err error)
-	Postpone(source mesh.Key, until time.Time)
+	Postpone(source mesh.Key, now, until time.Time)
 }
 
 // Config says where messages go. Sighted may be nil.

@@ -60,7 +60,8 @@ func setRetryAfter(c echo.Context, wait time.Duration) {
 func (s *Intake) postpone(m *wire.Message, t *terms) {
 	known, ok := s.senders.get(m.Name)
 	if ok && s.updates != nil && !m.IsCopy && m.Signed == m.Verified {
-		s.updates.Postpone(known.source.Key, s.cfg.Now().Add(t.ack.Pace().Latest))
+		now := s.cfg.Now()
+		s.updates.Postpone(known.source.Key, now, now.Add(t.ack.Pace().Latest))
 	}
 }
 

@@ -106,6 +106,9 @@ func (s *Intake) takeRow(c echo.Context, m *wire.Message, t *terms) (why wire.Re
 	if why, err := s.decodeRow(m, body); err != nil {
 		return why, err
 	}
+	if m.Update != nil {
+		defer s.codec.Recycle(m.Update) // thousands may wait for their answer
+	}
 	if why, err := s.cfg.Trust.CheckRow(m); err != nil {
 		return why, err
 	}

@@ -17,7 +17,7 @@ const (
 	behindAfter    = 2
 	// The rate falls by slowDown when the server gets behind, and again after each slowDownPause windows: agents follow
 	// only from their next answer on. Else it rises by speedUp, which is a part of mesh.UpdateRate.
-	slowDown, slowDownPause, speedUp = 0.7, 5, 0.025
+	slowDown, slowDownPause, speedUp = 0.7, 5, 0.05
 	// leastRate is as far as a slower pace helps. Below it updates only get longer, since the changes remain, and those
 	// of 5,000 nodes would outlast the session that they are signed for.
 	leastRate = mesh.UpdateRate / 4

@@ -49,15 +49,27 @@ func (s *Server) startGossip() (err error) {
 	return err
 }
 
+// rosterShare limits each loop that follows agents or nodes to about 3 % of a core, however many come and go.
+const rosterShare = 30
+
+// longestRosterRest is short, since the matrix has little room for the rows of agents that it was not told of.
+const longestRosterRest = 2 * time.Second
+
 // followRoster tells the matrix of every change of the roster.
 func (s *Server) followRoster(ctx context.Context) error {
 	if s.gossip == nil {
 		return nil
 	}
 	for {
+		began := time.Now()
 		roster := s.kube.expect(s.gossip.Roster())
 		s.peers.List(roster.Addrs())
 		s.matrix.SetRoster(roster, time.Now())
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(min(rest(0, rosterShare, began), longestRosterRest)):
+		}
 		select {
 		case <-ctx.Done():
 			return nil

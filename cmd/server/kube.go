@@ -93,9 +93,15 @@ func (k *kubernetes) apply(c *api.Config) {
 	k.store = c.Store
 	if k.cluster != nil {
 		c.Expected, c.PodsStale, c.PodAddrs = k, k.cluster.PodsStale, k.addrs
-		c.PodGone = k.past.gone(k.cluster)
+		c.PodGone, c.PodPlace = k.past.gone(k.cluster), k.place
 		c.Nodes, c.Leaving = k.facts, k.leavers
 	}
+}
+
+// place is where an agent's pod runs.
+func (k *kubernetes) place(name string) (mesh.Key, bool) {
+	pod, isListed := k.cluster.Pod(name)
+	return pod.Key, isListed
 }
 
 // addrs are the addresses of an agent's pod. While the API server does not answer nobody knows: the
@@ -171,11 +177,12 @@ func (k *kubernetes) follow(ctx context.Context, s *Server, face *api.Server) er
 		look := time.NewTicker(kubeLook)
 		defer look.Stop()
 		for {
+			began := time.Now()
 			k.tell(s, face, &book)
 			select {
 			case <-ctx.Done():
 				return nil
-			case <-time.After(kubePause):
+			case <-time.After(rest(kubePause, rosterShare, began)):
 			}
 			select {
 			case <-ctx.Done():

@@ -78,6 +78,11 @@ func (m *Measurements) Read(now time.Time, self mesh.Agent, plan *Plan, senders 
 	}
 	m.readPaths()
 	m.readHeard()
+	for i, c := range m.columns {
+		if IsBlank(c) {
+			m.columns[i] = mesh.Change{Dest: c.Dest}
+		}
+	}
 	for _, s := range senders {
 		s.Resize(plan.Nodes)
 		m.tell(now, s)
@@ -87,6 +92,13 @@ func (m *Measurements) Read(now time.Time, self mesh.Agent, plan *Plan, senders 
 		Source: self, Sequence: m.sequence, Known: plan.Known,
 		Heeds: m.engine.Heeds(), Turn: m.engine.Periods()[probe.UDP], Doubt: m.engine.Doubt(),
 	}
+}
+
+// IsBlank reports whether updates leave a column out. An agent in trouble calls thousands of paths unknown at once, and
+// what it received from these peers is as outdated as their answers. Without them, its alarm is short.
+func IsBlank(c mesh.Change) bool {
+	_, isMissing := c.Trouble()
+	return c.Cell.States == 0 && !isMissing
 }
 
 // column returns nil if the roster has no such destination.
@@ -105,9 +117,7 @@ func (m *Measurements) readPaths() {
 		if c == nil {
 			continue
 		}
-		if cell := mesh.PackCell(&p.Probes); cell != (mesh.Cell{Loss: probe.LossUnknown}) { // else never probed
-			c.Cell = cell
-		}
+		c.Cell = mesh.PackCell(&p.Probes)
 		if d, isNeeded := mesh.PackDetail(0, &p.Probes); isNeeded {
 			detail := mesh.DestDetail{ID: c.Dest, Detail: d}
 			m.details = append(m.details, ranked[mesh.DestDetail]{c.Dest, badFor(&p.Probes), detail})
@@ -176,8 +186,7 @@ func (m *Measurements) Update(now time.Time, s *Sender, head mesh.Row) *mesh.Upd
 
 // Columns implements Source.
 func (m *Measurements) Columns() []mesh.Change {
-	isZero := func(c mesh.Change) bool { return c == mesh.Change{Dest: c.Dest} }
-	return slices.DeleteFunc(slices.Clone(m.columns), isZero)
+	return slices.DeleteFunc(slices.Clone(m.columns), IsBlank)
 }
 
 // Details implements Source.

@@ -29,6 +29,8 @@ type schedule struct {
 	alarm, alarmed time.Time
 	// isExtra says that the last update was an alarm before its time.
 	isExtra bool
+	// hurried counts the last updates for which news had waited.
+	hurried int
 }
 
 func newSchedule(now time.Time, id uint64, nodes int) schedule {
@@ -46,7 +48,7 @@ func (s *schedule) pace() mesh.Pace { return s.granted.AtLeast(s.own) }
 // Due returns when to send the next update.
 func (s *schedule) Due() time.Time {
 	due := s.due
-	if pace := s.pace(); !s.news.IsZero() && pace.Earliest < pace.Latest {
+	if pace := s.pace(); !s.news.IsZero() && pace.Earliest < pace.Latest && !s.isLasting() {
 		due = earlier(due, later(s.news, s.last.Add(pace.Earliest)))
 	}
 	if !s.alarm.IsZero() {
@@ -54,6 +56,10 @@ func (s *schedule) Due() time.Time {
 	}
 	return later(due, s.notBefore)
 }
+
+// isLasting reports whether news has kept coming, in a mesh so large that the server's rate sets the pace. The first
+// updates of a fault have the votes that name it. The verdicts on thousands of paths follow for minutes, and can wait.
+func (s *schedule) isLasting() bool { return s.hurried >= 2 && s.pace().Earliest > alarmDelay }
 
 // Hurry brings the next update forward, as far as the pace allows.
 func (s *schedule) Hurry(now time.Time) {
@@ -84,6 +90,9 @@ func (s *schedule) begin(now time.Time) {
 	// An alarm leaves the rhythm alone. Else all agents that saw one fault would send together from then on.
 	if s.isExtra = !s.alarm.IsZero() && now.Before(s.due) && !s.last.IsZero(); !s.isExtra {
 		s.last = now
+	}
+	if s.hurried++; s.news.IsZero() || s.news.After(now) {
+		s.hurried = 0
 	}
 	s.news, s.alarm = time.Time{}, time.Time{}
 }

@@ -30,7 +30,9 @@ type Sender struct {
 	// outcomes have, in place of their age, how long after created they ended.
 	outcomes []mesh.Outcome
 	created  time.Time
-	details  int // as many as the server allows
+	// usual is how many outcomes the last update had.
+	usual   int
+	details int // as many as the server allows
 	// underWay is the number of the update that is not answered yet, 0 for none; carried are its changes.
 	underWay uint64
 	carried  []mesh.Change
@@ -88,7 +90,10 @@ func (s *Sender) StartOver() { s.needsFull, s.pending, s.carried = true, nil, ni
 
 // Outcome records a probe that ended at a moment, which is not before that of the last one. Next sets its age.
 func (s *Sender) Outcome(at time.Time, o mesh.Outcome) {
-	if len(s.outcomes) == mesh.MaxOutcomes {
+	switch len(s.outcomes) {
+	case 0:
+		s.outcomes = slices.Grow(s.outcomes, s.usual+s.usual/8)
+	case mesh.MaxOutcomes:
 		s.outcomes = slices.Delete(s.outcomes, 0, mesh.MaxOutcomes/4) // many at once, since the rest must move
 	}
 	o.Age = at.Sub(s.created)
@@ -118,14 +123,14 @@ func (s *Sender) Next(now time.Time, head mesh.Row, row Source) *mesh.Update {
 	}
 	u.Digest, u.Troubled = s.totals.digest, max(s.totals.outgoing, s.totals.incoming)
 	u.Details, u.HeardDetails = row.Details(s.details)
-	u.Outcomes = make([]mesh.Outcome, 0, len(s.outcomes))
+	u.Outcomes, s.usual = s.outcomes[:0], len(s.outcomes)
 	elapsed := now.Sub(s.created)
 	for _, o := range s.outcomes {
 		if o.Age = max(elapsed-o.Age, 0); o.Age <= mesh.MaxOutcomeAge {
 			u.Outcomes = append(u.Outcomes, o)
 		}
 	}
-	s.pending, s.outcomes, s.underWay = nil, s.outcomes[:0], head.Sequence
+	s.pending, s.outcomes, s.underWay = nil, nil, head.Sequence
 	s.begin(now)
 	return u
 }

@@ -103,7 +103,7 @@ func settled(id uint64, nodes int) (s *Sender, now time.Time) {
 
 func TestSender_Due(t *testing.T) {
 	const ms = time.Millisecond
-	slower := mesh.Ack{Sequence: 9, EarliestMillis: 7000, LatestMillis: 7000}
+	slower := mesh.Ack{Sequence: 9, EarliestMillis: 12000, LatestMillis: 12000}
 	for _, tt := range []struct {
 		name        string
 		nodes       int
@@ -125,7 +125,14 @@ func TestSender_Due(t *testing.T) {
 			s.Alarm(now)
 			s.Acked(now, ackOf(s.Next(s.Due(), mesh.Row{Sequence: 9}, columns{}), 5000))
 			s.Alarm(now.Add(2 * time.Second))
-		}, 5000 * ms, 5000 * ms},
+		}, 5000 * ms, 7000 * ms},
+		{"news that keeps coming", 5000, func(s *Sender, now time.Time) {
+			for _, ago := range []time.Duration{5 * time.Second, 0} {
+				s.Hurry(now.Add(-ago - 5*time.Second))
+				s.Acked(now, ackOf(s.Next(now.Add(-ago), mesh.Row{Sequence: 9}, columns{}), 5000))
+			}
+			s.Hurry(now)
+		}, 10000 * ms, 10000 * ms},
 		{"Retry-After", 3, func(s *Sender, now time.Time) {
 			s.Next(now, mesh.Row{Sequence: 9}, columns{})
 			s.Failed(now, 4*time.Second)
@@ -136,10 +143,10 @@ func TestSender_Due(t *testing.T) {
 				s.Next(now, mesh.Row{Sequence: 9}, columns{})
 				s.Acked(now, slower)
 			}
-		}, 7000 * ms, 7000 * ms},
+		}, 12000 * ms, 12000 * ms},
 		{"a server that knows few agents yet", 5000, func(s *Sender, now time.Time) {
 			s.Acked(now, ackOf(s.Next(now, mesh.Row{Sequence: 9}, columns{}), 3))
-		}, 5000 * ms, 5000 * ms},
+		}, 10000 * ms, 10000 * ms},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s, now := settled(77, tt.nodes)

@@ -50,6 +50,7 @@ func (l *link) run(ctx context.Context) {
 func (l *link) sendUpdates(ctx context.Context) {
 	sender := core.NewSender(time.Now(), l.self.ID(), l.roster.nodes())
 	measured := newReplay(l.reference, l.column, l.seed, l.roster, sender)
+	alert := measured.frame.alert
 	for last, isLeaving := time.Now(), false; !isLeaving; {
 		due := sender.Due()
 		if l.cluster.isHasty.Load() {
@@ -58,15 +59,20 @@ func (l *link) sendUpdates(ctx context.Context) {
 		if now := time.Now(); due.Before(now) { // the last answer came late
 			due = now
 		}
-		isLeaving = !l.sleep(ctx, due, measured.frame.alert)
+		if pace := mesh.PaceFor(mesh.Networks*l.roster.nodes(), mesh.UpdateRate); pace.Earliest == pace.Latest {
+			alert = measured.frame.alarm // other news cannot bring an update forward
+		}
+		isLeaving = !l.sleep(ctx, due, alert)
 		if now := time.Now(); ctx.Err() != nil || now.Before(due) && !isLeaving {
 			measured.catchUp(now)
+			alert = measured.frame.alarm // the sender knows that there is news
 			continue
 		}
 		ctx, endTurn := l.cluster.turn(ctx, due)
 		last = time.Now()
 		l.sendUpdate(ctx, measured, isLeaving)
 		endTurn()
+		alert = measured.frame.alert
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	core "netchecker/mesh/agent"
 	"netchecker/probe"
 	"netchecker/probe/echo"
 	"netchecker/probe/echo/echotest"
@@ -17,6 +18,8 @@ const (
 	// frameTicks is after how many ticks of its engine a reference publishes a frame.
 	frameTicks = 5
 	probePort  = 8095
+	// Reading all paths takes 10 ms at 5,000 nodes. A reference does so in each frame only just after a fault changes.
+	measureEvery, measureAllFor = time.Second, 5 * time.Second
 	// hintsAfter is how long after a cut peers have lost the nodes and begin to send hints about them.
 	hintsAfter = 500 * time.Millisecond
 )
@@ -32,7 +35,7 @@ type value struct {
 type frame struct {
 	at       time.Time
 	values   []value // by column
-	changed  []int32 // the columns whose value differs in more than round trips
+	changes  []change
 	outcomes []outcome
 	// details and heardDetails have columns as their Dest and Sender.
 	details      []mesh.Detail
@@ -44,12 +47,21 @@ type frame struct {
 	losesFew bool
 	// alert is closed when a later frame has news that wakes a real agent.
 	alert chan struct{}
+	// alarm is closed when a later frame begins to be troubled.
+	alarm chan struct{}
 	next  atomic.Pointer[frame]
 }
 
 type outcome struct {
 	probe.Outcome
 	column int
+	rtt    uint8
+}
+
+// change is a column whose value differs from the last frame's in more than round trips.
+type change struct {
+	column   int32
+	old, now value
 }
 
 // reference is a real probe engine with the default budget, on a simulated network. It stands on a node of one group
@@ -64,7 +76,9 @@ type reference struct {
 	responder *echo.Responder
 	fault     fault
 	hintsAt   time.Time // zero for none
-	last      atomic.Pointer[frame]
+	// changed is when the fault last did, measured when the paths were last read.
+	changed, measured time.Time
+	last              atomic.Pointer[frame]
 
 	mu    sync.Mutex // guards what follows
 	paths []probe.PathStatus
@@ -94,11 +108,11 @@ func newReference(t *topology, g group, seed uint64) (r *reference, err error) {
 		network.Attach(targets[column].Addr, r.responder)
 	}
 	r.engine.SetTargets(targets)
-	for r.clock.Now().Mono < r.engine.Periods()[probe.UDP]+15*time.Second {
+	for r.clock.Now().Mono < 8*r.engine.Periods()[probe.UDP]+15*time.Second { // loss is known after some probes
 		r.clock.Advance(probe.Tick)
 		r.engine.Step()
 	}
-	r.last.Store(&frame{values: make([]value, t.columns()), alert: make(chan struct{})})
+	r.last.Store(&frame{values: make([]value, t.columns()), alert: make(chan struct{}), alarm: make(chan struct{})})
 	r.publish(time.Now())
 	return r, nil
 }
@@ -113,7 +127,9 @@ func (r *reference) advance(now time.Time, f fault) {
 		r.hintsAt = time.Time{}
 		r.hint()
 	}
-	r.fault = f
+	if f != r.fault {
+		r.fault, r.changed = f, now
+	}
 	for range frameTicks {
 		r.clock.Advance(probe.Tick)
 		r.engine.Step()
@@ -133,33 +149,53 @@ func (r *reference) hint() {
 }
 
 func (r *reference) publish(now time.Time) {
-	last := r.last.Load()
-	f := &frame{at: now, values: make([]value, r.columns()), alert: last.alert,
+	last, hasNews := r.last.Load(), false
+	f := &frame{at: now, alert: last.alert, alarm: last.alarm,
 		isTroubled: r.engine.Troubled() || r.responder.Idle(),
 		losesFew:   !r.fault.connects(r.group, few),
 		head:       mesh.Row{Turn: r.engine.Periods()[probe.UDP], Heeds: r.engine.Heeds(), Doubt: r.engine.Doubt()}}
-	r.measure(f)
-	for column, v := range f.values {
-		old := last.values[column]
-		if v.cell.States != old.cell.States || v.cell.Loss != old.cell.Loss || v.heard != old.heard {
-			f.changed = append(f.changed, int32(column))
-		}
+	if now.Sub(r.measured) < measureEvery && now.Sub(r.changed) > measureAllFor {
+		f.values, f.details, f.heardDetails = last.values, last.details, last.heardDetails
+	} else {
+		r.measure(f)
+		f.compare(last)
+		r.measured, hasNews = now, r.hasNews()
 	}
 	for _, o := range r.engine.Outcomes(nil) {
-		f.outcomes = append(f.outcomes, outcome{o, r.columnOf[o.Target]})
+		column := r.columnOf[o.Target]
+		f.outcomes = append(f.outcomes, outcome{o, column, f.values[column].cell.KindRTT(o.Kind)})
 	}
+	if f.isTroubled && !last.isTroubled {
+		f.alarm = make(chan struct{})
+		defer close(last.alarm)
+	}
+	if hasNews {
+		f.alert = make(chan struct{})
+		defer close(last.alert)
+	}
+	last.next.Store(f)
+	r.last.Store(f)
+}
+
+// hasNews reports whether a real agent would have been woken up since the last call.
+func (r *reference) hasNews() bool {
 	select {
 	case <-r.engine.Changed():
 	case <-r.responder.Changed():
 	default:
-		last.next.Store(f)
-		r.last.Store(f)
-		return
+		return false
 	}
-	f.alert = make(chan struct{})
-	last.next.Store(f)
-	r.last.Store(f)
-	close(last.alert)
+	return true
+}
+
+// compare lists the changes since the last frame.
+func (f *frame) compare(last *frame) {
+	for column, v := range f.values {
+		old := last.values[column]
+		if v.cell.States != old.cell.States || v.cell.Loss != old.cell.Loss || v.heard != old.heard {
+			f.changes = append(f.changes, change{int32(column), old, v})
+		}
+	}
 }
 
 // measure fills in a frame's values and details.
@@ -167,7 +203,7 @@ func (r *reference) measure(f *frame) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.paths, r.heard = r.engine.Snapshot(r.paths[:0]), r.responder.Heard(r.heard[:0])
-	r.rows = [rowVariants]*mesh.Row{}
+	r.rows, f.values = [rowVariants]*mesh.Row{}, make([]value, r.columns())
 	for i := range r.paths {
 		column := r.columnOf[r.paths[i].Target.ID]
 		f.values[column].cell = mesh.PackCell(&r.paths[i].Probes)
@@ -184,6 +220,11 @@ func (r *reference) measure(f *frame) {
 		if isBad && len(f.heardDetails) < mesh.MaxDetails {
 			f.heardDetails = append(f.heardDetails, mesh.HeardDetail{Sender: uint32(column), Boot: h.Boot,
 				Highest: h.Highest, Counts: h.Counts, Loss: h.Loss, AgeMillis: uint32(h.Age.Milliseconds())})
+		}
+	}
+	for column, v := range f.values {
+		if core.IsBlank(mesh.Change{Cell: v.cell, Heard: v.heard}) {
+			f.values[column] = value{}
 		}
 	}
 }

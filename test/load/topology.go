@@ -76,15 +76,20 @@ type topology struct {
 	first [groups + 1]int
 	ids   []mesh.DestID // by column
 	// sorted has the columns in the order of their IDs.
-	sorted   []int32
+	sorted   []sortedColumn
 	columnOf map[uint64]int
-	// buffers has a *[]mesh.Change for each full update that is under way.
+	// buffers has a *buffer for each full update that is under way.
 	buffers sync.Pool
+}
+
+type sortedColumn struct {
+	id     mesh.DestID
+	column int
 }
 
 func newTopology(nodes int) *topology {
 	t := &topology{nodes: nodes, columnOf: map[uint64]int{}}
-	t.buffers.New = func() any { return new([]mesh.Change) }
+	t.buffers.New = func() any { return &buffer{values: make([]value, t.columns())} }
 	for g, node := range [...]int{0, nodes/2 + 1, nodes - min(nodes/10, mostCut), nodes} {
 		t.first[g] = mesh.Networks * node
 	}
@@ -93,7 +98,7 @@ func newTopology(nodes int) *topology {
 		t.columnOf[t.ids[column].Agent] = column
 	}
 	for _, id := range mesh.NewIndex(t.ids).IDs() {
-		t.sorted = append(t.sorted, int32(t.columnOf[id.Agent]))
+		t.sorted = append(t.sorted, sortedColumn{id, t.columnOf[id.Agent]})
 	}
 	return t
 }
