@@ -20,8 +20,6 @@ type cells struct {
 	digest uint64
 	// revision is that of View.Revision.
 	revision uint64
-	// own has the state of the source's path to itself, which saves the counts a look at states.
-	own [Families]probe.State
 	// broken counts the paths to members that are degraded or failing.
 	broken int
 	// bad lists the paths to other members that are not ok, as slot<<2 | state. With isMostBad there is no list: it
@@ -89,11 +87,6 @@ func (c *cells) listBad(t *tally, s *slots, source uint64) {
 	const alwaysListed = 1024
 	n := t.count(badStates)
 	c.broken = t.count(brokenStates)
-	for f := range c.own {
-		if slot := s.find(DestID{source, Family(f)}); slot >= 0 {
-			c.own[f] = c.state(int(slot))
-		}
-	}
 	c.bad, c.isMostBad = nil, n > max(len(c.states)/listedShare, alwaysListed)
 	if !c.isMostBad {
 		c.bad = c.appendBad(make([]uint32, 0, n), func(slot int) bool {

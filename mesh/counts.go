@@ -80,7 +80,7 @@ func (v *View) CountsFrom(i int) (out [Networks][probe.States]int) {
 				move(n, probe.State(s), int(count))
 			}
 		}
-		move(own, e.cells.own[f], -1)
+		move(own, e.cells.state(v.slot(i, f)), -1)
 	}
 	return out
 }
