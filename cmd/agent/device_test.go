@@ -15,6 +15,7 @@ import (
 func TestTryDevice_ReportsADeniedSocketOption(t *testing.T) {
 	t.Parallel()
 	a := &Agent{log: slog.New(slog.DiscardHandler), client: client.New(client.Config{})}
+	a.cfg.Network = mesh.Host
 	defer a.client.Close()
 	lo := netip.MustParseAddr("127.0.0.1")
 	if a.tryDevice(lo, func(string) error { return nil }); len(a.gaps.current()) > 0 {

@@ -51,7 +51,7 @@ func (a *Agent) open() error {
 	posting := a.trust.client(self, a.identity, a.log)
 	posting.Codec = a.codec
 	a.client = client.New(posting)
-	if a.cfg.Network == mesh.Host && !a.cfg.BindAdvertised {
+	if !a.cfg.BindAdvertised {
 		a.tryDevice(self.Primary(), client.CheckDevice)
 	}
 	a.relay = client.NewRelay(client.RelayConfig{
@@ -75,7 +75,7 @@ func (a *Agent) tryDevice(addr netip.Addr, check func(name string) error) {
 		return
 	}
 	a.client.TryDevice(name)
-	if err := check(name); err != nil {
+	if err := check(name); err != nil && a.cfg.Network == mesh.Host {
 		a.gaps.set(a.log, mesh.GapSocketOption, err.Error()+": a node whose bridge overlaps the node network is "+
 			"reported as down, without that cause. Before Linux 5.7 the option needs NET_RAW, "+
 			"which privileged evidence grants")

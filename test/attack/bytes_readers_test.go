@@ -1,6 +1,7 @@
 package attack
 
 import (
+	"fmt"
 	"io"
 	"net"
 	"net/netip"
@@ -21,17 +22,15 @@ func TestBytesSlowReadersKeepNobodyOut(t *testing.T) {
 	time.Sleep(2 * time.Second) // until the buffers are full
 	for range 2 {
 		for _, path := range []string{"/metrics", "/api/v1/matrix?format=text", "/api/v1/agents/"} {
-			status, text := 0, ""
-			for try := 0; status != 200 && try < 4; try++ { // who is told to try again, does
-				status, text = fetch(s.url + path)
-			}
-			if status != 200 {
-				t.Errorf("GET %s: %d %.200s", path, status, text)
-			}
+			await(t, "GET "+path, func() (bool, string) { // who is told to try again, does
+				status, text := fetch(s.url + path)
+				return status == 200, fmt.Sprintf("%d %.200s", status, text)
+			})
 		}
-		if first := firstEvent(t, s.url); !strings.HasPrefix(first, "id: ") {
-			t.Errorf("the stream of events begins with %q", first)
-		}
+		await(t, "the stream of events begins", func() (bool, string) {
+			first := firstEvent(t, s.url)
+			return strings.HasPrefix(first, "id: "), first
+		})
 	}
 	agentsGoOn(t, s, 2)
 }

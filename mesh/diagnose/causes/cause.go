@@ -44,8 +44,8 @@ const (
 	// another, or it was a floating address.
 	// Remedy: Check `ip addr`. Use a static lease or the kubelet's `--node-ip`, then restart the node's agents.
 	NodeAddressMoved Cause = "node_address_moved"
-	// AddressTranslated means that a NAT rule redirects UDP probes to another agent, or did when their flow began,
-	// while TCP reaches the right one.
+	// AddressTranslated means that a NAT rule redirects probes to another agent, or did when their flow began, while
+	// TCP or the probes of pods reach the right one.
 	// Remedy: Check `conntrack -L`, `iptables -t nat -S` and `nft list ruleset`. Remove the rule, then its entries with
 	// `conntrack -D`.
 	AddressTranslated Cause = "address_translated"
@@ -65,7 +65,7 @@ const (
 	IPForwardOff Cause = "ip_forward_off"
 	// ForwardDropped means that a node drops packets that it should forward: a rule forbids it, or the FORWARD chain
 	// was flushed while its policy is DROP.
-	// Remedy: Check `iptables -S FORWARD` and `nft list ruleset`. If rules were flushed, restart kube-proxy and the CNI
+	// Remedy: Check `iptables-save -c` and `nft list ruleset`. If rules were flushed, restart kube-proxy and the CNI
 	// agent and stop whatever flushes them.
 	ForwardDropped Cause = "forward_dropped"
 	// HostFirewallReject means that the host firewall rejects new connections with ICMP "prohibited".
@@ -81,8 +81,8 @@ const (
 	// Remedy: Open port 8095, UDP and TCP, between all nodes.
 	AgentPortBlocked Cause = "agent_port_blocked"
 	// PolicyOrFilter means that a NetworkPolicy, packet filter or security group drops pod traffic: new connections
-	// fail while replies pass, packets leave the tunnel and go no further, or the kernel refuses what the agent's pod
-	// sends.
+	// fail while replies pass, packets leave the tunnel and go no further, or the agent's pod itself drops or refuses
+	// them.
 	// Remedy: Check `kubectl get networkpolicy -A`, `cilium-dbg monitor --type drop` or `calicoctl get gnp`.
 	PolicyOrFilter Cause = "policy_or_filter"
 	// FilterRule is reserved and never reported.

@@ -117,10 +117,10 @@ func hookHops(hook string) []string {
 // firewall is a netfilter rule on the node.
 func (g *generator) firewall(m match, hook string, rejects bool, command string) Damage {
 	d := m.filtering(g.onNode(hookHops(hook), "%s", command)).causedBy("filter_rule")
-	switch hook {
-	case "prerouting", "input":
+	if hook == "prerouting" || hook == "input" {
 		d = m.inbound(d)
-	case "forward":
+	}
+	if hook != "input" && hook != "output" { // forwarded packets pass the other three
 		d = d.causedBy("forward_dropped")
 	}
 	if rejects { // the kernel limits the rate of its errors, and a sender on the node gets none

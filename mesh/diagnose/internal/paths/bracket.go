@@ -61,8 +61,9 @@ func (d *Diagnosis) bracket(f *followed) bracket {
 		})
 		return b
 	}
+	isLostLater := d.Kind == causes.AddressConflict || d.Cause == causes.SysctlWrong // at another machine, or by TTL
 	if b, ok := span(f.hops, walk.Unknown, d.isCauseAt); ok && d.Proof == causes.Shown && d.Lost != locate.Unclear &&
-		d.Kind != causes.AddressConflict && f.broken == nil { // packets for a taken address get to another machine
+		!isLostLater && f.broken == nil {
 		return b
 	}
 	return d.bracketByReceipts(f)

@@ -107,6 +107,9 @@ func (d *Diagnosis) failing() causes.Claim {
 		set = pathSet{inside: [...]bool{set.ways[0].Has(hp), set.ways[0].Has(ph)}}
 	}
 	c := d.claimAbout(set)
+	for i := range c.Paths {
+		c.Paths[i].Probe = choose(d.Class == locate.ICMPOnly, classProbes[d.Class], "")
+	}
 	if c.Value = "affected"; d.Class == locate.Unreachable && !d.Connects && !d.Partial {
 		c.Value = "failing"
 	}

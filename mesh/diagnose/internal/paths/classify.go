@@ -81,7 +81,7 @@ func (in *Input) classify() {
 // refine completes the signature by the pattern that matched.
 func (in *Input) refine(symptom rules.Symptoms) {
 	isFiltered := in.Kind == causes.ProtocolBlocked || in.Cause == causes.AgentPortBlocked && isNode(in)
-	in.Connects = in.Cause == causes.AddressTranslated || isFiltered && isUDPOnly(in)
+	in.Connects = in.Kind == causes.AddressConflict && isTranslated(in) || isFiltered && isUDPOnly(in)
 	in.Unanswered = in.Proof < causes.Answered && !in.Connects && isUnanswered(in)
 	in.From, in.To, in.Both = in.orient()
 	if in.Kind == causes.AgentDown && isCluster(in) {
@@ -362,6 +362,18 @@ func isIntoHosts(in *Input) bool {
 		return !pods && touches(&in.Cells, hh) && (spares(pp)(in) || spares(hp)(in))
 	}
 	return hosts && !pods && in.Cells.Broken(locate.In) != 0
+}
+
+// connectsToServices reports whether only connections from a node fail, while it connects to the ports of services.
+func connectsToServices(in *Input) bool {
+	if !isNode(in) || in.Cells.Touched(locate.In) != 0 || !touches(&in.Cells, hh) {
+		return false
+	}
+	row, _ := in.Stats.View.RowOf(int(in.Stats.Nodes[in.Node].Agent[hostNet]))
+	byTCP := slices.DeleteFunc(slices.Clone(row.Services), func(s probe.Service) bool {
+		return s.Kind != probe.ServiceTCP && s.Kind != probe.ServiceDNSTCP
+	})
+	return len(byTCP) > 0 && !slices.ContainsFunc(byTCP, func(s probe.Service) bool { return s.State != probe.OK })
 }
 
 // losesNodePort reports whether another node lost the suspect's NodePort at about the time when the fault began.

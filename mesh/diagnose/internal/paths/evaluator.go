@@ -68,11 +68,38 @@ func (e *Evaluator) input(p *locate.PathStats, suspect *locate.Suspect, isAlone 
 	in.began, _ = in.Facts.Began()
 	in.classify()
 	in.walk(&e.walksLeft)
-	in.ask(e.Questions)
-	in.askTraces(e.Questions)
-	in.askSnapshots(e.Questions)
+	e.ask(in)
 	in.policies = in.askPolicies(e.Policies, &e.policiesLeft)
 	return in
+}
+
+// ask adds the questions about a suspect: the look-ups of the walks, and traces where only some flows or packets are
+// lost. Any question makes an agent read its node, which it does by itself only if its own paths fail.
+func (e *Evaluator) ask(in *Input) {
+	add := func(n int, list ...evidence.Question) {
+		k := mesh.Key{Node: in.Name(n), Network: mesh.Host}
+		for _, q := range list {
+			if q.Destination.IsValid() && len(e.Questions[k]) < evidence.MaxQuestions &&
+				!slices.Contains(e.Questions[k], q) {
+				e.Questions[k] = append(e.Questions[k], q)
+			}
+		}
+	}
+	for _, f := range in.walks {
+		for _, d := range append([]direction{f.direction}, f.beside...) {
+			from, to := in.path(d).Questions()
+			add(d.from, from...)
+			add(d.to, to...)
+		}
+	}
+	for _, d := range in.splitFlows() {
+		add(d.from, evidence.Question{Destination: in.Addr(d.to, mesh.Host), IsTrace: true})
+	}
+	for _, n := range in.suspects() {
+		if in.Class != locate.Unreachable && !touches(&in.Cells, hh) || in.Class == locate.MTU {
+			add(n, evidence.Question{Destination: in.Addr(n, mesh.Pod)})
+		}
+	}
 }
 
 func (in *Input) walk(left *int) {

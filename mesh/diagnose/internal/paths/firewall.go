@@ -9,6 +9,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
@@ -18,11 +19,13 @@ import (
 )
 
 const (
-	atWalls = AtOverlay | AtForwarding | AtPodLink
+	atWalls   = AtOverlay | AtForwarding | AtPodLink
+	atCounted = atDead | AtQuality | AtSize
 
-	checkForward = "iptables -S FORWARD; nft list ruleset"
-	findRule     = "Find the rule whose counter grows, and accept the traffic ahead of it."
-	findOffload  = "Try ethtool -K {device} tx-checksum-ip-generic off{there}."
+	checkForward  = "iptables -S FORWARD; nft list ruleset"
+	checkPodRules = "Check the rules inside the pod, which a sidecar or service mesh may write."
+	findRule      = "Find the rule whose counter grows, and accept the traffic ahead of it."
+	findOffload   = "Try ethtool -K {device} tx-checksum-ip-generic off{there}."
 )
 
 // firewallRules come last. Look-ups do not show packet filters: a filter is concluded from a rule or a counter, and is
@@ -69,13 +72,22 @@ var firewallRules = []Rule{
 	{Cause: causes.ICMPFiltered, Kind: causes.ProtocolBlocked, Symptoms: AtPing, Eval: echoFiltered, At: anyFilter},
 	{Symptoms: atDead | AtConnections, Eval: patternFilterDrops},
 	{
-		Cause: causes.HostFirewallDrop, Symptoms: atDead | AtQuality, Eval: countedAt(walk.Input, walk.Output),
+		Cause: causes.PolicyOrFilter, Symptoms: atPods | AtPair | AtQuality | AtSize, Eval: podDrops, At: walk.Pod,
+		Title: "The agent's pod on {node} drops {some}inbound packets", Detail: "{observed}",
+		Remediation: checkPodRules, Check: "on {node}, in the agent's pod: " + checkInput,
+	},
+	{
+		Symptoms: AtPodEgress, Eval: egressLeaves, Possible: likely(masquerading, networkFilter),
+		Title: podEgressBlocked.Title, Detail: "{observed} The node counts no drop.", Remediation: checkCandidates,
+	},
+	{
+		Cause: causes.HostFirewallDrop, Symptoms: atCounted, Eval: countedAt(walk.Input, walk.Output),
 		Check: checkFilter, Title: "The host firewall of {node} drops {some}{what} packets",
 		Detail: "{observed}", Remediation: findRule,
 	},
 	{
-		Cause: causes.ForwardDropped, Symptoms: atDead | AtQuality, Eval: countedAt(walk.Forward),
-		Check: checkForward, Title: "{node} drops {some}packets that it should forward",
+		Cause: causes.ForwardDropped, Symptoms: atCounted, Eval: countedAt(walk.Forward),
+		Check: "iptables-save -c; nft list ruleset", Title: "{node} drops {some}packets that it should forward",
 		Detail: "{observed}", Remediation: restoreForward,
 	},
 	{
@@ -250,10 +262,12 @@ func (in *Input) filter() *Result {
 }
 
 // countedAt makes the Eval of a filter in one of some layers that only a counter shows. A wrong route drops in the same
-// way, so the look-ups must not have found one. Nor may the count of a wider fault explain only its local part.
+// way, so the look-ups must not have found one, and so does a dead next hop of some flows. Nor may the count of a
+// wider fault explain only its local part.
 func countedAt(layers ...walk.Layer) func(*Input) *Result {
 	return func(in *Input) *Result {
-		isOther := in.Kind == causes.NodeDown || in.Kind == causes.HighLatency || isLocalPartOfMore(in)
+		others := []causes.Kind{causes.NodeDown, causes.HighLatency, causes.FlowBlackhole, causes.MTUMismatch}
+		isOther := slices.Contains(others, in.Kind) || isLocalPartOfMore(in)
 		if v := in.drop(); v == nil || !slices.Contains(layers, v.At) || in.broken != nil || isOther {
 			return nil
 		}
@@ -269,13 +283,59 @@ func lostBetweenHosts(in *Input) *Result {
 		return nil
 	}
 	for _, n := range in.suspects() {
-		s, at := in.Snapshot(n, mesh.Host)
-		if !in.isFresh(n) || at.Sub(in.began) < enough || s.BalancesByIPVS() || !s.HasRead("counters") ||
-			float64(s.Vanished()+s.Vanished6()+s.Unsent()+s.Unsent6()) >= s.Interval.Seconds() {
+		if _, at := in.Snapshot(n, mesh.Host); at.Sub(in.began) < enough || !in.dropsLess(n, 1) {
 			return nil
 		}
 	}
 	return in.remaining()
+}
+
+// dropsLess reports whether a node's counters show fewer drops a second than a rate.
+func (in *Input) dropsLess(n int, rate float64) bool {
+	s := in.Host(n)
+	return in.isFresh(n) && !s.BalancesByIPVS() && s.HasRead("counters") &&
+		float64(s.Vanished()+s.Vanished6()+s.Unsent()+s.Unsent6()) < rate*s.Interval.Seconds()
+}
+
+// hasCounted reports whether the fault covers enough of a node's last snapshot for that to show a rate.
+func (in *Input) hasCounted(n int) bool {
+	s, at := in.Snapshot(n, mesh.Host)
+	return s != nil && at.Sub(in.began) > max(time.Second, s.Interval/4)
+}
+
+// countsEgress reports whether the suspect's kernel would count what a policy keeps its pods from sending.
+func countsEgress(in *Input) bool {
+	s := in.Host(in.Node)
+	return in.Kind == causes.PodEgressBlocked && touches(&in.Cells, ph) && s != nil && !dataplane.HasForwarder(s) &&
+		s.Counters[evidence.IPOutTransmits].Known
+}
+
+// egressLeaves withdraws the pattern's filter if the node of the pods drops nothing.
+func egressLeaves(in *Input) *Result {
+	if in.Cause != causes.PolicyOrFilter || !countsEgress(in) || !in.hasCounted(in.Node) || !in.dropsLess(in.Node, 0.1) {
+		return nil
+	}
+	return in.result()
+}
+
+// podDrops looks for a pod that does not deliver what it receives, unlike those of healthy nodes.
+func podDrops(in *Input) *Result {
+	rateAt := func(n int) float64 {
+		s, _ := in.Snapshot(n, mesh.Pod)
+		return undelivered.rate(cmp.Or(s, &evidence.Snapshot{}), in.Stats.Family == mesh.IPv6)
+	}
+	if others, _ := in.Counting(rateAt); others != nil || in.Network == "host" || in.broken != nil ||
+		in.Cause != causes.CauseUnknown {
+		return nil
+	}
+	for _, n := range in.suspects() {
+		if in.hasReadSince(n, mesh.Pod) && rateAt(n) >= walk.LeastDrops {
+			v := in.dropped(n, in.RateFact(n, vanishedFact+" in the pod", rateAt(n), "0"))
+			v.counted = "Counters of the pod show packets that " + undelivered.fate + "."
+			return v
+		}
+	}
+	return nil
 }
 
 // patternFilterDrops confirms the filter that the pattern of failing paths suggests.
@@ -615,12 +675,11 @@ var sendingRules = []Rule{
 	},
 	{
 		Cause: causes.PolicyOrFilter, Symptoms: AtPair | atPods, Eval: mayNotSend(mesh.Pod), At: walk.Pod,
-		Check:  "on {node}, in the agent's pod: iptables -S OUTPUT; nft list ruleset",
-		Title:  "The agent's pod on {node} may not send to other nodes",
-		Pair:   message.Text{Title: "The agent's pod on {from} may not send to {to}"},
-		Detail: "The kernel refuses its packets before they leave the pod. {observed}",
-		Remediation: "Check the rules inside the pod, which a sidecar or service mesh may write, and what the CNI " +
-			"attaches to its sockets.",
+		Check:       "on {node}, in the agent's pod: iptables -S OUTPUT; nft list ruleset",
+		Title:       "The agent's pod on {node} may not send to other nodes",
+		Pair:        message.Text{Title: "The agent's pod on {from} may not send to {to}"},
+		Detail:      "The kernel refuses its packets before they leave the pod. {observed}",
+		Remediation: checkPodRules + " The CNI may also attach programs to its sockets.",
 	},
 }
 

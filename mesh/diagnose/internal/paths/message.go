@@ -111,7 +111,7 @@ var arguments = map[string]func(*Diagnosis) string{
 	},
 	"connections":       func(d *Diagnosis) string { return message.Join("New", d.onlyKind(), "connections") },
 	"stillReports":      (*Diagnosis).stillReports,
-	"some":              func(d *Diagnosis) string { return choose(d.Class == locate.Lossy, "some ", "") },
+	"some":              func(d *Diagnosis) string { return classShares[d.Class] },
 	"count":             func(d *Diagnosis) string { return fmt.Sprint(d.Weight) },
 	"rtt":               func(d *Diagnosis) string { return roundDuration(locate.Median(d.Input.Facts.RTTs)) },
 	"ofSomeFlows":       func(d *Diagnosis) string { return choose(d.Class == locate.Lossy, "of some flows ", "") },
@@ -143,6 +143,8 @@ var arguments = map[string]func(*Diagnosis) string{
 	"addressSource":       (*Diagnosis).addressSource,
 	"tunnelAddressSource": func(d *Diagnosis) string { return dataplane.TunnelAddress(d.Args.Device) },
 }
+
+var classShares = map[locate.Class]string{locate.Lossy: "some ", locate.MTU: "large "}
 
 func choose(condition bool, yes, no string) string {
 	if condition {

@@ -128,17 +128,6 @@ func excuseDiscovered(list []Rule) []Rule {
 	return list
 }
 
-// askSnapshots makes the suspects of an MTU fault read their nodes. A route's MTU may affect only forwarded packets, so
-// that no path of the host agent fails.
-func (in *Input) askSnapshots(questions map[mesh.Key][]evidence.Question) {
-	for _, n := range in.suspects() {
-		key, q := mesh.Key{Node: in.Name(n), Network: mesh.Host}, evidence.Question{Destination: in.Addr(n, mesh.Pod)}
-		if in.Class == locate.MTU && q.Destination.IsValid() && len(questions[key]) == 0 {
-			questions[key] = []evidence.Question{q}
-		}
-	}
-}
-
 // isDiscovered reports whether senders on all nodes get an error for packets that are too big, and TCP works.
 func (in *Input) isDiscovered() bool {
 	connects, _ := in.Facts.Pass(probe.TCP)
@@ -297,7 +286,7 @@ func podMTUOverUplink(in *Input) *Result {
 // fabricMTULow is what remains if large packets of a node itself vanish and no MTU on it differs.
 func fabricMTULow(in *Input) *Result {
 	l := in.Uplink(in.Node)
-	if in.Network != "host" || in.Kind != causes.MTUBlackhole || l == nil {
+	if in.Network != "host" || in.Kind != causes.MTUBlackhole || l == nil || in.drop() != nil {
 		return nil
 	}
 	v := in.remaining(in.NewFact(in.Node, "MTU of "+l.Name, fmt.Sprint(l.MTU), "what the path carries, which is less"))

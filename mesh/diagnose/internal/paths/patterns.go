@@ -25,6 +25,7 @@ const (
 // every suspect its kind, and its text unless a rule with evidence matches as well.
 var patterns = []Rule{
 	proven(causes.Shown, atAnswer, addressTranslated, isTranslated),
+	pattern(atAnswer, hostRedirected, hasStranger(podNet), spares(pp)),
 	proven(causes.Shown, atAnswer, podAddressTaken, hasStranger(podNet)),
 	proven(causes.Shown, atAnswer, nodeAddressTaken, hasStranger(hostNet)),
 
@@ -32,7 +33,7 @@ var patterns = []Rule{
 	pattern(AtNodeCut, nodeAlone, isAlone),
 	proven(causes.Answered, atAgent, agentStopped, isAgentSilent, isRefusedIn),
 	proven(causes.Answered, atAgent, agentHung, isAgentSilent, isHung),
-	pattern(AtNodeIngress|AtPodIngress, agentPortBlocked, isUDPOnly),
+	pattern(atHost|AtPodIngress|AtPodEgress, agentPortBlocked, isUDPOnly),
 	pattern(atDead&^AtCluster, udpFiltered, isUDPOnly),
 	pattern(atHost, as(causes.PortBlocked, repliesLost), isUnanswered),
 	pattern(AtPair, as(causes.OneWay, repliesLost), isUnanswered),
@@ -90,6 +91,7 @@ var patterns = []Rule{
 	pattern(AtConnections, because(causes.PolicyOrFilter, podIngressBlocked), isIntoPods),
 	pattern(AtConnections, twoPortsFiltered, isNode, isIntoHosts, losesNodePort),
 	pattern(AtConnections, agentPortBlocked, isIntoHosts),
+	pattern(AtConnections, agentPortBlocked, connectsToServices),
 	pattern(AtConnections, tcpFiltered),
 
 	// Some packets pass.
@@ -187,6 +189,10 @@ var (
 		Detail:      "Another agent answers the UDP probes {where}, while TCP connections reach the right one.",
 		Remediation: "Find the DNAT or REDIRECT rule, and the conntrack entries that may have outlived it.",
 		Check:       "conntrack -L; " + checkNAT}
+	hostRedirected = Rule{Kind: causes.AddressConflict, Cause: causes.AddressTranslated, At: anyHop,
+		Title:       "NAT probably redirects packets {scope}",
+		Detail:      "{observed} Another agent answers, although pods reach the right one at the same address.",
+		Remediation: addressTranslated.Remediation, Check: addressTranslated.Check}
 	podAddressTaken = Rule{Kind: causes.AddressConflict, Cause: causes.DuplicatePodIP, At: anyHop,
 		Title: "Duplicate pod address: {stranger}", Detail: "{observed} The replies come from another machine.",
 		Remediation: "Compare the pod CIDRs of all nodes, and find the other owner of the address.",

@@ -65,7 +65,7 @@ func awaitsHostRows(in *Input) bool {
 
 // awaited are the conditions under which a result is pending, because a rule that does not match yet soon may.
 var awaited = []func(*Input, *Result) bool{
-	awaitsRejectCounter, awaitsPairSnapshots, awaitsTCP, awaitsNewFlows, awaitsSenderSnapshot, awaitsLookups,
+	awaitsCounters, awaitsPairSnapshots, awaitsTCP, awaitsNewFlows, awaitsSenderSnapshot, awaitsLookups,
 	awaitsBusyWitness, awaitsHostPaths,
 }
 
@@ -89,15 +89,15 @@ func awaitsBusyWitness(in *Input, v *Result) bool {
 	return false
 }
 
-// awaitsRejectCounter holds while it is unknown whether a firewall drops, rejects or passes. A snapshot of which
-// the fault covers only a small part shows no rate.
-func awaitsRejectCounter(in *Input, v *Result) bool {
-	s, at := in.Snapshot(in.Node, mesh.Host)
+// awaitsCounters holds while it is unknown whether a filter on the node drops, rejects or passes.
+func awaitsCounters(in *Input, v *Result) bool {
 	isDropping := func(rule *evidence.DropRule) bool { return in.IsFiltered(rule.Family) }
+	mayBeFilter := v.Cause == causes.VXLANPortBlocked || v.Cause == causes.UnderlayMTULow ||
+		v.Cause == causes.PolicyOrFilter && countsEgress(in)
 	isOpen := v.Cause == causes.HostFirewallDrop || v.Kind == causes.PortBlocked && v.Cause == causes.CauseUnknown ||
-		v.Cause == causes.VXLANPortBlocked && v.Proof < causes.Shown
-	return isOpen && !in.Unanswered && s != nil && len(in.DropsOf(in.Node, isDropping)) == 0 &&
-		at.Sub(in.began) <= max(time.Second, s.Interval/4)
+		mayBeFilter && v.Proof < causes.Shown
+	return isOpen && !in.Unanswered && in.HasSnapshot(in.Node) && len(in.DropsOf(in.Node, isDropping)) == 0 &&
+		!in.hasCounted(in.Node)
 }
 
 // awaitsPairSnapshots holds while two nodes that cannot connect may be the first sign of a fault of one, such as a full

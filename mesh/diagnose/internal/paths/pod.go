@@ -70,8 +70,8 @@ var podRules = []Rule{
 		Check:       "ip -d link show {device}",
 	},
 	{
-		Cause: causes.RouteMissing, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink, Eval: podRouteMissing,
-		At: walk.Routes | walk.PodLink, Title: "{node} has no route to its own pod {address}",
+		Cause: causes.RouteMissing, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink | AtForwarding,
+		Eval: podRouteMissing, At: walk.Routes | walk.PodLink, Title: "{node} has no route to its own pod {address}",
 		Remediation: "Restart the CNI agent on {node}, or delete the pod.", Check: "ip route; ip link",
 	},
 	{

@@ -113,7 +113,7 @@ var routeRules = []Rule{
 		Check: "in the pod: ip route",
 	},
 	{
-		Cause: causes.RouteWrong, Symptoms: atPods,
+		Cause: causes.RouteWrong, Symptoms: atPods | AtPair,
 		Eval:  brokenAt{at: []string{walk.SourcePod}, side: ownSide}.by(walk.WrongWay, walk.WrongTable),
 		Title: "The agent's pod on {node} sends by a wrong interface", Detail: strayDetail,
 		Remediation: "Find what gave it that route, such as a second network (Multus) or a VPN in the pod.",

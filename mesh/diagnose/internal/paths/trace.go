@@ -9,7 +9,6 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
-	"netchecker/probe/evidence"
 )
 
 const (
@@ -20,38 +19,17 @@ const (
 	maxRoutes = 4096
 )
 
-// isTraced reports whether the routes of single flows tell where packets are lost.
-func (in *Input) isTraced() bool {
-	return in.Kind == causes.FlowBlackhole || in.isOfSize() || in.Kind == causes.PartialLoss && touches(&in.Cells, hh)
-}
-
 // isOfSize reports whether only large packets are lost.
 func (in *Input) isOfSize() bool {
 	return in.Kind == causes.MTUBlackhole || in.Kind == causes.MTUMismatch
 }
 
-// askTraces asks for the routes of dead flows and of others between nodes of which some flows are dead, or lose what is
-// of full size.
-func (in *Input) askTraces(questions map[mesh.Key][]evidence.Question) {
-	if !in.isTraced() {
-		return
-	}
-	for _, d := range in.splitFlows() {
-		k := mesh.Key{Node: in.Name(d.from), Network: mesh.Host}
-		q := evidence.Question{Destination: in.Addr(d.to, mesh.Host), IsTrace: true}
-		if len(questions[k]) < evidence.MaxQuestions && !slices.Contains(questions[k], q) {
-			questions[k] = append(questions[k], q)
-		}
-	}
-}
-
 // splitFlows are pairs of nodes of the suspect between whose hosts some packets are lost and others are not.
 func (in *Input) splitFlows() (list []direction) {
-	all := make([]int, len(in.Stats.Nodes))
-	for n := range all {
-		all[n] = n
+	if in.Kind != causes.FlowBlackhole && !in.isOfSize() && (in.Kind != causes.PartialLoss || !touches(&in.Cells, hh)) {
+		return nil
 	}
-	some := locate.Spread(all, maxTracers)
+	some := locate.Spread(in.Stats.All(), maxTracers)
 	ends := in.suspects()
 	if ends == nil {
 		ends = some

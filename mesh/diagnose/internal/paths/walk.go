@@ -250,26 +250,6 @@ func (in *Input) isFar(d direction) bool {
 	return l != nil && !l.Covering(in.Addr(d.to, mesh.Host)).IsValid()
 }
 
-// ask adds what the agents at the ends of the followed walks should tell: what their kernels do with the
-// very packet.
-func (in *Input) ask(questions map[mesh.Key][]evidence.Question) {
-	add := func(n int, list []evidence.Question) {
-		k := mesh.Key{Node: in.Name(n), Network: mesh.Host}
-		for _, q := range list {
-			if len(questions[k]) < evidence.MaxQuestions && !slices.Contains(questions[k], q) {
-				questions[k] = append(questions[k], q)
-			}
-		}
-	}
-	for i := range in.walks {
-		for _, d := range append([]direction{in.walks[i].direction}, in.walks[i].beside...) {
-			from, to := in.path(d).Questions()
-			add(d.from, from)
-			add(d.to, to)
-		}
-	}
-}
-
 // isThrough reports whether every hop of all walks was told, is ok and leads as on healthy ones. Only then may what
 // remains be blamed. By another table nodes may send on purpose, as before the trouble: each has rules for its pods.
 func (in *Input) isThrough() bool {
