@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"netchecker/internal/nodecondition"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/locate"
@@ -29,6 +30,8 @@ func nodeDead(k int) fault {
 		silent: func(at place) bool { return at.node == k }}
 }
 
+var tooManyNodes = mesh.NodeCondition{Status: mesh.ConditionUnknown, Reason: "TooManyNodes"}
+
 type conditionsByNode = map[string]mesh.NodeCondition
 
 // planned says in words what the conditions of the nodes should say. has is what they say before.
@@ -47,7 +50,7 @@ func (p ConditionPlan) words() string {
 	by := map[string][]string{}
 	for node, c := range p.Nodes {
 		what := fmt.Sprint(c.Status, " ", c.Reason)
-		if c == pathsOK {
+		if c.Status == mesh.ConditionTrue && c.Reason == "PathsOK" {
 			what = "ok"
 		}
 		by[what] = append(by[what], strings.TrimPrefix(node, "node"))
@@ -176,7 +179,7 @@ func TestAServerThatStartedSaysNothingYet(t *testing.T) {
 	in := ConditionInput{
 		View: w.matrix.View(w.now), MaxPercent: 10, Nodes: conditionsByNode{"node1": {Status: mesh.ConditionFalse}},
 	}
-	for in.Watched < firstLook {
+	for in.Watched < nodecondition.FirstLook {
 		if plan := PlanConditions(in); len(plan.Nodes) > 0 {
 			t.Fatalf("after %v: %s", in.Watched, plan.words())
 		}
@@ -228,7 +231,7 @@ func TestEachReasonIsDescribed(t *testing.T) {
 	for _, row := range regexp.MustCompile(`(?m)^\| `+"`(\\w+)`"+` \| \[(\w+)\]`).FindAllSubmatch(page, -1) {
 		described[causes.Kind(row[2])] = string(row[1])
 	}
-	if !maps.Equal(described, conditionReasons) {
-		t.Errorf("described are %v, want %v", described, conditionReasons)
+	if !maps.Equal(described, nodecondition.Reasons) {
+		t.Errorf("described are %v, want %v", described, nodecondition.Reasons)
 	}
 }

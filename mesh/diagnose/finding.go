@@ -155,7 +155,7 @@ func (f *Finding) stateSilence(v *mesh.View) {
 	i := slices.IndexFunc(f.Claims, func(c causes.Claim) bool { return c.Subject == finding.Reports })
 	switch {
 	case i < 0:
-	case finding.LastReport(v, f.Claims[i].Node).After(f.Claims[i].Time):
+	case locate.LastReport(v, f.Claims[i].Node).After(f.Claims[i].Time):
 		f.Claims = slices.Delete(f.Claims, i, i+1)
 	default:
 		f.Detail = message.Join(f.Claims[i].Node+" sends no reports.", f.Detail)

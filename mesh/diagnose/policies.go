@@ -15,17 +15,13 @@ func workingConnections(r *rules.Round, s *services.Evaluator) (list []mesh.Conn
 		return nil
 	}
 	p := r.Stats[0]
-	few := min(sample, len(p.Nodes))
-	for i := range few {
-		n := i * len(p.Nodes) / few
-		from, to := p.Nodes[n].Agent[mesh.Pod], p.Nodes[(n+1)%len(p.Nodes)].Agent[mesh.Pod]
-		if from < 0 || to < 0 || from == to || !p.Speaks[from] || !p.Counts[to] {
-			continue
-		}
-		states, isKnown := p.States(int(from), int(to))
-		if isKnown && locate.ClassOf[states] == locate.Fine && r.View.Hears(int(to), int(from), p.Family) {
-			list = append(list, mesh.ConnectionBetween(
-				&r.View.Agent(int(from)).Agent, &r.View.Agent(int(to)).Agent, p.Family, true))
+	for _, n := range locate.Spread(p.All(), sample) {
+		next := (n + 1) % len(p.Nodes)
+		from, to, _ := p.Ends(n, next, mesh.PodToPod)
+		class, isKnown := p.Class(n, next, mesh.PodToPod)
+		if n != next && isKnown && class == locate.Fine && r.View.Hears(to, from, p.Family) {
+			src, dst := &r.View.Agent(from).Agent, &r.View.Agent(to).Agent
+			list = append(list, mesh.ConnectionBetween(src, dst, p.Family, true))
 		}
 	}
 	if len(list) > 0 && s != nil {

@@ -70,16 +70,15 @@ func selectedNodes(p *locate.PathStats, name string, groups [][]string, end int)
 // selectedState returns the state of the path between two nodes, as far as a selector is about it; false if there is no
 // such path.
 func selectedState(p *locate.PathStats, s *finding.Selector, kind mesh.PathKind, a, b int) (probe.State, bool) {
-	from, to := kind.Ends()
-	i, j := p.Nodes[a].Agent[from], p.Nodes[b].Agent[to]
+	i, j, counts := p.Ends(a, b, kind)
 	if i < 0 || j < 0 || i == j || a == b && (s.Source == "" || s.Destination == "") {
 		return probe.Unknown, false
 	}
-	path, ok := p.View.PathBetween(int(i), int(j), p.Family)
+	path, ok := p.View.PathBetween(i, j, p.Family)
 	switch {
 	case !ok, isRetired(p.View, i), isRetired(p.View, j):
 		return probe.Unknown, false
-	case !p.Speaks[i], !p.Counts[j]:
+	case !counts:
 		return probe.Unknown, true
 	}
 	return probeState(&path, s.Probe), true
@@ -96,8 +95,8 @@ func probeState(path *mesh.Path, name string) probe.State {
 }
 
 // isRetired reports whether an agent has left without a successor, so that its paths stay unknown.
-func isRetired(v *mesh.View, agent int32) bool {
+func isRetired(v *mesh.View, agent int) bool {
 	const successor = 2 * time.Minute // gossip forgets it after as long
-	m := v.Agent(int(agent))
+	m := v.Agent(agent)
 	return m.Life == mesh.Left && v.Generated.Sub(m.Since) > successor
 }

@@ -23,19 +23,13 @@ const (
 // ClassOf maps mesh.Cell.States to the class of a path.
 var ClassOf = func() (table [256]Class) {
 	for s := range table {
-		c := mesh.Cell{States: uint8(s)}
-		table[s] = classify(
-			c.ProbeState(probe.UDP),
-			c.ProbeState(probe.MTU),
-			c.ProbeState(probe.TCP),
-			c.ProbeState(probe.ICMP),
-		)
+		table[s] = classify(mesh.Cell{States: uint8(s)})
 	}
 	return table
 }()
 
-func classify(udp, mtu, tcp, icmp probe.State) Class {
-	switch {
+func classify(c mesh.Cell) Class {
+	switch udp, mtu, tcp := c.ProbeState(probe.UDP), c.ProbeState(probe.MTU), c.ProbeState(probe.TCP); {
 	case udp == probe.Failing:
 		return Unreachable
 	case udp == probe.Degraded && tcp == probe.Failing: // what is new fails, while flows from before live on
@@ -48,7 +42,7 @@ func classify(udp, mtu, tcp, icmp probe.State) Class {
 		return TCPOnly
 	case mtu == probe.Degraded || tcp == probe.Degraded || mtu == probe.Failing:
 		return Lossy
-	case udp == probe.OK && icmp == probe.Failing:
+	case udp == probe.OK && c.ProbeState(probe.ICMP) == probe.Failing:
 		return ICMPOnly
 	}
 	return Fine

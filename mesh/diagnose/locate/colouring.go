@@ -86,7 +86,6 @@ func (g *graph) addCells(rest []int, isOpen []bool) {
 	if !g.View.IsSampled() {
 		return
 	}
-	from, to := g.kind.Ends()
 	isWellLinked := func(n int) bool {
 		links := 0
 		return slices.ContainsFunc(g.links[n], func(l link) bool {
@@ -100,12 +99,8 @@ func (g *graph) addCells(rest []int, isOpen []bool) {
 	panel := Spread(rest, maxSample)
 	for _, a := range Spread(slices.DeleteFunc(slices.Clone(rest), isWellLinked), most) {
 		for _, b := range panel {
-			i, j := g.Nodes[a].Agent[from], g.Nodes[b].Agent[to]
-			if a == b || i < 0 || j < 0 || !g.Speaks[i] || !g.Counts[j] {
-				continue
-			}
-			if states, isKnown := g.States(int(i), int(j)); isKnown {
-				g.link(int32(a), int32(b), ClassOf[states])
+			if class, isKnown := g.Class(a, b, g.kind); isKnown && a != b {
+				g.link(int32(a), int32(b), class)
 			}
 		}
 	}

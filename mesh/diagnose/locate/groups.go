@@ -9,7 +9,7 @@ import (
 
 // divided looks for a split: parts that do not reach each other by a kind of path, while each is well inside.
 func (p *PathStats) divided(c Class, x *excuse) (Suspect, bool) {
-	if len(p.Nodes) < 4 || x.groups > 0 && x.between[c] != 0 {
+	if len(p.Nodes) < 4 || x.between[c] != 0 {
 		return Suspect{}, false
 	}
 	concerned, kinds := p.concerned(c, x), [...]mesh.PathKind{hh, pp, hp, ph}
@@ -65,9 +65,7 @@ func (p *PathStats) concerned(c Class, x *excuse) (nodes [mesh.PathKinds][]int) 
 
 // excuseGroups makes a split a suspect and excuses the paths between its parts.
 func (p *PathStats) excuseGroups(parts [][]int, silent bool, c Class, x *excuse) Suspect {
-	for n := range x.group {
-		x.group[n] = -1
-	}
+	x.group = slices.Repeat([]int16{noPart}, len(p.Nodes))
 	for _, part := range parts {
 		slices.Sort(part)
 	}
@@ -96,7 +94,7 @@ func (p *PathStats) excuseGroups(parts [][]int, silent bool, c Class, x *excuse)
 			x.between[other] |= x.between[c]
 		}
 	}
-	x.groups, x.any = len(parts), true
+	x.any = true
 	p.count(c, x)
 	return s
 }
@@ -104,8 +102,7 @@ func (p *PathStats) excuseGroups(parts [][]int, silent bool, c Class, x *excuse)
 // across counts the votes between the parts of a split. Small parts of a large mesh have few, so it adds some cells.
 func (p *PathStats) across(parts [][]int, c Class, x *excuse) (t tally) {
 	for _, v := range p.poll(c).votes {
-		a, b := x.group[v.a], x.group[v.b]
-		if v.counts[In] && a >= 0 && b >= 0 && a != b {
+		if v.counts[In] && x.areApart(v.a, v.b) {
 			t.add(v.kind, Out, v.class)
 		}
 	}

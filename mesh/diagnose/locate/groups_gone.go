@@ -45,7 +45,7 @@ func (p *PathStats) quiet() (list []int) {
 		if t := &p.tallies[n]; !t.losesMany(In) || t.losesMany(Out) || p.isSilent(n) {
 			continue
 		}
-		silence, patience := p.View.Generated.Sub(p.lastWord(n)), p.Patience(n)
+		silence, patience := p.View.Generated.Sub(LastReport(p.View, p.Nodes[n].Name)), p.Patience(n)
 		if silence <= patience {
 			continue
 		}
@@ -84,14 +84,13 @@ func (p *PathStats) Patience(n int) time.Duration {
 	return 2500 * time.Millisecond
 }
 
-// lastWord is when the last row of a node came.
-func (p *PathStats) lastWord(n int) (last time.Time) {
-	for _, at := range p.Nodes[n].Agent {
-		if at < 0 {
-			continue
-		}
-		if _, came := p.View.Reported(int(at)); came.After(last) {
-			last = came
+// LastReport returns when an agent of a node last reported.
+func LastReport(v *mesh.View, node string) (last time.Time) {
+	for network := range mesh.Network(mesh.Networks) {
+		if i, isKnown := v.Find(mesh.Key{Node: node, Network: network}); isKnown {
+			if _, at := v.Reported(i); at.After(last) {
+				last = at
+			}
 		}
 	}
 	return last
@@ -134,17 +133,9 @@ func (p *PathStats) date(gone []moment) (slack time.Duration) {
 // together are the nodes that went within one moment, the most that did.
 func together(gone []moment, slack time.Duration) (list []int) {
 	// A row says since when for some of its bad paths only.
-	var undated []moment
-	gone = slices.DeleteFunc(slices.Clone(gone), func(m moment) bool {
-		if m.at.IsZero() {
-			undated = append(undated, m)
-		}
-		return m.at.IsZero()
-	})
-	if len(gone) == 0 {
-		gone, undated = undated, nil
-	}
 	slices.SortFunc(gone, func(a, b moment) int { return cmp.Or(a.at.Compare(b.at), a.node-b.node) })
+	first := max(slices.IndexFunc(gone, func(m moment) bool { return !m.at.IsZero() }), 0)
+	undated, gone := gone[:first], gone[first:]
 	from, to := 0, 0
 	for i, j := 0, 0; j < len(gone); j++ {
 		for gone[j].at.Sub(gone[i].at) > slack {
@@ -206,24 +197,9 @@ const sameMoment = 3 * time.Second
 
 // zonesAgree reports whether the nodes are whole zones, or zones are not known.
 func (p *PathStats) zonesAgree(list []int) bool {
-	inside := map[string]int{}
-	for _, n := range list {
-		inside[p.Nodes[n].zone]++
-	}
-	all, zones := map[string]int{}, 0
-	for n := range p.Nodes {
-		if all[p.Nodes[n].zone] == 0 {
-			zones++
-		}
-		all[p.Nodes[n].zone]++
-	}
-	if zones < 2 {
-		return true
-	}
-	for zone, n := range inside {
-		if all[zone] != n {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(list, func(n int) bool {
+		inZone := func(m int) bool { return p.Nodes[m].zone == p.Nodes[n].zone }
+		all := Count(p.All(), inZone)
+		return all < len(p.Nodes) && all != Count(list, inZone)
+	})
 }

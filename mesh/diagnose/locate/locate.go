@@ -140,7 +140,7 @@ func (s *Suspect) wide(c Class, all *[mesh.PathKinds]extent) (set Kinds) {
 		enough := 10*bad >= 9*known
 		if c == Lossy {
 			bad, known := bad-e.worst[0], known-e.worst[1] // what one node explains is not everywhere
-			enough = known > 0 && 2*bad >= known && 4*e.hit >= 3*e.sources
+			enough = 2*bad > known && 4*e.hit >= 3*e.sources
 		}
 		switch {
 		case !enough || known == 0:
@@ -230,12 +230,7 @@ func (p *PathStats) LoneRow(s *Suspect) (came time.Time) {
 
 // isSilent reports whether no agent of a node reports any more.
 func (p *PathStats) isSilent(n int) bool {
-	for _, at := range p.Nodes[n].Agent {
-		if at >= 0 && p.Speaks[at] {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(p.Nodes[n].Agent[:], func(i int32) bool { return i >= 0 && p.Speaks[i] })
 }
 
 func (p *PathStats) excuseNode(s *Suspect, x *excuse) {
@@ -269,11 +264,7 @@ func (p *PathStats) inside(c Class, x *excuse, found []Suspect) (more []Suspect)
 		}
 		s := newSuspect(c, ScopeNode)
 		s.Node, s.Cells, s.Witnesses = n, p.cellsOf(n, c), 1
-		for _, l := range node.local {
-			if l == c {
-				s.Weight++
-			}
-		}
+		s.Weight = Count(node.local[:], func(l Class) bool { return l == c })
 		more = append(more, s)
 	}
 	if len(more) >= 3 && 2*len(more) > len(p.Nodes) {

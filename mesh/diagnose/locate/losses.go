@@ -15,7 +15,7 @@ const maxWeighed = 200
 // one packet in fifty, chance decides which paths look bad just now, and the nodes that most of them belong to may be
 // well.
 type losses struct {
-	n int
+	nodes []int
 	// paths are those from node a to b, at a×n+b.
 	paths []fewPaths
 }
@@ -26,7 +26,7 @@ type fewPaths struct{ known, some Kinds }
 // weigh reads the losses between all nodes, maxWeighed at most.
 func (p *PathStats) weigh(x *excuse) *losses {
 	n := len(p.Nodes)
-	l := &losses{n: n, paths: make([]fewPaths, n*n)}
+	l := &losses{nodes: p.All(), paths: make([]fewPaths, n*n)}
 	for i := range p.View.Len() {
 		if !p.Speaks[i] {
 			continue
@@ -54,41 +54,28 @@ func (f *fewPaths) add(k mesh.PathKind, c mesh.Cell) {
 
 // between reports whether two nodes lose packets between them: on two paths at least, since one may by chance.
 func (l *losses) between(a, b int) bool {
-	there, back := l.paths[a*l.n+b], l.paths[b*l.n+a]
+	there, back := l.at(a, b), l.at(b, a)
 	some := bits.OnesCount8(uint8(there.some)) + bits.OnesCount8(uint8(back.some))
 	return some >= 2 || some > 0 && bits.OnesCount8(uint8(there.known))+bits.OnesCount8(uint8(back.known)) <= 2
 }
 
+func (l *losses) at(a, b int) fewPaths { return l.paths[a*len(l.nodes)+b] }
+
 // degree is with how many others a node loses packets.
-func (l *losses) degree(a int) (sum int) {
-	for b := range l.n {
-		if l.between(a, b) {
-			sum++
-		}
-	}
-	return sum
+func (l *losses) degree(a int) int {
+	return Count(l.nodes, func(b int) bool { return l.between(a, b) })
 }
 
 // hasRival reports whether a node that loses nothing with this one loses packets with half as many others at least.
 func (l *losses) hasRival(a int) bool {
 	most := l.degree(a)
-	for b := range l.n {
-		if b != a && !l.between(a, b) && 2*l.degree(b) >= most {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(l.nodes, func(b int) bool { return b != a && !l.between(a, b) && 2*l.degree(b) >= most })
 }
 
 // split finds two groups of nodes that lose packets between them and hardly any inside, nil for none. Nodes that lose
 // none are in neither. seeds are nodes of bad pairs.
 func (l *losses) split(seeds []int) [][]int {
-	var concerned []int
-	for n := range l.n {
-		if l.degree(n) > 0 {
-			concerned = append(concerned, n)
-		}
-	}
+	concerned := slices.DeleteFunc(slices.Clone(l.nodes), func(n int) bool { return l.degree(n) == 0 })
 	for _, seed := range seeds {
 		var parts [2][]int
 		for _, b := range concerned {
@@ -134,21 +121,15 @@ func (l *losses) settle(concerned []int, parts [2][]int) (out [2][]int) {
 // count returns how many pairs of a node of one list and another one of the other lose packets, and how many there are.
 func (l *losses) count(one, other []int) (bad, all int) {
 	for _, a := range one {
-		for _, b := range other {
-			if a == b {
-				continue
-			}
-			if all++; l.between(a, b) {
-				bad++
-			}
-		}
+		bad += Count(other, func(b int) bool { return l.between(a, b) })
+		all += Count(other, func(b int) bool { return a != b })
 	}
 	return bad, all
 }
 
 // cells counts the paths between two nodes.
 func (l *losses) cells(a, b int) (c Cells) {
-	for w, f := range [Ways]fewPaths{l.paths[a*l.n+b], l.paths[b*l.n+a]} {
+	for w, f := range [Ways]fewPaths{l.at(a, b), l.at(b, a)} {
 		for k := range mesh.PathKind(mesh.PathKinds) {
 			c.Known[k][w] = int32(f.known >> k & 1)
 			c.Bad[k][w] = int32(f.some >> k & 1)
@@ -185,9 +166,7 @@ func (p *PathStats) lossyGroups(c Class, x *excuse) (s Suspect, isSplit bool) {
 	s = newSuspect(c, ScopeGroups)
 	s.Groups, s.Partial = parts, true
 	s.Witnesses = len(parts[0])
-	if x.any = true; x.pairs == nil {
-		x.pairs = map[[2]int32]Kinds{}
-	}
+	x.any = true
 	for _, a := range parts[0] {
 		for _, b := range parts[1] {
 			s.Cells = s.Cells.plus(l.cells(a, b))

@@ -34,9 +34,6 @@ func (p *PathStats) pairs(c Class, x *excuse) (found []Suspect) {
 			continue // chance makes some paths of a lossy pair look dead
 		}
 		if c == Unreachable {
-			if x.pairs == nil {
-				x.pairs = map[[2]int32]Kinds{}
-			}
 			x.pairs[key], x.any = s.Cells.Touched(Out)|s.Cells.Touched(In), true
 		}
 		found = append(found, s)
@@ -46,16 +43,21 @@ func (p *PathStats) pairs(c Class, x *excuse) (found []Suspect) {
 
 // besides returns the pairs without the node that most have in common, if they are few enough to tell; else nil.
 func besides(keys [][2]int32) [][2]int32 {
-	degree := map[int32]int{}
-	for _, key := range keys {
-		degree[key[0]]++
-		degree[key[1]]++
-	}
-	common := slices.MaxFunc(slices.Sorted(maps.Keys(degree)), func(a, b int32) int { return degree[a] - degree[b] })
-	if 2*degree[common] <= len(keys) || len(keys)-degree[common] > maxTold {
+	common, degree := hub(keys)
+	if 2*degree <= len(keys) || len(keys)-degree > maxTold {
 		return nil
 	}
 	return slices.DeleteFunc(keys, func(key [2]int32) bool { return key[0] == common || key[1] == common })
+}
+
+// hub returns the node that is in most pairs, and in how many.
+func hub(keys [][2]int32) (node int32, degree int) {
+	degrees := map[int32]int{}
+	for _, key := range keys {
+		degrees[key[0]]++
+		degrees[key[1]]++
+	}
+	return Commonest(degrees), degrees[Commonest(degrees)]
 }
 
 // badPairs are the pairs of nodes, at most maxPairs, with paths that are bad and not explained, and how many
@@ -76,37 +78,22 @@ func (p *PathStats) badPairs(c Class, x *excuse) (keys [][2]int32, weight int) {
 	if !hasOwn {
 		return nil, 0
 	}
-	keys = make([][2]int32, 0, len(met))
-	for key := range met {
-		keys = append(keys, key)
-	}
-	slices.SortFunc(keys, func(a, b [2]int32) int { return slices.Compare(a[:], b[:]) })
-	return keys, weight
+	return slices.SortedFunc(maps.Keys(met), func(a, b [2]int32) int { return slices.Compare(a[:], b[:]) }), weight
 }
 
 // lossy reports whether more paths of a pair are lossy than of class c.
 func (p *PathStats) lossy(s *Suspect, c Class) bool {
-	only := [Classes]int{}
-	p.between(s.A, s.B, func(_ *mesh.Path, _ Way, is Class) {
-		if is != Fine {
-			only[is]++
-		}
-	})
+	only := [Fine + 1]int{}
+	p.between(s.A, s.B, func(_ *mesh.Path, _ Way, is Class) { only[is]++ })
 	return only[Lossy] > only[c]
 }
 
 // between visits the paths between two nodes of which something is known: out from a, in from b.
 func (p *PathStats) between(a, b int, visit func(path *mesh.Path, w Way, is Class)) {
 	for k := range mesh.PathKind(mesh.PathKinds) {
-		from, to := k.Ends()
 		for w, ends := range [Ways][2]int{{a, b}, {b, a}} {
-			i, j := p.Nodes[ends[0]].Agent[from], p.Nodes[ends[1]].Agent[to]
-			if i < 0 || j < 0 || !p.Speaks[i] || !p.Counts[j] {
-				continue
-			}
-			if states, isKnown := p.States(int(i), int(j)); isKnown {
-				path, _ := p.View.PathBetween(int(i), int(j), p.Family)
-				visit(&path, Way(w), ClassOf[states])
+			if class, isKnown := p.Class(ends[0], ends[1], k); isKnown {
+				visit(new(p.Path(ends[0], ends[1], k)), Way(w), class)
 			}
 		}
 	}
@@ -125,18 +112,8 @@ func (p *PathStats) scattered(c Class) (all Cells) {
 // tell which others may be at fault instead.
 func (p *PathStats) stars(c Class, l *losses, keys [][2]int32) (found []Suspect, rest [][2]int32) {
 	for {
-		degree := make(map[int32]int, len(keys))
-		for _, key := range keys {
-			degree[key[0]]++
-			degree[key[1]]++
-		}
-		best, most := int32(-1), 2
-		for n := range int32(len(p.Nodes)) {
-			if d := degree[n]; d > most && 2*d >= len(p.Nodes)-1 {
-				best, most = n, d
-			}
-		}
-		if best < 0 {
+		best, most := hub(keys)
+		if most < 3 || 2*most < len(p.Nodes)-1 {
 			return found, keys
 		}
 		s := newSuspect(c, ScopeNode)

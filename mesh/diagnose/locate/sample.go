@@ -19,9 +19,10 @@ type Sample struct {
 	// Hosts are those of the paths between nodes themselves.
 	Hosts Answers
 	codes [Ways][probe.Kinds][probe.Codes]int
-	// lostOut and lostIn count the paths whose packets are lost on the way from the node, and to it,
+	// lost counts the paths whose packets are lost on the way from the node, and to it,
 	// whichever of the two ends asked; told is how many know.
-	lostOut, lostIn, told int
+	lost [Ways]int
+	told int
 	// unheard are those on which packets do not get to whom they are for, unanswered those on which answers are lost.
 	unheard, unanswered int
 
@@ -32,8 +33,7 @@ type Sample struct {
 	Sizes           []int
 	since           []time.Time
 	// local are the codes of the paths inside the node, by probe.
-	local  [2][probe.Kinds]probe.Code
-	byKind [mesh.PathKinds]int
+	local [2][probe.Kinds]probe.Code
 	// BigFrom are the codes of full-sized probes, by the network that sent them.
 	BigFrom [mesh.Networks][probe.Codes]int
 	// Strangers counts the paths on which somebody else answers, by the network of the address.
@@ -85,7 +85,6 @@ func (s *Sample) answer(path *mesh.Path, w Way) {
 
 // record adds a path whose packets to the suspect's side go w.
 func (s *Sample) record(path *mesh.Path, w Way) {
-	s.byKind[path.Kind()]++
 	if !path.Since.IsZero() {
 		s.since = append(s.since, path.Since)
 	}
@@ -151,40 +150,28 @@ func shows(path *mesh.Path, code probe.Code) bool {
 	})
 }
 
-// direct counts the direction in which packets are lost.
+// direct counts the direction in which the first bad probe of a path loses packets.
 func (s *Sample) direct(path *mesh.Path, w Way) {
-	for k := probe.UDP; k <= probe.TCP; k++ {
-		st := &path.Probes[k]
-		if st.State < probe.Degraded {
-			continue
-		}
-		forward, knowsForward := st.Forward.Ratio()
-		back, knowsBack := st.Return.Ratio()
-		if k == probe.MTU { // its answers are small, and small packets arrive
-			forward, knowsForward, knowsBack = 1, true, false
-		}
-		if !knowsForward && !knowsBack {
-			return
-		}
-		s.told++
-		const some = 0.04
-		there, here := knowsForward && forward > some, knowsBack && back > some
-		if there {
-			s.unheard++
-		}
-		if here {
-			s.unanswered++
-		}
-		if w == In {
-			there, here = here, there
-		}
-		if there {
-			s.lostOut++
-		}
-		if here {
-			s.lostIn++
-		}
+	const some = 0.04
+	k := slices.IndexFunc(path.Probes[:probe.TCP+1], func(st probe.Status) bool { return st.State >= probe.Degraded })
+	if k < 0 {
 		return
+	}
+	forward, knowsForward := path.Probes[k].Forward.Ratio()
+	back, knowsBack := path.Probes[k].Return.Ratio()
+	if k == int(probe.MTU) { // its answers are small, and small packets arrive
+		forward, knowsForward, knowsBack = 1, true, false
+	}
+	if knowsForward || knowsBack {
+		s.told++
+	}
+	if knowsForward && forward > some {
+		s.unheard++
+		s.lost[w]++
+	}
+	if knowsBack && back > some {
+		s.unanswered++
+		s.lost[Ways-1-w]++
 	}
 }
 
@@ -204,8 +191,8 @@ func (s *Sample) Direction() Direction {
 	if s.told < 2 && s.told < s.Paths[Out]+s.Paths[In] {
 		return Unclear
 	}
-	outward, inward := 5*s.lostOut >= 2*s.told, 5*s.lostIn >= 2*s.told
-	rarelyOut, rarelyIn := 10*s.lostOut <= s.told, 10*s.lostIn <= s.told
+	outward, inward := 5*s.lost[Out] >= 2*s.told, 5*s.lost[In] >= 2*s.told
+	rarelyOut, rarelyIn := 10*s.lost[Out] <= s.told, 10*s.lost[In] <= s.told
 	switch {
 	case s.told == 0:
 		return Unclear
@@ -239,11 +226,6 @@ func (s *Sample) Mostly(w Way, k probe.Kind, codes ...probe.Code) bool {
 	return sum > 0 && 2*hit > sum
 }
 
-// IsForeign reports whether somebody answers most connections who is no agent.
-func (s *Sample) IsForeign() bool {
-	return s.Mostly(Out, probe.TCP, probe.CodeBadAnswer) || s.Mostly(In, probe.TCP, probe.CodeBadAnswer)
-}
-
 // IsRefusedInside reports whether a path inside the node is refused at once: that to its pod, or that to the node.
 func (s *Sample) IsRefusedInside(i int) bool { return s.local[i][probe.UDP] == probe.CodeRefused }
 
@@ -263,16 +245,9 @@ func (s *Sample) IsBarred(w Way, from mesh.Network) bool {
 	return false
 }
 
-// Any reports whether some bad probe shows one of the codes.
-func (s *Sample) Any(w Way, codes ...probe.Code) bool {
-	for k := range s.codes[w] {
-		for _, code := range codes {
-			if s.codes[w][k][code] > 0 {
-				return true
-			}
-		}
-	}
-	return false
+// Any reports whether some bad probe shows a code.
+func (s *Sample) Any(w Way, code probe.Code) bool {
+	return slices.ContainsFunc(s.codes[w][:], func(codes [probe.Codes]int) bool { return codes[code] > 0 })
 }
 
 // Still reports whether most paths of a way have a probe in a state while the small one fails.
@@ -284,12 +259,12 @@ func (a *Answers) Still(w Way, k probe.Kind, state probe.State) bool {
 	return sum > 0 && 10*a.States[w][k][state] >= 7*sum
 }
 
-// Began is the earliest and the latest beginning of the sampled paths; zero times when unknown.
-func (s *Sample) Began() (first, last time.Time) {
-	if len(s.since) == 0 {
-		return time.Time{}, time.Time{}
+// Began is the earliest beginning of the sampled paths; the zero time when unknown.
+func (s *Sample) Began() (first time.Time) {
+	if len(s.since) > 0 {
+		first = slices.MinFunc(s.since, time.Time.Compare)
 	}
-	return slices.MinFunc(s.since, time.Time.Compare), slices.MaxFunc(s.since, time.Time.Compare)
+	return first
 }
 
 // Median returns the middle element, of an even number the upper one; zero of none.
@@ -297,13 +272,11 @@ func Median[T int | float64 | time.Duration](list []T) T {
 	if len(list) == 0 {
 		return 0
 	}
-	list = slices.Clone(list)
-	slices.Sort(list)
-	return list[len(list)/2]
+	return slices.Sorted(slices.Values(list))[len(list)/2]
 }
 
 // Commonest is the key with the highest count, the first in order among equals.
-func Commonest(counts map[string]int) (best string) {
+func Commonest[K cmp.Ordered](counts map[K]int) (best K) {
 	most := 0
 	for key, n := range counts {
 		if n > most || n == most && cmp.Less(key, best) {

@@ -50,14 +50,10 @@ func (p *PathStats) lookAround(s *Suspect) {
 			p.lookBetween(s, s.Node, peer)
 		}
 	}
-	for k, ends := range [2][2]mesh.Network{{mesh.Host, mesh.Pod}, {mesh.Pod, mesh.Host}} {
-		from, to := p.Nodes[s.Node].Agent[ends[0]], p.Nodes[s.Node].Agent[ends[1]]
-		if from < 0 || to < 0 || !p.Speaks[from] || s.Cells.Local[k] == Fine {
-			continue
-		}
-		if path, ok := p.View.PathBetween(int(from), int(to), p.Family); ok {
-			for kind := range path.Probes {
-				s.Facts.local[k][kind] = path.Probes[kind].Code
+	for i, kind := range localKinds {
+		if path := p.Path(s.Node, s.Node, kind); s.Cells.Local[i] != Fine {
+			for k := range path.Probes {
+				s.Facts.local[i][k] = path.Probes[k].Code
 			}
 			if s.Weight <= 2 && !path.Since.IsZero() {
 				s.Facts.since = append(s.Facts.since, path.Since)
@@ -76,12 +72,8 @@ func (p *PathStats) peersOf(n int, c Class) []int {
 
 // lookInside samples the bad paths within a node.
 func (p *PathStats) lookInside(s *Suspect, n int) {
-	for k, ends := range [2][2]mesh.Network{{mesh.Host, mesh.Pod}, {mesh.Pod, mesh.Host}} {
-		from, to := p.Nodes[n].Agent[ends[0]], p.Nodes[n].Agent[ends[1]]
-		if p.Nodes[n].local[k] != s.Class {
-			continue
-		}
-		if path, ok := p.View.PathBetween(int(from), int(to), p.Family); ok {
+	for i, kind := range localKinds {
+		if path := p.Path(n, n, kind); p.Nodes[n].local[i] == s.Class {
 			s.Facts.answer(&path, Out)
 			s.Facts.record(&path, Out)
 		}
@@ -106,14 +98,16 @@ func (p *PathStats) lookBetween(s *Suspect, a, b int) {
 }
 
 // All are the numbers of all nodes. Nobody may change the list.
-func (p *PathStats) All() []int {
-	if p.everyNode == nil {
-		p.everyNode = make([]int, len(p.Nodes))
-		for n := range p.everyNode {
-			p.everyNode[n] = n
+func (p *PathStats) All() []int { return slices.Clip(p.all) }
+
+// Count returns how many elements of a list fit.
+func Count[T any](list []T, fits func(T) bool) (n int) {
+	for _, element := range list {
+		if fits(element) {
+			n++
 		}
 	}
-	return p.everyNode
+	return n
 }
 
 // Spread returns at most n of the list, evenly.

@@ -31,7 +31,7 @@ type bads struct {
 }
 
 func badsOf(c *Cells) bads {
-	is := func(k mesh.PathKind, w Way) bool { v := c.At(k, w); return v == Broken || v == Mixed }
+	is := func(k mesh.PathKind, w Way) bool { return c.At(k, w) >= Mixed }
 	// Where the node's pods reach no host, and the node itself most pods, others have lost theirs for the same reason.
 	isOfOthers := c.At(hp, Out) == Mixed && c.At(ph, Out) == Broken
 	return bads{

@@ -24,8 +24,7 @@ type PathStats struct {
 	polls          [probe.Kinds]*poll
 	// matrixLag is how much longer than in a small mesh it takes to probe every path twice.
 	matrixLag time.Duration
-	// everyNode is made by all.
-	everyNode []int
+	all       []int
 	// Splits are the parts of each recent split of the cluster. The caller of New sets them.
 	Splits [][][]string
 	// common are the classes of the paths inside nodes that most nodes have, Fine where there is no such.
@@ -62,7 +61,7 @@ func New(view *mesh.View, family mesh.Family, ignored func(i int) bool) *PathSta
 	for i := range view.Len() {
 		m := view.Agent(i)
 		if n := len(p.Nodes); n == 0 || p.Nodes[n-1].Name != m.Node {
-			p.Nodes = append(p.Nodes,
+			p.all, p.Nodes = append(p.all, n), append(p.Nodes,
 				Node{Name: m.Node, zone: m.Zone, Agent: [mesh.Networks]int32{-1, -1}, local: [2]Class{Fine, Fine}})
 		}
 		at := len(p.Nodes) - 1
@@ -98,14 +97,9 @@ func overdue(interval time.Duration) time.Duration { return interval*8/5 + 300*t
 // locals reads the paths inside nodes.
 func (p *PathStats) locals() {
 	for n := range p.Nodes {
-		node := &p.Nodes[n]
-		for k, ends := range [2][2]mesh.Network{{mesh.Host, mesh.Pod}, {mesh.Pod, mesh.Host}} {
-			from, to := node.Agent[ends[0]], node.Agent[ends[1]]
-			if from < 0 || to < 0 || !p.Speaks[from] || !p.Counts[to] {
-				continue
-			}
-			if states, known := p.States(int(from), int(to)); known {
-				node.heard[k], node.local[k] = true, ClassOf[states]
+		for i, kind := range localKinds {
+			if class, isKnown := p.Class(n, n, kind); isKnown {
+				p.Nodes[n].heard[i], p.Nodes[n].local[i] = true, class
 			}
 		}
 	}
@@ -121,15 +115,8 @@ func (p *PathStats) locals() {
 
 // inClass counts the nodes whose inner path of a kind is in a class, and those of which it is known.
 func (p *PathStats) inClass(k int, c Class) (bad, known int) {
-	for n := range p.Nodes {
-		if !p.Nodes[n].heard[k] {
-			continue
-		}
-		if known++; p.Nodes[n].local[k] == c {
-			bad++
-		}
-	}
-	return bad, known
+	return Count(p.Nodes, func(n Node) bool { return n.local[k] == c }),
+		Count(p.Nodes, func(n Node) bool { return n.heard[k] })
 }
 
 // ownInside drops what is known of the paths inside a node where they fail on most nodes alike: that says nothing of
@@ -142,21 +129,35 @@ func (p *PathStats) ownInside(c *Cells) {
 	}
 }
 
-// States are those of the path between two agents; false when its state is unknown.
-func (p *PathStats) States(from, to int) (uint8, bool) {
-	return p.View.StatesBetween(from, to, p.Family)
+// Ends returns the agents of a path between two nodes, and whether the first is heard and paths to the second count.
+func (p *PathStats) Ends(a, b int, k mesh.PathKind) (from, to int, counts bool) {
+	source, destination := k.Ends()
+	from, to = int(p.Nodes[a].Agent[source]), int(p.Nodes[b].Agent[destination])
+	return from, to, from >= 0 && to >= 0 && p.Speaks[from] && p.Counts[to]
+}
+
+// Class returns the class of a path between two nodes, and whether it is known.
+func (p *PathStats) Class(a, b int, k mesh.PathKind) (Class, bool) {
+	from, to, counts := p.Ends(a, b, k)
+	if !counts {
+		return Fine, false
+	}
+	states, isKnown := p.View.StatesBetween(from, to, p.Family)
+	return ClassOf[states], isKnown
+}
+
+// Path returns a path between two nodes. It is the zero value, which is unknown, unless the path counts.
+func (p *PathStats) Path(a, b int, k mesh.PathKind) (path mesh.Path) {
+	if from, to, counts := p.Ends(a, b, k); counts {
+		path, _ = p.View.PathBetween(from, to, p.Family)
+	}
+	return path
 }
 
 // FewSpeak reports whether most of the agents that should report do not: what the few others see of
 // them has too few witnesses to tell a place by what is left over.
 func (p *PathStats) FewSpeak() bool {
-	expected := 0
-	for i := range p.Counts {
-		if state, _ := p.View.Reported(i); p.Counts[i] && state != mesh.ReportLeft {
-			expected++
-		}
-	}
-	return 5*p.Sources < 2*expected
+	return 5*p.Sources < 2*Count(p.Counts, func(counts bool) bool { return counts })
 }
 
 // OnlySpeaker is the node whose agents alone report, -1 where there is none such. The server lives
@@ -193,7 +194,6 @@ type excuse struct {
 	// group numbers the parts of a split, -1 for nodes outside it; between are the kinds that fail
 	// between parts.
 	group   []int16
-	groups  int
 	between [Classes]Kinds
 	// all are the kinds explained wherever they are; within is the class of the paths inside nodes that this explains.
 	all    [Classes]Kinds
@@ -205,12 +205,9 @@ type excuse struct {
 }
 
 func newExcuse(nodes int) *excuse {
-	x := &excuse{mask: make([][Classes][Ways]Kinds, nodes), group: make([]int16, nodes)}
+	x := &excuse{mask: make([][Classes][Ways]Kinds, nodes), pairs: map[[2]int32]Kinds{}}
 	for c := range x.within {
 		x.within[c] = [2]Class{Fine, Fine}
-	}
-	for i := range x.group {
-		x.group[i] = -1
 	}
 	return x
 }
@@ -221,15 +218,16 @@ func (x *excuse) explained(c Class, k mesh.PathKind, a, b int32) bool {
 
 // covers reports whether a path belongs to a suspect other than a pair.
 func (x *excuse) covers(c Class, k mesh.PathKind, a, b int32) bool {
-	return (x.mask[a][c][Out] | x.mask[b][c][In] | x.all[c]).Has(k) || x.split(c, k, a, b)
+	return (x.mask[a][c][Out] | x.mask[b][c][In] | x.all[c]).Has(k) || x.between[c].Has(k) && x.areApart(a, b)
 }
 
 func (x *excuse) isOfPair(k mesh.PathKind, a, b int32) bool {
 	return len(x.pairs) > 0 && x.pairs[[2]int32{min(a, b), max(a, b)}].Has(k)
 }
 
-func (x *excuse) split(c Class, k mesh.PathKind, a, b int32) bool {
-	return x.groups > 0 && x.between[c].Has(k) && x.group[a] != x.group[b] && x.group[a] >= 0 && x.group[b] >= 0
+// areApart reports whether two nodes are in different parts of a split.
+func (x *excuse) areApart(a, b int32) bool {
+	return x.group[a] != x.group[b] && min(x.group[a], x.group[b]) >= 0
 }
 
 // eachBad calls yield with the bad cells between nodes, however old, as far as they may be believed. For ICMPOnly these

@@ -73,19 +73,14 @@ func (c *Cells) At(k mesh.PathKind, w Way) Outcome {
 }
 
 // Broken is the set of kinds that fail in a way.
-func (c *Cells) Broken(w Way) (set Kinds) {
-	for k := range mesh.PathKind(mesh.PathKinds) {
-		if c.At(k, w) == Broken {
-			set |= 1 << k
-		}
-	}
-	return set
-}
+func (c *Cells) Broken(w Way) Kinds { return c.atLeast(Broken, w) }
 
 // Touched is the set of kinds of which more than a few paths fail in a way.
-func (c *Cells) Touched(w Way) (set Kinds) {
+func (c *Cells) Touched(w Way) Kinds { return c.atLeast(Mixed, w) }
+
+func (c *Cells) atLeast(least Outcome, w Way) (set Kinds) {
 	for k := range mesh.PathKind(mesh.PathKinds) {
-		if v := c.At(k, w); v == Broken || v == Mixed {
+		if c.At(k, w) >= least {
 			set |= 1 << k
 		}
 	}
@@ -116,10 +111,7 @@ func (c *Cells) share() (fraction float64, bad int) {
 			}
 		}
 	}
-	if known == 0 {
-		return 0, 0
-	}
-	return float64(bad) / float64(known), bad
+	return float64(bad) / float64(max(known, 1)), bad
 }
 
 // peers is the largest number of known paths of one kind: how many nodes bear witness.
@@ -218,10 +210,7 @@ func (p *PathStats) pairCells(a, b int, c Class) (out Cells) {
 	p.between(a, b, func(path *mesh.Path, w Way, is Class) {
 		k := path.Kind()
 		out.Known[k][w] = 1
-		if !own.Has(k) {
-			return
-		}
-		if is == c || is == Unreachable && c == Lossy || is == Lossy && c == Unreachable {
+		if own.Has(k) && (isOf(is, c) || isOf(c, is)) {
 			out.Bad[k][w] = 1
 		}
 	})

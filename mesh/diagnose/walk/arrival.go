@@ -18,10 +18,17 @@ func (f *follower) arrival() {
 		f.untold(Arrival, e, "packets that arrive")
 		return
 	}
-	dev, isSure := f.arrivesSurelyBy()
-	if f.isStopped(s, dev) {
+	dev, isSure := f.arrivesBy()
+	if l := s.Holder(f.outer); l != nil && f.isIdle(Arrival, e, s, l.Name) || f.tunnel != nil && f.tunnelArrival(s) ||
+		f.isIdle(Arrival, e, s, dev) {
 		return
 	}
+	f.admission(dev, isSure)
+}
+
+// admission says whether the destination's node accepts and forwards what arrives by dev.
+func (f *follower) admission(dev string, isSure bool) {
+	e, s := f.To, f.To.Host
 	a := s.Answer(evidence.Question{Destination: f.destination(), Source: f.source(), Incoming: dev})
 	if dev == "" {
 		a = nil
@@ -45,24 +52,6 @@ func (f *follower) arrival() {
 		}
 		f.routed(Arrival, e, "packets that arrive by "+dev, a)
 	}
-}
-
-// isStopped reports whether the packet cannot get in by an interface, nor out of its tunnel, and has said so then.
-func (f *follower) isStopped(s *evidence.Snapshot, dev string) bool {
-	if l := s.Holder(f.outer); l != nil && f.isIdle(s, l.Name) {
-		return true
-	}
-	return f.tunnel != nil && f.tunnelArrival(s) || f.isIdle(s, dev)
-}
-
-// isIdle reports whether the packet cannot arrive by an interface, and has said so then.
-func (f *follower) isIdle(s *evidence.Snapshot, dev string) bool {
-	l, what, value := linkProblem(s, dev)
-	if value == "" {
-		return false
-	}
-	f.linkDown(Arrival, f.To, l.Name, what, value)
-	return true
 }
 
 // tunnelArrival looks at the other end of the tunnel, and reports whether it has said something.
@@ -113,7 +102,8 @@ func (f *follower) isHeard(s *evidence.Snapshot, twin *evidence.Link) bool {
 func (f *follower) delivery() {
 	e, s := f.To, f.To.Host
 	fact := "route to its own pod " + f.destination().String()
-	q := evidence.Question{Destination: f.destination(), Source: f.source(), Incoming: f.arrivesBy()}
+	q := evidence.Question{Destination: f.destination(), Source: f.source()}
+	q.Incoming, _ = f.arrivesBy()
 	if s == nil || e.reachesPodOutside() {
 		f.untold(Delivery, e, fact)
 		return
@@ -127,39 +117,30 @@ func (f *follower) delivery() {
 	switch {
 	case !ok:
 		f.untold(Delivery, e, fact)
-		return
 	case w.problem != NoProblem && w.problem != ReversePath:
 		f.refused(Delivery, e, fact, &w)
-		return
+	case !f.isIdle(Delivery, e, s, w.dev):
+		f.lastHop(fact, &w)
 	}
-	if l, what, value := linkProblem(s, w.dev); value != "" {
-		f.linkDown(Delivery, e, l.Name, what, value)
-		return
-	}
-	if hop, state, bad := badNeighbor(s, &w, f.destination()); bad {
-		f.add(f.leading(Delivery, e, fact, w.String()+", where "+hop+" is "+state, &w, NoNeighbor))
-		return
-	}
-	if got, want := f.podMAC(s, &w); got != "" {
-		f.broken(Delivery, e, NotThere, "link address of "+f.destination().String()+" on "+w.dev, got, want)
-		return
-	}
+}
+
+// lastHop follows the route w to the pod's link and its neighbour entry.
+func (f *follower) lastHop(fact string, w *way) {
+	e, s := f.To, f.To.Host
+	hop, state, isBad := badNeighbor(s, w, f.destination())
+	got, want := otherMAC(s.Neighbor(f.destination(), w.dev), e.Pod, f.destination())
 	switch {
+	case isBad:
+		f.add(f.leading(Delivery, e, fact, w.String()+", where "+hop+" is "+state, w, NoNeighbor))
+	case got != "" && !w.via.IsValid():
+		f.broken(Delivery, e, NotThere, "link address of "+f.destination().String()+" on "+w.dev, got, want)
 	case f.toOpaque != "":
 		f.opaqueHop(Delivery, e, fact, f.toOpaque)
 	case w.specified && !w.special: // out of the node again
 		f.broken(Delivery, e, NoRoute, fact, w.String(), "a route to the pod's link")
 	default:
-		f.led(Delivery, e, fact, &w)
+		f.led(Delivery, e, fact, w)
 	}
-}
-
-// podMAC compares the link address that the node knows of the pod with the pod's own.
-func (f *follower) podMAC(s *evidence.Snapshot, w *way) (got, want string) {
-	if f.To.Pod == nil || w.via.IsValid() {
-		return "", ""
-	}
-	return otherMAC(s.Neighbor(f.destination(), w.dev), f.To.Pod, f.destination())
 }
 
 // destinationPod is hop 9.
@@ -179,14 +160,14 @@ func (f *follower) destinationPod() {
 	if f.strayGateway(DestinationPod, e) {
 		return
 	}
-	w, ok := routeOf(s, evidence.Question{Destination: f.source()})
-	switch {
+	fact := "route back to " + f.source().String() + " in the pod"
+	switch w, ok := routeOf(s, evidence.Question{Destination: f.source()}); {
 	case !ok:
-		f.untold(DestinationPod, e, "route back to "+f.source().String()+" in the pod")
+		f.untold(DestinationPod, e, fact)
 	case w.problem != NoProblem:
-		f.broken(DestinationPod, e, w.problem, "route back to "+f.source().String()+" in the pod", w.String(), "")
+		f.broken(DestinationPod, e, w.problem, fact, w.String(), "")
 	default:
-		f.ok(DestinationPod, e, "route back to "+f.source().String()+" in the pod", strings.TrimSpace(w.String()))
+		f.ok(DestinationPod, e, fact, strings.TrimSpace(w.String()))
 	}
 }
 

@@ -1,6 +1,7 @@
 package walk
 
 import (
+	"cmp"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -126,23 +127,26 @@ func (f *follower) leading(name string, e *End, fact, value string, w *way, p Pr
 
 func number(n uint32) string { return strconv.FormatUint(uint64(n), 10) }
 
-// linkProblem looks at an interface and those below it.
-func linkProblem(s *evidence.Snapshot, name string) (l *evidence.Link, fact, value string) {
-	for range 4 { // a VLAN on a bond on a port; more is a loop
-		l = s.Link(name)
-		switch {
-		case l == nil:
-			return nil, "", ""
-		case !l.Up:
-			return l, "link " + l.Name, "down"
-		case !l.LowerUp && l.Kind != "vxlan" && l.Kind != "bridge":
-			return l, "carrier of " + l.Name, "none"
-		case l.Lower == "" || l.Lower == name || isTunnel(l):
-			return l, "", ""
-		}
-		name = l.Lower
+// isIdle adds a broken hop if an interface, or one below it, carries no packets.
+func (f *follower) isIdle(hop string, e *End, s *evidence.Snapshot, name string) bool {
+	where := ""
+	if s == e.Pod {
+		where = " in the pod"
 	}
-	return l, "", ""
+	for range 4 { // a VLAN on a bond on a port; more is a loop
+		switch l := s.Link(name); {
+		case l == nil:
+		case !l.Up:
+			f.linkDown(hop, e, l.Name, "link "+l.Name+where, "down")
+			return true
+		case !l.LowerUp && l.Kind != "vxlan" && l.Kind != "bridge":
+			f.linkDown(hop, e, l.Name, "carrier of "+l.Name+where, "none")
+			return true
+		case l.Lower != "" && !isTunnel(l):
+			name = l.Lower
+		}
+	}
+	return false
 }
 
 // sourcePod is hop 1.
@@ -156,8 +160,7 @@ func (f *follower) sourcePod() {
 	case w.problem != NoProblem:
 		f.broken(SourcePod, e, w.problem, fact+" in the pod", w.String(), "")
 	default:
-		if l, what, value := linkProblem(s, w.dev); value != "" {
-			f.linkDown(SourcePod, e, l.Name, what+" in the pod", value)
+		if f.isIdle(SourcePod, e, s, w.dev) {
 			return
 		}
 		if hop, state, bad := badNeighbor(s, &w, f.destination()); bad {
@@ -189,10 +192,7 @@ func (f *follower) mannerInPod(s *evidence.Snapshot, w *way) string {
 
 // badNeighbor looks for the next hop of a way; one that nobody has asked for yet is not bad.
 func badNeighbor(s *evidence.Snapshot, w *way, dst netip.Addr) (hop, state string, bad bool) {
-	next := w.via
-	if !next.IsValid() {
-		next = dst
-	}
+	next := cmp.Or(w.via, dst)
 	nb := s.Neighbor(next, w.dev)
 	if nb == nil || nb.State.Good() {
 		return "", "", false
@@ -209,16 +209,11 @@ func (f *follower) intoNode() {
 		return
 	}
 	in, known := routeOf(s, evidence.Question{Destination: f.source()})
-	if known {
-		if l, what, value := linkProblem(s, in.dev); value != "" {
-			f.linkDown(IntoNode, e, l.Name, what, value)
-			return
-		} else if l != nil && in.problem == NoProblem {
-			fact = "packets from the pod by " + in.dev
-		}
-	}
-	if f.strayGateway(IntoNode, e) {
+	if known && f.isIdle(IntoNode, e, s, in.dev) || f.strayGateway(IntoNode, e) {
 		return
+	}
+	if s.Link(in.dev) != nil && in.problem == NoProblem {
+		fact += " by " + in.dev
 	}
 	a := s.Answer(evidence.Question{Destination: f.destination(), Source: f.source()})
 	if a != nil && a.Errno == evidence.ErrnoReversePath {

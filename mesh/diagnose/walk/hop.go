@@ -119,20 +119,12 @@ const (
 // Problem says in what way the hop is broken.
 func (h *Hop) Problem() Problem { return h.problem }
 
-// Table is the routing table that decides, 0 where none is known.
-func (h *Hop) Table() uint32 { return h.led.table }
-
 // ByDefault reports whether a route is but the default one.
 func (h *Hop) ByDefault() bool { return h.byDefault }
 
 // Through reports whether every hop was told and is ok: only then may what remains be blamed.
 func Through(hops []Hop) bool {
-	for i := range hops {
-		if hops[i].State != OK || hops[i].guessed {
-			return false
-		}
-	}
-	return len(hops) > 0
+	return len(hops) > 0 && !slices.ContainsFunc(hops, func(h Hop) bool { return h.State != OK || h.guessed })
 }
 
 // enough is how many healthy ways must agree before another one counts as broken for being different.
@@ -145,14 +137,15 @@ const enough = 2
 func First(hops []Hop, healthy [][]Hop, before []Hop) *Hop {
 	for i := range hops {
 		h := hops[i]
-		beside, was := hopsNamed(h.Name, healthy), hopsNamed(h.Name, [][]Hop{before})
+		beside, was := hopsNamed(h.Name, healthy...), hopsNamed(h.Name, before)
 		switch {
 		// That nobody answers where a wrong route leads is but an effect of it.
 		case (h.State == OK || h.problem == NoNeighbor) && h.way != "" && !h.isSame(was) && differs(&h, beside):
 			return h.strayed(beside)
 		case h.hasLostRoute(was, beside):
 			return h.unrouted(was, beside)
-		case h.State == Broken && !slices.ContainsFunc(beside, isBroken) && !slices.ContainsFunc(was, h.isAsBroken):
+		case h.State == Broken && !slices.ContainsFunc(beside, Hop.isBroken) &&
+			!slices.ContainsFunc(was, h.isAsBroken):
 			if h.Expected == "" {
 				h.Expected, h.example = h.usual(beside)
 			}
@@ -167,7 +160,7 @@ func First(hops []Hop, healthy [][]Hop, before []Hop) *Hop {
 func firstLeft(hops []Hop, healthy [][]Hop, before []Hop) *Hop {
 	for i := range hops {
 		h := hops[i]
-		beside, was := hopsNamed(h.Name, healthy), hopsNamed(h.Name, [][]Hop{before})
+		beside, was := hopsNamed(h.Name, healthy...), hopsNamed(h.Name, before)
 		if h.State != OK || len(was) == 0 || was[0].State != OK || h.by == was[0].by || len(beside) < enough {
 			continue
 		}
@@ -243,18 +236,17 @@ func (h *Hop) unlike(healthy *Hop) Problem {
 	return WrongWay
 }
 
-func hopsNamed(name string, all [][]Hop) (list []Hop) {
+func hopsNamed(name string, all ...[]Hop) (list []Hop) {
 	for _, hops := range all {
-		for i := range hops {
-			if hops[i].Name == name {
-				list = append(list, hops[i])
-			}
+		if i := slices.IndexFunc(hops, func(h Hop) bool { return h.Name == name }); i >= 0 {
+			list = append(list, hops[i])
 		}
 	}
 	return list
 }
 
-func isBroken(h Hop) bool { return h.State == Broken }
+func (h Hop) isBroken() bool { return h.State == Broken }
+func (h Hop) label() string  { return h.Node + ": " + h.Fact }
 
 // usual is what a healthy way has in the hop's place, and which way that is.
 func (h *Hop) usual(list []Hop) (value, example string) {
@@ -273,15 +265,9 @@ func (h *Hop) modelAmong(beside []Hop) *Hop {
 	return &beside[max(0, slices.IndexFunc(beside, isSame))]
 }
 
-func (h *Hop) label() string { return h.Node + ": " + h.Fact }
-
 func differs(h *Hop, beside []Hop) bool {
-	for i := range beside {
-		isUnlike := beside[i].way != beside[0].way && h.way != byAnother
-		if beside[i].State != OK || beside[i].way == h.way || isUnlike ||
-			h.way == endless && beside[i].isTunnel {
-			return false
-		}
-	}
-	return len(beside) >= enough
+	return len(beside) >= enough && !slices.ContainsFunc(beside, func(o Hop) bool {
+		isUnlike := o.way != beside[0].way && h.way != byAnother
+		return o.State != OK || o.way == h.way || isUnlike || h.way == endless && o.isTunnel
+	})
 }

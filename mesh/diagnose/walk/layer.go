@@ -1,5 +1,7 @@
 package walk
 
+import "slices"
+
 // Layer is a set of hops: a part of a node that packets pass in either direction, or the network between nodes.
 type Layer uint16
 
@@ -53,11 +55,4 @@ func (l Layer) Hops() (names []string) {
 }
 
 // Layer returns the set of this hop alone.
-func (h *Hop) Layer() Layer {
-	for i, name := range hopNames {
-		if name == h.Name {
-			return 1 << i
-		}
-	}
-	return 0
-}
+func (h *Hop) Layer() Layer { return 1 << uint(slices.Index(hopNames[:], h.Name)) }

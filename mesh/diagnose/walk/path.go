@@ -54,33 +54,25 @@ func (p *Path) Questions() (from, to []evidence.Question) {
 		return nil, nil
 	}
 	from = append(from, q)
-	if q.Incoming = p.arrivesBy(); q.Incoming != "" {
+	if q.Incoming, _ = p.arrivesBy(); q.Incoming != "" {
 		to = append(to, q)
 	}
 	return from, to
 }
 
-// arrivesBy is the interface of the destination's node by which the packet should come; "" when that is not known.
-func (p *Path) arrivesBy() string {
-	dev, _ := p.arrivesSurelyBy()
-	return dev
-}
-
-// arrivesSurelyBy is arrivesBy, and whether the packet can come by no other: by the same tunnel that it left by, or by
-// the interface that has the address it is sent to. What a cloud, eBPF or Open vSwitch brings to pods may come by any.
-func (p *Path) arrivesSurelyBy() (dev string, isSure bool) {
+// arrivesBy returns the interface by which the packet should arrive, or "", and whether it can come by no other. What
+// a cloud, eBPF or Open vSwitch brings to pods may come by any.
+func (p *Path) arrivesBy() (dev string, isSure bool) {
 	s := p.To.Host
 	if s == nil {
 		return "", false
 	}
 	out, ok := p.route()
-	if ok && p.From.Host != nil {
-		if l := p.From.Host.Link(out.dev); l != nil && isTunnel(l) {
-			if twin := p.twinOf(l); twin != nil {
-				return twin.Name, true
-			}
-			return "", false
+	if l := cmp.Or(p.From.Host, &evidence.Snapshot{}).Link(out.dev); ok && l != nil && isTunnel(l) {
+		if twin := p.twinOf(l); twin != nil {
+			return twin.Name, true
 		}
+		return "", false
 	}
 	if l := s.Holder(out.via); l != nil && out.via.IsValid() {
 		return l.Name, true
@@ -99,7 +91,7 @@ func (p *Path) arrivesSurelyBy() (dev string, isSure bool) {
 
 // Tunnel returns the tunnel of the destination's node that the packet comes out of, or nil.
 func (p *Path) Tunnel() *evidence.Link {
-	if dev, isSure := p.arrivesSurelyBy(); isSure {
+	if dev, isSure := p.arrivesBy(); isSure {
 		if l := p.To.Host.Link(dev); isTunnel(l) {
 			return l
 		}
@@ -120,6 +112,9 @@ func IsPortOf(port, l *evidence.Link) bool {
 // that by which it sends back: a tunnel between two nodes has a name of its own at each end.
 func (p *Path) twinOf(l *evidence.Link) *evidence.Link {
 	s := p.To.Host
+	if s == nil {
+		return nil
+	}
 	if twin := s.Link(l.Name); twin != nil && twin.Kind == l.Kind {
 		return twin
 	}

@@ -12,74 +12,52 @@ import (
 // encapsulation is hop 4: which outer address the tunnel gives the packet. Where there is no tunnel
 // there is no such hop.
 func (f *follower) encapsulation() {
-	f.outer = f.out.via
-	if !f.outer.IsValid() {
-		f.outer = f.destination()
-	}
-	if !f.outOK || f.out.problem != NoProblem || f.From.Host == nil {
-		return
-	}
+	f.outer = cmp.Or(f.out.via, f.destination())
 	e, s := f.From, f.From.Host
-	if f.out.encap != "" {
-		f.routeEncap()
+	if !f.outOK || f.out.problem != NoProblem || s == nil {
 		return
 	}
-	l := s.Link(f.out.dev)
-	switch {
-	case l == nil || l == s.Holder(f.From.HostAddr):
-		f.ownNetwork(l)
-		return
-	case !isTunnel(l):
-		// The node's own packets pass the device before anybody else takes them; those of pods need not.
-		if !l.Up && !f.FromPod {
-			f.linkDown(Encapsulation, e, l.Name, "link "+l.Name, "down")
-			return
-		}
-		if who := f.carrier(l); who != "" {
-			f.opaqueTunnel(l, who)
-		}
-		return
+	switch l := s.Link(f.out.dev); {
+	case f.out.encap != "" && f.out.outer.IsValid():
+		f.remoteEnd("tunnel end in the route", f.out.outer)
+	case f.out.encap != "":
+		f.opaqueHop(Encapsulation, e, "encapsulation by the route", f.out.encap)
+	case l != nil:
+		f.outgoingLink(l)
 	}
-	f.tunnel = l
-	if !l.Up {
-		f.linkDown(Encapsulation, e, l.Name, "link "+l.Name, "down")
-		return
-	}
-	f.tunnelEnd(l)
 }
 
-// carrier is who brings packets to other nodes once they have left by a link that is no tunnel, where nobody can look;
-// "" where they leave as they are.
-func (f *follower) carrier(l *evidence.Link) string {
-	switch s := f.From.Host; {
+// outgoingLink says what the route's device does with the packet, if it is a tunnel or may hide one.
+func (f *follower) outgoingLink(l *evidence.Link) {
+	switch e, s := f.From, f.From.Host; {
+	case l == s.Holder(e.HostAddr): // the nodes' own network may be a VPN
+		if hidesEnds(l) {
+			f.opaqueTunnel(l, hidden[l.Kind])
+		}
+	case isTunnel(l):
+		f.tunnelEnd(l)
+	case !l.Up && !f.FromPod: // eBPF may take the packets of pods before they get there
+		f.linkDown(Encapsulation, e, l.Name, "link "+l.Name, "down")
 	case dataplane.ForwarderOf(s).Owns(l):
-		return f.opaque
+		f.opaqueTunnel(l, f.opaque)
 	case l.Kind == "bridge" && isEnclosed(s, l):
-		return hidden["tun"]
+		f.opaqueTunnel(l, hidden["tun"])
 	}
-	return ""
 }
 
 // tunnelEnd looks for the other end that a tunnel's device gives the packet.
 func (f *follower) tunnelEnd(l *evidence.Link) {
-	switch l.Kind {
-	case "vxlan":
+	switch f.tunnel = l; {
+	case !l.Up:
+		f.linkDown(Encapsulation, f.From, l.Name, "link "+l.Name, "down")
+	case l.Kind == "vxlan":
 		f.vxlan(l)
-	case "ipip", "sit", "gre":
-		if f.out.via.IsValid() {
-			f.remoteEnd("tunnel end of "+f.To.Node+" on "+l.Name, f.out.via)
-			return
-		}
-		f.opaqueTunnel(l, "the remote end is the device's own")
-	default:
+	case !slices.Contains([]string{"ipip", "sit", "gre"}, l.Kind):
 		f.opaqueTunnel(l, cmp.Or(hidden[l.Kind], l.Kind))
-	}
-}
-
-// ownNetwork looks at a node's interface in the nodes' own network, nil for an unknown one: it may be a VPN's.
-func (f *follower) ownNetwork(l *evidence.Link) {
-	if l != nil && hidesEnds(l) {
-		f.opaqueTunnel(l, hidden[l.Kind])
+	case f.out.via.IsValid():
+		f.remoteEnd("tunnel end of "+f.To.Node+" on "+l.Name, f.out.via)
+	default:
+		f.opaqueTunnel(l, "the remote end is the device's own")
 	}
 }
 
@@ -96,48 +74,25 @@ func (f *follower) opaqueTunnel(l *evidence.Link, why string) {
 	f.outer = f.To.HostAddr
 }
 
-func (f *follower) routeEncap() {
-	if f.out.outer.IsValid() {
-		f.remoteEnd("tunnel end in the route", f.out.outer)
-		return
-	}
-	f.opaqueHop(Encapsulation, f.From, "encapsulation by the route", f.out.encap)
-}
-
 // vxlan follows next hop, link address and forwarding entry to the outer address.
 func (f *follower) vxlan(l *evidence.Link) {
 	e, s := f.From, f.From.Host
-	next := f.outer
-	if f.metadata(l) {
-		who := f.opaque
-		if who == "" {
-			who = "the program that owns " + l.Name + " chooses the other end"
-		}
-		f.opaqueTunnel(l, who)
-		return
-	}
-	nb := s.Neighbor(next, l.Name)
+	nb, fact := s.Neighbor(f.outer, l.Name), "neighbour "+f.outer.String()+" on "+l.Name
 	switch {
-	case f.isOfAnother(next):
-		f.broken(
-			Encapsulation, e, WrongWay, "route to "+f.destination().String(), f.out.String(),
-			"by the tunnel of "+f.To.Node,
-		)
-		return
-	case (nb == nil || !nb.State.Good()) && !s.HasRead("neighbors"):
-		f.untold(Encapsulation, e, "neighbour "+next.String()+" on "+l.Name)
-		return
+	case f.metadata(l):
+		f.opaqueTunnel(l, cmp.Or(f.opaque, "the program that owns "+l.Name+" chooses the other end"))
+	case f.isOfAnother(f.outer):
+		f.broken(Encapsulation, e, WrongWay, "route to "+f.destination().String(), f.out.String(),
+			"by the tunnel of "+f.To.Node)
+	case nb != nil && nb.State.Good():
+		f.forwarding(l, nb.MAC)
+	case !s.HasRead("neighbors"):
+		f.untold(Encapsulation, e, fact)
 	case nb == nil && l.VXLAN.Learning:
 		f.opaqueTunnel(l, "learns its ends")
-		return
-	case nb == nil || !nb.State.Good():
-		f.broken(
-			Encapsulation, e, NoNeighbor, "neighbour "+next.String()+" on "+l.Name, "missing",
-			"the link address of "+f.To.Node+"'s tunnel",
-		)
-		return
+	default:
+		f.broken(Encapsulation, e, NoNeighbor, fact, "missing", "the link address of "+f.To.Node+"'s tunnel")
 	}
-	f.forwarding(l, nb.MAC)
 }
 
 // isOfAnother reports whether a next hop is an address of other nodes, and not of the destination's.
@@ -150,21 +105,18 @@ func (f *follower) isOfAnother(next netip.Addr) bool {
 // forwarding follows the forwarding entry of a link address behind a tunnel.
 func (f *follower) forwarding(l *evidence.Link, mac evidence.MAC) {
 	e, s := f.From, f.From.Host
-	ends, own := s.Behind(mac, l.Name), f.macProblem(l, mac)
-	switch {
-	case own != "":
-		f.broken(Encapsulation, e, WrongMAC, "link address of "+f.To.Node+"'s tunnel", mac.String(), own)
-	case len(ends) == 0 && !s.HasRead("fdb"):
-		f.untold(Encapsulation, e, "forwarding entry "+mac.String()+" on "+l.Name)
-	case len(ends) == 0 && l.VXLAN.Learning:
-		f.opaqueTunnel(l, "learns its ends")
-	case len(ends) == 0:
-		f.broken(
-			Encapsulation, e, NoEntry, "forwarding entry "+mac.String()+" on "+l.Name, "missing",
-			"dst "+f.To.HostAddr.String(),
-		)
-	default:
+	ends, fact := s.Behind(mac, l.Name), "forwarding entry "+mac.String()+" on "+l.Name
+	switch twin := f.twinOf(l); {
+	case twin != nil && !twin.MAC.IsZero() && twin.MAC != mac:
+		f.broken(Encapsulation, e, WrongMAC, "link address of "+f.To.Node+"'s tunnel", mac.String(), twin.MAC.String())
+	case len(ends) > 0:
 		f.remoteEnd("tunnel end of "+f.To.Node+" on "+l.Name, ends[0].Dst)
+	case !s.HasRead("fdb"):
+		f.untold(Encapsulation, e, fact)
+	case l.VXLAN.Learning:
+		f.opaqueTunnel(l, "learns its ends")
+	default:
+		f.broken(Encapsulation, e, NoEntry, fact, "missing", "dst "+f.To.HostAddr.String())
 	}
 }
 
@@ -173,54 +125,33 @@ func (f *follower) metadata(l *evidence.Link) bool {
 	if l.VXLAN == nil || l.VXLAN.ID != 0 {
 		return false
 	}
-	for i := range f.From.Host.FDB {
-		if e := &f.From.Host.FDB[i]; e.Dev == l.Name && e.Dst.IsValid() {
+	for _, e := range f.From.Host.FDB {
+		if e.Dev == l.Name && e.Dst.IsValid() {
 			return false
 		}
 	}
 	return true
 }
 
-// macProblem is the link address that the destination's tunnel has if it is another one.
-func (f *follower) macProblem(l *evidence.Link, mac evidence.MAC) string {
-	if f.To.Host == nil {
-		return ""
-	}
-	if twin := f.twinOf(l); twin != nil && !twin.MAC.IsZero() && twin.MAC != mac {
-		return twin.MAC.String()
-	}
-	return ""
-}
-
 // remoteEnd judges an outer address: it must be one by which the destination's node is reached, that is
 // the one it is known by, or another of its own that no other node has as well.
 func (f *follower) remoteEnd(fact string, outer netip.Addr) {
-	e := f.From
-	f.outer = outer
-	switch {
+	e, to, got, want := f.From, f.To.Host, outer.String(), f.To.HostAddr.String()
+	switch f.outer = outer; {
 	case outer == f.To.HostAddr:
-		f.ok(Encapsulation, e, fact, outer.String())
-	case f.To.Host == nil, f.To.Host.Holder(outer) == nil && !(f.To.Host.HasRead("addresses") &&
-		f.To.Host.HasRead("links")):
+		f.ok(Encapsulation, e, fact, got)
+	case to == nil, to.Holder(outer) == nil && !(to.HasRead("addresses") && to.HasRead("links")):
 		f.untold(Encapsulation, e, fact)
 	case f.isOutside(outer):
-		f.broken(
-			Encapsulation, e, OutsideEnd, fact, outer.String(), f.To.HostAddr.String()+", or what is translated to it",
-		)
-	case f.To.Host.Holder(outer) == nil:
-		f.broken(Encapsulation, e, WrongEnd, fact, outer.String(), f.To.HostAddr.String())
+		f.broken(Encapsulation, e, OutsideEnd, fact, got, want+", or what is translated to it")
+	case to.Holder(outer) == nil:
+		f.broken(Encapsulation, e, WrongEnd, fact, got, want)
 	case f.Held != nil && f.Held(outer) > 1:
-		f.broken(
-			Encapsulation, e, WrongEnd, fact, outer.String()+", which other nodes have as well",
-			f.To.HostAddr.String(),
-		)
+		f.broken(Encapsulation, e, WrongEnd, fact, got+", which other nodes have as well", want)
 	case f.isWithin(outer):
-		f.broken(
-			Encapsulation, e, WrongEnd, fact, outer.String()+", that of its "+f.To.Host.Holder(outer).Name,
-			f.To.HostAddr.String(),
-		)
+		f.broken(Encapsulation, e, WrongEnd, fact, got+", that of its "+to.Holder(outer).Name, want)
 	default:
-		f.ok(Encapsulation, e, fact, outer.String())
+		f.ok(Encapsulation, e, fact, got)
 	}
 }
 
@@ -276,16 +207,14 @@ func (f *follower) outerRoute() {
 		f.broken(OuterRoute, e, w.problem, "route to "+f.outer.String(), w.String(), "")
 		return
 	}
-	l, what, value := linkProblem(s, w.dev)
-	if value != "" {
-		f.linkDown(OuterRoute, e, l.Name, what, value)
+	if f.isIdle(OuterRoute, e, s, w.dev) {
 		return
 	}
 	if hop, state, bad := badNeighbor(s, &w, f.outer); bad {
 		f.broken(OuterRoute, e, NoNeighbor, "neighbour "+hop+" on "+w.dev, state, "reachable")
 		return
 	}
-	if l == nil {
+	if s.Link(w.dev) == nil {
 		f.untold(OuterRoute, e, "link "+w.dev)
 		return
 	}
@@ -309,10 +238,7 @@ func connected(s *evidence.Snapshot, addr netip.Addr) (way, bool) {
 // router is between them: of a node, or of a pod in the nodes' network. Who answers for several may be a router, or
 // somebody who should not.
 func (f *follower) nodeMAC(s *evidence.Snapshot, w *way) (got, want string) {
-	next := f.outer
-	if w.via.IsValid() {
-		next = w.via
-	}
+	next := cmp.Or(w.via, f.outer)
 	nb := s.Neighbor(next, w.dev)
 	if f.To.Host == nil || nb == nil || s.IsRouter(nb) && !(f.IsDirect != nil && f.IsDirect(next, f.To.Host)) {
 		return "", ""
@@ -338,7 +264,7 @@ func (f *follower) strayPod(s *evidence.Snapshot, w *way) string {
 
 // strayMAC is the link address of a neighbour that should be the destination's pod. The node may answer for its pods.
 func (f *follower) strayMAC(nb *evidence.Neighbor) string {
-	if f.To.Pod == nil || !f.To.Host.HasRead("links") || f.To.Host.HasMAC(nb.MAC) {
+	if !f.To.Host.HasRead("links") || f.To.Host.HasMAC(nb.MAC) {
 		return ""
 	}
 	got, _ := otherMAC(nb, f.To.Pod, f.To.PodAddr)
@@ -348,6 +274,9 @@ func (f *follower) strayMAC(nb *evidence.Neighbor) string {
 // otherMAC returns the link address of a neighbour and that of the link which has its address, if it is of no link
 // of the owner.
 func otherMAC(nb *evidence.Neighbor, owner *evidence.Snapshot, addr netip.Addr) (got, want string) {
+	if owner == nil {
+		return "", ""
+	}
 	l := owner.Holder(addr)
 	if nb == nil || l == nil || nb.MAC.IsZero() || l.MAC.IsZero() || owner.HasMAC(nb.MAC) || !owner.HasRead("links") {
 		return "", ""

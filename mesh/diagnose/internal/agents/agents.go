@@ -147,14 +147,9 @@ func isReached(r *rules.Round, agent int) bool {
 	const sample = 16
 	var states [probe.States]int
 	for _, p := range r.Stats {
-		others := len(p.Nodes) - 1
-		for k := range min(others, sample) {
-			n := k * others / min(others, sample)
-			if n >= int(p.NodeOf[agent]) {
-				n++
-			}
+		for _, n := range locate.Spread(p.All(), sample+1) {
 			for _, from := range p.Nodes[n].Agent {
-				if from < 0 || !p.Speaks[from] {
+				if from < 0 || !p.Speaks[from] || p.NodeOf[agent] == int32(n) {
 					continue
 				}
 				if path, isKnown := p.View.PathBetween(int(from), agent, p.Family); isKnown {

@@ -3,7 +3,6 @@ package finding
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -14,18 +13,6 @@ import (
 
 // Reports is the subject of the claim that a node sends none. It expires with the node's next report.
 const Reports = "reports of the node's agents"
-
-// LastReport returns when an agent of a node last reported.
-func LastReport(v *mesh.View, node string) (last time.Time) {
-	for network := range mesh.Network(mesh.Networks) {
-		if i, isKnown := v.Find(mesh.Key{Node: node, Network: network}); isKnown {
-			if _, at := v.Reported(i); at.After(last) {
-				last = at
-			}
-		}
-	}
-	return last
-}
 
 // Render returns the text of the message, with the claims that it makes.
 func (c *Candidate) Render() message.Text {

@@ -4,7 +4,6 @@ package message
 
 import (
 	"cmp"
-	"iter"
 	"regexp"
 	"slices"
 	"strings"
@@ -42,15 +41,6 @@ func (t Text) String() string { return Join(t.Title+".", t.Detail, t.Remediation
 // Join joins the sentences that are not empty.
 func Join(sentences ...string) string {
 	return strings.Join(slices.DeleteFunc(sentences, func(s string) bool { return s == "" }), " ")
-}
-
-// List joins phrases as "a, b and c".
-func List(phrases []string) string {
-	last := len(phrases) - 1
-	if last < 1 {
-		return strings.Join(phrases, "")
-	}
-	return strings.Join(phrases[:last], ", ") + " and " + phrases[last]
 }
 
 // Or returns the text with the parts of another one where it has none.
@@ -91,7 +81,7 @@ func (t Text) Complete(place string) Text {
 		t.Possible[i].Check = joinChecks(place, cmp.Or(p.Check, t.Check))
 	}
 	if len(names) > 0 {
-		t.Detail = Join(t.Detail, "Likely causes include "+List(names)+".")
+		t.Detail = Join(t.Detail, "Likely causes include "+causes.Enumerate(names)+".")
 	}
 	t.Check = joinChecks(place, checks...)
 	return t
@@ -115,15 +105,10 @@ func Expand(template string, arg func(name string) string) string {
 	return argument.ReplaceAllStringFunc(template, func(match string) string { return arg(match[1 : len(match)-1]) })
 }
 
-// Arguments yields the names of a template's arguments.
-func Arguments(template string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for _, match := range argument.FindAllString(template, -1) {
-			if !yield(match[1 : len(match)-1]) {
-				return
-			}
-		}
-	}
+// Arguments returns the names of a template's arguments.
+func Arguments(template string) (names []string) {
+	Expand(template, func(name string) string { names = append(names, name); return "" })
+	return names
 }
 
 // Plural returns many if n is more than 1, and one otherwise.

@@ -1,6 +1,7 @@
 package nodestate
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"time"
@@ -14,8 +15,6 @@ import (
 // what it was like before the trouble is not what broke it. It is not safe for concurrent use.
 type Baseline struct {
 	agents map[mesh.Key]*agentBaseline
-	// opened are readings that somebody has asked for since the trouble began.
-	opened map[mesh.Key]*evidence.Snapshot
 	// quiet is since when nothing has been wrong; the zero time while something is.
 	quiet time.Time
 	// watched is from when on it would be known if nobody enforced NetworkPolicies, defied since when a connection
@@ -51,10 +50,8 @@ const (
 	maxLearned = 50
 )
 
-// NewBaseline returns a Memory of nothing.
-func NewBaseline() *Baseline {
-	return &Baseline{agents: map[mesh.Key]*agentBaseline{}, opened: map[mesh.Key]*evidence.Snapshot{}}
-}
+// NewBaseline returns an empty baseline.
+func NewBaseline() *Baseline { return &Baseline{agents: map[mesh.Key]*agentBaseline{}} }
 
 // Learn notes what agents tell of their nodes, if nothing is wrong.
 func (b *Baseline) Learn(v *mesh.View, isQuiet bool, now time.Time) {
@@ -65,7 +62,6 @@ func (b *Baseline) Learn(v *mesh.View, isQuiet bool, now time.Time) {
 		b.quiet = time.Time{}
 		return
 	}
-	clear(b.opened)
 	if b.quiet.IsZero() {
 		b.quiet = now
 	}
@@ -146,31 +142,8 @@ func (b *Baseline) EnforcesPolicies(began time.Time) Answer {
 // patienceOf is how long agents need to notice what has changed.
 func patienceOf(agents int) time.Duration { return provenAfter + time.Duration(agents)*provenLater }
 
-// provenBy is what an agent read while nothing was wrong, nil where nobody remembers that.
-func (b *Baseline) provenBy(k mesh.Key) *evidence.Packed {
-	if r := b.agents[k]; r != nil {
-		return r.proven.snapshot
-	}
-	return nil
-}
-
-// addrOf is the address that an agent had then, the zero Addr where nobody remembers.
-func (b *Baseline) addrOf(k mesh.Key, family mesh.Family) netip.Addr {
-	if r := b.agents[k]; r != nil {
-		return r.proven.addrs[family]
-	}
-	return netip.Addr{}
-}
-
-// Snapshot is provenBy, opened.
-func (b *Baseline) Snapshot(k mesh.Key) *evidence.Snapshot {
-	s, isOpen := b.opened[k]
-	if !isOpen {
-		s = b.provenBy(k).Open()
-		b.opened[k] = s
-	}
-	return s
-}
+// provenBy returns what an agent read while nothing was wrong; the zero value if that is not known.
+func (b *Baseline) provenBy(k mesh.Key) sample { return cmp.Or(b.agents[k], &agentBaseline{}).proven }
 
 // running are the programs of dataplane.Programs that listen, a bit each.
 func running(s *evidence.Snapshot) (bits uint) {
@@ -186,12 +159,6 @@ func running(s *evidence.Snapshot) (bits uint) {
 func (b *Baseline) neverRan(node string, program int) bool {
 	r := b.agents[mesh.Key{Node: node, Network: mesh.Host}]
 	return r != nil && r.proven.snapshot != nil && r.ran&(1<<program) == 0
-}
-
-// hasMoved reports whether an agent was known by other addresses then, or nobody remembers.
-func (b *Baseline) hasMoved(a *mesh.Member) bool {
-	r := b.agents[a.Key]
-	return r == nil || r.proven.snapshot == nil || r.proven.addrs != addrsOf(a)
 }
 
 // RecalledAt stands for the time at which agents read what is remembered of them.
@@ -212,9 +179,9 @@ func (s *Set) Recall(nodes ...int) *Set {
 		}
 		for network, at := range s.Stats.Nodes[n].Agent {
 			if at >= 0 {
-				key := s.Stats.View.Agent(int(at)).Key
-				s.former.agents[network][n] = received{s.baseline.provenBy(key), RecalledAt()}
-				s.former.addrs[network][n] = s.baseline.addrOf(key, s.Stats.Family)
+				was := s.baseline.provenBy(s.Stats.View.Agent(int(at)).Key)
+				s.former.agents[network][n] = received{was.snapshot, RecalledAt()}
+				s.former.addrs[network][n] = was.addrs[s.Stats.Family]
 			}
 		}
 		if i, isThere := slices.BinarySearch(s.former.WithSnapshot, n); !isThere && s.former.HasSnapshot(n) {
@@ -241,16 +208,14 @@ func (c *Comparison) Recalled(nodes ...int) *Comparison {
 // hasMoved reports whether a node had another address then, or nobody remembers one of its agents: that nothing led to
 // the present address says nothing. Pods get others whenever they are replaced, and are looked for at those they had.
 func (s *Set) hasMoved(n int) bool {
-	for network, at := range s.Stats.Nodes[n].Agent {
+	return slices.ContainsFunc(s.Stats.Nodes[n].Agent[:], func(at int32) bool {
 		if at < 0 {
-			continue
+			return false
 		}
 		a := s.Stats.View.Agent(int(at))
-		if s.baseline.provenBy(a.Key) == nil || mesh.Network(network) == mesh.Host && s.baseline.hasMoved(a) {
-			return true
-		}
-	}
-	return false
+		was := s.baseline.provenBy(a.Key)
+		return was.snapshot == nil || a.Network == mesh.Host && was.addrs != addrsOf(a)
+	})
 }
 
 // BaselineOf returns what an agent read before the fault, or nil.

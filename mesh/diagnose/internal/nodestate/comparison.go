@@ -24,23 +24,13 @@ type Comparison struct {
 // without compares some suspects with all other nodes.
 func (s *Set) without(suspects []int) *Comparison {
 	c := &Comparison{Set: s}
-	some := locate.Spread(s.WithSnapshot, locate.MaxExamined)
-	rest := make([]int, 0, len(some))
-	for _, n := range some {
-		if !slices.Contains(suspects, n) && s.isLike(n, suspects) {
-			rest = append(rest, n)
-		}
-	}
+	rest := slices.DeleteFunc(slices.Clone(locate.Spread(s.WithSnapshot, locate.MaxExamined)), func(n int) bool {
+		return slices.ContainsFunc(suspects, func(m int) bool {
+			return m == n || !locate.AreAlike(s.Links(n, mesh.Host), s.Links(m, mesh.Host))
+		})
+	})
 	c.Healthy = locate.Spread(c.familiar(rest, suspects), locate.MaxCompared)
 	return c
-}
-
-// isLike reports whether what a node tells can be compared with what the suspects tell.
-func (s *Set) isLike(n int, suspects []int) bool {
-	here := s.Links(n, mesh.Host)
-	return !slices.ContainsFunc(suspects, func(suspect int) bool {
-		return !locate.AreAlike(here, s.Links(suspect, mesh.Host))
-	})
 }
 
 // familiar are those of a list that the suspects have looked at: a node in a big mesh tells of its
@@ -141,13 +131,7 @@ func Usual[T comparable](c *Comparison, of func(n int, s *evidence.Snapshot) (T,
 
 // Most reports whether more than half of the healthy nodes fit.
 func (c *Comparison) Most(fits func(s *evidence.Snapshot) bool) bool {
-	have := 0
-	for _, n := range c.Healthy {
-		if fits(c.Host(n)) {
-			have++
-		}
-	}
-	return 2*have > len(c.Healthy)
+	return 2*locate.Count(c.Healthy, func(n int) bool { return fits(c.Host(n)) }) > len(c.Healthy)
 }
 
 // rate is how much something grows a second.
@@ -173,14 +157,6 @@ func (c *Comparison) InFamily(counter evidence.Counter) evidence.Counter {
 		return other
 	}
 	return counter
-}
-
-// Vanished counts packets that came in and were delivered to nobody.
-func Vanished(s *evidence.Snapshot) float64 {
-	if s.Interval <= 0 {
-		return 0
-	}
-	return float64(s.Vanished()) / s.Interval.Seconds()
 }
 
 // rates are how fast something grows at a node, and at most at healthy ones, or there while nothing was wrong.
@@ -247,24 +223,21 @@ func (c *Comparison) LevelFact(n int, what string, amount int64, expected string
 func PerSecond(v float64) string { return fmt.Sprintf("%.1f/s", v) }
 
 // RouteHolders returns, for each address, the only node that sends packets for it to one of its own links rather than
-// to another node. Addresses for which there is none, or more than one, have none.
+// to another node; "" if there is none, or more than one.
 func (c *Comparison) RouteHolders(addrs []netip.Addr) map[netip.Addr]string {
-	holders := map[netip.Addr][]string{}
+	holders := map[netip.Addr]string{}
 	for _, n := range c.WithSnapshot {
 		routes := c.agents[mesh.Host][n].Routes()
 		for _, addr := range addrs {
 			if r := routes.To(addr, evidence.MainTable); r != nil && !r.Via.IsValid() && r.Dev != "" {
-				holders[addr] = append(holders[addr], c.Name(n))
+				_, isShared := holders[addr]
+				if holders[addr] = c.Name(n); isShared {
+					holders[addr] = ""
+				}
 			}
 		}
 	}
-	only := map[netip.Addr]string{}
-	for addr, names := range holders {
-		if len(names) == 1 {
-			only[addr] = names[0]
-		}
-	}
-	return only
+	return holders
 }
 
 // UsesIPVS reports whether Services are balanced by IPVS on most healthy nodes.
@@ -307,14 +280,10 @@ func (c *Comparison) LacksAddress(n int, addr netip.Addr) (link string, lacks bo
 	if s == nil || !s.HasRead("links") || !s.HasRead("addresses") || !addr.IsValid() || c.LinkWith(n, addr) != "" {
 		return "", false
 	}
-	links, holders := map[string]int{}, 0
-	for _, other := range c.Healthy {
-		if name := c.LinkWith(other, addr); name != "" {
-			links[name]++
-			holders++
-		}
-	}
-	return locate.Commonest(links), 2*holders > len(c.Healthy)
+	link, _, holders := Usual(c, func(m int, _ *evidence.Snapshot) (string, bool) {
+		return c.LinkWith(m, addr), c.LinkWith(m, addr) != ""
+	})
+	return link, 2*holders > len(c.Healthy)
 }
 
 // BridgeOver is a bridge of a node in whose network an address is, and its own address there; "" for none. That of the

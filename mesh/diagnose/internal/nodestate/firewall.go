@@ -1,8 +1,10 @@
 package nodestate
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -32,17 +34,10 @@ func (c *Comparison) Drops(s *evidence.Snapshot) (list []evidence.DropRule) {
 }
 
 func hasRule(f *evidence.Firewall, rule *evidence.DropRule) bool {
-	if f == nil {
-		return false
-	}
-	for i := range f.Drops {
-		o := &f.Drops[i]
-		if o.Family == rule.Family && o.Chain == rule.Chain && o.Table == rule.Table && o.Proto == rule.Proto &&
-			o.PortLow == rule.PortLow && o.State == rule.State && o.Dst == rule.Dst {
-			return true
-		}
-	}
-	return false
+	return f != nil && slices.ContainsFunc(f.Drops, func(o evidence.DropRule) bool {
+		return o.Family == rule.Family && o.Chain == rule.Chain && o.Table == rule.Table && o.Proto == rule.Proto &&
+			o.PortLow == rule.PortLow && o.State == rule.State && o.Dst == rule.Dst
+	})
 }
 
 // maxFilterFacts is how many rules of the packet filter a finding shows.
@@ -59,49 +54,39 @@ func (c *Comparison) DropsOf(n int, fits func(*evidence.DropRule) bool) (facts [
 	return facts
 }
 
+// ruleCounts returns how many rules a node has and how many most healthy ones have; 0 if its agent may not read them.
+func (c *Comparison) ruleCounts(n int, count func(*evidence.Firewall) int) (have, want int) {
+	own := c.Host(n)
+	if own == nil || own.Firewall == nil {
+		return 0, 0
+	}
+	want, _, _ = Usual(c, func(_ int, s *evidence.Snapshot) (int, bool) {
+		return count(cmp.Or(s.Firewall, &evidence.Firewall{})), s.Firewall != nil
+	})
+	return count(own.Firewall), want
+}
+
 // MissingTranslation compares the chain that translates Service addresses with that of healthy nodes.
 func (c *Comparison) MissingTranslation(n int) []causes.Fact {
 	const table, chain = "nat", "KUBE-SERVICES"
-	own := c.Host(n)
-	if own == nil || own.Firewall == nil {
-		return nil
-	}
-	rules := func(s *evidence.Snapshot) int {
-		if c := s.Firewall.Chain("", table, chain); c != nil {
-			return c.Rules
-		}
-		return 0
-	}
-	want, _, asked := Usual(c, func(_ int, s *evidence.Snapshot) (int, bool) { return rules(s), s.Firewall != nil })
-	if have := rules(own); asked > 0 && have < want {
+	rules := func(f *evidence.Firewall) int { return cmp.Or(f.Chain("", table, chain), &evidence.Chain{}).Rules }
+	if have, want := c.ruleCounts(n, rules); have < want {
 		return []causes.Fact{c.NewFact(n, "rules of "+table+" "+chain, fmt.Sprint(have), fmt.Sprint(want))}
 	}
 	return nil
 }
 
-// MissingMasquerading says that a node has no rule by which packets of its pods leave with its own address, while
-// healthy nodes have some; nil where that is not so, or its agent may not read it.
+// MissingMasquerading returns the fact that a node, unlike healthy ones, does not masquerade its pods; or nil.
 func (c *Comparison) MissingMasquerading(n int) *causes.Fact {
-	own := c.Host(n)
-	if own == nil || own.Firewall == nil {
-		return nil
+	if have, want := c.ruleCounts(n, masquerading); have == 0 && want > 0 {
+		return new(c.NewFact(n, "masquerading rules for pods", "0", fmt.Sprint(want)))
 	}
-	want, _, asked := Usual(c, func(_ int, s *evidence.Snapshot) (int, bool) {
-		return masquerading(s.Firewall), s.Firewall != nil
-	})
-	if asked == 0 || want == 0 || masquerading(own.Firewall) > 0 {
-		return nil
-	}
-	fact := c.NewFact(n, "masquerading rules for pods", "0", fmt.Sprint(want))
-	return &fact
+	return nil
 }
 
 // masquerading counts the rules that change the source of what leaves a node, but for those of kube-proxy, which
 // concern Services alone.
 func masquerading(f *evidence.Firewall) (rules int) {
-	if f == nil {
-		return 0
-	}
 	for i := range f.Chains {
 		if c := &f.Chains[i]; c.Hook == "postrouting" || dataplane.IsMasqueradingChain(c.Name) {
 			rules += c.NATs

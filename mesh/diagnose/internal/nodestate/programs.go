@@ -5,6 +5,7 @@ import (
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/dataplane"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe/evidence"
 )
 
@@ -41,9 +42,8 @@ func (c *Comparison) Proxy() dataplane.Program {
 
 // RuleWriters names the programs that write the nodes' forwarding rules.
 func (c *Comparison) RuleWriters() string {
-	if c.Most(func(s *evidence.Snapshot) bool {
-		return len(s.Listeners) > 0
-	}) && c.listening(dataplane.KubeProxy) == 0 {
+	hasListeners := func(s *evidence.Snapshot) bool { return len(s.Listeners) > 0 }
+	if c.Most(hasListeners) && c.listening(dataplane.KubeProxy) == 0 {
 		return "the CNI agent"
 	}
 	return "kube-proxy and the CNI agent"
@@ -53,11 +53,6 @@ func (c *Comparison) RuleWriters() string {
 func (c *Comparison) Runs(p dataplane.Program) bool { return 2*c.listening(p) > len(c.Healthy) }
 
 // listening counts the healthy nodes on which a program listens.
-func (c *Comparison) listening(p dataplane.Program) (n int) {
-	for _, m := range c.Healthy {
-		if c.Host(m).Listens("tcp", p.Port) {
-			n++
-		}
-	}
-	return n
+func (c *Comparison) listening(p dataplane.Program) int {
+	return locate.Count(c.Healthy, func(m int) bool { return c.Host(m).Listens("tcp", p.Port) })
 }

@@ -129,7 +129,10 @@ func (c *Comparison) TunnelName() string {
 func (c *Comparison) tunnelAt(n int, s *evidence.Snapshot) (string, bool) {
 	dev := c.PodDevice(n)
 	if dev == "" { // the only other nodes are suspects themselves: any tunnel will do
-		return anyTunnel(s)
+		if i := slices.IndexFunc(s.Links, func(l evidence.Link) bool { return l.VXLAN != nil }); i >= 0 {
+			return s.Links[i].Name, true
+		}
+		return "", false
 	}
 	l := s.Link(dev)
 	if l == nil || l.Kind == "" || l.Kind == "bridge" || c.isUplink(n, l) {
@@ -164,15 +167,6 @@ func (c *Comparison) AttachesAlike(n int) bool {
 
 // PodDevice is the device by which a node sends to pods of most healthy nodes, "" when it tells of none.
 func (c *Comparison) PodDevice(n int) string { return locate.Commonest(c.devicesTo(n, mesh.Pod)) }
-
-func anyTunnel(s *evidence.Snapshot) (string, bool) {
-	for i := range s.Links {
-		if s.Links[i].VXLAN != nil {
-			return s.Links[i].Name, true
-		}
-	}
-	return "", false
-}
 
 // routingDaemons show what they announce by these commands. The kernel marks their routes with their protocols: zebra
 // (FRR), BIRD, kube-router, and others that speak BGP.

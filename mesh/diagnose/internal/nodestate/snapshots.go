@@ -28,6 +28,7 @@ type setKey struct {
 func NewReader(baseline *Baseline) *Reader {
 	return &Reader{Baseline: baseline, sets: map[setKey]*Set{}, decoded: decoded{
 		all: map[*evidence.Packed]*evidence.Snapshot{}, links: map[*evidence.Packed]evidence.Links{},
+		traces: map[*evidence.Packed][]probe.Trace{},
 	}}
 }
 
@@ -66,26 +67,19 @@ func (r *Reader) set(p *locate.PathStats, baseline *Baseline) *Set {
 
 // decoded caches snapshots. A round needs a few nodes whole, and the links of many.
 type decoded struct {
-	all   map[*evidence.Packed]*evidence.Snapshot
-	links map[*evidence.Packed]evidence.Links
+	all    map[*evidence.Packed]*evidence.Snapshot
+	links  map[*evidence.Packed]evidence.Links
+	traces map[*evidence.Packed][]probe.Trace
 }
 
-func (d decoded) open(p *evidence.Packed) *evidence.Snapshot {
-	s, isOpen := d.all[p]
-	if !isOpen {
-		s = p.Open()
-		d.all[p] = s
+// cached decodes a part of a snapshot unless the cache has it.
+func cached[T any](cache map[*evidence.Packed]T, p *evidence.Packed, decode func(*evidence.Packed) T) T {
+	part, isCached := cache[p]
+	if !isCached {
+		part = decode(p)
+		cache[p] = part
 	}
-	return s
-}
-
-func (d decoded) linksOf(p *evidence.Packed) evidence.Links {
-	list, isOpen := d.links[p]
-	if !isOpen {
-		list = p.Links()
-		d.links[p] = list
-	}
-	return list
+	return part
 }
 
 // Set holds the snapshots of all nodes for one address family.
@@ -98,9 +92,8 @@ type Set struct {
 
 	agents  [mesh.Networks][]received
 	decoded decoded
-	// twins and traced cache the results of SharingAddress and Traces.
-	twins  [][]int
-	traced map[int][]probe.Trace
+	// twins caches the result of SharingAddress.
+	twins [][]int
 	// baseline may be nil. former holds the snapshots that Recall has taken from it.
 	baseline *Baseline
 	former   *Set
@@ -120,7 +113,7 @@ func (s *Set) Snapshot(n int, network mesh.Network) (*evidence.Snapshot, time.Ti
 		return nil, time.Time{}
 	}
 	last := s.agents[network][n]
-	return s.decoded.open(last.Packed), last.at
+	return cached(s.decoded.all, last.Packed, (*evidence.Packed).Open), last.at
 }
 
 // Host returns the last snapshot of a node's host agent, or nil.
@@ -142,18 +135,10 @@ func (s *Set) Links(n int, network mesh.Network) evidence.Links {
 	if n < 0 {
 		return nil
 	}
-	return s.decoded.linksOf(s.agents[network][n].Packed)
+	return cached(s.decoded.links, s.agents[network][n].Packed, (*evidence.Packed).Links)
 }
 
 // Traces returns the routes that the host agent of a node has traced, usually none.
 func (s *Set) Traces(n int) []probe.Trace {
-	if s.traced == nil {
-		s.traced = map[int][]probe.Trace{}
-		for _, from := range s.WithSnapshot {
-			if list := s.agents[mesh.Host][from].Traces(); len(list) > 0 {
-				s.traced[from] = list
-			}
-		}
-	}
-	return s.traced[n]
+	return cached(s.decoded.traces, s.agents[mesh.Host][n].Packed, (*evidence.Packed).Traces)
 }

@@ -1,12 +1,14 @@
 package paths
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
@@ -278,32 +280,36 @@ func (in *Input) shared(m int, what string, facts ...causes.Fact) *Result {
 	return v
 }
 
-// podNetworksOf returns podNetwork of all nodes.
+// sharedBy says that several nodes have one address.
+func (in *Input) sharedBy(twins []int, what, address string) *Result {
+	v := in.shared(twins[(slices.Index(twins, in.Node)+1)%len(twins)], address,
+		causes.Fact{Node: in.Names(twins), Fact: what, Value: address, Expected: "one of their own each"})
+	v.Args.Others = in.Names(twins)
+	return v
+}
+
+// podNetworksOf returns for each node the network of its bridge or tunnel in which its pod lives, if there is one.
 func (in *Input) podNetworksOf() []netip.Prefix {
 	if in.PodNetworks == nil {
 		in.PodNetworks = make([]netip.Prefix, len(in.Stats.Nodes))
 		for n := range in.PodNetworks {
-			in.PodNetworks[n], _ = in.podNetwork(n)
+			isOfPod := func(network netip.Prefix) bool { return network.Contains(in.Addr(n, mesh.Pod)) }
+			in.PodNetworks[n] = in.networkOn(n, isOfPod)
 		}
 	}
 	return in.PodNetworks
 }
 
-// podNetwork is the prefix that a node's bridge or tunnel holds and its pods live in; false when
-// it has none of its own or it is that of the physical network.
-func (in *Input) podNetwork(n int) (netip.Prefix, bool) {
-	pod, host := in.Addr(n, mesh.Pod), in.Addr(n, mesh.Host)
-	if !pod.IsValid() {
-		return netip.Prefix{}, false
-	}
+// networkOn returns the first network of a node's links that fits, apart from the node's own; or the zero Prefix.
+func (in *Input) networkOn(n int, fits func(netip.Prefix) bool) netip.Prefix {
 	for _, l := range in.Links(n, mesh.Host) {
 		for _, a := range l.Addrs {
-			if m := a.Masked(); a.Bits() < a.Addr().BitLen() && m.Contains(pod) && !m.Contains(host) {
-				return m, true
+			if !a.IsSingleIP() && fits(a) && !a.Contains(in.Addr(n, mesh.Host)) {
+				return a.Masked()
 			}
 		}
 	}
-	return netip.Prefix{}, false
+	return netip.Prefix{}
 }
 
 // samePodNetwork looks for another node that owns the suspect's pod network as well. The last to write
@@ -319,15 +325,16 @@ func samePodNetwork(in *Input) *Result {
 			if m == n || !in.HasSnapshot(m) {
 				continue
 			}
-			other, ok := in.overlapping(m, own)
-			if ok && !in.isCommon(own, n, m) && !in.isCommon(other, n, m) && in.isConfirmed(n, m, own, other) {
+			other := in.overlapping(m, own)
+			if other.IsValid() && !in.isCommon(own, n, m) && !in.isCommon(other, n, m) &&
+				in.isConfirmed(n, m, own, other) {
 				twins = append(twins, m)
 			}
 		}
 		if !in.isConflict(n, twins) {
 			continue
 		}
-		other, _ := in.overlapping(twins[0], own)
+		other := in.overlapping(twins[0], own)
 		v := in.shared(twins[0], own.String(), in.NewFact(n, "pod network", own.String(), "its own"),
 			in.NewFact(twins[0], "pod network", other.String(), "its own"))
 		// Their pods may have the same address as well.
@@ -369,13 +376,8 @@ func nodeTowards(s *evidence.Snapshot, pod netip.Addr) netip.Addr {
 // isCommon reports whether pods of many nodes besides two live in a network: then it is nobody's own, as where the
 // bridges of all nodes are one network. A few may be machines that were made from one image.
 func (in *Input) isCommon(network netip.Prefix, n, m int) bool {
-	others := 0
-	for other := range in.Stats.Nodes {
-		if other != n && other != m && network.Contains(in.Addr(other, mesh.Pod)) {
-			others++
-		}
-	}
-	return others > min(3, len(in.Stats.Nodes)/4)
+	isIn := func(other int) bool { return other != n && other != m && network.Contains(in.Addr(other, mesh.Pod)) }
+	return locate.Count(in.Stats.All(), isIn) > min(3, len(in.Stats.Nodes)/4)
 }
 
 // isConflict reports whether the pod network that node n has in common with its twins should be its own, as those of
@@ -397,21 +399,13 @@ func (in *Input) isConflict(n int, twins []int) bool {
 	return len(seen) > 0
 }
 
-// overlapping is the network of a node's bridges that overlaps another node's pods. The node's own
-// pods may still have their old addresses. A node whose pods live in another network has but a bridge
-// too many.
-func (in *Input) overlapping(m int, own netip.Prefix) (netip.Prefix, bool) {
+// overlapping is the network of a node's bridges that overlaps another node's pods. The node's own pods may still have
+// their old addresses. A node whose pods live in another network only has a spare bridge.
+func (in *Input) overlapping(m int, own netip.Prefix) netip.Prefix {
 	if home := in.podNetworksOf()[m]; home.IsValid() && !home.Overlaps(own) {
-		return netip.Prefix{}, false
+		return netip.Prefix{}
 	}
-	for _, l := range in.Links(m, mesh.Host) {
-		for _, a := range l.Addrs {
-			if a.Bits() < a.Addr().BitLen() && a.Masked().Overlaps(own) && !a.Masked().Contains(in.Addr(m, mesh.Host)) {
-				return a.Masked(), true
-			}
-		}
-	}
-	return netip.Prefix{}, false
+	return in.networkOn(m, own.Overlaps)
 }
 
 // hasLost reports whether a node surely has the address by which others know it on none of its links.
@@ -428,12 +422,8 @@ func registeredAlike(in *Input) *Result {
 		if isFew || !in.accountFor(twins) {
 			continue
 		}
-		own := in.Addr(twins[0], mesh.Host)
-		next := twins[(slices.Index(twins, in.Node)+1)%len(twins)]
-		v := in.shared(next, own.String(),
-			causes.Fact{Node: in.Names(twins), Fact: "address of the node", Value: own.String(),
-				Expected: "one of their own each", IsExternal: true})
-		v.Args.Others = in.Names(twins)
+		v := in.sharedBy(twins, "address of the node", in.Addr(twins[0], mesh.Host).String())
+		v.Facts[0].IsExternal = true
 		return v
 	}
 	return nil
@@ -456,10 +446,9 @@ func (in *Input) knowsNeighbor(m int, network mesh.Network) bool {
 // machines that were cloned. What is sent to one of them goes to another.
 func sameTunnelMAC(in *Input) *Result {
 	return in.sameMAC(func(n int) (l *evidence.Link, network netip.Prefix) {
-		if in.tunnel == "" {
-			return nil, network
+		if in.tunnel != "" {
+			l = in.Links(n, mesh.Host).Named(in.tunnel)
 		}
-		l = in.Links(n, mesh.Host).Named(in.tunnel)
 		if l == nil || l.VXLAN == nil || l.VXLAN.ID == 0 { // others are addressed by eBPF or OVS
 			return nil, network
 		}
@@ -470,11 +459,8 @@ func sameTunnelMAC(in *Input) *Result {
 func sameNodeMAC(in *Input) *Result {
 	return in.sameMAC(func(n int) (l *evidence.Link, network netip.Prefix) {
 		own := in.Addr(n, mesh.Host)
-		if !own.IsValid() {
-			return nil, network
-		}
-		l = in.Links(n, mesh.Host).Holder(own)
-		if l == nil || l.Kind == "ipvlan" { // all of one parent have its address, and well
+		// The ipvlan links of one parent share its MAC address by design.
+		if l = in.Links(n, mesh.Host).Holder(own); !own.IsValid() || l == nil || l.Kind == "ipvlan" {
 			return nil, network
 		}
 		return l, l.Covering(own).Masked()
@@ -487,27 +473,17 @@ func (in *Input) sameMAC(of func(n int) (*evidence.Link, netip.Prefix)) *Result 
 		mac     evidence.MAC
 		network netip.Prefix
 	}
-	owners := map[place][]int{}
-	for _, n := range in.WithSnapshot {
-		if l, network := of(n); l != nil && !l.MAC.IsZero() {
-			owners[place{l.MAC, network}] = append(owners[place{l.MAC, network}], n)
-		}
-	}
-	for _, n := range in.WithSnapshot {
+	placeOf := func(n int) place {
 		l, network := of(n)
-		if l == nil {
+		return place{cmp.Or(l, &evidence.Link{}).MAC, network}
+	}
+	for _, twins := range inhibit.GroupBy(in.WithSnapshot, placeOf) {
+		l, _ := of(twins[0])
+		if l == nil || l.MAC.IsZero() || len(twins) < 2 || !in.accountFor(twins) {
 			continue
 		}
-		twins := owners[place{l.MAC, network}]
-		if len(twins) < 2 || !in.accountFor(twins) {
-			continue
-		}
-		v := in.shown(none, causes.Fact{Node: in.Names(twins), Fact: "link address of " + l.Name, Value: l.MAC.String(),
-			Expected: "one of their own each"})
-		v.Args = Args{Device: l.Name, Address: l.MAC.String(), Others: in.Names(twins)}
-		if in.Scope == locate.ScopeNode {
-			v.Peer = twins[(slices.Index(twins, in.Node)+1)%len(twins)]
-		}
+		v := in.sharedBy(twins, "link address of "+l.Name, l.MAC.String())
+		v.Args.Device = l.Name
 		return v
 	}
 	return nil
@@ -762,11 +738,8 @@ func netmaskWrong(in *Input) *Result {
 
 // lan is the address of a node with the length of its network; the zero Prefix where that is not known.
 func (in *Input) lan(n int) netip.Prefix {
-	s, own := in.Host(n), in.Addr(n, mesh.Host)
-	if s == nil {
-		return netip.Prefix{}
-	}
-	return s.Holder(own).Covering(own)
+	own := in.Addr(n, mesh.Host)
+	return in.Holder(n, own).Covering(own)
 }
 
 // nodeAt is the node that is known by an address, none where there is no such.

@@ -162,14 +162,15 @@ func (d *Diagnosis) shownWalk() ([]walk.Hop, causes.Selector) {
 	hops, b, blamed := slices.Clone(f.hops), d.bracket(f), d.Stats.Names(d.suspects())
 	for i := range hops {
 		h, packet := &hops[i], b.packetAt(i)
-		isBlamed := len(blamed) == 0 || h.Name == walk.Fabric || slices.Contains(blamed, h.Node)
 		switch {
 		case f.broken != nil && h.Name == f.broken.Name:
 			*h = *f.broken
 		case b.first == b.last && d.isDroppedAt(h):
 			fact := d.Result.Facts[0]
 			h.State, h.Fact, h.Value, h.Expected = walk.Broken, fact.Fact, fact.Value, fact.Expected
-		case h.State == walk.OK && isBlamed && (packet == walk.Lost || b.first == len(hops)):
+		case h.Node == d.Name(d.Node) && !d.isFresh(d.Node): // its snapshot is from before the fault
+			*h = walk.Hop{Name: h.Name, Node: h.Node, State: walk.NotTold, Fact: h.Fact}
+		case h.State == walk.OK && isAmong(h, blamed) && (packet == walk.Lost || b.first == len(hops)):
 			h.State = walk.Opaque
 		}
 		h.Packet = packet
@@ -178,6 +179,11 @@ func (d *Diagnosis) shownWalk() ([]walk.Hop, causes.Selector) {
 		Path: kind.String(), Source: d.Name(f.from), Destination: d.Name(f.to),
 		Family: d.Stats.Family.String(),
 	}
+}
+
+// isAmong reports whether a hop is on one of the blamed nodes or between them. Without any, every hop is.
+func isAmong(h *walk.Hop, blamed []string) bool {
+	return len(blamed) == 0 || h.Name == walk.Fabric || slices.Contains(blamed, h.Node)
 }
 
 // layer returns where the cause lies.

@@ -202,14 +202,5 @@ func (d *Diagnosis) awaits() time.Duration {
 
 // hasReportedSince reports whether the suspect node has sent a row after the others lost it.
 func (d *Diagnosis) hasReportedSince() bool {
-	for _, agent := range d.Stats.Nodes[d.Node].Agent {
-		if agent < 0 {
-			continue
-		}
-		if state, last := d.Stats.View.Reported(int(agent)); state == mesh.Reporting &&
-			last.After(d.began.Add(time.Second)) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(d.Stats.Nodes[d.Node].Agent[:], d.reportsSince)
 }

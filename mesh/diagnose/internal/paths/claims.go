@@ -166,7 +166,7 @@ func (d *Diagnosis) claimAbout(set pathSet) (c causes.Claim) {
 	if inside := insidePhrases[set.inside]; inside != "" && out&in != locate.AllKinds {
 		phrases = append(phrases, inside)
 	}
-	c.Subject = message.List(phrases)
+	c.Subject = causes.Enumerate(phrases)
 	if d.Scope != locate.ScopeGroups { // which selectors cannot name
 		c.Paths = d.selectorsOf(set, d.Stats.Family.String())
 	}
@@ -187,7 +187,7 @@ func (d *Diagnosis) kindNames(kinds locate.Kinds) string {
 			names = append(names, k.String())
 		}
 	}
-	return message.List(names)
+	return causes.Enumerate(names)
 }
 
 // onlyKind returns the name of the only kind of path that fails, where others are known; otherwise "".
@@ -239,7 +239,7 @@ func (d *Diagnosis) lossDirection() (c causes.Claim) {
 // reportClaim is the claim that a node that seems down sends no reports. Its time is that of the last one.
 func (d *Diagnosis) reportClaim() (c causes.Claim) {
 	if d.Kind == causes.NodeDown && isNode(d.Input) {
-		c.Subject, c.Value, c.Time = finding.Reports, "none", finding.LastReport(d.Stats.View, d.Name(d.Node)).UTC()
+		c.Subject, c.Value, c.Time = finding.Reports, "none", locate.LastReport(d.Stats.View, d.Name(d.Node)).UTC()
 	}
 	return c
 }

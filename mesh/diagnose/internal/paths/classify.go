@@ -226,7 +226,7 @@ func losesFlows(in *Input) bool     { return in.isMost(in.Facts.Flows) }
 func losesLarge(in *Input) bool     { return in.Class == locate.MTU || in.isMost(in.Facts.BigFlows) }
 func isSlow(in *Input) bool         { return in.eitherWay(probe.UDP, probe.CodeSlow) }
 
-func isAnsweredByOther(in *Input) bool { return in.Facts.IsForeign() }
+func isAnsweredByOther(in *Input) bool { return in.eitherWay(probe.TCP, probe.CodeBadAnswer) }
 func isTCPRefused(in *Input) bool      { return in.Facts.Mostly(locate.In, probe.TCP, probe.CodeRefused) }
 func isRefusedOut(in *Input) bool      { return in.isRefused(locate.Out) }
 
@@ -316,6 +316,7 @@ func (in *Input) lives() (yes, sure bool) {
 		return yes, sure
 	}
 	isAccepted := in.ofAgents([...]bool{podNet: f.IsHungInside(0), hostNet: f.IsHungInside(1)})
+	isAccepted = isAccepted && !f.Any(locate.In, probe.CodeLoss) // an agent behind a lossy link answers now and then
 	return isAccepted && f.Mostly(locate.In, probe.TCP, probe.CodeHung), f.Still(locate.In, probe.TCP, probe.Failing)
 }
 
@@ -442,14 +443,22 @@ func (in *Input) reporting(network mesh.Network) (report, areOverdue bool) {
 			continue
 		}
 		agents++
-		switch state, last := in.Stats.View.Reported(int(at)); {
-		case state != mesh.Reporting:
+		if state, _ := in.Stats.View.Reported(int(at)); state != mesh.Reporting {
 			silent++
-		case last.After(in.began.Add(time.Second)):
+		} else if in.reportsSince(at) {
 			heard++
 		}
 	}
 	return 2*heard > agents, 2*silent > agents
+}
+
+// reportsSince reports whether an agent, which may be none, still reports after the fault began.
+func (in *Input) reportsSince(agent int32) bool {
+	if agent < 0 {
+		return false
+	}
+	state, last := in.Stats.View.Reported(int(agent))
+	return state == mesh.Reporting && last.After(in.began.Add(time.Second))
 }
 
 // reportStatus is what the agents of a suspect node have, or have not, told of their own paths.
@@ -513,22 +522,15 @@ func (in *Input) reportStatus() (h reportStatus) {
 // isPinged reports whether a node itself answers the pings of most others, of which it asks some.
 func isPinged(p *locate.PathStats, n int) bool {
 	const asked = 32
-	answers, silence := 0, 0
-	to := p.Nodes[n].Agent[mesh.Host]
-	for m := 0; m < len(p.Nodes); m += 1 + len(p.Nodes)/asked {
-		from := p.Nodes[m].Agent[mesh.Host]
-		if m == n || from < 0 || to < 0 || !p.Speaks[from] {
-			continue
-		}
-		if path, ok := p.View.PathBetween(int(from), int(to), p.Family); ok && path.State != probe.Unknown {
-			if path.Probes[probe.ICMP].State == probe.OK {
+	answers, known := 0, 0
+	for _, m := range locate.Spread(p.All(), asked) {
+		if path := p.Path(m, n, hh); m != n && path.State != probe.Unknown {
+			if known++; path.Probes[probe.ICMP].State == probe.OK {
 				answers++
-			} else {
-				silence++
 			}
 		}
 	}
-	return answers > silence
+	return 2*answers > known
 }
 
 // shapeOf is the shape of the suspect node. Where all that pods of others suffer from explains what happens to its own,

@@ -65,7 +65,7 @@ func (e *Evaluator) input(p *locate.PathStats, suspect *locate.Suspect, isAlone 
 	in := &Input{baseline: e.Snapshots.Baseline, recallsLeft: &e.recallsLeft, isPlainHosts: e.IsPlainHosts}
 	in.Suspect, in.Alone = new(*suspect), isAlone
 	in.Comparison = e.Snapshots.Compare(p, in.suspects()...)
-	in.began, _ = in.Facts.Began()
+	in.began = in.Facts.Began()
 	in.classify()
 	in.walk(&e.walksLeft)
 	e.ask(in)
@@ -99,6 +99,11 @@ func (e *Evaluator) ask(in *Input) {
 		if in.Class != locate.Unreachable && !touches(&in.Cells, hh) || in.Class == locate.MTU {
 			add(n, evidence.Question{Destination: in.Addr(n, mesh.Pod)})
 		}
+		for _, m := range locate.Spread(in.Healthy, nodestate.MaxWitnesses) {
+			if in.Kind == causes.MTUMismatch { // the route of the sender may set the MTU
+				add(m, evidence.Question{Destination: in.Addr(n, mesh.Pod)})
+			}
+		}
 	}
 }
 
@@ -122,6 +127,9 @@ func (in *Input) diagnose() *Diagnosis {
 	d.Pending = d.Pending || slices.ContainsFunc(awaited, func(is func(*Input, *Result) bool) bool {
 		return is(in, &d.Result)
 	})
+	if in.isDiscovered() && d.rule != in.pattern {
+		d.Kind, d.Severity = causes.MTUMismatch, causes.Info
+	}
 	isPodFilter := d.Kind == causes.PodIngressBlocked || d.Kind == causes.PodEgressBlocked
 	if by := in.policies.admitting; by != "" && isPodFilter {
 		d.Result.Facts = append(d.Result.Facts,

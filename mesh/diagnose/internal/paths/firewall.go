@@ -38,11 +38,12 @@ var firewallRules = []Rule{
 	},
 	{
 		Cause: causes.HostFirewallDrop, Kind: causes.PortBlocked, Symptoms: atWalls | atHost | AtConnections,
-		Eval: firewallBlocks, Check: checkFilter,
+		Eval: func(in *Input) *Result { return in.blocking(in.filter()) }, Check: checkFilter,
 		Title: "The host firewall of {node} drops new connections", Detail: "{observed}", Remediation: findRule,
 	},
 	{
-		Kind: causes.PortBlocked, Symptoms: atWalls, Eval: walled, Possible: likely(hostFirewall, networkFilter),
+		Kind: causes.PortBlocked, Symptoms: atWalls, Possible: likely(hostFirewall, networkFilter),
+		Eval:   when((*Input).isWalled, func(in *Input) *Result { return in.blocking(in.result()) }),
 		Title:  "New connections to {node}[[ and its pods||]] are blocked",
 		Detail: "{observed}", Remediation: checkCandidates,
 	},
@@ -76,10 +77,7 @@ var firewallRules = []Rule{
 		Title: "The agent's pod on {node} drops {some}inbound packets", Detail: "{observed}",
 		Remediation: checkPodRules, Check: "on {node}, in the agent's pod: " + checkInput,
 	},
-	{
-		Symptoms: AtPodEgress, Eval: egressLeaves, Possible: likely(masquerading, networkFilter),
-		Title: podEgressBlocked.Title, Detail: "{observed} The node counts no drop.", Remediation: checkCandidates,
-	},
+	{Symptoms: AtPodEgress, Eval: when(countsEgress, (*Input).result)}, // withdraws the filter that no count confirms
 	{
 		Cause: causes.HostFirewallDrop, Symptoms: atCounted, Eval: countedAt(walk.Input, walk.Output),
 		Check: checkFilter, Title: "The host firewall of {node} drops {some}{what} packets",
@@ -126,12 +124,8 @@ var firewallRules = []Rule{
 		Remediation: "Check that firewalls and the hypervisor pass the port, or change it.",
 	},
 	{
-		Symptoms: AtOverlay | AtCluster, Eval: spoiledOrFiltered, Possible: pingOnlyFaults, Remediation: findOffload,
-		Title: "Only pings pass through {device} {scope}", Detail: "{observed}",
-	},
-	{
-		Symptoms: AtPair | AtGroups, Eval: spoiledBetween, Possible: pingOnlyFaults, Remediation: findOffload,
-		Title: "Only pings pass through {device} {scope}", Detail: "{observed}",
+		Symptoms: AtOverlay | AtPair | AtGroups | AtCluster, Eval: spoiledOrFiltered, Possible: pingOnlyFaults,
+		Title: "Only pings pass through {device} {scope}", Detail: "{observed}", Remediation: findOffload,
 	},
 }
 
@@ -283,39 +277,20 @@ func lostBetweenHosts(in *Input) *Result {
 		return nil
 	}
 	for _, n := range in.suspects() {
-		if _, at := in.Snapshot(n, mesh.Host); at.Sub(in.began) < enough || !in.dropsLess(n, 1) {
+		s, at := in.Snapshot(n, mesh.Host)
+		if !in.isFresh(n) || at.Sub(in.began) < enough || s.BalancesByIPVS() || !s.HasRead("counters") ||
+			float64(s.Vanished()+s.Vanished6()+s.Unsent()+s.Unsent6()) >= s.Interval.Seconds() {
 			return nil
 		}
 	}
 	return in.remaining()
 }
 
-// dropsLess reports whether a node's counters show fewer drops a second than a rate.
-func (in *Input) dropsLess(n int, rate float64) bool {
-	s := in.Host(n)
-	return in.isFresh(n) && !s.BalancesByIPVS() && s.HasRead("counters") &&
-		float64(s.Vanished()+s.Vanished6()+s.Unsent()+s.Unsent6()) < rate*s.Interval.Seconds()
-}
-
-// hasCounted reports whether the fault covers enough of a node's last snapshot for that to show a rate.
-func (in *Input) hasCounted(n int) bool {
-	s, at := in.Snapshot(n, mesh.Host)
-	return s != nil && at.Sub(in.began) > max(time.Second, s.Interval/4)
-}
-
 // countsEgress reports whether the suspect's kernel would count what a policy keeps its pods from sending.
 func countsEgress(in *Input) bool {
 	s := in.Host(in.Node)
-	return in.Kind == causes.PodEgressBlocked && touches(&in.Cells, ph) && s != nil && !dataplane.HasForwarder(s) &&
-		s.Counters[evidence.IPOutTransmits].Known
-}
-
-// egressLeaves withdraws the pattern's filter if the node of the pods drops nothing.
-func egressLeaves(in *Input) *Result {
-	if in.Cause != causes.PolicyOrFilter || !countsEgress(in) || !in.hasCounted(in.Node) || !in.dropsLess(in.Node, 0.1) {
-		return nil
-	}
-	return in.result()
+	return in.Kind == causes.PodEgressBlocked && in.Cause == causes.PolicyOrFilter && touches(&in.Cells, ph) &&
+		s != nil && !dataplane.HasForwarder(s) && s.Counters[evidence.IPOutTransmits].Known
 }
 
 // podDrops looks for a pod that does not deliver what it receives, unlike those of healthy nodes.
@@ -360,13 +335,6 @@ func (in *Input) isWalled() bool {
 	return onlyNew(locate.In) && !onlyNew(locate.Out) && in.Cells.At(hh, locate.In) != locate.Broken
 }
 
-func walled(in *Input) *Result {
-	if !in.isWalled() {
-		return nil
-	}
-	return in.blocking(in.result())
-}
-
 // blocking returns a result, which may be nil, if the suspect's host takes no new connections; otherwise nil.
 func (in *Input) blocking(v *Result) *Result {
 	switch {
@@ -378,8 +346,6 @@ func (in *Input) blocking(v *Result) *Result {
 	}
 	return v
 }
-
-func firewallBlocks(in *Input) *Result { return in.blocking(in.filter()) }
 
 // firewallRejects tells a firewall that rejects from one that drops by its ICMP errors. Where a neighbour does not
 // answer, the kernels send the same ones.
@@ -408,23 +374,10 @@ func (in *Input) unreachables() evidence.Counter { return in.InFamily(evidence.I
 // once a second, so any kind of probe may be the one that hears it.
 func (in *Input) isRejected() bool {
 	isTold := func(s probe.Status) bool { return s.Code == probe.CodeHostUnreachable }
-	if in.Facts.Any(locate.In, probe.CodeHostUnreachable) {
-		return true
-	}
-	p := in.Stats
-	for m := range p.Nodes {
-		for from := range mesh.Network(mesh.Networks) {
-			i, j := p.Nodes[m].Agent[from], p.Nodes[in.Node].Agent[mesh.Host]
-			if m == in.Node || i < 0 || j < 0 || !p.Speaks[i] {
-				continue
-			}
-			path, ok := p.View.PathBetween(int(i), int(j), p.Family)
-			if ok && slices.ContainsFunc(path.Probes[:], isTold) {
-				return true
-			}
-		}
-	}
-	return false
+	return in.Facts.Any(locate.In, probe.CodeHostUnreachable) || slices.ContainsFunc(in.Stats.All(), func(m int) bool {
+		ofHost, ofPod := in.Stats.Path(m, in.Node, hh), in.Stats.Path(m, in.Node, ph)
+		return m != in.Node && slices.ContainsFunc(slices.Concat(ofHost.Probes[:], ofPod.Probes[:]), isTold)
+	})
 }
 
 // forwardRuleDrops looks for rules that drop forwarded packets, where the agent may read them.
@@ -481,12 +434,10 @@ func forwardRemains(in *Input) *Result {
 
 // lostUntunnelled makes the Eval for routed pod traffic that is lost in one direction only.
 func lostUntunnelled(lost locate.Direction) func(*Input) *Result {
-	return func(in *Input) *Result {
-		if in.tunnel != "" || in.Lost != lost || !in.isFresh(in.Node) || !in.isThrough() {
-			return nil
-		}
-		return in.result()
+	holds := func(in *Input) bool {
+		return in.tunnel == "" && in.Lost == lost && in.isFresh(in.Node) && in.isThrough()
 	}
+	return when(holds, (*Input).result)
 }
 
 // carrier returns the link of a node that wraps the packets of pods in UDP, or nil. Where eBPF hands packets to a
@@ -497,14 +448,9 @@ func (in *Input) carrier(n int) (found *evidence.Link) {
 		return nil
 	}
 	wrapsIntoUDP := func(l *evidence.Link) bool { return l.Kind == "vxlan" || l.Kind == "geneve" }
-	if l := s.Link(in.tunnel); l != nil && walk.IsTunnel(l.Kind) {
-		if wrapsIntoUDP(l) {
-			return l
-		}
-		return nil
-	}
+	isRouted := in.isTunnel(n, in.tunnel)
 	for i := range s.Links {
-		if l := &s.Links[i]; wrapsIntoUDP(l) && l.Up {
+		if l := &s.Links[i]; wrapsIntoUDP(l) && (isRouted && l.Name == in.tunnel || !isRouted && l.Up) {
 			if found != nil {
 				return nil
 			}

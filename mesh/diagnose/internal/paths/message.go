@@ -31,7 +31,8 @@ func (d *Diagnosis) text() message.Text {
 	}
 	template.Possible = d.possible(template.Possible)
 	text := template.Map(d.inFamily).Render(d.isPlainHosts, func(name string) string { return arguments[name](d) })
-	text.Detail = message.Join(text.Detail, d.absentWords())
+	discovery := choose(d.isDiscovered(), "Path MTU discovery handles this, and large transfers succeed.", "")
+	text.Detail = message.Join(text.Detail, discovery, d.absentWords())
 	if by := d.policies.perhaps(); by != "" {
 		text.Possible = append(text.Possible, message.Possible{Text: by, Cause: causes.NetworkPolicy, At: podPolicy.At,
 			Check: d.policies.denials[0].Check()})
@@ -104,10 +105,11 @@ var arguments = map[string]func(*Diagnosis) string{
 
 	// Other observations.
 	"probably": func(d *Diagnosis) string { return choose(d.Proof < causes.Answered, "probably ", "") },
-	"packets":  func(d *Diagnosis) string { return choose(d.Class == locate.TCPOnly, "New connections", "Packets") },
-	"network":  func(d *Diagnosis) string { return choose(d.Network == "pod", "The pod network", "The network") },
-	"discovery": func(d *Diagnosis) string {
-		return choose(d.isDiscovered(), " Path MTU discovery handles this, and large transfers succeed.", "")
+	"packets": func(d *Diagnosis) string {
+		return choose(d.Class == locate.TCPOnly, "New connections", "Packets")
+	},
+	"network": func(d *Diagnosis) string {
+		return choose(d.Network == "pod", "The pod network", "The network")
 	},
 	"connections":       func(d *Diagnosis) string { return message.Join("New", d.onlyKind(), "connections") },
 	"stillReports":      (*Diagnosis).stillReports,
@@ -318,7 +320,7 @@ func (d *Diagnosis) passingProbes() string {
 			names = append(names, name)
 		}
 	}
-	return choose(names == nil, "", " On the same paths, "+message.List(names)+" pass.")
+	return choose(names == nil, "", " On the same paths, "+causes.Enumerate(names)+" pass.")
 }
 
 // signOfLife says what shows that the kernel of a hung agent is running.
@@ -355,8 +357,7 @@ func roundDuration(t time.Duration) string {
 // onlyDefaultRoutes says when nothing but default routes leads to the pods of other nodes.
 func (d *Diagnosis) onlyDefaultRoutes() string {
 	isSpecific := func(h walk.Hop) bool { return h.Name == walk.Routing && !h.ByDefault() }
-	if len(d.walks) == 0 || d.Network == "host" ||
-		slices.ContainsFunc(d.walks, func(f followed) bool { return slices.ContainsFunc(f.hops, isSpecific) }) {
+	if len(d.walks) == 0 || d.Network == "host" || d.anyHop(isSpecific) {
 		return ""
 	}
 	return " The nodes that were checked have only the default route to these pods."

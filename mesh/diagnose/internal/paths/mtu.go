@@ -17,7 +17,7 @@ import (
 
 const checkMTU = "ip link | grep mtu"
 
-var mtuRules = excuseDiscovered([]Rule{
+var mtuRules = []Rule{
 	{Symptoms: AtSize, Eval: sizeIntended},
 	{
 		Cause: causes.PodMTUHigh, Kind: causes.MTUMismatch, Symptoms: AtSize, Eval: podMTUOverTunnel, At: atPodMTU,
@@ -78,7 +78,7 @@ var mtuRules = excuseDiscovered([]Rule{
 	{
 		Cause: causes.RouteMTULow, Kind: causes.MTUMismatch, Symptoms: AtSize, Eval: routeMTULow, At: walk.Routes,
 		Title: "A route on {holder} has the low MTU {got}", Check: "ip route",
-		Detail:      "The link of \"{route}\" has MTU {want}, and healthy nodes do not set {got} there.",
+		Detail:      "The link of \"{route}\" has MTU {want}, and routes on healthy paths do not set {got}.",
 		Remediation: "Find what wrote it.",
 	},
 	{
@@ -110,22 +110,6 @@ var mtuRules = excuseDiscovered([]Rule{
 		Detail:      "Senders are told that full-size packets are too big{passingSize}.",
 		Remediation: "Lower the MTU of [[the pods||the nodes]] to that size to avoid depending on ICMP.",
 	},
-})
-
-// excuseDiscovered makes the findings of MTU rules informational where path MTU discovery handles the fault.
-func excuseDiscovered(list []Rule) []Rule {
-	for i := range list {
-		eval := list[i].Eval
-		list[i].Detail += "{discovery}"
-		list[i].Eval = func(in *Input) *Result {
-			v := eval(in)
-			if v != nil && in.isDiscovered() {
-				v.Kind, v.Severity = causes.MTUMismatch, causes.Info
-			}
-			return v
-		}
-	}
-	return list
 }
 
 // isDiscovered reports whether senders on all nodes get an error for packets that are too big, and TCP works.
@@ -203,40 +187,51 @@ func fragNeededFiltered(in *Input) *Result {
 	return v
 }
 
-// routeMTULow looks for a route with an MTU of its own, which healthy nodes do not set.
+// routeMTULow looks for a route with an MTU of its own that healthy nodes do not set, or that a peer sets for the
+// suspect alone.
 func routeMTULow(in *Input) *Result {
-	return in.onMost(func(n int) *Result {
-		for _, network := range []mesh.Network{mesh.Host, mesh.Pod} {
-			s, _ := in.Snapshot(n, network)
-			if s == nil {
-				continue
-			}
-			for _, r := range s.Routes {
-				isUsual := func(m int) bool {
-					other, _ := in.Snapshot(m, network)
-					return other != nil &&
-						slices.ContainsFunc(other.Routes, func(o evidence.Route) bool { return o.MTU == r.MTU })
-				}
-				l := s.Link(r.Dev)
-				if r.MTU == 0 || l == nil || !tooLow(in, int(r.MTU), l.MTU) || !in.isOnPath(s, &r) ||
-					2*len(slices.DeleteFunc(slices.Clone(in.Healthy), isUsual)) < len(in.Healthy) {
-					continue
-				}
-				v := in.inNamespace(n, network, "MTU of route "+r.String(), fmt.Sprint(r.MTU), fmt.Sprint(l.MTU))
-				v.Args.Route = r.String()
-				return v
-			}
+	v := in.onMost(func(n int) *Result {
+		isOdd := func(network mesh.Network, s *evidence.Snapshot, r *evidence.Route) bool {
+			isUsual := func(m int) bool { other, _ := in.Snapshot(m, network); return routesWithMTU(other, r.MTU) > 0 }
+			return in.isOnPath(s, r) && 2*locate.Count(in.Healthy, isUsual) <= len(in.Healthy)
 		}
-		return nil
+		return cmp.Or(in.lowRoute(n, mesh.Host, isOdd), in.lowRoute(n, mesh.Pod, isOdd))
 	})
+	isForSuspect := func(_ mesh.Network, s *evidence.Snapshot, r *evidence.Route) bool {
+		return isNode(in) && r.Dst.Bits() > 0 && routesWithMTU(s, r.MTU) == 1 && in.leadsTo(s, r, in.Node)
+	}
+	for _, m := range locate.Spread(in.Healthy, nodestate.MaxWitnesses) {
+		v = cmp.Or(v, in.lowRoute(m, mesh.Host, isForSuspect))
+	}
+	return v
+}
+
+// lowRoute returns the first route of a namespace whose MTU explains the fault and that is odd, or nil.
+func (in *Input) lowRoute(n int, network mesh.Network,
+	isOdd func(mesh.Network, *evidence.Snapshot, *evidence.Route) bool) *Result {
+	s, _ := in.Snapshot(n, network)
+	for _, r := range cmp.Or(s, &evidence.Snapshot{}).Routes {
+		if l := s.Link(r.Dev); r.MTU > 0 && l != nil && tooLow(in, int(r.MTU), l.MTU) && isOdd(network, s, &r) {
+			v := in.inNamespace(n, network, "MTU of route "+r.String(), fmt.Sprint(r.MTU), fmt.Sprint(l.MTU))
+			v.Args.Route = r.String()
+			return v
+		}
+	}
+	return nil
+}
+
+func routesWithMTU(s *evidence.Snapshot, mtu uint32) int {
+	return locate.Count(cmp.Or(s, &evidence.Snapshot{}).Routes, func(r evidence.Route) bool { return r.MTU == mtu })
 }
 
 // isOnPath reports whether a route is the one to an agent of the suspects or of the nodes that they are compared with.
 func (in *Input) isOnPath(s *evidence.Snapshot, r *evidence.Route) bool {
-	return slices.ContainsFunc(append(in.suspects(), in.Healthy...), func(m int) bool {
-		pod, host := s.RouteTo(in.Addr(m, mesh.Pod), r.Table), s.RouteTo(in.Addr(m, mesh.Host), r.Table)
-		return pod != nil && *pod == *r || host != nil && *host == *r
-	})
+	return slices.ContainsFunc(append(in.suspects(), in.Healthy...), func(m int) bool { return in.leadsTo(s, r, m) })
+}
+
+func (in *Input) leadsTo(s *evidence.Snapshot, r *evidence.Route, n int) bool {
+	pod, host := s.RouteTo(in.Addr(n, mesh.Pod), r.Table), s.RouteTo(in.Addr(n, mesh.Host), r.Table)
+	return pod != nil && *pod == *r || host != nil && *host == *r
 }
 
 // podMTUOver looks for pods whose MTU exceeds the room that most nodes have for their packets.
@@ -307,15 +302,6 @@ var headers = map[string]int{"vxlan": 50, "geneve": 50, "ipip": 20, "sit": 20, "
 // podLinkMTU is the MTU of a pod agent's interface: as it says itself, else that of its bridge.
 func (in *Input) podLinkMTU(n int) int {
 	pod := in.Addr(n, mesh.Pod)
-	if s, _ := in.Snapshot(n, mesh.Pod); s != nil {
-		if l := s.Holder(pod); l != nil {
-			return l.MTU
-		}
-	}
-	if r, ok := nodestate.RouteTo(in.Host(n), pod); ok {
-		if l := in.Host(n).Link(r.Dev); l != nil {
-			return l.MTU
-		}
-	}
-	return 0
+	r, _ := nodestate.RouteTo(in.Host(n), pod)
+	return cmp.Or(in.Links(n, mesh.Pod).Holder(pod), in.Host(n).Link(r.Dev), &evidence.Link{}).MTU
 }

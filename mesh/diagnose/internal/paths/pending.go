@@ -89,15 +89,16 @@ func awaitsBusyWitness(in *Input, v *Result) bool {
 	return false
 }
 
-// awaitsCounters holds while it is unknown whether a filter on the node drops, rejects or passes.
+// awaitsCounters holds while it is unknown whether a filter on the node drops, rejects or passes. A snapshot of which
+// the fault covers only a small part shows no rate.
 func awaitsCounters(in *Input, v *Result) bool {
+	s, at := in.Snapshot(in.Node, mesh.Host)
 	isDropping := func(rule *evidence.DropRule) bool { return in.IsFiltered(rule.Family) }
-	mayBeFilter := v.Cause == causes.VXLANPortBlocked || v.Cause == causes.UnderlayMTULow ||
-		v.Cause == causes.PolicyOrFilter && countsEgress(in)
+	mayBeFilter := v.Cause == causes.VXLANPortBlocked || v.Cause == causes.UnderlayMTULow || countsEgress(in)
 	isOpen := v.Cause == causes.HostFirewallDrop || v.Kind == causes.PortBlocked && v.Cause == causes.CauseUnknown ||
 		mayBeFilter && v.Proof < causes.Shown
-	return isOpen && !in.Unanswered && in.HasSnapshot(in.Node) && len(in.DropsOf(in.Node, isDropping)) == 0 &&
-		!in.hasCounted(in.Node)
+	return isOpen && !in.Unanswered && s != nil && len(in.DropsOf(in.Node, isDropping)) == 0 &&
+		at.Sub(in.began) <= max(time.Second, s.Interval/4)
 }
 
 // awaitsPairSnapshots holds while two nodes that cannot connect may be the first sign of a fault of one, such as a full

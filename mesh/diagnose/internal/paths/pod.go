@@ -25,7 +25,7 @@ var podRules = []Rule{
 		Remediation: "Restart the CNI agent on {node} and re-create its pods.", Check: "ip link show type bridge",
 	},
 	{
-		Cause: causes.BridgeDown, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink,
+		Cause: causes.BridgeDown, Kind: causes.PodAttachmentBroken, Symptoms: atPods,
 		Eval: linkState.becomes("down", onBridge), Title: "Bridge {device} is down on {node}",
 		Remediation: "Run `ip link set {device} up`, and find what took it down, such as NetworkManager.",
 		Check:       "ip link show {device}",
@@ -190,10 +190,8 @@ func podRouteMissing(in *Input) *Result {
 		return width(r), ok && (r.Err != probe.CodeNone || r.Dst.IsValid())
 	})
 	r, ok := nodestate.RouteTo(s, to)
-	if !ok || isRefusedBy(r, s.RouteTo(to, evidence.MainTable), usually) {
-		return nil
-	}
-	if asked == 0 || r.Err == probe.CodeNone && !r.Dst.IsValid() || width(r) >= usually {
+	isUnknown := !ok || asked == 0 || r.Err == probe.CodeNone && !r.Dst.IsValid()
+	if isUnknown || width(r) >= usually || isRefusedBy(r, s.RouteTo(to, evidence.MainTable), usually) {
 		return nil
 	}
 	want := fmt.Sprintf("a route of /%d to the pod's link", usually)

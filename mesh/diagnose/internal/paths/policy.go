@@ -60,9 +60,8 @@ func (in *Input) askPolicies(p mesh.Policies, left *int) policyAnswer {
 // connection is what fails on a path: small packets, or where these still pass, new connections.
 func (in *Input) connection(d direction, isTCP bool) mesh.Connection {
 	p := in.Stats
-	source, destination := in.kindToFollow().Ends()
-	from, to := p.Nodes[d.from].Agent[source], p.Nodes[d.to].Agent[destination]
-	return mesh.ConnectionBetween(&p.View.Agent(int(from)).Agent, &p.View.Agent(int(to)).Agent, p.Family, isTCP)
+	from, to, _ := p.Ends(d.from, d.to, in.kindToFollow())
+	return mesh.ConnectionBetween(&p.View.Agent(from).Agent, &p.View.Agent(to).Agent, p.Family, isTCP)
 }
 
 // policyTally counts paths by how they are, and by what the policies say of them.

@@ -351,24 +351,15 @@ func (in *Input) tunnelOfSuspect() string {
 	if s == nil || name != "" && s.Link(name) != nil || name == "" && !in.IsTunnelled() {
 		return name
 	}
-	if own := in.ownDevice(); own != "" {
-		return own
-	}
-	if then := in.recalled(in.Node); then != nil && then.ownDevice() != "" {
-		return then.ownDevice()
+	for _, at := range []*Input{in, in.recalled(in.Node)} {
+		if at != nil && at.isTunnel(in.Node, at.PodDevice(in.Node)) {
+			return at.PodDevice(in.Node)
+		}
 	}
 	if !in.AttachesAlike(in.Node) {
 		return ""
 	}
 	return name
-}
-
-// ownDevice is the tunnel by which the suspect sends to pods of other nodes, "" if it sends by none.
-func (in *Input) ownDevice() string {
-	if dev := in.PodDevice(in.Node); in.isTunnel(in.Node, dev) {
-		return dev
-	}
-	return ""
 }
 
 // podNICDown looks for a suspect that has no routes to pods, since the interface is down by which healthy nodes have
@@ -413,10 +404,7 @@ func (in *Input) reachesPods(n int, but string) bool {
 // neitherRoute looks for two nodes that speak BGP, of which neither has a route to the other: their session is lost.
 func neitherRoute(in *Input) *Result {
 	speaksBGP := func(n int) bool { return in.Host(n) != nil && in.Host(n).Listens("tcp", 179) }
-	if !speaksBGP(in.A) || !speaksBGP(in.B) {
-		return nil
-	}
-	if in.unrouted(true) == nil || in.unrouted(false) == nil {
+	if !speaksBGP(in.A) || !speaksBGP(in.B) || in.unrouted(true) == nil || in.unrouted(false) == nil {
 		return nil
 	}
 	v := in.hopResult(in.broken)
@@ -436,17 +424,12 @@ func (in *Input) unrouted(outward bool) *brokenHop {
 
 // plainRoutes reports by a result without a cause that routes alone carry the packets that were followed.
 func plainRoutes(in *Input) *Result {
-	if in.Kind != causes.OverlayBroken || in.tunnel != "" || len(in.walks) == 0 {
-		return nil
+	isHidden := func(h walk.Hop) bool {
+		return h.Name == walk.Encapsulation || h.State == walk.Opaque ||
+			h.Name == walk.Routing && h.State == walk.NotTold
 	}
-	for i := range in.walks {
-		for j := range in.walks[i].hops {
-			h := &in.walks[i].hops[j]
-			if h.Name == walk.Encapsulation || h.State == walk.Opaque ||
-				h.Name == walk.Routing && h.State == walk.NotTold {
-				return nil
-			}
-		}
+	if in.Kind != causes.OverlayBroken || in.tunnel != "" || len(in.walks) == 0 || in.anyHop(isHidden) {
+		return nil
 	}
 	return in.result()
 }
@@ -494,8 +477,7 @@ func (in *Input) deviceWithin(nodes []int) (device string, isTunnel bool) {
 			if asked++; r.IsSpecific() {
 				counts[r.Dev]++
 			}
-			l := in.Host(n).Link(r.Dev)
-			isTunnel = isTunnel || l != nil && walk.IsTunnel(l.Kind)
+			isTunnel = isTunnel || in.isTunnel(n, r.Dev)
 		}
 	}
 	if device = locate.Commonest(counts); 2*counts[device] <= asked {

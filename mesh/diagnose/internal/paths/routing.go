@@ -370,7 +370,16 @@ func (l *lookup) addedSince() string {
 	own := l.Addr(l.node, mesh.Pod)
 	isAstray := l.packet.Destination == own || l.brokenHere() != nil && rule.From != netip.PrefixFrom(own, own.BitLen())
 	lacks := func(s *evidence.Snapshot) bool { return !hasPriority(s, rule) }
-	return choose((isAstray || l.now.Discards()) && l.mostPeers(lacks), onOtherNodes, "")
+	return choose((isAstray || l.isDeadEnd()) && l.mostPeers(lacks), onOtherNodes, "")
+}
+
+// isDeadEnd reports whether the packet is discarded, or sent to a next hop that does not answer.
+func (l *lookup) isDeadEnd() bool {
+	if l.now.Discards() {
+		return true
+	}
+	nb := l.s.Neighbor(l.now.Route.Via, l.now.Route.Dev)
+	return nb != nil && !nb.State.Good()
 }
 
 // routeChanged returns the Eval for one way in which the route of lost packets differs from the baseline.

@@ -13,7 +13,7 @@ import (
 
 func checkTemplate(t *testing.T, of, template string) {
 	t.Helper()
-	for name := range message.Arguments(template) {
+	for _, name := range message.Arguments(template) {
 		if arguments[name] == nil {
 			t.Errorf("%s: no argument {%s} in %q", of, name, template)
 		}

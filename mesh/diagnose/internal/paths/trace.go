@@ -2,6 +2,7 @@ package paths
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 
@@ -52,25 +53,15 @@ func (in *Input) splitFlows() (list []direction) {
 // losesSome reports whether some flows between the hosts of two nodes lose everything, or all that is of full size, by
 // what the sender says, or may lose some packets.
 func (in *Input) losesSome(d direction) bool {
-	i, j := in.Stats.Nodes[d.from].Agent[mesh.Host], in.Stats.Nodes[d.to].Agent[mesh.Host]
-	if i < 0 || j < 0 || !in.Stats.Speaks[i] || !in.Stats.Counts[j] {
-		return false
+	if _, _, counts := in.Stats.Ends(d.from, d.to, hh); in.Kind == causes.PartialLoss {
+		return counts && in.crosses(d)
 	}
-	if in.Kind == causes.PartialLoss {
-		return in.crosses(d)
-	}
-	path, _ := in.Stats.View.PathBetween(int(i), int(j), in.Stats.Family)
+	path := in.Stats.Path(d.from, d.to, hh)
 	mtu := &path.Probes[probe.MTU]
 	if in.isOfSize() {
 		return mtu.State == probe.Failing || mtu.BadFlows != 0
 	}
 	return path.Probes[probe.UDP].BadFlows != 0
-}
-
-// missedFlows are the source ports of which nothing arrives between the hosts of two nodes, by what the receiver says.
-func (in *Input) missedFlows(d direction) uint16 {
-	i, j := in.Stats.Nodes[d.from].Agent[mesh.Host], in.Stats.Nodes[d.to].Agent[mesh.Host]
-	return in.Stats.View.MissedFlows(int(i), int(j), in.Stats.Family)
 }
 
 // readRoutes collects the traces of the address family, of dead flows only those that concern the suspect. A flow
@@ -107,7 +98,8 @@ func (in *Input) isMissed(d direction, t *probe.Trace) bool {
 	if in.isOfSize() {
 		return t.IsBig
 	}
-	return !t.IsBig && in.missedFlows(d)&(1<<(t.Flow%probe.Flows)) != 0
+	from, to, _ := in.Stats.Ends(d.from, d.to, hh)
+	return !t.IsBig && in.Stats.View.MissedFlows(from, to, in.Stats.Family)&(1<<(t.Flow%probe.Flows)) != 0
 }
 
 // isOf reports whether packets of a direction concern the suspect.
@@ -117,12 +109,14 @@ func (in *Input) isOf(d direction) bool {
 	return list == nil || isIn(d.from) && isIn(d.to) || in.Node >= 0 && (isIn(d.from) || isIn(d.to))
 }
 
-// hiddenByRouters says that traces cannot tell where flows are lost.
+// hiddenByRouters holds if packets pass a router that does not answer, so that traces cannot place the loss.
 func hiddenByRouters(in *Input) *Result {
 	if in.Kind != causes.FlowBlackhole {
 		return nil
 	}
-	if r := in.readRoutes(); len(r.dead) < leastDead || !r.isSilent() {
+	isSilent := func(f flowRoute) bool { return slices.Contains(f.routers, netip.Addr{}) }
+	r := in.readRoutes()
+	if len(r.dead) < leastDead || !slices.ContainsFunc(slices.Concat(r.dead, r.living), isSilent) {
 		return nil
 	}
 	return in.result()
@@ -182,13 +176,6 @@ const (
 	enough = 5
 )
 
-// isSilent reports whether packets pass a router that does not say so. The last one that answers is then not the last
-// one that they come to.
-func (r *flowRoutes) isSilent() bool {
-	h := r.heard()
-	return len(h.dead)+len(h.living) < len(r.dead)+len(r.living)
-}
-
 // heard is what those senders say who hear all routers on the way. A link that is dead in one direction also loses what
 // the routers before it say to the nodes behind it.
 func (r *flowRoutes) heard() *flowRoutes {
@@ -228,24 +215,16 @@ func (r *flowRoutes) lastRouter() (at, next netip.Addr) {
 }
 
 // passing counts the living flows that pass a router.
-func (r *flowRoutes) passing(at netip.Addr) (n int) {
-	for _, f := range r.living {
-		if slices.Contains(f.routers, at) {
-			n++
-		}
-	}
-	return n
+func (r *flowRoutes) passing(at netip.Addr) int {
+	return locate.Count(r.living, func(f flowRoute) bool { return slices.Contains(f.routers, at) })
 }
 
 // avoiding counts the living flows that go further between the same nodes as dead ones, by other routers.
-func (r *flowRoutes) avoiding(at netip.Addr) (n int) {
-	for _, f := range r.living {
+func (r *flowRoutes) avoiding(at netip.Addr) int {
+	return locate.Count(r.living, func(f flowRoute) bool {
 		isBeside := func(d flowRoute) bool { return d.direction == f.direction && len(d.routers) < len(f.routers) }
-		if !slices.Contains(f.routers, at) && slices.ContainsFunc(r.dead, isBeside) {
-			n++
-		}
-	}
-	return n
+		return !slices.Contains(f.routers, at) && slices.ContainsFunc(r.dead, isBeside)
+	})
 }
 
 // isOne reports whether an address is that of one router. All first routers of a fabric may have the same, the default
@@ -274,12 +253,7 @@ func (r *flowRoutes) isOne(at netip.Addr) bool {
 // way, and it stands where the next one must stand for the dead flows.
 func (r *flowRoutes) unused(at netip.Addr) (next netip.Addr) {
 	places := r.behind()
-	onward := 0
-	for _, f := range r.living {
-		if i := slices.Index(f.routers, at); i >= 0 && i+1 < len(f.routers) {
-			onward++
-		}
-	}
+	onward := locate.Count(r.living, func(f flowRoute) bool { return f.after(at).IsValid() })
 	unused := slices.DeleteFunc(slices.Clone(places), func(a netip.Addr) bool {
 		return r.follows(at, a) || !r.follows(a, at)
 	})
@@ -317,10 +291,15 @@ func (r *flowRoutes) behind() (list []netip.Addr) {
 
 // follows reports whether some living flow goes from one router to the other.
 func (r *flowRoutes) follows(from, to netip.Addr) bool {
-	return slices.ContainsFunc(r.living, func(f flowRoute) bool {
-		i := slices.Index(f.routers, from)
-		return i >= 0 && i+1 < len(f.routers) && f.routers[i+1] == to
-	})
+	return slices.ContainsFunc(r.living, func(f flowRoute) bool { return f.after(from) == to })
+}
+
+// after returns the router that follows another one, or the zero Addr.
+func (f flowRoute) after(at netip.Addr) (next netip.Addr) {
+	if i := slices.Index(f.routers, at); i >= 0 && i+1 < len(f.routers) {
+		next = f.routers[i+1]
+	}
+	return next
 }
 
 // routerLink lies between two routers, the one with the lower address first. Routers may send answers the way that the
@@ -385,12 +364,8 @@ func lossyLink(in *Input) *Result {
 			best = l
 		}
 	}
-	for l, senders := range count {
-		if l != best && senders == count[best] {
-			return nil
-		}
-	}
-	if count[best] < 2 {
+	isTied := locate.Count(slices.Collect(maps.Values(count)), func(n int) bool { return n == count[best] }) > 1
+	if count[best] < 2 || isTied {
 		return nil
 	}
 	v := in.shown(none, causes.Fact{

@@ -47,7 +47,7 @@ var tunnelRules = []Rule{
 	},
 	{
 		Cause: causes.OverlayRoutesMissing, Kind: causes.OverlayBroken, Symptoms: atTunnel,
-		Eval:  brokenAt{at: []string{walk.Routing}, side: ownSide, tunnel: nodestate.Yes}.withoutRoute(),
+		Eval:  brokenAt{at: []string{walk.Routing}, side: ownSide, isTunnelled: true}.withoutRoute(),
 		Title: "Routes to other nodes' pods are missing on {node}", Detail: routeDetail,
 		Remediation: restartCNI + " Routes vanish when {device} is taken down, for example by NetworkManager.",
 		Check:       "ip route show dev {device}",
@@ -57,7 +57,7 @@ var tunnelRules = []Rule{
 		Eval: firstOf(
 			brokenAt{at: []string{walk.Encapsulation}}.by(walk.NoNeighbor, walk.NoEntry),
 			when(isNode,
-				brokenAt{at: []string{walk.Routing}, side: peersSide, tunnel: nodestate.Yes}.withoutRoute())),
+				brokenAt{at: []string{walk.Routing}, side: peersSide, isTunnelled: true}.withoutRoute())),
 		Title: "Overlay entries for pod traffic are missing on {hopNode}", Detail: hopDetail,
 		Remediation: "Restart the CNI agent on {node}, so that it registers again and rewrites its entries.",
 		Cluster:     message.Text{Remediation: "Find what deleted them everywhere, and restart the CNI agents."},
@@ -225,21 +225,10 @@ func (in *Input) passesOnlyPings() string {
 	return ""
 }
 
-// spoiledOrFiltered names what remains where a tunnel lets only pings pass.
+// spoiledOrFiltered names what remains where a tunnel lets only pings pass, and the hosts reach each other.
 func spoiledOrFiltered(in *Input) *Result {
-	device := in.passesOnlyPings()
-	if in.Kind != causes.OverlayBroken || device == "" {
-		return nil
-	}
-	v := in.result()
-	v.Args.Device = device
-	return v
-}
-
-// spoiledBetween is spoiledOrFiltered between two nodes or parts of a cluster that reach each other themselves.
-func spoiledBetween(in *Input) *Result {
-	device := in.passesOnlyPings()
-	if in.Network == "host" || device == "" {
+	device, isBetween := in.passesOnlyPings(), in.symptom()&(AtPair|AtGroups) != 0 && in.Network != "host"
+	if in.Kind != causes.OverlayBroken && !isBetween || device == "" {
 		return nil
 	}
 	v := in.result()

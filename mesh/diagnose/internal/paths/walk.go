@@ -127,24 +127,14 @@ func (in *Input) kindToFollow() mesh.PathKind {
 // nothing of it, but which link addresses it has and was given for others: a pod that lost its route tells nothing any
 // more.
 func (in *Input) end(n int) *walk.End {
-	host, _ := in.Snapshot(n, mesh.Host)
 	pod, at := in.Snapshot(n, mesh.Pod)
-	if pod != nil && !at.After(in.began) && (slices.Contains(in.suspects(), n) || !in.speaks(n, mesh.Pod)) {
+	if pod != nil && !at.After(in.began) &&
+		(slices.Contains(in.suspects(), n) || !in.Stats.Speaks[in.Stats.Nodes[n].Agent[mesh.Pod]]) {
 		pod = &evidence.Snapshot{Links: pod.Links, Neighbors: pod.Neighbors}
 	}
 	return &walk.End{
-		Node:     in.Name(n),
-		Host:     host,
-		Pod:      pod,
-		HostAddr: in.Addr(n, mesh.Host),
-		PodAddr:  in.Addr(n, mesh.Pod),
+		Node: in.Name(n), Host: in.Host(n), Pod: pod, HostAddr: in.Addr(n, mesh.Host), PodAddr: in.Addr(n, mesh.Pod),
 	}
-}
-
-// speaks reports whether anything is heard of an agent just now.
-func (in *Input) speaks(n int, network mesh.Network) bool {
-	at := in.Stats.Nodes[n].Agent[network]
-	return at >= 0 && in.Stats.Speaks[at]
 }
 
 // fabric is what the host paths between two nodes say of the network between them.
@@ -162,24 +152,12 @@ func (in *Input) fabric(d direction) walk.State {
 
 // classOf is the class of the path of one kind between two nodes; false when its state is unknown.
 func (in *Input) classOf(d direction, kind mesh.PathKind) (locate.Class, bool) {
-	p := in.Stats
-	source, destination := kind.Ends()
-	i, j := p.Nodes[d.from].Agent[source], p.Nodes[d.to].Agent[destination]
-	if i < 0 || j < 0 || !p.Speaks[i] || !p.Counts[j] {
-		return locate.Fine, false
-	}
-	states, known := p.States(int(i), int(j))
-	return locate.ClassOf[states], known
+	return in.Stats.Class(d.from, d.to, kind)
 }
 
 // held counts the nodes looked at that have an address on one of their interfaces.
-func (in *Input) held(addr netip.Addr) (n int) {
-	for _, m := range append(in.suspects(), in.Healthy...) {
-		if s := in.Host(m); s != nil && s.Holder(addr) != nil {
-			n++
-		}
-	}
-	return n
+func (in *Input) held(addr netip.Addr) int {
+	return locate.Count(append(in.suspects(), in.Healthy...), func(m int) bool { return in.Holder(m, addr) != nil })
 }
 
 // isDirect reports whether most healthy nodes that know an address know it by a link address of its owner.
@@ -203,12 +181,14 @@ func (in *Input) healthyBeside(d direction) (list []direction) {
 	if in.Scope == locate.ScopeCluster {
 		return nil
 	}
+	var unlike []direction
 	try := func(other direction) {
-		if other.from == other.to {
-			return
-		}
-		if class, known := in.classOf(other, in.kindToFollow()); known && class == locate.Fine {
+		switch class, known := in.classOf(other, in.kindToFollow()); {
+		case other.from == other.to, !known, class != locate.Fine:
+		case in.isFar(other) == in.isFar(d):
 			list = append(list, other)
+		default:
+			unlike = append(unlike, other)
 		}
 	}
 	for _, n := range locate.Spread(in.Healthy, nodestate.MaxWitnesses+2) {
@@ -228,25 +208,13 @@ func (in *Input) healthyBeside(d direction) (list []direction) {
 			try(direction{n, d.from})
 		}
 	}
-	alike, others := []direction{}, []direction{}
-	for _, other := range list {
-		if in.isFar(other) == in.isFar(d) {
-			alike = append(alike, other)
-		} else {
-			others = append(others, other)
-		}
-	}
-	list = append(alike, others...)
+	list = append(list, unlike...)
 	return list[:min(len(list), maxBeside)]
 }
 
 // isFar reports whether the second node is in no network of the interface that has the first one's address.
 func (in *Input) isFar(d direction) bool {
-	s := in.Host(d.from)
-	if s == nil {
-		return false
-	}
-	l := s.Holder(in.Addr(d.from, mesh.Host))
+	l := in.Holder(d.from, in.Addr(d.from, mesh.Host))
 	return l != nil && !l.Covering(in.Addr(d.to, mesh.Host)).IsValid()
 }
 
@@ -259,13 +227,18 @@ func (in *Input) isThrough() bool {
 	})
 }
 
+// anyHop reports whether a hop of any walk fits.
+func (in *Input) anyHop(fits func(walk.Hop) bool) bool {
+	return slices.ContainsFunc(in.walks, func(f followed) bool { return slices.ContainsFunc(f.hops, fits) })
+}
+
 // brokenAt describes where the walks of a suspect break. Empty fields match anything.
 type brokenAt struct {
 	// at are the names of hops.
 	at   []string
 	side side
-	// tunnel says whether healthy nodes reach the pods of others by a tunnel.
-	tunnel nodestate.Answer
+	// isTunnelled demands that healthy nodes reach the pods of others by a tunnel.
+	isTunnelled bool
 }
 
 // by makes the Eval of a rule that the walk proves by itself: it breaks there with one of the problems.
@@ -275,7 +248,7 @@ func (b brokenAt) by(problem walk.Problem, others ...walk.Problem) func(*Input) 
 		switch {
 		case h == nil, h.Problem() != problem && !slices.Contains(others, h.Problem()):
 		case len(b.at) > 0 && !slices.Contains(b.at, h.Name), b.side != anySide && b.side != h.side:
-		case b.tunnel == nodestate.Yes && in.tunnel == "", b.tunnel == nodestate.No && in.tunnel != "":
+		case b.isTunnelled && in.tunnel == "":
 		default:
 			return in.hopResult(h)
 		}
@@ -300,8 +273,8 @@ type brokenHop struct {
 	side side
 	// at is the node that has it, none for the network between nodes.
 	at int
-	// shared is how many walks have it, of how many that were followed in that direction.
-	shared, of int
+	// shared is how many walks have it.
+	shared int
 }
 
 // sharedHop is the first broken hop of the walks in one direction, if at least two thirds of them have it,
@@ -331,17 +304,18 @@ func (in *Input) sharedIn(outward bool) *brokenHop {
 			continue
 		}
 		h := &brokenHop{Hop: f.broken, direction: f.direction, at: in.NumberOf(f.broken.Node), shared: 1}
-		h.side = in.sideOf(h)
-		if at := slices.IndexFunc(
-			found, func(o *brokenHop) bool { return o.Name == h.Name && o.side == h.side },
-		); at >= 0 {
+		if h.side = peersSide; h.at == in.Node && isNode(in) || h.at == h.from && !isNode(in) {
+			h.side = ownSide
+		}
+		at := slices.IndexFunc(found, func(o *brokenHop) bool { return o.Name == h.Name && o.side == h.side })
+		if at >= 0 {
 			found[at].shared++
 		} else {
 			found = append(found, h)
 		}
 	}
 	for _, h := range found {
-		if h.of = all; 3*h.shared >= 2*all && (h.at == none || in.isFresh(h.at)) {
+		if 3*h.shared >= 2*all && (h.at == none || in.isFresh(h.at)) {
 			return h
 		}
 	}
@@ -353,30 +327,15 @@ func (in *Input) isOutward(d direction) bool {
 	return d.from == in.Node || d.from == in.A || len(in.Groups) > 0 && slices.Contains(in.Groups[0], d.from)
 }
 
-func (in *Input) sideOf(h *brokenHop) side {
-	own := in.Node
-	if own == none {
-		own = h.from
-	}
-	if h.at == own {
-		return ownSide
-	}
-	return peersSide
-}
-
 func (in *Input) hopResult(h *brokenHop) *Result {
-	culprit := in.Node
-	if in.Scope == locate.ScopePair {
-		culprit = h.at
-	}
 	expected := cmp.Or(h.Expected, "as on healthy nodes")
 	if example := h.Example(); example != "" {
 		expected += " (" + example + ")"
 	}
-	v := in.shown(culprit, causes.Fact{Node: h.Node, Fact: h.Fact, Value: h.Value, Expected: expected})
+	v := in.shown(in.Node, causes.Fact{Node: h.Node, Fact: h.Fact, Value: h.Value, Expected: expected})
 	v.At = h.Layer()
 	if in.Scope == locate.ScopePair {
-		v.From, v.To, v.Both = h.from, h.to, false
+		v.Culprit, v.From, v.To, v.Both = h.at, h.from, h.to, false
 	}
 	switch {
 	case h.Name == walk.Routing && (in.Kind == causes.ForwardingBroken || in.Kind == causes.OverlayBroken) &&
@@ -389,10 +348,7 @@ func (in *Input) hopResult(h *brokenHop) *Result {
 	if in.Network == "host" {
 		network = mesh.Host
 	}
-	v.Args = Args{Device: h.Device, Route: h.Value, What: h.Fact, Got: h.Value, Want: h.Expected}
-	if v.Args.Device == "" {
-		v.Args.Device = in.tunnel
-	}
+	v.Args = Args{Device: cmp.Or(h.Device, in.tunnel), Route: h.Value, What: h.Fact, Got: h.Value, Want: h.Expected}
 	if to := in.Addr(h.to, network); to.IsValid() {
 		v.Args.Address = to.String()
 	}

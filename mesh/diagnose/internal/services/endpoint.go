@@ -10,6 +10,7 @@ import (
 	"netchecker/internal/role"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
 
@@ -104,13 +105,13 @@ func (p *endpoint) began(r *report) time.Time {
 	return reported.Add(-r.Age)
 }
 
-func (p *endpoint) count(of status) (n int) {
-	for i := range p.reports {
-		if p.reports[i].status&of != 0 {
-			n++
-		}
-	}
-	return n
+func (p *endpoint) count(of status) int {
+	return locate.Count(p.reports, func(r report) bool { return r.status&of != 0 })
+}
+
+// failures counts the failed reports with one of some codes.
+func (p *endpoint) failures(codes ...probe.Code) int {
+	return locate.Count(p.reports, func(r report) bool { return r.status == failed && slices.Contains(codes, r.Code) })
 }
 
 // isNearlyAll reports whether a part is at least four fifths of a whole.
@@ -120,16 +121,6 @@ func (p *endpoint) nearlyAll(are status) bool { return isNearlyAll(p.count(are),
 func (p *endpoint) failsForAll() bool         { return p.nearlyAll(failed) }
 func (p *endpoint) isHealthy() bool           { return p.nearlyAll(well | lossy) }
 func (p *endpoint) isLossless() bool          { return p.nearlyAll(well) }
-
-// failures counts the failed reports with one of some codes.
-func (p *endpoint) failures(codes ...probe.Code) (n int) {
-	for _, r := range p.reports {
-		if r.status == failed && slices.Contains(codes, r.Code) {
-			n++
-		}
-	}
-	return n
-}
 
 // mostly returns a test of whether most failures of an endpoint have one of the codes.
 func mostly(codes ...probe.Code) func(*endpoint) bool {

@@ -303,16 +303,13 @@ func (r *nodePortRound) evaluate(broken []*nodePort) *finding.Candidate {
 	}
 	for rule, variant := range rules.Matches(brokenNodePort, broken[0], nodePortRules) {
 		c.Kind, c.Cause, c.Severity, c.Confidence, c.Variant = rule.Kind, rule.Cause, causes.Warning, 0.8, *variant
-		c.Message = func() message.Text {
-			return r.fill(rule.Template(locate.ScopeNode),
-				nodePortArguments(broken, nodes))
-		}
+		c.Message = func() message.Text { return r.fill(rule.Template(locate.ScopeNode), portArguments(broken, nodes)) }
 		break
 	}
 	return c
 }
 
-func nodePortArguments(broken []*nodePort, nodes []string) map[string]string {
+func portArguments(broken []*nodePort, nodes []string) map[string]string {
 	first := broken[0]
 	var addresses, sources []string
 	for _, p := range broken {

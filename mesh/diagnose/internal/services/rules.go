@@ -9,6 +9,7 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/internal/policy"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
 
@@ -520,9 +521,8 @@ func bridgeSkipsRules(in *input) *result {
 
 // lacksLocalPorts reports whether the kernel had no local port for most failed connections.
 func lacksLocalPorts(in *input) bool {
-	others := slices.DeleteFunc(in.results.reports(failed),
-		func(r report) bool { return r.Detail == probe.NoLocalPort })
-	return !in.clients.arePods() && 2*len(others) < in.results.count(failed)
+	lacking := locate.Count(in.results.reports(failed), func(r report) bool { return r.Detail == probe.NoLocalPort })
+	return !in.clients.arePods() && 2*lacking > in.results.count(failed)
 }
 
 // masqueradeMissing matches if each node whose pods do not reach a target lacks the masquerading rules of other nodes.

@@ -35,7 +35,7 @@ func TestTemplates_NameArgumentsThatExist(t *testing.T) {
 	}
 	for _, r := range slices.Concat(tables...) {
 		r.Template(locate.ScopeNode).Map(func(part string) string {
-			for name := range message.Arguments(part) {
+			for _, name := range message.Arguments(part) {
 				if !bytes.Contains(source, []byte(`"`+name+`":`)) {
 					t.Errorf("no argument {%s} in %q", name, part)
 				}

@@ -15,8 +15,6 @@ import (
 // that operators do not read a new sentence every second.
 type revision struct {
 	text message.Text
-	// confirmed is the last round with a candidate of the published kind.
-	confirmed time.Time
 	// untrue runs while the candidate observes something else than the text states.
 	untrue timer
 	// rival is a different diagnosis with the same key, and nextNote a different note.
@@ -99,13 +97,8 @@ func (a *alert) refine(c *finding.Candidate, now time.Time) {
 	}
 }
 
-func knownHops(hops []walk.Hop) (n int) {
-	for i := range hops {
-		if hops[i].State != walk.NotTold {
-			n++
-		}
-	}
-	return n
+func knownHops(hops []walk.Hop) int {
+	return locate.Count(hops, func(h walk.Hop) bool { return h.State != walk.NotTold })
 }
 
 // spreadsTo reports whether more nodes are cut off than before, which no recovery looks like.

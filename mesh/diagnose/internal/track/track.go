@@ -36,8 +36,8 @@ type alert struct {
 	// Candidate is the latest one while the alert is pending, and the published one once it fires.
 	finding.Candidate
 	state state
-	// began is when the alert became pending, and stable since when its weight has been about the same.
-	began, stable time.Time
+	// stable is since when its weight has been about the same.
+	stable time.Time
 	// seen is the last round with a candidate, and entered when the alert began to fire or was resolved.
 	seen, entered time.Time
 	// id and since are fixed when it fires.
@@ -46,15 +46,22 @@ type alert struct {
 	// peak is its highest weight, and fading runs while it has less than half of that.
 	peak   int
 	fading timer
-	// isSuperseded is set if it was resolved because another finding covers it.
-	isSuperseded bool
+	// wasDown is when its node was last down.
+	wasDown time.Time
+	occurrence
+	revision
+}
+
+// occurrence is what recurrence.go needs to know of an alert.
+type occurrence struct {
+	// began is when it became pending, and confirmed the last round with a candidate of the published kind.
+	began, confirmed time.Time
 	// paused is when its paths answered again, if they did while it was firing, and returns counts how often the fault
 	// has come back after that.
 	paused  time.Time
 	returns int
-	// wasDown is when its node was last down.
-	wasDown time.Time
-	revision
+	// isSuperseded is set if it was resolved because another finding covers it.
+	isSuperseded bool
 }
 
 func (a *alert) hasFired() bool { return a.state == firing || a.state == resolved }
@@ -87,10 +94,7 @@ type Alert struct {
 	Text message.Text
 	// Closed is zero while it is open.
 	Closed time.Time
-
-	began, confirmed, paused time.Time
-	returns                  int
-	isSuperseded             bool
+	occurrence
 }
 
 // Begin starts a round.
@@ -195,7 +199,7 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 		t.alerts[c.Key] = a
 	}
 	if a.state == lapsed || a.state == resolved {
-		*a = alert{Candidate: *c, began: t.now, stable: t.now, wasDown: a.wasDown}
+		*a = alert{Candidate: *c, occurrence: occurrence{began: t.now}, stable: t.now, wasDown: a.wasDown}
 	}
 	a.seen = t.now
 	if c.Kind == causes.NodeDown || c.Kind == causes.NodeUnreachable && a.state == firing {
@@ -338,9 +342,7 @@ func (t *Tracker) isFading(a *alert) bool {
 }
 
 func (a *alert) publish() Alert {
-	out := Alert{Candidate: a.Candidate, ID: a.id, Text: a.text}
-	out.began, out.confirmed, out.paused = a.began, a.confirmed, a.paused
-	out.returns, out.isSuperseded = a.returns, a.isSuperseded
+	out := Alert{Candidate: a.Candidate, ID: a.id, Text: a.text, occurrence: a.occurrence}
 	if out.Since = a.since; a.state == resolved {
 		out.Closed = a.entered
 	}
