@@ -241,7 +241,7 @@ func keepLinks(links map[int]*device) (kept []evidence.Link, cut int, err error)
 		}
 	}
 	for _, d := range all {
-		d.loose = balance > 0 && d.Master == ""
+		d.loose = balance >= 0 && d.Master == ""
 	}
 	markFiltered(all)
 	slices.SortFunc(all, func(a, b *device) int {
@@ -279,7 +279,7 @@ const (
 	rankMain     = iota // no cable, and in use
 	rankCable           // a pod's cable that something kept names
 	rankIdle            // no cable, and not in use
-	rankBroken          // a cable that is down, blocked or filtered, or on no bridge where most are
+	rankBroken          // a cable that is down, blocked or filtered, or on no bridge where half are on one
 	rankNumbered        // a cable with an address of its own, as in a pod or on nodes without a bridge
 	rankPlain           // any other cable; never kept
 )

@@ -229,7 +229,7 @@ func (c *Comparison) RouteHolders(addrs []netip.Addr) map[netip.Addr]string {
 	for _, n := range c.WithSnapshot {
 		routes := c.agents[mesh.Host][n].Routes()
 		for _, addr := range addrs {
-			if r := routes.To(addr, evidence.MainTable); r != nil && !r.Via.IsValid() && r.Dev != "" {
+			if r := routes.To(addr, evidence.MainTable); r != nil && c.isOwnRange(n, r) {
 				_, isShared := holders[addr]
 				if holders[addr] = c.Name(n); isShared {
 					holders[addr] = ""
@@ -238,6 +238,12 @@ func (c *Comparison) RouteHolders(addrs []netip.Addr) map[netip.Addr]string {
 		}
 	}
 	return holders
+}
+
+// isOwnRange reports whether a route is that to a node's own pods. Snapshots leave out the routes to single pods, but
+// Calico has a blackhole route behind them for the node's block.
+func (c *Comparison) isOwnRange(n int, r *evidence.Route) bool {
+	return r.Dev != "" && !r.Via.IsValid() || r.Type == evidence.RouteBlackhole && r.Dst.Contains(c.Addr(n, mesh.Pod))
 }
 
 // UsesIPVS reports whether Services are balanced by IPVS on most healthy nodes.

@@ -77,7 +77,8 @@ var firewallRules = []Rule{
 		Title: "The agent's pod on {node} drops {some}inbound packets", Detail: "{observed}",
 		Remediation: checkPodRules, Check: "on {node}, in the agent's pod: " + checkInput,
 	},
-	{Symptoms: AtPodEgress, Eval: when(countsEgress, (*Input).result)}, // withdraws the filter that no count confirms
+	// Withdraws the filter that no count confirms.
+	{Symptoms: AtPodEgress | AtConnections, Eval: when(countsEgress, (*Input).result)},
 	{
 		Cause: causes.HostFirewallDrop, Symptoms: atCounted, Eval: countedAt(walk.Input, walk.Output),
 		Check: checkFilter, Title: "The host firewall of {node} drops {some}{what} packets",
