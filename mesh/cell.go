@@ -150,4 +150,6 @@ type HeardDetail struct {
 	BadFlows uint16
 	// AgeMillis is how long ago the sender was last heard when the row was made.
 	AgeMillis uint32
+	// otherSource is that of probe.Heard, without the pointer of a netip.Addr. Only updates carry it.
+	otherSource [16]byte
 }

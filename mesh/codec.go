@@ -46,6 +46,7 @@ const (
 	sectionOutcomes         = 17
 	sectionDestDetails      = 18
 	sectionDestHeardDetails = 19
+	sectionOtherSources     = 20 // present when a heard detail has one
 )
 
 // MaxRow is the most bytes a row may have before compression: 65,536 columns with every detail.

@@ -49,7 +49,16 @@ func (u *Update) append(raw []byte, index *Index) []byte {
 	for i := range u.HeardDetails {
 		part = u.HeardDetails[i].append(part)
 	}
-	return appendSection(raw, sectionDestHeardDetails, part)
+	raw, part = appendSection(raw, sectionDestHeardDetails, part), part[:0]
+	for i := range u.HeardDetails {
+		if source := u.HeardDetails[i].otherSource; source != [16]byte{} {
+			part = append(binary.AppendUvarint(part, uint64(i)), source[:]...)
+		}
+	}
+	if len(part) > 0 {
+		raw = appendSection(raw, sectionOtherSources, part)
+	}
+	return raw
 }
 
 // DecodeUpdate reads an update. The error is ErrUnknownTable if it names an index that indexes does not have. Whatever
@@ -112,6 +121,7 @@ func (u *Update) decodeBody(sections *sectionSet, indexes *Indexes) error {
 		{"outcomes", sectionOutcomes, u.readOutcomes},
 		{"details", sectionDestDetails, u.readDetails},
 		{"heard", sectionDestHeardDetails, u.readHeardDetails},
+		{"other sources", sectionOtherSources, u.readOtherSources},
 	} {
 		r = reader{b: sections[part.tag]}
 		if part.read(&r, index); r.err != nil {
@@ -266,5 +276,16 @@ func (u *Update) readHeardDetails(r *reader, index *Index) {
 	u.HeardDetails = readSorted(r, u.HeardDetails, MaxDetails, index, (*DestHeardDetail).dest)
 	for i := range u.HeardDetails {
 		u.HeardDetails[i].read(r)
+		u.HeardDetails[i].otherSource = [16]byte{}
+	}
+}
+
+// readOtherSources reads pairs of a position among the heard details and an address.
+func (u *Update) readOtherSources(r *reader, _ *Index) {
+	for len(r.b) > 0 && r.err == nil {
+		i, source := r.uvarint(), r.take(16)
+		if r.err == nil && i < uint64(len(u.HeardDetails)) {
+			u.HeardDetails[i].otherSource = [16]byte(source)
+		}
 	}
 }

@@ -21,7 +21,7 @@ const (
 )
 
 // What a Detail with its date and a HeardDetail take in memory.
-const detailBytes, heardDetailBytes = 76, 64
+const detailBytes, heardDetailBytes = 76, 80
 
 // usage is how many bytes of each pool are taken.
 type usage struct{ unlisted, details, evidence int }

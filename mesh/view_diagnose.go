@@ -2,6 +2,7 @@ package mesh
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -85,6 +86,17 @@ func (v *View) MissedFlows(i, j int, f Family) uint16 {
 		}
 	}
 	return 0
+}
+
+// OtherSource returns the address from which probes of agent i have begun to arrive at agent j in place of its own; the
+// zero Addr if j names none.
+func (v *View) OtherSource(i, j int, f Family) netip.Addr {
+	if row, at := v.heardBy(j, i, f); row != nil {
+		if d := row.HeardDetail(at); d != nil && d.otherSource != [16]byte{} {
+			return netip.AddrFrom16(d.otherSource).Unmap()
+		}
+	}
+	return netip.Addr{}
 }
 
 // Hears reports whether agent j says that the small probes of agent i arrive.

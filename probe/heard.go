@@ -2,6 +2,7 @@ package probe
 
 import (
 	"fmt"
+	"net/netip"
 	"time"
 )
 
@@ -16,6 +17,8 @@ type Heard struct {
 	Loss         Loss              // udp sequences missing of the last 64 at most
 	BadFlows     uint16            // bit i: nothing arrives from source port i while others do
 	Age          time.Duration     // since anything of this sender arrived
+	// OtherSource is set if new requests of a sender that was heard from its own address arrive from another one.
+	OtherSource netip.Addr
 }
 
 // HeardState says how a sender's probes of one kind arrive. The numbers travel on the wire: append only.

@@ -3,9 +3,11 @@ package client
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -25,7 +27,24 @@ func (c *Client) TryDevice(name string) {
 	plain := t.DialContext
 	bound := &net.Dialer{Timeout: 2 * time.Second, KeepAlive: 15 * time.Second, Control: deviceControl(name)}
 	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		return eitherDial(ctx, network, address, plain, metered(bound))
+		return eitherDial(ctx, network, address, plain, ifAddressed(name, metered(bound)))
+	}
+}
+
+// ifAddressed dials only while an interface has an address. Linux would send from 0.0.0.0, and the node that discards
+// such packets would look as if it filtered.
+func ifAddressed(name string, dial dialFunc) dialFunc {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		device, err := net.InterfaceByName(name)
+		if err != nil {
+			return nil, err
+		}
+		addrs, err := device.Addrs()
+		isRoutable := func(a net.Addr) bool { n, ok := a.(*net.IPNet); return ok && !n.IP.IsLinkLocalUnicast() }
+		if err == nil && !slices.ContainsFunc(addrs, isRoutable) {
+			return nil, fmt.Errorf("interface %s has no address", name)
+		}
+		return dial(ctx, network, address)
 	}
 }
 

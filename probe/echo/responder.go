@@ -155,7 +155,11 @@ func (r *Responder) enter(p *probe.Packet, addr netip.Addr, now time.Duration) b
 		key.id ^= p.Responder
 	}
 	s := r.senders.rows[key]
-	kind := s.recognise(p, addr, r.homes[p.Sender].of(addr), now)
+	home := r.homes[p.Sender].of(addr)
+	kind := s.recognise(p, addr, home, now)
+	if kind == entryEarlier && s.from == home && addr != home && p.Boot == s.boot && !s.streams[p.Kind].holds(p.Seq) {
+		s.other, s.otherAt = addr, now
+	}
 	p.Received, p.Highest = 0, 0
 	// A request meant for another identity is answered, since that is how its sender learns of an
 	// address conflict. It belongs to another sequence than the one that we count.

@@ -12,10 +12,13 @@ import (
 
 // sender is what is known of one agent's probes over one family.
 type sender struct {
-	key        senderKey
-	from       netip.Addr // where its requests come from, as we see it
-	boot       uint64
-	last       time.Duration
+	key  senderKey
+	from netip.Addr // where its requests come from, as we see it
+	boot uint64
+	last time.Duration
+	// other is where a request came from, at otherAt, that was not counted since earlier ones came from its home.
+	other      netip.Addr
+	otherAt    time.Duration
 	streams    [probe.Kinds]stream
 	in         *ranks
 	prev, next *sender // in there
@@ -183,6 +186,9 @@ func (s *sender) heard(now time.Duration) probe.Heard {
 		h.Counts[k], h.State[k] = s.streams[k].count, s.streams[k].state
 	}
 	udp := &s.streams[probe.UDP]
+	if now-s.otherAt <= max(lifeTime, probe.Flows*udp.period) { // one flow may be all that is translated
+		h.OtherSource = s.other
+	}
 	h.Highest = udp.highest
 	if udp.count > 0 {
 		n := udp.span()

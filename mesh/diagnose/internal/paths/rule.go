@@ -19,7 +19,7 @@ type Rule = rules.Rule[*Input, Result]
 var tables = [][]Rule{
 	settingRules, linkRules, addressRules, overlapRules, limitRules, ipsecRules, policyRoutingRules, podRules,
 	tunnelRules, nextHopRules, routeRules, changedRouteRules, mtuRules, qualityRules, policyRules, sendingRules,
-	changeRules, unresolvedRules, firewallRules,
+	changeRules, natRules, unresolvedRules, firewallRules,
 }
 
 // Input is a suspect with all that rules can know of it. They do not change it.

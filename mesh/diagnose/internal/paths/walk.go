@@ -130,7 +130,7 @@ func (in *Input) end(n int) *walk.End {
 	pod, at := in.Snapshot(n, mesh.Pod)
 	if pod != nil && !at.After(in.began) &&
 		(slices.Contains(in.suspects(), n) || !in.Stats.Speaks[in.Stats.Nodes[n].Agent[mesh.Pod]]) {
-		pod = &evidence.Snapshot{Links: pod.Links, Neighbors: pod.Neighbors}
+		pod = &evidence.Snapshot{Links: pod.Links, Neighbors: pod.Neighbors, Missing: pod.Missing}
 	}
 	return &walk.End{
 		Node: in.Name(n), Host: in.Host(n), Pod: pod, HostAddr: in.Addr(n, mesh.Host), PodAddr: in.Addr(n, mesh.Pod),

@@ -1,0 +1,51 @@
+package paths
+
+import (
+	"net/netip"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/locate"
+)
+
+var natRules = []Rule{{
+	Cause: causes.AddressTranslated, Symptoms: atDead | AtConnections | AtQuality, Eval: sourceTranslated, At: anyHop,
+	Title:       "NAT gives packets from {holder} a wrong source address",
+	Detail:      "Peers receive probes of {address} from {got}, which {node} does not have. {observed}",
+	Remediation: "Find the SNAT rule on {node} or on the way, and the conntrack entries that may have outlived it.",
+	Check:       addressTranslated.Check,
+}}
+
+// sourceTranslated looks for peers that have begun to receive the lost probes of a node from one foreign address.
+func sourceTranslated(in *Input) *Result {
+	if !isNode(in) || !in.isFresh(in.Node) || !in.Host(in.Node).HasRead("addresses") {
+		return nil
+	}
+	peers := in.Peers
+	if len(peers) == 0 {
+		peers = in.Healthy
+	}
+	for _, kind := range []mesh.PathKind{pp, hh} {
+		network, _ := kind.Ends()
+		own, receivers := in.Addr(in.Node, network), map[netip.Addr][]int{}
+		for _, peer := range locate.Spread(peers, maxReceivers) {
+			from, to, _ := in.Stats.Ends(in.Node, peer, kind)
+			source := in.Stats.View.OtherSource(from, to, in.Stats.Family)
+			if !source.IsValid() || source == own || in.Holder(in.Node, source) != nil {
+				continue
+			}
+			if receivers[source] = append(receivers[source], peer); len(receivers[source]) == 2 {
+				fact := in.NewFact(peer, "source of the probes of "+own.String(), source.String(), own.String())
+				fact.IsExternal = true
+				v := in.shown(in.Node, fact)
+				v.Args.Holder = choose(network == mesh.Pod, "pods of ", "") + in.Name(in.Node)
+				v.Args.Address, v.Args.Got = own.String(), source.String()
+				return v
+			}
+		}
+	}
+	return nil
+}
+
+// maxReceivers bounds the peers whose receipts are read.
+const maxReceivers = 16
