@@ -159,6 +159,8 @@ func (f *follower) sourcePod() {
 		f.untold(SourcePod, e, fact)
 	case w.problem != NoProblem:
 		f.broken(SourcePod, e, w.problem, fact+" in the pod", w.String(), "")
+	case w.dev == "lo" && s.Holder(f.destination()) == nil:
+		f.broken(SourcePod, e, WrongWay, fact+" in the pod", w.String(), "a route out of the pod")
 	default:
 		if f.isIdle(SourcePod, e, s, w.dev) {
 			return

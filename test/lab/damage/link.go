@@ -49,7 +49,10 @@ func (g *generator) link() Damage {
 func (g *generator) mtu() Damage {
 	size := pick(g, 1200, 1300, 1400, 9000)
 	if g.IntN(6) == 0 {
-		return g.in("fabric", []string{oracle.Fabric}, "ip link set p%d mtu %d", g.node, min(size, 1400)).
+		// A bridge takes the smallest MTU of its ports unless its own was set, and would then limit all that it routes.
+		const pin = `b=$(ip -o link show p%d | sed 's/.* master \([^ ]*\).*/\1/'); ` +
+			"ip link set $b mtu 1501; ip link set $b mtu 1500; "
+		return g.in("fabric", []string{oracle.Fabric}, pin+"ip link set p%d mtu %d", g.node, g.node, min(size, 1400)).
 			causedBy("underlay_mtu_low")
 	}
 	dev := g.anyDevice()

@@ -133,6 +133,12 @@ var routeRules = []Rule{
 		Check:       checkRoutes,
 	},
 	{
+		Cause: causes.RouteWrong, Symptoms: AtPodLink, Eval: ownPodRoutedAway, At: walk.Routes | walk.PodLink,
+		Title:       "{node} sends packets for its own pod to a gateway",
+		Detail:      "Its route to {address} is \"{got}\". Healthy nodes reach their pods directly.",
+		Remediation: "Remove that route and re-create the pod.", Check: checkRoutes,
+	},
+	{
 		Cause: causes.IPForwardOff, Kind: causes.ForwardingBroken, Symptoms: atRoutes, Eval: forwardingOff,
 		Counters: []evidence.Counter{evidence.IPInAddrErrors},
 		Title:    "Forwarding is off on {holder}", Detail: "{setting}=0, so pod traffic is not routed.{healthy}",
@@ -199,6 +205,23 @@ func routeAstray(in *Input) *Result {
 	if other := in.nodeAt(r.Via); other != none && other != in.broken.to {
 		v.Args.Found = fmt.Sprintf("%v is the address of %s.", r.Via, in.Name(other))
 	}
+	return v
+}
+
+// ownPodRoutedAway looks for a specific route by which a node, unlike healthy ones, sends to its pod by a gateway.
+func ownPodRoutedAway(in *Input) *Result {
+	isDirect := func(n int) bool {
+		r, isKnown := nodestate.RouteTo(in.Host(n), in.Addr(n, mesh.Pod))
+		return isKnown && !r.Via.IsValid()
+	}
+	own := in.Addr(in.Node, mesh.Pod)
+	r, _ := nodestate.RouteTo(in.Host(in.Node), own)
+	if !in.isFresh(in.Node) || !r.Via.IsValid() || !r.IsSpecific() ||
+		2*locate.Count(in.Healthy, isDirect) <= len(in.Healthy) {
+		return nil
+	}
+	v := in.shown(in.Node, in.NewFact(in.Node, "route to its own pod "+own.String(), r.String(), "no gateway"))
+	v.Args.Address, v.Args.Got = own.String(), r.String()
 	return v
 }
 
