@@ -592,3 +592,23 @@ func TestResponder_IsIdleWhenProbesStop(t *testing.T) {
 		}
 	}
 }
+
+func TestResponder_NamesTheOtherSourceOfASenderWhileItLasts(t *testing.T) {
+	translated := netip.MustParseAddrPort("10.0.0.200:40000")
+	b := newBench(nil)
+	b.SetHomes(map[uint64]Home{1: {IPv4: source.Addr()}})
+	b.ask(probe.Packet{Seq: 1})
+	b.askFrom(probe.Packet{Seq: 1}, translated)
+	if got := b.one().OtherSource; got.IsValid() {
+		t.Errorf("a copy of an earlier request names %v", got)
+	}
+	b.askFrom(probe.Packet{Seq: 2}, translated)
+	if got := b.one().OtherSource; got != translated.Addr() {
+		t.Errorf("got %v, want %v", got, translated.Addr())
+	}
+	b.pass(time.Minute)
+	b.ask(probe.Packet{Seq: 3})
+	if got := b.one().OtherSource; got.IsValid() {
+		t.Errorf("a minute later it still names %v", got)
+	}
+}
