@@ -133,12 +133,6 @@ var routeRules = []Rule{
 		Check:       checkRoutes,
 	},
 	{
-		Cause: causes.RouteWrong, Symptoms: AtPodLink, Eval: ownPodRoutedAway, At: walk.Routes | walk.PodLink,
-		Title:       "{node} sends packets for its own pod to a gateway",
-		Detail:      "Its route to {address} is \"{got}\". Healthy nodes reach their pods directly.",
-		Remediation: "Remove that route and re-create the pod.", Check: checkRoutes,
-	},
-	{
 		Cause: causes.IPForwardOff, Kind: causes.ForwardingBroken, Symptoms: atRoutes, Eval: forwardingOff,
 		Counters: []evidence.Counter{evidence.IPInAddrErrors},
 		Title:    "Forwarding is off on {holder}", Detail: "{setting}=0, so pod traffic is not routed.{healthy}",

@@ -56,9 +56,9 @@ var policyRoutingRules = []Rule{
 	},
 }
 
-// changedRouteRules compare the routes of lost packets with the baseline. They apply where no walk explains more.
+// changedRouteRules compare the routes of lost packets with the baseline, or else with healthy nodes. They apply where
+// no walk explains more.
 var changedRouteRules = []Rule{
-
 	{
 		Cause: causes.RouteMissing, Symptoms: atDead, Eval: routeChanged(causes.RouteMissing),
 		Title: "A route is missing on {holder}", Detail: changedRoute,
@@ -69,6 +69,12 @@ var changedRouteRules = []Rule{
 		Cause: causes.RouteWrong, Symptoms: atDead, Eval: routeChanged(causes.RouteWrong),
 		Title: "A route on {holder} has changed", Detail: changedRoute,
 		Remediation: "Find what wrote that route.", Check: checkRoutes,
+	},
+	{
+		Cause: causes.RouteWrong, Symptoms: AtPodLink, Eval: ownPodRoutedAway, At: walk.Routes | walk.PodLink,
+		Title:       "{node} sends packets for its own pod to a gateway",
+		Detail:      "Its route to {address} is \"{got}\". Healthy nodes reach their pods directly.",
+		Remediation: "Remove that route and re-create the pod.", Check: checkRoutes,
 	},
 }
 
