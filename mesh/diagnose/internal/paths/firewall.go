@@ -527,30 +527,18 @@ func (in *Input) portDrop(n int, l *evidence.Link) (v *Result) {
 // only what a node sends is lost, a wrong checksum is as likely.
 func tunnelPortRemains(in *Input) *Result {
 	nodes := in.receivers()
-	isInbound := !isNode(in) || in.Lost == locate.InOnly || in.Lost == locate.BothWays
-	isLost := isInbound && len(nodes) > 0 && in.comeIn(nodes...) == packetsDoNot || in.sendsInVain()
+	isInbound := in.Lost == locate.InOnly || in.Lost == locate.BothWays
 	reachHosts := in.Cells.At(ph, locate.Out) < locate.Mixed // which no tunnel leads to
-	if isNode(in) && !(reachHosts && in.isFresh(in.Node) && len(in.Healthy) > 1) {
+	if isNode(in) && !(isInbound && reachHosts && in.isFresh(in.Node) && len(in.Healthy) > 1) {
 		return nil
 	}
-	if in.Kind != causes.OverlayBroken || !isLost || !in.isThrough() {
+	if in.Kind != causes.OverlayBroken || len(nodes) == 0 || in.comeIn(nodes...) != packetsDoNot || !in.isThrough() {
 		return nil
 	}
 	if l := in.lossyTunnel(nodes[0]); l != nil {
 		return withPort(in.remaining(), l)
 	}
 	return nil
-}
-
-// sendsInVain reports whether the lost packets of a node and of its pods go into its tunnel, by a count that began
-// after the fault.
-func (in *Input) sendsInVain() bool {
-	s, at := in.Snapshot(in.Node, mesh.Host)
-	if s == nil || in.Lost != locate.OutOnly || in.Cells.At(hp, locate.Out) != locate.Broken {
-		return false
-	}
-	l := s.Carried(in.tunnel)
-	return at.Sub(in.began) >= l.Over && l.Out > 0 && 2*l.Out >= l.In
 }
 
 // arrivals says whether packets come out of the tunnels of nodes.
