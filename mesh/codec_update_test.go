@@ -42,7 +42,7 @@ func sampleUpdate(index *Index) *Update {
 			{Dest: stranger, Lost: true, Age: time.Second},
 			{Dest: ids[1], Requested: true, RTT: 1, Age: OutcomeStep}, {Dest: ids[1], Kind: probe.MTU},
 		},
-		Details:      []DestDetail{{ids[0], Detail{Probes: [probe.Kinds]ProbeDetail{{MaxBytes: 1400, AgeMillis: 5}}}}},
+		Details: []DestDetail{{ids[0], Detail{Probes: [probe.Kinds]ProbeDetail{{MaxBytes: 1400, AgeMillis: 5}}}}},
 		HeardDetails: []DestHeardDetail{
 			{ids[2], HeardDetail{Boot: 4}},
 			{stranger, HeardDetail{Boot: 5, Highest: 6, BadFlows: 2, AgeMillis: 7, otherSource: [16]byte{0xfd, 15: 1}}},

@@ -30,7 +30,11 @@ func nodeDead(k int) fault {
 		silent: func(at place) bool { return at.node == k }}
 }
 
-var tooManyNodes = mesh.NodeCondition{Status: mesh.ConditionUnknown, Reason: "TooManyNodes"}
+var (
+	pathsOK = mesh.NodeCondition{Status: mesh.ConditionTrue, Reason: "PathsOK",
+		Message: "Both agents report, and their paths to other nodes are ok."}
+	tooManyNodes = mesh.NodeCondition{Status: mesh.ConditionUnknown, Reason: "TooManyNodes"}
+)
 
 type conditionsByNode = map[string]mesh.NodeCondition
 
@@ -50,7 +54,7 @@ func (p ConditionPlan) words() string {
 	by := map[string][]string{}
 	for node, c := range p.Nodes {
 		what := fmt.Sprint(c.Status, " ", c.Reason)
-		if c.Status == mesh.ConditionTrue && c.Reason == "PathsOK" {
+		if c == pathsOK {
 			what = "ok"
 		}
 		by[what] = append(by[what], strings.TrimPrefix(node, "node"))

@@ -16,7 +16,7 @@ type sender struct {
 	from netip.Addr // where its requests come from, as we see it
 	boot uint64
 	last time.Duration
-	// other is where a request came from, at otherAt, that was not counted since earlier ones came from its home.
+	// other is the source of the last new request that did not come from the sender's own address, at otherAt.
 	other      netip.Addr
 	otherAt    time.Duration
 	streams    [probe.Kinds]stream

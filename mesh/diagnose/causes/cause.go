@@ -45,8 +45,8 @@ const (
 	// Remedy: Check `ip addr`. Use a static lease or the kubelet's `--node-ip`, then restart the node's agents.
 	NodeAddressMoved Cause = "node_address_moved"
 	// AddressTranslated means that a NAT rule redirects probes to another agent, or did when their flow began, while
-	// TCP or the probes of pods reach the right one; or that probes have begun to arrive with a source address that
-	// their node does not have.
+	// TCP or the probes of pods reach the right one. Or NAT has begun to give probes a source address that their node
+	// does not have.
 	// Remedy: Check `conntrack -L`, `iptables -t nat -S` and `nft list ruleset`. Remove the rule, then its entries with
 	// `conntrack -D`.
 	AddressTranslated Cause = "address_translated"

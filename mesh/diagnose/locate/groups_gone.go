@@ -197,9 +197,17 @@ const sameMoment = 3 * time.Second
 
 // zonesAgree reports whether the nodes are whole zones, or zones are not known.
 func (p *PathStats) zonesAgree(list []int) bool {
-	return !slices.ContainsFunc(list, func(n int) bool {
-		inZone := func(m int) bool { return p.Nodes[m].zone == p.Nodes[n].zone }
-		all := Count(p.All(), inZone)
-		return all < len(p.Nodes) && all != Count(list, inZone)
-	})
+	all, inside := map[string]int{}, map[string]int{}
+	for n := range p.Nodes {
+		all[p.Nodes[n].zone]++
+	}
+	for _, n := range list {
+		inside[p.Nodes[n].zone]++
+	}
+	for zone, count := range inside {
+		if len(all) > 1 && all[zone] != count {
+			return false
+		}
+	}
+	return true
 }

@@ -57,7 +57,8 @@ func hub(keys [][2]int32) (node int32, degree int) {
 		degrees[key[0]]++
 		degrees[key[1]]++
 	}
-	return Commonest(degrees), degrees[Commonest(degrees)]
+	node = Commonest(degrees)
+	return node, degrees[node]
 }
 
 // badPairs are the pairs of nodes, at most maxPairs, with paths that are bad and not explained, and how many

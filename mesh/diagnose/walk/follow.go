@@ -136,6 +136,7 @@ func (f *follower) isIdle(hop string, e *End, s *evidence.Snapshot, name string)
 	for range 4 { // a VLAN on a bond on a port; more is a loop
 		switch l := s.Link(name); {
 		case l == nil:
+			return false
 		case !l.Up:
 			f.linkDown(hop, e, l.Name, "link "+l.Name+where, "down")
 			return true
@@ -144,6 +145,8 @@ func (f *follower) isIdle(hop string, e *End, s *evidence.Snapshot, name string)
 			return true
 		case l.Lower != "" && !isTunnel(l):
 			name = l.Lower
+		default:
+			return false
 		}
 	}
 	return false

@@ -99,8 +99,8 @@ func (e *Evaluator) ask(in *Input) {
 		if in.Class != locate.Unreachable && !touches(&in.Cells, hh) || in.Class == locate.MTU {
 			add(n, evidence.Question{Destination: in.Addr(n, mesh.Pod)})
 		}
-		for _, m := range locate.Spread(in.Healthy, nodestate.MaxWitnesses) {
-			if in.Kind == causes.MTUMismatch { // the route of the sender may set the MTU
+		if in.Kind == causes.MTUMismatch { // the route of the sender may set the MTU
+			for _, m := range locate.Spread(in.Healthy, nodestate.MaxWitnesses) {
 				add(m, evidence.Question{Destination: in.Addr(n, mesh.Pod)})
 			}
 		}

@@ -77,7 +77,7 @@ var firewallRules = []Rule{
 		Title: "The agent's pod on {node} drops {some}inbound packets", Detail: "{observed}",
 		Remediation: checkPodRules, Check: "on {node}, in the agent's pod: " + checkInput,
 	},
-	// Withdraws the filter that no count confirms.
+	// Drops the pattern's cause if the node would count a filter's drops and no rule above has found any.
 	{Symptoms: AtPodEgress | AtConnections, Eval: when(countsEgress, (*Input).result)},
 	{
 		Cause: causes.HostFirewallDrop, Symptoms: atCounted, Eval: countedAt(walk.Input, walk.Output),

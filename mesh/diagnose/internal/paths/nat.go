@@ -27,14 +27,14 @@ func sourceTranslated(in *Input) *Result {
 	}
 	for _, kind := range []mesh.PathKind{pp, hh} {
 		network, _ := kind.Ends()
-		own, receivers := in.Addr(in.Node, network), map[netip.Addr][]int{}
+		own, receivers := in.Addr(in.Node, network), map[netip.Addr]int{}
 		for _, peer := range locate.Spread(peers, maxReceivers) {
 			from, to, _ := in.Stats.Ends(in.Node, peer, kind)
 			source := in.Stats.View.OtherSource(from, to, in.Stats.Family)
 			if !source.IsValid() || source == own || in.Holder(in.Node, source) != nil {
 				continue
 			}
-			if receivers[source] = append(receivers[source], peer); len(receivers[source]) == 2 {
+			if receivers[source]++; receivers[source] == 2 {
 				fact := in.NewFact(peer, "source of the probes of "+own.String(), source.String(), own.String())
 				fact.IsExternal = true
 				v := in.shown(in.Node, fact)
