@@ -91,7 +91,10 @@ func describe(out *bufio.Writer, row *mesh.Row) {
 		if row.Table.Dest(column).Key == a.Key {
 			continue // an agent has no path to itself
 		}
-		fmt.Fprintln(out, row.Table.Dest(column), uint8(row.Heard(column)), row.HeardDetail(column))
+		fmt.Fprintln(out, row.Table.Dest(column), uint8(row.Heard(column)))
+		if d := row.HeardDetail(column); d != nil {
+			fmt.Fprintln(out, d.Sender, d.Boot, d.Highest, d.Counts, d.Loss, d.BadFlows, d.AgeMillis)
+		}
 		for _, s := range row.Status(column) {
 			fmt.Fprintln(out, s.State, s.Code, s.Loss, s.Forward, s.Return, s.RTT, s.MaxBytes, s.BadFlows, s.Age)
 		}
