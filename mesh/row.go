@@ -105,15 +105,7 @@ func (r *Row) SetHeard(i int, h *probe.Heard) {
 	if packed.healthy() || len(r.HeardDetails) >= r.Table.MaxDetails() {
 		return
 	}
-	r.HeardDetails = append(r.HeardDetails, HeardDetail{
-		Sender:    uint32(i),
-		Boot:      h.Boot,
-		Highest:   h.Highest,
-		Counts:    h.Counts,
-		Loss:      h.Loss,
-		BadFlows:  h.BadFlows,
-		AgeMillis: ageMillis(h.Age),
-	})
+	r.HeardDetails = append(r.HeardDetails, PackHeardDetail(uint32(i), h))
 }
 
 func (h Heard) healthy() bool {

@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"os"
@@ -27,25 +26,17 @@ func (c *Client) TryDevice(name string) {
 	plain := t.DialContext
 	bound := &net.Dialer{Timeout: 2 * time.Second, KeepAlive: 15 * time.Second, Control: deviceControl(name)}
 	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		return eitherDial(ctx, network, address, plain, ifAddressed(name, metered(bound)))
+		return eitherDial(ctx, network, address, plain, metered(bound))
 	}
 }
 
-// ifAddressed dials only while an interface has an address. Linux would send from 0.0.0.0, and the node that discards
-// such packets would look as if it filtered.
-func ifAddressed(name string, dial dialFunc) dialFunc {
-	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		device, err := net.InterfaceByName(name)
-		if err != nil {
-			return nil, err
-		}
-		addrs, err := device.Addrs()
-		isRoutable := func(a net.Addr) bool { n, ok := a.(*net.IPNet); return ok && !n.IP.IsLinkLocalUnicast() }
-		if err == nil && !slices.ContainsFunc(addrs, isRoutable) {
-			return nil, fmt.Errorf("interface %s has no address", name)
-		}
-		return dial(ctx, network, address)
-	}
+// hasIPv4 reports whether any address can be the source of an IPv4 packet. Without one, a bound socket sends from
+// 0.0.0.0, and the node that discards such packets would look as if it filtered.
+func hasIPv4(addrs []net.Addr) bool {
+	return slices.ContainsFunc(addrs, func(a net.Addr) bool {
+		n, ok := a.(*net.IPNet)
+		return ok && n.IP.To4() != nil && !n.IP.IsLoopback()
+	})
 }
 
 // deviceControl returns a dialer's Control that sets up a socket like dialControl, and binds it to the named
@@ -53,6 +44,9 @@ func ifAddressed(name string, dial dialFunc) dialFunc {
 // route to a node on the same link but not past an overlapping bridge.
 func deviceControl(name string) func(network, address string, raw syscall.RawConn) error {
 	return func(network, address string, raw syscall.RawConn) error {
+		if addrs, err := net.InterfaceAddrs(); network == "tcp4" && err == nil && !hasIPv4(addrs) {
+			return errors.New("no interface has an IPv4 address")
+		}
 		if err := dialControl(network, address, raw); err != nil {
 			return err
 		}

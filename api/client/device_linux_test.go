@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -53,5 +54,21 @@ func TestTheSecondWayIsTriedWhenTheFirstIsSilentOrFails(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestHasIPv4(t *testing.T) {
+	for list, want := range map[string]bool{
+		"127.0.0.1 ::1 fe80::1":            false,
+		"127.0.0.1 2001:db8::2 fe80::1":    false,
+		"127.0.0.1 10.244.1.2 2001:db8::2": true,
+	} {
+		var addrs []net.Addr
+		for ip := range strings.FieldsSeq(list) {
+			addrs = append(addrs, &net.IPNet{IP: net.ParseIP(ip)})
+		}
+		if got := hasIPv4(addrs); got != want {
+			t.Errorf("hasIPv4(%s) = %v", list, got)
+		}
 	}
 }

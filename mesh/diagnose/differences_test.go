@@ -95,6 +95,14 @@ func differenceCases() []differenceCase {
 		{planeFault{name: "address of the pod", path: podDetached, inPod: atSick(func(n *node) {
 			n.Link(uplink).Addrs = nil
 		})}, flannel, causes.PodAddressMissing, []string{"node3's agent pod has lost"}, false},
+		{planeFault{name: "filter in the pod", path: podDetached, inPod: atSick(func(n *node) {
+			vanish(n.Snapshot, 200)
+		})}, flannel, causes.PolicyOrFilter, []string{"pod on node3 drops inbound packets"}, false},
+		{planeFault{name: "SNAT to a foreign address", path: func(from, to place) (effect, bool) {
+			e := dies(true, false)
+			e.source = hostAddr(199)
+			return e, from == place{sick, mesh.Pod} && to.node != sick
+		}}, flannel, causes.AddressTranslated, []string{"pods of node3", "from 192.0.2.200"}, false},
 		{planeFault{name: "two NICs and strict rp_filter", path: inward, untrue: []string{"irewall"},
 			change: atSick(func(n *node) {
 				n.link("eth1", "", 1500, netip.PrefixFrom(hostAddr(102), nodeNet().Bits()))

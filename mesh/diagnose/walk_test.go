@@ -114,7 +114,7 @@ func TestWalk_BracketsTheLoss(t *testing.T) {
 			check: "on node3: iptables -S"},
 		{name: "FORWARD is flushed on a routed network", setup: routed, path: at(forwardingOf), change: forwardDrops,
 			cause: causes.ForwardDropped, concluded: "node3 into_node routing arrival delivery", packets: "sllnnnnn",
-			check: "on node3: iptables-save -c; iptables-legacy-save -c"},
+			check: "on node3: iptables -S FORWARD; iptables-legacy -S FORWARD; iptables-save -c"},
 		{name: "the same with an agent that does not count sent packets", setup: routed, path: at(forwardingOf),
 			change: func(s *evidence.Snapshot) {
 				forwardDrops(s)

@@ -43,6 +43,7 @@ type effect struct {
 	flows       uint16
 	bigFlows    uint16 // those that lose packets of full size
 	size        uint16
+	source      netip.Addr    // from which requests arrive, if not from the sender's address
 	again       time.Duration // for how long the others have passed, if not always
 }
 
@@ -336,6 +337,7 @@ func (w *world) heard(sender, at place) probe.Heard {
 
 // silence is what the destination no longer hears, where packets are lost on their way there.
 func (e *effect) silence(h *probe.Heard) {
+	h.OtherSource = e.source
 	if !e.forth {
 		return
 	}

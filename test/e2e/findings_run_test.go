@@ -83,6 +83,10 @@ func (v *verdict) places(c *cluster.Cluster, nodes []int) []int {
 	if at := slices.Index(nodes[:v.args], c.Lab.ServerPod().Node); at >= 0 && slices.Contains(cutsServer, v.fault) {
 		nodes[at], nodes[v.args] = nodes[v.args], nodes[at]
 	}
+	// A pod on a second interface answers a NodePort by another one than the request took: there the filter does harm.
+	if v.fault == "rp-filter-strict" && c.Lab.Config().Plane == lab.AWSVPC && nodes[0] == c.Lab.ServerPod().Node {
+		nodes[0], nodes[1] = nodes[1], nodes[0]
+	}
 	// On the node of the only DNS pod, the filter would block DNS for all nodes.
 	if strings.HasPrefix(v.fault, "dns-acl-") && nodes[0] == c.Lab.DNSPod().Node {
 		nodes[0], nodes[1] = nodes[1], nodes[0]

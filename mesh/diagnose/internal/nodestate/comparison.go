@@ -174,6 +174,19 @@ func (c *Comparison) rates(n int, of rate) (here, elsewhere float64) {
 	return of(s), elsewhere
 }
 
+// UsualInPod returns the highest rate in the pods of healthy nodes and in a node's own pod while nothing was wrong.
+func (c *Comparison) UsualInPod(n int, of rate) (highest float64, isKnown bool) {
+	if was := c.BaselineOf(n, mesh.Pod); was != nil {
+		highest, isKnown = of(was), true
+	}
+	for _, m := range c.Healthy {
+		if s, _ := c.Snapshot(m, mesh.Pod); s != nil {
+			highest, isKnown = max(highest, of(s)), true
+		}
+	}
+	return highest, isKnown
+}
+
 // IsOutlier reports whether something grows at a node by at least so much a second while it hardly does
 // at healthy ones.
 func (c *Comparison) IsOutlier(n int, least float64, of rate) bool {

@@ -278,6 +278,7 @@ func (p setting[T]) compare(in *Input, d device, harms func(in *Input, got, want
 	v := in.inNamespace(d.node, d.network(), name, fmt.Sprint(got), fmt.Sprint(want))
 	v.At, v.Pending = d.layer(), v.Pending || !isFresh && in.Class != locate.Lossy
 	v.Args.Device, v.Args.Reference = d.name, where
+	v.isOfNode = in.Class == locate.MTU // peers that have cached a path MTU notice later
 	return v
 }
 

@@ -86,7 +86,8 @@ var firewallRules = []Rule{
 	},
 	{
 		Cause: causes.ForwardDropped, Symptoms: atCounted, Eval: countedAt(walk.Forward),
-		Check: "iptables-save -c; nft list ruleset", Title: "{node} drops {some}packets that it should forward",
+		Check:  "iptables -S FORWARD; iptables-save -c; nft list ruleset",
+		Title:  "{node} drops {some}packets that it should forward",
 		Detail: "{observed}", Remediation: restoreForward,
 	},
 	{
@@ -294,19 +295,17 @@ func countsEgress(in *Input) bool {
 		s != nil && !dataplane.HasForwarder(s) && s.Counters[evidence.IPOutTransmits].Known
 }
 
-// podDrops looks for a pod that does not deliver what it receives, unlike those of healthy nodes.
+// podDrops looks for a pod that does not deliver what it receives, unlike before and unlike those of healthy nodes.
 func podDrops(in *Input) *Result {
-	rateAt := func(n int) float64 {
-		s, _ := in.Snapshot(n, mesh.Pod)
-		return undelivered.rate(cmp.Or(s, &evidence.Snapshot{}), in.Stats.Family == mesh.IPv6)
-	}
-	if others, _ := in.Counting(rateAt); others != nil || in.Network == "host" || in.broken != nil ||
-		in.Cause != causes.CauseUnknown {
+	if in.Network == "host" || in.broken != nil || in.Cause != causes.CauseUnknown {
 		return nil
 	}
+	rate := func(s *evidence.Snapshot) float64 { return undelivered.rate(s, in.Stats.Family == mesh.IPv6) }
 	for _, n := range in.suspects() {
-		if in.hasReadSince(n, mesh.Pod) && rateAt(n) >= walk.LeastDrops {
-			v := in.dropped(n, in.RateFact(n, vanishedFact+" in the pod", rateAt(n), "0"))
+		s, _ := in.Snapshot(n, mesh.Pod)
+		if usual, isKnown := in.UsualInPod(n, rate); isKnown && in.hasReadSince(n, mesh.Pod) &&
+			rate(s) >= max(walk.LeastDrops, 4*usual) {
+			v := in.dropped(n, in.RateFact(n, vanishedFact+" in the pod", rate(s), "at most "+nodestate.PerSecond(usual)))
 			v.counted = "Counters of the pod show packets that " + undelivered.fate + "."
 			return v
 		}

@@ -31,7 +31,7 @@ func sourceTranslated(in *Input) *Result {
 		for _, peer := range locate.Spread(peers, maxReceivers) {
 			from, to, _ := in.Stats.Ends(in.Node, peer, kind)
 			source := in.Stats.View.OtherSource(from, to, in.Stats.Family)
-			if !source.IsValid() || source == own || in.Holder(in.Node, source) != nil {
+			if !source.IsValid() || in.Holder(in.Node, source) != nil || in.isAgentAddress(source) {
 				continue
 			}
 			if receivers[source]++; receivers[source] == 2 {
@@ -49,3 +49,13 @@ func sourceTranslated(in *Input) *Result {
 
 // maxReceivers bounds the peers whose receipts are read.
 const maxReceivers = 16
+
+// isAgentAddress reports whether any agent has an address. A sender may have held it as well, in a conflict.
+func (in *Input) isAgentAddress(addr netip.Addr) bool {
+	for n := range in.Stats.Nodes {
+		if in.Addr(n, mesh.Pod) == addr || in.Addr(n, mesh.Host) == addr {
+			return true
+		}
+	}
+	return false
+}
