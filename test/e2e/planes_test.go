@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,6 +38,9 @@ type said struct {
 	text       string
 }
 
+// arbitraryDigits are times and IDs, which may contain the number of a port by chance.
+var arbitraryDigits = regexp.MustCompile(`T[\d:.]+Z|"[0-9a-f]{16}"`)
+
 func allSaid(t *testing.T, c *cluster.Cluster) (out []said) {
 	_, body, err := c.Get(t.Context(), "/api/v1/findings")
 	if err != nil {
@@ -47,7 +51,7 @@ func allSaid(t *testing.T, c *cluster.Cluster) (out []said) {
 		t.Fatalf("findings: %v: %.200s", err, body)
 	}
 	for _, raw := range answer.Findings {
-		s := said{text: string(raw)}
+		s := said{text: arbitraryDigits.ReplaceAllString(string(raw), "")}
 		if err := json.Unmarshal(raw, &s); err != nil {
 			t.Fatal(err)
 		}
