@@ -76,7 +76,7 @@ func TestRandomDamage(t *testing.T) {
 				total.Add(v)
 			})
 		})
-		time.Sleep(time.Second) // labs that start at once would starve those that run
+		awaitIdleCPU()
 	}
 	wg.Wait()
 	for _, class := range slices.Sorted(maps.Keys(byClass)) {
@@ -88,6 +88,19 @@ func TestRandomDamage(t *testing.T) {
 	}
 	if count >= manyDamages && 100*total.Named < leastNamed*total.Broke {
 		t.Errorf("fewer than %d %% got the right cause", leastNamed)
+	}
+}
+
+// awaitIdleCPU delays the next lab while tasks mostly wait for a processor, since it would starve those that run.
+func awaitIdleCPU() {
+	const busy, longestWait = 55, time.Minute // percent of the last 10 s
+	time.Sleep(2 * time.Second)
+	for began := time.Now(); time.Since(began) < longestWait; time.Sleep(time.Second) {
+		var waiting float64
+		text, _ := os.ReadFile("/proc/pressure/cpu") // not every kernel has it
+		if _, err := fmt.Sscanf(string(text), "some avg10=%f", &waiting); err != nil || waiting < busy {
+			return
+		}
 	}
 }
 

@@ -1,6 +1,8 @@
 package oracle
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"time"
 )
@@ -71,14 +73,15 @@ func (h *history) bad(d time.Duration) (list []Selector) {
 	return list
 }
 
-// fails reports whether a selected probe has failed for so long that no claim may call it healthy.
-func (h *history) fails(selectors []Selector) bool {
+// failing returns the selected probes that have failed for so long that no claim may call them healthy.
+func (h *history) failing(selectors []Selector) (list []Selector) {
 	for one, s := range h.states {
 		if s.state == "failing" && h.now-s.began > expiry && selectsAny(selectors, one) {
-			return true
+			list = append(list, one)
 		}
 	}
-	return false
+	slices.SortFunc(list, func(a, b Selector) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+	return list
 }
 
 // worked reports whether a selected probe got an answer a moment ago.

@@ -143,9 +143,9 @@ func (t *Trial) paths(f *Finding, report reporter) {
 		if c.Grade != "observed" || len(c.Paths) == 0 {
 			continue
 		}
-		switch {
-		case c.Passes && t.probes.fails(c.Paths):
-			report("cleared", "calls %v healthy, some of which fail", c.Paths)
+		switch failing := t.probes.failing(c.Paths); {
+		case c.Passes && failing != nil:
+			report("cleared", "calls %v healthy, but %v fails", c.Paths, failing[0])
 		case c.Passes && !t.probes.worked(c.Paths):
 			report("cleared", "calls %v healthy, none of which is known to work", c.Paths)
 		case !c.Passes && !t.probes.wasDisturbed(c.Paths):

@@ -140,7 +140,8 @@ func (t *Trial) soleSuspect(path Selector) (sole *Damage) {
 	for i := range t.Damage {
 		d := &t.Damage[i]
 		isUnheard := t.probes.states[path].state == "unknown" && d.involves(t.Server)
-		if d.involves(path.Source) || d.involves(path.Destination) || isUnheard ||
+		isToAnyNode := path.Path == Service && strings.HasPrefix(path.Destination, "node-port-") // its name tells none
+		if d.involves(path.Source) || d.involves(path.Destination) || isUnheard || isToAnyNode ||
 			path.Path == Service && t.hostsService(d) {
 			if sole != nil {
 				return nil

@@ -83,8 +83,8 @@ func (m match) filtering(d Damage) Damage {
 	return d.causedBy("policy_or_filter").causedBy(m.causes...).leadingTo(m.effects...)
 }
 
-// inbound adds the cause that fits a filter for what a node receives.
-func (m match) inbound(d Damage) Damage {
+// outer adds the cause that fits a filter that the tunnel's outer packets pass, in either direction.
+func (m match) outer(d Damage) Damage {
 	switch {
 	case !m.hitsTunnel:
 		return d
@@ -117,8 +117,8 @@ func hookHops(hook string) []string {
 // firewall is a netfilter rule on the node.
 func (g *generator) firewall(m match, hook string, rejects bool, command string) Damage {
 	d := m.filtering(g.onNode(hookHops(hook), "%s", command)).causedBy("filter_rule")
-	if hook == "prerouting" || hook == "input" {
-		d = m.inbound(d)
+	if hook != "forward" {
+		d = m.outer(d)
 	}
 	if hook != "input" && hook != "output" { // forwarded packets pass the other three
 		d = d.causedBy("forward_dropped")
@@ -235,9 +235,7 @@ func (g *generator) fabric() Damage {
 	direction := pick(g, "iifname", "oifname")
 	d := g.in("fabric", []string{oracle.Fabric}, "%s", nftTable("bridge", "filter hook forward priority 0",
 		fmt.Sprintf("%s p%d %s drop", direction, g.node, m.nft)))
-	if direction == "oifname" {
-		d = m.inbound(d)
-	}
+	d = m.outer(d)
 	if strings.Contains(m.nft, "length") {
 		d = d.causedBy("underlay_mtu_low")
 	}
