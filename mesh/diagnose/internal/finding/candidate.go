@@ -158,9 +158,9 @@ type Note struct {
 	IsUnknown bool
 }
 
-// Subset reports whether all names of the first list are in the second.
-func Subset(some, all []string) bool {
-	return !slices.ContainsFunc(some, func(n string) bool { return !slices.Contains(all, n) })
+// Subset reports whether all of the first list are in the second.
+func Subset[T comparable](some, all []T) bool {
+	return !slices.ContainsFunc(some, func(n T) bool { return !slices.Contains(all, n) })
 }
 
 // Intersect reports whether two lists have a name in common.

@@ -39,6 +39,14 @@ func (c *Candidate) Outdates(text *message.Text) bool {
 	})
 }
 
+// Withdraws reports whether a text calls paths healthy that the candidate does not.
+func (c *Candidate) Withdraws(text *message.Text) bool {
+	return c.Claims != nil && slices.ContainsFunc(text.Observed, func(old causes.Claim) bool {
+		isKept := func(now causes.Claim) bool { return now.Passes && Subset(old.Paths, now.Paths) }
+		return old.Passes && !slices.ContainsFunc(c.Claims(), isKept)
+	})
+}
+
 // ClaimsOf returns all claims of the candidate, given its rendered text and its evidence.
 func (c *Candidate) ClaimsOf(text *message.Text, evidence []causes.Fact) []causes.Claim {
 	list := slices.Clone(text.Observed)

@@ -127,7 +127,21 @@ func (in *Input) uplinkNames(n int) (names []string) {
 			names = append(names, l.Name)
 		}
 	}
-	return names
+	return append(names, in.podCard(n))
+}
+
+// podCard names the card to which a rule for its source sends the packets of a node's pod, or returns "". The route
+// is gone if that card is down, so a healthy node's counts too.
+func (in *Input) podCard(n int) string {
+	for _, rule := range in.Host(n).Rules {
+		for _, m := range append([]int{n}, locate.Spread(in.Healthy, 1)...) {
+			r := in.Host(m).RouteTo(in.Addr(n, mesh.Host), rule.Table)
+			if r != nil && rule.From.Contains(in.Addr(n, mesh.Pod)) && !rule.Usual() {
+				return r.Dev
+			}
+		}
+	}
+	return ""
 }
 
 // tunnelNames returns the usual tunnel, unless the node reaches pods otherwise, and those that lost packets enter or

@@ -157,7 +157,9 @@ func (in *Input) match() *Diagnosis {
 		return &Diagnosis{Input: in, Result: *v, rule: rule}
 	}
 	d := &Diagnosis{Input: in, Result: *in.result(), rule: in.pattern}
-	d.Cause, d.Proof = in.Cause, in.Proof
+	if in.broken == nil || in.Cause != causes.PolicyOrFilter || in.Proof != causes.Eliminated { // or a hop is to blame
+		d.Cause, d.Proof = in.Cause, in.Proof
+	}
 	return d
 }
 

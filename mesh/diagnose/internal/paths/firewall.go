@@ -171,6 +171,9 @@ func (c dropCounter) rate(s *evidence.Snapshot, isIPv6 bool) float64 {
 	} else {
 		explained += s.Rate(evidence.IPReversePathFilter)
 	}
+	if count <= 2 { // counters are read one by one, while packets pass
+		return 0
+	}
 	return max(float64(count)/max(s.Interval.Seconds(), 1)-explained, 0)
 }
 

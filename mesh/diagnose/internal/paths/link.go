@@ -74,9 +74,15 @@ var linkRules = []Rule{
 	},
 
 	{
-		Cause: causes.NICDown, Symptoms: AtNodeCut | AtNodeIngress | AtPair, Eval: nicDown, At: walk.Uplink,
+		Cause: causes.NICDown, Symptoms: atNodeItself | AtPair, Eval: nicDown, At: walk.Uplink,
 		Title:       "Interface {device} of {node} is down or has no carrier",
 		Remediation: "Check cable, port and driver.", Check: "ip -s link show {device}",
+	},
+	{
+		Cause: causes.NICDown, Symptoms: atPods, Eval: firstOf(podCardDown, podNICDown), At: walk.Uplink | walk.Routes,
+		Title: "Interface {device} of {node} is down or has no carrier", Detail: "Pods reach other nodes through it.",
+		Remediation: "Bring it up, then restart the CNI agent on {node} if routes are still missing.",
+		Check:       "ip link show {device}; ip route",
 	},
 	{
 		Cause: causes.NeighborWrong, Symptoms: atDead, Eval: macChanged,
@@ -328,6 +334,13 @@ func macChanged(in *Input) *Result {
 	return v
 }
 
+func podCardDown(in *Input) *Result {
+	if !in.isFresh(in.Node) {
+		return nil
+	}
+	return in.idleLink(in.Node, in.Host(in.Node).Link(in.podCard(in.Node)))
+}
+
 // nicGone looks for a suspect without the interface that had its address.
 func nicGone(in *Input) *Result {
 	v, was := linkState.own().becomes(absent, onUplink)(in), in.HostBaseline(in.Node)
@@ -348,8 +361,9 @@ func nicDown(in *Input) *Result {
 	if in.Scope == locate.ScopePair && (len(in.Stats.Nodes) > 2 || in.Network != "host") {
 		return nil
 	}
-	if in.Cells.Known[hh][locate.Out] > 0 && in.Cells.At(hh, locate.Out) != locate.Broken { // it is up again
-		return nil
+	isDiverted := in.broken != nil && in.broken.Problem() == walk.WrongWay // to a second card
+	if in.Cells.Known[hh][locate.Out] > 0 && in.Cells.At(hh, locate.Out) != locate.Broken && !isDiverted {
+		return nil // it is up again
 	}
 	return in.onMost(func(n int) *Result {
 		s, l := in.Host(n), in.Uplink(n)
@@ -361,7 +375,7 @@ func nicDown(in *Input) *Result {
 			l = s.Link(in.UsualUplink())
 		}
 		v := cmp.Or(in.idleLink(n, l), in.idleLink(n, in.idleCard(n)))
-		if v != nil && in.Shape == locate.ShapeHostIn {
+		if v != nil && in.symptom()&atHost != 0 {
 			v.Kind = causes.NodeUnreachable
 		}
 		return v

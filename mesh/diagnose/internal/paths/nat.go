@@ -2,6 +2,7 @@ package paths
 
 import (
 	"net/netip"
+	"slices"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -21,6 +22,7 @@ func sourceTranslated(in *Input) *Result {
 	if !isNode(in) || !in.isFresh(in.Node) || !in.Host(in.Node).HasRead("addresses") {
 		return nil
 	}
+	const maxReceivers = 16
 	peers := in.Peers
 	if len(peers) == 0 {
 		peers = in.Healthy
@@ -47,15 +49,8 @@ func sourceTranslated(in *Input) *Result {
 	return nil
 }
 
-// maxReceivers bounds the peers whose receipts are read.
-const maxReceivers = 16
-
 // isAgentAddress reports whether any agent has an address. A sender may have held it as well, in a conflict.
 func (in *Input) isAgentAddress(addr netip.Addr) bool {
-	for n := range in.Stats.Nodes {
-		if in.Addr(n, mesh.Pod) == addr || in.Addr(n, mesh.Host) == addr {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(in.Stats.All(), func(n int) bool { return in.Addr(n, podNet) == addr }) ||
+		in.nodeAt(addr) != none
 }

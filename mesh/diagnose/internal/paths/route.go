@@ -40,13 +40,6 @@ var routeRules = []Rule{
 		Check:       "ip route; ip addr",
 	},
 	{
-		Cause: causes.NICDown, Symptoms: atPods, Eval: podNICDown, At: walk.Uplink | walk.Routes,
-		Title:       "Interface {device} of {node} is down or has no carrier",
-		Detail:      "Healthy nodes reach the pods of others through it, and {node} has no route to them.",
-		Remediation: "Bring it up, then restart the CNI agent on {node} if routes are still missing.",
-		Check:       "ip link show {device}; ip route",
-	},
-	{
 		Cause: causes.BGPSessionDown, Symptoms: AtPair, Eval: pairWithoutSession,
 		Title:       "{from} and {to} have no BGP session with each other",
 		Detail:      "Both have sessions with other nodes, and neither has a route to the other's pods.",
@@ -391,7 +384,7 @@ func podNICDown(in *Input) *Result {
 		return dev, dev != ""
 	})
 	idle := in.idleLink(h.at, in.Host(h.at).Link(name))
-	if 2*have <= asked || idle == nil {
+	if 2*have <= asked || idle == nil || !nodestate.HasCable(in.Host(h.at).Link(name)) {
 		return nil
 	}
 	v := in.hopResult(h)

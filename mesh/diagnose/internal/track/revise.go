@@ -41,7 +41,7 @@ func (a *alert) render(c *finding.Candidate) {
 // revise applies a later candidate to an open finding.
 func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 	a.followNote(&c.Note, t.now)
-	if c.Kind == a.Kind {
+	if c.Kind == a.Kind && (a.SameDiagnosis(c) || !c.Outdates(&a.text)) {
 		a.confirmed = t.now
 	}
 	a.Explains, a.Weight, a.peak = c.Explains, c.Weight, max(a.peak, c.Weight)
@@ -81,7 +81,7 @@ func (a *alert) followNote(note *finding.Note, now time.Time) {
 func (a *alert) refine(c *finding.Candidate, now time.Time) {
 	// Findings that are not about paths have their observations in the detail.
 	isUntrue := c.Outdates(&a.text) || c.Class == locate.Fine && c.Render().Detail != a.text.Detail
-	if a.untrue.observe(isUntrue, now) >= TextHold {
+	if held := a.untrue.observe(isUntrue, now); held >= TextHold || held >= settled && c.Withdraws(&a.text) {
 		a.render(c)
 		a.untrue.stop()
 	}
