@@ -384,7 +384,7 @@ func podNICDown(in *Input) *Result {
 		return dev, dev != ""
 	})
 	idle := in.idleLink(h.at, in.Host(h.at).Link(name))
-	if 2*have <= asked || idle == nil || !nodestate.HasCable(in.Host(h.at).Link(name)) {
+	if 2*have <= asked || idle == nil || in.isTunnel(h.at, name) {
 		return nil
 	}
 	v := in.hopResult(h)
