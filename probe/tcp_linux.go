@@ -185,6 +185,9 @@ func (c *tcpConn) classify(errno unix.Errno) Code {
 	if c.connected && (errno == unix.ECONNREFUSED || errno == unix.EPIPE) {
 		return CodeReset
 	}
+	if errno == unix.EACCES { // ICMPv6 "administratively prohibited": the local kernel would have refused connect itself
+		return CodeHostUnreachable
+	}
 	return CodeOf(errno)
 }
 

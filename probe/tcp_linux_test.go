@@ -1,0 +1,16 @@
+package probe
+
+import (
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+// A peer that rejects must not look like a local kernel that refuses to send.
+func TestTCP_ARejectionIsTheSameInBothFamilies(t *testing.T) {
+	for family, errno := range map[string]unix.Errno{"IPv4": unix.EHOSTUNREACH, "IPv6": unix.EACCES} {
+		if got := new(tcpConn).classify(errno); got != CodeHostUnreachable {
+			t.Errorf("%s: code %v, want %v", family, got, CodeHostUnreachable)
+		}
+	}
+}
