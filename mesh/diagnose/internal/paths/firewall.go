@@ -306,7 +306,7 @@ func podDrops(in *Input) *Result {
 	rate := func(s *evidence.Snapshot) float64 { return undelivered.rate(s, in.Stats.Family == mesh.IPv6) }
 	for _, n := range in.suspects() {
 		s, _ := in.Snapshot(n, mesh.Pod)
-		if usual, isKnown := in.UsualInPod(n, rate); isKnown && in.hasReadSince(n, mesh.Pod) &&
+		if usual, isKnown := in.UsualInPod(n, rate); isKnown && in.hasReadSince(n, mesh.Pod) && !hasBlackhole(s) &&
 			rate(s) >= max(walk.LeastDrops, 4*usual) {
 			v := in.dropped(n, in.RateFact(n, vanishedFact+" in the pod", rate(s), "at most "+nodestate.PerSecond(usual)))
 			v.counted = "Counters of the pod show packets that " + undelivered.fate + "."
@@ -314,6 +314,10 @@ func podDrops(in *Input) *Result {
 		}
 	}
 	return nil
+}
+
+func hasBlackhole(s *evidence.Snapshot) bool {
+	return slices.ContainsFunc(s.Routes, func(r evidence.Route) bool { return r.Type == evidence.RouteBlackhole })
 }
 
 // patternFilterDrops confirms the filter that the pattern of failing paths suggests.
