@@ -185,7 +185,7 @@ func (c *tcpConn) classify(errno unix.Errno) Code {
 	if c.connected && (errno == unix.ECONNREFUSED || errno == unix.EPIPE) {
 		return CodeReset
 	}
-	if errno == unix.EACCES { // ICMPv6 "administratively prohibited": the local kernel would have refused connect itself
+	if errno == unix.EACCES { // ICMPv6 "administratively prohibited": a local route fails connect itself
 		return CodeHostUnreachable
 	}
 	return CodeOf(errno)

@@ -308,7 +308,8 @@ func podDrops(in *Input) *Result {
 		s, _ := in.Snapshot(n, mesh.Pod)
 		if usual, isKnown := in.UsualInPod(n, rate); isKnown && in.hasReadSince(n, mesh.Pod) && !hasBlackhole(s) &&
 			rate(s) >= max(walk.LeastDrops, 4*usual) {
-			v := in.dropped(n, in.RateFact(n, vanishedFact+" in the pod", rate(s), "at most "+nodestate.PerSecond(usual)))
+			expected := "at most " + nodestate.PerSecond(usual)
+			v := in.dropped(n, in.RateFact(n, vanishedFact+" in the pod", rate(s), expected))
 			v.counted = "Counters of the pod show packets that " + undelivered.fate + "."
 			return v
 		}
