@@ -384,7 +384,7 @@ func podNICDown(in *Input) *Result {
 		return dev, dev != ""
 	})
 	idle := in.idleLink(h.at, in.Host(h.at).Link(name))
-	if 2*have <= asked || idle == nil || in.isTunnel(h.at, name) {
+	if 2*have <= asked || idle == nil || in.isTunnel(h.at, name) || in.Host(h.at).Link(name).Kind == "bridge" {
 		return nil
 	}
 	v := in.hopResult(h)
