@@ -266,18 +266,3 @@ func TestMTUFault_AsksHostAgentsToRead(t *testing.T) {
 		t.Errorf("questions: %v", w.tracker.Questions())
 	}
 }
-
-func TestChangedMAC_IsNoDuplicateAddressWithoutABaseline(t *testing.T) {
-	w := plane{nodes: 3, reads: flannelVXLAN}.start(t)
-	(&planeFault{path: nodeCutOff, change: atSick(func(n *node) {
-		n.Link(uplink).MAC = evidence.MAC{2, 0, 0, 0x65, 0x43, 0x21}
-	})}).into(w)
-	if found := w.run(12 * time.Second); len(found) == 0 {
-		t.Error("no finding")
-	}
-	for _, f := range w.seen {
-		if f.Cause == causes.DuplicateNodeIP {
-			t.Error(f.Summary)
-		}
-	}
-}

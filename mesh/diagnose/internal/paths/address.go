@@ -214,12 +214,8 @@ func answeredByNode(in *Input) *Result {
 	return v
 }
 
-// sameNodeIP needs a baseline or an answer from the other owner, since the MAC address may be the node's former one.
 func sameNodeIP(in *Input) *Result {
 	v, _ := in.ownedTwice(mesh.Host)
-	if pings, _ := in.Facts.AnswersPing(locate.In); in.HostBaseline(in.Node) == nil && !pings && !isRefusedIn(in) {
-		return nil
-	}
 	return v
 }
 
