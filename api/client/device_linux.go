@@ -44,8 +44,10 @@ func hasIPv4(addrs []net.Addr) bool {
 // route to a node on the same link but not past an overlapping bridge.
 func deviceControl(name string) func(network, address string, raw syscall.RawConn) error {
 	return func(network, address string, raw syscall.RawConn) error {
-		if addrs, err := net.InterfaceAddrs(); network == "tcp4" && err == nil && !hasIPv4(addrs) {
-			return errors.New("no interface has an IPv4 address")
+		if network == "tcp4" {
+			if addrs, err := net.InterfaceAddrs(); err == nil && !hasIPv4(addrs) {
+				return errors.New("no interface has an IPv4 address")
+			}
 		}
 		if err := dialControl(network, address, raw); err != nil {
 			return err

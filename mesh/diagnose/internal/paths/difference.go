@@ -134,9 +134,11 @@ func (in *Input) uplinkNames(n int) (names []string) {
 // is gone if that card is down, so a healthy node's counts too.
 func (in *Input) podCard(n int) string {
 	for _, rule := range in.Host(n).Rules {
+		if !rule.From.Contains(in.Addr(n, mesh.Pod)) {
+			continue
+		}
 		for _, m := range append([]int{n}, locate.Spread(in.Healthy, 1)...) {
-			r := in.Host(m).RouteTo(in.Addr(n, mesh.Host), rule.Table)
-			if r != nil && rule.From.Contains(in.Addr(n, mesh.Pod)) && !rule.Usual() {
+			if r := in.Host(m).RouteTo(in.Addr(n, mesh.Host), rule.Table); r != nil {
 				return r.Dev
 			}
 		}

@@ -317,6 +317,7 @@ func podDrops(in *Input) *Result {
 	return nil
 }
 
+// hasBlackhole reports whether a route may explain a count of undelivered packets, so that it proves no filter.
 func hasBlackhole(s *evidence.Snapshot) bool {
 	return slices.ContainsFunc(s.Routes, func(r evidence.Route) bool { return r.Type == evidence.RouteBlackhole })
 }

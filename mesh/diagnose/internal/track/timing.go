@@ -22,7 +22,7 @@ const (
 	// and weakerHold if it has less: evidence may stop arriving while the fault lasts.
 	rivalHold, unprovenHold, weakerHold = 3 * time.Second, 8 * time.Second, 30 * time.Second
 	// TextHold is how long a claim must be untrue, or a note different, before the text changes. Pods that are
-	// restarted to repair the fault are ready again by then.
+	// restarted to repair the fault are ready again by then. A claim that paths work is withdrawn sooner.
 	TextHold = 10 * time.Second
 )
 
