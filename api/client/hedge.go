@@ -298,7 +298,8 @@ func (c *Client) relayed(ctx context.Context, m *message, peer string) (*answer,
 	if m.isLast {
 		query.Set("last", "")
 	}
-	r, err := m.request(ctx, "http://"+peer+"/relay?"+query.Encode())
+	to := url.URL{Scheme: "http", Host: peer, Path: "/relay", RawQuery: query.Encode()} // escapes a zone
+	r, err := m.request(ctx, to.String())
 	if err != nil {
 		return nil, err
 	}

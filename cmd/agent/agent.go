@@ -61,6 +61,7 @@ type Agent struct {
 	reader  *read.Reader
 	// evidence is what the node last read about itself.
 	evidence atomic.Pointer[evidence.Snapshot]
+	onLink   atomic.Pointer[core.LinkLocals]
 	// packed is the same as rows carry it, which may have been shortened.
 	packed       atomic.Pointer[core.Reading]
 	evidenceNews chan struct{} // length 1

@@ -23,6 +23,9 @@ func (a *Agent) readEvidence(ctx context.Context) error {
 			s.Traces, s.Throughput = a.engine.Traces(), a.measured.Load()
 			a.gaps.set(a.log, mesh.GapEvidence, unreadable(a.evidence.Swap(s), s)...)
 			a.packed.Store(&core.Reading{Packed: evidence.Pack(s), At: time.Now(), Links: s.Links.Fingerprint()})
+			if !a.cfg.BindAdvertised { // else its peers probably listen on no other address either
+				a.onLink.Store(new(a.plan.Load().LinkLocals(a.linkLocals(), s)))
+			}
 			wake(a.evidenceNews)
 		}
 		a.readLimits(s)

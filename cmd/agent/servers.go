@@ -36,8 +36,16 @@ func (a *Agent) sharesNode(name string) bool {
 func (a *Agent) peers(paths []probe.PathStatus) (out []string) {
 	random := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
 	homes := core.ServerNodes(a.trustedServers())
-	for _, peer := range a.plan.Load().Relays(paths, homes, a.client.LastRelays(), random) {
+	for _, peer := range a.plan.Load().Relays(paths, homes, a.client.LastRelays(), a.linkLocals(), random) {
 		out = append(out, peer.String())
 	}
 	return out
+}
+
+// linkLocals returns the relays that need neither an address nor a route of this agent.
+func (a *Agent) linkLocals() core.LinkLocals {
+	if known := a.onLink.Load(); known != nil {
+		return *known
+	}
+	return nil
 }

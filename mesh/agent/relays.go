@@ -21,8 +21,9 @@ const perRank = 32
 // server's node, the only ones that reach it when the overlay is broken everywhere, then those on the host network.
 // Where no other node answers, a node's own pod may still be heard: its packets can take another route. Strangers come
 // after all others that answer: whoever has the gossip key can make up so many that no row would arrive.
+// Before those that do not answer come the link-local addresses.
 func (p *Plan) Relays(
-	paths []probe.PathStatus, homes []string, kept []netip.AddrPort, random *rand.Rand,
+	paths []probe.PathStatus, homes []string, kept []netip.AddrPort, local LinkLocals, random *rand.Rand,
 ) (out []netip.AddrPort) {
 	var drawn [ranks]sample
 	var always [ranks][]netip.AddrPort
@@ -37,6 +38,9 @@ func (p *Plan) Relays(
 		} else {
 			drawn[rank].offer(addr, random)
 		}
+	}
+	for peer, addr := range local {
+		always[linkLocalRank] = append(always[linkLocalRank], netip.AddrPortFrom(addr, peer.ProbePort))
 	}
 	for rank := range ranks {
 		list := append(drawn[rank].peers, always[rank]...)
@@ -61,8 +65,8 @@ func (s *sample) offer(peer netip.AddrPort, random *rand.Rand) {
 	}
 }
 
-// ranks is the number of places that relayRank gives.
-const ranks = 8
+// ranks is the number of places among relays. relayRank gives all but linkLocalRank.
+const ranks, linkLocalRank = 9, 6
 
 // relayRank is the place of a peer among those that may relay for an agent on node while servers run
 // on homes: 0 is asked first.
@@ -70,9 +74,9 @@ func relayRank(node string, homes []string, peer mesh.Key, path *probe.PathStatu
 	answers := path.Probes[probe.TCP].State == probe.OK && path.Probes[probe.UDP].State == probe.OK
 	switch {
 	case !answers && peer.Network == mesh.Host:
-		return 6
-	case !answers:
 		return 7
+	case !answers:
+		return 8
 	case path.Target.Stranger:
 		return 5
 	case peer.Network == mesh.Host && peer.Node == node:

@@ -37,7 +37,7 @@ func TestALargeMeshDrawsFewRelaysAndKeepsTheOneThatWorks(t *testing.T) {
 	works, departed := at(200, mesh.Pod), at(999, mesh.Host)
 	random, listed := rand.New(rand.NewPCG(1, 2)), map[netip.AddrPort]bool{}
 	for range 200 {
-		got := p.Relays(paths, []string{"node7"}, []netip.AddrPort{works, departed}, random)
+		got := p.Relays(paths, []string{"node7"}, []netip.AddrPort{works, departed}, nil, random)
 		if len(got) != 4+2*perRank || got[0] != at(1, mesh.Host) || !slices.Contains(got[1:3], at(7, mesh.Pod)) {
 			t.Fatalf("%d relays, first %v; want the own node, then the server's", len(got), got[:3])
 		}
@@ -57,6 +57,6 @@ func BenchmarkRelays5000(b *testing.B) {
 	p, paths := healthy(b, 5000)
 	random := rand.New(rand.NewPCG(1, 2))
 	for b.Loop() {
-		p.Relays(paths, []string{"node7"}, nil, random)
+		p.Relays(paths, []string{"node7"}, nil, nil, random)
 	}
 }

@@ -91,7 +91,9 @@ func (s *space) answerFor(cable string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.nl.LinkSetHardwareAddr(dev, cableMAC), s.sysctls(map[string]string{
+	// The link gets its IPv6 link-local address from the MAC address that it has when it comes up.
+	err = errors.Join(s.nl.LinkSetDown(dev), s.nl.LinkSetHardwareAddr(dev, cableMAC), s.nl.LinkSetUp(dev))
+	return errors.Join(err, s.sysctls(map[string]string{
 		"ipv4/conf/" + cable + "/proxy_arp":    "1",
 		"ipv4/conf/" + cable + "/rp_filter":    "1",
 		"ipv4/neigh/" + cable + "/proxy_delay": "0",

@@ -125,7 +125,7 @@ func (a *Agent) relays(paths []probe.PathStatus) (out []*Agent) {
 	if a.rows.relay != nil {
 		out = append(out, a.rows.relay)
 	}
-	for _, at := range a.plan.Relays(paths, nil, nil, a.cluster.random) {
+	for _, at := range a.plan.Relays(paths, nil, nil, nil, a.cluster.random) {
 		if peer := a.cluster.sites[at.Addr()].agent; peer != nil {
 			out = append(out, peer)
 		}
