@@ -28,7 +28,9 @@ func (p *PathStats) Suspects() (all []Suspect) {
 		}
 		for _, s := range append(found, p.inside(c, x, found)...) {
 			p.look(&s)
-			s.Lag = p.lagOf(&s)
+			if s.Lag = p.lagOf(&s); s.Scope == ScopeNode && c != ICMPOnly {
+				p.Nodes[s.Node].IsSuspect = true
+			}
 			all = append(all, s)
 		}
 	}

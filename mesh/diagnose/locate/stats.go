@@ -35,6 +35,8 @@ type PathStats struct {
 type Node struct {
 	Name, zone string
 	Agent      [mesh.Networks]int32
+	// IsSuspect is set by Suspects if paths of the node fail in more than ping.
+	IsSuspect bool
 	// local is the class of the paths inside the node: host to pod, and pod to host.
 	local [2]Class
 	heard [2]bool

@@ -29,6 +29,10 @@ func (s *Set) without(suspects []int) *Comparison {
 			return m == n || !locate.AreAlike(s.Links(n, mesh.Host), s.Links(m, mesh.Host))
 		})
 	})
+	isSuspect := func(n int) bool { return s.Stats.Nodes[n].IsSuspect }
+	if len(rest)-locate.Count(rest, isSuspect) > 1 { // another suspect may have the same fault
+		rest = slices.DeleteFunc(rest, isSuspect)
+	}
 	c.Healthy = locate.Spread(c.familiar(rest, suspects), locate.MaxCompared)
 	return c
 }
@@ -159,28 +163,22 @@ func (c *Comparison) InFamily(counter evidence.Counter) evidence.Counter {
 	return counter
 }
 
-// rates are how fast something grows at a node, and at most at healthy ones, or there while nothing was wrong.
+// rates returns how fast something grows at a node, and Highest.
 func (c *Comparison) rates(n int, of rate) (here, elsewhere float64) {
-	s := c.Host(n)
-	if s == nil {
-		return 0, 0
+	if s := c.Host(n); s != nil {
+		here = of(s)
+		elsewhere, _ = c.Highest(n, mesh.Host, of)
 	}
-	for _, m := range c.Healthy {
-		elsewhere = max(elsewhere, of(c.Host(m)))
-	}
-	if was := c.HostBaseline(n); was != nil {
-		elsewhere = max(elsewhere, of(was))
-	}
-	return of(s), elsewhere
+	return here, elsewhere
 }
 
-// UsualInPod returns the highest rate in the pods of healthy nodes and in a node's own pod while nothing was wrong.
-func (c *Comparison) UsualInPod(n int, of rate) (highest float64, isKnown bool) {
-	if was := c.BaselineOf(n, mesh.Pod); was != nil {
+// Highest returns the highest rate in a network of healthy nodes, and of node n while nothing was wrong.
+func (c *Comparison) Highest(n int, network mesh.Network, of rate) (highest float64, isKnown bool) {
+	if was := c.BaselineOf(n, network); was != nil {
 		highest, isKnown = of(was), true
 	}
 	for _, m := range c.Healthy {
-		if s, _ := c.Snapshot(m, mesh.Pod); s != nil {
+		if s, _ := c.Snapshot(m, network); s != nil {
 			highest, isKnown = max(highest, of(s)), true
 		}
 	}

@@ -306,7 +306,7 @@ func podDrops(in *Input) *Result {
 	rate := func(s *evidence.Snapshot) float64 { return undelivered.rate(s, in.Stats.Family == mesh.IPv6) }
 	for _, n := range in.suspects() {
 		s, _ := in.Snapshot(n, mesh.Pod)
-		if usual, isKnown := in.UsualInPod(n, rate); isKnown && in.hasReadSince(n, mesh.Pod) && !hasBlackhole(s) &&
+		if usual, isKnown := in.Highest(n, mesh.Pod, rate); isKnown && in.hasReadSince(n, mesh.Pod) && !hasBlackhole(s) &&
 			rate(s) >= max(walk.LeastDrops, 4*usual) {
 			expected := "at most " + nodestate.PerSecond(usual)
 			v := in.dropped(n, in.RateFact(n, vanishedFact+" in the pod", rate(s), expected))
