@@ -36,7 +36,7 @@ func (p *Plan) LinkLocals(known LinkLocals, s *evidence.Snapshot) LinkLocals {
 		m := &p.Roster.Agents[i]
 		if l := lookups[m.Primary()]; l != nil && p.mayRelayOnLink(m) && !out[m.Agent].IsValid() {
 			if nb := p.neighbourFor(m, l, s); nb != nil && nb.State.Good() && !nb.MAC.IsZero() {
-				out[m.Agent] = linkLocalOf(nb.MAC).WithZone(nb.Dev)
+				out[m.Agent] = nb.MAC.LinkLocal().WithZone(nb.Dev)
 			}
 		}
 	}
@@ -55,9 +55,4 @@ func (p *Plan) neighbourFor(m *mesh.Member, l *evidence.Lookup, s *evidence.Snap
 		return s.Neighbor(l.Via, l.Dev)
 	}
 	return s.Neighbor(l.Dst, l.Dev)
-}
-
-// linkLocalOf returns the address that Linux gives a link by default (RFC 4291, appendix A).
-func linkLocalOf(m evidence.MAC) netip.Addr {
-	return netip.AddrFrom16([16]byte{0: 0xfe, 1: 0x80, 8: m[0] ^ 2, m[1], m[2], 0xff, 0xfe, m[3], m[4], m[5]})
 }

@@ -319,3 +319,8 @@ func (s *Snapshot) Sysctl(name string) (int64, bool) {
 	v, ok := s.Sysctls[name]
 	return v, ok
 }
+
+// LinkLocal returns the IPv6 address that Linux gives a link that comes up with this address (RFC 4291, appendix A).
+func (m MAC) LinkLocal() netip.Addr {
+	return netip.AddrFrom16([16]byte{0: 0xfe, 1: 0x80, 8: m[0] ^ 2, m[1], m[2], 0xff, 0xfe, m[3], m[4], m[5]})
+}

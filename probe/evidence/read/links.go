@@ -241,7 +241,7 @@ func keepLinks(links map[int]*device) (kept []evidence.Link, cut int, err error)
 		}
 	}
 	for _, d := range all {
-		d.loose = balance >= 0 && d.Master == ""
+		d.loose = balance >= -1 && d.Master == "" // a single one may be a pod's own, which has lost its address
 	}
 	markFiltered(all)
 	slices.SortFunc(all, func(a, b *device) int {

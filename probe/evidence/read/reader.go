@@ -71,7 +71,7 @@ func (r *Reader) Trigger() {
 // asked before each reading; take gets each snapshot, which it may keep, or the error in its
 // place. Neither may be called concurrently with itself; both may block.
 func (r *Reader) Run(ctx context.Context, interest func() evidence.Interest, take func(*evidence.Snapshot, error)) {
-	pause := Every
+	pause := Spacing // the first reading has no growths, and knows no peers
 	for {
 		s, err := r.Read(ctx, interest())
 		if ctx.Err() != nil {

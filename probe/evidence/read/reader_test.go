@@ -51,8 +51,8 @@ func TestReaderReadsEvery30SecondsAndSoonWhenAsked(t *testing.T) {
 		if !done {
 			t.Error("Run goes on after its end")
 		}
-		// 0, 30, 60, 90; asked at 100, and again within the first 2 s; then the pauses grow back.
-		want := []time.Duration{0, 30, 60, 90, 100, 102, 104, 108, 116, 132, 162}
+		// The pauses grow to 30 s; asked at 100, and again within the first 2 s; then the pauses grow back.
+		want := []time.Duration{0, 2, 6, 14, 30, 60, 90, 100, 102, 104, 108, 116, 132, 162}
 		if len(*at) != len(want) {
 			t.Fatalf("readings at %v, want seconds %v", *at, want)
 		}
@@ -163,7 +163,7 @@ func TestErrorIsHandedOnAndReadingGoesOn(t *testing.T) {
 		r := NewReader(false)
 		broken := errors.New("no netlink")
 		r.read = func(context.Context, evidence.Interest) (*evidence.Snapshot, error) { return nil, broken }
-		ctx, cancel := context.WithTimeout(t.Context(), 65*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		var errs []error
 		r.Run(ctx, func() evidence.Interest { return evidence.Interest{} }, func(s *evidence.Snapshot, err error) {

@@ -91,7 +91,7 @@ var firewallRules = []Rule{
 		Detail: "{observed}", Remediation: restoreForward,
 	},
 	{
-		Cause: causes.UnderlayFiltered, Symptoms: AtPair, Eval: lostBetweenHosts, At: walk.Network,
+		Cause: causes.UnderlayFiltered, Symptoms: AtPair, Eval: lostBetweenNodes, At: walk.Network,
 		Title: "The network probably drops packets from {from} to {to}", Remediation: checkCandidates,
 		Detail: "{observed} Neither node counts a drop.", Possible: likely(networkFilter, networkFault),
 	},
@@ -240,6 +240,8 @@ func (in *Input) drop() (v *Result) {
 		}
 		if outbound {
 			v = cmp.Or(v, in.countedDrop(n, unsent, isIPv6, walk.Output))
+		} else if in.Shape == locate.ShapeAttach { // what arrives for its pods is sent on
+			v = cmp.Or(v, in.countedDrop(n, unsent, isIPv6, walk.Forward))
 		}
 	}
 	return v
@@ -274,21 +276,28 @@ func countedAt(layers ...walk.Layer) func(*Input) *Result {
 	}
 }
 
-// lostBetweenHosts holds where one direction between two hosts is lost, and their counters have had time to show a drop
-// and show none.
-func lostBetweenHosts(in *Input) *Result {
-	const enough = 5 * time.Second
-	if in.Kind != causes.OneWay || in.Unanswered || in.broken != nil || !isUnencrypted(in) {
+// lostBetweenNodes holds where one direction between two nodes is lost outside any tunnel, and the counters on its way
+// have had time to show a drop and show none.
+func lostBetweenNodes(in *Input) *Result {
+	networks := []mesh.Network{mesh.Host}
+	if in.Kind != causes.OneWay && isOneWay(in) && podsFail(in) && in.tunnel == "" && in.isThrough() {
+		networks = append(networks, mesh.Pod)
+	} else if in.Kind != causes.OneWay || in.Unanswered || in.broken != nil || !isUnencrypted(in) {
 		return nil
 	}
-	for _, n := range in.suspects() {
-		s, at := in.Snapshot(n, mesh.Host)
-		if !in.isFresh(n) || at.Sub(in.began) < enough || s.BalancesByIPVS() || !s.HasRead("counters") ||
-			float64(s.Vanished()+s.Vanished6()+s.Unsent()+s.Unsent6()) >= s.Interval.Seconds() {
+	for _, network := range networks {
+		if !in.countsNoDrop(in.A, network) || !in.countsNoDrop(in.B, network) {
 			return nil
 		}
 	}
 	return in.remaining()
+}
+
+func (in *Input) countsNoDrop(n int, network mesh.Network) bool {
+	const enough = 5 * time.Second
+	s, at := in.Snapshot(n, network)
+	return in.hasReadSince(n, network) && at.Sub(in.began) >= enough && !s.BalancesByIPVS() && s.HasRead("counters") &&
+		float64(s.Vanished()+s.Vanished6()+s.Unsent()+s.Unsent6()) < s.Interval.Seconds()
 }
 
 // countsEgress reports whether the suspect's kernel would count what a policy keeps its pods from sending.
@@ -531,22 +540,34 @@ func (in *Input) portDrop(n int, l *evidence.Link) (v *Result) {
 	return v
 }
 
-// tunnelPortRemains holds where all look-ups succeed and nothing comes out of the tunnel of a node, or of all nodes. If
-// only what a node sends is lost, a wrong checksum is as likely.
+// tunnelPortRemains holds where all look-ups succeed and nothing comes out of the tunnel of a node, or of all nodes, or
+// nothing that a node sends by it arrives.
 func tunnelPortRemains(in *Input) *Result {
 	nodes := in.receivers()
-	isInbound := in.Lost == locate.InOnly || in.Lost == locate.BothWays
+	isInbound := !isNode(in) || in.Lost == locate.InOnly || in.Lost == locate.BothWays
+	isLost := isInbound && len(nodes) > 0 && in.comeIn(nodes...) == packetsDoNot || in.sendsInVain()
 	reachHosts := in.Cells.At(ph, locate.Out) < locate.Mixed // which no tunnel leads to
-	if isNode(in) && !(isInbound && reachHosts && in.isFresh(in.Node) && len(in.Healthy) > 1) {
+	if isNode(in) && !(reachHosts && in.isFresh(in.Node) && len(in.Healthy) > 1) {
 		return nil
 	}
-	if in.Kind != causes.OverlayBroken || len(nodes) == 0 || in.comeIn(nodes...) != packetsDoNot || !in.isThrough() {
+	if in.Kind != causes.OverlayBroken || !isLost || !in.isThrough() {
 		return nil
 	}
 	if l := in.lossyTunnel(nodes[0]); l != nil {
 		return withPort(in.remaining(), l)
 	}
 	return nil
+}
+
+// sendsInVain reports whether the lost packets of a node and of its pods go into its tunnel, by a count that began
+// after the fault.
+func (in *Input) sendsInVain() bool {
+	s, at := in.Snapshot(in.Node, mesh.Host)
+	if s == nil || in.Lost != locate.OutOnly || in.Cells.At(hp, locate.Out) != locate.Broken {
+		return false
+	}
+	l := s.Carried(in.tunnel)
+	return at.Sub(in.began) >= l.Over && l.Out > 0 && 2*l.Out >= l.In
 }
 
 // arrivals says whether packets come out of the tunnels of nodes.

@@ -85,7 +85,7 @@ var linkRules = []Rule{
 		Check:       "ip link show {device}; ip route",
 	},
 	{
-		Cause: causes.NeighborWrong, Symptoms: atDead, Eval: macChanged,
+		Cause: causes.NeighborWrong, Symptoms: atDead, Eval: firstOf(macChanged, when(isNode, formerMAC)),
 		Title: "Neighbours still use a former MAC address of {holder}", Detail: settingDetail,
 		Remediation: "Find what changed it, such as a bond failover or udev. Learned entries follow within a minute, " +
 			"or at once after arping -U -I {device} ADDRESS. Permanent ones must be rewritten.",
@@ -331,6 +331,18 @@ func macChanged(in *Input) *Result {
 	if v != nil && in.symptom()&atNodeItself != 0 {
 		v.Kind = causes.NodeUnreachable
 	}
+	return v
+}
+
+// formerMAC needs no baseline: peers still use the MAC address from which the suspect's link-local address was made.
+func formerMAC(in *Input) *Result {
+	v, mac, _ := in.misresolved(mesh.Host)
+	if v == nil || in.Holder(in.Node, mac.LinkLocal()) == nil {
+		return nil
+	}
+	a := &v.Args
+	a.Holder, a.Setting, a.Reference = in.Name(in.Node), "link address of "+a.Device, "for its neighbours"
+	a.Got, a.Want, v.Kind, v.At = a.Want, a.Got, causes.NodeUnreachable, walk.Uplink
 	return v
 }
 

@@ -115,9 +115,9 @@ var unresolvedRules = []Rule{
 	},
 	{
 		Cause: causes.NeighborUnresolved, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink | AtForwarding,
-		Eval: podUnresolvedInFamily, At: atPodFilters,
+		Eval: podUnresolvedAndHeard, At: atPodFilters,
 		Title:       "ARP fails between {node} and its pod",
-		Detail:      podUnanswered + " {got} passes on the same link.",
+		Detail:      podUnanswered + " Its agent still reports.",
 		Possible:    []message.Possible{{Text: "a filter on {what}", At: atPodFilters, Check: "nft list ruleset"}},
 		Remediation: "Check that NetworkPolicies and firewall rules on the node and in the pod let {what} pass.",
 		Check:       "ip neigh show dev {device}; iptables -S INPUT",
@@ -267,21 +267,12 @@ func podUnresolved(in *Input) *Result {
 	return v
 }
 
-// podUnresolvedInFamily is podUnresolved where the link works in the other address family.
-func podUnresolvedInFamily(in *Input) *Result {
-	v, agents := podUnresolved(in), in.Stats.Nodes[in.Node].Agent
-	if v == nil {
+// podUnresolvedAndHeard is podUnresolved where the pod's agent still reports, so that its link works.
+func podUnresolvedAndHeard(in *Input) *Result {
+	v := podUnresolved(in)
+	if v == nil || !in.hasReadSince(in.Node, mesh.Pod) {
 		return nil
 	}
-	other, name, protocol := mesh.IPv4, "IPv4", "ICMPv6"
-	if in.Stats.Family == mesh.IPv4 {
-		other, name, protocol = mesh.IPv6, "IPv6", "ARP"
-	}
-	path, ok := in.Stats.View.PathBetween(int(agents[mesh.Host]), int(agents[mesh.Pod]), other)
-	if !ok || path.Probes[probe.UDP].State != probe.OK {
-		return nil
-	}
-	v.Proof, v.Args.Got, v.Args.What = causes.Shown, name, protocol
-	v.Facts = append(v.Facts, in.ProbeFact(in.Node, name+" path to its own pod", "ok", "ok"))
+	v.Proof, v.Args.What = causes.Shown, choose(in.Stats.Family == mesh.IPv4, "ARP", "ICMPv6")
 	return v
 }
