@@ -324,3 +324,14 @@ func (s *Snapshot) Sysctl(name string) (int64, bool) {
 func (m MAC) LinkLocal() netip.Addr {
 	return netip.AddrFrom16([16]byte{0: 0xfe, 1: 0x80, 8: m[0] ^ 2, m[1], m[2], 0xff, 0xfe, m[3], m[4], m[5]})
 }
+
+// FirstMAC returns the MAC address of which the link's link-local address was made; zero if it has no such address.
+func (l *Link) FirstMAC() MAC {
+	for _, p := range l.Addrs {
+		b := p.Addr().As16()
+		if m := (MAC{b[8] ^ 2, b[9], b[10], b[13], b[14], b[15]}); m.LinkLocal() == p.Addr() {
+			return m
+		}
+	}
+	return MAC{}
+}

@@ -53,6 +53,9 @@ func (p *PathStats) locate(c Class, x *excuse) (found []Suspect) {
 	}
 	before := len(found)
 	for chosen := p.worst(c, x); len(chosen) > 0; chosen = p.worst(c, x) {
+		if !p.View.IsSampled() {
+			chosen[0].takeFrom(found[before:])
+		}
 		found = append(found, chosen...)
 		p.count(c, x)
 	}
@@ -62,6 +65,20 @@ func (p *PathStats) locate(c Class, x *excuse) (found []Suspect) {
 		}
 	}
 	return append(found, p.pairs(c, x)...)
+}
+
+// takeFrom removes a node's broken paths from the cells of earlier suspects, where they are the exception. In a small
+// mesh one bad peer would change their shape.
+func (s *Suspect) takeFrom(earlier []Suspect) {
+	for i := range earlier {
+		for k := range mesh.PathKind(mesh.PathKinds) {
+			for w := range Way(Ways) {
+				if c := &earlier[i].Cells; c.At(k, w) == Mixed && s.Cells.At(k, Out+In-w) == Broken {
+					c.Bad[k][w], c.Known[k][w] = c.Bad[k][w]-1, c.Known[k][w]-1
+				}
+			}
+		}
+	}
 }
 
 // everywhere looks for kinds of path that fail all over the cluster.

@@ -70,6 +70,8 @@ func (f *follower) mannerOfRoute(e *End, w *way) string {
 		text += " of " + e.Host.Link(w.dev).Covering(f.destination()).Masked().String()
 	}
 	switch {
+	case !isDefault && !f.ToPod && w.via.IsValid() && f.isNear(e):
+		return text + ", by a gateway"
 	case !isDefault:
 		return text
 	case f.isNear(e):

@@ -74,6 +74,9 @@ func (p *Path) arrivesBy() (dev string, isSure bool) {
 		}
 		return "", false
 	}
+	if l := p.otherCard(cmp.Or(out.via, p.destination())); l != nil {
+		return l.Name, true
+	}
 	if l := s.Holder(out.via); l != nil && out.via.IsValid() {
 		return l.Name, true
 	}
@@ -87,6 +90,20 @@ func (p *Path) arrivesBy() (dev string, isSure bool) {
 		return back.Dev, false // the packet may come by another one
 	}
 	return "", false
+}
+
+// otherCard returns the link of the destination's node that has answered ARP in place of the one with an address (ARP
+// flux), or nil.
+func (p *Path) otherCard(next netip.Addr) *evidence.Link {
+	s, nb := p.To.Host, cmp.Or(p.From.Host, &evidence.Snapshot{}).Neighbor(next, "")
+	if own := s.Holder(next); own == nil || !nb.HasAnswered() || own.MAC == nb.MAC {
+		return nil
+	}
+	hasAnswered := func(l evidence.Link) bool { return l.MAC == nb.MAC && l.IsNumbered() }
+	if at := slices.IndexFunc(s.Links, hasAnswered); at >= 0 {
+		return &s.Links[at]
+	}
+	return nil
 }
 
 // Tunnel returns the tunnel of the destination's node that the packet comes out of, or nil.

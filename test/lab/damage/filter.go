@@ -18,6 +18,9 @@ type match struct {
 	hitsTunnel, hitsNDP bool
 }
 
+// selfDoubt is the effect of a filter that also drops the UDP packets that an agent sends to itself.
+const selfDoubt = "self_doubt"
+
 // matches returns those that make sense in the lab.
 func (g *generator) matches() []match {
 	ip := g.family("ip", "ip6")
@@ -27,7 +30,7 @@ func (g *generator) matches() []match {
 	}
 	list := []match{
 		{nft: "meta l4proto udp", iptables: "-p udp", causes: []string{"udp_filtered"},
-			effects: []string{"dns_udp_blocked", "agent_port_blocked"}, hitsTunnel: true},
+			effects: []string{"dns_udp_blocked", "agent_port_blocked", selfDoubt}, hitsTunnel: true},
 		{nft: "tcp flags & (syn | ack) == syn", iptables: "-p tcp --syn", causes: []string{"tcp_filtered"},
 			effects: []string{"dns_tcp_blocked", "agent_port_blocked"}},
 		{nft: g.family("icmp", "icmpv6") + " type echo-request", causes: []string{"icmp_filtered"},
@@ -39,7 +42,7 @@ func (g *generator) matches() []match {
 		{nft: "udp dport 53", iptables: "-p udp --dport 53", causes: []string{"dns_udp_blocked"}},
 		{nft: "meta length > 1000", iptables: "-m length --length 1001:65535", hitsTunnel: true},
 		{nft: "ct state new", iptables: "-m conntrack --ctstate NEW", needsConntrack: true, hitsTunnel: true,
-			effects: []string{"dns_udp_blocked", "dns_tcp_blocked", "agent_port_blocked"}},
+			effects: []string{"dns_udp_blocked", "dns_tcp_blocked", "agent_port_blocked", selfDoubt}},
 		address("saddr", "-s", g.nodeAddr(g.peer)), address("daddr", "-d", g.nodeAddr(g.peer)),
 		address("saddr", "-s", g.podAddr(g.peer)), address("daddr", "-d", g.podAddr(g.node)),
 	}

@@ -70,7 +70,7 @@ var table = []rule{
 		Remediation: "Check the server's load, [[its Service||its firewall]] and the agents' keys.", Check: checkServer,
 	},
 	{
-		Cause: causes.SelfDoubt, Kind: causes.AgentUnhealthy, Symptoms: doubting, Eval: loopbackFails, For: doubtingFor,
+		Cause: causes.SelfDoubt, Kind: causes.AgentUnhealthy, Symptoms: doubting, Eval: loopbackFails, For: silentFor,
 		Title: doubtTitle, Detail: doubtDetail + " Its UDP packets to itself do not come back.",
 		Remediation: "Check that lo is up there, and what filters UDP.", Check: "on {node}: ip link show lo",
 	},

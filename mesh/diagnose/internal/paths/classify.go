@@ -365,17 +365,38 @@ func isIntoHosts(in *Input) bool {
 	return hosts && !pods && in.Cells.Broken(locate.In) != 0
 }
 
-// connectsToServices reports whether only connections from a node fail, while it connects to the ports of services.
-func connectsToServices(in *Input) bool {
-	if !isNode(in) || in.Cells.Touched(locate.In) != 0 || !touches(&in.Cells, hh) {
+// otherPorts returns the states of the probes of services that an agent of the suspect node makes over the protocol
+// and address family that fail.
+func (in *Input) otherPorts(from mesh.Network) (states []probe.State) {
+	if !isNode(in) || !in.reportsSince(in.Stats.Nodes[in.Node].Agent[from]) {
+		return nil
+	}
+	row, _ := in.Stats.View.RowOf(int(in.Stats.Nodes[in.Node].Agent[from]))
+	kinds := []string{probe.ServiceTCP, probe.ServiceDNSTCP}
+	if in.Class == locate.Unreachable {
+		kinds = []string{probe.ServiceDNSUDP}
+	}
+	for _, s := range row.Services {
+		to, err := netip.ParseAddrPort(s.Address)
+		if err == nil && slices.Contains(kinds, s.Kind) && to.Addr().Is4() == (in.Stats.Family == mesh.IPv4) {
+			states = append(states, s.State)
+		}
+	}
+	return states
+}
+
+// reachesOtherPorts reports whether an agent whose own probes fail reaches all services over the same protocol.
+func reachesOtherPorts(in *Input) bool {
+	from := podNet
+	if in.Cells.At(hh, locate.Out) >= locate.Mixed {
+		from = hostNet
+	} else if in.Cells.At(ph, locate.Out) < locate.Mixed {
 		return false
 	}
-	row, _ := in.Stats.View.RowOf(int(in.Stats.Nodes[in.Node].Agent[hostNet]))
-	byTCP := slices.DeleteFunc(slices.Clone(row.Services), func(s probe.Service) bool {
-		return s.Kind != probe.ServiceTCP && s.Kind != probe.ServiceDNSTCP
-	})
-	return len(byTCP) > 0 && !slices.ContainsFunc(byTCP, func(s probe.Service) bool { return s.State != probe.OK })
+	return slices.Equal(slices.Compact(in.otherPorts(from)), []probe.State{probe.OK})
 }
+
+func losesOtherPorts(in *Input) bool { return slices.Contains(in.otherPorts(hostNet), probe.Failing) }
 
 // losesNodePort reports whether another node lost the suspect's NodePort at about the time when the fault began.
 func losesNodePort(in *Input) bool {

@@ -71,6 +71,11 @@ var firewallRules = []Rule{
 		Remediation: "Set it to 0 if you rely on ping.", Check: "sysctl {what}",
 	},
 	{Cause: causes.ICMPFiltered, Kind: causes.ProtocolBlocked, Symptoms: AtPing, Eval: echoFiltered, At: anyFilter},
+	{
+		Cause: causes.HostFirewallReject, Symptoms: atCounted | AtConnections, Eval: countedRejects, Check: checkInput,
+		Title: "The host firewall of {node} rejects {some}inbound packets", Detail: "{observed}",
+		Remediation: hostRejects.Remediation,
+	},
 	{Symptoms: atDead | AtConnections, Eval: patternFilterDrops},
 	{
 		Cause: causes.PolicyOrFilter, Symptoms: atPods | AtPair | AtQuality | AtSize, Eval: podDrops, At: walk.Pod,
@@ -182,7 +187,9 @@ func (c dropCounter) rate(s *evidence.Snapshot, isIPv6 bool) float64 {
 func (in *Input) countedDrop(n int, c dropCounter, isIPv6 bool, at walk.Layer) *Result {
 	least := 1.0
 	if in.Scope == locate.ScopePair {
-		least = 0.5
+		if least = 0.5; in.Stats.Nodes[n].IsSuspect { // it may count the packets of its own fault
+			return nil
+		}
 		// A filter would count the probes of each dead path, and not just the stale packets of broken connections.
 		if in.Class == locate.Unreachable {
 			least = max(least, least*float64(in.Weight)/in.Stats.View.Turn().Seconds())
@@ -240,7 +247,7 @@ func (in *Input) drop() (v *Result) {
 		}
 		if outbound {
 			v = cmp.Or(v, in.countedDrop(n, unsent, isIPv6, walk.Output))
-		} else if in.Shape == locate.ShapeAttach { // what arrives for its pods is sent on
+		} else if touches(&in.Cells, pp) && in.Network == "pod" { // what arrives for its pods is sent on
 			v = cmp.Or(v, in.countedDrop(n, unsent, isIPv6, walk.Forward))
 		}
 	}
@@ -274,6 +281,16 @@ func countedAt(layers ...walk.Layer) func(*Input) *Result {
 		}
 		return in.filter()
 	}
+}
+
+// countedRejects looks for a node that counts undelivered packets, and sends ICMP errors unlike healthy ones.
+func countedRejects(in *Input) *Result {
+	v, errors := countedAt(walk.Input)(in), nodestate.Growth(in.unreachables())
+	if v == nil || !in.IsOutlier(v.Culprit, walk.LeastDrops, errors) {
+		return nil
+	}
+	v.Facts = append(v.Facts, in.GrowthFact(v.Culprit, in.unreachables().String(), errors))
+	return v
 }
 
 // lostBetweenNodes holds where one direction between two nodes is lost outside any tunnel, and the counters on its way

@@ -85,7 +85,7 @@ var linkRules = []Rule{
 		Check:       "ip link show {device}; ip route",
 	},
 	{
-		Cause: causes.NeighborWrong, Symptoms: atDead, Eval: firstOf(macChanged, when(isNode, formerMAC)),
+		Cause: causes.NeighborWrong, Symptoms: atDead, Eval: macChanged,
 		Title: "Neighbours still use a former MAC address of {holder}", Detail: settingDetail,
 		Remediation: "Find what changed it, such as a bond failover or udev. Learned entries follow within a minute, " +
 			"or at once after arping -U -I {device} ADDRESS. Permanent ones must be rewritten.",
@@ -178,9 +178,6 @@ var (
 		return "master of " + dev, choose(isTaken, l.Master, "none")
 	}}
 	linkMTU = ofLink("MTU of %s", allPeers, func(l *evidence.Link) (int, bool) { return l.MTU, true })
-	linkMAC = ofLink("link address of %s", past, func(l *evidence.Link) (evidence.MAC, bool) {
-		return l.MAC, !l.MAC.IsZero() && l.Master == "" // packets are not addressed to a port
-	})
 
 	arpFlag = setting[string]{read: func(_ *Input, s *evidence.Snapshot, dev string) (string, string) {
 		l := s.Link(dev)
@@ -315,35 +312,45 @@ func requestsUnanswered(in *Input) *Result {
 
 // macChanged looks for a device whose former MAC address is in more neighbour entries than its present one.
 func macChanged(in *Input) *Result {
-	v := linkMAC.differs(onPath&^onTunnel, func(in *Input, got, want evidence.MAC) bool {
-		entries := map[evidence.MAC]int{}
-		for _, n := range append(in.suspects(), in.Healthy...) {
-			for network := range mesh.Network(mesh.Networks) {
-				if s, _ := in.Snapshot(n, network); s != nil {
-					for _, nb := range s.Neighbors {
-						entries[nb.MAC]++
-					}
-				}
+	return in.onMost(func(n int) *Result {
+		for _, d := range in.devices(n, onPath&^onTunnel) {
+			l := in.Links(n, d.network()).Named(d.name)
+			if l == nil || l.Master != "" || !in.hasReadSince(n, d.network()) { // packets are not addressed to a port
+				continue
 			}
+			was := in.formerMAC(d, l)
+			if was.IsZero() || was == l.MAC || in.entriesOf(was) <= in.entriesOf(l.MAC) {
+				continue
+			}
+			v := in.inNamespace(n, d.network(), "link address of "+d.name, l.MAC.String(), was.String())
+			if v.At, v.Args.Device, v.Args.Reference = d.layer(), d.name, "formerly"; in.symptom()&atNodeItself != 0 {
+				v.Kind = causes.NodeUnreachable
+			}
+			return v
 		}
-		return entries[want] > entries[got]
-	})(in)
-	if v != nil && in.symptom()&atNodeItself != 0 {
-		v.Kind = causes.NodeUnreachable
-	}
-	return v
+		return nil
+	})
 }
 
-// formerMAC needs no baseline: peers still use the MAC address from which the suspect's link-local address was made.
-func formerMAC(in *Input) *Result {
-	v, mac, _ := in.misresolved(mesh.Host)
-	if v == nil || in.Holder(in.Node, mac.LinkLocal()) == nil {
-		return nil
+// formerMAC returns the MAC address of a link in the baseline, or else when it came up; zero if that is unknown.
+func (in *Input) formerMAC(d device, l *evidence.Link) evidence.MAC {
+	if was := in.BaselineOf(d.node, d.network()); was != nil && was.Link(d.name) != nil {
+		return was.Link(d.name).MAC
 	}
-	a := &v.Args
-	a.Holder, a.Setting, a.Reference = in.Name(in.Node), "link address of "+a.Device, "for its neighbours"
-	a.Got, a.Want, v.Kind, v.At = a.Want, a.Got, causes.NodeUnreachable, walk.Uplink
-	return v
+	return l.FirstMAC()
+}
+
+// entriesOf counts the neighbour entries of the address family with a MAC address.
+func (in *Input) entriesOf(mac evidence.MAC) (count int) {
+	has := func(nb evidence.Neighbor) bool { return nb.MAC == mac && nb.IP.Is4() == (in.Stats.Family == mesh.IPv4) }
+	for _, n := range append(in.suspects(), in.Healthy...) {
+		for network := range mesh.Network(mesh.Networks) {
+			if s, _ := in.Snapshot(n, network); s != nil {
+				count += locate.Count(s.Neighbors, has)
+			}
+		}
+	}
+	return count
 }
 
 func podCardDown(in *Input) *Result {

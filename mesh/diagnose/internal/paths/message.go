@@ -148,7 +148,7 @@ var arguments = map[string]func(*Diagnosis) string{
 
 var classShares = map[locate.Class]string{locate.Lossy: "some ", locate.MTU: "large "}
 
-func choose(condition bool, yes, no string) string {
+func choose[T ~string](condition bool, yes, no T) T {
 	if condition {
 		return yes
 	}

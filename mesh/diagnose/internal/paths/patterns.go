@@ -33,7 +33,8 @@ var patterns = []Rule{
 	pattern(AtNodeCut, nodeAlone, isAlone),
 	proven(causes.Answered, atAgent, agentStopped, isAgentSilent, isRefusedIn),
 	proven(causes.Answered, atAgent, agentHung, isAgentSilent, isHung),
-	pattern(atHost|AtPodIngress|AtPodEgress, agentPortBlocked, isUDPOnly),
+	pattern(atHost|AtPodIngress|AtPodEgress, agentPortBlocked, isUDPOnly, not(losesOtherPorts)),
+	pattern(atNodes, agentPortBlocked, isUDPOnly, reachesOtherPorts),
 	pattern(atDead&^AtCluster, udpFiltered, isUDPOnly),
 	pattern(atHost, as(causes.PortBlocked, repliesLost), isUnanswered),
 	pattern(AtPair, as(causes.OneWay, repliesLost), isUnanswered),
@@ -91,7 +92,7 @@ var patterns = []Rule{
 	pattern(AtConnections, because(causes.PolicyOrFilter, podIngressBlocked), isIntoPods),
 	pattern(AtConnections, twoPortsFiltered, isNode, isIntoHosts, losesNodePort),
 	pattern(AtConnections, agentPortBlocked, isIntoHosts),
-	pattern(AtConnections, agentPortBlocked, connectsToServices),
+	pattern(AtConnections, agentPortBlocked, reachesOtherPorts),
 	pattern(AtConnections, tcpFiltered),
 
 	// Some packets pass.

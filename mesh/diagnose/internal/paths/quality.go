@@ -14,10 +14,11 @@ import (
 var qualityRules = []Rule{
 	{
 		Cause: causes.QueueDrops, Kind: causes.PartialLoss,
-		Symptoms: AtQuality | AtConnections | AtSize | atNodes | atPods | AtPair, Eval: queueDrops, Intermittent: true,
-		Title:       "The queue of {device} drops packets on {holder}",
-		Detail:      "Its qdisc {got} drops {what}, unlike on other nodes.",
-		Remediation: "Find what sends so much, or what limits the rate.", Check: checkQueue,
+		Symptoms: AtQuality | AtConnections | AtSize | atNodes | atPods | atHost | AtPair, Eval: queueDrops,
+		Intermittent: true,
+		Title:        "The queue of {device} drops packets on {holder}",
+		Detail:       "Its qdisc {got} drops {what}, unlike on other nodes.",
+		Remediation:  "Find what sends so much, or what limits the rate.", Check: checkQueue,
 	},
 	{
 		Cause: causes.QueueShaped, Symptoms: AtQuality, Eval: queueShaped, Intermittent: true,

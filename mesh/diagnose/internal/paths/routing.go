@@ -66,6 +66,11 @@ var changedRouteRules = []Rule{
 		Check:       checkRoutes,
 	},
 	{
+		Cause: causes.RouteBlackholed, Symptoms: atDead, Eval: routeChanged(causes.RouteBlackholed),
+		Title: "A route on {holder} discards packets", Detail: changedRoute,
+		Remediation: "Find what wrote it, and remove it.", Check: checkRoutes,
+	},
+	{
 		Cause: causes.RouteWrong, Symptoms: atDead, Eval: routeChanged(causes.RouteWrong),
 		Title: "A route on {holder} has changed", Detail: changedRoute,
 		Remediation: "Find what wrote that route.", Check: checkRoutes,
@@ -409,7 +414,7 @@ func (l *lookup) routeChange(was nodestate.Decision) causes.Cause {
 	case slices.Contains(l.was.Routes, *r), r.Dst.Bits() < was.Route.Dst.Bits():
 		return causes.RouteMissing
 	}
-	return causes.RouteWrong
+	return choose(l.now.Discards(), causes.RouteBlackholed, causes.RouteWrong)
 }
 
 // addressNotLocal looks for an address on the path that a link has and the kernel does not deliver to itself.
