@@ -60,7 +60,12 @@ func (a *Agent) interest() evidence.Interest {
 			}
 		}
 	}
-	var good []netip.Addr
+	var dns, good []netip.Addr
+	for _, s := range a.watch.Snapshot() { // the route to a DNS pod shows on which node it runs
+		if to, err := netip.ParseAddrPort(s.Address); err == nil && s.Kind == probe.ServiceDNSUDP {
+			dns = append(dns, to.Addr())
+		}
+	}
 	for _, s := range a.engine.Snapshot(nil) {
 		addr := s.Target.Addr.Addr()
 		switch {
@@ -71,7 +76,7 @@ func (a *Agent) interest() evidence.Interest {
 			good = append(good, addr)
 		}
 	}
-	out.Peers = append(out.Peers, good...)
+	out.Peers = slices.Concat(out.Peers, dns, good)
 	if self := a.gossip.Self(); a.candidate.Load() != nil && !self.IPv6.IsValid() { // for carriesPods
 		for _, pod := range randomPeers(ipv6Peers(p.Roster, self, mesh.Pod, true)) {
 			out.Peers = append(out.Peers, pod.IPv6)

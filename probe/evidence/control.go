@@ -39,7 +39,7 @@ func (c Control) String() string {
 
 // Control returns that of a link, or nil if it is unknown. Agents of earlier releases send none.
 func (s *Snapshot) Control(dev string) *Control {
-	for i := range s.Controls {
+	for i := range s.orEmpty().Controls {
 		if s.Controls[i].Dev == dev {
 			return &s.Controls[i]
 		}

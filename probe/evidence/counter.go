@@ -114,7 +114,7 @@ func (s *Snapshot) Growth(c Counter) uint64 { return s.Counters[c].Growth }
 
 // Rate returns the growth of a counter per second; 0 in the first reading.
 func (s *Snapshot) Rate(c Counter) float64 {
-	if s.Interval <= 0 {
+	if s.orEmpty().Interval <= 0 {
 		return 0
 	}
 	return float64(s.Counters[c].Growth) / s.Interval.Seconds()

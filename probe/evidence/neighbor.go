@@ -98,7 +98,7 @@ func (s *Snapshot) IsRouter(nb *Neighbor) bool {
 
 // Neighbor returns the entry of an address on a link ("" for any link), or nil.
 func (s *Snapshot) Neighbor(ip netip.Addr, dev string) *Neighbor {
-	for i := range s.Neighbors {
+	for i := range s.orEmpty().Neighbors {
 		if n := &s.Neighbors[i]; n.IP == ip && (dev == "" || n.Dev == dev) {
 			return n
 		}
@@ -141,7 +141,7 @@ const MaxSessions = 256
 
 // Listens reports whether somebody listens at a port, on any address.
 func (s *Snapshot) Listens(proto string, port uint16) bool {
-	for _, l := range s.Listeners {
+	for _, l := range s.orEmpty().Listeners {
 		if l.Proto == proto && l.Port == port {
 			return true
 		}

@@ -127,7 +127,7 @@ func (a *Answer) String() string {
 // Answer returns what the node says to a question, or nil when it was not asked or asking failed. An Incoming of ""
 // finds the answer whatever interface was found.
 func (s *Snapshot) Answer(q Question) *Answer {
-	for i := range s.Answers {
+	for i := range s.orEmpty().Answers {
 		a := &s.Answers[i]
 		if a.Destination == q.Destination && a.Source == q.Source && (q.Incoming == "" || a.Incoming == q.Incoming) {
 			if !s.isReliable(a) {

@@ -228,7 +228,7 @@ func (l Lookup) String() string {
 // Lookup returns the kernel's answer for a destination and a source (the zero Addr: the kernel's
 // choice), or nil when it was not asked or asking failed.
 func (s *Snapshot) Lookup(dst, src netip.Addr) *Lookup {
-	for i := range s.Lookups {
+	for i := range s.orEmpty().Lookups {
 		l := &s.Lookups[i]
 		if l.Dst != dst || l.Src != src {
 			continue
@@ -243,7 +243,9 @@ func (s *Snapshot) Lookup(dst, src netip.Addr) *Lookup {
 }
 
 // RouteTo is Routes.To.
-func (s *Snapshot) RouteTo(addr netip.Addr, table uint32) *Route { return s.Routes.To(addr, table) }
+func (s *Snapshot) RouteTo(addr netip.Addr, table uint32) *Route {
+	return s.orEmpty().Routes.To(addr, table)
+}
 
 // IsBest reports whether a result of RouteTo can be taken for the route that decides. A default route cannot if some
 // routes were not read.

@@ -271,10 +271,10 @@ func (list Links) Fingerprint() uint64 {
 }
 
 // Link is Links.Named.
-func (s *Snapshot) Link(name string) *Link { return s.Links.Named(name) }
+func (s *Snapshot) Link(name string) *Link { return s.orEmpty().Links.Named(name) }
 
 // Holder is Links.Holder.
-func (s *Snapshot) Holder(addr netip.Addr) *Link { return s.Links.Holder(addr) }
+func (s *Snapshot) Holder(addr netip.Addr) *Link { return s.orEmpty().Links.Holder(addr) }
 
 // Covering returns the address of the link whose network another address is in; the zero Prefix for none, and for a nil
 // link.
@@ -291,7 +291,7 @@ func (l *Link) Covering(addr netip.Addr) netip.Prefix {
 
 // Carried returns what a device carried in the shortest time that is known before the reading.
 func (s *Snapshot) Carried(dev string) Carried {
-	for _, c := range s.Lately {
+	for _, c := range s.orEmpty().Lately {
 		if c.Dev == dev {
 			return c
 		}
@@ -311,12 +311,12 @@ func (s *Snapshot) HasMAC(mac MAC) bool {
 
 // HasRead reports whether a part was read, and whole: only then does it mean anything that something is not in it.
 func (s *Snapshot) HasRead(part string) bool {
-	return !slices.ContainsFunc(s.Missing, func(m Missing) bool { return m.Part == part })
+	return s != nil && !slices.ContainsFunc(s.Missing, func(m Missing) bool { return m.Part == part })
 }
 
 // Sysctl returns a setting, and whether it could be read.
 func (s *Snapshot) Sysctl(name string) (int64, bool) {
-	v, ok := s.Sysctls[name]
+	v, ok := s.orEmpty().Sysctls[name]
 	return v, ok
 }
 
@@ -334,4 +334,13 @@ func (l *Link) FirstMAC() MAC {
 		}
 	}
 	return MAC{}
+}
+
+// orEmpty lets the methods that look something up find nothing in a nil snapshot, which is what an agent without
+// evidence has.
+func (s *Snapshot) orEmpty() *Snapshot {
+	if s == nil {
+		return &Snapshot{}
+	}
+	return s
 }

@@ -36,11 +36,8 @@ func (f *follower) admission(dev string, isSure bool) {
 	isRefused := a != nil && a.Errno == evidence.ErrnoReversePath
 	switch {
 	case isRefused && isSure:
-		f.broken(
-			Arrival, e, ReversePath, "reverse path filter on "+dev,
-			"refuses "+f.source().String()+", the way back is "+cmp.Or(a.Back, "none"),
-			"accepts it",
-		)
+		f.broken(Arrival, e, ReversePath, "reverse path filter on "+dev,
+			"refuses "+f.source().String()+", the way back is "+cmp.Or(a.Back, "none"), "accepts it")
 	case f.toOpaque != "":
 		f.opaqueHop(Arrival, e, "packets that arrive", f.toOpaque)
 	case dev == "" || isRefused:
@@ -68,9 +65,8 @@ func (f *follower) tunnelArrival(s *evidence.Snapshot) bool {
 	case l.VXLAN == nil || twin.VXLAN == nil:
 		return false
 	case l.VXLAN.Port != twin.VXLAN.Port:
-		f.broken(
-			Arrival, e, Unlike, twin.Name+" UDP port", number(uint32(twin.VXLAN.Port)), number(uint32(l.VXLAN.Port)),
-		)
+		f.broken(Arrival, e, Unlike, twin.Name+" UDP port", number(uint32(twin.VXLAN.Port)),
+			number(uint32(l.VXLAN.Port)))
 	case l.VXLAN.ID != twin.VXLAN.ID:
 		f.broken(Arrival, e, Unlike, twin.Name+" VNI", number(twin.VXLAN.ID), number(l.VXLAN.ID))
 	case !f.isHeard(s, twin):
@@ -151,10 +147,8 @@ func (f *follower) destinationPod() {
 		return
 	}
 	if s.Holder(f.destination()) == nil && s.HasRead("addresses") && s.HasRead("links") {
-		f.broken(
-			DestinationPod, e, NotThere, "address "+f.destination().String()+" in the pod", "missing",
-			"on its interface",
-		)
+		f.broken(DestinationPod, e, NotThere, "address "+f.destination().String()+" in the pod", "missing",
+			"on its interface")
 		return
 	}
 	if f.strayGateway(DestinationPod, e) {

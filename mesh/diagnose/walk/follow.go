@@ -48,11 +48,8 @@ func (p *Path) Follow() []Hop {
 
 // fabric is what the host paths say of the network between the nodes, unless the packet goes by another one.
 func (f *follower) fabric() State {
-	if s := f.To.Host; s != nil {
-		l := s.Holder(f.outer)
-		if isOther := l != nil && l != s.Holder(f.To.HostAddr); isOther {
-			return NotTold
-		}
+	if l := f.To.Host.Holder(f.outer); l != nil && l != f.To.Host.Holder(f.To.HostAddr) {
+		return NotTold
 	}
 	return f.Fabric
 }
@@ -222,9 +219,8 @@ func (f *follower) intoNode() {
 	}
 	a := s.Answer(evidence.Question{Destination: f.destination(), Source: f.source()})
 	if a != nil && a.Errno == evidence.ErrnoReversePath {
-		f.broken(
-			IntoNode, e, ReversePath, "reverse path filter on "+a.Incoming, "refuses the pod's address", "accepts it",
-		)
+		f.broken(IntoNode, e, ReversePath, "reverse path filter on "+a.Incoming, "refuses the pod's address",
+			"accepts it")
 		return
 	}
 	if name, off := forwardingOff(s, in.dev, f.source()); off {
@@ -278,11 +274,8 @@ func (f *follower) routing() {
 // isOfTo reports whether a next hop is the destination's node, by any of its addresses but those of tunnels: these are
 // reached by the tunnel alone.
 func (f *follower) isOfTo(via netip.Addr) bool {
-	if via == f.To.HostAddr || !via.IsValid() || f.To.Host == nil {
-		return via == f.To.HostAddr
-	}
 	l := f.To.Host.Holder(via)
-	return l != nil && !isTunnel(l)
+	return via == f.To.HostAddr || l != nil && !isTunnel(l)
 }
 
 // isNear reports whether the destination's node is in the network of the interface that holds the address of an end.

@@ -64,11 +64,8 @@ func (p *Path) Questions() (from, to []evidence.Question) {
 // a cloud, eBPF or Open vSwitch brings to pods may come by any.
 func (p *Path) arrivesBy() (dev string, isSure bool) {
 	s := p.To.Host
-	if s == nil {
-		return "", false
-	}
 	out, ok := p.route()
-	if l := cmp.Or(p.From.Host, &evidence.Snapshot{}).Link(out.dev); ok && l != nil && isTunnel(l) {
+	if l := p.From.Host.Link(out.dev); ok && l != nil && isTunnel(l) {
 		if twin := p.twinOf(l); twin != nil {
 			return twin.Name, true
 		}
@@ -95,7 +92,7 @@ func (p *Path) arrivesBy() (dev string, isSure bool) {
 // otherCard returns the link of the destination's node that has answered ARP in place of the one with an address (ARP
 // flux), or nil.
 func (p *Path) otherCard(next netip.Addr) *evidence.Link {
-	s, nb := p.To.Host, cmp.Or(p.From.Host, &evidence.Snapshot{}).Neighbor(next, "")
+	s, nb := p.To.Host, p.From.Host.Neighbor(next, "")
 	if own := s.Holder(next); own == nil || !nb.HasAnswered() || own.MAC == nb.MAC {
 		return nil
 	}
@@ -195,7 +192,7 @@ func (e *End) reachesPodOutside() bool {
 }
 
 func routeOf(s *evidence.Snapshot, q evidence.Question) (w way, ok bool) {
-	if s == nil || !q.Destination.IsValid() {
+	if !q.Destination.IsValid() {
 		return way{}, false
 	}
 	if a := s.Answer(q); a != nil {
@@ -216,7 +213,7 @@ func routeOf(s *evidence.Snapshot, q evidence.Question) (w way, ok bool) {
 	} else {
 		return way{}, false
 	}
-	if w.problem == Refused && isOwnBlock(s, q.Destination) {
+	if w.problem == Refused && IsOwnBlock(s, q.Destination) {
 		w.problem, w.why = NoRoute, "to the blackhole of its own pods' network"
 	}
 	return w, true
@@ -265,9 +262,9 @@ var refusals = map[probe.Code]evidence.RouteType{
 	probe.CodeNotPermitted:    evidence.RouteProhibit,
 }
 
-// isOwnBlock reports whether what is for an address ends at the route that refuses what no pod of the node's own
+// IsOwnBlock reports whether what is for an address ends at the route that refuses what no pod of the node's own
 // network has. Who has such an address elsewhere needs a route of its own.
-func isOwnBlock(s *evidence.Snapshot, addr netip.Addr) bool {
+func IsOwnBlock(s *evidence.Snapshot, addr netip.Addr) bool {
 	block := s.RouteTo(addr, evidence.MainTable)
 	return block != nil && block.Type != evidence.RouteUnicast && !block.Dst.IsSingleIP() &&
 		slices.ContainsFunc(s.Routes, func(r evidence.Route) bool {

@@ -233,26 +233,26 @@ func (c *Comparison) LevelFact(n int, what string, amount int64, expected string
 // PerSecond formats a rate.
 func PerSecond(v float64) string { return fmt.Sprintf("%.1f/s", v) }
 
-// RouteHolders returns, for each address, the only node that sends packets for it to one of its own links rather than
-// to another node; "" if there is none, or more than one.
+// RouteHolders returns, for each address, the node with the most specific route that leads to one of its own links
+// rather than to another node; "" if there is none, or more than one.
 func (c *Comparison) RouteHolders(addrs []netip.Addr) map[netip.Addr]string {
-	holders := map[netip.Addr]string{}
+	holders, bits := map[netip.Addr]string{}, map[netip.Addr]int{}
 	for _, n := range c.WithSnapshot {
 		routes := c.agents[mesh.Host][n].Routes()
 		for _, addr := range addrs {
-			if r := routes.To(addr, evidence.MainTable); r != nil && c.isOwnRange(n, r) {
-				_, isShared := holders[addr]
-				if holders[addr] = c.Name(n); isShared {
+			if r := routes.To(addr, evidence.MainTable); r != nil && c.isOwnRange(n, r) && r.Dst.Bits() >= bits[addr] {
+				if holders[addr] = c.Name(n); r.Dst.Bits() == bits[addr] {
 					holders[addr] = ""
 				}
+				bits[addr] = r.Dst.Bits()
 			}
 		}
 	}
 	return holders
 }
 
-// isOwnRange reports whether a route is that to a node's own pods. Snapshots leave out the routes to single pods, but
-// Calico has a blackhole route behind them for the node's block.
+// isOwnRange reports whether a route is that to a node's own pods. Released agents leave out those to single pods,
+// but Calico has a blackhole route behind them for the node's block.
 func (c *Comparison) isOwnRange(n int, r *evidence.Route) bool {
 	return r.Dev != "" && !r.Via.IsValid() || r.Type == evidence.RouteBlackhole && r.Dst.Contains(c.Addr(n, mesh.Pod))
 }
@@ -261,12 +261,7 @@ func (c *Comparison) isOwnRange(n int, r *evidence.Route) bool {
 func (c *Comparison) UsesIPVS() bool { return c.Most((*evidence.Snapshot).BalancesByIPVS) }
 
 // Holder is the link on which a node has an address itself, nil for none.
-func (c *Comparison) Holder(n int, addr netip.Addr) *evidence.Link {
-	if s := c.Host(n); s != nil && addr.IsValid() {
-		return s.Holder(addr)
-	}
-	return nil
-}
+func (c *Comparison) Holder(n int, addr netip.Addr) *evidence.Link { return c.Host(n).Holder(addr) }
 
 // LinkWith is the link of a node that holds an address itself; "" for none. That on which IPVS has all Service
 // addresses is no holder.
@@ -294,7 +289,7 @@ func (c *Comparison) IsReadAfter(n int, moment time.Time) bool {
 // LacksAddress reports whether a node holds an address on no link while most others do, and on which link.
 func (c *Comparison) LacksAddress(n int, addr netip.Addr) (link string, lacks bool) {
 	s := c.Host(n)
-	if s == nil || !s.HasRead("links") || !s.HasRead("addresses") || !addr.IsValid() || c.LinkWith(n, addr) != "" {
+	if !s.HasRead("links") || !s.HasRead("addresses") || !addr.IsValid() || c.LinkWith(n, addr) != "" {
 		return "", false
 	}
 	link, _, holders := Usual(c, func(m int, _ *evidence.Snapshot) (string, bool) {
@@ -306,12 +301,7 @@ func (c *Comparison) LacksAddress(n int, addr netip.Addr) (link string, lacks bo
 // BridgeOver is a bridge of a node in whose network an address is, and its own address there; "" for none. That of the
 // node's pods, or of the node itself, is none.
 func (c *Comparison) BridgeOver(n int, addr netip.Addr) (name string, own netip.Prefix) {
-	s := c.Host(n)
-	if s == nil {
-		return "", netip.Prefix{}
-	}
-	for i := range s.Links {
-		l := &s.Links[i]
+	for _, l := range c.Links(n, mesh.Host) {
 		isInUse := l.Covering(c.Addr(n, mesh.Pod)).IsValid() || l.Covering(c.Addr(n, mesh.Host)).IsValid()
 		if own = l.Covering(addr); l.Kind == "bridge" && l.Up && !isInUse && own.IsValid() && own.Addr() != addr {
 			return l.Name, own

@@ -98,7 +98,7 @@ func masquerading(f *evidence.Firewall) (rules int) {
 // BadChecksums says that a node throws away UDP packets, as those of tunnels are, for their checksum.
 func (c *Comparison) BadChecksums(n int) []causes.Fact {
 	s := c.Host(n)
-	if s == nil || s.Rate(evidence.UDPInCsumErrors) < walk.LeastDrops {
+	if s.Rate(evidence.UDPInCsumErrors) < walk.LeastDrops {
 		return nil
 	}
 	return []causes.Fact{c.NewFact(n, evidence.UDPInCsumErrors.String(), PerSecond(s.Rate(evidence.UDPInCsumErrors)),
@@ -111,7 +111,7 @@ func (c *Comparison) SkippedRules(n int, addr netip.Addr) []causes.Fact {
 	if addr.Is6() {
 		name = "net.bridge.bridge-nf-call-ip6tables"
 	}
-	if s == nil || !s.HasRead("sysctls") {
+	if !s.HasRead("sysctls") {
 		return nil
 	}
 	r := s.RouteTo(addr, evidence.MainTable)

@@ -13,7 +13,7 @@ import (
 // baseline has never seen there does not count.
 func (c *Comparison) AbsentPrograms(n int) (absent []dataplane.Program, facts []causes.Fact) {
 	s := c.Host(n)
-	if s == nil || len(s.Listeners) == 0 || !s.HasRead("listeners") || len(c.Healthy) < 2 {
+	if !s.HasRead("listeners") || len(s.Listeners) == 0 || len(c.Healthy) < 2 {
 		return nil, nil
 	}
 	for i, p := range dataplane.Programs {

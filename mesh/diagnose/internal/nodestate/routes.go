@@ -16,9 +16,6 @@ import (
 // announce an address of their own to several switches have it on lo.
 func (c *Comparison) Uplink(n int) *evidence.Link {
 	s := c.Host(n)
-	if s == nil {
-		return nil
-	}
 	l := s.Holder(c.Addr(n, mesh.Host))
 	if !walk.IsInner(l) {
 		return l

@@ -169,7 +169,7 @@ func addressGone(in *Input) *Result {
 func (in *Input) misresolved(network mesh.Network) (v *Result, mac evidence.MAC, peers []int) {
 	own := in.Addr(in.Node, network)
 	s, _ := in.Snapshot(in.Node, network)
-	if s == nil || !s.HasRead("links") || s.Holder(own) == nil || s.Holder(own).MAC.IsZero() {
+	if !s.HasRead("links") || s.Holder(own) == nil || s.Holder(own).MAC.IsZero() {
 		return nil, mac, nil
 	}
 	mac, have, asked := nodestate.Usual(in.Comparison, func(_ int, peer *evidence.Snapshot) (evidence.MAC, bool) {
@@ -224,7 +224,7 @@ func sameNodeIP(in *Input) *Result {
 func podIPOutside(in *Input) *Result {
 	v, mac := in.ownedTwice(mesh.Pod)
 	was, own := in.BaselineOf(in.Node, mesh.Pod), in.Addr(in.Node, mesh.Pod)
-	if v == nil || was == nil || was.Holder(own) == nil || was.Holder(own).MAC.String() != v.Args.Want ||
+	if v == nil || was.Holder(own) == nil || was.Holder(own).MAC.String() != v.Args.Want ||
 		in.macOwner(mac) != none {
 		return nil
 	}

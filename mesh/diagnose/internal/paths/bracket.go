@@ -47,11 +47,7 @@ var answeredBy = map[string]string{
 // another proven cause, or the receipts, which show only that the packets are lost somewhere. Look-ups that succeed
 // narrow nothing.
 func (d *Diagnosis) bracket(f *followed) bracket {
-	before := walk.Unknown
-	if d.counted != "" {
-		before = walk.Seen
-	}
-	if b, ok := span(f.hops, before, d.isDroppedAt); ok {
+	if b, ok := span(f.hops, choose(d.counted != "", walk.Seen, walk.Unknown), d.isDroppedAt); ok {
 		return b
 	}
 	if h := f.broken; h != nil && d.isProven(h) {
@@ -190,10 +186,7 @@ func isAmong(h *walk.Hop, blamed []string) bool {
 func (d *Diagnosis) layer() walk.Layer { return d.withoutPods(cmp.Or(d.Result.At, d.rule.At)) }
 
 func (in *Input) withoutPods(l walk.Layer) walk.Layer {
-	if in.isPlainHosts {
-		return l &^ (walk.Pod | walk.PodLink)
-	}
-	return l
+	return choose(in.isPlainHosts, l&^(walk.Pod|walk.PodLink), l)
 }
 
 // oddHop describes a broken hop that no rule explains, unless it may be intended.

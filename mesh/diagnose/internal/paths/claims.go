@@ -140,10 +140,7 @@ func (d *Diagnosis) healthy() causes.Claim {
 }
 
 func (d *Diagnosis) allKinds() locate.Kinds {
-	if d.isPlainHosts {
-		return 1 << hh
-	}
-	return locate.AllKinds
+	return choose[locate.Kinds](d.isPlainHosts, 1<<hh, locate.AllKinds)
 }
 
 // claimAbout returns a claim with the selectors of some paths, and their description as its subject.

@@ -245,12 +245,7 @@ func (in *Input) eitherWay(k probe.Kind, code probe.Code) bool {
 }
 
 // inward is the way of the paths into the suspect. Those of the whole cluster all count as outward.
-func (in *Input) inward() locate.Way {
-	if isCluster(in) {
-		return locate.Out
-	}
-	return locate.In
-}
+func (in *Input) inward() locate.Way { return choose(isCluster(in), locate.Out, locate.In) }
 
 func isTCPHung(in *Input) bool {
 	return in.Facts.Mostly(in.inward(), probe.TCP, probe.CodeHung, probe.CodeReset)
@@ -372,10 +367,8 @@ func (in *Input) otherPorts(from mesh.Network) (states []probe.State) {
 		return nil
 	}
 	row, _ := in.Stats.View.RowOf(int(in.Stats.Nodes[in.Node].Agent[from]))
-	kinds := []string{probe.ServiceTCP, probe.ServiceDNSTCP}
-	if in.Class == locate.Unreachable {
-		kinds = []string{probe.ServiceDNSUDP}
-	}
+	overTCP := []string{probe.ServiceTCP, probe.ServiceDNSTCP}
+	kinds := choose(in.Class == locate.TCPOnly, overTCP, []string{probe.ServiceDNSUDP})
 	for _, s := range row.Services {
 		to, err := netip.ParseAddrPort(s.Address)
 		if err == nil && slices.Contains(kinds, s.Kind) && to.Addr().Is4() == (in.Stats.Family == mesh.IPv4) {
@@ -387,13 +380,9 @@ func (in *Input) otherPorts(from mesh.Network) (states []probe.State) {
 
 // reachesOtherPorts reports whether an agent whose own probes fail reaches all services over the same protocol.
 func reachesOtherPorts(in *Input) bool {
-	from := podNet
-	if in.Cells.At(hh, locate.Out) >= locate.Mixed {
-		from = hostNet
-	} else if in.Cells.At(ph, locate.Out) < locate.Mixed {
-		return false
-	}
-	return slices.Equal(slices.Compact(in.otherPorts(from)), []probe.State{probe.OK})
+	failing := in.Cells.Touched(locate.Out)
+	states := slices.Compact(in.otherPorts(choose(failing.Has(hh), hostNet, podNet)))
+	return (failing.Has(hh) || failing.Has(ph)) && slices.Equal(states, []probe.State{probe.OK})
 }
 
 func losesOtherPorts(in *Input) bool { return slices.Contains(in.otherPorts(hostNet), probe.Failing) }
@@ -441,12 +430,7 @@ func areHostsUnheard(in *Input) bool {
 }
 
 // refusingNetwork is the network whose agents refuse probes all over the cluster.
-func (in *Input) refusingNetwork() mesh.Network {
-	if podsFail(in) {
-		return podNet
-	}
-	return hostNet
-}
+func (in *Input) refusingNetwork() mesh.Network { return choose(podsFail(in), podNet, hostNet) }
 
 // areAgentsGone tells agents that are gone from filters that refuse in their place, which admit a pod's own node.
 func areAgentsGone(in *Input) bool {

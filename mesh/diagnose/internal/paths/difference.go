@@ -36,12 +36,7 @@ type device struct {
 	name string
 }
 
-func (d device) network() mesh.Network {
-	if d.role == onPodInterface {
-		return mesh.Pod
-	}
-	return mesh.Host
-}
+func (d device) network() mesh.Network { return choose(d.role == onPodInterface, podNet, hostNet) }
 
 func (d device) layer() walk.Layer {
 	switch d.role {
@@ -115,7 +110,7 @@ func (in *Input) uplinkNames(n int) (names []string) {
 	for _, l := range in.Uplinks(n) {
 		names = append(names, l.Name)
 	}
-	if was := in.HostBaseline(n); names == nil && was != nil && was.Holder(in.Addr(n, mesh.Host)) != nil {
+	if was := in.HostBaseline(n); names == nil && was.Holder(in.Addr(n, mesh.Host)) != nil {
 		names = []string{was.Holder(in.Addr(n, mesh.Host)).Name}
 	}
 	if names == nil {
@@ -258,16 +253,29 @@ type setting[T comparable] struct {
 
 // differs returns the Eval of a rule: the setting differs in a harmful way on a device of one of the roles.
 func (p setting[T]) differs(roles role, harms func(in *Input, got, want T) bool) func(*Input) *Result {
+	return onDevices(roles, func(in *Input, d device, _ *evidence.Snapshot) *Result { return p.compare(in, d, harms) })
+}
+
+// onDevices returns an Eval that tries the devices of some roles, each with the snapshot of its namespace or nil.
+func onDevices(roles role, eval func(*Input, device, *evidence.Snapshot) *Result) func(*Input) *Result {
 	return func(in *Input) *Result {
-		return in.onMost(func(n int) *Result {
+		return in.onMost(func(n int) (v *Result) {
 			for _, d := range in.devices(n, roles) {
-				if v := p.compare(in, d, harms); v != nil {
-					return v
+				s, _ := in.Snapshot(n, d.network())
+				if v = eval(in, d, s); v != nil {
+					break
 				}
 			}
-			return nil
+			return v
 		})
 	}
+}
+
+// onDevice returns the result that a value is wrong at a device.
+func (in *Input) onDevice(d device, name, got, want string) *Result {
+	v := in.inNamespace(d.node, d.network(), name, got, want)
+	v.At, v.Args.Device = d.layer(), d.name
+	return v
 }
 
 // becomes is differs for one harmful value.
@@ -291,9 +299,8 @@ func (p setting[T]) compare(in *Input, d device, harms func(in *Input, got, want
 	if where == "" || got == want || !harms(in, got, want) {
 		return nil
 	}
-	v := in.inNamespace(d.node, d.network(), name, fmt.Sprint(got), fmt.Sprint(want))
-	v.At, v.Pending = d.layer(), v.Pending || !isFresh && in.Class != locate.Lossy
-	v.Args.Device, v.Args.Reference = d.name, where
+	v := in.onDevice(d, name, fmt.Sprint(got), fmt.Sprint(want))
+	v.Args.Reference, v.Pending = where, v.Pending || !isFresh && in.Class != locate.Lossy
 	v.isOfNode = in.Class == locate.MTU // peers that have cached a path MTU notice later
 	return v
 }

@@ -157,7 +157,8 @@ func (in *Input) match() *Diagnosis {
 		return &Diagnosis{Input: in, Result: *v, rule: rule}
 	}
 	d := &Diagnosis{Input: in, Result: *in.result(), rule: in.pattern}
-	if in.broken == nil || in.Cause != causes.PolicyOrFilter || in.Proof != causes.Eliminated { // or a hop is to blame
+	// A filter explains neither a broken hop nor the silence of the pod behind it.
+	if in.Cause != causes.PolicyOrFilter || in.Proof != causes.Eliminated || in.broken == nil && !in.reports.late[podNet] {
 		d.Cause, d.Proof = in.Cause, in.Proof
 	}
 	return d

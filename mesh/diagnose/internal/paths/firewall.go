@@ -200,9 +200,7 @@ func (in *Input) countedDrop(n int, c dropCounter, isIPv6 bool, at walk.Layer) *
 		return nil
 	}
 	// Where the count includes the drops of NetworkPolicies, other nodes are no baseline.
-	isComparable := !in.Host(n).ForwardedLate &&
-		slices.ContainsFunc(in.Healthy, func(m int) bool { return in.Host(m) != nil })
-	if !isComparable && in.HostBaseline(n) == nil {
+	if (in.Host(n).ForwardedLate || len(in.Healthy) == 0) && in.HostBaseline(n) == nil {
 		return nil
 	}
 	v := in.shown(n, in.GrowthFact(n, c.fact, rate))
@@ -332,7 +330,7 @@ func podDrops(in *Input) *Result {
 	rate := func(s *evidence.Snapshot) float64 { return undelivered.rate(s, in.Stats.Family == mesh.IPv6) }
 	for _, n := range in.suspects() {
 		s, _ := in.Snapshot(n, mesh.Pod)
-		if usual, isKnown := in.Highest(n, mesh.Pod, rate); isKnown && in.hasReadSince(n, mesh.Pod) && !hasBlackhole(s) &&
+		if usual, isKnown := in.Highest(n, mesh.Pod, rate); isKnown && in.hasReadSince(n, mesh.Pod) &&
 			rate(s) >= max(walk.LeastDrops, 4*usual) {
 			expected := "at most " + nodestate.PerSecond(usual)
 			v := in.dropped(n, in.RateFact(n, vanishedFact+" in the pod", rate(s), expected))
@@ -341,11 +339,6 @@ func podDrops(in *Input) *Result {
 		}
 	}
 	return nil
-}
-
-// hasBlackhole reports whether a route may explain a count of undelivered packets, so that it proves no filter.
-func hasBlackhole(s *evidence.Snapshot) bool {
-	return slices.ContainsFunc(s.Routes, func(r evidence.Route) bool { return r.Type == evidence.RouteBlackhole })
 }
 
 // patternFilterDrops confirms the filter that the pattern of failing paths suggests.
@@ -580,11 +573,8 @@ func tunnelPortRemains(in *Input) *Result {
 // after the fault.
 func (in *Input) sendsInVain() bool {
 	s, at := in.Snapshot(in.Node, mesh.Host)
-	if s == nil || in.Lost != locate.OutOnly || in.Cells.At(hp, locate.Out) != locate.Broken {
-		return false
-	}
-	l := s.Carried(in.tunnel)
-	return at.Sub(in.began) >= l.Over && l.Out > 0 && 2*l.Out >= l.In
+	l, isSent := s.Carried(in.tunnel), in.Lost == locate.OutOnly && in.Cells.At(hp, locate.Out) == locate.Broken
+	return isSent && at.Sub(in.began) >= l.Over && l.Out > 0 && 2*l.Out >= l.In
 }
 
 // arrivals says whether packets come out of the tunnels of nodes.
@@ -604,11 +594,10 @@ func (in *Input) arrivalsBy(device string, nodes ...int) arrivals {
 	var inbound, out uint64
 	came := packetsDo
 	for _, n := range nodes {
-		if s, at := in.Snapshot(n, mesh.Host); s != nil {
-			l := s.Carried(device)
-			if inbound, out = inbound+l.In, out+l.Out; at.Sub(in.began) < l.Over {
-				came = packetsMay
-			}
+		s, at := in.Snapshot(n, mesh.Host)
+		l := s.Carried(device)
+		if inbound, out = inbound+l.In, out+l.Out; s != nil && at.Sub(in.began) < l.Over {
+			came = packetsMay
 		}
 	}
 	if inbound == 0 || 2*inbound < out {

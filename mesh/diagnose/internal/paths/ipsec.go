@@ -64,7 +64,7 @@ func ipsecDrops(in *Input) *Result {
 		for _, network := range []mesh.Network{mesh.Host, mesh.Pod} {
 			s, _ := in.Snapshot(n, network)
 			for _, r := range ipsecRefusals {
-				grows := func(s *evidence.Snapshot) bool { return s != nil && s.Rate(r.counter) >= least }
+				grows := func(s *evidence.Snapshot) bool { return s.Rate(r.counter) >= least }
 				if !grows(s) || s.Rate(r.counter) <= most || grows(in.BaselineOf(n, network)) ||
 					in.Scope != locate.ScopeCluster && in.Most(grows) {
 					continue

@@ -55,7 +55,7 @@ const (
 func natPortsExhausted(in *Input) *Result {
 	fails := nodestate.Growth(evidence.ConntrackInsertFailed)
 	isUntranslated := touches(&in.Cells, pp) || touches(&in.Cells, hp) || touches(&in.Cells, hh)
-	if in.Host(in.Node) == nil || isUntranslated || !in.IsOutlier(in.Node, 0.5, fails) {
+	if isUntranslated || !in.IsOutlier(in.Node, 0.5, fails) {
 		return nil
 	}
 	return in.shown(in.Node, in.GrowthFact(in.Node, evidence.ConntrackInsertFailed.String(), fails))
@@ -72,9 +72,6 @@ func conntrackFull(in *Input) *Result {
 
 func (in *Input) conntrackFullOn(n int) *Result {
 	s := in.Host(n)
-	if s == nil {
-		return nil
-	}
 	count, knowsCount := s.Sysctl("net.netfilter.nf_conntrack_count")
 	limit, knowsLimit := s.Sysctl("net.netfilter.nf_conntrack_max")
 	if !knowsCount || !knowsLimit || limit <= 0 {
@@ -115,18 +112,13 @@ func (in *Input) resolvesPods(n int) bool {
 
 func (in *Input) neighborTableFullOn(n int) *Result {
 	s := in.Host(n)
-	if s == nil {
-		return nil
-	}
-	name, entries := "net.ipv4.neigh.default.gc_thresh3", s.NeighborTable.IPv4
-	if in.Stats.Family == mesh.IPv6 {
-		name, entries = "net.ipv6.neigh.default.gc_thresh3", s.NeighborTable.IPv6
-	}
-	counter := in.InFamily(evidence.NeighborTableFulls)
+	name := "net." + in.Stats.Family.String() + ".neigh.default.gc_thresh3"
 	limit, ok := s.Sysctl(name)
 	if !ok {
 		return nil
 	}
+	counter := in.InFamily(evidence.NeighborTableFulls)
+	entries := choose(in.Stats.Family == mesh.IPv6, s.NeighborTable.IPv6, s.NeighborTable.IPv4)
 	full := limit > 0 && int64(entries)*100 >= limit*neighborsNearlyFull
 	overflows, isCounted := s.Rate(counter), s.Counters[counter].Known
 	if isCounted && overflows < 0.2 || !isCounted && !full {

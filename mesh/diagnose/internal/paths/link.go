@@ -85,7 +85,7 @@ var linkRules = []Rule{
 		Check:       "ip link show {device}; ip route",
 	},
 	{
-		Cause: causes.NeighborWrong, Symptoms: atDead, Eval: macChanged,
+		Cause: causes.NeighborWrong, Symptoms: atDead, Eval: onDevices(onPath&^onTunnel, macChanged),
 		Title: "Neighbours still use a former MAC address of {holder}", Detail: settingDetail,
 		Remediation: "Find what changed it, such as a bond failover or udev. Learned entries follow within a minute, " +
 			"or at once after arping -U -I {device} ADDRESS. Permanent ones must be rewritten.",
@@ -127,7 +127,7 @@ var settingRules = []Rule{
 		Remediation: "Switch it on: ip link set {device} arp on.", Check: "ip link show {device}",
 	},
 	{
-		Cause: causes.TCFilter, Symptoms: ^rules.Symptoms(0), Eval: filterDrops,
+		Cause: causes.TCFilter, Symptoms: ^rules.Symptoms(0), Eval: onDevices(onPath, filterDrops),
 		Title:       "A tc filter on {device} of {holder} drops packets",
 		Detail:      settingDetail + " The filters of {device} drop {what}.",
 		Remediation: "Find what attached it, and correct or remove that filter.", Check: checkFilters,
@@ -226,22 +226,15 @@ func probably(eval func(*Input) *Result) func(*Input) *Result {
 }
 
 // filterDrops looks for a tc filter that healthy nodes lack and that counts drops.
-func filterDrops(in *Input) *Result {
-	return in.onMost(func(n int) *Result {
-		for _, d := range in.devices(n, onPath) {
-			s, _ := in.Snapshot(n, d.network())
-			if s == nil || s.Interval <= 0 || s.Control(d.name) == nil {
-				continue
-			}
-			rate := float64(s.Control(d.name).Dropped) / s.Interval.Seconds()
-			if v := tcFilters.compare(in, d, isAttached); v != nil && rate >= minFilterDrops {
-				v.Facts = append(v.Facts, in.RateFact(n, "packets dropped by tc filters of "+d.name, rate, "0"))
-				v.Args.What = nodestate.PerSecond(rate)
-				return v
-			}
-		}
+func filterDrops(in *Input, d device, s *evidence.Snapshot) *Result {
+	v := tcFilters.compare(in, d, isAttached)
+	if v == nil || s.Interval <= 0 {
 		return nil
-	})
+	}
+	rate := float64(s.Control(d.name).Dropped) / s.Interval.Seconds()
+	v.Facts = append(v.Facts, in.RateFact(d.node, "packets dropped by tc filters of "+d.name, rate, "0"))
+	v.Args.What = nodestate.PerSecond(rate)
+	return choose(rate >= minFilterDrops, v, nil)
 }
 
 // minFilterDrops, a second, is low because the first reading after a fault spreads its drops over up to 40 s.
@@ -310,34 +303,20 @@ func requestsUnanswered(in *Input) *Result {
 	return brokenAt{at: []string{walk.OuterRoute}, side: ownSide}.by(walk.NoNeighbor)(in)
 }
 
-// macChanged looks for a device whose former MAC address is in more neighbour entries than its present one.
-func macChanged(in *Input) *Result {
-	return in.onMost(func(n int) *Result {
-		for _, d := range in.devices(n, onPath&^onTunnel) {
-			l := in.Links(n, d.network()).Named(d.name)
-			if l == nil || l.Master != "" || !in.hasReadSince(n, d.network()) { // packets are not addressed to a port
-				continue
-			}
-			was := in.formerMAC(d, l)
-			if was.IsZero() || was == l.MAC || in.entriesOf(was) <= in.entriesOf(l.MAC) {
-				continue
-			}
-			v := in.inNamespace(n, d.network(), "link address of "+d.name, l.MAC.String(), was.String())
-			if v.At, v.Args.Device, v.Args.Reference = d.layer(), d.name, "formerly"; in.symptom()&atNodeItself != 0 {
-				v.Kind = causes.NodeUnreachable
-			}
-			return v
-		}
+// macChanged looks for a device whose former MAC address is in more neighbour entries than its present one. Without a
+// baseline, its link-local address tells which it had.
+func macChanged(in *Input, d device, s *evidence.Snapshot) *Result {
+	l := s.Link(d.name)
+	if l == nil || l.Master != "" || !in.hasReadSince(d.node, d.network()) { // packets are not addressed to a port
 		return nil
-	})
-}
-
-// formerMAC returns the MAC address of a link in the baseline, or else when it came up; zero if that is unknown.
-func (in *Input) formerMAC(d device, l *evidence.Link) evidence.MAC {
-	if was := in.BaselineOf(d.node, d.network()); was != nil && was.Link(d.name) != nil {
-		return was.Link(d.name).MAC
 	}
-	return l.FirstMAC()
+	was := cmp.Or(in.BaselineOf(d.node, d.network()).Link(d.name), &evidence.Link{MAC: l.FirstMAC()}).MAC
+	if was.IsZero() || was == l.MAC || in.entriesOf(was) <= in.entriesOf(l.MAC) {
+		return nil
+	}
+	v := in.onDevice(d, "link address of "+d.name, l.MAC.String(), was.String())
+	v.Args.Reference, v.Kind = "formerly", choose(in.symptom()&atNodeItself != 0, causes.NodeUnreachable, v.Kind)
+	return v
 }
 
 // entriesOf counts the neighbour entries of the address family with a MAC address.
@@ -363,7 +342,7 @@ func podCardDown(in *Input) *Result {
 // nicGone looks for a suspect without the interface that had its address.
 func nicGone(in *Input) *Result {
 	v, was := linkState.own().becomes(absent, onUplink)(in), in.HostBaseline(in.Node)
-	if v == nil || was == nil || was.Link(v.Args.Device) == nil || !in.hasLost(in.Node) {
+	if v == nil || was.Link(v.Args.Device) == nil || !in.hasLost(in.Node) {
 		return nil
 	}
 	for _, l := range in.Host(in.Node).Links {
@@ -386,11 +365,8 @@ func nicDown(in *Input) *Result {
 	}
 	return in.onMost(func(n int) *Result {
 		s, l := in.Host(n), in.Uplink(n)
-		if s == nil {
-			return nil
-		}
 		isCardUp := func(l evidence.Link) bool { return l.Kind == "" && !isIdle(&l) }
-		if l == nil && !slices.ContainsFunc(s.Links, isCardUp) {
+		if l == nil && !slices.ContainsFunc(in.Links(n, mesh.Host), isCardUp) {
 			l = s.Link(in.UsualUplink())
 		}
 		v := cmp.Or(in.idleLink(n, l), in.idleLink(n, in.idleCard(n)))

@@ -148,7 +148,7 @@ var arguments = map[string]func(*Diagnosis) string{
 
 var classShares = map[locate.Class]string{locate.Lossy: "some ", locate.MTU: "large "}
 
-func choose[T ~string](condition bool, yes, no T) T {
+func choose[T any](condition bool, yes, no T) T {
 	if condition {
 		return yes
 	}
@@ -325,10 +325,8 @@ func (d *Diagnosis) passingProbes() string {
 
 // signOfLife says what shows that the kernel of a hung agent is running.
 func (d *Diagnosis) signOfLife() string {
-	if pings, _ := d.Input.Facts.AnswersPing(locate.In); pings {
-		return "address answers ping"
-	}
-	return "port accepts connections"
+	pings, _ := d.Input.Facts.AnswersPing(locate.In)
+	return choose(pings, "address answers ping", "port accepts connections")
 }
 
 func (d *Diagnosis) silentAgents() string {
@@ -348,10 +346,7 @@ func (d *Diagnosis) silentGroups() string {
 }
 
 func roundDuration(t time.Duration) string {
-	if t >= 10*time.Millisecond {
-		return t.Round(time.Millisecond).String()
-	}
-	return t.Round(10 * time.Microsecond).String()
+	return t.Round(choose(t >= 10*time.Millisecond, time.Millisecond, 10*time.Microsecond)).String()
 }
 
 // onlyDefaultRoutes says when nothing but default routes leads to the pods of other nodes.
@@ -421,8 +416,8 @@ func (d *Diagnosis) showTunnelFilter() string {
 // linkKind returns the kind of a device on the affected nodes or else on healthy ones; "" if that is not known.
 func (d *Diagnosis) linkKind(name string) string {
 	for _, n := range append([]int{d.example()}, d.Healthy...) {
-		if s := d.Host(n); s != nil && s.Link(name) != nil {
-			return s.Link(name).Kind
+		if l := d.Host(n).Link(name); l != nil {
+			return l.Kind
 		}
 	}
 	return ""

@@ -158,7 +158,7 @@ func (in *Input) hasPodLink(n int) bool {
 func podAddressLocal(in *Input) *Result {
 	return in.onMost(func(n int) *Result {
 		s, to := in.Host(n), in.Addr(n, mesh.Pod)
-		if s == nil || !to.IsValid() || !s.HasRead("addresses") || s.Holder(to) != nil {
+		if !to.IsValid() || !s.HasRead("addresses") || s.Holder(to) != nil {
 			return nil
 		}
 		l := s.Lookup(to, netip.Addr{})
@@ -176,7 +176,7 @@ func podAddressLocal(in *Input) *Result {
 func podRouteMissing(in *Input) *Result {
 	n := in.Node
 	s, to := in.Host(n), in.Addr(n, mesh.Pod)
-	if s == nil || !s.HasRead("routes") || in.hasPodLink(n) {
+	if !s.HasRead("routes") || in.hasPodLink(n) {
 		return nil
 	}
 	width := func(r nodestate.Route) int {

@@ -14,11 +14,11 @@ import (
 var qualityRules = []Rule{
 	{
 		Cause: causes.QueueDrops, Kind: causes.PartialLoss,
-		Symptoms: AtQuality | AtConnections | AtSize | atNodes | atPods | atHost | AtPair, Eval: queueDrops,
-		Intermittent: true,
-		Title:        "The queue of {device} drops packets on {holder}",
-		Detail:       "Its qdisc {got} drops {what}, unlike on other nodes.",
-		Remediation:  "Find what sends so much, or what limits the rate.", Check: checkQueue,
+		Symptoms: AtQuality | AtConnections | AtSize | atNodes | atPods | atHost | AtPair,
+		Eval:     onDevices(onPath, queueDrops), Intermittent: true,
+		Title:       "The queue of {device} drops packets on {holder}",
+		Detail:      "Its qdisc {got} drops {what}, unlike on other nodes.",
+		Remediation: "Find what sends so much, or what limits the rate.", Check: checkQueue,
 	},
 	{
 		Cause: causes.QueueShaped, Symptoms: AtQuality, Eval: queueShaped, Intermittent: true,
@@ -76,37 +76,25 @@ var qdisc = ofLink("queue of %s", peersUnlessOld, func(l *evidence.Link) (string
 // shapers are queues that delay or drop by order.
 var shapers = []string{"netem", "tbf", "htb", "cake"}
 
-// queueDrops looks for a queue on the path that drops at least one packet in a hundred, unlike on healthy nodes. Only a
-// shaper lets nothing through.
-func queueDrops(in *Input) *Result {
-	return in.onMost(func(n int) *Result {
-		for _, d := range in.devices(n, onPath) {
-			s, _ := in.Snapshot(n, d.network())
-			here, usual := queueDropRate(s, d.name), queueDropRate(in.BaselineOf(n, d.network()), d.name)
-			if here < 1 || in.Class == locate.Unreachable && !slices.Contains(shapers, s.Link(d.name).Qdisc) {
-				continue
-			}
-			for _, m := range in.Healthy {
-				other, _ := in.Snapshot(m, d.network())
-				usual = max(usual, queueDropRate(other, in.counterpart(d, m)))
-			}
-			if here >= 4*usual {
-				v := in.inNamespace(n, d.network(), "packets dropped by the queue of "+d.name,
-					nodestate.PerSecond(here), "at most "+nodestate.PerSecond(usual))
-				v.Facts[0].Amount, v.At = here, d.layer()
-				v.Args.Device, v.Args.What, v.Args.Got = d.name, v.Args.Got, s.Link(d.name).Qdisc
-				return v
-			}
-		}
+// queueDrops looks for a queue that drops at least one packet in a hundred, unlike on healthy nodes. Only a shaper lets
+// nothing through.
+func queueDrops(in *Input, d device, s *evidence.Snapshot) *Result {
+	here, usual := queueDropRate(s, d.name), queueDropRate(in.BaselineOf(d.node, d.network()), d.name)
+	if here < 1 || in.Class == locate.Unreachable && !slices.Contains(shapers, s.Link(d.name).Qdisc) {
 		return nil
-	})
+	}
+	for _, m := range in.Healthy {
+		other, _ := in.Snapshot(m, d.network())
+		usual = max(usual, queueDropRate(other, in.counterpart(d, m)))
+	}
+	v := in.onDevice(d, "packets dropped by the queue of "+d.name, nodestate.PerSecond(here),
+		"at most "+nodestate.PerSecond(usual))
+	v.Facts[0].Amount, v.Args.What, v.Args.Got = here, v.Args.Got, s.Link(d.name).Qdisc
+	return choose(here >= 4*usual, v, nil)
 }
 
 func queueDropRate(s *evidence.Snapshot, name string) float64 {
-	if s == nil || s.Interval <= 0 {
-		return 0
-	}
-	if l := s.Link(name); l != nil && l.HasQueue() && 100*l.TX.Dropped >= l.TX.Packets {
+	if l := s.Link(name); l != nil && s.Interval > 0 && l.HasQueue() && 100*l.TX.Dropped >= l.TX.Packets {
 		return float64(l.TX.Dropped) / s.Interval.Seconds()
 	}
 	return 0
@@ -143,7 +131,7 @@ func bondLacksMember(in *Input) *Result {
 func backlogFull(in *Input) *Result {
 	drops := nodestate.Growth(evidence.SoftnetDropped)
 	for _, n := range in.suspects() {
-		if in.Kind != causes.HighLatency && in.Host(n) != nil && in.IsOutlier(n, 1, drops) {
+		if in.Kind != causes.HighLatency && in.IsOutlier(n, 1, drops) {
 			return in.shown(n, in.GrowthFact(n, evidence.SoftnetDropped.String(), drops))
 		}
 	}

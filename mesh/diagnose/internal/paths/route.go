@@ -413,7 +413,7 @@ func (in *Input) reachesPods(n int, but string) bool {
 
 // neitherRoute looks for two nodes that speak BGP, of which neither has a route to the other: their session is lost.
 func neitherRoute(in *Input) *Result {
-	speaksBGP := func(n int) bool { return in.Host(n) != nil && in.Host(n).Listens("tcp", 179) }
+	speaksBGP := func(n int) bool { return in.Host(n).Listens("tcp", 179) }
 	if !speaksBGP(in.A) || !speaksBGP(in.B) || in.unrouted(true) == nil || in.unrouted(false) == nil {
 		return nil
 	}

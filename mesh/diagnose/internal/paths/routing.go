@@ -48,7 +48,7 @@ var policyRoutingRules = []Rule{
 		Check:       "ip rule; ip route show table all",
 	},
 	{
-		Cause: causes.RouteMissing, Symptoms: atDead, Eval: addressNotLocal,
+		Cause: causes.RouteMissing, Symptoms: atDead, Eval: onDevices(onPath, addressNotLocal),
 		Title:       "The address {address} is not local on {holder}",
 		Detail:      "{device} has the address, but the kernel's route to it is \"{got}\".",
 		Remediation: "Restore its local route: ip route add local {address} dev {device} table local.",
@@ -66,8 +66,8 @@ var changedRouteRules = []Rule{
 		Check:       checkRoutes,
 	},
 	{
-		Cause: causes.RouteBlackholed, Symptoms: atDead, Eval: routeChanged(causes.RouteBlackholed),
-		Title: "A route on {holder} discards packets", Detail: changedRoute,
+		Cause: causes.RouteBlackholed, Symptoms: atDead, Eval: onLostPackets(routeDiscards),
+		Title: "A route on {holder} discards packets", Detail: "The {setting} is \"{got}\".",
 		Remediation: "Find what wrote it, and remove it.", Check: checkRoutes,
 	},
 	{
@@ -217,10 +217,7 @@ func (l *lookup) brokenHere() *brokenHop {
 }
 
 func (l *lookup) layer() walk.Layer {
-	if l.network == mesh.Pod {
-		return walk.Pod
-	}
-	return walk.Routes | walk.Forward
+	return choose(l.network == podNet, walk.Pod, walk.Routes|walk.Forward)
 }
 
 // report returns the result that a value is wrong in this namespace.
@@ -269,6 +266,13 @@ func ruleDiscards(l *lookup) *Result {
 		return nil
 	}
 	return l.reportRule(l.now.Rule, l.now.Rule.String(), "none that discards these packets", l.now)
+}
+
+func routeDiscards(l *lookup) *Result {
+	if l.now.Route == nil || !l.now.Discards() || walk.IsOwnBlock(l.s, l.packet.Destination) {
+		return nil
+	}
+	return l.report("route to "+l.packet.Destination.String(), l.now.String(), "one that leads there")
 }
 
 // ruleGone looks for a missing rule with which the packet would take another route.
@@ -414,30 +418,24 @@ func (l *lookup) routeChange(was nodestate.Decision) causes.Cause {
 	case slices.Contains(l.was.Routes, *r), r.Dst.Bits() < was.Route.Dst.Bits():
 		return causes.RouteMissing
 	}
-	return choose(l.now.Discards(), causes.RouteBlackholed, causes.RouteWrong)
+	return causes.RouteWrong
 }
 
-// addressNotLocal looks for an address on the path that a link has and the kernel does not deliver to itself.
-func addressNotLocal(in *Input) *Result {
-	return in.onMost(func(n int) *Result {
-		for _, d := range in.devices(n, onPath) {
-			s, _ := in.Snapshot(n, d.network())
-			if !in.hasReadSince(n, d.network()) || s.Link(d.name) == nil || isIdle(s.Link(d.name)) {
-				continue
-			}
-			for _, a := range s.Link(d.name).Addrs {
-				l := s.Lookup(a.Addr(), netip.Addr{})
-				if !isSentOn(l) || a.Addr().Is4() != (in.Stats.Family == mesh.IPv4) || s.Link(d.name).Master != "" {
-					continue
-				}
-				route, _ := nodestate.RouteTo(s, a.Addr())
-				v := in.inNamespace(n, d.network(), "route to "+a.Addr().String(), route.String(), "local")
-				v.At, v.Args.Device, v.Args.Address = d.layer()|walk.Routes, d.name, a.Addr().String()
-				return v
-			}
-		}
+// addressNotLocal looks for an address that a link has and the kernel does not deliver to itself.
+func addressNotLocal(in *Input, d device, s *evidence.Snapshot) *Result {
+	l := s.Link(d.name)
+	if l == nil || isIdle(l) || l.Master != "" || !in.hasReadSince(d.node, d.network()) {
 		return nil
-	})
+	}
+	for _, a := range l.Addrs {
+		if isSentOn(s.Lookup(a.Addr(), netip.Addr{})) && a.Addr().Is4() == (in.Stats.Family == mesh.IPv4) {
+			route, _ := nodestate.RouteTo(s, a.Addr())
+			v := in.onDevice(d, "route to "+a.Addr().String(), route.String(), "local")
+			v.At, v.Args.Address = v.At|walk.Routes, a.Addr().String()
+			return v
+		}
+	}
+	return nil
 }
 
 // isSentOn reports whether a look-up ends anywhere but on the node. flannel's tunnel address is also the broadcast or

@@ -319,9 +319,8 @@ func badChecksumsEverywhere(in *Input) *Result {
 // rateOf is how much a counter grows in a second on a node and in the pod of its agent.
 func (in *Input) rateOf(n int, counter evidence.Counter) (rate float64) {
 	for network := range mesh.Network(mesh.Networks) {
-		if s, _ := in.Snapshot(n, network); s != nil {
-			rate += s.Rate(counter)
-		}
+		s, _ := in.Snapshot(n, network)
+		rate += s.Rate(counter)
 	}
 	return rate
 }
@@ -333,17 +332,13 @@ func (in *Input) encrypts() string {
 	if in.Scope == locate.ScopeCluster && len(in.Healthy) > 0 {
 		ends = in.Healthy[:1]
 	}
-	first := in.Host(ends[0])
-	if first == nil {
-		return ""
-	}
-	for i := range first.Links {
-		name := first.Links[i].Name
+	for _, first := range in.Links(ends[0], mesh.Host) {
+		name := first.Name
 		isOn := func(s *evidence.Snapshot) bool {
 			l := s.Link(name)
 			return l != nil && l.Kind == "wireguard" && l.Up
 		}
-		isOff := func(n int) bool { s := in.Host(n); return s == nil || !isOn(s) }
+		isOff := func(n int) bool { return !isOn(in.Host(n)) }
 		if !slices.ContainsFunc(ends, isOff) && in.Most(isOn) {
 			return name
 		}

@@ -344,12 +344,8 @@ func (in *Input) hopResult(h *brokenHop) *Result {
 	case h.Name == walk.Encapsulation && (in.Kind == causes.PodIngressBlocked || in.Kind == causes.PodEgressBlocked):
 		v.Kind = causes.OverlayBroken // only answers, or only requests, take the tunnel's wrong way
 	}
-	network := mesh.Pod
-	if in.Network == "host" {
-		network = mesh.Host
-	}
 	v.Args = Args{Device: cmp.Or(h.Device, in.tunnel), Route: h.Value, What: h.Fact, Got: h.Value, Want: h.Expected}
-	if to := in.Addr(h.to, network); to.IsValid() {
+	if to := in.Addr(h.to, choose(in.Network == "host", hostNet, podNet)); to.IsValid() {
 		v.Args.Address = to.String()
 	}
 	return v

@@ -112,7 +112,7 @@ func (in *input) missingRoutes() []causes.Fact {
 		isRouted := func(p *endpoint) bool {
 			return slices.ContainsFunc(s.Routes, func(r evidence.Route) bool { return r.Dst.Contains(p.addr()) })
 		}
-		if s == nil || !s.HasRead("routes") || len(s.Routes) == 0 || !failing[0].addr().IsValid() ||
+		if !s.HasRead("routes") || len(s.Routes) == 0 || !failing[0].addr().IsValid() ||
 			failing.any(isRouted) {
 			return nil
 		}
