@@ -218,7 +218,7 @@ func TestNeighborDiscovery_FilteredWhileIPv4Passes(t *testing.T) {
 	found := w.run(12 * time.Second)
 	if len(found) != 1 || found[0].Cause != causes.NeighborUnresolved ||
 		!strings.Contains(found[0].Summary, "ICMPv6") ||
-		!strings.Contains(found[0].Summary, "still reports") || strings.Contains(found[0].Summary, "elete the pod") {
+		!strings.Contains(found[0].Summary, "IPv4 passes") || strings.Contains(found[0].Summary, "elete the pod") {
 		t.Error(sentences("", found))
 	}
 }

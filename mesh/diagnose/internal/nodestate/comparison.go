@@ -61,14 +61,13 @@ func (c *Comparison) familiar(list, suspects []int) (known []int) {
 
 // Addr is the address of a node's agent in the address family, the zero Addr when there is none.
 func (c *Comparison) Addr(n int, network mesh.Network) netip.Addr {
-	at := c.Stats.Nodes[n].Agent[network]
-	if at < 0 {
+	if n < 0 || c.Stats.Nodes[n].Agent[network] < 0 {
 		return netip.Addr{}
 	}
 	if c.addrs[network] != nil { // of whom nobody remembers, none
 		return c.addrs[network][n]
 	}
-	return c.Stats.View.Agent(int(at)).Addr(c.Stats.Family)
+	return c.Stats.View.Agent(int(c.Stats.Nodes[n].Agent[network])).Addr(c.Stats.Family)
 }
 
 // SharingAddress lists the nodes that are known by one address, once for all suspects: there may be a thousand.

@@ -67,10 +67,7 @@ func (in *Input) classify() {
 	if in.Class == locate.TCPOnly && in.isByChance() {
 		in.Class = locate.Lossy
 	}
-	symptom := in.symptom()
-	if in.isCutOff() {
-		symptom = in.place()
-	}
+	symptom := choose(in.isCutOff(), in.place(), in.symptom())
 	for rule, v := range rules.Matches(symptom, in, patterns) {
 		in.pattern, in.Kind, in.Cause, in.Proof = rule, cmp.Or(rule.Kind, cutKinds[symptom]), rule.Cause, v.Proof
 		break
@@ -174,10 +171,8 @@ func (in *Input) confidence() float64 {
 // orient returns a pair in the direction in which packets are lost or connections fail; where only replies are lost, in
 // that of the requests.
 func (in *Input) orient() (from, to int, both bool) {
-	forth, back, lost := in.Cells.Broken(locate.Out), in.Cells.Broken(locate.In), in.Lost
-	if in.Unanswered {
-		lost = locate.Unclear
-	}
+	forth, back := in.Cells.Broken(locate.Out), in.Cells.Broken(locate.In)
+	lost := choose(in.Unanswered, locate.Unclear, in.Lost)
 	switch {
 	case in.Scope != locate.ScopePair:
 	case lost == locate.OutOnly || lost == locate.Unclear && forth != 0 && back == 0:
@@ -360,13 +355,13 @@ func isIntoHosts(in *Input) bool {
 	return hosts && !pods && in.Cells.Broken(locate.In) != 0
 }
 
-// otherPorts returns the states of the probes of services that an agent of the suspect node makes over the protocol
-// and address family that fail.
-func (in *Input) otherPorts(from mesh.Network) (states []probe.State) {
-	if !isNode(in) || !in.reportsSince(in.Stats.Nodes[in.Node].Agent[from]) {
+// otherPorts returns the states of the probes of services that an agent of a node makes over the protocol and address
+// family that fail.
+func (in *Input) otherPorts(n int, from mesh.Network) (states []probe.State) {
+	if n == none || !in.reportsSince(in.Stats.Nodes[n].Agent[from]) {
 		return nil
 	}
-	row, _ := in.Stats.View.RowOf(int(in.Stats.Nodes[in.Node].Agent[from]))
+	row, _ := in.Stats.View.RowOf(int(in.Stats.Nodes[n].Agent[from]))
 	overTCP := []string{probe.ServiceTCP, probe.ServiceDNSTCP}
 	kinds := choose(in.Class == locate.TCPOnly, overTCP, []string{probe.ServiceDNSUDP})
 	for _, s := range row.Services {
@@ -378,14 +373,20 @@ func (in *Input) otherPorts(from mesh.Network) (states []probe.State) {
 	return states
 }
 
-// reachesOtherPorts reports whether an agent whose own probes fail reaches all services over the same protocol.
+// reachesOtherPorts reports whether an agent whose own probes fail reaches all services over the same protocol, and
+// other nodes lose none that may run on its node.
 func reachesOtherPorts(in *Input) bool {
 	failing := in.Cells.Touched(locate.Out)
-	states := slices.Compact(in.otherPorts(choose(failing.Has(hh), hostNet, podNet)))
-	return (failing.Has(hh) || failing.Has(ph)) && slices.Equal(states, []probe.State{probe.OK})
+	states := slices.Compact(in.otherPorts(in.Node, choose(failing.Has(hh), hostNet, podNet)))
+	return (failing.Has(hh) || failing.Has(ph)) && slices.Equal(states, []probe.State{probe.OK}) &&
+		!slices.ContainsFunc(in.Healthy, in.losesServices)
 }
 
-func losesOtherPorts(in *Input) bool { return slices.Contains(in.otherPorts(hostNet), probe.Failing) }
+func (in *Input) losesServices(n int) bool {
+	return slices.Contains(in.otherPorts(n, hostNet), probe.Failing)
+}
+
+func losesOtherPorts(in *Input) bool { return in.losesServices(in.Node) }
 
 // losesNodePort reports whether another node lost the suspect's NodePort at about the time when the fault began.
 func losesNodePort(in *Input) bool {

@@ -158,7 +158,8 @@ func (in *Input) match() *Diagnosis {
 	}
 	d := &Diagnosis{Input: in, Result: *in.result(), rule: in.pattern}
 	// A filter explains neither a broken hop nor the silence of the pod behind it.
-	if in.Cause != causes.PolicyOrFilter || in.Proof != causes.Eliminated || in.broken == nil && !in.reports.late[podNet] {
+	isGuess := in.Cause == causes.PolicyOrFilter && in.Proof == causes.Eliminated
+	if !isGuess || in.broken == nil && !in.reports.late[podNet] {
 		d.Cause, d.Proof = in.Cause, in.Proof
 	}
 	return d

@@ -117,7 +117,7 @@ var unresolvedRules = []Rule{
 		Cause: causes.NeighborUnresolved, Kind: causes.PodAttachmentBroken, Symptoms: AtPodLink | AtForwarding,
 		Eval: podUnresolvedAndHeard, At: atPodFilters,
 		Title:       "ARP fails between {node} and its pod",
-		Detail:      podUnanswered + " Its agent still reports.",
+		Detail:      podUnanswered + " {found}",
 		Possible:    []message.Possible{{Text: "a filter on {what}", At: atPodFilters, Check: "nft list ruleset"}},
 		Remediation: "Check that NetworkPolicies and firewall rules on the node and in the pod let {what} pass.",
 		Check:       "ip neigh show dev {device}; iptables -S INPUT",
@@ -179,12 +179,7 @@ func podRouteMissing(in *Input) *Result {
 	if !s.HasRead("routes") || in.hasPodLink(n) {
 		return nil
 	}
-	width := func(r nodestate.Route) int {
-		if r.IsSpecific() {
-			return r.Dst.Bits()
-		}
-		return 0
-	}
+	width := func(r nodestate.Route) int { return choose(r.IsSpecific(), r.Dst.Bits(), 0) }
 	usually, _, asked := nodestate.Usual(in.Comparison, func(m int, s *evidence.Snapshot) (int, bool) {
 		r, ok := nodestate.RouteTo(s, in.Addr(m, mesh.Pod))
 		return width(r), ok && (r.Err != probe.CodeNone || r.Dst.IsValid())
@@ -273,6 +268,12 @@ func podUnresolvedAndHeard(in *Input) *Result {
 	if v == nil || !in.hasReadSince(in.Node, mesh.Pod) {
 		return nil
 	}
-	v.Proof, v.Args.What = causes.Shown, choose(in.Stats.Family == mesh.IPv4, "ARP", "ICMPv6")
+	v.Proof, v.Args.What, v.Args.Found = causes.Shown, "ARP", "Its agent still reports."
+	if in.Stats.Family == mesh.IPv6 {
+		agents := in.Stats.Nodes[in.Node].Agent
+		path, _ := in.Stats.View.PathBetween(int(agents[mesh.Host]), int(agents[mesh.Pod]), mesh.IPv4)
+		v.Args.What = "ICMPv6"
+		v.Args.Found = choose(path.Probes[probe.UDP].State == probe.OK, "IPv4 passes on the same link.", v.Args.Found)
+	}
 	return v
 }

@@ -102,10 +102,7 @@ func queueDropRate(s *evidence.Snapshot, name string) float64 {
 
 // queueShaped looks for a shaper on the path. A queue holds only what its device sends.
 func queueShaped(in *Input) *Result {
-	roles := onPath
-	if isNode(in) && in.Lost == locate.InOnly {
-		roles = onPodPort | onBridge
-	}
+	roles := choose(isNode(in) && in.Lost == locate.InOnly, onPodPort|onBridge, onPath)
 	return qdisc.differs(roles, func(_ *Input, got, _ string) bool { return slices.Contains(shapers, got) })(in)
 }
 
