@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -170,4 +171,36 @@ func TestFlowsThatDieOneAfterTheOtherAreOfTheNode(t *testing.T) {
 	}})
 	w.run(40 * time.Second)
 	w.findsOnly(func(f *Finding) bool { return f.Location.Scope == locate.ScopeNode })
+}
+
+// TestOnePortIsNotAllOfUDP has a node drop the UDP probes that it forwards, while its pods get answers from DNS.
+func TestOnePortIsNotAllOfUDP(t *testing.T) {
+	w := newWorld(t, 5, nil)
+	w.evidence, w.services = true, true
+	w.start()
+	w.run(20 * time.Second)
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		e := dies(true, true)
+		e.fails = [probe.Kinds]bool{probe.UDP: true, probe.MTU: true}
+		return e, forwardingHit(sick, from, to)
+	}})
+	w.run(40 * time.Second)
+	w.findsOnly(func(f *Finding) bool { return f.Cause == causes.AgentPortBlocked })
+}
+
+// TestASecondFaultLeavesTheShapeOfTheFirst has four nodes, of which one forwards nothing and another one takes nothing
+// at its own address. That is a third of the first one's host paths.
+func TestASecondFaultLeavesTheShapeOfTheFirst(t *testing.T) {
+	const other = 0
+	w := settledWorld(t, 4)
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		return dies(true, true), forwardingHit(sick, from, to) || to == place{other, mesh.Host}
+	}})
+	found := w.run(30 * time.Second)
+	isForwarding := func(f Finding) bool {
+		return f.Kind == causes.ForwardingBroken && f.Location.Culprit == w.names[sick]
+	}
+	if len(found) != 2 || !slices.ContainsFunc(found, isForwarding) {
+		t.Error(sentences("", found))
+	}
 }

@@ -107,7 +107,7 @@ func awaitIdleCPU() {
 // TestRandomDamage_Sample is the short form that always runs. It waits for the right cause however long that takes.
 func TestRandomDamage_Sample(t *testing.T) {
 	t.Parallel()
-	for _, seed := range []uint64{47, 49, 63, 65, 4015, 4027, 4051} {
+	for _, seed := range []uint64{47, 49, 63, 65, 4015, 4027, 4051, 7013, 7077} {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			s, j := startSetting(t, seed, "")
 			list := damage.Draw(seed, j.c.Lab)
