@@ -327,7 +327,7 @@ const (
 	ProcessHung Cause = "process_hung"
 	// KeyMismatch is reserved and never reported.
 	KeyMismatch Cause = "key_mismatch"
-	// SelfDoubt means that the agent fails its self-check: it wakes up late, loses its own packets, or its buffers overflow.
+	// SelfDoubt means that the agent fails its self-check: it wakes up late, or loses packets itself.
 	// Remedy: Check the node's CPU load, and remove any CPU limit from the agents.
 	SelfDoubt Cause = "self_doubt"
 	// NotReporting means that the agent answers its peers, but its results do not reach the server.
