@@ -99,7 +99,7 @@ func TestTheServersNodeIsCutOff(t *testing.T) {
 	c := start(t, lab.Config{Nodes: 4}, cluster.Config{})
 	home := c.Lab.ServerPod().Node
 	for _, broken := range [][2]string{
-		{"nic-down", "node_unreachable"}, {"dup-ip", "node_unreachable"}, {"iptables-flush", "forwarding_broken"},
+		{"nic-down", "node_unreachable"}, {"dup-ip", "address_conflict"}, {"iptables-flush", "forwarding_broken"},
 	} {
 		t.Run(broken[0], func(t *testing.T) {
 			heal, err := c.Lab.Inject(t.Context(), broken[0], home)
@@ -109,9 +109,12 @@ func TestTheServersNodeIsCutOff(t *testing.T) {
 			began := time.Now()
 			for end := (time.Time{}); end.IsZero() || time.Now().Before(end); pause(t.Context()) {
 				for _, f := range findings(t, c) {
-					if f.Kind != broken[1] || !slices.Equal(f.Location.Nodes, []string{lab.NodeName(home)}) {
+					// The conflict shows only once the peers report through the node's link-local address.
+					isEarly := broken[0] == "dup-ip" && f.Kind == "node_unreachable" && end.IsZero()
+					isHome := slices.Equal(f.Location.Nodes, []string{lab.NodeName(home)})
+					if f.Kind != broken[1] && !isEarly || !isHome {
 						t.Errorf("says %s/%s %v: %s", f.Kind, f.Cause, f.Location.Nodes, f.Summary)
-					} else if end.IsZero() {
+					} else if end.IsZero() && !isEarly {
 						end = time.Now().Add(afterwards)
 						t.Logf("FIGURE after %.1f s: %s", time.Since(began).Seconds(), f.Summary)
 					}

@@ -110,7 +110,8 @@ var settingRules = []Rule{
 		Cause: causes.NeighborUnresolved, Symptoms: atDead,
 		Eval: firstOf(arpIgnore.becomes(ignoresAllARP, onPath&^onTunnel),
 			arpIgnore.becomes(ignoresOtherSubnets, onPodPort|onPodInterface),
-			sysctl(mesh.IPv4, "net.ipv4.conf.DEV.proxy_arp", "net.ipv4.conf.all.proxy_arp").becomes(0, onPodPort)),
+			when(func(in *Input) bool { return !isNode(in) || in.hasPodLink(in.Node) }, // or it has left a bridge
+				sysctl(mesh.IPv4, "net.ipv4.conf.DEV.proxy_arp", "net.ipv4.conf.all.proxy_arp").becomes(0, onPodPort))),
 		Title: "{device} of {holder} does not answer ARP requests", Detail: sysctlDetail,
 		Remediation: restoreSysctl, Check: "sysctl {setting}",
 	},
