@@ -136,3 +136,34 @@ func TestNoFirewallIsBlamedForLostAnswers(t *testing.T) {
 		}
 	}
 }
+
+// countsUnsent has a network namespace route packets that it does not send.
+func countsUnsent(where place) func(place, *evidence.Snapshot) {
+	return func(at place, s *evidence.Snapshot) {
+		if at == where {
+			s.Counters[evidence.IPOutRequests].Growth += 1000
+		}
+	}
+}
+
+func TestRules_NameAnOutboundFilterInAPod(t *testing.T) {
+	w, pod := settledWorld(t, 5), place{sick, mesh.Pod}
+	w.inject(fault{evidence: countsUnsent(pod), path: func(from, _ place) (effect, bool) {
+		return effect{fails: onlyBig, forth: true}, from == pod
+	}})
+	w.run(20 * time.Second)
+	w.findsOnly(func(f *Finding) bool {
+		return f.Cause == causes.PolicyOrFilter && strings.Contains(f.Title, "drops large outbound packets")
+	})
+}
+
+func TestRules_BlameNoPolicyWhileTCPPasses(t *testing.T) {
+	w := settledWorld(t, 5)
+	w.inject(fault{evidence: countsUnsent(place{sick, mesh.Host}), path: func(from, to place) (effect, bool) {
+		e := dies(true, false)
+		e.fails = [probe.Kinds]bool{probe.UDP: true, probe.MTU: true}
+		return e, from.node != sick && to == place{sick, mesh.Pod}
+	}})
+	w.run(20 * time.Second)
+	w.saidOnly(causes.PortBlocked, causes.AgentPortBlocked)
+}

@@ -519,8 +519,8 @@ func (in *Input) reportStatus() (h reportStatus) {
 		if cut {
 			soon = p.Patience(in.Node)
 		}
-		h.silent[n] = h.silent[n] || p.View.Generated.Sub(in.began) > h.news
 		h.news = min(interval*5/2, soon)
+		h.silent[n] = h.silent[n] || p.View.Generated.Sub(in.began) > h.news
 	}
 	return h
 }

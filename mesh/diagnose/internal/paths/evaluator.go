@@ -157,9 +157,7 @@ func (in *Input) match() *Diagnosis {
 		return &Diagnosis{Input: in, Result: *v, rule: rule}
 	}
 	d := &Diagnosis{Input: in, Result: *in.result(), rule: in.pattern}
-	// A filter explains neither a broken hop nor the silence of the pod behind it.
-	isGuess := in.Cause == causes.PolicyOrFilter && in.Proof == causes.Eliminated
-	if !isGuess || in.broken == nil && !in.reports.late[podNet] {
+	if !in.contradictsPolicy() {
 		d.Cause, d.Proof = in.Cause, in.Proof
 	}
 	return d

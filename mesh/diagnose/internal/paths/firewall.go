@@ -78,9 +78,10 @@ var firewallRules = []Rule{
 	},
 	{Symptoms: atDead | AtConnections, Eval: patternFilterDrops},
 	{
-		Cause: causes.PolicyOrFilter, Symptoms: atPods | AtPair | AtQuality | AtSize, Eval: podDrops, At: walk.Pod,
-		Title: "The agent's pod on {node} drops {some}inbound packets", Detail: "{observed}",
-		Remediation: checkPodRules, Check: "on {node}, in the agent's pod: " + checkInput,
+		Cause: causes.PolicyOrFilter, Symptoms: atPods | AtPair | AtQuality | AtSize, At: walk.Pod,
+		Eval:  firstOf(undelivered.inPod, when(not((*Input).isCutOff), unsent.inPod)),
+		Title: "The agent's pod on {node} drops {some}{what} packets", Detail: "{observed}",
+		Remediation: checkPodRules, Check: "on {node}, in the agent's pod: " + checkFilter,
 	},
 	// Drops the pattern's cause if the node would count a filter's drops and no rule above has found any.
 	{Symptoms: AtPodEgress | AtConnections, Eval: when(countsEgress, (*Input).result)},
@@ -295,7 +296,7 @@ func countedRejects(in *Input) *Result {
 // have had time to show a drop and show none.
 func lostBetweenNodes(in *Input) *Result {
 	networks := []mesh.Network{mesh.Host}
-	if in.Kind != causes.OneWay && isOneWay(in) && podsFail(in) && in.tunnel == "" && in.isThrough() {
+	if in.Kind == causes.PairBroken && isOneWay(in) && podsFail(in) && in.tunnel == "" && in.isThrough() {
 		networks = append(networks, mesh.Pod)
 	} else if in.Kind != causes.OneWay || in.Unanswered || in.broken != nil || !isUnencrypted(in) {
 		return nil
@@ -322,19 +323,19 @@ func countsEgress(in *Input) bool {
 		s != nil && !dataplane.HasForwarder(s) && s.Counters[evidence.IPOutTransmits].Known
 }
 
-// podDrops looks for a pod that does not deliver what it receives, unlike before and unlike those of healthy nodes.
-func podDrops(in *Input) *Result {
-	if in.Network == "host" || in.broken != nil || in.Cause != causes.CauseUnknown {
+// inPod looks for a pod in which the counter grows, unlike before and unlike in those of healthy nodes.
+func (c dropCounter) inPod(in *Input) *Result {
+	if in.Network == "host" || in.broken != nil || in.Cause != causes.CauseUnknown || in.Kind == causes.MTUMismatch {
 		return nil
 	}
-	rate := func(s *evidence.Snapshot) float64 { return undelivered.rate(s, in.Stats.Family == mesh.IPv6) }
+	rate := func(s *evidence.Snapshot) float64 { return c.rate(s, in.Stats.Family == mesh.IPv6) }
 	for _, n := range in.suspects() {
 		s, _ := in.Snapshot(n, mesh.Pod)
 		if usual, isKnown := in.Highest(n, mesh.Pod, rate); isKnown && in.hasReadSince(n, mesh.Pod) &&
 			rate(s) >= max(walk.LeastDrops, 4*usual) {
 			expected := "at most " + nodestate.PerSecond(usual)
-			v := in.dropped(n, in.RateFact(n, vanishedFact+" in the pod", rate(s), expected))
-			v.counted = "Counters of the pod show packets that " + undelivered.fate + "."
+			v := in.dropped(n, in.RateFact(n, c.fact+" in the pod", rate(s), expected))
+			v.Args.What, v.counted = c.direction, "Counters of the pod show packets that "+c.fate+"."
 			return v
 		}
 	}
@@ -343,7 +344,8 @@ func podDrops(in *Input) *Result {
 
 // patternFilterDrops confirms the filter that the pattern of failing paths suggests.
 func patternFilterDrops(in *Input) *Result {
-	if in.Proof != causes.Eliminated || in.Cause == causes.UnderlayFiltered {
+	isDetached := in.Kind == causes.PodIngressBlocked && in.contradictsPolicy()
+	if in.Proof != causes.Eliminated || in.Cause == causes.UnderlayFiltered || isDetached {
 		return nil
 	}
 	v := in.filter()
@@ -351,6 +353,12 @@ func patternFilterDrops(in *Input) *Result {
 		v.Cause = in.Cause
 	}
 	return v
+}
+
+// contradictsPolicy reports whether the pattern suggests a policy although a hop is broken, or the pod is silent.
+func (in *Input) contradictsPolicy() bool {
+	isGuess := in.Cause == causes.PolicyOrFilter && in.Proof == causes.Eliminated
+	return isGuess && (in.broken != nil || in.reports.late[podNet])
 }
 
 // isWalled reports whether new connections to the node itself fail too, so that the failing pod paths are only a part
@@ -666,7 +674,7 @@ var sendingRules = []Rule{
 }
 
 // mayNotSend makes the Eval for a suspect whose kernel refuses what the agent of a network sends. A fresh snapshot must
-// rule out a full conntrack table and a route of type prohibit.
+// rule out a full conntrack table, an IPsec policy and a route of type prohibit.
 func mayNotSend(network mesh.Network) func(*Input) *Result {
 	return func(in *Input) *Result {
 		from, to := max(in.Node, in.A), in.B
@@ -675,7 +683,8 @@ func mayNotSend(network mesh.Network) func(*Input) *Result {
 				return nil
 			}
 		}
-		if !in.isFresh(from) || !in.hasReadSince(from, network) || in.conntrackFullOn(from) != nil {
+		if !in.isFresh(from) || !in.hasReadSince(from, network) || in.conntrackFullOn(from) != nil ||
+			in.Host(from).Rate(evidence.XfrmOutPolBlock) > 0 {
 			return nil
 		}
 		what := "packets to " + cmp.Or(in.Name(to), "other nodes")

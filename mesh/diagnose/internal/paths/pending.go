@@ -114,7 +114,8 @@ func awaitsTCP(in *Input, v *Result) bool {
 		isTranslated, isSure := in.Facts.IsTranslated()
 		return isTranslated && !isSure
 	}
-	if in.Class != locate.Unreachable || v.Proof >= causes.Answered || v.Kind == causes.NodeDown {
+	isProven := v.Proof >= causes.Answered && v.Cause != causes.PolicyOrFilter // a counter shows no protocol
+	if in.Class != locate.Unreachable || isProven || v.Kind == causes.NodeDown {
 		return false
 	}
 	connects, isSure := in.Facts.Pass(probe.TCP)
