@@ -24,7 +24,7 @@ type demand struct {
 
 const (
 	// tellRate is how many agents of each kind a second are to tell: what one reads costs half a millisecond.
-	tellRate = 100
+	tellRate, tellBurst = 25, 200
 	// ownRate and ownBurst are the same for one agent.
 	ownRate, ownBurst = 1, 5
 	// suspectShare is the part of its paths, 1 in so many, that a suspect has lost: without the overlay of one of two
@@ -33,7 +33,7 @@ const (
 )
 
 func newDemand() demand {
-	return demand{rate.NewLimiter(tellRate, 2*tellRate), rate.NewLimiter(tellRate, 2*tellRate),
+	return demand{rate.NewLimiter(tellRate, tellBurst), rate.NewLimiter(tellRate, tellBurst),
 		guard.NewRates[string](ownRate, ownBurst)}
 }
 

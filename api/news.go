@@ -127,8 +127,11 @@ func (n *newsLog) since(have uint64, known mesh.Known) (out wire.RowAnswer, item
 	}
 	news := after(n.order, first)
 	knowsAll := known.Agents == n.known.Agents
+	if knowsAll {
+		news = after(n.rest, first)
+	}
 	out.Roster.Known = knowsAll || known.Alive == n.known.Alive
-	isKnown := func(i *newsItem) bool { return knowsAll || i.isAlive && out.Roster.Known }
+	isKnown := func(i *newsItem) bool { return i.isAlive && out.Roster.Known }
 	price := maxNews
 	if known.Alive == known.Agents { // gossip hears everybody whom the agent knows, and tells it the rest
 		price *= gossipTells
@@ -167,6 +170,9 @@ func (n *newsLog) pick(items []*newsItem, isKnown func(*newsItem) bool) (out []*
 // tell adds items to an answer. Nothing that it reads of them ever changes.
 func tell(out *wire.RosterChanges, items []*newsItem, isPacked bool) {
 	out.Agents, out.Gone = []wire.RosterAgent{}, []string{}
+	if isPacked && len(items) > 0 {
+		out.Packed = make([]byte, 0, len(items)*(len(items[0].packed)+16))
+	}
 	for _, item := range items {
 		switch {
 		case item.key.kind == newsGone:

@@ -29,7 +29,7 @@ const (
 	frameEvery = 900 * time.Millisecond
 	// frameRest bounds what drawing takes of a core in a big mesh: at least so many times its own
 	// duration lie between two frames.
-	frameRest = 4
+	frameRest = 19
 	// frameKept is how old a frame may be that is given while the next is drawn. Nobody draws while nobody asks.
 	frameKept = 20 * time.Second
 )

@@ -57,7 +57,20 @@ func (v *View) countAll() (out [PathKinds]Counts) {
 }
 
 // CountsFrom counts the paths of agent i, of Agents, by the network of their destination and by state.
-func (v *View) CountsFrom(i int) (out [Networks][probe.States]int) {
+func (v *View) CountsFrom(i int) [Networks][probe.States]int {
+	return v.derived.from.get(v.countEach)[i]
+}
+
+// countEach visits each row once for all readers of the view.
+func (v *View) countEach() [][Networks][probe.States]int {
+	all := make([][Networks][probe.States]int, len(v.members))
+	for i := range all {
+		all[i] = v.countFrom(i)
+	}
+	return all
+}
+
+func (v *View) countFrom(i int) (out [Networks][probe.States]int) {
 	own := v.members[i].Network & 1
 	for f := range Family(Families) {
 		if v.slot(i, f) < 0 {

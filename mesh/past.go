@@ -18,9 +18,12 @@ func (v *View) Ends(ref Ref) (from, to int, f Family) {
 // BadFrom yields the paths from agent i that are not ok, in the order of their destinations.
 func (v *View) BadFrom(i int) iter.Seq[Ref] {
 	return func(yield func(Ref) bool) {
-		if v.hasAny(i, badStates, 1<<PathKinds-1) {
-			v.newScanner(Filter{States: badStates}).scan(i, yield)
+		s := v.derived.bad.Swap(nil)
+		if s == nil {
+			s = v.newScanner(Filter{States: badStates})
 		}
+		s.scan(i, yield)
+		v.derived.bad.Store(s)
 	}
 }
 

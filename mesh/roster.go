@@ -3,6 +3,7 @@ package mesh
 import (
 	"encoding/binary"
 	"hash/fnv"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -237,16 +238,16 @@ func (r *Registry) Roster() *Roster {
 		return r.cached
 	}
 	out := &Roster{Version: r.version}
-	for _, m := range r.holders() {
-		out.Agents = append(out.Agents, m)
+	holders := slices.SortedFunc(maps.Values(r.holders()), func(a, b *Member) int { return a.Key.Compare(b.Key) })
+	out.Agents = slices.Grow(out.Agents, len(holders))
+	for _, m := range holders {
+		out.Agents = append(out.Agents, *m)
 	}
 	for _, m := range r.members {
 		if m.Role == RoleServer {
 			out.Servers = append(out.Servers, m)
 		}
 	}
-	byKey := func(a, b Member) int { return a.Key.Compare(b.Key) }
-	slices.SortFunc(out.Agents, byKey)
 	slices.SortFunc(out.Servers, func(a, b Member) int { return strings.Compare(a.Name, b.Name) })
 	r.cached = out
 	return out
@@ -256,20 +257,22 @@ func (r *Registry) Roster() *Roster {
 // made up to have the ID of another. A proven member that did not leave beats one that is not proven, of two such the
 // one that enrolled later wins, a live one beats a dead or left one, then the newer start wins, then the greater name,
 // so that everybody picks alike. A preferred member that did not leave beats an earlier run in any case.
-func (r *Registry) holders() map[uint64]Member {
-	best := make(map[uint64]Member, len(r.members))
-	for _, m := range r.members {
+func (r *Registry) holders() map[uint64]*Member {
+	all := slices.AppendSeq(make([]Member, 0, len(r.members)), maps.Values(r.members))
+	best := make(map[uint64]*Member, len(all))
+	for i := range all {
+		m := &all[i]
 		if m.Role != RoleAgent {
 			continue
 		}
 		id := m.ID()
-		if old, taken := best[id]; !taken || outranks(m, old) {
+		if old, taken := best[id]; !taken || outranks(*m, *old) {
 			best[id] = m
 		}
 	}
 	for id, name := range r.preferred {
-		if m := r.members[name]; m.Life != Left && m.Boot > best[id].Boot && m.ID() == id {
-			best[id] = m
+		if m := r.members[name]; m.Life != Left && m.ID() == id && best[id] != nil && m.Boot > best[id].Boot {
+			best[id] = &m
 		}
 	}
 	return best

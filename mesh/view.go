@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"netchecker/probe"
@@ -36,7 +37,10 @@ func newView(l *layout, at time.Time) *View {
 type derived struct {
 	agents once[[]AgentView]
 	counts once[[PathKinds]Counts]
+	from   once[[][Networks][probe.States]int]
 	state  once[probe.State]
+	// bad is the scanner of BadFrom while none is in use.
+	bad atomic.Pointer[scanner]
 }
 
 // once is a value that is made when it is first wanted.

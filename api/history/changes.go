@@ -52,8 +52,7 @@ func (h *History) run(ctx context.Context, p *search, since, until time.Time) er
 		return ctx.Err()
 	}
 	for _, list := range h.chaptersIn(since.UnixMilli(), until.UnixMilli(), p.block) {
-		p.agents = p.agents[:0]
-		err := h.readNumbered(list, p.scanBlock)
+		err := h.scanChapter(p, list)
 		if errors.Is(err, errPage) {
 			break
 		}
@@ -66,6 +65,35 @@ func (h *History) run(ctx context.Context, p *search, since, until time.Time) er
 		}
 	}
 	return nil
+}
+
+// checkpoint has the agents after the first blocks of a chapter. A search for later changes starts there, since to read
+// the agents of a large mesh costs more than all else.
+type checkpoint struct {
+	first, last entry
+	agents      []brief
+}
+
+// scanChapter passes the blocks of one chapter to a search.
+func (h *History) scanChapter(p *search, list []entry) error {
+	p.agents = p.agents[:0]
+	before := slices.IndexFunc(list, func(e entry) bool { return e.at >= p.q.Since.UnixMilli() })
+	if before <= 0 {
+		return h.readNumbered(list, p.scanBlock)
+	}
+	unread := list[:before]
+	if c := h.checkpoint.Load(); c != nil && c.first == list[0] {
+		if at := slices.Index(unread, c.last); at >= 0 {
+			p.agents, unread = append(p.agents, c.agents...), unread[at+1:]
+		}
+	}
+	if len(unread) > 0 {
+		if err := h.readNumbered(unread, p.scanBlock); err != nil {
+			return err
+		}
+		h.checkpoint.Store(&checkpoint{list[0], list[before-1], slices.Clone(p.agents)})
+	}
+	return h.readNumbered(list[before:], p.scanBlock)
 }
 
 // chaptersIn lists the blocks of each chapter that holds changes of a time, from block number on.

@@ -54,7 +54,8 @@ type History struct {
 	coder *coder
 	reads chan struct{} // bounds the states that are being put together
 	// damaged counts the blocks that were met and are not what was written.
-	damaged atomic.Uint64
+	damaged    atomic.Uint64
+	checkpoint atomic.Pointer[checkpoint]
 
 	// The following belong to Record.
 	seen        *observer

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"syscall"
@@ -143,6 +144,22 @@ func story(t *testing.T, h *History) *world {
 	clear(w.silent)
 	step(10)
 	return w
+}
+
+func TestChanges_AreTheSameFromACheckpoint(t *testing.T) {
+	h, _ := open(t, nil)
+	w := story(t, h)
+	for _, seconds := range []time.Duration{5, 20, 60, 60, 72, 8} {
+		q := api.ChangeQuery{Since: epoch.Add(seconds * time.Second), Until: w.now, Limit: 100}
+		got, err := h.Changes(t.Context(), q)
+		h.checkpoint.Store(nil)
+		if want, _ := h.Changes(t.Context(), q); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("since %v: got %+v, %v; want %+v", q.Since, got, err, want)
+		}
+	}
+	if h.checkpoint.Load() == nil {
+		t.Error("no checkpoint was made")
+	}
 }
 
 func TestChangesSayWhatHappenedAndWhen(t *testing.T) {

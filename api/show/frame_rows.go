@@ -237,23 +237,30 @@ func (d *drawing) complain(i int, hasDoubt bool) {
 
 // countRuns counts the runs of equal cells that are not 0.
 func countRuns(cells []uint16) (n int) {
-	last := uint16(0)
-	for _, cell := range cells {
-		if cell != last && cell != 0 {
+	for at := 0; at < len(cells); at = endOfRun(cells, at) {
+		if cells[at] != 0 {
 			n++
 		}
-		last = cell
 	}
 	return n
+}
+
+// endOfRun returns the index of the next cell that differs from the one at an index.
+func endOfRun(cells []uint16, at int) int {
+	const block = 32
+	end := at + 1
+	for ; end < len(cells) && cells[end] == cells[at]; end++ {
+		for end%block == 0 && end+block < len(cells) && [block]uint16(cells[end:]) == [block]uint16(cells[end+1:]) {
+			end += block
+		}
+	}
+	return end
 }
 
 // appendRuns writes the runs of equal cells that are not 0: start, length, cell, and so on.
 func appendRuns(cells []uint16) (b []byte) {
 	for at := 0; at < len(cells); {
-		end := at + 1
-		for end < len(cells) && cells[end] == cells[at] {
-			end++
-		}
+		end := endOfRun(cells, at)
 		if cells[at] != 0 {
 			b = appendRun(b, at, end-at, cells[at])
 		}

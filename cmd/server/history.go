@@ -9,6 +9,7 @@ import (
 
 	"netchecker/api/history"
 	"netchecker/api/store"
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 )
 
@@ -16,7 +17,7 @@ const (
 	// recordEvery is how often the matrix is compared with what the history knows.
 	recordEvery = time.Second
 	// recordShare is as diagnoseShare.
-	recordShare = 4
+	recordShare = 19
 	// maxMemoryHistory bounds a history without a folder to keep it in: a server's memory is not
 	// made for a day of it.
 	maxMemoryHistory = 32 << 20
@@ -52,7 +53,7 @@ func (s *Server) openHistory() (close func(), err error) {
 
 // record follows the matrix until ctx ends. It alone writes the history, so that a slow or full disk
 // holds up nothing else.
-func (s *Server) record(ctx context.Context) error {
+func (s *Server) record(ctx context.Context, view func() *mesh.View) error {
 	timer := time.NewTimer(recordEvery)
 	defer timer.Stop()
 	for {
@@ -64,7 +65,7 @@ func (s *Server) record(ctx context.Context) error {
 		case <-timer.C:
 		}
 		began := time.Now()
-		s.history.Record(s.matrix.View(began), s.diagnosis.findings(), began)
+		s.history.Record(view(), s.diagnosis.findings(), began)
 		timer.Reset(rest(recordEvery, recordShare, began))
 	}
 }

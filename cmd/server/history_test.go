@@ -37,7 +37,7 @@ func TestTheHistoryGoesOnAsSoonAsItsDiskDoes(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		s := &Server{history: h, matrix: mesh.NewMatrix()}
 		ended := make(chan error)
-		go func() { ended <- s.record(ctx) }()
+		go func() { ended <- s.record(ctx, func() *mesh.View { return s.matrix.View(time.Now()) }) }()
 		time.Sleep(12 * time.Minute)
 		if _, until := h.Kept(); time.Since(until) > time.Minute {
 			t.Errorf("the disk has worked for two minutes, the last record is %v old",

@@ -242,7 +242,7 @@ func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listen
 	g.Go(func() error { return s.trust.followMasters(ctx, s) })
 	g.Go(func() error { return s.followIdentity(ctx) })
 	if s.history != nil {
-		g.Go(func() error { return s.record(ctx) })
+		g.Go(func() error { return s.record(ctx, face.View) })
 	}
 	if s.cfg.Diagnose {
 		g.Go(func() error { return s.diagnosis.run(ctx, face.BusyUntil) })

@@ -168,6 +168,18 @@ func TestPartsOfAPackedSnapshotAreThoseOfTheWhole(t *testing.T) {
 	}
 }
 
+func TestParsePacked_CompressesTheEntriesOfPeers(t *testing.T) {
+	sent := Pack(meshSnapshot(100))
+	kept, err := ParsePacked(sent.Append(nil))
+	if err != nil || kept.Size() >= sent.Size() {
+		t.Fatalf("%d bytes of %d: %v", kept.Size(), sent.Size(), err)
+	}
+	if !bytes.Equal(kept.Append(nil), sent.Append(nil)) || !reflect.DeepEqual(kept.Open(), sent.Open()) ||
+		!reflect.DeepEqual(kept.Listeners(), sent.Open().Listeners) {
+		t.Error("the snapshot has changed")
+	}
+}
+
 func TestSnapshotIsShortenedToItsLimit(t *testing.T) {
 	s := meshSnapshot(2)
 	for i := range 5000 {
