@@ -72,9 +72,7 @@ var ErrUnknownTable = errors.New("unknown destination table")
 // Codec encodes and decodes rows. It may be used by many goroutines.
 type Codec struct {
 	enc *zstd.Encoder
-	// light leaves out entropy coding. Only agents of large meshes need it.
-	light func() *zstd.Encoder
-	dec   *zstd.Decoder
+	dec *zstd.Decoder
 	// raw holds buffers, as *[]byte, for rows while they are not packed: nothing of a row points there.
 	raw sync.Pool
 	// updates holds what Recycle was given.
@@ -91,18 +89,12 @@ func NewCodec() *Codec {
 	if err != nil {
 		panic(err) // options are constants
 	}
-	light := sync.OnceValue(func() *zstd.Encoder { return newEncoder(true) })
-	return &Codec{enc: newEncoder(false), light: light, dec: dec}
-}
-
-func newEncoder(isLight bool) *zstd.Encoder {
 	enc, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest),
-		zstd.WithEncoderCRC(true), zstd.WithLowerEncoderMem(true), zstd.WithWindowSize(1<<18),
-		zstd.WithNoEntropyCompression(isLight))
+		zstd.WithEncoderCRC(true), zstd.WithLowerEncoderMem(true), zstd.WithWindowSize(1<<18))
 	if err != nil {
 		panic(err) // options are constants
 	}
-	return enc
+	return &Codec{enc: enc, dec: dec}
 }
 
 // Encode appends the row to dst, with its table or with the table's hash alone.
@@ -238,7 +230,7 @@ func parseRow(raw []byte, tables *Tables) (*Row, error) {
 type sectionSet [32][]byte
 
 func splitSections(raw []byte) (out sectionSet, err error) {
-	for r := (reader{b: raw}); len(r.b) > 0; {
+	for r := (reader{b: raw}); len(r.rest()) > 0; {
 		tag := r.byte()
 		body := r.take(int(r.bounded(MaxRow)))
 		if r.err != nil {
@@ -260,7 +252,7 @@ func (row *Row) decodeHead(sections *sectionSet) (err error) {
 	if r.err != nil {
 		return fmt.Errorf("source: %w", r.err)
 	}
-	if row.Source, err = ParseMeta(name, r.b); err != nil {
+	if row.Source, err = ParseMeta(name, r.rest()); err != nil {
 		return err
 	}
 	r = reader{b: sections[sectionHead]}

@@ -13,7 +13,7 @@ func AppendAgent(dst []byte, a Agent) []byte {
 
 // ParseAgents is the inverse of AppendAgent. It skips agents that it cannot read, as gossip does, and never panics.
 func ParseAgents(list []byte) (agents []Agent, err error) {
-	for r := (reader{b: list}); len(r.b) > 0; {
+	for r := (reader{b: list}); len(r.rest()) > 0; {
 		name := r.string()
 		meta := r.take(r.count(len(list)))
 		if r.err != nil {

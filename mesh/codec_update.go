@@ -5,7 +5,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
+
+	"github.com/klauspost/compress/s2"
 
 	"netchecker/probe"
 )
@@ -15,25 +18,40 @@ func IsUpdate(body []byte) bool {
 	return len(body) >= 4 && string(body[:3]) == rowMagic && body[3] == updateVersion
 }
 
-// manyOutcomes is the number from which an update that has little else is not entropy coded. That would save a quarter
-// of its bytes, and cost a server more than reading them.
-const manyOutcomes = 256
+// In a mesh whose turn takes s2From, which is above 1,000 nodes, updates are compressed with S2. zstd would save a
+// kilobyte or two, and take longer than the rest of their encoding. No zstd frame begins with s2Mark.
+const s2From, s2Mark = 30 * time.Second, 0
 
 // EncodeUpdate appends the update to dst. Destinations in index, which may be nil, are written as numbers.
 func (c *Codec) EncodeUpdate(dst []byte, u *Update, index *Index) []byte {
 	buffer := c.buffer()
-	raw := u.append(*buffer, index)
+	scratch := c.buffer()
+	raw, part := u.append(*buffer, *scratch, index)
+	defer c.recycle(scratch, part)
 	defer c.recycle(buffer, raw)
-	enc := c.enc
-	if len(u.Outcomes) >= manyOutcomes && len(raw) < 8*len(u.Outcomes) {
-		enc = c.light()
+	dst = append(append(dst, rowMagic...), updateVersion)
+	if u.Head.Turn < s2From {
+		return c.enc.EncodeAll(raw, dst)
 	}
-	return enc.EncodeAll(raw, append(append(dst, rowMagic...), updateVersion))
+	part = s2.Encode(part[:cap(part)], raw)
+	return append(append(dst, s2Mark), part...)
 }
 
-func (u *Update) append(raw []byte, index *Index) []byte {
+// unpack decompresses an update into a buffer.
+func (c *Codec) unpack(packed, buffer []byte) ([]byte, error) {
+	if len(packed) == 0 || packed[0] != s2Mark {
+		return c.dec.DecodeAll(packed, buffer)
+	}
+	if size, _ := s2.DecodedLen(packed[1:]); size > MaxRow { // Decode returns the same error
+		return nil, fmt.Errorf("%d bytes: at most %d are allowed", size, MaxRow)
+	}
+	return s2.Decode(buffer, packed[1:])
+}
+
+// append appends the sections to raw. It writes each in part first, and returns that too.
+func (u *Update) append(raw, part []byte, index *Index) (_, _ []byte) {
 	raw = u.Head.appendHead(raw)
-	part := make([]byte, 0, 64+8*len(u.Changes)+4*len(u.Outcomes))
+	part = slices.Grow(part[:0], 64+8*len(u.Changes)+4*len(u.Outcomes))
 	part = binary.BigEndian.AppendUint64(binary.AppendUvarint(part, u.Base), u.Digest)
 	part = binary.BigEndian.AppendUint64(binary.AppendUvarint(part, uint64(u.Troubled)), index.Hash())
 	raw = appendSection(raw, sectionDelta, part)
@@ -58,7 +76,7 @@ func (u *Update) append(raw []byte, index *Index) []byte {
 	if len(part) > 0 {
 		raw = appendSection(raw, sectionOtherSources, part)
 	}
-	return raw
+	return raw, part
 }
 
 // DecodeUpdate reads an update. The error is ErrUnknownTable if it names an index that indexes does not have. Whatever
@@ -68,7 +86,7 @@ func (c *Codec) DecodeUpdate(body []byte, indexes *Indexes) (*Update, error) {
 		return nil, fmt.Errorf("update: want it to begin with %s and version %d", rowMagic, updateVersion)
 	}
 	buffer := c.buffer()
-	raw, err := c.dec.DecodeAll(body[4:], *buffer)
+	raw, err := c.unpack(body[4:], *buffer)
 	if err != nil {
 		return nil, fmt.Errorf("update: %w", err)
 	}
@@ -79,8 +97,9 @@ func (c *Codec) DecodeUpdate(body []byte, indexes *Indexes) (*Update, error) {
 
 // Recycle takes the lists from an update, for DecodeUpdate to use them again.
 func (c *Codec) Recycle(u *Update) {
-	c.updates.Put(&Update{Changes: u.Changes, Outcomes: u.Outcomes, Details: u.Details, HeardDetails: u.HeardDetails})
-	u.Changes, u.Outcomes, u.Details, u.HeardDetails = nil, nil, nil, nil
+	c.updates.Put(&Update{Changes: u.Changes, Outcomes: u.Outcomes, Details: u.Details, HeardDetails: u.HeardDetails,
+		positions: u.positions})
+	u.Changes, u.Outcomes, u.Details, u.HeardDetails, u.positions = nil, nil, nil, nil, positions{}
 }
 
 // parseUpdate reads an update that is no longer packed into u, and keeps nothing of raw.
@@ -112,6 +131,7 @@ func (u *Update) decodeBody(sections *sectionSet, indexes *Indexes) error {
 	if index == nil && u.Index != 0 {
 		return ErrUnknownTable
 	}
+	u.positions.index = index
 	for _, part := range [...]struct {
 		name string
 		tag  byte
@@ -155,33 +175,35 @@ func appendDestIDs[T any](dst []byte, list []T, index *Index, dest func(*T) *Des
 	return dst
 }
 
-// readDestIDs is the inverse of appendDestIDs. It returns a list, in the memory of old, that has its destinations set,
-// and whether they are in the order of DestID.Compare, none twice.
-func readDestIDs[T any](r *reader, old []T, most int, index *Index, dest func(*T) *DestID) (list []T, isSorted bool) {
-	list, isSorted = append(old[:0], make([]T, r.count(most))...), true
-	var before DestID
+// readDestIDs is the inverse of appendDestIDs. It returns a list, in the memory of old, that has its destinations set.
+// It sets at to their positions in the index.
+func readDestIDs[T any](r *reader, old []T, most int, index *Index, dest func(*T) *DestID, at *[]int32) []T {
+	list := append(old[:0], make([]T, r.count(most))...)
+	found := slices.Grow((*at)[:0], len(list))[:len(list)]
 	last, ids := 0, index.IDs()
 	for i := range list {
-		var id DestID
-		if step := int(r.bounded(uint64(len(ids)))); step > 0 {
-			if last += step - 1; last >= len(ids) {
-				last -= len(ids)
-			}
-			id = ids[last]
-		} else {
-			id = DestID{r.uint64(), Family(r.bounded(Families - 1))}
+		step := int(r.bounded(uint64(len(ids))))
+		if step == 0 {
+			*dest(&list[i]), found[i] = DestID{r.uint64(), Family(r.bounded(Families - 1))}, -1
+			continue
 		}
-		isSorted = isSorted && (i == 0 || before.Agent < id.Agent || before.Compare(id) < 0)
-		*dest(&list[i]), before = id, id
+		if last += step - 1; last >= len(ids) {
+			last -= len(ids)
+		}
+		*dest(&list[i]), found[i] = ids[last], int32(last)
 	}
-	return list, isSorted
+	*at = found
+	return list
 }
 
-// readSorted is readDestIDs for a list that must be sorted.
-func readSorted[T any](r *reader, old []T, most int, index *Index, dest func(*T) *DestID) []T {
-	list, isSorted := readDestIDs(r, old, most, index, dest)
-	if !isSorted && r.err == nil {
-		r.err = errors.New("not in order, or a destination twice")
+// readSorted is readDestIDs for a list that must be in the order of DestID.Compare, with no destination twice.
+func readSorted[T any](r *reader, old []T, most int, index *Index, dest func(*T) *DestID, at *[]int32) []T {
+	list := readDestIDs(r, old, most, index, dest, at)
+	for i, found := 1, *at; i < len(list) && r.err == nil; i++ {
+		isNext := found[i-1] >= 0 && found[i-1] < found[i]
+		if !isNext && dest(&list[i-1]).Compare(*dest(&list[i])) >= 0 {
+			r.err = errors.New("not in order, or a destination twice")
+		}
 	}
 	return list
 }
@@ -192,11 +214,14 @@ func appendChanges(dst []byte, changes []Change, index *Index) []byte {
 	n := len(changes)
 	dst = append(dst, make([]byte, rowPlanes*n)...)
 	p := planesOf(dst[len(dst)-rowPlanes*n:], n)
+	states, loss, heard := p[statesPlane], p[lossPlane], p[heardPlane]
 	for i := range changes {
 		c := &changes[i]
-		p[statesPlane][i], p[lossPlane][i], p[heardPlane][i] = c.Cell.States, byte(c.Cell.Loss), byte(c.Heard)
-		for k, rtt := range c.Cell.RTT {
-			p[rttPlane+k][i] = rtt
+		states[i], loss[i], heard[i] = c.Cell.States, byte(c.Cell.Loss), byte(c.Heard)
+	}
+	for k, rtt := range p[rttPlane:][:keptTrips(len(index.IDs()))] { // a server would drop the others
+		for i := range changes {
+			rtt[i] = changes[i].Cell.RTT[k]
 		}
 	}
 	return dst
@@ -204,9 +229,9 @@ func appendChanges(dst []byte, changes []Change, index *Index) []byte {
 
 func (u *Update) readChanges(r *reader, index *Index) {
 	if u.IsFull() {
-		u.Changes = readSorted(r, u.Changes, MaxDests, index, (*Change).dest)
+		u.Changes = readSorted(r, u.Changes, MaxDests, index, (*Change).dest, &u.positions.changes)
 	} else {
-		u.Changes, _ = readDestIDs(r, u.Changes, MaxDests, index, (*Change).dest)
+		u.Changes = readDestIDs(r, u.Changes, MaxDests, index, (*Change).dest, &u.positions.changes)
 	}
 	values := r.take(rowPlanes * len(u.Changes))
 	if r.err != nil {
@@ -249,7 +274,7 @@ func appendOutcomes(dst []byte, outcomes []Outcome, index *Index) []byte {
 }
 
 func (u *Update) readOutcomes(r *reader, index *Index) {
-	u.Outcomes, _ = readDestIDs(r, u.Outcomes, MaxOutcomes, index, (*Outcome).dest)
+	u.Outcomes = readDestIDs(r, u.Outcomes, MaxOutcomes, index, (*Outcome).dest, &u.positions.outcomes)
 	for i, rtt := range r.take(len(u.Outcomes)) {
 		u.Outcomes[i].RTT = rtt
 	}
@@ -266,14 +291,14 @@ func (u *Update) readOutcomes(r *reader, index *Index) {
 }
 
 func (u *Update) readDetails(r *reader, index *Index) {
-	u.Details = readSorted(r, u.Details, MaxDetails, index, (*DestDetail).dest)
+	u.Details = readSorted(r, u.Details, MaxDetails, index, (*DestDetail).dest, new([]int32))
 	for i := range u.Details {
 		u.Details[i].read(r)
 	}
 }
 
 func (u *Update) readHeardDetails(r *reader, index *Index) {
-	u.HeardDetails = readSorted(r, u.HeardDetails, MaxDetails, index, (*DestHeardDetail).dest)
+	u.HeardDetails = readSorted(r, u.HeardDetails, MaxDetails, index, (*DestHeardDetail).dest, new([]int32))
 	for i := range u.HeardDetails {
 		u.HeardDetails[i].read(r)
 		u.HeardDetails[i].otherSource = [16]byte{}
@@ -282,7 +307,7 @@ func (u *Update) readHeardDetails(r *reader, index *Index) {
 
 // readOtherSources reads pairs of a position among the heard details and an address.
 func (u *Update) readOtherSources(r *reader, _ *Index) {
-	for len(r.b) > 0 && r.err == nil {
+	for len(r.rest()) > 0 && r.err == nil {
 		i, source := r.uvarint(), r.take(16)
 		if r.err == nil && i < uint64(len(u.HeardDetails)) {
 			u.HeardDetails[i].otherSource = [16]byte(source)

@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"reflect"
@@ -50,6 +51,36 @@ func sampleUpdate(index *Index) *Update {
 	}
 }
 
+func sectionsOf(u *Update, index *Index) []byte {
+	raw, _ := u.append(nil, nil, index)
+	return raw
+}
+
+// isSameUpdate compares all that is sent.
+func isSameUpdate(a, b *Update) bool {
+	one, other := *a, *b
+	one.positions, other.positions = positions{}, positions{}
+	return reflect.DeepEqual(one, other)
+}
+
+func TestUpdate_OfALargeMeshIsBoundedS2(t *testing.T) {
+	codec, want := NewCodec(), sampleUpdate(IndexOf(rosterOfNodes(3)))
+	want.Index, want.Head.Turn = 0, s2From
+	body := codec.EncodeUpdate(nil, want, nil)
+	if got, err := codec.DecodeUpdate(body, &Indexes{}); body[4] != s2Mark || err != nil || !isSameUpdate(got, want) {
+		t.Errorf("mark %d: got %+v, %v", body[4], got, err)
+	}
+	for n := range body {
+		if _, err := codec.DecodeUpdate(body[:n], &Indexes{}); err == nil {
+			t.Errorf("accepted the first %d bytes", n)
+		}
+	}
+	_, err := codec.DecodeUpdate(binary.AppendUvarint(body[:5], MaxRow+1), &Indexes{})
+	if err == nil || !strings.Contains(err.Error(), "at most") {
+		t.Errorf("too long: %v", err)
+	}
+}
+
 func TestUpdate_RoundTrip(t *testing.T) {
 	roster, codec := rosterOfNodes(3), NewCodec()
 	var indexes Indexes
@@ -62,7 +93,7 @@ func TestUpdate_RoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !reflect.DeepEqual(got, want) {
+		if !isSameUpdate(got, want) {
 			t.Errorf("with index %x:\n got %+v\nwant %+v", index.Hash(), got, want)
 		}
 		if _, err := codec.Decode(body, &Tables{}); err == nil {
@@ -79,7 +110,7 @@ func TestUpdate_KeepsItsDestinationsWhenTheRosterChanges(t *testing.T) {
 	want := sampleUpdate(IndexOf(roster))
 	body := codec.EncodeUpdate(nil, want, IndexOf(roster))
 	for i := range keptIndexes {
-		if got, err := codec.DecodeUpdate(body, &indexes); err != nil || !reflect.DeepEqual(got, want) {
+		if got, err := codec.DecodeUpdate(body, &indexes); err != nil || !isSameUpdate(got, want) {
 			t.Fatalf("after %d changes: %+v, %v", i, got, err)
 		}
 		indexes.Follow(rosterOfNodes(4 + i))
@@ -133,19 +164,19 @@ func FuzzUpdateSections(f *testing.F) {
 	roster := rosterOfNodes(3)
 	indexes.Follow(roster)
 	index := IndexOf(roster)
-	f.Add(sampleUpdate(index).append(nil, index))
-	f.Add(sampleUpdate(index).append(nil, nil))
+	f.Add(sectionsOf(sampleUpdate(index), index))
+	f.Add(sectionsOf(sampleUpdate(index), nil))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		u, err := parseUpdate(&Update{}, raw, &indexes)
 		if err != nil {
 			return
 		}
-		again, err := parseUpdate(&Update{}, u.append(nil, index), &indexes)
+		again, err := parseUpdate(&Update{}, sectionsOf(u, index), &indexes)
 		if err != nil {
 			t.Fatal(err)
 		}
 		u.Index = index.Hash()
-		if u.Head, again.Head = (Row{}), (Row{}); !reflect.DeepEqual(u, again) {
+		if u.Head, again.Head = (Row{}), (Row{}); !isSameUpdate(u, again) {
 			t.Errorf("got %+v, want %+v", again, u)
 		}
 	})

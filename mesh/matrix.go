@@ -23,9 +23,9 @@ type Matrix struct {
 	table  *Table
 	used   usage
 	swept  time.Time
-	// draft and changed are buffers for the row that is being stored.
-	draft   draft
-	changed []int32
+	// These are buffers for the row that is being stored: its cells, and the slots of its changes and outcomes.
+	draft           draft
+	changed, probed []int32
 }
 
 // entry is a source's row and what the matrix knows of its coming. It is immutable once stored.
@@ -234,6 +234,7 @@ func (m *Matrix) sweep(now time.Time) {
 		if slices.ContainsFunc(unused, old.has) {
 			e := old.clone()
 			e.cells, e.tally, e.row.Details, e.row.HeardDetails, e.since = cells{}, &tally{}, nil, nil, nil
+			e.outcomes = nil
 			m.replace(old, e)
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"unique"
 )
 
 var errShort = errors.New("cut short")
@@ -11,20 +12,23 @@ var errShort = errors.New("cut short")
 // reader takes fields off the front of b. After the first error every further field is zero, so
 // that a decoder checks err once a record and never indexes beyond what is there.
 type reader struct {
-	b   []byte
+	b []byte
+	// at is how much was read. To shorten b instead would cost a write barrier for each field.
+	at  int
 	err error
 }
 
+func (r *reader) rest() []byte { return r.b[r.at:] }
+
 func (r *reader) take(n int) []byte {
-	if r.err != nil || n < 0 || n > len(r.b) {
+	if r.err != nil || n < 0 || n > len(r.b)-r.at {
 		if r.err == nil {
 			r.err = errShort
 		}
 		return nil
 	}
-	out := r.b[:n]
-	r.b = r.b[n:]
-	return out
+	r.at += n
+	return r.b[r.at-n : r.at]
 }
 
 func (r *reader) byte() byte {
@@ -42,19 +46,23 @@ func (r *reader) uint64() uint64 {
 }
 
 func (r *reader) uvarint() uint64 {
-	v, n := binary.Uvarint(r.b)
+	v, n := binary.Uvarint(r.rest())
 	if r.err != nil || n <= 0 {
 		if r.err == nil {
 			r.err = errShort
 		}
 		return 0
 	}
-	r.b = r.b[n:]
+	r.at += n
 	return v
 }
 
 // bounded reads an unsigned number that must not exceed most.
 func (r *reader) bounded(most uint64) uint64 {
+	if r.at < len(r.b) && uint64(r.b[r.at]) <= min(most, 0x7f) && r.err == nil { // most numbers take one byte
+		r.at++
+		return uint64(r.b[r.at-1])
+	}
 	v := r.uvarint()
 	if r.err == nil && v > most {
 		r.err = fmt.Errorf("number %d: at most %d is allowed", v, most)
@@ -69,7 +77,7 @@ func (r *reader) bounded(most uint64) uint64 {
 // is refused before anything is allocated for it.
 func (r *reader) count(most int) int {
 	n := r.bounded(uint64(most))
-	if r.err == nil && n > uint64(len(r.b)) {
+	if r.err == nil && n > uint64(len(r.rest())) {
 		r.err = errShort
 		return 0
 	}
@@ -78,3 +86,6 @@ func (r *reader) count(most int) int {
 
 // string reads a length byte and as many bytes.
 func (r *reader) string() string { return string(r.take(int(r.byte()))) }
+
+// interned is string for a text that all agents send. One shared copy is much faster to compare and hash.
+func (r *reader) interned() string { return unique.Make(r.string()).Value() }

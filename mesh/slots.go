@@ -27,8 +27,8 @@ type slots struct {
 	byID    [Families]map[uint64]int32
 	ids     []DestID
 	classes []class
-	// next has the slot that followed each one in the last full update.
-	next []int32
+	// byIndex caches the slot of each position of an index; -1 until it was looked up.
+	byIndex map[*Index][]int32
 	// free lists unused slots. No row has a cell for them.
 	free []int32
 	// version changes whenever a slot is assigned or freed.
@@ -56,7 +56,7 @@ func (s *slots) assign(id DestID) int32 {
 		s.ids[slot] = id
 	} else {
 		slot = int32(len(s.ids))
-		s.ids, s.classes, s.next = append(s.ids, id), append(s.classes, classNone), append(s.next, 0)
+		s.ids, s.classes = append(s.ids, id), append(s.classes, classNone)
 	}
 	if s.byID[id.Family&1] == nil {
 		s.byID[id.Family&1] = map[uint64]int32{}
@@ -83,18 +83,38 @@ func (s *slots) ofChange(c *Change) int32 {
 	return s.request(c.Dest)
 }
 
-// ofRow appends the slots for the changes of a full update. All agents list nearly the same destinations in the same
-// order, so a guess from the last one saves most look-ups.
-func (s *slots) ofRow(dst []int32, changes []Change) []int32 {
-	last := int32(-1)
-	for i := range changes {
-		slot := int32(-1)
-		if last >= 0 && s.ids[s.next[last]] == changes[i].Dest {
-			slot = s.next[last]
-		} else if slot = s.ofChange(&changes[i]); last >= 0 && slot >= 0 {
-			s.next[last] = slot
+// ofChanges appends the slot for each change of an update, or -1.
+func (s *slots) ofChanges(dst []int32, u *Update) []int32 {
+	lookUp := func(i int) int32 { return s.ofChange(&u.Changes[i]) }
+	return s.ofList(dst, len(u.Changes), u.positions.index, u.positions.changes, lookUp)
+}
+
+// ofOutcomes appends the slot of each outcome of an update, or -1.
+func (s *slots) ofOutcomes(dst []int32, u *Update) []int32 {
+	lookUp := func(i int) int32 { return s.find(u.Outcomes[i].Dest) }
+	return s.ofList(dst, len(u.Outcomes), u.positions.index, u.positions.outcomes, lookUp)
+}
+
+// ofList appends the slots of n destinations. It looks each position of an index up only once.
+func (s *slots) ofList(dst []int32, n int, index *Index, positions []int32, lookUp func(i int) int32) []int32 {
+	known, isKnown := s.byIndex[index]
+	if !isKnown {
+		if s.byIndex == nil || len(s.byIndex) > keptIndexes {
+			s.byIndex = map[*Index][]int32{}
 		}
-		dst, last = append(dst, slot), slot
+		known = slices.Repeat([]int32{-1}, len(index.IDs()))
+		s.byIndex[index] = known
+	}
+	for i := range n {
+		if len(positions) != n || positions[i] < 0 {
+			dst = append(dst, lookUp(i))
+			continue
+		}
+		slot := &known[positions[i]]
+		if *slot < 0 {
+			*slot = lookUp(i)
+		}
+		dst = append(dst, *slot)
 	}
 	return dst
 }
@@ -116,7 +136,7 @@ func (s *slots) release(list []int32) {
 		delete(s.byID[id.Family&1], id.Agent)
 		s.ids[slot].Family = noFamily
 	}
-	s.free = append(s.free, list...)
+	s.free, s.byIndex = append(s.free, list...), nil
 	s.version++
 }
 

@@ -55,16 +55,17 @@ func (m *Matrix) Apply(u *Update, via string, now time.Time) (inSync bool, err e
 	if err != nil {
 		return false, err
 	}
-	if u.IsFull() {
+	if m.changed = m.slots.ofChanges(m.changed[:0], u); u.IsFull() {
 		m.replaceCells(e, u)
 	} else {
 		m.changeCells(e, u)
 	}
-	e.outcomes = nextOutcomes(old, u, now, m.slots.find)
-	for _, o := range u.Outcomes {
-		p, slot := slices.Index(rttKinds[:], o.Kind), m.slots.find(o.Dest)
-		if p >= 0 && slot >= 0 {
-			e.cells.rtt[p].set(int(slot), o.RTT)
+	m.probed = m.slots.ofOutcomes(m.probed[:0], u)
+	e.outcomes = nextOutcomes(old, u, now, m.probed)
+	e.outcomes.readStates(&e.cells)
+	for i, slot := range m.probed {
+		if p := slices.Index(rttKinds[:], u.Outcomes[i].Kind); p >= 0 && slot >= 0 {
+			e.cells.rtt[p].set(int(slot), u.Outcomes[i].RTT)
 		}
 	}
 	room := m.detailRoom(old)
@@ -87,7 +88,6 @@ func (m *Matrix) openFull(c *cells) (kept int) {
 // replaceCells applies the changes of a full update.
 func (m *Matrix) replaceCells(e *entry, u *Update) {
 	c := &e.cells
-	m.changed = m.slots.ofRow(m.changed[:0], u.Changes)
 	kept := m.openFull(c)
 	for i, slot := range m.changed {
 		if slot < 0 {
@@ -106,10 +106,6 @@ func (m *Matrix) replaceCells(e *entry, u *Update) {
 // changeCells applies the changes of a delta.
 func (m *Matrix) changeCells(e *entry, u *Update) {
 	c := &e.cells
-	m.changed = m.changed[:0]
-	for i := range u.Changes {
-		m.changed = append(m.changed, m.slots.ofChange(&u.Changes[i]))
-	}
 	c.growRTT(keptTrips(m.slots.members), len(m.slots.ids))
 	if len(u.Changes) == 0 && len(c.states) == len(m.slots.ids) {
 		return

@@ -135,8 +135,8 @@ func parseTable(b []byte) (*Table, error) {
 		}
 		dests = append(dests, d)
 	}
-	if len(r.b) > 0 {
-		return nil, fmt.Errorf("table: %d bytes too many", len(r.b))
+	if len(r.rest()) > 0 {
+		return nil, fmt.Errorf("table: %d bytes too many", len(r.rest()))
 	}
 	return NewTable(dests)
 }

@@ -36,6 +36,6 @@ func parseUnwanted(b []byte) (u Unwanted, err error) {
 	if r.err != nil {
 		return Unwanted{}, fmt.Errorf("unwanted packets: %w", r.err)
 	}
-	u.From, _ = netip.AddrFromSlice(r.b) // a later version may say more here; then nobody is named
+	u.From, _ = netip.AddrFromSlice(r.rest()) // a later version may say more here; then nobody is named
 	return u, nil
 }

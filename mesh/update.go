@@ -46,12 +46,21 @@ type Update struct {
 	// Troubled is the number of paths with a degraded or failing probe, or of senders whose probes do not all arrive,
 	// whichever is larger.
 	Troubled int
-	// Outcomes are the regular probes that ended since the last update, oldest first. None is sent twice.
+	// Outcomes are the regular probes that ended since the last update, oldest first; of udp the newest SampleSize.
 	Outcomes []Outcome
 	// Details and HeardDetails replace those of the last update. They are in the order of DestID.Compare, and as many
 	// as the server allowed.
 	Details      []DestDetail
 	HeardDetails []DestHeardDetail
+
+	positions positions
+}
+
+// positions are those that the destinations of a decoded update have in its index, -1 for none. They save the matrix a
+// hash look-up for each.
+type positions struct {
+	index             *Index
+	changes, outcomes []int32
 }
 
 // IsFull reports whether the update replaces the row.
@@ -69,7 +78,7 @@ type Change struct {
 }
 
 // Digest is the column's part of Update.Digest. It covers Cell.States and Heard, and is 0 if both are.
-func (c Change) Digest() uint64 {
+func (c *Change) Digest() uint64 {
 	if c.Cell.States == 0 && c.Heard == 0 {
 		return 0
 	}
@@ -81,7 +90,7 @@ func (c Change) Digest() uint64 {
 
 // Trouble reports whether some probe of the path is degraded or failing, and whether some of the destination's own
 // probes do not arrive.
-func (c Change) Trouble() (outgoing, incoming bool) {
+func (c *Change) Trouble() (outgoing, incoming bool) {
 	const upper = 0b10101010 // of each two bits: set in degraded and failing, and in lossy and silent
 	return c.Cell.States&upper != 0, c.Heard&upper != 0
 }

@@ -11,8 +11,8 @@ import (
 // A cell does not say when it was measured, and in a large mesh most are minutes old. So the matrix keeps each agent's
 // newest outcomes, which show the cells that are current.
 const (
-	// sampleSize is how many paths of an agent vote. A row that has no more votes with all of them.
-	sampleSize = 128
+	// SampleSize is how many paths of an agent vote. A row that has no more votes with all of them.
+	SampleSize = 128
 	// rareSampleSize is that for the probes other than udp, and for requested probes.
 	rareSampleSize = 32
 	// requestedList is the index of the requested probes in outcomes.
@@ -28,6 +28,8 @@ type outcomes [probe.Kinds + 1][]outcome
 type outcome struct {
 	slot   uint32
 	isLost bool
+	// states is a copy of the cell's. A round of diagnosis would else miss the CPU cache for each vote.
+	states uint8
 	// age is in steps of OutcomeStep, when the agent's last update arrived.
 	age uint16
 }
@@ -37,18 +39,18 @@ func (o outcome) after(d time.Duration) outcome {
 	return o
 }
 
-// nextOutcomes returns the outcomes of an update, followed by those of the entry old, which may be nil.
-func nextOutcomes(old *entry, u *Update, now time.Time, slotOf func(DestID) int32) *outcomes {
-	const all = sampleSize + probe.Kinds*rareSampleSize
+// nextOutcomes returns the outcomes of an update, which have these slots, followed by those of old, which may be nil.
+func nextOutcomes(old *entry, u *Update, now time.Time, slots []int32) *outcomes {
+	const all = SampleSize + probe.Kinds*rareSampleSize
 	next, rest := &outcomes{}, make([]outcome, all)
 	for k := range next {
 		size := rareSampleSize
 		if k == int(probe.UDP) {
-			size = sampleSize
+			size = SampleSize
 		}
 		next[k], rest = rest[:0:size], rest[size:]
 	}
-	for _, o := range slices.Backward(u.Outcomes) {
+	for i, o := range slices.Backward(u.Outcomes) {
 		list := &next[o.Kind%probe.Kinds]
 		if o.Requested {
 			list = &next[requestedList]
@@ -56,24 +58,34 @@ func nextOutcomes(old *entry, u *Update, now time.Time, slotOf func(DestID) int3
 		if len(*list) == cap(*list) {
 			continue
 		}
-		if slot := slotOf(o.Dest); slot >= 0 {
+		if slot := slots[i]; slot >= 0 {
 			*list = appendNew(*list, outcome{slot: uint32(slot), isLost: o.Lost}.after(o.Age))
 		}
 	}
 	if old == nil || old.outcomes == nil || !old.isOfRun(&u.Head.Source) {
 		return next
 	}
+	elapsed := now.Sub(old.received)
 	for k, list := range old.outcomes {
-		for _, o := range list {
-			next[k] = appendNew(next[k], o.after(now.Sub(old.received)))
+		for ; len(list) > 0 && len(next[k]) < cap(next[k]); list = list[1:] {
+			next[k] = appendNew(next[k], list[0].after(elapsed))
 		}
 	}
 	return next
 }
 
-// appendNew appends an outcome if the list has room, and none for the same destination.
+// readStates completes new outcomes.
+func (all *outcomes) readStates(c *cells) {
+	for _, list := range all {
+		for i := range list {
+			list[i].states = c.statesAt(int(list[i].slot))
+		}
+	}
+}
+
+// appendNew appends an outcome unless the list has one for the same destination.
 func appendNew(list []outcome, o outcome) []outcome {
-	if len(list) == cap(list) || slices.ContainsFunc(list, func(other outcome) bool { return other.slot == o.slot }) {
+	if slices.ContainsFunc(list, func(other outcome) bool { return other.slot == o.slot }) {
 		return list
 	}
 	return append(list, o)
@@ -85,12 +97,14 @@ type Vote struct {
 	Place uint32
 	// States are as in Cell.States.
 	States uint8
+	// IsLost is set if HasDatedVotes and the probe was lost.
+	IsLost bool
 	// Age is how long ago the path was probed if HasDatedVotes, else 0.
 	Age time.Duration
 }
 
 // IsSampled reports whether agents have more paths than Votes returns.
-func (v *View) IsSampled() bool { return v.dests > sampleSize }
+func (v *View) IsSampled() bool { return v.dests > SampleSize }
 
 // SendsUpdates reports whether agent i sends updates and the server has not put it off. Such an agent reports within
 // seconds when it is cut off from many peers.
@@ -105,44 +119,46 @@ func (v *View) HasDatedVotes(i int) bool {
 	return v.IsSampled() && v.entries[i] != nil && v.entries[i].outcomes != nil
 }
 
-// Votes appends a fair sample of the paths of agent i whose state is known, the newest first by one kind of probe. Like
-// BadOf, it takes no account of the row's age and doubt.
-func (v *View) Votes(dst []Vote, i int, k probe.Kind) []Vote {
+// Votes appends a fair sample of the paths of agent i whose state is known, the newest first by one kind of probe. If
+// IsSampled, it has so many at most. Like BadOf, it takes no account of the row's age and doubt.
+func (v *View) Votes(dst []Vote, i int, k probe.Kind, most int) []Vote {
 	e := v.entries[i]
 	if !v.HasDatedVotes(i) {
-		return v.appendSample(dst, i, sampleSize)
+		return v.appendSample(dst, i, most)
 	}
-	rowAge := v.Generated.Sub(e.received)
-	// Reading cells is most of what a round of diagnosis costs, and most rows need none read.
-	isClean := k == probe.UDP && !e.cells.isMostBad && len(e.cells.bad) == 0
+	rowAge, end := v.Generated.Sub(e.received), len(dst)+most
 	for _, o := range e.outcomes[k] {
-		states := okBits
-		if o.isLost || !isClean {
-			states = o.weigh(k, e.cells.statesAt(int(o.slot)))
+		if len(dst) == end {
+			break
 		}
+		states := o.weigh(k)
 		if place := v.placeOf[o.slot]; place != NoPlace && pathStates[states] != probe.Unknown {
-			dst = append(dst, Vote{place, states, rowAge + time.Duration(o.age)*OutcomeStep})
+			dst = append(dst, Vote{place, states, o.isLost, rowAge + time.Duration(o.age)*OutcomeStep})
 		}
 	}
 	return dst
 }
 
-// weigh returns the states for which an outcome of kind k votes, given those of its cell. It returns 0 if the two
+// weigh returns the states for which an outcome of kind k votes. It returns 0 if outcome and cell
 // disagree: a loss may be chance, and an answer may precede the fault. But an agent with thousands of paths in doubt
-// takes minutes for its verdicts and calls these paths unknown meanwhile; then the loss decides.
-func (o outcome) weigh(k probe.Kind, states uint8) uint8 {
-	switch state := (Cell{States: states}).ProbeState(k); {
+// takes minutes for its verdicts and calls these paths unknown meanwhile; then the outcome decides.
+func (o outcome) weigh(k probe.Kind) uint8 {
+	switch state := (Cell{States: o.states}).ProbeState(k); {
 	case k == probe.UDP && o.isLost && state == probe.Unknown:
 		return uint8(probe.Failing) << (2 * probe.UDP)
+	case k == probe.UDP && state == probe.Unknown:
+		return okBits
 	case o.isLost && state <= probe.OK, k == probe.UDP && !o.isLost && state == probe.Failing:
 		return 0
+	case k == probe.UDP && pathStates[o.states] == probe.OK: // whatever ping does
+		return okBits
 	}
-	return states
+	return o.states
 }
 
 // appendSample appends the known paths among so many of agent i, or among all in a small mesh. Every agent takes
 // the same offsets from its own slot, so that every destination is in as many samples.
-func (v *View) appendSample(dst []Vote, i int, size uint8) []Vote {
+func (v *View) appendSample(dst []Vote, i, size int) []Vote {
 	e, slots := v.entries[i], len(v.placeOf)
 	if e == nil {
 		return dst
@@ -160,9 +176,9 @@ func (v *View) appendSample(dst []Vote, i int, size uint8) []Vote {
 		return dst
 	}
 	own := max(v.slot(i, IPv4), v.slot(i, IPv6), 0)
-	for n := range size {
+	for n := range uint8(min(size, SampleSize)) {
 		stretch := int(bits.Reverse8(n) >> 1) // the first few are spread over the row too
-		from, to := stretch*slots/sampleSize, (stretch+1)*slots/sampleSize
+		from, to := stretch*slots/SampleSize, (stretch+1)*slots/SampleSize
 		scatter := int(uint32(stretch) * 0x9e3779b9 >> 16)
 		add((own + from + scatter%(to-from)) % slots)
 	}
@@ -177,7 +193,8 @@ func (v *View) BadPaths(dst []Vote, i int) []Vote {
 	}
 	c, first := &v.entries[i].cells, len(dst)
 	if c.isMostBad || len(c.bad) > mostListed {
-		dst = v.appendSample(dst, i, rareSampleSize)
+		const inAll = 1 << 16
+		dst = v.appendSample(dst, i, min(1+inAll/v.Len(), rareSampleSize))
 		bad := slices.DeleteFunc(dst[first:], func(vote Vote) bool { return pathStates[vote.States] == probe.OK })
 		return dst[:first+len(bad)]
 	}

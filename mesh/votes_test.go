@@ -65,7 +65,7 @@ func TestVotes_CountEachPathOnceNewestFirst(t *testing.T) {
 	v := b.send(nil, Outcome{Dest: b.id(1), Age: time.Second / 2}, Outcome{Dest: b.id(4), Requested: true},
 		Outcome{Dest: DestID{Agent: 12345}}, Outcome{Dest: b.id(1)})
 	want := []Vote{{Place: 1 << 1, States: okBits}, {Place: 2 << 1, States: okBits, Age: time.Second}}
-	if got := v.Votes(nil, 0, probe.UDP); !slices.Equal(got, want) {
+	if got := v.Votes(nil, 0, probe.UDP, SampleSize); !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	if age, ok := b.send(nil).ProbeAge(0, 4, IPv4); !ok || age != time.Second {
@@ -82,11 +82,11 @@ func TestVotes_AbstainWhereOutcomeAndCellDisagree(t *testing.T) {
 		{probe.OK, false, probe.OK}, {probe.OK, true, probe.Unknown},
 		{probe.Degraded, false, probe.Degraded}, {probe.Degraded, true, probe.Degraded},
 		{probe.Failing, false, probe.Unknown}, {probe.Failing, true, probe.Failing},
-		{probe.Unknown, false, probe.Unknown}, {probe.Unknown, true, probe.Failing},
+		{probe.Unknown, false, probe.OK}, {probe.Unknown, true, probe.Failing},
 	} {
 		b, got := newBallot(t), probe.Unknown
 		v := b.send([]Change{{Dest: b.id(1), Cell: cellOf(tt.cell)}}, Outcome{Dest: b.id(1), Lost: tt.isLost})
-		for _, vote := range v.Votes(nil, 0, probe.UDP) {
+		for _, vote := range v.Votes(nil, 0, probe.UDP, SampleSize) {
 			got = pathStates[vote.States]
 		}
 		if got != tt.want {
@@ -100,7 +100,7 @@ func TestVotes_OfRowsCoverAllDestinationsAlike(t *testing.T) {
 	v, witnesses := b.View(b.now), map[uint32]int{}
 	for i := range v.Len() {
 		seen := map[uint32]bool{}
-		for _, vote := range v.Votes(nil, i, probe.UDP) {
+		for _, vote := range v.Votes(nil, i, probe.UDP, SampleSize) {
 			if !seen[vote.Place] {
 				witnesses[vote.Place]++
 			}
@@ -108,8 +108,42 @@ func TestVotes_OfRowsCoverAllDestinationsAlike(t *testing.T) {
 		}
 	}
 	for i := range v.Len() {
-		if n := witnesses[uint32(i)<<1]; n < sampleSize-1 || n > sampleSize {
+		if n := witnesses[uint32(i)<<1]; n < SampleSize-1 || n > SampleSize {
 			t.Fatalf("agent %d has %d witnesses", i, n)
 		}
+	}
+}
+
+// The matrix caches the slots of an index. A slot that has gone to another agent must not get its predecessor's cells.
+func TestApply_FollowsReusedSlots(t *testing.T) {
+	b, codec := newBallot(t), NewCodec()
+	var indexes Indexes
+	first := &Roster{Agents: b.agents}
+	indexes.Follow(first)
+	send := func(cell Cell) {
+		b.sent++
+		u := &Update{Head: Row{Source: b.agents[0].Agent, Sequence: b.sent, Interval: time.Minute},
+			Changes: []Change{{Dest: b.id(199), Cell: cell}}}
+		u, err := codec.DecodeUpdate(codec.EncodeUpdate(nil, u, IndexOf(first)), &indexes)
+		if err == nil {
+			_, err = b.Apply(u, "", b.now)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	send(Cell{})
+	b.now = b.now.Add(time.Hour)
+	b.SetRoster(&Roster{Agents: b.agents[:199]}, b.now)
+	b.View(b.now)
+	successor := b.agents[199]
+	successor.Name, successor.Node = "successor", "n999"
+	b.SetRoster(&Roster{Agents: append(b.agents[:199:199], successor)}, b.now)
+	if slot := b.slots.find(DestID{Agent: successor.ID()}); slot != 199 {
+		t.Fatalf("the successor has slot %d", slot)
+	}
+	send(cellOf(probe.Failing))
+	if path, _ := b.View(b.now).PathBetween(0, 199, IPv4); path.State != probe.Unknown {
+		t.Errorf("the path to the successor is %v", path.State)
 	}
 }

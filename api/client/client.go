@@ -87,6 +87,8 @@ type server struct {
 	rowsAfter time.Time
 	// index is the last that the server knew; nil for none.
 	index *mesh.Index
+	// ackedBy is the run of the server that last answered an update.
+	ackedBy string
 	// certificate is what was last wrong with the server's.
 	certificate string
 	// signedLast is when the last answer came that the server had signed.
@@ -183,10 +185,17 @@ func (w Way) String() string {
 func (c *Client) PostRow(
 	ctx context.Context, to string, peers []string, sequence uint64, row []byte, roster uint64,
 ) (*wire.RowAnswer, Way, error) {
+	return c.postRow(ctx, &message{server: to, body: row, roster: roster}, sequence, peers)
+}
+
+func (c *Client) postRow(
+	ctx context.Context, m *message, sequence uint64, peers []string,
+) (*wire.RowAnswer, Way, error) {
+	to := m.server
 	if c.noRows(to) {
 		return nil, Way{}, ErrNoRows
 	}
-	m := &message{server: to, name: c.cfg.Name, purpose: wire.ForRow, body: row, roster: roster}
+	m.name, m.purpose = c.cfg.Name, wire.ForRow
 	a, way, err := c.send(ctx, m, sequence, peers)
 	if err != nil {
 		return nil, way, fmt.Errorf("row to %q: %w", to, err)

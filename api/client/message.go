@@ -26,6 +26,8 @@ type message struct {
 	via string
 	// isLast forbids the relay that gets the message to hand it to another one.
 	isLast bool
+	// baseRun is the run of the server that acknowledged the base of a delta; "" for other messages.
+	baseRun string
 	// isProven reports whether the server has proven to have made an answer; nil where none is proven.
 	isProven func(*answer) bool
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/api/wire"
+	"netchecker/mesh"
 )
 
 // session is what is known of how a server wants messages signed.
@@ -45,6 +46,9 @@ func (c *Client) exchange(
 		}
 		if held == nil || held.keys == nil || a.isDoubtful || !c.resign(m.server, a, s) {
 			break
+		}
+		if named, _ := wire.ParseSession(a.session); a.authentic && m.baseRun != "" && named.Start() != m.baseRun {
+			return nil, way, mesh.ErrNoBase // to send it again would only bring that answer
 		}
 	}
 	c.count(way, err)

@@ -25,24 +25,28 @@ const worthAGuess = 1024
 const leastTimeout = 4 * time.Second
 
 // PostUpdate encodes an update and posts it like PostRow. index is that of the agent's roster; it is used as far as the
-// server knows it. errors.Is tells ErrNoUpdates, ErrNoRows and ErrBusy.
+// server knows it. errors.Is tells ErrNoUpdates, ErrNoRows, ErrBusy, and mesh.ErrNoBase if the server has restarted.
 //
 // ctx needs no deadline. PostUpdate waits until the next update is due, and twice as long after each that the server
 // got and did not answer: to give up would waste the server's work on it, and cost it another connection.
 func (c *Client) PostUpdate(
 	ctx context.Context, to string, peers []string, u *mesh.Update, index *mesh.Index, roster uint64,
 ) (*wire.RowAnswer, Way, error) {
-	used, timeout := index, max(leastTimeout, u.Head.Interval)
+	used, timeout, baseRun := index, max(leastTimeout, u.Head.Interval), ""
 	c.learn(to, func(s *server) {
 		if !u.IsFull() || len(u.Changes) < worthAGuess {
 			used = s.index
+		}
+		if !u.IsFull() {
+			baseRun = s.ackedBy
 		}
 		timeout <<= min(s.timeouts, maxTimeouts-1)
 	})
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	post := func() (*wire.RowAnswer, Way, error) {
-		return c.PostRow(ctx, to, peers, u.Head.Sequence, c.codec().EncodeUpdate(nil, u, used), roster)
+		m := &message{server: to, body: c.codec().EncodeUpdate(nil, u, used), roster: roster, baseRun: baseRun}
+		return c.postRow(ctx, m, u.Head.Sequence, peers)
 	}
 	answer, way, err := post()
 	if errors.Is(err, mesh.ErrUnknownTable) && used != nil {
@@ -62,7 +66,7 @@ func (c *Client) PostUpdate(
 	if answer.Ack.Index == index.Hash() {
 		used = index
 	}
-	c.learn(to, func(s *server) { s.index = used })
+	c.learn(to, func(s *server) { s.index, s.ackedBy = used, answer.Session })
 	return answer, way, nil
 }
 

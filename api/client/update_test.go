@@ -129,3 +129,30 @@ func TestPostUpdate_BringsTheRoster(t *testing.T) {
 		t.Errorf("%+v, %v", answer, err)
 	}
 }
+
+func TestPostUpdate_SendsNoDeltaTwiceToARestartedServer(t *testing.T) {
+	var handler atomic.Pointer[http.Handler]
+	var requests atomic.Int32
+	at := listen(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		(*handler.Load()).ServeHTTP(w, r)
+	}))
+	c := newClient(t, withPrivate(t))
+	for i, step := range []struct {
+		restarts bool
+		base     uint64
+		want     error
+		requests int32
+	}{{true, 0, nil, 2}, {false, 1, nil, 1}, {true, 2, mesh.ErrNoBase, 1}, {false, 0, nil, 1}} {
+		if step.restarts {
+			s, _ := newServer(t)
+			handler.Store(new(s.Handler()))
+		}
+		u, _ := newUpdate(t, uint64(i+1))
+		u.Base = step.base
+		_, _, err := c.PostUpdate(t.Context(), at, nil, u, nil, 0)
+		if n := requests.Swap(0); !errors.Is(err, step.want) || n != step.requests {
+			t.Errorf("update %d: %v after %d requests, want %v after %d", i+1, err, n, step.want, step.requests)
+		}
+	}
+}

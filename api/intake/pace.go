@@ -16,6 +16,8 @@ type terms struct {
 	ack mesh.Ack
 	// share is the interval at which each agent may send if all do.
 	share time.Duration
+	// usual is the pace of a server that is not behind.
+	usual mesh.Pace
 }
 
 func (s *Intake) terms() terms {
@@ -25,6 +27,7 @@ func (s *Intake) terms() terms {
 	}
 	pace := mesh.PaceFor(agents, rate)
 	t := terms{share: min(time.Duration(float64(agents)/rate*float64(time.Second)), pace.Earliest)}
+	t.usual = mesh.PaceFor(agents, mesh.UpdateRate)
 	t.ack.SetPace(pace)
 	t.ack.Index = s.indexes.Follow(roster)
 	if details := mesh.DetailsFor(agents); details < mesh.MaxDetails {
@@ -44,7 +47,8 @@ func (s *Intake) keepPace(c echo.Context, m *wire.Message, t *terms, queued time
 		setRetryAfter(c, wait)
 		return wire.Failf(http.StatusTooManyRequests, "row of %q: too soon: want one in %v at most", m.Name, t.share)
 	}
-	if !s.throttle.admit(now, queued) {
+	// Agents of a large mesh wait long for an answer, and a refusal may waste a full update.
+	if !s.throttle.admit(now, queued) && queued > t.usual.Earliest-time.Second {
 		s.throttle.observe(queued)
 		setRetryAfter(c, t.ack.Pace().Latest)
 		return wire.Failf(http.StatusServiceUnavailable, "row of %q: the server is behind, try again later", m.Name)

@@ -202,7 +202,9 @@ func (s *Intake) store(m *wire.Message, t *terms, now time.Time) error {
 	}
 	lastFull := s.senders.accepted(m.Row, m.Update.IsFull(), t.share, s.cfg.MaxAgents(), now)
 	t.ack.Full = hasNoBase || !inSync && now.Sub(lastFull).Abs() >= resyncPause
-	if !hasNoBase {
+	if hasNoBase { // its paths are unknown until the next update
+		t.ack.SetPace(t.usual)
+	} else {
 		t.ack.Sequence = m.Row.Sequence
 	}
 	return nil

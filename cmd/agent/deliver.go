@@ -194,6 +194,8 @@ func (a *Agent) finish(d *delivery) {
 	switch {
 	case d.err == nil:
 		a.accepted(d, now)
+	case errors.Is(d.err, mesh.ErrNoBase):
+		s.sender.Restarted(now)
 	case errors.Is(d.err, client.ErrNoRows): // a server of the original kind: it gets reports
 		s.wantsRows = true
 		s.sender.Failed(now, 0)

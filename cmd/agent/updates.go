@@ -61,10 +61,10 @@ func (a *Agent) senders() (out []*core.Sender) {
 	return out
 }
 
-// hurry brings the next update to every server forward.
+// hurry brings the next update to every server forward, if the mesh is small enough.
 func (a *Agent) hurry() {
 	for _, s := range a.serverStates {
-		s.sender.Hurry(time.Now())
+		s.sender.Changed(time.Now())
 	}
 }
 

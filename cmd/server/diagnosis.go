@@ -19,7 +19,7 @@ const (
 	firstRound = time.Second
 	// diagnoseShare bounds what diagnosis takes of a core in a big mesh: a round is followed by at
 	// least so many times its own duration of rest.
-	diagnoseShare = 4
+	diagnoseShare = 2
 )
 
 // listener is told of every finding when it opens and when it closes, ClosedAt set, and of no
@@ -68,7 +68,10 @@ func (d *diagnosis) run(ctx context.Context, busyUntil func() time.Time) error {
 		}
 		d.ask(view, tracker.Questions())
 		d.recheck(view, tracker.Rechecks())
-		pause := rest(tracker.Pause(), diagnoseShare, began)
+		pause := tracker.Pause()
+		if pause >= time.Second { // else a finding is about to open
+			pause = rest(pause, diagnoseShare, began)
+		}
 		timer.Reset(pause)
 		due = time.Now().Add(pause)
 	}

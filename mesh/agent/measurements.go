@@ -17,8 +17,9 @@ type Measurements struct {
 	engine    *probe.Engine
 	responder Responder
 	sequence  uint64
-	// isTroubled says that the agent loses many probes, or receives none.
-	isTroubled bool
+	isolation Isolation
+	// isIsolated says that the agent reaches nearly no peer of a network, or receives no probes.
+	isIsolated bool
 
 	plan *Plan
 	// columns are in the order of plan.Index; before are those of the Read before.
@@ -52,20 +53,33 @@ func NewMeasurements(engine *probe.Engine, responder Responder) *Measurements {
 	return &Measurements{engine: engine, responder: responder}
 }
 
-// Collect hands the latest outcomes to the senders, and raises their alarm when trouble begins. It is cheap.
+// Collect hands the latest outcomes to the senders, and raises their alarm when isolation begins. It is cheap.
 func (m *Measurements) Collect(now time.Time, senders ...*Sender) {
 	m.outcomes = m.engine.Outcomes(m.outcomes[:0])
-	wasTroubled := m.isTroubled
-	m.isTroubled = m.engine.Troubled() || m.responder.Idle()
+	wasIsolated := m.isIsolated
+	m.followIsolation()
 	for _, s := range senders {
 		for _, o := range m.outcomes {
 			id := mesh.DestID{Agent: o.Target, Family: familyOf(o.IPv6)}
 			s.Outcome(now.Add(-o.Age), mesh.Outcome{Dest: id, Kind: o.Kind, Lost: o.Lost, Requested: o.Requested})
 		}
-		if m.isTroubled && !wasTroubled {
+		if m.isIsolated && !wasIsolated {
 			s.Alarm(now)
 		}
 	}
+}
+
+func (m *Measurements) followIsolation() {
+	for _, o := range m.outcomes {
+		if m.plan == nil || o.Kind != probe.UDP || o.Requested {
+			continue
+		}
+		if column := m.plan.Column(o.Target, familyOf(o.IPv6)); column >= 0 {
+			to := m.plan.Table.Dest(column)
+			m.isolation.Add(to.Network, to.Family, o.Lost)
+		}
+	}
+	m.isIsolated = m.engine.Troubled() && m.isolation.IsIsolated() || m.responder.Idle()
 }
 
 // Read reads all paths and tells the senders what has changed. They must be all that are in use. It returns the head
@@ -152,7 +166,7 @@ func (m *Measurements) readHeard() {
 	}
 }
 
-// tell compares the columns with those before. A round trip alone is no change: outcomes carry it.
+// tell compares the columns with those before.
 func (m *Measurements) tell(now time.Time, s *Sender) {
 	for before, after := m.before, m.columns; len(before) > 0 || len(after) > 0; {
 		var old, current mesh.Change
@@ -164,10 +178,19 @@ func (m *Measurements) tell(now time.Time, s *Sender) {
 		default:
 			old, current, before, after = before[0], after[0], before[1:], after[1:]
 		}
-		if old.Cell.RTT = current.Cell.RTT; old != current {
+		if HasChanged(old, current, len(m.columns)) {
 			s.Change(now, old, current)
 		}
 	}
+}
+
+// HasChanged reports whether an update must list a column, in a row of so many. Outcomes carry the round trips. But of
+// a long row only the newest udp outcomes are sent, so there it is a change if that round trip leaves its band.
+func HasChanged(old, current mesh.Change, columns int) bool {
+	const band = 4 // steps of the scale, which are 6.8 % apart
+	hasMoved := columns > mesh.SampleSize && old.Cell.RTT[0]/band != current.Cell.RTT[0]/band
+	old.Cell.RTT = current.Cell.RTT
+	return hasMoved || old != current
 }
 
 // Update returns the next update of a sender, as of the last Read. It shares no memory with the measurements.

@@ -29,8 +29,6 @@ type schedule struct {
 	alarm, alarmed time.Time
 	// isExtra says that the last update was an alarm before its time.
 	isExtra bool
-	// hurried counts the last updates for which news had waited.
-	hurried int
 }
 
 func newSchedule(now time.Time, id uint64, nodes int) schedule {
@@ -48,7 +46,7 @@ func (s *schedule) pace() mesh.Pace { return s.granted.AtLeast(s.own) }
 // Due returns when to send the next update.
 func (s *schedule) Due() time.Time {
 	due := s.due
-	if pace := s.pace(); !s.news.IsZero() && pace.Earliest < pace.Latest && !s.isLasting() {
+	if pace := s.pace(); !s.news.IsZero() && pace.Earliest < pace.Latest {
 		due = earlier(due, later(s.news, s.last.Add(pace.Earliest)))
 	}
 	if !s.alarm.IsZero() {
@@ -57,11 +55,18 @@ func (s *schedule) Due() time.Time {
 	return later(due, s.notBefore)
 }
 
-// isLasting reports whether news has kept coming, in a mesh so large that the server's rate sets the pace. The first
-// updates of a fault have the votes that name it. The verdicts on thousands of paths follow for minutes, and can wait.
-func (s *schedule) isLasting() bool { return s.hurried >= 2 && s.pace().Earliest > alarmDelay }
+// IsPrompt reports whether changes bring an update forward. They do not in a mesh so large that the server's rate sets
+// the pace: thousands of agents see each fault, and their regular updates have votes enough.
+func (s *schedule) IsPrompt() bool { return max(s.own.Earliest, s.granted.Earliest) <= alarmDelay }
 
-// Hurry brings the next update forward, as far as the pace allows.
+// Changed is Hurry for what the agent has noticed by itself.
+func (s *schedule) Changed(now time.Time) {
+	if s.IsPrompt() {
+		s.Hurry(now)
+	}
+}
+
+// Hurry brings the next update forward, as far as the pace allows. It is for what the server has asked for.
 func (s *schedule) Hurry(now time.Time) {
 	if s.news.IsZero() {
 		s.news = now.Add(s.delay())
@@ -76,11 +81,11 @@ func (s *schedule) delay() time.Duration {
 	return mesh.RowDebounce
 }
 
-// Alarm has the next update sent within a second, whatever the pace. It is for an agent that begins to lose many of its
-// probes: diagnosis can then take the silence of a node that others have lost as a sign that it is down.
+// Alarm has the next update sent within a second, whatever the pace. It is for an agent that has just been
+// isolated: diagnosis can then take the silence of a node that others have lost as a sign that it is down.
 func (s *schedule) Alarm(now time.Time) {
 	s.Hurry(now)
-	if s.pace().Earliest > alarmDelay && !now.Before(s.alarmed.Add(alarmPause)) {
+	if !s.IsPrompt() && !now.Before(s.alarmed.Add(alarmPause)) {
 		s.alarm, s.alarmed = now.Add(Stagger(alarmDelay, s.id)), now
 	}
 }
@@ -90,9 +95,6 @@ func (s *schedule) begin(now time.Time) {
 	// An alarm leaves the rhythm alone. Else all agents that saw one fault would send together from then on.
 	if s.isExtra = !s.alarm.IsZero() && now.Before(s.due) && !s.last.IsZero(); !s.isExtra {
 		s.last = now
-	}
-	if s.hurried++; s.news.IsZero() || s.news.After(now) {
-		s.hurried = 0
 	}
 	s.news, s.alarm = time.Time{}, time.Time{}
 }

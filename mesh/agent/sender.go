@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/probe"
 )
 
 // Source is the row of which a Sender makes updates.
@@ -30,9 +31,9 @@ type Sender struct {
 	// outcomes have, in place of their age, how long after created they ended.
 	outcomes []mesh.Outcome
 	created  time.Time
-	// usual is how many outcomes the last update had.
-	usual   int
-	details int // as many as the server allows
+	// usual and usualChanges are how many outcomes and changes were pending at the last update.
+	usual, usualChanges int
+	details             int // as many as the server allows
 	// underWay is the number of the update that is not answered yet, 0 for none; carried are its changes.
 	underWay uint64
 	carried  []mesh.Change
@@ -45,7 +46,7 @@ type totals struct {
 }
 
 // add counts a column in, or with sign -1 out.
-func (t *totals) add(c mesh.Change, sign int) {
+func (t *totals) add(c *mesh.Change, sign int) {
 	t.digest += uint64(sign) * c.Digest()
 	if c.Cell.States != 0 {
 		t.columns += sign
@@ -66,16 +67,19 @@ func NewSender(now time.Time, id uint64, nodes int) *Sender {
 		details: mesh.DetailsFor(mesh.Networks * nodes)}
 }
 
-// Change records that a column has changed from old. A new state brings the next update forward.
+// Change records that a column has changed from old. A new state may bring the next update forward.
 func (s *Sender) Change(now time.Time, old, current mesh.Change) {
 	if old.Cell.States != current.Cell.States || old.Heard != current.Heard {
-		s.Hurry(now)
+		s.Changed(now)
 	}
 	if s.needsFull {
 		return
 	}
-	s.totals.add(old, -1)
-	s.totals.add(current, +1)
+	s.totals.add(&old, -1)
+	s.totals.add(&current, +1)
+	if s.pending == nil {
+		s.pending = slices.Grow(s.pending, s.usualChanges+s.usualChanges/8)
+	}
 	s.pending = append(s.pending, current)
 	if len(s.pending) > max(manyChanges, s.totals.columns/2) {
 		s.StartOver()
@@ -115,24 +119,36 @@ func (s *Sender) Next(now time.Time, head mesh.Row, row Source) *mesh.Update {
 	}
 	if u.IsFull() {
 		u.Changes, s.totals, s.carried = row.Columns(), totals{}, nil
-		for _, c := range u.Changes {
-			s.totals.add(c, +1)
+		for i := range u.Changes {
+			s.totals.add(&u.Changes[i], +1)
 		}
 	} else {
 		u.Changes, s.carried = s.pending, s.pending
 	}
 	u.Digest, u.Troubled = s.totals.digest, max(s.totals.outgoing, s.totals.incoming)
 	u.Details, u.HeardDetails = row.Details(s.details)
-	u.Outcomes, s.usual = s.outcomes[:0], len(s.outcomes)
-	elapsed := now.Sub(s.created)
-	for _, o := range s.outcomes {
-		if o.Age = max(elapsed-o.Age, 0); o.Age <= mesh.MaxOutcomeAge {
-			u.Outcomes = append(u.Outcomes, o)
-		}
-	}
+	u.Outcomes, s.usual, s.usualChanges = s.votes(now), len(s.outcomes), len(s.pending)
 	s.pending, s.outcomes, s.underWay = nil, nil, head.Sequence
 	s.begin(now)
 	return u
+}
+
+// votes returns the outcomes that a server counts, with their ages: of the regular udp probes only the newest. It
+// overwrites the others.
+func (s *Sender) votes(now time.Time) []mesh.Outcome {
+	elapsed, first, sampled := now.Sub(s.created), len(s.outcomes), 0
+	for _, o := range slices.Backward(s.outcomes) {
+		if o.Kind == probe.UDP && !o.Requested {
+			if sampled++; sampled > mesh.SampleSize {
+				continue
+			}
+		}
+		if o.Age = max(elapsed-o.Age, 0); o.Age <= mesh.MaxOutcomeAge {
+			first--
+			s.outcomes[first] = o
+		}
+	}
+	return s.outcomes[first:]
 }
 
 // Acked records the server's answer to the update that was under way.
@@ -163,6 +179,13 @@ func (s *Sender) Failed(now time.Time, retryAfter time.Duration) {
 	s.restore()
 	s.underWay, s.carried = 0, nil
 	s.end(now, retryAfter)
+}
+
+// Restarted records that the update that was under way met a server that has lost the row.
+func (s *Sender) Restarted(now time.Time) {
+	s.StartOver()
+	s.Failed(now, 0)
+	s.Hurry(now)
 }
 
 // restore makes the changes of the last update pending again.

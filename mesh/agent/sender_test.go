@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/probe"
 )
 
 var senderStart = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -113,7 +114,7 @@ func TestSender_Due(t *testing.T) {
 		{"quiet", 3, func(*Sender, time.Time) {}, 1000 * ms, 1000 * ms},
 		{"a change", 3, func(s *Sender, now time.Time) { columns{}.set(s, now, 1, 3) }, 200 * ms, 200 * ms},
 		{"a change among 500", 500, func(s *Sender, now time.Time) { columns{}.set(s, now, 1, 3) }, 500 * ms, 500 * ms},
-		{"a change among 5,000", 5000, (*Sender).Hurry, 5000 * ms, 5000 * ms},
+		{"a question among 5,000", 5000, (*Sender).Hurry, 5000 * ms, 5000 * ms},
 		{"another loss rate", 3, func(s *Sender, now time.Time) {
 			s.Change(now, mesh.Change{}, mesh.Change{Cell: mesh.Cell{Loss: 2}})
 		}, 1000 * ms, 1000 * ms},
@@ -126,13 +127,11 @@ func TestSender_Due(t *testing.T) {
 			s.Acked(now, ackOf(s.Next(s.Due(), mesh.Row{Sequence: 9}, columns{}), 5000))
 			s.Alarm(now.Add(2 * time.Second))
 		}, 5000 * ms, 7000 * ms},
-		{"news that keeps coming", 5000, func(s *Sender, now time.Time) {
-			for _, ago := range []time.Duration{5 * time.Second, 0} {
-				s.Hurry(now.Add(-ago - 5*time.Second))
-				s.Acked(now, ackOf(s.Next(now.Add(-ago), mesh.Row{Sequence: 9}, columns{}), 5000))
-			}
-			s.Hurry(now)
-		}, 10000 * ms, 10000 * ms},
+		{"a change among 5,000", 5000, (*Sender).Changed, 10000 * ms, 10000 * ms},
+		{"a server that has restarted", 5000, func(s *Sender, now time.Time) {
+			s.Next(now, mesh.Row{Sequence: 9}, columns{})
+			s.Restarted(now)
+		}, 5000 * ms, 5000 * ms},
 		{"Retry-After", 3, func(s *Sender, now time.Time) {
 			s.Next(now, mesh.Row{Sequence: 9}, columns{})
 			s.Failed(now, 4*time.Second)
@@ -205,5 +204,34 @@ func TestSender_SendsAFullUpdateWhenMostHasChanged(t *testing.T) {
 	if !u.IsFull() || len(u.Changes) != len(row) || u.Troubled != len(row) {
 		t.Errorf("base %d, %d changes, %d troubled; want a full update of %d",
 			u.Base, len(u.Changes), u.Troubled, len(row))
+	}
+}
+
+func TestSender_SendsOnlyOutcomesThatVote(t *testing.T) {
+	s, now := settled(1, 5000)
+	want := []mesh.Outcome{{Kind: probe.TCP}, {Requested: true}}
+	s.Outcome(now, want[0])
+	s.Outcome(now, want[1])
+	for agent := range uint64(3 * mesh.SampleSize) {
+		o := mesh.Outcome{Dest: mesh.DestID{Agent: agent}}
+		if s.Outcome(now, o); agent >= 2*mesh.SampleSize {
+			want = append(want, o)
+		}
+	}
+	if got := s.Next(now, mesh.Row{Sequence: 9}, columns{}).Outcomes; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestHasChanged_CountsRoundTripsOfLongRows(t *testing.T) {
+	with := func(rtt uint8) mesh.Change { return mesh.Change{Cell: mesh.Cell{States: 1, RTT: [3]uint8{rtt}}} }
+	for _, tt := range []struct {
+		rtt     uint8
+		columns int
+		want    bool
+	}{{83, 1000, false}, {84, 1000, true}, {79, 1000, true}, {200, mesh.SampleSize, false}} {
+		if got := HasChanged(with(80), with(tt.rtt), tt.columns); got != tt.want {
+			t.Errorf("%+v: got %v", tt, got)
+		}
 	}
 }

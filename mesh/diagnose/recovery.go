@@ -63,7 +63,8 @@ func selectedNodes(p *locate.PathStats, name string, groups [][]string, end int)
 		return p.All()
 	}
 	return slices.DeleteFunc(slices.Clone(p.All()), func(n int) bool {
-		return !slices.Contains(names, p.Nodes[n].Name)
+		_, isNamed := slices.BinarySearch(names, p.Nodes[n].Name)
+		return !isNamed
 	})
 }
 

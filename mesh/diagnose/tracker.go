@@ -24,7 +24,7 @@ import (
 type Tracker struct {
 	now       time.Time
 	roster    roster
-	baseline  *nodestate.Baseline
+	snapshots nodestate.Reader
 	services  services.History
 	alerts    track.Tracker
 	questions map[mesh.Key][]evidence.Question
@@ -34,7 +34,8 @@ type Tracker struct {
 
 // NewTracker returns a Tracker without findings.
 func NewTracker() *Tracker {
-	return &Tracker{roster: roster{runs: map[mesh.Key]run{}}, baseline: nodestate.NewBaseline()}
+	snapshots := nodestate.Reader{Baseline: nodestate.NewBaseline()}
+	return &Tracker{roster: roster{runs: map[mesh.Key]run{}}, snapshots: snapshots}
 }
 
 // Round looks at one view and returns all findings that are open, and those that this round closed (with ClosedAt set),
@@ -48,7 +49,7 @@ func (t *Tracker) Round(in Input) []Finding {
 	t.alerts.Begin(in.Now, track.TimingOf(in.View))
 	r := &rules.Round{
 		View: in.View, Now: in.Now, Ignored: t.roster.ignored, Stats: t.locate(in.View),
-		Snapshots: nodestate.NewReader(t.baseline), Policies: in.Policies, Workloads: in.Workloads,
+		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads,
 		IsPlainHosts: in.isPlainHosts(),
 	}
 	found := t.evaluate(&in, r)
@@ -71,8 +72,8 @@ func (t *Tracker) Round(in Input) []Finding {
 			t.pending = append(t.pending, c.Location)
 		}
 	}
-	t.baseline.Learn(in.View, !slices.ContainsFunc(found.candidates, hidesBaseline), in.Now)
-	t.baseline.LearnPolicies(in.Policies, workingConnections(r, found.services), in.View.Len(), in.Now)
+	t.snapshots.Baseline.Learn(in.View, !slices.ContainsFunc(found.candidates, hidesBaseline), in.Now)
+	t.snapshots.Baseline.LearnPolicies(in.Policies, workingConnections(r, found.services), in.View.Len(), in.Now)
 	var findings []Finding
 	for i := range alerts {
 		findings = append(findings, findingOf(&alerts[i], in.View))
@@ -153,10 +154,10 @@ func hidesBaseline(c *finding.Candidate) bool {
 // Questions are the look-ups that each agent should make for the next round; none while nothing is wrong.
 func (t *Tracker) Questions() map[mesh.Key][]evidence.Question { return t.questions }
 
-// Pause returns how long to wait for the next round. It is shorter while a large mesh has a fault without a finding,
-// since its rows take longer to come.
+// Pause returns how long to wait for the next round. It is shorter while a large mesh has a new fault without a
+// finding, since its rows take longer to come.
 func (t *Tracker) Pause() time.Duration {
-	if len(t.pending) > 0 {
+	if len(t.pending) > 0 && t.alerts.HasNew() {
 		return time.Second / 4
 	}
 	return time.Second

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"net/http/httptrace"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -94,7 +95,7 @@ func (c *cluster) probe(ctx context.Context) {
 
 const (
 	// mostMakers is how many agents may have a turn at once.
-	mostMakers = 64
+	mostMakers = 32
 	// longestTurn ends the turn of an agent that waits for something else, such as its enrolment.
 	longestTurn = time.Second
 )
@@ -104,6 +105,7 @@ const (
 // processor here would otherwise count against the server.
 func (c *cluster) turn(ctx context.Context, due time.Time) (context.Context, func()) {
 	c.makers <- struct{}{}
+	runtime.Gosched() // else a chain of turns keeps the goroutines that read answers from running
 	c.requests.late(max(time.Since(due), 0))
 	release := sync.OnceFunc(func() { <-c.makers })
 	limit := time.AfterFunc(longestTurn, release)

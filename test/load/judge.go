@@ -52,7 +52,11 @@ func (j *judge) look(asked time.Time, open []diagnose.Finding) {
 			continue
 		}
 		j.naming = append(j.naming, f.ID)
-		for _, node := range f.Location.Nodes {
+		nodes := f.Location.Nodes
+		if !j.isSilent {
+			nodes = slices.Concat(nodes, slices.Concat(f.Location.Groups...))
+		}
+		for _, node := range nodes {
 			if j.apart[node] {
 				named[node] = true
 			}
@@ -71,9 +75,17 @@ func (j *judge) isRight(f *diagnose.Finding) bool {
 	if len(j.apart) == 0 || len(nodes) == 0 || f.Cause != causes.CauseUnknown {
 		return false
 	}
+	if !j.isSilent && slices.ContainsFunc(f.Location.Groups, j.isMixed) {
+		return false
+	}
 	isApart := j.isSilent || j.apart[nodes[0]]
 	isOnOtherSide := func(node string) bool { return j.apart[node] != isApart }
 	return !slices.ContainsFunc(nodes, isOnOtherSide) && (j.isSilent || f.Location.Scope == locate.ScopeGroups)
+}
+
+// isMixed reports whether a group has nodes of both sides.
+func (j *judge) isMixed(group []string) bool {
+	return slices.ContainsFunc(group, func(node string) bool { return j.apart[node] != j.apart[group[0]] })
 }
 
 // findings returns the IDs of the findings that name the whole fault, or nil.

@@ -59,7 +59,7 @@ func (l *link) sendUpdates(ctx context.Context) {
 		if now := time.Now(); due.Before(now) { // the last answer came late
 			due = now
 		}
-		if pace := mesh.PaceFor(mesh.Networks*l.roster.nodes(), mesh.UpdateRate); pace.Earliest == pace.Latest {
+		if !sender.IsPrompt() {
 			alert = measured.frame.alarm // other news cannot bring an update forward
 		}
 		isLeaving = !l.sleep(ctx, due, alert)
@@ -88,6 +88,10 @@ func (l *link) sendUpdate(ctx context.Context, measured *replay, isLeaving bool)
 		answer, _, err := l.client.PostUpdate(ctx, l.server.host, nil, u, l.roster.index, l.version)
 		return answer, err
 	})
+	if errors.Is(err, mesh.ErrNoBase) {
+		sender.Restarted(time.Now())
+		return
+	}
 	if err != nil {
 		sender.Failed(time.Now(), client.RetryAfter(err))
 		return

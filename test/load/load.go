@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
 	"runtime/pprof"
 	"strings"
 	"sync"
@@ -124,6 +125,7 @@ func (l *load) fail(format string, args ...any) {
 func (l *load) play(ctx context.Context, p phase) error {
 	r, first := &result{phase: p}, l.servers[0]
 	l.current = r
+	runtime.GC() // a cycle takes this process seconds, which would delay the first updates of a fault
 	began := time.Now()
 	own, _ := ownUsage()
 	before, _, err := first.usage()

@@ -105,6 +105,11 @@ func TestJudge_AcceptsOnlyFindingsOfTheFault(t *testing.T) {
 	of := func(scope locate.Scope, cause causes.Cause, nodes ...string) diagnose.Finding {
 		return diagnose.Finding{ID: "1", Cause: cause, Location: diagnose.Location{Scope: scope, Nodes: nodes}}
 	}
+	split := func(larger ...string) diagnose.Finding {
+		f := of(locate.ScopeGroups, causes.CauseUnknown, "c", "d")
+		f.Location.Groups = [][]string{larger, f.Location.Nodes}
+		return f
+	}
 	ab, unknown := map[string]bool{"a": true, "b": true}, causes.CauseUnknown
 	for _, c := range []struct {
 		name             string
@@ -120,6 +125,8 @@ func TestJudge_AcceptsOnlyFindingsOfTheFault(t *testing.T) {
 		{"a cause without evidence", ab, true, of(locate.ScopeNode, causes.RoutesWithdrawn, "a", "b"), true, false},
 		{"a partition", ab, false, of(locate.ScopeGroups, unknown, "a", "b"), false, true},
 		{"its other side", ab, false, of(locate.ScopeGroups, unknown, "c", "d"), false, false},
+		{"both sides", ab, false, split("a", "b"), false, true},
+		{"a node on the wrong side", ab, false, split("a", "b", "e"), true, false},
 		{"a side that is none", ab, false, of(locate.ScopeGroups, unknown, "a", "c"), true, false},
 		{"a partition as nodes", ab, false, of(locate.ScopeNode, unknown, "a", "b"), true, false},
 		{"no fault", nil, false, of(locate.ScopeNode, unknown, "a"), true, false},

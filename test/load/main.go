@@ -75,7 +75,9 @@ func main() {
 		fmt.Fprintln(os.Stderr, "load:", err)
 		os.Exit(2)
 	}
-	debug.SetGCPercent(200) // the generator needs CPU time more than memory
+	// The generator needs CPU time more than memory. A heap of constant size has few collections and page faults.
+	debug.SetGCPercent(-1)
+	debug.SetMemoryLimit(int64(256+cfg.servers*cfg.nodes) << 20)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	_, err := run(ctx, &cfg, os.Stdout)
 	stop()

@@ -81,6 +81,7 @@ func (l *load) restart(ctx context.Context) error {
 
 func (l *load) refill(ctx context.Context) error {
 	l.awaitComplete(ctx, completeAfterRestart, l.stopped)
+	sleep(ctx, l.cfg.length) // the agents' evidence follows, and the pace returns to normal
 	return nil
 }
 

@@ -30,24 +30,40 @@ type value struct {
 	heard mesh.Heard
 }
 
+func (v value) change(id mesh.DestID) mesh.Change {
+	return mesh.Change{Dest: id, Cell: v.cell, Heard: v.heard}
+}
+
+// appendTo appends the result of change, several times as fast.
+func (v *value) appendTo(list []mesh.Change, id mesh.DestID) []mesh.Change {
+	list = append(list, mesh.Change{})
+	c := &list[len(list)-1]
+	c.Dest = id
+	c.Cell = v.cell
+	c.Heard = v.heard
+	return list
+}
+
 // frame is the state of a reference at one moment, and what happened since the frame before. It is immutable but for
 // next. Frames form a list that each agent walks at its own pace.
 type frame struct {
-	at       time.Time
-	values   []value // by column
-	changes  []change
-	outcomes []outcome
+	at     time.Time
+	values []value // by column
+	// changed has the columns that an update must list, probed those that were probed or have turned bad.
+	changed, probed bitset
+	// rare are the outcomes that are not of udp.
+	outcomes, rare []outcome
 	// details and heardDetails have columns as their Dest and Sender.
 	details      []mesh.Detail
 	heardDetails []mesh.HeardDetail
 	// head has the engine's part of a row's head.
 	head       mesh.Row
-	isTroubled bool
+	isIsolated bool
 	// losesFew is set if probes of the group few get lost.
 	losesFew bool
 	// alert is closed when a later frame has news that wakes a real agent.
 	alert chan struct{}
-	// alarm is closed when a later frame begins to be troubled.
+	// alarm is closed when a later frame begins to be isolated.
 	alarm chan struct{}
 	next  atomic.Pointer[frame]
 }
@@ -58,11 +74,7 @@ type outcome struct {
 	rtt    uint8
 }
 
-// change is a column whose value differs from the last frame's in more than round trips.
-type change struct {
-	column   int32
-	old, now value
-}
+func (f *frame) sampled() int { return len(f.outcomes) - len(f.rare) }
 
 // reference is a real probe engine with the default budget, on a simulated network. It stands on a node of one group
 // and probes all columns. A real responder answers for them, and keeps each path apart. Faults are the same in both
@@ -74,6 +86,7 @@ type reference struct {
 	clock     *echotest.Clock
 	engine    *probe.Engine
 	responder *echo.Responder
+	isolation core.Isolation
 	fault     fault
 	hintsAt   time.Time // zero for none
 	// changed is when the fault last did, measured when the paths were last read.
@@ -151,9 +164,9 @@ func (r *reference) hint() {
 func (r *reference) publish(now time.Time) {
 	last, hasNews := r.last.Load(), false
 	f := &frame{at: now, alert: last.alert, alarm: last.alarm,
-		isTroubled: r.engine.Troubled() || r.responder.Idle(),
-		losesFew:   !r.fault.connects(r.group, few),
-		head:       mesh.Row{Turn: r.engine.Periods()[probe.UDP], Heeds: r.engine.Heeds(), Doubt: r.engine.Doubt()}}
+		probed:   newBitset(r.columns()),
+		losesFew: !r.fault.connects(r.group, few),
+		head:     mesh.Row{Turn: r.engine.Periods()[probe.UDP], Heeds: r.engine.Heeds(), Doubt: r.engine.Doubt()}}
 	if now.Sub(r.measured) < measureEvery && now.Sub(r.changed) > measureAllFor {
 		f.values, f.details, f.heardDetails = last.values, last.details, last.heardDetails
 	} else {
@@ -164,8 +177,14 @@ func (r *reference) publish(now time.Time) {
 	for _, o := range r.engine.Outcomes(nil) {
 		column := r.columnOf[o.Target]
 		f.outcomes = append(f.outcomes, outcome{o, column, f.values[column].cell.KindRTT(o.Kind)})
+		if f.probed.set(column); o.Kind == probe.UDP {
+			r.isolation.Add(mesh.Network(column%mesh.Networks), mesh.IPv4, o.Lost)
+		} else {
+			f.rare = append(f.rare, f.outcomes[len(f.outcomes)-1])
+		}
 	}
-	if f.isTroubled && !last.isTroubled {
+	f.isIsolated = r.engine.Troubled() && r.isolation.IsIsolated() || r.responder.Idle()
+	if f.isIsolated && !last.isIsolated {
 		f.alarm = make(chan struct{})
 		defer close(last.alarm)
 	}
@@ -188,12 +207,17 @@ func (r *reference) hasNews() bool {
 	return true
 }
 
-// compare lists the changes since the last frame.
+// compare notes the changes since the last frame.
 func (f *frame) compare(last *frame) {
+	f.changed = newBitset(len(f.values))
 	for column, v := range f.values {
-		old := last.values[column]
-		if v.cell.States != old.cell.States || v.cell.Loss != old.cell.Loss || v.heard != old.heard {
-			f.changes = append(f.changes, change{int32(column), old, v})
+		now := v.change(mesh.DestID{})
+		if !core.HasChanged(last.values[column].change(mesh.DestID{}), now, len(f.values)) {
+			continue
+		}
+		f.changed.set(column)
+		if isBad, _ := now.Trouble(); isBad {
+			f.probed.set(column)
 		}
 	}
 }
@@ -204,10 +228,11 @@ func (r *reference) measure(f *frame) {
 	defer r.mu.Unlock()
 	r.paths, r.heard = r.engine.Snapshot(r.paths[:0]), r.responder.Heard(r.heard[:0])
 	r.rows, f.values = [rowVariants]*mesh.Row{}, make([]value, r.columns())
+	most := mesh.DetailsFor(r.columns())
 	for i := range r.paths {
 		column := r.columnOf[r.paths[i].Target.ID]
 		f.values[column].cell = mesh.PackCell(&r.paths[i].Probes)
-		if isBad, _ := (mesh.Change{Cell: f.values[column].cell}).Trouble(); isBad && len(f.details) < mesh.MaxDetails {
+		if isBad, _ := (&mesh.Change{Cell: f.values[column].cell}).Trouble(); isBad && len(f.details) < most {
 			detail, _ := mesh.PackDetail(uint32(column), &r.paths[i].Probes)
 			f.details = append(f.details, detail)
 		}
@@ -216,8 +241,8 @@ func (r *reference) measure(f *frame) {
 		h := &r.heard[i]
 		column := r.senderOf(h)
 		f.values[column].heard = mesh.PackHeard(h)
-		_, isBad := mesh.Change{Heard: f.values[column].heard}.Trouble()
-		if isBad && len(f.heardDetails) < mesh.MaxDetails {
+		_, isBad := (&mesh.Change{Heard: f.values[column].heard}).Trouble()
+		if isBad && len(f.heardDetails) < most {
 			f.heardDetails = append(f.heardDetails, mesh.HeardDetail{Sender: uint32(column), Boot: h.Boot,
 				Highest: h.Highest, Counts: h.Counts, Loss: h.Loss, AgeMillis: uint32(h.Age.Milliseconds())})
 		}

@@ -18,7 +18,7 @@ type replay struct {
 	self   int
 	frame  *frame // the last one that was replayed
 	roster *roster
-	known  []uint64 // a bit for each column
+	known  bitset
 	// unknown counts the other columns that are not known.
 	unknown int
 	// fewProbed counts the probes of the group few, from a phase of the agent's own.
@@ -30,88 +30,97 @@ type replay struct {
 func newReplay(r *reference, self int, seed uint64, roster *roster, sender *core.Sender) *replay {
 	const phases = 1_000_003
 	return &replay{rotation: r.rotation(seed), sender: sender, self: self, frame: r.last.Load(), roster: roster,
-		known: make([]uint64, r.columns()/64+1), unknown: r.columns() - 1,
+		known: newBitset(r.columns()), unknown: r.columns() - 1,
 		fewProbed: float64(r.size(few)) * float64(seed%phases) / phases}
 }
 
-func (r *replay) isKnown(column int) bool  { return r.known[column/64]>>(column%64)&1 != 0 }
+func (r *replay) isKnown(column int) bool  { return r.known.has(column) }
 func (r *replay) isTarget(column int) bool { return column != r.self && r.roster.boots[column] != 0 }
-
-func (r *replay) change(column int, v value) mesh.Change {
-	return mesh.Change{Dest: r.ids[column], Cell: v.cell, Heard: v.heard}
-}
 
 // catchUp replays all frames that are new.
 func (r *replay) catchUp(now time.Time) {
-	changes, outcomes := 0, 0
-	for f := r.frame.next.Load(); f != nil; f = f.next.Load() {
-		changes, outcomes = changes+len(f.changes), outcomes+len(f.outcomes)
-	}
-	// The sender would find both out for itself, after thousands of calls.
-	isFull := changes > r.columns()/2
-	if isFull {
-		r.sender.StartOver()
-		r.sender.Hurry(now)
-	}
-	for f := r.frame.next.Load(); f != nil; f = f.next.Load() {
-		last := r.frame
-		if r.frame = f; !isFull || r.unknown > 0 {
-			r.replayChanges(now)
+	base, changed, probed, sampled := r.frame, newBitset(r.columns()), newBitset(r.columns()), 0
+	for f := base.next.Load(); f != nil; f = f.next.Load() {
+		if changed.add(f.changed); r.unknown > 0 {
+			probed.add(f.probed)
 		}
-		outcomes -= len(f.outcomes)
-		if outcomes < mesh.MaxOutcomes || r.unknown > 0 {
-			r.replayOutcomes(now, last)
-		}
-		if f.isTroubled && !last.isTroubled {
+		if f.isIsolated && !r.frame.isIsolated {
 			r.sender.Alarm(now)
 		}
+		r.frame, sampled = f, sampled+f.sampled()
+	}
+	r.replayChanges(now, base, changed, probed)
+	for last := base; last != r.frame; last = last.next.Load() {
+		f := last.next.Load()
+		if sampled -= f.sampled(); sampled < mesh.SampleSize {
+			r.replayOutcomes(f, f.outcomes)
+		} else { // the sender would drop the others
+			r.replayOutcomes(f, f.rare)
+		}
+		r.probeFew(last, f)
 	}
 }
 
-func (r *replay) replayChanges(now time.Time) {
-	for _, c := range r.frame.changes {
-		column := r.apply(int(c.column))
-		if r.isKnown(column) {
-			r.sender.Change(now, r.change(column, c.old), r.change(column, c.now))
-		} else if isBad, _ := r.change(column, c.now).Trouble(); isBad {
-			r.learn(now, column)
+// replayChanges passes the sender what differs from an earlier frame. Like a real agent, it passes each column once, in
+// the order of the IDs.
+func (r *replay) replayChanges(now time.Time, base *frame, changed, probed bitset) {
+	if changed.count() > r.columns()/2 { // the sender would find that out after thousands of calls
+		r.sender.StartOver()
+		r.sender.Changed(now)
+		clear(changed)
+	}
+	ranks := newBitset(r.columns())
+	for from := range changed.all {
+		if column := r.apply(from); r.isKnown(column) {
+			ranks.set(int(r.rank[column]))
 		}
 	}
+	for from := range probed.all {
+		if column := r.apply(from); !r.isKnown(column) && r.isTarget(column) {
+			ranks.set(int(r.rank[column]))
+		}
+	}
+	b := r.buffers.Get().(*buffer)
+	defer r.buffers.Put(b)
+	pairs := slices.Grow(b.columns[:0], 2*ranks.count())
+	for rank := range ranks.all { // in a loop of their own, the cache misses overlap
+		s := &r.sorted[rank]
+		from, old := r.undo(s.column), &value{}
+		if r.isKnown(s.column) {
+			old = &base.values[from]
+		} else {
+			r.known.set(s.column)
+			r.unknown--
+		}
+		pairs = r.frame.values[from].appendTo(old.appendTo(pairs, s.id), s.id)
+	}
+	for b.columns = pairs; len(pairs) > 0; pairs = pairs[2:] {
+		r.sender.Change(now, pairs[0], pairs[1])
+	}
 }
 
-func (r *replay) replayOutcomes(now time.Time, last *frame) {
-	for _, o := range r.frame.outcomes {
+func (r *replay) replayOutcomes(f *frame, list []outcome) {
+	for _, o := range list {
 		if o.Kind != probe.UDP || r.groupOf(o.column) != few {
-			r.outcome(now, r.apply(o.column), o.Outcome, o.rtt)
+			r.outcome(f, r.apply(o.column), o.Outcome, o.rtt)
 		}
 	}
-	r.probeFew(now, last)
 }
 
 // probeFew makes the UDP probes of the group few since the last frame. The reference probes it only every few seconds,
 // and with replayed outcomes all its witnesses would come in the same moment.
-func (r *replay) probeFew(now time.Time, last *frame) {
+func (r *replay) probeFew(last, f *frame) {
 	size, from := r.size(few), int(r.fewProbed)
-	r.fewProbed += float64(size) * float64(frameTicks*probe.Tick) / float64(r.frame.head.Turn)
+	r.fewProbed += float64(size) * float64(frameTicks*probe.Tick) / float64(f.head.Turn)
 	for i := from; i < int(r.fewProbed); i++ {
 		column := r.first[few] + i%size
-		r.outcome(now, column, probe.Outcome{Kind: probe.UDP, Lost: last.losesFew}, last.values[column].cell.RTT[0])
+		r.outcome(f, column, probe.Outcome{Kind: probe.UDP, Lost: last.losesFew}, last.values[column].cell.RTT[0])
 	}
 }
 
-func (r *replay) outcome(now time.Time, column int, o probe.Outcome, rtt uint8) {
-	if r.learn(now, column); !r.isKnown(column) {
-		return
-	}
-	r.sender.Outcome(r.frame.at.Add(-o.Age), mesh.Outcome{Dest: r.ids[column], Kind: o.Kind, Lost: o.Lost, RTT: rtt})
-}
-
-// learn gives an unknown path to a target the reference's value.
-func (r *replay) learn(now time.Time, column int) {
-	if !r.isKnown(column) && r.isTarget(column) {
-		r.known[column/64] |= 1 << (column % 64)
-		r.unknown--
-		r.sender.Change(now, r.change(column, value{}), r.change(column, r.frame.values[r.undo(column)]))
+func (r *replay) outcome(f *frame, column int, o probe.Outcome, rtt uint8) {
+	if r.isKnown(column) {
+		r.sender.Outcome(f.at.Add(-o.Age), mesh.Outcome{Dest: r.ids[column], Kind: o.Kind, Lost: o.Lost, RTT: rtt})
 	}
 }
 
@@ -122,9 +131,9 @@ func (r *replay) adopt(now time.Time, next *roster) {
 	}
 	for column, boot := range next.boots {
 		if boot != r.roster.boots[column] && r.isKnown(column) {
-			r.known[column/64] &^= 1 << (column % 64)
+			r.known.unset(column)
 			r.unknown++
-			r.sender.Change(now, r.change(column, r.frame.values[r.undo(column)]), r.change(column, value{}))
+			r.sender.Change(now, r.frame.values[r.undo(column)].change(r.ids[column]), value{}.change(r.ids[column]))
 		}
 	}
 	r.roster = next
@@ -139,9 +148,10 @@ func (r *replay) Columns() []mesh.Change {
 		from, to := r.frame.values[r.first[g]:r.first[g+1]], values[r.first[g]:r.first[g+1]]
 		copy(to, from[copy(to[r.by[g]:], from):])
 	}
-	for _, s := range r.sorted {
-		if v := values[s.column]; v != (value{}) && r.isKnown(s.column) {
-			columns = append(columns, mesh.Change{Dest: s.id, Cell: v.cell, Heard: v.heard})
+	for i := range r.sorted {
+		s := &r.sorted[i]
+		if v := &values[s.column]; (v.cell.States != 0 || v.heard != 0) && r.isKnown(s.column) {
+			columns = v.appendTo(columns, s.id)
 		}
 	}
 	r.buffer.columns = columns
@@ -164,6 +174,8 @@ func (r *replay) release() {
 
 // Details implements core.Source.
 func (r *replay) Details(most int) (details []mesh.DestDetail, heard []mesh.DestHeardDetail) {
+	details = slices.Grow(details, min(most, len(r.frame.details)))
+	heard = slices.Grow(heard, min(most, len(r.frame.heardDetails)))
 	for _, d := range r.frame.details[:min(most, len(r.frame.details))] {
 		if column := r.apply(int(d.Dest)); r.isKnown(column) {
 			details = append(details, mesh.DestDetail{ID: r.ids[column], Detail: d})

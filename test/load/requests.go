@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"netchecker/api/client"
+	"netchecker/mesh"
 )
 
 // requests collects how the requests of a phase went. Any goroutine may add to it.
@@ -37,7 +39,7 @@ func (r *requests) add(kind string, took time.Duration, err error) {
 	defer r.mu.Unlock()
 	a := r.of(kind)
 	switch {
-	case err == nil:
+	case err == nil, errors.Is(err, mesh.ErrNoBase): // the answer of a server that has restarted
 		a.took = append(a.took, took)
 	case client.RetryAfter(err) > 0, strings.Contains(err.Error(), "try again"): // the latter of an enrolment
 		a.deferred++

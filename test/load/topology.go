@@ -75,7 +75,8 @@ type topology struct {
 	// first has the first column of each group, and then the number of columns.
 	first [groups + 1]int
 	ids   []mesh.DestID // by column
-	// sorted has the columns in the order of their IDs.
+	// sorted has the columns in the order of their IDs, and rank the position of each column there.
+	rank     []uint16
 	sorted   []sortedColumn
 	columnOf map[uint64]int
 	// buffers has a *buffer for each full update that is under way.
@@ -97,7 +98,9 @@ func newTopology(nodes int) *topology {
 		t.ids = append(t.ids, mesh.Dest{Key: keyOf(column)}.DestID())
 		t.columnOf[t.ids[column].Agent] = column
 	}
-	for _, id := range mesh.NewIndex(t.ids).IDs() {
+	t.rank = make([]uint16, t.columns())
+	for rank, id := range mesh.NewIndex(t.ids).IDs() {
+		t.rank[t.columnOf[id.Agent]] = uint16(rank)
 		t.sorted = append(t.sorted, sortedColumn{id, t.columnOf[id.Agent]})
 	}
 	return t

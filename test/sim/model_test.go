@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	core "netchecker/mesh/agent"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
 )
@@ -122,14 +123,18 @@ func (m *model) inject(f modelFault) {
 	m.fault, m.began = f, m.now
 	var troubled []int
 	for i, a := range m.agents {
-		lost := 0
+		lost, isolation := 0, core.Isolation{}
 		for n := range 64 {
-			if m.isDropped(i, (a.position+n*a.stride)%len(m.agents), m.now) {
+			to := (a.position + n*a.stride) % len(m.agents)
+			isLost := m.isDropped(i, to, m.now)
+			if isolation.Add(m.agents[to].Network, mesh.IPv4, isLost); isLost {
 				lost++
 			}
 		}
 		if lost >= 16 {
 			troubled = append(troubled, i)
+		}
+		if isolation.IsIsolated() || lost >= 16 && m.pace.Earliest <= time.Second { // or the mesh is small
 			a.alarm = m.now.Add(alarmAfter + time.Duration(m.random.Int64N(int64(time.Second))))
 		}
 	}
@@ -211,6 +216,9 @@ func (m *model) update(i int) *mesh.Update {
 		m.probe(i, m.index[id], a.requestedAt, true, u)
 	}
 	a.requested, a.requestedAt = m.rechecks[a.Key], m.now
+	if len(a.requested) > 0 {
+		a.due = m.now.Add(m.pace.Earliest)
+	}
 	for a.until.Before(m.now) {
 		rate := time.Duration(regularRate)
 		if a.isTroubled {

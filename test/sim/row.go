@@ -30,7 +30,7 @@ const (
 func (a *Agent) sendRows() {
 	r, now := &a.rows, a.cluster.wall()
 	if asked, heard := signalled(a.engine.Changed()), signalled(a.echo.Changed()); asked || heard {
-		r.sender.Hurry(now)
+		r.sender.Changed(now)
 		r.measurements.Collect(now, r.sender)
 	}
 	if !r.isBusy && !now.Before(r.sender.Due()) {

@@ -35,9 +35,12 @@ type link struct {
 func (p *PathStats) newGraph(c Class, k mesh.PathKind, x *excuse) *graph {
 	n := len(p.Nodes)
 	g := &graph{PathStats: p, class: c, kind: k, links: make([][]link, n), part: slices.Repeat([]int{noPart}, n)}
+	for n, of := range p.poll(c).nodes {
+		g.links[n] = make([]link, 0, 2*of.votes[k][In])
+	}
 	for _, v := range p.poll(c).votes {
 		if v.kind == k && v.counts[In] && !x.explained(c, k, v.a, v.b) {
-			g.link(v.a, v.b, v.class)
+			g.link(v.a, v.b, v.side(c))
 		}
 	}
 	return g
@@ -74,7 +77,13 @@ func (g *graph) colour(concerned []int) (parts [][]int) {
 		}
 		rest = slices.DeleteFunc(rest, func(n int) bool { return !isOpen[n] })
 	}
-	if len(parts) < 2 || !g.isSplit(len(parts)) {
+	var all crossings
+	for n, links := range g.links {
+		for _, l := range links {
+			all.add(g.part[n], g.part[l.peer], l.isLost)
+		}
+	}
+	if len(parts) < 2 || !all.isSplit(len(parts)) {
 		return nil
 	}
 	return parts
@@ -95,9 +104,11 @@ func (g *graph) addCells(rest []int, isOpen []bool) {
 			return links == fewLinks
 		})
 	}
-	const most = 256 // so many nodes have votes enough
 	panel := Spread(rest, maxSample)
-	for _, a := range Spread(slices.DeleteFunc(slices.Clone(rest), isWellLinked), most) {
+	for _, a := range Spread(slices.DeleteFunc(slices.Clone(rest), isWellLinked), manyNodes) {
+		if own := g.cellsOf(a, g.class); len(rest) > manyNodes && own.At(g.kind, Out) != Broken {
+			continue // its healthy cells may be minutes older than the split
+		}
 		for _, b := range panel {
 			if class, isKnown := g.Class(a, b, g.kind); isKnown && a != b {
 				g.link(int32(a), int32(b), class)
@@ -135,62 +146,73 @@ func (g *graph) grow(seed int, rest []int, isOpen []bool) (part []int) {
 	return part
 }
 
-// towards counts the links of a node by the part of the peer. The last entry is for peers in no part.
-func (g *graph) towards(n int, shares []share) {
-	for _, l := range g.links[n] {
-		shares[(g.part[l.peer]+len(shares))%len(shares)].add(l.isLost)
-	}
-}
+// crossings counts paths by the parts of their ends, in both directions.
+type crossings [maxParts][maxParts]share
 
-// shares returns the links of each part, as towards does.
-func (g *graph) shares(parts int) [][]share {
-	all := make([][]share, parts)
-	for i := range all {
-		all[i] = make([]share, parts+1)
+func (c *crossings) add(a, b int, isLost bool) {
+	if a != noPart && b != noPart {
+		c[min(a, b)][max(a, b)].add(isLost)
 	}
-	for n, part := range g.part {
-		if part != noPart {
-			g.towards(n, all[part])
-		}
-	}
-	return all
 }
 
 // isSplit reports whether nearly all paths between any two parts are lost, and few inside each.
-func (g *graph) isSplit(parts int) bool {
-	for own, shares := range g.shares(parts) {
-		for other, s := range shares[:parts] {
-			if own == other && judge(s.bad, s.known) != good || own != other && !s.isNearlyAll() {
-				return false
-			}
+func (c *crossings) isSplit(parts int) bool {
+	for own := range parts {
+		isOpen := func(s share) bool { return !s.isNearlyAll() }
+		if inside := c[own][own]; judge(inside.bad, inside.known) != good ||
+			slices.ContainsFunc(c[own][own+1:parts], isOpen) {
+			return false
 		}
 	}
 	return true
 }
 
-// addOthers adds the nodes that report no loss themselves to the part that alone reaches them. One that has no link to
-// another part is taken to be like the other nodes that are left. It adds none unless this kind of path is split too.
-func (g *graph) addOthers(parts [][]int) {
-	for i, part := range parts {
-		for _, n := range part {
-			g.part[n] = i
-		}
-	}
-	if !g.isSplit(len(parts)) {
-		return
-	}
-	all, own := g.shares(len(parts)), make([]share, len(parts)+1)
-	for n := range g.Nodes {
-		if g.part[n] != noPart {
+// addOthers adds the nodes that report no loss themselves to the part that alone reaches them. It takes the votes
+// of all kinds of path that are split together: among thousands of nodes, some have too few of one kind.
+func (g *graph) addOthers(parts [][]int, x *excuse) {
+	var byKind [mesh.PathKinds]crossings
+	towards := make([][mesh.PathKinds]share, len(g.Nodes)*len(parts))
+	for _, v := range g.poll(g.class).votes {
+		isLost := isOf(v.side(g.class), g.class)
+		if !v.counts[In] || !isLost && v.class == Unreachable || x.explained(g.class, v.kind, v.a, v.b) {
 			continue
 		}
-		clear(own)
-		g.towards(n, own)
+		a, b := g.part[v.a], g.part[v.b]
+		if byKind[v.kind].add(a, b, isLost); a == noPart && b != noPart {
+			towards[int(v.a)*len(parts)+b][v.kind].add(isLost)
+		} else if b == noPart && a != noPart {
+			towards[int(v.b)*len(parts)+a][v.kind].add(isLost)
+		}
+	}
+	pooled := make([]share, len(towards))
+	for k := range mesh.PathKind(mesh.PathKinds) {
+		if k != g.kind && !byKind[k].isSplit(len(parts)) {
+			continue
+		}
+		for i := range pooled {
+			pooled[i] = share{pooled[i].bad + towards[i][k].bad, pooled[i].known + towards[i][k].known}
+		}
+	}
+	assign(parts, slices.Collect(slices.Chunk(pooled, len(parts))))
+}
+
+// assign adds each node to the only part that it has not lost, given its paths to each. Where a node has none to a part
+// and reaches another, it is taken to be like the other nodes that are left.
+func assign(parts [][]int, towards [][]share) {
+	usual := make([]share, len(parts))
+	for _, own := range towards {
+		for i, s := range own {
+			usual[i] = share{usual[i].bad + s.bad, usual[i].known + s.known}
+		}
+	}
+	isReached := func(s share) bool { return 2*s.bad < s.known }
+	for n, own := range towards {
 		home, lost := noPart, 0
-		for i, s := range own[:len(parts)] {
-			if s.isNearlyAll() || s.known == 0 && all[i][len(parts)].isNearlyAll() {
+		for i, s := range own {
+			isLikely := s.known == 0 && usual[i].isNearlyAll() && slices.ContainsFunc(own, isReached)
+			if isLikely || judge(s.bad, s.known) == Broken {
 				lost++
-			} else if judge(s.bad, s.known) <= good {
+			} else if s.known == 0 || isReached(s) {
 				home = i
 			}
 		}

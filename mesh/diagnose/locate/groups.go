@@ -12,17 +12,14 @@ func (p *PathStats) divided(c Class, x *excuse) (Suspect, bool) {
 	if len(p.Nodes) < 4 || x.between[c] != 0 {
 		return Suspect{}, false
 	}
-	concerned, kinds := p.concerned(c, x), [...]mesh.PathKind{hh, pp, hp, ph}
-	for _, k := range kinds {
+	concerned := p.concerned(c, x)
+	for _, k := range [...]mesh.PathKind{hh, pp, hp, ph} {
 		if concerned[k] == nil {
 			continue
 		}
-		if parts := p.newGraph(c, k, x).colour(concerned[k]); parts != nil {
-			for _, other := range kinds { // a node may have only one agent that reports
-				if len(slices.Concat(parts...)) < len(p.Nodes) {
-					p.newGraph(c, other, x).addOthers(parts)
-				}
-			}
+		g := p.newGraph(c, k, x)
+		if parts := g.colour(concerned[k]); parts != nil {
+			g.addOthers(parts, x)
 			return p.excuseGroups(parts, false, c, x), true
 		}
 	}

@@ -27,8 +27,10 @@ func (p *PathStats) goneTogether(c Class, x *excuse) [][]int {
 			}
 		}
 	}
-	clear(p.polls[:])
-	p.count(c, x)
+	if 100*len(quiet) > len(p.Nodes) { // else their votes are too few to matter
+		clear(p.polls[:])
+		p.count(c, x)
+	}
 	parts := p.gone()
 	if parts == nil { // then they may have nothing to tell
 		p.Speaks, p.polls = speaks, polls
@@ -49,20 +51,29 @@ func (p *PathStats) quiet() (list []int) {
 		if silence <= patience {
 			continue
 		}
-		lostFor := p.poll(Unreachable).nodes[n].lostFor - verdictTime
+		var failedFor time.Duration
 		if began, _ := p.lostAt(n); !began.IsZero() {
-			lostFor = max(lostFor, p.View.Generated.Sub(began))
+			failedFor = p.View.Generated.Sub(began)
 		}
-		if lostFor < silence {
-			list, isOverdue = append(list, n), isOverdue || lostFor > patience
+		if failedFor < silence { // a vote that is older may have been lost by chance
+			lostFor := max(failedFor, p.poll(Unreachable).nodes[n].lostFor-verdictTime)
+			list, isOverdue = append(list, n), isOverdue || lostFor < silence && lostFor > patience-p.heldFor()
 		}
 	}
 	// The few votes of one node seldom show when the loss of all began. As suspects of their own, hundreds of nodes
 	// would take a round seconds.
-	if !isOverdue && len(list) < 256 {
+	if !isOverdue && len(list) < manyNodes {
 		return nil
 	}
 	return list
+}
+
+// heldFor is the part of Patience that may pass while a suspect waits for its finding. A small mesh waits for both.
+func (p *PathStats) heldFor() time.Duration {
+	if p.View.IsSampled() {
+		return time.Second
+	}
+	return 0
 }
 
 // losesMany reports whether a quarter of the paths of a way are dead.
@@ -102,6 +113,7 @@ func (p *PathStats) gone() [][]int {
 	var rest []int
 	for n := range p.Nodes {
 		switch {
+		case !p.isSilent(n) && p.View.IsSampled() && p.unreached(n): // its side is not known yet
 		case !p.isSilent(n):
 			rest = append(rest, n)
 		case p.unreached(n):

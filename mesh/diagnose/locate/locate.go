@@ -12,6 +12,8 @@ import (
 const (
 	maxPairs = 4096
 	maxTold  = 24
+	// manyNodes have votes enough on each other, and are too many to look at one by one.
+	manyNodes = 256
 )
 
 // Suspects returns the places that account for all bad paths, each with what some of its paths say.
@@ -23,10 +25,14 @@ func (p *PathStats) Suspects() (all []Suspect) {
 	}
 	for c := range Class(Classes) {
 		var found []Suspect
-		if occurs[c] {
+		if occurs[c] && !x.isWideSplit() {
 			found = p.locate(c, x)
 		}
-		for _, s := range append(found, p.inside(c, x, found)...) {
+		for i, s := range append(found, p.inside(c, x, found)...) {
+			s.IsBesideSplit = p.View.IsSampled() && x.group != nil && s.Scope != ScopeGroups
+			if s.IsBesideSplit && i > maxTold { // so many belong to the split
+				continue
+			}
 			p.look(&s)
 			if s.Lag = p.lagOf(&s); s.Scope == ScopeNode && c != ICMPOnly {
 				p.Nodes[s.Node].IsSuspect = true
@@ -222,7 +228,7 @@ func (p *PathStats) isSignificant(s *Suspect) bool {
 	const unlikely = 1e-5
 	chance := 1.0
 	for k := range mesh.PathKind(mesh.PathKinds) {
-		usual := float64(effective(&p.total, s.Class, k, Out)+1) / float64(p.total.known[k][Out]+1)
+		usual := float64(effective(&p.total, s.Class, k, In)+1) / float64(p.total.known[k][In]+1)
 		for w := range Way(Ways) {
 			if bad, known := s.Cells.Bad[k][w], s.Cells.Known[k][w]; s.Cells.At(k, w) == Broken {
 				chance *= math.Pow(usual, float64(max(bad-3*(known-bad), 0)))

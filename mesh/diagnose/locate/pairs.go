@@ -11,6 +11,9 @@ import (
 // pairs to tell apart are one suspect without a place. If most of these are of one node, the others are told all the
 // same: one agent could otherwise hide them behind what it makes up.
 func (p *PathStats) pairs(c Class, x *excuse) (found []Suspect) {
+	if x.isWideSplit() {
+		return nil
+	}
 	keys, weight := p.badPairs(c, x)
 	var l *losses
 	if c == Lossy && len(keys) > 1 && len(p.Nodes) <= maxWeighed {

@@ -67,7 +67,11 @@ func (p *PathStats) peersOf(n int, c Class) []int {
 	if !p.View.IsSampled() {
 		return p.All()
 	}
-	return slices.Compact(slices.Sorted(slices.Values(p.poll(c).nodes[n].peers)))
+	var peers []int
+	for _, peer := range slices.Sorted(slices.Values(p.poll(c).nodes[n].peers)) {
+		peers = append(peers, int(peer))
+	}
+	return slices.Compact(peers)
 }
 
 // lookInside samples the bad paths within a node.

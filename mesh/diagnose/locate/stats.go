@@ -60,6 +60,7 @@ func New(view *mesh.View, family mesh.Family, ignored func(i int) bool) *PathSta
 	p := &PathStats{View: view, Family: family, NodeOf: make([]int32, view.Len()),
 		Speaks: make([]bool, view.Len()), Counts: make([]bool, view.Len()),
 		matrixLag: 2 * (view.Turn() - probe.LeastPeriod)}
+	p.Nodes = slices.Grow(p.Nodes, view.Len()/mesh.Networks)
 	for i := range view.Len() {
 		m := view.Agent(i)
 		if n := len(p.Nodes); n == 0 || p.Nodes[n-1].Name != m.Node {
@@ -227,6 +228,12 @@ func (x *excuse) isOfPair(k mesh.PathKind, a, b int32) bool {
 	return len(x.pairs) > 0 && x.pairs[[2]int32{min(a, b), max(a, b)}].Has(k)
 }
 
+// isWideSplit reports whether so many nodes are split off that agents take minutes to update their other paths. Only
+// nodes that are unreachable can be found beside that.
+func (x *excuse) isWideSplit() bool {
+	return x.between[Unreachable] != 0 && Count(x.group, func(part int16) bool { return part > 0 }) > manyNodes
+}
+
 // areApart reports whether two nodes are in different parts of a split.
 func (x *excuse) areApart(a, b int32) bool {
 	return x.group[a] != x.group[b] && min(x.group[a], x.group[b]) >= 0
@@ -271,6 +278,7 @@ func (p *PathStats) count(c Class, x *excuse) {
 		}
 		if v.counts[In] {
 			p.tallies[v.b].add(v.kind, In, v.class)
+			p.total.add(v.kind, In, v.class)
 		}
 	}
 }

@@ -48,6 +48,8 @@ type Suspect struct {
 	// what they have in common may be at fault.
 	HasRival bool
 	Facts    Sample
+	// IsBesideSplit is set if a sampled mesh is split too. By chance, some of its nodes then have misleading votes.
+	IsBesideSplit bool
 }
 
 func newSuspect(c Class, scope Scope) Suspect {

@@ -14,6 +14,9 @@ const (
 	// witnesses is how many of the newest votes count for a node, a kind of path and a way. To the node, those of rows
 	// that are younger than recentRow count besides.
 	witnesses = 16
+	// A poll takes the votes to nodes from the newest rows, until it has votesPerAgent in the mean and leastVotes in
+	// all. Older rows only add a few votes on their own node, which bounds the cost of a round.
+	votesPerAgent, leastVotes = 24, 200_000
 	// recentRow and recentProbe are ages that rows and probes have in the smallest mesh too. Holds allow for them.
 	recentRow, recentProbe = 2 * time.Second, 3 * time.Second
 	// warnedWithin is how soon agents that heed warnings probe a node that their peers have lost.
@@ -22,11 +25,21 @@ const (
 
 // vote is the class of a path from node a to node b.
 type vote struct {
-	a, b  int32
-	kind  mesh.PathKind
-	class Class
+	a, b   int32
+	kind   mesh.PathKind
+	class  Class
+	isLost bool
 	// counts says whether it is among the newest from a, and among the newest to b.
 	counts [Ways]bool
+}
+
+// side returns the class by which a vote places a node in a split of class c. A lost probe joins no nodes, even if an
+// earlier fault has left its path merely degraded.
+func (v *vote) side(c Class) Class {
+	if c == Unreachable && v.isLost {
+		return c
+	}
+	return v.class
 }
 
 // poll is the votes by one kind of probe.
@@ -41,7 +54,7 @@ type polled struct {
 	// lag is by how much its oldest healthy vote is older than those of a small mesh.
 	lag [Ways]time.Duration
 	// peers are the other ends of some bad votes, and lostFor is the age of the oldest bad vote to the node.
-	peers   []int
+	peers   []int32
 	lostFor time.Duration
 }
 
@@ -57,29 +70,44 @@ func (p *PathStats) poll(c Class) *poll {
 	if p.polls[k] != nil {
 		return p.polls[k]
 	}
+	wanted := max(votesPerAgent*p.View.Len(), leastVotes)
 	out := &poll{nodes: make([]polled, len(p.Nodes))}
-	out.votes = make([]vote, 0, p.Sources*min(p.View.Len(), 5*witnesses))
+	out.votes = make([]vote, 0, min(p.Sources*p.View.Len(), wanted+p.Sources*witnesses))
 	var list []mesh.Vote
 	for _, i := range p.newestFirst() {
-		list = p.View.Votes(list[:0], i, k)
-		rowLag, isDated := p.rowLag(i, true), p.View.HasDatedVotes(i)
-		isRecent, isRenewed := !p.View.IsSampled() || rowLag == 0, p.View.IsSampled() && isTroubled(list)
-		for _, path := range list {
-			v, lag := vote{}, rowLag
-			if isDated {
-				lag = min(path.Age-recentProbe, p.matrixLag) // one slow agent must not delay a finding for ever
-			}
-			if !p.resolve(&v, i, path) {
-				continue
-			}
-			if isRenewed && out.nodes[v.b].votes[v.kind][In] >= witnesses { // it only adds to the newest
-				lag = 0
-			}
-			out.add(v, isRecent || isRenewed, !p.View.IsSampled(), lag, path.Age)
+		if wanted > 0 {
+			list = p.View.Votes(list[:0], i, k, mesh.SampleSize)
+		} else {
+			list = p.View.Votes(list[:0], i, k, witnesses)
 		}
+		wanted -= p.addVotes(out, i, list, wanted > 0)
 	}
 	p.polls[k] = out
 	return out
+}
+
+// addVotes adds the votes of agent i to a poll, and returns how many are valid. They count for their destinations if
+// isWitness is set or the agent is in trouble.
+func (p *PathStats) addVotes(out *poll, i int, list []mesh.Vote, isWitness bool) (valid int) {
+	rowLag, isDated, isAll := p.rowLag(i, true), p.View.HasDatedVotes(i), !p.View.IsSampled()
+	isRenewed := !isAll && isTroubled(list)
+	isRecent := isAll || isWitness && rowLag == 0 || isRenewed
+	for _, path := range list {
+		v, lag := vote{isLost: path.IsLost}, rowLag
+		if !p.resolve(&v, i, path) {
+			continue
+		}
+		if valid++; isDated {
+			lag = min(path.Age-recentProbe, p.matrixLag) // one slow agent must not delay a finding for ever
+		}
+		isNeeded := isWitness && out.nodes[v.b].votes[v.kind][In] < witnesses
+		if isRenewed && !isNeeded { // it only adds to the newest
+			lag = 0
+		}
+		v.counts = [Ways]bool{isAll || out.nodes[v.a].votes[v.kind][Out] < witnesses, isNeeded || isRecent}
+		out.add(v, lag, path.Age)
+	}
+	return valid
 }
 
 // isTroubled reports whether an agent loses a quarter of its probes. It has then dropped its older results, so all of
@@ -92,13 +120,11 @@ func isTroubled(votes []mesh.Vote) bool {
 	return 4*lost.bad >= lost.known
 }
 
-func (l *poll) add(v vote, isRecent, isAll bool, lag, age time.Duration) {
+func (l *poll) add(v vote, lag, age time.Duration) {
 	from, to := &l.nodes[v.a], &l.nodes[v.b]
 	if v.class == Unreachable {
 		to.lostFor = max(to.lostFor, age)
 	}
-	v.counts[Out] = isAll || from.votes[v.kind][Out] < witnesses
-	v.counts[In] = isRecent || to.votes[v.kind][In] < witnesses
 	for w, end := range [Ways]*polled{from, to} {
 		if !v.counts[w] {
 			continue
@@ -107,7 +133,7 @@ func (l *poll) add(v vote, isRecent, isAll bool, lag, age time.Duration) {
 		if v.class == Fine {
 			end.lag[w] = max(end.lag[w], lag)
 		} else if len(end.peers) < maxSample {
-			end.peers = append(end.peers, int([Ways]int32{v.b, v.a}[w]))
+			end.peers = append(slices.Grow(end.peers, maxSample-len(end.peers)), [Ways]int32{v.b, v.a}[w])
 		}
 	}
 	if v.counts != [Ways]bool{} {

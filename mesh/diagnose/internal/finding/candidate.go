@@ -160,12 +160,25 @@ type Note struct {
 
 // Subset reports whether all of the first list are in the second.
 func Subset[T comparable](some, all []T) bool {
-	return !slices.ContainsFunc(some, func(n T) bool { return !slices.Contains(all, n) })
+	has := memberOf(all, len(some))
+	return !slices.ContainsFunc(some, func(n T) bool { return !has(n) })
+}
+
+// memberOf returns a test for the elements of a list, for so many calls. A part of a split has thousands of nodes.
+func memberOf[T comparable](list []T, calls int) func(T) bool {
+	if min(len(list), calls) < 32 {
+		return func(n T) bool { return slices.Contains(list, n) }
+	}
+	set := make(map[T]bool, len(list))
+	for _, n := range list {
+		set[n] = true
+	}
+	return func(n T) bool { return set[n] }
 }
 
 // Intersect reports whether two lists have a name in common.
 func Intersect(some, others []string) bool {
-	return slices.ContainsFunc(some, func(n string) bool { return slices.Contains(others, n) })
+	return slices.ContainsFunc(some, memberOf(others, len(some)))
 }
 
 // SortedSet returns the names of a list in order, each once.

@@ -85,7 +85,7 @@ func (b *Baseline) Learn(v *mesh.View, isQuiet bool, now time.Time) {
 			r.proven, r.next = r.next, sample{}
 		case r.next.snapshot == nil && left > 0 && came.After(r.read) && came.Sub(b.quiet) >= wait:
 			r.next, r.read = sample{said, addrsOf(a)}, came
-			r.ran |= running(said.Open())
+			r.ran |= running(&evidence.Snapshot{Listeners: said.Listeners()})
 			left--
 		}
 	}

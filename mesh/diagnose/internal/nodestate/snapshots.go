@@ -12,7 +12,7 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// Reader decodes the snapshots of one round, each at most once.
+// Reader decodes snapshots, each once for as long as rounds use it.
 type Reader struct {
 	Baseline *Baseline
 	decoded  decoded
@@ -24,12 +24,11 @@ type setKey struct {
 	baseline *Baseline
 }
 
-// NewReader begins a round.
-func NewReader(baseline *Baseline) *Reader {
-	return &Reader{Baseline: baseline, sets: map[setKey]*Set{}, decoded: decoded{
-		all: map[*evidence.Packed]*evidence.Snapshot{}, links: map[*evidence.Packed]evidence.Links{},
-		traces: map[*evidence.Packed][]probe.Trace{},
-	}}
+// Next begins a round. It keeps what the last one has decoded.
+func (r *Reader) Next() *Reader {
+	r.sets = map[setKey]*Set{}
+	r.decoded = decoded{r.decoded.all.next(), r.decoded.links.next(), r.decoded.traces.next()}
+	return r
 }
 
 // Compare compares some suspects with healthy nodes and with their own baseline.
@@ -67,17 +66,24 @@ func (r *Reader) set(p *locate.PathStats, baseline *Baseline) *Set {
 
 // decoded caches snapshots. A round needs a few nodes whole, and the links of many.
 type decoded struct {
-	all    map[*evidence.Packed]*evidence.Snapshot
-	links  map[*evidence.Packed]evidence.Links
-	traces map[*evidence.Packed][]probe.Trace
+	all    cache[*evidence.Snapshot]
+	links  cache[evidence.Links]
+	traces cache[[]probe.Trace]
 }
 
+// cache has the parts of snapshots that this round and the last have used.
+type cache[T any] struct{ now, last map[*evidence.Packed]T }
+
+func (c cache[T]) next() cache[T] { return cache[T]{map[*evidence.Packed]T{}, c.now} }
+
 // cached decodes a part of a snapshot unless the cache has it.
-func cached[T any](cache map[*evidence.Packed]T, p *evidence.Packed, decode func(*evidence.Packed) T) T {
-	part, isCached := cache[p]
+func cached[T any](c cache[T], p *evidence.Packed, decode func(*evidence.Packed) T) T {
+	part, isCached := c.now[p]
 	if !isCached {
-		part = decode(p)
-		cache[p] = part
+		if part, isCached = c.last[p]; !isCached {
+			part = decode(p)
+		}
+		c.now[p] = part
 	}
 	return part
 }

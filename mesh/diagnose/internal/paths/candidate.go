@@ -26,6 +26,9 @@ func (d *Diagnosis) candidate(isDualStack, fewReport bool) *finding.Candidate {
 	c.Walk, c.Walked = d.shownWalk()
 	c.Location, c.Paths = d.location(), d.selectors(isDualStack)
 	c.Nodes, c.Key = c.Location.Nodes, d.key()
+	if d.IsBesideSplit {
+		c.For = max(c.For, 20*time.Second) // until all votes have been renewed
+	}
 	if d.Proof < causes.Answered {
 		c.Confidence, c.LoneRow = max(c.Confidence-0.1, 0.1), d.Stats.LoneRow(d.Suspect)
 		if (d.Partial || d.Shape != locate.ShapeCut) && !d.Silent && d.Kind != causes.AgentDown {
@@ -192,6 +195,7 @@ func (d *Diagnosis) awaits() time.Duration {
 	const usual = 5 * time.Second
 	switch {
 	case d.Silent: // these nodes send nothing more
+	case d.Groups != nil && d.Stats.View.IsSampled() && !d.Signature.Pending: // their look-ups take several updates
 	case d.Pending && d.Shape != locate.ShapeCut:
 		return max(usual, d.reports.news)
 	case d.Pending, d.Kind == causes.NodeUnreachable && d.Scope == locate.ScopeNode && !d.hasReportedSince():

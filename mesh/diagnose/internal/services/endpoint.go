@@ -9,7 +9,6 @@ import (
 
 	"netchecker/internal/role"
 	"netchecker/mesh"
-	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -240,10 +239,12 @@ func (list endpoints) agents(of status) (agents []int) {
 
 // nodes returns those that report a status, sorted.
 func (list endpoints) nodes(of status) (nodes []string) {
-	for _, agent := range list.agents(of) {
+	agents := list.agents(of)
+	nodes = slices.Grow(nodes, len(agents))
+	for _, agent := range agents {
 		nodes = append(nodes, list[0].view.Agent(agent).Node)
 	}
-	return finding.SortedSet(nodes)
+	return slices.Compact(nodes) // a view is sorted by node
 }
 
 // agentsOn returns the agents of some nodes, sorted.

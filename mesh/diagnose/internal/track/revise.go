@@ -23,11 +23,10 @@ type revision struct {
 	rivalFor, nextNoteFor timer
 }
 
-// adopt publishes a candidate. It drops the functions, which would keep the round's view in memory.
+// adopt publishes a candidate.
 func (a *alert) adopt(c finding.Candidate) {
 	a.render(&c)
 	a.Candidate = c
-	a.Message, a.Claims, a.Suspect = nil, nil, nil
 }
 
 func (a *alert) render(c *finding.Candidate) {
@@ -59,7 +58,7 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 	if c.Proof < causes.Answered && !a.spreadsTo(c) {
 		held -= t.timing.scale(0)
 	}
-	if !t.mayBeRecovery(a, c, held) && t.replaces(a, c, held) {
+	if a.isCompletedBy(c) || !t.mayBeRecovery(a, c, held) && t.replaces(a, c, held) {
 		a.adopt(*c)
 		a.rival, a.confirmed = nil, t.now
 	}
@@ -104,6 +103,13 @@ func knownHops(hops []walk.Hop) int {
 // spreadsTo reports whether more nodes are cut off than before, which no recovery looks like.
 func (a *alert) spreadsTo(c *finding.Candidate) bool {
 	return a.CutsOff() && c.Kind == a.Kind && len(c.Nodes) > len(a.Nodes) && finding.Subset(a.Nodes, c.Nodes)
+}
+
+// isCompletedBy reports whether a candidate knows the side of more nodes of the same split.
+func (a *alert) isCompletedBy(c *finding.Candidate) bool {
+	was, now := a.Location.Groups, c.Location.Groups
+	isSame := c.Kind == a.Kind && c.Cause == a.Cause && len(now) == len(was)
+	return isSame && len(c.Nodes) >= len(a.Nodes) && len(slices.Concat(now...)) > len(slices.Concat(was...))
 }
 
 // mayBeRecovery reports whether a rival diagnosis that has been held for a time may only show that the fault ends.

@@ -111,6 +111,16 @@ func (t *Tracker) Firing(key finding.Key) *finding.Candidate {
 	return nil
 }
 
+// HasNew reports whether an alert has just become pending, and may fire within seconds.
+func (t *Tracker) HasNew() bool {
+	for _, a := range t.alerts {
+		if a.state == pending && t.now.Sub(a.began) < unprovenHold && a.For < unprovenHold {
+			return true
+		}
+	}
+	return false
+}
+
 // Splits returns the parts of each current or recent split of the cluster.
 func (t *Tracker) Splits() (list [][][]string) {
 	for _, a := range t.alerts {
@@ -181,7 +191,10 @@ func (t *Tracker) keepKeys(candidates []*finding.Candidate) {
 func (t *Tracker) noteChanges(candidates []*finding.Candidate) {
 	var digest uint64
 	for _, c := range candidates {
-		digest += c.Key.Hash() * uint64(2*c.Weight+1)
+		const exact = 1 << 16 // a larger weight is estimated from a sample, and never settles
+		if c.For < recovery {
+			digest += c.Key.Hash() * uint64(2*min(c.Weight, exact)+1)
+		}
 	}
 	if digest != t.digest {
 		t.digest, t.changed = digest, t.now
@@ -213,6 +226,7 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 	} else {
 		t.consider(a, c, r.Awaited)
 	}
+	a.Message, a.Claims, a.Suspect = nil, nil, nil // they would keep the round's view in memory
 }
 
 // consider applies a candidate to a pending alert, which may then fire.
