@@ -167,3 +167,22 @@ func TestRules_BlameNoPolicyWhileTCPPasses(t *testing.T) {
 	w.run(20 * time.Second)
 	w.saidOnly(causes.PortBlocked, causes.AgentPortBlocked)
 }
+
+// Paths to a busy host agent do not count, so a node that is cut off at first seems only not to forward.
+func TestRules_AwaitABusyAgentOfTheSuspect(t *testing.T) {
+	w := settledWorld(t, 8)
+	busyUntil := w.now.Add(detect + 4*time.Second)
+	w.inject(fault{
+		path: func(from, to place) (effect, bool) { return dies(true, true), touches(from, to, sick) },
+		doubt: func(at place) probe.Doubt {
+			if at == (place{sick, mesh.Host}) && w.now.Before(busyUntil) {
+				return probe.DoubtLag
+			}
+			return 0
+		},
+	})
+	if found := w.run(30 * time.Second); len(found) != 1 {
+		t.Error(sentences("", found))
+	}
+	w.onlyEver(causes.NodeUnreachable)
+}

@@ -611,4 +611,9 @@ func TestResponder_NamesTheOtherSourceOfASenderWhileItLasts(t *testing.T) {
 	if got := b.one().OtherSource; got.IsValid() {
 		t.Errorf("a minute later it still names %v", got)
 	}
+	b.askFrom(probe.Packet{Seq: 4}, translated)
+	b.ask(probe.Packet{Seq: 1, Boot: b.one().Boot + 1})
+	if got := b.one().OtherSource; got.IsValid() {
+		t.Errorf("the sender's next run inherits %v", got)
+	}
 }

@@ -90,6 +90,9 @@ func (s *sender) recognise(p *probe.Packet, from, home netip.Addr, now time.Dura
 // enter counts a request that recognise calls new. What came from another address says nothing of the present one: by
 // one far sequence all that the sender asks would be replays, until its next life.
 func (s *sender) enter(p *probe.Packet, from netip.Addr, now time.Duration) {
+	if p.Boot != s.boot {
+		s.other = netip.Addr{}
+	}
 	if from != s.from || p.Boot != s.boot {
 		s.from, s.boot, s.streams = from, p.Boot, [probe.Kinds]stream{}
 	}

@@ -10,7 +10,8 @@ import (
 )
 
 var natRules = []Rule{{
-	Cause: causes.AddressTranslated, Symptoms: atDead | AtConnections | AtQuality, Eval: sourceTranslated, At: anyHop,
+	Cause: causes.AddressTranslated, Symptoms: atDead | AtConnections | AtQuality, At: anyHop,
+	Eval:        when(func(in *Input) bool { return in.Cells.Touched(locate.Out) != 0 }, sourceTranslated),
 	Title:       "NAT gives packets from {holder} a wrong source address",
 	Detail:      "Peers receive probes of {address} from {got}, which {node} does not have. {observed}",
 	Remediation: "Find the SNAT rule on {node} or on the way, and the conntrack entries that may have outlived it.",

@@ -74,19 +74,20 @@ func awaitsHostPaths(in *Input, v *Result) bool {
 	return in.Shape == locate.ShapeForward && v.Proof < causes.Answered && in.isTunnelIdle(in.Node)
 }
 
-// awaitsBusyWitness holds while an agent of a small mesh is too busy to count. Its paths may be the only healthy ones
-// that clear the suspect node or the cluster.
+// awaitsBusyWitness holds while an agent of the suspect node, or any agent of a small mesh, is too busy to count. Its
+// paths may show another part of the node, or be the only healthy ones that clear the suspect.
 func awaitsBusyWitness(in *Input, v *Result) bool {
 	const small = 5
-	if len(in.Stats.Nodes) > small || v.Proof >= causes.Answered || in.Scope == locate.ScopePair {
-		return false
-	}
-	for i, counts := range in.Stats.Counts {
-		if state, _ := in.Stats.View.Reported(i); !counts && state == mesh.Reporting {
-			return true
+	isBusy := func(i int32) bool {
+		if i < 0 || in.Stats.Counts[i] {
+			return false
 		}
+		state, _ := in.Stats.View.Reported(int(i))
+		return state == mesh.Reporting
 	}
-	return false
+	nodes := choose(len(in.Stats.Nodes) <= small, in.Stats.All(), in.suspects())
+	return v.Proof < causes.Answered && in.Scope != locate.ScopePair &&
+		slices.ContainsFunc(nodes, func(n int) bool { return slices.ContainsFunc(in.Stats.Nodes[n].Agent[:], isBusy) })
 }
 
 // awaitsCounters holds while it is unknown whether a filter on the node drops, rejects or passes. A snapshot of which
