@@ -99,7 +99,7 @@ func (r *roster) awaited(in *Input) map[string]bool {
 }
 
 // lastReport returns the time of the last row while no agent reports, and whether rows are overdue. They are not if the
-// server is new or, unless the finding is open already, has just stallDelay.
+// server is new or, unless the finding is open already, has just stalled.
 func (r *roster) lastReport(in *Input, isOpen bool) (last time.Time, isOverdue bool) {
 	isExpected := false
 	for i := range in.View.Len() {

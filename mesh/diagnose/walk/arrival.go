@@ -12,98 +12,77 @@ import (
 const LeastDrops = 0.5
 
 // arrival is hop 7: the packet reaches the destination's node and is taken out of its tunnel.
-func (f *follower) arrival() {
-	e, s := f.To, f.To.Host
+func (f *follower) arrival() *Hop {
+	s := f.To.Host
 	if s == nil {
-		f.untold(Arrival, e, "packets that arrive")
-		return
+		return untold("packets that arrive")
 	}
 	dev, isSure := f.arrivesBy()
-	if l := s.Holder(f.outer); l != nil && f.isIdle(Arrival, e, s, l.Name) || f.tunnel != nil && f.tunnelArrival(s) ||
-		f.isIdle(Arrival, e, s, dev) {
-		return
-	}
-	f.admission(dev, isSure)
+	card := cmp.Or(s.Holder(f.outer), &evidence.Link{})
+	return cmp.Or(idle(s, card.Name, ""), f.tunnelArrival(s), idle(s, dev, ""), f.admission(dev, isSure))
 }
 
 // admission says whether the destination's node accepts and forwards what arrives by dev.
-func (f *follower) admission(dev string, isSure bool) {
-	e, s := f.To, f.To.Host
-	a := s.Answer(evidence.Question{Destination: f.destination(), Source: f.source(), Incoming: dev})
-	if dev == "" {
-		a = nil
-	}
+func (f *follower) admission(dev string, isSure bool) *Hop {
+	a := f.To.Host.Answer(evidence.Question{Destination: f.destination(), Source: f.source(), Incoming: dev})
 	isRefused := a != nil && a.Errno == evidence.ErrnoReversePath
-	switch {
+	switch off := forwardingOff(f.To.Host, dev, f.destination()); {
 	case isRefused && isSure:
-		f.broken(Arrival, e, ReversePath, "reverse path filter on "+dev,
+		return broken(ReversePath, "reverse path filter on "+dev,
 			"refuses "+f.source().String()+", the way back is "+cmp.Or(a.Back, "none"), "accepts it")
 	case f.toOpaque != "":
-		f.opaqueHop(Arrival, e, "packets that arrive", f.toOpaque)
+		return opaque("packets that arrive", f.toOpaque)
 	case dev == "" || isRefused:
-		f.untold(Arrival, e, "packets that arrive")
-	default:
-		if name, off := forwardingOff(s, dev, f.destination()); off && f.ToPod {
-			f.broken(Arrival, e, NoForwarding, name, "0", "1")
-			return
-		}
-		f.routed(Arrival, e, "packets that arrive by "+dev, a)
+		return untold("packets that arrive")
+	case off != "" && f.ToPod:
+		return broken(NoForwarding, off, "0", "1")
 	}
+	return routed("packets that arrive by "+dev, a)
 }
 
-// tunnelArrival looks at the other end of the tunnel, and reports whether it has said something.
-func (f *follower) tunnelArrival(s *evidence.Snapshot) bool {
-	e, l := f.To, f.tunnel
-	twin := f.twinOf(l)
-	switch {
+// tunnelArrival looks at the other end of the tunnel. It returns nil if nothing is wrong or unknown there.
+func (f *follower) tunnelArrival(s *evidence.Snapshot) *Hop {
+	l := f.tunnel
+	if l == nil {
+		return nil
+	}
+	switch twin := f.twinOf(l); {
 	case twin == nil && !s.HasRead("links"):
-		f.untold(Arrival, e, "link "+l.Name)
+		return untold("link " + l.Name)
 	case twin == nil:
-		f.broken(Arrival, e, LinkMissing, "link "+l.Name, "does not exist", "up, as on "+f.From.Node)
+		return broken(LinkMissing, "link "+l.Name, "does not exist", "up, as on "+f.From.Node)
 	case !twin.Up:
-		f.linkDown(Arrival, e, twin.Name, "link "+twin.Name, "down")
-	case l.VXLAN == nil || twin.VXLAN == nil:
-		return false
-	case l.VXLAN.Port != twin.VXLAN.Port:
-		f.broken(Arrival, e, Unlike, twin.Name+" UDP port", number(uint32(twin.VXLAN.Port)),
-			number(uint32(l.VXLAN.Port)))
-	case l.VXLAN.ID != twin.VXLAN.ID:
-		f.broken(Arrival, e, Unlike, twin.Name+" VNI", number(twin.VXLAN.ID), number(l.VXLAN.ID))
-	case !f.isHeard(s, twin):
-	case s.Rate(twin.VXLAN.ChecksumErrors()) >= LeastDrops:
-		f.broken(Arrival, e, BadChecksum, twin.VXLAN.ChecksumErrors().String(), "grows", "0")
-	default:
-		return false
+		return linkDown(twin.Name, "link "+twin.Name, "down")
+	case l.VXLAN != nil && twin.VXLAN != nil:
+		return vxlanArrival(s, twin.Name, twin.VXLAN, l.VXLAN)
 	}
-	return true
+	return nil
 }
 
-// isHeard reports whether somebody listens for the tunnel at its other end, as far as listeners are read at all; if
-// not, it has said so.
-func (f *follower) isHeard(s *evidence.Snapshot, twin *evidence.Link) bool {
-	port := twin.VXLAN.Port
-	if port == 0 || len(s.Listeners) == 0 || s.Listens("udp", port) {
-		return true
+// vxlanArrival is tunnelArrival for a vxlan device that is up.
+func vxlanArrival(s *evidence.Snapshot, name string, own, sender *evidence.VXLAN) *Hop {
+	port := number(uint32(own.Port))
+	switch isClosed := own.Port != 0 && len(s.Listeners) > 0 && !s.Listens("udp", own.Port); {
+	case own.Port != sender.Port:
+		return broken(Unlike, name+" UDP port", port, number(uint32(sender.Port)))
+	case own.ID != sender.ID:
+		return broken(Unlike, name+" VNI", number(own.ID), number(sender.ID))
+	case isClosed && s.HasRead("listeners"):
+		return broken(NoListener, "listener on udp port "+port, "none", "the kernel's, for "+name)
+	case isClosed:
+		return untold("listener on udp port " + port)
+	case s.Rate(own.ChecksumErrors()) >= LeastDrops:
+		return broken(BadChecksum, own.ChecksumErrors().String(), "grows", "0")
 	}
-	fact := "listener on udp port " + number(uint32(port))
-	if s.HasRead("listeners") {
-		f.broken(Arrival, f.To, NoListener, fact, "none", "the kernel's, for "+twin.Name)
-	} else {
-		f.untold(Arrival, f.To, fact)
-	}
-	return false
+	return nil
 }
 
 // delivery is hop 8: from the destination's node into the pod.
-func (f *follower) delivery() {
+func (f *follower) delivery() *Hop {
 	e, s := f.To, f.To.Host
 	fact := "route to its own pod " + f.destination().String()
 	q := evidence.Question{Destination: f.destination(), Source: f.source()}
 	q.Incoming, _ = f.arrivesBy()
-	if s == nil || e.reachesPodOutside() {
-		f.untold(Delivery, e, fact)
-		return
-	}
 	w, ok := routeOf(s, evidence.Question{Destination: f.destination()})
 	if a := s.Answer(q); a != nil && q.Incoming != "" && a.Errno != evidence.ErrnoReversePath {
 		w, ok = routeOf(s, q)
@@ -111,85 +90,69 @@ func (f *follower) delivery() {
 		w.guessed = true
 	}
 	switch {
-	case !ok:
-		f.untold(Delivery, e, fact)
+	case !ok || e.reachesPodOutside():
+		return untold(fact)
 	case w.problem != NoProblem && w.problem != ReversePath:
-		f.refused(Delivery, e, fact, &w)
-	case !f.isIdle(Delivery, e, s, w.dev):
-		f.lastHop(fact, &w)
+		return refused(fact, &w)
 	}
+	return cmp.Or(idle(s, w.dev, ""), f.lastHop(fact, &w))
 }
 
 // lastHop follows the route w to the pod's link and its neighbour entry.
-func (f *follower) lastHop(fact string, w *way) {
-	e, s := f.To, f.To.Host
-	hop, state, isBad := badNeighbor(s, w, f.destination())
-	got, want := otherMAC(s.Neighbor(f.destination(), w.dev), e.Pod, f.destination())
-	switch {
-	case isBad:
-		f.add(f.leading(Delivery, e, fact, w.String()+", where "+hop+" is "+state, w, NoNeighbor))
+func (f *follower) lastHop(fact string, w *way) *Hop {
+	s, h := f.To.Host, f.leading(Delivery, f.To, fact, w)
+	got, want := otherMAC(s.Neighbor(f.destination(), w.dev), f.To.Pod, f.destination())
+	switch next := unresolved(s, w, f.destination(), ""); {
+	case next != nil: // the route stays in the hop, since a wrong one would explain this
+		h.State, h.problem, h.Expected = Broken, NoNeighbor, next.Expected
+		h.Value += ", where " + cmp.Or(w.via, f.destination()).String() + " is " + next.Value
 	case got != "" && !w.via.IsValid():
-		f.broken(Delivery, e, NotThere, "link address of "+f.destination().String()+" on "+w.dev, got, want)
+		return broken(NotThere, "link address of "+f.destination().String()+" on "+w.dev, got, want)
 	case f.toOpaque != "":
-		f.opaqueHop(Delivery, e, fact, f.toOpaque)
+		return opaque(fact, f.toOpaque)
 	case w.specified && !w.special: // out of the node again
-		f.broken(Delivery, e, NoRoute, fact, w.String(), "a route to the pod's link")
-	default:
-		f.led(Delivery, e, fact, w)
+		return broken(NoRoute, fact, w.String(), "a route to the pod's link")
 	}
+	return h
 }
 
 // destinationPod is hop 9.
-func (f *follower) destinationPod() {
-	e, s := f.To, f.To.Pod
-	if s == nil {
-		f.untold(DestinationPod, e, "address and route back in the pod")
-		return
-	}
-	if s.Holder(f.destination()) == nil && s.HasRead("addresses") && s.HasRead("links") {
-		f.broken(DestinationPod, e, NotThere, "address "+f.destination().String()+" in the pod", "missing",
-			"on its interface")
-		return
-	}
-	if f.strayGateway(DestinationPod, e) {
-		return
-	}
-	fact := "route back to " + f.source().String() + " in the pod"
-	switch w, ok := routeOf(s, evidence.Question{Destination: f.source()}); {
-	case !ok:
-		f.untold(DestinationPod, e, fact)
+func (f *follower) destinationPod() *Hop {
+	s, fact := f.To.Pod, "route back to "+f.source().String()+inPod
+	w, ok := routeOf(s, evidence.Question{Destination: f.source()})
+	switch stray := strayGateway(f.To); {
+	case s == nil:
+		return untold("address and route back in the pod")
+	case s.Holder(f.destination()) == nil && s.HasRead("addresses") && s.HasRead("links"):
+		return broken(NotThere, "address "+f.destination().String()+inPod, "missing", "on its interface")
+	case stray != nil, !ok:
+		return cmp.Or(stray, untold(fact))
 	case w.problem != NoProblem:
-		f.broken(DestinationPod, e, w.problem, fact, w.String(), "")
-	default:
-		f.ok(DestinationPod, e, fact, strings.TrimSpace(w.String()))
+		return broken(w.problem, fact, w.String(), "")
 	}
+	return configured(fact, strings.TrimSpace(w.String()))
 }
 
 // strayGateway looks at the link addresses that a pod knows. All that it sends goes to the node's end of its own link:
 // if that has another address by now, the node takes nothing in. No ARP corrects what the CNI wrote down.
-func (f *follower) strayGateway(hop string, e *End) bool {
-	if e.Pod == nil || e.Host == nil || dataplane.HasForwarder(e.Host) {
-		return false
-	}
+func strayGateway(e *End) *Hop {
 	in, ok := routeOf(e.Host, evidence.Question{Destination: e.PodAddr})
 	l, own := e.Host.Link(in.dev), e.Pod.Holder(e.PodAddr)
-	if !ok || own == nil || !IsPodLink(l) || l.MAC.IsZero() {
-		return false
+	if !ok || own == nil || !IsPodLink(l) || l.MAC.IsZero() || dataplane.HasForwarder(e.Host) {
+		return nil
 	}
 	for _, nb := range e.Pod.Neighbors {
 		if nb.Dev != own.Name || nb.MAC.IsZero() || e.Host.HasMAC(nb.MAC) {
 			continue
 		}
-		fact := "link address of " + nb.IP.String() + " in the pod"
+		fact := "link address of " + nb.IP.String() + inPod
 		switch {
 		case nb.State == evidence.NeighborPermanent:
-			f.add(Hop{Name: hop, Node: e.Node, State: Broken, Fact: fact, Value: nb.MAC.String(),
-				Expected: l.MAC.String(), Device: l.Name, problem: WrongMAC})
-			return true
+			return &Hop{State: Broken, Fact: fact, Value: nb.MAC.String(),
+				Expected: l.MAC.String(), Device: l.Name, problem: WrongMAC}
 		case e.Host.Holder(nb.IP) != nil: // the pod will learn the new one, and may have since it was read
-			f.untold(hop, e, fact)
-			return true
+			return untold(fact)
 		}
 	}
-	return false
+	return nil
 }

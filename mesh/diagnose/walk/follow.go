@@ -13,7 +13,6 @@ import (
 // follower is a walk in the making.
 type follower struct {
 	*Path
-	hops []Hop
 	// out is the way from the source's node, when it is known; outer is the address that the fabric must
 	// reach, tunnel the source's device that encapsulates.
 	out      way
@@ -25,25 +24,30 @@ type follower struct {
 }
 
 // Follow walks the packet from the source to the destination.
-func (p *Path) Follow() []Hop {
+func (p *Path) Follow() (hops []Hop) {
 	f := &follower{Path: p, opaque: dataplane.ForwarderOf(p.From.Host).Name,
 		toOpaque: dataplane.ForwarderOf(p.To.Host).Name}
 	f.out, f.outOK = p.route()
+	add := func(name, node string, h *Hop) {
+		if h != nil {
+			h.Name, h.Node = name, node
+			hops = append(hops, *h)
+		}
+	}
 	if p.FromPod {
-		f.sourcePod()
-		f.intoNode()
+		add(SourcePod, p.From.Node, f.sourcePod())
+		add(IntoNode, p.From.Node, f.intoNode())
 	}
-	f.routing()
-	f.encapsulation()
-	f.outerRoute()
-	between := p.From.Node + " → " + p.To.Node
-	f.add(Hop{Name: Fabric, Node: between, State: f.fabric(), Fact: "host paths between the two"})
-	f.arrival()
+	add(Routing, p.From.Node, f.routing())
+	add(Encapsulation, p.From.Node, f.encapsulation())
+	add(OuterRoute, p.From.Node, f.outerRoute())
+	add(Fabric, p.From.Node+" → "+p.To.Node, &Hop{State: f.fabric(), Fact: "host paths between the two"})
+	add(Arrival, p.To.Node, f.arrival())
 	if p.ToPod {
-		f.delivery()
-		f.destinationPod()
+		add(Delivery, p.To.Node, f.delivery())
+		add(DestinationPod, p.To.Node, f.destinationPod())
 	}
-	return f.hops
+	return hops
 }
 
 // fabric is what the host paths say of the network between the nodes, unless the packet goes by another one.
@@ -54,131 +58,79 @@ func (f *follower) fabric() State {
 	return f.Fabric
 }
 
-func (f *follower) add(h Hop) { f.hops = append(f.hops, h) }
+func untold(fact string) *Hop            { return &Hop{State: NotTold, Fact: fact} }
+func opaque(fact, why string) *Hop       { return &Hop{State: Opaque, Fact: fact, Value: why} }
+func configured(fact, value string) *Hop { return &Hop{State: OK, Fact: fact, Value: value} }
 
-func (f *follower) untold(name string, e *End, fact string) {
-	f.add(Hop{Name: name, Node: e.Node, State: NotTold, Fact: fact})
-}
-
-func (f *follower) broken(name string, e *End, p Problem, fact, value, expected string) {
-	f.add(Hop{Name: name, Node: e.Node, State: Broken, Fact: fact, Value: value, Expected: expected, problem: p})
+func broken(p Problem, fact, value, expected string) *Hop {
+	return &Hop{State: Broken, Fact: fact, Value: value, Expected: expected, problem: p}
 }
 
 // refused is broken for a packet that the kernel does not send on.
-func (f *follower) refused(name string, e *End, fact string, w *way) {
+func refused(fact string, w *way) *Hop {
 	if w.problem == NoForwarding {
-		f.broken(name, e, w.problem, w.why, "0", "1")
-		return
+		return broken(w.problem, w.why, "0", "1")
 	}
-	f.broken(name, e, w.problem, fact, w.String(), "")
+	return broken(w.problem, fact, w.String(), "")
 }
 
 // linkDown is broken for an interface that does not carry packets.
-func (f *follower) linkDown(name string, e *End, device, fact, value string) {
-	f.broken(name, e, LinkDown, fact, value, "up")
-	f.hops[len(f.hops)-1].Device = device
+func linkDown(device, fact, value string) *Hop {
+	return &Hop{State: Broken, Fact: fact, Value: value, Expected: "up", Device: device, problem: LinkDown}
 }
 
-func (f *follower) opaqueHop(name string, e *End, fact, why string) {
-	f.add(Hop{Name: name, Node: e.Node, State: Opaque, Fact: fact, Value: why})
+// routed is the hop of a packet that enters a node. answer is the kernel's about this very packet, or nil.
+func routed(fact string, answer *evidence.Answer) *Hop {
+	return &Hop{State: OK, Fact: fact, Value: "routed", guessed: answer == nil}
 }
 
-// routed is ok for a packet that enters a node. answer is the kernel's about this very packet, or nil.
-func (f *follower) routed(name string, e *End, fact string, answer *evidence.Answer) {
-	f.add(Hop{Name: name, Node: e.Node, State: OK, Fact: fact, Value: "routed", guessed: answer == nil})
-}
+// inPod ends the facts that were read inside a pod.
+const inPod = " in the pod"
 
-func (f *follower) ok(name string, e *End, fact, value string) {
-	f.add(Hop{Name: name, Node: e.Node, State: OK, Fact: fact, Value: value})
-}
-
-// led is ok for a hop that leads somewhere, which must be alike on healthy ways.
-func (f *follower) led(name string, e *End, fact string, w *way) {
-	f.add(f.leading(name, e, fact, w.String(), w, NoProblem))
-}
-
-// leading is a hop by a route, whatever is wrong behind it.
-func (f *follower) leading(name string, e *End, fact, value string, w *way, p Problem) Hop {
-	h := Hop{
-		Name:      name,
-		Node:      e.Node,
-		State:     OK,
-		Fact:      fact,
-		Value:     value,
-		way:       f.manner(name, e, w),
-		byDefault: w.specified && !w.special,
-		isFar:     !f.isNear(e),
-		isOwn:     w.isOwn,
-		route:     w.String(),
-		problem:   p,
-		guessed:   w.guessed,
-		isTunnel:  IsTunnel(deviceKind(e, w.dev)),
-		led:       led{w.via, w.dev, w.table},
-		by:        deviceKind(e, w.dev),
+// idle returns a broken hop if an interface, or one below it, carries no packets; otherwise nil.
+func idle(s *evidence.Snapshot, name, where string) *Hop {
+	for range 4 { // a VLAN on a bond on a port; more is a loop
+		switch l := s.Link(name); {
+		case l == nil:
+		case !l.Up:
+			return linkDown(l.Name, "link "+l.Name+where, "down")
+		case !l.LowerUp && l.Kind != "vxlan" && l.Kind != "bridge":
+			return linkDown(l.Name, "carrier of "+l.Name+where, "none")
+		case !isTunnel(l):
+			name = l.Lower
+		}
 	}
-	if p != NoProblem {
-		h.State, h.Expected = Broken, "reachable"
+	return nil
+}
+
+// leading is a hop by a route, which must be alike on healthy paths.
+func (f *follower) leading(name string, e *End, fact string, w *way) *Hop {
+	return &Hop{
+		State: OK, Fact: fact, Value: w.String(), route: w.String(), guessed: w.guessed,
+		way: f.manner(name, e, w), byDefault: w.specified && !w.special, isFar: !f.isNear(e), isOwn: w.isOwn,
+		led: led{w.via, w.dev, w.table}, by: deviceKind(e, w.dev), isTunnel: IsTunnel(deviceKind(e, w.dev)),
 	}
-	return h
 }
 
 func number(n uint32) string { return strconv.FormatUint(uint64(n), 10) }
 
-// isIdle adds a broken hop if an interface, or one below it, carries no packets.
-func (f *follower) isIdle(hop string, e *End, s *evidence.Snapshot, name string) bool {
-	where := ""
-	if s == e.Pod {
-		where = " in the pod"
-	}
-	for range 4 { // a VLAN on a bond on a port; more is a loop
-		switch l := s.Link(name); {
-		case l == nil:
-			return false
-		case !l.Up:
-			f.linkDown(hop, e, l.Name, "link "+l.Name+where, "down")
-			return true
-		case !l.LowerUp && l.Kind != "vxlan" && l.Kind != "bridge":
-			f.linkDown(hop, e, l.Name, "carrier of "+l.Name+where, "none")
-			return true
-		case l.Lower != "" && !isTunnel(l):
-			name = l.Lower
-		default:
-			return false
-		}
-	}
-	return false
-}
-
 // sourcePod is hop 1.
-func (f *follower) sourcePod() {
-	e, s := f.From, f.From.Pod
+func (f *follower) sourcePod() *Hop {
+	s := f.From.Pod
 	w, ok := routeOf(s, evidence.Question{Destination: f.destination()})
 	fact := "route to " + f.destination().String()
 	switch {
 	case !ok:
-		f.untold(SourcePod, e, fact)
+		return untold(fact)
 	case w.problem != NoProblem:
-		f.broken(SourcePod, e, w.problem, fact+" in the pod", w.String(), "")
+		return broken(w.problem, fact+inPod, w.String(), "")
 	case w.dev == "lo" && s.Holder(f.destination()) == nil:
-		f.broken(SourcePod, e, WrongWay, fact+" in the pod", w.String(), "a route out of the pod")
-	default:
-		if f.isIdle(SourcePod, e, s, w.dev) {
-			return
-		}
-		if hop, state, bad := badNeighbor(s, &w, f.destination()); bad {
-			f.broken(SourcePod, e, NoNeighbor, "neighbour "+hop+" in the pod", state, "reachable")
-			return
-		}
-		if got := f.strayPod(s, &w); got != "" {
-			f.broken(SourcePod, e, NotThere, "link address of "+f.destination().String()+" in the pod", got,
-				"one of "+f.To.Node+" or its pod")
-			return
-		}
-		l := s.Link(w.dev)
-		f.add(Hop{Name: SourcePod, Node: e.Node, State: OK, Fact: fact + " in the pod", Value: w.String(),
-			way: f.mannerInPod(s, &w), isTunnel: l != nil && isTunnel(l), route: w.String(),
-			led: led{w.via, w.dev, w.table}})
+		return broken(WrongWay, fact+inPod, w.String(), "a route out of the pod")
 	}
+	return cmp.Or(idle(s, w.dev, inPod), unresolved(s, &w, f.destination(), inPod), f.strayPod(s, &w), &Hop{
+		State: OK, Fact: fact + inPod, Value: w.String(), route: w.String(), way: f.mannerInPod(s, &w),
+		isTunnel: isTunnel(s.Link(w.dev)), led: led{w.via, w.dev, w.table},
+	})
 }
 
 // mannerInPod is what pods' ways to others share: that they leave by the interface which has the pod's address.
@@ -192,83 +144,72 @@ func (f *follower) mannerInPod(s *evidence.Snapshot, w *way) string {
 	return "another interface of the pod"
 }
 
-// badNeighbor looks for the next hop of a way; one that nobody has asked for yet is not bad.
-func badNeighbor(s *evidence.Snapshot, w *way, dst netip.Addr) (hop, state string, bad bool) {
-	next := cmp.Or(w.via, dst)
-	nb := s.Neighbor(next, w.dev)
+// unresolved returns a broken hop if the next hop of a route was asked for and has not answered; otherwise nil.
+func unresolved(s *evidence.Snapshot, w *way, dst netip.Addr, where string) *Hop {
+	nb := s.Neighbor(cmp.Or(w.via, dst), w.dev)
 	if nb == nil || nb.State.Good() {
-		return "", "", false
+		return nil
 	}
-	return next.String(), nb.State.String(), true
+	return broken(NoNeighbor, "neighbour "+nb.IP.String()+where, nb.State.String(), "reachable")
 }
 
 // intoNode is hop 2: the packet comes out of the pod's link.
-func (f *follower) intoNode() {
-	e, s := f.From, f.From.Host
-	fact := "packets from the pod"
-	if s == nil || e.reachesPodOutside() {
-		f.untold(IntoNode, e, fact)
-		return
+func (f *follower) intoNode() *Hop {
+	s, fact := f.From.Host, "packets from the pod"
+	if s == nil || f.From.reachesPodOutside() {
+		return untold(fact)
 	}
 	in, known := routeOf(s, evidence.Question{Destination: f.source()})
-	if known && f.isIdle(IntoNode, e, s, in.dev) || f.strayGateway(IntoNode, e) {
-		return
+	if h := cmp.Or(idle(s, in.dev, ""), strayGateway(f.From)); h != nil {
+		return h
 	}
 	if s.Link(in.dev) != nil && in.problem == NoProblem {
 		fact += " by " + in.dev
 	}
 	a := s.Answer(evidence.Question{Destination: f.destination(), Source: f.source()})
-	if a != nil && a.Errno == evidence.ErrnoReversePath {
-		f.broken(IntoNode, e, ReversePath, "reverse path filter on "+a.Incoming, "refuses the pod's address",
-			"accepts it")
-		return
-	}
-	if name, off := forwardingOff(s, in.dev, f.source()); off {
-		f.broken(IntoNode, e, NoForwarding, name, "0", "1")
-		return
-	}
-	switch {
+	switch off := forwardingOff(s, in.dev, f.source()); {
+	case a != nil && a.Errno == evidence.ErrnoReversePath:
+		return broken(ReversePath, "reverse path filter on "+a.Incoming, "refuses the pod's address", "accepts it")
+	case off != "":
+		return broken(NoForwarding, off, "0", "1")
 	case f.opaque != "":
-		f.opaqueHop(IntoNode, e, fact, f.opaque)
+		return opaque(fact, f.opaque)
 	case a == nil && !known:
-		f.untold(IntoNode, e, fact)
-	default:
-		f.routed(IntoNode, e, fact, a)
+		return untold(fact)
 	}
+	return routed(fact, a)
 }
 
-// forwardingOff looks at the settings without which what comes in by an interface is not sent on.
-func forwardingOff(s *evidence.Snapshot, dev string, addr netip.Addr) (name string, off bool) {
+// forwardingOff names the setting that keeps what comes in by an interface from being sent on, or returns "".
+func forwardingOff(s *evidence.Snapshot, dev string, addr netip.Addr) string {
 	names := []string{"net.ipv4.ip_forward", forwardingOf(dev)}
 	if addr.Is6() {
 		forced, _ := s.Sysctl("net.ipv6.conf." + strings.ReplaceAll(dev, ".", "/") + ".force_forwarding")
 		if forced == 1 {
-			return "", false
+			return ""
 		}
 		names = []string{"net.ipv6.conf.all.forwarding"}
 	}
 	for _, name := range names {
 		if v, known := s.Sysctl(name); known && v == 0 {
-			return name, true
+			return name
 		}
 	}
-	return "", false
+	return ""
 }
 
 // routing is hop 3.
-func (f *follower) routing() {
-	e := f.From
+func (f *follower) routing() *Hop {
 	fact := "route to " + f.destination().String()
 	switch {
 	case !f.outOK:
-		f.untold(Routing, e, fact)
+		return untold(fact)
 	case f.out.problem == ReversePath: // hop 2 has said so
-		f.ok(Routing, e, fact, "not reached")
+		return configured(fact, "not reached")
 	case f.out.problem != NoProblem:
-		f.refused(Routing, e, fact, &f.out)
-	default:
-		f.led(Routing, e, fact, &f.out)
+		return refused(fact, &f.out)
 	}
+	return f.leading(Routing, f.From, fact, &f.out)
 }
 
 // isOfTo reports whether a next hop is the destination's node, by any of its addresses but those of tunnels: these are

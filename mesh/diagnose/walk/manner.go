@@ -13,7 +13,7 @@ func (f *follower) manner(hop string, e *End, w *way) string {
 	if isUntold || hop == Delivery && IsPodLink(l) || isToPod && f.isOfTo(w.via) {
 		return ""
 	}
-	if l != nil && isTunnel(l) {
+	if isTunnel(l) {
 		if isToPod && !isDefault {
 			return f.mannerOfTunnel(e, l)
 		}
@@ -53,7 +53,7 @@ func (f *follower) mannerOfTunnel(e *End, l *evidence.Link) string {
 	if !ok {
 		return ""
 	}
-	if other != nil && isTunnel(other) {
+	if isTunnel(other) {
 		if own := (&Path{From: f.To, To: f.From}).twinOf(other); own != nil && own.Up {
 			return l.Kind
 		}

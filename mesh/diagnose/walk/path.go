@@ -65,7 +65,7 @@ func (p *Path) Questions() (from, to []evidence.Question) {
 func (p *Path) arrivesBy() (dev string, isSure bool) {
 	s := p.To.Host
 	out, ok := p.route()
-	if l := p.From.Host.Link(out.dev); ok && l != nil && isTunnel(l) {
+	if l := p.From.Host.Link(out.dev); ok && isTunnel(l) {
 		if twin := p.twinOf(l); twin != nil {
 			return twin.Name, true
 		}
@@ -152,7 +152,7 @@ func IsTunnel(kind string) bool {
 		[]string{"vxlan", "geneve", "ipip", "sit", "gre", "ip6tnl", "ip6gre", "wireguard", "tun", "bareudp"}, kind)
 }
 
-func isTunnel(l *evidence.Link) bool { return IsTunnel(l.Kind) }
+func isTunnel(l *evidence.Link) bool { return l != nil && IsTunnel(l.Kind) }
 
 // way is where a node sends a packet.
 type way struct {
@@ -199,10 +199,8 @@ func routeOf(s *evidence.Snapshot, q evidence.Question) (w way, ok bool) {
 		w = answeredWay(a)
 		own := s.Lookup(q.Destination, netip.Addr{})
 		if a.Errno == evidence.ErrnoNoForward && own != nil && own.Err == 0 { // there is a route: it is the interface
-			w.problem, w.why = NoForwarding, forwardingOf(a.Incoming)
-			if name, off := forwardingOff(s, a.Incoming, q.Destination); off { // that of the node, if both are
-				w.why = name
-			}
+			w.problem = NoForwarding
+			w.why = cmp.Or(forwardingOff(s, a.Incoming, q.Destination), forwardingOf(a.Incoming))
 		}
 	} else if l := cmp.Or(s.Lookup(q.Destination, q.Source), s.Lookup(q.Destination, netip.Addr{})); l != nil {
 		w = lookedUpWay(l)

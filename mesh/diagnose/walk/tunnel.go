@@ -9,56 +9,53 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// encapsulation is hop 4: which outer address the tunnel gives the packet. Where there is no tunnel
-// there is no such hop.
-func (f *follower) encapsulation() {
+// encapsulation is hop 4: which outer address the tunnel gives the packet. It is nil where there is no tunnel.
+func (f *follower) encapsulation() *Hop {
 	f.outer = cmp.Or(f.out.via, f.destination())
-	e, s := f.From, f.From.Host
-	if !f.outOK || f.out.problem != NoProblem || s == nil {
-		return
-	}
-	switch l := s.Link(f.out.dev); {
+	switch l := f.From.Host.Link(f.out.dev); {
+	case !f.outOK || f.out.problem != NoProblem:
 	case f.out.encap != "" && f.out.outer.IsValid():
-		f.remoteEnd("tunnel end in the route", f.out.outer)
+		return f.remoteEnd("tunnel end in the route", f.out.outer)
 	case f.out.encap != "":
-		f.opaqueHop(Encapsulation, e, "encapsulation by the route", f.out.encap)
+		return opaque("encapsulation by the route", f.out.encap)
 	case l != nil:
-		f.outgoingLink(l)
+		return f.outgoingLink(l)
 	}
+	return nil
 }
 
 // outgoingLink says what the route's device does with the packet, if it is a tunnel or may hide one.
-func (f *follower) outgoingLink(l *evidence.Link) {
+func (f *follower) outgoingLink(l *evidence.Link) *Hop {
 	switch e, s := f.From, f.From.Host; {
 	case l == s.Holder(e.HostAddr): // the nodes' own network may be a VPN
 		if hidesEnds(l) {
-			f.opaqueTunnel(l, hidden[l.Kind])
+			return f.opaqueTunnel(l, hidden[l.Kind])
 		}
 	case isTunnel(l):
-		f.tunnelEnd(l)
+		return f.tunnelEnd(l)
 	case !l.Up && !f.FromPod: // eBPF may take the packets of pods before they get there
-		f.linkDown(Encapsulation, e, l.Name, "link "+l.Name, "down")
+		return linkDown(l.Name, "link "+l.Name, "down")
 	case dataplane.ForwarderOf(s).Owns(l):
-		f.opaqueTunnel(l, f.opaque)
+		return f.opaqueTunnel(l, f.opaque)
 	case l.Kind == "bridge" && isEnclosed(s, l):
-		f.opaqueTunnel(l, hidden["tun"])
+		return f.opaqueTunnel(l, hidden["tun"])
 	}
+	return nil
 }
 
 // tunnelEnd looks for the other end that a tunnel's device gives the packet.
-func (f *follower) tunnelEnd(l *evidence.Link) {
+func (f *follower) tunnelEnd(l *evidence.Link) *Hop {
 	switch f.tunnel = l; {
 	case !l.Up:
-		f.linkDown(Encapsulation, f.From, l.Name, "link "+l.Name, "down")
+		return linkDown(l.Name, "link "+l.Name, "down")
 	case l.Kind == "vxlan":
-		f.vxlan(l)
+		return f.vxlan(l)
 	case !slices.Contains([]string{"ipip", "sit", "gre"}, l.Kind):
-		f.opaqueTunnel(l, cmp.Or(hidden[l.Kind], l.Kind))
+		return f.opaqueTunnel(l, cmp.Or(hidden[l.Kind], l.Kind))
 	case f.out.via.IsValid():
-		f.remoteEnd("tunnel end of "+f.To.Node+" on "+l.Name, f.out.via)
-	default:
-		f.opaqueTunnel(l, "the remote end is the device's own")
+		return f.remoteEnd("tunnel end of "+f.To.Node+" on "+l.Name, f.out.via)
 	}
+	return f.opaqueTunnel(l, "the remote end is the device's own")
 }
 
 // hidden says who chooses the other end of a tunnel for each packet where no table shows it.
@@ -69,90 +66,79 @@ var hidden = map[string]string{
 
 func hidesEnds(l *evidence.Link) bool { return hidden[l.Kind] != "" }
 
-func (f *follower) opaqueTunnel(l *evidence.Link, why string) {
-	f.opaqueHop(Encapsulation, f.From, "link "+l.Name, why)
+func (f *follower) opaqueTunnel(l *evidence.Link, why string) *Hop {
 	f.outer = f.To.HostAddr
+	return opaque("link "+l.Name, why)
 }
 
 // vxlan follows next hop, link address and forwarding entry to the outer address.
-func (f *follower) vxlan(l *evidence.Link) {
-	e, s := f.From, f.From.Host
+func (f *follower) vxlan(l *evidence.Link) *Hop {
+	s := f.From.Host
 	nb, fact := s.Neighbor(f.outer, l.Name), "neighbour "+f.outer.String()+" on "+l.Name
 	switch {
 	case f.metadata(l):
-		f.opaqueTunnel(l, cmp.Or(f.opaque, "the program that owns "+l.Name+" chooses the other end"))
+		return f.opaqueTunnel(l, cmp.Or(f.opaque, "the program that owns "+l.Name+" chooses the other end"))
 	case f.isOfAnother(f.outer):
-		f.broken(Encapsulation, e, WrongWay, "route to "+f.destination().String(), f.out.String(),
-			"by the tunnel of "+f.To.Node)
+		return broken(WrongWay, "route to "+f.destination().String(), f.out.String(), "by the tunnel of "+f.To.Node)
 	case nb != nil && nb.State.Good():
-		f.forwarding(l, nb.MAC)
+		return f.forwarding(l, nb.MAC)
 	case !s.HasRead("neighbors"):
-		f.untold(Encapsulation, e, fact)
+		return untold(fact)
 	case nb == nil && l.VXLAN.Learning:
-		f.opaqueTunnel(l, "learns its ends")
-	default:
-		f.broken(Encapsulation, e, NoNeighbor, fact, "missing", "the link address of "+f.To.Node+"'s tunnel")
+		return f.opaqueTunnel(l, "learns its ends")
 	}
+	return broken(NoNeighbor, fact, "missing", "the link address of "+f.To.Node+"'s tunnel")
 }
 
 // isOfAnother reports whether a next hop is an address of other nodes, and not of the destination's.
 func (f *follower) isOfAnother(next netip.Addr) bool {
 	to := f.To.Host
-	isKnown := f.Held != nil && to != nil && to.HasRead("addresses") && to.HasRead("links")
+	isKnown := f.Held != nil && to.HasRead("addresses") && to.HasRead("links")
 	return isKnown && to.Holder(next) == nil && f.Held(next) > 0
 }
 
 // forwarding follows the forwarding entry of a link address behind a tunnel.
-func (f *follower) forwarding(l *evidence.Link, mac evidence.MAC) {
-	e, s := f.From, f.From.Host
+func (f *follower) forwarding(l *evidence.Link, mac evidence.MAC) *Hop {
+	s := f.From.Host
 	ends, fact := s.Behind(mac, l.Name), "forwarding entry "+mac.String()+" on "+l.Name
 	switch twin := f.twinOf(l); {
 	case twin != nil && !twin.MAC.IsZero() && twin.MAC != mac:
-		f.broken(Encapsulation, e, WrongMAC, "link address of "+f.To.Node+"'s tunnel", mac.String(), twin.MAC.String())
+		return broken(WrongMAC, "link address of "+f.To.Node+"'s tunnel", mac.String(), twin.MAC.String())
 	case len(ends) > 0:
-		f.remoteEnd("tunnel end of "+f.To.Node+" on "+l.Name, ends[0].Dst)
+		return f.remoteEnd("tunnel end of "+f.To.Node+" on "+l.Name, ends[0].Dst)
 	case !s.HasRead("fdb"):
-		f.untold(Encapsulation, e, fact)
+		return untold(fact)
 	case l.VXLAN.Learning:
-		f.opaqueTunnel(l, "learns its ends")
-	default:
-		f.broken(Encapsulation, e, NoEntry, fact, "missing", "dst "+f.To.HostAddr.String())
+		return f.opaqueTunnel(l, "learns its ends")
 	}
+	return broken(NoEntry, fact, "missing", "dst "+f.To.HostAddr.String())
 }
 
 // metadata reports whether a tunnel takes its other end from whoever hands it the packet.
 func (f *follower) metadata(l *evidence.Link) bool {
-	if l.VXLAN == nil || l.VXLAN.ID != 0 {
-		return false
-	}
-	for _, e := range f.From.Host.FDB {
-		if e.Dev == l.Name && e.Dst.IsValid() {
-			return false
-		}
-	}
-	return true
+	isEnd := func(e evidence.FDB) bool { return e.Dev == l.Name && e.Dst.IsValid() }
+	return l.VXLAN != nil && l.VXLAN.ID == 0 && !slices.ContainsFunc(f.From.Host.FDB, isEnd)
 }
 
 // remoteEnd judges an outer address: it must be one by which the destination's node is reached, that is
 // the one it is known by, or another of its own that no other node has as well.
-func (f *follower) remoteEnd(fact string, outer netip.Addr) {
-	e, to, got, want := f.From, f.To.Host, outer.String(), f.To.HostAddr.String()
+func (f *follower) remoteEnd(fact string, outer netip.Addr) *Hop {
+	to, got, want := f.To.Host, outer.String(), f.To.HostAddr.String()
 	switch f.outer = outer; {
 	case outer == f.To.HostAddr:
-		f.ok(Encapsulation, e, fact, got)
+		return configured(fact, got)
 	case to == nil, to.Holder(outer) == nil && !(to.HasRead("addresses") && to.HasRead("links")):
-		f.untold(Encapsulation, e, fact)
+		return untold(fact)
 	case f.isOutside(outer):
-		f.broken(Encapsulation, e, OutsideEnd, fact, got, want+", or what is translated to it")
+		return broken(OutsideEnd, fact, got, want+", or what is translated to it")
 	case to.Holder(outer) == nil:
-		f.broken(Encapsulation, e, WrongEnd, fact, got, want)
+		return broken(WrongEnd, fact, got, want)
 	case f.Held != nil && f.Held(outer) > 1:
-		f.broken(Encapsulation, e, WrongEnd, fact, got+", which other nodes have as well", want)
+		return broken(WrongEnd, fact, got+", which other nodes have as well", want)
 	case f.isWithin(outer):
-		f.broken(Encapsulation, e, WrongEnd, fact, got+", that of its "+to.Holder(outer).Name, want)
-	default:
-		f.ok(Encapsulation, e, fact, got)
+		return broken(WrongEnd, fact, got+", that of its "+to.Holder(outer).Name, want)
 	}
+	return configured(fact, got)
 }
 
 // isWithin reports whether the destination's node has an address on a link that leads to nobody else: a bridge that
@@ -185,44 +171,27 @@ func (f *follower) isOutside(addr netip.Addr) bool {
 }
 
 // outerRoute is hop 5: how what goes to the outer address, or the next hop, leaves the node.
-func (f *follower) outerRoute() {
-	e, s := f.From, f.From.Host
-	fact := "way to " + f.outer.String()
-	if s == nil || !f.outOK || f.out.problem != NoProblem {
-		f.untold(OuterRoute, e, fact)
-		return
-	}
-	w := f.out
-	if f.tunnel != nil || f.outer != f.out.via && f.outer != f.destination() {
-		var ok bool
+func (f *follower) outerRoute() *Hop {
+	s, fact := f.From.Host, "way to "+f.outer.String()
+	w, ok := f.out, f.outOK && f.out.problem == NoProblem
+	if ok && (f.tunnel != nil || f.outer != f.out.via && f.outer != f.destination()) {
 		if w, ok = routeOf(s, evidence.Question{Destination: f.outer}); !ok {
 			w, ok = connected(s, f.outer)
 		}
-		if !ok {
-			f.untold(OuterRoute, e, fact)
-			return
-		}
 	}
-	if w.problem != NoProblem {
-		f.broken(OuterRoute, e, w.problem, "route to "+f.outer.String(), w.String(), "")
-		return
-	}
-	if f.isIdle(OuterRoute, e, s, w.dev) {
-		return
-	}
-	if hop, state, bad := badNeighbor(s, &w, f.outer); bad {
-		f.broken(OuterRoute, e, NoNeighbor, "neighbour "+hop+" on "+w.dev, state, "reachable")
-		return
-	}
-	if s.Link(w.dev) == nil {
-		f.untold(OuterRoute, e, "link "+w.dev)
-		return
+	stopped := cmp.Or(idle(s, w.dev, ""), unresolved(s, &w, f.outer, " on "+w.dev))
+	switch {
+	case !ok:
+		return untold(fact)
+	case w.problem != NoProblem:
+		return broken(w.problem, "route to "+f.outer.String(), w.String(), "")
+	case stopped != nil, s.Link(w.dev) == nil:
+		return cmp.Or(stopped, untold("link "+w.dev))
 	}
 	if got, want := f.nodeMAC(s, &w); got != "" {
-		f.broken(OuterRoute, e, WrongMAC, "link address of "+f.To.Node+" on "+w.dev, got, want)
-		return
+		return broken(WrongMAC, "link address of "+f.To.Node+" on "+w.dev, got, want)
 	}
-	f.ok(OuterRoute, e, fact, w.String())
+	return configured(fact, w.String())
 }
 
 // connected is the way to an address in a network of the node's own, of which the kernel was not asked.
@@ -252,14 +221,14 @@ func (f *follower) nodeMAC(s *evidence.Snapshot, w *way) (got, want string) {
 	return "", ""
 }
 
-// strayPod is the link address that the source's pod knows of the destination's, in a network that pods share, if
-// neither that one nor its node has it. A router answers for many.
-func (f *follower) strayPod(s *evidence.Snapshot, w *way) string {
+// strayPod returns a broken hop if, in a network that pods share, the source's pod knows the destination's by a link
+// address that neither that pod nor its node has; otherwise nil. A router answers for many.
+func (f *follower) strayPod(s *evidence.Snapshot, w *way) *Hop {
 	nb := s.Neighbor(f.destination(), w.dev)
-	if !f.ToPod || w.via.IsValid() || f.To.Host == nil || nb == nil || !nb.State.Good() || s.IsRouter(nb) {
-		return ""
+	if !f.ToPod || w.via.IsValid() || nb == nil || !nb.State.Good() || s.IsRouter(nb) || f.strayMAC(nb) == "" {
+		return nil
 	}
-	return f.strayMAC(nb)
+	return broken(NotThere, "link address of "+nb.IP.String()+inPod, f.strayMAC(nb), "one of "+f.To.Node+" or its pod")
 }
 
 // strayMAC is the link address of a neighbour that should be the destination's pod. The node may answer for its pods.
@@ -274,9 +243,6 @@ func (f *follower) strayMAC(nb *evidence.Neighbor) string {
 // otherMAC returns the link address of a neighbour and that of the link which has its address, if it is of no link
 // of the owner.
 func otherMAC(nb *evidence.Neighbor, owner *evidence.Snapshot, addr netip.Addr) (got, want string) {
-	if owner == nil {
-		return "", ""
-	}
 	l := owner.Holder(addr)
 	if nb == nil || l == nil || nb.MAC.IsZero() || l.MAC.IsZero() || owner.HasMAC(nb.MAC) || !owner.HasRead("links") {
 		return "", ""

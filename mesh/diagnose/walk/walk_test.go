@@ -326,9 +326,9 @@ func TestOneInterfaceMayForwardIPv6WhereTheNodeDoesNot(t *testing.T) {
 	s := &evidence.Snapshot{
 		Sysctls: map[string]int64{"net.ipv6.conf.all.forwarding": 0, "net.ipv6.conf.eth0/7.force_forwarding": 1},
 	}
-	for dev, want := range map[string]bool{"eth0.7": false, "cni0": true} {
-		if name, off := forwardingOff(s, dev, netip.IPv6Loopback()); off != want {
-			t.Errorf("%s: off %v (%s), want %v", dev, off, name, want)
+	for dev, want := range map[string]string{"eth0.7": "", "cni0": "net.ipv6.conf.all.forwarding"} {
+		if off := forwardingOff(s, dev, netip.IPv6Loopback()); off != want {
+			t.Errorf("%s: %q is off, want %q", dev, off, want)
 		}
 	}
 }

@@ -117,11 +117,8 @@ func Usual[T comparable](c *Comparison, of func(n int, s *evidence.Snapshot) (T,
 	var order []T // ties fall to the first, the same way each time
 	for _, n := range c.Healthy {
 		if v, ok := of(n, c.Host(n)); ok {
-			if counts[v] == 0 {
-				order = append(order, v)
-			}
+			order = append(order, v)
 			counts[v]++
-			asked++
 		}
 	}
 	for _, v := range order {
@@ -129,7 +126,15 @@ func Usual[T comparable](c *Comparison, of func(n int, s *evidence.Snapshot) (T,
 			value, have = v, counts[v]
 		}
 	}
-	return value, have, asked
+	return value, have, len(order)
+}
+
+// Majority is the value of more than half of the healthy nodes that have any, or else the zero value.
+func Majority[T comparable](c *Comparison, of func(n int, s *evidence.Snapshot) (T, bool)) (value T) {
+	if usual, have, asked := Usual(c, of); 2*have > asked {
+		value = usual
+	}
+	return value
 }
 
 // Most reports whether more than half of the healthy nodes fit.

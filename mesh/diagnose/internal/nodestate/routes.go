@@ -114,13 +114,7 @@ func (r Route) String() string {
 
 // TunnelName is the device by which most healthy nodes send to pods of other nodes, "" when that is the
 // physical one or not known.
-func (c *Comparison) TunnelName() string {
-	name, have, asked := Usual(c, c.tunnelAt)
-	if 2*have <= asked {
-		return ""
-	}
-	return name
-}
+func (c *Comparison) TunnelName() string { return Majority(c, c.tunnelAt) }
 
 // tunnelAt is the device by which a healthy node sends to them, "" for the physical one, and whether that is known.
 func (c *Comparison) tunnelAt(n int, s *evidence.Snapshot) (string, bool) {

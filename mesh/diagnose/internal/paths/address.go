@@ -62,8 +62,9 @@ var addressRules = []Rule{
 		Remediation: "Find what put it on {device}, and remove it there.", Check: "ip addr show {device}",
 	},
 	{
-		Cause: causes.DuplicatePodIP, Kind: causes.AddressConflict, Symptoms: atPods | AtPair, Eval: samePodIP,
-		At: walk.Pod | walk.PodLink, Title: "Duplicate pod IP {address} on {first} and {second}",
+		Cause: causes.DuplicatePodIP, Kind: causes.AddressConflict, Symptoms: atPods | AtPair,
+		Eval: onSuspects(samePodIP), At: walk.Pod | walk.PodLink,
+		Title:       "Duplicate pod IP {address} on {first} and {second}",
 		Remediation: "Fix the pod CIDRs and delete both pods.", Check: "kubectl get pods -A -o wide | grep {address}",
 	},
 	{
@@ -75,8 +76,8 @@ var addressRules = []Rule{
 	},
 	{
 		Cause: causes.DuplicatePodCIDR, Kind: causes.AddressConflict,
-		Symptoms: AtOverlay | AtPodIngress | AtPodEgress | AtPair, Eval: samePodNetwork, At: walk.PodLink | walk.Routes,
-		Title: "Pod CIDR conflict: {first} and {second} both own {address}",
+		Symptoms: AtOverlay | AtPodIngress | AtPodEgress | AtPair, Eval: onSuspects(samePodNetwork),
+		At: walk.PodLink | walk.Routes, Title: "Pod CIDR conflict: {first} and {second} both own {address}",
 		Remediation: "Compare Node.spec.podCIDR with the CNI's leases, then re-create the lease, bridge and pods of " +
 			"one of them.",
 		Check: "kubectl get nodes -o custom-columns=NAME:.metadata.name,CIDR:.spec.podCIDR",
@@ -245,19 +246,14 @@ func (in *Input) ownedTwice(network mesh.Network) (*Result, evidence.MAC) {
 	return nil, mac
 }
 
-// samePodIP looks for another agent with the suspect's own pod address: one that says it is there,
-// or one on whose interface it is by now.
-func samePodIP(in *Input) *Result {
-	for _, n := range in.suspects() {
-		own := in.Addr(n, mesh.Pod)
-		if !own.IsValid() {
-			continue
-		}
-		for m := range in.Stats.Nodes {
-			if m != n && (in.Addr(m, mesh.Pod) == own || in.podHolds(m, own) && in.isSentTo(n, m)) {
-				return in.shared(m, own.String(), in.NewFact(n, "address of the pod agent", own.String(), "its own"),
-					in.NewFact(m, "address of the pod agent", own.String(), "its own"))
-			}
+// samePodIP looks for another agent with a suspect's pod address: one that says it is there, or one on whose interface
+// it is by now.
+func samePodIP(in *Input, n int) *Result {
+	own := in.Addr(n, mesh.Pod)
+	for m := range in.Stats.Nodes {
+		if own.IsValid() && m != n && (in.Addr(m, mesh.Pod) == own || in.podHolds(m, own) && in.isSentTo(n, m)) {
+			return in.shared(m, own.String(), in.NewFact(n, "address of the pod agent", own.String(), "its own"),
+				in.NewFact(m, "address of the pod agent", own.String(), "its own"))
 		}
 	}
 	return nil
@@ -312,36 +308,25 @@ func (in *Input) networkOn(n int, fits func(netip.Prefix) bool) netip.Prefix {
 	return netip.Prefix{}
 }
 
-// samePodNetwork looks for another node that owns the suspect's pod network as well. The last to write
-// its lease looks healthy, the first is unreachable.
-func samePodNetwork(in *Input) *Result {
-	for _, n := range in.suspects() {
-		own := in.podNetworksOf()[n]
-		if !own.IsValid() {
-			continue
-		}
-		var twins []int
-		for m := range in.Stats.Nodes {
-			if m == n || !in.HasSnapshot(m) {
-				continue
-			}
-			other := in.overlapping(m, own)
-			if other.IsValid() && !in.isCommon(own, n, m) && !in.isCommon(other, n, m) &&
-				in.isConfirmed(n, m, own, other) {
-				twins = append(twins, m)
-			}
-		}
-		if !in.isConflict(n, twins) {
-			continue
-		}
-		other := in.overlapping(twins[0], own)
-		v := in.shared(twins[0], own.String(), in.NewFact(n, "pod network", own.String(), "its own"),
-			in.NewFact(twins[0], "pod network", other.String(), "its own"))
-		// Their pods may have the same address as well.
-		v.Pending = !in.hasReadSince(n, mesh.Pod) || !in.hasReadSince(twins[0], mesh.Pod)
-		return v
+// samePodNetwork looks for another node that owns a suspect's pod network as well. The last to write its lease looks
+// healthy, the first is unreachable.
+func samePodNetwork(in *Input, n int) *Result {
+	own := in.podNetworksOf()[n]
+	if !own.IsValid() {
+		return nil
 	}
-	return nil
+	twins := slices.DeleteFunc(slices.Clone(in.WithSnapshot), func(m int) bool {
+		other := in.overlapping(m, own)
+		return m == n || !other.IsValid() || in.isCommon(own, n, m) || in.isCommon(other, n, m) ||
+			!in.isConfirmed(n, m, own, other)
+	})
+	if !in.isConflict(n, twins) {
+		return nil
+	}
+	v := in.shared(twins[0], own.String(), in.NewFact(n, "pod network", own.String(), "its own"),
+		in.NewFact(twins[0], "pod network", in.overlapping(twins[0], own).String(), "its own"))
+	v.Pending = !in.hasReadSince(n, mesh.Pod) || !in.hasReadSince(twins[0], mesh.Pod) // they may share an address too
+	return v
 }
 
 // isConfirmed reports whether more than the word of one node says that n and m have the same pod network: the pods of
@@ -533,8 +518,7 @@ func (in *Input) strayNetwork(n int) *Result {
 	}
 	v := in.shown(none,
 		in.NewFact(n, "network of the agent's pod", own.String()+" on "+device, "one with "+lease.String()))
-	v.Args = Args{Device: device, Got: own.String(), Want: lease.String()}
-	return v
+	return v.with(Args{Device: device, Got: own.String(), Want: lease.String()})
 }
 
 // hadNetwork reports whether a node had an address in a network before the fault.
@@ -622,8 +606,7 @@ func bridgeOverNodes(l *lookup) *Result {
 		return nil
 	}
 	v := l.report("address of "+link.Name, link.Covering(to).String(), "none that covers the node network")
-	v.Args = Args{Device: link.Name, Address: v.Args.Got}
-	return v
+	return v.with(Args{Device: link.Name, Address: v.Args.Got})
 }
 
 // podsOverNodes looks for a route to pods that takes packets for another node into the tunnel. Nodes may be joined by a
@@ -696,8 +679,7 @@ func sentToTwo(in *Input) *Result {
 		Node: fmt.Sprintf("%d of %d nodes", have, len(in.Healthy)), Fact: "route to pods of " + in.Name(in.Node),
 		Value: second.String(), Expected: "via " + own.String() + " alone",
 	})
-	v.Args = Args{Route: second.String(), Others: in.Name(in.nodeAt(second.Via))}
-	return v
+	return v.with(Args{Route: second.String(), Others: in.Name(in.nodeAt(second.Via))})
 }
 
 // netmaskWrong looks for a suspect whose netmask is unlike that of others, and which does not reach exactly those nodes

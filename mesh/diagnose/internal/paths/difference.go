@@ -217,16 +217,13 @@ func (in *Input) podInterface(n int) string {
 
 // usualPodDevice returns the device by which most healthy nodes reach all their pods, if there is one.
 func (in *Input) usualPodDevice() (name, kind string) {
-	usual, have, asked := nodestate.Usual(in.Comparison, func(m int, s *evidence.Snapshot) ([2]string, bool) {
+	usual := nodestate.Majority(in.Comparison, func(m int, s *evidence.Snapshot) ([2]string, bool) {
 		r, ok := nodestate.RouteTo(s, in.Addr(m, mesh.Pod))
 		if l := s.Link(r.Dev); l != nil && (l.Kind == "bridge" || !walk.IsPodLink(l) && !in.isCard(m, l)) {
 			return [2]string{l.Name, l.Kind}, true
 		}
 		return [2]string{}, ok
 	})
-	if 2*have <= asked {
-		return "", ""
-	}
 	return usual[0], usual[1]
 }
 
@@ -259,14 +256,11 @@ func (p setting[T]) differs(roles role, harms func(in *Input, got, want T) bool)
 // onDevices returns an Eval that tries the devices of some roles, each with the snapshot of its namespace or nil.
 func onDevices(roles role, eval func(*Input, device, *evidence.Snapshot) *Result) func(*Input) *Result {
 	return func(in *Input) *Result {
-		return in.onMost(func(n int) (v *Result) {
-			for _, d := range in.devices(n, roles) {
+		return in.onMost(func(n int) *Result {
+			return firstResult(in.devices(n, roles), func(d device) *Result {
 				s, _ := in.Snapshot(n, d.network())
-				if v = eval(in, d, s); v != nil {
-					break
-				}
-			}
-			return v
+				return eval(in, d, s)
+			})
 		})
 	}
 }
@@ -361,18 +355,12 @@ func (in *Input) inNamespace(n int, network mesh.Network, name, got, want string
 		subject, holder = name+" in the pod", in.Name(n)+"'s agent pod"
 	}
 	v := in.shown(n, in.NewFact(n, subject, got, want))
-	v.Args = Args{Setting: name, Got: got, Want: want, Holder: holder}
-	return v
+	return v.with(Args{Setting: name, Got: got, Want: want, Holder: holder})
 }
 
 // onMost evaluates a condition on the suspect nodes. Without any, it must hold on most nodes of the cluster, or on all
 // sampled nodes of the smaller groups.
 func (in *Input) onMost(eval func(n int) *Result) (v *Result) {
-	for _, n := range in.suspects() {
-		if v = eval(n); v != nil {
-			return v
-		}
-	}
 	nodes, least, holder := in.Healthy, len(in.Healthy)/2+1, "most nodes"
 	switch in.Scope {
 	case locate.ScopeCluster:
@@ -380,7 +368,7 @@ func (in *Input) onMost(eval func(n int) *Result) (v *Result) {
 		nodes = locate.Spread(slices.Concat(in.Groups[1:]...), nodestate.MaxWitnesses)
 		least, holder = len(nodes), "several nodes"
 	default:
-		return nil
+		return firstResult(in.suspects(), eval)
 	}
 	var hit []int
 	for _, n := range nodes {
@@ -442,13 +430,8 @@ func (p setting[T]) own() setting[T]         { p.by = past; return p }
 
 // firstOf returns an Eval that tries others in order.
 func firstOf(evals ...func(*Input) *Result) func(*Input) *Result {
-	return func(in *Input) (v *Result) {
-		for _, eval := range evals {
-			if v = eval(in); v != nil {
-				break
-			}
-		}
-		return v
+	return func(in *Input) *Result {
+		return firstResult(evals, func(eval func(*Input) *Result) *Result { return eval(in) })
 	}
 }
 
@@ -459,5 +442,12 @@ func when(holds func(*Input) bool, eval func(*Input) *Result) func(*Input) *Resu
 			return nil
 		}
 		return eval(in)
+	}
+}
+
+// onSuspects returns an Eval that tries the suspect node, or both of a pair.
+func onSuspects(eval func(*Input, int) *Result) func(*Input) *Result {
+	return func(in *Input) *Result {
+		return firstResult(in.suspects(), func(n int) *Result { return eval(in, n) })
 	}
 }

@@ -166,9 +166,8 @@ func (in *Input) match() *Diagnosis {
 // growing returns the facts about those counters that grow at a node and not at healthy ones.
 func (in *Input) growing(n int, counters []evidence.Counter) (facts []causes.Fact) {
 	for _, counter := range counters {
-		counter = in.InFamily(counter)
-		if in.IsOutlier(n, 0.1, nodestate.Growth(counter)) {
-			facts = append(facts, in.GrowthFact(n, counter.String(), nodestate.Growth(counter)))
+		if v := in.outlier(n, 0.1, in.InFamily(counter)); v != nil {
+			facts = append(facts, v.Facts...)
 		}
 	}
 	return facts

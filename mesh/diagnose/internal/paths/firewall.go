@@ -60,7 +60,8 @@ var firewallRules = []Rule{
 		Remediation: "Look for {policy}, and for rules that the CNI left behind.",
 	},
 	{
-		Cause: causes.VXLANPortBlocked, Kind: causes.OverlayBroken, Symptoms: AtOverlay | AtPair, Eval: tunnelPortDrops,
+		Cause: causes.VXLANPortBlocked, Kind: causes.OverlayBroken, Symptoms: AtOverlay | AtPair,
+		Eval:  onSuspects(tunnelPortDrops),
 		Title: "UDP port {want} ({tunnelKind}) is blocked {what} at {node}", Detail: "{observed}",
 		Remediation: "Open the port in the firewall of {node}.", Check: "{showTunnelFilter}",
 	},
@@ -518,17 +519,12 @@ func withPort(v *Result, l *evidence.Link) *Result {
 
 // tunnelPortDrops looks for a suspect that drops the packets of its tunnel. Between two nodes, these carry the
 // requests and replies of both hosts to the other's pods.
-func tunnelPortDrops(in *Input) *Result {
-	if in.Network == "host" {
-		return nil
-	}
+func tunnelPortDrops(in *Input, n int) *Result {
 	losesAll := isNode(in) || min(in.Cells.Bad[hp][locate.Out], in.Cells.Bad[hp][locate.In]) > 0
-	for _, n := range in.suspects() {
-		if l := in.lossyTunnel(n); l != nil && (losesAll || in.isTunnelIdle(n)) {
-			if v := in.portDrop(n, l); v != nil {
-				v.isOfNode = in.isTunnelIdle(n)
-				return withPort(v, l)
-			}
+	if l := in.lossyTunnel(n); l != nil && in.Network != "host" && (losesAll || in.isTunnelIdle(n)) {
+		if v := in.portDrop(n, l); v != nil {
+			v.isOfNode = in.isTunnelIdle(n)
+			return withPort(v, l)
 		}
 	}
 	return nil
@@ -699,36 +695,26 @@ func mayNotSend(network mesh.Network) func(*Input) *Result {
 	}
 }
 
-// echoSetting returns a fresh suspect on which the sysctl that ignores pings has a value, and that fact.
-func (in *Input) echoSetting(value int64) (n int, fact causes.Fact) {
+// echoSetting returns the result that the sysctl that ignores pings has a value on a fresh suspect, or nil.
+func (in *Input) echoSetting(value int64) *Result {
 	name := in.inFamily("net.ipv4.icmp_echo_ignore_all")
 	for _, n := range in.suspects() {
-		if in.isFresh(n) {
-			if got, isKnown := in.Host(n).Sysctl(name); isKnown && got == value {
-				return n, in.NewFact(n, name, fmt.Sprint(value), "0")
-			}
+		if got, isKnown := in.Host(n).Sysctl(name); isKnown && got == value && in.isFresh(n) {
+			return in.shown(n, in.NewFact(n, name, fmt.Sprint(value), "0")).with(Args{What: name})
 		}
 	}
-	return none, fact
+	return nil
 }
 
-func echoIgnored(in *Input) *Result {
-	n, fact := in.echoSetting(1)
-	if n == none {
-		return nil
-	}
-	v := in.shown(n, fact)
-	v.Args.What = fact.Fact
-	return v
-}
+func echoIgnored(in *Input) *Result { return in.echoSetting(1) }
 
 // echoFiltered holds where a node does not ignore pings by itself.
 func echoFiltered(in *Input) *Result {
-	n, fact := in.echoSetting(0)
-	if n == none {
+	answers := in.echoSetting(0)
+	if answers == nil {
 		return nil
 	}
 	v := cmp.Or(in.filter(), in.remaining())
-	v.Facts = append(v.Facts, fact)
+	v.Facts = append(v.Facts, answers.Facts...)
 	return v
 }

@@ -85,12 +85,8 @@ func ipsecRefusesSuspect(in *Input) *Result {
 	if in.Host(in.Node) == nil {
 		return nil
 	}
-	for _, r := range incomingRefusals {
+	return firstResult(incomingRefusals, func(r ipsecRefusal) *Result {
 		rateOf := func(n int) float64 { return in.Host(n).Rate(r.counter) }
-		if v := in.countedByPeers(r.counter.String(), rateOf); v != nil {
-			v.Args.What, v.Args.Setting = r.text, r.counter.String()
-			return v
-		}
-	}
-	return nil
+		return in.countedByPeers(r.counter.String(), rateOf).with(Args{What: r.text, Setting: r.counter.String()})
+	})
 }

@@ -53,12 +53,10 @@ const (
 // address and port. Races of two packets of a flow count there as well, but a few only. What pods send to each other
 // is not translated.
 func natPortsExhausted(in *Input) *Result {
-	fails := nodestate.Growth(evidence.ConntrackInsertFailed)
-	isUntranslated := touches(&in.Cells, pp) || touches(&in.Cells, hp) || touches(&in.Cells, hh)
-	if isUntranslated || !in.IsOutlier(in.Node, 0.5, fails) {
+	if podsFail(in) || touches(&in.Cells, hh) {
 		return nil
 	}
-	return in.shown(in.Node, in.GrowthFact(in.Node, evidence.ConntrackInsertFailed.String(), fails))
+	return in.outlier(in.Node, 0.5, evidence.ConntrackInsertFailed)
 }
 
 // conntrackFull looks for a full connection table: whatever opens a new flow is dropped, in every

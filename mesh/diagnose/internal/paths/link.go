@@ -419,7 +419,5 @@ func (in *Input) isNumbered(l *evidence.Link) bool {
 }
 
 func (in *Input) atLink(n int, device string, facts ...causes.Fact) *Result {
-	v := in.shown(n, facts...)
-	v.Args.Device = device
-	return v
+	return in.shown(n, facts...).with(Args{Device: device})
 }

@@ -285,8 +285,7 @@ func fabricMTULow(in *Input) *Result {
 		return nil
 	}
 	v := in.remaining(in.NewFact(in.Node, "MTU of "+l.Name, fmt.Sprint(l.MTU), "what the path carries, which is less"))
-	v.Args.Want = fmt.Sprint(l.MTU)
-	return v
+	return v.with(Args{Want: fmt.Sprint(l.MTU)})
 }
 
 // passesLess reports whether even packets smaller than some size are lost: something on the way carries less still.

@@ -166,8 +166,7 @@ func podAddressLocal(in *Input) *Result {
 			return nil
 		}
 		v := in.shown(n, in.NewFact(n, "route to its own pod "+to.String(), "of type local", "to the pod's link"))
-		v.Args.Address = to.String()
-		return v
+		return v.with(Args{Address: to.String()})
 	})
 }
 
@@ -191,8 +190,7 @@ func podRouteMissing(in *Input) *Result {
 	}
 	want := fmt.Sprintf("a route of /%d to the pod's link", usually)
 	v := in.shown(n, in.NewFact(n, "route to its own pod "+to.String(), r.String(), want))
-	v.Args.Address = to.String()
-	return v
+	return v.with(Args{Address: to.String()})
 }
 
 // isRefusedBy reports whether a route or rule refuses a look-up that a route with a prefix length should answer. A
@@ -258,8 +256,7 @@ func podUnresolved(in *Input) *Result {
 	}
 	v := in.result()
 	v.Facts = []causes.Fact{in.NewFact(in.Node, "neighbour "+to.String()+" on "+r.Dev, nb.State.String(), "reachable")}
-	v.Args = Args{Address: to.String(), Device: r.Dev}
-	return v
+	return v.with(Args{Address: to.String(), Device: r.Dev})
 }
 
 // podUnresolvedAndHeard is podUnresolved where the pod's agent still reports, so that its link works.

@@ -26,8 +26,9 @@ var qualityRules = []Rule{
 		Remediation: "Find what set it. To remove it: tc qdisc del dev {device} root.", Check: checkQueue,
 	},
 	{
-		Cause: causes.BacklogFull, Kind: causes.PartialLoss, Symptoms: AtQuality | AtConnections, Eval: backlogFull,
-		Intermittent: true, At: walk.Forward, Title: "A CPU's backlog queue overflows on {node}",
+		Cause: causes.BacklogFull, Kind: causes.PartialLoss, Symptoms: AtQuality | AtConnections,
+		Eval: onLossy(backlogFull), Intermittent: true, At: walk.Forward,
+		Title:       "A CPU's backlog queue overflows on {node}",
 		Detail:      "softnet.dropped grows, unlike on other nodes.",
 		Remediation: "Raise net.core.netdev_max_backlog there, and spread the interfaces' interrupts over more CPUs.",
 		Check:       "cat /proc/net/softnet_stat; sysctl net.core.netdev_max_backlog",
@@ -57,7 +58,7 @@ var qualityRules = []Rule{
 		Check:       "traceroute --sport=PORT PEER",
 	},
 	{
-		Cause: causes.NICErrors, Symptoms: AtQuality, Eval: nicErrors, Intermittent: true, At: walk.Uplink,
+		Cause: causes.NICErrors, Symptoms: AtQuality, Eval: onLossy(nicErrors), Intermittent: true, At: walk.Uplink,
 		Title: "Interface {device} of {node} counts errors", Detail: "Those of other nodes count far fewer.",
 		Remediation: "Check cable, port, duplex, driver and ring size.",
 		Check:       "ethtool -S {device}; ethtool -g {device}",
@@ -118,41 +119,31 @@ func bondLacksMember(in *Input) *Result {
 		}
 		v := in.result()
 		v.Facts = []causes.Fact{in.NewFact(in.Node, "carrier of "+l.Name, "none", "a link partner")}
-		v.Args = Args{Device: bond.Name, Others: l.Name}
-		return v
+		return v.with(Args{Device: bond.Name, Others: l.Name})
 	}
 	return nil
 }
 
 // backlogFull looks for a suspect whose processors do not keep up with what it receives.
-func backlogFull(in *Input) *Result {
-	drops := nodestate.Growth(evidence.SoftnetDropped)
-	for _, n := range in.suspects() {
-		if in.Kind != causes.HighLatency && in.IsOutlier(n, 1, drops) {
-			return in.shown(n, in.GrowthFact(n, evidence.SoftnetDropped.String(), drops))
-		}
-	}
-	return nil
+func backlogFull(in *Input, n int) *Result { return in.outlier(n, 1, evidence.SoftnetDropped) }
+
+// onLossy returns the Eval that tries the suspects of a loss, as opposed to latency.
+func onLossy(eval func(*Input, int) *Result) func(*Input) *Result {
+	return when(func(in *Input) bool { return in.Kind != causes.HighLatency }, onSuspects(eval))
 }
 
 // nicErrors looks for an interface that counts errors as those of healthy nodes do not.
-func nicErrors(in *Input) *Result {
-	if in.Kind == causes.HighLatency {
+func nicErrors(in *Input, n int) *Result {
+	here, device := in.errorsOf(n)
+	most := 0.0
+	for _, m := range in.Healthy {
+		elsewhere, _ := in.errorsOf(m)
+		most = max(most, elsewhere)
+	}
+	if here < 1 || here < 4*most {
 		return nil
 	}
-	for _, n := range in.suspects() {
-		here, device := in.errorsOf(n)
-		most := 0.0
-		for _, m := range in.Healthy {
-			elsewhere, _ := in.errorsOf(m)
-			most = max(most, elsewhere)
-		}
-		if here < 1 || here < 4*most {
-			continue
-		}
-		return in.atLink(n, device, in.RateFact(n, "errors of "+device, here, "at most "+nodestate.PerSecond(most)))
-	}
-	return nil
+	return in.atLink(n, device, in.RateFact(n, "errors of "+device, here, "at most "+nodestate.PerSecond(most)))
 }
 
 // errorsOf is how many errors a second the uplink of a node counts that counts most, and which one it is.

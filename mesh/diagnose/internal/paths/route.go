@@ -376,15 +376,15 @@ func (in *Input) tunnelOfSuspect() string {
 // theirs: the kernel drops routes with their interface, routing daemons withdraw them when its carrier is lost.
 func podNICDown(in *Input) *Result {
 	h := in.broken
-	if h == nil || h.Name != walk.Routing || h.Problem() != walk.NoRoute || h.side != ownSide {
+	if !h.lacksRoute() || h.side != ownSide {
 		return nil
 	}
-	name, have, asked := nodestate.Usual(in.Comparison, func(n int, _ *evidence.Snapshot) (string, bool) {
+	name := nodestate.Majority(in.Comparison, func(n int, _ *evidence.Snapshot) (string, bool) {
 		dev := in.PodDevice(n)
 		return dev, dev != ""
 	})
 	idle := in.idleLink(h.at, in.Host(h.at).Link(name))
-	if 2*have <= asked || idle == nil || in.isTunnel(h.at, name) || in.Host(h.at).Link(name).Kind == "bridge" {
+	if idle == nil || in.isTunnel(h.at, name) || in.Host(h.at).Link(name).Kind == "bridge" {
 		return nil
 	}
 	v := in.hopResult(h)
@@ -426,7 +426,7 @@ func neitherRoute(in *Input) *Result {
 // they have one.
 func (in *Input) unrouted(outward bool) *brokenHop {
 	h := in.sharedIn(outward)
-	if h == nil || h.Name != walk.Routing || h.Problem() != walk.NoRoute || h.at != h.from || in.isSourceUnrouted(h) {
+	if !h.lacksRoute() || h.at != h.from || in.isSourceUnrouted(h) {
 		return nil
 	}
 	return h
@@ -464,7 +464,7 @@ func tunnelsDiffer(in *Input) *Result {
 // partsDiffer looks for two parts of a cluster that have no routes to each other's pods, and tunnels of their own.
 func partsDiffer(in *Input) *Result {
 	h := in.broken
-	if h == nil || h.Name != walk.Routing || h.Problem() != walk.NoRoute || len(in.Groups) != 2 {
+	if !h.lacksRoute() || len(in.Groups) != 2 {
 		return nil
 	}
 	near, isNearTunnel := in.deviceWithin(in.Groups[0])

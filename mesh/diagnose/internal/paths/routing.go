@@ -247,12 +247,11 @@ func (l *lookup) reportRule(rule *evidence.Rule, got, want string, otherwise nod
 
 // mostPeers reports whether the same namespace of most other nodes outside the fault fits.
 func (l *lookup) mostPeers(fits func(*evidence.Snapshot) bool) bool {
-	is, have, asked := nodestate.Usual(l.Comparison, func(m int, _ *evidence.Snapshot) (bool, bool) {
+	return nodestate.Majority(l.Comparison, func(m int, _ *evidence.Snapshot) (bool, bool) {
 		s, _ := l.Snapshot(m, l.network)
 		isAsked := s != nil && m != l.node && l.isControl(m)
 		return isAsked && fits(s), isAsked
 	})
-	return is && 2*have > asked
 }
 
 func hasPriority(s *evidence.Snapshot, rule *evidence.Rule) bool {

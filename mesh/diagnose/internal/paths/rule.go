@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe/evidence"
 )
 
 // Rule is a rule about paths.
@@ -196,4 +197,30 @@ func (in *Input) remaining(facts ...causes.Fact) *Result {
 	v := in.result()
 	v.Proof, v.Facts = causes.Eliminated, facts
 	return v
+}
+
+// with sets the values that the rule's templates name. The result may be nil.
+func (v *Result) with(args Args) *Result {
+	if v != nil {
+		v.Args = args
+	}
+	return v
+}
+
+// firstResult returns the first result for the items of a list that is not nil.
+func firstResult[T any](list []T, eval func(T) *Result) *Result {
+	for _, item := range list {
+		if v := eval(item); v != nil {
+			return v
+		}
+	}
+	return nil
+}
+
+// outlier returns the result that a counter of a node grows by at least so much a second, unlike elsewhere; or nil.
+func (in *Input) outlier(n int, least float64, counter evidence.Counter) *Result {
+	if !in.IsOutlier(n, least, nodestate.Growth(counter)) {
+		return nil
+	}
+	return in.shown(n, in.GrowthFact(n, counter.String(), nodestate.Growth(counter)))
 }

@@ -374,8 +374,7 @@ func lossyLink(in *Input) *Result {
 		Expected: "none",
 	})
 	v.Network = "host"
-	v.Args = Args{Address: best[0].String(), Route: best[1].String()}
-	return v
+	return v.with(Args{Address: best[0].String(), Route: best[1].String()})
 }
 
 // crosses reports whether packets between two nodes may be among those that the suspect loses, where losses are rare.

@@ -231,9 +231,7 @@ func spoiledOrFiltered(in *Input) *Result {
 	if in.Kind != causes.OverlayBroken && !isBetween || device == "" {
 		return nil
 	}
-	v := in.result()
-	v.Args.Device = device
-	return v
+	return in.result().with(Args{Device: device})
 }
 
 // outsideEnd looks for a tunnel's end that may be right or wrong: nobody can see from inside what it is translated to.
@@ -282,13 +280,10 @@ func receivesBadChecksums(in *Input) (v *Result) {
 	const minTunnelErrors = 2 // a second: about as many as probes are lost
 	udp, tcp := evidence.UDPInCsumErrors, evidence.TCPInCsumErrors
 	if in.symptom() == AtOverlay {
-		isAtHop := brokenAt{side: ownSide}.by(walk.BadChecksum)(in) != nil
-		if !isAtHop || !in.IsOutlier(in.Node, minTunnelErrors, nodestate.Growth(udp)) {
+		if (brokenAt{side: ownSide}).by(walk.BadChecksum)(in) == nil {
 			return nil
 		}
-		v = in.shown(in.Node, in.GrowthFact(in.Node, udp.String(), nodestate.Growth(udp)))
-		v.Args.Setting = udp.String()
-		return v
+		return in.outlier(in.Node, minTunnelErrors, udp).with(Args{Setting: udp.String()})
 	}
 	counting, _ := in.Counting(func(m int) float64 { return in.rateOf(m, tcp) })
 	if len(in.Healthy) < 2 || len(counting) > 0 || in.rateOf(in.Node, tcp) < walk.LeastDrops {

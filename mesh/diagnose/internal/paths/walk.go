@@ -277,6 +277,11 @@ type brokenHop struct {
 	shared int
 }
 
+// lacksRoute reports whether the hop, which may be nil, is a missing route at the sender.
+func (h *brokenHop) lacksRoute() bool {
+	return h != nil && h.Name == walk.Routing && h.Problem() == walk.NoRoute
+}
+
 // sharedHop is the first broken hop of the walks in one direction, if at least two thirds of them have it,
 // and what was read there is of the time of the trouble. That a node refuses packets for want of a way back is an
 // effect of what is wrong with the other direction, where anything is.
