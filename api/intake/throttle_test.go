@@ -125,3 +125,19 @@ func TestPostRow_BehindRefusesUnreadAndCallsNobodySilent(t *testing.T) {
 		t.Errorf("an agent that did not come again is %s", got)
 	}
 }
+
+// After a restart the server is behind, and a slower pace would keep the agent's paths unknown for longer.
+func TestStore_AsksForAFullUpdateAtTheUsualPace(t *testing.T) {
+	const agents = 10_000
+	s := New(Config{Matrix: mesh.NewMatrix(), MaxAgents: func() int { return agents }})
+	slowed := terms{usual: mesh.PaceFor(agents, mesh.UpdateRate)}
+	slowed.ack.SetPace(mesh.PaceFor(agents, leastRate))
+	self := mesh.Agent{Name: "a", Key: mesh.Key{Node: "node1"}, IPv4: netip.MustParseAddr("10.0.0.1"), Boot: 1}
+	delta := &mesh.Update{Head: mesh.Row{Source: self, Sequence: 2, Interval: time.Second}, Base: 1}
+	if err := s.store(&wire.Message{Row: &delta.Head, Update: delta}, &slowed, epoch); err != nil {
+		t.Fatal(err)
+	}
+	if !slowed.ack.Full || slowed.ack.Pace() != slowed.usual {
+		t.Errorf("answer %+v, want a full update at the pace %+v", slowed.ack, slowed.usual)
+	}
+}
