@@ -186,3 +186,46 @@ func TestRules_AwaitABusyAgentOfTheSuspect(t *testing.T) {
 	}
 	w.onlyEver(causes.NodeUnreachable)
 }
+
+// While the network loses a node's UDP packets, its FORWARD policy drops the repeated SYNs to its NodePort.
+func TestRules_ConcludeAFilterOnlyFromAsManyDropsAsAreLost(t *testing.T) {
+	for perSecond, isFilter := range map[float64]bool{2: false, 30: true} {
+		w := settledWorld(t, 5)
+		w.inject(fault{
+			path: func(from, to place) (effect, bool) {
+				return dies(from.node == sick, to.node == sick), touches(from, to, sick)
+			},
+			evidence: func(at place, s *evidence.Snapshot) {
+				if at == (place{sick, mesh.Host}) {
+					s.Interval = 2 * time.Second
+					s.Counters[evidence.IPOutRequests].Growth += uint64(2 * perSecond)
+				}
+			},
+		})
+		w.run(20 * time.Second)
+		w.findsOnly(func(f *Finding) bool { return (f.Cause == causes.HostFirewallDrop) == isFilter })
+	}
+}
+
+// Full-size probes may show which flows are dead before the small ones do.
+func TestRules_BlameNoMTUWhileSmallPacketsAreLost(t *testing.T) {
+	w := settledWorld(t, 5)
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		return effect{lossy: 0.3, forth: true, bigFlows: 3}, touches(from, to, sick)
+	}})
+	w.run(20 * time.Second)
+	w.saidOnly(causes.PartialLoss, causes.CauseUnknown)
+}
+
+func TestRules_GiveAProvenFilterOfUDPItsCheck(t *testing.T) {
+	w := settledWorld(t, 5)
+	w.inject(fault{evidence: countsUnsent(place{sick, mesh.Host}), path: func(from, to place) (effect, bool) {
+		e := dies(from.node == sick, to.node == sick)
+		if to.network == mesh.Host { // the rest takes the tunnel
+			e.fails = [probe.Kinds]bool{probe.UDP: true, probe.MTU: true}
+		}
+		return e, touches(from, to, sick)
+	}})
+	w.run(20 * time.Second)
+	w.findsOnly(func(f *Finding) bool { return f.Cause == causes.UDPFiltered && strings.Contains(f.Check, "nft list") })
+}

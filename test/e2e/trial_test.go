@@ -108,6 +108,11 @@ func (j *judged) poll() {
 		text := fmt.Sprintf("%s: %s [%s]%s", name, f.Summary, f.Check, bracketOf(&f))
 		if !slices.ContainsFunc(j.report, func(old string) bool { return strings.HasSuffix(old, text) }) {
 			j.report = append(j.report, fmt.Sprintf("%.0f s %s", time.Since(j.damaged).Seconds(), text))
+			for _, c := range f.Claims {
+				if strings.HasSuffix(c.Value, "/s") { // the text has no rates
+					j.report = append(j.report, fmt.Sprintf("  %s: %s: %s", c.Node, c.Subject, c.Value))
+				}
+			}
 		}
 	}
 	if text := fmt.Sprint(diagnosis); text != j.diagnosis {

@@ -110,7 +110,7 @@ func (s *Sample) record(path *mesh.Path, w Way) {
 	if udp.BadFlows != 0 {
 		s.Flows++
 	}
-	if path.Probes[probe.MTU].BadFlows != 0 {
+	if path.Probes[probe.MTU].BadFlows != 0 && udp.State < probe.Degraded {
 		s.BigFlows++
 	}
 	if ratio, ok := udp.Loss.Ratio(); ok && udp.State >= probe.Degraded {

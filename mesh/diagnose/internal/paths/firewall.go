@@ -184,21 +184,29 @@ func (c dropCounter) rate(s *evidence.Snapshot, isIPv6 bool) float64 {
 	return max(float64(count)/max(s.Interval.Seconds(), 1)-explained, 0)
 }
 
+// leastDrops returns how many drops a second a fresh node must count to explain the failing paths. Healthy rules drop
+// a few packets of connections that a fault elsewhere has broken, such as the repeated SYN to a NodePort.
+func (in *Input) leastDrops(n int) float64 {
+	const plenty = 4
+	lost := float64(in.Weight) / in.Stats.View.Turn().Seconds()
+	s, at := in.Snapshot(n, mesh.Host)
+	switch covered := min(at.Sub(in.began).Seconds()/max(s.Interval.Seconds(), 1), 1); {
+	case in.Scope == locate.ScopePair:
+		return max(choose(in.Class == locate.Unreachable, lost, 0), 1) / 2
+	case in.Class == locate.Unreachable, in.Class == locate.TCPOnly:
+		return max(min(lost/4, plenty)*covered, 1)
+	}
+	return 1
+}
+
 // countedDrop returns the result that a counter grows at a node since the fault began, unlike at healthy nodes and
 // unlike before; or nil.
 func (in *Input) countedDrop(n int, c dropCounter, isIPv6 bool, at walk.Layer) *Result {
-	least := 1.0
-	if in.Scope == locate.ScopePair {
-		if least = 0.5; in.Stats.Nodes[n].IsSuspect { // it may count the packets of its own fault
-			return nil
-		}
-		// A filter would count the probes of each dead path, and not just the stale packets of broken connections.
-		if in.Class == locate.Unreachable {
-			least = max(least, least*float64(in.Weight)/in.Stats.View.Turn().Seconds())
-		}
+	if in.Scope == locate.ScopePair && in.Stats.Nodes[n].IsSuspect { // it may count the packets of its own fault
+		return nil
 	}
 	rate := func(s *evidence.Snapshot) float64 { return c.rate(s, isIPv6) }
-	if !in.isFresh(n) || !in.IsOutlier(n, least, rate) {
+	if !in.isFresh(n) || !in.IsOutlier(n, in.leastDrops(n), rate) {
 		return nil
 	}
 	// Where the count includes the drops of NetworkPolicies, other nodes are no baseline.

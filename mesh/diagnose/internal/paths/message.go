@@ -23,7 +23,7 @@ func (d *Diagnosis) text() message.Text {
 	template := d.rule.Template(d.Scope)
 	if template.Title == "" {
 		if template = d.pattern.Template(d.Scope); d.Proof == causes.Shown { // a filter on the culprit
-			template.Remediation = findRule
+			template.Remediation, template.Check = findRule, cmp.Or(template.Check, checkFilter)
 			template.Possible = slices.DeleteFunc(slices.Clone(template.Possible), func(p message.Possible) bool {
 				return p != podPolicy && p != forwardFilter
 			})
