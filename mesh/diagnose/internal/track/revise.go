@@ -120,6 +120,8 @@ func (t *Tracker) mayBeRecovery(a *alert, c *finding.Candidate, held time.Durati
 		return true
 	case a.Kind == causes.NodeDown && held < unprovenHold:
 		return true // a recovering node first sends stale evidence
+	case a.Kind == causes.ProtocolBlocked && c.Cause == causes.AgentPortBlocked && held < unprovenHold:
+		return true // the services on other ports recover before the paths
 	case a.Kind == causes.HighLatency && c.Kind != a.Kind && isUnproven && held < recovery:
 		return true // the repair of a slow link loses the packets in its queue
 	}

@@ -2,9 +2,11 @@ package track
 
 import (
 	"testing"
+	"time"
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/message"
 )
 
 func TestAWarningBecomesCriticalAndStaysSo(t *testing.T) {
@@ -16,6 +18,20 @@ func TestAWarningBecomesCriticalAndStaysSo(t *testing.T) {
 	for _, c := range []*finding.Candidate{&grave, &mild} {
 		if tracker.revise(a, c); a.Severity != causes.Critical {
 			t.Errorf("%s after a round that says %s", a.Severity, c.Severity)
+		}
+	}
+}
+
+func TestAFilteredProtocolIsNotOnePortWhileItRecovers(t *testing.T) {
+	tracker := &Tracker{now: time.Unix(1000, 0)}
+	all := finding.Candidate{Kind: causes.ProtocolBlocked, Cause: causes.TCPFiltered, Proof: causes.Shown}
+	one := finding.Candidate{Kind: causes.PortBlocked, Cause: causes.AgentPortBlocked, Proof: causes.Shown,
+		Message: func() message.Text { return message.Text{} }}
+	a := &alert{Candidate: all, entered: tracker.now}
+	for held := time.Duration(0); held <= unprovenHold; held += time.Second {
+		tracker.now = a.entered.Add(held)
+		if tracker.revise(a, &one); (a.Cause == one.Cause) != (held == unprovenHold) {
+			t.Fatalf("%s after %v", a.Cause, held)
 		}
 	}
 }
