@@ -229,3 +229,18 @@ func TestRules_GiveAProvenFilterOfUDPItsCheck(t *testing.T) {
 	w.run(20 * time.Second)
 	w.findsOnly(func(f *Finding) bool { return f.Cause == causes.UDPFiltered && strings.Contains(f.Check, "nft list") })
 }
+
+func TestRules_TellDropsOfATunnelsOwnPacketsFromForwarding(t *testing.T) {
+	for byTunnel, want := range map[uint64]causes.Cause{2: causes.ForwardDropped, 600: causes.HostFirewallDrop} {
+		w, host := settledWorld(t, 5), place{sick, mesh.Host}
+		w.inject(fault{evidence: countsUnsent(host), path: func(from, to place) (effect, bool) {
+			return effect{fails: onlyBig, forth: true}, from.node == sick && kindIs(from, to, pp)
+		}}, fault{evidence: func(at place, s *evidence.Snapshot) {
+			if at == host {
+				s.Link("flannel.1").TX.Dropped = byTunnel
+			}
+		}})
+		w.run(20 * time.Second)
+		w.findsOnly(func(f *Finding) bool { return f.Cause == want })
+	}
+}

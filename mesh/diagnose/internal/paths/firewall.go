@@ -243,7 +243,7 @@ func (in *Input) drop() (v *Result) {
 	for _, n := range in.suspects() {
 		inbound, outbound := in.directionsAt(n)
 		if !in.isEnd(n) {
-			v = cmp.Or(v, in.countedDrop(n, unsent, isIPv6, walk.Forward))
+			v = cmp.Or(v, in.unsentOfPods(n, isIPv6))
 			isPastTunnel := isNode(in) && (in.Cells.At(ph, locate.Out) >= locate.Mixed || in.comeIn(n) == packetsDo)
 			if isPastTunnel || in.lossyTunnel(n) == nil { // else the count may be of the tunnel's own packets
 				v = cmp.Or(v, in.countedDrop(n, undelivered, isIPv6, walk.Forward))
@@ -256,8 +256,20 @@ func (in *Input) drop() (v *Result) {
 		if outbound {
 			v = cmp.Or(v, in.countedDrop(n, unsent, isIPv6, walk.Output))
 		} else if touches(&in.Cells, pp) && in.Network == "pod" { // what arrives for its pods is sent on
-			v = cmp.Or(v, in.countedDrop(n, unsent, isIPv6, walk.Forward))
+			v = cmp.Or(v, in.unsentOfPods(n, isIPv6))
 		}
+	}
+	return v
+}
+
+// unsentOfPods is countedDrop for what a node should send on for pods. Their packets pass its outbound filter too once
+// a tunnel has wrapped them, and the tunnel then counts the drops as well.
+func (in *Input) unsentOfPods(n int, isIPv6 bool) *Result {
+	v, s := in.countedDrop(n, unsent, isIPv6, walk.Forward), in.Host(n)
+	if v != nil && slices.ContainsFunc(s.Links, func(l evidence.Link) bool {
+		return walk.IsTunnel(l.Kind) && float64(l.TX.Dropped) > in.leastDrops(n)*max(s.Interval.Seconds(), 2)
+	}) {
+		v.At = walk.Output
 	}
 	return v
 }
