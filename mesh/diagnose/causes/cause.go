@@ -328,7 +328,8 @@ const (
 	// KeyMismatch is reserved and never reported.
 	KeyMismatch Cause = "key_mismatch"
 	// SelfDoubt means that the agent fails its self-check: it wakes up late, or loses packets itself.
-	// Remedy: Check the node's CPU load, and remove any CPU limit from the agents.
+	// Remedy: Check the node's CPU load, and remove any CPU limit from the agents. If the loopback check fails, check
+	// that `lo` is up and what filters UDP there.
 	SelfDoubt Cause = "self_doubt"
 	// NotReporting means that the agent answers its peers, but its results do not reach the server.
 	// Remedy: Check its log, its keys and token, and its connection to the server.
