@@ -125,8 +125,10 @@ func (f *follower) destinationPod() *Hop {
 		return untold("address and route back in the pod")
 	case s.Holder(f.destination()) == nil && s.HasRead("addresses") && s.HasRead("links"):
 		return broken(NotThere, "address "+f.destination().String()+inPod, "missing", "on its interface")
-	case stray != nil, !ok:
-		return cmp.Or(stray, untold(fact))
+	case stray != nil:
+		return stray
+	case !ok:
+		return untold(fact)
 	case w.problem != NoProblem:
 		return broken(w.problem, fact, w.String(), "")
 	}

@@ -92,12 +92,15 @@ func idle(s *evidence.Snapshot, name, where string) *Hop {
 	for range 4 { // a VLAN on a bond on a port; more is a loop
 		switch l := s.Link(name); {
 		case l == nil:
+			return nil
 		case !l.Up:
 			return linkDown(l.Name, "link "+l.Name+where, "down")
 		case !l.LowerUp && l.Kind != "vxlan" && l.Kind != "bridge":
 			return linkDown(l.Name, "carrier of "+l.Name+where, "none")
-		case !isTunnel(l):
+		case l.Lower != "" && !isTunnel(l):
 			name = l.Lower
+		default:
+			return nil
 		}
 	}
 	return nil

@@ -185,8 +185,10 @@ func (f *follower) outerRoute() *Hop {
 		return untold(fact)
 	case w.problem != NoProblem:
 		return broken(w.problem, "route to "+f.outer.String(), w.String(), "")
-	case stopped != nil, s.Link(w.dev) == nil:
-		return cmp.Or(stopped, untold("link "+w.dev))
+	case stopped != nil:
+		return stopped
+	case s.Link(w.dev) == nil:
+		return untold("link " + w.dev)
 	}
 	if got, want := f.nodeMAC(s, &w); got != "" {
 		return broken(WrongMAC, "link address of "+f.To.Node+" on "+w.dev, got, want)

@@ -250,8 +250,11 @@ func (in *Input) ownedTwice(network mesh.Network) (*Result, evidence.MAC) {
 // it is by now.
 func samePodIP(in *Input, n int) *Result {
 	own := in.Addr(n, mesh.Pod)
+	if !own.IsValid() {
+		return nil
+	}
 	for m := range in.Stats.Nodes {
-		if own.IsValid() && m != n && (in.Addr(m, mesh.Pod) == own || in.podHolds(m, own) && in.isSentTo(n, m)) {
+		if m != n && (in.Addr(m, mesh.Pod) == own || in.podHolds(m, own) && in.isSentTo(n, m)) {
 			return in.shared(m, own.String(), in.NewFact(n, "address of the pod agent", own.String(), "its own"),
 				in.NewFact(m, "address of the pod agent", own.String(), "its own"))
 		}

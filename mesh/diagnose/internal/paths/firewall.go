@@ -187,14 +187,15 @@ func (c dropCounter) rate(s *evidence.Snapshot, isIPv6 bool) float64 {
 // leastDrops returns how many drops a second a fresh node must count to explain the failing paths. Healthy rules drop
 // a few packets of connections that a fault elsewhere has broken, such as the repeated SYN to a NodePort.
 func (in *Input) leastDrops(n int) float64 {
-	const plenty = 4
-	lost := float64(in.Weight) / in.Stats.View.Turn().Seconds()
-	s, at := in.Snapshot(n, mesh.Host)
-	switch covered := min(at.Sub(in.began).Seconds()/max(s.Interval.Seconds(), 1), 1); {
+	const shareOfLost, maxRequired = 0.25, 4
+	lostProbes := float64(in.Weight) / in.Stats.View.Turn().Seconds()
+	switch {
 	case in.Scope == locate.ScopePair:
-		return max(choose(in.Class == locate.Unreachable, lost, 0), 1) / 2
+		return max(choose(in.Class == locate.Unreachable, lostProbes, 0), 1) / 2
 	case in.Class == locate.Unreachable, in.Class == locate.TCPOnly:
-		return max(min(lost/4, plenty)*covered, 1)
+		s, at := in.Snapshot(n, mesh.Host)
+		duringFault := min(at.Sub(in.began).Seconds()/max(s.Interval.Seconds(), 1), 1) // of the counters' interval
+		return max(min(shareOfLost*lostProbes, maxRequired)*duringFault, 1)
 	}
 	return 1
 }
@@ -410,11 +411,11 @@ func firewallRejects(in *Input) *Result {
 	if !isNode(in) || in.Unanswered || slices.ContainsFunc(in.walks, func(f followed) bool { return f.broken != nil }) {
 		return nil
 	}
-	v, errors := in.filter(), nodestate.Growth(in.unreachables())
+	v, errors := in.filter(), in.outlier(in.Node, 1, in.unreachables())
 	switch {
-	case in.IsOutlier(in.Node, 1, errors):
+	case errors != nil:
 		v = cmp.Or(v, in.shown(in.Node))
-		v.Facts = append(v.Facts, in.GrowthFact(in.Node, in.unreachables().String(), errors))
+		v.Facts = append(v.Facts, errors.Facts...)
 	case in.symptom()&atWalls != 0 && in.isWalled() && in.isRejected():
 		v = cmp.Or(v, in.shown(in.Node))
 	case in.Class == locate.TCPOnly && v != nil && in.isRejected(): // old flows pass, so its neighbours answer
@@ -540,8 +541,11 @@ func withPort(v *Result, l *evidence.Link) *Result {
 // tunnelPortDrops looks for a suspect that drops the packets of its tunnel. Between two nodes, these carry the
 // requests and replies of both hosts to the other's pods.
 func tunnelPortDrops(in *Input, n int) *Result {
+	if in.Network == "host" {
+		return nil
+	}
 	losesAll := isNode(in) || min(in.Cells.Bad[hp][locate.Out], in.Cells.Bad[hp][locate.In]) > 0
-	if l := in.lossyTunnel(n); l != nil && in.Network != "host" && (losesAll || in.isTunnelIdle(n)) {
+	if l := in.lossyTunnel(n); l != nil && (losesAll || in.isTunnelIdle(n)) {
 		if v := in.portDrop(n, l); v != nil {
 			v.isOfNode = in.isTunnelIdle(n)
 			return withPort(v, l)
