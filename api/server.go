@@ -20,8 +20,8 @@ import (
 	"netchecker/api/show"
 	"netchecker/api/trust"
 	"netchecker/api/wire"
-	"netchecker/internal/coverage"
 	"netchecker/mesh"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 )
 

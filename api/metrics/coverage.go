@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"netchecker/api/metrics/series"
-	"netchecker/internal/coverage"
+	"netchecker/mesh/coverage"
 )
 
 var coverageGap = prometheus.NewDesc("netchecker_coverage_gap",

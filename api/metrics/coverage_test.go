@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"netchecker/api/metrics/series"
-	"netchecker/internal/coverage"
+	"netchecker/mesh/coverage"
 )
 
 func TestServerCollector_ExportsCoverageGaps(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"netchecker/api"
 	"netchecker/api/metrics/series"
 	"netchecker/api/wire"
-	"netchecker/internal/coverage"
 	"netchecker/mesh"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"netchecker/internal/coverage"
+	"netchecker/mesh/coverage"
 )
 
 // coverage writes the report as a member of an object, after a comma. The past has none.

@@ -5,8 +5,8 @@ package show
 import (
 	"net/netip"
 
-	"netchecker/internal/coverage"
 	"netchecker/mesh"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
 )

@@ -18,7 +18,7 @@ import (
 	"netchecker/api/guard"
 	"netchecker/api/metrics/series"
 	"netchecker/api/wire"
-	"netchecker/internal/limits"
+	"netchecker/cmd/internal/limits"
 	"netchecker/mesh"
 	core "netchecker/mesh/agent"
 	"netchecker/mesh/gossip"

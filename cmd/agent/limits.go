@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"netchecker/api/metrics/series"
-	"netchecker/internal/limits"
+	"netchecker/cmd/internal/limits"
 	"netchecker/mesh"
 	"netchecker/probe/evidence"
 )

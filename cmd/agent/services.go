@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"netchecker/internal/coverage"
 	"netchecker/mesh"
+	"netchecker/mesh/coverage"
 	"netchecker/probe"
 	"netchecker/probe/evidence/read"
 	"netchecker/probe/service"

@@ -14,7 +14,7 @@ import (
 
 	"netchecker/api/client"
 	"netchecker/cmd/cli"
-	"netchecker/internal/coverage"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"

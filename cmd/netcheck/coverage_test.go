@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"netchecker/internal/coverage"
+	"netchecker/mesh/coverage"
 )
 
 func TestCheck_IsNotOKWhileCoverageIsIncomplete(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"netchecker/cmd/cli"
+	"netchecker/cmd/internal/oneshot"
 	"netchecker/internal/images"
-	"netchecker/internal/oneshot"
 	"netchecker/internal/parse"
 	"netchecker/mesh/kube"
 )

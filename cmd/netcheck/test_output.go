@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"netchecker/internal/oneshot"
+	"netchecker/cmd/internal/oneshot"
 )
 
 func verdictOf(r *oneshot.Result) verdict {

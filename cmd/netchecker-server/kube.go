@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"netchecker/cmd/server"
-	"netchecker/internal/coverage"
 	"netchecker/internal/parse"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/kube"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"netchecker/internal/coverage"
 	"netchecker/mesh"
+	"netchecker/mesh/coverage"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"netchecker/api/wire"
-	"netchecker/internal/coverage"
 	"netchecker/mesh"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe/evidence"
 )

@@ -8,8 +8,8 @@ import (
 
 	"netchecker/api"
 	"netchecker/api/wire"
-	"netchecker/internal/coverage"
 	"netchecker/internal/parse"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/kube"
 )
 

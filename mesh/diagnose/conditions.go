@@ -3,8 +3,8 @@ package diagnose
 import (
 	"time"
 
-	"netchecker/internal/nodecondition"
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/nodecondition"
 )
 
 // ConditionInput is what the conditions of nodes are planned from.

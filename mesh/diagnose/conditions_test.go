@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/internal/nodecondition"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/nodecondition"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/internal/coverage"
 	"netchecker/mesh"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/probe"

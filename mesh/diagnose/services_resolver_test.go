@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/internal/coverage"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 )

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"netchecker/internal/coverage"
 	"netchecker/mesh"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/agents"
 	"netchecker/mesh/diagnose/internal/finding"

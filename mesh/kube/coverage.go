@@ -8,8 +8,8 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"netchecker/internal/coverage"
 	"netchecker/mesh"
+	"netchecker/mesh/coverage"
 )
 
 // denials holds the requests whose last answer was Forbidden. It is safe for concurrent use.

@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 
-	"netchecker/internal/coverage"
+	"netchecker/mesh/coverage"
 )
 
 const (

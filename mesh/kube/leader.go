@@ -10,7 +10,7 @@ import (
 	"k8s.io/client-go/tools/leaderelection"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 
-	"netchecker/internal/coverage"
+	"netchecker/mesh/coverage"
 )
 
 const (

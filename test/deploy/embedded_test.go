@@ -1,17 +1,24 @@
 package deploy
 
 import (
+	"bytes"
+	"encoding/json"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	embedded "netchecker/internal/chart"
+	"netchecker/internal/gobuild"
 )
 
 // TestEmbeddedChart_RendersLikeHelm covers the renderer of netcheck test.
 func TestEmbeddedChart_RendersLikeHelm(t *testing.T) {
+	if err := gobuild.Programs("../..", "./cmd/internal/chart/render"); err != nil {
+		t.Fatal(err)
+	}
 	for _, in := range installs() {
 		for _, apis := range [][]string{nil, {"security.openshift.io/v1"}} {
 			if apis != nil && in.values != nil {
@@ -22,13 +29,7 @@ func TestEmbeddedChart_RendersLikeHelm(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				stream, err := embedded.Render(embedded.Release{
-					Namespace: in.namespace, Manager: "Helm", APIs: apis, Values: in.values,
-				})
-				if err != nil {
-					t.Fatal(err)
-				}
-				got, key := parse(t, "embedded", stream), "Secret "+in.namespace+"/netchecker-keys"
+				got, key := embedded(t, in, apis), "Secret "+in.namespace+"/netchecker-keys"
 				wantKeys, gotKeys := want[key].(*corev1.Secret).Data, got[key].(*corev1.Secret).Data
 				for name, random := range wantKeys {
 					if len(gotKeys[name]) != len(random) || slices.Equal(gotKeys[name], random) {
@@ -40,6 +41,24 @@ func TestEmbeddedChart_RendersLikeHelm(t *testing.T) {
 			})
 		}
 	}
+}
+
+// embedded renders an installation as netcheck test does.
+func embedded(t *testing.T, in install, apis []string) objects {
+	t.Helper()
+	release, err := json.Marshal(values{
+		"namespace": in.namespace, "manager": "Helm", "apis": apis, "values": in.values,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), filepath.Join("../..", gobuild.Dir, "render"))
+	cmd.Stdin, cmd.Stderr = bytes.NewReader(release), t.Output()
+	stream, err := cmd.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return parse(t, "embedded", stream)
 }
 
 func TestHelmTest_ChecksTheRelease(t *testing.T) {

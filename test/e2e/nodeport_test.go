@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/internal/coverage"
+	"netchecker/mesh/coverage"
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
 )

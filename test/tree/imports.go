@@ -9,22 +9,23 @@ import (
 // mayImport lists, for a package at the top and for those below it ("mesh/"), the packages of ours that it
 // may import besides itself. Each may import those below itself. cmd, test and tools are free;
 // tools is a module of its own, so that what builds the product is no part of it.
-// Any package may import those under internal, which may import anything but cmd, test and tools.
+// Any package may import those under internal, which therefore import no layer.
 var mayImport = map[string][]string{
-	"deploy/": {},
-	"probe":   {},
-	"probe/":  {"probe"},
-	"mesh":    {"probe", "probe/evidence"},
-	"mesh/":   {"mesh", "probe", "probe/evidence"},
+	"internal/": {},
+	"deploy/":   {},
+	"probe":     {},
+	"probe/":    {"probe"},
+	"mesh":      {"probe", "probe/evidence"},
+	"mesh/":     {"mesh", "mesh/coverage", "probe", "probe/evidence"},
 	// api/guard counts connections and bytes for all of them and imports nothing of ours.
 	"api": {
 		"api/wire", "api/guard", "api/show", "api/trust", "api/intake",
-		"mesh", "mesh/diagnose", "mesh/diagnose/locate", "mesh/diagnose/causes",
+		"mesh", "mesh/coverage", "mesh/diagnose", "mesh/diagnose/locate", "mesh/diagnose/causes",
 		"probe", "probe/evidence",
 	},
 	"api/": {
 		"api", "api/wire", "api/guard", "api/show",
-		"mesh", "mesh/diagnose", "mesh/diagnose/locate", "mesh/diagnose/causes",
+		"mesh", "mesh/coverage", "mesh/diagnose", "mesh/diagnose/locate", "mesh/diagnose/causes",
 		"probe", "probe/evidence",
 	},
 }
@@ -40,7 +41,7 @@ func direction(t *Tree) (bad []Violation) {
 			key, self = top+"/", top+"/"+sub
 		}
 		allowed, known := mayImport[key]
-		if !known && top != "internal" {
+		if !known {
 			bad = append(bad, f.at(f.AST.Package, "no such package: "+f.Dir))
 			continue
 		}
@@ -48,7 +49,7 @@ func direction(t *Tree) (bad []Violation) {
 			target, _ := strconv.Unquote(spec.Path.Value)
 			target, ours := strings.CutPrefix(target, Module+"/")
 			isOwn := sub != "" && hasPath(target, self)
-			if !ours || isOwn || internalAllows(top, target) || slices.Contains(allowed, target) {
+			if !ours || isOwn || hasPath(target, "internal") || slices.Contains(allowed, target) {
 				continue
 			}
 			bad = append(bad, f.at(spec.Pos(), self+" must not import "+target))
@@ -59,12 +60,6 @@ func direction(t *Tree) (bad []Violation) {
 
 // isFree reports whether the packages under a top directory may import anything.
 func isFree(top string) bool { return top == "cmd" || top == "test" || top == "tools" }
-
-// internalAllows reports whether an import is allowed because one of its two ends is under internal.
-func internalAllows(top, target string) bool {
-	targetTop, _ := split(target)
-	return targetTop == "internal" || top == "internal" && !isFree(targetTop)
-}
 
 // split returns the directory at the top, and the one below it.
 func split(dir string) (top, sub string) {
@@ -82,8 +77,8 @@ type owner struct {
 var libraryOwners = []owner{
 	{"go.opentelemetry.io/", []string{"api/notify/", "api/metrics/"}},
 	{"github.com/hashicorp/memberlist", []string{"mesh/gossip/"}},
-	{"k8s.io/", []string{"mesh/kube/", "api/store/", "internal/oneshot/"}},
-	{"sigs.k8s.io/", []string{"mesh/kube/", "api/store/", "internal/chart/"}},
+	{"k8s.io/", []string{"mesh/kube/", "api/store/", "cmd/internal/oneshot/"}},
+	{"sigs.k8s.io/", []string{"mesh/kube/", "api/store/", "cmd/internal/chart/"}},
 	{"github.com/prometheus/client_golang", []string{"api/metrics/"}},
 	{"github.com/prometheus/common", []string{"api/notify/", "api/metrics/"}},
 	{"github.com/prometheus/exporter-toolkit", []string{"cmd/server/"}},
@@ -103,7 +98,7 @@ var wiring = []string{"cmd/agent/", "cmd/server/", "test/"}
 
 // pure packages do no I/O at all; pureDirs are those of which only the directory itself is pure.
 var (
-	pure     = []string{"mesh/agent/", "mesh/diagnose/"}
+	pure     = []string{"mesh/agent/", "mesh/coverage/", "mesh/diagnose/"}
 	pureDirs = []string{"mesh", "probe/evidence"}
 )
 

@@ -16,7 +16,7 @@ func (r Rule) Check(t *Tree) []Violation { return r.check(t) }
 func Rules() []Rule {
 	return []Rule{
 		{"direction", "cmd imports api, api imports mesh, mesh imports probe; a package below them imports " +
-			"the one above it, never a sibling", direction},
+			"the one above it, never a sibling; the top-level internal imports no layer", direction},
 		{"owners", "a library with an owner is imported by nobody else", owners},
 		{"linked", "agent, netcheck and api/wire link nothing that only the server or the lab needs", linked},
 		{"packagedoc", "every package has exactly one package comment", packageDoc},

@@ -14,7 +14,6 @@ import (
 	"sync"
 	"testing"
 
-	"netchecker/internal/oneshot"
 	"netchecker/test/kube/cluster"
 )
 
@@ -42,6 +41,23 @@ func (w *world) startTest(t *testing.T, args ...string) *testRun {
 func (r *testRun) file(name string) string {
 	text, _ := os.ReadFile(filepath.Join(r.dir, name)) // it may not exist yet
 	return string(text)
+}
+
+// testResult is the output of netcheck test -o json.
+type testResult struct {
+	Status, Namespace string
+	Checks            []testCheck
+	Interruptions     []struct{ Start, End, Message string }
+}
+
+type testCheck struct{ Name, Status, Message string }
+
+func (r *testRun) result() (result testResult) {
+	r.t.Helper()
+	if err := json.Unmarshal([]byte(r.file("stdout")), &result); err != nil {
+		r.t.Fatal(err)
+	}
+	return result
 }
 
 func (r *testRun) awaitProgress(pattern string) {
@@ -118,11 +134,8 @@ func oneShotFaults(t *testing.T, w *world) {
 	t.Run("Healthy", func(t *testing.T) {
 		r := w.startTest(t, "-o", "json")
 		r.want(0, "")
-		var result oneshot.Result
-		if err := json.Unmarshal([]byte(r.file("stdout")), &result); err != nil {
-			t.Fatal(err)
-		}
-		isOpen := func(c oneshot.Check) bool { return c.Status != oneshot.Passed }
+		result := r.result()
+		isOpen := func(c testCheck) bool { return c.Status != "ok" }
 		if len(result.Checks) != 12 || slices.ContainsFunc(result.Checks, isOpen) {
 			t.Errorf("want 12 checks that pass: %+v", result.Checks)
 		}
@@ -244,11 +257,8 @@ func reportsInterruption(t *testing.T, w *world) {
 	mend(t, w, w.Nodes[2])
 	r.signal("INT")
 	<-r.ended
-	var result oneshot.Result
-	if err := json.Unmarshal([]byte(r.file("stdout")), &result); err != nil {
-		t.Fatal(err)
-	}
-	if result.Status != oneshot.Failed || len(result.Interruptions) == 0 {
+	result := r.result()
+	if result.Status != "failing" || len(result.Interruptions) == 0 {
 		t.Errorf("want a failure with an interruption: %s", r.file("stdout"))
 	}
 	t.Logf("%s%v", r.file("stderr"), result.Interruptions)

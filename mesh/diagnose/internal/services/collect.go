@@ -7,9 +7,9 @@ import (
 	"net/netip"
 	"slices"
 
-	"netchecker/internal/coverage"
 	"netchecker/internal/role"
 	"netchecker/mesh"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/probe"

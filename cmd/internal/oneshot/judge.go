@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"netchecker/api/client"
-	"netchecker/internal/coverage"
 	"netchecker/mesh"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 )

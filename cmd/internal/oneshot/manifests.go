@@ -20,7 +20,7 @@ import (
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/client-go/kubernetes/scheme"
 
-	"netchecker/internal/chart"
+	"netchecker/cmd/internal/chart"
 	"netchecker/internal/images"
 	"netchecker/mesh/kube/forward"
 )

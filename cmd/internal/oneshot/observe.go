@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"netchecker/api/client"
-	"netchecker/internal/coverage"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 )
 
