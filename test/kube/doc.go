@@ -2,8 +2,7 @@
 // registry and no cluster is needed, and nothing is left behind. It is a module of its own, so that
 // what a cluster is made of does not become a requirement of the product.
 //
-//   - programs builds Kubernetes, etcd and CoreDNS from their Go modules, once per machine: the first
-//     run takes 10 to 30 minutes and keeps 0.5 GB in the user's cache folder.
+//   - programs installs or builds Kubernetes, etcd, CoreDNS and the CNIs, once per machine, in the user's cache.
 //   - controlplane starts etcd and an API server on loopback within seconds, without root: what stores,
 //     informers, token reviews and roles are tested against.
 //   - cluster starts real nodes in network namespaces (root): kubelet, containerd, kube-proxy, and flannel,

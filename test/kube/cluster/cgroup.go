@@ -2,21 +2,27 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
-// usableCgroups checks what node.sh relies on.
+const cgroupRoot = "/sys/fs/cgroup"
+
+// usableCgroups checks that the machine has the controllers that the kubelet needs, in cgroup v1 or v2.
 func usableCgroups() error {
+	unified, _ := os.ReadFile(filepath.Join(cgroupRoot, "cgroup.controllers")) // v1 has no such file
 	for _, controller := range []string{"cpu", "cpuset", "memory", "pids"} {
-		if _, err := os.Stat(filepath.Join("/sys/fs/cgroup", controller)); err != nil {
-			return errors.New("a cluster needs cgroup v1 hierarchies: " + err.Error())
+		if slices.Contains(strings.Fields(string(unified)), controller) {
+			continue
+		}
+		if _, err := os.Stat(filepath.Join(cgroupRoot, controller)); err != nil {
+			return fmt.Errorf("a cluster needs the cgroup controller %s, which %s lacks", controller, cgroupRoot)
 		}
 	}
 	return nil
@@ -27,8 +33,9 @@ func usableCgroups() error {
 func removeCgroups(dir string) {
 	for range 50 {
 		left := 0
-		roots, _ := filepath.Glob(filepath.Join("/sys/fs/cgroup", "*", filepath.Base(dir)))
-		for _, root := range roots {
+		v1, _ := filepath.Glob(filepath.Join(cgroupRoot, "*", filepath.Base(dir)))
+		v2 := filepath.Join(cgroupRoot, filepath.Base(dir))
+		for _, root := range append(v1, v2) {
 			var groups []string
 			filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 				if err == nil && d.IsDir() {

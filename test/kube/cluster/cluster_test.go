@@ -27,8 +27,10 @@ func TestAClusterRunsPodsResolvesNamesAndLeavesNothing(t *testing.T) {
 		if err := c.Close(); err != nil {
 			t.Error(err)
 		}
-		if left, _ := filepath.Glob("/sys/fs/cgroup/*/" + filepath.Base(dir)); len(left) > 0 {
-			t.Errorf("cgroups are left: %q", left)
+		for _, hierarchies := range []string{"/sys/fs/cgroup/*/", "/sys/fs/cgroup/"} {
+			if left, _ := filepath.Glob(hierarchies + filepath.Base(dir)); len(left) > 0 {
+				t.Errorf("cgroups are left: %q", left)
+			}
 		}
 		if _, err := os.Stat(dir); !os.IsNotExist(err) {
 			t.Errorf("the folder is left: %v", err)

@@ -124,17 +124,29 @@ disabled_plugins = [
     conf_dir = "/run/cni/net.d"
 X
 
-# The kubelet wants its cgroup in every hierarchy; cpuset passes nothing on by itself.
-for hierarchy in /sys/fs/cgroup/*/; do
-    [[ $hierarchy == */unified/ ]] || mkdir -p "$hierarchy$cgroup"
-done
-for file in cpuset.cpus cpuset.mems; do
-    cat "/sys/fs/cgroup/cpuset/$file" >"/sys/fs/cgroup/cpuset$(dirname "$cgroup")/$file"
-    cat "/sys/fs/cgroup/cpuset/$file" >"/sys/fs/cgroup/cpuset$cgroup/$file"
-done
-# Pods go before all other work on this machine. An agent's CPU request gives it a small part of its node's share, and
-# beside a compiler it would answer probes too late.
-echo 262144 >"/sys/fs/cgroup/cpu$(dirname "$cgroup")/cpu.shares"
+# The kubelet wants its cgroup with every controller. Pods get the highest CPU weight: an agent's request gives it a
+# small part of its node's share, and beside the control plane it would answer probes too late.
+parent=$(dirname "$cgroup")
+if [[ -e /sys/fs/cgroup/cgroup.controllers ]]; then # v2
+    mkdir -p "/sys/fs/cgroup$cgroup"
+    controllers=$(grep -owE 'cpu|cpuset|memory|hugetlb|pids' /sys/fs/cgroup/cgroup.controllers | sed 's/^/+/' | xargs)
+    for group in /sys/fs/cgroup "/sys/fs/cgroup$parent"; do
+        if ! echo "$controllers" >"$group/cgroup.subtree_control"; then
+            echo "cannot enable $controllers in $group: in a container, first move its processes to a child cgroup" >&2
+            exit 1
+        fi
+    done
+    echo 10000 >"/sys/fs/cgroup$parent/cpu.weight"
+else
+    for hierarchy in /sys/fs/cgroup/*/; do
+        [[ $hierarchy == */unified/ ]] || mkdir -p "$hierarchy$cgroup"
+    done
+    for file in cpuset.cpus cpuset.mems; do # a new cpuset is empty
+        cat "/sys/fs/cgroup/cpuset/$file" >"/sys/fs/cgroup/cpuset$parent/$file"
+        cat "/sys/fs/cgroup/cpuset/$file" >"/sys/fs/cgroup/cpuset$cgroup/$file"
+    done
+    echo 262144 >"/sys/fs/cgroup/cpu$parent/cpu.shares"
+fi
 
 echo "nameserver 10.96.0.10" >"$node/etc/resolv.conf"
 cat >"$node/etc/kubelet.yaml" <<X

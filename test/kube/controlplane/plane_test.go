@@ -25,13 +25,17 @@ func TestMain(m *testing.M) {
 	os.Exit(controlplane.Main(m, &plane))
 }
 
-func TestTheServerHasTheVersionThatItWasBuiltFrom(t *testing.T) {
+func TestPlane_RunsTheChosenVersion(t *testing.T) {
 	v, err := plane.Client().Discovery().ServerVersion()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v.GitVersion != programs.Version {
-		t.Errorf("version %s, want %s", v.GitVersion, programs.Version)
+	store, err := programs.Open(t.Context(), t.Output())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v.GitVersion != store.Version {
+		t.Errorf("version %s, want %s", v.GitVersion, store.Version)
 	}
 }
 

@@ -2,8 +2,6 @@ package programs
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -48,7 +46,7 @@ func (s *Store) Cilium(ctx context.Context) (manifest []byte, err error) {
 	}
 	chart := filepath.Join(source, "install", "kubernetes", "cilium")
 	cmd := exec.CommandContext(ctx, filepath.Join(s.Bin(), "helm"), "template", "cilium", chart,
-		"--namespace=kube-system", "--kube-version="+Version, "--set="+ciliumValues)
+		"--namespace=kube-system", "--kube-version="+s.Version, "--set="+ciliumValues)
 	if manifest, err = cmd.Output(); err != nil {
 		return nil, withStderr(err)
 	}
@@ -61,12 +59,4 @@ func (s *Store) Cilium(ctx context.Context) (manifest []byte, err error) {
 		manifest = append(append(manifest, "\n---\n"...), text...)
 	}
 	return manifest, err
-}
-
-// link makes a name in bin lead to a file.
-func (s *Store) link(file, name string) error {
-	if err := os.Symlink(file, filepath.Join(s.Bin(), name)); !errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	return nil
 }

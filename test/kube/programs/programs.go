@@ -1,6 +1,6 @@
-// Package programs builds what a Kubernetes cluster consists of and keeps it in the user's cache
-// folder, so that only the first run on a machine pays for it. Sources are the Go module proxy and,
-// for the container runtime, the Debian archive; nothing is installed.
+// Package programs installs or builds what a Kubernetes cluster consists of. It keeps all in the user's cache
+// directory, so that only the first run on a machine pays for it. Kubernetes, etcd and Helm come from conda-forge or
+// from their Go modules, CoreDNS and the CNIs from their Go modules, and the container runtime from Debian.
 package programs
 
 import (
@@ -19,10 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Version is the version of Kubernetes; programs/kubernetes/go.mod names the same.
-const Version = "v1.37.2"
-
-// components are the names under which the one Kubernetes binary is found.
+// components are the programs of Kubernetes. Built from source, they are links to one binary.
 var components = []string{
 	"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl",
 }
@@ -41,6 +38,8 @@ var sources = []string{
 type Store struct {
 	// Dir is the folder.
 	Dir string
+	// Version is that of its Kubernetes.
+	Version string
 
 	source string // the folder of this package
 	log    io.Writer
@@ -54,8 +53,11 @@ func Open(ctx context.Context, log io.Writer) (*Store, error) {
 		return nil, fmt.Errorf("find the sources of the programs: %w", withStderr(err))
 	}
 	s := &Store{source: strings.TrimSpace(string(out)), log: log}
+	if s.Version, err = chooseVersion(); err != nil {
+		return nil, err
+	}
 	hash := sha256.New()
-	fmt.Fprintln(hash, runtime.Version(), runtime.GOARCH, linkerFlags())
+	fmt.Fprintln(hash, runtime.Version(), runtime.GOARCH, linkerFlags(), s.Version, packaged.helm)
 	for _, name := range sources {
 		text, err := os.ReadFile(filepath.Join(s.source, name))
 		if err != nil {
@@ -84,7 +86,7 @@ func (s *Store) Debian() string { return filepath.Join(s.Dir, "debian") }
 // Images holds an archive for each container image of the cluster's own.
 func (s *Store) Images() string { return filepath.Join(s.Dir, "images") }
 
-// Kubernetes builds etcd and the Kubernetes components unless they are there.
+// Kubernetes installs or builds etcd and the Kubernetes components unless they are there.
 func (s *Store) Kubernetes(ctx context.Context) error {
 	return s.locked(func() error { return s.kubernetes(ctx) })
 }
@@ -95,10 +97,11 @@ func (s *Store) All(ctx context.Context) error {
 		if err := s.kubernetes(ctx); err != nil {
 			return err
 		}
-		for name, path := range map[string]string{
-			"coredns": ".", "flannel": ".", "pause": ".", "helm": "helm.sh/helm/v4/cmd/helm",
-		} {
-			if err := s.build(ctx, name, path, ""); err != nil {
+		if err := s.helm(ctx); err != nil {
+			return err
+		}
+		for _, name := range []string{"coredns", "flannel", "pause"} {
+			if err := s.build(ctx, name, ".", ""); err != nil {
 				return err
 			}
 		}
@@ -126,14 +129,31 @@ func (s *Store) locked(fn func() error) error {
 }
 
 func (s *Store) kubernetes(ctx context.Context) error {
+	if s.Version == PackagedVersion {
+		return s.linkPackaged(ctx, components...)
+	}
 	if err := s.build(ctx, "kubernetes", ".", linkerFlags()); err != nil {
 		return err
 	}
 	for _, name := range components {
-		link := filepath.Join(s.Bin(), name)
-		if err := os.Symlink("kubernetes", link); err != nil && !os.IsExist(err) {
+		if err := s.link("kubernetes", name); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+func (s *Store) helm(ctx context.Context) error {
+	if s.Version == PackagedVersion {
+		return s.linkPackaged(ctx, "helm")
+	}
+	return s.build(ctx, "helm", "helm.sh/helm/v4/cmd/helm", "")
+}
+
+// link gives a program a name in Bin.
+func (s *Store) link(program, name string) error {
+	if err := os.Symlink(program, filepath.Join(s.Bin(), name)); !os.IsExist(err) {
+		return err
 	}
 	return nil
 }
@@ -141,10 +161,10 @@ func (s *Store) kubernetes(ctx context.Context) error {
 // linkerFlags stamp the version, which Kubernetes otherwise has as v0.0.0-master+$Format: its own
 // clients cannot parse that.
 func linkerFlags() string {
-	number := strings.Split(strings.TrimPrefix(Version, "v"), ".")
+	number := strings.Split(strings.TrimPrefix(NewestVersion, "v"), ".")
 	var flags strings.Builder
 	for _, value := range []string{
-		"gitVersion=" + Version, "gitMajor=" + number[0], "gitMinor=" + number[1],
+		"gitVersion=" + NewestVersion, "gitMajor=" + number[0], "gitMinor=" + number[1],
 		"gitTreeState=clean", "gitCommit=0", "buildDate=1970-01-01T00:00:00Z",
 	} {
 		flags.WriteString(" -X k8s.io/component-base/version." + value)
@@ -164,8 +184,7 @@ func (s *Store) build(ctx context.Context, folder, path, ldflags string) error {
 	if err := s.dropOld(); err != nil {
 		return err
 	}
-	fmt.Fprintf(s.log, "building %s for %s (kept for later runs; the first time on a machine Kubernetes takes "+
-		"10 to 30 minutes)\n", name, s.Dir)
+	fmt.Fprintf(s.log, "building %s for %s (kept for later runs; this can take many minutes)\n", name, s.Dir)
 	began := time.Now()
 	part := target + ".part"
 	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags", "-s -w"+ldflags, "-o", part, path)

@@ -24,8 +24,27 @@ func TestTheFolderIsInTheUsersCacheAndDependsOnTheSources(t *testing.T) {
 		t.Errorf("folders %s and %s, want twice the same below %s", s.Dir, again.Dir, cache)
 	}
 	if text, err := os.ReadFile(filepath.Join(s.source, "kubernetes", "go.mod")); err != nil ||
-		!strings.Contains(string(text), "k8s.io/kubernetes "+Version+"\n") {
-		t.Errorf("kubernetes/go.mod does not require %s: %v", Version, err)
+		!strings.Contains(string(text), "k8s.io/kubernetes "+NewestVersion+"\n") {
+		t.Errorf("kubernetes/go.mod does not require %s: %v", NewestVersion, err)
+	}
+}
+
+func TestChooseVersion_BuildsOnlyOnRequestOrWithoutMicromamba(t *testing.T) {
+	with, without := t.TempDir(), t.TempDir()
+	if err := os.WriteFile(filepath.Join(with, "micromamba"), nil, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct{ name, path, setting, want string }{
+		{"micromamba", with, "", PackagedVersion},
+		{"no micromamba", without, "", NewestVersion},
+		{"on request", with, "newest", NewestVersion},
+		{"unknown setting", with, "1.30", ""},
+	} {
+		t.Setenv("PATH", c.path)
+		t.Setenv(versionVariable, c.setting)
+		if got, err := chooseVersion(); got != c.want || (err != nil) != (c.want == "") {
+			t.Errorf("%s: %q, %v, want %q", c.name, got, err, c.want)
+		}
 	}
 }
 
