@@ -107,7 +107,7 @@ type alertmanager struct {
 func newAlertmanager(t *testing.T, pager string) *alertmanager {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("needs Alertmanager, which only make test-all installs")
+		t.Skip("needs Alertmanager, which make test does not install")
 	}
 	if _, err := exec.LookPath("prometheus-alertmanager"); err != nil {
 		t.Fatal("no Alertmanager: make setup installs it: ", err)

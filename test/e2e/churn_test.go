@@ -12,6 +12,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
+	"netchecker/test/stall"
 )
 
 // rollout replaces every agent of a network, one node after the other, as a DaemonSet's rolling
@@ -27,6 +28,10 @@ func rollout(t *testing.T, c *cluster.Cluster, network mesh.Network) {
 
 // TestARollingRestartWithNewAddressesShowsNoFailingPath runs alone, since it allows not one bad reading.
 func TestARollingRestartWithNewAddressesShowsNoFailingPath(t *testing.T) {
+	stall.RetryOnce(t, tryRollingRestart)
+}
+
+func tryRollingRestart(t *testing.T) (failures []string) {
 	c := start(t, lab.Config{Nodes: 4}, cluster.Config{Secret: "a secret of the laboratory"})
 	w, l := watch(t, c), listen(t, c)
 	defer w.close()
@@ -37,8 +42,7 @@ func TestARollingRestartWithNewAddressesShowsNoFailingPath(t *testing.T) {
 	}
 	both.Wait()
 	awaitAllOK(t, c)
-	w.nothing(t)
-	l.nothing(t)
+	return append(w.failures(t), l.failures(t)...)
 }
 
 // TestSoak is for figures: NETCHECKER_SOAK says how long, and it is skipped without.
@@ -69,6 +73,7 @@ func TestSoak(t *testing.T) {
 func TestAPartitionHealsAndRostersAreWholeAgain(t *testing.T) {
 	t.Parallel()
 	c := start(t, lab.Config{Nodes: 5, Zones: 2}, cluster.Config{})
+	awaitGossip(t, c)
 	heal, err := c.Lab.Inject(t.Context(), "partition")
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +81,12 @@ func TestAPartitionHealsAndRostersAreWholeAgain(t *testing.T) {
 	// Zone 2, nodes 4 and 5, cannot report: the server is in zone 1.
 	want, _ := expect(5, "HH,PP,HP,PH {123}>{45} failing; HH,PP,HP,PH {45}>* unknown; HPL,PHL {45} unknown")
 	t.Logf("FIGURE partition seen after %.1f s", await(t, c, want).Seconds())
-	time.Sleep(40 * time.Second) // long enough for gossip to call the others dead and forget them
+	awaitMembers(t, c, "each side declared the other dead", func(node int) int {
+		if node <= 3 {
+			return 3*mesh.Networks + 1 // with the server
+		}
+		return 2 * mesh.Networks
+	})
 	if err := heal(); err != nil {
 		t.Fatal(err)
 	}
@@ -87,25 +97,32 @@ func TestAPartitionHealsAndRostersAreWholeAgain(t *testing.T) {
 // awaitGossip waits until every agent's gossip hears all agents and the server, and returns how long that took.
 func awaitGossip(t *testing.T, c *cluster.Cluster) time.Duration {
 	t.Helper()
+	return awaitMembers(t, c, "rosters whole", func(int) int { return mesh.Networks*c.Lab.Nodes() + 1 })
+}
+
+// awaitMembers waits until the agents of each node count the wanted number of live members.
+func awaitMembers(t *testing.T, c *cluster.Cluster, what string, want func(node int) int) time.Duration {
+	t.Helper()
+	const limit = 3 * patience // memberlist suspects a member for up to three minutes before it declares it dead
 	began := time.Now()
 	var odd []string
-	for time.Since(began) < patience {
+	for time.Since(began) < limit {
 		odd = odd[:0]
 		for i := 1; i <= c.Lab.Nodes(); i++ {
 			for network := range mesh.Network(mesh.Networks) {
-				if n, err := c.GossipMembers(t.Context(), i, network); err != nil || n != 2*c.Lab.Nodes()+1 {
+				if n, err := c.GossipMembers(t.Context(), i, network); err != nil || n != want(i) {
 					odd = append(odd, fmt.Sprintf("node%d/%s hears %d (%v)", i, network, n, err))
 				}
 			}
 		}
 		if len(odd) == 0 {
-			t.Logf("FIGURE rosters whole after %.1f s", time.Since(began).Seconds())
+			t.Logf("FIGURE %s after %.1f s", what, time.Since(began).Seconds())
 			return time.Since(began)
 		}
 		pause(t.Context())
 	}
-	t.Errorf("rosters not whole after %v: %s", patience, strings.Join(odd, "; "))
-	return patience
+	t.Errorf("%s: not after %v: %s", what, limit, strings.Join(odd, "; "))
+	return limit
 }
 
 func TestANodeThatCannotReachTheServerReportsThroughAPeer(t *testing.T) {

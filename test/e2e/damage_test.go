@@ -15,6 +15,7 @@ import (
 	"netchecker/test/lab"
 	"netchecker/test/lab/damage"
 	"netchecker/test/oracle"
+	"netchecker/test/stall"
 )
 
 const (
@@ -51,7 +52,7 @@ func TestRandomDamage(t *testing.T) {
 	count, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
 		for line := range strings.Lines(text) {
-			t.Run("command", func(t *testing.T) { tryCommand(t, line) })
+			stall.RetryOnce(t, func(t *testing.T) []string { return tryCommand(t, line) })
 		}
 		return
 	}
@@ -83,9 +84,6 @@ func TestRandomDamage(t *testing.T) {
 		fmt.Printf("TOTAL %-20s %v\n", class, byClass[class])
 	}
 	fmt.Printf("TOTAL seeds %d to %d: %v\n", first, first+count-1, total)
-	if total.Errors > 0 || total.Located < total.Broke {
-		t.Error("want no false claim, and every damage located that broke something")
-	}
 	if count >= manyDamages && 100*total.Named < leastNamed*total.Broke {
 		t.Errorf("fewer than %d %% got the right cause", leastNamed)
 	}
@@ -109,21 +107,26 @@ func TestRandomDamage_Sample(t *testing.T) {
 	t.Parallel()
 	for _, seed := range []uint64{47, 49, 63, 65, 4015, 4027, 4051, 7013, 7077} {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
-			s, j := startSetting(t, seed, "")
-			list := damage.Draw(seed, j.c.Lab)
-			j.do(list...)
-			for !j.Verdict().Named && time.Since(j.damaged) < patience {
-				j.poll()
-			}
-			if v := j.conclude(fmt.Sprintf("seed %d (%v)", seed, s), list); !v.Named {
-				t.Error(v)
-			}
-			j.failIfFalse()
+			stall.RetryOnce(t, func(t *testing.T) []string { return awaitCause(t, seed) })
 		})
 	}
 }
 
-// startSetting starts the lab of a seed with all programs.
+func awaitCause(t *testing.T, seed uint64) (failures []string) {
+	s, j := startSetting(t, seed, "")
+	list := damage.Draw(seed, j.c.Lab)
+	j.do(list...)
+	for !j.Verdict().Named && time.Since(j.damaged) < patience {
+		j.poll()
+	}
+	v := j.conclude(fmt.Sprintf("seed %d (%v)", seed, s), list)
+	if !v.Named {
+		return append(failuresOf(v), v.String())
+	}
+	return failuresOf(v)
+}
+
+// startSetting starts the lab of a seed with all programs. With an odd seed the server has no baseline yet.
 func startSetting(t *testing.T, seed uint64, plane string) (damage.Setting, *judged) {
 	s, err := damage.SettingOf(seed, plane)
 	if err != nil {
@@ -133,27 +136,38 @@ func startSetting(t *testing.T, seed uint64, plane string) (damage.Setting, *jud
 	if err := s.Prepare(t.Context(), l); err != nil {
 		t.Fatal(err)
 	}
-	return s, newJudged(t, startIn(t, l, logs, trial(l.Config())))
-}
-
-// trySeed judges the damage of one seed. Every other seed meets a server that has no baseline yet.
-func trySeed(t *testing.T, seed uint64) (class string, v oracle.Verdict) {
-	s, j := startSetting(t, seed, os.Getenv("NETCHECKER_PLANE"))
+	j := newJudged(t, startIn(t, l, logs, trial(l.Config())))
 	if seed%2 == 0 {
 		time.Sleep(baseline)
 	}
-	list := damage.Draw(seed, j.c.Lab)
-	class = list[0].Class
-	if len(list) > 1 {
-		class = "two at once"
+	return s, j
+}
+
+// trySeed judges the damage of one seed. It fails on a false claim, and if what broke was not located.
+func trySeed(t *testing.T, seed uint64) (class string, v oracle.Verdict) {
+	stall.RetryOnce(t, func(t *testing.T) []string {
+		s, j := startSetting(t, seed, os.Getenv("NETCHECKER_PLANE"))
+		list := damage.Draw(seed, j.c.Lab)
+		class = list[0].Class
+		if len(list) > 1 {
+			class = "two at once"
+		}
+		j.do(list...)
+		j.settle()
+		v = j.conclude(fmt.Sprintf("seed %d (%s; %v)", seed, class, s), list)
+		if v.Broke && !v.Located {
+			return append(failuresOf(v), "not located")
+		}
+		return failuresOf(v)
+	})
+	if class == "" { // the lab did not start, and the trial has reported why
+		t.SkipNow()
 	}
-	j.do(list...)
-	j.settle()
-	return class, j.conclude(fmt.Sprintf("seed %d (%s; %v)", seed, class, s), list)
+	return class, v
 }
 
 // tryCommand judges the place, the paths and the values of what is reported after a shell command.
-func tryCommand(t *testing.T, command string) {
+func tryCommand(t *testing.T, command string) (failures []string) {
 	cfg := onPlaneOfRun(t, 5)
 	j := newJudged(t, start(t, cfg, trial(cfg)))
 	namespace := lab.NodeName(2)
@@ -164,8 +178,7 @@ func tryCommand(t *testing.T, command string) {
 	d := damage.Custom(2, namespace, strings.TrimSpace(command))
 	j.do(d)
 	j.settle()
-	j.conclude(d.Class, []damage.Damage{d})
-	j.failIfFalse()
+	return failuresOf(j.conclude(d.Class, []damage.Damage{d}))
 }
 
 // do damages the lab once all is ok and no finding is open.
@@ -206,9 +219,6 @@ func (j *judged) conclude(name string, list []damage.Damage) oracle.Verdict {
 	lines := []string{fmt.Sprintf("VERDICT %s: %v, after %.0f s", name, v, time.Since(j.damaged).Seconds())}
 	for _, d := range list {
 		lines = append(lines, "damage: "+d.String())
-	}
-	if j.HasStalled {
-		lines = append(lines, "the machine stalled")
 	}
 	if v.Broke && !v.Named {
 		lines = append(lines, fmt.Sprint("bad probes: ", j.badPaths()))

@@ -190,7 +190,6 @@ func (p *prometheus) says(t *testing.T, expr string, want float64) {
 // with the operator's target labels and the shipped rules. One sees a small cluster. The other has native
 // histograms and sees a cluster without zones that is too large for a series for every path.
 func TestDashboards_ShowFault(t *testing.T) {
-	t.Parallel()
 	const victim = 2
 	services := fmt.Sprintf("-services=dns-vip=dns://%s:53/netchecker-service,server-vip=http://%s:%d/api/v1/ping",
 		lab.DNSVIP, lab.ServerVIP, lab.ServerPort)

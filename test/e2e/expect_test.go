@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -83,6 +84,20 @@ func group(n int, text string) (out []int) {
 		out = append(out, i)
 	}
 	return out
+}
+
+// mismatch describes how the server's matrix differs from the expectation; "" if it does not.
+func (e expectation) mismatch(ctx context.Context, c *cluster.Cluster) string {
+	m, err := c.Matrix(ctx, nil)
+	if err != nil {
+		return err.Error()
+	}
+	missing, unexpected := e.check(m)
+	if len(missing)+len(unexpected) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("missing:\n  %s\nunexpected:\n  %s",
+		strings.Join(missing, "\n  "), strings.Join(unexpected, "\n  "))
 }
 
 // check compares a matrix with the expectation and returns what differs, nothing when it holds.

@@ -20,6 +20,21 @@ type score struct {
 	located, caused bool
 	wrong           []string
 	took            time.Duration
+	// wrongPaths is how the matrix differed from the expected paths, if it never matched them.
+	wrongPaths string
+}
+
+func (s *score) failures() (list []string) {
+	switch {
+	case !s.located:
+		list = append(list, "not located")
+	case !s.caused:
+		list = append(list, "cause not named")
+	}
+	if s.wrongPaths != "" {
+		list = append(list, s.wrongPaths)
+	}
+	return append(list, s.wrong...)
 }
 
 // afterwards is how long a fault stays in force after it was called by its name, for anything that
@@ -28,7 +43,15 @@ const afterwards = 5 * time.Second
 
 // judge injects the fault at the first of the nodes and waits until it is called by its name, then a while
 // more for anything that should not be said, and watches it heal.
-func judge(t *testing.T, c *cluster.Cluster, v *verdict, nodes []int, limit time.Duration) (s score) {
+func judge(t *testing.T, c *cluster.Cluster, v *verdict, nodes []int, limit time.Duration) score {
+	t.Helper()
+	return judgeWithPaths(t, c, v, nodes, limit, nil)
+}
+
+// judgeWithPaths is judge that also waits until exactly the expected paths are not ok, unless those are nil.
+func judgeWithPaths(
+	t *testing.T, c *cluster.Cluster, v *verdict, nodes []int, limit time.Duration, paths expectation,
+) (s score) {
 	t.Helper()
 	heal := breakIt(t, c, v, nodes)
 	began := time.Now()
@@ -45,22 +68,30 @@ func judge(t *testing.T, c *cluster.Cluster, v *verdict, nodes []int, limit time
 			}
 			s.take(v, &f, nodes, now.Sub(began))
 		}
-		if s.located && s.caused && end.IsZero() {
+		if paths != nil {
+			if s.wrongPaths = paths.mismatch(t.Context(), c); s.wrongPaths == "" {
+				paths = nil
+				t.Logf("FIGURE %s on exactly its paths after %.1f s", v.fault, time.Since(began).Seconds())
+			}
+		}
+		if s.located && s.caused && paths == nil && end.IsZero() {
 			end = now.Add(afterwards)
 		}
 		pause(t.Context())
 	}
 	heal()
-	for began := time.Now(); !quietNow(t, c); pause(t.Context()) {
+	healed := time.Now()
+	for ; !quietNow(t, c); pause(t.Context()) {
 		for _, f := range findings(t, c) {
 			s.take(v, &f, nodes, 0)
 		}
-		if time.Since(began) > patience {
+		if time.Since(healed) > patience {
 			t.Errorf("%s: still found after healing: %+v", v.fault, findings(t, c))
 			break
 		}
 	}
 	awaitAllOK(t, c)
+	t.Logf("FIGURE %s closed and all paths ok %.1f s after the repair", v.fault, time.Since(healed).Seconds())
 	t.Logf("VERDICT %-26s at %v of %d located %-5v named %-5v wrong %d after %.1f s, broken at %s",
 		v.fault, nodes[:v.args], c.Lab.Nodes(),
 		s.located, s.caused, len(s.wrong), s.took.Seconds(), began.UTC().Format("15:04:05"))
@@ -180,10 +211,13 @@ func restart(t *testing.T, c *cluster.Cluster, i int, network mesh.Network) {
 	}
 }
 
-// everyDay are faults of every part of a node and of the network between, by which each change of
-// the diagnosis is tried; all of them take a quarter of an hour.
-const everyDay = "dup-podcidr-sameip,docker0-overlaps-nodenet,firewalld,mtu-pmtud-blackhole," +
-	"kubeproxy-rules-gone,node-dead"
+// runs is how often each fault is injected: once in a test, NETCHECKER_RUNS times for figures.
+func runs() int {
+	if n, err := strconv.Atoi(os.Getenv("NETCHECKER_RUNS")); err == nil && n > 0 {
+		return n
+	}
+	return 1
+}
 
 // labNodes is how large the lab of a run is: NETCHECKER_NODES, or by chance 3 to 8 nodes. With
 // NETCHECKER_PLANE it has another data plane than flannel's tunnel.
@@ -202,48 +236,46 @@ func trial(on lab.Config) cluster.Config {
 	}
 }
 
-// TestFaultsAreCalledByTheirNames injects some faults, or those that NETCHECKER_FAULTS names, separated
+// TestFaultsAreCalledByTheirNames injects the common faults, or those that NETCHECKER_FAULTS names, separated
 // by commas, or all of them, NETCHECKER_RUNS times, each time in a lab of its own. A fault must be
 // located and called by its name, and nothing else may be said at any moment.
 func TestFaultsAreCalledByTheirNames(t *testing.T) {
 	t.Parallel()
-	list, limit, size := os.Getenv("NETCHECKER_FAULTS"), 25*time.Second, labNodes
-	if list == "" { // a test is patient, figures are not
-		list, limit, size = everyDay, patience, func() int { return 5 }
-	}
-	chosen := strings.Split(list, ",")
 	scores := map[string][]score{}
 	for run := range runs() {
 		t.Run(fmt.Sprintf("run%d", run+1), func(t *testing.T) {
-			cfg := onPlaneOfRun(t, size())
-			c := start(t, cfg, trial(cfg))
-			for i, v := range append(slices.Clone(verdicts), beyond...) {
-				set := "all"
-				if i >= len(verdicts) {
-					set = "beyond"
-				}
-				if !slices.Contains(chosen, v.fault) && !slices.Contains(chosen, set) || c.Lab.Nodes() < v.least {
-					continue
-				}
-				if v.fault == "nic-down" && cfg.Plane == lab.AWSVPC { // the node reports through its second interface
-					v.kind, v.cause, v.blind = "node_unreachable", "nic_down", false
-				}
-				t.Run(v.fault, func(t *testing.T) {
-					s := judge(t, c, &v, v.places(c, shuffled(c.Lab.Nodes())), limit)
-					scores[v.fault] = append(scores[v.fault], s)
-					if !s.located {
-						t.Errorf("not located")
-					} else if !s.caused {
-						t.Errorf("cause not named")
-					}
-					if len(s.wrong) > 0 {
-						t.Errorf("%d wrong findings: %s", len(s.wrong), strings.Join(s.wrong, "; "))
-					}
-				})
+			if list := os.Getenv("NETCHECKER_FAULTS"); list != "" {
+				tryChosenFaults(t, strings.Split(list, ","), scores)
+			} else {
+				tryCommonFaults(t, scores)
 			}
 		})
 	}
 	table(t, scores)
+}
+
+// tryChosenFaults injects faults at random nodes of a lab of random size.
+func tryChosenFaults(t *testing.T, chosen []string, scores map[string][]score) {
+	const limit = 25 * time.Second // for the figures, a later finding is a miss
+	cfg := onPlaneOfRun(t, labNodes())
+	c := start(t, cfg, trial(cfg))
+	for i, v := range slices.Concat(verdicts, beyond) {
+		set := "all"
+		if i >= len(verdicts) {
+			set = "beyond"
+		}
+		if !slices.Contains(chosen, v.fault) && !slices.Contains(chosen, set) || c.Lab.Nodes() < v.least {
+			continue
+		}
+		if v.fault == "nic-down" && cfg.Plane == lab.AWSVPC { // the node reports through its second interface
+			v.kind, v.cause, v.blind = "node_unreachable", "nic_down", false
+		}
+		t.Run(v.fault, func(t *testing.T) {
+			nodes := v.places(c, shuffled(c.Lab.Nodes()))
+			s := scoreTrial(t, func(t *testing.T) score { return judge(t, c, &v, nodes, limit) })
+			scores[v.fault] = append(scores[v.fault], s)
+		})
+	}
 }
 
 // table prints what the runs of each fault came to.

@@ -176,17 +176,14 @@ func brief(m *cluster.Matrix) string {
 func await(t *testing.T, c *cluster.Cluster, want expectation) time.Duration {
 	t.Helper()
 	began := time.Now()
-	var missing, unexpected []string
+	var mismatch string
 	for time.Since(began) < patience {
-		if m, err := c.Matrix(t.Context(), nil); err != nil {
-			unexpected = []string{err.Error()}
-		} else if missing, unexpected = want.check(m); len(missing)+len(unexpected) == 0 {
+		if mismatch = want.mismatch(t.Context(), c); mismatch == "" {
 			return time.Since(began)
 		}
 		pause(t.Context())
 	}
-	t.Errorf("after %v\nmissing:\n  %s\nunexpected:\n  %s",
-		patience, strings.Join(missing, "\n  "), strings.Join(unexpected, "\n  "))
+	t.Errorf("after %v\n%s", patience, mismatch)
 	return patience
 }
 

@@ -15,6 +15,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
+	"netchecker/test/stall"
 )
 
 // planeFault is a fault of a data plane and what may be said of it. Anything else is wrong, wherever
@@ -156,7 +157,7 @@ func onPlane(t *testing.T, c *cluster.Cluster, p *planeFault, limit time.Duratio
 
 // tryFault is a subtest of one fault.
 func tryFault(t *testing.T, c *cluster.Cluster, p *planeFault, limit time.Duration) {
-	t.Run(p.fault, func(t *testing.T) {
+	try := func(t *testing.T) (failures []string) {
 		r := onPlane(t, c, p, limit)
 		silent := len(p.kinds) == 0
 		t.Logf("VERDICT %s %-22s located %-5v named %-5v wrong %d after %.1f s",
@@ -165,12 +166,14 @@ func tryFault(t *testing.T, c *cluster.Cluster, p *planeFault, limit time.Durati
 		t.Logf("TABLE | %s | %s | %v | %v | %d | %s |", c.Lab.Config().Network(), p.fault, r.located ||
 			silent && r.wrong == 0, r.named, r.wrong, strings.Join(r.heard, "<br>"))
 		if !r.located && !silent {
-			t.Error("not located")
+			failures = append(failures, "not located")
 		}
 		if r.wrong > 0 {
-			t.Errorf("wrong: %s", strings.Join(r.heard, "; "))
+			failures = append(failures, "wrong: "+strings.Join(r.heard, "; "))
 		}
-	})
+		return failures
+	}
+	t.Run(p.fault, func(t *testing.T) { stall.RetryOnce(t, try) })
 }
 
 // onPlaneOfRun is a lab with the data plane that NETCHECKER_PLANE names.

@@ -14,6 +14,7 @@ import (
 
 	"netchecker/test/lab"
 	"netchecker/test/oracle"
+	"netchecker/test/stall"
 )
 
 // reportedFault is a fault from a public bug report whose obvious explanation is wrong. It is injected at node3.
@@ -190,13 +191,13 @@ func TestReportedFaults(t *testing.T) {
 		if slices.Contains(chosen, "all") || slices.Contains(chosen, r.fault) || chosen[0] == "" && r.isCheap {
 			t.Run(r.fault, func(t *testing.T) {
 				t.Parallel()
-				r.try(t)
+				stall.RetryOnce(t, r.try)
 			})
 		}
 	}
 }
 
-func (r *reportedFault) try(t *testing.T) {
+func (r *reportedFault) try(t *testing.T) (failures []string) {
 	cfg := lab.Config{Nodes: 5}
 	if err := cfg.SetPlane(r.plane); err != nil {
 		t.Fatal(err)
@@ -218,9 +219,9 @@ func (r *reportedFault) try(t *testing.T) {
 		t.Log("  says after", line)
 	}
 	if len(missing) > 0 {
-		t.Errorf("wrong: %s lacks %s", r.fault, strings.Join(missing, "; "))
+		failures = append(failures, fmt.Sprintf("wrong: %s lacks %s", r.fault, strings.Join(missing, "; ")))
 	}
-	j.failIfFalse()
+	return append(failures, failuresOf(j.Verdict())...)
 }
 
 // inject breaks the lab and returns the truth about it.

@@ -52,7 +52,6 @@ func agentAddresses(c *cluster.Cluster) (addresses []string) {
 }
 
 func TestShardedPrometheus_StoresEveryPathOnce(t *testing.T) {
-	t.Parallel()
 	const nodes, shards = 4, 2
 	limit := fmt.Sprintf("-path-metrics-targets=%d", mesh.Networks*nodes)
 	c := start(t, lab.Config{Nodes: nodes}, cluster.Config{AgentArgs: []string{limit}})

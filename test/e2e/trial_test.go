@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -32,8 +31,7 @@ type judged struct {
 	diagnosis string
 	changed   time.Time
 	// report has a line for each new summary.
-	report  []string
-	stalled atomic.Bool
+	report []string
 }
 
 func newJudged(t *testing.T, c *cluster.Cluster) *judged {
@@ -53,24 +51,12 @@ func newJudged(t *testing.T, c *cluster.Cluster) *judged {
 		}
 		return k
 	}
-	go j.watchForStalls()
 	return j
 }
 
 // broke tells the oracle of damage that was just done.
 func (j *judged) broke(list ...oracle.Damage) {
 	j.Damage, j.damaged, j.changed = list, time.Now(), time.Now()
-}
-
-// watchForStalls notes when this process, which also serves the lab's DNS, gets no processor for a while.
-func (j *judged) watchForStalls() {
-	const stall = 500 * time.Millisecond
-	for ctx := j.t.Context(); ctx.Err() == nil; {
-		began := time.Now()
-		if pause(ctx); time.Since(began) > stall {
-			j.stalled.Store(true)
-		}
-	}
 }
 
 // matrix asks for all paths. A server on a starved machine may drop a request.
@@ -98,7 +84,6 @@ func (j *judged) poll() {
 		j.t.Fatalf("matrix: %v: %.200s", err, body)
 	}
 	j.state, j.results = m.State, resultsOf(&m.Matrix)
-	j.HasStalled = j.stalled.Load()
 	j.Observe(time.Since(j.began), j.results, m.Findings)
 	j.open = j.Open()
 	var diagnosis []string
@@ -161,14 +146,10 @@ func (j *judged) badPaths() map[string]int {
 	return bad
 }
 
-// failIfFalse fails the test for each false claim. After a stall, when reports arrive in any order, one that has been
-// withdrawn is only logged.
-func (j *judged) failIfFalse() {
-	for _, e := range j.Verdict().Errors {
-		report := j.t.Errorf
-		if j.HasStalled && !e.IsOpen {
-			report = j.t.Logf
-		}
-		report("wrong: %s: %s; in %q", e.Rule, e.Detail, e.Summary)
+// failuresOf lists every false claim of a trial, also one that was withdrawn.
+func failuresOf(v oracle.Verdict) (failures []string) {
+	for _, e := range v.Errors {
+		failures = append(failures, fmt.Sprintf("wrong: %s: %s; in %q", e.Rule, e.Detail, e.Summary))
 	}
+	return failures
 }

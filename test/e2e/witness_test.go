@@ -75,18 +75,29 @@ func (w *witness) close() {
 	w.done.Wait()
 }
 
-// nothing fails the test if anything was bad since the last call, or if the server never answered.
+// nothing fails the test for each of the witness's failures.
 func (w *witness) nothing(t *testing.T) {
+	t.Helper()
+	for _, failure := range w.failures(t) {
+		t.Error(failure)
+	}
+}
+
+// failures lists what was bad since the last call. A server that never answered is a failure too.
+func (w *witness) failures(t *testing.T) (list []string) {
 	t.Helper()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.read == 0 {
-		t.Errorf("no reading succeeded that could show a %s", w.seeks)
+		list = append(list, "no reading succeeded that could show a "+w.seeks)
 	}
 	for text, times := range w.bad {
-		t.Errorf("%s in %d of %d readings", text, times, w.read)
+		list = append(list, fmt.Sprintf("%s in %d of %d readings", text, times, w.read))
 	}
-	t.Logf("FIGURE no %s in %d readings", w.seeks, w.read)
+	if len(list) == 0 {
+		t.Logf("FIGURE no %s in %d readings", w.seeks, w.read)
+	}
 	clear(w.bad)
 	w.read = 0
+	return list
 }

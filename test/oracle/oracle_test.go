@@ -155,10 +155,10 @@ func TestTrial_GradesWhatIsTrue(t *testing.T) {
 func TestTrial_RemembersAFalseClaimThatWasCorrected(t *testing.T) {
 	trial, f := blockedTunnel(), rightFinding()
 	f.Cause = "route_missing"
-	if v := judge(trial, "failing", f); len(v.Errors) != 1 || !v.Errors[0].IsOpen {
+	if v := judge(trial, "failing", f); len(v.Errors) != 1 {
 		t.Errorf("%+v", v)
 	}
-	if v := judge(trial, "failing", rightFinding()); !v.Named || len(v.Errors) != 1 || v.Errors[0].IsOpen {
+	if v := judge(trial, "failing", rightFinding()); !v.Named || len(v.Errors) != 1 {
 		t.Errorf("%+v", v)
 	}
 }
@@ -189,14 +189,10 @@ func TestTrial_AcceptsAnOutageOnlyOfAServiceOnTheDamagedNode(t *testing.T) {
 	}
 }
 
-func TestTrial_ExcusesSlownessOnlyAfterAStall(t *testing.T) {
+func TestTrial_RejectsSlownessThatTheDamageDoesNotExplain(t *testing.T) {
 	slow := Finding{Kind: "dns_failing", Cause: "dns_server_slow", Location: Location{Scope: "cluster"}}
-	for _, hasStalled := range []bool{false, true} {
-		trial := blockedTunnel()
-		trial.HasStalled = hasStalled
-		if v := judge(trial, "failing", rightFinding(), slow); hasStalled != (len(v.Errors) == 0) {
-			t.Errorf("stalled %v: %+v", hasStalled, v)
-		}
+	if v := judge(blockedTunnel(), "failing", rightFinding(), slow); len(v.Errors) == 0 {
+		t.Errorf("%+v", v)
 	}
 }
 

@@ -21,8 +21,6 @@ type Trial struct {
 	Server, DNS string
 	// Kernel reads the namespace of a node or of its agent's pod.
 	Kernel func(node string, inPod bool) *Kernel
-	// HasStalled is set if the machine that runs the cluster has stalled.
-	HasStalled bool
 
 	probes history
 	open   []Finding
@@ -40,25 +38,18 @@ type Error struct {
 	Detail string
 	// Summary is that of the first finding that made the claim.
 	Summary string
-	// IsOpen is set if the last findings still make it.
-	IsOpen bool
 }
 
 // Observe judges the findings that are open at a moment of the trial.
 func (t *Trial) Observe(now time.Duration, results []Result, open []Finding) {
 	t.probes.add(now, results)
 	t.broken = t.probes.bad(Lasting)
-	t.open = slices.DeleteFunc(slices.Clone(open), func(f Finding) bool { return t.isOfStall(&f) })
-	for i := range t.errors {
-		t.errors[i].IsOpen = false
-	}
+	t.open = slices.Clone(open)
 	for i := range t.open {
 		f := &t.open[i]
 		report := func(rule, format string, args ...any) {
-			e := Error{rule, f.Kind + ": " + fmt.Sprintf(format, args...), f.Summary, true}
-			if at := slices.IndexFunc(t.errors, func(old Error) bool { return old.Detail == e.Detail }); at >= 0 {
-				t.errors[at].IsOpen = true
-			} else {
+			e := Error{rule, f.Kind + ": " + fmt.Sprintf(format, args...), f.Summary}
+			if !slices.ContainsFunc(t.errors, func(old Error) bool { return old.Detail == e.Detail }) {
 				t.errors = append(t.errors, e)
 			}
 		}
@@ -69,13 +60,6 @@ func (t *Trial) Observe(now time.Duration, results []Result, open []Finding) {
 	if len(t.Damage) > 0 && (len(t.broken) > 0 || len(t.open) > 0 && t.IsDisturbed()) {
 		t.verdict = t.grade()
 	}
-}
-
-// isOfStall reports whether a stall explains a finding that the damage does not: agents fail their self-check, and
-// answers come late.
-func (t *Trial) isOfStall(f *Finding) bool {
-	isLate := f.Kind == "high_latency" || f.Kind == "dns_failing" || f.Cause == "service_slow"
-	return t.HasStalled && (f.Cause == "self_doubt" || isLate && !t.isPlaced(f, t.isInvolved))
 }
 
 // Open returns the findings that were last judged.
