@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -239,16 +240,38 @@ func TestSilenceIsATimeOutByUDPAndAHungProcessByTCP(t *testing.T) {
 	}
 }
 
+// cancelOnQuery returns a silent server, and a context without a deadline that ends when the server gets a query.
+func cancelOnQuery(t *testing.T) (context.Context, netip.AddrPort) {
+	ctx, cancel := context.WithCancel(t.Context())
+	s := startDNS(t, func([]byte) [][]byte {
+		cancel()
+		return nil
+	})
+	return ctx, s.addr
+}
+
 func TestACancelledProbeSaysNothingOfTheService(t *testing.T) {
-	s := startDNS(t, func([]byte) [][]byte { return nil })
 	for _, kind := range []string{probe.ServiceDNSUDP, probe.ServiceDNSTCP} {
-		ctx, cancel := context.WithCancel(t.Context())
-		time.AfterFunc(50*time.Millisecond, cancel)
-		start := time.Now()
-		got := DNS(ctx, s.addr, goodQuery, kind)
-		if got.State != probe.Unknown || time.Since(start) > 2*time.Second {
-			t.Errorf("%s: %+v after %v, want unknown at once", kind, got, time.Since(start))
+		ctx, server := cancelOnQuery(t)
+		if got := DNS(ctx, server, goodQuery, kind); got.State != probe.Unknown {
+			t.Errorf("%s: %+v, want unknown", kind, got)
 		}
+	}
+}
+
+// TestDNSExchange_EndsWhenCancelled sets no time limit, so only the cancellation can interrupt the read.
+func TestDNSExchange_EndsWhenCancelled(t *testing.T) {
+	q, err := newQuestion(goodQuery)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, server := cancelOnQuery(t)
+	if _, _, err := askUDP(ctx, server, q); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("UDP: %v, want an interrupted read", err)
+	}
+	ctx, server = cancelOnQuery(t)
+	if _, _, err := askTCP(ctx, server, q); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("TCP: %v, want an interrupted read", err)
 	}
 }
 

@@ -166,7 +166,8 @@ func apiServerAway(t *testing.T, w *world) {
 		return nil
 	})
 	t.Logf("/readyz says so after %.1f s", took.Seconds())
-	time.Sleep(20 * time.Second)
+	fault{finding: "service_broken", says: "apiserver"}.awaitFinding(t, w)
+	w.awaitReports(t, 3) // the reports from before the outage are outdated by then
 	if status, body, err := w.get(t.Context(), "/api/v1/connectivity_check"); err != nil || status != 200 {
 		t.Errorf("connectivity_check without the API server: %d %s %v", status, body, err)
 	}
@@ -184,4 +185,33 @@ func apiServerAway(t *testing.T, w *world) {
 	t.Logf("ready %.1f s after the API server came back", took.Seconds())
 	w.awaitAllOK(t)
 	x.end(t)
+}
+
+// awaitReports waits until the server has received count further reports from every agent.
+func (w *world) awaitReports(t *testing.T, count int) {
+	t.Helper()
+	received := map[string][]string{} // by agent; the first is from before the call
+	await(t, "further reports", func() error {
+		status, body, err := w.get(t.Context(), "/api/v1/agents/")
+		if err != nil || status != 200 {
+			return fmt.Errorf("agents: %d %s %w", status, body, err)
+		}
+		var reports map[string]struct {
+			LastUpdated string `json:"last_updated"`
+		}
+		if err := json.Unmarshal([]byte(body), &reports); err != nil {
+			return err
+		}
+		complete := 0
+		for agent, report := range reports {
+			received[agent] = slices.Compact(append(received[agent], report.LastUpdated))
+			if len(received[agent]) > count {
+				complete++
+			}
+		}
+		if complete < 2*len(w.Nodes) {
+			return fmt.Errorf("received at %v", received)
+		}
+		return nil
+	})
 }
