@@ -16,6 +16,15 @@ export GOFLAGS     := $(strip $(filter-out -trimpath,$(GOFLAGS)) -trimpath)
 MODULES := tools test/deploy test/web test/kube
 # Packages that make test leaves out whole: they build networks or load the machine.
 HEAVY := ./test/lab/... ./test/load ./test/attack
+# Packages that start a lab even with -short. make test runs them last, and alone.
+WITH_LAB := ./test/e2e ./probe/evidence/read
+# Packages with tests that -short skips.
+WITH_LONG = $(sort $(dir $(shell grep -rl --include='*_test.go' 'testing\.Short()' $(addprefix ./,$(ROOMS)))))
+# The labs that CI runs.
+LAB_SAMPLE := TestFaultsAreCalledByTheirNames TestARollingRestartWithNewAddressesShowsNoFailingPath \
+	TestFaultsOfDataPlanes TestDualStackWatchesEveryPathInBothFamilies
+# The parts of make test-release.
+PARTS ?= seeds e2e lab-tests load-tests faults damage soak test-cluster test-planes test-fresh
 # Packages that the race detector leaves out. mesh/diagnose runs in one goroutine, the timers of testing/synctest in
 # mesh/gossip crash the runtime with it, and probe/evidence/read misses its time limits.
 NO_RACE := ./mesh/diagnose/... ./mesh/gossip/... ./probe/evidence/read ./internal/docgen
@@ -23,17 +32,17 @@ NO_RACE := ./mesh/diagnose/... ./mesh/gossip/... ./probe/evidence/read ./interna
 # $(call except,PATTERNS,OTHERS) lists the packages that match PATTERNS and not OTHERS.
 except = $(filter-out $(shell go list $(2)),$(shell go list $(1)))
 # $(call each,TARGETS) makes the targets one after the other, also after one has failed.
-each = failed=0; for t in $(1); do $(MAKE) $$t || failed=1; done; exit $$failed
+each = MAKE="$(MAKE)" test/parts.sh $(1)
 # make check vets, so go test need not. .cache/TARGET.json records how long each test took.
 GOTEST = $(TOOL) gotestsum --format pkgname --format-icons text --format-hide-empty-pkg --hide-summary skipped \
 	--jsonfile $(CURDIR)/.cache/$@.json -- -vet=off -shuffle=on -timeout $(TEST_TIMEOUT)
-# A pattern for the tests that make test skipped, so that make test-all repeats none that it ran.
-SKIPPED = '^($(shell sed -n 's/.*"Action":"skip".*"Test":"\([^"/]*\).*/\1/p' .cache/unit.json | sort -u | paste -sd'|'))$$'
-# The packages that have such tests.
-SKIPPING = $(sort $(shell sed -n 's/.*"Action":"skip","Package":"\([^"]*\)","Test".*/\1/p' .cache/unit.json))
+# $(call sample,TESTS,PACKAGE) runs the named tests one at a time, and fails if one was skipped or has been renamed.
+sample = $(GOTEST) -parallel 1 -run "^($$(echo $(1) | tr ' ' '|'))\$$" $(2) && for t in $(1); do \
+	grep -q "\"Action\":\"pass\".*\"Test\":\"$$t\"" $(CURDIR)/.cache/$@.json || \
+	{ echo "$$t did not run: it needs root, or has another name" >&2; exit 1; }; done
 
 TEST_TIMEOUT    ?= 30m
-CLUSTER_TIMEOUT ?= 50m
+CLUSTER_TIMEOUT ?= 80m
 PKG          ?= ./...
 RUN          ?=
 COUNT        ?= 20
@@ -152,41 +161,53 @@ release: setup-release ## the release of this commit in bin/release/, built twic
 		-server-image "$(SERVER_IMAGE_NAME)" -agent-image "$(AGENT_IMAGE_NAME)" -url "$(RELEASE_URL)" \
 		-registry "$(registry)" -clients "$(CLIENTS)" -maintainer "$(MAINTAINER)"
 
-.PHONY: test test-all test-labs test-slow
+.PHONY: test test-release test-all test-labs test-slow
 test: setup-lab build ## linters, unit and integration tests, and one real fault in a lab (about 5 minutes)
-	@$(MAKE) --keep-going --jobs=2 unit check-product
+	@$(MAKE) --keep-going --jobs=2 unit check-product; status=$$?; $(MAKE) unit-labs && exit $$status
 	@[ "$$(id -u)" = 0 ] || echo "not root: skipped the tests that need network namespaces or mounts, the real fault among them"
+
+test-release: export NETCHECKER_KUBERNETES = newest
+test-release: export PAIRS = 10
+test-release: export SOAK_MINUTES = 5
+test-release: ## all that .ci/run leaves out, or only PARTS, one after the other (root; hours)
+	@[ "$$(id -u)" = 0 ] || { echo "make test-release needs root: most of its tests would be skipped" >&2; exit 1; }
+	+@$(call each,$(PARTS))
 
 test-all: test ## make test, then the race detector, all seeds, labs, load, browser and deployment tests
 	+@$(call each,test-labs test-slow)
+test-labs:
+	+@$(call each,e2e lab-tests load-tests web)
+test-slow:
+	+@$(call each,race compat deployment seeds check-modules workflows)
 
-# Labs mostly wait, so these targets run side by side. Their results depend on timing, so nothing else runs then.
-test-labs: setup build .cache/unit.json
-	@$(MAKE) --keep-going --jobs=2 e2e lab-tests; status=$$?; $(MAKE) --keep-going --jobs=2 load-tests web && exit $$status
-test-slow: setup build .cache/unit.json
-	+@$(call each,race deployment seeds check-modules workflows)
-
-.cache/unit.json:
-	@echo "this target runs what make test skipped: run make test first" >&2; exit 1
-
-.PHONY: unit race e2e lab-tests load-tests web seeds deployment
+# With -p 1, go test neither compiles nor tests another package while a lab or a cluster runs.
+.PHONY: unit unit-labs race compat deployment web lab-sample cluster-sample seeds e2e lab-tests load-tests
 unit:
-	@$(GOTEST) -short -p 4 $(call except,./...,$(HEAVY))
+	@$(GOTEST) -short -p 4 $(call except,./...,$(HEAVY) $(WITH_LAB))
+unit-labs: setup-lab
+	@$(GOTEST) -short -p 1 $(WITH_LAB)
 # The programs that these tests start are built without the race detector.
-race:
+race: setup-lab setup-race
 	@CGO_ENABLED=1 $(GOTEST) -short -race -exec 'env CGO_ENABLED=0' $(call except,./api/... ./cmd/... ./internal/... ./mesh/... ./probe/...,$(NO_RACE))
-e2e:
-	@$(GOTEST) -run $(SKIPPED) -parallel 3 ./test/e2e
-lab-tests:
-	@$(GOTEST) -p 1 ./test/lab/...
-load-tests:
-	@$(GOTEST) -p 1 $(call except,$(HEAVY),./test/lab/...)
-web:
+compat:
+	@$(GOTEST) ./test/compat
+deployment: setup-deploy setup-release setup-packages
+	@failed=0; for m in tools test/deploy; do (cd $$m && $(GOTEST) ./...) || failed=1; done; exit $$failed
+web: setup-lab setup-page
 	@cd test/web && $(GOTEST) ./...
-seeds:
-	@$(GOTEST) -run $(SKIPPED) $(call except,$(SKIPPING),./test/e2e)
-deployment:
-	@failed=0; for m in tools test/deploy; do (cd $$m && $(GOTEST) -p 1 ./...) || failed=1; done; exit $$failed
+lab-sample: setup-lab setup-planes
+	@$(call sample,$(LAB_SAMPLE),./test/e2e)
+cluster-sample: setup-lab
+	@cd test/kube && $(call sample,TestCluster_Sample,-timeout $(CLUSTER_TIMEOUT) ./e2e)
+seeds: setup-lab
+	@$(GOTEST) -p 1 $(call except,$(WITH_LONG),$(HEAVY) $(WITH_LAB) ./test/compat)
+# Labs mostly wait, so three run at a time. A test that loads the machine does not call t.Parallel.
+e2e: setup
+	@$(GOTEST) -parallel 3 ./test/e2e
+lab-tests: setup-lab setup-planes
+	@$(GOTEST) -p 1 ./test/lab/... ./probe/evidence/read
+load-tests: setup-lab
+	@$(GOTEST) -p 1 $(call except,$(HEAVY),./test/lab/...)
 
 # Copies that run at once are the load, and a test that mostly waits is done sooner.
 .PHONY: repeat
@@ -194,13 +215,13 @@ repeat: ## the tests of PKG (or those that match RUN) COUNT times in random orde
 	@test/repeat.sh "$(PKG)" "$(COUNT)" "$(JOBS)" -test.run "$(RUN)" -test.timeout $(TEST_TIMEOUT)
 
 .PHONY: test-cluster
-test-cluster: setup-lab setup-cluster setup-deploy ## the tests on a real Kubernetes on this machine (root; 10 to 30 minutes more the first time)
+test-cluster: setup-lab setup-cluster setup-deploy ## the tests on a real Kubernetes on this machine (root)
 	@if [ "$$(id -u)" != 0 ]; then echo "make test-cluster is not run as root: only etcd and the API server are tested, a cluster needs namespaces, mounts and cgroups"; fi
 	@cd test/kube && go run ./programs/build $$([ "$$(id -u)" = 0 ] || echo -control-plane)
-	@cd test/kube && $(GOTEST) -timeout $(CLUSTER_TIMEOUT) ./...
+	@cd test/kube && $(GOTEST) -p 1 -timeout $(CLUSTER_TIMEOUT) ./...
 
 .PHONY: test-planes
-test-planes: setup-lab setup-cluster setup-cilium ## netchecker where Calico or Cilium connects the pods of a real Kubernetes, which CI leaves out (root)
+test-planes: setup-lab setup-cluster setup-cilium ## netchecker where Calico or Cilium connects the pods of a real Kubernetes (root)
 	cd test/kube && NETCHECKER_NETWORKS=all go test -count=1 -v -run 'TestCalico|TestCilium' -timeout $(CLUSTER_TIMEOUT) ./e2e
 
 # What README's commands need in a Debian that has never seen the project, tried in one.
@@ -270,12 +291,14 @@ stage: setup-lab build ## the lab with all programs in it; break it by typing, a
 demo: setup-lab build ## a small mesh on this machine for DEMO_SECONDS
 	bin/netchecker-demo -seconds $(DEMO_SECONDS)
 
+# A failing test must fail the target, although its output is filtered.
+faults damage endure: private SHELL := bash -o pipefail
+
 .PHONY: faults
 faults: setup-lab setup-planes build ## FAULTS (all) on data plane PLANE called by their names, NETCHECKER_RUNS times each, and PAIRS at once (root)
-	NETCHECKER_PLANE=$(PLANE) NETCHECKER_FAULTS=$(FAULTS) NETCHECKER_PAIRS=$(PAIRS) go test -count=1 -v -run "FaultsAreCalled|TwoFaults|FaultsOfDataPlanes|ReportedFaults" -parallel 1 -timeout 5h ./test/e2e | grep -e VERDICT -e wrong: -e says -e TABLE
+	NETCHECKER_PLANE=$(PLANE) NETCHECKER_FAULTS=$(FAULTS) NETCHECKER_PAIRS=$(PAIRS) go test -count=1 -v -run "FaultsAreCalled|TwoFaults|FaultsOfDataPlanes|ReportedFaults" -parallel 1 -timeout 5h ./test/e2e | grep -e VERDICT -e wrong: -e says -e TABLE -e FAIL
 
 .PHONY: damage
-damage: private SHELL := bash -o pipefail
 damage: setup-lab setup-planes build ## DAMAGE random damages from SEED on, in LABS labs at a time, judged by the oracle (root)
 	NETCHECKER_PLANE=$(PLANE) NETCHECKER_DAMAGE="$$DAMAGE" NETCHECKER_SEED=$(SEED) NETCHECKER_LABS=$(LABS) go test -count=1 -v -run 'RandomDamage$$' -timeout 5h ./test/e2e | grep --line-buffered -v -e "^===" -e "--- PASS" -e "all paths ok"
 

@@ -37,9 +37,20 @@ type part struct {
 	run  func(*testing.T, *world)
 }
 
+// TestCluster_Sample is the one cluster that CI runs: an installation, one fault and netcheck test.
+func TestCluster_Sample(t *testing.T) {
+	w := bringUp(t, cluster.Config{})
+	w.deploy(t)
+	w.routePods(t, w.Nodes...)
+	w.try(t, []part{
+		{"AllPathsAreOK", allPathsAreOK},
+		{"NetcheckTestPasses", oneShotPasses},
+		{"TheOverlayOfANodeIsCut", overlayIsCut},
+	})
+}
+
 // TestAClusterInUse looks at netchecker as people, programs and faults do.
 func TestAClusterInUse(t *testing.T) {
-	t.Parallel()
 	w := bringUp(t, cluster.Config{ProxyMode: "nftables"})
 	w.deploy(t)
 	w.try(t, []part{
@@ -59,7 +70,6 @@ func TestAClusterInUse(t *testing.T) {
 
 // TestAClusterInChange does what is done to clusters on purpose, and installs in every way there is.
 func TestAClusterInChange(t *testing.T) {
-	t.Parallel()
 	w := bringUp(t, cluster.Config{ProxyMode: "iptables"})
 	w.pinImages(t)
 	before := w.objects(t)

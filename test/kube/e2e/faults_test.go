@@ -26,7 +26,6 @@ type fault struct {
 
 func faults(t *testing.T, w *world) {
 	for _, f := range []fault{
-		{"TheOverlayOfANodeIsCut", cutOverlay, mend, overlayOf, beyondTheTunnel, "overlay_broken", "UDP port 8472"},
 		{"FlannelOfANodeIsGone", stopFlannel, startFlannel, overlayOf, beyondTheTunnel, "overlay_broken",
 			"The pod of " + cluster.Flannel + " is missing on "},
 		{"NewConnectionsToAPodAreDropped", dropNew, mend, newToPod, nil, "pod_ingress_blocked",
@@ -41,6 +40,16 @@ func faults(t *testing.T, w *world) {
 	}
 	kubeProxyIsGone(t, w)
 	t.Run("EveryNodePortIsChecked", func(t *testing.T) { nodePortIsChecked(t, w) })
+}
+
+// overlayIsCut has both the installation and netcheck test name one fault.
+func overlayIsCut(t *testing.T, w *world) {
+	testThenMend := func(t *testing.T, w *world, victim *cluster.Node) {
+		defer mend(t, w, victim)
+		w.startTest(t).want(2, "vxlan_port_blocked", "8472", victim.Name)
+	}
+	fault{"TheOverlayOfANodeIsCut", cutOverlay, testThenMend, overlayOf, beyondTheTunnel,
+		"overlay_broken", "UDP port 8472"}.run(t, w)
 }
 
 // kubeProxyIsGone runs in each cluster, since each has another mode of it.
@@ -71,8 +80,8 @@ func (f fault) run(t *testing.T, w *world) {
 	})
 	t.Logf("on exactly its paths after %.1f s", took.Seconds())
 	f.awaitFinding(t, w)
-	f.heal(t, w, victim)
 	healed = true
+	f.heal(t, w, victim)
 	t.Logf("all ok %.1f s after healing", w.awaitAllOK(t).Seconds())
 }
 

@@ -127,27 +127,24 @@ func together(t *testing.T, w *world, parts ...part) {
 	group.Wait()
 }
 
+// oneShotPasses runs netcheck test on a healthy cluster.
+func oneShotPasses(t *testing.T, w *world) {
+	r := w.startTest(t, "-o", "json")
+	r.want(0, "")
+	result := r.result()
+	isOpen := func(c testCheck) bool { return c.Status != "ok" }
+	if len(result.Checks) != 12 || slices.ContainsFunc(result.Checks, isOpen) {
+		t.Errorf("want 12 checks that pass: %+v", result.Checks)
+	}
+	if left := w.kubectl(t, "get", "namespace", result.Namespace, "--ignore-not-found"); left != "" {
+		t.Errorf("it ended before its namespace was gone: %s", left)
+	}
+}
+
 // oneShotFaults runs netcheck test beside an installation, with faults that exist before it starts.
 func oneShotFaults(t *testing.T, w *world) {
 	w.routePods(t, w.Nodes...)
 	before, victim := w.objects(t), w.victim(t)
-	t.Run("Healthy", func(t *testing.T) {
-		r := w.startTest(t, "-o", "json")
-		r.want(0, "")
-		result := r.result()
-		isOpen := func(c testCheck) bool { return c.Status != "ok" }
-		if len(result.Checks) != 12 || slices.ContainsFunc(result.Checks, isOpen) {
-			t.Errorf("want 12 checks that pass: %+v", result.Checks)
-		}
-		if left := w.kubectl(t, "get", "namespace", result.Namespace, "--ignore-not-found"); left != "" {
-			t.Errorf("it ended before its namespace was gone: %s", left)
-		}
-	})
-	t.Run("OverlayPortClosed", func(t *testing.T) {
-		cutOverlay(t, w, victim)
-		defer mend(t, w, victim)
-		w.startTest(t).want(2, "vxlan_port_blocked", "8472", victim.Name)
-	})
 	t.Run("NodePortBroken", func(t *testing.T) {
 		nft(t, victim, "chain in { type filter hook prerouting priority -300; "+
 			"tcp flags syn / syn,ack tcp dport 30000-32767 drop; }")

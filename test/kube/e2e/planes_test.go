@@ -9,8 +9,7 @@ import (
 	"netchecker/test/kube/cluster"
 )
 
-// TestKubeRouter looks at netchecker where kube-router connects the pods: by BGP, without a tunnel. It runs before the
-// other clusters, since the three of them would load the machine too much.
+// TestKubeRouter looks at netchecker where kube-router connects the pods: by BGP, without a tunnel.
 func TestKubeRouter(t *testing.T) {
 	w := bringUp(t, cluster.Config{Network: cluster.KubeRouter})
 	w.deploy(t)
@@ -31,7 +30,7 @@ func routesWithdrawn(t *testing.T, w *world) {
 	t.Logf("all ok %.1f s after healing", w.awaitAllOK(t).Seconds())
 }
 
-// bringUpOnRequest brings up netchecker in a cluster with a network that CI leaves out.
+// bringUpOnRequest brings up netchecker in a cluster with a network that make test-cluster leaves out.
 func bringUpOnRequest(t *testing.T, network string) *world {
 	t.Helper()
 	if os.Getenv("NETCHECKER_NETWORKS") == "" {
