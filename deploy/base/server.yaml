@@ -60,7 +60,7 @@ spec:
       terminationGracePeriodSeconds: 30
       containers:
         - name: netchecker-server
-          image: netchecker-server:v2.0.0 # deploy.sh: image: ${SERVER_IMAGE_NAME}:${SERVER_IMAGE_TAG}
+          image: netchecker-server:v2.1.0 # deploy.sh: image: ${SERVER_IMAGE_NAME}:${SERVER_IMAGE_TAG}
           imagePullPolicy: IfNotPresent
           args:
             - -v=5
@@ -101,7 +101,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           # No CPU limit: a throttled server answers late just when a fault makes it busy. The memory
-          # is for 1,000 nodes.
+          # limit is enough for 1,000 nodes.
           resources:
             requests: {cpu: 50m, memory: 64Mi}
             limits: {memory: 2Gi}

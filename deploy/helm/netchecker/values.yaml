@@ -52,7 +52,7 @@ server:
     # Whether web.yml has a tls_server_config. The agents then trust ca.crt of that Secret, and the
     # certificate must name netchecker-service. [WEB_CONFIG_TLS]
     tls: false
-  # Requests and limits. The memory is for 1,000 nodes.
+  # Requests and limits. The memory limit is enough for 1,000 nodes; raise the requests as the cluster grows.
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 2Gi}
