@@ -1029,7 +1029,7 @@ components:
         id: {type: string, description: the same for as long as the finding lasts}
         closed_at: {$ref: "#/components/schemas/TimeOrNone"}
         summary: {type: string, minLength: 1, description: "title, detail and remediation in one text"}
-        title: {type: string, description: the fault in about twelve words; absent in findings that an earlier release stored}
+        title: {type: string, description: the fault in about twelve words; absent in findings that a preview of 2.0.0 stored}
         detail: {type: string, description: what was observed}
         remediation: {type: string, description: what to do}
         location:

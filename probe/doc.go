@@ -9,4 +9,11 @@
 // It does not know what a node, a roster or a server is: a Target is an address and the identity
 // expected to answer there. It does not answer probes (probe/echo does), reads no evidence about the
 // node, and never compares two machines' clocks.
+//
+// # The engine
+//
+// [Engine.Step] sends the probes that are due, and Engine.receive matches each answer to its probe. Each path has a
+// [Window] for each kind of probe, which turns answers and losses into a state. Expensive kinds rotate within the
+// traffic budget (rotation.go), and a loss makes the peers recheck both nodes (recheck.go). In a large mesh, where a
+// path is seldom probed, agents warn each other of destinations that they have just lost (warnings.go).
 package probe

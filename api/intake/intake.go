@@ -1,6 +1,20 @@
 // Package intake accepts what agents post: it reads bodies within limits, decodes updates, rows and reports,
 // has package trust decide on their senders, and puts them into the matrix and the store. It sets the agents' pace.
 // It serves no reader, and does not decide itself who is believed.
+//
+// An update or row passes these steps (rows.go):
+//
+//  1. Gate.Admit checks signature, session, start time and sequence number, and keepPace the pace, before the body is
+//     read.
+//  2. Gate.Verify checks that the body matches the signature. A copy that arrived by another route is answered, not
+//     decoded.
+//  3. decodeRow checks that the message belongs to the agent that signed it. With -auth kubernetes, Gate.CheckRow
+//     compares its node, network and pod address with the agent's key and with Kubernetes.
+//  4. Gate.Accept records the sequence number, and the matrix stores the message.
+//
+// When most messages wait more than 0.5 s, the rate drops by up to three quarters (throttle.go) and the excess is
+// refused unread with 503; at 5,000 nodes only what has waited for 4 s. An agent that ignores the pace gets 429.
+// Neither counts as silent.
 package intake
 
 import (

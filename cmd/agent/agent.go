@@ -2,6 +2,16 @@
 // all of them, and takes them down in the order in which nobody is misled. The work itself is in
 // the packages it wires: probe measures, probe/echo answers, mesh/gossip knows the others, mesh/agent
 // decides, api/client delivers. It reads no flag, environment or signal.
+//
+// Agent.live runs two groups of goroutines. The first answers requests: UDP probes, and HTTP for TCP probes, the relay
+// and metrics. The second probes and reports, and follows the roster, the keys and the node's settings.
+//
+// An agent stops in this order:
+//
+//  1. The second group ends.
+//  2. Agent.goodbye sends a last update and leaves the gossip, while the first group answers until LameDuck is over.
+//     Outside Kubernetes, SIGTERM calls Agent.stop instead, which does not leave: the agent stays expected.
+//  3. The first group ends, and the client and then the gossip close.
 package agent
 
 import (

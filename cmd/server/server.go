@@ -1,6 +1,10 @@
 // Package server wires one server together: the HTTP API, the matrix, the store and the gossip
 // that tells it which agents should exist. It starts every long-lived goroutine, waits for all of
 // them, and reads no flag, environment or signal.
+//
+// Server.live lists the goroutines. To stop, it ends all loops at once, and the history records a last view. Meanwhile
+// the server leaves the gossip and then shuts down HTTP, within 5 s in all. When all goroutines have ended, it closes
+// gossip, history and store, in this order.
 package server
 
 import (

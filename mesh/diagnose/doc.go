@@ -10,4 +10,26 @@
 //	message  renders the text when a finding opens or changes
 //
 // Where the evidence does not decide, the cause stays empty.
+//
+// # Rules
+//
+// How a suspect fails is its symptom. A rule has the symptoms that it applies to, what proves its cause, and its
+// message. The first rule that matches makes the round's candidate for a finding. For paths, a table of patterns gives
+// the kind; further rules name the cause from the walk, from counters, and from differences to healthy nodes and to
+// the node's past (package nodestate). They may also change kind and location. [Tracker.Questions] requests the route
+// lookups of a walk from the agents.
+//
+// # Claims
+//
+// A finding carries graded claims beside its text. Rules write that text, and the claim of the cause repeats the
+// title.
+//
+//   - Observed: probe results and the facts of the rule. Only a claim with Passes calls anything healthy.
+//   - Concluded: the rule's cause, if a lookup, setting, counter or answer proves it. Only this justifies advice that
+//     removes protection.
+//   - Possible: the rule's alternatives, and a cause without proof. The list is open, and each entry has a command
+//     that decides it.
+//
+// A lookup shows that a hop is configured, not that packets pass it. Unless a cause is concluded, a walk therefore
+// marks all hops as lost between the last counter that saw the packets and the first that did not.
 package diagnose

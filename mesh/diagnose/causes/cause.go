@@ -78,7 +78,7 @@ const (
 	// Remedy: Check `iptables -S INPUT` and `nft list ruleset`. Accept the cluster's networks before the final DROP.
 	HostFirewallDrop Cause = "host_firewall_drops"
 	// AgentPortBlocked means that the agents' probe port is blocked, while other kinds of probe pass.
-	// Other ports are not probed and may be blocked too.
+	// Only the service checks test other ports, so more may be blocked.
 	// Remedy: Open port 8095, UDP and TCP, between all nodes.
 	AgentPortBlocked Cause = "agent_port_blocked"
 	// PolicyOrFilter means that a NetworkPolicy, packet filter or security group drops pod traffic: new connections
