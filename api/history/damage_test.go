@@ -304,9 +304,10 @@ func TestABlockThatIsMissingOrElsewhereIsNoticed(t *testing.T) {
 	}
 }
 
-// TestAFileOfAnEarlierVersionIsRead reads a file that the version before numbers were in checksums wrote.
-func TestAFileOfAnEarlierVersionIsRead(t *testing.T) {
-	f, err := os.Open(filepath.Join("testdata", "history-version-1.db.gz"))
+// releasedLog opens a copy of a compressed file in testdata.
+func releasedLog(t *testing.T, name string) Log {
+	t.Helper()
+	f, err := os.Open(filepath.Join("testdata", name))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -327,8 +328,13 @@ func TestAFileOfAnEarlierVersionIsRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer log.Close()
-	h, said := open(t, log)
+	t.Cleanup(func() { log.Close() })
+	return log
+}
+
+// TestAFileOfAnEarlierVersionIsRead reads a file that the version before numbers were in checksums wrote.
+func TestAFileOfAnEarlierVersionIsRead(t *testing.T) {
+	h, said := open(t, releasedLog(t, "history-version-1.db.gz"))
 	now, _ := open(t, nil) // the same story, of today
 	w := story(t, now)
 	for at := epoch.Add(time.Second); !at.After(w.now); at = at.Add(time.Second) {

@@ -43,8 +43,28 @@ func TestTheLargestMeshWithTheLongestNamesCanBeReadBack(t *testing.T) {
 }
 
 func TestHistory_LeavesOutSourcesWithTooManyBadPaths(t *testing.T) {
-	w := newWorld(t, 10)
 	h, _ := open(t, nil)
+	recordOverflow(t, h).check(t, h)
+}
+
+// TestHistory_ReadsReleasedUnrecordedSources reads the file that 2.0.0 wrote for recordOverflow.
+func TestHistory_ReadsReleasedUnrecordedSources(t *testing.T) {
+	current, _ := open(t, nil)
+	released, _ := open(t, releasedLog(t, "history-unrecorded-sources.db.gz"))
+	recordOverflow(t, current).check(t, released)
+	if released.Damaged() != 0 {
+		t.Errorf("%d blocks count as damaged", released.Damaged())
+	}
+}
+
+// overflow is a fault with more bad paths than the history records.
+type overflow struct {
+	before, during, after time.Time
+	wantBefore, wantAfter string
+}
+
+func recordOverflow(t *testing.T, h *History) overflow {
+	w := newWorld(t, 10)
 	record := func() time.Time {
 		w.pass(time.Second)
 		h.Record(w.view(), nil, w.now)
@@ -65,15 +85,21 @@ func TestHistory_LeavesOutSourcesWithTooManyBadPaths(t *testing.T) {
 	for _, marks := range h.seen.bad {
 		kept += len(marks)
 	}
+	if kept != 1 {
+		t.Errorf("%d bad paths are kept, want 1", kept)
+	}
 	clear(w.bad)
 	after, wantAfter := record(), picture(w.view())
+	return overflow{before, during, after, wantBefore, wantAfter}
+}
 
-	for at, want := range map[time.Time]string{before: wantBefore, after: wantAfter} {
+func (o overflow) check(t *testing.T, h *History) {
+	for at, want := range map[time.Time]string{o.before: o.wantBefore, o.after: o.wantAfter} {
 		if v, err := h.View(t.Context(), at); err != nil || picture(v) != want {
 			t.Errorf("at %v: %v\n%s\nwant\n%s", at, err, picture(v), want)
 		}
 	}
-	v, err := h.View(t.Context(), during)
+	v, err := h.View(t.Context(), o.during)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,10 +108,10 @@ func TestHistory_LeavesOutSourcesWithTooManyBadPaths(t *testing.T) {
 		states[ref.State]++
 	}
 	want := map[probe.State]int{probe.OK: 2*19 - 1, probe.Failing: 1, probe.Unknown: 18 * 19}
-	if !maps.Equal(states, want) || kept != 1 {
-		t.Errorf("paths by state: %v, want %v; %d are kept", states, want, kept)
+	if !maps.Equal(states, want) {
+		t.Errorf("paths by state: %v, want %v", states, want)
 	}
-	page, err := h.Changes(t.Context(), api.ChangeQuery{Since: before, Until: after, Limit: 100})
+	page, err := h.Changes(t.Context(), api.ChangeQuery{Since: o.before, Until: o.after, Limit: 100})
 	if err != nil || !page.LeftOut || len(page.Agents) > 0 {
 		t.Errorf("%+v, %v: want an incomplete page without changes of agents", page, err)
 	}

@@ -22,6 +22,7 @@ import (
 var releases = []release{
 	{commit: "bd2eb33", noGoAPI: true, signsV1: true},
 	{commit: "8ae394d1"},
+	{commit: "b57e99d1"}, // 2.0.0
 }
 
 type release struct {
