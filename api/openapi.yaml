@@ -13,6 +13,7 @@ info:
     Every request with GET also works with HEAD. A path that is not described is answered 404 and a method 405, both with
     such an error. A server with passwords (`-web-config`) answers requests without one with 401 in plain text.
     The examples are answers of a lab of three nodes in which node3 has closed udp/8472, unless they say otherwise.
+    Their lists and probes are shortened.
 security:
   - {}
   - password: []
@@ -52,7 +53,125 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Matrix"}
-              example: {"generated_at":"2026-11-27T13:50:35.912Z","state":"failing","nodes":[{"name":"node1","zone":"zone1","agents":{"pod":{"name":"netchecker-agent-1-r1","address":"10.244.1.2","state":"reporting","identity":"unproven","last_report":"2026-11-27T13:50:35.880Z","via":"","services":[{"name":"dns-vip-udp","kind":"dns-udp","address":"10.96.0.10:53","state":"ok","since":"2026-11-27T13:50:25.476Z","loss":0,"rtt_ms":0.64},{"name":"dns-vip-tcp","kind":"dns-tcp","address":"10.96.0.10:53","state":"ok","since":"2026-11-27T13:50:24.317Z","loss":0,"rtt_ms":1.728},{"name":"dns-endpoint-udp","kind":"dns-udp","address":"10.244.2.53:53","state":"ok","since":"2026-11-27T13:50:26.063Z","loss":0,"rtt_ms":0.655},{"name":"dns-endpoint-tcp","kind":"dns-tcp","address":"10.244.2.53:53","state":"ok","since":"2026-11-27T13:50:25.145Z","loss":0,"rtt_ms":0.761},{"name":"server-vip","kind":"http","address":"http://10.96.0.81:8081/api/v1/ping","state":"ok","since":"2026-11-27T13:50:26.570Z","loss":0,"rtt_ms":0.773},{"name":"server-endpoint","kind":"http","address":"http://10.244.1.10:8081/api/v1/ping","state":"ok","since":"2026-11-27T13:50:24.333Z","loss":0,"rtt_ms":0.739}]},"host":{"name":"netchecker-agent-hostnet-1-r2","address":"192.0.2.1","state":"reporting","identity":"unproven","last_report":"2026-11-27T13:50:35.006Z","via":"","services":[{"name":"dns-vip-udp","kind":"dns-udp","address":"10.96.0.10:53","state":"ok","since":"2026-11-27T13:50:27.403Z","loss":0,"rtt_ms":0.557},{"name":"dns-vip-tcp","kind":"dns-tcp","address":"10.96.0.10:53","state":"ok","since":"2026-11-27T13:50:26.060Z","loss":0,"rtt_ms":0.786},{"name":"dns-endpoint-udp","kind":"dns-udp","address":"10.244.2.53:53","state":"ok","since":"2026-11-27T13:50:26.266Z","loss":0,"rtt_ms":1.018},{"name":"dns-endpoint-tcp","kind":"dns-tcp","address":"10.244.2.53:53","state":"ok","since":"2026-11-27T13:50:27.368Z","loss":0,"rtt_ms":2.138},{"name":"server-vip","kind":"http","address":"http://10.96.0.81:8081/api/v1/ping","state":"ok","since":"2026-11-27T13:50:25.545Z","loss":0,"rtt_ms":17.129},{"name":"server-endpoint","kind":"http","address":"http://10.244.1.10:8081/api/v1/ping","state":"ok","since":"2026-11-27T13:50:25.380Z","loss":0,"rtt_ms":2.658}]}}},{"name":"node2","zone":"zone1","agents":{"pod":{"name":"netchecker-agent-2-r3","address":"10.244.2.2","state":"reporting","identity":"unproven","last_report":"2026-11-27T13:50:35.006Z","via":"","services":[{"name":"dns-vip-udp","kind":"dns-udp","address":"10.96.0.10:53","state":"ok","since":"2026-11-27T13:50:25.527Z","loss":0,"rtt_ms":9.028},{"name":"dns-vip-tcp","kind":"dns-tcp","address":"10.96.0.10:53","state":"ok","since":"2026-11-27T13:50:24.305Z","loss":0,"rtt_ms":0.384},{"name":"dns-endpoint-udp","kind":"dns-udp","address":"10.244.2.53:53","state":"ok","since":"2026-11-27T13:50:26.434Z","loss":0,"rtt_ms":3.349},{"name":"dns-endpoint-tcp","kind":"dns-tcp","address":"10.244.2.53:53","state":"ok","since":"2026-11-27T13:50:27.468Z","loss":0,"rtt_ms":0.644},{"name":"server-vip","kind":"http","address":"http://10.96.0.81:8081/api/v1/ping","state":"ok","since":"2026-11-27T13:50:23.967Z","loss":0,"rtt_ms":1.93},{"name":"server-endpoint","kind":"http","address":"http://10.244.1.10:8081/api/v1/ping","state":"ok","since":"2026-11-27T13:50:26.962Z","loss":0,"rtt_ms":3.526}]},"host":{"name":"netchecker-agent-hostnet-2-r4","address":"192.0.2.2","state":"reporting","identity":"unproven","last_report":"2026-11-27T13:50:35.895Z","via":"","services":[{"name":"dns-vip-udp","kind":"dns-udp","address":"10.96.0.10:53","state":"ok","since":"2026-11-27T13:50:26.328Z","loss":0,"rtt_ms":1.817},{"name":"dns-vip-tcp","kind":"dns-tcp","address":"10.96.0.10:53","state":"ok","since":"2026-11-27T13:50:23.198Z","loss":0,"rtt_ms":0.657},{"name":"dns-endpoint-udp","kind":"dns-udp","address":"10.244.2.53:53","state":"ok","since":"2026-11-27T13:50:25.237Z","loss":0,"rtt_ms":7.933},{"name":"dns-endpoint-tcp","kind":"dns-tcp","address":"10.244.2.53:53","state":"ok","since":"2026-11-27T13:50:25.093Z","loss":0,"rtt_ms":0.715},{"name":"server-vip","kind":"http","address":"http://10.96.0.81:8081/api/v1/ping","state":"ok","since":"2026-11-27T13:50:25.446Z","loss":0,"rtt_ms":1.13},{"name":"server-endpoint","kind":"http","address":"http://10.244.1.10:8081/api/v1/ping","state":"ok","since":"2026-11-27T13:50:24.515Z","loss":0,"rtt_ms":1.089}]}}},{"name":"node3","zone":"zone1","agents":{"pod":{"name":"netchecker-agent-3-r5","address":"10.244.3.2","state":"reporting","identity":"unproven","last_report":"2026-11-27T13:50:34.996Z","via":"node1/host","services":[{"name":"dns-vip-udp","kind":"dns-udp","address":"10.96.0.10:53","state":"ok","since":"2026-11-27T13:50:26.783Z","loss":0,"rtt_ms":0.613},{"name":"dns-vip-tcp","kind":"dns-tcp","address":"10.96.0.10:53","state":"ok","since":"2026-11-27T13:50:24.244Z","loss":0,"rtt_ms":0.693},{"name":"dns-endpoint-udp","kind":"dns-udp","address":"10.244.2.53:53","state":"ok","since":"2026-11-27T13:50:25.239Z","loss":0,"rtt_ms":10.339},{"name":"dns-endpoint-tcp","kind":"dns-tcp","address":"10.244.2.53:53","state":"ok","since":"2026-11-27T13:50:26.929Z","loss":0,"rtt_ms":0.986},{"name":"server-vip","kind":"http","address":"http://10.96.0.81:8081/api/v1/ping","state":"ok","since":"2026-11-27T13:50:23.448Z","loss":0,"rtt_ms":4.233},{"name":"server-endpoint","kind":"http","address":"http://10.244.1.10:8081/api/v1/ping","state":"ok","since":"2026-11-27T13:50:24.166Z","loss":0,"rtt_ms":1.009}]},"host":{"name":"netchecker-agent-hostnet-3-r6","address":"192.0.2.3","state":"reporting","identity":"unproven","last_report":"2026-11-27T13:50:34.949Z","via":"node1/host","services":[{"name":"dns-vip-udp","kind":"dns-udp","address":"10.96.0.10:53","state":"ok","since":"2026-11-27T13:50:24.303Z","loss":0,"rtt_ms":0.543},{"name":"dns-vip-tcp","kind":"dns-tcp","address":"10.96.0.10:53","state":"ok","since":"2026-11-27T13:50:27.646Z","loss":0,"rtt_ms":0.652},{"name":"dns-endpoint-udp","kind":"dns-udp","address":"10.244.2.53:53","state":"ok","since":"2026-11-27T13:50:25.942Z","loss":0,"rtt_ms":0.453},{"name":"dns-endpoint-tcp","kind":"dns-tcp","address":"10.244.2.53:53","state":"ok","since":"2026-11-27T13:50:24.540Z","loss":0,"rtt_ms":1.512},{"name":"server-vip","kind":"http","address":"http://10.96.0.81:8081/api/v1/ping","state":"ok","since":"2026-11-27T13:50:24.537Z","loss":0.335,"rtt_ms":3.599},{"name":"server-endpoint","kind":"http","address":"http://10.244.1.10:8081/api/v1/ping","state":"ok","since":"2026-11-27T13:50:27.655Z","loss":0.5,"rtt_ms":0.927}]}}}],"paths":{"pod-to-pod":{"total":6,"ok":2,"degraded":0,"failing":4,"unknown":0},"host-to-pod":{"total":9,"ok":5,"degraded":0,"failing":4,"unknown":0},"pod-to-host":{"total":9,"ok":9,"degraded":0,"failing":0,"unknown":0},"host-to-host":{"total":6,"ok":6,"degraded":0,"failing":0,"unknown":0}},"pairs":[{"source":"node1","destination":"node3","path":"pod-to-pod","family":"ipv4","state":"failing","since":"2026-11-27T13:50:32.387Z","probes":{"udp":{"state":"failing","loss":1,"forward_loss":1,"rtt_ms":0.161,"error":"timeout"},"mtu":{"state":"failing","loss":1,"forward_loss":1,"error":"timeout"},"tcp":{"state":"failing","loss":1,"rtt_ms":0.116,"error":"timeout"},"icmp":{"state":"failing","loss":1,"rtt_ms":0.06,"error":"timeout"}}}],"findings":[{"kind":"overlay_broken","severity":"critical","since":"2026-11-27T13:50:32.196540991Z","id":"3f537ee031900cc9","closed_at":null,"summary":"UDP port 8472 (vxlan) is blocked inbound at node3: overlay packets to it never arrive, those from it do. Open it in the firewall of node3.","location":{"scope":"node","nodes":["node3"],"source":"","destination":"","culprit":"node3","network":"pod","groups":[]},"cause":"vxlan_port_blocked","confidence":0.65,"explains":8,"paths":[{"path":"host-to-pod","source":"","destination":"node3"},{"path":"host-to-pod","source":"node3","destination":""},{"path":"pod-to-pod","source":"","destination":"node3"},{"path":"pod-to-pod","source":"node3","destination":""}],"alternatives":[],"evidence":[{"node":"node3","fact":"packets that came in and were delivered to nobody","value":"41.6/s","expected":"at most 0.0/s"}],"walk":[],"check":"iptables -S INPUT; nft list ruleset"}]}
+              example:
+                generated_at: "2026-12-29T08:31:18.915Z"
+                state: failing
+                nodes:
+                  - name: node3
+                    zone: zone1
+                    agents:
+                      pod:
+                        name: netchecker-agent-3-r5
+                        address: "10.244.3.2"
+                        state: reporting
+                        identity: unproven
+                        last_report: "2026-12-29T08:31:18.388Z"
+                        via: "node1/host"
+                        services:
+                          - name: dns-vip-udp
+                            kind: dns-udp
+                            address: "10.96.0.10:53"
+                            state: failing
+                            since: "2026-12-29T08:31:07.905Z"
+                            loss: 0.8
+                            rtt_ms: 0.793
+                            error: timeout
+                            detail: no answer in time
+                      host:
+                        name: netchecker-agent-hostnet-3-r6
+                        address: "192.0.2.3"
+                        state: reporting
+                        identity: unproven
+                        last_report: "2026-12-29T08:31:18.641Z"
+                        via: "node1/host"
+                        services:
+                          - name: dns-vip-udp
+                            kind: dns-udp
+                            address: "10.96.0.10:53"
+                            state: failing
+                            since: "2026-12-29T08:31:08.022Z"
+                            loss: 0.8
+                            rtt_ms: 0.552
+                            error: timeout
+                            detail: no answer in time
+                paths:
+                  pod-to-pod: {total: 6, ok: 2, degraded: 0, failing: 4, unknown: 0}
+                  host-to-pod: {total: 9, ok: 5, degraded: 0, failing: 4, unknown: 0}
+                  pod-to-host: {total: 9, ok: 9, degraded: 0, failing: 0, unknown: 0}
+                  host-to-host: {total: 6, ok: 6, degraded: 0, failing: 0, unknown: 0}
+                pairs:
+                  - source: node1
+                    destination: node3
+                    path: pod-to-pod
+                    family: ipv4
+                    state: failing
+                    since: "2026-12-29T08:31:07.011Z"
+                    probes: {udp: {state: failing, loss: 1, forward_loss: 1, rtt_ms: 0.184, error: timeout}}
+                findings:
+                  - &finding
+                    kind: overlay_broken
+                    severity: critical
+                    since: "2026-12-29T08:31:06.267042257Z"
+                    id: fb3d4bbddc3d5d7b
+                    closed_at: null
+                    summary: >-
+                      UDP port 8472 (vxlan) is blocked inbound at node3. At node3, pod-to-pod and host-to-pod paths are
+                      failing, while pod-to-host and host-to-host paths work. Counters of node3 show packets that arrive
+                      and are not delivered. Open the port in the firewall of node3.
+                    title: "UDP port 8472 (vxlan) is blocked inbound at node3"
+                    detail: >-
+                      At node3, pod-to-pod and host-to-pod paths are failing, while pod-to-host and host-to-host paths
+                      work. Counters of node3 show packets that arrive and are not delivered.
+                    remediation: Open the port in the firewall of node3.
+                    location:
+                      scope: node
+                      nodes: [node3]
+                      source: ""
+                      destination: ""
+                      culprit: node3
+                      network: pod
+                      groups: []
+                    cause: vxlan_port_blocked
+                    confidence: 0.65
+                    explains: 8
+                    paths: [{path: host-to-pod, source: "", destination: node3}]
+                    alternatives: []
+                    evidence:
+                      - node: node3
+                        fact: packets that came in and were delivered to nobody
+                        value: "29.6/s"
+                        expected: "at most 0.0/s"
+                    walk:
+                      - hop: fabric
+                        node: "node1 → node3"
+                        state: ok
+                        packet: seen
+                        fact: host paths between the two
+                        value: ""
+                        expected: ""
+                      - hop: arrival
+                        node: node3
+                        state: broken
+                        packet: lost
+                        fact: packets that came in and were delivered to nobody
+                        value: "29.6/s"
+                        expected: "at most 0.0/s"
+                    walked: {path: pod-to-pod, source: node1, destination: node3, family: ipv4}
+                    check: "on node3: iptables -S; iptables-legacy -S; nft list ruleset"
+                    claims:
+                      - grade: observed
+                        node: node3
+                        paths: [{path: host-to-pod, source: "", destination: node3, family: ipv4}]
+                        subject: pod-to-pod and host-to-pod paths
+                        value: failing
+                        time: "2026-12-29T08:31:09.227967525Z"
+                      - grade: concluded
+                        node: node3
+                        hops: [arrival]
+                        subject: "UDP port 8472 (vxlan) is blocked inbound at node3"
+                        cause: vxlan_port_blocked
+                        check: "on node3: iptables -S; iptables-legacy -S; nft list ruleset"
+                coverage: {state: complete, gaps: []}
             text/plain:
               schema: {type: string}
             text/csv:
@@ -82,7 +201,9 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/FindingsAnswer"}
-              example: {"findings":[{"kind":"overlay_broken","severity":"critical","since":"2026-11-27T13:50:32.196540991Z","id":"3f537ee031900cc9","closed_at":null,"summary":"UDP port 8472 (vxlan) is blocked inbound at node3: overlay packets to it never arrive, those from it do. Open it in the firewall of node3.","location":{"scope":"node","nodes":["node3"],"source":"","destination":"","culprit":"node3","network":"pod","groups":[]},"cause":"vxlan_port_blocked","confidence":0.65,"explains":8,"paths":[{"path":"host-to-pod","source":"","destination":"node3"},{"path":"host-to-pod","source":"node3","destination":""},{"path":"pod-to-pod","source":"","destination":"node3"},{"path":"pod-to-pod","source":"node3","destination":""}],"alternatives":[],"evidence":[{"node":"node3","fact":"packets that came in and were delivered to nobody","value":"41.6/s","expected":"at most 0.0/s"}],"walk":[],"check":"iptables -S INPUT; nft list ruleset"}]}
+              example:
+                findings:
+                  - *finding
   /api/v1/explain:
     get:
       tags: [network]
@@ -105,7 +226,58 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Explanation"}
-              example: {"generated_at":"2026-11-27T13:50:35.916595664Z","source":"node1","destination":"node3","state":"failing","findings":[{"kind":"overlay_broken","severity":"critical","since":"2026-11-27T13:50:32.196540991Z","id":"3f537ee031900cc9","closed_at":null,"summary":"UDP port 8472 (vxlan) is blocked inbound at node3: overlay packets to it never arrive, those from it do. Open it in the firewall of node3.","location":{"scope":"node","nodes":["node3"],"source":"","destination":"","culprit":"node3","network":"pod","groups":[]},"cause":"vxlan_port_blocked","confidence":0.65,"explains":8,"paths":[{"path":"host-to-pod","source":"","destination":"node3"},{"path":"host-to-pod","source":"node3","destination":""},{"path":"pod-to-pod","source":"","destination":"node3"},{"path":"pod-to-pod","source":"node3","destination":""}],"alternatives":[],"evidence":[{"node":"node3","fact":"packets that came in and were delivered to nobody","value":"41.6/s","expected":"at most 0.0/s"}],"walk":[],"check":"iptables -S INPUT; nft list ruleset"}],"counts":[{"path":"pod-to-pod","direction":"from","total":1,"ok":0,"degraded":0,"failing":1,"unknown":0},{"path":"host-to-pod","direction":"from","total":1,"ok":0,"degraded":0,"failing":1,"unknown":0},{"path":"pod-to-host","direction":"from","total":1,"ok":1,"degraded":0,"failing":0,"unknown":0},{"path":"host-to-host","direction":"from","total":1,"ok":1,"degraded":0,"failing":0,"unknown":0},{"path":"pod-to-pod","direction":"to","total":1,"ok":0,"degraded":0,"failing":1,"unknown":0},{"path":"host-to-pod","direction":"to","total":1,"ok":0,"degraded":0,"failing":1,"unknown":0},{"path":"pod-to-host","direction":"to","total":1,"ok":1,"degraded":0,"failing":0,"unknown":0},{"path":"host-to-host","direction":"to","total":1,"ok":1,"degraded":0,"failing":0,"unknown":0}],"pairs":[{"source":"node1","destination":"node3","path":"pod-to-pod","family":"ipv4","state":"failing","since":"2026-11-27T13:50:32.387Z","probes":{"udp":{"state":"failing","loss":1,"forward_loss":1,"rtt_ms":0.161,"error":"timeout"},"mtu":{"state":"failing","loss":1,"forward_loss":1,"error":"timeout"},"tcp":{"state":"failing","loss":1,"rtt_ms":0.116,"error":"timeout"},"icmp":{"state":"failing","loss":1,"rtt_ms":0.06,"error":"timeout"}}},{"source":"node1","destination":"node3","path":"pod-to-host","family":"ipv4","state":"ok","since":null,"probes":{"udp":{"state":"ok","loss":0,"rtt_ms":0.068},"mtu":{"state":"ok"},"tcp":{"state":"ok","rtt_ms":0.056},"icmp":{"state":"ok","rtt_ms":0.027}}},{"source":"node1","destination":"node3","path":"host-to-pod","family":"ipv4","state":"failing","since":"2026-11-27T13:50:32.581Z","probes":{"udp":{"state":"failing","loss":1,"forward_loss":1,"rtt_ms":0.124,"error":"timeout"},"mtu":{"state":"failing","loss":1,"forward_loss":1,"error":"timeout"},"tcp":{"state":"failing","loss":1,"rtt_ms":0.073,"error":"timeout"},"icmp":{"state":"failing","loss":1,"rtt_ms":0.06,"error":"timeout"}}},{"source":"node1","destination":"node3","path":"host-to-host","family":"ipv4","state":"ok","since":null,"probes":{"udp":{"state":"ok","loss":0,"rtt_ms":0.022},"mtu":{"state":"ok"},"tcp":{"state":"ok","rtt_ms":0.033},"icmp":{"state":"ok","rtt_ms":0.014}}},{"source":"node3","destination":"node1","path":"pod-to-pod","family":"ipv4","state":"failing","since":"2026-11-27T13:50:32.645Z","probes":{"udp":{"state":"failing","loss":1,"rtt_ms":0.068,"error":"timeout"},"mtu":{"state":"failing","loss":1,"error":"timeout"},"tcp":{"state":"failing","loss":1,"rtt_ms":0.083,"error":"timeout"},"icmp":{"state":"failing","loss":1,"rtt_ms":0.043,"error":"timeout"}}},{"source":"node3","destination":"node1","path":"pod-to-host","family":"ipv4","state":"ok","since":null,"probes":{"udp":{"state":"ok","loss":0,"rtt_ms":0.053},"mtu":{"state":"ok"},"tcp":{"state":"ok","rtt_ms":0.033},"icmp":{"state":"ok","rtt_ms":0.018}}},{"source":"node3","destination":"node1","path":"host-to-pod","family":"ipv4","state":"failing","since":"2026-11-27T13:50:32.496Z","probes":{"udp":{"state":"failing","loss":1,"rtt_ms":0.078,"error":"timeout"},"mtu":{"state":"failing","loss":1,"error":"timeout"},"tcp":{"state":"failing","loss":1,"rtt_ms":0.033,"error":"timeout"},"icmp":{"state":"failing","loss":1,"rtt_ms":0.031,"error":"timeout"}}},{"source":"node3","destination":"node1","path":"host-to-host","family":"ipv4","state":"ok","since":null,"probes":{"udp":{"state":"ok","loss":0,"rtt_ms":0.013},"mtu":{"state":"ok"},"tcp":{"state":"ok","rtt_ms":0.022},"icmp":{"state":"ok","rtt_ms":0.009}}}],"pairs_left_out":0,"routes":[],"agents":[{"node":"node1","network":"pod","name":"netchecker-agent-1-r1","address":"10.244.1.2","state":"reporting","last_report":"2026-11-27T13:50:35.880916129Z","via":"","evidence_at":"2026-11-27T13:50:34.880757267Z","missing":[]},{"node":"node1","network":"host","name":"netchecker-agent-hostnet-1-r2","address":"192.0.2.1","state":"reporting","last_report":"2026-11-27T13:50:35.006846131Z","via":"","evidence_at":"2026-11-27T13:50:35.006846131Z","missing":[]},{"node":"node3","network":"pod","name":"netchecker-agent-3-r5","address":"10.244.3.2","state":"reporting","last_report":"2026-11-27T13:50:34.996986116Z","via":"node1/host","evidence_at":"2026-11-27T13:50:34.996986116Z","missing":[]},{"node":"node3","network":"host","name":"netchecker-agent-hostnet-3-r6","address":"192.0.2.3","state":"reporting","last_report":"2026-11-27T13:50:34.94959989Z","via":"node1/host","evidence_at":"2026-11-27T13:50:34.94959989Z","missing":[]}],"different":[{"node":"node1","network":"host","sort":"links","fact":"link veth53","value":"","usual":"up, port of cni0, mtu 1450","have":1,"of":1},{"node":"node1","network":"host","sort":"links","fact":"qdisc of veth53","value":"","usual":"noqueue","have":1,"of":1},{"node":"node3","network":"host","sort":"counters","fact":"Tcp.RetransSegs","value":"3.9/s","usual":"at most 0.7/s","have":1,"of":1},{"node":"node3","network":"host","sort":"counters","fact":"TcpExt.TCPSynRetrans","value":"3.4/s","usual":"at most 0.7/s","have":1,"of":1},{"node":"node3","network":"host","sort":"counters","fact":"TcpExt.TCPTimeouts","value":"3.8/s","usual":"at most 0.7/s","have":1,"of":1},{"node":"node3","network":"host","sort":"links","fact":"link veth53","value":"","usual":"up, port of cni0, mtu 1450","have":1,"of":1},{"node":"node3","network":"host","sort":"links","fact":"qdisc of veth53","value":"","usual":"noqueue","have":1,"of":1}],"same":[{"node":"node1","network":"pod","sort":"counters","facts":51,"examples":["Icmp.InDestUnreachs","Icmp.InErrors","Icmp.InRedirects","Icmp.InTimeExcds","Icmp.OutDestUnreachs","Icmp.OutRedirects","Icmp.OutTimeExcds","Icmp6.InDestUnreachs"]},{"node":"node1","network":"pod","sort":"links","facts":4,"examples":["link eth0","link lo","qdisc of eth0","qdisc of lo"]},{"node":"node1","network":"pod","sort":"neighbours","facts":1,"examples":["of peers that do not answer"]},{"node":"node1","network":"pod","sort":"ports","facts":4,"examples":["tcp/8095","tcp/8096","udp/8095","udp/8096"]},{"node":"node1","network":"pod","sort":"routes","facts":3,"examples":["default route of table 254","number of peers without a way","number of routes dev eth0"]},{"node":"node1","network":"pod","sort":"rules","facts":1,"examples":["policy rules"]},{"node":"node1","network":"pod","sort":"sysctls","facts":22,"examples":["net.bridge.bridge-nf-call-ip6tables","net.bridge.bridge-nf-call-iptables","net.core.rmem_max","net.ipv4.conf.all.accept_local","net.ipv4.conf.all.arp_announce","net.ipv4.conf.all.arp_ignore","net.ipv4.conf.all.forwarding","net.ipv4.conf.all.route_localnet"]},{"node":"node3","network":"pod","sort":"counters","facts":51,"examples":["Icmp.InDestUnreachs","Icmp.InErrors","Icmp.InRedirects","Icmp.InTimeExcds","Icmp.OutDestUnreachs","Icmp.OutRedirects","Icmp.OutTimeExcds","Icmp6.InDestUnreachs"]},{"node":"node3","network":"pod","sort":"links","facts":4,"examples":["link eth0","link lo","qdisc of eth0","qdisc of lo"]},{"node":"node3","network":"pod","sort":"neighbours","facts":1,"examples":["of peers that do not answer"]},{"node":"node3","network":"pod","sort":"ports","facts":4,"examples":["tcp/8095","tcp/8096","udp/8095","udp/8096"]},{"node":"node3","network":"pod","sort":"routes","facts":3,"examples":["default route of table 254","number of peers without a way","number of routes dev eth0"]},{"node":"node3","network":"pod","sort":"rules","facts":1,"examples":["policy rules"]},{"node":"node3","network":"pod","sort":"sysctls","facts":22,"examples":["net.bridge.bridge-nf-call-ip6tables","net.bridge.bridge-nf-call-iptables","net.core.rmem_max","net.ipv4.conf.all.accept_local","net.ipv4.conf.all.arp_announce","net.ipv4.conf.all.arp_ignore","net.ipv4.conf.all.forwarding","net.ipv4.conf.all.route_localnet"]},{"node":"node1","network":"host","sort":"counters","facts":51,"examples":["Icmp.InDestUnreachs","Icmp.InErrors","Icmp.InRedirects","Icmp.InTimeExcds","Icmp.OutDestUnreachs","Icmp.OutRedirects","Icmp.OutTimeExcds","Icmp6.InDestUnreachs"]},{"node":"node1","network":"host","sort":"links","facts":10,"examples":["link cni0","link eth0","link flannel.1","link lo","link veth2","qdisc of cni0","qdisc of eth0","qdisc of flannel.1"]},{"node":"node1","network":"host","sort":"neighbours","facts":2,"examples":["number of permanent ones dev flannel.1","of peers that do not answer"]},{"node":"node1","network":"host","sort":"ports","facts":5,"examples":["tcp/8095","tcp/8096","udp/8095","udp/8096","udp/8472"]},{"node":"node1","network":"host","sort":"routes","facts":5,"examples":["default route of table 254","number of peers without a way","number of routes dev cni0","number of routes dev eth0","number of routes dev flannel.1"]},{"node":"node1","network":"host","sort":"rules","facts":1,"examples":["policy rules"]},{"node":"node1","network":"host","sort":"sysctls","facts":28,"examples":["net.bridge.bridge-nf-call-ip6tables","net.bridge.bridge-nf-call-iptables","net.core.rmem_max","net.ipv4.conf.all.accept_local","net.ipv4.conf.all.arp_announce","net.ipv4.conf.all.arp_ignore","net.ipv4.conf.all.forwarding","net.ipv4.conf.all.route_localnet"]},{"node":"node1","network":"host","sort":"tunnels","facts":3,"examples":["local end of flannel.1","number of far ends known to flannel.1","vxlan flannel.1"]},{"node":"node3","network":"host","sort":"counters","facts":48,"examples":["Icmp.InDestUnreachs","Icmp.InErrors","Icmp.InRedirects","Icmp.InTimeExcds","Icmp.OutDestUnreachs","Icmp.OutRedirects","Icmp.OutTimeExcds","Icmp6.InDestUnreachs"]},{"node":"node3","network":"host","sort":"links","facts":10,"examples":["link cni0","link eth0","link flannel.1","link lo","link veth2","qdisc of cni0","qdisc of eth0","qdisc of flannel.1"]},{"node":"node3","network":"host","sort":"neighbours","facts":2,"examples":["number of permanent ones dev flannel.1","of peers that do not answer"]},{"node":"node3","network":"host","sort":"ports","facts":5,"examples":["tcp/8095","tcp/8096","udp/8095","udp/8096","udp/8472"]},{"node":"node3","network":"host","sort":"routes","facts":5,"examples":["default route of table 254","number of peers without a way","number of routes dev cni0","number of routes dev eth0","number of routes dev flannel.1"]},{"node":"node3","network":"host","sort":"rules","facts":1,"examples":["policy rules"]},{"node":"node3","network":"host","sort":"sysctls","facts":28,"examples":["net.bridge.bridge-nf-call-ip6tables","net.bridge.bridge-nf-call-iptables","net.core.rmem_max","net.ipv4.conf.all.accept_local","net.ipv4.conf.all.arp_announce","net.ipv4.conf.all.arp_ignore","net.ipv4.conf.all.forwarding","net.ipv4.conf.all.route_localnet"]},{"node":"node3","network":"host","sort":"tunnels","facts":3,"examples":["local end of flannel.1","number of far ends known to flannel.1","vxlan flannel.1"]}],"compared":1}
+              example:
+                generated_at: "2026-12-29T08:31:18.955967952Z"
+                source: node1
+                destination: node3
+                state: failing
+                findings:
+                  - *finding
+                counts: [{path: pod-to-pod, direction: from, total: 1, ok: 0, degraded: 0, failing: 1, unknown: 0}]
+                pairs:
+                  - source: node1
+                    destination: node3
+                    path: pod-to-pod
+                    family: ipv4
+                    state: failing
+                    since: "2026-12-29T08:31:07.011Z"
+                    probes: {udp: {state: failing, loss: 1, forward_loss: 1, rtt_ms: 0.184, error: timeout}}
+                pairs_left_out: 0
+                routes: []
+                agents:
+                  - node: node1
+                    network: pod
+                    name: netchecker-agent-1-r1
+                    address: "10.244.1.2"
+                    state: reporting
+                    last_report: "2026-12-29T08:31:18.752554076Z"
+                    via: ""
+                    evidence_at: "2026-12-29T08:31:18.752554076Z"
+                    missing: []
+                different:
+                  - node: node1
+                    network: host
+                    sort: links
+                    fact: link veth53
+                    value: ""
+                    usual: "up, port of cni0, mtu 1450"
+                    have: 1
+                    of: 1
+                same:
+                  - node: node1
+                    network: pod
+                    sort: counters
+                    facts: 64
+                    examples:
+                      - Icmp.InDestUnreachs
+                      - Icmp.InErrors
+                      - Icmp.InRedirects
+                      - Icmp.InTimeExcds
+                      - Icmp.OutDestUnreachs
+                      - Icmp.OutRedirects
+                      - Icmp.OutTimeExcds
+                      - Icmp6.InDestUnreachs
+                compared: 1
         "400": {$ref: "#/components/responses/Error"}
         "404": {$ref: "#/components/responses/NoHistory"}
         "500": {$ref: "#/components/responses/Broken"}
@@ -133,10 +305,43 @@ paths:
               examples:
                 whole:
                   summary: the first time
-                  value: {"version":1005403369373697,"since":null,"generated_at":"2026-11-27T13:50:35.914Z","state":"failing","agents":{"expected":6,"reporting":6,"oldest_report":"2026-11-27T13:50:34.949Z"},"paths":{"pod-to-pod":{"total":6,"ok":2,"degraded":0,"failing":4,"unknown":0},"host-to-pod":{"total":9,"ok":5,"degraded":0,"failing":4,"unknown":0},"pod-to-host":{"total":9,"ok":9,"degraded":0,"failing":0,"unknown":0},"host-to-host":{"total":6,"ok":6,"degraded":0,"failing":0,"unknown":0}},"nodes":[{"name":"node1","zone":"zone1","pod":{"state":"reporting"},"host":{"state":"reporting"}},{"name":"node2","zone":"zone1","pod":{"state":"reporting"},"host":{"state":"reporting"}},{"name":"node3","zone":"zone1","pod":{"state":"reporting","via":"node1/host"},"host":{"state":"reporting","via":"node1/host"}}],"findings":[{"kind":"overlay_broken","severity":"critical","since":"2026-11-27T13:50:32.196540991Z","id":"3f537ee031900cc9","closed_at":null,"summary":"UDP port 8472 (vxlan) is blocked inbound at node3: overlay packets to it never arrive, those from it do. Open it in the firewall of node3.","location":{"scope":"node","nodes":["node3"],"source":"","destination":"","culprit":"node3","network":"pod","groups":[]},"cause":"vxlan_port_blocked","confidence":0.65,"explains":8,"paths":[{"path":"host-to-pod","source":"","destination":"node3"},{"path":"host-to-pod","source":"node3","destination":""},{"path":"pod-to-pod","source":"","destination":"node3"},{"path":"pod-to-pod","source":"node3","destination":""}],"alternatives":[],"evidence":[{"node":"node3","fact":"packets that came in and were delivered to nobody","value":"41.6/s","expected":"at most 0.0/s"}],"walk":[],"check":"iptables -S INPUT; nft list ruleset"}],"rows":{"0":[0,1,2052,2,1,27],"1":[1,1,2052,2,1,27],"2":[0,2,27,2,1,2052]}}
+                  value:
+                    version: 1927829061107713
+                    since: null
+                    generated_at: "2026-12-29T08:31:18.978Z"
+                    state: failing
+                    agents: {expected: 6, reporting: 6, oldest_report: "2026-12-29T08:31:18.187Z"}
+                    paths:
+                      pod-to-pod: {total: 6, ok: 2, degraded: 0, failing: 4, unknown: 0}
+                      host-to-pod: {total: 9, ok: 5, degraded: 0, failing: 4, unknown: 0}
+                      pod-to-host: {total: 9, ok: 9, degraded: 0, failing: 0, unknown: 0}
+                      host-to-host: {total: 6, ok: 6, degraded: 0, failing: 0, unknown: 0}
+                    coverage: {state: complete, gaps: []}
+                    nodes:
+                      - {name: node1, zone: zone1, pod: {state: reporting}, host: {state: reporting}}
+                      - {name: node2, zone: zone1, pod: {state: reporting}, host: {state: reporting}}
+                      - name: node3
+                        zone: zone1
+                        pod: {state: reporting, via: "node1/host"}
+                        host: {state: reporting, via: "node1/host"}
+                    findings:
+                      - *finding
+                    rows: {"0": [0, 1, 2052, 2, 1, 27], "1": [1, 1, 2052, 2, 1, 27], "2": [0, 2, 27, 2, 1, 2052]}
                 unchanged:
                   summary: since that version, a moment later
-                  value: {"version":1005403369373697,"since":1005403369373697,"generated_at":"2026-11-27T13:50:35.914Z","state":"failing","agents":{"expected":6,"reporting":6,"oldest_report":"2026-11-27T13:50:34.949Z"},"paths":{"pod-to-pod":{"total":6,"ok":2,"degraded":0,"failing":4,"unknown":0},"host-to-pod":{"total":9,"ok":5,"degraded":0,"failing":4,"unknown":0},"pod-to-host":{"total":9,"ok":9,"degraded":0,"failing":0,"unknown":0},"host-to-host":{"total":6,"ok":6,"degraded":0,"failing":0,"unknown":0}},"rows":{}}
+                  value:
+                    version: 1927829061107713
+                    since: 1927829061107713
+                    generated_at: "2026-12-29T08:31:18.978Z"
+                    state: failing
+                    agents: {expected: 6, reporting: 6, oldest_report: "2026-12-29T08:31:18.187Z"}
+                    paths:
+                      pod-to-pod: {total: 6, ok: 2, degraded: 0, failing: 4, unknown: 0}
+                      host-to-pod: {total: 9, ok: 5, degraded: 0, failing: 4, unknown: 0}
+                      pod-to-host: {total: 9, ok: 9, degraded: 0, failing: 0, unknown: 0}
+                      host-to-host: {total: 6, ok: 6, degraded: 0, failing: 0, unknown: 0}
+                    coverage: {state: complete, gaps: []}
+                    rows: {}
         "400": {$ref: "#/components/responses/Error"}
   /api/v1/events:
     get:
@@ -185,7 +390,11 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Latency"}
-              example: {"generated_at":"2026-11-27T13:50:30.610Z","path":"host-to-host","nodes":["node1","node2","node3"],"rows":["AC4w","OgA1","KCwA"]}
+              example:
+                generated_at: "2026-11-27T13:50:30.610Z"
+                path: host-to-host
+                nodes: [node1, node2, node3]
+                rows: [AC4w, OgA1, KCwA]
         "400": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Busy"}
   /api/v1/latency/history:
@@ -213,7 +422,16 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/RoundTrips"}
-              example: {"generated_at":"2026-11-27T14:09:21.361Z","source":"node1","destination":"node3","step_seconds":10,"note":"","times":["2026-11-27T14:08:51.113Z","2026-11-27T14:09:01.113Z","2026-11-27T14:09:11.113Z"],"series":[{"path":"pod-to-pod","family":"ipv4","rtt_ms":[0.211,0.198,null],"failing":[2]},{"path":"host-to-host","family":"ipv4","rtt_ms":[0.121,0.113,0.121],"failing":[]}]}
+              example:
+                generated_at: "2026-11-27T14:09:21.361Z"
+                source: node1
+                destination: node3
+                step_seconds: 10
+                note: ""
+                times: ["2026-11-27T14:08:51.113Z", "2026-11-27T14:09:01.113Z", "2026-11-27T14:09:11.113Z"]
+                series:
+                  - {path: pod-to-pod, family: ipv4, rtt_ms: [0.211, 0.198, null], failing: [2]}
+                  - {path: host-to-host, family: ipv4, rtt_ms: [0.121, 0.113, 0.121], failing: []}
         "400": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Busy"}
   /api/v1/latency/node:
@@ -236,7 +454,14 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/RoundTrips"}
-              example: {"generated_at":"2026-11-27T14:09:21.361Z","source":"node3","destination":"","step_seconds":10,"note":"","times":["2026-11-27T14:09:01.113Z","2026-11-27T14:09:11.113Z"],"series":[{"path":"pod-to-pod","family":"ipv4","rtt_ms":[0.198,null],"failing":[1]}]}
+              example:
+                generated_at: "2026-11-27T14:09:21.361Z"
+                source: node3
+                destination: ""
+                step_seconds: 10
+                note: ""
+                times: ["2026-11-27T14:09:01.113Z", "2026-11-27T14:09:11.113Z"]
+                series: [{path: pod-to-pod, family: ipv4, rtt_ms: [0.198, null], failing: [1]}]
         "400": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Busy"}
   /api/v1/services:
@@ -257,7 +482,23 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Services"}
-              example: {"generated_at":"2026-11-27T14:09:21.361Z","services":[{"name":"dns-vip-udp","kind":"dns-udp","address":"10.96.0.10:53","pod":{"ok":2,"degraded":0,"failing":1,"unknown":0,"rtt_ms":0.412},"host":{"ok":3,"degraded":0,"failing":0,"unknown":0,"rtt_ms":0.35},"problems":[{"node":"node3","network":"pod","address":"10.96.0.10:53","state":"failing","since":"2026-11-27T14:09:02.5Z","error":"timeout"}]}],"left_out":0}
+              example:
+                generated_at: "2026-12-29T08:31:19.327332296Z"
+                services:
+                  - name: dns-endpoint-tcp
+                    kind: dns-tcp
+                    address: "10.244.2.53:53"
+                    pod: {ok: 2, degraded: 0, failing: 1, unknown: 0, rtt_ms: 1.018}
+                    host: {ok: 2, degraded: 0, failing: 1, unknown: 0, rtt_ms: 1.152}
+                    problems:
+                      - node: node3
+                        network: pod
+                        address: "10.244.2.53:53"
+                        state: failing
+                        since: "2026-12-29T08:31:07.00729751Z"
+                        error: timeout
+                        detail: no answer in time
+                left_out: 0
         "400": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Busy"}
   /api/v1/throughput:
@@ -296,7 +537,22 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Throughput"}
-              example: {"source":"node1","destination":"node3","path":"pod-to-pod","family":"ipv4","streams":4,"seconds":2.291,"bytes":13762560,"megabits_per_second":48,"limit_megabits_per_second":50,"segments":9852,"resent":0,"segment_bytes":1398,"path_mtu":1450,"rtt_ms":0.478,"held_up":[]}
+              example:
+                source: node1
+                destination: node3
+                path: pod-to-pod
+                family: ipv4
+                streams: 4
+                seconds: 2.291
+                bytes: 13762560
+                megabits_per_second: 48
+                limit_megabits_per_second: 50
+                segments: 9852
+                resent: 0
+                segment_bytes: 1398
+                path_mtu: 1450
+                rtt_ms: 0.478
+                held_up: []
         "400": {$ref: "#/components/responses/Error"}
         "502": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Busy"}
@@ -337,7 +593,24 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/History"}
-              example: {"since":"2026-11-27T13:49:44.004Z","until":"2026-11-27T13:50:44.004Z","kept":{"since":"2026-11-27T13:50:23.844Z","until":"2026-11-27T13:50:43.862Z"},"complete":true,"changes":[{"at":"2026-11-27T13:50:24.846Z","source":"node3","destination":"node2","path":"pod-to-pod","family":"ipv4","from":"unknown","state":"ok"},{"at":"2026-11-27T13:50:24.846Z","source":"node3","destination":"node2","path":"pod-to-host","family":"ipv4","from":"unknown","state":"ok"}],"agents":[],"findings":[{"kind":"overlay_broken","severity":"critical","since":"2026-11-27T13:50:32.196540991Z","id":"3f537ee031900cc9","closed_at":"2026-11-27T13:50:40.859515788Z","summary":"UDP port 8472 (vxlan) is blocked inbound at node3: overlay packets to it never arrive, those from it do. Open it in the firewall of node3.","location":{"scope":"node","nodes":["node3"],"source":"","destination":"","culprit":"node3","network":"pod","groups":[]},"cause":"vxlan_port_blocked","confidence":0.65,"explains":8,"paths":[{"path":"host-to-pod","source":"","destination":"node3"},{"path":"host-to-pod","source":"node3","destination":""},{"path":"pod-to-pod","source":"","destination":"node3"},{"path":"pod-to-pod","source":"node3","destination":""}],"alternatives":[],"evidence":[{"node":"node3","fact":"packets that came in and were delivered to nobody","value":"41.6/s","expected":"at most 0.0/s"}],"walk":[],"check":"iptables -S INPUT; nft list ruleset"}],"next":"3-14"}
+              example:
+                since: "2026-12-29T08:30:19.307Z"
+                until: "2026-12-29T08:31:19.307Z"
+                kept: {since: "2026-12-29T08:30:46.198Z", until: "2026-12-29T08:31:19.230Z"}
+                complete: true
+                changes:
+                  - at: "2026-12-29T08:31:07.220Z"
+                    source: node1
+                    destination: node3
+                    path: pod-to-pod
+                    family: ipv4
+                    from: ok
+                    state: failing
+                    probes: {udp: {state: failing, loss: 1, forward_loss: 1, error: timeout}}
+                agents: []
+                findings:
+                  - *finding
+                next: ""
         "400": {$ref: "#/components/responses/Error"}
         "404": {$ref: "#/components/responses/NoHistory"}
         "500": {$ref: "#/components/responses/Broken"}
@@ -358,14 +631,17 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Check"}
-              example: {"Message":"All 6 pods successfully reported back to the server","Absent":null,"Outdated":null}
+              example: {Message: All 6 pods successfully reported back to the server, Absent: null, Outdated: null}
         "400":
           description: these agents did not, or paths fail; a wrong parameter
           content:
             application/json:
               schema:
                 anyOf: [{$ref: "#/components/schemas/Check"}, {$ref: "#/components/schemas/Error"}]
-              example: {"Message":"Connectivity check fails. Reason: 8 paths are failing; look up /api/v1/matrix","Absent":null,"Outdated":null}
+              example:
+                Message: "Connectivity check fails. Reason: 8 paths are failing; look up /api/v1/matrix"
+                Absent: null
+                Outdated: null
         "500":
           description: the server cannot tell; without any agent, the status is never 200
           headers:
@@ -373,7 +649,10 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
-              example: {"error":"Error occurred while checking the agents. Details: the server started 0 s ago and cannot tell yet: 2 of 6 agents have not reported since (netchecker-agent-1-r1, netchecker-agent-3-r5); ask again in 6 s"}
+              example:
+                error: >-
+                  Error occurred while checking the agents. Details: the server started 0 s ago and cannot tell yet: 2
+                  of 6 agents have not reported since (netchecker-agent-1-r1, netchecker-agent-3-r5); ask again in 6 s
         "503": {$ref: "#/components/responses/Busy"}
   /api/v1/agents:
     get:
@@ -406,7 +685,26 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Report"}
-              example: {"report_interval":5,"nodename":"node1","podname":"netchecker-agent-1-r1","hostdate":"2026-11-27T13:50:32.963884547Z","last_updated":"2026-11-27T13:50:32.964231437Z","nslookup":{},"network_probes":[{"URL":"http://10.96.0.81:8081/api/v1/ping","ConnectionResult":1,"HTTPCode":200,"Total":0,"ContentTransfer":0,"TCPConnection":0,"DNSLookup":0,"Connect":0,"ServerProcessing":0}],"ips":{"eth0":["10.244.1.2/24","fe80::705a:caff:fec6:acf7/64"],"lo":["127.0.0.1/8","::1/128"]},"uptime":13429,"network":"pod"}
+              example:
+                report_interval: 5
+                nodename: node1
+                podname: netchecker-agent-1-r1
+                hostdate: "2026-11-27T13:50:32.963884547Z"
+                last_updated: "2026-11-27T13:50:32.964231437Z"
+                nslookup: {}
+                network_probes:
+                  - URL: "http://10.96.0.81:8081/api/v1/ping"
+                    ConnectionResult: 1
+                    HTTPCode: 200
+                    Total: 0
+                    ContentTransfer: 0
+                    TCPConnection: 0
+                    DNSLookup: 0
+                    Connect: 0
+                    ServerProcessing: 0
+                ips: {eth0: ["10.244.1.2/24", "fe80::705a:caff:fec6:acf7/64"], lo: ["127.0.0.1/8", "::1/128"]}
+                uptime: 13429
+                network: pod
         "400": {$ref: "#/components/responses/Error"}
         "404": {$ref: "#/components/responses/Error"}
         "500": {$ref: "#/components/responses/Error"}
@@ -682,13 +980,13 @@ components:
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
-          example: {"error":"state \"bad\": want one of all, ok, degraded, failing, unknown"}
+          example: {error: "state \"bad\": want one of all, ok, degraded, failing, unknown"}
     NoHistory:
       description: this server keeps no history
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
-          example: {"error":"this server keeps no history: it runs with -history-size 0"}
+          example: {error: "this server keeps no history: it runs with -history-size 0"}
     Broken:
       description: the history cannot be read
       content:
@@ -701,7 +999,7 @@ components:
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
-          example: {"error":"requests: too many at once, try again"}
+          example: {error: "requests: too many at once, try again"}
     Reports:
       description: the reports by pod name
       content:
@@ -709,7 +1007,27 @@ components:
           schema:
             type: object
             additionalProperties: {$ref: "#/components/schemas/Report"}
-          example: {"netchecker-agent-1-r1":{"report_interval":5,"nodename":"node1","podname":"netchecker-agent-1-r1","hostdate":"2026-11-27T13:50:32.963884547Z","last_updated":"2026-11-27T13:50:32.964231437Z","nslookup":{},"network_probes":[{"URL":"http://10.96.0.81:8081/api/v1/ping","ConnectionResult":1,"HTTPCode":200,"Total":0,"ContentTransfer":0,"TCPConnection":0,"DNSLookup":0,"Connect":0,"ServerProcessing":0}],"ips":{"eth0":["10.244.1.2/24","fe80::705a:caff:fec6:acf7/64"],"lo":["127.0.0.1/8","::1/128"]},"uptime":13429,"network":"pod"}}
+          example:
+            netchecker-agent-1-r1:
+              report_interval: 5
+              nodename: node1
+              podname: netchecker-agent-1-r1
+              hostdate: "2026-11-27T13:50:32.963884547Z"
+              last_updated: "2026-11-27T13:50:32.964231437Z"
+              nslookup: {}
+              network_probes:
+                - URL: "http://10.96.0.81:8081/api/v1/ping"
+                  ConnectionResult: 1
+                  HTTPCode: 200
+                  Total: 0
+                  ContentTransfer: 0
+                  TCPConnection: 0
+                  DNSLookup: 0
+                  Connect: 0
+                  ServerProcessing: 0
+              ips: {eth0: ["10.244.1.2/24", "fe80::705a:caff:fec6:acf7/64"], lo: ["127.0.0.1/8", "::1/128"]}
+              uptime: 13429
+              network: pod
   schemas:
     Name: {type: string, maxLength: 253, pattern: "^[A-Za-z0-9_][A-Za-z0-9._-]*$"}
     NameOrNone: {type: string, maxLength: 253}

@@ -51,7 +51,25 @@ func examples(t *testing.T) map[string]map[string][]string {
 	if len(all) < 3 || len(all["fw-8472-in"]["matrix"]) == 0 {
 		t.Fatalf("examples are missing: %q", all)
 	}
+	all["fw-8472-in"]["matrix"] = append(all["fw-8472-in"]["matrix"], quotedSummaries(t)...)
 	return all
+}
+
+// quotedSummaries returns the finding of fw-8472-in as the README and the description of the API quote it.
+func quotedSummaries(t *testing.T) (summaries []string) {
+	t.Helper()
+	for file, pattern := range map[string]string{
+		"README.md":        `(?m)^critical: (.*)`,
+		"api/openapi.yaml": `(?s)&finding\n.*?summary: >-\n(.*?)\n *title:`,
+	} {
+		text, err := os.ReadFile(filepath.Join("..", "..", file))
+		quoted := regexp.MustCompile(pattern).FindStringSubmatch(string(text))
+		if quoted == nil {
+			t.Fatalf("%s quotes no finding: %v", file, err)
+		}
+		summaries = append(summaries, strings.Join(strings.Fields(quoted[1]), " "))
+	}
+	return summaries
 }
 
 // TestTheExamplesOfTheDocumentation makes their faults and compares what netcheck prints.
