@@ -186,9 +186,11 @@ unit:
 	@$(GOTEST) -short -p 4 $(call except,./...,$(HEAVY) $(WITH_LAB))
 unit-labs: setup-lab
 	@$(GOTEST) -short -p 1 $(WITH_LAB)
-# The programs that these tests start are built without the race detector.
+# The programs that these tests start are built without the race detector. client-go is most of what has to be
+# compiled again, which takes half as long without optimisation and debug information.
 race: setup-lab setup-race
-	@CGO_ENABLED=1 $(GOTEST) -short -race -exec 'env CGO_ENABLED=0' $(call except,./api/... ./cmd/... ./internal/... ./mesh/... ./probe/...,$(NO_RACE))
+	@CGO_ENABLED=1 $(GOTEST) -short -race -gcflags 'k8s.io/client-go/...=-N -l -dwarf=false' -exec 'env CGO_ENABLED=0' \
+		$(call except,./api/... ./cmd/... ./internal/... ./mesh/... ./probe/...,$(NO_RACE))
 compat:
 	@$(GOTEST) ./test/compat
 deployment: setup-deploy setup-release setup-packages
