@@ -2,8 +2,8 @@
 //
 //	apidiff OLD_DIR NEW_DIR PACKAGE...
 //
-// It differs from the command in golang.org/x/exp in two ways. It reads export data from the build cache instead of
-// type-checking all dependencies, and it lets limits and counts change.
+// It differs from the command in golang.org/x/exp in three ways. It reads export data from the build cache instead of
+// type-checking all dependencies, it lets limits and counts change, and it lets internal packages move.
 package main
 
 import (
@@ -49,9 +49,10 @@ func incompatible(oldDir, newDir string, patterns []string) (lines []string, err
 			continue
 		}
 		for _, change := range apidiff.Changes(old, after[path]).Changes {
-			if !change.Compatible && !changesOnlyANumber(old, change.Message) {
-				lines = append(lines, path+"."+change.Message)
+			if change.Compatible || changesOnlyANumber(old, change.Message) || movesOnlyInternalTypes(change.Message) {
+				continue
 			}
+			lines = append(lines, path+"."+change.Message)
 		}
 	}
 	slices.Sort(lines)
@@ -87,4 +88,24 @@ func changesOnlyANumber(old *types.Package, message string) bool {
 	}
 	from, to, _ := strings.Cut(strings.TrimPrefix(change, "changed from "), " to ")
 	return from != to && arrayLength.ReplaceAllString(from, "[N]") == arrayLength.ReplaceAllString(to, "[N]")
+}
+
+// importPath matches the directories in front of a package's name in a qualified type.
+var importPath = regexp.MustCompile(`([\w.-]+/)+`)
+
+// movesOnlyInternalTypes reports whether a changed type differs only in the directories of packages that were internal.
+// Other modules could not import those, so their source does not name the old directory.
+func movesOnlyInternalTypes(message string) bool {
+	_, change, _ := strings.Cut(message, ": changed from ")
+	from, to, isChange := strings.Cut(change, " to ")
+	if !isChange || importPath.ReplaceAllString(from, "/") != importPath.ReplaceAllString(to, "/") {
+		return false
+	}
+	before, after := importPath.FindAllString(from, -1), importPath.FindAllString(to, -1)
+	for i := range before {
+		if before[i] != after[i] && !strings.Contains(before[i], "/internal/") {
+			return false
+		}
+	}
+	return from != to
 }
