@@ -106,7 +106,11 @@ paths:
                     family: ipv4
                     state: failing
                     since: "2026-12-29T08:31:07.011Z"
-                    probes: {udp: {state: failing, loss: 1, forward_loss: 1, rtt_ms: 0.184, error: timeout}}
+                    probes:
+                      udp: {state: failing, loss: 1, forward_loss: 1, rtt_ms: 0.184, error: timeout}
+                      mtu: {state: failing, loss: 1, forward_loss: 1, error: timeout}
+                      tcp: {state: failing, loss: 1, rtt_ms: 0.116, error: timeout}
+                      icmp: {state: failing, loss: 1, rtt_ms: 0.06, error: timeout}
                 findings:
                   - &finding
                     kind: overlay_broken
@@ -241,7 +245,11 @@ paths:
                     family: ipv4
                     state: failing
                     since: "2026-12-29T08:31:07.011Z"
-                    probes: {udp: {state: failing, loss: 1, forward_loss: 1, rtt_ms: 0.184, error: timeout}}
+                    probes:
+                      udp: {state: failing, loss: 1, forward_loss: 1, rtt_ms: 0.184, error: timeout}
+                      mtu: {state: failing, loss: 1, forward_loss: 1, error: timeout}
+                      tcp: {state: failing, loss: 1, rtt_ms: 0.116, error: timeout}
+                      icmp: {state: failing, loss: 1, rtt_ms: 0.06, error: timeout}
                 pairs_left_out: 0
                 routes: []
                 agents:
