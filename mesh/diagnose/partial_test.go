@@ -67,6 +67,20 @@ func TestFirewallOfNodeAndPods_IsOneFinding(t *testing.T) {
 	w.saidOnly(causes.PortBlocked, causes.HostFirewallDrop)
 }
 
+// Agents take turns with TCP probes, so the host paths into a new firewall fail seconds apart.
+func TestFirewallThatFewHostsHaveMet_IsNoBlockedTunnel(t *testing.T) {
+	w := startWithEvidence(t, 5)
+	w.inject(fault{evidence: countsDrops, path: func(from, to place) (effect, bool) {
+		if e, fails := overlayIn(from, to); fails {
+			return e, true
+		}
+		hasProbed := from.node == 0 || w.now.Sub(w.since) > detect+4*time.Second
+		return effect{fails: onlyTCP, forth: true}, hasProbed && from.node != sick && hostOf(to, sick)
+	}})
+	w.run(20 * time.Second)
+	w.saidOnly(causes.PortBlocked, causes.HostFirewallDrop)
+}
+
 func TestDropsDuringRepair_NameNoCause(t *testing.T) {
 	w := startWithEvidence(t, 5)
 	cut := fault{path: func(from, to place) (effect, bool) { return dies(true, true), between(from, to, sick, clone) }}

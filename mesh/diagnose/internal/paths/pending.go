@@ -66,7 +66,17 @@ func awaitsHostRows(in *Input) bool {
 // awaited are the conditions under which a result is pending, because a rule that does not match yet soon may.
 var awaited = []func(*Input, *Result) bool{
 	awaitsCounters, awaitsPairSnapshots, awaitsTCP, awaitsNewFlows, awaitsSenderSnapshot, awaitsLookups,
-	awaitsBusyWitness, awaitsHostPaths,
+	awaitsBusyWitness, awaitsHostPaths, awaitsHostConnections,
+}
+
+// awaitsHostConnections holds while a node's pod paths fail and only some peers have lost their connections to the node
+// itself. The others may not have had their turn, and then the fault is a firewall for the whole node.
+func awaitsHostConnections(in *Input, _ *Result) bool {
+	if in.Scope == locate.ScopePair { // one of these peers
+		return in.Class == locate.TCPOnly && (in.Stats.Nodes[in.A].IsSuspect || in.Stats.Nodes[in.B].IsSuspect)
+	}
+	lost := in.Cells.Fresh[hh][locate.In] + in.Cells.Fresh[ph][locate.In]
+	return in.symptom()&atWalls != 0 && lost > 0 && !in.isWalled()
 }
 
 // awaitsHostPaths holds while a node seems not to forward, but its tunnel receives nothing: its own paths may follow.
