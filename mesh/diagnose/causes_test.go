@@ -105,6 +105,10 @@ func shownFaults() []shown {
 		return touches(from, to, k) && kindIs(from, to, set...)
 	}
 	return append(damaged(), []shown{
+		{name: "fw-agent-port", least: 3, kind: causes.PortBlocked, cause: causes.AgentPortBlocked,
+			path: func(k, _ int, _, to place) (effect, bool) {
+				return effect{fails: onlyTCP, forth: true}, hostOf(to, k)
+			}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { vanish(s, 400) })},
 		{name: "dup-podcidr", least: 4, kind: causes.AddressConflict, cause: causes.DuplicatePodCIDR, both: true,
 			path:     overlayOf(true, false),
 			evidence: func(_ *world, k, o int, at place, s *evidence.Snapshot) { takesPodNetwork(k, o, at, s) }},
