@@ -276,6 +276,9 @@ func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAns
 	if s.cfg.Rechecks != nil && m.Update != nil {
 		out.Rechecks = s.cfg.Rechecks(m.Name)
 	}
+	if s.cfg.Experiment != nil && row.Experiments {
+		out.Experiment = s.cfg.Experiment(m.Name, now)
+	}
 	out.Throughput = s.measuring.orderFor(m.Name)
 	isAsked := len(out.LookUps) > 0 || out.Throughput != nil // it answers with what it reads
 	out.HoldEvidence = r != nil && !isAsked && s.demand.holdsBack(m, len(r.Agents), now)

@@ -120,12 +120,12 @@ paths:
                     closed_at: null
                     summary: >-
                       UDP port 8472 (vxlan) is blocked inbound at node3. At node3, pod-to-pod and host-to-pod paths are
-                      failing, while pod-to-host and host-to-host paths work. Counters of node3 show packets that arrive
-                      and are not delivered. Open the port in the firewall of node3.
+                      failing, while pod-to-host and host-to-host paths work. Counters of node3 show that the lost
+                      probes arrive and are not delivered. Open the port in the firewall of node3.
                     title: "UDP port 8472 (vxlan) is blocked inbound at node3"
                     detail: >-
                       At node3, pod-to-pod and host-to-pod paths are failing, while pod-to-host and host-to-host paths
-                      work. Counters of node3 show packets that arrive and are not delivered.
+                      work. Counters of node3 show that the lost probes arrive and are not delivered.
                     remediation: Open the port in the firewall of node3.
                     location:
                       scope: node
@@ -136,15 +136,15 @@ paths:
                       network: pod
                       groups: []
                     cause: vxlan_port_blocked
-                    confidence: 0.65
+                    confidence: 0.95
                     explains: 8
                     paths: [{path: host-to-pod, source: "", destination: node3}]
                     alternatives: []
                     evidence:
                       - node: node3
                         fact: packets that came in and were delivered to nobody
-                        value: "29.6/s"
-                        expected: "at most 0.0/s"
+                        value: 1.0 more for each lost probe of a test from node1
+                        expected: no more
                     walk:
                       - hop: fabric
                         node: "node1 → node3"
@@ -158,8 +158,8 @@ paths:
                         state: broken
                         packet: lost
                         fact: packets that came in and were delivered to nobody
-                        value: "29.6/s"
-                        expected: "at most 0.0/s"
+                        value: 1.0 more for each lost probe of a test from node1
+                        expected: no more
                     walked: {path: pod-to-pod, source: node1, destination: node3, family: ipv4}
                     check: "on node3: iptables -S; iptables-legacy -S; nft list ruleset"
                     claims:
@@ -1372,6 +1372,7 @@ components:
             groups: {type: array, items: {type: array, items: {$ref: "#/components/schemas/Name"}}}
         cause: {type: string, description: why; empty when the evidence does not decide. Its claim says whether it is proven}
         confidence: {$ref: "#/components/schemas/Share"}
+        settled: {type: boolean, description: "nothing is awaited that may change the kind, the place or the cause"}
         explains: {type: integer, minimum: 0, description: number of paths}
         paths: {type: array, items: {$ref: "#/components/schemas/Selector"}}
         alternatives: {type: array, items: {type: string}}
@@ -1786,6 +1787,28 @@ components:
           description: the IDs of the agents to probe now, by every probe
           type: array
           items: {type: integer, minimum: 0}
+        experiment:
+          description: the agent's part in an experiment of 18 time slots; its recording comes with a later update
+          type: object
+          additionalProperties: false
+          required: [id, lead_ns, slot_ns]
+          properties:
+            id: {type: string, pattern: "^[0-9]+$"}
+            lead_ns: {type: integer, description: the time until the first slot; an agent declines if it is negative}
+            slot_ns: {type: integer, minimum: 150000000, maximum: 500000000}
+            sends:
+              type: array
+              maxItems: 2
+              items:
+                type: object
+                additionalProperties: false
+                required: [to, probe, slots]
+                properties:
+                  to: {type: string, pattern: "^[0-9]+$", description: the ID of an agent in the sender's roster}
+                  ipv6: {type: boolean}
+                  probe: {type: integer, minimum: 0, maximum: 3, description: "udp, mtu, tcp or icmp"}
+                  slots: {type: integer, minimum: 0, description: bit i is set for a burst in slot i}
+            links: {type: array, maxItems: 8, items: {type: string}, description: the links whose counters to record}
         hold_evidence:
           type: boolean
           description: >-

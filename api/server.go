@@ -23,6 +23,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
+	"netchecker/probe/evidence"
 )
 
 // Store keeps the last report of each agent. Its methods may be called by many goroutines. Records
@@ -100,8 +101,12 @@ type Config struct {
 	Coverage func() *coverage.Report
 	// Deliveries counts what the receivers of notifications were sent; nil where there are none.
 	Deliveries func() []Deliveries
+	// DiagnosisPanics counts the panics that diagnosis has recovered from; nil for none.
+	DiagnosisPanics func() uint64
 	// LookUps returns what diagnosis wants an agent's kernel to be asked, by the agent's name; nil for nothing.
 	LookUps func(name string) []wire.LookUp
+	// Experiment returns an agent's part in an experiment as of now, by the agent's name; nil for none.
+	Experiment func(name string, now time.Time) *evidence.Order
 	// Rechecks returns the IDs of the agents that diagnosis wants an agent to probe now; nil for none.
 	Rechecks func(name string) []uint64
 	// History is what is remembered of earlier; nil remembers nothing.
@@ -361,6 +366,14 @@ func (s *Server) Deliveries() []Deliveries {
 		return nil
 	}
 	return s.cfg.Deliveries()
+}
+
+// DiagnosisPanics counts the panics that diagnosis has recovered from since the server started.
+func (s *Server) DiagnosisPanics() uint64 {
+	if s.cfg.DiagnosisPanics == nil {
+		return 0
+	}
+	return s.cfg.DiagnosisPanics()
 }
 
 // Reports counts the reports that agents posted since the server started.

@@ -80,6 +80,8 @@ type Detail struct {
 	// Dest is the destination's index in the row's table.
 	Dest   uint32
 	Probes [probe.Kinds]ProbeDetail
+	// sinceLossMillis is the least Status.SinceLoss; 0 if unknown. Only updates of 2.1.0 and later carry it.
+	sinceLossMillis uint32
 }
 
 // ProbeDetail is one probe's part of a Detail; see probe.Status for the fields.
@@ -106,6 +108,9 @@ func PackDetail(dest uint32, status *[probe.Kinds]probe.Status) (Detail, bool) {
 			MaxBytes:  s.MaxBytes,
 			BadFlows:  s.BadFlows,
 			AgeMillis: ageMillis(s.Age),
+		}
+		if since := ageMillis(s.SinceLoss); since > 0 && (d.sinceLossMillis == 0 || since < d.sinceLossMillis) {
+			d.sinceLossMillis = since
 		}
 		needed = needed || s.State >= probe.Degraded ||
 			s.State == probe.Unknown && s.Code != probe.CodeNone && s.Code != probe.CodeOff

@@ -47,6 +47,9 @@ const (
 	sectionDestDetails      = 18
 	sectionDestHeardDetails = 19
 	sectionOtherSources     = 20 // present when a heard detail has one
+	sectionLastLosses       = 21 // present with details, one age for each
+
+	sectionRecording = 22 // present in rows and updates while a server asks for it
 )
 
 // MaxRow is the most bytes a row may have before compression: 65,536 columns with every detail.
@@ -128,6 +131,9 @@ func (row *Row) appendHead(raw []byte) []byte {
 		age := uint64(min(row.EvidenceAge, MaxEvidenceAge).Milliseconds())
 		raw = appendSection(raw, sectionEvidenceAge, binary.AppendUvarint(nil, age))
 	}
+	if row.Recording != nil {
+		raw = appendSection(raw, sectionRecording, row.Recording.Append(nil))
+	}
 	if row.Unwanted.Rate() > 0 {
 		raw = appendSection(raw, sectionUnwanted, row.Unwanted.append(nil))
 	}
@@ -161,7 +167,7 @@ func (c *Codec) recycle(buffer *[]byte, raw []byte) {
 }
 
 // The flags of a row's head. Older servers ignore those that they do not know.
-const flagLeaving, flagHeeds = 1, 2
+const flagLeaving, flagHeeds, flagExperiments = 1, 2, 4
 
 func flagsOf(row *Row) (flags byte) {
 	if row.Leaving {
@@ -169,6 +175,9 @@ func flagsOf(row *Row) (flags byte) {
 	}
 	if row.Heeds {
 		flags |= flagHeeds
+	}
+	if row.Experiments {
+		flags |= flagExperiments
 	}
 	return flags
 }
@@ -260,7 +269,7 @@ func (row *Row) decodeHead(sections *sectionSet) (err error) {
 	row.Interval = time.Duration(r.bounded(uint64(MaxRowInterval.Milliseconds()))) * time.Millisecond
 	row.Doubt = Doubt(r.byte())
 	flags := r.byte()
-	row.Leaving, row.Heeds = flags&flagLeaving != 0, flags&flagHeeds != 0
+	row.Leaving, row.Heeds, row.Experiments = flags&flagLeaving != 0, flags&flagHeeds != 0, flags&flagExperiments != 0
 	if r.err != nil {
 		return fmt.Errorf("head: %w", r.err)
 	}
@@ -335,6 +344,11 @@ func (row *Row) decodeNode(sections *sectionSet) (err error) {
 	if b := sections[sectionEvidence]; b != nil {
 		if row.Evidence, err = evidence.ParsePacked(b); err != nil {
 			return fmt.Errorf("evidence: %w", err)
+		}
+	}
+	if b := sections[sectionRecording]; b != nil {
+		if row.Recording, err = evidence.ParseRecording(b); err != nil {
+			return fmt.Errorf("recording: %w", err)
 		}
 	}
 	if b := sections[sectionEvidenceAge]; b != nil {

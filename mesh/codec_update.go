@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -62,7 +63,13 @@ func (u *Update) append(raw, part []byte, index *Index) (_, _ []byte) {
 	for i := range u.Details {
 		part = u.Details[i].append(part)
 	}
-	raw = appendSection(raw, sectionDestDetails, part)
+	raw, part = appendSection(raw, sectionDestDetails, part), part[:0]
+	for i := range u.Details {
+		part = binary.AppendUvarint(part, uint64(u.Details[i].sinceLossMillis))
+	}
+	if len(part) > 0 {
+		raw = appendSection(raw, sectionLastLosses, part)
+	}
 	part = appendDestIDs(part[:0], u.HeardDetails, index, (*DestHeardDetail).dest)
 	for i := range u.HeardDetails {
 		part = u.HeardDetails[i].append(part)
@@ -140,6 +147,7 @@ func (u *Update) decodeBody(sections *sectionSet, indexes *Indexes) error {
 		{"changes", sectionChanges, u.readChanges},
 		{"outcomes", sectionOutcomes, u.readOutcomes},
 		{"details", sectionDestDetails, u.readDetails},
+		{"last losses", sectionLastLosses, u.readLastLosses},
 		{"heard", sectionDestHeardDetails, u.readHeardDetails},
 		{"other sources", sectionOtherSources, u.readOtherSources},
 	} {
@@ -302,6 +310,12 @@ func (u *Update) readHeardDetails(r *reader, index *Index) {
 	for i := range u.HeardDetails {
 		u.HeardDetails[i].read(r)
 		u.HeardDetails[i].otherSource = [16]byte{}
+	}
+}
+
+func (u *Update) readLastLosses(r *reader, _ *Index) {
+	for i := 0; i < len(u.Details) && len(r.rest()) > 0; i++ {
+		u.Details[i].sinceLossMillis = uint32(r.bounded(math.MaxUint32))
 	}
 }
 

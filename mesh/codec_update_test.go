@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"netchecker/probe"
+	"netchecker/probe/evidence"
 )
 
 // rosterOfNodes has both agents of so many nodes.
@@ -31,6 +32,13 @@ func sampleUpdate(index *Index) *Update {
 	return &Update{
 		Head: Row{
 			Source: testAgent(1, Pod, 0), Sequence: 9, Interval: time.Second, Turn: time.Minute, Known: Known{1, 2},
+			Experiments: true, Recording: &evidence.Recording{
+				ID: 1 << 63, Missed: 5, Bursts: [evidence.Slots]probe.Burst{3: {Sent: 20, Marked: 10, Lost: 19,
+					Refused: 1}},
+				Counters: map[evidence.Counter]*evidence.Series{evidence.IPInECT1: {3: 10}, evidence.UDPNoPorts: {}},
+				Links: []evidence.LinkSeries{{Name: "eth0",
+					Counters: [evidence.LinkCounters]evidence.Series{1: {17: 1 << 31}}}},
+			},
 			Services: []probe.Service{{Name: "dns", Kind: probe.ServiceDNSUDP, State: probe.OK}},
 		},
 		Base: 7, Index: index.Hash(), Digest: 1 << 60, Troubled: 3,
@@ -43,7 +51,9 @@ func sampleUpdate(index *Index) *Update {
 			{Dest: stranger, Lost: true, Age: time.Second},
 			{Dest: ids[1], Requested: true, RTT: 1, Age: OutcomeStep}, {Dest: ids[1], Kind: probe.MTU},
 		},
-		Details: []DestDetail{{ids[0], Detail{Probes: [probe.Kinds]ProbeDetail{{MaxBytes: 1400, AgeMillis: 5}}}}},
+		Details: []DestDetail{
+			{ids[0], Detail{Probes: [probe.Kinds]ProbeDetail{{MaxBytes: 1400, AgeMillis: 5}}, sinceLossMillis: 700}},
+		},
 		HeardDetails: []DestHeardDetail{
 			{ids[2], HeardDetail{Boot: 4}},
 			{stranger, HeardDetail{Boot: 5, Highest: 6, BadFlows: 2, AgeMillis: 7, otherSource: [16]byte{0xfd, 15: 1}}},

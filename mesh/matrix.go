@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
 
@@ -66,6 +67,15 @@ func (e *entry) withoutEvidence() *entry {
 	return out
 }
 
+// withoutPaths returns the entry with all paths unknown. If its agent sends a delta, the digest makes it send them
+// again.
+func (e *entry) withoutPaths() *entry {
+	out := e.clone()
+	out.cells, out.tally, out.outcomes = cells{}, &tally{}, nil
+	out.row.Details, out.row.HeardDetails, out.since = nil, nil, nil
+	return out
+}
+
 func (e *entry) isOfRun(a *Agent) bool {
 	return e.row.Source.Name == a.Name && e.row.Source.Boot == a.Boot
 }
@@ -84,16 +94,28 @@ func (e *entry) staleAt() time.Time {
 func NewMatrix() *Matrix { return &Matrix{} }
 
 // Postpone notes that the server has asked an agent to wait until a moment. Its row goes stale as if it had come then,
-// unless it is stale already.
+// unless it is stale already. After maxPostponed without a row, its paths and services are unknown.
 func (m *Matrix) Postpone(source Key, now, until time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if old := m.entries[source]; old != nil && !old.stale(now) && until.After(old.postponed) {
-		e := old.clone()
-		e.postponed = until
-		m.replace(old, e)
+	old := m.entries[source]
+	if old == nil || old.stale(now) || !until.After(old.postponed) {
+		return
 	}
+	e := old.clone()
+	if now.Sub(old.received) > maxPostponed+old.row.Interval {
+		e = old.withoutPaths()
+		e.row.Services = slices.Clone(e.row.Services)
+		for i := range e.row.Services {
+			e.row.Services[i].State, e.row.Services[i].Age = probe.Unknown, 0
+		}
+	}
+	e.postponed = until
+	m.replace(old, e)
 }
+
+// maxPostponed is how long the results of an agent that the server keeps putting off are believed.
+const maxPostponed = time.Minute
 
 // SetRoster tells the matrix which agents should exist. Rows of agents that are in neither the
 // roster nor fresh are dropped.
@@ -218,7 +240,7 @@ func (m *Matrix) members() []Member {
 const sweepEvery = 10 * time.Second
 
 // sweep frees the slots of destinations that are no members and that no fresh row has. A stale row that has one loses
-// all its cells. If its agent comes back with a delta, the digest makes it send them again.
+// all its cells.
 func (m *Matrix) sweep(now time.Time) {
 	m.swept = now
 	unused := m.slots.idle()
@@ -232,11 +254,13 @@ func (m *Matrix) sweep(now time.Time) {
 	}
 	for _, old := range m.entries {
 		if slices.ContainsFunc(unused, old.has) {
-			e := old.clone()
-			e.cells, e.tally, e.row.Details, e.row.HeardDetails, e.since = cells{}, &tally{}, nil, nil, nil
-			e.outcomes = nil
-			m.replace(old, e)
+			m.replace(old, old.withoutPaths())
 			continue
+		}
+		if rest := old.outcomes.without(unused); rest != old.outcomes { // the slot's next owner would inherit them
+			e := old.clone()
+			e.outcomes = rest
+			m.replace(old, e)
 		}
 		for _, rtt := range old.cells.rtt {
 			for _, slot := range unused {

@@ -76,6 +76,9 @@ func (m *Matrix) unlistedBytes(r *Row) int {
 		s := &r.Services[i]
 		n += 128 + len(s.Name) + len(s.Kind) + len(s.Address) + len(s.Detail)
 	}
+	if r.Recording != nil {
+		n += 128*len(r.Recording.Counters) + 512*len(r.Recording.Links)
+	}
 	for _, g := range r.Gaps {
 		n += 32 + len(g.Kind) + len(g.Detail)
 	}

@@ -24,7 +24,11 @@ type Row struct {
 	Turn time.Duration
 	// Heeds says that the agent asks sooner for itself what its peers warn of, see probe.Engine.Heeds.
 	Heeds bool
-	Doubt Doubt
+	// Experiments says that the agent takes part in experiments, and Recording is its result of the one that the
+	// server's last answer ordered; nil until that has ended.
+	Experiments bool
+	Recording   *evidence.Recording
+	Doubt       Doubt
 	// Leaving says that this is the agent's last row: it goes on purpose.
 	Leaving bool
 	Table   *Table

@@ -231,7 +231,7 @@ func sinceTimes(e, old *entry) []time.Time {
 }
 
 // age is how long the path's state has lasted: the longest age of the probes that make it bad,
-// or udp's.
+// or udp's. For a path on which only pings fail, it is how long they have.
 func (d *Detail) age(c Cell) time.Duration {
 	longest := d.Probes[probe.UDP].AgeMillis
 	if c.ProbeState(probe.UDP) < probe.Degraded {
@@ -240,6 +240,9 @@ func (d *Detail) age(c Cell) time.Duration {
 			if c.ProbeState(k) >= probe.Degraded {
 				longest = max(longest, d.Probes[k].AgeMillis)
 			}
+		}
+		if longest == 0 && c.ProbeState(probe.ICMP) >= probe.Degraded {
+			longest = d.Probes[probe.ICMP].AgeMillis
 		}
 	}
 	return time.Duration(longest) * time.Millisecond

@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"cmp"
 	"math/bits"
 	"slices"
 	"time"
@@ -81,6 +82,20 @@ func (all *outcomes) readStates(c *cells) {
 			list[i].states = c.statesAt(int(list[i].slot))
 		}
 	}
+}
+
+// without returns the outcomes that name none of some slots. It returns all itself if that is all of them.
+func (all *outcomes) without(slots []int32) *outcomes {
+	isNamed := func(o outcome) bool { return slices.Contains(slots, int32(o.slot)) }
+	hasNamed := func(list []outcome) bool { return slices.ContainsFunc(list, isNamed) }
+	if all == nil || !slices.ContainsFunc(all[:], hasNamed) {
+		return all
+	}
+	var rest outcomes
+	for k, list := range all {
+		rest[k] = slices.DeleteFunc(slices.Clone(list), isNamed)
+	}
+	return &rest
 }
 
 // appendNew appends an outcome unless the list has one for the same destination.
@@ -241,4 +256,30 @@ func (v *View) Turn() time.Duration {
 	}
 	slices.Sort(turns)
 	return turns[len(turns)/2]
+}
+
+// LastLoss returns when a bad path of this view last lost a probe, or had a slow one. Agents before release 2.1.0 do
+// not say, and their rows count as one turn old.
+func (v *View) LastLoss(p *Path) (last time.Time) {
+	i, _ := v.Find(p.Source)
+	j, _ := v.Find(p.Destination)
+	e, slot := v.entries[i], v.slot(j, p.Family)
+	if d := e.row.Detail(slot); d != nil && d.sinceLossMillis > 0 {
+		return e.received.Add(-time.Duration(d.sinceLossMillis) * time.Millisecond)
+	}
+	const window = 9 * time.Second // for about so long, lost probes keep a path degraded
+	age := max(e.row.Turn, probe.LeastPeriod)
+	switch {
+	case p.State == probe.Degraded:
+		age += window
+	case !p.Since.IsZero():
+		age = min(age, e.received.Sub(p.Since))
+	}
+	for _, list := range cmp.Or(e.outcomes, &outcomes{}) {
+		at := slices.IndexFunc(list, func(o outcome) bool { return int(o.slot) == slot })
+		if at >= 0 && list[at].isLost {
+			age = min(age, time.Duration(list[at].age)*OutcomeStep)
+		}
+	}
+	return e.received.Add(-age)
 }

@@ -147,3 +147,60 @@ func TestApply_FollowsReusedSlots(t *testing.T) {
 		t.Errorf("the path to the successor is %v", path.State)
 	}
 }
+
+func TestVotes_AreNotInheritedWithASlot(t *testing.T) {
+	b := newBallot(t)
+	b.now = b.now.Add(time.Hour) // all other rows go stale
+	b.send([]Change{{Dest: b.id(199)}}, Outcome{Dest: b.id(199), Lost: true})
+	b.now = b.now.Add(sweepEvery)
+	b.SetRoster(&Roster{Agents: b.agents[:199]}, b.now)
+	b.View(b.now)
+	successor := b.agents[199]
+	successor.Name, successor.Node = "successor", "n999"
+	b.SetRoster(&Roster{Agents: append(b.agents[:199:199], successor)}, b.now)
+	if slot := b.slots.find(DestID{Agent: successor.ID()}); slot != 199 {
+		t.Fatalf("the successor has slot %d", slot)
+	}
+	if votes := b.View(b.now).Votes(nil, 0, probe.UDP, SampleSize); len(votes) > 0 {
+		t.Errorf("the successor has the votes %+v", votes)
+	}
+}
+
+func TestMatrix_ForgetsThePathsOfAnAgentThatIsPutOffForLong(t *testing.T) {
+	b := newBallot(t)
+	stateAfter := func(d time.Duration) probe.State {
+		for end := b.now.Add(d); b.now.Before(end); b.now = b.now.Add(10 * time.Second) {
+			b.Postpone(b.agents[0].Key, b.now, b.now.Add(10*time.Second))
+		}
+		v := b.View(b.now)
+		if report, _ := v.Reported(0); report != Reporting {
+			t.Fatalf("the agent is %v", report)
+		}
+		path, _ := v.PathBetween(0, 1, IPv4)
+		return path.State
+	}
+	if soon, late := stateAfter(time.Minute), stateAfter(time.Hour); soon != probe.OK || late != probe.Unknown {
+		t.Errorf("the path is %v after a minute, and %v after an hour", soon, late)
+	}
+}
+
+func TestLastLoss_TakesTheBestSource(t *testing.T) {
+	b := newBallot(t)
+	failing := []Change{{Dest: b.id(1), Cell: cellOf(probe.Failing)}, {Dest: b.id(2), Cell: cellOf(probe.Failing)},
+		{Dest: b.id(3), Cell: cellOf(probe.Failing)}}
+	u := &Update{
+		Head: Row{Source: b.agents[0].Agent, Sequence: 2, Interval: time.Minute, Turn: time.Minute}, Base: 1,
+		Changes: failing, Outcomes: []Outcome{{Dest: b.id(2), Lost: true, Age: 4 * time.Second}},
+		Details: []DestDetail{{b.id(1), Detail{sinceLossMillis: 700}}},
+	}
+	if _, err := b.Apply(u, "", b.now); err != nil {
+		t.Fatal(err)
+	}
+	v := b.View(b.now)
+	for to, want := range map[int]time.Duration{1: 700 * time.Millisecond, 2: 4 * time.Second, 3: time.Minute} {
+		path, _ := v.PathBetween(0, to, IPv4)
+		if got := b.now.Sub(v.LastLoss(&path)); (got - want).Abs() > OutcomeStep {
+			t.Errorf("to agent %d: %v ago, want %v", to, got, want)
+		}
+	}
+}

@@ -24,6 +24,9 @@ const (
 	// TypeNotice answers a well-formed request whose key the responder does not hold. It cannot be
 	// verified by the sender; it is believed for the cookie it echoes, and can only make a path unknown.
 	TypeNotice PacketType = 3
+	// TypeBurst asks for an answer as part of an experiment. It has no sequence number, and agents before 2.1.0 drop
+	// it.
+	TypeBurst PacketType = 4
 )
 
 // Packet is one probe packet in its decoded form. The tag is not part of it: Keys adds and checks it.
@@ -86,7 +89,7 @@ func (p *Packet) Decode(b []byte) error {
 		return errShort
 	case b[0] != Version:
 		return errVersion
-	case b[1] < byte(TypeRequest) || b[1] > byte(TypeNotice):
+	case b[1] < byte(TypeRequest) || b[1] > byte(TypeBurst):
 		return errType
 	case b[2] >= Kinds:
 		return errKind

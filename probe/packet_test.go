@@ -62,7 +62,7 @@ func TestPacket_Decode_refuses(t *testing.T) {
 		{"nothing", func([]byte) []byte { return nil }, errShort},
 		{"another version", func(b []byte) []byte { b[0] = 2; return b }, errVersion},
 		{"type 0", func(b []byte) []byte { b[1] = 0; return b }, errType},
-		{"type 4", func(b []byte) []byte { b[1] = 4; return b }, errType},
+		{"type 5", func(b []byte) []byte { b[1] = 5; return b }, errType},
 		{"kind 4", func(b []byte) []byte { b[2] = 4; return b }, errKind},
 		{"flow 16", func(b []byte) []byte { b[3] = 16; return b }, errFlow},
 	} {

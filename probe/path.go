@@ -84,6 +84,14 @@ func (c *course) isLasting() bool {
 	return c.forced == 0 && c.burst >= burstLen && !c.win.Answering()
 }
 
+// lastBad returns when the newest probe left that was lost or slow.
+func (c *course) lastBad() time.Duration {
+	if c.win.slow > 0 {
+		return max(c.missed, c.answered)
+	}
+	return c.missed
+}
+
 // needs reports whether a course asks for more probes than the regular rounds send.
 func (c *course) needs() bool {
 	return c.forced > 0 || c.suspects > 0 || c.win.state == Degraded || c.win.state == Failing || c.win.Dirty()
@@ -147,6 +155,9 @@ func (t *target) status(k Kind, now time.Duration) Status {
 		return untold
 	}
 	s := c.win.Status(now)
+	if s.State >= Degraded {
+		s.SinceLoss = max(now-c.lastBad(), time.Millisecond)
+	}
 	switch k {
 	case UDP:
 		s.BadFlows = c.win.BadFlows(t.offset)

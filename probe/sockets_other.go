@@ -21,3 +21,10 @@ func (a *Alarm) Sleep(d time.Duration) { time.Sleep(d) }
 
 // Close does nothing.
 func (a *Alarm) Close() {}
+
+// flight is never made, since there is no engine.
+type flight struct{ Burst }
+
+func (b *Burster) launch() (*flight, error) { return nil, errors.ErrUnsupported }
+func (f *flight) countReplies() int         { return 0 }
+func (f *flight) close()                    {}

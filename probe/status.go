@@ -42,4 +42,6 @@ type Status struct {
 	BadFlows uint16
 	// Age is how long State has lasted.
 	Age time.Duration
+	// SinceLoss is how long ago the newest lost or slow probe left, while State is Degraded or Failing; 0 if unknown.
+	SinceLoss time.Duration
 }

@@ -66,6 +66,8 @@ func (s *source) Enrolments() api.Enrolments {
 	e.Refused[trust.EnrolToken] = 2
 	return e
 }
+func (s *source) DiagnosisPanics() uint64 { return 0 }
+
 func (s *source) Deliveries() []api.Deliveries {
 	return []api.Deliveries{
 		{Receiver: "http://alertmanager:9093", Accepted: 8, Refused: 1, Failed: 7}, {Receiver: "webhook", Accepted: 2},

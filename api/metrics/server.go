@@ -31,6 +31,7 @@ type Source interface {
 	HistoryDamaged() uint64
 	Enrolments() api.Enrolments
 	Deliveries() []api.Deliveries
+	DiagnosisPanics() uint64
 }
 
 // ServerCollector collects the server's metrics.
@@ -72,6 +73,9 @@ var (
 		"0 while the history cannot be written, else 1.", nil, nil)
 	historyDamaged = prometheus.NewDesc("netchecker_history_damaged_total",
 		"Damaged parts of the history found since the start; they are not shown.",
+		nil, nil)
+	diagnosisPanics = prometheus.NewDesc("netchecker_diagnosis_panics_total",
+		"Panics of the diagnosis. While it grows, findings may lack causes or be out of date; the log has the stack.",
 		nil, nil)
 	podsCurrent = prometheus.NewDesc("netchecker_pods_current",
 		"1 while the list of the agents that should exist is current, "+
@@ -129,6 +133,7 @@ func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink
 	collectNodes(large, view, known)
 	collectPairs(large, view, &counts, countNodes(known) <= c.pairNodes)
 	collectFindings(ch, c.source.Findings())
+	series.Counter(ch, diagnosisPanics, c.source.DiagnosisPanics())
 	collectCoverage(ch, c.source.Coverage())
 	series.Gauge(ch, conflicts, float64(len(c.source.Conflicts())))
 	collectIntake(ch, c.source.Rows(), rowsAccepted, rowsRelayed, rowsBytes, rowsRefused)

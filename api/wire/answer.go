@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/probe/evidence"
 )
 
 // RowAnswer is the answer to a row or update.
@@ -32,6 +33,9 @@ type RowAnswer struct {
 	LookUps []LookUp `json:"look_ups,omitempty"`
 	// Rechecks are the IDs of the agents that the server wants probed now.
 	Rechecks []uint64 `json:"rechecks,omitempty"`
+	// Experiment is the agent's part in an experiment; nil for none. It stands in every answer until the server has the
+	// recording or gives up.
+	Experiment *evidence.Order `json:"experiment,omitempty"`
 	// HoldEvidence says that the agent need not send what it reads of its node when something fails, until an answer
 	// says otherwise. It still sends what it reads regularly.
 	HoldEvidence bool `json:"hold_evidence,omitempty"`

@@ -84,6 +84,8 @@ type Agent struct {
 	throttled atomic.Pointer[limits.Limit]
 	// questions are what the servers want the kernel to be asked.
 	questions atomic.Pointer[[]evidence.Question]
+	// experiments are ordered by servers too.
+	experiments *experiments
 	// orders are measurements that a server wants, measured is the last one's result.
 	orders   chan wire.ThroughputOrder // length 1
 	measured atomic.Pointer[probe.Throughput]
@@ -120,7 +122,7 @@ func Run(ctx context.Context, cfg Config) error {
 	}
 	a := &Agent{cfg: cfg, log: cfg.Log, boot: uint64(time.Now().UnixNano()), codec: mesh.NewCodec(),
 		reader: read.NewReader(cfg.Privileged), evidenceNews: make(chan struct{}, 1), sizesNews: make(chan struct{}, 1),
-		orders: make(chan wire.ThroughputOrder, 1), delivered: make(chan *delivery)}
+		orders: make(chan wire.ThroughputOrder, 1), delivered: make(chan *delivery), experiments: newExperiments()}
 	var err error
 	if a.trust, err = newTrust(&cfg); err != nil {
 		return err
@@ -179,6 +181,7 @@ func (a *Agent) live(ctx context.Context, listener net.Listener) error {
 	asking.Go(func() error { return a.followLimits(ask) })
 	asking.Go(func() error { return a.followIPv6(ask) })
 	asking.Go(func() error { return a.measureThroughput(ask) })
+	asking.Go(func() error { return a.runExperiments(ask) })
 	err := asking.Wait()
 	switch {
 	case ctx.Err() == nil:

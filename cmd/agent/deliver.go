@@ -14,6 +14,7 @@ import (
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	core "netchecker/mesh/agent"
+	"netchecker/probe/evidence"
 )
 
 // serverState is what the agent remembers of one server between updates.
@@ -33,6 +34,8 @@ type serverState struct {
 	zone string
 	// lookUps are what the server's last answer asked for.
 	lookUps []wire.LookUp
+	// experiment is what its last answer ordered, nil for nothing.
+	experiment *evidence.Order
 	// throughput is the measurement that it wants, nil for none.
 	throughput *wire.ThroughputOrder
 	// services are those that the server last named, maybe none; nil while it has said nothing of them.
@@ -53,6 +56,8 @@ type delivery struct {
 
 	answer *wire.RowAnswer
 	err    error
+	// ended is when the answer or the error came.
+	ended time.Time
 }
 
 const (
@@ -107,7 +112,7 @@ func (a *Agent) startDue(ctx context.Context, now time.Time) (wait time.Duration
 func (a *Agent) readHead(now time.Time) mesh.Row {
 	plan := a.plan.Load()
 	head := a.measurements.Read(now, a.gossip.Self(), plan, a.senders()...)
-	head.Services, head.Gaps = a.watch.Snapshot(), a.gaps.current()
+	head.Services, head.Gaps, head.Experiments = a.watch.Snapshot(), a.gaps.current(), true
 	head.Unwanted = a.unwanted.look(a.echo.Stats(), a.echo.OddSource, now)
 	a.gossip.Heard(plan.Answering(a.measurements.Paths()))
 	return head
@@ -118,7 +123,8 @@ func (a *Agent) start(ctx context.Context, servers []string, head mesh.Row, now 
 	peers := a.peers(a.measurements.Paths())
 	for _, at := range servers {
 		s := a.serverStates[at]
-		d, own := &delivery{at: at, state: s, plan: a.measurements.Plan()}, &head
+		d, own := &delivery{at: at, state: s, plan: a.measurements.Plan()}, new(head)
+		own.Recording = a.experiments.recordingFor(s.experiment)
 		if read := a.packed.Load(); s.Wants(read, now) {
 			d.read, own = read, read.In(own, now)
 		}
@@ -135,6 +141,7 @@ func (a *Agent) start(ctx context.Context, servers []string, head mesh.Row, now 
 		roster, knows := s.roster, s.knows
 		go func() {
 			d.answer, d.err = a.post(ctx, d, peers, roster, knows)
+			d.ended = time.Now()
 			a.delivered <- d
 		}()
 	}
@@ -178,7 +185,7 @@ func (a *Agent) sendLast(ctx context.Context, last func(head *mesh.Row)) {
 		a.finish(d)
 		switch {
 		case d.update != nil && !d.update.IsFull() && d.err == nil && d.answer.Ack.Full,
-			errors.Is(d.err, client.ErrNoUpdates):
+			errors.Is(d.err, mesh.ErrNoBase), errors.Is(d.err, client.ErrNoUpdates):
 			send(d.at)
 		case d.err == nil:
 			defer time.AfterFunc(lastGrace, cancel).Stop()
@@ -259,6 +266,8 @@ func (a *Agent) accepted(d *delivery, now time.Time) {
 	s.Told(d.read, answer.Session, now)
 	if answer.Authentic {
 		a.obey(s, answer, head.Known)
+		s.experiment = answer.Experiment
+		a.takeExperiment(s.experiment, d.ended)
 	}
 }
 

@@ -42,10 +42,11 @@ func (a *Agent) serveRelay(w http.ResponseWriter, r *http.Request) {
 func (a *Agent) trafficStats(g gossip.Stats) series.TrafficStats {
 	self := a.gossip.Self()
 	s := series.TrafficStats{
-		Budget:    a.cfg.TrafficBudget,
-		Intervals: a.engine.Periods(),
-		Service:   a.traffic.service.Load(),
-		Gossip:    g.BytesSent + g.PacketsSent*uint64(probe.Headers(self.Primary())) + g.StreamBytesSent,
+		Budget:     a.cfg.TrafficBudget,
+		Intervals:  a.engine.Periods(),
+		Service:    a.traffic.service.Load(),
+		Experiment: a.experiments.bytes.Load(),
+		Gossip:     g.BytesSent + g.PacketsSent*uint64(probe.Headers(self.Primary())) + g.StreamBytesSent,
 	}
 	for z := range s.Server {
 		s.Server[z] = a.traffic.server[z].Load()

@@ -139,7 +139,8 @@ func (m *trusted) agent(number int, change func(*agent.Config)) {
 	if change != nil {
 		change(&cfg)
 	}
-	m.agents.Go(func() error { return agent.Run(m.ctx, cfg) })
+	ctx := m.ctx
+	m.agents.Go(func() error { return agent.Run(ctx, cfg) })
 }
 
 // whole waits until a server shows all paths of the agents ok and has a report of each.
@@ -254,4 +255,23 @@ func TestAnAgentThatMayNotEnrolSaysWhyAndReportsNothing(t *testing.T) {
 	if strings.Contains(m.said.String(), "token of agent") {
 		t.Errorf("a token was told: %s", m.said.String())
 	}
+}
+
+func TestAnAgentThatLeavesTellsAServerThatHasJustRestarted(t *testing.T) {
+	m := newTrusted(t)
+	stopServer := m.server(8, nil)
+	m.agent(0, nil)
+	running := m.ctx
+	var stopAgent context.CancelFunc
+	m.ctx, stopAgent = context.WithCancel(running)
+	m.agent(1, func(cfg *agent.Config) { cfg.LameDuck = 2 * time.Second })
+	m.ctx = running
+	m.whole(8, 2)
+
+	stopServer()
+	m.server(8, nil)
+	stopAgent()
+	get(t, "http://"+endpoint(8)+"/api/v1/matrix", func(_ int, body []byte) bool {
+		return strings.Contains(string(body), `"state":"left"`)
+	})
 }

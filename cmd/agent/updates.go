@@ -39,6 +39,8 @@ func (a *Agent) sendUpdates(ctx context.Context) error {
 			a.hurry()
 		case <-a.evidenceNews:
 			a.hurryEvidence()
+		case <-a.experiments.finished:
+			a.hurryRecording()
 		case <-a.echo.Changed():
 			a.reader.Trigger()
 			a.hurry()
@@ -73,6 +75,15 @@ func (a *Agent) hurryEvidence() {
 	for _, s := range a.serverStates {
 		if now := time.Now(); s.Hurries(a.packed.Load(), now) {
 			s.sender.Hurry(now)
+		}
+	}
+}
+
+// hurryRecording brings it forward to the server that ordered the last experiment.
+func (a *Agent) hurryRecording() {
+	for _, s := range a.serverStates {
+		if a.experiments.recordingFor(s.experiment) != nil {
+			s.sender.Hurry(time.Now())
 		}
 	}
 }

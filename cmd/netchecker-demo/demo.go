@@ -124,7 +124,7 @@ func (s *stage) explain(ctx context.Context, out io.Writer, began time.Time) {
 	var found []finding
 	isNamed := func(m *matrix) bool {
 		found = m.Findings
-		return len(found) > 0
+		return len(found) > 0 && found[0].Settled
 	}
 	if !s.await(ctx, out, "waiting for the cause", isNamed) {
 		return
@@ -146,6 +146,7 @@ type matrix struct {
 type finding struct {
 	Severity string `json:"severity"`
 	Summary  string `json:"summary"`
+	Settled  bool   `json:"settled"`
 }
 
 // count adds up what the path kinds have: total, or a state.

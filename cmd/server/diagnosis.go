@@ -2,8 +2,10 @@ package server
 
 import (
 	"context"
+	"fmt"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -37,6 +39,10 @@ type diagnosis struct {
 	asks atomic.Pointer[map[string][]wire.LookUp]
 	// rechecks are the agents that each should probe now, by name.
 	rechecks atomic.Pointer[map[string][]uint64]
+	// experiments are the orders of the running experiments, by the agent's name.
+	experiments atomic.Pointer[map[string]diagnose.Order]
+	// panics counts those of rules and of whole rounds.
+	panics atomic.Uint64
 	// nodePorts is how far the last round has checked NodePorts; nil if there was no port.
 	nodePorts atomic.Pointer[coverage.NodePorts]
 	// panicked is when it was last logged that a round panicked; run alone touches it.
@@ -66,8 +72,10 @@ func (d *diagnosis) run(ctx context.Context, busyUntil func() time.Time) error {
 		} else {
 			d.nodePorts.Store(tracker.NodePorts())
 		}
+		d.notePanics(began, tracker.Panics()...)
 		d.ask(view, tracker.Questions())
-		d.recheck(view, tracker.Rechecks())
+		d.rechecks.Store(byName(view, tracker.Rechecks()))
+		d.experiments.Store(byName(view, tracker.Experiments()))
 		pause := tracker.Pause()
 		if pause >= time.Second { // else a finding is about to open
 			pause = rest(pause, diagnoseShare, began)
@@ -80,9 +88,9 @@ func (d *diagnosis) run(ctx context.Context, busyUntil func() time.Time) error {
 // panicEvery is how often at most it is logged that diagnosis panics.
 const panicEvery = time.Minute
 
-// round diagnoses a view by hold. Agents can make up all that they say, and none of it may end the server: if it makes
-// diagnosis panic, that does without what agents read of their nodes, and finds what fails but no cause. If it still
-// panics, the findings stay as they are.
+// round diagnoses a view by hold. Agents can make up all that they say, and none of it may end the server. A rule about
+// paths that panics costs only the cause of its suspect. After any other panic, the round does without what agents read
+// of their nodes. If it still panics, the findings stay as they are.
 func (d *diagnosis) round(hold func(diagnose.Input) []diagnose.Finding, in diagnose.Input) []diagnose.Finding {
 	if found, isDone := d.try(hold, in); isDone {
 		return found
@@ -99,13 +107,22 @@ func (d *diagnosis) try(
 	hold func(diagnose.Input) []diagnose.Finding, in diagnose.Input,
 ) (found []diagnose.Finding, isDone bool) {
 	defer func() {
-		if p := recover(); p != nil && in.Now.Sub(d.panicked) >= panicEvery {
-			d.panicked = in.Now
-			d.s.log.Error("findings may lack causes, or be out of date: what an agent reports makes diagnosis panic",
-				"panic", p, "stack", string(debug.Stack()))
+		if p := recover(); p != nil {
+			d.notePanics(in.Now, fmt.Sprintf("%v\n%s", p, debug.Stack()))
 		}
 	}()
 	return hold(in), true
+}
+
+// notePanics counts panics, and logs one now and then.
+func (d *diagnosis) notePanics(now time.Time, panics ...string) {
+	d.panics.Add(uint64(len(panics)))
+	if len(panics) > 0 && now.Sub(d.panicked) >= panicEvery {
+		d.panicked = now
+		value, stack, _ := strings.Cut(panics[0], "\n")
+		d.s.log.Error("findings may lack causes, or be out of date: what an agent reports makes diagnosis panic",
+			"panic", value, "stack", stack)
+	}
 }
 
 // publish publishes what a round found and tells of what has opened and closed since the one before.
@@ -167,21 +184,31 @@ func (d *diagnosis) lookUps(name string) []wire.LookUp {
 	return nil
 }
 
-// recheck publishes which agents the answers to the next updates ask to probe.
-func (d *diagnosis) recheck(view *mesh.View, ids map[mesh.Key][]uint64) {
-	byName := make(map[string][]uint64, len(ids))
-	for key, list := range ids {
+// byName keys a map by the names of the agents, as the answers to their updates need it.
+func byName[T any](view *mesh.View, byKey map[mesh.Key]T) *map[string]T {
+	named := make(map[string]T, len(byKey))
+	for key, value := range byKey {
 		if i, isThere := view.Find(key); isThere {
-			byName[view.Agent(i).Name] = list
+			named[view.Agent(i).Name] = value
 		}
 	}
-	d.rechecks.Store(&byName)
+	return &named
+}
+
+// experimentOf returns the part that the agent of a name has in an experiment, or nil.
+func (d *diagnosis) experimentOf(name string, now time.Time) *evidence.Order {
+	if orders := d.experiments.Load(); orders != nil {
+		if order, exists := (*orders)[name]; exists {
+			return order.At(now)
+		}
+	}
+	return nil
 }
 
 // rechecksOf returns the IDs of the agents that the agent of a name should probe now.
 func (d *diagnosis) rechecksOf(name string) []uint64 {
-	if byName := d.rechecks.Load(); byName != nil {
-		return (*byName)[name]
+	if ids := d.rechecks.Load(); ids != nil {
+		return (*ids)[name]
 	}
 	return nil
 }

@@ -310,21 +310,23 @@ func rest(interval time.Duration, share int, began time.Time) time.Duration {
 // face builds the HTTP API and its metrics.
 func (s *Server) face(kept api.Store) (*api.Server, error) {
 	cfg := api.Config{
-		Store:         kept,
-		Matrix:        s.matrix,
-		Roster:        s.roster,
-		Peers:         &s.peers,
-		Sighted:       s.sighted,
-		Findings:      s.diagnosis.findings,
-		Coverage:      s.coverage.Load,
-		Deliveries:    s.deliveries,
-		LookUps:       s.diagnosis.lookUps,
-		Rechecks:      s.diagnosis.rechecksOf,
-		Trips:         &s.trips,
-		AllowUnsigned: s.cfg.AllowUnsigned,
-		ReportTTL:     s.cfg.ReportTTL,
-		Version:       s.cfg.Version,
-		Log:           s.log,
+		Store:           kept,
+		Matrix:          s.matrix,
+		Roster:          s.roster,
+		Peers:           &s.peers,
+		Sighted:         s.sighted,
+		Findings:        s.diagnosis.findings,
+		Coverage:        s.coverage.Load,
+		Deliveries:      s.deliveries,
+		LookUps:         s.diagnosis.lookUps,
+		Rechecks:        s.diagnosis.rechecksOf,
+		Experiment:      s.diagnosis.experimentOf,
+		DiagnosisPanics: s.diagnosis.panics.Load,
+		Trips:           &s.trips,
+		AllowUnsigned:   s.cfg.AllowUnsigned,
+		ReportTTL:       s.cfg.ReportTTL,
+		Version:         s.cfg.Version,
+		Log:             s.log,
 	}
 	if s.history != nil {
 		cfg.History = s.history

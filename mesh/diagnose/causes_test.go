@@ -147,7 +147,10 @@ func shownFaults() []shown {
 				}
 			})},
 		{name: "iptables-flush", least: 3, kind: causes.ForwardingBroken, cause: causes.ForwardDropped,
-			path: forwardingOf, evidence: func(*world, int, int, place, *evidence.Snapshot) {}},
+			path: forwardingOf, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
+				grow(s, evidence.IPInReceives, 230)
+				grow(s, evidence.IPForwarded, 230)
+			})},
 		{name: "ip-forward-0", least: 2, kind: causes.ForwardingBroken, cause: causes.IPForwardOff, path: forwardingOf,
 			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
 				s.Sysctls["net.ipv4.ip_forward"] = 0

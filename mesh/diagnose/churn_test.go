@@ -471,7 +471,7 @@ func TestWhatAnOutageLeavesBehindChangesNoOtherFinding(t *testing.T) {
 	}
 	w.inject(with(dies(true, true)))
 	w.run(10 * time.Second)
-	w.inject(with(effect{lossy: 0.98}))
+	w.inject(with(effect{lossy: 0.98, isPast: true}))
 	for range 10 {
 		for _, f := range w.run(time.Second) {
 			if f.Kind == causes.PartialLoss {
@@ -549,7 +549,8 @@ func TestASplitThatHealsIsNoLoss(t *testing.T) {
 			case (from.node < 4) == (to.node < 4):
 				return effect{}, false
 			case healing:
-				return effect{lossy: 0.68}, slices.Contains(late, from.node) || slices.Contains(late, to.node)
+				isLate := slices.Contains(late, from.node) || slices.Contains(late, to.node)
+				return effect{lossy: 0.68, isPast: true}, isLate
 			}
 			return dies(true, true), true
 		}})

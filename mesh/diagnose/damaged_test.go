@@ -33,7 +33,8 @@ func damaged() []shown {
 					Name: "docker0", Kind: "bridge", Up: true, Addrs: []netip.Prefix{netip.PrefixFrom(hostAddr(o), 32)},
 				})
 			})},
-		{name: "a tunnel without its address", least: 3, kind: causes.OverlayBroken, cause: causes.OverlayRoutesMissing,
+		{name: "a tunnel without its address", least: 3, kind: causes.OverlayBroken,
+			cause: causes.OverlayAddressMissing,
 			path: func(k, _ int, from, to place) (effect, bool) {
 				return dies(from.node == k, from.node != k), touches(from, to, k) && kindIs(from, to, pp, hp)
 			}, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
@@ -44,16 +45,14 @@ func damaged() []shown {
 }
 
 // A busy interface drops a few packets of very many, which explains no loss that anybody notices.
-func TestAQueueThatDropsLittleIsNotBlamed(t *testing.T) {
+func TestAQueueThatDropsOtherPacketsIsNotBlamed(t *testing.T) {
 	w := startWithEvidence(t, 5)
+	w.background = onSick(func(s *evidence.Snapshot) {
+		s.Link("eth0").Qdisc = "fq_codel"
+		s.Link("eth0").TX = evidence.Traffic{Packets: 1_000_000, Dropped: 50}
+	})
 	w.inject(fault{
-		path: func(from, to place) (effect, bool) { return effect{lossy: 0.3, forth: true}, touches(from, to, 2) },
-		evidence: func(at place, s *evidence.Snapshot) {
-			if at == (place{2, mesh.Host}) {
-				s.Link("eth0").Qdisc = "fq_codel"
-				s.Link("eth0").TX = evidence.Traffic{Packets: 1_000_000, Dropped: 50}
-			}
-		}})
+		path: func(from, to place) (effect, bool) { return effect{lossy: 0.3, forth: true}, touches(from, to, sick) }})
 	found := w.run(20 * time.Second)
 	if len(found) != 1 || found[0].Kind != causes.PartialLoss || found[0].Cause != "" {
 		t.Errorf("found %+v", found)

@@ -71,7 +71,7 @@ func differenceCases() []differenceCase {
 			n.redirect(netip.PrefixFrom(n.pod(n.self), 32), hostAddr(199), uplink)
 		})}, calico, causes.RouteWrong, []string{"via 192.0.2.200 dev eth0", "before the fault"}, true},
 		{planeFault{name: "tc filter that drops", path: overlayIn, change: filtering("flannel.1", 300)},
-			flannel, causes.TCFilter, []string{"flannel.1 of node3 drops", "ingress u32", "30.0/s"}, false},
+			flannel, causes.TCFilter, []string{"flannel.1 of node3 drops", "count the lost probes"}, false},
 		{planeFault{name: "tc filter that counts nothing", path: overlayIn, change: filtering("flannel.1", 0)},
 			flannel, causes.TCFilter, []string{"probably"}, false},
 		{planeFault{name: "XDP", path: nodeCutOff, change: atSick(func(n *node) { n.Control(uplink).XDP = true })},
@@ -111,7 +111,7 @@ func differenceCases() []differenceCase {
 				grow(n.Snapshot, evidence.IPReversePathFilter, 200)
 				vanish(n.Snapshot, 200)
 			})}, flannel, causes.RPFilterDrop,
-			[]string{"eth0.rp_filter is 1", "IPReversePathFilter grows", "arrive on eth0", "dev eth1"}, false},
+			[]string{"eth0.rp_filter is 1", "arrive on eth0", "dev eth1"}, false},
 	}
 }
 
@@ -174,6 +174,7 @@ func TestDifferences_IgnoreWhatExplainsNothing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := plane{nodes: 5, reads: c.reads}.start(t)
+			w.isReleased = strings.Contains(name, "upgraded") // its peers run no experiments
 			w.run(32 * time.Second)
 			(&planeFault{path: overlayIn, change: c.change}).into(w)
 			if found := w.run(12 * time.Second); len(found) == 0 {

@@ -6,7 +6,7 @@
 //	locate   finds the suspects that explain the failing paths and that no healthy path contradicts
 //	rules    name the cause of each suspect: packages paths, services and agents
 //	inhibit  drops the effects of other faults, and merges what is one fault
-//	track    opens a finding once it has lasted, keeps its ID, and closes it after recovery
+//	track    opens a finding once fresh observations support it, keeps its ID, and closes it after recovery
 //	message  renders the text when a finding opens or changes
 //
 // Where the evidence does not decide, the cause stays empty.
@@ -15,9 +15,9 @@
 //
 // How a suspect fails is its symptom. A rule has the symptoms that it applies to, what proves its cause, and its
 // message. The first rule that matches makes the round's candidate for a finding. For paths, a table of patterns gives
-// the kind; further rules name the cause from the walk, from counters, and from differences to healthy nodes and to
+// the kind; further rules name the cause from the walk, from experiments, and from differences to healthy nodes and to
 // the node's past (package nodestate). They may also change kind and location. [Tracker.Questions] requests the route
-// lookups of a walk from the agents.
+// lookups of a walk from the agents, and [Tracker.Experiments] the bursts that show which counters count lost probes.
 //
 // # Claims
 //
@@ -25,8 +25,8 @@
 // title.
 //
 //   - Observed: probe results and the facts of the rule. Only a claim with Passes calls anything healthy.
-//   - Concluded: the rule's cause, if a lookup, setting, counter or answer proves it. Only this justifies advice that
-//     removes protection.
+//   - Concluded: the rule's cause, if a lookup, setting, answer or experiment proves it. Only this justifies advice
+//     that removes protection.
 //   - Possible: the rule's alternatives, and a cause without proof. The list is open, and each entry has a command
 //     that decides it.
 //

@@ -59,8 +59,8 @@ func TestASmallerZoneToWhichRoutesSaySoIsNoFault(t *testing.T) {
 
 func TestPortsForTranslationRunOut(t *testing.T) {
 	f := one(t, fault{path: func(from, to place) (effect, bool) {
-		return effect{flows: 0x0f0f, lossy: 0.5, forth: true}, from == place{sick, mesh.Pod} && to.node != sick &&
-			to.network == mesh.Host
+		return effect{fails: onlyTCP, flows: 0x0f0f, lossy: 0.5, forth: true}, from == place{sick, mesh.Pod} &&
+			to.node != sick && to.network == mesh.Host
 	}, evidence: func(at place, s *evidence.Snapshot) {
 		if hostOf(at, sick) {
 			grow(s, evidence.ConntrackInsertFailed, 40)

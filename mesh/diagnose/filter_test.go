@@ -53,7 +53,7 @@ func TestTheRuleThatDropsIsNamed(t *testing.T) {
 			causes.PortBlocked, causes.AgentPortBlocked, "-p tcp --dport 8095 -j drop"},
 		{"netpol-ingress", func(k, _ int, from, to place) (effect, bool) {
 			return dies(true, false), touches(from, to, k) && to == place{k, mesh.Pod}
-		}, fault{}, func(f *evidence.Firewall) {
+		}, fault{evidence: countsUnsent(place{k, mesh.Host})}, func(f *evidence.Firewall) {
 			f.Drops = append(f.Drops, evidence.DropRule{
 				Family: "ip", Table: "filter", Chain: "FORWARD", Verdict: "drop", State: "new", ICMPType: -1, Growth: 9,
 			})
@@ -83,7 +83,7 @@ func TestTheRuleThatDropsIsNamed(t *testing.T) {
 				}
 			}
 			w.start()
-			w.inject(healthy, f)
+			w.inject(healthy, f, fault{evidence: c.fault.evidence})
 			found := w.run(14 * time.Second)
 			for _, wrong := range w.check(found, truth{kind: c.kind, cause: c.cause, nodes: []int{k}}) {
 				t.Error(wrong)
@@ -188,20 +188,18 @@ func TestRules_AwaitABusyAgentOfTheSuspect(t *testing.T) {
 }
 
 // While the network loses a node's UDP packets, its FORWARD policy drops the repeated SYNs to its NodePort.
-func TestRules_ConcludeAFilterOnlyFromAsManyDropsAsAreLost(t *testing.T) {
-	for perSecond, isFilter := range map[float64]bool{2: false, 30: true} {
+func TestRules_ConcludeAFilterOnlyFromDropsOfTheProbes(t *testing.T) {
+	for _, isFilter := range []bool{false, true} {
 		w := settledWorld(t, 5)
-		w.inject(fault{
-			path: func(from, to place) (effect, bool) {
-				return dies(from.node == sick, to.node == sick), touches(from, to, sick)
-			},
-			evidence: func(at place, s *evidence.Snapshot) {
-				if at == (place{sick, mesh.Host}) {
-					s.Interval = 2 * time.Second
-					s.Counters[evidence.IPOutRequests].Growth += uint64(2 * perSecond)
-				}
-			},
-		})
+		cut := fault{path: func(from, to place) (effect, bool) {
+			return dies(from.node == sick, to.node == sick), touches(from, to, sick)
+		}}
+		if isFilter {
+			cut.evidence = countsUnsent(place{sick, mesh.Host})
+		} else {
+			w.background = countsUnsent(place{sick, mesh.Host})
+		}
+		w.inject(cut)
 		w.run(20 * time.Second)
 		w.findsOnly(func(f *Finding) bool { return (f.Cause == causes.HostFirewallDrop) == isFilter })
 	}
@@ -231,7 +229,7 @@ func TestRules_GiveAProvenFilterOfUDPItsCheck(t *testing.T) {
 }
 
 func TestRules_TellDropsOfATunnelsOwnPacketsFromForwarding(t *testing.T) {
-	for byTunnel, want := range map[uint64]causes.Cause{2: causes.ForwardDropped, 600: causes.HostFirewallDrop} {
+	for byTunnel, want := range map[uint64]causes.Cause{0: causes.ForwardDropped, 600: causes.HostFirewallDrop} {
 		w, host := settledWorld(t, 5), place{sick, mesh.Host}
 		w.inject(fault{evidence: countsUnsent(host), path: func(from, to place) (effect, bool) {
 			return effect{fails: onlyBig, forth: true}, from.node == sick && kindIs(from, to, pp)

@@ -39,6 +39,8 @@ type Finding struct {
 	Cause causes.Cause `json:"cause"`
 	// Confidence is between 0 and 1.
 	Confidence float64 `json:"confidence"`
+	// Settled is set while nothing is awaited that may change the kind, the place or the cause.
+	Settled bool `json:"settled,omitempty"`
 	// Explains is the number of bad paths that the finding accounts for.
 	Explains int        `json:"explains"`
 	Paths    []Selector `json:"paths"`
@@ -127,7 +129,8 @@ func (f *Finding) Compare(other *Finding) int {
 func findingOf(a *track.Alert, v *mesh.View) Finding {
 	f := Finding{
 		Kind: a.Kind, Severity: a.Severity, Cause: a.Cause, Confidence: a.Confidence, Explains: a.Explains,
-		ID: a.ID, Key: a.Key.String(), Since: a.Since.UTC(), Check: a.Text.Check,
+		Settled: a.IsSettled,
+		ID:      a.ID, Key: a.Key.String(), Since: a.Since.UTC(), Check: a.Text.Check,
 		Title: a.Text.Title, Detail: a.Text.Detail, Remediation: a.Text.Remediation,
 		Location: Location(a.Location), Paths: make([]Selector, len(a.Paths)), Walked: Selector(a.Walked),
 		Alternatives: []string{}, Evidence: orEmpty(a.Evidence), Walk: orEmpty(a.Walk),

@@ -141,44 +141,6 @@ func TestFewWitnessesBlameNobodyElse(t *testing.T) {
 	}
 }
 
-// Whether a firewall drops or rejects is told by the node itself, a little later than its paths fail, or soon,
-// but in numbers that are mostly of the time before.
-func TestAFirewallThatRejectsIsNotSaidToDropBeforeItsNodeTells(t *testing.T) {
-	const k = 3
-	for name, late := range map[string]bool{"late": true, "diluted": false} {
-		t.Run(name, func(t *testing.T) {
-			w := startWithEvidence(t, 8)
-			w.tells = func(at place) bool { return !late || at.node != k || w.now.Sub(w.since) > detect+3*time.Second }
-			w.inject(fault{
-				path: func(from, to place) (effect, bool) {
-					if kindIs(from, to, hh, ph) {
-						return effect{fails: onlyTCP, lossy: 0.2, forth: true}, to == place{k, mesh.Host}
-					}
-					return dies(true, false), touches(from, to, k)
-				},
-				evidence: func(at place, s *evidence.Snapshot) {
-					switch {
-					case at != (place{k, mesh.Host}):
-					case late:
-						grow(s, evidence.ICMPOutDestUnreachs, 60)
-					default:
-						s.Interval = 40 * time.Second
-						grow(s, evidence.ICMPOutDestUnreachs, uint64(8*w.now.Sub(w.since)/time.Second))
-					}
-				}})
-			for _, wrong := range w.check(w.run(14*time.Second),
-				truth{kind: causes.PortBlocked, cause: causes.HostFirewallReject, nodes: []int{k}}) {
-				t.Error(wrong)
-			}
-			for _, f := range w.seen {
-				if f.Cause == causes.HostFirewallDrop {
-					t.Errorf("said for a while: %s", f.Summary)
-				}
-			}
-		})
-	}
-}
-
 // When the overlay is closed everywhere, many rows are late: the agents look for peers that can relay.
 // What the few who are heard see of one network stands for the other one, too.
 func TestAnOverlayClosedEverywhereIsNoPolicyWhileFewAreHeard(t *testing.T) {
@@ -280,4 +242,18 @@ func TestTracker_RuleForTheNodesAddressExplainsItsFailingConnections(t *testing.
 	w.expect(w.run(20*time.Second),
 		truth{kind: causes.NodeRoutingBroken, cause: causes.PolicyRuleHijack, nodes: []int{k}})
 	w.onlyEver(causes.NodeRoutingBroken)
+}
+
+func TestAFirewallThatRejectsIsNotSaidToDropBeforeItsNodeTells(t *testing.T) {
+	w := startWithEvidence(t, 8)
+	w.tells = func(at place) bool { return at.node != sick || w.now.Sub(w.since) > detect+3*time.Second }
+	w.inject(fault{evidence: countsDrops, path: func(from, to place) (effect, bool) {
+		if kindIs(from, to, hh, ph) {
+			return effect{fails: onlyTCP, code: probe.CodeHostUnreachable, lossy: 0.2, forth: true},
+				to == place{sick, mesh.Host}
+		}
+		return dies(true, false), touches(from, to, sick)
+	}})
+	w.run(14 * time.Second)
+	w.saidOnly(causes.PortBlocked, causes.HostFirewallReject)
 }

@@ -61,32 +61,18 @@ func TestFindings_FailedLookupIsNoMissingRoute(t *testing.T) {
 	}
 }
 
-// Before Linux 6.7, packets that a NetworkPolicy drops vanish like those that an input filter drops.
+// An old kernel counts the drops in FORWARD as it does those in INPUT. Only the tunnel's counters tell them apart.
 func TestFindings_ForwardDropsProveNoInputFilter(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
-		name           string
-		isLate, isTold bool
-		after          time.Duration // of health before the fault
-	}{
-		{"new kernel", false, true, 0},
-		{"old kernel, no earlier reading", true, false, 0},
-		{"old kernel, nothing vanished before", true, true, time.Minute},
-	} {
+	for received, isInInput := range map[uint64]bool{0: true, 230: false} {
 		w := startWithEvidence(t, 6)
-		w.run(c.after)
 		w.inject(fault{path: tunnelClosed, evidence: onSick(func(s *evidence.Snapshot) {
-			s.ForwardedLate = c.isLate
+			s.ForwardedLate, s.Link("flannel.1").RX.Packets = true, received
 			vanish(s, 230)
 		})})
 		found := w.run(20 * time.Second)
-		if len(found) != 1 {
-			t.Fatalf("%s: %+v", c.name, found)
-		}
-		f := found[0]
-		isVanished := func(f causes.Fact) bool { return strings.Contains(f.Fact, "delivered to nobody") }
-		if f.Cause != causes.VXLANPortBlocked || slices.ContainsFunc(f.Evidence, isVanished) != c.isTold {
-			t.Errorf("%s: %s, %+v", c.name, f.Cause, f.Evidence)
+		if len(found) != 1 || (conclusion(&found[0]) == "node3 arrival") != isInInput {
+			t.Errorf("%d packets leave the tunnel: %+v", received, found)
 		}
 	}
 }

@@ -22,13 +22,14 @@ func countsDrops(at place, s *evidence.Snapshot) {
 // saidOnly checks that one finding was ever open, and that it never had another kind or cause.
 func (w *world) saidOnly(kind causes.Kind, cause causes.Cause) {
 	w.t.Helper()
-	if len(w.seen) == 0 {
-		w.t.Error("nothing was said")
-	}
+	w.findsOnly(func(f *Finding) bool { return f.Cause == cause })
+	w.onlyEver(kind)
+	ids := map[string]bool{}
 	for _, f := range w.seen {
-		if len(w.seen) > 1 || f.Kind != kind || f.Cause != cause {
-			w.t.Errorf("said %s/%s: %s", f.Kind, f.Cause, f.Summary)
-		}
+		ids[f.ID] = true
+	}
+	if len(ids) > 1 {
+		w.t.Errorf("%d findings: %+v", len(ids), w.seen)
 	}
 }
 
@@ -118,19 +119,6 @@ func TestAgentPortAndNodePort_AreOneTCPFilter(t *testing.T) {
 	w.saidOnly(causes.ProtocolBlocked, causes.TCPFiltered)
 }
 
-func TestFewerDropsThanLostProbes_NameNoCause(t *testing.T) {
-	w := startWithEvidence(t, 5)
-	w.inject(fault{
-		path: func(from, to place) (effect, bool) { return dies(true, true), between(from, to, sick, clone) },
-		evidence: func(at place, s *evidence.Snapshot) {
-			if hostOf(at, sick) {
-				vanish(s, 2*uint64(s.Interval.Seconds()))
-			}
-		}})
-	w.run(15 * time.Second)
-	w.saidOnly(causes.PairBroken, causes.UnderlayFiltered)
-}
-
 func TestUndeliveredTunnelPackets_AreNoForwardDrop(t *testing.T) {
 	w := startWithEvidence(t, 4)
 	w.inject(fault{
@@ -146,4 +134,14 @@ func TestUndeliveredTunnelPackets_AreNoForwardDrop(t *testing.T) {
 	if len(w.seen) == 0 {
 		t.Error("nothing was said")
 	}
+}
+
+func TestDropsOfOtherPackets_NameNoCause(t *testing.T) {
+	w := startWithEvidence(t, 5)
+	w.background = countsDrops
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		return dies(true, true), between(from, to, sick, clone)
+	}})
+	w.run(15 * time.Second)
+	w.saidOnly(causes.PairBroken, causes.UnderlayFiltered)
 }

@@ -66,11 +66,14 @@ func TestACauseThatEndsOpensNoMilderFinding(t *testing.T) {
 		return dies(from.node == sick, from.node == clone), between(from, to, sick, clone)
 	}})
 	w.run(10 * time.Second)
+	isPast := true
 	w.become(fault{evidence: counted, path: func(from, to place) (effect, bool) {
-		return effect{lossy: 0.5, forth: from.node == sick, back: from.node == clone}, between(from, to, sick, clone)
+		return effect{lossy: 0.5, forth: from.node == sick, back: from.node == clone, isPast: isPast},
+			between(from, to, sick, clone)
 	}})
 	w.run(10 * time.Second)
 	w.onlyEver(causes.OneWay)
+	isPast = false
 	if found := w.run(15 * time.Second); len(found) != 1 || found[0].Kind != causes.PartialLoss {
 		t.Errorf("of loss that lasts: %+v", found)
 	}
@@ -84,9 +87,10 @@ func TestASlowLinkThatIsRepairedIsNotLossy(t *testing.T) {
 	}
 	w.inject(all(effect{slow: 200 * time.Millisecond}))
 	w.run(12 * time.Second)
-	w.become(all(effect{lossy: 0.1, forth: true, back: true}))
+	w.become(all(effect{lossy: 0.1, forth: true, back: true, isPast: true}))
 	w.run(12 * time.Second)
 	w.onlyEver(causes.HighLatency)
+	w.become(all(effect{lossy: 0.1, forth: true, back: true}))
 	if found := w.run(5 * time.Second); len(found) != 1 || found[0].Kind != causes.PartialLoss {
 		t.Errorf("of loss that lasts: %+v", found)
 	}
@@ -94,7 +98,7 @@ func TestASlowLinkThatIsRepairedIsNotLossy(t *testing.T) {
 
 // Paths of one kind may fail to a few peers only, so that the node's suspect does not take them in.
 func TestAPairIsNoFindingBesideItsNodeWithTheSameCause(t *testing.T) {
-	w := newWorld(t, 8, nil).start()
+	w := startWithEvidence(t, 8)
 	w.inject(fault{path: func(from, to place) (effect, bool) {
 		isSpared := from == place{sick, mesh.Host} && to.node > 1
 		return effect{fails: onlyBig, size: 1404}, touches(from, to, sick) && !isSpared

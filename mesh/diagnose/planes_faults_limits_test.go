@@ -33,7 +33,7 @@ func limitScenes() []planeScenes {
 				untrue: []string{"connection tracking"}},
 			{name: "the table of connections is full, and a policy admits nobody", path: podIngress, change: full,
 				untrue: []string{"connection tracking"}},
-			{name: "the table of neighbours overflows, and port 8472 is closed", path: overlayIn, change: overflows,
+			{name: "the table of neighbours overflows, and port 8472 is closed", path: overlayIn, noise: overflows,
 				untrue: []string{"neighbour table"}},
 			{name: "large packets that a node sends are lost", path: oneWayMTU(outOf),
 				untrue: []string{"path to node3"}},
@@ -97,7 +97,7 @@ func limitScenes() []planeScenes {
 			{name: "that of connections is full, and the network drops pods' addresses", path: podsBoth, change: full,
 				untrue: []string{"connection tracking"}},
 			{name: "that of neighbours overflows, and the network drops pods' addresses", path: podsBoth,
-				change: overflows,
+				noise:  overflows,
 				untrue: []string{"neighbour table"}},
 		}},
 		{plane{name: "flannel, a neighbour table without room", nodes: 8, reads: flannelVXLAN}, []planeFault{

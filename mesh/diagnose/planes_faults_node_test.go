@@ -27,15 +27,15 @@ func counterScenes() []planeScenes {
 		}},
 		{plane{name: "Calico with VXLAN", reads: calicoVXLAN}, []planeFault{
 			{name: "the cloud blocks port 4789, strays come in", path: overlayIn,
-				change: grows(evidence.IPReversePathFilter), untrue: []string{"rp_filter"}},
+				noise: grows(evidence.IPReversePathFilter), untrue: []string{"rp_filter"}},
 		}},
 		{plane{name: "flannel, a counter grows", reads: flannelVXLAN}, []planeFault{
 			{name: "the FORWARD chain drops, DNS queries race for entries", path: podsBoth,
-				change: grows(evidence.ConntrackInsertFailed), untrue: []string{"no free ports"}},
+				noise: grows(evidence.ConntrackInsertFailed), untrue: []string{"no free ports"}},
 			{name: "a switch drops VXLAN, IPVS takes packets from INPUT", path: overlayBoth,
-				change: vanishing(4000)},
+				noise: vanishing(4000), untrue: []string{"is blocked"}},
 			{name: "a switch drops VXLAN, multicast of keepalived vanishes", path: overlayBoth,
-				change: vanishing(30)},
+				noise: vanishing(30), untrue: []string{"is blocked"}},
 		}},
 	}
 }

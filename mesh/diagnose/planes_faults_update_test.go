@@ -19,7 +19,7 @@ func updateScenes() []planeScenes {
 	return []planeScenes{
 		{plane{name: "flannel, a node was updated", reads: flannelVXLAN}, []planeFault{
 			{name: "its filter is strict now and drops strays, and its switch drops all", path: nodeCutOff,
-				change: strict,
+				noise:  strict,
 				untrue: []string{"rp_filter"}},
 			{name: "amazon-ec2-net-utils: it has a rule for its own address, and port 8472 is closed", path: overlayIn,
 				change: atSick(ownTable), untrue: []string{"policy rule"}},

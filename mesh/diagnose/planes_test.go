@@ -31,6 +31,8 @@ type planeFault struct {
 	silent func(at place) bool
 	// change is what the fault changes in what the host agents read.
 	change func(n *node)
+	// noise is what other packets than the probes change there, from the same moment on.
+	noise func(n *node)
 	// inPod is the same for pod agents.
 	inPod func(n *node)
 	// service is what agents find of Services; nil for all well.
@@ -109,6 +111,9 @@ func (f *planeFault) run(t *testing.T, p plane) []Finding {
 		if claims := w.falseClaims(&x); len(claims) > 0 && !w.dual {
 			t.Errorf("%q is not so here:\n%s", claims, said)
 		}
+		if !x.Settled { // until its experiment has ended, all causes are possible
+			said = x.Title
+		}
 		for _, word := range f.untrue {
 			if strings.Contains(said, word) {
 				t.Errorf("%q is false here:\n%s", word, said)
@@ -128,6 +133,13 @@ func (f *planeFault) run(t *testing.T, p plane) []Finding {
 
 // into puts the fault in force.
 func (f *planeFault) into(w *world) {
+	if f.noise != nil {
+		w.background = func(at place, s *evidence.Snapshot) {
+			if at.network == mesh.Host {
+				f.noise(&node{Snapshot: s, w: w, self: at.node})
+			}
+		}
+	}
 	w.inject(fault{path: f.path, silent: f.silent, service: f.service, evidence: func(at place, s *evidence.Snapshot) {
 		n := &node{Snapshot: s, w: w, self: at.node}
 		if f.change != nil && at.network == mesh.Host {

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -18,13 +19,16 @@ func settledWorld(t *testing.T, nodes int) *world {
 	return w
 }
 
+// awaitsProof reports whether a finding names no cause while its experiment runs.
+func awaitsProof(f *Finding) bool { return f.Cause == causes.CauseUnknown && !f.Settled }
+
 // findsOnly checks that something was said, and at any moment only what is right.
 func (w *world) findsOnly(isRight func(f *Finding) bool) {
-	if len(w.seen) == 0 {
-		w.t.Error("nothing was found")
+	if !slices.ContainsFunc(slices.Collect(maps.Values(w.seen)), func(f Finding) bool { return isRight(&f) }) {
+		w.t.Error("nothing right was found")
 	}
 	for _, f := range w.seen {
-		if !isRight(&f) {
+		if !isRight(&f) && !awaitsProof(&f) {
 			w.t.Errorf("%s/%s at %s: %s", f.Kind, f.Cause, f.Location.Scope, f.Summary)
 		}
 	}

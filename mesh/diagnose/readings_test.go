@@ -45,20 +45,6 @@ func TestWhatWasNotReadIsNotMissing(t *testing.T) {
 	}
 }
 
-// IPVS takes packets for Services out of INPUT, and no counter has them.
-func TestWhatIPVSTakesIsNotBlocked(t *testing.T) {
-	for link, isTold := range map[string]bool{"dummy0": true, "kube-ipvs0": false, "kube-dummy-if": false} {
-		f := one(t, fault{path: toward(sick), evidence: onSick(func(s *evidence.Snapshot) {
-			vanish(s, 2300)
-			s.Links = append(s.Links, evidence.Link{Name: link, Kind: "dummy"})
-		})}, nil)
-		vanished := func(f causes.Fact) bool { return strings.Contains(f.Fact, "delivered to nobody") }
-		if slices.ContainsFunc(f.Evidence, vanished) != isTold {
-			t.Errorf("%s: what vanished is told: %t, want %t: %+v", link, !isTold, isTold, f.Evidence)
-		}
-	}
-}
-
 func TestRulesForOtherPacketsHijackNothing(t *testing.T) {
 	inside := func(from, to place) (effect, bool) {
 		return dies(false, true), from == place{sick, mesh.Pod} && to == place{sick, mesh.Host}
@@ -95,5 +81,18 @@ func TestARuleThatRefusesTheAnswerIsNamed(t *testing.T) {
 		nil)
 	if f.Cause != causes.PolicyRuleHijack {
 		t.Errorf("%s: %s", f.Cause, f.Summary)
+	}
+}
+
+func TestWhatIPVSTakesIsNoHint(t *testing.T) {
+	for link, isTold := range map[string]bool{"dummy0": true, "kube-ipvs0": false, "kube-dummy-if": false} {
+		f := one(t, fault{path: toward(sick), evidence: onSick(func(s *evidence.Snapshot) {
+			vanish(s, 2300)
+			s.Links = append(s.Links, evidence.Link{Name: link, Kind: "dummy"})
+		})}, func(w *world) { w.isReleased = true })
+		vanished := func(f causes.Fact) bool { return strings.Contains(f.Fact, "delivered to nobody") }
+		if slices.ContainsFunc(f.Evidence, vanished) != isTold {
+			t.Errorf("%s: what vanished is told: %t, want %t: %+v", link, !isTold, isTold, f.Evidence)
+		}
 	}
 }

@@ -109,7 +109,7 @@ func TestServiceFaultsFromReports(t *testing.T) {
 					}
 				}},
 			},
-			cause: causes.TunnelChecksum, says: "discard UDP packets with a wrong checksum"},
+			says: "Likely causes include the tunnel's checksum offload"},
 		{name: "kubernetes 21613: answers on the node's bridge pass by the rules", asked: onePod,
 			faults: []fault{
 				who(func(at place) bool { return at == place{1, mesh.Pod} }).fails("dns-vip", timeout, ""),

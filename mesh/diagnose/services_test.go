@@ -120,7 +120,7 @@ func TestWhereDNSIsBlockedIsSaidOnlyWhenItIsShown(t *testing.T) {
 
 func TestAllServiceAddressesDeadOnANodeIsOneFinding(t *testing.T) {
 	w := newWorld(t, 5, nil)
-	w.services = true
+	w.services, w.evidence = true, true
 	w.start()
 	w.inject(brokenService("vip", 2, probe.CodeNetUnreachable, ""))
 	w.expect(w.run(8*time.Second),

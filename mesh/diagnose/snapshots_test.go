@@ -35,7 +35,7 @@ type moment struct {
 func (w *world) packedSnapshot(at place) *evidence.Packed {
 	isChanged := slices.ContainsFunc(w.faults, func(f fault) bool { return f.evidence != nil })
 	isAsked := len(w.tracker.Questions()[w.agents[at].Key]) > 0
-	if w.healthy == nil || isChanged || isAsked {
+	if w.healthy == nil || w.background != nil || isChanged || isAsked {
 		return evidence.Pack(w.snapshotOf(at))
 	}
 	m := moment{at, w.now}
@@ -138,6 +138,9 @@ func (w *world) looksAt(m int) bool { return w.limit == 0 || m < w.limit || slic
 
 // touch applies what the faults change in what an agent reads.
 func (w *world) touch(at place, s *evidence.Snapshot) {
+	if w.background != nil {
+		w.background(at, s)
+	}
 	for i := range w.faults {
 		f := &w.faults[i]
 		if f.evidence != nil && w.now.Sub(w.since) >= detect && w.isSeen(f) {

@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/agents"
+	"netchecker/mesh/diagnose/internal/experiment"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/nodestate"
@@ -22,12 +23,14 @@ import (
 
 // Tracker remembers findings from round to round. It is not safe for concurrent use.
 type Tracker struct {
-	now       time.Time
-	roster    roster
-	snapshots nodestate.Reader
-	services  services.History
-	alerts    track.Tracker
-	questions map[mesh.Key][]evidence.Question
+	now         time.Time
+	roster      roster
+	snapshots   nodestate.Reader
+	services    services.History
+	alerts      track.Tracker
+	questions   map[mesh.Key][]evidence.Question
+	experiments experiment.Scheduler
+	panics      []string
 	// pending are the locations of the faults of paths that have no finding yet, in a large mesh.
 	pending []finding.Location
 }
@@ -46,11 +49,11 @@ func (t *Tracker) Round(in Input) []Finding {
 	}
 	t.now, t.questions = in.Now, map[mesh.Key][]evidence.Question{}
 	t.roster.update(&in)
-	t.alerts.Begin(in.Now, track.TimingOf(in.View))
+	t.alerts.Begin(in.Now)
 	r := &rules.Round{
 		View: in.View, Now: in.Now, Ignored: t.roster.ignored, Stats: t.locate(in.View),
 		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads,
-		IsPlainHosts: in.isPlainHosts(),
+		IsPlainHosts: in.isPlainHosts(), Experiments: t.experiments.Collect(in.View, in.Now),
 	}
 	found := t.evaluate(&in, r)
 	found.candidates = slices.DeleteFunc(found.candidates, func(c *finding.Candidate) bool {
@@ -66,7 +69,7 @@ func (t *Tracker) Round(in Input) []Finding {
 			return sampleStates(&in, r.Stats, c)
 		},
 	})
-	t.pending = nil
+	t.pending, t.panics = nil, r.Panics
 	for _, c := range found.candidates {
 		if in.View.IsSampled() && c.Class != locate.Fine && t.alerts.Firing(c.Key) == nil {
 			t.pending = append(t.pending, c.Location)
@@ -121,7 +124,8 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round) (out evaluation) {
 	for _, p := range r.Stats {
 		byFamily = append(byFamily, evaluator.Evaluate(p))
 	}
-	t.questions = evaluator.Questions
+	t.questions = evaluator.Questions()
+	t.experiments.Start(in.View, in.Now, evaluator.Requests())
 	out.candidates, out.explained = inhibit.Paths(byFamily)
 	out.candidates = append(out.candidates, agents.Evaluate(r, in.overduePods())...)
 	if !slices.ContainsFunc(r.Stats, (*locate.PathStats).FewSpeak) {
@@ -153,6 +157,16 @@ func hidesBaseline(c *finding.Candidate) bool {
 
 // Questions are the look-ups that each agent should make for the next round; none while nothing is wrong.
 func (t *Tracker) Questions() map[mesh.Key][]evidence.Question { return t.questions }
+
+// Order is one agent's part in an experiment.
+type Order = experiment.Order
+
+// Experiments returns the orders of the experiments that are running; none while nothing is wrong.
+func (t *Tracker) Experiments() map[mesh.Key]Order { return t.experiments.Orders() }
+
+// Panics returns the value and the stack of each panic of a rule in the last round. Their suspects have no proven
+// cause.
+func (t *Tracker) Panics() []string { return t.panics }
 
 // Pause returns how long to wait for the next round. It is shorter while a large mesh has a new fault without a
 // finding, since its rows take longer to come.

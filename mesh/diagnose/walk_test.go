@@ -92,7 +92,7 @@ func TestWalk_BracketsTheLoss(t *testing.T) {
 			check: "on node3: iptables -S; iptables-legacy -S; nft list ruleset"},
 		{name: "the tunnel's port is closed in front of the node", path: at(overlayOf(true, false)),
 			change: tunnelIdles,
-			cause:  causes.VXLANPortBlocked, packets: "lllllllnn",
+			cause:  causes.VXLANPortBlocked, packets: "lllllllll",
 			check: "on both ends: tcpdump -ni any udp port 8472"},
 		{name: "the tunnel's port is closed outbound", path: at(overlayOf(false, true)),
 			change: func(s *evidence.Snapshot) {
@@ -123,7 +123,11 @@ func TestWalk_BracketsTheLoss(t *testing.T) {
 		{name: "a plain host drops one peer", setup: plainHosts, path: fromNode2, change: undelivered,
 			cause: causes.HostFirewallDrop, concluded: "node3 arrival", packets: "sssl"},
 		{name: "the network drops one direction", setup: plainHosts, path: fromNode2, packets: "llll",
-			cause: causes.UnderlayFiltered},
+			everywhere: withoutFilters, cause: causes.UnderlayFiltered},
+		{name: "a tc program may drop one direction", setup: plainHosts, path: fromNode2, packets: "llll",
+			everywhere: func(_ place, s *evidence.Snapshot) {
+				s.Controls = []evidence.Control{{Dev: "eth0", Ingress: "bpf"}}
+			}},
 		{name: "a rule drops some packets", change: undelivered, path: func(from, to place) (effect, bool) {
 			return effect{lossy: 0.3, forth: to.node == sick, back: from.node == sick}, touches(from, to, sick)
 		}, cause: causes.HostFirewallDrop, concluded: "node3 arrival"},
@@ -173,7 +177,7 @@ func TestWalk_CountersOfARepairedFilterOpenNoFinding(t *testing.T) {
 	}
 	w.inject(intoPod(dies(true, false)))
 	w.run(14 * time.Second)
-	w.faults = []fault{intoPod(effect{lossy: 0.3, forth: true})}
+	w.become(intoPod(effect{lossy: 0.3, forth: true, isPast: true}))
 	w.run(10 * time.Second)
 	w.heal()
 	w.run(10 * time.Second)

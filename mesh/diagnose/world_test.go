@@ -3,6 +3,7 @@ package diagnose
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/netip"
 	"regexp"
@@ -13,6 +14,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
+	"netchecker/test/model"
 )
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -31,6 +33,10 @@ type place struct {
 	network mesh.Network
 }
 
+func (p place) compare(other place) int {
+	return cmp.Or(p.node-other.node, int(p.network)-int(other.network))
+}
+
 // effect is what a fault does to one path: which probes fail and how, and which way packets are lost.
 type effect struct {
 	fails       [probe.Kinds]bool
@@ -44,6 +50,7 @@ type effect struct {
 	bigFlows    uint16 // those that lose packets of full size
 	size        uint16
 	source      netip.Addr    // from which requests arrive, if not from the sender's address
+	isPast      bool          // the losses were before the fault, and are only left in the probes' windows
 	again       time.Duration // for how long the others have passed, if not always
 }
 
@@ -66,6 +73,9 @@ type fault struct {
 	service func(at place, s *probe.Service)
 	// evidence changes what an agent reads about itself.
 	evidence func(at place, s *evidence.Snapshot)
+	// arrivals is how often each lost probe enters the IP stack of its destination's node; nil for kernels that do not
+	// count marks.
+	arrivals *int
 	// spares is the family that does not suffer; nil where both do.
 	spares   *mesh.Family
 	doubt    func(at place) probe.Doubt
@@ -76,51 +86,60 @@ type fault struct {
 
 // world is a cluster in which faults can be put in force; time passes by step.
 type world struct {
-	madeUp             bool // what agents read: they may call things nothing
-	t                  testing.TB
-	n                  int
-	names              []string
-	zones              int
-	now                time.Time
-	matrix             *mesh.Matrix
-	registry           *mesh.Registry
-	table              *mesh.Table
-	agents             map[place]mesh.Agent
-	faults             []fault
-	since              time.Time                           // of the faults
-	ever               func(from, to place) (effect, bool) // what never works, and should not; nil for nothing
-	tracker            *Tracker
-	seq                uint64
-	rng                *rand.Rand
-	noise              bool
-	seen               map[string]Finding // all that were ever open
-	dual, v6only       bool               // v6only: faults are of IPv6 alone
-	services, evidence bool
-	asked              []probe.Service                      // by every agent; nil for the usual ones
-	made               probe.Service                        // by the pod agent of the first node, which lies
-	nameserver         bool                                 // programs ask a DNS cache by an address of its own
-	nodePort           uint16                               // that host agents probe; 0 for none
-	vipsOnly           bool                                 // no endpoint of a service is known
-	dnsTwice           bool                                 // DNS has a second pod, on another node
-	tells              func(at place) bool                  // who sends evidence; nil for all
-	hostRoutes         bool                                 // plain routes in place of a tunnel
-	spoil              func(at place, s *evidence.Snapshot) // changes a host agent's finished reading
-	skip               map[place]bool
-	lacks              func(at place) bool // where no agent may run; nil for nowhere
-	limit              int                 // how many nodes agents tell of their ways to; 0 for all
-	hurt               []int               // nodes that they tell of besides
-	unstarted          []mesh.UnstartedPod
-	facts              map[string]NodeFacts
-	workloads          []mesh.Workload
-	policies           mesh.Policies
-	leaving            map[string]bool
-	interval           time.Duration // that the rows state; 0 for a second
-	turn               time.Duration // the same; 0 for the least
-	late               time.Duration // by which rounds come late
-	busyUntil          time.Time     // of the server
-	reads              dataPlane     // what agents read; nil for flannel with a tunnel
-	address            func(at place) netip.Addr
-	healthy            healthyReadings // shared with worlds of the same cluster; nil for none
+	madeUp   bool // what agents read: they may call things nothing
+	t        testing.TB
+	n        int
+	names    []string
+	zones    int
+	now      time.Time
+	matrix   *mesh.Matrix
+	registry *mesh.Registry
+	table    *mesh.Table
+	agents   map[place]mesh.Agent
+	faults   []fault
+	since    time.Time                           // of the faults
+	ever     func(from, to place) (effect, bool) // what never works, and should not; nil for nothing
+	tracker  *Tracker
+	models   map[place]*model.Agent
+	places   map[mesh.Key]place
+	trials   map[uint64]*trial // by ID
+	// isReleased makes the agents those of release 2.0.0 that send rows.
+	isReleased bool
+	// background adds what other workloads do to the counters.
+	background func(at place, s *evidence.Snapshot)
+	// clearsMarks is set for a network that clears ECT(1), and usesMarks for applications that set it.
+	clearsMarks, usesMarks bool
+	mayPanic               bool
+	rng                    *rand.Rand
+	noise                  bool
+	seen                   map[string]Finding // all that were ever open
+	dual, v6only           bool               // v6only: faults are of IPv6 alone
+	services, evidence     bool
+	asked                  []probe.Service                      // by every agent; nil for the usual ones
+	made                   probe.Service                        // by the pod agent of the first node, which lies
+	nameserver             bool                                 // programs ask a DNS cache by an address of its own
+	nodePort               uint16                               // that host agents probe; 0 for none
+	vipsOnly               bool                                 // no endpoint of a service is known
+	dnsTwice               bool                                 // DNS has a second pod, on another node
+	tells                  func(at place) bool                  // who sends evidence; nil for all
+	hostRoutes             bool                                 // plain routes in place of a tunnel
+	spoil                  func(at place, s *evidence.Snapshot) // changes a host agent's finished reading
+	skip                   map[place]bool
+	lacks                  func(at place) bool // where no agent may run; nil for nowhere
+	limit                  int                 // how many nodes agents tell of their ways to; 0 for all
+	hurt                   []int               // nodes that they tell of besides
+	unstarted              []mesh.UnstartedPod
+	facts                  map[string]NodeFacts
+	workloads              []mesh.Workload
+	policies               mesh.Policies
+	leaving                map[string]bool
+	interval               time.Duration // that the rows state; 0 for a second
+	turn                   time.Duration // the same; 0 for the least
+	late                   time.Duration // by which rounds come late
+	busyUntil              time.Time     // of the server
+	reads                  dataPlane     // what agents read; nil for flannel with a tunnel
+	address                func(at place) netip.Addr
+	healthy                healthyReadings // shared with worlds of the same cluster; nil for none
 }
 
 func newWorld(t testing.TB, n int, names func(i int) string) *world {
@@ -130,6 +149,7 @@ func newWorld(t testing.TB, n int, names func(i int) string) *world {
 		agents:   map[place]mesh.Agent{}, tracker: NewTracker(), rng: rand.New(rand.NewPCG(uint64(n), 7)),
 		seen: map[string]Finding{}, skip: map[place]bool{},
 		address: usualAddress,
+		models:  map[place]*model.Agent{}, places: map[mesh.Key]place{}, trials: map[uint64]*trial{},
 	}
 	if names == nil {
 		names = func(i int) string { return fmt.Sprintf("node%d", i+1) }
@@ -206,7 +226,8 @@ func (w *world) addAgent(at place, run int) {
 	if a.IPv4.Is6() { // the cluster has no IPv4
 		a.IPv4, a.IPv6 = netip.Addr{}, a.IPv4
 	}
-	w.agents[at] = a
+	w.agents[at], w.places[a.Key] = a, at
+	w.models[at] = model.New(w.now, a.Key, w.n, nil)
 	w.registry.Alive(a, w.now)
 }
 
@@ -310,6 +331,14 @@ func (e *effect) apply(s *[probe.Kinds]probe.Status, age time.Duration) {
 	case e.slow > 0:
 		*udp = probe.Status{State: probe.Degraded, Code: probe.CodeSlow, RTT: e.slow, Age: age}
 	}
+	for k := range s {
+		if s[k].State >= probe.Degraded {
+			s[k].SinceLoss = 700 * time.Millisecond
+		}
+		if s[k].State >= probe.Degraded && e.isPast {
+			s[k].SinceLoss = age + detect
+		}
+	}
 }
 
 // heard is what the destination says of a sender's probes.
@@ -351,59 +380,13 @@ func (e *effect) silence(h *probe.Heard) {
 	}
 }
 
-func (w *world) row(at place) *mesh.Row {
-	a := w.agents[at]
-	w.seq++
-	r := mesh.NewRow(a, w.table)
-	r.Sequence, r.Interval, r.Turn = w.seq, max(w.interval, time.Second), max(w.turn, probe.LeastPeriod)
-	index := map[mesh.Key]place{}
-	for p, other := range w.agents {
-		index[other.Key] = p
-	}
-	age := max(w.now.Sub(w.since)-detect+200*time.Millisecond, 0)
-	for i := range w.table.Len() {
-		d := w.table.Dest(i)
-		to, known := index[d.Key]
-		if d.Key == a.Key || !known {
-			continue
-		}
-		s, h := w.status(at, to, age), w.heard(to, at)
-		isSpared := func(f fault) bool {
-			return w.v6only && d.Family == mesh.IPv4 || f.spares != nil && *f.spares == d.Family
-		}
-		if faults := w.faults; slices.ContainsFunc(faults, isSpared) {
-			w.faults = slices.DeleteFunc(slices.Clone(faults), isSpared)
-			s, h = w.status(at, to, age), w.heard(to, at)
-			w.faults = faults
-		}
-		r.Set(i, &s)
-		r.SetHeard(i, &h)
-	}
-	for _, f := range w.faults {
-		if f.unwanted != nil {
-			r.Unwanted = f.unwanted(at)
-		}
-		if f.doubt != nil {
-			r.Doubt |= f.doubt(at)
-		}
-	}
-	if w.evidence && (w.tells == nil || w.tells(at)) {
-		r.Evidence = w.packedSnapshot(at)
-	}
-	if w.services {
-		r.Services = w.serviceList(at)
-	}
-	r.Seal()
-	return r
-}
-
 // blank is where a sentence names nothing.
 var blank = regexp.MustCompile(`  | [:,;)]| \.( |$)|\( |\(\)|^ `)
 
 // step lets time pass: every agent that can reports, one round is held.
 func (w *world) step(d time.Duration) []Finding {
 	w.now = w.now.Add(d)
-	for at := range w.agents {
+	for _, at := range slices.SortedFunc(maps.Keys(w.agents), place.compare) {
 		silent := w.skip[at]
 		for _, f := range w.faults {
 			silent = silent || f.silent != nil && f.silent(at)
@@ -411,7 +394,7 @@ func (w *world) step(d time.Duration) []Finding {
 		if silent || w.noise && w.rng.IntN(10) == 0 { // a row is late now and then
 			continue
 		}
-		if err := w.matrix.Put(w.row(at), "", w.now); err != nil {
+		if err := w.report(at); err != nil {
 			w.t.Fatal(err)
 		}
 	}
@@ -420,6 +403,10 @@ func (w *world) step(d time.Duration) []Finding {
 		Leaving: w.leaving, Unstarted: w.unstarted, NodePort: w.nodePort, Now: w.now, Late: w.late,
 		BusyUntil: w.busyUntil,
 	})
+	if panics := w.tracker.Panics(); len(panics) > 0 && !w.mayPanic {
+		w.t.Fatal(panics[0])
+	}
+	w.noteExperiments()
 	for _, f := range found {
 		w.seen[f.ID+string(f.Kind)+string(f.Cause)] = f
 		if !w.madeUp && blank.MatchString(f.Summary) {

@@ -24,6 +24,7 @@ type Responder struct {
 	total   limit
 	notices sourceLimit
 	strays  sourceLimit
+	bursts  sourceLimit
 	replays limit
 	stats   Stats
 	odd     oddSource
@@ -43,6 +44,8 @@ const (
 	// replaysAnswered limits the answers to repeated requests, per second and for all senders together: now and
 	// then the network duplicates a packet.
 	replaysAnswered = 1
+	// burstsPerSource limits the answers to one source address's bursts, per second. An experiment has burstProbes.
+	burstsPerSource, burstProbes = 40, 240
 )
 
 // NewResponder returns a Responder; the fields of cfg that are about sockets do not matter to it.
@@ -55,6 +58,7 @@ func NewResponder(cfg Config) *Responder {
 		total:   newLimit(cfg.Total, cfg.Total/2),
 		notices: newSourceLimit(noticesPerSource, 4),
 		strays:  newSourceLimit(straysPerSource, 2*straysPerSource),
+		bursts:  newSourceLimit(burstsPerSource, burstProbes),
 		replays: newLimit(replaysAnswered, 1),
 	}
 }
@@ -114,7 +118,7 @@ func (r *Responder) Answer(reply, packet []byte, from netip.AddrPort, now probe.
 	defer r.mu.Unlock()
 	var p probe.Packet
 	addr := from.Addr().Unmap()
-	if p.Decode(packet) != nil || p.Type != probe.TypeRequest || p.Kind == probe.ICMP {
+	if p.Decode(packet) != nil || p.Type != probe.TypeRequest && p.Type != probe.TypeBurst || p.Kind == probe.ICMP {
 		r.stats.Bad++
 		r.odd.saw(addr)
 		return false
@@ -150,6 +154,9 @@ func (r *Responder) Answer(reply, packet []byte, from netip.AddrPort, now probe.
 // must not be answered. Only a new request uses the rate of its source address, so that nobody can use
 // it up with a recording.
 func (r *Responder) enter(p *probe.Packet, addr netip.Addr, now time.Duration) bool {
+	if p.Type == probe.TypeBurst {
+		return r.enterBurst(p, addr, now)
+	}
 	key := senderKey{p.Sender, addr.Is6()}
 	if r.cfg.Any {
 		key.id ^= p.Responder
@@ -164,12 +171,7 @@ func (r *Responder) enter(p *probe.Packet, addr netip.Addr, now time.Duration) b
 	// A request meant for another identity is answered, since that is how its sender learns of an
 	// address conflict. It belongs to another sequence than the one that we count.
 	if forUs := p.Responder == r.cfg.Self || p.Responder == 0 || r.cfg.Any; !forUs || kind == entryEarlier {
-		if !r.strays.take(addr, now) {
-			r.stats.Strays++
-			r.odd.saw(addr)
-			return false
-		}
-		return true
+		return r.enterStray(addr, now)
 	}
 	if kind == entryReplay {
 		r.stats.Replayed++
@@ -182,6 +184,28 @@ func (r *Responder) enter(p *probe.Packet, addr netip.Addr, now time.Duration) b
 	}
 	udp := &s.streams[probe.UDP]
 	p.Received, p.Highest = udp.bits, udp.highest
+	return true
+}
+
+// enterStray is enter for a request that belongs to no sequence that we count.
+func (r *Responder) enterStray(addr netip.Addr, now time.Duration) bool {
+	if !r.strays.take(addr, now) {
+		r.stats.Strays++
+		r.odd.saw(addr)
+		return false
+	}
+	return true
+}
+
+// enterBurst is enter for a probe of an experiment, which says nothing of the sender's path. It may be a replay, so it
+// has a rate of its own.
+func (r *Responder) enterBurst(p *probe.Packet, addr netip.Addr, now time.Duration) bool {
+	p.Received, p.Highest = 0, 0
+	if p.Responder != r.cfg.Self || !r.bursts.take(addr, now) {
+		r.stats.Strays++
+		r.odd.saw(addr)
+		return false
+	}
 	return true
 }
 

@@ -93,10 +93,12 @@ const (
 	IPOutTransmits  // made here or forwarded, and handed to a link; since Linux 6.7
 	IP6OutRequests
 	IP6OutTransmits
+	IPInECT1 // (IpExt InECT1Pkts) came in with the ECN codepoint ECT(1); counted before any netfilter hook
+	IP6InECT1
 )
 
 // Counters is the number of counters.
-const Counters = int(IP6OutTransmits) + 1
+const Counters = int(IP6InECT1) + 1
 
 // Count is the state of one counter.
 type Count struct {
@@ -118,60 +120,6 @@ func (s *Snapshot) Rate(c Counter) float64 {
 		return 0
 	}
 	return float64(s.Counters[c].Growth) / s.Interval.Seconds()
-}
-
-// Vanished returns how many IPv4 packets came in over Interval and were neither delivered, nor sent
-// on, nor counted as an error: INPUT rules and the reverse path filter drop in this way, and with
-// ForwardedLate so do FORWARD rules. The rest of a healthy node is small: what races the reading. Where IPVS
-// balances Services it is 0: what IPVS takes for itself enters no counter.
-func (s *Snapshot) Vanished() uint64 {
-	if s.BalancesByIPVS() {
-		return 0
-	}
-	c := &s.Counters
-	pieces, whole := c[IPReasmReqds].Growth, c[IPReasmOKs].Growth // the packets made of them are delivered or sent on
-	in := c[IPInReceives].Growth
-	out := c[IPInDelivers].Growth + c[IPForwarded].Growth + c[IPInHdrErrors].Growth + c[IPInAddrErrors].Growth +
-		c[IPInUnknownProtos].Growth + c[IPInDiscards].Growth + c[IPInNoRoutes].Growth + c[IPInTruncated].Growth +
-		pieces - min(whole, pieces)
-	if out >= in {
-		return 0
-	}
-	return in - out
-}
-
-// Vanished6 is Vanished for IPv6. It includes multicast that nobody on the node listens to.
-func (s *Snapshot) Vanished6() uint64 {
-	if s.BalancesByIPVS() {
-		return 0
-	}
-	return s.excess([]Counter{IP6InReceives}, IP6InDelivers, IP6Forwarded, IP6InHdrErrors, IP6InTooBigErrors,
-		IP6InNoRoutes, IP6InAddrErrors, IP6InDiscards)
-}
-
-// Unsent returns how many IPv4 packets were made or accepted for forwarding over Interval and were not handed to a
-// link: OUTPUT, FORWARD and POSTROUTING rules drop in this way. It is 0 where the kernel or the agent does not tell.
-func (s *Snapshot) Unsent() uint64 {
-	return s.excess([]Counter{IPOutRequests, IPForwarded}, IPOutTransmits, IPFragFails)
-}
-
-// Unsent6 is Unsent for IPv6.
-func (s *Snapshot) Unsent6() uint64 {
-	return s.excess([]Counter{IP6OutRequests, IP6Forwarded}, IP6OutTransmits, IP6InTooBigErrors)
-}
-
-// excess returns how much more some counters grew than others; 0 if one of the others is unknown.
-func (s *Snapshot) excess(in []Counter, out ...Counter) (n uint64) {
-	for _, c := range in {
-		n += s.Counters[c].Growth
-	}
-	for _, c := range out {
-		if !s.Counters[c].Known {
-			return 0
-		}
-		n -= min(n, s.Counters[c].Growth)
-	}
-	return n
 }
 
 // BalancesByIPVS reports whether Services are balanced by IPVS.
@@ -277,4 +225,6 @@ var counterNames = [Counters]string{
 	IPOutTransmits:        "Ip.OutTransmits",
 	IP6OutRequests:        "Ip6.OutRequests",
 	IP6OutTransmits:       "Ip6.OutTransmits",
+	IPInECT1:              "IpExt.InECT1Pkts",
+	IP6InECT1:             "Ip6.InECT1Pkts",
 }

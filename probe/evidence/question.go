@@ -149,7 +149,7 @@ func (s *Snapshot) isReliable(a *Answer) bool {
 	case 0:
 		return a.Dev != "" || s.HasRead("links")
 	case ErrnoNoRoute, ErrnoBlackhole, errnoNoDevice:
-		return s.HasRead("links") && s.HasRead("addresses")
+		return s.HasRead("links") && s.HasAgentAddresses()
 	case ErrnoReversePath, ErrnoNoForward, ErrnoProhibit:
 		return true
 	}

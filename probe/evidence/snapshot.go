@@ -36,7 +36,7 @@ type Snapshot struct {
 
 	// Counters are those of the namespace (of the machine where Counter says so).
 	Counters [Counters]Count
-	// ForwardedLate is set if the kernel may count IPForwarded after the FORWARD rules, so that Vanished includes
+	// ForwardedLate is set if the kernel may count IPForwarded after the FORWARD rules, so that Undelivered includes
 	// what they drop.
 	ForwardedLate bool
 	// Sysctls are settings and levels by name as sysctl(8) writes them, for instance
@@ -150,14 +150,6 @@ type VXLAN struct {
 	Port     uint16 // UDP destination port
 	Local    netip.Addr
 	Learning bool
-}
-
-// ChecksumErrors counts packets that were thrown away for the checksum of what tunnels put around them.
-func (v *VXLAN) ChecksumErrors() Counter {
-	if v.Local.Is6() {
-		return UDP6InCsumErrors
-	}
-	return UDPInCsumErrors
 }
 
 // Traffic counts frames of a link in one direction since the last reading; see Snapshot.Interval.
@@ -312,6 +304,16 @@ func (s *Snapshot) HasMAC(mac MAC) bool {
 // HasRead reports whether a part was read, and whole: only then does it mean anything that something is not in it.
 func (s *Snapshot) HasRead(part string) bool {
 	return s != nil && !slices.ContainsFunc(s.Missing, func(m Missing) bool { return m.Part == part })
+}
+
+// TooMany is the Why of a part that had more entries than a snapshot holds.
+const TooMany = "more entries than a reading keeps"
+
+// HasAgentAddresses reports whether the links have every address of theirs that is an agent's. A reading keeps those
+// also where it leaves out others.
+func (s *Snapshot) HasAgentAddresses() bool {
+	isUnread := func(m Missing) bool { return m.Part == "addresses" && m.Why != TooMany }
+	return s != nil && !slices.ContainsFunc(s.Missing, isUnread)
 }
 
 // Sysctl returns a setting, and whether it could be read.

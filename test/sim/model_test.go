@@ -14,6 +14,7 @@ import (
 	core "netchecker/mesh/agent"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
+	"netchecker/test/model"
 )
 
 // The behaviour of a modelled agent, as that of the real engine with default flags.
@@ -24,9 +25,9 @@ const (
 	verdictAfter, alarmAfter  = 1300 * time.Millisecond, 2300 * time.Millisecond
 )
 
-// model is a mesh of thousands of nodes with the real matrix and diagnosis, in virtual time. Its agents are a few lines
-// each. Agents 2n and 2n+1 are on node n.
-type model struct {
+// votingMesh is a mesh of thousands of nodes with the real matrix and diagnosis, in virtual time. Its agents are a few
+// lines each. Agents 2n and 2n+1 are on node n.
+type votingMesh struct {
 	now     time.Time
 	matrix  *mesh.Matrix
 	tracker *diagnose.Tracker
@@ -52,7 +53,7 @@ type modelFault struct {
 
 type modelAgent struct {
 	mesh.Agent
-	sequence          uint64
+	reports           *model.Agent
 	due, alarm, until time.Time // until: up to when it has probed
 	position, stride  int
 	recent            uint32 // its last outcomes, 1 for lost
@@ -74,16 +75,16 @@ var heard = probe.Heard{State: [probe.Kinds]probe.HeardState{probe.HeardOK, prob
 func statuses(state probe.State, age time.Duration) (s [probe.Kinds]probe.Status) {
 	for k := range s {
 		if s[k] = (probe.Status{State: state, Age: age}); state == probe.Failing {
-			s[k].Code, s[k].Loss = probe.CodeTimeout, probe.LossOf(1, 1)
+			s[k].Code, s[k].Loss, s[k].SinceLoss = probe.CodeTimeout, probe.LossOf(1, 1), verdictAfter
 			s[k].Forward, s[k].Return = probe.LossUnknown, probe.LossUnknown
 		}
 	}
 	return s
 }
 
-func newModel(tb testing.TB, nodes int) *model {
+func newModel(tb testing.TB, nodes int) *votingMesh {
 	count := nodes * mesh.Networks
-	m := &model{now: time.Unix(1_790_000_000, 0), matrix: mesh.NewMatrix(), tracker: diagnose.NewTracker(),
+	m := &votingMesh{now: time.Unix(1_790_000_000, 0), matrix: mesh.NewMatrix(), tracker: diagnose.NewTracker(),
 		index: map[uint64]int{}, random: rand.New(rand.NewPCG(1, 2)), pace: mesh.PaceFor(count, mesh.UpdateRate),
 		turn: time.Duration(count) * time.Second / regularRate}
 	roster := &mesh.Roster{}
@@ -91,7 +92,7 @@ func newModel(tb testing.TB, nodes int) *model {
 		self := mesh.Agent{Name: fmt.Sprint("agent", i), ProbePort: 8095, Boot: 1,
 			Key:  mesh.Key{Node: fmt.Sprintf("node%05d", i/2), Network: mesh.Network(i % 2)},
 			IPv4: netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)})}
-		a := &modelAgent{Agent: self, sequence: 1, until: m.now, position: m.random.IntN(count),
+		a := &modelAgent{Agent: self, until: m.now, position: m.random.IntN(count),
 			due: m.now.Add(time.Duration(m.random.Int64N(int64(m.pace.Latest))))}
 		for a.stride%2 == 0 || a.stride%3 == 0 || a.stride%5 == 0 { // the sizes have no other factors
 			a.stride = m.random.IntN(count)
@@ -100,26 +101,19 @@ func newModel(tb testing.TB, nodes int) *model {
 		m.index[self.ID()], roster.Agents = i, append(roster.Agents, mesh.Member{Agent: self, Life: mesh.Alive})
 	}
 	m.matrix.SetRoster(roster, m.now)
-	table, err := mesh.TableOf(roster)
-	if err != nil {
-		tb.Fatal(err)
+	var usual []mesh.Change
+	for _, id := range slices.SortedFunc(slices.Values(m.ids), mesh.DestID.Compare) {
+		usual = append(usual, model.Column(id, new(statuses(probe.OK, time.Hour)), &heard))
 	}
-	row, healthy := mesh.NewRow(mesh.Agent{}, table), statuses(probe.OK, time.Hour)
-	for col := range count {
-		row.Set(col, &healthy)
-		row.SetHeard(col, &heard)
-	}
-	for _, a := range m.agents {
-		row.Source, row.Sequence, row.Interval, row.Turn = a.Agent, 1, m.pace.Latest, m.turn
-		if err := m.matrix.Put(row, "", m.now); err != nil {
-			tb.Fatal(err)
-		}
+	for i, a := range m.agents {
+		a.reports = model.New(m.now, a.Key, nodes, usual)
+		m.report(tb, i)
 	}
 	m.run(tb, m.pace.Latest+time.Second, "")
 	return m
 }
 
-func (m *model) inject(f modelFault) {
+func (m *votingMesh) inject(f modelFault) {
 	m.fault, m.began = f, m.now
 	var troubled []int
 	for i, a := range m.agents {
@@ -151,21 +145,19 @@ func (m *model) inject(f modelFault) {
 	}
 }
 
-func (m *model) isDropped(from, to int, at time.Time) bool {
+func (m *votingMesh) isDropped(from, to int, at time.Time) bool {
 	return m.fault.drops != nil && !at.Before(m.began) && m.fault.drops(from, to)
 }
 
 // run lets time pass until the open findings are as wanted, and fails on any other. It returns 0 if they never are.
-func (m *model) run(tb testing.TB, limit time.Duration, want string) (took time.Duration) {
+func (m *votingMesh) run(tb testing.TB, limit time.Duration, want string) (took time.Duration) {
 	const step = 100 * time.Millisecond
 	for took < limit {
 		m.now, took = m.now.Add(step), took+step
 		for i, a := range m.agents {
 			isDue := !m.now.Before(a.due) || !a.alarm.IsZero() && !m.now.Before(a.alarm)
 			if isDue && (m.fault.isSilent == nil || !m.fault.isSilent(i/2)) {
-				if _, err := m.matrix.Apply(m.update(i), "", m.now); err != nil {
-					tb.Fatal(err)
-				}
+				m.report(tb, i)
 			}
 		}
 		if m.now.Before(m.nextRound) {
@@ -184,7 +176,7 @@ func (m *model) run(tb testing.TB, limit time.Duration, want string) (took time.
 }
 
 // round holds a round as the server does, and returns the kinds of the open findings and how many nodes they name.
-func (m *model) round() string {
+func (m *votingMesh) round() string {
 	start := time.Now()
 	found := m.tracker.Round(diagnose.Input{View: m.matrix.View(m.now), Now: m.now})
 	m.slowest = max(m.slowest, time.Since(start))
@@ -200,12 +192,9 @@ func (m *model) round() string {
 	return fmt.Sprint(slices.Compact(kinds), " ", nodes)
 }
 
-// update returns what agent i has found since its last update.
-func (m *model) update(i int) *mesh.Update {
+// report sends what agent i has found since its last update.
+func (m *votingMesh) report(tb testing.TB, i int) {
 	a := m.agents[i]
-	u := &mesh.Update{Base: a.sequence}
-	a.sequence++
-	u.Head = mesh.Row{Source: a.Agent, Sequence: a.sequence, Interval: m.pace.Latest, Turn: m.turn}
 	if !m.now.Before(a.due) {
 		a.due = a.due.Add(m.pace.Latest)
 	}
@@ -213,7 +202,7 @@ func (m *model) update(i int) *mesh.Update {
 		a.alarm = time.Time{}
 	}
 	for _, id := range a.requested {
-		m.probe(i, m.index[id], a.requestedAt, true, u)
+		m.probe(i, m.index[id], a.requestedAt, true)
 	}
 	a.requested, a.requestedAt = m.rechecks[a.Key], m.now
 	if len(a.requested) > 0 {
@@ -226,38 +215,37 @@ func (m *model) update(i int) *mesh.Update {
 		}
 		a.until, a.position = a.until.Add(time.Second/rate), (a.position+a.stride)%len(m.agents)
 		if a.position != i {
-			m.probe(i, a.position, a.until, false, u)
+			m.probe(i, a.position, a.until, false)
 		}
 	}
-	m.addVerdicts(a, u)
-	return u
+	m.addVerdicts(a)
+	row := mesh.Row{Source: a.Agent, Interval: m.pace.Latest, Turn: m.turn}
+	if err := a.reports.Report(m.now, row, m.matrix); err != nil {
+		tb.Fatal(err)
+	}
 }
 
-func (m *model) probe(i, to int, at time.Time, isRequested bool, u *mesh.Update) {
+func (m *votingMesh) probe(i, to int, at time.Time, isRequested bool) {
 	a, isDropped := m.agents[i], m.isDropped(i, to, at)
 	isLost := isDropped || m.fault.loss > 0 && m.random.Float64() < m.fault.loss
-	if age := m.now.Sub(at); age < 2*time.Second || isRequested { // the matrix keeps no older ones
-		u.Outcomes = append(u.Outcomes, mesh.Outcome{Dest: m.ids[to], Lost: isLost, Requested: isRequested, Age: age})
+	if m.now.Sub(at) < 2*time.Second || isRequested { // the matrix keeps no older ones
+		a.reports.Probed(at, mesh.Outcome{Dest: m.ids[to], Lost: isLost, Requested: isRequested})
 	}
 	if a.recent <<= 1; isLost && !isRequested {
 		a.recent |= 1
 	}
 	if !a.isTroubled && bits.OnesCount32(a.recent) >= 8 { // it forgets what it found healthy
-		a.isTroubled, u.Base, u.Changes = true, 0, nil
+		a.isTroubled = true
+		a.reports.Forget()
 	}
 	if isDropped {
 		a.doubts = append(a.doubts, lostPath{to, at})
 	} else if a.isTroubled && !isLost {
-		u.Changes = append(u.Changes, m.change(to, probe.OK))
+		a.reports.Set(at, m.ids[to], new(statuses(probe.OK, 0)), &heard)
 	}
 }
 
-func (m *model) change(to int, state probe.State) mesh.Change {
-	s := statuses(state, 0)
-	return mesh.Change{Dest: m.ids[to], Cell: mesh.PackCell(&s), Heard: mesh.PackHeard(&heard)}
-}
-
-func (m *model) addVerdicts(a *modelAgent, u *mesh.Update) {
+func (m *votingMesh) addVerdicts(a *modelAgent) {
 	for ; len(a.doubts) > 0; a.doubts = a.doubts[1:] {
 		path := a.doubts[0]
 		at := slices.MaxFunc([]time.Time{path.at.Add(verdictAfter), a.lastVerdict.Add(time.Second / verdictRate)},
@@ -266,13 +254,11 @@ func (m *model) addVerdicts(a *modelAgent, u *mesh.Update) {
 			break
 		}
 		a.lastVerdict, a.failing = at, append(a.failing, lostPath{path.to, at})
-		u.Changes = append(u.Changes, m.change(path.to, probe.Failing))
+		a.reports.Set(at, m.ids[path.to], new(statuses(probe.Failing, 0)), &heard)
 	}
 	a.failing = a.failing[max(len(a.failing)-mesh.DetailsFor(len(m.agents)), 0):]
-	for _, path := range a.failing {
-		s := statuses(probe.Failing, m.now.Sub(path.at))
-		d, _ := mesh.PackDetail(0, &s)
-		u.Details = append(u.Details, mesh.DestDetail{ID: m.ids[path.to], Detail: d})
+	for _, path := range a.failing { // it keeps probing these
+		a.reports.Set(m.now, m.ids[path.to], new(statuses(probe.Failing, m.now.Sub(path.at))), &heard)
 	}
 }
 
@@ -321,7 +307,7 @@ func (c *modelCase) run(tb testing.TB, nodes int, stays time.Duration) (took, sl
 }
 
 // pair returns how long it takes to name a pair that loses all paths, from the first lost probe.
-func (m *model) pair(tb testing.TB) time.Duration {
+func (m *votingMesh) pair(tb testing.TB) time.Duration {
 	m.inject(modelFault{drops: func(from, to int) bool { return from/2*(to/2) == 3*11 && from/2+to/2 == 3+11 }})
 	first := m.agents[2*3]
 	first.doubts = append(first.doubts, lostPath{2 * 11, m.now})

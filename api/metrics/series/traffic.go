@@ -10,8 +10,8 @@ import (
 
 // TrafficStats is an agent's traffic besides the probes of paths, in IP bytes since its start, and its budget.
 type TrafficStats struct {
-	Server          [probe.Zones]uint64
-	Gossip, Service uint64
+	Server                      [probe.Zones]uint64
+	Gossip, Service, Experiment uint64
 	// Budget is in bytes per second, and Intervals are the longest regular ones that it gives.
 	Budget    int
 	Intervals [probe.Kinds]time.Duration
@@ -20,7 +20,7 @@ type TrafficStats struct {
 var (
 	agentTraffic = prometheus.NewDesc("netchecker_agent_traffic_bytes_total",
 		"IP bytes of the agent's requests and their replies; the sum over all agents counts each byte once. "+
-			"Kinds: udp, mtu, tcp, icmp, server, gossip, service. Zones: same, other, unknown. "+
+			"Kinds: udp, mtu, tcp, icmp, server, gossip, service, experiment. Zones: same, other, unknown. "+
 			"TCP headers are estimated.", []string{"kind", "zone"}, nil)
 	agentBudget = prometheus.NewDesc("netchecker_agent_traffic_budget_bytes_per_second",
 		"The agent's -traffic-budget.", nil, nil)
@@ -38,6 +38,7 @@ func collectTraffic(ch chan<- prometheus.Metric, probes *probe.Stats, t *Traffic
 	}
 	Counter(ch, agentTraffic, t.Gossip, "gossip", probe.ZoneUnknown.String())
 	Counter(ch, agentTraffic, t.Service, "service", probe.ZoneUnknown.String())
+	Counter(ch, agentTraffic, t.Experiment, "experiment", probe.ZoneUnknown.String())
 	Gauge(ch, agentBudget, float64(t.Budget))
 	for _, k := range probe.AllKinds() {
 		if t.Intervals[k] > 0 {

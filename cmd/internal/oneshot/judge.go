@@ -13,9 +13,6 @@ import (
 	"netchecker/mesh/diagnose/causes"
 )
 
-// provenConfidence is that of a finding whose cause was observed, not inferred from the pattern of failing paths.
-const provenConfidence = 0.85
-
 // judge turns an observation into checks. Each check starts from the states that agents report. A finding then replaces
 // the check that it belongs to, since it names the cause.
 func (m *meshState) judge() []Check {
@@ -52,7 +49,7 @@ func (m *meshState) judge() []Check {
 		}
 		*c = failed(name, cmp.Or(string(f.Cause), string(f.Kind)), f.Summary).after(steadyTime)
 		c.isDiagnosed, c.rank = true, slices.Index(faults, f)
-		c.mayBeRevised = f.Cause == "" || f.Explains > 0 && f.Confidence < provenConfidence
+		c.mayBeRevised = !f.Settled
 	}
 	return checks
 }

@@ -126,7 +126,8 @@ func TestSettler_WaitsForASteadyResult(t *testing.T) {
 	}{
 		"a symptom at the start passes":  {then(symptom, good), 15},
 		"a symptom gets its cause":       {then(symptom, fault), 15},
-		"a weak finding may be revised":  {then(guess, guess), 38},
+		"a finding that does not settle": {then(guess, guess), 45},
+		"a finding settles":              {then(guess, fault), 15},
 		"a finding closes":               {then(fault, good), 50},
 		"a pending check holds a pass":   {then(good, good, pending), -1},
 		"a pending check holds no fault": {then(fault, fault, pending), 20},

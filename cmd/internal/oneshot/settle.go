@@ -13,10 +13,7 @@ const (
 	steadyTime = 10 * time.Second
 	// retryTime covers the kubelet's first retry of a pull, a sandbox or a container.
 	retryTime = 15 * time.Second
-	// revisionTime covers the 30 s for which the server keeps a finding against one with less proof. A finding that
-	// opens while the agents are still meeting each other rests on part of the matrix, and can be wrong.
-	revisionTime = 38 * time.Second
-	// silenceTime applies where a finding or an answer may still come.
+	// silenceTime applies where a finding or an answer may still come, and to a finding that does not settle.
 	silenceTime = 45 * time.Second
 	// waitTime applies to a result that is missing although all pods run.
 	waitTime = 75 * time.Second
@@ -64,7 +61,7 @@ func (s *settler) add(checks []Check, now time.Time) bool {
 		overdue := now.Sub(r.since) - c.patience
 		allFinal = allFinal && overdue >= 0
 		hasLastingFailure = hasLastingFailure || c.Status == Failed && overdue >= steadyTime
-		awaitsRevision = awaitsRevision || c.mayBeRevised && now.Sub(r.diagnosed) < revisionTime
+		awaitsRevision = awaitsRevision || c.mayBeRevised && now.Sub(r.diagnosed) < silenceTime
 	}
 	s.checks, s.records = checks, records
 	return (allFinal || hasLastingFailure) && !awaitsRevision

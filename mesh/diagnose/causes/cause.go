@@ -73,7 +73,7 @@ const (
 	// Remedy: Check `firewall-cmd --state`. Add the cluster's networks to the trusted zone.
 	HostFirewallReject Cause = "host_firewall_rejects"
 	// HostFirewallDrop means that the host firewall silently drops the node's own packets. It is reported only with
-	// evidence from the node (a rule, a count of packets that are not delivered or not sent, or a refused send),
+	// evidence from the node (a rule, an experiment whose probes it counts as dropped, or a refused send),
 	// because a security group looks the same from outside.
 	// Remedy: Check `iptables -S INPUT` and `nft list ruleset`. Accept the cluster's networks before the final DROP.
 	HostFirewallDrop Cause = "host_firewall_drops"
@@ -105,7 +105,8 @@ const (
 	// ICMPEchoIgnored means that the node ignores pings: `net.ipv4.icmp_echo_ignore_all` is 1.
 	// Remedy: None is needed unless you rely on ping.
 	ICMPEchoIgnored Cause = "icmp_echo_ignored"
-	// UnderlayFiltered means that packets between two nodes are lost, and neither node shows a local reason.
+	// UnderlayFiltered means that packets leave one node and never reach the other or, if it is only probable, that
+	// neither node shows a local reason for their loss.
 	// Remedy: Check security groups, switch ACLs and the link between these two nodes.
 	UnderlayFiltered Cause = "underlay_filtered"
 	// RPFilterDrop means that strict reverse path filtering drops packets that arrive on an interface other than that
@@ -198,12 +199,11 @@ const (
 	// VXLANIDMismatch means that the node's VNI differs from the rest of the cluster.
 	// Remedy: Compare `ip -d link show DEV` and align the setting (flannel: `Backend.VNI`).
 	VXLANIDMismatch Cause = "vxlan_id_mismatch"
-	// VXLANPortBlocked means that the tunnel's port is blocked for one node: on it or, if it counts no drop, perhaps
-	// in front of it.
+	// VXLANPortBlocked means that the tunnel's port is blocked for one node: by its firewall, or by the network in
+	// front of it. The finding says which, once an experiment has shown it.
 	// Remedy: Check `iptables -S INPUT`. Open UDP port 8472 (flannel, Cilium) or 4789 (Calico).
 	VXLANPortBlocked Cause = "vxlan_port_blocked"
-	// VXLANBlocked means that the tunnel's port is filtered between all nodes: every hop on the nodes is ok, and no
-	// packet leaves the tunnel.
+	// VXLANBlocked means that the tunnel's port is filtered between all nodes, by their firewalls or by the network.
 	// Remedy: Run `tcpdump -ni any udp port 8472` on two nodes. Check the firewall and the hypervisor (NSX uses port
 	// 8472 itself), or change the port.
 	VXLANBlocked Cause = "vxlan_blocked"

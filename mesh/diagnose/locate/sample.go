@@ -27,11 +27,13 @@ type Sample struct {
 	unheard, unanswered int
 
 	// Flows and BigFlows count the paths on which some source ports lose everything, or only what is of full size.
-	Flows, BigFlows int
-	Loss            []float64
-	RTTs            []time.Duration
-	Sizes           []int
-	since           []time.Time
+	Flows, BigFlows   int
+	Loss              []float64
+	RTTs              []time.Duration
+	Sizes             []int
+	since, lastLosses []time.Time
+	// lastLossOfKind is the newest of lastLosses on each kind of path.
+	lastLossOfKind [mesh.PathKinds]time.Time
 	// local are the codes of the paths inside the node, by probe.
 	local [2][probe.Kinds]probe.Code
 	// BigFrom are the codes of full-sized probes, by the network that sent them.
@@ -265,6 +267,32 @@ func (s *Sample) Began() (first time.Time) {
 		first = slices.MinFunc(s.since, time.Time.Compare)
 	}
 	return first
+}
+
+// LastLoss returns when some of the sampled paths last lost a probe; the zero time when unknown. It leaves out the very
+// newest losses, which may be chance.
+func (s *Sample) LastLoss() (last time.Time) {
+	if n := len(s.lastLosses); n > 0 {
+		last = slices.SortedFunc(slices.Values(s.lastLosses), time.Time.Compare)[n-1-min(2, n/4)]
+	}
+	return last
+}
+
+// LastLossOfAllKinds returns the last moment after which each bad kind of path has lost a probe.
+func (s *Sample) LastLossOfAllKinds() (oldest time.Time) {
+	for _, last := range s.lastLossOfKind {
+		if !last.IsZero() && (oldest.IsZero() || last.Before(oldest)) {
+			oldest = last
+		}
+	}
+	return oldest
+}
+
+func (s *Sample) recordLoss(v *mesh.View, path *mesh.Path) {
+	last := v.LastLoss(path)
+	if s.lastLosses = append(s.lastLosses, last); last.After(s.lastLossOfKind[path.Kind()]) {
+		s.lastLossOfKind[path.Kind()] = last
+	}
 }
 
 // Median returns the middle element, of an even number the upper one; zero of none.

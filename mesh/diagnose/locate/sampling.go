@@ -57,6 +57,7 @@ func (p *PathStats) lookAround(s *Suspect) {
 			}
 			if s.Weight <= 2 && !path.Since.IsZero() {
 				s.Facts.since = append(s.Facts.since, path.Since)
+				s.Facts.recordLoss(p.View, &path)
 			}
 		}
 	}
@@ -80,6 +81,7 @@ func (p *PathStats) lookInside(s *Suspect, n int) {
 		if path := p.Path(n, n, kind); p.Nodes[n].local[i] == s.Class {
 			s.Facts.answer(&path, Out)
 			s.Facts.record(&path, Out)
+			s.Facts.recordLoss(p.View, &path)
 		}
 	}
 }
@@ -94,6 +96,7 @@ func (p *PathStats) lookBetween(s *Suspect, a, b int) {
 		}
 		if is == s.Class {
 			s.Facts.answer(path, w)
+			s.Facts.recordLoss(p.View, path)
 		}
 		if is == s.Class || s.Class == Unreachable && is == Lossy {
 			s.Facts.record(path, w)

@@ -1,6 +1,7 @@
 package locate
 
 import (
+	"net/netip"
 	"slices"
 	"time"
 
@@ -178,6 +179,22 @@ func (p *PathStats) OnlySpeaker() int {
 		only = n
 	}
 	return only
+}
+
+// Name is that of a node, "" for none.
+func (p *PathStats) Name(n int) string {
+	if n < 0 {
+		return ""
+	}
+	return p.Nodes[n].Name
+}
+
+// Addr is the address of a node's agent in the address family, the zero Addr when there is none.
+func (p *PathStats) Addr(n int, network mesh.Network) netip.Addr {
+	if n < 0 || p.Nodes[n].Agent[network] < 0 {
+		return netip.Addr{}
+	}
+	return p.View.Agent(int(p.Nodes[n].Agent[network])).Addr(p.Family)
 }
 
 // Names are those of nodes, sorted.

@@ -56,6 +56,17 @@ func newSuspect(c Class, scope Scope) Suspect {
 	return Suspect{Class: c, Scope: scope, Node: -1, A: -1, B: -1}
 }
 
+// Suspects returns the suspect node or pair; none for groups and the cluster.
+func (s *Suspect) Suspects() []int {
+	switch {
+	case s.Node >= 0:
+		return []int{s.Node}
+	case s.A >= 0:
+		return []int{s.A, s.B}
+	}
+	return nil
+}
+
 // IsWithinNode reports whether a suspect is about the ways between a node and its own pods, and no others.
 func (s *Suspect) IsWithinNode() bool { return s.Scope == ScopeNode && s.Cells.Weight() == 0 }
 
@@ -73,6 +84,9 @@ type Cells struct {
 func (c *Cells) At(k mesh.PathKind, w Way) Outcome {
 	return judge(int(c.Bad[k][w]), int(c.Known[k][w]))
 }
+
+// Touches reports whether more than a few paths of a kind fail, in either way.
+func (c *Cells) Touches(k mesh.PathKind) bool { return c.At(k, Out) >= Mixed || c.At(k, In) >= Mixed }
 
 // Broken is the set of kinds that fail in a way.
 func (c *Cells) Broken(w Way) Kinds { return c.atLeast(Broken, w) }

@@ -8,9 +8,6 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// LeastDrops is how many packets a second are thrown away at least if it is no accident.
-const LeastDrops = 0.5
-
 // arrival is hop 7: the packet reaches the destination's node and is taken out of its tunnel.
 func (f *follower) arrival() *Hop {
 	s := f.To.Host
@@ -71,8 +68,6 @@ func vxlanArrival(s *evidence.Snapshot, name string, own, sender *evidence.VXLAN
 		return broken(NoListener, "listener on udp port "+port, "none", "the kernel's, for "+name)
 	case isClosed:
 		return untold("listener on udp port " + port)
-	case s.Rate(own.ChecksumErrors()) >= LeastDrops:
-		return broken(BadChecksum, own.ChecksumErrors().String(), "grows", "0")
 	}
 	return nil
 }
@@ -123,7 +118,7 @@ func (f *follower) destinationPod() *Hop {
 	switch stray := strayGateway(f.To); {
 	case s == nil:
 		return untold("address and route back in the pod")
-	case s.Holder(f.destination()) == nil && s.HasRead("addresses") && s.HasRead("links"):
+	case s.Holder(f.destination()) == nil && s.HasAgentAddresses() && s.HasRead("links"):
 		return broken(NotThere, "address "+f.destination().String()+inPod, "missing", "on its interface")
 	case stray != nil:
 		return stray

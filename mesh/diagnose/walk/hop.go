@@ -112,7 +112,6 @@ const (
 	WrongMAC             // an entry has a link address that the destination's tunnel or interface does not have
 	Unlike               // the tunnels of both ends differ in id or port
 	NoListener           // nobody listens for the tunnel
-	BadChecksum          // packets of the tunnel are thrown away for their checksum
 	NotThere             // the pod does not have the address
 )
 

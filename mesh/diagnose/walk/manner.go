@@ -1,6 +1,10 @@
 package walk
 
-import "netchecker/probe/evidence"
+import (
+	"net/netip"
+
+	"netchecker/probe/evidence"
+)
 
 // manner is what ways to all nodes of one network share: what kind of device, and whether a route of its
 // own decides. Names do not count: of interfaces and of pods' links each node has its own. A way that leads where
@@ -8,19 +12,30 @@ import "netchecker/probe/evidence"
 func (f *follower) manner(hop string, e *End, w *way) string {
 	l := e.Host.Link(w.dev)
 	isDefault := w.specified && !w.special
-	isUntold := l == nil && !e.Host.HasRead("links")
 	isToPod := hop == Routing && f.ToPod
-	if isUntold || hop == Delivery && IsPodLink(l) || isToPod && f.isOfTo(w.via) {
+	if isExempt(hop, e, l) || isToPod && f.isOfTo(w.via) {
 		return ""
 	}
-	if isTunnel(l) {
-		if isToPod && !isDefault {
-			return f.mannerOfTunnel(e, l)
-		}
-	} else if f.isByAnother(e, w) {
+	switch {
+	case isTunnel(l) && isToPod && !isDefault:
+		return f.mannerOfTunnel(e, l)
+	case isTunnel(l):
+	case f.isByAnother(e, w):
 		return byAnother
+	case isToPod && !isDefault && f.mayBeOfTo(w.via):
+		return ""
 	}
 	return f.mannerOfRoute(e, w)
+}
+
+// isExempt reports whether a link was not read, or is that of a single pod.
+func isExempt(hop string, e *End, l *evidence.Link) bool {
+	return l == nil && !e.Host.HasRead("links") || hop == Delivery && IsPodLink(l)
+}
+
+// mayBeOfTo reports whether a next hop may be the destination's node, since none of its addresses is known.
+func (f *follower) mayBeOfTo(via netip.Addr) bool {
+	return via.IsValid() && f.To.Host == nil && !f.To.HostAddr.IsValid()
 }
 
 // byAnother is the manner of a way by a node that is neither end of it. Healthy ways may differ from each other beside

@@ -215,10 +215,6 @@ var damages = []struct {
 	{"other end at another port", func(_, b *End) { b.Host.Link("flannel.1").VXLAN.Port = 4789 }, Arrival,
 		"node4", Unlike},
 	{"nobody listens", func(_, b *End) { b.Host.Listeners[0].Port = 4789 }, Arrival, "node4", NoListener},
-	{"checksums", func(_, b *End) {
-		b.Host.Interval = 10e9
-		b.Host.Counters[evidence.UDPInCsumErrors] = evidence.Count{Growth: 100, Known: true}
-	}, Arrival, "node4", BadChecksum},
 	{"refused on arrival", func(_, b *End) {
 		b.Host.Answers = []evidence.Answer{
 			{Question: question(3, 4, "flannel.1"), Errno: evidence.ErrnoReversePath, Back: "eth0"},

@@ -60,7 +60,7 @@ func readCounters(stop time.Time) (to counts, err error) {
 		}
 	}
 	for c := range evidence.Counter(evidence.Counters) {
-		isRecent := c == evidence.IPOutTransmits || c == evidence.IP6OutTransmits // many kernels in use lack them
+		isRecent := c == evidence.IPOutTransmits || c >= evidence.IP6OutTransmits // kernels in use may lack them
 		if group, _, _ := strings.Cut(c.String(), "."); !to[c].Known && !isRecent && slices.Contains(groups, group) {
 			lacking = append(lacking, c.String())
 		}

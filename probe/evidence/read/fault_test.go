@@ -79,7 +79,7 @@ func listens(port uint16) hears {
 }
 
 // vanish means more packets than what a healthy node loses on the way.
-func vanish(s *evidence.Snapshot) bool { return s.Vanished() > 5 }
+func vanish(s *evidence.Snapshot) bool { return s.GrowthOf(evidence.Undelivered(false)) > 5 }
 
 func behind(mac evidence.MAC, end string) hears {
 	return func(s *evidence.Snapshot) bool {
@@ -240,7 +240,7 @@ func TestFaultsAreReadableWithoutPrivileges(t *testing.T) {
 		if len(s.Missing) > 0 || len(s.Links) == 0 || s.Interval < readAfter {
 			t.Errorf("%s is healthy, but: %s", name, summary(s))
 		}
-		if s.Vanished() > 5 {
+		if s.GrowthOf(evidence.Undelivered(false)) > 5 {
 			t.Errorf("%s loses packets although healthy: %s", name, summary(s))
 		}
 		t.Logf("%s: %v, %d bytes", name, s.Took, len(evidence.AppendSnapshot(nil, s)))

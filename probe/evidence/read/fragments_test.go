@@ -54,7 +54,8 @@ func TestFragmentsDoNotVanish(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if in, vanished := s.Growth(evidence.IPInReceives), s.Vanished(); in < datagrams*pieces || vanished != 0 {
+	in, vanished := s.Growth(evidence.IPInReceives), s.GrowthOf(evidence.Undelivered(false))
+	if in < datagrams*pieces || vanished != 0 {
 		t.Errorf("of %d packets %d vanished, want none: %s", in, vanished, summary(s))
 	}
 }

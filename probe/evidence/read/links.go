@@ -197,7 +197,7 @@ func readAddrs(
 			duplicates = append(duplicates, evidence.Duplicate{Addr: prefix.Addr(), Dev: d.Name})
 		case len(d.Addrs) >= evidence.MaxAddrs && !w.known[prefix.Addr()]:
 			cut++
-			if d.Kind != "dummy" {
+			if d.Kind != "dummy" && !d.HasServices() {
 				lost++
 			}
 		default:

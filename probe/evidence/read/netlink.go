@@ -24,7 +24,7 @@ var (
 	errTime        = errors.New("out of time")
 	errInterrupted = errors.New("the table changed while it was read")
 	errShort       = errors.New("message cut off")
-	errMany        = errors.New("more entries than a reading keeps")
+	errMany        = errors.New(evidence.TooMany)
 )
 
 // IsLimit reports whether a part is missing because of a reading's own bounds on time and size, not the kernel.

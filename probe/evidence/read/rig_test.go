@@ -227,6 +227,6 @@ func summary(s *evidence.Snapshot) string {
 		}
 	}
 	fmt.Fprintf(&b, " vanished=%d\n  listeners %v missing %v firewall %+v",
-		s.Vanished(), s.Listeners, s.Missing, s.Firewall)
+		s.GrowthOf(evidence.Undelivered(false)), s.Listeners, s.Missing, s.Firewall)
 	return b.String()
 }

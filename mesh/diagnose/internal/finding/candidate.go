@@ -33,7 +33,7 @@ type Candidate struct {
 	// Class is how its paths fail: locate.Fine if it is not about paths.
 	Class locate.Class
 	Proof causes.Proof
-	// IsByCounter is set if the proof is a count of dropped packets, which outlasts the repair of any fault that drops.
+	// IsByCounter is set if the proof is that a node drops the probes, which says nothing of the rule that does.
 	IsByCounter bool
 	// At is where the cause lies, on AtNodes or else on the culprit; 0 if it is on no packet's way.
 	At      walk.Layer
@@ -48,12 +48,14 @@ type Candidate struct {
 	IsOneFamily bool
 	Family      mesh.Family
 
-	// For is how long it must last before it opens, and Awaits how much longer decisive evidence may take to arrive.
-	For, Awaits time.Duration
-	// ControlsLag is how much longer it must last until the healthy paths that it depends on have been probed again.
-	ControlsLag time.Duration
-	// LoneRow is the arrival time of the only row that supports it, if that row covers few paths.
-	LoneRow time.Time
+	// For is how long it must be observed before it opens.
+	For time.Duration
+	// Supported is when its probes were last seen to fail. Cleared is when the oldest of the observations were made
+	// that rule out other places. The zero time stands for now.
+	Supported, Cleared time.Time
+	// IsIncomplete is set while a probe or a report that may change it is on its way, and IsTesting while an experiment
+	// that may prove its cause is.
+	IsIncomplete, IsTesting bool
 
 	// Message renders the text. Claims, which may be nil, returns what the probes show.
 	Message func() message.Text
@@ -64,6 +66,9 @@ type Candidate struct {
 	// Suspect is set for a candidate about paths.
 	Suspect *Suspect
 }
+
+// Deadline is how much longer than its debounce an incomplete candidate waits.
+const Deadline = 5 * time.Second
 
 // Location has the fields of diagnose.Location.
 type Location struct {
@@ -135,11 +140,9 @@ func (c *Candidate) SameMessage(o *Candidate) bool {
 
 // Narrows reports whether a candidate has the kind and cause of another one, at only some of its nodes.
 func (c *Candidate) Narrows(o *Candidate) bool {
-	return c.Kind == o.Kind && c.Cause == o.Cause && len(c.Nodes) < len(o.Nodes) && Subset(c.Nodes, o.Nodes)
+	isSmaller := len(c.Nodes) > 0 && len(c.Nodes) < len(o.Nodes) // without nodes, it is about all
+	return c.Kind == o.Kind && c.Cause == o.Cause && isSmaller && Subset(c.Nodes, o.Nodes)
 }
-
-// MayBeRemnant reports whether the candidate rests on nothing that a repaired fault does not leave behind.
-func (c *Candidate) MayBeRemnant() bool { return c.Proof < causes.Answered || c.IsByCounter }
 
 // CutsOff reports whether the candidate's nodes cannot be reached at all.
 func (c *Candidate) CutsOff() bool {

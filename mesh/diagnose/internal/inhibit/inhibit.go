@@ -17,8 +17,10 @@ type Effect uint8
 const (
 	// Drop removes a candidate that another one of the same round explains.
 	Drop Effect = iota
-	// Delay keeps a candidate from opening, and from replacing a diagnosis, while it may be the remains of a finding.
+	// Delay keeps a candidate from opening, and from replacing a diagnosis, while it may be part of an open finding.
 	Delay
+	// Outlast does the same for what a fault that has ended leaves behind, until a later loss is observed.
+	Outlast
 	// Resolve closes a finding without the usual wait, because a wider one covers its paths.
 	Resolve
 )
@@ -28,11 +30,6 @@ type Source struct {
 	*finding.Candidate
 	// Peak is the highest weight that it has had.
 	Peak int
-	// HasFired is set if it is or was an open finding, IsFiring while it is.
-	HasFired, IsFiring bool
-	// IsEnding is set if it has just ended or has lost most of its paths, and AwaitsLastPaths while some of these may
-	// not have recovered.
-	IsEnding, AwaitsLastPaths bool
 }
 
 type target = finding.Candidate
@@ -61,7 +58,7 @@ var table = [...][]rule{
 			target:  isInconclusive,
 			overlap: func(s Source, t *target) bool { return isAsSevere(s, t) && coversNodes(s, t) },
 		},
-		// Its drops are in the node's counters, which therefore prove no second, milder fault there.
+		// It drops some probes of the node's other paths too, which is no second, milder fault.
 		{
 			source:  isConclusive,
 			target:  func(t *target) bool { return t.IsByCounter || t.Kind == causes.PortBlocked },
@@ -76,27 +73,19 @@ var table = [...][]rule{
 		// A kind of path that fails to only a few peers is left over from a node's suspect, and looks like a pair.
 		{
 			source: func(s Source) bool {
-				return s.Suspect.Scope == locate.ScopeNode && s.Cause != causes.CauseUnknown
+				return s.Suspect.Scope == locate.ScopeNode && (s.Cause != causes.CauseUnknown || s.IsTesting)
 			},
 			target: func(t *target) bool { return t.Suspect.Scope == locate.ScopePair && t.Proof < causes.Answered },
 			overlap: func(s Source, t *target) bool {
-				return s.Kind == t.Kind && s.Cause == t.Cause && coversNodes(s, t)
+				return s.Kind == t.Kind && (s.Cause == t.Cause || s.IsTesting || t.IsTesting) && coversNodes(s, t)
 			},
 		},
 	}, sideEffects...),
 
 	Delay: {
-		// Agents notice a repair at different times, and counters still show the cause for a while.
-		{
-			source: func(s Source) bool { return s.HasFired && s.IsEnding },
-			target: func(t *target) bool { return t.Cause != causes.CauseUnknown },
-			overlap: func(s Source, t *target) bool {
-				return s.Cause == t.Cause && isRemnant(s, t) && finding.Intersect(t.Nodes, s.Nodes)
-			},
-		},
 		// The last agents to notice an outage report loss, and so do the first paths to recover.
 		{
-			source: func(s Source) bool { return s.IsFiring && s.CutsOff() },
+			source: func(s Source) bool { return s.CutsOff() },
 			target: isUnprovenLoss,
 			overlap: func(s Source, t *target) bool {
 				isShrinking := s.Weight < s.Peak && finding.Subset(t.Nodes, endsOf(s))
@@ -105,33 +94,28 @@ var table = [...][]rule{
 		},
 		// By chance, some paths of a lossy node lose all large packets or all connections.
 		{
-			source: func(s Source) bool {
-				return s.IsFiring && s.Class == locate.Lossy && len(s.Nodes) == 1 && !s.CutsOff()
-			},
+			source:  func(s Source) bool { return s.Class == locate.Lossy && len(s.Nodes) == 1 && !s.CutsOff() },
 			target:  func(t *target) bool { return isUnproven(t) && t.Class != locate.Unreachable && len(t.Nodes) > 1 },
 			overlap: func(s Source, t *target) bool { return fitsInto(s, t) && finding.Subset(s.Nodes, t.Nodes) },
 		},
+	},
+
+	Outlast: {
+		// The last paths to recover look like a smaller fault, and the losses in their windows like a milder one.
+		{
+			source: func(Source) bool { return true },
+			target: func(*target) bool { return true },
+			overlap: func(s Source, t *target) bool {
+				hasSameCause := t.Cause != causes.CauseUnknown && t.Cause == s.Cause
+				hasSamePlace := isEitherWide(s, t) || finding.Intersect(t.Nodes, endsOf(s))
+				return (isUnproven(t) || t.IsByCounter || hasSameCause) && isRemnant(s, t) && hasSamePlace
+			},
+		},
 		// Any fault may have begun and ended while no agent reported.
 		{
-			source:  func(s Source) bool { return s.IsEnding && s.Key.Topic == finding.NoReports },
+			source:  func(s Source) bool { return s.Key.Topic == finding.NoReports },
 			target:  isUnprovenLoss,
 			overlap: func(Source, *target) bool { return true },
-		},
-		// The last paths or services to recover look like a smaller fault of the same class.
-		{
-			source: func(s Source) bool { return s.IsEnding && s.AwaitsLastPaths },
-			target: isUnproven,
-			overlap: func(s Source, t *target) bool {
-				return s.Class == t.Class && 2*t.Weight < s.Peak && (isEitherWide(s, t) || hasLastPaths(s, t))
-			},
-		},
-		// Lost probes stay in the windows after a repair, and look like a milder fault.
-		{
-			source: func(s Source) bool { return s.IsEnding && s.Class <= locate.TCPOnly },
-			target: isUnproven,
-			overlap: func(s Source, t *target) bool {
-				return isMilder(s, t) && fitsInto(s, t) && (isEitherWide(s, t) || finding.Intersect(t.Nodes, endsOf(s)))
-			},
 		},
 	},
 
@@ -143,6 +127,12 @@ var table = [...][]rule{
 			},
 			target:  isLocalPathFault,
 			overlap: includes,
+		},
+		// An experiment may show that the fault of a pair is that of one of its nodes.
+		{
+			source:  func(s Source) bool { return s.Location.Scope == locate.ScopeNode && s.Proof == causes.Shown },
+			target:  func(t *target) bool { return t.Location.Scope == locate.ScopePair && isUnproven(t) },
+			overlap: func(s Source, t *target) bool { return includes(s, t) && finding.Subset(s.Nodes, t.Nodes) },
 		},
 		// The nodes on the far side of a split look down at first.
 		{
@@ -157,8 +147,10 @@ var table = [...][]rule{
 var sideEffects = []rule{
 	// The entries for one owner of an address are wrong for the other.
 	{
-		source:  func(s Source) bool { return s.Kind == causes.AddressConflict && s.Proof == causes.Shown },
-		target:  func(t *target) bool { return t.Kind != causes.AddressConflict },
+		source: func(s Source) bool {
+			return s.Kind == causes.AddressConflict && s.Proof == causes.Shown && s.Cause != causes.NeighborWrong
+		},
+		target:  func(t *target) bool { return t.Kind != causes.AddressConflict || t.Cause == causes.NeighborWrong },
 		overlap: coversNodes,
 	},
 	// A tunnel without ports, such as IP-in-IP, puts all traffic between two nodes into one flow, which may be dead.
@@ -195,7 +187,7 @@ func isSideEffect(s Source, t *target) bool {
 
 func isConclusive(s Source) bool    { return s.Proof == causes.Shown || s.Suspect.BlocksInbound }
 func isInconclusive(t *target) bool { return t.Proof != causes.Shown || t.Suspect.IsSecondary }
-func isUnproven(t *target) bool     { return t.MayBeRemnant() && t.Weight > 0 }
+func isUnproven(t *target) bool     { return t.Proof < causes.Answered && t.Weight > 0 }
 func isUnprovenLoss(t *target) bool { return isUnproven(t) && t.Class == locate.Lossy }
 
 func isLocalPathFault(t *target) bool {
@@ -212,7 +204,8 @@ func fitsInto(s Source, t *target) bool { return t.Weight <= 2*s.Peak }
 
 // isRemnant reports whether the target is milder than the source, or has fewer paths or nodes.
 func isRemnant(s Source, t *target) bool {
-	return isMilder(s, t) || t.Kind == s.Kind && 2*t.Weight < s.Peak || t.Narrows(s.Candidate)
+	isSmaller := (t.Class == s.Class || t.Kind == s.Kind) && 2*t.Weight < s.Peak
+	return isSmaller || isMilder(s, t) && fitsInto(s, t) || t.Narrows(s.Candidate)
 }
 
 // includes reports whether the source is at least as severe, and on the target's network or the one below it.
@@ -231,12 +224,6 @@ func coversNodes(s Source, t *target) bool {
 		return finding.Intersect(to.Nodes, from.Nodes)
 	}
 	return finding.Subset(to.Nodes, from.Nodes)
-}
-
-// hasLastPaths reports whether the target's paths can be among the source's. A node that returns has thousands of paths
-// to probe again, after all others report that it is healthy.
-func hasLastPaths(s Source, t *target) bool {
-	return finding.Subset(t.Nodes, s.Nodes) || (len(s.Nodes) == 1 || s.CutsOff()) && finding.Intersect(t.Nodes, s.Nodes)
 }
 
 // endsOf returns the nodes at the ends of the source's paths, which for a split are those of all parts.

@@ -9,7 +9,6 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/locate"
-	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
 
@@ -61,13 +60,10 @@ func (c *Comparison) familiar(list, suspects []int) (known []int) {
 
 // Addr is the address of a node's agent in the address family, the zero Addr when there is none.
 func (c *Comparison) Addr(n int, network mesh.Network) netip.Addr {
-	if n < 0 || c.Stats.Nodes[n].Agent[network] < 0 {
-		return netip.Addr{}
-	}
-	if c.addrs[network] != nil { // of whom nobody remembers, none
+	if n >= 0 && c.addrs[network] != nil { // the zero Addr for an agent that is not in the baseline
 		return c.addrs[network][n]
 	}
-	return c.Stats.View.Agent(int(c.Stats.Nodes[n].Agent[network])).Addr(c.Stats.Family)
+	return c.Stats.Addr(n, network)
 }
 
 // SharingAddress lists the nodes that are known by one address, once for all suspects: there may be a thousand.
@@ -91,12 +87,7 @@ func (c *Comparison) SharingAddress() [][]int {
 }
 
 // Name is that of a node, "" for none.
-func (c *Comparison) Name(n int) string {
-	if n < 0 {
-		return ""
-	}
-	return c.Stats.Nodes[n].Name
-}
+func (c *Comparison) Name(n int) string { return c.Stats.Name(n) }
 
 // NumberOf is the number of a node, -1 for none.
 func (c *Comparison) NumberOf(name string) int {
@@ -152,11 +143,11 @@ func Growth(counter evidence.Counter) rate {
 
 // countersOfIPv6 stand for those of IPv4 where it is IPv6 that fails.
 var countersOfIPv6 = map[evidence.Counter]evidence.Counter{
-	evidence.IPInAddrErrors:      evidence.IP6InAddrErrors,
-	evidence.IPFragFails:         evidence.IP6InTooBigErrors,
-	evidence.IPOutDiscards:       evidence.IP6OutDiscards,
-	evidence.ICMPOutDestUnreachs: evidence.ICMP6OutDestUnreachs,
-	evidence.NeighborTableFulls:  evidence.Neighbor6TableFulls,
+	evidence.IPForwarded:        evidence.IP6Forwarded,
+	evidence.IPInAddrErrors:     evidence.IP6InAddrErrors,
+	evidence.IPFragFails:        evidence.IP6InTooBigErrors,
+	evidence.IPOutDiscards:      evidence.IP6OutDiscards,
+	evidence.NeighborTableFulls: evidence.Neighbor6TableFulls,
 }
 
 // InFamily is a counter of IPv4, or what counts the same in the address family.
@@ -189,22 +180,12 @@ func (c *Comparison) Highest(n int, network mesh.Network, of rate) (highest floa
 	return highest, isKnown
 }
 
-// IsOutlier reports whether something grows at a node by at least so much a second while it hardly does
-// at healthy ones.
-func (c *Comparison) IsOutlier(n int, least float64, of rate) bool {
+// IsOutlier reports whether something grows at a node far more than at healthy ones, and than it did before. Any
+// workload may be the reason, so this proves nothing about the probes.
+func (c *Comparison) IsOutlier(n int, of rate) bool {
+	const least = 0.5 // a second; counters are read one by one, while packets pass
 	here, elsewhere := c.rates(n, of)
-	return here >= least && here >= 4*elsewhere
-}
-
-// Counting are the healthy nodes that throw away so many packets a second that it is no accident, and how many the last
-// of them does.
-func (c *Comparison) Counting(of func(n int) float64) (nodes []int, last float64) {
-	for _, m := range c.Healthy {
-		if rate := of(m); rate >= walk.LeastDrops {
-			nodes, last = append(nodes, m), rate
-		}
-	}
-	return nodes, last
+	return here >= max(least, 4*elsewhere)
 }
 
 // GrowthFact is the fact that something grows at a node, and how much it does at healthy ones.

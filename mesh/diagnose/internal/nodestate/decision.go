@@ -42,7 +42,7 @@ func Decide(s *evidence.Snapshot, rules []evidence.Rule, packet evidence.Questio
 
 // Covers reports whether a snapshot has all rules and routes for an address. Agents keep only those of some peers.
 func Covers(s *evidence.Snapshot, addr netip.Addr) bool {
-	return s.HasRead("rules") && s.HasRead("routes") && s.HasRead("addresses") && s.HasRead("links") &&
+	return s.HasRead("rules") && s.HasRead("routes") && s.HasAgentAddresses() && s.HasRead("links") &&
 		slices.ContainsFunc(s.Rules, func(r evidence.Rule) bool { return r.IPv6 == addr.Is6() }) &&
 		(s.Lookup(addr, netip.Addr{}) != nil || s.Holder(addr) != nil)
 }

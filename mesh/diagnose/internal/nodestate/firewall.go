@@ -9,7 +9,6 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/dataplane"
-	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
 
@@ -97,12 +96,10 @@ func masquerading(f *evidence.Firewall) (rules int) {
 
 // BadChecksums says that a node throws away UDP packets, as those of tunnels are, for their checksum.
 func (c *Comparison) BadChecksums(n int) []causes.Fact {
-	s := c.Host(n)
-	if s.Rate(evidence.UDPInCsumErrors) < walk.LeastDrops {
-		return nil
+	if rate := c.Host(n).Rate(evidence.UDPInCsumErrors); rate > 0 {
+		return []causes.Fact{c.RateFact(n, evidence.UDPInCsumErrors.String(), rate, "0")}
 	}
-	return []causes.Fact{c.NewFact(n, evidence.UDPInCsumErrors.String(), PerSecond(s.Rate(evidence.UDPInCsumErrors)),
-		"0")}
+	return nil
 }
 
 // SkippedRules says that a node has an address behind a bridge, whose packets do not pass its rules.

@@ -216,3 +216,20 @@ func (c *Comparison) Uplinks(n int) (list []*evidence.Link) {
 	}
 	return list
 }
+
+// Encrypts reports whether a suspect pair, or the cluster, has a WireGuard device that most nodes have. It may carry
+// all packets between nodes, although no route says so.
+func (c *Comparison) Encrypts(s *locate.Suspect) bool {
+	ends := []int{s.A, s.B}
+	if s.Scope == locate.ScopeCluster && len(c.Healthy) > 0 {
+		ends = c.Healthy[:1]
+	}
+	return slices.ContainsFunc(c.Links(ends[0], mesh.Host), func(link evidence.Link) bool {
+		isOn := func(s *evidence.Snapshot) bool {
+			l := s.Link(link.Name)
+			return l != nil && l.Kind == "wireguard" && l.Up
+		}
+		isOff := func(n int) bool { return !isOn(c.Host(n)) }
+		return !slices.ContainsFunc(ends, isOff) && c.Most(isOn)
+	})
+}

@@ -3,25 +3,33 @@ package paths
 import (
 	"reflect"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/internal/paths/pattern"
+	"netchecker/mesh/diagnose/internal/paths/proof"
+	"netchecker/mesh/diagnose/internal/paths/render"
+	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/locate"
 )
 
 func checkTemplate(t *testing.T, of, template string) {
 	t.Helper()
 	for _, name := range message.Arguments(template) {
-		if arguments[name] == nil {
+		if !render.HasArgument(name) {
 			t.Errorf("%s: no argument {%s} in %q", of, name, template)
 		}
 	}
 }
 
 func TestTemplatesNameArgumentsThatExist(t *testing.T) {
-	for _, r := range slices.Concat(append(tables, patterns)...) {
+	checkTemplates(t, pattern.Rules())
+	checkTemplates(t, proof.Rules())
+}
+
+func checkTemplates[In, Out any](t *testing.T, list []rules.Rule[In, Out]) {
+	for _, r := range list {
 		for _, scope := range []locate.Scope{locate.ScopeNode, locate.ScopePair, locate.ScopeCluster} {
 			r.Template(scope).Map(func(part string) string {
 				checkTemplate(t, string(r.Cause), part)
@@ -32,8 +40,13 @@ func TestTemplatesNameArgumentsThatExist(t *testing.T) {
 }
 
 func TestRulesAreWhole(t *testing.T) {
-	walkRules := 0
-	for _, r := range slices.Concat(append(tables, patterns)...) {
+	if checkRules(t, pattern.Rules())+checkRules(t, proof.Rules()) == 0 {
+		t.Error("found no rule about a broken hop")
+	}
+}
+
+func checkRules[In, Out any](t *testing.T, list []rules.Rule[In, Out]) (walkRules int) {
+	for _, r := range list {
 		if r.Eval == nil {
 			t.Fatalf("%s %q: no Eval", r.Cause, r.Title)
 		}
@@ -46,7 +59,5 @@ func TestRulesAreWhole(t *testing.T) {
 			}
 		}
 	}
-	if walkRules == 0 {
-		t.Error("found no rule about a broken hop")
-	}
+	return walkRules
 }

@@ -3,11 +3,14 @@
 package rules
 
 import (
+	"fmt"
 	"iter"
+	"runtime/debug"
 	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/experiment"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
@@ -83,9 +86,24 @@ type Round struct {
 	// Stats has the paths of each address family in use.
 	Stats     []*locate.PathStats
 	Snapshots *nodestate.Reader
+	// Experiments are the results of recent experiments, the newest first.
+	Experiments []*experiment.Result
 	// Policies and Workloads are nil where Kubernetes does not provide them.
 	Policies  mesh.Policies
 	Workloads []mesh.Workload
 	// IsPlainHosts is set for a mesh without Kubernetes and pods.
 	IsPlainHosts bool
+	// Panics has the value and the stack of each panic that Try has recovered from.
+	Panics []string
+}
+
+// Try calls f, and reports whether it returned.
+func (r *Round) Try(f func()) (hasReturned bool) {
+	defer func() {
+		if p := recover(); p != nil {
+			r.Panics = append(r.Panics, fmt.Sprintf("%v\n%s", p, debug.Stack()))
+		}
+	}()
+	f()
+	return true
 }

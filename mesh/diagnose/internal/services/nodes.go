@@ -120,6 +120,14 @@ func (in *input) missingRoutes() []causes.Fact {
 	return in.fact("route to "+failing[0].host(), "none", "a default route")
 }
 
+// mayLackRoute reports whether a client's node is not seen to have a route to an endpoint.
+func (in *input) mayLackRoute(p *endpoint) bool {
+	state := in.state()
+	return state.all != nil && slices.ContainsFunc(in.clients.nodes, func(node string) bool {
+		return state.all.Host(state.numbers[node]).RouteTo(p.addr(), evidence.MainTable) == nil
+	})
+}
+
 // dropRules returns the rules of a node, and of no healthy one, that match the failing requests.
 func (in *input) dropRules(node string) []causes.Fact {
 	c, numbers := in.compare(node)

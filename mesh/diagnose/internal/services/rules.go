@@ -229,10 +229,12 @@ var vipRules = []rule{
 		Possible:    possible(staleRules, missingRules, vipFilter),
 	},
 	{
-		Cause: causes.TunnelChecksum, Symptoms: vipOnly, Eval: badChecksums, Title: vipFails,
-		Detail:      "The nodes of its pods discard UDP packets with a wrong checksum.",
-		Remediation: "Switch off the tunnel's offload on {nodes}: ethtool -K DEV tx-checksum-ip-generic off.",
-		Check:       "on {node}: ethtool -k DEV",
+		Symptoms: vipOnly, Eval: badChecksums, Title: vipFails,
+		Detail: "The nodes of its pods discard some UDP packets for a wrong checksum.",
+		Possible: possible(
+			message.Possible{Text: "the tunnel's checksum offload on {nodes}", Cause: causes.TunnelChecksum,
+				Check: "on {node}: ethtool -k DEV | grep tx-checksum-ip-generic"},
+			wrongRoute, staleRules, filter),
 	},
 	{
 		Cause: causes.BridgeSkipsRules, Symptoms: vipOnly, Eval: bridgeSkipsRules, Title: vipFails,
@@ -486,14 +488,17 @@ func rulesSuspected(in *input) *result {
 	if nodes := in.nodes(); len(nodes) == 1 && in.isProxyAbsent(nodes[0]) {
 		return &result{args: map[string]string{"absent": in.proxy().Name + " listens on other nodes, but not there."}}
 	}
-	isUnrouted := func(p *endpoint) bool { return p.isVIP() && p.failures(probe.CodeNetUnreachable) > 0 }
-	if len(in.service.names) == 1 && !in.results.any(isUnrouted) {
+	unrouted := in.results.filter(func(p *endpoint) bool {
+		return p.isVIP() && p.failures(probe.CodeNetUnreachable) > 0
+	})
+	if len(in.service.names) == 1 && len(unrouted) == 0 || unrouted.any(in.mayLackRoute) {
 		return nil
 	}
 	return &result{}
 }
 
-// badChecksums matches if the nodes of the backends discard tunnel packets, and only the nodes themselves are affected.
+// badChecksums matches if the nodes of the backends discard UDP packets, and only the nodes themselves are affected.
+// The packets may be those of any workload.
 func badChecksums(in *input) *result {
 	var facts []causes.Fact
 	for _, node := range in.nodesRunning(in.service.backends()) {
@@ -501,7 +506,10 @@ func badChecksums(in *input) *result {
 			facts = append(facts, in.state().all.BadChecksums(n)...)
 		}
 	}
-	return shown(facts)
+	if facts == nil {
+		return nil
+	}
+	return &result{facts: facts}
 }
 
 // bridgeSkipsRules matches if a backend shares a bridge with the failing pods, and its answers bypass netfilter.

@@ -20,9 +20,10 @@ const (
 
 // series is the occurrences of one fault. A recurring fault is one finding, which stays open between them.
 type series struct {
-	// last is the latest occurrence, and firstCause the cause with which it opened.
-	last       Alert
-	firstCause causes.Cause
+	// last is the latest occurrence, and firstCause the cause with which it opened. earlierCause is the one with which
+	// the occurrence before it ended.
+	last                     Alert
+	firstCause, earlierCause causes.Cause
 	// id and since are those of the finding.
 	id    string
 	since time.Time
@@ -49,7 +50,9 @@ func (t *Tracker) joinOccurrences(alerts []Alert) (list []Alert) {
 		if s.last.ID != a.ID || s.last.returns != a.returns {
 			s.add(&a, t.now)
 		}
-		s.last = a
+		if s.last = a; s.hasNewCause() {
+			s.count, s.first, s.hold, s.since = 1, s.latest, 0, a.Since
+		}
 	}
 	for key, s := range t.series {
 		if s.isOpen {
@@ -75,6 +78,12 @@ func (s *series) isResumedBy(a *Alert) bool {
 		slices.Equal(a.Nodes, s.last.Nodes)
 }
 
+// hasNewCause reports whether the latest occurrence has turned out to be another fault than the one before.
+func (s *series) hasNewCause() bool {
+	isKnown := s.earlierCause != causes.CauseUnknown && s.last.Proof >= causes.Answered
+	return s.count > 1 && isKnown && s.last.Cause != s.earlierCause
+}
+
 // add counts an occurrence that has just begun.
 func (s *series) add(a *Alert, now time.Time) {
 	gap, period := a.began.Sub(cmp.Or(s.last.Closed, s.last.paused)), now.Sub(s.latest)
@@ -85,6 +94,7 @@ func (s *series) add(a *Alert, now time.Time) {
 	default:
 		s.id, s.since, s.hold = a.ID, a.Since, 0
 	}
+	s.earlierCause = s.last.Cause
 	s.count, s.latest, s.period, s.firstCause, s.isOpen = s.count+1, now, period, a.Cause, true
 }
 
@@ -98,7 +108,7 @@ func (s *series) publish(now time.Time, isClosed bool) Alert {
 		out.Text.Detail = "It was last observed at " + out.confirmed.UTC().Format(time.TimeOnly) + " UTC."
 		out.Text.Observed = nil
 	}
-	if s.hold > 0 {
+	if s.hold > 0 && s.last.Cause == s.earlierCause {
 		period := (s.latest.Sub(s.first) / time.Duration(s.count-1)).Round(time.Second)
 		times := fmt.Sprintf("%d times, about every %v", s.count, period)
 		out.Text.Title = "Recurring: " + out.Text.Title

@@ -15,6 +15,9 @@ import (
 // that operators do not read a new sentence every second.
 type revision struct {
 	text message.Text
+	// agreed is the last round with a candidate of the published diagnosis, and isAwaiting is set if that may change.
+	agreed     time.Time
+	isAwaiting bool
 	// untrue runs while the candidate observes something else than the text states.
 	untrue timer
 	// rival is a different diagnosis with the same key, and nextNote a different note.
@@ -44,25 +47,44 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 		a.confirmed = t.now
 	}
 	a.Explains, a.Weight, a.peak = c.Explains, c.Weight, max(a.peak, c.Weight)
-	a.fading.observe(2*a.Weight < a.peak, t.now)
-	if a.SameDiagnosis(c) && !c.Variant.Adds(a.Variant) {
-		a.rival = nil
+	if isFading := 2*a.Weight < a.peak; a.fading.observe(isFading, t.now) == 0 && isFading {
+		t.noteRepair(a, t.now)
+	}
+	a.isAwaiting = c.IsIncomplete || c.IsTesting
+	addsProof := c.Proof > a.Proof && c.Class != locate.Fine
+	if a.SameDiagnosis(c) && !c.Variant.Adds(a.Variant) && !addsProof {
+		a.rival, a.agreed = nil, t.now
 		a.refine(c, t.now)
 		return
 	}
+	t.followRival(a, c)
+}
+
+// followRival takes another diagnosis for an open finding once observations have supported it for long enough.
+func (t *Tracker) followRival(a *alert, c *finding.Candidate) {
 	if a.rival == nil || !a.rival.SameMessage(c) {
 		a.rivalFor.stop()
 	}
 	a.rival = &finding.Candidate{Kind: c.Kind, Cause: c.Cause, Location: c.Location, Variant: c.Variant}
-	held := a.rivalFor.observe(true, t.now)
-	if c.Proof < causes.Answered && !a.spreadsTo(c) {
-		held -= t.timing.scale(0)
+	observed := a.rivalFor.observe(true, t.now)
+	if !c.Supported.IsZero() {
+		observed = min(observed, max(c.Supported.Add(verdictTime).Sub(a.rivalFor.since), 0))
 	}
-	if a.isCompletedBy(c) || !t.mayBeRecovery(a, c, held) && t.replaces(a, c, held) {
+	if a.isCompletedBy(c) || observed >= t.holdOf(a, c) && !t.isDelayed(c) {
 		a.adopt(*c)
-		a.rival, a.confirmed = nil, t.now
+		a.rival, a.confirmed, a.agreed = nil, t.now, t.now
 	}
 }
+
+// isFollowedBy reports whether a candidate is the next fault at the place of an open finding: it has another diagnosis,
+// and its paths began to fail after the finding's was last confirmed. Paths that lose only some probes do that by
+// chance.
+func (a *alert) isFollowedBy(c *finding.Candidate) bool {
+	isSteady := c.Class != locate.Lossy && c.Class != locate.Fine
+	return isSteady && !a.isSilence() && !a.SameDiagnosis(c) && c.Since.After(a.agreed) && c.Supported.After(c.Since)
+}
+
+func (a *alert) isSilence() bool { return a.Kind == causes.NodeDown || a.Kind == causes.AgentDown }
 
 // followNote takes a new note once it has lasted. Kubernetes marks pods as not ready up to half a minute late.
 func (a *alert) followNote(note *finding.Note, now time.Time) {
@@ -84,6 +106,10 @@ func (a *alert) refine(c *finding.Candidate, now time.Time) {
 		a.render(c)
 		a.untrue.stop()
 	}
+	if a.IsTesting && !c.IsTesting && c.Proof == a.Proof { // the experiments may have ruled out some hints
+		a.render(c)
+		a.IsTesting = false
+	}
 	if a.IsOneFamily && !c.IsOneFamily {
 		a.text, a.Paths, a.IsOneFamily = c.Render(), c.Paths, false
 	}
@@ -100,11 +126,6 @@ func knownHops(hops []walk.Hop) int {
 	return locate.Count(hops, func(h walk.Hop) bool { return h.State != walk.NotTold })
 }
 
-// spreadsTo reports whether more nodes are cut off than before, which no recovery looks like.
-func (a *alert) spreadsTo(c *finding.Candidate) bool {
-	return a.CutsOff() && c.Kind == a.Kind && len(c.Nodes) > len(a.Nodes) && finding.Subset(a.Nodes, c.Nodes)
-}
-
 // isCompletedBy reports whether a candidate knows the side of more nodes of the same split.
 func (a *alert) isCompletedBy(c *finding.Candidate) bool {
 	was, now := a.Location.Groups, c.Location.Groups
@@ -112,34 +133,20 @@ func (a *alert) isCompletedBy(c *finding.Candidate) bool {
 	return isSame && len(c.Nodes) >= len(a.Nodes) && len(slices.Concat(now...)) > len(slices.Concat(was...))
 }
 
-// mayBeRecovery reports whether a rival diagnosis that has been held for a time may only show that the fault ends.
-func (t *Tracker) mayBeRecovery(a *alert, c *finding.Candidate, held time.Duration) bool {
-	isUnproven := c.MayBeRemnant()
+// holdOf returns how long a rival diagnosis must be observed to replace that of an open finding. Elimination alone does
+// not change the kind at once, since a node that recovers part by part looks like many faults.
+func (t *Tracker) holdOf(a *alert, c *finding.Candidate) time.Duration {
 	switch {
-	case isUnproven && t.isFading(a):
-		return true
-	case a.Kind == causes.NodeDown && held < unprovenHold:
-		return true // a recovering node first sends stale evidence
-	case a.Kind == causes.ProtocolBlocked && c.Cause == causes.AgentPortBlocked && held < unprovenHold:
-		return true // the services on other ports recover before the paths
-	case a.Kind == causes.HighLatency && c.Kind != a.Kind && isUnproven && held < recovery:
-		return true // the repair of a slow link loses the packets in its queue
-	}
-	return t.blamesStaleCounters(a, c) || t.isDelayed(c)
-}
-
-// replaces reports whether a rival diagnosis has been held for long enough. Elimination alone does not change the kind
-// at once, since a node that recovers part by part looks like many faults.
-func (t *Tracker) replaces(a *alert, c *finding.Candidate, held time.Duration) bool {
-	isNew := t.now.Sub(a.entered) < rivalHold
-	switch {
-	case held >= weakerHold:
-		return true
+	case a.isSilence() && c.Kind != a.Kind && (a.Kind == causes.NodeDown || c.Proof < a.Proof):
+		return startingHold
 	case c.Narrows(&a.Candidate), c.Proof < a.Proof:
-		return false
+		return weakerHold
 	case c.Proof > a.Proof && (c.Proof >= causes.Answered || c.Kind == a.Kind):
-		// A count that begins this late may be of the stale packets that a repair lets through.
-		return !c.IsByCounter || isNew || held >= rivalHold
+		return 0
+	case t.now.Sub(a.entered) < rivalHold:
+		return settled
+	case a.Proof > causes.Unproven:
+		return rivalHold
 	}
-	return held >= unprovenHold || held >= rivalHold && a.Proof > causes.Unproven || held >= settled && isNew
+	return unprovenHold
 }

@@ -1,13 +1,9 @@
 package track
 
-import (
-	"time"
+import "time"
 
-	"netchecker/mesh"
-	"netchecker/probe"
-)
-
-// The waits of a small mesh. Timing extends some of them for a large one.
+// The waits do not depend on the size of the mesh. They are measured between observations, which a large mesh makes
+// later.
 const (
 	// settled is how long the candidates must be unchanged before one opens, and settling the longest wait for that.
 	settled, settling = 900 * time.Millisecond, 2 * time.Second
@@ -15,25 +11,20 @@ const (
 	closing, retention = 3 * time.Second, 2 * time.Minute
 	// recovery is how long repaired paths may still show loss: their windows need 20 clean probes.
 	recovery = 15 * time.Second
-	// lastPaths is how much later than most paths of a fault the last ones may recover.
+	// lastPaths is how much later than most paths of a fault the last ones may be repaired.
 	lastPaths = 6 * time.Second
+	// verdictTime is how long after a probe left its loss is reported.
+	verdictTime = 2 * time.Second
 
-	// rivalHold is how long a diagnosis must last to replace one with equal proof, unprovenHold if neither has any,
-	// and weakerHold if it has less: evidence may stop arriving while the fault lasts.
+	// rivalHold is how long a diagnosis must be observed to replace one with equal proof, unprovenHold if neither has
+	// any, and weakerHold if it has less: evidence may stop arriving while the fault lasts.
 	rivalHold, unprovenHold, weakerHold = 3 * time.Second, 8 * time.Second, 30 * time.Second
+	// startingHold is that time for a node or an agent that was down: its network comes up part by part.
+	startingHold = 12 * time.Second
 	// TextHold is how long a claim must be untrue, or a note different, before the text changes. Pods that are
 	// restarted to repair the fault are ready again by then. A claim that paths work is withdrawn sooner.
 	TextHold = 10 * time.Second
 )
-
-// Timing says how much longer paths take to recover in this mesh than in a small one.
-type Timing struct{ turn time.Duration }
-
-// TimingOf derives the timing from the time in which agents probe each path once.
-func TimingOf(v *mesh.View) Timing { return Timing{v.Turn() - probe.LeastPeriod} }
-
-// scale extends a wait for recovery: a repaired path needs about three turns to show that it is healthy.
-func (t Timing) scale(d time.Duration) time.Duration { return d + 3*t.turn }
 
 // timer measures how long a condition has held without interruption. The zero value is stopped.
 type timer struct{ since time.Time }

@@ -2,16 +2,17 @@
 //
 // Each key has an alert, which is a state machine:
 //
-//	pending  → firing    the candidate has lasted long enough and nothing inhibits it
-//	pending  → lapsed    the candidate is gone
-//	firing   → resolved  the candidate is gone and its paths have recovered, or another finding covers them
-//	lapsed, resolved → pending   the candidate returns
+//	pending  → firing    the candidate has been observed for its debounce, and nothing inhibits it
+//	firing   → resolved  its paths have recovered, or another finding covers them
+//	resolved → pending   the candidate returns
 //
-// Lapsed and resolved alerts are kept for a while, since they inhibit what their fault leaves behind. The alerts of a
-// fault that keeps returning are published as one finding, see recurrence.go.
+// A candidate opens or changes a finding by the times of its observations, not by its own age: the paths that support
+// it must have failed after the last repair (repairs.go), and those that clear other places must have been probed
+// after it appeared. The alerts of a fault that keeps returning are published as one finding, see recurrence.go.
 package track
 
 import (
+	"cmp"
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
@@ -26,7 +27,6 @@ type state uint8
 
 const (
 	pending state = iota
-	lapsed
 	firing
 	resolved
 )
@@ -46,8 +46,8 @@ type alert struct {
 	// peak is its highest weight, and fading runs while it has less than half of that.
 	peak   int
 	fading timer
-	// wasDown is when its node was last down.
-	wasDown time.Time
+	// isOver is set if its paths have recovered and now fail for another reason.
+	isOver bool
 	occurrence
 	revision
 }
@@ -70,8 +70,9 @@ func (a *alert) hasFired() bool { return a.state == firing || a.state == resolve
 type Tracker struct {
 	alerts map[finding.Key]*alert
 	series map[finding.Key]*series
-	now    time.Time
-	timing Timing
+	// repairs has the last one of each key.
+	repairs        map[finding.Key]repair
+	now, lastRound time.Time
 	// digest summarises the last round's candidates, and changed is when it last changed.
 	digest  uint64
 	changed time.Time
@@ -94,11 +95,13 @@ type Alert struct {
 	Text message.Text
 	// Closed is zero while it is open.
 	Closed time.Time
+	// IsSettled is set if the last round has confirmed it, and no observation that may change it is on its way.
+	IsSettled bool
 	occurrence
 }
 
 // Begin starts a round.
-func (t *Tracker) Begin(now time.Time, timing Timing) { t.now, t.timing = now, timing }
+func (t *Tracker) Begin(now time.Time) { t.lastRound, t.now = t.now, now }
 
 // Len returns the number of alerts in any state.
 func (t *Tracker) Len() int { return len(t.alerts) }
@@ -137,7 +140,7 @@ func (t *Tracker) Outages(current []*finding.Candidate) (o inhibit.Outages) {
 		o.Add(c, t.now.Add(time.Hour))
 	}
 	for _, a := range t.alerts {
-		if a.hasFired() && t.now.Sub(a.seen) < 2*t.timing.scale(recovery) {
+		if a.hasFired() && t.now.Sub(a.seen) < 2*recovery {
 			o.Add(&a.Candidate, a.seen.Add(time.Second))
 		}
 	}
@@ -148,8 +151,10 @@ func (t *Tracker) Outages(current []*finding.Candidate) (o inhibit.Outages) {
 func (t *Tracker) Update(r Round) (list []Alert) {
 	if t.alerts == nil {
 		t.alerts, t.series = map[finding.Key]*alert{}, map[finding.Key]*series{}
+		t.repairs = map[finding.Key]repair{}
 	}
 	t.keepKeys(r.Candidates)
+	t.noteRepairs(keysOf(r.Candidates))
 	t.noteChanges(r.Candidates)
 	for _, c := range r.Candidates {
 		t.observe(c, &r)
@@ -160,7 +165,7 @@ func (t *Tracker) Update(r Round) (list []Alert) {
 			delete(t.alerts, key)
 		}
 		if wasFiring {
-			list = append(list, a.publish())
+			list = append(list, a.publish(t.now))
 		}
 	}
 	return t.joinOccurrences(list)
@@ -169,10 +174,7 @@ func (t *Tracker) Update(r Round) (list []Alert) {
 // keepKeys gives a candidate the key of an open finding with the same message, so that the finding keeps its ID when
 // its paths begin to fail in another way.
 func (t *Tracker) keepKeys(candidates []*finding.Candidate) {
-	isPresent := map[finding.Key]bool{}
-	for _, c := range candidates {
-		isPresent[c.Key] = true
-	}
+	isPresent := keysOf(candidates)
 	for key, a := range t.alerts {
 		if a.state != firing || isPresent[key] {
 			continue
@@ -186,6 +188,14 @@ func (t *Tracker) keepKeys(candidates []*finding.Candidate) {
 			}
 		}
 	}
+}
+
+func keysOf(candidates []*finding.Candidate) map[finding.Key]bool {
+	keys := make(map[finding.Key]bool, len(candidates))
+	for _, c := range candidates {
+		keys[c.Key] = true
+	}
+	return keys
 }
 
 func (t *Tracker) noteChanges(candidates []*finding.Candidate) {
@@ -207,17 +217,14 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 	if a == nil && t.isDelayed(c) {
 		return
 	}
-	if a == nil {
-		a = &alert{state: lapsed}
+	if a == nil || a.state == resolved {
+		a = &alert{Candidate: *c, occurrence: occurrence{began: t.now}, stable: t.now}
 		t.alerts[c.Key] = a
 	}
-	if a.state == lapsed || a.state == resolved {
-		*a = alert{Candidate: *c, occurrence: occurrence{began: t.now}, stable: t.now, wasDown: a.wasDown}
+	if a.isOver = a.state == firing && a.isFollowedBy(c); a.isOver {
+		return
 	}
 	a.seen = t.now
-	if c.Kind == causes.NodeDown || c.Kind == causes.NodeUnreachable && a.state == firing {
-		a.wasDown = t.now
-	}
 	if a.state == firing {
 		if !a.paused.IsZero() && c.Kind == a.Kind {
 			a.paused, a.began, a.returns = time.Time{}, t.now, a.returns+1
@@ -231,11 +238,12 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 
 // consider applies a candidate to a pending alert, which may then fire.
 func (t *Tracker) consider(a *alert, c *finding.Candidate, awaited map[string]bool) {
-	if c.IsPartial && a.jumpsTo(c) && t.now.Sub(a.began) < t.timing.scale(recovery) {
+	if c.IsPartial && a.jumpsTo(c) && t.now.Sub(a.began) < recovery {
 		a.stable, a.peak = t.now, 0 // a fault has no pattern while it spreads or ends
 	}
 	a.Candidate, a.peak = *c, max(a.peak, c.Weight)
-	if !t.isDelayed(c) && !t.blamesStaleCounters(a, c) && t.hasLasted(a) && !a.awaitsRow(awaited) {
+	awaitsFirstRow := a.Cause == causes.CauseUnknown && len(a.Nodes) == 1 && awaited[a.Nodes[0]]
+	if t.hasLasted(a) && !awaitsFirstRow && !t.isDelayed(c) {
 		t.fire(a)
 	}
 }
@@ -249,28 +257,19 @@ func (a *alert) jumpsTo(c *finding.Candidate) bool {
 	return c.Weight > 2*a.peak || 2*c.Weight < a.peak
 }
 
-// blamesStaleCounters reports whether a filter is blamed at a node that was just down. Its counters still show the
-// packets that it refused for lack of a route.
-func (t *Tracker) blamesStaleCounters(a *alert, c *finding.Candidate) bool {
-	isFilter := c.Kind == causes.PortBlocked || c.IsByCounter && !c.CutsOff()
-	return isFilter && t.now.Sub(a.wasDown) < t.timing.scale(recovery)
-}
-
-// hasLasted reports whether a pending alert is old enough to fire. It waits a little for other candidates to settle.
+// hasLasted reports whether a pending alert has been observed for long enough to fire. It waits a little for other
+// candidates to settle.
 func (t *Tracker) hasLasted(a *alert) bool {
-	age := t.now.Sub(a.stable) - a.ControlsLag
-	isSettled := t.now.Sub(t.changed) >= settled
-	return age >= a.For+a.Awaits && (isSettled || age >= a.For+settling)
-}
-
-// awaitsRow reports whether a row is due that may name the cause, or contradict the only one that supports the alert.
-func (a *alert) awaitsRow(awaited map[string]bool) bool {
-	return a.Cause == causes.CauseUnknown && len(a.Nodes) == 1 && awaited[a.Nodes[0]] ||
-		!a.LoneRow.IsZero() && !a.LoneRow.After(a.stable)
+	overdue := cmp.Or(a.Cleared, t.now).Sub(a.stable) - a.For
+	if a.IsIncomplete {
+		return overdue >= finding.Deadline
+	}
+	return overdue >= settling || overdue >= 0 && t.now.Sub(t.changed) >= settled
 }
 
 func (t *Tracker) fire(a *alert) {
 	a.adopt(a.Candidate) // first, so that a panic over forged evidence opens no finding without a text
+	a.agreed, a.isAwaiting = t.now, a.IsIncomplete || a.IsTesting
 	a.state, a.entered, a.confirmed, a.peak, a.since = firing, t.now, t.now, a.Weight, a.Since
 	if a.since.IsZero() || a.since.After(a.stable) {
 		a.since = a.stable
@@ -285,14 +284,13 @@ func (t *Tracker) expire(a *alert, r *Round) bool {
 	case a.state == resolved:
 		return t.now.Sub(a.entered) > retention
 	case a.state == firing:
-		if a.isSuperseded = absent > 0 && t.isCovered(a, r); a.isSuperseded || t.hasRecovered(a, r) {
+		a.isSuperseded = absent > 0 && t.isCovered(a, r)
+		if a.isSuperseded || a.isOver || t.hasRecovered(a, r) {
 			a.state, a.entered = resolved, t.now
 		}
-	case absent > settled:
-		a.state = lapsed
-		return !t.isEnding(a)
+		return false
 	}
-	return false
+	return absent > settled
 }
 
 // hasRecovered reports whether a finding has been absent for long enough and its paths are healthy. Paths that no agent
@@ -308,7 +306,7 @@ func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
 		a.paused = t.now // paths that relapse take long to count as healthy
 	}
 	ok, bad := states[probe.OK], states[probe.Degraded]+states[probe.Failing]
-	return states[probe.Unknown] <= 2*(ok+bad) && (bad <= ok || absent >= t.timing.scale(recovery))
+	return states[probe.Unknown] <= 2*(ok+bad) && (bad <= ok || absent >= recovery)
 }
 
 // isCovered reports whether another open finding accounts for the paths of an alert.
@@ -317,46 +315,16 @@ func (t *Tracker) isCovered(a *alert, r *Round) bool {
 		return true
 	}
 	for _, by := range t.alerts {
-		if by.state == firing && by.seen.Equal(t.now) && inhibit.Resolve.Inhibits(t.source(by), &a.Candidate) {
+		if by.state == firing && by.seen.Equal(t.now) && inhibit.Resolve.Inhibits(by.source(), &a.Candidate) {
 			return true
 		}
 	}
 	return false
 }
 
-// isDelayed reports whether a candidate may be the remains of another finding.
-func (t *Tracker) isDelayed(c *finding.Candidate) bool {
-	for key, by := range t.alerts {
-		if s := t.source(by); (s.IsFiring || s.IsEnding) && key != c.Key && inhibit.Delay.Inhibits(s, c) {
-			return true
-		}
-	}
-	return false
-}
-
-func (t *Tracker) source(a *alert) inhibit.Source {
-	s := inhibit.Source{Candidate: &a.Candidate, Peak: a.peak, HasFired: a.hasFired(), IsFiring: a.state == firing}
-	s.IsEnding = t.isEnding(a)
-	s.AwaitsLastPaths = s.IsEnding && t.now.Sub(a.seen) <= t.timing.scale(lastPaths)
-	return s
-}
-
-// isEnding reports whether an alert that fired, or lasted without a clear result, has just ended or is fading.
-func (t *Tracker) isEnding(a *alert) bool {
-	if !a.hasFired() && (a.Kind == causes.Unexplained || a.seen.Sub(a.stable) < closing) {
-		return false
-	}
-	absent := t.now.Sub(a.seen)
-	return absent <= t.timing.scale(recovery) && (absent > 0 || t.isFading(a))
-}
-
-// isFading reports whether most paths of an alert have just recovered.
-func (t *Tracker) isFading(a *alert) bool {
-	return !a.fading.since.IsZero() && t.now.Sub(a.fading.since) < t.timing.scale(recovery)
-}
-
-func (a *alert) publish() Alert {
+func (a *alert) publish(now time.Time) Alert {
 	out := Alert{Candidate: a.Candidate, ID: a.id, Text: a.text, occurrence: a.occurrence}
+	out.IsSettled = a.agreed.Equal(now) && !a.isAwaiting
 	if out.Since = a.since; a.state == resolved {
 		out.Closed = a.entered
 	}

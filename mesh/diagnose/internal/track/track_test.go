@@ -27,11 +27,16 @@ func TestAFilteredProtocolIsNotOnePortWhileItRecovers(t *testing.T) {
 	all := finding.Candidate{Kind: causes.ProtocolBlocked, Cause: causes.TCPFiltered, Proof: causes.Shown}
 	one := finding.Candidate{Kind: causes.PortBlocked, Cause: causes.AgentPortBlocked, Proof: causes.Shown,
 		Message: func() message.Text { return message.Text{} }}
-	a := &alert{Candidate: all, entered: tracker.now}
-	for held := time.Duration(0); held <= unprovenHold; held += time.Second {
-		tracker.now = a.entered.Add(held)
-		if tracker.revise(a, &one); (a.Cause == one.Cause) != (held == unprovenHold) {
-			t.Fatalf("%s after %v", a.Cause, held)
+	a := &alert{Candidate: all, entered: tracker.now.Add(-time.Minute)}
+	one.Supported = tracker.now
+	for range 20 {
+		if tracker.revise(a, &one); a.Cause == one.Cause {
+			t.Fatalf("%s without a new loss", a.Cause)
 		}
+		tracker.now = tracker.now.Add(time.Second)
+	}
+	one.Supported = tracker.now
+	if tracker.revise(a, &one); a.Cause != one.Cause {
+		t.Errorf("%s after a new loss", a.Cause)
 	}
 }

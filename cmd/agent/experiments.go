@@ -1,0 +1,166 @@
+package agent
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"netchecker/probe"
+	"netchecker/probe/evidence"
+	"netchecker/probe/evidence/read"
+)
+
+const (
+	// An agent takes part in experimentBurst experiments in a row, and then in one every experimentEvery.
+	experimentBurst, experimentEvery = 8, 5 * time.Second
+	// slotTolerance is the part of a slot, as a divisor, by which a reading or a burst may be late.
+	slotTolerance = 4
+)
+
+// experiments runs the experiments that servers order, one at a time.
+type experiments struct {
+	// scheduled takes an order while no experiment is waiting or running. finished has length 1.
+	scheduled chan scheduledOrder
+	finished  chan struct{}
+	// last is the recording of the newest experiment that has ended.
+	last atomic.Pointer[evidence.Recording]
+	// bytes counts the bursts and their replies.
+	bytes atomic.Uint64
+
+	// These belong to the goroutine that sends updates.
+	allowance *rate.Limiter
+	seen      []uint64
+}
+
+type scheduledOrder struct {
+	evidence.Order
+	start time.Time
+}
+
+func newExperiments() *experiments {
+	return &experiments{scheduled: make(chan scheduledOrder), finished: make(chan struct{}, 1),
+		allowance: rate.NewLimiter(rate.Every(experimentEvery), experimentBurst)}
+}
+
+// takeExperiment schedules an order, which may be nil, that a server sent at about the given time. The agent sends no
+// recording for one that it declines, and the server then concludes nothing.
+func (a *Agent) takeExperiment(o *evidence.Order, received time.Time) {
+	const remembered = 16
+	x := a.experiments
+	if o == nil || slices.Contains(x.seen, o.ID) {
+		return
+	}
+	x.seen = append(x.seen[max(0, len(x.seen)-remembered):], o.ID)
+	if err := o.Check(); err != nil {
+		a.log.Debug("declining experiment", "error", err)
+		return
+	}
+	if x.allowance.TokensAt(received) < 1 {
+		a.log.Debug("declining experiment: too many were ordered")
+		return
+	}
+	select {
+	case x.scheduled <- scheduledOrder{*o, received.Add(o.Lead)}:
+		x.allowance.AllowN(received, 1)
+	default:
+		a.log.Debug("declining experiment: another one is running")
+	}
+}
+
+// recordingFor returns the recording of an order, which may be nil, once there is one.
+func (x *experiments) recordingFor(o *evidence.Order) *evidence.Recording {
+	if r := x.last.Load(); r != nil && o != nil && r.ID == o.ID {
+		return r
+	}
+	return nil
+}
+
+func (a *Agent) runExperiments(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case o := <-a.experiments.scheduled:
+			a.experiments.last.Store(a.runExperiment(ctx, &o))
+			wake(a.experiments.finished)
+		}
+	}
+}
+
+func (a *Agent) runExperiment(ctx context.Context, o *scheduledOrder) *evidence.Recording {
+	var (
+		bursts [evidence.Slots]probe.Burst
+		missed evidence.SlotSet
+		sender sync.WaitGroup
+	)
+	if len(o.Sends) > 0 {
+		sender.Go(func() { bursts, missed = a.sendBursts(ctx, o) })
+	}
+	recorder := read.Recorder{Links: o.Links}
+	for slot := 0; slot <= evidence.Slots && sleepUntil(ctx, o.startOf(slot)); slot++ {
+		recorder.Sample(slot, o.startOf(slot).Add(o.Slot/slotTolerance))
+	}
+	sender.Wait()
+	r := recorder.Recording()
+	r.ID, r.Bursts, r.Missed = o.ID, bursts, r.Missed|missed
+	return r
+}
+
+func (o *scheduledOrder) startOf(slot int) time.Time {
+	return o.start.Add(time.Duration(slot) * o.Slot)
+}
+
+// sendBursts sends each burst a third into its slot, so that it falls into the same slot of every participant although
+// they received the order at slightly different times.
+func (a *Agent) sendBursts(
+	ctx context.Context, o *scheduledOrder,
+) (bursts [evidence.Slots]probe.Burst, missed evidence.SlotSet) {
+	defer a.engine.ReserveBursts(o.Slot)()
+	var bySlot [evidence.Slots]*probe.Burster
+	for _, s := range o.Sends {
+		burster, err := a.engine.NewBurster(s.To, s.IPv6, s.Probe, o.Slot)
+		if err != nil {
+			a.log.Debug("cannot send bursts", "error", err)
+			missed |= s.Slots
+			continue
+		}
+		defer func() { a.experiments.bytes.Add(uint64(burster.Bytes())) }()
+		for slot := range bySlot {
+			if s.Slots.Has(slot) {
+				bySlot[slot] = burster
+			}
+		}
+	}
+	for slot, burster := range bySlot {
+		due := o.startOf(slot).Add(o.Slot / 3)
+		if burster == nil || !sleepUntil(ctx, due) {
+			continue
+		}
+		if time.Since(due) > o.Slot/slotTolerance {
+			missed |= 1 << slot
+			continue
+		}
+		var err error
+		if bursts[slot], err = burster.Send(ctx, o.startOf(slot+1)); err != nil {
+			a.log.Debug("cannot send burst", "error", err)
+			missed |= 1 << slot
+		}
+	}
+	return bursts, missed
+}
+
+// sleepUntil returns false if ctx ends first.
+func sleepUntil(ctx context.Context, at time.Time) bool {
+	timer := time.NewTimer(time.Until(at))
+	defer timer.Stop()
+	select {
+	case <-ctx.Done():
+		return false
+	case <-timer.C:
+		return true
+	}
+}

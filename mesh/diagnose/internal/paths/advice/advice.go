@@ -1,0 +1,129 @@
+// Package advice has the possible causes of failing paths, and the commands that check them. Its texts are templates
+// for package render.
+package advice
+
+import (
+	"strings"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/walk"
+)
+
+// Remedies.
+const (
+	CheckCandidates = "Check these, starting with what changed last."
+	CheckNetwork    = "Check the network between these two nodes."
+	FindRule        = "Find the rule whose counter grows, and accept the traffic ahead of it."
+)
+
+// Commands.
+const (
+	CheckFilter  = "iptables -S; nft list ruleset"
+	CheckInput   = "iptables -S INPUT; nft list ruleset"
+	CheckNAT     = "iptables -t nat -S; nft list ruleset"
+	CheckReverse = "ip route; sysctl -a | grep rp_filter; nstat -az TcpExtIPReversePathFilter"
+	CheckAgents  = "[[{showAgents}||systemctl status netchecker-agent; journalctl -u netchecker-agent]]"
+)
+
+// The layers of causes whose place is not known.
+const (
+	AnyFilter = walk.Forward | walk.Output | walk.Network | walk.Pod
+	AnyHop    = AnyFilter | walk.Tunnel
+)
+
+// Likely returns its arguments as a list.
+func Likely(list ...message.Possible) []message.Possible { return list }
+
+// The possible causes. They are listed only where they are relevant.
+var (
+	HostFirewall = message.Possible{Text: "a host firewall rule{there}", Cause: causes.HostFirewallDrop,
+		At: walk.Input | walk.Output, Check: CheckFilter}
+	PeerFirewalls = message.Possible{Text: "firewalls of other nodes that do not admit {node}", IsElsewhere: true,
+		At: walk.Input, Check: "on another node: " + CheckInput}
+	ForwardFilter = message.Possible{Text: "{forwardFilter}{there}", At: walk.Forward, Check: "{showForwardFilter}"}
+	PodPolicy     = message.Possible{Text: "{policy}", Cause: causes.PolicyOrFilter, At: walk.Forward | walk.Pod,
+		Check: "{showPolicies}"}
+	NetworkFilter = message.Possible{Text: "a security group or ACL between the nodes", At: walk.Network,
+		Check: "on both ends: tcpdump -ni any host {ip}"}
+	NetworkFault = message.Possible{Text: "a switch or router between the nodes", At: walk.Network,
+		Check: "on both ends: traceroute -n PEER"}
+	HostNetwork = message.Possible{Text: "the host network, which no agent probes", At: walk.Uplink | walk.Network,
+		Check: "ping PEER"}
+	UplinkFault = message.Possible{Text: "the interface or its link{there}", At: walk.Uplink, Check: "ip -s link"}
+	WrongRoute  = message.Possible{Text: "a route or routing rule{there}", At: walk.Routes,
+		Check: "ip rule; ip route show table all"}
+	TunnelFault = message.Possible{Text: "the entries of the tunnel {tunnel}{there}", At: walk.Tunnel,
+		Check: "{showTunnel}"}
+	WireGuard = message.Possible{Text: "outdated WireGuard keys or endpoints", At: walk.Tunnel | walk.Uplink,
+		Check: "wg show"}
+	PodLink = message.Possible{Text: "the links or addresses of the pods{there}", At: walk.PodLink | walk.Pod,
+		Check: "ip addr; ip link"}
+	Masquerading = message.Possible{Text: "address translation{there}", At: walk.Forward, Check: CheckNAT}
+	ReversePaths = message.Possible{Text: "rp_filter{there}", Cause: causes.RPFilterDrop, At: walk.Input | walk.PodLink,
+		Check: CheckReverse}
+	Offloads = message.Possible{Text: "a faulty offload{there}", At: walk.Uplink | walk.Tunnel,
+		Check: "ethtool -k DEV; nstat -az | grep -i csum"}
+	Queues = message.Possible{Text: "traffic shaping{there}", At: walk.Uplink | walk.Tunnel | walk.PodLink,
+		Check: "tc -s qdisc"}
+	BusyCPU      = message.Possible{Text: "a busy or throttled CPU{there}", Check: "top"}
+	PhysicalLink = message.Possible{Text: "a cable, port or link on the way", At: walk.Uplink | walk.Network,
+		Check: "ip -s link; ethtool -S DEV"}
+	NodeFirewalls = message.Possible{Text: "host firewalls that do not admit pod addresses", At: walk.Input,
+		IsElsewhere: true, Check: "on another node: " + CheckInput}
+	CalicoDefault = message.Possible{Text: "Calico's setting defaultEndpointToHostAction",
+		At:    walk.Input | walk.PodLink,
+		Check: "calicoctl get felixconfiguration default -o yaml"}
+	SilentHosts = message.Possible{Text: "host agents that hang, since they do not report", Check: CheckAgents}
+	ServiceMesh = message.Possible{Text: "[[a service mesh that expects TLS||a proxy]]", Check: "nft list ruleset"}
+	DeadMember  = message.Possible{Text: "a dead member of an ECMP or LAG group", At: PhysicalLink.At,
+		Check: PhysicalLink.Check}
+	PathMTU = message.Possible{Text: "a smaller MTU on a switch, router or VPN", At: PhysicalLink.At,
+		Check: "tracepath -n PEER"}
+	PodMTU = message.Possible{Text: "a pod MTU that leaves no room for a tunnel or encryption",
+		At:    walk.Pod | walk.Tunnel,
+		Check: "ip link"}
+	FullConntrack = message.Possible{Text: "a full connection tracking table{there}", Cause: causes.ConntrackFull,
+		At: walk.Forward | walk.Output, Check: "conntrack -S"}
+	FullNeighbors = message.Possible{Text: "a full neighbour table{there}", Cause: causes.NeighborTableFull,
+		At: walk.Uplink | walk.PodLink | walk.Pod, Check: "ip -s neigh | wc -l"}
+	NATPorts = message.Possible{Text: "a lack of ports for source NAT{there}", Cause: causes.NATPortsExhausted,
+		At: walk.Forward | walk.Output, Check: "conntrack -S"}
+	FullBacklog = message.Possible{Text: "an overflowing backlog queue{there}", Cause: causes.BacklogFull,
+		At: walk.Forward, Check: "cat /proc/net/softnet_stat"}
+	IPsec = message.Possible{Text: "IPsec keys or policies{there}", Cause: causes.IPsecDrops,
+		At: walk.Forward | walk.Output, Check: "cat /proc/net/xfrm_stat"}
+	Redirection = message.Possible{Text: "a NAT rule on {sender} that sends them elsewhere",
+		Cause: causes.AddressTranslated, At: walk.Forward | walk.Output, Check: "on {sender}: " + CheckNAT}
+	LocalMTU = message.Possible{Text: "the MTU of an interface or route{there}", At: AnyHop &^ walk.Network,
+		Check: "ip link; ip route"}
+)
+
+// inIPv6 turns the commands and protocols that templates name into those of IPv6: the ones of IPv4 do not show it.
+var inIPv6 = strings.NewReplacer(
+	"ip route", "ip -6 route",
+	"ip rule", "ip -6 rule",
+	"ip neigh", "ip -6 neigh",
+	"ip -s neigh", "ip -6 -s neigh",
+	"iptables", "ip6tables",
+	"grep icmp", "grep icmpv6",
+	"show bgp ipv4", "show bgp ipv6",
+	"gobgp global rib", "gobgp global rib -a ipv6",
+	"net.ipv4.icmp_echo_ignore_all", "net.ipv6.icmp.echo_ignore_all",
+	"arping -D -I {device} {address}", "ndisc6 {address} {device}",
+	"port security, ARP inspection", "rules against ICMPv6, port security, ND inspection",
+	"clear ARP", "clear the neighbour entries",
+	"ARP", "NDP",
+	"DHCP option 121", "router advertisements",
+	"ICMP fragmentation-needed", "ICMPv6 packet-too-big",
+	"ICMP type 3 code 4", "ICMPv6 type 2",
+)
+
+// InFamily puts a template, or a command, into the terms of an address family.
+func InFamily(family mesh.Family, text string) string {
+	if family == mesh.IPv6 {
+		return inIPv6.Replace(text)
+	}
+	return text
+}

@@ -1,0 +1,78 @@
+package pattern
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
+)
+
+// This file uses the probes of services to tell a filter for the agents' port from one for a whole protocol.
+
+// otherPorts returns the states of the probes of services that an agent of a node makes over the protocol and address
+// family that fail.
+func (p *Pattern) otherPorts(n int, from mesh.Network) (states []probe.State) {
+	if n == None || !p.reportsSince(p.Stats.Nodes[n].Agent[from]) {
+		return nil
+	}
+	kinds := []string{probe.ServiceDNSUDP}
+	if p.Class == locate.TCPOnly {
+		kinds = []string{probe.ServiceTCP, probe.ServiceDNSTCP}
+	}
+	row, _ := p.Stats.View.RowOf(int(p.Stats.Nodes[n].Agent[from]))
+	for _, s := range row.Services {
+		to, err := netip.ParseAddrPort(s.Address)
+		if err == nil && slices.Contains(kinds, s.Kind) && to.Addr().Is4() == (p.Stats.Family == mesh.IPv4) {
+			states = append(states, s.State)
+		}
+	}
+	return states
+}
+
+// reachesOtherPorts reports whether an agent whose own probes fail reaches all services over the same protocol, and
+// other nodes lose none that may run on its node.
+func reachesOtherPorts(p *Pattern) bool {
+	var agent mesh.Network
+	switch failing := p.Cells.Touched(locate.Out); {
+	case failing.Has(hh):
+		agent = mesh.Host
+	case failing.Has(ph):
+		agent = mesh.Pod
+	default:
+		return false
+	}
+	states := slices.Compact(p.otherPorts(p.Node, agent))
+	return slices.Equal(states, []probe.State{probe.OK}) && !slices.ContainsFunc(p.controls, p.losesServices)
+}
+
+func (p *Pattern) losesServices(n int) bool {
+	return slices.Contains(p.otherPorts(n, mesh.Host), probe.Failing)
+}
+
+func losesOtherPorts(p *Pattern) bool { return p.losesServices(p.Node) }
+
+// losesNodePort reports whether another node lost the suspect's NodePort at about the time when the fault began.
+func losesNodePort(p *Pattern) bool {
+	const coincident = 15 * time.Second
+	view, host := p.Stats.View, p.Stats.Addr(p.Node, mesh.Host)
+	for i, speaks := range p.Stats.Speaks {
+		if !speaks || int(p.Stats.NodeOf[i]) == p.Node {
+			continue
+		}
+		row, _ := view.RowOf(i)
+		_, reported := view.Reported(i)
+		for _, s := range row.Services {
+			if s.State != probe.Failing || !probe.IsNodePort(s.Name) {
+				continue
+			}
+			to, _ := netip.ParseAddrPort(s.Address)
+			if to.Addr() == host && reported.Add(-s.Age).Sub(p.Began).Abs() <= coincident {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,198 @@
+package pattern
+
+import (
+	"cmp"
+	"slices"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
+)
+
+// This file tests which probes of the failing paths fail, and with which errors.
+
+// IsCutOff reports whether all probes fail, or at a node all that are new: then it is no matter of one protocol.
+func (p *Pattern) IsCutOff() bool {
+	if p.Class == locate.TCPOnly && p.IsNode() {
+		isNewLost, _ := p.losesNew()
+		return isNewLost
+	}
+	return p.Class == locate.Unreachable
+}
+
+// losesNew reports whether UDP probes fail as well where connections do, as far as their flows are new. That is not
+// sure while few have failed, since agents renew their flows one peer at a time.
+func (p *Pattern) losesNew() (yes, sure bool) {
+	lossy, all := 0, 0
+	for w := range locate.Way(locate.Ways) {
+		for state, n := range p.Facts.States[w][probe.UDP] {
+			all += n
+			if probe.State(state) >= probe.Degraded {
+				lossy += n
+			}
+		}
+	}
+	yes = 3*lossy > all
+	return yes, yes || lossy == 0
+}
+
+// isByChance reports whether connections fail only because of random loss, which hits full-size probes now and then as
+// well. A filter of new flows loses all of a flow or none.
+func (p *Pattern) isByChance() bool {
+	lossy := p.Facts.States[locate.Out][probe.MTU][probe.Degraded] +
+		p.Facts.States[locate.In][probe.MTU][probe.Degraded]
+	return p.isMost(lossy) && !losesFlows(p)
+}
+
+// isMost reports whether a number is more than half of the sampled paths.
+func (p *Pattern) isMost(n int) bool {
+	return 2*n > p.Facts.Paths[locate.Out]+p.Facts.Paths[locate.In]
+}
+
+func hasStranger(at mesh.Network) condition {
+	return func(p *Pattern) bool { return p.Facts.Strangers[at] > 0 }
+}
+
+func isTranslated(p *Pattern) bool      { _, isSure := p.Facts.IsTranslated(); return isSure }
+func areRepliesLost(p *Pattern) bool    { return p.Facts.AreAnswersLost() }
+func arePinged(p *Pattern) bool         { yes, _ := p.Facts.AnswersPing(locate.Out); return yes }
+func hostsConnect(p *Pattern) bool      { yes, _ := p.Facts.Hosts.Pass(probe.TCP); return yes }
+func hostsPing(p *Pattern) bool         { yes, _ := p.Facts.Hosts.Pass(probe.ICMP); return yes }
+func losesFlows(p *Pattern) bool        { return p.isMost(p.Facts.Flows) }
+func losesLarge(p *Pattern) bool        { return p.Class == locate.MTU || p.isMost(p.Facts.BigFlows) }
+func isSlow(p *Pattern) bool            { return p.eitherWay(probe.UDP, probe.CodeSlow) }
+func isAnsweredByOther(p *Pattern) bool { return p.eitherWay(probe.TCP, probe.CodeBadAnswer) }
+func isTCPRefused(p *Pattern) bool      { return p.Facts.Mostly(locate.In, probe.TCP, probe.CodeRefused) }
+func isRefusedOut(p *Pattern) bool      { return p.isRefused(locate.Out) }
+
+func isRefusedIn(p *Pattern) bool {
+	if p.isRefused(locate.In) {
+		return true
+	}
+	return p.Cells.Touched(locate.In) == 0 && (p.isRefusedInside(mesh.Pod) || p.isRefusedInside(mesh.Host))
+}
+
+// isRefused reports whether most probes are refused at once, so that they do arrive.
+func (p *Pattern) isRefused(w locate.Way) bool {
+	return p.Facts.Mostly(w, probe.UDP, probe.CodeRefused) || p.Facts.Mostly(w, probe.TCP, probe.CodeRefused)
+}
+
+// isRefusedInside reports whether an agent of the suspect node is silent and its port refuses the other one.
+func (p *Pattern) isRefusedInside(agent mesh.Network) bool {
+	return p.Reports.Silent[agent] && p.Facts.IsRefusedInside(int(agent))
+}
+
+func (p *Pattern) eitherWay(k probe.Kind, code probe.Code) bool {
+	return p.Facts.Mostly(locate.Out, k, code) || p.Facts.Mostly(locate.In, k, code)
+}
+
+func isTCPHung(p *Pattern) bool {
+	return p.Facts.Mostly(p.Inward(), probe.TCP, probe.CodeHung, probe.CodeReset)
+}
+
+// isUDPOnly reports whether connections go on where UDP has been dead for long enough.
+func isUDPOnly(p *Pattern) bool {
+	f := &p.Facts
+	if p.Class != locate.Unreachable || f.Paths == [locate.Ways]int{} {
+		return false
+	}
+	connects := func(w locate.Way) bool { return f.Paths[w] == 0 || f.Still(w, probe.TCP, probe.OK) }
+	return connects(locate.Out) && connects(locate.In)
+}
+
+// seemsRejected reports whether peers get ICMP errors from a node whose host agent reports. Otherwise ARP may fail.
+func seemsRejected(p *Pattern) bool {
+	reports := p.Cells.Known[hh][locate.Out]+p.Cells.Known[hp][locate.Out] > 0
+	return reports && p.Facts.Any(locate.In, probe.CodeHostUnreachable) && !p.hasSnapshotSince()
+}
+
+func (p *Pattern) hasSnapshotSince() bool {
+	agent := p.Stats.Nodes[p.Node].Agent[mesh.Host]
+	if agent < 0 || p.Began.IsZero() {
+		return false
+	}
+	snapshot, at := p.Stats.View.EvidenceOf(int(agent))
+	return snapshot != nil && at.After(p.Began)
+}
+
+func isHung(p *Pattern) bool {
+	lives, sure := p.lives()
+	return lives && sure && p.Facts.Mostly(locate.In, probe.TCP, probe.CodeHung)
+}
+
+// lives reports whether the kernel behind the suspect's address answers, and whether that is sure. Where pings are
+// filtered, accepted connections show it, but only those from the node itself: a proxy may accept others.
+func (p *Pattern) lives() (yes, sure bool) {
+	f := &p.Facts
+	if yes, sure = f.AnswersPing(locate.In); yes || p.Shape == locate.ShapeCut {
+		return yes, sure
+	}
+	sure = f.Still(locate.In, probe.TCP, probe.Failing)
+	if f.Any(locate.In, probe.CodeLoss) { // an agent behind a lossy link answers now and then
+		return false, sure
+	}
+	isAccepted := p.ofAgents([...]bool{mesh.Pod: f.IsHungInside(0), mesh.Host: f.IsHungInside(1)})
+	return isAccepted && f.Mostly(locate.In, probe.TCP, probe.CodeHung), sure
+}
+
+// stalls reports whether connections open and then carry no data, and no agent is to blame: one that hangs does not
+// answer its own node either, and both of a node do not hang at once while they answer UDP.
+func stalls(p *Pattern) bool {
+	if !p.eitherWay(probe.TCP, probe.CodeHung) {
+		return false
+	}
+	c := &p.Cells
+	isHit := [mesh.Networks]bool{mesh.Pod: p.PodsFail(), mesh.Host: c.Touches(ph) || c.Touches(hh)}
+	areBothHit := isHit == [mesh.Networks]bool{true, true} && c.Heard == [2]bool{}
+	if p.Scope == locate.ScopePair || p.IsNode() && (c.Touched(locate.Out) != 0 || areBothHit) {
+		return true
+	}
+	answersOwnNode := func(of mesh.Network) bool { return isHit[of] && c.Heard[of] && c.Local[of] == locate.Fine }
+	return answersOwnNode(mesh.Pod) || answersOwnNode(mesh.Host)
+}
+
+func isTooBig(p *Pattern) bool { return areSendersTold(&p.Facts) }
+
+// areSendersTold reports whether senders get an error for their full-size packets.
+func areSendersTold(s *locate.Sample) bool {
+	for _, codes := range s.BigFrom { // pods first
+		told, silence := codes[probe.CodeTooBig], codes[probe.CodeTimeout]+codes[probe.CodeLoss]
+		if told+silence > 0 {
+			return 2*told >= silence
+		}
+	}
+	return false
+}
+
+// IsDiscovered reports whether senders on all nodes get an error for packets that are too big, and TCP works.
+func (p *Pattern) IsDiscovered() bool {
+	if p.Class != locate.MTU || !p.IsCluster() || p.Inside || p.Partial {
+		return false
+	}
+	connects, _ := p.Facts.Pass(probe.TCP)
+	return p.Weight == 0 || p.Kind == causes.MTUMismatch && connects
+}
+
+// WithSharedPathMTU adds a suspect without failing paths if the agents have agreed on a smaller MTU. It replaces the
+// nodes whose agents are told the same MTU but have not accepted it yet, or are of an earlier release.
+func WithSharedPathMTU(stats *locate.PathStats, suspects []locate.Suspect) []locate.Suspect {
+	members := func(yield func(*mesh.Member) bool) {
+		for i := 0; i < stats.View.Len() && yield(stats.View.Agent(i)); i++ {
+		}
+	}
+	mtu := cmp.Or(mesh.SharedPathMTU(members, mesh.Pod, stats.Family),
+		mesh.SharedPathMTU(members, mesh.Host, stats.Family))
+	isFailing := func(s locate.Suspect) bool { return s.Class == locate.MTU && s.Scope == locate.ScopeCluster }
+	if mtu == 0 || slices.ContainsFunc(suspects, isFailing) {
+		return suspects
+	}
+	suspects = slices.DeleteFunc(suspects, func(s locate.Suspect) bool {
+		connects, _ := s.Facts.Pass(probe.TCP)
+		return s.Class == locate.MTU && locate.Median(s.Facts.Sizes) == int(mtu) && connects && areSendersTold(&s.Facts)
+	})
+	return append(suspects, locate.Suspect{
+		Class: locate.MTU, Scope: locate.ScopeCluster, Node: None, A: None, B: None, Witnesses: len(stats.Nodes),
+		Facts: locate.Sample{Sizes: []int{int(mtu)}},
+	})
+}

@@ -1,0 +1,201 @@
+package pattern
+
+import (
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/internal/paths/advice"
+	"netchecker/mesh/diagnose/walk"
+)
+
+const onePort = "Ports other than {port} were not probed."
+
+// What the patterns say. A rule without a kind has that of its symptom, see cutKinds.
+var (
+	addressTranslated = Rule{Kind: causes.AddressConflict, Cause: causes.AddressTranslated, At: advice.AnyHop,
+		Title:       "NAT redirects UDP packets {scope}",
+		Detail:      "Another agent answers the UDP probes {where}, while TCP connections reach the right one.",
+		Remediation: "Find the DNAT or REDIRECT rule, and the conntrack entries that may have outlived it.",
+		Check:       "conntrack -L; " + advice.CheckNAT}
+	hostRedirected = Rule{Kind: causes.AddressConflict, Cause: causes.AddressTranslated, At: advice.AnyHop,
+		Title:       "NAT probably redirects packets {scope}",
+		Detail:      "{observed} Another agent answers, although pods reach the right one at the same address.",
+		Remediation: addressTranslated.Remediation, Check: addressTranslated.Check}
+	podAddressTaken = Rule{Kind: causes.AddressConflict, Cause: causes.DuplicatePodIP, At: advice.AnyHop,
+		Title: "Duplicate pod address: {stranger}", Detail: "{observed} The replies come from another machine.",
+		Remediation: "Compare the pod CIDRs of all nodes, and find the other owner of the address.",
+		Check:       "kubectl get pods -A -o wide; ip addr"}
+	nodeAddressTaken = Rule{Kind: causes.AddressConflict, Cause: causes.DuplicateNodeIP, At: advice.AnyHop,
+		Title: "Duplicate node address: {stranger}", Detail: "{observed} The replies come from another machine.",
+		Remediation: "Find the other owner of the address, for example in the switch's MAC table.",
+		Check:       "ip addr; on another node: ip neigh show {ip}"}
+
+	nodeAlone = Rule{Title: "{node} reaches no other node",
+		Detail:   "Only {node} still reports, so either it is cut off or the others are down.",
+		Possible: advice.Likely(advice.UplinkFault, advice.HostFirewall, advice.NetworkFault)}
+	nodeDown = Rule{Kind: causes.NodeDown, Title: "{node} is down or cut off", Detail: "No other node reaches it.",
+		Remediation: "Check whether it still runs (console, VM), then its network link and routes.",
+		Check:       "[[kubectl describe node {node}||on another node: ping {ip}]]"}
+	podsOrNodeDown = Rule{Kind: causes.NodeDown, Title: "{node} is down, or its pods are cut off",
+		Detail: nodeDown.Detail, Check: nodeDown.Check,
+		Remediation: "Check whether it still runs (console, VM), then its network link and the CNI agent there."}
+	nodesApart = Rule{At: walk.Network, Title: "{packets} between {node} and {otherNodes} are lost",
+		Detail:  "{observed}{stillReports}",
+		Pair:    message.Text{Title: "{from} and {to} do not reach each other"},
+		Cluster: message.Text{Title: "Nodes do not reach each other"},
+		Possible: advice.Likely(advice.UplinkFault, advice.WrongRoute, advice.HostFirewall, advice.NetworkFilter,
+			advice.NetworkFault, advice.WireGuard)}
+	onlyTCPPasses = Rule{At: advice.AnyFilter, Title: "UDP {scope} is {probably}filtered",
+		Detail:      "{observed} TCP connections between the nodes themselves pass.",
+		Remediation: "Check that all traffic between nodes is allowed.",
+		Possible:    advice.Likely(advice.HostFirewall, advice.NetworkFilter)}
+	onlyPingsPass = Rule{Title: "Only pings pass {scope}", Remediation: onlyTCPPasses.Remediation,
+		Possible: onlyTCPPasses.Possible}
+	partition = Rule{Title: "{network} is split into groups of nodes",
+		Detail: "{observed}{silentGroups}{onlyDefaultRoutes}",
+		Possible: advice.Likely(advice.HostNetwork, advice.NetworkFault, advice.NetworkFilter, advice.HostFirewall,
+			advice.PodPolicy, advice.ReversePaths)}
+	oneWay = Rule{Kind: causes.OneWay, Title: "Packets {scope} are lost in one direction",
+		Pair:     message.Text{Title: "Packets from {from} to {to} are lost"},
+		Possible: advice.Likely(advice.HostFirewall, advice.WrongRoute, advice.NetworkFilter, advice.NetworkFault)}
+	repliesLost = Rule{Title: "Replies {replyDirection} are lost",
+		Detail: "{observed} New packets pass in the direction in which replies do not.",
+		Possible: advice.Likely(
+			message.Possible{Text: "a stateless ACL that does not admit high ports", At: walk.Network,
+				Check: advice.NetworkFilter.Check},
+			message.Possible{Text: "asymmetric routing past a stateful firewall", At: walk.Network,
+				Check: advice.NetworkFault.Check},
+			advice.HostFirewall)}
+
+	overlayBroken = Rule{Kind: causes.OverlayBroken, Title: "The pod network between {node} and {otherNodes} is broken",
+		Cluster: message.Text{Title: "The pod network between all nodes is broken"}, Possible: podNetworkFaults(),
+		Detail: "{observed}{throughTunnel}{onlyDefaultRoutes}"}
+	podsApart = Rule{Title: "The pod network {where} is broken", Possible: podNetworkFaults(),
+		Detail: "{observed}{throughTunnel}"}
+	hostPodPathsLost = Rule{Title: "Packets between hosts and pods are lost{there}",
+		Pair: message.Text{Title: "Packets {scope} are lost"},
+		Possible: advice.Likely(advice.PodPolicy, advice.ReversePaths, advice.Masquerading, advice.HostFirewall,
+			advice.WrongRoute, advice.NetworkFilter)}
+	forwardingBroken = Rule{Kind: causes.ForwardingBroken,
+		Title:    "{packets} between pods of {node} and {otherNodes} are lost",
+		Cluster:  message.Text{Title: "Packets between pods and other nodes are lost everywhere"},
+		Possible: advice.Likely(advice.ForwardFilter, advice.WrongRoute, advice.PodPolicy, advice.NetworkFilter)}
+	podsDetached = Rule{Kind: causes.PodAttachmentBroken, Title: "Pods of {node} are cut off, even from their node",
+		Cluster:  message.Text{Title: "Pods are cut off on all nodes, even from their own"},
+		Possible: advice.Likely(advice.PodLink, advice.WrongRoute, advice.ForwardFilter)}
+	podIngressBlocked = Rule{Kind: causes.PodIngressBlocked, At: walk.Forward | walk.Pod,
+		Title:   "{connections} into pods of {node} are blocked",
+		Cluster: message.Text{Title: "{connections} into pods are blocked on all nodes"},
+		Possible: advice.Likely(advice.HostNetwork, advice.PodPolicy, advice.ForwardFilter, advice.NetworkFilter,
+			advice.ReversePaths)}
+	podsRefuse = Rule{Kind: causes.PodIngressBlocked, Cause: causes.PolicyOrFilter, At: walk.Forward | walk.Pod,
+		Title:       "A filter refuses connections into pods on all nodes",
+		Detail:      "{observed} They are refused at once, although the agents run.",
+		Remediation: "Find the filter, usually {policy}, and admit the agents' ports.", Check: "{showPolicies}"}
+	podEgressBlocked = Rule{Kind: causes.PodEgressBlocked, At: walk.Forward | walk.Pod,
+		Title:   "{connections} from pods of {node} are blocked",
+		Cluster: message.Text{Title: "Connections from pods to other nodes are blocked everywhere"},
+		Possible: advice.Likely(advice.PodPolicy, advice.ForwardFilter, advice.Masquerading, advice.NetworkFilter,
+			advice.NodeFirewalls)}
+	podRepliesLost = Rule{Kind: causes.PodEgressBlocked, Title: "Replies from other nodes to pods{there} are lost",
+		Possible: advice.Likely(advice.Masquerading,
+			message.Possible{Text: "a network that has no route to pod addresses",
+				At: walk.Network, Check: advice.NetworkFilter.Check})}
+	localPathsBroken = Rule{Kind: causes.NodeRoutingBroken, Title: "Traffic between {node} itself and pods is lost",
+		Cluster:  message.Text{Title: "Traffic between nodes and their own pods is lost"},
+		Possible: advice.Likely(advice.CalicoDefault, advice.HostFirewall, advice.WrongRoute, advice.ReversePaths)}
+
+	hostIngressBlocked = Rule{Kind: causes.PortBlocked, Title: "{connections} to {node} are blocked",
+		Cluster:  message.Text{Title: "Connections to the nodes' own addresses fail everywhere"},
+		Detail:   "{observed}{passingProbes}",
+		Possible: advice.Likely(advice.HostFirewall, advice.NetworkFilter, advice.WrongRoute, advice.SilentHosts)}
+	hostEgressBlocked = Rule{Kind: causes.PortBlocked, Title: "{connections} from {node} are blocked",
+		Possible: advice.Likely(advice.PeerFirewalls, advice.NetworkFilter, advice.HostFirewall)}
+	hostRejects = Rule{Kind: causes.PortBlocked, Cause: causes.HostFirewallReject, At: walk.Input,
+		Title:       "The host firewall of {node} {probably}rejects new connections",
+		Detail:      "{observed} They are answered with an ICMP error.",
+		Remediation: "Find the rule that rejects them, and accept the cluster's traffic ahead of it.",
+		Check:       advice.CheckInput}
+	agentPortBlocked = Rule{Kind: causes.PortBlocked, Cause: causes.AgentPortBlocked, At: advice.AnyFilter,
+		Title: "Agent port {port} is {probably}blocked {scope}", Detail: "{observed}{passingProbes} " + onePort,
+		Remediation: "Allow port {port}, UDP and TCP, between all nodes.", Check: advice.CheckFilter,
+		Possible: advice.Likely(advice.HostFirewall, advice.NetworkFilter)}
+	udpFiltered = Rule{Kind: causes.ProtocolBlocked, Cause: causes.UDPFiltered, At: advice.AnyFilter,
+		Title: "UDP {scope} is {probably}filtered", Detail: "{observed}{passingProbes} " + onePort,
+		Remediation: "Find what filters or redirects UDP.", Check: advice.CheckFilter,
+		Possible: advice.Likely(advice.HostFirewall, advice.NetworkFilter, advice.Masquerading)}
+	tcpFiltered = Rule{Kind: causes.ProtocolBlocked, Cause: causes.TCPFiltered, At: advice.AnyFilter,
+		Title: "TCP {scope} is {probably}filtered", Detail: "{observed}{passingProbes} " + onePort,
+		Remediation: "Find what filters or redirects TCP.", Check: advice.CheckFilter,
+		Possible: advice.Likely(advice.HostFirewall, advice.NetworkFilter, advice.Masquerading, advice.Offloads)}
+	twoPortsFiltered = Rule{Kind: causes.ProtocolBlocked, Cause: causes.TCPFiltered, At: advice.AnyFilter,
+		Title: tcpFiltered.Title, Detail: "{observed}{passingProbes} Connections to its NodePort fail as well.",
+		Remediation: tcpFiltered.Remediation, Check: advice.CheckFilter, Possible: agentPortBlocked.Possible}
+	pingFiltered = Rule{Kind: causes.ProtocolBlocked, Title: "Pings {scope} are filtered or ignored",
+		Detail:      "UDP and TCP pass, so this is not a network fault.",
+		Remediation: "Allow ICMP echo if you rely on ping.",
+		Check:       advice.CheckInput + "; sysctl net.ipv4.icmp_echo_ignore_all"}
+	localTCPBlocked = Rule{Kind: causes.ProtocolBlocked, Title: "TCP between {node} and its own pods fails",
+		Cluster:  message.Text{Title: "TCP between nodes and their own pods fails"},
+		Detail:   "{observed} Pings and UDP pass.",
+		Possible: advice.Likely(advice.PodPolicy, advice.HostFirewall, advice.ServiceMesh)}
+	connectionsStall = Rule{Kind: causes.ProtocolBlocked, Title: "Connections {scope} open and then stall",
+		Possible: advice.Likely(advice.Offloads, advice.PathMTU,
+			message.Possible{At: walk.Network, Check: advice.NetworkFilter.Check,
+				Text: "a SYN proxy or a firewall that sees only one direction"})}
+
+	agentStopped = Rule{Kind: causes.AgentDown, Cause: causes.ProcessDown,
+		Title: "The {silentAgents} agent of {node} is not running", Check: advice.CheckAgents,
+		Detail:      "Its port refuses at once, and it has stopped reporting. This is not a network fault.",
+		Remediation: "Check the restarts, limits and log.",
+		Cluster: message.Text{Title: "The {silentAgents} agents are not running on any node",
+			Detail: "Their ports refuse at once, and they have stopped reporting. This is not a network fault."}}
+	agentHung = Rule{Kind: causes.AgentDown, Cause: causes.ProcessHung,
+		Title: "The {silentAgents} agent of {node} hangs", Check: advice.CheckAgents,
+		Detail: "Its {signOfLife}, but it answers nothing else and has stopped reporting. " +
+			"This is not a network fault.",
+		Remediation: "Check its CPU limit and its log."}
+	agentStalls = Rule{Kind: causes.AgentUnhealthy, Cause: causes.ProcessHung, Check: advice.CheckAgents,
+		Title: "The agent of {node} accepts connections but does not answer", Remediation: agentHung.Remediation}
+	agentRefuses = Rule{Kind: causes.AgentUnhealthy, Title: "TCP connections to the agent of {node} are refused",
+		Detail: "{observed}{passingProbes}",
+		Possible: advice.Likely(advice.HostFirewall,
+			message.Possible{Text: "an agent that has stopped listening", Check: "ss -ltn"})}
+	answeredByOther = Rule{Kind: causes.AgentUnhealthy, Title: "TCP connections {scope} are not answered by agents",
+		Detail: "{observed} Something accepts them.{passingProbes}", Remediation: "Exclude port {port} from it.",
+		Possible: advice.Likely(advice.ServiceMesh,
+			message.Possible{Text: "a NAT rule for the agents' port", Check: advice.CheckNAT})}
+
+	highLatency = Rule{Kind: causes.HighLatency, Title: "Round trips {scope} are slow",
+		Detail: "They take {rtt}, far above their baseline. {observed}",
+		Possible: advice.Likely(advice.PhysicalLink, advice.Queues,
+			advice.BusyCPU)}
+	flowsLost = Rule{Kind: causes.FlowBlackhole, Title: "Some flows {scope} are always lost",
+		Detail: "{observed} Whether a packet passes depends on its ports.",
+		Possible: advice.Likely(advice.DeadMember, advice.Masquerading,
+			message.Possible{Text: "an ACL that admits only some ports", At: walk.Network,
+				Check: advice.NetworkFilter.Check},
+			message.Possible{Text: "a multipath route or a rule that matches ports{there}",
+				At:    walk.Forward | walk.Output,
+				Check: "ip route; nft list ruleset"})}
+	packetLoss = Rule{Kind: causes.PartialLoss, Title: "{loss} packet loss {scope}",
+		Possible: advice.Likely(advice.PhysicalLink, advice.Queues,
+			message.Possible{Text: "a rule that drops some packets{there}",
+				At: walk.Forward | walk.Output, Check: advice.CheckFilter})}
+	mtuBlackhole = Rule{Kind: causes.MTUBlackhole, At: walk.Uplink | walk.Network, Title: "MTU black hole {scope}",
+		Detail: "Large packets {ofSomeFlows}vanish without an error{passingSize}, so connections stall. " +
+			"{observed}",
+		Remediation: "Find the smallest MTU that these packets meet, and allow ICMP fragmentation-needed.",
+		Possible:    advice.Likely(advice.PodMTU, advice.PathMTU, advice.LocalMTU)}
+	mtuMismatch = Rule{Kind: causes.MTUMismatch, Title: "Full-size packets {scope} are too big",
+		Detail:      "Senders are told so{passingSize}, and most applications adapt. {observed}",
+		Remediation: "Find the smallest MTU that these packets meet.",
+		Possible:    advice.Likely(advice.PodMTU, advice.LocalMTU, advice.PathMTU)}
+	unexplained = Rule{Kind: causes.Unexplained, Title: "{count} paths {scope} fail in no known pattern",
+		Detail: "Several faults at once may look like this.", Check: "netcheck matrix",
+		Remediation: "Look in the matrix for what the failing paths have in common."}
+)
+
+func podNetworkFaults() []message.Possible {
+	return advice.Likely(advice.HostNetwork, advice.WrongRoute, advice.TunnelFault, advice.WireGuard,
+		advice.HostFirewall, advice.ForwardFilter, advice.NetworkFilter, advice.PodPolicy)
+}

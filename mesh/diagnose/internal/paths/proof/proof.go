@@ -1,0 +1,189 @@
+// Package proof names the cause of a pattern of failing paths from what nodes have read about themselves.
+//
+// walk.go follows a lost packet through the nodes' look-ups, and experiments.go finds the counters that respond to the
+// lost probes; other counters only order the possible causes (hints.go). The first rule whose evidence matches then
+// names the cause; there is one file of rules for each subsystem. A match is ignored if the rule finds the same in the
+// baseline, since a node may differ from the others on purpose. bracket.go says between which hops the packets are
+// lost.
+package proof
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/experiment"
+	"netchecker/mesh/diagnose/internal/nodestate"
+	"netchecker/mesh/diagnose/internal/paths/pattern"
+	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe/evidence"
+)
+
+// Prover proves the causes of one round.
+type Prover struct {
+	// Questions are the look-ups that agents should make for the next round; none while all paths are healthy.
+	Questions map[mesh.Key][]evidence.Question
+	// Requests are the experiments that should start now.
+	Requests []experiment.Request
+
+	results      []*experiment.Result
+	tests        map[*locate.PathStats][]test
+	baseline     *nodestate.Baseline
+	policies     mesh.Policies
+	isPlainHosts bool
+
+	walksLeft, recallsLeft, policiesLeft int
+}
+
+// maxWalks is a round's budget of walks, of walks through the baseline and of policy checks. It keeps a thousand
+// suspects cheap.
+const maxWalks = 512
+
+// NewProver begins a round.
+func NewProver(r *rules.Round) *Prover {
+	return &Prover{
+		Questions: map[mesh.Key][]evidence.Question{},
+		results:   r.Experiments, tests: map[*locate.PathStats][]test{},
+		baseline: r.Snapshots.Baseline, policies: r.Policies, isPlainHosts: r.IsPlainHosts,
+		walksLeft: maxWalks, recallsLeft: maxWalks, policiesLeft: maxWalks,
+	}
+}
+
+// Prove returns the verdict on a pattern. It moves the pattern of a pair to one of its nodes if the cause is there.
+func (pr *Prover) Prove(p *pattern.Pattern, nodes *nodestate.Comparison) *Verdict {
+	in := &Input{
+		Pattern: p, Comparison: nodes, began: p.Began,
+		baseline: pr.baseline, recallsLeft: &pr.recallsLeft, isPlainHosts: pr.isPlainHosts,
+	}
+	in.walk(&pr.walksLeft)
+	pr.ask(in)
+	in.policies = in.askPolicies(pr.policies, &pr.policiesLeft)
+	if pr.tests[p.Stats] == nil {
+		pr.tests[p.Stats] = numbered(p.Stats, pr.results)
+	}
+	in.tests = in.ownTests(pr.tests[p.Stats])
+	d := in.diagnose()
+	pr.request(d)
+	d.moveToCulprit()
+	return d.verdict()
+}
+
+// maxRequests bounds the suspects of a round that ask for an experiment. Only a few can run at a time.
+const maxRequests = 32
+
+// request asks for the experiment that a diagnosis needs. While those so far are unclear, the diagnosis names no cause
+// that is only a guess at the place.
+func (pr *Prover) request(d *diagnosis) {
+	if len(pr.Requests) == maxRequests {
+		return
+	}
+	r := d.request()
+	if r == nil {
+		return
+	}
+	pr.Requests = append(pr.Requests, *r)
+	d.isTesting = d.Result.Proof < causes.Answered
+	if d.Result.Proof == causes.Eliminated && d.areTestsUnclear() {
+		unproven := d.result()
+		unproven.Pending = d.Result.Pending
+		d.rule, d.Result = nil, *unproven
+	}
+}
+
+// ask adds the questions about a suspect: the look-ups of the walks, and traces where only some flows or packets are
+// lost. Any question makes an agent read its node, which it does by itself only if its own paths fail.
+func (pr *Prover) ask(in *Input) {
+	add := func(n int, list ...evidence.Question) {
+		k := mesh.Key{Node: in.Name(n), Network: mesh.Host}
+		for _, q := range list {
+			if q.Destination.IsValid() && len(pr.Questions[k]) < evidence.MaxQuestions &&
+				!slices.Contains(pr.Questions[k], q) {
+				pr.Questions[k] = append(pr.Questions[k], q)
+			}
+		}
+	}
+	for _, f := range in.walks {
+		for _, d := range append([]direction{f.direction}, f.beside...) {
+			from, to := in.path(d).Questions()
+			add(d.from, from...)
+			add(d.to, to...)
+		}
+	}
+	for _, d := range in.splitFlows() {
+		add(d.from, evidence.Question{Destination: in.Addr(d.to, mesh.Host), IsTrace: true})
+	}
+	for _, n := range in.Suspects() {
+		if in.Class != locate.Unreachable && !in.Cells.Touches(hh) || in.Class == locate.MTU {
+			add(n, evidence.Question{Destination: in.Addr(n, mesh.Pod)})
+		}
+		if in.Kind == causes.MTUMismatch { // the route of the sender may set the MTU
+			for _, m := range locate.Spread(in.Healthy, nodestate.MaxWitnesses) {
+				add(m, evidence.Question{Destination: in.Addr(n, mesh.Pod)})
+			}
+		}
+	}
+}
+
+func (in *Input) walk(left *int) {
+	in.tunnel = in.tunnelOfSuspect()
+	in.walks = in.follow(left)
+	in.broken = in.sharedHop()
+}
+
+// diagnosis is a suspect with the result of the rule that matched.
+type diagnosis struct {
+	*Input
+	Result
+	// rule is nil if only the pattern matched.
+	rule *Rule
+	// isTesting is set while an experiment that may prove the cause has not ended.
+	isTesting bool
+}
+
+func (in *Input) diagnose() *diagnosis {
+	d := in.match()
+	d.Pending = d.Pending || slices.ContainsFunc(awaited, func(is func(*Input, *Result) bool) bool {
+		return is(in, &d.Result)
+	})
+	if in.IsDiscovered() && d.rule != nil {
+		d.Kind, d.Severity = causes.MTUMismatch, causes.Info
+	}
+	isPodFilter := d.Kind == causes.PodIngressBlocked || d.Kind == causes.PodEgressBlocked
+	if by := in.policies.Admitting; by != "" && isPodFilter {
+		d.Result.Facts = append(d.Result.Facts,
+			in.NewFact(d.Culprit, "answer of the NetworkPolicies in namespace "+by, "admitted", "admitted"))
+	}
+	return d
+}
+
+// moveToCulprit turns a pair into one of its nodes if the cause there concerns any peer.
+func (d *diagnosis) moveToCulprit() {
+	isIntermittent := d.rule != nil && d.rule.Intermittent && d.Proof == causes.Shown
+	if (d.isOfNode || isIntermittent) && d.Scope == locate.ScopePair {
+		d.MoveTo(d.Culprit)
+	}
+}
+
+// match returns the result of the first rule that finds something new, or else that of the pattern.
+func (in *Input) match() *diagnosis {
+	before := sync.OnceValue(in.before)
+	for rule, v := range rules.Matches(in.Symptom(), in, tables...) {
+		if in.isInBaseline(rule, v, before) {
+			continue
+		}
+		v.Kind, v.Cause = cmp.Or(rule.Kind, v.Kind), cmp.Or(v.Cause, rule.Cause)
+		if v.Proof == causes.Shown {
+			v.Confidence = min(v.Confidence+0.05, 0.97)
+			v.Facts = append(v.Facts, in.growing(v.Culprit, rule.Counters)...)
+		}
+		return &diagnosis{Input: in, Result: *v, rule: rule}
+	}
+	d := &diagnosis{Input: in, Result: *in.result()}
+	if !in.contradictsPolicy() {
+		d.Cause, d.Proof = in.Cause, in.Proof
+	}
+	return d
+}

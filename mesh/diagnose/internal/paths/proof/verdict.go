@@ -1,0 +1,228 @@
+package proof
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/dataplane"
+	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/internal/paths/pattern"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe/evidence"
+)
+
+// Verdict is the result of the rule that matched, or that of the pattern.
+type Verdict struct {
+	Result
+	// Template has no title where the text of the pattern applies.
+	Template message.Text
+	// IsByPattern is set if no rule with evidence matched. The other two are properties of the rule.
+	IsByPattern, IsIntermittent, IsSecondary bool
+	// IsTesting is set while an experiment that may prove the cause has not ended.
+	IsTesting bool
+	// Hints are the possible causes that counters point to, the likeliest first.
+	Hints []message.Possible
+	// Site is the layer of SiteNodes in which the cause lies.
+	Site      walk.Layer
+	SiteNodes []string
+	// Walk is the way of a lost packet on the path Walked; nil if none was followed.
+	Walk   []walk.Hop
+	Walked causes.Selector
+	// Absent are the programs that run on healthy nodes and not on the suspect.
+	Absent   []dataplane.Program
+	Policies PolicyAnswer
+	// Context reads what only a text needs.
+	Context func() Context
+}
+
+// Context is what a text may say about the nodes, beyond the cause.
+type Context struct {
+	// Example is the culprit or, where there is none, some affected node.
+	Example int
+	// Tunnel is the device that leads to the pods of other nodes, or "". DeviceKind is the kind of Args.Device.
+	Tunnel, TunnelKind, DeviceKind string
+	IsTunnelOverIPv6               bool
+	Forwarder                      dataplane.Forwarder
+	RunsCalico                     bool
+	// LookupsSucceed is set if all hops of all walks are configured as on healthy paths.
+	LookupsSucceed, HasOnlyDefaultRoutes bool
+	// HopNode names the nodes with a broken hop, or is "". OddHop is that hop if no rule explains it, or nil.
+	HopNode string
+	OddHop  *walk.Hop
+	// RuleWriters are the programs that write forwarding rules, and AddressSource is what configures the nodes.
+	RuleWriters, AddressSource string
+	// ShowAnnounced is the command that shows what the nodes' routing daemon announces.
+	ShowAnnounced string
+}
+
+// IsDrop reports whether an experiment shows that a node drops the probes.
+func (v *Result) IsDrop() bool { return v.isDrop && v.provenBy != nil }
+
+// NodeToCheck returns the node to look at first, or none.
+func (v *Result) NodeToCheck(p *pattern.Pattern) int {
+	for _, n := range []int{v.Culprit, p.Node, v.From} {
+		if n != none {
+			return n
+		}
+	}
+	return none
+}
+
+func (d *diagnosis) verdict() *Verdict {
+	v := &Verdict{IsByPattern: d.rule == nil, Policies: d.policies, Context: d.context}
+	if d.rule != nil {
+		v.Template, v.IsIntermittent, v.IsSecondary = d.rule.Template(d.Scope), d.rule.Intermittent, d.rule.Secondary
+	}
+	if d.isUnreachableAndRead() {
+		var facts []causes.Fact
+		v.Absent, facts = d.AbsentPrograms(d.Node)
+		d.Result.Facts = append(d.Result.Facts, facts...)
+	}
+	v.IsTesting = d.isTesting
+	v.Site, v.SiteNodes = d.site()
+	v.Walk, v.Walked = d.shownWalk()
+	if d.Proof < causes.Answered {
+		v.Hints = d.addHints()
+	}
+	v.Result = d.Result
+	v.Facts = d.datedFacts()
+	return v
+}
+
+// addHints adds the facts of counters that prove no cause, and returns the causes that they point to.
+func (d *diagnosis) addHints() []message.Possible {
+	if drop := d.unexplainedDrop(); drop != nil && d.isRoutedWell() {
+		d.Result.Facts, d.Counted = append(d.Result.Facts, drop.Facts...), drop.Counted
+		return nil
+	}
+	hints, facts := d.hints()
+	d.Result.Facts = append(d.Result.Facts, facts...)
+	return hints
+}
+
+// isUnreachableAndRead reports whether the suspect is an unreachable node that has sent a snapshot since.
+func (d *diagnosis) isUnreachableAndRead() bool {
+	if d.Kind == causes.NodeDown || d.Kind == causes.AgentDown {
+		return false
+	}
+	return d.IsNode() && d.Class == locate.Unreachable && d.isFresh(d.Node)
+}
+
+// site returns the layer and the nodes in which the cause lies. A hop that is broken on the peers may be wrong there,
+// or outdated by a change on the culprit.
+func (d *diagnosis) site() (walk.Layer, []string) {
+	if h := d.broken; h != nil && d.Result.At == h.Layer() && h.side == peersSide && d.IsNode() {
+		return d.withoutPods(h.Layer() | d.ruleLayer()), []string{d.Name(d.Node), h.Hop.Node}
+	}
+	if d.Culprit != none {
+		return d.layer(), []string{d.Name(d.Culprit)}
+	}
+	return d.layer(), d.Stats.Names(d.Suspects())
+}
+
+// datedFacts returns the result's facts with the time of their observation.
+func (d *diagnosis) datedFacts() []causes.Fact {
+	facts := slices.Clone(d.Result.Facts)
+	for i := range facts {
+		facts[i].At = cmp.Or(facts[i].At, d.Stats.View.Generated).UTC()
+		if n := d.NumberOf(facts[i].Node); n != none && !facts[i].IsExternal && d.Host(n) != nil {
+			_, at := d.Snapshot(n, mesh.Host)
+			facts[i].At = at.UTC()
+		}
+	}
+	return facts
+}
+
+func (d *diagnosis) context() Context {
+	example := d.NodeToCheck(d.Pattern)
+	if _, others := d.Ends(); example == none && len(others) > 0 {
+		example = others[0]
+	}
+	tunnel := d.lossyTunnel(example)
+	return Context{
+		Example: example, Tunnel: d.tunnel, TunnelKind: d.linkKind(example, d.tunnel),
+		DeviceKind: d.linkKind(example, d.Args.Device), IsTunnelOverIPv6: tunnel != nil && tunnel.VXLAN.Local.Is6(),
+		Forwarder: dataplane.ForwarderOf(d.Host(example)), RunsCalico: d.Runs(dataplane.CalicoNode),
+		LookupsSucceed: d.isThrough(), HasOnlyDefaultRoutes: d.hasOnlyDefaultRoutes(),
+		HopNode: d.hopNode(), OddHop: d.oddHop(),
+		RuleWriters: d.RuleWriters(), AddressSource: d.addressSource(), ShowAnnounced: d.showAnnounced(),
+	}
+}
+
+// linkKind returns the kind of a device on a node or else on healthy ones; "" if that is not known.
+func (in *Input) linkKind(node int, name string) string {
+	for _, n := range append([]int{node}, in.Healthy...) {
+		if l := in.Host(n).Link(name); l != nil {
+			return l.Kind
+		}
+	}
+	return ""
+}
+
+// hasOnlyDefaultRoutes reports whether nothing but default routes leads to the pods of other nodes.
+func (d *diagnosis) hasOnlyDefaultRoutes() bool {
+	isSpecific := func(h walk.Hop) bool { return h.Name == walk.Routing && !h.ByDefault() }
+	return len(d.walks) > 0 && d.Network != "host" && !d.anyHop(isSpecific)
+}
+
+// hopNode is the node that has the broken hop, and how many others have it as well.
+func (in *Input) hopNode() string {
+	h := in.broken
+	if h == nil {
+		return ""
+	}
+	if h.shared > 1 && (in.IsCluster() || h.side == peersSide) {
+		return fmt.Sprintf("%s (and %d more)", h.Hop.Node, h.shared-1)
+	}
+	return h.Hop.Node
+}
+
+// oddHop returns a broken hop that no rule explains, unless it may be intended.
+func (d *diagnosis) oddHop() *walk.Hop {
+	h := d.broken
+	if h == nil || d.rule != nil || d.IsCluster() {
+		return nil
+	}
+	if h.Name == walk.Fabric || h.Problem() == walk.WrongTable || h.Problem() == walk.OutsideEnd {
+		return nil
+	}
+	return h.Hop
+}
+
+func (in *Input) showAnnounced() string {
+	for _, m := range in.Healthy {
+		if command := in.Announced(in.Host(m)); command != "" {
+			return command
+		}
+	}
+	return ""
+}
+
+// addressSource says what usually gives a node its addresses and routes.
+func (in *Input) addressSource() string {
+	if in.Stats.Family == mesh.IPv4 {
+		return "DHCP"
+	}
+	name := "net.ipv6.conf." + strings.ReplaceAll(in.UsualUplink(), ".", "/") + ".accept_ra"
+	accepts := func(s *evidence.Snapshot) bool { // a node that forwards takes them by 2 alone
+		value, isKnown := s.Sysctl(name)
+		return !isKnown || value == 2 || value == 1 && s.Sysctls["net.ipv6.conf.all.forwarding"] == 0
+	}
+	if s := in.Host(in.Node); s != nil && !accepts(s) && in.Most(accepts) {
+		return fmt.Sprintf("router advertisements, which it ignores: %s=%d", name, s.Sysctls[name])
+	}
+	return "router advertisements"
+}
+
+// ByPattern returns the verdict that a pattern gives without any snapshot.
+func ByPattern(p *pattern.Pattern) *Verdict {
+	v := &Verdict{Result: *(&Input{Pattern: p}).result(), IsByPattern: true, Site: p.Rule.At}
+	v.Cause, v.Proof, v.SiteNodes = p.Cause, p.Proof, p.Stats.Names(p.Suspects())
+	v.Context = func() Context { return Context{Example: v.NodeToCheck(p)} }
+	return v
+}

@@ -1,0 +1,145 @@
+package render
+
+import (
+	"cmp"
+	"fmt"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/locate"
+)
+
+// This file has the arguments that say where a fault is.
+
+func (w *writer) culprit() string { return w.name(w.Verdict.NodeToCheck(w.Pattern)) }
+
+func (w *writer) otherNodes() string {
+	if w.Pattern.SomePeers() != nil {
+		return "some nodes"
+	}
+	return "other nodes"
+}
+
+func (w *writer) there() string {
+	switch {
+	case w.Verdict.Culprit != none:
+		return " on " + w.name(w.Verdict.Culprit)
+	case w.Pattern.Scope == locate.ScopePair:
+		return " on either node"
+	}
+	return ""
+}
+
+func (w *writer) scope() string {
+	if w.Pattern.Groups != nil {
+		return "between groups of nodes"
+	}
+	if kind := w.onlyKind(); kind != "" && w.Pattern.Scope == locate.ScopePair {
+		return w.where() + " (" + kind + ")"
+	}
+	return w.where()
+}
+
+// where says which paths are affected.
+func (w *writer) where() string {
+	p, v := w.Pattern, w.Verdict
+	switch {
+	case p.IsNode():
+		return w.atNode()
+	case p.Scope == locate.ScopePair && v.Both:
+		return fmt.Sprintf("between %s and %s", w.name(v.From), w.name(v.To))
+	case p.Scope == locate.ScopePair:
+		return fmt.Sprintf("from %s to %s", w.name(v.From), w.name(v.To))
+	case p.Groups != nil && p.Class != locate.Unreachable && p.IsOneWay():
+		return w.direction()
+	case p.Groups != nil:
+		return "between " + w.parts(p.Groups)
+	}
+	return w.inCluster()
+}
+
+func (w *writer) inCluster() string {
+	switch p := w.Pattern; {
+	case p.Inside:
+		return "inside most nodes"
+	case p.Partial:
+		return "between many nodes"
+	case w.Verdict.Network != "pod":
+		return "between all nodes"
+	case p.Cells.Touches(pp):
+		return "between pods"
+	case p.Cells.Touches(hp):
+		return "from nodes to pods"
+	}
+	return "from pods to nodes"
+}
+
+func (w *writer) atNode() string {
+	p := w.Pattern
+	inward, outward := p.Cells.Touched(locate.In) != 0, p.Cells.Touched(locate.Out) != 0
+	if inward && outward && p.Class == locate.Lossy && p.IsOneWay() { // requests and replies are lost alike
+		inward, outward = p.Lost == locate.InOnly, p.Lost == locate.OutOnly
+	}
+	name := w.name(p.Node)
+	if !p.IsEnd(p.Node) {
+		name = "pods of " + name
+	}
+	switch {
+	case inward && outward:
+		return "to and from " + name
+	case inward:
+		return "to " + name
+	case outward:
+		return "from " + name
+	}
+	return "inside " + name
+}
+
+// direction names the direction in which a pair or two groups lose packets.
+func (in Input) direction() string {
+	p := in.Pattern
+	from, to := in.name(p.A), in.name(p.B)
+	if p.Groups != nil {
+		from, to = in.parts(p.Groups[:1]), in.parts(p.Groups[1:])
+	}
+	if p.Lost == locate.InOnly {
+		from, to = to, from
+	}
+	return "from " + from + " to " + to
+}
+
+func (w *writer) replyDirection() string {
+	switch p := w.Pattern; {
+	case p.Scope == locate.ScopePair:
+		return w.direction()
+	case p.Lost == locate.InOnly:
+		return "to " + w.name(p.Node)
+	}
+	return "from " + w.name(w.Pattern.Node)
+}
+
+// stranger says at whose address another machine answers.
+func (w *writer) stranger() string {
+	p := w.Pattern
+	switch {
+	case p.IsNode():
+		return "another machine answers for " + w.name(p.Node)
+	case p.Scope != locate.ScopePair:
+		return "other machines answer for several agents"
+	case p.Facts.Misled[locate.Out]:
+		return "another machine answers " + w.name(p.A) + " for " + w.name(p.B)
+	}
+	return "another machine answers " + w.name(p.B) + " for " + w.name(p.A)
+}
+
+// ip returns the address of an affected agent.
+func (w *writer) ip() string {
+	stats, n := w.Pattern.Stats, w.context.Example
+	own, other := stats.Addr(n, mesh.Host), stats.Addr(n, mesh.Pod)
+	if w.Verdict.Network == "pod" && w.context.Tunnel == "" && w.Pattern.PodsFail() {
+		own, other = other, own
+	}
+	if addr := cmp.Or(own, other); addr.IsValid() {
+		return addr.String()
+	}
+	return "ADDRESS"
+}

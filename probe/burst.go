@@ -1,0 +1,130 @@
+package probe
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// maxBurst is the number of probes in a burst, unless the rate allows fewer.
+const maxBurst = 20
+
+// Burst counts the probes of one burst.
+type Burst struct {
+	// Sent includes the probes that the kernel refused.
+	Sent uint8
+	// Marked probes carry the ECN codepoint ECT(1). TCP probes cannot.
+	Marked uint8
+	// Lost probes got no reply in time. Refused ones are lost too: the call that sends them failed.
+	Lost, Refused uint8
+}
+
+// Burster sends bursts of probes to one target, on new sockets and without changing the state of its path. It belongs
+// to one goroutine.
+type Burster struct {
+	engine *Engine
+	target Target
+	kind   Kind
+	size   int
+	bytes  int
+}
+
+var errNoTarget = errors.New("not a vouched agent of the roster")
+
+// NewBurster returns a Burster for the agent with an ID. It sends at most one burst in each period.
+func (e *Engine) NewBurster(id uint64, isIPv6 bool, kind Kind, period time.Duration) (*Burster, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	at := slices.IndexFunc(e.order, func(t *target) bool { return t.ID == id && t.Addr.Addr().Is6() == isIPv6 })
+	if at < 0 || e.order[at].Stranger {
+		return nil, errNoTarget
+	}
+	t := e.order[at]
+	if kind == MTU && !t.isPeer { // the address may belong to a machine that runs no agent
+		kind = UDP
+	}
+	return &Burster{engine: e, target: t.Target, kind: kind, size: e.burstSize(period)}, nil
+}
+
+// burstSize leaves at least half of the rate to the other probes.
+func (e *Engine) burstSize(period time.Duration) int {
+	return min(maxBurst, e.cfg.Rate/2/burstsPerSecond(period))
+}
+
+func burstsPerSecond(period time.Duration) int { return int(time.Second/period) + 1 }
+
+// ReserveBursts takes the probes of one burst a period out of the engine's rate, until release is called. Only one
+// reservation may be in force.
+func (e *Engine) ReserveBursts(period time.Duration) (release func()) {
+	setRate := func(rate int) {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.spend.rate = rate
+	}
+	setRate(e.cfg.Rate - e.burstSize(period)*burstsPerSecond(period))
+	return func() { setRate(e.cfg.Rate) }
+}
+
+// Send sends a burst, and counts the replies that have arrived by a deadline.
+func (b *Burster) Send(ctx context.Context, deadline time.Time) (Burst, error) {
+	flight, err := b.launch()
+	if err != nil {
+		return Burst{}, err
+	}
+	defer flight.close()
+	wait := time.NewTimer(time.Until(deadline))
+	defer wait.Stop()
+	select {
+	case <-ctx.Done():
+		return Burst{}, ctx.Err()
+	case <-wait.C:
+	}
+	answered := min(flight.countReplies(), int(flight.Sent))
+	flight.Lost = flight.Sent - uint8(answered)
+	b.bytes += int(flight.Sent-flight.Refused)*b.requestBytes() + answered*b.replyBytes()
+	return flight.Burst, nil
+}
+
+// Bytes returns the IP bytes of all requests and replies so far.
+func (b *Burster) Bytes() int { return b.bytes }
+
+func (b *Burster) requestBytes() int {
+	if b.kind == MTU {
+		return max(int(b.target.Bytes), b.replyBytes())
+	}
+	return b.replyBytes()
+}
+
+// replyBytes is exact for UDP, and close enough for a ping and a TCP handshake.
+func (b *Burster) replyBytes() int { return PacketSize + Headers(b.target.Addr.Addr()) }
+
+// request returns the payload of a UDP probe.
+func (b *Burster) request() []byte {
+	cfg := &b.engine.cfg
+	payload := make([]byte, b.requestBytes()-Headers(b.target.Addr.Addr()))
+	p := Packet{Type: TypeBurst, Kind: b.kind, Sender: cfg.Self, Boot: cfg.Boot, Responder: b.target.ID,
+		Size: uint16(b.requestBytes())}
+	p.Encode(payload)
+	cfg.Keys.Seal(payload)
+	return payload
+}
+
+// isReply reports whether a UDP payload is the target's reply.
+func (b *Burster) isReply(payload []byte) bool {
+	var p Packet
+	if p.Decode(payload) != nil || p.Type != TypeReply || p.Responder != b.target.ID {
+		return false
+	}
+	_, isAuthentic := b.engine.cfg.Keys.Check(payload)
+	return isAuthentic
+}
+
+// local returns the address to send from; the zero Addr leaves it to the kernel.
+func (b *Burster) local() netip.Addr {
+	if b.target.Addr.Addr().Is6() {
+		return b.engine.cfg.Local6
+	}
+	return b.engine.cfg.Local4
+}
