@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"netchecker/test/lab"
+	"netchecker/test/lab/cluster"
 	"netchecker/test/lab/damage"
 	"netchecker/test/oracle"
 	"netchecker/test/stall"
@@ -25,10 +26,12 @@ const (
 	harmless = 12 * time.Second
 	// A trial ends when its findings have not changed for settled, or for undecided while they lack the right cause.
 	settled, undecided = 6 * time.Second, 12 * time.Second
+	// meeting is how long agents take to find each other and to probe all paths.
+	meeting = 15 * time.Second
 	// longest is when a trial ends in any case.
-	longest = 45 * time.Second
+	longest = 50 * time.Second
 	// leastNamed is the percentage of damages that must get their cause, in runs of at least manyDamages.
-	leastNamed, manyDamages = 80, 100
+	leastNamed, manyDamages = 85, 100
 )
 
 // numberFrom reads a number from the environment.
@@ -105,7 +108,7 @@ func awaitIdleCPU() {
 // TestRandomDamage_Sample is the short form that always runs. It waits for the right cause however long that takes.
 func TestRandomDamage_Sample(t *testing.T) {
 	t.Parallel()
-	for _, seed := range []uint64{47, 49, 63, 65, 4015, 4027, 4051, 7013, 7077} {
+	for _, seed := range []uint64{47, 63, 65, 4027, 7013, 7077, 13449, 13505, 13513} {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			stall.RetryOnce(t, func(t *testing.T) []string { return awaitCause(t, seed) })
 		})
@@ -113,9 +116,7 @@ func TestRandomDamage_Sample(t *testing.T) {
 }
 
 func awaitCause(t *testing.T, seed uint64) (failures []string) {
-	s, j := startSetting(t, seed, "")
-	list := damage.Draw(seed, j.c.Lab)
-	j.do(list...)
+	s, j, list := damageSetting(t, seed, "")
 	for !j.Verdict().Named && time.Since(j.damaged) < patience {
 		j.poll()
 	}
@@ -126,33 +127,82 @@ func awaitCause(t *testing.T, seed uint64) (failures []string) {
 	return failuresOf(v)
 }
 
-// startSetting starts the lab of a seed with all programs. With an odd seed the server has no baseline yet.
-func startSetting(t *testing.T, seed uint64, plane string) (damage.Setting, *judged) {
+// isBusy reports whether labs get their background. NETCHECKER_IDLE=1 leaves it out.
+func isBusy() bool { return os.Getenv("NETCHECKER_IDLE") == "" }
+
+// damageSetting starts the lab of a seed with all programs, and damages it. With an odd seed the server has no
+// baseline.
+func damageSetting(t *testing.T, seed uint64, plane string) (damage.Setting, *judged, []damage.Damage) {
 	s, err := damage.SettingOf(seed, plane)
 	if err != nil {
 		t.Fatal(err)
 	}
 	l, logs := startLab(t, s.Config)
-	if err := s.Prepare(t.Context(), l); err != nil {
+	if err := s.Prepare(t.Context(), l, isBusy() && !s.Config.IPv6Only); err != nil {
 		t.Fatal(err)
 	}
-	j := newJudged(t, startIn(t, l, logs, trial(l.Config())))
+	list := damage.Draw(seed, l)
+	if s.Timing == damage.Cold {
+		truth := apply(t, l, list)
+		j := newJudged(t, launch(t, l, logs, trial(l.Config())))
+		j.broke(truth...)
+		j.notBefore = time.Now().Add(meeting)
+		return s, j, list
+	}
+	c := startIn(t, l, logs, trial(l.Config()))
 	if seed%2 == 0 {
 		time.Sleep(baseline)
 	}
-	return s, j
+	if s.Timing == damage.Warm {
+		j := newJudged(t, c)
+		j.do(list...)
+		return s, j, list
+	}
+	j := afterRepair(t, c, s.Forerunner(l))
+	j.broke(apply(t, l, list)...)
+	return s, j, list
+}
+
+// afterRepair injects a fault until its finding has settled, repairs it, and returns a trial after the gap.
+func afterRepair(t *testing.T, c *cluster.Cluster, f damage.Forerunner) *judged {
+	heal, err := c.Lab.Inject(t.Context(), f.Fault, f.Nodes...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for began := time.Now(); time.Since(began) < undecided; pause(t.Context()) {
+		if slices.ContainsFunc(findings(t, c), func(f finding) bool { return f.isProven() }) {
+			break
+		}
+	}
+	if err := heal(); err != nil {
+		t.Fatal(err)
+	}
+	repaired := time.Now()
+	time.Sleep(f.Gap)
+	j := newJudged(t, c)
+	j.report = []string{fmt.Sprintf("%s at %v was repaired %v before", f.Fault, f.Nodes, f.Gap)}
+	j.follow(findings(t, c), repaired)
+	return j
+}
+
+func apply(t *testing.T, l *lab.Lab, list []damage.Damage) (truth []oracle.Damage) {
+	for _, d := range list {
+		if err := d.Do(l); err != nil {
+			t.Fatal(err)
+		}
+		truth = append(truth, d.Damage)
+	}
+	return truth
 }
 
 // trySeed judges the damage of one seed. It fails on a false claim, and if what broke was not located.
 func trySeed(t *testing.T, seed uint64) (class string, v oracle.Verdict) {
 	stall.RetryOnce(t, func(t *testing.T) []string {
-		s, j := startSetting(t, seed, os.Getenv("NETCHECKER_PLANE"))
-		list := damage.Draw(seed, j.c.Lab)
+		s, j, list := damageSetting(t, seed, os.Getenv("NETCHECKER_PLANE"))
 		class = list[0].Class
 		if len(list) > 1 {
 			class = "two at once"
 		}
-		j.do(list...)
 		j.settle()
 		v = j.conclude(fmt.Sprintf("seed %d (%s; %v)", seed, class, s), list)
 		if v.Broke && !v.Located {
@@ -169,7 +219,7 @@ func trySeed(t *testing.T, seed uint64) (class string, v oracle.Verdict) {
 // tryCommand judges the place, the paths and the values of what is reported after a shell command.
 func tryCommand(t *testing.T, command string) (failures []string) {
 	cfg := onPlaneOfRun(t, 5)
-	j := newJudged(t, start(t, cfg, trial(cfg)))
+	j := newJudged(t, startBusy(t, cfg))
 	namespace := lab.NodeName(2)
 	if os.Getenv("NETCHECKER_POD") != "" {
 		namespace = j.c.Lab.Pod(2).Namespace
@@ -189,14 +239,7 @@ func (j *judged) do(list ...damage.Damage) {
 			j.t.Fatalf("the lab is not healthy: %v %v", j.badPaths(), j.report)
 		}
 	}
-	var truth []oracle.Damage
-	for _, d := range list {
-		if err := d.Do(j.c.Lab); err != nil {
-			j.t.Fatal(err)
-		}
-		truth = append(truth, d.Damage)
-	}
-	j.broke(truth...)
+	j.broke(apply(j.t, j.c.Lab, list)...)
 }
 
 // settle polls until the findings have settled.
@@ -207,6 +250,9 @@ func (j *judged) settle() {
 			lastBad = time.Now()
 		}
 		v, unchanged := j.Verdict(), time.Since(j.changed)
+		if time.Now().Before(j.notBefore) {
+			continue
+		}
 		if v.Named && unchanged >= settled || v.Located && unchanged >= undecided || time.Since(lastBad) >= harmless {
 			return
 		}

@@ -33,7 +33,7 @@ var commonFaults = []struct{ fault, paths string }{
 // tryCommonFaults injects each common fault once, and judges both its finding and its paths.
 func tryCommonFaults(t *testing.T, scores map[string][]score) {
 	cfg := lab.Config{Nodes: 5}
-	c := start(t, cfg, trial(cfg))
+	c := startBusy(t, cfg)
 	for _, f := range commonFaults {
 		t.Run(f.fault, func(t *testing.T) {
 			var paths expectation

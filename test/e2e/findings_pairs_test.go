@@ -23,7 +23,7 @@ func TestTwoFaultsAtOnce(t *testing.T) {
 		t.Skip("NETCHECKER_PAIRS=20 tries that many")
 	}
 	cfg := lab.Config{Nodes: pairNodes}
-	c := start(t, cfg, trial(cfg))
+	c := startBusy(t, cfg)
 	located, named, clean := 0, 0, 0
 	for range pairs {
 		scores := judgePair(t, c)

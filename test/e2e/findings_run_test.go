@@ -19,7 +19,8 @@ import (
 type score struct {
 	located, caused bool
 	wrong           []string
-	took            time.Duration
+	// took is the time to the finding, and proof that to its concluded cause; 0 without one.
+	took, proof time.Duration
 	// wrongPaths is how the matrix differed from the expected paths, if it never matched them.
 	wrongPaths string
 }
@@ -40,6 +41,9 @@ func (s *score) failures() (list []string) {
 // afterwards is how long a fault stays in force after it was called by its name, for anything that
 // should not be said.
 const afterwards = 5 * time.Second
+
+// proofTime is how long a trial waits for a cause that is only probable to be proven.
+const proofTime = 12 * time.Second
 
 // judge injects the fault at the first of the nodes and waits until it is called by its name, then a while
 // more for anything that should not be said, and watches it heal.
@@ -74,7 +78,8 @@ func judgeWithPaths(
 				t.Logf("FIGURE %s on exactly its paths after %.1f s", v.fault, time.Since(began).Seconds())
 			}
 		}
-		if s.located && s.caused && paths == nil && end.IsZero() {
+		mayGetProof := v.cause != "" && s.proof == 0 && now.Sub(began) < proofTime
+		if s.located && s.caused && paths == nil && !mayGetProof && end.IsZero() {
 			end = now.Add(afterwards)
 		}
 		pause(t.Context())
@@ -92,9 +97,9 @@ func judgeWithPaths(
 	}
 	awaitAllOK(t, c)
 	t.Logf("FIGURE %s closed and all paths ok %.1f s after the repair", v.fault, time.Since(healed).Seconds())
-	t.Logf("VERDICT %-26s at %v of %d located %-5v named %-5v wrong %d after %.1f s, broken at %s",
+	t.Logf("VERDICT %-26s at %v of %d located %-5v named %-5v wrong %d after %.1f s, proven after %.1f s, broken at %s",
 		v.fault, nodes[:v.args], c.Lab.Nodes(),
-		s.located, s.caused, len(s.wrong), s.took.Seconds(), began.UTC().Format("15:04:05"))
+		s.located, s.caused, len(s.wrong), s.took.Seconds(), s.proof.Seconds(), began.UTC().Format("15:04:05"))
 	for _, w := range s.wrong {
 		t.Logf("  wrong: %s", w)
 	}
@@ -150,8 +155,9 @@ func (s *score) take(v *verdict, f *finding, nodes []int, after time.Duration) {
 	if !s.located && after > 0 {
 		s.located, s.took = true, after
 	}
-	if v.caused(f) && !s.caused && after > 0 {
-		s.caused, s.took = true, after
+	s.caused = s.caused || v.caused(f) && after > 0
+	if f.isProven() && s.proof == 0 {
+		s.proof = after
 	}
 }
 
@@ -258,7 +264,7 @@ func TestFaultsAreCalledByTheirNames(t *testing.T) {
 func tryChosenFaults(t *testing.T, chosen []string, scores map[string][]score) {
 	const limit = 25 * time.Second // for the figures, a later finding is a miss
 	cfg := onPlaneOfRun(t, labNodes())
-	c := start(t, cfg, trial(cfg))
+	c := startBusy(t, cfg)
 	for i, v := range slices.Concat(verdicts, beyond) {
 		set := "all"
 		if i >= len(verdicts) {
@@ -278,30 +284,42 @@ func tryChosenFaults(t *testing.T, chosen []string, scores map[string][]score) {
 	}
 }
 
-// table prints what the runs of each fault came to.
+// table prints what the runs of each fault came to, and all of them.
 func table(t *testing.T, scores map[string][]score) {
-	t.Logf("TABLE | fault | runs | located | named | wrong findings | median seconds |")
+	t.Logf("TABLE | fault | runs | located | named | proven | wrong findings | median s to finding | to proof |")
+	var all []score
 	for _, v := range append(slices.Clone(verdicts), beyond...) {
-		list := scores[v.fault]
-		if len(list) == 0 {
-			continue
+		if list := scores[v.fault]; len(list) > 0 {
+			t.Logf("TABLE | %s | %s |", v.fault, summarize(list))
+			all = append(all, list...)
 		}
-		located, named, wrong := 0, 0, 0
-		var took []time.Duration
-		for _, s := range list {
-			if s.located {
-				located++
-				took = append(took, s.took)
-			}
-			if s.caused {
-				named++
-			}
-			wrong += len(s.wrong)
-		}
-		median := "-"
-		if slices.Sort(took); len(took) > 0 {
-			median = fmt.Sprintf("%.1f", took[len(took)/2].Seconds())
-		}
-		t.Logf("TABLE | %s | %d | %d | %d | %d | %s |", v.fault, len(list), located, named, wrong, median)
 	}
+	t.Logf("TABLE | all | %s |", summarize(all))
+}
+
+func summarize(list []score) string {
+	named, wrong := 0, 0
+	var took, proofs []time.Duration
+	for _, s := range list {
+		if s.took > 0 {
+			took = append(took, s.took)
+		}
+		if s.proof > 0 {
+			proofs = append(proofs, s.proof)
+		}
+		if s.caused {
+			named++
+		}
+		wrong += len(s.wrong)
+	}
+	return fmt.Sprintf("%d | %d | %d | %d | %d | %s | %s", len(list), len(took), named, len(proofs), wrong,
+		medianSeconds(took), medianSeconds(proofs))
+}
+
+func medianSeconds(list []time.Duration) string {
+	if len(list) == 0 {
+		return "-"
+	}
+	slices.Sort(list)
+	return fmt.Sprintf("%.1f", list[len(list)/2].Seconds())
 }

@@ -9,6 +9,7 @@ import (
 
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
+	"netchecker/test/oracle"
 )
 
 // verdict is what a fault must be called: kind and cause as the findings name them, and the nodes
@@ -65,7 +66,7 @@ var verdicts = []verdict{
 	{"node-dead", 1, "node_down", "", "k", false, 3},
 	{"nic-down", 1, "node_down", "", "k", true, 3},
 	{"agent-dead", 1, "agent_down", "process_down", "k", false, 3},
-	{"partition", 0, "partition", "", "", false, 4},
+	{"partition", 0, "partition", "underlay_filtered", "", true, 4},
 	{"loss", 2, "partial_loss", "", "k,b", false, 3},
 	{"dup-ip", 1, "address_conflict", "duplicate_node_ip", "k", false, 3},
 	{"ecmp-blackhole", 0, "flow_blackhole", "", "", false, 4},
@@ -109,6 +110,12 @@ type finding struct {
 		Culprit     string     `json:"culprit"`
 		Groups      [][]string `json:"groups"`
 	} `json:"location"`
+	Claims []oracle.Claim `json:"claims"`
+}
+
+// isProven reports whether the cause is concluded.
+func (f *finding) isProven() bool {
+	return slices.ContainsFunc(f.Claims, func(c oracle.Claim) bool { return c.Grade == "concluded" })
 }
 
 func findings(t *testing.T, c *cluster.Cluster) []finding {

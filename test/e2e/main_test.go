@@ -88,8 +88,29 @@ func start(t *testing.T, labCfg lab.Config, cfg cluster.Config) *cluster.Cluster
 	return startIn(t, l, logs, cfg)
 }
 
+// startBusy starts a cluster for a trial in a lab with a background, whose seed is NETCHECKER_SEED.
+func startBusy(t *testing.T, cfg lab.Config) *cluster.Cluster {
+	t.Helper()
+	l, logs := startLab(t, cfg)
+	if isBusy() && !cfg.IPv6Only {
+		if err := l.StartBackground(numberFrom(t, "NETCHECKER_SEED", 1)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return startIn(t, l, logs, trial(cfg))
+}
+
 // startIn is start for a lab that is up.
 func startIn(t *testing.T, l *lab.Lab, logs string, cfg cluster.Config) *cluster.Cluster {
+	t.Helper()
+	c, began := launch(t, l, logs, cfg), time.Now()
+	awaitAllOK(t, c)
+	t.Logf("all paths ok %.1f s after the start of the last agent", time.Since(began).Seconds())
+	return c
+}
+
+// launch starts all programs, and waits for nothing.
+func launch(t *testing.T, l *lab.Lab, logs string, cfg cluster.Config) *cluster.Cluster {
 	t.Helper()
 	cfg.Bin, cfg.Logs = bin, logs
 	c, err := cluster.Start(t.Context(), l, cfg)
@@ -105,9 +126,6 @@ func startIn(t *testing.T, l *lab.Lab, logs string, cfg cluster.Config) *cluster
 			showLogs(t, cfg.Logs)
 		}
 	})
-	began := time.Now()
-	awaitAllOK(t, c)
-	t.Logf("all paths ok %.1f s after the start of the last agent", time.Since(began).Seconds())
 	return c
 }
 

@@ -223,7 +223,7 @@ func TestFaultsOfDataPlanes(t *testing.T) {
 			t.Run(string(plane), func(t *testing.T) {
 				t.Parallel()
 				cfg := lab.Config{Nodes: 4, Plane: plane}
-				c := start(t, cfg, trial(cfg))
+				c := startBusy(t, cfg)
 				for _, p := range planeFaults[plane] {
 					if p.fault == fault {
 						tryFault(t, c, &p, patience)
@@ -234,7 +234,7 @@ func TestFaultsOfDataPlanes(t *testing.T) {
 		return
 	}
 	cfg := onPlaneOfRun(t, 5)
-	c := start(t, cfg, trial(cfg))
+	c := startBusy(t, cfg)
 	quietly(t, c)
 	list := strings.Split(cmp.Or(os.Getenv("NETCHECKER_FAULTS"), "all"), ",")
 	for _, p := range planeFaults[lab.Plane(c.Lab.Config().Network())] {

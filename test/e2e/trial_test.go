@@ -32,6 +32,25 @@ type judged struct {
 	changed   time.Time
 	// report has a line for each new summary.
 	report []string
+	// notBefore is the earliest end of the trial.
+	notBefore time.Time
+	// earlier are the findings of a repaired fault. They are not judged while they stay the same, until notBefore.
+	earlier []finding
+}
+
+// closingTime is how long after a repair its finding may stay open, and its probes may count as bad.
+const closingTime = 20 * time.Second
+
+// follow begins a trial after the repair of a fault that still has these findings.
+func (j *judged) follow(earlier []finding, repaired time.Time) {
+	j.earlier, j.notBefore = earlier, repaired.Add(closingTime)
+	j.Recovering = j.notBefore.Sub(j.began)
+}
+
+func (j *judged) isEarlier(f oracle.Finding) bool {
+	return time.Now().Before(j.notBefore) && slices.ContainsFunc(j.earlier, func(e finding) bool {
+		return e.ID == f.ID && e.Kind == f.Kind && e.Cause == f.Cause
+	})
 }
 
 func newJudged(t *testing.T, c *cluster.Cluster) *judged {
@@ -84,7 +103,7 @@ func (j *judged) poll() {
 		j.t.Fatalf("matrix: %v: %.200s", err, body)
 	}
 	j.state, j.results = m.State, resultsOf(&m.Matrix)
-	j.Observe(time.Since(j.began), j.results, m.Findings)
+	j.Observe(time.Since(j.began), j.results, slices.DeleteFunc(m.Findings, j.isEarlier))
 	j.open = j.Open()
 	var diagnosis []string
 	for _, f := range j.open {
@@ -94,7 +113,7 @@ func (j *judged) poll() {
 		if !slices.ContainsFunc(j.report, func(old string) bool { return strings.HasSuffix(old, text) }) {
 			j.report = append(j.report, fmt.Sprintf("%.0f s %s", time.Since(j.damaged).Seconds(), text))
 			for _, c := range f.Claims {
-				if strings.HasSuffix(c.Value, "/s") { // the text has no rates
+				if strings.HasSuffix(c.Value, "/s") || strings.Contains(c.Value, "of a test") { // the text has no rates
 					j.report = append(j.report, fmt.Sprintf("  %s: %s: %s", c.Node, c.Subject, c.Value))
 				}
 			}

@@ -115,6 +115,28 @@ func (c *calicoBGP) reload(l *Lab, i int, advertise bool) error {
 	return errors.Join(c.configure(l, i, advertise), c.birds[i].cmd.Process.Signal(syscall.SIGHUP))
 }
 
+// restartSessions ends the wait of sessions that only one end has given up, which lasts up to a minute.
+func (c *calicoBGP) restartSessions(ctx context.Context, l *Lab) error {
+	for i := 1; i <= l.cfg.Nodes; i++ {
+		out, err := l.Run(NodeName(i), "ip", "route", "show", "proto", "bird")
+		if err != nil {
+			return err
+		}
+		for j := 1; j <= l.cfg.Nodes; j++ {
+			if j == i || strings.Contains(out, " via "+nodeAddr(j).String()+" ") {
+				continue
+			}
+			for from, to := range map[int]int{i: j, j: i} {
+				_, err := l.Run(NodeName(from), "birdc", "-s", birdFile(l, from, "ctl"), "restart", sessionName(to))
+				if err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return c.converge(ctx, l)
+}
+
 // converge waits until every node has a route to the block of every other.
 func (*calicoBGP) converge(ctx context.Context, l *Lab) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)

@@ -1,6 +1,9 @@
 package lab
 
-import "fmt"
+import (
+	"context"
+	"fmt"
+)
 
 // Faults of the address plan.
 var addressFaults = []Fault{
@@ -25,6 +28,9 @@ var addressFaults = []Fault{
 			b.duplicateCIDR(a[0], a[1], b.lab.Pod(a[0]).Addr)
 		}},
 	{"dup-ip", "node", "a stranger on the fabric has the node's address and announces it", func(b *breaker, a []int) {
+		if c, isBGP := b.lab.plane.(*calicoBGP); isBGP {
+			b.step(nil, func() error { return c.restartSessions(context.Background(), b.lab) })
+		}
 		b.stranger(a[0])
 	}},
 }

@@ -19,9 +19,14 @@ const assured = 1<<1 | 1<<2 | 1<<3
 // fillConntrack fills node k's connection table to a share of the machine's limit with flows that may not
 // be evicted. The limit itself, which all namespaces share, stays as it is.
 func (b *breaker) fillConntrack(k, percent int) {
-	b.step(func() error { return b.lab.Do(NodeName(k), func() error { return fillConntrack(percent) }) }, func() error {
+	fill := func() error { return b.lab.Do(NodeName(k), func() error { return fillConntrack(percent) }) }
+	b.step(fill, b.flushConntrack(k))
+}
+
+func (b *breaker) flushConntrack(k int) func() error {
+	return func() error {
 		return b.lab.Do(NodeName(k), func() error { return netlink.ConntrackTableFlush(netlink.ConntrackTable) })
-	})
+	}
 }
 
 func fillConntrack(percent int) error {

@@ -37,6 +37,8 @@ type Damage struct {
 	Causes []string
 	// Effects are causes that describe a true consequence of the damage. They are neither right nor false.
 	Effects []string
+	// DependsOnSize is set if large packets fare worse than small ones.
+	DependsOnSize bool
 	// AnyCause is set if the mechanism is not known. Causes are then not judged.
 	AnyCause bool
 }

@@ -2,15 +2,16 @@ package oracle
 
 // Finding is what the oracle reads of a finding of /api/v1/findings.
 type Finding struct {
-	ID       string   `json:"id"`
-	Kind     string   `json:"kind"`
-	Severity string   `json:"severity"`
-	Cause    string   `json:"cause"`
-	Summary  string   `json:"summary"`
-	Check    string   `json:"check"`
-	Location Location `json:"location"`
-	Claims   []Claim  `json:"claims"`
-	Walk     []Hop    `json:"walk"`
+	ID          string   `json:"id"`
+	Kind        string   `json:"kind"`
+	Severity    string   `json:"severity"`
+	Cause       string   `json:"cause"`
+	Summary     string   `json:"summary"`
+	Remediation string   `json:"remediation"`
+	Check       string   `json:"check"`
+	Location    Location `json:"location"`
+	Claims      []Claim  `json:"claims"`
+	Walk        []Hop    `json:"walk"`
 }
 
 // Location is where a finding places the fault.

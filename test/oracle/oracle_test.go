@@ -3,6 +3,7 @@ package oracle
 import (
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -72,6 +73,33 @@ func rulesOf(v Verdict) (rules []string) {
 	return slices.Compact(rules)
 }
 
+func TestTrial_JudgesKindSeenHopsAndRemediation(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(trial *Trial, f *Finding)
+		rule   string
+	}{
+		"a kind that the damage does not have": {func(_ *Trial, f *Finding) { f.Kind = "mtu_blackhole" }, "kind"},
+		"a kind that no probe shows":           {func(_ *Trial, f *Finding) { f.Kind = "node_unreachable" }, "kind"},
+		"a node that reports is down": {func(trial *Trial, f *Finding) {
+			trial.Damage[0].Victims = []string{"node4"}
+			f.Kind, f.Location.Nodes = "node_down", []string{"node4"}
+		}, "kind"},
+		"packets are seen behind the damage": {func(_ *Trial, f *Finding) { f.Walk[3].Packet = "seen" }, "seen"},
+		"another node is to be repaired": {func(_ *Trial, f *Finding) { f.Remediation = "Restart node2." },
+			"remediation"},
+		"a node is to be repaired for the fabric": {func(trial *Trial, f *Finding) {
+			trial.Damage[0].Hops, f.Claims[0].Hops = []string{Fabric}, []string{Fabric}
+			f.Remediation = "Open the port in the firewall of node3."
+		}, "remediation"},
+	} {
+		trial, f := blockedTunnel(), rightFinding()
+		c.change(trial, &f)
+		if got := rulesOf(judge(trial, "failing", f)); strings.Join(got, " ") != c.rule {
+			t.Errorf("%s: breaks %v, want %s", name, got, c.rule)
+		}
+	}
+}
+
 func TestTrial_AcceptsTheTruth(t *testing.T) {
 	v := judge(blockedTunnel(), "failing", rightFinding())
 	if !v.Broke || !v.Located || !v.Named || !v.Proven || v.Values != 3 || len(v.Errors) > 0 {
@@ -100,7 +128,7 @@ func TestTrial_RejectsFalseClaims(t *testing.T) {
 		"another hop":      {"cause", func(f *Finding) { f.Claims[0].Hops = []string{Routing} }},
 		"another node":     {"cause", func(f *Finding) { f.Claims[0].Node = "node4" }},
 		"a short bracket":  {"bracket", func(f *Finding) { f.Walk[2].Packet = "unknown" }},
-		"all hops seen":    {"cleared", func(f *Finding) { f.Walk[1].Packet, f.Walk[2].Packet = "seen", "seen" }},
+		"all hops seen":    {"cleared seen", func(f *Finding) { f.Walk[1].Packet, f.Walk[2].Packet = "seen", "seen" }},
 		"the hop passes": {"cleared", func(f *Finding) {
 			f.Claims = append(f.Claims, Claim{Grade: "observed", Hops: []string{Arrival}, Passes: true})
 		}},
@@ -120,7 +148,7 @@ func TestTrial_RejectsFalseClaims(t *testing.T) {
 	} {
 		f := rightFinding()
 		c.falsify(&f)
-		if got := rulesOf(judge(blockedTunnel(), "failing", f)); !slices.Equal(got, []string{c.rule}) {
+		if got := rulesOf(judge(blockedTunnel(), "failing", f)); strings.Join(got, " ") != c.rule {
 			t.Errorf("%s breaks the rules %v, want %s", name, got, c.rule)
 		}
 	}
@@ -129,7 +157,7 @@ func TestTrial_RejectsFalseClaims(t *testing.T) {
 func TestTrial_RejectsAnAlarmIfNothingBroke(t *testing.T) {
 	f := rightFinding()
 	f.Claims = nil
-	if v := judge(blockedTunnel(), "ok", f); v.Broke || !slices.Equal(rulesOf(v), []string{"alarm"}) {
+	if v := judge(blockedTunnel(), "ok", f); v.Broke || !slices.Equal(rulesOf(v), []string{"alarm", "kind"}) {
 		t.Errorf("%+v", v)
 	}
 }
@@ -179,11 +207,13 @@ func TestTrial_WantsEachOfTwoDamagesLocated(t *testing.T) {
 
 func TestTrial_AcceptsAnOutageOnlyOfAServiceOnTheDamagedNode(t *testing.T) {
 	f := Finding{Kind: "dns_failing", Cause: "dns_server_down", Location: Location{Scope: "cluster"}}
-	if got := rulesOf(judge(blockedTunnel(), "failing", f)); !slices.Equal(got, []string{"place", "cause"}) {
+	if got := rulesOf(judge(blockedTunnel(), "failing", f)); !slices.Equal(got, []string{"place", "kind", "cause"}) {
 		t.Errorf("DNS runs elsewhere: %v", got)
 	}
 	trial := blockedTunnel()
 	trial.DNS = "node3"
+	trial.Observe(0, []Result{{Selector: Selector{Path: Service, Source: "node1", Destination: "dns"},
+		State: "failing"}}, nil)
 	if v := judge(trial, "failing", f); len(v.Errors) > 0 || v.Located {
 		t.Errorf("the outage is true, but does not locate a broken path: %+v", v)
 	}

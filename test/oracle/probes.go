@@ -32,6 +32,7 @@ type history struct {
 	now       time.Duration
 	states    map[Selector]since
 	disturbed map[Selector]bool // ever bad or lossy
+	unheard   map[string]bool   // nodes from which a host path has ever become unknown
 }
 
 // since is a state, when it began, and when the probe was last ok.
@@ -42,7 +43,7 @@ type since struct {
 
 func (h *history) add(now time.Duration, results []Result) {
 	if h.states == nil {
-		h.states, h.disturbed = map[Selector]since{}, map[Selector]bool{}
+		h.states, h.disturbed, h.unheard = map[Selector]since{}, map[Selector]bool{}, map[string]bool{}
 	}
 	h.now = now
 	for _, r := range results {
@@ -57,6 +58,9 @@ func (h *history) add(now time.Duration, results []Result) {
 			s.okAt = now
 		}
 		h.states[r.Selector] = s
+		if r.State == "unknown" && r.Path == "host-to-host" {
+			h.unheard[r.Source] = true
+		}
 		if r.State != "ok" || r.HasLoss {
 			h.disturbed[r.Selector] = true
 		}
@@ -102,6 +106,15 @@ func (h *history) wasDisturbed(selectors []Selector) bool {
 		}
 	}
 	return false
+}
+
+// wasSilent reports whether the host agent of a node has ever stopped reporting, or has never begun.
+func (h *history) wasSilent(node string) bool {
+	hasReported := false
+	for one := range h.states {
+		hasReported = hasReported || one.Source == node && one.Path == "host-to-host"
+	}
+	return !hasReported || h.unheard[node]
 }
 
 func selectsAny(selectors []Selector, one Selector) bool {

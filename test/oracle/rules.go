@@ -131,6 +131,36 @@ func (t *Trial) bracket(f *Finding, report reporter) {
 	}
 }
 
+// seen: after each hop beyond which the lost packets were seen, there is one at which the damage acts.
+func (t *Trial) seen(f *Finding, report reporter) {
+	acts := func(h Hop) bool {
+		return slices.ContainsFunc(t.Damage, func(d Damage) bool { return d.actsAt(h.Name, t.nodesIn(h.Node)...) })
+	}
+	for i, h := range f.Walk {
+		if h.Packet == "seen" && !slices.ContainsFunc(f.Walk[i+1:], acts) {
+			report("seen", "sees the lost packets beyond %s at %s", h.Name, h.Node)
+		}
+	}
+}
+
+// remediation: it names an involved node if it names any, and no node once a cause in the fabric is concluded.
+func (t *Trial) remediation(f *Finding, report reporter) {
+	nodes := t.nodesIn(f.Remediation)
+	if len(t.Damage) == 0 || len(nodes) == 0 || t.isOutage(f) {
+		return
+	}
+	isConcluded := slices.ContainsFunc(f.Claims, func(c Claim) bool {
+		return c.Grade == "concluded" && len(c.Hops) > 0
+	})
+	isOnNode := func(d Damage) bool {
+		return !slices.Equal(d.Hops, []string{Fabric}) || !isConcluded
+	}
+	isNamed := func(d Damage) bool { return isOnNode(d) && slices.ContainsFunc(nodes, d.involves) }
+	if !slices.ContainsFunc(t.Damage, isNamed) {
+		report("remediation", "sends the operator to %v", nodes)
+	}
+}
+
 // clears reports whether a finding states that the lost packets are not lost at a hop.
 func clears(f *Finding, h *Hop) bool {
 	return h.Packet == "seen" || h.Packet == "not_reached" ||

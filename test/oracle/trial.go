@@ -1,8 +1,9 @@
 // Package oracle judges findings by known damage. It reads their JSON and shares no code with the diagnosis.
 //
-// A finding is false if it appears while no probe was disturbed, blames a node that is not involved, names a cause
-// that the damage does not have, puts the loss at hops where the damage does not act, calls failing paths healthy, or
-// quotes a value that the kernel does not have.
+// A finding is false if it appears while no probe was disturbed, blames a node that is not involved, names a kind or a
+// cause that the damage does not have, puts the loss at hops where the damage does not act, sees packets where they do
+// not get, sends the operator to a wrong node, calls failing paths healthy, or quotes a value that the kernel does not
+// have.
 package oracle
 
 import (
@@ -21,6 +22,9 @@ type Trial struct {
 	Server, DNS string
 	// Kernel reads the namespace of a node or of its agent's pod.
 	Kernel func(node string, inPod bool) *Kernel
+
+	// Recovering is the time until which probes may still be bad from a fault that was repaired before the damage.
+	Recovering time.Duration
 
 	probes history
 	open   []Finding
@@ -43,7 +47,9 @@ type Error struct {
 // Observe judges the findings that are open at a moment of the trial.
 func (t *Trial) Observe(now time.Duration, results []Result, open []Finding) {
 	t.probes.add(now, results)
-	t.broken = t.probes.bad(Lasting)
+	if now >= t.Recovering {
+		t.broken = t.probes.bad(Lasting)
+	}
 	t.open = slices.Clone(open)
 	for i := range t.open {
 		f := &t.open[i]
@@ -53,7 +59,9 @@ func (t *Trial) Observe(now time.Duration, results []Result, open []Finding) {
 				t.errors = append(t.errors, e)
 			}
 		}
-		for _, rule := range []func(*Finding, reporter){t.alarm, t.place, t.cause, t.bracket, t.paths, t.observed} {
+		for _, rule := range []func(*Finding, reporter){
+			t.alarm, t.place, t.kind, t.cause, t.bracket, t.seen, t.remediation, t.paths, t.observed,
+		} {
 			rule(f, report)
 		}
 	}
@@ -144,7 +152,7 @@ func (t *Trial) hostsService(d *Damage) bool { return d.involves(t.Server) || d.
 
 // nodesIn returns the nodes that a text such as "node1, node2 and node4" names.
 func (t *Trial) nodesIn(text string) []string {
-	words := strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == ',' })
+	words := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,.:;'", r) })
 	return slices.DeleteFunc(words, func(word string) bool { return !slices.Contains(t.Nodes, word) })
 }
 

@@ -25,6 +25,7 @@ func TestThePageInALab(t *testing.T) {
 	t.Logf("the finding stood there after %v, without a reload", p.says(".finding", "node3"))
 	p.says("#headline", "12 of 56 paths between 4 nodes are failing")
 	p.await("document.querySelector('#serviceAlert button')")
+	p.says(".finding", "UDP port 8472 (vxlan) is blocked inbound at node3")
 	p.shot("readme")
 	p.run(click(".finding .say"))
 	p.lightsTheOverlay()

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 
 	"netchecker/test/lab"
 	"netchecker/test/oracle"
@@ -18,7 +19,24 @@ type Setting struct {
 	Config lab.Config
 	// Oddity is a harmless fault of the lab that is in force from the start; "" for none.
 	Oddity string
+	// Timing is when the damage is done.
+	Timing Timing
+	// Seed is that of the background.
+	Seed uint64
 }
+
+// Timing says what precedes a damage.
+type Timing string
+
+// The timings, each for a third of the seeds.
+const (
+	// Cold damage precedes the start of the agents and the server.
+	Cold Timing = "cold"
+	// Warm damage hits a healthy cluster.
+	Warm Timing = "warm"
+	// Second damage follows the repair of another fault within seconds.
+	Second Timing = "after another fault"
+)
 
 // SettingOf draws the lab of a seed. A plane other than "" replaces the one that is drawn.
 func SettingOf(seed uint64, plane string) (Setting, error) {
@@ -28,7 +46,7 @@ func SettingOf(seed uint64, plane string) (Setting, error) {
 	if plane == "" {
 		plane = drawn
 	}
-	s := Setting{Config: lab.Config{Nodes: pick(&g, 4, 4, 5)}}
+	s := Setting{Config: lab.Config{Nodes: pick(&g, 4, 4, 5)}, Timing: []Timing{Warm, Cold, Second}[seed%3], Seed: seed}
 	if err := s.Config.SetPlane(plane); err != nil {
 		return s, err
 	}
@@ -44,8 +62,13 @@ func SettingOf(seed uint64, plane string) (Setting, error) {
 	return s, nil
 }
 
-// Prepare brings the oddity into force.
-func (s Setting) Prepare(ctx context.Context, l *lab.Lab) error {
+// Prepare brings the oddity into force, and starts the background if isBusy is set.
+func (s Setting) Prepare(ctx context.Context, l *lab.Lab, isBusy bool) error {
+	if isBusy {
+		if err := l.StartBackground(s.Seed); err != nil {
+			return err
+		}
+	}
 	if s.Oddity == "" {
 		return nil
 	}
@@ -53,9 +76,34 @@ func (s Setting) Prepare(ctx context.Context, l *lab.Lab) error {
 	return err
 }
 
-// String returns the setting as "calico-bgp, 4 nodes, gen-arpflux".
+// Forerunner is a fault of the lab that is repaired shortly before a damage.
+type Forerunner struct {
+	Fault string
+	Nodes []int
+	// Gap is the time from its repair to the damage.
+	Gap time.Duration
+}
+
+// Forerunner draws the fault that precedes the damage of the seed, at the same node unless that runs the server.
+func (s Setting) Forerunner(l *lab.Lab) Forerunner {
+	order := rand.New(rand.NewPCG(s.Seed, 2)).Perm(l.Nodes()) // as in Draw
+	nodes := slices.DeleteFunc([]int{order[0] + 1, order[1] + 1, order[2] + 1}, func(n int) bool {
+		return n == l.ServerPod().Node
+	})
+	g := generator{Rand: rand.New(rand.NewPCG(s.Seed, 5))}
+	for {
+		f, err := lab.FindFault(pick(&g, "fw-8472-in", "cvx-4789-in", "iptables-flush", "input-drop", "ip-forward-0",
+			"netpol-ingress", "tcp-syn-drop", "sg-pair", "route-missing", "nm-flannel-down"))
+		if err == nil && f.On(s.Config) {
+			return Forerunner{f.Name, nodes[:strings.Count(f.Args, "node")], time.Duration(2+g.IntN(11)) * time.Second}
+		}
+	}
+}
+
+// String returns the setting as "calico-bgp, 4 nodes, cold, gen-arpflux".
 func (s Setting) String() string {
-	return strings.TrimSuffix(fmt.Sprintf("%s, %d nodes, %s", s.Config.Network(), s.Config.Nodes, s.Oddity), ", ")
+	text := fmt.Sprintf("%s, %d nodes, %s, %s", s.Config.Network(), s.Config.Nodes, s.Timing, s.Oddity)
+	return strings.TrimSuffix(text, ", ")
 }
 
 // Damage is one change to a lab.
@@ -175,6 +223,12 @@ func (d Damage) causedBy(causes ...string) Damage {
 // leadingTo sets the causes that are true consequences of the damage.
 func (d Damage) leadingTo(effects ...string) Damage {
 	d.Effects = slices.Concat(d.Effects, effects)
+	return d
+}
+
+// bySize marks damage that hits large packets harder than small ones.
+func (d Damage) bySize() Damage {
+	d.DependsOnSize = true
 	return d
 }
 

@@ -31,7 +31,7 @@ func startLab(t *testing.T, seed uint64, plane string) *lab.Lab {
 			t.Error(err)
 		}
 	})
-	if err := s.Prepare(t.Context(), l); err != nil {
+	if err := s.Prepare(t.Context(), l, true); err != nil {
 		t.Fatal(err)
 	}
 	return l

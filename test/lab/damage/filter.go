@@ -16,6 +16,8 @@ type match struct {
 	needsConntrack  bool
 	// hitsTunnel and hitsNDP are set if the match covers the tunnel's outer packets, and neighbour discovery.
 	hitsTunnel, hitsNDP bool
+	// isBySize is set if it covers only large packets.
+	isBySize bool
 }
 
 // selfDoubt is the effect of a filter that also drops the UDP packets that an agent sends to itself.
@@ -40,7 +42,7 @@ func (g *generator) matches() []match {
 		{nft: "tcp dport 8095", iptables: "-p tcp --dport 8095",
 			causes: []string{"agent_port_blocked"}, effects: []string{"tcp_filtered"}},
 		{nft: "udp dport 53", iptables: "-p udp --dport 53", causes: []string{"dns_udp_blocked"}},
-		{nft: "meta length > 1000", iptables: "-m length --length 1001:65535", hitsTunnel: true},
+		{nft: "meta length > 1000", iptables: "-m length --length 1001:65535", hitsTunnel: true, isBySize: true},
 		{nft: "ct state new", iptables: "-m conntrack --ctstate NEW", needsConntrack: true, hitsTunnel: true,
 			effects: []string{"dns_udp_blocked", "dns_tcp_blocked", "agent_port_blocked", selfDoubt}},
 		address("saddr", "-s", g.nodeAddr(g.peer)), address("daddr", "-d", g.nodeAddr(g.peer)),
@@ -83,6 +85,7 @@ func (m match) filtering(d Damage) Damage {
 	if m.hitsNDP {
 		d = d.silencingARP()
 	}
+	d.DependsOnSize = m.isBySize
 	return d.causedBy("policy_or_filter").causedBy(m.causes...).leadingTo(m.effects...)
 }
 
@@ -179,7 +182,7 @@ func (g *generator) trafficControl() Damage {
 	case 0:
 		return g.onDevice(dev, "tc qdisc replace dev %s root tbf rate %s burst 3kb latency %s",
 			dev.name, pick(g, "20kbit", "50kbit"), pick(g, "20ms", "400ms")).
-			causedBy("queue_shaped", "queue_drops").silencingARP()
+			causedBy("queue_shaped", "queue_drops").silencingARP().bySize()
 	case 1:
 		return g.onNode(lookupHops(), "ip xfrm policy add dst %v dir out action block",
 			pick(g, g.nodeAddr(g.peer), g.podAddr(g.peer))).causedBy("ipsec_drops")
@@ -239,7 +242,7 @@ func (g *generator) fabric() Damage {
 	d := g.in("fabric", []string{oracle.Fabric}, "%s", nftTable("bridge", "filter hook forward priority 0",
 		fmt.Sprintf("%s p%d %s drop", direction, g.node, m.nft)))
 	d = m.outer(d)
-	if strings.Contains(m.nft, "length") {
+	if m.isBySize {
 		d = d.causedBy("underlay_mtu_low")
 	}
 	if strings.Contains(m.nft, "addr") { // the filter lies between the two nodes

@@ -53,10 +53,10 @@ func (g *generator) mtu() Damage {
 		const pin = `b=$(ip -o link show p%d | sed 's/.* master \([^ ]*\).*/\1/'); ` +
 			"ip link set $b mtu 1501; ip link set $b mtu 1500; "
 		return g.in("fabric", []string{oracle.Fabric}, pin+"ip link set p%d mtu %d", g.node, g.node, min(size, 1400)).
-			causedBy("underlay_mtu_low")
+			causedBy("underlay_mtu_low").bySize()
 	}
 	dev := g.anyDevice()
-	d := g.onDevice(dev, "ip link set %s mtu %d", dev.name, size)
+	d := g.onDevice(dev, "ip link set %s mtu %d", dev.name, size).bySize()
 	d.Hops = append(d.Hops, oracle.Routing)
 	if size < 1280 && g.lab.Config().IPv6 { // the kernel removes IPv6 from the device
 		d = d.causedBy("ipv6_off").unrouting().misdirecting().leadingTo("route_missing")

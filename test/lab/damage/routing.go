@@ -106,7 +106,8 @@ func (g *generator) routeChange(to string) (Damage, func(route string) string) {
 		return d.causedBy("route_wrong", "pod_cidr_overlaps_lan").misdirecting(),
 			always("replace " + to + " via " + g.family(lab.Gateway, "2001:db8:2::254") + " dev eth0")
 	}
-	return d.causedBy("route_mtu_low"), func(route string) string { return ip + "replace " + route + " mtu lock 1300" }
+	lock := func(route string) string { return ip + "replace " + route + " mtu lock 1300" }
+	return d.causedBy("route_mtu_low").bySize(), lock
 }
 
 // rpFilter makes the reverse path filter strict, mostly with a return route by another interface.
