@@ -86,24 +86,13 @@ func (f *flight) setTrafficClass(fd, class int) error {
 
 // connect sends one SYN from each of its sockets. They are closed before the kernel repeats it.
 func (f *flight) connect() error {
-	b, domain := f.burster, unix.AF_INET
-	if f.isIPv6() {
-		domain = unix.AF_INET6
-	}
+	b := f.burster
 	for range b.size {
-		fd, err := unix.Socket(domain, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+		fd, err := openTCP(f.isIPv6(), b.local())
 		if err != nil {
-			return os.NewSyscallError("socket", err)
+			return err
 		}
 		f.sockets = append(f.sockets, fd)
-		if err := unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}); err != nil {
-			return os.NewSyscallError("setsockopt", err)
-		}
-		if b.local().IsValid() {
-			if err := unix.Bind(fd, sockaddr(f.isIPv6(), b.local(), 0)); err != nil {
-				return os.NewSyscallError("bind", err)
-			}
-		}
 		f.Sent++
 		err = unix.Connect(fd, sockaddr(f.isIPv6(), b.target.Addr.Addr(), int(b.target.Addr.Port())))
 		if err != nil && !errors.Is(err, unix.EINPROGRESS) {

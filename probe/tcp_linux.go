@@ -3,6 +3,7 @@ package probe
 import (
 	"fmt"
 	"net/netip"
+	"os"
 	"time"
 	"unsafe"
 
@@ -32,26 +33,35 @@ type tcpConn struct {
 	response  response
 }
 
-// start opens a connection for a probe.
-func (s *tcpConns) start(f *family, out *Outgoing) error {
+// openTCP opens the socket of one connection, which is reset when it is closed.
+func openTCP(v6 bool, local netip.Addr) (fd int, err error) {
 	domain := unix.AF_INET
-	if f.v6 {
+	if v6 {
 		domain = unix.AF_INET6
 	}
-	fd, err := unix.Socket(domain, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+	fd, err = unix.Socket(domain, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return ErrNotSent
+		return -1, os.NewSyscallError("socket", err)
 	}
 	if err := unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}); err != nil {
 		unix.Close(fd)
-		return ErrNotSent
+		return -1, os.NewSyscallError("setsockopt", err)
 	}
-	if f.local.IsValid() {
+	if local.IsValid() {
 		_ = unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_BIND_ADDRESS_NO_PORT, 1) // saves ports where known
-		if err := unix.Bind(fd, sockaddr(f.v6, f.local, 0)); err != nil {
+		if err := unix.Bind(fd, sockaddr(v6, local, 0)); err != nil {
 			unix.Close(fd)
-			return ErrNotSent
+			return -1, os.NewSyscallError("bind", err)
 		}
+	}
+	return fd, nil
+}
+
+// start opens a connection for a probe.
+func (s *tcpConns) start(f *family, out *Outgoing) error {
+	fd, err := openTCP(f.v6, f.local)
+	if err != nil {
+		return ErrNotSent
 	}
 	s.name.set(out.To)
 	_, _, errno := unix.RawSyscall(unix.SYS_CONNECT, uintptr(fd),
