@@ -18,7 +18,6 @@ import (
 	"os/signal"
 	"strings"
 
-	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
@@ -91,7 +90,7 @@ func push(ctx context.Context, archive string, options []name.Option) (string, e
 	if err != nil {
 		return "", err
 	}
-	err = remote.WriteIndex(tag, platforms, remote.WithContext(ctx), remote.WithAuthFromKeychain(authn.DefaultKeychain))
+	err = remote.WriteIndex(tag, platforms, remote.WithContext(ctx), remote.WithAuthFromKeychain(logins()))
 	if isDenied(err) {
 		return "", fmt.Errorf("%w; log in with docker login or podman login %s", err, tag.RegistryStr())
 	}

@@ -110,6 +110,20 @@ func TestPush_NeedsALoginAndKeepsTheDigest(t *testing.T) {
 	}
 }
 
+func TestPush_UsesPodmansLoginBesideAnEmptyOneOfDocker(t *testing.T) {
+	registry, home, runtime := startRegistry(t), t.TempDir(), t.TempDir()
+	t.Setenv("HOME", home)
+	t.Setenv("DOCKER_CONFIG", home)
+	t.Setenv("XDG_RUNTIME_DIR", runtime)
+	check(t, os.WriteFile(filepath.Join(home, "config.json"), []byte("{}"), 0o600))
+	check(t, os.Mkdir(filepath.Join(runtime, "containers"), 0o700))
+	login := base64.StdEncoding.EncodeToString([]byte("user:password"))
+	check(t, os.WriteFile(filepath.Join(runtime, "containers", "auth.json"),
+		fmt.Appendf(nil, `{"auths": {%q: {"auth": %q}}}`, registry, login), 0o600))
+	archive, _ := archiveOf(t, registry+"/team/agent:v1")
+	check(t, run(t.Context(), []string{archive}, io.Discard))
+}
+
 func TestPush_NamesWhatIsWrong(t *testing.T) {
 	for want, args := range map[string][]string{
 		"want one or more OCI archives": nil,
