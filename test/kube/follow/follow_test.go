@@ -14,6 +14,7 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/kubernetes"
 
 	"netchecker/mesh/kube"
@@ -187,7 +188,22 @@ func client(t *testing.T) *kubernetes.Clientset {
 	return admin
 }
 
+// streamsLists reports whether a watch can begin with the existing objects. That depends on the version of etcd too.
+func streamsLists(t *testing.T) bool {
+	stream, err := client(t).CoreV1().Namespaces().Watch(t.Context(), metav1.ListOptions{SendInitialEvents: new(true),
+		AllowWatchBookmarks: true, ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan})
+	if err != nil {
+		return false
+	}
+	defer stream.Stop()
+	return (<-stream.ResultChan()).Type == watch.Added
+}
+
 func TestEachVerbThatIsMissingCostsWhatItIsForAndIsSaidOnce(t *testing.T) {
+	isWatchEnough, needlessWarning := streamsLists(t), ""
+	if isWatchEnough {
+		needlessWarning = "list of pods"
+	}
 	for _, c := range []struct {
 		name                string
 		rules               []rbacv1.PolicyRule
@@ -199,8 +215,8 @@ func TestEachVerbThatIsMissingCostsWhatItIsForAndIsSaidOnce(t *testing.T) {
 			"list of nodes is forbidden: zones", "list of pods"},
 		{"oldrole", []rbacv1.PolicyRule{rule("", "pods", "get", "list")}, true, false, "watch of pods is forbidden",
 			"list of pods"},
-		{"watchonly", []rbacv1.PolicyRule{rule("", "pods", "watch")}, true, false, "list of nodes is forbidden",
-			"list of pods"},
+		{"watchonly", []rbacv1.PolicyRule{rule("", "pods", "watch")}, isWatchEnough, false,
+			"list of nodes is forbidden", needlessWarning},
 		{"nothing", nil, false, false, "list of pods is forbidden: which agents should exist cannot be known", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
