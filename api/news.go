@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -23,14 +24,16 @@ type newsLog struct {
 	roster  *mesh.Roster
 	known   mesh.Known // of the roster
 	// pace is that of telling agents that have much to hear.
-	pace     *rate.Limiter
-	zones    map[string]string // by node
-	items    map[newsKey]*newsItem
-	order    []*newsItem // by version
-	rest     []*newsItem // those of order that gossip tells nobody: gone nodes, and servers
-	services []wire.ServiceTarget
-	servedAt uint64 // 0 while nobody has said which there are
-	nodePort wire.NodePort
+	pace *rate.Limiter
+	// reportPace is that of asking agents for their report.
+	reportPace *rate.Limiter
+	zones      map[string]string // by node
+	items      map[newsKey]*newsItem
+	order      []*newsItem // by version
+	rest       []*newsItem // those of order that gossip tells nobody: gone nodes, and servers
+	services   []wire.ServiceTarget
+	servedAt   uint64 // 0 while nobody has said which there are
+	nodePort   wire.NodePort
 }
 
 type newsKey struct {
@@ -60,7 +63,7 @@ func (n *newsLog) init() {
 	// what JavaScript reads exactly.
 	n.base = (1 + uint64(rand.Uint32())) << 19
 	n.version, n.items = n.base, map[newsKey]*newsItem{}
-	n.pace = rate.NewLimiter(tellPace, tellPace)
+	n.pace, n.reportPace = rate.NewLimiter(tellPace, tellPace), rate.NewLimiter(reportPace, reportPace)
 }
 
 func (n *newsLog) put(key newsKey, item newsItem) {
@@ -249,6 +252,8 @@ const (
 	maxNews, tellPace = 500, 200_000
 	// gossipTells is how many times less those are told who hear the others by gossip.
 	gossipTells = 4
+	// reportPace is how many agents a second are asked for their report. 10,000 agents send 167 anyway.
+	reportPace = 50
 	// maxGone bounds the nodes remembered as gone.
 	maxGone = 5000
 )
@@ -282,9 +287,18 @@ func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAns
 	out.Throughput = s.measuring.orderFor(m.Name)
 	isAsked := len(out.LookUps) > 0 || out.Throughput != nil // it answers with what it reads
 	out.HoldEvidence = r != nil && !isAsked && s.demand.holdsBack(m, len(r.Agents), now)
-	out.Time = now
+	out.WantsReport, out.Time = s.wantsReport(m.Name, now), now
 	if s.cfg.Auth == trust.AuthKubernetes {
 		out.Authorities = s.cfg.Enrolment.Masters.Authorities()
 	}
 	return out
+}
+
+// wantsReport reports whether an agent should send its report now, because the store has none.
+func (s *Server) wantsReport(name string, now time.Time) bool {
+	if s.news.reportPace.TokensAt(now) < 1 {
+		return false
+	}
+	record, err := s.cfg.Store.Get(context.Background(), name)
+	return err == nil && record == nil && s.news.reportPace.AllowN(now, 1)
 }

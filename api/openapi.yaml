@@ -1814,6 +1814,9 @@ components:
           description: >-
             the agent need not send what it reads of its node when something fails, until an answer says otherwise; it still
             sends what it reads regularly
+        wants_report:
+          type: boolean
+          description: the server has no report of the agent, which should send one now
         owner_key:
           description: with `-auth secret`, the X25519 key with which the agent can prove its process by an HMAC in later messages
           type: string

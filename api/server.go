@@ -382,6 +382,9 @@ func (s *Server) Reports() Intake { return s.intake.Reports() }
 // Rows counts the rows that agents posted since the server started.
 func (s *Server) Rows() Intake { return s.intake.Rows() }
 
+// RefusedAt returns when a message under an agent's name last had a wrong signature; zero if none had lately.
+func (s *Server) RefusedAt(name string) time.Time { return s.gate.RefusedAt(name) }
+
 // BusyUntil returns until when an agent may be silent only because this server was too busy to hear it.
 func (s *Server) BusyUntil() time.Time { return s.intake.BusyUntil() }
 

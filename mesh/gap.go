@@ -3,6 +3,7 @@ package mesh
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"netchecker/probe/evidence"
 )
@@ -22,6 +23,8 @@ const (
 	GapThrottled GapKind = "throttled"
 	// GapIPv6 means that the node has an IPv6 address from which most peers cannot be reached.
 	GapIPv6 GapKind = "ipv6_unreachable"
+	// GapUDP means that the agent is set to send no UDP. Its row repeats the results of tcp in the place of udp.
+	GapUDP GapKind = "udp"
 )
 
 // Gap is something that an agent should measure and does not.
@@ -29,6 +32,11 @@ type Gap struct {
 	Kind GapKind
 	// Detail is what is missing and why, in at most 255 bytes and without the node's name.
 	Detail string
+}
+
+// IsJudgedByTCP reports whether the row's results for udp are those of tcp.
+func (r *Row) IsJudgedByTCP() bool {
+	return slices.ContainsFunc(r.Gaps, func(g Gap) bool { return g.Kind == GapUDP })
 }
 
 // maxGaps bounds the gaps of one row.

@@ -14,6 +14,19 @@ type Path struct {
 	// Since is when State began by the server's clock; the zero time when nobody can say.
 	Since  time.Time
 	Probes [probe.Kinds]probe.Status
+	// IsJudgedByTCP is set if the source sends no UDP. The status of udp, which decides, then repeats that of tcp.
+	IsJudgedByTCP bool
+}
+
+// Measured returns the probes as they were sent, for people to read.
+func (p *Path) Measured() [probe.Kinds]probe.Status {
+	probes := p.Probes
+	if p.IsJudgedByTCP {
+		probes[probe.UDP] = probe.Status{
+			Code: probe.CodeOff, Loss: probe.LossUnknown, Forward: probe.LossUnknown, Return: probe.LossUnknown,
+		}
+	}
+	return probes
 }
 
 // Kind is the path's kind.
@@ -37,7 +50,7 @@ func (v *View) Path(ref Ref) Path {
 		return p
 	}
 	e, at := v.entries[i], v.slot(to, family)
-	p.Probes = e.row.Status(at)
+	p.Probes, p.IsJudgedByTCP = e.row.Status(at), e.row.IsJudgedByTCP()
 	if d := e.row.detailIndex(at); d >= 0 {
 		p.Since = e.since[d]
 	}
@@ -49,7 +62,7 @@ func (v *View) Path(ref Ref) Path {
 		}
 		return p
 	}
-	if state != probe.OK && !v.past {
+	if state != probe.OK && !v.past && !p.IsJudgedByTCP { // a handshake needs both directions
 		v.joinHeard(&p, i, to)
 	}
 	return p

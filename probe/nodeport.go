@@ -17,3 +17,7 @@ func IsNodePort(name string) bool {
 	name = strings.TrimSuffix(name, NodePortIPv6)
 	return name == NodePortOwn || name == NodePortNext || name == NodePortPrevious
 }
+
+// TranslatedLocally is the Detail of another node's NodePort if the connection went straight to a pod instead, as with
+// Cilium's socket load balancer.
+const TranslatedLocally = "translated on this node: the connection did not go there"

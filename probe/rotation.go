@@ -40,7 +40,9 @@ func (e *Engine) planRotations(fastest [Kinds]time.Duration, now time.Duration) 
 			bytes[t.distance()] += t.cost(k)
 		}
 		share := shares[k] * float64(e.cfg.Budget)
-		if k != UDP {
+		if k == TCP && e.cfg.Off[UDP] {
+			share += (shares[UDP] + shares[MTU]) * float64(e.cfg.Budget)
+		} else if k != UDP {
 			share *= min(1, float64(len(e.order))/fullShareTargets)
 		}
 		var periods [2]time.Duration

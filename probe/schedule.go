@@ -15,18 +15,19 @@ const udpShare = 0.6
 const LeastPeriod = time.Second
 
 // Plan returns the regular interval of each kind: max(LeastPeriod, targets ÷ share), where udp's share is
-// 60 % of rate and the other active kinds divide the rest. A kind that is off has interval 0.
+// 60 % of rate and the other active kinds divide the rest. Without udp, tcp has its share. A kind that is off has
+// interval 0.
 func Plan(targets, rate int, off [Kinds]bool) [Kinds]time.Duration {
-	others := 0
+	others, decisive := 0, decisiveKind(off)
 	for _, k := range AllKinds() {
-		if k != UDP && !off[k] {
+		if k != decisive && !off[k] {
 			others++
 		}
 	}
 	var periods [Kinds]time.Duration
 	for _, k := range AllKinds() {
 		share := udpShare * float64(rate)
-		if k != UDP {
+		if k != decisive {
 			share = (1 - udpShare) * float64(rate) / float64(max(others, 1))
 		}
 		if !off[k] {
@@ -35,6 +36,17 @@ func Plan(targets, rate int, off [Kinds]bool) [Kinds]time.Duration {
 	}
 	return periods
 }
+
+// decisiveKind returns the kind that decides the state of a path.
+func decisiveKind(off [Kinds]bool) Kind {
+	if off[UDP] {
+		return TCP
+	}
+	return UDP
+}
+
+// DecisiveKind returns the kind that decides the state of a path: UDP, or TCP if Config.Off has that.
+func (e *Engine) DecisiveKind() Kind { return decisiveKind(e.cfg.Off) }
 
 // phase orders targets within a round: by a hash of both identities, so that the order is the same
 // after a restart, and differs between agents, which would otherwise all ask the same peer at once.

@@ -33,7 +33,7 @@ func collectPairs(sink series.Sink, view *mesh.View, counts *[mesh.PathKinds]mes
 		}
 		source, destination, kind := p.Source.Node, p.Destination.Node, p.Kind()
 		sink.Add(pathState, float64(p.State), source, destination, kind.String(), p.Family.String())
-		series.CollectPath(sink, source, destination, kind, p.Family, &p.Probes)
+		series.CollectPath(sink, source, destination, kind, p.Family, new(p.Measured()))
 	}
 	sink.Add(pathsLeftOut, float64(max(bad-maxPairs, 0)))
 }

@@ -41,8 +41,7 @@ func (m *Matrix) WriteCSV(out io.Writer) error {
 func csvLine(to []string, p *mesh.Path) []string {
 	to = append(to, p.Source.Node, p.Destination.Node, p.Kind().String(), p.Family.String())
 	to = append(to, p.State.String(), CSVTime(p.Since))
-	for k := range p.Probes {
-		s := &p.Probes[k]
+	for _, s := range p.Measured() {
 		rtt := ""
 		if s.RTT > 0 {
 			rtt = string(appendMillis(nil, s.RTT))

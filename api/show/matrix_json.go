@@ -205,7 +205,7 @@ func (j *jsonBuf) pair(p *mesh.Path) {
 // probes writes what each probe of a path says.
 func (j *jsonBuf) probes(p *mesh.Path) {
 	j.raw(`{"udp":`)
-	j.probe(&p.Probes[probe.UDP])
+	j.probe(new(p.Measured()[probe.UDP]))
 	j.raw(`,"mtu":`)
 	j.probe(&p.Probes[probe.MTU])
 	j.raw(`,"tcp":`)

@@ -101,8 +101,9 @@ const pathForm = "%-9s %-28s %-15s %-22s %s"
 // Probes that found the same stand together.
 func pathText(p *mesh.Path) string {
 	var names, texts []string
-	for k := range p.Probes {
-		s := &p.Probes[k]
+	probes := p.Measured()
+	for k := range probes {
+		s := &probes[k]
 		if s.State == probe.OK && p.State != probe.OK || s.State == probe.Unknown && s.Code == probe.CodeNone {
 			continue
 		}

@@ -13,14 +13,9 @@ import (
 )
 
 func TestTheManifestsCarryTheSameDefinition(t *testing.T) {
-	for _, path := range []string{"../../deploy/base/crd.yaml", "../../deploy/helm/netchecker/files/crd.yaml"} {
-		copied, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !bytes.Equal(copied, crd) {
-			t.Errorf("%s differs from api/store/crd.yaml: copy it", path)
-		}
+	const path = "../../deploy/helm/netchecker/files/crd.yaml"
+	if copied, err := os.ReadFile(path); err != nil || !bytes.Equal(copied, crd) {
+		t.Errorf("%s differs from api/store/crd.yaml (%v): copy it, and run make manifests", path, err)
 	}
 	if want := schemaKey + ": " + strconv.Quote(strconv.Itoa(schemaNumber)); !strings.Contains(string(crd), want) {
 		t.Errorf("crd.yaml has no %s", want)

@@ -48,7 +48,8 @@ type Gate struct {
 	// said bounds the log lines on what was well signed and is refused.
 	said *rate.Limiter
 	// rates bound how often one agent has the server read and answer.
-	rates *guard.Rates[stream]
+	rates    *guard.Rates[stream]
+	refusals refusals
 }
 
 // stream is what one agent sends. Copies count apart: anybody on the way can send them, and must not use up the rate of
@@ -168,6 +169,7 @@ func (g *Gate) Verify(m *wire.Message, body []byte) (wire.Refusal, error) {
 }
 
 func (g *Gate) wrongSignature(m *wire.Message) (wire.Refusal, error) {
+	g.refusals.add(m.Name, g.cfg.Now(), g.cfg.MaxAgents())
 	if m.Proven {
 		return wire.WrongSignature, wire.Failf(http.StatusUnauthorized,
 			"%s of %q: not signed with its key: another master secret, or the message was altered", m.Purpose, m.Name)

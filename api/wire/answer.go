@@ -39,6 +39,8 @@ type RowAnswer struct {
 	// HoldEvidence says that the agent need not send what it reads of its node when something fails, until an answer
 	// says otherwise. It still sends what it reads regularly.
 	HoldEvidence bool `json:"hold_evidence,omitempty"`
+	// WantsReport says that the server has no report of the agent, and has time for one now.
+	WantsReport bool `json:"wants_report,omitempty"`
 	// Throughput asks the agent to measure; nil for nothing. It stands in every answer until the result is here.
 	Throughput *ThroughputOrder `json:"throughput,omitempty"`
 	// OwnerKey is the key for NewOwnerMAC. It answers an update whose OwnerHeader had a signature.

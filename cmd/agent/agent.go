@@ -109,6 +109,8 @@ type Agent struct {
 	ordered      []uint64 // the last measurements taken on
 
 	reports uint64 // belongs to the goroutine that sends reports
+	// reportWanted has length 1, and is signalled when a server lacks this agent's report.
+	reportWanted chan struct{}
 }
 
 // Run is the life of an agent: it returns when ctx has ended and the agent has said good-bye, or
@@ -122,7 +124,8 @@ func Run(ctx context.Context, cfg Config) error {
 	}
 	a := &Agent{cfg: cfg, log: cfg.Log, boot: uint64(time.Now().UnixNano()), codec: mesh.NewCodec(),
 		reader: read.NewReader(cfg.Privileged), evidenceNews: make(chan struct{}, 1), sizesNews: make(chan struct{}, 1),
-		orders: make(chan wire.ThroughputOrder, 1), delivered: make(chan *delivery), experiments: newExperiments()}
+		orders: make(chan wire.ThroughputOrder, 1), delivered: make(chan *delivery), experiments: newExperiments(),
+		reportWanted: make(chan struct{}, 1)}
 	var err error
 	if a.trust, err = newTrust(&cfg); err != nil {
 		return err
@@ -142,6 +145,10 @@ func Run(ctx context.Context, cfg Config) error {
 	a.adopt(a.gossip.Roster())
 	a.watch.SetTargets(cfg.Services)
 	a.gaps.set(a.log, mesh.GapProbe, a.engine.Notes()...)
+	if cfg.OnlyTCP {
+		a.gaps.set(a.log, mesh.GapUDP,
+			"paths are judged by TCP, so UDP, the MTU and the direction of a loss are not probed")
+	}
 	if cfg.TokenFile == "" && len(cfg.Secret) == 0 {
 		a.log.Warn("auth is none: anybody who reaches the server can report", "gossip_open", a.cfg.GossipKeyFile == "")
 	}
@@ -160,7 +167,10 @@ func (a *Agent) live(ctx context.Context, listener net.Listener) error {
 	asking, ask := errgroup.WithContext(ctx)
 	answers, answer := errgroup.WithContext(answering)
 	answers.Go(func() error { return a.echo.Run(answer) })
-	answers.Go(func() error { return a.serve(answer, listener) })
+	answers.Go(func() error { return a.serve(answer, listener, a.handler()) })
+	for _, port := range a.cfg.HealthPorts {
+		answers.Go(func() error { return a.serveHealthPort(answer, port) })
+	}
 	asking.Go(func() error { // whatever stops answering ends the agent
 		select {
 		case <-answer.Done():

@@ -28,6 +28,10 @@ type Config struct {
 	ProbePort, GossipPort uint16
 	// SpareGossipPort replaces GossipPort if that is in use; 0 for none.
 	SpareGossipPort uint16
+	// HealthPorts answer /healthz and nothing else, so that a caller can test whether it may connect to them.
+	HealthPorts []uint16
+	// OnlyTCP lets tcp decide the state of a path, and sends no udp and mtu probes.
+	OnlyTCP bool
 	// ProbeRate caps the probes per second, in bursts too.
 	ProbeRate int
 	// TrafficBudget limits the regular probes and their replies, in bytes per second.

@@ -112,7 +112,7 @@ func (a *Agent) startDue(ctx context.Context, now time.Time) (wait time.Duration
 func (a *Agent) readHead(now time.Time) mesh.Row {
 	plan := a.plan.Load()
 	head := a.measurements.Read(now, a.gossip.Self(), plan, a.senders()...)
-	head.Services, head.Gaps, head.Experiments = a.watch.Snapshot(), a.gaps.current(), true
+	head.Services, head.Gaps, head.Experiments = a.watch.Snapshot(), a.gaps.current(), !a.cfg.OnlyTCP
 	head.Unwanted = a.unwanted.look(a.echo.Stats(), a.echo.OddSource, now)
 	a.gossip.Heard(plan.Answering(a.measurements.Paths()))
 	return head
@@ -283,6 +283,9 @@ func (a *Agent) obey(s *serverState, answer *wire.RowAnswer, known mesh.Known) {
 		s.sender.Hurry(now)
 	}
 	a.engine.Request(answer.Rechecks)
+	if answer.WantsReport {
+		wake(a.reportWanted)
+	}
 	a.learn(answer)
 	if zone, isSaid := answer.Zones[a.cfg.Node]; isSaid && zone != s.zone {
 		s.zone = zone
@@ -337,7 +340,7 @@ func (a *Agent) deliverReport(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, min(a.cfg.ReportInterval, 2*core.RowTimeout))
 	defer cancel()
 	a.reports++
-	peers := a.peers(a.engine.Snapshot(nil))
+	peers := a.peers(core.Judged(a.engine, nil))
 	var g errgroup.Group // one after the other, one that hangs would leave nothing of ctx to the next
 	g.SetLimit(4)
 	for _, at := range a.servers() {
@@ -351,11 +354,11 @@ func (a *Agent) deliverReport(ctx context.Context) {
 	_ = g.Wait() // nothing returns an error
 }
 
-// listenAddr is where the agent's TCP port is bound: everywhere, or at the advertised address.
-func (a *Agent) listenAddr() string {
+// listenAddr is where a TCP port of the agent is bound: everywhere, or at the advertised address.
+func (a *Agent) listenAddr(port uint16) string {
 	host := ""
 	if a.cfg.BindAdvertised {
 		host = a.gossip.Self().Primary().String()
 	}
-	return net.JoinHostPort(host, strconv.Itoa(int(a.cfg.ProbePort)))
+	return net.JoinHostPort(host, strconv.Itoa(int(port)))
 }

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,6 +22,8 @@ import (
 type received struct {
 	head   *mesh.Row
 	update *mesh.Update
+	// reports counts those that have arrived before.
+	reports int32
 }
 
 // playServer runs a lone agent against a server that the test plays. The function returned waits for the next row or
@@ -34,12 +37,16 @@ func playServer(t *testing.T) func(reply func(received) (int, wire.RowAnswer)) r
 	requests := make(chan request)
 	codec, tables := mesh.NewCodec(), &mesh.Tables{}
 	ctx, cancel := context.WithCancel(t.Context())
+	var reports atomic.Int32
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost && r.URL.Path == "/api/v1/agents/agent" {
+			reports.Add(1)
+		}
 		if !strings.HasSuffix(r.URL.Path, "/row") {
 			return
 		}
 		body, _ := io.ReadAll(r.Body)
-		q := request{w: w, done: make(chan struct{})}
+		q := request{received: received{reports: reports.Load()}, w: w, done: make(chan struct{})}
 		var err error
 		if !mesh.IsUpdate(body) {
 			q.head, err = codec.Decode(body, tables)
@@ -63,6 +70,7 @@ func playServer(t *testing.T) func(reply func(received) (int, wire.RowAnswer)) r
 	cfg.IPv4, cfg.MTU = netip.AddrFrom4([4]byte{127, 64 | byte(pid>>8)&0x3f, byte(pid), 30}), 1500
 	cfg.ProbePort, cfg.GossipPort, cfg.BindAdvertised = 18095, 18096, true
 	cfg.Join, cfg.ServerEndpoint, cfg.LameDuck = nil, s.Listener.Addr().String(), 100*time.Millisecond
+	cfg.ReportInterval = time.Hour
 	ended := make(chan error)
 	go func() { ended <- Run(ctx, cfg) }()
 	t.Cleanup(func() {
@@ -117,6 +125,20 @@ func TestAgent_FollowsAServerThatIsUpgradedAndRestarted(t *testing.T) {
 		}
 		if got != step.want {
 			t.Fatalf("message %d: got %s, want %s", i, got, step.want)
+		}
+	}
+}
+
+func TestAgent_ReportsAgainWhenAServerLacksItsReport(t *testing.T) {
+	next := playServer(t)
+	ask := func(r received) (int, wire.RowAnswer) {
+		status, answer := acknowledge(r)
+		answer.WantsReport = true
+		return status, answer
+	}
+	for updates := 0; next(ask).reports < 2; updates++ {
+		if updates > 100 {
+			t.Fatal("only the regular report has come")
 		}
 	}
 }

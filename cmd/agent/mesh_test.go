@@ -164,6 +164,27 @@ func TestAMeshInOneProcessComesUpSeesAFaultAndGoesAway(t *testing.T) {
 	}
 }
 
+func TestAMeshIsJudgedByTCPWhereUDPDoesNotPass(t *testing.T) {
+	var broken atomic.Bool
+	at, stop := startMesh(t, func(c *agent.Config) {
+		self := c.IPv4
+		c.OnlyTCP = true
+		c.LossHook = func(kind probe.Kind, to netip.AddrPort, _ int, _ bool) bool {
+			return kind != probe.TCP || broken.Load() && self.As4()[3] == 11 && to.Addr().As4()[3] == 13
+		}
+	})
+	defer stop()
+	get(t, "http://"+at+"/api/v1/matrix", func(_ int, body []byte) bool {
+		_, total, ok, _ := counts(body)
+		return total == 12 && ok == 12 && strings.Contains(string(body), `"kind":"udp"`)
+	})
+	broken.Store(true)
+	get(t, "http://"+at+"/api/v1/matrix", func(_ int, body []byte) bool {
+		state, _, _, failing := counts(body)
+		return state == "failing" && failing == 1
+	})
+}
+
 // TestAServerThatHangsCostsTheOthersNothing has a second server that gossip hears and that answers no request, as
 // one whose machine has just died: gossip needs minutes to see that.
 func TestAServerThatHangsCostsTheOthersNothing(t *testing.T) {

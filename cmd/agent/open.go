@@ -108,6 +108,7 @@ func (a *Agent) openProbes(self mesh.Agent) (err error) {
 		Self: self.ID(), Boot: a.boot, Keys: a.trust.probe, Rate: a.cfg.ProbeRate, Budget: a.cfg.TrafficBudget,
 		IPv4: v4, IPv6: v6, Local4: local4, Local6: local6, Log: a.log,
 		LossHook: a.cfg.LossHook, OnRTT: a.observe,
+		Off: [probe.Kinds]bool{probe.UDP: a.cfg.OnlyTCP, probe.MTU: a.cfg.OnlyTCP},
 	})
 	if err != nil {
 		return err
@@ -145,7 +146,7 @@ const maxConns = 512
 
 // listen binds the TCP port of the agent.
 func (a *Agent) listen() (net.Listener, error) {
-	l, err := net.Listen("tcp", a.listenAddr())
+	l, err := net.Listen("tcp", a.listenAddr(a.cfg.ProbePort))
 	if err != nil {
 		return nil, fmt.Errorf("-probe-port: %w", err)
 	}
@@ -162,8 +163,21 @@ func (a *Agent) handler() http.Handler {
 	mux.Handle("POST "+throughput.Path, &throughput.Sink{Allow: a.allowThroughput, Limit: a.cfg.ThroughputLimit})
 	mux.Handle("GET /metrics", inTurn(a.metrics.Handler()))
 	mux.HandleFunc("GET "+limitsPath, a.serveLimits)
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
+	mux.HandleFunc("GET /healthz", serveHealth)
 	return mux
+}
+
+func serveHealth(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") }
+
+// serveHealthPort serves one of Config.HealthPorts until ctx ends.
+func (a *Agent) serveHealthPort(ctx context.Context, port uint16) error {
+	l, err := net.Listen("tcp", a.listenAddr(port))
+	if err != nil {
+		return fmt.Errorf("-health-ports: %w", err)
+	}
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /healthz", serveHealth)
+	return a.serve(ctx, a.door.Listener(l), mux)
 }
 
 // maxScrapes bounds how many scrapes are answered at a time, pageTime how long one may take to be read while others
@@ -190,9 +204,9 @@ func inTurn(next http.Handler) http.Handler {
 }
 
 // serve serves until ctx ends; connections get a second to finish what they are at.
-func (a *Agent) serve(ctx context.Context, l net.Listener) error {
+func (a *Agent) serve(ctx context.Context, l net.Listener, handler http.Handler) error {
 	isOurs := func(name string) bool { return name == strings.ToLower(a.cfg.Node) }
-	server := a.door.Server(guard.Named(a.handler(), isOurs, "open the agent by its address"))
+	server := a.door.Server(guard.Named(handler, isOurs, "open the agent by its address"))
 	server.ErrorLog = slog.NewLogLogger(a.log.Handler(), slog.LevelDebug)
 	ended := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {

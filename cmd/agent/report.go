@@ -15,23 +15,34 @@ import (
 	"netchecker/probe/service"
 )
 
-// sendReports sends the original agent's report every interval: what old consumers of the server
-// read. The first goes out at once, jittered, so that connectivity_check need not wait a minute.
+// minReportGap is the least time from one report to one that a server asks for. It doubles while that does not help.
+const minReportGap = 2 * time.Second
+
+// sendReports sends the original agent's report every interval: what old consumers of the server read. The first goes
+// out at once, jittered, and another when a server lacks it, so that connectivity_check need not wait a minute.
 func (a *Agent) sendReports(ctx context.Context) error {
-	wait := rand.N(min(2*time.Second, a.cfg.ReportInterval))
+	regular := time.NewTimer(rand.N(min(2*time.Second, a.cfg.ReportInterval)))
+	defer regular.Stop()
+	last, gap := time.Now(), minReportGap
 	for isStaggered := false; ; {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(wait):
+		case <-a.reportWanted:
+			if time.Since(last) < gap {
+				continue // the server asks again with each answer
+			}
+			gap *= 2
+		case <-regular.C:
+			wait := a.cfg.ReportInterval
+			if !isStaggered && a.plan.Load().Nodes > mesh.AllTell {
+				wait, isStaggered = core.Stagger(wait, a.gossip.Self().ID()), true
+			}
+			regular.Reset(wait)
+			gap = minReportGap
 		}
-		began := time.Now()
 		a.deliverReport(ctx)
-		wait = a.cfg.ReportInterval
-		if !isStaggered && a.plan.Load().Nodes > mesh.AllTell {
-			wait, isStaggered = core.Stagger(wait, a.gossip.Self().ID()), true
-		}
-		wait = max(wait-time.Since(began), 0)
+		last = time.Now()
 	}
 }
 

@@ -58,11 +58,12 @@ func TestParse_NormalizesEveryKind(t *testing.T) {
 	t.Setenv("HOME", home)
 	for _, c := range []struct{ name, text, want string }{
 		{"count", " 010\r", "10"}, {"port", "08095", "8095"}, {"switch", "Yes", "true"}, {"age", "7d", "168h0m0s"},
-		{"key", "~/key", home + "/key"}, {"zone", `"~/a"`, "~/a"},
+		{"key", "~/key", home + "/key"}, {"zone", `"~/a"`, "~/a"}, {"share", "20%", "20"}, {"share", "20 %", "20"},
 	} {
 		for _, fromEnv := range []bool{false, true} {
 			fs := flag.NewFlagSet("prog", flag.ContinueOnError)
 			fs.Int("count", 0, "")
+			fs.Int("share", 0, "a `percent`")
 			fs.Uint("port", 0, "")
 			fs.Bool("switch", false, "")
 			fs.Duration("age", 0, "")

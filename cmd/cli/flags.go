@@ -85,7 +85,8 @@ func kindOf(f *flag.Flag) string {
 	if b, ok := f.Value.(interface{ IsBoolFlag() bool }); ok && b.IsBoolFlag() {
 		return "bool"
 	}
-	if value, ok := f.Value.(flag.Getter); ok {
+	placeholder, _ := flag.UnquoteUsage(f)
+	if value, ok := f.Value.(flag.Getter); ok && placeholder != "percent" {
 		switch value.Get().(type) {
 		case int, int64:
 			return "int"
@@ -95,12 +96,11 @@ func kindOf(f *flag.Flag) string {
 			return "duration"
 		}
 	}
-	placeholder, _ := flag.UnquoteUsage(f)
 	return placeholder
 }
 
 // Normalize reads the value of a flag with package parse, and returns it in the form that flag libraries accept.
-// The kinds are bool, int, uint, duration, file and directory. Values of other kinds are only trimmed.
+// The kinds are bool, int, uint, percent, duration, file and directory. Values of other kinds are only trimmed.
 func Normalize(kind, text string) (string, error) {
 	switch kind {
 	case "bool":
@@ -112,6 +112,8 @@ func Normalize(kind, text string) (string, error) {
 			err = errors.New("want 0 or more")
 		}
 		return strconv.FormatInt(n, 10), err
+	case "percent":
+		return Normalize("int", strings.TrimSuffix(parse.Trim(text), "%"))
 	case "duration":
 		d, err := parse.Duration(text)
 		return d.String(), err

@@ -32,7 +32,7 @@ func main() {
 type flags struct {
 	logging                                        cli.Logging
 	network, advertise, join, urls, auth, services string
-	servicesAllow                                  string
+	servicesAllow, protocol, healthPorts           string
 	tokenFile, secretFile, evidence                string
 	probePort, gossipPort, throughputLimit         uint
 	trafficBudget                                  cli.Size
@@ -57,6 +57,9 @@ func register(fs *flag.FlagSet, c *agent.Config, f *flags) {
 		"`port` (UDP and TCP) of echo, identity, /metrics, /healthz and /relay")
 	fs.UintVar(&f.gossipPort, "gossip-port", uint(c.GossipPort), "`port` (UDP and TCP) of the gossip; "+
 		"outside Kubernetes, 8097 if the default is in use")
+	fs.StringVar(&f.protocol, "probe-protocol", "udp",
+		"`udp or tcp`: which decides the state of a path; tcp is for a firewall that admits only TCP between nodes")
+	fs.StringVar(&f.healthPorts, "health-ports", "", "further TCP `ports` that answer /healthz, separated by commas")
 	fs.IntVar(&c.ProbeRate, "probe-rate", c.ProbeRate,
 		"maximum `number` of probes per second, including the bursts that confirm faults")
 	f.trafficBudget = cli.Size(c.TrafficBudget)
@@ -132,10 +135,7 @@ func (f *flags) fill(c *agent.Config, getenv func(string) string) (err error) {
 	if err := f.destinations(c); err != nil {
 		return err
 	}
-	if c.ProbePort, err = cli.Port("-probe-port", f.probePort); err != nil {
-		return err
-	}
-	if c.GossipPort, err = cli.Port("-gossip-port", f.gossipPort); err != nil {
+	if err := f.ports(c); err != nil {
 		return err
 	}
 	if c.Services, err = service.Parse(f.services); err != nil {
@@ -156,6 +156,29 @@ func (f *flags) fill(c *agent.Config, getenv func(string) string) (err error) {
 		return err
 	}
 	return f.chooseNetwork(c, getenv)
+}
+
+// ports fills in the ports, and the protocol of the probes.
+func (f *flags) ports(c *agent.Config) (err error) {
+	if c.ProbePort, err = cli.Port("-probe-port", f.probePort); err != nil {
+		return err
+	}
+	if c.GossipPort, err = cli.Port("-gossip-port", f.gossipPort); err != nil {
+		return err
+	}
+	for _, text := range parse.List(f.healthPorts) {
+		port, err := parse.Int(text)
+		if err != nil || port < 1 || port > math.MaxUint16 {
+			return fmt.Errorf("-health-ports %q: want ports from 1 to 65535", text)
+		}
+		c.HealthPorts = append(c.HealthPorts, uint16(port))
+	}
+	protocol, err := parse.Choice(f.protocol, "udp", "tcp")
+	if err != nil {
+		return fmt.Errorf("-probe-protocol %q: want udp or tcp", f.protocol)
+	}
+	c.OnlyTCP = protocol == "tcp"
+	return nil
 }
 
 // serverPort is the port of a server that is named without one.

@@ -28,6 +28,7 @@ func TestConditionsWantKubernetesAndDiagnosis(t *testing.T) {
 		"-node-conditions -diagnose=false":   "-node-conditions: want -diagnose too",
 		"-node-conditions-max 0":             "-node-conditions-max 0: want 1 to 100",
 		"-node-conditions-max 101":           "-node-conditions-max 101: want 1 to 100",
+		"-node-conditions-max 101%":          "-node-conditions-max 101: want 1 to 100",
 		"-node-conditions -kubeconfig /no/x": "-kubeconfig: kubeconfig: stat /no/x",
 	} {
 		fs := flag.NewFlagSet("netchecker-server", flag.ContinueOnError)

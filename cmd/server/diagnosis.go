@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"netchecker/api"
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
@@ -50,7 +51,7 @@ type diagnosis struct {
 }
 
 // run diagnoses the matrix until ctx ends. It alone touches the tracker.
-func (d *diagnosis) run(ctx context.Context, busyUntil func() time.Time) error {
+func (d *diagnosis) run(ctx context.Context, face *api.Server) error {
 	tracker := diagnose.NewTracker()
 	known := map[string]bool{}
 	timer, due := time.NewTimer(firstRound), time.Now().Add(firstRound)
@@ -66,7 +67,7 @@ func (d *diagnosis) run(ctx context.Context, busyUntil func() time.Time) error {
 		d.publish(d.round(tracker.Round, diagnose.Input{View: view, Nodes: d.s.kube.facts(),
 			Workloads: d.s.kube.workloads(), Policies: d.s.kube.policies(), Leaving: d.s.kube.leavers(),
 			Unstarted: d.s.kube.unstarted(), NodePort: port, Now: began, Late: began.Sub(due),
-			BusyUntil: busyUntil()}), known)
+			BusyUntil: face.BusyUntil(), RefusedAt: face.RefusedAt}), known)
 		if port == 0 {
 			d.nodePorts.Store(nil)
 		} else {

@@ -46,10 +46,11 @@ type kubernetes struct {
 
 	past pastPods
 
-	mu      sync.Mutex // guards what Expected derives from the pods
-	from    []kube.Pod
-	list    []api.ExpectedPod
-	at, due time.Time
+	mu        sync.Mutex // guards what Expected derives from the pods
+	from      []kube.Pod
+	fromFacts *map[string]diagnose.NodeFacts
+	list      []api.ExpectedPod
+	at, due   time.Time
 }
 
 // useKube lets Kubernetes answer what the configuration leaves open.
@@ -119,7 +120,7 @@ func (k *kubernetes) addrs(name string) (out []netip.Addr) {
 	return out
 }
 
-// Expected implements api.Expecter. The answer is made anew when the pods change or one becomes due.
+// Expected implements api.Expecter. The answer is made anew when pods or nodes change, or a pod becomes due.
 func (k *kubernetes) Expected(now time.Time) ([]api.ExpectedPod, error) {
 	pods, err := k.cluster.Pods()
 	if err != nil {
@@ -127,12 +128,17 @@ func (k *kubernetes) Expected(now time.Time) ([]api.ExpectedPod, error) {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	same := k.list != nil && len(pods) == len(k.from) && (len(pods) == 0 || &pods[0] == &k.from[0])
+	facts := k.nodes.Load()
+	same := k.list != nil && facts == k.fromFacts && len(pods) == len(k.from) &&
+		(len(pods) == 0 || &pods[0] == &k.from[0])
 	if same && !now.Before(k.at) && (k.due.IsZero() || !now.After(k.due)) {
 		return k.list, nil
 	}
-	k.from, k.at = pods, now
+	k.from, k.fromFacts, k.at = pods, facts, now
 	k.list, k.due = expectedOf(pods, now)
+	k.list = slices.DeleteFunc(k.list, func(p api.ExpectedPod) bool {
+		return facts != nil && (*facts)[p.Key.Node].Gone && (*facts)[p.Key.Node].Leaving
+	})
 	return k.list, nil
 }
 
@@ -208,16 +214,16 @@ func (k *kubernetes) tell(s *Server, face *api.Server, book *goneBook) {
 		for name, n := range nodes {
 			facts[name] = diagnose.NodeFacts{
 				Cordoned: n.Cordoned, NotReady: n.NotReady, Lost: n.Lost, PodCIDRs: n.PodCIDRs,
-				NoLoadBalancer: n.NoLoadBalancer,
+				NoLoadBalancer: n.NoLoadBalancer, Leaving: n.Leaving,
 			}
 			if n.Zone != "" && mesh.CheckName("zone", n.Zone) == nil {
 				zones[name] = n.Zone
 			}
 		}
 		now := time.Now()
-		gone, back, past := book.update(nodes, current, s.roster(), now)
+		gone, back, past := book.update(book.withoutDeparted(nodes, s.roster()), current, s.roster(), now)
 		for name := range book.gone {
-			facts[name] = diagnose.NodeFacts{Gone: true}
+			facts[name] = diagnose.NodeFacts{Gone: true, Leaving: nodes[name].Leaving}
 		}
 		face.SetZones(zones)
 		told := append(book.late(s.roster(), now), gone...)

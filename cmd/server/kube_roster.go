@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -60,6 +61,22 @@ func (b *goneBook) update(
 	slices.Sort(gone)
 	slices.Sort(back)
 	return gone, back, past
+}
+
+// withoutDeparted leaves out the nodes that are leaving and have fallen silent. Their Node may outlast the machine by
+// minutes.
+func (b *goneBook) withoutDeparted(nodes map[string]kube.Node, roster *mesh.Roster) map[string]kube.Node {
+	departed := slices.DeleteFunc(slices.AppendSeq(silentNodes(roster), maps.Keys(b.gone)), func(name string) bool {
+		return !nodes[name].Leaving
+	})
+	if len(departed) == 0 {
+		return nodes
+	}
+	nodes = maps.Clone(nodes)
+	for _, name := range departed {
+		delete(nodes, name)
+	}
+	return nodes
 }
 
 // late are the nodes known as gone whose agents are silent only now: somebody deleted the node and let its
@@ -182,13 +199,13 @@ func (k *kubernetes) owed() (out []kube.Pod) {
 	if err != nil {
 		return nil
 	}
-	now, held := time.Now(), map[mesh.Key]bool{}
+	now, held, facts := time.Now(), map[mesh.Key]bool{}, k.facts()
 	for i := range pods {
 		p := &pods[i]
 		if _, known := k.last[p.Key]; known || held[p.Key] {
 			continue
 		}
-		if at := p.DueAt(); at.IsZero() || !now.After(at) || p.Orphan {
+		if at := p.DueAt(); at.IsZero() || !now.After(at) || p.Orphan || facts[p.Node].Leaving {
 			continue
 		}
 		if rec, err := k.store.Get(context.Background(), p.Name); err == nil && (rec == nil || rec.Network != "") {

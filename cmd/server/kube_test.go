@@ -228,3 +228,27 @@ func TestAnswersSayThatThePodsAreTheLastKnown(t *testing.T) {
 		t.Errorf("/readyz: %d %s", w.Code, w.Body)
 	}
 }
+
+func TestGoneBook_TakesTheSilenceOfALeavingNodeForItsEnd(t *testing.T) {
+	book := goneBook{seen: map[string]bool{}, gone: map[string]time.Time{}}
+	nodes := map[string]kube.Node{"dead": {}, "draining": {Leaving: true}, "scaled": {Leaving: true}}
+	roster := &mesh.Roster{}
+	for node, life := range map[string]mesh.Life{"dead": mesh.Dead, "draining": mesh.Alive, "scaled": mesh.Dead} {
+		roster.Agents = append(roster.Agents, mesh.Member{Agent: mesh.Agent{Key: mesh.Key{Node: node}}, Life: life})
+	}
+	update := func() (gone, back []string) {
+		gone, back, _ = book.update(book.withoutDeparted(nodes, roster), true, roster, time.Now())
+		return gone, back
+	}
+	if gone, _ := update(); !slices.Equal(gone, []string{"scaled"}) {
+		t.Errorf("gone: %q", gone)
+	}
+	roster = &mesh.Roster{}
+	if gone, back := update(); gone != nil || back != nil {
+		t.Errorf("once gossip has forgotten it: gone %q, back %q", gone, back)
+	}
+	nodes["scaled"] = kube.Node{}
+	if _, back := update(); !slices.Equal(back, []string{"scaled"}) {
+		t.Errorf("after the autoscaler has given up: back %q", back)
+	}
+}

@@ -249,7 +249,7 @@ func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listen
 		g.Go(func() error { return s.record(ctx, face.View) })
 	}
 	if s.cfg.Diagnose {
-		g.Go(func() error { return s.diagnosis.run(ctx, face.BusyUntil) })
+		g.Go(func() error { return s.diagnosis.run(ctx, face) })
 	}
 	for _, r := range s.receivers {
 		g.Go(func() error { return r.Run(ctx) })

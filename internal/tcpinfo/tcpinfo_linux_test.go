@@ -3,8 +3,11 @@ package tcpinfo
 import (
 	"crypto/tls"
 	"net"
+	"net/netip"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 func TestAPeerThatDoesNotRead(t *testing.T) {
@@ -38,5 +41,26 @@ func TestAPeerThatDoesNotRead(t *testing.T) {
 	}
 	if client.Close(); Acknowledged(client) {
 		t.Error("a closed connection counts as acknowledged")
+	}
+}
+
+func TestIsRedirected_ComparesWithTheRealPeer(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	conn, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	peer := l.Addr().(*net.TCPAddr).AddrPort()
+	if IsRedirected(conn, peer) {
+		t.Error("a connection to the dialled address is redirected")
+	}
+	hasDiag := diagRequest{Family: unix.AF_INET, Protocol: unix.IPPROTO_TCP}.send(unix.NLM_F_DUMP) == nil
+	if got := IsRedirected(conn, netip.AddrPortFrom(peer.Addr().Next(), peer.Port())); got != hasDiag {
+		t.Errorf("a connection to another address: redirected %v, in a kernel with tcp_diag: %v", got, hasDiag)
 	}
 }

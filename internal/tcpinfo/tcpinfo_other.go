@@ -4,6 +4,7 @@ package tcpinfo
 
 import (
 	"net"
+	"net/netip"
 	"time"
 )
 
@@ -12,3 +13,6 @@ func Acknowledged(net.Conn) bool { return false }
 
 // SinceData returns 0: only Linux is asked.
 func SinceData(net.Conn) time.Duration { return 0 }
+
+// IsRedirected returns false: only Linux is asked.
+func IsRedirected(net.Conn, netip.AddrPort) bool { return false }

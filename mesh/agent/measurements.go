@@ -56,6 +56,9 @@ func NewMeasurements(engine *probe.Engine, responder Responder) *Measurements {
 // Collect hands the latest outcomes to the senders, and raises their alarm when isolation begins. It is cheap.
 func (m *Measurements) Collect(now time.Time, senders ...*Sender) {
 	m.outcomes = m.engine.Outcomes(m.outcomes[:0])
+	if m.engine.DecisiveKind() == probe.TCP {
+		m.outcomes = repeatTCPOutcomes(m.outcomes)
+	}
 	wasIsolated := m.isIsolated
 	m.followIsolation()
 	for _, s := range senders {
@@ -104,7 +107,7 @@ func (m *Measurements) Read(now time.Time, self mesh.Agent, plan *Plan, senders 
 	m.sequence++
 	return mesh.Row{
 		Source: self, Sequence: m.sequence, Known: plan.Known,
-		Heeds: m.engine.Heeds(), Turn: m.engine.Periods()[probe.UDP], Doubt: m.engine.Doubt(),
+		Heeds: m.engine.Heeds(), Turn: m.engine.Periods()[m.engine.DecisiveKind()], Doubt: m.engine.Doubt(),
 	}
 }
 
@@ -124,7 +127,7 @@ func (m *Measurements) column(id mesh.DestID) *mesh.Change {
 }
 
 func (m *Measurements) readPaths() {
-	m.paths, m.details = m.engine.Snapshot(m.paths[:0]), m.details[:0]
+	m.paths, m.details = Judged(m.engine, m.paths[:0]), m.details[:0]
 	for i := range m.paths {
 		p := &m.paths[i]
 		c := m.column(mesh.DestID{Agent: p.Target.ID, Family: familyOf(p.Target.Addr.Addr().Unmap().Is6())})
@@ -157,6 +160,9 @@ func (m *Measurements) readHeard() {
 		c := m.column(mesh.DestID{Agent: h.Sender, Family: familyOf(h.IPv6)})
 		if c == nil || c.Heard != 0 || h.Sender == m.plan.self.ID() {
 			continue
+		}
+		if m.engine.DecisiveKind() == probe.TCP {
+			h.State[probe.UDP] = h.State[probe.TCP]
 		}
 		c.Heard = mesh.PackHeard(h)
 		if _, isNeeded := c.Trouble(); isNeeded {

@@ -48,6 +48,8 @@ type NodePortResults struct {
 	// Broken nodes are named by a finding. Closed ones fail in a way that may be intended. Obscured ones fail because
 	// of another fault. Unprobed ones have no result.
 	Broken, Closed, Obscured, Unprobed []string
+	// LocalOnly nodes got no connection from another node, because that translates it itself, or there is none.
+	LocalOnly []string
 	// IsPending is set while results are expected to change.
 	IsPending bool
 }
@@ -55,7 +57,7 @@ type NodePortResults struct {
 // Summarize returns the state and its description.
 func (r *NodePortResults) Summarize() *NodePorts {
 	out := &NodePorts{State: NodePortsChecked, Port: r.Port}
-	judged, rest := r.Working+len(r.Broken), len(r.Closed)+len(r.Obscured)+len(r.Unprobed)
+	judged, rest := r.Working+len(r.Broken), len(r.Closed)+len(r.Obscured)+len(r.Unprobed)+len(r.LocalOnly)
 	switch {
 	case r.IsPending:
 		out.State, out.Summary = NodePortsPending, fmt.Sprintf("NodePort %d is being checked.", r.Port)
@@ -73,6 +75,8 @@ func (r *NodePortResults) Summarize() *NodePorts {
 		{r.Broken, "It is broken on {nodes}."},
 		{r.Closed, "It cannot be reached on {nodes}; this is no finding, since a firewall or nodePortAddresses may " +
 			"close it on purpose."},
+		{r.LocalOnly, "It is not confirmed on {nodes}: connections succeed, but not from another node to this port, " +
+			"as with Cilium's socket load balancer or a single node."},
 		{r.Obscured, "It cannot be checked on {nodes} while another fault lasts."},
 		{r.Unprobed, "It is not checked on {nodes}: that needs a host agent of this version there and on a " +
 			"neighbouring node."},

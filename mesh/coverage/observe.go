@@ -29,7 +29,8 @@ var agentRemedies = map[mesh.GapKind]string{
 	mesh.GapThrottled: "Faults are detected later. Raise the limit that is named.",
 	mesh.GapIPv6: "Allow the probe port over IPv6 between the nodes. " +
 		"The agents retry, and start probing when most peers answer.",
-	Other: "See the agent's log.",
+	mesh.GapUDP: "To probe it, allow UDP between the nodes and remove -probe-protocol=tcp.",
+	Other:       "See the agent's log.",
 }
 
 // observe returns all that is not watched at this moment.

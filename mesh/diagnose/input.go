@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/finding"
 )
 
 // Input is what one round of diagnosis looks at. What agents read about their nodes is in the view.
@@ -28,12 +30,16 @@ type Input struct {
 	Late time.Duration
 	// BusyUntil is until when agents may be silent only because the server has put them off.
 	BusyUntil time.Time
+	// RefusedAt returns when the signature of an agent's message was last wrong, by its name; nil if none is checked.
+	RefusedAt func(name string) time.Time
 }
 
 // NodeFacts is what Kubernetes says of one node.
 type NodeFacts struct {
 	// Gone nodes were deleted: their agents, if any still run, are nobody's concern.
 	Gone bool
+	// Leaving nodes are being deleted or scaled down: that they fall silent is no fault.
+	Leaving bool
 	// Cordoned nodes take no new pods; NotReady ones have not been heard of by the control plane.
 	Cordoned, NotReady bool
 	// Lost nodes are NotReady because nobody hears of them: what Kubernetes says of their pods is made up.
@@ -63,4 +69,12 @@ func (in *Input) overduePods() []mesh.UnstartedPod {
 		node, isKnown := in.Nodes[p.Node]
 		return !isKnown || node.Gone || node.NotReady || in.Now.Sub(p.Since) < startTime
 	})
+}
+
+// isDeparture reports whether a candidate says no more than that nodes which are leaving have fallen silent.
+func (in *Input) isDeparture(c *finding.Candidate) bool {
+	isSilence := c.CutsOff() || c.Kind == causes.AgentDown || c.Cause == causes.NotReporting ||
+		c.Cause == causes.PodNotStarted
+	stays := func(node string) bool { return !in.Nodes[node].Leaving }
+	return isSilence && len(c.Location.Nodes) > 0 && !slices.ContainsFunc(c.Location.Nodes, stays)
 }

@@ -162,7 +162,7 @@ func TestNodePorts_StatesItsExtent(t *testing.T) {
 		want   string
 	}{
 		"healthy":  {3, nil, nil, coverage.NodePortsChecked, "NodePort 31081 is confirmed to work on 3 of 3 nodes."},
-		"one node": {1, nil, nil, coverage.NodePortsChecked, "on 1 of 1 nodes."},
+		"one node": {1, nil, nil, coverage.NodePortsUnchecked, "It is not confirmed on node1"},
 		"broken": {3, nil, []fault{all.closesNodePort(false, 1)}, coverage.NodePortsChecked,
 			"2 of 3 nodes. It is broken on node2."},
 		"closed everywhere": {3, nil, []fault{all.closesNodePort(false, 0, 1, 2)}, coverage.NodePortsUnchecked,

@@ -52,13 +52,13 @@ func (t *Tracker) Round(in Input) []Finding {
 	t.alerts.Begin(in.Now)
 	r := &rules.Round{
 		View: in.View, Now: in.Now, Ignored: t.roster.ignored, Stats: t.locate(in.View),
-		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads,
+		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads, RefusedAt: in.RefusedAt,
 		IsPlainHosts: in.isPlainHosts(), Experiments: t.experiments.Collect(in.View, in.Now),
 	}
 	found := t.evaluate(&in, r)
 	found.candidates = slices.DeleteFunc(found.candidates, func(c *finding.Candidate) bool {
 		isSilence := c.Cause == causes.NotReporting || c.Key.Topic == finding.NoReports
-		return isSilence && in.Now.Before(in.BusyUntil) && t.alerts.Firing(c.Key) == nil
+		return isSilence && in.Now.Before(in.BusyUntil) && t.alerts.Firing(c.Key) == nil || in.isDeparture(c)
 	})
 	alerts := t.alerts.Update(track.Round{
 		Candidates: found.candidates, Explained: found.explained, Awaited: t.roster.awaited(&in),
@@ -152,7 +152,9 @@ func (t *Tracker) nodePortInput(in *Input) services.NodePortInput {
 // hidesBaseline reports whether a candidate means that packets are lost, or that this cannot be ruled out.
 func hidesBaseline(c *finding.Candidate) bool {
 	return c.Class < locate.ICMPOnly && c.Severity != causes.Info ||
-		slices.Contains([]causes.Cause{causes.SelfDoubt, causes.NotReporting, causes.ServerDown}, c.Cause)
+		slices.Contains([]causes.Cause{
+			causes.SelfDoubt, causes.NotReporting, causes.SignatureRefused, causes.ServerDown,
+		}, c.Cause)
 }
 
 // Questions are the look-ups that each agent should make for the next round; none while nothing is wrong.

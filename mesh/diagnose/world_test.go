@@ -133,11 +133,12 @@ type world struct {
 	workloads              []mesh.Workload
 	policies               mesh.Policies
 	leaving                map[string]bool
-	interval               time.Duration // that the rows state; 0 for a second
-	turn                   time.Duration // the same; 0 for the least
-	late                   time.Duration // by which rounds come late
-	busyUntil              time.Time     // of the server
-	reads                  dataPlane     // what agents read; nil for flannel with a tunnel
+	interval               time.Duration               // that the rows state; 0 for a second
+	turn                   time.Duration               // the same; 0 for the least
+	late                   time.Duration               // by which rounds come late
+	busyUntil              time.Time                   // of the server
+	refusedAt              func(name string) time.Time // when the server last refused a signature
+	reads                  dataPlane                   // what agents read; nil for flannel with a tunnel
 	address                func(at place) netip.Addr
 	healthy                healthyReadings // shared with worlds of the same cluster; nil for none
 }
@@ -401,7 +402,7 @@ func (w *world) step(d time.Duration) []Finding {
 	found := w.tracker.Round(Input{
 		View: w.matrix.View(w.now), Nodes: w.facts, Workloads: w.workloads, Policies: w.policies,
 		Leaving: w.leaving, Unstarted: w.unstarted, NodePort: w.nodePort, Now: w.now, Late: w.late,
-		BusyUntil: w.busyUntil,
+		BusyUntil: w.busyUntil, RefusedAt: w.refusedAt,
 	})
 	if panics := w.tracker.Panics(); len(panics) > 0 && !w.mayPanic {
 		w.t.Fatal(panics[0])

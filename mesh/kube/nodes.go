@@ -3,6 +3,7 @@ package kube
 import (
 	"cmp"
 	"net/netip"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -17,6 +18,8 @@ type Node struct {
 	Zone string
 	// UID tells a node from a later one of the same name.
 	UID string
+	// Leaving nodes are being deleted or scaled down.
+	Leaving bool
 	// Cordoned nodes take no new pods, as while they are drained.
 	Cordoned bool
 	// NotReady nodes have not been heard of by the control plane, or say so themselves.
@@ -39,6 +42,16 @@ type Node struct {
 	deleting bool
 }
 
+// IsLeaving reports whether a node is being deleted, or has the taint with which Cluster Autoscaler or Karpenter
+// announces that. Neither evicts the pods of DaemonSets first, so its agents may fall silent without a word.
+func IsLeaving(n *corev1.Node) bool {
+	return n.DeletionTimestamp != nil || slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool {
+		const karpenterBeforeV1 = "karpenter.sh/disruption"
+		return t.Key == "ToBeDeletedByClusterAutoscaler" || t.Key == "karpenter.sh/disrupted" ||
+			t.Key == karpenterBeforeV1
+	})
+}
+
 func trimNode(obj runtime.Object) runtime.Object {
 	n, ok := obj.(*corev1.Node)
 	if !ok {
@@ -58,7 +71,7 @@ func trimNode(obj runtime.Object) runtime.Object {
 func readNode(obj any) (string, Node) {
 	n := obj.(*corev1.Node)
 	out := Node{Zone: cmp.Or(n.Labels[corev1.LabelTopologyZone], n.Labels[corev1.LabelFailureDomainBetaZone]),
-		UID: string(n.UID), Cordoned: n.Spec.Unschedulable, NotReady: true,
+		UID: string(n.UID), Cordoned: n.Spec.Unschedulable, NotReady: true, Leaving: IsLeaving(n),
 		name: n.Name, labels: n.Labels, taints: n.Spec.Taints, deleting: n.DeletionTimestamp != nil}
 	_, out.NoLoadBalancer = n.Labels[corev1.LabelNodeExcludeBalancers]
 	for _, c := range n.Status.Conditions {

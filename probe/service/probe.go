@@ -4,8 +4,10 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"strings"
 	"time"
 
+	"netchecker/internal/tcpinfo"
 	"netchecker/probe"
 )
 
@@ -38,7 +40,7 @@ func (r reach) probe(ctx context.Context, t Target) Result {
 	case probe.ServiceHTTP:
 		return getService(ctx, t, r.dial)
 	case probe.ServiceTCP:
-		return connect(ctx, t.Address, r.dial)
+		return connect(ctx, t, r.dial)
 	case probe.ServiceTLS:
 		return shakeHands(ctx, t, r.dial)
 	case probe.ServiceICMP:
@@ -50,19 +52,25 @@ func (r reach) probe(ctx context.Context, t Target) Result {
 }
 
 // TCP opens a connection to host:port and closes it at once.
-func TCP(ctx context.Context, address string) Result { return connect(ctx, address, dial) }
+func TCP(ctx context.Context, address string) Result {
+	return connect(ctx, Target{Address: address}, dial)
+}
 
-func connect(ctx context.Context, address string, dial dialer) Result {
+func connect(ctx context.Context, t Target, dial dialer) Result {
 	ctx, cancel := context.WithTimeout(ctx, ConnectLimit)
 	defer cancel()
 	start := time.Now()
-	conn, err := dial(ctx, "tcp", address)
+	conn, err := dial(ctx, "tcp", t.Address)
 	rtt := time.Since(start)
 	if err != nil {
 		return failed(ctx, err, false)
 	}
 	resetOnClose(conn)
-	conn.Close()
+	defer conn.Close()
+	isOnOtherNode := probe.IsNodePort(t.Name) && !strings.HasPrefix(t.Name, probe.NodePortOwn)
+	if to, err := netip.ParseAddrPort(t.Address); err == nil && isOnOtherNode && tcpinfo.IsRedirected(conn, to) {
+		return Result{State: probe.Unknown, Code: probe.CodeOff, Detail: probe.TranslatedLocally}
+	}
 	return answered(rtt)
 }
 

@@ -108,7 +108,7 @@ var (
 	repeated   = regexp.MustCompile(`field (.+) already set in type \S+`)
 	wantsList  = regexp.MustCompile(`cannot unmarshal .* into \[\]\S+`)
 	wantsValue = regexp.MustCompile(`cannot unmarshal !!(map|seq) into (string|bool|int)\b`)
-	wantsKeys  = regexp.MustCompile(`cannot unmarshal .* into (struct \{.*|map\[\S+|\w+\.\w+)`)
+	wantsKeys  = regexp.MustCompile(`cannot unmarshal .* into (struct \{.*|map\[\S+( \{\})?|\w+\.\w+)`)
 	tabIndent  = regexp.MustCompile(`(?m)^ *\t`)
 )
 

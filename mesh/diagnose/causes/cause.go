@@ -334,6 +334,10 @@ const (
 	// NotReporting means that the agent answers its peers, but its results do not reach the server.
 	// Remedy: Check its log, its keys and token, and its connection to the server.
 	NotReporting Cause = "not_reporting"
+	// SignatureRefused means that an agent's messages reach the server, which refuses their signatures. The two hold
+	// different keys, as after the Secret was replaced.
+	// Remedy: Restore the previous keys, or restart the agents so that they enrol with the new ones.
+	SignatureRefused Cause = "signature_refused"
 	// PodNotStarted means that the agent's pod has been waiting to start on a ready node for more than a minute. Other
 	// new pods may be stuck there too.
 	// Remedy: Check the pod's events: the CNI agent may be down or out of addresses, or the image may be unavailable.

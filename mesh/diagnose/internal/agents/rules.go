@@ -37,11 +37,27 @@ const (
 	startTitle  = "The {network} agent's pod does not start on {node}"
 	startDetail = "The node is ready, and the pod is waiting{reason}."
 	checkEvents = "kubectl get events -A --field-selector involvedObject.name={pod}"
-	checkServer = "[[kubectl get pods -A -o wide -l app=netchecker-server||systemctl status netchecker-server]]"
+
+	refusedDetail = "Messages arrive, but they are signed with another [[master-key||secret]] than the server has."
+	refusedRemedy = "If [[the Secret netchecker-keys||-secret-file]] was changed, restore it or restart the agents."
+	checkKeys     = "[[kubectl get pods -A -l app.kubernetes.io/part-of=netchecker||journalctl -u netchecker-agent]]"
+	checkServer   = "[[kubectl get pods -A -o wide -l app=netchecker-server||systemctl status netchecker-server]]"
 )
 
 // table has the rules in the order of evaluation. The first match counts.
 var table = []rule{
+	{
+		Cause: causes.SignatureRefused, Kind: causes.ServerUnreachable, Symptoms: noReports | manySilent,
+		Eval: signaturesRefused, For: 3 * time.Second,
+		Title: "The server refuses the signatures of {refused}", Detail: refusedDetail, Remediation: refusedRemedy,
+		Check: checkKeys,
+	},
+	{
+		Cause: causes.SignatureRefused, Kind: causes.AgentUnhealthy, Symptoms: silent, Eval: signaturesRefused,
+		For:   3 * time.Second,
+		Title: "The server refuses the signatures of the {network} agent of {node}", Detail: refusedDetail,
+		Remediation: refusedRemedy, Check: checkKeys,
+	},
 	{
 		Cause: causes.ServerDown, Kind: causes.ServerUnreachable, Symptoms: noReports, For: 3 * time.Second,
 		Eval:   func(*suspect) *result { return &result{severity: causes.Critical, proof: causes.Eliminated} },
@@ -126,6 +142,37 @@ func (s *suspect) arguments() map[string]string {
 		args["node"], args["network"] = s.agents[0].Node, s.agents[0].Network.String()
 	}
 	return args
+}
+
+// signaturesRefused matches if most of the silent agents have sent messages with wrong signatures since their last
+// report.
+func signaturesRefused(s *suspect) *result {
+	if s.RefusedAt == nil {
+		return nil
+	}
+	isSuspect := map[*mesh.Member]bool{}
+	for _, m := range s.agents {
+		isSuspect[m] = true
+	}
+	silent, refused := 0, 0
+	for i := range s.View.Len() {
+		state, last := s.View.Reported(i)
+		if state == mesh.ReportLeft || s.symptom != noReports && !isSuspect[s.View.Agent(i)] {
+			continue
+		}
+		if silent++; s.RefusedAt(s.View.Agent(i).Name).After(last) {
+			refused++
+		}
+	}
+	if 2*refused <= silent {
+		return nil
+	}
+	out := &result{args: map[string]string{"refused": fmt.Sprint(refused, " ",
+		message.Plural(refused, "agent", "agents"))}}
+	if s.symptom == noReports {
+		out.severity = causes.Critical
+	}
+	return out
 }
 
 func loopbackFails(s *suspect) *result {

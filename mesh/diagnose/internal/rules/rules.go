@@ -88,6 +88,8 @@ type Round struct {
 	Snapshots *nodestate.Reader
 	// Experiments are the results of recent experiments, the newest first.
 	Experiments []*experiment.Result
+	// RefusedAt is that of diagnose.Input.
+	RefusedAt func(name string) time.Time
 	// Policies and Workloads are nil where Kubernetes does not provide them.
 	Policies  mesh.Policies
 	Workloads []mesh.Workload

@@ -42,6 +42,8 @@ type nodePort struct {
 	failed []nodePortProbe
 	// isReached is set if another node connects, isPending while one has no result yet.
 	isReached, isPending bool
+	// isLocalOnly is set if a connection succeeded without crossing from one node to this one.
+	isLocalOnly bool
 	// isExplained is set if the node fails to reach the server in other ways too, or another finding covers it.
 	isExplained bool
 	// hasCutWitness is set if the failure of another node's probe is explained in one of these ways.
@@ -90,6 +92,7 @@ type nodePortVerdict uint8
 
 const (
 	portWorks nodePortVerdict = iota + 1
+	portLocalOnly
 	portUnprobed
 	portObscured
 	portClosed
@@ -127,6 +130,8 @@ func (r *nodePortRound) judgeNodePorts(ports []*nodePort) {
 		case p.isReached:
 			p.verdict, reached[p.nodePortKey] = portWorks, true
 			working++
+		case p.isLocalOnly && len(p.failed) == 0:
+			p.verdict = portLocalOnly
 		case p.isExplained, p.hasCutWitness && len(p.failed) == 0:
 			p.verdict = portObscured
 		case len(p.failed) == 0, p.isPending && !slices.Contains(r.Reported, p.node):
@@ -166,6 +171,8 @@ func (r *nodePortRound) nodePortResults(ports []*nodePort) coverage.NodePortResu
 			out.Working++
 		case portBroken:
 			out.Broken, out.IsPending = append(out.Broken, node), out.IsPending || len(r.Reported) == 0
+		case portLocalOnly:
+			out.LocalOnly = append(out.LocalOnly, node)
 		case portClosed:
 			out.Closed = append(out.Closed, node)
 		case portObscured:
@@ -179,7 +186,7 @@ func (r *nodePortRound) nodePortResults(ports []*nodePort) coverage.NodePortResu
 		history.reporting, history.changed = reporting, r.Now
 	}
 	isSettled := r.Now.Sub(history.changed) >= nodePortSettles*r.nodePortHold()
-	out.IsPending = out.IsPending || !isSettled && out.Working+len(out.Broken) < len(verdicts)
+	out.IsPending = out.IsPending || !isSettled && out.Working+len(out.Broken)+len(out.LocalOnly) < len(verdicts)
 	return out
 }
 
@@ -201,6 +208,8 @@ func (r *nodePortRound) collectNodePorts() (ports []*nodePort) {
 		}
 		for _, w := range witnesses {
 			switch {
+			case w.Detail == probe.TranslatedLocally, w.State == probe.OK && w.from == p.node:
+				p.isLocalOnly = true
 			case w.State == probe.OK:
 				p.isReached = true
 			case troubled[w.from], r.outages.Explain(&probe.Service{}, w.from, at, w.began): // whatever the result

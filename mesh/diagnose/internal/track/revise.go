@@ -18,6 +18,8 @@ type revision struct {
 	// agreed is the last round with a candidate of the published diagnosis, and isAwaiting is set if that may change.
 	agreed     time.Time
 	isAwaiting bool
+	// incomplete runs while the candidate lacks an observation, which may never come.
+	incomplete timer
 	// untrue runs while the candidate observes something else than the text states.
 	untrue timer
 	// rival is a different diagnosis with the same key, and nextNote a different note.
@@ -50,7 +52,8 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 	if isFading := 2*a.Weight < a.peak; a.fading.observe(isFading, t.now) == 0 && isFading {
 		t.noteRepair(a, t.now)
 	}
-	a.isAwaiting = c.IsIncomplete || c.IsTesting
+	isOverdue := a.incomplete.observe(c.IsIncomplete, t.now) >= finding.Deadline
+	a.isAwaiting = c.IsIncomplete && !isOverdue || c.IsTesting
 	addsProof := c.Proof > a.Proof && c.Class != locate.Fine
 	if a.SameDiagnosis(c) && !c.Variant.Adds(a.Variant) && !addsProof {
 		a.rival, a.agreed = nil, t.now

@@ -234,7 +234,12 @@ func isOverlayWide(p *Pattern) bool {
 }
 
 // ProbePort returns the port at which an affected agent answers probes.
-func (p *Pattern) ProbePort() uint16 {
+func (p *Pattern) ProbePort() uint16 { return p.someAgent().ProbePort }
+
+// GossipPort returns the port at which they gossip.
+func (p *Pattern) GossipPort() uint16 { return p.someAgent().GossipPort }
+
+func (p *Pattern) someAgent() *mesh.Member {
 	some, _ := p.Ends()
-	return p.Stats.View.Agent(int(slices.Max(p.Stats.Nodes[some[0]].Agent[:]))).ProbePort
+	return p.Stats.View.Agent(int(slices.Max(p.Stats.Nodes[some[0]].Agent[:])))
 }

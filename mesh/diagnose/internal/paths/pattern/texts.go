@@ -117,11 +117,13 @@ var (
 		Check:       advice.CheckInput}
 	agentPortBlocked = Rule{Kind: causes.PortBlocked, Cause: causes.AgentPortBlocked, At: advice.AnyFilter,
 		Title: "Agent port {port} is {probably}blocked {scope}", Detail: "{observed}{passingProbes} " + onePort,
-		Remediation: "Allow port {port}, UDP and TCP, between all nodes.", Check: advice.CheckFilter,
+		Remediation: "Allow ports {port} and {gossipPort}, UDP and TCP, between all nodes.", Check: advice.CheckFilter,
 		Possible: advice.Likely(advice.HostFirewall, advice.NetworkFilter)}
 	udpFiltered = Rule{Kind: causes.ProtocolBlocked, Cause: causes.UDPFiltered, At: advice.AnyFilter,
 		Title: "UDP {scope} is {probably}filtered", Detail: "{observed}{passingProbes} " + onePort,
 		Remediation: "Find what filters or redirects UDP.", Check: advice.CheckFilter,
+		Cluster: message.Text{Remediation: "Allow UDP ports {port} and {gossipPort} between all nodes and pods, " +
+			"or judge by TCP: give the agents -probe-protocol=tcp."},
 		Possible: advice.Likely(advice.HostFirewall, advice.NetworkFilter, advice.Masquerading)}
 	tcpFiltered = Rule{Kind: causes.ProtocolBlocked, Cause: causes.TCPFiltered, At: advice.AnyFilter,
 		Title: "TCP {scope} is {probably}filtered", Detail: "{observed}{passingProbes} " + onePort,
@@ -131,7 +133,7 @@ var (
 		Title: tcpFiltered.Title, Detail: "{observed}{passingProbes} Connections to its NodePort fail as well.",
 		Remediation: tcpFiltered.Remediation, Check: advice.CheckFilter, Possible: agentPortBlocked.Possible}
 	pingFiltered = Rule{Kind: causes.ProtocolBlocked, Title: "Pings {scope} are filtered or ignored",
-		Detail:      "UDP and TCP pass, so this is not a network fault.",
+		Detail:      "The other probes pass, so this is not a network fault.",
 		Remediation: "Allow ICMP echo if you rely on ping.",
 		Check:       advice.CheckInput + "; sysctl net.ipv4.icmp_echo_ignore_all"}
 	localTCPBlocked = Rule{Kind: causes.ProtocolBlocked, Title: "TCP between {node} and its own pods fails",

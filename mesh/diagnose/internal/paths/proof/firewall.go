@@ -78,7 +78,7 @@ var firewallRules = []Rule{
 	{
 		Cause: causes.ICMPEchoIgnored, Kind: causes.ProtocolBlocked, Symptoms: atPing, Eval: echoIgnored,
 		At:    walk.Input,
-		Title: "{node} ignores pings", Detail: "{what} is 1. UDP and TCP pass, so this is not a network fault.",
+		Title: "{node} ignores pings", Detail: "{what} is 1. The other probes pass, so this is not a network fault.",
 		Remediation: "Set it to 0 if you rely on ping.", Check: "sysctl {what}",
 	},
 	{Cause: causes.ICMPFiltered, Kind: causes.ProtocolBlocked, Symptoms: atPing, Eval: echoFiltered,

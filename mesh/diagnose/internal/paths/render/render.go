@@ -176,6 +176,7 @@ var arguments = map[string]func(*writer) string{
 	"rtt":               (*writer).roundTrip,
 	"ofSomeFlows":       (*writer).ofSomeFlows,
 	"port":              func(w *writer) string { return fmt.Sprint(w.Pattern.ProbePort()) },
+	"gossipPort":        func(w *writer) string { return fmt.Sprint(w.Pattern.GossipPort()) },
 	"tunnel":            func(w *writer) string { return w.context.Tunnel },
 	"throughTunnel":     (*writer).throughTunnel,
 	"tunnelKind":        func(w *writer) string { return w.context.DeviceKind },
