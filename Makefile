@@ -264,6 +264,10 @@ tree:
 docs: ## regenerate the flag, command, metric, Helm value and cause references in docs/reference
 	go test -count=1 -vet=off -run Pages ./internal/docgen -update
 
+.PHONY: manifests
+manifests: ## regenerate deploy/base and the rules and monitors in deploy/monitoring from the Helm chart
+	go run ./cmd/internal/chart/manifests
+
 .PHONY: dashboards
 dashboards: ## regenerate the Grafana dashboards in deploy/ from tools/dashboards
 	cd tools && go run ./dashboards

@@ -26,6 +26,7 @@
 # env: SERVER_NODE - the node that the server runs on, for a hostpath
 # env: SERVER_REPLICAS - number of servers                                         [1]
 # env: PROBE_PORT, GOSSIP_PORT - ports of the agents, also on the nodes            [8095, 8096]
+# env: PROBE_PROTOCOL - udp, or tcp where a firewall admits only TCP between nodes [udp]
 # env: AUTH - kubernetes or none: how agents prove who they are              [kubernetes]
 # env: EVIDENCE - privileged lets the agents of the host network read the packet filter: as root
 #      with NET_ADMIN and NET_RAW                                                  [basic]
@@ -95,6 +96,7 @@ SERVER_NODE=${SERVER_NODE:-}
 SERVER_REPLICAS=${SERVER_REPLICAS:-1}
 PROBE_PORT=${PROBE_PORT:-8095}
 GOSSIP_PORT=${GOSSIP_PORT:-8096}
+PROBE_PROTOCOL=${PROBE_PROTOCOL:-udp}
 AUTH=${AUTH:-kubernetes}
 EVIDENCE=${EVIDENCE:-basic}
 READ_PODS_IN=${READ_PODS_IN:-}
@@ -139,7 +141,7 @@ number() {
 normalize() {
     local name
     for name in READ_PODS_IN IGNORE_GAPS PURGE PLATFORM HOST_AGENTS USE_ETCD_ENDPOINT AUTH EVIDENCE NODE_CONDITIONS \
-        ALLOW_OLD_AGENTS WEB_CONFIG_TLS MON_WATCHDOG; do
+        ALLOW_OLD_AGENTS WEB_CONFIG_TLS MON_WATCHDOG PROBE_PROTOCOL; do
         printf -v $name '%s' "$(tr '[:upper:]' '[:lower:]' <<<"${!name}")"
     done
     local items item list
@@ -169,13 +171,14 @@ check() {
         matches $name 'true|false' "true or false"
     done
     matches READ_PODS_IN "|$label(,$label)*" "names of namespaces, separated by commas"
-    local gap='(network|node|family|dns|dns_service|rbac|probe_unavailable|socket_option|evidence_unreadable|throttled|ipv6_unreachable|other)(:[-._/*?a-z0-9]+)?'
+    local gap='(network|node|family|dns|dns_service|rbac|probe_unavailable|socket_option|evidence_unreadable|throttled|ipv6_unreachable|udp|other)(:[-._/*?a-z0-9]+)?'
     matches IGNORE_GAPS "|$gap(,$gap)*" "coverage gaps as netcheck matrix names them, such as dns_service,node:gpu-*"
     matches DNS_NAMESPACE "|$label" "the name of a namespace"
     matches DNS_SELECTOR '[-._/=!,() A-Za-z0-9]*' "a label selector such as k8s-app=kube-dns"
     matches PULL_SECRETS "|$label([.,]$label)*" "names of Secrets, separated by commas"
     matches PLATFORM '|kubernetes|openshift|gke-autopilot' "kubernetes, openshift or gke-autopilot"
     matches USE_ETCD_ENDPOINT '|true|false' "true or false"
+    matches PROBE_PROTOCOL 'udp|tcp' "udp or tcp"
     matches AUTH 'kubernetes|none' "kubernetes or none"
     matches EVIDENCE 'basic|privileged' "basic or privileged"
     number NODE_PORT 1 65535
@@ -266,7 +269,9 @@ values() {
     [[ $ALLOW_OLD_AGENTS != true ]] || SERVER_ARGS="-allow-unauthenticated-reports $SERVER_ARGS"
     flags SERVER_ARGS
     flags AGENT_ARGS
-    BUDGET_ARGS=${TRAFFIC_BUDGET:+- -traffic-budget=$TRAFFIC_BUDGET}
+    PROBE_ARGS=''
+    [[ $PROBE_PROTOCOL != tcp ]] || add PROBE_ARGS '- -probe-protocol=tcp'
+    [[ -z $TRAFFIC_BUDGET ]] || add PROBE_ARGS "- -traffic-budget=$TRAFFIC_BUDGET"
     if [[ $USE_ETCD_ENDPOINT == true ]]; then
         add STORE_ARGS "- -etcd-endpoints=$ETCD_ENDPOINT"
     elif [[ -z $DATA_VOLUME ]]; then

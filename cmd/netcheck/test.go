@@ -28,7 +28,12 @@ const minTestTimeout = 10 * time.Second
 type testFlags struct {
 	form, junit, selector, registry string
 	timeout, duration               time.Duration
-	keep                            bool
+	keep, allowUnschedulable        bool
+	// These set values of the chart.
+	platform, priorityClass, protocol string
+	port                              int
+	values, pullSecrets               []string
+	skip, require                     []string
 }
 
 func newTest(s *asker, o *output) *cobra.Command {
@@ -39,9 +44,12 @@ func newTest(s *asker, o *output) *cobra.Command {
 		Long: `Starts a server and agents in a temporary namespace, tests the network, prints the result and removes
 everything. It covers all pairs of nodes in the pod and host networks, MTU, DNS, a ClusterIP, the API server, every
 node's NodePort, and the way from the API server to pods. It exits with 0 when all checks pass, with 2 when one fails,
-and with 1 when it cannot tell.`,
+and with 1 when it cannot tell.
+
+It leaves out what the cluster does not admit, and says so. With --namespace it uses an existing namespace.`,
 		Example: `  netcheck test --registry registry.example.org/team
   netcheck test --junit network.xml --node-selector pool=gpu
+  netcheck test --namespace tools --values policies.yaml --require host-network
   netcheck test --duration 30m`,
 		Args: func(cmd *cobra.Command, given []string) error {
 			if err := cobra.NoArgs(cmd, given); err != nil {
@@ -72,12 +80,13 @@ and with 1 when it cannot tell.`,
 		"after the first result, watch for this `time` and report every interruption")
 	flags.DurationVar(&f.timeout, "timeout", 5*time.Minute,
 		"longest `time` until a result, including image pulls but not --duration or the cleanup")
-	flags.BoolVar(&f.keep, "keep", false, "leave the installation running, until its namespace is deleted")
+	flags.BoolVar(&f.keep, "keep", false, "leave the installation running, and print how to remove it")
+	f.registerFitting(flags)
 	return cmd
 }
 
 func (f *testFlags) run(cmd *cobra.Command, place where, o *output) (verdict, error) {
-	config, err := f.config(cmd)
+	config, err := f.config(cmd, place)
 	if err != nil {
 		return unclear, err
 	}
@@ -96,15 +105,15 @@ func (f *testFlags) run(cmd *cobra.Command, place where, o *output) (verdict, er
 	return verdictOf(result), errors.Join(err, printTest(o, f.form, result))
 }
 
-func (f *testFlags) config(cmd *cobra.Command) (c oneshot.Config, err error) {
+func (f *testFlags) config(cmd *cobra.Command, place where) (c oneshot.Config, err error) {
 	c = oneshot.Config{
 		UserAgent: "netcheck/" + cli.Version(version), Images: images.Default(),
-		Timeout: f.timeout, Duration: f.duration, Keep: f.keep,
+		Timeout: f.timeout, Duration: f.duration, Keep: f.keep, AllowUnschedulable: f.allowUnschedulable,
+		PullSecrets: parse.List(f.pullSecrets...),
 	}
-	for _, name := range []string{"server", "server-ca", "server-user", "namespace"} {
+	for _, name := range []string{"server", "server-ca", "server-user"} {
 		if cmd.Flags().Changed(name) {
-			return c, fmt.Errorf("--%s: test starts its own server in its own namespace; "+
-				"for an installed one, use netcheck check", name)
+			return c, fmt.Errorf("--%s: test starts its own server; for an installed one, use netcheck check", name)
 		}
 	}
 	if f.timeout < minTestTimeout || f.duration < 0 {
@@ -116,7 +125,16 @@ func (f *testFlags) config(cmd *cobra.Command) (c oneshot.Config, err error) {
 	if c.Selector, err = oneshot.ParseSelector(f.selector); err != nil {
 		return c, fmt.Errorf("--node-selector %q: want a selector such as pool=gpu,zone!=a: %w", f.selector, err)
 	}
-	c.Images.Registry, err = images.ParseRegistry(f.registry)
+	if c.Checks, err = oneshot.ParseSelection(f.skip, f.require); err != nil {
+		return c, err
+	}
+	if cmd.Flags().Changed("namespace") { // NETCHECKER_NAMESPACE names that of an installation
+		c.Namespace = strings.ToLower(parse.Trim(place.namespace))
+	}
+	if c.Images.Registry, err = images.ParseRegistry(f.registry); err != nil {
+		return c, err
+	}
+	c.Values, err = f.chartValues(cmd.Flags())
 	return c, err
 }
 

@@ -26,14 +26,19 @@ func printTest(o *output, form string, r *oneshot.Result) error {
 		encoder.SetIndent("", "  ")
 		return encoder.Encode(r)
 	}
-	var findings, interruptions strings.Builder
+	var findings, interruptions, notes strings.Builder
+	for _, note := range r.Notes {
+		fmt.Fprintln(&notes, "note:", clean(note))
+	}
 	for i := range r.Findings {
 		findings.WriteString(findingText(&r.Findings[i], o.now()))
 	}
 	for _, i := range r.Interruptions {
 		fmt.Fprintln(&interruptions, "interruption at", clean(i.String()))
 	}
-	sections := []string{gridOf(r.Matrix), findings.String(), interruptions.String(), checksText(r), aftermath(r)}
+	sections := []string{
+		gridOf(r.Matrix), findings.String(), interruptions.String(), checksText(r), notes.String(), aftermath(r),
+	}
 	for _, text := range sections {
 		if text != "" {
 			if err := o.lines("\n" + text); err != nil {
@@ -84,7 +89,7 @@ func aftermath(r *oneshot.Result) string {
 	switch {
 	case r.Kept:
 		return fmt.Sprintf("The installation keeps running.\n    query it:  netcheck -n %s matrix\n"+
-			"    remove it: kubectl delete namespace %[1]s\n", r.Namespace)
+			"    remove it: %s\n", r.Namespace, r.Removal)
 	case r.Leftover != "":
 		return "warning: " + clean(r.Leftover) + "\n"
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"netchecker/cmd/internal/oneshot"
 )
 
 func noEnv(string) string { return "" }
@@ -17,17 +19,36 @@ func noEnv(string) string { return "" }
 func TestTest_CannotTellWithBadInput(t *testing.T) {
 	t.Setenv("KUBECONFIG", filepath.Join(t.TempDir(), "none"))
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
+	write := func(values string) string {
+		name := filepath.Join(t.TempDir(), "values.yaml")
+		if err := os.WriteFile(name, []byte(values), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return name
+	}
 	for line, want := range map[string]string{
-		"":                      "No kubeconfig in KUBECONFIG",
-		"-o JSON":               `"cause": "setup_failed"`,
-		"-o csv":                "-o",
-		"node1":                 `unknown command "node1"`,
-		"--duration soon":       "--duration",
-		"--timeout 1s":          "--timeout of at least 10s",
-		"--node-selector =":     `--node-selector "="`,
-		"--registry r.org/a:v1": "without an image or tag",
-		"-n netchecker":         "use netcheck check",
-		"--junit /nowhere/a":    "--junit: open /nowhere/a",
+		"":                           "No kubeconfig in KUBECONFIG",
+		"-o JSON":                    `"cause": "setup_failed"`,
+		"-o csv":                     "-o",
+		"node1":                      `unknown command "node1"`,
+		"--duration soon":            "--duration",
+		"--timeout 1s":               "--timeout of at least 10s",
+		"--node-selector =":          `--node-selector "="`,
+		"--registry r.org/a:v1":      "without an image or tag",
+		"--server localhost":         "use netcheck check",
+		"--skip dsn":                 `"dsn": no such check; want nodes, pods, agent-reports, pod-network`,
+		"--skip pods":                "--allow-unschedulable",
+		"--skip DNS --require dns":   "both name dns",
+		"--port 80":                  "--port 80: want 1024",
+		"--protocol icmp":            `--protocol "icmp"`,
+		"--values /nowhere/a":        "/nowhere/a",
+		"--values " + write("a: [1"): "line 1",
+		"--values " + write("agent:\n  tolerations: {}\n  nodeSelektor: {}"): "agent: unknown key 'nodeSelektor'",
+		"--values " + write("podLabels: {cost-center: 42}"): "podLabels.cost-center: got number, " +
+			"want string",
+		"--values " + write("\ufeffpodLabels: {a: b}\r\n"):  "No kubeconfig",
+		"--skip " + strings.Join(oneshot.CheckNames(), ","): "nothing would be tested",
+		"--junit /nowhere/a": "--junit: open /nowhere/a",
 	} {
 		status, out := typed(noEnv, time.Now, append([]string{"test"}, strings.Fields(line)...)...)
 		if status != 1 || !strings.Contains(out, want) {
@@ -55,7 +76,7 @@ func TestTest_ListsMissingRightsAndCreatesNothing(t *testing.T) {
 	status, out := typed(noEnv, time.Now, "test", "--kubeconfig", kubeconfig, "--junit", junit)
 	for _, want := range []string{
 		"cannot tell: Nothing was created", "\n    namespaces: create, patch, delete, get\n",
-		"\n    roles.rbac.authorization.k8s.io in namespace kube-system: delete\n",
+		"\n    roles.rbac.authorization.k8s.io: create\n",
 	} {
 		if status != 1 || !strings.Contains(out, want) {
 			t.Errorf("status %d, want 1 and %q in\n%s", status, want, out)

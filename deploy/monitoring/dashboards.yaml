@@ -6,6 +6,7 @@ metadata:
   name: netchecker-dashboard-nodes
   namespace: monitoring # deploy.sh: namespace: ${MON_NS}
   labels:
+    app.kubernetes.io/name: netchecker
     app.kubernetes.io/part-of: netchecker
     grafana_dashboard: "1"
 data:
@@ -34,6 +35,7 @@ metadata:
   name: netchecker-dashboard-overview
   namespace: monitoring # deploy.sh: namespace: ${MON_NS}
   labels:
+    app.kubernetes.io/name: netchecker
     app.kubernetes.io/part-of: netchecker
     grafana_dashboard: "1"
 data:
@@ -69,6 +71,7 @@ metadata:
   name: netchecker-dashboard-pair
   namespace: monitoring # deploy.sh: namespace: ${MON_NS}
   labels:
+    app.kubernetes.io/name: netchecker
     app.kubernetes.io/part-of: netchecker
     grafana_dashboard: "1"
 data:

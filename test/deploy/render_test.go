@@ -15,9 +15,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"text/template"
 
 	monitoringv1 "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
 	"helm.sh/helm/v4/pkg/chart/common"
@@ -107,7 +109,7 @@ func kustomized(t *testing.T, folder string) objects {
 	return parse(t, folder, stream)
 }
 
-// helmed renders the chart as helm template does, or returns why it will not. The cluster has the given APIs too.
+// helmed renders the chart as helm install does, or returns why it will not. The cluster has the given APIs too.
 func helmed(t *testing.T, namespace string, values map[string]any, apis ...string) (objects, error) {
 	t.Helper()
 	return helmedFrom(t, "templates", namespace, values, apis...)
@@ -116,11 +118,37 @@ func helmed(t *testing.T, namespace string, values map[string]any, apis ...strin
 // helmedFrom is helmed for the templates of one directory.
 func helmedFrom(t *testing.T, dir, namespace string, values map[string]any, apis ...string) (objects, error) {
 	t.Helper()
+	return rendering{dir: dir, namespace: namespace, values: values, apis: apis}.run(t)
+}
+
+// rendering is one run of Helm's engine, by default for an empty cluster.
+type rendering struct {
+	dir, namespace string
+	values         values
+	apis           []string
+	// isOffline renders as helm template does, and version replaces that of the chart.
+	isOffline bool
+	version   string
+}
+
+func (r rendering) lookup(_, kind, _, _ string) values {
+	if kind == "Service" && !r.isOffline {
+		return values{"kind": kind}
+	}
+	return nil
+}
+
+func (r rendering) run(t *testing.T) (objects, error) {
+	t.Helper()
+	dir, namespace, values, apis := r.dir, r.namespace, r.values, r.apis
 	capabilities := common.DefaultCapabilities.Copy()
 	capabilities.APIVersions = slices.Concat(capabilities.APIVersions, apis)
 	c, err := loader.Load(chart)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if r.version != "" {
+		c.Metadata.Version = r.version
 	}
 	rendered, err := util.ToRenderValues(c, values,
 		common.ReleaseOptions{Name: "netchecker", Namespace: namespace, Revision: 1, IsInstall: true},
@@ -128,7 +156,8 @@ func helmedFrom(t *testing.T, dir, namespace string, values map[string]any, apis
 	if err != nil {
 		return nil, err
 	}
-	files, err := engine.Engine{Strict: true}.RenderWithContext(t.Context(), c, rendered)
+	files, err := engine.Engine{Strict: true, CustomTemplateFuncs: template.FuncMap{"lookup": r.lookup}}.
+		RenderWithContext(t.Context(), c, rendered)
 	if err != nil {
 		return nil, err
 	}
@@ -207,6 +236,10 @@ func (r run) written(t *testing.T) objects {
 	return out
 }
 
+// releaseLabel matches, in JSON, the labels that describe a Helm release. Keys are sorted, which places the comma.
+var releaseLabel = regexp.MustCompile(`"app.kubernetes.io/(instance|managed-by)":"[^"]*",|` +
+	`,"(app.kubernetes.io/version|helm.sh/chart)":"[^"]*"`)
+
 // plain is an object as JSON, without the labels that say who installed it.
 func plain(t *testing.T, o runtime.Object) map[string]any {
 	t.Helper()
@@ -215,12 +248,8 @@ func plain(t *testing.T, o runtime.Object) map[string]any {
 		t.Fatal(err)
 	}
 	var out map[string]any
-	if err := json.Unmarshal(text, &out); err != nil {
+	if err := json.Unmarshal(releaseLabel.ReplaceAll(text, nil), &out); err != nil {
 		t.Fatal(err)
-	}
-	if labels, ok := out["metadata"].(map[string]any)["labels"].(map[string]any); ok {
-		delete(labels, "helm.sh/chart")
-		delete(labels, "app.kubernetes.io/managed-by")
 	}
 	return out
 }

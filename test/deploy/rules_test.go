@@ -1,9 +1,6 @@
 package deploy
 
 import (
-	"errors"
-	"flag"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -14,8 +11,6 @@ import (
 	monitoringv1 "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
 	"sigs.k8s.io/yaml"
 )
-
-var update = flag.Bool("update", false, "write what is derived from the rules and the base to where it must be, too")
 
 const rulesFile = root + "/monitoring/netchecker.rules.yml"
 
@@ -171,46 +166,5 @@ func TestMetricsOfTheRulesExist(t *testing.T) {
 	}
 	if _, unknown := unknownMetrics(t, "rate(netchecker_no_such_thing_total[5m])"); len(unknown) != 1 {
 		t.Error("a metric that nobody exports is taken")
-	}
-}
-
-// TestCopies: the operator and Helm want the rules and the CRD in files of their own. They are
-// derived, by `go test -run Copies . -update` in this folder.
-func TestCopies(t *testing.T) {
-	for source, object := range map[string]string{
-		"netchecker.rules.yml": "prometheusrule.yaml", "watchdog.rules.yml": "watchdog.yaml",
-	} {
-		rules, rule := read(root+"/monitoring/"+source), root+"/monitoring/"+object
-		head, _, found := strings.Cut(read(rule), "\nspec:\n")
-		if !found {
-			t.Fatalf("%s has no spec", rule)
-		}
-		copied(t, rule, head+"\nspec:\n"+indent(rules, "  "))
-		copied(t, chart+"/files/"+source, rules)
-	}
-	copied(t, chart+"/files/crd.yaml", read(root+"/base/crd.yaml"))
-}
-
-func indent(text, by string) string {
-	var out strings.Builder
-	for line := range strings.Lines(text) {
-		if strings.TrimSpace(line) != "" {
-			out.WriteString(by)
-		}
-		out.WriteString(line)
-	}
-	return out.String()
-}
-
-func copied(t *testing.T, file, want string) {
-	t.Helper()
-	if *update {
-		err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(want), 0o644))
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	if read(file) != want {
-		t.Errorf("%s is not what it is derived from: go test -run Copies . -update", file)
 	}
 }

@@ -26,6 +26,7 @@ metadata:
   name: netchecker-dashboard-%[1]s
   namespace: monitoring # deploy.sh: namespace: ${MON_NS}
   labels:
+    app.kubernetes.io/name: netchecker
     app.kubernetes.io/part-of: netchecker
     grafana_dashboard: "1"
 data:

@@ -33,8 +33,9 @@ type Release struct {
 	Values Values
 }
 
-// Render returns the manifests of a first installation as a YAML stream, without the hooks of helm test.
-func Render(r Release) ([]byte, error) {
+// Render returns the manifests of a first installation as a YAML stream, without the hooks of helm test. templates is a
+// pattern for the files to render, such as *.yaml.
+func Render(r Release, templates string) ([]byte, error) {
 	var values Values
 	var metadata struct{ Name, Version, AppVersion string }
 	if err := readYAML("values.yaml", &values); err != nil {
@@ -43,7 +44,8 @@ func Render(r Release) ([]byte, error) {
 	if err := readYAML("Chart.yaml", &metadata); err != nil {
 		return nil, err
 	}
-	merge(values, r.Values)
+	Merge(values, r.Values)
+	dropNulls(values)
 	scope := Values{
 		"Values": values, "Chart": metadata, "Files": files{},
 		"Release":      Values{"Name": root, "Namespace": r.Namespace, "Service": r.Manager},
@@ -54,7 +56,7 @@ func Render(r Release) ([]byte, error) {
 	if _, err := t.ParseFS(helm.Files, root+"/templates/*.tpl", root+"/templates/*.yaml"); err != nil {
 		return nil, fmt.Errorf("chart: %w", err)
 	}
-	names, err := fs.Glob(helm.Files, root+"/templates/*.yaml")
+	names, err := fs.Glob(helm.Files, root+"/templates/"+templates)
 	if err != nil {
 		return nil, fmt.Errorf("chart: %w", err)
 	}
@@ -79,13 +81,31 @@ func readYAML[T any](name string, into *T) error {
 	return nil
 }
 
-func merge(base, overrides Values) {
+// Merge copies overrides into base as Helm does: tables are merged, and all else is replaced. It shares no table with
+// overrides.
+func Merge(base, overrides Values) {
 	for key, value := range overrides {
 		inner, isTable := value.(Values)
-		if old, wasTable := base[key].(Values); isTable && wasTable {
-			merge(old, inner)
-		} else {
+		if !isTable {
 			base[key] = value
+			continue
+		}
+		old, wasTable := base[key].(Values)
+		if !wasTable {
+			old = Values{}
+			base[key] = old
+		}
+		Merge(old, inner)
+	}
+}
+
+// dropNulls removes the keys that are null, which is how a values file removes a default.
+func dropNulls(values Values) {
+	for key, value := range values {
+		if inner, isTable := value.(Values); isTable {
+			dropNulls(inner)
+		} else if value == nil {
+			delete(values, key)
 		}
 	}
 }
@@ -102,7 +122,12 @@ func helmFuncs(t *template.Template) template.FuncMap {
 			text, err := yaml.Marshal(value)
 			return strings.TrimSuffix(string(text), "\n"), err
 		},
-		"lookup": func(_, _, _, _ string) Values { return nil }, // a first installation has no objects yet
+		"lookup": func(_, kind, _, _ string) Values { // a cluster that has its own Service and no object of the chart
+			if kind == "Service" {
+				return Values{"kind": kind}
+			}
+			return nil
+		},
 		"randBytes": func(n int) string {
 			key := make([]byte, n)
 			rand.Read(key)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -12,16 +14,31 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 )
 
-// cleanupTimeout bounds the wait for the namespace to disappear.
+// cleanupTimeout bounds the wait for the installation to disappear.
 const cleanupTimeout = 45 * time.Second
+
+// errStuck means that an empty namespace cannot go before an aggregated API server answers again.
+var errStuck = errors.New("it is empty, and goes when all API servers answer")
+
+// removal returns the command that removes the installation.
+func (in *installation) removal() string {
+	if in.namespace == nil {
+		return fmt.Sprintf("kubectl -n %s delete job %s", in.name, timerName)
+	}
+	return "kubectl delete namespace " + in.name
+}
 
 // cleanUp removes the installation and waits until it is gone. It returns what is left and why, or "".
 func (r *run) cleanUp(ctx context.Context) string {
 	in := &r.install
-	r.Progress("removing namespace " + in.name)
+	what, isGone := "namespace "+in.name, r.namespaceGone
+	if in.namespace == nil {
+		what, isGone = "the test in "+what, r.podsGone
+	}
+	r.Progress("removing " + what)
 	var isDeleted bool
 	var reason error
-	err := wait.PollUntilContextTimeout(ctx, pollInterval/2, cleanupTimeout, true,
+	_ = wait.PollUntilContextTimeout(ctx, pollInterval/4, cleanupTimeout, true,
 		func(ctx context.Context) (bool, error) {
 			var err error
 			if !isDeleted {
@@ -29,41 +46,58 @@ func (r *run) cleanUp(ctx context.Context) string {
 				isDeleted = err == nil
 			}
 			if isDeleted {
-				err = r.namespaceGone(ctx)
+				err = isGone(ctx)
 			}
 			if ctx.Err() == nil || reason == nil {
 				reason = err
 			}
-			return err == nil, nil
-		})
+			return err == nil || errors.Is(err, errStuck), nil
+		}) // the error is in reason
 	switch {
-	case err == nil:
+	case reason == nil:
 		return ""
 	case isDeleted:
-		return fmt.Sprintf("Namespace %s is deleted but still terminating: %v.", in.name, reason)
+		return sentence(fmt.Sprintf("%s is deleted but still terminating: %v", what, reason))
 	}
-	return fmt.Sprintf("Namespace %s is not deleted: %v. The cluster removes it %v after its creation; or run: "+
-		"kubectl delete namespace %[1]s", in.name, reason, r.lifetime())
+	return strings.TrimSuffix(sentence(fmt.Sprintf("%s is not deleted: %v. The cluster removes it %v after its "+
+		"creation; or run: %s", what, reason, r.lifetime(), in.removal())), ".")
 }
 
-// deleteAll deletes the objects outside the namespace too, because the garbage collector would wait for the namespace,
-// which stays terminating while an aggregated API server is unreachable.
+// deleteAll deletes what the run has created, and nothing else. It does not leave the objects outside a new namespace
+// to the garbage collector, which would wait for a namespace that may be stuck.
 func (r *run) deleteAll(ctx context.Context) error {
 	in := &r.install
-	// The precondition protects a later run that has taken the name after this namespace expired.
-	err := r.client.CoreV1().Namespaces().Delete(ctx, in.name, *metav1.NewPreconditionDeleteOptions(
-		string(in.namespace.UID)))
+	// The preconditions protect a later run that has taken the names after this one expired.
+	only := func(o metav1.Object) metav1.DeleteOptions {
+		options := metav1.NewPreconditionDeleteOptions(string(o.GetUID()))
+		options.PropagationPolicy = new(metav1.DeletePropagationBackground)
+		return *options
+	}
+	var err error
+	if in.namespace != nil {
+		err = r.client.CoreV1().Namespaces().Delete(ctx, in.name, only(in.namespace))
+	} else {
+		err = r.client.BatchV1().Jobs(in.name).Delete(ctx, timerName, only(in.timer))
+	}
 	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 		return err
 	}
-	for _, o := range in.outside {
-		err := r.dynamic.Resource(resourceOf(o)).Namespace(o.GetNamespace()).Delete(ctx, o.GetName(),
-			metav1.DeleteOptions{})
-		if err != nil && !apierrors.IsNotFound(err) {
+	for _, o := range slices.Backward(in.created) { // the workloads first
+		err := r.dynamic.Resource(resourceOf(o)).Namespace(o.GetNamespace()).Delete(ctx, o.GetName(), only(o))
+		if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) && !apierrors.IsForbidden(err) {
 			return err
 		}
 	}
 	return nil
+}
+
+func (r *run) podsGone(ctx context.Context) error {
+	pods, err := r.client.CoreV1().Pods(r.install.name).List(ctx,
+		metav1.ListOptions{LabelSelector: managedBy + "=" + manager, Limit: 1})
+	if err == nil && len(pods.Items) > 0 {
+		return fmt.Errorf("pod %s is left", pods.Items[0].Name)
+	}
+	return err
 }
 
 // namespaceGone returns nil if the namespace is gone, or else what it waits for.
@@ -75,10 +109,14 @@ func (r *run) namespaceGone(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, c := range namespace.Status.Conditions {
-		if c.Status == corev1.ConditionTrue {
-			return errors.New(c.Message)
-		}
+	obstacles := slices.DeleteFunc(namespace.Status.Conditions, func(c corev1.NamespaceCondition) bool {
+		return c.Status != corev1.ConditionTrue
+	})
+	switch {
+	case len(obstacles) == 0:
+		return errors.New("the namespace controller has not finished")
+	case len(obstacles) == 1 && obstacles[0].Type == corev1.NamespaceDeletionDiscoveryFailure:
+		return fmt.Errorf("%w (%s)", errStuck, obstacles[0].Message)
 	}
-	return errors.New("the namespace controller has not finished")
+	return errors.New(obstacles[0].Message)
 }

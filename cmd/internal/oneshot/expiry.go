@@ -27,6 +27,10 @@ import (
 // A namespaced object cannot own a Namespace. The IPAddress bridges that gap: it is cluster-scoped, and the API server
 // deletes it with its Service. This needs no image and no working pod network. Kubernetes before 1.33 has no IPAddress,
 // so there a container beside the server deletes the namespace, and the Job only ends the workloads if that fails.
+// In a namespace of the user's, the Job owns all that the run creates there, and the IPAddress the roles outside.
+
+// timerName is that of the Job. In a namespace of the user's, it is also the lock against a second run.
+const timerName = manager
 
 // expiryMargin is the time between the run's own deadline and the deletion, and again until the Job's deadline.
 const expiryMargin = 15 * time.Second
@@ -34,52 +38,71 @@ const expiryMargin = 15 * time.Second
 // lifetime is the time from the creation of the namespace to the Job's deadline.
 func (r *run) lifetime() time.Duration { return r.Timeout + r.Duration + 2*expiryMargin }
 
-// createTimer creates a Job that runs no pod and is deleted at its deadline. Its template is the server's, to pass the
-// same admission policies.
+// createTimer creates a Job that runs no pod and, without Keep, is deleted at its deadline. Its template is the
+// server's, to pass the same admission policies.
 func (r *run) createTimer(ctx context.Context, server *appsv1.Deployment) error {
 	job := &batchv1.Job{
-		ObjectMeta: metav1.ObjectMeta{Name: "deadline", Labels: map[string]string{managedBy: manager}},
+		ObjectMeta: metav1.ObjectMeta{Name: timerName, Labels: server.Labels},
 		Spec: batchv1.JobSpec{
 			Parallelism:             new(int32(0)),
 			Completions:             new(int32(1)),
-			ActiveDeadlineSeconds:   new(int64(r.lifetime().Seconds())),
 			TTLSecondsAfterFinished: new(int32(0)),
 			Template:                server.Spec.Template,
 		},
 	}
+	if !r.Keep {
+		job.Spec.ActiveDeadlineSeconds = new(int64(r.lifetime().Seconds()))
+	}
 	job.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
 	job, err := r.client.BatchV1().Jobs(r.install.name).Create(ctx, job, metav1.CreateOptions{})
-	if err != nil {
-		return fmt.Errorf("create Job deadline: %w", err)
+	switch {
+	case apierrors.IsAlreadyExists(err):
+		return errOtherRun(r.install.name)
+	case isRefusal(err):
+		return notAdmitted("the server's pods", err)
+	case err != nil:
+		return fmt.Errorf("create Job %s: %w", timerName, err)
 	}
-	r.install.timer = new(ownerReference("batch/v1", "Job", job))
+	r.install.timer = job
 	return nil
 }
 
-// timed makes the Job the owner of an object.
-func (in *installation) timed(o object) object {
-	if in.timer != nil {
-		o.SetOwnerReferences([]metav1.OwnerReference{*in.timer})
+// own gives an object its owner.
+func (in *installation) own(o object) {
+	owner := ownerReference("batch/v1", "Job", in.timer)
+	if in.isOutside(o) {
+		owner = *in.outsideOwner
 	}
-	return o
+	o.SetOwnerReferences([]metav1.OwnerReference{owner})
 }
 
-// linkNamespace makes the Service's IPAddress the owner of the namespace, or else asks for the container.
-func (r *run) linkNamespace(ctx context.Context) {
+// linkOwners finds the owner of what is outside the namespace. It makes the Service's IPAddress the owner of a new
+// namespace, or else asks for the container.
+func (r *run) linkOwners(ctx context.Context) {
 	in := &r.install
-	var patch []byte
 	address, err := r.client.NetworkingV1().IPAddresses().Get(ctx, in.service.Spec.ClusterIP, metav1.GetOptions{})
 	if err == nil {
-		patch, err = json.Marshal(metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{
-			OwnerReferences: []metav1.OwnerReference{ownerReference("networking.k8s.io/v1", "IPAddress", address)},
-		}})
+		in.outsideOwner = new(ownerReference("networking.k8s.io/v1", "IPAddress", address))
 	}
-	if err == nil {
-		_, err = r.client.CoreV1().Namespaces().Patch(ctx, in.name, types.MergePatchType, patch, metav1.PatchOptions{})
+	if in.namespace == nil {
+		return
 	}
-	if err != nil {
+	if !r.Keep && (err != nil || r.ownNamespace(ctx, *in.outsideOwner) != nil) {
 		in.expireAt = in.namespace.CreationTimestamp.Add(r.lifetime() - expiryMargin)
 	}
+	in.outsideOwner = new(ownerReference("v1", "Namespace", in.namespace))
+}
+
+func (r *run) ownNamespace(ctx context.Context, owner metav1.OwnerReference) error {
+	patch, err := json.Marshal(metav1.PartialObjectMetadata{
+		ObjectMeta: metav1.ObjectMeta{OwnerReferences: []metav1.OwnerReference{owner}},
+	})
+	if err != nil {
+		return err
+	}
+	_, err = r.client.CoreV1().Namespaces().Patch(ctx, r.install.name, types.MergePatchType, patch,
+		metav1.PatchOptions{})
+	return err
 }
 
 // expiryRule, in a Role, allows deleting the Role's own namespace and no other.

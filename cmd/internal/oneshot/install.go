@@ -1,14 +1,13 @@
 package oneshot
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"strconv"
-	"strings"
-	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -18,27 +17,27 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-const (
-	namespacePrefix = "netcheck-test-"
-	// slots is how many runs can exist at once. A namespace's name is the lock on the ports of its slot.
-	slots = 8
-
-	managedBy = "app.kubernetes.io/managed-by"
-)
+const managedBy = "app.kubernetes.io/managed-by"
 
 // installation is what a run has created.
 type installation struct {
 	settings
+	// usedPorts holds the pod that has each of some host ports.
+	usedPorts map[int]string
+	// copies are the pull Secrets of other namespaces.
+	copies []*corev1.Secret
+	// namespace is nil if the user has named one.
 	namespace *corev1.Namespace
-	// timer is the Job that owns the Service and the workloads; nil with Keep.
-	timer *metav1.OwnerReference
-	// outside are the objects that are not in the namespace.
-	outside []object
+	// timer is the Job that owns all objects in the namespace, and outsideOwner owns the others. Without such an owner,
+	// a killed run would leave them behind, so they are not created.
+	timer        *batchv1.Job
+	outsideOwner *metav1.OwnerReference
+	created      []object
+	// apiRefusal is why the address of the API server is unknown.
+	apiRefusal string
 	// server is the server's pod, once it runs.
 	server *corev1.Pod
 }
-
-func namespaceName(slot int) string { return namespacePrefix + strconv.Itoa(slot) }
 
 // apiVersions lists the cluster's API versions. It needs no answer from aggregated API servers, which a broken pod
 // network cuts off.
@@ -58,114 +57,103 @@ func (r *run) apiVersions(ctx context.Context) ([]string, error) {
 func (r *run) installServer(ctx context.Context) error {
 	in := &r.install
 	api, err := r.client.CoreV1().Services(metav1.NamespaceDefault).Get(ctx, "kubernetes", metav1.GetOptions{})
-	if err != nil {
+	switch {
+	case apierrors.IsForbidden(err):
+		in.apiRefusal = err.Error()
+	case err != nil:
 		return fmt.Errorf("get Service kubernetes: %w", err)
+	default:
+		in.apiAddress = clusterAddress(api)
 	}
-	in.apiAddress = clusterAddress(api)
-	if err := r.installNamespace(context.WithoutCancel(ctx)); err != nil {
+	if err := r.installOwners(context.WithoutCancel(ctx)); err != nil {
+		return err
+	}
+	if err := r.installOthers(ctx); err != nil {
+		return err
+	}
+	if err := r.fitAgents(ctx); err != nil {
 		return err
 	}
 	m, err := in.render()
 	if err != nil {
 		return err
 	}
-	for _, o := range m.others {
-		if o.GetNamespace() != in.name {
-			o.SetOwnerReferences([]metav1.OwnerReference{ownerReference("v1", "Namespace", in.namespace)})
-			in.outside = append(in.outside, o)
-		}
-		if err := r.create(ctx, o); err != nil {
-			return err
-		}
-	}
-	in.hostRefusal = r.hostRefusal(ctx, m.hostAgents)
-	if m, err = in.render(); err != nil {
-		return err
-	}
-	return r.create(ctx, in.timed(m.server))
+	r.nodes.tolerations = m.podAgents.Spec.Template.Spec.Tolerations
+	return r.create(ctx, m.server)
 }
 
-// installNamespace creates the namespace, the Service and their expiry. It must not be interrupted: the cleanup has
-// to know whether the namespace exists.
-func (r *run) installNamespace(ctx context.Context) error {
+// installOwners creates the namespace, the Job and the Service, by which everything expires. It must not be
+// interrupted: the cleanup has to know whether they exist.
+func (r *run) installOwners(ctx context.Context) error {
 	in := &r.install
-	if err := r.claimNamespace(ctx); err != nil {
+	if err := r.claimSlot(ctx); err != nil {
 		return err
 	}
 	m, err := in.render()
 	if err != nil {
 		return err
 	}
-	if !r.Keep {
-		if err := r.createTimer(ctx, m.server); err != nil {
-			return err
-		}
+	if err := r.createTimer(ctx, m.server); err != nil {
+		return err
 	}
-	in.timed(m.service)
-	in.service, err = r.client.CoreV1().Services(in.name).Create(ctx, m.service, metav1.CreateOptions{})
-	if err != nil {
-		return fmt.Errorf("create Service %s: %w", m.service.Name, err)
+	if err := r.createService(ctx, m.service); err != nil {
+		return err
 	}
-	if !r.Keep {
-		r.linkNamespace(ctx)
-	}
-	r.Progress("created namespace " + in.name)
+	r.linkOwners(ctx)
+	probe, gossip := in.ports(in.slot)
+	r.Progress(fmt.Sprintf("installing in namespace %s, with the ports %d and %d", in.name, probe, gossip))
 	return nil
 }
 
-// claimNamespace creates the namespace of the first free slot.
-func (r *run) claimNamespace(ctx context.Context) error {
+// createService falls back to the type ClusterIP.
+func (r *run) createService(ctx context.Context, service *corev1.Service) (err error) {
+	in, services := &r.install, r.client.CoreV1().Services(r.install.name)
+	in.own(service)
+	in.service, err = services.Create(ctx, service, metav1.CreateOptions{})
+	if isRefusal(err) && service.Spec.Type == corev1.ServiceTypeNodePort {
+		in.nodePortRefusal, service.Spec.Type = "no Service may have one: "+err.Error(), corev1.ServiceTypeClusterIP
+		in.service, err = services.Create(ctx, service, metav1.CreateOptions{})
+	}
+	if err != nil {
+		return creationError(service, err)
+	}
+	service.UID = in.service.UID
+	in.created = append(in.created, service)
+	return nil
+}
+
+// installOthers creates accounts, roles, keys and policies. It leaves out the optional ones that are refused.
+func (r *run) installOthers(ctx context.Context) error {
 	in := &r.install
-	create := func(name string, labels map[string]string) (*corev1.Namespace, error) {
-		labels[managedBy] = manager
-		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}
-		return r.client.CoreV1().Namespaces().Create(ctx, namespace, metav1.CreateOptions{})
+	m, err := in.render()
+	if err != nil {
+		return err
 	}
-	for slot := 1; slot <= slots; slot++ {
-		name := namespaceName(slot)
-		namespace, err := create(name, map[string]string{"pod-security.kubernetes.io/enforce": "privileged"})
-		if isRefusal(err) { // the pod network can be tested without that label
-			namespace, err = create(name, map[string]string{})
-		}
-		if apierrors.IsAlreadyExists(err) {
-			continue
-		}
-		if err != nil {
-			return fmt.Errorf("create namespace %s: %w", name, err)
-		}
-		id, _, _ := strings.Cut(string(namespace.UID), "-")
-		in.namespace, in.name, in.slot, in.suffix = namespace, name, slot, "-test-"+id
-		return nil
+	for _, secret := range in.copies {
+		secret.Namespace = in.name
+		m.others = append(m.others, secret)
 	}
-	return fmt.Errorf("namespaces %s to %s all exist: wait for those runs to end, or delete what --keep has left",
-		namespaceName(1), namespaceName(slots))
+	var omitted []string
+	var reason error
+	for _, o := range m.others {
+		err := errNoOwner
+		if !in.isOutside(o) || in.outsideOwner != nil {
+			err = r.create(ctx, o)
+		}
+		if in.isOptional(o) && (isRefusal(err) || errors.Is(err, errNoOwner) || apierrors.IsNotFound(err)) {
+			omitted, reason = append(omitted, describeObject(o)), cmp.Or(reason, err)
+		} else if err != nil {
+			return err
+		}
+	}
+	if len(omitted) > 0 {
+		r.notes = append(r.notes, sentence(fmt.Sprintf("without %s, single DNS pods and API servers may go unprobed, "+
+			"and findings may lack details: %v", enumerate(omitted), reason)))
+	}
+	return nil
 }
 
-// hostRefusal returns why a pod in the host network would not be admitted, or "" if it would.
-func (r *run) hostRefusal(ctx context.Context, agents *appsv1.DaemonSet) string {
-	if agents == nil {
-		return "this platform does not offer it"
-	}
-	pod := &corev1.Pod{ObjectMeta: agents.Spec.Template.ObjectMeta, Spec: agents.Spec.Template.Spec}
-	pod.Name = agents.Name
-	// Admission may not have seen the new namespace, account and roles at the first attempt.
-	for attempt := 1; ; attempt++ {
-		_, err := r.client.CoreV1().Pods(r.install.name).Create(ctx, pod,
-			metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
-		if !isRefusal(err) || strings.Contains(err.Error(), "does not support dry run") {
-			return "" // any other problem shows when the DaemonSet creates its pods
-		}
-		if attempt == 3 {
-			return err.Error()
-		}
-		time.Sleep(pollInterval)
-	}
-}
-
-// isRefusal reports whether admission denied a request. Webhooks and policies choose among these statuses.
-func isRefusal(err error) bool {
-	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
-}
+var errNoOwner = errors.New("before Kubernetes 1.33, nothing outside an existing namespace can be made to expire")
 
 // installAgents creates the DaemonSets. The server's address and that of its node are seeds: if the overlay is broken,
 // only the host agent of that node reaches the server, and it relays for all others.
@@ -180,27 +168,55 @@ func (r *run) installAgents(ctx context.Context) error {
 		return err
 	}
 	if m.hostAgents != nil {
-		if err := r.create(ctx, in.timed(m.hostAgents)); err != nil {
+		if err := r.create(ctx, m.hostAgents); err != nil {
 			return err
 		}
 	}
-	return r.create(ctx, in.timed(m.podAgents))
+	return r.create(ctx, m.podAgents)
 }
 
+// create creates an object with its owner.
 func (r *run) create(ctx context.Context, o object) error {
+	r.install.own(o)
+	if err := r.post(ctx, o, metav1.CreateOptions{}); err != nil {
+		return creationError(o, err)
+	}
+	r.install.created = append(r.install.created, o)
+	return nil
+}
+
+func (r *run) dryRun(ctx context.Context, o object) error {
+	return r.post(ctx, o, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+}
+
+func (r *run) post(ctx context.Context, o object, options metav1.CreateOptions) error {
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
-	if err == nil {
-		_, err = r.dynamic.Resource(resourceOf(o)).Namespace(o.GetNamespace()).Create(ctx,
-			&unstructured.Unstructured{Object: fields}, metav1.CreateOptions{})
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		return nil
+	created, err := r.dynamic.Resource(resourceOf(o)).Namespace(o.GetNamespace()).Create(ctx,
+		&unstructured.Unstructured{Object: fields}, options)
+	if err == nil && options.DryRun == nil {
+		o.SetUID(created.GetUID())
 	}
-	err = fmt.Errorf("create %s %s: %w", o.GetObjectKind().GroupVersionKind().Kind, o.GetName(), err)
+	return err
+}
+
+func creationError(o object, err error) error {
+	err = fmt.Errorf("create %s: %w", describeObject(o), err)
 	if isRefusal(err) {
 		return &setupError{causeNotAdmitted, err}
 	}
 	return err
+}
+
+func notAdmitted(what string, err error) error {
+	return &setupError{causeNotAdmitted, fmt.Errorf("%s are not admitted: %w; --values can add labels, annotations "+
+		"and resources, and --namespace name a namespace with other rules", what, err)}
+}
+
+func describeObject(o object) string {
+	return o.GetObjectKind().GroupVersionKind().Kind + " " + o.GetName()
 }
 
 func resourceOf(o object) schema.GroupVersionResource {

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"netchecker/api/client"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/locate"
 )
 
 // judge turns an observation into checks. Each check starts from the states that agents report. A finding then replaces
@@ -22,19 +22,16 @@ func (m *meshState) judge() []Check {
 			return f.Kind == causes.DNSFailing || f.Kind == causes.ServiceBroken
 		})
 	}
-	faults, excused := m.faults()
-	checks := []Check{
+	services := []Check{
+		m.checkService(checkDNS, isClusterDNS), m.checkService(checkClusterIP, named("server-vip")), m.checkAPIServer(),
+	}
+	faults, excused := m.faults(services)
+	checks := slices.Concat([]Check{
 		m.checkReports(),
 		m.checkPaths(checkPodNetwork, excused, "pod-to-pod", "host-to-pod", "pod-to-host"),
 		m.checkPaths(checkHostNetwork, excused, "host-to-host"),
 		m.checkMTU(),
-		m.checkService(checkDNS, isClusterDNS),
-		m.checkService(checkClusterIP, named("server-vip")),
-		m.checkService(checkAPIServer, named("apiserver")),
-		m.checkNodePorts(),
-		m.proxy,
-		m.checkCoverage(),
-	}
+	}, services, []Check{m.checkNodePorts(), m.proxy, m.checkCoverage()})
 	for i := range checks {
 		if len(faults) > 0 && checks[i].Status == Failed { // probably a consequence, so no cause will follow
 			checks[i].patience = steadyTime
@@ -51,22 +48,63 @@ func (m *meshState) judge() []Check {
 		c.isDiagnosed, c.rank = true, slices.Index(faults, f)
 		c.mayBeRevised = !f.Settled
 	}
+	if len(faults) > 0 && !slices.ContainsFunc(faults, m.isNoClosedPort) &&
+		!slices.ContainsFunc(services, isNotPassed) {
+		m.explainClosedPorts(checks, faults[0])
+	}
 	return checks
 }
 
-// faults separates the findings that fail the test from those that are excused.
-func (m *meshState) faults() (list, excused []*diagnose.Finding) {
+func isNotPassed(c Check) bool { return c.Status == Failed || c.Status == Unknown }
+
+// faults separates the findings that fail the test from those that excuse the paths which they cover. A finding about
+// nodes that come or go does neither: their paths are excused anyway.
+func (m *meshState) faults(services []Check) (list, excused []*diagnose.Finding) {
 	for i := range m.Findings {
-		f := &m.Findings[i]
-		blamed := f.Location.Blamed()
-		isSettled := func(node string) bool { return !m.nodes.inTransit[node] }
-		if f.Severity == causes.Info || len(blamed) > 0 && !slices.ContainsFunc(blamed, isSettled) {
+		switch f := &m.Findings[i]; {
+		case f.Severity == causes.Info, m.checks.skips(checkOf(f, services)):
 			excused = append(excused, f)
-		} else {
+		case !isOnlyAbout(f, func(node string) bool { return m.nodes.inTransit[node] }):
 			list = append(list, f)
 		}
 	}
 	return list, excused
+}
+
+// isOnlyAbout reports whether a finding blames only certain nodes, or is about a pair with one of them.
+func isOnlyAbout(f *diagnose.Finding, is func(node string) bool) bool {
+	blamed := f.Location.Blamed()
+	if f.Location.Scope == locate.ScopePair {
+		return slices.ContainsFunc(blamed, is)
+	}
+	return len(blamed) > 0 && !slices.ContainsFunc(blamed, func(node string) bool { return !is(node) })
+}
+
+// isNoClosedPort is false for a finding that says only that the agents' own port is closed between all nodes.
+func (m *meshState) isNoClosedPort(f *diagnose.Finding) bool {
+	isEverywhere := f.Location.Scope == locate.ScopeCluster || len(f.Location.Nodes) >= max(len(m.nodes.ready), 2)
+	return !isEverywhere || f.Cause != causes.UDPFiltered && f.Cause != causes.AgentPortBlocked
+}
+
+// explainClosedPorts turns the failures of paths into "cannot tell". Services work and nothing else is wrong, so a
+// firewall that was never asked to admit the probes is no broken network.
+func (m *meshState) explainClosedPorts(checks []Check, f *diagnose.Finding) {
+	text := fmt.Sprintf("The test's ports are closed between all nodes, while DNS and Services work. Allow TCP and "+
+		"UDP "+
+		"ports %d and %d between the nodes, or choose open ones with --port.", m.ports[0], m.ports[1])
+	if f.Cause == causes.UDPFiltered {
+		text = fmt.Sprintf("Between all nodes, TCP passes on the test's port and UDP does not, while DNS and Services "+
+			"work. Allow UDP ports %d and %d in the nodes' security group or firewall, with the nodes as the source. "+
+			"Or judge by TCP alone: --protocol tcp.", m.ports[0], m.ports[1])
+	}
+	for i := range checks {
+		c := &checks[i]
+		if isAboutPaths := c.Name == checkPodNetwork || c.Name == checkHostNetwork; isAboutPaths && c.Status == Failed {
+			c.Status, c.Cause, c.Message, c.patience = Unknown, string(f.Cause), text, steadyTime
+		} else if c.Name == checkMTU && c.Status != Passed {
+			*c = skipped(checkMTU, "Not tested: its probes do not pass.")
+		}
+	}
 }
 
 // checkOf returns the name of the check that a finding belongs to.
@@ -106,45 +144,6 @@ func (m *meshState) checkReports() Check {
 	return failed(checkReports, string(causes.NotReporting), text).after(silenceTime)
 }
 
-// explained returns the number of bad paths of the findings that concern one of the kinds of path.
-func explained(findings []*diagnose.Finding, kinds []string) (paths int) {
-	for _, f := range findings {
-		if slices.ContainsFunc(f.Paths, func(s diagnose.Selector) bool { return slices.Contains(kinds, s.Path) }) {
-			paths += f.Explains
-		}
-	}
-	return paths
-}
-
-func (m *meshState) checkPaths(name string, excused []*diagnose.Finding, kinds ...string) Check {
-	var sum client.Counts
-	for _, kind := range kinds {
-		sum = addCounts(sum, m.Paths[kind])
-	}
-	switch {
-	case name == checkHostNetwork && m.hostRefusal != "":
-		return skipped(name, sentence("not tested, because no pod may use the host network: "+m.hostRefusal))
-	case sum.Failing+sum.Degraded > explained(excused, kinds):
-		return failed(name, causeUndiagnosed, fmt.Sprintf("Of %s, %d are failing and %d degraded.",
-			count(sum.Total, "path"), sum.Failing, sum.Degraded))
-	case sum.Total == 0 && len(m.nodes.ready) == 1 && name == checkHostNetwork:
-		return skipped(name, "Not tested: it takes two nodes.")
-	case sum.Total == 0:
-		return waiting(name, "No path is known: it takes two agents.")
-	case sum.OK == 0 || sum.Unknown > 0 && !m.expectsUnknown():
-		return waiting(name, fmt.Sprintf("%d of %s have no result.", sum.Unknown, count(sum.Total, "path")))
-	case sum.OK < sum.Total:
-		return passed(name, fmt.Sprintf("%d of %d paths work over %s; the others concern nodes that are left out.",
-			sum.OK, sum.Total, m.probes.families()))
-	}
-	return passed(name, fmt.Sprintf("All %d paths work over %s.", sum.Total, m.probes.families()))
-}
-
-// expectsUnknown reports whether the mesh may have agents that need not report.
-func (m *meshState) expectsUnknown() bool {
-	return len(m.silent) == 0 && m.probes.pending == 0 && len(m.nodes.inTransit)+len(m.nodes.notReady) > 0
-}
-
 func (m *meshState) checkMTU() Check {
 	p := &m.probes
 	paths := count(p.total(), "path")
@@ -152,6 +151,10 @@ func (m *meshState) checkMTU() Check {
 		paths += fmt.Sprintf(" from the first %d nodes", maxSources)
 	}
 	switch {
+	case m.isOnlyTCP:
+		return skipped(checkMTU, "Not tested: it takes UDP.")
+	case p.total() == 0 && len(m.agents) == 1:
+		return skipped(checkMTU, "Not tested: it takes two nodes.")
 	case p.tooBig > 0:
 		return failed(checkMTU, causeUndiagnosed,
 			fmt.Sprintf("Only small packets pass on %d of %s.", p.tooBig, paths))
@@ -172,57 +175,6 @@ func (m *meshState) checkMTU() Check {
 	return passed(checkMTU, "Full-size packets pass on all "+paths+".")
 }
 
-// isClusterDNS leaves out a resolver beside the cluster's DNS, which need not know the cluster's names.
-func isClusterDNS(s *service) bool {
-	return strings.HasPrefix(s.Kind, "dns-") && !strings.HasPrefix(s.Name, "resolv.conf")
-}
-
-func named(prefix string) func(*service) bool {
-	return func(s *service) bool { return strings.HasPrefix(s.Name, prefix) }
-}
-
-func (m *meshState) checkService(name string, belongs func(*service) bool) Check {
-	var sum client.Counts
-	var nodes []string
-	example, fewest, unlisted := "", len(m.agents), 0
-	for i := range m.Services {
-		s := &m.Services[i]
-		if !belongs(s) {
-			continue
-		}
-		sum, fewest = addCounts(sum, addCounts(s.Pod, s.Host)), min(fewest, s.Pod.OK+s.Host.OK)
-		unlisted += s.Pod.Failing + s.Pod.Degraded + s.Host.Failing + s.Host.Degraded - len(s.Problems)
-		for _, p := range s.Problems {
-			if !m.nodes.inTransit[p.Node] && !slices.Contains(nodes, p.Node) {
-				nodes = append(nodes, p.Node)
-				example = cmp.Or(example, p.Address+": "+cmp.Or(p.Detail, p.Error, p.State))
-			}
-		}
-	}
-	switch {
-	case len(nodes) > 0:
-		return failed(name, causeUndiagnosed, fmt.Sprintf("It fails from %s (%s).", enumerate(nodes), example))
-	case unlisted > 0: // nodes that join or leave fill the server's list of problems
-		return waiting(name, "It fails for more agents than the server lists.")
-	case sum.OK == 0 || sum.Unknown > 0 && !m.expectsUnknown():
-		return waiting(name, "Not every agent has a result for it.")
-	}
-	return passed(name, "It answers "+count(fewest, "agent")+".")
-}
-
-func (m *meshState) checkNodePorts() Check {
-	ports := m.Coverage.NodePorts
-	switch {
-	case m.hostRefusal != "":
-		return skipped(checkNodePorts, "Not tested: it takes agents in the host network.")
-	case ports == nil || ports.State == coverage.NodePortsPending:
-		return waiting(checkNodePorts, "Not every NodePort has a result.")
-	case ports.State == coverage.NodePortsChecked:
-		return passed(checkNodePorts, ports.Summary)
-	}
-	return skipped(checkNodePorts, ports.Summary)
-}
-
 // checkCoverage passes on the server's own account of what it cannot see.
 func (m *meshState) checkCoverage() Check {
 	var gaps []string
@@ -238,9 +190,4 @@ func (m *meshState) checkCoverage() Check {
 		return waiting(checkCoverage, "Not all networks and DNS are probed yet.")
 	}
 	return passed(checkCoverage, cmp.Or(strings.Join(gaps, " "), "No gap could hide a fault."))
-}
-
-func addCounts(a, b client.Counts) client.Counts {
-	return client.Counts{Total: a.Total + b.Total, OK: a.OK + b.OK, Degraded: a.Degraded + b.Degraded,
-		Failing: a.Failing + b.Failing, Unknown: a.Unknown + b.Unknown}
 }

@@ -1,36 +1,56 @@
 package oneshot
 
 import (
-	"encoding/json"
 	"encoding/xml"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"netchecker/api/client"
+	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/locate"
 )
 
-const healthyMesh = `{
- "paths": {"pod-to-pod": {"total": 2, "ok": 2}, "host-to-host": {"total": 2, "ok": 2}},
- "coverage": {"state": "complete", "node_ports": {"state": "checked", "summary": "All work."}},
- "services": [
-  {"name": "dns-vip-udp", "kind": "dns-udp", "pod": {"ok": 2}},
-  {"name": "server-vip", "kind": "http", "pod": {"ok": 2}},
-  {"name": "apiserver-vip", "kind": "tcp", "pod": {"ok": 2}}]}`
-
-func healthy(t *testing.T) *meshState {
-	t.Helper()
+// healthy returns a mesh of some nodes in which all works.
+func healthy(nodes ...string) *meshState {
 	m := &meshState{
-		nodes:  &nodeSet{ready: []string{"a", "b"}, inTransit: map[string]bool{}},
-		agents: []workload{{podAgentApp, "a"}, {podAgentApp, "b"}},
+		nodes: &nodeSet{ready: nodes, inTransit: map[string]bool{}}, ports: []int{8101, 8102},
 		probes: probeCounts{passed: 4}, proxy: passed(checkProxy, ""),
 	}
-	if err := json.Unmarshal([]byte(healthyMesh), m); err != nil {
-		t.Fatal(err)
+	m.Paths = map[string]client.Counts{"pod-to-pod": {Total: 4, OK: 4}, "host-to-host": {Total: 4, OK: 4}}
+	m.Coverage = coverage.Report{State: coverage.Complete,
+		NodePorts: &coverage.NodePorts{State: coverage.NodePortsChecked, Summary: "All work."}}
+	for _, node := range nodes {
+		m.agents = append(m.agents, workload{podAgentApp, node})
+		m.Nodes = append(m.Nodes, client.Node{Name: node, Agents: map[string]client.Agent{"pod": {
+			State: reporting, Services: []client.Service{
+				{Name: "dns-vip-udp", Kind: "dns-udp", State: "ok"}, {Name: "server-vip", Kind: "http", State: "ok"},
+				{Name: "apiserver-vip", Kind: "tcp", State: "ok"},
+			},
+		}}})
 	}
+	m.index()
 	return m
+}
+
+// set makes one path that was ok failing or unknown, by one probe.
+func (m *meshState) set(state, kind, from, to, probe string) {
+	counts := m.Paths[kind]
+	if counts.OK--; state == "failing" {
+		counts.Failing++
+	} else {
+		counts.Unknown++
+	}
+	m.Paths[kind] = counts
+	m.Pairs = append(m.Pairs, client.Pair{Source: from, Destination: to, Path: kind, Family: "ipv4", State: state,
+		Probes: map[string]client.Probe{probe: {State: state}}})
+}
+
+func (m *meshState) service(node string, i int) *client.Service {
+	return &m.reports[workload{podAgentApp, node}].Services[i]
 }
 
 func finding(kind causes.Kind, cause causes.Cause, node string) diagnose.Finding {
@@ -38,46 +58,117 @@ func finding(kind causes.Kind, cause causes.Cause, node string) diagnose.Finding
 		Location: diagnose.Location{Nodes: []string{node}}, Paths: []diagnose.Selector{{Path: "pod-to-pod"}}}
 }
 
-func TestJudge_Verdicts(t *testing.T) {
-	breakPath := func(m *meshState) { m.Paths["pod-to-pod"] = client.Counts{Total: 2, OK: 1, Failing: 1} }
-	for name, c := range map[string]struct {
-		change func(*meshState)
-		status Status
-		cause  string
-	}{
-		"healthy":                  {func(*meshState) {}, Passed, ""},
-		"no host network":          {func(m *meshState) { m.hostRefusal = "denied" }, Passed, ""},
-		"full-size probes pending": {func(m *meshState) { m.probes.pending = 1 }, Unknown, causeTimeout},
-		"DNS not probed":           {func(m *meshState) { m.Services = m.Services[1:] }, Unknown, causeTimeout},
-		"NodePorts pending":        {func(m *meshState) { m.Coverage.NodePorts = nil }, Unknown, causeTimeout},
-		"silent agent":             {func(m *meshState) { m.silent = m.agents[:1] }, Failed, "not_reporting"},
-		"path without a finding":   {breakPath, Failed, causeUndiagnosed},
-		"finding before its symptoms": {func(m *meshState) {
-			breakPath(m)
-			m.silent = m.agents[:1]
-			m.Findings = append(m.Findings, finding(causes.DNSFailing, causes.DNSServerDown, "a"),
-				finding(causes.OverlayBroken, "", "a"))
-		}, Failed, "dns_server_down"},
-		"most agents cut off": {func(m *meshState) {
-			m.agents = append(m.agents, workload{podAgentApp, "c"})
-			m.silent, m.Findings = m.agents[1:], append(m.Findings, finding(causes.DNSFailing, "", "a"))
-		}, Failed, "not_reporting"},
-		"node that left": {func(m *meshState) {
-			breakPath(m)
-			m.nodes.inTransit["c"], m.Findings = true, append(m.Findings, finding(causes.NodeDown, "", "c"))
-		}, Passed, ""},
-		"node that left, and a fault in the other network": {func(m *meshState) {
-			m.Paths["host-to-host"] = client.Counts{Total: 2, OK: 1, Failing: 1}
-			m.nodes.inTransit["c"], m.Findings = true, append(m.Findings, finding(causes.OverlayBroken, "", "c"))
-		}, Failed, causeUndiagnosed},
-		"problems that the server does not list": {
-			func(m *meshState) { m.Services[0].Pod.Failing = 1 }, Unknown, causeTimeout},
-	} {
-		m := healthy(t)
-		c.change(m)
-		if got := newResult(time.Now(), m.judge()); got.Status != c.status || got.Cause != c.cause {
+func filteredPing() diagnose.Finding {
+	f := finding(causes.ProtocolBlocked, causes.ICMPFiltered, "b")
+	f.Severity, f.Explains, f.Paths[0].Probe = causes.Info, 100, "icmp"
+	return f
+}
+
+func breakPath(m *meshState) { m.set("failing", "pod-to-pod", "a", "b", "udp") }
+
+func closeUDP(m *meshState) {
+	breakPath(m)
+	f := finding(causes.ProtocolBlocked, causes.UDPFiltered, "")
+	f.Location, m.probes = diagnose.Location{Scope: locate.ScopeCluster}, probeCounts{dead: 4}
+	m.Findings = append(m.Findings, f)
+}
+
+func choosing(skip, require string) func(*meshState) {
+	return func(m *meshState) { m.checks, _ = ParseSelection([]string{skip}, []string{require}) }
+}
+
+type verdictCase struct {
+	status  Status
+	cause   string
+	changes []func(*meshState)
+}
+
+func when(status Status, cause string, changes ...func(*meshState)) verdictCase {
+	return verdictCase{status, cause, changes}
+}
+
+func wantVerdicts(t *testing.T, cases map[string]verdictCase) {
+	t.Helper()
+	for name, c := range cases {
+		m := healthy("a", "b")
+		for _, change := range c.changes {
+			change(m)
+		}
+		if got := newResult(time.Now(), m.checks.apply(m.judge())); got.Status != c.status || got.Cause != c.cause {
 			t.Errorf("%s: got %s, %s: %s", name, got.Status, got.Cause, got.Message)
 		}
+	}
+}
+
+func TestJudge_Verdicts(t *testing.T) {
+	add := func(list ...diagnose.Finding) func(*meshState) {
+		return func(m *meshState) { m.Findings = append(m.Findings, list...) }
+	}
+	silence := func(m *meshState) { m.silent = m.agents[:1] }
+	wantVerdicts(t, map[string]verdictCase{
+		"healthy":                  when(Passed, ""),
+		"no host network":          when(Passed, "", func(m *meshState) { m.hostRefusal = "denied" }),
+		"full-size probes pending": when(Unknown, causeTimeout, func(m *meshState) { m.probes.pending = 1 }),
+		"DNS not probed":           when(Unknown, causeTimeout, func(m *meshState) { m.service("b", 0).Kind = "tcp" }),
+		"NodePorts pending":        when(Unknown, causeTimeout, func(m *meshState) { m.Coverage.NodePorts = nil }),
+		"silent agent":             when(Failed, "not_reporting", silence),
+		"path without a finding":   when(Failed, causeUndiagnosed, breakPath),
+		"finding before its symptoms": when(Failed, "dns_server_down", breakPath, silence,
+			add(finding(causes.DNSFailing, causes.DNSServerDown, "a"), finding(causes.OverlayBroken, "", "a"))),
+		"most agents cut off": when(Failed, "not_reporting", func(m *meshState) { m.silent = m.agents },
+			add(finding(causes.DNSFailing, "", "a"))),
+		"UDP closed between all nodes": when(Unknown, "udp_filtered", closeUDP),
+		"UDP closed, also for DNS": when(Failed, "udp_filtered", closeUDP,
+			func(m *meshState) { m.service("a", 0).State = "failing" }),
+		"UDP closed at one node": when(Failed, "udp_filtered", breakPath,
+			add(finding(causes.ProtocolBlocked, causes.UDPFiltered, "b"))),
+	})
+}
+
+func TestJudge_ExcusesOnlyWhatIsCovered(t *testing.T) {
+	leave := func(m *meshState) {
+		m.set("failing", "pod-to-pod", "a", "c", "udp")
+		m.set("unknown", "pod-to-pod", "c", "a", "udp")
+		m.nodes.inTransit["c"], m.Findings = true, append(m.Findings, finding(causes.NodeDown, "", "c"))
+		m.Findings[0].Explains = 100
+	}
+	filterPing := func(m *meshState) { m.Findings = append(m.Findings, filteredPing()) }
+	lowerMTU := func(m *meshState) {
+		m.set("failing", "pod-to-pod", "b", "a", "mtu")
+		f := finding(causes.MTUBlackhole, "", "a")
+		f.Paths[0].Probe, m.probes.tooBig = "mtu", 1
+		m.Findings = append(m.Findings, f)
+	}
+	noHosts := func(m *meshState) { m.hostRefusal = "denied" }
+	wantVerdicts(t, map[string]verdictCase{
+		"node that left":                    when(Passed, "", leave),
+		"node that left, and another fault": when(Failed, causeUndiagnosed, leave, breakPath),
+		"node that left, and another gap": when(Unknown, causeTimeout, leave,
+			func(m *meshState) { m.set("unknown", "pod-to-pod", "a", "b", "udp") }),
+		"filtered ping":                     when(Passed, "", filterPing),
+		"filtered ping and an outage":       when(Failed, causeUndiagnosed, filterPing, breakPath),
+		"MTU fault":                         when(Failed, "mtu_blackhole", lowerMTU),
+		"MTU fault, skipped":                when(Passed, "", lowerMTU, choosing("MTU", "")),
+		"MTU fault, skipped, and an outage": when(Failed, causeUndiagnosed, lowerMTU, breakPath, choosing("MTU", "")),
+		"required host network":             when(Unknown, causeRequired, noHosts, choosing("", "Host Network")),
+		"nothing is left that could be tested": when(Unknown, causeNothingTested, noHosts,
+			choosing("pod-network,mtu,dns,clusterip,api-server,api_server_to_pod", "")),
+	})
+}
+
+func TestCheckService_ReadsEveryAgent(t *testing.T) {
+	var nodes []string
+	for i := range 50 {
+		nodes = append(nodes, fmt.Sprint("node", i))
+	}
+	m := healthy(nodes...)
+	m.agents = m.agents[30:] // the others are leaving
+	for _, node := range append(nodes[:30:30], "node49") {
+		m.service(node, 0).State = "failing"
+	}
+	if c := m.checkService(checkDNS, isClusterDNS); c.Status != Failed ||
+		!strings.Contains(c.Message, "from node49 (") {
+		t.Errorf("got %s: %s", c.Status, c.Message)
 	}
 }
 
@@ -162,7 +253,7 @@ func TestJUnit_TextStaysText(t *testing.T) {
 }
 
 func TestCheckMTU_NamesASmallerPathMTU(t *testing.T) {
-	m := healthy(t)
+	m := healthy("a", "b")
 	m.Findings = []diagnose.Finding{{Kind: causes.MTUMismatch, Severity: causes.Info, Summary: "The MTU is 1400."}}
 	got := m.checkMTU()
 	if got.Status != Passed || got.Message != "Large packets pass on all 4 paths. The MTU is 1400." {

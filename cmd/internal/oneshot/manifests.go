@@ -14,6 +14,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -28,17 +29,13 @@ import (
 const (
 	// manager is the value of the label app.kubernetes.io/managed-by.
 	manager = "netcheck-test"
-	// firstPort is the probe port of the first slot. Each slot takes two ports, clear of those of an installation.
-	firstPort = 8101
-	// trafficBudget is about ten times the default, so that full-size probes soon cover all paths of a large cluster.
-	trafficBudget = 250_000
 	// secretFile is in every pod of the chart.
 	secretFile = "/etc/netchecker/gossip/gossip-key"
 )
 
 // settings are the inputs of the manifests. The last ones become known while the installation proceeds.
 type settings struct {
-	// name is that of the namespace, and slot the number in it.
+	// name is that of the namespace. slot chooses the ports.
 	name string
 	slot int
 	// suffix makes the names of objects outside the namespace unique.
@@ -46,6 +43,9 @@ type settings struct {
 	apis     []string
 	images   images.Set
 	selector Selector
+	// given are the user's values, and pullSecrets the names of all pull Secrets in the namespace.
+	given       chart.Values
+	pullSecrets []string
 	// hasStandby adds a second server, which keeps the history when a drain evicts the first.
 	hasStandby bool
 
@@ -55,8 +55,12 @@ type settings struct {
 	apiAddress string
 	// service is the server's Service as created.
 	service *corev1.Service
-	// hostRefusal is why the cluster does not admit pods in the host network; empty if it does.
-	hostRefusal string
+	// hostRefusal is why there are no agents in the host network, and nodePortRefusal why the Service has no NodePort.
+	// Each is a clause, or empty.
+	hostRefusal, nodePortRefusal string
+	concessions                  []concession
+	// serverTolerations let the server run where all nodes are tainted.
+	serverTolerations []corev1.Toleration
 	// expireAt, unless zero, is when a container beside the server must delete the namespace.
 	expireAt time.Time
 }
@@ -76,40 +80,32 @@ type manifests struct {
 	others []object
 }
 
-func (s *settings) probePort() int  { return firstPort + 2*(s.slot-1) }
-func (s *settings) gossipPort() int { return s.probePort() + 1 }
+func (m *manifests) all() []object {
+	all := append([]object{m.service, m.server, m.podAgents}, m.others...)
+	if m.hostAgents != nil {
+		all = append(all, m.hostAgents)
+	}
+	return all
+}
 
-func (s *settings) values() chart.Values {
-	image := func(i images.Image) chart.Values { return chart.Values{"name": i.Name, "tag": i.Tag} }
-	server := chart.Values{
-		"nodePort":   0, // Kubernetes allocates one
-		"readPodsIn": []string{metav1.NamespaceSystem},
-		// The test itself checks that each node has its agents, and Events would outlive the namespace.
-		"ignoreGaps": []string{"node", "rbac:events"},
-	}
-	if s.hasStandby {
-		server["replicas"] = 2
-	}
-	values := chart.Values{
-		"images": chart.Values{
-			"registry": s.images.Registry, "server": image(s.images.Server), "agent": image(s.images.Agent),
-		},
-		"server": server,
-		"agent": chart.Values{
-			"probePort": s.probePort(), "gossipPort": s.gossipPort(), "hostAgents": s.hostRefusal == "",
-			"reportInterval": 5, "trafficBudget": trafficBudget,
-		},
-		"crd":           chart.Values{"create": false},
-		"priorityClass": chart.Values{"create": false, "name": ""}, // a test must not preempt workloads
-	}
-	if slices.ContainsFunc(s.apis, func(api string) bool { return strings.HasPrefix(api, "auto.gke.io/") }) {
-		values["platform"], server["readPodsIn"] = "gke-autopilot", nil
-	}
-	return values
+// isOutside reports whether an object is cluster-scoped or in another namespace.
+func (s *settings) isOutside(o object) bool { return o.GetNamespace() != s.name }
+
+// isOptional reports whether the test still shows something without an object.
+func (s *settings) isOptional(o object) bool {
+	_, isPolicy := o.(*networkingv1.NetworkPolicy)
+	return isPolicy || s.isOutside(o) || strings.HasSuffix(o.GetName(), "-scc")
+}
+
+// usedByAgents returns the probe and gossip ports.
+func (s *settings) usedByAgents() []int {
+	probe, gossip := s.ports(s.slot)
+	return []int{probe, gossip}
 }
 
 func (s *settings) render() (*manifests, error) {
-	stream, err := chart.Render(chart.Release{Namespace: s.name, Manager: manager, APIs: s.apis, Values: s.values()})
+	stream, err := chart.Render(chart.Release{Namespace: s.name, Manager: manager, APIs: s.apis, Values: s.values()},
+		"*.yaml")
 	if err != nil {
 		return nil, err
 	}
@@ -187,14 +183,13 @@ func isUnneeded(rule rbacv1.PolicyRule) bool {
 func (s *settings) adaptServer(pod *corev1.PodSpec) {
 	s.adaptPod(pod)
 	s.selector.prefer(pod)
-	pod.Tolerations = append(pod.Tolerations, corev1.Toleration{ // there may be no other node
-		Key: "node-role.kubernetes.io/control-plane", Operator: corev1.TolerationOpExists,
-	})
+	pod.Tolerations = append(pod.Tolerations, s.serverTolerations...)
 	c := &pod.Containers[0]
 	c.LivenessProbe = nil // a restart would lose the findings
 	takeFlag(c, "-kubeproxyinit")
 	if s.apiAddress != "" { // a server that cannot reach the API server would not discover it
-		c.Args = append(c.Args, "-services=apiserver-vip=tcp://"+s.apiAddress)
+		services := strings.TrimSuffix("apiserver-vip=tcp://"+s.apiAddress+","+takeFlag(c, "-services"), ",")
+		c.Args = append(c.Args, "-services="+services)
 	}
 	if !s.expireAt.IsZero() {
 		pod.Containers = append(pod.Containers, expiryContainer(c, s.expireAt))
@@ -203,9 +198,15 @@ func (s *settings) adaptServer(pod *corev1.PodSpec) {
 
 func (s *settings) adaptAgent(pod *corev1.PodSpec) {
 	s.adaptPod(pod)
+	for _, c := range s.concessions {
+		c.apply(pod)
+	}
 	s.selector.require(pod)
+	c := &pod.Containers[0]
+	if !pod.HostNetwork {
+		c.Args = append(c.Args, "-health-ports="+strings.Join(s.webhookPorts(), ","))
+	}
 	if s.service != nil {
-		c := &pod.Containers[0]
 		takeFlag(c, "-serverendpoint")
 		c.Args = append(c.Args, "-serverendpoint="+clusterAddress(s.service))
 	}
@@ -220,8 +221,9 @@ func (s *settings) adaptPod(pod *corev1.PodSpec) {
 	c.ReadinessProbe.InitialDelaySeconds, c.ReadinessProbe.PeriodSeconds = 0, 1
 	c.ReadinessProbe.FailureThreshold = 15
 	var seeds []string
+	_, gossipPort := s.ports(s.slot)
 	for _, address := range s.seeds {
-		seeds = append(seeds, net.JoinHostPort(address, strconv.Itoa(s.gossipPort())))
+		seeds = append(seeds, net.JoinHostPort(address, strconv.Itoa(gossipPort)))
 	}
 	seeds = append(seeds, takeFlag(c, "-join"))
 	takeFlag(c, "-auth")

@@ -9,12 +9,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 
+	"netchecker/cmd/internal/chart"
 	"netchecker/internal/images"
 )
 
 func rendered(t *testing.T, s settings) *manifests {
 	t.Helper()
-	s.name, s.slot, s.suffix, s.images = namespaceName(2), 2, "-test-abc", images.Default()
+	s.name, s.slot, s.suffix, s.images = namespaceName(2, 1), 2, "-test-abc", images.Default()
 	s.images.Registry = "r.example.org/team"
 	m, err := s.render()
 	if err != nil {
@@ -28,7 +29,7 @@ func TestRender_SharesNothingWithAnInstallation(t *testing.T) {
 	roles := map[string]bool{}
 	for _, o := range m.others {
 		kind := o.GetObjectKind().GroupVersionKind().Kind
-		if o.GetNamespace() != namespaceName(2) && !strings.HasSuffix(o.GetName(), "-test-abc") {
+		if o.GetNamespace() != namespaceName(2, 1) && !strings.HasSuffix(o.GetName(), "-test-abc") {
 			t.Errorf("%s %s is outside the namespace and has a fixed name", kind, o.GetName())
 		}
 		roles[kind+o.GetNamespace()+o.GetName()] = true
@@ -74,15 +75,41 @@ func TestRender_AgentsNeedNoDNS(t *testing.T) {
 }
 
 func TestRender_Platforms(t *testing.T) {
-	autopilot := rendered(t, settings{apis: []string{"auto.gke.io/v1"}})
-	inSystem := func(o object) bool { return o.GetNamespace() == "kube-system" }
-	if autopilot.hostAgents != nil || slices.ContainsFunc(autopilot.others, inSystem) {
-		t.Error("Autopilot gets host agents or objects in kube-system")
+	if rendered(t, settings{apis: []string{"auto.gke.io/v1"}}).hostAgents == nil {
+		t.Error("GKE Standard, which has this API too, gets no host agents")
 	}
 	openShift := rendered(t, settings{apis: []string{"security.openshift.io/v1"}})
-	if !strings.Contains(listRights(neededRights(openShift, namespaceName(2)), namespaceName(2)),
-		"securitycontextconstraints.security.openshift.io named hostnetwork-v2: use") {
+	if !slices.ContainsFunc(openShift.others, func(o object) bool { return o.GetName() == "netchecker-agent-scc" }) {
 		t.Error("OpenShift's host agents may not use their SCC")
+	}
+	if ports := openShift.hostAgents.Spec.Template.Spec.Containers[0].Ports; ports[0].ContainerPort != 9703 {
+		t.Errorf("on OpenShift, slot 2 has the ports %v", ports)
+	}
+}
+
+func TestRender_TakesOnlyTheValuesThatFitATest(t *testing.T) {
+	given, ignored := ownValues(chart.Values{
+		"podLabels":     chart.Values{"team": "net", "app": "other"},
+		"service":       chart.Values{"type": "LoadBalancer"},
+		"monitoring":    chart.Values{"create": true},
+		"priorityClass": chart.Values{"create": true, "name": "high"},
+		"server":        chart.Values{"nodePort": 31000, "args": []any{"-services=db=tcp://db:5432"}},
+	})
+	if want := []string{"monitoring", "server.nodePort", "priorityClass", "service.type"}; !slices.Equal(ignored,
+		want) {
+		t.Errorf("ignored %q, want %q", ignored, want)
+	}
+	m := rendered(t, settings{given: given, apiAddress: "10.96.0.1:443"})
+	server := m.server.Spec.Template
+	if server.Labels["team"] != "net" || server.Labels["app"] != serverApp || server.Spec.PriorityClassName != "" {
+		t.Errorf("labels %v, priority class %q", server.Labels, server.Spec.PriorityClassName)
+	}
+	const services = "-services=apiserver-vip=tcp://10.96.0.1:443,db=tcp://db:5432"
+	if args := server.Spec.Containers[0].Args; !slices.Contains(args, services) {
+		t.Errorf("no %s in %q", services, args)
+	}
+	if m.service.Spec.Type != corev1.ServiceTypeNodePort {
+		t.Errorf("the Service is a %s", m.service.Spec.Type)
 	}
 }
 

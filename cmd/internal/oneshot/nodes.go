@@ -8,16 +8,17 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"netchecker/mesh"
+	"netchecker/mesh/kube"
 )
 
 const (
-	// joinGrace is how long a node that appears during the run need not work.
+	// joinGrace is how long after its creation a node need not work, unless it was ready when the run began.
 	joinGrace = 2 * time.Minute
 	// maxSeeds is how many nodes are named as seeds of the gossip.
 	maxSeeds = 3
@@ -26,18 +27,22 @@ const (
 // Why a node is left out, to follow its name.
 const (
 	notSelected = "not matched by --node-selector"
+	notInValues = "not matched by the values"
 	notLinux    = "not Linux"
 	isVirtual   = "virtual, without DaemonSets"
-	isJoining   = "joined during the test"
+	isJoining   = "still joining"
+	isTainted   = "tainted"
+	hasNoRoom   = "no room for an agent"
 	isLeaving   = "being removed"
 	isServiced  = "cordoned and not ready"
 )
 
 // nodeTracker classifies the nodes at each observation.
 type nodeTracker struct {
-	selector Selector
-	affinity nodeaffinity.RequiredNodeAffinity
-	// joined is when each node was first seen; zero for those of the first list. It is nil before that list.
+	selector    Selector
+	affinity    nodeaffinity.RequiredNodeAffinity
+	tolerations []corev1.Toleration
+	// joined is when each node was created; zero for those that were ready in the first list. It is nil before that.
 	joined map[string]time.Time
 }
 
@@ -52,26 +57,29 @@ type nodeSet struct {
 	inTransit map[string]bool
 	cordoned  []string
 	seeds     []string
+	// taints are those of the ready node with the fewest.
+	taints []corev1.Taint
 }
 
 func newNodeTracker(agents *appsv1.DaemonSet, selector Selector) nodeTracker {
 	pod := &corev1.Pod{Spec: agents.Spec.Template.Spec}
-	return nodeTracker{selector: selector, affinity: nodeaffinity.GetRequiredNodeAffinity(pod)}
+	return nodeTracker{selector: selector, affinity: nodeaffinity.GetRequiredNodeAffinity(pod),
+		tolerations: pod.Spec.Tolerations}
 }
 
 func (r *run) listNodes(ctx context.Context) (*nodeSet, error) {
-	list, err := r.client.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
+	nodes, err := r.nodeFeed.list(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("list nodes: %w", err)
+		return nil, err
 	}
-	return r.nodes.classify(list.Items, time.Now()), nil
+	return r.nodes.classify(nodes, time.Now()), nil
 }
 
 func (t *nodeTracker) classify(nodes []corev1.Node, now time.Time) *nodeSet {
 	set := &nodeSet{notReady: map[string]string{}, leftOut: map[string][]string{}, inTransit: map[string]bool{}}
-	firstSeen := now
-	if t.joined == nil {
-		t.joined, firstSeen = map[string]time.Time{}, time.Time{}
+	isFirst := t.joined == nil
+	if isFirst {
+		t.joined = map[string]time.Time{}
 	}
 	for name := range t.joined {
 		set.inTransit[name] = true // unless it is still listed
@@ -81,7 +89,7 @@ func (t *nodeTracker) classify(nodes []corev1.Node, now time.Time) *nodeSet {
 		n := &nodes[i]
 		delete(set.inTransit, n.Name)
 		if _, known := t.joined[n.Name]; !known {
-			t.joined[n.Name] = firstSeen
+			t.joined[n.Name] = joinTime(n, isFirst, now)
 		}
 		if n.Spec.Unschedulable {
 			set.cordoned = append(set.cordoned, n.Name)
@@ -99,26 +107,53 @@ func (t *nodeTracker) classify(nodes []corev1.Node, now time.Time) *nodeSet {
 	return set
 }
 
+// joinTime returns when the grace of a node begins. The clocks of the cluster and of the user may differ.
+func joinTime(n *corev1.Node, isInFirstList bool, now time.Time) time.Time {
+	switch {
+	case isInFirstList && whyNotReady(n) == "":
+		return time.Time{}
+	case isInFirstList && n.CreationTimestamp.Time.Before(now):
+		return n.CreationTimestamp.Time
+	}
+	return now
+}
+
+// ownTaints returns the taints that keep pods off a node, but for those that Kubernetes sets for its conditions.
+func ownTaints(n *corev1.Node) []corev1.Taint {
+	return slices.DeleteFunc(slices.Clone(n.Spec.Taints), func(t corev1.Taint) bool {
+		return t.Effect == corev1.TaintEffectPreferNoSchedule || strings.HasPrefix(t.Key, "node.kubernetes.io/")
+	})
+}
+
+func (t *nodeTracker) tolerates(n *corev1.Node) bool {
+	return !slices.ContainsFunc(ownTaints(n), func(taint corev1.Taint) bool {
+		return !slices.ContainsFunc(t.tolerations, func(toleration corev1.Toleration) bool {
+			return toleration.ToleratesTaint(logr.Discard(), &taint, false)
+		})
+	})
+}
+
 // exclusion returns why a node gets no agents.
 func (t *nodeTracker) exclusion(n *corev1.Node) string {
 	switch fits, _ := t.affinity.Match(n); {
+	case fits && !t.tolerates(n):
+		return isTainted
 	case fits:
 		return ""
 	case !t.selector.matches(n.Labels):
 		return notSelected
 	case n.Labels[corev1.LabelOSStable] != "linux":
 		return notLinux
+	case n.Labels["type"] == "virtual-kubelet", n.Labels["eks.amazonaws.com/compute-type"] == "fargate":
+		return isVirtual
 	}
-	return isVirtual
+	return notInValues
 }
 
 // transit returns why a node with agents need not work now.
 func (t *nodeTracker) transit(n *corev1.Node, now time.Time) string {
-	isDoomed := func(t corev1.Taint) bool {
-		return t.Key == "ToBeDeletedByClusterAutoscaler" || t.Key == "karpenter.sh/disrupted"
-	}
 	switch {
-	case n.DeletionTimestamp != nil || slices.ContainsFunc(n.Spec.Taints, isDoomed):
+	case kube.IsLeaving(n):
 		return isLeaving
 	case now.Sub(t.joined[n.Name]) < joinGrace:
 		return isJoining
@@ -140,6 +175,9 @@ func whyNotReady(n *corev1.Node) string {
 }
 
 func (s *nodeSet) addReady(n *corev1.Node) {
+	if taints := ownTaints(n); len(s.ready) == 0 || len(taints) < len(s.taints) {
+		s.taints = taints
+	}
 	s.ready = append(s.ready, n.Name)
 	at := slices.IndexFunc(n.Status.Addresses, func(a corev1.NodeAddress) bool {
 		return a.Type == corev1.NodeInternalIP
@@ -147,6 +185,25 @@ func (s *nodeSet) addReady(n *corev1.Node) {
 	if at >= 0 && len(s.seeds) < maxSeeds {
 		s.seeds = append(s.seeds, n.Status.Addresses[at].Address)
 	}
+}
+
+// tolerationsOfServer returns what the server needs to run on at least one of the ready nodes.
+func (s *nodeSet) tolerationsOfServer() (list []corev1.Toleration) {
+	for _, t := range s.taints {
+		list = append(list, corev1.Toleration{Key: t.Key, Operator: corev1.TolerationOpExists, Effect: t.Effect})
+	}
+	return list
+}
+
+// leaveOut moves the ready nodes that meet a condition to those that are left out.
+func (s *nodeSet) leaveOut(reason string, applies func(node string) bool) {
+	s.ready = slices.DeleteFunc(s.ready, func(node string) bool {
+		if applies(node) {
+			s.leftOut[reason] = append(s.leftOut[reason], node)
+			return true
+		}
+		return false
+	})
 }
 
 // exceptions describes the nodes that are not tested.

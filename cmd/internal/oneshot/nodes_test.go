@@ -53,3 +53,35 @@ func TestNodes_ComeAndGo(t *testing.T) {
 		t.Errorf("a node that never becomes ready: %+v", c)
 	}
 }
+
+func TestNodes_GraceCountsFromTheCreation(t *testing.T) {
+	tracker, now := trackerFor(t, ""), time.Now()
+	nodes := []corev1.Node{node("fresh", "True"), node("starting", "False")}
+	for i := range nodes {
+		nodes[i].CreationTimestamp = metav1.NewTime(now.Add(-joinGrace / 2))
+	}
+	set := tracker.classify(nodes, now)
+	if c := set.check(); c.Status != Passed || !slices.Equal(set.ready, []string{"fresh"}) {
+		t.Errorf("%+v, ready: %v", c, set.ready)
+	}
+	if c := tracker.classify(nodes, now.Add(joinGrace/2)).check(); c.Cause != causeNodeNotReady {
+		t.Errorf("after the grace: %+v", c)
+	}
+}
+
+func TestNodes_Taints(t *testing.T) {
+	tracker, tainted := trackerFor(t, ""), node("a", "True")
+	tainted.Spec.Taints = []corev1.Taint{{Key: "CriticalAddonsOnly", Effect: corev1.TaintEffectNoSchedule}}
+	got := tracker.classify([]corev1.Node{tainted}, time.Now()).tolerationsOfServer()
+	if len(got) != 1 || got[0].Key != "CriticalAddonsOnly" {
+		t.Errorf("where all nodes are tainted, the server tolerates %v", got)
+	}
+	tracker, both := trackerFor(t, ""), []corev1.Node{tainted, node("b", "True")}
+	if got := tracker.classify(both, time.Now()).tolerationsOfServer(); got != nil {
+		t.Errorf("beside an untainted node, the server tolerates %v", got)
+	}
+	tracker.tolerations = nil
+	if set := tracker.classify(both, time.Now()); !slices.Equal(set.leftOut[isTainted], []string{"a"}) {
+		t.Errorf("without the agents' toleration, left out: %v", set.leftOut)
+	}
+}

@@ -9,39 +9,44 @@ import (
 	"slices"
 
 	"netchecker/api/client"
+	"netchecker/cmd/internal/chart"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 )
 
-// overview is the answer of /api/v1/overview.
-type overview struct {
-	Paths map[string]client.Counts
-	Nodes []struct {
-		Name      string
-		Pod, Host struct{ State string }
-	}
+const (
+	// maxPairs bounds the paths that are read one by one. Beyond it, none is excused.
+	maxPairs = 200_000
+	// reporting is the state of an agent whose results are current.
+	reporting = "reporting"
+)
+
+// matrix is the answer of /api/v1/matrix.
+type matrix struct {
+	Paths    map[string]client.Counts
+	Nodes    []client.Node
+	Pairs    []client.Pair
 	Findings []diagnose.Finding
 	Coverage coverage.Report
 }
 
-// service is an entry of /api/v1/services.
-type service struct {
-	Name, Kind string
-	Pod, Host  client.Counts
-	Problems   []struct{ Node, Network, Address, State, Error, Detail string }
-}
-
 // meshState is one observation of the running mesh.
 type meshState struct {
-	overview
-	Services []service
+	matrix
+	// reports are the agents of matrix.Nodes.
+	reports map[workload]client.Agent
 
 	nodes *nodeSet
 	// agents are those that run on ready nodes, and silent those of them without a current report.
 	agents, silent []workload
-	hostRefusal    string
 	probes         probeCounts
 	proxy          Check
+
+	// These are of the installation.
+	hostRefusal, nodePortRefusal, apiRefusal string
+	ports                                    []int
+	isOnlyTCP                                bool
+	checks                                   Selection
 }
 
 // checkServer passes once the server runs.
@@ -68,7 +73,15 @@ func (r *run) checkMesh(ctx context.Context) []Check {
 	if err != nil {
 		return lostContact(err)
 	}
-	m := &meshState{nodes: nodes, hostRefusal: r.install.hostRefusal}
+	if r.AllowUnschedulable {
+		nodes.leaveOut(hasNoRoom, pods.lacksRoom)
+	}
+	in := &r.install
+	protocol, _ := chart.Lookup[string](in.given, "agent.probeProtocol")
+	m := &meshState{
+		nodes: nodes, hostRefusal: in.hostRefusal, nodePortRefusal: in.nodePortRefusal, apiRefusal: in.apiRefusal,
+		ports: in.usedByAgents(), isOnlyTCP: protocol == "tcp", checks: r.Checks,
+	}
 	var wanted []workload
 	for _, node := range nodes.ready {
 		wanted = append(wanted, workload{podAgentApp, node})
@@ -84,27 +97,58 @@ func (r *run) checkMesh(ctx context.Context) []Check {
 	if err := r.readMesh(ctx, m); err != nil {
 		return append(checks, lostContact(err)...)
 	}
-	m.proxy, r.last = r.checkProxy(ctx, pods, running), m
+	if r.last, m.proxy.Name = m, checkProxy; !r.Checks.skips(checkProxy) {
+		m.proxy = r.checkProxy(ctx, pods, running)
+	}
 	return append(checks, m.judge()...)
 }
 
 func (r *run) readMesh(ctx context.Context, m *meshState) (err error) {
-	if err := r.readJSON(ctx, "/api/v1/overview", nil, &m.overview); err != nil {
+	var overview overview
+	if err := r.readJSON(ctx, "/api/v1/overview", nil, &overview); err != nil {
 		return err
 	}
-	if err := r.readJSON(ctx, "/api/v1/services", nil, &struct{ Services *[]service }{&m.Services}); err != nil {
+	if err := r.readJSON(ctx, "/api/v1/matrix", overview.pairsQuery(), &m.matrix); err != nil {
 		return err
 	}
-	reporting := map[workload]bool{}
-	for _, n := range m.Nodes {
-		reporting[workload{podAgentApp, n.Name}] = n.Pod.State == "reporting"
-		reporting[workload{hostAgentApp, n.Name}] = n.Host.State == "reporting"
-	}
-	m.silent = slices.DeleteFunc(slices.Clone(m.agents), func(w workload) bool { return reporting[w] })
+	m.index()
 	if m.probes, err = r.countProbes(ctx, m); err != nil || r.watch == nil {
 		return err
 	}
 	return r.readHistory(ctx, m.nodes)
+}
+
+// overview is the answer of /api/v1/overview.
+type overview struct {
+	Paths map[string]client.Counts
+	Nodes []struct{ Name string }
+}
+
+// pairsQuery selects as many of the paths that are not ok as can be read.
+func (o *overview) pairsQuery() url.Values {
+	var sum client.Counts
+	for _, c := range o.Paths {
+		sum = addCounts(sum, c)
+	}
+	switch bad := sum.Failing + sum.Degraded; {
+	case bad+sum.Unknown <= maxPairs:
+		return url.Values{"state": {"failing,degraded,unknown"}}
+	case bad <= maxPairs:
+		return url.Values{"state": {"failing,degraded"}}
+	}
+	return url.Values{"source": {o.Nodes[0].Name}, "destination": {o.Nodes[0].Name}}
+}
+
+// index finds the report of each agent.
+func (m *meshState) index() {
+	m.reports = map[workload]client.Agent{}
+	for _, n := range m.Nodes {
+		m.reports[workload{podAgentApp, n.Name}] = n.Agents["pod"]
+		m.reports[workload{hostAgentApp, n.Name}] = n.Agents["host"]
+	}
+	m.silent = slices.DeleteFunc(slices.Clone(m.agents), func(w workload) bool {
+		return m.reports[w].State == reporting
+	})
 }
 
 func (r *run) read(ctx context.Context, path string, query url.Values) (*bytes.Buffer, error) {

@@ -31,21 +31,27 @@ type podSet struct {
 // problem is why a pod does not run. The cause is empty while it is merely starting.
 type problem struct{ cause, reason string }
 
+// watchPods follows the run's pods, and the warnings in their namespace, until ctx ends.
+func (r *run) watchPods(ctx context.Context) {
+	r.podFeed = startFeed[corev1.Pod](ctx, r, "pods", r.install.name, func(o *metav1.ListOptions) {
+		o.LabelSelector = managedBy + "=" + manager
+	})
+	r.eventFeed = startFeed[corev1.Event](ctx, r, "events", r.install.name, func(o *metav1.ListOptions) {
+		o.FieldSelector = "type=" + corev1.EventTypeWarning
+	})
+}
+
 func (r *run) listPods(ctx context.Context) (*podSet, error) {
-	pods, err := r.client.CoreV1().Pods(r.install.name).List(ctx, metav1.ListOptions{})
+	pods, err := r.podFeed.list(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("list pods: %w", err)
+		return nil, err
 	}
-	var events []corev1.Event
-	for _, reason := range []string{"FailedCreate", "FailedCreatePodSandBox"} {
-		list, err := r.client.CoreV1().Events(r.install.name).List(ctx,
-			metav1.ListOptions{FieldSelector: "reason=" + reason})
-		if err != nil {
-			return nil, fmt.Errorf("list events: %w", err)
-		}
-		events = append(events, list.Items...)
-	}
-	return newPodSet(pods.Items, events), nil
+	events := slices.DeleteFunc(r.eventFeed.known(), func(e corev1.Event) bool {
+		isOurs := strings.HasPrefix(e.InvolvedObject.Name, "netchecker-") &&
+			!e.LastTimestamp.Before(&r.install.timer.CreationTimestamp) // or else of an earlier run
+		return !isOurs || e.Reason != "FailedCreate" && e.Reason != "FailedCreatePodSandBox"
+	})
+	return newPodSet(pods, events), nil
 }
 
 func newPodSet(pods []corev1.Pod, events []corev1.Event) *podSet {
@@ -76,7 +82,7 @@ func nodeOf(p *corev1.Pod) string {
 	if p.Spec.NodeName != "" {
 		return p.Spec.NodeName
 	}
-	if required := nodeAffinityOf(&p.Spec).RequiredDuringSchedulingIgnoredDuringExecution; required != nil {
+	if required := nodeAffinityOf(p.Spec.DeepCopy()).RequiredDuringSchedulingIgnoredDuringExecution; required != nil {
 		for _, term := range required.NodeSelectorTerms {
 			if len(term.MatchFields) > 0 && len(term.MatchFields[0].Values) > 0 {
 				return term.MatchFields[0].Values[0]
@@ -139,12 +145,18 @@ func containerProblem(c *corev1.ContainerStatus) problem {
 			fmt.Sprintf("exits with status %d: %s", ended.ExitCode, cmp.Or(lines[len(lines)-1], ended.Reason))}
 	case waiting == nil:
 	case strings.Contains(waiting.Reason, "Image"), waiting.Reason == "RegistryUnavailable":
-		return problem{causeImagePull, fmt.Sprintf("cannot pull %s (check --registry): %s", c.Image,
+		return problem{causeImagePull, fmt.Sprintf("cannot pull %s (check --registry and --pull-secret): %s", c.Image,
 			cmp.Or(waiting.Message, waiting.Reason))}
 	case strings.HasSuffix(waiting.Reason, "Error"):
 		return problem{causeCrash, "cannot start: " + cmp.Or(waiting.Message, waiting.Reason)}
 	}
 	return problem{}
+}
+
+// lacksRoom reports whether the scheduler has refused an agent of a node.
+func (s *podSet) lacksRoom(node string) bool {
+	return s.problemOf(workload{podAgentApp, node}).cause == causeUnschedulable ||
+		s.problemOf(workload{hostAgentApp, node}).cause == causeUnschedulable
 }
 
 // check returns whether the wanted pods run, and else the first problem and the nodes that share its cause.
@@ -170,6 +182,12 @@ func (s *podSet) check(wanted []workload) (c Check, running []workload) {
 	text := fmt.Sprintf("%s %s.", s.describe(affected[0]), strings.TrimSuffix(first.reason, "."))
 	if len(affected) > 1 {
 		text += fmt.Sprintf(" The same goes for %s on %s.", count(len(affected)-1, "more pod"), nodesOf(affected[1:]))
+	}
+	switch {
+	case strings.Contains(first.reason, "address already in use"), strings.Contains(first.reason, "free ports"):
+		first.cause, text = causePortInUse, text+" Choose other ports with --port."
+	case first.cause == causeUnschedulable && affected[0].app != serverApp:
+		text += " Give the agents a --priority-class, or leave such nodes out with --allow-unschedulable."
 	}
 	switch first.cause {
 	case "":

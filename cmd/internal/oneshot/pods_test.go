@@ -18,7 +18,7 @@ func TestPods_SayWhichAndWhy(t *testing.T) {
 	}
 	none := corev1.ContainerState{}
 	crashed := corev1.ContainerState{
-		Terminated: &corev1.ContainerStateTerminated{ExitCode: 1, Message: "starting\naddress in use\n"},
+		Terminated: &corev1.ContainerStateTerminated{ExitCode: 1, Message: "starting\naddress already in use\n"},
 	}
 	unschedulable := corev1.PodStatus{Conditions: []corev1.PodCondition{
 		{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "Too many pods."},
@@ -31,11 +31,12 @@ func TestPods_SayWhichAndWhy(t *testing.T) {
 	}{
 		{nil, podAgentApp, "exceeded quota", Unknown, causeNotAdmitted,
 			"Pod netchecker-agent on a is not admitted: exceeded quota."},
-		{&unschedulable, "", "", Unknown, causeUnschedulable, "Pod p on a cannot be scheduled: Too many pods."},
+		{&unschedulable, "", "", Unknown, causeUnschedulable, "Pod p on a cannot be scheduled: Too many pods. " +
+			"Give the agents a --priority-class, or leave such nodes out with --allow-unschedulable."},
 		{new(container(waits("ImagePullBackOff", "not found"), none)), "", "", Unknown, causeImagePull,
-			"Pod p on a cannot pull r/agent:v2 (check --registry): not found."},
-		{new(container(waits("CrashLoopBackOff", ""), crashed)), "", "", Unknown, causeCrash,
-			"Pod p on a exits with status 1: address in use."},
+			"Pod p on a cannot pull r/agent:v2 (check --registry and --pull-secret): not found."},
+		{new(container(waits("CrashLoopBackOff", ""), crashed)), "", "", Unknown, causePortInUse,
+			"Pod p on a exits with status 1: address already in use. Choose other ports with --port."},
 		{new(container(waits("ContainerCreating", ""), none)), "p", "failed to setup network: no IP", Failed,
 			causeNoPodNetwork, "Pod p on a gets no network: failed to setup network: no IP."},
 		{new(container(waits("ContainerCreating", ""), none)), "", "", Unknown, causeTimeout,

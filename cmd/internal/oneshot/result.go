@@ -53,6 +53,9 @@ const (
 	causeNoPodNetwork  = "no_pod_network"
 	causeProxy         = "apiserver_to_pod_blocked"
 	causeUndiagnosed   = "undiagnosed"
+	causePortInUse     = "port_in_use"
+	causeRequired      = "required_check_skipped"
+	causeNothingTested = "nothing_tested"
 	causeCoverageGap   = "coverage_gap"
 	causeUnreachable   = "no_connection"
 	causeTimeout       = "timeout"
@@ -110,12 +113,18 @@ type Result struct {
 	Checks        []Check            `json:"checks"`
 	Findings      []diagnose.Finding `json:"findings"`
 	Interruptions []Interruption     `json:"interruptions"`
+	// Notes say what the test had to do without.
+	Notes []string `json:"notes"`
 	// Matrix is the text of netcheck matrix; empty if the mesh did not start.
 	Matrix string `json:"matrix"`
 
 	// Namespace is empty if nothing was created.
 	Namespace string `json:"namespace"`
 	Kept      bool   `json:"kept"`
+	// Removal is the command that removes what is kept.
+	Removal string `json:"-"`
+	// Ports are the agents' probe and gossip ports.
+	Ports []int `json:"ports,omitempty"`
 	// Leftover says what the cleanup did not remove, and why.
 	Leftover string `json:"leftover,omitempty"`
 }
@@ -125,7 +134,14 @@ func NotStarted(err error) *Result { return newResult(time.Now(), []Check{setupC
 
 func newResult(began time.Time, checks []Check) *Result {
 	r := &Result{Started: began.UTC().Truncate(time.Second), Checks: checks,
-		Findings: []diagnose.Finding{}, Interruptions: []Interruption{}}
+		Findings: []diagnose.Finding{}, Interruptions: []Interruption{}, Notes: []string{}}
+	isTold := func(c Check) bool {
+		return c.Cause != "" || c.Status == Passed && slices.Contains(networkChecks, c.Name)
+	}
+	if !slices.ContainsFunc(checks, isTold) {
+		checks = append(checks, unknown(checkSetup, causeNothingTested, "No check of the network could run."))
+		r.Checks = checks
+	}
 	decisive := slices.MinFunc(checks, func(a, b Check) int { return a.weight() - b.weight() })
 	if decisive.Cause != "" {
 		r.Status, r.Cause, r.Message = decisive.Status, decisive.Cause, decisive.Message
@@ -151,7 +167,7 @@ func newResult(began time.Time, checks []Check) *Result {
 func (c *Check) weight() int {
 	const step = 1 << 20 // more than there are findings
 	switch {
-	case c.isDiagnosed:
+	case c.isDiagnosed && c.Status == Failed:
 		return c.rank
 	case c.Status == Failed && c.Cause != causeUndiagnosed:
 		return step
@@ -170,6 +186,9 @@ type setupError struct {
 	cause string
 	error
 }
+
+// Unwrap lets callers see the API server's status.
+func (e *setupError) Unwrap() error { return e.error }
 
 func setupCheck(err error) Check {
 	if known, ok := errors.AsType[*setupError](err); ok {

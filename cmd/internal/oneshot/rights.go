@@ -16,35 +16,31 @@ import (
 // right is one permission.
 type right = authorizationv1.ResourceAttributes
 
-// neededRights lists what a run does, and what its roles grant: RBAC lets a user grant only rights that they hold.
-func neededRights(m *manifests, namespace string) []right {
-	list := []right{
-		{Verb: "create", Resource: "namespaces"},
-		{Verb: "list", Resource: "nodes"},
-		{Verb: "get", Resource: "services", Namespace: metav1.NamespaceDefault, Name: "kubernetes"},
-	}
-	for _, r := range []right{
-		{Verb: "patch", Resource: "namespaces"}, {Verb: "delete", Resource: "namespaces"},
+// neededRights lists what a run cannot do without, and what its roles grant: RBAC lets a user grant only rights that
+// they hold.
+func (s *settings) neededRights(m *manifests, isNewNamespace bool) []right {
+	list := []right{{Verb: "list", Resource: "nodes"}, {Verb: "watch", Resource: "nodes"}}
+	inside := []right{
 		{Verb: "create", Group: "batch", Resource: "jobs"}, {Verb: "list", Resource: "events"},
-		{Verb: "create", Resource: "pods"}, {Verb: "get", Resource: "pods", Subresource: "proxy"},
-		{Verb: "create", Resource: "pods", Subresource: "portforward"},
-	} {
-		r.Namespace = namespace
+		{Verb: "create", Resource: "pods"}, {Verb: "create", Resource: "pods", Subresource: "portforward"},
+	}
+	if isNewNamespace {
+		list = append(list, right{Verb: "create", Resource: "namespaces"})
+		inside = append(inside, right{Verb: "patch", Resource: "namespaces"},
+			right{Verb: "delete", Resource: "namespaces"})
+	} else {
+		inside = append(inside, right{Verb: "delete", Group: "batch", Resource: "jobs"})
+	}
+	for _, r := range inside {
+		r.Namespace = s.name
 		list = append(list, r)
 	}
-	for _, o := range append([]object{m.service, m.server, m.podAgents}, m.others...) {
+	for _, o := range slices.DeleteFunc(m.all(), s.isOptional) {
 		resource := resourceOf(o)
-		r := right{Verb: "create", Group: resource.Group, Resource: resource.Resource, Namespace: o.GetNamespace()}
-		list = append(list, r)
-		if r.Namespace != namespace {
-			r.Verb = "delete"
-			list = append(list, r)
-		}
-		switch role := o.(type) {
-		case *rbacv1.Role:
-			list = append(list, granted(role.Rules, role.Namespace)...)
-		case *rbacv1.ClusterRole:
-			list = append(list, granted(role.Rules, "")...)
+		list = append(list, right{Verb: "create", Group: resource.Group, Resource: resource.Resource,
+			Namespace: s.name})
+		if role, isRole := o.(*rbacv1.Role); isRole {
+			list = append(list, granted(role.Rules, s.name)...)
 		}
 	}
 	return list
@@ -71,7 +67,7 @@ func granted(rules []rbacv1.PolicyRule, namespace string) (list []right) {
 
 // reviewRights returns an error that lists every missing right.
 func (r *run) reviewRights(ctx context.Context, m *manifests) error {
-	needed := neededRights(m, r.install.name)
+	needed := r.install.neededRights(m, r.Namespace == "")
 	allowed := make([]bool, len(needed))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(8)
@@ -97,15 +93,20 @@ func (r *run) reviewRights(ctx context.Context, m *manifests) error {
 	if len(missing) == 0 {
 		return nil
 	}
+	newNamespace, hint := r.install.name, "\nA test in an existing --namespace needs fewer."
+	if r.Namespace != "" {
+		newNamespace, hint = "", ""
+	}
 	return &setupError{causeMissingRights,
-		fmt.Errorf("nothing was created, because these rights are missing:\n%s", listRights(missing, r.install.name))}
+		fmt.Errorf("nothing was created, because these rights are missing:\n%s%s", listRights(missing, newNamespace),
+			hint)}
 }
 
-// listRights returns a line for each resource and scope. The run's own namespace does not exist yet, so rights in it
+// listRights returns a line for each resource and scope. A new namespace does not exist yet, so rights in it
 // can only be granted for the whole cluster. A right that a wider one includes is left out.
-func listRights(rights []right, ownNamespace string) string {
+func listRights(rights []right, newNamespace string) string {
 	for i := range rights {
-		if rights[i].Namespace == ownNamespace {
+		if rights[i].Namespace == newNamespace {
 			rights[i].Namespace = ""
 		}
 	}

@@ -1,23 +1,28 @@
-// Package oneshot implements netcheck test. It installs the chart in a namespace of its own, observes the mesh until
-// the result is steady, and removes the installation.
+// Package oneshot implements netcheck test. It installs the chart in a namespace, observes the mesh until the result is
+// steady, and removes the installation.
 //
-// Run has these steps: review the user's rights (rights.go), create a namespace that expires (install.go, expiry.go),
-// start the server and then the agents (manifests.go), repeat observe and judge until settle.go accepts the result,
-// and clean up.
+// Run has these steps: check the user's rights and input (rights.go, preflight.go), create what expires (namespace.go,
+// expiry.go), find out what the cluster admits (admission.go), start the server and then the agents (install.go),
+// repeat observe and judge until settle.go accepts the result, and clean up.
 package oneshot
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	"net/url"
+	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/rest"
 
+	"netchecker/cmd/internal/chart"
 	"netchecker/internal/images"
 	"netchecker/mesh/kube"
 )
@@ -39,6 +44,16 @@ type Config struct {
 	Cluster   kube.Config
 	UserAgent string
 	Images    images.Set
+	// Namespace is an existing one to test in; empty for a new one.
+	Namespace string
+	// Values are the user's values of the chart.
+	Values chart.Values
+	// PullSecrets are Secrets for the registry, as NAMESPACE/NAME or as a name in Namespace.
+	PullSecrets []string
+	// Checks are those to skip and to require.
+	Checks Selection
+	// AllowUnschedulable leaves out the nodes that have no room for an agent.
+	AllowUnschedulable bool
 	// Selector chooses the nodes to test.
 	Selector Selector
 	// Timeout bounds the run, apart from Duration and the cleanup.
@@ -60,6 +75,14 @@ type run struct {
 	dynamic dynamic.Interface
 	began   time.Time
 
+	// feeds runs the watches.
+	feeds     errgroup.Group
+	nodeFeed  *feed[corev1.Node]
+	podFeed   *feed[corev1.Pod]
+	eventFeed *feed[corev1.Event]
+
+	// notes say what the test does without.
+	notes    []string
 	install  installation
 	nodes    nodeTracker
 	server   Server
@@ -77,6 +100,7 @@ func Run(ctx context.Context, c Config) *Result {
 	bounded, cancel := context.WithTimeout(ctx, c.Timeout+c.Duration)
 	checks, err := r.test(bounded)
 	cancel()
+	_ = r.feeds.Wait() // they return no error
 	switch {
 	case ctx.Err() != nil:
 		checks = append([]Check{unknown(checkSetup, causeInterrupted, "The test was interrupted.")}, checks...)
@@ -86,8 +110,10 @@ func Run(ctx context.Context, c Config) *Result {
 	result := newResult(r.began, checks)
 	ctx = context.WithoutCancel(ctx)
 	r.describe(ctx, result)
-	if r.install.namespace != nil {
-		result.Namespace, result.Kept = r.install.name, c.Keep
+	result.Notes = append(result.Notes, r.notes...)
+	if r.install.namespace != nil || r.install.timer != nil {
+		result.Namespace, result.Kept, result.Removal = r.install.name, c.Keep, r.install.removal()
+		result.Ports = r.install.usedByAgents()
 		if !c.Keep {
 			result.Leftover = r.cleanUp(ctx)
 		}
@@ -99,16 +125,25 @@ func Run(ctx context.Context, c Config) *Result {
 func (r *run) test(ctx context.Context) ([]Check, error) {
 	first, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
-	if err := r.prepare(first); err != nil {
+	if err := r.connect(requestTimeout); err != nil {
+		return nil, err
+	}
+	plan, err := r.plan(first)
+	if err != nil {
+		return nil, err
+	}
+	r.nodeFeed = startFeed[corev1.Node](ctx, r, "nodes", "", nil)
+	if err := r.prepare(first, plan); err != nil {
 		return nil, err
 	}
 	if err := r.installServer(first); err != nil {
 		return nil, err
 	}
+	r.watchPods(ctx)
 	if checks := r.await(first, &settler{}, time.Time{}, r.checkServer); r.install.server == nil {
 		return checks, nil
 	}
-	err := r.installAgents(first)
+	err = r.installAgents(first)
 	if err == nil {
 		r.server, err = r.Connect(r.install.name)
 	}
@@ -125,32 +160,42 @@ func (r *run) test(ctx context.Context) ([]Check, error) {
 	return append(checks, r.watch.check()), nil
 }
 
-// prepare does all that comes before the first write.
-func (r *run) prepare(ctx context.Context) (err error) {
-	config := rest.CopyConfig(r.Cluster.REST)
-	config.UserAgent, config.Timeout, config.QPS = r.UserAgent, requestTimeout, -1
-	config.WarningHandler = rest.NoWarnings{}
-	if r.client, err = kubernetes.NewForConfig(config); err != nil {
-		return err
-	}
-	if r.dynamic, err = dynamic.NewForConfig(config); err != nil {
-		return err
-	}
-	r.Progress("checking rights and nodes at " + config.Host)
+// plan returns the manifests as far as they are known before the first write, if the user may create them.
+func (r *run) plan(ctx context.Context) (*manifests, error) {
+	host := r.Cluster.REST.Host
+	r.Progress("checking rights and nodes at " + host)
 	apis, err := r.apiVersions(ctx)
 	if err != nil {
-		return fmt.Errorf("API server %s: %w", config.Host, err)
+		return nil, fmt.Errorf("API server %s: %w", host, err)
 	}
-	r.install.settings = settings{
-		name: namespaceName(1), slot: 1, apis: apis, images: r.Images, selector: r.Selector, hasStandby: r.Duration > 0,
+	values, ignored := ownValues(r.Values)
+	if len(ignored) > 0 {
+		r.notes = append(r.notes,
+			"These values are for a lasting installation, and ignored: "+strings.Join(ignored, ", ")+".")
 	}
-	plan, err := r.install.render()
+	in := &r.install
+	in.settings = settings{
+		name: cmp.Or(r.Namespace, namespaceName(1, 1)), slot: 1, suffix: "-test-" + strings.ToLower(rand.Text()[:8]),
+		apis: apis, images: r.Images, given: values, selector: r.Selector, hasStandby: r.Duration > 0,
+	}
+	if r.Checks.skips(checkHostNetwork) {
+		in.hostRefusal = "it is skipped"
+	}
+	if r.Checks.skips(checkNodePorts) {
+		in.nodePortRefusal = "it is skipped"
+	}
+	plan, err := in.render()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := r.reviewRights(ctx, plan); err != nil {
-		return err
+	if plan.hostAgents == nil {
+		in.hostRefusal = cmp.Or(in.hostRefusal, "the values or the platform turn its agents off")
 	}
+	return plan, r.reviewRights(ctx, plan)
+}
+
+// prepare does the rest that comes before the first write.
+func (r *run) prepare(ctx context.Context, plan *manifests) error {
 	r.nodes = newNodeTracker(plan.podAgents, r.Selector)
 	nodes, err := r.listNodes(ctx)
 	if err != nil {
@@ -159,15 +204,15 @@ func (r *run) prepare(ctx context.Context) (err error) {
 	if len(nodes.ready) == 0 {
 		return &setupError{causeNoNodes, errors.New("no node can be tested: " + nodes.whyNone())}
 	}
-	r.install.seeds = nodes.seeds
-	return nil
+	r.install.seeds, r.install.serverTolerations = nodes.seeds, nodes.tolerationsOfServer()
+	return r.preflight(ctx, plan, nodes)
 }
 
 // await repeats check until its result is steady and notBefore has passed, or until ctx ends.
 func (r *run) await(ctx context.Context, s *settler, notBefore time.Time, check func(context.Context) []Check) []Check {
 	for {
 		began := time.Now()
-		checks := check(ctx)
+		checks := r.Checks.apply(check(ctx))
 		if ctx.Err() != nil { // this observation was cut short
 			checks = s.abandon(time.Now())
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {

@@ -60,7 +60,7 @@ func (s *settler) add(checks []Check, now time.Time) bool {
 		}
 		overdue := now.Sub(r.since) - c.patience
 		allFinal = allFinal && overdue >= 0
-		hasLastingFailure = hasLastingFailure || c.Status == Failed && overdue >= steadyTime
+		hasLastingFailure = hasLastingFailure || (c.Status == Failed || c.isDiagnosed) && overdue >= steadyTime
 		awaitsRevision = awaitsRevision || c.mayBeRevised && now.Sub(r.diagnosed) < silenceTime
 	}
 	s.checks, s.records = checks, records

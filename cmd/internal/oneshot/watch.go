@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"netchecker/api/client"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 )
@@ -16,9 +17,10 @@ import (
 const (
 	// historyOverlap is how far each request reaches into the previous one, since the history is written with a delay.
 	historyOverlap = 5 * time.Second
-	// transitMargin extends the time in which a node counts as coming or going: a dead node is removed, and a rebooted
-	// one uncordoned, at another moment than its paths change.
+	// transitMargin is how long before a node is seen to come or go its paths may fail: a dead node is removed later.
 	transitMargin = time.Minute
+	// recoveryMargin is how long after that, or after a finding, its paths may still be seen to fail.
+	recoveryMargin = 10 * time.Second
 	// mergeGap joins failures that are this close into one interruption.
 	mergeGap = 2 * time.Second
 )
@@ -52,14 +54,13 @@ type historyPage struct {
 	Kept         struct{ Since time.Time }
 	Changes      []struct {
 		path
-		At    time.Time
-		State string
+		At     time.Time
+		State  string
+		Probes map[string]client.Probe
 	}
 	Findings []diagnose.Finding
 	Next     string
 }
-
-type path struct{ Source, Destination, Path, Family string }
 
 // span is a time interval. A zero end is open.
 type span struct{ start, end time.Time }
@@ -73,6 +74,8 @@ func (s span) overlaps(other span, margin time.Duration) bool {
 type outage struct {
 	path
 	span
+	// probes are those that failed.
+	probes []string
 }
 
 // watcher collects the server's history while the run lasts, because a server loses it when it is evicted. All times
@@ -131,7 +134,7 @@ func (w *watcher) add(page *historyPage, nodes *nodeSet) {
 	}
 	for _, c := range page.Changes {
 		if !c.At.Before(w.watched.start) {
-			w.addChange(c.path, c.At, c.State == "failing" || c.State == "degraded")
+			w.addChange(c.path, c.At, isBad(c.State), badProbes(c.Probes))
 		}
 	}
 	w.addFindings(page.Findings, page.Until)
@@ -147,12 +150,14 @@ func extend(list []span, s span, margin time.Duration) []span {
 }
 
 // addChange ignores a change that an overlapping page has brought before.
-func (w *watcher) addChange(p path, at time.Time, isBad bool) {
+func (w *watcher) addChange(p path, at time.Time, isBad bool, probes []string) {
 	last := w.latest[p]
 	switch {
 	case isBad && (last == nil || !last.end.IsZero() && at.After(last.end)):
-		w.latest[p] = &outage{p, span{start: at}}
+		w.latest[p] = &outage{p, span{start: at}, probes}
 		w.outages = append(w.outages, w.latest[p])
+	case isBad && last.end.IsZero():
+		last.probes = slices.Compact(slices.Sorted(slices.Values(append(last.probes, probes...))))
 	case !isBad && last != nil && last.end.IsZero() && at.After(last.start):
 		last.end = at
 	}
@@ -187,9 +192,45 @@ func spanOf(f *diagnose.Finding) span {
 	return span{f.Since, *f.ClosedAt}
 }
 
-// wasInTransit reports whether a node was coming or going when a failure began.
-func (w *watcher) wasInTransit(node string, at time.Time) bool {
-	return slices.ContainsFunc(w.transits[node], func(s span) bool { return s.overlaps(span{at, at}, transitMargin) })
+// lies reports whether a failure began at most lead before a span, and ended within recoveryMargin after it. A failure
+// that lasts lies only in a span that does.
+func (w *watcher) lies(failure, in span, lead time.Duration) bool {
+	if failure.start.Before(in.start.Add(-lead)) {
+		return false
+	}
+	if end := cmp.Or(in.end, w.watched.end); !failure.end.IsZero() {
+		return !failure.end.After(end.Add(recoveryMargin))
+	}
+	return in.end.IsZero() || !in.end.Before(w.watched.end)
+}
+
+// wasInTransit reports whether a node was coming or going for as long as a failure lasted.
+func (w *watcher) wasInTransit(node string, failure span) bool {
+	return slices.ContainsFunc(w.transits[node], func(s span) bool { return w.lies(failure, s, transitMargin) })
+}
+
+func (w *watcher) isPlanned(f *diagnose.Finding) bool {
+	return f.Severity == causes.Info || isOnlyAbout(f, func(node string) bool {
+		return w.wasInTransit(node, spanOf(f))
+	})
+}
+
+// isExplained reports whether an outage is part of a finding that fails the test anyway, or lies wholly in one that
+// does not.
+func (w *watcher) isExplained(o *outage) bool {
+	var excusing []*diagnose.Finding
+	for i := range w.findings {
+		f, nodes := &w.findings[i], w.findings[i].Location.Nodes
+		isNear := len(nodes) == 0 || slices.Contains(nodes, o.Source) || slices.Contains(nodes, o.Destination)
+		switch {
+		case f.Explains == 0 || !isNear || !spanOf(f).overlaps(o.span, mergeGap):
+		case !w.isPlanned(f):
+			return true
+		case w.lies(o.span, spanOf(f), recoveryMargin):
+			excusing = append(excusing, f)
+		}
+	}
+	return areCovered(o.path, o.probes, excusing)
 }
 
 // interruptions lists the findings, and the failures of paths that were too short for one, in order of time.
@@ -200,18 +241,16 @@ func (w *watcher) interruptions() []Interruption {
 		if f.Severity == causes.Info && f.Explains == 0 { // a remark
 			continue
 		}
-		blamed := f.Location.Blamed()
-		isSettled := func(node string) bool { return !w.wasInTransit(node, f.Since) }
 		list = append(list, Interruption{
 			Start: f.Since, End: spanOf(f).end, Cause: cmp.Or(string(f.Cause), string(f.Kind)), Message: f.Summary,
-			Planned: f.Severity == causes.Info || len(blamed) > 0 && !slices.ContainsFunc(blamed, isSettled),
+			Planned: w.isPlanned(f),
 		})
 	}
 	var planned, unplanned []*outage
 	for _, o := range w.outages {
 		switch {
-		case slices.ContainsFunc(w.findings, o.isExplainedBy):
-		case w.wasInTransit(o.Source, o.start) || w.wasInTransit(o.Destination, o.start):
+		case w.isExplained(o):
+		case w.wasInTransit(o.Source, o.span) || w.wasInTransit(o.Destination, o.span):
 			planned = append(planned, o)
 		default:
 			unplanned = append(unplanned, o)
@@ -220,12 +259,6 @@ func (w *watcher) interruptions() []Interruption {
 	list = slices.Concat(list, mergeOutages(planned, true), mergeOutages(unplanned, false))
 	slices.SortStableFunc(list, func(a, b Interruption) int { return a.Start.Compare(b.Start) })
 	return list
-}
-
-func (o *outage) isExplainedBy(f diagnose.Finding) bool {
-	nodes := f.Location.Nodes
-	return f.Explains > 0 && spanOf(&f).overlaps(o.span, mergeGap) &&
-		(len(nodes) == 0 || slices.Contains(nodes, o.Source) || slices.Contains(nodes, o.Destination))
 }
 
 // mergeOutages makes one interruption of outages that overlap. They are in order of their start.

@@ -23,7 +23,7 @@ func page(t *testing.T, kept, until int, changes ...string) *historyPage {
 		var from, to, state string
 		fmt.Sscan(text, &at, &from, &to, &state)
 		list = append(list, fmt.Sprintf(`{"at": %q, "source": %q, "destination": %q, "path": "pod-to-pod", `+
-			`"state": %q}`, second(at).Format(time.RFC3339), from, to, state))
+			`"state": %q, "probes": {"udp": {"state": %[4]q}}}`, second(at).Format(time.RFC3339), from, to, state))
 	}
 	p := &historyPage{Since: second(0), Until: second(until)}
 	p.Kept.Since = second(kept)
@@ -62,6 +62,28 @@ func TestWatcher_ExcusesADrainedNode(t *testing.T) {
 	w.add(page(t, 0, 600, "500 a b failing", "501 a b ok"), &nodeSet{})
 	if c := w.check(); c.Status != Failed {
 		t.Errorf("an outage long after the drain: %+v", c)
+	}
+}
+
+func TestWatcher_BlamesANodeThatItsUpgradeBroke(t *testing.T) {
+	w, f := newWatcher(), finding(causes.OverlayBroken, causes.VXLANPortBlocked, "b")
+	f.ID, f.Since = "1", second(10)
+	drained, back := page(t, 0, 20, "10 a b failing"), page(t, 0, 300, "290 a b ok")
+	drained.Findings = []diagnose.Finding{f}
+	w.add(drained, &nodeSet{cordoned: []string{"b"}})
+	wantInterruptions(t, w, Passed, "01:00:10 UTC to the end, planned: It is broken.")
+	f.ClosedAt = new(second(295))
+	back.Findings = []diagnose.Finding{f}
+	w.add(back, &nodeSet{})
+	wantInterruptions(t, w, Failed, "01:00:10 UTC for 4m45s: It is broken.")
+}
+
+func TestWatcher_FilteredPingExcusesNoOutage(t *testing.T) {
+	w, p := newWatcher(), page(t, 0, 40, "10 a b failing", "12 a b ok")
+	p.Findings = []diagnose.Finding{filteredPing()}
+	p.Findings[0].Since = second(0)
+	if w.add(p, &nodeSet{}); w.check().Status != Failed {
+		t.Errorf("got %+v", w.check())
 	}
 }
 

@@ -3,6 +3,16 @@
 # kubernetes, openshift or gke-autopilot. Empty: openshift if the cluster has its API, otherwise kubernetes. [PLATFORM]
 platform: ""
 
+# For the condition of a parent chart. This chart ignores it.
+enabled: true
+
+# Labels of all objects and pods.
+commonLabels: {}
+# Labels of all pods.
+podLabels: {}
+# Annotations of all pods.
+podAnnotations: {}
+
 images:
   # The registry of both images, such as registry.example.org/team. An image name with a slash ignores it. [REGISTRY]
   registry: ""
@@ -30,6 +40,10 @@ server:
   nodePort: 31081
   # The node that the server must run on; empty for any. [SERVER_NODE]
   node: ""
+  # Labels of the nodes that the server may run on, besides kubernetes.io/os: linux.
+  nodeSelector: {}
+  # Further tolerations of the server, for a cluster in which all nodes are tainted.
+  tolerations: []
   # Further flags of netchecker-server. [SERVER_ARGS]
   args: []
   # Accept the reports of old agents, which are not signed. [ALLOW_OLD_AGENTS]
@@ -57,6 +71,12 @@ server:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 2Gi}
 
+service:
+  # Type of netchecker-service: NodePort, ClusterIP or LoadBalancer. With ClusterIP, NodePorts are not checked.
+  type: NodePort
+  # Its annotations.
+  annotations: {}
+
 agent:
   # Seconds between two reports. [AGENT_REPORT_INTERVAL]
   reportInterval: 60
@@ -68,6 +88,8 @@ agent:
   probePort: 8095
   # Port of the gossip of agents and servers, UDP and TCP, also on the nodes. [GOSSIP_PORT]
   gossipPort: 8096
+  # The protocol that decides the state of a path: udp, or tcp where a firewall admits only TCP between nodes. [PROBE_PROTOCOL]
+  probeProtocol: udp
   # Further flags of netchecker-agent. [AGENT_ARGS]
   args: []
   # basic, or privileged: agents in the host network read the packet filter, as root with NET_ADMIN and
@@ -75,6 +97,8 @@ agent:
   evidence: basic
   # Labels of the nodes that have agents, besides kubernetes.io/os: linux.
   nodeSelector: {}
+  # Tolerations of the agents.
+  tolerations: [{operator: Exists}]
   # Affinity of the agents' pods; empty for all nodes but Fargate and virtual-kubelet nodes.
   affinity: {}
   # Run agents in the host network too. They need the PodSecurity level privileged. [HOST_AGENTS]
@@ -89,8 +113,7 @@ auth: kubernetes
 
 keys:
   # A Secret with gossip-key and master-key. Empty: the chart creates netchecker-keys at the first
-  # install and keeps it. For tools that render charts without a cluster, name a Secret of your own
-  # here, or they would create new keys each time.
+  # install and keeps it. When rendered without a cluster, as by Argo CD, it does so with a Job.
   existingSecret: ""
 
 # Where the reports are kept: as objects in Kubernetes, unless one of these is set.

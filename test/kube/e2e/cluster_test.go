@@ -68,6 +68,24 @@ func TestAClusterInUse(t *testing.T) {
 	})
 }
 
+// TestAClusterWithRules imitates the firewalls, policies and tools of managed clusters.
+func TestAClusterWithRules(t *testing.T) {
+	w := bringUp(t, cluster.Config{})
+	w.routePods(t, w.Nodes...)
+	for _, p := range []part{
+		{"HelmAnswersAtOnce", helmAnswersAtOnce},
+		{"ArgoCDSyncsTwice", argoSyncsTwice},
+		{"OnlyTCPPassesBetweenNodes", onlyTCPPasses},
+		{"OnlyOpenShiftsPortsAreOpen", onlyHighPortsPass},
+		{"StockPolicies", stockPolicies},
+		{"AFullNode", fullNode},
+		{"AnExistingNamespace", existingNamespace},
+		{"NamespacesStayTerminating", namespacesStayTerminating},
+	} {
+		t.Run(p.name, func(t *testing.T) { p.run(t, w) })
+	}
+}
+
 // TestAClusterInChange does what is done to clusters on purpose, and installs in every way there is.
 func TestAClusterInChange(t *testing.T) {
 	w := bringUp(t, cluster.Config{ProxyMode: "iptables"})
@@ -206,14 +224,16 @@ func (w *world) rolledOut(t *testing.T) {
 func allPathsAreOK(t *testing.T, w *world) {
 	took := w.awaitAllOK(t)
 	t.Logf("all paths ok %.1f s after the last pod was ready", took.Seconds())
-	took = await(t, "connectivity_check", func() error {
-		status, body, err := w.get(t.Context(), "/api/v1/connectivity_check")
-		if err == nil && status != 200 {
-			err = fmt.Errorf("%d: %s", status, body)
-		}
-		return err
-	})
+	took = await(t, "connectivity_check", func() error { return w.connectivityCheck(t) })
 	t.Logf("connectivity_check 200 after %.1f s more", took.Seconds())
+}
+
+func (w *world) connectivityCheck(t *testing.T) error {
+	status, body, err := w.get(t.Context(), "/api/v1/connectivity_check")
+	if err == nil && status != 200 {
+		err = fmt.Errorf("%d: %s", status, body)
+	}
+	return err
 }
 
 // await asks until the answer is nil and returns how long that took.

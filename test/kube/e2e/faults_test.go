@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -46,7 +47,9 @@ func faults(t *testing.T, w *world) {
 func overlayIsCut(t *testing.T, w *world) {
 	testThenMend := func(t *testing.T, w *world, victim *cluster.Node) {
 		defer mend(t, w, victim)
+		began := time.Now()
 		w.startTest(t).want(2, "vxlan_port_blocked", "8472", victim.Name)
+		t.Logf("FIGURE a closed overlay port takes %.1f s", time.Since(began).Seconds())
 	}
 	fault{"TheOverlayOfANodeIsCut", cutOverlay, testThenMend, overlayOf, beyondTheTunnel,
 		"overlay_broken", "UDP port 8472"}.run(t, w)

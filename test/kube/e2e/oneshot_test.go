@@ -46,6 +46,7 @@ func (r *testRun) file(name string) string {
 // testResult is the output of netcheck test -o json.
 type testResult struct {
 	Status, Namespace string
+	Seconds           float64
 	Checks            []testCheck
 	Interruptions     []struct{ Start, End, Message string }
 }
@@ -77,13 +78,12 @@ func (r *testRun) signal(name string) {
 	}
 }
 
-// want waits for the end. It compares the exit status and the cause of JUnit's first failure, and looks for texts in
-// that failure's message, or in the output of a run that passes.
-func (r *testRun) want(status int, cause string, texts ...string) {
+// outcome waits for the end. It returns the exit status, and the cause and message of JUnit's first failure. The
+// message of a run that passes is its output.
+func (r *testRun) outcome() (status int, cause, message string) {
 	r.t.Helper()
-	got := 0
 	if exit, ok := errors.AsType[*exec.ExitError](<-r.ended); ok {
-		got = exit.ExitCode()
+		status = exit.ExitCode()
 	}
 	r.t.Logf("\n%s%s", r.file("stderr"), r.file("stdout"))
 	var report struct {
@@ -94,10 +94,16 @@ func (r *testRun) want(status int, cause string, texts ...string) {
 	if err := xml.Unmarshal([]byte(r.file("junit.xml")), &report); err != nil {
 		r.t.Fatalf("JUnit: %v", err)
 	}
-	gotCause, message := "", r.file("stdout")
-	if len(report.Failures) > 0 {
-		gotCause, message, _ = strings.Cut(report.Failures[0].Message, ": ")
+	if message = r.file("stdout"); len(report.Failures) > 0 {
+		cause, message, _ = strings.Cut(report.Failures[0].Message, ": ")
 	}
+	return status, cause, message
+}
+
+// want compares the outcome, and looks for texts in its message.
+func (r *testRun) want(status int, cause string, texts ...string) {
+	r.t.Helper()
+	got, gotCause, message := r.outcome()
 	if got != status || gotCause != cause {
 		r.t.Errorf("exit status %d with cause %q, want %d with %q", got, gotCause, status, cause)
 	}
@@ -132,6 +138,7 @@ func oneShotPasses(t *testing.T, w *world) {
 	r := w.startTest(t, "-o", "json")
 	r.want(0, "")
 	result := r.result()
+	t.Logf("FIGURE a healthy cluster takes %.1f s", result.Seconds)
 	isOpen := func(c testCheck) bool { return c.Status != "ok" }
 	if len(result.Checks) != 12 || slices.ContainsFunc(result.Checks, isOpen) {
 		t.Errorf("want 12 checks that pass: %+v", result.Checks)
@@ -182,7 +189,7 @@ func oneShotObstacles(t *testing.T, w *world) {
 		}},
 		part{"CtrlC", func(t *testing.T, w *world) {
 			r := w.startTest(t)
-			r.awaitProgress("created namespace")
+			r.awaitProgress("installing in namespace")
 			r.signal("INT")
 			r.want(1, "interrupted")
 		}},
@@ -216,8 +223,8 @@ func (w *world) killTest(t *testing.T, args ...string) {
 func (w *world) limitedAccount(t *testing.T) string {
 	kubeconfig := w.account(t, "limited")
 	r := w.startTest(t, "--kubeconfig="+kubeconfig)
-	r.want(1, "missing_rights", "namespaces: create, patch, delete", "daemonsets.apps: ", "pods/proxy: get")
-	if progress := r.file("stderr"); strings.Contains(progress, "namespace") {
+	r.want(1, "missing_rights", "namespaces: create, patch, delete", "daemonsets.apps: ", "pods/portforward: create")
+	if progress := r.file("stderr"); strings.Contains(progress, "installing") {
 		t.Errorf("it went on without rights:\n%s", progress)
 	}
 	page, err := os.ReadFile(filepath.Join(w.root, "docs", "testing-a-cluster.md"))
@@ -302,8 +309,8 @@ func oddCluster(t *testing.T, w *world) {
 		return nil
 	})
 	together(t, w,
-		part{"NotReadyNode", func(t *testing.T, w *world) {
-			w.startTest(t).want(1, "node_not_ready", "dead (NotReady", "windows (not Linux)")
+		part{"StartingNode", func(t *testing.T, w *world) {
+			w.startTest(t).want(0, "", "dead (still joining)", "windows (not Linux)")
 		}},
 		part{"SelectedNodes", func(t *testing.T, w *world) {
 			w.startTest(t, "--node-selector=kubernetes.io/hostname in (node1, node2)").

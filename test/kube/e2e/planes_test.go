@@ -46,6 +46,7 @@ func TestCalico(t *testing.T) {
 	w := bringUpOnRequest(t, cluster.Calico)
 	w.try(t, []part{
 		{"AllPathsAreOK", allPathsAreOK},
+		{"NetcheckTestUnderDefaultDeny", underDefaultDeny(4789)},
 		{"ARollingUpdateIsSilent", rollingUpdate},
 		{"TheTunnelOfANodeIsCut", fault{"TheTunnelOfANodeIsCut", cutCalico, mend, overlayOf, beyondTheTunnel,
 			"overlay_broken", "UDP port 4789"}.run},
@@ -60,6 +61,7 @@ func TestCilium(t *testing.T) {
 	w := bringUpOnRequest(t, cluster.Cilium)
 	w.try(t, []part{
 		{"AllPathsAreOK", allPathsAreOK},
+		{"NetcheckTestUnderDefaultDeny", underDefaultDeny(8472)},
 		{"ARollingUpdateIsSilent", rollingUpdate},
 		{"WithoutItsAgentPacketsPass", ciliumStopped},
 		{"TheTunnelsPortIsClosed", fault{"TheTunnelsPortIsClosed", closePort, mend, overlayOf, beyondTheTunnel,

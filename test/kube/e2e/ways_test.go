@@ -102,16 +102,10 @@ func operator(t *testing.T, w *world) {
 // The operator's types are there.
 func helm(t *testing.T, w *world) {
 	before := w.objects(t)
-	run := func(args ...string) {
-		t.Helper()
-		if _, err := w.Exec(t.Context(), "helm", append([]string{"--namespace=netchecker"}, args...)...); err != nil {
-			t.Fatal(err)
-		}
-	}
-	chart := filepath.Join(w.root, "deploy", "helm", "netchecker")
+	run, chart := func(args ...string) { w.helm(t, args...) }, w.chart()
 	run("install", "netchecker", chart, "--create-namespace", "--set=monitoring.create=true", "--wait", "--timeout=5m")
 	t.Logf("all paths ok %.1f s after helm", w.awaitAllOK(t).Seconds())
-	run("test", "netchecker")
+	run("test", "netchecker", "--logs")
 	keys := w.kubectl(t, "-n", "netchecker", "get", "secret", "netchecker-keys", "-o", "jsonpath={.data}")
 	run("upgrade", "netchecker", chart, "--set=monitoring.create=true", "--wait", "--timeout=5m")
 	after := w.kubectl(t, "-n", "netchecker", "get", "secret", "netchecker-keys", "-o", "jsonpath={.data}")

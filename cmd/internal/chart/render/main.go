@@ -17,7 +17,7 @@ func main() {
 	if err := yaml.NewDecoder(os.Stdin).Decode(&release); err != nil {
 		log.Fatal(err)
 	}
-	manifests, err := chart.Render(release)
+	manifests, err := chart.Render(release, "*.yaml")
 	if err != nil {
 		log.Fatal(err)
 	}

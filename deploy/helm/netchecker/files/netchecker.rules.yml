@@ -140,9 +140,9 @@ groups:
           summary: "Part of the cluster is not watched: {{ $labels.kind }} {{ $labels.subject }}"
           description: "A fault there would go unnoticed. For the reason and the remedy, run: netcheck matrix"
 
-      # Many healthy nodes allow no ping sockets, or have an IPv6 address that is not in use.
+      # Many healthy nodes allow no ping sockets, or have an IPv6 address that is not in use. udp is a choice.
       - alert: NetCheckerCoverageLimited
-        expr: max by (kind, subject) (netchecker_coverage_gap{blocking="false", kind!~"probe_unavailable|ipv6_unreachable"})
+        expr: max by (kind, subject) (netchecker_coverage_gap{blocking="false", kind!~"probe_unavailable|ipv6_unreachable|udp"})
         for: 15m
         labels:
           severity: info

@@ -1,7 +1,97 @@
+{{- /* A list of maps as one in YAML. A later map wins, because Kustomize rejects a key that appears twice. */}}
+{{- define "netchecker.merged" -}}
+{{- $all := dict }}
+{{- range . }}{{ range $key, $value := . }}{{ $_ := set $all $key $value }}{{ end }}{{ end }}
+{{- toYaml $all }}
+{{- end }}
+
+{{- /* A text as the value of a label. Flux appends +HASH to the chart's version. */}}
+{{- define "netchecker.labelValue" -}}
+{{ regexReplaceAll "[-_.]+$" (. | replace "+" "_" | trunc 63) "" }}
+{{- end }}
+
+{{- /* The labels of (list . MAP ...): commonLabels, the given maps and the standard labels. */}}
+{{- define "netchecker.labelsWith" -}}
+{{- $top := first . }}
+{{- $standard := dict "app.kubernetes.io/name" "netchecker" "app.kubernetes.io/part-of" "netchecker" }}
+{{- $_ := set $standard "app.kubernetes.io/instance" $top.Release.Name }}
+{{- $_ := set $standard "app.kubernetes.io/version" (include "netchecker.labelValue" $top.Chart.AppVersion) }}
+{{- $_ := set $standard "app.kubernetes.io/managed-by" $top.Release.Service }}
+{{- include "netchecker.merged" (concat (list $top.Values.commonLabels) (rest .) (list $standard)) }}
+{{- end }}
+
+{{- /* The labels of an object, as (list . MAP ...). Pods lack the chart's version, or each commit would restart them. */}}
+{{- define "netchecker.objectLabels" -}}
+{{- $chart := (first .).Chart }}
+{{- $version := include "netchecker.labelValue" (printf "%s-%s" $chart.Name $chart.Version) }}
+{{- include "netchecker.labelsWith" (append . (dict "helm.sh/chart" $version)) }}
+{{- end }}
+
 {{- define "netchecker.labels" -}}
-app.kubernetes.io/part-of: netchecker
-app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
+{{ include "netchecker.objectLabels" (list .) }}
+{{- end }}
+
+{{- /*
+The metadata of a pod, as (list . APP COMPONENT ANNOTATIONS). A service mesh proxy would accept TCP probes and gossip in
+place of the peer, and keep a pod from completing. None enters the host network.
+*/}}
+{{- define "netchecker.podMetadata" -}}
+{{- $top := first . }}
+{{- $labels := dict "app" (index . 1) "app.kubernetes.io/component" (index . 2) }}
+{{- $annotations := index . 3 }}
+{{- if not (hasSuffix "-hostnet" (index . 1)) }}
+{{- $_ := set $labels "sidecar.istio.io/inject" "false" }}
+{{- $_ := set $labels "istio.io/dataplane-mode" "none" }}
+{{- $_ := set $annotations "linkerd.io/inject" "disabled" }}
+{{- end -}}
+labels:
+  {{- include "netchecker.labelsWith" (list $top $top.Values.podLabels $labels) | nindent 2 }}
+{{- if or $annotations $top.Values.podAnnotations }}
+annotations:
+  {{- include "netchecker.merged" (list $annotations $top.Values.podAnnotations) | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{- define "netchecker.nodeSelector" -}}
+nodeSelector:
+  {{- include "netchecker.merged" (list . (dict "kubernetes.io/os" "linux")) | nindent 2 }}
+{{- end }}
+
+{{- /* The part of a pod's spec that all pods share which run netcheck once. */}}
+{{- define "netchecker.taskPod" -}}
+{{- include "netchecker.pullSecrets" . }}
+restartPolicy: Never
+{{ include "netchecker.nodeSelector" .Values.server.nodeSelector }}
+{{- with .Values.server.tolerations }}
+tolerations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+securityContext:
+  runAsNonRoot: true
+  runAsGroup: 65532
+  {{- if ne (include "netchecker.platform" .) "openshift" }}
+  runAsUser: 65532
+  fsGroup: 65532
+  {{- end }}
+  seccompProfile:
+    type: RuntimeDefault
+{{- end }}
+
+{{- /* The same for their container. */}}
+{{- define "netchecker.taskContainer" -}}
+image: {{ include "netchecker.image" (list . "server") | quote }}
+imagePullPolicy: {{ .Values.images.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+resources:
+  {{- toYaml .Values.agent.resources | nindent 2 }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{- define "netchecker.serviceType" -}}
+{{ (.Values.service).type | default "NodePort" }}
 {{- end }}
 
 {{- /* With --reuse-values, a value that the installed chart did not have is nil. */}}
@@ -28,6 +118,11 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 
 {{- define "netchecker.keys" -}}
 {{ .Values.keys.existingSecret | default "netchecker-keys" }}
+{{- end }}
+
+{{- /* "true" if lookup reaches a cluster. It does not in helm template, which Argo CD runs. */}}
+{{- define "netchecker.isConnected" -}}
+{{- if lookup "v1" "Service" "default" "kubernetes" }}true{{ end }}
 {{- end }}
 
 {{- define "netchecker.scheme" -}}

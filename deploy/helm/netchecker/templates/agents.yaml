@@ -11,8 +11,7 @@ metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace }}
   labels:
-    app: {{ $name }}
-    {{- include "netchecker.labels" . | nindent 4 }}
+    {{- include "netchecker.objectLabels" (list . (dict "app" $name)) | nindent 4 }}
 spec:
   # One node after the other would take a day in a big cluster.
   updateStrategy:
@@ -23,17 +22,7 @@ spec:
       app: {{ $name }}
   template:
     metadata:
-      labels:
-        app: {{ $name }}
-        app.kubernetes.io/part-of: netchecker
-        app.kubernetes.io/component: agent
-      {{- if not $isHost }}
-        # A service mesh proxy would accept TCP probes and gossip in place of the peer.
-        sidecar.istio.io/inject: "false"
-        istio.io/dataplane-mode: none
-      annotations:
-        linkerd.io/inject: disabled
-      {{- end }}
+      {{- include "netchecker.podMetadata" (list . $name "agent" dict) | nindent 6 }}
     spec:
       {{- include "netchecker.pullSecrets" . | nindent 6 }}
       {{- if $isHost }}
@@ -45,11 +34,7 @@ spec:
       serviceAccountName: netchecker-agent
       automountServiceAccountToken: false
       priorityClassName: {{ .Values.priorityClass.name }}
-      nodeSelector:
-        kubernetes.io/os: linux
-        {{- with .Values.agent.nodeSelector }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+      {{- include "netchecker.nodeSelector" .Values.agent.nodeSelector | nindent 6 }}
       {{- if .Values.agent.affinity }}
       affinity:
         {{- toYaml .Values.agent.affinity | nindent 8 }}
@@ -66,7 +51,11 @@ spec:
       {{- end }}
       # A node that is not ready, under pressure or without a network is just what must be watched.
       tolerations:
+        {{- if hasKey .Values.agent "tolerations" }}
+        {{- toYaml .Values.agent.tolerations | nindent 8 }}
+        {{- else }}
         - operator: Exists
+        {{- end }}
       securityContext:
         runAsNonRoot: {{ not $isPrivileged }}
         {{- if $isPrivileged }}
@@ -110,6 +99,9 @@ spec:
             {{- if $isPrivileged }}
             - -evidence=privileged
             {{- end }}
+            {{- if eq (get .Values.agent "probeProtocol") "tcp" }}
+            - -probe-protocol=tcp
+            {{- end }}
             {{- with get .Values.agent "trafficBudget" }}
             - -traffic-budget={{ int64 . }}
             {{- end }}
@@ -143,11 +135,7 @@ spec:
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
-              {{- if $isPrivileged }}
-              add: [NET_ADMIN, NET_RAW]
-              {{- end }}
+            capabilities: {drop: [ALL]{{ if $isPrivileged }}, add: [NET_ADMIN, NET_RAW]{{ end }}}
           volumeMounts:
             - {name: gossip-key, mountPath: /etc/netchecker/gossip, readOnly: true}
             - {name: token, mountPath: /var/run/secrets/netchecker, readOnly: true}

@@ -7,8 +7,8 @@ metadata:
   name: netchecker-dashboard-{{ trimSuffix ".json" (base $path) }}
   namespace: {{ $.Values.monitoring.dashboards.namespace | default $.Values.monitoring.namespace }}
   labels:
-    {{- include "netchecker.labels" $ | nindent 4 }}
-    {{- toYaml ($.Values.monitoring.dashboards.labels | default (dict "grafana_dashboard" "1")) | nindent 4 }}
+    {{- $selected := $.Values.monitoring.dashboards.labels | default (dict "grafana_dashboard" "1") }}
+    {{- include "netchecker.objectLabels" (list $ $selected) | nindent 4 }}
 data:
   netchecker-{{ base $path }}: |
     {{- toString $content | nindent 4 }}

@@ -38,11 +38,7 @@ metadata:
   name: netchecker-server
   namespace: {{ .Values.monitoring.namespace }}
   labels:
-    app: netchecker-server
-    {{- include "netchecker.labels" . | nindent 4 }}
-    {{- with .Values.monitoring.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels (dict "app" "netchecker-server")) | nindent 4 }}
 spec:
   endpoints:
     - interval: 15s
@@ -72,10 +68,7 @@ metadata:
   name: netchecker-agent
   namespace: {{ .Values.monitoring.namespace }}
   labels:
-    {{- include "netchecker.labels" . | nindent 4 }}
-    {{- with .Values.monitoring.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels) | nindent 4 }}
 spec:
   podMetricsEndpoints:
     - interval: 15s
@@ -94,10 +87,7 @@ metadata:
   name: netchecker
   namespace: {{ .Values.monitoring.namespace }}
   labels:
-    {{- include "netchecker.labels" . | nindent 4 }}
-    {{- with .Values.monitoring.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels) | nindent 4 }}
 spec:
   {{- .Files.Get "files/netchecker.rules.yml" | nindent 2 }}
 {{- if .Values.monitoring.watchdog }}
@@ -108,10 +98,7 @@ metadata:
   name: netchecker-watchdog
   namespace: {{ .Values.monitoring.namespace }}
   labels:
-    {{- include "netchecker.labels" . | nindent 4 }}
-    {{- with .Values.monitoring.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels) | nindent 4 }}
 spec:
   {{- .Files.Get "files/watchdog.rules.yml" | nindent 2 }}
 {{- end }}

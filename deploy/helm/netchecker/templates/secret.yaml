@@ -1,4 +1,4 @@
-{{- if not .Values.keys.existingSecret }}
+{{- if and (not .Values.keys.existingSecret) (include "netchecker.isConnected" .) }}
 {{- $old := lookup "v1" "Secret" .Release.Namespace "netchecker-keys" }}
 apiVersion: v1
 kind: Secret

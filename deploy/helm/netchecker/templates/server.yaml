@@ -4,8 +4,7 @@ metadata:
   name: netchecker-server
   namespace: {{ .Release.Namespace }}
   labels:
-    app: netchecker-server
-    {{- include "netchecker.labels" . | nindent 4 }}
+    {{- include "netchecker.objectLabels" (list . (dict "app" "netchecker-server")) | nindent 4 }}
 spec:
   replicas: {{ .Values.server.replicas }}
   # The new one has the whole matrix from the agents' next rows before the old one goes; with a
@@ -20,27 +19,15 @@ spec:
       app: netchecker-server
   template:
     metadata:
-      labels:
-        app: netchecker-server
-        app.kubernetes.io/part-of: netchecker
-        app.kubernetes.io/component: server
-        # A service mesh proxy would accept TCP probes and gossip in place of the peer.
-        sidecar.istio.io/inject: "false"
-        istio.io/dataplane-mode: none
-      annotations:
-        linkerd.io/inject: disabled
-        prometheus.io/scrape: "true"
-        prometheus.io/port: {{ .Values.server.port | quote }}
-        {{- if .Values.server.webConfig.tls }}
-        prometheus.io/scheme: https
-        {{- end }}
+      {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString .Values.server.port) }}
+      {{- if .Values.server.webConfig.tls }}{{ $_ := set $scrape "prometheus.io/scheme" "https" }}{{ end }}
+      {{- include "netchecker.podMetadata" (list . "netchecker-server" "server" $scrape) | nindent 6 }}
     spec:
       {{- include "netchecker.pullSecrets" . | nindent 6 }}
       serviceAccountName: netchecker-server
       automountServiceAccountToken: true
       priorityClassName: {{ .Values.priorityClass.name }}
-      nodeSelector:
-        kubernetes.io/os: linux
+      {{- include "netchecker.nodeSelector" .Values.server.nodeSelector | nindent 6 }}
       affinity:
         {{- with .Values.server.node }}
         # The node's name or its hostname label, which may differ. A label has 63 characters at most.
@@ -65,6 +52,9 @@ spec:
       tolerations:
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
         - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+        {{- with .Values.server.tolerations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       securityContext:
         runAsNonRoot: true
         runAsGroup: 65532

@@ -4,10 +4,13 @@ metadata:
   name: netchecker-service
   namespace: {{ .Release.Namespace }}
   labels:
-    app: netchecker-server
-    {{- include "netchecker.labels" . | nindent 4 }}
+    {{- include "netchecker.objectLabels" (list . (dict "app" "netchecker-server")) | nindent 4 }}
+  {{- with (.Values.service).annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
-  type: NodePort
+  type: {{ include "netchecker.serviceType" . }}
   selector:
     app: netchecker-server
   ports:
@@ -15,4 +18,6 @@ spec:
       protocol: TCP
       port: {{ .Values.server.port }}
       targetPort: http-metrics
+      {{- if ne (include "netchecker.serviceType" .) "ClusterIP" }}
       nodePort: {{ .Values.server.nodePort }}
+      {{- end }}

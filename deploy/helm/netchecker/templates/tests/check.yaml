@@ -5,35 +5,16 @@ kind: Pod
 metadata:
   name: netchecker-check
   namespace: {{ .Release.Namespace }}
-  labels:
-    app: netchecker-check
-    {{- include "netchecker.labels" . | nindent 4 }}
-    # A service mesh proxy would keep the pod from completing.
-    sidecar.istio.io/inject: "false"
-  annotations:
-    linkerd.io/inject: disabled
-    helm.sh/hook: test
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+  {{- /* The pod stays, or helm test --logs would not find it. */}}
+  {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" }}
+  {{- include "netchecker.podMetadata" (list . "netchecker-check" "test" $hook) | nindent 2 }}
 spec:
-  {{- include "netchecker.pullSecrets" . | nindent 2 }}
-  restartPolicy: Never
+  {{- include "netchecker.taskPod" . | nindent 2 }}
   serviceAccountName: netchecker-agent
   automountServiceAccountToken: false
-  nodeSelector:
-    kubernetes.io/os: linux
-  securityContext:
-    runAsNonRoot: true
-    runAsGroup: 65532
-    {{- if ne (include "netchecker.platform" .) "openshift" }}
-    runAsUser: 65532
-    fsGroup: 65532
-    {{- end }}
-    seccompProfile:
-      type: RuntimeDefault
   containers:
     - name: check
-      image: {{ include "netchecker.image" (list . "server") | quote }}
-      imagePullPolicy: {{ .Values.images.pullPolicy }}
+      {{- include "netchecker.taskContainer" . | nindent 6 }}
       command: [/netcheck, check]
       args:
         - --server={{ include "netchecker.scheme" . | lower }}://netchecker-service:{{ .Values.server.port }}
@@ -47,13 +28,6 @@ spec:
         - name: NETCHECKER_SERVER_USER
           valueFrom: {secretKeyRef: {name: {{ $web.secretName }}, key: test-user, optional: true}}
       {{- end }}
-      terminationMessagePolicy: FallbackToLogsOnError
-      resources:
-        {{- toYaml .Values.agent.resources | nindent 8 }}
-      securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        capabilities: {drop: [ALL]}
       {{- if $web.tls }}
       volumeMounts:
         - {name: server-ca, mountPath: /etc/netchecker/web, readOnly: true}
