@@ -11,6 +11,7 @@ import (
 	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	corev1helpers "k8s.io/component-helpers/scheduling/corev1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"netchecker/mesh"
@@ -126,11 +127,8 @@ func ownTaints(n *corev1.Node) []corev1.Taint {
 }
 
 func (t *nodeTracker) tolerates(n *corev1.Node) bool {
-	return !slices.ContainsFunc(ownTaints(n), func(taint corev1.Taint) bool {
-		return !slices.ContainsFunc(t.tolerations, func(toleration corev1.Toleration) bool {
-			return toleration.ToleratesTaint(logr.Discard(), &taint, false)
-		})
-	})
+	_, isRepelled := corev1helpers.FindMatchingUntoleratedTaint(logr.Discard(), ownTaints(n), t.tolerations, nil, false)
+	return !isRepelled
 }
 
 // exclusion returns why a node gets no agents.
