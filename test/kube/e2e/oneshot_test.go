@@ -268,8 +268,8 @@ func reportsInterruption(t *testing.T, w *world) {
 	t.Logf("%s%v", r.file("stderr"), result.Interruptions)
 }
 
-// oddObjects are two nodes without a kubelet, and a policy against the host network.
-const oddObjects = `
+// oddNodes have no kubelet.
+const oddNodes = `
 apiVersion: v1
 kind: Node
 metadata: {name: dead, labels: {kubernetes.io/os: linux}}
@@ -277,44 +277,19 @@ metadata: {name: dead, labels: {kubernetes.io/os: linux}}
 apiVersion: v1
 kind: Node
 metadata: {name: windows, labels: {kubernetes.io/os: windows}}
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata: {name: no-host-network}
-spec:
-  matchConstraints:
-    resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]
-  validations: [{expression: "!has(object.spec.hostNetwork)", message: hostNetwork is not allowed here}]
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata: {name: no-host-network}
-spec: {policyName: no-host-network, validationActions: [Deny]}
 `
 
 func oddCluster(t *testing.T, w *world) {
-	change := func(verb string) {
-		if _, err := w.Kubectl(t.Context(), oddObjects, verb, "-f", "-"); err != nil {
-			t.Fatal(err)
-		}
-	}
-	change("create")
-	defer change("delete")
-	await(t, "the policy is in force", func() error {
-		out, _ := w.Exec(t.Context(), "kubectl", "run", "p", "--image=none", "--dry-run=server",
-			`--overrides={"spec": {"hostNetwork": true}}`)
-		if !strings.Contains(out, "not allowed here") {
-			return errors.New(out)
-		}
-		return nil
-	})
+	const refusal = "hostNetwork is not allowed here"
+	defer w.apply(t, oddNodes+policy(refusal, "", "pods", "!has(object.spec.hostNetwork)"))()
+	w.awaitRefusal(t, refusal, "run", "p", "--image=none", `--overrides={"spec": {"hostNetwork": true}}`)
 	together(t, w,
 		part{"StartingNode", func(t *testing.T, w *world) {
 			w.startTest(t).want(0, "", "dead (still joining)", "windows (not Linux)")
 		}},
 		part{"SelectedNodes", func(t *testing.T, w *world) {
 			w.startTest(t, "--node-selector=kubernetes.io/hostname in (node1, node2)").
-				want(0, "", "2 nodes tested", "hostNetwork is not allowed here", "skipped: host network")
+				want(0, "", "2 nodes tested", refusal, "skipped: host network")
 		}},
 	)
 }

@@ -79,8 +79,9 @@ func onlyHighPortsPass(t *testing.T, w *world) {
 	)
 }
 
-// policy returns a ValidatingAdmissionPolicy for the namespaces of netcheck test.
-func policy(name, group, resource, expression string) string {
+// policy returns a ValidatingAdmissionPolicy for the whole cluster, named after its message.
+func policy(message, group, resource, expression string) string {
+	name := strings.ToLower(strings.ReplaceAll(message, " ", "-"))
 	return fmt.Sprintf(`---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -88,13 +89,25 @@ metadata: {name: %[1]s}
 spec:
   matchConstraints:
     resourceRules: [{apiGroups: [%[2]q], apiVersions: [v1], operations: [CREATE], resources: [%[3]s]}]
-  validations: [{expression: %[4]q, message: %[1]s}]
+  validations: [{expression: %[4]q, message: %[5]s}]
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: {name: %[1]s}
 spec: {policyName: %[1]s, validationActions: [Deny]}
-`, name, group, resource, expression)
+`, name, group, resource, expression, message)
+}
+
+// awaitRefusal waits until a policy is in force, so that a dry run of kubectl gets its message.
+func (w *world) awaitRefusal(t *testing.T, message string, args ...string) {
+	t.Helper()
+	await(t, "the refusal "+message, func() error {
+		out, _ := w.Exec(t.Context(), "kubectl", append(args, "--dry-run=server")...)
+		if !strings.Contains(out, message) {
+			return errors.New(out)
+		}
+		return nil
+	})
 }
 
 // stockPolicies has rules like those of Kyverno's best practices, AKS Automatic and GKE Autopilot, and only tainted
@@ -107,13 +120,7 @@ func stockPolicies(t *testing.T, w *world) {
 		policy("restrict-node-port", "", "services", "object.spec.type != 'NodePort'"))()
 	w.kubectl(t, "taint", "nodes", "--all", "CriticalAddonsOnly=true:NoSchedule")
 	defer w.kubectl(t, "taint", "nodes", "--all", "CriticalAddonsOnly-")
-	await(t, "the policies are in force", func() error {
-		out, _ := w.Exec(t.Context(), "kubectl", "create", "service", "nodeport", "s", "--tcp=80", "--dry-run=server")
-		if !strings.Contains(out, "restrict-node-port") {
-			return errors.New(out)
-		}
-		return nil
-	})
+	w.awaitRefusal(t, "restrict-node-port", "create", "service", "nodeport", "s", "--tcp=80")
 	together(t, w,
 		part{"WithoutValues", func(t *testing.T, w *world) {
 			w.startTest(t).want(1, "not_admitted", "require-labels", "--values")
