@@ -122,11 +122,25 @@ func launch(t *testing.T, l *lab.Lab, logs string, cfg cluster.Config) *cluster.
 			showDoubts(t, c)
 		}
 		c.Stop()
+		wantNoPanic(t, cfg.Logs)
 		if t.Failed() {
 			showLogs(t, cfg.Logs)
 		}
 	})
 	return c
+}
+
+// wantNoPanic fails if a server has recovered from a panic, which its findings show only by a missing cause.
+func wantNoPanic(t *testing.T, dir string) {
+	files, _ := filepath.Glob(filepath.Join(dir, "*server*.log"))
+	for _, file := range files {
+		text, _ := os.ReadFile(file)
+		for line := range strings.Lines(string(text)) {
+			if strings.Contains(line, " panic=") {
+				t.Error(line)
+			}
+		}
+	}
 }
 
 // showDoubts names the agents that doubt themselves, as overloaded ones do. What they find bad is unknown.

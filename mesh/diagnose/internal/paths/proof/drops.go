@@ -282,9 +282,9 @@ func (in *Input) leaveTunnel(t *test, n int, tunnel *evidence.Link) answer {
 	return unclear
 }
 
-// tunnelOn returns the tunnel of a node that the probes of a path take, or nil.
+// tunnelOn returns the tunnel of a node that the probes of a path take, or nil. They take none of a third node.
 func (in *Input) tunnelOn(p testPath, n int) *evidence.Link {
-	if _, destination := p.kind.Ends(); destination != mesh.Pod || p.from == p.to {
+	if _, destination := p.kind.Ends(); destination != mesh.Pod || p.from == p.to || n != p.from && n != p.to {
 		return nil
 	}
 	if l := in.pathOf(direction{p.from + p.to - n, n}, pp).Tunnel(); l != nil {
