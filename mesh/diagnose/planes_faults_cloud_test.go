@@ -93,10 +93,13 @@ func encryptedScenes() []planeScenes {
 		{name: "WireGuard's port is blocked at the node", path: overlayIn,
 			untrue: []string{"FORWARD", "8472", "vxlan", "has no route", "Wrong route", "BGP"}},
 		{name: "the peers have an old key of the node", path: overlayBoth,
-			untrue: []string{"FORWARD", "8472", "vxlan", "has no route", "Wrong route", "BGP"}},
+			untrue: []string{"FORWARD", "8472", "vxlan", "has no route", "Wrong route", "BGP"},
+			says:   []string{"keys, peers or port", "wg show"}},
 	}
+	inUserSpace := flannelWireGuard.with(func(n *node) { n.Link("flannel-wg").Kind = "tun" })
 	return []planeScenes{
 		{plane{name: "flannel with WireGuard", reads: flannelWireGuard}, faults},
+		{plane{name: "flannel with wireguard-go", reads: inUserSpace}, faults},
 		{plane{name: "Calico with WireGuard", reads: calicoWireGuard}, faults},
 		{plane{name: "Cilium with WireGuard", reads: ciliumWireGuard}, []planeFault{
 			{name: "port 51871 is blocked at the node", path: overlayIn,

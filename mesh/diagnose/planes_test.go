@@ -41,6 +41,8 @@ type planeFault struct {
 	at string
 	// untrue are words that are false in this world; nobody may read them at any moment.
 	untrue []string
+	// says are words that some finding has in the end.
+	says []string
 }
 
 // planeScenes are the faults that one cluster goes through, one after the other, each in a world of its own.
@@ -122,6 +124,11 @@ func (f *planeFault) run(t *testing.T, p plane) []Finding {
 	}
 	if len(found) == 0 {
 		t.Error("nothing was found")
+	}
+	for _, word := range f.says {
+		if said := strings.Join(sentences("", found), "\n"); !strings.Contains(said, word) {
+			t.Errorf("%q is missing:\n%s", word, said)
+		}
 	}
 	for _, n := range f.ends(w) {
 		if !slices.ContainsFunc(found, func(x Finding) bool { return slices.Contains(x.Location.Nodes, w.names[n]) }) {

@@ -56,6 +56,11 @@ var (
 		Check: "ip rule; ip route show table all"}
 	TunnelFault = message.Possible{Text: "the entries of the tunnel {tunnel}{there}", At: walk.Tunnel,
 		Check: "{showTunnel}"}
+	// No look-up shows what these two name.
+	TunnelKeys = message.Possible{Text: "the keys, peers or port of {tunnel}{there}", At: walk.Tunnel,
+		Check: "wg show {tunnel}"}
+	TunnelProgram = message.Possible{Text: "the program behind {tunnel}{there} (its keys, peers or port)",
+		At: walk.Tunnel, Check: "ss -ulpn; if it is WireGuard: wg show {tunnel}"}
 	WireGuard = message.Possible{Text: "outdated WireGuard keys or endpoints", At: walk.Tunnel | walk.Uplink,
 		Check: "wg show"}
 	PodLink = message.Possible{Text: "the links or addresses of the pods{there}", At: walk.PodLink | walk.Pod,

@@ -198,6 +198,7 @@ var (
 )
 
 func podNetworkFaults() []message.Possible {
-	return advice.Likely(advice.HostNetwork, advice.WrongRoute, advice.TunnelFault, advice.WireGuard,
-		advice.HostFirewall, advice.ForwardFilter, advice.NetworkFilter, advice.PodPolicy)
+	return advice.Likely(advice.HostNetwork, advice.TunnelKeys, advice.TunnelProgram, advice.WrongRoute,
+		advice.TunnelFault, advice.WireGuard, advice.HostFirewall, advice.ForwardFilter, advice.NetworkFilter,
+		advice.PodPolicy)
 }

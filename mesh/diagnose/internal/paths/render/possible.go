@@ -54,9 +54,12 @@ var relevant = map[message.Possible]func(*writer) bool{
 	advice.UplinkFault: func(w *writer) bool { return w.Pattern.IsNode() },
 	advice.WrongRoute:  func(w *writer) bool { return !w.context.LookupsSucceed },
 	advice.TunnelFault: func(w *writer) bool {
-		return w.context.Tunnel != "" && w.Pattern.PodsFail() && !w.context.LookupsSucceed
+		return w.context.Tunnel != "" && w.Pattern.PodsFail() && !w.context.LookupsSucceed &&
+			!w.failsIn("wireguard") && !w.failsIn("tun")
 	},
-	advice.WireGuard:     func(w *writer) bool { return w.Pattern.IsEncrypted },
+	advice.TunnelKeys:    func(w *writer) bool { return w.failsIn("wireguard") },
+	advice.TunnelProgram: func(w *writer) bool { return w.failsIn("tun") },
+	advice.WireGuard:     func(w *writer) bool { return w.Pattern.IsEncrypted && !w.failsIn("wireguard") },
 	advice.ForwardFilter: (*writer).isPodNetwork,
 	advice.PodPolicy:     (*writer).mayBePolicy,
 	advice.PodMTU:        func(w *writer) bool { return w.Pattern.IsCluster() && w.isPodNetwork() },
@@ -72,6 +75,11 @@ var relevant = map[message.Possible]func(*writer) bool{
 	advice.CalicoDefault: func(w *writer) bool {
 		return w.Pattern.Inside && w.context.RunsCalico && !w.Pattern.Cells.Touches(hp)
 	},
+}
+
+// failsIn reports whether the failing paths take a tunnel of a kind.
+func (w *writer) failsIn(kind string) bool {
+	return w.context.TunnelKind == kind && w.Pattern.PodsFail()
 }
 
 func (w *writer) isPodNetwork() bool { return w.Pattern.Network == "pod" && !w.IsPlainHosts }
