@@ -68,10 +68,17 @@ func connect(ctx context.Context, t Target, dial dialer) Result {
 	resetOnClose(conn)
 	defer conn.Close()
 	isOnOtherNode := probe.IsNodePort(t.Name) && !strings.HasPrefix(t.Name, probe.NodePortOwn)
-	if to, err := netip.ParseAddrPort(t.Address); err == nil && isOnOtherNode && tcpinfo.IsRedirected(conn, to) {
+	if to, err := netip.ParseAddrPort(t.Address); err == nil && isOnOtherNode && staysOnNode(conn, to) {
 		return Result{State: probe.Unknown, Code: probe.CodeOff, Detail: probe.TranslatedLocally}
 	}
 	return answered(rtt)
+}
+
+// staysOnNode reports whether a connection never left the node: BPF has redirected it, or the node holds the address
+// itself, as IPVS does with every external IP. The kernel then chooses that address as the source.
+func staysOnNode(conn net.Conn, to netip.AddrPort) bool {
+	from, _ := netip.ParseAddrPort(conn.LocalAddr().String())
+	return from.Addr().Unmap() == to.Addr().Unmap() && !to.Addr().IsLoopback() || tcpinfo.IsRedirected(conn, to)
 }
 
 // resetOnClose has a connection closed by a reset, so that neither side keeps a TIME_WAIT.
