@@ -50,6 +50,7 @@ const (
 	sectionLastLosses       = 21 // present with details, one age for each
 
 	sectionRecording = 22 // present in rows and updates while a server asks for it
+	sectionChecks    = 23 // present when there are any
 )
 
 // MaxRow is the most bytes a row may have before compression: 65,536 columns with every detail.
@@ -124,6 +125,9 @@ func (row *Row) appendHead(raw []byte) []byte {
 	head = append(head, byte(row.Doubt), flagsOf(row))
 	raw = appendSection(raw, sectionHead, head)
 	raw = appendSection(raw, sectionServices, appendServices(nil, row.Services))
+	if len(row.Checks) > 0 {
+		raw = appendSection(raw, sectionChecks, appendServices(nil, row.Checks))
+	}
 	if row.Evidence != nil {
 		raw = appendSection(raw, sectionEvidence, row.Evidence.Append(nil))
 	}
@@ -333,6 +337,9 @@ func (row *Row) decodeBody(sections *sectionSet) (err error) {
 // decodeNode reads what rows and updates say besides paths.
 func (row *Row) decodeNode(sections *sectionSet) (err error) {
 	if row.Services, err = parseServices(sections[sectionServices]); err != nil {
+		return err
+	}
+	if row.Checks, err = parseChecks(sections[sectionChecks]); err != nil {
 		return err
 	}
 	if row.Unwanted, err = parseUnwanted(sections[sectionUnwanted]); err != nil {

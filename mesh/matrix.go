@@ -105,7 +105,7 @@ func (m *Matrix) Postpone(source Key, now, until time.Time) {
 	e := old.clone()
 	if now.Sub(old.received) > maxPostponed+old.row.Interval {
 		e = old.withoutPaths()
-		e.row.Services = slices.Clone(e.row.Services)
+		e.row.Services, e.row.Checks = slices.Clone(e.row.Services), nil
 		for i := range e.row.Services {
 			e.row.Services[i].State, e.row.Services[i].Age = probe.Unknown, 0
 		}

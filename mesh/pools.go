@@ -72,8 +72,7 @@ func (m *Matrix) unlistedBytes(r *Row) int {
 		return 0
 	}
 	n := 1024 + rowPlanes*max(len(m.slots.ids), len(m.entries))
-	for i := range r.Services {
-		s := &r.Services[i]
+	for _, s := range slices.Concat(r.Services, r.Checks) {
 		n += 128 + len(s.Name) + len(s.Kind) + len(s.Address) + len(s.Detail)
 	}
 	if r.Recording != nil {

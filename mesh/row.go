@@ -36,6 +36,8 @@ type Row struct {
 	Details      []Detail
 	HeardDetails []HeardDetail
 	Services     []probe.Service
+	// Checks are the results of those that imitate applications; see probe.CheckNames.
+	Checks []probe.Service
 	// Known are the agents of which the source need not be told.
 	Known Known
 	// Unwanted is zero while next to none of these packets come.

@@ -64,6 +64,7 @@ type AgentView struct {
 	Via      string
 	Doubt    Doubt
 	Services []probe.Service
+	Checks   []probe.Service
 	// Unwanted is what the agent's probe port gets that no agent sends, as its last row says.
 	Unwanted Unwanted
 	// Gaps are those of the last row.
@@ -82,7 +83,8 @@ func (v *View) listAgents() []AgentView {
 		out[i] = AgentView{Member: v.members[i], Report: v.reports[i]}
 		if e := v.entries[i]; e != nil {
 			out[i].LastReport, out[i].Via = e.received, e.via
-			out[i].Doubt, out[i].Services = e.row.Doubt, believed(&e.row)
+			out[i].Doubt, out[i].Services = e.row.Doubt, believed(&e.row, e.row.Services)
+			out[i].Checks = believed(&e.row, e.row.Checks)
 			out[i].Unwanted, out[i].Gaps = e.row.Unwanted, e.row.Gaps
 			out[i].Evidence, out[i].EvidenceAt = e.evidence, e.evidenceAt
 		}
@@ -90,12 +92,12 @@ func (v *View) listAgents() []AgentView {
 	return out
 }
 
-// believed are the services of a row. What a doubting agent finds wrong with them may be its own fault.
-func believed(row *Row) []probe.Service {
+// believed are the services or checks of a row. What a doubting agent finds wrong with them may be its own fault.
+func believed(row *Row, results []probe.Service) []probe.Service {
 	if row.Doubt == 0 {
-		return row.Services
+		return results
 	}
-	out := slices.Clone(row.Services)
+	out := slices.Clone(results)
 	for i := range out {
 		if out[i].State >= probe.Degraded {
 			out[i].State, out[i].Age = probe.Unknown, 0

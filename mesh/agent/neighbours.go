@@ -6,13 +6,13 @@ import (
 	"netchecker/mesh"
 )
 
-// neighbours returns the host agents before and after self in a ring of all of them in name order. With one other
-// node there is only next. The pod agent of a node has none.
+// neighbours returns the agents before and after self in a ring of all in its network, in name order. With one other
+// node there is only next.
 func (p *Plan) neighbours() (next, previous mesh.Agent) {
 	var ring []*mesh.Member
 	for i := range p.Roster.Agents {
 		m := &p.Roster.Agents[i]
-		if m.Network == mesh.Host && (m.Key == p.self || m.Life != mesh.Left && !p.IsStranger(m)) {
+		if m.Network == p.self.Network && (m.Key == p.self || m.Life != mesh.Left && !p.IsStranger(m)) {
 			ring = append(ring, m)
 		}
 	}

@@ -24,7 +24,8 @@ type Plan struct {
 	Known mesh.Known
 	// Unvouched are the known agents that no server has vouched for yet.
 	Unvouched []mesh.Agent
-	// Next and Previous are the host agents whose nodes' NodePort this agent probes; zero where there is none.
+	// Next and Previous are the neighbours in the agent's network; zero where there is none. A host agent probes their
+	// NodePort, and a pod agent keeps connections to them.
 	Next, Previous mesh.Agent
 	// Sizes are the node's routes with an MTU, which limit the size of probes; nil before they were read.
 	Sizes *[]evidence.Route

@@ -32,13 +32,17 @@ const (
 // probe.ServiceDNSUDP or probe.ServiceDNSTCP. An answer without records is a good one: it proves
 // that the server knows the name, which may be an IPv6 one.
 func DNS(ctx context.Context, server netip.AddrPort, name, kind string) Result {
+	return query(ctx, server, name, dnsmessage.TypeA, kind)
+}
+
+func query(ctx context.Context, server netip.AddrPort, name string, record dnsmessage.Type, kind string) Result {
 	exchange, limit := askUDP, DatagramLimit
 	if kind == probe.ServiceDNSTCP {
 		exchange, limit = askTCP, DNSLimit
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	q, err := newQuestion(name)
+	q, err := newQuestion(name, record)
 	if err != nil {
 		return wrong(0, shorten(err.Error()))
 	}
@@ -56,6 +60,9 @@ func DNS(ctx context.Context, server netip.AddrPort, name, kind string) Result {
 	return answered(rtt)
 }
 
+// NoSuchName is the Detail of an answer that the name does not exist.
+const NoSuchName = "nxdomain"
+
 // servfail is the answer of a server that cannot resolve anything, whoever asks.
 const servfail = "servfail"
 
@@ -66,7 +73,7 @@ func rcodeName(rcode dnsmessage.RCode) string {
 	case dnsmessage.RCodeServerFailure:
 		return servfail
 	case dnsmessage.RCodeNameError:
-		return "nxdomain"
+		return NoSuchName
 	case dnsmessage.RCodeRefused:
 		return "query refused"
 	case dnsmessage.RCodeFormatError:
@@ -81,18 +88,19 @@ func rcodeName(rcode dnsmessage.RCode) string {
 type question struct {
 	id     uint16
 	name   dnsmessage.Name
+	record dnsmessage.Type
 	packed []byte
 }
 
-func newQuestion(name string) (question, error) {
+func newQuestion(name string, record dnsmessage.Type) (question, error) {
 	n, err := dnsmessage.NewName(strings.TrimSuffix(name, ".") + ".")
 	if err != nil {
 		return question{}, fmt.Errorf("name %q: %w", name, err)
 	}
-	q := question{id: uint16(rand.Uint32()), name: n}
+	q := question{id: uint16(rand.Uint32()), name: n, record: record}
 	m := dnsmessage.Message{
 		Header:    dnsmessage.Header{ID: q.id, RecursionDesired: true},
-		Questions: []dnsmessage.Question{{Name: n, Type: dnsmessage.TypeA, Class: dnsmessage.ClassINET}},
+		Questions: []dnsmessage.Question{{Name: n, Type: record, Class: dnsmessage.ClassINET}},
 	}
 	if q.packed, err = m.Pack(); err != nil {
 		return question{}, fmt.Errorf("name %q: %w", name, err)
@@ -115,7 +123,7 @@ func (q question) read(b []byte) (dnsmessage.RCode, error) {
 	switch {
 	case err == dnsmessage.ErrSectionDone && h.RCode != dnsmessage.RCodeSuccess:
 		return h.RCode, nil
-	case err != nil || asked.Type != dnsmessage.TypeA || asked.Class != dnsmessage.ClassINET ||
+	case err != nil || asked.Type != q.record || asked.Class != dnsmessage.ClassINET ||
 		!strings.EqualFold(asked.Name.String(), q.name.String()):
 		return 0, errNotAnAnswer
 	}

@@ -261,7 +261,7 @@ func TestACancelledProbeSaysNothingOfTheService(t *testing.T) {
 
 // TestDNSExchange_EndsWhenCancelled sets no time limit, so only the cancellation can interrupt the read.
 func TestDNSExchange_EndsWhenCancelled(t *testing.T) {
-	q, err := newQuestion(goodQuery)
+	q, err := newQuestion(goodQuery, dnsmessage.TypeA)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -307,7 +307,7 @@ func TestAServerThatHangsUpResets(t *testing.T) {
 }
 
 func FuzzDNSAnswer(f *testing.F) {
-	q, err := newQuestion(goodQuery)
+	q, err := newQuestion(goodQuery, dnsmessage.TypeA)
 	if err != nil {
 		f.Fatal(err)
 	}

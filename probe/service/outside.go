@@ -70,6 +70,11 @@ func (t Target) IsAsked(node string, inPod bool, nodes int) bool {
 	if t.Name == metadata.Name && inPod {
 		return false
 	}
+	return IsSampled(node, nodes)
+}
+
+// IsSampled reports whether a node is one of the 160 or so that ask for all in a mesh of so many nodes.
+func IsSampled(node string, nodes int) bool {
 	sum := sha256.Sum256([]byte(node))
 	place := float64(binary.BigEndian.Uint64(sum[:])) / math.MaxUint64
 	return place*float64(nodes) <= outsideNodes

@@ -50,6 +50,8 @@ type DNS struct {
 	sockets  []io.Closer
 	delay    time.Duration
 	servfail bool
+	// isCutOff is set while the servers to which it would forward do not answer.
+	isCutOff bool
 	work     sync.WaitGroup
 	stop     chan struct{}
 }
@@ -69,6 +71,13 @@ func (d *DNS) SetServfail(on bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.servfail = on
+}
+
+// SetCutOff leaves queries for the root zone unanswered, as if the upstream servers were dead, or no longer so.
+func (d *DNS) SetCutOff(on bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.isCutOff = on
 }
 
 // Start opens the sockets. A running server stays as it is.
@@ -194,7 +203,7 @@ func (d *DNS) answer(query []byte) ([]byte, time.Duration) {
 		return d.upstream(query), 0
 	}
 	d.mu.Lock()
-	delay, servfail := d.delay, d.servfail
+	delay, servfail, isCutOff := d.delay, d.servfail, d.isCutOff
 	d.mu.Unlock()
 	var p dnsmessage.Parser
 	header, err := p.Start(query)
@@ -210,22 +219,33 @@ func (d *DNS) answer(query []byte) ([]byte, time.Duration) {
 			RecursionDesired: header.RecursionDesired, RecursionAvailable: true},
 		Questions: []dnsmessage.Question{question},
 	}
-	addr, known := lookup(question.Name.String())
-	switch {
+	switch isRoot := question.Name.String() == "."; {
 	case servfail:
 		reply.RCode = dnsmessage.RCodeServerFailure
-	case !known:
-		reply.RCode = dnsmessage.RCodeNameError
-	case question.Type == dnsmessage.TypeA && !d.lab.cfg.IPv6Only:
-		reply.Answers = record(question.Name, &dnsmessage.AResource{A: addr})
-	case question.Type == dnsmessage.TypeAAAA && d.lab.cfg.IPv6:
-		reply.Answers = record(question.Name, &dnsmessage.AAAAResource{AAAA: serviceAddr6(addr[3]).As16()})
+	case isRoot && isCutOff:
+		return nil, 0
+	case isRoot:
+		reply.Answers = record(question.Name, &dnsmessage.NSResource{NS: dnsmessage.MustNewName("a.root.example.")})
+	default:
+		reply.Answers, reply.RCode = d.resolve(question)
 	}
 	packed, err := reply.Pack()
 	if err != nil {
 		return nil, 0
 	}
 	return packed, delay
+}
+
+func (d *DNS) resolve(question dnsmessage.Question) (answers []dnsmessage.Resource, code dnsmessage.RCode) {
+	switch addr, known := lookup(question.Name.String()); {
+	case !known:
+		code = dnsmessage.RCodeNameError
+	case question.Type == dnsmessage.TypeA && !d.lab.cfg.IPv6Only:
+		answers = record(question.Name, &dnsmessage.AResource{A: addr})
+	case question.Type == dnsmessage.TypeAAAA && d.lab.cfg.IPv6:
+		answers = record(question.Name, &dnsmessage.AAAAResource{AAAA: serviceAddr6(addr[3]).As16()})
+	}
+	return answers, code
 }
 
 func record(name dnsmessage.Name, body dnsmessage.ResourceBody) []dnsmessage.Resource {

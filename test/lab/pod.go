@@ -61,10 +61,21 @@ func (l *Lab) addPod(short string, node, host int) error {
 	return l.plane.attach(l, n, s, node, host)
 }
 
-// ReplacePod starts the next pod of node i, with a new namespace and the next address, and makes
-// it the one that Pod returns. The old pod stays until RemovePod, as in a DaemonSet rollout with
-// surge.
+// ReplacePod adds a pod to node i and makes it the one that Pod returns. The old pod stays until RemovePod, as in a
+// DaemonSet rollout with surge.
 func (l *Lab) ReplacePod(i int) (Endpoint, error) {
+	e, err := l.AddPod(i)
+	if err != nil {
+		return e, err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.pods[i-1] = e
+	return e, nil
+}
+
+// AddPod starts the next pod of node i, with a new namespace and the next address.
+func (l *Lab) AddPod(i int) (Endpoint, error) {
 	if i < 1 || i > l.cfg.Nodes {
 		return Endpoint{}, fmt.Errorf("lab %q has no node %d", l.cfg.Name, i)
 	}
@@ -80,17 +91,13 @@ func (l *Lab) ReplacePod(i int) (Endpoint, error) {
 	host := l.lastPod[i-1]
 	l.mu.Unlock()
 	if host > l.plane.lastHost() {
-		return Endpoint{}, fmt.Errorf("replace pod of %s: subnet is used up", NodeName(i))
+		return Endpoint{}, fmt.Errorf("add pod to %s: subnet is used up", NodeName(i))
 	}
 	short := fmt.Sprintf("pod%d-%d", i, host)
 	if err := l.addPod(short, i, host); err != nil {
-		return Endpoint{}, fmt.Errorf("replace pod of %s: %w", NodeName(i), err)
+		return Endpoint{}, fmt.Errorf("add pod to %s: %w", NodeName(i), err)
 	}
-	e := l.podEndpoint(short, i, host)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.pods[i-1] = e
-	return e, nil
+	return l.podEndpoint(short, i, host), nil
 }
 
 // RemovePod kills the processes of a pod and removes its namespace and its cable.

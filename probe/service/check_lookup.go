@@ -1,0 +1,113 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+
+	"golang.org/x/net/dns/dnsmessage"
+
+	"netchecker/internal/meter"
+	"netchecker/probe"
+)
+
+// LookupName is in every cluster. From another namespace than default, it is found by the second search domain.
+const LookupName = "kubernetes.default"
+
+// NameLookup returns a check that resolves LookupName as applications do: by the name servers, search list and
+// options of /etc/resolv.conf, in both address families. want are the right addresses. Without any, nothing says
+// that the name exists, and the check concludes nothing until it has worked.
+func NameLookup(want []netip.Addr, nodes int) Check {
+	interval := max(10*time.Second, IntervalFor(nodes))
+	resolver := &net.Resolver{PreferGo: true, StrictErrors: true, Dial: dialResolver}
+	return Check{
+		name: probe.CheckLookup, kind: probe.ServiceDNSUDP, address: LookupName, variant: fmt.Sprint(want, interval),
+		run: func(ctx context.Context, report func(Result)) {
+			try := func() Result { return resolve(ctx, resolver, want) }
+			if len(want) > 0 || awaitSuccess(ctx, interval, try, report) {
+				repeat(ctx, interval, try, report)
+			}
+		},
+	}
+}
+
+// datagrams lets package net see that a counted connection carries datagrams.
+type datagrams struct {
+	*net.UDPConn
+	counted net.Conn
+}
+
+// Read implements net.Conn.
+func (d datagrams) Read(b []byte) (int, error) { return d.counted.Read(b) }
+
+// Write implements net.Conn.
+func (d datagrams) Write(b []byte) (int, error) { return d.counted.Write(b) }
+
+func dialResolver(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, network, address)
+	if udp, isUDP := conn.(*net.UDPConn); isUDP {
+		return datagrams{udp, meter.Conn(ctx, conn)}, nil
+	}
+	return meter.Conn(ctx, conn), err
+}
+
+func resolve(ctx context.Context, resolver *net.Resolver, want []netip.Addr) Result {
+	ctx, cancel := context.WithTimeout(ctx, ConnectLimit)
+	defer cancel()
+	start := time.Now()
+	found, err := resolver.LookupNetIP(ctx, "ip", LookupName)
+	rtt := time.Since(start)
+	switch failure, isOfDNS := errors.AsType[*net.DNSError](err); {
+	case isOfDNS && failure.IsNotFound:
+		return wrong(rtt, "no such name")
+	case isOfDNS && failure.IsTimeout:
+		return Result{State: probe.Failing, Code: probe.CodeTimeout, Detail: "no answer in time"}
+	case err != nil:
+		return failed(ctx, err, false)
+	}
+	for _, addr := range found {
+		if len(want) > 0 && !slices.Contains(want, addr.Unmap()) {
+			return wrong(rtt, fmt.Sprintf("answer %v, want %v", addr.Unmap(), want[0]))
+		}
+	}
+	return answered(rtt)
+}
+
+// awaitSuccess probes until that succeeds once, with pauses that double up to an hour. It returns false if ctx ends.
+func awaitSuccess(ctx context.Context, wait time.Duration, try func() Result, report func(Result)) bool {
+	for {
+		result := try()
+		if result.State == probe.OK || result.State == probe.Degraded {
+			report(Result{State: probe.OK, RTT: result.RTT})
+			return true
+		}
+		if report(undecided("has never worked: " + result.Detail)); !pause(ctx, wait) {
+			return false
+		}
+		wait = min(2*wait, time.Hour)
+	}
+}
+
+// Upstream returns a check that asks a resolver for the name servers of the root zone. The cluster's DNS must forward
+// that query, and it names no third party. The check concludes nothing until it has worked, as in an air-gapped
+// cluster.
+func Upstream(resolver netip.AddrPort) Check {
+	const interval = 16 * time.Second
+	return Check{name: probe.CheckUpstream, kind: probe.ServiceDNSUDP, address: resolver.String(),
+		run: func(ctx context.Context, report func(Result)) {
+			try := func() Result {
+				result := query(ctx, resolver, ".", dnsmessage.TypeNS, probe.ServiceDNSUDP)
+				if result.State == probe.Degraded { // the root servers may be far away
+					return Result{State: probe.OK, RTT: result.RTT}
+				}
+				return result
+			}
+			if awaitSuccess(ctx, interval, try, report) {
+				repeat(ctx, interval, try, report)
+			}
+		}}
+}

@@ -1,0 +1,41 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"time"
+
+	"netchecker/probe"
+)
+
+// ProxyHealth returns a check of the health port of kube-proxy, which answers 503 while an update of its rules is
+// overdue. Not every node has that port, so nothing else is a failure.
+func ProxyHealth(at netip.AddrPort) Check {
+	const interval = 15 * time.Second
+	base := "http://" + at.String()
+	return Check{name: probe.CheckProxyHealth, kind: probe.ServiceHTTP, address: base,
+		run: func(ctx context.Context, report func(Result)) {
+			repeat(ctx, interval, func() Result { return askProxy(ctx, base) }, report)
+		}}
+}
+
+func askProxy(ctx context.Context, base string) Result {
+	ctx, cancel := context.WithTimeout(ctx, ConnectLimit)
+	defer cancel()
+	// Since Kubernetes 1.28, /healthz also fails on a node that is being deleted. Older releases have no /livez.
+	x := get(ctx, base+"/livez", false, dial, nil)
+	if x.status == http.StatusNotFound {
+		x = get(ctx, base+"/healthz", false, dial, nil)
+	}
+	switch rtt := x.phases.end.Sub(x.phases.start); x.status {
+	case http.StatusOK:
+		return Result{State: probe.OK, RTT: rtt}
+	case http.StatusServiceUnavailable:
+		return wrong(rtt, "status 503")
+	case 0:
+		return undecided(detailOf(x.err))
+	}
+	return undecided(fmt.Sprint("status ", x.status))
+}

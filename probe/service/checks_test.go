@@ -1,0 +1,137 @@
+package service
+
+import (
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"netchecker/probe"
+)
+
+// fakeNetwork decides the exchanges of flows by the order in which they were opened.
+type fakeNetwork struct {
+	opened int
+	result func(flow int) error
+}
+
+type fakeFlow struct {
+	*fakeNetwork
+	number int
+}
+
+func (f fakeFlow) exchange(context.Context) error { return f.result(f.number) }
+func (fakeFlow) Close() error                     { return nil }
+
+func TestHolder_ReportsOnlyWhatANewFlowDoesNotSuffer(t *testing.T) {
+	first := func(err error) func(int) error {
+		return func(flow int) error { return map[int]error{1: err}[flow] }
+	}
+	for name, c := range map[string]struct {
+		result func(flow int) error
+		lasts  time.Duration
+		want   probe.Code
+	}{
+		"a reset":             {first(errReset), time.Minute, probe.CodeReset},
+		"a stall":             {first(errStalled), time.Minute, probe.CodeTimeout},
+		"a short stall":       {first(errStalled), 2 * retryInterval, probe.CodeNone},
+		"the peer has closed": {first(io.EOF), time.Minute, probe.CodeNone},
+		"an outage":           {func(int) error { return errStalled }, time.Minute, probe.CodeNone},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now().Add(time.Minute)
+			network := &fakeNetwork{result: func(flow int) error {
+				if since := time.Since(began); since >= 0 && since < c.lasts {
+					return c.result(flow)
+				}
+				return nil
+			}}
+			h := &holder{interval: retryInterval, open: func(context.Context) (flow, error) {
+				network.opened++
+				return fakeFlow{network, network.opened}, nil
+			}}
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+			defer cancel()
+			var failure, last Result
+			h.run(ctx, func(r Result) {
+				if last = r; r.State == probe.Failing {
+					failure = r
+				}
+			})
+			if failure.Code != c.want || last.State != probe.OK {
+				t.Errorf("%s: reported %+v and at last %+v, want %q and then ok", name, failure, last, c.want)
+			}
+		})
+	}
+}
+
+func TestHeldTCP_TellsAResetFromAClose(t *testing.T) {
+	accepted := make(chan *net.TCPConn, 1)
+	server := httptest.NewUnstartedServer(http.NotFoundHandler())
+	server.Config.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
+		accepted <- c.(*net.TCPConn)
+		return ctx
+	}
+	server.Start()
+	defer server.Close()
+	for linger, isReset := range map[int]bool{0: true, -1: false} {
+		held, err := dialAgent(t.Context(), netip.MustParseAddrPort(server.Listener.Addr().String()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range 2 {
+			if err := held.exchange(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		far := <-accepted
+		far.SetLinger(linger)
+		far.Close()
+		if err := held.exchange(t.Context()); err == nil || (err == errReset) != isReset {
+			t.Errorf("linger %d: %v", linger, err)
+		}
+		held.Close()
+	}
+}
+
+func TestAwaitSuccess_ConcludesNothingAndBacksOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 24*time.Hour)
+		defer cancel()
+		var states []probe.State
+		hasWorked := awaitSuccess(ctx, 16*time.Second, func() Result { return wrong(0, servfail) },
+			func(r Result) { states = append(states, r.State) })
+		if hasWorked || len(states) > 35 || slices.Max(states) != probe.Unknown {
+			t.Errorf("a day without an upstream server: %v, %v", hasWorked, states)
+		}
+	})
+}
+
+func TestChecks_KeepThoseThatStayAndStopTheOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		runs := map[string]int{}
+		counting := func(name string) Check {
+			return Check{name: name, run: func(ctx context.Context, report func(Result)) {
+				runs[name]++
+				report(Result{State: probe.Failing})
+				<-ctx.Done()
+				runs[name] += 10
+			}}
+		}
+		checks := NewChecks()
+		go checks.Run(t.Context())
+		for _, set := range [][]Check{{counting("a")}, {counting("a"), counting("b")}, {counting("b")}} {
+			checks.Set(set)
+			synctest.Wait()
+		}
+		if s := checks.Snapshot(); runs["a"] != 11 || runs["b"] != 1 || len(s) != 1 || s[0].State != probe.Failing {
+			t.Errorf("runs %v, snapshot %+v", runs, s)
+		}
+	})
+}
