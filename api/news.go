@@ -34,6 +34,9 @@ type newsLog struct {
 	services   []wire.ServiceTarget
 	servedAt   uint64 // 0 while nobody has said which there are
 	nodePort   wire.NodePort
+	checks     wire.Checks
+	// checksAt is like servedAt.
+	checksAt uint64
 }
 
 type newsKey struct {
@@ -128,6 +131,9 @@ func (n *newsLog) since(have uint64, known mesh.Known) (out wire.RowAnswer, item
 		list := append([]wire.ServiceTarget{}, n.services...)
 		out.Services = &list
 	}
+	if n.checksAt > first {
+		out.Checks = new(n.checks)
+	}
 	news := after(n.order, first)
 	knowsAll := known.Agents == n.known.Agents
 	if knowsAll {
@@ -207,6 +213,17 @@ func (s *Server) SetServices(services []wire.ServiceTarget) {
 	}
 	n.version++
 	n.services, n.servedAt = slices.Clone(services), n.version
+}
+
+// SetChecks tells which checks agents run. Until it is called they go on with those that they know.
+func (s *Server) SetChecks(checks wire.Checks) {
+	n := &s.news
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.checksAt == 0 || n.checks != checks {
+		n.version++
+		n.checks, n.checksAt = checks, n.version
+	}
 }
 
 // SetNodePort sets the NodePort that host agents probe; zero for none.

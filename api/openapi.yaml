@@ -1173,7 +1173,7 @@ components:
             properties:
               kind:
                 type: string
-                examples: [network, node, family, dns, dns_service, rbac, probe_unavailable, socket_option, evidence_unreadable, throttled, ipv6_unreachable, other]
+                examples: [network, node, family, dns, dns_service, rbac, canary, probe_unavailable, socket_option, evidence_unreadable, throttled, ipv6_unreachable, other]
               subject: {type: string, description: "the network, address family or API resource; empty for DNS"}
               blocking: {type: boolean, description: a fault could go unnoticed}
               since: {$ref: "#/components/schemas/Time"}
@@ -1181,6 +1181,17 @@ components:
               remedy: {type: string}
               node_count: {type: integer, minimum: 0, description: 0 for a cluster-wide gap}
               nodes: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/Name"}}
+        notes:
+          description: what else a verdict of ok does not cover; never a gap
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [subject, summary]
+            properties:
+              subject: {type: string, examples: [ingress_egress, canary, upstream-dns, local-pods]}
+              summary: {type: string}
+              setting: {type: string, description: what adds it}
         node_ports:
           description: how far the NodePort check covers the nodes; absent without Kubernetes and -node-port; never a gap
           type: object
@@ -1237,13 +1248,14 @@ components:
             from: {type: string, description: "the source address of more than half of them; it may be forged"}
         address_conflict: {type: string, description: a second address that reports under the same name}
         services: {type: array, items: {$ref: "#/components/schemas/Service"}}
+        checks: {type: array, items: {$ref: "#/components/schemas/Service"}, description: the checks that imitate applications}
     Service:
       type: object
       additionalProperties: false
       required: [name, kind, address, state, since]
       properties:
         name: {type: string}
-        kind: {type: string, enum: [dns-udp, dns-tcp, http, tcp, tls, icmp, ntp]}
+        kind: {type: string, enum: [dns-udp, dns-tcp, http, tcp, tls, icmp, ntp, routes]}
         address: {type: string}
         state: {$ref: "#/components/schemas/State"}
         since: {$ref: "#/components/schemas/TimeOrNone"}
@@ -1288,6 +1300,10 @@ components:
                     error: {type: string}
                     detail: {type: string}
         left_out: {type: integer, minimum: 0, description: how many more services there are}
+        checks:
+          description: the checks that imitate applications; absent while no agent runs one
+          type: array
+          items: {$ref: "#/components/schemas/Services/properties/services/items"}
     ServiceCounts:
       description: the agents of one network that check a service, by state
       type: object
@@ -1349,7 +1365,7 @@ components:
       properties:
         kind:
           type: string
-          enum: [node_down, node_unreachable, node_routing_broken, overlay_broken, forwarding_broken, pod_attachment_broken, pod_ingress_blocked, pod_egress_blocked, pair_broken, one_way, partition, mtu_blackhole, mtu_mismatch, partial_loss, flow_blackhole, port_blocked, protocol_blocked, address_conflict, high_latency, dns_failing, service_broken, server_unreachable, agent_down, agent_unhealthy, unexplained, routing_broken]
+          enum: [node_down, node_unreachable, node_routing_broken, overlay_broken, forwarding_broken, pod_attachment_broken, pod_ingress_blocked, pod_egress_blocked, pair_broken, one_way, partition, mtu_blackhole, mtu_mismatch, partial_loss, flow_blackhole, port_blocked, protocol_blocked, address_conflict, high_latency, dns_failing, service_broken, server_unreachable, agent_down, agent_unhealthy, unexplained, routing_broken, pod_setup_failing, pod_routing_broken, connections_broken]
         severity: {type: string, enum: [critical, warning, info]}
         since: {$ref: "#/components/schemas/Time"}
         id: {type: string, description: the same for as long as the finding lasts}
@@ -1760,6 +1776,25 @@ components:
             gone: {type: [array, "null"], items: {$ref: "#/components/schemas/Name"}}
         zones: {type: object, additionalProperties: {type: string}}
         services: {type: array, items: {$ref: "#/components/schemas/ServiceTarget"}}
+        checks:
+          description: the checks that agents should run; absent while they have not changed since the agent's version
+          type: object
+          additionalProperties: false
+          properties:
+            local_pods: {type: boolean}
+            proxy_health: {type: boolean}
+            held_connections: {type: boolean}
+            lookups: {type: boolean}
+            upstream_dns: {type: boolean}
+            api_addresses: {type: array, items: {type: string}, description: those of the Service kubernetes}
+            canary:
+              type: object
+              additionalProperties: false
+              required: [uid, pod, service]
+              properties:
+                uid: {type: string}
+                pod: {type: string, description: address and port}
+                service: {type: string, description: address and port}
         node_port:
           description: the port that a host agent probes on its own node and its two neighbours, in these address families
           type: object

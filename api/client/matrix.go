@@ -38,6 +38,8 @@ type Agent struct {
 	Doubt           string    `json:"doubt"`
 	AddressConflict string    `json:"address_conflict"`
 	Services        []Service `json:"services"`
+	// Checks are those that imitate applications.
+	Checks []Service `json:"checks"`
 }
 
 // Service is what an agent says of a service.

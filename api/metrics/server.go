@@ -130,6 +130,7 @@ func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink
 	collectCounts(ch, &counts)
 	known := view.Agents()
 	collectAgents(ch, large, known)
+	collectChecks(ch, known)
 	collectNodes(large, view, known)
 	collectPairs(large, view, &counts, countNodes(known) <= c.pairNodes)
 	collectFindings(ch, c.source.Findings())

@@ -21,7 +21,7 @@ func (j *jsonBuf) coverage(report *coverage.Report) {
 	j.b = append(j.b, body...)
 }
 
-// textCoverage writes each gap and its remedy, and the NodePorts that are not checked.
+// textCoverage writes each gap and its remedy, and the notes on what else is not checked.
 func (m *Matrix) textCoverage(w io.Writer) {
 	gaps := m.Coverage.List()
 	for _, g := range gaps {
@@ -34,7 +34,27 @@ func (m *Matrix) textCoverage(w io.Writer) {
 	if len(gaps) > 0 {
 		io.WriteString(w, "\n")
 	}
-	if c := m.Coverage; c != nil && c.NodePorts != nil && c.NodePorts.State != coverage.NodePortsChecked {
-		fmt.Fprintf(w, "NOTE  %s\n\n", printable(c.NodePorts.Summary))
+	notes := noteLines(m.Coverage)
+	for _, note := range notes {
+		fmt.Fprintf(w, "NOTE  %s\n", printable(note))
 	}
+	if len(notes) > 0 {
+		io.WriteString(w, "\n")
+	}
+}
+
+func noteLines(c *coverage.Report) (lines []string) {
+	if c == nil {
+		return nil
+	}
+	if c.NodePorts != nil && c.NodePorts.State != coverage.NodePortsChecked {
+		lines = append(lines, c.NodePorts.Summary)
+	}
+	for _, n := range c.Notes {
+		if n.Setting != "" {
+			n.Summary += " To add it: " + n.Setting + "."
+		}
+		lines = append(lines, n.Summary)
+	}
+	return lines
 }

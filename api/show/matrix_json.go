@@ -121,14 +121,22 @@ func (m *Matrix) agent(j *jsonBuf, a *mesh.AgentView) {
 		j.raw(`,"address_conflict":`)
 		j.text(c[1].String())
 	}
-	j.raw(`,"services":[`)
-	for i := range a.Services {
+	j.services(`,"services":[`, a.Services, a.LastReport)
+	if len(a.Checks) > 0 {
+		j.services(`,"checks":[`, a.Checks, a.LastReport)
+	}
+	j.raw("}")
+}
+
+func (j *jsonBuf) services(opening string, list []probe.Service, at time.Time) {
+	j.raw(opening)
+	for i := range list {
 		if i > 0 {
 			j.raw(",")
 		}
-		j.service(&a.Services[i], a.LastReport)
+		j.service(&list[i], at)
 	}
-	j.raw("]}")
+	j.raw("]")
 }
 
 // addressOf is an agent's address, "" where nobody knows it: a pod that was never heard of has none.

@@ -24,6 +24,8 @@ type Services struct {
 	// Services is sorted by name, with the failing and degraded ones first.
 	Services []*ServiceSummary `json:"services"`
 	LeftOut  int               `json:"left_out"`
+	// Checks are those that imitate applications, in the same order.
+	Checks []*ServiceSummary `json:"checks,omitempty"`
 }
 
 // ServiceSummary is one service as seen by all agents that check it.
@@ -66,6 +68,16 @@ type ServiceProblem struct {
 
 // ServicesOf summarises the service checks of one node's agents, or of all agents if node is empty.
 func ServicesOf(view *mesh.View, node string) *Services {
+	all := summarise(view, node, func(a *mesh.AgentView) []probe.Service { return a.Services })
+	listed := all[:min(len(all), maxServices)]
+	checks := summarise(view, node, func(a *mesh.AgentView) []probe.Service { return a.Checks })
+	return &Services{
+		GeneratedAt: view.Generated.UTC(), Services: listed, LeftOut: len(all) - len(listed),
+		Checks: checks[:min(len(checks), maxServices)],
+	}
+}
+
+func summarise(view *mesh.View, node string, resultsOf func(*mesh.AgentView) []probe.Service) []*ServiceSummary {
 	type key struct{ name, kind string }
 	byKey, agents := map[key]*ServiceSummary{}, view.Agents()
 	for i := range agents {
@@ -73,7 +85,7 @@ func ServicesOf(view *mesh.View, node string) *Services {
 		if a.Report == mesh.ReportLeft || node != "" && a.Node != node {
 			continue
 		}
-		for _, s := range a.Services {
+		for _, s := range resultsOf(a) {
 			summary := byKey[key{s.Name, s.Kind}]
 			if summary == nil {
 				summary = &ServiceSummary{
@@ -88,15 +100,14 @@ func ServicesOf(view *mesh.View, node string) *Services {
 	slices.SortFunc(all, func(a, b *ServiceSummary) int {
 		return cmp.Or(cmp.Compare(b.worst, a.worst), mesh.CompareNames(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
 	})
-	listed := all[:min(len(all), maxServices)]
-	for _, s := range listed {
+	for _, s := range all[:min(len(all), maxServices)] {
 		for _, counts := range []*ServiceCounts{s.Pod, s.Host} {
 			if counts != nil {
 				counts.RTT = Millis(locate.Median(counts.samples))
 			}
 		}
 	}
-	return &Services{GeneratedAt: view.Generated.UTC(), Services: listed, LeftOut: len(all) - len(listed)}
+	return all
 }
 
 func (s *ServiceSummary) add(a *mesh.AgentView, check probe.Service) {

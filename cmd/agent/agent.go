@@ -48,16 +48,17 @@ type Agent struct {
 	engine *probe.Engine
 	echo   *echo.Echo
 	watch  *service.Watch
+	checks *service.Checks
 	// resolvers are the name servers that programs here ask.
 	resolvers []netip.Addr
-	// domain is the cluster's DNS domain; "" outside a cluster.
-	domain string
-	client *client.Client
-	codec  *mesh.Codec
-	relay  *client.Relay
-	known  guard.Peers
-	door   *guard.Guard
-	trust  *trust
+	// searchDomain is the cluster's DNS domain by resolv.conf, and domain the same where Kubernetes runs the agent.
+	domain, searchDomain string
+	client               *client.Client
+	codec                *mesh.Codec
+	relay                *client.Relay
+	known                guard.Peers
+	door                 *guard.Guard
+	trust                *trust
 	// identity is what the agent proves in gossip.
 	identity *identity
 	plan     atomic.Pointer[core.Plan]
@@ -107,6 +108,9 @@ type Agent struct {
 	statuses     []probe.PathStatus
 	unwanted     unwanted
 	ordered      []uint64 // the last measurements taken on
+	// checksWanted and checksPlan are what the running checks follow from.
+	checksWanted wire.Checks
+	checksPlan   *core.Plan
 
 	reports uint64 // belongs to the goroutine that sends reports
 	// reportWanted has length 1, and is signalled when a server lacks this agent's report.
@@ -184,6 +188,7 @@ func (a *Agent) live(ctx context.Context, listener net.Listener) error {
 	asking.Go(func() error { return a.sendUpdates(a.toServers(ask)) })
 	asking.Go(func() error { return a.sendReports(a.toServers(ask)) })
 	asking.Go(func() error { return a.watch.Run(a.toServices(ask)) })
+	asking.Go(func() error { return a.checks.Run(a.toServices(ask)) })
 	asking.Go(func() error { return a.trust.follow(ask, a.log) })
 	asking.Go(func() error { return a.followIdentity(ask) })
 	asking.Go(func() error { return a.readEvidence(ask) })

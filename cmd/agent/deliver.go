@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -40,6 +41,8 @@ type serverState struct {
 	throughput *wire.ThroughputOrder
 	// services are those that the server last named, maybe none; nil while it has said nothing of them.
 	services *[]wire.ServiceTarget
+	// checks are those that it last wanted; nil while it has said nothing of them.
+	checks *wire.Checks
 	// nodePort is what its last answer named.
 	nodePort wire.NodePort
 }
@@ -113,6 +116,7 @@ func (a *Agent) readHead(now time.Time) mesh.Row {
 	plan := a.plan.Load()
 	head := a.measurements.Read(now, a.gossip.Self(), plan, a.senders()...)
 	head.Services, head.Gaps, head.Experiments = a.watch.Snapshot(), a.gaps.current(), !a.cfg.OnlyTCP
+	head.Checks = a.checks.Snapshot()
 	head.Unwanted = a.unwanted.look(a.echo.Stats(), a.echo.OddSource, now)
 	a.gossip.Heard(plan.Answering(a.measurements.Paths()))
 	return head
@@ -221,6 +225,7 @@ func (a *Agent) finish(d *delivery) {
 	a.wonder(a.posted, a.serverStates)
 	a.takeOrder(a.posted, a.serverStates)
 	a.watchServices(a.posted, a.serverStates)
+	a.followChecks(a.posted, a.serverStates)
 }
 
 // noteReached publishes which servers are reached, and tells gossip of those that it calls dead.
@@ -277,6 +282,7 @@ func (a *Agent) obey(s *serverState, answer *wire.RowAnswer, known mesh.Known) {
 	if answer.Services != nil {
 		s.services = answer.Services
 	}
+	s.checks = cmp.Or(answer.Checks, s.checks)
 	s.lookUps, s.throughput, s.nodePort = answer.LookUps, answer.Throughput, answer.NodePort
 	s.Hold(answer.HoldEvidence, a.plan.Load().Nodes)
 	if now := time.Now(); s.Hurries(a.packed.Load(), now) { // it was restarted, or holds nothing back any longer

@@ -114,6 +114,7 @@ func (a *Agent) openProbes(self mesh.Agent) (err error) {
 		return err
 	}
 	a.watch = service.New(service.Config{Allow: a.cfg.ServicesAllow})
+	a.checks = service.NewChecks()
 	a.readResolver()
 	return nil
 }

@@ -55,8 +55,11 @@ func (a *Agent) readResolver() {
 		return
 	}
 	var err error
-	if a.resolvers, err = read.Resolvers(); err == nil && a.cfg.InCluster {
-		a.domain, err = read.ClusterDomain()
+	if a.resolvers, err = read.Resolvers(); err == nil {
+		a.searchDomain, err = read.ClusterDomain()
+	}
+	if a.cfg.InCluster {
+		a.domain = a.searchDomain
 	}
 	if err != nil {
 		a.log.Info("cannot read the container's name servers: they are not probed", "error", err)

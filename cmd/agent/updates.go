@@ -47,6 +47,8 @@ func (a *Agent) sendUpdates(ctx context.Context) error {
 		case <-a.watch.Changed():
 			a.triggerForServices()
 			a.hurry()
+		case <-a.checks.Changed():
+			a.hurry()
 		}
 		now := time.Now()
 		a.triggerEvidence(now)

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"math"
@@ -36,6 +37,7 @@ type flags struct {
 	tokenFile, secretFile, evidence                string
 	probePort, gossipPort, throughputLimit         uint
 	trafficBudget                                  cli.Size
+	canary                                         time.Duration
 	showVersion                                    bool
 }
 
@@ -86,6 +88,8 @@ func register(fs *flag.FlagSet, c *agent.Config, f *flags) {
 		"`basic or privileged`: what the agent reads on its node; privileged needs NET_ADMIN")
 	fs.StringVar(&f.advertise, "advertise", "",
 		"`addresses` to advertise, one for each family; default MY_POD_IP, else that of the default route")
+	fs.DurationVar(&f.canary, "canary", 0, "be no agent but the canary for this `duration`: answer at -probe-port "+
+		"for the pod MY_POD_UID, then exit")
 	fs.BoolVar(&f.showVersion, "version", false, "print the version and stop")
 }
 
@@ -99,6 +103,9 @@ func run(fs *flag.FlagSet, args []string, getenv func(string) string) error {
 	if f.showVersion {
 		fmt.Println("netchecker-agent", cfg.Version)
 		return nil
+	}
+	if f.canary != 0 {
+		return f.runCanary(getenv("MY_POD_UID"))
 	}
 	cfg.Log = f.logging.Logger(os.Stderr)
 	if err := f.fill(&cfg, getenv); err != nil {
@@ -114,6 +121,21 @@ func run(fs *flag.FlagSet, args []string, getenv func(string) string) error {
 		cfg.StaysExpected = func() bool { return interrupted.Err() == nil }
 	}
 	return agent.Run(ctx, cfg)
+}
+
+func (f *flags) runCanary(uid string) error {
+	port, err := cli.Port("-probe-port", f.probePort)
+	switch {
+	case err != nil:
+		return &cli.UsageError{Err: err}
+	case f.canary < 0:
+		return &cli.UsageError{Err: fmt.Errorf("-canary %v: want a positive duration", f.canary)}
+	case uid == "":
+		return &cli.UsageError{Err: errors.New("-canary: want MY_POD_UID, the UID of the pod")}
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	defer stop()
+	return agent.RunCanary(ctx, port, uid, f.canary)
 }
 
 func (f *flags) fill(c *agent.Config, getenv func(string) string) (err error) {

@@ -10,6 +10,7 @@ import (
 
 	"netchecker/cmd/server"
 	"netchecker/internal/parse"
+	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/kube"
 )
@@ -22,6 +23,21 @@ func registerCoverage(fs *flag.FlagSet, c *server.Config) {
 		c.IgnoredGaps = append(c.IgnoredGaps, ignored...)
 		return err
 	})
+	var groups []string
+	for _, group := range mesh.CheckGroups() {
+		groups = append(groups, string(group))
+	}
+	fs.Func("disable-checks", "`checks` that do not run, separated by commas: "+strings.Join(groups, ", "),
+		func(text string) error {
+			for _, item := range parse.List(text) {
+				group, err := parse.Choice(strings.ReplaceAll(item, "_", "-"), groups...)
+				if err != nil {
+					return fmt.Errorf("%q: want some of %s", item, strings.Join(groups, ", "))
+				}
+				c.DisabledChecks = append(c.DisabledChecks, mesh.CheckGroup(group))
+			}
+			return nil
+		})
 	fs.Func("dns-namespace", "`namespace` of the cluster's DNS Service; default kube-system, then openshift-dns",
 		func(text string) error {
 			if c.DNS.Namespace = strings.ToLower(text); text != "" && !namespace.MatchString(c.DNS.Namespace) {

@@ -20,7 +20,7 @@ const (
 func (s *Server) followCoverage(ctx context.Context, view func() *mesh.View) error {
 	tracker := coverage.Tracker{Ignored: s.cfg.IgnoredGaps}
 	for {
-		in := coverage.Input{Now: time.Now(), Agents: view().Agents()}
+		in := coverage.Input{Now: time.Now(), Agents: view().Agents(), Checks: s.checksCoverage()}
 		if s.kube.cluster != nil {
 			in.Cluster = s.kube.cluster.Coverage()
 		}

@@ -45,7 +45,8 @@ type diagnosis struct {
 	// panics counts those of rules and of whole rounds.
 	panics atomic.Uint64
 	// nodePorts is how far the last round has checked NodePorts; nil if there was no port.
-	nodePorts atomic.Pointer[coverage.NodePorts]
+	nodePorts         atomic.Pointer[coverage.NodePorts]
+	hasCanaryAnswered atomic.Bool
 	// panicked is when it was last logged that a round panicked; run alone touches it.
 	panicked time.Time
 }
@@ -67,7 +68,9 @@ func (d *diagnosis) run(ctx context.Context, face *api.Server) error {
 		d.publish(d.round(tracker.Round, diagnose.Input{View: view, Nodes: d.s.kube.facts(),
 			Workloads: d.s.kube.workloads(), Policies: d.s.kube.policies(), Leaving: d.s.kube.leavers(),
 			Unstarted: d.s.kube.unstarted(), NodePort: port, Now: began, Late: began.Sub(due),
-			BusyUntil: face.BusyUntil(), RefusedAt: face.RefusedAt}), known)
+			BusyUntil: face.BusyUntil(), RefusedAt: face.RefusedAt,
+			Canary: d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began)}), known)
+		d.hasCanaryAnswered.Store(tracker.HasCanaryAnswered())
 		if port == 0 {
 			d.nodePorts.Store(nil)
 		} else {

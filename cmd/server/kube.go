@@ -75,6 +75,12 @@ func (s *Server) useKube() error {
 		s.cfg.DNS.Resolver = resolvers[0]
 	}
 	s.kube.cluster = s.cfg.Kube.Follow(s.log, s.cfg.DNS, readPodsIn...)
+	if s.runs(mesh.CanaryChecks) {
+		s.kube.cluster.FollowCanary(s.log)
+	}
+	if s.runs(mesh.PodEvents) && s.cfg.Diagnose {
+		s.kube.cluster.FollowSandboxes(s.log)
+	}
 	s.kube.events = s.cfg.Kube.Recorder(s.cfg.Pod, s.log)
 	if s.cfg.Reviewer == nil {
 		s.cfg.Reviewer = Reviewer(s.cfg.Kube)
@@ -286,6 +292,14 @@ func (k *kubernetes) workloads() []mesh.Workload {
 		return nil
 	}
 	return k.cluster.Workloads()
+}
+
+// sandboxFailures is what diagnosis is told of pods that get no network.
+func (k *kubernetes) sandboxFailures(now time.Time) []mesh.SandboxFailure {
+	if k.cluster == nil {
+		return nil
+	}
+	return k.cluster.SandboxFailures(now)
 }
 
 // policies is what diagnosis asks about connections between agents; nil where nobody knows.

@@ -99,6 +99,8 @@ type Config struct {
 	Services []service.Target
 	// Outside are names of service.Outside for what the agents probe besides: what nodes need from others.
 	Outside []string
+	// DisabledChecks are those of the checks that imitate applications which do not run.
+	DisabledChecks []mesh.CheckGroup
 	// NodePort selects the port that host agents check on every node.
 	NodePort NodePort
 	// Diagnose runs the diagnosis of the matrix.
@@ -146,6 +148,7 @@ type Server struct {
 	told     atomic.Pointer[toldRoster]
 
 	diagnosis diagnosis
+	canaries  canaries
 	coverage  atomic.Pointer[coverage.Report]
 	nodePort  atomic.Pointer[nodePortCheck]
 	receivers []*notify.Receiver
@@ -239,6 +242,7 @@ func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listen
 	g.Go(func() error { return s.followRoster(ctx) })
 	g.Go(func() error { return s.followReporters(ctx) })
 	g.Go(func() error { return s.kube.follow(ctx, s, face) })
+	g.Go(func() error { return s.followChecks(ctx, face) })
 	g.Go(func() error { return s.sweep(ctx, face) })
 	g.Go(func() error { return s.followCoverage(ctx, face.View) })
 	g.Go(func() error { return s.followTrips(ctx) })

@@ -27,6 +27,8 @@ const (
 	DNSService mesh.GapKind = "dns_service"
 	// RBAC is a permission that the server lacks.
 	RBAC mesh.GapKind = "rbac"
+	// NoCanary means that the canary does not run, or is not reached.
+	NoCanary mesh.GapKind = "canary"
 	// Other stands for kinds that only newer agents know.
 	Other mesh.GapKind = "other"
 )
@@ -69,6 +71,8 @@ const (
 type Report struct {
 	State State `json:"state"`
 	Gaps  []Gap `json:"gaps"`
+	// Notes say what else a verdict of ok does not cover.
+	Notes []Note `json:"notes,omitempty"`
 	// NodePorts is nil where there is no NodePort to speak of, as without Kubernetes.
 	NodePorts *NodePorts `json:"node_ports,omitempty"`
 }

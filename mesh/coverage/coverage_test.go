@@ -199,7 +199,7 @@ func TestTracker_BoundsAGapOfManyNodes(t *testing.T) {
 
 func TestParseIgnored_NamesWhatIsAllowed(t *testing.T) {
 	for entry, want := range map[string]string{
-		"host":            "KIND is one of dns, dns_service,",
+		"host":            "KIND is one of canary, dns, dns_service,",
 		"network:hostnet": "want network:pod or network:host",
 		"dns:kube-dns":    "without a subject",
 		"node:[":          "syntax error in pattern",

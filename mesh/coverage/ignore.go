@@ -41,7 +41,7 @@ func ParseIgnored(entries []string) (Ignored, error) {
 // Kinds returns the names of all kinds of gaps, sorted.
 func Kinds() []string {
 	var names []string
-	for _, kind := range slices.AppendSeq([]mesh.GapKind{Network, Node, Family, DNS, DNSService, RBAC},
+	for _, kind := range slices.AppendSeq([]mesh.GapKind{Network, Node, Family, DNS, DNSService, RBAC, NoCanary},
 		maps.Keys(agentRemedies)) {
 		names = append(names, string(kind))
 	}
@@ -59,7 +59,7 @@ func (r ignoreRule) check() error {
 	switch {
 	case r.kind == Network && !r.matches("pod") && !r.matches("host"):
 		return fmt.Errorf("want %s:pod or %[1]s:host", r.kind)
-	case (r.kind == DNS || r.kind == DNSService) && !r.matches(""):
+	case (r.kind == DNS || r.kind == DNSService || r.kind == NoCanary) && !r.matches(""):
 		return fmt.Errorf("want %s without a subject", r.kind)
 	}
 	return nil

@@ -51,7 +51,7 @@ func observe(in Input, ignored Ignored) []observation {
 			list = append(list, missingAgents(in, network)...)
 		}
 	}
-	return slices.Concat(list, missingFamilies(in), missingDNS(in.Agents))
+	return slices.Concat(list, missingFamilies(in), missingDNS(in.Agents), canaryGap(in))
 }
 
 func agentGaps(agents []mesh.AgentView) (list []observation) {

@@ -15,6 +15,8 @@ type Input struct {
 	Agents []mesh.AgentView
 	// Cluster is nil without Kubernetes.
 	Cluster *Cluster
+	// Checks is nil where they are not tracked.
+	Checks *Checks
 }
 
 // Cluster is what Kubernetes reports about the agents.
@@ -79,7 +81,7 @@ type Tracker struct {
 
 // Evaluate returns the current gaps.
 func (t *Tracker) Evaluate(in Input) *Report {
-	report := &Report{State: Complete, Gaps: []Gap{}}
+	report := &Report{State: Complete, Gaps: []Gap{}, Notes: notes(in)}
 	records := map[key]record{}
 	var due []observation
 	for _, o := range observe(in, t.Ignored) {

@@ -21,6 +21,10 @@ type Input struct {
 	Policies mesh.Policies
 	// Unstarted are the agents' pods that do not start, as Kubernetes says.
 	Unstarted []mesh.UnstartedPod
+	// Canary is the one that agents are told to ask; nil for none.
+	Canary *mesh.Canary
+	// Sandboxes are the pods that have lately got no network, sorted by node.
+	Sandboxes []mesh.SandboxFailure
 	// Leaving are the names of agents whose pods were told to go: that they fall silent is no fault.
 	Leaving map[string]bool
 	// NodePort is the server's NodePort that agents probe; 0 for none.
@@ -69,6 +73,11 @@ func (in *Input) overduePods() []mesh.UnstartedPod {
 		node, isKnown := in.Nodes[p.Node]
 		return !isKnown || node.Gone || node.NotReady || in.Now.Sub(p.Since) < startTime
 	})
+}
+
+func (in *Input) isInService(node string) bool {
+	facts := in.Nodes[node]
+	return !facts.Gone && !facts.Leaving && !facts.NotReady
 }
 
 // isDeparture reports whether a candidate says no more than that nodes which are leaving have fallen silent.

@@ -22,6 +22,8 @@ var dependsOn = map[causes.Kind][]mesh.WorkloadRole{
 	causes.OverlayBroken:       {mesh.ConnectsPods},
 	causes.RoutingBroken:       {mesh.ConnectsPods},
 	causes.PodAttachmentBroken: {mesh.ConnectsPods},
+	causes.PodSetupFailing:     {mesh.ConnectsPods},
+	causes.PodRoutingBroken:    {mesh.ConnectsPods},
 	causes.ForwardingBroken:    {mesh.ConnectsPods, mesh.TranslatesServices},
 	causes.DNSFailing:          {mesh.AnswersDNS, mesh.TranslatesServices, mesh.ConnectsPods},
 	causes.ServiceBroken:       {mesh.TranslatesServices, mesh.ConnectsPods},

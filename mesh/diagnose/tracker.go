@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/agents"
+	"netchecker/mesh/diagnose/internal/checks"
 	"netchecker/mesh/diagnose/internal/experiment"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
@@ -27,6 +28,7 @@ type Tracker struct {
 	roster      roster
 	snapshots   nodestate.Reader
 	services    services.History
+	checks      checks.History
 	alerts      track.Tracker
 	questions   map[mesh.Key][]evidence.Question
 	experiments experiment.Scheduler
@@ -129,9 +131,13 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round) (out evaluation) {
 	out.candidates, out.explained = inhibit.Paths(byFamily)
 	out.candidates = append(out.candidates, agents.Evaluate(r, in.overduePods())...)
 	if !slices.ContainsFunc(r.Stats, (*locate.PathStats).FewSpeak) {
-		out.services = services.New(r, &t.services, t.alerts.Outages(out.candidates))
+		outages := t.alerts.Outages(out.candidates)
+		out.services = services.New(r, &t.services, outages)
 		out.candidates = slices.Concat(out.candidates, out.services.Evaluate(),
-			out.services.NodePorts(t.nodePortInput(in)))
+			out.services.NodePorts(t.nodePortInput(in)),
+			checks.Evaluate(&checks.Input{
+				Round: r, Outages: outages, Canary: in.Canary, Sandboxes: in.Sandboxes, IsInService: in.isInService,
+			}, &t.checks))
 	}
 	addNotes(in, out.candidates)
 	return out
@@ -197,6 +203,9 @@ func (t *Tracker) Rechecks() map[mesh.Key][]uint64 {
 	}
 	return rechecks
 }
+
+// HasCanaryAnswered reports whether an agent has reached a canary on another node.
+func (t *Tracker) HasCanaryAnswered() bool { return t.checks.HasCanaryAnswered }
 
 // NodePorts returns how far the last round has checked Input.NodePort, which must not have been 0.
 func (t *Tracker) NodePorts() *coverage.NodePorts {

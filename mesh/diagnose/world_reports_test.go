@@ -62,6 +62,9 @@ func (w *world) head(at place) mesh.Row {
 	if w.services {
 		r.Services = w.serviceList(at)
 	}
+	if w.checks != nil {
+		r.Checks = w.checks(at)
+	}
 	return r
 }
 

@@ -129,6 +129,9 @@ type world struct {
 	limit                  int                 // how many nodes agents tell of their ways to; 0 for all
 	hurt                   []int               // nodes that they tell of besides
 	unstarted              []mesh.UnstartedPod
+	checks                 func(at place) []probe.Service // nil for none
+	canary                 *mesh.Canary
+	sandboxes              []mesh.SandboxFailure
 	facts                  map[string]NodeFacts
 	workloads              []mesh.Workload
 	policies               mesh.Policies
@@ -402,7 +405,7 @@ func (w *world) step(d time.Duration) []Finding {
 	found := w.tracker.Round(Input{
 		View: w.matrix.View(w.now), Nodes: w.facts, Workloads: w.workloads, Policies: w.policies,
 		Leaving: w.leaving, Unstarted: w.unstarted, NodePort: w.nodePort, Now: w.now, Late: w.late,
-		BusyUntil: w.busyUntil, RefusedAt: w.refusedAt,
+		BusyUntil: w.busyUntil, RefusedAt: w.refusedAt, Canary: w.canary, Sandboxes: w.sandboxes,
 	})
 	if panics := w.tracker.Panics(); len(panics) > 0 && !w.mayPanic {
 		w.t.Fatal(panics[0])

@@ -32,6 +32,9 @@ type Cluster struct {
 	dns      []dnsFeeds
 	resolver netip.Addr
 	denied   *denials
+	// canary has the feeds of its Service and endpoints. It and sandboxes are nil unless they are followed.
+	canary    []*feed[ways]
+	sandboxes *sandboxes
 
 	workloads workloads
 	policies  policies
@@ -80,8 +83,11 @@ func (c *Cluster) Run(ctx context.Context) error {
 	var work sync.WaitGroup
 	work.Go(func() { c.pods.run(ctx, c.client) })
 	work.Go(func() { c.nodes.run(ctx, c.client) })
-	for _, f := range slices.Concat(c.services, c.slices) {
+	for _, f := range slices.Concat(c.services, c.slices, c.canary) {
 		work.Go(func() { f.run(ctx, c.client) })
+	}
+	if c.sandboxes != nil {
+		work.Go(func() { c.watchSandboxes(ctx) })
 	}
 	for _, f := range c.workloads.feeds {
 		work.Go(func() { f.run(ctx, c.client) })

@@ -244,6 +244,14 @@ func (f *feed[T]) currentVersion() uint64 {
 	return f.version
 }
 
+// has reports whether there is an item with a key.
+func (f *feed[T]) has(key string) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	_, exists := f.items[key]
+	return exists
+}
+
 // each calls do for every item, in no order. It must not call the feed.
 func (f *feed[T]) each(do func(T)) {
 	f.mu.Lock()

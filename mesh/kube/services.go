@@ -11,6 +11,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"netchecker/mesh"
 	"netchecker/probe"
 )
 
@@ -37,7 +38,14 @@ type place struct {
 	// nodePort is that of a Service's port, 0 for none. isLocal is set if only nodes with an endpoint serve it.
 	nodePort int32
 	isLocal  bool
+	// pod is zero for a Service's port.
+	pod endpointPod
 }
+
+// endpointPod is what an EndpointSlice says of the pod behind an address. Names that cannot be are left empty.
+type endpointPod struct{ name, namespace, uid, node, service string }
+
+func (p *place) addrPort() netip.AddrPort { return netip.AddrPortFrom(p.address, uint16(p.port)) }
 
 // ways are the ports of a Service or of an EndpointSlice.
 type ways []place
@@ -77,10 +85,24 @@ func trimSlice(obj runtime.Object) runtime.Object {
 		return obj
 	}
 	out := &discoveryv1.EndpointSlice{ObjectMeta: trimMeta(&s.ObjectMeta), AddressType: s.AddressType, Ports: s.Ports}
+	out.Labels = map[string]string{discoveryv1.LabelServiceName: s.Labels[discoveryv1.LabelServiceName]}
 	for _, e := range s.Endpoints {
-		out.Endpoints = append(out.Endpoints, discoveryv1.Endpoint{Addresses: e.Addresses, Conditions: e.Conditions})
+		out.Endpoints = append(out.Endpoints, discoveryv1.Endpoint{
+			Addresses: e.Addresses, Conditions: e.Conditions, TargetRef: e.TargetRef, NodeName: e.NodeName,
+		})
 	}
 	return out
+}
+
+func podOf(s *discoveryv1.EndpointSlice, e *discoveryv1.Endpoint) endpointPod {
+	pod := endpointPod{namespace: s.Namespace, service: s.Labels[discoveryv1.LabelServiceName]}
+	if e.NodeName != nil {
+		pod.node = *e.NodeName
+	}
+	if ref := e.TargetRef; ref != nil && mesh.CheckName("pod", ref.Name) == nil {
+		pod.name, pod.uid = ref.Name, string(ref.UID)
+	}
+	return pod
 }
 
 func readSlice(obj any) (string, ways) {
@@ -101,7 +123,7 @@ func readSlice(obj any) (string, ways) {
 		for _, p := range s.Ports {
 			if p.Port != nil {
 				isTCP := p.Protocol == nil || *p.Protocol != corev1.ProtocolUDP
-				out = append(out, place{address: address, port: *p.Port, tcp: isTCP})
+				out = append(out, place{address: address, port: *p.Port, tcp: isTCP, pod: podOf(s, &e)})
 			}
 		}
 	}
@@ -179,7 +201,7 @@ func joined(objects map[string]ways, isChosen func(name string) bool) (out ways)
 	slices.SortFunc(out, func(a, b place) int {
 		return cmp.Or(a.address.Compare(b.address), cmp.Compare(a.port, b.port), compareBool(a.tcp, b.tcp))
 	})
-	out = slices.Compact(out)
+	out = slices.CompactFunc(out, func(a, b place) bool { return a.addrPort() == b.addrPort() && a.tcp == b.tcp })
 	addresses := 0
 	for i := range out {
 		if i == 0 || out[i].address != out[i-1].address {

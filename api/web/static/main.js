@@ -14,7 +14,7 @@ import { Matrix } from './matrix.js';
 import { Light, Model } from './model.js';
 import { nodeCard } from './node.js';
 import { pairCard } from './pair.js';
-import { serviceAlert, serviceTable } from './services.js';
+import { coverageNotes, serviceAlert, serviceTable } from './services.js';
 import { summary } from './summary.js';
 import { Past } from './time.js';
 import { tooltip } from './tooltip.js';
@@ -211,10 +211,9 @@ function renderServices() {
     data = !view.at && !error && services.data;
   update($('serviceAlert'), data && serviceAlert(data));
   if (view.tab !== 'services') return;
-  const nodePorts = model.coverage.node_ports;
   const why = error ? `The state of the services is unknown: ${error}.` : 'Loading…';
   const missing = note(view.at ? 'Service checks are not kept in the history.' : why);
-  update($('services'), data ? [serviceTable(data), nodePorts && note(nodePorts.summary)] : missing);
+  update($('services'), data ? [serviceTable(data), coverageNotes(model.coverage)] : missing);
 }
 
 /** openItems expands a group, or opens a pair or, without b, a node. */

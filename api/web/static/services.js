@@ -2,7 +2,7 @@
 import { el, link, nodeLink, note, status, table, tally } from './dom.js';
 import { STATES_WORST_FIRST, count, millis, number, since, words } from './format.js';
 
-const PROTOCOLS = { 'dns-udp': 'DNS over UDP', 'dns-tcp': 'DNS over TCP' };
+const PROTOCOLS = { 'dns-udp': 'DNS over UDP', 'dns-tcp': 'DNS over TCP', routes: 'route look-ups' };
 const NAMED = 3; // agents listed for one error
 
 /** A failing NodePort check is no fault by itself, since many clusters close these ports. A finding reports a fault. */
@@ -22,8 +22,27 @@ export function serviceAlert({ services }) {
 }
 
 /** serviceTable lists the checks. oneNode leaves out the counts and names of agents. */
-export function serviceTable({ services, left_out: more, generated_at: at }, oneNode) {
-  if (!services.length) return note('No agent reports a service check. The flag -services adds targets.');
+export function serviceTable({ services, checks, left_out: more, generated_at: at }, oneNode) {
+  return el(
+    'div',
+    { class: 'services' },
+    services.length
+      ? resultTable('Service checks', 'service', services, at, oneNode)
+      : note('No agent reports a service check. The flag -services adds targets.'),
+    services.some(s => isNodePort(s) && s.problems.length) &&
+      note('A NodePort that is closed on purpose fails its check too. Only a finding marks a fault.'),
+    more > 0 && note(`${number(more)} more are not listed.`),
+    checks && resultTable('Checks that imitate applications', 'application check', checks, at, oneNode),
+  );
+}
+
+/** coverageNotes says what a verdict of ok does not cover. */
+export function coverageNotes({ node_ports: nodePorts, notes = [] }) {
+  const lines = notes.map(n => (n.setting ? `${n.summary} To add it: ${n.setting}.` : n.summary));
+  return [nodePorts?.summary, ...lines].filter(Boolean).map(line => note(line));
+}
+
+function resultTable(caption, heading, services, at, oneNode) {
   const networks = ['pod', 'host'].filter(network => services.some(s => s[network]));
   const result = counts =>
     counts && [
@@ -38,14 +57,7 @@ export function serviceTable({ services, left_out: more, generated_at: at }, one
     ...networks.map(network => [el('small', { class: 'narrow' }, `from ${network}s`), ' ', result(s[network]) ?? '–']),
     problems(s, Date.parse(at), oneNode),
   ]);
-  return el(
-    'div',
-    { class: 'services' },
-    table('Service checks', ['service', ...networks.map(network => `from ${network}s`), 'problem'], rows),
-    services.some(s => isNodePort(s) && s.problems.length) &&
-      note('A NodePort that is closed on purpose fails its check too. Only a finding marks a fault.'),
-    more > 0 && note(`${number(more)} more are not listed.`),
-  );
+  return table(caption, [heading, ...networks.map(network => `from ${network}s`), 'problem'], rows);
 }
 
 /** problems has a line for each error, with the first agents that get it. */

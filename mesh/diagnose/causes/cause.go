@@ -56,6 +56,14 @@ const (
 	// PodAddressMissing means that the interface of the agent's pod has lost its address in one address family.
 	// Remedy: Check `ip addr` in the pod, then delete the pod.
 	PodAddressMissing Cause = "pod_address_missing"
+	// PodAddressesExhausted means that the CNI has no address left for a node's new pods, as its kubelet reports.
+	// Remedy: Compare the allocated addresses (host-local: `/var/lib/cni/networks`) with the node's pods, and release
+	// leaked ones. Otherwise enlarge the range or subnet, or lower the kubelet's `maxPods`.
+	PodAddressesExhausted Cause = "pod_addresses_exhausted"
+	// CNIPluginFails means that the CNI plugin fails for a node's new pods, as its kubelet reports. The finding quotes
+	// the error.
+	// Remedy: Check the CNI agent on the node, and `/etc/cni/net.d`.
+	CNIPluginFails Cause = "cni_plugin_fails"
 )
 
 // Filters and forwarding.
@@ -159,7 +167,7 @@ const (
 	// Remedy: Run `ip addr add GATEWAY/24 dev cni0`, or re-create the bridge. Mark `cni*` as unmanaged in
 	// NetworkManager.
 	BridgeAddressMissing Cause = "bridge_address_missing"
-	// PodLinkDown means that the veth of the agent's pod is down, detached from the bridge or blocked there.
+	// PodLinkDown means that the veth of a pod is down, detached from the bridge or blocked there.
 	// Remedy: Delete the pod, and restart the CNI agent if other pods are affected too. Mark `veth*` as unmanaged in
 	// NetworkManager.
 	PodLinkDown Cause = "pod_link_down"
@@ -375,9 +383,17 @@ const (
 	// DNSServerSlow means that DNS takes seconds to answer.
 	// Remedy: Check its CPU and its upstream resolvers, and look for UDP conntrack races.
 	DNSServerSlow Cause = "dns_server_slow"
-	// DNSForwardingFails means that cluster names resolve and external names do not. It needs `-outside dns`.
+	// DNSForwardingFails means that cluster names resolve and external names do not.
 	// Remedy: Check CoreDNS's upstream servers, in its Corefile or in `/etc/resolv.conf` on its nodes.
 	DNSForwardingFails Cause = "dns_forwarding_fails"
+	// DNSRecordsStale means that a DNS pod does not know a new endpoint 75 s after it became ready, and knows older
+	// ones.
+	// Remedy: Check the pod's log and its connection to the API server, or delete the pod.
+	DNSRecordsStale Cause = "dns_records_stale"
+	// ServiceRulesStale means that a node does not apply changes of Services: a new endpoint is not reached by its
+	// Service after 75 s or, if it is only probable, kube-proxy reports itself unhealthy.
+	// Remedy: Check kube-proxy's log on the node and its connection to the API server, or restart it.
+	ServiceRulesStale Cause = "service_rules_stale"
 	// ServiceRulesMissing means that a node's Service rules are missing or stale: Service addresses fail there, while
 	// their endpoints answer directly. Timeouts of a single Service are not enough to name it.
 	// Remedy: Check kube-proxy on the named node, and `-t nat -S` of both `iptables-nft` and `iptables-legacy`.

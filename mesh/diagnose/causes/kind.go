@@ -123,13 +123,25 @@ const (
 	// (host-gw, BGP, cloud routes).
 	// Remedy: Run `ip route get POD-ADDRESS` on the node and on a peer. Check the CNI agent and its routing daemon.
 	RoutingBroken Kind = "routing_broken"
+	// PodSetupFailing means that new pods get no network, or are not reached, while running pods work.
+	// Remedy: Check `kubectl get events -A --field-selector reason=FailedCreatePodSandBox`, and the CNI agent on the
+	// named node.
+	PodSetupFailing Kind = "pod_setup_failing"
+	// PodRoutingBroken means that some pods of a node lack a way in or out, while the agent's pod has both.
+	// Remedy: Check `ip route show table all`, `ip rule` and `ip link` on the node. Re-create the pod.
+	PodRoutingBroken Kind = "pod_routing_broken"
+	// ConnectionsBroken means that a connection or DNS socket in use has stopped working, while new ones work.
+	// Remedy: Look for what flushed conntrack or restarted the CNI agent or a firewall at that time. For DNS, check
+	// `conntrack -L -p udp --dport 53` for an entry that leads to a removed pod.
+	ConnectionsBroken Kind = "connections_broken"
 )
 
 // CutsServices reports whether a fault of this kind makes services fail where it is, so that their
 // failing there is a consequence.
 func (k Kind) CutsServices() bool {
 	switch k {
-	case MTUMismatch, DNSFailing, ServiceBroken, ServerUnreachable, AgentDown, AgentUnhealthy:
+	case MTUMismatch, DNSFailing, ServiceBroken, ServerUnreachable, AgentDown, AgentUnhealthy,
+		PodSetupFailing, PodRoutingBroken, ConnectionsBroken:
 		return false
 	}
 	return true

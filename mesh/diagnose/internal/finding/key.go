@@ -30,6 +30,7 @@ const (
 	Service       Topic = "service"
 	ServiceRules  Topic = "rules"
 	NodePorts     Topic = "node port"
+	Check         Topic = "check"
 )
 
 // NewKey returns the key of a subject within a topic.

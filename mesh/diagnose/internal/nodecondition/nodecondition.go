@@ -25,10 +25,11 @@ var Reasons = map[causes.Kind]string{
 }
 
 // sparesNetwork reports whether the network of a node may work in spite of a finding of this kind that names it:
-// policies and services are somebody else's matter.
+// policies and services are somebody else's matter, and tenants can forge the Events about their pods.
 func sparesNetwork(k causes.Kind) bool {
 	switch k {
-	case causes.PodIngressBlocked, causes.PodEgressBlocked, causes.DNSFailing, causes.ServiceBroken:
+	case causes.PodIngressBlocked, causes.PodEgressBlocked, causes.DNSFailing, causes.ServiceBroken,
+		causes.PodSetupFailing, causes.PodRoutingBroken, causes.ConnectionsBroken:
 		return true
 	}
 	return false

@@ -1,0 +1,168 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"netchecker/api"
+	"netchecker/api/wire"
+	"netchecker/mesh"
+	"netchecker/mesh/coverage"
+	"netchecker/mesh/kube"
+	"netchecker/probe"
+	"netchecker/probe/service"
+)
+
+const (
+	// canarySettle is how long kube-proxy, the CNI and DNS may take to apply a new endpoint before anybody asks.
+	canarySettle = 30 * time.Second
+	// canaryEnd is when the asking ends, a little before the pod does.
+	canaryEnd = 165 * time.Second
+	// checksInterval is how often the server looks for a canary, and asks the DNS pods that do not know it yet.
+	checksInterval = 2 * time.Second
+)
+
+// canaries follows the rounds of the canary.
+type canaries struct {
+	// asked is the canary that agents should ask now; nil for none.
+	asked atomic.Pointer[mesh.Canary]
+	// state is what coverage needs to know.
+	state atomic.Pointer[coverage.Canary]
+
+	// These belong to followChecks. uid is that of the last canary, which became ready at appeared.
+	uid      string
+	appeared time.Time
+	// records are the answers of the DNS pods in this round.
+	records map[netip.AddrPort]dnsRecord
+	// lacksRecords is set if no DNS pod of the last round served the names of endpoints.
+	lacksRecords bool
+}
+
+// dnsRecord is what one DNS pod has answered.
+type dnsRecord struct {
+	// isFinal is set once it knows the canary, or is found not to serve such names at all.
+	isFinal, isKnown bool
+	// missingSince is when it first said that the name does not exist, and missingUntil when it last did.
+	missingSince, missingUntil time.Time
+}
+
+func (s *Server) runs(group mesh.CheckGroup) bool {
+	return !slices.Contains(s.cfg.DisabledChecks, group)
+}
+
+// followChecks tells agents which checks to run, until ctx ends.
+func (s *Server) followChecks(ctx context.Context, face *api.Server) error {
+	wanted := wire.Checks{
+		LocalPods: s.runs(mesh.LocalPods), ProxyHealth: s.runs(mesh.ProxyHealth), Lookups: s.runs(mesh.Lookups),
+		HeldConnections: s.runs(mesh.HeldConnections), UpstreamDNS: s.runs(mesh.UpstreamDNS),
+	}
+	face.SetChecks(wanted)
+	cluster := s.kube.cluster
+	if cluster == nil {
+		return nil
+	}
+	return every(ctx, checksInterval, func() {
+		wanted.APIAddresses, wanted.Canary = cluster.APIAddresses(), wire.Canary{}
+		canary := s.canaries.due(cluster.Canary(), time.Now())
+		if canary != nil {
+			wanted.Canary = wire.Canary{UID: canary.UID, Pod: canary.Addr, Service: canary.Service}
+		}
+		face.SetChecks(wanted)
+		if canary != nil {
+			names := endpointNames{s.cfg.Kube.Namespace(), cmp.Or(s.kube.domain, "cluster.local")}
+			canary.DNS = s.canaries.askDNS(ctx, cluster.DNSPods(canary.Addr.Addr()), names, canary.Addr.Addr())
+		}
+		s.canaries.asked.Store(canary)
+		exists, isKnown := cluster.HasCanaryService()
+		s.canaries.state.Store(&coverage.Canary{
+			LacksService: isKnown && !exists, Appeared: s.canaries.appeared, LacksRecords: s.canaries.lacksRecords,
+		})
+	})
+}
+
+// due returns a ready canary, which may be nil, if it is time to ask it.
+func (c *canaries) due(ready *mesh.Canary, now time.Time) *mesh.Canary {
+	if ready == nil {
+		return nil
+	}
+	if ready.UID != c.uid {
+		c.uid, c.appeared, c.records = ready.UID, now, map[netip.AddrPort]dnsRecord{}
+	}
+	if age := now.Sub(c.appeared); age < canarySettle || age > canaryEnd {
+		return nil
+	}
+	return ready
+}
+
+// endpointNames makes the names under which CoreDNS serves the endpoints of Services.
+type endpointNames struct{ namespace, domain string }
+
+func (n endpointNames) of(addr netip.Addr, service, namespace string) string {
+	dashed := strings.NewReplacer(".", "-", ":", "-").Replace(addr.String())
+	return strings.Join([]string{dashed, service, namespace, "svc", n.domain}, ".")
+}
+
+// askDNS asks each DNS pod for the canary until it knows it, and returns the answers so far.
+func (c *canaries) askDNS(
+	ctx context.Context, pods []mesh.DNSPod, names endpointNames, canary netip.Addr,
+) (list []mesh.CanaryRecord) {
+	records := make([]dnsRecord, len(pods))
+	var g errgroup.Group
+	g.SetLimit(32)
+	for i, pod := range pods {
+		if records[i] = c.records[pod.Addr]; !records[i].isFinal {
+			g.Go(func() error {
+				records[i].ask(ctx, pod, names.of(canary, kube.CanaryService, names.namespace),
+					names.of(pod.Addr.Addr(), pod.Service, pod.Namespace))
+				return nil
+			})
+		}
+	}
+	_ = g.Wait() // nothing returns an error
+	for i, r := range records {
+		switch c.records[pods[i].Addr] = r; {
+		case r.isKnown:
+			list = append(list, mesh.CanaryRecord{DNSPod: pods[i]})
+		case r.missingUntil.After(r.missingSince):
+			list = append(list, mesh.CanaryRecord{DNSPod: pods[i], MissingFor: r.missingUntil.Sub(r.missingSince)})
+		}
+	}
+	c.lacksRecords = !slices.ContainsFunc(records, func(r dnsRecord) bool { return r.isKnown || !r.isFinal })
+	return list
+}
+
+// ask queries a pod for a name. If that does not exist, the name of the pod's own endpoint shows whether it serves such
+// names at all.
+func (r *dnsRecord) ask(ctx context.Context, pod mesh.DNSPod, name, control string) {
+	result := service.DNS(ctx, pod.Addr, name, probe.ServiceDNSUDP)
+	if result.State != probe.Failing {
+		*r = dnsRecord{isFinal: true, isKnown: result.State != probe.Unknown}
+	}
+	if result.Detail != service.NoSuchName {
+		return
+	}
+	switch own := service.DNS(ctx, pod.Addr, control, probe.ServiceDNSUDP); {
+	case own.Detail == service.NoSuchName:
+		*r = dnsRecord{isFinal: true}
+	case own.State == probe.OK:
+		r.missingUntil = time.Now()
+		r.missingSince = cmp.Or(r.missingSince, r.missingUntil)
+	}
+}
+
+// checksCoverage returns what coverage needs to know of the checks.
+func (s *Server) checksCoverage() *coverage.Checks {
+	c := &coverage.Checks{Disabled: s.cfg.DisabledChecks, HasTargets: len(s.cfg.Services)+len(s.cfg.Outside) > 0}
+	if state := s.canaries.state.Load(); state != nil {
+		c.Canary = *state
+	}
+	c.Canary.HasAnswered = s.diagnosis.hasCanaryAnswered.Load()
+	return c
+}

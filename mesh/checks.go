@@ -1,0 +1,64 @@
+package mesh
+
+import (
+	"net/netip"
+	"time"
+)
+
+// CheckGroup names checks that are turned off together.
+type CheckGroup string
+
+// The groups, as -disable-checks takes them.
+const (
+	CanaryChecks    CheckGroup = "canary"
+	PodEvents       CheckGroup = "pod-events"
+	LocalPods       CheckGroup = "local-pods"
+	ProxyHealth     CheckGroup = "proxy-health"
+	HeldConnections CheckGroup = "held-connections"
+	Lookups         CheckGroup = "lookups"
+	UpstreamDNS     CheckGroup = "upstream-dns"
+)
+
+// CheckGroups returns all groups.
+func CheckGroups() []CheckGroup {
+	return []CheckGroup{CanaryChecks, PodEvents, LocalPods, ProxyHealth, HeldConnections, Lookups, UpstreamDNS}
+}
+
+// Canary is a short-lived pod behind a Service. It shows that changes reach every node and every DNS pod.
+type Canary struct {
+	UID, Name, Node string
+	// Addr is the pod's own address, and Service that of its Service in the same family.
+	Addr, Service netip.AddrPort
+	// DNS has the DNS pods that serve the names of endpoints and have answered for the canary's.
+	DNS []CanaryRecord
+}
+
+// CanaryRecord is whether one DNS pod knows a canary.
+type CanaryRecord struct {
+	DNSPod
+	// MissingFor is how long the pod has said that the name does not exist; 0 if it knows the name.
+	MissingFor time.Duration
+}
+
+// DNSPod is one endpoint of the cluster's DNS Service.
+type DNSPod struct {
+	// Name and Node may be empty.
+	Name, Namespace, Node string
+	Service               string
+	Addr                  netip.AddrPort
+}
+
+// SandboxFailure is a pod for which a kubelet repeatedly fails to set up the network. All of it comes from Events,
+// which tenants can write too.
+type SandboxFailure struct {
+	Node string
+	// Pod is NAMESPACE/NAME.
+	Pod string
+	// First and Last are when the server heard of it, and Count how often.
+	First, Last time.Time
+	Count       int
+	// Reason is the kubelet's last message, shortened.
+	Reason string
+	// IsCanary is set for netchecker's own canary, which has no special needs.
+	IsCanary bool
+}

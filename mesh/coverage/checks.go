@@ -1,0 +1,144 @@
+package coverage
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/probe"
+)
+
+// Checks is what the server knows of the checks that imitate applications.
+type Checks struct {
+	Disabled []mesh.CheckGroup
+	// HasTargets is set if the server is told to have other services probed than the cluster's own.
+	HasTargets bool
+	Canary     Canary
+}
+
+// Canary is the state of the canary's rounds.
+type Canary struct {
+	// LacksService is set if its Service is known not to exist.
+	LacksService bool
+	// Appeared is when the last canary became ready; zero if none has.
+	Appeared time.Time
+	// HasAnswered is set once agents on other nodes have reached one.
+	HasAnswered bool
+	// LacksRecords is set if no DNS pod serves the names of endpoints.
+	LacksRecords bool
+}
+
+// Note is something that is not watched by design, or not yet. It never changes a verdict.
+type Note struct {
+	// Subject is stable, for programs.
+	Subject string `json:"subject"`
+	Summary string `json:"summary"`
+	// Setting is what adds it; empty if nothing does.
+	Setting string `json:"setting,omitempty"`
+}
+
+// watches says what each group of checks watches.
+var watches = map[mesh.CheckGroup]string{
+	mesh.CanaryChecks:    "Whether nodes and DNS apply changes",
+	mesh.PodEvents:       "Whether new pods get a network",
+	mesh.LocalPods:       "The routing of other pods than the agents",
+	mesh.ProxyHealth:     "The health of kube-proxy",
+	mesh.HeldConnections: "Whether established connections last",
+	mesh.Lookups:         "Whether short names resolve",
+	mesh.UpstreamDNS:     "Whether external names resolve",
+}
+
+// canaryPeriod is the time between two canaries.
+const canaryPeriod = 5 * time.Minute
+
+// canaryGap returns a gap if the canary should run and shows nothing.
+func canaryGap(in Input) []observation {
+	if in.Checks == nil || slices.Contains(in.Checks.Disabled, mesh.CanaryChecks) {
+		return nil
+	}
+	c := &in.Checks.Canary
+	o := observation{key: key{kind: NoCanary}, grace: 2 * canaryPeriod,
+		remedy: "For the reason, run: kubectl -n " + in.Cluster.Namespace + " get cronjobs,jobs,pods,events."}
+	const effect = ", so a node or DNS pod that stops applying changes goes unnoticed."
+	switch {
+	case c.LacksService:
+		o.summary, o.remedy = "The Service netchecker-canary does not exist"+effect,
+			"Apply the manifests of this version."
+		o.grace = createGrace
+	case c.Appeared.IsZero():
+		o.summary = "No canary pod has become ready since the server started" + effect
+	case in.Now.Sub(c.Appeared) > 2*canaryPeriod+time.Minute: // one may be evicted or meet an outage
+		o.summary, o.grace = "No canary pod has become ready for over ten minutes"+effect, 0
+	case !c.HasAnswered:
+		o.summary = "No agent on another node has reached a canary pod" + effect
+		o.remedy = "Allow traffic from the agents to pods with the label app=netchecker-canary."
+	default:
+		return nil
+	}
+	return []observation{o}
+}
+
+// notes lists what a verdict of ok does not cover. A mesh without pods has no applications to speak of.
+func notes(in Input) (list []Note) {
+	c, isPod := in.Checks, func(a mesh.AgentView) bool { return a.Network == mesh.Pod }
+	if c == nil || in.Cluster == nil && !slices.ContainsFunc(in.Agents, isPod) {
+		return nil
+	}
+	if !c.HasTargets {
+		list = append(list, Note{"ingress_egress", "Ingress, load balancers and egress are not checked.",
+			"-services NAME=URL, or -outside"})
+	}
+	for _, group := range mesh.CheckGroups() {
+		if slices.Contains(c.Disabled, group) {
+			list = append(list, Note{string(group), watches[group] + " is not checked.",
+				fmt.Sprintf("remove %s from -disable-checks", group)})
+		}
+	}
+	return slices.Concat(list, canaryNotes(in), agentNotes(in))
+}
+
+func canaryNotes(in Input) []Note {
+	switch c := &in.Checks.Canary; {
+	case in.Cluster == nil || slices.Contains(in.Checks.Disabled, mesh.CanaryChecks):
+	case !c.HasAnswered:
+		return []Note{{Subject: string(mesh.CanaryChecks),
+			Summary: watches[mesh.CanaryChecks] +
+				" is not known yet: no canary pod has answered. One runs every 5 minutes."}}
+	case c.LacksRecords:
+		return []Note{{Subject: "dns_changes",
+			Summary: "Whether DNS applies changes is not checked: no DNS pod serves the names of endpoints."}}
+	}
+	return nil
+}
+
+// agentNotes are about the checks from which agents cannot conclude anything.
+func agentNotes(in Input) (list []Note) {
+	if undecided, all := undecidedNodes(in.Agents, probe.CheckUpstream); len(undecided) > 0 && len(undecided) == all {
+		list = append(list, Note{string(mesh.UpstreamDNS),
+			watches[mesh.UpstreamDNS] + " is not checked: the cluster's DNS has never answered for the root zone, " +
+				"as in an air-gapped cluster.",
+			"-services outside-dns=dns-udp://IP/NAME"})
+	}
+	if undecided, _ := undecidedNodes(in.Agents, probe.CheckLocalPods); len(undecided) > 0 {
+		list = append(list, Note{Subject: string(mesh.LocalPods),
+			Summary: watches[mesh.LocalPods] + " is not checked on " +
+				enumerate(undecided) + ": the kernel's routes do not show it there, as with eBPF or Open vSwitch."})
+	}
+	return list
+}
+
+// undecidedNodes returns the nodes on which a check cannot conclude anything, and how many run it.
+func undecidedNodes(agents []mesh.AgentView, name string) (nodes []string, all int) {
+	for i := range agents {
+		for _, s := range agents[i].Checks {
+			if s.Name != name || agents[i].Report != mesh.Reporting {
+				continue
+			}
+			if all++; s.Code == probe.CodeOff {
+				nodes = append(nodes, agents[i].Node)
+			}
+		}
+	}
+	return nodes, all
+}

@@ -1,0 +1,52 @@
+package coverage
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/probe"
+)
+
+func TestCanaryGap_NamesWhyAndBlocksNothing(t *testing.T) {
+	now := time.Unix(1e9, 0)
+	for want, c := range map[string]Checks{
+		"The Service netchecker-canary does not exist": {Canary: Canary{LacksService: true}},
+		"No canary pod has become ready since":         {},
+		"No canary pod has become ready for":           {Canary: Canary{Appeared: now.Add(-time.Hour)}},
+		"No agent on another node has reached":         {Canary: Canary{Appeared: now}},
+	} {
+		list := canaryGap(Input{Now: now, Cluster: &Cluster{}, Checks: &c})
+		if len(list) != 1 || !strings.HasPrefix(list[0].summary, want) || list[0].blocking || list[0].urgent {
+			t.Errorf("got %+v, want %s", list, want)
+		}
+	}
+	for _, c := range []Checks{{Canary: Canary{Appeared: now, HasAnswered: true}}, {Disabled: mesh.CheckGroups()}} {
+		if list := canaryGap(Input{Now: now, Cluster: &Cluster{}, Checks: &c}); len(list) > 0 {
+			t.Errorf("%+v: %+v", c, list)
+		}
+	}
+}
+
+func TestNotes_SayWhatOKDoesNotCover(t *testing.T) {
+	agent := mesh.AgentView{Report: mesh.Reporting,
+		Checks: []probe.Service{{Name: probe.CheckUpstream, Code: probe.CodeOff}}}
+	in := Input{Agents: []mesh.AgentView{agent}, Checks: &Checks{Disabled: []mesh.CheckGroup{mesh.Lookups}}}
+	report := new(Tracker).Evaluate(in)
+	var subjects []string
+	for _, n := range report.Notes {
+		if subjects = append(subjects, n.Subject); n.Setting == "" {
+			t.Errorf("%s names no setting", n.Subject)
+		}
+	}
+	if want := []string{"ingress_egress", "lookups", "upstream-dns"}; !slices.Equal(subjects, want) ||
+		report.State != Complete {
+		t.Errorf("notes %v and state %s, want %v and complete", subjects, report.State, want)
+	}
+	in.Agents[0].Network = mesh.Host
+	if list := notes(in); len(list) > 0 {
+		t.Errorf("hosts without Kubernetes: %+v", list)
+	}
+}

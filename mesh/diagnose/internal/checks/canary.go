@@ -1,0 +1,230 @@
+package checks
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/dataplane"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/inhibit"
+	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/probe"
+)
+
+// overdue is how long a canary must fail, after the 30 s in which nobody asks it.
+const overdue = 45 * time.Second
+
+const (
+	checkProxy = dataplane.KubeProxyPods + "; on {node}: curl -i localhost:10256/healthz"
+	fixProxy   = "Check the log of kube-proxy (or what does its work) there and its connection to the API server, " +
+		"or restart it."
+	checkCNI = "kubectl get pods -A -o wide --field-selector spec.nodeName={node}"
+	fixCNI   = "Check the log of the CNI's agent there and its connection to the API server, or restart it."
+)
+
+var (
+	rulesAreStale = rule{kind: causes.ServiceBroken, cause: causes.ServiceRulesStale, proof: causes.Answered,
+		text: message.Text{
+			Title: "Service rules are stale on {nodes}",
+			Detail: "Pods there reach a new pod at its own address, but not by its Service, while older Services " +
+				"work. New and changed Services are affected.",
+			Remediation: fixProxy, Check: checkProxy,
+		}}
+	proxyIsUnhealthy = rule{kind: causes.ServiceBroken, cause: causes.ServiceRulesStale, proof: causes.Eliminated,
+		hold: 15 * time.Second,
+		text: message.Text{
+			Title: "Service rules are probably stale on {nodes}",
+			Detail: "The health port of kube-proxy answers 503 there, which means that it does not apply changes. " +
+				"New and changed Services may fail.",
+			Remediation: fixProxy, Check: checkProxy,
+		}}
+	podIsUnreached = rule{kind: causes.PodSetupFailing, network: "pod", text: message.Text{
+		Title:       "New pods on {nodes} are not reached",
+		Detail:      "A canary pod there has an address and does not answer other nodes, while older pods do.",
+		Remediation: fixCNI, Check: checkCNI + "; on {node}: ip route get {address}",
+		Possible: []message.Possible{
+			{Text: "a CNI agent that does not apply changes"}, {Text: "a new policy that denies the canary's traffic"},
+		},
+	}}
+	clientMissesPod = rule{kind: causes.PodSetupFailing, network: "pod", text: message.Text{
+		Title:       "Pods on {nodes} do not reach new pods",
+		Detail:      "A canary pod on {host} answers other nodes, and older pods answer all.",
+		Remediation: fixCNI, Check: checkCNI + "; on {node}: ip route get {address}",
+		Possible: []message.Possible{{Text: "a CNI agent that does not apply changes"}},
+	}}
+	recordsAreStale = rule{kind: causes.DNSFailing, cause: causes.DNSRecordsStale, proof: causes.Answered,
+		text: message.Text{
+			Title: "DNS records are stale at {pods}",
+			Detail: "The name of a new endpoint does not exist there, while older names do. New Services and changed " +
+				"endpoints do not resolve.",
+			Remediation: "Check the log and the connection to the API server, or restart DNS.", Check: "{logs}",
+		}}
+)
+
+// follow takes in the results of the current canary.
+func (h *History) follow(in *Input) {
+	isNode := func(node string) bool {
+		_, hasAgent := in.View.Find(mesh.Key{Node: node, Network: mesh.Pod})
+		return hasAgent && in.IsInService(node)
+	}
+	for _, v := range []verdicts{h.rules, h.unreached, h.pods} {
+		v.expire(in.Now, isNode)
+	}
+	c := in.Canary
+	h.records.expire(in.Now, func(addr string) bool {
+		return c == nil || len(c.DNS) == 0 || isListed(c, addr) || in.Now.Sub(h.records[addr].renewed) < 2*overdue
+	})
+	if c != nil {
+		h.followPod(in, c)
+		h.followService(in, c)
+		h.followRecords(in, c)
+	}
+}
+
+func isListed(c *mesh.Canary, addr string) bool {
+	return slices.ContainsFunc(c.DNS, func(r mesh.CanaryRecord) bool { return r.Addr.String() == addr })
+}
+
+// failure is the verdict that a result is overdue.
+func failure(in *Input, r *result, what string) verdict {
+	c := in.Canary
+	return verdict{failed: c.Addr.Addr(), since: r.began(), renewed: in.Now, fact: r.fact(what, "an answer"),
+		args: map[string]string{"address": c.Addr.Addr().String(), "host": c.Node}}
+}
+
+// followPod judges the requests to the canary's own address. A refusal shows that packets arrive.
+func (h *History) followPod(in *Input, c *mesh.Canary) {
+	var bad []result
+	url, good, isPending := probe.CanaryURL(c.Addr, c.UID), 0, false
+	for r := range in.results(probe.CheckCanaryPod) {
+		switch {
+		case r.Address != url || r.node == c.Node:
+		case r.State == probe.OK:
+			good++
+			h.unreached.set(r.node, verdict{renewed: in.Now})
+		case inhibit.HasResponse(r.Service) || in.isInOutage(&r, c.Node):
+		case r.Age >= overdue:
+			bad = append(bad, r)
+		default:
+			isPending = true
+		}
+	}
+	what := fmt.Sprintf("request to the new pod %v on %s", c.Addr.Addr(), c.Node)
+	h.HasCanaryAnswered = h.HasCanaryAnswered || good > 0
+	switch {
+	case good > 0 && good >= len(bad):
+		delete(h.pods, c.Node)
+		for i := range bad {
+			h.unreached.fail(bad[i].node, failure(in, &bad[i], what))
+		}
+	case len(bad) > 0 && !isPending && h.HasCanaryAnswered: // else a policy may have denied it all along
+		h.pods.fail(c.Node, failure(in, &bad[0], what))
+	}
+}
+
+// followService judges the requests to the canary's Service, where its own address answers.
+func (h *History) followService(in *Input, c *mesh.Canary) {
+	url, direct := probe.CanaryURL(c.Service, c.UID), probe.CanaryURL(c.Addr, c.UID)
+	for r := range in.results(probe.CheckCanaryService) {
+		pod := named(r.row.Checks, probe.CheckCanaryPod)
+		switch {
+		case r.Address != url:
+		case r.State == probe.OK:
+			h.rules.pass(r.node, c.Addr.Addr(), in.Now)
+		case r.Age < overdue || pod == nil || pod.Address != direct || pod.State != probe.OK:
+		case !missesOldServices(r.row) && !in.isInOutage(&r, c.Node):
+			what := fmt.Sprintf("request to the Service %v of the new pod %v", c.Service, c.Addr.Addr())
+			h.rules.fail(r.node, failure(in, &r, what))
+		}
+	}
+}
+
+// missesOldServices reports whether an agent fails to reach the cluster's own Service addresses, which is a finding.
+func missesOldServices(row *mesh.Row) bool {
+	return slices.ContainsFunc(row.Services, func(s probe.Service) bool {
+		return s.State == probe.Failing && strings.Contains(s.Name, "-vip")
+	})
+}
+
+func (h *History) followRecords(in *Input, c *mesh.Canary) {
+	for _, r := range c.DNS {
+		switch addr := r.Addr.String(); {
+		case r.MissingFor == 0:
+			h.records.pass(addr, c.Addr.Addr(), in.Now)
+		case r.MissingFor >= overdue:
+			pod, logs := r.Addr.Addr().String(), "kubectl get pods -A -o wide"
+			if r.Name != "" {
+				pod, logs = r.Name, fmt.Sprintf("kubectl -n %s logs %s", r.Namespace, r.Name)
+			}
+			h.records.fail(addr, verdict{
+				failed: c.Addr.Addr(), since: in.Now.Add(-r.MissingFor), renewed: in.Now,
+				args: map[string]string{"pod": pod, "logs": logs},
+				fact: causes.Fact{
+					Node: r.Node, Fact: fmt.Sprintf("answer of %s (%v) for the new endpoint %v", pod, r.Addr,
+						c.Addr.Addr()),
+					Value: "no such name", Expected: "its address", IsExternal: true, At: in.Now,
+				},
+			})
+		}
+	}
+}
+
+// staleRules returns one suspect for the nodes that do not apply changes of Services. The canary shows that; the health
+// port of kube-proxy suggests it sooner.
+func staleRules(in *Input, h *History) []*suspect {
+	if nodes := h.rules.failing(); len(nodes) > 0 {
+		s := h.rules.suspect(rulesAreStale, probe.CheckCanaryService, nodes)
+		if isMost(len(nodes), len(h.rules)) {
+			s.nodes, s.severity = nil, causes.Critical
+		}
+		return []*suspect{s}
+	}
+	bad, all := in.failures(probe.CheckProxyHealth, func(r *result) bool {
+		return missesOldServices(r.row) || in.isInOutage(r, r.node)
+	})
+	if len(bad) == 0 {
+		return nil
+	}
+	s := suspectOf(proxyIsUnhealthy, bad, all, func(r *result) causes.Fact {
+		return r.fact("health of kube-proxy at "+r.Address, "status 200")
+	})
+	s.check = probe.CheckCanaryService // it is the same finding
+	return []*suspect{s}
+}
+
+func (h *History) unreachedPods() (list []*suspect) {
+	if nodes := h.pods.failing(); len(nodes) > 0 {
+		list = append(list, h.pods.suspect(podIsUnreached, probe.CheckCanaryPod, nodes))
+	}
+	if nodes := h.unreached.failing(); len(nodes) > 0 {
+		s := h.unreached.suspect(clientMissesPod, probe.CheckCanaryPod, nodes)
+		s.subject, list = "clients", append(list, s)
+	}
+	return list
+}
+
+func (h *History) staleRecords() []*suspect {
+	addrs := h.records.failing()
+	if len(addrs) == 0 {
+		return nil
+	}
+	s := h.records.suspect(recordsAreStale, "records", addrs)
+	var pods, nodes []string
+	for _, addr := range addrs {
+		pods = append(pods, h.records[addr].args["pod"])
+		if node := h.records[addr].fact.Node; node != "" {
+			nodes = append(nodes, node)
+		}
+	}
+	s.nodes = finding.SortedSet(nodes)
+	s.args = map[string]string{"logs": s.args["logs"], "pods": causes.Enumerate(pods)}
+	if len(s.nodes) == 1 {
+		s.args["pods"] += " on " + cmp.Or(s.nodes...)
+	}
+	return []*suspect{s}
+}

@@ -1,0 +1,200 @@
+// Package checks diagnoses what applications suffer while the agents' own paths and services work: changes that are not
+// applied, new pods without a network, other pods without routes, broken connections and failing lookups.
+//
+// Each file finds the suspects of one check, and has its rules. A check that fails for a reason that another finding
+// names is left out.
+package checks
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/inhibit"
+	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
+)
+
+// Input is what one round looks at.
+type Input struct {
+	*rules.Round
+	Outages inhibit.Outages
+	// Canary is nil between two rounds of it.
+	Canary    *mesh.Canary
+	Sandboxes []mesh.SandboxFailure
+	// IsInService reports whether a node is neither gone, leaving nor not ready.
+	IsInService func(node string) bool
+}
+
+// History holds the verdicts that last from one canary to the next. The zero value is empty.
+type History struct {
+	// HasCanaryAnswered is set once an agent has reached a canary on another node.
+	HasCanaryAnswered bool
+	// rules and unreached are by the node of the client, pods by that of the canary, and records by the DNS pod.
+	rules, unreached, pods, records verdicts
+}
+
+// Evaluate returns the candidates of all checks.
+func Evaluate(in *Input, h *History) (list []*finding.Candidate) {
+	h.follow(in)
+	all := slices.Concat(staleRules(in, h), h.unreachedPods(), h.staleRecords(), sandboxes(in), localPods(in),
+		heldConnections(in), heldDNS(in), lookups(in), upstream(in))
+	for _, s := range all {
+		list = append(list, s.candidate(in))
+	}
+	return list
+}
+
+// rule is the diagnosis of a suspect. Its templates may name {nodes}, {node} and the suspect's arguments.
+type rule struct {
+	kind  causes.Kind
+	cause causes.Cause
+	proof causes.Proof
+	// network is that of the location, and hold how long the suspect must last.
+	network string
+	hold    time.Duration
+	text    message.Text
+}
+
+// suspect is one check that fails in one way.
+type suspect struct {
+	rule rule
+	// subject tells it from other suspects with the same check.
+	check, subject string
+	// nodes are sorted. They are empty if the fault is not one of particular nodes.
+	nodes []string
+	// isPair is set if the fault lies at either of two nodes or between them.
+	isPair   bool
+	severity causes.Severity
+	since    time.Time
+	facts    []causes.Fact
+	args     map[string]string
+}
+
+// maxFacts bounds the evidence of a finding.
+const maxFacts = 5
+
+func (s *suspect) candidate(in *Input) *finding.Candidate {
+	c := &finding.Candidate{
+		Kind: s.rule.kind, Cause: s.rule.cause, Proof: s.rule.proof, For: s.rule.hold, Class: locate.Fine,
+		Severity: cmp.Or(s.severity, causes.Warning), Confidence: 0.8, Since: s.since,
+		Key: finding.NewKey(finding.Check, s.check, s.subject), Nodes: s.nodes,
+		Location: finding.Location{Scope: locate.ScopeNode, Nodes: s.nodes, Network: s.rule.network},
+		Evidence: s.facts[:min(len(s.facts), maxFacts)],
+	}
+	switch {
+	case len(s.nodes) == 0:
+		c.Location.Scope = locate.ScopeCluster
+	case len(s.nodes) == 1:
+		c.Location.Culprit = s.nodes[0]
+	case s.isPair:
+		c.Location.Scope, c.Location.Source, c.Location.Destination = locate.ScopePair, s.nodes[0], s.nodes[1]
+	}
+	c.Message = func() message.Text { return s.rule.text.Render(in.IsPlainHosts, s.argument) }
+	return c
+}
+
+func (s *suspect) argument(name string) string {
+	switch {
+	case name == "nodes" && len(s.nodes) == 0:
+		return "most nodes"
+	case name == "nodes":
+		return causes.Enumerate(s.nodes)
+	case name == "node" && len(s.nodes) == 0:
+		return "any node"
+	case name == "node":
+		return s.nodes[0]
+	}
+	return s.args[name]
+}
+
+// result is what one agent says of one check.
+type result struct {
+	*probe.Service
+	node string
+	row  *mesh.Row
+	// reported is when the row came.
+	reported time.Time
+}
+
+// began returns when the check's state began.
+func (r *result) began() time.Time { return r.reported.Add(-r.Age) }
+
+func (r *result) isBad() bool { return r.State >= probe.Degraded }
+
+func (r *result) fact(what, expected string) causes.Fact {
+	return causes.Fact{Node: r.node, Fact: what, Value: r.Detail, Expected: expected, IsExternal: true, At: r.reported}
+}
+
+// results yields the conclusions of a check, in the order of nodes, from the agents that can be believed.
+func (in *Input) results(name string) iter.Seq[result] {
+	return func(yield func(result) bool) {
+		for i := range in.View.Len() {
+			state, reported := in.View.Reported(i)
+			if state != mesh.Reporting || in.Ignored[i] {
+				continue
+			}
+			row, _ := in.View.RowOf(i)
+			s := named(row.Checks, name)
+			if s == nil || s.State == probe.Unknown || row.Doubt != 0 || !in.IsInService(row.Source.Node) {
+				continue
+			}
+			if !yield(result{s, row.Source.Node, row, reported}) {
+				return
+			}
+		}
+	}
+}
+
+func named(list []probe.Service, name string) *probe.Service {
+	for i := range list {
+		if list[i].Name == name {
+			return &list[i]
+		}
+	}
+	return nil
+}
+
+// failures returns the bad results of a check that nothing else explains, and how many agents have any result.
+func (in *Input) failures(name string, isExplained func(*result) bool) (bad []result, all int) {
+	for r := range in.results(name) {
+		if all++; r.isBad() && !isExplained(&r) {
+			bad = append(bad, r)
+		}
+	}
+	return bad, all
+}
+
+// isInOutage reports whether a fault of paths explains a result, at its node or at the other end.
+func (in *Input) isInOutage(r *result, peers ...string) bool {
+	return in.Outages.Explain(r.Service, r.node, inhibit.Backends{Nodes: peers, AreUnknown: len(peers) == 0}, r.began())
+}
+
+// suspectOf makes a suspect of the nodes of some results. If those are most of all, it is about the cluster.
+func suspectOf(r rule, bad []result, all int, fact func(*result) causes.Fact) *suspect {
+	s := &suspect{rule: r, check: bad[0].Name, since: bad[0].began(), args: map[string]string{"detail": bad[0].Detail}}
+	for i := range bad {
+		if s.nodes = append(s.nodes, bad[i].node); i < maxFacts {
+			s.facts = append(s.facts, fact(&bad[i]))
+		}
+		if bad[i].began().Before(s.since) {
+			s.since = bad[i].began()
+		}
+	}
+	if isMost(len(bad), all) {
+		s.nodes = nil
+	}
+	return s
+}
+
+// isMost reports whether so many nodes have a fault that it is the cluster's.
+func isMost(some, all int) bool { return some > 1 && 4*some >= 3*all }
+
+func count(n int, noun string) string { return fmt.Sprint(n, " ", message.Plural(n, noun, noun+"s")) }

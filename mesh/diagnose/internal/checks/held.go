@@ -1,0 +1,123 @@
+package checks
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/probe"
+)
+
+var (
+	// The hold gives gossip time to tell that the peer has restarted.
+	connectionsBreak = rule{kind: causes.ConnectionsBroken, network: "pod", hold: 8 * time.Second, text: message.Text{
+		Title:       "Established connections of pods break {where}",
+		Detail:      "A connection between agents that was in use has failed ({detail}).",
+		Remediation: "Look for what changed at that time, such as a restart of the CNI's agent or a firewall reload.",
+		Check:       "on {node}: conntrack -S; sysctl net.netfilter.nf_conntrack_tcp_loose",
+		Possible: []message.Possible{
+			{Text: "lost conntrack or NAT entries"}, {Text: "a stateful firewall that has lost its state"},
+		},
+	}}
+	dnsSocketSticks = rule{kind: causes.ConnectionsBroken, hold: 10 * time.Second, text: message.Text{
+		Title: "DNS sockets that stay open get no answers on {nodes}",
+		Detail: "New sockets get answers. Proxies and resolvers that keep one socket, such as nginx, cannot resolve " +
+			"names.",
+		Remediation: "Delete the stale entries with conntrack -D -p udp --dport 53, and check kube-proxy's log.",
+		Check:       "on {node}: conntrack -L -p udp --dport 53",
+		Possible: []message.Possible{
+			{Text: "a conntrack entry that still leads to a removed DNS pod", Cause: causes.EndpointGone},
+		},
+	}}
+)
+
+// brokenFlow is a connection from the agent of a result to that of a peer.
+type brokenFlow struct {
+	result
+	peer string
+}
+
+// heldConnections returns one suspect for all broken connections. Agents keep them in a ring, so that a node's fault
+// breaks those with both its neighbours.
+func heldConnections(in *Input) []*suspect {
+	flows, agents := in.brokenFlows()
+	if len(flows) == 0 {
+		return nil
+	}
+	first := &flows[0]
+	s := &suspect{rule: connectionsBreak, check: "held-tcp", since: first.began(), nodes: blamedNodes(flows)}
+	for i := range flows[:min(len(flows), maxFacts)] {
+		s.facts = append(s.facts, flows[i].fact("connection to the pod on "+flows[i].peer, "it lasts"))
+	}
+	where := "at " + causes.Enumerate(s.nodes)
+	if s.isPair = slices.Equal(s.nodes, finding.SortedSet([]string{first.node, first.peer})); s.isPair {
+		where = "between " + causes.Enumerate(s.nodes)
+	} else if isMost(len(s.nodes), agents) {
+		s.nodes, where = nil, "on most nodes"
+	}
+	s.args = map[string]string{"where": where, "detail": first.Detail}
+	return []*suspect{s}
+}
+
+// brokenFlows also returns how many agents keep connections.
+func (in *Input) brokenFlows() (flows []brokenFlow, agents int) {
+	for _, name := range []string{probe.CheckHeldNext, probe.CheckHeldPrevious} {
+		bad, all := in.failures(name, func(*result) bool { return false })
+		agents = max(agents, all)
+		for _, r := range bad {
+			flows = append(flows, brokenFlow{result: r})
+		}
+	}
+	if len(flows) == 0 {
+		return nil, agents
+	}
+	peers := in.steadyPods()
+	for i := range flows {
+		if at, err := netip.ParseAddrPort(flows[i].Address); err == nil {
+			flows[i].peer = peers[at.Addr()]
+		}
+	}
+	return slices.DeleteFunc(flows, func(f brokenFlow) bool {
+		return f.peer == "" || in.isInOutage(&f.result, f.peer)
+	}), agents
+}
+
+// steadyPods returns the nodes of the pod agents that report and are neither new nor leaving, by address.
+func (in *Input) steadyPods() map[netip.Addr]string {
+	nodes := map[netip.Addr]string{}
+	for i := range in.View.Len() {
+		m := in.View.Agent(i)
+		if state, _ := in.View.Reported(i); m.Network == mesh.Pod && state == mesh.Reporting && !in.Ignored[i] &&
+			in.IsInService(m.Node) {
+			nodes[m.Primary()] = m.Node
+		}
+	}
+	return nodes
+}
+
+// blamedNodes returns the nodes whose flows with two peers are broken, and both ends of the other flows.
+func blamedNodes(flows []brokenFlow) []string {
+	peers := map[string][]string{}
+	for _, f := range flows {
+		peers[f.node], peers[f.peer] = append(peers[f.node], f.peer), append(peers[f.peer], f.node)
+	}
+	hasTwo := func(node string) bool { return len(finding.SortedSet(peers[node])) > 1 }
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(peers)), func(node string) bool {
+		return !hasTwo(node) && hasTwo(peers[node][0])
+	})
+}
+
+func heldDNS(in *Input) []*suspect {
+	bad, all := in.failures(probe.CheckHeldDNS, in.isDNSFailing)
+	if len(bad) == 0 {
+		return nil
+	}
+	return []*suspect{suspectOf(dnsSocketSticks, bad, all, func(r *result) causes.Fact {
+		return r.fact("queries to "+r.Address+" from one socket", "answers")
+	})}
+}

@@ -1,0 +1,64 @@
+package checks
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/inhibit"
+	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/probe"
+)
+
+func podRule(cause causes.Cause, title, remediation, check string) rule {
+	return rule{kind: causes.PodRoutingBroken, cause: cause, proof: causes.Shown, network: "pod",
+		hold: 2 * time.Second,
+		text: message.Text{
+			Title: title + " on {nodes}", Detail: "On {node}, {observed}. The agent's own pod has its routes.",
+			Remediation: remediation, Check: "on {node}: " + check,
+		}}
+}
+
+const restoreRouting = "Restart the CNI's agent or re-create the pod, then find what changed the routing."
+
+var podRules = map[probe.PodDefect]rule{
+	probe.PodUnrouted:  podRule(causes.RouteMissing, "A pod has no route", restoreRouting, "ip route; ip link"),
+	probe.PodMisrouted: podRule(causes.RouteWrong, "The route to a pod is wrong", restoreRouting, "ip rule; ip route"),
+	probe.PodDetached: podRule(causes.PodLinkDown, "A pod is detached",
+		"Re-create the pod. Mark the links of pods as unmanaged in NetworkManager.", "ip link"),
+	probe.PodRuleGone: podRule(causes.PolicyRuleMissing, "A pod's policy rule is missing", restoreRouting, "ip rule"),
+	probe.PodTableEmpty: podRule(causes.RouteMissing, "A pod's route table is empty",
+		"Restore the address and routes of the interface that this table serves, or restart the CNI's agent.",
+		"ip -br addr; ip rule; ip route show table all"),
+	probe.PodUplinkDown: podRule(causes.NICDown, "An interface of pods is down",
+		"Check that interface and its attachment.", "ip -br link"),
+	probe.PodConfined: podRule(causes.RouteWrong, "A pod has no way out", restoreRouting,
+		"ip rule; ip route show table all; sysctl -ar 'rp_filter|forwarding'"),
+}
+
+// localPods returns one suspect for each defect that nodes find in the routing of their pods. What most nodes have had
+// from the start is taken as the CNI's way.
+func localPods(in *Input) (list []*suspect) {
+	bad, all := in.failures(probe.CheckLocalPods, func(r *result) bool { return in.isInOutage(r, r.node) })
+	defectOf := func(r result) probe.PodDefect { d, _ := probe.ParsePodDefect(r.Detail); return d }
+	isOld := func(r result) bool { return !strings.HasSuffix(r.Detail, probe.UnlikeBefore) }
+	for _, alike := range inhibit.GroupBy(bad, defectOf) {
+		if len(alike) > 1 && 2*len(alike) > all {
+			alike = slices.DeleteFunc(alike, isOld)
+		}
+		if len(alike) == 0 || podRules[defectOf(alike[0])].kind == "" {
+			continue
+		}
+		defect, observed := probe.ParsePodDefect(alike[0].Detail)
+		s := suspectOf(podRules[defect], alike, all, func(r *result) causes.Fact {
+			return r.fact("routing of the node's pods", "a way in and out")
+		})
+		if others := all - len(bad); others > 0 && len(alike) == 1 {
+			observed += "; no pod on " + count(others, "other node") + " has such a defect"
+		}
+		s.subject, s.args["observed"] = string(defect), observed
+		list = append(list, s)
+	}
+	return list
+}

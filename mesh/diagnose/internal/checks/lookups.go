@@ -1,0 +1,73 @@
+package checks
+
+import (
+	"slices"
+	"time"
+
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/probe"
+)
+
+var (
+	lookupsFail = rule{kind: causes.DNSFailing, hold: 15 * time.Second, text: message.Text{
+		Title: "Lookups by resolv.conf go wrong in pods on {nodes}",
+		Detail: "Resolving kubernetes.default with the search list, in both address families, gives: {detail}. " +
+			"A single query for the full name gets an answer.",
+		Remediation: "Resolve that name in a pod there, and check the Corefile and the log of the DNS pods.",
+		Check:       "in a pod on {node}: cat /etc/resolv.conf; getent ahosts kubernetes.default",
+		Possible: []message.Possible{
+			{Text: "a plugin or cache that answers wrongly"}, {Text: "lost queries for AAAA records or unknown names"},
+		},
+	}}
+	forwardingFails = rule{kind: causes.DNSFailing, cause: causes.DNSForwardingFails, proof: causes.Answered,
+		hold: 10 * time.Second, text: message.Text{
+			Title: "External names do not resolve in pods on {nodes}",
+			Detail: "The cluster's DNS answers for its own names. For the root zone, which it must forward, it has " +
+				"answered before and now gives: {detail}.",
+			Remediation: "Check the upstream resolvers in the Corefile, or in /etc/resolv.conf on the DNS pods' nodes.",
+			Check:       "in a pod on {node}: dig . NS; kubectl -n kube-system logs -l k8s-app=kube-dns",
+		}}
+)
+
+// isDNSFailing reports whether an agent's plain queries fail too, which the diagnosis of services reports.
+func (in *Input) isDNSFailing(r *result) bool {
+	return in.isInOutage(r) || slices.ContainsFunc(r.row.Services, func(s probe.Service) bool {
+		share, _ := s.Loss.Ratio()
+		return s.Kind == probe.ServiceDNSUDP && (s.State >= probe.Degraded || share > 0) &&
+			(!probe.IsOutside(s.Name) || r.Name == probe.CheckUpstream)
+	})
+}
+
+func lookups(in *Input) []*suspect {
+	bad, all := in.failures(probe.CheckLookup, in.isDNSFailing)
+	if len(bad) == 0 {
+		return nil
+	}
+	s := suspectOf(lookupsFail, bad, all, func(r *result) causes.Fact {
+		return r.fact("lookup of "+r.Address, "the address of that Service")
+	})
+	if s.nodes == nil && bad[0].State == probe.Failing {
+		s.severity = causes.Critical
+	}
+	return []*suspect{s}
+}
+
+// upstream waits longer for a few nodes: an upstream server loses a query now and then, and a cache keeps the error.
+func upstream(in *Input) []*suspect {
+	const fewFor = time.Minute
+	bad, all := in.failures(probe.CheckUpstream, in.isDNSFailing)
+	if !isMost(len(bad), all) {
+		bad = slices.DeleteFunc(bad, func(r result) bool { return r.Age < fewFor })
+	}
+	if len(bad) == 0 {
+		return nil
+	}
+	s := suspectOf(forwardingFails, bad, all, func(r *result) causes.Fact {
+		return r.fact("query to "+r.Address+" for the root zone", "an answer")
+	})
+	if s.nodes == nil {
+		s.severity = causes.Critical
+	}
+	return []*suspect{s}
+}

@@ -1,0 +1,79 @@
+package checks
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"netchecker/mesh/diagnose/causes"
+)
+
+// verdictLife is how long a verdict lasts that no canary renews.
+const verdictLife = 30 * time.Minute
+
+// verdicts remembers, for each node or DNS pod, how its last canary went.
+type verdicts map[string]verdict
+
+type verdict struct {
+	// passed is the address of the last canary that worked.
+	passed netip.Addr
+	// failed is that of the last one that did not, if that came later. The other fields describe that failure.
+	failed         netip.Addr
+	since, renewed time.Time
+	fact           causes.Fact
+	args           map[string]string
+}
+
+// pass records that a canary works. Stale rules or records still have the address of the last one that did, so a
+// canary that gets it again proves nothing.
+func (v *verdicts) pass(subject string, addr netip.Addr, now time.Time) {
+	old := (*v)[subject]
+	if !old.failed.IsValid() || addr != old.passed || addr == old.failed {
+		v.set(subject, verdict{passed: addr, renewed: now})
+	}
+}
+
+// fail records that a canary does not work. Only failed, since, renewed, fact and args of a verdict count.
+func (v *verdicts) fail(subject string, next verdict) {
+	old := (*v)[subject]
+	if next.passed = old.passed; old.failed.IsValid() {
+		next.since = old.since
+	}
+	v.set(subject, next)
+}
+
+func (v *verdicts) set(subject string, to verdict) {
+	if *v == nil {
+		*v = verdicts{}
+	}
+	(*v)[subject] = to
+}
+
+// expire forgets old verdicts, and those of subjects that are gone.
+func (v verdicts) expire(now time.Time, exists func(subject string) bool) {
+	maps.DeleteFunc(v, func(subject string, old verdict) bool {
+		return now.Sub(old.renewed) > verdictLife || old.failed.IsValid() && !exists(subject)
+	})
+}
+
+// failing returns the subjects whose last canary failed, sorted.
+func (v verdicts) failing() (subjects []string) {
+	for subject, last := range v {
+		if last.failed.IsValid() {
+			subjects = append(subjects, subject)
+		}
+	}
+	slices.Sort(subjects)
+	return subjects
+}
+
+// suspect makes one of some failing subjects, with the arguments of the first.
+func (v verdicts) suspect(r rule, check string, subjects []string) *suspect {
+	first := v[subjects[0]]
+	s := &suspect{rule: r, check: check, nodes: subjects, since: first.since, args: first.args}
+	for _, subject := range subjects[:min(len(subjects), maxFacts)] {
+		s.facts = append(s.facts, v[subject].fact)
+	}
+	return s
+}

@@ -1,0 +1,179 @@
+package kube
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
+
+	"netchecker/mesh"
+	"netchecker/mesh/coverage"
+	"netchecker/probe/evidence"
+)
+
+// SandboxReason is that of the kubelet's Event when it cannot create a pod's sandbox.
+const SandboxReason = "FailedCreatePodSandBox"
+
+const (
+	// sandboxMemory is how long a failure counts. After 25 Events about a pod, the kubelet writes one in five minutes.
+	sandboxMemory = 10 * time.Minute
+	// maxFailingPods bounds the pods that are remembered for each node.
+	maxFailingPods = 8
+	// maxReason bounds what is quoted of an Event, and maxMessage what is read of it.
+	maxReason, maxMessage = 240, 2048
+)
+
+// networkFailure matches how containerd, CRI-O and cri-dockerd say that a CNI plugin has failed.
+var networkFailure = regexp.MustCompile(`(?i)failed to set ?up network|` +
+	`failed to create pod network sandbox|networkPlugin \S+ failed to set up pod`)
+
+// IsNetworkFailure reports whether the message of an Event with SandboxReason is about the pod's network.
+func IsNetworkFailure(message string) bool {
+	return networkFailure.MatchString(message[:min(len(message), maxMessage)])
+}
+
+// sandboxes holds the recent failures by node and pod.
+type sandboxes struct {
+	log *slog.Logger
+
+	mu       sync.Mutex
+	failures map[string]map[string]mesh.SandboxFailure
+}
+
+// FollowSandboxes makes Run watch the Events about sandboxes in all namespaces. It must be called before Run.
+func (c *Cluster) FollowSandboxes(log *slog.Logger) {
+	c.sandboxes = &sandboxes{log: log, failures: map[string]map[string]mesh.SandboxFailure{}}
+}
+
+// watchSandboxes returns when ctx has ended.
+func (c *Cluster) watchSandboxes(ctx context.Context) {
+	request := coverage.Denial{Verb: "watch", Resource: "events", Effect: "pods that get no network go unnoticed"}
+	for {
+		w, err := c.openEvents(ctx)
+		c.denied.record(request, err)
+		if err == nil {
+			c.readEvents(ctx, w)
+		} else {
+			c.sandboxes.log.Debug("cannot watch events", "error", err)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(retryMost):
+		}
+	}
+}
+
+// openEvents watches from the present on. Events are not in the API server's cache, so that listing those with one
+// reason would read all of them from etcd. A list of a single one yields the current version.
+func (c *Cluster) openEvents(ctx context.Context) (watch.Interface, error) {
+	api := c.client.CoreV1().Events(metav1.NamespaceAll)
+	bounded, cancel := context.WithTimeout(ctx, listTime)
+	defer cancel()
+	first, err := api.List(bounded, metav1.ListOptions{Limit: 1})
+	if err != nil {
+		return nil, err
+	}
+	return api.Watch(ctx, metav1.ListOptions{
+		FieldSelector: "reason=" + SandboxReason, ResourceVersion: first.ResourceVersion,
+	})
+}
+
+func (c *Cluster) readEvents(ctx context.Context, w watch.Interface) {
+	defer w.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case change, isOpen := <-w.ResultChan():
+			if !isOpen || change.Type == watch.Error {
+				return
+			}
+			if e, isEvent := change.Object.(*corev1.Event); isEvent && change.Type != watch.Deleted {
+				c.noteSandbox(e, time.Now())
+			}
+		}
+	}
+}
+
+func (c *Cluster) noteSandbox(e *corev1.Event, now time.Time) {
+	node, pod := cmp.Or(e.Source.Host, e.ReportingInstance), &e.InvolvedObject
+	isOfKubelet := cmp.Or(e.Source.Component, e.ReportingController) == "kubelet"
+	if e.Reason != SandboxReason || !isOfKubelet || pod.Kind != "Pod" || !IsNetworkFailure(e.Message) ||
+		!c.nodes.has(node) || mesh.CheckName("pod", pod.Name) != nil ||
+		mesh.CheckName("namespace", pod.Namespace) != nil {
+		return
+	}
+	c.sandboxes.add(mesh.SandboxFailure{
+		Node: node, Pod: pod.Namespace + "/" + pod.Name, First: now, Last: now, Count: 1,
+		Reason:   sandboxReason(e.Message),
+		IsCanary: pod.Namespace == c.namespace && strings.HasPrefix(pod.Name, CanaryService+"-"),
+	})
+}
+
+// add replaces the pod of a node that has been quiet for longest, if there is no room and that has had time to retry.
+func (s *sandboxes) add(f mesh.SandboxFailure) {
+	const retry = time.Minute
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	pods := s.failures[f.Node]
+	if pods == nil {
+		pods = map[string]mesh.SandboxFailure{}
+		s.failures[f.Node] = pods
+	}
+	if earlier, isKnown := pods[f.Pod]; isKnown && f.Last.Sub(earlier.Last) < sandboxMemory {
+		f.First, f.Count = earlier.First, earlier.Count+1
+	} else if !isKnown && len(pods) == maxFailingPods {
+		quietest := slices.MinFunc(slices.Collect(maps.Values(pods)), func(a, b mesh.SandboxFailure) int {
+			return cmp.Or(cmp.Compare(min(a.Count, 2), min(b.Count, 2)), a.Last.Compare(b.Last))
+		})
+		if f.Last.Sub(quietest.Last) < retry ||
+			quietest.Count > 1 && f.Last.Sub(quietest.Last) < sandboxMemory/2+retry {
+			return
+		}
+		delete(pods, quietest.Pod)
+	}
+	pods[f.Pod] = f
+}
+
+// runtimeWrapping matches what the kubelet and the runtime put before the plugin's own words.
+var runtimeWrapping = regexp.MustCompile(`(?is)^.*?(network for sandbox "?\w*"?|network sandbox \S+\(\w+\)|` +
+	`failed to set up pod "[^"]*" network): `)
+
+// sandboxReason returns the part of a message that says why. Long ones end with it.
+func sandboxReason(message string) string {
+	reason := evidence.Plain(runtimeWrapping.ReplaceAllString(message[:min(len(message), maxMessage)], ""))
+	if len(reason) > maxReason {
+		reason = "…" + strings.ToValidUTF8(reason[len(reason)-maxReason:], "")
+	}
+	return reason
+}
+
+// SandboxFailures returns those of the last ten minutes, by node and pod.
+func (c *Cluster) SandboxFailures(now time.Time) (list []mesh.SandboxFailure) {
+	s := c.sandboxes
+	if s == nil {
+		return nil
+	}
+	s.mu.Lock()
+	for node, pods := range s.failures {
+		maps.DeleteFunc(pods, func(_ string, f mesh.SandboxFailure) bool { return now.Sub(f.Last) >= sandboxMemory })
+		if list = slices.AppendSeq(list, maps.Values(pods)); len(pods) == 0 {
+			delete(s.failures, node)
+		}
+	}
+	s.mu.Unlock()
+	slices.SortFunc(list, func(a, b mesh.SandboxFailure) int {
+		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Pod, b.Pod))
+	})
+	return list
+}

@@ -1,0 +1,69 @@
+package kube
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"netchecker/mesh"
+)
+
+const noAddressMessage = `Failed to create pod sandbox: rpc error: code = Unknown desc = failed to setup network for ` +
+	`sandbox "0a1b2c": plugin type="bridge" failed (add): ` +
+	`no IP addresses available in range set: 10.244.2.1-10.244.2.254`
+
+func clusterWithSandboxes() *Cluster {
+	c := &Cluster{namespace: "netchecker", nodes: &feed[Node]{items: map[string]Node{"node1": {}}}}
+	c.FollowSandboxes(nil)
+	return c
+}
+
+func sandboxEvent(node, pod, message string) *corev1.Event {
+	return &corev1.Event{
+		Reason: SandboxReason, Message: message, Source: corev1.EventSource{Component: "kubelet", Host: node},
+		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: "shop", Name: pod},
+	}
+}
+
+func TestSandboxes_QuoteThePluginAndForgetAfterTenMinutes(t *testing.T) {
+	c, now := clusterWithSandboxes(), time.Unix(1e9, 0)
+	c.noteSandbox(sandboxEvent("node1", "web", noAddressMessage), now)
+	c.noteSandbox(sandboxEvent("node1", "web", "(combined from similar events): "+noAddressMessage),
+		now.Add(time.Minute))
+	c.noteSandbox(sandboxEvent("node9", "web", noAddressMessage), now)
+	c.noteSandbox(sandboxEvent("node1", "$(reboot)", noAddressMessage), now)
+	c.noteSandbox(sandboxEvent("node1", "network-tool",
+		`failed to get sandbox runtime: no runtime for "network" is configured`), now)
+	want := mesh.SandboxFailure{Node: "node1", Pod: "shop/web", First: now, Last: now.Add(time.Minute), Count: 2,
+		Reason: `plugin type="bridge" failed (add): no IP addresses available in range set: 10.244.2.1-10.244.2.254`}
+	if got := c.SandboxFailures(now.Add(10 * time.Minute)); len(got) != 1 || got[0] != want {
+		t.Errorf("got %+v\nwant %+v", got, want)
+	}
+	if got := c.SandboxFailures(now.Add(11 * time.Minute)); len(got) > 0 {
+		t.Errorf("still there: %+v", got)
+	}
+}
+
+func TestSandboxes_StayBoundedUnderAFloodOfHostileEvents(t *testing.T) {
+	c, now := clusterWithSandboxes(), time.Unix(1e9, 0)
+	hostile := noAddressMessage + "\x1b[2J<script>\n" + strings.Repeat("é<", 1<<19)
+	for i := range 100_000 {
+		if now = now.Add(10 * time.Millisecond); i%1000 == 0 {
+			c.noteSandbox(sandboxEvent("node1", "steady", hostile), now)
+		}
+		c.noteSandbox(sandboxEvent("node1", fmt.Sprint("pod-", i), noAddressMessage), now)
+	}
+	steady, all := 0, c.SandboxFailures(now)
+	for _, f := range all {
+		if steady = max(steady, f.Count); len(f.Reason) > maxReason+len("…") ||
+			strings.ContainsAny(f.Reason, "\x1b<\n") {
+			t.Errorf("reason %q", f.Reason)
+		}
+	}
+	if len(all) > maxFailingPods || steady != 100 {
+		t.Errorf("%d pods are kept, and %d Events of the one that keeps failing", len(all), steady)
+	}
+}
