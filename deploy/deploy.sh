@@ -33,6 +33,8 @@
 # env: READ_PODS_IN - namespaces, separated by commas, whose pods the server may read, such as
 #      kube-system: findings then say which pods of the network and of DNS are not ready on a node
 # env: IGNORE_GAPS - coverage gaps that are intended, separated by commas, such as dns_service,node:gpu-*
+# env: DISABLE_CHECKS - checks that do not run, separated by commas: canary, pod-events, local-pods,
+#      proxy-health, held-connections, lookups or upstream-dns
 # env: DNS_NAMESPACE, DNS_SELECTOR - namespace and label selector of an unusual DNS Service
 # env: NODE_CONDITIONS - if true, say in the condition NetcheckerNetworkReady of each node whether
 #      its network works; false removes it again                                    [false]
@@ -101,6 +103,7 @@ AUTH=${AUTH:-kubernetes}
 EVIDENCE=${EVIDENCE:-basic}
 READ_PODS_IN=${READ_PODS_IN:-}
 IGNORE_GAPS=${IGNORE_GAPS:-}
+DISABLE_CHECKS=${DISABLE_CHECKS:-}
 DNS_NAMESPACE=${DNS_NAMESPACE:-}
 DNS_SELECTOR=${DNS_SELECTOR:-}
 NODE_CONDITIONS=${NODE_CONDITIONS:-false}
@@ -141,11 +144,11 @@ number() {
 normalize() {
     local name
     for name in READ_PODS_IN IGNORE_GAPS PURGE PLATFORM HOST_AGENTS USE_ETCD_ENDPOINT AUTH EVIDENCE NODE_CONDITIONS \
-        ALLOW_OLD_AGENTS WEB_CONFIG_TLS MON_WATCHDOG PROBE_PROTOCOL; do
+        ALLOW_OLD_AGENTS WEB_CONFIG_TLS MON_WATCHDOG PROBE_PROTOCOL DISABLE_CHECKS; do
         printf -v $name '%s' "$(tr '[:upper:]' '[:lower:]' <<<"${!name}")"
     done
     local items item list
-    for name in PULL_SECRETS ETCD_ENDPOINT READ_PODS_IN IGNORE_GAPS ALERTMANAGER_URLS MON_LABELS; do
+    for name in PULL_SECRETS ETCD_ENDPOINT READ_PODS_IN IGNORE_GAPS DISABLE_CHECKS ALERTMANAGER_URLS MON_LABELS; do
         list=
         read -ra items <<<"${!name//[,;[:space:]]/ }"
         for item in ${items[@]+"${items[@]}"}; do
@@ -171,8 +174,10 @@ check() {
         matches $name 'true|false' "true or false"
     done
     matches READ_PODS_IN "|$label(,$label)*" "names of namespaces, separated by commas"
-    local gap='(network|node|family|dns|dns_service|rbac|probe_unavailable|socket_option|evidence_unreadable|throttled|ipv6_unreachable|udp|other)(:[-._/*?a-z0-9]+)?'
+    local gap='(network|node|family|dns|dns_service|rbac|canary|probe_unavailable|socket_option|evidence_unreadable|throttled|ipv6_unreachable|udp|other)(:[-._/*?a-z0-9]+)?'
     matches IGNORE_GAPS "|$gap(,$gap)*" "coverage gaps as netcheck matrix names them, such as dns_service,node:gpu-*"
+    local check='(canary|pod-events|local-pods|proxy-health|held-connections|lookups|upstream-dns)'
+    matches DISABLE_CHECKS "|$check(,$check)*" "some of ${check//[()]/}, separated by commas"
     matches DNS_NAMESPACE "|$label" "the name of a namespace"
     matches DNS_SELECTOR '[-._/=!,() A-Za-z0-9]*' "a label selector such as k8s-app=kube-dns"
     matches PULL_SECRETS "|$label([.,]$label)*" "names of Secrets, separated by commas"
@@ -315,6 +320,9 @@ server_node_values() {
     SERVER_NODE_AFFINITY="nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [$terms]}}"
 }
 
+# runs CHECK: the check is not disabled.
+runs() { [[ ,$DISABLE_CHECKS, != *,"$1",* ]]; }
+
 # platform_values detects the platform and computes the values that its admission rules decide.
 # shellcheck disable=SC2034 # they are used by their names, in fill
 platform_values() {
@@ -331,7 +339,10 @@ platform_values() {
             [[ $DATA_VOLUME != hostpath:* || $PURGE == true ]] ||
                 fail "DATA_VOLUME=$DATA_VOLUME: OpenShift admits no hostPath; want pvc:NAME, or PLATFORM=kubernetes and an SCC of your own"
             ;;
-        gke-autopilot) AGENT_AFFINITY='' HOST_AGENTS=false ;;
+        gke-autopilot)
+            AGENT_AFFINITY='' HOST_AGENTS=false
+            ! runs canary || DISABLE_CHECKS+=${DISABLE_CHECKS:+,}canary
+            ;;
     esac
     HOSTNET_ARGS='' HOSTNET_NON_ROOT=true HOSTNET_USER=$RUN_AS_USER HOSTNET_CAPABILITIES='{drop: [ALL]}' HOSTNET_SCC=hostnetwork-v2
     if [[ $EVIDENCE == privileged ]]; then
@@ -339,6 +350,7 @@ platform_values() {
         HOSTNET_CAPABILITIES='{drop: [ALL], add: [NET_ADMIN, NET_RAW]}' HOSTNET_SCC=privileged
     fi
     [[ $HOST_AGENTS == false ]] || FILES+=(agent-hostnet-ds)
+    ! runs canary || FILES+=(canary)
     coverage_values
 }
 
@@ -350,6 +362,7 @@ coverage_values() {
     [[ $PLATFORM != gke-autopilot ]] || gaps+=${gaps:+,}dns_service
     COVERAGE_ARGS='' DNS_ROLE_NS=${DNS_NAMESPACE:-$DNS_ROLE_NS}
     [[ -z $gaps ]] || add COVERAGE_ARGS "- '-ignore-gaps=$gaps'"
+    [[ -z $DISABLE_CHECKS ]] || add COVERAGE_ARGS "- -disable-checks=$DISABLE_CHECKS"
     [[ -z $DNS_NAMESPACE$DNS_SELECTOR ]] || add COVERAGE_ARGS "- -dns-namespace=$DNS_ROLE_NS"
     [[ -z $DNS_SELECTOR ]] || add COVERAGE_ARGS "- '-dns-selector=$DNS_SELECTOR'"
 }
@@ -465,6 +478,7 @@ write() {
         # Autopilot rejects all writes to kube-system.
         [[ $PLATFORM == gke-autopilot ]] || { echo --- && render "$base/rbac-dns.yaml"; }
         [[ $PLATFORM != openshift || $HOST_AGENTS == false ]] || { echo --- && render "$HERE/kustomize/openshift/rbac-scc.yaml"; }
+        ! runs pod-events || { echo --- && render "$base/rbac-events.yaml"; }
         pod_roles "$base"
         [[ $NODE_CONDITIONS != true ]] || { echo --- && render "$base/rbac-conditions.yaml"; }
     } >"$KUBE_DIR/netchecker-rbac.yml"
@@ -478,6 +492,11 @@ write() {
         render "$base/agent-hostnet.yaml" >"$KUBE_DIR/netchecker-agent-hostnet-ds.yml"
     else
         rm -f "$KUBE_DIR/netchecker-agent-hostnet-ds.yml"
+    fi
+    if runs canary; then
+        render "$base/canary.yaml" >"$KUBE_DIR/netchecker-canary.yml"
+    else
+        rm -f "$KUBE_DIR/netchecker-canary.yml"
     fi
     render "$HERE"/monitoring/{access,servicemonitor,podmonitor,prometheusrule,dashboards}.yaml >"$KUBE_DIR/mon.yml"
     [[ $MON_WATCHDOG != true ]] || { echo --- && render "$HERE/monitoring/watchdog.yaml"; } >>"$KUBE_DIR/mon.yml"
@@ -568,6 +587,10 @@ prune() {
     local each='{range .items[*]}{.metadata.namespace} {.metadata.name} {.subjects[0].namespace}{"\n"}{end}'
     local all wanted='' namespace name subject
     [[ $HOST_AGENTS == true ]] || kubectl -n "$NS" delete --ignore-not-found daemonset/netchecker-agent-hostnet
+    if [[ $PURGE == true ]] || ! runs canary; then
+        kubectl -n "$NS" delete --ignore-not-found {cronjob,service,networkpolicy}/netchecker-canary
+    fi
+    runs pod-events || kubectl delete --ignore-not-found {clusterrolebinding,clusterrole}/netchecker-server-events
     all=$(kubectl get rolebindings --all-namespaces -l 'app.kubernetes.io/part-of=netchecker,!helm.sh/chart' -o "jsonpath=$each")
     [[ $PURGE == true ]] || wanted=$(kubectl get -f "$KUBE_DIR/netchecker-rbac.yml" -o "jsonpath=$each")
     while read -r namespace name subject; do

@@ -10,6 +10,7 @@ resources:
   - crd.yaml
   - rbac.yaml
   - rbac-dns.yaml
+  - rbac-events.yaml
   - priority.yaml
   - networkpolicy.yaml
   - server.yaml
@@ -17,3 +18,4 @@ resources:
   - mesh-service.yaml
   - agent.yaml
   - agent-hostnet.yaml
+  - canary.yaml

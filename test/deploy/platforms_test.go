@@ -33,16 +33,30 @@ func TestOverlays_MatchTheScript(t *testing.T) {
 func TestOverlay_WithANamespaceKeepsTheRolesOfOtherNamespaces(t *testing.T) {
 	t.Parallel()
 	for _, namespace := range []string{"ops", "kube-system", "default"} {
-		overlay := t.TempDir()
-		if err := os.CopyFS(filepath.Join(overlay, "deploy"), os.DirFS(root)); err != nil {
-			t.Fatal(err)
-		}
 		text := "namespace: " + namespace + "\nresources: [deploy/base]\ntransformers: [deploy/kustomize/keep-roles]\n"
-		if err := os.WriteFile(filepath.Join(overlay, "kustomization.yaml"), []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		same(t, withoutMonitoring(t, script(t, nil, nil, namespace)), kustomized(t, overlay))
+		same(t, withoutMonitoring(t, script(t, nil, nil, namespace)), overlaid(t, text))
 	}
+}
+
+func TestComponents_TurnChecksOffAsTheScriptDoes(t *testing.T) {
+	t.Parallel()
+	for _, check := range []string{"canary", "pod-events"} {
+		text := "resources: [deploy/base]\ncomponents: [deploy/kustomize/without-" + check + "]\n"
+		same(t, withoutMonitoring(t, script(t, nil, []string{"DISABLE_CHECKS=" + check})), overlaid(t, text))
+	}
+}
+
+// overlaid builds a kustomization that lies beside the directory deploy.
+func overlaid(t *testing.T, kustomization string) objects {
+	t.Helper()
+	overlay := t.TempDir()
+	if err := os.CopyFS(filepath.Join(overlay, "deploy"), os.DirFS(root)); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(overlay, "kustomization.yaml"), []byte(kustomization), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return kustomized(t, overlay)
 }
 
 // The SCCs restricted-v2 and hostnetwork-v2 accept a user and an fsGroup only from the namespace's range.

@@ -229,7 +229,9 @@ func matchesLabels(selector, labels map[string]string) bool {
 // base is what netchecker may do as it comes.
 var base = []string{
 	"ClusterRole netchecker-server to ServiceAccount netchecker/netchecker-server",
+	"ClusterRole netchecker-server-events to ServiceAccount netchecker/netchecker-server",
 	"cluster: create /events",
+	"cluster: list watch /events",
 	"cluster: create authentication.k8s.io/tokenreviews",
 	"cluster: get list watch /nodes",
 	"cluster: get patch apiextensions.k8s.io/customresourcedefinitions agents.network-checker.ext",

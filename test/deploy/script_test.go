@@ -158,7 +158,7 @@ func TestDeploy(t *testing.T) {
 	want := []string{"apply -f netchecker-ns.yml", "create -f -"}
 	for _, name := range []string{
 		"crd", "rbac", "priority", "networkpolicy", "server-dep", "server-svc", "mesh-svc", "agent-ds",
-		"agent-hostnet-ds",
+		"agent-hostnet-ds", "canary",
 	} {
 		want = append(want, "apply -f netchecker-"+name+".yml")
 	}

@@ -30,6 +30,7 @@ func (b *build) deployment() error {
 		"base/server.yaml":        {base("netchecker-server")},
 		"base/agent.yaml":         {base("netchecker-agent")},
 		"base/agent-hostnet.yaml": {base("netchecker-agent")},
+		"base/canary.yaml":        {base("netchecker-agent")},
 		"helm/netchecker/values.yaml": {value("netchecker-server", serverName), value("netchecker-agent", agentName),
 			{`  registry: ""`, "  registry: " + strconv.Quote(b.registry)},
 			{"[SERVER_IMAGE_TAG]\n    tag: \"\"", "[SERVER_IMAGE_TAG]\n    tag: " + server},

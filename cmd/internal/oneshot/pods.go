@@ -9,6 +9,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"netchecker/mesh/kube"
 )
 
 // The chart's workloads, which are also the values of their pods' label app.
@@ -49,7 +51,7 @@ func (r *run) listPods(ctx context.Context) (*podSet, error) {
 	events := slices.DeleteFunc(r.eventFeed.known(), func(e corev1.Event) bool {
 		isOurs := strings.HasPrefix(e.InvolvedObject.Name, "netchecker-") &&
 			!e.LastTimestamp.Before(&r.install.timer.CreationTimestamp) // or else of an earlier run
-		return !isOurs || e.Reason != "FailedCreate" && e.Reason != "FailedCreatePodSandBox"
+		return !isOurs || e.Reason != "FailedCreate" && e.Reason != kube.SandboxReason
 	})
 	return newPodSet(pods, events), nil
 }
@@ -121,7 +123,7 @@ func (s *podSet) problemOf(w workload) problem {
 		}
 	}
 	if e := s.warnings[p.Name]; e != nil && !hasSandbox(p) {
-		if strings.Contains(e.Message, "network") {
+		if kube.IsNetworkFailure(e.Message) {
 			return problem{causeNoPodNetwork, "gets no network: " + e.Message}
 		}
 		return problem{causeCrash, "gets no sandbox: " + e.Message}

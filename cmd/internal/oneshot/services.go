@@ -20,13 +20,20 @@ func named(prefix string) func(client.Service) bool {
 	return func(s client.Service) bool { return strings.HasPrefix(s.Name, prefix) }
 }
 
+// failingChecks returns the lookup if it fails. The test does not wait for its first result.
+func failingChecks(agent client.Agent) []client.Service {
+	return slices.DeleteFunc(slices.Clone(agent.Checks), func(s client.Service) bool {
+		return !isBad(s.State) || s.Name != probe.CheckLookup
+	})
+}
+
 // checkService judges the results of each tested agent for some services. Every pod agent must have one.
 func (m *meshState) checkService(name string, belongs func(client.Service) bool) Check {
 	var failing []string
 	example, answered, isPending := "", 0, false
 	for _, w := range m.agents {
 		agent := m.reports[w]
-		results := slices.DeleteFunc(slices.Clone(agent.Services), func(s client.Service) bool {
+		results := slices.DeleteFunc(slices.Concat(agent.Services, failingChecks(agent)), func(s client.Service) bool {
 			return !belongs(s) || s.Error == probe.CodeOff.String()
 		})
 		bad := slices.IndexFunc(results, func(s client.Service) bool { return isBad(s.State) })

@@ -21,7 +21,7 @@ const (
 
 // lastingValues are those of a lasting installation. The test ignores them, so that one file serves both.
 var lastingValues = []string{
-	"auth", "crd", "keys", "monitoring", "notifications", "store", "service.annotations", "server.replicas",
+	"auth", "crd", "keys", "monitoring", "notifications", "store", "canary", "service.annotations", "server.replicas",
 	"server.nodePort", "server.nodeConditions", "server.webConfig", "agent.reportInterval",
 }
 
@@ -87,6 +87,9 @@ func (s *settings) values() chart.Values {
 	chart.Set(values, "agent.gossipPort", gossip)
 	// The test itself checks that each node has its agents, and says which roles it could not create.
 	chart.Set(values, "server.ignoreGaps", append(s.givenList("server.ignoreGaps"), "node", "rbac"))
+	// The test's own pods and Service are new on every node.
+	chart.Set(values, "canary.enabled", false)
+	chart.Set(values, "server.watchPodEvents", false)
 	chart.Set(values, "images.pullSecrets", s.pullSecrets)
 	if s.hasStandby {
 		chart.Set(values, "server.replicas", 2)

@@ -55,6 +55,11 @@ server:
   nodeConditions: false
   # Coverage gaps that are intended, such as dns_service or node:gpu-*. [IGNORE_GAPS]
   ignoreGaps: []
+  # Checks that do not run: canary, pod-events, local-pods, proxy-health, held-connections, lookups or
+  # upstream-dns. [DISABLE_CHECKS]
+  disableChecks: []
+  # Report pods that get no network. The server may then list and watch Events in all namespaces. [DISABLE_CHECKS=pod-events]
+  watchPodEvents: true
   # Namespace of the DNS Service; empty for kube-system, or openshift-dns on OpenShift. [DNS_NAMESPACE]
   dnsNamespace: ""
   # Its label selector; empty for those of the usual distributions. [DNS_SELECTOR]
@@ -107,6 +112,15 @@ agent:
   resources:
     requests: {cpu: 20m, memory: 48Mi}
     limits: {memory: 256Mi}
+
+canary:
+  # Start a pod behind a Service every five minutes, to show that nodes and DNS apply changes. It is always off on
+  # GKE Autopilot. [DISABLE_CHECKS=canary]
+  enabled: true
+  # Its requests and limits.
+  resources:
+    requests: {cpu: 1m, memory: 16Mi}
+    limits: {memory: 128Mi}
 
 # How agents prove who they are: kubernetes or none. [AUTH]
 auth: kubernetes

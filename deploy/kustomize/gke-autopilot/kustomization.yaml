@@ -20,9 +20,17 @@ patches:
       apiVersion: rbac.authorization.k8s.io/v1
       kind: RoleBinding
       metadata: {name: netchecker-server-dns, namespace: kube-system}
+  # Autopilot would bill each canary as a pod of its minimum size.
+  - target: {name: netchecker-canary}
+    patch: |
+      $patch: delete
+      apiVersion: v1
+      kind: Any
+      metadata: {name: netchecker-canary}
   - target: {kind: DaemonSet}
     patch: |
       - {op: remove, path: /spec/template/spec/affinity}
   - target: {kind: Deployment}
     patch: |
       - {op: add, path: /spec/template/spec/containers/0/args/-, value: "-ignore-gaps=network:host,dns_service"}
+      - {op: add, path: /spec/template/spec/containers/0/args/-, value: -disable-checks=canary}

@@ -9,6 +9,9 @@ patches:
     patch: |
       - {op: remove, path: /spec/template/spec/securityContext/runAsUser}
       - {op: remove, path: /spec/template/spec/securityContext/fsGroup}
+  - target: {kind: CronJob}
+    patch: |
+      - {op: remove, path: /spec/jobTemplate/spec/template/spec/securityContext/runAsUser}
   - target: {name: netchecker-server-dns}
     patch: |
       - {op: replace, path: /metadata/namespace, value: openshift-dns}

@@ -21,6 +21,9 @@ replacements:
       - select: {group: apps, labelSelector: app.kubernetes.io/part-of=netchecker}
         fieldPaths: [spec.template.spec.containers.0.image]
         options: {delimiter: /, index: -1}
+      - select: {kind: CronJob, name: netchecker-canary}
+        fieldPaths: [spec.jobTemplate.spec.template.spec.containers.0.image]
+        options: {delimiter: /, index: -1}
 ---
 apiVersion: builtin
 kind: PatchTransformer

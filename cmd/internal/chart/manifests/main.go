@@ -30,11 +30,13 @@ func outputs() []output {
 	return []output{
 		{path: "base/agent.yaml", template: "agents.yaml", only: "  name: netchecker-agent"},
 		{path: "base/agent-hostnet.yaml", template: "agents.yaml", only: "  name: netchecker-agent-hostnet"},
+		{path: "base/canary.yaml", template: "canary.yaml"},
 		{path: "base/mesh-service.yaml", template: "mesh-service.yaml"},
 		{path: "base/networkpolicy.yaml", template: "networkpolicy.yaml"},
 		{path: "base/priority.yaml", template: "priority.yaml"},
 		{path: "base/rbac.yaml", template: "rbac.yaml"},
 		{path: "base/rbac-dns.yaml", template: "rbac-dns.yaml"},
+		{path: "base/rbac-events.yaml", template: "rbac-events.yaml"},
 		{path: "base/server.yaml", template: "server.yaml"},
 		{path: "base/service.yaml", template: "service.yaml"},
 		{path: "base/rbac-conditions.yaml", template: "rbac-conditions.yaml",

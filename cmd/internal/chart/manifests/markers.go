@@ -24,7 +24,7 @@ type marker struct {
 // markers returns the rules. Of those that replace, the first that matches a line applies.
 func markers() []marker {
 	const agents, hostAgents, server, workloads = "base/agent", "base/agent-hostnet", "base/server",
-		"base/(agent|server)"
+		"base/(agent|server|canary)"
 	return []marker{
 		{line: `^namespace: netchecker$`, becomes: "namespace: <NS>"},
 		{files: "rbac-dns", line: `^namespace: kube-system$`, becomes: "namespace: <DNS_ROLE_NS>"},

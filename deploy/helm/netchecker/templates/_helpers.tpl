@@ -116,6 +116,21 @@ securityContext:
 {{- join "," $gaps }}
 {{- end }}
 
+{{- /* The checks that do not run, including those that other values turn off, separated by commas. */}}
+{{- define "netchecker.disabledChecks" -}}
+{{- $off := .Values.server.disableChecks | default list }}
+{{- if or (eq (toString (.Values.canary).enabled) "false") (eq (include "netchecker.platform" .) "gke-autopilot") }}
+{{- if not (has "canary" $off) }}{{ $off = append $off "canary" }}{{ end }}
+{{- end }}
+{{- if and (eq (toString .Values.server.watchPodEvents) "false") (not (has "pod-events" $off)) }}{{ $off = append $off "pod-events" }}{{ end }}
+{{- join "," $off }}
+{{- end }}
+
+{{- /* "true" if the canary runs, otherwise empty. */}}
+{{- define "netchecker.canary" -}}
+{{- if not (has "canary" (include "netchecker.disabledChecks" . | splitList ",")) }}true{{ end }}
+{{- end }}
+
 {{- define "netchecker.keys" -}}
 {{ .Values.keys.existingSecret | default "netchecker-keys" }}
 {{- end }}

@@ -108,6 +108,9 @@ spec:
             {{- with include "netchecker.ignoreGaps" . }}
             - {{ printf "-ignore-gaps=%s" . | quote }}
             {{- end }}
+            {{- with include "netchecker.disabledChecks" . }}
+            - -disable-checks={{ . }}
+            {{- end }}
             {{- if or .Values.server.dnsNamespace .Values.server.dnsSelector }}
             - -dns-namespace={{ include "netchecker.dnsNamespace" . }}
             {{- end }}

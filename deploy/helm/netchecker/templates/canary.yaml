@@ -1,0 +1,105 @@
+{{- if include "netchecker.canary" . }}
+# A short-lived pod behind a Service: every node and every DNS pod must learn of it.
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: netchecker-canary
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "netchecker.objectLabels" (list . (dict "app" "netchecker-canary")) | nindent 4 }}
+spec:
+  schedule: "*/5 * * * *"
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 60
+  successfulJobsHistoryLimit: 0
+  failedJobsHistoryLimit: 0
+  jobTemplate:
+    spec:
+      backoffLimit: 0
+      activeDeadlineSeconds: 240
+      template:
+        metadata:
+          {{- /* The cluster autoscaler must neither add a node for it nor keep one. */}}
+          {{- $autoscaler := dict "cluster-autoscaler.kubernetes.io/safe-to-evict" "true" "cluster-autoscaler.kubernetes.io/pod-scale-up-delay" "10m" }}
+          {{- include "netchecker.podMetadata" (list . "netchecker-canary" "canary" $autoscaler) | nindent 10 }}
+        spec:
+          {{- include "netchecker.pullSecrets" . | nindent 10 }}
+          serviceAccountName: netchecker-agent
+          automountServiceAccountToken: false
+          enableServiceLinks: false
+          restartPolicy: Never
+          terminationGracePeriodSeconds: 5
+          {{- include "netchecker.nodeSelector" .Values.agent.nodeSelector | nindent 10 }}
+          # Only beside an agent, which has pulled the image. No node that does not exist yet satisfies this.
+          affinity:
+            podAffinity:
+              requiredDuringSchedulingIgnoredDuringExecution:
+                - topologyKey: kubernetes.io/hostname
+                  labelSelector:
+                    matchLabels:
+                      app: netchecker-agent
+          {{- with .Values.server.tolerations }}
+          tolerations:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
+          securityContext:
+            runAsNonRoot: true
+            runAsGroup: 65532
+            {{- if ne (include "netchecker.platform" .) "openshift" }}
+            runAsUser: 65532
+            {{- end }}
+            seccompProfile:
+              type: RuntimeDefault
+          containers:
+            - name: netchecker-canary
+              image: {{ include "netchecker.image" (list . "agent") | quote }}
+              imagePullPolicy: {{ .Values.images.pullPolicy }}
+              args:
+                - -canary=3m
+                - -probe-port={{ .Values.agent.probePort }}
+              env:
+                - {name: MY_POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+              # No readiness probe: a pod without a working network must become an endpoint too.
+              ports:
+                - {name: canary, containerPort: {{ .Values.agent.probePort }}, protocol: TCP}
+              resources:
+                {{- toYaml ((.Values.canary).resources | default .Values.agent.resources) | nindent 16 }}
+              securityContext:
+                allowPrivilegeEscalation: false
+                readOnlyRootFilesystem: true
+                capabilities: {drop: [ALL]}
+---
+# TCP only: kube-proxy reads the whole conntrack table when a UDP endpoint changes.
+apiVersion: v1
+kind: Service
+metadata:
+  name: netchecker-canary
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "netchecker.objectLabels" (list . (dict "app" "netchecker-canary")) | nindent 4 }}
+spec:
+  selector:
+    app: netchecker-canary
+  ports:
+    - {name: canary, protocol: TCP, port: {{ .Values.agent.probePort }}, targetPort: canary}
+{{- if .Values.networkPolicy.create }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: netchecker-canary
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "netchecker.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels:
+      app: netchecker-canary
+  policyTypes: [Ingress]
+  # From everybody, since a node may masquerade the requests to a Service.
+  ingress:
+    - ports:
+        - protocol: TCP
+          port: {{ .Values.agent.probePort }}
+{{- end }}
+{{- end }}
