@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -84,6 +85,21 @@ func TestAClusterWithRules(t *testing.T) {
 	} {
 		t.Run(p.name, func(t *testing.T) { p.run(t, w) })
 	}
+}
+
+// TestAClusterWithApplications breaks what only new pods, new Services and lasting connections need.
+func TestAClusterWithApplications(t *testing.T) {
+	w := bringUp(t, cluster.Config{ProxyMode: cmp.Or(os.Getenv("NETCHECKER_PROXY_MODE"), "nftables")})
+	w.deploy(t)
+	w.try(t, []part{
+		{"AllPathsAreOK", allPathsAreOK},
+		{"ChangesAreNotApplied", changesAreNotApplied},
+		{"AddressesAreExhausted", addressesAreExhausted},
+		{"ChurnIsSilent", churnIsSilent},
+		{"BrokenConnectionsAreListed", brokenConnectionsAreListed},
+		{"OldManifestsAreGaps", oldManifestsAreGaps},
+		{"ChecksCostLittle", checksCostLittle},
+	})
 }
 
 // TestAClusterInChange does what is done to clusters on purpose, and installs in every way there is.

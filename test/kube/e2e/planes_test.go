@@ -48,6 +48,7 @@ func TestCalico(t *testing.T) {
 		{"AllPathsAreOK", allPathsAreOK},
 		{"NetcheckTestUnderDefaultDeny", underDefaultDeny(4789)},
 		{"ARollingUpdateIsSilent", rollingUpdate},
+		{"FelixIsFrozen", felixIsFrozen},
 		{"TheTunnelOfANodeIsCut", fault{"TheTunnelOfANodeIsCut", cutCalico, mend, overlayOf, beyondTheTunnel,
 			"overlay_broken", "UDP port 4789"}.run},
 		{"ItsOwnPolicyDeniesThePods", fault{"ItsOwnPolicyDeniesThePods", denyGlobally, admitGlobally, newToPods, nil,
