@@ -125,6 +125,11 @@ func agentNotes(in Input) (list []Note) {
 			Summary: watches[mesh.LocalPods] + " is not checked on " +
 				enumerate(undecided) + ": the kernel's routes do not show it there, as with eBPF or Open vSwitch."})
 	}
+	if undecided, _ := undecidedNodes(in.Agents, probe.CheckProxyHealth); len(undecided) > 0 {
+		list = append(list, Note{Subject: string(mesh.ProxyHealth),
+			Summary: watches[mesh.ProxyHealth] + " is not checked on " + enumerate(undecided) +
+				": its health port 10256 does not answer there, as where something else handles Services."})
+	}
 	return list
 }
 

@@ -63,6 +63,11 @@ func TestThePageInALab(t *testing.T) {
 	p.now()
 	p.says("#headline", "All 56 paths between 4 nodes are ok.")
 	p.cardShows("ok ok ok ok", "ok ok ok ok")
+
+	p.run(chromedp.Navigate(s.url + "#tab=services"))
+	p.says("#services", "held-tcp-next")
+	p.says("#services", "The health of kube-proxy is not checked on node1")
+	p.shot("lab-services")
 }
 
 // TestTheCardShowsTheDirectionInALab breaks one direction alone. Where nothing arrives, nothing is
