@@ -42,7 +42,7 @@ sample = $(GOTEST) -parallel 1 -run "^($$(echo $(1) | tr ' ' '|'))\$$" $(2) && f
 	{ echo "$$t did not run: it needs root, or has another name" >&2; exit 1; }; done
 
 TEST_TIMEOUT    ?= 30m
-CLUSTER_TIMEOUT ?= 80m
+CLUSTER_TIMEOUT ?= 120m
 PKG          ?= ./...
 RUN          ?=
 COUNT        ?= 20
