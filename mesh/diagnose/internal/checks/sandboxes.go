@@ -19,7 +19,7 @@ var noAddress = regexp.MustCompile(`(?i)no (more )?(free |available )?(IP |IPv[4
 	`failed to assign an IP address|(pool|range|subnet) (is )?(exhausted|full)|assigned 0 out of`)
 
 const (
-	sandboxDetail = `The kubelet cannot set up the network of {pod}: "{reason}". Running pods are not affected.`
+	sandboxDetail = `The kubelet cannot set up the network of {pod}: "{reason}".`
 	checkSandbox  = "kubectl get events -A --field-selector reason=FailedCreatePodSandBox"
 )
 
