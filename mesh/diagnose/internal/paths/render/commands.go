@@ -58,11 +58,8 @@ func (w *writer) showTunnelFilter() string {
 
 // showTunnel returns the commands that show where a tunnel leads.
 func (w *writer) showTunnel() string {
-	switch w.context.TunnelKind {
-	case "vxlan":
+	if w.context.TunnelKind == "vxlan" {
 		return w.inFamily("ip -d link; bridge fdb show; ip neigh")
-	case "wireguard":
-		return "wg show " + w.context.Tunnel
 	}
 	return w.inFamily("ip -d link; ip route")
 }
