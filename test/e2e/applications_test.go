@@ -236,20 +236,3 @@ func (f *applicationFault) try(t *testing.T) {
 		return len(readJSON[openFindings](t, c, "/api/v1/findings").Findings) == 0
 	})
 }
-
-func TestNodePort_IsNotConfirmedAtAnAddressThatNeighboursHold(t *testing.T) {
-	t.Parallel()
-	cfg := lab.Config{Nodes: 5}
-	c := start(t, cfg, trial(cfg))
-	for _, node := range []string{"node1", "node2", "node4", "node5"} {
-		shell(t, c.Lab, node, "ip link add kube-ipvs0 type bridge; ip addr add 192.0.2.3/32 dev kube-ipvs0")
-	}
-	type answer struct {
-		Coverage struct {
-			NodePorts struct{ Summary string } `json:"node_ports"`
-		}
-	}
-	awaitTrue(t, "node3 is not counted", func() bool {
-		return strings.Contains(readJSON[answer](t, c, "/api/v1/matrix").Coverage.NodePorts.Summary, "4 of 5 nodes")
-	})
-}

@@ -33,6 +33,19 @@ func TestNodePorts_NamesTheNode(t *testing.T) {
 	awaitNodePorts(t, c, allWork)
 }
 
+func TestNodePorts_AreNotConfirmedAtAnAddressThatNeighboursHold(t *testing.T) {
+	t.Parallel()
+	cfg := lab.Config{Nodes: 5}
+	c := start(t, cfg, trial(cfg))
+	awaitNodePorts(t, c, "NodePort 31081 is confirmed to work on 5 of 5 nodes.")
+	for _, node := range []string{"node1", "node2", "node4", "node5"} {
+		shell(t, c.Lab, node, "ip link add kube-ipvs0 type bridge; ip addr add 192.0.2.3/32 dev kube-ipvs0")
+	}
+	awaitNodePorts(t, c, "NodePort 31081 is confirmed to work on 4 of 5 nodes. It is not confirmed on node3: "+
+		"connections succeed, but not from another node to this port, as with Cilium's socket load balancer or a "+
+		"single node.")
+}
+
 // awaitNodePorts waits for a summary of the NodePort check. No finding may blame a NodePort meanwhile.
 func awaitNodePorts(t *testing.T, c *cluster.Cluster, want string) {
 	t.Helper()
