@@ -200,6 +200,7 @@ web: setup-lab setup-page
 lab-sample: setup-lab setup-planes
 	@$(call sample,$(LAB_SAMPLE),./test/e2e)
 cluster-sample: setup-lab
+	@cd test/kube && $(GOTEST) ./policies
 	@cd test/kube && $(call sample,TestCluster_Sample,-timeout $(CLUSTER_TIMEOUT) ./e2e)
 seeds: setup-lab
 	@$(GOTEST) -p 1 $(call except,$(WITH_LONG),$(HEAVY) $(WITH_LAB) ./test/compat)

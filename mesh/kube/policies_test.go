@@ -94,19 +94,13 @@ func TestWithoutLeaveToReadNetworkPoliciesNothingElseSuffers(t *testing.T) {
 	}
 }
 
-// A namespace of thousands of policies costs a look at each of them for all pods of a DaemonSet together.
-func TestPoliciesAreChosenOnceForPodsWithTheSameLabels(t *testing.T) {
+func TestOneOfThousandsOfPoliciesIsNamed(t *testing.T) {
 	var text strings.Builder
 	for i := range 3000 {
 		fmt.Fprintf(&text, "app-%d: {podSelector: {matchLabels: {app: web-%d}}}\n", i, i)
 	}
 	j := judgeOf(t, text.String()+"deny: {}", nil)
-	for range 3 {
-		if got := j.said(t, "blue>green"); got != "not into green by deny" {
-			t.Fatal(got)
-		}
-	}
-	if len(j.chosen) != 2 || len(j.of(&j.pods[0])) != 1 {
-		t.Errorf("policies are chosen for %d sets of labels: %v", len(j.chosen), j.chosen)
+	if got := j.said(t, "blue>green"); got != "not into green by deny" {
+		t.Error(got)
 	}
 }

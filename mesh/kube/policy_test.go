@@ -88,7 +88,7 @@ func (j *judge) said(t *testing.T, connection string) string {
 		c.Dst = dst
 	} else {
 		c.To = &mesh.Agent{Name: to}
-		pod := j.end(c.To).pod
+		pod := j.podOf(c.To)
 		if pod == nil {
 			t.Fatalf("no pod %s", to)
 		}
