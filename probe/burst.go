@@ -3,7 +3,6 @@ package probe
 import (
 	"context"
 	"errors"
-	"net/netip"
 	"slices"
 	"time"
 )
@@ -119,12 +118,4 @@ func (b *Burster) isReply(payload []byte) bool {
 	}
 	_, isAuthentic := b.engine.cfg.Keys.Check(payload)
 	return isAuthentic
-}
-
-// local returns the address to send from; the zero Addr leaves it to the kernel.
-func (b *Burster) local() netip.Addr {
-	if b.target.Addr.Addr().Is6() {
-		return b.engine.cfg.Local6
-	}
-	return b.engine.cfg.Local4
 }

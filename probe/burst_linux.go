@@ -36,6 +36,8 @@ func (b *Burster) launch() (*flight, error) {
 
 func (f *flight) isIPv6() bool { return f.burster.target.Addr.Addr().Is6() }
 
+func (f *flight) origin() origin { return f.burster.engine.cfg.origin(f.isIPv6()) }
+
 // sendDatagrams marks every second probe, so that a network that drops the mark does not hide the real fault.
 func (f *flight) sendDatagrams() error {
 	b := f.burster
@@ -68,9 +70,9 @@ func (f *flight) sendDatagrams() error {
 
 func (f *flight) openDatagramSocket() (int, error) {
 	if f.burster.kind != ICMP {
-		return openUDP(f.isIPv6(), f.burster.local())
+		return openUDP(f.origin())
 	}
-	if f.icmp.open(f.isIPv6(), f.burster.local()); f.icmp.fd < 0 {
+	if f.icmp.open(f.origin()); f.icmp.fd < 0 {
 		return -1, PingOffError(f.icmp.why)
 	}
 	return f.icmp.fd, nil
@@ -88,7 +90,7 @@ func (f *flight) setTrafficClass(fd, class int) error {
 func (f *flight) connect() error {
 	b := f.burster
 	for range b.size {
-		fd, err := openTCP(f.isIPv6(), b.local())
+		fd, err := openTCP(f.origin())
 		if err != nil {
 			return err
 		}

@@ -220,10 +220,13 @@ func (e *Engine) send(t *target, k Kind, searchSize uint16, flags pendingFlags) 
 	p := pending{t: t, cookie: e.pend.cookie(), kind: k, seq: c.win.Next(), class: suspectClass(k, c.win.Baseline()),
 		flags: flags | t.outcomeFlags(k, flags), size: searchSize}
 	e.compose(t, &p)
+	var err error
+	if e.cfg.Route != nil {
+		err = e.cfg.Route(t.Addr.Addr())
+	}
 	now := e.clock()
 	p.mono, p.wall = now.Mono, now.Wall
-	var err error
-	if e.cfg.LossHook == nil || !e.cfg.LossHook(k, t.Addr, int(p.flow), false) {
+	if err == nil && (e.cfg.LossHook == nil || !e.cfg.LossHook(k, t.Addr, int(p.flow), false)) {
 		err = e.tr.Send(&e.out)
 	}
 	if errors.Is(err, ErrNotSent) {

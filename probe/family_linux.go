@@ -10,11 +10,37 @@ import (
 
 // family is the sockets of IPv4 or of IPv6.
 type family struct {
-	v6    bool
-	local netip.Addr
-	udp   [Flows]udpSocket
-	old   []udpSocket // replaced ports, open for late answers
-	icmp  icmpSocket
+	origin
+	udp  [Flows]udpSocket
+	old  []udpSocket // replaced ports, open for late answers
+	icmp icmpSocket
+}
+
+// origin is where probes leave from. The zero values of local and device leave the choice to the kernel.
+type origin struct {
+	v6     bool
+	local  netip.Addr
+	device string
+}
+
+func (c *Config) origin(v6 bool) origin {
+	if v6 {
+		return origin{true, c.Local6, c.Device}
+	}
+	return origin{false, c.Local4, c.Device}
+}
+
+// bind gives a socket its device, its address and a port.
+func (o origin) bind(fd int) error {
+	if o.device != "" {
+		if err := unix.BindToDevice(fd, o.device); err != nil {
+			return fmt.Errorf("bind to %s: %w", o.device, err)
+		}
+	}
+	if err := unix.Bind(fd, sockaddr(o.v6, o.local, 0)); err != nil {
+		return fmt.Errorf("bind to %q: %w", o.local, err)
+	}
+	return nil
 }
 
 type udpSocket struct {
@@ -34,14 +60,14 @@ func (f *family) open(off [Kinds]bool) error {
 	}
 	f.icmp.fd = -1
 	for i := range f.udp {
-		fd, err := openUDP(f.v6, f.local)
+		fd, err := openUDP(f.origin)
 		if err != nil {
 			return err
 		}
 		f.udp[i] = udpSocket{fd: fd, flow: uint8(i)}
 	}
 	if !off[ICMP] {
-		f.icmp.open(f.v6, f.local)
+		f.icmp.open(f.origin)
 	}
 	return nil
 }
@@ -59,14 +85,14 @@ func (f *family) close() {
 
 // openUDP opens one source port. Don't-fragment is set in the way that ignores what the kernel
 // believes of the path's MTU: a cached value would turn every later mtu probe into a local error.
-func openUDP(v6 bool, local netip.Addr) (fd int, err error) {
+func openUDP(from origin) (fd int, err error) {
 	domain, name := unix.AF_INET, "IPv4"
 	options := [][3]int{
 		{unix.SOL_SOCKET, unix.SO_TIMESTAMPNS, 1}, {unix.SOL_SOCKET, unix.SO_RXQ_OVFL, 1},
 		{unix.SOL_SOCKET, unix.SO_RCVBUF, 1 << 20}, {unix.SOL_SOCKET, unix.SO_SNDBUF, 1 << 20},
 		{unix.IPPROTO_IP, unix.IP_RECVERR, 1}, {unix.IPPROTO_IP, unix.IP_MTU_DISCOVER, unix.IP_PMTUDISC_PROBE},
 	}
-	if v6 {
+	if from.v6 {
 		domain, name = unix.AF_INET6, "IPv6"
 		options = append(options[:4],
 			[3]int{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, 1}, [3]int{unix.IPPROTO_IPV6, unix.IPV6_RECVERR, 1},
@@ -82,9 +108,9 @@ func openUDP(v6 bool, local netip.Addr) (fd int, err error) {
 			return -1, fmt.Errorf("set option %d of %s udp socket: %w", o[1], name, err)
 		}
 	}
-	if err := unix.Bind(fd, sockaddr(v6, local, 0)); err != nil {
+	if err := from.bind(fd); err != nil {
 		unix.Close(fd)
-		return -1, fmt.Errorf("bind %s udp socket to %q: %w", name, local, err)
+		return -1, fmt.Errorf("%s udp socket: %w", name, err)
 	}
 	return fd, nil
 }

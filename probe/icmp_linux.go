@@ -27,10 +27,10 @@ type icmpSocket struct {
 	why string // why there is none
 }
 
-func (c *icmpSocket) open(v6 bool, local netip.Addr) {
-	c.v6 = v6
+func (c *icmpSocket) open(from origin) {
+	c.v6 = from.v6
 	domain, proto := unix.AF_INET, unix.IPPROTO_ICMP
-	if v6 {
+	if c.v6 {
 		domain, proto = unix.AF_INET6, unix.IPPROTO_ICMPV6
 	}
 	fd, err := unix.Socket(domain, unix.SOCK_DGRAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, proto)
@@ -47,7 +47,7 @@ func (c *icmpSocket) open(v6 bool, local netip.Addr) {
 		}
 		c.raw, c.id = true, uint16(unix.Getpid())
 	}
-	if err := c.configure(fd, local); err != nil {
+	if err := c.configure(fd, from); err != nil {
 		unix.Close(fd)
 		c.fd, c.why = -1, err.Error()
 		return
@@ -55,7 +55,7 @@ func (c *icmpSocket) open(v6 bool, local netip.Addr) {
 	c.fd = fd
 }
 
-func (c *icmpSocket) configure(fd int, local netip.Addr) error {
+func (c *icmpSocket) configure(fd int, from origin) error {
 	level, option := unix.IPPROTO_IP, unix.IP_RECVERR
 	if c.v6 {
 		level, option = unix.IPPROTO_IPV6, unix.IPV6_RECVERR
@@ -82,9 +82,9 @@ func (c *icmpSocket) configure(fd int, local netip.Addr) error {
 			return fmt.Errorf("filter icmp socket: %w", err)
 		}
 	}
-	if local.IsValid() {
-		if err := unix.Bind(fd, sockaddr(c.v6, local, 0)); err != nil {
-			return fmt.Errorf("bind icmp socket to %q: %w", local, err)
+	if from.local.IsValid() {
+		if err := from.bind(fd); err != nil {
+			return fmt.Errorf("icmp socket: %w", err)
 		}
 	}
 	return nil

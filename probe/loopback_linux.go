@@ -16,7 +16,7 @@ type loopback struct {
 func (l *loopback) open() {
 	l.fd = -1
 	for _, local := range [...]netip.Addr{netip.MustParseAddr("127.0.0.1"), netip.IPv6Loopback()} {
-		fd, err := openUDP(local.Is6(), local)
+		fd, err := openUDP(origin{v6: local.Is6(), local: local})
 		if err != nil {
 			continue
 		}

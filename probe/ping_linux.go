@@ -21,7 +21,7 @@ func (e PingOffError) Error() string { return string(e) }
 func Ping(ctx context.Context, to netip.Addr) (time.Duration, error) {
 	var s icmpSocket
 	to = to.Unmap()
-	if s.open(to.Is6(), netip.Addr{}); s.fd < 0 {
+	if s.open(origin{v6: to.Is6()}); s.fd < 0 {
 		return 0, PingOffError(s.why)
 	}
 	socket := os.NewFile(uintptr(s.fd), "icmp")

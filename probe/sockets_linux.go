@@ -36,7 +36,7 @@ func newSockets(cfg *Config) (Transport, error) {
 		if !wanted {
 			continue
 		}
-		f := &family{v6: i == 1, local: [...]netip.Addr{cfg.Local4, cfg.Local6}[i]}
+		f := &family{origin: cfg.origin(i == 1)}
 		if err := f.open(cfg.Off); err != nil {
 			f.close()
 			s.why[i] = err.Error()
@@ -145,7 +145,7 @@ func (s *sockets) Rotate(flow int) error {
 		if f == nil {
 			continue
 		}
-		fd, err := openUDP(f.v6, f.local)
+		fd, err := openUDP(f.origin)
 		if err != nil {
 			return err
 		}

@@ -271,7 +271,7 @@ func TestSockets_NewEngine_says_what_is_wrong(t *testing.T) {
 	}{
 		{"a negative rate", probe.Config{Rate: -1}, "probe engine: rate -1: want 1 or more probes per second"},
 		{"an address that is not ours", probe.Config{IPv4: true, Local4: netip.MustParseAddr("192.0.2.1")},
-			`probe engine: bind IPv4 udp socket to "192.0.2.1": cannot assign requested address`},
+			`probe engine: IPv4 udp socket: bind to "192.0.2.1": cannot assign requested address`},
 	} {
 		if _, err := probe.NewEngine(tt.cfg); err == nil || err.Error() != tt.want {
 			t.Errorf("%s: %v, want %s", tt.name, err, tt.want)

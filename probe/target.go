@@ -41,6 +41,11 @@ type Config struct {
 	IPv4, IPv6 bool
 	// Local4 and Local6 are the source addresses to send from; the zero Addr leaves it to the kernel.
 	Local4, Local6 netip.Addr
+	// Device is the interface of these addresses, if probes must take no other. Before Linux 5.7 that needs NET_RAW.
+	Device string
+	// Route, when set, is asked on the engine's goroutine before each probe. An error is the probe's outcome. With a
+	// Device the kernel takes any IPv4 address without a route to be on the link, which applications do not.
+	Route func(to netip.Addr) error
 	// Off switches kinds off.
 	Off [Kinds]bool
 	Log *slog.Logger // nil: silent

@@ -34,9 +34,9 @@ type tcpConn struct {
 }
 
 // openTCP opens the socket of one connection, which is reset when it is closed.
-func openTCP(v6 bool, local netip.Addr) (fd int, err error) {
+func openTCP(from origin) (fd int, err error) {
 	domain := unix.AF_INET
-	if v6 {
+	if from.v6 {
 		domain = unix.AF_INET6
 	}
 	fd, err = unix.Socket(domain, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
@@ -47,11 +47,11 @@ func openTCP(v6 bool, local netip.Addr) (fd int, err error) {
 		unix.Close(fd)
 		return -1, os.NewSyscallError("setsockopt", err)
 	}
-	if local.IsValid() {
+	if from.local.IsValid() {
 		_ = unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_BIND_ADDRESS_NO_PORT, 1) // saves ports where known
-		if err := unix.Bind(fd, sockaddr(v6, local, 0)); err != nil {
+		if err := from.bind(fd); err != nil {
 			unix.Close(fd)
-			return -1, os.NewSyscallError("bind", err)
+			return -1, err
 		}
 	}
 	return fd, nil
@@ -59,7 +59,7 @@ func openTCP(v6 bool, local netip.Addr) (fd int, err error) {
 
 // start opens a connection for a probe.
 func (s *tcpConns) start(f *family, out *Outgoing) error {
-	fd, err := openTCP(f.v6, f.local)
+	fd, err := openTCP(f.origin)
 	if err != nil {
 		return ErrNotSent
 	}

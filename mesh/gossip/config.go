@@ -69,6 +69,8 @@ type Config struct {
 	Listener func(net.Listener) net.Listener
 	// Known tells the addresses of peers from those of strangers, whose messages get less memory; nil knows all.
 	Known func(netip.Addr) bool
+	// Isolated says that servers may have no route to Self. That they answer by TCP alone is then not logged.
+	Isolated bool
 	// Log takes what happens; nil discards it.
 	Log *slog.Logger
 	// Transport replaces the sockets, in tests; Bind is then ignored and packets are not counted.

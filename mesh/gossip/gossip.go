@@ -128,7 +128,7 @@ func (g *Gossip) newJoiner(seeds []*seed) *joiner {
 
 // create starts memberlist and our own goroutines.
 func (g *Gossip) create(transport memberlist.NodeAwareTransport) error {
-	config := tuning(g.self.Name, g.keyring != nil, &logWriter{log: g.cfg.Log})
+	config := tuning(g.self.Name, g.keyring != nil, &logWriter{log: g.cfg.Log, isIsolated: g.cfg.Isolated})
 	config.Transport = transport
 	d := delegate{g}
 	config.Delegate, config.Events, config.Conflict, config.Ping, config.Alive = d, d, d, d, g.guard

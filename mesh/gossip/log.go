@@ -19,6 +19,8 @@ const (
 // errors are dead peers and lost packets, which here are the subject and not a fault of ours.
 type logWriter struct {
 	log *slog.Logger
+	// isIsolated is Config.Isolated.
+	isIsolated bool
 
 	mu      sync.Mutex
 	window  time.Time
@@ -47,7 +49,7 @@ func (w *logWriter) Write(line []byte) (int, error) {
 		}
 	}
 	text = bytes.TrimPrefix(text, []byte("memberlist: "))
-	if saidElsewhere(text) {
+	if saidElsewhere(text) || w.isIsolated && bytes.HasPrefix(text, []byte("Was able to connect to ")) {
 		return len(line), nil
 	}
 	if !w.log.Enabled(context.Background(), level) {

@@ -23,6 +23,8 @@ type Config struct {
 	IPv4, IPv6 bool   // families to listen on; both when neither is set
 	// Local4 and Local6 are the addresses to listen on; the zero Addr means all of them.
 	Local4, Local6 netip.Addr
+	// Device, when set, is the only interface to listen and answer on.
+	Device string
 
 	// Any answers as whoever is asked for, each with a table row of its own: for load tests, where one
 	// process stands for thousands of agents.

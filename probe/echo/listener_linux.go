@@ -74,6 +74,11 @@ func (l *listener) open(local netip.Addr, port uint16) (err error) {
 			return fmt.Errorf("option %d: %w", o[1], err)
 		}
 	}
+	if device := l.r.cfg.Device; device != "" {
+		if err := unix.BindToDevice(l.fd, device); err != nil {
+			return fmt.Errorf("bind to %s: %w", device, err)
+		}
+	}
 	if err := unix.Bind(l.fd, bindTo(l.v6, local, port)); err != nil {
 		return fmt.Errorf("bind: %w", err)
 	}
