@@ -1423,6 +1423,7 @@ components:
         event: {type: string, enum: [opened, changed, closed], description: changed when more became known, such as the cause}
         key: {type: string, description: "what the finding is about: the same from every server, after a restart, and when the fault comes back"}
         finding: {$ref: "#/components/schemas/Finding"}
+        network_name: {type: string, description: the second host network that the server watches; absent for the primary mesh}
     Selector:
       description: a set of paths; an empty name stands for any
       type: object

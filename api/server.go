@@ -103,6 +103,8 @@ type Config struct {
 	Deliveries func() []Deliveries
 	// DiagnosisPanics counts the panics that diagnosis has recovered from; nil for none.
 	DiagnosisPanics func() uint64
+	// NetworkName is that of the second host network which the mesh probes; "" for the primary mesh.
+	NetworkName string
 	// LookUps returns what diagnosis wants an agent's kernel to be asked, by the agent's name; nil for nothing.
 	LookUps func(name string) []wire.LookUp
 	// Experiment returns an agent's part in an experiment as of now, by the agent's name; nil for none.
@@ -375,6 +377,9 @@ func (s *Server) DiagnosisPanics() uint64 {
 	}
 	return s.cfg.DiagnosisPanics()
 }
+
+// NetworkName returns Config.NetworkName.
+func (s *Server) NetworkName() string { return s.cfg.NetworkName }
 
 // Reports counts the reports that agents posted since the server started.
 func (s *Server) Reports() Intake { return s.intake.Reports() }

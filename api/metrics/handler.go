@@ -15,7 +15,7 @@ import (
 // that Prometheus asks for.
 func Handler(source Source, version string, pairNodes int) http.Handler {
 	c := NewServerCollector(source, version, pairNodes)
-	otherFormats := series.Handler(c)
+	otherFormats := series.Handler(series.OnNetwork(source.NetworkName(), c))
 	compress, err := gzhttp.NewWrapper(gzhttp.CompressionLevel(gzip.BestSpeed), gzhttp.EnableZstd(false),
 		gzhttp.ContentTypeFilter(gzhttp.CompressAllContentTypeFilter))
 	if err != nil {
@@ -32,9 +32,9 @@ func Handler(source Source, version string, pairNodes int) http.Handler {
 }
 
 func (c *ServerCollector) serve(w http.ResponseWriter, format expfmt.Format) {
-	large := newEncoder(format.FormatType() == expfmt.TypeProtoDelim)
+	large, network := newEncoder(format.FormatType() == expfmt.TypeProtoDelim), c.source.NetworkName()
 	// A series that is wrong must not take the others away.
-	small, _ := series.Registry(divided{c, large}).Gather()
+	small, _ := series.Registry(series.OnNetwork(network, divided{c, series.SinkOnNetwork(network, large)})).Gather()
 	w.Header().Set("Content-Type", string(format))
 	encoder := expfmt.NewEncoder(w, format)
 	for _, family := range small {

@@ -77,3 +77,21 @@ func TestHandler_ServesWhatTheRegistryServes(t *testing.T) {
 		t.Errorf("%s lacks the large families", w.Header().Get("Content-Type"))
 	}
 }
+
+func TestHandler_LabelsEverySeriesOfASecondNetwork(t *testing.T) {
+	s := newSource(t, 3)
+	_, primary := scrape(t, Handler(s, "v", 30), "", "")
+	s.network = "storage"
+	_, second := scrape(t, Handler(s, "v", 30), "", "")
+	if len(second) != len(primary) {
+		t.Errorf("%d series, and %d in the primary mesh", len(second), len(primary))
+	}
+	for _, line := range second {
+		if !strings.Contains(line, `"network_name"`) || !strings.Contains(line, `"storage"`) {
+			t.Fatalf("no network in %s", line)
+		}
+	}
+	if text := strings.Join(primary, ""); strings.Contains(text, "network_name") {
+		t.Error("the primary mesh has the label")
+	}
+}

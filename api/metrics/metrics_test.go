@@ -37,12 +37,14 @@ type source struct {
 	// current says that the list of pods is.
 	current bool
 	open    []diagnose.Finding
+	network string
 }
 
 func (s *source) View() *mesh.View { return s.matrix.View(s.now) }
 func (s *source) AgentSeries(context.Context) ([]api.AgentSeries, error) {
 	return s.series, s.err
 }
+func (s *source) NetworkName() string { return s.network }
 func (s *source) Reports() api.Intake { return api.Intake{Accepted: 12, Bytes: 40000} }
 func (s *source) Rows() api.Intake {
 	in := api.Intake{Accepted: 700, Relayed: 3, Bytes: 99}

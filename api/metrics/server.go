@@ -32,6 +32,7 @@ type Source interface {
 	Enrolments() api.Enrolments
 	Deliveries() []api.Deliveries
 	DiagnosisPanics() uint64
+	NetworkName() string
 }
 
 // ServerCollector collects the server's metrics.
@@ -49,7 +50,7 @@ func NewServerCollector(source Source, version string, pairNodes int) *ServerCol
 
 // Server returns a registry with the server's metrics, the process's and Go's own.
 func Server(source Source, version string, pairNodes int) *prometheus.Registry {
-	return series.Registry(NewServerCollector(source, version, pairNodes))
+	return series.Registry(series.OnNetwork(source.NetworkName(), NewServerCollector(source, version, pairNodes)))
 }
 
 var (

@@ -34,12 +34,12 @@ type alert struct {
 
 // alerts is the protocol of Alertmanager: every request has all alerts.
 type alerts struct {
-	url  string
-	last time.Time // when the last request was accepted
+	url, network string
+	last         time.Time // when the last request was accepted
 }
 
-func newAlerts(alertmanager *url.URL) *alerts {
-	return &alerts{url: alertmanager.JoinPath("api/v2/alerts").String()}
+func newAlerts(alertmanager *url.URL, network string) *alerts {
+	return &alerts{url: alertmanager.JoinPath("api/v2/alerts").String(), network: network}
 }
 
 func (a *alerts) next(b book, now time.Time) (message, error) {
@@ -47,7 +47,7 @@ func (a *alerts) next(b book, now time.Time) (message, error) {
 	all := make([]alert, 0, len(b))
 	for _, e := range b {
 		isDue = isDue || e.isNews()
-		current := e.alert(now)
+		current := a.of(e, now)
 		all = append(all, current)
 		// Labels identify an alert, so new labels make a new alert and the old one must end. Its end is not repeated:
 		// another server may still be sending it.
@@ -69,30 +69,30 @@ func (a *alerts) next(b book, now time.Time) (message, error) {
 func (a *alerts) settle(b book, now time.Time) {
 	a.last = now
 	for key, e := range b {
-		e.told, e.isKnown, e.sent = e.changed, true, new(e.alert(now))
+		e.told, e.isKnown, e.sent = e.changed, true, new(a.of(e, now))
 		if e.ClosedAt != nil && now.Sub(*e.ClosedAt) >= resolvedFor {
 			delete(b, key)
 		}
 	}
 }
 
-// alert returns the alert for the finding's current state.
-func (e *entry) alert(now time.Time) alert {
+// of returns the alert for a finding's current state.
+func (a *alerts) of(e *entry, now time.Time) alert {
 	end := now.Add(lasting)
 	if e.ClosedAt != nil {
 		end = *e.ClosedAt
 	}
-	return alert{labels(&e.Finding), annotations(&e.Finding), e.Since, end}
+	return alert{labels(&e.Finding, a.network), annotations(&e.Finding), e.Since, end}
 }
 
 // labels are those of the alert NetCheckerFindingOpen in deploy/monitoring, so that its routes and silences apply,
 // without the cause, which may become known later. They depend only on the finding's current state, so servers that
 // saw different stages of a fault send the same alert.
-func labels(f *diagnose.Finding) map[string]string {
+func labels(f *diagnose.Finding, network string) map[string]string {
 	node, peer := f.Location.Place()
 	all := map[string]string{
 		"alertname": "NetCheckerFindingOpen", "severity": string(f.Severity), "kind": string(f.Kind),
-		"node": node, "peer": peer, "network": f.Location.Network, "finding": f.Key,
+		"node": node, "peer": peer, "network": f.Location.Network, "finding": f.Key, "network_name": network,
 	}
 	maps.DeleteFunc(all, func(_, value string) bool { return value == "" })
 	return all

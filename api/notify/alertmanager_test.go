@@ -183,3 +183,14 @@ func TestCredentialsComeFromFiles(t *testing.T) {
 		t.Error("a file that is no http_config is accepted")
 	}
 }
+
+func TestAlerts_CarryTheNameOfASecondNetwork(t *testing.T) {
+	inBubble(t, func(b *bubble) {
+		manager := b.host("am", nil)
+		defer b.start(Config{Alertmanagers: []*url.URL{at(t, "http://am/prefix")}, NetworkName: "storage"})()
+		b.now(overlay("node3"))
+		if got := b.alertsOf(manager, "after it opened"); len(got) != 1 || got[0].Labels["network_name"] != "storage" {
+			t.Errorf("alerts %+v", got)
+		}
+	})
+}

@@ -34,6 +34,8 @@ type Config struct {
 	// be elected, as when the API server is down, the last leader must go on: they can recognize an event that two
 	// servers send, but one that none of them sends is lost.
 	Leads func() bool
+	// NetworkName is that of the second host network whose findings these are; "" for the primary mesh.
+	NetworkName string
 	// Open returns the findings that are open now.
 	Open func() []diagnose.Finding
 	Log  *slog.Logger
@@ -61,7 +63,7 @@ func New(c Config) ([]*Receiver, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, newReceiver(&c, u.Redacted(), client, newAlerts(u)))
+		all = append(all, newReceiver(&c, u.Redacted(), client, newAlerts(u, c.NetworkName)))
 	}
 	if c.Webhook != nil {
 		client, err := c.client("", "", maxPause)

@@ -163,7 +163,7 @@ func TestFindingsWithoutNumberAreBounded(t *testing.T) {
 // lasts.
 func TestWhatHasEndedKeepsNothingNewOut(t *testing.T) {
 	b, now := book{}, time.Now()
-	told := newAlerts(at(t, "http://am"))
+	told := newAlerts(at(t, "http://am"), "")
 	for i := range 10 {
 		var open []diagnose.Finding
 		for j := range maxFindings / 4 {

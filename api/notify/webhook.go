@@ -25,6 +25,8 @@ type event struct {
 	// Key is the finding's.
 	Key     string            `json:"key"`
 	Finding *diagnose.Finding `json:"finding"`
+	// NetworkName is left out for the primary mesh.
+	NetworkName string `json:"network_name,omitempty"`
 }
 
 // events is the protocol of the webhook: every request has one event.
@@ -79,7 +81,7 @@ func finish(b book, e *entry) {
 
 // request makes the request that tells of one finding, signed as the Standard Webhooks specification has it.
 func (v *events) request(e *entry, now time.Time) (*http.Request, error) {
-	body, err := json.Marshal(event{Event: e.event(), Key: e.Key, Finding: &e.Finding})
+	body, err := json.Marshal(event{Event: e.event(), Key: e.Key, Finding: &e.Finding, NetworkName: v.cfg.NetworkName})
 	if err != nil {
 		return nil, err
 	}

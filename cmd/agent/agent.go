@@ -193,6 +193,7 @@ func (a *Agent) live(ctx context.Context, listener net.Listener) error {
 	asking.Go(func() error { return a.followIdentity(ask) })
 	asking.Go(func() error { return a.readEvidence(ask) })
 	asking.Go(func() error { return a.followMTU(ask) })
+	asking.Go(func() error { return a.followAttachment(ask) })
 	asking.Go(func() error { return a.followLimits(ask) })
 	asking.Go(func() error { return a.followIPv6(ask) })
 	asking.Go(func() error { return a.measureThroughput(ask) })

@@ -10,6 +10,7 @@ import (
 	"netchecker/internal/parse"
 	"netchecker/mesh"
 	"netchecker/probe"
+	"netchecker/probe/evidence/read"
 	"netchecker/probe/service"
 )
 
@@ -20,6 +21,10 @@ type Config struct {
 	Network         mesh.Network
 	// IPv4 and IPv6 are the addresses to advertise; the zero Addr leaves the family out.
 	IPv4, IPv6 netip.Addr
+	// Attachment, when set, is the only address and interface of a host agent's probes: that of a second network.
+	Attachment *read.Attachment
+	// NetworkName labels the metrics of an agent of a second network.
+	NetworkName string
 	// DiscoverIPv6 lets a host agent without IPv6 advertise an address of its interface that connects with its peers.
 	DiscoverIPv6 bool
 	// MTU is that of the interface holding them, in bytes; 0 when not known.

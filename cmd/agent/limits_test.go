@@ -102,7 +102,7 @@ func TestThrottle_SlowsBothAgentsUntilTheLimitIsRaised(t *testing.T) {
 			}
 			scrape := httptest.NewRecorder()
 			snapshot := func() series.AgentSnapshot { return series.AgentSnapshot{Throttle: a.throttleSeries()} }
-			metrics := series.NewAgent("", snapshot).Handler()
+			metrics := series.NewAgent("", snapshot).Handler("")
 			metrics.ServeHTTP(scrape, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 			line := `netchecker_agent_throttle_probes_per_second{sysctl="` + thresh3 + `"} 6`
 			if strings.Contains(scrape.Body.String(), line) != (c.gaps != nil) {

@@ -51,7 +51,7 @@ func (a *Agent) open() error {
 	posting := a.trust.client(self, a.identity, a.log)
 	posting.Codec = a.codec
 	a.client = client.New(posting)
-	if !a.cfg.BindAdvertised {
+	if !a.cfg.BindAdvertised && a.cfg.Attachment == nil {
 		a.tryDevice(self.Primary(), client.CheckDevice)
 	}
 	a.relay = client.NewRelay(client.RelayConfig{
@@ -86,13 +86,10 @@ func (a *Agent) tryDevice(addr netip.Addr, check func(name string) error) {
 func (a *Agent) openProbes(self mesh.Agent) (err error) {
 	a.discoverIPv6()
 	v4, v6 := self.IPv4.IsValid(), self.IPv6.IsValid() || a.candidate.Load() != nil
-	var local4, local6 netip.Addr
-	if a.cfg.BindAdvertised {
-		local4, local6 = self.IPv4, self.IPv6
-	}
+	local4, local6 := a.cfg.probeAddrs()
 	a.echo, err = echo.New(echo.Config{
 		Self: self.ID(), Boot: a.boot, Keys: a.trust.probe, Port: a.cfg.ProbePort,
-		IPv4: v4, IPv6: v6, Local4: local4, Local6: local6, Log: a.log,
+		IPv4: v4, IPv6: v6, Local4: local4, Local6: local6, Device: a.cfg.device(), Log: a.log,
 		Warned: func(by, about uint64) { a.engine.Warned(by, about) }, // there is one before anything is read
 		Recheck: func(by, about uint64, how probe.Recheck) {
 			a.engine.Recheck(by, about, how)
@@ -106,7 +103,7 @@ func (a *Agent) openProbes(self mesh.Agent) (err error) {
 	}
 	a.engine, err = probe.NewEngine(probe.Config{
 		Self: self.ID(), Boot: a.boot, Keys: a.trust.probe, Rate: a.cfg.ProbeRate, Budget: a.cfg.TrafficBudget,
-		IPv4: v4, IPv6: v6, Local4: local4, Local6: local6, Log: a.log,
+		IPv4: v4, IPv6: v6, Local4: local4, Local6: local6, Device: a.cfg.device(), Route: a.cfg.route(), Log: a.log,
 		LossHook: a.cfg.LossHook, OnRTT: a.observe,
 		Off: [probe.Kinds]bool{probe.UDP: a.cfg.OnlyTCP, probe.MTU: a.cfg.OnlyTCP},
 	})
@@ -137,6 +134,7 @@ func (a *Agent) openGossip(self mesh.Agent, known func(netip.Addr) bool) (err er
 		Retain:      a.cfg.Retain,
 		Listener:    cli.GuardGossip(known),
 		Known:       known,
+		Isolated:    a.cfg.Attachment != nil,
 		Log:         a.log,
 	})
 	return err
@@ -162,7 +160,7 @@ func (a *Agent) handler() http.Handler {
 	mux.HandleFunc("GET /ipv6", a.getIPv6)
 	mux.HandleFunc("POST /ipv6", a.postIPv6)
 	mux.Handle("POST "+throughput.Path, &throughput.Sink{Allow: a.allowThroughput, Limit: a.cfg.ThroughputLimit})
-	mux.Handle("GET /metrics", inTurn(a.metrics.Handler()))
+	mux.Handle("GET /metrics", inTurn(a.metrics.Handler(a.cfg.NetworkName)))
 	mux.HandleFunc("GET "+limitsPath, a.serveLimits)
 	mux.HandleFunc("GET /healthz", serveHealth)
 	return mux

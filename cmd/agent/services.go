@@ -49,9 +49,9 @@ func watched(
 	return targets, known
 }
 
-// readResolver reads /etc/resolv.conf. A mesh on loopback leaves the machine's resolver alone.
+// readResolver reads /etc/resolv.conf. A mesh on loopback or on a second network leaves the resolver alone.
 func (a *Agent) readResolver() {
-	if a.cfg.IPv4.IsLoopback() || a.cfg.IPv6.IsLoopback() {
+	if a.cfg.IPv4.IsLoopback() || a.cfg.IPv6.IsLoopback() || a.cfg.Attachment != nil {
 		return
 	}
 	var err error

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"netchecker/internal/parse"
 	"netchecker/mesh"
 	"netchecker/probe/evidence/read"
+	"netchecker/probe/reach"
 	"netchecker/probe/service"
 )
 
@@ -38,6 +40,7 @@ type flags struct {
 	probePort, gossipPort, throughputLimit         uint
 	trafficBudget                                  cli.Size
 	canary                                         time.Duration
+	reach                                          string
 	showVersion                                    bool
 }
 
@@ -87,9 +90,13 @@ func register(fs *flag.FlagSet, c *agent.Config, f *flags) {
 	fs.StringVar(&f.evidence, "evidence", "basic",
 		"`basic or privileged`: what the agent reads on its node; privileged needs NET_ADMIN")
 	fs.StringVar(&f.advertise, "advertise", "",
-		"`addresses` to advertise, one for each family; default MY_POD_IP, else that of the default route")
+		"`addresses` to advertise, one for each family; default MY_POD_IP, else that of the default route. "+
+			"With a CIDR, the host's address in it, and probes take only its interface")
+	cli.NetworkName(fs, &c.NetworkName, "a label of the metrics")
 	fs.DurationVar(&f.canary, "canary", 0, "be no agent but the canary for this `duration`: answer at -probe-port "+
 		"for the pod MY_POD_UID, then exit")
+	fs.StringVar(&f.reach, "reach", "",
+		"be no agent but try one `request` of netcheck reach, print the result and exit")
 	fs.BoolVar(&f.showVersion, "version", false, "print the version and stop")
 }
 
@@ -106,6 +113,9 @@ func run(fs *flag.FlagSet, args []string, getenv func(string) string) error {
 	}
 	if f.canary != 0 {
 		return f.runCanary(getenv("MY_POD_UID"))
+	}
+	if f.reach != "" {
+		return runReach(f.reach)
 	}
 	cfg.Log = f.logging.Logger(os.Stderr)
 	if err := f.fill(&cfg, getenv); err != nil {
@@ -136,6 +146,14 @@ func (f *flags) runCanary(uid string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	return agent.RunCanary(ctx, port, uid, f.canary)
+}
+
+func runReach(word string) error {
+	request, err := reach.DecodeRequest(word)
+	if err != nil {
+		return cli.Usagef("-reach: %w", err)
+	}
+	return json.NewEncoder(os.Stdout).Encode(reach.Prober{}.Run(context.Background(), request))
 }
 
 func (f *flags) fill(c *agent.Config, getenv func(string) string) (err error) {
@@ -244,7 +262,11 @@ func (f *flags) trust(c *agent.Config) error {
 
 // addresses fills in what to advertise: the flag, else MY_POD_IP, else the default route's address.
 func (f *flags) addresses(c *agent.Config, getenv func(string) string) error {
-	addrs, err := cli.Addresses(f.advertise, getenv)
+	advertise, err := f.attach(c)
+	if err != nil {
+		return err
+	}
+	addrs, err := cli.Addresses(advertise, getenv)
 	if err != nil {
 		return err
 	}
@@ -263,6 +285,23 @@ func (f *flags) addresses(c *agent.Config, getenv func(string) string) error {
 		}
 	}
 	return nil
+}
+
+// attach finds the host's address in the network that -advertise names, if any. It returns the addresses to advertise.
+func (f *flags) attach(c *agent.Config) (string, error) {
+	if !strings.Contains(f.advertise, "/") {
+		return f.advertise, nil
+	}
+	network, err := parse.Prefix(f.advertise)
+	if err != nil {
+		return "", fmt.Errorf("-advertise %q: want addresses, or one CIDR such as 10.1.0.0/24", f.advertise)
+	}
+	attachment, err := read.AttachmentTo(network)
+	if err != nil {
+		return "", fmt.Errorf("-advertise: %w", err)
+	}
+	c.Attachment = &attachment
+	return attachment.Addr.String(), nil
 }
 
 func (f *flags) chooseNetwork(c *agent.Config, getenv func(string) string) (err error) {

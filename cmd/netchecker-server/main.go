@@ -64,6 +64,7 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 	})
 	fs.Var(&c.NodePort, "node-port", "`auto, off or a port`: the NodePort that host agents check on every node; "+
 		"auto, the default, is that of the server's own Service")
+	cli.NetworkName(fs, &c.NetworkName, "a label of metrics and alerts; no services are checked")
 	fs.BoolVar(&c.Diagnose, "diagnose", c.Diagnose, "name the broken part and why in /api/v1/findings")
 	fs.StringVar(&f.kubeconfig, "kubeconfig", "", "kubeconfig `file` for the Kubernetes API server; "+
 		"default the pod's service account, where one is mounted")

@@ -44,6 +44,9 @@ type kubernetes struct {
 	// started is when the server began to follow Kubernetes.
 	started time.Time
 
+	// networkName is that of a second network, or "".
+	networkName string
+
 	past pastPods
 
 	mu        sync.Mutex // guards what Expected derives from the pods
@@ -55,7 +58,8 @@ type kubernetes struct {
 
 // useKube lets Kubernetes answer what the configuration leaves open.
 func (s *Server) useKube() error {
-	s.kube = &kubernetes{moved: make(chan struct{}, 1), last: map[mesh.Key]mesh.Member{}, started: time.Now()}
+	s.kube = &kubernetes{moved: make(chan struct{}, 1), last: map[mesh.Key]mesh.Member{}, started: time.Now(),
+		networkName: s.cfg.NetworkName}
 	if s.cfg.Kube == nil {
 		return nil
 	}
@@ -263,6 +267,9 @@ func (k *kubernetes) tell(s *Server, face *api.Server, book *goneBook) {
 // services are what Kubernetes tells after what the configuration names, which comes first and keeps its names.
 // False says that Kubernetes has not told all of them yet.
 func (k *kubernetes) services(s *Server) ([]wire.ServiceTarget, bool) {
+	if s.cfg.NetworkName != "" {
+		return nil, true
+	}
 	known, all := k.cluster.Services(k.domain)
 	resolver := ""
 	if at := slices.IndexFunc(known, func(t kube.Target) bool { return t.Kind == probe.ServiceDNSUDP }); at >= 0 {

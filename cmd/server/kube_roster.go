@@ -254,6 +254,9 @@ func (k *kubernetes) record(f diagnose.Finding) {
 		if f.ClosedAt != nil {
 			e.Reason, e.Warning, e.Text = "FindingClosed", false, "No longer: "+f.Title
 		}
+		if k.networkName != "" {
+			e.Text = "Network " + k.networkName + ": " + e.Text
+		}
 		k.events.Record(e)
 	}
 }

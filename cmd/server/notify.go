@@ -8,6 +8,7 @@ import (
 
 	"netchecker/api"
 	"netchecker/api/metrics"
+	"netchecker/api/metrics/series"
 	"netchecker/api/notify"
 )
 
@@ -37,6 +38,9 @@ func (s *Server) resource() (*resource.Resource, error) {
 		attribute.String("k8s.pod.name", s.cfg.Pod),
 		attribute.String("k8s.node.name", s.cfg.Node),
 	)
+	if name := s.cfg.NetworkName; name != "" {
+		own = resource.NewSchemaless(append(own.Attributes(), attribute.String(series.NetworkLabel, name))...)
+	}
 	return resource.Merge(own, resource.Environment())
 }
 

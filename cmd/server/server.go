@@ -8,6 +8,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -103,6 +104,8 @@ type Config struct {
 	DisabledChecks []mesh.CheckGroup
 	// NodePort selects the port that host agents check on every node.
 	NodePort NodePort
+	// NetworkName is set if the mesh probes a second host network, with host agents only.
+	NetworkName string
 	// Diagnose runs the diagnosis of the matrix.
 	Diagnose bool
 	// Notify says who is told of findings, and of metrics if it has a Collector; the server fills in Open, Log and
@@ -160,8 +163,9 @@ type Server struct {
 // Run is the life of a server: it returns nil when ctx has ended and all is closed, or the error
 // that keeps it from starting.
 func Run(ctx context.Context, cfg Config) error {
-	if cfg.Log == nil {
-		cfg.Log = slog.New(slog.DiscardHandler)
+	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
+	if err := cfg.confine(); err != nil {
+		return err
 	}
 	s := &Server{cfg: cfg, log: cfg.Log, matrix: mesh.NewMatrix()}
 	s.diagnosis.s = s
@@ -330,6 +334,7 @@ func (s *Server) face(kept api.Store) (*api.Server, error) {
 		AllowUnsigned:   s.cfg.AllowUnsigned,
 		ReportTTL:       s.cfg.ReportTTL,
 		Version:         s.cfg.Version,
+		NetworkName:     s.cfg.NetworkName,
 		Log:             s.log,
 	}
 	if s.history != nil {

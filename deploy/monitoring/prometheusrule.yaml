@@ -53,6 +53,7 @@ spec:
             summary: "DNS lookup time is too high"
             description: "{{ if $labels.agent }}DNS lookup time on Netchecker Agent {{ $labels.agent }} ({{ $labels.instance }}) has increased by {{ $value }} ms within the last 10 minutes{{ else }}No server exports how long DNS lookups take{{ end }}"
     # The agents confirm a loss before they call it failing, so what holds for two scrapes is no blip.
+    # The mesh of a second network has the label network_name. The chart makes a copy of this group for it.
     - name: netchecker-paths
       interval: 15s
       rules:
@@ -64,7 +65,7 @@ spec:
             count by (source, destination, network) (
                 label_replace(
                     label_replace(
-                        min by (source, destination, path, family) (netchecker_path_up{probe="udp"}) == 0,
+                        min by (source, destination, path, family) (netchecker_path_up{network_name="", probe="udp"}) == 0,
                         "network", "pod", "", ""),
                     "network", "host", "path", "host-to-host"))
         # Nodes that most others have failing paths with, either way, on a network. How many there are
@@ -73,12 +74,12 @@ spec:
           expr: |
             count by (node, network) (
                 group by (node, peer, network) (
-                    label_replace(label_replace(netchecker:pair_paths_failing, "node", "$1", "source", "(.*)"), "peer", "$1", "destination", "(.*)")
+                    label_replace(label_replace(netchecker:pair_paths_failing{network_name=""}, "node", "$1", "source", "(.*)"), "peer", "$1", "destination", "(.*)")
                   or
-                    label_replace(label_replace(netchecker:pair_paths_failing, "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
-            > 0.5 * (scalar(max(max_over_time(netchecker_agents{state="reporting"}[1h]))) - 1)
+                    label_replace(label_replace(netchecker:pair_paths_failing{network_name=""}, "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
+            > 0.5 * (scalar(max(max_over_time(netchecker_agents{network_name="", state="reporting"}[1h]))) - 1)
         - alert: NetCheckerPairFailing
-          expr: netchecker:pair_paths_failing > 0
+          expr: netchecker:pair_paths_failing{network_name=""} > 0
           for: 30s
           labels:
             severity: warning
@@ -86,7 +87,7 @@ spec:
             summary: "Node {{ $labels.source }} does not reach node {{ $labels.destination }} on the {{ $labels.network }} network"
             description: "{{ $value }} paths from {{ $labels.source }} to {{ $labels.destination }} fail: curl 'http://NODE:31081/api/v1/matrix?format=text&source={{ $labels.source }}&destination={{ $labels.destination }}'"
         - alert: NetCheckerNodeOverlayFailing
-          expr: netchecker:node_peers_failing{network="pod"} unless on (node) netchecker:node_peers_failing{network="host"}
+          expr: netchecker:node_peers_failing{network_name="", network="pod"} unless on (node) netchecker:node_peers_failing{network_name="", network="host"}
           for: 30s
           labels:
             severity: critical
@@ -94,7 +95,7 @@ spec:
             summary: "The pod network of node {{ $labels.node }} is broken"
             description: "{{ $value }} other nodes have failing paths with {{ $labels.node }} on the pod network, while the physical network between them works: check the CNI agent, the tunnel's port in firewalls, and the routes of that node"
         - alert: NetCheckerFindingOpen
-          expr: max by (kind, node, peer, network, cause) (netchecker_finding) > 0
+          expr: max by (kind, node, peer, network, cause) (netchecker_finding{network_name=""}) > 0
           for: 30s
           labels:
             severity: warning
@@ -102,7 +103,7 @@ spec:
             summary: "{{ $labels.kind }} on {{ $labels.node }}{{ with $labels.peer }} with {{ . }}{{ end }}{{ with $labels.cause }}: {{ . }}{{ end }}"
             description: "The evidence and what to do: curl 'http://NODE:31081/api/v1/findings'"
         - alert: NetCheckerServiceFailing
-          expr: min by (node, network, service, kind) (netchecker_service_up) == 0
+          expr: min by (node, network, service, kind) (netchecker_service_up{network_name=""}) == 0
           for: 1m
           labels:
             severity: warning
@@ -111,11 +112,11 @@ spec:
             description: "The {{ $labels.kind }} probes of {{ $labels.service }} from node {{ $labels.node }} are lost in a row"
         - alert: NetCheckerMatrixStale
           expr: |
-            absent(netchecker_paths)
+            absent(netchecker_paths{network_name=""})
             or
-            max(sum by (instance) (netchecker_paths{state="unknown"}) / sum by (instance) (netchecker_paths)) > 0.5
+            max(sum by (instance) (netchecker_paths{network_name="", state="unknown"}) / sum by (instance) (netchecker_paths{network_name=""})) > 0.5
             or
-            max(rate(netchecker_rows_accepted_total[2m])) == 0
+            max(rate(netchecker_rows_accepted_total{network_name=""}[2m])) == 0
           for: 2m
           labels:
             severity: critical
@@ -123,7 +124,7 @@ spec:
             summary: "The state of most paths is unknown"
             description: "The server cannot be scraped, or it has no recent rows from most agents: paths that look fine may be failing"
         - alert: NetCheckerAgentsMissing
-          expr: max by (network) (sum by (instance, network) (netchecker_agents{state=~"stale|absent"})) > 0
+          expr: max by (network) (sum by (instance, network) (netchecker_agents{network_name="", state=~"stale|absent"})) > 0
           for: 2m
           labels:
             severity: warning
@@ -131,7 +132,7 @@ spec:
             summary: "{{ $value }} agents of the {{ $labels.network }} network do not report"
             description: "Which ones: curl 'http://NODE:31081/api/v1/connectivity_check'; then kubectl -n netchecker get pods -o wide"
         - alert: NetCheckerCoverageGap
-          expr: max by (kind, subject) (netchecker_coverage_gap{blocking="true"})
+          expr: max by (kind, subject) (netchecker_coverage_gap{network_name="", blocking="true"})
           for: 5m
           labels:
             severity: warning
@@ -140,7 +141,7 @@ spec:
             description: "A fault there would go unnoticed. For the reason and the remedy, run: netcheck matrix"
         # Many healthy nodes allow no ping sockets, or have an IPv6 address that is not in use. udp is a choice.
         - alert: NetCheckerCoverageLimited
-          expr: max by (kind, subject) (netchecker_coverage_gap{blocking="false", kind!~"probe_unavailable|ipv6_unreachable|udp"})
+          expr: max by (kind, subject) (netchecker_coverage_gap{network_name="", blocking="false", kind!~"probe_unavailable|ipv6_unreachable|udp"})
           for: 15m
           labels:
             severity: info
@@ -148,7 +149,7 @@ spec:
             summary: "Coverage is limited: {{ $labels.kind }} {{ $labels.subject }}"
             description: "Faults may be found later or without a cause. For the reason and the remedy, run: netcheck matrix"
         - alert: NetCheckerStoreFailing
-          expr: min(netchecker_store_up) == 0
+          expr: min(netchecker_store_up{network_name=""}) == 0
           for: 1m
           labels:
             severity: warning
@@ -161,16 +162,16 @@ spec:
       rules:
         # The zone of each node. While two servers know different ones, either will do, but only one.
         - record: node:netchecker_node_info:topk
-          expr: topk by (node) (1, max by (node, zone) (netchecker_node_info))
+          expr: topk by (node) (1, max by (node, zone) (netchecker_node_info{network_name=""}))
         # The worst path of each ordered pair of nodes, with the zones of both: 3 failing, 2 degraded,
         # 0 when none of them is bad and one is unknown, 1 when all are ok. A server that restarts
         # knows nothing yet: what another one knows counts more.
         - record: source_destination:netchecker_path_state:worst
           expr: |
             (
-                max by (source, destination) (netchecker_path_state) > 1
+                max by (source, destination) (netchecker_path_state{network_name=""}) > 1
               or
-                min by (source, destination) (max by (source, destination, path, family) (netchecker_path_state))
+                min by (source, destination) (max by (source, destination, path, family) (netchecker_path_state{network_name=""}))
             )
             * on (source) group_left (source_zone)
               label_replace(label_replace(node:netchecker_node_info:topk, "source", "$1", "node", "(.*)"), "source_zone", "$1", "zone", "(.*)")
@@ -185,7 +186,7 @@ spec:
         - record: source_zone_destination_zone_path:netchecker_path_rtt_seconds:median
           expr: |
             quantile by (source_zone, destination_zone, path) (0.5,
-                avg by (source, destination, path, family) (netchecker_path_rtt_seconds{probe="udp"})
+                avg by (source, destination, path, family) (netchecker_path_rtt_seconds{network_name="", probe="udp"})
               * on (source) group_left (source_zone)
                 label_replace(label_replace(node:netchecker_node_info:topk, "source", "$1", "node", "(.*)"), "source_zone", "$1", "zone", "(.*)")
               * on (destination) group_left (destination_zone)
@@ -195,18 +196,18 @@ spec:
         - record: path_probe:netchecker_agent_rtt_seconds:mean5m
           expr: |
             (
-                sum by (path, probe) (rate(netchecker_agent_rtt_seconds_sum[5m]))
+                sum by (path, probe) (rate(netchecker_agent_rtt_seconds_sum{network_name=""}[5m]))
               or
-                sum by (path, probe) (histogram_sum(rate(netchecker_agent_rtt_seconds[5m])))
+                sum by (path, probe) (histogram_sum(rate(netchecker_agent_rtt_seconds{network_name=""}[5m])))
             )
             /
             (
-                sum by (path, probe) (rate(netchecker_agent_rtt_seconds_count[5m]))
+                sum by (path, probe) (rate(netchecker_agent_rtt_seconds_count{network_name=""}[5m]))
               or
-                sum by (path, probe) (histogram_count(rate(netchecker_agent_rtt_seconds[5m])))
+                sum by (path, probe) (histogram_count(rate(netchecker_agent_rtt_seconds{network_name=""}[5m])))
             )
         - record: probe:netchecker_agent_probes_lost:ratio_rate5m
           expr: |
-            sum by (probe) (rate(netchecker_agent_probes_lost_total[5m]))
+            sum by (probe) (rate(netchecker_agent_probes_lost_total{network_name=""}[5m]))
             /
-            sum by (probe) (rate(netchecker_agent_probes_sent_total[5m]))
+            sum by (probe) (rate(netchecker_agent_probes_sent_total{network_name=""}[5m]))

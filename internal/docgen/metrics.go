@@ -35,7 +35,8 @@ func metricsPage(_ context.Context, root string) (string, error) {
 	var page strings.Builder
 	page.WriteString("# Metrics\n\n" +
 		"The server serves `/metrics` on its API port (8081), and each agent on its probe port (8095). Both also\n" +
-		"export the standard `go_*` and `process_*` metrics.\n")
+		"export the standard `go_*` and `process_*` metrics. The mesh of a [second network](../networks.md) adds\n" +
+		"the label `network_name` to all others.\n")
 	for _, exporter := range []string{ofServer, ofBoth, ofAgents} {
 		var rows [][]string
 		for _, m := range metrics {

@@ -81,6 +81,9 @@ func canaryGap(in Input) []observation {
 
 // notes lists what a verdict of ok does not cover. A mesh without pods has no applications to speak of.
 func notes(in Input) (list []Note) {
+	if in.NetworkName != "" {
+		return []Note{{Subject: "second_network", Summary: "Only the host network " + in.NetworkName + " is checked."}}
+	}
 	c, isPod := in.Checks, func(a mesh.AgentView) bool { return a.Network == mesh.Pod }
 	if c == nil || in.Cluster == nil && !slices.ContainsFunc(in.Agents, isPod) {
 		return nil

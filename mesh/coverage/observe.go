@@ -46,6 +46,9 @@ func observe(in Input, ignored Ignored) []observation {
 	if !c.PodsKnown || len(c.Pods) == 0 && len(c.Scheduled) == 0 { // agents, if any, run outside Kubernetes
 		return list
 	}
+	if in.NetworkName != "" {
+		return append(list, missingAgents(in, mesh.Host)...)
+	}
 	for network := range mesh.Network(mesh.Networks) {
 		if !ignored.has(Network, network.String()) {
 			list = append(list, missingAgents(in, network)...)

@@ -17,6 +17,8 @@ type Input struct {
 	Cluster *Cluster
 	// Checks is nil where they are not tracked.
 	Checks *Checks
+	// NetworkName is set for the mesh of a second host network, which has neither pod agents nor services.
+	NetworkName string
 }
 
 // Cluster is what Kubernetes reports about the agents.

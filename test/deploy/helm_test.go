@@ -56,6 +56,8 @@ func TestHelmRefusesBadValues(t *testing.T) {
 			values{"notifications": values{"otlp": values{"endpoint": "otel:4317"}}}},
 		{[]string{"notifications.otlp.endpoint"},
 			values{"notifications": values{"otlp": values{"secretName": "otel"}}}},
+		{[]string{"name and cidr"}, values{"network": values{"name": "storage"}}},
+		{[]string{"agent.probePort"}, values{"network": values{"name": "storage", "cidr": "10.20.0.0/24"}}},
 		{[]string{"agent.gossipPort"}, values{"agent": values{"gossipPort": 8095}}},
 		{[]string{"agent.gossipPort"}, values{"server": values{"port": 8096}}},
 	} {

@@ -79,7 +79,8 @@ func NewAgent(version string, snapshot func() AgentSnapshot) *Agent {
 }
 
 // Handler returns the handler of the agent's /metrics: its own series, the process's and Go's. It is called once.
-func (a *Agent) Handler() http.Handler { return Handler(a) }
+// network is the name of a second host network, or "".
+func (a *Agent) Handler(network string) http.Handler { return Handler(OnNetwork(network, a)) }
 
 // ObserveRTT takes in the round trip of one probe that came back. It neither blocks nor allocates
 // after the first of its kind.

@@ -122,6 +122,10 @@ func helmFuncs(t *template.Template) template.FuncMap {
 			text, err := yaml.Marshal(value)
 			return strings.TrimSuffix(string(text), "\n"), err
 		},
+		"fromYaml": func(text string) (values Values, err error) {
+			err = yaml.Unmarshal([]byte(text), &values)
+			return values, err
+		},
 		"lookup": func(_, kind, _, _ string) Values { // a cluster that has its own Service and no object of the chart
 			if kind == "Service" {
 				return Values{"kind": kind}

@@ -113,6 +113,13 @@ agent:
     requests: {cpu: 20m, memory: 48Mi}
     limits: {memory: 256Mi}
 
+# Set both to probe a second host network instead, as a further release in a namespace and with ports of its own.
+network:
+  # Its name in metrics and alerts, such as storage.
+  name: ""
+  # Its CIDR, in which each node of agent.nodeSelector has one address.
+  cidr: ""
+
 canary:
   # Start a pod behind a Service every five minutes, to show that nodes and DNS apply changes. It is always off on
   # GKE Autopilot. [DISABLE_CHECKS=canary]

@@ -104,6 +104,20 @@ securityContext:
 {{- if and (ne (toString .Values.agent.hostAgents) "false") (ne (include "netchecker.platform" .) "gke-autopilot") }}true{{ end }}
 {{- end }}
 
+{{- /* The name of a second host network, otherwise empty. */}}
+{{- define "netchecker.network" -}}
+{{ (.Values.network).name | default "" }}
+{{- end }}
+
+{{- /* What ends the names outside the release's namespace, so that each network has its own. */}}
+{{- define "netchecker.suffix" -}}
+{{- with include "netchecker.network" . }}-{{ . }}{{ end }}
+{{- end }}
+
+{{- define "netchecker.priorityClass" -}}
+{{ .Values.priorityClass.name }}{{ if .Values.priorityClass.create }}{{ include "netchecker.suffix" . }}{{ end }}
+{{- end }}
+
 {{- define "netchecker.dnsNamespace" -}}
 {{ .Values.server.dnsNamespace | default (eq (include "netchecker.platform" .) "openshift" | ternary "openshift-dns" "kube-system") }}
 {{- end }}
@@ -123,6 +137,7 @@ securityContext:
 {{- if not (has "canary" $off) }}{{ $off = append $off "canary" }}{{ end }}
 {{- end }}
 {{- if and (eq (toString .Values.server.watchPodEvents) "false") (not (has "pod-events" $off)) }}{{ $off = append $off "pod-events" }}{{ end }}
+{{- if include "netchecker.network" . }}{{ $off = list "canary" "pod-events" }}{{ end }}
 {{- join "," $off }}
 {{- end }}
 

@@ -1,4 +1,5 @@
-{{- range $network := include "netchecker.hostAgents" . | empty | ternary (list "pod") (list "pod" "host") }}
+{{- $networks := include "netchecker.hostAgents" . | empty | ternary (list "pod") (list "pod" "host") }}
+{{- range $network := include "netchecker.network" . | empty | ternary $networks (list "host") }}
 {{- $isHost := eq $network "host" }}
 {{- $name := $isHost | ternary "netchecker-agent-hostnet" "netchecker-agent" }}
 {{- $isPrivileged := and $isHost (eq $.Values.agent.evidence "privileged") }}
@@ -33,7 +34,7 @@ spec:
       {{- end }}
       serviceAccountName: netchecker-agent
       automountServiceAccountToken: false
-      priorityClassName: {{ .Values.priorityClass.name }}
+      priorityClassName: {{ include "netchecker.priorityClass" . }}
       {{- include "netchecker.nodeSelector" .Values.agent.nodeSelector | nindent 6 }}
       {{- if .Values.agent.affinity }}
       affinity:
@@ -87,6 +88,10 @@ spec:
             - -serverendpoint=netchecker-service:{{ .Values.server.port }}
             - -reportinterval={{ .Values.agent.reportInterval }}
             - -network={{ $network }}
+            {{- if include "netchecker.network" . }}
+            - -network-name={{ .Values.network.name }}
+            - -advertise={{ .Values.network.cidr }}
+            {{- end }}
             {{- include "netchecker.join" . | nindent 12 }}
             - -probe-port={{ .Values.agent.probePort }}
             - -gossip-port={{ .Values.agent.gossipPort }}

@@ -37,3 +37,17 @@
 {{- if eq (int .Values.server.port) (int .Values.agent.gossipPort) }}
 {{- fail "agent.gossipPort: server.port is the same" }}
 {{- end }}
+{{- if ne (empty (.Values.network).name) (empty (.Values.network).cidr) }}
+{{- fail "network: want name and cidr, or neither" }}
+{{- end }}
+{{- if include "netchecker.network" . }}
+{{- if not (include "netchecker.hostAgents" .) }}
+{{- fail "network: a second network needs agents in the host network" }}
+{{- end }}
+{{- if or (has (int .Values.agent.probePort) (list 8095 8096)) (has (int .Values.agent.gossipPort) (list 8095 8096)) }}
+{{- fail "network: want agent.probePort and agent.gossipPort that no other release has, such as 8195 and 8196" }}
+{{- end }}
+{{- if .Values.server.nodeConditions }}
+{{- fail "network: want no server.nodeConditions, which the first release writes" }}
+{{- end }}
+{{- end }}

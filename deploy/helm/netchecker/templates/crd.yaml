@@ -1,3 +1,3 @@
-{{- if .Values.crd.create }}
+{{- if and .Values.crd.create (not (include "netchecker.network" .)) }}
 {{ .Files.Get "files/crd.yaml" }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{- if .Values.monitoring.dashboards.enabled }}
+{{- if and .Values.monitoring.dashboards.enabled (not (include "netchecker.network" .)) }}
 {{- range $path, $content := .Files.Glob "files/dashboards/*.json" }}
 ---
 apiVersion: v1

@@ -35,7 +35,7 @@ subjects:
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: netchecker-server
+  name: netchecker-server{{ include "netchecker.suffix" $ }}
   namespace: {{ .Values.monitoring.namespace }}
   labels:
     {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels (dict "app" "netchecker-server")) | nindent 4 }}
@@ -65,7 +65,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: netchecker-agent
+  name: netchecker-agent{{ include "netchecker.suffix" $ }}
   namespace: {{ .Values.monitoring.namespace }}
   labels:
     {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels) | nindent 4 }}
@@ -84,13 +84,26 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: netchecker
+  name: netchecker{{ include "netchecker.suffix" $ }}
   namespace: {{ .Values.monitoring.namespace }}
   labels:
     {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels) | nindent 4 }}
 spec:
+  {{- with $name := include "netchecker.network" . }}
+  {{- /* The rules about paths select this network's series, and give their results its label. */}}
+  {{- $rules := $.Files.Get "files/netchecker.rules.yml" | replace "network_name=\"\"" (printf "network_name=%q" $name) }}
+  {{- $rules = replace "NODE:31081" (printf "netchecker-service.%s:%v" $.Release.Namespace $.Values.server.port) $rules }}
+  {{- $rules = replace "-n netchecker " (printf "-n %s " $.Release.Namespace) $rules }}
+  {{- $group := index (fromYaml $rules).groups 1 }}
+  {{- range $group.rules }}
+  {{- $_ := set . "labels" (set (get . "labels" | default dict) "network_name" $name) }}
+  {{- with get . "annotations" }}{{ $_ := set . "summary" (printf "Network %s: %s" $name .summary) }}{{ end }}
+  {{- end }}
+  {{- toYaml (dict "groups" (list $group)) | nindent 2 }}
+  {{- else }}
   {{- .Files.Get "files/netchecker.rules.yml" | nindent 2 }}
-{{- if .Values.monitoring.watchdog }}
+  {{- end }}
+{{- if and .Values.monitoring.watchdog (not (include "netchecker.network" .)) }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule

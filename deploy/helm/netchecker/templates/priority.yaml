@@ -2,7 +2,7 @@
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata:
-  name: {{ .Values.priorityClass.name }}
+  name: {{ include "netchecker.priorityClass" . }}
   labels:
     {{- include "netchecker.labels" . | nindent 4 }}
 value: 1000000000

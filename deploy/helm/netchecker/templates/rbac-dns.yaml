@@ -4,7 +4,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: netchecker-server-dns
+  name: netchecker-server-dns{{ include "netchecker.suffix" $ }}
   namespace: {{ $namespace }}
   labels:
     {{- include "netchecker.labels" . | nindent 4 }}
@@ -20,14 +20,14 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: netchecker-server-dns
+  name: netchecker-server-dns{{ include "netchecker.suffix" $ }}
   namespace: {{ $namespace }}
   labels:
     {{- include "netchecker.labels" . | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: netchecker-server-dns
+  name: netchecker-server-dns{{ include "netchecker.suffix" $ }}
 subjects:
   - kind: ServiceAccount
     name: netchecker-server

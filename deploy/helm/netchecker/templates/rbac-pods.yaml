@@ -5,7 +5,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: netchecker-server-pods
+  name: netchecker-server-pods{{ include "netchecker.suffix" $ }}
   namespace: {{ . }}
   labels:
     {{- include "netchecker.labels" $ | nindent 4 }}
@@ -17,14 +17,14 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: netchecker-server-pods
+  name: netchecker-server-pods{{ include "netchecker.suffix" $ }}
   namespace: {{ . }}
   labels:
     {{- include "netchecker.labels" $ | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: netchecker-server-pods
+  name: netchecker-server-pods{{ include "netchecker.suffix" $ }}
 subjects:
   - kind: ServiceAccount
     name: netchecker-server

@@ -21,7 +21,7 @@ automountServiceAccountToken: false
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: netchecker-server
+  name: netchecker-server{{ include "netchecker.suffix" $ }}
   labels:
     {{- include "netchecker.labels" . | nindent 4 }}
 rules:
@@ -47,13 +47,13 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: netchecker-server
+  name: netchecker-server{{ include "netchecker.suffix" $ }}
   labels:
     {{- include "netchecker.labels" . | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: netchecker-server
+  name: netchecker-server{{ include "netchecker.suffix" $ }}
 subjects:
   - kind: ServiceAccount
     name: netchecker-server
@@ -118,7 +118,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: netchecker-server-api
+  name: netchecker-server-api{{ include "netchecker.suffix" $ }}
   namespace: default
   labels:
     {{- include "netchecker.labels" . | nindent 4 }}
@@ -136,14 +136,14 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: netchecker-server-api
+  name: netchecker-server-api{{ include "netchecker.suffix" $ }}
   namespace: default
   labels:
     {{- include "netchecker.labels" . | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: netchecker-server-api
+  name: netchecker-server-api{{ include "netchecker.suffix" $ }}
 subjects:
   - kind: ServiceAccount
     name: netchecker-server

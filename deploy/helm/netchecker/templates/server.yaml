@@ -26,7 +26,7 @@ spec:
       {{- include "netchecker.pullSecrets" . | nindent 6 }}
       serviceAccountName: netchecker-server
       automountServiceAccountToken: true
-      priorityClassName: {{ .Values.priorityClass.name }}
+      priorityClassName: {{ include "netchecker.priorityClass" . }}
       {{- include "netchecker.nodeSelector" .Values.server.nodeSelector | nindent 6 }}
       affinity:
         {{- with .Values.server.node }}
@@ -83,7 +83,7 @@ spec:
             {{- end }}
             {{- end }}
             {{- end }}
-            {{- if not (or .Values.store.etcd.endpoints .Values.store.data.existingClaim .Values.store.data.hostPath) }}
+            {{- if not (or .Values.store.etcd.endpoints .Values.store.data.existingClaim .Values.store.data.hostPath (include "netchecker.network" .)) }}
             - -kubeproxyinit
             {{- end }}
             {{- if or .Values.store.data.existingClaim .Values.store.data.hostPath }}
@@ -101,6 +101,9 @@ spec:
             {{- end }}
             {{- with .Values.server.readPodsIn }}
             - -read-pods-in={{ join "," . }}
+            {{- end }}
+            {{- with include "netchecker.network" . }}
+            - -network-name={{ . }}
             {{- end }}
             {{- if .Values.server.nodeConditions }}
             - -node-conditions

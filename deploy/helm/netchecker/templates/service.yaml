@@ -18,6 +18,7 @@ spec:
       protocol: TCP
       port: {{ .Values.server.port }}
       targetPort: http-metrics
-      {{- if ne (include "netchecker.serviceType" .) "ClusterIP" }}
+      {{- $isTaken := and (include "netchecker.network" .) (eq (int .Values.server.nodePort) 31081) }}
+      {{- if and (ne (include "netchecker.serviceType" .) "ClusterIP") (not $isTaken) }}
       nodePort: {{ .Values.server.nodePort }}
       {{- end }}
