@@ -97,7 +97,8 @@ func rootAt(program string, getenv func(string) string, now func() time.Time) (r
 			return err
 		}
 	}
-	root.AddCommand(append(asks, newTest(s, o), newExpire(), newKeys(), newClusters(s, o), newDemo(), newVersion())...)
+	root.AddCommand(append(asks,
+		newTest(s, o), newReach(s, o), newExpire(), newKeys(), newClusters(s, o), newDemo(), newVersion())...)
 	normalizeFlags(root)
 	return root, s.close
 }

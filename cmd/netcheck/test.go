@@ -30,10 +30,10 @@ type testFlags struct {
 	timeout, duration               time.Duration
 	keep, allowUnschedulable        bool
 	// These set values of the chart.
-	platform, priorityClass, protocol string
-	port                              int
-	values, pullSecrets               []string
-	skip, require                     []string
+	platform, priorityClass, protocol, network string
+	port                                       int
+	values, pullSecrets                        []string
+	skip, require                              []string
 }
 
 func newTest(s *asker, o *output) *cobra.Command {
@@ -50,7 +50,8 @@ It leaves out what the cluster does not admit, and says so. With --namespace it 
 		Example: `  netcheck test --registry registry.example.org/team
   netcheck test --junit network.xml --node-selector pool=gpu
   netcheck test --namespace tools --values policies.yaml --require host-network
-  netcheck test --duration 30m`,
+  netcheck test --duration 30m
+  netcheck test --network 10.20.0.0/24`,
 		Args: func(cmd *cobra.Command, given []string) error {
 			if err := cobra.NoArgs(cmd, given); err != nil {
 				return cannotTell{err}
@@ -140,10 +141,7 @@ func (f *testFlags) config(cmd *cobra.Command, place where) (c oneshot.Config, e
 
 func runTest(cmd *cobra.Command, c oneshot.Config, place where) *oneshot.Result {
 	var err error
-	if c.Cluster, err = kube.Load(place.kubeconfig, place.context); errors.Is(err, kube.ErrNoCluster) {
-		err = errors.New("no kubeconfig in KUBECONFIG or ~/.kube/config: name one with --kubeconfig FILE")
-	}
-	if err != nil {
+	if c.Cluster, err = place.cluster(); err != nil {
 		return oneshot.NotStarted(err)
 	}
 	server := &asker{where: where{kubeconfig: place.kubeconfig, context: place.context}}

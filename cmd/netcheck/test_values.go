@@ -19,6 +19,8 @@ func (f *testFlags) registerFitting(flags *pflag.FlagSet) {
 		"`port` of the probes; the gossip takes the next one (default 8101, on OpenShift 9701, or a later free one)")
 	flags.StringVar(&f.protocol, "protocol", "udp",
 		"`udp or tcp`: which decides; tcp is for a firewall that admits only TCP between nodes")
+	flags.StringVar(&f.network, "network", "",
+		"test only the second host network with this `CIDR`, in which each node has one address")
 	flags.StringArrayVar(&f.pullSecrets, "pull-secret", nil, "Secret for the registry, as `NAMESPACE/NAME`")
 	flags.StringVar(&f.priorityClass, "priority-class", "",
 		"`name` of an existing priority class, with which the pods may preempt others")
@@ -45,6 +47,13 @@ func (f *testFlags) chartValues(flags *pflag.FlagSet) (chart.Values, error) {
 		}
 		chart.Set(values, "agent.probePort", f.port)
 		chart.Set(values, "agent.gossipPort", f.port+1)
+	}
+	if flags.Changed("network") {
+		network, err := parse.Prefix(f.network)
+		if err != nil || !strings.Contains(f.network, "/") {
+			return nil, fmt.Errorf("--network %q: want one CIDR, such as 10.20.0.0/24", f.network)
+		}
+		chart.Set(values, "network.cidr", network.String())
 	}
 	if f.priorityClass != "" {
 		chart.Set(values, "priorityClass.create", false)

@@ -64,6 +64,15 @@ func newWhere(plugin bool, getenv func(string) string) where {
 	}
 }
 
+// cluster returns the cluster of a command that works on it directly.
+func (w *where) cluster() (kube.Config, error) {
+	config, err := kube.Load(w.kubeconfig, w.context)
+	if errors.Is(err, kube.ErrNoCluster) {
+		err = errors.New("no kubeconfig in KUBECONFIG or ~/.kube/config: name one with --kubeconfig FILE")
+	}
+	return config, err
+}
+
 // clusterFlags are those that mean a cluster.
 var clusterFlags = []string{"kubeconfig", "context", "namespace"}
 

@@ -48,7 +48,7 @@ func (r *run) fitAgents(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		return r.refusalOf(ctx, m.podAgents)
+		return r.refusalOf(ctx, m.agents()[0])
 	}
 	if patiently(func() error { return try() }) != nil {
 		all := []concession{withoutAffinity, withoutSysctls, withoutTolerations}

@@ -14,16 +14,22 @@ import (
 
 // connect makes the clients of the API server, with a time limit for each request.
 func (r *run) connect(limit time.Duration) (err error) {
-	config := rest.CopyConfig(r.Cluster.REST)
-	config.UserAgent, config.QPS, config.WarningHandler = r.UserAgent, -1, rest.NoWarnings{}
-	// Unlike config.Timeout, this starts after a credential plugin has returned, which may wait for a login.
-	config.Timeout = 0
-	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return boundedTransport{next, limit} })
+	config := Bounded(r.Cluster.REST, r.UserAgent, limit)
 	if r.client, err = kubernetes.NewForConfig(config); err != nil {
 		return err
 	}
 	r.dynamic, err = dynamic.NewForConfig(config)
 	return err
+}
+
+// Bounded returns a configuration for clients of a short-lived command, with a time limit for each request.
+func Bounded(config *rest.Config, userAgent string, limit time.Duration) *rest.Config {
+	config = rest.CopyConfig(config)
+	config.UserAgent, config.QPS, config.WarningHandler = userAgent, -1, rest.NoWarnings{}
+	// Unlike config.Timeout, this starts after a credential plugin has returned, which may wait for a login.
+	config.Timeout = 0
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return boundedTransport{next, limit} })
+	return config
 }
 
 // boundedTransport limits the time of a request. For a watch, it limits only the wait for the headers.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -78,7 +79,7 @@ func (r *run) installServer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.nodes.tolerations = m.podAgents.Spec.Template.Spec.Tolerations
+	r.nodes.tolerations = m.agents()[0].Spec.Template.Spec.Tolerations
 	return r.create(ctx, m.server)
 }
 
@@ -167,12 +168,12 @@ func (r *run) installAgents(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if m.hostAgents != nil {
-		if err := r.create(ctx, m.hostAgents); err != nil {
+	for _, agents := range slices.Backward(m.agents()) {
+		if err := r.create(ctx, agents); err != nil {
 			return err
 		}
 	}
-	return r.create(ctx, m.podAgents)
+	return nil
 }
 
 // create creates an object with its owner.

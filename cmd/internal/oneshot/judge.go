@@ -22,23 +22,16 @@ func (m *meshState) judge() []Check {
 			return f.Kind == causes.DNSFailing || f.Kind == causes.ServiceBroken
 		})
 	}
-	services := []Check{
-		m.checkService(checkDNS, isClusterDNS), m.checkService(checkClusterIP, named("server-vip")), m.checkAPIServer(),
-	}
+	services := m.checkServices()
 	faults, excused := m.faults(services)
-	checks := slices.Concat([]Check{
-		m.checkReports(),
-		m.checkPaths(checkPodNetwork, excused, "pod-to-pod", "host-to-pod", "pod-to-host"),
-		m.checkPaths(checkHostNetwork, excused, "host-to-host"),
-		m.checkMTU(),
-	}, services, []Check{m.checkNodePorts(), m.proxy, m.checkCoverage()})
+	checks := m.checksBeside(services, excused)
 	for i := range checks {
 		if len(faults) > 0 && checks[i].Status == Failed { // probably a consequence, so no cause will follow
 			checks[i].patience = steadyTime
 		}
 	}
 	for _, f := range faults { // the worst comes first
-		name := checkOf(f, checks)
+		name := m.checkOf(f, checks)
 		c := &checks[slices.IndexFunc(checks, func(c Check) bool { return c.Name == name })]
 		if c.isDiagnosed {
 			c.Message += " " + f.Summary
@@ -55,6 +48,26 @@ func (m *meshState) judge() []Check {
 	return checks
 }
 
+func (m *meshState) checkServices() []Check {
+	if m.isSecondNetwork {
+		return nil
+	}
+	return []Check{
+		m.checkService(checkDNS, isClusterDNS), m.checkService(checkClusterIP, named("server-vip")), m.checkAPIServer(),
+	}
+}
+
+// checksBeside returns all checks of the mesh, with those of the services in their place.
+func (m *meshState) checksBeside(services []Check, excused []*diagnose.Finding) []Check {
+	hosts := m.checkPaths(checkHostNetwork, excused, "host-to-host")
+	if m.isSecondNetwork {
+		return []Check{m.checkReports(), hosts, m.checkMTU(), m.checkCoverage()}
+	}
+	pods := m.checkPaths(checkPodNetwork, excused, "pod-to-pod", "host-to-pod", "pod-to-host")
+	return slices.Concat([]Check{m.checkReports(), pods, hosts, m.checkMTU()}, services,
+		[]Check{m.checkNodePorts(), m.proxy, m.checkCoverage()})
+}
+
 func isNotPassed(c Check) bool { return c.Status == Failed || c.Status == Unknown }
 
 // faults separates the findings that fail the test from those that excuse the paths which they cover. A finding about
@@ -62,7 +75,7 @@ func isNotPassed(c Check) bool { return c.Status == Failed || c.Status == Unknow
 func (m *meshState) faults(services []Check) (list, excused []*diagnose.Finding) {
 	for i := range m.Findings {
 		switch f := &m.Findings[i]; {
-		case f.Severity == causes.Info, m.checks.skips(checkOf(f, services)):
+		case f.Severity == causes.Info, m.checks.skips(m.checkOf(f, services)):
 			excused = append(excused, f)
 		case !isOnlyAbout(f, func(node string) bool { return m.nodes.inTransit[node] }):
 			list = append(list, f)
@@ -89,13 +102,16 @@ func (m *meshState) isNoClosedPort(f *diagnose.Finding) bool {
 // explainClosedPorts turns the failures of paths into "cannot tell". Services work and nothing else is wrong, so a
 // firewall that was never asked to admit the probes is no broken network.
 func (m *meshState) explainClosedPorts(checks []Check, f *diagnose.Finding) {
-	text := fmt.Sprintf("The test's ports are closed between all nodes, while DNS and Services work. Allow TCP and "+
-		"UDP "+
-		"ports %d and %d between the nodes, or choose open ones with --port.", m.ports[0], m.ports[1])
+	while := ", while DNS and Services work"
+	if m.isSecondNetwork {
+		while = ""
+	}
+	text := fmt.Sprintf("The test's ports are closed between all nodes%s. Allow TCP and UDP "+
+		"ports %d and %d between the nodes, or choose open ones with --port.", while, m.ports[0], m.ports[1])
 	if f.Cause == causes.UDPFiltered {
-		text = fmt.Sprintf("Between all nodes, TCP passes on the test's port and UDP does not, while DNS and Services "+
-			"work. Allow UDP ports %d and %d in the nodes' security group or firewall, with the nodes as the source. "+
-			"Or judge by TCP alone: --protocol tcp.", m.ports[0], m.ports[1])
+		text = fmt.Sprintf("Between all nodes, TCP passes on the test's port and UDP does not%s. "+
+			"Allow UDP ports %d and %d in the nodes' security group or firewall, with the nodes as the source. "+
+			"Or judge by TCP alone: --protocol tcp.", while, m.ports[0], m.ports[1])
 	}
 	for i := range checks {
 		c := &checks[i]
@@ -108,6 +124,14 @@ func (m *meshState) explainClosedPorts(checks []Check, f *diagnose.Finding) {
 }
 
 // checkOf returns the name of the check that a finding belongs to.
+func (m *meshState) checkOf(f *diagnose.Finding, checks []Check) string {
+	name := checkOf(f, checks)
+	if m.isSecondNetwork && name != checkMTU && name != checkReports {
+		return checkHostNetwork
+	}
+	return name
+}
+
 func checkOf(f *diagnose.Finding, checks []Check) string {
 	fails := func(name string) bool {
 		return slices.ContainsFunc(checks, func(c Check) bool { return c.Name == name && c.Status == Failed })

@@ -75,17 +75,23 @@ type object interface {
 type manifests struct {
 	service               *corev1.Service
 	server                *appsv1.Deployment
-	podAgents, hostAgents *appsv1.DaemonSet // hostAgents may be nil
+	podAgents, hostAgents *appsv1.DaemonSet // either may be nil
 	// others are accounts, roles, keys, policies and headless Services.
 	others []object
 }
 
 func (m *manifests) all() []object {
-	all := append([]object{m.service, m.server, m.podAgents}, m.others...)
-	if m.hostAgents != nil {
-		all = append(all, m.hostAgents)
+	all := append([]object{m.service, m.server}, m.others...)
+	for _, agents := range m.agents() {
+		all = append(all, agents)
 	}
 	return all
+}
+
+// agents returns the DaemonSets. The test cannot do without the first.
+func (m *manifests) agents() []*appsv1.DaemonSet {
+	return slices.DeleteFunc([]*appsv1.DaemonSet{m.podAgents, m.hostAgents},
+		func(d *appsv1.DaemonSet) bool { return d == nil })
 }
 
 // isOutside reports whether an object is cluster-scoped or in another namespace.
@@ -187,7 +193,7 @@ func (s *settings) adaptServer(pod *corev1.PodSpec) {
 	c := &pod.Containers[0]
 	c.LivenessProbe = nil // a restart would lose the findings
 	takeFlag(c, "-kubeproxyinit")
-	if s.apiAddress != "" { // a server that cannot reach the API server would not discover it
+	if s.apiAddress != "" && !s.isSecondNetwork() { // a server that cannot reach the API server would not discover it
 		services := strings.TrimSuffix("apiserver-vip=tcp://"+s.apiAddress+","+takeFlag(c, "-services"), ",")
 		c.Args = append(c.Args, "-services="+services)
 	}

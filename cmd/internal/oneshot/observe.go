@@ -45,7 +45,7 @@ type meshState struct {
 	// These are of the installation.
 	hostRefusal, nodePortRefusal, apiRefusal string
 	ports                                    []int
-	isOnlyTCP                                bool
+	isOnlyTCP, isSecondNetwork               bool
 	checks                                   Selection
 }
 
@@ -80,11 +80,13 @@ func (r *run) checkMesh(ctx context.Context) []Check {
 	protocol, _ := chart.Lookup[string](in.given, "agent.probeProtocol")
 	m := &meshState{
 		nodes: nodes, hostRefusal: in.hostRefusal, nodePortRefusal: in.nodePortRefusal, apiRefusal: in.apiRefusal,
-		ports: in.usedByAgents(), isOnlyTCP: protocol == "tcp", checks: r.Checks,
+		ports: in.usedByAgents(), isOnlyTCP: protocol == "tcp", checks: r.Checks, isSecondNetwork: in.isSecondNetwork(),
 	}
 	var wanted []workload
 	for _, node := range nodes.ready {
-		wanted = append(wanted, workload{podAgentApp, node})
+		if !m.isSecondNetwork {
+			wanted = append(wanted, workload{podAgentApp, node})
+		}
 		if m.hostRefusal == "" {
 			wanted = append(wanted, workload{hostAgentApp, node})
 		}
@@ -97,7 +99,7 @@ func (r *run) checkMesh(ctx context.Context) []Check {
 	if err := r.readMesh(ctx, m); err != nil {
 		return append(checks, lostContact(err)...)
 	}
-	if r.last, m.proxy.Name = m, checkProxy; !r.Checks.skips(checkProxy) {
+	if r.last, m.proxy.Name = m, checkProxy; !r.Checks.skips(checkProxy) && !m.isSecondNetwork {
 		m.proxy = r.checkProxy(ctx, pods, running)
 	}
 	return append(checks, m.judge()...)

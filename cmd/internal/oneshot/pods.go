@@ -188,6 +188,8 @@ func (s *podSet) check(wanted []workload) (c Check, running []workload) {
 	switch {
 	case strings.Contains(first.reason, "address already in use"), strings.Contains(first.reason, "free ports"):
 		first.cause, text = causePortInUse, text+" Choose other ports with --port."
+	case strings.Contains(first.reason, "this host has no address in"):
+		first.cause, text = causeNotOnNetwork, text+" Choose the nodes of that network with --node-selector."
 	case first.cause == causeUnschedulable && affected[0].app != serverApp:
 		text += " Give the agents a --priority-class, or leave such nodes out with --allow-unschedulable."
 	}

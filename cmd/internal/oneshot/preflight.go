@@ -17,7 +17,7 @@ func (r *run) preflight(ctx context.Context, plan *manifests, nodes *nodeSet) er
 	if err := r.checkNamespace(ctx, plan); err != nil {
 		return err
 	}
-	pod := &plan.podAgents.Spec.Template.Spec
+	pod := &plan.agents()[0].Spec.Template.Spec
 	if name := pod.PriorityClassName; name != "" {
 		_, err := r.client.SchedulingV1().PriorityClasses().Get(ctx, name, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) {

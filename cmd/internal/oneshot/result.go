@@ -54,6 +54,7 @@ const (
 	causeProxy         = "apiserver_to_pod_blocked"
 	causeUndiagnosed   = "undiagnosed"
 	causePortInUse     = "port_in_use"
+	causeNotOnNetwork  = "not_on_network"
 	causeRequired      = "required_check_skipped"
 	causeNothingTested = "nothing_tested"
 	causeCoverageGap   = "coverage_gap"

@@ -196,7 +196,7 @@ func (r *run) plan(ctx context.Context) (*manifests, error) {
 
 // prepare does the rest that comes before the first write.
 func (r *run) prepare(ctx context.Context, plan *manifests) error {
-	r.nodes = newNodeTracker(plan.podAgents, r.Selector)
+	r.nodes = newNodeTracker(plan.agents()[0], r.Selector)
 	nodes, err := r.listNodes(ctx)
 	if err != nil {
 		return err

@@ -44,6 +44,12 @@ func ownValues(given chart.Values) (values chart.Values, ignored []string) {
 	return values, ignored
 }
 
+// isSecondNetwork reports whether the test is one of a second host network.
+func (s *settings) isSecondNetwork() bool {
+	cidr, _ := chart.Lookup[string](s.given, "network.cidr")
+	return cidr != ""
+}
+
 // hasOwnPorts reports whether the user has chosen the ports.
 func (s *settings) hasOwnPorts() bool {
 	_, isSet := chart.Lookup[int](s.given, "agent.probePort")
@@ -80,6 +86,9 @@ func (s *settings) values() chart.Values {
 		"agent":         chart.Values{"reportInterval": 5, "trafficBudget": trafficBudget},
 		"crd":           chart.Values{"create": false},
 		"priorityClass": chart.Values{"create": false, "name": ""}, // unasked, a test must not preempt workloads
+	}
+	if s.isSecondNetwork() {
+		values["network"] = chart.Values{"name": "second"}
 	}
 	chart.Merge(values, s.given)
 	probe, gossip := s.ports(s.slot)

@@ -1,0 +1,172 @@
+package reach
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"netchecker/cmd/internal/oneshot"
+	"netchecker/mesh/diagnose"
+	"netchecker/mesh/kube/netpol"
+	trial "netchecker/probe/reach"
+)
+
+// lost returns the failing endpoints that do not refuse, so that nothing shows that packets reach them.
+func (f *facts) lost() []endpoint {
+	return slices.DeleteFunc(f.failing(), func(e endpoint) bool { return f.tried.To(e.addr).Failure == trial.Refused })
+}
+
+// brokenNodes holds if the mesh's own probes fail between the same nodes. A policy may deny the connections as well.
+func brokenNodes(f *facts) *conclusion {
+	for _, path := range f.nodes {
+		isThere := func(e endpoint) bool { return e.node == path.to && e.admitted() != netpol.No }
+		at := slices.IndexFunc(f.lost(), isThere)
+		if at < 0 || path.state != "failing" && path.state != "degraded" {
+			continue
+		}
+		e, node := f.lost()[at], f.source.Spec.NodeName
+		observed := fmt.Sprintf("Connections to %v %s, and %s from %s to %s is %s in the mesh.",
+			e, manner(f.tried.To(e.addr)), path.kind, node, path.to, path.state)
+		c := proven(stepNodes, causeMesh, observed, fmt.Sprintf("See netcheck explain %s %s.", node, path.to))
+		isAboutPaths := func(found diagnose.Finding) bool { return found.Explains > 0 }
+		if at := slices.IndexFunc(path.findings, isAboutPaths); at >= 0 {
+			found := path.findings[at]
+			c.message += " Its finding: " + cmp.Or(found.Title, found.Summary) + "."
+			c.remedy = strings.TrimSpace(found.Remediation + " " + c.remedy)
+		}
+		if path.state == "degraded" && !f.opens(e.addr) { // some loss does not stop every connection
+			c.isProven, c.possible = false, []string{"that fault", "a filter for this port"}
+		}
+		return c
+	}
+	return nil
+}
+
+func deniedByPolicy(f *facts) *conclusion {
+	list := denied(f.lost())
+	if len(list) == 0 || f.isUnenforced() && f.proxy() == "" {
+		return nil
+	}
+	e := list[0]
+	return f.unlessOtherPolicies(proven(stepPolicy, causePolicy,
+		fmt.Sprintf("%s, and connections %s.", f.denial(e), manner(f.tried.To(e.addr))), f.admission(e, "TCP")))
+}
+
+func refusedPort(f *facts) *conclusion {
+	failed := f.failing()
+	if len(failed) == 0 || len(f.lost()) > 0 {
+		return nil
+	}
+	e := failed[0]
+	c := failing(stepConnect, causeRefused, fmt.Sprintf("Connections to %v %s.", e, manner(f.tried.To(e.addr))),
+		"Check on which port and address the application listens.",
+		"an application that does not listen on that port", "one that listens on 127.0.0.1 only",
+		"a filter that rejects")
+	if f.isTranslated() {
+		c.possible = slices.Insert(c.possible, 1, "a wrong targetPort")
+	}
+	if e.admitted() == netpol.No && !f.isUnenforced() { // some plugins reject what a policy denies
+		c.message += " " + f.denial(e) + "."
+		c.possible, c.remedy = slices.Insert(c.possible, 0, "that denial"), f.admission(e, "TCP")+" "+c.remedy
+	}
+	return c
+}
+
+// noConnection holds for any failure that no other rule explains.
+func noConnection(f *facts) *conclusion {
+	used := f.used()
+	at := slices.IndexFunc(used, f.fails)
+	if at < 0 {
+		return nil
+	}
+	e := endpoint{addr: used[at]}
+	if lost := f.lost(); len(lost) > 0 {
+		e = lost[0]
+	}
+	c := failing(stepConnect, causeUnreachable, fmt.Sprintf("Connections to %v %s.", e, manner(f.tried.To(e.addr))),
+		"Run netcheck test, to tell a fault of the nodes from one of these pods.")
+	if e.admitted() != netpol.Yes && !f.isUnenforced() {
+		c.possible = append(c.possible, "a NetworkPolicy")
+	}
+	if len(f.otherPolicies) > 0 {
+		c.possible = append(c.possible, "a policy of another kind")
+	}
+	switch isMeshOK := func(p nodePath) bool { return p.to == e.node && p.state == "ok" }; {
+	case !f.sourceAddr(e.addr.Addr()).IsValid():
+		return proven(stepConnect, causeUnreachable, c.message+" The pod has no address in that family.",
+			"Give the target an address in the pod's family.")
+	case slices.ContainsFunc(f.nodes, isMeshOK):
+		c.message += " The mesh works between these nodes, so it concerns these pods or this port."
+		c.possible = append(c.possible, "a filter for this port", "a lost route or link of either pod")
+		c.remedy = "Try the same target from another pod, and another target from this one."
+	case e.node == "":
+		c.possible = append(c.possible, "a firewall or security group", "missing NAT or routes", "a host that is down")
+		c.remedy = "Try the same address from a pod in the host network of " + f.source.Spec.NodeName + "."
+	default:
+		c.possible = append(c.possible, "the network between the nodes", "a filter for this port",
+			"a lost route or link of either pod")
+	}
+	return c
+}
+
+const largePackets = "a path that drops large packets"
+
+func failedTLS(f *facts) *conclusion {
+	switch tls := f.tried.TLS; {
+	case tls == nil || tls.Failure == "":
+		return nil
+	case tls.Failure == trial.BadCertificate:
+		return proven(stepTLS, causeTLS, "The server is reached, but its certificate does not fit: "+tls.Detail+".",
+			"Renew the certificate, or use a name that it has.")
+	case tls.Failure == trial.Timeout:
+		return failing(stepTLS, causeTLS, "Connections open, but the TLS handshake times out.",
+			"Run netcheck test, which checks the MTU.", largePackets, "a server that hangs",
+			"a proxy without a backend")
+	}
+	return failing(stepTLS, causeTLS, "Connections open, but the TLS handshake "+problem(f.tried.TLS.Outcome)+".",
+		"Check the URL's scheme and port.", "a port without TLS", "a server that wants a client certificate",
+		"a proxy without a backend")
+}
+
+func failedHTTP(f *facts) *conclusion {
+	switch h := f.tried.HTTP; {
+	case f.target.URL == nil:
+		return nil
+	case h == nil:
+		return failing(stepHTTP, causeHTTP, "No request could be sent.", "Try again.")
+	case h.Failure == trial.Timeout:
+		return failing(stepHTTP, causeHTTP, "Connections open, but the request times out.",
+			"Read the server's log. netcheck test checks the MTU.", "a slow server", largePackets)
+	case h.Failure != "":
+		return failing(stepHTTP, causeHTTP, "Connections open, but the request "+problem(h.Outcome)+".",
+			"Check the URL's scheme and port.", "a port that speaks another protocol", "a proxy without a backend")
+	case h.Status >= http.StatusInternalServerError:
+		return failing(stepHTTP, causeHTTP, "The request is answered with "+statusText(h.Status)+".",
+			"Read the log of the server, and of any proxy before it.", "an error of the application",
+			"a proxy that does not reach it")
+	}
+	return nil
+}
+
+// answeredByProxy holds while nothing shows that the target itself has answered.
+func answeredByProxy(f *facts) *conclusion {
+	c := &conclusion{status: oneshot.Unknown, cause: causeProxied, step: stepConnect,
+		remedy: "Give an HTTP URL as the target, or read the proxy's log."}
+	switch h, proxy := f.tried.HTTP, f.proxy(); {
+	case h != nil && proxy != "" && h.Status >= http.StatusBadRequest:
+		c.message = fmt.Sprintf("The answer %s may be that of %s.", statusText(h.Status), proxy)
+		c.remedy = "Give a URL that the application answers with 200, or read the proxy's log."
+	case h != nil:
+		return nil
+	case proxy != "":
+		c.message = fmt.Sprintf("Connections open, but %s may accept them whether or not the target does.", proxy)
+	case len(f.closing()) > 0:
+		c.message = fmt.Sprintf("%s accepts connections and closes them at once, as a proxy without a backend does.",
+			enumerate(texts(f.closing())))
+	default:
+		return nil
+	}
+	return c
+}

@@ -1,0 +1,157 @@
+package reach
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"netchecker/cmd/internal/oneshot"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/kube/netpol"
+	trial "netchecker/probe/reach"
+)
+
+var (
+	serviceAddr  = netip.MustParseAddrPort("10.96.4.7:80")
+	endpointAddr = netip.MustParseAddrPort("10.244.2.5:8080")
+)
+
+func testPod(namespace, name, node, ip string) *corev1.Pod {
+	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, UID: types.UID(name)}}
+	p.Spec.NodeName, p.Spec.DNSPolicy, p.Status.PodIP = node, corev1.DNSClusterFirst, ip
+	return p
+}
+
+// healthy is a pod that reaches a Service with one endpoint.
+func healthy() *facts {
+	s := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "db"}}
+	s.Spec.ClusterIPs, s.Spec.Ports = []string{"10.96.4.7"}, []corev1.ServicePort{{Port: 80}}
+	admitted := netpol.Verdict{Admitted: netpol.Yes}
+	f := &facts{source: testPod("shop", "web", "node1", "10.244.1.5"), target: Target{Host: "db.data"}}
+	f.destination = destination{
+		host: "db.data", port: 80, protocol: corev1.ProtocolTCP, service: s, servicePort: &s.Spec.Ports[0],
+		addrs:  []netip.AddrPort{serviceAddr},
+		census: census{all: 1, ready: 1, usable: 1, known: map[netip.Addr]bool{endpointAddr.Addr(): true}},
+		endpoints: []endpoint{{
+			addr: endpointAddr, pod: testPod("data", "db-0", "node2", "10.244.2.5"), node: "node2",
+			egress: admitted, ingress: admitted,
+		}},
+	}
+	f.request = f.plan()
+	f.tried = &trial.Result{
+		Lookup: &trial.Lookup{Addrs: []netip.Addr{serviceAddr.Addr()}}, Control: &trial.Lookup{},
+		Connections: []trial.Connections{{Addr: serviceAddr, Tried: 5, Opened: 5},
+			{Addr: endpointAddr, Tried: 5, Opened: 5}},
+	}
+	return f
+}
+
+func fail(how trial.Failure) func(*facts) {
+	return func(f *facts) {
+		for i := range f.tried.Connections {
+			f.tried.Connections[i].Opened, f.tried.Connections[i].Failure = 0, how
+		}
+	}
+}
+
+func deny(f *facts) { f.endpoints[0].ingress = netpol.Verdict{Isolating: []string{"closed"}} }
+
+func sidecar(f *facts) { f.source.Spec.InitContainers = []corev1.Container{{Name: "istio-proxy"}} }
+
+func answer(status int) func(*facts) {
+	return func(f *facts) {
+		f.target, _ = ParseTarget("http://db.data/")
+		f.tried.HTTP = &trial.HTTP{Status: status}
+	}
+}
+
+func meshIs(state string) func(*facts) {
+	return func(f *facts) { f.nodes = []nodePath{{to: "node2", kind: "pod-to-pod", state: state}} }
+}
+
+func TestJudge_ConcludesOnlyWhatWasShown(t *testing.T) {
+	type changes = []func(*facts)
+	for name, c := range map[string]struct {
+		changes  changes
+		status   oneshot.Status
+		cause    string
+		isProven bool
+	}{
+		"healthy":              {nil, oneshot.Passed, "", false},
+		"denied":               {changes{deny, fail(trial.Timeout)}, oneshot.Failed, causePolicy, true},
+		"denied, but it works": {changes{deny}, oneshot.Passed, "", false},
+		"denied and refused":   {changes{deny, fail(trial.Refused)}, oneshot.Failed, causeRefused, false},
+		"denied beside another kind of policy": {
+			changes{deny, fail(trial.Timeout), func(f *facts) { f.otherPolicies = []string{"ciliumnetworkpolicies"} }},
+			oneshot.Failed, causePolicy, false},
+		"lost while the mesh works": {changes{fail(trial.Timeout), meshIs("ok")}, oneshot.Failed, causeUnreachable,
+			false},
+		"lost with the mesh":  {changes{fail(trial.Timeout), meshIs("failing")}, oneshot.Failed, causeMesh, true},
+		"only the mesh fails": {changes{meshIs("failing")}, oneshot.Passed, "", false},
+		"a sidecar":           {changes{sidecar}, oneshot.Unknown, causeProxied, false},
+		"a sidecar and 200":   {changes{sidecar, answer(200)}, oneshot.Passed, "", false},
+		"a sidecar and 403":   {changes{sidecar, answer(403)}, oneshot.Unknown, causeProxied, false},
+		"404":                 {changes{answer(404)}, oneshot.Passed, "", false},
+		"503":                 {changes{answer(503)}, oneshot.Failed, causeHTTP, false},
+		"an unknown proxy in the pod": {changes{func(f *facts) { f.tried.Connections[0].EndsInPod = true }},
+			oneshot.Unknown, causeProxied, false},
+		"closed at once": {changes{func(f *facts) { f.tried.Connections[1].ClosedAtOnce = 5 }},
+			oneshot.Unknown, causeProxied, false},
+		"the Service alone fails": {changes{func(f *facts) { f.tried.Connections[0].Opened = 0 }},
+			oneshot.Failed, causeServiceRules, true},
+		"the Service fails at times, with untried endpoints": {
+			changes{func(f *facts) { f.tried.Connections[0].Opened, f.usable = 4, 5000 }},
+			oneshot.Failed, causeUnreachable, false},
+		"another address for the name": {changes{func(f *facts) {
+			other := netip.MustParseAddrPort("10.96.9.9:80")
+			f.tried.Lookup.Addrs = []netip.Addr{other.Addr()}
+			f.tried.Connections = append(f.tried.Connections, trial.Connections{Addr: other, Tried: 5})
+		}}, oneshot.Failed, causeWrongRecord, false},
+		"no name resolves": {changes{func(f *facts) {
+			f.tried.Lookup = &trial.Lookup{Outcome: trial.Outcome{Failure: trial.Timeout}}
+			f.tried.Control = f.tried.Lookup
+		}}, oneshot.Failed, causeDNSFailing, false},
+		"not tried": {changes{func(f *facts) { f.tried, f.untried = nil, untried(causeNotProbed, "no", "") }},
+			oneshot.Unknown, causeNotProbed, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := healthy()
+			for _, change := range c.changes {
+				change(f)
+			}
+			r := judge(f)
+			isProven := slices.ContainsFunc(r.Claims, func(c causes.Claim) bool { return c.Grade == causes.Concluded })
+			if r.Status != c.status || r.Cause != c.cause || isProven != c.isProven {
+				t.Errorf("got %s/%s, proven %v: %s", r.Status, r.Cause, isProven, r.Message)
+			}
+		})
+	}
+}
+
+func TestContainerFor_ReplacesUsersThatWouldNotStartOrBypassAProxy(t *testing.T) {
+	for user, isReplaced := range map[int64]bool{0: true, 1337: true, 2102: true, 1000: false} {
+		pod := testPod("shop", "web", "node1", "10.244.1.5")
+		pod.Spec.SecurityContext = &corev1.PodSecurityContext{RunAsUser: &user}
+		if c := containerFor(pod, "agent", trial.Request{}); (c.SecurityContext.RunAsUser != nil) != isReplaced {
+			t.Errorf("user %d: %+v", user, c.SecurityContext)
+		}
+	}
+}
+
+func TestCheckAdmitted_RefusesStaticAndWindowsPodsUnasked(t *testing.T) {
+	for want, change := range map[string]func(*corev1.Pod){
+		"static":  func(p *corev1.Pod) { p.Annotations = map[string]string{corev1.MirrorPodAnnotationKey: "x"} },
+		"Windows": func(p *corev1.Pod) { p.Spec.OS = &corev1.PodOS{Name: corev1.Windows} },
+	} {
+		r := &run{facts: healthy()}
+		change(r.facts.source)
+		if why := r.checkAdmitted(t.Context(), nil); !strings.Contains(why.message, want) {
+			t.Errorf("got %+v, want %q", why, want)
+		}
+	}
+}

@@ -1,0 +1,230 @@
+package reach
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"netchecker/cmd/internal/oneshot"
+	"netchecker/mesh/kube/netpol"
+)
+
+// The steps.
+const (
+	stepName      = "name"
+	stepEndpoints = "endpoints"
+	stepConnect   = "connect"
+	stepTLS       = "tls"
+	stepHTTP      = "http"
+	stepPolicy    = "policy"
+	stepNodes     = "nodes"
+)
+
+// line is the result of a step. One without a status does not apply to the target.
+type line struct {
+	status oneshot.Status
+	text   string
+}
+
+func passes(holds bool, text string) line {
+	if holds {
+		return line{oneshot.Passed, text}
+	}
+	return line{oneshot.Failed, text}
+}
+
+// steps states what each step has observed.
+func (f *facts) steps() (list []oneshot.Check) {
+	if f.absent != "" {
+		return []oneshot.Check{{Name: stepName, Status: oneshot.Failed, Message: "there is no " + f.absent}}
+	}
+	for _, step := range []struct {
+		name string
+		line
+	}{
+		{stepName, f.nameLine()}, {stepEndpoints, f.endpointsLine()}, {stepConnect, f.connectLine()},
+		{stepTLS, f.tlsLine()}, {stepHTTP, f.httpLine()}, {stepPolicy, f.policyLine()}, {stepNodes, f.nodesLine()},
+	} {
+		if step.status != "" {
+			list = append(list, oneshot.Check{Name: step.name, Status: step.status, Message: step.text})
+		}
+	}
+	return list
+}
+
+func (f *facts) nameLine() line {
+	means := ""
+	if len(f.aliases) > 0 {
+		means = ", by ExternalName Service " + enumerate(f.aliases)
+	}
+	if f.service != nil {
+		means += ", Service " + nameOf(f.service)
+	}
+	switch {
+	case f.host == "":
+		return line{}
+	case f.tried == nil:
+		return line{oneshot.Skipped, f.host + " was not resolved" + means}
+	case f.tried.Lookup.Failure != "":
+		return line{oneshot.Failed, fmt.Sprintf("the look-up of %s %s", f.host, problem(f.tried.Lookup.Outcome))}
+	case len(f.strangers()) > 0:
+		return line{oneshot.Failed, fmt.Sprintf("%s resolves to %s, which Service %s does not have",
+			f.host, enumerate(texts(f.strangers())), nameOf(f.service))}
+	}
+	addrs := enumerate(texts(f.tried.Lookup.Addrs))
+	if count := f.tried.Lookup.Count; count > few {
+		addrs = fmt.Sprint(count, " addresses")
+	}
+	return line{oneshot.Passed, fmt.Sprintf("%s resolves to %s%s", f.host, addrs, means)}
+}
+
+func (f *facts) endpointsLine() line {
+	switch {
+	case f.service == nil:
+		return line{}
+	case f.servicePort == nil && !f.isHeadless():
+		return line{oneshot.Failed, fmt.Sprintf("Service %s has no port %d", nameOf(f.service), f.port)}
+	case f.known == nil:
+		return line{oneshot.Unknown, "they cannot be read"}
+	}
+	text := fmt.Sprintf("%d of %d ready", f.ready, f.all)
+	switch {
+	case f.withoutPort > 0:
+		text += fmt.Sprintf(", %d without a port named %s", f.withoutPort, f.servicePort.TargetPort.String())
+	case f.isLocalOnly():
+		text += fmt.Sprintf(", %d on %s", f.usable, f.source.Spec.NodeName)
+	case f.usable > f.ready:
+		text += fmt.Sprintf(", %d terminating and still serving", f.usable)
+	}
+	if f.usable > maxEndpoints {
+		text += fmt.Sprintf("; %d are left out below", f.usable-maxEndpoints)
+	}
+	return passes(f.usable > 0, text)
+}
+
+func (f *facts) connectLine() line {
+	if f.tried == nil {
+		return line{oneshot.Skipped, f.untried.message}
+	}
+	var manners []string
+	places := map[string][]string{}
+	for _, addr := range f.used() {
+		how, place := manner(f.tried.To(addr)), addr.String()
+		if slices.Contains(f.addrs, addr) {
+			place = "the Service at " + place
+		}
+		if places[how] == nil {
+			manners = append(manners, how)
+		}
+		places[how] = append(places[how], place)
+	}
+	if len(manners) == 0 {
+		return line{oneshot.Skipped, "there is no address to try"}
+	}
+	var parts []string
+	for _, how := range manners {
+		parts = append(parts, fmt.Sprintf("to %s %s", enumerate(places[how]), how))
+	}
+	text := "connections " + strings.Join(parts, "; ")
+	switch {
+	case slices.ContainsFunc(f.used(), f.fails):
+		return line{oneshot.Failed, text}
+	case f.proxy() != "":
+		return line{oneshot.Unknown, text + ", but " + f.proxy() + " may accept any"}
+	case len(f.closing()) > 0:
+		return line{oneshot.Unknown, text + ", but " + enumerate(texts(f.closing())) + " closes them at once"}
+	}
+	return line{oneshot.Passed, text}
+}
+
+func (f *facts) tlsLine() line {
+	switch {
+	case f.target.URL == nil || f.target.URL.Scheme != "https":
+		return line{}
+	case f.tried == nil || f.tried.TLS == nil:
+		return line{oneshot.Skipped, "no connection"}
+	case f.tried.TLS.Failure != "":
+		return line{oneshot.Failed, "the handshake " + problem(f.tried.TLS.Outcome)}
+	}
+	return line{oneshot.Passed,
+		fmt.Sprintf("the certificate has the name and lasts until %s; its issuer %q is not checked",
+			f.tried.TLS.Expires.UTC().Format(time.DateOnly), f.tried.TLS.Issuer)}
+}
+
+func (f *facts) httpLine() line {
+	switch {
+	case f.target.URL == nil:
+		return line{}
+	case f.tried == nil || f.tried.HTTP == nil:
+		return line{oneshot.Skipped, "no request was sent"}
+	case f.tried.HTTP.Failure != "":
+		return line{oneshot.Failed, "the request " + problem(f.tried.HTTP.Outcome)}
+	}
+	return passes(f.tried.HTTP.Status < http.StatusInternalServerError, "GET answers "+statusText(f.tried.HTTP.Status))
+}
+
+func statusText(status int) string {
+	return strings.TrimSpace(fmt.Sprintf("%d %s", status, http.StatusText(status)))
+}
+
+func (f *facts) policyLine() line {
+	isUndecided := func(e endpoint) bool { return e.admitted() == netpol.Perhaps }
+	switch list := denied(f.endpoints); {
+	case f.isDNSDenied():
+		return line{oneshot.Failed, f.denial(f.resolvers[0]) + ", the name server"}
+	case len(list) > 0 && f.isUnenforced():
+		return line{oneshot.Unknown, f.denial(list[0]) + ", but connections open"}
+	case len(list) > 1:
+		return line{oneshot.Failed, fmt.Sprintf("%s, and %d more", f.denial(list[0]), len(list)-1)}
+	case len(list) == 1:
+		return line{oneshot.Failed, f.denial(list[0])}
+	case len(f.endpoints) == 0:
+		return line{oneshot.Skipped, "there is no address to judge"}
+	case slices.ContainsFunc(f.endpoints, isUndecided):
+		return line{oneshot.Unknown, "whether NetworkPolicies admit it depends on the network plugin, or on what " +
+			"could not be read"}
+	}
+	return line{oneshot.Passed, "no NetworkPolicy denies it"}
+}
+
+// isDNSDenied reports whether policies deny every name server that was judged.
+func (f *facts) isDNSDenied() bool {
+	isAnswered := f.tried != nil && f.tried.Control != nil && f.tried.Control.Failure == ""
+	return len(f.resolvers) > 0 && len(denied(f.resolvers)) == len(f.resolvers) && !isAnswered
+}
+
+// isUnenforced reports whether a connection opened that policies deny.
+func (f *facts) isUnenforced() bool {
+	return slices.ContainsFunc(denied(f.endpoints), func(e endpoint) bool { return f.opens(e.addr) })
+}
+
+func (f *facts) nodesLine() line {
+	if len(f.nodes) == 0 && f.noMesh == "" {
+		return line{}
+	}
+	if len(f.nodes) == 0 {
+		return line{oneshot.Skipped, "no installed netchecker answers"}
+	}
+	var parts []string
+	var status oneshot.Status
+	from := f.source.Spec.NodeName
+	for _, state := range []struct {
+		name   string
+		status oneshot.Status
+	}{{"failing", oneshot.Failed}, {"degraded", oneshot.Failed}, {"unknown", oneshot.Unknown}, {"ok", oneshot.Passed}} {
+		var nodes []string
+		for _, p := range f.nodes {
+			if p.state == state.name {
+				nodes = append(nodes, p.to)
+			}
+		}
+		if len(nodes) > 0 {
+			parts, status = append(parts, fmt.Sprintf("%s from %s to %s", state.name, from, enumerate(nodes))),
+				cmp.Or(status, state.status)
+		}
+	}
+	return line{status, f.nodes[0].kind + " is " + strings.Join(parts, "; ")}
+}
