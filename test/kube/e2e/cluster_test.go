@@ -93,6 +93,8 @@ func TestAClusterWithApplications(t *testing.T) {
 	w.deploy(t)
 	w.try(t, []part{
 		{"AllPathsAreOK", allPathsAreOK},
+		{"ReachNamesFaults", reachNamesFaults(false)},
+		{"ASecondNetworkIsTested", secondNetworkIsTested},
 		{"ChangesAreNotApplied", changesAreNotApplied},
 		{"AddressesAreExhausted", addressesAreExhausted},
 		{"ChurnIsSilent", churnIsSilent},

@@ -49,6 +49,7 @@ func TestCalico(t *testing.T) {
 		{"NetcheckTestUnderDefaultDeny", underDefaultDeny(4789)},
 		{"ARollingUpdateIsSilent", rollingUpdate},
 		{"FelixIsFrozen", felixIsFrozen},
+		{"ReachNamesFaults", reachNamesFaults(true)},
 		{"TheTunnelOfANodeIsCut", fault{"TheTunnelOfANodeIsCut", cutCalico, mend, overlayOf, beyondTheTunnel,
 			"overlay_broken", "UDP port 4789"}.run},
 		{"ItsOwnPolicyDeniesThePods", fault{"ItsOwnPolicyDeniesThePods", denyGlobally, admitGlobally, newToPods, nil,
