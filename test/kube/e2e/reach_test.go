@@ -232,17 +232,21 @@ func reachFromDeletedPod(t *testing.T, w *world) {
 
 // reachManyEndpoints has a headless Service, so that kube-proxy has no work with its 5,000 endpoints.
 func reachManyEndpoints(t *testing.T, w *world) {
-	manifests := dataService("many", "clusterIP: None, ports: [{port: 80}]")
+	manifests := []string{dataService("many", "clusterIP: None, ports: [{port: 80}]")}
 	for slice := range 5 {
 		var endpoints []string
 		for i := 1000 * slice; i < 1000*(slice+1); i++ {
 			endpoints = append(endpoints, fmt.Sprintf("{addresses: [10.201.%d.%d]}", i/250, 1+i%250))
 		}
-		manifests += fmt.Sprintf("---\n{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, addressType: IPv4, "+
-			"metadata: {name: many-%d, namespace: data, labels: {kubernetes.io/service-name: many}}, "+
-			"ports: [{port: 80}], endpoints: [%s]}\n", slice, strings.Join(endpoints, ", "))
+		manifests = append(manifests, fmt.Sprintf(`apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {name: many-%d, namespace: data, labels: {kubernetes.io/service-name: many}}
+addressType: IPv4
+ports: [{port: 80}]
+endpoints: [%s]
+`, slice, strings.Join(endpoints, ", ")))
 	}
-	defer w.apply(t, manifests)()
+	defer w.apply(t, strings.Join(manifests, "---\n"))()
 	reachCase{"shop/web svc/data/many", 2, "no_connection", "Connections to 10.201."}.run(t, w)
 }
 
