@@ -224,7 +224,14 @@ func reachFromDeletedPod(t *testing.T, w *world) {
 	together(t, w,
 		part{"Reach", reachCase{"shop/doomed 10.200.0.250:80", 1, "pod_gone", "was deleted"}.run},
 		part{"Delete", func(t *testing.T, w *world) {
-			w.kubectl(t, "-n", "shop", "wait", "pod/doomed", "--for=jsonpath={.spec.ephemeralContainers[1].name}")
+			await(t, "a second container", func() error {
+				names := w.kubectl(t, "-n", "shop", "get", "pod/doomed",
+					"-o=jsonpath={.spec.ephemeralContainers[*].name}")
+				if len(strings.Fields(names)) < 2 {
+					return fmt.Errorf("there is %s", names)
+				}
+				return nil
+			})
 			w.kubectl(t, "-n", "shop", "delete", "pod/doomed", "--now")
 		}})
 	w.apply(t, serverPod("shop", "doomed", "node1", ""))
