@@ -153,7 +153,8 @@ func runReach(word string) error {
 	if err != nil {
 		return cli.Usagef("-reach: %w", err)
 	}
-	return json.NewEncoder(os.Stdout).Encode(reach.Prober{}.Run(context.Background(), request))
+	servers, _ := read.Resolvers() // without them, the result names none
+	return json.NewEncoder(os.Stdout).Encode(reach.Prober{NameServers: servers}.Run(context.Background(), request))
 }
 
 func (f *flags) fill(c *agent.Config, getenv func(string) string) (err error) {

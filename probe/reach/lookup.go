@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
-	"net/netip"
-	"os"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -41,20 +38,4 @@ func (p Prober) lookUp(ctx context.Context, name string) *Lookup {
 		}
 	}
 	return l
-}
-
-// resolvers returns the name servers of /etc/resolv.conf, which package net does not tell.
-func resolvers() (list []netip.Addr) {
-	const most = 3 // as in the C library
-	text, _ := os.ReadFile("/etc/resolv.conf")
-	for line := range strings.Lines(string(text)) {
-		words := strings.Fields(line)
-		if len(words) < 2 || words[0] != "nameserver" || len(list) == most {
-			continue
-		}
-		if addr, err := netip.ParseAddr(words[1]); err == nil {
-			list = append(list, addr)
-		}
-	}
-	return list
 }

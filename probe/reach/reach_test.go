@@ -39,9 +39,10 @@ func hold(conn net.Conn) { io.Copy(io.Discard, conn) }
 
 // withoutDNS finds only the names of /etc/hosts.
 func withoutDNS() Prober {
-	return Prober{&net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
-		return nil, net.ErrClosed
-	}}}
+	return Prober{Resolver: &net.Resolver{PreferGo: true,
+		Dial: func(context.Context, string, string) (net.Conn, error) {
+			return nil, net.ErrClosed
+		}}}
 }
 
 func fetchAt(t *testing.T, scheme string, addr netip.AddrPort) *Result {

@@ -60,12 +60,9 @@ type Failure string
 
 // The failures.
 const (
-	Timeout     Failure = "timeout"
-	Refused     Failure = "refused"
-	Unreachable Failure = "unreachable"
-	// Forbidden is a connection that the pod's own kernel does not permit.
-	Forbidden Failure = "forbidden"
-	NotFound  Failure = "not_found"
+	Timeout  Failure = "timeout"
+	Refused  Failure = "refused"
+	NotFound Failure = "not_found"
 	// BadCertificate is one for another name, or outside its time.
 	BadCertificate Failure = "bad_certificate"
 	Other          Failure = "other"

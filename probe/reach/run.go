@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -21,10 +20,15 @@ const Limit = 9 * time.Second
 // maxResolved is how many addresses of a name are tried.
 const maxResolved = 4
 
+// maxNameServers is how many name servers the C library asks.
+const maxNameServers = 3
+
 // Prober runs requests.
 type Prober struct {
 	// Resolver is nil for that of the system.
 	Resolver *net.Resolver
+	// NameServers are those of /etc/resolv.conf, which package net does not tell.
+	NameServers []netip.Addr
 }
 
 // Run tries what a request names.
@@ -39,7 +43,7 @@ func (p Prober) Run(ctx context.Context, request Request) *Result {
 		return nil
 	})
 	if request.Host != "" {
-		result.Resolvers = resolvers()
+		result.Resolvers = p.NameServers[:min(len(p.NameServers), maxNameServers)]
 		g.Go(func() error {
 			result.Control = p.lookUp(ctx, controlName)
 			return nil
@@ -101,19 +105,14 @@ func bounded(text string) string {
 }
 
 func outcomeOf(err error) Outcome {
-	failure := Other
 	switch timeout, isNet := errors.AsType[net.Error](err); {
 	case isNet && timeout.Timeout():
 		return Outcome{Failure: Timeout}
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return Outcome{Failure: Refused}
-	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
-		failure = Unreachable
-	case errors.Is(err, os.ErrPermission):
-		failure = Forbidden
 	}
 	if errno, isErrno := errors.AsType[syscall.Errno](err); isErrno {
 		err = errno // without the addresses
 	}
-	return Outcome{failure, bounded(err.Error())}
+	return Outcome{Other, bounded(err.Error())}
 }
