@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -161,10 +160,7 @@ func (s *installedServer) Get(ctx context.Context, path string, query url.Values
 // printReach prints a line for each step, and the conclusion last.
 func printReach(o *output, form string, r *reach.Result) error {
 	if form == formJSON {
-		encoder := json.NewEncoder(o.w)
-		encoder.SetEscapeHTML(false)
-		encoder.SetIndent("", "  ")
-		return encoder.Encode(r)
+		return resultEncoder(o).Encode(r)
 	}
 	var b strings.Builder
 	if r.Source != "" {

@@ -21,10 +21,7 @@ func verdictOf(r *oneshot.Result) verdict {
 // printTest prints the result of netcheck test. The verdict comes last, where a terminal and a CI log end.
 func printTest(o *output, form string, r *oneshot.Result) error {
 	if form == formJSON {
-		encoder := json.NewEncoder(o.w)
-		encoder.SetEscapeHTML(false)
-		encoder.SetIndent("", "  ")
-		return encoder.Encode(r)
+		return resultEncoder(o).Encode(r)
 	}
 	var findings, interruptions, notes strings.Builder
 	for _, note := range r.Notes {
@@ -94,4 +91,12 @@ func aftermath(r *oneshot.Result) string {
 		return "warning: " + clean(r.Leftover) + "\n"
 	}
 	return ""
+}
+
+// resultEncoder writes the JSON of netcheck test and netcheck reach.
+func resultEncoder(o *output) *json.Encoder {
+	encoder := json.NewEncoder(o.w)
+	encoder.SetEscapeHTML(false)
+	encoder.SetIndent("", "  ")
+	return encoder
 }

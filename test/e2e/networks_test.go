@@ -13,24 +13,17 @@ const storageCIDR = "10.20.0.0/24"
 // storage is a second mesh on the hosts 2 to 5. Its server is on host 1, which is not on that network.
 type storage struct{ *hosts }
 
-func (h *hosts) sh(namespace, script string) {
-	h.t.Helper()
-	if _, err := h.lab.Run(namespace, "sh", "-ec", script); err != nil {
-		h.t.Fatal(err)
-	}
-}
-
 func (h *hosts) on(node int, script string) {
 	h.t.Helper()
-	h.sh(h.lab.Node(node).Namespace, script)
+	shell(h.t, h.lab, h.lab.Node(node).Namespace, script)
 }
 
 func newStorage(h *hosts) storage {
 	fabric := h.lab.Fabric().Namespace
-	h.sh(fabric, "ip link add stor type bridge; ip link set stor mtu 9000 up")
+	shell(h.t, h.lab, fabric, "ip link add stor type bridge; ip link set stor mtu 9000 up")
 	h.start(1, "server", "-network-name=storage", "-endpoint=:8181", "-gossip-port=8196")
 	for i := 2; i <= h.lab.Nodes(); i++ {
-		h.sh(fabric, fmt.Sprintf("ip link add s%d mtu 9000 type veth peer name stor0 mtu 9000 netns %s; "+
+		shell(h.t, h.lab, fabric, fmt.Sprintf("ip link add s%d mtu 9000 type veth peer name stor0 mtu 9000 netns %s; "+
 			"ip link set s%[1]d master stor up", i, h.lab.Node(i).Namespace))
 		h.on(i, fmt.Sprintf("ip addr add 10.20.0.%d/24 dev stor0; ip link set stor0 up", i))
 		h.start(i, "agent", "-advertise="+storageCIDR, "-network-name=storage", "-probe-port=8195", "-gossip-port=8196",
@@ -65,15 +58,15 @@ func TestSecondNetwork_IsDiagnosedWhileThePrimaryStaysOK(t *testing.T) {
 	isHealthy := func() { s.await("matrix", "OK ", "4 nodes, 4 agents, 4 reporting", "network storage") }
 	isHealthy()
 
-	h.sh(fabric, "nft 'table bridge cut { chain c { type filter hook forward priority 0; "+
+	shell(h.t, h.lab, fabric, "nft 'table bridge cut { chain c { type filter hook forward priority 0; "+
 		"iifname s2 oifname s3 drop; iifname s3 oifname s2 drop; }; }'")
 	s.await("findings", "critical", "node2", "node3", "pair_broken")
-	h.sh(fabric, "nft delete table bridge cut")
+	shell(h.t, h.lab, fabric, "nft delete table bridge cut")
 	isHealthy()
 
-	h.sh(fabric, "ip link set s4 mtu 1500")
+	shell(h.t, h.lab, fabric, "ip link set s4 mtu 1500")
 	s.await("findings", "mtu_blackhole", "node4")
-	h.sh(fabric, "ip link set s4 mtu 9000")
+	shell(h.t, h.lab, fabric, "ip link set s4 mtu 9000")
 	isHealthy()
 
 	h.on(3, "ip link set stor0 mtu 1500")

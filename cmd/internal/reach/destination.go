@@ -12,6 +12,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"netchecker/mesh/diagnose/causes"
 )
 
 const (
@@ -175,7 +177,7 @@ func portsText(s *corev1.Service) string {
 	case 1:
 		return "port " + list[0]
 	}
-	return "ports " + enumerate(list)
+	return "ports " + causes.Enumerate(list)
 }
 
 func clusterAddrs(s *corev1.Service) (list []netip.Addr) {

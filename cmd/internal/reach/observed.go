@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/kube/netpol"
 	trial "netchecker/probe/reach"
 )
@@ -132,7 +133,7 @@ func (f *facts) denial(e endpoint) string {
 		if len(names) == 1 {
 			return "NetworkPolicy " + namespace + "/" + names[0] + " denies"
 		}
-		return "NetworkPolicies " + enumerate(names) + " in namespace " + namespace + " deny"
+		return "NetworkPolicies " + causes.Enumerate(names) + " in namespace " + namespace + " deny"
 	}
 	var parts []string
 	if e.egress.Admitted == netpol.No {
@@ -143,7 +144,7 @@ func (f *facts) denial(e endpoint) string {
 		parts = append(parts, fmt.Sprintf("%s ingress to %v from %s",
 			policies(e.pod.Namespace, e.ingress.Isolating), e, nameOf(f.source)))
 	}
-	return enumerate(parts)
+	return causes.Enumerate(parts)
 }
 
 // admission is the remedy for a denial.
@@ -155,5 +156,5 @@ func (f *facts) admission(e endpoint, protocols string) string {
 	if e.ingress.Admitted == netpol.No {
 		parts = append(parts, "an ingress rule in namespace "+e.pod.Namespace)
 	}
-	return fmt.Sprintf("Add %s that admits %s port %d.", enumerate(parts), protocols, e.addr.Port())
+	return fmt.Sprintf("Add %s that admits %s port %d.", causes.Enumerate(parts), protocols, e.addr.Port())
 }

@@ -3,7 +3,6 @@ package reach
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"netchecker/cmd/internal/oneshot"
 	"netchecker/mesh/diagnose"
@@ -116,7 +115,7 @@ func judge(f *facts) *Result {
 		r.Claims = append(r.Claims, causes.Claim{Grade: causes.Possible, Subject: text})
 	}
 	if len(c.possible) > 0 {
-		r.Message += " Possible causes include " + enumerate(c.possible) + "."
+		r.Message += " Possible causes include " + causes.Enumerate(c.possible) + "."
 	}
 	for _, path := range f.nodes {
 		for _, found := range path.findings {
@@ -134,27 +133,14 @@ func (f *facts) notes() []string {
 		notes = append(notes, "Cannot read "+f.unread+".")
 	}
 	if len(f.otherPolicies) > 0 {
-		notes = append(notes, "Other kinds of policy may apply, and are not evaluated: "+enumerate(f.otherPolicies)+".")
+		notes = append(notes,
+			"Other kinds of policy may apply, and are not evaluated: "+causes.Enumerate(f.otherPolicies)+".")
 	}
 	if f.source.Spec.HostNetwork {
 		notes = append(notes,
 			"The pod is in the host network, so the result is that of node "+f.source.Spec.NodeName+".")
 	}
 	return notes
-}
-
-// few is the most items that a sentence lists.
-const few = 5
-
-// enumerate joins the first few items as in a sentence.
-func enumerate(items []string) string {
-	switch {
-	case len(items) > few:
-		return fmt.Sprintf("%s and %d more", strings.Join(items[:few], ", "), len(items)-few)
-	case len(items) > 1:
-		return strings.Join(items[:len(items)-1], ", ") + " and " + items[len(items)-1]
-	}
-	return strings.Join(items, "")
 }
 
 func texts[T fmt.Stringer](items []T) (list []string) {

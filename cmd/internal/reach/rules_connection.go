@@ -9,6 +9,7 @@ import (
 
 	"netchecker/cmd/internal/oneshot"
 	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/kube/netpol"
 	trial "netchecker/probe/reach"
 )
@@ -164,7 +165,7 @@ func answeredByProxy(f *facts) *conclusion {
 		c.message = fmt.Sprintf("Connections open, but %s may accept them whether or not the target does.", proxy)
 	case len(f.closing()) > 0:
 		c.message = fmt.Sprintf("%s accepts connections and closes them at once, as a proxy without a backend does.",
-			enumerate(texts(f.closing())))
+			causes.Enumerate(texts(f.closing())))
 	default:
 		return nil
 	}

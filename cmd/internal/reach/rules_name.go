@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"netchecker/cmd/internal/oneshot"
+	"netchecker/mesh/diagnose/causes"
 	trial "netchecker/probe/reach"
 )
 
@@ -40,7 +41,7 @@ func (f *facts) similarText() string {
 	for _, s := range f.similar {
 		names = append(names, s.namespace+"/"+s.name)
 	}
-	return "Service " + enumerate(names)
+	return "Service " + causes.Enumerate(names)
 }
 
 // lookupFails reports whether the host's name was tried and not resolved.
@@ -76,7 +77,7 @@ func failingDNS(f *facts) *conclusion {
 		return nil
 	}
 	message := fmt.Sprintf("DNS does not work for %s: the look-up of any name at %s %s.", nameOf(f.source),
-		cmp.Or(enumerate(texts(f.tried.Resolvers)), "its name server"), problem(f.tried.Control.Outcome))
+		cmp.Or(causes.Enumerate(texts(f.tried.Resolvers)), "its name server"), problem(f.tried.Control.Outcome))
 	return failing(stepName, causeDNSFailing, message,
 		"Check the DNS pods, and run netcheck findings or netcheck test.",
 		"DNS pods that are down", "a filter for port 53", "the Service rules of "+f.source.Spec.NodeName)
@@ -106,7 +107,7 @@ func unknownName(f *facts) *conclusion {
 	switch {
 	case len(f.aliases) > 0:
 		return failing(stepName, causeNoSuchName, fmt.Sprintf("%s is the ExternalName Service %s, and its look-up %s.",
-			f.host, enumerate(f.aliases), problem(lookup.Outcome)),
+			f.host, causes.Enumerate(f.aliases), problem(lookup.Outcome)),
 			"Check its externalName, which must be a full name.")
 	case lookup.Failure == trial.NotFound:
 		return f.suggesting(proven(stepName, causeNoSuchName, "The name "+f.host+" does not exist.",
@@ -139,7 +140,7 @@ func wrongRecord(f *facts) *conclusion {
 		return nil
 	}
 	c := failing(stepName, causeWrongRecord,
-		fmt.Sprintf("%s resolves to %s, which Service %s does not have.", f.host, enumerate(texts(strangers)),
+		fmt.Sprintf("%s resolves to %s, which Service %s does not have.", f.host, causes.Enumerate(texts(strangers)),
 			nameOf(f.service)),
 		"Check the pod's hostAliases, then the configuration and logs of the DNS pods.",
 		"an entry in /etc/hosts", "a rewrite in the DNS server", "a stale record")

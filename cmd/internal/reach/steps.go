@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"netchecker/cmd/internal/oneshot"
+	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/kube/netpol"
 )
 
@@ -58,7 +59,7 @@ func (f *facts) steps() (list []oneshot.Check) {
 func (f *facts) nameLine() line {
 	means := ""
 	if len(f.aliases) > 0 {
-		means = ", by ExternalName Service " + enumerate(f.aliases)
+		means = ", by ExternalName Service " + causes.Enumerate(f.aliases)
 	}
 	if f.service != nil {
 		means += ", Service " + nameOf(f.service)
@@ -72,9 +73,10 @@ func (f *facts) nameLine() line {
 		return line{oneshot.Failed, fmt.Sprintf("the look-up of %s %s", f.host, problem(f.tried.Lookup.Outcome))}
 	case len(f.strangers()) > 0:
 		return line{oneshot.Failed, fmt.Sprintf("%s resolves to %s, which Service %s does not have",
-			f.host, enumerate(texts(f.strangers())), nameOf(f.service))}
+			f.host, causes.Enumerate(texts(f.strangers())), nameOf(f.service))}
 	}
-	addrs := enumerate(texts(f.tried.Lookup.Addrs))
+	const few = 5
+	addrs := causes.Enumerate(texts(f.tried.Lookup.Addrs))
 	if count := f.tried.Lookup.Count; count > few {
 		addrs = fmt.Sprint(count, " addresses")
 	}
@@ -126,7 +128,7 @@ func (f *facts) connectLine() line {
 	}
 	var parts []string
 	for _, how := range manners {
-		parts = append(parts, fmt.Sprintf("to %s %s", enumerate(places[how]), how))
+		parts = append(parts, fmt.Sprintf("to %s %s", causes.Enumerate(places[how]), how))
 	}
 	text := "connections " + strings.Join(parts, "; ")
 	switch {
@@ -135,7 +137,7 @@ func (f *facts) connectLine() line {
 	case f.proxy() != "":
 		return line{oneshot.Unknown, text + ", but " + f.proxy() + " may accept any"}
 	case len(f.closing()) > 0:
-		return line{oneshot.Unknown, text + ", but " + enumerate(texts(f.closing())) + " closes them at once"}
+		return line{oneshot.Unknown, text + ", but " + causes.Enumerate(texts(f.closing())) + " closes them at once"}
 	}
 	return line{oneshot.Passed, text}
 }
@@ -222,7 +224,7 @@ func (f *facts) nodesLine() line {
 			}
 		}
 		if len(nodes) > 0 {
-			parts, status = append(parts, fmt.Sprintf("%s from %s to %s", state.name, from, enumerate(nodes))),
+			parts, status = append(parts, fmt.Sprintf("%s from %s to %s", state.name, from, causes.Enumerate(nodes))),
 				cmp.Or(status, state.status)
 		}
 	}
