@@ -112,7 +112,9 @@ type Agent struct {
 	checksWanted wire.Checks
 	checksPlan   *core.Plan
 
-	reports uint64 // belongs to the goroutine that sends reports
+	// These belong to the goroutine that sends reports.
+	reports    uint64
+	interfaces interfaces
 	// reportWanted has length 1, and is signalled when a server lacks this agent's report.
 	reportWanted chan struct{}
 }

@@ -22,7 +22,8 @@ func (a *Agent) readEvidence(ctx context.Context) error {
 		if s != nil {
 			s.Traces, s.Throughput = a.engine.Traces(), a.measured.Load()
 			a.gaps.set(a.log, mesh.GapEvidence, unreadable(a.evidence.Swap(s), s)...)
-			a.packed.Store(&core.Reading{Packed: evidence.Pack(s), At: time.Now(), Links: s.Links.Fingerprint()})
+			a.packed.Store(&core.Reading{Packed: evidence.Pack(s), At: time.Now().Add(-s.Took),
+				Links: s.Links.Fingerprint()})
 			if !a.cfg.BindAdvertised { // else its peers probably listen on no other address either
 				a.onLink.Store(new(a.plan.Load().LinkLocals(a.linkLocals(), s)))
 			}

@@ -27,8 +27,10 @@ func (a *Agent) followMTU(ctx context.Context) error {
 		}
 		was := a.gossip.Self()
 		self := was
-		if mtu, err := read.MTUOf(self.Primary()); err == nil && mtu > 0 && mtu < 1<<16 {
-			self.MTU = uint16(mtu)
+		if holder := a.evidence.Load().Holder(self.Primary()); holder != nil { // a search would read all addresses
+			if l, err := read.LinkAt(holder.Index); err == nil && l.MTU > 0 && l.MTU < 1<<16 {
+				self.MTU = uint16(l.MTU)
+			}
 		}
 		if p := a.plan.Load(); n%(1+p.Nodes/nodesPerMTUCheck) == 0 {
 			self.PathMTU = p.PathMTUs(a.engine.Snapshot(nil))

@@ -52,6 +52,28 @@ type report struct {
 	ZeroExtender []int8 `json:"zero_extender"`
 }
 
+// interfaces holds the node's addresses for reports. On a node with thousands, frequent reports share one reading.
+type interfaces struct {
+	addrs map[string][]string
+	until time.Time
+}
+
+func (i *interfaces) get(now time.Time) (_ map[string][]string, err error) {
+	const perEntry, longest = 3 * time.Millisecond, 50 * time.Second
+	if now.Before(i.until) {
+		return i.addrs, nil
+	}
+	if i.addrs, err = read.Interfaces(); err != nil {
+		return nil, err
+	}
+	entries := len(i.addrs)
+	for _, list := range i.addrs {
+		entries += len(list)
+	}
+	i.until = now.Add(min(time.Duration(entries)*perEntry, longest))
+	return i.addrs, nil
+}
+
 // makeReport probes what a report is about. It takes at most nine tenths of the interval.
 func (a *Agent) makeReport(ctx context.Context) ([]byte, error) {
 	timeout := min(a.cfg.ReportInterval*9/10, 10*time.Second)
@@ -67,7 +89,7 @@ func (a *Agent) makeReport(ctx context.Context) ([]byte, error) {
 		LookupHost:     service.Lookup(ctx, a.lookups()),
 	}
 	var err error
-	if r.IPs, err = read.Interfaces(); err != nil {
+	if r.IPs, err = a.interfaces.get(time.Now()); err != nil {
 		a.log.Warn("cannot read interfaces: the report has none", "error", err)
 	}
 	if up, err := read.Uptime(); err == nil {

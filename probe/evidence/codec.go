@@ -29,6 +29,13 @@ func AppendSnapshot(dst []byte, s *Snapshot) []byte {
 	}
 }
 
+// Fits reports whether AppendSnapshot keeps all of the snapshot.
+func (s *Snapshot) Fits() bool {
+	w := wire{writing: true, index: map[string]uint64{}}
+	w.snapshot(new(*s))
+	return w.size() <= MaxSnapshotBytes
+}
+
 // shorten drops half of the longest list; false when nothing is left to drop.
 func (s *Snapshot) shorten() bool {
 	var longest *section

@@ -2,13 +2,18 @@ package read
 
 import (
 	"cmp"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"netchecker/probe/evidence"
 )
 
 // ErrNoDefaultRoute says that there is no default route of the family, so that no interface is
@@ -140,19 +145,59 @@ func MTUOf(addr netip.Addr) (int, error) {
 
 // HolderOf returns the name of the interface that holds an address, and its MTU in bytes.
 func HolderOf(addr netip.Addr) (name string, mtu int, err error) {
-	addrs, err := retryDump(func() ([]netlink.Addr, error) { return netlink.AddrList(nil, netlink.FAMILY_ALL) })
+	index, addr := 0, addr.Unmap().WithZone("")
+	err = dumpAddrs(func() {}, func(a heldAddr) {
+		if index == 0 && a.Addr() == addr {
+			index = a.link
+		}
+	})
+	if index == 0 {
+		return "", 0, cmp.Or(err, fmt.Errorf("no interface holds %v", addr))
+	}
+	l, err := LinkAt(index)
+	return l.Name, l.MTU, err
+}
+
+// LinkAt returns the link with an index, without its addresses. Its cost does not depend on the size of the node.
+func LinkAt(index int) (l evidence.Link, err error) {
+	c, err := dialNetlink(unix.NETLINK_ROUTE, time.Now().Add(patience))
 	if err != nil {
-		return "", 0, fmt.Errorf("list addresses: %w", err)
+		return l, err
 	}
-	for _, a := range addrs {
-		if held, ok := netip.AddrFromSlice(a.IP); !ok || held.Unmap() != addr.Unmap().WithZone("") {
-			continue
+	defer c.close()
+	request := make([]byte, ifInfoSize)
+	binary.NativeEndian.PutUint32(request[4:], uint32(index))
+	err = c.ask(unix.RTM_GETLINK, 0, request, func(_ uint16, b []byte) {
+		if d := parseLink(b); d != nil {
+			l = d.Link
 		}
-		l, err := netlink.LinkByIndex(a.LinkIndex)
-		if err != nil {
-			return "", 0, fmt.Errorf("link %d of %v: %w", a.LinkIndex, addr, err)
-		}
-		return l.Attrs().Name, l.Attrs().MTU, nil
+	})
+	if err != nil {
+		return l, fmt.Errorf("link %d: %w", index, err)
 	}
-	return "", 0, fmt.Errorf("no interface holds %v", addr)
+	return l, nil
+}
+
+// patience bounds a question to the kernel that is no part of a reading.
+const patience = 10 * time.Second
+
+// heldAddr is an address of the link with an index.
+type heldAddr struct {
+	netip.Prefix
+	link         int
+	flags, scope byte
+}
+
+// dumpAddrs calls each for all addresses. If they keep changing some may be missing, but the others are right.
+func dumpAddrs(reset func(), each func(heldAddr)) error {
+	request := make([]byte, unix.SizeofIfAddrmsg)
+	err := dump(time.Now().Add(patience), unix.RTM_GETADDR, request, reset, func(b []byte) {
+		if link, prefix := parseAddr(b); prefix.IsValid() {
+			each(heldAddr{prefix, link, b[2], b[3]})
+		}
+	})
+	if err != nil && !errors.Is(err, errInterrupted) {
+		return fmt.Errorf("list addresses: %w", err)
+	}
+	return nil
 }

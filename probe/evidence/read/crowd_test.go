@@ -13,11 +13,11 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// A flannel cluster of 1,500 nodes on one LAN: each node has an ARP entry, a neighbour on flannel.1 and a
+// A flannel cluster of 10,000 nodes on one LAN: each node has an ARP entry, a neighbour on flannel.1 and a
 // forwarding entry for each other.
 func TestNeighborsOfPeersAreKeptInALargeCluster(t *testing.T) {
 	ownNamespace(t)
-	const nodes, peers = 1500, evidence.MaxPeers / 2
+	const nodes, peers = 10_000, evidence.MaxPeers / 2
 	lan := link(t, "eth0", 1500, "192.0.2.1/8")
 	tunnel := &netlink.Vxlan{LinkAttrs: netlink.LinkAttrs{Name: "flannel.1"}, VxlanId: 1, Port: 8472}
 	if err := netlink.LinkAdd(tunnel); err != nil {
@@ -46,24 +46,17 @@ func TestNeighborsOfPeersAreKeptInALargeCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	fdb, _, err := readFDB(soon(), links)
-	if err != nil || len(fdb) < nodes {
-		t.Fatalf("%d forwarding entries, %v", len(fdb), err)
-	}
 	var i evidence.Interest
 	var lookups []evidence.Lookup
 	for n := range peers {
 		i.Peers = append(i.Peers, vtep(n).Next())
 		lookups = append(lookups, evidence.Lookup{Via: vtep(n)})
 	}
-	w := want(i)
-	var s evidence.Snapshot
-	var missing [2]error
-	s.Neighbors, _, _, missing[0] = readNeighbors(soon(), w, nextHops(nil, lookups, nil), fdb, links)
-	s.FDB, _, missing[1] = keepFDB(fdb, w, s.Neighbors, links)
-	if err := errors.Join(missing[:]...); err != nil || len(s.Neighbors) != 2*peers || len(s.FDB) != peers {
+	s := reading{stop: soon(), limits: patient, wanted: want(i)}
+	s.Lookups = lookups
+	if s.neighbors(links); len(s.Missing) > 0 || len(s.Neighbors) != 2*peers || len(s.FDB) != peers {
 		t.Errorf("%d neighbours and %d forwarding entries are kept, %v; want %d and %d",
-			len(s.Neighbors), len(s.FDB), err, 2*peers, peers)
+			len(s.Neighbors), len(s.FDB), s.Missing, 2*peers, peers)
 	}
 	for n := range peers {
 		if s.Neighbor(vtep(n), "flannel.1") == nil || s.Neighbor(host(n), "eth0") == nil {
@@ -138,14 +131,17 @@ func TestWhatIsTooMuchIsSaidToBeMissing(t *testing.T) {
 	if kept, _, err := keepLinks(links); !errors.Is(err, errMany) {
 		t.Errorf("%d links of %d are kept: %v", len(kept), len(links), err)
 	}
-	peer := netip.MustParseAddr("192.0.2.1")
-	fdb := make([]evidence.FDB, evidence.MaxFDB+1)
-	for i := range fdb {
-		fdb[i].Dst = peer
+}
+
+func TestBridgesWithAddressesDisplaceNoTunnel(t *testing.T) {
+	links := cables("")
+	for i := range 2 * evidence.MaxLinks {
+		links[300+i] = &device{Link: evidence.Link{Index: 300 + i, Name: fmt.Sprint("br-", i), Kind: "bridge",
+			Addrs: []netip.Prefix{netip.MustParsePrefix(fmt.Sprintf("172.18.%d.1/24", i))}}}
 	}
-	kept, _, err := keepFDB(fdb, want(evidence.Interest{Peers: []netip.Addr{peer}}), nil, nil)
-	if !errors.Is(err, errMany) {
-		t.Errorf("%d forwarding entries of %d are kept: %v", len(kept), len(fdb), err)
+	kept, _, _ := keepLinks(links)
+	if s := (evidence.Snapshot{Links: kept}); s.Link("vxlan.calico") == nil || s.Link("eth0") == nil {
+		t.Errorf("%d links are kept, and not those of the paths", len(kept))
 	}
 }
 

@@ -3,6 +3,7 @@ package read
 import (
 	"encoding/binary"
 	"fmt"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -35,7 +36,7 @@ const maxChainsSeen = 100_000
 
 // firewall reads the packet filter, for which NET_ADMIN is needed.
 func (r *reading) firewall() {
-	f, cut, err := readFirewall(r.stop) // last, so that it may take what time is left
+	f, cut, err := readFirewall(r.part(), r.rankDrop)
 	r.missing("firewall", err)
 	r.LeftOut.FirewallRules = cut
 	if err == nil {
@@ -46,7 +47,24 @@ func (r *reading) firewall() {
 	}
 }
 
-func readFirewall(stop time.Time) (f *evidence.Firewall, cut int, err error) {
+// rankDrop puts the rules for other addresses and other pods last, and before them those that have dropped nothing.
+// kube-proxy has one for each Service without endpoints, and Calico several for each pod.
+func (r *reading) rankDrop(d *evidence.DropRule) (rank int) {
+	concerns := func(p netip.Prefix, not bool) bool { return !p.IsValid() || not || r.wanted.covers(p) }
+	isOfLink := func(l evidence.Link) bool { return strings.HasSuffix(d.Chain, l.Name) }
+	if !concerns(d.Src, d.SrcNot) || !concerns(d.Dst, d.DstNot) {
+		rank += 4
+	}
+	if beginsWith(d.Chain, manyChains) && !slices.ContainsFunc(r.Links, isOfLink) {
+		rank += 2
+	}
+	if d.Packets == 0 {
+		rank++
+	}
+	return rank
+}
+
+func readFirewall(stop time.Time, rank func(*evidence.DropRule) int) (f *evidence.Firewall, cut int, err error) {
 	c, err := dialNetlink(unix.NETLINK_NETFILTER, stop)
 	if err != nil {
 		return nil, 0, err
@@ -56,8 +74,10 @@ func readFirewall(stop time.Time) (f *evidence.Firewall, cut int, err error) {
 	var order []chainKey
 	all := make([]byte, nfGenSize)
 	err = c.ask(nftGetChain, unix.NLM_F_DUMP, all, func(kind uint16, b []byte) {
-		if kind == nftNewChain && len(b) >= nfGenSize && len(order) < maxChainsSeen {
-			key, chain := parseChain(b)
+		if kind != nftNewChain || len(b) < nfGenSize {
+			return
+		}
+		if key, chain := parseChain(b); len(order) < maxChainsSeen || chain.Hook != "" {
 			chains[key] = &chain
 			order = append(order, key)
 		}
@@ -65,7 +85,7 @@ func readFirewall(stop time.Time) (f *evidence.Firewall, cut int, err error) {
 	if err != nil {
 		return nil, 0, fmt.Errorf("chains: %w", err)
 	}
-	f = &evidence.Firewall{}
+	drops := selection[evidence.DropRule]{limit: evidence.MaxDropRules}
 	loaded := map[uint32]operand{}
 	err = c.ask(nftGetRule, unix.NLM_F_DUMP, all, func(kind uint16, b []byte) {
 		if kind != nftNewRule || len(b) < nfGenSize {
@@ -80,18 +100,14 @@ func readFirewall(stop time.Time) (f *evidence.Firewall, cut int, err error) {
 		if rule.drop.Verdict == "" {
 			return
 		}
-		if len(f.Drops) == evidence.MaxDropRules {
-			cut++
-			return
-		}
 		rule.drop.Family, rule.drop.Table, rule.drop.Chain = chain.Family, chain.Table, chain.Name
-		f.Drops = append(f.Drops, rule.drop)
+		drops.add(rule.drop, rank(&rule.drop))
 	})
 	if err != nil {
 		return nil, 0, fmt.Errorf("rules: %w", err)
 	}
-	f.Chains = keepChains(order, chains)
-	return f, cut, nil
+	f = &evidence.Firewall{Drops: drops.kept(), Chains: keepChains(order, chains)}
+	return f, drops.lost, nil
 }
 
 func countRule(c *evidence.Chain, r nftRule) {

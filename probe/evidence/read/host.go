@@ -1,8 +1,8 @@
 package read
 
 import (
+	"errors"
 	"fmt"
-	"net"
 	"os"
 	"strconv"
 	"strings"
@@ -12,23 +12,22 @@ import (
 // Interfaces returns the addresses of every interface in CIDR form, as the original report says
 // them: an interface without an address is there with an empty list.
 func Interfaces() (map[string][]string, error) {
-	interfaces, err := net.Interfaces()
-	if err != nil {
+	links, _, err := readLinks(time.Now().Add(patience))
+	if err != nil && !errors.Is(err, errInterrupted) && !errors.Is(err, errMany) {
 		return nil, fmt.Errorf("list interfaces: %w", err)
 	}
-	out := make(map[string][]string, len(interfaces))
-	for _, i := range interfaces {
-		addrs, err := i.Addrs()
-		if err != nil { // it went while we looked
-			continue
+	out := make(map[string][]string, len(links))
+	reset := func() {
+		for _, d := range links {
+			out[d.Name] = []string{}
 		}
-		texts := make([]string, len(addrs))
-		for j, a := range addrs {
-			texts[j] = a.String()
-		}
-		out[i.Name] = texts
 	}
-	return out, nil
+	err = dumpAddrs(reset, func(a heldAddr) {
+		if d := links[a.link]; d != nil {
+			out[d.Name] = append(out[d.Name], a.String())
+		}
+	})
+	return out, err
 }
 
 // Uptime returns how long the machine has been up. Inside a container it is still the machine's.

@@ -1,36 +1,33 @@
 package read
 
 import (
-	"fmt"
 	"net/netip"
-	"slices"
 
-	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
 )
 
 // IPv6Beside returns the stable IPv6 addresses of global scope on the interface that holds an address. Those with a
 // prefix come first, since a single address may be a virtual IP that moves between nodes.
 func IPv6Beside(addr netip.Addr) ([]netip.Addr, error) {
-	all, err := retryDump(func() ([]netlink.Addr, error) { return netlink.AddrList(nil, netlink.FAMILY_ALL) })
-	if err != nil {
-		return nil, fmt.Errorf("list addresses: %w", err)
-	}
-	holder := slices.IndexFunc(all, func(a netlink.Addr) bool { return a.IP.Equal(addr.AsSlice()) })
-	if holder < 0 {
-		return nil, nil
-	}
+	holder := 0
+	var stable []heldAddr
+	err := dumpAddrs(func() { stable = nil }, func(a heldAddr) {
+		if holder == 0 && a.Addr() == addr {
+			holder = a.link
+		}
+		if a.Addr().Is6() && a.scope == unix.RT_SCOPE_UNIVERSE && a.flags&unusable == 0 {
+			stable = append(stable, a)
+		}
+	})
 	var prefixed, single []netip.Addr
-	for _, a := range all {
-		ip, _ := netip.AddrFromSlice(a.IP)
-		ones, bits := a.Mask.Size()
+	for _, a := range stable {
 		switch {
-		case a.LinkIndex != all[holder].LinkIndex, !ip.Unmap().Is6():
-		case a.Scope != int(netlink.SCOPE_UNIVERSE), a.Flags&unusable != 0:
-		case ones < bits:
-			prefixed = append(prefixed, ip)
+		case a.link != holder:
+		case a.IsSingleIP():
+			single = append(single, a.Addr())
 		default:
-			single = append(single, ip)
+			prefixed = append(prefixed, a.Addr())
 		}
 	}
-	return append(prefixed, single...), nil
+	return append(prefixed, single...), err
 }

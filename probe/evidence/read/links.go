@@ -202,6 +202,7 @@ func readAddrs(
 			}
 		default:
 			d.Addrs = append(d.Addrs, prefix)
+			d.used = d.used || !d.cable && w.known[prefix.Addr()]
 		}
 	})
 	return cut, duplicates, cmp.Or(err, tooMany(lost))
@@ -278,6 +279,7 @@ func markFiltered(all []*device) {
 const (
 	rankMain     = iota // no cable, and in use
 	rankCable           // a pod's cable that something kept names
+	rankOther           // no cable, and with an address
 	rankIdle            // no cable, and not in use
 	rankBroken          // a cable that is down, blocked or filtered, or on no bridge where half are on one
 	rankNumbered        // a cable with an address of its own, as in a pod or on nodes without a bridge
@@ -288,10 +290,12 @@ const (
 // each the same gateway's: those of hundreds of pods must not displace a tunnel that was made after them.
 func (d *device) rank() int {
 	switch {
-	case !d.cable && (d.used || len(d.Addrs) > 0 || d.VXLAN != nil):
+	case !d.cable && (d.used || d.VXLAN != nil):
 		return rankMain
 	case d.used:
 		return rankCable
+	case !d.cable && len(d.Addrs) > 0:
+		return rankOther
 	case !d.cable:
 		return rankIdle
 	case !d.Up, !d.LowerUp, d.loose, d.filtered, d.control.Blocked:

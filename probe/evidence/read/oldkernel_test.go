@@ -88,7 +88,7 @@ func TestAnswers_IncompleteLinksAreNoMissingRoute(t *testing.T) {
 		{Destination: addr("10.244.3.2"), Source: addr("192.0.2.1")},
 		{Destination: addr("10.244.1.2"), Source: addr("10.244.3.2"), Incoming: "lan0"},
 	}
-	r := &reading{stop: soon(), perPart: patient.part, wanted: want(evidence.Interest{Questions: questions})}
+	r := &reading{stop: soon(), limits: patient, wanted: want(evidence.Interest{Questions: questions})}
 	r.missing("links", errTime)
 	r.routing(map[int]*device{})
 	if len(r.Answers) != len(questions) {

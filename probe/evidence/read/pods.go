@@ -119,15 +119,14 @@ func (p *PodReader) readBridged(r *podReading) error {
 }
 
 func (r *podReading) findBridged(ports map[string]int, found map[int][]netip.Addr) error {
-	fdb, _, err := readFDB(r.stop, r.links)
-	if err != nil {
-		return err
-	}
 	portOf := map[evidence.MAC]int{}
-	for _, e := range fdb {
+	err := dumpFDB(r.stop, r.links, func() { clear(portOf) }, func(e evidence.FDB, _ *device) {
 		if index, isPort := ports[e.Dev]; isPort {
 			portOf[e.MAC] = index
 		}
+	})
+	if err != nil {
+		return err
 	}
 	return dump(r.stop, unix.RTM_GETNEIGH, make([]byte, ndMsgSize), func() { clear(found) }, func(b []byte) {
 		n, ok := parseNeighbor(b)

@@ -9,14 +9,15 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// Budget is the most that a reading takes. What does not fit is said in Missing.
-const Budget = 500 * time.Millisecond
+// Budget is the time after which a reading hurries. What does not fit is said in Missing.
+const Budget = 2 * time.Second
 
-// partBudget is the most of it that one table takes, so that a huge one leaves time for the rest.
-const partBudget = 150 * time.Millisecond
+// partBudget is the most that one table takes. leastPart is what it gets in any case, so that huge tables, or a lack
+// of CPU, leave time for the small ones.
+const partBudget, leastPart = time.Second, 150 * time.Millisecond
 
 // timeLimits bound a whole reading, and each of its parts.
-type timeLimits struct{ whole, part time.Duration }
+type timeLimits struct{ whole, part, least time.Duration }
 
 // read reads the network namespace of the process once. What could not be read is in Missing; the error is for a
 // reading that has not even links and counters.
@@ -25,9 +26,9 @@ func read(ctx context.Context, i evidence.Interest, privileged bool, limits time
 		return nil, err
 	}
 	began := time.Now()
-	r := &reading{stop: began.Add(limits.whole), perPart: limits.part, wanted: want(i)}
+	r := &reading{stop: began.Add(limits.whole), limits: limits, wanted: want(i)}
 	if d, ok := ctx.Deadline(); ok && d.Before(r.stop) {
-		r.stop = d
+		r.stop, r.limits.least = d, 0
 	}
 	r.tables()
 	r.files()
@@ -47,18 +48,15 @@ func read(ctx context.Context, i evidence.Interest, privileged bool, limits time
 // reading is a snapshot in the making.
 type reading struct {
 	evidence.Snapshot
-	stop    time.Time
-	perPart time.Duration
-	wanted  *wanted
-	errs    []error
+	stop   time.Time
+	limits timeLimits
+	wanted *wanted
+	errs   []error
 }
 
 // part is the time by which the next part must be done.
 func (r *reading) part() time.Time {
-	if limit := time.Now().Add(r.perPart); limit.Before(r.stop) {
-		return limit
-	}
-	return r.stop
+	return time.Now().Add(max(min(time.Until(r.stop), r.limits.part), r.limits.least))
 }
 
 func (r *reading) missing(part string, err error) {
@@ -85,15 +83,7 @@ func (r *reading) tables() {
 	r.missing("rules", err)
 	r.routing(links)
 
-	fdb, cut, err := readFDB(r.part(), links)
-	r.missing("fdb", err)
-	r.LeftOut.FDB += cut
-	ways := nextHops(r.Routes, r.Lookups, r.Answers)
-	r.Neighbors, r.NeighborTable, r.LeftOut.Neighbors, err = readNeighbors(r.part(), r.wanted, ways, fdb, links)
-	r.missing("neighbors", err)
-	r.FDB, cut, err = keepFDB(fdb, r.wanted, r.Neighbors, links)
-	r.missing("fdb", err)
-	r.LeftOut.FDB += cut
+	r.neighbors(links)
 
 	r.Links, cut, err = keepLinks(links)
 	r.missing("links", err)
@@ -112,7 +102,7 @@ func (r *reading) routing(links map[int]*device) {
 	r.missing("lookups", err)
 	r.Answers, err = answerAll(r.part(), r.wanted.questions, links)
 	r.missing("answers", err)
-	r.Routes, r.LeftOut.Routes, err = readRoutes(r.part(), r.wanted, links)
+	r.Routes, r.LeftOut.Routes, err = readRoutes(r.part(), r.wanted, r.Rules, links)
 	r.missing("routes", err)
 	if err == nil {
 		matchRoutes(r.Answers, r.Routes)

@@ -25,6 +25,7 @@ type Reader struct {
 	asked chan struct{}
 	past  []memory // oldest first
 	rules ruleMemory
+	fit   fitting
 }
 
 // memory is what a Reader keeps of a reading.
@@ -46,7 +47,9 @@ type linkKey struct {
 
 // NewReader makes a reader. With privileged it reads the packet filter as well, for which the
 // process needs NET_ADMIN.
-func NewReader(privileged bool) *Reader { return newReader(privileged, timeLimits{Budget, partBudget}) }
+func NewReader(privileged bool) *Reader {
+	return newReader(privileged, timeLimits{Budget, partBudget, leastPart})
+}
 
 func newReader(privileged bool, limits timeLimits) *Reader {
 	return &Reader{
@@ -117,7 +120,7 @@ func (r *Reader) wait(ctx context.Context, pause time.Duration) (asked, ok bool)
 // Read reads once and fills in the growths since an earlier reading: the youngest that is at least
 // 10 s old, else the oldest. It must not be called concurrently, nor while Run runs.
 func (r *Reader) Read(ctx context.Context, i evidence.Interest) (*evidence.Snapshot, error) {
-	s, err := r.read(ctx, i)
+	s, err := r.fit.read(i, func(i evidence.Interest) (*evidence.Snapshot, error) { return r.read(ctx, i) })
 	if err != nil {
 		return nil, err
 	}

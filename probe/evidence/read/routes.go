@@ -20,27 +20,35 @@ const (
 	nextHopLen = unix.SizeofRtNexthop
 )
 
-// readRoutes reads the routes of both families and all tables that concern the peers.
-func readRoutes(stop time.Time, w *wanted, links map[int]*device) (kept []evidence.Route, cut int, err error) {
+// readRoutes reads the routes of both families that concern the peers. Those of tables that none of the rules selects
+// get the room that is left.
+func readRoutes(
+	stop time.Time, w *wanted, rules []evidence.Rule, links map[int]*device,
+) (kept []evidence.Route, cut int, err error) {
+	selected := map[uint32]bool{evidence.MainTable: true, evidence.LocalTable: true}
+	for _, r := range rules {
+		selected[r.Table] = true
+	}
+	chosen := selection[[]byte]{limit: evidence.MaxRoutes}
 	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
-		var own []evidence.Route
-		var ownCut, lost int
-		request := make([]byte, rtMsgSize)
+		before, cutBefore, request := chosen, cut, make([]byte, rtMsgSize)
 		request[0] = family
-		e := dump(stop, unix.RTM_GETROUTE, request, func() { own, ownCut, lost = own[:0], 0, 0 }, func(b []byte) {
-			concerns, full := routeConcerns(b, w), len(kept)+len(own) >= evidence.MaxRoutes
+		e := dump(stop, unix.RTM_GETROUTE, request, func() { chosen, cut = before.clone(), cutBefore }, func(b []byte) {
 			switch {
-			case concerns && !full:
-				own = appendRoute(own, b, links)
-			case concerns:
-				ownCut++
-				lost++
+			case routeConcerns(b, w):
+				table := cmp.Or(number32(field(b[rtMsgSize:], unix.RTA_TABLE)), uint32(b[4]))
+				chosen.add(slices.Clone(b), rankOf(selected[table]))
 			case len(b) >= rtMsgSize && !isLocal(b):
-				ownCut++
+				cut++
 			}
 		})
-		kept, cut, err = append(kept, own...), cut+ownCut, cmp.Or(err, e, tooMany(lost))
+		err = cmp.Or(err, e)
 	}
+	for _, b := range chosen.kept() {
+		kept = appendRoute(kept, b, links)
+	}
+	hops := max(len(kept)-evidence.MaxRoutes, 0) // a route counts once for each next hop
+	kept, cut, err = kept[:len(kept)-hops], cut+chosen.lost+hops, cmp.Or(err, tooMany(chosen.lostRelated+hops))
 	slices.SortStableFunc(kept, func(a, b evidence.Route) int {
 		return cmp.Or(
 			cmp.Compare(a.Dst.Addr().BitLen(), b.Dst.Addr().BitLen()),

@@ -33,31 +33,27 @@ const (
 )
 
 // readRules reads the policy rules of both families. A rule for another pod's address is left out:
-// some networks have one for each.
+// some networks have one for each. Those for one link or mark get the room that is left.
 func readRules(stop time.Time, w *wanted) (kept []evidence.Rule, cut int, err error) {
 	concerns := func(p netip.Prefix) bool { return !p.IsValid() || w.covers(p) }
+	chosen := selection[evidence.Rule]{limit: evidence.MaxRules}
 	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
-		var own []evidence.Rule
-		var ownCut, lost int
-		request := make([]byte, ruleHeadSize)
+		before, cutBefore, request := chosen, cut, make([]byte, ruleHeadSize)
 		request[0] = family
-		e := dump(stop, unix.RTM_GETRULE, request, func() { own, ownCut, lost = own[:0], 0, 0 }, func(b []byte) {
+		e := dump(stop, unix.RTM_GETRULE, request, func() { chosen, cut = before.clone(), cutBefore }, func(b []byte) {
 			if len(b) < ruleHeadSize || b[0] != family {
 				return
 			}
-			r := parseRule(b)
-			switch {
-			case !concerns(r.From) || !concerns(r.To):
-				ownCut++
-			case len(kept)+len(own) == evidence.MaxRules:
-				ownCut++
-				lost++
-			default:
-				own = append(own, r)
+			if r := parseRule(b); concerns(r.From) && concerns(r.To) {
+				chosen.add(r, rankOf(r.IIF == "" && r.OIF == "" && r.Mask == 0))
+			} else {
+				cut++
 			}
 		})
-		kept, cut, err = append(kept, own...), cut+ownCut, cmp.Or(err, e, tooMany(lost))
+		err = cmp.Or(err, e)
 	}
+	kept = chosen.kept()
+	cut, err = cut+chosen.lost, cmp.Or(err, tooMany(chosen.lost))
 	slices.SortStableFunc(kept, func(a, b evidence.Rule) int { return cmp.Compare(a.Priority, b.Priority) })
 	return kept, cut, err
 }

@@ -93,7 +93,7 @@ func TestReadingThatRunsOutOfTimeSaysSo(t *testing.T) {
 	if _, _, err := readLinks(time.Now()); err == nil {
 		t.Error("links were read in no time")
 	}
-	if _, _, err := readRoutes(time.Now().Add(-time.Second), w, nil); err == nil {
+	if _, _, err := readRoutes(time.Now().Add(-time.Second), w, nil, nil); err == nil {
 		t.Error("routes were read in no time")
 	}
 	if _, err := readCounters(time.Now().Add(-time.Second)); err == nil {

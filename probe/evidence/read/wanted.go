@@ -7,12 +7,8 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// The limits of what a reading looks at before it knows what matters.
-const (
-	maxLinksSeen     = 8192 // a pod has one; more than these are not even looked at
-	maxTunnelEnds    = 8192 // entries that are looked at before the neighbours are known
-	maxNeighborsSeen = 8192 // neighbours that are peers, next hops or tunnel ends
-)
+// maxLinksSeen is how many links are looked at. A pod has one.
+const maxLinksSeen = 8192
 
 // overlayPorts are where overlays and what they need listen, and what a node is asked at.
 var overlayPorts = []uint16{
