@@ -66,6 +66,22 @@ func (e *Engine) ReserveBursts(period time.Duration) (release func()) {
 	return func() { setRate(e.cfg.Rate) }
 }
 
+// AnnounceLead is how long before its first burst a Burster calls Announce.
+const AnnounceLead = 4 * Tick
+
+// Announce sends a few small probes. A target that has seen one answers the bursts without its usual wait.
+func (b *Burster) Announce() {
+	const few = 3
+	if b.kind != UDP && b.kind != MTU { // the kernel answers
+		return
+	}
+	small := Burster{engine: b.engine, target: b.target, kind: UDP, size: min(few, b.size)}
+	if flight, err := small.launch(); err == nil { // else the first burst fails too
+		flight.close()
+		b.bytes += 2 * int(flight.Sent) * b.replyBytes()
+	}
+}
+
 // Send sends a burst, and counts the replies that have arrived by a deadline.
 func (b *Burster) Send(ctx context.Context, deadline time.Time) (Burst, error) {
 	flight, err := b.launch()

@@ -15,5 +15,6 @@
 // [Engine.Step] sends the probes that are due, and Engine.receive matches each answer to its probe. Each path has a
 // [Window] for each kind of probe, which turns answers and losses into a state. Expensive kinds rotate within the
 // traffic budget (rotation.go), and a loss makes the peers recheck both nodes (recheck.go). In a large mesh, where a
-// path is seldom probed, agents warn each other of destinations that they have just lost (warnings.go).
+// path is seldom probed, agents warn each other of destinations that they have just lost (warnings.go). What peers
+// and servers ask for arrives in one inbox (requests.go).
 package probe

@@ -43,9 +43,12 @@ type Engine struct {
 	stats   Stats
 	self    selfCheck
 	tracer  tracer
-	// warnings are told to peers, and by them.
+	// warnings are told to peers. inbox has what peers and servers ask for, and a lock of its own.
 	warnings warnings
-	rechecks rechecks
+	inbox    inbox
+	// manyWarned is until when so many are warned of that probes which decide come first.
+	manyWarned time.Duration
+	rechecks   rechecks
 	// rotates says which kinds follow their rotations, because the traffic budget does not pay for their rounds.
 	rotates   [Kinds]bool
 	rotations [Kinds][2]rotation
@@ -160,7 +163,7 @@ func (e *Engine) rest() time.Duration {
 	defer e.mu.Unlock()
 	e.self.pace = Tick
 	if len(e.hot) == 0 && len(e.search) == 0 {
-		e.self.pace = 2 * Tick
+		e.self.pace = UntilBeat(e.now, e.cfg.Boot, 2*Tick)
 	}
 	return e.now.Mono + e.self.pace - e.clock().Mono
 }

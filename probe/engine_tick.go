@@ -30,8 +30,7 @@ func (e *Engine) Step() {
 		e.rotate(e.flow)
 		e.flow = (e.flow + 1) % Flows
 	}
-	e.serveRechecks()
-	e.heed()
+	e.serveRequests()
 	e.confirmTrouble()
 	e.sendDue()
 	e.trace()

@@ -2,6 +2,7 @@ package probe
 
 import (
 	"net/netip"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -46,8 +47,8 @@ func (l *loopback) check() bool {
 	back := l.sent == 0
 	var b [8]byte
 	for {
-		n, _, err := unix.Recvfrom(l.fd, b[:], unix.MSG_DONTWAIT)
-		if err != nil {
+		n, _, errno := unix.RawSyscall(unix.SYS_READ, uintptr(l.fd), uintptr(unsafe.Pointer(&b[0])), uintptr(len(b)))
+		if errno != 0 {
 			break
 		}
 		back = back || n == 1 && b[0] == l.sent

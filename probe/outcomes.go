@@ -1,7 +1,6 @@
 package probe
 
 import (
-	"slices"
 	"time"
 )
 
@@ -20,13 +19,8 @@ type Outcome struct {
 	Age time.Duration
 }
 
-const (
-	// maxOutcomes is how many outcomes the engine keeps for Outcomes.
-	maxOutcomes = 1024
-	// maxRequested is how many agents one call of Request probes, and requestGap the least time between two requested
-	// probes of a target.
-	maxRequested, requestGap = 16, 2 * time.Second
-)
+// maxOutcomes is how many outcomes the engine keeps for Outcomes.
+const maxOutcomes = 1024
 
 // outcomes is a ring of the newest outcomes. Their Age holds the time of the result.
 type outcomes struct {
@@ -54,24 +48,6 @@ func (e *Engine) Outcomes(dst []Outcome) []Outcome {
 	}
 	o.list, o.oldest = o.list[:0], 0
 	return dst
-}
-
-// Request probes the agents with these IDs out of turn, by every kind that the reserve pays for.
-func (e *Engine) Request(ids []uint64) {
-	if len(ids) == 0 {
-		return
-	}
-	ids = ids[:min(len(ids), maxRequested)]
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	for _, t := range e.order {
-		if !t.isPeer || e.isWithin(requestGap, t.requested) || !slices.Contains(ids, t.ID) {
-			continue
-		}
-		t.requested, t.isRequested = e.now.Mono, true
-		e.want(t, UDP, 1)
-		e.watch(t, RecheckOnce)
-	}
 }
 
 // outcomeFlags returns the flags that make the next probe of kind k to t an Outcome. Rechecks count, since they choose

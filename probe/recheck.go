@@ -1,7 +1,6 @@
 package probe
 
 import (
-	"sync"
 	"time"
 )
 
@@ -27,8 +26,6 @@ const (
 	announceTo, announceGap = 64, time.Second
 	// retryGap is the least time between two retries of all bad paths.
 	retryGap = 3 * time.Second
-	// rechecksAtOnce is how many requests of peers are handled in a tick; each takes a pass over all targets.
-	rechecksAtOnce = 8
 )
 
 func (r Recheck) duration() time.Duration {
@@ -38,50 +35,12 @@ func (r Recheck) duration() time.Duration {
 	return recheckOnce
 }
 
-// rechecks holds the requests of peers, and the recheck of the agent's own node.
+// rechecks holds the recheck of the agent's own node, and when this agent last started others.
 type rechecks struct {
 	sweep     time.Duration // until when all targets are probed
 	large     time.Duration // until when tcp probes of the sweep are large
 	announced time.Duration
 	retried   [Kinds]time.Duration
-
-	mu    sync.Mutex         // guards what follows
-	seen  map[uint64]Recheck // by destination, within the present warnSpan
-	began time.Duration
-	due   []recheckRequest
-}
-
-type recheckRequest struct {
-	by, about uint64
-	how       Recheck
-}
-
-// Recheck takes a peer's request to check the path between that peer and a destination. One peer is enough, unlike for
-// Warned: it may be the only one to have probed. The reserve bounds what a false request costs. Recheck never waits for
-// a tick.
-func (e *Engine) Recheck(by, about uint64, how Recheck) {
-	now := e.clock().Mono
-	r := &e.rechecks
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.seen == nil || now-r.began >= warnSpan {
-		r.seen, r.began = map[uint64]Recheck{}, now
-	}
-	if how&^r.seen[about] == 0 || len(r.seen) == maxHeard || len(r.due) == maxHeard {
-		return
-	}
-	r.seen[about] |= how
-	r.due = append(r.due, recheckRequest{by, about, how})
-}
-
-func (r *rechecks) take() (request recheckRequest, ok bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.due) == 0 {
-		return request, false
-	}
-	request, r.due = r.due[0], r.due[1:]
-	return request, true
 }
 
 // isRotating reports whether the budget slows down any of the kinds that a recheck is about.
@@ -90,33 +49,28 @@ func (e *Engine) isRotating() bool { return e.rotates[MTU] || e.rotates[TCP] || 
 // isOnNodeOf reports whether the target is the agent with an identity, or the other agent of its node.
 func (t *target) isOnNodeOf(id uint64) bool { return t.ID == id || t.Sibling == id && id != 0 }
 
-// serveRechecks handles some requests of peers. In a large mesh only a sample of the receivers probes.
-func (e *Engine) serveRechecks() {
-	for range rechecksAtOnce {
-		r, ok := e.rechecks.take()
-		if !ok {
-			return
+// recheckNodes probes the nodes at both ends of a path that a peer doubts. In a large mesh only a sample of the
+// receivers does.
+func (e *Engine) recheckNodes(r request) {
+	if !e.isRotating() {
+		return
+	}
+	isAsker, isOwnNode := e.isAsker(), r.about == e.cfg.Self
+	for _, t := range e.order {
+		isNamed := t.isOnNodeOf(r.about)
+		if isNamed {
+			t.named = e.now.Mono
 		}
-		if !e.isRotating() {
-			continue
+		switch {
+		case !isNamed && !t.isOnNodeOf(r.by):
+		case t.Sibling == e.cfg.Self:
+			isOwnNode = true
+		case isAsker:
+			e.watch(t, r.how)
 		}
-		isAsker, isOwnNode := e.isAsker(), r.about == e.cfg.Self
-		for _, t := range e.order {
-			isNamed := t.isOnNodeOf(r.about)
-			if isNamed {
-				t.named = e.now.Mono
-			}
-			switch {
-			case !isNamed && !t.isOnNodeOf(r.by):
-			case t.Sibling == e.cfg.Self:
-				isOwnNode = true
-			case isAsker:
-				e.watch(t, r.how)
-			}
-		}
-		if isOwnNode {
-			e.sweep(r.how)
-		}
+	}
+	if isOwnNode {
+		e.sweep(r.how)
 	}
 }
 
@@ -186,7 +140,7 @@ func (e *Engine) escalate(t *target, k Kind, how Recheck) {
 	}
 	e.sweep(how)
 	if k != UDP {
-		e.announce(t)
+		e.announce(t.ID)
 	}
 }
 
@@ -208,14 +162,15 @@ func (e *Engine) retry(t *target, k Kind) {
 	}
 }
 
-// announce sends udp probes out of turn, which carry the warnings: to both nodes of the path to t, and to some others.
-func (e *Engine) announce(t *target) {
+// announce sends udp probes out of turn, which carry the warnings: to the own node, to that of the agent that
+// they are about, and to some others.
+func (e *Engine) announce(about uint64) {
 	if e.isWithin(announceGap, e.rechecks.announced) {
 		return
 	}
 	e.rechecks.announced = e.now.Mono
 	for i, peer := range e.order {
-		if peer.isPeer && (i < announceTo || peer.isOnNodeOf(t.ID) || peer.Sibling == e.cfg.Self) {
+		if peer.isPeer && (i < announceTo || peer.isOnNodeOf(about) || peer.Sibling == e.cfg.Self) {
 			e.want(peer, UDP, 1)
 		}
 	}

@@ -43,9 +43,11 @@ func openTCP(from origin) (fd int, err error) {
 	if err != nil {
 		return -1, os.NewSyscallError("socket", err)
 	}
-	if err := unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}); err != nil {
+	linger := unix.Linger{Onoff: 1}
+	if _, _, errno := unix.RawSyscall6(unix.SYS_SETSOCKOPT, uintptr(fd), unix.SOL_SOCKET, unix.SO_LINGER,
+		uintptr(unsafe.Pointer(&linger)), unsafe.Sizeof(linger), 0); errno != 0 {
 		unix.Close(fd)
-		return -1, os.NewSyscallError("setsockopt", err)
+		return -1, os.NewSyscallError("setsockopt", errno)
 	}
 	if from.local.IsValid() {
 		_ = unix.SetsockoptInt(fd, unix.IPPROTO_IP, unix.IP_BIND_ADDRESS_NO_PORT, 1) // saves ports where known
@@ -126,8 +128,9 @@ func (s *tcpConns) receive(poll []unix.PollFd, a *Arrival, take func(*Arrival)) 
 	s.active = kept
 }
 
+// release resets the connection. That does not block, so it is a raw system call.
 func (s *tcpConns) release(c *tcpConn) {
-	unix.Close(c.fd)
+	_, _, _ = unix.RawSyscall(unix.SYS_CLOSE, uintptr(c.fd), 0, 0)
 	s.free = append(s.free, c)
 }
 

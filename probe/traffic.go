@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// DefaultBudget is the traffic budget of an agent in bytes per second: its regular probes and their replies.
+// DefaultBudget is the traffic budget of an agent in bytes per second: its regular probes, its service checks and
+// their replies.
 const DefaultBudget = 22_000
 
 // Zone says where a target is, seen from the agent. Clouds charge for traffic between zones.
@@ -25,10 +26,30 @@ const (
 // String returns the value of the metric label.
 func (z Zone) String() string { return [Zones]string{"unknown", "same", "other"}[z%Zones] }
 
-// shares divide the budget among the kinds. At an MTU of 1500 the default budget pays for 74 udp probes a second and
-// 1.6 of each other kind. An unused share goes to no other kind, so jumbo frames make the mtu probe rarer and cost
+// shares divide the budget among the kinds. At an MTU of 1500 the default budget pays for 69 udp probes a second and
+// 1.5 of each other kind. An unused share goes to no other kind, so jumbo frames make the mtu probe rarer and cost
 // nothing more.
-var shares = [Kinds]float64{UDP: 0.73, MTU: 0.12, TCP: 0.138, ICMP: 0.012}
+var shares = [Kinds]float64{UDP: 0.68, MTU: 0.112, TCP: 0.128, ICMP: 0.011}
+
+// serviceShare is the rest of the budget.
+const serviceShare = 0.069
+
+// ServiceBudget returns the bytes per second that the budget reserves for service checks, and those that the regular
+// probes of the present targets leave unused. Both are 0 without a budget.
+func (e *Engine) ServiceBudget() (reserved, spare float64) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	reserved = serviceShare * float64(e.cfg.Budget)
+	spare = float64(e.cfg.Budget) - reserved
+	for _, t := range e.order {
+		for _, k := range AllKinds() {
+			if period := e.period(t, k); period > 0 {
+				spare -= t.cost(k) / period.Seconds()
+			}
+		}
+	}
+	return reserved, max(spare, 0)
+}
 
 const (
 	// fullShareTargets is the number of targets from which mtu, tcp and icmp use their whole share. Smaller meshes use

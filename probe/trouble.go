@@ -84,5 +84,5 @@ const deciding = 30 * time.Second
 // isDeciding reports whether so much is in doubt that all else can wait.
 func (e *Engine) isDeciding() bool {
 	since := e.trouble.since
-	return since != 0 && e.now.Mono-since < deciding || e.now.Mono < e.warnings.many
+	return since != 0 && e.now.Mono-since < deciding || e.now.Mono < e.manyWarned
 }

@@ -3,7 +3,6 @@ package probe
 import (
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"time"
 )
 
@@ -12,24 +11,14 @@ const (
 	// hundreds of them. No more than maxWarned are told in turn.
 	warnFor   = 3 * time.Second
 	maxWarned = 64
-	// warners is how many agents must warn of a destination within warnSpan before it is asked out of turn: where many
-	// paths flicker, each agent warns of other destinations.
-	warners  = 3
-	warnSpan = 2 * time.Second
 	// suspicious is how many probes on their way must be overdue for a warning: each who is warned asks for itself.
 	suspicious = 2
 	// finders is how many agents must find a fault each second, each in its turn, for warnings to reach all of them
 	// alike. With few, one destination of a node would be known to all and the other to none.
 	finders = 60
-	// askedAtOnce is how many destinations that peers warn of are asked in a tick, manyFor how long more than that are
-	// taken for many.
-	askedAtOnce = 4
-	manyFor     = 3 * time.Second
 	// askers is how many of those who are warned ask a destination by the other kinds as well: thousands of connections
 	// at once would be a fault of their own.
 	askers = 500
-	// maxHeard bounds the destinations that peers may warn of within warnSpan.
-	maxHeard = 1024
 )
 
 // warnings are what agents tell each other, with the probes that they send anyway, of destinations that have gone bad.
@@ -39,25 +28,12 @@ const (
 type warnings struct {
 	own  []warning
 	next int // which of own is told next
-	// many is until when so many are warned of that probes which decide come first.
-	many time.Duration
-
-	mu    sync.Mutex // guards what follows
-	heard map[uint64]*hearsay
-	began time.Duration // the present span
-	due   []uint64      // to be asked, in the order in which enough had warned
 }
 
 type warning struct {
 	about uint64
 	until time.Duration
 	how   Recheck
-}
-
-// hearsay is who has warned of one destination.
-type hearsay struct {
-	by [warners]uint64
-	n  int
 }
 
 // Heeds reports whether agents warn each other and ask sooner what they are warned of. While every path is asked each
@@ -117,61 +93,15 @@ func (w *warnings) tell(now time.Duration) (about uint64, how Recheck) {
 	return w.own[w.next].about, w.own[w.next].how
 }
 
-// Warned takes the warning of a peer about a destination, as the responder reads it in a request. It never waits for
-// a tick.
-func (e *Engine) Warned(by, about uint64) {
-	now := e.clock().Mono
-	w := &e.warnings
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.heard == nil || now-w.began >= warnSpan {
-		w.heard, w.began = map[uint64]*hearsay{}, now
+// Warn tells peers at once of a loss at something other than an agent, such as a service. Their responders pass the
+// number to echo.Config.Recheck, and their engines ignore it.
+func (e *Engine) Warn(about uint64) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.self.doubt(e.now.Mono) == 0 && e.trouble.since == 0 {
+		e.warnings.add(about, 0, e.now.Mono)
+		e.announce(about)
 	}
-	h := w.heard[about]
-	if h == nil {
-		if len(w.heard) == maxHeard {
-			return
-		}
-		h = &hearsay{}
-		w.heard[about] = h
-	}
-	if h.n == warners || slices.Contains(h.by[:h.n], by) {
-		return
-	}
-	h.by[h.n] = by
-	if h.n++; h.n == warners && len(w.due) < maxHeard {
-		w.due = append(w.due, about)
-	}
-}
-
-func (w *warnings) take() (about uint64, ok bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if len(w.due) == 0 {
-		return 0, false
-	}
-	about, w.due = w.due[0], w.due[1:]
-	return about, true
-}
-
-// heed asks some destinations that peers warn of. Few are looked for at a time: anybody with a key may warn of
-// thousands that do not exist.
-func (e *Engine) heed() {
-	if !e.heeds() {
-		return
-	}
-	for range askedAtOnce {
-		about, ok := e.warnings.take()
-		if !ok {
-			return
-		}
-		for _, t := range e.order {
-			if t.ID == about {
-				e.askAnew(t)
-			}
-		}
-	}
-	e.warnings.many = e.now.Mono + manyFor
 }
 
 // askAnew wants a udp probe of a target, unless it is known to be bad.
@@ -192,7 +122,7 @@ func (e *Engine) askRest(t *target, k Kind) {
 		return
 	}
 	t.isWarnedOf = false
-	if e.isWithin(warnSpan, t.named) || !e.isAsker() { // a recheck has drawn its own sample
+	if e.isWithin(requestSpan, t.named) || !e.isAsker() { // a recheck has drawn its own sample
 		return
 	}
 	for _, k := range [...]Kind{MTU, TCP, ICMP} {

@@ -39,7 +39,7 @@ type Config struct {
 	OnlyTCP bool
 	// ProbeRate caps the probes per second, in bursts too.
 	ProbeRate int
-	// TrafficBudget limits the regular probes and their replies, in bytes per second.
+	// TrafficBudget limits the regular probes, the service checks and their replies, in bytes per second.
 	TrafficBudget int
 	// PathMetricsTargets is up to how many targets every path has its own series.
 	PathMetricsTargets uint

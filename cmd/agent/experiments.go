@@ -121,6 +121,7 @@ func (a *Agent) sendBursts(
 ) (bursts [evidence.Slots]probe.Burst, missed evidence.SlotSet) {
 	defer a.engine.ReserveBursts(o.Slot)()
 	var bySlot [evidence.Slots]*probe.Burster
+	isEarly := sleepUntil(ctx, o.start.Add(-probe.AnnounceLead)) && time.Now().Before(o.start)
 	for _, s := range o.Sends {
 		burster, err := a.engine.NewBurster(s.To, s.IPv6, s.Probe, o.Slot)
 		if err != nil {
@@ -129,6 +130,9 @@ func (a *Agent) sendBursts(
 			continue
 		}
 		defer func() { a.experiments.bytes.Add(uint64(burster.Bytes())) }()
+		if isEarly { // later, it would be counted in a slot
+			burster.Announce()
+		}
 		for slot := range bySlot {
 			if s.Slots.Has(slot) {
 				bySlot[slot] = burster

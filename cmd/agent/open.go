@@ -9,12 +9,14 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"syscall"
 	"time"
 
 	"netchecker/api/client"
 	"netchecker/api/guard"
 	"netchecker/api/metrics/series"
 	"netchecker/cmd/cli"
+	"netchecker/internal/tcpinfo"
 	"netchecker/mesh"
 	"netchecker/mesh/gossip"
 	"netchecker/probe"
@@ -93,7 +95,8 @@ func (a *Agent) openProbes(self mesh.Agent) (err error) {
 		Warned: func(by, about uint64) { a.engine.Warned(by, about) }, // there is one before anything is read
 		Recheck: func(by, about uint64, how probe.Recheck) {
 			a.engine.Recheck(by, about, how)
-			if about == self.ID() { // this node may be dropping what no probe of its own shows
+			a.watch.Recheck(about)
+			if about == self.ID() && how != 0 { // this node may be dropping what no probe of its own shows
 				a.reader.Trigger()
 			}
 		},
@@ -110,7 +113,7 @@ func (a *Agent) openProbes(self mesh.Agent) (err error) {
 	if err != nil {
 		return err
 	}
-	a.watch = service.New(service.Config{Allow: a.cfg.ServicesAllow})
+	a.watch = service.New(service.Config{Allow: a.cfg.ServicesAllow, Warn: a.engine.Warn})
 	a.checks = service.NewChecks()
 	a.readResolver()
 	return nil
@@ -145,7 +148,12 @@ const maxConns = 512
 
 // listen binds the TCP port of the agent.
 func (a *Agent) listen() (net.Listener, error) {
-	l, err := net.Listen("tcp", a.listenAddr(a.cfg.ProbePort))
+	// Keep-alives would take four system calls for each probe, and a connection without its request a wake-up.
+	config := net.ListenConfig{KeepAlive: -1, Control: func(_, _ string, socket syscall.RawConn) error {
+		tcpinfo.DeferHandshake(socket)
+		return nil
+	}}
+	l, err := config.Listen(context.Background(), "tcp", a.listenAddr(a.cfg.ProbePort))
 	if err != nil {
 		return nil, fmt.Errorf("-probe-port: %w", err)
 	}

@@ -54,8 +54,17 @@ func (a *Agent) sendUpdates(ctx context.Context) error {
 		a.triggerEvidence(now)
 		a.followServers(now)
 		a.measurements.Collect(now, a.senders()...)
-		timer.Reset(min(lookInterval, a.startDue(ctx, now)))
+		timer.Reset(a.pause(a.startDue(ctx, now)))
 	}
+}
+
+// pause returns how long to sleep when the next update is due after a wait. Only the server of a large mesh requests
+// probes, and in a small one an update is due soon enough to notice new servers.
+func (a *Agent) pause(wait time.Duration) time.Duration {
+	if wait <= 2*lookInterval && len(a.plan.Load().Targets) < mesh.SampleSize/2 {
+		return wait
+	}
+	return min(wait, lookInterval)
 }
 
 func (a *Agent) senders() (out []*core.Sender) {
@@ -141,6 +150,8 @@ func (a *Agent) adopt(roster *mesh.Roster) {
 	a.engine.SetTargets(p.Targets)
 	a.logPace(p.Nodes)
 	a.watch.SetIntervals(service.IntervalFor(p.Nodes), service.HandshakeIntervalFor(p.Nodes))
+	reserved, spare := a.engine.ServiceBudget()
+	a.watch.SetBudget(service.Budget{Reserved: reserved, Spare: spare, Place: p.Place()})
 }
 
 // homesOf are the addresses of all agents, by the identity that they probe with.

@@ -17,6 +17,14 @@ func With(ctx context.Context, count Counter) context.Context {
 	return context.WithValue(ctx, key{}, count)
 }
 
+// Also returns a context whose connections are counted by count, and by the counter of ctx if it has one.
+func Also(ctx context.Context, count Counter) context.Context {
+	return With(ctx, func(remote netip.Addr, bytes int) {
+		count(remote, bytes)
+		Add(ctx, remote, bytes)
+	})
+}
+
 // Add counts bytes that no connection carries. It does nothing if ctx has no counter.
 func Add(ctx context.Context, remote netip.Addr, bytes int) {
 	if count, ok := ctx.Value(key{}).(Counter); ok {

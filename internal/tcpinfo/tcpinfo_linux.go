@@ -27,6 +27,15 @@ func SinceData(conn net.Conn) (since time.Duration) {
 	return since
 }
 
+// DeferHandshake has a socket that is about to connect hold back the last ACK of its handshake for 200 ms. If it is
+// reset by then, the listener never returns the connection. A listener with it returns a connection when data has
+// arrived, or after a second.
+func DeferHandshake(socket syscall.RawConn) {
+	_ = socket.Control(func(fd uintptr) { // else the handshake ends as usual
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_DEFER_ACCEPT, 1)
+	})
+}
+
 // control calls f with the socket below conn and its wrappers, such as TLS. It does nothing if there is none.
 func control(conn net.Conn, f func(fd int)) {
 	for {

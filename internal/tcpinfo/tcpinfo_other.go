@@ -5,6 +5,7 @@ package tcpinfo
 import (
 	"net"
 	"net/netip"
+	"syscall"
 	"time"
 )
 
@@ -16,3 +17,6 @@ func SinceData(net.Conn) time.Duration { return 0 }
 
 // IsRedirected returns false: only Linux is asked.
 func IsRedirected(net.Conn, netip.AddrPort) bool { return false }
+
+// DeferHandshake does nothing: only Linux is asked.
+func DeferHandshake(syscall.RawConn) {}

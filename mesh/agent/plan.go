@@ -40,6 +40,13 @@ type Plan struct {
 	silent map[int]string
 }
 
+// Place returns where the agent is in the order of the roster, from 0 to below 1.
+func (p *Plan) Place() float64 {
+	agents := p.Roster.Agents
+	at, _ := slices.BinarySearchFunc(agents, p.self, func(m mesh.Member, k mesh.Key) int { return m.Key.Compare(k) })
+	return float64(at) / float64(max(len(agents), at+1))
+}
+
 type columnKey struct {
 	id     uint64
 	family mesh.Family

@@ -36,7 +36,8 @@ type Config struct {
 	Senders int
 	// Warned, when set, takes what senders say of other agents, as Engine.Warned does. It must return at once.
 	Warned func(by, about uint64)
-	// Recheck, when set, takes senders' requests to check a path, as Engine.Recheck does. It must return at once.
+	// Recheck, when set, takes senders' requests to check a path, as Engine.Recheck does. It also gets their
+	// plain warnings, with how 0. It must return at once.
 	Recheck func(by, about uint64, how probe.Recheck)
 	Log     *slog.Logger // nil: silent
 	Clock   probe.Clock  // nil: the real one
@@ -113,15 +114,16 @@ func (e *Echo) Run(ctx context.Context) error {
 	for _, l := range e.listeners {
 		wg.Go(func() { l.run(ctx) })
 	}
-	ticker := time.NewTicker(sweepEvery)
-	defer ticker.Stop()
+	timer := time.NewTimer(sweepEvery)
+	defer timer.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			wg.Wait()
 			return nil
-		case <-ticker.C:
+		case <-timer.C:
 			e.Sweep()
+			timer.Reset(e.untilSweep())
 		}
 	}
 }

@@ -15,10 +15,14 @@ import (
 	"netchecker/probe"
 )
 
-// gather is how long a listener waits between being woken and reading. Answers are that much later,
-// which their hold time takes out of the round trip, and at 1,000 requests a second twenty are answered
-// per wake-up instead of one: wake-ups are what answering costs. The sender looks every 50 ms anyway.
-const gather = 20 * time.Millisecond
+// A listener gathers requests before it reads them, since wake-ups are what answering costs. The hold time takes that
+// out of the round trip. Senders suspect a probe after 200 ms.
+const (
+	longGather  = 2 * probe.Tick
+	shortGather = 20 * time.Millisecond
+	// idleRounds is after how many rounds without a request it asks to be woken instead.
+	idleRounds = 3
+)
 
 // listener answers on one UDP socket. The socket is not in the runtime's poller, which would wake a
 // thread for each packet also while the listener gathers, but in an epoll of its own that reports
@@ -159,18 +163,20 @@ func (l *listener) run(ctx context.Context) {
 		}
 	}()
 	conn, err := l.ready.SyscallConn()
-	steady := false // requests come so often that it is cheaper not to ask to be woken
-	for err == nil && ctx.Err() == nil {
-		if !steady {
-			asked := time.Now()
+	for empty := idleRounds; err == nil && ctx.Err() == nil; {
+		if empty >= idleRounds {
 			if err = l.wait(conn); err != nil {
 				break
 			}
-			steady = time.Since(asked) < gather
 		}
-		l.alarm.Sleep(gather)
+		l.alarm.Sleep(l.gather())
 		n := l.serve()
-		steady = steady && n > 0
+		if empty++; n > 0 {
+			empty = 0
+		}
+		if n >= probe.BatchLen/2 {
+			l.r.noteBusy(l.r.cfg.Clock().Mono)
+		}
 		for n == probe.BatchLen {
 			n = l.serve()
 		}
@@ -178,6 +184,13 @@ func (l *listener) run(ctx context.Context) {
 	if ctx.Err() == nil {
 		l.r.cfg.Log.Error("wait for probes", "error", err)
 	}
+}
+
+func (l *listener) gather() time.Duration {
+	if now := l.r.cfg.Clock(); l.r.canWait(now.Mono) {
+		return probe.UntilBeat(now, l.r.cfg.Boot, longGather)
+	}
+	return shortGather
 }
 
 // serve answers one batch and returns how many datagrams it had.

@@ -32,6 +32,8 @@ type Responder struct {
 	// idleAt is when the responder is idle unless another udp probe arrives; 0 before the first.
 	idleAt time.Duration
 	isIdle bool
+	// busyUntil is set by experiments, and by many requests at once.
+	busyUntil time.Duration
 }
 
 const (
@@ -105,7 +107,7 @@ func (r *Responder) pass(p *probe.Packet, from netip.Addr) {
 	}
 	// A recheck counts no votes, so the sender's name will do. Tunnels and masquerading change source addresses.
 	home, isKnown := r.homes[p.Sender]
-	if (isKnown && !home.Stranger || r.homes == nil) && p.Warns != 0 && p.Recheck != 0 && r.cfg.Recheck != nil {
+	if (isKnown && !home.Stranger || r.homes == nil) && p.Warns != 0 && r.cfg.Recheck != nil {
 		r.cfg.Recheck(p.Sender, p.Warns, p.Recheck)
 	}
 }
@@ -206,6 +208,7 @@ func (r *Responder) enterBurst(p *probe.Packet, addr netip.Addr, now time.Durati
 		r.odd.saw(addr)
 		return false
 	}
+	r.busyUntil = now + busyFor
 	return true
 }
 
@@ -275,8 +278,41 @@ func (r *Responder) Idle() bool {
 	return r.isIdle
 }
 
-// sweepEvery is how often silence is looked for.
+// canWait reports whether requests may wait for longGather. Bursts of many senders could fill the socket's buffer by
+// then, and the replies of an experiment must arrive within its slots.
+func (r *Responder) canWait(now time.Duration) bool {
+	const fewSenders = 128
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return max(len(r.homes), len(r.senders.rows)) <= fewSenders && now >= r.busyUntil
+}
+
+// noteBusy has requests answered soon for a while.
+func (r *Responder) noteBusy(now time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.busyUntil = now + busyFor
+}
+
+const busyFor = 5 * time.Second
+
+// sweepEvery is how often silence is looked for at most.
 const sweepEvery = 250 * time.Millisecond
+
+// untilSweep returns how long Sweep can find nothing. A probe that arrives meanwhile is not missed for two periods.
+func (r *Responder) untilSweep() time.Duration {
+	now := r.cfg.Clock().Mono
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	next := min(r.silence, now+probe.LeastPeriod)
+	if r.idleAt != 0 && !r.isIdle {
+		next = min(next, r.idleAt)
+	}
+	if r.isIdle { // its end is noticed by a sweep too
+		next = now
+	}
+	return max(next-now, sweepEvery)
+}
 
 // Sweep looks for senders that fell silent. Run calls it; a simulation does so itself. It does not look before one can
 // have: a look at 10,000 senders takes 0.4 ms.

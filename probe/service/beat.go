@@ -33,6 +33,7 @@ const (
 type target struct {
 	Target
 	record
+	rotation
 	next     time.Time // when the next regular probe is due
 	burst    int       // confirmations still to send
 	burstAt  time.Time // when the next of them is due
@@ -55,6 +56,8 @@ type flight struct {
 	slept time.Duration
 	// connected says that a TCP connection stands; the probe's own goroutine sets it.
 	connected atomic.Bool
+	// bytes counts its traffic.
+	bytes atomic.Int64
 }
 
 // waits is how long a probe has been under way while we were awake to see its answer.
@@ -113,6 +116,7 @@ func (t *target) awaited(now time.Time, slept time.Duration) (late int, connecte
 		if waits >= t.overdue() && t.doubtful() {
 			t.doubted = true
 			t.alarmed = t.alarmed || f.regular && t.state == probe.OK
+			t.hasLost = t.hasLost || t.state == probe.OK
 			t.confirm(failAfter, now) // the overdue one is the first of them
 		}
 		if waits >= SlowAfter {

@@ -9,6 +9,7 @@ import (
 
 	"netchecker/internal/meter"
 	"netchecker/internal/parse"
+	"netchecker/internal/tcpinfo"
 	"netchecker/probe"
 )
 
@@ -16,6 +17,8 @@ import (
 type reach struct {
 	confined bool
 	allow    []netip.Prefix
+	// isHalfOpen hides a connection that is reset at once from the server's process, which may count it as an error.
+	isHalfOpen bool
 }
 
 // confinedError says that a target leads to where a server may not send an agent.
@@ -53,7 +56,10 @@ func (r reach) dial(ctx context.Context, network, address string) (net.Conn, err
 }
 
 // control checks the address of a connection before the first packet, for net.Dialer.
-func (r reach) control(_, address string, _ syscall.RawConn) error {
+func (r reach) control(_, address string, socket syscall.RawConn) error {
+	if r.isHalfOpen {
+		tcpinfo.DeferHandshake(socket)
+	}
 	to, err := netip.ParseAddrPort(address)
 	if err != nil {
 		return err

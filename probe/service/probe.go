@@ -40,6 +40,7 @@ func (r reach) probe(ctx context.Context, t Target) Result {
 	case probe.ServiceHTTP:
 		return getService(ctx, t, r.dial)
 	case probe.ServiceTCP:
+		r.isHalfOpen = true
 		return connect(ctx, t, r.dial)
 	case probe.ServiceTLS:
 		return shakeHands(ctx, t, r.dial)
@@ -51,9 +52,9 @@ func (r reach) probe(ctx context.Context, t Target) Result {
 	return Result{State: probe.Unknown, Code: probe.CodeOff, Detail: shorten("unknown kind " + t.Kind)}
 }
 
-// TCP opens a connection to host:port and closes it at once.
+// TCP begins a connection to host:port, and resets it as soon as the other kernel has accepted it.
 func TCP(ctx context.Context, address string) Result {
-	return connect(ctx, Target{Address: address}, dial)
+	return Probe(ctx, Target{Kind: probe.ServiceTCP, Address: address})
 }
 
 func connect(ctx context.Context, t Target, dial dialer) Result {

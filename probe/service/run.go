@@ -3,12 +3,14 @@ package service
 import (
 	"context"
 	"net/http/httptrace"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"netchecker/internal/meter"
 	"netchecker/probe"
 )
 
@@ -68,8 +70,15 @@ func (w *Watch) launch(ctx context.Context, g *errgroup.Group, outcomes chan<- o
 		}
 	}
 	w.alarm(now)
+	w.escalate(now)
 	// When more is due than fits, who has waited longest comes first.
-	queue := slices.SortedFunc(slices.Values(w.targets), func(a, b *target) int {
+	var queue []*target
+	for _, t := range w.targets {
+		if t.due(now) {
+			queue = append(queue, t)
+		}
+	}
+	slices.SortFunc(queue, func(a, b *target) int {
 		return a.earliest(w.wake, now, w.slept).Compare(b.earliest(w.wake, now, w.slept))
 	})
 	for _, t := range queue {
@@ -88,16 +97,18 @@ func (w *Watch) launch(ctx context.Context, g *errgroup.Group, outcomes chan<- o
 				return burstGap
 			}
 			t.started(f, now, w.intervalOf(t))
+			w.skipToTurn(t, now)
 		}
 	}
-	for _, t := range queue {
+	for _, t := range w.targets {
 		w.wake = t.earliest(w.wake, now, w.slept)
 	}
 	return max(w.wake.Sub(now), time.Millisecond)
 }
 
-// follow returns a context by which the dialer tells the flight that its connection stands.
+// follow returns a context by which the dialer tells the flight that its connection stands, and what it carries.
 func (f *flight) follow(ctx context.Context) context.Context {
+	ctx = meter.Also(ctx, func(_ netip.Addr, bytes int) { f.bytes.Add(int64(bytes)) })
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectDone: func(network, _ string, err error) {
 		if err == nil && strings.HasPrefix(network, "tcp") {
 			f.connected.Store(true)
@@ -132,6 +143,11 @@ func (w *Watch) record(o outcome) {
 	if t.fold(o.flight, o.result, now) {
 		notify(w.changed)
 	}
+	if o.result.State == probe.OK {
+		w.noteCost(t, o.flight.bytes.Load())
+	} else if was == probe.OK {
+		t.hasLost = true
+	}
 	n := t.unsettled()
 	// What loses now and then is no news with each loss.
 	t.alarmed = t.alarmed || o.flight.regular && was == probe.OK && n > 0 || was == probe.Failing && t.state == probe.OK
@@ -157,6 +173,8 @@ func (w *Watch) alarm(now time.Time) {
 	for _, t := range w.targets {
 		if t.burst == 0 && t.pending() == 0 && !t.last.IsZero() && !t.isCostly() {
 			t.burst, t.burstAt = 1, later(now, t.last.Add(alarmGap))
+		} else if t.skips > 0 {
+			w.hasten(t, now)
 		}
 	}
 }

@@ -40,7 +40,9 @@ func tlsConfig(t Target) *tls.Config {
 	case "":
 		return &tls.Config{ServerName: host}
 	case probe.AnyCertificate:
-		return &tls.Config{ServerName: host, InsecureSkipVerify: true, VerifyConnection: isCurrent}
+		// Nothing secret is sent, and a post-quantum key exchange would double the bytes.
+		return &tls.Config{ServerName: host, InsecureSkipVerify: true, VerifyConnection: isCurrent,
+			CurvePreferences: []tls.CurveID{tls.X25519, tls.CurveP256, tls.CurveP384, tls.CurveP521}}
 	}
 	return &tls.Config{ServerName: t.Query}
 }

@@ -229,3 +229,28 @@ func TestATLSServerThatIsSlowOrSilent(t *testing.T) {
 		t.Errorf("none: %+v", got)
 	}
 }
+
+// The API server logs and counts each connection that ends before its TLS handshake.
+func TestTCP_IsHiddenFromTheListenersProcess(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	if result := TCP(t.Context(), l.Addr().String()); result.State != probe.OK {
+		t.Fatalf("the check: %+v", result)
+	}
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	first, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer first.Close()
+	if first.RemoteAddr().String() != client.LocalAddr().String() {
+		t.Errorf("the first connection comes from %v, want the client at %v", first.RemoteAddr(), client.LocalAddr())
+	}
+}

@@ -27,14 +27,17 @@ type Config struct {
 	// Offset is the share of the interval after which the first target is probed. By default it is random, so that
 	// agents do not probe together.
 	Offset float64
+	// Warn, when set, is told of a loss at a target that rotates. Peers that pass the number to Recheck probe it too.
+	Warn func(about uint64)
 }
 
 // Watch probes a set of targets for as long as Run runs, each on its own beat within the interval.
 // A result that contradicts the state is confirmed at once: a service is failing when 3 probes in
-// a row failed, degraded when 3 in a row are late or lost, and well again after 2 good ones. Its
-// methods may be called concurrently.
+// a row failed, degraded when 3 in a row are late or lost, and well again after 2 good ones. With a Budget, healthy
+// targets that it does not pay for rotate over the agents. The methods may be called concurrently.
 type Watch struct {
 	prober  func(context.Context, Target) Result
+	warn    func(uint64)
 	width   int
 	begin   float64 // where in the interval the first target has its beat
 	changed chan struct{}
@@ -48,11 +51,13 @@ type Watch struct {
 	alarms   [2]time.Time  // the last two times at which one target's news had all of them probed
 	// handshakes is the interval of TLS servers.
 	handshakes time.Duration
+	budget     Budget
 }
 
 // New returns a Watch without targets; it does nothing before Run.
 func New(c Config) *Watch {
-	w := &Watch{prober: c.Prober, width: c.Width, interval: c.Interval, begin: cmp.Or(c.Offset, rand.Float64()),
+	w := &Watch{prober: c.Prober, warn: c.Warn, width: c.Width, interval: c.Interval,
+		begin:   cmp.Or(c.Offset, rand.Float64()),
 		changed: make(chan struct{}, 1), kick: make(chan struct{}, 1)}
 	if w.prober == nil {
 		w.prober = func(ctx context.Context, t Target) Result {
@@ -88,7 +93,7 @@ func (w *Watch) SetTargets(targets []Target) {
 		names[t.Name] = true
 		known := old[t]
 		if known == nil {
-			known = &target{Target: t}
+			known = &target{Target: t, rotation: newRotation(t)}
 			known.next = now.Add(w.offset(i, known))
 		}
 		next = append(next, known)
@@ -97,6 +102,7 @@ func (w *Watch) SetTargets(targets []Target) {
 		return
 	}
 	w.targets = next
+	w.planRotation()
 	notify(w.kick)
 	notify(w.changed)
 }
@@ -115,6 +121,7 @@ func (w *Watch) SetIntervals(interval, handshakes time.Duration) {
 			t.next = now.Add(w.offset(i, t))
 		}
 	}
+	w.planRotation()
 	notify(w.kick)
 }
 

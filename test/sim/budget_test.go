@@ -48,7 +48,7 @@ func TestTraffic_StaysWithinBudget(t *testing.T) {
 		most          float64 // bytes per second and node
 	}{
 		{3, probe.DefaultBudget, 9_300}, {16, probe.DefaultBudget, 26_000}, {28, probe.DefaultBudget, 36_500},
-		{45, probe.DefaultBudget, 45_000}, {16, 4000, 8_200},
+		{45, probe.DefaultBudget, 41_000}, {16, 4000, 7_450},
 	} {
 		for _, mtu := range []uint16{1500, 9000} {
 			t.Run(fmt.Sprintf("%d nodes, budget %d, MTU %d", tt.nodes, tt.budget, mtu), func(t *testing.T) {
