@@ -51,7 +51,7 @@
 # env: OTLP_ENDPOINT - an OpenTelemetry collector (OTLP over HTTP) that the server sends metrics and findings
 # env: OTLP_SECRET - a Secret in NS with http.yml, the file for -otlp-http-config, and the files that it
 #      names: headers, credentials and TLS for it
-# env: TRAFFIC_BUDGET - bytes per second for each agent's regular probes; empty is the agent's default, 22000
+# env: TRAFFIC_BUDGET - bytes per second for each agent's probes and service checks; empty is the default, 22000
 # env: SERVER_ARGS, AGENT_ARGS - further flags of the programs, separated by spaces
 # env: MON_NS - the namespace of the Prometheus operator's objects                 [monitoring]
 # env: MON_LABELS - labels that it selects them by, NAME=VALUE, separated by commas

@@ -11,6 +11,7 @@ import (
 	"math"
 	"os"
 	"os/signal"
+	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -69,7 +70,7 @@ func register(fs *flag.FlagSet, c *agent.Config, f *flags) {
 		"maximum `number` of probes per second, including the bursts that confirm faults")
 	f.trafficBudget = cli.Size(c.TrafficBudget)
 	fs.Var(&f.trafficBudget, "traffic-budget",
-		"`bytes` per second for regular probes and their replies, such as 50kB; at least 1000")
+		"`bytes` per second for regular probes, service checks and their replies, such as 50kB; at least 1000")
 	fs.UintVar(&c.PathMetricsTargets, "path-metrics-targets", c.PathMetricsTargets,
 		"export series for every path up to this many `targets`, two for each node and address family")
 	fs.UintVar(&f.throughputLimit, "throughput-limit", 0, "maximum sending rate "+
@@ -123,6 +124,9 @@ func run(fs *flag.FlagSet, args []string, getenv func(string) string) error {
 	}
 	cfg.SpareGossipPort = cli.SpareGossipPort(fs, getenv)
 	cli.LimitMemory(cfg.Log)
+	if os.Getenv("GOMAXPROCS") == "" && cfg.ThroughputLimit == 0 {
+		runtime.GOMAXPROCS(1) // with more, each wake-up also wakes a second thread, which finds nothing to do
+	}
 	interrupted, stop := signal.NotifyContext(context.Background(), syscall.SIGINT)
 	defer stop()
 	ctx, stop := signal.NotifyContext(interrupted, syscall.SIGTERM)

@@ -133,9 +133,9 @@ func tuning(name string, encrypted bool, logs *logWriter) *memberlist.Config {
 	c.AwarenessMaxMultiplier = 4
 	c.PushPullInterval = 0 // the joiner exchanges lists, within the budget
 	c.TCPTimeout = 10 * time.Second
-	// News reaches N members in about log4(N) rounds of this: 10,000 within 2 s.
-	c.GossipInterval = 200 * time.Millisecond
-	c.GossipNodes = 3
+	// News reaches N members in about log9(N) rounds: 10,000 within 3 s. Each round wakes the agent, news or not.
+	c.GossipInterval = 500 * time.Millisecond
+	c.GossipNodes = 8
 	c.RetransmitMult = 4
 	// Also how long memberlist remembers a member it called dead.
 	c.GossipToTheDeadTime = time.Minute

@@ -16,7 +16,7 @@
 //
 // # How it converges
 //
-// News travels in packets of at most 1,200 bytes, 3 every 200 ms. What a member misses is repaired
+// News travels in packets of at most 1,200 bytes, 8 every 500 ms. What a member misses is repaired
 // by digest: every answer to a ping (one each 5 s) carries 64 bits over all live members, and who
 // hears another digest twice asks that peer for its whole list. While digests agree, no lists,
 // megabytes at 10,000 members, are exchanged.

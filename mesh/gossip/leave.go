@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	farewellSent   = 3 * time.Second // for our own packets with the farewell
-	farewellSpread = time.Second     // for the others to pass it on
+	farewellSent   = 3 * time.Second         // for our own packets with the farewell
+	farewellSpread = 1500 * time.Millisecond // for the others to pass it on
 )
 
 // Leave says good-bye, so that everybody knows us as left and not as dead, and waits until the

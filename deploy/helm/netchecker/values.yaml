@@ -71,7 +71,7 @@ server:
     # Whether web.yml has a tls_server_config. The agents then trust ca.crt of that Secret, and the
     # certificate must name netchecker-service. [WEB_CONFIG_TLS]
     tls: false
-  # Requests and limits. The memory limit is enough for 1,000 nodes; raise the requests as the cluster grows.
+  # Requests and limits. The memory limit is enough for 5,000 nodes; raise the requests as the cluster grows.
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 2Gi}
@@ -85,7 +85,7 @@ service:
 agent:
   # Seconds between two reports. [AGENT_REPORT_INTERVAL]
   reportInterval: 60
-  # Bytes per second for each agent's regular probes; empty is the agent's default, 22000. [TRAFFIC_BUDGET]
+  # Bytes per second for each agent's probes and service checks; empty is the default, 22000. [TRAFFIC_BUDGET]
   trafficBudget: null
   # An agent exports series for every path up to this many targets, two per node and family; empty is 200.
   pathMetricsTargets: null
