@@ -105,10 +105,15 @@ func (a *Agent) localPodsCheck() service.Check {
 	const interval, whileUnsettled = 20 * time.Second, 5 * time.Second
 	var reader read.PodReader
 	var pods core.LocalPods
+	started := time.Now()
 	return service.Local(probe.CheckLocalPods, probe.ServiceRoutes,
 		func(context.Context) (service.Result, time.Duration) {
 			plan := a.plan.Load()
-			reading, err := reader.Read(podAddrs(plan, a.cfg.Node), podAddrs(plan, plan.Next.Node))
+			peer := podAddrs(plan, plan.Next.Node)
+			if len(peer) == 0 && time.Since(started) < whileUnsettled { // the way out is looked up to a peer
+				return service.Result{Code: probe.CodeOff, Detail: "no pod of another node is known yet"}, time.Second
+			}
+			reading, err := reader.Read(podAddrs(plan, a.cfg.Node), peer)
 			if err != nil {
 				return service.Result{Code: probe.CodeOff, Detail: "cannot read the node's tables: " + err.Error()},
 					interval

@@ -109,6 +109,11 @@ func (n *podNode) defect(pod, before *evidence.LocalPod) string {
 	return ""
 }
 
+// hasMoved reports whether a pod's packets leave by another link than before. Without a peer, nobody looked that up.
+func hasMoved(before, now *evidence.PodAddr) bool {
+	return before.Out.Dev != "" && now.Out.Dev != "" && now.Out.Dev != before.Out.Dev
+}
+
 // addrIn returns the entry of an address in a pod that may be nil, or nil.
 func addrIn(pod *evidence.LocalPod, addr netip.Addr) *evidence.PodAddr {
 	if pod == nil {
@@ -154,7 +159,7 @@ func (n *podNode) routingDefect(pod *evidence.LocalPod, a, before *evidence.PodA
 	case a.Out.Errno != 0:
 		return probe.PodConfined.Describe(fmt.Sprintf("the route from pod %v to %v is %q",
 			a.Addr, a.Out.Destination, a.Out.Why()))
-	case before != nil && before.Rule.Table != 0 && a.Rule.Table == 0 && a.Out.Dev != before.Out.Dev:
+	case before != nil && before.Rule.Table != 0 && a.Rule.Table == 0 && hasMoved(before, a):
 		return probe.PodRuleGone.Describe(fmt.Sprintf(
 			"rule %d for pod %v is gone, and its packets leave by %s instead of %s",
 			before.Rule.Priority, a.Addr, a.Out.Dev, before.Out.Dev))

@@ -94,3 +94,14 @@ func TestLocalPods_ConcludeNothingWhereTheAgentsPodLooksBroken(t *testing.T) {
 		}
 	}
 }
+
+func TestLocalPods_CompareNoWayOutThatWasNeverLookedUp(t *testing.T) {
+	var judge LocalPods
+	now, withoutPeer, ruleless := time.Unix(1e9, 0), routedPods(), routedPods()
+	withoutPeer.Pods[1].Addrs[0].Out = evidence.Answer{}
+	ruleless.Pods[1].Addrs[0].Rule = evidence.Rule{}
+	judge.Judge(now, withoutPeer)
+	if v := judge.Judge(now, ruleless); v != (PodsVerdict{State: probe.OK}) {
+		t.Errorf("got %+v", v)
+	}
+}
