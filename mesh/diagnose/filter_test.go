@@ -242,3 +242,27 @@ func TestRules_TellDropsOfATunnelsOwnPacketsFromForwarding(t *testing.T) {
 		w.findsOnly(func(f *Finding) bool { return f.Cause == want })
 	}
 }
+
+// A node may read its tables after a bridge has gone down and before the first probe is lost.
+func TestARouteThatWentWithItsBridgeIsNotBlamed(t *testing.T) {
+	list := shownFaults()
+	down := list[slices.IndexFunc(list, func(s shown) bool { return s.name == "nm-cni0-down" })]
+	w := startWithEvidence(t, 5)
+	f := fault{evidence: func(at place, s *evidence.Snapshot) { down.evidence(w, sick, 0, at, s) }}
+	w.inject(f)
+	w.run(5 * time.Second)
+	w.tells = func(at place) bool { return at.node != sick }
+	w.step(time.Second)
+	f.path = func(from, to place) (effect, bool) { return down.path(sick, 0, from, to) }
+	f.silent = func(at place) bool { return down.silent(sick, at) }
+	w.inject(f)
+	w.run(20 * time.Second)
+	if len(w.seen) == 0 {
+		t.Error("no finding")
+	}
+	for _, f := range w.seen {
+		if f.Cause == causes.RouteMissing {
+			t.Error(f.Summary)
+		}
+	}
+}

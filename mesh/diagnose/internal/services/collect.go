@@ -123,6 +123,9 @@ func (e *Evaluator) dropExplained(p *endpoint, at inhibit.Backends) {
 	p.reports = kept
 }
 
+// fewListers is a number of agents that no forged target has.
+const fewListers = 64
+
 // readRows returns the targets that any agent lists, with the results that count.
 func (e *Evaluator) readRows() (all endpoints) {
 	isStarved, hasResolver := e.starvedNodes(), e.hasResolverAnswered()
@@ -140,7 +143,9 @@ func (e *Evaluator) readRows() (all endpoints) {
 				p = &endpoint{target: targetOf(s), view: e.View}
 				e.known[p.target], all = p, append(all, p)
 			}
-			p.listedBy++
+			if p.listedBy++; p.listedBy == fewListers { // then most agents list it
+				p.reports = slices.Grow(p.reports, e.View.Len()-i)
+			}
 			if status := statusOf(s, isStarved(e.View.Agent(i).Node)); isTrusted && status != 0 &&
 				!isConsequence(s, row.Services) {
 				p.reports = append(p.reports, report{s, i, status})

@@ -433,7 +433,7 @@ func (in *Input) knowsNeighbor(m int, network mesh.Network) bool {
 // sameTunnelMAC and sameNodeMAC look for nodes whose tunnels, or whose cards in one network, have one link address:
 // machines that were cloned. What is sent to one of them goes to another.
 func sameTunnelMAC(in *Input) *Result {
-	return in.sameMAC(func(n int) (l *evidence.Link, network netip.Prefix) {
+	return in.sameMAC("tunnel "+in.tunnel, func(n int) (l *evidence.Link, network netip.Prefix) {
 		if in.tunnel != "" {
 			l = in.Links(n, mesh.Host).Named(in.tunnel)
 		}
@@ -445,7 +445,7 @@ func sameTunnelMAC(in *Input) *Result {
 }
 
 func sameNodeMAC(in *Input) *Result {
-	return in.sameMAC(func(n int) (l *evidence.Link, network netip.Prefix) {
+	return in.sameMAC("node", func(n int) (l *evidence.Link, network netip.Prefix) {
 		own := in.Addr(n, mesh.Host)
 		// The ipvlan links of one parent share its MAC address by design.
 		if l = in.Links(n, mesh.Host).Holder(own); !own.IsValid() || l == nil || l.Kind == "ipvlan" {
@@ -455,8 +455,16 @@ func sameNodeMAC(in *Input) *Result {
 	})
 }
 
-// sameMAC looks for links of several nodes that have one link address in one network.
-func (in *Input) sameMAC(of func(n int) (*evidence.Link, netip.Prefix)) *Result {
+// macSearch names a search for equal MAC addresses. It looks at all nodes, so the suspects of a round share it.
+type macSearch struct {
+	stats     *locate.PathStats
+	snapshots *nodestate.Set
+	links     string
+}
+
+// sameMAC looks for links of several nodes that have one link address in one network. links names those that of
+// returns.
+func (in *Input) sameMAC(links string, of func(n int) (*evidence.Link, netip.Prefix)) *Result {
 	type place struct {
 		mac     evidence.MAC
 		network netip.Prefix
@@ -465,11 +473,19 @@ func (in *Input) sameMAC(of func(n int) (*evidence.Link, netip.Prefix)) *Result 
 		l, network := of(n)
 		return place{cmp.Or(l, &evidence.Link{}).MAC, network}
 	}
-	for _, twins := range inhibit.GroupBy(in.WithSnapshot, placeOf) {
-		l, _ := of(twins[0])
-		if l == nil || l.MAC.IsZero() || len(twins) < 2 || !in.accountFor(twins) {
+	search := macSearch{in.Stats, in.Set, links}
+	groups, isKnown := in.sameMACs[search]
+	if !isKnown {
+		groups = slices.DeleteFunc(inhibit.GroupBy(in.WithSnapshot, placeOf), func(nodes []int) bool {
+			return len(nodes) < 2 || placeOf(nodes[0]).mac.IsZero()
+		})
+		in.sameMACs[search] = groups
+	}
+	for _, twins := range groups {
+		if !in.accountFor(twins) {
 			continue
 		}
+		l, _ := of(twins[0])
 		v := in.sharedBy(twins, "link address of "+l.Name, l.MAC.String())
 		v.Args.Device = l.Name
 		return v

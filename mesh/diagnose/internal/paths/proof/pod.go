@@ -178,7 +178,8 @@ func podAddressLocal(in *Input) *Result {
 func podRouteMissing(in *Input) *Result {
 	n := in.Node
 	s, to := in.Host(n), in.Addr(n, mesh.Pod)
-	if !s.HasRead("routes") || in.hasPodLink(n) {
+	// The rules about links, whose faults remove routes too, wait for a reading since the first loss.
+	if !s.HasRead("routes") || in.hasPodLink(n) || !in.hasReadSince(n, mesh.Host) {
 		return nil
 	}
 	width := func(r nodestate.Route) int {

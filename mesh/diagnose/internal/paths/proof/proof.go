@@ -31,6 +31,7 @@ type Prover struct {
 
 	results      []*experiment.Result
 	tests        map[*locate.PathStats][]test
+	sameMACs     map[macSearch][][]int
 	baseline     *nodestate.Baseline
 	policies     mesh.Policies
 	isPlainHosts bool
@@ -46,6 +47,7 @@ const maxWalks = 512
 func NewProver(r *rules.Round) *Prover {
 	return &Prover{
 		Questions: map[mesh.Key][]evidence.Question{},
+		sameMACs:  map[macSearch][][]int{},
 		results:   r.Experiments, tests: map[*locate.PathStats][]test{},
 		baseline: r.Snapshots.Baseline, policies: r.Policies, isPlainHosts: r.IsPlainHosts,
 		walksLeft: maxWalks, recallsLeft: maxWalks, policiesLeft: maxWalks,
@@ -56,7 +58,7 @@ func NewProver(r *rules.Round) *Prover {
 func (pr *Prover) Prove(p *pattern.Pattern, nodes *nodestate.Comparison) *Verdict {
 	in := &Input{
 		Pattern: p, Comparison: nodes, began: p.Began,
-		baseline: pr.baseline, recallsLeft: &pr.recallsLeft, isPlainHosts: pr.isPlainHosts,
+		baseline: pr.baseline, sameMACs: pr.sameMACs, recallsLeft: &pr.recallsLeft, isPlainHosts: pr.isPlainHosts,
 	}
 	in.walk(&pr.walksLeft)
 	pr.ask(in)

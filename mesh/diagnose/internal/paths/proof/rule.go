@@ -43,6 +43,7 @@ type Input struct {
 	tests []*test
 	// recallsLeft is the round's budget of walks through the baseline.
 	recallsLeft  *int
+	sameMACs     map[macSearch][][]int // of the round
 	isPlainHosts bool
 }
 
