@@ -2,16 +2,15 @@ package mesh
 
 import (
 	"bytes"
-	"slices"
 
 	"netchecker/probe"
 )
 
-// cells are the paths of one source as the matrix stores them, by slot. Slots beyond len(states) are unknown. Only the
+// cells are the paths of one source as the matrix stores them, by slot. Slots beyond states.size are unknown. Only the
 // round trips are ever written in place: a change of anything else makes a copy, so that views need no lock.
 type cells struct {
 	// states has Cell.States.
-	states []byte
+	states plane
 	// loss has Cell.Loss XOR usualLoss, which leaves it sparse in a partition too.
 	loss  plane
 	heard plane
@@ -34,36 +33,27 @@ func usualLoss(states byte) byte {
 	return [probe.States]byte{probe.Unknown: byte(probe.LossUnknown), probe.Failing: all}[states>>(2*probe.UDP)&3]
 }
 
-func (c *cells) statesAt(slot int) byte {
-	if slot >= len(c.states) {
-		return 0
-	}
-	return c.states[slot]
-}
+func (c *cells) statesAt(slot int) byte { return c.states.at(slot) }
 
 func (c *cells) state(slot int) probe.State { return pathStates[c.statesAt(slot)] }
 
 func (c *cells) cell(slot int) Cell {
-	if slot >= len(c.states) {
+	if slot >= c.states.size {
 		return Cell{Loss: probe.LossUnknown}
 	}
-	out := Cell{States: c.states[slot], Loss: probe.Loss(c.loss.at(slot) ^ usualLoss(c.states[slot]))}
+	states := c.states.at(slot)
+	out := Cell{States: states, Loss: probe.Loss(c.loss.at(slot) ^ usualLoss(states))}
 	for p := range out.RTT {
 		out.RTT[p] = c.rtt[p].at(slot)
 	}
 	return out
 }
 
-func (c *cells) heardAt(slot int) Heard {
-	if slot >= len(c.states) {
-		return 0
-	}
-	return Heard(c.heard.at(slot))
-}
+func (c *cells) heardAt(slot int) Heard { return Heard(c.heard.at(slot)) }
 
 // isBlank reports whether nothing is stored for a slot but round trips.
 func (c *cells) isBlank(slot int) bool {
-	return slot >= len(c.states) || c.states[slot] == 0 && c.heard.at(slot) == 0 && c.loss.at(slot) == 0
+	return c.states.at(slot) == 0 && c.heard.at(slot) == 0 && c.loss.at(slot) == 0
 }
 
 // A path is ok if udp is ok and neither mtu nor tcp has the bit of degraded and failing.
@@ -73,23 +63,23 @@ const (
 )
 
 // appendBad appends what cells.bad lists. isOther reports whether a slot is that of another member.
-func (c *cells) appendBad(dst []uint32, isOther func(slot int) bool) []uint32 {
-	for slot := range unlike(c.states, okMask, okBits) {
+func appendBad(dst []uint32, states []byte, isOther func(slot int) bool) []uint32 {
+	for slot := range unlike(states, okMask, okBits) {
 		if isOther(slot) {
-			dst = append(dst, uint32(slot)<<2|uint32(pathStates[c.states[slot]]))
+			dst = append(dst, uint32(slot)<<2|uint32(pathStates[states[slot]]))
 		}
 	}
 	return dst
 }
 
-// listBad renews the list of bad paths, for the source with an ID.
-func (c *cells) listBad(t *tally, s *slots, source uint64) {
+// listBad renews the list of bad paths, for the source with an ID. states are those of the cells, expanded.
+func (c *cells) listBad(states []byte, t *tally, s *slots, source uint64) {
 	const alwaysListed = 1024
 	n := t.count(badStates)
 	c.broken = t.count(brokenStates)
-	c.bad, c.isMostBad = nil, n > max(len(c.states)/listedShare, alwaysListed)
+	c.bad, c.isMostBad = nil, n > max(c.states.size/listedShare, alwaysListed)
 	if !c.isMostBad {
-		c.bad = c.appendBad(make([]uint32, 0, n), func(slot int) bool {
+		c.bad = appendBad(make([]uint32, 0, n), states, func(slot int) bool {
 			return s.classes[slot] != classNone && s.ids[slot].Agent != source
 		})
 	}
@@ -112,14 +102,8 @@ type flatCells struct{ states, loss, heard []byte }
 
 // load copies cells, padded to so many slots.
 func (f *flatCells) load(c *cells, slots int) {
-	n := len(c.states)
-	for _, p := range [...]*[]byte{&f.states, &f.loss, &f.heard} {
-		*p = slices.Grow((*p)[:0], slots)[:slots]
-		clear((*p)[n:])
-	}
-	copy(f.states, c.states)
-	c.loss.expand(f.loss[:n])
-	c.heard.expand(f.heard[:n])
+	f.states = c.states.expand(f.states, slots)
+	f.loss, f.heard = c.loss.expand(f.loss, slots), c.heard.expand(f.heard, slots)
 }
 
 // draft is where the cells of one source are edited: open, set, commit. Its buffers serve one source after the other.
@@ -132,9 +116,12 @@ type draft struct {
 func (d *draft) open(c *cells, s *slots, isFull bool) {
 	d.was.load(c, len(s.ids))
 	if isFull {
-		c = &cells{}
+		d.now.load(&cells{}, len(s.ids))
+		return
 	}
-	d.now.load(c, len(s.ids))
+	now, was := &d.now, &d.was
+	now.states = append(now.states[:0], was.states...)
+	now.loss, now.heard = append(now.loss[:0], was.loss...), append(now.heard[:0], was.heard...)
 }
 
 func (d *draft) set(slot int32, states byte, loss probe.Loss, heard Heard) {
@@ -148,8 +135,8 @@ func (d *draft) set(slot int32, states byte, loss probe.Loss, heard Heard) {
 // with earlier copies.
 func (d *draft) commit(c *cells, t *tally, s *slots, source uint64) {
 	was, now := &d.was, &d.now
-	hasGrown := len(c.states) < len(now.states)
-	for _, class := range s.classes[len(c.states):] {
+	hasGrown := c.states.size < len(now.states)
+	for _, class := range s.classes[c.states.size:] {
 		t[class][probe.Unknown]++
 	}
 	isNewStates, isNewList := hasGrown, hasGrown
@@ -162,17 +149,17 @@ func (d *draft) commit(c *cells, t *tally, s *slots, source uint64) {
 		}
 	}
 	if isNewStates {
-		c.states = bytes.Clone(now.states)
+		c.states = c.states.next(was.states, now.states)
 	}
 	if hasGrown || !bytes.Equal(was.heard, now.heard) {
-		c.heard = packPlane(now.heard)
+		c.heard = c.heard.next(was.heard, now.heard)
 	}
 	if hasGrown || !bytes.Equal(was.loss, now.loss) {
-		c.loss = packPlane(now.loss)
+		c.loss = c.loss.next(was.loss, now.loss)
 	}
 	if isNewList {
 		d.revision++
 		c.revision = d.revision
-		c.listBad(t, s, source)
+		c.listBad(now.states, t, s, source)
 	}
 }

@@ -27,10 +27,10 @@ func (t *tally) count(states uint8) (n int) {
 // reclassify moves the counts of slots whose class has changed. It reports whether that outdates cells.bad.
 func (t *tally) reclassify(c *cells, changed []int, was, now []class) (isOutdated bool) {
 	for _, slot := range changed {
-		if slot >= len(c.states) {
+		if slot >= c.states.size {
 			break
 		}
-		state := pathStates[c.states[slot]]
+		state := c.state(slot)
 		t[was[slot]][state]--
 		t[now[slot]][state]++
 		isOutdated = isOutdated || state != probe.OK && (was[slot] == classNone || now[slot] == classNone)

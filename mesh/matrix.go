@@ -24,9 +24,12 @@ type Matrix struct {
 	table  *Table
 	used   usage
 	swept  time.Time
-	// These are buffers for the row that is being stored: its cells, and the slots of its changes and outcomes.
+	// These are buffers for the row that is being stored: its cells and round trips, and the slots of its changes and
+	// outcomes.
 	draft           draft
+	trips           [rttPlanes]rttBytes
 	changed, probed []int32
+	merger          outcomeMerger
 }
 
 // entry is a source's row and what the matrix knows of its coming. It is immutable once stored.
@@ -204,7 +207,8 @@ func (m *Matrix) view(now time.Time) *View {
 		if isOutdated || e.row.Table != m.table {
 			e = e.clone()
 			if e.row.Table = m.table; isOutdated {
-				e.cells.listBad(e.tally, &m.slots, e.row.Source.ID())
+				m.draft.was.states = e.cells.states.expand(m.draft.was.states, e.cells.states.size)
+				e.cells.listBad(m.draft.was.states, e.tally, &m.slots, e.row.Source.ID())
 			}
 			v.entries[i], m.entries[e.row.Source.Key] = e, e
 		}

@@ -59,7 +59,7 @@ func PastView(at time.Time, agents []PastAgent, bad func(i int) []PastPath) *Vie
 			members[i].Life = Left
 		}
 	}
-	p := &pastRows{seed: maphash.MakeSeed(), states: map[uint64][]byte{}}
+	p := &pastRows{seed: maphash.MakeSeed(), states: map[uint64]plane{}}
 	v := newView(newLayout(members, &p.slots, nil, func(Key) bool { return true }), at)
 	v.past = true
 	for i := range agents {
@@ -90,7 +90,7 @@ type pastRows struct {
 	tally   tally // of healthy
 	// states holds each plane of states once, by its hash.
 	seed   maphash.Seed
-	states map[uint64][]byte
+	states map[uint64]plane
 }
 
 // makeHealthy makes the cells of a row whose paths are all ok.
@@ -138,8 +138,9 @@ func (p *pastRows) entry(v *View, a *PastAgent, t *tally, bad []PastPath, detail
 		}
 	}
 	p.draft.commit(&e.cells, t, &p.slots, a.ID())
-	hash := maphash.Bytes(p.seed, e.cells.states)
-	if same := p.states[hash]; bytes.Equal(same, e.cells.states) {
+	states := p.draft.now.states
+	hash := maphash.Bytes(p.seed, states)
+	if same := p.states[hash]; bytes.Equal(same.expand(p.draft.was.states, len(states)), states) {
 		e.cells.states = same
 	}
 	p.states[hash] = e.cells.states

@@ -35,9 +35,9 @@ func TestRowsOfThePastThatSayTheSameShareMemory(t *testing.T) {
 		}
 		return []PastPath{dead}
 	})
-	planes := map[*byte]int{}
+	planes := map[planeMemory]int{}
 	for _, e := range v.entries {
-		planes[&e.cells.states[0]]++
+		planes[memoryOf(&e.cells.states)]++
 	}
 	if len(planes) != 3 {
 		t.Errorf("%d rows have %d sets of planes, want 3", len(agents), len(planes))

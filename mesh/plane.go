@@ -4,16 +4,21 @@ import (
 	"bytes"
 	"encoding/binary"
 	"iter"
+	"math/bits"
 	"slices"
 	"sync/atomic"
 )
 
-// plane holds a byte for each slot. While most are equal it lists only the others. It is immutable.
+// plane holds a byte for each slot. It lists only those that differ from its base, which is one value for all, or a
+// slice that it shares with the planes that it was made from. It is immutable.
 type plane struct {
-	dense []byte
-	// fill is the value of the slots that odd does not list. odd is sorted, and has slot<<8 | value.
-	fill byte
-	odd  []uint32
+	size int
+	// dense is the base, or fill if that is nil. With a palette, it holds an index into that in each half of a byte.
+	dense   []byte
+	palette *[16]byte
+	fill    byte
+	// odd is sorted, and has slot<<8 | value.
+	odd []uint32
 }
 
 // listedShare is the largest part of a row's slots that is worth a list, 1 in so many.
@@ -22,8 +27,7 @@ const listedShare = 8
 // packPlane returns a plane with the values, of which it keeps a copy at most.
 func packPlane(values []byte) plane {
 	const samples = 4
-	var p plane
-	most := 0
+	p, most := plane{size: len(values)}, 0
 	for i := range min(samples, len(values)) {
 		value := values[i*len(values)/samples]
 		if n := bytes.Count(values, []byte{value}); n > most {
@@ -32,7 +36,7 @@ func packPlane(values []byte) plane {
 	}
 	others := len(values) - most
 	if others > len(values)/listedShare {
-		return plane{dense: bytes.Clone(values)}
+		return packDense(values)
 	}
 	p.odd = make([]uint32, 0, others)
 	for slot := range unlike(values, 0xff, p.fill) {
@@ -41,28 +45,101 @@ func packPlane(values []byte) plane {
 	return p
 }
 
+func packDense(values []byte) plane {
+	var isUsed [256]bool
+	for _, v := range values {
+		isUsed[v] = true
+	}
+	var index [256]byte
+	palette, n := new([16]byte), 0
+	for v := range isUsed {
+		if isUsed[v] && n == len(palette) {
+			return plane{size: len(values), dense: bytes.Clone(values)}
+		}
+		if isUsed[v] {
+			palette[n], index[v], n = byte(v), byte(n), n+1
+		}
+	}
+	dense := make([]byte, (len(values)+1)/2)
+	dense[len(dense)-1] = index[values[len(values)-1]]
+	for i := range len(values) / 2 {
+		dense[i] = index[values[2*i]] | index[values[2*i+1]]<<4
+	}
+	return plane{size: len(values), dense: dense, palette: palette}
+}
+
+// patchedShare is the largest part of a dense base that a plane replaces by its list, 1 in so many.
+const patchedShare = 64
+
+// next returns the plane that has the values now, where p has those that were. It shares the base of p if few differ
+// from that.
+func (p *plane) next(was, now []byte) plane {
+	if p.dense == nil || p.size != len(now) {
+		return packPlane(now)
+	}
+	var room [256]uint32
+	odd, old := room[:0], p.odd
+	for slot := range differing(was, now) {
+		for ; len(old) > 0 && int(old[0]>>8) <= slot; old = old[1:] {
+			if int(old[0]>>8) < slot {
+				odd = append(odd, old[0])
+			}
+		}
+		if len(odd)+len(old) >= len(now)/patchedShare {
+			return packPlane(now)
+		}
+		odd = append(odd, uint32(slot)<<8|uint32(now[slot]))
+	}
+	return plane{size: p.size, dense: p.dense, palette: p.palette, odd: slices.Concat(odd, old)}
+}
+
+// at returns 0 for a slot beyond the end.
 func (p *plane) at(slot int) byte {
-	if p.dense != nil {
-		return p.dense[slot]
+	if slot >= p.size {
+		return 0
 	}
 	if i, _ := slices.BinarySearch(p.odd, uint32(slot)<<8); i < len(p.odd) && p.odd[i]>>8 == uint32(slot) {
 		return byte(p.odd[i])
 	}
+	switch {
+	case p.palette != nil:
+		return p.palette[p.dense[slot/2]>>(slot%2*4)&15]
+	case p.dense != nil:
+		return p.dense[slot]
+	}
 	return p.fill
 }
 
-// expand writes the values to dst, which is as long as the plane.
-func (p *plane) expand(dst []byte) {
-	if p.dense != nil || len(dst) == 0 {
-		copy(dst, p.dense)
-		return
-	}
-	dst[0] = p.fill
-	for n := 1; n < len(dst); n *= 2 {
-		copy(dst[n:], dst[:n])
+// expand returns the values in the memory of dst, padded with 0 to so many slots.
+func (p *plane) expand(dst []byte, slots int) []byte {
+	dst = slices.Grow(dst[:0], slots)[:slots]
+	clear(dst[p.size:])
+	if p.palette != nil {
+		p.unpack(dst)
+	} else if copy(dst, p.dense) < p.size {
+		dst[0] = p.fill
+		for n := 1; n < p.size; n *= 2 {
+			copy(dst[n:p.size], dst[:n])
+		}
 	}
 	for _, odd := range p.odd {
 		dst[odd>>8] = byte(odd)
+	}
+	return dst
+}
+
+// unpack writes a base that has a palette.
+func (p *plane) unpack(dst []byte) {
+	var pairs [256]uint64
+	for i := range pairs {
+		pairs[i] = uint64(p.palette[i&15]) | uint64(p.palette[i>>4])<<8
+	}
+	whole := p.size / wordBytes * wordBytes
+	for from, to := p.dense, dst[:whole]; len(from) >= 4 && len(to) >= wordBytes; from, to = from[4:], to[wordBytes:] {
+		binary.LittleEndian.PutUint64(to, pairs[from[0]]|pairs[from[1]]<<16|pairs[from[2]]<<32|pairs[from[3]]<<48)
+	}
+	for slot := whole; slot < p.size; slot++ {
+		dst[slot] = p.at(slot)
 	}
 }
 
@@ -72,17 +149,33 @@ const (
 	everyByte = 0x0101010101010101
 )
 
+// wordAt returns the eight values from an index on, the first in the lowest bits; pad stands for those beyond the end.
+func wordAt(values []byte, at int, pad byte) uint64 {
+	if at+wordBytes <= len(values) {
+		return binary.LittleEndian.Uint64(values[at:])
+	}
+	return lastWord(values[at:], pad)
+}
+
+func lastWord(values []byte, pad byte) uint64 {
+	word := [wordBytes]byte{pad, pad, pad, pad, pad, pad, pad, pad}
+	copy(word[:], values)
+	return binary.LittleEndian.Uint64(word[:])
+}
+
+// nonZero returns the highest bit of each byte of a word that is not 0.
+func nonZero(word uint64) uint64 {
+	const low = 0x7f * everyByte
+	return ((word&low + low) | word) &^ low
+}
+
 // unlike yields the indexes of the values whose bits under the mask differ from want.
 func unlike(values []byte, mask, want byte) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		masks, wants := uint64(mask)*everyByte, uint64(want)*everyByte
 		for at := 0; at < len(values); at += wordBytes {
-			end := min(at+wordBytes, len(values))
-			if end-at == wordBytes && binary.NativeEndian.Uint64(values[at:])&masks == wants {
-				continue
-			}
-			for i := at; i < end; i++ {
-				if values[i]&mask != want && !yield(i) {
+			for odd := nonZero(wordAt(values, at, want)&masks ^ wants); odd != 0; odd &= odd - 1 {
+				if !yield(at + bits.TrailingZeros64(odd)/8) {
 					return
 				}
 			}
@@ -92,14 +185,15 @@ func unlike(values []byte, mask, want byte) iter.Seq[int] {
 
 // differing yields the indexes at which two slices of one length differ.
 func differing(a, b []byte) iter.Seq[int] {
+	const block = 8 * wordBytes
 	return func(yield func(int) bool) {
 		for at := 0; at < len(a); at += wordBytes {
-			end := min(at+wordBytes, len(a))
-			if end-at == wordBytes && binary.NativeEndian.Uint64(a[at:]) == binary.NativeEndian.Uint64(b[at:]) {
+			if at%block == 0 && at+block <= len(a) && [block]byte(a[at:]) == [block]byte(b[at:]) {
+				at += block - wordBytes
 				continue
 			}
-			for i := at; i < end; i++ {
-				if a[i] != b[i] && !yield(i) {
+			for odd := nonZero(wordAt(a, at, 0) ^ wordAt(b, at, 0)); odd != 0; odd &= odd - 1 {
+				if !yield(at + bits.TrailingZeros64(odd)/8) {
 					return
 				}
 			}
@@ -128,6 +222,15 @@ func (r rttBytes) set(slot int, value byte) {
 	word, shift := r[slot/4], slot%4*8
 	if byte(word>>shift) != value {
 		atomic.StoreUint32(&r[slot/4], word&^(0xff<<shift)|uint32(value)<<shift)
+	}
+}
+
+// setAll sets the values of all slots.
+func (r rttBytes) setAll(values rttBytes) {
+	for i, word := range values {
+		if r[i] != word {
+			atomic.StoreUint32(&r[i], word)
+		}
 	}
 }
 

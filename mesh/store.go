@@ -55,14 +55,15 @@ func (m *Matrix) Apply(u *Update, via string, now time.Time) (inSync bool, err e
 	if err != nil {
 		return false, err
 	}
+	stateAt := func(slot int) byte { return m.draft.now.states[slot] } // the draft is in the CPU's cache
 	if m.changed = m.slots.ofChanges(m.changed[:0], u); u.IsFull() {
 		m.replaceCells(e, u)
-	} else {
-		m.changeCells(e, u)
+	} else if !m.changeCells(e, u) {
+		stateAt = e.cells.statesAt
 	}
 	m.probed = m.slots.ofOutcomes(m.probed[:0], u)
-	e.outcomes = nextOutcomes(old, u, now, m.probed)
-	e.outcomes.readStates(&e.cells)
+	e.outcomes = m.merger.next(old, u, now, m.probed, len(m.slots.ids))
+	e.outcomes.readStates(stateAt)
 	for i, slot := range m.probed {
 		if p := slices.Index(rttKinds[:], u.Outcomes[i].Kind); p >= 0 && slot >= 0 {
 			e.cells.rtt[p].set(int(slot), u.Outcomes[i].RTT)
@@ -85,10 +86,16 @@ func (m *Matrix) openFull(c *cells) (kept int) {
 	return kept
 }
 
-// replaceCells applies the changes of a full update.
+// replaceCells applies the changes of a full update. Its round trips go where the old ones are, or each view that is
+// still being read would keep its own.
 func (m *Matrix) replaceCells(e *entry, u *Update) {
-	c := &e.cells
-	kept := m.openFull(c)
+	c, kept := &e.cells, keptTrips(m.slots.members)
+	c.digest = 0
+	c.growRTT(kept, len(m.slots.ids))
+	m.draft.open(c, &m.slots, true)
+	for p, rtt := range c.rtt[:kept] {
+		m.trips[p] = append(m.trips[p][:0], make(rttBytes, len(rtt))...)
+	}
 	for i, slot := range m.changed {
 		if slot < 0 {
 			continue
@@ -96,19 +103,22 @@ func (m *Matrix) replaceCells(e *entry, u *Update) {
 		change := &u.Changes[i]
 		c.digest += change.Digest()
 		m.draft.set(slot, change.Cell.States, change.Cell.Loss, change.Heard)
-		for p, rtt := range c.rtt[:kept] {
+		for p, rtt := range m.trips[:kept] {
 			rtt.fill(int(slot), change.Cell.RTT[p])
 		}
+	}
+	for p, rtt := range c.rtt[:kept] {
+		rtt.setAll(m.trips[p])
 	}
 	m.draft.commit(c, e.tally, &m.slots, u.Head.Source.ID())
 }
 
-// changeCells applies the changes of a delta.
-func (m *Matrix) changeCells(e *entry, u *Update) {
+// changeCells applies the changes of a delta. It reports whether that took the draft.
+func (m *Matrix) changeCells(e *entry, u *Update) bool {
 	c := &e.cells
 	c.growRTT(keptTrips(m.slots.members), len(m.slots.ids))
-	if len(u.Changes) == 0 && len(c.states) == len(m.slots.ids) {
-		return
+	if len(u.Changes) == 0 && c.states.size == len(m.slots.ids) {
+		return false
 	}
 	m.draft.open(c, &m.slots, false)
 	for i, slot := range m.changed {
@@ -124,6 +134,7 @@ func (m *Matrix) changeCells(e *entry, u *Update) {
 		}
 	}
 	m.draft.commit(c, e.tally, &m.slots, u.Head.Source.ID())
+	return true
 }
 
 // admit returns the entry that follows old, which may be nil. It has the head of the new row and the old cells.

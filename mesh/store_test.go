@@ -304,7 +304,7 @@ func TestMatrix_ChangeOfRosterCopiesNoCells(t *testing.T) {
 	c.putAll(epoch)
 	before := c.matrix.View(epoch).entries[9]
 	c.setRoster(&Roster{Agents: c.roster.Agents[2:]})
-	if after := c.matrix.View(epoch).entries[9]; &after.cells.states[0] != &before.cells.states[0] {
+	if after := c.matrix.View(epoch).entries[9]; memoryOf(&after.cells.states) != memoryOf(&before.cells.states) {
 		t.Error("the states were copied")
 	}
 }

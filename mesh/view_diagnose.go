@@ -119,22 +119,32 @@ func (v *View) heardBy(j, i int, f Family) (row *Row, at int) {
 // BadOf returns what the row of agent i says is not ok: the columns, each <<2 and with the path's
 // state in its lowest bits, and the states of every column's probes, as in Cell.States. It takes no account of
 // the row's age and doubt, nor of destinations that left. Nothing of it may be changed, and bad may lie in buf.
-//
-// It takes some nanoseconds a path, where Refs would take twenty: diagnosis looks at every bad path
-// several times a second.
 func (v *View) BadOf(i int, buf *[]uint32) (bad []uint32, states []byte) {
-	e := v.entries[i]
-	if e == nil {
-		return nil, nil
+	states = v.StatesOf(i, nil)
+	if bad, isListed := v.ListedBad(i); isListed {
+		return bad, states
 	}
-	if !e.cells.isMostBad {
-		return e.cells.bad, e.cells.states
-	}
-	*buf = e.cells.appendBad((*buf)[:0], func(slot int) bool {
+	*buf = appendBad((*buf)[:0], states, func(slot int) bool {
 		place := v.placeOf[slot]
 		return place != NoPlace && int(place>>1) != i
 	})
-	return *buf, e.cells.states
+	return *buf, states
+}
+
+// ListedBad returns the columns of BadOf at no cost, or false if they are so many that the row keeps no list.
+func (v *View) ListedBad(i int) (bad []uint32, isListed bool) {
+	if e := v.entries[i]; e != nil {
+		return e.cells.bad, !e.cells.isMostBad
+	}
+	return nil, true
+}
+
+// StatesOf returns the states of BadOf, in the memory of buf.
+func (v *View) StatesOf(i int, buf []byte) []byte {
+	if e := v.entries[i]; e != nil {
+		return e.cells.states.expand(buf, e.cells.states.size)
+	}
+	return nil
 }
 
 // PlacesOf returns where each column of agent i's row leads, as agent<<1 | family, NoPlace for nowhere. Nothing of it
@@ -190,7 +200,7 @@ func (v *View) LacksOf(i int) []uint32 {
 	if e == nil {
 		return nil
 	}
-	lacks := v.placeOf[len(e.cells.states):]
+	lacks := v.placeOf[e.cells.states.size:]
 	if slices.Contains(lacks, NoPlace) {
 		return slices.DeleteFunc(slices.Clone(lacks), func(place uint32) bool { return place == NoPlace })
 	}

@@ -40,10 +40,14 @@ func (o outcome) after(d time.Duration) outcome {
 	return o
 }
 
-// nextOutcomes returns the outcomes of an update, which have these slots, followed by those of old, which may be nil.
-func nextOutcomes(old *entry, u *Update, now time.Time, slots []int32) *outcomes {
-	const all = SampleSize + probe.Kinds*rareSampleSize
-	next, rest := &outcomes{}, make([]outcome, all)
+// outcomeMerger makes outcomes. For each slot it has a bit of each list that has the slot already.
+type outcomeMerger struct{ listed []uint8 }
+
+// next returns the outcomes of an update, followed by those of old, which may be nil. slots are those of the update's,
+// of so many in all.
+func (m *outcomeMerger) next(old *entry, u *Update, now time.Time, slots []int32, all int) *outcomes {
+	m.listed = append(m.listed[:0], make([]uint8, all)...)
+	next, rest := &outcomes{}, make([]outcome, SampleSize+probe.Kinds*rareSampleSize)
 	for k := range next {
 		size := rareSampleSize
 		if k == int(probe.UDP) {
@@ -52,15 +56,12 @@ func nextOutcomes(old *entry, u *Update, now time.Time, slots []int32) *outcomes
 		next[k], rest = rest[:0:size], rest[size:]
 	}
 	for i, o := range slices.Backward(u.Outcomes) {
-		list := &next[o.Kind%probe.Kinds]
+		k := int(o.Kind % probe.Kinds)
 		if o.Requested {
-			list = &next[requestedList]
-		}
-		if len(*list) == cap(*list) {
-			continue
+			k = requestedList
 		}
 		if slot := slots[i]; slot >= 0 {
-			*list = appendNew(*list, outcome{slot: uint32(slot), isLost: o.Lost}.after(o.Age))
+			m.add(next, k, outcome{slot: uint32(slot), isLost: o.Lost}.after(o.Age))
 		}
 	}
 	if old == nil || old.outcomes == nil || !old.isOfRun(&u.Head.Source) {
@@ -69,17 +70,25 @@ func nextOutcomes(old *entry, u *Update, now time.Time, slots []int32) *outcomes
 	elapsed := now.Sub(old.received)
 	for k, list := range old.outcomes {
 		for ; len(list) > 0 && len(next[k]) < cap(next[k]); list = list[1:] {
-			next[k] = appendNew(next[k], list[0].after(elapsed))
+			m.add(next, k, list[0].after(elapsed))
 		}
 	}
 	return next
 }
 
+// add appends an outcome to list k, unless that is full or has one for the same destination.
+func (m *outcomeMerger) add(to *outcomes, k int, o outcome) {
+	if len(to[k]) < cap(to[k]) && m.listed[o.slot]&(1<<k) == 0 {
+		m.listed[o.slot] |= 1 << k
+		to[k] = append(to[k], o)
+	}
+}
+
 // readStates completes new outcomes.
-func (all *outcomes) readStates(c *cells) {
+func (all *outcomes) readStates(stateAt func(slot int) byte) {
 	for _, list := range all {
 		for i := range list {
-			list[i].states = c.statesAt(int(list[i].slot))
+			list[i].states = stateAt(int(list[i].slot))
 		}
 	}
 }
@@ -96,14 +105,6 @@ func (all *outcomes) without(slots []int32) *outcomes {
 		rest[k] = slices.DeleteFunc(slices.Clone(list), isNamed)
 	}
 	return &rest
-}
-
-// appendNew appends an outcome unless the list has one for the same destination.
-func appendNew(list []outcome, o outcome) []outcome {
-	if slices.ContainsFunc(list, func(other outcome) bool { return other.slot == o.slot }) {
-		return list
-	}
-	return append(list, o)
 }
 
 // Vote is the state of one path of an agent.
@@ -215,7 +216,7 @@ func (v *View) BadPaths(dst []Vote, i int) []Vote {
 	}
 	for _, bad := range c.bad {
 		if place := v.placeOf[bad>>2]; place != NoPlace && probe.State(bad&3) != probe.Unknown {
-			dst = append(dst, Vote{Place: place, States: c.states[bad>>2]})
+			dst = append(dst, Vote{Place: place, States: c.statesAt(int(bad >> 2))})
 		}
 	}
 	return dst

@@ -60,7 +60,7 @@ func (e *Explanation) compare(all []mesh.AgentView, readings *Readings) {
 		for i := range all {
 			a := &all[i]
 			if a.Network == network && a.Evidence != nil && slices.Contains(concerned, a.Node) {
-				e.against(a, others)
+				e.against(a, readings.normOf(network, others))
 			}
 		}
 	}
@@ -122,16 +122,8 @@ func (e *Explanation) blamed() map[string]bool {
 }
 
 // against compares one agent's evidence.
-func (e *Explanation) against(a *mesh.AgentView, others []*reading) {
-	values := map[fact]map[string]int{}
-	for _, other := range others {
-		for f, v := range other.facts() {
-			if values[f] == nil {
-				values[f] = map[string]int{}
-			}
-			values[f][v]++
-		}
-	}
+func (e *Explanation) against(a *mesh.AgentView, n *norm) {
+	others := n.of
 	read := a.Evidence.Open()
 	here := factsOf(read)
 	same := map[string][]string{}
@@ -139,8 +131,8 @@ func (e *Explanation) against(a *mesh.AgentView, others []*reading) {
 	differ := func(f fact, value, usual string, have int) {
 		out = append(out, Difference{a.Node, a.Network.String(), f.sort, f.name, value, usual, have, len(others)})
 	}
-	for f, counts := range values {
-		usual, have := most(counts)
+	for f, u := range n.usual {
+		usual, have := u.value, u.have
 		value, there := here[f]
 		switch {
 		case 2*have <= len(others): // no two nodes agree on it: an address, the name of a pod's link
@@ -151,7 +143,7 @@ func (e *Explanation) against(a *mesh.AgentView, others []*reading) {
 		}
 	}
 	for f, value := range here {
-		if values[f] == nil && !ownName(f.name) {
+		if n.usual[f].have == 0 && !ownName(f.name) {
 			differ(f, value, "", len(others))
 		}
 	}
@@ -173,16 +165,6 @@ func (e *Explanation) against(a *mesh.AgentView, others []*reading) {
 		examples := names[:min(len(names), maxExamples)]
 		e.Same = append(e.Same, Sameness{a.Node, a.Network.String(), sort, len(names), examples})
 	}
-}
-
-// most is the most frequent value, of equally frequent ones the least.
-func most(counts map[string]int) (value string, n int) {
-	for _, v := range slices.Sorted(maps.Keys(counts)) {
-		if counts[v] > n {
-			value, n = v, counts[v]
-		}
-	}
-	return value, n
 }
 
 // ownName reports whether a fact is about a link that has a name of its own on every node, as the

@@ -45,7 +45,7 @@ type drawing struct {
 	// blanks are the rows of sources that see nothing wrong, by what the source is.
 	blanks map[blankKey]*blank
 	cells  []uint16
-	bad    []uint32 // for mesh.View.BadOf
+	states []byte // for mesh.View.StatesOf
 }
 
 // target is what the rows of other nodes depend on of an agent.
@@ -210,25 +210,35 @@ func (d *drawing) blank(key blankKey) *blank {
 
 // complain enters what the row of agent i says is not ok.
 func (d *drawing) complain(i int, hasDoubt bool) {
-	from, families := d.targets[i].network, d.families(i)
-	enter := func(place uint32, mark uint16) { // where no path is, none becomes
-		if place == mesh.NoPlace || int(place>>1) == i || families>>(place&1)&1 == 0 {
+	from, families, places := d.targets[i].network, d.families(i), d.v.PlacesOf(i)
+	shifts := [mesh.Networks]uint8{3 * uint8(mesh.KindOf(from, 0)), 3 * uint8(mesh.KindOf(from, 1))}
+	enter := func(place uint32, mark uint16) {
+		if place == mesh.NoPlace || families>>(place&1)&1 == 0 {
 			return
 		}
-		to := d.targets[place>>1]
-		shift, cell := 3*mesh.KindOf(from, to.network), &d.cells[to.node]
-		if !to.hasLeft && *cell>>shift&7 < mark { // one that left is unknown, whatever is said of it
-			*cell = *cell&^(7<<shift) | mark<<shift
+		if to := &d.targets[place>>1]; !to.hasLeft { // one that left is unknown, whatever is said of it
+			shift, cell := shifts[to.network&1]&15, &d.cells[to.node]
+			old := *cell >> shift & 7
+			*cell += (max(old, mark) - old) << shift // markNone stays
 		}
 	}
-	bad, _ := d.v.BadOf(i, &d.bad)
-	place := d.v.PlacesOf(i)
+	byState := marks
+	if hasDoubt {
+		byState[probe.Degraded], byState[probe.Failing] = markUnknown, markUnknown
+	}
+	bad, isListed := d.v.ListedBad(i)
 	for _, b := range bad {
-		mark := marks[b&3]
-		if hasDoubt {
-			mark = markUnknown
+		enter(places[b>>2], byState[b&3])
+	}
+	if !isListed { // to enter all paths is faster than to find the bad ones
+		var byStates [256]uint16
+		for states := range byStates {
+			byStates[states] = byState[mesh.Cell{States: uint8(states)}.State()]
 		}
-		enter(place[b>>2], mark)
+		d.states = d.v.StatesOf(i, d.states)
+		for slot, states := range d.states {
+			enter(places[slot], byStates[states])
+		}
 	}
 	for _, p := range d.v.LacksOf(i) {
 		enter(p, markUnknown)

@@ -24,7 +24,8 @@ const (
 // who does not report, and the paths that are not ok with what is known of them.
 func (m *Matrix) WriteText(out io.Writer) error {
 	w := bufio.NewWriterSize(out, chunk)
-	m.textSummary(w)
+	nodes := m.nodeNames()
+	m.textSummary(w, len(nodes))
 	for i := range m.Findings {
 		fmt.Fprintf(w, "%s\n", printable(m.Findings[i].Headline()))
 	}
@@ -33,7 +34,6 @@ func (m *Matrix) WriteText(out io.Writer) error {
 	}
 	m.textCoverage(w)
 	m.textCounts(w)
-	nodes := m.nodeNames()
 	isWhole := m.Filter.Source == "" && m.Filter.Destination == ""
 	if isWhole && len(nodes) > 0 && len(nodes) <= maxGrid {
 		m.textGrids(w, nodes)
@@ -44,7 +44,8 @@ func (m *Matrix) WriteText(out io.Writer) error {
 	return nil
 }
 
-func (m *Matrix) nodeNames() (out []string) {
+func (m *Matrix) nodeNames() []string {
+	out := make([]string, 0, len(m.Agents)/mesh.Networks)
 	for _, i := range m.View.ByName() {
 		if len(out) == 0 || out[len(out)-1] != m.Agents[i].Node {
 			out = append(out, m.Agents[i].Node)
@@ -53,7 +54,7 @@ func (m *Matrix) nodeNames() (out []string) {
 	return out
 }
 
-func (m *Matrix) textSummary(w io.Writer) {
+func (m *Matrix) textSummary(w io.Writer, nodes int) {
 	var byReport [4]int
 	for i := range m.Agents {
 		byReport[m.Agents[i].Report&3]++
@@ -66,7 +67,7 @@ func (m *Matrix) textSummary(w io.Writer) {
 	}
 	state := m.Coverage.Limit(Verdict(m.View.State(), m.Findings))
 	fmt.Fprintf(w, "%s  %s  %d nodes, %d agents%s\n\n", strings.ToUpper(state.String()),
-		m.View.Generated.UTC().Format(time.RFC3339), len(m.nodeNames()), len(m.Agents), parts.String())
+		m.View.Generated.UTC().Format(time.RFC3339), nodes, len(m.Agents), parts.String())
 }
 
 func (m *Matrix) textCounts(w io.Writer) {

@@ -1,0 +1,82 @@
+package mesh
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"slices"
+	"testing"
+)
+
+// planeMemory is equal for planes that share all of their memory.
+type planeMemory struct {
+	dense *byte
+	odd   *uint32
+}
+
+func memoryOf(p *plane) (m planeMemory) {
+	if len(p.dense) > 0 {
+		m.dense = &p.dense[0]
+	}
+	if len(p.odd) > 0 {
+		m.odd = &p.odd[0]
+	}
+	return m
+}
+
+func TestPlane_HoldsItsValuesThroughAnyChanges(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for _, size := range []int{1, 7, 64, 65, 1003} {
+		values, p := make([]byte, size), plane{}
+		for round := range 500 {
+			before, was := p, bytes.Clone(values[:p.size])
+			value := byte(255 - random.IntN(1+round%40)) // up to 16 values have a palette
+			for range []int{1, 3, size / 8}[random.IntN(3)] {
+				values[random.IntN(size)] = value
+			}
+			p = p.next(p.expand(nil, size), values)
+			if got := p.expand(nil, size+1); !bytes.Equal(got, append(values, 0)) {
+				t.Fatalf("expanded %v, want %v and 0", got, values)
+			}
+			for slot, want := range values {
+				if got := p.at(slot); got != want {
+					t.Fatalf("slot %d of %d: %d, want %d", slot, size, got, want)
+				}
+			}
+			if !bytes.Equal(before.expand(nil, before.size), was) {
+				t.Fatal("the plane before has changed")
+			}
+		}
+	}
+}
+
+func TestPlane_SharesWhatIsEqual(t *testing.T) {
+	const slots = 10_000
+	healthy := bytes.Repeat([]byte{0x55}, slots)
+	healthy[17] = 0 // the source's own
+	if p := packPlane(healthy); p.dense != nil || len(p.odd) != 1 {
+		t.Errorf("a healthy row holds %d bytes and %d exceptions, want only one exception", len(p.dense), len(p.odd))
+	}
+	mixed := bytes.Repeat([]byte{0x55, 0x01}, slots/2)
+	first := packPlane(mixed)
+	if len(first.dense) != slots/2 {
+		t.Errorf("a row of two values holds %d bytes, want %d", len(first.dense), slots/2)
+	}
+	mixed[4001] = 0x55
+	if next := first.next(first.expand(nil, slots), mixed); memoryOf(&next).dense != memoryOf(&first).dense ||
+		len(next.odd) != 1 {
+		t.Errorf("one change has copied the row, or listed %d exceptions", len(next.odd))
+	}
+}
+
+func TestScans_FindEveryIndexAtAnyLength(t *testing.T) {
+	for size := 1; size < 150; size++ {
+		for _, at := range []int{0, size / 2, size - 1} {
+			a, b := bytes.Repeat([]byte{0x81}, size), bytes.Repeat([]byte{0x81}, size)
+			b[at] = 0x01
+			got, other := slices.Collect(differing(a, b)), slices.Collect(unlike(b, 0xf0, 0x80))
+			if !slices.Equal(got, []int{at}) || !slices.Equal(other, got) {
+				t.Fatalf("of %d values: differing %v, unlike %v, want %d", size, got, other, at)
+			}
+		}
+	}
+}
