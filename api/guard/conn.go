@@ -12,6 +12,7 @@ import (
 // conn is a connection under guard.
 type conn struct {
 	net.Conn
+	parkable
 	guard *Guard
 	moved atomic.Bool // whether bytes moved since a look at it
 	// working says that the request has arrived and its handler is at it.
@@ -34,7 +35,10 @@ func (c *conn) list() *list.List {
 
 // Read implements net.Conn.
 func (c *conn) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
+	n, err := c.readParked(b)
+	if n == 0 && err == nil {
+		n, err = c.Conn.Read(b)
+	}
 	if n > 0 {
 		c.moved.Store(true)
 	}
@@ -52,6 +56,9 @@ func (c *conn) Write(b []byte) (int, error) {
 
 // Close implements net.Conn.
 func (c *conn) Close() error {
+	if c.step.Swap(inUse) == released && c.parking.park(c) {
+		return nil
+	}
 	c.guard.mu.Lock()
 	c.guard.drop(c)
 	c.guard.mu.Unlock()

@@ -1,8 +1,8 @@
 // Package guard keeps what strangers send from taking the place of known peers, alike in server and
 // agents: it bounds the connections and the bytes of request bodies, and decides whose go first.
 //
-// It reads no message and knows no name: who is known, by address, others tell it. It starts no
-// goroutine and logs nothing.
+// It reads no message and knows no name: who is known, by address, others tell it. It logs nothing, and its only
+// goroutines are those of a server's listener, whose Close waits for them.
 package guard
 
 import (
@@ -41,6 +41,8 @@ const (
 type Guard struct {
 	most  func() int
 	known func(netip.Addr) bool
+	// parkFrom is the number of connections from which idle ones are parked; 0 for never.
+	parkFrom int
 
 	mu      sync.Mutex // guards everything below
 	sources map[netip.Addr]*source
@@ -65,7 +67,7 @@ func ForPeers(peers *Peers) *Guard {
 		affordable = int(min(max(limit-otherFiles, 64), math.MaxInt32))
 	}
 	g := New(0, func(a netip.Addr) bool { return peers.Known(a, time.Now()) })
-	g.most = func() int { return min(affordable, peers.Room()+otherConns) }
+	g.most, g.parkFrom = func() int { return min(affordable, peers.Room()+otherConns) }, parkFrom
 	return g
 }
 
@@ -105,7 +107,12 @@ func (g *Guard) Server(handler http.Handler) *http.Server {
 }
 
 // Listener returns l with the guard at its door.
-func (g *Guard) Listener(l net.Listener) net.Listener { return &listener{l, g} }
+func (g *Guard) Listener(l net.Listener) net.Listener {
+	if g.parkFrom > 0 {
+		return newParking(&listener{l, g})
+	}
+	return &listener{l, g}
+}
 
 type listener struct {
 	net.Listener
@@ -185,6 +192,9 @@ func (g *Guard) changed(nc net.Conn, state http.ConnState) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if !busy && c.parking != nil && g.open >= g.parkFrom && nc == net.Conn(c) { // TLS would lose its state
+		c.step.Store(answered)
+	}
 	if c.source == nil || c.busy == busy {
 		return
 	}
