@@ -134,6 +134,9 @@ func (g *Gate) admitSession(m *wire.Message, header http.Header, text string) (w
 		g.sayRefused(m, "its pod is gone")
 		return wire.PodGone, wire.Failf(http.StatusForbidden, "%s of %q: its pod is gone", m.Purpose, m.Name)
 	}
+	if masters, ok := g.cfg.Keys.(*Masters); ok {
+		masters.remember(identityOf(m), g.cfg.MaxAgents())
+	}
 	if g.cfg.Auth == AuthSecret { // last, since it costs most: after a restart, all agents sign for another session
 		var err error
 		if m.Owner, err = g.owners.Parse(header.Get(wire.OwnerHeader), m.Purpose, m.Name, text); err != nil {
@@ -154,9 +157,13 @@ func (g *Gate) OwnerKey(m *wire.Message, header http.Header) []byte {
 
 func (g *Gate) keysOf(m *wire.Message) *wire.Keys {
 	if m.Keys == nil {
-		m.Keys = g.cfg.Keys.KeysOf(wire.Identity{Name: m.Name, Agent: m.Signature.Agent, UID: m.Signature.UID})
+		m.Keys = g.cfg.Keys.KeysOf(identityOf(m))
 	}
 	return m.Keys
+}
+
+func identityOf(m *wire.Message) wire.Identity {
+	return wire.Identity{Name: m.Name, Agent: m.Signature.Agent, UID: m.Signature.UID}
 }
 
 // Verify checks the message's signature against its body. Status 401 makes an agent enrol anew.

@@ -1,10 +1,13 @@
 package trust
 
 import (
+	"bytes"
 	"crypto/hpke"
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,6 +21,10 @@ import (
 // another. The first serves for what is new, all are accepted. Any goroutine may use it.
 type Masters struct {
 	set atomic.Pointer[[]master]
+
+	mu sync.Mutex // guards proven, and is held while set changes
+	// proven has the keys of agents that have signed with them. Those that anybody names would fill it.
+	proven map[wire.Identity]*wire.Keys
 }
 
 type master struct {
@@ -39,6 +46,10 @@ func (m *Masters) Replace(secrets ...[]byte) error {
 	if len(secrets) == 0 {
 		return errors.New("no master secret")
 	}
+	isSame := func(one master, secret []byte) bool { return bytes.Equal(one.secret, secret) }
+	if set := m.set.Load(); set != nil && slices.EqualFunc(*set, secrets, isSame) {
+		return nil
+	}
 	var set []master
 	for _, secret := range secrets {
 		private, err := wire.NewServerKey(mesh.DeriveKey(secret, "server key pair", 32))
@@ -52,7 +63,10 @@ func (m *Masters) Replace(secrets ...[]byte) error {
 			authority: mesh.NewAuthority(secret),
 		})
 	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	m.set.Store(&set)
+	m.proven = nil
 	return nil
 }
 
@@ -61,6 +75,29 @@ func (m *Masters) KeysOf(id wire.Identity) *wire.Keys {
 	if id.UID == "" {
 		return nil
 	}
+	m.mu.Lock()
+	keys := m.proven[id]
+	m.mu.Unlock()
+	if keys == nil {
+		return m.derive(id)
+	}
+	return keys
+}
+
+// remember keeps the keys of an agent whose signature was right, and those of so many agents at most.
+func (m *Masters) remember(id wire.Identity, most int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.proven[id] != nil {
+		return
+	}
+	if m.proven == nil || len(m.proven) >= most {
+		m.proven = map[wire.Identity]*wire.Keys{}
+	}
+	m.proven[id] = m.derive(id)
+}
+
+func (m *Masters) derive(id wire.Identity) *wire.Keys {
 	set := *m.set.Load()
 	secrets := make([][]byte, len(set))
 	for i := range set {

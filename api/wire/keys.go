@@ -5,7 +5,6 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
-	"sync"
 	"sync/atomic"
 
 	"netchecker/mesh"
@@ -64,11 +63,23 @@ const (
 // be replaced with no agent refused. Any goroutine may use it. A nil *Keys signs nothing and accepts
 // nothing.
 type Keys struct {
-	derived atomic.Pointer[[]keySet]
+	derived atomic.Pointer[[]*keySet]
 }
 
-// keySet derives each key when it is first used: a server makes the keys of an agent for each message, and needs two.
-type keySet [purposes]func() []byte
+// keySet derives each key when it is first used: a server needs three of each agent's.
+type keySet struct {
+	secret []byte
+	keys   [purposes]atomic.Pointer[[sha256.Size]byte]
+}
+
+func (s *keySet) of(p Purpose) []byte {
+	key := s.keys[p].Load()
+	if key == nil {
+		key = (*[sha256.Size]byte)(mesh.DeriveKey(s.secret, "http/"+p.String(), sha256.Size))
+		s.keys[p].Store(key)
+	}
+	return key[:]
+}
 
 // NewKeys derives the keys of every purpose from each secret; nil when there is none.
 func NewKeys(secrets ...[]byte) *Keys {
@@ -82,19 +93,11 @@ func NewKeys(secrets ...[]byte) *Keys {
 // Replace makes these the secrets from now on and reports true; without any it leaves the keys as
 // they are.
 func (k *Keys) Replace(secrets ...[]byte) bool {
-	var derived []keySet
+	var derived []*keySet
 	for _, secret := range secrets {
-		if len(secret) == 0 {
-			continue
+		if len(secret) > 0 {
+			derived = append(derived, &keySet{secret: bytes.Clone(secret)})
 		}
-		secret = bytes.Clone(secret)
-		var keys keySet
-		for p := range keys {
-			keys[p] = sync.OnceValue(func() []byte {
-				return mesh.DeriveKey(secret, "http/"+Purpose(p).String(), sha256.Size)
-			})
-		}
-		derived = append(derived, keys)
 	}
 	if derived == nil {
 		return false
@@ -118,7 +121,7 @@ func (k *Keys) KeysOf(Identity) *Keys { return k }
 func (k *Keys) Sign(p Purpose, name string, boot, sequence uint64, body []byte) Signature {
 	s := Signature{Version: 1, Boot: boot, Sequence: sequence}
 	if k != nil {
-		mac(s.MAC[:0], (*k.derived.Load())[0][p](), p, name, s, body)
+		mac(s.MAC[:0], (*k.derived.Load())[0].of(p), p, name, s, body)
 	}
 	return s
 }

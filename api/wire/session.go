@@ -62,7 +62,7 @@ func (k *Keys) SignFor(session Session, p Purpose, name string, boot, sequence u
 		Length: uint32(len(body)), Hash: sha256.Sum256(body),
 	}
 	if k != nil {
-		mac(s.MAC[:0], (*k.derived.Load())[0][p](), p, name, s, s.covered())
+		mac(s.MAC[:0], (*k.derived.Load())[0].of(p), p, name, s, s.covered())
 	}
 	return s
 }
@@ -143,9 +143,9 @@ func owned(p Purpose, name, signature string) []byte {
 }
 
 func (k *Keys) verify(p Purpose, name string, s Signature, text []byte) bool {
-	return k != nil && slices.ContainsFunc(*k.derived.Load(), func(keys keySet) bool {
+	return k != nil && slices.ContainsFunc(*k.derived.Load(), func(keys *keySet) bool {
 		var want [sha256.Size]byte
-		mac(want[:0], keys[p](), p, name, s, text)
+		mac(want[:0], keys.of(p), p, name, s, text)
 		return hmac.Equal(want[:], s.MAC[:])
 	})
 }
