@@ -38,17 +38,15 @@ func (s *Server) connectivityCheck(c echo.Context) error {
 		return wire.Fail(http.StatusBadRequest, err)
 	}
 	s.sayStore(c)
-	now := s.now()
-	records, pods, err := s.existing(c, now)
+	a, err := s.attendance(c)
 	if err != nil {
 		return wire.Failf(http.StatusInternalServerError, "%s: %w", checkFailed, err)
 	}
-	absent, outdated, unsure := s.missing(records, pods, now)
-	if len(absent)+len(outdated) > 0 {
+	if len(a.absent)+len(a.outdated) > 0 {
 		return answerCheck(c, http.StatusBadRequest, CheckAnswer{
 			Message:  failsBecause + "there are absent or outdated pods; look up the payload",
-			Absent:   absent,
-			Outdated: outdated,
+			Absent:   a.absent,
+			Outdated: a.outdated,
 		})
 	}
 	bad, unclear := "", ""
@@ -58,13 +56,13 @@ func (s *Server) connectivityCheck(c echo.Context) error {
 	if bad != "" { // what is known to be bad needs no complete list of agents
 		return answerCheck(c, http.StatusBadRequest, CheckAnswer{Message: failsBecause + bad})
 	}
-	if err := s.doubt(c, records, pods, unsure, now); err != nil {
+	if err := s.doubt(c, a); err != nil {
 		return err
 	}
 	if unclear != "" {
 		return cannotKnow(c, askAgain, "%s", unclear)
 	}
-	message := fmt.Sprintf("All %d pods successfully reported back to the server", len(records))
+	message := fmt.Sprintf("All %d pods successfully reported back to the server", len(a.records))
 	return answerCheck(c, http.StatusOK, CheckAnswer{Message: message})
 }
 

@@ -23,6 +23,31 @@ type unsure struct {
 	until time.Time
 	// behind is why the store does not show all there is, nil when it does.
 	behind error
+	// settled is from when the silence of an agent with the common interval counts.
+	settled time.Time
+}
+
+// attendance says which agents had reported at one moment. It is immutable.
+type attendance struct {
+	at               time.Time
+	records          []*wire.Record
+	pods             []ExpectedPod
+	absent, outdated []string
+	unsure           unsure
+}
+
+// attendance looks at all agents, unless the readers of a large mesh still share the last look.
+func (s *Server) attendance(c echo.Context) (_ *attendance, err error) {
+	a := &attendance{at: s.now()}
+	if last := s.attended.Load(); last != nil && a.at.Sub(last.at).Abs() < sharedFor(len(last.pods)) {
+		return last, nil
+	}
+	if a.records, a.pods, err = s.existing(c, a.at); err != nil {
+		return nil, err
+	}
+	a.absent, a.outdated, a.unsure = s.missing(a.records, a.pods, a.at)
+	s.attended.Store(a)
+	return a, nil
 }
 
 // missing lists the due pods without a report and those whose last one is too old. The lists are
@@ -34,6 +59,7 @@ func (s *Server) missing(
 	absent, outdated = []string{}, []string{}
 	doubt.behind = s.cfg.Store.Behind()
 	common := commonInterval(records)
+	doubt.settled = s.started.Add(settle(common))
 	for _, pod := range pods {
 		for len(records) > 0 && records[0].Name < pod.Name { // both are sorted by name
 			records = records[1:]
@@ -88,9 +114,9 @@ func settle(interval time.Duration) time.Duration {
 }
 
 // doubt answers a check that nobody can make yet, in which no agent is known to be missing; nil when it can be made.
-func (s *Server) doubt(c echo.Context, records []*wire.Record, pods []ExpectedPod, unsure unsure, now time.Time) error {
-	settled := s.started.Add(settle(commonInterval(records)))
-	age, wait := now.Sub(s.started).Seconds(), settled.Sub(now)
+func (s *Server) doubt(c echo.Context, a *attendance) error {
+	records, pods, unsure, now := a.records, a.pods, a.unsure, a.at
+	age, wait := now.Sub(s.started).Seconds(), unsure.settled.Sub(now)
 	switch err := s.incomplete(records, pods, now); {
 	case len(unsure.names) > 0 && unsure.behind != nil:
 		return wire.Failf(http.StatusInternalServerError,

@@ -47,7 +47,9 @@ func (s *Server) frame() *show.Frame {
 	if last != nil && (s.isFresh(last) || now.Before(o.rest)) {
 		return last
 	}
-	f := show.DrawFrame(s.View(), s.Findings(), s.Coverage(), last)
+	view := s.View()
+	now = s.now() // the wait for the view is no part of the drawing
+	f := show.DrawFrame(view, s.Findings(), s.Coverage(), last)
 	o.latest.Store(f)
 	drawn := s.now()
 	o.rest = drawn.Add(min(frameRest*drawn.Sub(now), 10*time.Second))

@@ -164,7 +164,10 @@ func findNode(what, text string, agents []mesh.AgentView, former ...string) (str
 }
 
 func hasNode(agents []mesh.AgentView, name string) bool {
-	return slices.ContainsFunc(agents, func(a mesh.AgentView) bool { return a.Node == name })
+	_, isThere := slices.BinarySearchFunc(agents, name, func(a mesh.AgentView, name string) int {
+		return strings.Compare(a.Node, name)
+	})
+	return isThere
 }
 
 // someNodes counts the distinct names and lists the first ones.

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -180,6 +181,7 @@ type Server struct {
 	unreadySaid time.Time
 
 	shared   sharedView
+	attended atomic.Pointer[attendance]
 	state    recentState
 	readings show.Readings
 }

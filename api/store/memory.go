@@ -15,7 +15,9 @@ type Memory struct {
 	mu     sync.RWMutex
 	byName map[string]*wire.Record
 	// names are the keys of byName in order, nil after one came or went: most reports only replace another.
-	names []string
+	// ordered has their records.
+	names   []string
+	ordered []*wire.Record
 	// sorted is what All returns, nil after any change. It is shared with readers
 	// and therefore replaced, never changed.
 	sorted []*wire.Record
@@ -43,6 +45,8 @@ func (m *Memory) set(name string, rec *wire.Record) {
 func (m *Memory) replace(name string, rec *wire.Record) {
 	if m.byName[name] == nil || rec == nil {
 		m.names = nil
+	} else if at, isListed := slices.BinarySearch(m.names, name); isListed {
+		m.ordered[at] = rec
 	}
 	m.byName[name] = rec
 	if rec == nil {
@@ -76,13 +80,13 @@ func (m *Memory) All(context.Context) ([]*wire.Record, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.names == nil {
-		m.names = slices.Sorted(maps.Keys(m.byName))
+		m.names, m.ordered = slices.Sorted(maps.Keys(m.byName)), make([]*wire.Record, len(m.byName))
+		for i, name := range m.names {
+			m.ordered[i] = m.byName[name]
+		}
 	}
 	if m.sorted == nil {
-		m.sorted = make([]*wire.Record, len(m.names))
-		for i, name := range m.names {
-			m.sorted[i] = m.byName[name]
-		}
+		m.sorted = slices.Clone(m.ordered)
 	}
 	return m.sorted, nil
 }

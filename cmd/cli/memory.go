@@ -1,8 +1,13 @@
 package cli
 
 import (
+	"context"
 	"log/slog"
 	"math"
+	"os"
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
@@ -15,6 +20,37 @@ const memoryShare = 0.9
 // variable comes first. Without it the heap may grow to twice what is in use, and a burst that the limit
 // has room for would kill the container.
 func LimitMemory(log *slog.Logger) { limitMemory(log, memlimit.FromCgroup) }
+
+// A heap may double between collections while it stays below roomyHeap bytes, and grow by leastPercent in any case.
+const roomyHeap, leastPercent = 800 << 20, 20
+
+// LimitHeadroom keeps a large heap from doubling between collections, until ctx ends. GOGC comes first. Most of a
+// server's heap holds no pointers, and costs a collection nothing.
+func LimitHeadroom(ctx context.Context) {
+	if os.Getenv("GOGC") != "" {
+		return
+	}
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	for tick, was := time.Tick(time.Second), 100; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick:
+		}
+		metrics.Read(live)
+		if percent := gcPercentFor(live[0].Value.Uint64()); percent != was {
+			debug.SetGCPercent(percent)
+			was = percent
+		}
+	}
+}
+
+// gcPercentFor returns the GOGC for a heap with so many bytes in use. It has steps, since a change stops the world.
+func gcPercentFor(live uint64) int {
+	const step = 5
+	headroom := roomyHeap - min(live, roomyHeap)
+	return int(min(max(100*headroom/max(live, 1)/step*step, leastPercent), 100))
+}
 
 func limitMemory(log *slog.Logger, container memlimit.Provider) {
 	limit, err := memlimit.Set(memlimit.WithProvider(container), memlimit.WithRatio(memoryShare))

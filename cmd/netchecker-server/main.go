@@ -150,6 +150,7 @@ func run(ctx context.Context, fs *flag.FlagSet, args []string, getenv func(strin
 	}
 	cfg.SpareGossipPort = cli.SpareGossipPort(fs, getenv)
 	cli.LimitMemory(cfg.Log)
+	go cli.LimitHeadroom(ctx)
 	return server.Run(ctx, cfg)
 }
 

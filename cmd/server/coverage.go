@@ -20,7 +20,8 @@ const (
 func (s *Server) followCoverage(ctx context.Context, view func() *mesh.View) error {
 	tracker := coverage.Tracker{Ignored: s.cfg.IgnoredGaps}
 	for {
-		in := coverage.Input{Now: time.Now(), Agents: view().Agents(), Checks: s.checksCoverage(),
+		v := view()
+		in := coverage.Input{Now: time.Now(), Agents: v.Agents(), Checks: s.checksCoverage(),
 			NetworkName: s.cfg.NetworkName}
 		if s.kube.cluster != nil {
 			in.Cluster = s.kube.cluster.Coverage()

@@ -65,11 +65,13 @@ func (d *diagnosis) run(ctx context.Context, face *api.Server) error {
 		}
 		began := time.Now()
 		view, port := d.s.matrix.View(began), d.s.nodePort.Load().port.Port
+		endRound := face.BeginRound(view, began.Sub(due))
 		d.publish(d.round(tracker.Round, diagnose.Input{View: view, Nodes: d.s.kube.facts(),
 			Workloads: d.s.kube.workloads(), Policies: d.s.kube.policies(), Leaving: d.s.kube.leavers(),
 			Unstarted: d.s.kube.unstarted(), NodePort: port, Now: began, Late: began.Sub(due),
 			BusyUntil: face.BusyUntil(), RefusedAt: face.RefusedAt,
 			Canary: d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began)}), known)
+		endRound()
 		d.hasCanaryAnswered.Store(tracker.HasCanaryAnswered())
 		if port == 0 {
 			d.nodePorts.Store(nil)

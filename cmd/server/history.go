@@ -64,8 +64,9 @@ func (s *Server) record(ctx context.Context, view func() *mesh.View) error {
 			return nil
 		case <-timer.C:
 		}
+		v := view()
 		began := time.Now()
-		s.history.Record(view(), s.diagnosis.findings(), began)
+		s.history.Record(v, s.diagnosis.findings(), began)
 		timer.Reset(rest(recordEvery, recordShare, began))
 	}
 }

@@ -1,0 +1,35 @@
+package api_test
+
+import (
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"netchecker/api"
+	"netchecker/api/store"
+	"netchecker/api/trust"
+	"netchecker/mesh"
+)
+
+func TestView_ReadersWaitOnlyForALateRound(t *testing.T) {
+	for _, tt := range []struct{ late, takes, want time.Duration }{
+		{0, 300 * time.Millisecond, 0},
+		{time.Second, 300 * time.Millisecond, 300 * time.Millisecond},
+		{time.Second, time.Minute, time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			matrix := mesh.NewMatrix()
+			s, err := api.New(api.Config{Store: store.NewMemory(), Matrix: matrix, Auth: trust.AuthNone,
+				Log: slog.New(slog.DiscardHandler)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			began := time.Now()
+			defer time.AfterFunc(tt.takes, s.BeginRound(matrix.View(began), tt.late)).Stop()
+			if s.View(); time.Since(began) != tt.want {
+				t.Errorf("%+v: the reader waited %v", tt, time.Since(began))
+			}
+		})
+	}
+}
