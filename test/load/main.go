@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"syscall"
 	"time"
 
@@ -75,9 +74,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "load:", err)
 		os.Exit(2)
 	}
-	// The generator needs CPU time more than memory. A heap of constant size has few collections and page faults.
-	debug.SetGCPercent(-1)
-	debug.SetMemoryLimit(int64(256+cfg.servers*cfg.nodes) << 20)
+	prepareHeap((256 + cfg.servers*cfg.nodes) << 20)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	_, err := run(ctx, &cfg, os.Stdout)
 	stop()

@@ -166,7 +166,7 @@ func (l *load) breakNetwork(ctx context.Context, f fault, event string) time.Tim
 func (l *load) repair(ctx context.Context) {
 	began := time.Now()
 	l.fault.Store(&noFault)
-	l.await(ctx, "closed after the repair", began, func() bool {
+	l.await(ctx, closed, began, func() bool {
 		return !slices.ContainsFunc(l.judges, func(j *judge) bool { return !j.isQuietSince(began) })
 	})
 	for _, j := range l.judges {

@@ -69,12 +69,16 @@ type reader struct {
 	server   *server
 	client   *http.Client
 	requests *requests
+	// found are the findings in the answer foundIn. Those of a partition name thousands of nodes, and seldom change.
+	found   []diagnose.Finding
+	foundIn []byte
 }
 
 func newReader(s *server, number byte, r *requests) *reader {
 	from := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 1, 0, number}), 0)
 	d := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(from), Timeout: readerTimeout}
-	return &reader{s, &http.Client{Transport: &http.Transport{DialContext: d.DialContext, DisableCompression: true}}, r}
+	transport := &http.Transport{DialContext: d.DialContext, DisableCompression: true}
+	return &reader{server: s, client: &http.Client{Transport: transport}, requests: r}
 }
 
 // get asks for a path, and records how long the whole answer took.
@@ -119,9 +123,16 @@ func (r *reader) findings(ctx context.Context, j *judge) {
 	var answer struct{ Findings []diagnose.Finding }
 	asked := time.Now()
 	body, err := r.get(ctx, "findings", "/api/v1/findings")
-	if err == nil && json.NewDecoder(unpacked(body)).Decode(&answer) == nil {
-		j.look(asked, answer.Findings)
+	if err != nil {
+		return
 	}
+	if !bytes.Equal(body, r.foundIn) {
+		if json.NewDecoder(unpacked(body)).Decode(&answer) != nil {
+			return
+		}
+		r.found, r.foundIn = answer.Findings, body
+	}
+	j.look(asked, r.found)
 }
 
 // matrixCounts is how many paths were ok when the server was asked.

@@ -13,6 +13,7 @@ import (
 const (
 	cutNamed             = "cut-off nodes named"
 	partitionNamed       = "partition named"
+	closed               = "closed after the repair"
 	completeAfterRestart = "matrix complete after the restart"
 )
 
@@ -81,6 +82,7 @@ func targets() []target {
 		{"peak memory", "GiB", 1.2, 4, largest(memory)},
 		{cutNamed, "s", 6, 8, timeOf(cutNamed)},
 		{partitionNamed, "s", 8, 10, timeOf(partitionNamed)},
+		{closed, "s", 20, 40, timeOf(closed)},
 		{completeAfterRestart, "s", 30, 60, timeOf(completeAfterRestart)},
 		{"matrix query, p99", "s", 0.25, 0.5, latency("matrix", 0.99)},
 		{"scrape, median", "s", 0.3, 1, latency("scrape", 0.5)},
