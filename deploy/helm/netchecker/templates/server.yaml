@@ -165,7 +165,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           # No CPU limit: a throttled server answers late just when a fault makes it busy. The memory
-          # limit is enough for 1,000 nodes.
+          # limit is enough for 5,000 nodes.
           resources:
             {{- toYaml .Values.server.resources | nindent 12 }}
           securityContext:
