@@ -156,14 +156,14 @@ func (e *Engine) Run(ctx context.Context) error {
 	}
 }
 
-// rest returns how long to sleep until the next tick. It is two ticks after the last while nothing is in doubt: at
-// 1,000 probes a second a wake-up costs as much as 25 probes, and a fault is noticed 50 ms later at most.
+// rest returns how long to sleep until the next tick. While nothing is in doubt the engine wakes every two ticks,
+// together with the responder: a wake-up costs as much as 25 probes, and a fault is noticed 50 ms later at most.
 func (e *Engine) rest() time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.self.pace = Tick
 	if len(e.hot) == 0 && len(e.search) == 0 {
-		e.self.pace = UntilBeat(e.now, e.cfg.Boot, 2*Tick)
+		e.self.pace = UntilTick(e.now, e.cfg.Boot, 2*Tick)
 	}
 	return e.now.Mono + e.self.pace - e.clock().Mono
 }

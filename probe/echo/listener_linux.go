@@ -188,7 +188,7 @@ func (l *listener) run(ctx context.Context) {
 
 func (l *listener) gather() time.Duration {
 	if now := l.r.cfg.Clock(); l.r.canWait(now.Mono) {
-		return probe.UntilBeat(now, l.r.cfg.Boot, longGather)
+		return probe.UntilTick(now, l.r.cfg.Boot, longGather)
 	}
 	return shortGather
 }

@@ -108,19 +108,19 @@ func (w *Watch) turnOf(t *target) time.Duration { return w.intervalOf(t) * time.
 // Time servers and the services of others keep theirs, which diagnosis relies on.
 func (w *Watch) fit(targets []*target, budget float64) {
 	for {
-		var dearest *target
+		var costliest *target
 		var total, most float64
 		for _, t := range targets {
 			rate := w.rateOf(t)
 			isFixed := t.isNTP() || probe.IsOutside(t.Name) || w.turnOf(t) >= longestTurn
 			if total += rate; rate/t.weight > most && !isFixed {
-				dearest, most = t, rate/t.weight
+				costliest, most = t, rate/t.weight
 			}
 		}
-		if total <= budget || dearest == nil {
+		if total <= budget || costliest == nil {
 			return
 		}
-		dearest.skips = 2*dearest.skips + 1
+		costliest.skips = 2*costliest.skips + 1
 	}
 }
 

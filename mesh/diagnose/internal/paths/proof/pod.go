@@ -179,7 +179,7 @@ func podRouteMissing(in *Input) *Result {
 	n := in.Node
 	s, to := in.Host(n), in.Addr(n, mesh.Pod)
 	// The rules about links, whose faults remove routes too, wait for a reading since the first loss.
-	if !s.HasRead("routes") || in.hasPodLink(n) || !in.hasReadSince(n, mesh.Host) {
+	if !s.HasRead("routes") || in.hasPodLink(n) || !in.isFresh(n) {
 		return nil
 	}
 	width := func(r nodestate.Route) int {
