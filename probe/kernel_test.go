@@ -241,6 +241,27 @@ func TestKernel_lost_SYN_is_not_hung(t *testing.T) {
 	}
 }
 
+// TestKernel_rejected_SYN_is_no_timeout rejects only the first SYN of each connection, and drops the second. The
+// rejection comes from the same machine, so it arrives while connect still runs.
+func TestKernel_rejected_SYN_is_no_timeout(t *testing.T) {
+	p := newPair(t)
+	sh(t, p.a, `nft 'add table t; add set t seen { type inet_service; flags dynamic; };`+
+		`add chain t out { type filter hook output priority 0; };`+
+		`add rule t out tcp dport 8095 tcp sport @seen drop;`+
+		`add rule t out tcp dport 8095 add @seen { tcp sport } reject with icmp type admin-prohibited'`)
+	target := probe.Target{ID: 100, Addr: netip.MustParseAddrPort("10.98.0.1:8095"), Bytes: 1500}
+	engine := startChild(t, p.a, childConfig{Role: "engine", Targets: []probe.Target{target}})
+	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(100 * time.Millisecond) {
+		s := engine.report(t).Paths[0].Probes[probe.TCP]
+		if s.State == probe.Failing && s.Code == probe.CodeHostUnreachable {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("tcp is %v %q, want failing %q", s.State, s.Code, probe.CodeHostUnreachable)
+		}
+	}
+}
+
 func TestKernel_without_icmp(t *testing.T) {
 	p := newPair(t)
 	startChild(t, p.b, childConfig{Role: "echo", Port: 8095})

@@ -217,7 +217,7 @@ func handshake(fd int) (rtt time.Duration, wasRepeated bool) {
 	return time.Duration(info.Rtt) * time.Microsecond, info.Total_retrans > 0
 }
 
-// abandon closes the connection of a probe that timed out: hung if the peer had time to answer the request.
+// abandon closes the connection of a probe that timed out, and says how far it had come.
 func (s *tcpConns) abandon(cookie uint64) Code {
 	for i, c := range s.active {
 		if c.cookie != cookie {
@@ -225,11 +225,23 @@ func (s *tcpConns) abandon(cookie uint64) Code {
 		}
 		s.active[i] = s.active[len(s.active)-1]
 		s.active = s.active[:len(s.active)-1]
+		code := c.unfinished()
 		s.release(c)
-		if c.connected && !c.isLate {
-			return CodeHung
+		return code
+	}
+	return CodeTimeout
+}
+
+// unfinished is hung if the peer had time to answer the request. An ICMP error that arrives while connect still runs
+// wakes no poll: the kernel keeps it as a soft error, and repeats the SYN when the probe's time is up.
+func (c *tcpConn) unfinished() Code {
+	if c.connected && !c.isLate {
+		return CodeHung
+	}
+	if !c.connected {
+		if errno, err := unix.GetsockoptInt(c.fd, unix.SOL_SOCKET, unix.SO_ERROR); err == nil && errno != 0 {
+			return c.classify(unix.Errno(errno))
 		}
-		break
 	}
 	return CodeTimeout
 }

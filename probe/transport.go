@@ -64,8 +64,8 @@ type Transport interface {
 	Send(out *Outgoing) error
 	// Receive hands over everything that has arrived since the last call.
 	Receive(take func(*Arrival))
-	// Abandon forgets a probe that timed out and says how far it had come: CodeTimeout, or CodeHung for a tcp probe
-	// that had connected.
+	// Abandon forgets a probe that timed out and says how far it had come: CodeTimeout, or for a tcp probe
+	// CodeHung if it had connected, and the class of an error that Receive has not handed over.
 	Abandon(kind Kind, cookie uint64) Code
 	// Rotate replaces source port flow by a fresh one. Answers to the old one are still received for two seconds.
 	Rotate(flow int) error
