@@ -126,7 +126,7 @@ func agentNotes(in Input) (list []Note) {
 	if undecided, _ := undecidedNodes(in.Agents, probe.CheckLocalPods); len(undecided) > 0 {
 		list = append(list, Note{Subject: string(mesh.LocalPods),
 			Summary: watches[mesh.LocalPods] + " is not checked on " +
-				enumerate(undecided) + ": the kernel's routes do not show it there, as with eBPF or Open vSwitch."})
+				enumerate(undecided) + ": the agent finds no routes of pods there, as with eBPF or Open vSwitch."})
 	}
 	if undecided, _ := undecidedNodes(in.Agents, probe.CheckProxyHealth); len(undecided) > 0 {
 		list = append(list, Note{Subject: string(mesh.ProxyHealth),
