@@ -33,8 +33,8 @@ func sampleUpdate(index *Index) *Update {
 		Head: Row{
 			Source: testAgent(1, Pod, 0), Sequence: 9, Interval: time.Second, Turn: time.Minute, Known: Known{1, 2},
 			Experiments: true, Recording: &evidence.Recording{
-				ID: 1 << 63, Missed: 5, Bursts: [evidence.Slots]probe.Burst{3: {Sent: 20, Marked: 10, Lost: 19,
-					Refused: 1}},
+				ID: 1 << 63, Displaced: true, Missed: 5,
+				Bursts:   [evidence.Slots]probe.Burst{3: {Sent: 20, Marked: 10, Lost: 19, Refused: 1}},
 				Counters: map[evidence.Counter]*evidence.Series{evidence.IPInECT1: {3: 10}, evidence.UDPNoPorts: {}},
 				Links: []evidence.LinkSeries{{Name: "eth0",
 					Counters: [evidence.LinkCounters]evidence.Series{1: {17: 1 << 31}}}},

@@ -7,43 +7,31 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 	"netchecker/probe/evidence/read"
 )
 
-const (
-	// An agent takes part in experimentBurst experiments in a row, and then in one every experimentEvery.
-	experimentBurst, experimentEvery = 8, 5 * time.Second
-	// slotTolerance is the part of a slot, as a divisor, by which a reading or a burst may be late.
-	slotTolerance = 4
-)
+// slotTolerance is the part of a slot, as a divisor, by which a reading or a burst may be late.
+const slotTolerance = 4
 
 // experiments runs the experiments that servers order, one at a time.
 type experiments struct {
-	// scheduled takes an order while no experiment is waiting or running. finished has length 1.
+	// scheduled holds the orders that arrive while an experiment runs. finished has length 1.
 	scheduled chan scheduledOrder
 	finished  chan struct{}
-	// last is the recording of the newest experiment that has ended.
-	last atomic.Pointer[evidence.Recording]
+	// recent are the recordings of the last few orders.
+	recent atomic.Pointer[[]*evidence.Recording]
 	// bytes counts the bursts and their replies.
 	bytes atomic.Uint64
-
-	// These belong to the goroutine that sends updates.
-	allowance *rate.Limiter
-	seen      []uint64
-}
-
-type scheduledOrder struct {
-	evidence.Order
-	start time.Time
+	// seen belongs to the goroutine that sends updates.
+	seen []uint64
 }
 
 func newExperiments() *experiments {
-	return &experiments{scheduled: make(chan scheduledOrder), finished: make(chan struct{}, 1),
-		allowance: rate.NewLimiter(rate.Every(experimentEvery), experimentBurst)}
+	x := &experiments{scheduled: make(chan scheduledOrder, maxWaitingOrders), finished: make(chan struct{}, 1)}
+	x.recent.Store(new([]*evidence.Recording))
+	return x
 }
 
 // takeExperiment schedules an order, which may be nil, that a server sent at about the given time. The agent sends no
@@ -59,34 +47,50 @@ func (a *Agent) takeExperiment(o *evidence.Order, received time.Time) {
 		a.log.Debug("declining experiment", "error", err)
 		return
 	}
-	if x.allowance.TokensAt(received) < 1 {
-		a.log.Debug("declining experiment: too many were ordered")
-		return
-	}
 	select {
 	case x.scheduled <- scheduledOrder{*o, received.Add(o.Lead)}:
-		x.allowance.AllowN(received, 1)
 	default:
-		a.log.Debug("declining experiment: another one is running")
+		a.log.Debug("declining experiment: too many are waiting")
 	}
 }
 
 // recordingFor returns the recording of an order, which may be nil, once there is one.
 func (x *experiments) recordingFor(o *evidence.Order) *evidence.Recording {
-	if r := x.last.Load(); r != nil && o != nil && r.ID == o.ID {
-		return r
+	for _, r := range *x.recent.Load() {
+		if o != nil && r.ID == o.ID {
+			return r
+		}
 	}
 	return nil
 }
 
+func (x *experiments) publish(r *evidence.Recording) {
+	old := *x.recent.Load()
+	x.recent.Store(new(append(slices.Clone(old[max(0, len(old)-maxWaitingOrders):]), r)))
+	wake(x.finished)
+}
+
 func (a *Agent) runExperiments(ctx context.Context) error {
+	x, queue := a.experiments, newOrderQueue()
 	for {
+		var due <-chan time.Time
+		if start, isWaiting := queue.firstStart(); isWaiting {
+			due = time.After(time.Until(start) - probe.AnnounceLead)
+		}
 		select {
 		case <-ctx.Done():
 			return nil
-		case o := <-a.experiments.scheduled:
-			a.experiments.last.Store(a.runExperiment(ctx, &o))
-			wake(a.experiments.finished)
+		case o := <-x.scheduled:
+			queue.add(o)
+		case <-due:
+			switch o, turn := queue.next(); turn {
+			case orderRuns:
+				x.publish(a.runExperiment(ctx, &o))
+			case orderDisplaced:
+				x.publish(&evidence.Recording{ID: o.ID, Displaced: true, Missed: evidence.AllSlots})
+			case orderExcessive:
+				a.log.Debug("declining experiment: too many were ordered")
+			}
 		}
 	}
 }
@@ -108,10 +112,6 @@ func (a *Agent) runExperiment(ctx context.Context, o *scheduledOrder) *evidence.
 	r := recorder.Recording()
 	r.ID, r.Bursts, r.Missed = o.ID, bursts, r.Missed|missed
 	return r
-}
-
-func (o *scheduledOrder) startOf(slot int) time.Time {
-	return o.start.Add(time.Duration(slot) * o.Slot)
 }
 
 // sendBursts sends each burst a third into its slot, so that it falls into the same slot of every participant although

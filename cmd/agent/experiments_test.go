@@ -38,9 +38,29 @@ func TestAgent_RecordsAnExperimentAndSendsToNoStranger(t *testing.T) {
 	}
 }
 
-func TestTakeExperiment_DeclinesWhatIsWrongOrTooMuch(t *testing.T) {
+func TestAgent_TellsThatAnExperimentWasDisplaced(t *testing.T) {
+	next := playServer(t)
+	ordering := func(id uint64) func(received) (int, wire.RowAnswer) {
+		return func(r received) (int, wire.RowAnswer) {
+			status, answer := acknowledge(r)
+			answer.Experiment = &evidence.Order{ID: id, Slot: evidence.MaxSlot}
+			return status, answer
+		}
+	}
+	next(ordering(1))
+	var r *evidence.Recording
+	for tries := 0; r == nil; tries++ {
+		if r = next(ordering(2)).head.Recording; tries == 100 {
+			t.Fatal("no recording comes")
+		}
+	}
+	if r.ID != 2 || !r.Displaced || r.Missed != evidence.AllSlots {
+		t.Errorf("the recording is %+v", r)
+	}
+}
+
+func TestTakeExperiment_DeclinesWhatIsWrongOrRepeated(t *testing.T) {
 	a, now, id := &Agent{experiments: newExperiments(), log: slog.New(slog.DiscardHandler)}, time.Now(), uint64(0)
-	a.experiments.scheduled = make(chan scheduledOrder, 1)
 	isTaken := func(o evidence.Order) bool {
 		id++
 		o.ID = max(o.ID, id)
@@ -52,7 +72,6 @@ func TestTakeExperiment_DeclinesWhatIsWrongOrTooMuch(t *testing.T) {
 			return false
 		}
 	}
-	good := evidence.Order{Slot: evidence.MinSlot}
 	for name, o := range map[string]evidence.Order{
 		"it has begun":      {Slot: evidence.MinSlot, Lead: -time.Millisecond},
 		"short slots":       {Slot: time.Millisecond},
@@ -69,17 +88,5 @@ func TestTakeExperiment_DeclinesWhatIsWrongOrTooMuch(t *testing.T) {
 	}
 	if repeated := (evidence.Order{ID: 1000, Slot: evidence.MinSlot}); !isTaken(repeated) || isTaken(repeated) {
 		t.Error("an order that stands in two answers is not taken exactly once")
-	}
-	taken := 1
-	for range 100 {
-		if isTaken(good) {
-			taken++
-		}
-	}
-	if taken != experimentBurst {
-		t.Errorf("%d orders are taken at once, want %d", taken, experimentBurst)
-	}
-	if now = now.Add(experimentEvery); !isTaken(good) {
-		t.Error("no order is taken after a pause")
 	}
 }

@@ -112,6 +112,19 @@ func TestExperiments_DoNotDelayTheFinding(t *testing.T) {
 	}
 }
 
+func TestExperiments_AreRepeatedAtOnceWhileAnotherServerDisplacesThem(t *testing.T) {
+	w := busyWorld(t, 5, nil)
+	w.isDisplaced = func(at place) bool { return at.node == sick }
+	w.inject(tunnelLost(0, nil))
+	if found := w.run(2 * time.Minute); len(found) != 1 || conclusionOf(&found[0]) != nil {
+		t.Fatalf("without recordings: %+v", found)
+	}
+	w.isDisplaced = nil
+	if found := w.run(10 * time.Second); len(found) != 1 || !strings.Contains(found[0].Detail, "never reach node3") {
+		t.Errorf("afterwards: %+v", found)
+	}
+}
+
 func TestExperiments_AreBounded(t *testing.T) {
 	const nodes = 60
 	w := busyWorld(t, nodes, func(w *world) { w.limit = 4 })

@@ -93,6 +93,9 @@ func (w *world) recording(at place) *evidence.Recording {
 	if -order.Lead < evidence.Slots*order.Slot {
 		return nil
 	}
+	if w.isDisplaced != nil && w.isDisplaced(at) {
+		return &evidence.Recording{ID: order.ID, Displaced: true, Missed: evidence.AllSlots}
+	}
 	t := w.trials[order.ID]
 	r := &evidence.Recording{ID: order.ID, Counters: map[evidence.Counter]*evidence.Series{}}
 	t.addBursts(r, at)

@@ -107,6 +107,8 @@ type world struct {
 	isReleased bool
 	// background adds what other workloads do to the counters.
 	background func(at place, s *evidence.Snapshot)
+	// isDisplaced tells the agents that run another server's experiments; nil for none.
+	isDisplaced func(at place) bool
 	// clearsMarks is set for a network that clears ECT(1), and usesMarks for applications that set it.
 	clearsMarks, usesMarks bool
 	mayPanic               bool

@@ -24,6 +24,7 @@ func ParseRecording(b []byte) (*Recording, error) {
 
 func (w *wire) recording(r *Recording) {
 	number(w, &r.ID)
+	w.flags(&r.Displaced)
 	number(w, (*uint32)(&r.Missed))
 	for i := range r.Bursts {
 		b := &r.Bursts[i]

@@ -85,7 +85,9 @@ type Series [Slots]uint32
 // Recording is what one agent recorded in its network namespace during an experiment.
 type Recording struct {
 	ID uint64
-	// Missed are the slots whose readings or burst were late or failed. An agent that declines misses all.
+	// Displaced is set if the agent recorded nothing because it was running another experiment.
+	Displaced bool
+	// Missed are the slots whose readings or burst were late or failed.
 	Missed SlotSet
 	// Bursts are zero in the slots in which the agent sent nothing.
 	Bursts [Slots]probe.Burst

@@ -77,6 +77,35 @@ func TestOneOfTwoServersFails(t *testing.T) {
 	})
 }
 
+// TestTwoServers_BothProveACause has two servers order experiments from the same agents, for two faults at one node.
+func TestTwoServers_BothProveACause(t *testing.T) {
+	t.Parallel()
+	const victim = 4
+	first := start(t, lab.Config{Nodes: 4}, cluster.Config{Secret: "a secret of the laboratory"})
+	second, err := first.AddServer(3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer second.Stop()
+	awaitAllOK(t, second)
+	v := verdictOf("fw-8472-in")
+	defer breakIt(t, first, v, []int{victim})()
+	defer breakIt(t, first, verdictOf("loss"), []int{2, victim})()
+	isProof := func(f finding) bool { return f.Cause == v.cause && f.isProven() }
+	waiting := []*cluster.Cluster{first, second}
+	for began := time.Now(); len(waiting) > 0; pause(t.Context()) {
+		if time.Since(began) > patience {
+			t.Fatalf("no proof after %v: %+v", patience, findings(t, waiting[0]))
+		}
+		if i := slices.IndexFunc(waiting, func(c *cluster.Cluster) bool {
+			return slices.ContainsFunc(findings(t, c), isProof)
+		}); i >= 0 {
+			t.Logf("FIGURE a server proves it after %.1f s", time.Since(began).Seconds())
+			waiting = slices.Delete(waiting, i, i+1)
+		}
+	}
+}
+
 // TestTheNetworkBetweenTwoServersIsCut checks that each server names the cut by what it still hears, says nothing else,
 // and hears all agents again afterwards.
 func TestTheNetworkBetweenTwoServersIsCut(t *testing.T) {

@@ -81,7 +81,9 @@ func (s *Scheduler) Collect(v *mesh.View, now time.Time) []*Result {
 		if r.collect(v); len(r.orders) > 0 && now.Before(r.deadline) {
 			return false
 		}
-		s.finish(r, now)
+		if !r.isDisplaced() { // else it is requested again, as if it had not run
+			s.finish(r, now)
+		}
 		return true
 	})
 	newestFirst := slices.SortedFunc(maps.Values(s.results), func(a, b *Result) int {
@@ -109,6 +111,16 @@ func (r *run) collect(v *mesh.View) {
 			delete(r.orders, agent)
 		}
 	}
+}
+
+// isDisplaced reports whether an agent ran another server's experiment in place of this one.
+func (r *run) isDisplaced() bool {
+	for _, recording := range r.recordings {
+		if recording.Displaced {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *Scheduler) finish(r *run, now time.Time) {
