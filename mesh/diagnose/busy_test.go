@@ -199,3 +199,22 @@ func (panickingPolicies) Judge(c mesh.Connection) ([]mesh.PolicyDenial, bool) {
 	}
 	return nil, true
 }
+
+func TestAChangedRoute_IsProvenBesideStraysThatAreRefused(t *testing.T) {
+	const other = 3
+	w := startWithEvidence(t, 5)
+	w.background = func(_ place, s *evidence.Snapshot) { grow(s, evidence.IPReversePathFilter, 30) }
+	w.run(40 * time.Second)
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		return dies(from.node == sick, from.node == other), between(from, to, sick, other) &&
+			(kindIs(from, to, pp) || kindIs(from, to, hp) && from.node == sick)
+	}, evidence: func(at place, s *evidence.Snapshot) {
+		if at == (place{sick, mesh.Host}) {
+			(&node{Snapshot: s, w: w, self: sick}).redirect(podNet(other), router, uplink)
+		}
+	}})
+	found := w.run(20 * time.Second)
+	if len(found) != 1 || found[0].Cause != causes.RouteWrong || conclusionOf(&found[0]) == nil {
+		t.Errorf("said %v", sentences("", found))
+	}
+}

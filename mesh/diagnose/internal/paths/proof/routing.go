@@ -414,7 +414,17 @@ func (l *lookup) changed(cause causes.Cause) *Result {
 	}
 	v := l.report("route to "+l.packet.Destination.String(), l.now.String(), was.String())
 	v.Pending = v.Pending || l.hasOpenLookups() // they may show why the new route fails
+	if cause == causes.RouteWrong && l.mayRefuseSources() {
+		v.Proof = causes.Eliminated
+	}
 	return v
+}
+
+// mayRefuseSources reports whether rp_filter drops packets here, and no experiment has ruled out the lost ones. A
+// changed route then may deliver its own packets, and only fail as the route back.
+func (l *lookup) mayRefuseSources() bool {
+	return l.s.Rate(evidence.IPReversePathFilter) > 0 &&
+		!l.isIgnoring(l.node, l.network, ofCounters(evidence.IPReversePathFilter))
 }
 
 func (l *lookup) routeChange(was nodestate.Decision) causes.Cause {
