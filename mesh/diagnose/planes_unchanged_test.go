@@ -76,6 +76,7 @@ func TestWhatWasSoBeforeIsNoCause(t *testing.T) {
 		}
 		s.healthy = healthyReadings{}
 		t.Run(s.name, func(t *testing.T) {
+			t.Parallel()
 			for name, path := range outsideFaults {
 				w := s.start(t)
 				w.run(40 * time.Second)

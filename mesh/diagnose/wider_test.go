@@ -99,6 +99,7 @@ func TestAFaultWithinAWiderOne(t *testing.T) {
 	for _, wide := range wideFaults() {
 		for _, narrow := range narrowFaults() {
 			t.Run(wide.name+"/"+narrow.name, func(t *testing.T) {
+				t.Parallel()
 				w := plane{reads: flannelVXLAN}.start(t)
 				w.since = epoch
 				first, second := wide.fault, narrow.fault
