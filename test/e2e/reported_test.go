@@ -26,6 +26,8 @@ type reportedFault struct {
 	hasNoHostIPv6 bool
 	// isOnAllNodes is set if the fault of node3 also changes the others.
 	isOnAllNodes bool
+	// dependsOnSize is set if large packets fare worse than small ones.
+	dependsOnSize bool
 	// hops lose the packets; causes name the fault, effects a true consequence.
 	hops, causes, effects []string
 	// want must hold for the open findings, without interruption for hold or else for settled.
@@ -165,8 +167,8 @@ func reportedFaults() []reportedFault {
 			want: []requirement{atNode3, hasCause("dns_queries_lost")}},
 		{fault: "v6-tunnel-mtu", plane: dualStack, hops: []string{oracle.Routing, oracle.Encapsulation},
 			causes: []string{"pod_mtu_high", "overlay_mtu_low"}, hold: 20 * time.Second,
-			want: []requirement{isNoAlarm}},
-		{fault: "v6-tunnel-end-gone", plane: dualStack, isOnAllNodes: true,
+			dependsOnSize: true, want: []requirement{isNoAlarm}},
+		{fault: "v6-tunnel-end-gone", plane: dualStack, isOnAllNodes: true, dependsOnSize: true,
 			hops:   []string{oracle.Encapsulation, oracle.OuterRoute, oracle.Fabric, oracle.Arrival},
 			causes: []string{"vtep_address_wrong"}, effects: []string{"pod_mtu_high"},
 			want: []requirement{hasCause("vtep_address_wrong"), mentions(`node3.*public-ipv6`)}},
@@ -230,7 +232,9 @@ func (r *reportedFault) inject(t *testing.T, j *judged) oracle.Damage {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, args := oracle.Damage{Nodes: j.Nodes, Hops: r.hops, Causes: r.causes, Effects: r.effects}, []int(nil)
+	d := oracle.Damage{Nodes: j.Nodes, Hops: r.hops, Causes: r.causes, Effects: r.effects,
+		DependsOnSize: r.dependsOnSize}
+	var args []int
 	if f.Args != "" {
 		args = []int{3}
 	}
