@@ -265,6 +265,7 @@ func (in *Input) refusedSource(h *brokenHop) *Result {
 			a.Destination == in.Addr(h.to, destination) {
 			in.addFilter(v, h.at, a.Incoming)
 			in.addRouteBack(v, h.at, a.Source, a.Incoming)
+			v.Facts = append(v.Facts, in.growing(h.at, []evidence.Counter{evidence.IPReversePathFilter})...)
 			break
 		}
 	}
