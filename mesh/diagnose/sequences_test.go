@@ -109,6 +109,31 @@ func TestSequences_RemainsOfAFaultAreNoFinding(t *testing.T) {
 	}
 }
 
+// A firewall that keeps established flows cuts only a few paths of its node off, but leaves losses on all of them.
+func TestSequences_RemainsOnMorePathsOfTheNodeAreNoFinding(t *testing.T) {
+	w := newWorld(t, 5, nil).start()
+	isAcross := func(from, to place) bool { return touches(from, to, sick) && from.node != to.node }
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		e := effect{fails: onlyTCP, code: probe.CodeHostUnreachable, forth: true}
+		if to == (place{sick, mesh.Pod}) {
+			e.fails = everything
+		}
+		return e, isAcross(from, to) && to.node == sick
+	}})
+	if found := w.seconds(10); len(found) == 0 {
+		t.Fatal("the firewall is not found")
+	}
+	w.faults = []fault{{began: w.now.Add(-detect), path: func(from, to place) (effect, bool) {
+		return effect{lossy: 0.6, isPast: true}, isAcross(from, to)
+	}}}
+	w.seconds(20)
+	for _, f := range w.seen {
+		if f.Kind == causes.PartialLoss {
+			t.Errorf("also found: %s", f.Summary)
+		}
+	}
+}
+
 // seconds holds one round a second, and returns what is open at the end.
 func (w *world) seconds(n int) (found []Finding) {
 	for range n {

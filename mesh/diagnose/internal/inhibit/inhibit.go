@@ -202,10 +202,12 @@ func isEitherWide(s Source, t *target) bool { return len(s.Nodes) == 0 || len(t.
 // reported them.
 func fitsInto(s Source, t *target) bool { return t.Weight <= 2*s.Peak }
 
-// isRemnant reports whether the target is milder than the source, or has fewer paths or nodes.
+// isRemnant reports whether the target is milder than the source, or has fewer paths or nodes. At its own nodes, the
+// source has also hit paths in milder ways, which its weight does not count.
 func isRemnant(s Source, t *target) bool {
 	isSmaller := (t.Class == s.Class || t.Kind == s.Kind) && 2*t.Weight < s.Peak
-	return isSmaller || isMilder(s, t) && fitsInto(s, t) || t.Narrows(s.Candidate)
+	isWithin := fitsInto(s, t) || len(t.Nodes) > 0 && finding.Subset(t.Nodes, s.Nodes)
+	return isSmaller || isMilder(s, t) && isWithin || t.Narrows(s.Candidate)
 }
 
 // includes reports whether the source is at least as severe, and on the target's network or the one below it.
