@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
@@ -20,6 +21,8 @@ const (
 	maxEndpoints = 8
 	// maxDeclared is how many other ports of an endpoint are tried.
 	maxDeclared = 4
+	// propagation is the time that healthy nodes get to apply a change of endpoints.
+	propagation = 5 * time.Second
 )
 
 // member is an endpoint of an EndpointSlice.
@@ -95,6 +98,7 @@ func (r *run) membersOf(
 	byAddr := map[netip.Addr]member{} // an endpoint is in two slices while it moves
 	for i := range list.Items {
 		slice := &list.Items[i]
+		r.unsettled = max(r.unsettled, unsettledFor(slice, time.Now()))
 		for j := range slice.Endpoints {
 			e := &slice.Endpoints[j]
 			if len(e.Addresses) == 0 {
@@ -111,6 +115,15 @@ func (r *run) membersOf(
 		families[family] = append(families[family], byAddr[addr])
 	}
 	return families, nil
+}
+
+// unsettledFor returns how much longer a healthy node may lack the last change of a slice.
+func unsettledFor(slice *discoveryv1.EndpointSlice, now time.Time) time.Duration {
+	changed, err := time.Parse(time.RFC3339, slice.Annotations[corev1.EndpointsLastChangeTriggerTime])
+	if err != nil {
+		return 0
+	}
+	return propagation - min(max(now.Sub(changed), 0), propagation) // clocks differ
 }
 
 // count adds the endpoints of one family to the census, and returns those that get the source's connections.

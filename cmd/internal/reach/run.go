@@ -44,6 +44,8 @@ type run struct {
 	notes    []string
 	// container is the name of the one that was added.
 	container string
+	// unsettled is how long to wait until a failing Service address says something about the node.
+	unsettled time.Duration
 
 	namespaces     map[string]*namespace
 	services       []corev1.Service
@@ -88,6 +90,11 @@ func (r *run) gather(ctx context.Context) (err error) {
 	case r.NoProbe:
 		f.untried = untried(causeNotProbed, "--no-probe was given", "")
 	default:
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(r.unsettled):
+		}
 		f.tried, f.untried = r.try(ctx)
 	}
 	r.explain(ctx)
