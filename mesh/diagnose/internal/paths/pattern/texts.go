@@ -122,8 +122,8 @@ var (
 	udpFiltered = Rule{Kind: causes.ProtocolBlocked, Cause: causes.UDPFiltered, At: advice.AnyFilter,
 		Title: "UDP {scope} is {probably}filtered", Detail: "{observed}{passingProbes} " + onePort,
 		Remediation: "Find what filters or redirects UDP.", Check: advice.CheckFilter,
-		Cluster: message.Text{Remediation: "Allow UDP ports {port} and {gossipPort} between all nodes[[ and pods||]], " +
-			"or judge by TCP: give the agents -probe-protocol=tcp."},
+		Cluster: message.Text{Remediation: "Allow UDP ports {port} and {gossipPort} between all nodes" +
+			"[[ and pods||]], or judge by TCP: give the agents -probe-protocol=tcp."},
 		Possible: advice.Likely(advice.HostFirewall, advice.NetworkFilter, advice.Masquerading)}
 	tcpFiltered = Rule{Kind: causes.ProtocolBlocked, Cause: causes.TCPFiltered, At: advice.AnyFilter,
 		Title: "TCP {scope} is {probably}filtered", Detail: "{observed}{passingProbes} " + onePort,
