@@ -12,6 +12,18 @@ import (
 // outage is how long a server is away: several times as long as a row of a small mesh is fresh.
 const outage = 8 * time.Second
 
+// addServer starts another server on a node, and waits until its matrix is all ok.
+func addServer(t *testing.T, first *cluster.Cluster, node int) *cluster.Cluster {
+	t.Helper()
+	second, err := first.AddServer(node)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(second.Stop)
+	awaitAllOK(t, second)
+	return second
+}
+
 func crashServer(t *testing.T, c *cluster.Cluster) {
 	t.Helper()
 	c.KillServer()
@@ -45,12 +57,7 @@ func freezeServer(t *testing.T, c *cluster.Cluster) {
 func TestOneOfTwoServersFails(t *testing.T) {
 	t.Parallel()
 	first := start(t, lab.Config{Nodes: 4}, cluster.Config{Secret: "a secret of the laboratory"})
-	second, err := first.AddServer(3)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer second.Stop()
-	awaitAllOK(t, second)
+	second := addServer(t, first, 3)
 	for name, do := range map[string]func(*testing.T, *cluster.Cluster){
 		"killed": crashServer, "frozen": freezeServer, "replaced": replaceServer,
 	} {
@@ -82,12 +89,7 @@ func TestTwoServers_BothProveACause(t *testing.T) {
 	t.Parallel()
 	const victim = 4
 	first := start(t, lab.Config{Nodes: 4}, cluster.Config{Secret: "a secret of the laboratory"})
-	second, err := first.AddServer(3)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer second.Stop()
-	awaitAllOK(t, second)
+	second := addServer(t, first, 3)
 	v := verdictOf("fw-8472-in")
 	defer breakIt(t, first, v, []int{victim})()
 	defer breakIt(t, first, verdictOf("loss"), []int{2, victim})()
@@ -112,12 +114,7 @@ func TestTheNetworkBetweenTwoServersIsCut(t *testing.T) {
 	t.Parallel()
 	first := start(t, lab.Config{Nodes: 4}, cluster.Config{Secret: "a secret of the laboratory"})
 	homes := []int{first.Lab.ServerPod().Node, 3}
-	second, err := first.AddServer(homes[1])
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer second.Stop()
-	awaitAllOK(t, second)
+	second := addServer(t, first, homes[1])
 	// Between the servers' nodes rows pass by relays; between the halves nothing does.
 	for _, fault := range []string{"sg-pair", "partition"} {
 		t.Run(fault, func(t *testing.T) {
