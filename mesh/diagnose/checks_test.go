@@ -185,3 +185,46 @@ func TestChecks_OfAgentsAreNamedWithTheirPlace(t *testing.T) {
 		wantSummaries(t, c.check+" repaired", w.run(10*time.Second))
 	}
 }
+
+// An agent finds a connection broken only when it next uses it, which may be after the outage that broke it.
+func TestHeldConnections_AnOutageExplainsBreaksThatAreNoticedLate(t *testing.T) {
+	for _, c := range []struct {
+		name         string
+		cut          int // the index of the node that had the outage; the connection is from node2 to node3
+		code         probe.Code
+		after, shown time.Duration
+		isReported   bool
+	}{
+		{"reset at the next use", 2, probe.CodeReset, 6 * time.Second, 25 * time.Second, false},
+		{"stalled three times", 1, probe.CodeTimeout, 24 * time.Second, 25 * time.Second, false},
+		{"after an outage elsewhere", 4, probe.CodeReset, 6 * time.Second, 25 * time.Second, true},
+		{"broken later", 2, probe.CodeReset, 35 * time.Second, 25 * time.Second, true},
+		{"broken again and again", 2, probe.CodeReset, 6 * time.Second, 80 * time.Second, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := newWorld(t, 5, nil).start()
+			w.inject(overlayCut(c.cut))
+			wantSummaries(t, "cut", w.run(10*time.Second), "The pod network between")
+			w.heal()
+			w.run(c.after)
+			began := w.now
+			w.checks = func(at place) []probe.Service {
+				if at != (place{1, mesh.Pod}) {
+					return nil
+				}
+				return []probe.Service{{
+					Name: probe.CheckHeldNext, State: probe.Failing, Code: c.code, Detail: "a new connection works",
+					Address: netip.AddrPortFrom(podAddr(2), 8095).String(), Age: w.now.Sub(began),
+				}}
+			}
+			w.run(c.shown)
+			isReported := false
+			for _, f := range w.seen {
+				isReported = isReported || f.Kind == causes.ConnectionsBroken
+			}
+			if isReported != c.isReported {
+				t.Errorf("broken connections reported: %v, want %v", isReported, c.isReported)
+			}
+		})
+	}
+}

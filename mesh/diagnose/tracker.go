@@ -136,7 +136,8 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round) (out evaluation) {
 		out.candidates = slices.Concat(out.candidates, out.services.Evaluate(),
 			out.services.NodePorts(t.nodePortInput(in)),
 			checks.Evaluate(&checks.Input{
-				Round: r, Outages: outages, Canary: in.Canary, Sandboxes: in.Sandboxes, IsInService: in.isInService,
+				Round: r, Outages: outages, EarlierOutages: t.alerts.OutagesWithin(out.candidates, checks.BreakLag),
+				Canary: in.Canary, Sandboxes: in.Sandboxes, IsInService: in.isInService,
 			}, &t.checks))
 	}
 	addNotes(in, out.candidates)

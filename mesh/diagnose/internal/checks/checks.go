@@ -26,6 +26,8 @@ import (
 type Input struct {
 	*rules.Round
 	Outages inhibit.Outages
+	// EarlierOutages also has those that ended up to BreakLag ago.
+	EarlierOutages inhibit.Outages
 	// Canary is nil between two rounds of it.
 	Canary    *mesh.Canary
 	Sandboxes []mesh.SandboxFailure

@@ -9,8 +9,17 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/probe"
+)
+
+const (
+	// timeToNotice is how long an agent may take to find a connection broken: three uses without an answer.
+	timeToNotice = 25 * time.Second
+	// BreakLag is how long after an outage a connection that it broke may still be reported: an agent shows a break
+	// for 25 s once it has noticed it.
+	BreakLag = time.Minute
 )
 
 var (
@@ -83,8 +92,14 @@ func (in *Input) brokenFlows() (flows []brokenFlow, agents int) {
 		}
 	}
 	return slices.DeleteFunc(flows, func(f brokenFlow) bool {
-		return f.peer == "" || in.isInOutage(&f.result, f.peer)
+		return f.peer == "" || in.isBrokenByOutage(&f)
 	}), agents
+}
+
+// isBrokenByOutage reports whether a fault of paths at either end lasted until the flow may have broken.
+func (in *Input) isBrokenByOutage(f *brokenFlow) bool {
+	earliest := f.began().Add(-timeToNotice)
+	return in.EarlierOutages.Explain(f.Service, f.node, inhibit.Backends{Nodes: []string{f.peer}}, earliest)
 }
 
 // steadyPods returns the nodes of the pod agents that report and are neither new nor leaving, by address.

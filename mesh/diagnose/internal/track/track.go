@@ -135,12 +135,17 @@ func (t *Tracker) Splits() (list [][][]string) {
 }
 
 // Outages indexes this round's candidates and the recent findings: services take longer to recover than paths.
-func (t *Tracker) Outages(current []*finding.Candidate) (o inhibit.Outages) {
+func (t *Tracker) Outages(current []*finding.Candidate) inhibit.Outages {
+	return t.OutagesWithin(current, 2*recovery)
+}
+
+// OutagesWithin is Outages with the findings that were last seen less than age ago, up to their retention.
+func (t *Tracker) OutagesWithin(current []*finding.Candidate, age time.Duration) (o inhibit.Outages) {
 	for _, c := range current {
 		o.Add(c, t.now.Add(time.Hour))
 	}
 	for _, a := range t.alerts {
-		if a.hasFired() && t.now.Sub(a.seen) < 2*recovery {
+		if a.hasFired() && t.now.Sub(a.seen) < age {
 			o.Add(&a.Candidate, a.seen.Add(time.Second))
 		}
 	}
