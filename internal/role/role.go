@@ -1,5 +1,5 @@
 // Package role defines what a service target is to its service. The role travels in the target's name, as in
-// shop.endpoint.2, so that agents and servers of every release pass it on.
+// shop.endpoint.2, so that agents and servers of every release pass it on. Classify reads it from there.
 package role
 
 import (
@@ -19,6 +19,11 @@ const (
 	Endpoint Role = "endpoint"
 	// External is a service by itself, whatever its name and address suggest.
 	External Role = "external"
+	// Resolver is a name server that /etc/resolv.conf names and Kubernetes does not: a node's DNS cache, or a wrong
+	// address. Like NodePort, it is only discovered.
+	Resolver Role = "resolver"
+	// NodePort is the server's Service at the address of a node.
+	NodePort Role = "nodeport"
 )
 
 // Parse reads a role in any case.

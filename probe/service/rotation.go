@@ -2,9 +2,9 @@ package service
 
 import (
 	"hash/fnv"
-	"regexp"
 	"time"
 
+	"netchecker/internal/role"
 	"netchecker/probe"
 )
 
@@ -23,12 +23,6 @@ const (
 	recheckFor = 10 * time.Second
 	// longestTurn is the interval that is not doubled any more.
 	longestTurn = 10 * time.Minute
-)
-
-var (
-	// builtIn matches the names of the targets that servers and agents discover, and backend those of a Service's pods.
-	builtIn = regexp.MustCompile(`^((dns|server|apiserver)[-.]|node-port-|resolv\.conf-)`)
-	backend = regexp.MustCompile(`[-.]endpoint([-.]|$)`)
 )
 
 // rotation is a target's part in the budget.
@@ -53,9 +47,10 @@ type rotation struct {
 func newRotation(t Target) rotation {
 	h := fnv.New64a()
 	h.Write([]byte(t.Name + " " + t.Address))
-	r := rotation{id: h.Sum64(), isBuiltIn: builtIn.MatchString(t.Name), weight: 1}
+	class := role.Of(role.Target{Name: t.Name, Kind: t.Kind, Address: t.Address})
+	r := rotation{id: h.Sum64(), isBuiltIn: class.IsBuiltIn, weight: 1}
 	if t.Kind == probe.ServiceDNSUDP || t.Kind == probe.ServiceTCP || t.Kind == probe.ServiceICMP {
-		if r.weight = 16; backend.MatchString(t.Name) {
+		if r.weight = 16; class.Role == role.Endpoint {
 			r.weight = 2
 		}
 	}

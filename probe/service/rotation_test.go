@@ -27,13 +27,20 @@ func discovered(dnsPods, apiServers int) (list []Target) {
 	add := func(name string, kinds ...string) {
 		for _, kind := range kinds {
 			address := fmt.Sprintf("10.0.0.%d:53", len(list))
-			list = append(list, Target{Name: name + "-" + kind, Kind: kind, Address: address})
+			name := name
+			switch kind {
+			case probe.ServiceDNSUDP, probe.ServiceDNSTCP:
+				name += strings.TrimPrefix(kind, "dns")
+			case probe.ServiceTLS:
+				name = strings.Replace(name, "-", "-tls-", 1)
+			}
+			list = append(list, Target{Name: name, Kind: kind, Address: address})
 		}
 	}
-	add("dns-clusterip", probe.ServiceDNSUDP, probe.ServiceDNSTCP)
-	add("server-clusterip", probe.ServiceHTTP)
+	add("dns-vip", probe.ServiceDNSUDP, probe.ServiceDNSTCP)
+	add("server-vip", probe.ServiceHTTP)
 	add("server-endpoint-0", probe.ServiceHTTP)
-	add("apiserver-clusterip", probe.ServiceTCP, probe.ServiceTLS)
+	add("apiserver-vip", probe.ServiceTCP, probe.ServiceTLS)
 	for i := range dnsPods {
 		add(fmt.Sprint("dns-endpoint-", i), probe.ServiceDNSUDP, probe.ServiceDNSTCP)
 	}
@@ -153,10 +160,10 @@ func TestRotation_FindsFaultsAsFastAsWithoutABudget(t *testing.T) {
 	for name, isDead := range map[string]func(int, Target) bool{
 		"a dead DNS pod": func(_ int, t Target) bool { return strings.HasPrefix(t.Name, "dns-endpoint-1-") },
 		"a dead API server": func(_ int, t Target) bool {
-			return strings.HasPrefix(t.Name, "apiserver-endpoint-0")
+			return strings.HasPrefix(t.Name, "apiserver-") && strings.HasSuffix(t.Name, "-endpoint-0")
 		},
 		"one node's Service rules": func(i int, t Target) bool {
-			return i/2 == 1 && strings.Contains(t.Name, "clusterip")
+			return i/2 == 1 && strings.Contains(t.Name, "vip")
 		},
 	} {
 		for _, size := range [][3]int{{3, 2, 1}, {3, 20, 3}} {

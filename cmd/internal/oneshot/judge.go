@@ -53,7 +53,7 @@ func (m *meshState) checkServices() []Check {
 		return nil
 	}
 	return []Check{
-		m.checkService(checkDNS, isClusterDNS), m.checkService(checkClusterIP, named("server-vip")), m.checkAPIServer(),
+		m.checkService(checkDNS, isClusterDNS), m.checkService(checkClusterIP, isServerVIP), m.checkAPIServer(),
 	}
 }
 

@@ -4,38 +4,51 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"netchecker/api/client"
+	"netchecker/internal/role"
 	"netchecker/mesh/coverage"
 	"netchecker/probe"
 )
 
 // isClusterDNS leaves out a resolver beside the cluster's DNS, which need not know the cluster's names.
-func isClusterDNS(s client.Service) bool {
-	return strings.HasPrefix(s.Kind, "dns-") && !strings.HasPrefix(s.Name, "resolv.conf")
+func isClusterDNS(c role.Class) bool { return c.Service == role.DNS && c.Role != role.Resolver }
+
+func isServerVIP(c role.Class) bool {
+	return c.IsBuiltIn && c.Service == role.Server && c.Role == role.ClusterIP
 }
 
-func named(prefix string) func(client.Service) bool {
-	return func(s client.Service) bool { return strings.HasPrefix(s.Name, prefix) }
+func isAPIServer(c role.Class) bool {
+	return c.Service == role.APIServer || c.Service == role.APIServerTLS
 }
 
-// failingChecks returns the lookup if it fails. The test does not wait for its first result.
-func failingChecks(agent client.Agent) []client.Service {
-	return slices.DeleteFunc(slices.Clone(agent.Checks), func(s client.Service) bool {
-		return !isBad(s.State) || s.Name != probe.CheckLookup
-	})
+// resultsOf returns an agent's results for the targets of some classes. Those of DNS include the lookup if it fails:
+// the test does not wait for its first result.
+func resultsOf(agent client.Agent, belongs func(role.Class) bool) (results []client.Service) {
+	var targets []role.Target
+	for _, s := range agent.Services {
+		targets = append(targets, role.Target{Name: s.Name, Kind: s.Kind, Address: s.Address})
+	}
+	for i, class := range role.Classify(targets) {
+		if s := agent.Services[i]; belongs(class) && s.Error != probe.CodeOff.String() {
+			results = append(results, s)
+		}
+	}
+	for _, s := range agent.Checks {
+		if s.Name == probe.CheckLookup && isBad(s.State) && belongs(role.Class{Service: role.DNS}) {
+			results = append(results, s)
+		}
+	}
+	return results
 }
 
 // checkService judges the results of each tested agent for some services. Every pod agent must have one.
-func (m *meshState) checkService(name string, belongs func(client.Service) bool) Check {
+func (m *meshState) checkService(name string, belongs func(role.Class) bool) Check {
 	var failing []string
 	example, answered, isPending := "", 0, false
 	for _, w := range m.agents {
 		agent := m.reports[w]
-		results := slices.DeleteFunc(slices.Concat(agent.Services, failingChecks(agent)), func(s client.Service) bool {
-			return !belongs(s) || s.Error == probe.CodeOff.String()
-		})
+		results := resultsOf(agent, belongs)
 		bad := slices.IndexFunc(results, func(s client.Service) bool { return isBad(s.State) })
 		switch {
 		case agent.State != reporting, len(results) == 0 && w.app == podAgentApp:
@@ -64,7 +77,7 @@ func (m *meshState) checkAPIServer() Check {
 	if m.apiRefusal != "" {
 		return skipped(checkAPIServer, sentence("not tested, because its address is unknown: "+m.apiRefusal))
 	}
-	return m.checkService(checkAPIServer, named("apiserver"))
+	return m.checkService(checkAPIServer, isAPIServer)
 }
 
 func (m *meshState) checkNodePorts() Check {

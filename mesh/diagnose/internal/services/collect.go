@@ -29,7 +29,7 @@ type service struct {
 	losing lossRuns
 }
 
-func (s *service) isServer() bool { return s.names[0] == server }
+func (s *service) isServer() bool { return s.names[0] == role.Server }
 
 // isTarget reports whether an operator named the service, and no Service address leads to it.
 func (s *service) isTarget() bool { return !s.isDNS && !s.isServer() && !s.any((*endpoint).isVIP) }
@@ -56,14 +56,20 @@ func (s *service) nearest() endpoints {
 // collect returns the services in order of name.
 func (e *Evaluator) collect() (list []*service) {
 	all := e.readRows()
-	assignRoles(all)
+	targets := make([]role.Target, len(all))
+	for i, p := range all {
+		targets[i] = p.Target
+	}
+	for i, class := range role.Classify(targets) {
+		all[i].Class = class
+	}
 	slices.SortFunc(all, func(a, b *endpoint) int {
-		return cmp.Or(cmp.Compare(a.service, b.service), cmp.Compare(a.name, b.name), cmp.Compare(a.address, b.address))
+		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address))
 	})
 	// A forged row could list hundreds of services that no other node has, and each would be a finding.
 	const fewNodes = 3
 	isShared := len(all.nodes(anyStatus)) > fewNodes
-	for _, own := range inhibit.GroupBy(all, func(p *endpoint) string { return p.service }) {
+	for _, own := range inhibit.GroupBy(all, func(p *endpoint) string { return p.Service }) {
 		if s := e.newService(own); s != nil && (!isShared || len(s.resolvers) > 0 || s.isListedTwice()) {
 			list = append(list, s)
 		}
@@ -78,15 +84,15 @@ func (s *service) isListedTwice() bool {
 
 // newService leaves out the reports that an outage explains, and returns nil if none is left.
 func (e *Evaluator) newService(own endpoints) *service {
-	isResolver := func(p *endpoint) bool { return p.isResolver() }
-	s := &service{names: []string{own[0].service}, resolvers: own.filter(isResolver)}
-	s.isDNS = own[0].isDNS() && !own[0].isOutside()
+	isResolver := func(p *endpoint) bool { return p.IsResolver() }
+	s := &service{names: []string{own[0].Service}, resolvers: own.filter(isResolver)}
+	s.isDNS = own[0].IsDNS() && !own[0].isOutside()
 	s.endpoints = slices.DeleteFunc(slices.Clone(own), isResolver)
 	at := e.locate(s.common(func(p *endpoint) int { return p.listedBy }))
 	for _, p := range own {
 		e.dropExplained(p, at)
 		if e.IsPlainHosts { // nothing translates addresses
-			p.role = role.External
+			p.Role = role.External
 		}
 	}
 	s.endpoints = s.common(func(p *endpoint) int { return len(p.reports) })
@@ -161,7 +167,7 @@ func diagnosed(all []probe.Service, hasResolver bool) iter.Seq[*probe.Service] {
 		resolvers := 0 // agents list one, a forged row could list hundreds
 		for k := range all {
 			s := &all[k]
-			if targetOf(s).isResolver() {
+			if targetOf(s).IsResolver() {
 				if resolvers++; resolvers > 1 {
 					continue
 				}
@@ -187,7 +193,7 @@ func statusOf(s *probe.Service, isStarved bool) status {
 		return failed
 	case s.Code == probe.CodeLoss:
 		return lossy
-	case s.Code == probe.CodeSlow, s.Code == probe.CodeHung && targetOf(s).isDNS(): // for DNS both mean a busy server
+	case s.Code == probe.CodeSlow, s.Code == probe.CodeHung && targetOf(s).IsDNS(): // for DNS both mean a busy server
 		return slow
 	}
 	return waiting
@@ -232,13 +238,13 @@ func (e *Evaluator) hasResolverAnswered() bool {
 // isConsequence reports whether a probe fails only because another one of the same agent does: a name is not resolved
 // while DNS fails, or a TLS handshake has no connection.
 func isConsequence(s *probe.Service, all []probe.Service) bool {
-	isBadDNS := func(o probe.Service) bool { return targetOf(&o).isDNS() && o.State >= probe.Degraded }
+	isBadDNS := func(o probe.Service) bool { return targetOf(&o).IsDNS() && o.State >= probe.Degraded }
 	switch t := targetOf(s); {
 	case s.State == probe.OK:
 		return false
 	case s.Code == probe.CodeLookup:
 		return slices.ContainsFunc(all, isBadDNS)
-	case t.isDNS() && t.isOutside():
+	case t.IsDNS() && t.isOutside():
 		return slices.ContainsFunc(all, func(o probe.Service) bool {
 			return isBadDNS(o) && o.Address == s.Address && !probe.IsOutside(o.Name)
 		})
@@ -260,7 +266,7 @@ func (e *Evaluator) locate(list endpoints) (at inhibit.Backends) {
 		return at
 	}
 	for _, p := range list {
-		if node := e.nodeNear(p.addr()); node != "" {
+		if node := e.nodeNear(p.Addr()); node != "" {
 			at.Nodes = append(at.Nodes, node)
 		}
 	}

@@ -1,9 +1,7 @@
 package services
 
 import (
-	"cmp"
 	"net/netip"
-	"net/url"
 	"slices"
 	"time"
 
@@ -45,17 +43,17 @@ func (r *report) share() float64 {
 }
 
 // target identifies an endpoint. All three parts count, or the first agent to name one would define it for all.
-type target struct{ name, kind, address string }
+type target struct{ role.Target }
 
-func targetOf(s *probe.Service) target { return target{s.Name, s.Kind, s.Address} }
+func targetOf(s *probe.Service) target {
+	return target{role.Target{Name: s.Name, Kind: s.Kind, Address: s.Address}}
+}
 
-func (t target) isDNS() bool { return t.kind == probe.ServiceDNSUDP || t.kind == probe.ServiceDNSTCP }
-
-func (t target) isOutside() bool { return probe.IsOutside(t.name) }
+func (t target) isOutside() bool { return probe.IsOutside(t.Name) }
 
 // protocol returns "TCP", "UDP" or "ICMP".
 func (t target) protocol() string {
-	switch t.kind {
+	switch t.Kind {
 	case probe.ServiceDNSUDP, probe.ServiceNTP:
 		return "UDP"
 	case probe.ServiceICMP:
@@ -64,38 +62,23 @@ func (t target) protocol() string {
 	return "TCP"
 }
 
-// url returns the address as a URL, which may have only a host.
-func (t target) url() *url.URL {
-	if u, err := url.Parse(t.address); err == nil && u.Host != "" {
-		return u
-	}
-	return &url.URL{Host: t.address}
-}
-
-// addrPort and addr return the zero value if the address is a name.
+// addrPort returns the zero value if the address is a name.
 func (t target) addrPort() netip.AddrPort {
-	to, _ := netip.ParseAddrPort(t.url().Host)
+	to, _ := netip.ParseAddrPort(t.URL().Host)
 	return to
-}
-
-func (t target) addr() netip.Addr {
-	bare, _ := netip.ParseAddr(t.address)
-	host, _ := netip.ParseAddr(t.url().Hostname())
-	return cmp.Or(bare, host)
 }
 
 // endpoint is one address and protocol of a service, with the reports of agents in the order of the view.
 type endpoint struct {
 	target
-	service string
-	role    role.Role
+	role.Class
 	view    *mesh.View
 	reports []report
 	// listedBy counts the agents that have it, with or without a result.
 	listedBy int
 }
 
-func (p *endpoint) isVIP() bool     { return p.role == role.ClusterIP }
+func (p *endpoint) isVIP() bool     { return p.Role == role.ClusterIP }
 func (p *endpoint) isBackend() bool { return !p.isVIP() }
 
 // began returns when the state of a report began.
@@ -142,10 +125,10 @@ func (p *endpoint) hold() time.Duration {
 	case p.count(slow)+responses > 0:
 		hold = afterResponses
 	}
-	if p.kind == probe.ServiceTLS {
+	if p.Kind == probe.ServiceTLS {
 		hold = max(hold, time.Duration(len(p.reports))*perHandshake)
 	}
-	if p.kind == probe.ServiceNTP {
+	if p.Kind == probe.ServiceNTP {
 		hold += probe.NTPInterval + probe.NTPGap
 	} else if p.isOutside() {
 		hold += probe.OutsideInterval

@@ -72,7 +72,7 @@ func (e *Evaluator) followLosses(before lossHistory) lossHistory {
 	for _, s := range e.services {
 		parts := slices.Clone(s.names)
 		for _, p := range s.endpoints {
-			parts = append(parts, p.address)
+			parts = append(parts, p.Address)
 		}
 		key := strings.Join(parts, " ")
 		s.losing = lossRuns{}

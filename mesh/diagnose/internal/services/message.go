@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"netchecker/internal/role"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
@@ -54,7 +55,7 @@ func (in *input) arguments(c *finding.Candidate) map[string]string {
 }
 
 func (t target) iptables() string {
-	if t.addr().Is6() {
+	if t.Addr().Is6() {
 		return "ip6tables"
 	}
 	return "iptables"
@@ -65,7 +66,7 @@ func (s *service) title() string {
 	if len(names) > 2 {
 		return fmt.Sprintf("%d services", len(names))
 	}
-	if at := slices.Index(names, dns); at >= 0 {
+	if at := slices.Index(names, role.DNS); at >= 0 {
 		names[at] = "DNS"
 	}
 	return causes.Enumerate(names)
@@ -159,7 +160,7 @@ func (p *endpoint) outcome() string {
 		return "are refused"
 	case r.Code == probe.CodeHung:
 		return "connect and then get no answer"
-	case r.Code == probe.CodeBadAnswer && p.isDNS():
+	case r.Code == probe.CodeBadAnswer && p.IsDNS():
 		return "get an error (" + strings.ToUpper(cmp.Or(r.Detail, "unknown")) + ")"
 	case r.Code == probe.CodeBadAnswer:
 		return "get an error (" + cmp.Or(r.Detail, "unknown") + ")"
@@ -172,7 +173,7 @@ func (p *endpoint) outcome() string {
 func (in *input) facts() (facts []causes.Fact) {
 	for _, p := range in.results.with(bad) {
 		f := causes.Fact{
-			Node: causes.Enumerate(endpoints{p}.nodes(bad)), Fact: "requests to " + p.name + " " + p.address,
+			Node: causes.Enumerate(endpoints{p}.nodes(bad)), Fact: "requests to " + p.Name + " " + p.Address,
 			Value: p.outcome(), Expected: "an answer", IsExternal: true,
 		}
 		if r := p.typical(); r.status == lossy {
@@ -196,9 +197,9 @@ func percent(list endpoints) string {
 func (in *input) list(some endpoints) string {
 	var names []string
 	for _, p := range some {
-		name, isSame := strings.TrimSuffix(p.address, pingPath),
-			func(o *endpoint) bool { return o.address == p.address }
-		if len(some.filter(isSame)) < len(in.service.filter(isSame)) && p.isDNS() {
+		name, isSame := strings.TrimSuffix(p.Address, role.PingPath),
+			func(o *endpoint) bool { return o.Address == p.Address }
+		if len(some.filter(isSame)) < len(in.service.filter(isSame)) && p.IsDNS() {
 			name += " over " + p.protocol()
 		}
 		names = append(names, name)
@@ -208,10 +209,10 @@ func (in *input) list(some endpoints) string {
 
 // host returns the target's IP address or name.
 func (t target) host() string {
-	if addr := t.addr(); addr.IsValid() {
+	if addr := t.Addr(); addr.IsValid() {
 		return addr.String()
 	}
-	return t.url().Hostname()
+	return t.URL().Hostname()
 }
 
 func (c *clients) String() string {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"netchecker/internal/role"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose/causes"
@@ -254,7 +255,7 @@ func (r *nodePortRound) serverFailsFrom() map[string]bool {
 	nodes := map[string]bool{}
 	isBad := func(s probe.Service) bool {
 		p := r.known[targetOf(&s)]
-		return s.State >= probe.Degraded && p != nil && p.service == server
+		return s.State >= probe.Degraded && p != nil && p.Service == role.Server
 	}
 	for i, row := range r.rows {
 		if slices.ContainsFunc(row.Services, isBad) {

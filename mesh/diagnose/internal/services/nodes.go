@@ -53,14 +53,14 @@ func (e *Evaluator) nodeRunning(p *endpoint) string {
 		var addrs []netip.Addr
 		for _, s := range e.services {
 			for _, backend := range s.backends() {
-				if addr := backend.addr(); addr.IsValid() && !slices.Contains(addrs, addr) {
+				if addr := backend.Addr(); addr.IsValid() && !slices.Contains(addrs, addr) {
 					addrs = append(addrs, addr)
 				}
 			}
 		}
 		state.holders = state.all.RouteHolders(addrs)
 	}
-	return state.holders[p.addr()]
+	return state.holders[p.Addr()]
 }
 
 // nodesRunning returns the nodes of some backends, sorted. It includes "" if that of one is unknown.
@@ -78,7 +78,7 @@ func (e *Evaluator) cacheLink(p *endpoint, node string) string {
 	if !isKnown {
 		return ""
 	}
-	return e.state().all.LinkWith(n, p.addr())
+	return e.state().all.LinkWith(n, p.Addr())
 }
 
 // resolverSymptom returns how a name server fails from a node. c compares the failing nodes with the others. There is
@@ -88,10 +88,10 @@ func (e *Evaluator) resolverSymptom(c *nodestate.Comparison, p *endpoint, node s
 	first := slices.MinFunc(endpoints{p}.reports(failed),
 		func(a, b report) int { return p.began(&a).Compare(p.began(&b)) })
 	if c != nil && c.IsReadAfter(n, p.began(&first)) {
-		if link := c.LinkWith(n, p.addr()); link != "" {
+		if link := c.LinkWith(n, p.Addr()); link != "" {
 			return nodeSymptom{symptom: cacheSymptom(endpoints{p}), link: link}
 		}
-		if link, lacks := c.LacksAddress(n, p.addr()); lacks {
+		if link, lacks := c.LacksAddress(n, p.Addr()); lacks {
 			found = nodeSymptom{symptom: cacheMissing, link: link}
 		}
 	}
@@ -110,9 +110,9 @@ func (in *input) missingRoutes() []causes.Fact {
 	for _, node := range in.clients.nodes {
 		s := in.state().all.Host(in.state().numbers[node])
 		isRouted := func(p *endpoint) bool {
-			return slices.ContainsFunc(s.Routes, func(r evidence.Route) bool { return r.Dst.Contains(p.addr()) })
+			return slices.ContainsFunc(s.Routes, func(r evidence.Route) bool { return r.Dst.Contains(p.Addr()) })
 		}
-		if !s.HasRead("routes") || len(s.Routes) == 0 || !failing[0].addr().IsValid() ||
+		if !s.HasRead("routes") || len(s.Routes) == 0 || !failing[0].Addr().IsValid() ||
 			failing.any(isRouted) {
 			return nil
 		}
@@ -124,7 +124,7 @@ func (in *input) missingRoutes() []causes.Fact {
 func (in *input) mayLackRoute(p *endpoint) bool {
 	state := in.state()
 	return state.all != nil && slices.ContainsFunc(in.clients.nodes, func(node string) bool {
-		return state.all.Host(state.numbers[node]).RouteTo(p.addr(), evidence.MainTable) == nil
+		return state.all.Host(state.numbers[node]).RouteTo(p.Addr(), evidence.MainTable) == nil
 	})
 }
 
@@ -147,7 +147,7 @@ func (t target) matches(rule *evidence.DropRule) bool {
 	case rule.PortHigh != 0 && (to.Port() < rule.PortLow || to.Port() > rule.PortHigh):
 		return false
 	}
-	return !rule.Dst.IsValid() || rule.Dst.Contains(t.addr()) != rule.DstNot
+	return !rule.Dst.IsValid() || rule.Dst.Contains(t.Addr()) != rule.DstNot
 }
 
 // proxy is the program that translates Service addresses, with the template of the command that shows its rules.

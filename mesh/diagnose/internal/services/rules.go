@@ -346,7 +346,7 @@ func heldByIPVS(in *input) *result {
 	isHeld := func(p *endpoint) bool {
 		return p.isBackend() && mostly(probe.CodeRefused)(p) &&
 			!slices.ContainsFunc(in.clients.nodes, func(n string) bool {
-				link = state.all.ServiceLinkWith(state.numbers[n], p.addr())
+				link = state.all.ServiceLinkWith(state.numbers[n], p.Addr())
 				return link == ""
 			})
 	}
@@ -368,14 +368,14 @@ func coveredByBridge(in *input) *result {
 	state, link, own := in.state(), "", netip.Prefix{}
 	isCovered := func(p *endpoint) bool {
 		fits := func(node string) bool {
-			bridge, network := state.all.BridgeOver(state.numbers[node], p.addr())
+			bridge, network := state.all.BridgeOver(state.numbers[node], p.Addr())
 			if bridge != "" {
 				link, own = bridge, network
 			}
 			_, fails := slices.BinarySearch(in.clients.nodes, node)
 			return fails == (bridge != "")
 		}
-		return p.isBackend() && p.addr().IsValid() && mostly(probe.CodeTimeout, probe.CodeHostUnreachable)(p) &&
+		return p.isBackend() && p.Addr().IsValid() && mostly(probe.CodeTimeout, probe.CodeHostUnreachable)(p) &&
 			!slices.ContainsFunc(in.service.nodes(anyStatus), func(n string) bool { return !fits(n) })
 	}
 	if state.all == nil || !in.results.with(unanswered).all(isCovered) {
@@ -433,8 +433,8 @@ func isBusy(in *input) bool {
 // resolvesClusterNames reports whether a server that is asked for an outside name answers for those of the cluster.
 func resolvesClusterNames(in *input) bool {
 	first := in.failing()[0]
-	isHealthyThere := func(p *endpoint) bool { return p.address == first.address && p.isHealthy() }
-	return first.isOutside() && first.isDNS() &&
+	isHealthyThere := func(p *endpoint) bool { return p.Address == first.Address && p.isHealthy() }
+	return first.isOutside() && first.IsDNS() &&
 		slices.ContainsFunc(in.services, func(s *service) bool { return s.isDNS && s.any(isHealthyThere) })
 }
 
@@ -519,7 +519,7 @@ func bridgeSkipsRules(in *input) *result {
 	}
 	for _, p := range in.service.backends() {
 		if node := in.clients.nodes[0]; in.nodeRunning(p) == node {
-			if out := shown(in.state().all.SkippedRules(in.state().numbers[node], p.addr())); out != nil {
+			if out := shown(in.state().all.SkippedRules(in.state().numbers[node], p.Addr())); out != nil {
 				return out
 			}
 		}

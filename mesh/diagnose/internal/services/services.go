@@ -1,7 +1,7 @@
 // Package services diagnoses what agents probe besides each other: DNS, the server, the API server, NodePorts and the
 // targets that an operator names.
 //
-// collect.go and roles.go group the probe results by service and endpoint, and loss.go adds up lost requests across
+// collect.go groups the probe results by service and endpoint, and loss.go adds up lost requests across
 // agents. suspects.go finds the pattern: the Service address against its backends, UDP against TCP, one node against
 // all. The rules in rules.go name the causes of each pattern, and message.go words the observations.
 package services

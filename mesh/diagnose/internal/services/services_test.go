@@ -15,7 +15,7 @@ import (
 // In a big mesh agents begin handshakes one after the other: what the first ones find is no picture yet.
 func TestAFailedHandshakeIsSaidOnceAllAgentsHaveTried(t *testing.T) {
 	for _, nodes := range []int{5, 100, 101, 1000, 5000} {
-		v := &endpoint{target: target{kind: probe.ServiceTLS}, reports: make([]report, 2*nodes)}
+		v := &endpoint{target: targetOf(&probe.Service{Kind: probe.ServiceTLS}), reports: make([]report, 2*nodes)}
 		v.reports[0] = report{Service: &probe.Service{Code: probe.CodeHung}, status: failed}
 		if all := probes.HandshakeIntervalFor(nodes); nodes > 100 && v.hold() < all || v.hold() > 3*all {
 			t.Errorf("%d nodes: said after %v, all have tried after %v", nodes, v.hold(), all)

@@ -217,7 +217,7 @@ func (s *service) isPartlyDown(dead endpoints) bool {
 func (s *service) isSlow() bool {
 	isSlow := func(p *endpoint) bool { return 10*p.count(slow) >= 7*len(p.reports) && len(p.reports) > 1 }
 	return s.any(isSlow) &&
-		s.all(func(p *endpoint) bool { return isSlow(p) || p.nearlyAll(troubled) || p.kind == probe.ServiceDNSTCP })
+		s.all(func(p *endpoint) bool { return isSlow(p) || p.nearlyAll(troubled) || p.Kind == probe.ServiceDNSTCP })
 }
 
 // nodeSymptom is how a service fails from one node. link is the one that has, or should have, a cache's address.
@@ -306,7 +306,7 @@ func (e *Evaluator) resolverSuspects(s *service) (all []*input) {
 		usual = s.endpoints
 	}
 	for _, p := range s.resolvers.with(failed) {
-		own := &service{names: []string{"resolv.conf " + p.address}, isDNS: true, endpoints: endpoints{p}}
+		own := &service{names: []string{"resolv.conf " + p.Address}, isDNS: true, endpoints: endpoints{p}}
 		nodes := slices.DeleteFunc(own.nodes(failed), func(n string) bool { return !usual.on(n).answer() })
 		c, _ := e.compare(nodes...)
 		list, _ := e.groupNodes(own, nodes, func(n string) nodeSymptom { return e.resolverSymptom(c, own.on(n)[0], n) })
@@ -363,6 +363,6 @@ func (e *Evaluator) joinAlike(all []*input) (list []*input) {
 func (in *input) isSilentTarget() bool {
 	signs := mostly(probe.CodeHung, probe.CodeBadAnswer, probe.CodeRefused, probe.CodeReset)
 	return in.symptom&(down|unspecific) != 0 && in.service.isTarget() && in.results.all(func(p *endpoint) bool {
-		return !p.isDNS() && p.count(failed) > 0 && p.count(slow|lossy) == 0 && !signs(p)
+		return !p.IsDNS() && p.count(failed) > 0 && p.count(slow|lossy) == 0 && !signs(p)
 	})
 }

@@ -1,13 +1,13 @@
-package services
+package service
 
 import (
 	"strings"
 	"testing"
 
-	probes "netchecker/probe/service"
+	"netchecker/internal/role"
 )
 
-func TestAssignRoles(t *testing.T) {
+func TestParse_TargetsGetTheirServiceAndRole(t *testing.T) {
 	const cluster = "dns-vip=dns-udp://10.96.0.10/a,dns-endpoint-1=dns-udp://10.244.2.53/a," +
 		"server-vip=http://10.96.0.81:8081/api/v1/ping,server-endpoint=tcp://10.244.1.10:8081,"
 	// want has the service of each target, with * for a ClusterIP.
@@ -35,19 +35,18 @@ func TestAssignRoles(t *testing.T) {
 			"db-1* db-1 db-1"},
 		{cluster, "lb-vip:external=tcp://10.96.0.5:80,kube:ClusterIP=dns://10.96.0.11/a", "lb-vip kube* kube*"},
 	} {
-		others, _ := probes.Parse(c.besides)
-		targets, err := probes.Parse(c.besides + c.targets)
+		others, _ := Parse(c.besides)
+		targets, err := Parse(c.besides + c.targets)
 		if err != nil {
 			t.Fatal(err)
 		}
-		var all endpoints
+		var all []role.Target
 		for _, p := range targets {
-			all = append(all, &endpoint{target: target{p.Name, p.Kind, p.Address}})
+			all = append(all, role.Target{Name: p.Name, Kind: p.Kind, Address: p.Address})
 		}
-		assignRoles(all)
 		var got []string
-		for _, p := range all[len(others):] {
-			got = append(got, p.service+map[bool]string{true: "*"}[p.isVIP()])
+		for _, p := range role.Classify(all)[len(others):] {
+			got = append(got, p.Service+map[bool]string{true: "*"}[p.Role == role.ClusterIP])
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %q, want %q", c.targets, got, c.want)
