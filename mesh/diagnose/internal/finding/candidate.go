@@ -116,15 +116,24 @@ type Suspect struct {
 
 // Variant distinguishes the messages of one diagnosis.
 type Variant struct {
-	// Detail grows with the amount of evidence that the message states.
-	Detail int
-	// Services are those that the message is about, where the key need not tell.
-	Services []string
+	Details Details
+	// Names are those of the services or absent programs that the message is about, where the key need not tell.
+	Names []string
 }
+
+// Details is the set of statements that a message makes beyond kind, cause and place.
+type Details uint8
+
+// The details. Each is more useful than all before it together.
+const (
+	NodeState   Details = 1 << iota // what the node shows of itself
+	Counters                        // the counters that respond to the lost probes
+	LostReplies                     // that requests arrive, and only replies are lost
+)
 
 // Adds reports whether a message states something that an earlier one does not.
 func (v Variant) Adds(earlier Variant) bool {
-	return v.Detail > earlier.Detail || v.Detail == earlier.Detail && !Subset(v.Services, earlier.Services)
+	return v.Details > earlier.Details || v.Details == earlier.Details && !Subset(v.Names, earlier.Names)
 }
 
 // SameDiagnosis reports whether two candidates have the same kind, cause and location.
@@ -134,8 +143,8 @@ func (c *Candidate) SameDiagnosis(o *Candidate) bool {
 
 // SameMessage reports whether two candidates also have the same variant.
 func (c *Candidate) SameMessage(o *Candidate) bool {
-	return c.SameDiagnosis(o) && c.Variant.Detail == o.Variant.Detail &&
-		slices.Equal(c.Variant.Services, o.Variant.Services)
+	return c.SameDiagnosis(o) && c.Variant.Details == o.Variant.Details &&
+		slices.Equal(c.Variant.Names, o.Variant.Names)
 }
 
 // Narrows reports whether a candidate has the kind and cause of another one, at only some of its nodes.

@@ -2,7 +2,6 @@ package paths
 
 import (
 	"slices"
-	"time"
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
@@ -28,13 +27,13 @@ func (d *diagnosis) candidate(isDualStack, fewReport bool) *finding.Candidate {
 
 		Key: d.key(), Class: p.Class, Proof: v.Proof, IsByCounter: v.IsDrop(), At: v.Site, AtNodes: v.SiteNodes,
 		Weight: p.Weight, IsPartial: p.Partial, IsOneFamily: isDualStack, Family: p.Stats.Family,
-		For: d.hold(), Supported: d.supported(), Cleared: d.cleared(),
+		For: p.Rule.WaitFor(p), Supported: d.supported(), Cleared: d.cleared(),
 		IsIncomplete: d.isIncomplete(), IsTesting: v.IsTesting,
 		Claims: text.Claims, Variant: text.Variant(), Suspect: d.suspect(fewReport),
 	}
 	c.Nodes = c.Location.Nodes
-	if p.IsBesideSplit {
-		c.For = max(c.For, 20*time.Second) // until all votes have been renewed
+	if v.For > 0 {
+		c.For = min(c.For, v.For)
 	}
 	if v.Proof < causes.Answered {
 		c.Confidence = max(c.Confidence-0.1, 0.1)

@@ -45,7 +45,10 @@ func (e *Evaluator) Evaluate(stats *locate.PathStats) (list []*finding.Candidate
 		onlyReporter = stats.OnlySpeaker()
 	}
 	for _, s := range pattern.WithSharedPathMTU(stats, stats.Suspects()) {
-		in := pattern.Input{Stats: stats, Suspect: s, IsAlone: s.Node != pattern.None && s.Node == onlyReporter}
+		in := pattern.Input{
+			Stats: stats, Suspect: s, IsAlone: s.Node != pattern.None && s.Node == onlyReporter,
+			IsPlainHosts: e.round.IsPlainHosts,
+		}
 		d := e.diagnose(in)
 		if d.Verdict.IsIntended || s.ByChance && d.Verdict.Proof < causes.Answered {
 			continue

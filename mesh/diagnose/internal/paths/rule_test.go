@@ -61,3 +61,11 @@ func checkRules[In, Out any](t *testing.T, list []rules.Rule[In, Out]) (walkRule
 	}
 	return walkRules
 }
+
+func TestPatterns_StateTheirWaitAndObservations(t *testing.T) {
+	for _, r := range pattern.Rules() {
+		if r.For == 0 || r.Needs == 0 {
+			t.Errorf("%q waits for %v and needs the observations %b", r.Title, r.For, r.Needs)
+		}
+	}
+}

@@ -28,8 +28,12 @@ type Rule[In, Out any] struct {
 	Symptoms Symptoms
 	// Eval returns nil unless the evidence supports the rule. It changes nothing.
 	Eval func(In) *Out
-	// For is the least time for which the rule must match before its finding opens. Most symptoms have a default.
-	For time.Duration
+	// For is the least time for which the rule must match before its finding opens. Longer has the cases that take more.
+	For    time.Duration
+	Longer []Wait[In]
+	// Needs are the observations that may still change the result. While one is missing, the finding opens up to
+	// finding.Deadline later.
+	Needs Observations
 	// At is where on a packet's way the cause lies.
 	At walk.Layer
 	// These are the templates of the parts of message.Text. Pair and Cluster replace some of them for these scopes.

@@ -114,28 +114,6 @@ func (p *endpoint) answersWrongly() bool { return mostly(probe.CodeBadAnswer)(p)
 // isConnected reports whether most failed probes reached a process that took the connection or answered.
 func (p *endpoint) isConnected() bool { return mostly(probe.CodeHung, probe.CodeBadAnswer)(p) }
 
-// hold returns how long the endpoint's results must last before a finding opens.
-func (p *endpoint) hold() time.Duration {
-	const perHandshake = 20 * time.Millisecond // all agents together begin at most 100 a second
-	responses := p.failures(probe.CodeRefused, probe.CodeReset, probe.CodeBadAnswer)
-	hold := afterTimeouts
-	switch {
-	case p.count(failed) > p.failures(probe.CodeTimeout, probe.CodeHung)+responses:
-		hold = afterLocalErrors
-	case p.count(slow)+responses > 0:
-		hold = afterResponses
-	}
-	if p.Kind == probe.ServiceTLS {
-		hold = max(hold, time.Duration(len(p.reports))*perHandshake)
-	}
-	if p.Kind == probe.ServiceNTP {
-		hold += probe.NTPInterval + probe.NTPGap
-	} else if p.isOutside() {
-		hold += probe.OutsideInterval
-	}
-	return hold
-}
-
 type endpoints []*endpoint
 
 func (list endpoints) any(is func(*endpoint) bool) bool { return slices.ContainsFunc(list, is) }

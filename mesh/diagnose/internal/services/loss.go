@@ -19,9 +19,6 @@ const (
 	lossGap, lossGapPerNode = 10 * time.Second, 30 * time.Millisecond
 	// lossOnSome and lossOnMost are how long new losses must keep coming. The second outlasts the replacement of a pod.
 	lossOnSome, lossOnMost = 3 * time.Second, 6 * time.Second
-	// Without new losses, a finding waits until agents would have seen the end of a short outage, which takes six good
-	// answers. It waits longer if most nodes are affected, since a server may be busy for a while.
-	steadyOnSome, steadyOnMost, steadyPerNode = 14 * time.Second, 45 * time.Second, 70 * time.Millisecond
 	// minShare is the least share of all nodes' requests to an endpoint that is a fault.
 	minShare = 0.05
 )
@@ -154,13 +151,9 @@ func (e *Evaluator) lossSuspect(s *service, failing []string) *input {
 		return nil
 	}
 	in := e.suspect(s, losing, nodes)
-	in.scope, in.hold = locate.ScopeNode, max(steadyOnSome, time.Duration(s.clientNodes)*steadyPerNode)
-	isSeen := s.losing.lasted(nodes) >= lossOnSome && 10*(len(s.losing)-len(nodes)) <= s.clientNodes
+	in.scope, in.isLossOnly = locate.ScopeNode, true
 	if 2*max(len(nodes), len(s.losing)) > s.clientNodes {
-		in.scope, in.isWhole, in.hold, isSeen = locate.ScopeCluster, true, max(in.hold, steadyOnMost), s.losesOnMost()
-	}
-	if isSeen {
-		in.hold = time.Millisecond // the losses themselves have lasted
+		in.scope, in.isWhole = locate.ScopeCluster, true
 	}
 	if in.results.backends().all((*endpoint).isLossless) {
 		in.symptom = losingAtVIP

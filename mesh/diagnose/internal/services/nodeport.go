@@ -282,7 +282,7 @@ var nodePortRules = []rules.Rule[*nodePort, finding.Variant]{
 	},
 	{
 		Cause: causes.NodePortUnreachable, Kind: causes.ServiceBroken, Symptoms: brokenNodePort,
-		Eval:  func(*nodePort) *finding.Variant { return &finding.Variant{Detail: 1} },
+		Eval:  func(*nodePort) *finding.Variant { return &finding.Variant{Details: finding.NodeState} },
 		Title: nodePortTitle, Detail: nodePortFails + "as do those from {node} itself. Those to other nodes succeed.",
 		Remediation: "Check {proxy} on {node}, and its nodePortAddresses.", Possible: possible(missingRules, filter),
 	},

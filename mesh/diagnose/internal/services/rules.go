@@ -59,6 +59,7 @@ var addressRules = []rule{
 			"Service address too, before it translates it.||]]",
 		Remediation: "Restore the default route[[, or add one for the Service range||]].",
 		Check:       "on {node}: ip route get {address}; ip route show table all",
+		For:         withCause, Longer: ofFailure,
 	},
 	{
 		Kind: causes.ServiceBroken, Symptoms: down | partlyDown | unspecific, Eval: heldByIPVS,
@@ -66,6 +67,7 @@ var addressRules = []rule{
 		Detail:      "{address} is on the link {link} there, so these requests never leave the node.",
 		Remediation: "Remove it from the externalIPs of the Service that has it, or check that Service's endpoints.",
 		Check:       "on {node}: ip addr show {link}; kubectl get services -A -o wide",
+		For:         withoutCause, Longer: ofAddress,
 	},
 	{
 		Kind: causes.ServiceBroken, Symptoms: down | partlyDown | unspecific, Eval: coveredByBridge,
@@ -73,6 +75,7 @@ var addressRules = []rule{
 		Detail:      "Its network {network} contains {address}, so these requests never leave the node.",
 		Remediation: "Give the bridge another network; for Docker, see bip and default-address-pools.",
 		Check:       "on {node}: ip route get {address}",
+		For:         withoutCause, Longer: ofAddress,
 	},
 	{
 		Cause: causes.NetworkPolicy, Symptoms: blocked, Eval: deniedByPolicy,
@@ -80,14 +83,16 @@ var addressRules = []rule{
 		Detail:      "{denial}. Pods in other namespaces are not affected by it.",
 		Remediation: "Allow what the agents probe, or apply the NetworkPolicy netchecker-agent that comes with them.",
 		Check:       "{denialCheck}",
+		For:         withCause, Longer: ofFailure,
 	},
 }
 
 // serverRules are about a service that fails for nearly all nodes.
 var serverRules = []rule{
 	{
-		Symptoms: down, Eval: when(answersFew), For: whileUndecided,
+		Symptoms: down, Eval: when(answersFew),
 		Title: "Only a few nodes reach {service}", Possible: possible(networkPolicy, outerFilter),
+		Longer: ofAllNodes(whileUndecided),
 	},
 	{
 		Cause: causes.DNSForwardingFails, Kind: causes.DNSFailing, Symptoms: down, Eval: when(resolvesClusterNames),
@@ -96,67 +101,83 @@ var serverRules = []rule{
 		Remediation: "Check the upstream servers in [[the Corefile, or in /etc/resolv.conf on CoreDNS's nodes||its " +
 			"configuration]].",
 		Check: checkPods,
+		For:   withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.DNSServerDown, Symptoms: down, Eval: when(isDNS, failsWith(probe.CodeRefused)),
 		Title:       "{service} is probably down: queries are refused",
 		Remediation: "Check that " + dnsServer + " [[are running and ready||is running]].", Check: checkPods,
+		For: withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.DNSServerError, Symptoms: down | partlyDown,
 		Eval:        answered(isDNS, failsWith(probe.CodeBadAnswer)),
 		Title:       "{service} answers with errors",
 		Remediation: "Check the log and the upstream servers of " + dnsServer + ".", Check: checkPods,
+		For: withCause, Longer: ofAddress,
 	},
 	{
 		Cause: causes.DNSServerSlow, Symptoms: down | allSlow, Eval: when(isDNS, isBusy),
 		Title:       "{service} answers too slowly",
 		Remediation: "Check the CPU limit and the upstream servers of " + dnsServer + ".", Check: checkPods,
+		For: withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.ServiceError, Kind: causes.ServiceBroken, Symptoms: down | partlyDown,
 		Eval:  answered(failsWith(probe.CodeBadAnswer)),
 		Title: "{service} answers with errors", Remediation: "Check the service's log.", Check: checkPods,
+		For: withCause, Longer: ofAddress,
 	},
 	{
 		Cause: causes.ServerDown, Symptoms: down, Eval: when(func(in *input) bool { return in.service.isServer() }),
 		Title:       "A netchecker server is probably down",
 		Remediation: "Check its [[pod and that pod's interface||process]].", Check: checkPods,
 		Possible: possible(deadServer, outerFilter),
+		For:      withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.ServiceDown, Symptoms: down, Eval: when(failsWith(probe.CodeRefused)),
 		Title:       "{service} is probably down: connections are refused",
 		Remediation: "Check that it runs and listens on that port.", Check: checkPods,
+		For: withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.ServiceSlow, Kind: causes.ServiceBroken, Symptoms: allSlow, Eval: when(),
 		Title: "{service} answers too slowly", Remediation: "Check the service's load.", Check: checkPods,
+		For: withCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: down, Eval: when(failsWith(probe.CodeLookup)),
 		Title: "The name of {service} is not resolved", Check: "on {node}: getent hosts {address}",
 		Possible: possible(message.Possible{Text: "a misspelt name"},
 			message.Possible{Text: "a failing upstream DNS server"}),
+		For: withoutCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: down, Eval: when(failsWith(probe.CodeHung)),
 		Title: "{service} accepts connections and does not answer",
 		Possible: possible(deadServer,
 			message.Possible{Text: "an MTU black hole", Check: "on {node}: tracepath {address}"}),
+		For: withoutCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: down, Eval: when(func(in *input) bool { return len(in.service.names) > 1 }),
 		Possible: possible(message.Possible{Text: "a fault of the gateway or NAT that they share"}, outerFilter),
+		For:      withoutCause, Longer: ofFailure,
 	},
-	{Symptoms: down, Eval: when(), Possible: possible(deadServer, outerFilter, wrongRoute)},
+	{
+		Symptoms: down, Eval: when(), Possible: possible(deadServer, outerFilter, wrongRoute),
+		For: withoutCause, Longer: ofFailure,
+	},
 	{
 		Symptoms: partlyDown, Eval: partlyDownIf(true), Title: "An endpoint of {service} is unreachable",
 		Possible: possible(deadServer, outerFilter),
+		For:      withCause, Longer: ofAddress,
 	},
 	{
 		Symptoms: partlyDown, Eval: partlyDownIf(false), Title: vipFails,
 		Possible: possible(message.Possible{Text: "a wrong port in the Service", Check: checkPods}, staleRules, filter),
+		For:      withCause, Longer: ofAddress,
 	},
 }
 
@@ -166,67 +187,78 @@ var dnsRules = []rule{
 		Cause: causes.DNSUDPBlocked, Symptoms: udpOnly, Eval: blockedAtBackends,
 		Title: "DNS over UDP is {probably}blocked for {clients}", Detail: "{shared}",
 		Remediation: "Allow UDP port 53.", Possible: possible(filter, networkPolicy, outerFilter),
+		For: withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.DNSTCPBlocked, Symptoms: tcpOnly, Eval: blockedAtBackends,
 		Title: "DNS over TCP is {probably}blocked for {clients}", Detail: "{shared}",
 		Remediation: "Allow TCP port 53, which large answers need.",
 		Possible:    possible(filter, networkPolicy, outerFilter),
+		For:         withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.DNSCacheDown, Symptoms: cacheSilent, Eval: proven(causes.Shown),
 		Title: "The DNS cache does not answer on {clients}", Detail: "{address} is on the local link {link}.",
 		Remediation: "Restart [[the cache's pod||the cache]] there.", Check: checkCache,
+		For: withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.DNSServerError, Symptoms: cacheErrors, Eval: proven(causes.Shown),
 		Title: "The DNS cache answers with errors on {clients}", Detail: "{address} is on the local link {link}.",
 		Remediation: "Check the cache's log and its upstream servers.", Check: checkCache,
+		For: withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.DNSCacheAddressMissing, Symptoms: cacheMissing, Eval: cacheAddressMissing,
 		Title:       "The DNS cache's address is missing on {clients}",
 		Detail:      "Programs send their queries to {address}, which other nodes have on {link}.",
 		Remediation: "Restart [[the cache's pod||the cache]] there.", Check: checkCache,
+		For: withCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: resolverSilent, Eval: when(), Title: "The name server in resolv.conf fails from {clients}",
 		Detail:      "The cluster's DNS answers there.",
 		Remediation: "Compare /etc/resolv.conf[[ and the kubelet's clusterDNS||]] with those of other nodes.",
 		Check:       checkCache,
+		For:         withoutCause, Longer: ofFailure,
 	},
 }
 
 // vipRules are about Service addresses that fail while the backends answer.
 var vipRules = []rule{
 	{
-		Kind: causes.ServiceBroken, Symptoms: onBackendNodes, Eval: when(), For: whileUndecided,
+		Kind: causes.ServiceBroken, Symptoms: onBackendNodes, Eval: when(),
 		Title: "The ClusterIP of {service} works only where its pods run",
 		Possible: possible(message.Possible{
 			Text:  "internalTrafficPolicy: Local",
 			Check: "kubectl get services -A -o custom-columns=NAME:.metadata.name,POLICY:.spec.internalTrafficPolicy",
 		}, outerFilter),
+		Longer: ofAllNodes(whileUndecided),
 	},
 	{
 		Cause: causes.NoEndpoints, Kind: causes.ServiceBroken, Symptoms: rejected, Eval: when(),
 		Title:       "Service {service} probably has no ready endpoints",
 		Remediation: "Check the pods' readiness and the Service's selector.", Check: checkPods,
+		For: withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.ServiceRulesMissing, Kind: causes.ServiceBroken, Symptoms: vipsSilent, Eval: rulesNotThere,
 		Title:       "Service rules are missing on {clients}",
 		Detail:      "The chain KUBE-SERVICES is shorter than on other nodes.",
 		Remediation: "Check {proxy} on {nodes}.", Check: checkRules,
+		For: withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.ServiceRulesMissing, Kind: causes.ServiceBroken, Symptoms: vipsSilent, Eval: rulesSuspected,
 		Title: "Service rules are probably missing or stale on {clients}", Detail: "{absent}",
 		Remediation: "Check {proxy} on {nodes}.", Possible: possible(missingRules, staleRules, vipFilter),
+		For: withCause, Longer: ofFailure,
 	},
 	{
-		Kind: causes.ServiceBroken, Symptoms: vipsSilent, Eval: when(), For: afterLocalErrors, Title: vipFails,
+		Kind: causes.ServiceBroken, Symptoms: vipsSilent, Eval: when(), Title: vipFails,
 		Remediation: "Compare the rules for {address} on {nodes} with the Service's endpoints.",
 		Possible:    possible(staleRules, missingRules, vipFilter),
+		Longer:      ofAllNodes(3 * time.Second),
 	},
 	{
 		Symptoms: vipOnly, Eval: badChecksums, Title: vipFails,
@@ -235,15 +267,23 @@ var vipRules = []rule{
 			message.Possible{Text: "the tunnel's checksum offload on {nodes}", Cause: causes.TunnelChecksum,
 				Check: "on {node}: ethtool -k DEV | grep tx-checksum-ip-generic"},
 			wrongRoute, staleRules, filter),
+		For: withoutCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.BridgeSkipsRules, Symptoms: vipOnly, Eval: bridgeSkipsRules, Title: vipFails,
 		Detail:      "The endpoint is on the same bridge, where its replies bypass NAT.",
 		Remediation: "Load br_netfilter and set net.bridge.bridge-nf-call-{iptables} to 1.",
 		Check:       "on {node}: sysctl net.bridge.bridge-nf-call-{iptables}",
+		For:         withCause, Longer: ofFailure,
 	},
-	{Symptoms: vipOnly, Eval: when(fromHosts), Title: vipFails, Possible: possible(wrongRoute, staleRules, filter)},
-	{Symptoms: vipOnly, Eval: when(), Title: vipFails, Possible: possible(staleRules, missingRules, filter)},
+	{
+		Symptoms: vipOnly, Eval: when(fromHosts), Title: vipFails, Possible: possible(wrongRoute, staleRules, filter),
+		For: withoutCause, Longer: ofFailure,
+	},
+	{
+		Symptoms: vipOnly, Eval: when(), Title: vipFails, Possible: possible(staleRules, missingRules, filter),
+		For: withoutCause, Longer: ofFailure,
+	},
 }
 
 // lossRules are about a service that loses a part of its requests.
@@ -254,15 +294,26 @@ var lossRules = []rule{
 		Detail: "Each lost query delays a lookup, usually by 5 s.",
 		Possible: possible(filter, staleRules,
 			message.Possible{Text: "conntrack races", Check: "on {node}: conntrack -S"}),
+		Longer: ofLoss,
 	},
 	{
 		Cause: causes.EndpointGone, Kind: causes.ServiceBroken, Symptoms: losingAtVIP, Eval: when(onSomeNodes),
 		Title: partFails, Remediation: "Compare the rules of {proxy} on {nodes} with the Service's endpoints.",
 		Possible: possible(staleRules, filter),
+		Longer:   ofLoss,
 	},
-	{Symptoms: losingAtVIP, Eval: stillReachable, Title: partFails, Possible: possible(staleRules, deadServer)},
-	{Symptoms: losing, Eval: when(onSomeNodes), Title: partFails, Possible: possible(filter, outerFilter)},
-	{Symptoms: losing, Eval: when(), Title: partFails, Possible: possible(deadServer, staleRules, outerFilter)},
+	{
+		Symptoms: losingAtVIP, Eval: stillReachable, Title: partFails, Possible: possible(staleRules, deadServer),
+		Longer: ofLoss,
+	},
+	{
+		Symptoms: losing, Eval: when(onSomeNodes), Title: partFails, Possible: possible(filter, outerFilter),
+		Longer: ofLoss,
+	},
+	{
+		Symptoms: losing, Eval: when(), Title: partFails, Possible: possible(deadServer, staleRules, outerFilter),
+		Longer: ofLoss,
+	},
 }
 
 // otherRules are about a service that fails from some nodes in no particular way.
@@ -271,25 +322,35 @@ var otherRules = []rule{
 		Cause: causes.LocalPortsUsedUp, Symptoms: unspecific, Eval: answered(lacksLocalPorts),
 		Title:       "All local ports are in use on {clients}",
 		Remediation: "Find what holds so many, or widen net.ipv4.ip_local_port_range.", Check: "on {node}: ss -s",
+		For: withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.MasqueradeMissing, Symptoms: unspecific, Eval: masqueradeMissing,
 		Detail:      "The masquerading rules that other nodes have are missing on {nodes}.",
 		Remediation: "Restart the CNI's agent there, or restore its rules.", Check: checkNAT,
+		For: withCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: unspecific, Eval: when(failsWith(probe.CodeBadAnswer), func(in *input) bool { return !isDNS(in) }),
 		Title: "{service} answers {clients} with errors",
 		Possible: possible(message.Possible{Text: "a wrong clock", Check: "on {node}: timedatectl"},
 			message.Possible{Text: "a proxy on the way", Check: "on {node}: tracepath {address}"}),
+		For: withoutCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: unspecific, Eval: when(fromPods, func(in *input) bool { return in.service.isTarget() }),
 		Possible: possible(networkPolicy, filter,
 			message.Possible{Text: "missing masquerading", Cause: causes.MasqueradeMissing, Check: checkNAT}),
+		For: withoutCause, Longer: ofFailure,
 	},
-	{Symptoms: unspecific, Eval: when(onSomeNodes), Possible: possible(filter, networkPolicy, outerFilter, wrongRoute)},
-	{Symptoms: unspecific, Eval: when(), Possible: possible(deadServer, outerFilter)},
+	{
+		Symptoms: unspecific, Eval: when(onSomeNodes), Possible: possible(filter, networkPolicy, outerFilter, wrongRoute),
+		For: withoutCause, Longer: ofFailure,
+	},
+	{
+		Symptoms: unspecific, Eval: when(), Possible: possible(deadServer, outerFilter),
+		For: withoutCause, Longer: ofFailure,
+	},
 }
 
 type condition = func(*input) bool

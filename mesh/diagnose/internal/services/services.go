@@ -3,7 +3,8 @@
 //
 // collect.go groups the probe results by service and endpoint, and loss.go adds up lost requests across
 // agents. suspects.go finds the pattern: the Service address against its backends, UDP against TCP, one node against
-// all. The rules in rules.go name the causes of each pattern, and message.go words the observations.
+// all. The rules in rules.go name the causes of each pattern and say how long it must last (waits.go), and
+// message.go words the observations.
 package services
 
 import (
@@ -11,7 +12,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
@@ -19,22 +19,6 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/locate"
-)
-
-// The times for which a service must fail before a finding opens.
-const (
-	// afterTimeouts applies if probes have timed out, as those of broken paths have by then.
-	afterTimeouts = time.Second
-	// afterResponses applies if the service is slow, refuses or answers wrongly, which it may do for a moment.
-	afterResponses = 2 * time.Second
-	// afterLocalErrors applies if probes fail at once for lack of a route. Broken paths take longer to show.
-	afterLocalErrors = 3 * time.Second
-	// withoutCause applies while no rule names a cause.
-	withoutCause = 5 * time.Second
-	// whileUndecided applies while it is not known whether answers will come. It outlasts any probe.
-	whileUndecided = 15 * time.Second
-	// perNode is added to Rule.For for each client node, since agents of a large mesh probe less often.
-	perNode = 15 * time.Millisecond
 )
 
 // History is what the diagnosis of services keeps between rounds. The zero value is empty.
@@ -94,9 +78,9 @@ type input struct {
 	results endpoints
 	// isWhole is set if the fault is the service's, so that the finding names no node.
 	isWhole bool
-	// hold replaces the time that follows from the probes' results.
-	hold time.Duration
-	link string
+	// isUndecided is set if nearly all nodes have trouble in no pattern yet, and isLossOnly if no probe is failing.
+	isUndecided, isLossOnly bool
+	link                    string
 }
 
 // nodes returns those that the finding names.
@@ -123,7 +107,7 @@ type result struct {
 }
 
 func (in *input) candidate(r *rule, out *result) *finding.Candidate {
-	c := &finding.Candidate{Class: locate.Fine, For: in.holdFor(r), Weight: in.service.count(bad)}
+	c := &finding.Candidate{Class: locate.Fine, For: r.WaitFor(in), Weight: in.service.count(bad)}
 	c.Kind, c.Cause, c.Confidence, c.Proof = cmp.Or(out.kind, r.Kind, in.kind), r.Cause, 0.8, out.proof
 	if r.Cause != causes.CauseUnknown {
 		c.Proof = max(c.Proof, causes.Eliminated)
@@ -144,30 +128,9 @@ func (in *input) candidate(r *rule, out *result) *finding.Candidate {
 	for i := range c.Evidence {
 		c.Evidence[i].At = cmp.Or(c.Evidence[i].At, in.Now)
 	}
-	c.Variant.Services = in.service.names
+	c.Variant.Names = in.service.names
 	c.Message = func() message.Text { return in.render(r.Template(c.Location.Scope), c, out.args) }
 	return c
-}
-
-func (in *input) holdFor(r *rule) (hold time.Duration) {
-	switch {
-	case in.hold > 0:
-		return in.hold
-	case in.symptom == partlyDown && in.service.losesOnMost(): // requests are still sent to the dead address
-		return afterTimeouts
-	case in.symptom != allSlow && in.results.count(failed) == 0:
-		return whileUndecided
-	case in.symptom == partlyDown: // agents probe a removed endpoint until they hear of it
-		hold = whileUndecided + time.Duration(in.service.clientNodes)*perNode
-	case r.For > 0:
-		hold = r.For + time.Duration(in.service.clientNodes)*perNode
-	case r.Cause == causes.CauseUnknown:
-		hold = withoutCause
-	}
-	for _, p := range in.service.endpoints {
-		hold = max(hold, p.hold())
-	}
-	return hold
 }
 
 // place sets the location of a candidate, and the key and severity that follow from it. A fault of the whole service

@@ -17,8 +17,9 @@ func TestAFailedHandshakeIsSaidOnceAllAgentsHaveTried(t *testing.T) {
 	for _, nodes := range []int{5, 100, 101, 1000, 5000} {
 		v := &endpoint{target: targetOf(&probe.Service{Kind: probe.ServiceTLS}), reports: make([]report, 2*nodes)}
 		v.reports[0] = report{Service: &probe.Service{Code: probe.CodeHung}, status: failed}
-		if all := probes.HandshakeIntervalFor(nodes); nodes > 100 && v.hold() < all || v.hold() > 3*all {
-			t.Errorf("%d nodes: said after %v, all have tried after %v", nodes, v.hold(), all)
+		if all := probes.HandshakeIntervalFor(nodes); nodes > 100 && v.confirmation() < all ||
+			v.confirmation() > 3*all {
+			t.Errorf("%d nodes: said after %v, all have tried after %v", nodes, v.confirmation(), all)
 		}
 	}
 }
@@ -42,5 +43,13 @@ func TestTemplates_NameArgumentsThatExist(t *testing.T) {
 			}
 			return part
 		})
+	}
+}
+
+func TestRules_StateTheirWait(t *testing.T) {
+	for _, r := range slices.Concat(tables...) {
+		if len(r.Longer) == 0 {
+			t.Errorf("%s %q waits for no probe", r.Cause, r.Title)
+		}
 	}
 }

@@ -118,10 +118,7 @@ func (e *Evaluator) suspects(s *service) []*input {
 	}
 	if symptom := e.symptomOfAll(s); symptom != 0 && (s.clientNodes > 1 || e.hasOneNode()) {
 		in := e.suspect(s, symptom, s.nodes(bad))
-		in.scope, in.isWhole = locate.ScopeCluster, true
-		if symptom == unspecific {
-			in.hold = whileUndecided
-		}
+		in.scope, in.isWhole, in.isUndecided = locate.ScopeCluster, true, symptom == unspecific
 		return []*input{in}
 	}
 	if !s.isMost(nodes) {
@@ -298,8 +295,7 @@ func (e *Evaluator) vipSymptomOn(s *service, vips endpoints, node string) nodeSy
 	return nodeSymptom{vipOnly, causes.ServiceBroken, ""}
 }
 
-// resolverSuspects finds name servers in /etc/resolv.conf that fail on nodes where the DNS Service works. They wait
-// as if there were no cause, since the cluster's DNS may turn out to fail as well.
+// resolverSuspects finds name servers in /etc/resolv.conf that fail on nodes where the DNS Service works.
 func (e *Evaluator) resolverSuspects(s *service) (all []*input) {
 	usual := s.vips()
 	if len(usual) == 0 {
@@ -311,7 +307,7 @@ func (e *Evaluator) resolverSuspects(s *service) (all []*input) {
 		c, _ := e.compare(nodes...)
 		list, _ := e.groupNodes(own, nodes, func(n string) nodeSymptom { return e.resolverSymptom(c, own.on(n)[0], n) })
 		for _, in := range list {
-			if in.hold, in.scope = withoutCause, locate.ScopeNode; 2*len(in.clients.nodes) > s.clientNodes {
+			if in.scope = locate.ScopeNode; 2*len(in.clients.nodes) > s.clientNodes {
 				in.scope = locate.ScopeCluster
 			}
 		}

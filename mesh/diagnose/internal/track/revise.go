@@ -73,7 +73,7 @@ func (t *Tracker) followRival(a *alert, c *finding.Candidate) {
 	if !c.Supported.IsZero() {
 		observed = min(observed, max(c.Supported.Add(verdictTime).Sub(a.rivalFor.since), 0))
 	}
-	if a.isCompletedBy(c) || observed >= t.holdOf(a, c) && !t.isDelayed(c) {
+	if a.isCompletedBy(c) || observed >= rivalWait(a, c) && !t.isDelayed(c) {
 		a.adopt(*c)
 		a.rival, a.confirmed, a.agreed = nil, t.now, t.now
 	}
@@ -134,22 +134,4 @@ func (a *alert) isCompletedBy(c *finding.Candidate) bool {
 	was, now := a.Location.Groups, c.Location.Groups
 	isSame := c.Kind == a.Kind && c.Cause == a.Cause && len(now) == len(was)
 	return isSame && len(c.Nodes) >= len(a.Nodes) && len(slices.Concat(now...)) > len(slices.Concat(was...))
-}
-
-// holdOf returns how long a rival diagnosis must be observed to replace that of an open finding. Elimination alone does
-// not change the kind at once, since a node that recovers part by part looks like many faults.
-func (t *Tracker) holdOf(a *alert, c *finding.Candidate) time.Duration {
-	switch {
-	case a.isSilence() && c.Kind != a.Kind && (a.Kind == causes.NodeDown || c.Proof < a.Proof):
-		return startingHold
-	case c.Narrows(&a.Candidate), c.Proof < a.Proof:
-		return weakerHold
-	case c.Proof > a.Proof && (c.Proof >= causes.Answered || c.Kind == a.Kind):
-		return 0
-	case t.now.Sub(a.entered) < rivalHold:
-		return settled
-	case a.Proof > causes.Unproven:
-		return rivalHold
-	}
-	return unprovenHold
 }

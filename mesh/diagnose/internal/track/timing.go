@@ -1,6 +1,11 @@
 package track
 
-import "time"
+import (
+	"time"
+
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/finding"
+)
 
 // The waits do not depend on the size of the mesh. They are measured between observations, which a large mesh makes
 // later.
@@ -16,15 +21,46 @@ const (
 	// verdictTime is how long after a probe left its loss is reported.
 	verdictTime = 2 * time.Second
 
-	// rivalHold is how long a diagnosis must be observed to replace one with equal proof, unprovenHold if neither has
-	// any, and weakerHold if it has less: evidence may stop arriving while the fault lasts.
-	rivalHold, unprovenHold, weakerHold = 3 * time.Second, 8 * time.Second, 30 * time.Second
-	// startingHold is that time for a node or an agent that was down: its network comes up part by part.
-	startingHold = 12 * time.Second
+	// young is for how long a new finding is readily corrected.
+	young = 3 * time.Second
+	// imminent is the longest wait of a pending alert for which a large mesh is diagnosed more often.
+	imminent = 8 * time.Second
 	// TextHold is how long a claim must be untrue, or a note different, before the text changes. Pods that are
 	// restarted to repair the fault are ready again by then. A claim that paths work is withdrawn sooner.
 	TextHold = 10 * time.Second
 )
+
+// rivalWaits say how long another diagnosis must be observed to replace that of an open finding; the first that applies
+// counts. They depend on both diagnoses, and so belong to no rule.
+var rivalWaits = []struct {
+	wait    time.Duration
+	applies func(a *alert, c *finding.Candidate) bool
+}{
+	// The network of a node or an agent that was down comes up part by part.
+	{12 * time.Second, func(a *alert, c *finding.Candidate) bool {
+		return a.isSilence() && c.Kind != a.Kind && (a.Kind == causes.NodeDown || c.Proof < a.Proof)
+	}},
+	// Evidence may stop arriving while the fault lasts.
+	{30 * time.Second, func(a *alert, c *finding.Candidate) bool {
+		return c.Narrows(&a.Candidate) || c.Proof < a.Proof
+	}},
+	// A better proof counts at once, but elimination alone changes no kind: a recovery looks like many faults.
+	{0, func(a *alert, c *finding.Candidate) bool {
+		return c.Proof > a.Proof && (c.Proof >= causes.Answered || c.Kind == a.Kind)
+	}},
+	{settled, func(a *alert, _ *finding.Candidate) bool { return a.seen.Sub(a.entered) < young }},
+	{3 * time.Second, func(a *alert, _ *finding.Candidate) bool { return a.Proof > causes.Unproven }},
+}
+
+func rivalWait(a *alert, c *finding.Candidate) time.Duration {
+	const withoutProof = 8 * time.Second
+	for _, r := range rivalWaits {
+		if r.applies(a, c) {
+			return r.wait
+		}
+	}
+	return withoutProof
+}
 
 // timer measures how long a condition has held without interruption. The zero value is stopped.
 type timer struct{ since time.Time }

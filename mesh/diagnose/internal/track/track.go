@@ -117,7 +117,7 @@ func (t *Tracker) Firing(key finding.Key) *finding.Candidate {
 // HasNew reports whether an alert has just become pending, and may fire within seconds.
 func (t *Tracker) HasNew() bool {
 	for _, a := range t.alerts {
-		if a.state == pending && t.now.Sub(a.began) < unprovenHold && a.For < unprovenHold {
+		if a.state == pending && t.now.Sub(a.began) < imminent && a.For < imminent {
 			return true
 		}
 	}

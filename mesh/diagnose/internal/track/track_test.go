@@ -27,7 +27,7 @@ func TestAFilteredProtocolIsNotOnePortWhileItRecovers(t *testing.T) {
 	all := finding.Candidate{Kind: causes.ProtocolBlocked, Cause: causes.TCPFiltered, Proof: causes.Shown}
 	one := finding.Candidate{Kind: causes.PortBlocked, Cause: causes.AgentPortBlocked, Proof: causes.Shown,
 		Message: func() message.Text { return message.Text{} }}
-	a := &alert{Candidate: all, entered: tracker.now.Add(-time.Minute)}
+	a := &alert{Candidate: all, seen: tracker.now, entered: tracker.now.Add(-time.Minute)}
 	one.Supported = tracker.now
 	for range 20 {
 		if tracker.revise(a, &one); a.Cause == one.Cause {

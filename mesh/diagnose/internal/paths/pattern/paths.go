@@ -157,6 +157,7 @@ func (p *Pattern) SomePeers() (bad []int) {
 }
 
 func isNode(p *Pattern) bool          { return p.IsNode() }
+func isPair(p *Pattern) bool          { return p.Scope == locate.ScopePair }
 func isCluster(p *Pattern) bool       { return p.IsCluster() }
 func isOneWay(p *Pattern) bool        { return p.IsOneWay() }
 func isInside(p *Pattern) bool        { return p.IsInside() }

@@ -1,7 +1,8 @@
 // Package pattern classifies a suspect by its failing paths alone: which kinds fail, in which direction, and with which
 // errors. It reads no snapshot of a node.
 //
-// The first matching entry of the table in table.go gives the kind of finding and a default text.
+// The first matching entry of the table in table.go gives the kind of finding, a default text, how long the
+// finding waits, and the observations that it needs.
 package pattern
 
 import (
@@ -36,6 +37,8 @@ type Input struct {
 	IsAlone bool
 	// IsEncrypted is set if WireGuard may carry all packets between the suspect nodes.
 	IsEncrypted bool
+	// IsPlainHosts is set for a mesh without Kubernetes and pods.
+	IsPlainHosts bool
 }
 
 // Pattern is a suspect with what its failing paths show.
@@ -67,7 +70,8 @@ type Pattern struct {
 	Alone, IsEncrypted bool
 	Reports            Reports
 
-	controls []int
+	controls     []int
+	isPlainHosts bool
 }
 
 // Rule is an entry of the table. It reports the proof of its cause.
@@ -84,6 +88,7 @@ func Classify(in Input) *Pattern {
 	p := &Pattern{
 		Suspect: in.Suspect, Stats: in.Stats, Began: in.Suspect.Facts.Began(), Lost: in.Suspect.Facts.Direction(),
 		Network: "pod", Alone: in.IsAlone, IsEncrypted: in.IsEncrypted, controls: in.Controls,
+		isPlainHosts: in.IsPlainHosts,
 	}
 	if p.Cells.Touches(hh) || p.Class == locate.ICMPOnly && p.Cells.Touches(ph) {
 		p.Network = "host"
@@ -121,7 +126,7 @@ func (p *Pattern) refine(symptom rules.Symptoms) {
 		network := p.refusingNetwork()
 		p.Network, p.Reports.Silent[network] = network.String(), true
 	}
-	p.Pending = slices.ContainsFunc(unsettled, func(holds condition) bool { return holds(p) })
+	p.Pending = rules.Lacks(p, p.Proof, p.Rule.Needs, observations)
 	if lives, _ := p.lives(); symptom&AtAgent != 0 && !lives && !isRefusedIn(p) {
 		p.Reports.Due = 0 // it will not turn out to be a dead process
 	}

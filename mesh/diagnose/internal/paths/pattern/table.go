@@ -3,96 +3,208 @@ package pattern
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/paths/advice"
 	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/locate"
+)
+
+const second = time.Second
+
+// The cases in which an entry waits longer.
+var (
+	// Rows arrive up to a second apart, and what looks like a broken pair in one round may be a dead node in the next.
+	ifPair = rules.If(isPair, 1500*time.Millisecond)
+	// While some probes of the paths pass, the others may follow.
+	ifPartial   = rules.If(func(p *Pattern) bool { return p.Class != locate.Unreachable }, 3*second)
+	ifSomeFlows = rules.If(func(p *Pattern) bool { return p.Class == locate.Lossy }, 3*second)
+	// Local errors show at once, while peers must wait for their probes to time out.
+	ifLocal = rules.If(func(p *Pattern) bool { return p.Class == locate.Unreachable && p.IsWithinNode() }, 4*second)
+	// When the mesh's MTU changes, the paths inside nodes follow last.
+	ifLocalMTU = rules.If(func(p *Pattern) bool { return p.Inside || p.IsWithinNode() }, 10*second)
+	// Agents without Kubernetes stop without leaving, so a restart looks like their failure.
+	ifPlainHosts = rules.If(func(p *Pattern) bool { return p.isPlainHosts }, 12*second)
+	// Two nodes may turn out to lose packets together.
+	ifRival = rules.If(func(p *Pattern) bool { return p.HasRival }, 20*second)
+	// A short interruption leaves the same pattern.
+	ifLooseGroups = rules.If(func(p *Pattern) bool { return p.Partial && p.Scope == locate.ScopeGroups }, 8*second)
+	// Loss on few paths may be chance, until the others have been probed from most source ports.
+	ifFewPaths     = rules.If(func(p *Pattern) bool { return p.Weight < 5 }, 5*second)
+	ifVeryFewPaths = rules.If(func(p *Pattern) bool { return p.Weight < 3 }, 12*second)
+	// Pings are rare, so that the first to fail show no place.
+	ifFewPing = rules.If(func(p *Pattern) bool { return !p.IsNode() || p.Witnesses < 2 }, 10*second)
+	// Beside a split of a sampled mesh, every entry waits until all votes have been renewed.
+	ifBesideSplit = rules.If(func(p *Pattern) bool { return p.IsBesideSplit }, 20*second)
+)
+
+// The observations that several entries need, see observations.go.
+const (
+	ofCause       = Lookups | SenderSnapshot | TrackedFlows | Witnesses
+	ofOutage      = ofCause | Connections | agentReports | hostReceipts
+	ofConnections = ofCause | PeerConnections | newFlows
 )
 
 // table has the rules that need no evidence: they read which paths fail, and how. The first that matches gives
-// every suspect its kind, and its text unless a rule with evidence matches as well.
+// every suspect its kind, its wait and the observations that it needs, and its text unless a rule with evidence matches
+// as well.
 var table = []Rule{
-	proven(causes.Shown, atAnswer, addressTranslated, isTranslated),
-	entry(atAnswer, hostRedirected, hasStranger(mesh.Pod), spares(pp)),
-	proven(causes.Shown, atAnswer, podAddressTaken, hasStranger(mesh.Pod)),
-	proven(causes.Shown, atAnswer, nodeAddressTaken, hasStranger(mesh.Host)),
+	proven(causes.Shown, atAnswer, addressTranslated, isTranslated).
+		Waiting(second, ifPair, ifPartial, ifLocal).Needing(ofOutage | OwnerConnections),
+	entry(atAnswer, hostRedirected, hasStranger(mesh.Pod), spares(pp)).
+		Waiting(second, ifPair, ifPartial, ifLocal).Needing(ofOutage | OwnerConnections),
+	proven(causes.Shown, atAnswer, podAddressTaken, hasStranger(mesh.Pod)).
+		Waiting(second, ifPair, ifPartial, ifLocal).Needing(ofOutage | OwnerConnections),
+	proven(causes.Shown, atAnswer, nodeAddressTaken, hasStranger(mesh.Host)).
+		Waiting(second, ifPair, ifPartial, ifLocal).Needing(ofOutage | OwnerConnections),
 
 	// One node.
-	entry(AtNodeCut, nodeAlone, isAlone),
-	proven(causes.Answered, AtAgent, agentStopped, isAgentSilent, isRefusedIn),
-	proven(causes.Answered, AtAgent, agentHung, isAgentSilent, isHung),
-	entry(AtHost|AtPodIngress|AtPodEgress, agentPortBlocked, isUDPOnly, not(losesOtherPorts)),
-	entry(AtNodes, agentPortBlocked, isUDPOnly, reachesOtherPorts),
-	entry(AtDead&^AtCluster, udpFiltered, isUDPOnly),
-	entry(AtHost, as(causes.PortBlocked, repliesLost), isUnanswered),
-	entry(AtPair, as(causes.OneWay, repliesLost), isUnanswered),
-	entry(AtNodeCut, podsOrNodeDown, isAgentSilent, hasNoHostAgent),
-	entry(AtNodeCut, nodeDown, isAgentSilent),
-	entry(AtOverlay, as(causes.OverlayBroken, hostPodPathsLost), spares(pp)),
-	entry(AtOverlay, overlayBroken),
-	entry(AtForwarding, forwardingBroken),
-	entry(AtPodLink, podsDetached),
-	entry(AtPodIngress, because(causes.PolicyOrFilter, podIngressBlocked)),
-	entry(AtPodEgress, podRepliesLost, areRepliesLost),
-	entry(AtPodEgress, because(causes.PolicyOrFilter, podEgressBlocked)),
-	entry(AtNodeIngress|AtNodeWall, hostRejects, seemsRejected),
-	entry(AtNodeIngress|AtNodeWall, hostIngressBlocked),
-	entry(AtNodeEgress, hostEgressBlocked),
-	entry(AtNodeInside, localPathsBroken),
+	entry(AtNodeCut, nodeAlone, isAlone).
+		Waiting(second).Needing(ofOutage | hostProbes | NodeReport),
+	proven(causes.Answered, AtAgent, agentStopped, isAgentSilent, isRefusedIn).
+		Waiting(2*second, ifPlainHosts).Needing(agentReports),
+	proven(causes.Answered, AtAgent, agentHung, isAgentSilent, isHung).
+		Waiting(8*second, ifPlainHosts).Needing(agentReports),
+	entry(AtHost|AtPodIngress|AtPodEgress, agentPortBlocked, isUDPOnly, not(losesOtherPorts)).
+		Waiting(second).Needing(ofCause | agentReports),
+	entry(AtNodes, agentPortBlocked, isUDPOnly, reachesOtherPorts).
+		Waiting(second).Needing(ofCause | agentReports),
+	entry(AtDead&^AtCluster, udpFiltered, isUDPOnly).
+		Waiting(second, ifPair).Needing(ofCause | agentReports),
+	entry(AtHost, as(causes.PortBlocked, repliesLost), isUnanswered).
+		Waiting(second).Needing(ofOutage),
+	entry(AtPair, as(causes.OneWay, repliesLost), isUnanswered).
+		Waiting(second, ifPair).Needing(ofOutage),
+	entry(AtNodeCut, podsOrNodeDown, isAgentSilent, hasNoHostAgent).
+		Waiting(second, ifPartial).Needing(agentReports | Witnesses),
+	entry(AtNodeCut, nodeDown, isAgentSilent).
+		Waiting(second, ifPartial).Needing(agentReports | Witnesses),
+	entry(AtOverlay, as(causes.OverlayBroken, hostPodPathsLost), spares(pp)).
+		Waiting(second, ifPartial).Needing(ofOutage | HostConnections),
+	entry(AtOverlay, overlayBroken).
+		Waiting(second, ifPartial).Needing(ofOutage | HostConnections),
+	entry(AtForwarding, forwardingBroken).
+		Waiting(second, ifPartial).Needing(ofOutage | HostConnections | TunnelPaths),
+	entry(AtPodLink, podsDetached).
+		Waiting(second, ifPartial).Needing(ofOutage | HostConnections),
+	entry(AtPodIngress, because(causes.PolicyOrFilter, podIngressBlocked)).
+		Waiting(second, ifPartial, ifLocal).Needing(ofOutage | remotePaths),
+	entry(AtPodEgress, podRepliesLost, areRepliesLost).
+		Waiting(second, ifPartial).Needing(ofOutage),
+	entry(AtPodEgress, because(causes.PolicyOrFilter, podEgressBlocked)).
+		Waiting(second, ifPartial).Needing(ofOutage | receipts),
+	entry(AtNodeIngress|AtNodeWall, hostRejects, seemsRejected).
+		Waiting(second, ifPartial, ifLocal).Needing(ofOutage),
+	entry(AtNodeIngress|AtNodeWall, hostIngressBlocked).
+		Waiting(second, ifPartial, ifLocal).Needing(ofOutage),
+	entry(AtNodeEgress, hostEgressBlocked).
+		Waiting(second, ifPartial).Needing(ofOutage),
+	entry(AtNodeInside, localPathsBroken).
+		Waiting(second, ifPartial, ifLocal).Needing(ofOutage | remotePaths),
 
 	// Several nodes.
-	entry(AtCluster, localPathsBroken, isInside),
-	entry(AtCluster, unexplained, isScattered),
-	proven(causes.Answered, AtCluster, agentStopped, isRefusedOut, areAgentsGone),
-	proven(causes.Answered, AtCluster, podsRefuse, isRefusedOut, podsFail),
-	proven(causes.Answered, AtCluster, agentPortBlocked, isRefusedOut, fails(hh)),
-	entry(AtCluster, podEgressBlocked, isRefusedOut),
-	entry(AtGroups, oneWay, isOneWay),
-	entry(AtPair, oneWay, isOneWay, fails(hh)),
-	entry(AtPair|AtCluster, agentPortBlocked, fails(hh), not(podsFail), arePinged),
-	entry(AtCluster, udpFiltered, isUDPOnly),
-	entry(atCut, because(causes.UDPFiltered, onlyTCPPasses), areHostsCut, hostsConnect),
-	entry(atCut, onlyPingsPass, areHostsCut, hostsPing),
-	entry(AtGroups|AtPair, hostPodPathsLost, spares(pp), not(fails(hh))),
-	entry(AtGroups, partition),
-	entry(AtPair, because(causes.UnderlayFiltered, nodesApart), fails(hh), podsFail, isUnencrypted),
-	entry(AtPair|AtCluster, nodesApart, fails(hh)),
-	entry(AtNodeCut, nodesApart),
-	entry(AtPair, podsApart),
-	entry(AtCluster, podsDetached, podsFail, arePodsDetached),
-	entry(AtCluster, podEgressBlocked, podsFail, fails(ph), spares(hp)),
-	entry(AtCluster, as(causes.ForwardingBroken, hostPodPathsLost), podsFail, fails(ph), spares(pp)),
-	entry(AtCluster, forwardingBroken, podsFail, fails(ph)),
-	entry(AtCluster, podIngressBlocked, podsFail, spares(pp)),
-	entry(AtCluster, overlayBroken, podsFail, isOverlayWide),
-	entry(AtCluster, because(causes.PolicyOrFilter, podIngressBlocked), podsFail),
-	entry(AtCluster, hostIngressBlocked, areHostsUnheard),
-	entry(AtCluster, podRepliesLost, areRepliesLost),
-	entry(AtCluster, podEgressBlocked),
+	entry(AtCluster, localPathsBroken, isInside).
+		Waiting(second).Needing(ofOutage),
+	entry(AtCluster, unexplained, isScattered).
+		Waiting(second).Needing(ofOutage),
+	proven(causes.Answered, AtCluster, agentStopped, isRefusedOut, areAgentsGone).
+		Waiting(2*second, ifPlainHosts).Needing(allReports),
+	proven(causes.Answered, AtCluster, podsRefuse, isRefusedOut, podsFail).
+		Waiting(second).Needing(ofOutage),
+	proven(causes.Answered, AtCluster, agentPortBlocked, isRefusedOut, fails(hh)).
+		Waiting(second).Needing(ofOutage),
+	entry(AtCluster, podEgressBlocked, isRefusedOut).
+		Waiting(second).Needing(ofOutage),
+	entry(AtGroups, oneWay, isOneWay).
+		Waiting(second).Needing(ofOutage),
+	entry(AtPair, oneWay, isOneWay, fails(hh)).
+		Waiting(second, ifPair).Needing(ofOutage),
+	entry(AtPair|AtCluster, agentPortBlocked, fails(hh), not(podsFail), arePinged).
+		Waiting(second, ifPair).Needing(ofOutage | pings),
+	entry(AtCluster, udpFiltered, isUDPOnly).
+		Waiting(second).Needing(ofCause),
+	entry(atCut, because(causes.UDPFiltered, onlyTCPPasses), areHostsCut, hostsConnect).
+		Waiting(second, ifPair).Needing(ofOutage | hostProbes | NodeReport),
+	entry(atCut, onlyPingsPass, areHostsCut, hostsPing).
+		Waiting(second, ifPair).Needing(ofOutage | hostProbes | NodeReport),
+	entry(AtGroups|AtPair, hostPodPathsLost, spares(pp), not(fails(hh))).
+		Waiting(second, ifPair).Needing(ofOutage),
+	entry(AtGroups, partition).
+		Waiting(second).Needing(ofOutage | hostProbes),
+	entry(AtPair, because(causes.UnderlayFiltered, nodesApart), fails(hh), podsFail, isUnencrypted).
+		Waiting(second, ifPair).Needing(ofOutage | hostProbes),
+	entry(AtPair|AtCluster, nodesApart, fails(hh)).
+		Waiting(second, ifPair).Needing(ofOutage | hostProbes),
+	entry(AtNodeCut, nodesApart).
+		Waiting(second, ifPartial).Needing(ofOutage | hostProbes | NodeReport),
+	entry(AtPair, podsApart).
+		Waiting(second, ifPair).Needing(ofOutage),
+	entry(AtCluster, podsDetached, podsFail, arePodsDetached).
+		Waiting(second).Needing(ofOutage),
+	entry(AtCluster, podEgressBlocked, podsFail, fails(ph), spares(hp)).
+		Waiting(second).Needing(ofOutage | receipts),
+	entry(AtCluster, as(causes.ForwardingBroken, hostPodPathsLost), podsFail, fails(ph), spares(pp)).
+		Waiting(second).Needing(ofOutage),
+	entry(AtCluster, forwardingBroken, podsFail, fails(ph)).
+		Waiting(second).Needing(ofOutage),
+	entry(AtCluster, podIngressBlocked, podsFail, spares(pp)).
+		Waiting(second).Needing(ofOutage),
+	entry(AtCluster, overlayBroken, podsFail, isOverlayWide).
+		Waiting(second).Needing(ofOutage),
+	entry(AtCluster, because(causes.PolicyOrFilter, podIngressBlocked), podsFail).
+		Waiting(second).Needing(ofOutage | hostRows),
+	entry(AtCluster, hostIngressBlocked, areHostsUnheard).
+		Waiting(second).Needing(ofOutage | pings),
+	entry(AtCluster, podRepliesLost, areRepliesLost).
+		Waiting(second).Needing(ofOutage),
+	entry(AtCluster, podEgressBlocked).
+		Waiting(second).Needing(ofOutage | receipts),
 
 	// Only connections fail.
-	entry(AtConnections, localTCPBlocked, isInside),
-	entry(AtConnections, answeredByOther, isAnsweredByOther),
-	entry(AtConnections, connectionsStall, stalls),
-	entry(AtConnections, agentRefuses, isNode, isTCPRefused),
-	proven(causes.Answered, AtConnections, agentStalls, isNode, isTCPHung),
-	entry(AtConnections, answeredByOther, isCluster, isTCPHung),
-	entry(AtConnections, because(causes.PolicyOrFilter, podIngressBlocked), isIntoPods),
-	entry(AtConnections, twoPortsFiltered, isNode, isIntoHosts, losesNodePort),
-	entry(AtConnections, agentPortBlocked, isIntoHosts),
-	entry(AtConnections, agentPortBlocked, reachesOtherPorts),
-	entry(AtConnections, tcpFiltered),
+	entry(AtConnections, localTCPBlocked, isInside).
+		Waiting(3 * second).Needing(ofConnections),
+	entry(AtConnections, answeredByOther, isAnsweredByOther).
+		Waiting(3 * second).Needing(ofConnections),
+	entry(AtConnections, connectionsStall, stalls).
+		Waiting(3 * second).Needing(ofConnections),
+	entry(AtConnections, agentRefuses, isNode, isTCPRefused).
+		Waiting(3 * second).Needing(ofConnections),
+	proven(causes.Answered, AtConnections, agentStalls, isNode, isTCPHung).
+		Waiting(3 * second).Needing(ofConnections),
+	entry(AtConnections, answeredByOther, isCluster, isTCPHung).
+		Waiting(3 * second).Needing(ofConnections),
+	entry(AtConnections, because(causes.PolicyOrFilter, podIngressBlocked), isIntoPods).
+		Waiting(3 * second).Needing(ofConnections),
+	entry(AtConnections, twoPortsFiltered, isNode, isIntoHosts, losesNodePort).
+		Waiting(3 * second).Needing(ofConnections),
+	entry(AtConnections, agentPortBlocked, isIntoHosts).
+		Waiting(3 * second).Needing(ofConnections),
+	entry(AtConnections, agentPortBlocked, reachesOtherPorts).
+		Waiting(3 * second).Needing(ofConnections),
+	entry(AtConnections, tcpFiltered).
+		Waiting(3 * second).Needing(ofConnections | PairSnapshots),
 
 	// Some packets pass.
-	entry(AtQuality, highLatency, isSlow),
-	entry(AtQuality, flowsLost, losesFlows),
-	entry(AtSize|AtQuality, mtuMismatch, losesLarge, isTooBig),
-	entry(AtSize, because(causes.UnderlayMTULow, mtuBlackhole), fails(hh)),
-	entry(AtSize|AtQuality, mtuBlackhole, losesLarge),
-	entry(AtQuality, packetLoss, not(isScattered)),
-	entry(AtPing, pingFiltered),
-	entry(^rules.Symptoms(0), unexplained),
+	entry(AtQuality, highLatency, isSlow).
+		Waiting(3*second, ifRival, ifLooseGroups).Needing(ofCause),
+	entry(AtQuality, flowsLost, losesFlows, isPair).
+		Waiting(3*second, ifFewPaths, ifVeryFewPaths).Needing(ofCause),
+	entry(AtQuality, flowsLost, losesFlows).
+		Waiting(3*second, ifRival, ifLooseGroups).Needing(ofCause),
+	entry(AtSize|AtQuality, mtuMismatch, losesLarge, isTooBig).
+		Waiting(2*second, ifSomeFlows, ifLocalMTU, ifRival, ifLooseGroups).Needing(ofCause),
+	entry(AtSize, because(causes.UnderlayMTULow, mtuBlackhole), fails(hh)).
+		Waiting(2 * second).Needing(ofCause),
+	entry(AtSize|AtQuality, mtuBlackhole, losesLarge).
+		Waiting(2*second, ifSomeFlows, ifLocalMTU, ifRival, ifLooseGroups).Needing(ofCause),
+	entry(AtQuality, packetLoss, not(isScattered)).
+		Waiting(3*second, ifRival, ifLooseGroups, ifFewPaths, ifVeryFewPaths).Needing(ofCause),
+	entry(AtPing, pingFiltered).
+		Waiting(4*second, ifFewPing).Needing(ofCause),
+	entry(^rules.Symptoms(0), unexplained).
+		Waiting(second, ifPartial).Needing(ofOutage),
 }
 
 // entry applies a rule to the suspects that meet all conditions. Its cause, if any, is only the likeliest one.
@@ -111,6 +223,7 @@ func proven(proof causes.Proof, symptoms rules.Symptoms, r Rule, conditions ...c
 		}
 		return new(proof)
 	}
+	r.Longer = []rules.Wait[*Pattern]{ifBesideSplit}
 	r.Detail, r.Remediation = cmp.Or(r.Detail, "{observed}"), cmp.Or(r.Remediation, advice.CheckCandidates)
 	return r
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -18,6 +19,7 @@ var limitRules = []Rule{
 		Cause: causes.ConntrackFull, Kind: causes.NodeUnreachable,
 		Symptoms: atNodes | atNodeItself | atNodeSomehow | atPair | atCluster | atConnections | atQuality,
 		Eval:     conntrackFull, Intermittent: true, At: walk.Forward | walk.Output,
+		For:         3 * time.Second, // its losses are no chance, even on few paths
 		Title:       "The connection tracking table is full on {holder}",
 		Detail:      "It has {got} of {want} entries, so new flows are dropped.",
 		Remediation: "Raise net.netfilter.nf_conntrack_max, and find what opens so many flows.",

@@ -147,9 +147,7 @@ type diagnosis struct {
 
 func (in *Input) diagnose() *diagnosis {
 	d := in.match()
-	d.Pending = d.Pending || slices.ContainsFunc(awaited, func(is func(*Input, *Result) bool) bool {
-		return is(in, &d.Result)
-	})
+	d.Pending = d.Pending || rules.Lacks(d, d.Proof, in.Rule.Needs, observations)
 	if in.IsDiscovered() && d.rule != nil {
 		d.Kind, d.Severity = causes.MTUMismatch, causes.Info
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -23,6 +24,8 @@ type Verdict struct {
 	Template message.Text
 	// IsByPattern is set if no rule with evidence matched. The other two are properties of the rule.
 	IsByPattern, IsIntermittent, IsSecondary bool
+	// For is the wait of the rule, which replaces that of the pattern if it is shorter; 0 for none.
+	For time.Duration
 	// IsTesting is set while an experiment that may prove the cause has not ended.
 	IsTesting bool
 	// Hints are the possible causes that counters point to, the likeliest first.
@@ -77,6 +80,7 @@ func (d *diagnosis) verdict() *Verdict {
 	v := &Verdict{IsByPattern: d.rule == nil, Policies: d.policies, Context: d.context}
 	if d.rule != nil {
 		v.Template, v.IsIntermittent, v.IsSecondary = d.rule.Template(d.Scope), d.rule.Intermittent, d.rule.Secondary
+		v.For = d.rule.WaitFor(d.Input)
 	}
 	if d.isUnreachableAndRead() {
 		var facts []causes.Fact

@@ -80,19 +80,21 @@ func (w *writer) template() message.Text {
 	return template
 }
 
-// Variant weighs what the message states beyond kind, cause and place.
+// Variant returns what the message states beyond kind, cause and place.
 func (in Input) Variant() finding.Variant {
-	const ownText, lostReplies = 4, 7 // and 1 for each absent program
 	p, v := in.Pattern, in.Verdict
-	out := finding.Variant{Detail: len(v.Absent)}
+	var out finding.Variant
+	for _, program := range v.Absent {
+		out.Names = append(out.Names, program.Name)
+	}
 	if v.Cause == causes.CauseUnknown && !v.IsByPattern {
-		out.Detail += ownText
+		out.Details |= finding.NodeState
 	}
 	if v.Proof < causes.Answered && v.Counted != "" {
-		out.Detail += ownText
+		out.Details |= finding.Counters
 	}
 	if p.Unanswered || v.Kind == causes.PodEgressBlocked && p.Facts.AreAnswersLost() {
-		out.Detail += lostReplies
+		out.Details |= finding.LostReplies
 	}
 	return out
 }
@@ -114,10 +116,7 @@ func (in Input) parts(groups [][]int) string {
 
 // absentPrograms says which programs do not run on the suspect node.
 func (w *writer) absentPrograms() string {
-	var names []string
-	for _, p := range w.Verdict.Absent {
-		names = append(names, p.Name)
-	}
+	names := w.Variant().Names
 	if names == nil {
 		return ""
 	}

@@ -1,0 +1,105 @@
+package services
+
+import (
+	"slices"
+	"time"
+
+	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/probe"
+)
+
+// The values of Rule.For.
+const (
+	// withCause is enough if probes have timed out, as those of broken paths have by then.
+	withCause = time.Second
+	// withoutCause leaves time for a rule with a cause to match.
+	withoutCause = 5 * time.Second
+	// whileUndecided outlasts any probe.
+	whileUndecided = 15 * time.Second
+)
+
+type waits = []rules.Wait[*input]
+
+// The values of Rule.Longer.
+var (
+	ofFailure = waits{untilDecided, untilConfirmed, ifResolver}
+	ofAddress = slices.Concat(ofFailure, waits{ifRemoved})
+	ofLoss    = waits{untilLossLasts}
+
+	// untilDecided applies while it is not known whether answers will come.
+	untilDecided = rules.If(func(in *input) bool {
+		return in.isUndecided || in.symptom != allSlow && in.results.count(failed) == 0
+	}, whileUndecided)
+	// ifResolver applies to the name server of resolv.conf, since the cluster's DNS may turn out to fail as well.
+	ifResolver = rules.If(func(in *input) bool { return in.service.all((*endpoint).IsResolver) }, withoutCause)
+)
+
+// ofAllNodes is for a rule that rests on the nodes from which a service works. It extends a wait until they have
+// probed again, which they do less often in a large mesh.
+func ofAllNodes(d time.Duration) waits {
+	return slices.Concat(ofFailure, waits{func(in *input) time.Duration { return d + in.turn() }})
+}
+
+// turn is the time in which all nodes have probed the service a few times.
+func (in *input) turn() time.Duration {
+	const perNode = 15 * time.Millisecond
+	return time.Duration(in.service.clientNodes) * perNode
+}
+
+// ifRemoved applies to a dead address that gets no requests: agents probe a removed endpoint until they hear of it.
+func ifRemoved(in *input) time.Duration {
+	if in.symptom != partlyDown || in.service.losesOnMost() {
+		return 0
+	}
+	return whileUndecided + in.turn()
+}
+
+// untilConfirmed waits for the endpoint whose results take longest.
+func untilConfirmed(in *input) (d time.Duration) {
+	for _, p := range in.service.endpoints {
+		d = max(d, p.confirmation())
+	}
+	return d
+}
+
+// confirmation returns how long the endpoint's results must last, by how they fail and how often it is probed.
+func (p *endpoint) confirmation() time.Duration {
+	const (
+		afterResponses   = 2 * time.Second       // a service may be slow, refuse or answer wrongly for a moment
+		afterLocalErrors = 3 * time.Second       // probes fail at once without a route, sooner than paths do
+		perHandshake     = 20 * time.Millisecond // all agents together begin at most 100 a second
+	)
+	d, responses := withCause, p.failures(probe.CodeRefused, probe.CodeReset, probe.CodeBadAnswer)
+	if p.count(failed) > p.failures(probe.CodeTimeout, probe.CodeHung)+responses {
+		d = afterLocalErrors
+	} else if p.count(slow)+responses > 0 {
+		d = afterResponses
+	}
+	if p.Kind == probe.ServiceTLS {
+		d = max(d, time.Duration(len(p.reports))*perHandshake)
+	}
+	if p.Kind == probe.ServiceNTP {
+		d += probe.NTPInterval + probe.NTPGap
+	} else if p.isOutside() {
+		d += probe.OutsideInterval
+	}
+	return d
+}
+
+// untilLossLasts ends once new losses have kept coming. Without these it waits until agents would have seen the end of
+// a short outage, which takes six good answers; longer on most nodes, since a server may be busy for a while.
+func untilLossLasts(in *input) time.Duration {
+	const onSome, onMost, perNode = 14 * time.Second, 45 * time.Second, 70 * time.Millisecond
+	if !in.isLossOnly {
+		return untilConfirmed(in)
+	}
+	s, nodes := in.service, in.clients.nodes
+	d, hasLasted := onSome, s.losing.lasted(nodes) >= lossOnSome && 10*(len(s.losing)-len(nodes)) <= s.clientNodes
+	if in.isWhole {
+		d, hasLasted = onMost, s.losesOnMost()
+	}
+	if hasLasted {
+		return 0
+	}
+	return max(d, time.Duration(s.clientNodes)*perNode)
+}
