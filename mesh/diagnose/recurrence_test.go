@@ -47,8 +47,9 @@ func TestTracker_JoinsAFaultThatReturns(t *testing.T) {
 		if len(ids) != c.ids || closed != c.closed || len(last) != 1 {
 			t.Fatalf("every %v: %d IDs, closed %d times, at the end %v", c.period, len(ids), closed, last)
 		}
-		// Between two occurrences it claims nothing of the present.
+		// Between two occurrences it dates its observations, and claims nothing of the present.
 		if f := last[0]; !strings.HasPrefix(f.Title, "Recurring: ") ||
+			!strings.HasSuffix(f.Detail, " UTC, as follows. No other node reaches it.") ||
 			!strings.HasPrefix(f.Detail, c.says+" It was last observed at ") || strings.Contains(f.Detail, "report") {
 			t.Errorf("every %v: %s", c.period, f.Summary)
 		}

@@ -25,6 +25,8 @@ type lossyWorld struct {
 	mu sync.Mutex
 	// isLost decides the fate of one request; nil while all are answered.
 	isLost func(at place, name string) bool
+	// answer gives the result of a request that is not lost, which takes its RTT; nil for a good one at once.
+	answer func(at place, t service.Target) service.Result
 	seed   uint64
 	// streams keep a world repeatable, in whatever order its goroutines run.
 	streams map[string]*rand.Rand
@@ -42,26 +44,7 @@ func (w *lossyWorld) random(at place, purpose string) float64 {
 // inLossyWorld plays a scenario in several worlds of five nodes, which returns whether all went as it should.
 func inLossyWorld(t *testing.T, name string, play func(w *lossyWorld) bool) {
 	for seed := range uint64(7) {
-		synctest.Test(t, func(t *testing.T) {
-			w := &lossyWorld{world: newWorld(t, 5, nil), seed: seed, streams: map[string]*rand.Rand{}}
-			w.services, w.asked = true, onePod
-			w.start()
-			ctx, stop := context.WithCancel(t.Context())
-			var running sync.WaitGroup
-			defer running.Wait()
-			defer stop()
-			watches := map[place]*service.Watch{}
-			for at := range w.agents {
-				watch := w.watch(at)
-				watches[at] = watch
-				running.Go(func() { _ = watch.Run(ctx) })
-			}
-			w.inject(fault{service: func(at place, s *probe.Service) {
-				all := watches[at].Snapshot()
-				*s = all[slices.IndexFunc(all, func(o probe.Service) bool { return o.Name == s.Name })]
-			}})
-			time.Sleep(time.Minute) // fills the windows
-			w.wait(3 * time.Second)
+		playLossy(t, seed, func(w *world) { w.asked = onePod }, func(w *lossyWorld) {
 			if !play(w) {
 				t.Errorf("%s, seed %d: the findings were %q", name, seed, w.titles())
 			}
@@ -69,29 +52,67 @@ func inLossyWorld(t *testing.T, name string, play func(w *lossyWorld) bool) {
 	}
 }
 
+// playLossy plays a scenario in the world of one seed.
+func playLossy(t *testing.T, seed uint64, prepare func(*world), play func(*lossyWorld)) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &lossyWorld{world: newWorld(t, 5, nil), seed: seed, streams: map[string]*rand.Rand{}}
+		w.services = true
+		prepare(w.world)
+		w.start()
+		ctx, stop := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		defer running.Wait()
+		defer stop()
+		watches := map[place]*service.Watch{}
+		for at := range w.agents {
+			watch := w.watch(at)
+			watches[at] = watch
+			running.Go(func() { _ = watch.Run(ctx) })
+		}
+		var all []probe.Service
+		w.inject(fault{service: func(at place, s *probe.Service) {
+			if s.Name == w.asked[0].Name {
+				all = watches[at].Snapshot()
+			}
+			*s = all[slices.IndexFunc(all, func(o probe.Service) bool { return o.Name == s.Name })]
+		}})
+		time.Sleep(time.Minute) // fills the windows
+		w.wait(3 * time.Second)
+		play(w)
+	})
+}
+
+func timedOut(t service.Target) service.Result {
+	limit := service.HandshakeLimit
+	if t.Kind == probe.ServiceDNSUDP {
+		limit = service.DatagramLimit
+	}
+	return service.Result{State: probe.Failing, Code: probe.CodeTimeout, Detail: "no answer in time", RTT: limit}
+}
+
 func (w *lossyWorld) watch(at place) *service.Watch {
 	prober := func(ctx context.Context, t service.Target) service.Result {
 		w.mu.Lock()
-		isLost := w.isLost != nil && w.isLost(at, t.Name)
+		result := service.Result{State: probe.OK}
+		if w.answer != nil {
+			result = w.answer(at, t)
+		}
+		if w.isLost != nil && w.isLost(at, t.Name) {
+			result = timedOut(t)
+		}
 		w.mu.Unlock()
-		limit := service.HandshakeLimit
-		if t.Kind == probe.ServiceDNSUDP {
-			limit = service.DatagramLimit
-		}
-		if !isLost {
-			return service.Result{State: probe.OK, RTT: time.Millisecond}
-		}
 		select {
-		case <-time.After(limit):
+		case <-time.After(result.RTT):
 		case <-ctx.Done():
 		}
-		return service.Result{State: probe.Failing, Code: probe.CodeTimeout, Detail: "no answer in time"}
+		result.RTT = max(result.RTT, time.Millisecond)
+		return result
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	watch := service.New(service.Config{Prober: prober, Offset: w.random(at, "offset")})
 	var targets []service.Target
-	for _, s := range w.asked {
+	for _, s := range w.serviceList(at) {
 		targets = append(targets, service.Target{Name: s.Name, Kind: s.Kind, Address: s.Address})
 	}
 	watch.SetTargets(targets)

@@ -129,7 +129,7 @@ func (is who) loses(part string) fault {
 
 func (c *scene) run(t *testing.T) { t.Run(c.name, c.play) }
 
-// What lets most packets pass is no excuse for a service that refuses, or answers with an error.
+// What lets most packets pass is no excuse for a service that refuses or is silent.
 func TestAMildFaultOfTheNetworkHidesNoOutage(t *testing.T) {
 	between := func(e effect) fault {
 		return fault{path: func(from, to place) (effect, bool) {
@@ -145,7 +145,8 @@ func TestAMildFaultOfTheNetworkHidesNoOutage(t *testing.T) {
 			faults: []fault{mild, who(everybody).fails("dns", probe.CodeRefused, "connection refused")},
 			cause:  causes.DNSServerDown, says: "DNS is probably down"}).run(t)
 		(&scene{name: name + ", and DNS is silent",
-			faults: []fault{mild, who(everybody).fails("dns", probe.CodeTimeout, "")}}).run(t)
+			faults: []fault{mild, who(everybody).fails("dns", probe.CodeTimeout, "")},
+			says:   "Requests to DNS fail from all nodes"}).run(t)
 	}
 }
 

@@ -234,6 +234,12 @@ func TestWhatIsAwaitedIsNotCalledByAName(t *testing.T) {
 				waits(s, probe.CodeWaiting)
 			}
 		}, brokenService("dns", -1, probe.CodeTimeout, "").service, truth{kind: causes.DNSFailing}},
+		{"DNS hangs: connected, then lost", func(_ place, s *probe.Service) {
+			if is(s, "dns") {
+				waits(s, probe.CodeHung)
+			}
+		}, brokenService("dns", -1, probe.CodeHung, "").service,
+			truth{kind: causes.DNSFailing, cause: causes.DNSServerDown}},
 		{"the server hangs: connected, then lost", func(_ place, s *probe.Service) {
 			if is(s, "server") {
 				waits(s, probe.CodeHung)
@@ -253,7 +259,7 @@ func TestWhatIsAwaitedIsNotCalledByAName(t *testing.T) {
 				c.late(at, s)
 			}})
 			early := w.run(detect + 3500*time.Millisecond)
-			known := c.truth.cause == causes.ServiceRulesMissing || c.truth.cause == causes.DNSServerSlow
+			known := c.truth.cause == causes.ServiceRulesMissing
 			if known != (len(early) > 0) {
 				t.Errorf("before its probes have ended it says %+v", early)
 			}

@@ -29,6 +29,7 @@ type Tracker struct {
 	snapshots   nodestate.Reader
 	services    services.History
 	checks      checks.History
+	faults      inhibit.Faults
 	alerts      track.Tracker
 	questions   map[mesh.Key][]evidence.Question
 	experiments experiment.Scheduler
@@ -52,6 +53,7 @@ func (t *Tracker) Round(in Input) []Finding {
 	t.now, t.questions = in.Now, map[mesh.Key][]evidence.Question{}
 	t.roster.update(&in)
 	t.alerts.Begin(in.Now)
+	t.faults.Begin(in.View, in.Now, t.alerts.Results())
 	r := &rules.Round{
 		View: in.View, Now: in.Now, Ignored: t.roster.ignored, Stats: t.locate(in.View),
 		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads, RefusedAt: in.RefusedAt,
@@ -65,12 +67,16 @@ func (t *Tracker) Round(in Input) []Finding {
 	alerts := t.alerts.Update(track.Round{
 		Candidates: found.candidates, Explained: found.explained, Awaited: t.roster.awaited(&in),
 		Sample: func(c *finding.Candidate) [probe.States]int {
+			if len(c.Results) > 0 && !slices.ContainsFunc(c.Nodes, in.hasLeft) {
+				return t.faults.States(c)
+			}
 			if hasRecovered(r.Stats, c) {
 				return [probe.States]int{probe.OK: 1}
 			}
 			return sampleStates(&in, r.Stats, c)
 		},
 	})
+	t.faults.End(func(key finding.Key) bool { return t.alerts.Firing(found.explained.Final(key)) != nil })
 	t.pending, t.panics = nil, r.Panics
 	for _, c := range found.candidates {
 		if in.View.IsSampled() && c.Class != locate.Fine && t.alerts.Firing(c.Key) == nil {
@@ -115,6 +121,7 @@ type evaluation struct {
 
 func (t *Tracker) evaluate(in *Input, r *rules.Round) (out evaluation) {
 	if !isAnyReporting(in.View) {
+		t.faults.NoteBlind()
 		isOpen := t.alerts.Firing(finding.NewKey(finding.NoReports)) != nil
 		if since, isOverdue := t.roster.lastReport(in, isOpen); isOverdue {
 			out.candidates = append(out.candidates, agents.NoReports(r, since))
@@ -128,15 +135,17 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round) (out evaluation) {
 	}
 	t.questions = evaluator.Questions()
 	t.experiments.Start(in.View, in.Now, evaluator.Requests())
+	t.faults.Observe(slices.Concat(byFamily...))
 	out.candidates, out.explained = inhibit.Paths(byFamily)
 	out.candidates = append(out.candidates, agents.Evaluate(r, in.overduePods())...)
-	if !slices.ContainsFunc(r.Stats, (*locate.PathStats).FewSpeak) {
-		outages := t.alerts.Outages(out.candidates)
-		out.services = services.New(r, &t.services, outages)
+	if slices.ContainsFunc(r.Stats, (*locate.PathStats).FewSpeak) {
+		t.faults.NoteBlind()
+	} else {
+		out.services = services.New(r, &t.services, &t.faults)
 		out.candidates = slices.Concat(out.candidates, out.services.Evaluate(),
 			out.services.NodePorts(t.nodePortInput(in)),
 			checks.Evaluate(&checks.Input{
-				Round: r, Outages: outages, EarlierOutages: t.alerts.OutagesWithin(out.candidates, checks.BreakLag),
+				Round: r, Faults: &t.faults, Services: out.services,
 				Canary: in.Canary, Sandboxes: in.Sandboxes, IsInService: in.isInService,
 			}, &t.checks))
 	}

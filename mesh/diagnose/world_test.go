@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math/bits"
 	"math/rand/v2"
 	"net/netip"
 	"regexp"
@@ -331,7 +332,8 @@ func (e *effect) apply(s *[probe.Kinds]probe.Status, age time.Duration) {
 		}
 	case e.flows != 0:
 		*udp = probe.Status{
-			State: probe.Degraded, Code: cmp.Or(e.code, probe.CodeLoss), RTT: 300 * time.Microsecond, Loss: 88,
+			State: probe.Degraded, Code: cmp.Or(e.code, probe.CodeLoss), RTT: 300 * time.Microsecond,
+			Loss:     probe.LossOf(bits.OnesCount16(e.flows), 16),
 			BadFlows: e.flows, Forward: probe.LossUnknown, Return: probe.LossUnknown, Age: age,
 		}
 	case e.slow > 0:

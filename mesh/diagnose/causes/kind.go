@@ -138,6 +138,8 @@ const (
 
 // CutsServices reports whether a fault of this kind makes services fail where it is, so that their
 // failing there is a consequence.
+//
+// Deprecated: what a fault explains depends on the packets that it loses, not on its kind.
 func (k Kind) CutsServices() bool {
 	switch k {
 	case MTUMismatch, DNSFailing, ServiceBroken, ServerUnreachable, AgentDown, AgentUnhealthy,
@@ -149,6 +151,8 @@ func (k Kind) CutsServices() bool {
 
 // LetsSomePass reports whether most packets arrive in spite of a fault of this kind. What a service then answers is
 // its own word, and no consequence.
+//
+// Deprecated: see CutsServices.
 func (k Kind) LetsSomePass() bool {
 	switch k {
 	case MTUBlackhole, PartialLoss, FlowBlackhole, ProtocolBlocked, HighLatency:

@@ -32,6 +32,9 @@ type Sample struct {
 	RTTs              []time.Duration
 	Sizes             []int
 	since, lastLosses []time.Time
+	// shares is the sum, over so many paths, of the share that each probe loses.
+	shares   [probe.Kinds]float64
+	recorded int
 	// lastLossOfKind is the newest of lastLosses on each kind of path.
 	lastLossOfKind [mesh.PathKinds]time.Time
 	// local are the codes of the paths inside the node, by probe.
@@ -91,8 +94,11 @@ func (s *Sample) record(path *mesh.Path, w Way) {
 		s.since = append(s.since, path.Since)
 	}
 	udp := &path.Probes[probe.UDP]
+	s.recorded++
 	for k := range path.Probes {
 		st := &path.Probes[k]
+		share, _ := st.Loss.Ratio()
+		s.shares[k] += share
 		if st.State >= probe.Degraded {
 			if k == int(probe.MTU) {
 				s.BigFrom[path.Source.Network&1][min(st.Code, probe.Codes-1)]++
@@ -260,6 +266,9 @@ func (a *Answers) Still(w Way, k probe.Kind, state probe.State) bool {
 	}
 	return sum > 0 && 10*a.States[w][k][state] >= 7*sum
 }
+
+// MeanLoss returns the share of probes of a kind that the sampled paths lose.
+func (s *Sample) MeanLoss(k probe.Kind) float64 { return s.shares[k] / float64(max(s.recorded, 1)) }
 
 // Began is the earliest beginning of the sampled paths; the zero time when unknown.
 func (s *Sample) Began() (first time.Time) {

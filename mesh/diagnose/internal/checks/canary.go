@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"netchecker/mesh"
@@ -107,7 +106,7 @@ func (h *History) followPod(in *Input, c *mesh.Canary) {
 		case r.State == probe.OK:
 			good++
 			h.unreached.set(r.node, verdict{renewed: in.Now})
-		case inhibit.HasResponse(r.Service) || in.isInOutage(&r, c.Node):
+		case inhibit.HasResponse(r.Service) || in.Faults.Explains(toOwnPod(&r, c.Node)):
 		case r.Age >= overdue:
 			bad = append(bad, r)
 		default:
@@ -137,18 +136,11 @@ func (h *History) followService(in *Input, c *mesh.Canary) {
 		case r.State == probe.OK:
 			h.rules.pass(r.node, c.Addr.Addr(), in.Now)
 		case r.Age < overdue || pod == nil || pod.Address != direct || pod.State != probe.OK:
-		case !missesOldServices(r.row) && !in.isInOutage(&r, c.Node):
+		case !in.Faults.Explains(in.toCanaryService(&r)):
 			what := fmt.Sprintf("request to the Service %v of the new pod %v", c.Service, c.Addr.Addr())
 			h.rules.fail(r.node, failure(in, &r, what))
 		}
 	}
-}
-
-// missesOldServices reports whether an agent fails to reach the cluster's own Service addresses, which is a finding.
-func missesOldServices(row *mesh.Row) bool {
-	return slices.ContainsFunc(row.Services, func(s probe.Service) bool {
-		return s.State == probe.Failing && strings.Contains(s.Name, "-vip")
-	})
 }
 
 func (h *History) followRecords(in *Input, c *mesh.Canary) {
@@ -184,9 +176,7 @@ func staleRules(in *Input, h *History) []*suspect {
 		}
 		return []*suspect{s}
 	}
-	bad, all := in.failures(probe.CheckProxyHealth, func(r *result) bool {
-		return missesOldServices(r.row) || in.isInOutage(r, r.node)
-	})
+	bad, all := in.failures(probe.CheckProxyHealth, in.proxyHealth)
 	if len(bad) == 0 {
 		return nil
 	}

@@ -2,7 +2,7 @@
 // applied, new pods without a network, other pods without routes, broken connections and failing lookups.
 //
 // Each file finds the suspects of one check, and has its rules. A check that fails for a reason that another finding
-// names is left out.
+// names is left out: requests.go says what each one sends, and where.
 package checks
 
 import (
@@ -18,6 +18,7 @@ import (
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/internal/services"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -25,9 +26,9 @@ import (
 // Input is what one round looks at.
 type Input struct {
 	*rules.Round
-	Outages inhibit.Outages
-	// EarlierOutages also has those that ended up to BreakLag ago.
-	EarlierOutages inhibit.Outages
+	Faults *inhibit.Faults
+	// Services knows the ways to the services that checks depend on.
+	Services *services.Evaluator
 	// Canary is nil between two rounds of it.
 	Canary    *mesh.Canary
 	Sandboxes []mesh.SandboxFailure
@@ -78,6 +79,8 @@ type suspect struct {
 	since    time.Time
 	facts    []causes.Fact
 	args     map[string]string
+	// results are those that it rests on, unless it has a verdict that outlasts them.
+	results []finding.ResultID
 }
 
 // maxFacts bounds the evidence of a finding.
@@ -89,7 +92,7 @@ func (s *suspect) candidate(in *Input) *finding.Candidate {
 		Severity: cmp.Or(s.severity, causes.Warning), Confidence: 0.8, Since: s.since,
 		Key: finding.NewKey(finding.Check, s.check, s.subject), Nodes: s.nodes,
 		Location: finding.Location{Scope: locate.ScopeNode, Nodes: s.nodes, Network: s.rule.network},
-		Evidence: s.facts[:min(len(s.facts), maxFacts)],
+		Evidence: s.facts[:min(len(s.facts), maxFacts)], Results: locate.Spread(s.results, finding.MaxResults),
 	}
 	switch {
 	case len(s.nodes) == 0:
@@ -129,6 +132,10 @@ type result struct {
 // began returns when the check's state began.
 func (r *result) began() time.Time { return r.reported.Add(-r.Age) }
 
+func (r *result) id() finding.ResultID {
+	return finding.ResultID{Agent: r.row.Source.Key, Name: r.Name, IsCheck: true}
+}
+
 func (r *result) isBad() bool { return r.State >= probe.Degraded }
 
 func (r *result) fact(what, expected string) causes.Fact {
@@ -165,24 +172,20 @@ func named(list []probe.Service, name string) *probe.Service {
 }
 
 // failures returns the bad results of a check that nothing else explains, and how many agents have any result.
-func (in *Input) failures(name string, isExplained func(*result) bool) (bad []result, all int) {
+func (in *Input) failures(name string, request func(*result) *inhibit.Request) (bad []result, all int) {
 	for r := range in.results(name) {
-		if all++; r.isBad() && !isExplained(&r) {
+		if all++; r.isBad() && !in.Faults.Explains(request(&r)) {
 			bad = append(bad, r)
 		}
 	}
 	return bad, all
 }
 
-// isInOutage reports whether a fault of paths explains a result, at its node or at the other end.
-func (in *Input) isInOutage(r *result, peers ...string) bool {
-	return in.Outages.Explain(r.Service, r.node, inhibit.Backends{Nodes: peers, AreUnknown: len(peers) == 0}, r.began())
-}
-
 // suspectOf makes a suspect of the nodes of some results. If those are most of all, it is about the cluster.
 func suspectOf(r rule, bad []result, all int, fact func(*result) causes.Fact) *suspect {
 	s := &suspect{rule: r, check: bad[0].Name, since: bad[0].began(), args: map[string]string{"detail": bad[0].Detail}}
 	for i := range bad {
+		s.results = append(s.results, bad[i].id())
 		if s.nodes = append(s.nodes, bad[i].node); i < maxFacts {
 			s.facts = append(s.facts, fact(&bad[i]))
 		}

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	"netchecker/mesh"
@@ -12,14 +13,6 @@ import (
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/probe"
-)
-
-const (
-	// timeToNotice is how long an agent may take to find a connection broken: three uses without an answer.
-	timeToNotice = 25 * time.Second
-	// BreakLag is how long after an outage a connection that it broke may still be reported: an agent shows a break
-	// for 25 s once it has noticed it.
-	BreakLag = time.Minute
 )
 
 var (
@@ -62,6 +55,7 @@ func heldConnections(in *Input) []*suspect {
 	s := &suspect{rule: connectionsBreak, check: "held-tcp", since: first.began(), nodes: blamedNodes(flows)}
 	for i := range flows[:min(len(flows), maxFacts)] {
 		s.facts = append(s.facts, flows[i].fact("connection to the pod on "+flows[i].peer, "it lasts"))
+		s.results = append(s.results, flows[i].id())
 	}
 	where := "at " + causes.Enumerate(s.nodes)
 	if s.isPair = slices.Equal(s.nodes, finding.SortedSet([]string{first.node, first.peer})); s.isPair {
@@ -75,31 +69,21 @@ func heldConnections(in *Input) []*suspect {
 
 // brokenFlows also returns how many agents keep connections.
 func (in *Input) brokenFlows() (flows []brokenFlow, agents int) {
+	peers := sync.OnceValue(in.steadyPods)
+	peerOf := func(r *result) string {
+		at, _ := netip.ParseAddrPort(r.Address)
+		return peers()[at.Addr()]
+	}
 	for _, name := range []string{probe.CheckHeldNext, probe.CheckHeldPrevious} {
-		bad, all := in.failures(name, func(*result) bool { return false })
+		bad, all := in.failures(name, func(r *result) *inhibit.Request { return held(toOwnPod(r, peerOf(r))) })
 		agents = max(agents, all)
 		for _, r := range bad {
-			flows = append(flows, brokenFlow{result: r})
+			if peer := peerOf(&r); peer != "" {
+				flows = append(flows, brokenFlow{r, peer})
+			}
 		}
 	}
-	if len(flows) == 0 {
-		return nil, agents
-	}
-	peers := in.steadyPods()
-	for i := range flows {
-		if at, err := netip.ParseAddrPort(flows[i].Address); err == nil {
-			flows[i].peer = peers[at.Addr()]
-		}
-	}
-	return slices.DeleteFunc(flows, func(f brokenFlow) bool {
-		return f.peer == "" || in.isBrokenByOutage(&f)
-	}), agents
-}
-
-// isBrokenByOutage reports whether a fault of paths at either end lasted until the flow may have broken.
-func (in *Input) isBrokenByOutage(f *brokenFlow) bool {
-	earliest := f.began().Add(-timeToNotice)
-	return in.EarlierOutages.Explain(f.Service, f.node, inhibit.Backends{Nodes: []string{f.peer}}, earliest)
+	return flows, agents
 }
 
 // steadyPods returns the nodes of the pod agents that report and are neither new nor leaving, by address.
@@ -128,7 +112,7 @@ func blamedNodes(flows []brokenFlow) []string {
 }
 
 func heldDNS(in *Input) []*suspect {
-	bad, all := in.failures(probe.CheckHeldDNS, in.isDNSFailing)
+	bad, all := in.failures(probe.CheckHeldDNS, func(r *result) *inhibit.Request { return held(in.query(r)) })
 	if len(bad) == 0 {
 		return nil
 	}

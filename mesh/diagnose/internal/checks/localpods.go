@@ -40,7 +40,7 @@ var podRules = map[probe.PodDefect]rule{
 // localPods returns one suspect for each defect that nodes find in the routing of their pods. What most nodes have had
 // from the start is taken as the CNI's way.
 func localPods(in *Input) (list []*suspect) {
-	bad, all := in.failures(probe.CheckLocalPods, func(r *result) bool { return in.isInOutage(r, r.node) })
+	bad, all := in.failures(probe.CheckLocalPods, ofNode)
 	defectOf := func(r result) probe.PodDefect { d, _ := probe.ParsePodDefect(r.Detail); return d }
 	isOld := func(r result) bool { return !strings.HasSuffix(r.Detail, probe.UnlikeBefore) }
 	for _, alike := range inhibit.GroupBy(bad, defectOf) {

@@ -30,17 +30,8 @@ var (
 		}}
 )
 
-// isDNSFailing reports whether an agent's plain queries fail too, which the diagnosis of services reports.
-func (in *Input) isDNSFailing(r *result) bool {
-	return in.isInOutage(r) || slices.ContainsFunc(r.row.Services, func(s probe.Service) bool {
-		share, _ := s.Loss.Ratio()
-		return s.Kind == probe.ServiceDNSUDP && (s.State >= probe.Degraded || share > 0) &&
-			(!probe.IsOutside(s.Name) || r.Name == probe.CheckUpstream)
-	})
-}
-
 func lookups(in *Input) []*suspect {
-	bad, all := in.failures(probe.CheckLookup, in.isDNSFailing)
+	bad, all := in.failures(probe.CheckLookup, in.lookup)
 	if len(bad) == 0 {
 		return nil
 	}
@@ -56,7 +47,7 @@ func lookups(in *Input) []*suspect {
 // upstream waits longer for a few nodes: an upstream server loses a query now and then, and a cache keeps the error.
 func upstream(in *Input) []*suspect {
 	const fewFor = time.Minute
-	bad, all := in.failures(probe.CheckUpstream, in.isDNSFailing)
+	bad, all := in.failures(probe.CheckUpstream, in.forwardedQuery)
 	if !isMost(len(bad), all) {
 		bad = slices.DeleteFunc(bad, func(r result) bool { return r.Age < fewFor })
 	}

@@ -47,6 +47,10 @@ type Candidate struct {
 	// IsOneFamily is set if only Family fails in a dual-stack mesh.
 	IsOneFamily bool
 	Family      mesh.Family
+	// Impact and Failure are set for a candidate about paths. For others, Results has a sample of those that are bad.
+	Impact  Impact
+	Failure Failure
+	Results []ResultID
 
 	// For is how long it must be observed before it opens.
 	For time.Duration
@@ -151,6 +155,12 @@ func (c *Candidate) SameMessage(o *Candidate) bool {
 func (c *Candidate) Narrows(o *Candidate) bool {
 	isSmaller := len(c.Nodes) > 0 && len(c.Nodes) < len(o.Nodes) // without nodes, it is about all
 	return c.Kind == o.Kind && c.Cause == o.Cause && isSmaller && Subset(c.Nodes, o.Nodes)
+}
+
+// IsMilderThan reports whether the candidate has a lower severity than another.
+func (c *Candidate) IsMilderThan(o *Candidate) bool {
+	order := []causes.Severity{causes.Info, causes.Warning, causes.Critical}
+	return slices.Index(order, c.Severity) < slices.Index(order, o.Severity)
 }
 
 // CutsOff reports whether the candidate's nodes cannot be reached at all.

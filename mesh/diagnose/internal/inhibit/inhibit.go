@@ -1,5 +1,8 @@
 // Package inhibit decides which candidates are effects of another fault, and which are one fault seen several times.
 // As in Alertmanager, a rule has a source that inhibits, a target that is inhibited, and a condition on both.
+//
+// A fault explains only what it can cause. impact.go has the table of that, route.go says whether a fault lies on the
+// way of a request, and explain.go applies both to the results of services and application checks.
 package inhibit
 
 import (
@@ -62,7 +65,7 @@ var table = [...][]rule{
 		{
 			source:  isConclusive,
 			target:  func(t *target) bool { return t.IsByCounter || t.Kind == causes.PortBlocked },
-			overlap: func(s Source, t *target) bool { return isMilder(s, t) && coversNodes(s, t) },
+			overlap: func(s Source, t *target) bool { return isMilder(s, t) && canCause(s, t) && coversNodes(s, t) },
 		},
 		// A cluster-wide cause explains other cluster-wide candidates, apart from its side effects.
 		{
@@ -94,9 +97,11 @@ var table = [...][]rule{
 		},
 		// By chance, some paths of a lossy node lose all large packets or all connections.
 		{
-			source:  func(s Source) bool { return s.Class == locate.Lossy && len(s.Nodes) == 1 && !s.CutsOff() },
-			target:  func(t *target) bool { return isUnproven(t) && t.Class != locate.Unreachable && len(t.Nodes) > 1 },
-			overlap: func(s Source, t *target) bool { return fitsInto(s, t) && finding.Subset(s.Nodes, t.Nodes) },
+			source: func(s Source) bool { return s.Class == locate.Lossy && len(s.Nodes) == 1 && !s.CutsOff() },
+			target: func(t *target) bool { return isUnproven(t) && t.Class != locate.Unreachable && len(t.Nodes) > 1 },
+			overlap: func(s Source, t *target) bool {
+				return fitsInto(s, t) && canCause(s, t) && finding.Subset(s.Nodes, t.Nodes)
+			},
 		},
 	},
 
@@ -133,6 +138,15 @@ var table = [...][]rule{
 			source:  func(s Source) bool { return s.Location.Scope == locate.ScopeNode && s.Proof == causes.Shown },
 			target:  func(t *target) bool { return t.Location.Scope == locate.ScopePair && isUnproven(t) },
 			overlap: func(s Source, t *target) bool { return includes(s, t) && finding.Subset(s.Nodes, t.Nodes) },
+		},
+		// A service fails from other nodes than before, or in another way.
+		{
+			source: func(s Source) bool { return len(s.Results) > 0 },
+			target: func(t *target) bool { return len(t.Results) > 0 },
+			overlap: func(s Source, t *target) bool {
+				isSamePlace := isEitherWide(s, t) || finding.Intersect(s.Nodes, t.Nodes)
+				return isSamePlace && finding.Intersect(s.Variant.Names, t.Variant.Names)
+			},
 		},
 		// The nodes on the far side of a split look down at first.
 		{
@@ -177,7 +191,7 @@ var sideEffects = []rule{
 	{
 		source:  func(s Source) bool { return s.Kind == causes.MTUBlackhole || s.Kind == causes.MTUMismatch },
 		target:  func(t *target) bool { return t.Class == locate.TCPOnly && t.Proof != causes.Shown },
-		overlap: coversNodes,
+		overlap: func(s Source, t *target) bool { return canCause(s, t) && coversNodes(s, t) },
 	},
 }
 
@@ -194,7 +208,15 @@ func isLocalPathFault(t *target) bool {
 	return t.Class != locate.Fine && t.Location.Scope != locate.ScopeCluster
 }
 
-func isAsSevere(s Source, t *target) bool   { return s.Class <= t.Class || s.Suspect.IsIntermittent }
+// isAsSevere reports whether the target is no worse than the source and can be its effect. An intermittent cause hits
+// other packets from one moment to the next, so only a critical target must match what it was measured to lose.
+func isAsSevere(s Source, t *target) bool {
+	if s.Suspect.IsIntermittent {
+		return t.Severity != causes.Critical || canCause(s, t)
+	}
+	return s.Class <= t.Class && canCause(s, t)
+}
+
 func isMilder(s Source, t *target) bool     { return s.Class < t.Class && t.Class < locate.Fine }
 func isEitherWide(s Source, t *target) bool { return len(s.Nodes) == 0 || len(t.Nodes) == 0 }
 

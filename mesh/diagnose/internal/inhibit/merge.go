@@ -32,6 +32,15 @@ func GroupBy[T any, K comparable](list []T, key func(T) K) (groups [][]T) {
 // Explained maps the key of a candidate that was dropped or grouped to that of the candidate that stands for it.
 type Explained map[finding.Key]finding.Key
 
+// Final returns the key of the candidate that was kept in place of one; its own if none.
+func (e Explained) Final(key finding.Key) finding.Key {
+	const steps = 4 // it may be dropped, grouped, merged and given the key of an open finding
+	for range steps {
+		key = cmp.Or(e[key], key)
+	}
+	return key
+}
+
 // Paths reduces the candidates about the paths of each address family to one for each fault.
 func Paths(byFamily [][]*finding.Candidate) (kept []*finding.Candidate, explained Explained) {
 	explained = Explained{}
@@ -63,6 +72,7 @@ func (e Explained) drop(all []*finding.Candidate) (kept []*finding.Candidate) {
 	for _, c := range all {
 		places := faultsOf(c)
 		if first := cmp.Or(firsts[places[0]], firsts[places[1]]); first != nil {
+			e[c.Key] = first.Key
 			addWeight(first, c)
 			continue
 		}

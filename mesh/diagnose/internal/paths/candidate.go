@@ -30,6 +30,7 @@ func (d *diagnosis) candidate(isDualStack, fewReport bool) *finding.Candidate {
 		For: p.Rule.WaitFor(p), Supported: d.supported(), Cleared: d.cleared(),
 		IsIncomplete: d.isIncomplete(), IsTesting: v.IsTesting,
 		Claims: text.Claims, Variant: text.Variant(), Suspect: d.suspect(fewReport),
+		Impact: d.impact(), Failure: d.failure(),
 	}
 	c.Nodes = c.Location.Nodes
 	if v.For > 0 {

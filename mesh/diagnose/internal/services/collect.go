@@ -3,8 +3,6 @@ package services
 import (
 	"cmp"
 	"iter"
-	"math/bits"
-	"net/netip"
 	"slices"
 
 	"netchecker/internal/role"
@@ -27,6 +25,10 @@ type service struct {
 	clientNodes int
 	// losing are the nodes that have lately lost requests, see pool.
 	losing lossRuns
+	// hasChanceFailures is set if failures were left out that a partial loss can cause, as long as they do not last.
+	hasChanceFailures bool
+	// explained are the agents with a bad result that another fault accounts for.
+	explained []int
 }
 
 func (s *service) isServer() bool { return s.names[0] == role.Server }
@@ -61,6 +63,9 @@ func (e *Evaluator) collect() (list []*service) {
 		targets[i] = p.Target
 	}
 	for i, class := range role.Classify(targets) {
+		if e.IsPlainHosts && class.Role == role.ClusterIP { // nothing translates addresses
+			class.Role = role.External
+		}
 		all[i].Class = class
 	}
 	slices.SortFunc(all, func(a, b *endpoint) int {
@@ -82,19 +87,13 @@ func (s *service) isListedTwice() bool {
 	return s.clientNodes > 1 || s.any(func(p *endpoint) bool { return p.listedBy > mesh.Networks })
 }
 
-// newService leaves out the reports that an outage explains, and returns nil if none is left.
+// newService leaves out the reports that another fault explains, and returns nil if none is left.
 func (e *Evaluator) newService(own endpoints) *service {
 	isResolver := func(p *endpoint) bool { return p.IsResolver() }
 	s := &service{names: []string{own[0].Service}, resolvers: own.filter(isResolver)}
 	s.isDNS = own[0].IsDNS() && !own[0].isOutside()
 	s.endpoints = slices.DeleteFunc(slices.Clone(own), isResolver)
-	at := e.locate(s.common(func(p *endpoint) int { return p.listedBy }))
-	for _, p := range own {
-		e.dropExplained(p, at)
-		if e.IsPlainHosts { // nothing translates addresses
-			p.Role = role.External
-		}
-	}
+	e.dropExplained(s, own)
 	s.endpoints = s.common(func(p *endpoint) int { return len(p.reports) })
 	if s.clientNodes = len(s.nodes(anyStatus)); s.clientNodes == 0 {
 		return nil
@@ -112,29 +111,12 @@ func (list endpoints) common(agents func(*endpoint) int) endpoints {
 	return list.filter(func(p *endpoint) bool { return 2*agents(p) >= most })
 }
 
-// dropExplained removes the failures that an outage of the network accounts for. Slow answers stay.
-func (e *Evaluator) dropExplained(p *endpoint, at inhibit.Backends) {
-	kept := p.reports[:0]
-	for _, r := range p.reports {
-		switch {
-		case r.status == clean, r.Code == probe.CodeSlow:
-		case !e.outages.Explain(r.Service, e.View.Agent(r.agent).Node, at, p.began(&r)):
-		case r.status&(tainted|lossy) == 0:
-			continue
-		default:
-			r.status = clean
-		}
-		kept = append(kept, r)
-	}
-	p.reports = kept
-}
-
 // fewListers is a number of agents that no forged target has.
 const fewListers = 64
 
 // readRows returns the targets that any agent lists, with the results that count.
 func (e *Evaluator) readRows() (all endpoints) {
-	isStarved, hasResolver := e.starvedNodes(), e.hasResolverAnswered()
+	hasResolver := e.hasResolverAnswered()
 	e.known = map[target]*endpoint{}
 	for i := range e.View.Len() {
 		row, _ := e.View.RowOf(i)
@@ -152,9 +134,8 @@ func (e *Evaluator) readRows() (all endpoints) {
 			if p.listedBy++; p.listedBy == fewListers { // then most agents list it
 				p.reports = slices.Grow(p.reports, e.View.Len()-i)
 			}
-			if status := statusOf(s, isStarved(e.View.Agent(i).Node)); isTrusted && status != 0 &&
-				!isConsequence(s, row.Services) {
-				p.reports = append(p.reports, report{s, i, status})
+			if status := statusOf(s); isTrusted && status != 0 && !isUnconnected(s, row.Services) {
+				p.reports = append(p.reports, report{Service: s, agent: i, status: status})
 			}
 		}
 	}
@@ -179,21 +160,21 @@ func diagnosed(all []probe.Service, hasResolver bool) iter.Seq[*probe.Service] {
 	}
 }
 
-// statusOf returns 0 for a result that shows nothing, such as a timeout on a node that is short of CPU.
-func statusOf(s *probe.Service, isStarved bool) status {
+// statusOf returns 0 for a result that shows nothing.
+func statusOf(s *probe.Service) status {
 	share, _ := s.Loss.Ratio()
 	switch {
-	case s.State == probe.OK && (share == 0 || isStarved):
+	case s.State == probe.OK && share == 0:
 		return clean
 	case s.State == probe.OK:
 		return tainted
-	case s.State == probe.Unknown, isStarved && !inhibit.HasResponse(s):
+	case s.State == probe.Unknown:
 		return 0
 	case s.State == probe.Failing:
 		return failed
 	case s.Code == probe.CodeLoss:
 		return lossy
-	case s.Code == probe.CodeSlow, s.Code == probe.CodeHung && targetOf(s).IsDNS(): // for DNS both mean a busy server
+	case s.Code == probe.CodeSlow:
 		return slow
 	}
 	return waiting
@@ -210,19 +191,6 @@ func (e *Evaluator) rows(yield func(int, *mesh.Row) bool) {
 	}
 }
 
-// starvedNodes returns whether a node's timeouts may be due to its CPU, because one of its agents fails its self-check.
-// If a third of all agents do, too few are left to report broken paths, and that holds for every node.
-func (e *Evaluator) starvedNodes() func(node string) bool {
-	nodes, reporting, doubting := map[string]bool{}, 0, 0
-	for i, row := range e.rows {
-		if reporting++; row.Doubt != 0 {
-			doubting++
-			nodes[e.View.Agent(i).Node] = true
-		}
-	}
-	return func(node string) bool { return 3*doubting > reporting || nodes[node] }
-}
-
 // hasResolverAnswered reports whether any agent has had an answer from the resolver that stands in for a DNS Service.
 // Until then the cluster may have no DNS at all, which is a coverage gap.
 func (e *Evaluator) hasResolverAnswered() bool {
@@ -235,77 +203,21 @@ func (e *Evaluator) hasResolverAnswered() bool {
 	return false
 }
 
-// isConsequence reports whether a probe fails only because another one of the same agent does: a name is not resolved
-// while DNS fails, or a TLS handshake has no connection.
-func isConsequence(s *probe.Service, all []probe.Service) bool {
-	isBadDNS := func(o probe.Service) bool { return targetOf(&o).IsDNS() && o.State >= probe.Degraded }
-	switch t := targetOf(s); {
-	case s.State == probe.OK:
+// isUnconnected reports whether a TLS handshake fails for lack of a connection, which another probe reports.
+func isUnconnected(s *probe.Service, all []probe.Service) bool {
+	if s.State == probe.OK || s.Kind != probe.ServiceTLS {
 		return false
-	case s.Code == probe.CodeLookup:
-		return slices.ContainsFunc(all, isBadDNS)
-	case t.IsDNS() && t.isOutside():
-		return slices.ContainsFunc(all, func(o probe.Service) bool {
-			return isBadDNS(o) && o.Address == s.Address && !probe.IsOutside(o.Name)
-		})
 	}
 	at := slices.IndexFunc(all, func(o probe.Service) bool {
 		return o.Kind == probe.ServiceTCP && o.Address == s.Address
 	})
-	if s.Kind != probe.ServiceTLS || at < 0 {
+	if at < 0 {
 		return false
 	}
 	// Connections are probed more often, so a handshake that could not connect is the older result.
 	afterConnecting := []probe.Code{probe.CodeHung, probe.CodeReset, probe.CodeBadAnswer, probe.CodeSlow}
-	return all[at].State >= probe.Degraded || !slices.Contains(afterConnecting, s.Code)
-}
-
-// locate returns where a service runs, as far as addresses tell. Only an outage makes that matter.
-func (e *Evaluator) locate(list endpoints) (at inhibit.Backends) {
-	if len(e.outages) == 0 {
-		return at
-	}
-	for _, p := range list {
-		if node := e.nodeNear(p.Addr()); node != "" {
-			at.Nodes = append(at.Nodes, node)
-		}
-	}
-	at.AreUnknown = list.all((*endpoint).isVIP)
-	return at
-}
-
-// nodeNear returns the node that has an address, or whose pod agent has the nearest one in the same subnet; "" if
-// there is no single such node.
-func (e *Evaluator) nodeNear(addr netip.Addr) (node string) {
-	best, isTie := 0, false
-	for i := range e.View.Len() {
-		m := e.View.Agent(i)
-		switch bits := commonBits(addr, m.Primary()); {
-		case m.Network == mesh.Host && addr != m.Primary(): // its neighbours are other machines
-		case bits > best:
-			best, node, isTie = bits, m.Node, false
-		case bits == best && m.Node != node:
-			isTie = true
-		}
-	}
-	if isTie || best < addr.BitLen()*5/8 {
-		return ""
-	}
-	return node
-}
-
-// commonBits returns the length of the common prefix of two addresses of one family.
-func commonBits(a, b netip.Addr) int {
-	if a.BitLen() != b.BitLen() {
-		return 0
-	}
-	x, y := a.AsSlice(), b.AsSlice()
-	for i := range x {
-		if x[i] != y[i] {
-			return 8*i + bits.LeadingZeros8(x[i]^y[i])
-		}
-	}
-	return a.BitLen()
+	connects := all[at].State < probe.Degraded || all[at].Code == probe.CodeLoss
+	return !connects || !slices.Contains(afterConnecting, s.Code)
 }
 
 // WorkingConnections returns connections that succeed from pods to the backends of services, from two nodes each.

@@ -7,6 +7,7 @@ import (
 
 	"netchecker/internal/role"
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -34,6 +35,8 @@ type report struct {
 	*probe.Service
 	agent  int
 	status status
+	// isExplained is set if it counts as clean only because another fault accounts for its losses.
+	isExplained bool
 }
 
 // share returns the fraction of its last requests that failed.
@@ -53,13 +56,7 @@ func (t target) isOutside() bool { return probe.IsOutside(t.Name) }
 
 // protocol returns "TCP", "UDP" or "ICMP".
 func (t target) protocol() string {
-	switch t.Kind {
-	case probe.ServiceDNSUDP, probe.ServiceNTP:
-		return "UDP"
-	case probe.ServiceICMP:
-		return "ICMP"
-	}
-	return "TCP"
+	return [...]string{probe.UDP: "UDP", probe.TCP: "TCP", probe.ICMP: "ICMP"}[inhibit.PacketsOf(t.Kind)]
 }
 
 // addrPort returns the zero value if the address is a name.
@@ -76,6 +73,8 @@ type endpoint struct {
 	reports []report
 	// listedBy counts the agents that have it, with or without a result.
 	listedBy int
+	// route is set only while paths fail.
+	route inhibit.Route
 }
 
 func (p *endpoint) isVIP() bool     { return p.Role == role.ClusterIP }
@@ -107,6 +106,11 @@ func (p *endpoint) isLossless() bool          { return p.nearlyAll(well) }
 // mostly returns a test of whether most failures of an endpoint have one of the codes.
 func mostly(codes ...probe.Code) func(*endpoint) bool {
 	return func(p *endpoint) bool { return 2*p.failures(codes...) > p.count(failed) }
+}
+
+// succeeds reports whether no request to the endpoint fails, for whatever reason.
+func (p *endpoint) succeeds() bool {
+	return !slices.ContainsFunc(p.reports, func(r report) bool { return r.status&bad != 0 || r.isExplained })
 }
 
 func (p *endpoint) answersWrongly() bool { return mostly(probe.CodeBadAnswer)(p) }

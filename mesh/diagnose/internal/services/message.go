@@ -100,10 +100,11 @@ func (in *input) failures() (text string) {
 // successes says which requests succeed: those to the other endpoints, and those of the other agents.
 func (in *input) successes() string {
 	var parts []string
-	if good := in.results.filter(func(p *endpoint) bool { return p.count(bad) == 0 }); len(good) > 0 {
+	if good := in.results.filter((*endpoint).succeeds); len(good) > 0 {
 		parts = append(parts, "to "+in.list(good))
 	}
-	affected, near := in.service.agents(bad), agentsOn(in.View, in.clients.nodes...)
+	affected := slices.Sorted(slices.Values(slices.Concat(in.service.agents(bad), in.service.explained)))
+	near := agentsOn(in.View, in.clients.nodes...)
 	others := slices.DeleteFunc(in.service.agents(well), func(i int) bool { return has(affected, i) })
 	for _, group := range inhibit.GroupBy(others, func(i int) bool { return has(near, i) }) {
 		switch c := in.clientsOf(in.service, group); {

@@ -45,9 +45,7 @@ type nodePort struct {
 	isReached, isPending bool
 	// isLocalOnly is set if a connection succeeded without crossing from one node to this one.
 	isLocalOnly bool
-	// isExplained is set if the node fails to reach the server in other ways too, or another finding covers it.
-	isExplained bool
-	// hasCutWitness is set if the failure of another node's probe is explained in one of these ways.
+	// hasCutWitness is set if another fault explains the failure of another node's probe.
 	hasCutWitness bool
 	verdict       nodePortVerdict
 }
@@ -57,6 +55,13 @@ type nodePortProbe struct {
 	*probe.Service
 	from  string
 	began time.Time
+	row   *mesh.Row
+}
+
+func (p nodePortProbe) connects() bool { return p.State == probe.OK || p.Code == probe.CodeLoss }
+
+func (p nodePortProbe) id() finding.ResultID {
+	return finding.ResultID{Agent: p.row.Source.Key, Name: p.Name}
 }
 
 // NodePorts is the state of one NodePort number between rounds. It is not safe for concurrent use.
@@ -133,7 +138,7 @@ func (r *nodePortRound) judgeNodePorts(ports []*nodePort) {
 			working++
 		case p.isLocalOnly && len(p.failed) == 0:
 			p.verdict = portLocalOnly
-		case p.isExplained, p.hasCutWitness && len(p.failed) == 0:
+		case p.hasCutWitness && len(p.failed) == 0:
 			p.verdict = portObscured
 		case len(p.failed) == 0, p.isPending && !slices.Contains(r.Reported, p.node):
 			p.verdict = portUnprobed
@@ -199,11 +204,10 @@ func (r *nodePortRound) nodePortHold() time.Duration {
 // collectNodePorts matches each node's probe of its own NodePort with those of other nodes, by address.
 func (r *nodePortRound) collectNodePorts() (ports []*nodePort) {
 	own, remote := r.nodePortProbes()
-	troubled := r.serverFailsFrom()
 	for _, o := range own {
 		p := &nodePort{nodePortKey: nodePortKey{o.from, strings.HasSuffix(o.Name, probe.NodePortIPv6)}, own: o}
-		p.isExplained, p.isPending = troubled[p.node], o.State != probe.OK && o.State != probe.Failing
-		witnesses, at := remote[o.Address], inhibit.Backends{Nodes: []string{p.node}}
+		p.isPending = !o.connects() && o.State != probe.Failing
+		witnesses := remote[o.Address]
 		if len(remote) == 0 && own[len(own)-1].from == own[0].from { // a single node can only check itself
 			witnesses = []nodePortProbe{o}
 		}
@@ -213,7 +217,7 @@ func (r *nodePortRound) collectNodePorts() (ports []*nodePort) {
 				p.isLocalOnly = true
 			case w.State == probe.OK:
 				p.isReached = true
-			case troubled[w.from], r.outages.Explain(&probe.Service{}, w.from, at, w.began): // whatever the result
+			case r.isExplained(w, o):
 				p.hasCutWitness = true
 			case w.State == probe.Failing:
 				p.failed = append(p.failed, w)
@@ -239,7 +243,7 @@ func (r *nodePortRound) nodePortProbes() (own []nodePortProbe, remote map[string
 			if !probe.IsNodePort(s.Name) || !strings.HasSuffix(s.Address, port) {
 				continue
 			}
-			if p := (nodePortProbe{s, node, at.Add(-s.Age)}); strings.HasPrefix(s.Name, probe.NodePortOwn) {
+			if p := (nodePortProbe{s, node, at.Add(-s.Age), row}); strings.HasPrefix(s.Name, probe.NodePortOwn) {
 				own = append(own, p)
 			} else {
 				remote[s.Address] = append(remote[s.Address], p)
@@ -249,20 +253,18 @@ func (r *nodePortRound) nodePortProbes() (own []nodePortProbe, remote map[string
 	return own, remote
 }
 
-// serverFailsFrom returns the nodes from which the server fails at one of its other addresses. The server
-// is the endpoint of the NodePort, so failures at and from these nodes do not show a fault of the port.
-func (r *nodePortRound) serverFailsFrom() map[string]bool {
-	nodes := map[string]bool{}
-	isBad := func(s probe.Service) bool {
-		p := r.known[targetOf(&s)]
-		return s.State >= probe.Degraded && p != nil && p.Service == role.Server
-	}
-	for i, row := range r.rows {
-		if slices.ContainsFunc(row.Services, isBad) {
-			nodes[r.View.Agent(i).Node] = true
-		}
-	}
-	return nodes
+// isExplained reports whether another fault accounts for a witness's probe of the port that own has. That node forwards
+// the connection as it does those to its pods, and the server is the endpoint.
+func (r *nodePortRound) isExplained(w, own nodePortProbe) bool {
+	isServer := func(p *endpoint) bool { return p.Service == role.Server }
+	return r.faults.Explains(&inhibit.Request{
+		ResultID: w.id(), Failure: inhibit.FailureOf(w.Service, r.interval(targetOf(w.Service))), Began: w.began,
+		Route: inhibit.Route{
+			To:      []mesh.Key{{Node: own.from, Network: mesh.Host}, {Node: own.from, Network: mesh.Pod}},
+			Address: targetOf(w.Service).Addr(), IsOwn: true,
+		},
+		Through: slices.Concat(r.resultsOf(w.row, isServer), r.resultsOf(own.row, isServer)),
+	})
 }
 
 const (
@@ -289,7 +291,7 @@ var nodePortRules = []rules.Rule[*nodePort, finding.Variant]{
 }
 
 func worksLocally(p *nodePort) *finding.Variant {
-	if p.own.State != probe.OK {
+	if !p.own.connects() {
 		return nil
 	}
 	return &finding.Variant{}
@@ -304,6 +306,7 @@ func (r *nodePortRound) evaluate(broken []*nodePort) *finding.Candidate {
 		c.Nodes, c.Weight = append(c.Nodes, p.node), c.Weight+len(p.failed)
 		if i < maxDescribed {
 			c.Evidence = append(c.Evidence, p.facts(r.Now)...)
+			c.Results = append(c.Results, p.failed[0].id())
 		}
 	}
 	nodes := finding.SortedSet(c.Nodes)

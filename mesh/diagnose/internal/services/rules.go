@@ -117,9 +117,15 @@ var serverRules = []rule{
 		For: withCause, Longer: ofAddress,
 	},
 	{
-		Cause: causes.DNSServerSlow, Symptoms: down | allSlow, Eval: when(isDNS, isBusy),
+		Cause: causes.DNSServerSlow, Symptoms: down | allSlow, Eval: when(isDNS, isLate),
 		Title:       "{service} answers too slowly",
 		Remediation: "Check the CPU limit and the upstream servers of " + dnsServer + ".", Check: checkPods,
+		For: withCause, Longer: ofFailure,
+	},
+	{
+		Cause: causes.DNSServerDown, Symptoms: down, Eval: when(isDNS, hangs),
+		Title:       "{service} probably hangs: it takes connections and answers no query",
+		Remediation: "Check the log and the CPU limit of " + dnsServer + ".", Check: checkPods,
 		For: withCause, Longer: ofFailure,
 	},
 	{
@@ -479,17 +485,18 @@ func deniedByPolicy(in *input) *result {
 
 // answersFew reports whether a service that is down without a sign of life still answers some nodes.
 func answersFew(in *input) bool {
-	return !isBusy(in) && in.service.nearest().count(well|lossy) > 0 &&
+	return !isLate(in) && !hangs(in) && in.service.nearest().count(well|lossy) > 0 &&
 		!in.failing().all(mostly(probe.CodeBadAnswer, probe.CodeReset))
 }
 
-// isBusy reports whether the service answers late, or takes connections and then does not answer in time.
-func isBusy(in *input) bool {
-	isLate := func(p *endpoint) bool {
-		return mostly(probe.CodeHung, probe.CodeSlow)(p) || 2*p.count(slow) > len(p.reports)
-	}
-	return in.symptom == allSlow || in.failing().any(isLate) || in.service.backends().over("TCP").any(isLate)
+// isLate reports whether answers were seen to come late. DNS waits longer over TCP than over UDP.
+func isLate(in *input) bool {
+	isSlow := func(p *endpoint) bool { return mostly(probe.CodeSlow)(p) || 2*p.count(slow) > len(p.reports) }
+	return in.symptom == allSlow || in.service.any(isSlow)
 }
+
+// hangs reports whether the service takes connections and then does not answer.
+func hangs(in *input) bool { return in.service.nearest().any(mostly(probe.CodeHung)) }
 
 // resolvesClusterNames reports whether a server that is asked for an outside name answers for those of the cluster.
 func resolvesClusterNames(in *input) bool {

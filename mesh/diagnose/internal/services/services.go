@@ -1,8 +1,9 @@
 // Package services diagnoses what agents probe besides each other: DNS, the server, the API server, NodePorts and the
 // targets that an operator names.
 //
-// collect.go groups the probe results by service and endpoint, and loss.go adds up lost requests across
-// agents. suspects.go finds the pattern: the Service address against its backends, UDP against TCP, one node against
+// collect.go groups the probe results by service and endpoint, and explained.go leaves out those that other faults
+// account for. loss.go adds up lost requests across agents.
+// suspects.go finds the pattern: the Service address against its backends, UDP against TCP, one node against
 // all. The rules in rules.go name the causes of each pattern and say how long it must last (waits.go), and
 // message.go words the observations.
 package services
@@ -31,7 +32,8 @@ type History struct {
 type Evaluator struct {
 	*rules.Round
 	history  *History
-	outages  inhibit.Outages
+	faults   *inhibit.Faults
+	toDNS    inhibit.Route
 	known    map[target]*endpoint
 	services []*service
 	// state and proxy are computed on first use.
@@ -39,9 +41,9 @@ type Evaluator struct {
 	proxy func() proxy
 }
 
-// New collects the results of service probes, apart from those that the outages of the network explain.
-func New(r *rules.Round, history *History, outages inhibit.Outages) *Evaluator {
-	e := &Evaluator{Round: r, history: history, outages: outages}
+// New collects the results of service probes, apart from those that other faults explain.
+func New(r *rules.Round, history *History, faults *inhibit.Faults) *Evaluator {
+	e := &Evaluator{Round: r, history: history, faults: faults}
 	e.state, e.proxy = sync.OnceValue(e.readNodes), sync.OnceValue(e.findProxy)
 	e.services = e.collect()
 	history.losses = e.followLosses(history.losses)
@@ -127,6 +129,9 @@ func (in *input) candidate(r *rule, out *result) *finding.Candidate {
 	c.Evidence = append(out.facts, in.facts()...)
 	for i := range c.Evidence {
 		c.Evidence[i].At = cmp.Or(c.Evidence[i].At, in.Now)
+	}
+	for _, r := range locate.Spread(in.results.reports(bad), finding.MaxResults) {
+		c.Results = append(c.Results, in.idOf(r))
 	}
 	c.Variant.Names = in.service.names
 	c.Message = func() message.Text { return in.render(r.Template(c.Location.Scope), c, out.args) }

@@ -116,7 +116,9 @@ func (e *Evaluator) suspects(s *service) []*input {
 	if e.worksOnBackendNodes(s) {
 		return []*input{e.suspect(s, onBackendNodes, nodes)}
 	}
-	if symptom := e.symptomOfAll(s); symptom != 0 && (s.clientNodes > 1 || e.hasOneNode()) {
+	// One node speaks for the service if no other can, or if it fails there too behind another fault.
+	hasQuorum := s.clientNodes > 1 || e.hasOneNode() || len(s.explained) > 0
+	if symptom := e.symptomOfAll(s); symptom != 0 && hasQuorum {
 		in := e.suspect(s, symptom, s.nodes(bad))
 		in.scope, in.isWhole, in.isUndecided = locate.ScopeCluster, true, symptom == unspecific
 		return []*input{in}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/probe"
 )
@@ -22,16 +23,23 @@ type waits = []rules.Wait[*input]
 
 // The values of Rule.Longer.
 var (
-	ofFailure = waits{untilDecided, untilConfirmed, ifResolver}
+	ofFailure = waits{untilDecided, untilConfirmed, ifResolver, ifPathsChange}
 	ofAddress = slices.Concat(ofFailure, waits{ifRemoved})
-	ofLoss    = waits{untilLossLasts}
+	ofLoss    = waits{untilLossLasts, ifPathsChange}
 
-	// untilDecided applies while it is not known whether answers will come.
+	// untilDecided applies while it is not known whether answers will come, or whether failures are chance.
 	untilDecided = rules.If(func(in *input) bool {
-		return in.isUndecided || in.symptom != allSlow && in.results.count(failed) == 0
+		return in.isUndecided || in.service.hasChanceFailures ||
+			in.symptom != allSlow && in.results.count(failed) == 0
 	}, whileUndecided)
 	// ifResolver applies to the name server of resolv.conf, since the cluster's DNS may turn out to fail as well.
 	ifResolver = rules.If(func(in *input) bool { return in.service.all((*endpoint).IsResolver) }, withoutCause)
+	// ifPathsChange applies beside a new fault of paths, which may turn out to explain the requests.
+	ifPathsChange = rules.If(func(in *input) bool {
+		return !in.faults.IsEmpty() && in.results.with(bad).any(func(p *endpoint) bool {
+			return in.faults.IsSpreading(new(in.request(p, p.typical())))
+		})
+	}, inhibit.Onset)
 )
 
 // ofAllNodes is for a rule that rests on the nodes from which a service works. It extends a wait until they have
@@ -62,12 +70,14 @@ func untilConfirmed(in *input) (d time.Duration) {
 	return d
 }
 
+// perHandshake is what each agent adds to the interval of TLS probes: all together begin at most 100 a second.
+const perHandshake = 20 * time.Millisecond
+
 // confirmation returns how long the endpoint's results must last, by how they fail and how often it is probed.
 func (p *endpoint) confirmation() time.Duration {
 	const (
-		afterResponses   = 2 * time.Second       // a service may be slow, refuse or answer wrongly for a moment
-		afterLocalErrors = 3 * time.Second       // probes fail at once without a route, sooner than paths do
-		perHandshake     = 20 * time.Millisecond // all agents together begin at most 100 a second
+		afterResponses   = 2 * time.Second // a service may be slow, refuse or answer wrongly for a moment
+		afterLocalErrors = 3 * time.Second // probes fail at once without a route, sooner than paths do
 	)
 	d, responses := withCause, p.failures(probe.CodeRefused, probe.CodeReset, probe.CodeBadAnswer)
 	if p.count(failed) > p.failures(probe.CodeTimeout, probe.CodeHung)+responses {

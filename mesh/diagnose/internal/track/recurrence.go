@@ -105,7 +105,8 @@ func (s *series) publish(now time.Time, isClosed bool) Alert {
 	case isClosed:
 		out.Closed = now
 	case now.Sub(out.confirmed) >= closing: // what it says of the present may no longer be so
-		out.Text.Detail = "It was last observed at " + out.confirmed.UTC().Format(time.TimeOnly) + " UTC."
+		when := out.confirmed.UTC().Format(time.TimeOnly)
+		out.Text.Detail = message.Join("It was last observed at "+when+" UTC, as follows.", out.Text.Detail)
 		out.Text.Observed = nil
 	}
 	if s.hold > 0 && s.last.Cause == s.earlierCause {

@@ -49,6 +49,7 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 		a.confirmed = t.now
 	}
 	a.Explains, a.Weight, a.peak = c.Explains, c.Weight, max(a.peak, c.Weight)
+	a.Impact, a.Results = c.Impact, c.Results
 	if isFading := 2*a.Weight < a.peak; a.fading.observe(isFading, t.now) == 0 && isFading {
 		t.noteRepair(a, t.now)
 	}

@@ -3,7 +3,7 @@
 // Each key has an alert, which is a state machine:
 //
 //	pending  → firing    the candidate has been observed for its debounce, and nothing inhibits it
-//	firing   → resolved  its paths have recovered, or another finding covers them
+//	firing   → resolved  its paths have recovered, or a finding that is as severe covers them
 //	resolved → pending   the candidate returns
 //
 // A candidate opens or changes a finding by the times of its observations, not by its own age: the paths that support
@@ -84,7 +84,7 @@ type Round struct {
 	Explained  inhibit.Explained
 	// Awaited are the nodes whose first report to a new server may still be on its way.
 	Awaited map[string]bool
-	// Sample counts the states of some paths of a finding.
+	// Sample counts the states of some paths or results of a finding.
 	Sample func(*finding.Candidate) [probe.States]int
 }
 
@@ -134,22 +134,14 @@ func (t *Tracker) Splits() (list [][][]string) {
 	return list
 }
 
-// Outages indexes this round's candidates and the recent findings: services take longer to recover than paths.
-func (t *Tracker) Outages(current []*finding.Candidate) inhibit.Outages {
-	return t.OutagesWithin(current, 2*recovery)
-}
-
-// OutagesWithin is Outages with the findings that were last seen less than age ago, up to their retention.
-func (t *Tracker) OutagesWithin(current []*finding.Candidate, age time.Duration) (o inhibit.Outages) {
-	for _, c := range current {
-		o.Add(c, t.now.Add(time.Hour))
-	}
+// Results returns those that the open findings about services and checks rest on.
+func (t *Tracker) Results() (list []finding.ResultID) {
 	for _, a := range t.alerts {
-		if a.hasFired() && t.now.Sub(a.seen) < age {
-			o.Add(&a.Candidate, a.seen.Add(time.Second))
+		if a.state == firing {
+			list = append(list, a.Results...)
 		}
 	}
-	return o
+	return list
 }
 
 // Update ends a round. It returns the open findings and those that this round closed.
@@ -158,7 +150,7 @@ func (t *Tracker) Update(r Round) (list []Alert) {
 		t.alerts, t.series = map[finding.Key]*alert{}, map[finding.Key]*series{}
 		t.repairs = map[finding.Key]repair{}
 	}
-	t.keepKeys(r.Candidates)
+	t.keepKeys(r.Candidates, r.Explained)
 	t.noteRepairs(keysOf(r.Candidates))
 	t.noteChanges(r.Candidates)
 	for _, c := range r.Candidates {
@@ -178,7 +170,7 @@ func (t *Tracker) Update(r Round) (list []Alert) {
 
 // keepKeys gives a candidate the key of an open finding with the same message, so that the finding keeps its ID when
 // its paths begin to fail in another way.
-func (t *Tracker) keepKeys(candidates []*finding.Candidate) {
+func (t *Tracker) keepKeys(candidates []*finding.Candidate, explained inhibit.Explained) {
 	isPresent := keysOf(candidates)
 	for key, a := range t.alerts {
 		if a.state != firing || isPresent[key] {
@@ -188,7 +180,8 @@ func (t *Tracker) keepKeys(candidates []*finding.Candidate) {
 			if own := t.alerts[c.Key]; len(c.Nodes) > 0 && c.SameMessage(&a.Candidate) &&
 				(own == nil || !own.hasFired()) {
 				delete(t.alerts, c.Key)
-				c.Key = key
+				delete(explained, key)
+				explained[c.Key], c.Key = key, key
 				break
 			}
 		}
@@ -289,8 +282,9 @@ func (t *Tracker) expire(a *alert, r *Round) bool {
 	case a.state == resolved:
 		return t.now.Sub(a.entered) > retention
 	case a.state == firing:
-		a.isSuperseded = absent > 0 && t.isCovered(a, r)
-		if a.isSuperseded || a.isOver || t.hasRecovered(a, r) {
+		by := t.cover(a, r)
+		a.isSuperseded = by != nil && !by.IsMilderThan(&a.Candidate)
+		if a.isSuperseded || a.isOver || t.hasRecovered(a, r, by != nil) {
 			a.state, a.entered = resolved, t.now
 		}
 		return false
@@ -299,13 +293,18 @@ func (t *Tracker) expire(a *alert, r *Round) bool {
 }
 
 // hasRecovered reports whether a finding has been absent for long enough and its paths are healthy. Paths that no agent
-// reports have not recovered. It also notes a pause of the fault.
-func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
+// reports have not recovered. Neither have those that still fail behind a milder finding, which isHidden says. It also
+// notes a pause of the fault.
+func (t *Tracker) hasRecovered(a *alert, r *Round, isHidden bool) bool {
 	absent := t.now.Sub(a.seen)
 	if absent < closing {
 		return false
 	}
+	a.Since = a.since
 	states := r.Sample(&a.Candidate)
+	if isHidden && states[probe.Failing] > states[probe.OK]+states[probe.Degraded] {
+		return false
+	}
 	if a.paused.IsZero() && a.Class == locate.Unreachable &&
 		states[probe.OK]+states[probe.Degraded] > states[probe.Failing]+states[probe.Unknown] {
 		a.paused = t.now // paths that relapse take long to count as healthy
@@ -314,17 +313,19 @@ func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
 	return states[probe.Unknown] <= 2*(ok+bad) && (bad <= ok || absent >= recovery)
 }
 
-// isCovered reports whether another open finding accounts for the paths of an alert.
-func (t *Tracker) isCovered(a *alert, r *Round) bool {
-	if t.Firing(r.Explained[a.Key]) != nil {
-		return true
+// cover returns the most severe open finding that accounts for the paths of an absent alert, or nil.
+func (t *Tracker) cover(a *alert, r *Round) (best *finding.Candidate) {
+	if a.seen.Equal(t.now) {
+		return nil
 	}
+	best = t.Firing(r.Explained[a.Key])
 	for _, by := range t.alerts {
-		if by.state == firing && by.seen.Equal(t.now) && inhibit.Resolve.Inhibits(by.source(), &a.Candidate) {
-			return true
+		if by.state == firing && by.seen.Equal(t.now) && (best == nil || best.IsMilderThan(&by.Candidate)) &&
+			inhibit.Resolve.Inhibits(by.source(), &a.Candidate) {
+			best = &by.Candidate
 		}
 	}
-	return false
+	return best
 }
 
 func (a *alert) publish(now time.Time) Alert {

@@ -1,0 +1,143 @@
+package inhibit
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/probe"
+)
+
+// Explanation says how far the known faults account for the failures of a request.
+type Explanation struct {
+	// share is the part of its probes that they can make fail, and excess how far more do.
+	share, excess float64
+	// isTypical is set if it fails about as often as they alone would make it, well below that bound.
+	isTypical bool
+	// by is the fault of paths with that share; nil if it is another reason.
+	by *fault
+	// IsStarved is set if the reason is the agent's lack of CPU, so that its result shows nothing.
+	IsStarved bool
+}
+
+// Holds reports whether the request fails no more than the faults can cause.
+func (e *Explanation) Holds() bool { return e.share > 0 && e.excess < significant }
+
+// IsPartial reports whether the faults let some of its probes pass.
+func (e *Explanation) IsPartial() bool { return e.share > 0 && e.share < 1 }
+
+// Explain returns what accounts best for a request.
+func (fs *Faults) Explain(r *Request) (e Explanation) {
+	for f := range fs.near(r) {
+		if !f.isPresent && !fs.isAftermath(r, f.last) {
+			continue
+		}
+		share := expectedShare(&f.Impact, &r.Failure)
+		if r.IsCached { // caches forward over TCP
+			share = max(share, allIf(f.Impact.Loss[probe.TCP] == 1))
+		}
+		isBetter := share > e.share || share == e.share && e.by != nil && e.by.IsMilderThan(&f.Candidate)
+		if isBetter && f.isOnRoute(r, fs.view) {
+			e.share, e.by = share, f
+		}
+	}
+	others := fs.otherImpact(r)
+	if share := expectedShare(&others, &r.Failure); share > e.share {
+		e = Explanation{share: share, IsStarved: others.IsStarved}
+	}
+	e.excess, e.isTypical = excess(&r.Failure, e.share), r.Share < e.share*3/4
+	if _, isWatched := fs.watched[r.ResultID]; isWatched {
+		fs.watched[r.ResultID] = e
+	}
+	return e
+}
+
+// Explains reports whether the known faults account for a request.
+func (fs *Faults) Explains(r *Request) bool {
+	e := fs.Explain(r)
+	return e.Holds()
+}
+
+// isAftermath reports whether a request may still fail from a fault that ended at a time.
+func (fs *Faults) isAftermath(r *Request, ended time.Time) bool {
+	return r.Began.Before(ended.Add(time.Second+r.Lag)) && fs.now.Sub(ended) < aftermath+r.Lag
+}
+
+// otherImpact is that of all but paths: of the services that a request depends on, of its agent's CPU, and of the times
+// that the server has not seen.
+func (fs *Faults) otherImpact(r *Request) finding.Impact {
+	impact := finding.Impact{
+		IsStarved:    fs.isStarved(r.Agent.Node),
+		IsUnobserved: fs.isAftermath(r, fs.blind) || r.Began.Before(fs.started) && fs.isAftermath(r, fs.started),
+	}
+	for _, s := range r.Through {
+		impact.Loss[r.Packets] = max(impact.Loss[r.Packets], shareOf(s))
+	}
+	impact.IsOutage = impact.Loss[r.Packets] == 1
+	return impact
+}
+
+// Pool judges like requests together: chance does not make most of them fail too often at once. Each list has the
+// partial explanations of one group, also those of requests that succeed.
+func Pool(groups [][]*Explanation) {
+	var refuted []*Explanation
+	for _, group := range groups {
+		slices.SortFunc(group, func(a, b *Explanation) int { return cmp.Compare(a.excess, b.excess) })
+		if median := group[(len(group)-1)/2].excess; median*float64(len(group)) >= significant {
+			refuted = append(refuted, group...)
+		}
+	}
+	for _, e := range refuted {
+		if e.excess > 0 {
+			e.excess = significant
+		}
+	}
+}
+
+// States counts the states of the results that an open finding rests on. A result is unknown while its agent cannot
+// measure or another fault hides it: neither shows a repair.
+func (fs *Faults) States(open *finding.Candidate) (states [probe.States]int) {
+	for _, id := range open.Results {
+		if state, exists := fs.stateOf(id, open); exists {
+			states[state]++
+		}
+	}
+	return states
+}
+
+func (fs *Faults) stateOf(id finding.ResultID, open *finding.Candidate) (state probe.State, exists bool) {
+	i, isKnown := fs.view.Find(id.Agent)
+	if !isKnown {
+		return probe.Unknown, false
+	}
+	if report, _ := fs.view.Reported(i); report != mesh.Reporting {
+		return probe.Unknown, report != mesh.ReportLeft
+	}
+	row, _ := fs.view.RowOf(i)
+	list := row.Services
+	if id.IsCheck {
+		list = row.Checks
+	}
+	at := slices.IndexFunc(list, func(s probe.Service) bool { return s.Name == id.Name })
+	switch e := fs.watched[id]; {
+	case at < 0:
+		return probe.Unknown, false
+	case list[at].State == probe.OK:
+		return probe.OK, true
+	case row.Doubt != 0, fs.blind.Equal(fs.now):
+		return probe.Unknown, true
+	case !e.Holds():
+		return list[at].State, true
+	case e.IsPartial() && e.isTypical, e.supersedes(open):
+		return probe.OK, true
+	}
+	return probe.Unknown, true
+}
+
+// supersedes reports whether an open finding was only the first sign of the fault that explains its results.
+func (e *Explanation) supersedes(open *finding.Candidate) bool {
+	return e.by != nil && e.by.hasFinding && !e.IsPartial() && !e.by.IsMilderThan(open) &&
+		e.by.Since.Before(open.Since.Add(Onset))
+}

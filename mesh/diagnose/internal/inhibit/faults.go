@@ -1,0 +1,184 @@
+package inhibit
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
+)
+
+const (
+	// coincident is how far apart the probes of paths and of services may notice one fault.
+	coincident = 15 * time.Second
+	// Onset is how long a new fault may take to show on all the paths and probes that it hits.
+	Onset = 10 * time.Second
+	// aftermath is how much longer than its paths the services behind a fault may take to recover.
+	aftermath = 30 * time.Second
+	// retention exceeds aftermath by the longest Request.Lag.
+	retention = time.Minute
+)
+
+// fault is a candidate about paths, as it was last seen.
+type fault struct {
+	finding.Candidate
+	// pair has the nodes of one in the order of Extent.Spared.
+	pair []string
+	// first and last are the rounds in which it was seen. Without a finding, it is forgotten when it ends.
+	first, last           time.Time
+	isPresent, hasFinding bool
+}
+
+// phase identifies a fault for as long as it blocks the same traffic. The requests that it broke still fail when it
+// has begun to recover.
+type phase struct {
+	key    finding.Key
+	family mesh.Family
+	extent finding.Extent
+	blocks [probe.Kinds]bool
+}
+
+// Faults has the present and recent faults that may explain failed requests. Such requests are left out before services
+// and checks are diagnosed, or they would distort the pattern of the others. The zero value is empty.
+type Faults struct {
+	view *mesh.View
+	now  time.Time
+	all  map[phase]*fault
+	// byNode has those of nodes and pairs, and under "" the wider ones.
+	byNode map[string][]*fault
+	// started is the first round, and blind the last one in which too few agents reported.
+	started, blind time.Time
+	hasPartialLoss bool
+	isStarved      func(node string) bool
+	// watched has the results of open findings, with what explains them in this round.
+	watched map[finding.ResultID]Explanation
+}
+
+// Begin starts a round. watched are the results that open findings rest on.
+func (fs *Faults) Begin(v *mesh.View, now time.Time, watched []finding.ResultID) {
+	if fs.all == nil {
+		fs.all, fs.started = map[phase]*fault{}, now
+	}
+	fs.view, fs.now, fs.isStarved = v, now, starvedNodes(v)
+	fs.watched = map[finding.ResultID]Explanation{}
+	for _, id := range watched {
+		fs.watched[id] = Explanation{}
+	}
+}
+
+// NoteBlind records that too few agents report to see the faults of this round.
+func (fs *Faults) NoteBlind() {
+	if fs.now.Sub(fs.started) >= Onset { // the agents of a new server are still on their way
+		fs.blind = fs.now
+	}
+}
+
+// Observe takes the candidates about paths before they are merged, since each has a place and an impact of its own.
+func (fs *Faults) Observe(candidates []*finding.Candidate) {
+	earliest := map[finding.Key]*fault{}
+	for _, f := range fs.all {
+		if f.isPresent {
+			earliest[f.Key] = f
+		}
+		f.isPresent = false
+	}
+	for _, c := range candidates {
+		if !c.Impact.IsAgentsOnly {
+			fs.add(c, earliest[c.Key])
+		}
+	}
+	maps.DeleteFunc(fs.all, func(_ phase, f *fault) bool {
+		return !f.isPresent && (!f.hasFinding || fs.now.Sub(f.last) > retention)
+	})
+	fs.index()
+}
+
+func (fs *Faults) index() {
+	isPartial := func(share float64) bool { return share > 0 && share < 1 }
+	fs.byNode, fs.hasPartialLoss = map[string][]*fault{}, false
+	for _, f := range fs.all {
+		fs.hasPartialLoss = fs.hasPartialLoss || slices.ContainsFunc(f.Impact.Loss[:], isPartial)
+		nodes := f.Nodes
+		if len(nodes) == 0 || f.Location.Scope == locate.ScopeGroups {
+			nodes = []string{""}
+		}
+		for _, node := range nodes {
+			fs.byNode[node] = append(fs.byNode[node], f)
+		}
+	}
+}
+
+// add records a candidate. before is the same one in the last round, or nil.
+func (fs *Faults) add(c *finding.Candidate, before *fault) {
+	f := &fault{pair: c.Suspect.Nodes, first: fs.now, last: fs.now, isPresent: true, Candidate: finding.Candidate{
+		Key: c.Key, Class: c.Class, Severity: c.Severity, Since: cmp.Or(c.Since, fs.now), Impact: c.Impact,
+		Location: c.Location, Nodes: c.Nodes, IsPartial: c.IsPartial, IsOneFamily: c.IsOneFamily, Family: c.Family,
+	}}
+	if before != nil {
+		f.first, f.Since = before.first, before.Since
+	}
+	id := phase{key: c.Key, family: c.Family, extent: c.Impact.Extent}
+	for k, share := range c.Impact.Loss {
+		id.blocks[k] = share == 1
+	}
+	f.hasFinding = fs.all[id] != nil && fs.all[id].hasFinding
+	fs.all[id] = f
+}
+
+// End ends a round. isOpen reports whether an open finding stands for the candidate with a key.
+func (fs *Faults) End(isOpen func(finding.Key) bool) {
+	for _, f := range fs.all {
+		f.hasFinding = f.hasFinding || isOpen(f.Key)
+	}
+	fs.view = nil
+}
+
+// IsEmpty reports whether no paths have failed lately, so that the route of a request does not matter.
+func (fs *Faults) IsEmpty() bool { return len(fs.all) == 0 }
+
+// HasPartialLoss reports whether a fault loses only a share of some packets.
+func (fs *Faults) HasPartialLoss() bool { return fs.hasPartialLoss }
+
+// near yields the faults at the nodes that a request may pass.
+func (fs *Faults) near(r *Request) iter.Seq[*fault] {
+	if r.IsHidden {
+		return maps.Values(fs.all)
+	}
+	list := slices.Concat(fs.byNode[""], fs.byNode[r.Agent.Node])
+	for _, to := range r.To {
+		list = append(list, fs.byNode[to.Node]...)
+	}
+	return slices.Values(list)
+}
+
+// IsSpreading reports whether a fault that loses small packets has just begun at a node that a request may pass.
+func (fs *Faults) IsSpreading(r *Request) bool {
+	for f := range fs.near(r) {
+		if f.isPresent && fs.now.Sub(f.first) < Onset && f.Impact.Loss[probe.UDP]+f.Impact.Loss[probe.TCP] > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// starvedNodes returns whether a node's timeouts may be due to its CPU, because one of its agents fails its self-check.
+// If a third of all agents do, too few are left to report broken paths, and that holds for every node.
+func starvedNodes(v *mesh.View) func(node string) bool {
+	nodes, reporting, doubting := map[string]bool{}, 0, 0
+	for i := range v.Len() {
+		if state, _ := v.Reported(i); state != mesh.Reporting {
+			continue
+		}
+		reporting++
+		if row, _ := v.RowOf(i); row.Doubt != 0 {
+			doubting++
+			nodes[v.Agent(i).Node] = true
+		}
+	}
+	return func(node string) bool { return 3*doubting > reporting || nodes[node] }
+}

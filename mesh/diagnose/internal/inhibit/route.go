@@ -1,0 +1,112 @@
+package inhibit
+
+import (
+	"net/netip"
+	"slices"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
+)
+
+// Route says where a request goes.
+type Route struct {
+	// To are the ends that it may reach. One without a node is outside the mesh or, with IsHidden, on an unknown node.
+	To       []mesh.Key
+	IsHidden bool
+	// Address is the zero value for a name.
+	Address netip.Addr
+	// IsTranslated is set for a Service address, and IsCached if a DNS cache on the client's node forwards it.
+	IsTranslated, IsCached bool
+	// IsOwn is set if it leads to a pod of netchecker.
+	IsOwn bool
+}
+
+// isOnRoute reports whether the fault hits a request on the way to one of its ends.
+func (f *fault) isOnRoute(r *Request, v *mesh.View) bool {
+	isOtherFamily := f.IsOneFamily && r.Address.IsValid() && r.Address.Is6() != (f.Family == mesh.IPv6)
+	switch {
+	case isOtherFamily, f.Impact.IsNamespaceOnly && !r.IsOwn:
+		return false
+	case r.Symptom == finding.NodeDefect, r.IsTranslated && f.Impact.HitsNAT:
+		if f.isAt(r.Agent.Node) {
+			return true
+		}
+	}
+	from := r.Agent
+	if r.IsCached {
+		if from.Network = mesh.Host; f.hitsInside(r.Agent, from) {
+			return true
+		}
+	}
+	// An unknown end may be on any node that failed at about the same time.
+	mayHold := r.IsHidden && r.Began.Sub(f.Since).Abs() <= coincident
+	return slices.ContainsFunc(r.To, func(to mesh.Key) bool {
+		if to.Node == from.Node {
+			return f.hitsInside(from, to)
+		}
+		return f.hitsBetween(from, to, to.Node == "" && mayHold) && !f.omits(from, to, v)
+	})
+}
+
+func isListed(sorted []string, node string) bool {
+	_, isThere := slices.BinarySearch(sorted, node)
+	return isThere
+}
+
+// isAt reports whether the fault concerns all traffic of a node, and not only that with one peer.
+func (f *fault) isAt(node string) bool {
+	scope := f.Location.Scope
+	return scope == locate.ScopeCluster || scope != locate.ScopePair && isListed(f.Nodes, node)
+}
+
+// hitsInside is about two ends on one node. No probe goes from pod to pod there, so that counts as hit with any path
+// of pods.
+func (f *fault) hitsInside(from, to mesh.Key) bool {
+	e := &f.Impact.Extent
+	if !f.isAt(from.Node) || f.Location.Scope == locate.ScopeGroups {
+		return false
+	}
+	if mesh.KindOf(from.Network, to.Network) == mesh.PodToPod {
+		return !(e.Spared[locate.Out] & e.Spared[locate.In]).Has(mesh.PodToPod) || !e.SparedInside[mesh.Pod]
+	}
+	return !e.SparedInside[to.Network]
+}
+
+// hitsBetween is about ends on two nodes. With isAnywhere, the second may be any.
+func (f *fault) hitsBetween(from, to mesh.Key, isAnywhere bool) bool {
+	hits := func(w locate.Way) bool { return !f.Impact.Spared[w].Has(mesh.KindOf(from.Network, to.Network)) }
+	switch f.Location.Scope {
+	case locate.ScopePair:
+		leads := func(a, b string) bool { return from.Node == a && (to.Node == b || isAnywhere) }
+		a, b := f.pair[0], f.pair[1]
+		return leads(a, b) && hits(locate.Out) || leads(b, a) && hits(locate.In)
+	case locate.ScopeGroups:
+		return hits(locate.Out) && (isAnywhere || !f.isOneSide(from.Node, to.Node))
+	}
+	return f.isAt(from.Node) && hits(locate.Out) || (f.isAt(to.Node) || isAnywhere) && hits(locate.In)
+}
+
+// isOneSide reports whether two nodes are in the same part of a split. What is outside counts to the largest.
+func (f *fault) isOneSide(from, to string) bool {
+	groups := f.Location.Groups
+	if to == "" {
+		return isListed(groups[0], from)
+	}
+	return slices.ContainsFunc(groups, func(g []string) bool { return isListed(g, from) && isListed(g, to) })
+}
+
+// omits reports whether the fault breaks only some paths at its location, and not the one between two agents.
+func (f *fault) omits(from, to mesh.Key, v *mesh.View) bool {
+	if !f.IsPartial || f.Class == locate.Lossy || f.Location.Scope == locate.ScopeGroups || !f.isPresent {
+		return false
+	}
+	i, _ := v.Find(from)
+	j, isKnown := v.Find(to)
+	if !isKnown {
+		return f.Location.Scope == locate.ScopeCluster
+	}
+	path, _ := v.PathBetween(i, j, f.Family)
+	return path.State == probe.OK
+}

@@ -1,0 +1,93 @@
+package services
+
+import (
+	"math/bits"
+	"net/netip"
+	"slices"
+
+	"netchecker/internal/role"
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/inhibit"
+)
+
+// setRoutes says where the requests to each endpoint of a service go, as far as addresses tell.
+func (e *Evaluator) setRoutes(s *service, own endpoints) {
+	isAPIServer := s.names[0] == role.APIServer || s.names[0] == role.APIServerTLS
+	isInPods := !e.IsPlainHosts && !isAPIServer && own.any(func(p *endpoint) bool { return p.IsBuiltIn || p.isVIP() })
+	elsewhere := inhibit.Route{To: []mesh.Key{{Network: mesh.Host}}, IsHidden: isInPods}
+	if isInPods {
+		elsewhere.To[0].Network = mesh.Pod
+	}
+	var behind inhibit.Route
+	for _, p := range s.common(func(p *endpoint) int { return p.listedBy }).backends() {
+		p.route = elsewhere
+		if near := e.agentNear(p.Addr()); near.Node != "" {
+			p.route = inhibit.Route{To: []mesh.Key{near}}
+		}
+		if !slices.Contains(behind.To, p.route.To[0]) {
+			behind.To, behind.IsHidden = append(behind.To, p.route.To[0]), behind.IsHidden || p.route.IsHidden
+		}
+	}
+	if behind.To == nil {
+		behind.To, behind.IsHidden = elsewhere.To, true
+	}
+	behind.IsTranslated = true
+	for _, p := range own {
+		if p.route.To == nil {
+			p.route = behind
+			p.route.IsCached = p.IsResolver() || p.IsDNS() && e.isCached(p)
+		}
+		p.route.Address, p.route.IsOwn = p.Addr(), s.isServer()
+	}
+	if s.names[0] == role.DNS {
+		e.toDNS = behind
+	}
+}
+
+// isCached reports whether the first node from which a DNS address fails has that address itself.
+func (e *Evaluator) isCached(p *endpoint) bool {
+	at := slices.IndexFunc(p.reports, func(r report) bool { return r.status&bad != 0 })
+	return at >= 0 && e.cacheLink(p, e.View.Agent(p.reports[at].agent).Node) != ""
+}
+
+// RouteToDNS returns the way of a query to the cluster's DNS.
+func (e *Evaluator) RouteToDNS() inhibit.Route {
+	if e.toDNS.To == nil {
+		return inhibit.Route{To: []mesh.Key{{Network: mesh.Pod}}, IsHidden: true, IsTranslated: true}
+	}
+	return e.toDNS
+}
+
+// agentNear returns the host agent that has an address, or the pod agent with the nearest one in the same subnet. It
+// has no node if there is no single such agent.
+func (e *Evaluator) agentNear(addr netip.Addr) (near mesh.Key) {
+	best, isTie := 0, false
+	for i := range e.View.Len() {
+		m := e.View.Agent(i)
+		switch bits := max(commonBits(addr, m.IPv4), commonBits(addr, m.IPv6)); {
+		case m.Network == mesh.Host && bits < addr.BitLen(): // its neighbours are other machines
+		case bits > best:
+			best, near, isTie = bits, m.Key, false
+		case bits == best && m.Node != near.Node:
+			isTie = true
+		}
+	}
+	if isTie || best < addr.BitLen()*5/8 {
+		return mesh.Key{}
+	}
+	return near
+}
+
+// commonBits returns the length of the common prefix of two addresses of one family.
+func commonBits(a, b netip.Addr) int {
+	if a.BitLen() != b.BitLen() {
+		return 0
+	}
+	x, y := a.AsSlice(), b.AsSlice()
+	for i := range x {
+		if x[i] != y[i] {
+			return 8*i + bits.LeadingZeros8(x[i]^y[i])
+		}
+	}
+	return a.BitLen()
+}
