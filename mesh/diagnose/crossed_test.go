@@ -102,8 +102,9 @@ func (c crossing) play(w *lossyWorld) {
 		await(steady, nil)
 	}
 	for _, f := range w.seen {
-		isLocated := f.Kind == c.serious.kind && f.Cause == "" &&
-			slices.Equal(f.Location.Nodes, w.namesOf(c.serious.nodes))
+		// Where the mild fault accounts for some nodes, a fault of all is named at the others.
+		isThere := slices.Equal(f.Location.Nodes, w.namesOf(c.serious.nodes)) || mayBeEffect && c.serious.nodes == nil
+		isLocated := f.Kind == c.serious.kind && f.Cause == "" && isThere
 		if !isMild(f) && !isSerious(f) && !isLocated {
 			w.t.Errorf("false beside %v: %s/%s %s", w.namesOf(nodes), f.Kind, f.Cause, f.Summary)
 		}

@@ -202,7 +202,7 @@ func cacheSymptom(failing endpoints) rules.Symptoms {
 
 func (s *service) failsForAllOver(protocol, other string) bool {
 	return s.isDNS && s.nearest().over(protocol).any((*endpoint).failsForAll) &&
-		s.over(other).all((*endpoint).isHealthy)
+		s.over(other).all((*endpoint).isLossless)
 }
 
 // isPartlyDown reports whether some endpoints fail for all clients and the others for none. A Service address that
