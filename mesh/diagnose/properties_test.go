@@ -21,13 +21,20 @@ func related(a, b truth) bool {
 		slices.ContainsFunc(a.nodes, func(n int) bool { return slices.Contains(b.nodes, n) })
 }
 
+// knownWrongPairs are the seeds whose findings are not those of their two faults.
+var knownWrongPairs = map[uint64]string{
+	48:  "two splits leave one node alone, which looks like its own fault",
+	211: "two nodes that die at once look like a split",
+	273: "the paths from a node without forwarding across a split are called two broken pairs",
+	308: "detached pods beside a split are called a broken overlay",
+}
+
 // TestTwoFaultsAtOnceAreBothFound draws pairs of families at places of their own.
 func TestTwoFaultsAtOnceAreBothFound(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs hundreds of clusters")
 	}
 	all := families()
-	runs, right := 0, 0
 	for seed := range uint64(400) {
 		rng := rand.New(rand.NewPCG(seed, 11))
 		n := 5 + rng.IntN(8)
@@ -38,21 +45,15 @@ func TestTwoFaultsAtOnceAreBothFound(t *testing.T) {
 		}
 		w := newWorld(t, n, nil).start()
 		w.inject(first.fault, second.fault)
-		runs++
 		first.others, second.others = second.nodes, first.nodes
 		wrong := w.check(w.run(18*time.Second), first, second)
-		if len(wrong) == 0 {
-			right++
-			continue
-		}
-		if testing.Verbose() {
-			fmt.Printf("seed %d, %d nodes: %s %v + %s %v\n   %s\n", seed, n, first.name, w.namesOf(first.nodes),
+		switch why, isKnown := knownWrongPairs[seed]; {
+		case len(wrong) > 0 && !isKnown:
+			t.Errorf("seed %d, %d nodes: %s %v + %s %v\n   %s", seed, n, first.name, w.namesOf(first.nodes),
 				second.name, w.namesOf(second.nodes), strings.Join(wrong, "\n   "))
+		case len(wrong) == 0 && isKnown:
+			t.Errorf("seed %d is right now: remove its exception (%s)", seed, why)
 		}
-	}
-	t.Logf("FIGURE two faults at once, on different nodes: %d of %d right", right, runs)
-	if right*100 < runs*95 {
-		t.Errorf("only %d of %d right", right, runs)
 	}
 }
 
