@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
+	"netchecker/test/golden"
 )
 
 // wantSummaries fails unless the open findings begin with the texts, in their order.
@@ -145,6 +146,7 @@ func TestSandboxes_NeedTwoPodsOrAKnownReason(t *testing.T) {
 func TestChecks_OfAgentsAreNamedWithTheirPlace(t *testing.T) {
 	const unrouted = "missing route: no route leads to the pod at cali1"
 	all := []int{1, 2, 3, 4, 5}
+	var lines []string
 	for _, c := range []struct {
 		check, detail string
 		nodes         []int
@@ -180,10 +182,22 @@ func TestChecks_OfAgentsAreNamedWithTheirPlace(t *testing.T) {
 			}
 			return []probe.Service{s}
 		}
-		wantSummaries(t, c.check, w.run(30*time.Second), c.want...)
+		found := w.run(30 * time.Second)
+		wantSummaries(t, c.check, found, c.want...)
+		lines = append(lines, sentences(fmt.Sprint(c.check, " on nodes ", c.nodes), found)...)
 		w.checks = nil
 		wantSummaries(t, c.check+" repaired", w.run(10*time.Second))
 	}
+	golden.Compare(t, "testdata/checks.golden", strings.Join(lines, "\n")+"\n")
+}
+
+func TestCanary_StatesWhenItLastTested(t *testing.T) {
+	w := newWorld(t, 5, nil).start()
+	w.canaryRound(10, nil)
+	w.canaryRound(11, func(node int, check string) bool { return node == 3 && check == probe.CheckCanaryService })
+	w.canaryRound(12, func(node int, _ string) bool { return node != 1 })
+	lines := sentences("five minutes after the last canary", w.run(5*time.Minute))
+	golden.Compare(t, "testdata/canary.golden", strings.Join(lines, "\n")+"\n")
 }
 
 // An agent finds a connection broken only when it next uses it, which may be after the outage that broke it.

@@ -79,6 +79,8 @@ type suspect struct {
 	since    time.Time
 	facts    []causes.Fact
 	args     map[string]string
+	// lastTest dates the verdict of a check that does not run all the time.
+	lastTest string
 	// results are those that it rests on, unless it has a verdict that outlasts them.
 	results []finding.ResultID
 }
@@ -102,7 +104,11 @@ func (s *suspect) candidate(in *Input) *finding.Candidate {
 	case s.isPair:
 		c.Location.Scope, c.Location.Source, c.Location.Destination = locate.ScopePair, s.nodes[0], s.nodes[1]
 	}
-	c.Message = func() message.Text { return s.rule.text.Render(in.IsPlainHosts, s.argument) }
+	c.Message = func() message.Text {
+		text := s.rule.text.Render(in.IsPlainHosts, s.argument)
+		text.Detail = message.Join(text.Detail, s.lastTest)
+		return text
+	}
 	return c
 }
 
@@ -112,6 +118,8 @@ func (s *suspect) argument(name string) string {
 		return "most nodes"
 	case name == "nodes":
 		return causes.Enumerate(s.nodes)
+	case name == "node" && len(s.nodes) == 0 && len(s.facts) > 0 && s.facts[0].Node != "":
+		return s.facts[0].Node // the details are those of the first
 	case name == "node" && len(s.nodes) == 0:
 		return "any node"
 	case name == "node":

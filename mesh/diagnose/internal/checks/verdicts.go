@@ -1,6 +1,7 @@
 package checks
 
 import (
+	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -75,5 +76,9 @@ func (v verdicts) suspect(r rule, check string, subjects []string) *suspect {
 	for _, subject := range subjects[:min(len(subjects), maxFacts)] {
 		s.facts = append(s.facts, v[subject].fact)
 	}
+	oldest := v[slices.MinFunc(subjects, func(a, b string) int { return v[a].renewed.Compare(v[b].renewed) })]
+	s.lastTest = fmt.Sprintf("A canary last tested this at %s UTC. Only another one there can show a repair; "+
+		"without one, the result expires after %.0f minutes.", oldest.renewed.UTC().Format("15:04"),
+		verdictLife.Minutes())
 	return s
 }
