@@ -233,3 +233,31 @@ func TestTrial_RemembersAMissAfterTheDamageHeals(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 }
+
+func TestTrial_FailsAFindingThatClosesWhileItsDamageLasts(t *testing.T) {
+	for name, c := range map[string]struct {
+		// states are those of the pod path, 3 s apart, with a + while the finding is open.
+		states  string
+		isFalse bool
+	}{
+		"it stays open":               {"failing+ failing+ failing+ failing+", false},
+		"it closes for good":          {"failing+ failing failing failing", true},
+		"it closes and returns":       {"degraded+ degraded degraded+", true},
+		"the damage heals":            {"failing+ failing degraded degraded ok", false},
+		"the damage heals and recurs": {"failing+ degraded ok failing+", false},
+	} {
+		trial := blockedTunnel()
+		for i, step := range strings.Fields(c.states) {
+			var open []Finding
+			state, isOpen := strings.CutSuffix(step, "+")
+			if isOpen {
+				open = append(open, rightFinding())
+			}
+			results := []Result{{Selector: podPath, State: state}, {Selector: hostPath, State: "ok"}}
+			trial.Observe(time.Duration(i)*3*time.Second, results, open)
+		}
+		if got := rulesOf(trial.Verdict()); slices.Contains(got, "steady") != c.isFalse {
+			t.Errorf("%s: broken rules %v", name, got)
+		}
+	}
+}

@@ -3,7 +3,7 @@
 // A finding is false if it appears while no probe was disturbed, blames a node that is not involved, names a kind or a
 // cause that the damage does not have, puts the loss at hops where the damage does not act, sees packets where they do
 // not get, sends the operator to a wrong node, calls failing paths healthy, or quotes a value that the kernel does not
-// have.
+// have. It must not close while its damage lasts.
 package oracle
 
 import (
@@ -33,6 +33,8 @@ type Trial struct {
 	broken  []Selector
 	errors  []Error
 	verdict Verdict
+	// closed has, by the index of a damage, the end of its last finding.
+	closed map[int]closure
 }
 
 // Error is a false claim.
@@ -50,23 +52,28 @@ func (t *Trial) Observe(now time.Duration, results []Result, open []Finding) {
 	if now >= t.Recovering {
 		t.broken = t.probes.bad(Lasting)
 	}
+	before := t.open
 	t.open = slices.Clone(open)
+	t.steady(now, before)
 	for i := range t.open {
 		f := &t.open[i]
-		report := func(rule, format string, args ...any) {
-			e := Error{rule, f.Kind + ": " + fmt.Sprintf(format, args...), f.Summary}
-			if !slices.ContainsFunc(t.errors, func(old Error) bool { return old.Detail == e.Detail }) {
-				t.errors = append(t.errors, e)
-			}
-		}
 		for _, rule := range []func(*Finding, reporter){
 			t.alarm, t.place, t.kind, t.cause, t.bracket, t.seen, t.remediation, t.paths, t.observed,
 		} {
-			rule(f, report)
+			rule(f, t.reporter(f))
 		}
 	}
 	if len(t.Damage) > 0 && (len(t.broken) > 0 || len(t.open) > 0 && t.IsDisturbed()) {
 		t.verdict = t.grade()
+	}
+}
+
+func (t *Trial) reporter(f *Finding) reporter {
+	return func(rule, format string, args ...any) {
+		e := Error{rule, f.Kind + ": " + fmt.Sprintf(format, args...), f.Summary}
+		if !slices.ContainsFunc(t.errors, func(old Error) bool { return old.Detail == e.Detail }) {
+			t.errors = append(t.errors, e)
+		}
 	}
 }
 
