@@ -1,135 +1,197 @@
 package e2e
 
 import (
+	"fmt"
 	"math/rand/v2"
-	"os"
-	"strconv"
+	"slices"
 	"testing"
 	"time"
 
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
+	"netchecker/test/stall"
 )
 
 // pairNodes is the size of the lab for two faults at once: enough nodes stay well.
 const pairNodes = 7
 
-// TestTwoFaultsAtOnce injects NETCHECKER_PAIRS random pairs of local faults at different nodes, two
-// seconds apart; both must be located, and nothing else said.
+// placedFault is a fault at its nodes.
+type placedFault struct {
+	*verdict
+	nodes []int
+}
+
+func (f placedFault) String() string { return fmt.Sprint(f.fault, " at ", f.nodes[:f.args]) }
+
+// TestTwoFaultsAtOnce injects NETCHECKER_PAIRS pairs of faults at different nodes, two seconds apart, with seeds from
+// NETCHECKER_SEED on. Both must be named, and nothing else said.
 func TestTwoFaultsAtOnce(t *testing.T) {
 	t.Parallel()
-	pairs, err := strconv.Atoi(os.Getenv("NETCHECKER_PAIRS"))
-	if err != nil || pairs < 1 {
+	const labs = 3
+	first, pairs := numberFrom(t, "NETCHECKER_SEED", 1), numberFrom(t, "NETCHECKER_PAIRS", 0)
+	if pairs == 0 {
 		t.Skip("NETCHECKER_PAIRS=20 tries that many")
 	}
-	cfg := lab.Config{Nodes: pairNodes}
-	c := startBusy(t, cfg)
-	located, named, clean := 0, 0, 0
-	for range pairs {
-		scores := judgePair(t, c)
-		if scores[0].located && scores[1].located {
-			located++
-		}
-		if scores[0].caused && scores[1].caused {
-			named++
-		}
-		if len(scores[0].wrong) == 0 {
-			clean++
-		}
+	for n := range min(labs, pairs) {
+		t.Run(fmt.Sprint("lab", n), func(t *testing.T) {
+			t.Parallel()
+			c := startBusy(t, lab.Config{Nodes: pairNodes})
+			for seed := first + n; seed < first+pairs; seed += labs {
+				t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
+					stall.RetryOnce(t, func(t *testing.T) []string { return judgeSeed(t, c, seed) })
+				})
+			}
+		})
 	}
-	if 10*located < 9*pairs {
-		t.Errorf("both located in %d of %d pairs", located, pairs)
-	}
-	t.Logf("TABLE two faults at once: %d pairs, both located %d, both named %d, nothing wrong said %d",
-		pairs, located, named, clean)
 }
 
-// judgePair judges two faults that can be made at once: of some the second finds no more what it would
-// break. More than a few of those in a row are no chance.
-func judgePair(t *testing.T, c *cluster.Cluster) [2]score {
-	t.Helper()
+// judgeSeed judges the first pair of a seed that can be injected: some faults remove what another would break.
+func judgeSeed(t *testing.T, c *cluster.Cluster, seed uint64) (failures []string) {
+	rng := rand.New(rand.NewPCG(seed, 0))
 	for range 10 {
-		a, b := pickPair()
-		s, err := judgeBoth(t, c, a, b)
+		pair := drawPair(rng, c.Lab)
+		failures, err := judgePair(t, c, pair, 2*time.Second, afterwards)
 		if err == nil {
-			return s
+			return failures
 		}
-		t.Logf("NO PAIR %s and %s cannot be made together, another is chosen: %v", a.fault, b.fault, err)
+		t.Logf("%v cannot be injected together: %v", pair, err)
 	}
-	t.Fatal("ten pairs of faults in a row cannot be made together")
-	return [2]score{}
+	return []string{"ten pairs of faults in a row cannot be injected together"}
 }
 
-// pickPair chooses two different faults that have a place: one in the middle of the network hides
-// what lies behind it.
-func pickPair() (a, b *verdict) {
+// drawPair chooses two different faults that have a place: one in the middle of the network hides what lies behind it.
+// So does one at the server's node and, for a fault of DNS, one at the node of the only DNS pod.
+func drawPair(rng *rand.Rand, l *lab.Lab) [2]placedFault {
 	for {
-		a, b = &verdicts[rand.IntN(len(verdicts))], &verdicts[rand.IntN(len(verdicts))]
-		if a != b && a.args > 0 && b.args > 0 && a.kind != "" && b.kind != "" {
-			return a, b
+		a, b := &verdicts[rng.IntN(len(verdicts))], &verdicts[rng.IntN(len(verdicts))]
+		if a == b || a.args == 0 || b.args == 0 || a.kind == "" || b.kind == "" {
+			continue
+		}
+		needsDNS := a.kind == "dns_failing" || b.kind == "dns_failing"
+		var nodes []int
+		for _, i := range rng.Perm(l.Nodes()) {
+			if n := i + 1; n != l.ServerPod().Node && !(needsDNS && n == l.DNSPod().Node) {
+				nodes = append(nodes, n)
+			}
+		}
+		return [2]placedFault{{a, nodes[:a.args]}, {b, nodes[a.args:][:b.args]}}
+	}
+}
+
+// TestAMildFaultHidesNoOutage has the server on node1 and the DNS pod on node2.
+func TestAMildFaultHidesNoOutage(t *testing.T) {
+	t.Parallel()
+	const gap, steady = 15 * time.Second, 30 * time.Second
+	known := append(slices.Clone(verdicts), verdict{"loss-node", 1, "partial_loss", "", "k", false, 3})
+	at := func(fault string, node int) placedFault {
+		i := slices.IndexFunc(known, func(v verdict) bool { return v.fault == fault })
+		return placedFault{&known[i], []int{node}}
+	}
+	for _, pair := range [][2]placedFault{
+		{at("latency", 2), at("coredns-hung", 2)},
+		{at("mtu-fabric-low", 2), at("coredns-hung", 2)},
+		{at("loss-node", 2), at("coredns-hung", 2)},
+		{at("coredns-hung", 2), at("latency", 2)},
+		{at("loss-node", 3), at("dns-acl-udp", 3)},
+		{at("kubeproxy-rules-gone", 3), at("mtu-fabric-low", 3)},
+	} {
+		t.Run(pair[0].fault+" then "+pair[1].fault, func(t *testing.T) {
+			t.Parallel()
+			c := startBusy(t, lab.Config{Nodes: 5})
+			stall.RetryOnce(t, func(t *testing.T) []string {
+				failures, err := judgePair(t, c, pair, gap, steady)
+				if err != nil {
+					t.Fatal(err)
+				}
+				return failures
+			})
+		})
+	}
+}
+
+// pairTrial follows the findings about two faults.
+type pairTrial struct {
+	t      *testing.T
+	c      *cluster.Cluster
+	pair   [2]placedFault
+	scores [2]score
+	// began is zero once the faults are repaired.
+	began time.Time
+	// hasClosed is set for a fault that had a finding, and then none while it lasted.
+	hasClosed [2]bool
+	said      map[string]bool
+}
+
+// judgePair injects two faults a gap apart, waits until both are named and then for a steady time, and repairs them.
+// It returns an error if the second cannot be injected beside the first.
+func judgePair(t *testing.T, c *cluster.Cluster, pair [2]placedFault, gap, steady time.Duration) ([]string, error) {
+	healFirst := breakIt(t, c, pair[0].verdict, pair[0].nodes)
+	p := &pairTrial{t: t, c: c, pair: pair, began: time.Now(), said: map[string]bool{}}
+	never := func() bool { return false }
+	p.watch(gap, never)
+	healSecond, err := inject(t, c, pair[1].verdict, pair[1].nodes)
+	if err == nil {
+		p.watch(patience, func() bool { return p.scores[0].caused && p.scores[1].caused })
+		p.watch(steady, never)
+		healSecond()
+	}
+	healFirst()
+	p.began = time.Time{}
+	var failures []string
+	if p.watch(patience, func() bool { return quietNow(t, c) }); !quietNow(t, c) {
+		failures = append(failures, "wrong: a finding stays open after the repair")
+	}
+	awaitAllOK(t, c)
+	for i, f := range pair {
+		for _, failure := range p.scores[i].failures() {
+			failures = append(failures, fmt.Sprintf("wrong: %v: %s", f, failure))
+		}
+		if p.hasClosed[i] {
+			failures = append(failures, fmt.Sprintf("wrong: %v: its finding closed while it lasted", f))
+		}
+	}
+	t.Logf("VERDICT %v and %v: located after %.0f s and %.0f s, %d failures", pair[0], pair[1],
+		p.scores[0].took.Seconds(), (p.scores[1].took - gap).Seconds(), len(failures))
+	return failures, err
+}
+
+func (p *pairTrial) watch(limit time.Duration, isDone func() bool) {
+	for end := time.Now().Add(limit); time.Now().Before(end) && !isDone(); pause(p.t.Context()) {
+		if open := findings(p.t, p.c); open != nil { // else the server has not answered
+			p.take(open)
 		}
 	}
 }
 
-// judgeBoth is judge for two faults; what is wrong is in the first score. When the second cannot be made
-// beside the first, it heals that one and says why.
-func judgeBoth(t *testing.T, c *cluster.Cluster, a, b *verdict) (s [2]score, err error) {
-	t.Helper()
-	nodes := shuffled(c.Lab.Nodes())
-	home := c.Lab.ServerPod().Node
-	for nodes[0] == home || nodes[a.args] == home { // what cuts off the server tells of nothing else
-		nodes = shuffled(c.Lab.Nodes())
+func (p *pairTrial) take(open []finding) {
+	var after time.Duration
+	if !p.began.IsZero() {
+		after = time.Since(p.began)
 	}
-	at := [2][]int{nodes[:a.args], nodes[a.args : a.args+b.args]}
-	both := [2]*verdict{a, b}
-	var heal [2]func()
-	heal[0] = breakIt(t, c, a, at[0])
-	time.Sleep(2 * time.Second)
-	if heal[1], err = inject(t, c, b, at[1]); err != nil {
-		heal[0]()
-		awaitQuiet(t, c, func() {})
-		return s, err
-	}
-	began := time.Now()
-	var wrong []string
-	var end time.Time
-	one, ends := alike(a, b), []int{at[0][0], at[1][0]}
-	take := func(after time.Duration) {
-		for _, f := range findings(t, c) {
-			if one != nil && one.fits(&f, ends) {
-				s[0].take(one, &f, ends, after)
-				s[1].take(one, &f, ends, after)
-				continue
+	var isOpen [2]bool
+	both := placedFault{alike(p.pair[0].verdict, p.pair[1].verdict), []int{p.pair[0].nodes[0], p.pair[1].nodes[0]}}
+	for _, f := range open {
+		if !p.said[f.Summary] {
+			p.said[f.Summary] = true
+			p.t.Logf("  says after %.1f s: %s", after.Seconds(), f.Summary)
+		}
+		isTrue := false
+		for i, fault := range p.pair {
+			if both.verdict != nil && both.fits(&f, both.nodes) {
+				fault = both
 			}
-			i := 0
-			if !a.fits(&f, at[0]) {
-				i = 1
-			}
-			before := len(s[i].wrong)
-			s[i].take(both[i], &f, at[i], after)
-			if len(s[i].wrong) > before {
-				wrong = append(wrong, s[i].wrong[before:]...)
+			if fault.fits(&f, fault.nodes) {
+				p.scores[i].take(fault.verdict, &f, fault.nodes, after)
+				isOpen[i], isTrue = true, true
 			}
 		}
-	}
-	for now := began; end.IsZero() && now.Sub(began) < 30*time.Second || now.Before(end); now = time.Now() {
-		take(now.Sub(began) + time.Millisecond)
-		if s[0].caused && s[1].caused && end.IsZero() {
-			end = now.Add(afterwards)
+		if !isTrue {
+			p.scores[0].take(p.pair[0].verdict, &f, p.pair[0].nodes, after)
 		}
-		pause(t.Context())
 	}
-	heal[1]()
-	heal[0]()
-	awaitQuiet(t, c, func() { take(0) })
-	s[0].wrong = wrong
-	t.Logf("VERDICT %s at %v and %s at %v: located %v %v named %v %v wrong %d, broken at %s",
-		a.fault, at[0], b.fault, at[1],
-		s[0].located, s[1].located, s[0].caused, s[1].caused, len(wrong), began.UTC().Format("15:04:05"))
-	for _, w := range wrong {
-		t.Logf("  wrong: %s", w)
+	for i := range isOpen {
+		p.hasClosed[i] = p.hasClosed[i] || after > 0 && p.scores[i].located && !isOpen[i]
 	}
-	return s, nil
 }
 
 // alike is what two faults of one node each are called when they are called the same: one finding may then

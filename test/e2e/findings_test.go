@@ -44,6 +44,7 @@ var verdicts = []verdict{
 	{"dns-acl-tcp", 1, "dns_failing", "dns_tcp_blocked", "k", false, 3},
 	{"coredns-dead", 0, "dns_failing", "dns_server_down", "", false, 3},
 	{"coredns-servfail", 0, "dns_failing", "dns_server_error", "", false, 3},
+	{"coredns-hung", 0, "dns_failing", "dns_server_down", "", false, 3},
 	{"coredns-slow", 0, "dns_failing", "dns_server_slow", "", false, 3},
 	{"mtu-flannel-low", 1, "mtu_mismatch", "overlay_mtu_low", "k", false, 3},
 	{"mtu-fabric-low", 1, "mtu_blackhole", "underlay_mtu_low", "k", false, 3},

@@ -52,6 +52,10 @@ var serviceFaults = []Fault{
 		b.step(func() error { b.lab.dns.SetServfail(true); return nil },
 			func() error { b.lab.dns.SetServfail(false); return nil })
 	}},
+	{"coredns-hung", "", "the DNS server takes queries and answers none", func(b *breaker, _ []int) {
+		b.step(func() error { b.lab.dns.SetDelay(time.Hour); return nil },
+			func() error { b.lab.dns.SetDelay(0); return nil })
+	}},
 	{"coredns-slow", "", "the DNS server answers after 3 s", func(b *breaker, _ []int) {
 		b.step(func() error { b.lab.dns.SetDelay(3 * time.Second); return nil },
 			func() error { b.lab.dns.SetDelay(0); return nil })

@@ -66,6 +66,7 @@ var faultCases = []faultCase{
 	{"dns-acl-tcp", []int{3}, "dns/tcp cdns/tcp = 3"},
 	{"coredns-dead", nil, "dns cdns = ALL"},
 	{"coredns-servfail", nil, "dns cdns = ALL"},
+	{"coredns-hung", nil, "dns cdns = ALL"},
 	{"coredns-slow", nil, "dns cdns = ALL"},
 	{"podcidr-overlaps-lan", []int{3}, overlayOf3},
 	{"docker0-overlaps-nodenet", []int{3}, "HH,PP,HP,PH: 3<>*; srv vip npt dns cdns = 3"},
