@@ -262,6 +262,62 @@ func TestKernel_rejected_SYN_is_no_timeout(t *testing.T) {
 	}
 }
 
+// A local REJECT rule acts like WireGuard without a peer: the send fails, and an ICMP error about the same packet is in
+// the socket's queue by then.
+func TestKernel_RejectedSendFailsOnlyItsPath(t *testing.T) {
+	for name, pingGroups := range map[string]string{"ping socket": "0 65535", "raw socket": "1 0"} {
+		t.Run(name, func(t *testing.T) {
+			p := newPair(t)
+			sh(t, p.a, "sysctl -qw net.ipv4.ping_group_range='"+pingGroups+"'")
+			startChild(t, p.b, childConfig{Role: "echo", Port: 8095})
+			var targets []probe.Target
+			for i, to := range []string{"10.98.0.1:8095", "[fd98::1]:8095", "10.98.0.2:8095", "[fd98::2]:8095"} {
+				targets = append(targets,
+					probe.Target{ID: uint64(100 + i), Addr: netip.MustParseAddrPort(to), Bytes: 1500})
+			}
+			engine := startChild(t, p.a, childConfig{Role: "engine", Targets: targets})
+			before := awaitOutcomes(t, engine, fine, fine, fine, fine)
+			sh(t, p.a, `nft 'add table inet t; add chain inet t out { type filter hook output priority 0; };`+
+				`add rule inet t out ip daddr 10.98.0.2 reject with icmp type host-unreachable;`+
+				`add rule inet t out ip6 daddr fd98::2 reject with icmpv6 type addr-unreachable'`)
+			rejected := failing(probe.CodeNotPermitted, probe.CodeHostUnreachable)
+			after := awaitOutcomes(t, engine, fine, fine, rejected, rejected)
+			for i, path := range after.Paths[:2] {
+				for _, k := range []probe.Kind{probe.UDP, probe.MTU, probe.ICMP} {
+					if path.Probes[k].Loss > before.Paths[i].Probes[k].Loss {
+						t.Errorf("%v lost %v probes on a shared socket: %+v", path.Target.Addr, k, path.Probes[k])
+					}
+				}
+			}
+			sh(t, p.a, "nft delete table inet t")
+			awaitOutcomes(t, engine, fine, fine, fine, fine)
+		})
+	}
+}
+
+// awaitOutcomes waits until all probes of each target have its outcome.
+func awaitOutcomes(t *testing.T, engine *child, want ...outcome) report {
+	t.Helper()
+	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(100 * time.Millisecond) {
+		r := engine.report(t)
+		var wrong []string
+		for i, path := range r.Paths {
+			for k, got := range path.Probes {
+				if !want[i].fits(got) {
+					wrong = append(wrong, fmt.Sprintf("%v %v: %v %q, want %v",
+						path.Target.Addr, probe.Kind(k), got.State, got.Code, want[i].state))
+				}
+			}
+		}
+		if len(wrong) == 0 {
+			return r
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("%s\n%+v", strings.Join(wrong, "\n"), r.Stats)
+		}
+	}
+}
+
 func TestKernel_without_icmp(t *testing.T) {
 	p := newPair(t)
 	startChild(t, p.b, childConfig{Role: "echo", Port: 8095})

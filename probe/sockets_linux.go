@@ -101,8 +101,8 @@ func (s *sockets) Send(out *Outgoing) error {
 
 // sendTo sends one datagram to s.name. An error that came in for an earlier probe of the same socket
 // is handed to whoever sends next, be it EMSGSIZE to a small packet: such errors are taken off the
-// queue, for the next Receive to hand over, and the packet is sent again. Only an error without such
-// an explanation is this packet's own.
+// queue, for the next Receive to hand over, and the packet is sent again. An error is this packet's own
+// if the queue names the packet, or has no such explanation.
 func (s *sockets) sendTo(fd int, packet []byte, out *Outgoing) error {
 	for range 8 {
 		errno := sendOnce(fd, packet, &s.name)
@@ -111,6 +111,8 @@ func (s *sockets) sendTo(fd int, packet []byte, out *Outgoing) error {
 			return nil
 		case unix.EAGAIN:
 			return ErrNotSent
+		case unix.ENOKEY, unix.EDESTADDRREQ: // WireGuard has no peer, or no endpoint for it
+			errno = unix.EHOSTUNREACH // as in its ICMP error, which is all that pods and TCP get
 		}
 		if earlier, own := s.explain(fd, out); earlier == 0 || own {
 			return errno
@@ -120,9 +122,11 @@ func (s *sockets) sendTo(fd int, packet []byte, out *Outgoing) error {
 }
 
 // explain empties the error queue after an error. Our own kernel's "too large" carries the MTU of
-// the link but not the cookie of the probe, which is the one at hand.
+// the link but not the cookie of the probe, which is the one at hand. WireGuard and a local REJECT rule
+// fail the send and also queue an ICMP error, which has the cookie.
 func (s *sockets) explain(fd int, out *Outgoing) (earlier int, own bool) {
-	return s.errors(fd, out.Kind, out.Flow, func(a *Arrival) {
+	earlier, isLocal := s.errors(fd, out.Kind, out.Flow, func(a *Arrival) {
+		own = own || a.Cookie == out.Cookie
 		if a.Code == CodeTooBig && a.Cookie == 0 {
 			a.Cookie = out.Cookie
 		}
@@ -130,6 +134,7 @@ func (s *sockets) explain(fd int, out *Outgoing) (earlier int, own bool) {
 			s.queued = append(s.queued, *a)
 		}
 	})
+	return earlier, own || isLocal
 }
 
 // sendOnce is a raw system call: it does not block, so the scheduler need not know of it.
