@@ -13,6 +13,7 @@ const (
 	recoverAfter = 2  // good ones in a row
 	slowAfter    = 2  // late ones in a row
 	lateAfter    = 3  // lost, late or long awaited ones in a row
+	expireAfter  = 3  // regular probes in a row that measured nothing
 	window       = 20 // results that loss is counted over
 	lossyAfter   = 3  // bad ones in the window …
 	lossyOf      = 10 // … of at least so many
@@ -29,6 +30,7 @@ type record struct {
 	rtt               time.Duration // of the last answer
 	bad, good, slow   int           // in a row
 	poor              int           // bad or slow ones in a row
+	missed            int           // regular probes in a row that measured nothing
 	waiting           int           // probes under way whose answers are late, after the last good one
 	connected         bool          // one of those has a TCP connection
 	outcomes          uint32        // bit 0 is the newest; set: bad
@@ -50,7 +52,7 @@ func (r *record) addLost(res Result, newer int, now time.Time) (changed bool) {
 
 // note counts one outcome, so many of which are newer.
 func (r *record) note(bad bool, newer int) {
-	newer = min(newer, window)
+	newer, r.missed = min(newer, window), 0
 	if r.outcomes == 0 {
 		r.sinceClean = 0
 	}
@@ -75,6 +77,22 @@ func (r *record) add(res Result, now time.Time) (changed bool) {
 		r.rtt = res.RTT
 	}
 	return r.settle(now)
+}
+
+// miss notes a probe that measured nothing, and reports whether the state or its code changed. A few regular ones
+// in a row make the state unknown, with the reason that res gives.
+func (r *record) miss(res Result, isRegular bool, now time.Time) (changed bool) {
+	was, wasCode := r.state, r.code
+	if isRegular {
+		r.missed++
+	}
+	if r.missed >= expireAfter && was != probe.Unknown {
+		*r = record{since: now}
+	}
+	if r.state == probe.Unknown {
+		r.code, r.detail = res.Code, res.Detail
+	}
+	return r.state != was || r.code != wasCode
 }
 
 // wait notes how many probes are late by now, and whether one of them is connected; it reports whether

@@ -16,7 +16,7 @@ import (
 
 // Result is what one probe of a service found.
 type Result struct {
-	// State is OK, Degraded (an answer, but a late one) or Failing.
+	// State is OK, Degraded (an answer, but a late one), Failing, or Unknown if nothing was measured.
 	State probe.State
 	Code  probe.Code
 	// RTT is the time from the first packet to the last byte of the answer; 0 when there was none.
@@ -61,6 +61,9 @@ func failed(ctx context.Context, err error, connected bool) Result {
 	if off, ok := errors.AsType[confinedError](err); ok {
 		return Result{State: probe.Unknown, Code: probe.CodeOff, Detail: off.Error()}
 	}
+	if errno := lackedResource(err); errno != 0 {
+		return Result{State: probe.Unknown, Code: probe.CodeOf(errno), Detail: "not sent: " + errno.Error()}
+	}
 	r := Result{State: probe.Failing, Code: probe.CodeOf(err), Detail: detailOf(err)}
 	switch {
 	case connected && r.Code == probe.CodeTimeout:
@@ -69,6 +72,17 @@ func failed(ctx context.Context, err error, connected bool) Result {
 		r.Code, r.Detail = probe.CodeReset, "connection closed before the answer"
 	}
 	return r
+}
+
+// lackedResource returns the error number if the agent had no descriptor or memory for a socket, and else 0. It
+// compares texts because a net.DNSError keeps nothing else of its cause.
+func lackedResource(err error) syscall.Errno {
+	for _, errno := range [...]syscall.Errno{syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.ENOBUFS} {
+		if strings.HasSuffix(err.Error(), "socket: "+errno.Error()) {
+			return errno
+		}
+	}
+	return 0
 }
 
 // maxDetail bounds a detail: it travels in every row.

@@ -131,8 +131,8 @@ func (w *Watch) record(o outcome) {
 		return
 	}
 	if o.result.State == probe.Unknown { // ctx ended, or the probe cannot be sent
-		if o.result.Code == probe.CodeOff {
-			t.code, t.detail = probe.CodeOff, o.result.Detail
+		if t.miss(o.result, o.flight.regular, now) {
+			notify(w.changed)
 		}
 		return
 	}
