@@ -196,6 +196,7 @@ func (e *Engine) Snapshot(dst []PathStatus) []PathStatus {
 			}
 			path.Probes[k] = t.status(k, now)
 		}
+		t.expire(&path.Probes, now)
 		dst = append(dst, path)
 	}
 	return dst

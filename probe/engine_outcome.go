@@ -136,7 +136,9 @@ const manyTargets = 2000
 
 // judge lets a window take an outcome and notes whether its verdict changed.
 func (e *Engine) judge(t *target, k Kind, enter func(*Window)) {
-	w := &t.probes[k].win
+	c := &t.probes[k]
+	c.measured, c.lifetime = e.now.Mono, e.lifetime(t, k)
+	w := &c.win
 	state, code, bad := w.state, w.code, w.bad
 	enter(w)
 	isFirst := state == Unknown && w.state == OK && len(e.order) >= manyTargets

@@ -93,6 +93,7 @@ func (e *Engine) reorder() {
 		e.rounds[k].reset(fastest[k], len(e.order), now, float64(k)/Kinds)
 	}
 	e.planRotations(fastest, now)
+	e.extendLifetimes(now)
 	e.search = slices.DeleteFunc(e.search, func(t *target) bool { return t.gone })
 	e.hot = slices.DeleteFunc(e.hot, func(h hotCourse) bool { return h.t.gone })
 	e.dirty = true

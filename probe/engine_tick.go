@@ -83,27 +83,29 @@ func (e *Engine) confirm(quota int) {
 			e.cool(e.hotNext)
 			continue
 		case !e.tells(h.t, h.k), e.isPaced(h.t, h.k), e.isUnpaid(c, h.k): // only the regular rounds ask
-		case !e.sendConfirmation(h.t, h.k):
-			if c.next <= e.now.Mono { // the budget is spent
-				return
-			}
-			quota-- // only this one cannot leave; those after it must not wait for it
+		case e.sendConfirmation(h.t, h.k) == overBudget:
+			return
 		default:
 			quota--
-			c.burst = min(c.burst+1, burstMixed)
-			c.forced = max(c.forced, 1) - 1
-			c.next = e.now.Mono + h.t.gap(h.k, e.now.Mono)
-			c.paced = e.now.Mono + e.sharedGap(h.k) - gapSlack
 		}
 		e.hotNext++
 	}
 }
 
-func (e *Engine) sendConfirmation(t *target, k Kind) bool {
-	if k != UDP && t.probes[k].isLasting() {
-		return e.sendExtra(t, k)
+func (e *Engine) sendConfirmation(t *target, k Kind) (result sendResult) {
+	c := &t.probes[k]
+	if k != UDP && c.isLasting() {
+		result = e.sendExtra(t, k)
+	} else {
+		result = e.send(t, k, 0, 0)
 	}
-	return e.send(t, k, 0, 0)
+	if result == wasSent {
+		c.burst = min(c.burst+1, burstMixed)
+		c.forced = max(c.forced, 1) - 1
+		c.next = e.now.Mono + t.gap(k, e.now.Mono)
+		c.paced = e.now.Mono + e.sharedGap(k) - gapSlack
+	}
+	return result
 }
 
 // isUnpaid reports whether the confirmations of a lasting fault must leave the course to its rotation. Many networks
@@ -183,7 +185,7 @@ func (e *Engine) sendSearch() {
 			if !ok {
 				break
 			}
-			if !e.send(t, MTU, size, pendingSearch) {
+			if e.send(t, MTU, size, pendingSearch) != wasSent {
 				t.search.unsent(size)
 				return
 			}
@@ -209,11 +211,20 @@ func (e *Engine) rotate(flow int) {
 	}
 }
 
-// send sends one probe if the budget allows; false means that nothing more can be sent in this tick.
+// sendResult is the result of an attempt to send a probe.
+type sendResult uint8
+
+const (
+	wasSent    sendResult = iota // it left, or failed with an error that is its outcome
+	notSent                      // see ErrNotSent; it loses its turn, so that other targets keep theirs
+	overBudget                   // nothing more can be sent in this tick
+)
+
+// send sends one probe if the budget allows.
 // searchSize is the size of a probe of the mtu search, 0 for any other; flags say what the probe is for.
-func (e *Engine) send(t *target, k Kind, searchSize uint16, flags pendingFlags) bool {
+func (e *Engine) send(t *target, k Kind, searchSize uint16, flags pendingFlags) sendResult {
 	if e.pend.full() || !e.spend.take() {
-		return false
+		return overBudget
 	}
 	c := &t.probes[k]
 	p := pending{t: t, cookie: e.pend.cookie(), kind: k, seq: c.win.Next(), class: suspectClass(k, c.win.Baseline()),
@@ -231,7 +242,7 @@ func (e *Engine) send(t *target, k Kind, searchSize uint16, flags pendingFlags) 
 	if errors.Is(err, ErrNotSent) {
 		e.stats.Unsent++
 		c.next = e.now.Mono + unsentGap
-		return false
+		return notSent
 	}
 	c.wire++
 	e.stats.Sent[k]++
@@ -244,7 +255,7 @@ func (e *Engine) send(t *target, k Kind, searchSize uint16, flags pendingFlags) 
 	if err != nil {
 		e.lost(e.pend.find(p.cookie), CodeOf(err))
 	}
-	return true
+	return wasSent
 }
 
 func suspectClass(k Kind, baseline time.Duration) uint8 {

@@ -37,6 +37,8 @@ type course struct {
 	answered time.Duration // when the newest probe that was answered left; while udp fails, the first since it does
 	missed   time.Duration // when the newest that was lost did
 	began    time.Duration // when the first lost probe of the present trouble left
+	measured time.Duration // when win last took an outcome
+	lifetime time.Duration // how long after that its result expires
 	burst    uint8         // confirmations sent since the trouble began
 	forced   uint8         // confirmations still wanted whatever the outcomes say
 	suspects uint8         // probes on their way that are unanswered for too long

@@ -163,7 +163,7 @@ func (e *Engine) sendRotation(k Kind, r *rotation) {
 			flags |= pendingBig
 		}
 		if t := r.targets[i]; !t.probes[k].off && !e.spares(t, k) {
-			if !e.send(t, k, 0, flags) {
+			if e.send(t, k, 0, flags) == overBudget {
 				return
 			}
 			if k == TCP && flags&pendingBig == 0 && len(e.out.Packet) == bigBody { // because of a fault
@@ -178,20 +178,20 @@ func (e *Engine) sendRotation(k Kind, r *rotation) {
 }
 
 // sendFast handles a target's turn in the round at the pace of the rate. It returns false if a probe is needed and
-// cannot be sent in this tick. A kind that rotates needs one while the path's state is unknown or under a recheck.
+// the tick's budget is spent. A kind that rotates needs one while the path's state is unknown or under a recheck.
 // Of the expensive kinds only a sample is probed for being unknown, or every start of an agent would cost 4 kB a peer.
 func (e *Engine) sendFast(t *target, k Kind) bool {
 	c, now := &t.probes[k], e.now.Mono
-	isUnknown := c.win.state == Unknown && t.probes[UDP].win.code != CodeKeyMismatch
+	isUnknown := c.win.state == Unknown && t.probes[UDP].win.code != CodeKeyMismatch || t.hasExpired(k, now)
 	switch {
 	case !e.rotates[k], isUnknown && (k == UDP || e.isSampled(t)), k == UDP && e.predatesTrouble(c):
-		return e.send(t, k, 0, pendingRound)
+		return e.send(t, k, 0, pendingRound) != overBudget
 	case k == UDP, !t.isPeer, c.hot: // a course in doubt has its confirmations
 		return true
 	case now < t.watched && e.reserve.allows(forSuspect):
-		return e.sendExtra(t, k)
+		return e.sendExtra(t, k) != overBudget
 	case now < e.rechecks.sweep && e.reserve.allows(forSweep):
-		return e.sendExtra(t, k)
+		return e.sendExtra(t, k) != overBudget
 	}
 	return true
 }

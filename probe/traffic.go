@@ -168,11 +168,11 @@ func (r *reserve) allows(p priority) bool {
 }
 
 // sendExtra is send for a probe that the reserve pays for.
-func (e *Engine) sendExtra(t *target, k Kind) bool {
-	if !e.send(t, k, 0, 0) {
-		return false
+func (e *Engine) sendExtra(t *target, k Kind) sendResult {
+	if result := e.send(t, k, 0, 0); result != wasSent {
+		return result
 	}
 	request, rest := wireBytes(k, len(e.out.Packet), t.Addr.Addr())
 	e.reserve.spent += float64(request + rest)
-	return true
+	return wasSent
 }

@@ -49,7 +49,8 @@ type Health struct {
 }
 
 // ErrNotSent is returned by Transport.Send when the probe could not leave for a reason that says
-// nothing about its path (a full send buffer, no free file descriptor): it is not counted.
+// nothing about its path (a full send buffer, no free file descriptor): it is not counted, and the path's last
+// result expires if that goes on.
 var ErrNotSent = errors.New("probe not sent: local resources exhausted")
 
 // ErrOff is returned by Transport.Send for a kind or family that cannot be sent here.

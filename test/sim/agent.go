@@ -170,3 +170,6 @@ func (a *Agent) Jump(d time.Duration) {
 	a.port.stamp()
 	a.skew += d
 }
+
+// Jam keeps the agent from sending probes, as full send buffers do, or ends that.
+func (a *Agent) Jam(isOn bool) { a.port.isJammed = isOn }

@@ -250,3 +250,19 @@ func slow(t *testing.T, l *lab) {
 		t.Errorf("%s > %s: %+v, want slow, 100 ms, no loss", p.Source, p.Destination, s)
 	}
 }
+
+func TestMatrix_PathsWithoutProbesBecomeUnknown(t *testing.T) {
+	l := healthy(t, Config{Nodes: 4})
+	jammed := l.Agent(l.Place(1, mesh.Pod))
+	truth := func(from, _ Place, _ mesh.Family) uint8 {
+		if from == jammed.Place {
+			return Unknown
+		}
+		return OK
+	}
+	jammed.Jam(true)
+	l.until(time.Minute, truth, Healthy)
+	l.stays(time.Minute, truth)
+	jammed.Jam(false)
+	l.until(time.Minute, Healthy, truth)
+}

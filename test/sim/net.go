@@ -27,6 +27,8 @@ type port struct {
 	hung   map[uint64]bool  // tcp probes that connected and are not answered yet
 	meter  meter
 	loop   bool // loopback works
+	// isJammed keeps every probe from being sent.
+	isJammed bool
 }
 
 type arrival struct {
@@ -81,6 +83,9 @@ func (c *Cluster) judge(p *Packet) Verdict {
 
 // Send implements probe.Transport: it decides at once what becomes of the probe and of its answer.
 func (p *port) Send(out *probe.Outgoing) error {
+	if p.isJammed {
+		return probe.ErrNotSent
+	}
 	c, a := p.agent.cluster, p.agent
 	p.meter.count(c.now)
 	reply := arrival{kind: out.Kind, flow: out.Flow, from: out.To, id: out.Cookie}
