@@ -193,16 +193,13 @@ func (r *run) endpointsOf(ctx context.Context, members []member) []endpoint {
 	return list
 }
 
-// otherPorts returns the TCP ports that the first endpoint's pod declares, unless the endpoint's is among them.
+// otherPorts returns the TCP ports that the first endpoint's pod declares, unless a pod declares its endpoint's.
 func otherPorts(endpoints []endpoint) (list []netip.AddrPort) {
-	if len(endpoints) == 0 || endpoints[0].pod == nil {
+	if len(endpoints) == 0 || endpoints[0].pod == nil || slices.ContainsFunc(endpoints, endpoint.isDeclared) {
 		return nil
 	}
 	e := endpoints[0]
 	for _, p := range portsOf(e.pod) {
-		if uint16(p.ContainerPort) == e.addr.Port() {
-			return nil
-		}
 		if p.Protocol == corev1.ProtocolTCP {
 			list = append(list, netip.AddrPortFrom(e.addr.Addr(), uint16(p.ContainerPort)))
 		}

@@ -58,7 +58,7 @@ type destination struct {
 	census
 	// endpoints are those that are tried: some of a Service's, a pod's addresses, or those of a host.
 	endpoints []endpoint
-	// declared are other ports of the first endpoint, if its pod does not declare the one that the Service leads to.
+	// declared are other ports of the first endpoint, if no tried pod declares the one that the Service leads to.
 	declared []netip.AddrPort
 }
 
@@ -89,6 +89,12 @@ type endpoint struct {
 }
 
 func (e endpoint) admitted() netpol.Answer { return min(e.egress.Admitted, e.ingress.Admitted) }
+
+// isDeclared reports whether the endpoint's pod declares its port.
+func (e endpoint) isDeclared() bool {
+	isSame := func(p corev1.ContainerPort) bool { return uint16(p.ContainerPort) == e.addr.Port() }
+	return e.pod != nil && slices.ContainsFunc(portsOf(e.pod), isSame)
+}
 
 // String names the endpoint's pod, if any, and its address.
 func (e endpoint) String() string {

@@ -9,8 +9,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
-
-	trial "netchecker/probe/reach"
 )
 
 func missingPort(f *facts) *conclusion {
@@ -118,10 +116,12 @@ func whyUnready(p *corev1.Pod) string {
 	return "is " + cmp.Or(string(p.Status.Phase), "unknown") + " and not ready"
 }
 
-// wrongTargetPort holds if the port that a Service leads to is closed, and one that the pod declares is open.
+// wrongTargetPort holds if the port that a Service leads to is closed at every endpoint, and one that the first pod
+// declares is open. A connection that opens at the Service shows that an untried endpoint has the port.
 func wrongTargetPort(f *facts) *conclusion {
 	open := slices.DeleteFunc(slices.Clone(f.declared), func(a netip.AddrPort) bool { return !f.opens(a) })
-	if len(open) == 0 || f.opens(f.endpoints[0].addr) || f.tried.To(f.endpoints[0].addr).Failure != trial.Refused {
+	allRefuse := len(f.failing()) == len(f.endpoints) && len(f.lost()) == 0
+	if len(open) == 0 || !allRefuse || slices.ContainsFunc(f.used(), f.opens) {
 		return nil
 	}
 	e := f.endpoints[0]

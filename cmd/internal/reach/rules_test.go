@@ -1,6 +1,7 @@
 package reach
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -16,10 +17,7 @@ import (
 	trial "netchecker/probe/reach"
 )
 
-var (
-	serviceAddr  = netip.MustParseAddrPort("10.96.4.7:80")
-	endpointAddr = netip.MustParseAddrPort("10.244.2.5:8080")
-)
+var serviceAddr = netip.MustParseAddrPort("10.96.4.7:80")
 
 func testPod(namespace, name, node, ip string) *corev1.Pod {
 	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, UID: types.UID(name)}}
@@ -27,7 +25,7 @@ func testPod(namespace, name, node, ip string) *corev1.Pod {
 	return p
 }
 
-// healthy is a pod that reaches a Service with one endpoint.
+// healthy is a pod that reaches a Service with three endpoints.
 func healthy() *facts {
 	s := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "db"}}
 	s.Spec.ClusterIPs, s.Spec.Ports = []string{"10.96.4.7"}, []corev1.ServicePort{{Port: 80}}
@@ -36,19 +34,54 @@ func healthy() *facts {
 	f.destination = destination{
 		host: "db.data", port: 80, protocol: corev1.ProtocolTCP, service: s, servicePort: &s.Spec.Ports[0],
 		addrs:  []netip.AddrPort{serviceAddr},
-		census: census{all: 1, ready: 1, usable: 1, known: map[netip.Addr]bool{endpointAddr.Addr(): true}},
-		endpoints: []endpoint{{
-			addr: endpointAddr, pod: testPod("data", "db-0", "node2", "10.244.2.5"), node: "node2",
-			egress: admitted, ingress: admitted,
-		}},
+		census: census{all: 3, ready: 3, usable: 3, known: map[netip.Addr]bool{}},
+	}
+	for i := range f.all {
+		pod := testPod("data", fmt.Sprint("db-", i), fmt.Sprint("node", i+2), fmt.Sprintf("10.244.%d.5", i+2))
+		addr := netip.MustParseAddrPort(pod.Status.PodIP + ":8080")
+		f.known[addr.Addr()] = true
+		f.endpoints = append(f.endpoints,
+			endpoint{addr: addr, pod: pod, node: pod.Spec.NodeName, egress: admitted, ingress: admitted})
 	}
 	f.request = f.plan()
-	f.tried = &trial.Result{
-		Lookup: &trial.Lookup{Addrs: []netip.Addr{serviceAddr.Addr()}}, Control: &trial.Lookup{},
-		Connections: []trial.Connections{{Addr: serviceAddr, Tried: 5, Opened: 5},
-			{Addr: endpointAddr, Tried: 5, Opened: 5}},
-	}
+	f.tried = &trial.Result{Lookup: &trial.Lookup{Addrs: []netip.Addr{serviceAddr.Addr()}}, Control: &trial.Lookup{}}
+	accept(f, f.request.Addrs)
 	return f
+}
+
+func accept(f *facts, addrs []netip.AddrPort) {
+	for _, addr := range addrs {
+		f.tried.Connections = append(f.tried.Connections, trial.Connections{Addr: addr, Tried: 5, Opened: 5})
+	}
+}
+
+// declare gives each pod a container port. Those that are tried because of that accept.
+func declare(ports ...int32) func(*facts) {
+	return func(f *facts) {
+		for i, port := range ports {
+			f.endpoints[i].pod.Spec.Containers = []corev1.Container{
+				{Ports: []corev1.ContainerPort{{ContainerPort: port, Protocol: corev1.ProtocolTCP}}},
+			}
+		}
+		f.declared = otherPorts(f.endpoints)
+		accept(f, f.declared)
+	}
+}
+
+// opened sets how many of five connections open, at the Service and then at each endpoint. The others are refused.
+func opened(counts ...int) func(*facts) {
+	return func(f *facts) {
+		for i, n := range counts {
+			if c := &f.tried.Connections[i]; n < c.Tried {
+				c.Opened, c.Failure = n, trial.Refused
+			}
+		}
+	}
+}
+
+func headless(f *facts) {
+	f.service.Spec.ClusterIP, f.addrs, f.port = corev1.ClusterIPNone, nil, 8080
+	f.request, f.tried.Lookup.Addrs = f.plan(), []netip.Addr{f.endpoints[0].addr.Addr()}
 }
 
 func fail(how trial.Failure) func(*facts) {
@@ -106,6 +139,24 @@ func TestJudge_ConcludesOnlyWhatWasShown(t *testing.T) {
 			oneshot.Failed, causeServiceRules, true},
 		"the Service fails at times, with untried endpoints": {
 			changes{func(f *facts) { f.tried.Connections[0].Opened, f.usable = 4, 5000 }},
+			oneshot.Failed, causeUnreachable, false},
+		"all endpoints listen on another port": {changes{fail(trial.Refused), declare(9090, 9090, 9090)},
+			oneshot.Failed, causeTargetPort, true},
+		"all endpoints of a headless Service listen on another port": {
+			changes{headless, fail(trial.Refused), declare(9090, 9090, 9090)}, oneshot.Failed, causeTargetPort, true},
+		"only the first endpoint refuses": {changes{opened(3, 0, 5, 5), declare(9090, 9090, 9090)},
+			oneshot.Failed, causeRefused, false},
+		"only the last endpoint accepts": {changes{opened(0, 0, 0, 5), declare(9090, 9090, 9090)},
+			oneshot.Failed, causeRefused, false},
+		"only an untried endpoint accepts": {
+			changes{opened(2, 0, 0, 0), declare(9090, 9090, 9090), func(f *facts) { f.usable = 50 }},
+			oneshot.Failed, causeRefused, false},
+		"another pod declares the refused port": {changes{fail(trial.Refused), declare(9090, 8080, 8080)},
+			oneshot.Failed, causeRefused, false},
+		"the declared port refuses too": {changes{declare(9090, 9090, 9090), fail(trial.Refused)},
+			oneshot.Failed, causeRefused, false},
+		"one endpoint refuses, and the others time out": {
+			changes{fail(trial.Timeout), opened(0, 0), declare(9090, 9090, 9090)},
 			oneshot.Failed, causeUnreachable, false},
 		"another address for the name": {changes{func(f *facts) {
 			other := netip.MustParseAddrPort("10.96.9.9:80")
