@@ -117,7 +117,7 @@ func (r *run) readMesh(ctx context.Context, m *meshState) (err error) {
 	if m.probes, err = r.countProbes(ctx, m); err != nil || r.watch == nil {
 		return err
 	}
-	return r.readHistory(ctx, m.nodes)
+	return r.readHistory(ctx, m)
 }
 
 // overview is the answer of /api/v1/overview.

@@ -25,6 +25,17 @@ func badProbes(probes map[string]client.Probe) (names []string) {
 	return names
 }
 
+// checkOfPath returns the name of the check that the bad probes of a path belong to.
+func checkOfPath(p path, probes []string) string {
+	switch {
+	case slices.Contains(probes, probe.MTU.String()) && !slices.Contains(probes, probe.UDP.String()):
+		return checkMTU // large tcp probes fail with mtu
+	case p.Path == "host-to-host":
+		return checkHostNetwork
+	}
+	return checkPodNetwork
+}
+
 // covers reports whether a finding is about a probe of a path. A finding of the severity info must name that probe.
 func covers(f *diagnose.Finding, p path, probeName string) bool {
 	return slices.ContainsFunc(f.Paths, func(s diagnose.Selector) bool {

@@ -78,13 +78,22 @@ type outage struct {
 	probes []string
 }
 
+// watchedFinding is a finding of the history.
+type watchedFinding struct {
+	diagnose.Finding
+	// services are the service checks when it was first seen. They decide its check even after they have recovered.
+	services []Check
+	// isSkipped is set if the user skips that check.
+	isSkipped bool
+}
+
 // watcher collects the server's history while the run lasts, because a server loses it when it is evicted. All times
 // are those of the servers.
 type watcher struct {
 	watched span
 	// gaps are the times of which no server had the history.
 	gaps     []span
-	findings []diagnose.Finding
+	findings []watchedFinding
 	outages  []*outage
 	// latest is the last outage of each path.
 	latest map[path]*outage
@@ -96,7 +105,7 @@ func newWatcher() *watcher {
 	return &watcher{latest: map[path]*outage{}, transits: map[string][]span{}}
 }
 
-func (r *run) readHistory(ctx context.Context, nodes *nodeSet) error {
+func (r *run) readHistory(ctx context.Context, m *meshState) error {
 	w := r.watch
 	query := url.Values{"since": {"1s"}, "limit": {"10000"}}
 	if !w.watched.end.IsZero() {
@@ -110,7 +119,7 @@ func (r *run) readHistory(ctx context.Context, nodes *nodeSet) error {
 		}
 		page.Changes, page.Findings = append(all.Changes, page.Changes...), append(all.Findings, page.Findings...)
 		if all = page; page.Next == "" {
-			w.add(&all, nodes)
+			w.add(&all, m)
 			return nil
 		}
 		query.Set("after", page.Next)
@@ -119,25 +128,26 @@ func (r *run) readHistory(ctx context.Context, nodes *nodeSet) error {
 	}
 }
 
-func (w *watcher) add(page *historyPage, nodes *nodeSet) {
+func (w *watcher) add(page *historyPage, m *meshState) {
 	if w.watched.start.IsZero() {
 		w.watched.start = page.Since
 	} else if kept := cmp.Or(page.Kept.Since, page.Until); kept.After(w.watched.end) {
 		w.gaps = extend(w.gaps, span{w.watched.end, kept}, 0)
 	}
 	w.watched.end = page.Until
-	for node := range nodes.inTransit {
+	for node := range m.nodes.inTransit {
 		w.transits[node] = extend(w.transits[node], span{page.Until, page.Until}, transitMargin)
 	}
-	for _, node := range nodes.cordoned {
+	for _, node := range m.nodes.cordoned {
 		w.transits[node] = extend(w.transits[node], span{page.Until, page.Until}, transitMargin)
 	}
 	for _, c := range page.Changes {
 		if !c.At.Before(w.watched.start) {
-			w.addChange(c.path, c.At, isBad(c.State), badProbes(c.Probes))
+			probes := badProbes(c.Probes)
+			w.addChange(c.path, c.At, isBad(c.State) && !m.checks.skips(checkOfPath(c.path, probes)), probes)
 		}
 	}
-	w.addFindings(page.Findings, page.Until)
+	w.addFindings(page.Findings, page.Until, m)
 }
 
 // extend appends a span to a list, or lengthens the last one if it is within the margin.
@@ -165,24 +175,38 @@ func (w *watcher) addChange(p path, at time.Time, isBad bool, probes []string) {
 
 // addFindings updates the known findings. Another server has other IDs for them, and lacks those that closed before
 // it started.
-func (w *watcher) addFindings(list []diagnose.Finding, now time.Time) {
+func (w *watcher) addFindings(list []diagnose.Finding, now time.Time, m *meshState) {
 	for i := range w.findings {
 		if w.findings[i].ClosedAt == nil {
 			w.findings[i].ClosedAt = &now // unless it is listed below
 		}
 	}
 	for _, f := range list {
-		at := slices.IndexFunc(w.findings, func(old diagnose.Finding) bool {
-			return old.ID == f.ID || old.Kind == f.Kind && slices.Equal(old.Location.Nodes, f.Location.Nodes) &&
-				spanOf(&old).overlaps(spanOf(&f), 0)
-		})
-		if at >= 0 {
-			f.Since = w.findings[at].Since
-			w.findings[at] = f
-		} else if f.ClosedAt == nil || f.ClosedAt.After(w.watched.start) {
-			w.findings = append(w.findings, f)
+		at := w.indexOf(&f, list)
+		if at < 0 {
+			if f.ClosedAt != nil && !f.ClosedAt.After(w.watched.start) {
+				continue
+			}
+			at = len(w.findings)
+			w.findings = append(w.findings, watchedFinding{Finding: f, services: m.checkServices()})
 		}
+		known := &w.findings[at]
+		f.Since = known.Since
+		known.Finding, known.isSkipped = f, m.checks.skips(m.checkOf(&f, known.services))
 	}
+}
+
+// indexOf returns the known finding that f continues, or -1. Two findings of one list are never the same: a skipped one
+// would hide the other.
+func (w *watcher) indexOf(f *diagnose.Finding, list []diagnose.Finding) int {
+	if at := slices.IndexFunc(w.findings, func(old watchedFinding) bool { return old.ID == f.ID }); at >= 0 {
+		return at
+	}
+	return slices.IndexFunc(w.findings, func(old watchedFinding) bool {
+		isListed := slices.ContainsFunc(list, func(other diagnose.Finding) bool { return other.ID == old.ID })
+		return !isListed && old.Kind == f.Kind && slices.Equal(old.Location.Nodes, f.Location.Nodes) &&
+			spanOf(&old.Finding).overlaps(spanOf(f), 0)
+	})
 }
 
 func spanOf(f *diagnose.Finding) span {
@@ -220,11 +244,11 @@ func (w *watcher) isPlanned(f *diagnose.Finding) bool {
 func (w *watcher) isExplained(o *outage) bool {
 	var excusing []*diagnose.Finding
 	for i := range w.findings {
-		f, nodes := &w.findings[i], w.findings[i].Location.Nodes
+		f, nodes := &w.findings[i].Finding, w.findings[i].Location.Nodes
 		isNear := len(nodes) == 0 || slices.Contains(nodes, o.Source) || slices.Contains(nodes, o.Destination)
 		switch {
 		case f.Explains == 0 || !isNear || !spanOf(f).overlaps(o.span, mergeGap):
-		case !w.isPlanned(f):
+		case !w.findings[i].isSkipped && !w.isPlanned(f):
 			return true
 		case w.lies(o.span, spanOf(f), recoveryMargin):
 			excusing = append(excusing, f)
@@ -237,8 +261,8 @@ func (w *watcher) isExplained(o *outage) bool {
 func (w *watcher) interruptions() []Interruption {
 	list := []Interruption{}
 	for i := range w.findings {
-		f := &w.findings[i]
-		if f.Severity == causes.Info && f.Explains == 0 { // a remark
+		f := &w.findings[i].Finding
+		if isRemark := f.Severity == causes.Info && f.Explains == 0; isRemark || w.findings[i].isSkipped {
 			continue
 		}
 		list = append(list, Interruption{

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"netchecker/api/client"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 )
@@ -33,6 +34,18 @@ func page(t *testing.T, kept, until int, changes ...string) *historyPage {
 	return p
 }
 
+func cordoned(node string) *meshState {
+	m := healthy()
+	m.nodes.cordoned = []string{node}
+	return m
+}
+
+func skipping(check string) *meshState {
+	m := healthy("a", "b")
+	m.checks.skipped = []string{check}
+	return m
+}
+
 func wantInterruptions(t *testing.T, w *watcher, status Status, want ...string) {
 	t.Helper()
 	var got []string
@@ -45,10 +58,10 @@ func wantInterruptions(t *testing.T, w *watcher, status Status, want ...string) 
 }
 
 func TestWatcher_ReportsShortOutagesOnce(t *testing.T) {
-	w, nodes := newWatcher(), &nodeSet{}
-	w.add(page(t, 0, 12, "10 a b failing", "11 b a degraded"), nodes)
-	w.add(page(t, 0, 14, "10 a b failing", "11 b a degraded", "12 a b ok", "13 b a ok"), nodes)
-	w.add(page(t, 0, 60, "10 a b failing", "12 a b ok", "50 a b failing"), nodes)
+	w, m := newWatcher(), healthy()
+	w.add(page(t, 0, 12, "10 a b failing", "11 b a degraded"), m)
+	w.add(page(t, 0, 14, "10 a b failing", "11 b a degraded", "12 a b ok", "13 b a ok"), m)
+	w.add(page(t, 0, 60, "10 a b failing", "12 a b ok", "50 a b failing"), m)
 	wantInterruptions(t, w, Failed,
 		"01:00:10 UTC for 3s: Packets were lost on 2 paths, first from a to b (pod-to-pod).",
 		"01:00:50 UTC to the end: Packets were lost on 1 path, first from a to b (pod-to-pod).")
@@ -56,10 +69,10 @@ func TestWatcher_ReportsShortOutagesOnce(t *testing.T) {
 
 func TestWatcher_ExcusesADrainedNode(t *testing.T) {
 	w := newWatcher()
-	w.add(page(t, 0, 40, "10 a b failing", "30 a b ok"), &nodeSet{cordoned: []string{"b"}})
+	w.add(page(t, 0, 40, "10 a b failing", "30 a b ok"), cordoned("b"))
 	wantInterruptions(t, w, Passed,
 		"01:00:10 UTC for 20s, planned: Packets were lost on 1 path, first from a to b (pod-to-pod).")
-	w.add(page(t, 0, 600, "500 a b failing", "501 a b ok"), &nodeSet{})
+	w.add(page(t, 0, 600, "500 a b failing", "501 a b ok"), healthy())
 	if c := w.check(); c.Status != Failed {
 		t.Errorf("an outage long after the drain: %+v", c)
 	}
@@ -70,11 +83,11 @@ func TestWatcher_BlamesANodeThatItsUpgradeBroke(t *testing.T) {
 	f.ID, f.Since = "1", second(10)
 	drained, back := page(t, 0, 20, "10 a b failing"), page(t, 0, 300, "290 a b ok")
 	drained.Findings = []diagnose.Finding{f}
-	w.add(drained, &nodeSet{cordoned: []string{"b"}})
+	w.add(drained, cordoned("b"))
 	wantInterruptions(t, w, Passed, "01:00:10 UTC to the end, planned: It is broken.")
 	f.ClosedAt = new(second(295))
 	back.Findings = []diagnose.Finding{f}
-	w.add(back, &nodeSet{})
+	w.add(back, healthy())
 	wantInterruptions(t, w, Failed, "01:00:10 UTC for 4m45s: It is broken.")
 }
 
@@ -82,7 +95,7 @@ func TestWatcher_FilteredPingExcusesNoOutage(t *testing.T) {
 	w, p := newWatcher(), page(t, 0, 40, "10 a b failing", "12 a b ok")
 	p.Findings = []diagnose.Finding{filteredPing()}
 	p.Findings[0].Since = second(0)
-	if w.add(p, &nodeSet{}); w.check().Status != Failed {
+	if w.add(p, healthy()); w.check().Status != Failed {
 		t.Errorf("got %+v", w.check())
 	}
 }
@@ -94,14 +107,91 @@ func TestWatcher_FollowsAFindingToAnotherServer(t *testing.T) {
 	first.Findings = []diagnose.Finding{f}
 	f.ID, f.Since, f.ClosedAt = "2", second(11), new(second(35))
 	next.Findings = []diagnose.Finding{f}
-	w.add(first, &nodeSet{})
-	w.add(next, &nodeSet{})
+	w.add(first, healthy())
+	w.add(next, healthy())
 	wantInterruptions(t, w, Failed, "01:00:10 UTC for 25s: It is broken.")
 }
 
 func TestWatcher_CannotTellAfterAGap(t *testing.T) {
 	w := newWatcher()
-	w.add(page(t, 0, 20), &nodeSet{})
-	w.add(page(t, 50, 60), &nodeSet{})
+	w.add(page(t, 0, 20), healthy())
+	w.add(page(t, 50, 60), healthy())
 	wantInterruptions(t, w, Unknown)
+}
+
+// wantOwner checks that an interruption fails the watch unless one check is skipped.
+func wantOwner(t *testing.T, owner string, interrupt func(*watcher, *meshState)) {
+	t.Helper()
+	for _, skip := range selectable() {
+		w, want := newWatcher(), Failed
+		if interrupt(w, skipping(skip)); skip == owner {
+			want = Passed
+		}
+		if c := w.check(); c.Status != want || want == Passed && len(w.interruptions()) > 0 {
+			t.Errorf("%s fails and %s is skipped: got %s (%s), want %s", owner, skip, c.Status, c.Message, want)
+		}
+	}
+}
+
+func TestWatcher_IgnoresFindingsOfSkippedChecks(t *testing.T) {
+	ofHosts := finding(causes.PartialLoss, "", "b")
+	ofHosts.Location.Network = "host"
+	for owner, f := range map[string]diagnose.Finding{
+		checkPodNetwork:  finding(causes.OverlayBroken, "", "b"),
+		checkHostNetwork: ofHosts,
+		checkMTU:         finding(causes.MTUBlackhole, "", "b"),
+		checkDNS:         finding(causes.DNSFailing, "", "b"),
+		checkClusterIP:   finding(causes.ServiceBroken, "", "b"),
+		checkAPIServer:   finding(causes.ServiceBroken, "", "b"),
+		checkNodePorts:   finding(causes.ServiceBroken, causes.NodePortUnreachable, "b"),
+	} {
+		wantOwner(t, owner, func(w *watcher, m *meshState) {
+			during, after := page(t, 0, 20), page(t, 0, 40)
+			during.Findings, after.Findings = []diagnose.Finding{f}, []diagnose.Finding{f}
+			after.Findings[0].ClosedAt = new(second(30))
+			if owner == checkAPIServer {
+				m.service("b", 2).State = "failing"
+			}
+			w.add(during, m)
+			m.service("b", 2).State = "ok"
+			w.add(after, m)
+		})
+	}
+}
+
+func TestWatcher_IgnoresPathsOfSkippedChecks(t *testing.T) {
+	for _, c := range []struct{ owner, kind, probes string }{
+		{checkPodNetwork, "pod-to-pod", "udp mtu tcp"}, {checkPodNetwork, "host-to-pod", "tcp"},
+		{checkHostNetwork, "host-to-host", "udp"},
+		{checkMTU, "pod-to-pod", "mtu"}, {checkMTU, "host-to-host", "mtu tcp"},
+	} {
+		wantOwner(t, c.owner, func(w *watcher, m *meshState) {
+			p := page(t, 0, 20, "10 a b degraded")
+			p.Changes[0].Path, p.Changes[0].Probes = c.kind, map[string]client.Probe{}
+			for name := range strings.FieldsSeq(c.probes) {
+				p.Changes[0].Probes[name] = client.Probe{State: "failing"}
+			}
+			w.add(p, m)
+		})
+	}
+}
+
+func TestWatcher_SkippedFindingHidesNoOutage(t *testing.T) {
+	w, p := newWatcher(), page(t, 0, 40, "10 a b failing", "12 a b degraded")
+	p.Changes[1].Probes = map[string]client.Probe{"mtu": {State: "failing"}}
+	p.Findings = []diagnose.Finding{finding(causes.MTUBlackhole, "", "b")}
+	p.Findings[0].Paths[0].Probe = "mtu"
+	w.add(p, skipping(checkMTU))
+	wantInterruptions(t, w, Failed, "01:00:10 UTC for 2s: Packets were lost on 1 path, first from a to b (pod-to-pod).")
+}
+
+func TestWatcher_SkippedFindingHidesNoOtherOfItsKind(t *testing.T) {
+	w, m, p := newWatcher(), skipping(checkAPIServer), page(t, 0, 40)
+	for i, service := range []int{2, 1} { // the API server, then the ClusterIP
+		f := finding(causes.ServiceBroken, "", "b")
+		f.ID, f.Since, m.service("b", service).State = fmt.Sprint(i), second(10*i), "failing"
+		p.Findings = append(p.Findings, f)
+		w.add(p, m)
+	}
+	wantInterruptions(t, w, Failed, "01:00:10 UTC to the end: It is broken.")
 }
