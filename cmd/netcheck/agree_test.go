@@ -9,6 +9,7 @@ import (
 
 	"netchecker/api/wire"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 )
@@ -34,6 +35,17 @@ func TestCheckAgreesWithTheServersOwnCheck(t *testing.T) {
 		do     func(w *world)
 	}{
 		{"all is well", 0, "ok: 30 paths", func(w *world) { w.pass(false) }},
+		{"a node has left", 0, "ok: 12 paths between 2 nodes; 18 more are unknown because agents have left\n",
+			func(w *world) {
+				w.pass(false)
+				registry := mesh.NewRegistry(time.Hour, time.Hour)
+				for _, a := range w.agents {
+					if registry.Alive(a, epoch); a.Node == "node3" {
+						registry.Left(a.Name, w.now)
+					}
+				}
+				w.matrix.SetRoster(registry.Roster(), w.now)
+			}},
 		{"no row has come", 1, "cannot tell: 30 of 30 paths are unknown", func(*world) {}},
 		{"no report has come", 1, "cannot tell: http", func(w *world) {
 			for _, a := range w.agents {

@@ -44,7 +44,8 @@ func newCheck(s *asker, o *output) *cobra.Command {
 		Long: `Exits with 0 when every path is ok and no finding is worse than an info, with 2 when a path is failing
 or degraded or such a finding is open or an agent's report is missing, and with 1 when it cannot tell: the server
 does not answer, it has just started, paths are unknown, a network, a node or DNS is not watched, or fewer nodes
-report than --nodes asks for. It prints one line that says which.`,
+report than --nodes asks for. It prints one line that says which. The paths of agents that shut down cleanly are
+counted as unknown, but do not change the exit status.`,
 		Args: func(cmd *cobra.Command, given []string) error {
 			if err := cobra.NoArgs(cmd, given); err != nil {
 				return cannotTell{err}
@@ -175,6 +176,7 @@ func (m *overview) judge(nodes int) (verdict, string) {
 	counts, reporting := client.Counts{}, 0
 	for _, c := range m.Paths {
 		counts.Total += c.Total
+		counts.OK += c.OK
 		counts.Failing += c.Failing
 		counts.Degraded += c.Degraded
 		counts.Unknown += c.Unknown
@@ -204,6 +206,9 @@ func (m *overview) judge(nodes int) (verdict, string) {
 		return unclear, "cannot tell: " + clean(m.Coverage.Blocker())
 	case state != probe.OK:
 		return unclear, fmt.Sprintf("cannot tell: %d of %d paths are unknown", counts.Unknown, counts.Total)
+	case counts.Unknown > 0: // the server's state leaves out only these
+		return allWell, fmt.Sprintf("ok: %d paths between %d nodes; %d more are unknown because agents have left",
+			counts.OK, reporting, counts.Unknown)
 	}
-	return allWell, fmt.Sprintf("ok: %d paths between %d nodes", counts.Total, len(m.Nodes))
+	return allWell, fmt.Sprintf("ok: %d paths between %d nodes", counts.OK, len(m.Nodes))
 }

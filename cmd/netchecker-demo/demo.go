@@ -75,7 +75,7 @@ Ctrl-C ends it.
 func (s *stage) play(ctx context.Context, out io.Writer) error {
 	total := 4*s.nodes*s.nodes - 2*s.nodes
 	began := time.Now()
-	ready := func(m *matrix) bool { return m.State == "ok" && m.count("total") == total }
+	ready := func(m *matrix) bool { return m.State == "ok" && m.count("ok") == total }
 	if !s.await(ctx, out, fmt.Sprintf("waiting for all %d paths", total), ready) {
 		return nil
 	}

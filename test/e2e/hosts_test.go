@@ -152,7 +152,7 @@ func TestPlainHosts_ReportStoppedAgents(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.await("matrix", "3 reporting, 1 left")
-	h.await("check", "ok: ")
+	h.await("check", "ok: 6 paths between 3 nodes; 6 more are unknown")
 }
 
 // TestPlainHosts_AgentStartsFirst also has no default routes, and swaps the gossip ports as a reboot may.

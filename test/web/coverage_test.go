@@ -15,6 +15,11 @@ func withGaps(t *testing.T, server string) string {
 		"summary":"No agent runs in the host network, so no path from or to it is probed.",
 		"remedy":"For the reason, run: kubectl -n netchecker describe daemonset netchecker-agent-hostnet."},
 		{"blocking":false,"summary":"In the pod network of node2: cannot read <counters>.","remedy":"Check it."}]}`
+	return edited(t, server, `"state":"ok","agents"`, `"state":"unknown","agents"`, complete, gaps)
+}
+
+// edited serves the page of a server, and replaces pairs of old and new texts in its answers.
+func edited(t *testing.T, server string, pairs ...string) string {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/api/v1/events" { // the page then polls
 			w.WriteHeader(http.StatusNoContent)
@@ -27,9 +32,11 @@ func withGaps(t *testing.T, server string) string {
 		}
 		defer res.Body.Close()
 		body, _ := io.ReadAll(res.Body)
-		body = bytes.Replace(body, []byte(`"state":"ok","agents"`), []byte(`"state":"unknown","agents"`), 1)
+		for i := 0; i < len(pairs); i += 2 {
+			body = bytes.Replace(body, []byte(pairs[i]), []byte(pairs[i+1]), 1)
+		}
 		w.Header().Set("Content-Type", res.Header.Get("Content-Type"))
-		w.Write(bytes.Replace(body, []byte(complete), []byte(gaps), 1))
+		w.Write(body)
 	}))
 	t.Cleanup(proxy.Close)
 	return proxy.URL + "/"
@@ -47,4 +54,12 @@ func TestPage_ShowsCoverageGaps(t *testing.T) {
 	p.says("#coverage .blocking .remedy", "describe daemonset")
 	p.says("#coverage", "Limited. In the pod network of node2: cannot read <counters>.")
 	p.shot("coverage")
+}
+
+// The state stays ok when agents leave, although their paths are unknown.
+func TestPage_CountsOnlyMeasuredPathsAsOK(t *testing.T) {
+	s := serve(t, "-nodes", "3")
+	p := open(t, edited(t, s.url, `"ok":6,"degraded":0,"failing":0,"unknown":0`,
+		`"ok":2,"degraded":0,"failing":0,"unknown":4`), desk)
+	p.says("#headline", "26 of 30 paths between 3 nodes are ok; 4 are unknown because agents have left.")
 }

@@ -31,13 +31,16 @@ function headline(model, lost, at) {
   const paths = `${count(sum.total, 'path')} ${n === 1 ? 'on the only node' : `between ${count(n, 'node')}`}`;
   if (model.state === 'ok') {
     const problems = model.open.filter(f => f.severity !== 'info').length;
-    return problems ? `${count(problems, 'finding')}, although all ${paths} ${are} ok.` : `All ${paths} ${are} ok.`;
+    const share = sum.unknown ? `${number(sum.ok)} of` : problems ? 'all' : 'All',
+      left = sum.unknown ? `; ${number(sum.unknown)} ${are} unknown because agents have left` : '';
+    return `${problems ? `${count(problems, 'finding')}, although ` : ''}${share} ${paths} ${are} ok${left}.`;
   }
   const [first, ...rest] = ['failing', 'degraded', 'unknown'].filter(state => sum[state]);
   if (!sum.total) return 'There is no path to probe yet.';
   if (!first && model.coverage.state === 'complete') return `The state of the ${paths} is unknown.`;
   if (!first) return `Part of the cluster is not watched. No fault shows on the ${count(sum.total, 'probed path')}.`;
-  if (sum.unknown === sum.total) return `The state of all ${paths} is unknown: no agent reports.`;
+  const why = model.agents.reporting ? '' : ': no agent reports';
+  if (sum.unknown === sum.total) return `The state of all ${paths} is unknown${why}.`;
   const others =
     first === 'unknown' ? ', the others ok' : rest.map(state => `, ${number(sum[state])} ${state}`).join('');
   return `${number(sum[first])} of ${paths} ${are} ${first}${others}.${affectedFamily(model)}`;
