@@ -1387,7 +1387,8 @@ components:
             network: {type: string, enum: [host, pod, ""]}
             groups: {type: array, items: {type: array, items: {$ref: "#/components/schemas/Name"}}}
         cause: {type: string, description: why; empty when the evidence does not decide. Its claim says whether it is proven}
-        confidence: {$ref: "#/components/schemas/Share"}
+        confidence: {$ref: "#/components/schemas/Share", description: "a ranking from fixed weights, not a probability"}
+        grade: {type: string, enum: [proven, probable, located], description: "only in the overview and its events: located without a cause, proven with a concluded claim, else probable"}
         settled: {type: boolean, description: "nothing is awaited that may change the kind, the place or the cause"}
         explains: {type: integer, minimum: 0, description: number of paths}
         paths: {type: array, items: {$ref: "#/components/schemas/Selector"}}

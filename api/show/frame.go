@@ -291,11 +291,18 @@ func (j *jsonBuf) counts(v *mesh.View) {
 	}
 }
 
+// gradedFinding saves the page from deriving the grade.
+type gradedFinding struct {
+	*diagnose.Finding
+	Grade diagnose.Grade `json:"grade"`
+}
+
 func findingsJSON(list []diagnose.Finding) []byte {
-	if len(list) == 0 {
-		return []byte("[]")
+	graded := make([]gradedFinding, len(list))
+	for i := range list {
+		graded[i] = gradedFinding{&list[i], list[i].Grade()}
 	}
-	body, err := json.Marshal(list)
+	body, err := json.Marshal(graded)
 	if err != nil {
 		panic(err) // the matrix's own answer would say so; a finding is plain data
 	}

@@ -102,8 +102,8 @@ func findingText(f *diagnose.Finding, now time.Time) string {
 	if f.Cause != "" {
 		cause = string(f.Cause)
 	}
-	fmt.Fprintf(&b, "    %s; %s, cause %s, confidence %.0f%%, explains %d paths\n",
-		when, f.Kind, cause, f.Confidence*100, f.Explains)
+	fmt.Fprintf(&b, "    %s; %s, cause %s, %s, explains %d paths\n",
+		when, f.Kind, cause, f.Grade(), f.Explains)
 	for _, a := range f.Alternatives {
 		if !strings.Contains(f.Detail, a) {
 			fmt.Fprintf(&b, "    or: %s\n", clean(a))

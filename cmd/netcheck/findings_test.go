@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
@@ -35,6 +36,23 @@ func TestFindingText_ShowsWhatIsKnownOfThePacket(t *testing.T) {
 		if !strings.HasPrefix(got, "critical: n is broken Nothing arrives. ") ||
 			!strings.HasSuffix(got, "m -> n pod-to-pod: "+c.want+" remediation: Repair it.") {
 			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
+func TestFindingText_GradesWhatReleasedServersSend(t *testing.T) {
+	for body, want := range map[string]string{
+		`"cause":"ip_forward_off","claims":[{"grade":"concluded"},{"grade":"possible"}]`: "ip_forward_off, proven,",
+		`"cause":"ip_forward_off","claims":[{"grade":"observed"},{"grade":"possible"}]`:  "ip_forward_off, probable,",
+		`"cause":"ip_forward_off"`:                   "ip_forward_off, probable,",
+		`"cause":"","claims":[{"grade":"possible"}]`: "not known, located,",
+	} {
+		var f diagnose.Finding
+		if err := json.Unmarshal([]byte(`{"confidence":0.95,`+body+"}"), &f); err != nil {
+			t.Fatal(err)
+		}
+		if got := findingText(&f, epoch); !strings.Contains(got, want) || strings.Contains(got, "%") {
+			t.Errorf("%s: got %q, want %q", body, got, want)
 		}
 	}
 }

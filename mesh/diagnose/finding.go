@@ -37,7 +37,7 @@ type Finding struct {
 	Location    Location `json:"location"`
 	// Cause is why; "" when the evidence does not decide. Its claim says whether it is proven or only the likeliest.
 	Cause causes.Cause `json:"cause"`
-	// Confidence is between 0 and 1.
+	// Confidence ranks findings, from 0 to 1. It is not a probability: show people the Grade.
 	Confidence float64 `json:"confidence"`
 	// Settled is set while nothing is awaited that may change the kind, the place or the cause.
 	Settled bool `json:"settled,omitempty"`
@@ -55,6 +55,31 @@ type Finding struct {
 	Check string `json:"check"`
 	// Claims are the statements that the text, the walk and the commands are made of.
 	Claims []causes.Claim `json:"claims,omitempty"`
+}
+
+// Grade says how much is known of a finding's cause.
+type Grade string
+
+// The grades.
+const (
+	// Proven means that observations prove the cause.
+	Proven Grade = "proven"
+	// Probable means that the cause is the likeliest one, without proof.
+	Probable Grade = "probable"
+	// Located means that the place is known, and the cause is not.
+	Located Grade = "located"
+)
+
+// Grade derives the grade from the cause and the claims, which older servers and stored findings have too. Previews
+// of 2.0.0 have no claims, so their causes are only probable.
+func (f *Finding) Grade() Grade {
+	switch {
+	case f.Cause == causes.CauseUnknown:
+		return Located
+	case slices.ContainsFunc(f.Claims, func(c causes.Claim) bool { return c.Grade == causes.Concluded }):
+		return Proven
+	}
+	return Probable
 }
 
 // Location says where it is broken.

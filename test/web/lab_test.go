@@ -26,6 +26,7 @@ func TestThePageInALab(t *testing.T) {
 	p.says("#headline", "12 of 56 paths between 4 nodes are failing")
 	p.await("document.querySelector('#serviceAlert button')")
 	p.says(".finding", "UDP port 8472 (vxlan) is blocked inbound at node3")
+	p.says(".finding .facts", "proven")
 	p.shot("readme")
 	p.run(click(".finding .say"))
 	p.lightsTheOverlay()

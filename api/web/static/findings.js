@@ -1,6 +1,6 @@
 // The findings as sentences, each of which can be chosen to light what it explains.
 import { el, link, mark, nodeLink, note, status, table, update } from './dom.js';
-import { count, percent, since, words } from './format.js';
+import { count, since, words } from './format.js';
 import { Light, badPaths, worst } from './model.js';
 
 const FIRST = 3; // findings shown before the rest is folded away
@@ -70,8 +70,8 @@ function one(f, chosen, now) {
     since(f.since, now),
     place(f.location),
     f.cause && `cause: ${words(f.cause)}`,
+    f.grade,
     f.explains && `explains ${count(f.explains, 'path')}`,
-    `${percent(f.confidence)} sure`,
   ];
   const content = [
     mark(SIGN[f.severity]),
