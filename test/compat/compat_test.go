@@ -23,6 +23,7 @@ var releases = []release{
 	{commit: "bd2eb33", noGoAPI: true, signsV1: true},
 	{commit: "8ae394d1"},
 	{commit: "b57e99d1"}, // 2.0.0
+	{commit: "52b6aff9"}, // 2.1.0
 }
 
 type release struct {
