@@ -10,11 +10,11 @@ import (
 
 // withGaps serves the page of a server, with gaps in its overview that only a server in Kubernetes would have.
 func withGaps(t *testing.T, server string) string {
-	const complete = `{"state":"complete","gaps":[]}`
+	const complete = `{"state":"complete","gaps":[]` // notes may follow
 	const gaps = `{"state":"incomplete","gaps":[{"blocking":true,
 		"summary":"No agent runs in the host network, so no path from or to it is probed.",
 		"remedy":"For the reason, run: kubectl -n netchecker describe daemonset netchecker-agent-hostnet."},
-		{"blocking":false,"summary":"In the pod network of node2: cannot read <counters>.","remedy":"Check it."}]}`
+		{"blocking":false,"summary":"In the pod network of node2: cannot read <counters>.","remedy":"Check it."}]`
 	return edited(t, server, `"state":"ok","agents"`, `"state":"unknown","agents"`, complete, gaps)
 }
 
