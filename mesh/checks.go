@@ -49,7 +49,7 @@ type DNSPod struct {
 }
 
 // SandboxFailure is a pod for which a kubelet repeatedly fails to set up the network. All of it comes from Events,
-// which tenants can write too.
+// and diagnosis believes it: it must not come from a namespace in which tenants can write.
 type SandboxFailure struct {
 	Node string
 	// Pod is NAMESPACE/NAME.

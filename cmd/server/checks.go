@@ -164,5 +164,8 @@ func (s *Server) checksCoverage() *coverage.Checks {
 		c.Canary = *state
 	}
 	c.Canary.HasAnswered = s.diagnosis.hasCanaryAnswered.Load()
+	if s.kube.cluster != nil {
+		c.UnconfirmedNodes = s.kube.cluster.UnconfirmedSandboxNodes(time.Now())
+	}
 	return c
 }

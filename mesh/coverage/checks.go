@@ -15,6 +15,8 @@ type Checks struct {
 	// HasTargets is set if the server is told to have other services probed than the cluster's own.
 	HasTargets bool
 	Canary     Canary
+	// UnconfirmedNodes are those on which pods get no network according to Events that tenants can write.
+	UnconfirmedNodes []string
 }
 
 // Canary is the state of the canary's rounds.
@@ -97,6 +99,12 @@ func notes(in Input) (list []Note) {
 			list = append(list, Note{string(group), watches[group] + " is not checked.",
 				fmt.Sprintf("remove %s from -disable-checks", group)})
 		}
+	}
+	if len(c.UnconfirmedNodes) > 0 {
+		list = append(list, Note{Subject: "unconfirmed_events",
+			Summary: "Events report pods without a network on " + enumerate(c.UnconfirmedNodes) +
+				". They open no finding, since tenants can write them. To read them, run: " +
+				"kubectl get events -A --field-selector reason=FailedCreatePodSandBox."})
 	}
 	return slices.Concat(list, canaryNotes(in), agentNotes(in))
 }

@@ -26,6 +26,8 @@ const SandboxReason = "FailedCreatePodSandBox"
 const (
 	// sandboxMemory is how long a failure counts. After 25 Events about a pod, the kubelet writes one in five minutes.
 	sandboxMemory = 10 * time.Minute
+	// unconfirmedFor is how long Events in other namespaces must go on to count. The CNI of a new node takes a while.
+	unconfirmedFor = 2 * time.Minute
 	// maxFailingPods bounds the pods that are remembered for each node.
 	maxFailingPods = 8
 	// maxReason bounds what is quoted of an Event, and maxMessage what is read of it.
@@ -47,23 +49,48 @@ type sandboxes struct {
 
 	mu       sync.Mutex
 	failures map[string]map[string]mesh.SandboxFailure
+	// unconfirmed has, by node, when Events arrived that a tenant may have written. None of their text is kept.
+	unconfirmed map[string]period
+}
+
+type period struct {
+	first, last time.Time
 }
 
 // FollowSandboxes makes Run watch the Events about sandboxes in all namespaces. It must be called before Run.
 func (c *Cluster) FollowSandboxes(log *slog.Logger) {
-	c.sandboxes = &sandboxes{log: log, failures: map[string]map[string]mesh.SandboxFailure{}}
+	c.sandboxes = &sandboxes{log: log, failures: map[string]map[string]mesh.SandboxFailure{},
+		unconfirmed: map[string]period{}}
 }
 
-// watchSandboxes returns when ctx has ended.
+// trustedNamespaces are those in which tenants can create neither Events nor pods. Nothing else tells a kubelet's Event
+// from a tenant's: the API server does not check an Event's source, and a tenant can make its own pods fail.
+func (c *Cluster) trustedNamespaces() []string {
+	return slices.Compact([]string{c.namespace, metav1.NamespaceSystem})
+}
+
+// watchSandboxes returns when ctx has ended. Each trusted namespace has a watch of its own, which a flood of Events
+// elsewhere cannot delay or break.
 func (c *Cluster) watchSandboxes(ctx context.Context) {
+	var watches sync.WaitGroup
+	for _, namespace := range c.trustedNamespaces() {
+		watches.Go(func() { c.watchEvents(ctx, namespace, c.noteSandbox) })
+	}
+	c.watchEvents(ctx, metav1.NamespaceAll, c.noteUnconfirmed)
+	watches.Wait()
+}
+
+func (c *Cluster) watchEvents(ctx context.Context, namespace string, note func(*corev1.Event, time.Time)) {
 	request := coverage.Denial{Verb: "watch", Resource: "events", Effect: "pods that get no network go unnoticed"}
 	for {
-		w, err := c.openEvents(ctx)
-		c.denied.record(request, err)
+		w, err := c.openEvents(ctx, namespace)
+		if namespace == metav1.NamespaceAll { // that right includes the others
+			c.denied.record(request, err)
+		}
 		if err == nil {
-			c.readEvents(ctx, w)
+			readEvents(ctx, w, note)
 		} else {
-			c.sandboxes.log.Debug("cannot watch events", "error", err)
+			c.sandboxes.log.Debug("cannot watch events", "namespace", namespace, "error", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -75,8 +102,8 @@ func (c *Cluster) watchSandboxes(ctx context.Context) {
 
 // openEvents watches from the present on. Events are not in the API server's cache, so that listing those with one
 // reason would read all of them from etcd. A list of a single one yields the current version.
-func (c *Cluster) openEvents(ctx context.Context) (watch.Interface, error) {
-	api := c.client.CoreV1().Events(metav1.NamespaceAll)
+func (c *Cluster) openEvents(ctx context.Context, namespace string) (watch.Interface, error) {
+	api := c.client.CoreV1().Events(namespace)
 	bounded, cancel := context.WithTimeout(ctx, listTime)
 	defer cancel()
 	first, err := api.List(bounded, metav1.ListOptions{Limit: 1})
@@ -88,7 +115,7 @@ func (c *Cluster) openEvents(ctx context.Context) (watch.Interface, error) {
 	})
 }
 
-func (c *Cluster) readEvents(ctx context.Context, w watch.Interface) {
+func readEvents(ctx context.Context, w watch.Interface, note func(*corev1.Event, time.Time)) {
 	defer w.Stop()
 	for {
 		select {
@@ -99,18 +126,44 @@ func (c *Cluster) readEvents(ctx context.Context, w watch.Interface) {
 				return
 			}
 			if e, isEvent := change.Object.(*corev1.Event); isEvent && change.Type != watch.Deleted {
-				c.noteSandbox(e, time.Now())
+				note(e, time.Now())
 			}
 		}
 	}
 }
 
-func (c *Cluster) noteSandbox(e *corev1.Event, now time.Time) {
-	node, pod := cmp.Or(e.Source.Host, e.ReportingInstance), &e.InvolvedObject
+// failingNode returns the node on which, according to an Event, a pod gets no network.
+func (c *Cluster) failingNode(e *corev1.Event) (node string, ok bool) {
+	node = cmp.Or(e.Source.Host, e.ReportingInstance)
 	isOfKubelet := cmp.Or(e.Source.Component, e.ReportingController) == "kubelet"
-	if e.Reason != SandboxReason || !isOfKubelet || pod.Kind != "Pod" || !IsNetworkFailure(e.Message) ||
-		!c.nodes.has(node) || mesh.CheckName("pod", pod.Name) != nil ||
-		mesh.CheckName("namespace", pod.Namespace) != nil {
+	return node, e.Reason == SandboxReason && isOfKubelet && e.InvolvedObject.Kind == "Pod" &&
+		IsNetworkFailure(e.Message) && c.nodes.has(node)
+}
+
+// isTrusted goes by the Event's own namespace: one with an eventTime may name a pod of any other.
+func (c *Cluster) isTrusted(e *corev1.Event) bool {
+	return slices.Contains(c.trustedNamespaces(), e.Namespace) && e.InvolvedObject.Namespace == e.Namespace
+}
+
+func (c *Cluster) noteUnconfirmed(e *corev1.Event, now time.Time) {
+	node, ok := c.failingNode(e)
+	if !ok || c.isTrusted(e) {
+		return
+	}
+	s := c.sandboxes
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.unconfirmed[node]
+	if now.Sub(p.last) >= sandboxMemory {
+		p.first = now
+	}
+	s.unconfirmed[node] = period{p.first, now}
+}
+
+func (c *Cluster) noteSandbox(e *corev1.Event, now time.Time) {
+	pod := &e.InvolvedObject
+	node, ok := c.failingNode(e)
+	if !ok || !c.isTrusted(e) || mesh.CheckName("pod", pod.Name) != nil {
 		return
 	}
 	c.sandboxes.add(mesh.SandboxFailure{
@@ -158,7 +211,7 @@ func sandboxReason(message string) string {
 	return reason
 }
 
-// SandboxFailures returns those of the last ten minutes, by node and pod.
+// SandboxFailures returns those of the last ten minutes in trusted namespaces, by node and pod.
 func (c *Cluster) SandboxFailures(now time.Time) (list []mesh.SandboxFailure) {
 	s := c.sandboxes
 	if s == nil {
@@ -176,4 +229,24 @@ func (c *Cluster) SandboxFailures(now time.Time) (list []mesh.SandboxFailure) {
 		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Pod, b.Pod))
 	})
 	return list
+}
+
+// UnconfirmedSandboxNodes returns, sorted, the nodes on which pods keep getting no network according to Events that
+// tenants can write.
+func (c *Cluster) UnconfirmedSandboxNodes(now time.Time) (nodes []string) {
+	s := c.sandboxes
+	if s == nil {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for node, p := range s.unconfirmed {
+		if now.Sub(p.last) >= sandboxMemory {
+			delete(s.unconfirmed, node)
+		} else if p.last.Sub(p.first) >= unconfirmedFor {
+			nodes = append(nodes, node)
+		}
+	}
+	slices.Sort(nodes)
+	return nodes
 }

@@ -2,11 +2,15 @@ package kube
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes/fake"
 
 	"netchecker/mesh"
 )
@@ -23,8 +27,9 @@ func clusterWithSandboxes() *Cluster {
 
 func sandboxEvent(node, pod, message string) *corev1.Event {
 	return &corev1.Event{
-		Reason: SandboxReason, Message: message, Source: corev1.EventSource{Component: "kubelet", Host: node},
-		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: "shop", Name: pod},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: pod},
+		Reason:     SandboxReason, Message: message, Source: corev1.EventSource{Component: "kubelet", Host: node},
+		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: "kube-system", Name: pod},
 	}
 }
 
@@ -37,7 +42,8 @@ func TestSandboxes_QuoteThePluginAndForgetAfterTenMinutes(t *testing.T) {
 	c.noteSandbox(sandboxEvent("node1", "$(reboot)", noAddressMessage), now)
 	c.noteSandbox(sandboxEvent("node1", "network-tool",
 		`failed to get sandbox runtime: no runtime for "network" is configured`), now)
-	want := mesh.SandboxFailure{Node: "node1", Pod: "shop/web", First: now, Last: now.Add(time.Minute), Count: 2,
+	want := mesh.SandboxFailure{Node: "node1", Pod: "kube-system/web", First: now, Last: now.Add(time.Minute),
+		Count:  2,
 		Reason: `plugin type="bridge" failed (add): no IP addresses available in range set: 10.244.2.1-10.244.2.254`}
 	if got := c.SandboxFailures(now.Add(10 * time.Minute)); len(got) != 1 || got[0] != want {
 		t.Errorf("got %+v\nwant %+v", got, want)
@@ -66,4 +72,46 @@ func TestSandboxes_StayBoundedUnderAFloodOfHostileEvents(t *testing.T) {
 	if len(all) > maxFailingPods || steady != 100 {
 		t.Errorf("%d pods are kept, and %d Events of the one that keeps failing", len(all), steady)
 	}
+}
+
+func TestSandboxes_ATenantNeitherForgesNorDisplacesAFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := clusterWithSandboxes()
+		c.client, c.denied, c.nodes.items["node2"] = fake.NewClientset(), &denials{}, Node{}
+		go c.watchSandboxes(t.Context())
+		synctest.Wait()
+		written := 0
+		write := func(namespace, podNamespace string, e *corev1.Event) {
+			written++
+			e.Name, e.Namespace, e.InvolvedObject.Namespace = fmt.Sprint("event-", written), namespace, podNamespace
+			_, err := c.client.CoreV1().Events(namespace).Create(t.Context(), e, metav1.CreateOptions{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+		}
+		const canary, genuine = CanaryService + "-1", "failed to setup network: the plugin is missing"
+		for range 3 {
+			if got := c.UnconfirmedSandboxNodes(time.Now()); len(got) > 0 {
+				t.Errorf("unconfirmed within two minutes: %v", got)
+			}
+			for i := range 2 * maxFailingPods {
+				write("shop", "shop", sandboxEvent("node1", fmt.Sprint("pod-", i), noAddressMessage))
+			}
+			write("netchecker", "netchecker", sandboxEvent("node1", canary, genuine))
+			write("shop", "netchecker", sandboxEvent("node1", canary, noAddressMessage))
+			write("default", "kube-system", sandboxEvent("node2", "coredns", noAddressMessage))
+			time.Sleep(time.Minute)
+		}
+		got := c.SandboxFailures(time.Now())
+		if len(got) != 1 || !got[0].IsCanary || got[0].Count != 3 || got[0].Reason != genuine {
+			t.Errorf("got %+v, want only the kubelet's three Events about the canary", got)
+		}
+		if got := c.UnconfirmedSandboxNodes(time.Now()); !slices.Equal(got, []string{"node1", "node2"}) {
+			t.Errorf("unconfirmed: %v, want both nodes", got)
+		}
+		if got := c.UnconfirmedSandboxNodes(time.Now().Add(sandboxMemory)); len(got) > 0 {
+			t.Errorf("unconfirmed after ten minutes: %v", got)
+		}
+	})
 }

@@ -114,7 +114,8 @@ spec:
 `, name, node, replicas)
 }
 
-// addressesAreExhausted fills the store of host-local on one node.
+// addressesAreExhausted fills the store of host-local on one node. A tenant's pod gives a note, and one in
+// kube-system the finding.
 func addressesAreExhausted(t *testing.T, w *world) {
 	victim := w.victim(t)
 	inStore := func(script string) {
@@ -125,6 +126,16 @@ func addressesAreExhausted(t *testing.T, w *world) {
 	subnet := "10.244." + strings.TrimPrefix(victim.Name, "node") + "."
 	inStore("for i in $(seq 2 254); do [ -e " + subnet + "$i ] || printf leaked >" + subnet + "$i; done")
 	defer w.apply(t, idlePods("waiting", victim.Name, 1))()
+	time.Sleep(2 * time.Minute) // Events count only after this time
+	await(t, "a note names the node", func() error {
+		_, text, err := w.get(t.Context(), "/api/v1/matrix")
+		if err == nil && !strings.Contains(text, "Events report pods without a network on "+victim.Name) {
+			return fmt.Errorf("the matrix says: %s", text)
+		}
+		return err
+	})
+	system := strings.Replace(idlePods("waiting", victim.Name, 1), "namespace: default", "namespace: kube-system", 1)
+	defer w.apply(t, system)()
 	w.awaitFindings(t, 2*patience,
 		"New pods get no address on "+victim.Name+". The kubelet cannot set up the network of ")
 	inStore("rm $(grep -lx leaked 10.*)")
