@@ -186,10 +186,29 @@ func DecodeReport(name string, body []byte) (*Report, error) {
 			return nil, fmt.Errorf("report from %q: %w", name, err)
 		}
 	}
+	r.replaceControls()
 	if size := r.Size(); size > maxKept {
 		return nil, fmt.Errorf("report from %q: %d bytes to keep, at most %d are allowed", name, size, maxKept)
 	}
 	return r, nil
+}
+
+// replaceControls cleans the free text of a report. JSON escapes neither C1 nor bidirectional controls.
+func (r *Report) replaceControls() {
+	for i := range r.NetworkProbes {
+		r.NetworkProbes[i].URL = strings.Map(withoutControl, r.NetworkProbes[i].URL)
+	}
+	for _, m := range []map[string][]string{r.LookupHost, r.IPs} {
+		for name, list := range m {
+			for i := range list {
+				list[i] = strings.Map(withoutControl, list[i])
+			}
+			if clean := strings.Map(withoutControl, name); clean != name {
+				delete(m, name)
+				m[clean] = list
+			}
+		}
+	}
 }
 
 // Fit shortens the longest lists of addresses until servers take the report. A DNS answer may hold thousands, and so

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/netip"
 	"runtime"
 	"strings"
@@ -83,6 +84,21 @@ func TestDecodeReport_TextAsSaved(t *testing.T) {
 	for _, date := range []string{"2026-12-26 17:00:00", "5m", "soon"} {
 		if _, err := DecodeReport("a", report(date)); err == nil || !strings.Contains(err.Error(), `hostdate "`+date) {
 			t.Errorf("%s: %v", date, err)
+		}
+	}
+}
+
+func TestDecodeReport_ReplacesControls(t *testing.T) {
+	const body = `{"report_interval":5,"podname":"a","network_probes":[{"URL":"@"}],` +
+		`"nslookup":{"@":["@"]},"ips":{"@":["@"]}}`
+	for _, control := range []string{`\u001b`, `\u007f`, `\u009b`, `\u061c`, `\u2028`, `\u202e`, `\u2066`} {
+		r, err := DecodeReport("a", []byte(strings.ReplaceAll(body, "@", "ü"+control)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := fmt.Sprintln(r.NetworkProbes[0].URL, r.Series()[0].URL, r.LookupHost, r.IPs)
+		if want := strings.ReplaceAll("@ @ map[@:[@]] map[@:[@]]\n", "@", "ü\ufffd"); got != want {
+			t.Errorf("%s: got %q, want %q", control, got, want)
 		}
 	}
 }

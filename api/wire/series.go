@@ -61,9 +61,10 @@ func probeSeries(p *probe.HTTPResult) ProbeSeries {
 		Connect: figure(p.Connect, maxMillis), ServerProcessing: figure(p.ServerProcessing, maxMillis)}
 }
 
-// withoutControl keeps escape sequences from a terminal that shows /metrics. strings.Map also replaces invalid UTF-8.
+// withoutControl keeps escape sequences and changes of direction from a terminal that shows a report or /metrics.
+// strings.Map also replaces invalid UTF-8.
 func withoutControl(r rune) rune {
-	if unicode.IsControl(r) && r != '\n' { // the text format escapes a line feed
+	if r != '\n' && unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) { // both escape a line feed
 		return unicode.ReplacementChar
 	}
 	return r
