@@ -34,6 +34,9 @@ func (s *Server) getEvents(c echo.Context) error {
 	if err != nil {
 		return wire.Fail(http.StatusBadRequest, err)
 	}
+	if c.Request().ContentLength != 0 { // net/http would wait for it, and a stream has no read deadline
+		return wire.Failf(http.StatusBadRequest, "request has a body: want none")
+	}
 	ctx, cancel := context.WithCancel(c.Request().Context())
 	defer cancel()
 	cut := guard.CutWrites(c.Response())
@@ -44,6 +47,7 @@ func (s *Server) getEvents(c echo.Context) error {
 			"%d streams are open, the most that are served: poll /api/v1/overview instead", maxStreams)
 	}
 	defer give()
+	defer guard.Detach(c.Request())()
 	h := c.Response().Header()
 	h.Set("Content-Type", "text/event-stream")
 	h.Set("Cache-Control", "no-store")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"netchecker/api/intake"
 	"netchecker/api/wire"
 	"netchecker/internal/parse"
 )
@@ -21,7 +22,7 @@ const startupWait = 30 * time.Second
 // healthz serves GET /healthz: 200 while the process serves at all. With ?started=true, which is the
 // readiness probe, it is 503 during startup. Unlike /readyz, it never fails for a server that has started.
 func (s *Server) healthz(c echo.Context) error {
-	started, _ := parse.Bool(c.QueryParam("started")) // a liveness probe must not fail for a parameter
+	started, _ := parse.Bool(intake.QueryParam(c, "started")) // a liveness probe must not fail for a parameter
 	if now := s.now(); started && now.Sub(s.started) < startupWait {
 		if _, err := s.cfg.Expected.Expected(now); err != nil {
 			return wire.Fail(http.StatusServiceUnavailable, fmt.Errorf("starting: expected agents: %w", err))

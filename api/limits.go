@@ -7,6 +7,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"netchecker/api/guard"
+	"netchecker/api/intake"
 	"netchecker/api/wire"
 )
 
@@ -52,7 +53,7 @@ func past(under *guard.Places) echo.MiddlewareFunc {
 	return func(next echo.HandlerFunc) echo.HandlerFunc {
 		limited := large(under)(next)
 		return func(c echo.Context) error {
-			if c.QueryParam("at") != "" {
+			if intake.QueryParam(c, "at") != "" {
 				return limited(c)
 			}
 			return next(c)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"netchecker/api/intake"
 	"netchecker/api/show"
 	"netchecker/api/wire"
 )
@@ -111,7 +112,7 @@ func wantsZip(c echo.Context, body []byte) bool {
 
 // sinceParam reads the version that a page has, 0 for none.
 func sinceParam(c echo.Context) (uint64, error) {
-	text := c.QueryParam("since")
+	text := intake.QueryParam(c, "since")
 	if id := c.Request().Header.Get("Last-Event-ID"); id != "" {
 		text = id // a browser that connects again names here what it heard last
 	}

@@ -211,6 +211,7 @@ func (r *Relay) read(w http.ResponseWriter, q *http.Request, m *message) (done f
 		done()
 		return nil, http.StatusForbidden, errors.New("no key of this mesh")
 	}
+	guard.Trust(q.Context())
 	return done, 0, nil
 }
 

@@ -3,8 +3,10 @@ package guard
 import (
 	"container/list"
 	"context"
+	"crypto/tls"
 	"net"
 	"net/http"
+	"runtime"
 	"sync/atomic"
 	"time"
 )
@@ -13,16 +15,33 @@ import (
 type conn struct {
 	net.Conn
 	parkable
-	guard *Guard
-	moved atomic.Bool // whether bytes moved since a look at it
+	guard    *Guard
+	listener *listener // nil unless it carries HTTP
+	wire     wire
+	tls      *tls.Conn   // nil without TLS
+	moved    atomic.Bool // whether bytes moved since a look at it
 	// working says that the request has arrived and its handler is at it.
 	working atomic.Bool
+	// isTrusted is set once an agent has authenticated on it. It changes under the guard's mu.
+	isTrusted atomic.Bool
+
+	// These belong to Read. rejected is the error after which it reads no more.
+	fields       fieldCounter
+	hasHandshake bool
+	rejected     error
 
 	// These are guarded by the guard's mu; source is nil once the connection is forgotten.
-	source *source
-	at     *list.Element
-	busy   bool
-	since  time.Time // when it became busy or idle
+	source       *source
+	at           *list.Element
+	busy         bool
+	hasRequested bool      // whether it has ever been busy
+	since        time.Time // when it became busy or idle
+	// queue is nil unless it waits for a slot.
+	queue    *fairQueue
+	queuedAt *list.Element
+	// cancel ends the context of its requests, which closes done.
+	cancel context.CancelFunc
+	done   <-chan struct{}
 }
 
 // list is the one of the source's lists that the connection is in.
@@ -30,24 +49,48 @@ func (c *conn) list() *list.List {
 	if c.busy {
 		return &c.source.busy
 	}
+	if c.isTrusted.Load() {
+		return &c.source.trusted
+	}
 	return &c.source.idle
+}
+
+// relist makes a change that may move the connection to another list; mu is held.
+func (c *conn) relist(change func()) {
+	if c.source == nil {
+		return
+	}
+	c.list().Remove(c.at)
+	change()
+	c.at = c.list().PushBack(c)
 }
 
 // Read implements net.Conn.
 func (c *conn) Read(b []byte) (int, error) {
+	if c.tls != nil && !c.hasHandshake {
+		c.hasHandshake, c.rejected = true, c.handshake()
+	}
+	if c.rejected != nil {
+		return 0, c.rejected
+	}
 	n, err := c.readParked(b)
 	if n == 0 && err == nil {
-		n, err = c.Conn.Read(b)
+		n, err = c.stream().Read(b)
 	}
 	if n > 0 {
 		c.moved.Store(true)
+	}
+	if c.listener != nil {
+		if n, c.rejected = c.fields.scan(b[:n]); c.rejected != nil {
+			return n, c.rejected
+		}
 	}
 	return n, err
 }
 
 // Write implements net.Conn.
 func (c *conn) Write(b []byte) (int, error) {
-	n, err := c.Conn.Write(b)
+	n, err := c.stream().Write(b)
 	if n > 0 {
 		c.moved.Store(true)
 	}
@@ -56,13 +99,34 @@ func (c *conn) Write(b []byte) (int, error) {
 
 // Close implements net.Conn.
 func (c *conn) Close() error {
-	if c.step.Swap(inUse) == released && c.parking.park(c) {
+	if c.step.Swap(inUse) == released && c.listener.park(c) {
 		return nil
 	}
+	err := c.stream().Close() // first, since TLS may wait for a client that does not read
 	c.guard.mu.Lock()
+	defer c.guard.mu.Unlock()
 	c.guard.drop(c)
+	if c.listener != nil {
+		c.listener.slots.release(c)
+	}
+	return err
+}
+
+// lingerTime lets a client read its answer before the unread rest of its request causes a reset.
+const lingerTime = 500 * time.Millisecond
+
+// CloseWrite is what net/http calls before it sleeps for lingerTime and closes. A flood would hold all slots through
+// that sleep. So CloseWrite waits in a way that eviction can end, and then skips to net/http's deferred close.
+func (c *conn) CloseWrite() error {
+	c.guard.mu.Lock()
+	done := c.done
 	c.guard.mu.Unlock()
-	return c.Conn.Close()
+	select {
+	case <-done:
+	case <-time.After(lingerTime):
+	}
+	runtime.Goexit()
+	return nil
 }
 
 // abort closes a connection that had to go, at once and with what waits to be sent: a TLS farewell or a
@@ -74,29 +138,32 @@ func (c *conn) abort() {
 	c.Conn.Close()
 }
 
-// connUnder is the guarded connection that c is, below TLS or not; nil when it is none.
-func connUnder(c net.Conn) *conn {
-	if t, ok := c.(interface{ NetConn() net.Conn }); ok {
-		c = t.NetConn()
-	}
-	guarded, _ := c.(*conn)
-	return guarded
-}
-
 // connKey is the key of a request's connection in its context.
 type connKey struct{}
 
-// withConn is a server's ConnContext hook.
-func withConn(ctx context.Context, c net.Conn) context.Context {
-	if guarded := connUnder(c); guarded != nil {
-		return context.WithValue(ctx, connKey{}, guarded)
+// withConn is a server's ConnContext hook. The context ends at an eviction, which net/http does not notice while a
+// body is unread.
+func withConn(ctx context.Context, nc net.Conn) context.Context {
+	c, ok := nc.(*conn)
+	if !ok {
+		return ctx
 	}
-	return ctx
+	c.guard.mu.Lock()
+	defer c.guard.mu.Unlock()
+	ctx, c.cancel = context.WithCancel(ctx)
+	c.done = ctx.Done()
+	return context.WithValue(ctx, connKey{}, c)
+}
+
+// connOf returns the connection of a request's context; nil without a guard.
+func connOf(ctx context.Context) *conn {
+	c, _ := ctx.Value(connKey{}).(*conn)
+	return c
 }
 
 // setWorking notes whether the handler of a request has all of it.
 func setWorking(ctx context.Context, working bool) {
-	if c, ok := ctx.Value(connKey{}).(*conn); ok {
+	if c := connOf(ctx); c != nil {
 		c.working.Store(working)
 	}
 }

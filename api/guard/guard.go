@@ -1,11 +1,12 @@
 // Package guard keeps what strangers send from taking the place of known peers, alike in server and
-// agents: it bounds the connections and the bytes of request bodies, and decides whose go first.
+// agents: it bounds connections, unfinished requests, header fields and bodies, and decides whose go first.
 //
 // It reads no message and knows no name: who is known, by address, others tell it. It logs nothing, and its only
-// goroutines are those of a server's listener, whose Close waits for them.
+// goroutines are those of an HTTP listener, whose Close waits for them.
 package guard
 
 import (
+	"cmp"
 	"container/heap"
 	"container/list"
 	"math"
@@ -17,6 +18,8 @@ import (
 )
 
 const (
+	// agentConns bounds the connections to an agent: probes of 10,000 peers come some 50 a second.
+	agentConns = 512
 	// otherConns are for readers, and for agents that have a second connection.
 	otherConns = 3_800
 	// otherFiles are left for everything but connections: the store, gossip, probes.
@@ -37,10 +40,13 @@ const (
 // Guard bounds the connections of one listener. A new connection always gets in: when there are too many,
 // another one is closed. It is one of the source address that holds most, where known addresses count
 // knownConns fewer: first one that is idle or whose request does not arrive, then one whose request is being
-// handled. Below the bound nobody is limited, so many agents may share an address. Any goroutine may use it.
+// handled. Below the bound no source is limited, so many agents may share an address. An HTTP listener also bounds
+// the connections that have not authenticated, see slots. Any goroutine may use it.
 type Guard struct {
 	most  func() int
 	known func(netip.Addr) bool
+	// slots is how many unauthenticated connections each HTTP listener serves at a time.
+	slots int
 	// parkFrom is the number of connections from which idle ones are parked; 0 for never.
 	parkFrom int
 
@@ -57,7 +63,7 @@ func New(conns int, known func(netip.Addr) bool) *Guard {
 	if known == nil {
 		known = func(netip.Addr) bool { return false }
 	}
-	return &Guard{most: func() int { return conns }, known: known, sources: map[netip.Addr]*source{}}
+	return &Guard{most: func() int { return conns }, slots: conns, known: known, sources: map[netip.Addr]*source{}}
 }
 
 // ForPeers returns the guard of a server. Its bound grows with the peers, as far as the limit on open files allows.
@@ -66,8 +72,15 @@ func ForPeers(peers *Peers) *Guard {
 	if limit, known := openFileLimit(); known {
 		affordable = int(min(max(limit-otherFiles, 64), math.MaxInt32))
 	}
-	g := New(0, func(a netip.Addr) bool { return peers.Known(a, time.Now()) })
+	g := New(serverSlots, func(a netip.Addr) bool { return peers.Known(a, time.Now()) })
 	g.most, g.parkFrom = func() int { return min(affordable, peers.Room()+otherConns) }, parkFrom
+	return g
+}
+
+// ForAgent returns the guard of an agent or a canary. known is as for New.
+func ForAgent(known func(netip.Addr) bool) *Guard {
+	g := New(agentConns, known)
+	g.slots = agentSlots
 	return g
 }
 
@@ -106,36 +119,14 @@ func (g *Guard) Server(handler http.Handler) *http.Server {
 	}
 }
 
-// Listener returns l with the guard at its door.
-func (g *Guard) Listener(l net.Listener) net.Listener {
-	if g.parkFrom > 0 {
-		return newParking(&listener{l, g})
-	}
-	return &listener{l, g}
-}
-
-type listener struct {
-	net.Listener
-	guard *Guard
-}
-
-// Accept implements net.Listener.
-func (l *listener) Accept() (net.Conn, error) {
-	c, err := l.Listener.Accept()
-	if err != nil {
-		return nil, err
-	}
-	return l.guard.admit(c), nil
-}
-
-// admit lets a connection in, and another one go when there are too many.
-func (g *Guard) admit(raw net.Conn) *conn {
+// admit lets a connection in, and another one go when there are too many. It queues it at l, unless that is nil.
+func (g *Guard) admit(raw net.Conn, l *listener) *conn {
 	addr := sourceOf(raw.RemoteAddr())
 	known := g.known(addr)
 	if !known {
 		addr = Group(addr)
 	}
-	c := &conn{Conn: raw, guard: g, since: time.Now()}
+	c := &conn{Conn: raw, wire: wire{Conn: raw}, guard: g, listener: l, since: time.Now()}
 	g.mu.Lock()
 	s := g.sources[addr]
 	if s == nil {
@@ -150,11 +141,13 @@ func (g *Guard) admit(raw net.Conn) *conn {
 	c.source, c.at = s, s.idle.PushBack(c)
 	s.conns++
 	heap.Fix(&g.ranking, s.rank)
+	if l != nil {
+		l.slots.enqueue(c)
+	}
 	var victim *conn
 	if g.open++; g.open > g.most() {
 		victim = g.ranking.victim(c)
-		g.drop(victim)
-		g.evicted++
+		g.evict(victim)
 	}
 	g.mu.Unlock()
 	if victim != nil {
@@ -163,11 +156,26 @@ func (g *Guard) admit(raw net.Conn) *conn {
 	return c
 }
 
+// evict forgets a connection that the caller will abort; mu is held.
+func (g *Guard) evict(c *conn) {
+	if s := c.source; s != nil {
+		s.credit -= s.credit / creditDecay
+	}
+	g.drop(c)
+	g.evicted++
+}
+
 // drop forgets a connection; mu is held.
 func (g *Guard) drop(c *conn) {
 	s := c.source
 	if s == nil {
 		return
+	}
+	if c.queue != nil {
+		c.queue.remove(c)
+	}
+	if c.cancel != nil {
+		c.cancel()
 	}
 	c.list().Remove(c.at)
 	c.source, c.at = nil, nil
@@ -186,21 +194,18 @@ func (g *Guard) changed(nc net.Conn, state http.ConnState) {
 	if !busy && state != http.StateIdle {
 		return
 	}
-	c := connUnder(nc)
-	if c == nil {
+	c, ok := nc.(*conn)
+	if !ok {
 		return
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if !busy && c.parking != nil && g.open >= g.parkFrom && nc == net.Conn(c) { // TLS would lose its state
+	if !busy && g.parkFrom > 0 && g.open >= g.parkFrom {
 		c.step.Store(answered)
 	}
-	if c.source == nil || c.busy == busy {
-		return
+	if c.busy != busy {
+		c.relist(func() { c.busy, c.hasRequested, c.since = busy, true, time.Now() })
 	}
-	c.list().Remove(c.at)
-	c.busy, c.since = busy, time.Now()
-	c.at = c.list().PushBack(c)
 }
 
 // Group is the address by which a stranger counts: who has one address of an IPv6 network has them all.
@@ -223,9 +228,11 @@ func sourceOf(a net.Addr) netip.Addr {
 type source struct {
 	addr       netip.Addr
 	idle, busy list.List
+	trusted    list.List // idle connections of agents, which are not in idle
 	conns      int
-	free       int // connections that do not count
-	rank       int // index in the ranking
+	free       int           // connections that do not count
+	credit     time.Duration // added to the grace of its slots
+	rank       int           // index in the ranking
 }
 
 // victim is the connection of the source that goes for newcomer; nil when all others have a request in work.
@@ -267,27 +274,27 @@ type ranking []*source
 // victim is the connection that goes for newcomer: newcomer itself only where all others are better off.
 func (r ranking) victim(newcomer *conn) *conn {
 	for i := range min(3, len(r)) { // the first and those that may be its equals
-		if r.score(i) < r.score(0) {
+		if r[i].score() < r[0].score() {
 			continue
 		}
 		if v := r[i].victim(newcomer); v != nil {
 			return v
 		}
 	}
-	if v := front(&r[0].busy); v != nil {
+	if v := cmp.Or(front(&r[0].trusted), front(&r[0].busy)); v != nil {
 		return v
 	}
 	return newcomer
 }
 
 // score is how many connections of a source count against it.
-func (r ranking) score(i int) int { return r[i].conns - r[i].free }
+func (s *source) score() int { return s.conns - s.free }
 
 // Len implements heap.Interface.
 func (r ranking) Len() int { return len(r) }
 
 // Less implements heap.Interface.
-func (r ranking) Less(i, j int) bool { return r.score(i) > r.score(j) }
+func (r ranking) Less(i, j int) bool { return r[i].score() > r[j].score() }
 
 // Swap implements heap.Interface.
 func (r ranking) Swap(i, j int) {

@@ -2,8 +2,6 @@ package guard
 
 import (
 	"io"
-	"net"
-	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -11,98 +9,24 @@ import (
 // parkFrom is the number of open connections from which a server parks the idle ones.
 const parkFrom = 1000
 
-// parking is a listener that takes idle connections back from net/http, which keeps 25 kB of stack and buffers for
-// each. To net/http a parked connection has ended, and its next request comes on a new one.
-type parking struct {
-	*listener
-	ready   chan accepted
-	closed  chan struct{}
-	waiting sync.WaitGroup
-	// isClosed is guarded by the guard's mu.
-	isClosed bool
-}
-
-type accepted struct {
-	conn net.Conn
-	err  error
-}
-
-func newParking(l *listener) *parking {
-	p := &parking{listener: l, ready: make(chan accepted), closed: make(chan struct{})}
-	p.waiting.Go(func() {
-		for {
-			c, err := l.Accept()
-			if err == nil {
-				c.(*conn).parking = p
-			}
-			if !p.pass(accepted{c, err}) {
-				return
-			}
-		}
-	})
-	return p
-}
-
-// pass hands a connection to Accept. It closes it, and returns false, if the listener is closed.
-func (p *parking) pass(a accepted) bool {
-	select {
-	case p.ready <- a:
-		return true
-	case <-p.closed:
-	}
-	if a.conn != nil {
-		a.conn.Close()
-	}
-	return false
-}
-
-// Accept returns a new connection, or a parked one on which a request has begun.
-func (p *parking) Accept() (net.Conn, error) {
-	select {
-	case a := <-p.ready:
-		return a.conn, a.err
-	case <-p.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-// Close closes the listener and the parked connections.
-func (p *parking) Close() error {
-	p.guard.mu.Lock()
-	if !p.isClosed {
-		p.isClosed = true
-		close(p.closed)
-	}
-	for _, s := range p.guard.sources {
-		for e := s.idle.Front(); e != nil; e = e.Next() {
-			if c := e.Value.(*conn); c.isParked.Load() && c.parking == p {
-				c.Conn.Close()
-			}
-		}
-	}
-	p.guard.mu.Unlock()
-	err := p.listener.Close()
-	p.waiting.Wait()
-	return err
-}
-
-// park waits for the next request of a connection, until the deadline that net/http has set. It returns false if the
-// listener is closed.
-func (p *parking) park(c *conn) bool {
-	p.guard.mu.Lock()
-	defer p.guard.mu.Unlock()
-	if p.isClosed {
+// park takes an idle connection back from net/http, which keeps 25 kB of stack and buffers for each. To net/http it
+// has ended, and its next request comes on a new one. park waits for that until the deadline that net/http has set. It
+// returns false if the listener is closed.
+func (l *listener) park(c *conn) bool {
+	l.guard.mu.Lock()
+	defer l.guard.mu.Unlock()
+	if l.isClosed {
 		return false
 	}
 	c.isParked.Store(true)
-	p.waiting.Go(func() {
-		_, err := c.Conn.Read(c.first[:])
+	l.goroutines.Go(func() {
+		_, err := c.stream().Read(c.first[:])
 		if c.isParked.Store(false); err != nil {
 			c.Close()
 			return
 		}
 		c.hasFirst = true
-		p.pass(accepted{conn: c})
+		l.pass(accepted{conn: c})
 	})
 	return true
 }
@@ -119,7 +43,6 @@ const (
 
 // parkable is a connection's part in parking.
 type parkable struct {
-	parking  *parking // nil if it is never parked
 	step     atomic.Int32
 	isParked atomic.Bool
 	// emptyBuffer is the size of a read into an empty buffer, as the first is.

@@ -3,6 +3,8 @@ package intake
 import (
 	"errors"
 	"net/http"
+	"net/url"
+	"strings"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -34,6 +36,15 @@ func takeDecode(c echo.Context, places *guard.Places) (func(), error) {
 // the body no more.
 func (s *Intake) ReadBody(c echo.Context, most int64) (body []byte, done func(), err error) {
 	return s.readBody(c, most, guard.Sender{})
+}
+
+// admit checks the head of a message. A new, valid signature shows that the connection is an agent's or a relay's.
+func (s *Intake) admit(c echo.Context, m *wire.Message) (wire.Refusal, error) {
+	why, err := s.cfg.Trust.Admit(m, c.Request().Header)
+	if err == nil && m.Verified && !m.IsCopy {
+		guard.Trust(c.Request().Context())
+	}
+	return why, err
 }
 
 // readOf reads the body of a message. Whoever has signed its length by now is no stranger.
@@ -70,6 +81,9 @@ func (s *Intake) readBody(c echo.Context, most int64, sender guard.Sender) (body
 // vouch notes the address of somebody who has proven who they are: a translation of addresses may have
 // made it. What is relayed comes from the peer's.
 func (s *Intake) vouch(c echo.Context, m *wire.Message) {
+	if !m.IsCopy {
+		guard.Trust(c.Request().Context()) // for agents that sign only with the body, or need not sign
+	}
 	if r := c.Request(); m.Signed && r.Header.Get(wire.ViaHeader) == "" {
 		s.cfg.Peers.Vouch(guard.SourceOf(r), s.cfg.Now())
 	}
@@ -88,4 +102,17 @@ func RefusalOf(err error) wire.Refusal {
 		}
 	}
 	return wire.Malformed
+}
+
+// QueryParam returns a parameter of a request. echo's method keeps all of them for as long as the request lasts, which
+// can take thirty times their size.
+func QueryParam(c echo.Context, name string) string {
+	for pair := range strings.SplitSeq(c.Request().URL.RawQuery, "&") {
+		key, value, _ := strings.Cut(pair, "=")
+		if key, _ = url.QueryUnescape(key); key == name {
+			value, _ = url.QueryUnescape(value) // empty if it is malformed
+			return value
+		}
+	}
+	return ""
 }

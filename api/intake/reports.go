@@ -71,7 +71,7 @@ func (s *Intake) readReport(c echo.Context, m *wire.Message) (r *wire.Report, si
 	if m.Name, err = AgentName(c); err != nil {
 		return nil, 0, wire.Malformed, err
 	}
-	if why, err := s.cfg.Trust.Admit(m, c.Request().Header); err != nil {
+	if why, err := s.admit(c, m); err != nil {
 		guard.Refuse(c.Response())
 		return nil, 0, why, err
 	}

@@ -18,7 +18,7 @@ import (
 // version of the roster that the agent got last; without it the answer begins anew.
 func (s *Intake) PostRow(c echo.Context) error {
 	have := uint64(0)
-	if text := c.QueryParam("roster"); text != "" {
+	if text := QueryParam(c, "roster"); text != "" {
 		var err error
 		if have, err = strconv.ParseUint(text, 10, 64); err != nil {
 			s.rows.refused[wire.Malformed].Add(1)
@@ -74,7 +74,7 @@ func (s *Intake) takeRow(c echo.Context, m *wire.Message, t *terms) (why wire.Re
 		return wire.Malformed, err
 	}
 	queued := guard.Queued(c.Request())
-	if why, err = s.cfg.Trust.Admit(m, c.Request().Header); err == nil {
+	if why, err = s.admit(c, m); err == nil {
 		why, err = wire.Overloaded, s.keepPace(c, m, t, queued)
 	}
 	if err != nil {

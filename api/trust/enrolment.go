@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
+	"netchecker/api/guard"
 	"netchecker/api/wire"
 	"netchecker/mesh"
 )
@@ -121,6 +122,7 @@ func (e *Enroller) Answer(
 		return nil, Because(EnrolForeign, wire.Failf(http.StatusForbidden,
 			"enrolment of %q: not signed with a key of this mesh: another gossip keyring", name))
 	}
+	guard.Trust(ctx)
 	r := &wire.EnrolRequest{}
 	if err := json.Unmarshal(body, r); err != nil {
 		return nil, Because(EnrolMalformed, wire.Failf(http.StatusBadRequest, "enrolment of %q: %w", name, err))

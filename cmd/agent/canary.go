@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"netchecker/api/guard"
 	"netchecker/probe"
 )
 
@@ -20,15 +21,15 @@ func RunCanary(ctx context.Context, port uint16, uid string, lifetime time.Durat
 	}
 	ctx, cancel := context.WithTimeout(ctx, lifetime)
 	defer cancel()
-	const patience = 5 * time.Second
-	server := &http.Server{ReadTimeout: patience, WriteTimeout: patience, MaxHeaderBytes: 4 << 10,
-		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path != probe.CanaryPath+uid {
-				w.WriteHeader(http.StatusNotFound)
-			}
-		})}
+	door := guard.ForAgent(nil)
+	server := door.Server(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != probe.CanaryPath+uid {
+			w.WriteHeader(http.StatusNotFound)
+		}
+	}))
+	server.MaxHeaderBytes = 4 << 10 // only agents ask it
 	defer context.AfterFunc(ctx, func() { server.Close() })()
-	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+	if err := server.Serve(door.Listener(listener)); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil

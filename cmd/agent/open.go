@@ -47,7 +47,7 @@ func (a *Agent) open() error {
 		return err
 	}
 	self = a.gossip.Self()
-	a.door = guard.New(maxConns, known)
+	a.door = guard.ForAgent(known)
 	a.identity.use(a.gossip)
 	a.metrics = series.NewAgent(a.cfg.Version, a.snapshot)
 	posting := a.trust.client(self, a.identity, a.log)
@@ -142,9 +142,6 @@ func (a *Agent) openGossip(self mesh.Agent, known func(netip.Addr) bool) (err er
 	})
 	return err
 }
-
-// maxConns bounds the connections to the agent: probes of 10,000 peers come some 50 a second.
-const maxConns = 512
 
 // listen binds the TCP port of the agent.
 func (a *Agent) listen() (net.Listener, error) {

@@ -13,5 +13,5 @@ const gossipConns = 256
 
 // GuardGossip returns the guard of a gossip port. known tells the addresses of peers from those of strangers.
 func GuardGossip(known func(netip.Addr) bool) func(net.Listener) net.Listener {
-	return guard.New(gossipConns, known).Listener
+	return guard.New(gossipConns, known).RawListener
 }

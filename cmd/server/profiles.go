@@ -8,7 +8,8 @@ import (
 	"net/http"
 	"net/http/pprof"
 	"net/netip"
-	"time"
+
+	"netchecker/api/guard"
 )
 
 // serveProfiles serves Go's profiles until ctx ends. They cost CPU and ask for no password, so they are served on
@@ -22,9 +23,12 @@ func (s *Server) serveProfiles(ctx context.Context) error {
 	routes := http.NewServeMux()
 	routes.HandleFunc("GET /debug/pprof/", pprof.Index)
 	routes.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
-	front := &http.Server{Handler: routes, ReadHeaderTimeout: 5 * time.Second}
+	const conns = 32
+	door := guard.New(conns, nil)
+	front := door.Server(routes)
+	front.ReadTimeout, front.WriteTimeout = 0, 0 // the client chooses how long a profile takes
 	defer context.AfterFunc(ctx, func() { front.Close() })()
-	if err := front.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+	if err := front.Serve(door.Listener(listener)); !errors.Is(err, http.ErrServerClosed) {
 		return fmt.Errorf("-pprof-port: %w", err)
 	}
 	return nil

@@ -228,7 +228,7 @@ func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listen
 	front.RegisterOnShutdown(face.EndStreams)
 	front.ErrorLog = slog.NewLogLogger(s.log.Handler(), slog.LevelDebug)
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return s.serve(front, door.Listener(listener)) })
+	g.Go(func() error { return s.serve(front, door, listener) })
 	g.Go(func() error {
 		<-ctx.Done()
 		fresh, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownGrace)

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -24,15 +24,15 @@ import (
 // serve serves until the front is shut down. With a web configuration it is HTTPS, or asks for a
 // password, or both, as the exporters of Prometheus do it: the file and what it names are read again
 // for every connection and request, so certificates and passwords may change.
-func (s *Server) serve(front *http.Server, listener net.Listener) error {
-	err := error(nil)
-	if s.cfg.WebConfig == "" {
-		err = front.Serve(listener)
-	} else {
-		exempt(front)
-		quiet := slog.New(slog.DiscardHandler) // it would say "Listening on" a second time
-		err = web.Serve(listener, front, &web.FlagConfig{WebConfigFile: &s.cfg.WebConfig}, quiet)
+func (s *Server) serve(front *http.Server, door *guard.Guard, listener net.Listener) error {
+	config, err := applyWeb(s.cfg.WebConfig, front)
+	if err != nil {
+		listener.Close()
+		return fmt.Errorf("-web-config: %w", err)
 	}
+	err = front.Serve(door.TLSListener(listener, config, func(from net.Addr, err error) {
+		s.log.Debug("TLS handshake error", "from", from, "error", err)
+	}))
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}
@@ -77,10 +77,10 @@ func readWeb(file string) (c web.Config) {
 
 // reachable are the services that Kubernetes tells as agents can probe them: an HTTPS server by TCP
 // alone, for its certificate names no address of a Service or a pod, and to plain HTTP it says 400.
-func reachable(told []wire.ServiceTarget, tls bool) []wire.ServiceTarget {
+func reachable(told []wire.ServiceTarget, isTLS bool) []wire.ServiceTarget {
 	out := slices.Clone(told)
 	for i, t := range out {
-		if !tls || t.Kind != probe.ServiceHTTP {
+		if !isTLS || t.Kind != probe.ServiceHTTP {
 			continue
 		}
 		if u, err := url.Parse(t.Address); err == nil {
@@ -108,24 +108,41 @@ func (s *Server) isOurName(name string) bool {
 	return isNode || name == strings.ToLower(s.cfg.Node) || slices.ContainsFunc(s.cfg.WebHosts, isGiven)
 }
 
-// exempt lets pass without a password what agents and kubelets send. The toolkit puts its own handler
-// in place of the front's, and only then serves; BaseContext is the first that is called after that. The
-// others take turns, see passwords.
-func exempt(front *http.Server) {
-	open := front.Handler
-	front.Handler = passing(open)
-	front.BaseContext = func(net.Listener) context.Context {
-		guarded := newPasswords(front.Handler)
-		front.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if isExempt(r) {
-				open.ServeHTTP(w, r)
-				return
-			}
-			guarded.ServeHTTP(w, r)
-		})
-		return context.Background()
+// applyWeb puts the passwords of a web configuration before the front's handler, and returns its TLS settings, or nil.
+// The toolkit offers both only by serving, with TLS above the guard. So it configures a server that is already closed.
+func applyWeb(file string, front *http.Server) (*tls.Config, error) {
+	if file == "" {
+		return nil, nil
 	}
+	open := front.Handler
+	model := &http.Server{Handler: passing(open), Protocols: front.Protocols}
+	model.Close()
+	err := web.Serve(noListener{}, model, &web.FlagConfig{WebConfigFile: &file}, slog.New(slog.DiscardHandler))
+	if !errors.Is(err, http.ErrServerClosed) {
+		return nil, err
+	}
+	guarded := newPasswords(model.Handler)
+	front.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if isExempt(r) {
+			open.ServeHTTP(w, r)
+			return
+		}
+		guarded.ServeHTTP(w, r)
+	})
+	return model.TLSConfig, nil
 }
+
+// noListener has no connections.
+type noListener struct{}
+
+// Accept implements net.Listener.
+func (noListener) Accept() (net.Conn, error) { return nil, net.ErrClosed }
+
+// Close implements net.Listener.
+func (noListener) Close() error { return nil }
+
+// Addr implements net.Listener.
+func (noListener) Addr() net.Addr { return &net.TCPAddr{} }
 
 // isExempt reports whether a request needs no password: the agents' posts, which prove themselves
 // otherwise (-auth), and what tells nothing but that the server lives.

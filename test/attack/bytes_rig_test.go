@@ -3,6 +3,7 @@ package attack
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"io"
 	"log/slog"
@@ -43,16 +44,37 @@ func stranger(i int) netip.Addr { return loopback(byte(100 + i)) }
 type bytesServer struct {
 	url, host string
 	pid       int
+	// ca is the file with its certificate; empty without TLS.
+	ca string
 }
 
-const childEnv = "NETCHECKER_ATTACKED"
+const (
+	childEnv = "NETCHECKER_ATTACKED"
+	// tlsEnv names the directory of the server's web.yml.
+	tlsEnv = "NETCHECKER_ATTACKED_TLS"
+	// agentEnv and canaryEnv have the address of a child that is no server.
+	agentEnv, canaryEnv = "NETCHECKER_ATTACKED_AGENT", "NETCHECKER_ATTACKED_CANARY"
+	canaryUID           = "uid"
+)
+
+// unverified accepts the certificates that the tests make. It has the cheapest key exchange.
+var unverified = &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}}
 
 // startServer starts the server with -auth secret, or none.
 func startServer(t *testing.T, auth string, seeds ...string) *bytesServer {
 	t.Helper()
+	s := startChild(t, childEnv+"="+strings.Join([]string{loopback(9).String(), auth, strings.Join(seeds, ",")}, " "))
+	if dir := os.Getenv(tlsEnv); dir != "" {
+		s.url, s.ca = "https://"+s.host, dir+"/tls.crt"
+	}
+	return s
+}
+
+// startChild runs this program with one more environment variable, and reads the address that it prints.
+func startChild(t *testing.T, variable string) *bytesServer {
+	t.Helper()
 	c := exec.CommandContext(t.Context(), os.Args[0])
-	c.Env = append(os.Environ(),
-		childEnv+"="+strings.Join([]string{loopback(9).String(), auth, strings.Join(seeds, ",")}, " "))
+	c.Env = append(os.Environ(), variable)
 	c.Stderr = os.Stderr
 	in, err := c.StdinPipe()
 	if err != nil {
@@ -75,7 +97,7 @@ func startServer(t *testing.T, auth string, seeds ...string) *bytesServer {
 	}
 	go io.Copy(io.Discard, out)
 	host := strings.TrimSpace(line)
-	return &bytesServer{"http://" + host, host, c.Process.Pid}
+	return &bytesServer{url: "http://" + host, host: host, pid: c.Process.Pid}
 }
 
 // TestMain runs the tests, or the server of some of them where the environment names one.
@@ -87,7 +109,34 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	if at, err := netip.ParseAddrPort(os.Getenv(canaryEnv)); err == nil {
+		fmt.Println(at)
+		if err := agent.RunCanary(context.Background(), at.Port(), canaryUID, 3*time.Minute); err != nil {
+			fmt.Fprintln(os.Stderr, "the canary of a test:", err)
+			os.Exit(1)
+		}
+		return
+	}
+	if at, err := netip.ParseAddrPort(os.Getenv(agentEnv)); err == nil {
+		fmt.Println(at)
+		if err := runAgent(at); err != nil {
+			fmt.Fprintln(os.Stderr, "the agent of a test:", err)
+			os.Exit(1)
+		}
+		return
+	}
 	os.Exit(m.Run())
+}
+
+// runAgent runs an agent without peers for some minutes. Its own port stands in for the server.
+func runAgent(at netip.AddrPort) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
+	defer cancel()
+	cfg := agent.Default
+	cfg.Node, cfg.Pod, cfg.IPv4, cfg.MTU, cfg.Secret = "node1", "agent", at.Addr(), 1500, []byte(secret)
+	cfg.ProbePort, cfg.GossipPort, cfg.BindAdvertised = at.Port(), gossipPort, true
+	cfg.Join, cfg.ServerEndpoint = []string{netip.AddrPortFrom(at.Addr(), gossipPort).String()}, at.String()
+	return agent.Run(ctx, cfg)
 }
 
 // serve runs a server until its standard input ends. words are its address, -auth and whom to join.
@@ -106,6 +155,9 @@ func serve(words []string) error {
 	}
 	if words[2] != "" {
 		cfg.Join = strings.Split(words[2], ",")
+	}
+	if dir := os.Getenv(tlsEnv); dir != "" {
+		cfg.WebConfig = dir + "/web.yml"
 	}
 	cfg.Listening = func(a net.Addr) { fmt.Println(a) }
 	return server.Run(ctx, cfg)
@@ -142,7 +194,7 @@ func startAgents(t *testing.T, auth string, s *bytesServer) {
 		cfg.Pod = fmt.Sprintf("agent-%d", i)
 		cfg.IPv4, cfg.MTU = loopback(byte(11+i)), 1500
 		cfg.ProbePort, cfg.GossipPort, cfg.BindAdvertised = probePort, gossipPort, true
-		cfg.Join, cfg.ServerEndpoint = seeds(), s.host
+		cfg.Join, cfg.ServerEndpoint, cfg.ServerCA = seeds(), s.host, s.ca
 		cfg.LameDuck, cfg.ReportInterval = 100*time.Millisecond, time.Second
 		if auth == "secret" {
 			cfg.Secret = []byte(secret)
@@ -185,7 +237,8 @@ func await(t *testing.T, what string, look func() (done bool, now string)) {
 
 // fetch reads an address by a connection of its own; status 0 and the error where that fails.
 func fetch(url string) (status int, body string) {
-	client := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
+	client := &http.Client{Timeout: 10 * time.Second,
+		Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: unverified}}
 	resp, err := client.Get(url)
 	if err != nil {
 		return 0, err.Error()
