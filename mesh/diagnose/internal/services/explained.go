@@ -88,6 +88,9 @@ func (e *Evaluator) request(p *endpoint, r report) inhibit.Request {
 	case r.Code == probe.CodeLookup:
 		request.Packets, request.RoundTrips = probe.UDP, QueriesPerLookup
 		request.Route, request.Through = inhibit.Route{}, e.Resolvers(row)
+		for _, resolver := range request.Through {
+			request.Through = append(request.Through, e.Forwarded(row, resolver.Address)...)
+		}
 	case p.IsDNS() && p.isOutside():
 		request.Through = e.resultsOf(row, func(o *endpoint) bool {
 			return o.IsDNS() && o.Address == p.Address && !o.isOutside()
