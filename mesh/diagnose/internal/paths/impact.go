@@ -57,7 +57,8 @@ func (d *diagnosis) extent() finding.Extent {
 		IsAgentsOnly: slices.Contains(harmless, v.Kind) || v.Cause == causes.AgentPortBlocked ||
 			v.Severity == causes.Info,
 		IsNamespaceOnly: v.Cause == causes.NetworkPolicy && v.Kind == causes.PodIngressBlocked,
-		HitsNAT:         v.Kind == causes.ForwardingBroken || v.Kind == causes.NodeRoutingBroken && v.Proof == causes.Shown,
+		HitsNAT: v.Kind == causes.ForwardingBroken ||
+			v.Kind == causes.NodeRoutingBroken && v.Proof == causes.Shown,
 	}
 	if v.Kind == causes.AddressConflict || v.IsWall || v.IsIntermittent { // paths that work now prove nothing
 		return e

@@ -28,7 +28,7 @@ type Rule[In, Out any] struct {
 	Symptoms Symptoms
 	// Eval returns nil unless the evidence supports the rule. It changes nothing.
 	Eval func(In) *Out
-	// For is the least time for which the rule must match before its finding opens. Longer has the cases that take more.
+	// For is the least time for which the rule must match before its finding opens. Longer has exceptions.
 	For    time.Duration
 	Longer []Wait[In]
 	// Needs are the observations that may still change the result. While one is missing, the finding opens up to

@@ -7,17 +7,13 @@ import (
 	"netchecker/mesh/diagnose/causes"
 )
 
-// Wait returns for how long a suspect must be observed, or 0 if its case does not apply.
-type Wait[In any] func(In) time.Duration
-
-// If returns the wait of the suspects that meet a condition.
-func If[In any](holds func(In) bool, d time.Duration) Wait[In] {
-	return func(in In) time.Duration {
-		if holds(in) {
-			return d
-		}
-		return 0
-	}
+// Wait is a case in which a rule must match for longer.
+type Wait[In any] struct {
+	// If is nil for a wait of all suspects.
+	If  func(In) bool
+	For time.Duration
+	// Plus, which may be nil, is the part that depends on the suspect, such as the interval of its probes.
+	Plus func(In) time.Duration
 }
 
 // Waiting returns the rule with For, and further cases of Longer.
@@ -36,7 +32,13 @@ func (r Rule[In, Out]) Needing(needs Observations) Rule[In, Out] {
 func (r *Rule[In, Out]) WaitFor(in In) time.Duration {
 	d := r.For
 	for _, wait := range r.Longer {
-		d = max(d, wait(in))
+		if wait.If != nil && !wait.If(in) {
+			continue
+		}
+		if wait.Plus != nil {
+			wait.For += wait.Plus(in)
+		}
+		d = max(d, wait.For)
 	}
 	return d
 }

@@ -12,12 +12,7 @@ import (
 
 // setRoutes says where the requests to each endpoint of a service go, as far as addresses tell.
 func (e *Evaluator) setRoutes(s *service, own endpoints) {
-	isAPIServer := s.names[0] == role.APIServer || s.names[0] == role.APIServerTLS
-	isInPods := !e.IsPlainHosts && !isAPIServer && own.any(func(p *endpoint) bool { return p.IsBuiltIn || p.isVIP() })
-	elsewhere := inhibit.Route{To: []mesh.Key{{Network: mesh.Host}}, IsHidden: isInPods}
-	if isInPods {
-		elsewhere.To[0].Network = mesh.Pod
-	}
+	elsewhere := e.unknownRoute(s)
 	var behind inhibit.Route
 	for _, p := range s.common(func(p *endpoint) int { return p.listedBy }).backends() {
 		p.route = elsewhere
@@ -42,6 +37,17 @@ func (e *Evaluator) setRoutes(s *service, own endpoints) {
 	if s.names[0] == role.DNS {
 		e.toDNS = behind
 	}
+}
+
+// unknownRoute is that to a backend whose address shows no node.
+func (e *Evaluator) unknownRoute(s *service) inhibit.Route {
+	isAPIServer := s.names[0] == role.APIServer || s.names[0] == role.APIServerTLS
+	isInPods := !e.IsPlainHosts && !isAPIServer && s.any(func(p *endpoint) bool { return p.IsBuiltIn || p.isVIP() })
+	route := inhibit.Route{To: []mesh.Key{{Network: mesh.Host}}, IsHidden: isInPods}
+	if isInPods {
+		route.To[0].Network = mesh.Pod
+	}
+	return route
 }
 
 // isCached reports whether the first node from which a DNS address fails has that address itself.

@@ -350,8 +350,9 @@ var otherRules = []rule{
 		For: withoutCause, Longer: ofFailure,
 	},
 	{
-		Symptoms: unspecific, Eval: when(onSomeNodes), Possible: possible(filter, networkPolicy, outerFilter, wrongRoute),
-		For: withoutCause, Longer: ofFailure,
+		Symptoms: unspecific, Eval: when(onSomeNodes),
+		Possible: possible(filter, networkPolicy, outerFilter, wrongRoute),
+		For:      withoutCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: unspecific, Eval: when(), Possible: possible(deadServer, outerFilter),

@@ -19,47 +19,43 @@ const (
 	whileUndecided = 15 * time.Second
 )
 
-type waits = []rules.Wait[*input]
+type wait = rules.Wait[*input]
 
 // The values of Rule.Longer.
 var (
-	ofFailure = waits{untilDecided, untilConfirmed, ifResolver, ifPathsChange}
-	ofAddress = slices.Concat(ofFailure, waits{ifRemoved})
-	ofLoss    = waits{untilLossLasts, ifPathsChange}
+	ofFailure = []wait{untilDecided, {Plus: untilConfirmed}, ifResolver, ifPathsChange}
+	ofAddress = []wait{untilDecided, {Plus: untilConfirmed}, ifRemoved, ifPathsChange}
+	ofLoss    = []wait{{Plus: untilLossLasts}, ifPathsChange}
 
 	// untilDecided applies while it is not known whether answers will come, or whether failures are chance.
-	untilDecided = rules.If(func(in *input) bool {
+	untilDecided = wait{For: whileUndecided, If: func(in *input) bool {
 		return in.isUndecided || in.service.hasChanceFailures ||
 			in.symptom != allSlow && in.results.count(failed) == 0
-	}, whileUndecided)
+	}}
+	// ifRemoved applies to a dead address without requests: agents probe a removed endpoint until they hear of it.
+	ifRemoved = wait{For: whileUndecided, Plus: (*input).turn, If: func(in *input) bool {
+		return in.symptom == partlyDown && !in.service.losesOnMost()
+	}}
 	// ifResolver applies to the name server of resolv.conf, since the cluster's DNS may turn out to fail as well.
-	ifResolver = rules.If(func(in *input) bool { return in.service.all((*endpoint).IsResolver) }, withoutCause)
+	ifResolver = wait{For: withoutCause, If: func(in *input) bool { return in.service.all((*endpoint).IsResolver) }}
 	// ifPathsChange applies beside a new fault of paths, which may turn out to explain the requests.
-	ifPathsChange = rules.If(func(in *input) bool {
+	ifPathsChange = wait{For: inhibit.Onset, If: func(in *input) bool {
 		return !in.faults.IsEmpty() && in.results.with(bad).any(func(p *endpoint) bool {
 			return in.faults.IsSpreading(new(in.request(p, p.typical())))
 		})
-	}, inhibit.Onset)
+	}}
 )
 
 // ofAllNodes is for a rule that rests on the nodes from which a service works. It extends a wait until they have
 // probed again, which they do less often in a large mesh.
-func ofAllNodes(d time.Duration) waits {
-	return slices.Concat(ofFailure, waits{func(in *input) time.Duration { return d + in.turn() }})
+func ofAllNodes(d time.Duration) []wait {
+	return slices.Concat(ofFailure, []wait{{For: d, Plus: (*input).turn}})
 }
 
 // turn is the time in which all nodes have probed the service a few times.
 func (in *input) turn() time.Duration {
 	const perNode = 15 * time.Millisecond
 	return time.Duration(in.service.clientNodes) * perNode
-}
-
-// ifRemoved applies to a dead address that gets no requests: agents probe a removed endpoint until they hear of it.
-func ifRemoved(in *input) time.Duration {
-	if in.symptom != partlyDown || in.service.losesOnMost() {
-		return 0
-	}
-	return whileUndecided + in.turn()
 }
 
 // untilConfirmed waits for the endpoint whose results take longest.

@@ -14,30 +14,36 @@ import (
 
 const second = time.Second
 
+type wait = rules.Wait[*Pattern]
+
 // The cases in which an entry waits longer.
 var (
 	// Rows arrive up to a second apart, and what looks like a broken pair in one round may be a dead node in the next.
-	ifPair = rules.If(isPair, 1500*time.Millisecond)
+	ifPair = wait{For: 1500 * time.Millisecond, If: isPair}
 	// While some probes of the paths pass, the others may follow.
-	ifPartial   = rules.If(func(p *Pattern) bool { return p.Class != locate.Unreachable }, 3*second)
-	ifSomeFlows = rules.If(func(p *Pattern) bool { return p.Class == locate.Lossy }, 3*second)
+	ifPartial   = wait{For: 3 * second, If: func(p *Pattern) bool { return p.Class != locate.Unreachable }}
+	ifSomeFlows = wait{For: 3 * second, If: func(p *Pattern) bool { return p.Class == locate.Lossy }}
 	// Local errors show at once, while peers must wait for their probes to time out.
-	ifLocal = rules.If(func(p *Pattern) bool { return p.Class == locate.Unreachable && p.IsWithinNode() }, 4*second)
+	ifLocal = wait{For: 4 * second, If: func(p *Pattern) bool {
+		return p.Class == locate.Unreachable && p.IsWithinNode()
+	}}
 	// When the mesh's MTU changes, the paths inside nodes follow last.
-	ifLocalMTU = rules.If(func(p *Pattern) bool { return p.Inside || p.IsWithinNode() }, 10*second)
+	ifLocalMTU = wait{For: 10 * second, If: func(p *Pattern) bool { return p.Inside || p.IsWithinNode() }}
 	// Agents without Kubernetes stop without leaving, so a restart looks like their failure.
-	ifPlainHosts = rules.If(func(p *Pattern) bool { return p.isPlainHosts }, 12*second)
+	ifPlainHosts = wait{For: 12 * second, If: func(p *Pattern) bool { return p.isPlainHosts }}
 	// Two nodes may turn out to lose packets together.
-	ifRival = rules.If(func(p *Pattern) bool { return p.HasRival }, 20*second)
+	ifRival = wait{For: 20 * second, If: func(p *Pattern) bool { return p.HasRival }}
 	// A short interruption leaves the same pattern.
-	ifLooseGroups = rules.If(func(p *Pattern) bool { return p.Partial && p.Scope == locate.ScopeGroups }, 8*second)
+	ifLooseGroups = wait{For: 8 * second, If: func(p *Pattern) bool {
+		return p.Partial && p.Scope == locate.ScopeGroups
+	}}
 	// Loss on few paths may be chance, until the others have been probed from most source ports.
-	ifFewPaths     = rules.If(func(p *Pattern) bool { return p.Weight < 5 }, 5*second)
-	ifVeryFewPaths = rules.If(func(p *Pattern) bool { return p.Weight < 3 }, 12*second)
+	ifFewPaths     = wait{For: 5 * second, If: func(p *Pattern) bool { return p.Weight < 5 }}
+	ifVeryFewPaths = wait{For: 12 * second, If: func(p *Pattern) bool { return p.Weight < 3 }}
 	// Pings are rare, so that the first to fail show no place.
-	ifFewPing = rules.If(func(p *Pattern) bool { return !p.IsNode() || p.Witnesses < 2 }, 10*second)
+	ifFewPing = wait{For: 10 * second, If: func(p *Pattern) bool { return !p.IsNode() || p.Witnesses < 2 }}
 	// Beside a split of a sampled mesh, every entry waits until all votes have been renewed.
-	ifBesideSplit = rules.If(func(p *Pattern) bool { return p.IsBesideSplit }, 20*second)
+	ifBesideSplit = wait{For: 20 * second, If: func(p *Pattern) bool { return p.IsBesideSplit }}
 )
 
 // The observations that several entries need, see observations.go.
@@ -223,7 +229,7 @@ func proven(proof causes.Proof, symptoms rules.Symptoms, r Rule, conditions ...c
 		}
 		return new(proof)
 	}
-	r.Longer = []rules.Wait[*Pattern]{ifBesideSplit}
+	r.Longer = []wait{ifBesideSplit}
 	r.Detail, r.Remediation = cmp.Or(r.Detail, "{observed}"), cmp.Or(r.Remediation, advice.CheckCandidates)
 	return r
 }
