@@ -126,6 +126,7 @@ func TestExperiments_AreRepeatedAtOnceWhileAnotherServerDisplacesThem(t *testing
 }
 
 func TestExperiments_AreBounded(t *testing.T) {
+	skipSweep(t)
 	const nodes = 60
 	w := busyWorld(t, nodes, func(w *world) { w.limit = 4 })
 	if len(w.tracker.Experiments()) > 0 {
@@ -155,6 +156,7 @@ func TestExperiments_AreBounded(t *testing.T) {
 }
 
 func TestExperiments_BecomeRareWhileAFaultLasts(t *testing.T) {
+	skipSweep(t)
 	for name, f := range map[string]fault{"proven": tunnelLost(0, nil), "unclear": {path: toward(sick)}} {
 		w := busyWorld(t, 4, nil)
 		w.inject(f)

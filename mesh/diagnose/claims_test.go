@@ -85,6 +85,7 @@ func TestAnOpenFindingCallsNothingWellThatALaterFaultHits(t *testing.T) {
 
 // TestNothingIsCalledWellThatIsNot hits paths of each kind, and of some together, at each place and in each way.
 func TestNothingIsCalledWellThatIsNot(t *testing.T) {
+	skipSweep(t)
 	effects := []effect{
 		dies(true, false), dies(false, true), {fails: onlyBig, size: 1400, forth: true}, {fails: onlyTCP, forth: true},
 		{lossy: 0.3, forth: true}, {slow: 90 * time.Millisecond}, {flows: 0xf, forth: true},

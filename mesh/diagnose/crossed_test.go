@@ -31,7 +31,7 @@ func crossings() (list []crossing) {
 }
 
 func TestCrossedFaults_AreBothNamed(t *testing.T) {
-	const sample = 23 // shares no factor with the numbers of variants and mild faults
+	const sample = 37 // shares no factor with the numbers of variants and mild faults
 	for _, c := range crossings() {
 		if !testing.Short() || c.seed%sample == 0 {
 			t.Run(fmt.Sprintf("seed %d %s and %s", c.seed, c.mild.name, c.serious.name), func(t *testing.T) {

@@ -146,6 +146,9 @@ func TestNetworkPoliciesAreBlamedForWhatTheyDenyAlone(t *testing.T) {
 	for _, s := range policyScenes() {
 		for _, n := range []int{3, 6, 13} {
 			t.Run(fmt.Sprintf("%s/%d", s.name, n), func(t *testing.T) {
+				if n != 6 {
+					skipSweep(t)
+				}
 				w, found := s.run(t, n)
 				truth := truth{kind: s.kind, cause: s.cause, nodes: s.nodes}
 				if s.service != nil {

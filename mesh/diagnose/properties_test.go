@@ -59,6 +59,7 @@ func TestTwoFaultsAtOnceAreBothFound(t *testing.T) {
 
 // relabelled is a world with the same fault at the same numbers and other names in another order.
 func TestRelabellingNodesRelabelsFindings(t *testing.T) {
+	skipSweep(t)
 	const n = 9
 	for _, f := range families() {
 		for seed := range uint64(2) {
@@ -136,6 +137,7 @@ func (w *world) harmless(f *Finding, truth *truth, name string, told int) {
 }
 
 func TestNoiseChangesNothing(t *testing.T) {
+	skipSweep(t)
 	for _, f := range families() {
 		for seed := range uint64(2) {
 			n := 8

@@ -136,6 +136,7 @@ func TestAFaultThatBeginsDuringARolloutIsNamed(t *testing.T) {
 
 // TestAFaultThatHealsDuringARolloutEnds has a fault that was there before all agents are replaced.
 func TestAFaultThatHealsDuringARolloutEnds(t *testing.T) {
+	skipSweep(t)
 	for _, family := range families() {
 		t.Run(family.name, func(t *testing.T) {
 			w := newWorld(t, 6, nil).start()

@@ -55,13 +55,11 @@ func sequences(nodes int) []sequence {
 // The probe intervals are those of 35, 1,000 and 5,000 nodes. A mesh of 66 is the smallest whose agents vote with
 // samples.
 func TestSequences_NameTheSecondFaultSoon(t *testing.T) {
+	skipSweep(t)
 	const nodes, limit = 66, 15 * time.Second
 	for _, turn := range []time.Duration{time.Second, 28 * time.Second, 139 * time.Second} {
 		for _, s := range sequences(nodes) {
 			t.Run(fmt.Sprint(turn, "/", s.name), func(t *testing.T) {
-				if testing.Short() && turn < time.Minute {
-					t.Skip("the longest interval is the hardest")
-				}
 				t.Parallel()
 				w := newWorld(t, nodes, nil)
 				w.turn, w.evidence, w.limit = turn, s.first.evidence != nil, 6
@@ -92,6 +90,7 @@ func TestSequences_NameTheSecondFaultSoon(t *testing.T) {
 
 // What a repaired fault leaves in the cells of a large mesh is no fault, for however long it stays.
 func TestSequences_RemainsOfAFaultAreNoFinding(t *testing.T) {
+	skipSweep(t)
 	t.Parallel()
 	w := newWorld(t, 66, nil)
 	w.turn = 139 * time.Second

@@ -80,7 +80,14 @@ func others(n int, list []int) (rest []int) {
 }
 
 // isSweep reports whether a case belongs to the sweep over sizes and seeds, which -short leaves out.
-func isSweep(nodes int, seed uint64) bool { return nodes > 8 || seed > 0 }
+func isSweep(nodes int, seed uint64) bool { return nodes != 2 && nodes != 5 || seed > 0 }
+
+// skipSweep leaves a test of many, large or long-lived clusters to make seeds.
+func skipSweep(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a long sweep")
+	}
+}
 
 func TestEveryFamilyIsFoundWhereItIs(t *testing.T) { everyFamilyIsFound(t, false) }
 

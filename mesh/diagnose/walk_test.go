@@ -31,6 +31,7 @@ func conclusion(f *Finding) string {
 }
 
 func TestWalk_NeverClearsAllHopsOfALostPacket(t *testing.T) {
+	skipSweep(t)
 	for _, f := range shownFaults() {
 		t.Run(f.name, func(t *testing.T) {
 			w := startWithEvidence(t, 5)
