@@ -303,7 +303,7 @@ faults damage endure: private SHELL := bash -o pipefail
 
 .PHONY: faults
 faults: setup-lab setup-planes build ## FAULTS (all) on data plane PLANE called by their names, NETCHECKER_RUNS times each, and PAIRS at once (root)
-	NETCHECKER_PLANE=$(PLANE) NETCHECKER_FAULTS=$(FAULTS) NETCHECKER_PAIRS=$(PAIRS) go test -count=1 -v -run "FaultsAreCalled|TwoFaults|FaultsOfDataPlanes|ReportedFaults" -parallel 1 -timeout 5h ./test/e2e | grep -e VERDICT -e wrong: -e says -e TABLE -e FAIL
+	NETCHECKER_PLANE=$(PLANE) NETCHECKER_FAULTS=$(FAULTS) NETCHECKER_PAIRS=$(PAIRS) NETCHECKER_SEED=$(SEED) go test -count=1 -v -run "FaultsAreCalled|TwoFaults|FaultsOfDataPlanes|ReportedFaults" -parallel 1 -timeout 5h ./test/e2e | grep -e VERDICT -e wrong: -e says -e TABLE -e FAIL
 
 .PHONY: damage
 damage: setup-lab setup-planes build ## DAMAGE random damages from SEED on, in LABS labs at a time, judged by the oracle (root)
