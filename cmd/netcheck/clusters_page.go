@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"netchecker/api/guard"
 	"netchecker/api/web"
 	"netchecker/cmd/cli"
 	"netchecker/internal/parse"
@@ -55,10 +56,12 @@ func serveClusters(ctx context.Context, address string, o *output, ask func(cont
 		return fmt.Errorf("--listen: %w", err)
 	}
 	page := &clustersPage{layout: template.Must(template.New("").Parse(clustersHTML)), files: files}
-	server := &http.Server{Handler: page, ReadTimeout: time.Minute, WriteTimeout: time.Minute}
+	const conns = 64
+	limits := guard.New(conns, nil)
+	server := limits.Server(page)
 	fmt.Fprintf(o.w, "http://%s/\n", listener.Addr())
 	group, running := errgroup.WithContext(ctx)
-	group.Go(func() error { return server.Serve(listener) })
+	group.Go(func() error { return server.Serve(limits.Listener(listener)) })
 	for running.Err() == nil {
 		page.round.Store(&clustersRound{At: o.now().UTC(), Clusters: ask(running)})
 		select {
