@@ -50,10 +50,10 @@ type Faults struct {
 	now  time.Time
 	all  map[phase]*fault
 	// byNode has those of nodes and pairs, and under "" the wider ones.
-	byNode map[string][]*fault
+	byNode  map[string][]*fault
+	isLossy map[string]bool
 	// started is the first round, and blind the last one in which too few agents reported.
 	started, blind time.Time
-	hasPartialLoss bool
 	isStarved      func(node string) bool
 	// watched has the results of open findings, with what explains them in this round.
 	watched map[finding.ResultID]Explanation
@@ -100,15 +100,17 @@ func (fs *Faults) Observe(candidates []*finding.Candidate) {
 
 func (fs *Faults) index() {
 	isPartial := func(share float64) bool { return share > 0 && share < 1 }
-	fs.byNode, fs.hasPartialLoss = map[string][]*fault{}, false
+	fs.byNode, fs.isLossy = map[string][]*fault{}, map[string]bool{}
 	for _, f := range fs.all {
-		fs.hasPartialLoss = fs.hasPartialLoss || slices.ContainsFunc(f.Impact.Loss[:], isPartial)
 		nodes := f.Nodes
 		if len(nodes) == 0 || f.Location.Scope == locate.ScopeGroups {
 			nodes = []string{""}
 		}
 		for _, node := range nodes {
 			fs.byNode[node] = append(fs.byNode[node], f)
+			if slices.ContainsFunc(f.Impact.Loss[:], isPartial) {
+				fs.isLossy[node] = true
+			}
 		}
 	}
 }
@@ -141,8 +143,8 @@ func (fs *Faults) End(isOpen func(finding.Key) bool) {
 // IsEmpty reports whether no paths have failed lately, so that the route of a request does not matter.
 func (fs *Faults) IsEmpty() bool { return len(fs.all) == 0 }
 
-// HasPartialLoss reports whether a fault loses only a share of some packets.
-func (fs *Faults) HasPartialLoss() bool { return fs.hasPartialLoss }
+// HasPartialLoss reports whether a fault at the node of an end, or a wider one, loses only a share of some packets.
+func (fs *Faults) HasPartialLoss(end mesh.Key) bool { return fs.isLossy[""] || fs.isLossy[end.Node] }
 
 // near yields the faults at the nodes that a request may pass.
 func (fs *Faults) near(r *Request) iter.Seq[*fault] {

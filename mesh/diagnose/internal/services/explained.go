@@ -53,12 +53,14 @@ func (e *Evaluator) explain(own endpoints) (all [][]inhibit.Explanation) {
 	groups := map[alike][]*inhibit.Explanation{}
 	for _, p := range own {
 		list := make([]inhibit.Explanation, len(p.reports))
+		isBehindLoss := slices.ContainsFunc(p.route.To, e.faults.HasPartialLoss)
 		for k, r := range p.reports {
-			if r.status == clean && !e.faults.HasPartialLoss() {
+			isPooled := isBehindLoss || e.faults.HasPartialLoss(e.View.Agent(r.agent).Key)
+			if r.status == clean && !isPooled {
 				continue
 			}
 			request := e.request(p, r)
-			if list[k] = e.faults.Explain(&request); !list[k].IsPartial() || !e.faults.HasPartialLoss() {
+			if list[k] = e.faults.Explain(&request); !list[k].IsPartial() || !isPooled {
 				continue
 			}
 			node := request.Agent.Node

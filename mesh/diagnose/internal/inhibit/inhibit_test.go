@@ -1,0 +1,45 @@
+package inhibit
+
+import (
+	"testing"
+	"time"
+
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
+)
+
+func TestDrop_NeedsASourceThatLosesTheTargetsPackets(t *testing.T) {
+	at := func(class locate.Class, severity causes.Severity) *finding.Candidate {
+		return &finding.Candidate{
+			Class: class, Severity: severity,
+			Suspect: &finding.Suspect{Scope: locate.ScopeNode, Nodes: []string{"node3"}},
+		}
+	}
+	lowMTU, badNIC := at(locate.MTU, causes.Warning), at(locate.Lossy, causes.Warning)
+	lowMTU.Kind, lowMTU.Proof, lowMTU.Impact.Loss[probe.MTU] = causes.MTUBlackhole, causes.Shown, 1
+	badNIC.Suspect.IsIntermittent, badNIC.Proof, badNIC.Impact.Loss[probe.UDP] = true, causes.Shown, 0.1
+	for name, c := range map[string]struct {
+		source    *finding.Candidate
+		class     locate.Class
+		symptom   finding.Symptom
+		packets   probe.Kind
+		probes    float64
+		isDropped bool
+	}{
+		"a low MTU stalls connections":    {lowMTU, locate.TCPOnly, finding.Stalled, probe.TCP, 20, true},
+		"a low MTU loses no SYN":          {lowMTU, locate.TCPOnly, finding.NoAnswer, probe.TCP, 3, false},
+		"a low MTU delays nothing":        {lowMTU, locate.Lossy, finding.Late, probe.UDP, 3, false},
+		"loss hits three probes in a row": {badNIC, locate.Unreachable, finding.NoAnswer, probe.UDP, 3, true},
+		"loss does not hit ten":           {badNIC, locate.Unreachable, finding.NoAnswer, probe.UDP, 10, false},
+	} {
+		target := at(c.class, causes.Critical)
+		target.Failure = finding.Failure{
+			Symptom: c.symptom, Packets: c.packets, RoundTrips: 1, Took: time.Second, Share: 1, Probes: c.probes,
+		}
+		if got := Drop.Inhibits(Source{Candidate: c.source}, target); got != c.isDropped {
+			t.Errorf("%s: dropped: %v", name, got)
+		}
+	}
+}
