@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -130,5 +131,15 @@ func TestASecurityGroupIsNotTheHostFirewallInWords(t *testing.T) {
 	t.Logf("%s/%q %.2f: %s", f.Kind, f.Cause, f.Confidence, f.Summary)
 	if f.Cause == causes.CauseUnknown && strings.Contains(f.Summary, "The host firewall of") {
 		t.Error("the cause is unknown, and the sentence names it")
+	}
+}
+
+func TestLargePacketsLostInsideANode_AreNoFaultOfTheUnderlay(t *testing.T) {
+	for _, w := range []*world{newWorld(t, 5, nil).start(), startWithEvidence(t, 5)} {
+		w.inject(fault{path: func(_, to place) (effect, bool) {
+			return effect{fails: onlyBig, size: 1000}, to == place{2, mesh.Host}
+		}})
+		w.run(30 * time.Second)
+		w.wantCause(causes.CauseUnknown)
 	}
 }

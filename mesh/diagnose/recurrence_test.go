@@ -89,3 +89,16 @@ func TestTracker_CountsReturnsWhileTheFindingIsOpen(t *testing.T) {
 		t.Errorf("got %q at the end, of %q", sentences("", found), w.titles())
 	}
 }
+
+// Behind a tight shaper, some paths answer now and then while others never do.
+func TestTracker_CountsNoReturnsOfAFaultThatVaries(t *testing.T) {
+	w := newWorld(t, 5, nil).start()
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		if w.now.Sub(w.since)%(18*time.Second) < 10*time.Second || from.node == 0 {
+			return dies(true, true), touches(from, to, 2)
+		}
+		return effect{lossy: 0.5, forth: true}, touches(from, to, 2)
+	}})
+	w.run(8 * time.Second)
+	w.wantOpen(time.Minute, "Packets between node3 and other nodes are lost")
+}

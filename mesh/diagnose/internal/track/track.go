@@ -302,11 +302,13 @@ func (t *Tracker) hasRecovered(a *alert, r *Round, isHidden bool) bool {
 	}
 	a.Since = a.since
 	states := r.Sample(&a.Candidate)
-	if isHidden && states[probe.Failing] > states[probe.OK]+states[probe.Degraded] {
+	answering := states[probe.OK] + states[probe.Degraded]
+	if isHidden && states[probe.Failing] > answering {
 		return false
 	}
+	// While some paths still fail, the fault varies and has not paused.
 	if a.paused.IsZero() && a.Class == locate.Unreachable &&
-		states[probe.OK]+states[probe.Degraded] > states[probe.Failing]+states[probe.Unknown] {
+		answering > 5*states[probe.Failing]+states[probe.Unknown] {
 		a.paused = t.now // paths that relapse take long to count as healthy
 	}
 	ok, bad := states[probe.OK], states[probe.Degraded]+states[probe.Failing]

@@ -26,6 +26,13 @@ func (p *Pattern) IsInside() bool {
 	return p.Inside || p.IsNode() && p.Cells.Touched(locate.Out)|p.Cells.Touched(locate.In) == 0
 }
 
+// FailsInside reports whether a path inside the suspect node fails in the same way, which no network between nodes can
+// cause.
+func (p *Pattern) FailsInside() bool {
+	c := &p.Cells
+	return c.Heard[mesh.Pod] && c.Local[mesh.Pod] == p.Class || c.Heard[mesh.Host] && c.Local[mesh.Host] == p.Class
+}
+
 // IsLocalPartOfMore reports whether the suspect's local paths are dead, and only established flows keep others alive.
 func (p *Pattern) IsLocalPartOfMore() bool { return p.IsWithinNode() && p.Cells.IsNewLost() }
 

@@ -201,7 +201,7 @@ var table = []Rule{
 		Waiting(3*second, ifRival, ifLooseGroups).Needing(ofCause),
 	entry(AtSize|AtQuality, mtuMismatch, losesLarge, isTooBig).
 		Waiting(2*second, ifSomeFlows, ifLocalMTU, ifRival, ifLooseGroups).Needing(ofCause),
-	entry(AtSize, because(causes.UnderlayMTULow, mtuBlackhole), fails(hh)).
+	entry(AtSize, because(causes.UnderlayMTULow, mtuBlackhole), fails(hh), not((*Pattern).FailsInside)).
 		Waiting(2 * second).Needing(ofCause),
 	entry(AtSize|AtQuality, mtuBlackhole, losesLarge).
 		Waiting(2*second, ifSomeFlows, ifLocalMTU, ifRival, ifLooseGroups).Needing(ofCause),

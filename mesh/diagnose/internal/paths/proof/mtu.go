@@ -248,7 +248,7 @@ func podMTUOverUplink(in *Input) *Result {
 // fabricMTULow is what remains if large packets of a node itself vanish and no MTU on it differs.
 func fabricMTULow(in *Input) *Result {
 	l := in.Uplink(in.Node)
-	if in.Network != "host" || in.Kind != causes.MTUBlackhole || l == nil || in.drop() != nil {
+	if in.Network != "host" || in.Kind != causes.MTUBlackhole || l == nil || in.FailsInside() || in.drop() != nil {
 		return nil
 	}
 	v := in.remaining(in.NewFact(in.Node, "MTU of "+l.Name, fmt.Sprint(l.MTU), "what the path carries, which is less"))
