@@ -38,10 +38,11 @@ func (s *Intake) ReadBody(c echo.Context, most int64) (body []byte, done func(),
 	return s.readBody(c, most, guard.Sender{})
 }
 
-// admit checks the head of a message. A new, valid signature shows that the connection is an agent's or a relay's.
+// admit checks the head of a message. A valid signature shows that the connection is an agent's or a relay's, also if
+// it is for another session: after a restart of the server all are, and the agents would evict each other.
 func (s *Intake) admit(c echo.Context, m *wire.Message) (wire.Refusal, error) {
 	why, err := s.cfg.Trust.Admit(m, c.Request().Header)
-	if err == nil && m.Verified && !m.IsCopy {
+	if m.Verified && !m.IsCopy && (err == nil || why == wire.WrongSession) {
 		guard.Trust(c.Request().Context())
 	}
 	return why, err
