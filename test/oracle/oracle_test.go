@@ -186,7 +186,8 @@ func TestTrial_RemembersAFalseClaimThatWasCorrected(t *testing.T) {
 	if v := judge(trial, "failing", f); len(v.Errors) != 1 {
 		t.Errorf("%+v", v)
 	}
-	if v := judge(trial, "failing", rightFinding()); !v.Named || len(v.Errors) != 1 {
+	trial.Observe(21*time.Second, nil, []Finding{rightFinding()})
+	if v := trial.Verdict(); !v.Named || len(v.Errors) != 1 {
 		t.Errorf("%+v", v)
 	}
 }

@@ -30,7 +30,8 @@ func resultsOf(agent client.Agent, belongs func(role.Class) bool) (results []cli
 		targets = append(targets, role.Target{Name: s.Name, Kind: s.Kind, Address: s.Address})
 	}
 	for i, class := range role.Classify(targets) {
-		if s := agent.Services[i]; belongs(class) && s.Error != probe.CodeOff.String() {
+		isQuery := class.Service != role.DNS || targets[i].IsDNS() // a bare connection says nothing of DNS
+		if s := agent.Services[i]; belongs(class) && isQuery && s.Error != probe.CodeOff.String() {
 			results = append(results, s)
 		}
 	}
