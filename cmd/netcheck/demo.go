@@ -16,13 +16,16 @@ const demoProgram = "netchecker-demo"
 
 func newDemo() *cobra.Command {
 	seconds := 0
+	program, err := findDemo()
 	cmd := &cobra.Command{
 		Use:   "demo [-- ARGUMENT...]",
 		Short: "Runs a mesh of four nodes on this machine, breaks a path and heals it",
 		Long: "Runs " + demoProgram + ", from the directory of netcheck or from PATH: a mesh of four nodes on this\n" +
-			"machine, in which it breaks a path and heals it. Arguments after -- are passed on.",
+			"machine, in which it breaks a path and heals it. Arguments after -- are passed on.\n" +
+			"Only a build from source has that program; without it, netcheck does not list this command.",
+		// Packages, images and the kubectl plugin do not include the program.
+		Hidden: err != nil,
 		RunE: func(_ *cobra.Command, rest []string) error {
-			program, err := findDemo()
 			if err != nil {
 				return err
 			}

@@ -425,6 +425,7 @@ func TestTheHistoryHasNoMoreChangesThanAskedFor(t *testing.T) {
 }
 
 func TestErrorsAreOneClearLine(t *testing.T) {
+	t.Setenv("PATH", "") // an installed netchecker-demo would add a command
 	w := newWorld(t)
 	w.story(false)
 	for args, want := range map[string]string{
@@ -445,7 +446,7 @@ func TestErrorsAreOneClearLine(t *testing.T) {
 		"pairs --server-ca /nowhere":     "--server-ca: open /nowhere",
 		"watch --every 1ms":              "--every 1ms: want at least 100ms",
 		"frobnicate": `unknown command "frobnicate" for "netcheck": want one of bench, bundle, ` +
-			`check, clusters, completion, demo, explain, findings, help, history, matrix, mcp, pairs, ` +
+			`check, clusters, completion, explain, findings, help, history, matrix, mcp, pairs, ` +
 			"reach, test, version, watch\n",
 		"pairz": `unknown command "pairz" for "netcheck": want one of bench, ` +
 			`bundle, check, `,

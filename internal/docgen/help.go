@@ -94,7 +94,8 @@ func flagsPage(ctx context.Context, root string) (string, error) {
 var listedCommand = regexp.MustCompile(`(?m)^  ([a-z][a-z-]*) `)
 
 func commandsPage(ctx context.Context, root string) (string, error) {
-	if err := build(root, "netcheck"); err != nil {
+	// netcheck lists the command demo only if its program is there.
+	if err := build(root, "netcheck", "netchecker-demo"); err != nil {
 		return "", err
 	}
 	overview, err := help(ctx, root, "netcheck")

@@ -20,8 +20,17 @@ func TestDemoCommand_StartsTheDemoProgram(t *testing.T) {
 			t.Errorf("netcheck demo %s: status %d and %q, want %d and %q", args, status, output, wantStatus, wantOutput)
 		}
 	}
+	wantListed := func(isListed bool) {
+		t.Helper()
+		status, help := v.run(t, []string{"PATH=" + path}, netcheck, "--help")
+		if status != 0 || strings.Contains(help, "\n  demo ") != isListed {
+			t.Errorf("status %d; want 0, and demo listed: %t\n%s", status, isListed, help)
+		}
+	}
+	wantListed(false)
 	want(1, "make build")
 	writeProgram(t, filepath.Join(path, "netchecker-demo"), []byte("#!/bin/sh\necho \"in PATH [$*]\"\nexit 7\n"))
+	wantListed(true)
 	want(7, "in PATH []")
 	want(7, "in PATH [-seconds 5 -h]", "--seconds", "5", "--", "-h")
 	writeProgram(t, filepath.Join(v.bin, "netchecker-demo"), []byte("#!/bin/sh\necho \"beside [$*]\"\n"))

@@ -64,7 +64,10 @@ func listFlags(t *testing.T, v version, p promises) {
 }
 
 func listCommands(t *testing.T, v version, p promises) {
-	_, help := v.run(t, nil, netcheck, "--help")
+	// netcheck lists the command demo only if its program is installed.
+	path := t.TempDir()
+	writeProgram(t, filepath.Join(path, "netchecker-demo"), []byte("#!/bin/sh\n"))
+	_, help := v.run(t, []string{"PATH=" + path}, netcheck, "--help")
 	help, _, _ = strings.Cut(help, "\nFlags:")
 	for _, m := range matches(`(?m)^  ([a-z-]+)  `, help) {
 		p.add("netcheck has the command", m[1])
