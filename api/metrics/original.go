@@ -31,7 +31,7 @@ var (
 			func(p *wire.ProbeSeries) float64 { return p.TCPConnection }},
 		{httpProbe("ncagent_http_probe_dns_lookup_time_ms", "Time of the DNS lookup in ms."),
 			func(p *wire.ProbeSeries) float64 { return p.DNSLookup }},
-		{httpProbe("ncagent_http_probe_connect_time_ms", "Time until the connection stood, with the lookup, in ms."),
+		{httpProbe("ncagent_http_probe_connect_time_ms", "Time to connect, including the DNS lookup, in ms."),
 			func(p *wire.ProbeSeries) float64 { return p.Connect }},
 		{httpProbe("ncagent_http_probe_server_processing_time_ms",
 			"Time from the request to the first byte of the answer in ms."),

@@ -61,7 +61,7 @@ var (
 		[]string{"network", "state"}, nil)
 	unwantedPackets = prometheus.NewDesc("netchecker_unwanted_packets",
 		"Packets per second at an agent's probe port that no agent sends there: "+
-			"no probes or with a wrong tag (bad), or sent before (replayed). Absent while there are next to none.",
+			"no probes or with a wrong tag (bad), or sent before (replayed). Absent at negligible rates.",
 		[]string{"node", "network", "reason"}, nil)
 	servicesLeftOut = prometheus.NewDesc("netchecker_services_without_series",
 		"Number of services that agents name and that have no series here, "+
@@ -80,7 +80,7 @@ var (
 		nil, nil)
 	podsCurrent = prometheus.NewDesc("netchecker_pods_current",
 		"1 while the list of the agents that should exist is current, "+
-			"0 while the API server of Kubernetes does not renew it or never told it.", nil, nil)
+			"0 while the API server of Kubernetes has not sent or renewed it.", nil, nil)
 	rowsAccepted = prometheus.NewDesc("netchecker_rows_accepted_total",
 		"Rows accepted from agents.", nil, nil)
 	rowsRelayed = prometheus.NewDesc("netchecker_rows_relayed_total",

@@ -36,7 +36,7 @@ func TestTest_CannotTellWithBadInput(t *testing.T) {
 		"--node-selector =":          `--node-selector "="`,
 		"--registry r.org/a:v1":      "without an image or tag",
 		"--server localhost":         "use netcheck check",
-		"--skip dsn":                 `"dsn": no such check; want nodes, pods, agent-reports, pod-network`,
+		"--skip dsn":                 `"dsn": no such check; want nodes, pod-network`,
 		"--skip pods":                "--allow-unschedulable",
 		"--skip DNS --require dns":   "both name dns",
 		"--port 80":                  "--port 80: want 1024",
@@ -46,8 +46,8 @@ func TestTest_CannotTellWithBadInput(t *testing.T) {
 		"--values " + write("agent:\n  tolerations: {}\n  nodeSelektor: {}"): "agent: unknown key 'nodeSelektor'",
 		"--values " + write("podLabels: {cost-center: 42}"): "podLabels.cost-center: got number, " +
 			"want string",
-		"--values " + write("\ufeffpodLabels: {a: b}\r\n"):  "No kubeconfig",
-		"--skip " + strings.Join(oneshot.CheckNames(), ","): "nothing would be tested",
+		"--values " + write("\ufeffpodLabels: {a: b}\r\n"):       "No kubeconfig",
+		"--skip " + strings.Join(oneshot.SkippableChecks(), ","): "nothing would be tested",
 		"--junit /nowhere/a": "--junit: open /nowhere/a",
 	} {
 		status, out := typed(noEnv, time.Now, append([]string{"test"}, strings.Fields(line)...)...)

@@ -18,7 +18,7 @@ func (f *testFlags) registerFitting(flags *pflag.FlagSet) {
 	flags.IntVar(&f.port, "port", 0,
 		"`port` of the probes; the gossip takes the next one (default 8101, on OpenShift 9701, or a later free one)")
 	flags.StringVar(&f.protocol, "protocol", "udp",
-		"`udp or tcp`: which decides; tcp is for a firewall that admits only TCP between nodes")
+		"`udp or tcp`: the protocol that decides a path's state; use tcp if only TCP passes between nodes")
 	flags.StringVar(&f.network, "network", "",
 		"test only the second host network with this `CIDR`, in which each node has one address")
 	flags.StringArrayVar(&f.pullSecrets, "pull-secret", nil, "Secret for the registry, as `NAMESPACE/NAME`")
@@ -28,7 +28,7 @@ func (f *testFlags) registerFitting(flags *pflag.FlagSet) {
 		"`name` of the chart's platform: kubernetes, openshift or gke-autopilot; rarely needed")
 	flags.BoolVar(&f.allowUnschedulable, "allow-unschedulable", false,
 		"leave out the nodes that have no room for an agent, and name them")
-	flags.StringArrayVar(&f.skip, "skip", nil, "`checks` to skip, of: "+strings.Join(oneshot.CheckNames(), ", "))
+	flags.StringArrayVar(&f.skip, "skip", nil, "`checks` to skip, of: "+strings.Join(oneshot.SkippableChecks(), ", "))
 	flags.StringArrayVar(&f.require, "require", nil, "`checks` that must run: if one is skipped, exit with 1")
 }
 

@@ -80,13 +80,13 @@ var clusterFlags = []string{"kubeconfig", "context", "namespace"}
 func (s *asker) flags(cmd *cobra.Command) {
 	flags := cmd.PersistentFlags()
 	flags.StringVar(&s.url, "server", "",
-		"`URL` or host:port of the server, with user and password where it wants them; also from NETCHECKER_SERVER")
+		"`URL` or host:port of the server, with user and password if it needs them; also from NETCHECKER_SERVER")
 	flags.StringVar(&s.ca, "server-ca", "", "`file` with the CA of the server's certificate")
-	flags.StringVar(&s.user, "server-user", s.user, "`NAME:PASSWORD` where the server wants them; "+
-		"also from NETCHECKER_SERVER_USER, which no list of processes shows")
+	flags.StringVar(&s.user, "server-user", s.user, "`NAME:PASSWORD` if the server needs them; "+
+		"also from NETCHECKER_SERVER_USER, which keeps them out of process lists")
 	flags.Lookup("server-user").DefValue = "" // what --help prints
 	flags.StringVar(&s.kubeconfig, "kubeconfig", "",
-		"`file` with the way to the cluster, for a port-forward to its server")
+		"kubeconfig `file` of the cluster, for a port-forward to its server")
 	flags.StringVar(&s.context, "context", "", "`name` of the kubeconfig's context")
 	flags.StringVarP(&s.namespace, "namespace", "n", s.namespace,
 		"`namespace` of the cluster that netchecker is in; also from NETCHECKER_NAMESPACE")

@@ -64,7 +64,7 @@ func register(fs *flag.FlagSet, c *agent.Config, f *flags) {
 	fs.UintVar(&f.gossipPort, "gossip-port", uint(c.GossipPort), "`port` (UDP and TCP) of the gossip; "+
 		"outside Kubernetes, 8097 if the default is in use")
 	fs.StringVar(&f.protocol, "probe-protocol", "udp",
-		"`udp or tcp`: which decides the state of a path; tcp is for a firewall that admits only TCP between nodes")
+		"`udp or tcp`: the protocol that decides a path's state; use tcp if only TCP passes between nodes")
 	fs.StringVar(&f.healthPorts, "health-ports", "", "further TCP `ports` that answer /healthz, separated by commas")
 	fs.IntVar(&c.ProbeRate, "probe-rate", c.ProbeRate,
 		"maximum `number` of probes per second, including the bursts that confirm faults")
@@ -94,10 +94,10 @@ func register(fs *flag.FlagSet, c *agent.Config, f *flags) {
 		"`addresses` to advertise, one for each family; default MY_POD_IP, else that of the default route. "+
 			"With a CIDR, the host's address in it, and probes take only its interface")
 	cli.NetworkName(fs, &c.NetworkName, "a label of the metrics")
-	fs.DurationVar(&f.canary, "canary", 0, "be no agent but the canary for this `duration`: answer at -probe-port "+
-		"for the pod MY_POD_UID, then exit")
+	fs.DurationVar(&f.canary, "canary", 0, "run as the canary pod MY_POD_UID for this `duration`, answering at "+
+		"-probe-port, then exit; the canary's CronJob sets it")
 	fs.StringVar(&f.reach, "reach", "",
-		"be no agent but try the `requests` of netcheck reach, print the results and exit")
+		"try these `requests`, print the results and exit; netcheck reach sets it")
 	fs.BoolVar(&f.showVersion, "version", false, "print the version and stop")
 }
 

@@ -49,10 +49,10 @@ type flags struct {
 func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 	f.logging.Register(fs)
 	fs.StringVar(&c.Endpoint, "endpoint", c.Endpoint, "`host:port` or :port to serve on")
-	fs.StringVar(&c.WebConfig, "web-config", "", "`file` with TLS and basic auth, as the exporters of "+
-		"Prometheus take it, read again when it changes; plain HTTP and no password without it")
+	fs.StringVar(&c.WebConfig, "web-config", "", "`file` with TLS and basic auth, in the format of "+
+		"Prometheus's exporters, read again when it changes; plain HTTP and no password without it")
 	fs.Func("web-hosts", "`names` under which browsers may open the page without a password, separated by commas; "+
-		"with a dot in front, all names below it", func(text string) (err error) {
+		"a leading dot allows all subdomains", func(text string) (err error) {
 		c.WebHosts, err = webHosts(text)
 		return err
 	})
@@ -66,7 +66,7 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 	fs.Var(&c.NodePort, "node-port", "`auto, off or a port`: the NodePort that host agents check on every node; "+
 		"auto, the default, is that of the server's own Service")
 	cli.NetworkName(fs, &c.NetworkName, "a label of metrics and alerts; no services are checked")
-	fs.BoolVar(&c.Diagnose, "diagnose", c.Diagnose, "name the broken part and why in /api/v1/findings")
+	fs.BoolVar(&c.Diagnose, "diagnose", c.Diagnose, "diagnose faults and report them in /api/v1/findings")
 	fs.Func("tolerated-loss", "the `percentage` of packets that may be lost in each direction without a finding, "+
 		"up to 5%; default 0.05%", func(text string) (err error) {
 		c.ToleratedLoss, err = toleratedLoss(text)
@@ -74,8 +74,8 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 	})
 	fs.StringVar(&f.kubeconfig, "kubeconfig", "", "kubeconfig `file` for the Kubernetes API server; "+
 		"default the pod's service account, where one is mounted")
-	fs.StringVar(&f.readPodsIn, "read-pods-in", "", "`namespaces` whose pods findings may mention, separated by "+
-		"commas, such as kube-system: those that the network depends on and that are not ready")
+	fs.StringVar(&f.readPodsIn, "read-pods-in", "", "`namespaces` such as kube-system, separated by commas, "+
+		"whose unready CNI, kube-proxy and DNS pods are mentioned in findings")
 	fs.BoolVar(&c.NodeConditions, "node-conditions", false,
 		"publish the condition NetcheckerNetworkReady on each Node")
 	fs.IntVar(&c.NodeConditionsMax, "node-conditions-max", c.NodeConditionsMax,

@@ -17,14 +17,14 @@ import (
 // registerNotify registers the flags of notifications.
 func registerNotify(fs *flag.FlagSet, c *server.Config, f *flags) {
 	fs.StringVar(&f.alertmanagers, "alertmanager-urls", "",
-		"`URLs` of all members of an Alertmanager cluster, separated by commas; they are told of findings")
+		"`URLs` of all members of an Alertmanager cluster, separated by commas; each receives the findings")
 	fs.StringVar(&c.Notify.HTTPConfig, "alertmanager-http-config", "",
 		"`file` with credentials and TLS for the Alertmanagers, in the form of an http_config of Prometheus")
-	fs.StringVar(&f.webhook, "webhook-url", "", "`URL` that is posted an event when a finding opens, changes or closes")
+	fs.StringVar(&f.webhook, "webhook-url", "", "`URL` that receives an event when a finding opens, changes or closes")
 	fs.StringVar(&f.webhookSecretFile, "webhook-secret-file", "",
 		"`file` with the secret that signs the events of -webhook-url, read again for each")
 	fs.StringVar(&f.collector, "otlp-endpoint", "",
-		"`URL` of an OpenTelemetry collector (OTLP over HTTP) that is sent metrics and findings")
+		"`URL` of an OpenTelemetry collector (OTLP over HTTP) that receives metrics and findings")
 	fs.StringVar(&c.Notify.CollectorConfig, "otlp-http-config", "",
 		"`file` with headers, credentials and TLS for -otlp-endpoint, in the form of an http_config of Prometheus")
 }

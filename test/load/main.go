@@ -62,7 +62,7 @@ func main() {
 	flag.IntVar(&cfg.nodes, "nodes", 5000, "number of nodes, each with two agents")
 	flag.IntVar(&cfg.servers, "servers", 1, "number of servers; 2 adds the phase failover")
 	flag.StringVar(&cfg.auth, "auth", "kubernetes", "`kubernetes or secret`, as for the server")
-	flag.IntVar(&cfg.released, "released", 0, "`percent` of the nodes whose agents send rows, as released ones do")
+	flag.IntVar(&cfg.released, "released", 0, "`percent` of the nodes whose agents send rows, as 2.0.0's previews do")
 	flag.StringVar(&cfg.memory, "memory", usualMemory, "what the server's Go runtime keeps to, as in `GOMEMLIMIT`")
 	flag.DurationVar(&cfg.length, "length", 30*time.Second, "least `time` of a phase")
 	flag.Uint64Var(&cfg.seed, "seed", 1, "`number` that decides the agents' probe orders")

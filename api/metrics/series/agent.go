@@ -129,7 +129,7 @@ var (
 	gossipUnread = prometheus.NewDesc("netchecker_gossip_unread_members",
 		"Live members whose data cannot be read.", nil, nil)
 	gossipHealth = prometheus.NewDesc("netchecker_gossip_health_score",
-		"How much the gossip doubts this member: 0 is healthy.", nil, nil)
+		"The local health score of memberlist: 0 is healthy, higher is worse.", nil, nil)
 	gossipPackets = prometheus.NewDesc("netchecker_gossip_packets_total",
 		"UDP packets of the gossip.", []string{"direction"}, nil)
 	gossipBytes = prometheus.NewDesc("netchecker_gossip_bytes_total",
@@ -138,13 +138,13 @@ var (
 		"Agents and servers of the roster that have proven who they are, and those that have not "+
 			"since their certificate has expired or is by an unknown authority (foreign).", []string{"identity"}, nil)
 	gossipRefused = prometheus.NewDesc("netchecker_gossip_refused_total",
-		"News of members that was not believed: the name is proven by another (unproven), "+
+		"Rejected gossip about members: the name is proven by another (unproven), "+
 			"held by another key (key), of an earlier run (boot), in use at another address (moved), "+
-			"one unproven member too many (strangers), one of all (full), "+
+			"too many unproven members (strangers), too many members (full), "+
 			"it speaks another version (protocol), or is at loopback (address).", []string{"reason"}, nil)
 	gossipEvents = prometheus.NewDesc("netchecker_gossip_events_total",
 		"Joins tried and failed, look-ups of seeds that failed, address conflicts, keyrings not readable, "+
-			"messages under none of our keys (foreign_message) and such as no member sends (malformed_message).",
+			"messages under none of our keys (foreign_message) and invalid ones (malformed_message).",
 		[]string{"event"}, nil)
 )
 

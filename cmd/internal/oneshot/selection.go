@@ -15,9 +15,18 @@ var networkChecks = []string{
 // Selection is the checks that the user skips, and those that must not be skipped.
 type Selection struct{ skipped, required []string }
 
-// CheckNames returns the names of the checks as flags take them.
-func CheckNames() (names []string) {
-	for _, name := range selectable() {
+// essentialChecks cannot be skipped, because all others depend on them.
+var essentialChecks = []string{checkPods, checkReports}
+
+// SkippableChecks returns the names that --skip takes.
+func SkippableChecks() []string { return flagNames(skippable()) }
+
+func skippable() []string {
+	return slices.DeleteFunc(selectable(), func(name string) bool { return slices.Contains(essentialChecks, name) })
+}
+
+func flagNames(checks []string) (names []string) {
+	for _, name := range checks {
 		names = append(names, flagName(name))
 	}
 	return names
@@ -35,17 +44,17 @@ func flagName(name string) string {
 
 // ParseSelection reads the values of --skip and --require.
 func ParseSelection(skip, require []string) (s Selection, err error) {
-	if s.skipped, err = parseChecks(skip); err != nil {
+	if s.skipped, err = parseChecks(skip, skippable()); err != nil {
 		return s, fmt.Errorf("--skip %w", err)
 	}
-	if s.required, err = parseChecks(require); err != nil {
+	if s.required, err = parseChecks(require, selectable()); err != nil {
 		return s, fmt.Errorf("--require %w", err)
 	}
 	if !slices.ContainsFunc(networkChecks, func(name string) bool { return !s.skips(name) }) {
 		return s, errors.New("--skip: every check of the network is skipped, so nothing would be tested")
 	}
 	for _, name := range s.skipped {
-		if name == checkPods || name == checkReports {
+		if slices.Contains(essentialChecks, name) {
 			return s, fmt.Errorf("--skip %s: all other checks depend on it; to leave nodes out, use "+
 				"--allow-unschedulable or --node-selector", flagName(name))
 		}
@@ -56,14 +65,15 @@ func ParseSelection(skip, require []string) (s Selection, err error) {
 	return s, nil
 }
 
-func parseChecks(given []string) (names []string, err error) {
+// parseChecks reads names of checks. The error for an unknown one lists those offered.
+func parseChecks(given, offered []string) (names []string, err error) {
 	for _, text := range strings.FieldsFunc(strings.Join(given, ","),
 		func(r rune) bool { return r == ',' || r == ';' }) {
-		at := slices.Index(CheckNames(), flagName(text))
+		at := slices.Index(flagNames(selectable()), flagName(text))
 		if at >= 0 {
 			names = append(names, selectable()[at])
 		} else if flagName(text) != "" {
-			return nil, fmt.Errorf("%q: no such check; want %s", text, strings.Join(CheckNames(), ", "))
+			return nil, fmt.Errorf("%q: no such check; want %s", text, strings.Join(flagNames(offered), ", "))
 		}
 	}
 	return names, nil

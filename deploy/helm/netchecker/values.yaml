@@ -19,14 +19,14 @@ images:
   server:
     # The image of the server, without tag. [SERVER_IMAGE_NAME]
     name: netchecker-server
-    # Its tag; empty for the chart's appVersion. [SERVER_IMAGE_TAG]
+    # The tag of the server's image; empty for the chart's appVersion. [SERVER_IMAGE_TAG]
     tag: ""
   agent:
     # The image of the agents, without tag. [AGENT_IMAGE_NAME]
     name: netchecker-agent
-    # Its tag; empty for the chart's appVersion. [AGENT_IMAGE_TAG]
+    # The tag of the agents' image; empty for the chart's appVersion. [AGENT_IMAGE_TAG]
     tag: ""
-  # IfNotPresent, Always or Never.
+  # The pull policy of both images: IfNotPresent, Always or Never.
   pullPolicy: IfNotPresent
   # Names of Secrets for the registry. [PULL_SECRETS]
   pullSecrets: []
@@ -36,7 +36,7 @@ server:
   replicas: 1
   # Port of the server in its pod and of netchecker-service. [SERVER_PORT]
   port: 8081
-  # Port of the server on every node. [NODE_PORT]
+  # The NodePort of the server. [NODE_PORT]
   nodePort: 31081
   # The node that the server must run on; empty for any. [SERVER_NODE]
   node: ""
@@ -46,14 +46,14 @@ server:
   tolerations: []
   # Further flags of netchecker-server. [SERVER_ARGS]
   args: []
-  # Accept the reports of old agents, which are not signed. [ALLOW_OLD_AGENTS]
+  # Accept the reports of 1.x agents, which are not signed. [ALLOW_OLD_AGENTS]
   allowOldAgents: false
   # Namespaces whose pods the server may read, such as kube-system: findings then say which pods of
   # the network and of DNS are not ready on a node. [READ_PODS_IN]
   readPodsIn: []
-  # Say in the condition NetcheckerNetworkReady of each node whether its network works. [NODE_CONDITIONS]
+  # Publish the condition NetcheckerNetworkReady on each Node. [NODE_CONDITIONS]
   nodeConditions: false
-  # Packet loss in each direction that is no fault, up to 5%; empty is the default, 0.05%. [TOLERATED_LOSS]
+  # Packet loss in each direction that counts as normal, up to 5%; empty is the default, 0.05%. [TOLERATED_LOSS]
   toleratedLoss: ""
   # Coverage gaps that are intended, such as dns_service or node:gpu-*. [IGNORE_GAPS]
   ignoreGaps: []
@@ -64,7 +64,7 @@ server:
   watchPodEvents: true
   # Namespace of the DNS Service; empty for kube-system, or openshift-dns on OpenShift. [DNS_NAMESPACE]
   dnsNamespace: ""
-  # Its label selector; empty for those of the usual distributions. [DNS_SELECTOR]
+  # Label selector of the DNS Service; empty for those of the usual distributions. [DNS_SELECTOR]
   dnsSelector: ""
   webConfig:
     # A Secret with web.yml, the file for -web-config, and the files that it names: HTTPS or
@@ -81,7 +81,7 @@ server:
 service:
   # Type of netchecker-service: NodePort, ClusterIP or LoadBalancer. With ClusterIP, NodePorts are not checked.
   type: NodePort
-  # Its annotations.
+  # Annotations of netchecker-service.
   annotations: {}
 
 agent:
@@ -91,7 +91,7 @@ agent:
   trafficBudget: null
   # An agent exports series for every path up to this many targets, two per node and family; empty is 200.
   pathMetricsTargets: null
-  # Port of echo, identity and /metrics, UDP and TCP, also on the nodes. [PROBE_PORT]
+  # Port of the probes and of the agents' /metrics, UDP and TCP, also on the nodes. [PROBE_PORT]
   probePort: 8095
   # Port of the gossip of agents and servers, UDP and TCP, also on the nodes. [GOSSIP_PORT]
   gossipPort: 8096
@@ -117,9 +117,9 @@ agent:
 
 # Set both to probe a second host network instead, as a further release in a namespace and with ports of its own.
 network:
-  # Its name in metrics and alerts, such as storage.
+  # The name of a second host network for this release to probe, such as storage. It labels metrics and alerts.
   name: ""
-  # Its CIDR, in which each node of agent.nodeSelector has one address.
+  # The CIDR of the second host network. Each node of agent.nodeSelector must have one address in it.
   cidr: ""
 
 canary:
@@ -147,44 +147,44 @@ keys:
 # Where the reports are kept: as objects in Kubernetes, unless one of these is set.
 store:
   etcd:
-    # URLs of etcd that keeps the reports; none for no etcd. [USE_ETCD_ENDPOINT, ETCD_ENDPOINT]
+    # URLs of an etcd cluster in which to keep the reports. [USE_ETCD_ENDPOINT, ETCD_ENDPOINT]
     endpoints: []
-    # A Secret with ca.crt, tls.crt and tls.key. [ETCD_SECRET]
+    # A Secret with ca.crt, tls.crt and tls.key for etcd. [ETCD_SECRET]
     secret: ""
   data:
     # A PersistentVolumeClaim that keeps the reports and the history, or beside etcd the history alone. [DATA_VOLUME=pvc:NAME]
     existingClaim: ""
-    # A folder of the node server.node, owned by user 65532. [DATA_VOLUME=hostpath:/FOLDER]
+    # A directory on server.node for the reports and the history, owned by user 65532. [DATA_VOLUME=hostpath:/FOLDER]
     hostPath: ""
 
 notifications:
   alertmanager:
-    # URLs of the Alertmanagers that the server tells of findings. [ALERTMANAGER_URLS]
+    # URLs of the Alertmanagers to which the server sends findings. [ALERTMANAGER_URLS]
     urls: []
     # A Secret with http.yml, the file for -alertmanager-http-config, and the files that it names:
-    # credentials and TLS for them. [ALERTMANAGER_SECRET]
+    # credentials and TLS for the Alertmanagers. [ALERTMANAGER_SECRET]
     secretName: ""
   webhook:
     # Where the server posts an event when a finding opens, changes or closes. [WEBHOOK_URL]
     url: ""
-    # A Secret with the key secret, which signs these events. [WEBHOOK_SECRET]
+    # A Secret whose entry "secret" signs the webhook's events. [WEBHOOK_SECRET]
     secretName: ""
   otlp:
-    # An OpenTelemetry collector (OTLP over HTTP) that the server sends metrics and findings, such as
+    # An OpenTelemetry collector (OTLP over HTTP) to which the server sends metrics and findings, such as
     # http://otel-collector.monitoring:4318. [OTLP_ENDPOINT]
     endpoint: ""
     # A Secret with http.yml, the file for -otlp-http-config, and the files that it names: headers,
-    # credentials and TLS for it. [OTLP_SECRET]
+    # credentials and TLS for the collector. [OTLP_SECRET]
     secretName: ""
 
 crd:
-  # Create the type agents.network-checker.ext; false if it exists already and Helm does not manage it.
+  # Create the CRD agents.network-checker.ext; false if it exists already and Helm does not manage it.
   create: true
 
 priorityClass:
   # Create the priority class; false to use an existing one.
   create: true
-  # Its name.
+  # The name of the priority class.
   name: netchecker
 
 networkPolicy:
@@ -192,26 +192,26 @@ networkPolicy:
   create: true
 
 monitoring:
-  # ServiceMonitor, PodMonitor, PrometheusRule and the Role that Prometheus needs; they need
+  # Create the ServiceMonitor, PodMonitor, PrometheusRule and the Role that Prometheus needs; they need
   # the Prometheus operator.
   create: false
-  # Where they are created. [MON_NS]
+  # The namespace of the Prometheus operator's objects. [MON_NS]
   namespace: monitoring
-  # Labels that the operator selects them by. [MON_LABELS]
+  # Labels by which the Prometheus operator selects monitors and rules. [MON_LABELS]
   labels: {}
-  # The service account of Prometheus in that namespace. [MON_ACCOUNT]
+  # The service account of Prometheus in monitoring.namespace. [MON_ACCOUNT]
   serviceAccount: prometheus-k8s
-  # A Secret in that namespace with ca.crt, with which Prometheus verifies the server's certificate;
+  # A Secret in monitoring.namespace with ca.crt, with which Prometheus verifies the server's certificate;
   # empty for a certificate that it trusts anyway. [MON_CA_SECRET]
   caSecret: ""
-  # A Secret in that namespace with username and password of a user in web.yml. [MON_AUTH_SECRET]
+  # A Secret in monitoring.namespace with username and password of a user in web.yml. [MON_AUTH_SECRET]
   authSecret: ""
   # Add the alert NetCheckerWatchdog, which always fires, for a dead man's switch. [MON_WATCHDOG]
   watchdog: false
   dashboards:
     # Dashboards for Grafana, as ConfigMaps that its sidecar reads; they need no Prometheus operator.
     enabled: false
-    # Where they are created; empty for monitoring.namespace.
+    # The namespace of the dashboards; empty for monitoring.namespace.
     namespace: ""
-    # Labels that the sidecar selects them by; empty for grafana_dashboard: "1".
+    # Labels by which Grafana's sidecar selects the dashboards; empty for grafana_dashboard: "1".
     labels: {}

@@ -113,8 +113,8 @@ const (
 	// ICMPEchoIgnored means that the node ignores pings: `net.ipv4.icmp_echo_ignore_all` is 1.
 	// Remedy: None is needed unless you rely on ping.
 	ICMPEchoIgnored Cause = "icmp_echo_ignored"
-	// UnderlayFiltered means that packets leave one node and never reach the other or, if it is only probable, that
-	// neither node shows a local reason for their loss.
+	// UnderlayFiltered means that packets leave one node and never reach the other. If no experiment shows that, but
+	// neither node has a local reason for the loss, the cause is only probable.
 	// Remedy: Check security groups, switch ACLs and the link between these two nodes.
 	UnderlayFiltered Cause = "underlay_filtered"
 	// RPFilterDrop means that strict reverse path filtering drops packets that arrive on an interface other than that
@@ -235,9 +235,9 @@ const (
 	// NeighborEntryMissing means that the neighbour entry for another node's tunnel endpoint is missing.
 	// Remedy: Check `ip neigh show dev DEV`. Restart the CNI agent.
 	NeighborEntryMissing Cause = "neighbor_entry_missing"
-	// RouteMissing means that a route is missing on a node or in a pod: to another node or its pods, in the table that
-	// a policy rule selects, the local route of an own address, or the default route, which a node needs for Service
-	// addresses and Calico's pods to find their gateway.
+	// RouteMissing means that a route is missing on a node or in a pod. It can be the route to another node or its
+	// pods, a route in the table that a policy rule selects, the local route of an address, or the default route.
+	// Without the last, a node cannot reach Service addresses, and Calico's pods cannot find their gateway.
 	// Remedy: Run `ip route get ADDRESS`. Check the CNI agent, DHCP and NetworkManager. A forwarding node ignores IPv6
 	// router advertisements unless `net.ipv6.conf.DEV.accept_ra` is 2.
 	RouteMissing Cause = "route_missing"
@@ -260,8 +260,8 @@ const (
 	// Remedy: Check `ip rule` and find what wrote it. Priority 30400 belongs to nm-cloud-setup: `systemctl disable
 	// --now nm-cloud-setup.service nm-cloud-setup.timer`.
 	PolicyRuleHijack Cause = "policy_rule_hijack"
-	// PolicyRuleMissing means that a policy routing rule is missing that the node had, that healthy nodes have,
-	// or that selects the table `local` or `main`.
+	// PolicyRuleMissing means that a policy routing rule is missing. The node had it before, healthy nodes have it,
+	// or it selects the table `local` or `main`.
 	// Remedy: Check `ip rule` and the CNI agent, which writes the rule.
 	PolicyRuleMissing Cause = "policy_rule_missing"
 	// IPsecDrops means that IPsec drops packets because no key or policy matches them.
@@ -275,8 +275,9 @@ const (
 	// Remedy: Raise `gc_thresh1`, `gc_thresh2` and `gc_thresh3` under `net.ipv4.neigh.default` or
 	// `net.ipv6.neigh.default`.
 	NeighborTableFull Cause = "neighbor_table_full"
-	// NeighborUnresolved means that ARP or NDP gets no reply: for a node from the moment it became unreachable, on a
-	// node that still receives other traffic, for pods in the nodes' own subnet, or for a pod in one address family.
+	// NeighborUnresolved means that ARP or NDP gets no reply. This is reported for a node that became unreachable at
+	// that moment, a node that still receives other traffic, pods in the nodes' own subnet, and one address family of
+	// a pod.
 	// The finding names the flag NOARP, `arp_ignore` or `proxy_arp` if one of them is the reason.
 	// Remedy: Check `ip neigh`, the VLAN, and the switch's port security and ARP inspection. For IPv6, check that the
 	// firewall allows ICMPv6.
@@ -391,7 +392,7 @@ const (
 	// Remedy: Check the pod's log and its connection to the API server, or delete the pod.
 	DNSRecordsStale Cause = "dns_records_stale"
 	// ServiceRulesStale means that a node does not apply changes of Services: a new endpoint is not reached by its
-	// Service after 75 s or, if it is only probable, kube-proxy reports itself unhealthy.
+	// Service after 75 s. If the only sign is that kube-proxy reports itself unhealthy, the cause is only probable.
 	// Remedy: Check kube-proxy's log on the node and its connection to the API server, or restart it.
 	ServiceRulesStale Cause = "service_rules_stale"
 	// ServiceRulesMissing means that a node's Service rules are missing or stale: Service addresses fail there, while

@@ -143,7 +143,7 @@ const (
 	// Remedy: Look for what happens at that period: link or LACP flaps in `journalctl -k` and the switch's log, a
 	// firewall reload, a DHCP renewal.
 	RepeatedOutages Kind = "repeated_outages"
-	// LinkSlow means that the speed of a node's uplink has fallen, or is far below that of like nodes.
+	// LinkSlow means that the speed of a node's uplink has fallen, or is far below that of similar nodes.
 	// Remedy: Check `ethtool DEV`, the cable and the switch port's negotiation.
 	LinkSlow Kind = "link_slow"
 )
