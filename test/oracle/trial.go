@@ -1,9 +1,21 @@
 // Package oracle judges findings by known damage. It reads their JSON and shares no code with the diagnosis.
 //
-// A finding is false if it appears while no probe was disturbed, blames a node that is not involved, names a kind or a
-// cause that the damage does not have, puts the loss at hops where the damage does not act, sees packets where they do
-// not get, sends the operator to a wrong node, calls failing paths healthy, or quotes a value that the kernel does not
-// have, or a share or direction that the damage does not have. It must not close while its damage lasts.
+// Each rule has a name, which a failed trial prints. A finding is false if it does one of these:
+//
+//   - alarm: appears before the damage while all probes are ok, or after one that is not gray although no probe has
+//     lost a packet.
+//   - place: blames a node that the damage does not involve; for gray damage, names other than exactly its nodes.
+//   - measure: states another effect, traffic or direction than a gray damage has, or a share, length or period that
+//     is off by more than a factor of 2.
+//   - kind: has a kind that the damage or the probes contradict, such as an MTU fault where size plays no part.
+//   - cause: has a cause that the damage does not have, or concludes one at another node or hop.
+//   - bracket: marks hops as lost of which none is damaged.
+//   - seen: sees the lost packets beyond the last damaged hop.
+//   - remediation: sends the operator to nodes that are not involved, or to a node for a proven fault of the fabric.
+//   - cleared: says that packets pass all damaged hops, or paths that fail.
+//   - value: quotes a sysctl, MTU, link state, address, route or rule that the kernel does not have.
+//   - steady: closes and leaves its damage without a finding, while probes keep failing or until it opens again; for
+//     gray damage, closes before the repair or opens twice.
 package oracle
 
 import (
