@@ -77,6 +77,9 @@ func (m *Matrix) unlistedBytes(r *Row) int {
 	}
 	if r.Recording != nil {
 		n += 128*len(r.Recording.Counters) + 512*len(r.Recording.Links)
+		if drops := r.Recording.CNIDrops; drops != nil {
+			n += 384 * len(drops.Counters)
+		}
 	}
 	for _, g := range r.Gaps {
 		n += 32 + len(g.Kind) + len(g.Detail)

@@ -35,6 +35,7 @@ import (
 	"netchecker/probe"
 	"netchecker/probe/echo"
 	"netchecker/probe/evidence"
+	"netchecker/probe/evidence/cni"
 	"netchecker/probe/evidence/read"
 	"netchecker/probe/service"
 )
@@ -70,6 +71,7 @@ type Agent struct {
 	metrics *series.Agent
 	traffic traffic
 	reader  *read.Reader
+	cni     *cni.Monitor
 	// evidence is what the node last read about itself.
 	evidence atomic.Pointer[evidence.Snapshot]
 	onLink   atomic.Pointer[core.LinkLocals]
@@ -131,7 +133,7 @@ func Run(ctx context.Context, cfg Config) error {
 	a := &Agent{cfg: cfg, log: cfg.Log, boot: uint64(time.Now().UnixNano()), codec: mesh.NewCodec(),
 		reader: read.NewReader(cfg.Privileged), evidenceNews: make(chan struct{}, 1), sizesNews: make(chan struct{}, 1),
 		orders: make(chan wire.ThroughputOrder, 1), delivered: make(chan *delivery), experiments: newExperiments(),
-		reportWanted: make(chan struct{}, 1)}
+		reportWanted: make(chan struct{}, 1), cni: cni.NewMonitor()}
 	var err error
 	if a.trust, err = newTrust(&cfg); err != nil {
 		return err
@@ -194,6 +196,7 @@ func (a *Agent) live(ctx context.Context, listener net.Listener) error {
 	asking.Go(func() error { return a.trust.follow(ask, a.log) })
 	asking.Go(func() error { return a.followIdentity(ask) })
 	asking.Go(func() error { return a.readEvidence(ask) })
+	asking.Go(func() error { return a.cni.Run(ask, a.reader.Trigger) })
 	asking.Go(func() error { return a.followMTU(ask) })
 	asking.Go(func() error { return a.followAttachment(ask) })
 	asking.Go(func() error { return a.followLimits(ask) })

@@ -21,9 +21,10 @@ func (a *Agent) readEvidence(ctx context.Context) error {
 		}
 		if s != nil {
 			s.Traces, s.Throughput = a.engine.Traces(), a.measured.Load()
+			s.CNIAgents = a.cni.Observe(s)
 			a.gaps.set(a.log, mesh.GapEvidence, unreadable(a.evidence.Swap(s), s)...)
 			a.packed.Store(&core.Reading{Packed: evidence.Pack(s), At: time.Now().Add(-s.Took),
-				Links: s.Links.Fingerprint()})
+				Links: s.Links.Fingerprint(), HasFailingCNI: s.HasFailingCNI()})
 			if !a.cfg.BindAdvertised { // else its peers probably listen on no other address either
 				a.onLink.Store(new(a.plan.Load().LinkLocals(a.linkLocals(), s)))
 			}

@@ -105,12 +105,18 @@ func (a *Agent) runExperiment(ctx context.Context, o *scheduledOrder) *evidence.
 		sender.Go(func() { bursts, missed = a.sendBursts(ctx, o) })
 	}
 	recorder := read.Recorder{Links: o.Links}
+	drops := a.cni.NewRecorder()
 	for slot := 0; slot <= evidence.Slots && sleepUntil(ctx, o.startOf(slot)); slot++ {
 		recorder.Sample(slot, o.startOf(slot).Add(o.Slot/slotTolerance))
+		drops.Sample(ctx, slot)
 	}
 	sender.Wait()
 	r := recorder.Recording()
 	r.ID, r.Bursts, r.Missed = o.ID, bursts, r.Missed|missed
+	var err error
+	if r.CNIDrops, err = drops.Drops(); err != nil {
+		a.log.Debug("cannot read Cilium's drop counters", "error", err)
+	}
 	return r
 }
 

@@ -13,6 +13,8 @@ type Reading struct {
 	At     time.Time
 	// Links is the fingerprint of the node's links.
 	Links uint64
+	// HasFailingCNI is that of the snapshot.
+	HasFailingCNI bool
 }
 
 // In returns a copy of the row that carries the reading.
@@ -76,6 +78,8 @@ func (t *Telling) pause(read *Reading) time.Duration {
 	case t.told == nil: // all agents have started, or the server has
 		return max(mesh.HeldEvidence, Stagger(t.holds, t.id))
 	case t.told.Links != read.Links: // diagnosis compares the entries of other nodes with these
+		return mesh.HeldEvidence
+	case t.told.HasFailingCNI != read.HasFailingCNI: // findings quote it
 		return mesh.HeldEvidence
 	}
 	return t.holds

@@ -67,6 +67,9 @@ func TestInAHugeMeshOnlyNewLinksAreToldSoon(t *testing.T) {
 	if other := (&Reading{Links: 2}); s.Wants(other, now) || !s.Wants(other, now.Add(mesh.HeldEvidence)) {
 		t.Errorf("other links are not told of after %s", mesh.HeldEvidence)
 	}
+	if !s.Wants(&Reading{Links: 1, HasFailingCNI: true}, now.Add(mesh.HeldEvidence)) {
+		t.Errorf("a failing CNI is not reported after %s", mesh.HeldEvidence)
+	}
 	if s.Hold(false, nodes); !s.Hurries(&Reading{Links: 1}, now) {
 		t.Error("a server that asks has to wait")
 	}

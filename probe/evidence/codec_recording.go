@@ -45,6 +45,7 @@ func (w *wire) recording(r *Recording) {
 	for i := range r.Links {
 		w.linkSeries(&r.Links[i])
 	}
+	w.cniDrops(r)
 }
 
 func (w *wire) counterSeries(all map[Counter]*Series) {

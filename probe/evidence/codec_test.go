@@ -33,6 +33,9 @@ func meshSnapshot(n int) *Snapshot {
 		},
 		Lately: []Carried{{"flannel.1", 2 * time.Second, 7, 300}},
 		Speeds: []Speed{{"eth0", 25000, 0x1020}},
+		CNIAgents: []CNIAgent{
+			{Cilium, CNISilent, "", true}, {Felix, CNIUnhealthy, "CalculationGraph: timed out", false},
+		},
 		Throughput: &probe.Throughput{
 			ID: 1 << 63, To: node(2), Streams: 4, Took: 5 * time.Second, Bytes: 1e9, Segments: 1e6, Resent: 3,
 			SegmentBytes: 1398, PathMTU: 1450, RTT: time.Millisecond, Limit: 1000, SenderHeld: true, Err: "because",

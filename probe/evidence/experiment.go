@@ -95,6 +95,8 @@ type Recording struct {
 	Counters map[Counter]*Series
 	// Links are those of the order that could be read in every slot that was not missed.
 	Links []LinkSeries
+	// CNIDrops is nil unless the port of Cilium's metrics is open.
+	CNIDrops *CNIDrops
 }
 
 // MaxRecordedLinks bounds Order.Links and Recording.Links.

@@ -57,6 +57,9 @@ type Snapshot struct {
 	// them. They are on no link.
 	Duplicates []Duplicate
 
+	// CNIAgents are the agents of Cilium and Calico that listen on the node.
+	CNIAgents []CNIAgent
+
 	// Traces are the routes of dead flows and of others to agents that a server has named; mostly none.
 	Traces []probe.Trace
 

@@ -82,7 +82,7 @@ var libraryOwners = []owner{
 	}},
 	{"sigs.k8s.io/", []string{"mesh/kube/", "api/store/", "cmd/internal/chart/", "cmd/internal/reach/route/"}},
 	{"github.com/prometheus/client_golang", []string{"api/metrics/"}},
-	{"github.com/prometheus/common", []string{"api/notify/", "api/metrics/"}},
+	{"github.com/prometheus/common", []string{"api/notify/", "api/metrics/", "probe/evidence/cni/"}},
 	{"github.com/prometheus/exporter-toolkit", []string{"cmd/server/"}},
 	{"crypto/hpke", []string{"api/"}},
 	{"github.com/labstack/echo/v4", []string{"api/"}},

@@ -20,6 +20,8 @@ var overlayPorts = []uint16{
 	8472,  // vxlan: the kernel's; flannel, cilium
 	9099,  // calico-node (Felix)
 	9879,  // cilium-agent
+	9962,  // cilium-agent's metrics
+	9990,  // the same on GKE
 	10250, // kubelet
 	10256, // kube-proxy's health
 	20244, // kube-router
