@@ -170,6 +170,7 @@ func findingOf(a *track.Alert, v *mesh.View) Finding {
 	for _, p := range a.Text.Possible {
 		f.Alternatives = append(f.Alternatives, p.Text)
 	}
+	f.addNote(&a.CNINote)
 	f.addNote(&a.Note)
 	f.Claims = a.ClaimsOf(&a.Text, f.Evidence)
 	f.stateSilence(v)

@@ -157,6 +157,7 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round) (out evaluation) {
 			}, &t.checks))
 	}
 	addNotes(in, out.candidates)
+	addCNINotes(in, out.candidates)
 	return out
 }
 

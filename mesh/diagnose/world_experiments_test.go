@@ -102,6 +102,9 @@ func (w *world) recording(at place) *evidence.Recording {
 	now, healthy, idle := w.readingsOf(at)
 	w.addCounters(r, t, now, healthy, idle)
 	w.addMarks(r, t, at)
+	if w.records != nil {
+		w.records(r, t, at)
+	}
 	for _, name := range order.Links {
 		if now.Link(name) != nil {
 			r.Links = append(r.Links, w.linkSeries(t, at, name, now, healthy))

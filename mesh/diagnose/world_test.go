@@ -110,6 +110,8 @@ type world struct {
 	isCounting bool
 	// background adds what other workloads do to the counters.
 	background func(at place, s *evidence.Snapshot)
+	// records adds to what an agent has recorded in an experiment; nil for nothing.
+	records func(r *evidence.Recording, t *trial, at place)
 	// isDisplaced tells the agents that run another server's experiments; nil for none.
 	isDisplaced func(at place) bool
 	// clearsMarks is set for a network that clears ECT(1), and usesMarks for applications that set it.

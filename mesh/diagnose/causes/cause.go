@@ -94,6 +94,10 @@ const (
 	// them.
 	// Remedy: Check `kubectl get networkpolicy -A`, `cilium-dbg monitor --type drop` or `calicoctl get gnp`.
 	PolicyOrFilter Cause = "policy_or_filter"
+	// CNIDrops means that one of Cilium's drop counters counts the lost probes of an experiment, for another reason
+	// than a policy. The finding quotes the reason. It needs Cilium's metrics.
+	// Remedy: Run `cilium-dbg monitor --type drop` and `cilium-dbg status --verbose` in cilium-agent's pod on the node.
+	CNIDrops Cause = "cni_drops"
 	// FilterRule is reserved and never reported.
 	FilterRule Cause = "filter_rule"
 	// NetworkPolicy means that NetworkPolicies in the agents' namespace deny exactly the connections that fail, to

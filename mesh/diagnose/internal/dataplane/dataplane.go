@@ -19,8 +19,8 @@ type Program struct {
 
 // The programs that rules refer to.
 var (
-	CalicoNode  = Program{"calico-node", 9099, true}
-	CiliumAgent = Program{"cilium-agent", 9879, true}
+	CalicoNode  = Program{"calico-node", evidence.FelixHealthPort, true}
+	CiliumAgent = Program{"cilium-agent", evidence.CiliumHealthPort, true}
 	KubeProxy   = Program{"kube-proxy", 10256, false}
 	// AnyProxy listens at kube-proxy's health port, as OVN-Kubernetes, Antrea and Cilium do where they replace it.
 	AnyProxy = Program{"kube-proxy (or what does its work)", KubeProxy.Port, false}

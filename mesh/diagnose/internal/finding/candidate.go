@@ -67,7 +67,8 @@ type Candidate struct {
 	Message func() message.Text
 	Claims  func() []causes.Claim
 	Variant Variant
-	Note    Note
+	// Note comes from Kubernetes, and CNINote from the health endpoints of the CNI's agents.
+	Note, CNINote Note
 
 	// Suspect is set for a candidate about paths.
 	Suspect *Suspect
@@ -171,8 +172,8 @@ func (c *Candidate) CutsOff() bool {
 	return c.Kind == causes.NodeDown || c.Kind == causes.NodeUnreachable || c.Kind == causes.Partition
 }
 
-// Note is what Kubernetes adds to a finding. It names no cause, since a pod that is not ready may be a victim of the
-// fault.
+// Note is what Kubernetes or the CNI adds to a finding. It names no cause, since a pod that is not ready may be a
+// victim of the fault.
 type Note struct {
 	// Subjects identify the note: its facts without the values that change while it holds.
 	Subjects []causes.Fact

@@ -22,10 +22,11 @@ type revision struct {
 	incomplete timer
 	// untrue runs while the candidate observes something else than the text states.
 	untrue timer
-	// rival is a different diagnosis with the same key, and nextNote a different note.
-	rival                 *finding.Candidate
-	nextNote              finding.Note
-	rivalFor, nextNoteFor timer
+	// rival is a different diagnosis with the same key.
+	rival    *finding.Candidate
+	rivalFor timer
+
+	nextNote, nextCNINote pendingNote
 }
 
 // adopt publishes a candidate.
@@ -44,7 +45,8 @@ func (a *alert) render(c *finding.Candidate) {
 
 // revise applies a later candidate to an open finding.
 func (t *Tracker) revise(a *alert, c *finding.Candidate) {
-	a.followNote(&c.Note, t.now)
+	a.nextNote.follow(&a.Note, &c.Note, t.now)
+	a.nextCNINote.follow(&a.CNINote, &c.CNINote, t.now)
 	if c.Kind == a.Kind && (a.SameDiagnosis(c) || !c.Outdates(&a.text)) {
 		a.confirmed = t.now
 	}
@@ -90,15 +92,21 @@ func (a *alert) isFollowedBy(c *finding.Candidate) bool {
 
 func (a *alert) isSilence() bool { return a.Kind == causes.NodeDown || a.Kind == causes.AgentDown }
 
-// followNote takes a new note once it has lasted. Kubernetes marks pods as not ready up to half a minute late.
-func (a *alert) followNote(note *finding.Note, now time.Time) {
-	if !slices.Equal(note.Subjects, a.nextNote.Subjects) {
-		a.nextNoteFor.stop()
+// pendingNote debounces the changes of a note.
+type pendingNote struct {
+	subjects []causes.Fact
+	differs  timer
+}
+
+// follow publishes a new note once it has lasted. Kubernetes marks pods as not ready up to half a minute late.
+func (p *pendingNote) follow(published, note *finding.Note, now time.Time) {
+	if !slices.Equal(note.Subjects, p.subjects) {
+		p.differs.stop()
 	}
-	a.nextNote = *note
-	if a.nextNoteFor.observe(!note.IsUnknown && !slices.Equal(note.Subjects, a.Note.Subjects), now) >= TextHold {
-		a.Note = *note
-		a.nextNoteFor.stop()
+	p.subjects = note.Subjects
+	if p.differs.observe(!note.IsUnknown && !slices.Equal(note.Subjects, published.Subjects), now) >= TextHold {
+		*published = *note
+		p.differs.stop()
 	}
 }
 

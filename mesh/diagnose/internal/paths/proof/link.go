@@ -262,6 +262,9 @@ func probably(eval func(*Input) *Result) func(*Input) *Result {
 
 // filterDrops looks for tc filters that count the lost probes.
 func filterDrops(in *Input, d device, _ *evidence.Snapshot) *Result {
+	if in.cniDropOn(d.node) != nil { // before Linux 6.6, Cilium's programs are tc filters
+		return nil
+	}
 	v := in.countedByLink(d, evidence.LinkFiltered, "packets dropped by tc filters of "+d.name)
 	if attached := tcFilters.compare(in, d, isAttached); v != nil && attached != nil {
 		v.Facts = append(attached.Facts, v.Facts...)

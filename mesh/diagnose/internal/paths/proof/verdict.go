@@ -52,6 +52,8 @@ type Context struct {
 	IsTunnelOverIPv6               bool
 	Forwarder                      dataplane.Forwarder
 	RunsCalico                     bool
+	// LacksDropCounters is set if Cilium's metrics are off and might prove the cause.
+	LacksDropCounters bool
 	// LookupsSucceed is set if all hops of all walks are configured as on healthy paths.
 	LookupsSucceed, HasOnlyDefaultRoutes bool
 	// HopNode names the nodes with a broken hop, or is "". OddHop is that hop if no rule explains it, or nil.
@@ -153,7 +155,7 @@ func (d *diagnosis) context() Context {
 		DeviceKind: d.linkKind(example, d.Args.Device), IsTunnelOverIPv6: tunnel != nil && tunnel.VXLAN.Local.Is6(),
 		Forwarder: dataplane.ForwarderOf(d.Host(example)), RunsCalico: d.Runs(dataplane.CalicoNode),
 		LookupsSucceed: d.isThrough(), HasOnlyDefaultRoutes: d.hasOnlyDefaultRoutes(),
-		HopNode: d.hopNode(), OddHop: d.oddHop(),
+		HopNode: d.hopNode(), OddHop: d.oddHop(), LacksDropCounters: d.lacksDropCounters(example),
 		RuleWriters: d.RuleWriters(), AddressSource: d.addressSource(), ShowAnnounced: d.showAnnounced(),
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/paths/advice"
@@ -53,6 +54,9 @@ func (in Input) Text() message.Text {
 		text.Detail = message.Join(text.Detail, "Path MTU discovery handles this, and large transfers succeed.")
 	}
 	text.Detail = message.Join(text.Detail, w.absentPrograms())
+	if w.context.LacksDropCounters {
+		text.Remediation = message.Join(text.Remediation, dataplane.EnableCiliumMetrics)
+	}
 	if policy := v.Policies.Perhaps(); policy != "" {
 		text.Possible = append(text.Possible, message.Possible{
 			Text: policy, Cause: causes.NetworkPolicy, At: advice.PodPolicy.At, Check: v.Policies.Denials[0].Check(),

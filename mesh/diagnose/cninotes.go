@@ -1,0 +1,111 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/dataplane"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe/evidence"
+)
+
+// maxCNINodes is how many nodes of a finding are examined.
+const maxCNINodes = 8
+
+// cniFailure is a CNI's agent that is unhealthy or silent on a node.
+type cniFailure struct {
+	evidence.CNIAgent
+	node string
+	at   time.Time
+}
+
+// addCNINotes quotes the failing health endpoints on the nodes of each candidate. They open no finding, since packets
+// pass without the CNI's agent and another program may hold its port. A fault of the whole cluster gets a note only if
+// most nodes of a sample have one.
+func addCNINotes(in *Input, candidates []*finding.Candidate) {
+	for _, c := range candidates {
+		if c.Severity == causes.Info {
+			continue
+		}
+		nodes, least := locate.Spread(c.Location.Nodes, maxCNINodes), 1
+		if len(nodes) == 0 {
+			nodes = sampleNodes(in.View)
+			least = len(nodes)/2 + 1
+		}
+		var failures []cniFailure
+		for _, node := range nodes {
+			if f, isFailing := in.cniFailure(node); isFailing {
+				failures = append(failures, f)
+			}
+		}
+		if len(failures) >= least {
+			c.CNINote = cniNote(failures)
+		}
+	}
+}
+
+// sampleNodes returns some nodes from all parts of a view that is not empty.
+func sampleNodes(v *mesh.View) (nodes []string) {
+	for i := range maxCNINodes {
+		nodes = append(nodes, v.Agent(i*v.Len()/maxCNINodes).Node)
+	}
+	return slices.Compact(nodes)
+}
+
+// cniFailure reads the last snapshot of a node's host agent. While that agent reports, it sends one after each change.
+func (in *Input) cniFailure(node string) (_ cniFailure, isFailing bool) {
+	i, isKnown := in.View.Find(mesh.Key{Node: node, Network: mesh.Host})
+	if !isKnown {
+		return cniFailure{}, false
+	}
+	if state, _ := in.View.Reported(i); state != mesh.Reporting {
+		return cniFailure{}, false
+	}
+	packed, at := in.View.EvidenceOf(i)
+	for _, a := range packed.CNIAgents() {
+		if _, isKnown := dataplane.HealthEndpoints[a.Program]; isKnown && a.Health.IsFailing() {
+			return cniFailure{a, node, at}, true
+		}
+	}
+	return cniFailure{}, false
+}
+
+// cniNote has a fact for each failure, and a sentence for the first one and those that equal it.
+func cniNote(failures []cniFailure) (note finding.Note) {
+	first := failures[0]
+	var alike []string
+	for _, f := range failures {
+		endpoint := dataplane.HealthEndpoints[f.Program]
+		fact := causes.Fact{Node: f.node, Fact: fmt.Sprintf("health port %d (%s)", endpoint.Port, endpoint.Name),
+			Value: f.response(), Expected: "answers 200"}
+		note.Subjects = append(note.Subjects, fact)
+		fact.At = f.at.UTC()
+		note.Facts = append(note.Facts, fact)
+		if f.Program == first.Program && f.response() == first.response() {
+			alike = append(alike, f.node)
+		}
+	}
+	endpoint := dataplane.HealthEndpoints[first.Program]
+	note.Text = message.Text{
+		Detail: fmt.Sprintf("The health port of %s on %s %s.",
+			endpoint.Name, causes.Enumerate(alike), first.response()),
+		Remediation: "Read the log of " + endpoint.Name + " there.",
+		Check:       "on " + first.node + ": " + endpoint.Command,
+	}
+	return note
+}
+
+func (f *cniFailure) response() string {
+	switch {
+	case f.Health == evidence.CNISilent:
+		return "is open and does not answer"
+	case f.Detail == "":
+		return "answers 503 (unhealthy)"
+	}
+	return fmt.Sprintf("answers 503 (%q)", f.Detail)
+}

@@ -1,0 +1,37 @@
+package dataplane
+
+import (
+	"slices"
+
+	"netchecker/probe/evidence"
+)
+
+const (
+	// CiliumDrops shows the packets that Cilium drops.
+	CiliumDrops = "in cilium-agent's pod: cilium-dbg monitor --type drop"
+	// CiliumPolicies lists the policies that it enforces.
+	CiliumPolicies = "kubectl get networkpolicies,ciliumnetworkpolicies,ciliumclusterwidenetworkpolicies -A"
+	// EnableCiliumMetrics is the advice for a node on which LacksDropCounters holds.
+	EnableCiliumMetrics = "To have Cilium's drop reasons checked, turn on its metrics on port 9962 " +
+		"(its Helm value prometheus.enabled=true)."
+)
+
+// HealthEndpoint is where the agent of a CNI reports its health.
+type HealthEndpoint struct {
+	Program
+	// Command, run on the node, shows the response.
+	Command string
+}
+
+// HealthEndpoints lacks the programs that only newer agents report.
+var HealthEndpoints = map[evidence.CNIProgram]HealthEndpoint{
+	evidence.Cilium: {CiliumAgent, "curl -i -m 5 -H require-k8s-connectivity:true localhost:9879/healthz"},
+	evidence.Felix:  {CalicoNode, "curl -i -m 5 localhost:9099/readiness"},
+}
+
+// LacksDropCounters reports whether Cilium runs on a node without metrics on a usual port.
+func LacksDropCounters(s *evidence.Snapshot) bool {
+	return s != nil && slices.ContainsFunc(s.CNIAgents, func(a evidence.CNIAgent) bool {
+		return a.Program == evidence.Cilium && !a.HasMetrics
+	})
+}

@@ -1,0 +1,46 @@
+package experiment
+
+import (
+	"slices"
+
+	"netchecker/mesh"
+	"netchecker/probe/evidence"
+)
+
+// DropReasons returns those of Cilium's drop counters that grew at an agent, the newest experiment first.
+func (r *Result) DropReasons(at mesh.Key) (reasons []evidence.DropReason) {
+	for _, t := range r.trials {
+		if recording := t.recordings[at]; recording != nil && recording.CNIDrops != nil {
+			for _, c := range recording.CNIDrops.Counters {
+				if !slices.Contains(reasons, c.DropReason) {
+					reasons = append(reasons, c.DropReason)
+				}
+			}
+		}
+	}
+	return reasons
+}
+
+// CNIDrops returns the response of one of Cilium's drop counters. See evidence.CNIDrops for why only Responds has a
+// meaning.
+func (r *Result) CNIDrops(at mesh.Key, reason evidence.DropReason) (out Response) {
+	var all regression
+	for _, t := range r.trials {
+		if t.recordings[at] == nil || t.recordings[at].CNIDrops == nil {
+			continue
+		}
+		drops := t.recordings[at].CNIDrops
+		var grown evidence.Series
+		for _, c := range drops.Counters {
+			if c.DropReason == reason {
+				grown = c.Growth
+			}
+		}
+		inSlot := func(_ *evidence.Recording, slot int) (int64, bool) { return int64(grown[slot]), true }
+		all.add(t.points(&evidence.Recording{Missed: t.recordings[at].Missed | drops.Missed}, inSlot))
+		if out = all.response(); out.Responds() || out.Ignores() {
+			break
+		}
+	}
+	return out
+}

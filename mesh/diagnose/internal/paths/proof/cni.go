@@ -1,0 +1,86 @@
+package proof
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/dataplane"
+	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe"
+	"netchecker/probe/evidence"
+)
+
+const (
+	atCNI       = atDead | atConnections | atQuality | atSize | atPing
+	cniCountsAs = `{observed} Cilium on {holder} counts the lost probes as "{what}" ({got}).`
+)
+
+// cniRules are about the drops that Cilium's eBPF programs count by reason. The kernel's IP counters miss them.
+var cniRules = []Rule{
+	{
+		Cause: causes.PolicyOrFilter, Symptoms: atCNI, Eval: cniPolicyDrops,
+		Title: "A policy in Cilium denies packets {scope}", Detail: cniCountsAs,
+		Remediation: "Find the policy that denies them. If all policies admit them, check the identities of both ends.",
+		Check:       dataplane.CiliumPolicies + "; " + dataplane.CiliumDrops,
+	},
+	{
+		Cause: causes.CNIDrops, Symptoms: atCNI, Eval: cniDrops,
+		Title: "Cilium drops {some}packets {scope}", Detail: cniCountsAs,
+		Remediation: "Check the status and the log of cilium-agent there.",
+		Check:       dataplane.CiliumDrops + "; cilium-dbg status --verbose",
+	},
+}
+
+// cniPolicyDrops matches the reasons "Policy denied" and "Policy denied by denylist".
+func cniPolicyDrops(in *Input) *Result {
+	if v := cniDrops(in); v != nil && strings.HasPrefix(v.Args.What, "Policy denied") {
+		return v
+	}
+	return nil
+}
+
+// cniDrops looks at the suspects, and then at their peers: an egress policy drops the packets for a pod at their
+// sources.
+func cniDrops(in *Input) *Result {
+	if v := in.onTested(in.cniDropOn); v != nil {
+		v.At, v.isDrop = walk.Forward|walk.Tunnel|walk.Uplink, true
+		return v
+	}
+	return in.onPeers(in.cniDropOn)
+}
+
+// cniDropOn returns the result that one of Cilium's drop counters on a node counts the lost probes, or nil.
+func (in *Input) cniDropOn(n int) *Result {
+	host := in.agent(n, mesh.Host)
+	for _, t := range in.tests {
+		if t.from != n && t.to != n {
+			continue
+		}
+		for _, reason := range t.DropReasons(host) {
+			r := response{Response: t.CNIDrops(host, reason), test: t, node: n, network: mesh.Host}
+			if r.Responds() && canDrop(reason, t.probe) {
+				fact := fmt.Sprintf("packets that Cilium dropped as %q (%s)", reason.Reason, reason.Direction)
+				return in.counted(&r, fact).with(Args{What: reason.Reason, Got: reason.Direction, Holder: in.Name(n)})
+			}
+		}
+	}
+	return nil
+}
+
+// canDrop is false for a reason that counts the ICMP errors about lost probes, and not these.
+func canDrop(reason evidence.DropReason, kind probe.Kind) bool {
+	isOfICMP := strings.Contains(reason.Reason, "ICMP") || strings.HasPrefix(reason.Reason, "Unsupported protocol")
+	return kind == probe.ICMP || !isOfICMP
+}
+
+// lacksDropCounters reports whether Cilium's metrics, which are off on a node, might prove the cause.
+func (d *diagnosis) lacksDropCounters(n int) bool {
+	isExplained := d.Result.Proof >= causes.Answered && d.Result.Cause != causes.TCFilter // it may be Cilium's filter
+	if isExplained || d.Silent || slices.Contains(untestable, d.Result.Kind) {
+		return false
+	}
+	return dataplane.LacksDropCounters(d.Host(n))
+}
