@@ -13,9 +13,10 @@ import (
 // slice that it shares with the planes that it was made from. It is immutable.
 type plane struct {
 	size int
-	// dense is the base, or fill if that is nil. With a palette, it holds an index into that in each half of a byte.
+	// dense is the base, or fill if that is nil. With a palette, it holds indexes into that, of width bits each.
 	dense   []byte
 	palette *[16]byte
+	width   uint8
 	fill    byte
 	// odd is sorted, and has slot<<8 | value.
 	odd []uint32
@@ -47,27 +48,45 @@ func packPlane(values []byte) plane {
 	return p
 }
 
+// packDense takes as few bits for a slot as hold all but a few values, which it lists.
 func packDense(values []byte) plane {
-	var isUsed [256]bool
+	var counts [256]int
 	for _, v := range values {
-		isUsed[v] = true
+		counts[v]++
 	}
+	used := make([]byte, 0, len(counts))
+	for v, n := range counts {
+		if n > 0 {
+			used = append(used, byte(v))
+		}
+	}
+	slices.SortFunc(used, func(a, b byte) int { return counts[b] - counts[a] })
+	for _, width := range []uint8{1, 2, 4} {
+		common, others := used[:min(len(used), 1<<width)], 0
+		for _, v := range used[len(common):] {
+			others += counts[v]
+		}
+		if others <= len(values)/patchedShare/2 {
+			return packIndexes(values, common, width)
+		}
+	}
+	return plane{size: len(values), dense: bytes.Clone(values)}
+}
+
+func packIndexes(values, common []byte, width uint8) plane {
+	p := plane{size: len(values), palette: new([16]byte), width: width}
+	p.dense = make([]byte, (len(values)*int(width)+7)/8)
 	var index [256]byte
-	palette, n := new([16]byte), 0
-	for v := range isUsed {
-		if isUsed[v] && n == len(palette) {
-			return plane{size: len(values), dense: bytes.Clone(values)}
-		}
-		if isUsed[v] {
-			palette[n], index[v], n = byte(v), byte(n), n+1
+	for i, v := range common {
+		p.palette[i], index[v] = v, byte(i)
+	}
+	for slot, v := range values {
+		bit := uint(slot) * uint(width)
+		if p.dense[bit/8] |= index[v] << (bit % 8); p.palette[index[v]&15] != v {
+			p.odd = append(p.odd, uint32(slot)<<8|uint32(v))
 		}
 	}
-	dense := make([]byte, (len(values)+1)/2)
-	dense[len(dense)-1] = index[values[len(values)-1]]
-	for i := range len(values) / 2 {
-		dense[i] = index[values[2*i]] | index[values[2*i+1]]<<4
-	}
-	return plane{size: len(values), dense: dense, palette: palette}
+	return p
 }
 
 // patchedShare is the largest part of a dense base that a plane replaces by its list, 1 in so many.
@@ -102,7 +121,9 @@ func (p *plane) next(changed bitset, now []byte) plane {
 			odd = append(odd, uint32(slot)<<8|uint32(now[slot]))
 		}
 	}
-	return plane{size: p.size, dense: p.dense, palette: p.palette, fill: p.fill, odd: slices.Concat(odd, old)}
+	return plane{
+		size: p.size, dense: p.dense, palette: p.palette, width: p.width, fill: p.fill, odd: slices.Concat(odd, old),
+	}
 }
 
 // at returns 0 for a slot beyond the end.
@@ -120,7 +141,8 @@ func (p *plane) at(slot int) byte {
 	}
 	switch {
 	case p.palette != nil:
-		return p.palette[p.dense[slot/2]>>(slot%2*4)&15]
+		bit := slot * int(p.width)
+		return p.palette[p.dense[bit/8]>>(bit%8)&(1<<p.width-1)]
 	case p.dense != nil:
 		return p.dense[slot]
 	}
@@ -147,15 +169,22 @@ func (p *plane) expand(dst []byte, slots int) []byte {
 
 // unpack writes a base that has a palette.
 func (p *plane) unpack(dst []byte) {
-	var pairs [256]uint64
-	for i := range pairs {
-		pairs[i] = uint64(p.palette[i&15]) | uint64(p.palette[i>>4])<<8
+	perByte := 8 / int(p.width)
+	var halves [16]uint64 // the values that half a byte stands for
+	for half := range halves {
+		for i := range perByte / 2 {
+			halves[half] |= uint64(p.palette[half>>(i*int(p.width))&(1<<p.width-1)]) << (8 * i)
+		}
 	}
-	whole := p.size / wordBytes * wordBytes
-	for from, to := p.dense, dst[:whole]; len(from) >= 4 && len(to) >= wordBytes; from, to = from[4:], to[wordBytes:] {
-		binary.LittleEndian.PutUint64(to, pairs[from[0]]|pairs[from[1]]<<16|pairs[from[2]]<<32|pairs[from[3]]<<48)
+	var words [256]uint64
+	for b := range words {
+		words[b] = halves[b&15] | halves[b>>4]<<(4*perByte)
 	}
-	for slot := whole; slot < p.size; slot++ {
+	slot := 0
+	for i := 0; slot+wordBytes <= p.size; i, slot = i+1, slot+perByte { // the next word overwrites the excess
+		binary.LittleEndian.PutUint64(dst[slot:], words[p.dense[i]])
+	}
+	for ; slot < p.size; slot++ {
 		dst[slot] = p.at(slot)
 	}
 }

@@ -64,8 +64,8 @@ func TestPlane_SharesWhatIsEqual(t *testing.T) {
 	}
 	mixed := bytes.Repeat([]byte{0x55, 0x01}, slots/2)
 	first := packPlane(mixed)
-	if len(first.dense) != slots/2 {
-		t.Errorf("a row of two values holds %d bytes, want %d", len(first.dense), slots/2)
+	if len(first.dense) != slots/8 {
+		t.Errorf("a row of two values holds %d bytes, want %d", len(first.dense), slots/8)
 	}
 	mixed[4001] = 0x55
 	if next := changedTo(&first, mixed); memoryOf(&next).dense != memoryOf(&first).dense ||
@@ -82,6 +82,27 @@ func TestScans_FindEveryIndexAtAnyLength(t *testing.T) {
 			got, other := slices.Collect(differing(a, b)), slices.Collect(unlike(b, 0xf0, 0x80))
 			if !slices.Equal(got, []int{at}) || !slices.Equal(other, got) {
 				t.Fatalf("of %d values: differing %v, unlike %v, want %d", size, got, other, at)
+			}
+		}
+	}
+}
+
+func TestPackPlane_TakesAsFewBitsAsItsCommonValuesNeed(t *testing.T) {
+	t.Parallel()
+	const slots = 1003
+	for common, wantBytes := range map[int]int{2: 126, 3: 251, 4: 251, 5: 502, 16: 502, 17: slots} {
+		values := make([]byte, slots)
+		for slot := range values {
+			values[slot] = byte(10 + slot%common)
+		}
+		values[0], values[500], values[slots-1] = 200, 201, 202
+		p := packPlane(values)
+		if len(p.dense) != wantBytes {
+			t.Errorf("%d values take %d bytes, want %d", common, len(p.dense), wantBytes)
+		}
+		for slot, got := range p.expand(nil, slots) {
+			if got != values[slot] || p.at(slot) != got {
+				t.Fatalf("%d values: slot %d is %d and %d, want %d", common, slot, got, p.at(slot), values[slot])
 			}
 		}
 	}
