@@ -221,6 +221,9 @@ func (w *world) linkSeries(t *trial, at place, name string, now, healthy *eviden
 			}
 		}
 	}
+	for slot := range evidence.Slots { // the regular probes
+		series.Counters[evidence.LinkSent][slot]++
+	}
 	return series
 }
 

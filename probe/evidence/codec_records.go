@@ -59,6 +59,11 @@ func (w *wire) speed(s *Speed) {
 	number(w, &s.Modes)
 }
 
+func (w *wire) tunnelPort(p *TunnelPort) {
+	w.text(&p.Dev)
+	number(w, &p.Port)
+}
+
 func (w *wire) traffic(t *Traffic) {
 	number(w, &t.Packets)
 	number(w, &t.Errors)

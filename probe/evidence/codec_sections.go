@@ -48,6 +48,7 @@ var sections = [...]section{
 	{tag: 23, part: "controls", codec: func(w *wire, s *Snapshot) { list(w, &s.Controls, (*wire).control) }},
 	{tag: 24, part: "speeds", codec: func(w *wire, s *Snapshot) { list(w, &s.Speeds, (*wire).speed) }},
 	{tag: 25, part: "cni", codec: (*wire).cniAgents},
+	{tag: 26, part: "tunnels", codec: func(w *wire, s *Snapshot) { list(w, &s.TunnelPorts, (*wire).tunnelPort) }},
 }
 
 // listOf is the section of a list that may be shortened. In gives the list and where to count what

@@ -56,6 +56,7 @@ func meshSnapshot(n int) *Snapshot {
 				Dropped: 7, Peer: 9},
 		},
 		ForwardedLate: true,
+		TunnelPorts:   []TunnelPort{{"genev_sys_6081", 6081}},
 		Missing:       []Missing{{"routes", "out of time"}},
 		LeftOut:       LeftOut{Routes: 3, FirewallRules: 1},
 		Answers: []Answer{

@@ -14,14 +14,14 @@ type Counter uint8
 const (
 	IPInReceives      Counter = iota // packets that came in, all of them
 	IPInDelivers                     // of these, handed to a protocol here
-	IPForwarded                      // of these, sent on (ForwDatagrams); see Snapshot.ForwardedLate
+	IPForwarded                      // of these, sent on (ForwDatagrams); see Balance
 	IPInHdrErrors                    // bad header, or its time to live ran out
 	IPInAddrErrors                   // not for us, and forwarding is off
 	IPInUnknownProtos                // delivered to no protocol
 	IPInDiscards                     // dropped for want of memory, or by a rule
 	IPInNoRoutes                     // (IpExt)
 	IPInTruncated                    // (IpExt InTruncatedPkts)
-	IPOutRequests                    // packets made here
+	IPOutRequests                    // packets made here; see Balance
 	IPOutDiscards                    // dropped on the way out, by a rule as well
 	IPOutNoRoutes                    // no route to send on
 	IPReasmFails
@@ -90,15 +90,16 @@ const (
 	XfrmOutNoStates    // no key to send with
 	XfrmOutStateExpired
 	XfrmOutPolBlock // a policy forbids to send
-	IPOutTransmits  // made here or forwarded, and handed to a link; since Linux 6.7
+	IPOutTransmits  // made here or forwarded, and handed to a link; see Balance
 	IP6OutRequests
 	IP6OutTransmits
 	IPInECT1 // (IpExt InECT1Pkts) came in with the ECN codepoint ECT(1); counted before any netfilter hook
 	IP6InECT1
+	LinkTransmits // what all links took from IP, in both families; only in recordings without IPOutTransmits
 )
 
 // Counters is the number of counters.
-const Counters = int(IP6InECT1) + 1
+const Counters = int(LinkTransmits) + 1
 
 // Count is the state of one counter.
 type Count struct {
@@ -227,4 +228,5 @@ var counterNames = [Counters]string{
 	IP6OutTransmits:       "Ip6.OutTransmits",
 	IPInECT1:              "IpExt.InECT1Pkts",
 	IP6InECT1:             "Ip6.InECT1Pkts",
+	LinkTransmits:         "links.transmits",
 }

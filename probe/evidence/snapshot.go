@@ -35,10 +35,13 @@ type Snapshot struct {
 	Controls  []Control  // one for each link
 	Speeds    []Speed    // of the cards that state one
 
+	// TunnelPorts complete the links; see Transport.
+	TunnelPorts []TunnelPort
+
 	// Counters are those of the namespace (of the machine where Counter says so).
 	Counters [Counters]Count
-	// ForwardedLate is set if the kernel may count IPForwarded after the FORWARD rules, so that Undelivered includes
-	// what they drop.
+	// ForwardedLate is set if the kernel may count IPForwarded after the FORWARD rules, by its version. Only servers of
+	// earlier releases read it.
 	ForwardedLate bool
 	// Sysctls are settings and levels by name as sysctl(8) writes them, for instance
 	// "net.ipv4.ip_forward" or "net.ipv4.conf.eth0.rp_filter"; a dot in an interface's name is a
@@ -50,7 +53,7 @@ type Snapshot struct {
 	// GoneRules are policy rules that this agent has seen and that are gone, those of the last hour, youngest first.
 	GoneRules []GoneRule
 
-	// Lately is what vxlan devices carried since the reading before, where that is younger than Interval.
+	// Lately is what tunnels carried since the reading before, where that is younger than Interval.
 	Lately []Carried
 
 	// Duplicates are IPv6 addresses that the kernel was given and does not use, since it found that another host has

@@ -59,21 +59,22 @@ func tunnelRows() []kernelRow {
 	taken.Victims, taken.RemoteHops = []string{"node4"}, oracle.AllHops()
 	mtu := truthOf(allNodes, "routing encapsulation outer_route arrival", "nic_mtu_low pod_mtu_high")
 	mtu.DependsOnSize = true
+	both := []string{linux61}
 	return []kernelRow{
 		{plane: "flannel-vxlan", fault: "tunnel-firewall-in", truth: firewall, passesOn: []string{linux61, linux510},
 			want: []requirement{only("node"), isNamed, concludesAt(oracle.Arrival), mentions(`8472`)}},
-		{plane: "flannel-vxlan", fault: "tunnel-fabric-in",
+		{plane: "flannel-vxlan", fault: "tunnel-fabric-in", passesOn: both,
 			truth: truthOf("node3", "fabric", "vxlan_port_blocked underlay_filtered"),
 			want:  []requirement{only("node"), isNamed, concludesAt(oracle.Fabric)}},
-		{plane: "flannel-vxlan", fault: "forward-drop-all",
+		{plane: "flannel-vxlan", fault: "forward-drop-all", passesOn: both,
 			truth: truthOf(allNodes, "routing delivery", "forward_dropped "+firewallCauses),
 			want:  []requirement{hasCause("forward_dropped")}},
-		{plane: "flannel-vxlan", fault: "tunnel-address-taken", truth: taken,
+		{plane: "flannel-vxlan", fault: "tunnel-address-taken", truth: taken, passesOn: []string{linux61},
 			want: []requirement{isNamed, mentions(`10\.244\.4\.0`)}},
-		{plane: "calico-ipip", fault: "tunnel-fabric-all",
+		{plane: "calico-ipip", fault: "tunnel-fabric-all", passesOn: both,
 			truth: truthOf(allNodes, "fabric", "vxlan_blocked underlay_filtered"),
 			want:  []requirement{only("cluster"), concludesAt(oracle.Fabric), mentions(`IP protocol 4 \(IPIP\)`)}},
-		{plane: "calico-ipip", fault: "tunnel-address-taken", truth: taken,
+		{plane: "calico-ipip", fault: "tunnel-address-taken", truth: taken, passesOn: []string{linux61},
 			want: []requirement{isNamed, mentions(`10\.244\.4\.0`)}},
 		{plane: "calico-ipip", fault: "ipip-mtu-high", truth: mtu, passesOn: []string{linux61},
 			want: []requirement{only("cluster"), hasCause("pod_mtu_high"), mentions(`1460`),

@@ -147,12 +147,9 @@ func (p *Path) twinOf(l *evidence.Link) *evidence.Link {
 }
 
 // IsTunnel reports whether links of a kind put a packet into another.
-func IsTunnel(kind string) bool {
-	return slices.Contains(
-		[]string{"vxlan", "geneve", "ipip", "sit", "gre", "ip6tnl", "ip6gre", "wireguard", "tun", "bareudp"}, kind)
-}
+func IsTunnel(kind string) bool { return (&evidence.Link{Kind: kind}).IsTunnel() }
 
-func isTunnel(l *evidence.Link) bool { return l != nil && IsTunnel(l.Kind) }
+func isTunnel(l *evidence.Link) bool { return l.IsTunnel() }
 
 // way is where a node sends a packet.
 type way struct {

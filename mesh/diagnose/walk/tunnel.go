@@ -29,7 +29,7 @@ func (f *follower) outgoingLink(l *evidence.Link) *Hop {
 	switch e, s := f.From, f.From.Host; {
 	case l == s.Holder(e.HostAddr): // the nodes' own network may be a VPN
 		if hidesEnds(l) {
-			return f.opaqueTunnel(l, hidden[l.Kind])
+			return f.opaqueTunnel(l, l.Encapsulation().HiddenEnds)
 		}
 	case isTunnel(l):
 		return f.tunnelEnd(l)
@@ -38,7 +38,7 @@ func (f *follower) outgoingLink(l *evidence.Link) *Hop {
 	case dataplane.ForwarderOf(s).Owns(l):
 		return f.opaqueTunnel(l, f.opaque)
 	case l.Kind == "bridge" && isEnclosed(s, l):
-		return f.opaqueTunnel(l, hidden["tun"])
+		return f.opaqueTunnel(l, "the program behind it decides")
 	}
 	return nil
 }
@@ -50,21 +50,15 @@ func (f *follower) tunnelEnd(l *evidence.Link) *Hop {
 		return linkDown(l.Name, "link "+l.Name, "down")
 	case l.Kind == "vxlan":
 		return f.vxlan(l)
-	case !slices.Contains([]string{"ipip", "sit", "gre"}, l.Kind):
-		return f.opaqueTunnel(l, cmp.Or(hidden[l.Kind], l.Kind))
+	case !l.Encapsulation().EndIsNextHop:
+		return f.opaqueTunnel(l, cmp.Or(l.Encapsulation().HiddenEnds, l.Kind))
 	case f.out.via.IsValid():
 		return f.remoteEnd("tunnel end of "+f.To.Node+" on "+l.Name, f.out.via)
 	}
 	return f.opaqueTunnel(l, "the remote end is the device's own")
 }
 
-// hidden says who chooses the other end of a tunnel for each packet where no table shows it.
-var hidden = map[string]string{
-	"wireguard": "WireGuard's peers need a privilege to read",
-	"tun":       "the program behind it decides",
-}
-
-func hidesEnds(l *evidence.Link) bool { return hidden[l.Kind] != "" }
+func hidesEnds(l *evidence.Link) bool { return l.Encapsulation().HiddenEnds != "" }
 
 func (f *follower) opaqueTunnel(l *evidence.Link, why string) *Hop {
 	f.outer = f.To.HostAddr

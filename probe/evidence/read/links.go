@@ -23,6 +23,7 @@ type device struct {
 	filtered      bool // one of few cables with a filter
 	control       evidence.Control
 	filterQdisc   string // "ingress", "clsact" or ""
+	tunnelPort    uint16
 }
 
 const (
@@ -145,6 +146,7 @@ func parseLinkInfo(b []byte, d *device) {
 		}
 	}
 	if d.Kind != "vxlan" {
+		d.tunnelPort = tunnelPort(d.Kind, data)
 		return
 	}
 	v := &evidence.VXLAN{}
@@ -290,7 +292,7 @@ const (
 // each the same gateway's: those of hundreds of pods must not displace a tunnel that was made after them.
 func (d *device) rank() int {
 	switch {
-	case !d.cable && (d.used || d.VXLAN != nil):
+	case !d.cable && (d.used || d.Encapsulation().TakesMetadata):
 		return rankMain
 	case d.used:
 		return rankCable

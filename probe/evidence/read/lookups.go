@@ -48,12 +48,12 @@ func readLookups(stop time.Time, w *wanted, links map[int]*device, rules []evide
 	return out, nil
 }
 
-// gateways are the node's addresses on its pods' bridge and its vxlan devices. Packets of the agents depend on the
+// gateways are the node's addresses on its pods' bridge and its tunnels. Packets of the agents depend on the
 // kernel treating them as local.
 func gateways(w *wanted, links map[int]*device) (list []netip.Addr) {
 	for _, d := range links {
 		for _, p := range d.Addrs {
-			isUsed := d.VXLAN != nil || d.Kind == "bridge" && slices.ContainsFunc(w.self, p.Masked().Contains)
+			isUsed := d.IsTunnel() || d.Kind == "bridge" && slices.ContainsFunc(w.self, p.Masked().Contains)
 			if isUsed && !w.known[p.Addr()] && !p.Addr().IsLinkLocalUnicast() {
 				list = append(list, p.Addr())
 			}

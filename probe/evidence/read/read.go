@@ -88,6 +88,7 @@ func (r *reading) tables() {
 	r.Links, cut, err = keepLinks(links)
 	r.missing("links", err)
 	r.LeftOut.Links += cut
+	r.TunnelPorts = tunnelPorts(r.Links, links)
 	if r.HasRead("queues") {
 		r.Controls, err = readControls(r.part(), r.Links, links)
 		r.missing("controls", err)

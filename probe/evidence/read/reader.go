@@ -151,7 +151,7 @@ func (r *Reader) base(now time.Time) *memory {
 	return &r.past[0]
 }
 
-// carriedSince is what vxlan devices carried since the youngest reading, nil where that is the base of all growths. It
+// carriedSince is what tunnels carried since the youngest reading, nil where that is the base of all growths. It
 // is known seconds after a fault whether a tunnel is silent, when the growths still tell of the time before.
 func carriedSince(s *evidence.Snapshot, base, youngest *memory, now time.Time) (list []evidence.Carried) {
 	if base == youngest {
@@ -159,7 +159,7 @@ func carriedSince(s *evidence.Snapshot, base, youngest *memory, now time.Time) (
 	}
 	for i := range s.Links {
 		l := &s.Links[i]
-		if old, known := youngest.links[linkKey{l.Index, l.Name}]; known && l.VXLAN != nil {
+		if old, known := youngest.links[linkKey{l.Index, l.Name}]; known && l.IsTunnel() {
 			list = append(list, evidence.Carried{Dev: l.Name, Over: now.Sub(youngest.at),
 				In: since(l.RX.Packets, old[0].Packets), Out: since(l.TX.Packets, old[1].Packets)})
 		}

@@ -21,6 +21,8 @@ type Recorder struct {
 type sample struct {
 	counters counts
 	links    map[string][evidence.LinkCounters]uint64
+	// transmitted is nil where the kernel has a counter for that.
+	transmitted map[int]uint64
 }
 
 // Sample reads the counters at the start of a slot, or at the end of the last one for evidence.Slots. The sample is
@@ -30,24 +32,28 @@ func (r *Recorder) Sample(slot int, deadline time.Time) {
 	if errors.Is(err, errTime) {
 		return
 	}
-	s := &sample{counters, r.readLinks(deadline)}
+	s := &sample{counters: counters}
+	r.readLinks(s, deadline)
 	if !time.Now().After(deadline) {
 		r.samples[slot] = s
 	}
 }
 
-func (r *Recorder) readLinks(deadline time.Time) map[string][evidence.LinkCounters]uint64 {
+func (r *Recorder) readLinks(s *sample, deadline time.Time) {
 	if len(r.Links) == 0 {
-		return nil
+		return
 	}
 	links, _, err := readLinks(deadline)
 	if err != nil || readQdiscs(deadline, links) != nil {
-		return nil
+		return
 	}
-	totals := map[string][evidence.LinkCounters]uint64{}
+	if !s.counters[evidence.IPOutTransmits].Known {
+		s.transmitted = transmitted(links)
+	}
+	s.links = map[string][evidence.LinkCounters]uint64{}
 	for _, d := range links {
 		if slices.Contains(r.Links, d.Name) {
-			totals[d.Name] = [...]uint64{
+			s.links[d.Name] = [...]uint64{
 				evidence.LinkReceived: d.RX.Packets,
 				evidence.LinkSent:     d.TX.Packets,
 				evidence.LinkUnsent:   d.TX.Dropped + d.TX.Errors,
@@ -56,7 +62,6 @@ func (r *Recorder) readLinks(deadline time.Time) map[string][evidence.LinkCounte
 			}
 		}
 	}
-	return totals
 }
 
 // Recording returns the growths, without an ID and without bursts.
@@ -78,6 +83,9 @@ func (r *Recorder) Recording() *evidence.Recording {
 		if series, isKnown := r.series(slots, total); isKnown {
 			out.Counters[c] = &series
 		}
+	}
+	if series := r.transmits(slots); series != nil {
+		out.Counters[evidence.LinkTransmits] = series
 	}
 	for _, name := range r.Links {
 		if l, isKnown := r.linkSeries(slots, name); isKnown {

@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -62,6 +63,33 @@ func (r *Result) Link(at mesh.Key, name string, counters ...evidence.LinkCounter
 		}
 		return sum, true
 	})
+}
+
+// Uplink is Link for a counter that the probes of the working path raise too, so their slots are left out. It is
+// unclear for a card that updates its counters only now and then.
+func (r *Result) Uplink(at mesh.Key, name string, counter evidence.LinkCounter) Response {
+	uncontrolled := Result{Path: r.Path}
+	for _, t := range r.trials {
+		if t.isLive(at, name) {
+			without := *t
+			without.controller = nil
+			uncontrolled.trials = append(uncontrolled.trials, &without)
+		}
+	}
+	return uncontrolled.Link(at, name, counter)
+}
+
+// isLive reports whether the packet counts of a link grew in at least as many slots as a path has bursts.
+func (t *trial) isLive(at mesh.Key, name string) bool {
+	grown := 0
+	for _, l := range cmp.Or(t.recordings[at], &evidence.Recording{}).Links {
+		for slot := range evidence.Slots {
+			if l.Name == name && l.Counters[evidence.LinkSent][slot]+l.Counters[evidence.LinkReceived][slot] > 0 {
+				grown++
+			}
+		}
+	}
+	return grown >= evidence.BurstSlots
 }
 
 // growth returns how much something grew in a slot, and whether it was recorded.

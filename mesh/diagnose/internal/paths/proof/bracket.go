@@ -155,13 +155,7 @@ func (d *diagnosis) replyWalk() *followed {
 	}
 	f := &followed{direction: direction{d.walks[0].from + d.walks[0].to - d.Culprit, d.Culprit}}
 	p := d.path(f.direction)
-	if l := p.Tunnel(); l != nil {
-		for _, own := range l.Addrs {
-			if own.Addr().Is6() == p.To.HostAddr.Is6() && !own.Addr().IsLinkLocalUnicast() {
-				p.To.HostAddr = own.Addr()
-			}
-		}
-	}
+	p.To.HostAddr = cmp.Or(p.Tunnel().Address(p.To.HostAddr.Is6()), p.To.HostAddr)
 	p.FromPod, p.ToPod = true, false
 	f.hops = p.Follow()
 	for i, h := range f.hops {

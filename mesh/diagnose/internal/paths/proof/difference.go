@@ -159,7 +159,7 @@ func (in *Input) tunnelNames(n int) (names []string) {
 			s = in.HostBaseline(n)
 			r, _ = nodestate.RouteTo(s, in.Addr(d.to, mesh.Pod))
 		}
-		if d.from == n && r.IsSpecific() && s.Link(r.Dev) != nil && s.Link(r.Dev).VXLAN != nil {
+		if d.from == n && r.IsSpecific() && s.Link(r.Dev).Encapsulation().Protocol != 0 {
 			names = append(names, r.Dev)
 		}
 	}
@@ -173,7 +173,7 @@ func (in *Input) overlaysBehind(n int) (names []string) {
 	}
 	for _, l := range in.Host(in.Healthy[0]).Links {
 		isUp := func(s *evidence.Snapshot) bool { return s.Link(l.Name) != nil && s.Link(l.Name).Up }
-		if (l.Kind == "vxlan" || l.Kind == "geneve") && in.Most(isUp) {
+		if l.Encapsulation().TakesMetadata && in.Most(isUp) {
 			names = append(names, l.Name)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
 
@@ -29,6 +30,7 @@ type flow struct{ direction, fact, fate string }
 
 var (
 	undelivered = flow{"inbound", "packets that came in and were delivered to nobody", "arrive and are not delivered"}
+	unforwarded = flow{"outbound", undelivered.fact, "come from its pod and never leave it"}
 	unsent      = flow{"outbound", "packets that were routed and not sent", "are routed and never leave it"}
 )
 
@@ -46,6 +48,9 @@ func (in *Input) drop() *Result {
 func (in *Input) dropOn(n int) (found *drop) {
 	for _, t := range in.tests {
 		if t.from != n && t.to != n || in.Host(t.from) == nil || in.Host(t.to) == nil {
+			continue
+		}
+		if in.mayDropUnfiltered(t, n) {
 			continue
 		}
 		d := cmp.Or(in.inboundDrop(t, n), in.outboundDrop(t, n), in.forwardDropByMarks(t, n))
@@ -78,19 +83,12 @@ func (p testPath) isEnd(n int) bool {
 func (in *Input) balance(t *test, n int, of func(isIPv6 bool) evidence.Balance) response {
 	r := in.measure(t, n, mesh.Host, ofBalance(of(t.Family == mesh.IPv6)))
 	if l := in.tunnelOn(t.testPath, n); l != nil && !r.Responds() {
-		outer := in.measure(t, n, mesh.Host, ofBalance(of(isOverIPv6(l, t.Family))))
+		outer := in.measure(t, n, mesh.Host, ofBalance(of(in.transport(n, l).IsIPv6)))
 		if !outer.Ignores() {
 			return outer
 		}
 	}
 	return r
-}
-
-func isOverIPv6(l *evidence.Link, inner mesh.Family) bool {
-	if l.VXLAN != nil && l.VXLAN.Local.IsValid() {
-		return l.VXLAN.Local.Is6()
-	}
-	return inner == mesh.IPv6 && l.Kind != "sit"
 }
 
 // inboundDrop looks for probes or replies that enter a node and go nowhere.
@@ -105,6 +103,14 @@ func (in *Input) inboundDrop(t *test, n int) *drop {
 	}
 	if tunnel == nil {
 		return in.newDrop(&r, undelivered, inner)
+	}
+	if n == t.from && !t.isEnd(n) { // the node may drop its pod's probes, and then no reply is due
+		switch in.enterTunnel(t, tunnel) {
+		case no:
+			return in.newDrop(&r, unforwarded, walk.Forward)
+		case unclear:
+			return in.newDrop(&r, undelivered, in.layerByOwnPackets(t, n))
+		}
 	}
 	switch in.leaveTunnel(t, n, tunnel) {
 	case no:
@@ -140,8 +146,8 @@ func (in *Input) dropByMarks(t *test, n int, r *response) *drop {
 		return nil
 	}
 	isStopped := tunnel == nil && t.isEnd(n) && in.areRequestsLost(t) ||
-		tunnel != nil && tunnel.Kind != "tun" && in.leaveTunnel(t, n, tunnel) == no
-	if !isStopped || in.mayCountOtherDrops(t, n) || !in.areLookupsSound(t) {
+		tunnel != nil && tunnel.Encapsulation().HiddenEnds == "" && in.leaveTunnel(t, n, tunnel) == no
+	if !isStopped || in.mayCountOtherDrops(t, n) || !in.areLookupsSound(t.testPath) {
 		return nil
 	}
 	d := in.markedDrop(t, n, walk.Input, undelivered.fate)
@@ -152,7 +158,7 @@ func (in *Input) dropByMarks(t *test, n int, r *response) *drop {
 // forwardDropByMarks is for a node that drops so much of its pods' traffic that its counters only suggest the probes.
 // The marks show that these arrive, and the quiet link of the agent's pod that they are not sent there.
 func (in *Input) forwardDropByMarks(t *test, n int) *drop {
-	if n != t.to || t.isEnd(n) || !t.Probes().AreAllLost() || !in.seesAllPackets(t, n) {
+	if n != t.to || t.isEnd(n) || !t.Probes().AreAllLost() || !in.hasNoPrograms(n) {
 		return nil
 	}
 	hasArrived := t.Arrivals(in.agent(n, mesh.Host)) >= experiment.Once
@@ -161,7 +167,7 @@ func (in *Input) forwardDropByMarks(t *test, n int) *drop {
 	}
 	isSuggested := in.balance(t, n, evidence.Unsent).MayRespond() || in.balance(t, n, evidence.Undelivered).MayRespond()
 	toPod := in.measure(t, n, mesh.Host, ofLinkCounters(in.podPort(n), evidence.LinkSent, evidence.LinkUnsent))
-	if !hasArrived || !isSuggested || !toPod.Ignores() || in.mayCountOtherDrops(t, n) || !in.areLookupsSound(t) {
+	if !hasArrived || !isSuggested || !toPod.Ignores() || in.mayCountOtherDrops(t, n) || !in.areLookupsSound(t.testPath) {
 		return nil
 	}
 	return in.markedDrop(t, n, walk.Forward, "arrive and are not passed on to the pod")
@@ -174,18 +180,54 @@ func (in *Input) markedDrop(t *test, n int, at walk.Layer, fate string) *drop {
 	return &drop{Result: v, node: n}
 }
 
-// otherDrops count packets that have entered the IP stack and are dropped by no filter.
+// otherDrops count packets that have entered the IP stack and are dropped by no filter. The balances subtract them.
 var otherDrops = []evidence.Counter{
 	evidence.IPInHdrErrors, evidence.IPInAddrErrors, evidence.IPInNoRoutes, evidence.IPReversePathFilter,
 	evidence.IP6InHdrErrors, evidence.IP6InAddrErrors, evidence.IP6InNoRoutes, evidence.ConntrackDrop,
 	evidence.UDPNoPorts, evidence.UDPInErrors, evidence.UDP6NoPorts, evidence.UDP6InCsumErrors,
-	evidence.XfrmInTmplMismatch, evidence.XfrmInNoPols, evidence.XfrmInPolBlock,
 }
 
+// unbalancedDrops are such drops that a balance may show as it shows those of a filter.
+var unbalancedDrops = []evidence.Counter{
+	evidence.XfrmInTmplMismatch, evidence.XfrmInNoPols, evidence.XfrmInPolBlock, evidence.XfrmOutPolBlock,
+	evidence.XfrmOutNoStates, evidence.IPFragFails,
+}
+
+// mayDropUnfiltered reports whether the kernel of a node has a reason of its own to drop the probes of a test, which
+// looks like a filter in the balances.
+func (in *Input) mayDropUnfiltered(t *test, n int) bool {
+	return n == t.to && in.hasMartianSource(t) || in.mayCount(t, n, unbalancedDrops)
+}
+
+// mayCountOtherDrops is mayDropUnfiltered with all other reasons, for a conclusion that rests on no balance.
 func (in *Input) mayCountOtherDrops(t *test, n int) bool {
-	return slices.ContainsFunc(otherDrops, func(c evidence.Counter) bool {
+	return in.mayDropUnfiltered(t, n) || in.mayCount(t, n, otherDrops)
+}
+
+func (in *Input) mayCount(t *test, n int, counters []evidence.Counter) bool {
+	return slices.ContainsFunc(counters, func(c evidence.Counter) bool {
 		return in.measure(t, n, mesh.Host, ofCounters(c)).MayRespond()
 	})
+}
+
+// hasOutTransmits reports whether a node's kernel counts what it hands to links. See evidence.Balance.
+func (in *Input) hasOutTransmits(t *test, n int) bool {
+	return in.measure(t, n, mesh.Host, ofCounters(evidence.IPOutTransmits)).Error > 0
+}
+
+// canSend reports whether nothing but a filter keeps a node from sending the probes of a test or their replies: their
+// routes and neighbours are sound, and its uplinks count at once and drop nothing.
+func (in *Input) canSend(t *test, n int) bool {
+	if in.onUplinks(t, n, evidence.LinkSent).Error == 0 || !in.onUplinks(t, n, evidence.LinkUnsent).Ignores() {
+		return false
+	}
+	if l := in.tunnelOn(t.testPath, n); l.Encapsulation().HiddenEnds != "" { // it may hold packets back, uncounted
+		isCounted := in.measure(t, n, mesh.Host, ofLinkCounters(l.Name, evidence.LinkUnsent)).Responds()
+		if l.Encapsulation().Protocol == 0 || !isCounted && in.Class == locate.Unreachable && !in.passesPings() {
+			return false
+		}
+	}
+	return in.hasNoPrograms(n) && in.areLookupsSound(t.testPath) && (n == t.from || in.areLookupsSound(t.reversed()))
 }
 
 // outboundDrop looks for probes or replies that a node routes and does not hand to a link.
@@ -195,15 +237,15 @@ func (in *Input) outboundDrop(t *test, n int) *drop {
 	if tunnel != nil {
 		ofTunnel = in.measure(t, n, mesh.Host, ofLinkCounters(tunnel.Name, evidence.LinkUnsent))
 	}
+	isByLinks := !in.hasOutTransmits(t, n)
 	switch {
+	case !r.Responds() && !ofTunnel.Responds(), isByLinks && !in.canSend(t, n):
+		return nil
 	case ofTunnel.Responds() && r.Responds():
 		d := in.newDrop(&r, unsent, walk.Output)
 		d.tunnel = tunnel
 		return d
-	case ofTunnel.Responds() && r.Error == 0: // before Linux 6.7, only the tunnel counts them
-		if !in.onUplinks(t, n, evidence.LinkUnsent).Ignores() || n != t.from || !in.areLookupsSound(t) {
-			return nil
-		}
+	case ofTunnel.Responds() && isByLinks: // only the tunnel counts what OUTPUT drops of its packets
 		d := in.newDrop(&ofTunnel, unsent, walk.Output)
 		d.tunnel = tunnel
 		return d
@@ -258,13 +300,27 @@ const (
 	no
 )
 
+// enterTunnel says whether the source's node sends the lost probes by its tunnel.
+func (in *Input) enterTunnel(t *test, tunnel *evidence.Link) answer {
+	sent := in.measure(t, t.from, mesh.Host, ofLinkCounters(tunnel.Name, evidence.LinkSent))
+	switch {
+	case !t.Probes().AreAllLost():
+		return unclear
+	case sent.Responds(), t.Arrivals(in.agent(t.to, mesh.Host)) >= experiment.Once:
+		return yes
+	case sent.Ignores(), in.areRequestsLost(t):
+		return no
+	}
+	return unclear
+}
+
 // leaveTunnel says whether the lost probes, or at their source the replies, come out of a node's tunnel.
 func (in *Input) leaveTunnel(t *test, n int, tunnel *evidence.Link) answer {
 	if !t.Probes().AreAllLost() {
 		return unclear
 	}
 	wrapped, marks := experiment.Once, experiment.Unknown
-	if tunnel.Kind == "tun" { // a program does not copy the mark to its own packets
+	if tunnel.Encapsulation().LosesMark {
 		wrapped = experiment.Never
 	}
 	if n == t.to {
@@ -307,9 +363,12 @@ func (in *Input) areRequestsLost(t *test) bool {
 }
 
 // areLookupsSound reports whether the fresh look-ups on a tested path succeed up to the network, and none fails after
-// it.
-func (in *Input) areLookupsSound(t *test) bool {
-	hops := in.pathOf(t.direction, t.kind).Follow()
+// it. It says nothing about a tunnel with hidden ends.
+func (in *Input) areLookupsSound(t testPath) bool {
+	isHidden := in.tunnelOn(t, t.from).Encapsulation().HiddenEnds != ""
+	hops := slices.DeleteFunc(in.pathOf(t.direction, t.kind).Follow(), func(h walk.Hop) bool {
+		return isHidden && h.Name == walk.Encapsulation && h.State == walk.Opaque
+	})
 	fabric := slices.IndexFunc(hops, func(h walk.Hop) bool { return h.Name == walk.Fabric })
 	if fabric < 0 || !in.isFresh(t.from) || !in.isFresh(t.to) {
 		return false
@@ -329,7 +388,7 @@ func podDrop(in *Input) *Result {
 		if r == nil {
 			f, r = unsent, in.responding(n, mesh.Pod, ofBalance(evidence.Unsent(isIPv6)))
 		}
-		if r == nil {
+		if r == nil || f == unsent && !in.hasOutTransmits(r.test, n) && !in.hasReadSince(n, mesh.Pod) {
 			return nil
 		}
 		v := in.newDrop(r, f, walk.Pod).Result
@@ -346,7 +405,7 @@ func (in *Input) isDropRuledOut(t *test) bool {
 		if !in.balance(t, n, evidence.Undelivered).Ignores() || !in.balance(t, n, evidence.Unsent).Ignores() {
 			return false
 		}
-		if dataplane.HasForwarder(in.Host(n)) || in.mayCountOtherDrops(t, n) {
+		if in.mayDropUncounted(t, n) || in.mayCountOtherDrops(t, n) {
 			return false
 		}
 		for _, b := range []evidence.Balance{evidence.Undelivered(isIPv6), evidence.Unsent(isIPv6)} {
@@ -358,9 +417,18 @@ func (in *Input) isDropRuledOut(t *test) bool {
 	return true
 }
 
+// mayDropUncounted reports whether a filter of a node could drop the probes of a test without a trace in the balances.
+func (in *Input) mayDropUncounted(t *test, n int) bool {
+	if l := in.tunnelOn(t.testPath, n); l != nil &&
+		in.measure(t, n, mesh.Host, ofLinkCounters(l.Name, evidence.LinkUnsent)).MayRespond() {
+		return true
+	}
+	return dataplane.HasForwarder(in.Host(n)) || t.probe == probe.TCP && !in.hasOutTransmits(t, n)
+}
+
 // maySourceDrop reports whether the source's node or pod suggests a drop of a test's probes, or might not count one.
 func (in *Input) maySourceDrop(t *test) bool {
-	if t.Probes().Refused > 0 || dataplane.HasForwarder(in.Host(t.from)) {
+	if t.Probes().Refused > 0 || in.mayDropUncounted(t, t.from) {
 		return true
 	}
 	isIPv6 := t.Family == mesh.IPv6

@@ -22,6 +22,12 @@ type testPath struct {
 	probe probe.Kind
 }
 
+// reversed returns the path of the replies.
+func (p testPath) reversed() testPath {
+	source, destination := p.kind.Ends()
+	return testPath{direction{p.to, p.from}, mesh.KindOf(destination, source), p.probe}
+}
+
 // test is a result on one of the suspect's failing paths.
 type test struct {
 	testPath

@@ -54,13 +54,13 @@ var firewallRules = []Rule{
 	{
 		Cause: causes.VXLANPortBlocked, Kind: causes.OverlayBroken, Symptoms: atOverlay | atPair,
 		Eval:  onSuspects(tunnelPortDrops),
-		Title: "UDP port {want} ({tunnelKind}) is blocked {what} at {node}", Detail: "{observed}",
-		Remediation: "Open the port in the firewall of {node}.", Check: "{showTunnelFilter}",
+		Title: "{transport} is blocked {what} at {node}", Detail: "{observed}",
+		Remediation: "Allow it in the firewall of {node}: {acceptTransport}.", Check: "{showTunnelFilter}",
 	},
 	{
 		Cause: causes.VXLANBlocked, Kind: causes.OverlayBroken, Symptoms: atCluster, Eval: tunnelPortDropsEverywhere,
-		Title: "UDP port {want} ({tunnelKind}) is blocked {what} on {holder}", Detail: "{observed}",
-		Remediation: "Open the port in the firewalls of all nodes.", Check: "{showTunnelFilter}",
+		Title: "{transport} is blocked {what} on {holder}", Detail: "{observed}",
+		Remediation: "Allow it in the firewalls of all nodes: {acceptTransport}.", Check: "{showTunnelFilter}",
 	},
 	{
 		Cause: causes.HostFirewallDrop, Kind: causes.OverlayBroken, Symptoms: atOverlay | atPair,
@@ -107,6 +107,11 @@ var firewallRules = []Rule{
 		Title:  "{node} drops {some}packets that it should forward",
 		Detail: "{observed}", Remediation: restoreForward,
 	},
+	{
+		Cause: causes.ForwardDropped, Kind: causes.ForwardingBroken, Symptoms: atCluster, Eval: forwardDropsEverywhere,
+		Check: checkForward, Title: "Packets that should be forwarded are dropped on {holder}",
+		Detail: "{observed}", Remediation: restoreForward,
+	},
 }
 
 // remainingRules name the likeliest place where all look-ups succeed and nothing is proven.
@@ -135,15 +140,15 @@ var remainingRules = []Rule{
 	},
 	{
 		Cause: causes.VXLANPortBlocked, Kind: causes.OverlayBroken, Symptoms: atOverlay, Eval: tunnelPortRemains,
-		At: advice.AnyFilter, Title: "UDP port {want} ({tunnelKind}) is probably blocked at {node}",
+		At: advice.AnyFilter, Title: "{transport} is probably blocked at {node}",
 		Detail: "{observed} " + lookupsSucceed, Possible: portFilters(),
-		Remediation: "Check that the port is open on {node} and in front of it.",
+		Remediation: "Check that it is allowed on {node} and in front of it.",
 	},
 	{
 		Cause: causes.VXLANBlocked, Kind: causes.OverlayBroken, Symptoms: atCluster, Eval: tunnelPortRemains,
-		At: advice.AnyFilter, Title: "UDP port {want} ({tunnelKind}) is probably blocked between all nodes",
+		At: advice.AnyFilter, Title: "{transport} is probably blocked between all nodes",
 		Detail: "{observed} " + lookupsSucceed, Possible: portFilters(),
-		Remediation: "Check that firewalls and the hypervisor pass the port, or change it.",
+		Remediation: "Check that firewalls and the hypervisor allow it.",
 	},
 	{
 		Symptoms: atOverlay | atPair | atGroups | atCluster, Eval: spoiledOrFiltered, Possible: pingOnlyFaults(),
@@ -160,7 +165,7 @@ func portFilters() []message.Possible {
 	return advice.Likely(
 		message.Possible{Text: advice.HostFirewall.Text, At: advice.HostFirewall.At, Check: "{showTunnelFilter}"},
 		message.Possible{Text: "a security group, ACL or hypervisor between the nodes", At: walk.Network,
-			Check: "on both ends: tcpdump -ni any udp port {want}"})
+			Check: checkTunnelPort})
 }
 
 func pingOnlyFaults() []message.Possible {
@@ -218,6 +223,19 @@ func countedAt(layers ...walk.Layer) func(*Input) *Result {
 		}
 		return in.filter()
 	}
+}
+
+// forwardDropsEverywhere is countedAt for forwarded packets, where the fault is on all nodes.
+func forwardDropsEverywhere(in *Input) *Result {
+	if !in.isRoutedWell() || !in.PodsFail() || in.Network == "host" {
+		return nil
+	}
+	return in.onTested(func(n int) *Result {
+		if d := in.dropOn(n); d != nil && d.At == walk.Forward && in.isFresh(n) {
+			return d.Result
+		}
+		return nil
+	})
 }
 
 // isRoutedWell reports whether no look-up fails. Failing host paths make the network a broken hop, and say no more.

@@ -236,7 +236,7 @@ func podMTUOverUplink(in *Input) *Result {
 	return in.podMTUOver(func(n int) (*evidence.Link, int) {
 		l, header := in.Uplink(n), 0
 		if tunnel := in.Host(n).Link(in.tunnel); tunnel != nil {
-			header = headers[tunnel.Kind]
+			header = tunnel.Encapsulation().Overhead
 		}
 		if l == nil || in.Network == "host" || in.tunnel != "" && header == 0 || in.passesLess(l.MTU-header) {
 			return nil, 0
@@ -261,9 +261,6 @@ func (in *Input) passesLess(size int) bool {
 	passes := locate.Median(in.Facts.Sizes)
 	return passes > 0 && passes < size-slack
 }
-
-// headers are the bytes that tunnels add to a packet at least.
-var headers = map[string]int{"vxlan": 50, "geneve": 50, "ipip": 20, "sit": 20, "gre": 24, "wireguard": 60}
 
 // podLinkMTU is the MTU of a pod agent's interface: as it says itself, else that of its bridge.
 func (in *Input) podLinkMTU(n int) int {

@@ -20,13 +20,13 @@ var networkRules = []Rule{
 	{
 		Cause: causes.VXLANPortBlocked, Symptoms: atOverlay | atPair | atGroups, Eval: tunnelLostInNetwork,
 		At:    walk.Network,
-		Title: "The network drops UDP port {want} ({tunnelKind}) from {sender} to {receiver}", Detail: "{observed}",
+		Title: "The network drops {transport} from {sender} to {receiver}", Detail: "{observed}",
 		Remediation: openInNetwork, Check: checkTunnelPort,
 	},
 	{
 		Cause: causes.VXLANBlocked, Kind: causes.OverlayBroken, Symptoms: atCluster, Eval: tunnelLostInNetwork,
 		At:    walk.Network,
-		Title: "The network drops UDP port {want} ({tunnelKind}) between nodes", Detail: "{observed}",
+		Title: "The network drops {transport} between nodes", Detail: "{observed}",
 		Remediation: openInNetwork, Check: checkTunnelPort,
 	},
 	{Symptoms: atDead | atPing, Eval: lostInNetwork, At: walk.Network},
@@ -39,8 +39,8 @@ var networkRules = []Rule{
 }
 
 const (
-	openInNetwork   = "Open the port in the security group, ACL or hypervisor between the nodes."
-	checkTunnelPort = "on both ends: tcpdump -ni any udp port {want}"
+	openInNetwork   = "Allow it in the security group, ACL or hypervisor between the nodes."
+	checkTunnelPort = "on both ends: tcpdump -ni any {transportFilter}"
 )
 
 // lostBetweenNodes returns the test whose probes leave one node and never reach the other, or nil.
@@ -49,7 +49,7 @@ func (in *Input) lostBetweenNodes() *test {
 		return nil
 	}
 	for _, t := range in.tests {
-		if t.from != t.to && in.neverArrive(t) && in.leave(t) && in.areLookupsSound(t) {
+		if t.from != t.to && in.neverArrive(t) && in.leave(t) && in.areLookupsSound(t.testPath) {
 			return t
 		}
 	}
@@ -76,20 +76,22 @@ func (in *Input) neverArrive(t *test) bool {
 // leave reports whether the source's node hands the probes of a test to its uplink.
 func (in *Input) leave(t *test) bool {
 	sent := in.onUplinks(t, t.from, evidence.LinkSent)
-	if t.Probes().Refused > 0 || !in.seesAllPackets(t, t.from) || sent.Error == 0 || sent.FallsShort() {
+	if t.Probes().Refused > 0 || !in.seesAllPackets(t, t.from) || sent.FallsShort() {
 		return false
 	}
 	if !in.onUplinks(t, t.from, evidence.LinkUnsent).Ignores() {
 		return false
 	}
+	isCounted := sent.Responds()
 	if l := in.tunnelOn(t.testPath, t.from); l != nil {
 		wrapped := in.measure(t, t.from, mesh.Host, ofLinkCounters(l.Name, evidence.LinkSent))
 		failed := in.measure(t, t.from, mesh.Host, ofLinkCounters(l.Name, evidence.LinkUnsent))
 		if wrapped.FallsShort() || !failed.Ignores() {
 			return false
 		}
+		isCounted = isCounted || wrapped.Responds() // a tunnel counts a packet once the outer one has passed all hooks
 	}
-	if sent.Responds() || t.isEnd(t.from) { // the kernel tells a sender of the drops in its own namespace
+	if isCounted || t.isEnd(t.from) { // the kernel tells a sender of the drops in its own namespace
 		return true
 	}
 	return t.Arrivals(in.agent(t.from, mesh.Host)) == experiment.Once &&
@@ -98,10 +100,13 @@ func (in *Input) leave(t *test) bool {
 
 // onUplinks returns the highest response of a counter among the uplinks of a node.
 func (in *Input) onUplinks(t *test, n int, counter evidence.LinkCounter) (highest experiment.Response) {
-	for i, d := range in.devices(n, onUplink) {
-		r := in.measure(t, n, mesh.Host, ofLinkCounters(d.name, counter))
-		if i == 0 || r.PerProbe > highest.PerProbe {
-			highest = r.Response
+	for _, d := range in.devices(n, onUplink) {
+		r := t.Link(in.agent(n, mesh.Host), d.name, counter)
+		if counter == evidence.LinkSent || counter == evidence.LinkReceived {
+			r = t.Uplink(in.agent(n, mesh.Host), d.name, counter)
+		}
+		if highest.Error == 0 || r.Error > 0 && r.PerProbe > highest.PerProbe {
+			highest = r
 		}
 	}
 	return highest
@@ -109,8 +114,13 @@ func (in *Input) onUplinks(t *test, n int, counter evidence.LinkCounter) (highes
 
 // seesAllPackets reports whether nothing but the kernel's IP stack handles the probes of a test on a node.
 func (in *Input) seesAllPackets(t *test, n int) bool {
+	return in.hasNoPrograms(n) && in.tunnelOn(t.testPath, n).Encapsulation().HiddenEnds == ""
+}
+
+// hasNoPrograms reports whether neither eBPF, tc nor Open vSwitch takes packets at a node's uplinks and tunnels.
+func (in *Input) hasNoPrograms(n int) bool {
 	s := in.Host(n)
-	if l := in.tunnelOn(t.testPath, n); s == nil || l != nil && (l.Kind == "tun" || l.Kind == "wireguard") {
+	if s == nil {
 		return false
 	}
 	hasProgram := func(d device) bool {
@@ -130,14 +140,14 @@ func (in *Input) inNetwork(t *test) *Result {
 	return v
 }
 
-// tunnelLostInNetwork looks for a UDP tunnel whose packets are lost between two nodes, where other UDP packets pass.
+// tunnelLostInNetwork looks for a tunnel whose packets are lost between two nodes, where other packets pass.
 func tunnelLostInNetwork(in *Input) *Result {
 	t := in.lostBetweenNodes()
 	if t == nil || in.Network == "host" {
 		return nil
 	}
-	if l := in.tunnelOn(t.testPath, t.to); hasPort(l) {
-		return withPort(in.inNetwork(t), l)
+	if l := in.tunnelOn(t.testPath, t.to); in.transport(t.to, l).Protocol != 0 {
+		return in.withTransport(in.inNetwork(t), t.to, l)
 	}
 	return nil
 }

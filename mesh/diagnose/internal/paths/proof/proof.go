@@ -61,12 +61,12 @@ func (pr *Prover) Prove(p *pattern.Pattern, nodes *nodestate.Comparison) *Verdic
 		baseline: pr.baseline, sameMACs: pr.sameMACs, recallsLeft: &pr.recallsLeft, isPlainHosts: pr.isPlainHosts,
 	}
 	in.walk(&pr.walksLeft)
-	pr.ask(in)
 	in.policies = in.askPolicies(pr.policies, &pr.policiesLeft)
 	if pr.tests[p.Stats] == nil {
 		pr.tests[p.Stats] = numbered(p.Stats, pr.results)
 	}
 	in.tests = in.ownTests(pr.tests[p.Stats])
+	pr.ask(in)
 	d := in.diagnose()
 	pr.request(d)
 	d.moveToCulprit()
@@ -95,36 +95,53 @@ func (pr *Prover) request(d *diagnosis) {
 	}
 }
 
-// ask adds the questions about a suspect: the look-ups of the walks, and traces where only some flows or packets are
-// lost. Any question makes an agent read its node, which it does by itself only if its own paths fail.
+// ask adds the questions about a suspect: the look-ups of the walks and of the tested paths, and traces where only some
+// flows or packets are lost. Any question makes an agent read its node, which it does by itself only if its own paths
+// fail.
 func (pr *Prover) ask(in *Input) {
-	add := func(n int, list ...evidence.Question) {
-		k := mesh.Key{Node: in.Name(n), Network: mesh.Host}
-		for _, q := range list {
-			if q.Destination.IsValid() && len(pr.Questions[k]) < evidence.MaxQuestions &&
-				!slices.Contains(pr.Questions[k], q) {
-				pr.Questions[k] = append(pr.Questions[k], q)
-			}
-		}
-	}
 	for _, f := range in.walks {
 		for _, d := range append([]direction{f.direction}, f.beside...) {
-			from, to := in.path(d).Questions()
-			add(d.from, from...)
-			add(d.to, to...)
+			pr.askAlong(in, d, in.KindToFollow())
 		}
 	}
+	for _, t := range in.tests {
+		pr.askAlong(in, t.direction, t.kind)
+		if !in.hasOutTransmits(t, t.to) {
+			pr.askAlong(in, t.reversed().direction, t.reversed().kind)
+		}
+	}
+	for _, d := range in.unansweredHosts() {
+		pr.askNode(in, d.to, in.replyQuestion(d))
+	}
 	for _, d := range in.splitFlows() {
-		add(d.from, evidence.Question{Destination: in.Addr(d.to, mesh.Host), IsTrace: true})
+		pr.askNode(in, d.from, evidence.Question{Destination: in.Addr(d.to, mesh.Host), IsTrace: true})
 	}
 	for _, n := range in.Suspects() {
 		if in.Class != locate.Unreachable && !in.Cells.Touches(hh) || in.Class == locate.MTU {
-			add(n, evidence.Question{Destination: in.Addr(n, mesh.Pod)})
+			pr.askNode(in, n, evidence.Question{Destination: in.Addr(n, mesh.Pod)})
 		}
 		if in.Kind == causes.MTUMismatch { // the route of the sender may set the MTU
 			for _, m := range locate.Spread(in.Healthy, nodestate.MaxWitnesses) {
-				add(m, evidence.Question{Destination: in.Addr(n, mesh.Pod)})
+				pr.askNode(in, m, evidence.Question{Destination: in.Addr(n, mesh.Pod)})
 			}
+		}
+	}
+}
+
+func (pr *Prover) askAlong(in *Input, d direction, kind mesh.PathKind) {
+	if d.from != d.to {
+		from, to := in.pathOf(d, kind).Questions()
+		pr.askNode(in, d.from, from...)
+		pr.askNode(in, d.to, to...)
+	}
+}
+
+func (pr *Prover) askNode(in *Input, n int, list ...evidence.Question) {
+	k := in.agent(n, mesh.Host)
+	for _, q := range list {
+		if q.Destination.IsValid() && len(pr.Questions[k]) < evidence.MaxQuestions &&
+			!slices.Contains(pr.Questions[k], q) {
+			pr.Questions[k] = append(pr.Questions[k], q)
 		}
 	}
 }

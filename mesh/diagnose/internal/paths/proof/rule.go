@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe/evidence"
 )
 
 // Rule is a rule about paths.
@@ -19,8 +20,8 @@ type Rule = rules.Rule[*Input, Result]
 // tables have the rules that read evidence, in the order of evaluation. Causes that break more come first.
 var tables = [][]Rule{
 	settingRules, linkRules, addressRules, overlapRules, limitRules, ipsecRules, policyRoutingRules, podRules,
-	tunnelRules, nextHopRules, routeRules, changedRouteRules, mtuRules, qualityRules, policyRules, cniRules,
-	sendingRules, changeRules, natRules, unresolvedRules, firewallRules, networkRules, remainingRules,
+	tunnelAddressRules, tunnelRules, nextHopRules, routeRules, changedRouteRules, mtuRules, qualityRules, policyRules,
+	cniRules, sendingRules, changeRules, natRules, unresolvedRules, firewallRules, networkRules, remainingRules,
 }
 
 // Rules returns all rules, for tests of their templates.
@@ -75,6 +76,8 @@ type Result struct {
 	Counted string
 	// Sender and Receiver are the nodes between which an experiment has lost its probes, if At is the network.
 	Sender, Receiver int
+	// transport is that of the tunnel whose packets are dropped, or the zero value.
+	transport evidence.Transport
 	// provenBy is the experiment that the result rests on, or nil.
 	provenBy *test
 	// isDrop is set if the packets are known to be dropped at At on the culprit, and hasArrived if those of the

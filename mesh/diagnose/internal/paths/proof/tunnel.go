@@ -218,7 +218,7 @@ func (in *Input) passesOnlyPings() string {
 	if n == none && len(in.Healthy) > 0 {
 		n = in.Healthy[0]
 	}
-	if l := in.carrier(n); l != nil && pings && isSure {
+	if l := in.carrier(n); l.Encapsulation().TakesMetadata && pings && isSure {
 		return l.Name
 	}
 	return ""

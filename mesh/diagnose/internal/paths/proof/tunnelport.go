@@ -14,7 +14,19 @@ import (
 
 // This file is about filters for the packets of a tunnel, and behind it.
 
-func hasPort(l *evidence.Link) bool { return l != nil && l.VXLAN != nil && l.VXLAN.Port != 0 }
+// transport describes the outer packets of a node's tunnel, which may be nil.
+func (in *Input) transport(n int, l *evidence.Link) evidence.Transport {
+	return in.Host(n).Transport(l, in.Stats.Family == mesh.IPv6)
+}
+
+// namesTransport reports whether a rule singles out the outer packets of a tunnel.
+func namesTransport(r *evidence.DropRule, t evidence.Transport) bool {
+	isNamed := r.Proto == fmt.Sprint(t.Protocol)
+	if t.Protocol == evidence.ProtocolUDP {
+		isNamed = r.Proto == "udp" && t.Port != 0 && r.PortLow <= t.Port && t.Port <= r.PortHigh
+	}
+	return isNamed && !r.Partly && evidence.FiltersOf(r.Family, t.IsIPv6)
+}
 
 // tunnelDrops looks for a suspect that drops the packets in which a tunnel wraps the probes.
 func tunnelDrops(in *Input, n int) *Result {
@@ -26,19 +38,16 @@ func tunnelDrops(in *Input, n int) *Result {
 	return d.Result
 }
 
-// tunnelPortDrops is tunnelDrops for a tunnel with a known port. A rule that names the port suffices too.
+// tunnelPortDrops is tunnelDrops for a tunnel with a known transport. A rule that names it suffices too.
 func tunnelPortDrops(in *Input, n int) *Result {
 	l := in.lossyTunnel(n)
 	if l == nil || in.Network == "host" {
 		return nil
 	}
-	facts := in.DropsOf(n, func(r *evidence.DropRule) bool {
-		hasPort := r.Proto == "udp" && r.PortLow <= l.VXLAN.Port && l.VXLAN.Port <= r.PortHigh
-		return hasPort && !r.Partly && evidence.FiltersOf(r.Family, l.VXLAN.Local.Is6())
-	})
+	facts := in.DropsOf(n, func(r *evidence.DropRule) bool { return namesTransport(r, in.transport(n, l)) })
 	if v := tunnelDrops(in, n); v != nil {
 		v.Facts = append(v.Facts, facts...)
-		return withPort(v, l)
+		return in.withTransport(v, n, l)
 	}
 	if facts == nil || !in.IsNode() || slices.ContainsFunc(in.tests, in.isDropRuledOut) {
 		return nil
@@ -48,14 +57,14 @@ func tunnelPortDrops(in *Input, n int) *Result {
 	if in.Lost == locate.OutOnly {
 		v.At, v.Args.What = walk.Output, unsent.direction
 	}
-	return withPort(v, l)
+	return in.withTransport(v, n, l)
 }
 
 // tunnelPortDropsEverywhere is tunnelPortDrops for a fault of all nodes.
 func tunnelPortDropsEverywhere(in *Input) *Result {
 	return in.onTested(func(n int) *Result {
 		if l, v := in.lossyTunnel(n), tunnelDrops(in, n); l != nil && v != nil {
-			return withPort(v, l)
+			return in.withTransport(v, n, l)
 		}
 		return nil
 	})
@@ -74,7 +83,7 @@ func droppedBehindTunnel(in *Input) *Result {
 			if t.to != n || tunnel == nil || in.leaveTunnel(t, n, tunnel) != yes {
 				return nil
 			}
-			if t.Arrivals(t.To) != experiment.Never && !in.areRequestsLost(t) {
+			if t.Arrivals(t.To) != experiment.Never && !in.areRequestsLost(t) || in.mayCountOtherDrops(t, n) {
 				return nil
 			}
 			v := in.dropped(n, t.fact(in.Name(n), "probes of a test from "+t.From.Node,
@@ -86,17 +95,18 @@ func droppedBehindTunnel(in *Input) *Result {
 	})
 }
 
-// carrier returns the link of a node that wraps the packets of pods in UDP, or nil. Where eBPF hands packets to a
+// carrier returns the link of a node that wraps the packets of pods, or nil. Where eBPF hands packets to a
 // tunnel that no route names, it is the only such link.
 func (in *Input) carrier(n int) (found *evidence.Link) {
 	s := in.Host(n)
 	if s == nil || in.tunnel == "" {
 		return nil
 	}
-	wrapsIntoUDP := func(l *evidence.Link) bool { return l.Kind == "vxlan" || l.Kind == "geneve" }
-	isRouted := in.isTunnel(n, in.tunnel)
+	if l := s.Link(in.tunnel); l.IsTunnel() {
+		return l
+	}
 	for i := range s.Links {
-		if l := &s.Links[i]; wrapsIntoUDP(l) && (isRouted && l.Name == in.tunnel || !isRouted && l.Up) {
+		if l := &s.Links[i]; l.Encapsulation().TakesMetadata && l.Up {
 			if found != nil {
 				return nil
 			}
@@ -106,8 +116,8 @@ func (in *Input) carrier(n int) (found *evidence.Link) {
 	return found
 }
 
-// lossyTunnel returns the UDP tunnel of a node that the lost packets take, or nil. With direct routing, only the
-// packets for some peers take one.
+// lossyTunnel returns the tunnel of a node that the lost packets take, or nil if its transport is unknown. With direct
+// routing, only the packets for some peers take one.
 func (in *Input) lossyTunnel(n int) *evidence.Link {
 	l := in.carrier(n)
 	for i := range in.walks {
@@ -115,14 +125,14 @@ func (in *Input) lossyTunnel(n int) *evidence.Link {
 			l = in.path(direction{f.from + f.to - n, n}).Tunnel()
 		}
 	}
-	if !hasPort(l) || in.passesPings() {
+	if in.transport(n, l).Protocol == 0 || in.passesPings() {
 		return nil
 	}
 	return l
 }
 
-func withPort(v *Result, l *evidence.Link) *Result {
-	v.Args.Device, v.Args.Want = l.Name, fmt.Sprint(l.VXLAN.Port)
+func (in *Input) withTransport(v *Result, n int, l *evidence.Link) *Result {
+	v.Args.Device, v.transport = l.Name, in.transport(n, l)
 	return v
 }
 
@@ -141,7 +151,7 @@ func tunnelPortRemains(in *Input) *Result {
 		return nil
 	}
 	if l := in.lossyTunnel(nodes[0]); l != nil {
-		return withPort(in.remaining(), l)
+		return in.withTransport(in.remaining(), nodes[0], l)
 	}
 	return nil
 }

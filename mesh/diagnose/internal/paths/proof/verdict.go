@@ -47,11 +47,12 @@ type Verdict struct {
 type Context struct {
 	// Example is the culprit or, where there is none, some affected node.
 	Example int
-	// Tunnel is the device that leads to the pods of other nodes, or "". DeviceKind is the kind of Args.Device.
-	Tunnel, TunnelKind, DeviceKind string
-	IsTunnelOverIPv6               bool
-	Forwarder                      dataplane.Forwarder
-	RunsCalico                     bool
+	// Tunnel is the device that leads to the pods of other nodes, or "".
+	Tunnel, TunnelKind string
+	// Transport carries the lost packets between nodes.
+	Transport  evidence.Transport
+	Forwarder  dataplane.Forwarder
+	RunsCalico bool
 	// LacksDropCounters is set if Cilium's metrics are off and might prove the cause.
 	LacksDropCounters bool
 	// LookupsSucceed is set if all hops of all walks are configured as on healthy paths.
@@ -149,10 +150,9 @@ func (d *diagnosis) context() Context {
 	if _, others := d.Ends(); example == none && len(others) > 0 {
 		example = others[0]
 	}
-	tunnel := d.lossyTunnel(example)
 	return Context{
 		Example: example, Tunnel: d.tunnel, TunnelKind: d.linkKind(example, d.tunnel),
-		DeviceKind: d.linkKind(example, d.Args.Device), IsTunnelOverIPv6: tunnel != nil && tunnel.VXLAN.Local.Is6(),
+		Transport: cmp.Or(d.Result.transport, d.Input.transport(example, d.lossyTunnel(example))),
 		Forwarder: dataplane.ForwarderOf(d.Host(example)), RunsCalico: d.Runs(dataplane.CalicoNode),
 		LookupsSucceed: d.isThrough(), HasOnlyDefaultRoutes: d.hasOnlyDefaultRoutes(),
 		HopNode: d.hopNode(), OddHop: d.oddHop(), LacksDropCounters: d.lacksDropCounters(example),

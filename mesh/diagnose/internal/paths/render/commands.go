@@ -2,11 +2,12 @@ package render
 
 import (
 	"fmt"
-	"slices"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/internal/paths/advice"
+	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe/evidence"
 )
 
 // This file has the arguments that depend on the data plane, most of which are commands.
@@ -50,10 +51,42 @@ func (w *writer) showForwardFilter() string {
 
 // showTunnelFilter returns the command for the family of the tunnel's outer packets.
 func (w *writer) showTunnelFilter() string {
-	if w.context.IsTunnelOverIPv6 {
+	if w.context.Transport.IsIPv6 {
 		return advice.InFamily(mesh.IPv6, advice.CheckFilter)
 	}
 	return advice.CheckFilter
+}
+
+// acceptTransport returns the command that lets the outer packets of a tunnel pass. Tunnels have no authentication,
+// so the rule is for the nodes' addresses alone.
+func (w *writer) acceptTransport() string {
+	t, program, chain := w.context.Transport, "iptables", "INPUT -s NODE_CIDR"
+	if t.IsIPv6 {
+		program = "ip6tables"
+	}
+	if w.Verdict.At == walk.Output {
+		chain = "OUTPUT -d NODE_CIDR"
+	}
+	match := fmt.Sprint(t.Protocol)
+	if t.Protocol == evidence.ProtocolUDP {
+		match = "udp --dport " + w.transportPort()
+	}
+	return fmt.Sprintf("%s -I %s -p %s -j ACCEPT", program, chain, match)
+}
+
+// transportFilter returns the expression with which tcpdump shows the outer packets of a tunnel.
+func (w *writer) transportFilter() string {
+	if t := w.context.Transport; t.Protocol != evidence.ProtocolUDP {
+		return fmt.Sprint("proto ", t.Protocol)
+	}
+	return "udp port " + w.transportPort()
+}
+
+func (w *writer) transportPort() string {
+	if port := w.context.Transport.Port; port != 0 {
+		return fmt.Sprint(port)
+	}
+	return "PORT"
 }
 
 // showTunnel returns the commands that show where a tunnel leads.
@@ -66,7 +99,7 @@ func (w *writer) showTunnel() string {
 
 // showTunnelEnds is the command that shows the other ends of a tunnel.
 func (w *writer) showTunnelEnds() string {
-	if slices.Contains([]string{"ipip", "sit", "gre"}, w.context.TunnelKind) { // next hops are their ends
+	if w.context.Transport.EndIsNextHop {
 		return "ip route show dev " + w.Verdict.Args.Device
 	}
 	return "bridge fdb show dev " + w.Verdict.Args.Device
@@ -78,6 +111,9 @@ func (w *writer) tunnelAddressSource() string { return dataplane.TunnelAddress(w
 func (w *writer) throughTunnel() string {
 	if w.context.Tunnel == "" || !w.Pattern.PodsFail() {
 		return ""
+	}
+	if t := w.context.Transport; t.Protocol != 0 && (w.context.LookupsSucceed || t.Dev != w.context.Tunnel) {
+		return " Pods reach other nodes by " + t.String() + "."
 	}
 	return " Pod traffic takes the device " + w.context.Tunnel + "."
 }
