@@ -121,12 +121,14 @@ paths:
                     summary: >-
                       UDP port 8472 (vxlan) is blocked inbound at node3. At node3, pod-to-pod and host-to-pod paths are
                       failing, while pod-to-host and host-to-host paths work. Counters of node3 show that the lost
-                      probes arrive and are not delivered. Open the port in the firewall of node3.
+                      probes arrive and are not delivered. Allow it in the firewall of node3:
+                      iptables -I INPUT -s NODE_CIDR -p udp --dport 8472 -j ACCEPT.
                     title: "UDP port 8472 (vxlan) is blocked inbound at node3"
                     detail: >-
                       At node3, pod-to-pod and host-to-pod paths are failing, while pod-to-host and host-to-host paths
                       work. Counters of node3 show that the lost probes arrive and are not delivered.
-                    remediation: Open the port in the firewall of node3.
+                    remediation: >-
+                      Allow it in the firewall of node3: iptables -I INPUT -s NODE_CIDR -p udp --dport 8472 -j ACCEPT.
                     location:
                       scope: node
                       nodes: [node3]
@@ -142,7 +144,7 @@ paths:
                     alternatives: []
                     evidence:
                       - node: node3
-                        fact: packets that came in and were delivered to nobody
+                        fact: packets received but not delivered
                         value: 1.0 more for each lost probe of a test from node1
                         expected: no more
                     walk:
@@ -157,7 +159,7 @@ paths:
                         node: node3
                         state: broken
                         packet: lost
-                        fact: packets that came in and were delivered to nobody
+                        fact: packets received but not delivered
                         value: 1.0 more for each lost probe of a test from node1
                         expected: no more
                     walked: {path: pod-to-pod, source: node1, destination: node3, family: ipv4}

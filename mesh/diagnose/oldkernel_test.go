@@ -76,3 +76,37 @@ func TestFindings_ForwardDropsProveNoInputFilter(t *testing.T) {
 		}
 	}
 }
+
+// An old kernel counts a pod's probes as undelivered when FORWARD drops them, and its tunnel then gets no replies.
+func TestFindings_ForwardDropsAtTheSourceProveNoBlockedTunnel(t *testing.T) {
+	t.Parallel()
+	w := startWithEvidence(t, 5)
+	w.holdsBack = true
+	w.inject(fault{
+		path: func(from, to place) (effect, bool) {
+			return dies(from.node == sick, to.node == sick), touches(from, to, sick) && kindIs(from, to, pp)
+		},
+		evidence: onSick(func(s *evidence.Snapshot) { vanish(s, 230) }),
+	})
+	if found := w.run(20 * time.Second); len(found) != 1 || !strings.Contains(found[0].Detail, "never leave it") {
+		t.Errorf("found %+v", found)
+	}
+	for _, f := range w.seen {
+		if f.Cause == causes.VXLANPortBlocked {
+			t.Error(f.Summary)
+		}
+	}
+}
+
+func TestExperiments_AreRepeatedWithGrowingPausesUntilOneIsClear(t *testing.T) {
+	t.Parallel()
+	w := busyWorld(t, 5, func(w *world) { w.usesMarks = true })
+	w.inject(tunnelLost(0, nil))
+	if found := w.run(100 * time.Second); len(found) != 1 || conclusionOf(&found[0]) != nil || len(w.trials) != 6 {
+		t.Fatalf("after %d experiments, want 4 at once and 2 after pauses: %+v", len(w.trials), found)
+	}
+	w.usesMarks = false
+	if found := w.run(time.Minute); len(found) != 1 || !strings.Contains(found[0].Detail, "never reach node3") {
+		t.Errorf("afterwards: %+v", found)
+	}
+}

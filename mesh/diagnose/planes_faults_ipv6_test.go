@@ -80,7 +80,7 @@ func ipv6Scenes() []planeScenes {
 			{name: "the same, while packets of IPv4 vanish for another reason", path: overlayIn,
 				change: atSick(func(n *node) {
 					grow(n.Snapshot, evidence.IPInReceives, 900)
-				}), untrue: []string{"delivered to nobody"}},
+				}), untrue: []string{"received but not delivered"}},
 			{name: "a node sends to an old address", path: overlayIn, change: atPeers(func(n *node) {
 				for i := range n.FDB {
 					if e := &n.FDB[i]; e.Dst == own {

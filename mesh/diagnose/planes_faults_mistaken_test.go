@@ -70,7 +70,7 @@ func mistakenScenes() []planeScenes {
 			{name: "has the agent's port at a node: another pod's host port",
 				path: func(from, to place) (effect, bool) {
 					return foreign, to == hostOfSick && from.node != sick
-				}, untrue: []string{"blocked", "Open the port"}},
+				}, untrue: []string{"blocked", "Allow it"}},
 			{name: "answers for the agents everywhere: a service mesh denies", path: onOther(foreign, pp, hp),
 				untrue: []string{"filters them"}},
 		}},

@@ -22,7 +22,7 @@ func pluginScenes() []planeScenes {
 		return func(from, to place) (effect, bool) { return e, is(from, to) && kindIs(from, to, pp, hp) }
 	}
 	areTwo := func(from, to place) bool { return between(from, to, sick, clone) }
-	lostPods := []string{"filtered", "Open the port", "network between them", "Only routes carry"}
+	lostPods := []string{"filtered", "Allow it", "network between them", "Only routes carry"}
 	split := []string{"is down or cut off", "a switch or router"}
 	nodesToo := calicoWireGuard.with(func(n *node) {
 		n.peers(func(m int) { n.route(netip.PrefixFrom(n.host(m), 32), netip.Addr{}, "wireguard.cali").Table = 1 })

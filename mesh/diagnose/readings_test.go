@@ -90,7 +90,7 @@ func TestWhatIPVSTakesIsNoHint(t *testing.T) {
 			vanish(s, 2300)
 			s.Links = append(s.Links, evidence.Link{Name: link, Kind: "dummy"})
 		})}, func(w *world) { w.isReleased = true })
-		vanished := func(f causes.Fact) bool { return strings.Contains(f.Fact, "delivered to nobody") }
+		vanished := func(f causes.Fact) bool { return strings.Contains(f.Fact, "received but not delivered") }
 		if slices.ContainsFunc(f.Evidence, vanished) != isTold {
 			t.Errorf("%s: what vanished is told: %t, want %t: %+v", link, !isTold, isTold, f.Evidence)
 		}

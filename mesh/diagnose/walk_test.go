@@ -111,7 +111,7 @@ func TestWalk_BracketsTheLoss(t *testing.T) {
 				isLocal := from.node == sick && to.node == sick
 				return dies(from.network == mesh.Pod, from.network == mesh.Host),
 					isLocal || from == place{sick, mesh.Host} && to.network == mesh.Pod
-			}, cause: causes.HostFirewallDrop, concluded: "node3 arrival", packets: "sssssl",
+			}, cause: causes.HostFirewallDrop, concluded: "node3 arrival", packets: "ssssssl",
 			check: "on node3: iptables -S"},
 		{name: "FORWARD is flushed on a routed network", setup: routed, path: at(forwardingOf), change: forwardDrops,
 			cause: causes.ForwardDropped, concluded: "node3 into_node routing arrival delivery", packets: "sllnnnnn",

@@ -208,7 +208,7 @@ func (w *world) linkSeries(t *trial, at place, name string, now, healthy *eviden
 	carried := now.Carried(name)
 	responds := [evidence.LinkCounters]bool{
 		evidence.LinkReceived: carried.In > 0 && 2*carried.In >= carried.Out,
-		evidence.LinkSent:     at.node == t.from.node,
+		evidence.LinkSent:     at.node == t.from.node && !w.holdsBack,
 		evidence.LinkUnsent:   l.TX.Dropped+l.TX.Errors > was.TX.Dropped+was.TX.Errors,
 		evidence.LinkDamaged:  l.RX.Errors > was.RX.Errors,
 		evidence.LinkFiltered: filtered(now, name) > filtered(healthy, name),

@@ -116,6 +116,8 @@ type world struct {
 	isDisplaced func(at place) bool
 	// clearsMarks is set for a network that clears ECT(1), and usesMarks for applications that set it.
 	clearsMarks, usesMarks bool
+	// holdsBack is set if the lost probes never leave their source.
+	holdsBack bool
 	mayPanic               bool
 	rng                    *rand.Rand
 	noise                  bool

@@ -158,7 +158,13 @@ func (g guest) damage(t *testing.T, count uint64) {
 		mu              sync.Mutex
 		all, withoutOVS oracle.Totals
 	)
-	t.Cleanup(func() { fmt.Printf("TOTAL on %s: %v\nTOTAL without Open vSwitch: %v\n", g.kernel, all, withoutOVS) })
+	t.Cleanup(func() {
+		const leastNamed, manyDamages = 80, 40
+		fmt.Printf("TOTAL on %s: %v\nTOTAL without Open vSwitch: %v\n", g.kernel, all, withoutOVS)
+		if count >= manyDamages && 100*withoutOVS.Named < leastNamed*withoutOVS.Broke {
+			t.Errorf("fewer than %d %% got the right cause", leastNamed)
+		}
+	})
 	first := numberFrom(t, "NETCHECKER_SEED", 1)
 	for seed := first; seed < first+count; seed++ {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {

@@ -50,8 +50,8 @@ var homes = homesOf([]home{
 	{"ipip-mtu-high", []Plane{CalicoIPIP}},
 	{"wg-no-allowed-ips wg-old-key", []Plane{FlannelWireGuard}},
 	{"ovs-flows-lost", []Plane{AntreaGeneve}},
-	{"tunnel-address-taken", []Plane{FlannelVXLAN, FlannelWireGuard, CalicoVXLAN, CalicoIPIP}},
-	{"tunnel-fabric-in tunnel-fabric-all tunnel-firewall-in", slices.Collect(maps.Keys(tunnels))},
+	{"tunnel-address-taken tunnel-postrouting", []Plane{FlannelVXLAN, FlannelWireGuard, CalicoVXLAN, CalicoIPIP}},
+	{"tunnel-fabric-in tunnel-fabric-all tunnel-firewall-in tunnel-firewall-out", slices.Collect(maps.Keys(tunnels))},
 	{"node-dead netpol-ingress netpol-egress", // nothing restarts Open vSwitch, and its pods bypass FORWARD
 		[]Plane{FlannelVXLAN, FlannelHostGW, FlannelWireGuard, CalicoVXLAN, CalicoBGP, CalicoIPIP, AWSVPC, Cilium}},
 	{"aws-rule-1536 aws-table-empty aws-srccheck aws-cable-mac aws-route32", []Plane{AWSVPC}},

@@ -118,6 +118,7 @@ var faultCases = []faultCase{
 	{"node-port-filtered", []int{2}, "npt = 1345; npt:P = 2"},
 	{"tunnel-fabric-in", []int{3}, overlayOf3},
 	{"tunnel-firewall-in", []int{3}, overlayOf3},
+	{"tunnel-firewall-out", []int{3}, overlayOf3},
 	{"tunnel-fabric-all", nil, "PP,HP: ALL; srv vip = 2345; npt = ALL; dns cdns = 1345"},
 	{"tunnel-address-taken", []int{3, 4}, addressOf4Taken},
 	{"forward-drop-all", nil,

@@ -51,6 +51,14 @@ var tunnelFaults = []Fault{
 	{"tunnel-firewall-in", "node", "the node's firewall drops the tunnel's packets", func(b *breaker, a []int) {
 		b.rule(a[0], "INPUT "+b.lab.Tunnel().IPTablesMatch()+" -j DROP")
 	}},
+	{"tunnel-firewall-out", "node", "the node's firewall drops what its tunnel sends", func(b *breaker, a []int) {
+		b.rule(a[0], "OUTPUT "+b.lab.Tunnel().IPTablesMatch()+" -j DROP")
+	}},
+	{"tunnel-postrouting", "node", "POSTROUTING drops what the node's pod sends into the tunnel",
+		func(b *breaker, a []int) {
+			b.rule(a[0], fmt.Sprintf("POSTROUTING -t mangle -s %v -o %s -j DROP",
+				b.lab.Pod(a[0]).Addr, b.lab.Tunnel().Device))
+		}},
 	{"tunnel-address-taken", "node node", "the first node's tunnel has the address of the second's",
 		func(b *breaker, a []int) {
 			// A device that is without an address for a moment loses its routes.

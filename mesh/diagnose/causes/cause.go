@@ -16,8 +16,10 @@ const (
 	// Remedy: Compare `Node.spec.podCIDR` with the CNI's leases. Give one node another range, delete its bridge and
 	// re-create its pods. If all nodes are affected, install or restart the CNI.
 	DuplicatePodCIDR Cause = "duplicate_pod_cidr"
-	// DuplicatePodIP means that two pods have the same address, or another machine answers at a pod's address.
-	// Remedy: Find the address in `kubectl get pods -A -o wide`, correct the ranges and delete both pods.
+	// DuplicatePodIP means that two pods or the tunnels of two nodes have the same address, or that another machine
+	// answers at a pod's address.
+	// Remedy: Find the address in `kubectl get pods -A -o wide`, correct the ranges and delete both pods. For a
+	// tunnel, remove the address where the CNI has not assigned it.
 	DuplicatePodIP Cause = "duplicate_pod_ip"
 	// PodCIDROverlapsLAN means that a route of the physical network takes precedence over the route to a node's pods,
 	// or the pod CIDR covers the nodes' own addresses.
@@ -211,13 +213,15 @@ const (
 	// VXLANIDMismatch means that the node's VNI differs from the rest of the cluster.
 	// Remedy: Compare `ip -d link show DEV` and align the setting (flannel: `Backend.VNI`).
 	VXLANIDMismatch Cause = "vxlan_id_mismatch"
-	// VXLANPortBlocked means that the tunnel's port is blocked for one node: by its firewall, or by the network in
-	// front of it. The finding says which, once an experiment has shown it.
-	// Remedy: Check `iptables -S INPUT`. Open UDP port 8472 (flannel, Cilium) or 4789 (Calico).
+	// VXLANPortBlocked means that the port or protocol of a tunnel is blocked for one node: by its firewall, or by the
+	// network in front of it. The finding says which, once an experiment has shown it. The tunnel may be of any kind.
+	// Remedy: Allow what the finding names: UDP port 8472 or 4789 for VXLAN, UDP port 6081 for Geneve, IP protocol 4
+	// for IPIP, or the UDP port that `wg show` prints for WireGuard.
 	VXLANPortBlocked Cause = "vxlan_port_blocked"
-	// VXLANBlocked means that the tunnel's port is filtered between all nodes, by their firewalls or by the network.
-	// Remedy: Run `tcpdump -ni any udp port 8472` on two nodes. Check the firewall and the hypervisor (NSX uses port
-	// 8472 itself), or change the port.
+	// VXLANBlocked means that the port or protocol of a tunnel is filtered between all nodes, by their firewalls or by
+	// the network. The tunnel may be of any kind.
+	// Remedy: Run the finding's `tcpdump` on two nodes. Check firewalls, security groups and the hypervisor (NSX uses
+	// port 8472 itself), or change the port or the encapsulation.
 	VXLANBlocked Cause = "vxlan_blocked"
 	// TunnelChecksum means that a node or its tunnel sends packets with bad checksums, and receivers count
 	// `Udp.InCsumErrors` or `Tcp.InCsumErrors`. On VMware this can affect all nodes.

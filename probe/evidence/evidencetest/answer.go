@@ -22,6 +22,9 @@ func Answer(s *evidence.Snapshot, q evidence.Question) evidence.Answer {
 		return a
 	}
 	l := s.Lookup(q.Destination, netip.Addr{})
+	if r := s.RouteTo(q.Destination, evidence.MainTable); l == nil && r != nil { // no agent has that address
+		l = &evidence.Lookup{Dev: r.Dev, Via: r.Via, Table: r.Table, Type: r.Type}
+	}
 	forwards, known := s.Sysctl("net.ipv4.ip_forward")
 	switch {
 	case l == nil:

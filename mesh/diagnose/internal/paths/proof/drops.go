@@ -29,7 +29,7 @@ type drop struct {
 type flow struct{ direction, fact, fate string }
 
 var (
-	undelivered = flow{"inbound", "packets that came in and were delivered to nobody", "arrive and are not delivered"}
+	undelivered = flow{"inbound", "packets received but not delivered", "arrive and are not delivered"}
 	unforwarded = flow{"outbound", undelivered.fact, "come from its pod and never leave it"}
 	unsent      = flow{"outbound", "packets that were routed and not sent", "are routed and never leave it"}
 )
