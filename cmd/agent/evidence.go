@@ -88,6 +88,7 @@ func (a *Agent) interest() evidence.Interest {
 		isTrace := func(q evidence.Question) bool { return q.IsTrace }
 		out.Questions = slices.DeleteFunc(slices.Clone(*asked), isTrace)
 	}
+	out.Services = servicePorts(a.cfg.Network, a.watch.Snapshot(), len(out.Questions) > 0)
 	return out
 }
 

@@ -114,7 +114,9 @@ func (a *Agent) triggerEvidence(now time.Time) {
 // triggerForServices asks for a reading when a service fails: what the node holds and translates may say why.
 func (a *Agent) triggerForServices() {
 	isFailing := func(s probe.Service) bool { return s.State == probe.Failing && !probe.IsNodePort(s.Name) }
-	if slices.ContainsFunc(a.watch.Snapshot(), isFailing) {
+	last := a.evidence.Load()
+	hasDestinations := last != nil && len(last.VirtualServers) > 0 // they are compared with the current targets
+	if hasDestinations || slices.ContainsFunc(a.watch.Snapshot(), isFailing) {
 		a.reader.Trigger()
 	}
 }

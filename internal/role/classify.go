@@ -17,6 +17,9 @@ const (
 	APIServerTLS = "apiserver-tls"
 )
 
+// MaxEndpoints bounds the endpoints of a discovered Service that agents probe: they are replicas.
+const MaxEndpoints = 8
+
 // PingPath is where netchecker's own server is probed.
 const PingPath = "/api/v1/ping"
 
@@ -43,6 +46,16 @@ func (t Target) Addr() netip.Addr {
 	host, _ := netip.ParseAddr(t.URL().Hostname())
 	return cmp.Or(bare, host)
 }
+
+// AddrPort is invalid if the address is a name, or has no port and no scheme that implies one.
+func (t Target) AddrPort() netip.AddrPort {
+	u := t.URL()
+	port := cmp.Or(u.Port(), defaultPorts[u.Scheme])
+	to, _ := netip.ParseAddrPort(strings.TrimSuffix(u.Host, ":"+port) + ":" + port)
+	return to
+}
+
+var defaultPorts = map[string]string{"http": "80", "https": "443"}
 
 // Class says what a target is.
 type Class struct {

@@ -11,6 +11,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"netchecker/internal/role"
 	"netchecker/mesh"
 	"netchecker/probe"
 )
@@ -23,8 +24,6 @@ const (
 	ownService = "netchecker-service"
 	// usualDomain is the domain of clusters that were not given another one.
 	usualDomain = "cluster.local"
-	// maxEndpoints bounds the endpoints of one Service that every agent probes: they are replicas.
-	maxEndpoints = 8
 )
 
 // Target is a service for the agents to probe, in the words of package service.
@@ -207,7 +206,7 @@ func joined(objects map[string]ways, isChosen func(name string) bool) (out ways)
 		if i == 0 || out[i].address != out[i-1].address {
 			addresses++
 		}
-		if addresses > maxEndpoints {
+		if addresses > role.MaxEndpoints {
 			return out[:i]
 		}
 	}

@@ -49,6 +49,7 @@ var sections = [...]section{
 	{tag: 24, part: "speeds", codec: func(w *wire, s *Snapshot) { list(w, &s.Speeds, (*wire).speed) }},
 	{tag: 25, part: "cni", codec: (*wire).cniAgents},
 	{tag: 26, part: "tunnels", codec: func(w *wire, s *Snapshot) { list(w, &s.TunnelPorts, (*wire).tunnelPort) }},
+	{tag: 27, part: "ipvs", codec: func(w *wire, s *Snapshot) { list(w, &s.VirtualServers, (*wire).virtualServer) }},
 }
 
 // listOf is the section of a list that may be shortened. In gives the list and where to count what

@@ -46,6 +46,11 @@ func meshSnapshot(n int) *Snapshot {
 			{To: node(2), Flow: 3, IsDead: true, IsBig: true, IsLossy: true,
 				Hops: []netip.Addr{node(9), {}, pod(1, 1)}}, {To: node(3)},
 		},
+		VirtualServers: []VirtualServer{
+			{ServicePort{netip.AddrPortFrom(node(9), 53), true}, true,
+				[]netip.AddrPort{netip.AddrPortFrom(pod(2, 3), 53)}, 1, 2},
+			{},
+		},
 		GoneRules: []GoneRule{
 			{Rule{Priority: 1536, From: netip.PrefixFrom(pod(1, 2), 32), Table: 2, Action: RuleLookup},
 				5 * time.Second},

@@ -12,6 +12,8 @@ type Interest struct {
 	Peers []netip.Addr
 	// Ports are those of the agent itself; the usual ports of overlays need not be named.
 	Ports []uint16
+	// Services are looked up in IPVS; only the first MaxVirtualServers.
+	Services []ServicePort
 	// Questions are what a server wants to know; only the first MaxQuestions are answered.
 	Questions []Question
 }

@@ -69,6 +69,9 @@ type Snapshot struct {
 	// Throughput is what the agent measured last on the order of a server, nil for nothing.
 	Throughput *probe.Throughput
 
+	// VirtualServers are what IPVS has for Interest.Services; none where it is not loaded.
+	VirtualServers []VirtualServer
+
 	// BGP is nil where nobody listens for it, and while nothing is asked: to look for connections takes long.
 	BGP *BGP
 
@@ -83,7 +86,7 @@ type Snapshot struct {
 // Missing is a part of a snapshot that could not be read.
 type Missing struct {
 	// Part is "links", "addresses", "routes", "rules", "lookups", "neighbors", "fdb", "counters", "sysctls",
-	// "listeners", "firewall", "offload", "queues", "controls", "bgp" or "answers".
+	// "listeners", "firewall", "offload", "queues", "controls", "bgp", "ipvs" or "answers".
 	Part string
 	Why  string // an error's text
 }
@@ -143,6 +146,9 @@ type Link struct {
 func (l *Link) IsNumbered() bool {
 	return slices.ContainsFunc(l.Addrs, func(p netip.Prefix) bool { return !p.Addr().IsLinkLocalUnicast() })
 }
+
+// IsBond reports whether the link aggregates others.
+func (l *Link) IsBond() bool { return l.Kind == "bond" || l.Kind == "team" }
 
 // HasQueue reports whether packets wait in a queue until the link sends them.
 func (l *Link) HasQueue() bool { return l.Qdisc != "" && l.Qdisc != "noqueue" }

@@ -52,6 +52,7 @@ func readLinks(stop time.Time) (links map[int]*device, cut int, err error) {
 	for _, d := range links {
 		if m := links[d.master]; m != nil {
 			d.Master = m.Name
+			d.cable = d.cable && !m.IsBond() // the node itself is a container
 		}
 		if l := links[d.lower]; l != nil && l != d {
 			d.Lower = l.Name

@@ -120,6 +120,8 @@ func (r *reading) files() {
 	r.missing("sysctls", err)
 	r.Listeners, err = readListeners(r.part(), r.wanted.ports)
 	r.missing("listeners", err)
+	r.VirtualServers, err = readIPVS(r.part(), procNet()+"ip_vs", r.wanted.services)
+	r.missing("ipvs", err)
 	if len(r.wanted.questions) > 0 && r.Listens("tcp", evidence.BGPPort) {
 		r.BGP, err = readBGP(r.part())
 		r.missing("bgp", err)

@@ -45,6 +45,9 @@ var sysctlNames = []string{
 	"net.netfilter.nf_conntrack_udp_timeout",
 	"net.netfilter.nf_conntrack_udp_timeout_stream",
 	"net.netfilter.nf_conntrack_tcp_be_liberal",
+	evidence.IPVSConntrack,
+	evidence.IPVSExpireNoDest,
+	evidence.IPVSExpireQuiescent,
 	"net.core.rmem_max",
 	"net.core.netdev_max_backlog",
 }

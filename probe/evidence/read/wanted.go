@@ -35,9 +35,11 @@ type wanted struct {
 	self   []netip.Addr
 	peers  []netip.Addr        // in the caller's order
 	sorted []netip.Addr        // self, peers and the destinations of questions
-	known  map[netip.Addr]bool // self and peers
+	known  map[netip.Addr]bool // self, peers and services
 	ports  map[uint16]bool
 	cut    int // peers beyond the limit
+	// services are those to look up in IPVS.
+	services []evidence.ServicePort
 	// questions are those that can be put to the kernel.
 	questions []evidence.Question
 }
@@ -73,7 +75,17 @@ func want(i evidence.Interest) *wanted {
 		}
 	}
 	slices.SortFunc(w.sorted, netip.Addr.Compare)
+	w.addServices(i.Services)
 	return w
+}
+
+func (w *wanted) addServices(ports []evidence.ServicePort) {
+	for _, port := range ports {
+		if len(w.services) < evidence.MaxVirtualServers && !slices.Contains(w.services, port) {
+			w.services = append(w.services, port)
+			w.known[port.Address.Addr()] = true
+		}
+	}
 }
 
 // covers reports whether a prefix contains one of the addresses.
