@@ -155,6 +155,7 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round) (out evaluation) {
 				Round: r, Faults: &t.faults, Services: out.services,
 				Canary: in.Canary, Sandboxes: in.Sandboxes, IsInService: in.isInService,
 			}, &t.checks))
+		out.services.AddQuestions(t.questions)
 	}
 	addNotes(in, out.candidates)
 	addCNINotes(in, out.candidates)

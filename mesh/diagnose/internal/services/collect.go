@@ -236,7 +236,7 @@ func (e *Evaluator) WorkingConnections() (list []mesh.Connection) {
 	for _, s := range e.services {
 		for _, p := range s.backends() {
 			pods := slices.DeleteFunc(endpoints{p}.agents(well|lossy), isHost)
-			if p.addrPort().IsValid() && len(pods) > 0 {
+			if p.AddrPort().IsValid() && len(pods) > 0 {
 				list = append(list, p.connection(pods[0]), p.connection(pods[len(pods)-1]))
 			}
 		}
@@ -246,5 +246,5 @@ func (e *Evaluator) WorkingConnections() (list []mesh.Connection) {
 
 // connection returns the connection that an agent opens to the endpoint.
 func (p *endpoint) connection(agent int) mesh.Connection {
-	return mesh.Connection{From: &p.view.Agent(agent).Agent, Dst: p.addrPort(), IsTCP: p.protocol() == "TCP"}
+	return mesh.Connection{From: &p.view.Agent(agent).Agent, Dst: p.AddrPort(), IsTCP: p.protocol() == "TCP"}
 }

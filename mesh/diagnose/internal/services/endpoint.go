@@ -1,7 +1,6 @@
 package services
 
 import (
-	"net/netip"
 	"slices"
 	"time"
 
@@ -59,12 +58,6 @@ func (t target) isOutside() bool { return probe.IsOutside(t.Name) }
 // protocol returns "TCP", "UDP" or "ICMP".
 func (t target) protocol() string {
 	return [...]string{probe.UDP: "UDP", probe.TCP: "TCP", probe.ICMP: "ICMP"}[inhibit.PacketsOf(t.Kind)]
-}
-
-// addrPort returns the zero value if the address is a name.
-func (t target) addrPort() netip.AddrPort {
-	to, _ := netip.ParseAddrPort(t.URL().Host)
-	return to
 }
 
 // endpoint is one address and protocol of a service, with the reports of agents in the order of the view.

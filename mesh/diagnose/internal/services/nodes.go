@@ -141,7 +141,7 @@ func (in *input) dropRules(node string) []causes.Fact {
 
 // matches reports whether a rule applies to the packets to the target.
 func (t target) matches(rule *evidence.DropRule) bool {
-	switch to, proto := t.addrPort(), strings.ToLower(t.protocol()); {
+	switch to, proto := t.AddrPort(), strings.ToLower(t.protocol()); {
 	case !to.IsValid(), !evidence.FiltersOf(rule.Family, to.Addr().Is6()), cmp.Or(rule.Proto, proto) != proto:
 		return false
 	case rule.PortHigh != 0 && (to.Port() < rule.PortLow || to.Port() > rule.PortHigh):

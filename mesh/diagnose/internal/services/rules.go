@@ -39,7 +39,8 @@ var (
 	staleRules = message.Possible{
 		Text: "[[stale NAT rules that point to a removed pod||]]", Cause: causes.EndpointGone, Check: checkRules,
 	}
-	deadServer = message.Possible{Text: "a dead or overloaded [[pod||server]]", Check: checkPods}
+	noMasquerading = message.Possible{Text: "missing masquerading", Cause: causes.MasqueradeMissing, Check: checkNAT}
+	deadServer     = message.Possible{Text: "a dead or overloaded [[pod||server]]", Check: checkPods}
 )
 
 func possible(list ...message.Possible) []message.Possible { return list }
@@ -47,7 +48,7 @@ func possible(list ...message.Possible) []message.Possible { return list }
 // tables have the rules in the order of evaluation; the first match counts. Each finding also states the probes'
 // results. A rule without a title gets one that says where requests fail, and the default remediation is to check
 // the possible causes.
-var tables = [][]rule{addressRules, serverRules, dnsRules, vipRules, lossRules, otherRules}
+var tables = [][]rule{addressRules, ipvsRules, serverRules, dnsRules, vipRules, lossRules, otherRules}
 
 // addressRules are about where the address of a service leads.
 var addressRules = []rule{
@@ -283,6 +284,12 @@ var vipRules = []rule{
 		For:         withCause, Longer: ofFailure,
 	},
 	{
+		Symptoms: vipOnly, Eval: when(fromHosts, isBalancedByIPVS), Title: vipFails,
+		Detail:   "IPVS has destinations for them, but a node's own requests must also be masqueraded.",
+		Possible: possible(noMasquerading, filter, wrongRoute),
+		For:      withoutCause, Longer: ofFailure,
+	},
+	{
 		Symptoms: vipOnly, Eval: when(fromHosts), Title: vipFails, Possible: possible(wrongRoute, staleRules, filter),
 		For: withoutCause, Longer: ofFailure,
 	},
@@ -350,9 +357,8 @@ var otherRules = []rule{
 	},
 	{
 		Symptoms: unspecific, Eval: when(fromPods, func(in *input) bool { return in.service.isTarget() }),
-		Possible: possible(networkPolicy, filter,
-			message.Possible{Text: "missing masquerading", Cause: causes.MasqueradeMissing, Check: checkNAT}),
-		For: withoutCause, Longer: ofFailure,
+		Possible: possible(networkPolicy, filter, noMasquerading),
+		For:      withoutCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: unspecific, Eval: when(onSomeNodes),
@@ -468,7 +474,7 @@ func deniedByPolicy(in *input) *result {
 	out, failing := &result{severity: causes.Warning, proof: causes.Shown}, in.failing().backends()
 	var began time.Time
 	for _, p := range slices.Concat(failing.over("UDP"), failing.over("TCP")) {
-		if !p.addrPort().IsValid() {
+		if !p.AddrPort().IsValid() {
 			continue
 		}
 		first := endpoints{p}.reports(failed)[0]

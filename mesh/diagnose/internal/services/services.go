@@ -38,6 +38,8 @@ type Evaluator struct {
 	toDNS    inhibit.Route
 	known    map[target]*endpoint
 	services []*service
+	// toAsk are the nodes that should read IPVS.
+	toAsk []string
 	// state and proxy are computed on first use.
 	state func() *nodeState
 	proxy func() proxy
@@ -62,6 +64,7 @@ func (e *Evaluator) Evaluate() (list []*finding.Candidate) {
 		suspects = slices.Concat(suspects, e.suspects(s), e.resolverSuspects(s))
 	}
 	for _, in := range e.joinAlike(suspects) {
+		e.toAsk = append(e.toAsk, in.ipvsNodes()...)
 		for r, out := range rules.Matches(in.symptom, in, tables...) {
 			list = append(list, in.candidate(r, out))
 			break
@@ -133,7 +136,7 @@ func (in *input) candidate(r *rule, out *result) *finding.Candidate {
 			}
 		}
 	}
-	c.Evidence = append(out.facts, in.facts()...)
+	c.Evidence = slices.Concat(out.facts, in.facts(), in.ipvsFacts(c.Proof))
 	for i := range c.Evidence {
 		c.Evidence[i].At = cmp.Or(c.Evidence[i].At, in.Now)
 	}
