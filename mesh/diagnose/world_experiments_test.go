@@ -224,7 +224,19 @@ func (w *world) linkSeries(t *trial, at place, name string, now, healthy *eviden
 	for slot := range evidence.Slots { // the regular probes
 		series.Counters[evidence.LinkSent][slot]++
 	}
+	if master := now.Link(l.Master); master != nil && master.IsBond() {
+		addTraffic(&series, l, now.Interval)
+	}
 	return series
+}
+
+// addTraffic adds the packets of a link's snapshot to each slot.
+func addTraffic(series *evidence.LinkSeries, l *evidence.Link, interval time.Duration) {
+	slots := uint64(interval / evidence.MinSlot)
+	for slot := range evidence.Slots {
+		series.Counters[evidence.LinkReceived][slot] += uint32(l.RX.Packets / slots)
+		series.Counters[evidence.LinkSent][slot] += uint32(l.TX.Packets / slots)
+	}
 }
 
 func filtered(s *evidence.Snapshot, link string) uint64 {

@@ -83,7 +83,7 @@ func tunnelRows() []kernelRow {
 }
 
 func moduleRows() []kernelRow {
-	oldKey := truthOf("node3", "", "")
+	oldKey := truthOf("node3", "", "wireguard_handshake_fails")
 	oldKey.RemoteHops = []string{oracle.Encapsulation, oracle.Arrival}
 	flows := truthOf("node3", "source_pod into_node routing encapsulation arrival delivery", "")
 	flows.Effects = []string{"neighbor_unresolved"}
@@ -95,15 +95,16 @@ func moduleRows() []kernelRow {
 			truth: truthOf("node3", "into_node routing", "endpoint_gone service_rules_stale"),
 			want:  []requirement{only("node"), isNamed, mentions(`10\.244\.2\.54`)}},
 		{plane: "flannel-vxlan+bond", fault: "bond-member-dead",
-			truth: truthOf("node3", "outer_route fabric arrival", ""),
-			want:  []requirement{only("node"), mentions(`eno2`), mentions(`bond0`)}},
-		{plane: "flannel-wireguard", fault: "wg-no-allowed-ips",
+			truth: truthOf("node3", "outer_route fabric arrival", "bond_member_faulty"),
+			want:  []requirement{only("node"), isNamed, mentions(`eno2`), mentions(`bond0`)}},
+		{plane: "flannel-wireguard", fault: "wg-no-allowed-ips", passesOn: []string{linux61},
 			truth: truthOf("node3", "encapsulation arrival", "overlay_peers_missing"),
 			want:  []requirement{fails("host-to-pod", "node3", "node4"), isNamed, mentions(`WireGuard`)}},
 		{plane: "flannel-wireguard", fault: "wg-old-key", truth: oldKey, passesOn: []string{linux61},
-			want: []requirement{only("node"), mentions(`\bkeys?\b`)}},
-		{plane: "antrea-geneve", fault: "ovs-flows-lost", truth: flows,
-			want: []requirement{only("node"), checks(`dump-flows`), neverReports("tunnel antrea-gw0")}},
+			want: []requirement{only("node"), isNamed, mentions(`\bkeys?\b`)}},
+		{plane: "antrea-geneve", fault: "ovs-flows-lost", truth: flows, passesOn: []string{linux61},
+			want: []requirement{only("node"), checks(`dump-flows`), mentions(`CNI agent`),
+				neverReports("tunnel antrea-gw0")}},
 	}
 }
 

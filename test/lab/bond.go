@@ -85,6 +85,13 @@ var bondFaults = []Fault{
 			port := MemberPort(a[0], 2)
 			b.sh("fabric", DropFrames(port, "ingress", "egress"), "tc qdisc del dev "+port+" clsact")
 		}},
+	{"bond-member-one-way", "node", "the switch drops what eno2 sends", func(b *breaker, a []int) {
+		port := MemberPort(a[0], 2)
+		b.sh("fabric", DropFrames(port, "ingress"), "tc qdisc del dev "+port+" clsact")
+	}},
+	{"bond-member-mtu", "node", "eno2 has a lower MTU than its bond", func(b *breaker, a []int) {
+		b.node(a[0], "ip link set eno2 mtu 1400", fmt.Sprint("ip link set eno2 mtu ", NodeMTU))
+	}},
 	{"bond-failover", "node", "harmless: eno1 loses its carrier, and eno2 takes over", func(b *breaker, a []int) {
 		port := MemberPort(a[0], 1)
 		b.sh("fabric", "ip link set "+port+" down", "ip link set "+port+" up")

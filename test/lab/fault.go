@@ -76,6 +76,8 @@ var proxies = map[string]Proxy{
 
 	"ipvs-no-destination":    IPVS,
 	"ipvs-stale-destination": IPVS,
+	"ipvs-no-address":        IPVS,
+	"ipvs-no-conntrack":      IPVS,
 	"ipvs-weight-0":          IPVS,
 }
 

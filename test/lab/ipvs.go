@@ -127,6 +127,14 @@ var ipvsFaults = []Fault{
 	}},
 	{"ipvs-stale-destination", "node", "one of the node's two destinations for DNS is a pod that was removed",
 		func(b *breaker, a []int) { b.addStaleDestinations(a[0], b.lab.dnsServers(), 1) }},
+	{"ipvs-no-address", "node", "kube-ipvs0 lacks the address of DNS", func(b *breaker, a []int) {
+		const address = DNSVIP + "/32 dev " + ipvsDevice
+		b.node(a[0], "ip addr del "+address, "ip addr add "+address)
+	}},
+	{"ipvs-no-conntrack", "node", "IPVS keeps no conntrack entries", func(b *breaker, a []int) {
+		const file = "/proc/sys/net/ipv4/vs/conntrack"
+		b.node(a[0], "echo 0 >"+file, "echo 1 >"+file)
+	}},
 	{"ipvs-weight-0", "", "harmless: after a rollout, all nodes still list the old pods with weight 0",
 		func(b *breaker, _ []int) {
 			for i := 1; i <= b.lab.cfg.Nodes; i++ {

@@ -133,7 +133,7 @@ const (
 	// Remedy: Check `tc -s filter show dev DEV ingress`, the same for `egress`, and `ip link show DEV`.
 	TCFilter Cause = "tc_filter"
 	// SysctlWrong means that a sysctl on the packets' path differs from healthy nodes or from before: the
-	// default TTL or hop limit, or the MTU of IPv6.
+	// default TTL or hop limit, or the MTU of IPv6. Or IPVS runs without `net.ipv4.vs.conntrack`.
 	// Remedy: Restore the value that the finding names, and look for it in `/etc/sysctl.d`.
 	SysctlWrong Cause = "sysctl_wrong"
 )
@@ -147,6 +147,10 @@ const (
 	// NICErrors means that the interface counts errors or ring buffer overruns, unlike those of other nodes.
 	// Remedy: Check `ethtool -S DEV`, `ethtool -g DEV`, the cable, the switch port and the duplex setting.
 	NICErrors Cause = "nic_errors"
+	// BondMemberFaulty means that one member of a bond has carrier and loses packets: it receives almost nothing, or
+	// it sends exactly the flows that lose probes.
+	// Remedy: Run `ip link set MEMBER down`. Check its cable, and the VLANs and LAG of its switch port.
+	BondMemberFaulty Cause = "bond_member_faulty"
 	// QueueDrops means that an interface's queue drops packets, because traffic exceeds its capacity or rate limit.
 	// Remedy: Check `tc -s qdisc show dev DEV`.
 	QueueDrops Cause = "queue_drops"
@@ -170,6 +174,7 @@ const (
 	// Remedy: Restart the CNI agent and re-create the node's pods.
 	BridgeMissing Cause = "bridge_missing"
 	// BridgeAddressMissing means that the pod bridge has lost its address, which is the gateway of the node's pods.
+	// With Open vSwitch, this is the node's own port.
 	// Remedy: Run `ip addr add GATEWAY/24 dev cni0`, or re-create the bridge. Mark `cni*` as unmanaged in
 	// NetworkManager.
 	BridgeAddressMissing Cause = "bridge_address_missing"
@@ -196,8 +201,8 @@ const (
 	// Remedy: Restart the CNI agent.
 	OverlayAddressMissing Cause = "overlay_address_missing"
 	// OverlayPeersMissing means that the tunnel's neighbour or FDB entries for the peers are missing, or the peers have
-	// no route to this node.
-	// Remedy: Check `ip neigh show dev DEV` and `bridge fdb show dev DEV`. Restart the CNI agent.
+	// no route to this node, or WireGuard has no peer with an endpoint for an address.
+	// Remedy: Check `ip neigh show dev DEV` and `bridge fdb show dev DEV`, or `wg show`. Restart the CNI agent.
 	OverlayPeersMissing Cause = "overlay_peers_missing"
 	// VTEPAddressWrong means that peers send tunnel packets to the wrong address: the node's old one, another
 	// interface's, or that of a second machine with the same name.
@@ -228,6 +233,10 @@ const (
 	// Remedy: Run `ethtool -K TUNNEL tx-checksum-ip-generic off` or `ethtool -K DEV tx-udp_tnl-segmentation off`, or
 	// update the kernel or driver.
 	TunnelChecksum Cause = "tunnel_checksum"
+	// WireGuardHandshakeFails means that WireGuard drops packets because it has no session with a peer: a key or an
+	// endpoint is outdated, or its UDP port is blocked.
+	// Remedy: Compare `wg show` on both nodes. Restart the CNI agent that has the outdated value, or open the port.
+	WireGuardHandshakeFails Cause = "wireguard_handshake_fails"
 	// TunnelMismatch means that nodes use different encapsulations for each other's pods, usually after a change of CNI
 	// or backend.
 	// Remedy: Compare `ip route` on both. Restart the CNI agents that still use the old configuration, or migrate those
@@ -302,7 +311,7 @@ const (
 
 // MTU.
 const (
-	// NICMTULow means that the interface's MTU is lower than on other nodes.
+	// NICMTULow means that the interface's MTU is lower than on other nodes, or than that of its bond.
 	// Remedy: Run `ip link set DEV mtu SIZE` and correct the persistent configuration.
 	NICMTULow Cause = "nic_mtu_low"
 	// NICMTUHigh means that the interface's MTU is higher than on other nodes, and its full-size packets are lost.
@@ -404,12 +413,15 @@ const (
 	// Remedy: Check kube-proxy's log on the node and its connection to the API server, or restart it.
 	ServiceRulesStale Cause = "service_rules_stale"
 	// ServiceRulesMissing means that a node's Service rules are missing or stale: Service addresses fail there, while
-	// their endpoints answer directly. Timeouts of a single Service are not enough to name it.
-	// Remedy: Check kube-proxy on the named node, and `-t nat -S` of both `iptables-nft` and `iptables-legacy`.
+	// their endpoints answer directly. Timeouts of a single Service are not enough to name it. With IPVS, the virtual
+	// server or its address is missing.
+	// Remedy: Check kube-proxy on the named node, and `ipvsadm -Ln` or
+	// `-t nat -S` of both `iptables-nft` and `iptables-legacy`.
 	ServiceRulesMissing Cause = "service_rules_missing"
-	// NoEndpoints means that a Service refuses connections from every node because it has no ready endpoints.
+	// NoEndpoints means that a Service refuses connections from every node because it has no ready endpoints, or
+	// that its virtual server in the IPVS of some nodes has no destination.
 	// Remedy: Run `kubectl get endpointslices -A -l kubernetes.io/service-name=NAME`. Check the selector and the pods'
-	// readiness.
+	// readiness, then kube-proxy on the named nodes.
 	NoEndpoints Cause = "no_endpoints"
 	// EndpointGone means that a node's Service rules still point to a removed endpoint, so some of its connections
 	// fail.

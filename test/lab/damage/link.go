@@ -43,6 +43,9 @@ func (g *generator) link() Damage {
 	case tunnel:
 		return d.causedBy("overlay_device_down").leadingTo("overlay_routes_missing")
 	case bridge:
+		if g.hasOVS() { // only the node's own port is down, and the switch still joins the pods
+			return d.causedBy("overlay_device_down")
+		}
 		return d.causedBy("bridge_down")
 	}
 	return d.causedBy("pod_link_down")

@@ -53,10 +53,10 @@ func (g *generator) wireGuard() Damage {
 	case 1:
 		d := g.onNode(nil, "wg genkey | %s private-key /proc/self/fd/0", set)
 		d.RemoteHops = hops // no handshake succeeds, so the peers cannot send either
-		return d
+		return d.causedBy("wireguard_handshake_fails")
 	}
 	return g.onNode(hops, "%s peer %s %s", set, lab.WireGuardPeer(g.peer), pick(g, "remove", "allowed-ips ''")).
-		causedBy("overlay_peers_missing")
+		causedBy("overlay_peers_missing").leadingTo("wireguard_handshake_fails")
 }
 
 // openVSwitch deletes all flows or those for the pod or the peer, or adds one that drops.
@@ -107,5 +107,5 @@ func (g *generator) bond() Damage {
 	}
 	hooks := strings.Fields(pick(g, "ingress", "egress", "ingress egress"))
 	return g.in("fabric", hops, "%s", lab.DropFrames(lab.MemberPort(g.node, member), hooks...)).
-		leadingTo("underlay_filtered").silencingARP()
+		causedBy("bond_member_faulty").leadingTo("underlay_filtered").silencingARP()
 }

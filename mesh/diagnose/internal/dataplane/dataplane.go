@@ -148,6 +148,9 @@ func ForwarderWith(links evidence.Links) Forwarder {
 	return Forwarder{}
 }
 
+// IsSwitch reports whether the forwarder is Open vSwitch.
+func (f Forwarder) IsSwitch() bool { return f.Command == dumpFlows }
+
 // Owns reports whether an interface belongs to the forwarder.
 func (f Forwarder) Owns(l *evidence.Link) bool {
 	return f.Name != "" && (strings.HasPrefix(l.Name, f.link) || l.Kind == OpenVSwitch)

@@ -214,7 +214,7 @@ func Below(top *evidence.Link, links evidence.Links) []*evidence.Link {
 	for i := 0; i < len(list); i++ {
 		for j := range links {
 			l := &links[j]
-			isPort := l.Kind != "veth" && HasCable(l) && walk.IsPortOf(l, list[i])
+			isPort := (l.Kind != "veth" || list[i].IsBond()) && HasCable(l) && walk.IsPortOf(l, list[i])
 			if (isPort || l.Name == list[i].Lower) && !slices.Contains(list, l) {
 				list = append(list, l)
 			}

@@ -63,6 +63,8 @@ var (
 		At: walk.Tunnel, Check: "ss -ulpn; if it is WireGuard: wg show {tunnel}"}
 	WireGuard = message.Possible{Text: "outdated WireGuard keys or endpoints", At: walk.Tunnel | walk.Uplink,
 		Check: "wg show"}
+	SwitchFlows = message.Possible{Text: "the flows of Open vSwitch or the CNI agent that writes them{there}",
+		At: walk.Forward | walk.Tunnel, Check: "{showForwardFilter}; kubectl get pods -A -o wide"}
 	PodLink = message.Possible{Text: "the links or addresses of the pods{there}", At: walk.PodLink | walk.Pod,
 		Check: "ip addr; ip link"}
 	Masquerading = message.Possible{Text: "address translation{there}", At: walk.Forward, Check: CheckNAT}

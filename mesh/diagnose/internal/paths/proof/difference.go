@@ -98,7 +98,7 @@ func (in *Input) deviceNames(n int, r role) []string {
 	case onUplink:
 		return in.uplinkNames(n)
 	case onTunnel:
-		return in.tunnelNames(n)
+		return slices.DeleteFunc(in.tunnelNames(n), func(name string) bool { return in.isSwitchPort(n, name) })
 	case onPodPort:
 		return []string{in.podPort(n)}
 	case onPodInterface:

@@ -199,7 +199,8 @@ var untestable = []causes.Kind{
 // request returns the experiment that should start now, or nil.
 func (d *diagnosis) request() *experiment.Request {
 	isProven := d.Result.Proof >= causes.Answered
-	if isProven && d.provenBy == nil || d.Silent || slices.Contains(untestable, d.Result.Kind) {
+	isTestable := !slices.Contains(untestable, d.Result.Kind) || d.mayLoseFlowsInBond()
+	if isProven && d.provenBy == nil || d.Silent || !isTestable {
 		return nil
 	}
 	var results []*experiment.Result
@@ -285,6 +286,9 @@ func (in *Input) linksOn(p testPath) map[mesh.Key][]string {
 		}
 		for _, d := range in.devices(n, onPath) {
 			add(in.agent(n, d.network()), d.name)
+		}
+		for _, name := range in.wireGuardsOf(n) { // eBPF may lead there without a route
+			add(in.agent(n, mesh.Host), name)
 		}
 	}
 	return links

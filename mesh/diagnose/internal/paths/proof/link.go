@@ -195,7 +195,12 @@ var (
 		}
 		return "master of " + dev, "none"
 	}}
-	linkMTU = ofLink("MTU of %s", allPeers, func(l *evidence.Link) (int, bool) { return l.MTU, true })
+	linkMTU = setting[int]{by: allPeers, read: func(_ *Input, s *evidence.Snapshot, dev string) (string, int) {
+		if l := s.Link(dev); l != nil && !isStandby(s, l) {
+			return "MTU of " + dev, l.MTU
+		}
+		return "", 0
+	}}
 
 	arpFlag = setting[string]{read: func(_ *Input, s *evidence.Snapshot, dev string) (string, string) {
 		l := s.Link(dev)

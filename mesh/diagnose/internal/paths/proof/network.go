@@ -103,6 +103,9 @@ func (in *Input) onUplinks(t *test, n int, counter evidence.LinkCounter) (highes
 	for _, d := range in.devices(n, onUplink) {
 		r := t.Link(in.agent(n, mesh.Host), d.name, counter)
 		if counter == evidence.LinkSent || counter == evidence.LinkReceived {
+			if isMember(in.Host(n), d.name) { // it has some of the bursts, and its bond has all
+				continue
+			}
 			r = t.Uplink(in.agent(n, mesh.Host), d.name, counter)
 		}
 		if highest.Error == 0 || r.Error > 0 && r.PerProbe > highest.PerProbe {

@@ -37,6 +37,13 @@ var podRules = []Rule{
 		Remediation: "Add it again or re-create {device}, and restart the CNI agent.", Check: "ip addr show {device}",
 	},
 	{
+		Cause: causes.BridgeAddressMissing, Symptoms: atPods | atNodeInside | atNodeSomehow,
+		Eval:   when(hasSwitchGateway, linkAddress.becomes("none", onGateway)),
+		Title:  "Port {device} of Open vSwitch has no address on {node}",
+		Detail: "It has one {reference}. The node itself reaches pods through it.", Remediation: restartCNI,
+		Check: "ip addr show {device}",
+	},
+	{
 		Cause: causes.PodLinkDown, Kind: causes.PodAttachmentBroken, Symptoms: atPodLink, Eval: podLinkDown,
 		At: walk.PodLink | walk.Pod, Title: "The link of the agent's pod is down on {node}",
 		Detail: "{device} is down or has no carrier.", Remediation: recreatePod, Check: "ip link show {device}",
@@ -61,8 +68,8 @@ var podRules = []Rule{
 		Check: "in the agent's pod on {node}: ip addr",
 	},
 	{
-		Cause: causes.OverlayDeviceDown, Symptoms: atPodLink | atNodeInside,
-		Eval: firstOf(linkState.becomes("down", onGateway), when(func(in *Input) bool {
+		Cause: causes.OverlayDeviceDown, Symptoms: atPods | atNodeInside | atNodeSomehow,
+		Eval: firstOf(when(needsGateway, linkState.becomes("down", onGateway)), when(func(in *Input) bool {
 			return in.Shape == locate.ShapeRouting
 		}, brokenAt{side: ownSide}.by(walk.LinkDown))),
 		Title: "Interface {device} is down on {node}", Detail: "The node itself reaches pods through it.",
@@ -150,6 +157,23 @@ var portState = ofControl("state of bridge port %s", func(c *evidence.Control) s
 
 // needsUsualBridge reports whether the suspect attaches its pods as healthy nodes do.
 func needsUsualBridge(in *Input) bool { return !in.hasPodLink(in.Node) && in.tunnel == in.TunnelName() }
+
+// isSwitchPort reports whether a link is a node's own port of Open vSwitch. Routes to all pods lead there, but it is no
+// tunnel.
+func (in *Input) isSwitchPort(n int, name string) bool {
+	l := in.Host(n).Link(name)
+	return l != nil && l.Kind == dataplane.OpenVSwitch
+}
+
+func hasSwitchGateway(in *Input) bool {
+	_, kind := in.usualPodDevice()
+	return kind == dataplane.OpenVSwitch
+}
+
+// needsGateway reports whether the failing paths surely cross the device by which the node reaches its pods.
+func needsGateway(in *Input) bool {
+	return in.Symptom()&(atPodLink|atNodeInside) != 0 || hasSwitchGateway(in)
+}
 
 // hasPodLink reports whether a node routes to its own pod by a link that leads to pods.
 func (in *Input) hasPodLink(n int) bool {

@@ -376,7 +376,8 @@ func podNICDown(in *Input) *Result {
 		return dev, dev != ""
 	})
 	idle := in.idleLink(h.at, in.Host(h.at).Link(name))
-	if idle == nil || in.isTunnel(h.at, name) || in.Host(h.at).Link(name).Kind == "bridge" {
+	if idle == nil || in.isTunnel(h.at, name) || in.isSwitchPort(h.at, name) ||
+		in.Host(h.at).Link(name).Kind == "bridge" {
 		return nil
 	}
 	v := in.hopResult(h)

@@ -115,5 +115,8 @@ func (w *writer) throughTunnel() string {
 	if t := w.context.Transport; t.Protocol != 0 && (w.context.LookupsSucceed || t.Dev != w.context.Tunnel) {
 		return " Pods reach other nodes by " + t.String() + "."
 	}
+	if w.context.TunnelKind == dataplane.OpenVSwitch { // only the node's own packets take that port
+		return " Open vSwitch forwards pod traffic."
+	}
 	return " Pod traffic takes the device " + w.context.Tunnel + "."
 }

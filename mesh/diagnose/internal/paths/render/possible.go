@@ -15,7 +15,7 @@ import (
 func (w *writer) possible(all []message.Possible) (list []message.Possible) {
 	const most = 4
 	namesPlace := func(p message.Possible) bool { return strings.Contains(p.Text, "{there}") }
-	for _, p := range all {
+	for _, p := range w.withSwitchFirst(all) {
 		if isRelevant := relevant[p]; len(list) == most || isRelevant != nil && !isRelevant(w) {
 			continue
 		}
@@ -28,6 +28,16 @@ func (w *writer) possible(all []message.Possible) (list []message.Possible) {
 		list = append(list, p)
 	}
 	return list
+}
+
+// withSwitchFirst replaces a filter for forwarded packets by the flows where Open vSwitch forwards them. It leaves a
+// list alone that points to a policy or an offload, and so has no routes.
+func (w *writer) withSwitchFirst(list []message.Possible) []message.Possible {
+	at := slices.Index(list, advice.ForwardFilter)
+	if at < 0 || !w.context.Forwarder.IsSwitch() || !w.isPodNetwork() || !slices.Contains(list, advice.WrongRoute) {
+		return list
+	}
+	return slices.Concat(advice.Likely(advice.SwitchFlows), list[:at], list[at+1:])
 }
 
 // withHints puts the causes that counters point to at the front of a list, unless it is empty.
@@ -54,7 +64,7 @@ var relevant = map[message.Possible]func(*writer) bool{
 	advice.UplinkFault: func(w *writer) bool { return w.Pattern.IsNode() },
 	advice.WrongRoute:  func(w *writer) bool { return !w.context.LookupsSucceed },
 	advice.TunnelFault: func(w *writer) bool {
-		return w.context.Tunnel != "" && w.Pattern.PodsFail() && !w.context.LookupsSucceed &&
+		return walk.IsTunnel(w.context.TunnelKind) && w.Pattern.PodsFail() && !w.context.LookupsSucceed &&
 			!w.failsIn("wireguard") && !w.failsIn("tun")
 	},
 	advice.TunnelKeys:    func(w *writer) bool { return w.failsIn("wireguard") },
