@@ -85,18 +85,31 @@ func tunnelRows() []kernelRow {
 func moduleRows() []kernelRow {
 	oldKey := truthOf("node3", "", "wireguard_handshake_fails")
 	oldKey.RemoteHops = []string{oracle.Encapsulation, oracle.Arrival}
+	memberMTU := truthOf("node3", "outer_route arrival", "nic_mtu_low")
+	memberMTU.DependsOnSize = true
 	flows := truthOf("node3", "source_pod into_node routing encapsulation arrival delivery", "")
 	flows.Effects = []string{"neighbor_unresolved"}
 	return []kernelRow{
-		{plane: "calico-ipip+ipvs", fault: "ipvs-no-destination",
+		{plane: "calico-ipip+ipvs", fault: "ipvs-no-destination", passesOn: []string{linux61},
 			truth: truthOf("node3", "into_node routing", "no_endpoints service_rules_stale"),
 			want:  []requirement{only("node"), isNamed, mentions(`virtual server`)}},
-		{plane: "calico-ipip+ipvs", fault: "ipvs-stale-destination",
+		{plane: "calico-ipip+ipvs", fault: "ipvs-stale-destination", passesOn: []string{linux61},
 			truth: truthOf("node3", "into_node routing", "endpoint_gone service_rules_stale"),
 			want:  []requirement{only("node"), isNamed, mentions(`10\.244\.2\.54`)}},
-		{plane: "flannel-vxlan+bond", fault: "bond-member-dead",
+		{plane: "calico-ipip+ipvs", fault: "ipvs-no-address", passesOn: []string{linux61},
+			truth: truthOf("node3", "into_node routing", "service_rules_missing"),
+			want:  []requirement{only("node"), isNamed}},
+		{plane: "calico-ipip+ipvs", fault: "ipvs-no-conntrack", passesOn: []string{linux61},
+			truth: truthOf("node3", "into_node routing", "sysctl_wrong"),
+			want:  []requirement{only("node"), isNamed}},
+		{plane: "flannel-vxlan+bond", fault: "bond-member-dead", passesOn: []string{linux61},
 			truth: truthOf("node3", "outer_route fabric arrival", "bond_member_faulty"),
 			want:  []requirement{only("node"), isNamed, mentions(`eno2`), mentions(`bond0`)}},
+		{plane: "flannel-vxlan+bond", fault: "bond-member-one-way", passesOn: []string{linux61},
+			truth: truthOf("node3", "outer_route fabric", "bond_member_faulty"),
+			want:  []requirement{only("node"), isNamed, mentions(`eno2`), mentions(`bond0`)}},
+		{plane: "flannel-vxlan+bond", fault: "bond-member-mtu", truth: memberMTU, passesOn: []string{linux61},
+			want: []requirement{only("node"), isNamed, mentions(`eno2`)}},
 		{plane: "flannel-wireguard", fault: "wg-no-allowed-ips", passesOn: []string{linux61},
 			truth: truthOf("node3", "encapsulation arrival", "overlay_peers_missing"),
 			want:  []requirement{fails("host-to-pod", "node3", "node4"), isNamed, mentions(`WireGuard`)}},
