@@ -6,6 +6,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/internal/experiment"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
@@ -17,6 +18,16 @@ import (
 // transport describes the outer packets of a node's tunnel, which may be nil.
 func (in *Input) transport(n int, l *evidence.Link) evidence.Transport {
 	return in.Host(n).Transport(l, in.Stats.Family == mesh.IPv6)
+}
+
+// outermostTransport describes the lost packets as they leave a node. It is unknown where eBPF or Open vSwitch may hand
+// those of one tunnel to WireGuard.
+func (in *Input) outermostTransport(n int) evidence.Transport {
+	encrypts := func(l evidence.Link) bool { return l.Kind == "wireguard" && l.Up }
+	if dataplane.HasForwarder(in.Host(n)) && slices.ContainsFunc(in.Links(n, mesh.Host), encrypts) {
+		return evidence.Transport{}
+	}
+	return in.transport(n, in.lossyTunnel(n))
 }
 
 // namesTransport reports whether a rule singles out the outer packets of a tunnel.

@@ -152,7 +152,7 @@ func (d *diagnosis) context() Context {
 	}
 	return Context{
 		Example: example, Tunnel: d.tunnel, TunnelKind: d.linkKind(example, d.tunnel),
-		Transport: cmp.Or(d.Result.transport, d.Input.transport(example, d.lossyTunnel(example))),
+		Transport: cmp.Or(d.Result.transport, d.outermostTransport(example)),
 		Forwarder: dataplane.ForwarderOf(d.Host(example)), RunsCalico: d.Runs(dataplane.CalicoNode),
 		LookupsSucceed: d.isThrough(), HasOnlyDefaultRoutes: d.hasOnlyDefaultRoutes(),
 		HopNode: d.hopNode(), OddHop: d.oddHop(), LacksDropCounters: d.lacksDropCounters(example),
