@@ -221,12 +221,15 @@ func (d *diagnosis) request() *experiment.Request {
 }
 
 // nextPath returns the path that proved the cause, or else one of the sort that has been tested least. Where only some
-// probes are lost, it stays with one path, whose results then add up.
+// probes are lost, or a counter nearly shows a drop, it stays with one path, whose results then add up.
 func (d *diagnosis) nextPath() (_ testPath, exists bool) {
 	var list []testPath
 	for _, t := range d.tests {
 		isKept := t == d.provenBy || d.provenBy == nil && t.Probes().Sent > 0
 		if isKept && d.canRun(t.testPath) {
+			if d.provenBy == nil && d.nearlyShowsDrop(t) {
+				return t.testPath, true
+			}
 			list = append(list, t.testPath)
 		}
 	}
@@ -237,6 +240,15 @@ func (d *diagnosis) nextPath() (_ testPath, exists bool) {
 		return testPath{}, false
 	}
 	return slices.MinFunc(list, func(a, b testPath) int { return d.timesTested(a) - d.timesTested(b) }), true
+}
+
+// nearlyShowsDrop reports whether one more experiment on a path is likely to prove a drop at one of its ends.
+func (in *Input) nearlyShowsDrop(t *test) bool {
+	const mostRepeats = 2
+	isNear := func(r response) bool { return r.MayRespond() && !r.Responds() && r.PerProbe >= 3*r.Error }
+	return t.Count <= mostRepeats && slices.ContainsFunc([]int{t.from, t.to}, func(n int) bool {
+		return isNear(in.balance(t, n, evidence.Undelivered)) || isNear(in.balance(t, n, evidence.Unsent))
+	})
 }
 
 // timesTested counts the experiments from the same side of the fault and from the same network.
