@@ -48,6 +48,7 @@ spec:
         - {name: config, mountPath: /tmp/cilium/config-map}
         - {name: run, mountPath: /var/run/cilium}
         - {name: netns, mountPath: /var/run/cilium/netns, mountPropagation: HostToContainer}
+        - {name: cgroup, mountPath: /run/cilium/cgroupv2}
         - {name: programs, mountPath: /bpf, readOnly: true}
         - {name: compiler, mountPath: /compiler}
         - {name: objects, mountPath: /objects}
@@ -64,6 +65,7 @@ spec:
       - {name: config, configMap: {name: cilium-config}}
       - {name: run, hostPath: {path: /run/cilium, type: DirectoryOrCreate}}
       - {name: netns, hostPath: {path: /run/netns}}
+      - {name: cgroup, hostPath: {path: /run/cilium/cgroupv2, type: Directory}}
       - {name: programs, hostPath: {path: /run/cilium/bpf}}
       - {name: compiler, configMap: {name: cilium-compiler, defaultMode: 0755}}
       - {name: objects, hostPath: {path: /run/cilium/objects}}

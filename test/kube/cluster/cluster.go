@@ -58,7 +58,7 @@ type Config struct {
 	// NodeGrace is how long a node may be silent until Kubernetes says that it is not ready; 0 is
 	// Kubernetes' own 50 s.
 	NodeGrace time.Duration
-	// ProxyMode is that of kube-proxy; "" is nftables.
+	// ProxyMode is that of kube-proxy, or NoProxy; "" is nftables.
 	ProxyMode string
 	// Network is Flannel, which "" also is, KubeRouter, Calico or Cilium.
 	Network string
@@ -97,7 +97,7 @@ func Start(ctx context.Context, config Config) (*Cluster, error) {
 		return nil, err
 	}
 	var err error
-	if c.network, err = networkOf(cmp.Or(config.Network, Flannel)); err != nil {
+	if c.network, err = networkOf(cmp.Or(config.Network, Flannel), c.proxy); err != nil {
 		return nil, err
 	}
 	if c.store, err = programs.Open(ctx, os.Stderr); err != nil {

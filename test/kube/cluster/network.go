@@ -31,6 +31,9 @@ const (
 // NetworkLabel is on all nodes. One without it has no pod of the DaemonSet that connects the pods.
 const NetworkLabel = "network"
 
+// NoProxy is the ProxyMode of a cluster in which Cilium replaces kube-proxy.
+const NoProxy = "none"
+
 // network says how a cluster gets one of them.
 type network struct {
 	// name is that of its image, and what node.sh knows it by.
@@ -41,12 +44,19 @@ type network struct {
 	build func(*programs.Store, context.Context) ([]byte, error)
 }
 
-func networkOf(daemonSet string) (network, error) {
+func networkOf(daemonSet, proxyMode string) (network, error) {
+	buildCilium := (*programs.Store).Cilium
+	if proxyMode == NoProxy {
+		if daemonSet != Cilium {
+			return network{}, fmt.Errorf("network %q needs kube-proxy: only %s replaces it", daemonSet, Cilium)
+		}
+		buildCilium = (*programs.Store).CiliumAsProxy
+	}
 	for _, n := range []network{
 		{"flannel", Flannel, flannelManifest, nil},
 		{"kube-router", KubeRouter, kubeRouterManifest, (*programs.Store).KubeRouter},
 		{"calico-node", Calico, calicoManifest, (*programs.Store).Calico},
-		{"cilium", Cilium, ciliumManifest, (*programs.Store).Cilium},
+		{"cilium", Cilium, ciliumManifest, buildCilium},
 	} {
 		if n.daemonSet == daemonSet {
 			return n, nil

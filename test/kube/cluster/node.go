@@ -58,6 +58,9 @@ func (n *Node) Start(ctx context.Context) error {
 	if err := n.Kubelet.Start(ctx); err != nil {
 		return err
 	}
+	if n.cluster.proxy == NoProxy {
+		return nil
+	}
 	return n.Proxy.Start(ctx)
 }
 

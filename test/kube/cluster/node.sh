@@ -90,6 +90,14 @@ cilium)
     mkdir -p /run/cilium/{bpf,objects} "$bin/cilium-objects"
     mount --bind "$bin/cilium-bpf" /run/cilium/bpf
     mount --bind "$bin/cilium-objects" /run/cilium/objects # what the nodes have compiled
+    # The socket load balancer attaches to the root of this mount. Cilium's own mount would be that of the machine, and
+    # every process there would get the Services of all nodes.
+    unified=$(findmnt --first-only --noheadings --types cgroup2 --output TARGET) || {
+        echo "Cilium needs a mount of cgroup v2" >&2
+        exit 1
+    }
+    mkdir -p "$unified$cgroup" /run/cilium/cgroupv2
+    mount --bind "$unified$cgroup" /run/cilium/cgroupv2
     ln -s "$bin/cilium-cni" /run/cni/bin
     cat >/run/cni/net.d/05-cilium.conflist <<X
 {"cniVersion": "0.3.1", "name": "cilium", "plugins": [{"type": "cilium-cni"}]}

@@ -31,19 +31,19 @@ func routesWithdrawn(t *testing.T, w *world) {
 }
 
 // bringUpOnRequest brings up netchecker in a cluster with a network that make test-cluster leaves out.
-func bringUpOnRequest(t *testing.T, network string) *world {
+func bringUpOnRequest(t *testing.T, config cluster.Config) *world {
 	t.Helper()
 	if os.Getenv("NETCHECKER_NETWORKS") == "" {
-		t.Skipf("make test-planes runs it: %s takes ten minutes or more to build", network)
+		t.Skipf("make test-planes runs it: %s takes ten minutes or more to build", config.Network)
 	}
-	w := bringUp(t, cluster.Config{Network: network})
+	w := bringUp(t, config)
 	w.deploy(t)
 	return w
 }
 
 // TestCalico looks at netchecker where Calico connects the pods by VXLAN and filters what it does not know.
 func TestCalico(t *testing.T) {
-	w := bringUpOnRequest(t, cluster.Calico)
+	w := bringUpOnRequest(t, cluster.Config{Network: cluster.Calico})
 	w.try(t, []part{
 		{"AllPathsAreOK", allPathsAreOK},
 		{"NetcheckTestUnderDefaultDeny", underDefaultDeny(4789)},
@@ -60,7 +60,7 @@ func TestCalico(t *testing.T) {
 // TestCilium looks at netchecker where Cilium connects the pods by VXLAN, with eBPF programs in place of a bridge,
 // routes and entries.
 func TestCilium(t *testing.T) {
-	w := bringUpOnRequest(t, cluster.Cilium)
+	w := bringUpOnRequest(t, cluster.Config{Network: cluster.Cilium})
 	w.try(t, []part{
 		{"AllPathsAreOK", allPathsAreOK},
 		{"NetcheckTestUnderDefaultDeny", underDefaultDeny(8472)},
@@ -122,6 +122,7 @@ func mapLacksNode(t *testing.T, w *world) {
 	}
 	says := "a drop in cilium (eBPF)"
 	fault{finding: "pair_broken", says: says}.awaitFinding(t, w)
+	fault{finding: "pair_broken", says: "prometheus.enabled=true"}.awaitFinding(t, w)
 	w.kubectl(t, "-n", "kube-system", "delete", agent)
 	t.Logf("all ok %.1f s after the agent's restart", w.awaitAllOK(t).Seconds())
 }
