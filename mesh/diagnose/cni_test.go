@@ -48,6 +48,9 @@ func atSource(w *world, x *trial, node, slot int) int {
 
 func (w *world) countDrops(reason string, counter dropCounter) {
 	w.records = func(r *evidence.Recording, x *trial, at place) {
+		if slot := w.tracker.Experiments()[w.agents[at].Key].At(w.now).Slot; slot < 300*time.Millisecond {
+			w.t.Errorf("a slot of %v is too short to read metrics", slot)
+		}
 		series := evidence.DropSeries{DropReason: evidence.DropReason{Reason: reason, Direction: "ingress"}}
 		for slot := range series.Growth {
 			series.Growth[slot] = uint32(counter(w, x, at.node, slot) + w.rng.IntN(4))

@@ -2,10 +2,14 @@ package experiment
 
 import (
 	"slices"
+	"time"
 
 	"netchecker/mesh"
 	"netchecker/probe/evidence"
 )
+
+// metricsSlot leaves Cilium 100 ms to read its counters before a slot's burst. On a busy node it takes 45 to 75 ms.
+const metricsSlot = 300 * time.Millisecond
 
 // DropReasons returns those of Cilium's drop counters that grew at an agent, the newest experiment first.
 func (r *Result) DropReasons(at mesh.Key) (reasons []evidence.DropReason) {

@@ -30,6 +30,8 @@ type Request struct {
 	Links map[mesh.Key][]string
 	// RoundTrip is that of the path or of its control.
 	RoundTrip time.Duration
+	// ReadsMetrics is set if an agent reads Cilium's drop counters.
+	ReadsMetrics bool
 	// Since is when the fault began. Results from before are forgotten.
 	Since time.Time
 	// Weight orders the requests: that of more failing paths comes first.
@@ -182,6 +184,9 @@ func (s *Scheduler) plan(v *mesh.View, now time.Time, request Request) *run {
 		lead += interval
 	}
 	slot := min(evidence.MinSlot+2*r.RoundTrip, evidence.MaxSlot)
+	if r.ReadsMetrics {
+		slot = max(slot, metricsSlot)
+	}
 	r.began = now.Add(min(lead, evidence.MaxLead))
 	r.deadline = r.began.Add(evidence.Slots*slot + interval + time.Second)
 	for _, agent := range agents {

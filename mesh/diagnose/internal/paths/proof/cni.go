@@ -76,6 +76,11 @@ func canDrop(reason evidence.DropReason, kind probe.Kind) bool {
 	return kind == probe.ICMP || !isOfICMP
 }
 
+func (in *Input) hasDropCounters(n int) bool {
+	s := in.Host(n)
+	return s != nil && slices.ContainsFunc(s.CNIAgents, func(a evidence.CNIAgent) bool { return a.HasMetrics })
+}
+
 // lacksDropCounters reports whether Cilium's metrics, which are off on a node, might prove the cause.
 func (d *diagnosis) lacksDropCounters(n int) bool {
 	isExplained := d.Result.Proof >= causes.Answered && d.Result.Cause != causes.TCFilter // it may be Cilium's filter
