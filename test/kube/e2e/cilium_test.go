@@ -37,6 +37,8 @@ func ciliumIsFrozen(t *testing.T, w *world) {
 	defer w.scheduleCanaries(t)
 	w.kubectl(t, "cordon", victim.Name)
 	defer w.kubectl(t, "uncordon", victim.Name)
+	// The deletion of a canary on that node would wait for the frozen agent.
+	w.kubectl(t, "-n", "netchecker", "delete", "jobs", "--all", "--cascade=foreground")
 	// A node has a PID namespace of its own.
 	pid, err := victim.Exec(t.Context(), "pgrep", "--oldest", "--exact", "cilium-agent")
 	if err != nil {
