@@ -1944,6 +1944,7 @@ components:
           type: object
           additionalProperties: false
           properties:
+            names: {type: string, description: "separated by commas; the switches below are for agents of release 2.1.0"}
             local_pods: {type: boolean}
             proxy_health: {type: boolean}
             held_connections: {type: boolean}

@@ -2,13 +2,16 @@ package mesh
 
 import (
 	"net/netip"
+	"slices"
 	"time"
+
+	"netchecker/probe"
 )
 
 // CheckGroup names checks that are turned off together.
 type CheckGroup string
 
-// The groups, as -disable-checks takes them.
+// Groups of probe.CheckSpecs. A new one needs a constant only if code refers to it.
 const (
 	CanaryChecks    CheckGroup = "canary"
 	PodEvents       CheckGroup = "pod-events"
@@ -20,8 +23,13 @@ const (
 )
 
 // CheckGroups returns all groups.
-func CheckGroups() []CheckGroup {
-	return []CheckGroup{CanaryChecks, PodEvents, LocalPods, ProxyHealth, HeldConnections, Lookups, UpstreamDNS}
+func CheckGroups() (groups []CheckGroup) {
+	for _, spec := range probe.CheckSpecs() {
+		if group := CheckGroup(spec.Group); !slices.Contains(groups, group) {
+			groups = append(groups, group)
+		}
+	}
+	return groups
 }
 
 // Canary is a short-lived pod behind a Service. It shows that changes reach every node and every DNS pod.

@@ -54,6 +54,7 @@ const (
 	sectionTally     = 24 // present in updates that count any probe
 
 	sectionServiceCounts = 25 // present when a service has any
+	sectionCheckReasons  = 26 // present when a check has one
 )
 
 // MaxRow is the most bytes a row may have before compression: 65,536 columns with every detail.
@@ -129,9 +130,7 @@ func (row *Row) appendHead(raw []byte) []byte {
 	raw = appendSection(raw, sectionHead, head)
 	raw = appendSection(raw, sectionServices, appendServices(nil, row.Services))
 	raw = appendServiceCounts(raw, row.Services)
-	if len(row.Checks) > 0 {
-		raw = appendSection(raw, sectionChecks, appendServices(nil, row.Checks))
-	}
+	raw = appendChecks(raw, row.Checks)
 	if row.Evidence != nil {
 		raw = appendSection(raw, sectionEvidence, row.Evidence.Append(nil))
 	}
@@ -346,7 +345,7 @@ func (row *Row) decodeNode(sections *sectionSet) (err error) {
 	if err = parseServiceCounts(sections[sectionServiceCounts], row.Services); err != nil {
 		return err
 	}
-	if row.Checks, err = parseChecks(sections[sectionChecks]); err != nil {
+	if row.Checks, err = parseChecks(sections[sectionChecks], sections[sectionCheckReasons]); err != nil {
 		return err
 	}
 	if row.Unwanted, err = parseUnwanted(sections[sectionUnwanted]); err != nil {

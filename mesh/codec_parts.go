@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"netchecker/probe"
@@ -149,19 +148,4 @@ func parseServices(b []byte) ([]probe.Service, error) {
 		return nil, fmt.Errorf("services: %w", r.err)
 	}
 	return out, nil
-}
-
-// parseChecks keeps one result for each check that this release knows.
-func parseChecks(b []byte) (known []probe.Service, err error) {
-	all, err := parseServices(b)
-	if err != nil || len(all) == 0 {
-		return nil, err
-	}
-	known = make([]probe.Service, 0, min(len(all), len(probe.CheckNames())))
-	for _, name := range probe.CheckNames() {
-		if i := slices.IndexFunc(all, func(s probe.Service) bool { return s.Name == name }); i >= 0 {
-			known = append(known, all[i])
-		}
-	}
-	return known, nil
 }

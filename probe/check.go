@@ -2,7 +2,7 @@ package probe
 
 import (
 	"net/netip"
-	"strings"
+	"slices"
 )
 
 // The names of the checks that imitate applications. Their results have the form of a Service.
@@ -25,12 +25,58 @@ const (
 	CheckProxyHealth = "proxy-health"
 )
 
-// CheckNames returns the names of all checks.
+// CheckSpec describes an application check to agents, servers, coverage and metrics.
+type CheckSpec struct {
+	// Name is that of the agents' results. It is empty for a check that the server runs alone.
+	Name string
+	// Group is the word by which -disable-checks turns it off. The first check of a group describes the group.
+	Group string
+	// Watches is the subject of a sentence that ends in "is not checked".
+	Watches string
+	// IsOnHost is set if host agents run it instead of pod agents.
+	IsOnHost bool
+	// Undecided is the reason that a note gives while agents cannot conclude anything; empty for no note. Setting is
+	// what a user can do about it.
+	Undecided, Setting string
+	// IsShared is set if all agents test the same thing, so that the conclusion of one is enough.
+	IsShared bool
+}
+
+var checkTable = []CheckSpec{
+	{Name: CheckCanaryPod, Group: "canary", Watches: "Whether nodes and DNS apply changes"},
+	{Name: CheckCanaryService, Group: "canary"},
+	{Group: "pod-events", Watches: "Whether new pods get a network"},
+	{
+		Name: CheckLocalPods, Group: "local-pods", Watches: "The routing of other pods than the agents", IsOnHost: true,
+		Undecided: "the agent finds no routes of pods there, as with eBPF or Open vSwitch",
+	},
+	{
+		Name: CheckProxyHealth, Group: "proxy-health", Watches: "The health of kube-proxy", IsOnHost: true,
+		Undecided: "its health port 10256 does not answer there, as where something else handles Services",
+	},
+	{Name: CheckHeldDNS, Group: "held-connections", Watches: "Whether established connections last"},
+	{Name: CheckHeldNext, Group: "held-connections"},
+	{Name: CheckHeldPrevious, Group: "held-connections"},
+	{Name: CheckLookup, Group: "lookups", Watches: "Whether short names resolve"},
+	{
+		Name: CheckUpstream, Group: "upstream-dns", Watches: "Whether external names resolve", IsShared: true,
+		Undecided: "the cluster's DNS has never answered a forwarded query, as in an air-gapped cluster",
+		Setting:   "-services outside-dns=dns-udp://IP/NAME",
+	},
+}
+
+// CheckSpecs returns all application checks.
+func CheckSpecs() []CheckSpec { return slices.Clone(checkTable) }
+
+// CheckNames returns the names of all checks that agents run.
 func CheckNames() []string {
-	return []string{
-		CheckCanaryPod, CheckCanaryService, CheckLookup, CheckUpstream, CheckHeldDNS, CheckHeldNext, CheckHeldPrevious,
-		CheckLocalPods, CheckProxyHealth,
+	names := make([]string, 0, len(checkTable))
+	for _, spec := range checkTable {
+		if spec.Name != "" {
+			names = append(names, spec.Name)
+		}
 	}
+	return names
 }
 
 // ServiceRoutes is the kind of a check that looks up routes and sends nothing.
@@ -43,32 +89,3 @@ const CanaryPath = "/canary/"
 func CanaryURL(at netip.AddrPort, uid string) string {
 	return "http://" + at.String() + CanaryPath + uid
 }
-
-// PodDefect is what keeps a local pod from its network. It begins the Detail of a failing CheckLocalPods.
-type PodDefect string
-
-// The defects.
-const (
-	PodUnrouted   PodDefect = "missing route"
-	PodMisrouted  PodDefect = "wrong route"
-	PodDetached   PodDefect = "detached link"
-	PodRuleGone   PodDefect = "missing rule"
-	PodTableEmpty PodDefect = "empty table"
-	PodUplinkDown PodDefect = "interface down"
-	PodConfined   PodDefect = "no way out"
-)
-
-// UnlikeBefore ends the Detail of a defect if the agent has seen the same pod without it.
-const UnlikeBefore = ", unlike before"
-
-// Describe returns the Detail for a defect and what was observed.
-func (d PodDefect) Describe(observed string) string { return string(d) + ": " + observed }
-
-// ParsePodDefect is the inverse of PodDefect.Describe.
-func ParsePodDefect(detail string) (d PodDefect, observed string) {
-	name, observed, _ := strings.Cut(detail, ": ")
-	return PodDefect(name), observed
-}
-
-// WithoutBranchPods is the detail of an ok CheckLocalPods on a node with pods that it cannot judge.
-const WithoutBranchPods = "pods with security groups of their own are not checked"

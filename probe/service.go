@@ -18,6 +18,9 @@ type Service struct {
 	State   State
 	// Code is the class of the last failure, CodeSlow for a late answer, CodeNone when all is well.
 	Code Code
+	// Reason is set only by application checks. HasWorked is set with it if the agent has seen the same thing work.
+	Reason    Reason
+	HasWorked bool
 	// RTT is the time of the last good probe from the first packet to the last byte; 0 when there is none.
 	RTT time.Duration
 	// Loss is the share of the last probes (20 at most) that failed; if many do, of those since the loss began.

@@ -3,12 +3,18 @@ package wire
 import (
 	"net/netip"
 	"regexp"
+	"slices"
+	"strings"
 
+	"netchecker/mesh"
 	"netchecker/probe"
 )
 
 // Checks says which of the checks that imitate applications an agent should run. It is comparable with ==.
 type Checks struct {
+	// Names are those of the checks, separated by commas.
+	Names string `json:"names,omitempty"`
+	// Release 2.1.0 knows only these switches. Later checks get none.
 	LocalPods       bool `json:"local_pods,omitempty"`
 	ProxyHealth     bool `json:"proxy_health,omitempty"`
 	HeldConnections bool `json:"held_connections,omitempty"`
@@ -18,6 +24,50 @@ type Checks struct {
 	APIAddresses [2]netip.Addr `json:"api_addresses,omitzero"`
 	// Canary is zero between two rounds.
 	Canary Canary `json:"canary,omitzero"`
+}
+
+// ChecksWithout asks for all checks but those of some groups.
+func ChecksWithout(disabled []mesh.CheckGroup) (c Checks) {
+	var names []string
+	for _, spec := range probe.CheckSpecs() {
+		if spec.Name == "" || slices.Contains(disabled, mesh.CheckGroup(spec.Group)) {
+			continue
+		}
+		names = append(names, spec.Name)
+		if isOn := c.releasedSwitch(spec.Name); isOn != nil {
+			*isOn = true
+		}
+	}
+	c.Names = strings.Join(names, ",")
+	return c
+}
+
+// Wants reports whether agents should run a check.
+func (c Checks) Wants(name string) bool {
+	if c.Names != "" {
+		return slices.Contains(strings.Split(c.Names, ","), name)
+	}
+	isOn := c.releasedSwitch(name)
+	return isOn != nil && *isOn
+}
+
+// releasedSwitch returns what turns a check on in release 2.1.0, or nil if that release lacks the check.
+func (c *Checks) releasedSwitch(name string) *bool {
+	switch name {
+	case probe.CheckLocalPods:
+		return &c.LocalPods
+	case probe.CheckProxyHealth:
+		return &c.ProxyHealth
+	case probe.CheckHeldDNS, probe.CheckHeldNext, probe.CheckHeldPrevious:
+		return &c.HeldConnections
+	case probe.CheckLookup:
+		return &c.Lookups
+	case probe.CheckUpstream:
+		return &c.UpstreamDNS
+	case probe.CheckCanaryPod, probe.CheckCanaryService:
+		return new(c.Canary.UID != "")
+	}
+	return nil
 }
 
 // Canary is a new pod that every node should reach by now.

@@ -49,7 +49,6 @@ type Agent struct {
 	engine *probe.Engine
 	echo   *echo.Echo
 	watch  *service.Watch
-	checks *service.Checks
 	// resolvers are the name servers that programs here ask.
 	resolvers []netip.Addr
 	// searchDomain is the cluster's DNS domain by resolv.conf, and domain the same where Kubernetes runs the agent.
@@ -110,9 +109,6 @@ type Agent struct {
 	statuses     []probe.PathStatus
 	unwanted     unwanted
 	ordered      []uint64 // the last measurements taken on
-	// checksWanted and checksPlan are what the running checks follow from.
-	checksWanted wire.Checks
-	checksPlan   *core.Plan
 
 	// These belong to the goroutine that sends reports.
 	reports    uint64
@@ -192,7 +188,6 @@ func (a *Agent) live(ctx context.Context, listener net.Listener) error {
 	asking.Go(func() error { return a.sendUpdates(a.toServers(ask)) })
 	asking.Go(func() error { return a.sendReports(a.toServers(ask)) })
 	asking.Go(func() error { return a.watch.Run(a.toServices(ask)) })
-	asking.Go(func() error { return a.checks.Run(a.toServices(ask)) })
 	asking.Go(func() error { return a.trust.follow(ask, a.log) })
 	asking.Go(func() error { return a.followIdentity(ask) })
 	asking.Go(func() error { return a.readEvidence(ask) })

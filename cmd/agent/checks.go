@@ -17,20 +17,46 @@ import (
 // proxyHealthPort is kube-proxy's default.
 const proxyHealthPort = 10256
 
+// checkInput is what an agent makes its checks of.
+type checkInput struct {
+	*Agent
+	name   string
+	self   mesh.Agent
+	peers  *core.Plan
+	wanted wire.Checks
+}
+
+// checkMakers has a function for each name in probe.CheckSpecs. It returns false if this agent cannot run the check.
+var checkMakers = map[string]func(checkInput) (service.Check, bool){
+	probe.CheckCanaryPod:     func(in checkInput) (service.Check, bool) { return in.canary(in.wanted.Canary.Pod) },
+	probe.CheckCanaryService: func(in checkInput) (service.Check, bool) { return in.canary(in.wanted.Canary.Service) },
+	probe.CheckLocalPods:     func(in checkInput) (service.Check, bool) { return in.localPodsCheck(), in.isNode() },
+	probe.CheckProxyHealth:   checkInput.proxyHealth,
+	probe.CheckHeldDNS:       checkInput.heldDNS,
+	probe.CheckHeldNext:      func(in checkInput) (service.Check, bool) { return in.heldTCP(in.peers.Next) },
+	probe.CheckHeldPrevious:  func(in checkInput) (service.Check, bool) { return in.heldTCP(in.peers.Previous) },
+	probe.CheckLookup:        checkInput.lookup,
+	probe.CheckUpstream:      checkInput.upstream,
+}
+
 // followChecks runs the checks that the servers want. A mesh on loopback has no pods to imitate.
 func (a *Agent) followChecks(servers []string, states map[string]*serverState) {
-	self, plan := a.gossip.Self(), a.plan.Load()
 	wanted, isKnown := wantedChecks(servers, states)
-	if !isKnown || self.Primary().IsLoopback() || wanted == a.checksWanted && plan == a.checksPlan {
+	in := checkInput{Agent: a, self: a.gossip.Self(), peers: a.plan.Load(), wanted: wanted}
+	if !isKnown || in.self.Primary().IsLoopback() {
 		return
 	}
-	a.checksWanted, a.checksPlan = wanted, plan
-	if self.Network == mesh.Host {
-		a.checks.Set(a.nodeChecks(wanted, self, plan))
-		return
+	var checks []service.Check
+	for _, spec := range probe.CheckSpecs() {
+		if spec.Name == "" || !wanted.Wants(spec.Name) || spec.IsOnHost != (in.self.Network == mesh.Host) {
+			continue
+		}
+		in.name = spec.Name
+		if check, canRun := checkMakers[spec.Name](in); canRun {
+			checks = append(checks, check)
+		}
 	}
-	a.checks.Set(slices.Concat(canaryChecks(wanted.Canary, plan), a.dnsChecks(wanted, plan),
-		heldChecks(wanted, self, plan)))
+	a.watch.SetChecks(checks)
 }
 
 // wantedChecks returns the wishes of the first server, in the order of their addresses, that has any. Servers learn of
@@ -48,57 +74,48 @@ func wantedChecks(servers []string, states map[string]*serverState) (wanted wire
 	return wanted, isKnown
 }
 
-func canaryChecks(c wire.Canary, plan *core.Plan) []service.Check {
-	if !c.IsValid() {
-		return nil
-	}
-	return []service.Check{
-		service.Canary(probe.CheckCanaryPod, c.Pod, c.UID, plan.Nodes),
-		service.Canary(probe.CheckCanaryService, c.Service, c.UID, plan.Nodes),
-	}
+func (in checkInput) canary(at netip.AddrPort) (service.Check, bool) {
+	return service.Canary(in.name, at, in.wanted.Canary.UID, in.peers.Nodes), in.wanted.Canary.IsValid()
 }
 
-// dnsChecks need the resolv.conf of a pod.
-func (a *Agent) dnsChecks(wanted wire.Checks, plan *core.Plan) (list []service.Check) {
-	if len(a.resolvers) == 0 || a.searchDomain == "" {
-		return nil
+// resolver returns the first name server, and false unless resolv.conf is that of a pod.
+func (in checkInput) resolver() (netip.AddrPort, bool) {
+	if len(in.resolvers) == 0 || in.searchDomain == "" {
+		return netip.AddrPort{}, false
 	}
-	resolver := netip.AddrPortFrom(a.resolvers[0], 53)
-	if wanted.Lookups {
-		known := slices.DeleteFunc(wanted.APIAddresses[:], func(addr netip.Addr) bool { return !addr.IsValid() })
-		list = append(list, service.NameLookup(known, plan.Nodes))
-	}
-	if wanted.UpstreamDNS && service.IsSampled(a.cfg.Node, plan.Nodes) {
-		list = append(list, service.Upstream(resolver))
-	}
-	if wanted.HeldConnections {
-		list = append(list, service.HeldDNS(resolver, service.LookupName+".svc."+a.searchDomain))
-	}
-	return list
+	return netip.AddrPortFrom(in.resolvers[0], 53), true
 }
 
-func heldChecks(wanted wire.Checks, self mesh.Agent, plan *core.Plan) (list []service.Check) {
-	names := []string{probe.CheckHeldNext, probe.CheckHeldPrevious}
-	for i, peer := range []mesh.Agent{plan.Next, plan.Previous} {
-		if addr := peer.Primary(); wanted.HeldConnections && addr.IsValid() && addr.Is4() == self.Primary().Is4() {
-			list = append(list, service.HeldTCP(names[i], netip.AddrPortFrom(addr, peer.ProbePort), peer.Boot))
-		}
-	}
-	return list
+func (in checkInput) lookup() (service.Check, bool) {
+	_, isPod := in.resolver()
+	known := slices.DeleteFunc(in.wanted.APIAddresses[:], func(addr netip.Addr) bool { return !addr.IsValid() })
+	return service.NameLookup(known, in.peers.Nodes), isPod
 }
 
-// nodeChecks are those of a host agent. A host without a pod agent may be no node of a cluster.
-func (a *Agent) nodeChecks(wanted wire.Checks, self mesh.Agent, plan *core.Plan) (list []service.Check) {
-	if _, hasPod := plan.Roster.Find(mesh.Key{Node: self.Node, Network: mesh.Pod}); !hasPod {
-		return nil
-	}
-	if wanted.LocalPods {
-		list = append(list, a.localPodsCheck())
-	}
-	if wanted.ProxyHealth {
-		list = append(list, service.ProxyHealth(netip.AddrPortFrom(self.Primary(), proxyHealthPort)))
-	}
-	return list
+func (in checkInput) upstream() (service.Check, bool) {
+	resolver, isPod := in.resolver()
+	return service.Upstream(resolver), isPod && service.IsSampled(in.self.Node, in.peers.Nodes)
+}
+
+func (in checkInput) heldDNS() (service.Check, bool) {
+	resolver, isPod := in.resolver()
+	return service.HeldDNS(resolver, service.LookupName+".svc."+in.searchDomain), isPod
+}
+
+func (in checkInput) heldTCP(peer mesh.Agent) (service.Check, bool) {
+	addr := peer.Primary()
+	isReachable := addr.IsValid() && addr.Is4() == in.self.Primary().Is4()
+	return service.HeldTCP(in.name, netip.AddrPortFrom(addr, peer.ProbePort), peer.Boot), isReachable
+}
+
+// isNode reports whether the host has a pod agent. One without may be no node of a cluster.
+func (in checkInput) isNode() bool {
+	_, hasPod := in.peers.Roster.Find(mesh.Key{Node: in.self.Node, Network: mesh.Pod})
+	return hasPod
+}
+
+func (in checkInput) proxyHealth() (service.Check, bool) {
+	return service.ProxyHealth(netip.AddrPortFrom(in.self.Primary(), proxyHealthPort)), in.isNode()
 }
 
 func (a *Agent) localPodsCheck() service.Check {
@@ -119,7 +136,9 @@ func (a *Agent) localPodsCheck() service.Check {
 					interval
 			}
 			verdict := pods.Judge(time.Now(), reading)
-			result := service.Result{State: verdict.State, Detail: verdict.Detail}
+			result := service.Result{
+				State: verdict.State, Reason: verdict.Reason, HasWorked: verdict.HasWorked, Detail: verdict.Detail,
+			}
 			if result.State == probe.Unknown {
 				result.Code = probe.CodeOff
 			}

@@ -117,7 +117,7 @@ func (a *Agent) readHead(now time.Time) mesh.Row {
 	plan := a.plan.Load()
 	head := a.measurements.Read(now, a.gossip.Self(), plan, a.senders()...)
 	head.Services, head.Gaps, head.Experiments = a.watch.Snapshot(), a.gaps.current(), !a.cfg.OnlyTCP
-	head.Checks = a.checks.Snapshot()
+	head.Checks = a.watch.CheckResults()
 	head.Unwanted = a.unwanted.look(a.echo.Stats(), a.echo.OddSource, now)
 	a.gossip.Heard(plan.Answering(a.measurements.Paths()))
 	return head

@@ -114,7 +114,6 @@ func (a *Agent) openProbes(self mesh.Agent) (err error) {
 		return err
 	}
 	a.watch = service.New(service.Config{Allow: a.cfg.ServicesAllow, Warn: a.engine.Warn})
-	a.checks = service.NewChecks()
 	a.readResolver()
 	return nil
 }

@@ -47,7 +47,7 @@ func (a *Agent) sendUpdates(ctx context.Context) error {
 		case <-a.watch.Changed():
 			a.triggerForServices()
 			a.hurry()
-		case <-a.checks.Changed():
+		case <-a.watch.ChecksChanged():
 			a.hurry()
 		}
 		now := time.Now()

@@ -60,10 +60,7 @@ func (s *Server) runs(group mesh.CheckGroup) bool {
 
 // followChecks tells agents which checks to run, until ctx ends.
 func (s *Server) followChecks(ctx context.Context, face *api.Server) error {
-	wanted := wire.Checks{
-		LocalPods: s.runs(mesh.LocalPods), ProxyHealth: s.runs(mesh.ProxyHealth), Lookups: s.runs(mesh.Lookups),
-		HeldConnections: s.runs(mesh.HeldConnections), UpstreamDNS: s.runs(mesh.UpstreamDNS),
-	}
+	wanted := wire.ChecksWithout(s.cfg.DisabledChecks)
 	face.SetChecks(wanted)
 	cluster := s.kube.cluster
 	if cluster == nil {

@@ -34,6 +34,9 @@ type podPast struct {
 // PodsVerdict is the result of one reading.
 type PodsVerdict struct {
 	State probe.State
+	// Reason and HasWorked are as in probe.Service.
+	Reason    probe.Reason
+	HasWorked bool
 	// Detail has the form of probe.PodDefect.Describe if the state is failing.
 	Detail string
 	// IsUnsettled is set while any pod has a defect, also one that is too young to count.
@@ -52,19 +55,18 @@ func (l *LocalPods) Judge(now time.Time, reading *evidence.LocalPods) PodsVerdic
 			node.isInUse[a.Addr] = true
 		}
 	}
-	if node.defect(node.agent, nil) != "" { // either probes show that too, or these tables decide nothing
+	if node.defect(node.agent, nil) != nil { // either probes show that too, or these tables decide nothing
 		return PodsVerdict{Detail: "the node's routes do not explain the agent's own pod"}
 	}
 	verdict, next := PodsVerdict{State: probe.OK}, make(map[int]podPast, len(reading.Pods))
 	if reading.HasBranchPods {
-		verdict.Detail = probe.WithoutBranchPods
+		verdict.Reason, verdict.Detail = probe.ReasonBranchPods, probe.WithoutBranchPods
 	}
-	var defects []string
 	for i := range reading.Pods {
 		pod := &reading.Pods[i]
 		past := l.past[pod.Index]
 		defect := node.defect(pod, past.worked)
-		if defect == "" {
+		if defect == nil {
 			next[pod.Index] = podPast{worked: pod}
 			continue
 		}
@@ -72,14 +74,13 @@ func (l *LocalPods) Judge(now time.Time, reading *evidence.LocalPods) PodsVerdic
 		next[pod.Index] = past
 		switch age := now.Sub(past.defective); {
 		case past.worked != nil && age >= brokenFor:
-			defects = slices.Insert(defects, 0, defect+probe.UnlikeBefore)
-		case age >= unfinishedFor:
-			defects = append(defects, defect)
+			verdict.State, verdict.Reason, verdict.HasWorked = probe.Failing, defect.reason, true
+			verdict.Detail = defect.detail + probe.UnlikeBefore
+		case age >= unfinishedFor && verdict.State == probe.OK:
+			verdict.State, verdict.Reason, verdict.Detail = probe.Failing, defect.reason, defect.detail
 		}
 	}
-	if l.past = next; len(defects) > 0 {
-		verdict.State, verdict.Detail = probe.Failing, defects[0]
-	}
+	l.past = next
 	return verdict
 }
 
@@ -90,26 +91,36 @@ type podNode struct {
 	isInUse map[netip.Addr]bool
 }
 
-// defect describes what is wrong with a pod, or returns "". before may be nil.
-func (n *podNode) defect(pod, before *evidence.LocalPod) string {
+// podDefect is what keeps one pod from its network.
+type podDefect struct {
+	reason probe.Reason
+	detail string
+}
+
+func newDefect(reason probe.Reason, format string, args ...any) *podDefect {
+	return &podDefect{reason, reason.PodDefect().Describe(fmt.Sprintf(format, args...))}
+}
+
+// defect describes what is wrong with a pod, or returns nil. before may be nil.
+func (n *podNode) defect(pod, before *evidence.LocalPod) *podDefect {
 	switch {
 	case !pod.IsUp:
-		return probe.PodDetached.Describe("the link " + pod.Link + " of a pod is down")
+		return newDefect(probe.ReasonDetached, "the link %s of a pod is down", pod.Link)
 	case pod.HasOtherRoutes && len(pod.Addrs) == 0:
-		return ""
+		return nil
 	case n.agent.Bridge != "" && pod.Bridge == "" && len(pod.Addrs) == 0:
-		return probe.PodDetached.Describe("the link " + pod.Link + " of a pod is not on " + n.agent.Bridge)
+		return newDefect(probe.ReasonDetached, "the link %s of a pod is not on %s", pod.Link, n.agent.Bridge)
 	case pod.Bridge == "":
-		if defect := n.missingRoute(pod, before); defect != "" {
+		if defect := n.missingRoute(pod, before); defect != nil {
 			return defect
 		}
 	}
 	for i := range pod.Addrs {
-		if defect := n.routingDefect(pod, &pod.Addrs[i], addrIn(before, pod.Addrs[i].Addr)); defect != "" {
+		if defect := n.routingDefect(pod, &pod.Addrs[i], addrIn(before, pod.Addrs[i].Addr)); defect != nil {
 			return defect
 		}
 	}
-	return ""
+	return nil
 }
 
 // hasMoved reports whether a pod's packets leave by another link than before. Without a peer, nobody looked that up.
@@ -129,48 +140,47 @@ func addrIn(pod *evidence.LocalPod, addr netip.Addr) *evidence.PodAddr {
 }
 
 // missingRoute looks at a pod that is on no bridge. A link whose address has gone to another pod is left over.
-func (n *podNode) missingRoute(pod, before *evidence.LocalPod) string {
+func (n *podNode) missingRoute(pod, before *evidence.LocalPod) *podDefect {
 	if before == nil {
 		if len(pod.Addrs) == 0 {
-			return probe.PodUnrouted.Describe("no route leads to the pod at " + pod.Link)
+			return newDefect(probe.ReasonUnrouted, "no route leads to the pod at %s", pod.Link)
 		}
-		return ""
+		return nil
 	}
 	for _, a := range before.Addrs {
 		hasFamily := slices.ContainsFunc(pod.Addrs, func(o evidence.PodAddr) bool {
 			return o.Addr.Is4() == a.Addr.Is4()
 		})
 		if !hasFamily && !n.isInUse[a.Addr] {
-			return probe.PodUnrouted.Describe(fmt.Sprintf("no route leads to pod %v at %s", a.Addr, pod.Link))
+			return newDefect(probe.ReasonUnrouted, "no route leads to pod %v at %s", a.Addr, pod.Link)
 		}
 	}
-	return ""
+	return nil
 }
 
 // routingDefect looks at the kernel's answers for one address. before may be nil.
-func (n *podNode) routingDefect(pod *evidence.LocalPod, a, before *evidence.PodAddr) string {
+func (n *podNode) routingDefect(pod *evidence.LocalPod, a, before *evidence.PodAddr) *podDefect {
 	switch link := cmp.Or(pod.Bridge, pod.Link); {
 	case a.In.Errno != 0:
-		return probe.PodMisrouted.Describe(fmt.Sprintf("the route to pod %v is %q", a.Addr, a.In.Why()))
+		return newDefect(probe.ReasonMisrouted, "the route to pod %v is %q", a.Addr, a.In.Why())
 	case a.In.Dev != link:
-		return probe.PodMisrouted.Describe(fmt.Sprintf("packets for pod %v take %s instead of %s", a.Addr, a.In.Dev,
-			link))
+		return newDefect(probe.ReasonMisrouted, "packets for pod %v take %s instead of %s", a.Addr, a.In.Dev, link)
 	case a.IsTableEmpty:
-		return probe.PodTableEmpty.Describe(fmt.Sprintf(
+		return newDefect(probe.ReasonTableEmpty,
 			"%srule %d sends the packets of pod %v to table %d, which is empty",
-			n.lostInterface(before), a.Rule.Priority, a.Addr, a.Rule.Table))
+			n.lostInterface(before), a.Rule.Priority, a.Addr, a.Rule.Table)
 	case a.Out.Errno != 0:
-		return probe.PodConfined.Describe(fmt.Sprintf("the route from pod %v to %v is %q",
-			a.Addr, a.Out.Destination, a.Out.Why()))
+		return newDefect(probe.ReasonConfined, "the route from pod %v to %v is %q",
+			a.Addr, a.Out.Destination, a.Out.Why())
 	case before != nil && before.Rule.Table != 0 && a.Rule.Table == 0 && hasMoved(before, a):
-		return probe.PodRuleGone.Describe(fmt.Sprintf(
+		return newDefect(probe.ReasonRuleGone,
 			"rule %d for pod %v is gone, and its packets leave by %s instead of %s",
-			before.Rule.Priority, a.Addr, a.Out.Dev, before.Out.Dev))
+			before.Rule.Priority, a.Addr, a.Out.Dev, before.Out.Dev)
 	}
 	if l := n.Links.Named(a.Out.Dev); l != nil && a.Rule.Table != 0 && !l.LowerUp {
-		return probe.PodUplinkDown.Describe(fmt.Sprintf("pod %v sends by %s, which has no carrier", a.Addr, l.Name))
+		return newDefect(probe.ReasonUplinkDown, "pod %v sends by %s, which has no carrier", a.Addr, l.Name)
 	}
-	return ""
+	return nil
 }
 
 // lostInterface says what has happened to the interface by which an address used to send, as the start of a sentence.

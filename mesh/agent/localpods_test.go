@@ -3,6 +3,7 @@ package agent
 import (
 	"fmt"
 	"net/netip"
+	"strings"
 	"testing"
 	"time"
 
@@ -61,7 +62,8 @@ func TestLocalPods_NameADefectThatLasts(t *testing.T) {
 			t.Errorf("%s: at once %+v, as for a pod that stops", want, v)
 		}
 		if v := judge.Judge(now.Add(brokenFor), broken); v.State != probe.Failing ||
-			v.Detail != want+probe.UnlikeBefore {
+			v.Detail != want+probe.UnlikeBefore || !v.HasWorked ||
+			!strings.HasPrefix(want, v.Reason.PodDefect().Describe("")) {
 			t.Errorf("got %+v, want %s", v, want)
 		}
 		if v := judge.Judge(now.Add(time.Hour), routedPods()); v != (PodsVerdict{State: probe.OK}) {
@@ -110,7 +112,8 @@ func TestLocalPods_SayWhichPodsTheyLeaveOut(t *testing.T) {
 	reading := routedPods()
 	reading.HasBranchPods = true
 	got := new(LocalPods).Judge(time.Unix(1e9, 0), reading)
-	if want := (PodsVerdict{State: probe.OK, Detail: probe.WithoutBranchPods}); got != want {
+	want := PodsVerdict{State: probe.OK, Reason: probe.ReasonBranchPods, Detail: probe.WithoutBranchPods}
+	if got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -42,15 +42,10 @@ type Note struct {
 	Setting string `json:"setting,omitempty"`
 }
 
-// watches says what each group of checks watches.
-var watches = map[mesh.CheckGroup]string{
-	mesh.CanaryChecks:    "Whether nodes and DNS apply changes",
-	mesh.PodEvents:       "Whether new pods get a network",
-	mesh.LocalPods:       "The routing of other pods than the agents",
-	mesh.ProxyHealth:     "The health of kube-proxy",
-	mesh.HeldConnections: "Whether established connections last",
-	mesh.Lookups:         "Whether short names resolve",
-	mesh.UpstreamDNS:     "Whether external names resolve",
+// watches returns what a group of checks watches.
+func watches(group mesh.CheckGroup) string {
+	specs := probe.CheckSpecs()
+	return specs[slices.IndexFunc(specs, func(s probe.CheckSpec) bool { return s.Group == string(group) })].Watches
 }
 
 // canaryPeriod is the time between two canaries.
@@ -98,7 +93,7 @@ func notes(in Input) (list []Note) {
 	}
 	for _, group := range mesh.CheckGroups() {
 		if slices.Contains(c.Disabled, group) {
-			list = append(list, Note{string(group), watches[group] + " is not checked.",
+			list = append(list, Note{string(group), watches(group) + " is not checked.",
 				fmt.Sprintf("remove %s from -disable-checks", group)})
 		}
 	}
@@ -118,11 +113,11 @@ func canaryNotes(in Input) (list []Note) {
 	c := &in.Checks.Canary
 	if !c.HasAnswered {
 		return []Note{{Subject: string(mesh.CanaryChecks),
-			Summary: watches[mesh.CanaryChecks] +
+			Summary: watches(mesh.CanaryChecks) +
 				" is not known yet: no canary pod has answered. One runs every 5 minutes."}}
 	}
 	if c.RepeatsAddress {
-		list = append(list, Note{Subject: "canary_address", Summary: watches[mesh.CanaryChecks] +
+		list = append(list, Note{Subject: "canary_address", Summary: watches(mesh.CanaryChecks) +
 			" is checked only in part: the last canary pods had the same address, for which stale rules still work."})
 	}
 	if c.LacksRecords {
@@ -134,36 +129,30 @@ func canaryNotes(in Input) (list []Note) {
 
 // agentNotes are about the checks from which agents cannot conclude anything.
 func agentNotes(in Input) (list []Note) {
-	if undecided, all := undecidedNodes(in.Agents, probe.CheckUpstream); len(undecided) > 0 && len(undecided) == all {
-		list = append(list, Note{string(mesh.UpstreamDNS),
-			watches[mesh.UpstreamDNS] + " is not checked: the cluster's DNS has never answered a forwarded query, " +
-				"as in an air-gapped cluster.",
-			"-services outside-dns=dns-udp://IP/NAME"})
+	for _, spec := range probe.CheckSpecs() {
+		if spec.Undecided == "" {
+			continue
+		}
+		nodes, all := nodesWhere(in.Agents, spec.Name, func(s *probe.Service) bool { return s.Code == probe.CodeOff })
+		if len(nodes) == 0 || spec.IsShared && len(nodes) < all {
+			continue
+		}
+		summary := spec.Watches + " is not checked"
+		if !spec.IsShared {
+			summary += " on " + enumerate(nodes)
+		}
+		list = append(list, Note{spec.Name, summary + ": " + spec.Undecided + ".", spec.Setting})
 	}
-	if undecided, _ := undecidedNodes(in.Agents, probe.CheckLocalPods); len(undecided) > 0 {
-		list = append(list, Note{Subject: string(mesh.LocalPods),
-			Summary: watches[mesh.LocalPods] + " is not checked on " +
-				enumerate(undecided) + ": the agent finds no routes of pods there, as with eBPF or Open vSwitch."})
-	}
-	isPartial := func(s *probe.Service) bool { return s.Detail == probe.WithoutBranchPods }
+	isPartial := func(s *probe.Service) bool { return s.Reason == probe.ReasonBranchPods }
 	if nodes, _ := nodesWhere(in.Agents, probe.CheckLocalPods, isPartial); len(nodes) > 0 {
 		list = append(list, Note{Subject: "pod_security_groups",
 			Summary: "The routing of pods with security groups of their own is not checked on " +
 				enumerate(nodes) + "."})
 	}
-	if undecided, _ := undecidedNodes(in.Agents, probe.CheckProxyHealth); len(undecided) > 0 {
-		list = append(list, Note{Subject: string(mesh.ProxyHealth),
-			Summary: watches[mesh.ProxyHealth] + " is not checked on " + enumerate(undecided) +
-				": its health port 10256 does not answer there, as where something else handles Services."})
-	}
 	return list
 }
 
-// undecidedNodes returns the nodes on which a check cannot conclude anything, and how many run it.
-func undecidedNodes(agents []mesh.AgentView, name string) (nodes []string, all int) {
-	return nodesWhere(agents, name, func(s *probe.Service) bool { return s.Code == probe.CodeOff })
-}
-
+// nodesWhere returns the nodes whose result of a check matches, and how many run it.
 func nodesWhere(agents []mesh.AgentView, name string, matches func(*probe.Service) bool) (nodes []string, all int) {
 	for i := range agents {
 		for j := range agents[i].Checks {

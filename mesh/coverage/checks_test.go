@@ -63,7 +63,7 @@ func TestNotes_NameTheNodesOfUnconfirmedEvents(t *testing.T) {
 
 func TestNotes_NameWhatIsCheckedOnlyInPart(t *testing.T) {
 	agent := mesh.AgentView{Report: mesh.Reporting,
-		Checks: []probe.Service{{Name: probe.CheckLocalPods, State: probe.OK, Detail: probe.WithoutBranchPods}}}
+		Checks: []probe.Service{{Name: probe.CheckLocalPods, State: probe.OK, Reason: probe.ReasonBranchPods}}}
 	agent.Node = "node2"
 	got := notes(Input{Cluster: &Cluster{}, Agents: []mesh.AgentView{agent},
 		Checks: &Checks{HasTargets: true, Canary: Canary{HasAnswered: true, RepeatsAddress: true}}})

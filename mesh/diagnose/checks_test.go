@@ -202,6 +202,7 @@ func TestChecks_OfAgentsAreNamedWithTheirPlace(t *testing.T) {
 				Address: netip.AddrPortFrom(podAddr((at.node+1)%w.n), 8095).String()}
 			if slices.Contains(c.nodes, at.node+1) {
 				s.State, s.Code, s.Detail, s.Age = probe.Failing, probe.CodeTimeout, c.detail, w.now.Sub(began)
+				s.ReadReleasedDetail()
 			}
 			if at.network == mesh.Host {
 				return nil

@@ -23,7 +23,9 @@ import (
 func HeldTCP(name string, agent netip.AddrPort, boot uint64) Check {
 	h := &holder{interval: retryInterval,
 		open: func(ctx context.Context) (flow, error) { return dialAgent(ctx, agent) }}
-	return Check{name: name, kind: probe.ServiceTCP, address: agent.String(), variant: fmt.Sprint(boot), run: h.run}
+	check := h.check(name, probe.ServiceTCP, agent.String())
+	check.variant = fmt.Sprint(boot)
+	return check
 }
 
 func dialAgent(ctx context.Context, agent netip.AddrPort) (flow, error) {
@@ -85,7 +87,7 @@ func HeldDNS(server netip.AddrPort, name string) Check {
 		}
 		return &dnsFlow{conn, server, name}, nil
 	}}
-	return Check{name: probe.CheckHeldDNS, kind: probe.ServiceDNSUDP, address: server.String(), run: h.run}
+	return h.check(probe.CheckHeldDNS, probe.ServiceDNSUDP, server.String())
 }
 
 // dnsFlow is not connected: an eBPF load balancer would pin a connected socket to one pod by design.

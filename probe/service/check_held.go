@@ -3,7 +3,6 @@ package service
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	"netchecker/probe"
@@ -45,22 +44,24 @@ type holder struct {
 	broken            Result
 }
 
-func (h *holder) run(ctx context.Context, report func(Result)) {
-	defer h.replace(nil)
-	for wait := rand.N(h.interval / 4); pause(ctx, wait); {
-		result := h.step(ctx)
-		if time.Now().Before(h.shownUntil) {
-			result = h.broken
-		}
-		if report(result); h.stalls > 0 {
-			wait = min(h.interval, retryInterval)
-		} else {
-			wait = h.interval
-		}
-	}
+// check has a fixed interval, since idle timeouts would end a flow that is used more rarely.
+func (h *holder) check(name, kind, address string) Check {
+	return Check{name: name, kind: kind, address: address, interval: h.interval, isFixed: true, step: h.step,
+		release: func() { h.replace(nil) }}
 }
 
-func (h *holder) step(ctx context.Context) Result {
+func (h *holder) step(ctx context.Context) (Result, time.Duration) {
+	result := h.use(ctx)
+	if time.Now().Before(h.shownUntil) {
+		result = h.broken
+	}
+	if h.stalls > 0 {
+		return result, retryInterval
+	}
+	return result, regular
+}
+
+func (h *holder) use(ctx context.Context) Result {
 	var err error
 	if h.held != nil {
 		start := time.Now()

@@ -24,14 +24,13 @@ const LookupName = "kubernetes.default"
 func NameLookup(want []netip.Addr, nodes int) Check {
 	interval := max(10*time.Second, IntervalFor(nodes))
 	resolver := &net.Resolver{PreferGo: true, StrictErrors: true, Dial: dialResolver}
+	try := func(ctx context.Context) Result { return resolve(ctx, resolver, want) }
+	if len(want) == 0 {
+		try = onceWorking(try)
+	}
 	return Check{
 		name: probe.CheckLookup, kind: probe.ServiceDNSUDP, address: LookupName, variant: fmt.Sprint(want, interval),
-		run: func(ctx context.Context, report func(Result)) {
-			try := func() Result { return resolve(ctx, resolver, want) }
-			if len(want) > 0 || awaitSuccess(ctx, interval, try, report) {
-				repeat(ctx, interval, try, report)
-			}
-		},
+		interval: interval, step: backingOff(interval, confirming(interval, try)),
 	}
 }
 
@@ -77,33 +76,14 @@ func resolve(ctx context.Context, resolver *net.Resolver, want []netip.Addr) Res
 	return answered(rtt)
 }
 
-// awaitSuccess probes until that succeeds once, with pauses that double up to an hour. It returns false if ctx ends.
-func awaitSuccess(ctx context.Context, wait time.Duration, try func() Result, report func(Result)) bool {
-	for {
-		result := try()
-		if result.State == probe.OK || result.State == probe.Degraded {
-			report(Result{State: probe.OK, RTT: result.RTT})
-			return true
-		}
-		if report(undecided("has never worked: " + result.Detail)); !pause(ctx, wait) {
-			return false
-		}
-		wait = min(2*wait, time.Hour)
-	}
-}
-
 const upstreamInterval = 16 * time.Second
 
 // Upstream returns a check that sends a resolver queries which the cluster's DNS must forward, and which name no third
 // party. It concludes nothing until it has worked, as in an air-gapped cluster.
 func Upstream(resolver netip.AddrPort) Check {
+	try := onceWorking(func(ctx context.Context) Result { return askUpstream(ctx, resolver, time.Now()) })
 	return Check{name: probe.CheckUpstream, kind: probe.ServiceDNSUDP, address: resolver.String(),
-		run: func(ctx context.Context, report func(Result)) {
-			try := func() Result { return askUpstream(ctx, resolver, time.Now()) }
-			if awaitSuccess(ctx, upstreamInterval, try, report) {
-				repeat(ctx, upstreamInterval, try, report)
-			}
-		}}
+		interval: upstreamInterval, step: backingOff(upstreamInterval, confirming(upstreamInterval, try))}
 }
 
 // askUpstream asks for the name servers of the root zone, which caches may keep for days, and then for a name that is

@@ -16,9 +16,7 @@ import (
 func ProxyHealth(at netip.AddrPort) Check {
 	const interval = 15 * time.Second
 	return Check{name: probe.CheckProxyHealth, kind: probe.ServiceHTTP, address: "http://" + at.String(),
-		run: func(ctx context.Context, report func(Result)) {
-			repeat(ctx, interval, func() Result { return findProxy(ctx, at) }, report)
-		}}
+		interval: interval, step: confirming(interval, func(ctx context.Context) Result { return findProxy(ctx, at) })}
 }
 
 func findProxy(ctx context.Context, at netip.AddrPort) (result Result) {

@@ -16,8 +16,21 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
+	"netchecker/internal/meter"
 	"netchecker/probe"
 )
+
+// runCheck runs a check in a Watch until ctx ends, and reports the conclusion of each step.
+func runCheck(ctx context.Context, c Check, report func(Result)) {
+	w, step := New(Config{Interval: time.Hour}), c.step
+	c.step = func(ctx context.Context) (Result, time.Duration) {
+		result, pause := step(ctx)
+		report(result)
+		return result, pause
+	}
+	w.SetChecks([]Check{c})
+	w.Run(ctx)
+}
 
 // fakeNetwork decides the exchanges of flows by the order in which they were opened.
 type fakeNetwork struct {
@@ -63,7 +76,7 @@ func TestHolder_ReportsOnlyWhatANewFlowDoesNotSuffer(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 			defer cancel()
 			var failure, last Result
-			h.run(ctx, func(r Result) {
+			runCheck(ctx, h.check("held", "", ""), func(r Result) {
 				if last = r; r.State == probe.Failing {
 					failure = r
 				}
@@ -104,38 +117,73 @@ func TestHeldTCP_TellsAResetFromAClose(t *testing.T) {
 	}
 }
 
-func TestAwaitSuccess_ConcludesNothingAndBacksOff(t *testing.T) {
+func TestOnceWorking_ConcludesNothingAndBacksOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 24*time.Hour)
 		defer cancel()
 		var states []probe.State
-		hasWorked := awaitSuccess(ctx, 16*time.Second, func() Result { return wrong(0, servfail) },
-			func(r Result) { states = append(states, r.State) })
-		if hasWorked || len(states) > 35 || slices.Max(states) != probe.Unknown {
-			t.Errorf("a day without an upstream server: %v, %v", hasWorked, states)
+		try := onceWorking(func(context.Context) Result { return wrong(0, servfail) })
+		check := Check{interval: time.Second, step: backingOff(16*time.Second, confirming(time.Second, try))}
+		runCheck(ctx, check, func(r Result) { states = append(states, r.State) })
+		if len(states) > 35 || slices.Max(states) != probe.Unknown {
+			t.Errorf("a day without an upstream server: %v", states)
 		}
 	})
 }
 
-func TestChecks_KeepThoseThatStayAndStopTheOthers(t *testing.T) {
+func TestSetChecks_KeepsThoseThatStayAndReleasesTheOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runs := map[string]int{}
-		counting := func(name string) Check {
-			return Check{name: name, run: func(ctx context.Context, report func(Result)) {
-				runs[name]++
-				report(Result{State: probe.Failing})
-				<-ctx.Done()
-				runs[name] += 10
-			}}
+		var events []string
+		check := func(name string) Check {
+			return Check{name: name, release: func() { events = append(events, "release "+name) },
+				step: func(ctx context.Context) (Result, time.Duration) {
+					if name == "busy" {
+						<-ctx.Done()
+					}
+					events = append(events, "step "+name)
+					return Result{State: probe.Failing}, never
+				}}
 		}
-		checks := NewChecks()
-		go checks.Run(t.Context())
-		for _, set := range [][]Check{{counting("a")}, {counting("a"), counting("b")}, {counting("b")}} {
-			checks.Set(set)
+		w := New(Config{})
+		go w.Run(t.Context())
+		for _, set := range [][]Check{
+			{check("a")}, {check("a"), check("b")}, {check("b"), check("busy")}, {check("b")},
+		} {
+			w.SetChecks(set)
 			synctest.Wait()
 		}
-		if s := checks.Snapshot(); runs["a"] != 11 || runs["b"] != 1 || len(s) != 1 || s[0].State != probe.Failing {
-			t.Errorf("runs %v, snapshot %+v", runs, s)
+		want := []string{"step a", "step b", "release a", "step busy", "release busy"}
+		if s := w.CheckResults(); !slices.Equal(events, want) || len(s) != 1 || s[0].State != probe.Failing {
+			t.Errorf("events %v, results %+v", events, s)
+		}
+	})
+}
+
+func TestWatch_KeepsChecksAndTargetsWithinOneBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const budget, seconds = 1200, 3600
+		var bytes, heldSteps atomic.Int64
+		send := func(ctx context.Context, n int) Result {
+			bytes.Add(int64(n))
+			meter.Add(ctx, netip.Addr{}, n)
+			return Result{State: probe.OK}
+		}
+		w := New(Config{Prober: func(ctx context.Context, _ Target) Result { return send(ctx, 2000) }})
+		w.SetBudget(Budget{Reserved: budget})
+		w.SetTargets([]Target{{Name: "shop", Kind: probe.ServiceHTTP}})
+		w.SetChecks([]Check{
+			{name: "costly", interval: time.Second,
+				step: func(ctx context.Context) (Result, time.Duration) { return send(ctx, 1000), regular }},
+			{name: "held", interval: time.Second, isFixed: true,
+				step: func(ctx context.Context) (Result, time.Duration) {
+					heldSteps.Add(1)
+					return send(ctx, 250), regular
+				}},
+		})
+		go w.Run(t.Context())
+		time.Sleep(seconds * time.Second)
+		if rate := bytes.Load() / seconds; rate > budget || rate < budget/2 || heldSteps.Load() < seconds-1 {
+			t.Errorf("%d bytes a second of %d, and %d steps of the held flow", rate, budget, heldSteps.Load())
 		}
 	})
 }

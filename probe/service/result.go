@@ -19,6 +19,9 @@ type Result struct {
 	// State is OK, Degraded (an answer, but a late one), Failing, or Unknown if nothing was measured.
 	State probe.State
 	Code  probe.Code
+	// Reason and HasWorked are as in probe.Service.
+	Reason    probe.Reason
+	HasWorked bool
 	// RTT is the time from the first packet to the last byte of the answer; 0 when there was none.
 	RTT time.Duration
 	// Detail says what was wrong in a word or a short clause.

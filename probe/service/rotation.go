@@ -25,7 +25,7 @@ const (
 	longestTurn = 10 * time.Minute
 )
 
-// rotation is a target's part in the budget.
+// rotation is the part of a target or check in the budget.
 type rotation struct {
 	// id is the same at every agent.
 	id        uint64
@@ -68,52 +68,75 @@ func (w *Watch) SetBudget(b Budget) {
 	}
 }
 
-// noteCost plans anew if a target's probes cost clearly more or less than was assumed.
-func (w *Watch) noteCost(t *target, bytes int64) {
-	if 8*max(bytes-t.cost, t.cost-bytes) > t.cost {
-		t.cost = bytes
+// noteCost plans anew if probes cost clearly more or less than was assumed.
+func (w *Watch) noteCost(r *rotation, bytes int64) {
+	if 8*max(bytes-r.cost, r.cost-bytes) > r.cost {
+		r.cost = bytes
 		w.planRotation()
 	}
 }
 
-// planRotation gives the expensive built-in probes what the cheap ones leave of the reserved bytes, or half of these.
+// planRotation gives the application checks up to a third of the budget. The expensive built-in probes get what these
+// and the cheap ones leave of the reserved bytes, or half of the reserved bytes.
 func (w *Watch) planRotation() {
-	var expensive []*target
+	var checks, targets, expensive []load
+	for _, c := range w.checks {
+		if c.skips = 0; c.cost > 0 {
+			checks = append(checks, c.load())
+		}
+	}
 	left := w.budget.Reserved
 	for _, t := range w.targets {
+		l := w.loadOf(t)
+		targets = append(targets, l)
 		if t.skips = 0; t.isBuiltIn && t.weight == 1 {
-			expensive = append(expensive, t)
+			expensive = append(expensive, l)
 		} else if t.isBuiltIn {
-			left -= w.rateOf(t)
+			left -= l.rate()
 		}
 	}
 	if w.budget.Reserved > 0 {
-		w.fit(expensive, max(left, w.budget.Reserved/2))
-		w.fit(w.targets, w.budget.Reserved+w.budget.Spare)
+		all := w.budget.Reserved + w.budget.Spare
+		taken := min(fit(checks, all/3), all/3) // fixed checks must not starve the targets of a tiny budget
+		fit(expensive, max(left-taken, w.budget.Reserved/2))
+		fit(targets, all-taken)
 	}
 }
 
-// rateOf returns the bytes per second of a target while it is healthy.
-func (w *Watch) rateOf(t *target) float64 { return float64(t.cost) / w.turnOf(t).Seconds() }
+// load is the regular traffic of a healthy target or check.
+type load struct {
+	*rotation
+	interval time.Duration
+	isFixed  bool
+}
 
-// turnOf returns the interval of a target while it is healthy.
-func (w *Watch) turnOf(t *target) time.Duration { return w.intervalOf(t) * time.Duration(t.skips+1) }
+// loadOf fixes the intervals of time servers and the services of others, which diagnosis relies on.
+func (w *Watch) loadOf(t *target) load {
+	return load{&t.rotation, w.intervalOf(t), t.isNTP() || probe.IsOutside(t.Name)}
+}
 
-// fit doubles the interval of the target that takes the most for its weight, until all fit into so many bytes a second.
-// Time servers and the services of others keep theirs, which diagnosis relies on.
-func (w *Watch) fit(targets []*target, budget float64) {
+func (c *watchedCheck) load() load { return load{&c.rotation, c.interval, c.isFixed} }
+
+// turn returns the interval as the budget has stretched it.
+func (l load) turn() time.Duration { return l.interval * time.Duration(l.skips+1) }
+
+// rate returns bytes per second.
+func (l load) rate() float64 { return float64(l.cost) / l.turn().Seconds() }
+
+// fit doubles the interval of the load that takes the most for its weight, until all fit into so many bytes a second.
+// It returns how many they take then.
+func fit(loads []load, budget float64) float64 {
 	for {
-		var costliest *target
+		var costliest *rotation
 		var total, most float64
-		for _, t := range targets {
-			rate := w.rateOf(t)
-			isFixed := t.isNTP() || probe.IsOutside(t.Name) || w.turnOf(t) >= longestTurn
-			if total += rate; rate/t.weight > most && !isFixed {
-				costliest, most = t, rate/t.weight
+		for _, l := range loads {
+			rate := l.rate()
+			if total += rate; rate/l.weight > most && !l.isFixed && l.turn() < longestTurn {
+				costliest, most = l.rotation, rate/l.weight
 			}
 		}
 		if total <= budget || costliest == nil {
-			return
+			return total
 		}
 		costliest.skips = 2*costliest.skips + 1
 	}
@@ -147,7 +170,7 @@ func (w *Watch) escalate(now time.Time) {
 		}
 		longest := w.intervalOf(t)
 		if t.rotates(now) {
-			longest = w.turnOf(t)
+			longest = w.loadOf(t).turn()
 		}
 		if t.next.Sub(now) > longest {
 			t.next = now.Add(longest)

@@ -31,6 +31,8 @@ func (w *Watch) Run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
+			w.steps.Wait()
+			w.releaseChecks()
 			return g.Wait()
 		case <-w.kick:
 			w.woke()
@@ -64,6 +66,7 @@ func (w *Watch) launch(ctx context.Context, g *errgroup.Group, outcomes chan<- o
 	defer w.mu.Unlock()
 	now := time.Now()
 	w.wake = now.Add(w.interval)
+	w.launchChecks(ctx, now)
 	for _, t := range w.targets {
 		if t.look(now, w.slept) {
 			notify(w.changed)
@@ -146,7 +149,7 @@ func (w *Watch) record(o outcome) {
 	}
 	w.count(o)
 	if o.result.State == probe.OK {
-		w.noteCost(t, o.flight.bytes.Load())
+		w.noteCost(&t.rotation, o.flight.bytes.Load())
 	} else if was == probe.OK {
 		t.hasLost = true
 	}

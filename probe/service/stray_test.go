@@ -27,19 +27,20 @@ func TestRecord_DegradesOnlyBeyondChance(t *testing.T) {
 	}
 }
 
-func TestRepeat_ReportsNoStrayTimeouts(t *testing.T) {
+func TestConfirming_ReportsNoStrayTimeouts(t *testing.T) {
 	for timeouts, want := range map[int]probe.State{3: probe.OK, 4: probe.Failing} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 			defer stop()
 			tries, worst := 0, probe.Unknown
-			try := func() Result {
+			try := func(context.Context) Result {
 				if tries++; tries <= timeouts {
 					return timeoutResult
 				}
 				return Result{State: probe.OK}
 			}
-			repeat(ctx, 10*time.Second, try, func(r Result) { worst = max(worst, r.State) })
+			check := Check{interval: 10 * time.Second, step: confirming(10*time.Second, try)}
+			runCheck(ctx, check, func(r Result) { worst = max(worst, r.State) })
 			if worst != want {
 				t.Errorf("%d timeouts in a row: %v, want %v", timeouts, worst, want)
 			}

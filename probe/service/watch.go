@@ -34,7 +34,8 @@ type Config struct {
 // Watch probes a set of targets for as long as Run runs, each on its own beat within the interval.
 // A result that contradicts the state is confirmed at once: a service is failing when 3 probes in
 // a row failed, degraded when 3 in a row are late or lost, and well again after 2 good ones. With a Budget, healthy
-// targets that it does not pay for rotate over the agents. The methods may be called concurrently.
+// targets that it does not pay for rotate over the agents. It runs the application checks within the same budget.
+// The methods may be called concurrently.
 type Watch struct {
 	prober  func(context.Context, Target) Result
 	warn    func(uint64)
@@ -42,6 +43,9 @@ type Watch struct {
 	begin   float64 // where in the interval the first target has its beat
 	changed chan struct{}
 	kick    chan struct{} // the targets or the interval changed
+
+	checksChanged chan struct{}
+	steps         sync.WaitGroup // of checks, under way
 
 	mu       sync.Mutex // guards all below
 	interval time.Duration
@@ -53,13 +57,14 @@ type Watch struct {
 	handshakes time.Duration
 	budget     Budget
 	tolerated  float64
+	checks     []*watchedCheck // in the order of SetChecks
 }
 
 // New returns a Watch without targets; it does nothing before Run.
 func New(c Config) *Watch {
 	w := &Watch{prober: c.Prober, warn: c.Warn, width: c.Width, interval: c.Interval,
 		begin:   cmp.Or(c.Offset, rand.Float64()),
-		changed: make(chan struct{}, 1), kick: make(chan struct{}, 1)}
+		changed: make(chan struct{}, 1), kick: make(chan struct{}, 1), checksChanged: make(chan struct{}, 1)}
 	if w.prober == nil {
 		w.prober = func(ctx context.Context, t Target) Result {
 			return reach{confined: t.Told && !t.isMetadata(), allow: c.Allow}.probe(ctx, t)

@@ -27,42 +27,44 @@ const (
 )
 
 var (
-	rulesAreStale = rule{kind: causes.ServiceBroken, cause: causes.ServiceRulesStale, proof: causes.Answered,
-		text: message.Text{
-			Title: "Service rules are stale on {nodes}",
-			Detail: "Pods there reach a new pod at its own address, but not by its Service, while older Services " +
-				"work. New and changed Services are affected.",
-			Remediation: fixProxy, Check: checkProxy,
-		}}
-	proxyIsUnhealthy = rule{kind: causes.ServiceBroken, cause: causes.ServiceRulesStale, proof: causes.Eliminated,
-		hold: 15 * time.Second,
-		text: message.Text{
-			Title: "Service rules are probably stale on {nodes}",
-			Detail: "The health port of kube-proxy answers 503 there, which means that it does not apply changes. " +
-				"New and changed Services may fail.",
-			Remediation: fixProxy, Check: checkProxy,
-		}}
-	podIsUnreached = rule{kind: causes.PodSetupFailing, network: "pod", text: message.Text{
+	rulesAreStale = rule{
+		Kind: causes.ServiceBroken, Cause: causes.ServiceRulesStale, Eval: always(causes.Answered),
+		Title: "Service rules are stale on {nodes}",
+		Detail: "Pods there reach a new pod at its own address, but not by its Service, while older Services " +
+			"work. New and changed Services are affected.",
+		Remediation: fixProxy, Check: checkProxy,
+	}
+	proxyIsUnhealthy = rule{
+		Kind: causes.ServiceBroken, Cause: causes.ServiceRulesStale, Eval: always(causes.Eliminated),
+		For:   15 * time.Second,
+		Title: "Service rules are probably stale on {nodes}",
+		Detail: "The health port of kube-proxy answers 503 there, which means that it does not apply changes. " +
+			"New and changed Services may fail.",
+		Remediation: fixProxy, Check: checkProxy,
+	}
+	podIsUnreached = rule{
+		Kind: causes.PodSetupFailing, Eval: always(causes.Unproven),
 		Title:       "New pods on {nodes} are not reached",
 		Detail:      "A canary pod there has an address and does not answer other nodes, while older pods do.",
 		Remediation: fixCNI, Check: checkCNI + "; on {node}: ip route get {address}",
 		Possible: []message.Possible{
 			{Text: "a CNI agent that does not apply changes"}, {Text: "a new policy that denies the canary's traffic"},
 		},
-	}}
-	clientMissesPod = rule{kind: causes.PodSetupFailing, network: "pod", text: message.Text{
+	}
+	clientMissesPod = rule{
+		Kind: causes.PodSetupFailing, Eval: always(causes.Unproven),
 		Title:       "Pods on {nodes} do not reach new pods",
 		Detail:      "A canary pod on {host} answers other nodes, and older pods answer all.",
 		Remediation: fixCNI, Check: checkCNI + "; on {node}: ip route get {address}",
 		Possible: []message.Possible{{Text: "a CNI agent that does not apply changes"}},
-	}}
-	recordsAreStale = rule{kind: causes.DNSFailing, cause: causes.DNSRecordsStale, proof: causes.Answered,
-		text: message.Text{
-			Title: "DNS records are stale at {pods}",
-			Detail: "The name of a new endpoint does not exist there, while older names do. New Services and changed " +
-				"endpoints do not resolve.",
-			Remediation: "Check the log and the connection to the API server, or restart DNS.", Check: "{logs}",
-		}}
+	}
+	recordsAreStale = rule{
+		Kind: causes.DNSFailing, Cause: causes.DNSRecordsStale, Eval: always(causes.Answered),
+		Title: "DNS records are stale at {pods}",
+		Detail: "The name of a new endpoint does not exist there, while older names do. New Services and changed " +
+			"endpoints do not resolve.",
+		Remediation: "Check the log and the connection to the API server, or restart DNS.", Check: "{logs}",
+	}
 )
 
 // follow takes in the results of the current canary.
@@ -201,7 +203,7 @@ func staleRules(in *Input, h *History) []*suspect {
 	return []*suspect{s}
 }
 
-func (h *History) unreachedPods() (list []*suspect) {
+func unreachedPods(_ *Input, h *History) (list []*suspect) {
 	if nodes := h.pods.failing(); len(nodes) > 0 {
 		list = append(list, h.pods.suspect(podIsUnreached, probe.CheckCanaryPod, nodes))
 	}
@@ -212,7 +214,7 @@ func (h *History) unreachedPods() (list []*suspect) {
 	return list
 }
 
-func (h *History) staleRecords() []*suspect {
+func staleRecords(_ *Input, h *History) []*suspect {
 	addrs := h.records.failing()
 	if len(addrs) == 0 {
 		return nil

@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"slices"
 	"time"
 
 	"netchecker/mesh"
@@ -48,26 +47,41 @@ type History struct {
 	rules, unreached, pods, records verdicts
 }
 
+// finders return the suspects of the checks, each with its rule. network is that of the findings' location.
+var finders = []struct {
+	find    func(*Input, *History) []*suspect
+	network string
+}{
+	{staleRules, ""},
+	{unreachedPods, "pod"},
+	{staleRecords, ""},
+	{sandboxes, "pod"},
+	{localPods, "pod"},
+	{heldConnections, "pod"},
+	{heldDNS, ""},
+	{lookups, ""},
+	{upstream, ""},
+}
+
 // Evaluate returns the candidates of all checks.
 func Evaluate(in *Input, h *History) (list []*finding.Candidate) {
 	h.follow(in)
-	all := slices.Concat(staleRules(in, h), h.unreachedPods(), h.staleRecords(), h.sandboxes(in), localPods(in),
-		heldConnections(in), heldDNS(in), lookups(in), upstream(in))
-	for _, s := range all {
-		list = append(list, s.candidate(in))
+	for _, finder := range finders {
+		for _, s := range finder.find(in, h) {
+			if proof := s.rule.Eval(s); proof != nil {
+				list = append(list, s.candidate(in, *proof, finder.network))
+			}
+		}
 	}
 	return list
 }
 
 // rule is the diagnosis of a suspect. Its templates may name {nodes}, {node} and the suspect's arguments.
-type rule struct {
-	kind  causes.Kind
-	cause causes.Cause
-	proof causes.Proof
-	// network is that of the location, and hold how long the suspect must last.
-	network string
-	hold    time.Duration
-	text    message.Text
+type rule = rules.Rule[*suspect, causes.Proof]
+
+// always is the Eval of a rule that needs no more evidence than the results which made the suspect.
+func always(proof causes.Proof) func(*suspect) *causes.Proof {
+	return func(*suspect) *causes.Proof { return &proof }
 }
 
 // suspect is one check that fails in one way.
@@ -92,12 +106,12 @@ type suspect struct {
 // maxFacts bounds the evidence of a finding.
 const maxFacts = 5
 
-func (s *suspect) candidate(in *Input) *finding.Candidate {
+func (s *suspect) candidate(in *Input, proof causes.Proof, network string) *finding.Candidate {
 	c := &finding.Candidate{
-		Kind: s.rule.kind, Cause: s.rule.cause, Proof: s.rule.proof, For: s.rule.hold, Class: locate.Fine,
+		Kind: s.rule.Kind, Cause: s.rule.Cause, Proof: proof, For: s.rule.WaitFor(s), Class: locate.Fine,
 		Severity: cmp.Or(s.severity, causes.Warning), Confidence: 0.8, Since: s.since,
 		Key: finding.NewKey(finding.Check, s.check, s.subject), Nodes: s.nodes,
-		Location: finding.Location{Scope: locate.ScopeNode, Nodes: s.nodes, Network: s.rule.network},
+		Location: finding.Location{Scope: locate.ScopeNode, Nodes: s.nodes, Network: network},
 		Evidence: s.facts[:min(len(s.facts), maxFacts)], Results: locate.Spread(s.results, finding.MaxResults),
 	}
 	switch {
@@ -109,7 +123,7 @@ func (s *suspect) candidate(in *Input) *finding.Candidate {
 		c.Location.Scope, c.Location.Source, c.Location.Destination = locate.ScopePair, s.nodes[0], s.nodes[1]
 	}
 	c.Message = func() message.Text {
-		text := s.rule.text.Render(in.IsPlainHosts, s.argument)
+		text := s.rule.Template(c.Location.Scope).Render(in.IsPlainHosts, s.argument)
 		text.Detail = message.Join(text.Detail, s.lastTest)
 		return text
 	}

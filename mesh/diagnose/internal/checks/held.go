@@ -16,8 +16,9 @@ import (
 )
 
 var (
-	// The hold gives gossip time to tell that the peer has restarted.
-	connectionsBreak = rule{kind: causes.ConnectionsBroken, network: "pod", hold: 8 * time.Second, text: message.Text{
+	// The wait gives gossip time to tell that the peer has restarted.
+	connectionsBreak = rule{
+		Kind: causes.ConnectionsBroken, Eval: always(causes.Unproven), For: 8 * time.Second,
 		Title:       "Established connections of pods break {where}",
 		Detail:      "A connection between agents that was in use has failed ({detail}).",
 		Remediation: "Look for what changed at that time, such as a restart of the CNI's agent or a firewall reload.",
@@ -25,8 +26,9 @@ var (
 		Possible: []message.Possible{
 			{Text: "lost conntrack or NAT entries"}, {Text: "a stateful firewall that has lost its state"},
 		},
-	}}
-	dnsSocketSticks = rule{kind: causes.ConnectionsBroken, hold: 10 * time.Second, text: message.Text{
+	}
+	dnsSocketSticks = rule{
+		Kind: causes.ConnectionsBroken, Eval: always(causes.Unproven), For: 10 * time.Second,
 		Title: "DNS sockets that stay open get no answers on {nodes}",
 		Detail: "New sockets get answers. Proxies and resolvers that keep one socket, such as nginx, cannot resolve " +
 			"names.",
@@ -35,7 +37,7 @@ var (
 		Possible: []message.Possible{
 			{Text: "a conntrack entry that still leads to a removed DNS pod", Cause: causes.EndpointGone},
 		},
-	}}
+	}
 )
 
 // brokenFlow is a connection from the agent of a result to that of a peer.
@@ -46,7 +48,7 @@ type brokenFlow struct {
 
 // heldConnections returns one suspect for all broken connections. Agents keep them in a ring, so that a node's fault
 // breaks those with both its neighbours.
-func heldConnections(in *Input) []*suspect {
+func heldConnections(in *Input, _ *History) []*suspect {
 	flows, agents := in.brokenFlows()
 	if len(flows) == 0 {
 		return nil
@@ -111,7 +113,7 @@ func blamedNodes(flows []brokenFlow) []string {
 	})
 }
 
-func heldDNS(in *Input) []*suspect {
+func heldDNS(in *Input, _ *History) []*suspect {
 	bad, all := in.failures(probe.CheckHeldDNS, func(r *result) *inhibit.Request { return held(in.query(r)) })
 	if len(bad) == 0 {
 		return nil

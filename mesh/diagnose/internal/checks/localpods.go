@@ -7,17 +7,16 @@ import (
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/inhibit"
-	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/probe"
 )
 
 func podRule(cause causes.Cause, title, remediation, check string) rule {
-	return rule{kind: causes.PodRoutingBroken, cause: cause, proof: causes.Shown, network: "pod",
-		hold: 2 * time.Second,
-		text: message.Text{
-			Title: title + " on {nodes}", Detail: "On {node}, {observed}. The agent's own pod has its routes.",
-			Remediation: remediation, Check: "on {node}: " + check,
-		}}
+	return rule{
+		Kind: causes.PodRoutingBroken, Cause: cause, Eval: always(causes.Shown),
+		For:   2 * time.Second,
+		Title: title + " on {nodes}", Detail: "On {node}, {observed}. The agent's own pod has its routes.",
+		Remediation: remediation, Check: "on {node}: " + check,
+	}
 }
 
 // unroutedPod is only probable, since the node's tables do not show whether a link still has a pod.
@@ -25,42 +24,45 @@ func unroutedPod() rule {
 	r := podRule(causes.RouteMissing, "A pod probably has no route",
 		restoreRouting+" If no pod has that link any more, a deleted one has left it behind: delete the link.",
 		"ip route; ip link")
-	r.proof = causes.Eliminated
+	r.Eval = always(causes.Eliminated)
 	return r
 }
 
 const restoreRouting = "Restart the CNI's agent or re-create the pod, then find what changed the routing."
 
-var podRules = map[probe.PodDefect]rule{
-	probe.PodUnrouted:  unroutedPod(),
-	probe.PodMisrouted: podRule(causes.RouteWrong, "The route to a pod is wrong", restoreRouting, "ip rule; ip route"),
-	probe.PodDetached: podRule(causes.PodLinkDown, "A pod is detached",
+var podRules = map[probe.Reason]rule{
+	probe.ReasonUnrouted: unroutedPod(),
+	probe.ReasonMisrouted: podRule(causes.RouteWrong, "The route to a pod is wrong", restoreRouting,
+		"ip rule; ip route"),
+	probe.ReasonDetached: podRule(causes.PodLinkDown, "A pod is detached",
 		"Re-create the pod. Mark the links of pods as unmanaged in NetworkManager.", "ip link"),
-	probe.PodRuleGone: podRule(causes.PolicyRuleMissing, "A pod's policy rule is missing", restoreRouting, "ip rule"),
-	probe.PodTableEmpty: podRule(causes.RouteMissing, "A pod's route table is empty",
+	probe.ReasonRuleGone: podRule(causes.PolicyRuleMissing, "A pod's policy rule is missing", restoreRouting,
+		"ip rule"),
+	probe.ReasonTableEmpty: podRule(causes.RouteMissing, "A pod's route table is empty",
 		"Restore the address and routes of the interface that this table serves, or restart the CNI's agent.",
 		"ip -br addr; ip rule; ip route show table all"),
-	probe.PodUplinkDown: podRule(causes.NICDown, "An interface of pods is down",
+	probe.ReasonUplinkDown: podRule(causes.NICDown, "An interface of pods is down",
 		"Check that interface and its attachment.", "ip -br link"),
-	probe.PodConfined: podRule(causes.RouteWrong, "A pod has no way out", restoreRouting,
+	probe.ReasonConfined: podRule(causes.RouteWrong, "A pod has no way out", restoreRouting,
 		"ip rule; ip route show table all; sysctl -ar 'rp_filter|forwarding'"),
 }
 
 // localPods returns one suspect for each defect that nodes find in the routing of their pods. What most nodes have had
-// from the start is taken as the CNI's way.
-func localPods(in *Input) (list []*suspect) {
+// from the start is taken to be normal for the CNI.
+func localPods(in *Input, _ *History) (list []*suspect) {
 	bad, all := in.failures(probe.CheckLocalPods, ofNode)
-	defectOf := func(r result) probe.PodDefect { d, _ := probe.ParsePodDefect(r.Detail); return d }
-	isOld := func(r result) bool { return !strings.HasSuffix(r.Detail, probe.UnlikeBefore) }
+	defectOf := func(r result) probe.Reason { return r.Reason }
+	isOld := func(r result) bool { return !r.HasWorked }
 	for _, alike := range inhibit.GroupBy(bad, defectOf) {
 		if len(alike) > 1 && 2*len(alike) > all {
 			alike = slices.DeleteFunc(alike, isOld)
 		}
-		if len(alike) == 0 || podRules[defectOf(alike[0])].kind == "" {
+		if len(alike) == 0 || podRules[alike[0].Reason].Kind == "" {
 			continue
 		}
-		defect, observed := probe.ParsePodDefect(alike[0].Detail)
-		s := suspectOf(podRules[defect], alike, all, func(r *result) causes.Fact {
+		defect := alike[0].Reason.PodDefect()
+		observed := strings.TrimPrefix(alike[0].Detail, defect.Describe("")) // the title names it
+		s := suspectOf(podRules[alike[0].Reason], alike, all, func(r *result) causes.Fact {
 			return r.fact("routing of the node's pods", "a way in and out")
 		})
 		if others := all - len(bad); others > 0 && len(alike) == 1 {

@@ -10,7 +10,8 @@ import (
 )
 
 var (
-	lookupsFail = rule{kind: causes.DNSFailing, hold: 15 * time.Second, text: message.Text{
+	lookupsFail = rule{
+		Kind: causes.DNSFailing, Eval: always(causes.Unproven), For: 15 * time.Second,
 		Title: "Lookups by resolv.conf go wrong in pods on {nodes}",
 		Detail: "Resolving kubernetes.default with the search list, in both address families, gives: {detail}. " +
 			"A single query for the full name gets an answer.",
@@ -19,18 +20,19 @@ var (
 		Possible: []message.Possible{
 			{Text: "a plugin or cache that answers wrongly"}, {Text: "lost queries for AAAA records or unknown names"},
 		},
-	}}
-	forwardingFails = rule{kind: causes.DNSFailing, cause: causes.DNSForwardingFails, proof: causes.Answered,
-		hold: 10 * time.Second, text: message.Text{
-			Title: "External names do not resolve in pods on {nodes}",
-			Detail: "The cluster's DNS answers for its own names. For names that it must forward, it has " +
-				"answered before and now gives: {detail}.",
-			Remediation: "Check the upstream resolvers in the Corefile, or in /etc/resolv.conf on the DNS pods' nodes.",
-			Check:       "in a pod on {node}: dig . NS; kubectl -n kube-system logs -l k8s-app=kube-dns",
-		}}
+	}
+	forwardingFails = rule{
+		Kind: causes.DNSFailing, Cause: causes.DNSForwardingFails, Eval: always(causes.Answered),
+		For:   10 * time.Second,
+		Title: "External names do not resolve in pods on {nodes}",
+		Detail: "The cluster's DNS answers for its own names. For names that it must forward, it has " +
+			"answered before and now gives: {detail}.",
+		Remediation: "Check the upstream resolvers in the Corefile, or in /etc/resolv.conf on the DNS pods' nodes.",
+		Check:       "in a pod on {node}: dig . NS; kubectl -n kube-system logs -l k8s-app=kube-dns",
+	}
 )
 
-func lookups(in *Input) []*suspect {
+func lookups(in *Input, _ *History) []*suspect {
 	bad, all := in.failures(probe.CheckLookup, in.lookup)
 	if len(bad) == 0 {
 		return nil
@@ -45,7 +47,7 @@ func lookups(in *Input) []*suspect {
 }
 
 // upstream waits longer for a few nodes: an upstream server loses a query now and then, and a cache keeps the error.
-func upstream(in *Input) []*suspect {
+func upstream(in *Input, _ *History) []*suspect {
 	const fewFor = time.Minute
 	bad, all := in.failures(probe.CheckUpstream, in.forwardedQuery)
 	if !isMost(len(bad), all) {

@@ -10,7 +10,6 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/inhibit"
-	"netchecker/mesh/diagnose/internal/message"
 )
 
 // A pod keeps failing if the kubelet has said so this often, over this time. The CNI of a new node takes a while.
@@ -30,24 +29,24 @@ const (
 )
 
 var (
-	addressesExhausted = rule{kind: causes.PodSetupFailing, cause: causes.PodAddressesExhausted, proof: causes.Answered,
-		network: "pod", text: message.Text{
-			Title: "New pods get no address on {nodes}", Detail: sandboxDetail, Check: checkSandbox,
-			Remediation: "Release leaked addresses, enlarge the range or lower the node's maxPods.",
-		}}
-	addressNotAssigned = rule{kind: causes.PodSetupFailing, cause: causes.PodAddressesExhausted,
-		proof: causes.Eliminated, network: "pod", text: message.Text{
-			Title: "Addresses for new pods have probably run out on {nodes}",
-			Detail: sandboxDetail + " With security groups for pods, a missing trunk or branch interface gives the " +
-				"same message.",
-			Remediation: "Read the reason in ipamd's log. If addresses are short, enlarge the subnet or lower maxPods.",
-			Check:       checkSandbox + "; on {node}: tail /var/log/aws-routed-eni/ipamd.log",
-		}}
-	pluginFails = rule{kind: causes.PodSetupFailing, cause: causes.CNIPluginFails, proof: causes.Answered,
-		network: "pod", text: message.Text{
-			Title: "New pods get no network on {nodes}", Detail: sandboxDetail, Check: checkSandbox + "; " + checkCNI,
-			Remediation: "Check the CNI's agent and its configuration there.",
-		}}
+	addressesExhausted = rule{
+		Kind: causes.PodSetupFailing, Cause: causes.PodAddressesExhausted, Eval: always(causes.Answered),
+		Title: "New pods get no address on {nodes}", Detail: sandboxDetail, Check: checkSandbox,
+		Remediation: "Release leaked addresses, enlarge the range or lower the node's maxPods.",
+	}
+	addressNotAssigned = rule{
+		Kind: causes.PodSetupFailing, Cause: causes.PodAddressesExhausted, Eval: always(causes.Eliminated),
+		Title: "Addresses for new pods have probably run out on {nodes}",
+		Detail: sandboxDetail + " With security groups for pods, a missing trunk or branch interface gives the " +
+			"same message.",
+		Remediation: "Read the reason in ipamd's log. If addresses are short, enlarge the subnet or lower maxPods.",
+		Check:       checkSandbox + "; on {node}: tail /var/log/aws-routed-eni/ipamd.log",
+	}
+	pluginFails = rule{
+		Kind: causes.PodSetupFailing, Cause: causes.CNIPluginFails, Eval: always(causes.Answered),
+		Title: "New pods get no network on {nodes}", Detail: sandboxDetail, Check: checkSandbox + "; " + checkCNI,
+		Remediation: "Check the CNI's agent and its configuration there.",
+	}
 )
 
 func lacksAddress(f mesh.SandboxFailure) bool { return noAddress.MatchString(f.Reason) }
@@ -76,7 +75,7 @@ func (h *History) isDisproved(f mesh.SandboxFailure) bool {
 }
 
 // sandboxes returns one suspect for each reason why pods get no network. A single pod may have needs of its own.
-func (h *History) sandboxes(in *Input) (list []*suspect) {
+func sandboxes(in *Input, h *History) (list []*suspect) {
 	lasting := slices.DeleteFunc(slices.Clone(in.Sandboxes), func(f mesh.SandboxFailure) bool {
 		isBrief := f.Count < failingEvents || f.Last.Sub(f.First) < failingFor
 		return isBrief || !in.IsInService(f.Node) || h.isDisproved(f)

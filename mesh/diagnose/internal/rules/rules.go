@@ -1,5 +1,5 @@
 // Package rules defines the form of a diagnostic rule and what all rules of a round can read. The rules themselves are
-// in the packages paths, services and agents.
+// in the packages paths, services, checks and agents.
 package rules
 
 import (
