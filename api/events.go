@@ -34,22 +34,33 @@ func (s *Server) getEvents(c echo.Context) error {
 	if err != nil {
 		return wire.Fail(http.StatusBadRequest, err)
 	}
+	refusal := fmt.Sprintf("%d streams are open, the most that are served: poll /api/v1/overview instead", maxStreams)
+	return serveStream(c, s.streams, "text/event-stream", refusal,
+		func(ctx context.Context, control *http.ResponseController) error {
+			return s.stream(ctx, c.Response(), control, have)
+		})
+}
+
+// serveStream calls send for a response without an end. If no place is free, it answers 503 with the refusal.
+func serveStream(
+	c echo.Context, places *guard.Places, contentType, refusal string,
+	send func(context.Context, *http.ResponseController) error,
+) error {
 	if c.Request().ContentLength != 0 { // net/http would wait for it, and a stream has no read deadline
 		return wire.Failf(http.StatusBadRequest, "request has a body: want none")
 	}
 	ctx, cancel := context.WithCancel(c.Request().Context())
 	defer cancel()
 	cut := guard.CutWrites(c.Response())
-	give, err := s.streams.Take(ctx, guard.SourceOf(c.Request()), func() { cancel(); cut() })
+	give, err := places.Take(ctx, guard.SourceOf(c.Request()), func() { cancel(); cut() })
 	if err != nil {
 		c.Response().Header().Set("Retry-After", "30")
-		return wire.Failf(http.StatusServiceUnavailable,
-			"%d streams are open, the most that are served: poll /api/v1/overview instead", maxStreams)
+		return wire.Failf(http.StatusServiceUnavailable, "%s", refusal)
 	}
 	defer give()
 	defer guard.Detach(c.Request())()
 	h := c.Response().Header()
-	h.Set("Content-Type", "text/event-stream")
+	h.Set("Content-Type", contentType)
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no")
 	if c.Request().Method == http.MethodHead {
@@ -59,7 +70,7 @@ func (s *Server) getEvents(c echo.Context) error {
 	// The limit on reading a request would end the stream. See readBody about the error.
 	_ = control.SetReadDeadline(time.Time{})
 	c.Response().WriteHeader(http.StatusOK)
-	return s.stream(ctx, c.Response(), control, have)
+	return send(ctx, control)
 }
 
 func (s *Server) stream(
@@ -101,5 +112,5 @@ func writeEvent(w http.ResponseWriter, f *show.Frame, have uint64) error {
 	return err
 }
 
-// EndStreams ends all streams of events, which would outlast a shutdown otherwise. Later ones end at once.
+// EndStreams ends all streams, which would outlast a shutdown otherwise. Later ones end at once.
 func (s *Server) EndStreams() { s.endOnce.Do(func() { close(s.ending) }) }

@@ -122,6 +122,7 @@ const indexText = `netchecker server %s
 /api/v1/agents/                  the last report of each agent
 /api/v1/agents/NAME              that of one agent
 /api/v1/ping                     200
+/api/v1/heartbeat                a line feed every few seconds, for the connections that agents hold
 /metrics                         for Prometheus
 /healthz                         for Kubernetes; ?started=true is 503 during startup
 /readyz                          503 while the store fails or the agents' pods are unknown

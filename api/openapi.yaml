@@ -905,6 +905,20 @@ paths:
       operationId: ping
       responses:
         "200": {description: yes}
+  /api/v1/heartbeat:
+    get:
+      security: [{}]
+      tags: [process]
+      summary: A response without an end, by which agents test that connections through a Service last
+      operationId: heartbeat
+      responses:
+        "200":
+          description: a line feed at once and then every 4 s
+          headers:
+            Netchecker-Started: {description: differs between server processes, schema: {type: string}}
+          content: {text/plain: {schema: {type: string}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Busy"}
   /api/v1/:
     get:
       tags: [process]

@@ -167,7 +167,7 @@ type Server struct {
 	// podsProven says that Kubernetes tells which pods there are, not the agents themselves.
 	podsProven bool
 
-	answers, pasts, scrapes, checks *guard.Places
+	answers, pasts, scrapes, checks, heartbeats *guard.Places
 
 	measuring measuring
 	demand    demand
@@ -235,6 +235,7 @@ func New(cfg Config) (*Server, error) {
 		scrapes:    guard.NewPlaces(maxScrapes, readTime),
 		checks:     guard.NewPlaces(maxChecks, readTime),
 		streams:    guard.NewPlaces(maxStreams, 0),
+		heartbeats: guard.NewPlaces(maxHeartbeats, 0),
 		demand:     newDemand(),
 		ending:     make(chan struct{}),
 		said:       rate.NewLimiter(1, 20),
@@ -316,6 +317,7 @@ func (s *Server) Handler() http.Handler {
 	read("/api/v1/agents", s.getReports, large(s.answers))
 	read("/api/v1/connectivity_check", s.connectivityCheck, large(s.checks))
 	read("/api/v1/ping", ping)
+	read("/api/v1/heartbeat", s.getHeartbeat)
 	read("/api/v1/matrix", s.getMatrix, past(s.pasts), large(s.answers))
 	read("/api/v1/findings", s.getFindings, past(s.pasts), large(s.answers))
 	read("/api/v1/overview", s.getOverview, past(s.pasts), large(s.answers))

@@ -19,6 +19,8 @@ const (
 	// CheckHeldNext and CheckHeldPrevious keep a connection to the pod agents before and after in name order.
 	CheckHeldNext     = "held-tcp-next"
 	CheckHeldPrevious = "held-tcp-previous"
+	// CheckHeldService keeps a connection to a server through its Service.
+	CheckHeldService = "held-service"
 	// CheckLocalPods asks a node's kernel for the routes of its pods.
 	CheckLocalPods = "local-pods"
 	// CheckProxyHealth asks kube-proxy on the agent's node whether it applies changes.
@@ -57,6 +59,10 @@ var checkTable = []CheckSpec{
 	{Name: CheckHeldDNS, Group: "held-connections", Watches: "Whether established connections last"},
 	{Name: CheckHeldNext, Group: "held-connections"},
 	{Name: CheckHeldPrevious, Group: "held-connections"},
+	{
+		Name: CheckHeldService, Group: "held-connections", Watches: "Whether connections through Services last",
+		Undecided: "the agent cannot open one to the Service of the netchecker server",
+	},
 	{Name: CheckLookup, Group: "lookups", Watches: "Whether short names resolve"},
 	{
 		Name: CheckUpstream, Group: "upstream-dns", Watches: "Whether external names resolve", IsShared: true,
@@ -81,6 +87,12 @@ func CheckNames() []string {
 
 // ServiceRoutes is the kind of a check that looks up routes and sends nothing.
 const ServiceRoutes = "routes"
+
+// A server's answer at HeartbeatPath has no end. Its header field ServerField identifies the server's process.
+const (
+	HeartbeatPath = "/api/v1/heartbeat"
+	ServerField   = "Netchecker-Started"
+)
 
 // CanaryPath is followed by the UID of the pod that must answer.
 const CanaryPath = "/canary/"

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"netchecker/api/wire"
+	"netchecker/internal/role"
 	"netchecker/mesh"
 	core "netchecker/mesh/agent"
 	"netchecker/probe"
@@ -35,6 +36,7 @@ var checkMakers = map[string]func(checkInput) (service.Check, bool){
 	probe.CheckHeldDNS:       checkInput.heldDNS,
 	probe.CheckHeldNext:      func(in checkInput) (service.Check, bool) { return in.heldTCP(in.peers.Next) },
 	probe.CheckHeldPrevious:  func(in checkInput) (service.Check, bool) { return in.heldTCP(in.peers.Previous) },
+	probe.CheckHeldService:   checkInput.heldService,
 	probe.CheckLookup:        checkInput.lookup,
 	probe.CheckUpstream:      checkInput.upstream,
 }
@@ -106,6 +108,29 @@ func (in checkInput) heldTCP(peer mesh.Agent) (service.Check, bool) {
 	addr := peer.Primary()
 	isReachable := addr.IsValid() && addr.Is4() == in.self.Primary().Is4()
 	return service.HeldTCP(in.name, netip.AddrPortFrom(addr, peer.ProbePort), peer.Boot), isReachable
+}
+
+// heldService takes the address from the service check of the server, which is by TCP alone if that speaks HTTPS.
+func (in checkInput) heldService() (service.Check, bool) {
+	var last probe.Service
+	for _, s := range in.watch.CheckResults() {
+		if s.Name == in.name {
+			last = s
+		}
+	}
+	if !service.HoldsService(last, in.peers.Place(), in.peers.Nodes, time.Now()) {
+		return service.Check{}, false
+	}
+	for _, s := range in.watch.Snapshot() {
+		target := role.Target{Name: s.Name, Kind: s.Kind, Address: s.Address}
+		if role.Of(target) != (role.Class{Service: role.Server, Role: role.ClusterIP, IsBuiltIn: true}) {
+			continue
+		}
+		if at, err := netip.ParseAddrPort(target.URL().Host); err == nil && probe.IsAlikeEverywhere(at.Addr()) {
+			return service.HeldService(at, target.URL().Scheme != "http"), true
+		}
+	}
+	return service.Check{}, false
 }
 
 // isNode reports whether the host has a pod agent. One without may be no node of a cluster.

@@ -148,7 +148,7 @@ func (noListener) Addr() net.Addr { return &net.TCPAddr{} }
 // otherwise (-auth), and what tells nothing but that the server lives.
 func isExempt(r *http.Request) bool {
 	switch r.URL.Path {
-	case "/healthz", "/readyz", "/api/v1/ping":
+	case "/healthz", "/readyz", "/api/v1/ping", probe.HeartbeatPath:
 		return true
 	}
 	return r.Method == http.MethodPost && strings.HasPrefix(r.URL.Path, "/api/v1/agents/")

@@ -187,6 +187,8 @@ func TestChecks_OfAgentsAreNamedWithTheirPlace(t *testing.T) {
 			[]string{"Established connections of pods break between node2 and node3."}},
 		{probe.CheckHeldNext, "reset", []int{2, 3}, []string{"Established connections of pods break at node3."}},
 		{probe.CheckHeldNext, "reset", all, []string{"Established connections of pods break on most nodes."}},
+		{probe.CheckHeldService, "reset", []int{3},
+			[]string{"Established connections through Services break on node3."}},
 		{probe.CheckProxyHealth, "status 503", []int{3}, []string{"Service rules are probably stale on node3."}},
 		{probe.CheckLocalPods, unrouted, []int{3},
 			[]string{"A pod probably has no route on node3. On node3, no route leads to the pod"}},

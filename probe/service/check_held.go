@@ -75,6 +75,8 @@ func (h *holder) use(ctx context.Context) Result {
 	case freshErr != nil: // other probes report that
 		h.replace(nil)
 		return undecided("a new flow fails too")
+	case isOtherServer(h.held, fresh): // the first one may have ended
+		h.replace(fresh)
 	case errors.Is(err, errStalled):
 		h.stall(fresh)
 	case errors.Is(err, errReset):

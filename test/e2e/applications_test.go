@@ -1,12 +1,14 @@
 package e2e
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -78,6 +80,8 @@ func applicationFaults() []applicationFault {
 		{name: "a firewall loses its state", check: probe.CheckHeldNext,
 			says:    "^Established connections of pods break at node3.*reset",
 			prepare: forgetfulFirewall},
+		{name: "conntrack is flushed again and again", check: probe.CheckHeldService,
+			says: "^Established connections through Services break on node3.*reset", prepare: repeatedFlush},
 		{name: "a DNS socket sticks to a removed pod", check: probe.CheckHeldDNS,
 			says: "^DNS sockets that stay open get no answers on node3", prepare: stickyDNS},
 	}
@@ -133,7 +137,26 @@ func secondInterface(t *testing.T, l *lab.Lab) func() func() {
 func flushConntrack(t *testing.T, l *lab.Lab, node string) {
 	t.Helper()
 	if err := l.Do(node, func() error { return netlink.ConntrackTableFlush(netlink.ConntrackTable) }); err != nil {
-		t.Fatal(err)
+		t.Error(err)
+	}
+}
+
+// repeatedFlush empties the conntrack table of node3 every 12 s. Connections without NAT survive that.
+func repeatedFlush(t *testing.T, l *lab.Lab) func() func() {
+	return func() func() {
+		ctx, cancel := context.WithCancel(t.Context())
+		var flushing sync.WaitGroup
+		flushing.Go(func() {
+			for ctx.Err() == nil {
+				flushConntrack(t, l, "node3")
+				select {
+				case <-ctx.Done():
+				case <-time.After(12 * time.Second):
+				}
+			}
+		})
+		t.Cleanup(flushing.Wait)
+		return cancel
 	}
 }
 

@@ -33,6 +33,8 @@ var elsewhere = map[string]string{
 	"POST /api/v1/agents/{name}/enrol 200":     "needs tokens: api and test/kube",
 	"POST /api/v1/agents/{name}/enrol default": "404 is asked for",
 	"POST /api/v1/throughput 200":              "needs agents that measure: api and test/e2e",
+	"GET /api/v1/heartbeat 200":                "a stream without an end: api",
+	"GET /api/v1/heartbeat 400":                "a request with a body: api",
 	"GET / 304":                                "a browser's second look",
 }
 

@@ -58,6 +58,7 @@ var finders = []struct {
 	{sandboxes, "pod"},
 	{localPods, "pod"},
 	{heldConnections, "pod"},
+	{heldService, "pod"},
 	{heldDNS, ""},
 	{lookups, ""},
 	{upstream, ""},

@@ -27,6 +27,17 @@ var (
 			{Text: "lost conntrack or NAT entries"}, {Text: "a stateful firewall that has lost its state"},
 		},
 	}
+	// The wait outlasts the time by which agents notice the same break earlier or later between themselves.
+	serviceConnectionsBreak = rule{
+		Kind: causes.ConnectionsBroken, Eval: always(causes.Unproven), For: 15 * time.Second,
+		Title:       "Established connections through Services break on {nodes}",
+		Detail:      "A connection from the agent's pod to the Service of the netchecker server has failed ({detail}).",
+		Remediation: "Look for what flushes conntrack there, such as a firewall reload, a script or the CNI's agent.",
+		Check:       "on {node}: conntrack -E -e DESTROY -p tcp",
+		Possible: []message.Possible{
+			{Text: "lost conntrack or NAT entries"}, {Text: "a proxy or stateful firewall on the way to the server"},
+		},
+	}
 	dnsSocketSticks = rule{
 		Kind: causes.ConnectionsBroken, Eval: always(causes.Unproven), For: 10 * time.Second,
 		Title: "DNS sockets that stay open get no answers on {nodes}",
@@ -111,6 +122,31 @@ func blamedNodes(flows []brokenFlow) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(peers)), func(node string) bool {
 		return !hasTwo(node) && hasTwo(peers[node][0])
 	})
+}
+
+// heldService leaves out a connection if those between agents break at one of its ends too.
+func heldService(in *Input, _ *History) []*suspect {
+	route := in.Services.RouteToServer()
+	bad, all := in.failures(probe.CheckHeldService, func(r *result) *inhibit.Request {
+		q := request(r, probe.TCP, route)
+		q.Through = in.Services.Untranslated(r.row)
+		return held(q)
+	})
+	if len(bad) == 0 {
+		return nil
+	}
+	flows, _ := in.brokenFlows()
+	blamed := blamedNodes(flows)
+	bad = slices.DeleteFunc(bad, func(r result) bool { return slices.Contains(blamed, r.node) })
+	isBlamed := func(server mesh.Key) bool {
+		return slices.Contains(blamed, server.Node) || server.Node == "" && len(blamed) > 0
+	}
+	if len(bad) == 0 || slices.ContainsFunc(route.To, isBlamed) {
+		return nil
+	}
+	return []*suspect{suspectOf(serviceConnectionsBreak, bad, all, func(r *result) causes.Fact {
+		return r.fact("connection to the Service "+r.Address, "it lasts")
+	})}
 }
 
 func heldDNS(in *Input, _ *History) []*suspect {

@@ -34,8 +34,11 @@ func (e *Evaluator) setRoutes(s *service, own endpoints) {
 		}
 		p.route.Address, p.route.IsOwn = p.Addr(), s.isServer()
 	}
-	if s.names[0] == role.DNS {
+	switch s.names[0] {
+	case role.DNS:
 		e.toDNS = behind
+	case role.Server:
+		e.toServer = behind
 	}
 }
 
@@ -57,11 +60,20 @@ func (e *Evaluator) isCached(p *endpoint) bool {
 }
 
 // RouteToDNS returns the way of a query to the cluster's DNS.
-func (e *Evaluator) RouteToDNS() inhibit.Route {
-	if e.toDNS.To == nil {
+func (e *Evaluator) RouteToDNS() inhibit.Route { return orToAnyPod(e.toDNS) }
+
+// RouteToServer returns the way of a connection to the Service of netchecker's server.
+func (e *Evaluator) RouteToServer() inhibit.Route {
+	route := orToAnyPod(e.toServer)
+	route.IsOwn = true
+	return route
+}
+
+func orToAnyPod(route inhibit.Route) inhibit.Route {
+	if route.To == nil {
 		return inhibit.Route{To: []mesh.Key{{Network: mesh.Pod}}, IsHidden: true, IsTranslated: true}
 	}
-	return e.toDNS
+	return route
 }
 
 // agentNear returns the host agent that has an address, or the pod agent with the nearest one in the same subnet. It

@@ -35,6 +35,7 @@ type Evaluator struct {
 	*rules.Round
 	history  *History
 	faults   *inhibit.Faults
+	toServer inhibit.Route
 	toDNS    inhibit.Route
 	known    map[target]*endpoint
 	services []*service

@@ -1,0 +1,33 @@
+package api_test
+
+import (
+	"io"
+	"net/http"
+	"testing"
+
+	"netchecker/probe"
+)
+
+func TestHeartbeat_RepeatsAndIsBounded(t *testing.T) {
+	f := serve(t, nil)
+	if status, body, _ := f.do(http.MethodGet, probe.HeartbeatPath, []byte("x")); status != http.StatusBadRequest {
+		t.Errorf("with a body: %d %s", status, body)
+	}
+	var last io.Reader
+	for i := range 256 {
+		r, err := http.Get(f.url + probe.HeartbeatPath)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer r.Body.Close()
+		if last = r.Body; r.StatusCode != http.StatusOK || r.Header.Get(probe.ServerField) == "" {
+			t.Fatalf("stream %d: status %d, header %v", i, r.StatusCode, r.Header)
+		}
+	}
+	if status, body := f.get(probe.HeartbeatPath); status != http.StatusServiceUnavailable {
+		t.Errorf("one more: %d %s", status, body)
+	}
+	if beats, err := io.ReadAll(io.LimitReader(last, 2)); string(beats) != "\n\n" {
+		t.Errorf("read %q, %v; want two heartbeats", beats, err)
+	}
+}
