@@ -14,6 +14,8 @@ const (
 	CheckLookup = "lookup"
 	// CheckUpstream asks the cluster's DNS for what only its upstream servers know.
 	CheckUpstream = "upstream-dns"
+	// CheckSearchDomains asks for a made-up name below each search domain of the pod.
+	CheckSearchDomains = "search-domains"
 	// CheckHeldDNS asks DNS from one socket that stays open.
 	CheckHeldDNS = "held-dns"
 	// CheckHeldNext and CheckHeldPrevious keep a connection to the pod agents before and after in name order.
@@ -68,6 +70,10 @@ var checkTable = []CheckSpec{
 		Name: CheckUpstream, Group: "upstream-dns", Watches: "Whether external names resolve", IsShared: true,
 		Undecided: "the cluster's DNS has never answered a forwarded query, as in an air-gapped cluster",
 		Setting:   "-services outside-dns=dns-udp://IP/NAME",
+	},
+	{
+		Name: CheckSearchDomains, Group: "upstream-dns", Watches: "Whether a search domain captures external names",
+		Undecided: "DNS does not answer for one of the search domains, or has an address for every name",
 	},
 }
 

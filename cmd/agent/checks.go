@@ -39,6 +39,7 @@ var checkMakers = map[string]func(checkInput) (service.Check, bool){
 	probe.CheckHeldService:   checkInput.heldService,
 	probe.CheckLookup:        checkInput.lookup,
 	probe.CheckUpstream:      checkInput.upstream,
+	probe.CheckSearchDomains: checkInput.searchDomains,
 }
 
 // followChecks runs the checks that the servers want. A mesh on loopback has no pods to imitate.
@@ -97,6 +98,11 @@ func (in checkInput) lookup() (service.Check, bool) {
 func (in checkInput) upstream() (service.Check, bool) {
 	resolver, isPod := in.resolver()
 	return service.Upstream(resolver), isPod && service.IsSampled(in.self.Node, in.peers.Nodes)
+}
+
+func (in checkInput) searchDomains() (service.Check, bool) {
+	resolver, isPod := in.resolver()
+	return service.SearchDomains(resolver, read.SearchedFirst, in.peers.Nodes), isPod
 }
 
 func (in checkInput) heldDNS() (service.Check, bool) {

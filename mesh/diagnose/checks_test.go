@@ -181,6 +181,8 @@ func TestChecks_OfAgentsAreNamedWithTheirPlace(t *testing.T) {
 			[]string{"Lookups by resolv.conf go wrong in pods on node2."}},
 		{probe.CheckUpstream, "servfail", all, []string{"External names do not resolve in pods on most nodes."}},
 		{probe.CheckUpstream, "servfail", []int{2}, nil},
+		{probe.CheckSearchDomains, "*.corp.test resolves to 192.0.2.80", []int{2},
+			[]string{"A search domain captures external names in pods on node2."}},
 		{probe.CheckHeldDNS, "no answer", []int{2, 4},
 			[]string{"DNS sockets that stay open get no answers on node2 and node4."}},
 		{probe.CheckHeldNext, "reset", []int{2},

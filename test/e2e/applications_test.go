@@ -64,6 +64,14 @@ func applicationFaults() []applicationFault {
 					return func() { l.DNS().SetCutOff(false) }
 				}
 			}},
+		{name: "a search domain has a wildcard", check: probe.CheckSearchDomains,
+			says: `^A search domain captures external names in pods on most nodes.* \*.cluster.local resolves to `,
+			prepare: func(_ *testing.T, l *lab.Lab) func() func() {
+				return func() func() {
+					l.DNS().SetWildcard(true)
+					return func() { l.DNS().SetWildcard(false) }
+				}
+			}},
 		{name: "kube-proxy hangs", check: probe.CheckProxyHealth, says: "^Service rules are probably stale on node3",
 			prepare: hangingProxy},
 		{name: "a second interface loses its address", plane: "flannel-hostgw", check: probe.CheckLocalPods,

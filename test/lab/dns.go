@@ -9,6 +9,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
@@ -46,6 +47,8 @@ type DNS struct {
 	// upstream answers in place of this server; nil where it answers by itself.
 	upstream func(query []byte) []byte
 
+	hasWildcard atomic.Bool
+
 	mu       sync.Mutex
 	sockets  []io.Closer
 	delay    time.Duration
@@ -79,6 +82,9 @@ func (d *DNS) SetCutOff(on bool) {
 	defer d.mu.Unlock()
 	d.isCutOff = on
 }
+
+// SetWildcard adds or removes a record for *.cluster.local, the last search domain.
+func (d *DNS) SetWildcard(on bool) { d.hasWildcard.Store(on) }
 
 // Start opens the sockets. A running server stays as it is.
 func (d *DNS) Start() error {
@@ -237,7 +243,12 @@ func (d *DNS) answer(query []byte) ([]byte, time.Duration) {
 }
 
 func (d *DNS) resolve(question dnsmessage.Question) (answers []dnsmessage.Resource, code dnsmessage.RCode) {
-	switch addr, known := lookup(question.Name.String()); {
+	addr, known := lookup(question.Name.String())
+	below, isBelow := strings.CutSuffix(question.Name.String(), "."+clusterDomain)
+	if !known && isBelow && !strings.HasSuffix(below, ".svc") && d.hasWildcard.Load() {
+		addr, known = [4]byte{10, 96, 0, 99}, true
+	}
+	switch {
 	case !known:
 		code = dnsmessage.RCodeNameError
 	case question.Type == dnsmessage.TypeA && !d.lab.cfg.IPv6Only:

@@ -404,6 +404,10 @@ const (
 	// DNSForwardingFails means that cluster names resolve and external names do not.
 	// Remedy: Check CoreDNS's upstream servers, in its Corefile or in `/etc/resolv.conf` on its nodes.
 	DNSForwardingFails Cause = "dns_forwarding_fails"
+	// DNSSearchWildcard means that a search domain of pods has an address for any name, so that external names resolve
+	// to that address.
+	// Remedy: Remove the wildcard record, or remove the domain from the kubelet's `resolvConf` and re-create the pods.
+	DNSSearchWildcard Cause = "dns_search_wildcard"
 	// DNSRecordsStale means that a DNS pod does not know a new endpoint 75 s after it became ready, and knows older
 	// ones.
 	// Remedy: Check the pod's log and its connection to the API server, or delete the pod.

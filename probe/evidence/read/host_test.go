@@ -67,3 +67,13 @@ func TestTheClustersDomainIsInTheSearchList(t *testing.T) {
 		}
 	}
 }
+
+func TestParseNdots_TakesTheLastOption(t *testing.T) {
+	for text, want := range map[string]int{
+		"": 1, "# options ndots:5\n": 1, "options edns0 ndots:5\n": 5, "options ndots:5\noptions ndots:2": 2,
+	} {
+		if got := parseNdots(text); got != want {
+			t.Errorf("%q: %d, want %d", text, got, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -78,4 +79,27 @@ func parseSearchDomains(text string) (domains []string) {
 		}
 	}
 	return domains
+}
+
+// SearchedFirst returns the search domains that a resolver tries before a name with dots, such as example.com. There
+// are none unless the option ndots is above its default of 1.
+func SearchedFirst() ([]string, error) {
+	text, err := os.ReadFile("/etc/resolv.conf")
+	if err != nil || parseNdots(string(text)) <= 1 {
+		return nil, err
+	}
+	return parseSearchDomains(string(text)), nil
+}
+
+func parseNdots(text string) int {
+	ndots := 1
+	for line := range strings.Lines(text) {
+		fields := strings.Fields(line)
+		for _, option := range fields {
+			if value, isNdots := strings.CutPrefix(option, "ndots:"); isNdots && fields[0] == "options" {
+				ndots, _ = strconv.Atoi(value) // glibc also reads 0 for what is no number
+			}
+		}
+	}
+	return ndots
 }

@@ -62,6 +62,7 @@ var finders = []struct {
 	{heldDNS, ""},
 	{lookups, ""},
 	{upstream, ""},
+	{searchDomains, ""},
 }
 
 // Evaluate returns the candidates of all checks.

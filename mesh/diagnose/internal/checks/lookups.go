@@ -21,6 +21,15 @@ var (
 			{Text: "a plugin or cache that answers wrongly"}, {Text: "lost queries for AAAA records or unknown names"},
 		},
 	}
+	searchCaptures = rule{
+		Kind: causes.DNSFailing, Cause: causes.DNSSearchWildcard, Eval: always(causes.Answered), For: 5 * time.Second,
+		Title: "A search domain captures external names in pods on {nodes}",
+		Detail: "A made-up name shows that {detail}. Pods try that domain first for a name with fewer dots than " +
+			"ndots, and so get that address.",
+		Remediation: "Remove the wildcard record. Or remove the domain from the kubelet's resolv.conf and re-create " +
+			"the pods, including the agents.",
+		Check: "in a pod on {node}: cat /etc/resolv.conf; getent ahosts netchecker.invalid",
+	}
 	forwardingFails = rule{
 		Kind: causes.DNSFailing, Cause: causes.DNSForwardingFails, Eval: always(causes.Answered),
 		For:   10 * time.Second,
@@ -63,4 +72,14 @@ func upstream(in *Input, _ *History) []*suspect {
 		s.severity = causes.Critical
 	}
 	return []*suspect{s}
+}
+
+func searchDomains(in *Input, _ *History) []*suspect {
+	bad, all := in.failures(probe.CheckSearchDomains, in.query)
+	if len(bad) == 0 {
+		return nil
+	}
+	return []*suspect{suspectOf(searchCaptures, bad, all, func(r *result) causes.Fact {
+		return r.fact("made-up name below the pod's search domains", "no such name")
+	})}
 }
