@@ -1450,7 +1450,7 @@ components:
       properties:
         kind:
           type: string
-          enum: [node_down, node_unreachable, node_routing_broken, overlay_broken, forwarding_broken, pod_attachment_broken, pod_ingress_blocked, pod_egress_blocked, pair_broken, one_way, partition, mtu_blackhole, mtu_mismatch, partial_loss, flow_blackhole, port_blocked, protocol_blocked, address_conflict, high_latency, dns_failing, service_broken, server_unreachable, agent_down, agent_unhealthy, unexplained, routing_broken, pod_setup_failing, pod_routing_broken, connections_broken, data_corruption, repeated_outages, link_slow]
+          enum: [node_down, node_unreachable, node_routing_broken, overlay_broken, forwarding_broken, pod_attachment_broken, pod_ingress_blocked, pod_egress_blocked, pair_broken, one_way, partition, mtu_blackhole, mtu_mismatch, partial_loss, flow_blackhole, port_blocked, protocol_blocked, address_conflict, high_latency, dns_failing, service_broken, server_unreachable, agent_down, agent_unhealthy, unexplained, routing_broken, pod_setup_failing, pod_routing_broken, connections_broken, policy_misapplied, data_corruption, repeated_outages, link_slow]
         severity: {type: string, enum: [critical, warning, info]}
         since: {$ref: "#/components/schemas/Time"}
         id: {type: string, description: the same for as long as the finding lasts}
@@ -1973,6 +1973,7 @@ components:
                 uid: {type: string}
                 pod: {type: string, description: address and port}
                 service: {type: string, description: address and port}
+                policy_port: {type: integer, description: the port that an enforced NetworkPolicy opens only to pod agents}
         node_port:
           description: the port that a host agent probes on its own node and its two neighbours, in these address families
           type: object

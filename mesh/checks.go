@@ -39,7 +39,24 @@ type Canary struct {
 	Addr, Service netip.AddrPort
 	// DNS has the DNS pods that serve the names of endpoints and have answered for the canary's.
 	DNS []CanaryRecord
+	// PolicyPort is open only to pod agents. It is 0 unless Policy is PolicyEnforced.
+	Policy     PolicyState
+	PolicyPort uint16
 }
+
+// PolicyState says whether a canary can test a NetworkPolicy with a pod selector.
+type PolicyState uint8
+
+// The states.
+const (
+	// PolicyUnknown means that the server has not reached the canary, or cannot read the policies.
+	PolicyUnknown PolicyState = iota
+	// PolicyAbsent means that the canary has no policy port, or that no policy opens it to the agents.
+	PolicyAbsent
+	// PolicyUnenforced means that the server reaches that port, although the selector does not match it.
+	PolicyUnenforced
+	PolicyEnforced
+)
 
 // CanarySettle is how long kube-proxy, the CNI and DNS may take to apply a new endpoint before anybody asks.
 const CanarySettle = 30 * time.Second

@@ -10,6 +10,8 @@ const (
 	// CheckCanaryPod and CheckCanaryService ask a new pod at its own address and at that of its Service.
 	CheckCanaryPod     = "canary-pod"
 	CheckCanaryService = "canary-service"
+	// CheckCanaryPolicy asks it at a port that a NetworkPolicy opens only to the pod agents.
+	CheckCanaryPolicy = "canary-policy"
 	// CheckLookup resolves a short name by the pod's resolv.conf.
 	CheckLookup = "lookup"
 	// CheckUpstream asks the cluster's DNS for what only its upstream servers know.
@@ -49,6 +51,7 @@ type CheckSpec struct {
 var checkTable = []CheckSpec{
 	{Name: CheckCanaryPod, Group: "canary", Watches: "Whether nodes and DNS apply changes"},
 	{Name: CheckCanaryService, Group: "canary"},
+	{Name: CheckCanaryPolicy, Group: "canary"},
 	{Group: "pod-events", Watches: "Whether new pods get a network"},
 	{
 		Name: CheckLocalPods, Group: "local-pods", Watches: "The routing of other pods than the agents", IsOnHost: true,
@@ -102,6 +105,12 @@ const (
 
 // CanaryPath is followed by the UID of the pod that must answer.
 const CanaryPath = "/canary/"
+
+// The header of a canary's answer has the source address of the request, and its port for CheckCanaryPolicy, if any.
+const (
+	SourceField     = "Netchecker-Source"
+	PolicyPortField = "Netchecker-Policy-Port"
+)
 
 // CanaryURL is the Address of a check of a canary.
 func CanaryURL(at netip.AddrPort, uid string) string {

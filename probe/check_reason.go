@@ -19,6 +19,8 @@ const (
 	ReasonConfined
 	// ReasonBranchPods means that pods with security groups of their own were left out.
 	ReasonBranchPods
+	// ReasonMasqueraded means that the destination saw another source address than that of the agent's pod.
+	ReasonMasqueraded
 )
 
 var podDefects = map[Reason]PodDefect{

@@ -75,6 +75,8 @@ type Canary struct {
 	UID     string         `json:"uid"`
 	Pod     netip.AddrPort `json:"pod"`
 	Service netip.AddrPort `json:"service"`
+	// PolicyPort is the pod's port that a NetworkPolicy opens only to pod agents; 0 unless that is enforced.
+	PolicyPort uint16 `json:"policy_port,omitempty"`
 }
 
 var podUID = regexp.MustCompile(`^[0-9a-f-]{1,64}$`)

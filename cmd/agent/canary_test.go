@@ -4,23 +4,25 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
 	"netchecker/probe"
+	"netchecker/probe/service"
 	"netchecker/test/ports"
 )
 
 func TestRunCanary_AnswersOnlyForItsPod(t *testing.T) {
-	free, err := ports.Free(1)
+	free, err := ports.Free(2)
 	if err != nil {
 		t.Fatal(err)
 	}
 	port, ended := uint16(free[0]), make(chan error, 1)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	go func() { ended <- RunCanary(ctx, port, "mine", time.Hour) }()
+	go func() { ended <- RunCanary(ctx, port, "mine", time.Hour, uint16(free[1])) }()
 	client := &http.Client{Timeout: time.Minute, Transport: &http.Transport{DisableKeepAlives: true}}
 	status := func(path string) int {
 		resp, err := client.Get(fmt.Sprintf("http://127.0.0.1:%d%s", port, path))
@@ -39,6 +41,11 @@ func TestRunCanary_AnswersOnlyForItsPod(t *testing.T) {
 		if got := status(path); got != want {
 			t.Errorf("%s: status %d, want %d", path, got, want)
 		}
+	}
+	local := netip.MustParseAddr("127.0.0.1")
+	got, _ := service.AskPolicy(ctx, netip.AddrPortFrom(local, port), "mine")
+	if got.Port != uint16(free[1]) || got.Source != local || got.Result.State != probe.OK {
+		t.Errorf("at the policy port: %+v", got)
 	}
 	if err := RunCanary(ctx, port, "other", time.Hour); err == nil || !strings.HasPrefix(err.Error(), "-probe-port: ") {
 		t.Errorf("with the port taken: %v", err)

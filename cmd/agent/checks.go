@@ -31,6 +31,7 @@ type checkInput struct {
 var checkMakers = map[string]func(checkInput) (service.Check, bool){
 	probe.CheckCanaryPod:     func(in checkInput) (service.Check, bool) { return in.canary(in.wanted.Canary.Pod) },
 	probe.CheckCanaryService: func(in checkInput) (service.Check, bool) { return in.canary(in.wanted.Canary.Service) },
+	probe.CheckCanaryPolicy:  checkInput.canaryPolicy,
 	probe.CheckLocalPods:     func(in checkInput) (service.Check, bool) { return in.localPodsCheck(), in.isNode() },
 	probe.CheckProxyHealth:   checkInput.proxyHealth,
 	probe.CheckHeldDNS:       checkInput.heldDNS,
@@ -79,6 +80,14 @@ func wantedChecks(servers []string, states map[string]*serverState) (wanted wire
 
 func (in checkInput) canary(at netip.AddrPort) (service.Check, bool) {
 	return service.Canary(in.name, at, in.wanted.Canary.UID, in.peers.Nodes), in.wanted.Canary.IsValid()
+}
+
+func (in checkInput) canaryPolicy() (service.Check, bool) {
+	c, own := in.wanted.Canary, in.self.IPv4
+	if c.Pod.Addr().Is6() {
+		own = in.self.IPv6
+	}
+	return service.CanaryPolicy(c.Pod, c.PolicyPort, c.UID, own, in.peers.Nodes), c.IsValid() && c.PolicyPort != 0
 }
 
 // resolver returns the first name server, and false unless resolv.conf is that of a pod.

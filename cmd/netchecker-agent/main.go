@@ -65,7 +65,8 @@ func register(fs *flag.FlagSet, c *agent.Config, f *flags) {
 		"outside Kubernetes, 8097 if the default is in use")
 	fs.StringVar(&f.protocol, "probe-protocol", "udp",
 		"`udp or tcp`: the protocol that decides a path's state; use tcp if only TCP passes between nodes")
-	fs.StringVar(&f.healthPorts, "health-ports", "", "further TCP `ports` that answer /healthz, separated by commas")
+	fs.StringVar(&f.healthPorts, "health-ports", "", "further TCP `ports` that answer /healthz, separated by commas. "+
+		"With -canary, the port that a NetworkPolicy opens only to the agents")
 	fs.IntVar(&c.ProbeRate, "probe-rate", c.ProbeRate,
 		"maximum `number` of probes per second, including the bursts that confirm faults")
 	f.trafficBudget = cli.Size(c.TrafficBudget)
@@ -138,8 +139,8 @@ func run(fs *flag.FlagSet, args []string, getenv func(string) string) error {
 }
 
 func (f *flags) runCanary(uid string) error {
-	port, err := cli.Port("-probe-port", f.probePort)
-	switch {
+	var c agent.Config
+	switch err := f.ports(&c); {
 	case err != nil:
 		return &cli.UsageError{Err: err}
 	case f.canary < 0:
@@ -149,7 +150,7 @@ func (f *flags) runCanary(uid string) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	return agent.RunCanary(ctx, port, uid, f.canary)
+	return agent.RunCanary(ctx, c.ProbePort, uid, f.canary, c.HealthPorts...)
 }
 
 func runReach(word, newPodAddrs string) error {

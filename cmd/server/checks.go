@@ -44,6 +44,10 @@ type canaries struct {
 	records map[netip.AddrPort]dnsRecord
 	// lacksRecords is set if no DNS pod of the last round served the names of endpoints.
 	lacksRecords bool
+	// policyAnswer is what the server got from both ports in this round; nil until that is conclusive.
+	policyAnswer *service.PolicyAnswer
+	// policy is that of the last canary.
+	policy mesh.PolicyState
 }
 
 // dnsRecord is what one DNS pod has answered.
@@ -70,10 +74,14 @@ func (s *Server) followChecks(ctx context.Context, face *api.Server) error {
 		wanted.APIAddresses, wanted.Canary = cluster.APIAddresses(), wire.Canary{}
 		canary := s.canaries.due(cluster.Canary(), time.Now())
 		if canary != nil {
-			wanted.Canary = wire.Canary{UID: canary.UID, Pod: canary.Addr, Service: canary.Service}
+			s.canaries.judgePolicy(canary, cluster.CanaryAdmitsAgents)
+			wanted.Canary = wire.Canary{
+				UID: canary.UID, Pod: canary.Addr, Service: canary.Service, PolicyPort: canary.PolicyPort,
+			}
 		}
 		face.SetChecks(wanted)
 		if canary != nil {
+			s.canaries.askPolicy(ctx, canary)
 			names := endpointNames{s.cfg.Kube.Namespace(), cmp.Or(s.kube.domain, "cluster.local")}
 			canary.DNS = s.canaries.askDNS(ctx, cluster.DNSPods(canary.Addr.Addr()), names, canary.Addr.Addr())
 		}
@@ -81,7 +89,7 @@ func (s *Server) followChecks(ctx context.Context, face *api.Server) error {
 		exists, isKnown := cluster.HasCanaryService()
 		s.canaries.state.Store(&coverage.Canary{
 			LacksService: isKnown && !exists, Appeared: s.canaries.appeared, LacksRecords: s.canaries.lacksRecords,
-			RepeatsAddress: s.canaries.repeats >= 2,
+			RepeatsAddress: s.canaries.repeats >= 2, Policy: s.canaries.policy,
 		})
 	})
 }
@@ -93,6 +101,7 @@ func (c *canaries) due(ready *mesh.Canary, now time.Time) *mesh.Canary {
 	}
 	if ready.UID != c.uid {
 		c.uid, c.appeared, c.records = ready.UID, now, map[netip.AddrPort]dnsRecord{}
+		c.policyAnswer = nil
 		if c.repeats++; ready.Addr.Addr() != c.addr {
 			c.addr, c.repeats = ready.Addr.Addr(), 0
 		}
@@ -101,6 +110,37 @@ func (c *canaries) due(ready *mesh.Canary, now time.Time) *mesh.Canary {
 		return nil
 	}
 	return ready
+}
+
+// askPolicy tries the canary's policy port, which should be closed to the server.
+func (c *canaries) askPolicy(ctx context.Context, canary *mesh.Canary) {
+	if c.policyAnswer != nil || !probe.IsAlikeEverywhere(canary.Addr.Addr()) {
+		return
+	}
+	answer, ok := service.AskPolicy(ctx, canary.Addr, canary.UID)
+	if ok && (answer.Port == 0 || answer.Result.State != probe.Unknown) {
+		c.policyAnswer = &answer
+	} else {
+		c.policy = mesh.PolicyUnknown
+	}
+}
+
+// judgePolicy sets the canary's Policy and PolicyPort. It reads the policies each time, since a rollback may remove
+// the rule while the canary runs.
+func (c *canaries) judgePolicy(canary *mesh.Canary, admitsAgents func(netip.AddrPort) (isAdmitted, isKnown bool)) {
+	answer := c.policyAnswer
+	if answer == nil {
+		return
+	}
+	switch isAdmitted, isKnown := admitsAgents(netip.AddrPortFrom(canary.Addr.Addr(), answer.Port)); {
+	case answer.Port == 0, isKnown && !isAdmitted:
+		canary.Policy = mesh.PolicyAbsent
+	case answer.Result.State == probe.OK:
+		canary.Policy = mesh.PolicyUnenforced
+	case isKnown:
+		canary.Policy, canary.PolicyPort = mesh.PolicyEnforced, answer.Port
+	}
+	c.policy = canary.Policy
 }
 
 // endpointNames makes the names under which CoreDNS serves the endpoints of Services.
@@ -178,6 +218,7 @@ func (s *Server) checksCoverage() *coverage.Checks {
 		c.Canary = *state
 	}
 	c.Canary.HasAnswered = s.diagnosis.hasCanaryAnswered.Load()
+	c.Canary.HasTestedPolicy = s.diagnosis.hasTestedPolicy.Load()
 	if s.kube.cluster != nil {
 		c.UnconfirmedNodes = s.kube.cluster.UnconfirmedSandboxNodes(time.Now())
 	}

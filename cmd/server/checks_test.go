@@ -10,6 +10,8 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 
 	"netchecker/mesh"
+	"netchecker/probe"
+	"netchecker/probe/service"
 )
 
 func TestCanaries_AreDueBetweenSettlingAndTheirEnd(t *testing.T) {
@@ -159,6 +161,30 @@ func TestCanaries_CountHowOftenTheirAddressRepeats(t *testing.T) {
 		c.due(&mesh.Canary{UID: step.uid, Addr: netip.MustParseAddrPort(step.addr)}, time.Now())
 		if c.repeats != step.want {
 			t.Errorf("%+v: %d repeats", step, c.repeats)
+		}
+	}
+}
+
+func TestJudgePolicy_NamesThePortOnlyIfARuleIsEnforced(t *testing.T) {
+	denied := &service.PolicyAnswer{Port: 8096, Result: service.Result{State: probe.Failing}}
+	reached := &service.PolicyAnswer{Port: 8096, Result: service.Result{State: probe.OK}}
+	for name, c := range map[string]struct {
+		answer              *service.PolicyAnswer
+		isAdmitted, isKnown bool
+		want                mesh.PolicyState
+	}{
+		"no answer yet":       {nil, true, true, mesh.PolicyUnknown},
+		"a released canary":   {&service.PolicyAnswer{}, true, true, mesh.PolicyAbsent},
+		"a released policy":   {denied, false, true, mesh.PolicyAbsent},
+		"unreadable policies": {denied, false, false, mesh.PolicyUnknown},
+		"no enforcement":      {reached, true, true, mesh.PolicyUnenforced},
+		"enforcement":         {denied, true, true, mesh.PolicyEnforced},
+	} {
+		var got mesh.Canary
+		rounds := &canaries{policyAnswer: c.answer}
+		rounds.judgePolicy(&got, func(netip.AddrPort) (bool, bool) { return c.isAdmitted, c.isKnown })
+		if got.Policy != c.want || (got.PolicyPort == 8096) != (c.want == mesh.PolicyEnforced) {
+			t.Errorf("%s: state %d and port %d, want state %d", name, got.Policy, got.PolicyPort, c.want)
 		}
 	}
 }

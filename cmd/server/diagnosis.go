@@ -47,6 +47,7 @@ type diagnosis struct {
 	// nodePorts is how far the last round has checked NodePorts; nil if there was no port.
 	nodePorts         atomic.Pointer[coverage.NodePorts]
 	hasCanaryAnswered atomic.Bool
+	hasTestedPolicy   atomic.Bool
 	// panicked is when it was last logged that a round panicked; run alone touches it.
 	panicked time.Time
 }
@@ -73,6 +74,7 @@ func (d *diagnosis) run(ctx context.Context, face *api.Server) error {
 			Canary: d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began)}), known)
 		endRound()
 		d.hasCanaryAnswered.Store(tracker.HasCanaryAnswered())
+		d.hasTestedPolicy.Store(tracker.HasTestedPolicy())
 		if port == 0 {
 			d.nodePorts.Store(nil)
 		} else {

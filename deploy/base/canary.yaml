@@ -72,6 +72,7 @@ spec:
               args:
                 - -canary=3m
                 - -probe-port=8095 # deploy.sh: - -probe-port=${PROBE_PORT}
+                - -health-ports=8096 # deploy.sh: - -health-ports=${GOSSIP_PORT}
               env:
                 - {name: MY_POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
               # No readiness probe: a pod without a working network must become an endpoint too.
@@ -119,8 +120,16 @@ spec:
     matchLabels:
       app: netchecker-canary
   policyTypes: [Ingress]
-  # From everybody, since a node may masquerade the requests to a Service.
   ingress:
+    # From everybody, since a node may masquerade the requests to a Service.
     - ports:
         - protocol: TCP
           port: 8095 # deploy.sh: port: ${PROBE_PORT}
+    # This tests pod selectors. It has the number of the gossip port, which firewalls between nodes admit already.
+    - from:
+        - podSelector:
+            matchLabels:
+              app: netchecker-agent
+      ports:
+        - protocol: TCP
+          port: 8096 # deploy.sh: port: ${GOSSIP_PORT}

@@ -31,6 +31,9 @@ type Canary struct {
 	LacksRecords bool
 	// RepeatsAddress is set if the last canaries had the same address.
 	RepeatsAddress bool
+	// Policy is that of the last canary, and HasTestedPolicy is set once an agent had a conclusive result.
+	Policy          mesh.PolicyState
+	HasTestedPolicy bool
 }
 
 // Note is something that is not watched by design, or not yet. It never changes a verdict.
@@ -124,7 +127,22 @@ func canaryNotes(in Input) (list []Note) {
 		list = append(list, Note{Subject: "dns_changes",
 			Summary: "Whether DNS applies changes is not checked: no DNS pod serves the names of endpoints."})
 	}
+	if c.Policy != mesh.PolicyEnforced || !c.HasTestedPolicy {
+		list = append(list, Note{Subject: probe.CheckCanaryPolicy,
+			Summary: "Whether nodes admit what a NetworkPolicy allows is not checked: " + untestedPolicy[c.Policy]})
+	}
 	return list
+}
+
+// untestedPolicy has the reasons why the canary tests no policy.
+var untestedPolicy = map[mesh.PolicyState]string{
+	mesh.PolicyUnknown: "the server has not reached the canary, or cannot read its NetworkPolicy.",
+	mesh.PolicyAbsent: "the canary has no port that a policy opens to the agents alone, as with older manifests or " +
+		"images.",
+	mesh.PolicyUnenforced: "the server reaches a port that the canary's policy opens only to agents. Policies are " +
+		"not enforced on that node, or another one admits the server.",
+	mesh.PolicyEnforced: "no agent has reached the canary's second port yet. If that lasts, look for a " +
+		"cluster-wide policy that denies it.",
 }
 
 // agentNotes are about the checks from which agents cannot conclude anything.

@@ -66,7 +66,8 @@ func TestNotes_NameWhatIsCheckedOnlyInPart(t *testing.T) {
 		Checks: []probe.Service{{Name: probe.CheckLocalPods, State: probe.OK, Reason: probe.ReasonBranchPods}}}
 	agent.Node = "node2"
 	got := notes(Input{Cluster: &Cluster{}, Agents: []mesh.AgentView{agent},
-		Checks: &Checks{HasTargets: true, Canary: Canary{HasAnswered: true, RepeatsAddress: true}}})
+		Checks: &Checks{HasTargets: true, Canary: Canary{HasAnswered: true, RepeatsAddress: true,
+			Policy: mesh.PolicyEnforced, HasTestedPolicy: true}}})
 	if len(got) != 2 || got[0].Subject != "canary_address" || got[1].Subject != "pod_security_groups" ||
 		!strings.HasSuffix(got[1].Summary, " on node2.") {
 		t.Errorf("got %+v", got)
@@ -74,9 +75,25 @@ func TestNotes_NameWhatIsCheckedOnlyInPart(t *testing.T) {
 }
 
 func TestNotes_ARepeatedAddressHidesNoUncheckedDNS(t *testing.T) {
-	canary := Canary{HasAnswered: true, RepeatsAddress: true, LacksRecords: true}
+	canary := Canary{HasAnswered: true, RepeatsAddress: true,
+		Policy: mesh.PolicyEnforced, HasTestedPolicy: true, LacksRecords: true}
 	got := canaryNotes(Input{Cluster: &Cluster{}, Checks: &Checks{Canary: canary}})
 	if len(got) != 2 || got[1].Subject != "dns_changes" {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestNotes_SayWhyNoPolicyIsTested(t *testing.T) {
+	for want, canary := range map[string]Canary{
+		"has not reached the canary": {HasTestedPolicy: true},
+		"older manifests":            {Policy: mesh.PolicyAbsent},
+		"not enforced":               {Policy: mesh.PolicyUnenforced, HasTestedPolicy: true},
+		"no agent has reached":       {Policy: mesh.PolicyEnforced},
+	} {
+		canary.HasAnswered = true
+		got := canaryNotes(Input{Cluster: &Cluster{}, Checks: &Checks{Canary: canary}})
+		if len(got) != 1 || got[0].Subject != "canary-policy" || !strings.Contains(got[0].Summary, want) {
+			t.Errorf("got %+v, want %q", got, want)
+		}
 	}
 }

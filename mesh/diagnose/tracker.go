@@ -228,6 +228,9 @@ func (t *Tracker) Rechecks() map[mesh.Key][]uint64 {
 	return rechecks
 }
 
+// HasTestedPolicy reports whether a canary's policy port has admitted an agent, or denied one for a known reason.
+func (t *Tracker) HasTestedPolicy() bool { return t.checks.HasTestedPolicy() }
+
 // HasCanaryAnswered reports whether an agent has reached a canary on another node, or on the only one.
 func (t *Tracker) HasCanaryAnswered() bool {
 	return t.checks.HasCanaryAnswered || t.checks.HasAnsweredOnlyNode

@@ -6,9 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"netchecker/mesh"
+	"netchecker/mesh/kube/netpol"
 	"netchecker/probe"
 )
 
@@ -55,6 +58,24 @@ func (c *Cluster) HasCanaryService() (exists, isKnown bool) {
 		return false, false
 	}
 	return len(merged(c.canary[0])[c.namespace+"/"+CanaryService]) > 0, true
+}
+
+// CanaryAdmitsAgents reports whether NetworkPolicies isolate the canary and let a pod agent connect to a port of it.
+func (c *Cluster) CanaryAdmitsAgents(at netip.AddrPort) (isAdmitted, isKnown bool) {
+	j, isKnown := c.Policies().(*judge)
+	if !isKnown {
+		return false, false
+	}
+	i := slices.IndexFunc(j.pods, func(p Pod) bool { return !p.HostNetwork && p.addrLike(at.Addr()).IsValid() })
+	if i < 0 {
+		return false, false
+	}
+	asked := &netpol.Connection{
+		From: j.end(&j.pods[i], j.pods[i].addrLike(at.Addr())), Protocol: corev1.ProtocolTCP, Port: at.Port(),
+		To: j.end(&Pod{Labels: labels.Set{"app": CanaryService}}, at.Addr()),
+	}
+	ingress, egress := j.policies.Ingress(asked), j.policies.Egress(asked)
+	return len(ingress.Isolating) > 0 && min(ingress.Admitted, egress.Admitted) == netpol.Yes, true
 }
 
 // maxDNSPods bounds those that the server asks. OpenShift has one on every node.

@@ -111,6 +111,7 @@ func getService(ctx context.Context, t Target, dial dialer) Result {
 type exchange struct {
 	phases phases
 	status int // 0 when no answer came
+	header http.Header
 	err    error
 }
 
@@ -142,7 +143,7 @@ func get(ctx context.Context, url string, redirects bool, dial dialer, roots *x5
 	}
 	res, err := client.Do(req)
 	if err == nil {
-		x.status = res.StatusCode
+		x.status, x.header = res.StatusCode, res.Header
 		_, err = io.Copy(io.Discard, io.LimitReader(res.Body, maxBody))
 		w.stop()
 		res.Body.Close()

@@ -107,6 +107,10 @@ const (
 	// Remedy: Run `kubectl -n netchecker describe networkpolicy NAME`. Allow the agents' traffic, or restore the
 	// NetworkPolicy `netchecker-agent` of the installation.
 	NetworkPolicy Cause = "network_policy"
+	// SourceMasqueraded means that connections between pods arrive with another source address, which the pod selectors
+	// of NetworkPolicies do not match.
+	// Remedy: Check `iptables -t nat -S POSTROUTING` on both nodes, and exempt the pod network from masquerading.
+	SourceMasqueraded Cause = "source_masqueraded"
 	// TCPFiltered means that new TCP connections are dropped while ICMP and UDP pass.
 	// Remedy: Check the firewall and the middleboxes in front of the node.
 	TCPFiltered Cause = "tcp_filtered"

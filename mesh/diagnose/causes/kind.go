@@ -134,6 +134,10 @@ const (
 	// Remedy: Look for what flushed conntrack or restarted the CNI agent or a firewall at that time. For DNS, check
 	// `conntrack -L -p udp --dport 53` for an entry that leads to a removed pod.
 	ConnectionsBroken Kind = "connections_broken"
+	// PolicyMisapplied means that traffic which a NetworkPolicy allows by a pod selector is denied, while traffic that
+	// it allows from everywhere arrives.
+	// Remedy: Check the log of the CNI's agent on the named node, and whether traffic between pods is masqueraded.
+	PolicyMisapplied Kind = "policy_misapplied"
 	// DataCorruption means that large packets arrive with altered content and valid checksums, so that applications
 	// receive wrong data.
 	// Remedy: Drain the node. Test without offloads (`ethtool -K DEV rx off tx off`), then replace the network card or
@@ -155,7 +159,7 @@ const (
 func (k Kind) CutsServices() bool {
 	switch k {
 	case MTUMismatch, DNSFailing, ServiceBroken, ServerUnreachable, AgentDown, AgentUnhealthy,
-		PodSetupFailing, PodRoutingBroken, ConnectionsBroken:
+		PodSetupFailing, PodRoutingBroken, ConnectionsBroken, PolicyMisapplied:
 		return false
 	}
 	return true

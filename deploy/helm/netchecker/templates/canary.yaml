@@ -76,6 +76,9 @@ spec:
               args:
                 - -canary=3m
                 - -probe-port={{ .Values.agent.probePort }}
+                {{- if .Values.networkPolicy.create }}
+                - -health-ports={{ .Values.agent.gossipPort }}
+                {{- end }}
               env:
                 - {name: MY_POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
               # No readiness probe: a pod without a working network must become an endpoint too.
@@ -116,10 +119,18 @@ spec:
     matchLabels:
       app: netchecker-canary
   policyTypes: [Ingress]
-  # From everybody, since a node may masquerade the requests to a Service.
   ingress:
+    # From everybody, since a node may masquerade the requests to a Service.
     - ports:
         - protocol: TCP
           port: {{ .Values.agent.probePort }}
+    # This tests pod selectors. It has the number of the gossip port, which firewalls between nodes admit already.
+    - from:
+        - podSelector:
+            matchLabels:
+              app: netchecker-agent
+      ports:
+        - protocol: TCP
+          port: {{ .Values.agent.gossipPort }}
 {{- end }}
 {{- end }}

@@ -73,7 +73,7 @@ func (h *History) follow(in *Input) {
 		_, hasAgent := in.View.Find(mesh.Key{Node: node, Network: mesh.Pod})
 		return hasAgent && in.IsInService(node)
 	}
-	for _, v := range []verdicts{h.rules, h.unreached, h.pods} {
+	for _, v := range []verdicts{h.rules, h.unreached, h.pods, h.policy.denying, h.policy.from, h.policy.to} {
 		v.expire(in.Now, isNode)
 	}
 	c := in.Canary
@@ -84,6 +84,7 @@ func (h *History) follow(in *Input) {
 		h.followPod(in, c)
 		h.followService(in, c)
 		h.followRecords(in, c)
+		h.policy.follow(in, c)
 		h.noteStart(in, c)
 		_, hasAnsweredOwnNode := h.rules[c.Node]
 		h.HasAnsweredOnlyNode = hasAnsweredOwnNode && in.isOnlyNode(c.Node)

@@ -45,6 +45,7 @@ type History struct {
 	started map[string]start
 	// rules and unreached are by the node of the client, pods by that of the canary, and records by the DNS pod.
 	rules, unreached, pods, records verdicts
+	policy                          policyHistory
 }
 
 // finders return the suspects of the checks, each with its rule. network is that of the findings' location.
@@ -54,6 +55,7 @@ var finders = []struct {
 }{
 	{staleRules, ""},
 	{unreachedPods, "pod"},
+	{misappliedPolicies, "pod"},
 	{staleRecords, ""},
 	{sandboxes, "pod"},
 	{localPods, "pod"},

@@ -77,8 +77,12 @@ func (v verdicts) suspect(r rule, check string, subjects []string) *suspect {
 		s.facts = append(s.facts, v[subject].fact)
 	}
 	oldest := v[slices.MinFunc(subjects, func(a, b string) int { return v[a].renewed.Compare(v[b].renewed) })]
-	s.lastTest = fmt.Sprintf("A canary last tested this at %s UTC. Only another one there can show a repair; "+
+	another := "another one"
+	if first.args["host"] == subjects[0] {
+		another += " there"
+	}
+	s.lastTest = fmt.Sprintf("A canary last tested this at %s UTC. Only %s can show a repair; "+
 		"without one, the result expires after %.0f minutes.", oldest.renewed.UTC().Format("15:04"),
-		verdictLife.Minutes())
+		another, verdictLife.Minutes())
 	return s
 }

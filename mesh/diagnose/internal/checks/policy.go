@@ -1,0 +1,152 @@
+package checks
+
+import (
+	"fmt"
+	"net/netip"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/probe"
+)
+
+const deniedDetail = "From the agent's pod on {clients}, a canary on {host} answers at a port that is open to all, " +
+	"but not at one that is open to the agents' label."
+
+var policyDenies = rule{
+	Kind: causes.PolicyMisapplied, Eval: always(causes.Unproven),
+	Title:       "Traffic that a NetworkPolicy allows does not reach pods on {nodes}",
+	Detail:      deniedDetail,
+	Remediation: fixCNI, Check: checkCNI + "; on {node}: ipset list; nft list sets",
+	Possible: []message.Possible{
+		{Text: "stale address sets"}, {Text: "stale identities"}, {Text: "a cluster-wide policy for that port"},
+	},
+}
+
+// masqueradeRule is for the traffic "from" or "to" the pods of some nodes.
+func masqueradeRule(direction string) rule {
+	return rule{
+		Kind: causes.PolicyMisapplied, Cause: causes.SourceMasqueraded, Eval: always(causes.Answered),
+		Title:       "NetworkPolicies deny masqueraded traffic " + direction + " pods on {nodes}",
+		Detail:      deniedDetail + " The source {detail}, which the pod selector does not match.",
+		Remediation: "Exempt the pod network from masquerading, in the CNI, ip-masq-agent or the nodes' firewall.",
+		Check:       "on {node}: iptables -t nat -S POSTROUTING; nft list ruleset",
+	}
+}
+
+// policyHistory has the verdicts on the canaries' policy port.
+type policyHistory struct {
+	// hasAdmitted is set once the port has admitted an agent. Until then, another policy may deny it on purpose.
+	hasAdmitted bool
+	// denying is by the canary's node. Masquerading is in from, by the client's node, or in to, by the canary's node,
+	// if it affects most clients.
+	denying, from, to verdicts
+}
+
+// HasTestedPolicy reports whether a canary's policy port has admitted an agent, or denied one for a known reason.
+func (h *History) HasTestedPolicy() bool {
+	return h.policy.hasAdmitted || len(h.policy.from)+len(h.policy.to) > 0
+}
+
+// policyRound has the results of one canary.
+type policyRound struct {
+	// admitted counts the agents of other nodes.
+	admitted            int
+	denied, masqueraded []result
+	// isPending is set while a failure is too young to count.
+	isPending bool
+}
+
+func (p *policyHistory) follow(in *Input, c *mesh.Canary) {
+	if c.Policy == mesh.PolicyAbsent {
+		*p = policyHistory{}
+	}
+	if c.Policy != mesh.PolicyEnforced {
+		return
+	}
+	round := p.collect(in, c)
+	for _, byHost := range []verdicts{p.denying, p.to} {
+		if last, hasFailed := byHost[c.Node]; hasFailed && round.clears(in, last.fact.Node) {
+			delete(byHost, c.Node)
+		}
+	}
+	if len(round.denied) > 0 && p.hasAdmitted {
+		p.denying.fail(c.Node, denial(in, round.denied))
+	}
+	switch {
+	case round.isPending:
+	case len(round.masqueraded) > round.admitted:
+		p.to.fail(c.Node, denial(in, round.masqueraded))
+	default:
+		for i, r := range round.masqueraded {
+			p.from.fail(r.node, denial(in, round.masqueraded[i:i+1]))
+		}
+	}
+}
+
+// collect sorts the results, and clears the clients that another node admits.
+func (p *policyHistory) collect(in *Input, c *mesh.Canary) (round policyRound) {
+	url := policyURL(c)
+	for r := range in.results(probe.CheckCanaryPolicy) {
+		switch {
+		case r.Address != url:
+		case r.State == probe.OK:
+			p.hasAdmitted = true
+			if r.node != c.Node {
+				round.admitted++
+				delete(p.from, r.node)
+			}
+		case r.Age < overdue:
+			round.isPending = true
+		case in.Faults.Explains(toOwnPod(&r, c.Node)):
+		case r.Reason == probe.ReasonMasqueraded:
+			round.masqueraded = append(round.masqueraded, r)
+		default:
+			round.denied = append(round.denied, r)
+		}
+	}
+	return round
+}
+
+func policyURL(c *mesh.Canary) string {
+	return probe.CanaryURL(netip.AddrPortFrom(c.Addr.Addr(), c.PolicyPort), c.UID)
+}
+
+// clears reports whether the canary denies no client, and has admitted the one that its node denied before.
+func (r *policyRound) clears(in *Input, client string) bool {
+	if r.isPending || len(r.denied)+len(r.masqueraded) > 0 {
+		return false
+	}
+	url := policyURL(in.Canary)
+	for result := range in.results(probe.CheckCanaryPolicy) {
+		if result.node == client {
+			return result.Address == url && result.State == probe.OK
+		}
+	}
+	return false
+}
+
+// denial is the verdict that the canary denies some clients.
+func denial(in *Input, bad []result) verdict {
+	c := in.Canary
+	clients := make([]string, len(bad))
+	for i := range bad {
+		clients[i] = bad[i].node
+	}
+	v := failure(in, &bad[0], fmt.Sprintf("connection to port %d of the canary on %s", c.PolicyPort, c.Node))
+	v.args["clients"], v.args["detail"] = causes.Enumerate(clients), bad[0].Detail
+	return v
+}
+
+func misappliedPolicies(_ *Input, h *History) (list []*suspect) {
+	add := func(v verdicts, r rule, subject string) {
+		if nodes := v.failing(); len(nodes) > 0 {
+			s := v.suspect(r, probe.CheckCanaryPolicy, nodes)
+			s.subject, list = subject, append(list, s)
+		}
+	}
+	add(h.policy.denying, policyDenies, "denied")
+	add(h.policy.from, masqueradeRule("from"), "from")
+	add(h.policy.to, masqueradeRule("to"), "to")
+	return list
+}
