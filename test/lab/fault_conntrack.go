@@ -29,6 +29,23 @@ func (b *breaker) flushConntrack(k int) func() error {
 	}
 }
 
+// forgetFlows spares the TCP connections through Services, whose reset would be a second fault.
+func (b *breaker) forgetFlows(k int) func() error {
+	return func() error {
+		return b.lab.Do(NodeName(k), func() error {
+			_, err := netlink.ConntrackDeleteFilters(netlink.ConntrackTable, unix.AF_INET, notThroughService{})
+			return err
+		})
+	}
+}
+
+type notThroughService struct{}
+
+// MatchConntrackFlow implements netlink.CustomConntrackFilter.
+func (notThroughService) MatchConntrackFlow(f *netlink.ConntrackFlow) bool {
+	return f.Forward.Protocol != unix.IPPROTO_TCP || f.Forward.DstIP.Equal(f.Reverse.SrcIP)
+}
+
 func fillConntrack(percent int) error {
 	limit, err := readNumber("/proc/sys/net/netfilter/nf_conntrack_max")
 	if err != nil {

@@ -79,7 +79,7 @@ echo 0 >/proc/sys/net/ipv4/conf/eth0/arp_ignore; echo 0 >/proc/sys/net/ipv4/conf
 				b.rule(a[0], fmt.Sprintf("POSTROUTING -t nat -s %v ! -d %s -p %s -j MASQUERADE --to-ports 40000-40001",
 					podCIDR(a[0]), PodNetwork, protocol))
 			}
-			b.step(b.flushConntrack(a[0]), nil) // else the flows that exist keep their ports
+			b.step(b.forgetFlows(a[0]), nil) // else the flows that exist keep their ports
 		}},
 	{"dns-half-lost", "node", "every second DNS query over UDP is dropped", func(b *breaker, a []int) {
 		for _, chain := range []string{"FORWARD", "OUTPUT"} {

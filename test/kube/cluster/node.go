@@ -203,6 +203,9 @@ func (n *Node) Dial(ctx context.Context, network, address string) (net.Conn, err
 	return n.space.dial(ctx, network, address)
 }
 
+// Do calls a function in the node's network namespace.
+func (n *Node) Do(f func() error) error { return n.space.within(f) }
+
 func (n *Node) importImage(ctx context.Context, file string, flags ...string) error {
 	file, err := filepath.Abs(file) // commands on a node start in /
 	if err == nil {

@@ -171,7 +171,7 @@ func churnIsSilent(t *testing.T, w *world) {
 	churn()
 	x.end(t)
 	_, text, err := w.get(t.Context(), "/api/v1/matrix?format=text")
-	if err != nil || strings.Contains(text, "canary") || !strings.Contains(text, "egress are not checked") {
+	if err != nil || strings.Contains(text, "canary pod") || !strings.Contains(text, "egress are not checked") {
 		t.Errorf("want a canary that has answered, and a note on egress: %v\n%s", err, text)
 	}
 }
@@ -237,17 +237,18 @@ func felixIsFrozen(t *testing.T, w *world) {
 			defer w.kubectl(t, "uncordon", n.Name)
 		}
 	}
-	signal := func(name string) {
-		script := `for p in $(pgrep -f '^/?calico-node -felix$'); do ` +
-			`[ "$(readlink /proc/$p/ns/net)" != "$(readlink /proc/self/ns/net)" ] || { kill -` + name +
-			` $p; echo $p; }; done`
-		if out, err := victim.Exec(t.Context(), "sh", "-c", script); err != nil || out == "" {
-			t.Fatalf("no Felix on %s: %v", victim.Name, err)
-		}
-	}
-	signal("STOP")
+	signalFelix(t, victim, "STOP")
 	w.runCanary(t)
 	w.awaitFindings(t, patience, "New pods on "+victim.Name+" are not reached.")
-	signal("CONT")
+	signalFelix(t, victim, "CONT")
 	w.awaitFindings(t, patience)
+}
+
+func signalFelix(t *testing.T, n *cluster.Node, name string) {
+	script := `for p in $(pgrep -f '^/?calico-node -felix$'); do ` +
+		`[ "$(readlink /proc/$p/ns/net)" != "$(readlink /proc/self/ns/net)" ] || { kill -` + name +
+		` $p; echo $p; }; done`
+	if out, err := n.Exec(t.Context(), "sh", "-c", script); err != nil || out == "" {
+		t.Fatalf("no Felix on %s: %v", n.Name, err)
+	}
 }

@@ -97,6 +97,7 @@ func TestAClusterWithApplications(t *testing.T) {
 		{"ReachJudgesApplications", reachJudgesApplications},
 		{"ASecondNetworkIsTested", secondNetworkIsTested},
 		{"ChangesAreNotApplied", changesAreNotApplied},
+		{"NATSearchAndPolicyFail", natSearchAndPolicyFail},
 		{"AddressesAreExhausted", addressesAreExhausted},
 		{"ChurnIsSilent", churnIsSilent},
 		{"BrokenConnectionsAreListed", brokenConnectionsAreListed},

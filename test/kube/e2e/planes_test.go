@@ -48,6 +48,7 @@ func TestCalico(t *testing.T) {
 		{"AllPathsAreOK", allPathsAreOK},
 		{"NetcheckTestUnderDefaultDeny", underDefaultDeny(4789)},
 		{"ARollingUpdateIsSilent", rollingUpdate},
+		{"ASelectorIsMisapplied", selectorIsMisapplied},
 		{"FelixIsFrozen", felixIsFrozen},
 		{"ReachNamesFaults", reachNamesFaults(true)},
 		{"TheTunnelOfANodeIsCut", fault{"TheTunnelOfANodeIsCut", cutCalico, mend, overlayOf, beyondTheTunnel,
