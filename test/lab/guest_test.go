@@ -25,6 +25,8 @@ var inGuest = map[string][]faultCase{
 	string(lab.IPVS): {
 		{"ipvs-no-destination", []int{3}, "dns = 3"},
 		{"ipvs-stale-destination", []int{3}, "~dns = 3"},
+		{"ipvs-no-address", []int{3}, "dns:P = 3"},
+		{"ipvs-no-conntrack", []int{3}, "dns:H vip:H = 3"},
 		{"ipvs-weight-0", nil, ""},
 	},
 	string(lab.BalanceXOR): {
@@ -33,6 +35,8 @@ var inGuest = map[string][]faultCase{
 	string(lab.ActiveBackup): {
 		{"bond-failover", []int{3}, ""},
 		{"bond-member-dead", []int{3}, ""},
+		{"bond-member-one-way", []int{3}, ""},
+		{"bond-member-mtu", []int{3}, ""},
 	},
 }
 

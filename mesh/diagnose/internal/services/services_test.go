@@ -27,7 +27,7 @@ func TestAFailedHandshakeIsSaidOnceAllAgentsHaveTried(t *testing.T) {
 // Arguments are known only when a rule matches, so they are looked for in the source.
 func TestTemplates_NameArgumentsThatExist(t *testing.T) {
 	var source []byte
-	for _, file := range []string{"rules.go", "message.go"} {
+	for _, file := range []string{"rules.go", "ipvs.go", "message.go"} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
