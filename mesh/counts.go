@@ -41,10 +41,12 @@ func (t *tally) reclassify(c *cells, changed []int, was, now []class) (isOutdate
 // Counts counts the paths of every kind. N nodes with both agents have 4N²−2N in each family.
 func (v *View) Counts() [PathKinds]Counts { return v.derived.counts.get(v.countAll) }
 
-func (v *View) countAll() (out [PathKinds]Counts) {
+func (v *View) countAll() [PathKinds]Counts { return v.sumByKind(v.CountsFrom) }
+
+func (v *View) sumByKind(countsFrom func(i int) [Networks][probe.States]int) (out [PathKinds]Counts) {
 	for i := range v.members {
 		from := v.members[i].Network
-		counts := v.CountsFrom(i)
+		counts := countsFrom(i)
 		for to := range Network(Networks) {
 			k := KindOf(from, to)
 			for state, n := range counts[to] {
@@ -131,7 +133,7 @@ func (e *entry) believe(s probe.State) probe.State {
 }
 
 // State is the state of the whole: the worst path. Paths from or to agents that left on purpose
-// do not count; with no path at all it is unknown.
+// do not count, nor do accepted ones; with no path at all it is unknown.
 func (v *View) State() probe.State { return v.derived.state.get(v.worstState) }
 
 func (v *View) worstState() probe.State {
@@ -143,7 +145,7 @@ func (v *View) worstState() probe.State {
 		if v.reports[i] == ReportLeft {
 			continue
 		}
-		counts := v.CountsFrom(i)
+		counts := v.unacceptedFrom(i)
 		unknown := 0
 		for f, left := range v.leftIn {
 			if v.slot(i, Family(f)) >= 0 {

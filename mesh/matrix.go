@@ -25,6 +25,8 @@ type Matrix struct {
 	used   usage
 	swept  time.Time
 	ledger ledger
+	// acceptance is that of new views.
+	acceptance Acceptance
 	// These are buffers for the row that is being stored: its cells and round trips, and the slots of its changes and
 	// outcomes.
 	draft           draft
@@ -200,7 +202,7 @@ func (m *Matrix) view(now time.Time) *View {
 		m.ledger.follow(m.layout)
 	}
 	v := newView(m.layout, now)
-	v.ledger = &m.ledger
+	v.ledger, v.acceptance = &m.ledger, m.acceptance
 	for i := range v.members {
 		v.entries[i] = m.entries[v.members[i].Key]
 		v.reports[i] = v.report(i)

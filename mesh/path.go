@@ -16,6 +16,8 @@ type Path struct {
 	Probes [probe.Kinds]probe.Status
 	// IsJudgedByTCP is set if the source sends no UDP. The status of udp, which decides, then repeats that of tcp.
 	IsJudgedByTCP bool
+	// IsAccepted is set if the path is not ok, and an accepted finding accounts for that.
+	IsAccepted bool
 }
 
 // Measured returns the probes as they were sent, for people to read.
@@ -37,6 +39,7 @@ func (v *View) Path(ref Ref) Path {
 	i, to, family := v.Ends(ref)
 	state := ref.State
 	p := Path{Source: v.members[i].Key, Destination: v.members[to].Key, Family: family, State: state}
+	p.IsAccepted = v.IsAccepted(ref)
 	for k := range p.Probes {
 		s := &p.Probes[k]
 		s.Loss, s.Forward, s.Return = probe.LossUnknown, probe.LossUnknown, probe.LossUnknown

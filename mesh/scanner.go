@@ -47,8 +47,8 @@ func (s *scanner) scan(i int, yield func(Ref) bool) bool {
 		return true
 	}
 	visit := func(place int) bool {
-		state := s.stateOf(i, place)
-		return s.States&WantState(state) == 0 || yield(Ref{int32(i), int32(place), state})
+		ref := Ref{int32(i), int32(place), s.stateOf(i, place)}
+		return !s.wants(ref) || yield(ref)
 	}
 	if s.Destination != "" {
 		wanted := s.wanted[s.members[i].Network&1]
@@ -59,7 +59,7 @@ func (s *scanner) scan(i int, yield func(Ref) bool) bool {
 		}
 		return true
 	}
-	if !s.hasAny(i, s.States, s.Kinds) {
+	if !s.hasAny(i) {
 		return true
 	}
 	s.candidates(i)
@@ -71,13 +71,18 @@ func (s *scanner) scan(i int, yield func(Ref) bool) bool {
 	return true
 }
 
+func (s *scanner) wants(ref Ref) bool {
+	return s.States&WantState(ref.State) != 0 && !(s.SkipsAccepted && s.IsAccepted(ref))
+}
+
 // fold returns one of the chosen paths from agent i, which does not report, and how many there are.
 func (s *scanner) fold(i int) (first Ref, n int) {
+	isCounted := s.Destination != "" || s.SkipsAccepted && s.IsSilenceAccepted(i)
 	s.scan(i, func(ref Ref) bool {
 		first, n = ref, n+1
-		return s.Destination != ""
+		return isCounted
 	})
-	if n > 0 && s.Destination == "" { // the scan has left them all in the set
+	if n > 0 && !isCounted { // the scan has left them all in the set
 		n = s.set.count()
 	}
 	return first, n
@@ -85,13 +90,17 @@ func (s *scanner) fold(i int) (first Ref, n int) {
 
 // hasAny reports whether agent i has a path in one of the states and of one of the kinds. Most rows are healthy, and
 // cost a query for what is bad no more than this.
-func (v *View) hasAny(i int, states, kinds uint8) bool {
-	for to, counts := range v.CountsFrom(i) {
-		if kinds&WantKind(KindOf(v.members[i].Network, Network(to))) == 0 {
+func (s *scanner) hasAny(i int) bool {
+	all := s.CountsFrom(i)
+	if s.SkipsAccepted {
+		all = s.unacceptedFrom(i)
+	}
+	for to, counts := range all {
+		if s.Kinds&WantKind(KindOf(s.members[i].Network, Network(to))) == 0 {
 			continue
 		}
 		for state, n := range counts {
-			if n > 0 && states&WantState(probe.State(state)) != 0 {
+			if n > 0 && s.States&WantState(probe.State(state)) != 0 {
 				return true
 			}
 		}
@@ -102,9 +111,9 @@ func (v *View) hasAny(i int, states, kinds uint8) bool {
 // candidates puts the places in s.set to which agent i may have a chosen path.
 func (s *scanner) candidates(i int) {
 	wanted := s.wanted[s.members[i].Network&1]
-	if e := s.entries[i]; s.reports[i] == Reporting && s.States&WantState(probe.OK) == 0 && !e.cells.isMostBad {
+	if list, isListed := s.listed(i); isListed {
 		copy(s.set, s.left)
-		for _, bad := range e.cells.bad {
+		for _, bad := range list {
 			s.set.set(int(s.placeOf[bad>>2]))
 		}
 		for _, place := range s.LacksOf(i) {
@@ -124,4 +133,17 @@ func (s *scanner) candidates(i int) {
 	for w := range s.set {
 		s.set[w] &= wanted[w] & families
 	}
+}
+
+// listed returns a list like cells.bad with the chosen paths of the row of agent i, if there is one.
+func (s *scanner) listed(i int) (bad []uint32, isListed bool) {
+	switch {
+	case s.SkipsAccepted && s.IsSilenceAccepted(i):
+		return nil, true
+	case s.reports[i] != Reporting, s.States&WantState(probe.OK) != 0:
+		return nil, false
+	case s.SkipsAccepted:
+		return s.listedOutside(i, s.acceptedPaths())
+	}
+	return s.ListedBad(i)
 }

@@ -26,6 +26,9 @@ type View struct {
 	past    bool
 	derived *derived
 	ledger  *ledger
+	// hidden is nil except in the result of Hiding.
+	hidden     *placedMask
+	acceptance Acceptance
 }
 
 func newView(l *layout, at time.Time) *View {
@@ -40,6 +43,9 @@ type derived struct {
 	counts once[[PathKinds]Counts]
 	from   once[[][Networks][probe.States]int]
 	state  once[probe.State]
+	// placed and accepted follow from the acceptance.
+	placed   once[*placedMask]
+	accepted once[[PathKinds]Counts]
 	// bad is the scanner of BadFrom while none is in use.
 	bad atomic.Pointer[scanner]
 }
@@ -109,7 +115,7 @@ func believed(row *Row, results []probe.Service) []probe.Service {
 
 // stateOf is the state of the path from agent i to a place that has a slot.
 func (v *View) stateOf(i, place int) probe.State {
-	if v.reports[i] != Reporting || v.reports[place>>1] == ReportLeft {
+	if v.reports[i] != Reporting || v.reports[place>>1] == ReportLeft || v.IsHidden(i, place>>1, Family(place&1)) {
 		return probe.Unknown
 	}
 	e := v.entries[i]
@@ -126,6 +132,8 @@ type Filter struct {
 	Source, Destination string
 	// Families has bit f set for every wanted address family; 0 wants all.
 	Families uint8
+	// SkipsAccepted leaves out the accepted paths.
+	SkipsAccepted bool
 }
 
 // Sets of states, as in Filter.States.

@@ -110,6 +110,9 @@ func (v *View) heardBy(j, i int, f Family) (row *Row, at int) {
 	if i < 0 || j < 0 || v.reports[j] != Reporting || v.entries[j].row.Doubt != 0 || v.slot(i, f) < 0 {
 		return nil, 0
 	}
+	if v.IsHidden(i, j, f) {
+		return nil, 0
+	}
 	if e, slot := v.entries[j], v.slot(i, f); !e.cells.isBlank(slot) { // or j may not know of i
 		return &e.row, slot
 	}

@@ -148,11 +148,15 @@ func (v *View) Votes(dst []Vote, i int, k probe.Kind, most int) []Vote {
 			break
 		}
 		states := o.weigh(k)
-		if place := v.placeOf[o.slot]; place != NoPlace && pathStates[states] != probe.Unknown {
+		if place := v.placeOf[o.slot]; v.hasVote(i, place) && pathStates[states] != probe.Unknown {
 			dst = append(dst, Vote{place, states, o.isLost, rowAge + time.Duration(o.age)*OutcomeStep})
 		}
 	}
 	return dst
+}
+
+func (v *View) hasVote(i int, place uint32) bool {
+	return place != NoPlace && (v.hidden == nil || !v.hidden.accepts(i, int(place), probe.Failing))
 }
 
 // weigh returns the states for which an outcome of kind k votes. It returns 0 if outcome and cell
@@ -181,7 +185,7 @@ func (v *View) appendSample(dst []Vote, i, size int) []Vote {
 	}
 	add := func(slot int) {
 		place, states := v.placeOf[slot], e.cells.statesAt(slot)
-		if place != NoPlace && int(place>>1) != i && pathStates[states] != probe.Unknown {
+		if v.hasVote(i, place) && int(place>>1) != i && pathStates[states] != probe.Unknown {
 			dst = append(dst, Vote{Place: place, States: states})
 		}
 	}
@@ -208,13 +212,14 @@ func (v *View) BadPaths(dst []Vote, i int) []Vote {
 		return dst
 	}
 	c, first := &v.entries[i].cells, len(dst)
-	if c.isMostBad || len(c.bad) > mostListed {
+	list, isListed := v.listedOutside(i, v.hidden)
+	if !isListed || len(list) > mostListed {
 		const inAll = 1 << 16
 		dst = v.appendSample(dst, i, min(1+inAll/v.Len(), rareSampleSize))
 		bad := slices.DeleteFunc(dst[first:], func(vote Vote) bool { return pathStates[vote.States] == probe.OK })
 		return dst[:first+len(bad)]
 	}
-	for _, bad := range c.bad {
+	for _, bad := range list {
 		if place := v.placeOf[bad>>2]; place != NoPlace && probe.State(bad&3) != probe.Unknown {
 			dst = append(dst, Vote{Place: place, States: c.statesAt(int(bad >> 2))})
 		}

@@ -180,7 +180,7 @@ func (e *Engine) judge(t *target, k Kind, enter func(*Window)) {
 		e.dirty = true
 	}
 	switch {
-	case w.state == state:
+	case w.state == state, e.isAcceptedOutage(t):
 	case w.state == Failing || w.state == Degraded && k != UDP:
 		e.compare(t, k)
 		e.warn(t)
@@ -189,7 +189,7 @@ func (e *Engine) judge(t *target, k Kind, enter func(*Window)) {
 	}
 	e.extra.noteChange(t, k, state)
 	e.followChange(t, k, state)
-	if w.Dirty() {
+	if w.Dirty() || t.IsAccepted {
 		e.heat(t, k)
 	}
 }

@@ -80,7 +80,7 @@ func (e *Engine) confirm(quota int) {
 		c := &h.t.probes[h.k]
 		switch {
 		case e.now.Mono < c.next && !h.t.gone:
-		case h.t.gone || c.off || !c.needs():
+		case h.t.gone || c.off || !e.needsConfirmation(h.t, h.k):
 			e.cool(e.hotNext)
 			continue
 		case !e.tells(h.t, h.k), e.isPaced(h.t, h.k), !e.isPaid(h.t, h.k): // only the regular rounds ask
@@ -168,7 +168,7 @@ func (e *Engine) cool(i int) {
 
 // heat lists a course for confirmation.
 func (e *Engine) heat(t *target, k Kind) {
-	if c := &t.probes[k]; !c.hot && c.needs() {
+	if c := &t.probes[k]; !c.hot && e.needsConfirmation(t, k) {
 		c.hot, c.burst = true, 0
 		e.hot = append(e.hot, hotCourse{t, k})
 	}

@@ -106,7 +106,7 @@ func (e *Engine) watch(t *target, how Recheck) {
 	isLarge := how&RecheckLarge != 0
 	isNew := e.now.Mono >= t.watched || isLarge && !t.big
 	t.watched = max(t.watched, e.now.Mono+how.duration()-recheckOnce)
-	if !isNew || !t.isPeer || !e.extra.allows(forSuspect) {
+	if !isNew || !t.isPeer || e.isAcceptedOutage(t) || !e.extra.allows(forSuspect) {
 		return
 	}
 	for _, k := range [...]Kind{MTU, TCP, ICMP} {
@@ -133,7 +133,7 @@ func (e *Engine) sweep(how Recheck) {
 func (e *Engine) followChange(t *target, k Kind, was State) {
 	w := &t.probes[k].win
 	switch is := w.state; {
-	case is == was, t.followsUDP(k):
+	case is == was, t.followsUDP(k), e.isAcceptedOutage(t):
 	case k == e.DecisiveKind() && is == Degraded && is > was:
 		if e.mayWarn(t) {
 			e.warnings.add(t.ID, recheckLoss, e.now.Mono)

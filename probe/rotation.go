@@ -190,7 +190,7 @@ func (e *Engine) sendFast(t *target, k Kind) bool {
 		return true
 	case !e.rotates[k], isUnknown && (k == UDP || e.isSampled(t)), k == UDP && e.predatesTrouble(c):
 		return e.send(t, k, 0, pendingRound) != overBudget
-	case k == UDP, !t.isPeer, c.hot: // a course in doubt has its confirmations
+	case k == UDP, !t.isPeer, e.isAcceptedOutage(t), c.hot: // a course in doubt has its confirmations
 		return true
 	case now < t.watched && e.extra.allows(forSuspect):
 		return e.send(t, k, 0, 0) != overBudget

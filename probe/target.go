@@ -19,6 +19,8 @@ type Target struct {
 	Zone Zone
 	// Sibling is the identity of the other agent on the target's node; 0 if not known.
 	Sibling uint64
+	// IsAccepted says that the path may fail: its finding is accepted.
+	IsAccepted bool
 }
 
 // PathStatus is the state of one target's probes, indexed by Kind.

@@ -26,6 +26,12 @@ func (e *Engine) noteRound(p *pending, isBad bool) {
 	}
 	p.flags &^= pendingRound // one that is late may be answered after all
 	own := &e.trouble
+	if e.isAcceptedOutage(p.t) {
+		if own.since == 0 {
+			return
+		}
+		isBad = false // or the trouble that it has begun might never end
+	}
 	own.recent <<= 1
 	if isBad {
 		own.recent |= 1

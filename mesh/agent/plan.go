@@ -9,7 +9,7 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// Plan is what follows from one roster. After KeepTo it is immutable, and any goroutine may use it.
+// Plan is what follows from one roster. After KeepTo and Accept it is immutable, and any goroutine may use it.
 type Plan struct {
 	Roster *mesh.Roster
 	// Table names the columns of the rows.
@@ -29,6 +29,8 @@ type Plan struct {
 	Next, Previous mesh.Agent
 	// Sizes are the node's routes with an MTU, which limit the size of probes; nil before they were read.
 	Sizes *[]evidence.Route
+	// Accepted are the paths that may fail; nil before a server has sent them.
+	Accepted *[]mesh.PackedPathSet
 
 	self      mesh.Key
 	isProving bool

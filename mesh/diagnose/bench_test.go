@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/accept"
+	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
@@ -84,8 +86,9 @@ func tellingMatrix(
 }
 
 // benchRounds measures rounds over one matrix and prints how long they take and what they find.
-func benchRounds(b *testing.B, m *mesh.Matrix, now time.Time) {
+func benchRounds(b *testing.B, m *mesh.Matrix, now time.Time, accepted ...accept.Entry) {
 	tracker := NewTracker()
+	tracker.Accept(accepted)
 	var found []Finding
 	var took []time.Duration
 	for b.Loop() {
@@ -138,6 +141,12 @@ func BenchmarkRound5000TwentyFiveNodesWithEvidence(b *testing.B) {
 func BenchmarkRound5000Partition(b *testing.B) {
 	m, now := largeMatrix(b, large, func(from, to int, _ *rand.Rand) bool { return from%2 != to%2 }, nil)
 	benchRounds(b, m, now)
+}
+
+// The same with an entry that accepts it. The first round reads all rows.
+func BenchmarkRound5000PartitionAccepted(b *testing.B) {
+	m, now := largeMatrix(b, large, func(from, to int, _ *rand.Rand) bool { return from%2 != to%2 }, nil)
+	benchRounds(b, m, now, entryFor(causes.Partition, "*[13579]"))
 }
 
 // Two halves do not reach each other, and one of them is silent.

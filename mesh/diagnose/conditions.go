@@ -33,7 +33,8 @@ func PlanConditions(in ConditionInput) (plan ConditionPlan) {
 	own := nodecondition.Input{View: in.View, Nodes: in.Nodes, MaxPercent: in.MaxPercent, Watched: in.Watched}
 	for _, f := range in.Findings {
 		own.Findings = append(own.Findings, nodecondition.Finding{Kind: f.Kind, Severity: f.Severity,
-			Confidence: f.Confidence, Summary: f.Summary, Scope: f.Location.Scope, Blamed: f.Location.Blamed()})
+			Confidence: f.Confidence, Summary: f.Summary, Scope: f.Location.Scope, Blamed: f.Location.Blamed(),
+			IsAccepted: f.Accepted != nil})
 	}
 	plan.Nodes, plan.Crowd = nodecondition.Plan(own)
 	return plan

@@ -55,6 +55,21 @@ type Finding struct {
 	Check string `json:"check"`
 	// Claims are the statements that the text, the walk and the commands are made of.
 	Claims []causes.Claim `json:"claims,omitempty"`
+	// Services are the names of the checked services that the finding is about.
+	Services []string `json:"services,omitempty"`
+	// Accepted is the entry of the accepted findings that matches it; nil for none.
+	Accepted *mesh.AcceptedEntry `json:"accepted,omitempty"`
+}
+
+// Counts reports whether the finding changes a verdict.
+func (f *Finding) Counts() bool { return f.Severity != causes.Info && f.Accepted == nil }
+
+// Label is the severity, or "accepted".
+func (f *Finding) Label() string {
+	if f.Accepted != nil {
+		return "accepted"
+	}
+	return string(f.Severity)
 }
 
 // Grade says how much is known of a finding's cause.
@@ -132,14 +147,17 @@ func (l *Location) Blamed() []string {
 // Selector names a set of paths. It is no alias, because releases declare the type in this package.
 type Selector causes.Selector
 
-// Headline is the severity and the summary in a line.
-func (f *Finding) Headline() string { return fmt.Sprintf("%s: %s", f.Severity, f.Summary) }
+// Headline is the label and the summary in a line.
+func (f *Finding) Headline() string { return fmt.Sprintf("%s: %s", f.Label(), f.Summary) }
 
-// Compare orders findings: open before closed, then by severity, weight and place, so that lists
+// Compare orders findings: open before accepted before closed, then by severity, weight and place, so that lists
 // are the same however they came about.
 func (f *Finding) Compare(other *Finding) int {
 	rank := func(f *Finding) int {
 		severities := []causes.Severity{causes.Info, causes.Warning, causes.Critical}
+		if f.ClosedAt == nil && f.Accepted != nil {
+			return len(severities)
+		}
 		if f.ClosedAt == nil {
 			return slices.Index(severities, f.Severity) + len(severities) + 1
 		}
@@ -154,8 +172,8 @@ func (f *Finding) Compare(other *Finding) int {
 func findingOf(a *track.Alert, v *mesh.View) Finding {
 	f := Finding{
 		Kind: a.Kind, Severity: a.Severity, Cause: a.Cause, Confidence: a.Confidence, Explains: a.Explains,
-		Settled: a.IsSettled,
-		ID:      a.ID, Key: a.Key.String(), Since: a.Since.UTC(), Check: a.Text.Check,
+		Settled: a.IsSettled, Services: a.Services(),
+		ID: a.ID, Key: a.Key.String(), Since: a.Since.UTC(), Check: a.Text.Check,
 		Title: a.Text.Title, Detail: a.Text.Detail, Remediation: a.Text.Remediation,
 		Location: Location(a.Location), Paths: make([]Selector, len(a.Paths)), Walked: Selector(a.Walked),
 		Alternatives: []string{}, Evidence: orEmpty(a.Evidence), Walk: orEmpty(a.Walk),

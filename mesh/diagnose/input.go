@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"netchecker/mesh"
-	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 )
 
@@ -55,6 +54,8 @@ type NodeFacts struct {
 	NoLoadBalancer bool
 	// PodCIDRs are the networks that it was given for its pods, which not every CNI heeds.
 	PodCIDRs []netip.Prefix
+	// Labels are those of the Node.
+	Labels map[string]string
 }
 
 // isPlainHosts reports whether the mesh runs without Kubernetes and has no agent in a pod.
@@ -85,8 +86,6 @@ func (in *Input) isInService(node string) bool {
 
 // isDeparture reports whether a candidate says no more than that nodes which are leaving have fallen silent.
 func (in *Input) isDeparture(c *finding.Candidate) bool {
-	isSilence := c.CutsOff() || c.Kind == causes.AgentDown || c.Cause == causes.NotReporting ||
-		c.Cause == causes.PodNotStarted
 	stays := func(node string) bool { return !in.Nodes[node].Leaving }
-	return isSilence && len(c.Location.Nodes) > 0 && !slices.ContainsFunc(c.Location.Nodes, stays)
+	return c.IsSilence() && len(c.Location.Nodes) > 0 && !slices.ContainsFunc(c.Location.Nodes, stays)
 }

@@ -77,7 +77,7 @@ func selectedState(p *locate.PathStats, s *finding.Selector, kind mesh.PathKind,
 	}
 	path, ok := p.View.PathBetween(i, j, p.Family)
 	switch {
-	case !ok, isRetired(p.View, i), isRetired(p.View, j):
+	case !ok, isRetired(p.View, i), isRetired(p.View, j), p.View.IsHidden(i, j, p.Family):
 		return probe.Unknown, false
 	case !counts:
 		return probe.Unknown, true

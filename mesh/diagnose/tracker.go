@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/accepted"
 	"netchecker/mesh/diagnose/internal/agents"
 	"netchecker/mesh/diagnose/internal/checks"
 	"netchecker/mesh/diagnose/internal/experiment"
@@ -36,6 +37,7 @@ type Tracker struct {
 	speeds      linkspeed.History
 	faults      inhibit.Faults
 	alerts      track.Tracker
+	accepted    accepted.List
 	questions   map[mesh.Key][]evidence.Question
 	experiments experiment.Scheduler
 	panics      []string
@@ -57,6 +59,7 @@ func (t *Tracker) Round(in Input) []Finding {
 	}
 	t.now, t.questions = in.Now, map[mesh.Key][]evidence.Question{}
 	t.roster.update(&in)
+	in.View = t.hideAccepted(&in)
 	t.alerts.Begin(in.Now)
 	t.faults.Begin(in.View, in.Now, t.alerts.Results())
 	r := &rules.Round{
@@ -70,6 +73,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		isSilence := c.Cause == causes.NotReporting || c.Key.Topic == finding.NoReports
 		return isSilence && in.Now.Before(in.BusyUntil) && t.alerts.Firing(c.Key) == nil || in.isDeparture(c)
 	})
+	t.accepted.AwaitCauses(found.candidates)
 	alerts := t.alerts.Update(track.Round{
 		Candidates: found.candidates, Explained: found.explained, Awaited: t.roster.awaited(&in),
 		Sample: func(c *finding.Candidate) [probe.States]int {
@@ -82,6 +86,7 @@ func (t *Tracker) Round(in Input) []Finding {
 			return sampleStates(&in, r.Stats, c)
 		},
 	})
+	findings := t.findingsOf(alerts, &found, in.View)
 	t.faults.End(func(key finding.Key) bool { return t.alerts.Firing(found.explained.Final(key)) != nil })
 	t.pending, t.panics = nil, r.Panics
 	for _, c := range found.candidates {
@@ -91,11 +96,6 @@ func (t *Tracker) Round(in Input) []Finding {
 	}
 	t.snapshots.Baseline.Learn(in.View, !slices.ContainsFunc(found.candidates, hidesBaseline), in.Now)
 	t.snapshots.Baseline.LearnPolicies(in.Policies, workingConnections(r, found.services), in.View.Len(), in.Now)
-	var findings []Finding
-	for i := range alerts {
-		findings = append(findings, findingOf(&alerts[i], in.View))
-	}
-	slices.SortFunc(findings, func(a, b Finding) int { return a.Compare(&b) })
 	return findings
 }
 
@@ -121,6 +121,8 @@ func (t *Tracker) locate(v *mesh.View) (list []*locate.PathStats) {
 type evaluation struct {
 	candidates []*finding.Candidate
 	explained  inhibit.Explained
+	// ofPaths are the candidates about paths before inhibition.
+	ofPaths []*finding.Candidate
 	// services is nil if too few agents report to diagnose them.
 	services *services.Evaluator
 }
@@ -141,7 +143,8 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round) (out evaluation) {
 	}
 	t.questions = evaluator.Questions()
 	t.experiments.Start(in.View, in.Now, evaluator.Requests())
-	t.faults.Observe(slices.Concat(byFamily...))
+	out.ofPaths = slices.Concat(byFamily...)
+	t.faults.Observe(out.ofPaths)
 	out.candidates, out.explained = inhibit.Paths(byFamily)
 	out.candidates = append(out.candidates, agents.Evaluate(r, in.overduePods())...)
 	out.candidates = append(out.candidates, t.speeds.Evaluate(in.View, in.Now)...)

@@ -2,11 +2,13 @@ package kube
 
 import (
 	"cmp"
+	"fmt"
 	"net/netip"
 	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"netchecker/mesh"
@@ -40,6 +42,18 @@ type Node struct {
 	labels   map[string]string
 	taints   []corev1.Taint
 	deleting bool
+}
+
+// Labels returns those of the node. The caller must not change them.
+func (n *Node) Labels() map[string]string { return n.labels }
+
+// ParseNodeSelector reads the syntax of kubectl's --selector, and returns a test for the labels of a node.
+func ParseNodeSelector(text string) (func(map[string]string) bool, error) {
+	selector, err := labels.Parse(text)
+	if err != nil {
+		return nil, fmt.Errorf("want a label selector such as pool=gpu,zone!=a: %w", err)
+	}
+	return func(set map[string]string) bool { return selector.Matches(labels.Set(set)) }, nil
 }
 
 // IsLeaving reports whether a node is being deleted, or has the taint with which Cluster Autoscaler or Karpenter

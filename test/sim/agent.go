@@ -34,6 +34,7 @@ type Agent struct {
 	swept       time.Duration
 	expired     time.Duration
 	rows        reporting
+	accepted    *[]mesh.PackedPathSet
 }
 
 const (
@@ -148,7 +149,7 @@ func (a *Agent) answerHeld() {
 // adopt takes the roster over if it changed.
 func (a *Agent) adopt() {
 	roster := a.reg.Roster()
-	if roster == a.roster {
+	if roster == a.roster && a.plan.Accepted == a.accepted {
 		return
 	}
 	a.roster = roster
@@ -156,6 +157,7 @@ func (a *Agent) adopt() {
 	if err != nil {
 		panic(err) // the simulation makes no roster that could be refused
 	}
+	p.Accept(a.accepted)
 	a.plan = p
 	a.engine.SetTargets(p.Targets)
 }

@@ -176,6 +176,14 @@ func (c *Cluster) View() *mesh.View { return c.server.matrix.View(c.server.clock
 // Recheck sets which agents the server's answers ask each agent to probe.
 func (c *Cluster) Recheck(ids map[mesh.Key][]uint64) { c.server.rechecks = ids }
 
+// Accept sets what the server's views accept, and which paths its answers allow to fail.
+func (c *Cluster) Accept(a mesh.Acceptance) {
+	if a.Paths != c.server.matrix.Acceptance().Paths {
+		c.server.accepted = new(a.Paths.PackFailing())
+	}
+	c.server.matrix.SetAcceptance(a)
+}
+
 // Rows returns what the updates since the start cost.
 func (c *Cluster) Rows() RowStats { return c.rows }
 

@@ -64,6 +64,7 @@ func (a *Agent) report(isLeaving bool) {
 			sender.Acked(c.wall(), ack)
 			r.index = ack.Index
 			a.engine.Request(rechecks)
+			a.accepted = c.server.accepted
 		}
 	}
 	via, wait, isFound := a.findWay()

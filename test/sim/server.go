@@ -14,6 +14,7 @@ type server struct {
 	matrix   *mesh.Matrix
 	indexes  mesh.Indexes
 	rechecks map[mesh.Key][]uint64
+	accepted *[]mesh.PackedPathSet
 	reg      *mesh.Registry
 	roster   *mesh.Roster
 	seen     map[mesh.Agent]bool

@@ -70,7 +70,7 @@ func (p *PathStats) isExcused(a, b int, k mesh.PathKind, by probe.Kind, effect c
 	switch {
 	case effect == causes.Corrupt:
 		return false
-	case from < 0 || to < 0 || !p.Counts[from] || !p.Counts[to]:
+	case from < 0 || to < 0 || !p.Counts[from] || !p.Counts[to], p.View.IsHidden(from, to, p.Family):
 		return true
 	case effect == causes.Interrupted: // a short outage is a suspect too, for a moment
 		return false

@@ -137,7 +137,8 @@ func (p *PathStats) ownInside(c *Cells) {
 func (p *PathStats) Ends(a, b int, k mesh.PathKind) (from, to int, counts bool) {
 	source, destination := k.Ends()
 	from, to = int(p.Nodes[a].Agent[source]), int(p.Nodes[b].Agent[destination])
-	return from, to, from >= 0 && to >= 0 && p.Speaks[from] && p.Counts[to]
+	return from, to, from >= 0 && to >= 0 && p.Speaks[from] && p.Counts[to] &&
+		!p.View.IsHidden(from, to, p.Family)
 }
 
 // Class returns the class of a path between two nodes, and whether it is known.

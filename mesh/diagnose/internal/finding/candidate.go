@@ -51,6 +51,8 @@ type Candidate struct {
 	Impact  Impact
 	Failure Failure
 	Results []ResultID
+	// AllResults, which may be nil, returns those of which Results is a sample.
+	AllResults func() []ResultID
 	// Measure is set for a candidate about paths that rests on pooled counts.
 	Measure *causes.Measure
 
@@ -170,6 +172,20 @@ func (c *Candidate) IsMilderThan(o *Candidate) bool {
 // CutsOff reports whether the candidate's nodes cannot be reached at all.
 func (c *Candidate) CutsOff() bool {
 	return c.Kind == causes.NodeDown || c.Kind == causes.NodeUnreachable || c.Kind == causes.Partition
+}
+
+// IsSilence reports whether the candidate accounts for the missing reports of its nodes.
+func (c *Candidate) IsSilence() bool {
+	return c.CutsOff() || c.Kind == causes.AgentDown || c.Cause == causes.NotReporting ||
+		c.Cause == causes.PodNotStarted
+}
+
+// Services returns the names of those that the candidate is about, if it is not about all.
+func (c *Candidate) Services() []string {
+	if c.Key.Topic != Service {
+		return nil
+	}
+	return c.Variant.Names
 }
 
 // Note is what Kubernetes or the CNI adds to a finding. It names no cause, since a pod that is not ready may be a

@@ -20,6 +20,8 @@ type Explanation struct {
 	by *fault
 	// IsStarved is set if the reason is the agent's lack of CPU, so that its result shows nothing.
 	IsStarved bool
+	// IsSeparated is set if the reason is an accepted partition.
+	IsSeparated bool
 }
 
 // Holds reports whether the request fails no more than the faults can cause.
@@ -60,10 +62,11 @@ func (fs *Faults) Explain(r *Request) (e Explanation) {
 	if share := expectedShare(&others, &r.Failure); share > e.share {
 		e = Explanation{share: share, IsStarved: others.IsStarved}
 	}
-	e.excess, e.isTypical = excess(&r.Failure, e.share), r.Share < e.share*3/4
-	if _, isWatched := fs.watched[r.ResultID]; isWatched {
-		fs.watched[r.ResultID] = e
+	if fs.isSeparated(r) {
+		e = Explanation{share: 1, IsSeparated: true}
 	}
+	e.excess, e.isTypical = excess(&r.Failure, e.share), r.Share < e.share*3/4
+	fs.record(r, e)
 	return e
 }
 
@@ -143,7 +146,7 @@ func (fs *Faults) stateOf(id finding.ResultID, open *finding.Candidate) (state p
 		return probe.Unknown, true
 	case !e.Holds():
 		return list[at].State, true
-	case e.IsPartial() && e.isTypical, e.supersedes(open):
+	case e.IsPartial() && e.isTypical, e.supersedes(open), e.IsSeparated:
 		return probe.OK, true
 	}
 	return probe.Unknown, true

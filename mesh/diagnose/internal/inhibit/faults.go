@@ -57,6 +57,9 @@ type Faults struct {
 	isStarved      func(node string) bool
 	// watched has the results of open findings, with what explains them in this round.
 	watched map[finding.ResultID]Explanation
+	// These are nil unless the round has accepted findings to follow.
+	separations  []Separation
+	consequences []consequence
 }
 
 // Begin starts a round. watched are the results that open findings rest on.
@@ -137,11 +140,11 @@ func (fs *Faults) End(isOpen func(finding.Key) bool) {
 	for _, f := range fs.all {
 		f.hasFinding = f.hasFinding || isOpen(f.Key)
 	}
-	fs.view = nil
+	fs.view, fs.separations, fs.consequences = nil, nil, nil
 }
 
 // IsEmpty reports whether no paths have failed lately, so that the route of a request does not matter.
-func (fs *Faults) IsEmpty() bool { return len(fs.all) == 0 }
+func (fs *Faults) IsEmpty() bool { return len(fs.all)+len(fs.separations) == 0 }
 
 // HasPartialLoss reports whether a fault at the node of an end, or a wider one, loses only a share of some packets.
 func (fs *Faults) HasPartialLoss(end mesh.Key) bool { return fs.isLossy[""] || fs.isLossy[end.Node] }

@@ -15,6 +15,8 @@ type Route struct {
 	// To are the ends that it may reach. One without a node is outside the mesh or, with IsHidden, on an unknown node.
 	To       []mesh.Key
 	IsHidden bool
+	// Backends are the ends of all endpoints of its service; nil if it has none.
+	Backends []mesh.Key
 	// Address is the zero value for a name.
 	Address netip.Addr
 	// IsTranslated is set for a Service address, and IsCached if a DNS cache on the client's node forwards it.

@@ -42,6 +42,11 @@ var (
 		Reason:  "PathsOK",
 		Message: "Both agents report, and their paths to other nodes are ok.",
 	}
+	faultAccepted = mesh.NodeCondition{
+		Status:  mesh.ConditionUnknown,
+		Reason:  "Accepted",
+		Message: "The fault of this node's network is on the list of accepted findings.",
+	}
 	tooManyNodes = mesh.NodeCondition{
 		Status: mesh.ConditionUnknown,
 		Reason: "TooManyNodes",
@@ -66,6 +71,7 @@ type Finding struct {
 	Summary    string
 	Scope      locate.Scope
 	Blamed     []string
+	IsAccepted bool
 }
 
 // Input has the fields of diagnose.ConditionInput.
@@ -96,6 +102,8 @@ func Plan(in Input) (nodes map[string]mesh.NodeCondition, crowd []string) {
 			nodes[node] = broken
 		case !blame.unfit[node] && reach.works(node):
 			nodes[node] = pathsOK
+		case blame.withdraws(node, has):
+			nodes[node] = faultAccepted
 		case crowd != nil && (has.Status == mesh.ConditionFalse || has.Reason == tooManyNodes.Reason):
 			nodes[node] = tooManyNodes
 		}
@@ -109,14 +117,20 @@ type blame struct {
 	named, unfit map[string]bool
 	// broken are the nodes whose condition follows from a finding.
 	broken map[string]mesh.NodeCondition
+	// accepted are the nodes that an accepted finding names.
+	accepted map[string]bool
 	// isWide says that the network of all nodes is broken.
 	isWide bool
 }
 
 func (in *Input) blame() blame {
 	out := blame{named: map[string]bool{}, unfit: map[string]bool{}, broken: map[string]mesh.NodeCondition{}}
+	out.accepted = in.acceptedNodes()
 	for i := range in.Findings {
 		f := &in.Findings[i]
+		if f.IsAccepted {
+			continue
+		}
 		reason := Reasons[f.Kind]
 		if f.Scope == locate.ScopeCluster && reason != "" {
 			out.isWide = true
@@ -137,6 +151,25 @@ func (in *Input) blame() blame {
 	return out
 }
 
+func (in *Input) acceptedNodes() map[string]bool {
+	nodes := map[string]bool{}
+	for _, f := range in.Findings {
+		for _, node := range f.Blamed {
+			nodes[node] = nodes[node] || f.IsAccepted
+		}
+	}
+	for agent := range in.View.Acceptance().Silent {
+		nodes[agent.Node] = true
+	}
+	return nodes
+}
+
+// withdraws reports whether a node is still marked for a fault that has been accepted since.
+func (b *blame) withdraws(node string, has mesh.NodeCondition) bool {
+	isMarked := has.Status == mesh.ConditionFalse || has.Reason == faultAccepted.Reason
+	return isMarked && b.accepted[node] && !b.unfit[node]
+}
+
 // crowd lists the nodes whose network is broken.
 func (b *blame) crowd(all map[string]mesh.NodeCondition) []string {
 	if b.isWide {
@@ -149,7 +182,7 @@ func (b *blame) crowd(all map[string]mesh.NodeCondition) []string {
 type reach struct {
 	view *mesh.View
 	// named are nodes that a finding names: paths to them may well fail. agents counts the agents of all others that
-	// report.
+	// report, or need not.
 	named  map[string]bool
 	agents [mesh.Families][mesh.Networks]int
 }
@@ -158,7 +191,7 @@ func reachOf(view *mesh.View, named map[string]bool) *reach {
 	r := &reach{view: view, named: named}
 	for i := range view.Len() {
 		m := view.Agent(i)
-		if state, _ := view.Reported(i); state != mesh.Reporting || named[m.Node] {
+		if state, _ := view.Reported(i); state != mesh.Reporting && !view.IsSilenceAccepted(i) || named[m.Node] {
 			continue
 		}
 		for f := range mesh.Family(mesh.Families) {
@@ -217,7 +250,10 @@ func (r *reach) reachesOthers(i, inside int) bool {
 		if !r.named[m.Node] {
 			all -= own
 		}
-		if all == 0 || 10*ok < 9*all {
+		for _, accepted := range r.view.AcceptedFrom(i)[to] {
+			all -= accepted
+		}
+		if all <= 0 || 10*ok < 9*all {
 			return false
 		}
 	}

@@ -13,6 +13,9 @@ import (
 // packets returns how many packets a second the place has that the log would show. A node's probes are taken to be
 // spread evenly over its peers at each distance.
 func (s *search) packets(p Place) (c counts) {
+	if s.sides.ofNode != nil {
+		return s.packetsBySide(p)
+	}
 	m, all := p.matcher(s.size), 0.0
 	peers := make([]float64, len(s.nodes.zones))
 	for n, of := range s.nodes.list {
@@ -35,19 +38,29 @@ func (s *search) packets(p Place) (c counts) {
 	return c
 }
 
-// addPackets adds those of a node with a share of its peers in its own zone and in others. Only the loss of a small
-// probe is known to be that of its request or of its reply; other events count for the request.
+// addPackets adds those of a node with a share of its peers in its own zone and in others.
 func (s *search) addPackets(c *counts, n *node, near, far float64) {
-	kind := s.kind
-	if s.signal != smallLoss && kind == probe.UDP && n.rate(kind) == 0 { // tcp decides in its place
-		kind = probe.TCP
+	meters := &n.probes[s.kindAt(n)]
+	for sort := range meters {
+		s.addSort(c, sort, &meters[sort], near, far)
 	}
-	for sort, m := range n.probes[kind] {
-		rate := (near*float64(m[mesh.SameZone].rate) + far*float64(m[mesh.OtherZone].rate)) * s.sampled
-		w := sort / mesh.PathKinds
-		if c[w][sort] += rate; s.signal == smallLoss {
-			c[1-w][sort] += rate
-		}
+}
+
+// kindAt returns the kind of probe that shows the signal at a node.
+func (s *search) kindAt(n *node) probe.Kind {
+	if s.signal != smallLoss && s.kind == probe.UDP && n.rate(s.kind) == 0 { // tcp decides in its place
+		return probe.TCP
+	}
+	return s.kind
+}
+
+// addSort adds the packets of one sort of path. Only the loss of a small probe is known to be that of its request or of
+// its reply; other events count for the request.
+func (s *search) addSort(c *counts, sort int, m *[mesh.Distances]meter, near, far float64) {
+	rate := (near*float64(m[mesh.SameZone].rate) + far*float64(m[mesh.OtherZone].rate)) * s.sampled
+	w := sort / mesh.PathKinds
+	if c[w][sort] += rate; s.signal == smallLoss {
+		c[1-w][sort] += rate
 	}
 }
 

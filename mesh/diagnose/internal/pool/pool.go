@@ -56,6 +56,7 @@ type Pool struct {
 	start  time.Time
 	cursor mesh.MissCursor
 	nodes  topology
+	sides  sides
 	logs   [signals]log
 	// slow has the nodes whose round trips are far above those of their peers, by name.
 	slow map[string]Fault
@@ -84,7 +85,7 @@ func (p *Pool) Update(in Input) []Fault {
 
 // search replaces the faults.
 func (p *Pool) search(in *Input, now, interval float64, isOutdated []bool) {
-	p.searched = now
+	p.searched, p.sides = now, p.nodes.sidesIn(in.View.HiddenPaths(), in.Family)
 	var found [signals]*search
 	for i := range p.logs {
 		p.logs[i].tidy(now, isOutdated)

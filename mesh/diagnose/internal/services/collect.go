@@ -93,7 +93,8 @@ func (e *Evaluator) newService(own endpoints) *service {
 	s.isDNS = own[0].IsDNS() && !own[0].isOutside()
 	s.endpoints = slices.DeleteFunc(slices.Clone(own), isResolver)
 	e.dropExplained(s, own)
-	s.endpoints = s.common(func(p *endpoint) int { return len(p.reports) })
+	s.endpoints = s.filter(func(p *endpoint) bool { return len(p.reports) > 0 })
+	s.endpoints = s.common(func(p *endpoint) int { return len(p.reports) + p.separated })
 	if s.clientNodes = len(s.nodes(anyStatus)); s.clientNodes == 0 {
 		return nil
 	}

@@ -25,6 +25,9 @@ func (e *Evaluator) dropExplained(s *service, own endpoints) {
 		kept := p.reports[:0]
 		for k, r := range p.reports {
 			why := &explanations[i][k]
+			if why.IsSeparated && r.status&troubled != 0 {
+				p.separated++
+			}
 			r.explainedShare = float32(why.Share())
 			if r.isExplained = why.Holds() && r.status&bad != 0; r.isExplained {
 				s.explained = append(s.explained, r.agent)

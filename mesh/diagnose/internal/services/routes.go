@@ -32,7 +32,7 @@ func (e *Evaluator) setRoutes(s *service, own endpoints) {
 			p.route = behind
 			p.route.IsCached = p.IsResolver() || p.IsDNS() && e.isCached(p)
 		}
-		p.route.Address, p.route.IsOwn = p.Addr(), s.isServer()
+		p.route.Address, p.route.IsOwn, p.route.Backends = p.Addr(), s.isServer(), behind.To
 	}
 	switch s.names[0] {
 	case role.DNS:

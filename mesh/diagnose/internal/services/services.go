@@ -144,9 +144,16 @@ func (in *input) candidate(r *rule, out *result) *finding.Candidate {
 	for _, r := range locate.Spread(in.results.reports(bad), finding.MaxResults) {
 		c.Results = append(c.Results, in.idOf(r))
 	}
-	c.Variant.Names = in.service.names
+	c.Variant.Names, c.AllResults = in.service.names, in.badResults
 	c.Message = func() message.Text { return in.render(r.Template(c.Location.Scope), c, out.args) }
 	return c
+}
+
+func (in *input) badResults() (list []finding.ResultID) {
+	for _, r := range in.results.reports(bad) {
+		list = append(list, in.idOf(r))
+	}
+	return list
 }
 
 // place sets the location of a candidate, and the key and severity that follow from it. A fault of the whole service

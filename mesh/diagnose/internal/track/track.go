@@ -221,7 +221,7 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 	} else {
 		t.consider(a, c, r.Awaited)
 	}
-	a.Message, a.Claims, a.Suspect = nil, nil, nil // they would keep the round's view in memory
+	a.Message, a.Claims, a.AllResults, a.Suspect = nil, nil, nil, nil // they would keep the round's view in memory
 }
 
 // consider applies a candidate to a pending alert, which may then fire.

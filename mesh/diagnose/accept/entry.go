@@ -1,0 +1,63 @@
+// Package accept defines the entries of the list of accepted findings: faults that are intended or known.
+package accept
+
+import (
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"netchecker/mesh/diagnose/causes"
+)
+
+// Entry accepts the findings that meet all its conditions. An empty field is no condition.
+type Entry struct {
+	Kinds  []causes.Kind
+	Causes []causes.Cause
+	// Nodes must include every node that a finding names. With Peers, they have one end of a pair or a split, and Peers
+	// the other.
+	Nodes, Peers Nodes
+	// Network is "pod" or "host", as in the finding's location.
+	Network string
+	// Services must include every service that a finding is about.
+	Services []string
+	Reason   string
+	Until    time.Time
+}
+
+// HasExpired reports whether the entry has ended.
+func (e *Entry) HasExpired(now time.Time) bool { return !e.Until.IsZero() && !now.Before(e.Until) }
+
+// Nodes selects nodes by their names, by their labels, or by both at once.
+type Nodes struct {
+	// Names are in lower case, and may have the wildcards of path.Match. A name also fits a node that adds a domain.
+	Names []string
+	// Selector is nil for none.
+	Selector func(labels map[string]string) bool
+}
+
+// IsSet reports whether there is any condition.
+func (n Nodes) IsSet() bool { return len(n.Names) > 0 || n.Selector != nil }
+
+// Matcher returns a test for the selected nodes. A selector fits no node whose labels are unknown, which nil stands for.
+func (n Nodes) Matcher() func(name string, labels map[string]string) bool {
+	var patterns []string
+	isListed := map[string]bool{}
+	for _, name := range n.Names {
+		if isListed[name] = true; strings.ContainsAny(name, "*?[") {
+			patterns = append(patterns, name)
+		}
+	}
+	return func(name string, labels map[string]string) bool {
+		if n.Selector != nil && (labels == nil || !n.Selector(labels)) {
+			return false
+		}
+		name = strings.ToLower(name)
+		host, _, _ := strings.Cut(name, ".")
+		fits := func(pattern string) bool {
+			isMatch, err := path.Match(pattern, name)
+			return err == nil && isMatch
+		}
+		return len(n.Names) == 0 || isListed[name] || isListed[host] || slices.ContainsFunc(patterns, fits)
+	}
+}

@@ -1,0 +1,156 @@
+package accepted
+
+import (
+	"slices"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/track"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
+)
+
+// partition follows the paths between an entry's nodes and its peers. Where nearly all of a kind fail, they are hidden
+// from the diagnosis, which then sees each side as a healthy mesh. Left to itself, it finds only one split at a time,
+// and little else beside a wide one.
+type partition struct {
+	*entry
+	now time.Time
+	// recovery is how long paths, services and reports may take to follow the end of the partition.
+	recovery time.Duration
+	// cuts are by the way, as seen from the entry's nodes.
+	cuts [locate.Ways][mesh.Families][mesh.PathKinds]period
+	// silence is when no agent of the nodes has reported or answered, and whole when that or any cut was observed.
+	silence, whole period
+	peerNames      []string
+	open           *track.Alert
+}
+
+// period is the time for which a condition was observed.
+type period struct{ first, last time.Time }
+
+// lasts reports whether a condition holds, or its effects may. A short one has short effects.
+func (p *partition) lasts(of period) bool {
+	return !of.last.IsZero() && p.now.Sub(of.last) <= min(p.recovery, of.last.Sub(of.first))
+}
+
+func (p *partition) confirm(of *period) {
+	for _, each := range [...]*period{of, &p.whole} {
+		if each.first.IsZero() {
+			each.first = p.now
+		}
+		each.last = p.now
+	}
+}
+
+func (p *partition) update(of *period, holds bool) {
+	switch {
+	case p.isExpired:
+		*of = period{}
+	case holds:
+		p.confirm(of)
+	case !p.lasts(*of):
+		*of = period{}
+	}
+}
+
+// observe judges a sample of the paths. names are those of all nodes.
+func (p *partition) observe(v *mesh.View, now time.Time, names []string) {
+	p.now, p.recovery = now, time.Minute+2*v.Turn()
+	p.peerNames = slices.DeleteFunc(slices.Clone(names), func(node string) bool { return !p.peers.Has(node) })
+	ends := [locate.Ways][]int{locate.Out: agentsOf(v, p.nodes.Names), locate.In: agentsOf(v, p.peerNames)}
+	var sources [locate.Ways][]int
+	isAnswering := false
+	for w := range locate.Way(locate.Ways) {
+		sources[w] = slices.DeleteFunc(slices.Clone(ends[w]), func(i int) bool { return !isReporting(v, i) })
+		someSources, destinations := someByNetwork(v, sources[w]), someByNetwork(v, ends[locate.Out+locate.In-w])
+		for f := range mesh.Family(mesh.Families) {
+			for k := range mesh.PathKind(mesh.PathKinds) {
+				from, to := k.Ends()
+				failing, known := countPaths(v, someSources[from], destinations[to], f)
+				p.update(&p.cuts[w][f][k], p.includes(k) && known > 0 && 10*failing >= 9*known)
+				isAnswering = isAnswering || failing < known
+			}
+		}
+	}
+	isSilent := len(ends[locate.Out]) > 0 && len(sources[locate.Out]) == 0 && len(sources[locate.In]) > 0
+	p.update(&p.silence, isSilent && !isAnswering && p.peers.IsComplement && p.includes(mesh.HostToHost))
+}
+
+// includes reports whether the entry allows the paths of a kind to fail.
+func (p *partition) includes(k mesh.PathKind) bool {
+	return k != mesh.HostToHost || p.Network != mesh.Pod.String()
+}
+
+// agentsOf returns those on some nodes of the view, which are sorted, apart from agents that left.
+func agentsOf(v *mesh.View, nodes []string) (agents []int) {
+	i := 0
+	for _, node := range nodes {
+		for ; i < v.Len() && v.Agent(i).Node <= node; i++ {
+			if state, _ := v.Reported(i); state != mesh.ReportLeft && v.Agent(i).Node == node {
+				agents = append(agents, i)
+			}
+		}
+	}
+	return agents
+}
+
+// someByNetwork returns a sample of a list of agents in each network.
+func someByNetwork(v *mesh.View, agents []int) (some [mesh.Networks][]int) {
+	const size = 24
+	for _, i := range agents {
+		n := v.Agent(i).Network & 1
+		some[n] = append(some[n], i)
+	}
+	return [mesh.Networks][]int{locate.Spread(some[0], size), locate.Spread(some[1], size)}
+}
+
+// countPaths counts those between two lists of agents.
+func countPaths(v *mesh.View, sources, destinations []int, f mesh.Family) (failing, known int) {
+	for _, i := range sources {
+		for _, j := range destinations {
+			states, isKnown := v.StatesBetween(i, j, f)
+			if isKnown {
+				known++
+			}
+			if (mesh.Cell{States: states}).State() == probe.Failing {
+				failing++
+			}
+		}
+	}
+	return failing, known
+}
+
+// kinds returns those of a way whose period meets a condition.
+func (p *partition) kinds(w locate.Way, is func(period) bool) (set mesh.KindSet) {
+	for f := range p.cuts[w] {
+		for k, cut := range p.cuts[w][f] {
+			if is(cut) {
+				set[f] |= mesh.WantKind(mesh.PathKind(k))
+			}
+		}
+	}
+	return set
+}
+
+// paths returns those to hide and to accept.
+func (p *partition) paths() (sets []mesh.PathSet) {
+	for w, s := range [locate.Ways]mesh.PathSet{
+		locate.Out: {From: p.nodes, To: p.peers}, locate.In: {From: p.peers, To: p.nodes},
+	} {
+		s.Kinds = p.kinds(locate.Way(w), func(cut period) bool { return p.lasts(cut) || p.lasts(p.silence) })
+		if s.Kinds != (mesh.KindSet{}) {
+			sets = append(sets, s)
+		}
+	}
+	return sets
+}
+
+// silentAgents returns those that the partition keeps from reporting. Peers are never among them: a server on the wrong
+// side must not call the cluster healthy.
+func (p *partition) silentAgents(v *mesh.View) []int {
+	if !p.lasts(p.silence) {
+		return nil
+	}
+	return slices.DeleteFunc(agentsOf(v, p.nodes.Names), func(i int) bool { return isReporting(v, i) })
+}

@@ -1,0 +1,14 @@
+package probe
+
+// isAcceptedOutage reports whether a path that may fail does. It then gets only its regular probes until one is
+// answered, so that it costs less than a healthy path and leaves the extra budget to other faults.
+func (e *Engine) isAcceptedOutage(t *target) bool {
+	w := &t.probes[e.DecisiveKind()].win
+	return t.IsAccepted && w.state == Failing && !w.Answering()
+}
+
+// needsConfirmation reports whether kind k of a target asks for more probes than the regular rounds send.
+func (e *Engine) needsConfirmation(t *target, k Kind) bool {
+	c := &t.probes[k]
+	return c.needs() && (c.forced > 0 || !e.isAcceptedOutage(t))
+}
