@@ -16,7 +16,6 @@ import (
 
 	"netchecker/api/wire"
 	"netchecker/internal/parse"
-	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 )
 
@@ -111,10 +110,11 @@ func (s *Server) judgePaths() (bad, unclear string) {
 	findings := s.Findings() // the worst comes first
 	view, gap := s.View(), s.Coverage().Blocker()
 	total, by := 0, [probe.States]int{}
-	for _, count := range view.Counts() {
+	accepted := view.AcceptedCounts()
+	for k, count := range view.Counts() {
 		total += count.Total
 		for state, n := range count.ByState {
-			by[state] += n
+			by[state] += n - accepted[k].ByState[state]
 		}
 	}
 	switch {
@@ -122,7 +122,7 @@ func (s *Server) judgePaths() (bad, unclear string) {
 		return fmt.Sprintf("%d paths are failing; look up /api/v1/matrix", by[probe.Failing]), ""
 	case by[probe.Degraded] > 0:
 		return fmt.Sprintf("%d paths are degraded; look up /api/v1/matrix", by[probe.Degraded]), ""
-	case len(findings) > 0 && findings[0].Severity != causes.Info:
+	case len(findings) > 0 && findings[0].Counts():
 		return fmt.Sprintf("a finding is open: %s; look up /api/v1/findings", findings[0].Summary), ""
 	case total == 0:
 		return "", "no path is known; look up /api/v1/matrix"

@@ -37,19 +37,23 @@ func newDemand() demand {
 		guard.NewRates[string](ownRate, ownBurst)}
 }
 
-// holdsBack reports whether the agent of a message keeps to itself what it reads, in a mesh of so many agents.
-func (d *demand) holdsBack(m *wire.Message, agents int, now time.Time) bool {
+// holdsBack reports whether the agent of a message keeps to itself what it reads, in a mesh of so many agents. What a
+// view accepts is no trouble; it may be nil.
+func (d *demand) holdsBack(m *wire.Message, agents int, accepting *mesh.View, now time.Time) bool {
 	if agents <= mesh.AllTell*mesh.Networks {
 		return false
 	}
 	if m.IsCopy { // anybody on the way can send it
 		return true
 	}
-	isFailing := func(s probe.Service) bool { return s.State >= probe.Degraded && !probe.IsNodePort(s.Name) }
 	row := m.Row
-	bad, many := troubleOf(m, agents)
+	accepted := countAccepted(accepting, row.Source.Key)
+	bad, many := troubleOf(m, max(agents-accepted, 0))
+	if m.Update != nil {
+		bad = max(bad-accepted, 0)
+	}
 	switch {
-	case row.Evidence != nil && row.EvidenceAge == 0, bad == 0 && !slices.ContainsFunc(row.Services, isFailing):
+	case row.Evidence != nil && row.EvidenceAge == 0, bad == 0 && !hasFailingService(row, accepting):
 		return true // it just told, or has nothing to tell of
 	case !d.each.Allow(m.Name, now):
 		return true
@@ -57,6 +61,29 @@ func (d *demand) holdsBack(m *wire.Message, agents int, now time.Time) bool {
 		return !d.suspects.AllowN(now, 1)
 	}
 	return !d.witnesses.AllowN(now, 1)
+}
+
+func hasFailingService(row *mesh.Row, accepting *mesh.View) bool {
+	return slices.ContainsFunc(row.Services, func(s probe.Service) bool {
+		if s.State < probe.Degraded || probe.IsNodePort(s.Name) {
+			return false
+		}
+		result := mesh.ServiceResult{Agent: row.Source.Key, Name: s.Name}
+		return accepting == nil || !accepting.Acceptance().Results[result]
+	})
+}
+
+// countAccepted counts the bad paths of an agent that are accepted.
+func countAccepted(accepting *mesh.View, agent mesh.Key) (n int) {
+	if accepting == nil {
+		return 0
+	}
+	if i, isKnown := accepting.Find(agent); isKnown {
+		for _, counts := range accepting.AcceptedFrom(i) {
+			n += counts[probe.Degraded] + counts[probe.Failing]
+		}
+	}
+	return n
 }
 
 // troubleOf returns how many paths of an agent are in trouble, and from how many on it is a suspect.

@@ -37,6 +37,9 @@ type newsLog struct {
 	checks     wire.Checks
 	// checksAt is like servedAt.
 	checksAt uint64
+	// accepted is immutable, and acceptedAt is like servedAt.
+	accepted   *[]mesh.PackedPathSet
+	acceptedAt uint64
 }
 
 type newsKey struct {
@@ -131,9 +134,7 @@ func (n *newsLog) since(have uint64, known mesh.Known) (out wire.RowAnswer, item
 		list := append([]wire.ServiceTarget{}, n.services...)
 		out.Services = &list
 	}
-	if n.checksAt > first {
-		out.Checks = new(n.checks)
-	}
+	n.addSettings(&out, first)
 	news := after(n.order, first)
 	knowsAll := known.Agents == n.known.Agents
 	if knowsAll {
@@ -152,6 +153,16 @@ func (n *newsLog) since(have uint64, known mesh.Known) (out wire.RowAnswer, item
 	}
 	items, out.Roster.Version = n.pick(news, isKnown)
 	return out, items
+}
+
+// addSettings adds the checks and the accepted paths to an answer, if they are newer than a version.
+func (n *newsLog) addSettings(out *wire.RowAnswer, version uint64) {
+	if n.checksAt > version {
+		out.Checks = new(n.checks)
+	}
+	if n.acceptedAt > version {
+		out.AcceptedPaths = n.accepted
+	}
 }
 
 // after returns those of items, in their order, that are newer than a version.
@@ -226,6 +237,15 @@ func (s *Server) SetChecks(checks wire.Checks) {
 	}
 }
 
+// SetAcceptedPaths sets the paths that may fail. Until it is called, agents keep those that they know.
+func (s *Server) SetAcceptedPaths(sets []mesh.PackedPathSet) {
+	n := &s.news
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.version++
+	n.accepted, n.acceptedAt = &sets, n.version
+}
+
 // SetNodePort sets the NodePort that host agents probe; zero for none.
 func (s *Server) SetNodePort(port wire.NodePort) {
 	s.news.mu.Lock()
@@ -291,7 +311,8 @@ func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAns
 	if zone != "" && zone != row.Source.Zone {
 		out.Zones = map[string]string{row.Source.Node: zone}
 	}
-	out.State, out.ToleratedLoss = s.stateNow(now).String(), s.cfg.ToleratedLoss
+	recent := s.stateNow(now)
+	out.State, out.ToleratedLoss = recent.state.String(), s.cfg.ToleratedLoss
 	if s.cfg.LookUps != nil {
 		out.LookUps = s.cfg.LookUps(m.Name)
 	}
@@ -303,7 +324,7 @@ func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAns
 	}
 	out.Throughput = s.measuring.orderFor(m.Name)
 	isAsked := len(out.LookUps) > 0 || out.Throughput != nil // it answers with what it reads
-	out.HoldEvidence = r != nil && !isAsked && s.demand.holdsBack(m, len(r.Agents), now)
+	out.HoldEvidence = r != nil && !isAsked && s.demand.holdsBack(m, len(r.Agents), recent.accepting, now)
 	out.WantsReport, out.Time = s.wantsReport(m.Name, now), now
 	if s.cfg.Auth == trust.AuthKubernetes {
 		out.Authorities = s.cfg.Enrolment.Masters.Authorities()

@@ -1215,6 +1215,15 @@ components:
         degraded: {type: integer, minimum: 0}
         failing: {type: integer, minimum: 0}
         unknown: {type: integer, minimum: 0}
+        accepted:
+          description: those of the paths above that accepted findings account for; absent if there is none
+          type: object
+          additionalProperties: false
+          required: [degraded, failing, unknown]
+          properties:
+            degraded: {type: integer, minimum: 0}
+            failing: {type: integer, minimum: 0}
+            unknown: {type: integer, minimum: 0}
     Paths:
       type: object
       additionalProperties: false
@@ -1238,6 +1247,7 @@ components:
         paths: {$ref: "#/components/schemas/Paths"}
         pairs: {type: array, items: {$ref: "#/components/schemas/Pair"}}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+        accepted_entries: {type: array, items: {$ref: "#/components/schemas/AcceptedEntry"}}
     Coverage:
       description: what should be watched and is not; left out for a past moment
       type: object
@@ -1334,6 +1344,7 @@ components:
         address_conflict: {type: string, description: a second address that reports under the same name}
         services: {type: array, items: {$ref: "#/components/schemas/Service"}}
         checks: {type: array, items: {$ref: "#/components/schemas/Service"}, description: the checks that imitate applications}
+        accepted: {const: true, description: "it does not report because of an accepted finding"}
     Service:
       type: object
       additionalProperties: false
@@ -1348,6 +1359,7 @@ components:
         rtt_ms: {type: number, exclusiveMinimum: 0}
         error: {type: string}
         detail: {type: string}
+        accepted: {const: true, description: "it is not ok because of an accepted finding"}
     Services:
       type: object
       additionalProperties: false
@@ -1384,6 +1396,7 @@ components:
                     since: {$ref: "#/components/schemas/TimeOrNone"}
                     error: {type: string}
                     detail: {type: string}
+                    accepted: {const: true, description: "an accepted finding accounts for it"}
         left_out: {type: integer, minimum: 0, description: how many more services there are}
         checks:
           description: the checks that imitate applications; absent while no agent runs one
@@ -1421,6 +1434,7 @@ components:
             mtu: {$ref: "#/components/schemas/Probe"}
             tcp: {$ref: "#/components/schemas/Probe"}
             icmp: {$ref: "#/components/schemas/Probe"}
+        accepted: {const: true, description: "it is not ok because of an accepted finding"}
     Probe:
       description: what is not known is left out
       type: object
@@ -1442,6 +1456,7 @@ components:
       required: [findings]
       properties:
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+        accepted_entries: {type: array, items: {$ref: "#/components/schemas/AcceptedEntry"}}
     Finding:
       description: one diagnosed fault
       type: object
@@ -1483,6 +1498,19 @@ components:
         walked: {$ref: "#/components/schemas/Selector", description: the path of that packet}
         check: {type: string, description: "commands that show more, and where to run them"}
         claims: {type: array, items: {$ref: "#/components/schemas/Claim"}}
+        services: {type: array, items: {type: string}, description: the checked services that it is about}
+        accepted: {$ref: "#/components/schemas/AcceptedEntry", description: "the entry that accepts it; it then changes no verdict"}
+    AcceptedEntry:
+      description: an entry of the list of accepted findings
+      type: object
+      additionalProperties: false
+      required: [entry, reason, state]
+      properties:
+        entry: {type: integer, minimum: 1, description: its position in the list}
+        reason: {type: string}
+        until: {$ref: "#/components/schemas/Time"}
+        state: {type: string, enum: [matched, unmatched, expired]}
+        note: {type: string, description: why it accepts nothing}
     Claim:
       description: one statement of a finding
       type: object
@@ -1710,7 +1738,7 @@ components:
           description: |
             By the number of the source in `nodes`, the runs of destinations that are not all ok: start, length, cell, and so
             on. When `since` is null a row that is not there is ok; otherwise it has not changed. A cell holds three bits for each path kind, from the lowest: pod-to-pod,
-            host-to-pod, pod-to-host, host-to-host; 0 ok, 1 unknown, 2 degraded, 3 failing, 4 no such path. Of two families the worse counts.
+            host-to-pod, pod-to-host, host-to-host; 0 ok, 1 unknown, 2 degraded, 3 failing, 4 no such path, 5 accepted. Of two families the worse counts.
           $ref: "#/components/schemas/OverviewRows"
         families:
           description: |
@@ -1722,6 +1750,7 @@ components:
           properties:
             ipv4: {$ref: "#/components/schemas/OverviewRows"}
             ipv6: {$ref: "#/components/schemas/OverviewRows"}
+        accepted_entries: {type: array, items: {$ref: "#/components/schemas/AcceptedEntry"}}
     OverviewRows:
       type: object
       propertyNames: {pattern: "^[0-9]+$"}
@@ -1734,6 +1763,7 @@ components:
         state: {$ref: "#/components/schemas/AgentState"}
         via: {type: string}
         doubt: {type: string}
+        accepted: {const: true, description: "it does not report because of an accepted finding"}
     History:
       type: object
       additionalProperties: false
@@ -2041,6 +2071,24 @@ components:
           type: array
           items: {type: string, contentEncoding: base64}
         time: {type: string, format: date-time, description: "the server's clock, by which certificates end"}
+        accepted_paths:
+          description: the paths that may fail; absent if they have not changed since the agent's version
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [from, to, kinds]
+            properties:
+              from: {$ref: "#/components/schemas/PackedNodeSet"}
+              to: {$ref: "#/components/schemas/PackedNodeSet"}
+              kinds: {type: array, items: {type: integer}, description: "a bit for each path kind, for IPv4 and for IPv6"}
+              inside: {type: boolean, description: the paths inside each node of `from`}
+    PackedNodeSet:
+      type: object
+      additionalProperties: false
+      properties:
+        hashes: {type: string, description: "four bytes for each node, in Base64"}
+        complement: {type: boolean, description: the set is all other nodes}
     RosterAgent:
       type: object
       additionalProperties: false

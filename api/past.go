@@ -84,8 +84,12 @@ func (s *Server) getFindings(c echo.Context) error {
 		found = s.cfg.History.FindingsSince(since, now)
 	}
 	answer := struct {
-		Findings []diagnose.Finding `json:"findings"`
-	}{found}
+		Findings []diagnose.Finding   `json:"findings"`
+		Entries  []mesh.AcceptedEntry `json:"accepted_entries,omitempty"`
+	}{Findings: found}
+	if at.IsZero() {
+		answer.Entries = s.cfg.Matrix.Acceptance().Entries
+	}
 	if answer.Findings == nil {
 		answer.Findings = []diagnose.Finding{}
 	}

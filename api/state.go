@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"netchecker/mesh"
 	"netchecker/probe"
 )
 
@@ -18,21 +19,27 @@ type recentState struct {
 type datedState struct {
 	state probe.State
 	at    time.Time
+	// accepting is the view of that state if the list of accepted findings has entries, else nil.
+	accepting *mesh.View
 }
 
 // stateNow is the matrix's state, about a second old at most: every answer to an agent carries it, and it takes a look
 // at all agents.
-func (s *Server) stateNow(now time.Time) probe.State {
+func (s *Server) stateNow(now time.Time) *datedState {
 	r := &s.state
 	last := r.last.Load()
 	if last == nil {
 		last = &datedState{}
 	}
 	if now.Sub(last.at).Abs() < time.Second || !r.mu.TryLock() {
-		return last.state
+		return last
 	}
 	defer r.mu.Unlock()
-	last = &datedState{s.sharedView().State(), now}
+	view := s.sharedView()
+	last = &datedState{state: view.State(), at: now}
+	if len(view.Acceptance().Entries) > 0 {
+		last.accepting = view
+	}
 	r.last.Store(last)
-	return last.state
+	return last
 }

@@ -33,6 +33,7 @@
 # env: READ_PODS_IN - namespaces, separated by commas, whose pods the server may read, such as
 #      kube-system: findings then say which pods of the network and of DNS are not ready on a node
 # env: IGNORE_GAPS - coverage gaps that are intended, separated by commas, such as dns_service,node:gpu-*
+# env: ACCEPTED_FINDINGS - a file with the list of findings that are intended or known
 # env: DISABLE_CHECKS - checks that do not run, separated by commas: canary, pod-events, local-pods,
 #      proxy-health, held-connections, lookups or upstream-dns
 # env: DNS_NAMESPACE, DNS_SELECTOR - namespace and label selector of an unusual DNS Service
@@ -104,6 +105,7 @@ AUTH=${AUTH:-kubernetes}
 EVIDENCE=${EVIDENCE:-basic}
 READ_PODS_IN=${READ_PODS_IN:-}
 IGNORE_GAPS=${IGNORE_GAPS:-}
+ACCEPTED_FINDINGS=${ACCEPTED_FINDINGS:-}
 DISABLE_CHECKS=${DISABLE_CHECKS:-}
 DNS_NAMESPACE=${DNS_NAMESPACE:-}
 DNS_SELECTOR=${DNS_SELECTOR:-}
@@ -180,6 +182,8 @@ check() {
     matches IGNORE_GAPS "|$gap(,$gap)*" "coverage gaps as netcheck matrix names them, such as dns_service,node:gpu-*"
     local check='(canary|pod-events|local-pods|proxy-health|held-connections|lookups|upstream-dns)'
     matches DISABLE_CHECKS "|$check(,$check)*" "some of ${check//[()]/}, separated by commas"
+    [[ -z $ACCEPTED_FINDINGS || -f $ACCEPTED_FINDINGS && -r $ACCEPTED_FINDINGS ]] ||
+        fail "ACCEPTED_FINDINGS=$ACCEPTED_FINDINGS: want a file with the list, as netcheck findings --accept prints it"
     matches DNS_NAMESPACE "|$label" "the name of a namespace"
     matches DNS_SELECTOR '[-._/=!,() A-Za-z0-9]*' "a label selector such as k8s-app=kube-dns"
     matches PULL_SECRETS "|$label([.,]$label)*" "names of Secrets, separated by commas"
@@ -366,9 +370,29 @@ coverage_values() {
     [[ $PLATFORM != gke-autopilot ]] || gaps+=${gaps:+,}dns_service
     COVERAGE_ARGS='' DNS_ROLE_NS=${DNS_NAMESPACE:-$DNS_ROLE_NS}
     [[ -z $gaps ]] || add COVERAGE_ARGS "- '-ignore-gaps=$gaps'"
+    [[ -z $ACCEPTED_FINDINGS ]] || accepted_values
     [[ -z $DISABLE_CHECKS ]] || add COVERAGE_ARGS "- -disable-checks=$DISABLE_CHECKS"
     [[ -z $DNS_NAMESPACE$DNS_SELECTOR ]] || add COVERAGE_ARGS "- -dns-namespace=$DNS_ROLE_NS"
     [[ -z $DNS_SELECTOR ]] || add COVERAGE_ARGS "- '-dns-selector=$DNS_SELECTOR'"
+}
+
+# accepted_values puts the file of ACCEPTED_FINDINGS into a flag, so that a change of it restarts the server.
+accepted_values() {
+    local text line first=-accepted-findings=
+    case $(od -An -tx1 -N2 <"$ACCEPTED_FINDINGS" | tr -d ' ') in
+        fffe | feff) text=$(iconv -f UTF-16 -t UTF-8 <"$ACCEPTED_FINDINGS") ;;
+        *) text=$(<"$ACCEPTED_FINDINGS") ;;
+    esac
+    text=${text#$'\xef\xbb\xbf'}
+    text=${text//$'\r\n'/$'\n'}
+    text=${text//$'\r'/$'\n'}
+    # The server trims the value, which would unindent its first line.
+    [[ $text != [[:space:]]* ]] || text=$'#\n'$text
+    add COVERAGE_ARGS '- |-'
+    while IFS= read -r line; do
+        add COVERAGE_ARGS "  $first${line//\$/\$\$}" # Kubernetes would expand $(NAME) in a reason
+        first=
+    done <<<"$text"
 }
 
 # web_values is the part of values that follows from a web configuration.

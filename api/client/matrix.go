@@ -40,6 +40,8 @@ type Agent struct {
 	Services        []Service `json:"services"`
 	// Checks are those that imitate applications.
 	Checks []Service `json:"checks"`
+	// Accepted is set if the agent does not report, and an accepted finding accounts for that.
+	Accepted bool `json:"accepted,omitempty"`
 }
 
 // Service is what an agent says of a service.
@@ -53,6 +55,8 @@ type Service struct {
 	RTT     float64   `json:"rtt_ms"`
 	Error   string    `json:"error"`
 	Detail  string    `json:"detail"`
+	// Accepted is set if an accepted finding accounts for a bad state.
+	Accepted bool `json:"accepted,omitempty"`
 }
 
 // Counts are the paths of one kind by state.
@@ -62,6 +66,21 @@ type Counts struct {
 	Degraded int `json:"degraded"`
 	Failing  int `json:"failing"`
 	Unknown  int `json:"unknown"`
+	// Accepted are among those above.
+	Accepted AcceptedCounts `json:"accepted,omitzero"`
+}
+
+// AcceptedCounts are the paths that accepted findings account for.
+type AcceptedCounts struct {
+	Degraded int `json:"degraded"`
+	Failing  int `json:"failing"`
+	Unknown  int `json:"unknown"`
+}
+
+// Unaccepted returns the counts with the accepted paths in no state. Total still includes them.
+func (c Counts) Unaccepted() Counts {
+	return Counts{Total: c.Total, OK: c.OK, Degraded: c.Degraded - c.Accepted.Degraded,
+		Failing: c.Failing - c.Accepted.Failing, Unknown: c.Unknown - c.Accepted.Unknown}
 }
 
 // Pair is one path.
@@ -73,6 +92,8 @@ type Pair struct {
 	State       string           `json:"state"`
 	Since       time.Time        `json:"since"`
 	Probes      map[string]Probe `json:"probes"`
+	// Accepted is set if the path is not ok, and an accepted finding accounts for that.
+	Accepted bool `json:"accepted,omitempty"`
 }
 
 // Probe is one probe of a path; nil where a share is not known. RTT is in ms, 0 where none came back.

@@ -34,7 +34,7 @@ func collectFindings(ch chan<- prometheus.Metric, open []diagnose.Finding) {
 		node, peer := f.Location.Place()
 		key := [5]string{string(f.Kind), series.Valid(node), series.Valid(peer), f.Location.Network, string(f.Cause)}
 		switch {
-		case seen[key]:
+		case seen[key], f.Accepted != nil:
 		case len(seen) == maxFindings:
 			left++
 		default:

@@ -18,12 +18,14 @@ var (
 // nobody reads 100 million series, and Prometheus would go down with it.
 const maxPairs = 10_000
 
-// collectPairs makes the series of every path, or of those that are not ok.
+// collectPairs makes the series of every path, or of those that are neither ok nor accepted.
 func collectPairs(sink series.Sink, view *mesh.View, counts *[mesh.PathKinds]mesh.Counts, all bool) {
 	filter, n, bad := mesh.Filter{}, 0, 0
 	if !all {
 		filter.States = mesh.WantState(probe.Degraded) | mesh.WantState(probe.Failing)
-		for k := range counts {
+		filter.SkipsAccepted = true
+		for k, accepted := range view.AcceptedCounts() {
+			bad -= accepted.ByState[probe.Degraded] + accepted.ByState[probe.Failing]
 			bad += counts[k].ByState[probe.Degraded] + counts[k].ByState[probe.Failing]
 		}
 	}
@@ -35,6 +37,7 @@ func collectPairs(sink series.Sink, view *mesh.View, counts *[mesh.PathKinds]mes
 		source, destination, kind := p.Source.Node, p.Destination.Node, p.Kind()
 		sink.Add(pathState, float64(p.State), source, destination, kind.String(), p.Family.String())
 		series.CollectPath(sink, source, destination, kind, p.Family, new(p.Measured()))
+		series.CollectPathAccepted(sink, p.IsAccepted, source, destination, kind.String(), p.Family.String())
 		series.CollectPathProbes(sink, view.PathTotal(ref), source, destination, kind.String(), p.Family.String())
 	}
 	sink.Add(pathsLeftOut, float64(max(bad-maxPairs, 0)))

@@ -135,7 +135,10 @@ func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink
 	collectNodes(large, view, known)
 	collectProbes(large, view)
 	collectPairs(large, view, &counts, countNodes(known) <= c.pairNodes)
-	collectFindings(ch, c.source.Findings())
+	open := c.source.Findings()
+	collectFindings(ch, open)
+	collectAcceptedFindings(ch, open)
+	collectAccepted(ch, large, view)
 	series.Counter(ch, diagnosisPanics, c.source.DiagnosisPanics())
 	collectCoverage(ch, c.source.Coverage())
 	series.Gauge(ch, conflicts, float64(len(c.source.Conflicts())))
@@ -158,6 +161,7 @@ func collectAgents(ch chan<- prometheus.Metric, large series.Sink, view *mesh.Vi
 	var count [mesh.Networks][mesh.ReportLeft + 1]int
 	common, others := commonServices(known)
 	collectServiceProbes(ch, view, common)
+	collectAcceptedServices(large, view, common)
 	series.Gauge(ch, servicesLeftOut, float64(others))
 	for i := range known {
 		a := &known[i]

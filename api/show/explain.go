@@ -19,7 +19,7 @@ type Explanation struct {
 	Node        string `json:"node,omitempty"`
 	Source      string `json:"source,omitempty"`
 	Destination string `json:"destination,omitempty"`
-	// State is that of the worst of the paths concerned.
+	// State is that of the worst of the paths concerned. That of a node leaves out the accepted ones.
 	State    string             `json:"state"`
 	Findings []diagnose.Finding `json:"findings"`
 	// Counts are the paths concerned, by kind and direction: from and to the node, or from source to
@@ -134,20 +134,28 @@ func (e *Explanation) paths(view *mesh.View) {
 		ways = ways[:1]
 	}
 	e.State = e.count(view, ways).String()
-	for _, states := range lists {
-		for i, way := range ways {
-			way.States = states
-			for ref := range view.Refs(way) {
-				switch from, _, _ := view.Ends(ref); {
-				case e.Node != "" && i == 1 && view.Agent(from).Node == e.Node: // it was listed as from
-				case len(e.Pairs) == maxExplained:
-					e.PairsLeftOut++
-				default:
-					j, p := &jsonBuf{}, view.Path(ref)
-					j.pair(&p)
-					e.Pairs = append(e.Pairs, j.b)
-				}
+	for _, isAccepted := range [...]bool{false, true} {
+		for _, states := range lists {
+			for i, way := range ways {
+				way.States = states
+				e.list(view, way, i == 1, isAccepted)
 			}
+		}
+	}
+}
+
+// list adds the chosen paths that are accepted, or the others.
+func (e *Explanation) list(view *mesh.View, way mesh.Filter, isBack, isAccepted bool) {
+	for ref := range view.Refs(way) {
+		switch from, _, _ := view.Ends(ref); {
+		case view.IsAccepted(ref) != isAccepted:
+		case e.Node != "" && isBack && view.Agent(from).Node == e.Node: // it was listed as from
+		case len(e.Pairs) == maxExplained:
+			e.PairsLeftOut++
+		default:
+			j, p := &jsonBuf{}, view.Path(ref)
+			j.pair(&p)
+			e.Pairs = append(e.Pairs, j.b)
 		}
 	}
 }
@@ -164,7 +172,9 @@ func (e *Explanation) count(view *mesh.View, ways []mesh.Filter) probe.State {
 				continue // it was counted as from
 			}
 			counts[mesh.KindOf(view.Agent(from).Network, view.Agent(to).Network)][ref.State]++
-			worst, any = probe.Worst(worst, ref.State), true
+			if !view.IsAccepted(ref) || e.Node == "" {
+				worst, any = probe.Worst(worst, ref.State), true
+			}
 		}
 		for k := range counts {
 			n := &counts[k]

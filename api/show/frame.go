@@ -38,6 +38,7 @@ type Frame struct {
 	nodesAt, findingsAt uint64
 	rows                []frameRow
 	targets             []target
+	accepted            *mesh.PathMask
 	// hasFamilies says that the mesh has both address families.
 	hasFamilies bool
 
@@ -111,7 +112,9 @@ func DrawFrame(v *mesh.View, findings []diagnose.Finding, gaps *coverage.Report,
 func (f *Frame) drawRows(d *drawing, prev *Frame) {
 	families := d.byFamily()
 	f.rows, f.hasFamilies = make([]frameRow, len(f.names)), families != nil
-	hasSameColumns := slices.Equal(f.names, prev.names) && slices.Equal(f.targets, prev.targets)
+	f.accepted = d.v.Acceptance().Paths
+	hasSameColumns := slices.Equal(f.names, prev.names) && slices.Equal(f.targets, prev.targets) &&
+		f.accepted == prev.accepted
 	for n := range f.rows {
 		from, r := d.source(n), &f.rows[n]
 		if hasSameColumns && prev.rows[n].isCurrent(from, f.At) {
@@ -272,6 +275,7 @@ func nowJSON(v *mesh.View, findings []diagnose.Finding, gaps *coverage.Report) [
 	j.counts(v)
 	j.raw("}")
 	j.coverage(gaps)
+	j.acceptedEntries(v)
 	return j.b
 }
 
@@ -288,6 +292,7 @@ func (j *jsonBuf) counts(v *mesh.View) {
 			j.raw(`,"` + s.String() + `":`)
 			j.int(counts.ByState[s])
 		}
+		j.acceptedCounts(v.AcceptedCounts()[k])
 		j.raw("}")
 	}
 }

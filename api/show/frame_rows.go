@@ -18,7 +18,17 @@ const (
 	markFailing
 	// markNone means that there is no such path: an agent has none to itself, nor to one that is not there.
 	markNone
+	// markAccepted is a path that is not ok, and accepted. It ranks between ok and unknown.
+	markAccepted
 )
+
+// worseMark returns the mark that a path gets of two. markNone stays.
+func worseMark(a, b uint16) uint16 {
+	if max(a, b) == markAccepted && min(a, b) != markOK {
+		return min(a, b)
+	}
+	return max(a, b)
+}
 
 // marks are the marks of states.
 var marks = [probe.States]uint16{
@@ -60,8 +70,9 @@ type target struct {
 // in which families it has an address, and whether it knows its paths. One that is asking them for the first time does
 // not: what it knows of 10,000 would be a thousand runs, and those of all agents 200 MB.
 type blankKey [mesh.Networks]struct {
-	families uint8
-	knows    bool
+	families          uint8
+	knows             bool
+	isSilenceAccepted bool
 }
 
 type blank struct {
@@ -113,8 +124,8 @@ func (d *drawing) byFamily() (out []*drawing) {
 
 // source is what a node's row depends on of its own agents.
 type source [mesh.Networks]struct {
-	isReporting, isNew, hasDoubt bool
-	revision                     uint64
+	isReporting, isNew, hasDoubt, isSilenceAccepted bool
+	revision                                        uint64
 }
 
 func (d *drawing) source(n int) (out source) {
@@ -122,6 +133,7 @@ func (d *drawing) source(n int) (out source) {
 		if i < 0 {
 			continue
 		}
+		out[network].isSilenceAccepted = d.v.IsSilenceAccepted(i)
 		if state, _ := d.v.Reported(i); state == mesh.Reporting {
 			row, _ := d.v.RowOf(i)
 			s := &out[network]
@@ -141,6 +153,7 @@ func (d *drawing) row(n int, from source) (runs []byte, isCoarse bool) {
 	for network, i := range d.agents[n] {
 		if i >= 0 {
 			key[network].families, key[network].knows = d.families(i), from[network].isReporting && !from[network].isNew
+			key[network].isSilenceAccepted = from[network].isSilenceAccepted
 		}
 	}
 	b := d.blank(key)
@@ -176,6 +189,9 @@ func coarsen(cells []uint16, size int) {
 			if present != 1<<markNone {
 				present &^= 1 << markNone
 			}
+			if present&^(1<<markOK|1<<markAccepted) != 0 {
+				present &^= 1 << markAccepted
+			}
 			worst |= uint16(bits.Len8(present)-1) << shift
 		}
 		for i := range block {
@@ -199,6 +215,9 @@ func (d *drawing) blank(key blankKey) *blank {
 				if !key[from].knows || d.targets[i].hasLeft {
 					mark = markUnknown
 				}
+				if key[from].isSilenceAccepted && !d.targets[i].hasLeft {
+					mark = markAccepted
+				}
 			}
 			b.cells[n] |= mark << (3 * k)
 		}
@@ -212,36 +231,36 @@ func (d *drawing) blank(key blankKey) *blank {
 func (d *drawing) complain(i int, hasDoubt bool) {
 	from, families, places := d.targets[i].network, d.families(i), d.v.PlacesOf(i)
 	shifts := [mesh.Networks]uint8{3 * uint8(mesh.KindOf(from, 0)), 3 * uint8(mesh.KindOf(from, 1))}
-	enter := func(place uint32, mark uint16) {
+	byState, accepts := marks, d.v.AcceptsFrom(i)
+	if hasDoubt {
+		byState[probe.Degraded], byState[probe.Failing] = markUnknown, markUnknown
+	}
+	enter := func(place uint32, state probe.State) {
 		if place == mesh.NoPlace || families>>(place&1)&1 == 0 {
 			return
+		}
+		mark := byState[state&3]
+		if accepts != nil && state != probe.OK && accepts(place, state) {
+			mark = markAccepted
 		}
 		if to := &d.targets[place>>1]; !to.hasLeft { // one that left is unknown, whatever is said of it
 			shift, cell := shifts[to.network&1]&15, &d.cells[to.node]
 			old := *cell >> shift & 7
-			*cell += (max(old, mark) - old) << shift // markNone stays
+			*cell ^= (worseMark(old, mark) ^ old) << shift
 		}
-	}
-	byState := marks
-	if hasDoubt {
-		byState[probe.Degraded], byState[probe.Failing] = markUnknown, markUnknown
 	}
 	bad, isListed := d.v.ListedBad(i)
 	for _, b := range bad {
-		enter(places[b>>2], byState[b&3])
+		enter(places[b>>2], probe.State(b&3))
 	}
 	if !isListed { // to enter all paths is faster than to find the bad ones
-		var byStates [256]uint16
-		for states := range byStates {
-			byStates[states] = byState[mesh.Cell{States: uint8(states)}.State()]
-		}
 		d.states = d.v.StatesOf(i, d.states)
 		for slot, states := range d.states {
-			enter(places[slot], byStates[states])
+			enter(places[slot], mesh.Cell{States: states}.State())
 		}
 	}
 	for _, p := range d.v.LacksOf(i) {
-		enter(p, markUnknown)
+		enter(p, probe.Unknown)
 	}
 }
 
@@ -316,6 +335,9 @@ func (d *drawing) nodesJSON(rows []frameRow) []byte {
 			}
 			state, _ := d.v.Reported(i)
 			j.raw(`,"` + mesh.Network(network).String() + `":{"state":"` + state.String() + `"`)
+			if d.v.IsSilenceAccepted(i) {
+				j.raw(acceptedKey)
+			}
 			if row, via := d.v.RowOf(i); row != nil {
 				if via != "" {
 					j.raw(`,"via":`)

@@ -18,7 +18,7 @@ func csvHeader() []string {
 			out = append(out, k.String()+"_"+column)
 		}
 	}
-	return append(out, "mtu_max_bytes", "udp_bad_flows")
+	return append(out, "mtu_max_bytes", "udp_bad_flows", "accepted")
 }
 
 // WriteCSV writes a line for each path, with a header. Unknown figures are empty. Every field is a
@@ -48,14 +48,17 @@ func csvLine(to []string, p *mesh.Path) []string {
 		}
 		to = append(to, s.State.String(), csvLoss(s.Loss), csvLoss(s.Forward), csvLoss(s.Return), rtt, s.Code.String())
 	}
-	most, flows := "", ""
+	most, flows, accepted := "", "", ""
 	if n := p.Probes[probe.MTU].MaxBytes; n > 0 {
 		most = strconv.Itoa(int(n))
 	}
 	if set := p.Probes[probe.UDP].BadFlows; set != 0 {
 		flows = badFlows(set)
 	}
-	return append(to, most, flows)
+	if p.IsAccepted {
+		accepted = "true"
+	}
+	return append(to, most, flows, accepted)
 }
 
 // CSVTime is a time in csv, of the server and of netcheck: RFC 3339 in UTC with milliseconds, empty for none.

@@ -32,6 +32,7 @@ func (m *Matrix) WriteJSON(w io.Writer) error {
 		return err
 	}
 	j.coverage(m.Coverage)
+	j.acceptedEntries(m.View)
 	j.raw("}\n")
 	j.flush(true)
 	return nil // a reader who went away needs no error
@@ -102,6 +103,9 @@ func (m *Matrix) agent(j *jsonBuf, a *mesh.AgentView) {
 	j.time(a.LastReport)
 	j.raw(`,"via":`)
 	j.text(a.Via)
+	if m.isSilenceAccepted(a) {
+		j.raw(acceptedKey)
+	}
 	if m.Leaving[a.Name] {
 		j.raw(`,"terminating":true`)
 	}
@@ -121,20 +125,20 @@ func (m *Matrix) agent(j *jsonBuf, a *mesh.AgentView) {
 		j.raw(`,"address_conflict":`)
 		j.text(c[1].String())
 	}
-	j.services(`,"services":[`, a.Services, a.LastReport)
+	m.services(j, `,"services":[`, a, a.Services)
 	if len(a.Checks) > 0 {
-		j.services(`,"checks":[`, a.Checks, a.LastReport)
+		m.services(j, `,"checks":[`, a, a.Checks)
 	}
 	j.raw("}")
 }
 
-func (j *jsonBuf) services(opening string, list []probe.Service, at time.Time) {
+func (m *Matrix) services(j *jsonBuf, opening string, a *mesh.AgentView, list []probe.Service) {
 	j.raw(opening)
 	for i := range list {
 		if i > 0 {
 			j.raw(",")
 		}
-		j.service(&list[i], at)
+		j.service(&list[i], a.LastReport, isAccepted(m.View, a.Key, &list[i]))
 	}
 	j.raw("]")
 }
@@ -147,7 +151,7 @@ func addressOf(a *mesh.AgentView) string {
 	return ""
 }
 
-func (j *jsonBuf) service(s *probe.Service, at time.Time) {
+func (j *jsonBuf) service(s *probe.Service, at time.Time, isAccepted bool) {
 	j.raw(`{"name":`)
 	j.text(s.Name)
 	j.raw(`,"kind":`)
@@ -174,6 +178,9 @@ func (j *jsonBuf) service(s *probe.Service, at time.Time) {
 	if s.Detail != "" {
 		j.raw(`,"detail":`)
 		j.text(s.Detail)
+	}
+	if isAccepted {
+		j.raw(acceptedKey)
 	}
 	j.raw("}")
 }
@@ -205,6 +212,9 @@ func (j *jsonBuf) pair(p *mesh.Path) {
 	j.raw(p.State.String())
 	j.raw(`","since":`)
 	j.time(p.Since)
+	if p.IsAccepted {
+		j.raw(acceptedKey)
+	}
 	j.raw(`,"probes":`)
 	j.probes(p)
 	j.raw("}")

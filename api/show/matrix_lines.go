@@ -11,27 +11,12 @@ import (
 	"netchecker/probe"
 )
 
-// textPaths lists the paths, the worst first. What an agent that does not report would say of its
-// paths is one line.
+// textPaths lists the paths, the worst first and the accepted ones last. What an agent that does not report would say
+// of its paths is one line.
 func (m *Matrix) textPaths(w io.Writer) {
 	l := &pathLines{m: m, w: w, hasIPv6: m.View.HasFamily(mesh.IPv6)}
-	counts := m.View.Counts()
-	for _, state := range [...]probe.State{probe.Failing, probe.Degraded, probe.Unknown, probe.OK} {
-		filter := m.Filter
-		occurs := slices.ContainsFunc(counts[:], func(c mesh.Counts) bool { return c.ByState[state] > 0 })
-		if !occurs || filter.States != 0 && filter.States&mesh.WantState(state) == 0 {
-			continue
-		}
-		filter.States = mesh.WantState(state)
-		for ref, count := range m.View.FoldedByName(filter) {
-			if l.path(ref, count); l.isFull {
-				break
-			}
-		}
-		if l.isFull {
-			break
-		}
-	}
+	l.list(m.View.Counts(), false)
+	l.list(m.View.AcceptedCounts(), true)
 	switch {
 	case len(m.Agents) == 0:
 		io.WriteString(w, "no agent is known yet\n")
@@ -65,12 +50,32 @@ type pathLines struct {
 	hasIPv6 bool // lines then name their family
 }
 
+// list writes the paths that are accepted, or the others.
+func (l *pathLines) list(counts [mesh.PathKinds]mesh.Counts, isAccepted bool) {
+	for _, state := range [...]probe.State{probe.Failing, probe.Degraded, probe.Unknown, probe.OK} {
+		filter := l.m.Filter
+		occurs := slices.ContainsFunc(counts[:], func(c mesh.Counts) bool { return c.ByState[state] > 0 })
+		if l.isFull || !occurs || filter.States != 0 && filter.States&mesh.WantState(state) == 0 {
+			continue
+		}
+		filter.States, filter.SkipsAccepted = mesh.WantState(state), !isAccepted
+		for ref, count := range l.m.View.FoldedByName(filter) {
+			if l.m.View.IsAccepted(ref) != isAccepted {
+				continue
+			}
+			if l.path(ref, count); l.isFull {
+				return
+			}
+		}
+	}
+}
+
 // path writes the line of a path, or of so many of an agent that does not report.
 func (l *pathLines) path(ref mesh.Ref, count int) {
 	from, _, _ := l.m.View.Ends(ref)
 	p := l.m.View.Path(ref)
 	if a := &l.m.Agents[from]; a.Report != mesh.Reporting {
-		why := "nobody fresh reports them: the agent is " + a.Report.String()
+		why := "nobody fresh reports them: the agent is " + a.Report.String() + acceptedText(p.IsAccepted)
 		l.line(probe.Unknown, a.Key.String(), fmt.Sprintf("%d paths", count), p.Since, why)
 		return
 	}
@@ -78,7 +83,7 @@ func (l *pathLines) path(ref mesh.Ref, count int) {
 	if l.hasIPv6 {
 		kind += [mesh.Families]string{" v4", " v6"}[p.Family]
 	}
-	l.line(p.State, p.Source.Node+" -> "+p.Destination.Node, kind, p.Since, pathText(&p))
+	l.line(p.State, p.Source.Node+" -> "+p.Destination.Node, kind, p.Since, pathText(&p)+acceptedText(p.IsAccepted))
 }
 
 func (l *pathLines) line(state probe.State, from, kind string, since time.Time, text string) {

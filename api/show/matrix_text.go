@@ -2,6 +2,7 @@ package show
 
 import (
 	"bufio"
+	"bytes"
 	"fmt"
 	"io"
 	"strings"
@@ -32,6 +33,7 @@ func (m *Matrix) WriteText(out io.Writer) error {
 	if len(m.Findings) > 0 {
 		w.WriteByte('\n')
 	}
+	m.textEntries(w)
 	m.textCoverage(w)
 	m.textCounts(w)
 	isWhole := m.Filter.Source == "" && m.Filter.Destination == ""
@@ -78,6 +80,9 @@ func (m *Matrix) textCounts(w io.Writer) {
 		fmt.Fprintf(w, "%-14s %9d %9d %9d %9d %9d\n", k, c.Total,
 			c.ByState[probe.OK], c.ByState[probe.Degraded], c.ByState[probe.Failing], c.ByState[probe.Unknown])
 	}
+	if n := m.countAccepted(); n > 0 {
+		fmt.Fprintf(w, "%d of those that are not ok are accepted\n", n)
+	}
 	io.WriteString(w, "\n")
 }
 
@@ -100,7 +105,11 @@ func (m *Matrix) textGrids(w io.Writer, nodes []string) {
 	for _, k := range m.View.PathKinds() {
 		kinds = append(kinds, k.String())
 	}
-	fmt.Fprintf(w, "each cell: %s; . ok  ~ degraded  X failing  ? unknown\n\n", strings.Join(kinds, ", "))
+	legend := ". ok  ~ degraded  X failing  ? unknown"
+	if m.countAccepted() > 0 {
+		legend += "  a accepted"
+	}
+	fmt.Fprintf(w, "each cell: %s; %s\n\n", strings.Join(kinds, ", "), legend)
 }
 
 // textGrid writes a cell for each ordered pair of nodes, with a mark for each kind of path.
@@ -113,11 +122,12 @@ func (m *Matrix) textGrid(w io.Writer, nodes []string, family mesh.Family) {
 		width = max(width, len(name))
 	}
 	n, kinds := len(nodes), m.View.PathKinds()
-	states := make([]probe.State, n*n*mesh.PathKinds)
-	seen := make([]bool, len(states))
+	cells := bytes.Repeat([]byte{' '}, n*n*mesh.PathKinds)
 	for p := range m.View.Paths(mesh.Filter{Families: mesh.WantFamily(family)}) {
 		cell := (at[p.Source.Node]*n+at[p.Destination.Node])*mesh.PathKinds + int(p.Kind())
-		states[cell], seen[cell] = p.State, true
+		if cells[cell] = gridMarks[p.State]; p.IsAccepted {
+			cells[cell] = 'a'
+		}
 	}
 	var head strings.Builder
 	fmt.Fprintf(&head, "%-*s  ", width+3, corner)
@@ -131,9 +141,7 @@ func (m *Matrix) textGrid(w io.Writer, nodes []string, family mesh.Family) {
 			line = append(line, ' ')
 			marks := []byte("    ")
 			for at, k := range kinds {
-				if cell := (i*n+j)*mesh.PathKinds + int(k); seen[cell] {
-					marks[at] = gridMarks[states[cell]]
-				}
+				marks[at] = cells[(i*n+j)*mesh.PathKinds+int(k)]
 			}
 			line = append(line, marks...)
 		}
@@ -188,7 +196,7 @@ func (m *Matrix) agentTexts(a *mesh.AgentView) (out []string) {
 		if address := addressOf(a); address != "" {
 			who += " at " + address
 		}
-		say("%s, %s (%s)", a.Report, last, who)
+		say("%s, %s (%s)%s", a.Report, last, who, acceptedText(m.isSilenceAccepted(a)))
 	}
 	if a.Doubt != 0 {
 		say("doubts its own measurements: %s", a.Doubt)
@@ -201,8 +209,8 @@ func (m *Matrix) agentTexts(a *mesh.AgentView) (out []string) {
 	}
 	for j := range a.Services {
 		if s := &a.Services[j]; s.State >= probe.Degraded && !probe.IsNodePort(s.Name) {
-			say("service %s (%s %s) %s%s",
-				printable(s.Name), printable(s.Kind), printable(s.Address), s.State, serviceText(s))
+			say("service %s (%s %s) %s%s%s", printable(s.Name), printable(s.Kind), printable(s.Address), s.State,
+				serviceText(s), acceptedText(isAccepted(m.View, a.Key, s)))
 		}
 	}
 	return out

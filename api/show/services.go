@@ -64,6 +64,8 @@ type ServiceProblem struct {
 	Since   *time.Time `json:"since"`
 	Error   string     `json:"error,omitempty"`
 	Detail  string     `json:"detail,omitempty"`
+	// Accepted is set if an accepted finding accounts for it.
+	Accepted bool `json:"accepted,omitempty"`
 }
 
 // ServicesOf summarises the service checks of one node's agents, or of all agents if node is empty.
@@ -93,7 +95,7 @@ func summarise(view *mesh.View, node string, resultsOf func(*mesh.AgentView) []p
 				}
 				byKey[key{s.Name, s.Kind}] = summary
 			}
-			summary.add(a, s)
+			summary.add(a, s, isAccepted(view, a.Key, &s))
 		}
 	}
 	all := slices.AppendSeq([]*ServiceSummary{}, maps.Values(byKey))
@@ -110,7 +112,7 @@ func summarise(view *mesh.View, node string, resultsOf func(*mesh.AgentView) []p
 	return all
 }
 
-func (s *ServiceSummary) add(a *mesh.AgentView, check probe.Service) {
+func (s *ServiceSummary) add(a *mesh.AgentView, check probe.Service, isAccepted bool) {
 	if a.Report != mesh.Reporting {
 		check.State = probe.Unknown
 	}
@@ -130,11 +132,15 @@ func (s *ServiceSummary) add(a *mesh.AgentView, check probe.Service) {
 	}
 	s.worst = probe.Worst(s.worst, check.State)
 	if len(s.Problems) == maxProblems {
-		return
+		at := slices.IndexFunc(s.Problems, func(p ServiceProblem) bool { return p.Accepted })
+		if isAccepted || at < 0 {
+			return
+		}
+		s.Problems = slices.Delete(s.Problems, at, at+1)
 	}
 	p := ServiceProblem{
 		Node: a.Node, Network: a.Network.String(), Address: check.Address, State: check.State.String(),
-		Detail: check.Detail,
+		Detail: check.Detail, Accepted: isAccepted,
 	}
 	if check.Code != probe.CodeNone {
 		p.Error = check.Code.String()

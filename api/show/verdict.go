@@ -13,6 +13,9 @@ func Verdict(paths probe.State, open []diagnose.Finding) probe.State {
 		return paths
 	}
 	for i := range open {
+		if !open[i].Counts() {
+			continue
+		}
 		switch open[i].Severity {
 		case causes.Critical:
 			return probe.Failing

@@ -23,8 +23,11 @@ func (r *Record) Key() mesh.Key {
 }
 
 // Label is the value of the original metrics' agent label.
-func (r *Record) Label() string {
-	return r.NodeName + [...]string{"-private_network", "-host_network"}[r.Key().Network]
+func (r *Record) Label() string { return LabelOf(r.Key()) }
+
+// LabelOf returns that label of an agent.
+func LabelOf(k mesh.Key) string {
+	return k.Node + [...]string{"-private_network", "-host_network"}[k.Network]
 }
 
 // ProbeSeries is one HTTP probe's result in figures, NaN where the agent sent nonsense. Times are in ms.

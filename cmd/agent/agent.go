@@ -80,6 +80,8 @@ type Agent struct {
 	// sizes are its routes with an MTU of their own.
 	sizes     atomic.Pointer[[]evidence.Route]
 	sizesNews chan struct{} // length 1
+	// acceptedPaths are those that may fail, or nil; a change signals sizesNews.
+	acceptedPaths atomic.Pointer[[]mesh.PackedPathSet]
 	// limits are the sizes of the node's kernel tables; a change signals sizesNews. throttled is the one that slows
 	// the probes down, or nil.
 	limits    atomic.Pointer[limits.Node]

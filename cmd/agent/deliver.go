@@ -293,6 +293,7 @@ func (a *Agent) obey(s *serverState, answer *wire.RowAnswer, known mesh.Known) {
 	a.engine.SetToleratedLoss(tolerated)
 	a.watch.SetToleratedLoss(tolerated)
 	a.engine.Request(answer.Rechecks)
+	a.followAccepted(answer.AcceptedPaths)
 	if answer.WantsReport {
 		wake(a.reportWanted)
 	}
@@ -303,6 +304,19 @@ func (a *Agent) obey(s *serverState, answer *wire.RowAnswer, known mesh.Known) {
 	}
 	if p := a.plan.Load(); answer.Roster.Known && p.Known == known && len(p.Unvouched) > 0 {
 		a.gossip.Hint(p.Unvouched) // as if the answer named them
+	}
+}
+
+// followAccepted has the plan made anew when a server has sent the paths that may fail.
+func (a *Agent) followAccepted(sets *[]mesh.PackedPathSet) {
+	if sets == nil {
+		return
+	}
+	if len(*sets) == 0 { // which every start of a server sends
+		sets = nil
+	}
+	if a.acceptedPaths.Swap(sets) != sets {
+		wake(a.sizesNews)
 	}
 }
 

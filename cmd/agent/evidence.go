@@ -72,7 +72,7 @@ func (a *Agent) interest() evidence.Interest {
 		addr := s.Target.Addr.Addr()
 		switch {
 		case slices.Contains(out.Self, addr):
-		case badPath(&s.Probes):
+		case needsEvidence(s):
 			out.Peers = append(out.Peers, addr)
 		default:
 			good = append(good, addr)
@@ -141,6 +141,8 @@ func tracedBy(questions []evidence.Question) (to []netip.Addr) {
 	}
 	return to
 }
+
+func needsEvidence(s probe.PathStatus) bool { return !s.Target.IsAccepted && badPath(&s.Probes) }
 
 func badPath(probes *[probe.Kinds]probe.Status) bool {
 	for k := range probes {

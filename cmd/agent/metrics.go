@@ -33,7 +33,7 @@ func (a *Agent) snapshot() series.AgentSnapshot {
 		if i := p.ColumnOf(status.Target); i >= 0 {
 			d := p.Table.Dest(i)
 			s.Paths = append(s.Paths, series.AgentPath{Destination: d.Key, Family: d.Family, Probes: status.Probes,
-				Quality: qualities[status.Target]})
+				Quality: qualities[status.Target], IsAccepted: status.Target.IsAccepted && badPath(&status.Probes)})
 		}
 	}
 	return s

@@ -106,7 +106,7 @@ func (a *Agent) triggerEvidence(now time.Time) {
 	}
 	a.pathsChanged, a.pathsSeen = false, now
 	a.statuses = a.engine.Snapshot(a.statuses[:0])
-	if slices.ContainsFunc(a.statuses, func(s probe.PathStatus) bool { return badPath(&s.Probes) }) {
+	if slices.ContainsFunc(a.statuses, needsEvidence) {
 		a.reader.Trigger()
 	}
 }
@@ -136,8 +136,8 @@ func (a *Agent) followRoster(ctx context.Context) error {
 }
 
 func (a *Agent) adopt(roster *mesh.Roster) {
-	routes, sizes := a.evidence.Load(), a.sizes.Load()
-	if old := a.plan.Load(); old != nil && old.Roster == roster && old.Sizes == sizes {
+	routes, sizes, accepted := a.evidence.Load(), a.sizes.Load(), a.acceptedPaths.Load()
+	if old := a.plan.Load(); old != nil && old.Roster == roster && old.Sizes == sizes && old.Accepted == accepted {
 		return
 	}
 	p, err := core.NewPlan(roster, a.gossip.Self())
@@ -146,6 +146,7 @@ func (a *Agent) adopt(roster *mesh.Roster) {
 		return
 	}
 	p.KeepTo(routes, sizes)
+	p.Accept(accepted)
 	a.plan.Store(p)
 	a.known.List(roster.Addrs())
 	a.echo.SetHomes(homesOf(p))

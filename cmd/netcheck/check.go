@@ -16,7 +16,6 @@ import (
 	"netchecker/cmd/cli"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
-	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 )
 
@@ -123,9 +122,14 @@ func (s *asker) await(ctx context.Context, patience time.Duration, nodes int) (v
 type overview struct {
 	State    string
 	Paths    map[string]client.Counts
-	Nodes    []struct{ Pod, Host struct{ State string } }
+	Nodes    []struct{ Pod, Host overviewAgent }
 	Findings []diagnose.Finding
 	Coverage *coverage.Report
+}
+
+type overviewAgent struct {
+	State    string
+	Accepted bool
 }
 
 // judge asks once. Its verdict is that of connectivity_check?matrix=true: 200, 500 and 400 there are 0, 1 and 2 here.
@@ -175,6 +179,7 @@ func someOf(names []string) string {
 func (m *overview) judge(nodes int) (verdict, string) {
 	counts, reporting := client.Counts{}, 0
 	for _, c := range m.Paths {
+		c = c.Unaccepted()
 		counts.Total += c.Total
 		counts.OK += c.OK
 		counts.Failing += c.Failing
@@ -187,10 +192,11 @@ func (m *overview) judge(nodes int) (verdict, string) {
 		}
 	}
 	for i := range m.Findings { // the worst comes first
-		if f := &m.Findings[i]; f.Severity != causes.Info {
+		if f := &m.Findings[i]; f.Counts() {
 			return notWell, fmt.Sprintf("failing: %s", clean(f.Summary))
 		}
 	}
+	accepted := m.acceptedText(counts.Total - counts.OK - counts.Degraded - counts.Failing - counts.Unknown)
 	state, err := probe.ParseState(m.State)
 	switch {
 	case err != nil:
@@ -208,7 +214,7 @@ func (m *overview) judge(nodes int) (verdict, string) {
 		return unclear, fmt.Sprintf("cannot tell: %d of %d paths are unknown", counts.Unknown, counts.Total)
 	case counts.Unknown > 0: // the server's state leaves out only these
 		return allWell, fmt.Sprintf("ok: %d paths between %d nodes; %d more are unknown because agents have left",
-			counts.OK, reporting, counts.Unknown)
+			counts.OK, reporting, counts.Unknown) + accepted
 	}
-	return allWell, fmt.Sprintf("ok: %d paths between %d nodes", counts.OK, len(m.Nodes))
+	return allWell, fmt.Sprintf("ok: %d paths between %d nodes", counts.OK, reporting) + accepted
 }

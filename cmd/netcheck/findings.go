@@ -10,35 +10,58 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"netchecker/cmd/cli"
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/walk"
 )
 
 // findingList is the answer of /api/v1/findings.
 type findingList struct {
-	Findings []diagnose.Finding `json:"findings"`
+	Findings []diagnose.Finding   `json:"findings"`
+	Entries  []mesh.AcceptedEntry `json:"accepted_entries"`
 }
 
 func newFindings(s *asker, o *output) *cobra.Command {
 	var query url.Values
+	asEntries := false
 	cmd := &cobra.Command{
 		Use:   "findings",
 		Short: "Says what is broken and why; with --since also findings that have closed",
 		Args:  args(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if o.form == formJSON {
+			if asEntries && o.form == formCSV {
+				return cli.Usagef("--accept prints YAML, or JSON with -o json")
+			}
+			if o.form == formJSON && !asEntries {
 				return raw(cmd.Context(), s, o, "/api/v1/findings", query)
 			}
 			var list findingList
 			if err := s.read(cmd.Context(), "/api/v1/findings", query, &list); err != nil {
 				return err
 			}
-			return printFindings(o, list.Findings, "nothing is found")
+			if asEntries {
+				return printEntries(cmd.Context(), s, o, list.Findings)
+			}
+			return list.print(o)
 		},
 	}
 	o.flags(cmd)
+	cmd.Flags().BoolVar(&asEntries, "accept", false,
+		"print the entries that would accept these findings; this changes nothing on the server")
 	query = o.parameters(cmd, "at", "since")
 	return cmd
+}
+
+// print adds the entries of the accepted findings that accept nothing.
+func (l *findingList) print(o *output) error {
+	err := printFindings(o, l.Findings, "nothing is found")
+	for _, e := range l.Entries {
+		if err == nil && e.Note != "" && o.form != formCSV {
+			_, err = fmt.Fprintln(o.w, "note:", clean(e.Note))
+		}
+	}
+	return err
 }
 
 func printFindings(o *output, list []diagnose.Finding, nothing string) error {
@@ -54,9 +77,9 @@ func printFindings(o *output, list []diagnose.Finding, nothing string) error {
 		}
 		return nil
 	}
-	t := &table{plain: 12, header: []string{
+	t := &table{plain: 13, header: []string{
 		"severity", "since", "ended", "kind", "cause", "where",
-		"network", "confidence", "explains", "id", "summary", "check",
+		"network", "confidence", "explains", "id", "summary", "check", "accepted",
 	}}
 	for i := range list {
 		f := &list[i]
@@ -68,6 +91,7 @@ func printFindings(o *output, list []diagnose.Finding, nothing string) error {
 		t.rows = append(t.rows, []string{
 			string(f.Severity), o.moment(f.Since), o.moment(ended), string(f.Kind), string(f.Cause), placeOf(f),
 			f.Location.Network, confidence, strconv.Itoa(f.Explains), f.ID, clean(f.Summary), clean(f.Check),
+			reasonOf(f),
 		})
 	}
 	return t.print(o, nothing)
@@ -90,7 +114,8 @@ func placeOf(f *diagnose.Finding) string {
 // findingText lays a finding out: what is broken, the observations, and what to do. Older servers send no title.
 func findingText(f *diagnose.Finding, now time.Time) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s\n", f.Severity, clean(cmp.Or(f.Title, f.Summary)))
+	fmt.Fprintf(&b, "%s: %s\n", f.Label(), clean(cmp.Or(f.Title, f.Summary)))
+	b.WriteString(acceptanceText(f))
 	if f.Detail != "" {
 		fmt.Fprintf(&b, "    %s\n", clean(f.Detail))
 	}

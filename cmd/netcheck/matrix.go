@@ -100,7 +100,7 @@ var probeNames = [...]string{"udp", "mtu", "tcp", "icmp"}
 func pairTable(o *output, pairs []client.Pair) *table {
 	t := &table{plain: 11, header: []string{
 		"state", "from", "to", "path", "since", "udp", "mtu", "tcp", "icmp",
-		"lost there", "lost back", "rtt ms", "family", "max bytes", "flows", "error",
+		"lost there", "lost back", "rtt ms", "family", "max bytes", "flows", "error", "accepted",
 	}}
 	for i := range pairs {
 		p := &pairs[i]
@@ -110,7 +110,12 @@ func pairTable(o *output, pairs []client.Pair) *table {
 			row = append(row, p.Probes[name].State)
 		}
 		row = append(row, share(udp.ForwardLoss), share(udp.ReturnLoss), number(udp.RTT))
-		row = append(row, p.Family, number(float64(mtu.MaxBytes)), udp.BadFlows, errorOf(p))
+		row = append(row, p.Family, number(float64(mtu.MaxBytes)), udp.BadFlows, errorOf(p), "")
+		if p.Accepted && o.form == formTable {
+			row[0] += " (accepted)"
+		} else if p.Accepted {
+			row[len(row)-1] = "true"
+		}
 		t.rows = append(t.rows, row)
 	}
 	if o.form == formTable { // the family takes the place of the round trip; wide and csv keep their order

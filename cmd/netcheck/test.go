@@ -32,7 +32,7 @@ type testFlags struct {
 	// These set values of the chart.
 	platform, priorityClass, protocol, network string
 	port                                       int
-	values, pullSecrets                        []string
+	values, pullSecrets, accepted              []string
 	skip, require                              []string
 }
 

@@ -15,6 +15,8 @@ import (
 func (f *testFlags) registerFitting(flags *pflag.FlagSet) {
 	flags.StringArrayVarP(&f.values, "values", "f", nil,
 		"`file` with values of the Helm chart, such as podLabels or agent.resources; may be repeated")
+	flags.StringArrayVar(&f.accepted, "accepted-findings", nil,
+		"`file` with a list of the findings that are intended or known, and do not fail the test")
 	flags.IntVar(&f.port, "port", 0,
 		"`port` of the probes; the gossip takes the next one (default 8101, on OpenShift 9701, or a later free one)")
 	flags.StringVar(&f.protocol, "protocol", "udp",
@@ -75,5 +77,5 @@ func (f *testFlags) chartValues(flags *pflag.FlagSet) (chart.Values, error) {
 		}
 		chart.Set(values, choice.path, word)
 	}
-	return values, nil
+	return values, addAccepted(values, f.accepted)
 }

@@ -35,6 +35,7 @@ func main() {
 
 // flags are the values that need more than the flag package to become a Config.
 type flags struct {
+	accepted                                    acceptedFlags
 	logging                                     cli.Logging
 	auth, secretFile, join, services, advertise string
 	gossipPort, profilePort                     uint
@@ -87,6 +88,7 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 		"kept for old manifests: it has no effect")
 	fs.BoolVar(&f.showVersion, "version", false, "print the version and stop")
 	registerCoverage(fs, c)
+	f.accepted.register(fs)
 	registerStore(fs, c, f)
 	registerTrust(fs, c, f)
 	registerGossip(fs, c, f)
@@ -201,6 +203,9 @@ func (f *flags) fill(c *server.Config, getenv func(string) string) (err error) {
 		return err
 	}
 	if err := f.connectKube(c); err != nil {
+		return err
+	}
+	if err := f.accepted.read(c); err != nil {
 		return err
 	}
 	if c.Kube == nil && slices.Contains(c.Outside, service.OutsideDNS) {

@@ -55,6 +55,8 @@ type diagnosis struct {
 // run diagnoses the matrix until ctx ends. It alone touches the tracker.
 func (d *diagnosis) run(ctx context.Context, face *api.Server) error {
 	tracker := diagnose.NewTracker()
+	tracker.Accept(d.s.cfg.Accepted)
+	accepted := acceptance{s: d.s, face: face, began: time.Now()}
 	known := map[string]bool{}
 	timer, due := time.NewTimer(firstRound), time.Now().Add(firstRound)
 	defer timer.Stop()
@@ -72,6 +74,7 @@ func (d *diagnosis) run(ctx context.Context, face *api.Server) error {
 			Unstarted: d.s.kube.unstarted(), NodePort: port, Now: began, Late: began.Sub(due),
 			BusyUntil: face.BusyUntil(), RefusedAt: face.RefusedAt, ToleratedLoss: d.s.cfg.ToleratedLoss,
 			Canary: d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began)}), known)
+		accepted.publish(tracker.Acceptance(), view)
 		endRound()
 		d.hasCanaryAnswered.Store(tracker.HasCanaryAnswered())
 		d.hasTestedPolicy.Store(tracker.HasTestedPolicy())
@@ -133,11 +136,12 @@ func (d *diagnosis) notePanics(now time.Time, panics ...string) {
 	}
 }
 
-// publish publishes what a round found and tells of what has opened and closed since the one before.
+// publish publishes what a round found and tells of what has opened and closed since the one before. known says
+// of each open finding whether it was accepted: one that no longer is opens again.
 func (d *diagnosis) publish(found []diagnose.Finding, known map[string]bool) {
 	var news []diagnose.Finding
 	for _, f := range found {
-		if f.ClosedAt != nil || !known[f.ID] {
+		if wasAccepted, isKnown := known[f.ID]; f.ClosedAt != nil || !isKnown || wasAccepted != (f.Accepted != nil) {
 			news = append(news, f)
 		}
 	}
@@ -145,7 +149,7 @@ func (d *diagnosis) publish(found []diagnose.Finding, known map[string]bool) {
 	d.open.Store(&open) // before anybody is told, so that who is told can look
 	clear(known)
 	for i := range open {
-		known[open[i].ID] = true
+		known[open[i].ID] = open[i].Accepted != nil
 	}
 	for _, f := range news {
 		d.say(&f)
@@ -162,6 +166,10 @@ func (d *diagnosis) say(f *diagnose.Finding) {
 	if f.ClosedAt != nil {
 		after := f.ClosedAt.Sub(f.Since).Round(time.Second)
 		d.s.log.Info("finding closed", append(facts, "after", after, "summary", f.Summary)...)
+		return
+	}
+	if f.Accepted != nil {
+		d.s.log.Info("finding accepted", append(facts, "reason", f.Accepted.Reason, "summary", f.Summary)...)
 		return
 	}
 	d.s.log.Warn("finding opened", append(facts, "summary", f.Summary)...)

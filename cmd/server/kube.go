@@ -224,7 +224,7 @@ func (k *kubernetes) tell(s *Server, face *api.Server, book *goneBook) {
 		for name, n := range nodes {
 			facts[name] = diagnose.NodeFacts{
 				Cordoned: n.Cordoned, NotReady: n.NotReady, Lost: n.Lost, PodCIDRs: n.PodCIDRs,
-				NoLoadBalancer: n.NoLoadBalancer, Leaving: n.Leaving,
+				NoLoadBalancer: n.NoLoadBalancer, Leaving: n.Leaving, Labels: n.Labels(),
 			}
 			if n.Zone != "" && mesh.CheckName("zone", n.Zone) == nil {
 				zones[name] = n.Zone

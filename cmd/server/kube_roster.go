@@ -235,8 +235,11 @@ func (k *kubernetes) unstarted() (out []mesh.UnstartedPod) {
 // eventNodes is on how many nodes one finding is said: the others are in its text.
 const eventNodes = 3
 
-// record makes Events of a finding that opens or closes.
+// record makes Events of a finding that opens or closes, unless it is accepted.
 func (k *kubernetes) record(f diagnose.Finding) {
+	if f.Accepted != nil {
+		return
+	}
 	facts, nodes := k.facts(), f.Location.Blamed()
 	nodes = nodes[:min(len(nodes), eventNodes)]
 	for i, node := range nodes {

@@ -33,6 +33,7 @@ import (
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
+	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/gossip"
 	"netchecker/mesh/kube"
 	"netchecker/probe/service"
@@ -64,6 +65,8 @@ type Config struct {
 	DNS kube.DNS
 	// IgnoredGaps are the coverage gaps that are intended.
 	IgnoredGaps coverage.Ignored
+	// Accepted lists the findings that are intended or known.
+	Accepted []accept.Entry
 	// NodeConditions writes the condition NetcheckerNetworkReady of nodes, which needs Kube and Diagnose. It is False
 	// on NodeConditionsMax percent of them at most.
 	NodeConditions    bool

@@ -11,9 +11,9 @@ groups:
       - record: netchecker:paths_failing:ratio
         expr: |
           max(
-              sum by (instance) (netchecker_paths{state="failing"})
+              sum by (instance) (netchecker_paths{state="failing"} - netchecker_paths_accepted or netchecker_paths{state="failing"})
               /
-              sum by (instance) (netchecker_paths{state!="unknown"}))
+              sum by (instance) (netchecker_paths{state!="unknown"} - netchecker_paths_accepted or netchecker_paths{state!="unknown"}))
 
       - alert: NetCheckerPathBudgetBurn
         expr: |

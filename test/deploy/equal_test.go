@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -124,6 +125,10 @@ func installs() []install {
 		{"OpenShift", "netchecker", []string{"PLATFORM=openshift"}, values{"platform": "openshift"}},
 		{"OpenShift, privileged", "ops", []string{"NS=ops", "PLATFORM=openshift", "EVIDENCE=privileged"},
 			values{"platform": "openshift", "agent": values{"evidence": "privileged"}}},
+		{"accepted findings", "netchecker", []string{"ACCEPTED_FINDINGS=" + acceptedFile()},
+			values{"server": values{"acceptedFindings": []any{
+				values{"kind": "partition", "nodes": []any{"dmz-*"}, "reason": `it's "$(HOME)": ${NS} # \ é`},
+			}}}},
 		{"GKE Autopilot", "netchecker", []string{"PLATFORM=gke-autopilot"}, values{"platform": "gke-autopilot"}},
 		{"a long node name", "netchecker", []string{"SERVER_NODE=" + strings.Repeat("node.", 13) + "org"},
 			values{"server": values{"node": strings.Repeat("node.", 13) + "org"}}},
@@ -132,6 +137,11 @@ func installs() []install {
 		{"a folder", "netchecker", []string{"DATA_VOLUME=hostpath:/srv/netchecker", "SERVER_NODE=node-3"},
 			values{"store": values{"data": values{"hostPath": "/srv/netchecker"}}, "server": values{"node": "node-3"}}},
 	}
+}
+
+func acceptedFile() string {
+	name, _ := filepath.Abs("testdata/accepted.json") // the script rejects a wrong one
+	return name
 }
 
 func TestScriptAndHelmMakeTheSame(t *testing.T) {

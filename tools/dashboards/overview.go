@@ -14,11 +14,17 @@ const (
 	findings  = "netchecker_finding_since_timestamp_seconds"
 )
 
+// unaccepted counts the paths or agents in some states that no accepted finding accounts for.
+func unaccepted(what, states string) string {
+	all := fmt.Sprintf(`netchecker_%s{state=~"%s"}`, what, states)
+	return fmt.Sprintf("(%s - netchecker_%s_accepted or %[1]s)", all, what)
+}
+
 func pathCounts() []query {
 	return []query{
-		{"failing", `sum(max by (path) (netchecker_paths{state="failing"}))`},
-		{"degraded", `sum(max by (path) (netchecker_paths{state="degraded"}))`},
-		{"unknown", `sum(min by (path) (netchecker_paths{state="unknown"}))`},
+		{"failing", `sum(max by (path) (` + unaccepted("paths", "failing") + `))`},
+		{"degraded", `sum(max by (path) (` + unaccepted("paths", "degraded") + `))`},
+		{"unknown", `sum(min by (path) (` + unaccepted("paths", "unknown") + `))`},
 	}
 }
 
@@ -42,15 +48,15 @@ func currentPanels() []panel {
 		statPanel("State", "The worst state of all paths. If none is bad, it is unknown while some have no recent "+
 			"report or a coverage gap is blocking. If all are ok, an open warning makes it degraded, and a critical "+
 			"finding failing.",
-			query{"State", `3 * group(netchecker_paths{state="failing"} > 0)` +
-				` or 2 * group(netchecker_paths{state="degraded"} > 0)` +
+			query{"State", `3 * group(` + unaccepted("paths", "failing") + ` > 0)` +
+				` or 2 * group(` + unaccepted("paths", "degraded") + ` > 0)` +
 				` or 0 * group(netchecker_coverage_gap{blocking="true"})` +
-				` or (sum(min by (path) (netchecker_paths{state="unknown"})) == bool 0)` +
+				` or (sum(min by (path) (` + unaccepted("paths", "unknown") + `)) == bool 0)` +
 				` * (sum(netchecker_paths{state="ok"}) > bool 0)` +
 				` * (3 * group(` + findings + `{severity="critical"})` +
 				` or 2 * group(` + findings + `{severity="warning"}) or vector(1))`}).
 			Mappings(mappings(pathStates)).ColorMode(common.BigValueColorModeBackground),
-		statPanel("Paths", "The number of paths in each state.",
+		statPanel("Paths", "The number of paths in each state, without the accepted ones.",
 			append(pathCounts(), query{"ok", `sum(max by (path) (netchecker_paths{state="ok"}))`})...).
 			OverrideByName("failing", whenPositive("text", red)).
 			OverrideByName("degraded", whenPositive("text", yellow)).
@@ -58,7 +64,7 @@ func currentPanels() []panel {
 		countPanel("Open findings", "Diagnosed faults that have not ended.", red,
 			"count(max by (kind, node, peer, network, cause) (netchecker_finding)) or 0 * max(netchecker_paths)"),
 		countPanel("Agents not reporting", "Agents that should exist and have no recent report.", red,
-			`sum(min by (network, state) (netchecker_agents{state=~"stale|absent"}))`),
+			`sum(min by (network, state) (`+unaccepted("agents", "stale|absent")+`))`),
 		statPanel("Coverage gaps", "What netchecker should watch and does not. A blocking gap can hide a fault; the "+
 			"others delay detection or hide a cause. Run netcheck matrix for the list and the remedies.",
 			query{"blocking", gaps(true)}, query{"other", gaps(false)}).

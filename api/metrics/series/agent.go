@@ -16,6 +16,7 @@ type AgentPath struct {
 	Family      mesh.Family
 	Probes      [probe.Kinds]probe.Status
 	Quality     probe.Quality
+	IsAccepted  bool
 }
 
 // AgentSnapshot is what an agent knows of itself at one moment.
@@ -187,6 +188,7 @@ func (a *Agent) Collect(ch chan<- prometheus.Metric) {
 		CollectPath(Channel(ch), s.Self.Node, p.Destination.Node, kind, p.Family, &p.Probes)
 		labels := []string{s.Self.Node, p.Destination.Node, kind.String(), p.Family.String()}
 		CollectPathProbes(Channel(ch), mesh.ProbeTotal{Sent: p.Quality.Sent, Lost: p.Quality.Lost}, labels...)
+		CollectPathAccepted(Channel(ch), p.IsAccepted, labels...)
 		collectQuality(ch, &p.Quality, labels...)
 	}
 	self := mesh.AgentView{Member: mesh.Member{Agent: mesh.Agent{Key: s.Self}}, Services: s.Services}

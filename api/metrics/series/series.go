@@ -135,5 +135,16 @@ func CollectPathProbes(to Sink, total mesh.ProbeTotal, labels ...string) {
 	}
 }
 
+var pathAccepted = NewFamily("netchecker_path_accepted",
+	"1 for a path that is not ok because of an accepted finding.",
+	[]string{"source", "destination", "path", "family"})
+
+// CollectPathAccepted marks a path if it is accepted. The labels are those of CollectPathProbes.
+func CollectPathAccepted(to Sink, isAccepted bool, labels ...string) {
+	if isAccepted {
+		to.Add(pathAccepted, 1, labels...)
+	}
+}
+
 // Valid makes a label of anything.
 func Valid(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }

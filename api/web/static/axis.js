@@ -1,6 +1,6 @@
 // What stands along the two sides of the matrix, and in which order: nodes, or groups of them.
 import { byName, isBad, markOf, merge, worst } from './model.js';
-import { DEGRADED, FAILING, NONE, OK, UNKNOWN } from './format.js';
+import { ACCEPTED, DEGRADED, FAILING, NONE, OK, STATES, UNKNOWN } from './format.js';
 
 /** The finest matrix that is kept: of more items, several share a place. */
 const FINEST = 2048;
@@ -190,14 +190,14 @@ export class Plane {
   }
 }
 
-const noPaths = () => Array.from({ length: 4 }, () => [0, 0, 0, 0, 0]);
+const noPaths = () => Array.from({ length: 4 }, () => STATES.map(() => 0));
 
 /** worstOfSum is the cell with the worst mark of each kind. */
 function worstOfSum(sum) {
   return sum.reduce((cell, counts, k) => {
-    const mark = [FAILING, DEGRADED, UNKNOWN, OK].find(m => counts[m]) ?? NONE;
+    const mark = [FAILING, DEGRADED, UNKNOWN, ACCEPTED, OK].find(m => counts[m]) ?? NONE;
     return cell | (mark << (3 * k));
   }, 0);
 }
 
-export const worstOf = cell => (worst(cell) === NONE ? 'none' : ['ok', 'unknown', 'degraded', 'failing'][worst(cell)]);
+export const worstOf = cell => STATES[worst(cell)];

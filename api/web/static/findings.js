@@ -1,10 +1,15 @@
 // The findings as sentences, each of which can be chosen to light what it explains.
 import { el, link, mark, nodeLink, note, status, table, update } from './dom.js';
 import { count, since, words } from './format.js';
-import { Light, badPaths, worst } from './model.js';
+import { Light, badPaths, withoutAccepted, worst } from './model.js';
 
 const FIRST = 3; // findings shown before the rest is folded away
 const SIGN = { critical: 'failing', warning: 'degraded', info: 'info' };
+const sign = f => (f.accepted ? 'accepted' : SIGN[f.severity]);
+
+/** acceptance says why a finding is accepted. */
+const acceptance = ({ reason, until }) =>
+  `accepted${until ? ` until ${until.slice(0, 16).replace('T', ' ')}Z` : ''}: ${reason}`;
 
 /** title falls back on the summary, which is all that the history has of older findings. */
 const title = f => f.title || f.summary;
@@ -24,7 +29,7 @@ function place(l) {
 /** findings shows the open findings; chosen is the ID of the expanded one. */
 export function findings(root, model, chosen) {
   const { open, generated: now } = model,
-    rest = unexplained(model);
+    notes = [unexplained(model), ...model.entries.map(e => e.note)].filter(Boolean);
   const list = some =>
     el(
       'ul',
@@ -34,19 +39,19 @@ export function findings(root, model, chosen) {
   const folded = open.slice(FIRST),
     unfolded = folded.some(f => f.id === chosen) || root.querySelector('details')?.open;
   const focused = document.activeElement.dataset.finding;
-  root.hidden = !open.length && !rest;
+  root.hidden = !open.length && !notes.length;
   update(root, [
     open.length > 0 && list(open.slice(0, FIRST)),
     folded.length > 0 &&
       el('details', { open: unfolded }, el('summary', {}, count(folded.length, 'more finding')), list(folded)),
-    rest && el('p', { class: 'rest' }, rest),
+    ...notes.map(text => el('p', { class: 'rest' }, text)),
   ]);
   if (focused) root.querySelector(`[data-finding="${CSS.escape(focused)}"]`)?.focus({ preventScroll: true });
 }
 
 /** findingLinks lists findings by their titles, each of which expands its finding. */
 export function findingLinks(list) {
-  const item = f => el('li', {}, mark(SIGN[f.severity]), link(title(f), { finding: f.id }));
+  const item = f => el('li', {}, mark(sign(f)), link(title(f), { finding: f.id }));
   return list.length > 0 && el('ul', { class: 'because' }, list.map(item));
 }
 
@@ -56,7 +61,7 @@ export const isAbout = (finding, node) => nodesOf(finding).includes(node);
 /** findingKinds lists the kinds of the findings about a node. */
 export function findingKinds(list, node) {
   const own = list.filter(f => isAbout(f, node));
-  return own.length ? own.map(f => status(SIGN[f.severity], words(f.kind))) : '–';
+  return own.length ? own.map(f => status(sign(f), words(f.kind))) : '–';
 }
 
 /** covers reports whether a finding explains paths from one node to another. */
@@ -65,6 +70,7 @@ export const covers = (f, from, to) =>
 
 function one(f, chosen, now) {
   const facts = [
+    f.accepted && acceptance(f.accepted),
     f.severity,
     words(f.kind),
     since(f.since, now),
@@ -74,7 +80,7 @@ function one(f, chosen, now) {
     f.explains && `explains ${count(f.explains, 'path')}`,
   ];
   const content = [
-    mark(SIGN[f.severity]),
+    mark(sign(f)),
     el('span', { class: 'summary' }, el('strong', {}, title(f)), f.detail && el('span', {}, ` ${f.detail}`)),
     el(
       'span',
@@ -84,7 +90,7 @@ function one(f, chosen, now) {
   ];
   return el(
     'li',
-    { class: `finding ${f.severity}${chosen ? ' chosen' : ''}` },
+    { class: `finding ${f.accepted ? 'accepted' : f.severity}${chosen ? ' chosen' : ''}` },
     link(
       content,
       { finding: chosen ? '' : f.id },
@@ -185,12 +191,12 @@ async function copy({ target }) {
 function unexplained(model) {
   const light = new Light(
     model,
-    model.open.flatMap(f => f.paths ?? []),
+    model.open.flatMap(f => (!f.accepted && f.paths) || []),
   );
   let paths = 0,
     example = { state: 0 };
   const visit = (i, j, cell) => {
-    const rest = cell & ~light.mask(i, j);
+    const rest = withoutAccepted(cell) & ~light.mask(i, j);
     if (!badPaths(rest) || model.nodes[i].coarse) return; // a coarse row shows some healthy paths as bad
     paths += badPaths(rest);
     if (worst(rest) > example.state) example = { i, j, state: worst(rest) };

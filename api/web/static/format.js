@@ -7,9 +7,12 @@ export const OK = 0,
   UNKNOWN = 1,
   DEGRADED = 2,
   FAILING = 3,
-  NONE = 4;
-export const STATES = ['ok', 'unknown', 'degraded', 'failing', 'none'];
-export const STATES_WORST_FIRST = ['failing', 'degraded', 'unknown', 'ok'];
+  NONE = 4,
+  ACCEPTED = 5;
+export const STATES = ['ok', 'unknown', 'degraded', 'failing', 'none', 'accepted'];
+/** RANK orders the marks from no path to the worst. */
+export const RANK = [1, 3, 4, 5, 0, 2];
+export const STATES_WORST_FIRST = ['failing', 'degraded', 'unknown', 'accepted', 'ok'];
 export const FAMILIES = { ipv4: 'IPv4', ipv6: 'IPv6' };
 
 /** pathWords names a path kind, and its address family if one is given. */

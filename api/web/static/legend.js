@@ -4,17 +4,19 @@ import { KINDS, READ, number, pathWords } from './format.js';
 import { HEAT_RANGE } from './marks.js';
 
 const STATES = ['ok', 'degraded', 'failing', 'unknown'];
+const statesOf = model => (model?.total().accepted ? [...STATES, 'accepted'] : STATES);
 
 /** legend explains what the matrix shows at present. */
 export function legend(root, { palette, heat, items, kinds, plane }) {
   const families = plane?.model.layers.length > 1;
   const groups = items.some(item => item.group);
-  show(root, JSON.stringify([!!heat, groups, families, kinds, palette.sheet]), () => [
+  const states = statesOf(plane?.model);
+  show(root, JSON.stringify([!!heat, states, groups, families, kinds, palette.sheet]), () => [
     heat ? ramp(palette) : kinds.length > 1 && quadrants(),
     el(
       'p',
       {},
-      STATES.slice(heat ? 1 : 0).map(state => status(state)),
+      states.slice(heat ? 1 : 0).map(state => status(state)),
     ),
     families &&
       el(
@@ -59,14 +61,15 @@ function ramp(palette) {
 }
 
 export function counts(root, model) {
+  const states = statesOf(model);
   const cell = (state, n) => (n && state !== 'ok' ? status(state, number(n)) : number(n));
-  const row = kind => [pathWords(kind), ...STATES.map(state => cell(state, model.paths[kind]?.[state] ?? 0))];
+  const row = kind => [pathWords(kind), ...states.map(state => cell(state, model.paths[kind]?.[state] ?? 0))];
   show(root, JSON.stringify([model.paths, model.dualStack]), () =>
     table(
       'Paths by kind and state',
-      [model.dualStack ? 'IPv4 and IPv6' : 'paths', ...STATES],
+      [model.dualStack ? 'IPv4 and IPv6' : 'paths', ...states],
       model.kinds.map(k => row(KINDS[k])),
-      [1, 2, 3, 4],
+      [1, 2, 3, 4, 5],
     ),
   );
 }

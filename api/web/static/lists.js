@@ -3,7 +3,7 @@ import { agentStatus } from './agents.js';
 import { el, link, nodeLink, note, status, table, tally, update } from './dom.js';
 import { findingKinds, nodesOf } from './findings.js';
 import { KINDS, NONE, STATES, count, number, pathWords } from './format.js';
-import { badPaths, byName, isBad, markOf, worst } from './model.js';
+import { badPaths, badness, byName, isBad, markOf, worst } from './model.js';
 
 const MOST = 200; // rows of a table
 
@@ -29,7 +29,7 @@ export function pairList(root, model, light) {
 /** pairTable lists pairs, each given as [source, destination, cell], the worst first. */
 export function pairTable(model, pairs, total = pairs.length) {
   const rows = pairs
-    .toSorted((a, b) => worst(b[2]) - worst(a[2]))
+    .toSorted((a, b) => badness(worst(b[2])) - badness(worst(a[2])))
     .slice(0, MOST)
     .map(([i, j, cell]) => {
       const from = model.nodes[i].name,

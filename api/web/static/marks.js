@@ -1,11 +1,11 @@
 // How a cell looks: four quadrants, row for row host and pod as the sender, column for column host
 // and pod as the receiver. Each state has a colour and a form of its own.
-import { DEGRADED, FAILING, KINDS, NONE, OK, UNKNOWN, pathWords } from './format.js';
+import { ACCEPTED, DEGRADED, FAILING, KINDS, NONE, OK, UNKNOWN, pathWords } from './format.js';
 import { markOf } from './model.js';
 
 export const HEAT_RANGE = [0.02, 300]; // ms
 
-const PILE = [FAILING, DEGRADED, UNKNOWN, OK]; // from the bottom up
+const PILE = [FAILING, DEGRADED, UNKNOWN, ACCEPTED, OK]; // from the bottom up
 
 /** strips says how many of the pixels of a quadrant each state of PILE gets: its share of the paths, but some
  * where there is any path at all. */
@@ -22,14 +22,8 @@ export class Palette {
   constructor(element) {
     const style = getComputedStyle(element),
       read = name => style.getPropertyValue(name).trim();
-    this.states = [read('--ok'), read('--unknown'), read('--degraded'), read('--failing'), read('--sheet')];
-    this.signs = [
-      read('--ok-sign'),
-      read('--unknown-sign'),
-      read('--degraded-sign'),
-      read('--failing-sign'),
-      read('--sheet'),
-    ];
+    this.states = ['--ok', '--unknown', '--degraded', '--failing', '--sheet', '--accepted'].map(read);
+    this.signs = ['--ok-sign', '--unknown-sign', '--degraded-sign', '--failing-sign', '--sheet', '--soft'].map(read);
     this.sheet = read('--sheet');
     this.text = read('--text');
     this.soft = read('--soft');
@@ -168,6 +162,9 @@ export class Palette {
       g.lineTo(cx + arm, cy + arm);
       g.moveTo(cx + arm, cy - arm);
       g.lineTo(cx - arm, cy + arm);
+    } else if (mark === ACCEPTED && side > 4) {
+      g.moveTo(x + wide / 2 - side / 4, y + high / 2);
+      g.lineTo(x + wide / 2 + side / 4, y + high / 2);
     } else if (mark === UNKNOWN) {
       const step = Math.max(3, Math.min(10, side / 3));
       g.lineWidth = Math.max(1, step / 4);

@@ -1,7 +1,7 @@
 // The matrix on its canvas: where things are, panning and zooming, the cursor, what is under it.
 import { Plane, labelOf, labelled, outliers, worstOf } from './axis.js';
-import { NONE, READ } from './format.js';
-import { isBad, worst } from './model.js';
+import { READ } from './format.js';
+import { badness, isBad, worst } from './model.js';
 import { Palette } from './marks.js';
 import { paint } from './paint.js';
 
@@ -183,11 +183,11 @@ export class Matrix {
   worstNear(i, j) {
     const step = 1 << this.level,
       n = this.items.length,
-      badness = at => worst(this.plane.cell(at.i, at.j)) % NONE;
+      rank = at => badness(worst(this.plane.cell(at.i, at.j)));
     let found = { i, j };
     for (let a = i - (i % step); a < Math.min(n, i - (i % step) + step); a++) {
       for (let b = j - (j % step); b < Math.min(n, j - (j % step) + step); b++) {
-        if (badness({ i: a, j: b }) > badness(found)) found = { i: a, j: b };
+        if (rank({ i: a, j: b }) > rank(found)) found = { i: a, j: b };
       }
     }
     return found;

@@ -1,5 +1,5 @@
 // What the page knows: the nodes and, of every pair of them, the marks of its four path kinds.
-import { DEGRADED, FAILING, FAMILIES, KINDS, NONE, OK, READ, STATES, UNKNOWN } from './format.js';
+import { ACCEPTED, DEGRADED, FAILING, FAMILIES, KINDS, NONE, OK, RANK, READ, STATES, UNKNOWN } from './format.js';
 
 const BLOCK = 100; // nodes of a group, in a mesh that has no zones
 const COMPLETE = { state: 'complete', gaps: [] };
@@ -15,6 +15,8 @@ export class Model {
   #family = '';
   findings = [];
   coverage = COMPLETE;
+  /** entries are those of the list of accepted findings. */
+  entries = [];
   state = 'unknown';
   groups = [];
   zoned = false;
@@ -68,7 +70,8 @@ export class Model {
     Object.assign(this, {
       state: message.state,
       agents: message.agents,
-      paths: message.paths,
+      paths: Object.fromEntries(Object.entries(message.paths).map(([kind, n]) => [kind, withAcceptedApart(n)])),
+      entries: message.accepted_entries ?? [],
       coverage: message.coverage ?? COMPLETE,
     });
     if (message.findings) this.findings = message.findings;
@@ -114,13 +117,13 @@ export class Model {
   }
 
   anyBad(family) {
-    return this.tables[family].some(runs => runs.some((cell, r) => r % 3 === 2 && isBad(cell)));
+    return this.tables[family].some(runs => runs.some((cell, r) => r % 3 === 2 && isBad(withoutAccepted(cell))));
   }
 
   /** onlyFamily names the family that causes a path kind's mark, if two are shown and the other one is better. */
   onlyFamily(i, j, kind) {
     if (this.layers.length < 2) return '';
-    const [v4, v6] = this.layers.map(family => markOf(this.cell(i, j, family), kind) % NONE); // no path counts as ok
+    const [v4, v6] = this.layers.map(family => badness(markOf(this.cell(i, j, family), kind)));
     return v4 === v6 ? '' : v4 > v6 ? FAMILIES.ipv4 : FAMILIES.ipv6;
   }
 
@@ -146,13 +149,13 @@ export class Model {
     for (const sums of incoming) for (let j = 1; j < n; j++) sums[j] += sums[j - 1];
     return this.nodes.map((_, i) =>
       Object.fromEntries(
-        [UNKNOWN, DEGRADED, FAILING].map(mark => [STATES[mark], outgoing[mark][i] + incoming[mark][i]]),
+        [ACCEPTED, UNKNOWN, DEGRADED, FAILING].map(mark => [STATES[mark], outgoing[mark][i] + incoming[mark][i]]),
       ),
     );
   }
 
   total() {
-    const sum = { total: 0, ok: 0, degraded: 0, failing: 0, unknown: 0 };
+    const sum = { total: 0, ok: 0, degraded: 0, failing: 0, unknown: 0, accepted: 0 };
     for (const counts of Object.values(this.paths)) for (const k in sum) sum[k] += counts[k];
     return sum;
   }
@@ -175,6 +178,21 @@ export class Model {
   }
 }
 
+/** withAcceptedApart counts the accepted paths as a state of their own. */
+function withAcceptedApart({ accepted = {}, ...counts }) {
+  counts.accepted = 0;
+  for (const [state, n] of Object.entries(accepted)) {
+    counts[state] -= n;
+    counts.accepted += n;
+  }
+  return counts;
+}
+
+/** badness ranks a mark, where no path counts as ok. */
+export const badness = mark => Math.max(RANK[mark], RANK[OK]);
+
+const worse = (a, b) => (RANK[a] > RANK[b] ? a : b);
+
 export const markOf = (cell, kind) => (cell >> (3 * kind)) & 7;
 
 /** isBad tells whether any of the four paths exists and is not ok. */
@@ -185,6 +203,12 @@ export function badPaths(cell) {
   let n = 0;
   for (; cell; cell >>= 3) if ((cell & 7) !== OK && (cell & 7) !== NONE) n++;
   return n;
+}
+
+/** withoutAccepted is the cell with its accepted paths as ok. */
+export function withoutAccepted(cell) {
+  for (let k = 0; k < 4; k++) if (markOf(cell, k) === ACCEPTED) cell &= ~(7 << (3 * k));
+  return cell;
 }
 
 /** badBits has all three bits set of each path that exists and is not ok. */
@@ -199,20 +223,16 @@ function badBits(cell) {
 
 /** worst is the worst mark of a cell's paths, NONE when it has none. */
 export function worst(cell) {
-  let w = -1;
-  for (let k = 0; k < 4; k++) if (markOf(cell, k) !== NONE) w = Math.max(w, markOf(cell, k));
-  return w < 0 ? NONE : w;
+  let w = NONE;
+  for (let k = 0; k < 4; k++) w = worse(w, markOf(cell, k));
+  return w;
 }
 
 /** merge is the worse of two cells, path by path; a path that is none counts only where both are. */
 export function merge(a, b) {
   if (a === b) return a;
   let out = 0;
-  for (let s = 0; s < 12; s += 3) {
-    const x = (a >> s) & 7,
-      y = (b >> s) & 7;
-    out |= (x === NONE ? y : y === NONE ? x : Math.max(x, y)) << s;
-  }
+  for (let s = 0; s < 12; s += 3) out |= worse((a >> s) & 7, (b >> s) & 7) << s;
   return out;
 }
 

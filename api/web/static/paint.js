@@ -85,7 +85,7 @@ function numbers(g, m, sight) {
       const trip = `${ms >= 10 ? Math.round(ms) : ms.toFixed(ms >= 1 ? 1 : 2)}${roomy ? ' ms' : ''}`;
       g.fillStyle = mark !== OK ? p.signs[mark] : p.heatShare(ms) > 0.55 ? p.sheet : p.text;
       g.fillText(
-        ms && (mark === OK || mark === DEGRADED) ? trip : roomy ? STATES[mark] : ' ?~✕'[mark],
+        ms && (mark === OK || mark === DEGRADED) ? trip : roomy ? STATES[mark] : ' ?~✕ –'[mark],
         m.xOf(j + 0.5),
         m.yOf(i + 0.5),
       );

@@ -88,7 +88,7 @@ function path(p, name, now, chart) {
   return el(
     'section',
     { class: `path ${p.state}` },
-    el('h3', {}, name, el('small', {}, status(p.state), ` ${since(p.since, now)}`)),
+    el('h3', {}, name, el('small', {}, status(p.state), p.accepted && status('accepted'), ` ${since(p.since, now)}`)),
     lost && el('p', { class: 'direction' }, lost),
     table(
       `Probes, ${name}`,

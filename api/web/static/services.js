@@ -13,10 +13,10 @@ const stateOf = service => STATES_WORST_FIRST.find(state => agentsIn(service, st
 
 /** serviceAlert is a link to the checks that are failing or degraded, or null if there are none. */
 export function serviceAlert({ services }) {
-  const bad = services.filter(s => s.problems.length && !isNodePort(s));
+  const bad = services.filter(s => s.problems.some(p => !p.accepted) && !isNodePort(s));
   if (!bad.length) return null;
   const protocols = [...new Set(bad.map(s => s.kind.split('-')[0].toUpperCase()))].join(', ');
-  const nodes = new Set(bad.flatMap(s => s.problems.map(p => p.node)));
+  const nodes = new Set(bad.flatMap(s => s.problems.filter(p => !p.accepted).map(p => p.node)));
   const where = nodes.size === 1 ? ` on ${[...nodes][0]}` : '';
   return link(status(stateOf(bad[0]), `${protocols} checks are not ok${where}`), { tab: 'services' });
 }
@@ -62,7 +62,8 @@ function resultTable(caption, heading, services, at, oneNode) {
 
 /** problems has a line for each error, with the first agents that get it. */
 function problems(service, now, oneNode) {
-  const reason = p => [...new Set([words(p.error || p.state), p.detail])].filter(Boolean).join(', ');
+  const reason = p =>
+    [...new Set([words(p.error || p.state), p.detail, p.accepted && 'accepted'])].filter(Boolean).join(', ');
   const lines = [];
   let unnamed = agentsIn(service, 'failing') + agentsIn(service, 'degraded');
   for (const text of new Set(service.problems.map(reason))) {

@@ -16,8 +16,8 @@ export function summary(model, lost, at) {
 /** overallState includes the findings, because DNS can be down while every path is ok. */
 function overallState({ state, open }) {
   if (state !== 'ok') return state;
-  if (open.some(f => f.severity === 'critical')) return 'failing';
-  return open.some(f => f.severity === 'warning') ? 'degraded' : 'ok';
+  if (open.some(f => !f.accepted && f.severity === 'critical')) return 'failing';
+  return open.some(f => !f.accepted && f.severity === 'warning') ? 'degraded' : 'ok';
 }
 
 function headline(model, lost, at) {
@@ -30,8 +30,12 @@ function headline(model, lost, at) {
   if (!n) return at ? 'No agent was known then.' : 'No agent has reported yet.';
   const paths = `${count(sum.total, 'path')} ${n === 1 ? 'on the only node' : `between ${count(n, 'node')}`}`;
   if (model.state === 'ok') {
-    const problems = model.open.filter(f => f.severity !== 'info').length;
+    const problems = model.open.filter(f => !f.accepted && f.severity !== 'info').length;
     const left = sum.unknown ? `; ${number(sum.unknown)} ${are} unknown because agents have left` : '';
+    if (sum.accepted) {
+      const lead = problems ? `${count(problems, 'finding')}. ` : '';
+      return `${lead}${number(sum.ok)} of ${paths} ${are} ok, ${number(sum.accepted)} accepted${left}.`;
+    }
     if (problems) return `${count(problems, 'finding')}, although none of the ${paths} ${are} down${left}.`;
     return `${sum.unknown ? `${number(sum.ok)} of` : 'All'} ${paths} ${are} ok${left}.`;
   }
@@ -43,7 +47,8 @@ function headline(model, lost, at) {
   if (sum.unknown === sum.total) return `The state of all ${paths} is unknown${why}.`;
   const others =
     first === 'unknown' ? ', the others ok' : rest.map(state => `, ${number(sum[state])} ${state}`).join('');
-  return `${number(sum[first])} of ${paths} ${are} ${first}${others}.${affectedFamily(model)}`;
+  const accepted = sum.accepted ? `, ${number(sum.accepted)} accepted` : '';
+  return `${number(sum[first])} of ${paths} ${are} ${first}${accepted}${others}.${affectedFamily(model)}`;
 }
 
 function affectedFamily(model) {

@@ -13,7 +13,7 @@ const EVERY = 15000,
   SOON = 3000;
 const APART = 2500; // what changes within this is one change: agents report one after the other
 
-const markOf = finding => ({ critical: FAILING, warning: DEGRADED })[finding.severity] ?? UNKNOWN;
+const markOf = f => (!f.accepted && { critical: FAILING, warning: DEGRADED }[f.severity]) || UNKNOWN;
 
 /** Past is the slider. at(moment) is called for a chosen time, '' for now. */
 export class Past {

@@ -1,5 +1,17 @@
 // Describes the cell or name under the pointer in a tooltip, and the cell under the cursor for screen readers.
-import { KINDS, NONE, STATES, count, millis, number, pathWords } from './format.js';
+import {
+  ACCEPTED,
+  DEGRADED,
+  FAILING,
+  KINDS,
+  NONE,
+  STATES,
+  UNKNOWN,
+  count,
+  millis,
+  number,
+  pathWords,
+} from './format.js';
 import { markOf } from './model.js';
 
 /** tooltip shows item a, or the pair of a and b, at a point of the matrix. Without a point it is spoken instead. */
@@ -39,8 +51,8 @@ function describePair({ plane, heat }, a, b) {
 
 /** shares describes how many of the paths between groups are in each state. */
 function shares(counts) {
-  const total = counts.slice(0, NONE).reduce((a, b) => a + b),
-    bad = [3, 2, 1].filter(mark => counts[mark]);
+  const total = counts.reduce((a, b) => a + b) - counts[NONE],
+    bad = [FAILING, DEGRADED, UNKNOWN, ACCEPTED].filter(mark => counts[mark]);
   if (!total) return '';
   if (!bad.length) return `all ${count(total, 'path')} ok`;
   return bad

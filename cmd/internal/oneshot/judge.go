@@ -75,6 +75,7 @@ func isNotPassed(c Check) bool { return c.Status == Failed || c.Status == Unknow
 func (m *meshState) faults(services []Check) (list, excused []*diagnose.Finding) {
 	for i := range m.Findings {
 		switch f := &m.Findings[i]; {
+		case f.Accepted != nil: // the server has marked its paths
 		case f.Severity == causes.Info, m.checks.skips(m.checkOf(f, services)):
 			excused = append(excused, f)
 		case !isOnlyAbout(f, func(node string) bool { return m.nodes.inTransit[node] }):
@@ -160,7 +161,11 @@ func checkOf(f *diagnose.Finding, checks []Check) string {
 
 func (m *meshState) checkReports() Check {
 	if len(m.silent) == 0 {
-		return passed(checkReports, "Results arrive from "+count(len(m.agents), "agent")+".")
+		text := "Results arrive from " + count(len(m.agents), "agent") + "."
+		if len(m.acceptedSilent) > 0 {
+			text += " None arrive from " + nodesOf(m.acceptedSilent) + ", which is accepted."
+		}
+		return passed(checkReports, text)
 	}
 	text := fmt.Sprintf("No results arrive from %d of %s, on %s, although their pods run. They reach the server "+
 		"neither directly nor through other agents: check the pod network, and cluster-wide network policies.",
@@ -185,6 +190,9 @@ func (m *meshState) checkMTU() Check {
 	case p.pending > 0:
 		return waiting(checkMTU,
 			fmt.Sprintf("%d of %s await their full-size or TCP probe.", p.pending, paths)).after(forever)
+	case p.accepted > 0:
+		return passed(checkMTU, fmt.Sprintf("Full-size packets pass on %d of %s; %d belong to accepted findings.",
+			p.passed, paths, p.accepted))
 	case p.passed == 0:
 		return waiting(checkMTU, "No path works that could be tested.")
 	case p.dead > 0:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/api/client"
+	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
@@ -259,4 +260,27 @@ func TestCheckMTU_NamesASmallerPathMTU(t *testing.T) {
 	if got.Status != Passed || got.Message != "Large packets pass on all 4 paths. The MTU is 1400." {
 		t.Errorf("got %s: %s", got.Status, got.Message)
 	}
+}
+
+func TestJudge_LeavesOutOnlyWhatIsAccepted(t *testing.T) {
+	acceptPath := func(m *meshState) {
+		breakPath(m)
+		counts, f := m.Paths["pod-to-pod"], finding(causes.PairBroken, "", "b")
+		counts.Accepted.Failing, m.Pairs[0].Accepted, f.Accepted = 1, true, &mesh.AcceptedEntry{}
+		m.Paths["pod-to-pod"], m.Findings = counts, append(m.Findings, f)
+	}
+	acceptDNS := func(m *meshState) { m.service("b", 0).State, m.service("b", 0).Accepted = "failing", true }
+	acceptSilence := func(m *meshState) {
+		m.Nodes[1].Agents["pod"] = client.Agent{State: "absent", Accepted: true}
+		m.index()
+	}
+	wantVerdicts(t, map[string]verdictCase{
+		"a path":       when(Passed, "", acceptPath),
+		"a service":    when(Passed, "", acceptDNS),
+		"silence":      when(Passed, "", acceptSilence),
+		"another path": when(Failed, causeUndiagnosed, acceptPath, breakPath),
+		"another node": when(Failed, causeUndiagnosed, acceptDNS, func(m *meshState) {
+			m.service("a", 0).State = "failing"
+		}),
+	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"netchecker/api/client"
 	"netchecker/cmd/internal/chart"
+	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 )
@@ -28,6 +29,7 @@ type matrix struct {
 	Pairs    []client.Pair
 	Findings []diagnose.Finding
 	Coverage coverage.Report
+	Entries  []mesh.AcceptedEntry `json:"accepted_entries"`
 }
 
 // meshState is one observation of the running mesh.
@@ -39,6 +41,8 @@ type meshState struct {
 	nodes *nodeSet
 	// agents are those that run on ready nodes, and silent those of them without a current report.
 	agents, silent []workload
+	// acceptedSilent need not report, and are in neither list.
+	acceptedSilent []workload
 	probes         probeCounts
 	proxy          Check
 
@@ -100,7 +104,7 @@ func (r *run) checkMesh(ctx context.Context) []Check {
 		return append(checks, lostContact(err)...)
 	}
 	if r.last, m.proxy.Name = m, checkProxy; !r.Checks.skips(checkProxy) && !m.isSecondNetwork {
-		m.proxy = r.checkProxy(ctx, pods, running)
+		m.proxy = r.checkProxy(ctx, pods, m.agents)
 	}
 	return append(checks, m.judge()...)
 }
@@ -148,6 +152,9 @@ func (m *meshState) index() {
 		m.reports[workload{podAgentApp, n.Name}] = n.Agents["pod"]
 		m.reports[workload{hostAgentApp, n.Name}] = n.Agents["host"]
 	}
+	isAccepted := func(w workload) bool { return m.reports[w].Accepted }
+	m.acceptedSilent = slices.DeleteFunc(slices.Clone(m.agents), func(w workload) bool { return !isAccepted(w) })
+	m.agents = slices.DeleteFunc(slices.Clone(m.agents), isAccepted)
 	m.silent = slices.DeleteFunc(slices.Clone(m.agents), func(w workload) bool {
 		return m.reports[w].State == reporting
 	})
@@ -180,6 +187,11 @@ func (r *run) describe(ctx context.Context, result *Result) {
 		return
 	}
 	result.Findings = append(result.Findings, r.last.Findings...)
+	for _, e := range r.last.Entries {
+		if e.Note != "" {
+			result.Notes = append(result.Notes, e.Note)
+		}
+	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout/3)
 	defer cancel()
 	if text, err := r.read(ctx, "/api/v1/matrix", url.Values{"format": {"text"}}); err == nil {

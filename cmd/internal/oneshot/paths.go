@@ -63,9 +63,11 @@ type pathVerdicts struct {
 	excusedBad, excusedUnknown int
 }
 
+func (v *pathVerdicts) accepted() int { return v.Total - v.OK - v.Degraded - v.Failing - v.Unknown }
+
 func (m *meshState) judgePaths(excused []*diagnose.Finding, kinds []string) (v pathVerdicts) {
 	for _, kind := range kinds {
-		v.Counts = addCounts(v.Counts, m.Paths[kind])
+		v.Counts = addCounts(v.Counts, m.Paths[kind].Unaccepted())
 	}
 	isTested := map[string]bool{}
 	for _, w := range m.agents {
@@ -74,7 +76,7 @@ func (m *meshState) judgePaths(excused []*diagnose.Finding, kinds []string) (v p
 	for _, pair := range m.Pairs {
 		p := path{pair.Source, pair.Destination, pair.Path, pair.Family}
 		switch {
-		case !slices.Contains(kinds, p.Path):
+		case !slices.Contains(kinds, p.Path), pair.Accepted:
 		case !isBad(pair.State):
 			if !isTested[p.Source] || !isTested[p.Destination] {
 				v.excusedUnknown++
@@ -98,10 +100,22 @@ func (m *meshState) checkPaths(name string, excused []*diagnose.Finding, kinds .
 	case v.Total == 0 && len(m.nodes.ready) == 1 && len(m.silent) == 0 &&
 		(name == checkHostNetwork || len(m.agents) == 1):
 		return skipped(name, "Not tested: it takes two nodes.")
+	case v.Total == 0 && len(m.acceptedSilent) > 0 && len(m.silent) == 0:
+		return skipped(name, "Not tested: it takes two nodes that report.")
+	}
+	return m.checkWorkingPaths(name, &v)
+}
+
+// checkWorkingPaths judges paths of which none fails the test.
+func (m *meshState) checkWorkingPaths(name string, v *pathVerdicts) Check {
+	switch {
 	case v.Total == 0:
 		return waiting(name, "No path is known: it takes two agents.")
-	case v.OK == 0 || v.Unknown > v.excusedUnknown || len(m.silent) > 0:
+	case v.OK+v.accepted() == 0 || v.Unknown > v.excusedUnknown || len(m.silent) > 0:
 		return waiting(name, fmt.Sprintf("%d of %s have no result.", v.Unknown, count(v.Total, "path")))
+	case v.accepted() > 0:
+		return passed(name, fmt.Sprintf("%d of %d paths work over %s; %d belong to accepted findings.",
+			v.OK, v.Total, m.means(), v.accepted()))
 	case v.OK < v.Total:
 		return passed(name, fmt.Sprintf("%d of %d paths work over %s; the others concern nodes or checks that are "+
 			"left "+

@@ -17,19 +17,19 @@ const maxSources = 32
 // rarer full-size and TCP probes have had their turn.
 type probeCounts struct {
 	// A path is pending until its probes have results, and otherwise dead if small packets fail too.
-	passed, pending, dead, tooBig int
-	hasIPv4, hasIPv6              bool
+	passed, pending, dead, tooBig, accepted int
+	hasIPv4, hasIPv6                        bool
 	// isSample is set if only the paths from maxSources nodes were read.
 	isSample bool
 }
 
 func (c *probeCounts) add(other probeCounts) {
 	c.passed, c.pending = c.passed+other.passed, c.pending+other.pending
-	c.dead, c.tooBig = c.dead+other.dead, c.tooBig+other.tooBig
+	c.dead, c.tooBig, c.accepted = c.dead+other.dead, c.tooBig+other.tooBig, c.accepted+other.accepted
 	c.hasIPv4, c.hasIPv6 = c.hasIPv4 || other.hasIPv4, c.hasIPv6 || other.hasIPv6
 }
 
-func (c *probeCounts) total() int { return c.passed + c.pending + c.dead + c.tooBig }
+func (c *probeCounts) total() int { return c.passed + c.pending + c.dead + c.tooBig + c.accepted }
 
 // measurements caches the counts of the source nodes whose paths have all passed.
 type measurements struct {
@@ -90,8 +90,12 @@ func parseProbes(matrix io.Reader, tested map[string]bool) (c probeCounts, err e
 			return c, fmt.Errorf("no column %s", name)
 		}
 	}
+	accepted := slices.Index(rows[0], "accepted") // older servers have no such column
 	for _, row := range rows[1:] {
-		if tested[row[at[0]]] {
+		switch {
+		case accepted >= 0 && row[accepted] != "":
+			c.accepted++
+		case tested[row[at[0]]]:
 			c.addPath(row[at[1]], row[at[2]], row[at[3]], row[at[4]])
 		}
 	}

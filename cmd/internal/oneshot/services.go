@@ -45,14 +45,16 @@ func resultsOf(agent client.Agent, belongs func(role.Class) bool) (results []cli
 
 // checkService judges the results of each tested agent for some services. Every pod agent must have one.
 func (m *meshState) checkService(name string, belongs func(role.Class) bool) Check {
-	var failing []string
+	var failing, accepted []string
 	example, answered, isPending := "", 0, false
 	for _, w := range m.agents {
 		agent := m.reports[w]
 		results := resultsOf(agent, belongs)
+		listed := len(results)
+		results = slices.DeleteFunc(results, func(s client.Service) bool { return s.Accepted })
 		bad := slices.IndexFunc(results, func(s client.Service) bool { return isBad(s.State) })
 		switch {
-		case agent.State != reporting, len(results) == 0 && w.app == podAgentApp:
+		case agent.State != reporting, listed == 0 && w.app == podAgentApp:
 			isPending = true
 		case bad >= 0:
 			s := &results[bad]
@@ -60,7 +62,9 @@ func (m *meshState) checkService(name string, belongs func(role.Class) bool) Che
 				cmp.Or(example, s.Address+": "+cmp.Or(s.Detail, s.Error, s.State))
 		case slices.ContainsFunc(results, func(s client.Service) bool { return s.State != "ok" }):
 			isPending = true
-		case len(results) > 0:
+		case len(results) < listed:
+			accepted = append(accepted, w.node)
+		case listed > 0:
 			answered++
 		}
 	}
@@ -68,8 +72,11 @@ func (m *meshState) checkService(name string, belongs func(role.Class) bool) Che
 	case len(failing) > 0:
 		return failed(name, causeUndiagnosed,
 			fmt.Sprintf("It fails from %s (%s).", enumerate(slices.Compact(failing)), example))
-	case isPending || answered == 0:
+	case isPending || answered+len(accepted) == 0:
 		return waiting(name, "Not every agent has a result for it.")
+	case len(accepted) > 0:
+		return passed(name, fmt.Sprintf("It answers %s. That it fails from %s is accepted.",
+			count(answered, "agent"), enumerate(slices.Compact(accepted))))
 	}
 	return passed(name, "It answers "+count(answered, "agent")+".")
 }

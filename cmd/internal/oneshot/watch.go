@@ -83,7 +83,7 @@ type watchedFinding struct {
 	diagnose.Finding
 	// services are the service checks when it was first seen. They decide its check even after they have recovered.
 	services []Check
-	// isSkipped is set if the user skips that check.
+	// isSkipped is set if the user skips that check, or has accepted the finding.
 	isSkipped bool
 }
 
@@ -192,7 +192,7 @@ func (w *watcher) addFindings(list []diagnose.Finding, now time.Time, m *meshSta
 		}
 		known := &w.findings[at]
 		f.Since = known.Since
-		known.Finding, known.isSkipped = f, m.checks.skips(m.checkOf(&f, known.services))
+		known.Finding, known.isSkipped = f, f.Accepted != nil || m.checks.skips(m.checkOf(&f, known.services))
 	}
 }
 
@@ -247,7 +247,7 @@ func (w *watcher) isExplained(o *outage) bool {
 		f, nodes := &w.findings[i].Finding, w.findings[i].Location.Nodes
 		isNear := len(nodes) == 0 || slices.Contains(nodes, o.Source) || slices.Contains(nodes, o.Destination)
 		switch {
-		case f.Explains == 0 || !isNear || !spanOf(f).overlaps(o.span, mergeGap):
+		case f.Explains == 0 || !isNear || isWithinGroup(f, o.path) || !spanOf(f).overlaps(o.span, mergeGap):
 		case !w.findings[i].isSkipped && !w.isPlanned(f):
 			return true
 		case w.lies(o.span, spanOf(f), recoveryMargin):
@@ -255,6 +255,15 @@ func (w *watcher) isExplained(o *outage) bool {
 		}
 	}
 	return areCovered(o.path, o.probes, excusing)
+}
+
+// isWithinGroup reports whether a path does not cross the split that a finding is about.
+func isWithinGroup(f *diagnose.Finding, p path) bool {
+	groupOf := func(node string) int {
+		return slices.IndexFunc(f.Location.Groups, func(group []string) bool { return slices.Contains(group, node) })
+	}
+	from, to := groupOf(p.Source), groupOf(p.Destination)
+	return f.Kind == causes.Partition && len(f.Location.Groups) > 0 && (from == to || min(from, to) < 0)
 }
 
 // interruptions lists the findings, and the failures of paths that were too short for one, in order of time.

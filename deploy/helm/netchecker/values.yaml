@@ -57,6 +57,8 @@ server:
   toleratedLoss: ""
   # Coverage gaps that are intended, such as dns_service or node:gpu-*. [IGNORE_GAPS]
   ignoreGaps: []
+  # Findings that are intended or known, such as {kind: partition, nodeSelector: pool=dmz, reason: firewall}. [ACCEPTED_FINDINGS]
+  acceptedFindings: []
   # Checks that do not run: canary, pod-events, local-pods, proxy-health, held-connections, lookups or
   # upstream-dns. [DISABLE_CHECKS]
   disableChecks: []

@@ -16,13 +16,14 @@ import (
 
 var holds = regexp.MustCompile(`(?m)^( +for: ).*$`)
 
+func withShortHolds(text string) string {
+	return holds.ReplaceAllString(strings.ReplaceAll(text, "interval: 15s", "interval: 3s"), "${1}5s")
+}
+
 // everyAlertFires runs a copy of the shipped rules in which each condition needs to hold for 5 s
 // only, scraped every 3 s: the expressions are the shipped ones.
 func everyAlertFires(t *testing.T, w *world) {
-	p := w.prometheus(t, "prometheus-fast", func(text string) string {
-		text = strings.ReplaceAll(text, "interval: 15s", "interval: 3s")
-		return holds.ReplaceAllString(text, "${1}5s")
-	})
+	p := w.prometheus(t, "prometheus-fast", withShortHolds)
 	await(t, "targets", func() error { return p.scrapes(t.Context(), len(w.Nodes)) })
 	p.quiet(t)
 	for _, f := range []struct {

@@ -114,6 +114,10 @@ spec:
             {{- with include "netchecker.ignoreGaps" . }}
             - {{ printf "-ignore-gaps=%s" . | quote }}
             {{- end }}
+            {{- with get .Values.server "acceptedFindings" }}
+            {{- /* Kubernetes would expand $(NAME) in a reason. */}}
+            - {{ toJson . | replace "$" "$$" | printf "-accepted-findings=%s" | quote }}
+            {{- end }}
             {{- with include "netchecker.disabledChecks" . }}
             - -disable-checks={{ . }}
             {{- end }}

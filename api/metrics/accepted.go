@@ -1,0 +1,92 @@
+package metrics
+
+import (
+	"strconv"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"netchecker/api/metrics/series"
+	"netchecker/api/wire"
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose"
+	"netchecker/probe"
+)
+
+var (
+	findingAccepted = prometheus.NewDesc("netchecker_finding_accepted",
+		"1 for each open finding that is accepted, in place of netchecker_finding.",
+		[]string{"kind", "node", "peer", "network", "cause", "reason"}, nil)
+	acceptedEntry = prometheus.NewDesc("netchecker_accepted_entry",
+		"1 for each entry of the accepted findings; state is matched, unmatched or expired.",
+		[]string{"entry", "state", "reason"}, nil)
+	pathsAccepted = prometheus.NewDesc("netchecker_paths_accepted",
+		"Number of the paths in netchecker_paths that are accepted. Absent where it is 0.",
+		[]string{"path", "state"}, nil)
+	agentsAccepted = prometheus.NewDesc("netchecker_agents_accepted",
+		"Number of the agents in netchecker_agents that need not report. Absent where it is 0.",
+		[]string{"network", "state"}, nil)
+	silenceAccepted = series.NewFamily("netchecker_silence_accepted",
+		"1 for each agent that need not report; agent is as in the ncagent series.",
+		[]string{"node", "network", "agent"})
+	serviceAccepted = series.NewFamily("netchecker_service_accepted",
+		"1 for each service that fails from an agent because of an accepted finding.",
+		[]string{"node", "network", "service"})
+)
+
+// collectAccepted makes the series that the alert rules subtract. There are none without a list.
+func collectAccepted(ch chan<- prometheus.Metric, large series.Sink, view *mesh.View) {
+	entries := view.Acceptance().Entries
+	if len(entries) == 0 {
+		return
+	}
+	for _, e := range entries {
+		series.Gauge(ch, acceptedEntry, 1, strconv.Itoa(e.Number), string(e.State), series.Valid(e.Reason))
+	}
+	for k, counts := range view.AcceptedCounts() {
+		for state, n := range counts.ByState {
+			if n > 0 {
+				series.Gauge(ch, pathsAccepted, float64(n), mesh.PathKind(k).String(), probe.State(state).String())
+			}
+		}
+	}
+	silent := map[[2]string]int{}
+	for i, a := range view.Agents() {
+		if view.IsSilenceAccepted(i) {
+			silent[[2]string{a.Network.String(), a.Report.String()}]++
+			large.Add(silenceAccepted, 1, a.Node, a.Network.String(), wire.LabelOf(a.Key))
+		}
+	}
+	for labels, n := range silent {
+		series.Gauge(ch, agentsAccepted, float64(n), labels[:]...)
+	}
+}
+
+// collectAcceptedServices marks the results of the services that have series.
+func collectAcceptedServices(large series.Sink, view *mesh.View, common map[series.ServiceKey]bool) {
+	hasSeries := map[string]bool{}
+	for key := range common {
+		hasSeries[key.Name] = !probe.IsNodePort(key.Name) && series.Valid(key.Name) == key.Name
+	}
+	for r := range view.Acceptance().Results {
+		if hasSeries[r.Name] {
+			large.Add(serviceAccepted, 1, r.Agent.Node, r.Agent.Network.String(), r.Name)
+		}
+	}
+}
+
+func collectAcceptedFindings(ch chan<- prometheus.Metric, open []diagnose.Finding) {
+	seen := map[[6]string]bool{}
+	for i := range open {
+		f := &open[i]
+		if f.Accepted == nil || len(seen) == maxFindings {
+			continue
+		}
+		node, peer := f.Location.Place()
+		key := [6]string{string(f.Kind), series.Valid(node), series.Valid(peer), f.Location.Network, string(f.Cause),
+			series.Valid(f.Accepted.Reason)}
+		if !seen[key] {
+			seen[key] = true
+			series.Gauge(ch, findingAccepted, 1, key[:]...)
+		}
+	}
+}

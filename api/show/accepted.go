@@ -1,0 +1,68 @@
+package show
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"netchecker/mesh"
+	"netchecker/probe"
+)
+
+// acceptedKey marks a path, an agent or a service in JSON.
+const acceptedKey = `,"accepted":true`
+
+// acceptedCounts adds to the counts of a kind of path how many are accepted, if any is.
+func (j *jsonBuf) acceptedCounts(c mesh.Counts) {
+	if c.Total > 0 {
+		j.b = fmt.Appendf(j.b, `,"accepted":{"degraded":%d,"failing":%d,"unknown":%d}`,
+			c.ByState[probe.Degraded], c.ByState[probe.Failing], c.ByState[probe.Unknown])
+	}
+}
+
+// acceptedEntries adds the entries of the accepted findings, if there are any.
+func (j *jsonBuf) acceptedEntries(v *mesh.View) {
+	if entries := v.Acceptance().Entries; len(entries) > 0 {
+		body, err := json.Marshal(entries)
+		if err != nil {
+			panic(err) // they are plain data
+		}
+		j.b = append(append(j.b, `,"accepted_entries":`...), body...)
+	}
+}
+
+func (m *Matrix) countAccepted() (n int) {
+	for _, c := range m.View.AcceptedCounts() {
+		n += c.Total
+	}
+	return n
+}
+
+// textEntries notes the entries that accept nothing.
+func (m *Matrix) textEntries(w io.Writer) {
+	end := ""
+	for _, e := range m.View.Acceptance().Entries {
+		if e.Note != "" {
+			fmt.Fprintf(w, "note: %s\n", printable(e.Note))
+			end = "\n"
+		}
+	}
+	io.WriteString(w, end)
+}
+
+// isAccepted reports whether an agent's result is bad, and accepted.
+func isAccepted(v *mesh.View, agent mesh.Key, s *probe.Service) bool {
+	return s.State >= probe.Degraded && v.Acceptance().Results[mesh.ServiceResult{Agent: agent, Name: s.Name}]
+}
+
+func (m *Matrix) isSilenceAccepted(a *mesh.AgentView) bool {
+	return a.Report != mesh.Reporting && m.View.Acceptance().Silent[a.Key]
+}
+
+// acceptedText ends a line about something that is accepted.
+func acceptedText(isAccepted bool) string {
+	if isAccepted {
+		return " (accepted)"
+	}
+	return ""
+}

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"netchecker/cmd/internal/acceptlist"
+	"netchecker/cmd/internal/chart"
+	"netchecker/mesh/diagnose"
+)
+
+// printEntries prints the entries that would accept the findings which none does yet.
+func printEntries(ctx context.Context, s *asker, o *output, findings []diagnose.Finding) error {
+	var m overview
+	if err := s.read(ctx, "/api/v1/overview", nil, &m); err != nil {
+		return err
+	}
+	entries := []acceptlist.Suggestion{}
+	for i := range findings {
+		if findings[i].Accepted == nil {
+			entries = append(entries, acceptlist.Suggest(&findings[i], len(m.Nodes))...)
+		}
+	}
+	switch {
+	case o.form == formJSON:
+		return json.NewEncoder(o.w).Encode(entries)
+	case len(entries) == 0:
+		_, err := fmt.Fprintln(o.w, "# There is no finding to accept.")
+		return err
+	}
+	text, err := yaml.Marshal(entries)
+	if err == nil {
+		_, err = o.w.Write(text)
+	}
+	return err
+}
+
+// acceptanceText says why a finding is accepted; "" if it is not.
+func acceptanceText(f *diagnose.Finding) string {
+	if f.Accepted == nil {
+		return ""
+	}
+	until := ""
+	if !f.Accepted.Until.IsZero() {
+		until = " until " + moment(f.Accepted.Until)
+	}
+	return fmt.Sprintf("    %s, accepted by entry %d%s: %s\n", f.Severity, f.Accepted.Number, until, reasonOf(f))
+}
+
+func reasonOf(f *diagnose.Finding) string {
+	if f.Accepted == nil {
+		return ""
+	}
+	return clean(f.Accepted.Reason)
+}
+
+// acceptedText says what a verdict of ok leaves out.
+func (m *overview) acceptedText(paths int) string {
+	isOpen := func(f diagnose.Finding) bool { return f.Accepted == nil }
+	findings, silent := len(slices.DeleteFunc(slices.Clone(m.Findings), isOpen)), 0
+	for _, n := range m.Nodes {
+		if n.Pod.Accepted || n.Host.Accepted {
+			silent++
+		}
+	}
+	if findings+paths+silent == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; accepted findings: %d, paths: %d, nodes without reports: %d", findings, paths, silent)
+}
+
+// addAccepted checks the accepted findings among the values of a test, and adds those of some files.
+func addAccepted(values chart.Values, files []string) error {
+	const path = "server.acceptedFindings"
+	given, _ := chart.Lookup[[]any](values, path)
+	for _, item := range given {
+		entry, _ := item.(chart.Values)
+		// YAML has turned a date into the start of its day.
+		if until, isTime := entry["until"].(time.Time); isTime && until.Equal(until.Truncate(24*time.Hour)) {
+			entry["until"] = until.UTC().Format(time.DateOnly)
+		}
+	}
+	var list acceptlist.List
+	text, err := yaml.Marshal(given)
+	if err == nil {
+		err = list.Add(text)
+	}
+	if err != nil {
+		return fmt.Errorf("--values: %s: %w", path, err)
+	}
+	for _, name := range files {
+		if err := list.AddFile(name); err != nil {
+			return fmt.Errorf("--accepted-findings %w", err)
+		}
+	}
+	if len(list.Written) > 0 {
+		chart.Set(values, path, list.Written)
+	}
+	return nil
+}
