@@ -45,7 +45,7 @@ func (s *Server) attendance(c echo.Context) (_ *attendance, err error) {
 	if a.records, a.pods, err = s.existing(c, a.at); err != nil {
 		return nil, err
 	}
-	if silent := s.cfg.Matrix.Acceptance().Silent; len(silent) > 0 {
+	if silent := s.sharedView().Acceptance().Silent; len(silent) > 0 {
 		a.records = slices.DeleteFunc(slices.Clone(a.records), func(r *wire.Record) bool { return silent[r.Key()] })
 		a.pods = slices.DeleteFunc(slices.Clone(a.pods), func(p ExpectedPod) bool { return silent[p.Key] })
 	}

@@ -88,7 +88,7 @@ func (s *Server) getFindings(c echo.Context) error {
 		Entries  []mesh.AcceptedEntry `json:"accepted_entries,omitempty"`
 	}{Findings: found}
 	if at.IsZero() {
-		answer.Entries = s.cfg.Matrix.Acceptance().Entries
+		answer.Entries = s.sharedView().Acceptance().Entries
 	}
 	if answer.Findings == nil {
 		answer.Findings = []diagnose.Finding{}

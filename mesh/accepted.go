@@ -51,13 +51,6 @@ func (m *Matrix) SetAcceptance(a Acceptance) {
 	m.acceptance = a
 }
 
-// Acceptance returns what SetAcceptance has set.
-func (m *Matrix) Acceptance() Acceptance {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.acceptance
-}
-
 // Acceptance returns what is accepted. A view of the past accepts nothing.
 func (v *View) Acceptance() Acceptance { return v.acceptance }
 

@@ -179,18 +179,23 @@ func (e *Engine) judge(t *target, k Kind, enter func(*Window)) {
 	if (w.state != state || w.code != code || w.bad != bad) && !isFirst {
 		e.dirty = true
 	}
-	switch {
-	case w.state == state, e.isAcceptedOutage(t):
-	case w.state == Failing || w.state == Degraded && k != UDP:
-		e.compare(t, k)
-		e.warn(t)
-	case w.state == OK && state >= Degraded && k == UDP:
-		e.restart(t, state)
-	}
+	e.askOtherKinds(t, k, state)
 	e.extra.noteChange(t, k, state)
 	e.followChange(t, k, state)
 	if w.Dirty() || t.IsAccepted {
 		e.heat(t, k)
+	}
+}
+
+// askOtherKinds follows a change of kind k from state was.
+func (e *Engine) askOtherKinds(t *target, k Kind, was State) {
+	switch w := &t.probes[k].win; {
+	case w.state == was, e.isAcceptedOutage(t):
+	case w.state == Failing || w.state == Degraded && k != UDP:
+		e.compare(t, k)
+		e.warn(t)
+	case w.state == OK && was >= Degraded && k == UDP:
+		e.restart(t, was)
 	}
 }
 

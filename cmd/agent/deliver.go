@@ -44,6 +44,8 @@ type serverState struct {
 	services *[]wire.ServiceTarget
 	// checks are those that it last wanted; nil while it has said nothing of them.
 	checks *wire.Checks
+	// accepted are the paths that it last allowed to fail; nil while it has sent no list.
+	accepted *[]mesh.PackedPathSet
 	// nodePort is what its last answer named.
 	nodePort wire.NodePort
 }
@@ -223,6 +225,7 @@ func (a *Agent) finish(d *delivery) {
 	}
 	s.isUnreached = !s.isReached
 	a.noteReached()
+	a.followAccepted()
 	a.wonder(a.posted, a.serverStates)
 	a.takeOrder(a.posted, a.serverStates)
 	a.watchServices(a.posted, a.serverStates)
@@ -284,6 +287,7 @@ func (a *Agent) obey(s *serverState, answer *wire.RowAnswer, known mesh.Known) {
 		s.services = answer.Services
 	}
 	s.checks = cmp.Or(answer.Checks, s.checks)
+	s.accepted = cmp.Or(answer.AcceptedPaths, s.accepted)
 	s.lookUps, s.throughput, s.nodePort = answer.LookUps, answer.Throughput, answer.NodePort
 	s.Hold(answer.HoldEvidence, a.plan.Load().Nodes)
 	if now := time.Now(); s.Hurries(a.packed.Load(), now) { // it was restarted, or holds nothing back any longer
@@ -293,7 +297,6 @@ func (a *Agent) obey(s *serverState, answer *wire.RowAnswer, known mesh.Known) {
 	a.engine.SetToleratedLoss(tolerated)
 	a.watch.SetToleratedLoss(tolerated)
 	a.engine.Request(answer.Rechecks)
-	a.followAccepted(answer.AcceptedPaths)
 	if answer.WantsReport {
 		wake(a.reportWanted)
 	}
@@ -307,13 +310,19 @@ func (a *Agent) obey(s *serverState, answer *wire.RowAnswer, known mesh.Known) {
 	}
 }
 
-// followAccepted has the plan made anew when a server has sent the paths that may fail.
-func (a *Agent) followAccepted(sets *[]mesh.PackedPathSet) {
-	if sets == nil {
-		return
-	}
-	if len(*sets) == 0 { // which every start of a server sends
-		sets = nil
+// followAccepted has the plan made anew when the paths that may fail have changed. The first server that names any
+// decides, and they stay while none has sent a list.
+func (a *Agent) followAccepted() {
+	sets := a.acceptedPaths.Load()
+	for _, at := range slices.Sorted(slices.Values(a.posted)) {
+		s := a.serverStates[at]
+		if s.accepted == nil || !s.isReached {
+			continue
+		}
+		if sets = nil; len(*s.accepted) > 0 {
+			sets = s.accepted
+			break
+		}
 	}
 	if a.acceptedPaths.Swap(sets) != sets {
 		wake(a.sizesNews)

@@ -99,7 +99,7 @@ func addAccepted(values chart.Values, files []string) error {
 		}
 	}
 	if len(list.Written) > 0 {
-		chart.Set(values, path, list.Written)
+		chart.Merge(values, chart.Values{"server": chart.Values{"acceptedFindings": list.Written}})
 	}
 	return nil
 }

@@ -63,7 +63,8 @@ func TestAddAccepted_KeepsTheWholeDayOfAValuesFile(t *testing.T) {
 	if err == nil {
 		err = addAccepted(values, []string{name})
 	}
-	got, _ := chart.Lookup[[]acceptlist.Written](values, "server.acceptedFindings")
+	server, _ := values["server"].(chart.Values)
+	got, _ := server["acceptedFindings"].([]acceptlist.Written)
 	if err != nil || len(got) != 2 || got[0]["until"] != "2027-01-31" || got[1]["until"] != "2027-01-31" {
 		t.Errorf("%v, %v", got, err)
 	}

@@ -14,7 +14,7 @@ spec:
     - name: netchecker
       rules:
         - alert: NetCheckerAgentErrors
-          expr: absent(ncagent_error_count_total) or increase(ncagent_error_count_total[1h]) > 10
+          expr: absent(ncagent_error_count_total) or increase(ncagent_error_count_total[1h]) > 10 unless on (agent, network_name) max_over_time(netchecker_silence_accepted[1h])
           for: 5m
           labels:
             severity: warning
@@ -25,7 +25,7 @@ spec:
         # Its other form, fewer than 15 reports in 5 minutes, was for a report every 15 seconds and is
         # always true with one a minute. With AGENT_REPORT_INTERVAL above 300 the range must grow too.
         - alert: NetCheckerReportsMissing
-          expr: absent(ncagent_report_count_total) or increase(ncagent_report_count_total[5m]) < 1
+          expr: absent(ncagent_report_count_total) or increase(ncagent_report_count_total[5m]) < 1 unless on (agent, network_name) netchecker_silence_accepted
           for: 5m
           labels:
             severity: warning
@@ -65,7 +65,9 @@ spec:
             count by (source, destination, network) (
                 label_replace(
                     label_replace(
-                        min by (source, destination, path, family) (netchecker_path_up{network_name="", probe="udp"}) == 0,
+                        min by (source, destination, path, family) (netchecker_path_up{network_name="", probe="udp"}) == 0
+                          unless on (source, destination, path, family) netchecker_path_accepted{network_name=""}
+                          unless on (source) label_replace(netchecker_silence_accepted{network_name=""}, "source", "$1", "node", "(.*)"),
                         "network", "pod", "", ""),
                     "network", "host", "path", "host-to-host"))
         # Nodes that most others have failing paths with, either way, on a network. How many there are
@@ -103,7 +105,10 @@ spec:
             summary: "{{ $labels.kind }} on {{ $labels.node }}{{ with $labels.peer }} with {{ . }}{{ end }}{{ with $labels.cause }}: {{ . }}{{ end }}"
             description: "The evidence and what to do: curl 'http://NODE:31081/api/v1/findings'"
         - alert: NetCheckerServiceFailing
-          expr: min by (node, network, service, kind) (netchecker_service_up{network_name=""}) == 0
+          expr: |
+            min by (node, network, service, kind) (netchecker_service_up{network_name=""}) == 0
+            unless on (node, network, service) netchecker_service_accepted{network_name=""}
+            unless on (node, network) netchecker_silence_accepted{network_name=""}
           for: 1m
           labels:
             severity: warning
@@ -114,7 +119,10 @@ spec:
           expr: |
             absent(netchecker_paths{network_name=""})
             or
-            max(sum by (instance) (netchecker_paths{network_name="", state="unknown"}) / sum by (instance) (netchecker_paths{network_name=""})) > 0.5
+            max(
+                sum by (instance) (netchecker_paths{network_name="", state="unknown"} - netchecker_paths_accepted{network_name=""} or netchecker_paths{network_name="", state="unknown"})
+                /
+                sum by (instance) (netchecker_paths{network_name=""} - netchecker_paths_accepted{network_name=""} or netchecker_paths{network_name=""})) > 0.5
             or
             max(rate(netchecker_rows_accepted_total{network_name=""}[2m])) == 0
           for: 2m
@@ -124,7 +132,7 @@ spec:
             summary: "The state of most paths is unknown"
             description: "The server cannot be scraped, or it has no recent rows from most agents: paths that look fine may be failing"
         - alert: NetCheckerAgentsMissing
-          expr: max by (network) (sum by (instance, network) (netchecker_agents{network_name="", state=~"stale|absent"})) > 0
+          expr: max by (network) (sum by (instance, network) (netchecker_agents{network_name="", state=~"stale|absent"} - netchecker_agents_accepted{network_name=""} or netchecker_agents{network_name="", state=~"stale|absent"})) > 0
           for: 2m
           labels:
             severity: warning

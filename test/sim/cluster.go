@@ -178,7 +178,7 @@ func (c *Cluster) Recheck(ids map[mesh.Key][]uint64) { c.server.rechecks = ids }
 
 // Accept sets what the server's views accept, and which paths its answers allow to fail.
 func (c *Cluster) Accept(a mesh.Acceptance) {
-	if a.Paths != c.server.matrix.Acceptance().Paths {
+	if a.Paths != c.View().Acceptance().Paths {
 		c.server.accepted = new(a.Paths.PackFailing())
 	}
 	c.server.matrix.SetAcceptance(a)

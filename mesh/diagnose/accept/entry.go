@@ -39,7 +39,7 @@ type Nodes struct {
 // IsSet reports whether there is any condition.
 func (n Nodes) IsSet() bool { return len(n.Names) > 0 || n.Selector != nil }
 
-// Matcher returns a test for the selected nodes. A selector fits no node whose labels are unknown, which nil stands for.
+// Matcher returns a test for the selected nodes. A selector fits no node whose labels are nil: they are unknown.
 func (n Nodes) Matcher() func(name string, labels map[string]string) bool {
 	var patterns []string
 	isListed := map[string]bool{}

@@ -79,7 +79,8 @@ func newSeparation(t *testing.T) *separation {
 }
 
 func acceptedList(until string) string {
-	return fmt.Sprintf("- kind: partition\n  nodeSelector: pool=dmz\n  reason: %q\n  until: %s\n", acceptedReason, until)
+	return fmt.Sprintf("- kind: partition\n  nodeSelector: pool=dmz\n  reason: %q\n  until: %s\n",
+		acceptedReason, until)
 }
 
 func (s *separation) write(name, text string) string {

@@ -80,7 +80,8 @@ func (l *List) Begin(
 		}
 		e.partition.observe(v, now, l.names)
 		if own := e.partition.paths(); len(own) > 0 {
-			sets, separations = append(sets, own...), append(separations, inhibit.Separation{Nodes: e.nodes, Paths: own})
+			sets = append(sets, own...)
+			separations = append(separations, inhibit.Separation{Nodes: e.nodes, Paths: own})
 		}
 		for _, i := range e.partition.silentAgents(v) {
 			ignored[i] = true

@@ -15,9 +15,6 @@ type Separation struct {
 	Paths []mesh.PathSet
 }
 
-// totalLoss is the impact of a separation.
-var totalLoss = finding.Impact{Loss: [probe.Kinds]float64{1, 1, 1, 1}}
-
 // isOnRoute reports whether a request may cross the separation. That a service has no endpoint left on the side of the
 // peers is an outage of its own.
 func (s *Separation) isOnRoute(r *Request) bool {
@@ -60,7 +57,7 @@ func (fs *Faults) FollowAccepted(separations []Separation) {
 
 func (fs *Faults) isSeparated(r *Request) bool {
 	return slices.ContainsFunc(fs.separations, func(s Separation) bool { return s.isOnRoute(r) }) &&
-		expectedShare(&totalLoss, &r.Failure) == 1
+		expectedShare(&finding.Impact{Loss: [probe.Kinds]float64{1, 1, 1, 1}}, &r.Failure) == 1
 }
 
 func (fs *Faults) record(r *Request, e Explanation) {
