@@ -19,6 +19,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"netchecker/cmd/server"
+	"netchecker/mesh/diagnose/accept"
+	"netchecker/mesh/diagnose/causes"
 )
 
 func main() {
@@ -39,6 +41,7 @@ func main() {
 	past := flag.Int("past", 0, "make up an hour of loss and latency for this `number` of nodes, in -data-dir")
 	through := flag.String("through", "", "`URL` to which the agents post in place of the server's own")
 	alertmanager := flag.String("alertmanager", "", "`URL` of an Alertmanager that the server tells of findings")
+	separated := flag.String("separated", "", "`nodes` whose partition is accepted, as a pattern")
 	verbose := flag.Bool("verbose", false, "show the server's log")
 	flag.Parse()
 	log := slog.New(slog.DiscardHandler)
@@ -58,6 +61,12 @@ func main() {
 	r := &runner{world: &w, cfg: server.Default, through: *through}
 	r.cfg.Endpoint, r.cfg.DataDir, r.cfg.GossipPort = *endpoint, *data, 0
 	r.cfg.Log, r.cfg.Version, r.cfg.Diagnose = log, "synthetic", true
+	if *separated != "" {
+		r.cfg.Accepted = []accept.Entry{{
+			Kinds: []causes.Kind{causes.Partition}, Nodes: accept.Nodes{Names: []string{*separated}},
+			Reason: "<b>DMZ</b> & firewall",
+		}}
+	}
 	if *alertmanager != "" {
 		u, err := url.Parse(*alertmanager)
 		if err != nil {

@@ -3,11 +3,14 @@ package acceptlist
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -53,7 +56,7 @@ func (l *List) AddFile(name string) error {
 
 // Add appends the entries of all documents in a text. Errors name the entry.
 func (l *List) Add(text []byte) error {
-	for decoder := yaml.NewDecoder(bytes.NewReader(text)); ; {
+	for decoder := yaml.NewDecoder(bytes.NewReader(withYAMLEscapes(text))); ; {
 		var document yaml.Node
 		if err := decoder.Decode(&document); errors.Is(err, io.EOF) {
 			return nil
@@ -66,6 +69,20 @@ func (l *List) Add(text []byte) error {
 			}
 		}
 	}
+}
+
+var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+
+// withYAMLEscapes rewrites the strings of a JSON text, since the YAML library rejects surrogate pairs and \/.
+func withYAMLEscapes(text []byte) []byte {
+	if !json.Valid(text) {
+		return text
+	}
+	return jsonString.ReplaceAllFunc(text, func(quoted []byte) []byte {
+		var s string
+		_ = json.Unmarshal(quoted, &s) // the text is valid
+		return strconv.AppendQuote(nil, s)
+	})
 }
 
 func (l *List) addItem(item *yaml.Node) error {

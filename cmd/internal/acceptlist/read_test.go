@@ -70,3 +70,11 @@ func TestList_NamesTheBadEntry(t *testing.T) {
 		}
 	}
 }
+
+func TestList_ReadsTheEscapesOfJSON(t *testing.T) {
+	var l List
+	err := l.Add([]byte(`{"kind": "link_slow", "reason": "a\/b \"\ud83d\udd25\""}`))
+	if err != nil || l.Entries[0].Reason != `a/b "🔥"` {
+		t.Errorf("%+v, %v", l.Entries, err)
+	}
+}
