@@ -58,9 +58,8 @@ func (p *partition) newAlert(v *mesh.View) *track.Alert {
 		say(in, "from "+peers+" to "+nodes)
 	}
 	if p.isObserved(p.silence) {
-		if a.Location.Network = "host"; in == "" {
-			a.Text.Title = "No reports arrive from " + brief(p.nodes.Names)
-		}
+		// They may as well be down.
+		a.Location.Network, a.Text.Title = "host", "No reports arrive from "+brief(p.nodes.Names)
 		a.Text.Detail = message.Join(a.Text.Detail,
 			"No agent on "+nodes+" reports, so a fault there would not be seen.")
 	}
