@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
+	"netchecker/probe/evidence"
 )
 
 func entryFor(kind causes.Kind, nodes ...string) accept.Entry {
@@ -152,5 +153,35 @@ func TestAccepted_OnePairBesideAWidePartition(t *testing.T) {
 	others := slices.Collect(v.Refs(mesh.Filter{States: mesh.WantState(probe.Failing), SkipsAccepted: true}))
 	if len(others) != 8 || v.State() != probe.Failing {
 		t.Errorf("%d other paths fail, and the state is %v", len(others), v.State())
+	}
+}
+
+// The pools have no routes to each other's pods, which must not become the cause of other faults.
+func TestAccepted_CausesBesideAPartition(t *testing.T) {
+	t.Parallel()
+	const apart, nodes = 3, 8
+	pools := fault{
+		path: func(from, to place) (effect, bool) { return dies(true, true), from.node < apart != (to.node < apart) },
+		evidence: func(at place, s *evidence.Snapshot) {
+			for n := range nodes {
+				if at.network == mesh.Host && n < apart != (at.node < apart) {
+					dropRoutes(s, func(r evidence.Route) bool { return r.Dst == podNet(n) })
+				}
+			}
+		},
+	}
+	for _, f := range shownFaults() {
+		w := newWorld(t, nodes, nil)
+		w.evidence = true
+		w.tracker.Accept([]accept.Entry{entryFor(causes.Partition, "node[123]")})
+		w.inject(pools)
+		w.start().run(4 * time.Second)
+		truth := f.truth(w, 4, 6)
+		truth.fault.began = w.now
+		w.faults = []fault{truth.fault, pools}
+		found := slices.DeleteFunc(w.run(14*time.Second), func(f Finding) bool { return f.Accepted != nil })
+		for _, wrong := range w.check(found, truth) {
+			t.Errorf("%s: %s", f.name, wrong)
+		}
 	}
 }

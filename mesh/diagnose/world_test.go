@@ -117,42 +117,42 @@ type world struct {
 	// clearsMarks is set for a network that clears ECT(1), and usesMarks for applications that set it.
 	clearsMarks, usesMarks bool
 	// holdsBack is set if the lost probes never leave their source.
-	holdsBack bool
-	mayPanic               bool
-	rng                    *rand.Rand
-	noise                  bool
-	seen                   map[string]Finding // all that were ever open
-	dual, v6only           bool               // v6only: faults are of IPv6 alone
-	services, evidence     bool
-	asked                  []probe.Service                      // by every agent; nil for the usual ones
-	made                   probe.Service                        // by the pod agent of the first node, which lies
-	nameserver             bool                                 // programs ask a DNS cache by an address of its own
-	nodePort               uint16                               // that host agents probe; 0 for none
-	vipsOnly               bool                                 // no endpoint of a service is known
-	dnsTwice               bool                                 // DNS has a second pod, on another node
-	tells                  func(at place) bool                  // who sends evidence; nil for all
-	hostRoutes             bool                                 // plain routes in place of a tunnel
-	spoil                  func(at place, s *evidence.Snapshot) // changes a host agent's finished reading
-	skip                   map[place]bool
-	lacks                  func(at place) bool // where no agent may run; nil for nowhere
-	limit                  int                 // how many nodes agents tell of their ways to; 0 for all
-	hurt                   []int               // nodes that they tell of besides
-	unstarted              []mesh.UnstartedPod
-	checks                 func(at place) []probe.Service // nil for none
-	canary                 *mesh.Canary
-	sandboxes              []mesh.SandboxFailure
-	facts                  map[string]NodeFacts
-	workloads              []mesh.Workload
-	policies               mesh.Policies
-	leaving                map[string]bool
-	interval               time.Duration               // that the rows state; 0 for a second
-	turn                   time.Duration               // the same; 0 for the least
-	late                   time.Duration               // by which rounds come late
-	busyUntil              time.Time                   // of the server
-	refusedAt              func(name string) time.Time // when the server last refused a signature
-	reads                  dataPlane                   // what agents read; nil for flannel with a tunnel
-	address                func(at place) netip.Addr
-	healthy                healthyReadings // shared with worlds of the same cluster; nil for none
+	holdsBack          bool
+	mayPanic           bool
+	rng                *rand.Rand
+	noise              bool
+	seen               map[string]Finding // all that were ever open
+	dual, v6only       bool               // v6only: faults are of IPv6 alone
+	services, evidence bool
+	asked              []probe.Service                      // by every agent; nil for the usual ones
+	made               probe.Service                        // by the pod agent of the first node, which lies
+	nameserver         bool                                 // programs ask a DNS cache by an address of its own
+	nodePort           uint16                               // that host agents probe; 0 for none
+	vipsOnly           bool                                 // no endpoint of a service is known
+	dnsTwice           bool                                 // DNS has a second pod, on another node
+	tells              func(at place) bool                  // who sends evidence; nil for all
+	hostRoutes         bool                                 // plain routes in place of a tunnel
+	spoil              func(at place, s *evidence.Snapshot) // changes a host agent's finished reading
+	skip               map[place]bool
+	lacks              func(at place) bool // where no agent may run; nil for nowhere
+	limit              int                 // how many nodes agents tell of their ways to; 0 for all
+	hurt               []int               // nodes that they tell of besides
+	unstarted          []mesh.UnstartedPod
+	checks             func(at place) []probe.Service // nil for none
+	canary             *mesh.Canary
+	sandboxes          []mesh.SandboxFailure
+	facts              map[string]NodeFacts
+	workloads          []mesh.Workload
+	policies           mesh.Policies
+	leaving            map[string]bool
+	interval           time.Duration               // that the rows state; 0 for a second
+	turn               time.Duration               // the same; 0 for the least
+	late               time.Duration               // by which rounds come late
+	busyUntil          time.Time                   // of the server
+	refusedAt          func(name string) time.Time // when the server last refused a signature
+	reads              dataPlane                   // what agents read; nil for flannel with a tunnel
+	address            func(at place) netip.Addr
+	healthy            healthyReadings // shared with worlds of the same cluster; nil for none
 }
 
 func newWorld(t testing.TB, n int, names func(i int) string) *world {

@@ -26,6 +26,8 @@ type PathStats struct {
 	// matrixLag is how much longer than in a small mesh it takes to probe every path twice.
 	matrixLag time.Duration
 	all       []int
+	// peers caches PeersOf by side.
+	peers map[string][]int
 	// excused has the paths that the result of Suspects explains.
 	excused *excuse
 	// common are the classes of the paths inside nodes that most nodes have, Fine where there is no such.
@@ -60,7 +62,7 @@ func (t *tally) add(k mesh.PathKind, w Way, c Class) {
 func New(view *mesh.View, family mesh.Family, ignored func(i int) bool) *PathStats {
 	p := &PathStats{View: view, Family: family, NodeOf: make([]int32, view.Len()),
 		Speaks: make([]bool, view.Len()), Counts: make([]bool, view.Len()),
-		matrixLag: 2 * (view.Turn() - probe.LeastPeriod)}
+		matrixLag: 2 * (view.Turn() - probe.LeastPeriod), peers: map[string][]int{}}
 	p.Nodes = slices.Grow(p.Nodes, view.Len()/mesh.Networks)
 	for i := range view.Len() {
 		m := view.Agent(i)

@@ -147,7 +147,7 @@ func isReached(r *rules.Round, agent int) bool {
 	const sample = 16
 	var states [probe.States]int
 	for _, p := range r.Stats {
-		for _, n := range locate.Spread(p.All(), sample+1) {
+		for _, n := range locate.Spread(p.PeersOf(int(p.NodeOf[agent])), sample+1) {
 			for _, from := range p.Nodes[n].Agent {
 				if from < 0 || !p.Speaks[from] || p.NodeOf[agent] == int32(n) {
 					continue

@@ -23,7 +23,8 @@ type Comparison struct {
 // without compares some suspects with all other nodes.
 func (s *Set) without(suspects []int) *Comparison {
 	c := &Comparison{Set: s}
-	rest := slices.DeleteFunc(slices.Clone(locate.Spread(s.WithSnapshot, locate.MaxExamined)), func(n int) bool {
+	examined := locate.Spread(s.Stats.OnSideOf(suspects, s.WithSnapshot), locate.MaxExamined)
+	rest := slices.DeleteFunc(slices.Clone(examined), func(n int) bool {
 		return slices.ContainsFunc(suspects, func(m int) bool {
 			return m == n || !locate.AreAlike(s.Links(n, mesh.Host), s.Links(m, mesh.Host))
 		})

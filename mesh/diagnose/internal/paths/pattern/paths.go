@@ -95,7 +95,7 @@ func (p *Pattern) Ends() (some, others []int) {
 	const few, many = 8, 64
 	switch p.Scope {
 	case locate.ScopeNode:
-		return []int{p.Node}, locate.Spread(p.Stats.All(), many)
+		return []int{p.Node}, locate.Spread(p.Stats.PeersOf(p.Node), many)
 	case locate.ScopePair:
 		return []int{p.A}, []int{p.B}
 	case locate.ScopeGroups:

@@ -73,7 +73,7 @@ func dropOutgoing(c *locate.Cells, network mesh.Network) {
 func isPinged(stats *locate.PathStats, n int) bool {
 	const sample = 32
 	answers, known := 0, 0
-	for _, m := range locate.Spread(stats.All(), sample) {
+	for _, m := range locate.Spread(stats.PeersOf(n), sample) {
 		path := stats.Path(m, n, hh)
 		if m == n || path.State == probe.Unknown {
 			continue

@@ -311,7 +311,7 @@ func firewallRejects(in *Input) *Result {
 // once a second, so any kind of probe may be the one that hears it.
 func (in *Input) isRejected() bool {
 	isTold := func(s probe.Status) bool { return s.Code == probe.CodeHostUnreachable }
-	peers := locate.Spread(in.Stats.All(), locate.MaxExamined)
+	peers := locate.Spread(in.Stats.PeersOf(in.Node), locate.MaxExamined)
 	return in.Facts.Any(locate.In, probe.CodeHostUnreachable) || slices.ContainsFunc(peers, func(m int) bool {
 		ofHost, ofPod := in.Stats.Path(m, in.Node, hh), in.Stats.Path(m, in.Node, ph)
 		return m != in.Node && slices.ContainsFunc(slices.Concat(ofHost.Probes[:], ofPod.Probes[:]), isTold)
