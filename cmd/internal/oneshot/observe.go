@@ -103,6 +103,9 @@ func (r *run) checkMesh(ctx context.Context) []Check {
 	if err := r.readMesh(ctx, m); err != nil {
 		return append(checks, lostContact(err)...)
 	}
+	if len(m.acceptedSilent) > 0 {
+		checks[0].Message += " Of these, " + nodesOf(m.acceptedSilent) + " gave no results."
+	}
 	if r.last, m.proxy.Name = m, checkProxy; !r.Checks.skips(checkProxy) && !m.isSecondNetwork {
 		m.proxy = r.checkProxy(ctx, pods, m.agents)
 	}

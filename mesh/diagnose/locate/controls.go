@@ -34,7 +34,7 @@ func (p *PathStats) OnSideOf(suspects, list []int) []int {
 		suspects = []int{slices.MinFunc(some, func(a, b int) int { return apart(a) - apart(b) })}
 	}
 	return slices.DeleteFunc(slices.Clone(list), func(n int) bool {
-		return slices.ContainsFunc(suspects, func(suspect int) bool { return suspect >= 0 && p.areSeparated(suspect, n) })
+		return slices.ContainsFunc(suspects, func(m int) bool { return m >= 0 && p.areSeparated(m, n) })
 	})
 }
 

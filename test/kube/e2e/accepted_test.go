@@ -111,13 +111,9 @@ func (s *separation) netcheck(command string, status int, want string) (string, 
 
 func (s *separation) prints(command string, status int, want string) {
 	s.t.Helper()
-	out, last := "", ""
+	out := ""
 	took := await(s.t, "netcheck "+command, func() (err error) {
 		if out, err = s.netcheck(command, status, want); err != nil {
-			if out != last {
-				s.t.Log("not yet:", out)
-			}
-			last = out
 			time.Sleep(500 * time.Millisecond) // a process each time would starve the agents
 		}
 		return err
