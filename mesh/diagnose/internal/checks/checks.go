@@ -117,6 +117,7 @@ func (s *suspect) candidate(in *Input, proof causes.Proof, network string) *find
 		Key: finding.NewKey(finding.Check, s.check, s.subject), Nodes: s.nodes,
 		Location: finding.Location{Scope: locate.ScopeNode, Nodes: s.nodes, Network: network},
 		Evidence: s.facts[:min(len(s.facts), maxFacts)], Results: locate.Spread(s.results, finding.MaxResults),
+		AllResults: func() []finding.ResultID { return s.results },
 	}
 	switch {
 	case len(s.nodes) == 0:
