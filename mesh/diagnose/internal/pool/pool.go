@@ -79,13 +79,14 @@ func (p *Pool) Update(in Input) []Fault {
 	if now-p.searched < interval*0.45 {
 		return p.faults
 	}
+	p.sides = p.nodes.sidesIn(in.View.HiddenPaths(), in.Family)
 	p.search(&in, now, interval, p.nodes.count(&in, now-p.searched))
 	return p.faults
 }
 
 // search replaces the faults.
 func (p *Pool) search(in *Input, now, interval float64, isOutdated []bool) {
-	p.searched, p.sides = now, p.nodes.sidesIn(in.View.HiddenPaths(), in.Family)
+	p.searched = now
 	var found [signals]*search
 	for i := range p.logs {
 		p.logs[i].tidy(now, isOutdated)
