@@ -42,7 +42,7 @@ func Undelivered(isIPv6 bool) Balance {
 }
 
 // Unsent are the packets that were made or accepted for forwarding and were not handed to a link. Rules in OUTPUT and
-// POSTROUTING drop in this way, and on some kernels those in FORWARD. A packet that IPsec encrypts counts as made twice.
+// POSTROUTING drop in this way, and on some kernels those in FORWARD. What IPsec encrypts counts as made twice.
 //
 // The fallback also has the packets that wait for a neighbour or a key.
 func Unsent(isIPv6 bool) Balance {

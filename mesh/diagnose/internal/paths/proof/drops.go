@@ -167,7 +167,8 @@ func (in *Input) forwardDropByMarks(t *test, n int) *drop {
 	}
 	isSuggested := in.balance(t, n, evidence.Unsent).MayRespond() || in.balance(t, n, evidence.Undelivered).MayRespond()
 	toPod := in.measure(t, n, mesh.Host, ofLinkCounters(in.podPort(n), evidence.LinkSent, evidence.LinkUnsent))
-	if !hasArrived || !isSuggested || !toPod.Ignores() || in.mayCountOtherDrops(t, n) || !in.areLookupsSound(t.testPath) {
+	if !hasArrived || !isSuggested || !toPod.Ignores() || in.mayCountOtherDrops(t, n) ||
+		!in.areLookupsSound(t.testPath) {
 		return nil
 	}
 	return in.markedDrop(t, n, walk.Forward, "arrive and are not passed on to the pod")

@@ -130,9 +130,10 @@ var settingRules = []Rule{
 	},
 	{
 		Cause: causes.TCFilter, Symptoms: ^rules.Symptoms(0), Eval: onTestedDevices(filterDrops),
-		Title:       "A tc filter on {device} of {holder} drops packets",
-		Detail:      "The tc filters of {device} count the lost probes as dropped.",
-		Remediation: "Find what attached it, and correct or remove that filter.", Check: checkFilters,
+		Title:  "A tc filter on {device} of {holder} drops packets",
+		Detail: "The tc filters of {device} count the lost probes as dropped.",
+		Remediation: "Find what attached it. [[If that is the CNI, check its policies. Otherwise correct||Correct]] " +
+			"or remove that filter.", Check: checkFilters,
 	},
 }
 
