@@ -9,6 +9,9 @@ import (
 	"testing"
 )
 
+// replayedRows tests the diagnosis with what agents read on other kernels.
+const replayedRows = "../../test/e2e/kernels_rows_test.go"
+
 // untried are causes that no test has said.
 var untried = []string{
 	"FilterRule", "KeyMismatch", // reserved: no finding has them
@@ -22,7 +25,7 @@ func TestEveryCauseIsTried(t *testing.T) {
 		t.Fatal(err)
 	}
 	var said strings.Builder
-	for _, pattern := range []string{"*_test.go", "testdata/*.golden"} {
+	for _, pattern := range []string{"*_test.go", "testdata/*.golden", replayedRows} {
 		files, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)
@@ -36,7 +39,7 @@ func TestEveryCauseIsTried(t *testing.T) {
 		}
 	}
 	words := map[string]bool{}
-	for _, word := range regexp.MustCompile(`(?:causes\.|/)\w+`).FindAllString(said.String(), -1) {
+	for _, word := range regexp.MustCompile(`(?:causes\.|/|hasCause\(")\w+`).FindAllString(said.String(), -1) {
 		words[word] = true
 	}
 	all := regexp.MustCompile(`(\w+) +Cause = "(\w+)"`).FindAllStringSubmatch(string(constants), -1)
@@ -44,7 +47,8 @@ func TestEveryCauseIsTried(t *testing.T) {
 		t.Fatalf("found %d causes only", len(all))
 	}
 	for _, m := range all {
-		isTried, isListed := words["causes."+m[1]] || words["/"+m[2]], slices.Contains(untried, m[1])
+		isTried := words["causes."+m[1]] || words["/"+m[2]] || words[`hasCause("`+m[2]]
+		isListed := slices.Contains(untried, m[1])
 		switch {
 		case !isTried && !isListed:
 			t.Errorf("no test finds the cause %s: add a row to shownFaults in causes_test.go", m[1])

@@ -58,8 +58,25 @@ func TestDropsShowInTheCounters(t *testing.T) {
 		if want := [...]uint64{c.vanished, c.vanished, c.unsent, c.unsent}; got != want {
 			t.Errorf("%s: got %v, want %v", hook, got, want)
 		}
+		s.Counters[LinkTransmits].Known = false
 		if s.Counters[IPOutTransmits].Known = false; s.GrowthOf(Unsent(false)) != 0 {
 			t.Errorf("%s: packets are unsent without Ip.OutTransmits", hook)
+		}
+	}
+}
+
+func TestUnsent_WithoutOutTransmits(t *testing.T) {
+	for hook, c := range map[string]struct {
+		grown map[Counter]uint64
+		want  int64
+	}{
+		"none":        {map[Counter]uint64{IPForwarded: 20, IPOutRequests: 20, LinkTransmits: 20}, 0},
+		"postrouting": {map[Counter]uint64{IPForwarded: 20, IPOutRequests: 20}, 20},
+		"output":      {map[Counter]uint64{IPOutDiscards: 20}, 20},
+	} {
+		got, isKnown := Unsent(false).Of(func(of Counter) (uint64, bool) { return c.grown[of], of != IPOutTransmits })
+		if !isKnown || got != c.want {
+			t.Errorf("%s: got %d (known: %t), want %d", hook, got, isKnown, c.want)
 		}
 	}
 }

@@ -119,6 +119,7 @@ var faultCases = []faultCase{
 	{"tunnel-fabric-in", []int{3}, overlayOf3},
 	{"tunnel-firewall-in", []int{3}, overlayOf3},
 	{"tunnel-firewall-out", []int{3}, overlayOf3},
+	{"tunnel-postrouting", []int{3}, "PP: 3<>*; HP: *>3; srv:P vip:P dns:P cdns:P = 3"},
 	{"tunnel-fabric-all", nil, "PP,HP: ALL; srv vip = 2345; npt = ALL; dns cdns = 1345"},
 	{"tunnel-address-taken", []int{3, 4}, addressOf4Taken},
 	{"forward-drop-all", nil,

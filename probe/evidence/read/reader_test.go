@@ -104,7 +104,7 @@ func TestATunnelThatFallsSilentIsSeenAfterTwoReadings(t *testing.T) {
 		r.read = func(context.Context, evidence.Interest) (*evidence.Snapshot, error) {
 			in, out := min(time.Since(began), silent), time.Since(began)
 			return &evidence.Snapshot{Links: []evidence.Link{{Name: "eth0", Index: 2}, {Name: "flannel.1", Index: 3,
-				VXLAN: &evidence.VXLAN{ID: 1}, RX: evidence.Traffic{Packets: uint64(in / time.Second)},
+				Kind: "vxlan", RX: evidence.Traffic{Packets: uint64(in / time.Second)},
 				TX: evidence.Traffic{Packets: uint64(out / time.Second)}}}}, nil
 		}
 		var last *evidence.Snapshot
