@@ -16,8 +16,6 @@ import (
 const (
 	// quietTime is how long a healthy lab is watched, and harmlessTime how long with each harmless fault.
 	quietTime, harmlessTime = 15 * time.Second, 10 * time.Second
-	// openTime is how long a row waits for an answer that is not expected yet.
-	openTime = 20 * time.Second
 	// verdictFile passes the verdict on a damage to the host.
 	verdictFile = "verdict.json"
 )
@@ -149,16 +147,12 @@ func (r *kernelRow) watchHarmless(j *judged) (missing []string) {
 
 // await polls until the requirements have held for a while, or returns what is missing.
 func (r *kernelRow) await(j *judged) (missing []string) {
-	limit := patience
-	if len(r.passesOn) == 0 {
-		limit = openTime
-	}
 	for lacked := time.Now(); time.Since(lacked) < settled; {
 		j.poll()
 		if missing = r.lacks(j); len(missing) == 0 {
 			continue
 		}
-		if lacked = time.Now(); lacked.Sub(j.damaged) > limit {
+		if lacked = time.Now(); lacked.Sub(j.damaged) > patience {
 			return missing
 		}
 	}

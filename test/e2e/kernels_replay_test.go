@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"log"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
@@ -46,7 +48,7 @@ func record(t *testing.T, l *lab.Lab, file string) (save func(fault time.Time)) 
 	recorder := replay.NewRecorder(&http.Transport{DialContext: l.Dialer(pod), MaxIdleConnsPerHost: 2 * l.Nodes()})
 	target := &url.URL{Scheme: "http", Host: fmt.Sprint("127.0.0.1:", lab.ServerPort)}
 	proxy := httputil.NewSingleHostReverseProxy(target)
-	proxy.Transport = recorder
+	proxy.Transport, proxy.ErrorLog = recorder, log.New(io.Discard, "", 0) // heartbeats break when the server stops
 	// While the server is not up, agents get a broken connection and no answer of the proxy.
 	proxy.ErrorHandler = func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }
 	server := &http.Server{Handler: proxy}
@@ -59,8 +61,7 @@ func record(t *testing.T, l *lab.Lab, file string) (save func(fault time.Time)) 
 	}
 }
 
-// TestReplay_KernelRows judges the rows of make test-kernels by what agents sent in the guest. A row that does not pass
-// yet must get its place, and its whole answer if NETCHECKER_FAULTS names it.
+// TestReplay_KernelRows judges the rows of make test-kernels by what agents sent in the guest.
 func TestReplay_KernelRows(t *testing.T) {
 	for _, r := range kernelRows() {
 		for _, kernel := range []string{linux61, linux510} {
@@ -70,12 +71,6 @@ func TestReplay_KernelRows(t *testing.T) {
 			t.Run(kernel+"/"+r.plane+"/"+r.fault, func(t *testing.T) {
 				t.Logf("recorded by: make test-kernels RECORD=1 KERNEL=%s PLANE=%s FAULTS=%s", kernel, r.plane, r.fault)
 				j := r.replay(t, kernel)
-				if r.fault != healthy && isLocated(j) != "" {
-					t.Error("not located")
-				}
-				if !r.isChosen(kernel) {
-					return
-				}
 				for _, failure := range failuresOf(j.Verdict()) {
 					t.Error(failure)
 				}

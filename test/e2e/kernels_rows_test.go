@@ -18,7 +18,7 @@ const (
 // node4.
 type kernelRow struct {
 	plane, fault string
-	// passesOn are the kernels on which the row runs by default. It is empty while the diagnosis lacks the answer.
+	// passesOn are the kernels on which the row runs by default.
 	passesOn []string
 	// harmless are the faults that the row healthy injects, one after the other.
 	harmless []string
@@ -59,9 +59,9 @@ func tunnelRows() []kernelRow {
 	taken.Victims, taken.RemoteHops = []string{"node4"}, oracle.AllHops()
 	mtu := truthOf(allNodes, "routing encapsulation outer_route arrival", "nic_mtu_low pod_mtu_high")
 	mtu.DependsOnSize = true
-	both := []string{linux61}
+	both := []string{linux61, linux510}
 	return []kernelRow{
-		{plane: "flannel-vxlan", fault: "tunnel-firewall-in", truth: firewall, passesOn: []string{linux61, linux510},
+		{plane: "flannel-vxlan", fault: "tunnel-firewall-in", truth: firewall, passesOn: both,
 			want: []requirement{only("node"), isNamed, concludesAt(oracle.Arrival), mentions(`8472`)}},
 		{plane: "flannel-vxlan", fault: "tunnel-fabric-in", passesOn: both,
 			truth: truthOf("node3", "fabric", "vxlan_port_blocked underlay_filtered"),
@@ -74,6 +74,16 @@ func tunnelRows() []kernelRow {
 		{plane: "calico-ipip", fault: "tunnel-fabric-all", passesOn: both,
 			truth: truthOf(allNodes, "fabric", "vxlan_blocked underlay_filtered"),
 			want:  []requirement{only("cluster"), concludesAt(oracle.Fabric), mentions(`IP protocol 4 \(IPIP\)`)}},
+		{plane: "calico-ipip", fault: "tunnel-firewall-out", passesOn: both,
+			truth: truthOf("node3", "routing encapsulation outer_route", "vxlan_port_blocked"),
+			want:  []requirement{only("node"), isNamed, mentions(`-I OUTPUT .* -p 4 -j ACCEPT`)}},
+		{plane: "calico-ipip", fault: "tunnel-postrouting", passesOn: both,
+			truth: truthOf("node3", "routing encapsulation", "forward_dropped "+firewallCauses),
+			want:  []requirement{only("node"), isNamed, mentions(`routed and never leave`)}},
+		{plane: "antrea-geneve", fault: "tunnel-firewall-in", truth: firewall, passesOn: []string{linux61},
+			want: []requirement{only("node"), concludesAt(oracle.Arrival), mentions(`UDP port 6081 \(Geneve\)`)}},
+		{plane: "flannel-wireguard", fault: "tunnel-firewall-in", truth: firewall, passesOn: []string{linux61},
+			want: []requirement{only("node"), concludesAt(oracle.Arrival), mentions(`flannel-wg \(WireGuard\)`)}},
 		{plane: "calico-ipip", fault: "tunnel-address-taken", truth: taken, passesOn: []string{linux61},
 			want: []requirement{isNamed, mentions(`10\.244\.4\.0`)}},
 		{plane: "calico-ipip", fault: "ipip-mtu-high", truth: mtu, passesOn: []string{linux61},
@@ -104,7 +114,7 @@ func moduleRows() []kernelRow {
 			want:  []requirement{only("node"), isNamed}},
 		{plane: "flannel-vxlan+bond", fault: "bond-member-dead", passesOn: []string{linux61},
 			truth: truthOf("node3", "outer_route fabric arrival", "bond_member_faulty"),
-			want:  []requirement{only("node"), isNamed, mentions(`eno2`), mentions(`bond0`)}},
+			want:  []requirement{only("node"), hasCause("bond_member_faulty"), mentions(`eno2`), mentions(`bond0`)}},
 		{plane: "flannel-vxlan+bond", fault: "bond-member-one-way", passesOn: []string{linux61},
 			truth: truthOf("node3", "outer_route fabric", "bond_member_faulty"),
 			want:  []requirement{only("node"), isNamed, mentions(`eno2`), mentions(`bond0`)}},
