@@ -124,7 +124,7 @@ func moduleRows() []kernelRow {
 			truth: truthOf("node3", "encapsulation arrival", "overlay_peers_missing"),
 			want:  []requirement{fails("host-to-pod", "node3", "node4"), isNamed, mentions(`WireGuard`)}},
 		{plane: "flannel-wireguard", fault: "wg-old-key", truth: oldKey, passesOn: []string{linux61},
-			want: []requirement{only("node"), isNamed, mentions(`\bkeys?\b`)}},
+			want: []requirement{only("node"), hasCause("wireguard_handshake_fails"), mentions(`\bkeys?\b`)}},
 		{plane: "antrea-geneve", fault: "ovs-flows-lost", truth: flows, passesOn: []string{linux61},
 			want: []requirement{only("node"), checks(`dump-flows`), mentions(`CNI agent`),
 				neverReports("tunnel antrea-gw0")}},

@@ -30,24 +30,38 @@ type Playback struct {
 // Play applies the updates to a new matrix, and diagnoses it once a second. The input has the server's settings.
 //
 // The path of an experiment depends on which updates precede a round, and the capture does not have the times of the
-// server's rounds. One came shortly before the first order, so Play searches backwards from there until the diagnosis
-// orders the experiments that were recorded.
+// server's rounds. One came shortly before the first order, so Play tries each update from there backwards, until the
+// diagnosis orders the experiments that were recorded.
 func (c Capture) Play(in diagnose.Input) (best Playback, err error) {
-	const step = 50 * time.Millisecond
-	first := max(0, slices.IndexFunc(c.Exchanges, func(e Exchange) bool { return e.Order != nil }))
-	for earlier := step; earlier <= time.Second; earlier += step {
-		p, err := c.playFrom((c.Exchanges[first].At+time.Second-earlier)%time.Second, in)
-		if err != nil || p.Unanswered == 0 || p.unused == 0 {
+	for _, s := range c.schedules() {
+		p, err := c.playOn(s, in)
+		if err != nil || p.Unanswered == 0 {
 			return p, err
 		}
-		if best.Rounds == nil || p.Unanswered < best.Unanswered {
+		if best.Rounds == nil || p.Unanswered+p.unused < best.Unanswered+best.unused {
 			best = p
 		}
 	}
 	return best, nil
 }
 
-func (c Capture) playFrom(firstRound time.Duration, in diagnose.Input) (p Playback, err error) {
+// schedule is a guess at the times of the server's rounds.
+type schedule struct {
+	round time.Duration
+	// wasLate leaves out the round before that one.
+	wasLate bool
+}
+
+func (c Capture) schedules() (list []schedule) {
+	const longestWait = 2 * time.Second
+	first := max(0, slices.IndexFunc(c.Exchanges, func(e Exchange) bool { return e.Order != nil }))
+	for i := first; i >= 0 && c.Exchanges[first].At-c.Exchanges[i].At <= longestWait; i-- {
+		list = append(list, schedule{c.Exchanges[i].At, false}, schedule{c.Exchanges[i].At, true})
+	}
+	return list
+}
+
+func (c Capture) playOn(s schedule, in diagnose.Input) (p Playback, err error) {
 	updates, err := c.decode()
 	if err != nil {
 		return p, err
@@ -60,9 +74,12 @@ func (c Capture) playFrom(firstRound time.Duration, in diagnose.Input) (p Playba
 	)
 	roster := rosterOf(updates, began)
 	matrix.SetRoster(roster, began)
-	next := firstRound
+	next := s.round % time.Second
 	for i, e := range c.Exchanges {
 		for ; next < e.At; next += tracker.Pause() {
+			if s.wasLate && next == s.round-time.Second {
+				continue
+			}
 			in.Now = began.Add(next)
 			in.View = matrix.View(in.Now)
 			open := slices.DeleteFunc(tracker.Round(in), func(f diagnose.Finding) bool { return f.ClosedAt != nil })
