@@ -31,8 +31,13 @@ func (r *Reader) Next() *Reader {
 	return r
 }
 
+// maxDecoded bounds the whole snapshots that are kept from one suspect to the next. While a partition heals, a thousand
+// nodes can be suspects.
+const maxDecoded = 256
+
 // Compare compares some suspects with healthy nodes and with their own baseline.
 func (r *Reader) Compare(p *locate.PathStats, suspects ...int) *Comparison {
+	r.decoded.all.limit(maxDecoded)
 	return r.set(p, r.Baseline).without(suspects)
 }
 
@@ -75,6 +80,14 @@ type decoded struct {
 type cache[T any] struct{ now, last map[*evidence.Packed]T }
 
 func (c cache[T]) next() cache[T] { return cache[T]{map[*evidence.Packed]T{}, c.now} }
+
+// limit empties the cache if this round has used more than so many entries.
+func (c cache[T]) limit(entries int) {
+	if len(c.now) > entries {
+		clear(c.now)
+		clear(c.last)
+	}
+}
 
 // cached decodes a part of a snapshot unless the cache has it.
 func cached[T any](c cache[T], p *evidence.Packed, decode func(*evidence.Packed) T) T {
