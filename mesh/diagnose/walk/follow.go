@@ -97,7 +97,7 @@ func idle(s *evidence.Snapshot, name, where string) *Hop {
 			return linkDown(l.Name, "link "+l.Name+where, "down")
 		case !l.LowerUp && l.Kind != "vxlan" && l.Kind != "bridge":
 			return linkDown(l.Name, "carrier of "+l.Name+where, "none")
-		case l.Lower != "" && !isTunnel(l):
+		case l.Lower != "" && !l.IsTunnel():
 			name = l.Lower
 		default:
 			return nil
@@ -132,7 +132,7 @@ func (f *follower) sourcePod() *Hop {
 	}
 	return cmp.Or(idle(s, w.dev, inPod), unresolved(s, &w, f.destination(), inPod), f.strayPod(s, &w), &Hop{
 		State: OK, Fact: fact + inPod, Value: w.String(), route: w.String(), way: f.mannerInPod(s, &w),
-		isTunnel: isTunnel(s.Link(w.dev)), led: led{w.via, w.dev, w.table},
+		isTunnel: s.Link(w.dev).IsTunnel(), led: led{w.via, w.dev, w.table},
 	})
 }
 
@@ -219,7 +219,7 @@ func (f *follower) routing() *Hop {
 // reached by the tunnel alone.
 func (f *follower) isOfTo(via netip.Addr) bool {
 	l := f.To.Host.Holder(via)
-	return via == f.To.HostAddr || l != nil && !isTunnel(l)
+	return via == f.To.HostAddr || l != nil && !l.IsTunnel()
 }
 
 // isNear reports whether the destination's node is in the network of the interface that holds the address of an end.

@@ -17,9 +17,9 @@ func (f *follower) manner(hop string, e *End, w *way) string {
 		return ""
 	}
 	switch {
-	case isTunnel(l) && isToPod && !isDefault:
+	case l.IsTunnel() && isToPod && !isDefault:
 		return f.mannerOfTunnel(e, l)
-	case isTunnel(l):
+	case l.IsTunnel():
 	case f.isByAnother(e, w):
 		return byAnother
 	case isToPod && !isDefault && f.mayBeOfTo(w.via):
@@ -68,7 +68,7 @@ func (f *follower) mannerOfTunnel(e *End, l *evidence.Link) string {
 	if !ok {
 		return ""
 	}
-	if isTunnel(other) {
+	if other.IsTunnel() {
 		if own := (&Path{From: f.To, To: f.From}).twinOf(other); own != nil && own.Up {
 			return l.Kind
 		}

@@ -65,7 +65,7 @@ func (p *Path) Questions() (from, to []evidence.Question) {
 func (p *Path) arrivesBy() (dev string, isSure bool) {
 	s := p.To.Host
 	out, ok := p.route()
-	if l := p.From.Host.Link(out.dev); ok && isTunnel(l) {
+	if l := p.From.Host.Link(out.dev); ok && l.IsTunnel() {
 		if twin := p.twinOf(l); twin != nil {
 			return twin.Name, true
 		}
@@ -106,7 +106,7 @@ func (p *Path) otherCard(next netip.Addr) *evidence.Link {
 // Tunnel returns the tunnel of the destination's node that the packet comes out of, or nil.
 func (p *Path) Tunnel() *evidence.Link {
 	if dev, isSure := p.arrivesBy(); isSure {
-		if l := p.To.Host.Link(dev); isTunnel(l) {
+		if l := p.To.Host.Link(dev); l.IsTunnel() {
 			return l
 		}
 	}
@@ -148,8 +148,6 @@ func (p *Path) twinOf(l *evidence.Link) *evidence.Link {
 
 // IsTunnel reports whether links of a kind put a packet into another.
 func IsTunnel(kind string) bool { return (&evidence.Link{Kind: kind}).IsTunnel() }
-
-func isTunnel(l *evidence.Link) bool { return l.IsTunnel() }
 
 // way is where a node sends a packet.
 type way struct {

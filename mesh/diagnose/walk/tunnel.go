@@ -31,7 +31,7 @@ func (f *follower) outgoingLink(l *evidence.Link) *Hop {
 		if hidesEnds(l) {
 			return f.opaqueTunnel(l, l.Encapsulation().HiddenEnds)
 		}
-	case isTunnel(l):
+	case l.IsTunnel():
 		return f.tunnelEnd(l)
 	case !l.Up && !f.FromPod: // eBPF may take the packets of pods before they get there
 		return linkDown(l.Name, "link "+l.Name, "down")
