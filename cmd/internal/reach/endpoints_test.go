@@ -13,6 +13,7 @@ func TestUnsettledFor(t *testing.T) {
 	for changed, want := range map[string]time.Duration{
 		"2026-01-01T11:59:58Z":   propagation - 2*time.Second,
 		"2026-01-01T11:59:59.5Z": propagation - 500*time.Millisecond,
+		"2026-01-01T11:59:50Z":   2 * time.Second, // GKE's kube-proxy may only now begin its update
 		"2026-01-01T11:00:00Z":   0,
 		"2026-01-01T13:00:00Z":   propagation,
 		"yesterday":              0,
