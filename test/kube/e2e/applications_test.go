@@ -162,7 +162,7 @@ func churnIsSilent(t *testing.T, w *world) {
 	}
 	churn()
 	w.kubectl(t, "-n", "kube-system", "rollout", "restart", "deployment/coredns")
-	churn()
+	w.trafficDuring(t, churn)
 	w.kubectl(t, "-n", "netchecker", "rollout", "restart", "daemonsets")
 	w.rolledOut(t)
 	node := w.victim(t).Name

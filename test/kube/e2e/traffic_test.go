@@ -36,19 +36,32 @@ func (w *world) sumOfAgents(t *testing.T, series *regexp.Regexp) map[string]floa
 
 // traffic returns the bytes a second of one node, by kind, over a minute.
 func (w *world) traffic(t *testing.T) map[string]float64 {
-	w.routePods(t, w.Nodes...)
 	w.awaitAllOK(t)
 	time.Sleep(20 * time.Second) // agents send more just after a start
+	return w.trafficDuring(t, func() { time.Sleep(time.Minute) })
+}
+
+// maxTraffic is the limit in docs/sizing.md, in bytes a second and node.
+const maxTraffic = 50_000
+
+// trafficDuring returns the traffic during a call of run, and checks it against the limit. No agent may restart.
+func (w *world) trafficDuring(t *testing.T, run func()) map[string]float64 {
+	w.routePods(t, w.Nodes...)
 	before, began, used := w.sumOfAgents(t, trafficSeries), time.Now(), w.sumOfAgents(t, processSeries)
-	time.Sleep(time.Minute)
+	run()
 	process, rates := w.sumOfAgents(t, processSeries), w.sumOfAgents(t, trafficSeries)
 	nodes, cpu := float64(len(w.Nodes)), process["cpu_seconds_total"]-used["cpu_seconds_total"]
 	t.Logf("a node's agents: %.1f millicores, %.0f MiB", 1000*cpu/time.Since(began).Seconds()/nodes,
 		process["resident_memory_bytes"]/nodes/(1<<20))
+	total := 0.0
 	for kind := range rates {
 		rates[kind] = math.Round((rates[kind] - before[kind]) / time.Since(began).Seconds() / nodes)
+		total += rates[kind]
 	}
-	t.Logf("bytes a second and node: %v", rates)
+	t.Logf("bytes a second and node: %.0f, by kind %v", total, rates)
+	if total <= 0 || total >= maxTraffic {
+		t.Errorf("want some traffic, and under %d", maxTraffic)
+	}
 	return rates
 }
 
