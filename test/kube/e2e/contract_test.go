@@ -115,7 +115,8 @@ func (w *world) versions(t *testing.T) map[string]string {
 		t.Fatalf("manifests %q, %v", manifests, err)
 	}
 	var text strings.Builder
-	text.WriteString(w.kubectl(t, "-n", "netchecker", "get", "pods", "--no-headers", "-o", columns))
+	text.WriteString(w.kubectl(t, "-n", "netchecker", "get", "pods", "--no-headers", "-o", columns,
+		"-l=app!=netchecker-canary")) // its schedule may start one at any time
 	for _, file := range manifests {
 		text.WriteString(w.kubectl(t, "get", "-f", file, "--no-headers", "-o", columns))
 	}
