@@ -267,19 +267,38 @@ func TestFaultsAreCalledByTheirNames(t *testing.T) {
 	table(t, scores)
 }
 
-// tryChosenFaults injects faults at random nodes of a lab of random size.
+// tryChosenFaults injects faults at random nodes of a lab of random size. Those that need more nodes get a second lab.
 func tryChosenFaults(t *testing.T, chosen []string, scores map[string][]score) {
-	const limit = 25 * time.Second // for the figures, a later finding is a miss
-	cfg := onPlaneOfRun(t, labNodes())
-	c := startBusy(t, cfg)
+	nodes := labNodes()
+	var fitting, others []verdict
 	for i, v := range slices.Concat(verdicts, beyond) {
 		set := "all"
 		if i >= len(verdicts) {
 			set = "beyond"
 		}
-		if !slices.Contains(chosen, v.fault) && !slices.Contains(chosen, set) || c.Lab.Nodes() < v.least {
-			continue
+		switch {
+		case !slices.Contains(chosen, v.fault) && !slices.Contains(chosen, set):
+		case v.least <= nodes:
+			fitting = append(fitting, v)
+		default:
+			others = append(others, v)
 		}
+	}
+	for _, faults := range [][]verdict{fitting, others} {
+		for _, v := range faults {
+			nodes = max(nodes, v.least)
+		}
+		if len(faults) > 0 {
+			t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) { tryFaultsInLab(t, nodes, faults, scores) })
+		}
+	}
+}
+
+func tryFaultsInLab(t *testing.T, size int, faults []verdict, scores map[string][]score) {
+	const limit = 25 * time.Second // for the figures, a later finding is a miss
+	cfg := onPlaneOfRun(t, size)
+	c := startBusy(t, cfg)
+	for _, v := range faults {
 		if v.fault == "nic-down" && cfg.Plane == lab.AWSVPC { // the node reports through its second interface
 			v.kind, v.cause, v.blind = "node_unreachable", "nic_down", false
 		}
