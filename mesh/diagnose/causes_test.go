@@ -92,6 +92,7 @@ func takesPodNetwork(k, o int, at place, s *evidence.Snapshot) {
 	}
 	if at.node == o {
 		s.Link("cni0").Addrs = []netip.Prefix{netip.PrefixFrom(gateway(k), 24)}
+		s.Link("flannel.1").Addrs = []netip.Prefix{netip.PrefixFrom(vtepIP(k), 32)}
 	}
 	for i := range s.Neighbors {
 		if s.Neighbors[i].IP == vtepIP(k) && at.node != o {

@@ -257,3 +257,28 @@ func TestAFirewallThatRejectsIsNotSaidToDropBeforeItsNodeTells(t *testing.T) {
 	w.run(14 * time.Second)
 	w.saidOnly(causes.PortBlocked, causes.HostFirewallReject)
 }
+
+// Nodes may share pod networks by design, but one further pair does not show that.
+func TestConflicts_OfTwoPairsAreBothNamed(t *testing.T) {
+	ownerOf := map[int]int{4: 1, 6: 2}
+	w := newWorld(t, 8, nil)
+	w.evidence = true
+	w.podAddresses(func(i int) netip.Addr {
+		if owner, isTaker := ownerOf[i]; isTaker {
+			return podAddr(owner).Next()
+		}
+		return podAddr(i)
+	})
+	w.start()
+	conflict := func(o int) fault {
+		return fault{
+			path:     func(from, to place) (effect, bool) { return overlayOf(true, false)(ownerOf[o], o, from, to) },
+			evidence: func(at place, s *evidence.Snapshot) { takesPodNetwork(ownerOf[o], o, at, s) },
+		}
+	}
+	w.inject(conflict(4), conflict(6))
+	found := w.run(20 * time.Second)
+	if len(found) != 2 || found[0].Cause != causes.DuplicatePodCIDR || found[1].Cause != causes.DuplicatePodCIDR {
+		t.Errorf("said %v", sentences("", found))
+	}
+}

@@ -369,22 +369,26 @@ func (in *Input) isCommon(network netip.Prefix, n, m int) bool {
 }
 
 // isConflict reports whether the pod network that node n has in common with its twins should be its own, as those of
-// the remaining nodes are theirs. Where pods of many nodes live in one network nothing is wrong.
+// most other nodes are theirs. Where pods of many nodes live in one network nothing is wrong.
 func (in *Input) isConflict(n int, twins []int) bool {
 	if len(twins) == 0 || len(twins) > 1+len(in.Stats.Nodes)/4 {
 		return false
 	}
-	seen := map[netip.Prefix]bool{}
+	owners := map[netip.Prefix]int{}
 	for m, own := range in.podNetworksOf() {
-		if m == n || slices.Contains(twins, m) || !own.IsValid() {
-			continue
+		if m != n && !slices.Contains(twins, m) && own.IsValid() {
+			owners[own]++
 		}
-		if seen[own] {
-			return false
-		}
-		seen[own] = true
 	}
-	return len(seen) > 0
+	alone, sharing := 0, 0
+	for _, count := range owners {
+		if count == 1 {
+			alone++
+		} else {
+			sharing += count
+		}
+	}
+	return alone > sharing
 }
 
 // overlapping is the network of a node's bridges that overlaps another node's pods. The node's own pods may still have

@@ -78,12 +78,21 @@ func sameTunnelIP(in *Input, n int) *Result {
 		other := in.Links(m, mesh.Host).Holder(own)
 		return other == nil || other.Kind != l.Kind
 	})
-	if len(twins) < 2 || len(twins) > max(2, len(in.WithSnapshot)/2) {
+	if len(twins) < 2 || len(twins) > max(2, len(in.WithSnapshot)/2) || in.sharePodNetwork(twins, own) {
 		return nil
 	}
 	v := in.sharedBy(twins, "address of "+l.Name, own.String())
 	v.Args.Device = l.Name
 	return v
+}
+
+// sharePodNetwork reports whether some nodes have the whole network of an address to themselves. flannel derives the
+// tunnel's address from that network, so the conflict of the networks is the fault.
+func (in *Input) sharePodNetwork(twins []int, address netip.Addr) bool {
+	return !slices.ContainsFunc(twins, func(m int) bool {
+		network := in.networkOn(m, func(p netip.Prefix) bool { return p.Contains(address) })
+		return !network.IsValid() || in.isCommon(network, twins[0], twins[1])
+	})
 }
 
 // replyQuestion asks the destination's node how it routes the replies of its pod to the source's tunnel. Its
