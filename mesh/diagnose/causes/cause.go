@@ -84,7 +84,8 @@ const (
 	HostFirewallReject Cause = "host_firewall_rejects"
 	// HostFirewallDrop means that the host firewall silently drops the node's own packets. It is reported only with
 	// evidence from the node (a rule, an experiment whose probes it counts as dropped, or a refused send),
-	// because a security group looks the same from outside.
+	// because a security group looks the same from outside. A REJECT rule can appear as this cause on a busy node,
+	// since the kernel sends each peer only one ICMP error a second.
 	// Remedy: Check `iptables -S INPUT` and `nft list ruleset`. Accept the cluster's networks before the final DROP.
 	HostFirewallDrop Cause = "host_firewall_drops"
 	// AgentPortBlocked means that the agents' probe port is blocked, while other kinds of probe pass.

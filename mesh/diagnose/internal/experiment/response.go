@@ -39,6 +39,19 @@ func (r *Result) Counter(at mesh.Key, counters ...evidence.Counter) Response {
 	return r.Balance(at, evidence.Balance{In: counters})
 }
 
+// Growth returns how much a counter grew, by probes and other packets, in the newest experiment that recorded it.
+func (r *Result) Growth(at mesh.Key, c evidence.Counter) (sum uint64) {
+	for _, t := range r.trials {
+		if recording := t.recordings[at]; recording != nil && recording.Counters[c] != nil {
+			for _, grown := range recording.Counters[c] {
+				sum += uint64(grown)
+			}
+			break
+		}
+	}
+	return sum
+}
+
 // Balance returns the response of a difference of counters.
 func (r *Result) Balance(at mesh.Key, b evidence.Balance) Response {
 	return r.response(at, func(recording *evidence.Recording, slot int) (int64, bool) {

@@ -144,11 +144,13 @@ func Growth(counter evidence.Counter) rate {
 
 // countersOfIPv6 stand for those of IPv4 where it is IPv6 that fails.
 var countersOfIPv6 = map[evidence.Counter]evidence.Counter{
-	evidence.IPForwarded:        evidence.IP6Forwarded,
-	evidence.IPInAddrErrors:     evidence.IP6InAddrErrors,
-	evidence.IPFragFails:        evidence.IP6InTooBigErrors,
-	evidence.IPOutDiscards:      evidence.IP6OutDiscards,
-	evidence.NeighborTableFulls: evidence.Neighbor6TableFulls,
+	evidence.ICMPInDestUnreachs:  evidence.ICMP6InDestUnreachs,
+	evidence.ICMPOutDestUnreachs: evidence.ICMP6OutDestUnreachs,
+	evidence.IPForwarded:         evidence.IP6Forwarded,
+	evidence.IPInAddrErrors:      evidence.IP6InAddrErrors,
+	evidence.IPFragFails:         evidence.IP6InTooBigErrors,
+	evidence.IPOutDiscards:       evidence.IP6OutDiscards,
+	evidence.NeighborTableFulls:  evidence.Neighbor6TableFulls,
 }
 
 // InFamily is a counter of IPv4, or what counts the same in the address family.

@@ -13,7 +13,6 @@ import (
 	"netchecker/mesh/diagnose/internal/paths/advice"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
-	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
 
@@ -241,20 +240,6 @@ func forwardDropsEverywhere(in *Input) *Result {
 // isRoutedWell reports whether no look-up fails. Failing host paths make the network a broken hop, and say no more.
 func (in *Input) isRoutedWell() bool { return in.broken == nil || in.broken.Name == walk.Fabric }
 
-// countedRejects looks for a node that drops the probes and answers them with an ICMP error.
-func countedRejects(in *Input) *Result {
-	v := countedAt(walk.Input)(in)
-	if v == nil || v.provenBy.to != v.Culprit {
-		return nil
-	}
-	t := v.provenBy
-	code := in.Stats.Path(t.from, t.to, t.kind).Probes[t.probe].Code
-	if code != probe.CodeHostUnreachable && code != probe.CodeRefused && !(in.IsNode() && in.isRejected()) {
-		return nil
-	}
-	return v
-}
-
 // patternFilterDrops confirms the filter that the pattern of failing paths suggests.
 func patternFilterDrops(in *Input) *Result {
 	isDetached := in.Kind == causes.PodIngressBlocked && in.contradictsPolicy()
@@ -291,31 +276,6 @@ func (in *Input) blocking(v *Result) *Result {
 		return nil
 	}
 	return v
-}
-
-// firewallRejects tells a firewall that rejects from one that drops by the ICMP errors that probes get. Where a
-// neighbour does not answer, the kernels send the same ones.
-func firewallRejects(in *Input) *Result {
-	isBroken := func(f followed) bool { return f.broken != nil }
-	if !in.IsNode() || in.Unanswered || slices.ContainsFunc(in.walks, isBroken) || !in.isRejected() {
-		return nil
-	}
-	v := in.filter()
-	if v == nil && in.Symptom()&atWalls != 0 && in.IsWalled() { // old flows pass, so its neighbours answer
-		v = in.shown(in.Node, in.ProbeFact(in.Node, "new connections", "ICMP host unreachable", "accepted"))
-	}
-	return in.blocking(v)
-}
-
-// isRejected reports whether some peer is told that the suspect's host is prohibited. The kernel tells each peer only
-// once a second, so any kind of probe may be the one that hears it.
-func (in *Input) isRejected() bool {
-	isTold := func(s probe.Status) bool { return s.Code == probe.CodeHostUnreachable }
-	peers := locate.Spread(in.Stats.PeersOf(in.Node), locate.MaxExamined)
-	return in.Facts.Any(locate.In, probe.CodeHostUnreachable) || slices.ContainsFunc(peers, func(m int) bool {
-		ofHost, ofPod := in.Stats.Path(m, in.Node, hh), in.Stats.Path(m, in.Node, ph)
-		return m != in.Node && slices.ContainsFunc(slices.Concat(ofHost.Probes[:], ofPod.Probes[:]), isTold)
-	})
 }
 
 // forwardRuleDrops looks for rules that drop all forwarded packets, where the agent may read them.

@@ -1,0 +1,77 @@
+package proof
+
+import (
+	"fmt"
+	"slices"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe"
+	"netchecker/probe/evidence"
+)
+
+// firewallRejects tells a firewall that rejects from one that drops by the ICMP errors that probes get. Where a
+// neighbour does not answer, the kernels send the same ones.
+func firewallRejects(in *Input) *Result {
+	isBroken := func(f followed) bool { return f.broken != nil }
+	if !in.IsNode() || in.Unanswered || slices.ContainsFunc(in.walks, isBroken) {
+		return nil
+	}
+	if !in.isRejected() {
+		return in.blocking(in.rejectsOthers())
+	}
+	v := in.filter()
+	if v == nil && in.Symptom()&atWalls != 0 && in.IsWalled() { // old flows pass, so its neighbours answer
+		v = in.shown(in.Node, in.ProbeFact(in.Node, "new connections", "ICMP host unreachable", "accepted"))
+	}
+	return in.blocking(v)
+}
+
+// isRejected reports whether some peer is told that the suspect's host is prohibited. The kernel tells each peer only
+// once a second, so any kind of probe may be the one that hears it.
+func (in *Input) isRejected() bool {
+	isTold := func(s probe.Status) bool { return s.Code == probe.CodeHostUnreachable }
+	peers := locate.Spread(in.Stats.PeersOf(in.Node), locate.MaxExamined)
+	return in.Facts.Any(locate.In, probe.CodeHostUnreachable) || slices.ContainsFunc(peers, func(m int) bool {
+		ofHost, ofPod := in.Stats.Path(m, in.Node, hh), in.Stats.Path(m, in.Node, ph)
+		return m != in.Node && slices.ContainsFunc(slices.Concat(ofHost.Probes[:], ofPod.Probes[:]), isTold)
+	})
+}
+
+// countedRejects looks for a node that drops the probes and answers them with an ICMP error.
+func countedRejects(in *Input) *Result {
+	v := countedAt(walk.Input)(in)
+	if v == nil || v.provenBy.to != v.Culprit {
+		return nil
+	}
+	t := v.provenBy
+	code := in.Stats.Path(t.from, t.to, t.kind).Probes[t.probe].Code
+	if code != probe.CodeHostUnreachable && code != probe.CodeRefused && !(in.IsNode() && in.isRejected()) {
+		return nil
+	}
+	return v
+}
+
+// rejectsOthers is for a node that admits nothing new, and whose ICMP errors all go to other packets than the probes.
+// That is usual on a busy node. Its closed ports cannot be reached, so the errors are those of the firewall.
+func (in *Input) rejectsOthers() *Result {
+	v := in.filter()
+	if v == nil || v.provenBy == nil || !in.IsWalled() {
+		return nil
+	}
+	// An experiment lasts long enough for two errors to one peer, which must have got next to none before.
+	const leastErrors, quietRate = 2, 0.25
+	t := v.provenBy
+	peer := t.from + t.to - in.Node
+	sent, received := in.InFamily(evidence.ICMPOutDestUnreachs), in.InFamily(evidence.ICMPInDestUnreachs)
+	if before := in.HostBaseline(peer); peer == in.Node || before != nil && before.Rate(received) > quietRate {
+		return nil
+	}
+	count := t.Growth(in.agent(peer, mesh.Host), received)
+	if min(count, t.Growth(in.agent(in.Node, mesh.Host), sent)) < leastErrors {
+		return nil
+	}
+	v.Facts = append(v.Facts, in.NewFact(peer, "ICMP errors received during the test", fmt.Sprint(count), "none"))
+	return v
+}

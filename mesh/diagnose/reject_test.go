@@ -1,0 +1,48 @@
+package diagnose
+
+import (
+	"testing"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/probe/evidence"
+)
+
+// On a busy node, other packets use up the kernel's ICMP errors, and the probes only time out.
+func TestFirewall_RejectsIfBothEndsCountErrors(t *testing.T) {
+	for _, tt := range []struct {
+		name           string
+		sent, received uint32 // a second
+		want           causes.Cause
+	}{
+		{"no errors", 0, 0, causes.HostFirewallDrop},
+		{"errors for its own pods", 5, 0, causes.HostFirewallDrop},
+		{"errors from elsewhere", 0, 5, causes.HostFirewallDrop},
+		{"errors for each peer", 4, 1, causes.HostFirewallReject},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			w := startWithEvidence(t, 5)
+			w.records = func(r *evidence.Recording, _ *trial, at place) {
+				counter, rate := evidence.ICMPInDestUnreachs, tt.received
+				if at.node == sick {
+					counter, rate = evidence.ICMPOutDestUnreachs, tt.sent
+				}
+				r.Counters[counter] = &evidence.Series{4: rate, 11: rate}
+			}
+			w.inject(fault{
+				path: func(from, to place) (effect, bool) {
+					if to.network == mesh.Host {
+						return effect{fails: onlyTCP, lossy: 0.2, forth: true}, to.node == sick
+					}
+					return effect{fails: everything, forth: true}, touches(from, to, sick)
+				},
+				evidence: onSick(func(s *evidence.Snapshot) { vanish(s, 400) }),
+			})
+			if found := w.run(30 * time.Second); len(found) != 1 || found[0].Cause != tt.want {
+				t.Errorf("found %+v, want %s", found, tt.want)
+			}
+		})
+	}
+}
