@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os/exec"
 	"strings"
+
+	"golang.org/x/sys/unix"
 )
 
 // needed are the programs that build and break a lab, with the Debian package of each. The purpose
@@ -20,7 +22,20 @@ func checkMachine(cfg Config) error {
 	if err := loadModules(cfg.Modules()...); err != nil {
 		return err
 	}
+	if err := loadNetfilter(); err != nil {
+		return err
+	}
 	return needBridgeFilter()
+}
+
+// loadNetfilter has the kernel load nfnetlink before nodes are built in parallel. While one of them loads it, the
+// requests of the others can be refused.
+func loadNetfilter() error {
+	socket, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_NETFILTER)
+	if err != nil {
+		return fmt.Errorf("open a netfilter socket: %w", err)
+	}
+	return unix.Close(socket)
 }
 
 // checkPrograms says which programs are missing before anything is built, and how to get them.
