@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -143,4 +144,16 @@ func TestAddressesThatSeveralNodesHave(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAddressConflict_OfAPeerIsNotThatOfABrokenNode(t *testing.T) {
+	w := newWorld(t, 8, nil).start()
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		if from.node == sick && to == (place{clone, mesh.Pod}) {
+			return effect{fails: everything, code: probe.CodeWrongPeer}, true
+		}
+		return dies(true, true), touches(from, to, sick) && kindIs(from, to, pp, hp)
+	}})
+	w.expect(w.run(20*time.Second), truth{kind: causes.OverlayBroken, nodes: []int{sick}})
+	w.onlyEver(causes.OverlayBroken)
 }

@@ -45,6 +45,8 @@ type Sample struct {
 	Strangers [mesh.Networks]int
 	// Misled says in which ways somebody else answers.
 	Misled [Ways]bool
+	// IsImpersonated is set if somebody else answers at an address of the suspect node itself.
+	IsImpersonated bool
 	// connected counts those to whose right owner connections pass, told those that surely had their turn since.
 	connected, connectedSince int
 	// sent counts the paths by their kind, barred those whose packets the sender's own kernel forbids it to send.
@@ -109,6 +111,7 @@ func (s *Sample) record(path *mesh.Path, w Way) {
 	if shows(path, probe.CodeWrongPeer) {
 		s.Strangers[path.Destination.Network&1]++
 		s.Misled[w] = true
+		s.IsImpersonated = s.IsImpersonated || w == In || path.Source.Node == path.Destination.Node
 		s.connect(path)
 	}
 	s.sent[w][path.Kind()]++

@@ -51,10 +51,21 @@ func (p *Pattern) isMost(n int) bool {
 }
 
 func hasStranger(at mesh.Network) condition {
-	return func(p *Pattern) bool { return p.Facts.Strangers[at] > 0 }
+	return func(p *Pattern) bool { return p.Facts.Strangers[at] > 0 && !p.areStrangersOfPeers() }
 }
 
-func isTranslated(p *Pattern) bool      { _, isSure := p.Facts.IsTranslated(); return isSure }
+// areStrangersOfPeers reports whether a node only meets them on a few of its bad paths, at the addresses of other
+// nodes. That is a second fault, and does not explain the other paths.
+func (p *Pattern) areStrangersOfPeers() bool {
+	strangers := p.Facts.Strangers[mesh.Pod] + p.Facts.Strangers[mesh.Host]
+	return p.IsNode() && !p.Facts.IsImpersonated && 2*strangers < p.Facts.Paths[locate.Out]
+}
+
+func isTranslated(p *Pattern) bool {
+	_, isSure := p.Facts.IsTranslated()
+	return isSure && !p.areStrangersOfPeers()
+}
+
 func areRepliesLost(p *Pattern) bool    { return p.Facts.AreAnswersLost() }
 func arePinged(p *Pattern) bool         { yes, _ := p.Facts.AnswersPing(locate.Out); return yes }
 func hostsConnect(p *Pattern) bool      { yes, _ := p.Facts.Hosts.Pass(probe.TCP); return yes }

@@ -127,8 +127,10 @@ func (w *writer) replyDirection() string {
 func (w *writer) stranger() string {
 	p := w.Pattern
 	switch {
-	case p.IsNode():
+	case p.IsNode() && p.Facts.IsImpersonated:
 		return "another machine answers for " + w.name(p.Node)
+	case p.IsNode():
+		return "other machines answer " + w.name(p.Node) + " for its peers"
 	case p.Scope != locate.ScopePair:
 		return "other machines answer for several agents"
 	case p.Facts.Misled[locate.Out]:
