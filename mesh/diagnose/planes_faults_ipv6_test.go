@@ -110,6 +110,7 @@ var tunnels6 dataPlane = func(w *world, at place) *evidence.Snapshot {
 	n.peers(func(m int) {
 		host := ipv6Addr(place{m, mesh.Host})
 		n.route(netip.PrefixFrom(ipv6Addr(place{m, mesh.Pod}), 128), end(m), dev).Onlink = true
+		n.route(netip.PrefixFrom(end(m), 128), end(m), dev).Onlink = true // both are in its pod network
 		n.route(netip.PrefixFrom(host, 128), netip.Addr{}, uplink)
 		n.neighbor(host, macOf(2, m), uplink)
 		n.neighbor(end(m), macOf(0xe6, m), dev)
