@@ -145,7 +145,7 @@ func (e *Engine) followRun(t *target, k Kind) {
 	if run == suspicious && c.win.state <= OK {
 		e.warn(t)
 	}
-	isUDPSteady := udp.suspects == 0 && udp.win.state <= OK && !e.isWithin(flapTime, e.rechecks.recovered)
+	isUDPSteady := udp.suspects == 0 && udp.win.state <= OK && !e.isWithin(flapTime, udp.win.healed)
 	if k != UDP && run == e.lossTest.run && c.win.state == OK && !c.losesSome() && isUDPSteady {
 		e.escalate(t, k, RecheckOnce)
 	}

@@ -43,7 +43,6 @@ type rechecks struct {
 	sweep     time.Duration // until when all targets are probed
 	large     time.Duration // until when tcp probes of the sweep are large
 	announced time.Duration
-	recovered time.Duration // when udp last recovered on any path
 	retried   [Kinds]time.Duration
 }
 
@@ -139,9 +138,7 @@ func (e *Engine) followChange(t *target, k Kind, was State) {
 			e.warnings.add(t.ID, recheckLoss, e.now.Mono)
 		}
 		e.Recheck(e.cfg.Self, t.ID, recheckLoss)
-	case k == UDP && is == OK && was >= Degraded:
-		e.rechecks.recovered = e.now.Mono
-	case k == UDP && e.isWithin(flapTime, e.rechecks.recovered): // repeated outages get one recheck
+	case k == UDP && (is == OK || e.isWithin(flapTime, w.healed)): // repeated outages of a path get one recheck
 	default:
 		e.recheckChange(t, k, was)
 	}
