@@ -6,8 +6,24 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
+
+var onlyNewFlowsFail = effect{fails: onlyTCP, lossy: 0.2, forth: true}
+
+// statefulFirewall cuts off the pods of the sick node. toHost says what happens to a peer's path to the node itself.
+func statefulFirewall(toHost func(from place) effect) fault {
+	return fault{
+		path: func(from, to place) (effect, bool) {
+			if to.network == mesh.Host {
+				return toHost(from), to.node == sick
+			}
+			return effect{fails: everything, forth: true}, touches(from, to, sick)
+		},
+		evidence: onSick(func(s *evidence.Snapshot) { vanish(s, 400) }),
+	}
+}
 
 // On a busy node, other packets use up the kernel's ICMP errors, and the probes only time out.
 func TestFirewall_RejectsIfBothEndsCountErrors(t *testing.T) {
@@ -31,18 +47,37 @@ func TestFirewall_RejectsIfBothEndsCountErrors(t *testing.T) {
 				}
 				r.Counters[counter] = &evidence.Series{4: rate, 11: rate}
 			}
-			w.inject(fault{
-				path: func(from, to place) (effect, bool) {
-					if to.network == mesh.Host {
-						return effect{fails: onlyTCP, lossy: 0.2, forth: true}, to.node == sick
-					}
-					return effect{fails: everything, forth: true}, touches(from, to, sick)
-				},
-				evidence: onSick(func(s *evidence.Snapshot) { vanish(s, 400) }),
-			})
+			w.inject(statefulFirewall(func(place) effect { return onlyNewFlowsFail }))
 			if found := w.run(30 * time.Second); len(found) != 1 || found[0].Cause != tt.want {
 				t.Errorf("found %+v, want %s", found, tt.want)
 			}
 		})
+	}
+}
+
+func TestFirewall_StillRejectsWhileNoProbeGetsAnError(t *testing.T) {
+	t.Parallel()
+	w := startWithEvidence(t, 7)
+	toHost := onlyNewFlowsFail
+	w.inject(statefulFirewall(func(place) effect { return toHost }))
+	for _, toHost.code = range []probe.Code{probe.CodeHostUnreachable, probe.CodeTimeout} {
+		if found := w.run(20 * time.Second); len(found) != 1 || found[0].Cause != causes.HostFirewallReject {
+			t.Fatalf("with %v: found %+v", toHost.code, found)
+		}
+	}
+}
+
+func TestFirewall_ExplainsAPeerWhoseOldFlowsHaveEnded(t *testing.T) {
+	t.Parallel()
+	const peer = sick + 1
+	w := startWithEvidence(t, 7)
+	w.inject(statefulFirewall(func(from place) effect {
+		if from == (place{peer, mesh.Host}) {
+			return effect{fails: notPing, forth: true}
+		}
+		return onlyNewFlowsFail
+	}))
+	if found := w.run(time.Minute); len(found) != 1 || found[0].Kind != causes.PortBlocked {
+		t.Errorf("found %+v, want only the node's firewall", found)
 	}
 }

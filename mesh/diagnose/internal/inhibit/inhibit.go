@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/walk"
 )
 
 // Effect is what a rule does to its target.
@@ -66,6 +67,14 @@ var table = [...][]rule{
 			source:  isConclusive,
 			target:  func(t *target) bool { return t.IsByCounter || t.Kind == causes.PortBlocked },
 			overlap: func(s Source, t *target) bool { return isMilder(s, t) && canCause(s, t) && coversNodes(s, t) },
+		},
+		// Behind a firewall that admits nothing new, established flows end peer by peer.
+		{
+			source: func(s Source) bool { return s.Suspect.BlocksInbound },
+			target: func(t *target) bool { return t.Suspect.Scope == locate.ScopePair && t.IsByCounter },
+			overlap: func(s Source, t *target) bool {
+				return t.At == walk.Input && slices.Contains(s.Nodes, t.Location.Culprit) && isAsSevere(s, t)
+			},
 		},
 		// A cluster-wide cause explains other cluster-wide candidates, apart from its side effects.
 		{

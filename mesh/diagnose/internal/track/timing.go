@@ -40,9 +40,10 @@ var rivalWaits = []struct {
 	{12 * time.Second, func(a *alert, c *finding.Candidate) bool {
 		return a.isSilence() && c.Kind != a.Kind && (a.Kind == causes.NodeDown || c.Proof < a.Proof)
 	}},
-	// Evidence may stop arriving while the fault lasts.
+	// Evidence may stop arriving while the fault lasts. So may a firewall's ICMP errors, which the kernel rate-limits.
 	{30 * time.Second, func(a *alert, c *finding.Candidate) bool {
-		return c.Narrows(&a.Candidate) || c.Proof < a.Proof
+		lacksErrors := a.Cause == causes.HostFirewallReject && c.Cause == causes.HostFirewallDrop
+		return c.Narrows(&a.Candidate) || c.Proof < a.Proof || lacksErrors
 	}},
 	// A better proof counts at once, but elimination alone changes no kind: a recovery looks like many faults.
 	{0, func(a *alert, c *finding.Candidate) bool {
