@@ -109,10 +109,7 @@ func (s *Sample) record(path *mesh.Path, w Way) {
 		}
 	}
 	if shows(path, probe.CodeWrongPeer) {
-		s.Strangers[path.Destination.Network&1]++
-		s.Misled[w] = true
-		s.IsImpersonated = s.IsImpersonated || w == In || path.Source.Node == path.Destination.Node
-		s.connect(path)
+		s.recordWrongPeer(path, w)
 	}
 	s.sent[w][path.Kind()]++
 	if shows(path, probe.CodeNotPermitted) {
@@ -134,6 +131,14 @@ func (s *Sample) record(path *mesh.Path, w Way) {
 		s.Sizes = append(s.Sizes, int(mtu.MaxBytes))
 	}
 	s.direct(path, w)
+}
+
+// recordWrongPeer adds a path on which somebody else answers.
+func (s *Sample) recordWrongPeer(path *mesh.Path, w Way) {
+	s.Strangers[path.Destination.Network&1]++
+	s.Misled[w] = true
+	s.IsImpersonated = s.IsImpersonated || w == In || path.Source.Node == path.Destination.Node
+	s.connect(path)
 }
 
 // connect counts a path on which somebody else answers, where connections pass to the right one.
