@@ -329,7 +329,7 @@ gray: setup-lab ## the gray faults in GRAY (all) at 12 nodes, in GRAY_LABS labs 
 
 .PHONY: soak
 soak: setup-lab setup-race build ## the whole system under load for SOAK_MINUTES (root)
-	NETCHECKER_SOAK=$(SOAK_MINUTES)m CGO_ENABLED=1 go test -race -count=1 -v -run Soak -timeout $$(($(SOAK_MINUTES) + 10))m -p 1 ./test/...
+	NETCHECKER_SOAK=$(SOAK_MINUTES)m CGO_ENABLED=1 go test -race -count=1 -v -run Soak -timeout $$(($(SOAK_MINUTES) + 10))m ./test/e2e
 
 .PHONY: endure
 endure: setup-lab build ## faults and restarts by chance in one lab for HOURS, of which SEED repeats a run (root)
