@@ -68,6 +68,8 @@ debian() {
     debootstrap --variant=minbase "$suite" "$root" "$site"
     rm -rf "$root/etc/apt"
     cp -a /etc/apt "$root/etc/apt"
+    # A module proxy may need a local CA. It takes effect once the README's packages bring ca-certificates.
+    [[ ! -d /usr/local/share/ca-certificates ]] || cp -rL /usr/local/share/ca-certificates "$root/usr/local/share"
 }
 
 # furnish puts Go and a clone of the project into the root and gives it a network.
