@@ -125,6 +125,27 @@ func TestExperiments_AreRepeatedAtOnceWhileAnotherServerDisplacesThem(t *testing
 	}
 }
 
+// The node's experiments stay unclear and are repeated. They need the same peer as the pair's source or control.
+func TestExperiments_AreRepeatedOnlyAfterAnotherFaultHadItsTurn(t *testing.T) {
+	for _, pair := range [][2]int{{0, 1}, {5, 6}} {
+		w := busyWorld(t, 7, nil)
+		isPair := func(from, to place) bool { return [2]int{min(from.node, to.node), max(from.node, to.node)} == pair }
+		w.inject(fault{path: toward(sick)}, fault{path: func(from, to place) (effect, bool) {
+			return effect{fails: everything, forth: true}, isPair(from, to)
+		}})
+		isTested := false
+		for i := 0; i < 60 && len(w.trials) < 2; i++ {
+			w.step(time.Second)
+		}
+		for _, started := range w.trials {
+			isTested = isTested || isPair(started.from, started.to)
+		}
+		if !isTested {
+			t.Errorf("none of the first %d experiments is on the pair %v", len(w.trials), pair)
+		}
+	}
+}
+
 func TestExperiments_AreBounded(t *testing.T) {
 	skipSweep(t)
 	const nodes = 60

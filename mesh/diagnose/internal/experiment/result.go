@@ -30,6 +30,8 @@ type Result struct {
 	Count int
 	// trials are the last few of them, the newest first.
 	trials []*trial
+	// suspects are those of the newest one's request.
+	suspects []string
 }
 
 // maxTrials is how many experiments are combined where one alone is unclear.

@@ -34,7 +34,9 @@ type Request struct {
 	ReadsMetrics bool
 	// Since is when the fault began. Results from before are forgotten.
 	Since time.Time
-	// Weight orders the requests: that of more failing paths comes first.
+	// Suspects are the nodes of the fault; nil for one of many nodes.
+	Suspects []string
+	// Weight is the number of the fault's failing paths.
 	Weight int
 }
 
@@ -128,7 +130,7 @@ func (r *run) isDisplaced() bool {
 func (s *Scheduler) finish(r *run, now time.Time) {
 	t := r.trial
 	t.ended, t.sender, t.controller = now, t.recordings[r.From], t.recordings[r.Controller]
-	result := &Result{Path: r.Path, Count: 1, trials: []*trial{&t}}
+	result := &Result{Path: r.Path, Count: 1, trials: []*trial{&t}, suspects: r.Suspects}
 	if earlier := s.earlier(&r.Request); earlier != nil {
 		result.Count += earlier.Count
 		result.trials = append(result.trials, earlier.trials[:min(len(earlier.trials), maxTrials-1)]...)
@@ -152,12 +154,42 @@ func (s *Scheduler) Start(v *mesh.View, now time.Time, requests []Request) {
 	if s.random == nil { // a server that has restarted must not repeat its IDs
 		s.random = rand.New(rand.NewPCG(uint64(now.UnixNano()), 0))
 	}
-	slices.SortStableFunc(requests, func(a, b Request) int { return cmp.Compare(b.Weight, a.Weight) })
-	for _, r := range requests {
+	for _, r := range s.byPriority(requests) {
 		if len(s.running) < maxRunning && !slices.ContainsFunc(s.running, r.sharesNode) {
 			s.running = append(s.running, s.plan(v, now, r))
 		}
 	}
+}
+
+// byPriority lets faults at different nodes take turns: the one tested longest ago comes first, and of untested ones
+// the heaviest. A lighter suspect at the same node is often a part of the same fault, and comes last.
+func (s *Scheduler) byPriority(requests []Request) []Request {
+	slices.SortStableFunc(requests, func(a, b Request) int { return cmp.Compare(b.Weight, a.Weight) })
+	var separate, rest []Request
+	for _, r := range requests {
+		if slices.ContainsFunc(separate, r.sharesSuspect) {
+			rest = append(rest, r)
+		} else {
+			separate = append(separate, r)
+		}
+	}
+	slices.SortStableFunc(separate, func(a, b Request) int { return s.lastTested(&a).Compare(s.lastTested(&b)) })
+	return append(separate, rest...)
+}
+
+// lastTested returns when the last experiment for the suspects of a request ended; the zero time for none.
+func (s *Scheduler) lastTested(r *Request) (last time.Time) {
+	for _, result := range s.results {
+		if slices.Equal(result.suspects, r.Suspects) && result.Ended().After(last) {
+			last = result.Ended()
+		}
+	}
+	return last
+}
+
+func (r *Request) sharesSuspect(other Request) bool {
+	isShared := func(node string) bool { return slices.Contains(other.Suspects, node) }
+	return len(r.Suspects) == 0 || len(other.Suspects) == 0 || slices.ContainsFunc(r.Suspects, isShared)
 }
 
 func (r *Request) sharesNode(other *run) bool {

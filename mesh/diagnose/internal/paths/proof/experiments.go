@@ -217,7 +217,7 @@ func (d *diagnosis) request() *experiment.Request {
 	return &experiment.Request{
 		Path: d.experimentPath(p), Controller: d.controller(p), Links: d.linksOn(p), Since: d.failsSince(p),
 		RoundTrip: d.Stats.Path(p.from, p.to, hh).Probes[probe.UDP].RTT, Weight: d.Weight,
-		ReadsMetrics: d.hasDropCounters(p.from) || d.hasDropCounters(p.to),
+		ReadsMetrics: d.hasDropCounters(p.from) || d.hasDropCounters(p.to), Suspects: d.Stats.Names(d.Suspects()),
 	}
 }
 
