@@ -68,10 +68,12 @@ var table = [...][]rule{
 			target:  func(t *target) bool { return t.IsByCounter || t.Kind == causes.PortBlocked },
 			overlap: func(s Source, t *target) bool { return isMilder(s, t) && canCause(s, t) && coversNodes(s, t) },
 		},
-		// Behind a firewall that admits nothing new, established flows end peer by peer.
+		// Behind a firewall that admits nothing new, established flows end peer by peer, and the tunnel is blocked too.
 		{
 			source: func(s Source) bool { return s.Suspect.BlocksInbound },
-			target: func(t *target) bool { return t.Suspect.Scope == locate.ScopePair && t.IsByCounter },
+			target: func(t *target) bool {
+				return t.IsByCounter && (t.Suspect.Scope == locate.ScopePair || t.Location.Network == "pod")
+			},
 			overlap: func(s Source, t *target) bool {
 				return t.At == walk.Input && slices.Contains(s.Nodes, t.Location.Culprit) && isAsSevere(s, t)
 			},

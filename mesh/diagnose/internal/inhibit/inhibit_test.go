@@ -7,6 +7,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe"
 )
 
@@ -39,6 +40,31 @@ func TestDrop_NeedsASourceThatLosesTheTargetsPackets(t *testing.T) {
 			Symptom: c.symptom, Packets: c.packets, RoundTrips: 1, Took: time.Second, Share: 1, Probes: c.probes,
 		}
 		if got := Drop.Inhibits(Source{Candidate: c.source}, target); got != c.isDropped {
+			t.Errorf("%s: dropped: %v", name, got)
+		}
+	}
+}
+
+func TestDrop_AFirewallThatAdmitsNothingNewExplainsItsBlockedTunnel(t *testing.T) {
+	at := func(node, network string, layer walk.Layer) *finding.Candidate {
+		return &finding.Candidate{
+			Class: locate.Unreachable, Severity: causes.Critical, Proof: causes.Shown, IsByCounter: true, At: layer,
+			Nodes: []string{node}, Location: finding.Location{Culprit: node, Network: network},
+			Suspect: &finding.Suspect{Scope: locate.ScopeNode, Nodes: []string{node}},
+		}
+	}
+	firewall := at("node3", "host", walk.Input)
+	firewall.Suspect.BlocksInbound, firewall.Impact.Loss[probe.UDP] = true, 1
+	for name, c := range map[string]struct {
+		tunnel    *finding.Candidate
+		isDropped bool
+	}{
+		"inbound":      {at("node3", "pod", walk.Input), true},
+		"outbound":     {at("node3", "pod", walk.Output), false},
+		"another node": {at("node4", "pod", walk.Input), false},
+	} {
+		c.tunnel.Failure = finding.Failure{Symptom: finding.NoAnswer, RoundTrips: 1, Share: 1, Probes: 10}
+		if got := Drop.Inhibits(Source{Candidate: firewall}, c.tunnel); got != c.isDropped {
 			t.Errorf("%s: dropped: %v", name, got)
 		}
 	}
