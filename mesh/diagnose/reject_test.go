@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -79,5 +80,43 @@ func TestFirewall_ExplainsAPeerWhoseOldFlowsHaveEnded(t *testing.T) {
 	}))
 	if found := w.run(time.Minute); len(found) != 1 || found[0].Kind != causes.PortBlocked {
 		t.Errorf("found %+v, want only the node's firewall", found)
+	}
+}
+
+func TestFirewall_StillRejectsOnceOldFlowsHaveEnded(t *testing.T) {
+	t.Parallel()
+	w := startWithEvidence(t, 7)
+	haveEnded := false
+	w.inject(statefulFirewall(func(from place) effect {
+		e := onlyNewFlowsFail
+		if haveEnded && from == (place{0, mesh.Host}) {
+			e = effect{fails: notPing, forth: true}
+		}
+		e.code = probe.CodeHostUnreachable
+		return e
+	}))
+	for _, haveEnded = range []bool{false, true} {
+		if found := w.run(time.Minute); len(found) != 1 || found[0].Cause != causes.HostFirewallReject {
+			t.Fatalf("flows have ended: %v; found %+v", haveEnded, found)
+		}
+	}
+}
+
+// The node's pod cannot report, so the only receipts are those of the requests that leave the node.
+func TestFirewall_DoesNotSayThatInboundRequestsArrive(t *testing.T) {
+	t.Parallel()
+	w := startWithEvidence(t, 7)
+	w.inject(fault{
+		path: func(from, to place) (effect, bool) {
+			if to.network == mesh.Host {
+				return effect{fails: onlyTCP, forth: true}, to.node == sick
+			}
+			return effect{fails: everything, forth: to.node == sick, back: from.node == sick}, touches(from, to, sick)
+		},
+		silent: func(at place) bool { return at == place{sick, mesh.Pod} },
+	})
+	want := "Packets are lost on their way to " + w.names[sick]
+	if found := w.run(30 * time.Second); len(found) != 1 || !strings.Contains(found[0].Summary, want) {
+		t.Errorf("found %+v, want %q", found, want)
 	}
 }

@@ -14,7 +14,8 @@ import (
 // firewallRejects tells a firewall that rejects from one that drops by the ICMP errors that probes get. Where a
 // neighbour does not answer, the kernels send the same ones.
 func firewallRejects(in *Input) *Result {
-	isBroken := func(f followed) bool { return f.broken != nil }
+	// A host path whose established flows have ended at the firewall makes the network a broken hop.
+	isBroken := func(f followed) bool { return f.broken != nil && (f.broken.Name != walk.Fabric || !in.IsWalled()) }
 	if !in.IsNode() || in.Unanswered || slices.ContainsFunc(in.walks, isBroken) {
 		return nil
 	}

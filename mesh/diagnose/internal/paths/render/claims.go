@@ -263,7 +263,7 @@ func (in Input) lossDirection() (c causes.Claim) {
 	}
 	failsOneWay := p.Groups == nil && min(p.Cells.Touched(locate.Out), p.Cells.Touched(locate.In)) == 0
 	switch {
-	case p.Facts.AreAnswersLost():
+	case p.Facts.AreAnswersLost() && (failsOneWay || p.Groups != nil): // else the other way only lacks receipts
 		c.Value = "on their way back: the requests arrive"
 	case p.Class == locate.Lossy, failsOneWay:
 		return c // the failing paths show as much
