@@ -22,6 +22,8 @@ type generator struct {
 	// perPath is the probes a second on one path, by kind and distance.
 	perPath  [probe.CountedKinds][mesh.Distances]float64
 	underWay []event
+	// unobserved are the nodes whose misses are excused, as while an agent restarts or is short of CPU.
+	unobserved []int
 }
 
 func newGenerator(nodes, zones int, seed uint64) *generator {
@@ -141,15 +143,22 @@ func (g *generator) step(streams []stream) []Fault {
 		}
 		return e.at+1 < reported
 	})
+	for n, of := range g.nodes.list {
+		of.observe(!slices.Contains(g.unobserved, n), length)
+	}
 	isQuiet := len(g.faults) == 0
 	for s := range g.logs {
 		isQuiet = isQuiet && g.logs[s].unsorted == 0
-		g.logs[s].revise(g.now, func(event) bool { return false })
+		g.logs[s].revise(g.now-g.interval-noticed, g.isExcused)
 	}
 	if !isQuiet { // nothing rises without a new event
 		g.search(&Input{Tolerated: g.tolerated, RoundTrip: isNear}, g.now, g.interval, make([]bool, g.size))
 	}
 	return slices.DeleteFunc(slices.Clone(g.faults), func(f Fault) bool { return f.IsPending })
+}
+
+func (g *generator) isExcused(e event) bool {
+	return slices.Contains(g.unobserved, int(e.source)) || slices.Contains(g.unobserved, int(e.destination))
 }
 
 func isNear(int, int, mesh.PathKind) time.Duration { return time.Microsecond }

@@ -167,6 +167,40 @@ func (s scene) play(t *testing.T, g *generator, seed uint64) (named, closed floa
 	return cmp.Or(named, longest), closed
 }
 
+func TestGroup_LeavesOutNoNodeThatWasUnobserved(t *testing.T) {
+	const size, begins, pause = 12, 60, 12
+	for _, tt := range []struct {
+		zones, node int
+		after       float64
+	}{{3, 1, 0}, {3, 1, 5}, {3, 1, 15}, {3, 1, 40}, {3, 9, 0}, {3, 9, 40}, {1, 1, 0}, {1, 1, 40}, {1, 9, 0}} {
+		for seed := range uint64(3 * *seeds) {
+			t.Run(fmt.Sprintf("%+v/%d", tt, seed), func(t *testing.T) {
+				g := newGenerator(size, tt.zones, seed)
+				streams, want := across(causes.Both, 0.08, third)(size)
+				for g.now < begins {
+					g.step(nil)
+				}
+				var found []Fault
+				for g.now < begins+90 {
+					g.unobserved = nil
+					if paused := g.now - begins - tt.after; paused >= 0 && paused < pause {
+						g.unobserved = []int{tt.node}
+					}
+					found = g.step(streams)
+					for _, f := range found {
+						if !f.equal(want[0].Place) {
+							t.Fatalf("after %.0f s: %s", g.now-begins, summary(f))
+						}
+					}
+				}
+				if len(found) != 1 {
+					t.Errorf("%d faults are named, want one", len(found))
+				}
+			})
+		}
+	}
+}
+
 func TestGeneratedBackground_IsNoFault(t *testing.T) {
 	for _, tt := range []struct {
 		nodes, zones     int

@@ -248,11 +248,14 @@ func (s *search) confirm(p Place, since float64, isClear bool) bool {
 	return r != nil
 }
 
-// isSettled reports whether the members of a group are those of the last search. Among thousands, the first counts put
-// a few on the wrong side.
+// isSettled reports whether the members of a group are unlikely to change. Among thousands, the first counts put a few
+// on the wrong side.
 func (s *search) isSettled(r *rise) bool {
+	if len(r.Nodes) <= 1 || s.span(r.Since) > 2*rateSpan {
+		return true
+	}
 	isSame := func(o *rise) bool { return o.equal(r.Place) }
-	return len(r.Nodes) <= 1 || slices.ContainsFunc(s.last, isSame) || s.span(r.Since) > 2*rateSpan
+	return slices.ContainsFunc(s.last, isSame) && !s.nodes.mayLackMember(r.Nodes) && !s.nodes.mayLackMember(r.Peers)
 }
 
 func (s *search) claim(r *rise) {

@@ -2,6 +2,7 @@ package pool
 
 import (
 	"math"
+	"slices"
 
 	"netchecker/mesh"
 	"netchecker/probe"
@@ -114,6 +115,18 @@ func (n *node) observe(isObserved bool, elapsed float64) {
 	}
 	n.unobserved = min(max(n.unobserved, noticed)+elapsed, longest)
 	n.isPaused = n.unobserved < longest
+}
+
+// mayLackMember reports whether a sorted group leaves out a node of its zones that has been unobserved lately. Such a
+// node has too few events, whether it suffers or not.
+func (t *topology) mayLackMember(group []int) bool {
+	hasZone := make([]bool, len(t.zones))
+	for _, n := range group {
+		hasZone[t.list[n].zone] = true
+	}
+	return slices.ContainsFunc(Others(group, len(t.list)), func(n int) bool {
+		return hasZone[t.list[n].zone] && t.list[n].unobserved > 0
+	})
 }
 
 // count takes the totals of one of the node's agents. Probes of paths that are down have no events, and do not count.
