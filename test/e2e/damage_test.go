@@ -65,14 +65,14 @@ func TestRandomDamage(t *testing.T) {
 		byClass     = map[string]*oracle.Totals{}
 	)
 	seeds := seedsFrom(numberFrom(t, "NETCHECKER_SEED", 1), count)
-	inLabs(numberFrom(t, "NETCHECKER_LABS", 10), len(seeds), func(i int) {
-		t.Run(fmt.Sprint("seed", seeds[i]), func(t *testing.T) {
-			class, v := trySeed(t, seeds[i])
+	seedsInLabs(numberFrom(t, "NETCHECKER_LABS", 10), seeds, func(seed uint64) {
+		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
+			class, v := trySeed(t, seed)
 			mu.Lock()
 			defer mu.Unlock()
 			byClass[class] = cmp.Or(byClass[class], new(oracle.Totals))
 			byClass[class].Add(v)
-			if seeds[i] >= damage.FirstGraySeed {
+			if seed >= damage.FirstGraySeed {
 				gray.Add(v)
 			} else {
 				total.Add(v)
@@ -88,7 +88,7 @@ func TestRandomDamage(t *testing.T) {
 	}
 }
 
-// seedsFrom returns consecutive seeds, with a gray one for every five others. Gray ones take longest and come first.
+// seedsFrom returns consecutive seeds, with a gray one for every five others.
 func seedsFrom(first, count uint64) (seeds []uint64) {
 	if first < damage.FirstGraySeed {
 		seeds = seedsFrom(damage.FirstGraySeed+first, count/5)
@@ -97,6 +97,21 @@ func seedsFrom(first, count uint64) (seeds []uint64) {
 		seeds = append(seeds, first+i)
 	}
 	return seeds
+}
+
+// seedsInLabs gives gray seeds half as many labs. These are larger and last for minutes, so one too many overloads
+// the machine for that long.
+func seedsInLabs(atOnce uint64, seeds []uint64, try func(seed uint64)) {
+	var gray, others []uint64
+	for _, seed := range seeds {
+		if seed >= damage.FirstGraySeed {
+			gray = append(gray, seed)
+		} else {
+			others = append(others, seed)
+		}
+	}
+	inLabs(atOnce/2, len(gray), func(i int) { try(gray[i]) })
+	inLabs(atOnce, len(others), func(i int) { try(others[i]) })
 }
 
 // inLabs runs a number of trials, at most so many at a time, and waits for them.
