@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
@@ -34,7 +35,7 @@ type Request struct {
 	ReadsMetrics bool
 	// Since is when the fault began. Results from before are forgotten.
 	Since time.Time
-	// Suspects are the nodes of the fault; nil for one of many nodes.
+	// Suspects are the nodes of the fault; none for a fault of groups or of the cluster.
 	Suspects []string
 	// Weight is the number of the fault's failing paths.
 	Weight int
@@ -188,8 +189,7 @@ func (s *Scheduler) lastTested(r *Request) (last time.Time) {
 }
 
 func (r *Request) sharesSuspect(other Request) bool {
-	isShared := func(node string) bool { return slices.Contains(other.Suspects, node) }
-	return len(r.Suspects) == 0 || len(other.Suspects) == 0 || slices.ContainsFunc(r.Suspects, isShared)
+	return len(r.Suspects) == 0 || len(other.Suspects) == 0 || finding.Intersect(r.Suspects, other.Suspects)
 }
 
 func (r *Request) sharesNode(other *run) bool {
