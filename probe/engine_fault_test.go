@@ -367,6 +367,34 @@ func TestEngine_names_the_wrong_peer(t *testing.T) {
 	}
 }
 
+// A rare probe may fail too seldom during a fault to get a verdict. Its error must end with that fault all the same.
+func TestEngine_a_repaired_fault_leaves_no_error_behind(t *testing.T) {
+	for phase := range 10 {
+		m := healthy(t, 3)
+		m.run(time.Duration(phase) * 600 * time.Millisecond)
+		fail := func(code probe.Code) {
+			m.net.Rule(func(p echotest.Packet) echotest.Verdict {
+				if host(p.To) != 1 || p.Reply {
+					return echotest.Verdict{}
+				}
+				return echotest.Verdict{Drop: true, Code: code}
+			})
+		}
+		for _, code := range []probe.Code{probe.CodeNone, probe.CodeNotPermitted} { // the second one is a relapse
+			fail(code)
+			m.until(time.Minute, "udp failing", func() bool { return m.state(0, 1, probe.UDP) == probe.Failing })
+			m.run(2 * time.Second)
+			m.net.Rule(nil)
+			m.until(time.Minute, "udp ok", func() bool { return m.state(0, 1, probe.UDP) == probe.OK })
+		}
+		fail(probe.CodeNone)
+		m.until(time.Minute, "mtu failing", func() bool { return m.state(0, 1, probe.MTU) == probe.Failing })
+		if got := m.path(0, 1).Probes[probe.MTU].Code; got != probe.CodeTimeout {
+			t.Errorf("phase %d: a silent drop shows %v", phase, got)
+		}
+	}
+}
+
 func TestEngine_key_mismatch_is_unknown_and_never_failing(t *testing.T) {
 	m := healthy(t, 2)
 	strangers := probe.NewKeys([]byte("another secret"))

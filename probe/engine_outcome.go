@@ -229,7 +229,7 @@ func (e *Engine) restart(t *target, was State) {
 			c.win.Restart()
 			e.want(t, k, 1)
 		default:
-			c.win.score = 0
+			c.win.dropLosses()
 		}
 	}
 }

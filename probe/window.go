@@ -145,19 +145,25 @@ func (w *Window) Excuse(now time.Duration) bool {
 	if w.first == 0 || w.hasError {
 		return false
 	}
-	excused := w.lost & w.trouble()
-	w.done, w.lost = w.done&^excused, w.lost&^excused
-	w.overdue, w.score = w.overdue&^excused, 0
+	w.dropLosses()
 	if w.done == 0 {
 		w.Restart()
 		return true
 	}
-	w.first, w.isShared, w.lossCode = 0, false, CodeNone
 	if w.slow < verdictWindow {
 		w.set(OK, CodeNone, now)
 	}
 	w.judge(now)
 	return true
+}
+
+// dropLosses forgets the losses of the present trouble and their error, so that neither counts toward the next one.
+func (w *Window) dropLosses() {
+	if w.first != 0 {
+		dropped := w.lost & w.trouble()
+		w.done, w.lost, w.overdue = w.done&^dropped, w.lost&^dropped, w.overdue&^dropped
+	}
+	w.first, w.isShared, w.lossCode, w.score = 0, false, CodeNone, 0
 }
 
 // Mismatch says that the peer holds none of our keys: nothing is known of the path.

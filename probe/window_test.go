@@ -8,7 +8,7 @@ import (
 )
 
 // play enters a history: '.' is an answer after 1 ms, 'x' a time-out, 'r' a refusal, 's' an answer
-// after 200 ms, '-' a probe whose outcome is not known. One probe each 250 ms.
+// after 200 ms, 'w' an answer of the wrong peer, '-' a probe whose outcome is not known. One probe each 250 ms.
 func play(w *Window, history string, now time.Duration) time.Duration {
 	for _, outcome := range history {
 		seq := w.Send()
@@ -22,6 +22,8 @@ func play(w *Window, history string, now time.Duration) time.Duration {
 			w.Lost(seq, CodeTimeout, now)
 		case 'r':
 			w.Lost(seq, CodeRefused, now)
+		case 'w':
+			w.Lost(seq, CodeWrongPeer, now)
 		}
 	}
 	return now
@@ -45,6 +47,8 @@ func TestWindow_verdicts(t *testing.T) {
 		{"the first loss and the burst of three fail", good + "xxxx", Failing, CodeTimeout},
 		{"a refusal is named", good + "rrrr", Failing, CodeRefused},
 		{"an error among time-outs stays named", good + "xrxxx", Failing, CodeRefused},
+		{"so does the wrong peer, which limits its answers", good + "wwxxxx", Failing, CodeWrongPeer},
+		{"but only for 16 losses", good + "ww" + strings.Repeat("x", 17), Failing, CodeTimeout},
 		{"an error from before the last clean window is not named again",
 			good + "rrrr" + strings.Repeat(".", 40) + "xxxxxx", Failing, CodeTimeout},
 		{"two losses of 20 are chance", good + "x...x", OK, CodeNone},
