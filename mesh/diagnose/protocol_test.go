@@ -161,6 +161,30 @@ func TestAnAddressThatIsGivenBackIsNotTranslated(t *testing.T) {
 	w.findsOnly(func(f *Finding) bool { return f.Cause == causes.DuplicatePodIP })
 }
 
+// TestAnOldAnswerOfTheWrongPeerIsNoConflict has nobody answer at a pod's address, while the rare mtu probe of one path
+// still shows an earlier conflict.
+func TestAnOldAnswerOfTheWrongPeerIsNoConflict(t *testing.T) {
+	for name, present := range map[string]effect{
+		"outage": {fails: everything, forth: true},
+		"loss":   {lossy: 0.4, forth: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := settledWorld(t, 5)
+			w.inject(fault{path: func(from, to place) (effect, bool) {
+				e := present
+				if from == (place{sick + 1, mesh.Pod}) {
+					e.fails[probe.MTU], e.codes[probe.MTU] = true, probe.CodeWrongPeer
+				}
+				return e, to == place{sick, mesh.Pod} && from.node != sick
+			}})
+			w.run(30 * time.Second)
+			w.findsOnly(func(f *Finding) bool {
+				return f.Kind != causes.AddressConflict && f.Cause != causes.AddressTranslated
+			})
+		})
+	}
+}
+
 // TestFlowsThatDieOneAfterTheOtherAreOfTheNode has a node lose what some source ports send, which shows on one peer
 // after the other.
 func TestFlowsThatDieOneAfterTheOtherAreOfTheNode(t *testing.T) {

@@ -108,7 +108,7 @@ func (s *Sample) record(path *mesh.Path, w Way) {
 			s.codes[w][k][min(st.Code, probe.Codes-1)]++
 		}
 	}
-	if shows(path, probe.CodeWrongPeer) {
+	if hasWrongPeer(path) {
 		s.recordWrongPeer(path, w)
 	}
 	s.sent[w][path.Kind()]++
@@ -131,6 +131,16 @@ func (s *Sample) record(path *mesh.Path, w Way) {
 		s.Sizes = append(s.Sizes, int(mtu.MaxBytes))
 	}
 	s.direct(path, w)
+}
+
+// hasWrongPeer reports whether somebody else answers on a path. While udp is bad, mtu probes go to the same port but
+// are rare, so that their error may be that of an earlier fault.
+func hasWrongPeer(path *mesh.Path) bool {
+	isWrong := func(k probe.Kind) bool {
+		return path.Probes[k].State >= probe.Degraded && path.Probes[k].Code == probe.CodeWrongPeer
+	}
+	return isWrong(probe.UDP) || isWrong(probe.TCP) ||
+		isWrong(probe.MTU) && path.Probes[probe.UDP].State < probe.Degraded
 }
 
 // recordWrongPeer adds a path on which somebody else answers.
