@@ -206,7 +206,7 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 		return
 	}
 	if a == nil || a.state == resolved {
-		a = &alert{Candidate: *c, occurrence: occurrence{began: t.now}, stable: t.now}
+		a = &alert{Candidate: *c, occurrence: occurrence{began: t.now}, stable: t.provenSince(c)}
 		t.alerts[c.Key] = a
 	}
 	if a.isOver = a.state == firing && a.isFollowedBy(c); a.isOver {
@@ -222,6 +222,21 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 		t.consider(a, c, r.Awaited)
 	}
 	a.Message, a.Claims, a.AllResults, a.Suspect = nil, nil, nil, nil // they would keep the round's view in memory
+}
+
+// provenSince returns when the wait of a new alert begins. A proven cause keeps the time that it has waited under
+// another key: it would never open if its paths kept failing in another way.
+func (t *Tracker) provenSince(c *finding.Candidate) time.Time {
+	since := t.now
+	if c.Proof < causes.Shown || len(c.Nodes) == 0 {
+		return since
+	}
+	for _, a := range t.alerts {
+		if a.state == pending && a.Proof == c.Proof && a.stable.Before(since) && a.SameMessage(c) {
+			since = a.stable
+		}
+	}
+	return since
 }
 
 // consider applies a candidate to a pending alert, which may then fire.

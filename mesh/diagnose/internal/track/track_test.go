@@ -6,6 +6,7 @@ import (
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 )
 
@@ -38,5 +39,31 @@ func TestAFilteredProtocolIsNotOnePortWhileItRecovers(t *testing.T) {
 	one.Supported = tracker.now
 	if tracker.revise(a, &one); a.Cause != one.Cause {
 		t.Errorf("%s after a new loss", a.Cause)
+	}
+}
+
+// A full conntrack table fails a node's paths now wholly and now partly, and each way has its own key.
+func TestAProvenCauseOpensWhileItsSymptomsAlternate(t *testing.T) {
+	const wait = 3 * time.Second
+	for proof, want := range map[causes.Proof]int{causes.Shown: 1, causes.Eliminated: 0} {
+		tracker, start, ids := &Tracker{}, time.Unix(1000, 0), map[string]bool{}
+		for round := range 20 {
+			c := &finding.Candidate{
+				Kind: causes.NodeUnreachable, Cause: causes.ConntrackFull, Proof: proof, Nodes: []string{"node1"},
+				For: wait, Weight: 16, Message: func() message.Text { return message.Text{} },
+			}
+			c.Key = c.Key.With([]string{"failing", "lossy"}[round/2%2])
+			elapsed := time.Duration(round) * time.Second
+			tracker.Begin(start.Add(elapsed))
+			r := Round{Candidates: []*finding.Candidate{c}, Explained: inhibit.Explained{}}
+			for _, a := range tracker.Update(r) {
+				if ids[a.ID] = true; elapsed < wait || !a.Closed.IsZero() {
+					t.Errorf("proof %v: a finding after %v, closed at %v", proof, elapsed, a.Closed)
+				}
+			}
+		}
+		if len(ids) != want {
+			t.Errorf("proof %v: %d findings, want %d", proof, len(ids), want)
+		}
 	}
 }
