@@ -15,6 +15,8 @@ type Acceptance struct {
 	// Results are those of services and application checks that need not be ok.
 	Results map[ServiceResult]bool
 	Entries []AcceptedEntry
+	// ReloadNote says why the configured list is not the one in use; "" if it is.
+	ReloadNote string
 }
 
 // ServiceResult names one agent's result for a service or an application check.
@@ -30,7 +32,7 @@ type AcceptedEntry struct {
 	Reason string     `json:"reason"`
 	Until  time.Time  `json:"until,omitzero"`
 	State  EntryState `json:"state"`
-	// Note says why an entry accepts nothing.
+	// Note says why an entry accepts nothing, or that it may accept more than was meant.
 	Note string `json:"note,omitempty"`
 }
 
