@@ -19,12 +19,12 @@ var mayImport = map[string][]string{
 	"mesh/":     {"mesh", "mesh/coverage", "probe", "probe/evidence"},
 	// api/guard counts connections and bytes for all of them and imports nothing of ours.
 	"api": {
-		"api/wire", "api/guard", "api/show", "api/trust", "api/intake",
+		"api/wire", "api/guard", "api/show", "api/trust", "api/intake", "api/verdict",
 		"mesh", "mesh/coverage", "mesh/diagnose", "mesh/diagnose/locate", "mesh/diagnose/causes",
 		"probe", "probe/evidence",
 	},
 	"api/": {
-		"api", "api/wire", "api/guard", "api/show",
+		"api", "api/wire", "api/guard", "api/show", "api/verdict",
 		"mesh", "mesh/coverage", "mesh/diagnose", "mesh/diagnose/locate", "mesh/diagnose/causes",
 		"probe", "probe/evidence",
 	},
@@ -100,7 +100,7 @@ var wiring = []string{"cmd/agent/", "cmd/server/", "test/"}
 
 // pure packages do no I/O at all; pureDirs are those of which only the directory itself is pure.
 var (
-	pure     = []string{"mesh/agent/", "mesh/coverage/", "mesh/diagnose/"}
+	pure     = []string{"mesh/agent/", "mesh/coverage/", "mesh/diagnose/", "api/verdict/"}
 	pureDirs = []string{"mesh", "probe/evidence"}
 )
 

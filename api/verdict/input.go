@@ -1,0 +1,85 @@
+package verdict
+
+import (
+	"netchecker/mesh"
+	"netchecker/mesh/coverage"
+	"netchecker/mesh/diagnose"
+	"netchecker/probe"
+)
+
+// Input is all that a verdict depends on.
+type Input struct {
+	// PathState is that of mesh.View.State.
+	PathState probe.State
+	// Paths counts those that are not accepted by their state, and AcceptedPaths the others.
+	Paths         [probe.States]int
+	AcceptedPaths int
+	// ReportingNodes have an agent that reports, and AcceptedSilentNodes one that need not.
+	ReportingNodes, AcceptedSilentNodes int
+	// Findings may include closed ones, which are ignored.
+	Findings []diagnose.Finding
+	// Entries and ReloadNote are those of mesh.Acceptance.
+	Entries    []mesh.AcceptedEntry
+	ReloadNote string
+
+	// Coverage is nil where it is not tracked.
+	Coverage *coverage.Report
+	// MissingReports names the agents whose reports are absent or outdated. ReportsErr says why there may be more.
+	MissingReports []string
+	ReportsErr     error
+	// DiagnosisErr says why the findings are not current, and PodsErr why the list of the agents' pods is not.
+	DiagnosisErr, PodsErr error
+	IsDiagnosisOff        bool
+	// IsPast is set if the paths and findings come from the history.
+	IsPast bool
+}
+
+// InputOf returns the part of the input that follows from a view and its findings.
+func InputOf(view *mesh.View, findings []diagnose.Finding) Input {
+	acceptance := view.Acceptance()
+	in := Input{
+		PathState: view.State(), Findings: findings, Entries: acceptance.Entries, ReloadNote: acceptance.ReloadNote,
+	}
+	accepted := view.AcceptedCounts()
+	for kind, counts := range view.Counts() {
+		in.AcceptedPaths += accepted[kind].Total
+		for state, n := range counts.ByState {
+			in.Paths[state] += n - accepted[kind].ByState[state]
+		}
+	}
+	in.AcceptedSilentNodes = countNodes(view, view.IsSilenceAccepted)
+	in.ReportingNodes = countNodes(view, func(agent int) bool {
+		state, _ := view.Reported(agent)
+		return state == mesh.Reporting
+	})
+	return in
+}
+
+// countNodes counts the nodes that have a matching agent. A view sorts its agents by node.
+func countNodes(view *mesh.View, matches func(agent int) bool) (n int) {
+	last := ""
+	for i := range view.Len() {
+		if node := view.Agent(i).Node; matches(i) && node != last {
+			last = node
+			n++
+		}
+	}
+	return n
+}
+
+func (in *Input) totalPaths() int {
+	total := in.AcceptedPaths
+	for _, n := range in.Paths {
+		total += n
+	}
+	return total
+}
+
+func (in *Input) acceptedFindings() (n int) {
+	for i := range in.Findings {
+		if f := &in.Findings[i]; f.ClosedAt == nil && f.Accepted != nil {
+			n++
+		}
+	}
+	return n
+}

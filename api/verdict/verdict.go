@@ -1,0 +1,158 @@
+// Package verdict judges a mesh as a whole. The API, the page, the metrics and netcheck all show its result. It does no
+// I/O and has no clock.
+package verdict
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/probe"
+)
+
+// Verdict is the overall result. The zero value is unknown.
+type Verdict struct {
+	State  probe.State
+	Reason Reason
+	// Summary gives the reason in one line. If the state is ok, it says what was judged and what was left out.
+	Summary string
+	// Notes are sentences about what an operator should know, although it does not change the state.
+	Notes []string
+}
+
+// Reason says which part of the input a summary is about. It is "" if the state is ok.
+type Reason string
+
+// The reasons.
+const (
+	ByFinding   Reason = "finding"
+	ByPaths     Reason = "paths"
+	ByReports   Reason = "reports"
+	ByCoverage  Reason = "coverage"
+	ByDiagnosis Reason = "diagnosis"
+)
+
+// IsFault reports whether something is known to be wrong.
+func (v Verdict) IsFault() bool { return v.State >= probe.Degraded }
+
+// Of judges a view and its findings, for callers that have no coverage report and no reports of agents.
+func Of(view *mesh.View, findings []diagnose.Finding) Verdict { return Judge(InputOf(view, findings)) }
+
+// Judge returns the worst state of the paths, the findings and the reports. Without a fault, the verdict is unknown
+// while one could go unnoticed.
+func Judge(in Input) Verdict {
+	v := Verdict{State: WithFindings(in.PathState, in.Findings), Notes: in.notes()}
+	if len(in.MissingReports) > 0 {
+		v.State = probe.Failing
+	}
+	if v.IsFault() {
+		v.Reason, v.Summary = in.fault()
+		return v
+	}
+	v.Reason, v.Summary = in.uncertainty()
+	if v.Reason != "" {
+		v.State = probe.Unknown
+		return v
+	}
+	v.Summary = in.okSummary()
+	return v
+}
+
+// WithFindings returns the worst state of some paths and of the findings about them.
+func WithFindings(paths probe.State, findings []diagnose.Finding) probe.State {
+	switch f := worstFinding(findings); {
+	case f == nil:
+		return paths
+	case f.Severity == causes.Warning:
+		return probe.Worst(paths, probe.Degraded)
+	}
+	return probe.Failing
+}
+
+// worstFinding returns the first of the most severe open findings that count, or nil.
+func worstFinding(findings []diagnose.Finding) (worst *diagnose.Finding) {
+	for i := range findings {
+		f := &findings[i]
+		if f.ClosedAt != nil || !f.Counts() {
+			continue
+		}
+		if f.Severity != causes.Warning {
+			return f
+		}
+		if worst == nil {
+			worst = f
+		}
+	}
+	return worst
+}
+
+// fault describes what is wrong. A finding comes first, because it names the place and the cause.
+func (in *Input) fault() (Reason, string) {
+	if f := worstFinding(in.Findings); f != nil {
+		return ByFinding, f.Summary
+	}
+	if in.PathState >= probe.Degraded {
+		return ByPaths, fmt.Sprintf("%d paths failing, %d degraded, of %d",
+			in.Paths[probe.Failing], in.Paths[probe.Degraded], in.totalPaths())
+	}
+	const few = 5
+	names := slices.SortedFunc(slices.Values(in.MissingReports), mesh.CompareNames)
+	if len(names) > few {
+		names = append(names[:few], "…")
+	}
+	return ByReports, fmt.Sprintf("the reports of %d agents are missing or old: %s",
+		len(in.MissingReports), strings.Join(names, ", "))
+}
+
+// uncertainty describes why a fault could go unnoticed. The reason is "" if none could.
+func (in *Input) uncertainty() (Reason, string) {
+	switch {
+	case in.totalPaths() == 0:
+		return ByPaths, "no path is known"
+	case in.Coverage.Blocker() != "":
+		return ByCoverage, in.Coverage.Blocker()
+	case in.DiagnosisErr != nil:
+		return ByDiagnosis, in.DiagnosisErr.Error()
+	case in.PathState != probe.OK:
+		return ByPaths, fmt.Sprintf("%d of %d paths are unknown", in.Paths[probe.Unknown], in.totalPaths())
+	case in.ReportsErr != nil:
+		return ByReports, in.ReportsErr.Error()
+	}
+	return "", ""
+}
+
+func (in *Input) okSummary() string {
+	text := fmt.Sprintf("%d paths between %d nodes", in.Paths[probe.OK], in.ReportingNodes)
+	if unknown := in.Paths[probe.Unknown]; unknown > 0 { // PathState leaves out only these
+		text += fmt.Sprintf("; %d more are unknown because agents have left", unknown)
+	}
+	if findings := in.acceptedFindings(); findings+in.AcceptedPaths+in.AcceptedSilentNodes > 0 {
+		text += fmt.Sprintf("; accepted findings: %d, paths: %d, nodes without reports: %d",
+			findings, in.AcceptedPaths, in.AcceptedSilentNodes)
+	}
+	return text
+}
+
+func (in *Input) notes() (notes []string) {
+	if in.ReloadNote != "" {
+		notes = append(notes, in.ReloadNote)
+	}
+	for _, e := range in.Entries {
+		if e.Note != "" {
+			notes = append(notes, e.Note)
+		}
+	}
+	if in.IsPast && in.acceptedFindings() > 0 {
+		notes = append(notes, "The history does not keep which paths were accepted, so all of them count.")
+	}
+	if in.IsDiagnosisOff {
+		notes = append(notes, "The diagnosis is off, so DNS, other services and light loss are not judged.")
+	}
+	if in.PodsErr != nil {
+		notes = append(notes, fmt.Sprintf("The list of agents may be out of date: %v.", in.PodsErr))
+	}
+	return notes
+}

@@ -1,0 +1,68 @@
+package verdict
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/coverage"
+	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/probe"
+)
+
+func TestJudge_TakesTheWorstAndIsNeverOKWhileBlind(t *testing.T) {
+	const ok, unknown, degraded, failing = probe.OK, probe.Unknown, probe.Degraded, probe.Failing
+	warning := diagnose.Finding{Severity: causes.Warning, Summary: "loss"}
+	critical := diagnose.Finding{Severity: causes.Critical, Summary: "no DNS"}
+	harmless := []diagnose.Finding{
+		{Severity: causes.Info},
+		{Severity: causes.Critical, Accepted: &mesh.AcceptedEntry{}},
+		{Severity: causes.Critical, ClosedAt: &time.Time{}},
+	}
+	stale := errors.New("stale")
+	for _, tt := range []struct {
+		name    string
+		in      Input
+		state   probe.State
+		reason  Reason
+		summary string
+	}{
+		{"healthy", Input{PathState: ok}, ok, "", "12 paths between 2 nodes"},
+		{"harmless findings", Input{PathState: ok, Findings: harmless, AcceptedPaths: 4}, ok, "",
+			"12 paths between 2 nodes; accepted findings: 1, paths: 4, nodes without reports: 0"},
+		{"warning", Input{PathState: ok, Findings: append(harmless, warning)}, degraded, ByFinding, "loss"},
+		{"warning beside unknown paths", Input{Findings: []diagnose.Finding{warning}}, degraded, ByFinding, "loss"},
+		{"warning beside failing paths", Input{PathState: failing, Findings: []diagnose.Finding{warning}},
+			failing, ByFinding, "loss"},
+		{"outage beside degraded paths", Input{PathState: degraded, Findings: []diagnose.Finding{warning, critical}},
+			failing, ByFinding, "no DNS"},
+		{"fault beside a stale diagnosis", Input{PathState: degraded, DiagnosisErr: stale},
+			degraded, ByPaths, "0 paths failing, 12 degraded, of 12"},
+		{"missing reports", Input{PathState: ok, MissingReports: []string{"a10", "a2"}},
+			failing, ByReports, "the reports of 2 agents are missing or old: a2, a10"},
+		{"unknown paths", Input{}, unknown, ByPaths, "12 of 12 paths are unknown"},
+		{"unknown reports", Input{PathState: ok, ReportsErr: stale}, unknown, ByReports, "stale"},
+		{"stale diagnosis", Input{PathState: ok, DiagnosisErr: stale}, unknown, ByDiagnosis, "stale"},
+		{"gap", Input{PathState: ok, Coverage: &coverage.Report{State: coverage.Pending}},
+			unknown, ByCoverage, "not all networks and DNS are probed yet"},
+	} {
+		tt.in.Paths[tt.in.PathState], tt.in.ReportingNodes = 12, 2
+		if v := Judge(tt.in); v.State != tt.state || v.Reason != tt.reason || v.Summary != tt.summary {
+			t.Errorf("%s: %+v, want %v, %q, %q", tt.name, v, tt.state, tt.reason, tt.summary)
+		}
+	}
+}
+
+func TestOf_HasTheNotesOfTheList(t *testing.T) {
+	m := mesh.NewMatrix()
+	m.SetAcceptance(mesh.Acceptance{ReloadNote: "typo", Entries: []mesh.AcceptedEntry{
+		{State: mesh.EntryMatched}, {State: mesh.EntryMatched, Note: "wide"},
+	}})
+	v := Of(m.View(time.Unix(1, 0)), nil)
+	if v.State != probe.Unknown || v.Summary != "no path is known" || !slices.Equal(v.Notes, []string{"typo", "wide"}) {
+		t.Errorf("%+v", v)
+	}
+}
