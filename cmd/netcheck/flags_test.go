@@ -52,7 +52,7 @@ func TestFlags_Results(t *testing.T) {
 	}{
 		{"history --destination nobody", 1, `destination "nobody": no such node, there are 3`},
 		{"history --family ipv6", 1, "no agent has such an address"},
-		{"history --since 01/02/2026", 1, "day and month"},
+		{"history --since 01/02/2026", 1, "1 February 2026, or 2026-01-02"},
 		{"pairs --state blue", 1, "want one of"},
 		{"history --limit many", 2, "--limit"},
 		{"history -o csv", 0, "time,what,from,to,state,why\n"},

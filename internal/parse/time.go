@@ -40,7 +40,6 @@ var (
 		` ?(?P<zone>Z|UTC|GMT)?(?:(?P<sign>[-+ ])(?P<hours>\d\d?)(?::?(?P<minutes>[0-5]\d))?(?: [A-Z]{3,5})?)?$`)
 	unixTime     = regexp.MustCompile(`^@?(\d{10}(?:\.\d{1,9})?)$|^(\d{13})$`)
 	yearOrDate   = regexp.MustCompile(`^(19[7-9]\d|20\d\d|\d{8,})$`)
-	yearLast     = regexp.MustCompile(`^\d\d?[-/.]\d\d?[-/.]\d{2,4}\b`)
 	abbreviation = regexp.MustCompile(`\d:\d\d ?[A-Z]{2,4}T\b`)
 
 	errTime = errors.New("want a time such as 2026-01-02T15:04:05Z, 2026-01-02 or 15:04, " +
@@ -78,15 +77,16 @@ func moment(text string, now time.Time) (Moment, error) {
 			return Moment{Time: t}, nil
 		}
 	}
-	upper := strings.ToUpper(text)
+	upper, err := withYearFirst(strings.ToUpper(text))
+	if err != nil {
+		return Moment{}, err
+	}
 	if m := calendarTime.FindStringSubmatch(upper); m != nil && m[1]+m[2] != "" {
 		return calendar(func(name string) string { return m[calendarTime.SubexpIndex(name)] }, now)
 	}
 	switch {
 	case yearOrDate.MatchString(text):
 		return Moment{}, errors.New("the number may be a date or seconds: write a date as 2026-01-02, or add a unit")
-	case yearLast.MatchString(text):
-		return Moment{}, errors.New("the order of day and month is ambiguous: write the year first, as in 2026-01-02")
 	case abbreviation.MatchString(upper):
 		return Moment{}, errors.New("abbreviations of time zones are ambiguous: write UTC or an offset such as +01:00")
 	}

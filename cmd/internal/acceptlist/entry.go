@@ -160,7 +160,7 @@ func endOf(text string) (time.Time, error) {
 			text = day.Format(time.DateOnly)
 		}
 	}
-	const want = "want a date such as 2026-01-31, with the year first, or a time such as 2026-01-31T18:00+01:00"
+	const want = "want a date such as 2026-01-31, or a time such as 2026-01-31T18:00+01:00"
 	now := time.Now()
 	m, err := parse.Time(text, now)
 	later, _ := parse.Time(text, now.AddDate(0, 0, 2))
