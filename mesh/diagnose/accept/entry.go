@@ -30,7 +30,7 @@ func (e *Entry) HasExpired(now time.Time) bool { return !e.Until.IsZero() && !no
 
 // Nodes selects nodes by their names, by their labels, or by both at once.
 type Nodes struct {
-	// Names are in lower case, and may have the wildcards of path.Match. A name also fits a node that adds a domain.
+	// Names are in lower case, and may have the wildcards of path.Match. Each also fits a node that adds a domain.
 	Names []string
 	// Selector is nil for none.
 	Selector func(labels map[string]string) bool
@@ -48,16 +48,19 @@ func (n Nodes) Matcher() func(name string, labels map[string]string) bool {
 			patterns = append(patterns, name)
 		}
 	}
+	fits := func(name string) bool {
+		return isListed[name] || slices.ContainsFunc(patterns, func(pattern string) bool {
+			isMatch, err := path.Match(pattern, name)
+			return err == nil && isMatch
+		})
+	}
 	return func(name string, labels map[string]string) bool {
 		if n.Selector != nil && (labels == nil || !n.Selector(labels)) {
 			return false
 		}
 		name = strings.ToLower(name)
-		host, _, _ := strings.Cut(name, ".")
-		fits := func(pattern string) bool {
-			isMatch, err := path.Match(pattern, name)
-			return err == nil && isMatch
-		}
-		return len(n.Names) == 0 || isListed[name] || isListed[host] || slices.ContainsFunc(patterns, fits)
+		host, domain, _ := strings.Cut(name, ".")
+		hasDomain := strings.Trim(domain, "0123456789.") != "" // some nodes are named by their address
+		return len(n.Names) == 0 || fits(name) || hasDomain && fits(host)
 	}
 }
