@@ -56,7 +56,9 @@ func (l *List) AddFile(name string) error {
 
 // Add appends the entries of all documents in a text. Errors name the entry.
 func (l *List) Add(text []byte) error {
-	for decoder := yaml.NewDecoder(bytes.NewReader(withYAMLEscapes(text))); ; {
+	text = withYAMLEscapes(text)
+	source := yamlfile.NewSource(text)
+	for decoder := yaml.NewDecoder(bytes.NewReader(text)); ; {
 		var document yaml.Node
 		if err := decoder.Decode(&document); errors.Is(err, io.EOF) {
 			return nil
@@ -64,6 +66,9 @@ func (l *List) Add(text []byte) error {
 			return err
 		}
 		for _, item := range itemsOf(document.Content[0]) {
+			if err := source.CheckNothingDropped(item); err != nil {
+				return fmt.Errorf("entry %d: %w", len(l.Entries)+1, err)
+			}
 			if err := l.addItem(resolved(item)); err != nil {
 				return err
 			}

@@ -21,6 +21,8 @@ func TestList_ReadsWhatPeopleType(t *testing.T) {
 		"Kind: Node Down\nnode: node/A, 007,\nreason: |\n  no\nuntil: 31 January 2027\ncause:\n---\n",
 		"server:\n  acceptedFindings:\n  - {kinds: NODE-DOWN, nodes: a 007, reason: no, until: 'Jan 31, 2027'}",
 		"- {<<: {kind: node_down}, nodes: [a, '007'], reason: no, until: 2027/1/31}",
+		"{kind: node_down, nodes: a 007, reason: no, until: 31.01.2027}",
+		"{kind: node_down, nodes: a 007, reason: no, until: 31/01/2027}",
 	} {
 		var l List
 		if err := l.Add([]byte(text)); err != nil || !reflect.DeepEqual(l.Entries, want) {
@@ -76,5 +78,44 @@ func TestList_ReadsTheEscapesOfJSON(t *testing.T) {
 	err := l.Add([]byte(`{"kind": "link_slow", "reason": "a\/b \"\ud83d\udd25\""}`))
 	if err != nil || l.Entries[0].Reason != `a/b "🔥"` {
 		t.Errorf("%+v, %v", l.Entries, err)
+	}
+}
+
+func TestList_RefusesYAMLThatDropsACondition(t *testing.T) {
+	for line, want := range map[string]string{
+		"nodeSelector: !spot, pool=a":           `line 4: YAML would drop "!spot,"`,
+		"nodeSelector: ! spot":                  `drop "!"`,
+		"nodeSelector: &a ! spot":               `drop "!"`,
+		"nodeSelector: {é: a, ! spot: b}":       `drop "!"`,
+		"nodeSelector:\n    !spot\n    pool: a": `drop "!spot"`,
+		"nodeSelector: {pool: !a b}":            `drop "!a"`,
+		"nodeSelector: {pool: a, null: b}":      `drop "null"`,
+		"nodeSelector: {pool: a, pool: b}":      "want a label selector",
+		"nodes: ['edge-*', !edge-1 ]":           `drop "!edge-1"`,
+		"nodes: ! [a]":                          `drop "!"`,
+		"cause: !ip_forward_off":                `drop "!ip_forward_off"`,
+		"until: !!null 2027-01-31":              `drop "2027-01-31"`,
+		"<<: {nodeSelector: !spot pool=a}":      `drop "!spot"`,
+		"~: {nodes: a}":                         `drop "~"`,
+		"nodes: a\n  nodes: b":                  "already defined",
+		"<<: {nodes: a}\n  <<: {network: host}": "already defined",
+	} {
+		err := new(List).Add([]byte("- {kind: link_slow, reason: old}\n- kind: node_down\n  reason: r\n  " + line))
+		if err == nil || !strings.HasPrefix(err.Error(), "entry 2") || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", line, err, want)
+		}
+	}
+}
+
+func TestList_ReadsHarmlessYAML(t *testing.T) {
+	for _, selector := range []string{`"!spot, pool=a"`, "pool=a, !spot", "!!str &a pool=a,! spot", ">\n  !spot"} {
+		var l List
+		if err := l.Add([]byte("kind: node_down\nreason: look ! here\nnodeSelector: " + selector)); err != nil {
+			t.Fatal(err)
+		}
+		has := l.Entries[0].Nodes.Matcher()
+		if !has("a", map[string]string{"pool": "a"}) || has("a", map[string]string{"pool": "a", "spot": ""}) {
+			t.Errorf("%s selects other nodes", selector)
+		}
 	}
 }
