@@ -14,12 +14,11 @@ export GOFLAGS     := $(strip $(filter-out -trimpath,$(GOFLAGS)) -trimpath)
 
 # Modules beside the product's, so that their requirements do not become its own.
 MODULES := tools test/deploy test/web test/kube
-# Packages that make test leaves out whole: they build networks or load the machine.
-HEAVY := ./test/lab/... ./test/load ./test/attack
-# Packages that start a lab even with -short. make test runs them last, and alone.
-WITH_LAB := ./test/e2e ./probe/evidence/read
-# Packages with tests that -short skips.
-WITH_LONG = $(sort $(dir $(shell grep -rl --include='*_test.go' 'testing\.Short()' $(addprefix ./,$(ROOMS)))))
+# The build tags of the tests that plain go test leaves out. docs/development/building.md explains them.
+ALL_TAGS := sweep,lab,load,compat
+# The labs that make test runs: one real fault, and the tests of probe that have the tag lab.
+QUICK_LABS = TestTheDemonstration \
+	$(shell grep -rlx '//go:build lab' probe | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p')
 # The labs that CI runs.
 LAB_SAMPLE := TestFaultsAreCalledByTheirNames TestARollingRestartWithNewAddressesShowsNoFailingPath \
 	TestFaultsOfDataPlanes TestDualStackWatchesEveryPathInBothFamilies
@@ -36,8 +35,10 @@ each = MAKE="$(MAKE)" test/parts.sh $(1)
 # make check vets, so go test need not. .cache/TARGET.json records how long each test took.
 GOTEST = $(TOOL) gotestsum --format pkgname --format-icons text --format-hide-empty-pkg --hide-summary skipped \
 	--jsonfile $(CURDIR)/.cache/$@.json -- -vet=off -shuffle=on -timeout $(TEST_TIMEOUT)
+# $(call only,TESTS) is the flag that selects the named tests.
+only = -run "^($$(echo $(1) | tr ' ' '|'))\$$"
 # $(call sample,TESTS,PACKAGE) runs the named tests one at a time, and fails if one was skipped or has been renamed.
-sample = $(GOTEST) -parallel 1 -run "^($$(echo $(1) | tr ' ' '|'))\$$" $(2) && for t in $(1); do \
+sample = $(GOTEST) -parallel 1 $(call only,$(1)) $(2) && for t in $(1); do \
 	grep -q "\"Action\":\"pass\".*\"Test\":\"$$t\"" $(CURDIR)/.cache/$@.json || \
 	{ echo "$$t did not run: it needs root, or has another name" >&2; exit 1; }; done
 
@@ -45,6 +46,7 @@ TEST_TIMEOUT    ?= 30m
 CLUSTER_TIMEOUT ?= 120m
 PKG          ?= ./...
 RUN          ?=
+TAGS         ?= $(ALL_TAGS)
 COUNT        ?= 20
 JOBS         ?= 4
 BENCH        ?= .
@@ -188,39 +190,39 @@ test-slow:
 # With -p 1, go test neither compiles nor tests another package while a lab or a cluster runs.
 .PHONY: unit unit-labs race compat deployment web lab-sample cluster-sample seeds e2e lab-tests load-tests
 unit:
-	@$(GOTEST) -short -p 4 $(call except,./...,$(HEAVY) $(WITH_LAB))
+	@$(GOTEST) -p 4 ./...
 unit-labs: setup-lab
-	@$(GOTEST) -short -p 1 $(WITH_LAB)
+	@$(GOTEST) -tags lab -p 1 $(call only,$(QUICK_LABS)) ./test/e2e ./probe/...
 # The programs that these tests start are built without the race detector. client-go is most of what has to be
 # compiled again, which takes half as long without optimisation and debug information.
 race: setup-lab setup-race
-	@CGO_ENABLED=1 $(GOTEST) -short -race -gcflags 'k8s.io/client-go/...=-N -l -dwarf=false' -exec 'env CGO_ENABLED=0' \
+	@CGO_ENABLED=1 $(GOTEST) -tags lab -race -gcflags 'k8s.io/client-go/...=-N -l -dwarf=false' -exec 'env CGO_ENABLED=0' \
 		$(call except,./api/... ./cmd/... ./internal/... ./mesh/... ./probe/...,$(NO_RACE))
 compat:
-	@$(GOTEST) ./test/compat
+	@$(GOTEST) -tags compat ./test/compat
 deployment: setup-deploy setup-release setup-packages
 	@failed=0; for m in tools test/deploy; do (cd $$m && $(GOTEST) ./...) || failed=1; done; exit $$failed
 web: setup-lab setup-page
 	@cd test/web && $(GOTEST) ./...
 lab-sample: setup-lab setup-planes
-	@$(call sample,$(LAB_SAMPLE),./test/e2e)
+	@$(call sample,$(LAB_SAMPLE),-tags lab ./test/e2e)
 cluster-sample: setup-lab
 	@cd test/kube && $(GOTEST) ./policies
 	@cd test/kube && $(call sample,TestCluster_Sample,-timeout $(CLUSTER_TIMEOUT) ./e2e)
-seeds: setup-lab
-	@$(GOTEST) -p 1 $(call except,$(WITH_LONG),$(HEAVY) $(WITH_LAB) ./test/compat)
+seeds:
+	@$(GOTEST) -tags sweep -p 1 ./...
 # Labs mostly wait, so three run at a time. A test that loads the machine does not call t.Parallel.
 e2e: setup
-	@$(GOTEST) -parallel 3 ./test/e2e
+	@$(GOTEST) -tags lab -parallel 3 ./test/e2e
 lab-tests: setup-lab setup-planes
-	@$(GOTEST) -p 1 ./test/lab/... ./probe/evidence/read
+	@$(GOTEST) -tags lab,sweep -p 1 ./test/lab/... ./probe ./probe/evidence/read
 load-tests: setup-lab
-	@$(GOTEST) -p 1 $(call except,$(HEAVY),./test/lab/...)
+	@$(GOTEST) -tags load -p 1 ./test/load ./test/attack
 
 # Copies that run at once are the load, and a test that mostly waits is done sooner.
 .PHONY: repeat
 repeat: ## the tests of PKG (or those that match RUN) COUNT times in random order, JOBS at once, to find flaky ones
-	@test/repeat.sh "$(PKG)" "$(COUNT)" "$(JOBS)" -test.run "$(RUN)" -test.timeout $(TEST_TIMEOUT)
+	@GOFLAGS="$(GOFLAGS) -tags=$(TAGS)" test/repeat.sh "$(PKG)" "$(COUNT)" "$(JOBS)" -test.run "$(RUN)" -test.timeout $(TEST_TIMEOUT)
 
 .PHONY: test-cluster
 test-cluster: setup-lab setup-cluster setup-deploy ## the tests on a real Kubernetes on this machine (root)
@@ -239,7 +241,7 @@ given = $(if $(filter command,$(origin $(1))),$($(1)))
 test-kernels: setup-lab setup-planes setup-kernels ## labs on Debian's Linux KERNEL (6.1,5.10) in QEMU; takes PLANE, FAULTS or DAMAGE and SEED, and RECORD=1
 	NETCHECKER_KERNEL="$(or $(KERNEL),$(error KERNEL: want 6.1 or 5.10))" NETCHECKER_PLANE="$(PLANE)" NETCHECKER_FAULTS="$(call given,FAULTS)" \
 		NETCHECKER_DAMAGE="$(call given,DAMAGE)" NETCHECKER_SEED=$(SEED) NETCHECKER_RECORD=$(RECORD) \
-		go test -count=1 -vet=off -v -run '^TestKernels$$' -timeout 10h ./test/e2e | grep --line-buffered -v "^==="
+		go test -tags lab -count=1 -vet=off -v -run '^TestKernels$$' -timeout 10h ./test/e2e | grep --line-buffered -v "^==="
 
 # What README's commands need in a Debian that has never seen the project, tried in one.
 .PHONY: test-fresh
@@ -265,10 +267,12 @@ workflows:
 fmt:
 	@bad=$$(gofmt -l $(ROOMS)); test -z "$$bad" || { echo "gofmt would change:"; echo "$$bad"; exit 1; }
 vet:
-	go vet ./...
+	go vet -tags $(ALL_TAGS) ./...
 fix:
-	go fix -diff ./...
+	go fix -tags $(ALL_TAGS) -diff ./...
+# The second run finds the helpers that lack the tag of their only users.
 lint:
+	$(TOOL) staticcheck -tags $(ALL_TAGS) ./...
 	$(TOOL) staticcheck ./...
 vuln:
 	@tools/govulncheck.sh
@@ -289,7 +293,7 @@ dashboards: ## regenerate the Grafana dashboards in deploy/ from tools/dashboard
 
 .PHONY: bench
 bench: setup-lab setup-bench ## all benchmarks, or those that match BENCH
-	go test -run '^$$' -bench '$(BENCH)' -benchmem -timeout 60m -p 1 ./...
+	go test -tags $(ALL_TAGS) -run '^$$' -bench '$(BENCH)' -benchmem -timeout 60m -p 1 ./...
 
 .PHONY: fuzz
 fuzz: ## every fuzz function for FUZZTIME
@@ -317,23 +321,23 @@ faults damage gray endure test-kernels: private SHELL := bash -o pipefail
 
 .PHONY: faults
 faults: setup-lab setup-planes build ## FAULTS (all) on data plane PLANE called by their names, NETCHECKER_RUNS times each, and PAIRS at once (root)
-	NETCHECKER_PLANE=$(PLANE) NETCHECKER_FAULTS=$(FAULTS) NETCHECKER_PAIRS=$(PAIRS) NETCHECKER_SEED=$(SEED) go test -count=1 -v -run "FaultsAreCalled|TwoFaults|FaultsOfDataPlanes|ReportedFaults" -parallel 1 -timeout 5h ./test/e2e | grep -e VERDICT -e wrong: -e says -e TABLE -e FAIL
+	NETCHECKER_PLANE=$(PLANE) NETCHECKER_FAULTS=$(FAULTS) NETCHECKER_PAIRS=$(PAIRS) NETCHECKER_SEED=$(SEED) go test -tags lab -count=1 -v -run "FaultsAreCalled|TwoFaults|FaultsOfDataPlanes|ReportedFaults" -parallel 1 -timeout 5h ./test/e2e | grep -e VERDICT -e wrong: -e says -e TABLE -e FAIL
 
 .PHONY: damage
 damage: setup-lab setup-planes build ## DAMAGE random damages from SEED on and a fifth as many gray ones, in LABS labs at a time, judged by the oracle (root)
-	NETCHECKER_PLANE=$(PLANE) NETCHECKER_DAMAGE="$$DAMAGE" NETCHECKER_SEED=$(SEED) NETCHECKER_LABS=$(LABS) go test -count=1 -v -run 'RandomDamage$$' -timeout 5h ./test/e2e | grep --line-buffered -v -e "^===" -e "--- PASS" -e "all paths ok"
+	NETCHECKER_PLANE=$(PLANE) NETCHECKER_DAMAGE="$$DAMAGE" NETCHECKER_SEED=$(SEED) NETCHECKER_LABS=$(LABS) go test -tags lab -count=1 -v -run 'RandomDamage$$' -timeout 5h ./test/e2e | grep --line-buffered -v -e "^===" -e "--- PASS" -e "all paths ok"
 
 .PHONY: gray
 gray: setup-lab ## the gray faults in GRAY (all) at 12 nodes, in GRAY_LABS labs at a time; the quiet row lasts QUIET_MINUTES (root)
-	NETCHECKER_GRAY=$(GRAY) NETCHECKER_LABS=$(GRAY_LABS) NETCHECKER_QUIET=$(QUIET_MINUTES) go test -count=1 -v -run GrayFaults -timeout $$(($(QUIET_MINUTES) + 300))m ./test/e2e | grep --line-buffered -v -e "^===" -e "--- PASS" -e "all paths ok"
+	NETCHECKER_GRAY=$(GRAY) NETCHECKER_LABS=$(GRAY_LABS) NETCHECKER_QUIET=$(QUIET_MINUTES) go test -tags lab -count=1 -v -run GrayFaults -timeout $$(($(QUIET_MINUTES) + 300))m ./test/e2e | grep --line-buffered -v -e "^===" -e "--- PASS" -e "all paths ok"
 
 .PHONY: soak
 soak: setup-lab setup-race build ## the whole system under load for SOAK_MINUTES (root)
-	NETCHECKER_SOAK=$(SOAK_MINUTES)m CGO_ENABLED=1 go test -race -count=1 -v -run Soak -timeout $$(($(SOAK_MINUTES) + 10))m ./test/e2e
+	NETCHECKER_SOAK=$(SOAK_MINUTES)m CGO_ENABLED=1 go test -tags lab -race -count=1 -v -run Soak -timeout $$(($(SOAK_MINUTES) + 10))m ./test/e2e
 
 .PHONY: endure
 endure: setup-lab build ## faults and restarts by chance in one lab for HOURS, of which SEED repeats a run (root)
-	NETCHECKER_ENDURE=$(HOURS)h NETCHECKER_SEED=$(SEED) go test -count=1 -v -run Endurance -timeout 48h ./test/e2e | grep -v "^==="
+	NETCHECKER_ENDURE=$(HOURS)h NETCHECKER_SEED=$(SEED) go test -tags lab -count=1 -v -run Endurance -timeout 48h ./test/e2e | grep -v "^==="
 
 .PHONY: load
 load: build ## the real server under the load of NODES nodes, with what it costs and finds in each phase

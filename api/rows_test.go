@@ -14,6 +14,7 @@ import (
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/probe"
+	"netchecker/test/sweep"
 )
 
 var (
@@ -254,9 +255,7 @@ func TestAnAnswerAsksTheAgentThatIsMeant(t *testing.T) {
 
 // In a big mesh thousands of agents see a fault at once, and few of them can say why it is there.
 func TestFewAgentsOfABigMeshAreToTellWhatTheyRead(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates a large cluster")
-	}
+	sweep.Only(t)
 	const all, burst = 600, 200
 	isAsked := false
 	f := serve(t, func(cfg *api.Config) {

@@ -1,3 +1,5 @@
+//go:build lab
+
 package probe_test
 
 import (
@@ -10,27 +12,8 @@ import (
 	"time"
 
 	"netchecker/probe"
+	"netchecker/test/sweep"
 )
-
-// outcome is what one kind of probe should say.
-type outcome struct {
-	state probe.State
-	codes []probe.Code // any of them
-	bytes uint16       // MaxBytes, where not 0
-}
-
-var fine = outcome{state: probe.OK, codes: []probe.Code{probe.CodeNone}}
-
-func failing(codes ...probe.Code) outcome { return outcome{state: probe.Failing, codes: codes} }
-
-func (o outcome) fits(s probe.Status) bool {
-	for _, c := range o.codes {
-		if s.State == o.state && s.Code == c && (o.bytes == 0 || s.MaxBytes == o.bytes) {
-			return true
-		}
-	}
-	return false
-}
 
 // kernelCase is one destination in namespace b (or beyond), broken by the kernel's own means.
 type kernelCase struct {
@@ -163,9 +146,7 @@ func breakAll(t *testing.T, p pair) {
 
 // TestKernel lets one engine without any privilege meet every fault of kernelCases at once.
 func TestKernel(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes 15 seconds")
-	}
+	sweep.Only(t)
 	if _, err := exec.LookPath("iptables"); err != nil {
 		t.Skip("needs iptables")
 	}

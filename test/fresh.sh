@@ -176,7 +176,7 @@ first() {
     step "both report a stopped agent" stopped_agents_are_reported
     step "the deb upgrades and uninstalls" package_scripts_work
     step "what the tests of the lab need" inside "make setup-lab setup-race"
-    step "a test of the lab" inside "go test -race -count=1 -run TestRacksHoldContiguousNodes ./test/lab"
+    step "a test of the lab" inside "go test -tags lab -race -count=1 -run TestRacksHoldContiguousNodes ./test/lab"
     step "the demonstration ends after DEMO_SECONDS" ends
     closing 0 0
 }

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"netchecker/test/sweep"
 )
 
 // unzip reads an archive.
@@ -111,9 +113,7 @@ func TestRedact(t *testing.T) {
 
 // What a split of thousands of nodes has to say is larger than any tracker takes.
 func TestABundleLeavesOutWhatDoesNotFit(t *testing.T) {
-	if testing.Short() {
-		t.Skip("reads 42 MiB, which with the race detector can outlast the timeout of a request")
-	}
+	sweep.Only(t) // with the race detector, reading 42 MiB can outlast the timeout of a request
 	w := newWorld(t)
 	w.story(false)
 	server, err := url.Parse(w.url)

@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 // onlySickDrops is a background in which only the sick node drops packets: 100 a second in INPUT, and some in other
@@ -147,7 +148,7 @@ func TestExperiments_AreRepeatedOnlyAfterAnotherFaultHadItsTurn(t *testing.T) {
 }
 
 func TestExperiments_AreBounded(t *testing.T) {
-	skipSweep(t)
+	sweep.Only(t)
 	const nodes = 60
 	w := busyWorld(t, nodes, func(w *world) { w.limit = 4 })
 	if len(w.tracker.Experiments()) > 0 {
@@ -177,7 +178,7 @@ func TestExperiments_AreBounded(t *testing.T) {
 }
 
 func TestExperiments_BecomeRareWhileAFaultLasts(t *testing.T) {
-	skipSweep(t)
+	sweep.Only(t)
 	for name, f := range map[string]fault{"proven": tunnelLost(0, nil), "unclear": {path: toward(sick)}} {
 		w := busyWorld(t, 4, nil)
 		w.inject(f)

@@ -12,6 +12,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 // shown is a fault whose cause the evidence shows. Its functions get the number k of the broken node, and o, that of
@@ -438,9 +439,7 @@ func TestAMissingRouteIsFoundWhereThereIsNoTunnel(t *testing.T) {
 
 // In a big mesh a node tells of its ways to some of its peers only, which are not those of a sample by chance.
 func TestEvidenceOfSomePeersIsEnoughInABigMesh(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates a large cluster")
-	}
+	sweep.Only(t)
 	const n, k, o = 40, 27, 31
 	for _, f := range shownFaults() {
 		w := newWorld(t, n, nil)
@@ -478,20 +477,18 @@ func TestALinkThatWasDownIsNoCauseOfWhatIsLeft(t *testing.T) {
 func TestEvidenceNamesTheCause(t *testing.T) { evidenceNamesTheCause(t, false) }
 
 func TestEvidenceNamesTheCause_Sweep(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
-	}
+	sweep.Only(t)
 	evidenceNamesTheCause(t, true)
 }
 
-func evidenceNamesTheCause(t *testing.T, sweep bool) {
+func evidenceNamesTheCause(t *testing.T, inSweep bool) {
 	for _, f := range shownFaults() {
 		for _, n := range []int{2, 3, 4, 5, 8, 30} {
 			if n < f.least {
 				continue
 			}
 			for seed := range uint64(2) {
-				if isSweep(n, seed) != sweep {
+				if isSweep(n, seed) != inSweep {
 					continue
 				}
 				t.Run(fmt.Sprintf("%s/%d/%d", f.name, n, seed), func(t *testing.T) {

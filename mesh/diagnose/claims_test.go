@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe"
+	"netchecker/test/sweep"
 )
 
 // choice is of paths by the node that a sentence is about.
@@ -85,7 +86,7 @@ func TestAnOpenFindingCallsNothingWellThatALaterFaultHits(t *testing.T) {
 
 // TestNothingIsCalledWellThatIsNot hits paths of each kind, and of some together, at each place and in each way.
 func TestNothingIsCalledWellThatIsNot(t *testing.T) {
-	skipSweep(t)
+	sweep.Only(t)
 	effects := []effect{
 		dies(true, false), dies(false, true), {fails: onlyBig, size: 1400, forth: true}, {fails: onlyTCP, forth: true},
 		{lossy: 0.3, forth: true}, {slow: 90 * time.Millisecond}, {flows: 0xf, forth: true},

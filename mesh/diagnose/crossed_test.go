@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/test/sweep"
 )
 
 // crossing is a mild fault of paths and a serious one, at a place and in an order.
@@ -33,7 +34,7 @@ func crossings() (list []crossing) {
 func TestCrossedFaults_AreBothNamed(t *testing.T) {
 	const sample = 37 // shares no factor with the numbers of variants and mild faults
 	for _, c := range crossings() {
-		if !testing.Short() || c.seed%sample == 0 {
+		if sweep.Enabled || c.seed%sample == 0 {
 			t.Run(fmt.Sprintf("seed %d %s and %s", c.seed, c.mild.name, c.serious.name), func(t *testing.T) {
 				t.Parallel()
 				playLossy(t, c.seed, func(w *world) { w.asked, w.nodePort = crossedTargets, testNodePort }, c.play)

@@ -15,6 +15,7 @@ import (
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 	"netchecker/test/oracle"
+	"netchecker/test/sweep"
 )
 
 // damage is something wrong at a hop of the packets that the sick node sends to others, or that others send to it.
@@ -240,9 +241,7 @@ func (w *world) judge(d *damage) oracle.Verdict {
 func TestRandomDamage(t *testing.T) { judgeDamage(t, 0, 1) }
 
 func TestRandomDamage_Sweep(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
-	}
+	sweep.Only(t)
 	judgeDamage(t, 1, 6)
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 // forger changes what an agent read of its node, as one that lies may: the types hold anything.
@@ -111,9 +112,7 @@ func (f *forger) addr() netip.Addr {
 // TestNothingMadeUpMakesDiagnosisPanic has the agents of one node make up what they read, while something fails there
 // or elsewhere: the server ran no longer than until the next row of such an agent.
 func TestNothingMadeUpMakesDiagnosisPanic(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
-	}
+	sweep.Only(t)
 	faults := shownFaults()
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 3))

@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 // become replaces the faults by others that agents have already noticed.
@@ -117,7 +118,7 @@ func TestAPairIsNoFindingBesideItsNodeWithTheSameCause(t *testing.T) {
 // An agent that loses a quarter of its probes forgets what it found well. If its next rows are lost and the nodes come
 // back, all that it is known to have asked fails.
 func TestOneRowThatKnowsLittleBlamesNobody(t *testing.T) {
-	skipSweep(t)
+	sweep.Only(t)
 	const cutFrom = 32
 	late := place{5, mesh.Pod}
 	w := newWorld(t, 40, nil)

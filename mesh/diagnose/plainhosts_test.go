@@ -11,6 +11,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/probe"
+	"netchecker/test/sweep"
 )
 
 // kubernetesWords must not appear in a finding about hosts without Kubernetes.
@@ -75,9 +76,7 @@ func TestPlainHosts_PathFaults(t *testing.T) {
 }
 
 func TestPlainHosts_EveryEffectAndPattern(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of meshes")
-	}
+	sweep.Only(t)
 	effects := map[string]effect{"slow": {slow: 80 * time.Millisecond}, "lossy": {lossy: 0.3, forth: true},
 		"flows": {flows: 0x11}, "large flows": {bigFlows: 0x11}, "unanswered": {fails: everything, back: true},
 		"too big": {fails: onlyBig, code: probe.CodeTooBig, size: 1300}, "black hole": {fails: onlyBig, size: 1300}}
@@ -116,9 +115,7 @@ func TestPlainHosts_EveryEffectAndPattern(t *testing.T) {
 
 // The hosts keep the interfaces of each data plane, as those do that run containers or a VPN.
 func TestPlainHosts_FaultsWithEvidence(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs every fault on every data plane")
-	}
+	sweep.Only(t)
 	for _, s := range allPlanes() {
 		if kubernetesWords.MatchString(s.name) { // its evidence names parts of Kubernetes
 			continue
@@ -148,9 +145,7 @@ func TestPlainHosts_FaultsWithEvidence(t *testing.T) {
 }
 
 func TestPlainHosts_ShownFaults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs dozens of meshes")
-	}
+	sweep.Only(t)
 	for _, f := range shownFaults() {
 		t.Run(f.name, func(t *testing.T) {
 			w := plainWorld(t, 6)
@@ -190,9 +185,7 @@ func TestPlainHosts_AgentFaults(t *testing.T) {
 }
 
 func TestPlainHosts_ServiceFaults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of meshes")
-	}
+	sweep.Only(t)
 	asked := slices.Concat(dnsAt("dns", "198.51.100.53:53"), dnsAt("dns-2", "198.51.100.54:53"),
 		tcpAt("database", "198.51.100.7:5432"), serverAt("server", "192.0.2.1:8081"),
 		tcpAt("mail-service", "198.51.100.8:25"), tcpAt("web-vip", "198.51.100.9:80"), tcpAt("web-1", "192.0.2.2:80"),

@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 // oddity is something about the sick node that was there long before it fails, and has nothing to do with that.
@@ -108,9 +109,7 @@ func oddSettings() []oddity {
 
 // What is odd about a node and was so while all was well has not broken it now, whatever it is.
 func TestNoOddityThatWasThereBeforeIsBlamed(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
-	}
+	sweep.Only(t)
 	run := func(name string, p dataPlane, list []oddity) {
 		for _, o := range list {
 			t.Run(name+"/"+o.name, func(t *testing.T) {
@@ -125,9 +124,7 @@ func TestNoOddityThatWasThereBeforeIsBlamed(t *testing.T) {
 
 // A node that has all of them at once is hit by whatever may happen outside.
 func TestNoneOfManyOdditiesIsBlamed(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
-	}
+	sweep.Only(t)
 	reads, untrue := flannelVXLAN, []string{}
 	for _, o := range oddities() {
 		reads, untrue = reads.with(o.change), append(untrue, o.untrue...)

@@ -12,6 +12,7 @@ import (
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 	"netchecker/test/golden"
+	"netchecker/test/sweep"
 )
 
 // plane is a cluster with one data plane: what its agents read while all is well.
@@ -75,9 +76,7 @@ func allPlanes() []planeScenes {
 // TestPlanes runs faults on the data planes that clusters have. Most of them cannot be told apart by what agents may
 // read, so the engine may say little; what it says must be true.
 func TestPlanes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs every fault on every data plane")
-	}
+	sweep.Only(t)
 	var told []string
 	for _, s := range allPlanes() {
 		s.healthy = healthyReadings{}

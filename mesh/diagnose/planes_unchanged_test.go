@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 // outsideFaults are what the network between nodes, a cloud or a filter does to paths: no node shows anything of it.
@@ -67,9 +68,7 @@ var patternCauses = []causes.Cause{
 // TestWhatWasSoBeforeIsNoCause runs faults that change nothing on any node. However nodes differ from each other, they
 // did so while all was well.
 func TestWhatWasSoBeforeIsNoCause(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs every fault on every data plane")
-	}
+	sweep.Only(t)
 	for _, s := range allPlanes() {
 		if s.nodes > 8 {
 			continue // it takes long and shows nothing more
@@ -96,9 +95,7 @@ func TestWhatWasSoBeforeIsNoCause(t *testing.T) {
 // while a fault outside hits all pods. Pods' packets come by other interfaces on many data planes, which no table
 // shows.
 func TestAStrictFilterOfTheUplinkIsNoCause(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
-	}
+	sweep.Only(t)
 	strict := func(n *node) { n.Sysctls["net.ipv4.conf."+n.Holder(n.host(n.self)).Name+".rp_filter"] = 1 }
 	for _, s := range allPlanes() {
 		if s.nodes > 8 {
@@ -120,9 +117,7 @@ func TestAStrictFilterOfTheUplinkIsNoCause(t *testing.T) {
 // TestAHealthyTimeHidesNoCause compares what is said of faults that nodes show, with and without a time before them in
 // which the engine learnt what is usual there.
 func TestAHealthyTimeHidesNoCause(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
-	}
+	sweep.Only(t)
 	for _, f := range shownFaults() {
 		var said [2][]string
 		for i, healthy := range []time.Duration{0, 40 * time.Second} {

@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
+	"netchecker/test/sweep"
 )
 
 // policiesOf says which policy denies a connection at its source, and which at its destination; "" for none.
@@ -147,7 +148,7 @@ func TestNetworkPoliciesAreBlamedForWhatTheyDenyAlone(t *testing.T) {
 		for _, n := range []int{3, 6, 13} {
 			t.Run(fmt.Sprintf("%s/%d", s.name, n), func(t *testing.T) {
 				if n != 6 {
-					skipSweep(t)
+					sweep.Only(t)
 				}
 				w, found := s.run(t, n)
 				truth := truth{kind: s.kind, cause: s.cause, nodes: s.nodes}

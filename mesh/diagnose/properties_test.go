@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	"netchecker/test/golden"
+	"netchecker/test/sweep"
 )
 
 // related reports whether two truths touch the same nodes, or one touches all.
@@ -31,9 +32,7 @@ var knownWrongPairs = map[uint64]string{
 
 // TestTwoFaultsAtOnceAreBothFound draws pairs of families at places of their own.
 func TestTwoFaultsAtOnceAreBothFound(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
-	}
+	sweep.Only(t)
 	all := families()
 	for seed := range uint64(400) {
 		rng := rand.New(rand.NewPCG(seed, 11))
@@ -59,7 +58,7 @@ func TestTwoFaultsAtOnceAreBothFound(t *testing.T) {
 
 // relabelled is a world with the same fault at the same numbers and other names in another order.
 func TestRelabellingNodesRelabelsFindings(t *testing.T) {
-	skipSweep(t)
+	sweep.Only(t)
 	const n = 9
 	for _, f := range families() {
 		for seed := range uint64(2) {
@@ -99,9 +98,7 @@ func (w *world) plain(f *Finding) string {
 
 // TestMoreEvidenceNeverMakesATrueFindingFalse gives evidence of more and more nodes.
 func TestMoreEvidenceNeverMakesATrueFindingFalse(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
-	}
+	sweep.Only(t)
 	const n = 6
 	for _, f := range shownFaults() {
 		rng := rand.New(rand.NewPCG(3, 4))
@@ -137,7 +134,7 @@ func (w *world) harmless(f *Finding, truth *truth, name string, told int) {
 }
 
 func TestNoiseChangesNothing(t *testing.T) {
-	skipSweep(t)
+	sweep.Only(t)
 	for _, f := range families() {
 		for seed := range uint64(2) {
 			n := 8

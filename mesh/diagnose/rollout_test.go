@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 // rollout replaces agents one after the other, as a DaemonSet does. New pods get new addresses.
@@ -84,9 +85,7 @@ func midRollout(t *testing.T, p plane, f fault) *rollout {
 // TestNoOddityIsBlamedForWhatBeginsDuringARollout has a fault outside begin while agents are replaced. What is odd
 // about its node was so before, although the pods had other addresses then.
 func TestNoOddityIsBlamedForWhatBeginsDuringARollout(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
-	}
+	sweep.Only(t)
 	for _, o := range oddities() {
 		t.Run(o.name, func(t *testing.T) {
 			r := midRollout(t, plane{reads: flannelVXLAN.with(o.change)}, fault{path: o.path})
@@ -113,9 +112,7 @@ func (w *world) saysNothingOf(untrue ...string) {
 
 // TestAFaultThatBeginsDuringARolloutIsNamed wants of faults that nodes show what is said of them at other times.
 func TestAFaultThatBeginsDuringARolloutIsNamed(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
-	}
+	sweep.Only(t)
 	for _, f := range shownFaults() {
 		t.Run(f.name, func(t *testing.T) {
 			w := startWithEvidence(t, 6)
@@ -136,7 +133,7 @@ func TestAFaultThatBeginsDuringARolloutIsNamed(t *testing.T) {
 
 // TestAFaultThatHealsDuringARolloutEnds has a fault that was there before all agents are replaced.
 func TestAFaultThatHealsDuringARolloutEnds(t *testing.T) {
-	skipSweep(t)
+	sweep.Only(t)
 	for _, family := range families() {
 		t.Run(family.name, func(t *testing.T) {
 			w := newWorld(t, 6, nil).start()

@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 // draw is a number below n that two agents and a salt decide.
@@ -45,7 +46,7 @@ func TestNoNodeIsToBlameForPathsThatFailByChanceEverywhere(t *testing.T) {
 // A link between racks that loses one packet in forty makes now this path look bad and now that one. No single node is
 // at fault.
 func TestRareLossesBetweenRacksAreNoNodesFault(t *testing.T) {
-	skipSweep(t)
+	sweep.Only(t)
 	for _, nodes := range []int{6, 40} {
 		w := startCounting(t, nodes)
 		w.inject(fault{path: func(from, to place) (effect, bool) {
@@ -137,7 +138,7 @@ func TestASmallPortBetweenRacksIsOneFinding(t *testing.T) {
 
 // What splits a large mesh is noticed path by path. Until all have, it looks like chance.
 func TestNothingIsCalledScatteredWhileItGrows(t *testing.T) {
-	skipSweep(t)
+	sweep.Only(t)
 	for _, takes := range []time.Duration{3 * time.Second, 9 * time.Second} {
 		w := newWorld(t, 60, nil).start()
 		w.turn = takes

@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 // sequence is a fault that is repaired, and another one after a gap.
@@ -55,7 +56,7 @@ func sequences(nodes int) []sequence {
 // The probe intervals are those of 35, 1,000 and 5,000 nodes. A mesh of 66 is the smallest whose agents vote with
 // samples.
 func TestSequences_NameTheSecondFaultSoon(t *testing.T) {
-	skipSweep(t)
+	sweep.Only(t)
 	const nodes, limit = 66, 15 * time.Second
 	for _, turn := range []time.Duration{time.Second, 28 * time.Second, 139 * time.Second} {
 		for _, s := range sequences(nodes) {
@@ -90,7 +91,7 @@ func TestSequences_NameTheSecondFaultSoon(t *testing.T) {
 
 // What a repaired fault leaves in the cells of a large mesh is no fault, for however long it stays.
 func TestSequences_RemainsOfAFaultAreNoFinding(t *testing.T) {
-	skipSweep(t)
+	sweep.Only(t)
 	t.Parallel()
 	w := newWorld(t, 66, nil)
 	w.turn = 139 * time.Second

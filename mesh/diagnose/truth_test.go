@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/test/sweep"
 )
 
 func (w *world) namesOf(list []int) []string {
@@ -79,33 +80,24 @@ func others(n int, list []int) (rest []int) {
 	return rest
 }
 
-// isSweep reports whether a case belongs to the sweep over sizes and seeds, which -short leaves out.
+// isSweep reports whether a case belongs to the sweep over sizes and seeds.
 func isSweep(nodes int, seed uint64) bool { return nodes != 2 && nodes != 5 || seed > 0 }
-
-// skipSweep leaves a test of many, large or long-lived clusters to make seeds.
-func skipSweep(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a long sweep")
-	}
-}
 
 func TestEveryFamilyIsFoundWhereItIs(t *testing.T) { everyFamilyIsFound(t, false) }
 
 func TestEveryFamilyIsFoundWhereItIs_Sweep(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
-	}
+	sweep.Only(t)
 	everyFamilyIsFound(t, true)
 }
 
-func everyFamilyIsFound(t *testing.T, sweep bool) {
+func everyFamilyIsFound(t *testing.T, inSweep bool) {
 	for _, family := range families() {
 		for _, n := range []int{2, 3, 4, 5, 6, 8, 13, 30} {
 			if n < family.least {
 				continue
 			}
 			for seed := range uint64(3) {
-				if isSweep(n, seed) != sweep {
+				if isSweep(n, seed) != inSweep {
 					continue
 				}
 				t.Run(fmt.Sprintf("%s/%d/%d", family.name, n, seed), func(t *testing.T) {

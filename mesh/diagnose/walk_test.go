@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 // packets draws a walk with a letter for each hop: seen, lost, not reached or unknown.
@@ -31,7 +32,7 @@ func conclusion(f *Finding) string {
 }
 
 func TestWalk_NeverClearsAllHopsOfALostPacket(t *testing.T) {
-	skipSweep(t)
+	sweep.Only(t)
 	for _, f := range shownFaults() {
 		t.Run(f.name, func(t *testing.T) {
 			w := startWithEvidence(t, 5)

@@ -9,6 +9,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 // named is a fault with a name.
@@ -93,9 +94,7 @@ func narrowFaults() []named {
 // TestAFaultWithinAWiderOne has a node fail while all nodes, or many, have another trouble. What is said of the one
 // must not call well what the other has broken.
 func TestAFaultWithinAWiderOne(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs hundreds of clusters")
-	}
+	sweep.Only(t)
 	for _, wide := range wideFaults() {
 		for _, narrow := range narrowFaults() {
 			t.Run(wide.name+"/"+narrow.name, func(t *testing.T) {

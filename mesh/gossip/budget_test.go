@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/test/sweep"
 )
 
 const serverKey = 60_000
@@ -62,9 +63,7 @@ func (d *daemonSet) differ() (n int) {
 
 // TestBudget_HoldsWhileAServerDistributesTheRoster updates and splits a mesh with a server, in virtual time.
 func TestBudget_HoldsWhileAServerDistributesTheRoster(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates a large cluster")
-	}
+	sweep.Only(t)
 	n := meshSize(t, 40)
 	bubble(t, func(t *testing.T, net *memnet) {
 		d := &daemonSet{net: net, members: make([]*Gossip, n)}

@@ -12,6 +12,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/gossip/gossiptest"
+	"netchecker/test/sweep"
 )
 
 // crowd is the transport of one real member. It answers at every address for thousands of others.
@@ -72,9 +73,7 @@ func heapMiB() float64 {
 
 // TestOneMemberOfTenThousand joins the largest mesh in the middle of a rolling update, and stays within the budget.
 func TestOneMemberOfTenThousand(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates a large cluster")
-	}
+	sweep.Only(t)
 	const others, wave = 9_999, 1000
 	bubble(t, func(t *testing.T, net *memnet) {
 		cfg := net.deployed(others, 1)

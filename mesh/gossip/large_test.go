@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/test/sweep"
 )
 
 // meshSize is GOSSIP_MEMBERS, or usual without it.
@@ -129,9 +130,7 @@ func (d *daemonSet) agree() bool {
 // TestTheLifeOfALargeMesh starts, updates and splits a mesh in virtual time, and prints what each phase costs. Memory
 // and CPU grow with the square of GOSSIP_MEMBERS.
 func TestTheLifeOfALargeMesh(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates a large cluster")
-	}
+	sweep.Only(t)
 	n := meshSize(t, 30)
 	bubble(t, func(t *testing.T, net *memnet) {
 		d := &daemonSet{net: net, members: make([]*Gossip, n)}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/test/sweep"
 )
 
 // loopAgent is testAgent(i) on 127.0.0.1 with a port of its own.
@@ -42,9 +43,7 @@ func countDeaths(members []*Gossip) (watch func(), count *atomic.Int64) {
 // TestManyAtOnce starts a mesh on real sockets and in real time. Its members share the processors that each would have
 // to itself, so that GOSSIP_MEMBERS=300 takes an idle machine: on a tenth of a core they never catch up.
 func TestManyAtOnce(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates a large cluster")
-	}
+	sweep.Only(t)
 	n := meshSize(t, 100)
 	deaths := int64(1)
 	for try := 0; try < 3 && deaths > 0; try++ { // on a busy machine a member may get no processor for seconds

@@ -83,7 +83,7 @@ func (r release) build(t *testing.T) version {
 	hash, err := tool(root, "git", "rev-parse", "--verify", r.commit+"^{commit}")
 	if err != nil {
 		t.Fatalf("release %s is not in this checkout: use a full git clone (git fetch --unshallow --tags), "+
-			"or leave this test out with -short", r.commit)
+			"or leave out -tags compat", r.commit)
 	}
 	cache, err := os.UserCacheDir()
 	check(t, err)

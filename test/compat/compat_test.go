@@ -2,7 +2,7 @@
 //
 // testdata has one archive per release, recorded from that release's own programs: its surface, the behaviour of a
 // small mesh, and what it stored. The tree may add to all of these but lose nothing. Only the tests that run a
-// release's programs or compile against it need the git history, and -short skips them.
+// release's programs or compile against it need the git history and the build tag compat.
 package compat
 
 import (

@@ -1,3 +1,5 @@
+//go:build compat
+
 package compat
 
 import (
@@ -10,9 +12,6 @@ import (
 
 // TestReleases_WorkWithThisTree holds all that needs the git history, so that a checkout without it fails once.
 func TestReleases_WorkWithThisTree(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the releases and runs meshes of them")
-	}
 	built := map[release]version{}
 	for _, r := range releases {
 		built[r] = r.build(t)

@@ -1,3 +1,5 @@
+//go:build lab
+
 package e2e
 
 import (
@@ -106,9 +108,6 @@ type alertmanager struct {
 
 func newAlertmanager(t *testing.T, pager string) *alertmanager {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs Alertmanager, which make test does not install")
-	}
 	if _, err := exec.LookPath("prometheus-alertmanager"); err != nil {
 		t.Fatal("no Alertmanager: make setup installs it: ", err)
 	}

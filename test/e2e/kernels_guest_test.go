@@ -1,3 +1,5 @@
+//go:build lab
+
 package e2e
 
 import (
@@ -134,7 +136,7 @@ func (r *kernelRow) watchHarmless(j *judged) (missing []string) {
 		for began := time.Now(); time.Since(began) < length; {
 			j.poll()
 		}
-		missing = append(missing, r.lacks(j)...)
+		missing = append(missing, r.lacks(&j.observed)...)
 	}
 	watch(quietTime)
 	for _, fault := range r.harmless {
@@ -149,7 +151,7 @@ func (r *kernelRow) watchHarmless(j *judged) (missing []string) {
 func (r *kernelRow) await(j *judged) (missing []string) {
 	for lacked := time.Now(); time.Since(lacked) < settled; {
 		j.poll()
-		if missing = r.lacks(j); len(missing) == 0 {
+		if missing = r.lacks(&j.observed); len(missing) == 0 {
 			continue
 		}
 		if lacked = time.Now(); lacked.Sub(j.damaged) > patience {

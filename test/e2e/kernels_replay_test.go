@@ -4,17 +4,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"log"
-	"net/http"
-	"net/http/httputil"
-	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
@@ -26,39 +19,8 @@ import (
 
 const capturesDir = "testdata/kernels"
 
-func isRecording() bool { return os.Getenv("NETCHECKER_RECORD") == "1" }
-
 func (r *kernelRow) captureFile(kernel string) string {
 	return fmt.Sprintf("%s_%s_%s.zst", kernel, r.plane, r.fault)
-}
-
-// record leads what arrives for the server in its pod through a recorder, until the test ends.
-func record(t *testing.T, l *lab.Lab, file string) (save func(fault time.Time)) {
-	const proxyPort = 18081
-	pod := l.ServerPod().Namespace
-	listener, err := l.Listen(pod, "tcp", fmt.Sprint(":", proxyPort))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, err = l.Run(pod, "nft", fmt.Sprintf("table ip recorder { chain c { type nat hook prerouting priority dstnat; "+
-		"tcp dport %d redirect to %d; }; }", lab.ServerPort, proxyPort))
-	if err != nil {
-		t.Fatal(err)
-	}
-	recorder := replay.NewRecorder(&http.Transport{DialContext: l.Dialer(pod), MaxIdleConnsPerHost: 2 * l.Nodes()})
-	target := &url.URL{Scheme: "http", Host: fmt.Sprint("127.0.0.1:", lab.ServerPort)}
-	proxy := httputil.NewSingleHostReverseProxy(target)
-	proxy.Transport, proxy.ErrorLog = recorder, log.New(io.Discard, "", 0) // heartbeats break when the server stops
-	// While the server is not up, agents get a broken connection and no answer of the proxy.
-	proxy.ErrorHandler = func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }
-	server := &http.Server{Handler: proxy}
-	go server.Serve(listener)
-	t.Cleanup(func() { server.Close() })
-	return func(fault time.Time) {
-		if err := recorder.Capture(fault).Save(file); err != nil {
-			t.Error(err)
-		}
-	}
 }
 
 // TestReplay_KernelRows judges the rows of make test-kernels by what agents sent in the guest.
@@ -87,7 +49,7 @@ func (r *kernelRow) hasCapture(kernel string) bool {
 	return kernel == linux61 || r.fault != healthy && slices.Contains(r.passesOn, kernel)
 }
 
-func (r *kernelRow) replay(t *testing.T, kernel string) *judged {
+func (r *kernelRow) replay(t *testing.T, kernel string) *observed {
 	capture, err := replay.Load(filepath.Join(capturesDir, r.captureFile(kernel)))
 	if err != nil {
 		t.Fatal(err)
@@ -96,7 +58,7 @@ func (r *kernelRow) replay(t *testing.T, kernel string) *judged {
 	if err != nil {
 		t.Fatal(err)
 	}
-	j := &judged{t: t, Trial: oracle.Trial{Nodes: strings.Fields(allNodes), Server: "node1", DNS: "node2"}}
+	j := &observed{Trial: oracle.Trial{Nodes: strings.Fields(allNodes), Server: "node1", DNS: "node2"}}
 	if r.fault != healthy {
 		j.Damage = []oracle.Damage{r.truth}
 	}

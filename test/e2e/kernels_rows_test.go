@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"os"
 	"slices"
 	"strings"
 
@@ -131,22 +130,8 @@ func moduleRows() []kernelRow {
 	}
 }
 
-// isChosen reports whether NETCHECKER_FAULTS selects the row: by its fault, with all, or if it is empty, by default.
-func (r *kernelRow) isChosen(kernel string) bool {
-	chosen := listFrom("NETCHECKER_FAULTS")
-	if len(chosen) == 0 {
-		return slices.Contains(r.passesOn, kernel)
-	}
-	return slices.Contains(chosen, "all") || slices.Contains(chosen, r.fault)
-}
-
-// listFrom reads a list with commas or spaces from the environment.
-func listFrom(name string) []string {
-	return strings.Fields(strings.ReplaceAll(os.Getenv(name), ",", " "))
-}
-
 // lacks returns the requirements that do not hold at present.
-func (r *kernelRow) lacks(j *judged) (missing []string) {
+func (r *kernelRow) lacks(j *observed) (missing []string) {
 	want := append([]requirement{isLocated}, r.want...)
 	if r.fault == healthy {
 		want = []requirement{isSilent}
@@ -157,46 +142,4 @@ func (r *kernelRow) lacks(j *judged) (missing []string) {
 		}
 	}
 	return missing
-}
-
-func unless(holds bool, missing string) string {
-	if holds {
-		return ""
-	}
-	return missing
-}
-
-// isLocated also accepts a finding about a fault that breaks no path. The oracle then only rejects a wrong place.
-func isLocated(j *judged) string {
-	v := j.Verdict()
-	return unless(v.Located || !v.Broke && len(j.open) > 0, "the place")
-}
-
-func isNamed(j *judged) string { return unless(j.Verdict().Named, "the cause") }
-
-func isSilent(j *judged) string {
-	return unless(len(j.report) == 0 && j.state == "ok" && !j.IsDisturbed(), "all ok, and never a finding")
-}
-
-// concludesAt requires a proven cause at one hop and no other.
-func concludesAt(hop string) requirement {
-	return hasClaim("a conclusion at "+hop, func(c oracle.Claim) bool {
-		return c.Grade == "concluded" && slices.Equal(c.Hops, []string{hop})
-	})
-}
-
-// neverReports requires that no finding has had a text in its kind, cause, summary or check.
-func neverReports(text string) requirement {
-	return func(j *judged) string {
-		return unless(!strings.Contains(strings.Join(j.report, "\n"), text), "findings without "+text)
-	}
-}
-
-// fails requires that UDP fails on a path.
-func fails(path, source, destination string) requirement {
-	probe := oracle.Selector{Path: path, Source: source, Destination: destination, Family: "ipv4", Probe: "udp"}
-	return func(j *judged) string {
-		isFailing := func(r oracle.Result) bool { return r.Selector == probe && r.State == "failing" }
-		return unless(slices.ContainsFunc(j.results, isFailing), "a failing "+path+" path from "+source)
-	}
 }

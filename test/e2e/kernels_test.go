@@ -1,3 +1,5 @@
+//go:build lab
+
 package e2e
 
 import (
@@ -67,7 +69,7 @@ const guestPrograms = "../../" + gobuild.Dir + "-guest/"
 
 func buildForGuests(t *testing.T) {
 	outputOf(t, "go", "build", "-ldflags=-s -w", "-o", guestPrograms, "../guest")
-	outputOf(t, "go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-o", guestPrograms, "../lab", ".")
+	outputOf(t, "go", "test", "-c", "-tags=lab", "-vet=off", "-ldflags=-s -w", "-o", guestPrograms, "../lab", ".")
 }
 
 func outputOf(t *testing.T, name string, args ...string) string {
@@ -222,4 +224,18 @@ func (g guest) run(t *testing.T, program, test, shared string, env ...string) {
 	if err := cmd.Wait(); err != nil || !hasPassed {
 		t.Errorf("%s did not pass in the guest: %v", test, cmd.ProcessState)
 	}
+}
+
+// isChosen reports whether NETCHECKER_FAULTS selects the row: by its fault, with all, or if it is empty, by default.
+func (r *kernelRow) isChosen(kernel string) bool {
+	chosen := listFrom("NETCHECKER_FAULTS")
+	if len(chosen) == 0 {
+		return slices.Contains(r.passesOn, kernel)
+	}
+	return slices.Contains(chosen, "all") || slices.Contains(chosen, r.fault)
+}
+
+// listFrom reads a list with commas or spaces from the environment.
+func listFrom(name string) []string {
+	return strings.Fields(strings.ReplaceAll(os.Getenv(name), ",", " "))
 }

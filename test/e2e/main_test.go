@@ -1,3 +1,5 @@
+//go:build lab
+
 package e2e
 
 import (
@@ -67,9 +69,6 @@ func startLab(t *testing.T, labCfg lab.Config) (*lab.Lab, string) {
 // startExactLab is startLab without added loss, for tests that count single packets.
 func startExactLab(t *testing.T, labCfg lab.Config) (*lab.Lab, string) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("runs a lab; TestTheDemonstration is the one that -short keeps")
-	}
 	if os.Getuid() != 0 {
 		t.Skip("needs root: network namespaces")
 	}

@@ -1,3 +1,5 @@
+//go:build lab
+
 package e2e
 
 import (
@@ -33,38 +35,8 @@ type reportedFault struct {
 	// want must hold for the open findings, without interruption for hold or else for settled.
 	want []requirement
 	hold time.Duration
-}
-
-// requirement returns what the open findings lack, or "".
-type requirement func(j *judged) string
-
-// require makes a requirement that some finding must meet.
-func require(name string, meets func(f *oracle.Finding) bool) requirement {
-	return func(j *judged) string {
-		if slices.ContainsFunc(j.open, func(f oracle.Finding) bool { return meets(&f) }) {
-			return ""
-		}
-		return name
-	}
-}
-
-// only requires a single finding, about node3 or about the cluster.
-func only(scope string) requirement {
-	return func(j *judged) string {
-		if len(j.open) == 1 && j.open[0].Location.Scope == scope &&
-			(scope == "cluster" || slices.Equal(j.open[0].Location.Nodes, []string{"node3"})) {
-			return ""
-		}
-		return "a single finding of scope " + scope
-	}
-}
-
-func hasCause(cause string) requirement {
-	return require("the cause "+cause, func(f *oracle.Finding) bool { return f.Cause == cause })
-}
-
-func hasClaim(name string, meets func(c oracle.Claim) bool) requirement {
-	return require(name, func(f *oracle.Finding) bool { return slices.ContainsFunc(f.Claims, meets) })
+	// verdict, if set, is one more requirement, which queries the server.
+	verdict func(j *judged) string
 }
 
 // suspects requires a concluded or possible cause at a hop.
@@ -87,18 +59,6 @@ func lostOnNode3(hops ...string) requirement {
 		lost := slices.DeleteFunc(slices.Clone(f.Walk), func(h oracle.Hop) bool { return h.Packet != "lost" })
 		return slices.ContainsFunc(lost, func(h oracle.Hop) bool { return slices.Contains(hops, h.Name) }) &&
 			!slices.ContainsFunc(lost, func(h oracle.Hop) bool { return !strings.Contains(h.Node, "node3") })
-	})
-}
-
-func checks(pattern string) requirement {
-	return require("a check with "+pattern, func(f *oracle.Finding) bool {
-		return regexp.MustCompile(pattern).MatchString(f.Check)
-	})
-}
-
-func mentions(pattern string) requirement {
-	return require("a summary with "+pattern, func(f *oracle.Finding) bool {
-		return regexp.MustCompile(pattern).MatchString(f.Summary)
 	})
 }
 
@@ -145,7 +105,7 @@ func reportedFaults() []reportedFault {
 			want: []requirement{atNode3, mentions(`(?i)stale`), checks(`iptables-legacy`),
 				checks(`iptables(-nft|-save)? `)}},
 		{fault: "endpoint-dead", hops: ownRules, causes: []string{"endpoint_gone"},
-			want: []requirement{everywhere, mentions(`\d+ ?%`), isNotOK}},
+			want: []requirement{everywhere, mentions(`\d+ ?%`)}, verdict: isNotOK},
 		{fault: "two-nics-strict-rpf", hops: []string{oracle.Arrival, oracle.OuterRoute},
 			causes: []string{"rp_filter_drop"},
 			want: []requirement{atNode3, hasCause("rp_filter_drop"), observes(`ReversePathFilter`),
@@ -167,7 +127,7 @@ func reportedFaults() []reportedFault {
 			want: []requirement{atNode3, hasCause("dns_queries_lost")}},
 		{fault: "v6-tunnel-mtu", plane: dualStack, hops: []string{oracle.Routing, oracle.Encapsulation},
 			causes: []string{"pod_mtu_high", "overlay_mtu_low"}, hold: 20 * time.Second,
-			dependsOnSize: true, want: []requirement{isNoAlarm}},
+			dependsOnSize: true, verdict: isNoAlarm},
 		{fault: "v6-tunnel-end-gone", plane: dualStack, isOnAllNodes: true, dependsOnSize: true,
 			hops:   []string{oracle.Encapsulation, oracle.OuterRoute, oracle.Fabric, oracle.Arrival},
 			causes: []string{"vtep_address_wrong"}, effects: []string{"pod_mtu_high"},
@@ -258,7 +218,12 @@ func (r *reportedFault) await(j *judged) (met time.Duration, missing []string) {
 		j.poll()
 		var lacks []string
 		for _, want := range r.want {
-			if text := want(j); text != "" {
+			if text := want(&j.observed); text != "" {
+				lacks = append(lacks, text)
+			}
+		}
+		if r.verdict != nil {
+			if text := r.verdict(j); text != "" {
 				lacks = append(lacks, text)
 			}
 		}

@@ -1,8 +1,9 @@
+//go:build lab
+
 package e2e
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -18,22 +19,13 @@ import (
 
 // judged is a cluster whose findings go to the oracle.
 type judged struct {
-	oracle.Trial
+	observed
 	t *testing.T
 	c *cluster.Cluster
 	// began is when the trial began, damaged when the damage was done.
 	began, damaged time.Time
-	// state is the verdict of the matrix, and open are its findings, as of the last poll.
-	state   string
-	open    []oracle.Finding
-	results []oracle.Result
 	// skipsOK makes polls after the first ask only for the paths that are not ok, which costs far less in a large lab.
 	skipsOK bool
-	// diagnosis is what the open findings come to, and changed when that last changed.
-	diagnosis string
-	changed   time.Time
-	// report has a line for each new summary.
-	report []string
 	// notBefore is the earliest end of the trial.
 	notBefore time.Time
 	// earlier are the findings of a repaired fault. They are not judged while they stay the same, until notBefore.
@@ -117,38 +109,6 @@ func (j *judged) poll() {
 	j.noteFindings(time.Since(j.damaged))
 }
 
-// noteFindings adds what is new about the open findings to the report.
-func (j *judged) noteFindings(sinceDamage time.Duration) {
-	j.open = j.Open()
-	var diagnosis []string
-	for _, f := range j.open {
-		name := fmt.Sprintf("%s/%s %v", f.Kind, f.Cause, f.Location.Nodes)
-		diagnosis = append(diagnosis, name)
-		text := fmt.Sprintf("%s: %s [%s]%s", name, f.Summary, f.Check, bracketOf(&f))
-		if !slices.ContainsFunc(j.report, func(old string) bool { return strings.HasSuffix(old, text) }) {
-			j.report = append(j.report, fmt.Sprintf("%.0f s %s", sinceDamage.Seconds(), text))
-			for _, c := range f.Claims {
-				if strings.HasSuffix(c.Value, "/s") || strings.Contains(c.Value, "of a test") { // the text has no rates
-					j.report = append(j.report, fmt.Sprintf("  %s: %s: %s", c.Node, c.Subject, c.Value))
-				}
-			}
-		}
-	}
-	if text := fmt.Sprint(diagnosis); text != j.diagnosis {
-		j.diagnosis, j.changed = text, time.Now()
-	}
-}
-
-// bracketOf lists the hops at which a finding puts the loss.
-func bracketOf(f *oracle.Finding) (text string) {
-	for _, h := range f.Walk {
-		if h.Packet == "lost" {
-			text += " " + h.Name + "@" + h.Node
-		}
-	}
-	return text
-}
-
 func resultsOf(m *client.Matrix) (list []oracle.Result) {
 	hasLoss := func(loss *float64) bool { return loss != nil && *loss > 0 }
 	for _, p := range m.Pairs {
@@ -192,12 +152,4 @@ func (j *judged) badPaths() map[string]int {
 		}
 	}
 	return bad
-}
-
-// failuresOf lists every false claim of a trial, also one that was withdrawn.
-func failuresOf(v oracle.Verdict) (failures []string) {
-	for _, e := range v.Errors {
-		failures = append(failures, fmt.Sprintf("wrong: %s: %s; in %q", e.Rule, e.Detail, e.Summary))
-	}
-	return failures
 }

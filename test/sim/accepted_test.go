@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	. "netchecker/test/sim"
+	"netchecker/test/sweep"
 )
 
 // accepting is a cluster whose server has a list of accepted findings.
@@ -127,9 +128,7 @@ func TestAccepted_APartitionHidesNoOtherFault(t *testing.T) {
 }
 
 func TestAccepted_InASampledMesh(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates a large cluster")
-	}
+	sweep.Only(t)
 	a := newAccepting(t, Config{Nodes: 70}, entryFor(causes.Partition, "node[456]?"))
 	a.Break("pools", separated(40, 69))
 	a.staysGreen(40*time.Second, 1)

@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
 	. "netchecker/test/sim"
+	"netchecker/test/sweep"
 )
 
 // started returns a cluster whose agents have probed every path once.
@@ -39,9 +40,7 @@ func traffic(c *Cluster, d time.Duration) (byZone [probe.Zones]float64, total fl
 }
 
 func TestTraffic_StaysWithinBudget(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates dozens of clusters")
-	}
+	sweep.Only(t)
 	t.Parallel()
 	for _, tt := range []struct {
 		nodes, budget int
@@ -138,9 +137,7 @@ func only(when func(*Packet) bool, fault Fault) Fault {
 }
 
 func TestRotation_FaultsAreNamedInTime(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates dozens of clusters")
-	}
+	sweep.Only(t)
 	t.Parallel()
 	isLarge := func(p *Packet) bool { return p.Size > 1300 }
 	isTCP := func(p *Packet) bool { return p.Kind == probe.TCP && !p.Row }

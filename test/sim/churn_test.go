@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	. "netchecker/test/sim"
+	"netchecker/test/sweep"
 )
 
 // quiet is the truth while agents come and go: nobody may call a path bad, and what touches one of
@@ -27,9 +28,7 @@ func everybody(Place) bool { return true }
 func slowNews(r *rand.Rand) time.Duration { return time.Duration(r.Int64N(int64(4 * time.Second))) }
 
 func TestHalfAnHourOfChurnYieldsNoBadPath(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates half an hour")
-	}
+	sweep.Only(t)
 	t.Parallel()
 	const size = 6
 	l := healthy(t, Config{Nodes: size, Zones: 2, Seed: 2, NewsDelay: slowNews})

@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	. "netchecker/test/sim"
+	"netchecker/test/sweep"
 )
 
 // row is a line of the table of faults.
@@ -37,9 +38,7 @@ func staleIn(n int) time.Duration {
 }
 
 func TestEachFaultShowsOnItsPathsAndNoOthers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates dozens of clusters")
-	}
+	sweep.Only(t)
 	for _, r := range faults() {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()

@@ -14,6 +14,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	. "netchecker/test/sim"
+	"netchecker/test/sweep"
 )
 
 var (
@@ -72,9 +73,7 @@ func TestGrayFaults_HaveOneSteadyFindingEach(t *testing.T) {
 }
 
 func TestGrayFaults_AtOnePerMille(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates a large cluster")
-	}
+	sweep.Only(t)
 	t.Parallel()
 	g := grayFault{"", 10 * time.Minute, always(lossTo(7, 0.001)), lossAt("node07", causes.Inbound, 0.001)}
 	g.play(overBackground(t, Config{Nodes: max(*grayNodes, 36)}, 0.0001))

@@ -8,12 +8,11 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	. "netchecker/test/sim"
+	"netchecker/test/sweep"
 )
 
 func TestAHundredAgentsAreHealthyForAMinute(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates a large cluster")
-	}
+	sweep.Only(t)
 	t.Parallel()
 	start := time.Now()
 	l := healthy(t, Config{Nodes: 50, Zones: 3, Seed: 20})
@@ -44,9 +43,7 @@ func others(but func(Place) bool, truth Truth) Truth {
 // healthy rest says of it is in time; where a whole zone is split off there is no such rest, and
 // the 3 s and 10 s that smaller faults keep to are missed.
 func TestAHundredAgentsSeeAFaultInTime(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates a large cluster")
-	}
+	sweep.Only(t)
 	one := func(p Place) bool { return p.Node == 1 }
 	for _, r := range []struct {
 		name        string
@@ -84,9 +81,7 @@ func TestAHundredAgentsSeeAFaultInTime(t *testing.T) {
 }
 
 func TestAHundredAgentsAreUpdatedUnnoticed(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates a large cluster")
-	}
+	sweep.Only(t)
 	t.Parallel()
 	l := healthy(t, Config{Nodes: 50, Zones: 3, Seed: 22, NewsDelay: slowNews})
 	for node := 0; node < 15; node += 5 { // maxUnavailable 10 %

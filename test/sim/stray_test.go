@@ -6,11 +6,12 @@ import (
 
 	"netchecker/probe"
 	. "netchecker/test/sim"
+	"netchecker/test/sweep"
 )
 
 func TestPaths_StayOKUnderLightLoss(t *testing.T) {
 	length := 30 * time.Minute
-	if testing.Short() {
+	if !sweep.Enabled {
 		length = 3 * time.Minute
 	}
 	for _, tt := range []struct {

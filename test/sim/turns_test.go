@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	. "netchecker/test/sim"
+	"netchecker/test/sweep"
 )
 
 // A path of a large mesh has its turn but every few seconds, and meanwhile most of what an agent says is as old as
@@ -18,9 +19,7 @@ import (
 // of 24 nodes take what those of 300 take, with 10 what those of 900 do. From 100 probes a second on agents also warn
 // each other, which 130 nodes with that many show: a turn takes 4 seconds there.
 func TestFaultsAreCalledTheSameWhereTurnsAreLong(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates dozens of clusters")
-	}
+	sweep.Only(t)
 	for _, r := range []struct {
 		name  string
 		fault Fault

@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
 	. "netchecker/test/sim"
+	"netchecker/test/sweep"
 )
 
 // sampled is the smallest mesh that is diagnosed by a sample of its paths. A third of its agents are of a released
@@ -18,9 +19,7 @@ var sampled = Config{Nodes: 66, Zones: 3, Seed: 40, Budget: func(Place) int { re
 	Released: func(p Place) bool { return p.Node%9 >= 6 }}
 
 func TestVotes_NameFaultsWithRealAgents(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates a large cluster")
-	}
+	sweep.Only(t)
 	t.Parallel()
 	c, err := New(sampled)
 	if err != nil {
@@ -64,9 +63,7 @@ func TestVotes_NameFaultsWithRealAgents(t *testing.T) {
 }
 
 func TestVotes_FindNothingInRestartsAndRareLoss(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates a large cluster")
-	}
+	sweep.Only(t)
 	t.Parallel()
 	c, err := New(sampled)
 	if err != nil {

@@ -1,3 +1,5 @@
+//go:build lab
+
 package read
 
 import (
@@ -8,6 +10,7 @@ import (
 
 	"netchecker/probe"
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 var (
@@ -230,9 +233,7 @@ func netipJoin(prefixes []netip.Prefix) string {
 
 // The readers run as user 65534 without any capability.
 func TestFaultsAreReadableWithoutPrivileges(t *testing.T) {
-	if testing.Short() {
-		t.Skip("injects every fault of a lab")
-	}
+	sweep.Only(t)
 	t.Parallel()
 	r := newRig(t, 4)
 	healthy := r.read(t, false, "node1", "node3", "node4", "pod1", "pod3")

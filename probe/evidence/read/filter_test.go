@@ -1,3 +1,5 @@
+//go:build lab
+
 package read
 
 import (
@@ -8,6 +10,7 @@ import (
 	"testing"
 
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 // drops finds a rule by its words in DropRule.String, and that it has dropped something.
@@ -59,9 +62,7 @@ var filterEvidence = []struct {
 }
 
 func TestFilterFaultsAreReadableWithNetAdmin(t *testing.T) {
-	if testing.Short() {
-		t.Skip("injects every fault of a lab")
-	}
+	sweep.Only(t)
 	t.Parallel() // nearly all of its time is waiting
 	r := newRig(t, 3)
 	healthy := r.read(t, true, "node3")["node3"]

@@ -26,6 +26,9 @@ const (
 	trafficSent = syscall.SIGUSR1
 )
 
+// echoPort is the port on which the places of a lab listen.
+const echoPort = 7070
+
 // patient are the limits of readings in tests: with an agent's limits, a busy machine would leave parts unread.
 var patient = timeLimits{whole: time.Minute, part: time.Minute}
 
@@ -49,20 +52,6 @@ func TestMain(m *testing.M) {
 		os.Exit(0)
 	}
 	os.Exit(leak.Run(m))
-}
-
-// order tells a child what to read: its addresses, its peers', between two readings how long to
-// wait at least, and whether to read the packet filter.
-func order(self, peers []netip.Addr, wait time.Duration, privileged bool) string {
-	return fmt.Sprintf("%s|%s|%s|%t", join(self), join(peers), wait, privileged)
-}
-
-func join(addrs []netip.Addr) string {
-	texts := make([]string, len(addrs))
-	for i, a := range addrs {
-		texts[i] = a.String()
-	}
-	return strings.Join(texts, ",")
 }
 
 func runReader(order string) error {
@@ -101,4 +90,23 @@ func runReader(order string) error {
 	}
 	_, err = os.Stdout.Write(evidence.AppendSnapshot(nil, s))
 	return err
+}
+
+// summary is the part of a snapshot that shows why a test failed.
+func summary(s *evidence.Snapshot) string {
+	var b strings.Builder
+	for _, l := range s.Links {
+		fmt.Fprintf(&b, "\n  %s %s up=%t/%t mtu=%d %v %v tx dropped %d rx dropped %d",
+			l.Name, l.Kind, l.Up, l.LowerUp, l.MTU, l.MAC, l.Addrs, l.TX.Dropped, l.RX.Dropped)
+	}
+	fmt.Fprintf(&b, "\n  routes %v\n  rules %v\n  lookups %v\n  neighbors %v\n  fdb %v\n  growth over %v:",
+		s.Routes, s.Rules, s.Lookups, s.Neighbors, s.FDB, s.Interval)
+	for c := range evidence.Counter(evidence.Counters) {
+		if n := s.Growth(c); n > 0 {
+			fmt.Fprintf(&b, " %v=%d", c, n)
+		}
+	}
+	fmt.Fprintf(&b, " vanished=%d\n  listeners %v missing %v firewall %+v",
+		s.GrowthOf(evidence.Undelivered(false)), s.Listeners, s.Missing, s.Firewall)
+	return b.String()
 }

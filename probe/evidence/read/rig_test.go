@@ -1,3 +1,5 @@
+//go:build lab
+
 package read
 
 import (
@@ -21,7 +23,6 @@ import (
 )
 
 const (
-	echoPort = 7070
 	// readAfter is the least time between the two readings of a child; the traffic runs meanwhile.
 	readAfter = 1500 * time.Millisecond
 	// aftermath is the least time between the traffic and the second reading, in which the kernel repeats SYNs.
@@ -212,21 +213,16 @@ func (r *rig) read(t *testing.T, privileged bool, names ...string) map[string]*e
 	return out
 }
 
-// summary is the part of a snapshot that shows why a test failed.
-func summary(s *evidence.Snapshot) string {
-	var b strings.Builder
-	for _, l := range s.Links {
-		fmt.Fprintf(&b, "\n  %s %s up=%t/%t mtu=%d %v %v tx dropped %d rx dropped %d",
-			l.Name, l.Kind, l.Up, l.LowerUp, l.MTU, l.MAC, l.Addrs, l.TX.Dropped, l.RX.Dropped)
+// order tells a child what to read: its addresses, its peers', between two readings how long to
+// wait at least, and whether to read the packet filter.
+func order(self, peers []netip.Addr, wait time.Duration, privileged bool) string {
+	return fmt.Sprintf("%s|%s|%s|%t", join(self), join(peers), wait, privileged)
+}
+
+func join(addrs []netip.Addr) string {
+	texts := make([]string, len(addrs))
+	for i, a := range addrs {
+		texts[i] = a.String()
 	}
-	fmt.Fprintf(&b, "\n  routes %v\n  rules %v\n  lookups %v\n  neighbors %v\n  fdb %v\n  growth over %v:",
-		s.Routes, s.Rules, s.Lookups, s.Neighbors, s.FDB, s.Interval)
-	for c := range evidence.Counter(evidence.Counters) {
-		if n := s.Growth(c); n > 0 {
-			fmt.Fprintf(&b, " %v=%d", c, n)
-		}
-	}
-	fmt.Fprintf(&b, " vanished=%d\n  listeners %v missing %v firewall %+v",
-		s.GrowthOf(evidence.Undelivered(false)), s.Listeners, s.Missing, s.Firewall)
-	return b.String()
+	return strings.Join(texts, ",")
 }

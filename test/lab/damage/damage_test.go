@@ -1,3 +1,5 @@
+//go:build lab
+
 package damage
 
 import (
@@ -15,7 +17,7 @@ var seeds = flag.Uint64("seeds", 12, "how many seeds to draw and apply")
 
 func startLab(t *testing.T, seed uint64, plane string) *lab.Lab {
 	t.Helper()
-	if testing.Short() || os.Getuid() != 0 {
+	if os.Getuid() != 0 {
 		t.Skip("runs labs, which need root")
 	}
 	s, err := SettingOf(seed, plane)

@@ -9,6 +9,7 @@ import (
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
+	"netchecker/test/sweep"
 )
 
 var (
@@ -106,7 +107,7 @@ func scenes() []scene {
 func TestGeneratedFaults_AreNamedAndClosed(t *testing.T) {
 	for _, s := range scenes() {
 		for _, size := range []int{2, 3, 12, 100, 5000} {
-			if size < s.least || size > 100 && testing.Short() {
+			if size < s.least || size > 100 && !sweep.Enabled {
 				continue
 			}
 			t.Run(fmt.Sprintf("%s/%d", s.name, size), func(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
+	"netchecker/test/sweep"
 )
 
 var seeds = flag.Uint64("seeds", 3, "how many clusters each case of generated counts has")
@@ -88,7 +89,7 @@ func TestCounts_NamePlaceAndShare(t *testing.T) {
 		{100, 0.05, loses(0.05, "shop", inRack0), "shop fail from zone rack0", 60},
 		{100, 0.3, loses(0.3, "udp", func(a *generatedAgent) bool { return a.node < 10 }), "lost on 10 nodes", 30},
 	} {
-		if want.nodes > 100 && testing.Short() {
+		if want.nodes > 100 && !sweep.Enabled {
 			continue
 		}
 		t.Run(fmt.Sprint(want.nodes, " nodes ", want.share, " ", want.title), func(t *testing.T) {
