@@ -1,6 +1,7 @@
 package yamlfile
 
 import (
+	"bytes"
 	"fmt"
 	"regexp"
 	"slices"
@@ -49,6 +50,20 @@ func (s Source) CheckNothingDropped(n *yaml.Node) error {
 		}
 	}
 	return nil
+}
+
+// checkDocuments applies CheckNothingDropped to a whole text. It leaves errors of syntax to the decoding.
+func checkDocuments(text []byte) error {
+	source, decoder := NewSource(text), yaml.NewDecoder(bytes.NewReader(text))
+	for {
+		var document yaml.Node
+		if decoder.Decode(&document) != nil {
+			return nil
+		}
+		if err := source.CheckNothingDropped(&document); err != nil {
+			return err
+		}
+	}
 }
 
 // hasBareTag reports whether a node begins with a lone "!", of which the library keeps no trace.

@@ -24,6 +24,9 @@ func Read[T any](name string) ([]T, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkDocuments(text); err != nil {
+		return nil, fmt.Errorf("%q: %w", name, err)
+	}
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)
 	var documents []T
