@@ -13,6 +13,8 @@ import (
 )
 
 var (
+	reloadSuccessful = prometheus.NewDesc("netchecker_accepted_findings_last_reload_successful",
+		"0 if the list of accepted findings could not be loaded at the last attempt, otherwise 1.", nil, nil)
 	findingAccepted = prometheus.NewDesc("netchecker_finding_accepted",
 		"1 for each open finding that is accepted, in place of netchecker_finding.",
 		[]string{"kind", "node", "peer", "network", "cause", "reason"}, nil)
@@ -33,8 +35,9 @@ var (
 		[]string{"node", "network", "service"})
 )
 
-// collectAccepted makes the series that the alert rules subtract. There are none without a list.
+// collectAccepted makes the series about the list, and those that the alert rules subtract.
 func collectAccepted(ch chan<- prometheus.Metric, large series.Sink, view *mesh.View) {
+	series.Gauge(ch, reloadSuccessful, series.Truth(view.Acceptance().ReloadNote == ""))
 	entries := view.Acceptance().Entries
 	if len(entries) == 0 {
 		return

@@ -46,6 +46,12 @@ func (b book) compare(open []diagnose.Finding, now time.Time) {
 	lasting := len(b) - len(b.ended())
 	for i := range open {
 		f := &open[i]
+		if f.Accepted != nil {
+			if e := b[f.Key]; e != nil && e.ClosedAt == nil && e.ID == f.ID {
+				e.Accepted = f.Accepted // so that its end does not look like a repair
+			}
+			continue
+		}
 		if e := b[f.Key]; e == nil || e.ClosedAt != nil {
 			if lasting >= maxFindings {
 				continue

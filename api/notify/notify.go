@@ -36,7 +36,7 @@ type Config struct {
 	Leads func() bool
 	// NetworkName is that of the second host network whose findings these are; "" for the primary mesh.
 	NetworkName string
-	// Open returns the findings that are open now.
+	// Open returns the findings that are open now. For receivers, a finding closes when it is accepted.
 	Open func() []diagnose.Finding
 	Log  *slog.Logger
 

@@ -35,7 +35,6 @@ func main() {
 
 // flags are the values that need more than the flag package to become a Config.
 type flags struct {
-	accepted                                    acceptedFlags
 	logging                                     cli.Logging
 	auth, secretFile, join, services, advertise string
 	gossipPort, profilePort                     uint
@@ -88,7 +87,7 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 		"kept for old manifests: it has no effect")
 	fs.BoolVar(&f.showVersion, "version", false, "print the version and stop")
 	registerCoverage(fs, c)
-	f.accepted.register(fs)
+	registerAccepted(fs, &c.Accepted)
 	registerStore(fs, c, f)
 	registerTrust(fs, c, f)
 	registerGossip(fs, c, f)
@@ -151,6 +150,10 @@ func registerGossip(fs *flag.FlagSet, c *server.Config, f *flags) {
 
 func run(ctx context.Context, fs *flag.FlagSet, args []string, getenv func(string) string) error {
 	cfg, f := server.Default, flags{}
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
+	cfg.Accepted.Reload = hangups
 	register(fs, &cfg, &f)
 	if err := cli.Parse(fs, args, getenv); err != nil {
 		return err
@@ -167,7 +170,11 @@ func run(ctx context.Context, fs *flag.FlagSet, args []string, getenv func(strin
 	cfg.SpareGossipPort = cli.SpareGossipPort(fs, getenv)
 	cli.LimitMemory(cfg.Log)
 	go cli.LimitHeadroom(ctx)
-	return server.Run(ctx, cfg)
+	err := server.Run(ctx, cfg)
+	if _, isBadList := errors.AsType[server.ListError](err); isBadList {
+		return &cli.UsageError{Err: err}
+	}
+	return err
 }
 
 // minHistory is the least history worth keeping: a snapshot of a large cluster fits.
@@ -203,9 +210,6 @@ func (f *flags) fill(c *server.Config, getenv func(string) string) (err error) {
 		return err
 	}
 	if err := f.connectKube(c); err != nil {
-		return err
-	}
-	if err := f.accepted.read(c); err != nil {
 		return err
 	}
 	if c.Kube == nil && slices.Contains(c.Outside, service.OutsideDNS) {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -10,44 +11,76 @@ import (
 )
 
 const (
-	// firstMatch is how long a new server may take to find what its entries accept.
+	// firstMatch is how long the diagnosis may take to find what a new list accepts.
 	firstMatch = time.Minute
 	// announcePerAgent paces the changes of the accepted paths, since every agent gets the whole list.
 	announcePerAgent = 10 * time.Millisecond
 )
 
-// acceptance publishes what the rounds of the diagnosis accept. It belongs to their goroutine.
+// followAccepted reloads the list of accepted findings until ctx ends.
+func (s *Server) followAccepted(ctx context.Context) error {
+	return s.accepted.follow(ctx, func() {
+		if !s.cfg.Diagnose {
+			s.publishReloadNote()
+		}
+	})
+}
+
+// publishReloadNote shows a failed reload while there are no rounds of the diagnosis to do so.
+func (s *Server) publishReloadNote() {
+	s.matrix.SetAcceptance(mesh.Acceptance{ReloadNote: s.accepted.loaded.Load().note})
+}
+
+// acceptance gives the rounds of the diagnosis their list, and publishes what they accept. It belongs to their
+// goroutine.
 type acceptance struct {
 	s     *Server
 	face  *api.Server
 	began time.Time
+	// list is what the tracker has had since listedAt.
+	list     *loadedList
+	listedAt time.Time
 	// announced is what agents were last sent, at announcedAt.
 	announced   *mesh.PathMask
 	announcedAt time.Time
-	logged      []mesh.AcceptedEntry
+	logged      []string
+}
+
+// update passes a reloaded list to the tracker, between two rounds.
+func (a *acceptance) update(tracker *diagnose.Tracker, now time.Time) {
+	if list := a.s.accepted.loaded.Load(); list != a.list {
+		a.list, a.listedAt = list, now
+		tracker.Accept(list.entries)
+	}
 }
 
 func (a *acceptance) publish(accepted mesh.Acceptance, v *mesh.View) {
+	accepted.ReloadNote = a.list.note
 	a.s.matrix.SetAcceptance(accepted)
 	// Meanwhile agents keep what the last server has sent.
-	isStarting := len(a.s.cfg.Accepted) > 0 && v.Generated.Sub(a.began) < firstMatch
+	isStarting := len(a.list.entries) > 0 && v.Generated.Sub(a.began) < firstMatch
 	isNews := accepted.Paths != a.announced || a.announcedAt.IsZero() && !isStarting
 	if isNews && v.Generated.Sub(a.announcedAt) >= time.Duration(v.Len())*announcePerAgent {
 		a.announced, a.announcedAt = accepted.Paths, v.Generated
 		a.face.SetAcceptedPaths(accepted.Paths.PackFailing())
 	}
-	if isStarting {
-		return
+	if v.Generated.Sub(a.listedAt) >= firstMatch {
+		a.logNotes(accepted.Entries)
 	}
-	for i, e := range accepted.Entries {
-		if e.Note != "" && (a.logged == nil || a.logged[i].Note != e.Note) {
+}
+
+// logNotes logs each note of an entry when it appears.
+func (a *acceptance) logNotes(entries []mesh.AcceptedEntry) {
+	var notes []string
+	for _, e := range entries {
+		notes = append(notes, e.Note)
+		switch {
+		case e.Note == "" || slices.Contains(a.logged, e.Note):
+		case e.State == mesh.EntryMatched:
+			a.s.log.Warn("entry may accept more than intended", "note", e.Note)
+		default:
 			a.s.log.Info("entry accepts nothing", "note", e.Note)
 		}
 	}
-	a.logged = accepted.Entries
-}
-
-// unaccepted returns the open findings that receivers are notified of.
-func (d *diagnosis) unaccepted() []diagnose.Finding {
-	return slices.DeleteFunc(slices.Clone(d.findings()), func(f diagnose.Finding) bool { return f.Accepted != nil })
+	a.logged = notes
 }

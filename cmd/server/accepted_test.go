@@ -1,27 +1,49 @@
 package server
 
 import (
+	"fmt"
 	"log/slog"
+	"slices"
+	"strings"
 	"testing"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 )
 
-func TestDiagnosis_NotifiesOnceAnEntryHasExpired(t *testing.T) {
-	opened, known := 0, map[string]bool{}
-	d := &diagnosis{s: &Server{log: slog.New(slog.DiscardHandler)}}
+func TestDiagnosis_PublishesEachChangeOfAcceptanceOnce(t *testing.T) {
+	var got []string
+	d, known := &diagnosis{s: &Server{log: slog.New(slog.DiscardHandler)}}, map[string]bool{}
 	d.listeners = append(d.listeners, func(f diagnose.Finding) {
-		if f.Accepted == nil {
-			opened++
-		}
+		got = append(got, fmt.Sprintf("accepted %t, open %t", f.Accepted != nil, f.ClosedAt == nil))
 	})
-	for want, entry := range []*mesh.AcceptedEntry{{Number: 1}, nil} {
-		for range 2 {
-			d.publish([]diagnose.Finding{{ID: "same", Accepted: entry}}, known)
+	for _, entry := range []*mesh.AcceptedEntry{{Number: 1}, {Number: 2}, nil, nil, {Number: 1}} {
+		d.publish([]diagnose.Finding{{ID: "same", Accepted: entry}}, known)
+		if len(d.findings()) != 1 {
+			t.Errorf("with the entry %v: %d findings", entry, len(d.findings()))
 		}
-		if len(d.findings()) != 1 || len(d.unaccepted()) != want || opened != want {
-			t.Errorf("with the entry %v: %d to notify of, opened %d times", entry, len(d.unaccepted()), opened)
+	}
+	d.publish(nil, known) // the finding has gone with its entry
+	d.publish(nil, known)
+	want := []string{
+		"accepted true, open true", "accepted false, open true", "accepted true, open true",
+		"accepted true, open false",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAcceptance_LogsEachNoteOnceWhileTheListChanges(t *testing.T) {
+	var log strings.Builder
+	a := acceptance{s: &Server{log: slog.New(slog.NewTextHandler(&log, nil))}}
+	entries := []mesh.AcceptedEntry{{State: mesh.EntryExpired, Note: "old"}, {State: mesh.EntryMatched, Note: "wide"}}
+	for _, length := range []int{1, 2, 2, 1, 0} {
+		a.logNotes(entries[:length])
+	}
+	for _, want := range []string{`accepts nothing" note=old`, `more than intended" note=wide`} {
+		if strings.Count(log.String(), want) != 1 {
+			t.Errorf("want %s once in\n%s", want, &log)
 		}
 	}
 }

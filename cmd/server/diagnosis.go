@@ -55,7 +55,6 @@ type diagnosis struct {
 // run diagnoses the matrix until ctx ends. It alone touches the tracker.
 func (d *diagnosis) run(ctx context.Context, face *api.Server) error {
 	tracker := diagnose.NewTracker()
-	tracker.Accept(d.s.cfg.Accepted)
 	accepted := acceptance{s: d.s, face: face, began: time.Now()}
 	known := map[string]bool{}
 	timer, due := time.NewTimer(firstRound), time.Now().Add(firstRound)
@@ -67,6 +66,7 @@ func (d *diagnosis) run(ctx context.Context, face *api.Server) error {
 		case <-timer.C:
 		}
 		began := time.Now()
+		accepted.update(tracker, began)
 		view, port := d.s.matrix.View(began), d.s.nodePort.Load().port.Port
 		endRound := face.BeginRound(view, began.Sub(due))
 		d.publish(d.round(tracker.Round, diagnose.Input{View: view, Nodes: d.s.kube.facts(),
@@ -139,7 +139,7 @@ func (d *diagnosis) notePanics(now time.Time, panics ...string) {
 // publish publishes what a round found and tells of what has opened and closed since the one before. known says
 // of each open finding whether it was accepted: one that no longer is opens again.
 func (d *diagnosis) publish(found []diagnose.Finding, known map[string]bool) {
-	var news []diagnose.Finding
+	news := d.vanished(found)
 	for _, f := range found {
 		if wasAccepted, isKnown := known[f.ID]; f.ClosedAt != nil || !isKnown || wasAccepted != (f.Accepted != nil) {
 			news = append(news, f)
@@ -157,6 +157,22 @@ func (d *diagnosis) publish(found []diagnose.Finding, known map[string]bool) {
 			tell(f)
 		}
 	}
+}
+
+// vanished returns the accepted findings that a round no longer has, as closed. That of a declared partition ends with
+// its entry, and would otherwise stay open in the history.
+func (d *diagnosis) vanished(found []diagnose.Finding) (closed []diagnose.Finding) {
+	isFound := make(map[string]bool, len(found))
+	for i := range found {
+		isFound[found[i].ID] = true
+	}
+	for _, f := range d.findings() {
+		if f.Accepted != nil && !isFound[f.ID] {
+			f.ClosedAt = new(time.Now().UTC())
+			closed = append(closed, f)
+		}
+	}
+	return closed
 }
 
 // say logs one line when a finding opens and one when it closes. What is learnt in between, such

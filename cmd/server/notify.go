@@ -15,7 +15,7 @@ import (
 // openReceivers creates the receivers of notifications.
 func (s *Server) openReceivers() (err error) {
 	cfg := &s.cfg.Notify
-	cfg.Open, cfg.Log = s.diagnosis.unaccepted, s.log
+	cfg.Open, cfg.Log = s.diagnosis.findings, s.log
 	if cfg.Collector != nil {
 		if cfg.Resource, err = s.resource(); err != nil {
 			return err

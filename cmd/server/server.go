@@ -33,7 +33,6 @@ import (
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
-	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/gossip"
 	"netchecker/mesh/kube"
 	"netchecker/probe/service"
@@ -66,7 +65,7 @@ type Config struct {
 	// IgnoredGaps are the coverage gaps that are intended.
 	IgnoredGaps coverage.Ignored
 	// Accepted lists the findings that are intended or known.
-	Accepted []accept.Entry
+	Accepted AcceptedSource
 	// NodeConditions writes the condition NetcheckerNetworkReady of nodes, which needs Kube and Diagnose. It is False
 	// on NodeConditionsMax percent of them at most.
 	NodeConditions    bool
@@ -156,6 +155,7 @@ type Server struct {
 	identity *identity
 	told     atomic.Pointer[toldRoster]
 
+	accepted  *acceptedList
 	diagnosis diagnosis
 	canaries  canaries
 	coverage  atomic.Pointer[coverage.Report]
@@ -167,19 +167,31 @@ type Server struct {
 	trips     mesh.Trips
 }
 
+func newServer(cfg Config) (*Server, error) {
+	if err := cfg.confine(); err != nil {
+		return nil, err
+	}
+	accepted, err := openAcceptedList(&cfg)
+	if err != nil {
+		return nil, err
+	}
+	s := &Server{cfg: cfg, log: cfg.Log, matrix: mesh.NewMatrix(), accepted: accepted}
+	s.publishReloadNote()
+	s.matrix.KeepPathTotals(cfg.PairMetricsNodes)
+	s.diagnosis.s = s
+	s.coverage.Store(&coverage.Report{State: coverage.Pending, Gaps: []coverage.Gap{}})
+	return s, nil
+}
+
 // Run is the life of a server: it returns nil when ctx has ended and all is closed, or the error
 // that keeps it from starting.
 func Run(ctx context.Context, cfg Config) error {
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
-	if err := cfg.confine(); err != nil {
+	s, err := newServer(cfg)
+	if err != nil {
 		return err
 	}
-	s := &Server{cfg: cfg, log: cfg.Log, matrix: mesh.NewMatrix()}
-	s.matrix.KeepPathTotals(cfg.PairMetricsNodes)
-	s.diagnosis.s = s
-	s.coverage.Store(&coverage.Report{State: coverage.Pending, Gaps: []coverage.Gap{}})
-	err := s.useKube()
-	if err != nil {
+	if err := s.useKube(); err != nil {
 		return err
 	}
 	if s.trust, err = newTrust(&s.cfg); err != nil {
@@ -261,6 +273,7 @@ func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listen
 	g.Go(func() error { return s.trust.follow(ctx, s) })
 	g.Go(func() error { return s.trust.followMasters(ctx, s) })
 	g.Go(func() error { return s.followIdentity(ctx) })
+	g.Go(func() error { return s.followAccepted(ctx) })
 	if s.history != nil {
 		g.Go(func() error { return s.record(ctx, face.View) })
 		g.Go(func() error { return s.recordMinutes(ctx, face.View) })

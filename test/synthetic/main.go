@@ -19,8 +19,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"netchecker/cmd/server"
-	"netchecker/mesh/diagnose/accept"
-	"netchecker/mesh/diagnose/causes"
 )
 
 func main() {
@@ -62,10 +60,7 @@ func main() {
 	r.cfg.Endpoint, r.cfg.DataDir, r.cfg.GossipPort = *endpoint, *data, 0
 	r.cfg.Log, r.cfg.Version, r.cfg.Diagnose = log, "synthetic", true
 	if *separated != "" {
-		r.cfg.Accepted = []accept.Entry{{
-			Kinds: []causes.Kind{causes.Partition}, Nodes: accept.Nodes{Names: []string{*separated}},
-			Reason: "<b>DMZ</b> & firewall",
-		}}
+		r.cfg.Accepted.Text = fmt.Sprintf(`{kind: partition, nodes: %q, reason: "<b>DMZ</b> & firewall"}`, *separated)
 	}
 	if *alertmanager != "" {
 		u, err := url.Parse(*alertmanager)
