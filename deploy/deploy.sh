@@ -306,6 +306,7 @@ values() {
             *) add SERVER_VOLUMES "- {name: data, hostPath: {path: ${DATA_VOLUME#*:}, type: Directory}}" ;;
         esac
     fi
+    accepted_values
     web_values
     notify_values
     server_node_values
@@ -370,15 +371,17 @@ coverage_values() {
     [[ $PLATFORM != gke-autopilot ]] || gaps+=${gaps:+,}dns_service
     COVERAGE_ARGS='' DNS_ROLE_NS=${DNS_NAMESPACE:-$DNS_ROLE_NS}
     [[ -z $gaps ]] || add COVERAGE_ARGS "- '-ignore-gaps=$gaps'"
-    [[ -z $ACCEPTED_FINDINGS ]] || accepted_values
     [[ -z $DISABLE_CHECKS ]] || add COVERAGE_ARGS "- -disable-checks=$DISABLE_CHECKS"
     [[ -z $DNS_NAMESPACE$DNS_SELECTOR ]] || add COVERAGE_ARGS "- -dns-namespace=$DNS_ROLE_NS"
     [[ -z $DNS_SELECTOR ]] || add COVERAGE_ARGS "- '-dns-selector=$DNS_SELECTOR'"
 }
 
-# accepted_values puts the file of ACCEPTED_FINDINGS into a flag, so that a change of it restarts the server.
+# accepted_values puts the file of ACCEPTED_FINDINGS into the ConfigMap that the server reloads.
+# shellcheck disable=SC2034 # it is used by its name, in fill
 accepted_values() {
-    local text line first=-accepted-findings=
+    ACCEPTED_LIST='"[]"'
+    [[ -n $ACCEPTED_FINDINGS ]] || return 0
+    local text line
     case $(od -An -tx1 -N2 <"$ACCEPTED_FINDINGS" | tr -d ' ') in
         fffe | feff) text=$(iconv -f UTF-16 -t UTF-8 <"$ACCEPTED_FINDINGS") ;;
         *) text=$(<"$ACCEPTED_FINDINGS") ;;
@@ -386,12 +389,9 @@ accepted_values() {
     text=${text#$'\xef\xbb\xbf'}
     text=${text//$'\r\n'/$'\n'}
     text=${text//$'\r'/$'\n'}
-    # The server trims the value, which would unindent its first line.
-    [[ $text != [[:space:]]* ]] || text=$'#\n'$text
-    add COVERAGE_ARGS '- |-'
+    ACCEPTED_LIST='|2-' # the first line may be indented
     while IFS= read -r line; do
-        add COVERAGE_ARGS "  $first${line//\$/\$\$}" # Kubernetes would expand $(NAME) in a reason
-        first=
+        add ACCEPTED_LIST "  $line"
     done <<<"$text"
 }
 
@@ -757,6 +757,9 @@ hints() {
         echo "If web.yml has passwords, give curl --user NAME; with HTTPS, --cacert FILE --connect-to netchecker-service:$NODE_PORT:$node:$NODE_PORT"
     fi
     [[ $WEB_CONFIG_TLS != true ]] || at=https://netchecker-service:$NODE_PORT
+    if [[ -n $ACCEPTED_FINDINGS ]]; then
+        echo "The server loads $ACCEPTED_FINDINGS within about two minutes. A mistake in it then shows in: kubectl netcheck findings -n $NS"
+    fi
     echo "Use the following commands to "
     echo "- get latest agents reports:"
     echo "  curl '$at/api/v1/agents/' | python -mjson.tool"

@@ -131,11 +131,18 @@ func TestPods(t *testing.T) {
 			}
 			env := map[string]string{}
 			for _, v := range container.Env {
-				env[v.Name] = v.ValueFrom.FieldRef.FieldPath
+				env[v.Name] = v.Value
+				if v.ValueFrom != nil {
+					env[v.Name] = v.ValueFrom.FieldRef.FieldPath
+				}
 			}
 			want := map[string]string{
 				"MY_NODE_NAME": "spec.nodeName", "MY_POD_NAME": "metadata.name", "MY_POD_IP": "status.podIP",
 				"MY_POD_IPS": "status.podIPs", "MY_HOST_IP": "status.hostIP",
+			}
+			if !agent {
+				want["NETCHECKER_ACCEPTED_FINDINGS_FILE"] = "/etc/netchecker/accepted-list/accepted.yaml"
+				want["NETCHECKER_ACCEPTED_FINDINGS_OPTIONAL"] = "true"
 			}
 			if !maps.Equal(env, want) {
 				t.Errorf("environment %v", env)

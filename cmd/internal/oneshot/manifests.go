@@ -119,6 +119,7 @@ func (s *settings) render() (*manifests, error) {
 	for {
 		doc, err := reader.Read()
 		if errors.Is(err, io.EOF) {
+			m.inlineAccepted()
 			return m, nil
 		}
 		if err == nil {

@@ -53,6 +53,7 @@ func markers() []marker {
 		{files: agents, line: `^- \{name: token, `, followedBy: []string{"AGENT_MOUNTS"}},
 		{files: agents, line: `^- serviceAccountToken:`, followedBy: []string{"AGENT_VOLUMES"}, indent: -6},
 
+		{files: server, line: `^accepted\.yaml: .*`, becomes: "accepted.yaml: <ACCEPTED_LIST>"},
 		{files: server, line: `^replicas: .*`, becomes: "replicas: <SERVER_REPLICAS>"},
 		{files: server, line: `^strategy: .*`, becomes: "<STRATEGY>"},
 		{files: server, line: `^prometheus\.io/scrape:`, followedBy: []string{"SCRAPE_SCHEME"}},

@@ -1,3 +1,14 @@
+# The server reloads this list. It is mounted even when empty, so that no change of it restarts the pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: netchecker-accepted-findings
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "netchecker.labels" . | nindent 4 }}
+data:
+  accepted.yaml: {{ get .Values.server "acceptedFindings" | default list | toJson | quote }}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -114,10 +125,6 @@ spec:
             {{- with include "netchecker.ignoreGaps" . }}
             - {{ printf "-ignore-gaps=%s" . | quote }}
             {{- end }}
-            {{- with get .Values.server "acceptedFindings" }}
-            {{- /* Kubernetes would expand $(NAME) in a reason. */}}
-            - {{ toJson . | replace "$" "$$" | printf "-accepted-findings=%s" | quote }}
-            {{- end }}
             {{- with include "netchecker.disabledChecks" . }}
             - -disable-checks={{ . }}
             {{- end }}
@@ -155,6 +162,9 @@ spec:
             {{- end }}
           env:
             {{- include "netchecker.env" . | nindent 12 }}
+            # Not flags, which the image of an earlier release would reject.
+            - {name: NETCHECKER_ACCEPTED_FINDINGS_FILE, value: /etc/netchecker/accepted-list/accepted.yaml}
+            - {name: NETCHECKER_ACCEPTED_FINDINGS_OPTIONAL, value: "true"}
           ports:
             - {name: http-metrics, containerPort: {{ .Values.server.port }}, protocol: TCP}
             {{- include "netchecker.gossipPorts" . | nindent 12 }}
@@ -200,6 +210,7 @@ spec:
             {{- if .Values.notifications.otlp.secretName }}
             - {name: otlp, mountPath: /etc/netchecker/otlp, readOnly: true}
             {{- end }}
+            - {name: accepted-list, mountPath: /etc/netchecker/accepted-list, readOnly: true}
       volumes:
         - name: gossip-key
           secret: {secretName: {{ include "netchecker.keys" . }}, items: [{key: gossip-key, path: gossip-key}], defaultMode: 0440}
@@ -232,3 +243,5 @@ spec:
         - name: otlp
           secret: {secretName: {{ . }}, defaultMode: 0440}
         {{- end }}
+        - name: accepted-list
+          configMap: {name: netchecker-accepted-findings, optional: true}
