@@ -42,7 +42,8 @@ func TestAClusterWithASeparatedNode(t *testing.T) {
 	test.want(0, "")
 	s.namesBlockedTunnel()
 
-	s.install(time.Now().Add(40 * time.Second).Format(time.RFC3339)) // this server has never heard of the node
+	s.setByScript(acceptedList(time.Now().Add(40 * time.Second).Format(time.RFC3339)))
+	s.restartServer() // this server has never heard of the node
 	s.prints("check", 0, "nodes without reports: 1")
 	s.prints("findings", 0, ") expired at ")
 	s.prints("check", 2, "failing: ")
@@ -55,7 +56,8 @@ func TestAClusterWithASeparatedNode(t *testing.T) {
 	})
 }
 
-func newSeparation(t *testing.T) *separation {
+// bringUpPools starts a cluster without netchecker, in which one node has the label pool=dmz.
+func bringUpPools(t *testing.T) *separation {
 	w := bringUp(t, cluster.Config{})
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -71,10 +73,16 @@ func newSeparation(t *testing.T) *separation {
 	s := &separation{world: w, t: t, home: w.Nodes[at], neighbour: w.Nodes[(at+1)%3], apart: w.Nodes[(at+2)%3]}
 	w.kubectl(t, "label", "node", s.apart.Name, "pool=dmz")
 	w.routePods(t, w.Nodes...)
-	s.install("")
-	s.alerts = w.prometheus(t, "prometheus-fast", withShortHolds)
-	w.awaitAllOK(t)
-	await(t, "targets", func() error { return s.alerts.scrapes(t.Context(), len(w.Nodes)) })
+	return s
+}
+
+func newSeparation(t *testing.T) *separation {
+	s := bringUpPools(t)
+	s.setByScript(acceptedList(""))
+	s.rolledOut(t)
+	s.alerts = s.prometheus(t, "prometheus-fast", withShortHolds)
+	s.awaitAllOK(t)
+	await(t, "targets", func() error { return s.alerts.scrapes(t.Context(), len(s.Nodes)) })
 	return s
 }
 
@@ -90,12 +98,19 @@ func (s *separation) write(name, text string) string {
 	return s.Path(name)
 }
 
-func (s *separation) install(until string) {
-	_, err := s.script(s.t.Context(), "SERVER_NODE="+s.home.Name, "AGENT_REPORT_INTERVAL=5",
-		"ACCEPTED_FINDINGS="+s.write("accepted.yaml", acceptedList(until)))
-	if err != nil {
+// setByScript runs deploy.sh with a list, or for "" without any.
+func (s *separation) setByScript(list string) {
+	env := []string{"SERVER_NODE=" + s.home.Name, "AGENT_REPORT_INTERVAL=5"}
+	if list != "" {
+		env = append(env, "ACCEPTED_FINDINGS="+s.write("accepted.yaml", list))
+	}
+	if _, err := s.script(s.t.Context(), env...); err != nil {
 		s.t.Fatal(err)
 	}
+}
+
+func (s *separation) restartServer() {
+	s.kubectl(s.t, "-n", "netchecker", "rollout", "restart", "deployment/netchecker-server")
 	s.rolledOut(s.t)
 }
 
