@@ -65,7 +65,7 @@ func run(ctx context.Context, cfg *config, out io.Writer) ([]result, error) {
 		l.current.print(out)
 		l.results = append(l.results, *l.current)
 	}
-	return l.results, summarize(out, cfg.nodes, l.results)
+	return l.results, summarize(out, cfg, l.results)
 }
 
 // open starts gossip, Kubernetes and the servers.

@@ -43,6 +43,7 @@ func TestLoad_Small(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			cfg.program, cfg.length, cfg.memory, cfg.seed = program, 8*time.Second, usualMemory, 1
+			cfg.ignoreSpeed = true
 			var out strings.Builder
 			results, err := run(t.Context(), &cfg, &out)
 			t.Log(out.String())

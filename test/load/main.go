@@ -27,6 +27,8 @@ type config struct {
 	phases []string
 	// profiles is the directory for profiles and logs, "" for none.
 	profiles string
+	// ignoreSpeed lets a run pass that misses targets for time, CPU or memory, which depend on the machine.
+	ignoreSpeed bool
 }
 
 // isReleased reports whether the agents of a node send rows, and so count no probes.
@@ -67,6 +69,7 @@ func main() {
 	flag.DurationVar(&cfg.length, "length", 30*time.Second, "least `time` of a phase")
 	flag.Uint64Var(&cfg.seed, "seed", 1, "`number` that decides the agents' probe orders")
 	flag.StringVar(&cfg.profiles, "profiles", "", "`directory` for the server's log, and its profiles of each phase")
+	flag.BoolVar(&cfg.ignoreSpeed, "ignore-speed", false, "pass despite missed targets for time, CPU and memory")
 	flag.Func("phases", "`names` of the phases after the start, separated by commas; default the usual ones",
 		func(text string) error {
 			cfg.phases = parse.List(text)

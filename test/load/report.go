@@ -5,6 +5,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"text/tabwriter"
 	"time"
 )
@@ -128,23 +129,29 @@ func latency(kind string, share float64) func([]result) (float64, bool) {
 	}
 }
 
-// summarize prints the figures of a run beside their targets. It returns an error if a server was wrong: a figure that
-// depends on the machine is none.
-func summarize(w io.Writer, nodes int, all []result) error {
+// summarize prints the figures of a run beside their targets. It returns an error that names each missed one.
+func summarize(w io.Writer, cfg *config, all []result) error {
 	usual := slices.DeleteFunc(slices.Clone(all), func(r result) bool { return r.isExtreme })
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(t, "\n%d nodes\tmeasured\ttarget\t\n", nodes)
+	fmt.Fprintf(t, "\n%d nodes\tmeasured\ttarget\t\n", cfg.nodes)
+	var missed []string
 	line := func(name, measured, limit string, isMet bool) {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", name, measured, limit, map[bool]string{true: "met", false: "MISSED"}[isMet])
+		if !isMet {
+			missed = append(missed, fmt.Sprintf("%s: %s, want at most %s", name, measured, limit))
+		}
 	}
 	for _, goal := range targets() {
 		limit := goal.usual
-		if nodes > 5000 {
+		if cfg.nodes > 5000 {
 			limit = goal.large
 		}
 		if value, ok := goal.of(usual); ok {
 			line(goal.name, fmt.Sprintf("%.3g %s", value, goal.unit), fmt.Sprint(limit, " ", goal.unit), value <= limit)
 		}
+	}
+	if cfg.ignoreSpeed {
+		missed = nil
 	}
 	wrong, unanswered, failures := 0, 0, 0
 	for i := range all {
@@ -157,8 +164,8 @@ func summarize(w io.Writer, nodes int, all []result) error {
 	line("messages unanswered", fmt.Sprint(unanswered), "0", unanswered == 0)
 	line("other failures", fmt.Sprint(failures), "0", failures == 0)
 	t.Flush()
-	if wrong+failures > 0 {
-		return fmt.Errorf("%d false findings and %d other failures", wrong, failures)
+	if len(missed) > 0 {
+		return fmt.Errorf("missed targets: %s", strings.Join(missed, "; "))
 	}
 	return nil
 }
