@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"netchecker/mesh/diagnose/causes"
@@ -113,7 +114,10 @@ func TestGeneratedFaults_AreNamedAndClosed(t *testing.T) {
 			t.Run(fmt.Sprintf("%s/%d", s.name, size), func(t *testing.T) {
 				var named, closed []float64
 				for seed := range uint64(*seeds) {
-					after, gone := s.play(t, newGenerator(size, min(s.zones, max(size/4, 1)), seed), seed)
+					after, gone, wrong := s.play(size, seed)
+					if len(wrong) > 0 && knownWrong[run{s.name, size, seed}] == "" {
+						t.Errorf("seed %d: %s", seed, strings.Join(wrong, "\n"))
+					}
 					named, closed = append(named, after), append(closed, gone)
 				}
 				t.Logf("named after %.0f s, closed after %.0f s", median(named), median(closed))
@@ -125,19 +129,42 @@ func TestGeneratedFaults_AreNamedAndClosed(t *testing.T) {
 	}
 }
 
-// knownWrong has the runs with a false statement. In this one, the first half minute has few stalls by chance.
-var knownWrong = []string{"late/12/6"}
+// run is one seed of a scene at one size.
+type run struct {
+	scene string
+	size  int
+	seed  uint64
+}
 
-// play fails for each false statement, and if a fault closes early or returns.
-func (s scene) play(t *testing.T, g *generator, seed uint64) (named, closed float64) {
+// knownWrong has the runs with a false statement, and the reason.
+var knownWrong = map[run]string{
+	{"late", 12, 6}: "the first half minute has few stalls by chance",
+}
+
+func TestGeneratedFaults_KnownWrongAreStillWrong(t *testing.T) {
+	all := scenes()
+	for r, why := range knownWrong {
+		i := slices.IndexFunc(all, func(s scene) bool { return s.name == r.scene })
+		if i < 0 {
+			t.Fatalf("%+v: no such scene", r)
+		}
+		if _, _, wrong := all[i].play(r.size, r.seed); len(wrong) == 0 {
+			t.Errorf("%+v is right now: remove its exception (%s)", r, why)
+		}
+	}
+}
+
+// play returns when the fault was named and closed, and the first errors: false statements, and a fault that closes
+// early or returns.
+func (s scene) play(size int, seed uint64) (named, closed float64, wrong []string) {
 	const before, held, longest = 60, 60, 1500
+	g := newGenerator(size, min(s.zones, max(size/4, 1)), seed)
 	streams, want := s.make(g.size)
 	normal, said := g.background(0.0001), map[string]bool{}
 	fail := func(text, detail string) {
-		isKnown := slices.Contains(knownWrong, fmt.Sprintf("%s/%d/%d", s.name, g.size, seed))
-		if !isKnown && !said[text] && len(said) < 3 {
+		if !said[text] && len(said) < 3 {
 			said[text] = true
-			t.Errorf("seed %d, after %.0f s: %s %s", seed, g.now-before, text, detail)
+			wrong = append(wrong, fmt.Sprintf("after %.0f s: %s %s", g.now-before, text, detail))
 		}
 	}
 	for g.now < before {
@@ -165,7 +192,7 @@ func (s scene) play(t *testing.T, g *generator, seed uint64) (named, closed floa
 			fail("after the repair: "+summary(found[0]), "")
 		}
 	}
-	return cmp.Or(named, longest), closed
+	return cmp.Or(named, longest), closed, wrong
 }
 
 func TestGroup_LeavesOutNoNodeThatWasUnobserved(t *testing.T) {
