@@ -26,6 +26,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	"netchecker/test/leak"
+	"netchecker/test/stall"
 )
 
 // TestMain fails when a goroutine is left behind.
@@ -243,9 +244,8 @@ func TestASlowServerGetsNoCopies(t *testing.T) {
 	for name, isCutOff := range map[string]bool{"directly": false, "through a relay": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			copies := int32(0)
-			// On a starved machine a request may not even have left in time.
-			for wait := 100 * time.Millisecond; copies != 1 && wait < 2*time.Second; wait *= 2 {
+			const wait = 500 * time.Millisecond // only a stall keeps a request from leaving in this time
+			stall.RetryOnce(t, func(t *testing.T) (failures []string) {
 				at, posted, release := slowServer(t)
 				var peers []string
 				for i := range 4 {
@@ -261,11 +261,11 @@ func TestASlowServerGetsNoCopies(t *testing.T) {
 				if _, _, err := post(t, c, at, peers, 1); err != nil {
 					t.Fatal(err)
 				}
-				copies = posted.Load()
-			}
-			if copies != 1 {
-				t.Errorf("the row came %d times", copies)
-			}
+				if copies := posted.Load(); copies != 1 {
+					failures = append(failures, fmt.Sprintf("the row came %d times", copies))
+				}
+				return failures
+			})
 		})
 	}
 }

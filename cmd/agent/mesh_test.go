@@ -26,6 +26,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/gossip"
 	"netchecker/probe"
+	"netchecker/test/stall"
 )
 
 const secret = "a secret for one test"
@@ -218,9 +219,8 @@ func TestAServerThatHangsCostsTheOthersNothing(t *testing.T) {
 		state, total, ok, _ := counts(body)
 		return state == "ok" && total == 12 && ok == 12
 	})
-	late := 80
-	for try := 0; try < 5 && late > 8; try++ { // a busy machine may be late for a while, with the hung server always
-		late = 0
+	stall.RetryOnce(t, func(t *testing.T) (failures []string) {
+		late := 0
 		for range 80 {
 			time.Sleep(100 * time.Millisecond)
 			get(t, "http://"+at+"/api/v1/matrix", func(_ int, body []byte) bool {
@@ -230,10 +230,11 @@ func TestAServerThatHangsCostsTheOthersNothing(t *testing.T) {
 				return true
 			})
 		}
-	}
-	if late > 8 {
-		t.Errorf("%d of 80 looks found rows overdue", late)
-	}
+		if late > 8 {
+			failures = append(failures, fmt.Sprintf("%d of 80 looks found rows overdue", late))
+		}
+		return failures
+	})
 	began := time.Now()
 	get(t, "http://"+at+"/api/v1/agents/", func(_ int, body []byte) bool {
 		var all map[string]struct {

@@ -22,6 +22,7 @@ import (
 	"netchecker/cmd/server"
 	"netchecker/mesh"
 	"netchecker/test/locked"
+	"netchecker/test/stall"
 	"netchecker/test/tokens"
 )
 
@@ -176,6 +177,11 @@ func (m *trusted) lost(number byte, readings int) (lost int) {
 }
 
 func TestTwoServersAnswerAlikeAndOneMayDie(t *testing.T) {
+	t.Parallel()
+	stall.RetryOnce(t, tryServerRestart)
+}
+
+func tryServerRestart(t *testing.T) (failures []string) {
 	m := newTrusted(t)
 	stopFirst := m.server(8, nil)
 	m.server(9, nil)
@@ -186,20 +192,17 @@ func TestTwoServersAnswerAlikeAndOneMayDie(t *testing.T) {
 	m.whole(9, 4)
 
 	m.kube.Fail(syscall.ECONNREFUSED) // all agents are known from now on, or not at all
-	lost := 20
-	for try := 0; try < 4 && lost > 0; try++ { // on a busy machine a row may be late, with a fault of ours always
-		stopFirst()
-		lost = m.lost(9, 20)
-		m.whole(9, 4)
-		stopFirst = m.server(8, nil)
-		m.whole(8, 4)
+	stopFirst()
+	if lost := m.lost(9, 20); lost > 0 { // nothing may be lost meanwhile, not for one reading
+		failures = append(failures, fmt.Sprintf("%d of 20 readings lacked paths while one server was away", lost))
 	}
-	if lost > 0 { // nothing may be lost meanwhile, not for one reading
-		t.Errorf("%d of 20 readings lacked paths while one of two servers was away", lost)
-	}
+	m.whole(9, 4)
+	m.server(8, nil)
+	m.whole(8, 4)
 	if got := strings.Count(m.said.String(), "msg=\"agent enrolled\""); got < 4 || got > 8 {
 		t.Errorf("%d enrolments of 4 agents at 2 servers: %s", got, m.said.String())
 	}
+	return failures
 }
 
 func TestTheGossipKeyIsReplacedWithoutARestart(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/test/stall"
 	"netchecker/test/sweep"
 )
 
@@ -45,13 +46,12 @@ func countDeaths(members []*Gossip) (watch func(), count *atomic.Int64) {
 func TestManyAtOnce(t *testing.T) {
 	sweep.Only(t)
 	n := meshSize(t, 100)
-	deaths := int64(1)
-	for try := 0; try < 3 && deaths > 0; try++ { // on a busy machine a member may get no processor for seconds
-		deaths = startTogether(t, n)
-	}
-	if deaths > 0 {
-		t.Errorf("%d false deaths", deaths)
-	}
+	stall.RetryOnce(t, func(t *testing.T) (failures []string) {
+		if deaths := startTogether(t, n); deaths > 0 {
+			failures = append(failures, fmt.Sprintf("%d false deaths", deaths))
+		}
+		return failures
+	})
 }
 
 // startTogether starts a mesh at once, waits until all know all, and returns how often somebody was called dead

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"netchecker/probe"
+	"netchecker/test/stall"
 )
 
 func TestTheHTTPProbeTellsItsPhasesApart(t *testing.T) {
@@ -124,21 +125,20 @@ func TestAFailedHTTPProbeHasNoResult(t *testing.T) {
 }
 
 func TestABodyThatDoesNotComeIsNoConnection(t *testing.T) {
+	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = w.Write([]byte("first"))
 		_ = http.NewResponseController(w).Flush()
 		<-r.Context().Done()
 	}))
 	defer server.Close()
-	var got probe.HTTPResult
-	for limit := 150 * time.Millisecond; limit < 20*time.Second; limit *= 2 {
-		if got = HTTP(t.Context(), server.URL, limit, nil); got.HTTPCode != 0 && got.Total >= 100 {
-			break // else a busy machine may have used the limit up before the header came
+	stall.RetryOnce(t, func(t *testing.T) (failures []string) {
+		got := HTTP(t.Context(), server.URL, time.Second, nil)
+		if got.ConnectionResult != 0 || got.HTTPCode != 200 || got.Total < 100 {
+			failures = append(failures, fmt.Sprintf("%+v", got))
 		}
-	}
-	if got.ConnectionResult != 0 || got.HTTPCode != 200 || got.Total < 100 {
-		t.Errorf("%+v", got)
-	}
+		return failures
+	})
 }
 
 func TestALongBodyIsNotReadToItsEnd(t *testing.T) {

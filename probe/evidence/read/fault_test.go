@@ -10,6 +10,7 @@ import (
 
 	"netchecker/probe"
 	"netchecker/probe/evidence"
+	"netchecker/test/stall"
 	"netchecker/test/sweep"
 )
 
@@ -261,18 +262,14 @@ func TestFaultsAreReadableWithoutPrivileges(t *testing.T) {
 					t.Error(err)
 				}
 			}()
-			var wrong []string
-			// before a late reading the kernel forgets failed neighbours
-			for try := 0; try == 0 || try < 3 && len(wrong) > 0; try++ {
+			// Before a late reading, the kernel forgets failed neighbours.
+			stall.RetryOnce(t, func(t *testing.T) (wrong []string) {
 				got := r.read(t, false, "node1", "node3", "node4", "pod1", "pod3", "pod4")
-				wrong = nil
 				for _, sign := range faultEvidence[first : i+1] {
 					wrong = append(wrong, sign.wrong(got)...)
 				}
-			}
-			for _, w := range wrong {
-				t.Error(w)
-			}
+				return wrong
+			})
 		})
 	}
 }
