@@ -325,6 +325,7 @@ func TestCompressedBodiesAreRefused(t *testing.T) {
 }
 
 func TestTooManyLargeAnswersAtOnceAreToldToComeAgain(t *testing.T) {
+	t.Parallel()
 	f := serve(t, nil)
 	free := f.server.TakeAnswerSlots()
 	status, body, header := f.do("GET", "/api/v1/matrix", nil)

@@ -101,6 +101,7 @@ func TestAnAgentIsAskedAgainAfterAnOldReading(t *testing.T) {
 
 // The result of a measurement comes with what its agent reads, and somebody waits for it.
 func TestAnAgentThatMeasuresIsNotHeldBack(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 201)
 	f := reporting(t, c)
 	from := c.agents[0]

@@ -9,6 +9,7 @@ import (
 )
 
 func TestHeartbeat_RepeatsAndIsBounded(t *testing.T) {
+	t.Parallel()
 	f := serve(t, nil)
 	if status, body, _ := f.do(http.MethodGet, probe.HeartbeatPath, []byte("x")); status != http.StatusBadRequest {
 		t.Errorf("with a body: %d %s", status, body)

@@ -23,10 +23,12 @@ import (
 	"netchecker/probe"
 	"netchecker/test/leak"
 	"netchecker/test/locked"
+	"netchecker/test/overlap"
 )
 
 // TestMain fails when a goroutine is left behind.
 func TestMain(m *testing.M) {
+	overlap.Allow()
 	os.Exit(leak.Run(m, http.DefaultClient.CloseIdleConnections))
 }
 

@@ -386,6 +386,7 @@ func next(t *testing.T, events <-chan event) (e event, o overview) {
 }
 
 func TestAStreamTellsChangesAndGoesOnWhereItBroke(t *testing.T) {
+	t.Parallel()
 	f := serve(t, nil)
 	c := newCluster(t, 3)
 	f.setRoster(c.registry.Roster())
@@ -420,6 +421,7 @@ func TestAStreamTellsChangesAndGoesOnWhereItBroke(t *testing.T) {
 }
 
 func TestManyStreamsCostOneLookASecond(t *testing.T) {
+	t.Parallel()
 	m := &counted{Matrix: mesh.NewMatrix()}
 	f := serve(t, func(c *api.Config) { c.Matrix, c.Now = m, nil })
 	var streams []<-chan event
@@ -443,6 +445,7 @@ func TestManyStreamsCostOneLookASecond(t *testing.T) {
 }
 
 func TestStreamsAreBounded(t *testing.T) {
+	t.Parallel()
 	f := serve(t, nil)
 	open := 0
 	for ; open < 300; open++ {

@@ -153,6 +153,7 @@ func TestWhatCannotBeMeasuredIsSaidAtOnce(t *testing.T) {
 // TestMeasurementsAreAskedForInTurn has as many checks under way as may be. Whoever asks for a measurement has the
 // server look at all agents, too, and anybody may ask.
 func TestMeasurementsAreAskedForInTurn(t *testing.T) {
+	t.Parallel()
 	f := reporting(t, newCluster(t, 2))
 	free := f.server.TakeCheckSlots()
 	status, body := f.post("/api/v1/throughput?source=node1&destination=nowhere", "")

@@ -26,11 +26,13 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	"netchecker/test/leak"
+	"netchecker/test/overlap"
 	"netchecker/test/stall"
 )
 
 // TestMain fails when a goroutine is left behind.
 func TestMain(m *testing.M) {
+	overlap.Allow()
 	os.Exit(leak.Run(m))
 }
 
@@ -241,6 +243,7 @@ func slowServer(t *testing.T) (at string, posted *atomic.Int32, release func()) 
 
 // A server that is slow for everybody would get slower by each message that comes by several ways.
 func TestASlowServerGetsNoCopies(t *testing.T) {
+	t.Parallel()
 	for name, isCutOff := range map[string]bool{"directly": false, "through a relay": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -272,6 +275,7 @@ func TestASlowServerGetsNoCopies(t *testing.T) {
 
 // A proxy may acknowledge what it never delivers.
 func TestAWayThatAcknowledgesAndNeverAnswersIsGoneAroundInTheEnd(t *testing.T) {
+	t.Parallel()
 	_, at := newServer(t)
 	_, peer := newPeer(t, "node2", at)
 	proxy, _, _ := slowServer(t)
@@ -339,6 +343,7 @@ func TestWithoutAnyWayTheErrorNamesThemAll(t *testing.T) {
 // TestAmongPeersThatAreCutOffTooTheOneThatIsNotIsFoundAndKept has eight nodes without an overlay: whoever
 // does not share a node with the server has no way to it.
 func TestAmongPeersThatAreCutOffTooTheOneThatIsNotIsFoundAndKept(t *testing.T) {
+	t.Parallel()
 	_, at := newServer(t)
 	var peers []string
 	var relays []*client.Relay

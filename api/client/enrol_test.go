@@ -150,6 +150,7 @@ func TestAServerThatDoesNotKnowTheKeyMakesTheAgentEnrolAnew(t *testing.T) {
 }
 
 func TestWhatKeepsAnAgentFromEnrollingIsSaidOnceAndTriedAgain(t *testing.T) {
+	t.Parallel()
 	k := newReviewer()
 	_, _, at := newKube(t, k, master)
 	token := tokenOf("old token")
@@ -331,6 +332,7 @@ func TestARelayKeepsNobodyFromEnrolling(t *testing.T) {
 
 // TestAnAgentComesAgainWhenItIsTold, however it asked.
 func TestAnAgentComesAgainWhenItIsTold(t *testing.T) {
+	t.Parallel()
 	const wait = 3 * time.Second
 	k := newReviewer()
 	s, _, _ := newKube(t, k, master)
@@ -379,6 +381,7 @@ func TestAnAgentComesAgainWhenItIsTold(t *testing.T) {
 // TestASlowReviewCutsNoRelayOff has a server keep a claim for long, since the API server is silent. Whoever has the
 // gossip key could take all relays from agents that need one, by one claim every few seconds.
 func TestASlowReviewCutsNoRelayOff(t *testing.T) {
+	t.Parallel()
 	s, _ := newServer(t)
 	handler := s.Handler()
 	at := listen(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -7,14 +7,18 @@ import (
 	"net/http/httptest"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 
 	"netchecker/api/web"
 )
 
+// handler is made once, since that compresses every file.
+var handler = sync.OnceValues(web.Handler)
+
 func get(t *testing.T, path string, headers ...string) *http.Response {
 	t.Helper()
-	h, err := web.Handler()
+	h, err := handler()
 	if err != nil {
 		t.Fatal(err)
 	}

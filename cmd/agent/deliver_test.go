@@ -7,8 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
-	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -65,9 +63,9 @@ func playServer(t *testing.T) func(reply func(received) (int, wire.RowAnswer)) r
 	}))
 	t.Cleanup(s.Close)
 
-	cfg, pid := Default, os.Getpid()
+	cfg := Default
 	cfg.Node, cfg.Pod, cfg.Log = "node1", "agent", slog.New(slog.DiscardHandler)
-	cfg.IPv4, cfg.MTU = netip.AddrFrom4([4]byte{127, 64 | byte(pid>>8)&0x3f, byte(pid), 30}), 1500
+	cfg.IPv4, cfg.MTU = NewLoopback().Addr(11), 1500
 	cfg.ProbePort, cfg.GossipPort, cfg.BindAdvertised = 18095, 18096, true
 	cfg.Join, cfg.ServerEndpoint, cfg.LameDuck = nil, s.Listener.Addr().String(), 100*time.Millisecond
 	cfg.ReportInterval = time.Hour
@@ -100,6 +98,7 @@ func acknowledge(r received) (int, wire.RowAnswer) {
 }
 
 func TestAgent_FollowsAServerThatIsUpgradedAndRestarted(t *testing.T) {
+	t.Parallel()
 	next := playServer(t)
 	released := func(r received) (int, wire.RowAnswer) {
 		if r.update != nil {
@@ -130,6 +129,7 @@ func TestAgent_FollowsAServerThatIsUpgradedAndRestarted(t *testing.T) {
 }
 
 func TestAgent_ReportsAgainWhenAServerLacksItsReport(t *testing.T) {
+	t.Parallel()
 	next := playServer(t)
 	ask := func(r received) (int, wire.RowAnswer) {
 		status, answer := acknowledge(r)
@@ -144,6 +144,7 @@ func TestAgent_ReportsAgainWhenAServerLacksItsReport(t *testing.T) {
 }
 
 func TestAgent_SendsEvidenceUntilItIsApplied(t *testing.T) {
+	t.Parallel()
 	next := playServer(t)
 	holding := func(applies bool) func(received) (int, wire.RowAnswer) {
 		return func(r received) (int, wire.RowAnswer) {

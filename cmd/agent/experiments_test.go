@@ -11,6 +11,7 @@ import (
 )
 
 func TestAgent_RecordsAnExperimentAndSendsToNoStranger(t *testing.T) {
+	t.Parallel()
 	next := playServer(t)
 	order := &evidence.Order{ID: 7, Slot: evidence.MinSlot, Links: []string{"lo", "absent0"},
 		Sends: []evidence.Send{{To: 12345, Probe: probe.UDP, Slots: 0b101}}}
@@ -39,6 +40,7 @@ func TestAgent_RecordsAnExperimentAndSendsToNoStranger(t *testing.T) {
 }
 
 func TestAgent_TellsThatAnExperimentWasDisplaced(t *testing.T) {
+	t.Parallel()
 	next := playServer(t)
 	ordering := func(id uint64) func(received) (int, wire.RowAnswer) {
 		return func(r received) (int, wire.RowAnswer) {

@@ -31,15 +31,9 @@ import (
 
 const secret = "a secret for one test"
 
-// loopback is an address of this process alone: several checkouts may be tested on one machine at once.
-func loopback(last byte) netip.Addr {
-	pid := os.Getpid()
-	return netip.AddrFrom4([4]byte{127, 64 | byte(pid>>8)&0x3f, byte(pid), last})
-}
-
 // startMesh runs a server and the agents of two nodes in this process, each on a loopback address
 // of its own, and returns the server's address and what ends it all.
-func startMesh(t *testing.T, change func(*agent.Config)) (at string, stop func()) {
+func startMesh(t *testing.T, lo agent.Loopback, change func(*agent.Config)) (at string, stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	g, ctx := errgroup.WithContext(ctx)
@@ -50,10 +44,10 @@ func startMesh(t *testing.T, change func(*agent.Config)) (at string, stop func()
 	listening := make(chan net.Addr, 1)
 	g.Go(func() error {
 		cfg := server.Default
-		cfg.Endpoint, cfg.Node, cfg.Pod = loopback(9).String()+":0", "node1", "server"
-		cfg.IPv4, cfg.GossipPort, cfg.BindAdvertised = loopback(9), 18096, true
+		cfg.Endpoint, cfg.Node, cfg.Pod = lo.Addr(9).String()+":0", "node1", "server"
+		cfg.IPv4, cfg.GossipPort, cfg.BindAdvertised = lo.Addr(9), 18096, true
 		cfg.Secret, cfg.GossipKeyFile, cfg.Log = []byte(secret), keyring, slog.New(slog.DiscardHandler)
-		cfg.Join = []string{loopback(11).String() + ":18096"}
+		cfg.Join = []string{lo.Addr(11).String() + ":18096"}
 		cfg.Listening = func(a net.Addr) { listening <- a }
 		return server.Run(ctx, cfg)
 	})
@@ -67,9 +61,9 @@ func startMesh(t *testing.T, change func(*agent.Config)) (at string, stop func()
 		cfg := agent.Default
 		cfg.Node, cfg.Network = fmt.Sprintf("node%d", 1+i/2), mesh.Network(i%2)
 		cfg.Pod = fmt.Sprintf("agent-%d", i)
-		cfg.IPv4, cfg.MTU = loopback(byte(11+i)), 1500
+		cfg.IPv4, cfg.MTU = lo.Addr(byte(11+i)), 1500
 		cfg.ProbePort, cfg.GossipPort, cfg.BindAdvertised = 18095, 18096, true
-		cfg.Join, cfg.ServerEndpoint = []string{loopback(11).String() + ":18096"}, at
+		cfg.Join, cfg.ServerEndpoint = []string{lo.Addr(11).String() + ":18096"}, at
 		cfg.Secret, cfg.GossipKeyFile, cfg.LameDuck, cfg.ReportInterval = []byte(secret), keyring,
 			100*time.Millisecond, time.Second
 		if change != nil {
@@ -120,12 +114,14 @@ func counts(body []byte) (state string, total, ok, failing int) {
 }
 
 func TestAMeshInOneProcessComesUpSeesAFaultAndGoesAway(t *testing.T) {
+	lo := agent.NewLoopback()
 	before := runtime.NumGoroutine()
 	var broken atomic.Bool
-	at, stop := startMesh(t, func(c *agent.Config) {
+	at, stop := startMesh(t, lo, func(c *agent.Config) {
 		self := c.IPv4
 		c.LossHook = func(_ probe.Kind, to netip.AddrPort, _ int, answer bool) bool {
-			return broken.Load() && !answer && self.As4()[3] == 11 && to.Addr().As4()[3] == 13 // node1/pod to node2/pod
+			// from node1/pod to node2/pod
+			return broken.Load() && !answer && self == lo.Addr(11) && to.Addr() == lo.Addr(13)
 		}
 	})
 	get(t, "http://"+at+"/api/v1/matrix", func(_ int, body []byte) bool {
@@ -136,10 +132,10 @@ func TestAMeshInOneProcessComesUpSeesAFaultAndGoesAway(t *testing.T) {
 		var all map[string]any
 		return json.Unmarshal(body, &all) == nil && len(all) == 4
 	})
-	get(t, "http://"+loopback(11).String()+":18095/metrics", func(status int, body []byte) bool {
+	get(t, "http://"+lo.Addr(11).String()+":18095/metrics", func(status int, body []byte) bool {
 		return status == 200 && strings.Contains(string(body), "netchecker_gossip_members 5")
 	})
-	get(t, "http://"+loopback(11).String()+":18095/metrics", func(_ int, body []byte) bool {
+	get(t, "http://"+lo.Addr(11).String()+":18095/metrics", func(_ int, body []byte) bool {
 		return !slices.ContainsFunc([]string{"udp", "tcp", "server", "gossip"}, func(kind string) bool {
 			return !regexp.MustCompile(`traffic_bytes_total{kind="` + kind + `",zone="\w+"} [1-9]`).Match(body)
 		})
@@ -166,12 +162,14 @@ func TestAMeshInOneProcessComesUpSeesAFaultAndGoesAway(t *testing.T) {
 }
 
 func TestAMeshIsJudgedByTCPWhereUDPDoesNotPass(t *testing.T) {
+	t.Parallel()
+	lo := agent.NewLoopback()
 	var broken atomic.Bool
-	at, stop := startMesh(t, func(c *agent.Config) {
+	at, stop := startMesh(t, lo, func(c *agent.Config) {
 		self := c.IPv4
 		c.OnlyTCP = true
 		c.LossHook = func(kind probe.Kind, to netip.AddrPort, _ int, _ bool) bool {
-			return kind != probe.TCP || broken.Load() && self.As4()[3] == 11 && to.Addr().As4()[3] == 13
+			return kind != probe.TCP || broken.Load() && self == lo.Addr(11) && to.Addr() == lo.Addr(13)
 		}
 	})
 	defer stop()
@@ -189,7 +187,9 @@ func TestAMeshIsJudgedByTCPWhereUDPDoesNotPass(t *testing.T) {
 // TestAServerThatHangsCostsTheOthersNothing has a second server that gossip hears and that answers no request, as
 // one whose machine has just died: gossip needs minutes to see that.
 func TestAServerThatHangsCostsTheOthersNothing(t *testing.T) {
-	hung, err := net.Listen("tcp", loopback(8).String()+":0") // the kernel takes connections, nobody else does
+	t.Parallel()
+	lo := agent.NewLoopback()
+	hung, err := net.Listen("tcp", lo.Addr(8).String()+":0") // the kernel takes connections, nobody else does
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,13 +198,13 @@ func TestAServerThatHangsCostsTheOthersNothing(t *testing.T) {
 	if err := os.WriteFile(keyring, []byte("MDEyMzQ1Njc4OWFiY2RlZg==\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	at, stop := startMesh(t, nil)
+	at, stop := startMesh(t, lo, nil)
 	defer stop()
 	other, err := gossip.Start(gossip.Config{
-		Bind: netip.AddrPortFrom(loopback(8), 18096), KeyFile: keyring,
-		Seeds: []string{loopback(11).String() + ":18096"},
+		Bind: netip.AddrPortFrom(lo.Addr(8), 18096), KeyFile: keyring,
+		Seeds: []string{lo.Addr(11).String() + ":18096"},
 		Self: mesh.Agent{
-			Name: "hung", Key: mesh.Key{Node: "node3"}, Role: mesh.RoleServer, IPv4: loopback(8), GossipPort: 18096,
+			Name: "hung", Key: mesh.Key{Node: "node3"}, Role: mesh.RoleServer, IPv4: lo.Addr(8), GossipPort: 18096,
 			ProbePort: uint16(hung.Addr().(*net.TCPAddr).Port), Boot: 1,
 		},
 	})
@@ -212,7 +212,7 @@ func TestAServerThatHangsCostsTheOthersNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer other.Close()
-	get(t, "http://"+loopback(11).String()+":18095/metrics", func(status int, body []byte) bool {
+	get(t, "http://"+lo.Addr(11).String()+":18095/metrics", func(status int, body []byte) bool {
 		return status == 200 && strings.Contains(string(body), "netchecker_gossip_members 6")
 	})
 	get(t, "http://"+at+"/api/v1/matrix", func(_ int, body []byte) bool {
@@ -253,6 +253,7 @@ func TestAServerThatHangsCostsTheOthersNothing(t *testing.T) {
 }
 
 func TestAWrongConfigurationIsOneClearError(t *testing.T) {
+	lo := agent.NewLoopback()
 	for want, change := range map[string]func(*agent.Config){
 		"node name":   func(c *agent.Config) { c.Node = "a/b" },
 		"pod name":    func(c *agent.Config) { c.Pod = strings.Repeat("x", 300) },
@@ -268,7 +269,7 @@ func TestAWrongConfigurationIsOneClearError(t *testing.T) {
 		"-gossip-key-file":    func(c *agent.Config) { c.GossipKeyFile = "/nonexistent" },
 	} {
 		cfg := agent.Default
-		cfg.Node, cfg.Pod, cfg.IPv4 = "node1", "agent", loopback(20)
+		cfg.Node, cfg.Pod, cfg.IPv4 = "node1", "agent", lo.Addr(11)
 		change(&cfg)
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		if err := agent.Run(ctx, cfg); err == nil || !strings.Contains(err.Error(), want) {

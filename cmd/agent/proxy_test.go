@@ -99,7 +99,7 @@ func runBehindProxy(t *testing.T, server string) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cfg := agent.Default
-	cfg.Node, cfg.Pod, cfg.IPv4, cfg.MTU = "node1", "agent", loopback(31), 1500
+	cfg.Node, cfg.Pod, cfg.IPv4, cfg.MTU = "node1", "agent", agent.NewLoopback().Addr(11), 1500
 	cfg.ProbePort, cfg.GossipPort, cfg.BindAdvertised = 18095, 18096, true
 	cfg.ServerEndpoint, cfg.ProbeURLs = server, []string{"http://" + server + "/probed"}
 	cfg.ReportInterval, cfg.LameDuck = time.Second, time.Millisecond

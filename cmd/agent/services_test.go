@@ -21,7 +21,7 @@ import (
 // whatever order.
 func (m *trusted) asks(number byte, want ...string) {
 	m.t.Helper()
-	get(m.t, "http://"+endpoint(number)+"/api/v1/matrix", func(_ int, body []byte) bool {
+	get(m.t, "http://"+m.endpoint(number)+"/api/v1/matrix", func(_ int, body []byte) bool {
 		var matrix struct {
 			Nodes []struct {
 				Agents map[string]struct{ Services []struct{ Name string } }
@@ -56,6 +56,7 @@ func onLoopback(c *agent.Config) {
 
 // TestAServerSendsNoAgentToItsOwnNode has a server name what listens on loopback, and what no flag takes.
 func TestAServerSendsNoAgentToItsOwnNode(t *testing.T) {
+	t.Parallel()
 	inside, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -81,12 +82,12 @@ func TestAServerSendsNoAgentToItsOwnNode(t *testing.T) {
 			{Name: "tcp", Kind: probe.ServiceTCP, Address: at},
 			{Name: "web", Kind: probe.ServiceHTTP, Address: "http://" + at},
 			{Name: "bad", Kind: probe.ServiceHTTP, Address: "http://user:secret@" + at},
-			{Name: "end", Kind: probe.ServiceTCP, Address: endpoint(8)},
+			{Name: "end", Kind: probe.ServiceTCP, Address: m.endpoint(8)},
 		}
 	})
 	m.agent(0, nil)
-	m.agent(1, func(c *agent.Config) { c.ServicesAllow = []netip.Prefix{netip.PrefixFrom(loopback(8), 32)} })
-	get(t, "http://"+endpoint(8)+"/api/v1/matrix", func(_ int, body []byte) bool {
+	m.agent(1, func(c *agent.Config) { c.ServicesAllow = []netip.Prefix{netip.PrefixFrom(m.lo.Addr(8), 32)} })
+	get(t, "http://"+m.endpoint(8)+"/api/v1/matrix", func(_ int, body []byte) bool {
 		var matrix struct {
 			Nodes []struct {
 				Agents map[string]struct {
@@ -113,6 +114,7 @@ func TestAServerSendsNoAgentToItsOwnNode(t *testing.T) {
 }
 
 func TestEachServersServicesAreAskedWhateverTheOthersName(t *testing.T) {
+	t.Parallel()
 	m := newTrusted(t)
 	stopFirst := m.server(8, naming("first"))
 	for i := range 2 {

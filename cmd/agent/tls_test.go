@@ -105,6 +105,7 @@ func passwordHash(t *testing.T) string {
 }
 
 func TestAgentsReportOverTLSWhileReadersNeedAPassword(t *testing.T) {
+	t.Parallel()
 	m, ca := newTrusted(t), newAuthority(t)
 	cert, key := ca.issue("localhost")
 	mount := secretMount{dir: t.TempDir()}
@@ -113,13 +114,13 @@ func TestAgentsReportOverTLSWhileReadersNeedAPassword(t *testing.T) {
 	}
 	mount.put(t, files)
 	m.server(8, func(c *server.Config) { c.WebConfig = mount.file("web.yml") })
-	port := strings.TrimPrefix(endpoint(8), loopback(8).String())
+	port := strings.TrimPrefix(m.endpoint(8), m.lo.Addr(8).String())
 	for i := range 2 {
 		m.agent(i, func(c *agent.Config) {
 			c.ServerCA, c.ServerEndpoint = mount.file("ca.crt"), "localhost"+port // gossip tells the address
 		})
 	}
-	browser, at := ca.browser(), "https://"+endpoint(8)
+	browser, at := ca.browser(), "https://"+m.endpoint(8)
 	ask := func(method, path, password string) (int, []byte, string) {
 		t.Helper()
 		r, err := http.NewRequest(method, at+path, nil)
@@ -171,7 +172,7 @@ func TestAgentsReportOverTLSWhileReadersNeedAPassword(t *testing.T) {
 	}
 	offer := browser.Transport.(*http.Transport).TLSClientConfig.Clone()
 	offer.NextProtos = []string{"h2", "http/1.1"}
-	conn, err := tls.Dial("tcp", endpoint(8), offer)
+	conn, err := tls.Dial("tcp", m.endpoint(8), offer)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -195,6 +196,7 @@ func TestAgentsReportOverTLSWhileReadersNeedAPassword(t *testing.T) {
 }
 
 func TestTrustThatCannotBeIsOneClearLine(t *testing.T) {
+	lo := agent.NewLoopback()
 	dir := t.TempDir()
 	file := func(name, text string) string {
 		path := filepath.Join(dir, name)
@@ -207,14 +209,14 @@ func TestTrustThatCannotBeIsOneClearLine(t *testing.T) {
 	kube := &tokens.Reviewer{}
 	agentWith := func(change func(*agent.Config)) error {
 		cfg := agent.Default
-		cfg.Node, cfg.Pod, cfg.IPv4 = "node1", "agent", loopback(30)
+		cfg.Node, cfg.Pod, cfg.IPv4 = "node1", "agent", lo.Addr(11)
 		cfg.TokenFile, cfg.GossipKeyFile = token, ring
 		change(&cfg)
 		return agent.Run(t.Context(), cfg)
 	}
 	serverWith := func(change func(*server.Config)) error {
 		cfg := server.Default
-		cfg.Endpoint, cfg.Node, cfg.Pod, cfg.GossipPort = loopback(30).String()+":0", "node1", "server", 0
+		cfg.Endpoint, cfg.Node, cfg.Pod, cfg.GossipPort = lo.Addr(11).String()+":0", "node1", "server", 0
 		cfg.MasterFile, cfg.GossipKeyFile, cfg.Reviewer = master, ring, kube
 		change(&cfg)
 		return server.Run(t.Context(), cfg)

@@ -56,6 +56,7 @@ func (m *secretMount) file(name string) string { return filepath.Join(m.dir, nam
 // trusted is a mesh whose agents enrol, in this process.
 type trusted struct {
 	t    *testing.T
+	lo   agent.Loopback
 	kube *tokens.Reviewer
 	keys secretMount
 	log  *slog.Logger
@@ -74,6 +75,7 @@ const (
 func newTrusted(t *testing.T) *trusted {
 	ctx, cancel := context.WithCancel(t.Context())
 	m := &trusted{t: t, kube: &tokens.Reviewer{}, keys: secretMount{dir: t.TempDir()}, ctx: ctx, said: &locked.Buffer{}}
+	m.lo = agent.NewLoopback()
 	m.log = slog.New(slog.NewTextHandler(m.said, nil))
 	m.keys.put(t, map[string]string{"gossip-key": firstKey, "master-key": masterKey})
 	t.Cleanup(func() {
@@ -87,18 +89,18 @@ func newTrusted(t *testing.T) *trusted {
 }
 
 // endpoint is where the server with the number listens.
-func endpoint(number byte) string { return loopback(number).String() + ":18081" }
+func (m *trusted) endpoint(number byte) string { return m.lo.Addr(number).String() + ":18081" }
 
 // server starts the server with the number and returns what kills it: no farewell, no leave.
 func (m *trusted) server(number byte, change func(*server.Config)) (stop func()) {
 	m.t.Helper()
 	ctx, cancel := context.WithCancel(m.ctx)
 	cfg := server.Default
-	cfg.Endpoint, cfg.Node, cfg.Pod = endpoint(number), "node1", fmt.Sprintf("server-%d", number)
-	cfg.IPv4, cfg.GossipPort, cfg.BindAdvertised = loopback(number), 18096, true
+	cfg.Endpoint, cfg.Node, cfg.Pod = m.endpoint(number), "node1", fmt.Sprintf("server-%d", number)
+	cfg.IPv4, cfg.GossipPort, cfg.BindAdvertised = m.lo.Addr(number), 18096, true
 	cfg.MasterFile, cfg.GossipKeyFile, cfg.Log = m.keys.file("master-key"), m.keys.file("gossip-key"), m.log
 	cfg.Reviewer, cfg.AgentAccounts = m.kube, []string{"netcheck/agent"}
-	cfg.Join = []string{loopback(11).String() + ":18096"}
+	cfg.Join = []string{m.lo.Addr(11).String() + ":18096"}
 	if change != nil {
 		change(&cfg)
 	}
@@ -126,9 +128,9 @@ func (m *trusted) agent(number int, change func(*agent.Config)) {
 	cfg := agent.Default
 	cfg.Node, cfg.Network = fmt.Sprintf("node%d", 1+number/2), mesh.Network(number%2)
 	cfg.Pod = fmt.Sprintf("agent-%d", number)
-	cfg.IPv4, cfg.MTU = loopback(byte(11+number)), 1500
+	cfg.IPv4, cfg.MTU = m.lo.Addr(byte(11+number)), 1500
 	cfg.ProbePort, cfg.GossipPort, cfg.BindAdvertised = 18095, 18096, true
-	cfg.Join, cfg.ServerEndpoint = []string{loopback(11).String() + ":18096"}, endpoint(8)
+	cfg.Join, cfg.ServerEndpoint = []string{m.lo.Addr(11).String() + ":18096"}, m.endpoint(8)
 	cfg.TokenFile, cfg.GossipKeyFile, cfg.Log = filepath.Join(m.t.TempDir(), "token"), m.keys.file("gossip-key"), m.log
 	cfg.LameDuck, cfg.ReportInterval = 100*time.Millisecond, time.Second
 	token := "token of " + cfg.Pod
@@ -147,7 +149,7 @@ func (m *trusted) agent(number int, change func(*agent.Config)) {
 // whole waits until a server shows all paths of the agents ok and has a report of each.
 func (m *trusted) whole(number byte, agents int) {
 	m.t.Helper()
-	at := "http://" + endpoint(number)
+	at := "http://" + m.endpoint(number)
 	get(m.t, at+"/api/v1/matrix", func(_ int, body []byte) bool {
 		state, total, ok, _ := counts(body)
 		return state == "ok" && total == agents*(agents-1) && ok == total
@@ -162,7 +164,7 @@ func (m *trusted) lost(number byte, readings int) (lost int) {
 	m.t.Helper()
 	for range readings {
 		time.Sleep(250 * time.Millisecond)
-		res, err := http.Get("http://" + endpoint(number) + "/api/v1/matrix")
+		res, err := http.Get("http://" + m.endpoint(number) + "/api/v1/matrix")
 		if err != nil {
 			m.t.Fatal(err)
 		}
@@ -206,6 +208,7 @@ func tryServerRestart(t *testing.T) (failures []string) {
 }
 
 func TestTheGossipKeyIsReplacedWithoutARestart(t *testing.T) {
+	t.Parallel()
 	m := newTrusted(t)
 	m.server(8, nil)
 	for i := range 4 {
@@ -239,13 +242,14 @@ func TestTheGossipKeyIsReplacedWithoutARestart(t *testing.T) {
 }
 
 func TestAnAgentThatMayNotEnrolSaysWhyAndReportsNothing(t *testing.T) {
+	t.Parallel()
 	m := newTrusted(t)
 	m.server(8, nil)
 	m.agent(0, nil)
 	m.agent(1, func(c *agent.Config) { // it claims to be on another node than its token says
 		c.Node = "node2"
 	})
-	get(t, "http://"+endpoint(8)+"/api/v1/agents/", func(_ int, body []byte) bool {
+	get(t, "http://"+m.endpoint(8)+"/api/v1/agents/", func(_ int, body []byte) bool {
 		var all map[string]any
 		return json.Unmarshal(body, &all) == nil && len(all) == 1 && all["agent-0"] != nil
 	})
@@ -261,6 +265,7 @@ func TestAnAgentThatMayNotEnrolSaysWhyAndReportsNothing(t *testing.T) {
 }
 
 func TestAnAgentThatLeavesTellsAServerThatHasJustRestarted(t *testing.T) {
+	t.Parallel()
 	m := newTrusted(t)
 	stopServer := m.server(8, nil)
 	m.agent(0, nil)
@@ -274,7 +279,7 @@ func TestAnAgentThatLeavesTellsAServerThatHasJustRestarted(t *testing.T) {
 	stopServer()
 	m.server(8, nil)
 	stopAgent()
-	get(t, "http://"+endpoint(8)+"/api/v1/matrix", func(_ int, body []byte) bool {
+	get(t, "http://"+m.endpoint(8)+"/api/v1/matrix", func(_ int, body []byte) bool {
 		return strings.Contains(string(body), `"state":"left"`)
 	})
 }
