@@ -52,6 +52,7 @@ func collectAccepted(ch chan<- prometheus.Metric, large series.Sink, view *mesh.
 			}
 		}
 	}
+	collectExpectedPeers(large, view)
 	silent := map[[2]string]int{}
 	for i, a := range view.Agents() {
 		if view.IsSilenceAccepted(i) {

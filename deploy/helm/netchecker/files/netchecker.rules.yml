@@ -50,19 +50,22 @@ groups:
   - name: netchecker-paths
     interval: 15s
     rules:
-      # Ordered pairs of nodes with failing paths, and how many of their paths on each network fail.
+      # The paths that fail and are not accepted; network is that of the source.
       # Servers and agents export the same series; one of them suffices, since an agent that is cut
       # off cannot be scraped and a server that restarts knows nothing yet.
+      - record: netchecker:path_failing
+        expr: |
+          label_replace(
+              group by (source, destination, path, family) (netchecker_path_up{network_name="", probe="udp"} == 0),
+              "network", "$1", "path", "(.*)-to-.*")
+          unless on (source, destination, path, family) netchecker_path_accepted{network_name=""}
+          unless on (source, network) label_replace(netchecker_silence_accepted{network_name=""}, "source", "$1", "node", "(.*)")
+
+      # Ordered pairs of nodes with failing paths, and how many of their paths on each network fail.
       - record: netchecker:pair_paths_failing
         expr: |
           count by (source, destination, network) (
-              label_replace(
-                  label_replace(
-                      min by (source, destination, path, family) (netchecker_path_up{network_name="", probe="udp"}) == 0
-                        unless on (source, destination, path, family) netchecker_path_accepted{network_name=""}
-                        unless on (source) label_replace(netchecker_silence_accepted{network_name=""}, "source", "$1", "node", "(.*)"),
-                      "network", "pod", "", ""),
-                  "network", "host", "path", "host-to-host"))
+              label_replace(netchecker:path_failing{network_name=""}, "network", "pod", "path", "host-to-pod"))
 
       # Nodes that most others have failing paths with, either way, on a network. How many there are
       # is remembered for an hour: the server may be on the node that is cut off.
@@ -75,6 +78,27 @@ groups:
                   label_replace(label_replace(netchecker:pair_paths_failing{network_name=""}, "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
           > 0.5 * (scalar(max(max_over_time(netchecker_agents{network_name="", state="reporting"}[1h]))) - 1)
 
+      # The same within a pool that an accepted partition separates, for the pairs whose hosts reach each other.
+      # Only pod-to-pod paths count, since others may cross the partition. The pool's size is remembered only
+      # while no server is scraped, so that it ends with its entry.
+      - record: netchecker:pair_overlay_failing
+        expr: |
+          group by (source, destination, network) (netchecker:path_failing{network_name="", path="pod-to-pod"})
+          unless on (source, destination) netchecker:pair_paths_failing{network_name="", network="host"}
+
+      - record: netchecker:node_pool_peers_failing
+        expr: |
+          count by (node, network) (
+              group by (node, peer, network) (
+                  label_replace(label_replace(netchecker:pair_overlay_failing{network_name=""}, "node", "$1", "source", "(.*)"), "peer", "$1", "destination", "(.*)")
+                or
+                  label_replace(label_replace(netchecker:pair_overlay_failing{network_name=""}, "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
+          > on (node) group_left ()
+          0.5 * max by (node) (
+              netchecker_node_expected_peers{network_name=""}
+            or
+              max_over_time(netchecker_node_expected_peers{network_name=""}[1h]) unless on () netchecker_agents{network_name=""})
+
       - alert: NetCheckerPairFailing
         expr: netchecker:pair_paths_failing{network_name=""} > 0
         for: 30s
@@ -85,7 +109,9 @@ groups:
           description: "{{ $value }} paths from {{ $labels.source }} to {{ $labels.destination }} fail: curl 'http://NODE:31081/api/v1/matrix?format=text&source={{ $labels.source }}&destination={{ $labels.destination }}'"
 
       - alert: NetCheckerNodeOverlayFailing
-        expr: netchecker:node_peers_failing{network_name="", network="pod"} unless on (node) netchecker:node_peers_failing{network_name="", network="host"}
+        expr: |
+          (netchecker:node_peers_failing{network_name="", network="pod"} or netchecker:node_pool_peers_failing{network_name=""})
+          unless on (node) netchecker:node_peers_failing{network_name="", network="host"}
         for: 30s
         labels:
           severity: critical
