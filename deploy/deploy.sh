@@ -758,7 +758,7 @@ hints() {
     fi
     [[ $WEB_CONFIG_TLS != true ]] || at=https://netchecker-service:$NODE_PORT
     if [[ -n $ACCEPTED_FINDINGS ]]; then
-        echo "The server loads $ACCEPTED_FINDINGS within about two minutes. A mistake in it then shows in: kubectl netcheck findings -n $NS"
+        echo "The server loads $ACCEPTED_FINDINGS within about two minutes. A mistake in it then shows in: kubectl netcheck check -n $NS"
     fi
     echo "Use the following commands to "
     echo "- get latest agents reports:"

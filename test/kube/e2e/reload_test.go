@@ -131,7 +131,7 @@ func (s *separation) awaitList(entries int, isLoaded bool) {
 // reportsBadList looks for a text in the verdict's notes, and once in the log.
 func (s *separation) reportsBadList(text string) {
 	s.t.Helper()
-	s.prints("findings", 0, text)
+	s.prints("check", 0, text)
 	log := s.kubectl(s.t, "-n", "netchecker", "logs", "deployment/netchecker-server")
 	if strings.Count(log, text) != 1 {
 		s.t.Errorf("want %q once in the log:\n%s", text, log)
