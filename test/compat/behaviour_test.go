@@ -34,6 +34,7 @@ func testBehaviour(t *testing.T, built map[release]version) {
 	for r, old := range built {
 		want := r.behaviour(t)
 		r.reportBroken(t, want.without(seen))
+		r.reportAddedColumns(t, seen)
 
 		maps.DeleteFunc(want, func(line string, _ bool) bool { return !strings.HasPrefix(line, "netcheck ") })
 		c.await("netcheck of "+r.commit+" to work as with its own server", func() error {
@@ -127,14 +128,6 @@ func (c *cluster) observeClient(v version, p promises) {
 			d := parseDocument(c.t, output, p)
 			d.addKeys(at+" ", d.root)
 		}
-	}
-}
-
-// addColumns adds each column with its position, which allows new ones only at the end.
-func (p promises) addColumns(at, table string) {
-	header, _, _ := strings.Cut(table, "\n")
-	for i, name := range strings.Split(strings.TrimSpace(header), ",") {
-		p.add(at, "has", name, "in column", fmt.Sprint(i+1))
 	}
 }
 

@@ -1,8 +1,8 @@
 // Package compat checks that this tree keeps what its releases offered and opens what they stored.
 //
 // testdata has one archive per release, recorded from that release's own programs: its surface, the behaviour of a
-// small mesh, and what it stored. The tree may add to all of these but lose nothing. Only the tests that run a
-// release's programs or compile against it need the git history and the build tag compat.
+// small mesh, and what it stored. The tree may lose nothing of these, and add anything but a CSV column. Only the tests
+// that run a release's programs or compile against it need the git history, and they have the build tag compat.
 package compat
 
 import (
@@ -20,10 +20,11 @@ import (
 // releases are what the tree must stay compatible with. To add one, add its line and run
 // go test ./test/compat -run TestRecord -record COMMIT.
 var releases = []release{
-	{commit: "bd2eb33", noGoAPI: true, signsV1: true},
-	{commit: "8ae394d1"},
-	{commit: "b57e99d1"}, // 2.0.0
-	{commit: "52b6aff9"}, // 2.1.0
+	{commit: "bd2eb33", noGoAPI: true, signsV1: true, noProbeHistory: true},
+	{commit: "8ae394d1", noProbeHistory: true},
+	{commit: "b57e99d1", noProbeHistory: true}, // 2.0.0
+	{commit: "52b6aff9", noProbeHistory: true}, // 2.1.0
+	{commit: "d8eccc70"},                       // 2.2.0
 }
 
 type release struct {
@@ -32,6 +33,8 @@ type release struct {
 	noGoAPI bool
 	// signsV1 marks a release whose agents sign without a session.
 	signsV1 bool
+	// noProbeHistory marks a release whose data directory has no probes.db.
+	noProbeHistory bool
 }
 
 // root is the top of the tree.

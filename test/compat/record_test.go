@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -42,6 +44,22 @@ func TestRecord_ArchiveIsComplete(t *testing.T) {
 					t.Errorf("%s of %s lacks %q", file, r.archive(), part)
 				}
 			}
+		}
+		if !r.noProbeHistory {
+			r.wantProbeHistory(t)
+		}
+	}
+}
+
+// wantProbeHistory checks that the archive has probes.db, and answers that only this file can give.
+func (r release) wantProbeHistory(t *testing.T) {
+	files := r.recorded(t)
+	_, err := fs.Stat(files, dataDir+"/probes.db")
+	check(t, err)
+	answers := readFile(t, files, answersFile)
+	for _, value := range []string{".total.sent", ".total.lost", ".total.rtt_ms.median", ".nodes[2].probes.sent"} {
+		if len(matches(`(?m)^probes\?\S+ `+regexp.QuoteMeta(value)+` = "[0.]*[1-9]`, answers)) == 0 {
+			t.Errorf("%s of %s has no probes with %s above 0", answersFile, r.archive(), value)
 		}
 	}
 }
@@ -89,6 +107,8 @@ func recordMesh(t *testing.T, v version, dir string) (behaviour, queries promise
 	c.agents[2].kill()
 	c.await("a second finding", c.hasFinding)
 	second := settled()
+	minutes := "probes?since=" + began + "&until=" + second
+	c.await("the minute of the second fault", func() error { return c.hasProbes(second) })
 	c.stopServer()
 	for _, s := range c.agents {
 		s.kill()
@@ -99,7 +119,18 @@ func recordMesh(t *testing.T, v version, dir string) (behaviour, queries promise
 		queries.add("findings?at=" + at)
 		queries.add("matrix?state=all&at=" + at)
 	}
+	for _, place := range []string{"", "&zone=zone1", "&node=node1", "&node=node2", "&node=node3"} {
+		queries.add(minutes + place)
+	}
 	return behaviour, queries
+}
+
+// hasProbes returns an error until the server has stored the minute of a moment.
+func (c *cluster) hasProbes(at string) error {
+	if _, body := c.get("/api/v1/probes?since=" + at + "&until=" + at); !strings.Contains(body, `"total":{`) {
+		return errors.New(body)
+	}
+	return nil
 }
 
 // observeSteady returns what several observations have in common, which leaves out what depends on timing.

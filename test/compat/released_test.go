@@ -29,8 +29,10 @@ func TestReleases_WorkWithThisTree(t *testing.T) {
 		if !r.noGoAPI {
 			all[r.commit+" Go API"] = func(t *testing.T) { testGoAPI(t, r, old) }
 		}
+		if r.commit == "52b6aff9" {
+			all["probe history"] = func(t *testing.T) { testProbeHistory(t, old) }
+		}
 	}
-	all["probe history"] = func(t *testing.T) { testProbeHistory(t, built[release{commit: "52b6aff9"}]) }
 	all.run(t)
 }
 

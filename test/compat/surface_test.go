@@ -23,6 +23,7 @@ func TestSurface_KeepsWhatReleasesOffered(t *testing.T) {
 	offered := surface(t, tree(t))
 	for _, r := range releases {
 		r.reportBroken(t, r.promised(t, surfaceFile).without(offered))
+		r.reportAddedColumns(t, offered)
 	}
 }
 
@@ -31,7 +32,7 @@ func surface(t *testing.T, v version) promises {
 	all := promises{}
 	for i, list := range []func(*testing.T, version, promises){
 		listFlags, listCommands, listUsageStatuses, listNamesInSource, listRoutes, listHelmValues,
-		listScriptVariables, listManifests,
+		listScriptVariables, listManifests, listColumns,
 	} {
 		before := len(all)
 		if list(t, v, all); len(all) == before {
