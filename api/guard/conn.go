@@ -4,9 +4,9 @@ import (
 	"container/list"
 	"context"
 	"crypto/tls"
+	"errors"
 	"net"
 	"net/http"
-	"runtime"
 	"sync/atomic"
 	"time"
 )
@@ -14,7 +14,6 @@ import (
 // conn is a connection under guard.
 type conn struct {
 	net.Conn
-	parkable
 	guard    *Guard
 	listener *listener // nil unless it carries HTTP
 	wire     wire
@@ -24,6 +23,10 @@ type conn struct {
 	working atomic.Bool
 	// isTrusted is set once an agent has authenticated on it. It changes under the guard's mu.
 	isTrusted atomic.Bool
+	// answered counts the requests that net/http has finished since it got the connection.
+	answered atomic.Int64
+	// These are the two outcomes of readIdle.
+	wantsParking, isIdleInSlot atomic.Bool
 
 	// These belong to Read. rejected is the error after which it reads no more.
 	fields       fieldCounter
@@ -34,14 +37,16 @@ type conn struct {
 	source       *source
 	at           *list.Element
 	busy         bool
-	hasRequested bool      // whether it has ever been busy
-	since        time.Time // when it became busy or idle
+	hasRequested bool      // whether it has been busy since net/http got it
+	since        time.Time // when it became busy, idle or queued
+	// timeout is nil unless it is parked, under ticket.
+	timeout *time.Timer
+	ticket  int32
 	// queue is nil unless it waits for a slot.
 	queue    *fairQueue
 	queuedAt *list.Element
-	// cancel ends the context of its requests, which closes done.
+	// cancel ends the context of its requests.
 	cancel context.CancelFunc
-	done   <-chan struct{}
 }
 
 // list is the one of the source's lists that the connection is in.
@@ -66,15 +71,19 @@ func (c *conn) relist(change func()) {
 }
 
 // Read implements net.Conn.
-func (c *conn) Read(b []byte) (int, error) {
+func (c *conn) Read(b []byte) (n int, err error) {
 	if c.tls != nil && !c.hasHandshake {
 		c.hasHandshake, c.rejected = true, c.handshake()
 	}
 	if c.rejected != nil {
 		return 0, c.rejected
 	}
-	n, err := c.readParked(b)
-	if n == 0 && err == nil {
+	if c.fields.requests == 0 && c.isTrusted.Load() {
+		growStack(0)
+	}
+	if answered := c.answered.Load(); answered > 0 && c.fields.endsAfter(answered) {
+		n, err = c.readIdle(b)
+	} else {
 		n, err = c.stream().Read(b)
 	}
 	if n > 0 {
@@ -99,7 +108,7 @@ func (c *conn) Write(b []byte) (int, error) {
 
 // Close implements net.Conn.
 func (c *conn) Close() error {
-	if c.step.Swap(inUse) == released && c.listener.park(c) {
+	if c.wantsParking.Load() {
 		return nil
 	}
 	err := c.stream().Close() // first, since TLS may wait for a client that does not read
@@ -112,21 +121,18 @@ func (c *conn) Close() error {
 	return err
 }
 
-// lingerTime lets a client read its answer before the unread rest of its request causes a reset.
-const lingerTime = 500 * time.Millisecond
-
-// CloseWrite is what net/http calls before it sleeps for lingerTime and closes. A flood would hold all slots through
-// that sleep. So CloseWrite waits in a way that eviction can end, and then skips to net/http's deferred close.
+// CloseWrite half-closes the connection, so that a client reads a whole answer before the unread rest of its request
+// causes a reset.
 func (c *conn) CloseWrite() error {
-	c.guard.mu.Lock()
-	done := c.done
-	c.guard.mu.Unlock()
-	select {
-	case <-done:
-	case <-time.After(lingerTime):
+	if c.tls != nil {
+		if err := c.tls.CloseWrite(); err != nil {
+			return err
+		}
 	}
-	runtime.Goexit()
-	return nil
+	if socket, ok := c.Conn.(interface{ CloseWrite() error }); ok {
+		return socket.CloseWrite()
+	}
+	return errors.ErrUnsupported
 }
 
 // abort closes a connection that had to go, at once and with what waits to be sent: a TLS farewell or a
@@ -151,7 +157,6 @@ func withConn(ctx context.Context, nc net.Conn) context.Context {
 	c.guard.mu.Lock()
 	defer c.guard.mu.Unlock()
 	ctx, c.cancel = context.WithCancel(ctx)
-	c.done = ctx.Done()
 	return context.WithValue(ctx, connKey{}, c)
 }
 

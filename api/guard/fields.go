@@ -34,6 +34,13 @@ type fieldCounter struct {
 	length, skip        uint64
 	isChunked, isHTTP10 bool
 	line                line
+	// requests counts the request lines.
+	requests int64
+}
+
+// endsAfter reports whether the bytes so far are exactly n whole requests.
+func (f *fieldCounter) endsAfter(n int64) bool {
+	return f.requests == n && f.section == requestLine && f.skip == 0 && f.line.size == 0
 }
 
 // line is what a fieldCounter needs of the current line, which may arrive in pieces.
@@ -82,7 +89,7 @@ func (f *fieldCounter) endLine() error {
 	switch {
 	case f.section == requestLine:
 		if f.line.hasText {
-			*f = fieldCounter{section: header, isHTTP10: f.line.last == '0'}
+			*f = fieldCounter{section: header, isHTTP10: f.line.last == '0', requests: f.requests + 1}
 		}
 	case f.section == chunkSize:
 		return f.beginChunk()

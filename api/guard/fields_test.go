@@ -69,7 +69,7 @@ func FuzzFieldCounter(f *testing.F) {
 		}
 		var c fieldCounter
 		_, err = c.scan([]byte(text[:len(text)-source.Len()-buffer.Buffered()]))
-		if err == nil && (c.section != requestLine || c.skip > 0 || c.line.size > 0) {
+		if err == nil && !c.endsAfter(1) {
 			t.Errorf("after the request: %+v", c)
 		}
 	})

@@ -24,6 +24,8 @@ const (
 	otherConns = 3_800
 	// otherFiles are left for everything but connections: the store, gossip, probes.
 	otherFiles = 512
+	// headerTime is how long a new connection may be silent, and how long a header may then take.
+	headerTime = 5 * time.Second
 	// idleTime is how long a connection may be silent between requests: agents post a row at least every
 	// 15 seconds and so keep theirs for as long as they live; browsers and curl lose theirs soon.
 	idleTime = 45 * time.Second
@@ -47,8 +49,10 @@ type Guard struct {
 	known func(netip.Addr) bool
 	// slots is how many unauthenticated connections each HTTP listener serves at a time.
 	slots int
-	// parkFrom is the number of connections from which idle ones are parked; 0 for never.
-	parkFrom int
+	// idleTime is how long a connection may be silent between requests.
+	idleTime time.Duration
+	// parksOnlyAgents is for listeners whose other clients close at once, as TCP probes do: parking would waste CPU time.
+	parksOnlyAgents bool
 
 	mu      sync.Mutex // guards everything below
 	sources map[netip.Addr]*source
@@ -63,7 +67,10 @@ func New(conns int, known func(netip.Addr) bool) *Guard {
 	if known == nil {
 		known = func(netip.Addr) bool { return false }
 	}
-	return &Guard{most: func() int { return conns }, slots: conns, known: known, sources: map[netip.Addr]*source{}}
+	return &Guard{
+		most: func() int { return conns }, slots: conns, idleTime: idleTime,
+		known: known, sources: map[netip.Addr]*source{},
+	}
 }
 
 // ForPeers returns the guard of a server. Its bound grows with the peers, as far as the limit on open files allows.
@@ -73,14 +80,14 @@ func ForPeers(peers *Peers) *Guard {
 		affordable = int(min(max(limit-otherFiles, 64), math.MaxInt32))
 	}
 	g := New(serverSlots, func(a netip.Addr) bool { return peers.Known(a, time.Now()) })
-	g.most, g.parkFrom = func() int { return min(affordable, peers.Room()+otherConns) }, parkFrom
+	g.most = func() int { return min(affordable, peers.Room()+otherConns) }
 	return g
 }
 
 // ForAgent returns the guard of an agent or a canary. known is as for New.
 func ForAgent(known func(netip.Addr) bool) *Guard {
 	g := New(agentConns, known)
-	g.slots = agentSlots
+	g.slots, g.parksOnlyAgents = agentSlots, true
 	return g
 }
 
@@ -109,17 +116,17 @@ func (g *Guard) Server(handler http.Handler) *http.Server {
 	return &http.Server{
 		Handler:           working(native(handler)),
 		Protocols:         &protocols,
-		ReadHeaderTimeout: 5 * time.Second,
+		ReadHeaderTimeout: headerTime,
 		ReadTimeout:       20 * time.Second,
 		WriteTimeout:      30 * time.Second,
-		IdleTimeout:       idleTime,
+		IdleTimeout:       g.idleTime,
 		MaxHeaderBytes:    16 << 10,
 		ConnState:         g.changed,
 		ConnContext:       withConn,
 	}
 }
 
-// admit lets a connection in, and another one go when there are too many. It queues it at l, unless that is nil.
+// admit lets a connection in, and another one go when there are too many. l is nil unless it carries HTTP.
 func (g *Guard) admit(raw net.Conn, l *listener) *conn {
 	addr := sourceOf(raw.RemoteAddr())
 	known := g.known(addr)
@@ -141,9 +148,6 @@ func (g *Guard) admit(raw net.Conn, l *listener) *conn {
 	c.source, c.at = s, s.idle.PushBack(c)
 	s.conns++
 	heap.Fix(&g.ranking, s.rank)
-	if l != nil {
-		l.slots.enqueue(c)
-	}
 	var victim *conn
 	if g.open++; g.open > g.most() {
 		victim = g.ranking.victim(c)
@@ -158,9 +162,6 @@ func (g *Guard) admit(raw net.Conn, l *listener) *conn {
 
 // evict forgets a connection that the caller will abort; mu is held.
 func (g *Guard) evict(c *conn) {
-	if s := c.source; s != nil {
-		s.credit -= s.credit / creditDecay
-	}
 	g.drop(c)
 	g.evicted++
 }
@@ -171,6 +172,7 @@ func (g *Guard) drop(c *conn) {
 	if s == nil {
 		return
 	}
+	c.unpark()
 	if c.queue != nil {
 		c.queue.remove(c)
 	}
@@ -190,19 +192,24 @@ func (g *Guard) drop(c *conn) {
 
 // changed is the server's ConnState hook: a connection that has not sent its first byte is idle.
 func (g *Guard) changed(nc net.Conn, state http.ConnState) {
-	busy := state == http.StateActive
-	if !busy && state != http.StateIdle {
-		return
-	}
 	c, ok := nc.(*conn)
 	if !ok {
 		return
 	}
+	switch state {
+	case http.StateActive:
+		g.setBusy(c, true)
+	case http.StateIdle:
+		c.answered.Add(1)
+		g.setBusy(c, false)
+	case http.StateClosed:
+		c.takeBack()
+	}
+}
+
+func (g *Guard) setBusy(c *conn, busy bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if !busy && g.parkFrom > 0 && g.open >= g.parkFrom {
-		c.step.Store(answered)
-	}
 	if c.busy != busy {
 		c.relist(func() { c.busy, c.hasRequested, c.since = busy, true, time.Now() })
 	}
@@ -230,9 +237,10 @@ type source struct {
 	idle, busy list.List
 	trusted    list.List // idle connections of agents, which are not in idle
 	conns      int
-	free       int           // connections that do not count
-	credit     time.Duration // added to the grace of its slots
-	rank       int           // index in the ranking
+	free       int // connections that do not count
+	slots      int // how many it holds
+	grace      slotGrace
+	rank       int // index in the ranking
 }
 
 // victim is the connection of the source that goes for newcomer; nil when all others have a request in work.
@@ -286,6 +294,8 @@ func (r ranking) victim(newcomer *conn) *conn {
 	}
 	return newcomer
 }
+
+func (s *source) isKnown() bool { return s.free > 0 }
 
 // score is how many connections of a source count against it.
 func (s *source) score() int { return s.conns - s.free }

@@ -186,6 +186,7 @@ func TestTheSourceThatHoldsMostMakesRoom(t *testing.T) {
 		"bodies":  "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 100000\r\n\r\n",
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			_, host := serve(t, 100, nil, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				io.Copy(io.Discard, r.Body)
 				done(w, r)

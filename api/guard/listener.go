@@ -1,10 +1,12 @@
 package guard
 
 import (
-	"container/list"
 	"crypto/tls"
+	"maps"
 	"net"
+	"slices"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -33,62 +35,59 @@ func (g *Guard) Listener(l net.Listener) net.Listener { return g.TLSListener(l, 
 func (g *Guard) TLSListener(inner net.Listener, config *tls.Config, failed func(net.Addr, error)) net.Listener {
 	l := &listener{
 		Listener: inner, guard: g, tls: config, handshakeFailed: failed,
-		ready: make(chan accepted), closed: make(chan struct{}),
-		slots: slots{most: g.slots, held: map[*conn]time.Time{}, changed: make(chan struct{}, 1)},
+		errors: make(chan error, 1), closed: make(chan struct{}), parked: map[int32]*conn{},
+		slots: slots{most: g.slots, held: map[*conn]slot{}, changed: make(chan struct{}, 1)},
+	}
+	if _, hasSockets := inner.(syscall.Conn); hasSockets {
+		var err error
+		if l.poller, err = newPoller(); err != nil {
+			l.errors <- err
+		}
+		l.goroutines.Go(func() { l.poller.run(l.wake) })
 	}
 	l.goroutines.Go(l.acceptAll)
 	return l
 }
 
-// listener decides when net/http gets a connection.
+// listener decides when net/http gets a connection. A connection is parked until it is readable, queued until it has a
+// slot, served until its requests are answered, and then parked again.
 type listener struct {
 	net.Listener
 	guard           *Guard
 	tls             *tls.Config
 	handshakeFailed func(net.Addr, error)
-	// ready has the errors of the inner listener, and parked connections on which a request has begun.
-	ready      chan accepted
-	closed     chan struct{}
-	goroutines sync.WaitGroup
+	poller          poller
+	errors          chan error
+	closed          chan struct{}
+	goroutines      sync.WaitGroup
 	// reclaimed and trimmed belong to Accept, which one goroutine calls.
 	reclaimed, trimmed time.Time
 
 	// These are guarded by the guard's mu.
-	slots    slots
-	isClosed bool
-}
-
-type accepted struct {
-	conn net.Conn
-	err  error
+	slots slots
+	// parked has the connections by the ticket under which the poller reports them.
+	parked     map[int32]*conn
+	lastTicket int32
+	isClosed   bool
 }
 
 // acceptAll keeps the kernel's backlog empty, since one source could fill that for all.
 func (l *listener) acceptAll() {
 	for {
-		c, err := l.Listener.Accept()
+		raw, err := l.Listener.Accept()
 		if err == nil {
-			l.guard.admit(c, l)
-		} else if !l.pass(accepted{err: err}) {
+			l.park(l.guard.admit(raw, l), headerTime)
+			continue
+		}
+		select {
+		case l.errors <- err:
+		case <-l.closed:
 			return
 		}
 	}
 }
 
-// pass hands a connection to Accept. It closes it, and returns false, if the listener is closed.
-func (l *listener) pass(a accepted) bool {
-	select {
-	case l.ready <- a:
-		return true
-	case <-l.closed:
-	}
-	if a.conn != nil {
-		a.conn.Close()
-	}
-	return false
-}
-
-// Accept returns a new connection that has got a slot, or a parked one on which a request has begun.
+// Accept returns a readable connection that has a slot or needs none.
 func (l *listener) Accept() (net.Conn, error) {
 	for {
 		now := time.Now()
@@ -98,18 +97,16 @@ func (l *listener) Accept() (net.Conn, error) {
 			l.trimmed = time.Now()
 		}
 		if c != nil {
-			if l.tls != nil {
-				c.tls = tls.Server(&c.wire, l.tls)
-			}
 			return c, nil
 		}
 		var retry <-chan time.Time
 		if hasQueue {
+			l.reclaim(now)
 			retry = time.After(reclaimEvery)
 		}
 		select {
-		case a := <-l.ready:
-			return a.conn, a.err
+		case err := <-l.errors:
+			return nil, err
 		case <-l.closed:
 			return nil, net.ErrClosed
 		case <-l.slots.changed:
@@ -118,23 +115,36 @@ func (l *listener) Accept() (net.Conn, error) {
 	}
 }
 
-// dequeue returns the next queued connection if there is a slot for it, and otherwise closes stalled ones. Their slots
-// are free only when net/http has let go of them.
+// dequeue returns the next connection for net/http, or nil.
 func (l *listener) dequeue(now time.Time) (c *conn, hasQueue bool) {
-	var victims []*conn
 	l.guard.mu.Lock()
-	c, hasQueue = l.slots.next(now), l.slots.hasQueue()
-	if c == nil && hasQueue && now.Sub(l.reclaimed) >= reclaimEvery {
-		l.reclaimed, victims = now, l.slots.victims(now)
+	defer l.guard.mu.Unlock()
+	c = l.slots.next(now)
+	if c != nil && l.tls != nil && c.tls == nil {
+		c.tls = tls.Server(&c.wire, l.tls)
 	}
-	for _, v := range victims {
-		l.guard.evict(v)
+	return c, l.slots.hasQueue()
+}
+
+// reclaim closes connections for queued ones. Their slots are free only when net/http has let go of them.
+func (l *listener) reclaim(now time.Time) {
+	if now.Sub(l.reclaimed) < reclaimEvery {
+		return
+	}
+	l.reclaimed = now
+	l.guard.mu.Lock()
+	idle, overdue := l.slots.victims(now)
+	for _, c := range overdue {
+		l.slots.shortenGrace(c.source, now)
+		l.guard.evict(c)
 	}
 	l.guard.mu.Unlock()
-	for _, v := range victims {
-		v.abort()
+	for _, c := range idle {
+		c.Conn.Close() // no reset, which could discard its last answer
 	}
-	return c, hasQueue
+	for _, c := range overdue {
+		c.abort()
+	}
 }
 
 // Close closes the listener, and the connections that net/http does not have.
@@ -144,30 +154,13 @@ func (l *listener) Close() error {
 		l.isClosed = true
 		close(l.closed)
 	}
-	l.guard.mu.Unlock()
-	err := l.Listener.Close()
-	l.closeIf(func(c *conn) bool { return c.isParked.Load() })
-	l.goroutines.Wait()
-	l.closeIf(func(c *conn) bool { return c.queue != nil })
-	return err
-}
-
-// closeIf closes some of the listener's idle connections.
-func (l *listener) closeIf(matches func(*conn) bool) {
-	l.guard.mu.Lock()
-	defer l.guard.mu.Unlock()
-	var conns []*conn
-	for _, s := range l.guard.sources {
-		for _, idle := range []*list.List{&s.idle, &s.trusted} {
-			for e := idle.Front(); e != nil; e = e.Next() {
-				if c := e.Value.(*conn); c.listener == l && matches(c) {
-					conns = append(conns, c)
-				}
-			}
-		}
-	}
-	for _, c := range conns {
+	for _, c := range slices.AppendSeq(l.slots.waiting(), maps.Values(l.parked)) {
 		l.guard.drop(c)
 		c.Conn.Close()
 	}
+	l.guard.mu.Unlock()
+	err := l.Listener.Close()
+	l.poller.close()
+	l.goroutines.Wait()
+	return err
 }

@@ -1,81 +1,89 @@
 package guard
 
 import (
+	"errors"
 	"io"
-	"sync/atomic"
+	"os"
 	"time"
+
+	"netchecker/internal/tcpinfo"
 )
 
-// parkFrom is the number of open connections from which a server parks the idle ones.
-const parkFrom = 1000
-
-// park takes an idle connection back from net/http, which keeps 25 kB of stack and buffers for each. To net/http it
-// has ended, and its next request comes on a new one. park waits for that until the deadline that net/http has set. It
-// returns false if the listener is closed.
-func (l *listener) park(c *conn) bool {
+// park keeps a connection without a slot, goroutine or buffer until bytes arrive, and closes it after timeout. net/http
+// would keep 25 kB for it.
+func (l *listener) park(c *conn, timeout time.Duration) {
 	l.guard.mu.Lock()
 	defer l.guard.mu.Unlock()
-	if l.isClosed {
+	l.slots.release(c)
+	if l.isClosed || c.source == nil {
+		l.guard.drop(c)
+		c.Conn.Close()
+		return
+	}
+	if !c.hasRequested && tcpinfo.Unread(c.Conn) > 0 { // a new connection often comes with its request
+		l.slots.enqueue(c)
+		return
+	}
+	l.lastTicket++
+	ticket := l.lastTicket
+	l.parked[ticket] = c
+	c.ticket, c.hasRequested = ticket, false
+	c.timeout = time.AfterFunc(timeout, func() { c.Close() })
+	if !l.poller.watch(c.Conn, ticket) {
+		l.goroutines.Go(func() {
+			c.wire.readAhead()
+			l.wake(ticket)
+		})
+	}
+}
+
+// wake queues a parked connection that has become readable.
+func (l *listener) wake(ticket int32) {
+	l.guard.mu.Lock()
+	defer l.guard.mu.Unlock()
+	if c := l.parked[ticket]; c != nil && c.unpark() {
+		l.slots.enqueue(c)
+	}
+}
+
+// unpark ends the wait of a connection. It returns false if that was not parked or has timed out. mu is held.
+func (c *conn) unpark() bool {
+	if c.timeout == nil {
 		return false
 	}
-	c.isParked.Store(true)
-	l.goroutines.Go(func() {
-		_, err := c.stream().Read(c.first[:])
-		if c.isParked.Store(false); err != nil {
-			c.Close()
-			return
-		}
-		c.hasFirst = true
-		l.pass(accepted{conn: c})
-	})
-	return true
+	isInTime := c.timeout.Stop()
+	c.timeout = nil
+	delete(c.listener.parked, c.ticket)
+	return isInTime
 }
 
-// The steps by which net/http lets go of a connection.
-const (
-	inUse int32 = iota
-	// answered is after a request. net/http then sets one deadline, and reads unless it has more requests buffered.
-	answered
-	awaitsRequest
-	// released is after that read was told that the connection has ended.
-	released
-)
-
-// parkable is a connection's part in parking.
-type parkable struct {
-	step     atomic.Int32
-	isParked atomic.Bool
-	// emptyBuffer is the size of a read into an empty buffer, as the first is.
-	emptyBuffer int
-	// first is the byte that ended the parking.
-	first    [1]byte
-	hasFirst bool
+// readIdle is Read when net/http has answered all that it has read. If the connection may be parked, it returns EOF, so
+// that net/http lets go of it. The next request then appears to come on a new one.
+func (c *conn) readIdle(b []byte) (int, error) {
+	// TLS keeps buffers, which only a slot bounds.
+	if !c.isTrusted.Load() && (c.tls != nil || c.guard.parksOnlyAgents) {
+		c.isIdleInSlot.Store(true)
+		defer c.isIdleInSlot.Store(false)
+		return c.stream().Read(b)
+	}
+	c.wire.isPaused = true
+	n, err := c.stream().Read(b) // TLS may have buffered the next request
+	c.wire.isPaused = false
+	if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
+		return n, err
+	}
+	c.wantsParking.Store(true)
+	return 0, io.EOF
 }
 
-// SetReadDeadline implements net.Conn.
-func (c *conn) SetReadDeadline(t time.Time) error {
-	if !c.step.CompareAndSwap(answered, awaitsRequest) {
-		c.step.Store(inUse)
+// takeBack parks a connection that net/http has closed because of readIdle.
+func (c *conn) takeBack() {
+	if c.wantsParking.Swap(false) {
+		c.fields = fieldCounter{}
+		c.answered.Store(0)
+		_ = c.SetDeadline(time.Time{}) // it fails on a closed connection
+		c.listener.park(c, c.guard.idleTime)
 	}
-	return c.Conn.SetReadDeadline(t)
-}
-
-// readParked answers the read that begins a parking, and the one after it. For others it returns neither bytes nor an
-// error.
-func (p *parkable) readParked(b []byte) (int, error) {
-	if p.emptyBuffer == 0 {
-		p.emptyBuffer = len(b)
-	}
-	switch {
-	case p.hasFirst && len(b) > 0:
-		b[0], p.hasFirst = p.first[0], false
-		growStack(b[0])
-		return 1, nil
-	case p.step.Swap(inUse) == awaitsRequest && len(b) == p.emptyBuffer:
-		p.step.Store(released)
-		return 0, io.EOF
-	}
-	return 0, nil
 }
 
 // growStack leaves the goroutine with the stack that a request needs. Deep in the handler, each of several doublings

@@ -28,11 +28,10 @@ func startParking(t *testing.T, idle time.Duration) *parkingServer {
 		t.Fatal(err)
 	}
 	s := &parkingServer{guard: New(10, nil), addr: l.Addr().String(), ended: make(chan struct{}, 1000)}
-	s.guard.parkFrom = 1
+	s.guard.idleTime = idle
 	s.Server = s.guard.Server(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, r.URL.Path)
 	}))
-	s.IdleTimeout = idle
 	s.ConnState = func(c net.Conn, state http.ConnState) {
 		if s.guard.changed(c, state); state == http.StateClosed {
 			s.ended <- struct{}{}

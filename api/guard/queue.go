@@ -69,14 +69,20 @@ func (q *fairQueue) push(c *conn) {
 	c.queue, c.queuedAt = q, q.bySource[c.source].Value.(*list.List).PushBack(c)
 }
 
-func (q *fairQueue) pop(now time.Time) *conn {
+// pop returns the next connection of a source that is eligible, or nil.
+func (q *fairQueue) pop(now time.Time, isEligible func(*source) bool) *conn {
 	first := q.sources.Front()
+	for first != nil && !isEligible(front(first.Value.(*list.List)).source) {
+		first = first.Next()
+	}
 	if first == nil {
 		return nil
 	}
 	c := front(first.Value.(*list.List))
-	if q.tookNewest = !q.tookNewest && now.Sub(c.since) > longWait; q.tookNewest {
-		c = q.sources.Back().Value.(*list.List).Back().Value.(*conn)
+	newest := q.sources.Back().Value.(*list.List).Back().Value.(*conn)
+	q.tookNewest = !q.tookNewest && now.Sub(c.since) > longWait && isEligible(newest.source)
+	if q.tookNewest {
+		c = newest
 	} else {
 		q.sources.MoveToBack(first)
 	}

@@ -33,7 +33,7 @@ func startSlots(t *testing.T, config *tls.Config) *slotServer {
 	}
 	s := &slotServer{parkingServer{guard: New(1000, nil), addr: l.Addr().String()},
 		make(chan error, 10), make(chan context.Context, 10)}
-	s.guard.slots, s.guard.parkFrom = 4, 1
+	s.guard.slots, s.guard.idleTime = 4, time.Hour
 	s.Server = s.guard.Server(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch ctx := r.Context(); r.URL.Path {
 		case "/agent":
@@ -53,27 +53,78 @@ func startSlots(t *testing.T, config *tls.Config) *slotServer {
 	return s
 }
 
+// shortenGraces spares a test the first seconds of a flood.
+func (s *slotServer) shortenGraces() {
+	s.guard.mu.Lock()
+	defer s.guard.mu.Unlock()
+	for _, from := range s.guard.sources {
+		from.grace = slotGrace{minGrace, time.Now()}
+	}
+}
+
+func TestSlots_SilentAndIdleConnectionsNeedNone(t *testing.T) {
+	s := startSlots(t, nil)
+	var clients []parkingClient
+	for range 20 {
+		silent, idle := s.dial(t), s.dial(t)
+		idle.exchange(t, requestFor("/a"), "/a")
+		clients = append(clients, silent, idle)
+	}
+	for _, c := range clients {
+		c.exchange(t, requestFor("/b"), "/b")
+	}
+}
+
+// batchingConn sends what was written only at the next read, so that several TLS records arrive together.
+type batchingConn struct {
+	net.Conn
+	batch *bufio.Writer
+}
+
+func (c batchingConn) Write(b []byte) (int, error) { return c.batch.Write(b) }
+
+func (c batchingConn) Read(b []byte) (int, error) {
+	c.batch.Flush()
+	return c.Conn.Read(b)
+}
+
+func TestParking_LosesNoRequestThatTLSHasBuffered(t *testing.T) {
+	model := httptest.NewTLSServer(nil) // for its certificate
+	model.Close()
+	raw := startSlots(t, model.TLS).dial(t)
+	secure := tls.Client(batchingConn{raw, bufio.NewWriter(raw)}, &tls.Config{InsecureSkipVerify: true})
+	c, second := parkingClient{secure, bufio.NewReader(secure)}, requestFor("/second")
+	for cut := range len(second) + 1 {
+		io.WriteString(c, requestFor("/agent"))
+		c.exchange(t, second[:cut], "/agent")
+		c.exchange(t, second[cut:], "/second")
+	}
+}
+
 func TestSlots_AFloodFromTheSameAddressEvictsOnlyItself(t *testing.T) {
 	for name, text := range map[string]string{
-		"silent":     "",
 		"header":     post,
 		"body":       post + "Host: a\r\nContent-Length: 9\r\n\r\n",
 		"large body": post + "Host: a\r\nContent-Length: 9999999\r\n\r\n",
-		"idle":       requestFor("/"),
 		"handler":    "POST /wait HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\n",
 		"pipelined":  requestFor("/") + requestFor("/wait"),
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := startSlots(t, nil)
 			agent := s.dial(t)
 			agent.exchange(t, requestFor("/agent"), "/agent")
 			io.WriteString(s.dial(t), requestFor("/stream"))
 			stream := <-s.streams
-			for range 20 {
+			s.shortenGraces()
+			for range 10 {
 				io.WriteString(s.dial(t), text)
 			}
 			s.dial(t).exchange(t, requestFor("/new"), "/new")
 			agent.exchange(t, requestFor("/agent"), "/agent")
+			for end := time.Now().Add(time.Minute); s.guard.Stats().Open > 4+2 && time.Now().Before(end); {
+				time.Sleep(time.Millisecond) // the new connection may have overtaken some
+			}
 			if open := s.guard.Stats().Open; open > 4+2 || stream.Err() != nil {
 				t.Errorf("%d connections are open; stream: %v", open, stream.Err())
 			}
@@ -83,7 +134,13 @@ func TestSlots_AFloodFromTheSameAddressEvictsOnlyItself(t *testing.T) {
 
 // queueFrom queues a connection from an address that ends in host.
 func queueFrom(l *listener, host byte) *conn {
-	return l.guard.admit(addressed{from: &net.TCPAddr{IP: net.IP{192, 0, 2, host}}}, l)
+	return queueConn(l, addressed{from: &net.TCPAddr{IP: net.IP{192, 0, 2, host}}})
+}
+
+func queueConn(l *listener, raw net.Conn) *conn {
+	c := l.guard.admit(raw, l)
+	l.slots.enqueue(c)
+	return c
 }
 
 type addressed struct {
@@ -96,7 +153,7 @@ func (a addressed) RemoteAddr() net.Addr { return a.from }
 // idleListener has no socket, and knows the addresses that end in 100 or more.
 func idleListener(most int) *listener {
 	known := func(a netip.Addr) bool { return a.As4()[3] >= 100 }
-	return &listener{guard: New(24_000, known), slots: slots{most: most, held: map[*conn]time.Time{}}}
+	return &listener{guard: New(24_000, known), slots: slots{most: most, held: map[*conn]slot{}}}
 }
 
 func TestSlots_SourcesTakeTurns(t *testing.T) {
@@ -120,22 +177,23 @@ func TestSlots_Victims(t *testing.T) {
 		after   time.Duration
 		want    []int
 	}{
-		"the oldest of the largest source": {[]byte{1, 2, 2, 2}, 4, 2 * slotGrace, []int{1}},
-		"none that is new":                 {[]byte{1, 2, 2, 2}, 4, slotGrace, nil},
-		"none while others make progress":  {[]byte{1, 1, 1, 1}, 3, time.Second, nil},
-		"none that waits for the CPU":      {[]byte{1, 1, 1, 1}, 0, time.Second, nil},
+		"the oldest of the largest source": {[]byte{1, 2, 2, 2}, 4, 2 * maxGrace, []int{1}},
+		"none that is new":                 {[]byte{1, 2, 2, 2}, 4, maxGrace, nil},
+		"none while others make progress":  {[]byte{1, 1, 1, 1}, 3, 2 * maxGrace, nil},
+		"none that waits for the CPU":      {[]byte{1, 1, 1, 1}, 0, 2 * maxGrace, nil},
 		"any in the end":                   {[]byte{1, 1, 1, 1}, 0, 2 * slotTime, []int{0}},
-		"no distant peer":                  {[]byte{100, 101, 102, 103}, 4, grace, nil},
-		"a stranger before a peer":         {[]byte{100, 100, 100, 1}, 4, time.Second, []int{3}},
+		"no distant peer":                  {[]byte{100, 101, 102, 103}, 4, maxGrace, nil},
+		"a stranger before a peer":         {[]byte{100, 100, 100, 1}, 4, 2 * maxGrace, []int{3}},
 	} {
-		l, now := idleListener(4), time.Now()
+		l, now := idleListener(6), time.Now()
 		var conns []*conn
 		for i, host := range c.hosts {
 			conns = append(conns, queueFrom(l, host))
 			l.slots.next(now.Add(time.Duration(i))).wire.isReading.Store(i < c.stalled)
 		}
 		var got []int
-		for _, v := range l.slots.victims(now.Add(c.after)) {
+		_, overdue := l.slots.victims(now.Add(c.after))
+		for _, v := range overdue {
 			got = append(got, slices.Index(conns, v))
 		}
 		if !slices.Equal(got, c.want) {
@@ -157,7 +215,7 @@ func TestTLSListener_BoundsFieldsAndHandshakes(t *testing.T) {
 	}
 	secure := tls.Client(s.dial(t), &tls.Config{InsecureSkipVerify: true})
 	c := parkingClient{secure, bufio.NewReader(secure)}
-	for range 3 { // parked in between, and more bytes than a handshake may have
+	for range 3 { // more bytes than a handshake may have
 		c.exchange(t, post+"Host: "+strings.Repeat("a", maxHandshake/2)+"\r\n\r\n", "/")
 	}
 	wantAnswer(c, post+fields(maxFields+1), "400 Bad Request")
@@ -189,7 +247,7 @@ func TestTrimQueue_ClosesTheFullestConnections(t *testing.T) {
 		for end := time.Now().Add(time.Minute); tcpinfo.Unread(raw) < size && time.Now().Before(end); {
 			time.Sleep(time.Millisecond)
 		}
-		sizes[l.guard.admit(raw, l)] = size
+		sizes[queueConn(l, raw)] = size
 	}
 	l.trimQueue(1000)
 	for c, size := range sizes {
@@ -211,17 +269,22 @@ func TestSlots_ALongQueueAlsoServesTheNewest(t *testing.T) {
 
 func TestSlots_AgentsLengthenTheGraceAndAFloodShortensIt(t *testing.T) {
 	l := idleListener(10)
-	s := queueFrom(l, 1).source
-	for range 1000 {
+	flooding, other, now := queueFrom(l, 1).source, queueFrom(l, 2).source, time.Now()
+	want := func(when string, from *source, after, grace time.Duration) {
+		t.Helper()
+		if got := l.slots.graceOf(from, now.Add(after)); got != grace {
+			t.Errorf("%s: %v, want %v", when, got, grace)
+		}
+	}
+	want("at first", flooding, 0, maxGrace)
+	for range 100 {
+		l.slots.shortenGrace(flooding, now)
+	}
+	want("in a flood", flooding, 0, minGrace)
+	want("beside a flood", other, 0, maxGrace-maxGrace/graceDecay)
+	want("after a flood", flooding, 2*graceMemory, maxGrace)
+	for range 100 {
 		Trust(withConn(t.Context(), queueFrom(l, 1)))
 	}
-	if got := s.grace(); got != slotGrace+maxCredit {
-		t.Errorf("after agents: %v", got)
-	}
-	for range 300 {
-		l.guard.evict(queueFrom(l, 1))
-	}
-	if got := s.grace(); got > 2*slotGrace {
-		t.Errorf("after a flood: %v", got)
-	}
+	want("after agents", flooding, 0, maxGrace)
 }

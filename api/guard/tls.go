@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"os"
 	"sync/atomic"
 )
 
@@ -19,6 +20,17 @@ type wire struct {
 	isReading atomic.Bool
 	// handshake limits reads while it is not nil.
 	handshake *io.LimitedReader
+	// isPaused makes reads time out at once.
+	isPaused bool
+	// ahead is what readAhead has read.
+	ahead []byte
+}
+
+// readAhead waits until the connection is readable, without a poller.
+func (w *wire) readAhead() {
+	first := make([]byte, 1)
+	n, _ := w.Conn.Read(first) // after an error the next read fails too
+	w.ahead = first[:n]
 }
 
 // Read implements net.Conn.
@@ -26,6 +38,12 @@ func (w *wire) Read(b []byte) (int, error) {
 	w.isReading.Store(true)
 	defer w.isReading.Store(false)
 	switch {
+	case w.isPaused:
+		return 0, os.ErrDeadlineExceeded
+	case len(w.ahead) > 0:
+		n := copy(b, w.ahead)
+		w.ahead = w.ahead[n:]
+		return n, nil
 	case w.handshake == nil:
 		return w.Conn.Read(b)
 	case w.handshake.N == 0:
