@@ -140,6 +140,8 @@ type Config struct {
 
 	// Peers are the addresses of the agents; the server adds those where agents proved who they are. Nil for none.
 	Peers *guard.Peers
+	// Guard limits the connections of the listener, and is only asked for its counters. Nil for none.
+	Guard *guard.Guard
 	// ReportTTL is how long an agent nobody expects is remembered after its last report; 0 means an hour.
 	ReportTTL time.Duration
 	// MaxAgents bounds the agents and records; 0 means twice the Peers, and at least 20,200.
@@ -377,6 +379,14 @@ func (s *Server) Deliveries() []Deliveries {
 		return nil
 	}
 	return s.cfg.Deliveries()
+}
+
+// ConnectionsEvicted counts the connections that were reset to make room for others.
+func (s *Server) ConnectionsEvicted() uint64 {
+	if s.cfg.Guard == nil {
+		return 0
+	}
+	return s.cfg.Guard.Stats().Evicted
 }
 
 // DiagnosisPanics counts the panics that diagnosis has recovered from since the server started.

@@ -68,6 +68,8 @@ func (s *source) Enrolments() api.Enrolments {
 	e.Refused[trust.EnrolToken] = 2
 	return e
 }
+func (s *source) ConnectionsEvicted() uint64 { return 7 }
+
 func (s *source) DiagnosisPanics() uint64 { return 0 }
 
 func (s *source) Deliveries() []api.Deliveries {

@@ -32,6 +32,7 @@ type Source interface {
 	Enrolments() api.Enrolments
 	Deliveries() []api.Deliveries
 	DiagnosisPanics() uint64
+	ConnectionsEvicted() uint64
 	NetworkName() string
 }
 
@@ -78,6 +79,8 @@ var (
 	diagnosisPanics = prometheus.NewDesc("netchecker_diagnosis_panics_total",
 		"Panics of the diagnosis. While it grows, findings may lack causes or be out of date; the log has the stack.",
 		nil, nil)
+	connectionsEvicted = prometheus.NewDesc("netchecker_connections_evicted_total",
+		"HTTP connections that the server reset to make room for others, in a flood or an overload.", nil, nil)
 	podsCurrent = prometheus.NewDesc("netchecker_pods_current",
 		"1 while the list of the agents that should exist is current, "+
 			"0 while the API server of Kubernetes has not sent or renewed it.", nil, nil)
@@ -145,6 +148,7 @@ func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink
 	collectIntake(ch, c.source.Rows(), rowsAccepted, rowsRelayed, rowsBytes, rowsRefused)
 	collectIntake(ch, c.source.Reports(), reportsAccepted, reportsRelayed, reportsBytes, reportsRefused)
 	series.Counter(ch, oldSignatures, c.source.Rows().OldVersion+c.source.Reports().OldVersion)
+	series.Counter(ch, connectionsEvicted, c.source.ConnectionsEvicted())
 	collectEnrolments(ch, c.source.Enrolments())
 	collectDeliveries(ch, c.source.Deliveries())
 }

@@ -151,6 +151,7 @@ type Server struct {
 	kube   *kubernetes
 	tls    bool // it speaks HTTPS
 	peers  guard.Peers
+	door   *guard.Guard
 	// identity is what the server proves in gossip.
 	identity *identity
 	told     atomic.Pointer[toldRoster]
@@ -179,6 +180,7 @@ func newServer(cfg Config) (*Server, error) {
 	s.publishReloadNote()
 	s.matrix.KeepPathTotals(cfg.PairMetricsNodes)
 	s.diagnosis.s = s
+	s.door = guard.ForPeers(&s.peers)
 	s.coverage.Store(&coverage.Report{State: coverage.Pending, Gaps: []coverage.Gap{}})
 	return s, nil
 }
@@ -243,12 +245,11 @@ func Run(ctx context.Context, cfg Config) error {
 }
 
 func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listener) error {
-	door := guard.ForPeers(&s.peers)
-	front := door.Server(s.named(face.Handler()))
+	front := s.door.Server(s.named(face.Handler()))
 	front.RegisterOnShutdown(face.EndStreams)
 	front.ErrorLog = slog.NewLogLogger(s.log.Handler(), slog.LevelDebug)
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return s.serve(front, door, listener) })
+	g.Go(func() error { return s.serve(front, s.door, listener) })
 	g.Go(func() error {
 		<-ctx.Done()
 		fresh, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownGrace)
@@ -344,6 +345,7 @@ func (s *Server) face(kept api.Store) (*api.Server, error) {
 		Matrix:          s.matrix,
 		Roster:          s.roster,
 		Peers:           &s.peers,
+		Guard:           s.door,
 		Sighted:         s.sighted,
 		Findings:        s.diagnosis.findings,
 		Coverage:        s.coverage.Load,

@@ -17,6 +17,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -124,6 +125,14 @@ func wantOK(t *testing.T, url string) {
 	t.Logf("a new connection took %v", time.Since(began).Round(time.Millisecond))
 }
 
+func wantEvictions(t *testing.T, s *bytesServer, metric string) {
+	t.Helper()
+	status, text := fetch(s.url + "/metrics")
+	if !regexp.MustCompile(`(?m)^` + metric + ` [1-9]`).MatchString(text) {
+		t.Errorf("/metrics: status %d, and %s is not above 0", status, metric)
+	}
+}
+
 func TestUnfinishedRequests_ExhaustNoServer(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -147,6 +156,7 @@ func TestUnfinishedRequests_ExhaustNoServer(t *testing.T) {
 				wantOK(t, s.url+"/healthz")
 				agentsGoOn(t, s, 1)
 			})
+			wantEvictions(t, s, "netchecker_connections_evicted_total")
 		})
 	}
 }
@@ -163,6 +173,7 @@ func TestUnfinishedRequests_ExhaustNoCanary(t *testing.T) {
 func TestUnfinishedRequests_ExhaustNoAgent(t *testing.T) {
 	s := startChild(t, agentEnv+"="+agentAt(0))
 	withstandsAll(t, s, s.url+"/healthz")
+	wantEvictions(t, s, "netchecker_agent_connections_evicted_total")
 	t.Run("gossip", func(t *testing.T) {
 		s.host = seeds()[0]
 		withstands(t, s, ownAddress, []string{"silent"}, func(t *testing.T) { wantOK(t, s.url+"/healthz") })

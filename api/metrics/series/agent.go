@@ -37,6 +37,8 @@ type AgentSnapshot struct {
 	// Relay counts what peers asked this agent to relay: done, and refused or not delivered.
 	RelayDone, RelayRefused uint64
 	Throttle                Throttle
+	// Evicted counts the HTTP connections that were reset to make room for others.
+	Evicted uint64
 }
 
 // Throttle is the sysctl that slows an agent down and the probes a second that it allows; the zero value for none.
@@ -116,6 +118,8 @@ var (
 		"Rows and reports by how they reached the server: direct, relayed, or failed.", []string{"way"}, nil)
 	agentRelay = prometheus.NewDesc("netchecker_agent_relays_total",
 		"Messages that peers asked this agent to relay.", []string{"result"}, nil)
+	agentEvicted = prometheus.NewDesc("netchecker_agent_connections_evicted_total",
+		"HTTP connections that the agent reset to make room for others, in a flood or an overload.", nil, nil)
 	pathPercentile = prometheus.NewDesc("netchecker_path_rtt_percentile_seconds",
 		"Round trips of the path's last 256 small UDP probes, by percentile.",
 		[]string{"source", "destination", "path", "family", "percentile"}, nil)
@@ -175,6 +179,7 @@ func (a *Agent) Collect(ch chan<- prometheus.Metric) {
 	Counter(ch, agentRequests, r.Strays, "stray")
 	Counter(ch, agentRequests, r.Bad, "bad")
 	Counter(ch, agentRequests, r.Dropped, "dropped")
+	Counter(ch, agentEvicted, s.Evicted)
 	if s.Throttle.Rate > 0 {
 		Gauge(ch, agentThrottle, float64(s.Throttle.Rate), s.Throttle.Sysctl)
 	}
