@@ -12,8 +12,8 @@ const (
 	graceMemory = 5 * time.Second
 )
 
-// slotGrace is how long a stalled connection keeps its slot in any case. A burst of slow agents looks like a flood until
-// they finish their requests, so it begins at maxGrace, and only connections that have exceeded it shorten it.
+// slotGrace is how long a stalled connection keeps its slot in any case. A burst of slow agents looks like a flood
+// until they finish their requests, so it begins at maxGrace, and only connections that have exceeded it shorten it.
 type slotGrace struct {
 	left      time.Duration
 	shortened time.Time

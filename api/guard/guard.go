@@ -51,7 +51,7 @@ type Guard struct {
 	slots int
 	// idleTime is how long a connection may be silent between requests.
 	idleTime time.Duration
-	// parksOnlyAgents is for listeners whose other clients close at once, as TCP probes do: parking would waste CPU time.
+	// parksOnlyAgents is for listeners whose other clients close at once, as TCP probes do: parking wastes CPU time.
 	parksOnlyAgents bool
 
 	mu      sync.Mutex // guards everything below

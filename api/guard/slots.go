@@ -75,8 +75,8 @@ func (s *slots) enqueue(c *conn) {
 	s.signal()
 }
 
-// next returns a connection that needs no slot or has got one, or nil. The last quarter of the slots is for sources that
-// hold none, and the last eighth for known ones, so that they need not wait for a flood's grace to end.
+// next returns a connection that needs no slot or has got one, or nil. The last quarter of the slots is for sources
+// that hold none, and the last eighth for known ones, so that they need not wait for a flood's grace to end.
 func (s *slots) next(now time.Time) *conn {
 	if first := s.trusted.Front(); first != nil {
 		return s.trusted.Remove(first).(*conn)
