@@ -1,0 +1,102 @@
+// Package viewtest prepares the view of one round, for tests of a single stage of the diagnosis.
+package viewtest
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/probe"
+)
+
+// Mesh has the nodes node1, node2 and so on, each with two agents that have just reported.
+type Mesh struct {
+	Nodes int
+	// Fails chooses the paths on which Probes time out; nil for none.
+	Fails func(from, to mesh.Key) bool
+	// Probes is nil for all kinds.
+	Probes []probe.Kind
+	// Head, if set, adds what an agent reports besides its paths.
+	Head func(*mesh.Row)
+}
+
+// Touching chooses the paths between a node and the others, of the given kinds or else of all.
+func Touching(node string, kinds ...mesh.PathKind) func(from, to mesh.Key) bool {
+	return func(from, to mesh.Key) bool {
+		isOfKind := len(kinds) == 0 || slices.Contains(kinds, mesh.KindOf(from.Network, to.Network))
+		return isOfKind && (from.Node == node) != (to.Node == node)
+	}
+}
+
+// Between chooses the paths between two nodes.
+func Between(a, b string) func(from, to mesh.Key) bool {
+	return func(from, to mesh.Key) bool { return Touching(a)(from, to) && Touching(b)(from, to) }
+}
+
+// Leaving chooses the paths between some nodes and the rest.
+func Leaving(nodes ...string) func(from, to mesh.Key) bool {
+	return func(from, to mesh.Key) bool {
+		return slices.Contains(nodes, from.Node) != slices.Contains(nodes, to.Node)
+	}
+}
+
+// View returns the server's view of the mesh.
+func (m Mesh) View(t testing.TB) *mesh.View {
+	t.Helper()
+	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	registry, matrix := mesh.NewRegistry(time.Hour, time.Hour), mesh.NewMatrix()
+	for n := 1; n <= m.Nodes; n++ {
+		for network := range mesh.Network(mesh.Networks) {
+			registry.Alive(mesh.Agent{
+				Name: fmt.Sprintf("agent-%s-%d", network, n),
+				Key:  mesh.Key{Node: fmt.Sprint("node", n), Network: network},
+				IPv4: netip.AddrFrom4([4]byte{10, byte(network), byte(n), 2}), ProbePort: 8095, MTU: 1450, Boot: 1,
+			}, now)
+		}
+	}
+	roster := registry.Roster()
+	matrix.SetRoster(roster, now)
+	table, err := mesh.TableOf(roster)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, member := range roster.Agents {
+		if err := matrix.Put(m.row(member.Agent, table), "", now); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return matrix.View(now)
+}
+
+func (m Mesh) row(source mesh.Agent, table *mesh.Table) *mesh.Row {
+	head := mesh.Row{Source: source, Interval: time.Second, Turn: probe.LeastPeriod, Sequence: 1}
+	if m.Head != nil {
+		m.Head(&head)
+	}
+	row := mesh.RowOf(head, table)
+	for column := range table.Len() {
+		if to := table.Dest(column).Key; to != source.Key {
+			row.Set(column, m.statuses(source.Key, to))
+		}
+	}
+	row.Seal()
+	return row
+}
+
+func (m Mesh) statuses(from, to mesh.Key) *[probe.Kinds]probe.Status {
+	var all [probe.Kinds]probe.Status
+	isHit := m.Fails != nil && m.Fails(from, to)
+	for _, k := range probe.AllKinds() {
+		all[k] = probe.Status{State: probe.OK, RTT: time.Millisecond, MaxBytes: 1450, Age: time.Hour}
+		if isHit && (m.Probes == nil || slices.Contains(m.Probes, k)) {
+			all[k] = probe.Status{
+				State: probe.Failing, Code: probe.CodeTimeout, Age: time.Minute,
+				Loss: probe.LossOf(1, 1), Forward: probe.LossUnknown, Return: probe.LossUnknown,
+			}
+		}
+	}
+	return &all
+}
