@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"netchecker/test/leak"
+	"netchecker/test/overlap"
 )
 
 // TestMain fails when a goroutine outlives the tests, and is main of the children that some tests start.
 func TestMain(m *testing.M) {
+	overlap.Allow()
 	if text := os.Getenv(childVariable); text != "" {
 		runChild(text)
 		os.Exit(0)

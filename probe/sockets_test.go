@@ -90,6 +90,7 @@ func mute(t *testing.T, treat func(net.Conn)) uint16 {
 
 // TestSockets needs no privilege: everything is on the loopback interface.
 func TestSockets(t *testing.T) {
+	t.Parallel()
 	port := agentOn(t, 7)
 	at := func(host string, port uint16) netip.AddrPort {
 		return netip.AddrPortFrom(netip.MustParseAddr(host), port)
@@ -215,6 +216,7 @@ func (c *crooked) serveTCP(conn net.Conn) {
 
 // A peer must not be able to use up our descriptors.
 func TestSockets_a_tcp_probe_is_not_answered_over_udp(t *testing.T) {
+	t.Parallel()
 	e7, l := echoOn(t, 7)
 	e7.Close() // the port is free for both
 	at := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), e7.Port())
@@ -281,6 +283,7 @@ func TestSockets_NewEngine_says_what_is_wrong(t *testing.T) {
 
 // A port that is replaced while answers are on their way still receives them.
 func TestSockets_replaced_ports_lose_nothing(t *testing.T) {
+	t.Parallel()
 	port := agentOn(t, 7)
 	e, err := probe.NewEngine(probe.Config{Self: 1, Boot: 1, IPv4: true, Local4: netip.MustParseAddr("127.0.0.1"),
 		Off: [probe.Kinds]bool{probe.MTU: true, probe.TCP: true, probe.ICMP: true}})

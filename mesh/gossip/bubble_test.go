@@ -84,6 +84,7 @@ func TestLeftWaitsForItsSuccessor(t *testing.T) {
 
 // A farewell that one in many misses would make a dead agent of one that left.
 func TestEveryoneHearsTheFarewell(t *testing.T) {
+	t.Parallel()
 	for _, n := range []int{2, 5, 9, 20} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			bubble(t, func(t *testing.T, net *memnet) {

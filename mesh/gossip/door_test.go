@@ -222,6 +222,7 @@ func TestInClearNoMessageEndsAMember(t *testing.T) {
 // TestUnfinishedMessagesTakeNoMemory has strangers begin large messages: together they get their share, and a
 // peer's list passes.
 func TestUnfinishedMessagesTakeNoMemory(t *testing.T) {
+	t.Parallel()
 	stranger := netip.MustParseAddr("127.0.0.9")
 	g := start(t, Config{Self: loopAgent(0), Bind: loopback, Keys: [][]byte{doorKey},
 		Known: func(a netip.Addr) bool { return a != stranger }})
@@ -254,6 +255,7 @@ func TestUnfinishedMessagesTakeNoMemory(t *testing.T) {
 
 // TestMemberlistsOwnEncryptionIsOurs joins members of earlier versions, whose memberlist encrypts itself.
 func TestMemberlistsOwnEncryptionIsOurs(t *testing.T) {
+	t.Parallel()
 	g := startKeyed(t, 0)
 	old := loopAgent(1)
 	c := tuning(old.Name, false, &logWriter{log: quiet})

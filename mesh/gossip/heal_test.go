@@ -9,6 +9,7 @@ import (
 )
 
 func TestPartitionHeals(t *testing.T) {
+	t.Parallel()
 	for _, n := range []int{2, 5, 20} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			bubble(t, func(t *testing.T, net *memnet) {
@@ -83,6 +84,7 @@ func TestHalvesFindEachOther(t *testing.T) {
 // Gossip must not call anybody dead because of lost packets: a quarter of them in each direction,
 // so that half of all pings fail.
 func TestLostPacketsKillNobody(t *testing.T) {
+	t.Parallel()
 	bubble(t, func(t *testing.T, net *memnet) {
 		random := rand.New(rand.NewPCG(3, 4))
 		net.setDrop(func(_, _ netip.AddrPort) bool { return random.IntN(4) == 0 })

@@ -144,6 +144,7 @@ func TestTheWholeMeshIsProvenAndEachSealIsVerifiedOnce(t *testing.T) {
 // TestNobodySpeaksForAProvenMember has somebody who holds the gossip key say of a proven agent whatever
 // they like. The roster of nobody changes.
 func TestNobodySpeaksForAProvenMember(t *testing.T) {
+	t.Parallel()
 	victim := testAgent(1)
 	elsewhere := victim
 	elsewhere.IPv4, elsewhere.Boot = netip.MustParseAddr("10.66.6.6"), victim.Boot+1e9

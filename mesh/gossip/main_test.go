@@ -7,11 +7,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"netchecker/test/overlap"
 )
 
 // TestMain fails when a goroutine of ours is left. Memberlist's pings in flight give up within
 // 20 s of its shutdown.
 func TestMain(m *testing.M) {
+	overlap.Allow()
 	code := m.Run()
 	if code == 0 {
 		if left := leftGoroutines(30 * time.Second); left != "" {

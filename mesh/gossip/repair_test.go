@@ -32,6 +32,7 @@ func TestDigestRepairs(t *testing.T) {
 }
 
 func TestNoRepairsInPeace(t *testing.T) {
+	t.Parallel()
 	bubble(t, func(t *testing.T, net *memnet) {
 		members := net.mesh(t, 20)
 		time.Sleep(time.Minute)

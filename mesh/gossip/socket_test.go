@@ -160,6 +160,7 @@ func TestPacketsOfABusyMesh(t *testing.T) {
 }
 
 func TestMeshOverIPv6(t *testing.T) {
+	t.Parallel()
 	var members []*Gossip
 	var seeds []string
 	for i := range 4 {

@@ -30,6 +30,7 @@ func page(status int, body string) func(net.Conn) {
 }
 
 func TestFetch_ClassifiesAnswers(t *testing.T) {
+	t.Parallel()
 	const chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n"
 	const events = chunked + "Content-Type: text/event-stream; charset=utf-8\r\n"
 	timeout, foreign := Outcome{Failure: Timeout}, Outcome{Other, "the answer is not HTTP/1"}
@@ -63,6 +64,7 @@ func TestFetch_ClassifiesAnswers(t *testing.T) {
 }
 
 func TestFetch_EndsOnASlowEndlessStream(t *testing.T) {
+	t.Parallel()
 	addr := serve(t, func(conn net.Conn) {
 		for _, err := io.WriteString(conn, "HTTP/1.1 200 OK\r\n\r\n"); err == nil; time.Sleep(spacing) {
 			_, err = io.WriteString(conn, "x")
@@ -74,6 +76,7 @@ func TestFetch_EndsOnASlowEndlessStream(t *testing.T) {
 }
 
 func TestFetch_RecognisesTheOtherScheme(t *testing.T) {
+	t.Parallel()
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	defer server.Close()
 	closesOnHTTP := serve(t, func(conn net.Conn) { page(200, "")(tls.Server(conn, server.TLS)) })

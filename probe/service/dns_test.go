@@ -229,6 +229,7 @@ func TestAClosedPortIsRefused(t *testing.T) {
 var closedPort = netip.MustParseAddrPort("127.0.0.1:1")
 
 func TestSilenceIsATimeOutByUDPAndAHungProcessByTCP(t *testing.T) {
+	t.Parallel()
 	s := startDNS(t, func([]byte) [][]byte { return nil })
 	for kind, want := range map[string]probe.Code{
 		probe.ServiceDNSUDP: probe.CodeTimeout, probe.ServiceDNSTCP: probe.CodeHung,

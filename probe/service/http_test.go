@@ -189,6 +189,7 @@ func TestAnHTTPServiceMayHaveToAnswerWithACertainStatus(t *testing.T) {
 }
 
 func TestAHungHTTPServiceConnectsAndIsSilent(t *testing.T) {
+	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		<-r.Context().Done()
 	}))

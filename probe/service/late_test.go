@@ -215,6 +215,7 @@ func TestTheIntervalGrowsWithTheMesh(t *testing.T) {
 // By the kernel's own timers: a handshake that nobody answers, nor its repeat, is given up long before
 // an answer.
 func TestAHandshakeIsGivenUpSoon(t *testing.T) {
+	t.Parallel()
 	ownNamespace(t)
 	iptables(t, "-p tcp -d 127.0.0.2 -j DROP")
 	for _, target := range []Target{
@@ -232,6 +233,7 @@ func TestAHandshakeIsGivenUpSoon(t *testing.T) {
 }
 
 func TestASilentConnectionIsKnownWhileItLasts(t *testing.T) {
+	t.Parallel()
 	listener, err := net.Listen("tcp", "127.0.0.1:0") // the kernel connects, nobody accepts
 	if err != nil {
 		t.Fatal(err)

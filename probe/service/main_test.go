@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"netchecker/test/leak"
+	"netchecker/test/overlap"
 )
 
 // TestMain has the system believe the tests' authority, and fails when a goroutine is left: nothing here may outlive
 // the call that started it.
 func TestMain(m *testing.M) {
+	overlap.Allow()
 	folder, err := os.MkdirTemp("", "netchecker-service")
 	if err == nil {
 		err = trustAuthority(folder)

@@ -45,6 +45,7 @@ func kiss(code string) func(answer []byte) {
 }
 
 func TestATimeServerIsAsked(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		change func(answer []byte)
 		state  probe.State

@@ -127,6 +127,7 @@ func (m *watchers) timeToFail(isDead func(agent int, t Target) bool) time.Durati
 }
 
 func TestRotation_KeepsTheBudgetAtAnySize(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		nodes, dnsPods, apiServers int
 		spare, most                float64
@@ -157,6 +158,7 @@ func TestRotation_OwnTargetsUseWhatProbesLeave(t *testing.T) {
 }
 
 func TestRotation_FindsFaultsAsFastAsWithoutABudget(t *testing.T) {
+	t.Parallel()
 	for name, isDead := range map[string]func(int, Target) bool{
 		"a dead DNS pod": func(_ int, t Target) bool { return strings.HasPrefix(t.Name, "dns-endpoint-1-") },
 		"a dead API server": func(_ int, t Target) bool {

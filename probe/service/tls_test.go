@@ -204,6 +204,7 @@ func TestATLSServerIsFoundAtAnyAddressOfItsName(t *testing.T) {
 }
 
 func TestATLSServerThatIsSlowOrSilent(t *testing.T) {
+	t.Parallel()
 	config := &tls.Config{Certificates: []tls.Certificate{trusted().issue(time.Now(), "127.0.0.1")}}
 	slow := listen(t, "127.0.0.1:0", &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		time.Sleep(SlowAfter)

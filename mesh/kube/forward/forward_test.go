@@ -23,9 +23,11 @@ import (
 
 	"netchecker/mesh/kube"
 	"netchecker/mesh/kube/forward/forwardtest"
+	"netchecker/test/overlap"
 )
 
 func TestMain(m *testing.M) {
+	overlap.Allow()
 	kube.RouteLogs(slog.New(slog.DiscardHandler))
 	os.Exit(m.Run())
 }
@@ -169,25 +171,38 @@ func TestTheServerThatKnowsMostComesFirst(t *testing.T) {
 }
 
 func TestANodeThatDoesNotAnswerIsGivenUp(t *testing.T) {
+	t.Parallel()
 	for by, prepare := range map[string]func(*forwardtest.Cluster){
 		"websocket": func(*forwardtest.Cluster) {},
 		"spdy":      func(c *forwardtest.Cluster) { c.WithoutWebSockets() },
 	} {
-		t.Run(by, func(t *testing.T) {
+		start := func(t *testing.T) *forwardtest.Cluster {
+			t.Parallel()
 			c := forwardtest.New(t)
 			prepare(c)
 			c.Pod("server-1", time.Hour, says("server-1"))
 			c.Pod("server-2", time.Minute, says("server-2"))
 			c.Hang("server-1")
+			return c
+		}
+		t.Run(by+", one hangs", func(t *testing.T) {
+			c := start(t)
 			if got, err := ask(t, client(t, impatient(t, c, "server-1")), ""); err != nil || got != "server-2 ping " {
 				t.Errorf("%q, %v", got, err)
 			}
+		})
+		t.Run(by+", both hang", func(t *testing.T) {
+			c := start(t)
 			c.Hang("server-2")
 			_, err := ask(t, client(t, impatient(t, c, "server-1", "server-2")), "")
 			known, is := errors.AsType[*Error](err)
 			if !is || known.Error() != `context "prod": server pod server-1: no answer within 3s` {
 				t.Errorf("%v", err)
 			}
+		})
+		t.Run(by+", cancelled", func(t *testing.T) {
+			c := start(t)
+			c.Hang("server-2")
 			ctx, cancel := context.WithCancel(t.Context())
 			time.AfterFunc(100*time.Millisecond, cancel)
 			if _, err := open(t, c).TLS(ctx); !errors.Is(err, context.Canceled) {
@@ -198,6 +213,7 @@ func TestANodeThatDoesNotAnswerIsGivenUp(t *testing.T) {
 }
 
 func TestAConnectionThatComesTooLateIsClosed(t *testing.T) {
+	t.Parallel()
 	c := forwardtest.New(t)
 	c.WithoutWebSockets()
 	c.Pod("server-1", time.Hour, says("server-1"))
