@@ -15,7 +15,7 @@ export GOFLAGS     := $(strip $(filter-out -trimpath,$(GOFLAGS)) -trimpath)
 # Modules beside the product's, so that their requirements do not become its own.
 MODULES := tools test/deploy test/web test/kube
 # The build tags of the tests that plain go test leaves out. docs/development/building.md explains them.
-ALL_TAGS := sweep,lab,load,compat
+ALL_TAGS := long,sweep,lab,load,compat
 # The labs that make test runs: one real fault, and the tests of probe that have the tag lab.
 QUICK_LABS = TestTheDemonstration \
 	$(shell grep -rlx '//go:build lab' probe | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p')
@@ -46,7 +46,7 @@ TEST_TIMEOUT    ?= 30m
 CLUSTER_TIMEOUT ?= 120m
 PKG          ?= ./...
 RUN          ?=
-TAGS         ?= $(ALL_TAGS)
+TAGS         ?=
 COUNT        ?= 20
 JOBS         ?= 4
 BENCH        ?= .
@@ -190,13 +190,13 @@ test-slow:
 # With -p 1, go test neither compiles nor tests another package while a lab or a cluster runs.
 .PHONY: unit unit-labs race compat deployment web lab-sample cluster-sample seeds e2e lab-tests load-tests
 unit:
-	@$(GOTEST) -p 4 ./...
+	@$(GOTEST) -tags "$(TAGS)" -p 4 ./...
 unit-labs: setup-lab
 	@$(GOTEST) -tags lab -p 1 $(call only,$(QUICK_LABS)) ./test/e2e ./probe/...
 # The programs that these tests start are built without the race detector. client-go is most of what has to be
 # compiled again, which takes half as long without optimisation and debug information.
 race: setup-lab setup-race
-	@CGO_ENABLED=1 $(GOTEST) -tags lab -race -gcflags 'k8s.io/client-go/...=-N -l -dwarf=false' -exec 'env CGO_ENABLED=0' \
+	@CGO_ENABLED=1 $(GOTEST) -tags long,lab -race -gcflags 'k8s.io/client-go/...=-N -l -dwarf=false' -exec 'env CGO_ENABLED=0' \
 		$(call except,./api/... ./cmd/... ./internal/... ./mesh/... ./probe/...,$(NO_RACE))
 compat:
 	@$(GOTEST) -tags compat ./test/compat
@@ -222,7 +222,7 @@ load-tests: setup-lab
 # Copies that run at once are the load, and a test that mostly waits is done sooner.
 .PHONY: repeat
 repeat: ## the tests of PKG (or those that match RUN) COUNT times in random order, JOBS at once, to find flaky ones
-	@GOFLAGS="$(GOFLAGS) -tags=$(TAGS)" test/repeat.sh "$(PKG)" "$(COUNT)" "$(JOBS)" -test.run "$(RUN)" -test.timeout $(TEST_TIMEOUT)
+	@GOFLAGS="$(GOFLAGS) -tags=$(or $(TAGS),$(ALL_TAGS))" test/repeat.sh "$(PKG)" "$(COUNT)" "$(JOBS)" -test.run "$(RUN)" -test.timeout $(TEST_TIMEOUT)
 
 .PHONY: test-cluster
 test-cluster: setup-lab setup-cluster setup-deploy ## the tests on a real Kubernetes on this machine (root)

@@ -15,6 +15,7 @@ import (
 // What looks like a fault of the catalogue and is another one, or something outside of what nodes can see, must not be
 // called by its name: people follow the advice.
 func TestWhatOnlyLooksAlikeIsNotCalledSo(t *testing.T) {
+	t.Parallel()
 	onSick := func(change func(s *evidence.Snapshot)) func(at place, s *evidence.Snapshot) {
 		return func(at place, s *evidence.Snapshot) {
 			if at == (place{sick, mesh.Host}) {

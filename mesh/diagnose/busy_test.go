@@ -56,6 +56,7 @@ func conclusionOf(f *Finding) *causes.Claim {
 }
 
 func TestExperiments_PlaceALostTunnelOnABusyNode(t *testing.T) {
+	t.Parallel()
 	inInput := func(s *evidence.Snapshot) { vanish(s, 230) }
 	for name, c := range map[string]struct {
 		fault fault
@@ -81,7 +82,7 @@ func TestExperiments_PlaceALostTunnelOnABusyNode(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := busyWorld(t, 5, c.setUp)
 			w.inject(c.fault)
-			found := w.run(40 * time.Second)
+			found := w.settle(40 * time.Second)
 			if len(found) != 1 || found[0].Cause != causes.VXLANPortBlocked ||
 				!strings.Contains(found[0].Title, "8472") {
 				t.Fatalf("found %+v", found)
@@ -114,6 +115,7 @@ func TestExperiments_DoNotDelayTheFinding(t *testing.T) {
 }
 
 func TestExperiments_AreRepeatedAtOnceWhileAnotherServerDisplacesThem(t *testing.T) {
+	t.Parallel()
 	w := busyWorld(t, 5, nil)
 	w.isDisplaced = func(at place) bool { return at.node == sick }
 	w.inject(tunnelLost(0, nil))

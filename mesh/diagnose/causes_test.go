@@ -492,13 +492,14 @@ func evidenceNamesTheCause(t *testing.T, inSweep bool) {
 					continue
 				}
 				t.Run(fmt.Sprintf("%s/%d/%d", f.name, n, seed), func(t *testing.T) {
+					t.Parallel()
 					rng := rand.New(rand.NewPCG(seed, uint64(n)))
 					k := rng.IntN(n)
 					o := (k + 1 + rng.IntN(n-1)) % n
 					w := startWithEvidence(t, n)
 					truth := f.truth(w, k, o)
 					w.inject(truth.fault)
-					found := w.run(14 * time.Second)
+					found := w.settle(14 * time.Second)
 					for _, wrong := range w.check(found, truth) {
 						t.Error(wrong)
 					}

@@ -78,6 +78,7 @@ func TestCanary_NamesAStaleNodeUntilANewAddressWorks(t *testing.T) {
 }
 
 func TestCanary_BlamesItsNodeOnlyOnceOneHasAnswered(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 5, nil).start()
 	isDenied := func(node int, _ string) bool { return node != 1 }
 	wantSummaries(t, "denied from the start", w.canaryRound(10, isDenied))

@@ -336,6 +336,7 @@ func TestSilenceIsNoRecovery(t *testing.T) {
 }
 
 func TestAFindingComesSoonAndKeepsItsWords(t *testing.T) {
+	t.Parallel()
 	for _, family := range families() {
 		w := newWorld(t, 6, nil).start()
 		truth := family.make(6, w.rng)

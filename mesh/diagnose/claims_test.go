@@ -67,6 +67,7 @@ func (w *world) areWell(isOf func(from, to place) bool) bool {
 }
 
 func TestAnOpenFindingCallsNothingWellThatALaterFaultHits(t *testing.T) {
+	t.Parallel()
 	w := plane{reads: ciliumVXLAN}.start(t)
 	w.inject(fault{path: overlayBoth})
 	w.run(20 * time.Second)

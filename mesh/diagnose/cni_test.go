@@ -9,6 +9,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe/evidence"
+	"netchecker/test/long"
 )
 
 // ciliumWorld has Cilium on all nodes, whose agents are in some state.
@@ -66,6 +67,7 @@ func intoSickPod(from, to place) (effect, bool) {
 }
 
 func TestCilium_ProvesADropByItsReason(t *testing.T) {
+	t.Parallel()
 	// Before Linux 6.6, Cilium's programs are tc filters.
 	inFilters := onSick(func(s *evidence.Snapshot) {
 		for _, l := range s.Links {
@@ -103,6 +105,7 @@ func TestCilium_ProvesADropByItsReason(t *testing.T) {
 }
 
 func TestCilium_OtherDropsProveNothing(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		reason  string
 		counter dropCounter
@@ -134,6 +137,7 @@ func TestCilium_SaysHowToTurnOnMetrics(t *testing.T) {
 }
 
 func TestCNINotes_QuoteTheNodesOfAFinding(t *testing.T) {
+	t.Parallel()
 	frozen := evidence.CNIAgent{Program: evidence.Cilium, Health: evidence.CNISilent}
 	stuck := evidence.CNIAgent{Program: evidence.Felix, Health: evidence.CNIUnhealthy, Detail: "Loop: timed out"}
 	atSick, everywhere := fault{path: intoSickPod}, fault{path: onOther(dies(true, false), pp, hp)}
@@ -152,6 +156,7 @@ func TestCNINotes_QuoteTheNodesOfAFinding(t *testing.T) {
 		"one of all":      {everywhere, frozen, []int{sick}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
+			long.Except(t, "frozen", "elsewhere")
 			isFailing := true
 			w := ciliumWorld(t, func(node int) evidence.CNIAgent {
 				if isFailing && slices.Contains(c.nodes, node) {

@@ -32,6 +32,7 @@ func crossings() (list []crossing) {
 }
 
 func TestCrossedFaults_AreBothNamed(t *testing.T) {
+	t.Parallel()
 	const sample = 37 // shares no factor with the numbers of variants and mild faults
 	for _, c := range crossings() {
 		if sweep.Enabled || c.seed%sample == 0 {

@@ -116,6 +116,7 @@ func differenceCases() []differenceCase {
 }
 
 func TestDifferences_NameTheCause(t *testing.T) {
+	t.Parallel()
 	for _, c := range differenceCases() {
 		for name, quiet := range map[string]time.Duration{"baseline": 32 * time.Second, "peers": 0} {
 			if quiet == 0 && c.needsBaseline {
@@ -125,7 +126,7 @@ func TestDifferences_NameTheCause(t *testing.T) {
 				w := plane{nodes: 5, reads: c.reads}.start(t)
 				w.run(quiet)
 				c.into(w)
-				found := w.run(12 * time.Second)
+				found := w.settle(12 * time.Second)
 				if len(found) != 1 || found[0].Cause != c.cause || found[0].Location.Culprit != w.names[sick] {
 					t.Fatalf("want %s at node3, found %v", c.cause, sentences("", found))
 				}
@@ -145,6 +146,7 @@ func TestDifferences_NameTheCause(t *testing.T) {
 }
 
 func TestDifferences_IgnoreWhatExplainsNothing(t *testing.T) {
+	t.Parallel()
 	flannel := withControls(flannelVXLAN)
 	everywhere := func(n *node) { n.Control("flannel.1").Ingress = "bpf" }
 	for name, c := range map[string]struct {

@@ -23,7 +23,7 @@ func one(t *testing.T, f fault, prepare func(w *world)) Finding {
 	}
 	w.start()
 	w.inject(f)
-	found := w.run(20 * time.Second)
+	found := w.settle(20 * time.Second)
 	if len(found) != 1 {
 		t.Fatalf("%d findings, want one: %+v", len(found), found)
 	}
@@ -171,6 +171,7 @@ func TestWhatIsLostNowAndThenIsSaid(t *testing.T) {
 
 // A rollout breaks the tunnel of many nodes.
 func TestWhatManyNodesShareIsOneFinding(t *testing.T) {
+	t.Parallel()
 	w := startWithEvidence(t, 20)
 	hit := func(n int) bool { return n%4 == 1 }
 	w.inject(fault{path: func(from, to place) (effect, bool) {

@@ -12,6 +12,7 @@ import (
 
 // Alertmanagers and webhooks identify a finding by these values, also across an upgrade of the server.
 func TestTracker_KeepsKeysAndIDsOfEarlierReleases(t *testing.T) {
+	t.Parallel()
 	hash := func(parts ...string) string {
 		h := fnv.New64a()
 		h.Write([]byte(strings.Join(parts, "\x00")))

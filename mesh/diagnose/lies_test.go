@@ -220,6 +220,7 @@ func TestTroubleThatComesAndGoesHidesNoOther(t *testing.T) {
 // TestWhatOneAgentMakesUpHidesNoPair has one agent say that nearly half of all others do not answer it, while two
 // others really do not reach each other: there were too many pairs to tell any.
 func TestWhatOneAgentMakesUpHidesNoPair(t *testing.T) {
+	t.Parallel()
 	for name, e := range map[string]effect{"dead": dies(true, true), "big": {fails: onlyBig, size: 1400}} {
 		w := newWorld(t, 60, nil).start()
 		w.inject(fault{path: func(from, to place) (effect, bool) {

@@ -9,6 +9,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
+	"netchecker/test/long"
 )
 
 // tunnelClosed loses what the tunnel carries to the sick node.
@@ -99,6 +100,7 @@ func TestFindings_ForwardDropsAtTheSourceProveNoBlockedTunnel(t *testing.T) {
 }
 
 func TestExperiments_AreRepeatedWithGrowingPausesUntilOneIsClear(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	w := busyWorld(t, 5, func(w *world) { w.usesMarks = true })
 	w.inject(tunnelLost(0, nil))

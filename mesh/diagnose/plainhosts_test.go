@@ -58,6 +58,7 @@ func (w *world) checkPlainWords() {
 }
 
 func TestPlainHosts_PathFaults(t *testing.T) {
+	t.Parallel()
 	for _, family := range families() {
 		for _, n := range []int{2, 3, 6} {
 			if n < family.least {
@@ -67,7 +68,7 @@ func TestPlainHosts_PathFaults(t *testing.T) {
 				w := plainWorld(t, n).start()
 				if f := family.make(n, rand.New(rand.NewPCG(1, 2))).fault; w.hurtsHosts(f.path) {
 					w.inject(f)
-					w.run(25 * time.Second)
+					w.settle(25 * time.Second)
 					w.checkPlainWords()
 				}
 			})

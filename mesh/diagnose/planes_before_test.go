@@ -166,6 +166,7 @@ var storageTunnels = flannelVXLAN.with(func(n *node) {
 
 // That host agents reach each other says nothing of another network, by which tunnels go.
 func TestTheNodesOwnNetworkIsNotThatOfTheTunnels(t *testing.T) {
+	t.Parallel()
 	cut := planeFault{
 		path:   overlayBoth,
 		untrue: []string{"UDP port"},

@@ -146,6 +146,7 @@ func (w *world) checkFamily(t *testing.T, said string) {
 
 // Each family of one node may have a fault of its own, and neither is the other's.
 func TestFaultsOfEachFamilyAreToldApart(t *testing.T) {
+	t.Parallel()
 	w := plane{reads: dualStack, setup: func(w *world) { w.dual = true }}.start(t)
 	v4, v6 := mesh.IPv4, mesh.IPv6
 	atHost := func(change func(n *node)) func(at place, s *evidence.Snapshot) {

@@ -211,6 +211,7 @@ func TestAFullTableIsNotClearedByOldFlows(t *testing.T) {
 // TestOtherNodesRefuseWhatANodeSends tells what others throw away when it comes in from what they cannot send
 // themselves.
 func TestOtherNodesRefuseWhatANodeSends(t *testing.T) {
+	t.Parallel()
 	for counter, want := range map[evidence.Counter]bool{
 		evidence.XfrmInNoStates: true, evidence.XfrmOutNoStates: false,
 	} {

@@ -11,6 +11,7 @@ import (
 )
 
 func TestKernelModules_NameTheirFaultsAndNoOthers(t *testing.T) {
+	t.Parallel()
 	for _, s := range slices.Concat(bondScenes(), wireGuardScenes(), gatewayScenes()) {
 		s.healthy = healthyReadings{}
 		for _, f := range s.faults {

@@ -44,6 +44,7 @@ func toCalicoScenes() []planeScenes {
 // TestNobodyMissesWhatAnotherDataPlaneHas breaks a node in the middle of a migration when the server has just started,
 // so that it does not remember which data plane the node had.
 func TestNobodyMissesWhatAnotherDataPlaneHas(t *testing.T) {
+	t.Parallel()
 	for own, reads := range map[string]dataPlane{
 		"vxlan.calico": flannelVXLAN.migrating(calicoAsFlannel, sick),
 		"flannel.1":    calicoAsFlannel.migrating(flannelVXLAN, sick),

@@ -153,6 +153,7 @@ func reportedFaults() []reported {
 
 // TestFaultsThatOperatorsReported plays faults out of public reports. Nothing untrue may be said of them at any moment.
 func TestFaultsThatOperatorsReported(t *testing.T) {
+	t.Parallel()
 	for _, f := range reportedFaults() {
 		t.Run(f.name, func(t *testing.T) {
 			found := f.run(t, f.plane)

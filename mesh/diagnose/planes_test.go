@@ -105,7 +105,7 @@ func (f *planeFault) run(t *testing.T, p plane) []Finding {
 	w := p.start(t)
 	w.run(40 * time.Second)
 	f.into(w)
-	found := w.run(40 * time.Second)
+	found := w.settle(40 * time.Second)
 	for _, x := range w.seen {
 		said := strings.Join(sentences("", []Finding{x}), "\n")
 		w.checkFamily(t, said)

@@ -140,10 +140,11 @@ func (s *policyScene) run(t *testing.T, n int) (*world, []Finding) {
 	w.run(40 * time.Second)
 	w.policies = s.after
 	w.inject(fault{path: s.path, service: s.service})
-	return w, w.run(16 * time.Second)
+	return w, w.settle(16 * time.Second)
 }
 
 func TestNetworkPoliciesAreBlamedForWhatTheyDenyAlone(t *testing.T) {
+	t.Parallel()
 	for _, s := range policyScenes() {
 		for _, n := range []int{3, 6, 13} {
 			t.Run(fmt.Sprintf("%s/%d", s.name, n), func(t *testing.T) {

@@ -168,6 +168,7 @@ func (t *truth) first() int {
 }
 
 func TestBothFamiliesMakeOneFinding(t *testing.T) {
+	t.Parallel()
 	for _, f := range families() {
 		truth := f.make(6, rand.New(rand.NewPCG(1, 8)))
 		w := newWorld(t, 6, nil)
@@ -187,16 +188,17 @@ func TestBothFamiliesMakeOneFinding(t *testing.T) {
 
 // TestSummaries keeps the words of every family and cause in a file, where a reader can judge them.
 func TestSummaries(t *testing.T) {
+	t.Parallel()
 	var lines []string
 	for _, f := range families() {
 		w := newWorld(t, 5, nil).start()
 		w.inject(f.make(5, rand.New(rand.NewPCG(2, 2))).fault)
-		lines = append(lines, sentences(f.name, w.run(16*time.Second))...)
+		lines = append(lines, sentences(f.name, w.settle(16*time.Second))...)
 	}
 	for _, f := range shownFaults() {
 		w := startWithEvidence(t, 5)
 		w.inject(f.fault(w, 2, 3))
-		lines = append(lines, sentences(f.name, w.run(14*time.Second))...)
+		lines = append(lines, sentences(f.name, w.settle(14*time.Second))...)
 	}
 	for _, s := range policyScenes() {
 		_, found := s.run(t, 5)

@@ -37,6 +37,7 @@ func (w *world) findsOnly(isRight func(f *Finding) bool) {
 // TestNothingIsCalledLostBeforeConnectionsHadTheirTurn drops UDP alone: the last connections before the fault say
 // nothing of it, and those after it pass.
 func TestNothingIsCalledLostBeforeConnectionsHadTheirTurn(t *testing.T) {
+	t.Parallel()
 	for name, path := range map[string]func(from, to place) (effect, bool){
 		"forwarded": forwarding, "by the tunnel": toward(sick), "to and from the node": nodeCutOff,
 	} {

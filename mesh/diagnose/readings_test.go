@@ -13,6 +13,7 @@ import (
 
 // What a reading had no room or no time for is not absent, and a cause that needs it to be absent is not named.
 func TestWhatWasNotReadIsNotMissing(t *testing.T) {
+	t.Parallel()
 	both := func(from, to place) (effect, bool) {
 		return dies(true, true), touches(from, to, sick) && kindIs(from, to, pp, hp)
 	}
@@ -46,6 +47,7 @@ func TestWhatWasNotReadIsNotMissing(t *testing.T) {
 }
 
 func TestRulesForOtherPacketsHijackNothing(t *testing.T) {
+	t.Parallel()
 	inside := func(from, to place) (effect, bool) {
 		return dies(false, true), from == place{sick, mesh.Pod} && to == place{sick, mesh.Host}
 	}

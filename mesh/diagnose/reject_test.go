@@ -28,6 +28,7 @@ func statefulFirewall(toHost func(from place) effect) fault {
 
 // On a busy node, other packets use up the kernel's ICMP errors, and the probes only time out.
 func TestFirewall_RejectsIfBothEndsCountErrors(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name           string
 		sent, received uint32 // a second

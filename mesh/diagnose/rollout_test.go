@@ -155,6 +155,7 @@ func TestAFaultThatHealsDuringARolloutEnds(t *testing.T) {
 // TestAPodAgentThatDoesNotComeBack has the CNI of one node broken for long: pods that run keep their network, and the
 // agent's new pod gets none.
 func TestAPodAgentThatDoesNotComeBack(t *testing.T) {
+	t.Parallel()
 	for name, isAsked := range map[string]bool{"Kubernetes is asked": true, "nobody asks Kubernetes": false} {
 		t.Run(name, func(t *testing.T) {
 			w := plane{reads: calicoVXLAN}.start(t)
@@ -209,6 +210,7 @@ func TestAPodAgentThatDoesNotComeBack(t *testing.T) {
 // TestAVirtualMachineThatWasSuspended comes back as if no time had passed: its first rows say that all is well, while
 // the others have lost it.
 func TestAVirtualMachineThatWasSuspended(t *testing.T) {
+	t.Parallel()
 	for _, away := range []time.Duration{8 * time.Second, 30 * time.Second, 2 * time.Minute} {
 		w := plane{reads: flannelVXLAN}.start(t)
 		w.run(40 * time.Second)
@@ -234,6 +236,7 @@ func TestAVirtualMachineThatWasSuspended(t *testing.T) {
 // TestTwoMachinesOfOneName has two kubelets that run the same pods of one node. Each agent that starts displaces the
 // other, and has another address.
 func TestTwoMachinesOfOneName(t *testing.T) {
+	t.Parallel()
 	for _, turn := range []time.Duration{4 * time.Second, 12 * time.Second, 40 * time.Second} {
 		w := plane{reads: flannelVXLAN}.start(t)
 		w.run(20 * time.Second)

@@ -23,6 +23,7 @@ func draw(from, to place, salt int64, n uint64) uint64 {
 
 // Where one path in fifty fails everywhere, so do some inside nodes, and that is no fault of these nodes.
 func TestNoNodeIsToBlameForPathsThatFailByChanceEverywhere(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 60, nil).start()
 	w.inject(fault{path: func(from, to place) (effect, bool) {
 		const lasts = 5 * time.Second
@@ -107,6 +108,7 @@ func TestRareLossesBetweenTwoOfThreeRacks(t *testing.T) {
 
 // Two nodes with bad cables lose packets with everybody, and with each other.
 func TestTwoLossyNodesAreNoRack(t *testing.T) {
+	t.Parallel()
 	w := startCounting(t, 20)
 	w.inject(fault{path: func(from, to place) (effect, bool) {
 		e := effect{seldom: 0.015}
@@ -200,6 +202,7 @@ func TestASplitIsNamedBeforeTheNextRowsAreDue(t *testing.T) {
 // A busy server hears of a split little by little, and may call its far side down before it knows that all went at
 // once.
 func TestASplitTakesThePlaceOfItsNodes(t *testing.T) {
+	t.Parallel()
 	for _, takes := range []time.Duration{20 * time.Second, 40 * time.Second} {
 		w := newWorld(t, 40, nil)
 		w.interval = 15 * time.Second
@@ -221,6 +224,7 @@ func TestASplitTakesThePlaceOfItsNodes(t *testing.T) {
 
 // Where turns are long, a finding keeps its words for minutes, since paths recover one by one. One that grows must not.
 func TestASplitThatGrowsNamesAllItsNodesSoon(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 40, nil)
 	w.interval, w.turn = 15*time.Second, 40*time.Second
 	w.start()
@@ -276,6 +280,7 @@ func TestWhatANodeReadWhileItWasCutOffIsOldNews(t *testing.T) {
 
 // The first rows by name, or the newest, may all be from one side. The other side then has only bad witnesses.
 func TestVotes_OfRowsNameASplitOfALargeMesh(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 70, nil)
 	w.turn = 2 * time.Second
 	w.start()

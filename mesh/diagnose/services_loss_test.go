@@ -164,6 +164,7 @@ func TestServices_LossAddsUpAcrossAgents(t *testing.T) {
 }
 
 func TestServices_LightLossIsOneSteadyFinding(t *testing.T) {
+	t.Parallel()
 	inLossyWorld(t, "4 % of the pods' queries", func(w *lossyWorld) bool {
 		w.lose(func(at place, name string) bool {
 			return pods(at) && strings.HasSuffix(name, "udp") && w.random(at, name) < 0.04

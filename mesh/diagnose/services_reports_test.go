@@ -171,6 +171,7 @@ func dockerOn(is who) func(at place, s *evidence.Snapshot) {
 
 // TestEachNodeIsJudgedByItsOwnAnswers lets one way fail in one manner on the third node and in another on two more.
 func TestEachNodeIsJudgedByItsOwnAnswers(t *testing.T) {
+	t.Parallel()
 	lastTwo, third := who(func(at place) bool { return at.node > 4 }), who(thirdNode)
 	configured := slices.Concat(twoPods, []probe.Service{
 		{Name: "resolv.conf-169.254.20.10-udp", Kind: probe.ServiceDNSUDP, Address: "169.254.20.10:53"}})

@@ -43,7 +43,11 @@ func (c *scene) play(t *testing.T) {
 	}
 	w.start()
 	w.inject(faults...)
-	open := ofServices(w.run(50 * time.Second))
+	run := w.run
+	if c.says != "" && len(c.faults) == 1 { // otherwise the first finding may not be the one that matters
+		run = w.settle
+	}
+	open := ofServices(run(50 * time.Second))
 	if len(open) == 0 && c.says != "" {
 		t.Errorf("nothing is said, want %q", c.says)
 	}
@@ -131,6 +135,7 @@ func (c *scene) run(t *testing.T) { t.Run(c.name, c.play) }
 
 // What lets most packets pass is no excuse for a service that refuses or is silent.
 func TestAMildFaultOfTheNetworkHidesNoOutage(t *testing.T) {
+	t.Parallel()
 	between := func(e effect) fault {
 		return fault{path: func(from, to place) (effect, bool) {
 			return e, from.node != to.node && kindIs(from, to, pp, hp)
@@ -151,6 +156,7 @@ func TestAMildFaultOfTheNetworkHidesNoOutage(t *testing.T) {
 }
 
 func TestAServiceThatFailsFromSomeNodes(t *testing.T) {
+	t.Parallel()
 	shop := slices.Concat(twoPods, tcpAt("shop-vip", "10.96.5.5:80"), tcpAt("shop-endpoint", "10.244.3.8:80"))
 	balanced := slices.Concat(twoPods, tcpAt("apiserver", "192.0.2.250:6443"))
 	firstOfThree := who(func(at place) bool { return at.node%3 == 0 })
@@ -181,6 +187,7 @@ func TestAServiceThatFailsFromSomeNodes(t *testing.T) {
 
 // A NetworkPolicy concerns pods alone, masquerading the node's own packets alone.
 func TestAServiceThatOnlyPodsOrOnlyHostsReach(t *testing.T) {
+	t.Parallel()
 	and := func(a, b who) who { return func(at place) bool { return a(at) && b(at) } }
 	firstTwo := who(func(at place) bool { return at.node < 2 })
 	timeout := probe.CodeTimeout
@@ -221,6 +228,7 @@ func TestAServiceThatOnlyPodsOrOnlyHostsReach(t *testing.T) {
 }
 
 func TestAServiceThatAnswersAtSomeOfItsAddresses(t *testing.T) {
+	t.Parallel()
 	apiServers := slices.Concat(twoPods, tcpAt("apiserver-vip", "10.96.0.1:443"),
 		tcpAt("apiserver-endpoint-1", "192.0.2.1:6443"),
 		tcpAt("apiserver-endpoint-2", "192.0.2.2:6443"), tcpAt("apiserver-endpoint-3", "192.0.2.3:6443"))
@@ -261,6 +269,7 @@ func TestAServiceThatAnswersAtSomeOfItsAddresses(t *testing.T) {
 
 // Old targets are probed until agents hear of the new ones.
 func TestAnEndpointThatIsReplacedIsNoFinding(t *testing.T) {
+	t.Parallel()
 	replaced := who(everybody).fails("endpoint-2", probe.CodeTimeout, "")
 	w := newWorld(t, 5, nil)
 	w.services, w.asked = true, twoPods
@@ -273,6 +282,7 @@ func TestAnEndpointThatIsReplacedIsNoFinding(t *testing.T) {
 }
 
 func TestAServiceThatAnswersSomeNodesOnly(t *testing.T) {
+	t.Parallel()
 	but := func(is who) who { return func(at place) bool { return !is(at) } }
 	ownHost := who(func(at place) bool { return at == place{0, mesh.Host} })
 	secondNode := who(func(at place) bool { return at.node == 1 })
@@ -291,6 +301,7 @@ func TestAServiceThatAnswersSomeNodesOnly(t *testing.T) {
 }
 
 func TestAClusterOfOneNodeHasNoOtherNodes(t *testing.T) {
+	t.Parallel()
 	(&scene{name: "DNS refuses", nodes: 1,
 		faults: []fault{who(everybody).fails("dns", probe.CodeRefused, "connection refused")},
 		cause:  causes.DNSServerDown, says: "DNS is probably down"}).run(t)
@@ -301,6 +312,7 @@ func TestAClusterOfOneNodeHasNoOtherNodes(t *testing.T) {
 
 // A node that holds the DNS address itself asks its own cache there, which asks the DNS pods by another Service.
 func TestDNSCachesOfNodes(t *testing.T) {
+	t.Parallel()
 	all, third := who(everybody), who(thirdNode)
 	timeout, refused := probe.CodeTimeout, probe.CodeRefused
 	proxyGone := []fault{third.fails("dns-vip-2 server-vip", timeout, "")}
@@ -335,6 +347,7 @@ func TestDNSCachesOfNodes(t *testing.T) {
 
 // Agents notice that the caches are dead one after the other, and each reads its node soon after it has noticed.
 func TestDNSCachesThatDieAreNotLaidOnTheRules(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 5, nil)
 	w.evidence, w.services, w.asked = true, true, twoPods
 	w.faults = []fault{{evidence: holdsDNSAddress}}
@@ -365,6 +378,7 @@ func TestDNSCachesThatDieAreNotLaidOnTheRules(t *testing.T) {
 
 // The pods of a node notice later than the node itself that its cache is dead, and nobody reads the node anew for that.
 func TestADNSCacheStaysTheCauseWhenOthersNotice(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 5, nil)
 	w.evidence, w.services, w.nameserver = true, true, true
 	w.faults = []fault{{evidence: holdsDNSAddress}}

@@ -209,6 +209,7 @@ func unsounds() []unsound {
 }
 
 func TestNothingIsSaidThatTheEvidenceDoesNotShow(t *testing.T) {
+	t.Parallel()
 	for _, u := range unsounds() {
 		t.Run(u.name, func(t *testing.T) {
 			w := newWorld(t, 6, nil)

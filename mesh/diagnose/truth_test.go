@@ -105,7 +105,7 @@ func everyFamilyIsFound(t *testing.T, inSweep bool) {
 					truth := family.make(n, rng)
 					w := newWorld(t, n, nil).start()
 					w.inject(truth.fault)
-					found := w.run(16 * time.Second)
+					found := w.settle(16 * time.Second)
 					for _, wrong := range w.check(found, truth) {
 						t.Error(wrong)
 					}
@@ -135,6 +135,7 @@ func TestAHealthyClusterYieldsNothing(t *testing.T) {
 }
 
 func TestAFindingClosesWhenItsPathsRecover(t *testing.T) {
+	t.Parallel()
 	for _, family := range families() {
 		n := 6
 		truth := family.make(n, rand.New(rand.NewPCG(1, 2)))

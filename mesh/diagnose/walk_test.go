@@ -63,6 +63,7 @@ func directRouting(at place, s *evidence.Snapshot) {
 }
 
 func TestWalk_BracketsTheLoss(t *testing.T) {
+	t.Parallel()
 	type path = func(from, to place) (effect, bool)
 	at := func(of func(k, o int, from, to place) (effect, bool)) path {
 		return func(from, to place) (effect, bool) { return of(sick, 0, from, to) }

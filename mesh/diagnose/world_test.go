@@ -15,6 +15,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
+	"netchecker/test/long"
 	"netchecker/test/model"
 )
 
@@ -422,11 +423,17 @@ func (w *world) step(d time.Duration) []Finding {
 	}
 	w.noteExperiments()
 	for _, f := range found {
-		w.seen[f.ID+string(f.Kind)+string(f.Cause)] = f
-		if !w.madeUp && blank.MatchString(f.Summary) {
+		key := f.ID + string(f.Kind) + string(f.Cause)
+		isNewText := w.seen[key].Summary != f.Summary
+		w.seen[key] = f
+		if w.madeUp {
+			continue
+		}
+		produced.add(f.Cause)
+		if isNewText && blank.MatchString(f.Summary) {
 			w.t.Errorf("something has no name: %s", f.Summary)
 		}
-		if wrong := malformed(&f); wrong != "" && !w.madeUp {
+		if wrong := malformed(&f); wrong != "" {
 			w.t.Errorf("%s: %s", wrong, f.Summary)
 		}
 	}
@@ -437,6 +444,24 @@ func (w *world) step(d time.Duration) []Finding {
 func (w *world) run(d time.Duration) (found []Finding) {
 	for end := w.now.Add(d); w.now.Before(end); {
 		found = w.step(500 * time.Millisecond)
+	}
+	return found
+}
+
+// settle is run for a test of what a fault is called. It returns early once the findings have been settled and the same
+// for three seconds. With the tag long it takes all the time, and so also tests that they stay.
+func (w *world) settle(limit time.Duration) (found []Finding) {
+	if long.Enabled {
+		return w.run(limit)
+	}
+	isSame := func(a, b Finding) bool { return a.Settled && b.Settled && a.Summary == b.Summary }
+	end, changed := w.now.Add(limit), w.now
+	for w.now.Before(end) && w.now.Sub(changed) < 3*time.Second {
+		before := found
+		found = w.step(500 * time.Millisecond)
+		if len(found) == 0 || !slices.EqualFunc(before, found, isSame) {
+			changed = w.now
+		}
 	}
 	return found
 }
