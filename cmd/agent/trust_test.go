@@ -22,6 +22,7 @@ import (
 	"netchecker/cmd/server"
 	"netchecker/mesh"
 	"netchecker/test/locked"
+	"netchecker/test/long"
 	"netchecker/test/stall"
 	"netchecker/test/tokens"
 )
@@ -208,6 +209,7 @@ func tryServerRestart(t *testing.T) (failures []string) {
 }
 
 func TestTheGossipKeyIsReplacedWithoutARestart(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	m := newTrusted(t)
 	m.server(8, nil)

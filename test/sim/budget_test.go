@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
+	"netchecker/test/long"
 	. "netchecker/test/sim"
 	"netchecker/test/sweep"
 )
@@ -77,6 +78,7 @@ func TestTraffic_PathsBetweenZonesGetHalf(t *testing.T) {
 
 // A lasting fault everywhere must not bring back the cost of probing everything each second.
 func TestTraffic_LastingFaultsAtMostDoubleTheBudget(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		fault Fault

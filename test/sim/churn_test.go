@@ -7,6 +7,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/probe"
+	"netchecker/test/long"
 	. "netchecker/test/sim"
 	"netchecker/test/sweep"
 )
@@ -65,6 +66,7 @@ func TestRollingUpdateTouchesNobodyElse(t *testing.T) {
 		"both at once":                  {mesh.Networks},
 	} {
 		t.Run(name, func(t *testing.T) {
+			long.Except(t, "both_at_once")
 			t.Parallel()
 			l := healthy(t, Config{Seed: 4, NewsDelay: slowNews})
 			for _, network := range order {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/test/long"
 	. "netchecker/test/sim"
 )
 
@@ -82,6 +83,7 @@ func TestSuccessorWithAClockOfYesterdayIsBelieved(t *testing.T) {
 }
 
 func TestAgentWithoutProcessorDoubtsItself(t *testing.T) {
+	long.Only(t)
 	for _, tt := range []struct {
 		name  string
 		pause time.Duration

@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/test/long"
 	. "netchecker/test/sim"
 )
 
@@ -50,6 +51,7 @@ func upsets() map[string]upset {
 func TestGrayFaults_AreNotSeenInUpsets(t *testing.T) {
 	for name, happen := range upsets() {
 		t.Run(name, func(t *testing.T) {
+			long.Except(t, "rollout")
 			t.Parallel()
 			d, random := overBackground(t, Config{}, 0.0005), rand.New(rand.NewPCG(*graySeed, 4))
 			for step := range 10 {
@@ -83,6 +85,7 @@ func TestGrayFaults_AreNotSeenAfterOtherFaults(t *testing.T) {
 		"latency": SlowPath(2, 7, 300*time.Millisecond),
 	} {
 		t.Run(name, func(t *testing.T) {
+			long.Except(t, "node")
 			t.Parallel()
 			d, ids := overBackground(t, Config{}, 0.0005), map[string]bool{}
 			d.Break("fault", fault)

@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
+	"netchecker/test/long"
 	. "netchecker/test/sim"
 	"netchecker/test/sweep"
 )
@@ -66,6 +67,7 @@ func (d *doctor) open() []diagnose.Finding {
 func TestGrayFaults_HaveOneSteadyFindingEach(t *testing.T) {
 	for _, g := range slices.Concat(grayLosses(), otherGrayFaults()) {
 		t.Run(g.name, func(t *testing.T) {
+			long.Except(t, "node_3", "outages")
 			t.Parallel()
 			g.play(overBackground(t, Config{}, 0.0001))
 		})
@@ -104,6 +106,7 @@ func TestGrayFaults_InOtherClusters(t *testing.T) {
 		{Config{Released: func(p Place) bool { return p.Node%2 == 1 }}, atNode("released_peers", lossTo(2, 0.03))},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
+			long.Except(t, "two_nodes", "three_nodes", "stalls_among_six")
 			t.Parallel()
 			tt.play(overBackground(t, tt.Config, 0.0001))
 		})
@@ -175,6 +178,7 @@ func (g grayFault) isBegunBy(said, title string, m causes.Measure) bool {
 }
 
 func TestGrayFaults_ANormalNetworkIsOK(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	d, notOK, seconds := overBackground(t, Config{}, 0.0005), 0, 1000
 	for range seconds {

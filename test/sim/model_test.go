@@ -14,6 +14,7 @@ import (
 	core "netchecker/mesh/agent"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
+	"netchecker/test/long"
 	"netchecker/test/model"
 )
 
@@ -315,6 +316,7 @@ func (m *votingMesh) pair(tb testing.TB) time.Duration {
 }
 
 func TestVotes_NameFaultsOfALargeMesh(t *testing.T) {
+	long.Only(t)
 	const nodes = 300
 	for _, c := range modelCases(nodes) {
 		t.Run(c.name, func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
+	"netchecker/test/long"
 	. "netchecker/test/sim"
 )
 
@@ -48,6 +49,7 @@ func (d *doctor) someone(random *rand.Rand) *Agent {
 }
 
 func TestNothingIsFoundWhileAgentsAreReplaced(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	d := diagnosed(healthy(t, Config{Nodes: 12, Zones: 3, Seed: 21, NewsDelay: slowNews}))
 	random := rand.New(rand.NewPCG(21, 1))
@@ -85,6 +87,7 @@ func TestNothingIsFoundWhenANodeIsDrained(t *testing.T) {
 
 // Agents without processor miss probes, answer late, and say so.
 func TestNothingIsFoundWhenAgentsStarve(t *testing.T) {
+	long.Only(t)
 	for _, pause := range []time.Duration{
 		800 * time.Millisecond, 1500 * time.Millisecond, 2500 * time.Millisecond, 4 * time.Second,
 	} {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"netchecker/probe"
+	"netchecker/test/long"
 	. "netchecker/test/sim"
 	"netchecker/test/sweep"
 )
@@ -30,6 +31,7 @@ func TestPaths_StayOKUnderLightLoss(t *testing.T) {
 		{"rack_loses_2_each_way", Config{Zones: 3}, evenly(0.02, ZoneSplit(1))},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
+			long.Except(t, "normal", "two_nodes", "three_nodes")
 			t.Parallel()
 			l := healthy(t, tt.cfg)
 			l.Break("loss", only(func(p *Packet) bool { return !p.Row }, tt.fault))
@@ -44,6 +46,7 @@ func TestPaths_StayOKUnderLightLoss(t *testing.T) {
 
 // A loss of 3 % each way is 6 % of round trips, which is between light and heavy.
 func TestPaths_AreRarelyDegradedBySixPercent(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	l, degraded, seconds := healthy(t, Config{}), 0, 600
 	l.Break("loss", evenly(0.03, CutNode(7)))

@@ -106,6 +106,7 @@ func scenes() []scene {
 }
 
 func TestGeneratedFaults_AreNamedAndClosed(t *testing.T) {
+	t.Parallel()
 	for _, s := range scenes() {
 		for _, size := range []int{2, 3, 12, 100, 5000} {
 			if size < s.least || size > 100 && !sweep.Enabled {
@@ -196,6 +197,7 @@ func (s scene) play(size int, seed uint64) (named, closed float64, wrong []strin
 }
 
 func TestGroup_LeavesOutNoNodeThatWasUnobserved(t *testing.T) {
+	t.Parallel()
 	const size, begins, pause = 12, 60, 12
 	for _, tt := range []struct {
 		zones, node int
@@ -230,6 +232,7 @@ func TestGroup_LeavesOutNoNodeThatWasUnobserved(t *testing.T) {
 }
 
 func TestGeneratedBackground_IsNoFault(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		nodes, zones     int
 		share, tolerated float64

@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
+	"netchecker/test/long"
 	"netchecker/test/sweep"
 )
 
@@ -93,6 +94,10 @@ func TestCounts_NamePlaceAndShare(t *testing.T) {
 			continue
 		}
 		t.Run(fmt.Sprint(want.nodes, " nodes ", want.share, " ", want.title), func(t *testing.T) {
+			if want.nodes > 12 {
+				long.Only(t)
+			}
+			t.Parallel()
 			var named, closed []time.Duration
 			for seed := range *seeds {
 				c := newCluster(t, want.nodes, seed)
@@ -116,6 +121,10 @@ func inClusters(t *testing.T, name string, sizes []int, play func(*cluster)) {
 	for _, nodes := range sizes {
 		for seed := range *seeds {
 			t.Run(fmt.Sprint(name, " ", nodes, " nodes seed ", seed), func(t *testing.T) {
+				if nodes > 12 {
+					long.Only(t)
+				}
+				t.Parallel()
 				play(newCluster(t, nodes, seed))
 			})
 		}
