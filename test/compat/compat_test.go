@@ -13,7 +13,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 )
 
@@ -97,17 +96,6 @@ func (r release) reportBroken(t *testing.T, broken promises) {
 		t.Errorf("%d promises of %s no longer hold (if one was a wrong result, list it in testdata/waived.txt):\n%s",
 			len(broken), r.commit, broken)
 	}
-}
-
-// subtests run all at once. They mostly wait, and t.Parallel would run only one per processor.
-type subtests map[string]func(*testing.T)
-
-func (s subtests) run(t *testing.T) {
-	var all sync.WaitGroup
-	for name, test := range s {
-		all.Go(func() { t.Run(name, test) })
-	}
-	all.Wait()
 }
 
 func readFile(t *testing.T, files fs.FS, name string) string {

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -128,4 +129,15 @@ func testGoAPI(t *testing.T, r release, old version) {
 		broken.add(strings.TrimSpace(line))
 	}
 	r.reportBroken(t, broken.without(waived(t)))
+}
+
+// subtests run all at once. They mostly wait, and t.Parallel would run only one per processor.
+type subtests map[string]func(*testing.T)
+
+func (s subtests) run(t *testing.T) {
+	var all sync.WaitGroup
+	for name, test := range s {
+		all.Go(func() { t.Run(name, test) })
+	}
+	all.Wait()
 }
