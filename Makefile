@@ -224,6 +224,10 @@ load-tests: setup-lab
 repeat: ## the tests of PKG (or those that match RUN) COUNT times in random order, JOBS at once, to find flaky ones
 	@GOFLAGS="$(GOFLAGS) -tags=$(or $(TAGS),$(ALL_TAGS))" test/repeat.sh "$(PKG)" "$(COUNT)" "$(JOBS)" -test.run "$(RUN)" -test.timeout $(TEST_TIMEOUT)
 
+.PHONY: rounds
+rounds: ## compare the findings of every round between the commits OLD and NEW (HEAD); takes RUN and ROUNDS_FLAGS
+	@cd tools && go run ./rounds -dir .. -run "$(RUN)" $(ROUNDS_FLAGS) "$(or $(OLD),$(error OLD: want a commit))" $(NEW)
+
 .PHONY: test-cluster
 test-cluster: setup-lab setup-cluster setup-deploy ## the tests on a real Kubernetes on this machine (root)
 	@if [ "$$(id -u)" != 0 ]; then echo "make test-cluster is not run as root: only etcd and the API server are tested, a cluster needs namespaces, mounts and cgroups"; fi
