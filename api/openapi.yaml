@@ -1499,7 +1499,21 @@ components:
         check: {type: string, description: "commands that show more, and where to run them"}
         claims: {type: array, items: {$ref: "#/components/schemas/Claim"}}
         services: {type: array, items: {type: string}, description: the checked services that it is about}
+        extent: {$ref: "#/components/schemas/Extent"}
         accepted: {$ref: "#/components/schemas/AcceptedEntry", description: "the entry that accepts it; it then changes no verdict"}
+    Extent:
+      description: how much fails at the location of a finding; the limits of an accepted entry bound it
+      type: object
+      additionalProperties: false
+      properties:
+        probes: {type: array, items: {type: string}, description: "kinds of probe, protocols of a service, or application checks"}
+        paths: {type: array, items: {type: string}, description: "kinds of path, with /inbound or /outbound as seen from the location's first node, and local"}
+        family: {$ref: "#/components/schemas/Family", description: absent if both fail}
+        endpoints: {type: array, items: {type: string}, description: addresses of services}
+        other_endpoints: {type: boolean, description: the services have further addresses}
+        loss: {type: number, minimum: 0, maximum: 1, description: the share of the probes that fail}
+        delay_seconds: {type: number, minimum: 0}
+        silent: {type: boolean, description: no agent of the location's nodes reports}
     AcceptedEntry:
       description: an entry of the list of accepted findings
       type: object

@@ -6,24 +6,33 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/internal/accepted"
+	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/track"
 )
 
-// Accept sets the list of accepted findings, before the first round.
-func (t *Tracker) Accept(entries []accept.Entry) { t.accepted = accepted.NewList(entries) }
+// Accept sets the list of accepted findings for the next rounds.
+func (t *Tracker) Accept(entries []accept.Entry) { t.accepted.Set(entries) }
 
 // Acceptance returns what the accepted findings of the last round account for, for mesh.Matrix.SetAcceptance.
 func (t *Tracker) Acceptance() mesh.Acceptance { return t.accepted.Acceptance() }
 
-// hideAccepted returns the view of a round without the paths of accepted partitions.
-func (t *Tracker) hideAccepted(in *Input) *mesh.View {
-	if t.accepted.IsEmpty() {
-		return in.View
+// hidePartitions takes the paths of declared partitions out of the view of a round, and returns their faults.
+func (t *Tracker) hidePartitions(in *Input) (partitions []*finding.Candidate) {
+	if !t.accepted.IsEmpty() {
+		labels := func(node string) map[string]string { return in.Nodes[node].Labels }
+		in.View, partitions = t.accepted.Begin(in.View, in.Now, labels, t.roster.ignored)
 	}
-	labels := func(node string) map[string]string { return in.Nodes[node].Labels }
-	view, separations := t.accepted.Begin(in.View, in.Now, labels, t.roster.ignored)
-	t.faults.FollowAccepted(separations)
-	return view
+	return partitions
+}
+
+// decide marks the accepted ones among some new candidates.
+func (t *Tracker) decide(candidates ...*finding.Candidate) {
+	if t.accepted.IsEmpty() {
+		return
+	}
+	for _, c := range candidates {
+		t.accepted.Decide(c, t.alerts.Firing(c.Key))
+	}
 }
 
 // findingsOf returns the findings of a round in order, with the accepted ones marked.
@@ -31,9 +40,9 @@ func (t *Tracker) findingsOf(alerts []track.Alert, found *evaluation, v *mesh.Vi
 	var entries map[string]*mesh.AcceptedEntry
 	if !t.accepted.IsEmpty() {
 		alerts, entries = t.accepted.End(accepted.Outcome{
-			Alerts: alerts, Candidates: slices.Concat(found.ofPaths, found.candidates), Explained: found.explained,
-			Faults: &t.faults,
-		})
+			Alerts: alerts, OfPaths: found.ofPaths, Explained: found.explained,
+			Results: t.faults.AcceptedResults(found.candidates),
+		}, t.now)
 	}
 	for i := range alerts {
 		f := findingOf(&alerts[i], v)

@@ -3,14 +3,17 @@ package diagnose
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
+	"netchecker/test/sweep"
 )
 
 func entryFor(kind causes.Kind, nodes ...string) accept.Entry {
@@ -80,11 +83,85 @@ func TestAccepted_CoversTheServicesBehindAFaultAndNoOthers(t *testing.T) {
 	}
 }
 
-func TestAccepted_NotThatAllDNSPodsAreBeyondAPartition(t *testing.T) {
-	w := startAccepting(t, entryFor(causes.Partition, "node2"))
-	others := who(func(at place) bool { return at.node != 1 })
-	w.wantAccepted([]fault{overlayCut(1), others.fails("dns", probe.CodeTimeout, ""),
-		brokenService("server", 1, probe.CodeTimeout, "")}, 1, causes.DNSFailing)
+func TestAccepted_NotThatAllDNSPodsAreBeyondAFault(t *testing.T) {
+	for _, kind := range []causes.Kind{causes.Partition, causes.OverlayBroken} {
+		w := startAccepting(t, entryFor(kind, "node2"))
+		others := who(func(at place) bool { return at.node != 1 })
+		w.wantAccepted([]fault{overlayCut(1), others.fails("dns", probe.CodeTimeout, ""),
+			brokenService("server", 1, probe.CodeTimeout, "")}, 1, causes.DNSFailing)
+		if got := w.unacceptedServices(); len(got) != 5 {
+			t.Errorf("%s: services fail on %v", kind, got)
+		}
+	}
+}
+
+func TestAccepted_NotThatTwoFaultsTakeBothDNSPods(t *testing.T) {
+	known := knownFault{hasChance: true, entries: []accept.Entry{
+		entryFor(causes.OverlayBroken, "node2"), entryFor(causes.Partition, "node4"),
+	}}
+	known.begin = func(w *lossyWorld) { w.add(overlayCut(dnsNode)) }
+	known.play(t, 0, func(w *lossyWorld) {
+		if open, isQuiet := w.settles(90, isOK); !isQuiet {
+			w.t.Fatalf("with one DNS pod left: %v", sentences("", open))
+		}
+		w.add(overlayCut(otherDNSNode))
+		isNamed := func(open []Finding, _ probe.State) bool {
+			return open[0].Counts() && open[0].Kind == causes.DNSFailing
+		}
+		if open, isSeen := w.settles(10, isNamed); !isSeen {
+			w.t.Errorf("with none left: %v", sentences("", open))
+		}
+	})
+}
+
+func TestAccepted_ANoteNamesWhatAnEntryLacksOrLimits(t *testing.T) {
+	limited := entryFor(causes.ProtocolBlocked)
+	limited.Probes, limited.Scope = []string{"icmp"}, locate.ScopeCluster
+	noTCP := fault{path: func(from, to place) (effect, bool) { return effect{fails: onlyTCP}, from.node != to.node }}
+	for want, e := range map[string]accept.Entry{
+		"accepts whichever probes fail": entryFor(causes.ProtocolBlocked), "goes beyond the key probes": limited,
+	} {
+		w := startAccepting(t, e)
+		if e.Probes == nil {
+			w.wantAccepted([]fault{noTCP}, 1)
+		} else {
+			w.wantAccepted([]fault{noTCP}, 0, causes.ProtocolBlocked)
+		}
+		if got := w.tracker.Acceptance().Entries[0].Note; !strings.Contains(got, want) {
+			t.Errorf("the note is %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAccepted_ManyNodesHideNoFurtherOne(t *testing.T) {
+	w := newWorld(t, 16, nil)
+	w.tracker.Accept([]accept.Entry{entryFor(causes.MTUBlackhole, "node[1-4]")})
+	upTo := func(last int) []fault {
+		return []fault{{path: func(from, to place) (effect, bool) {
+			return effect{fails: onlyBig, size: 1400}, from.node != to.node && to.node < last
+		}}}
+	}
+	w.start().wantAccepted(upTo(4), 1)
+	found := w.wantAccepted(upTo(5), 1, causes.MTUBlackhole)
+	if !slices.Equal(found[0].Location.Nodes, []string{"node5"}) {
+		t.Errorf("not accepted: %v", found[0].Location.Nodes)
+	}
+}
+
+func TestAccepted_APrintedEntryFitsEveryProvenCause(t *testing.T) {
+	sweep.Only(t)
+	for _, f := range shownFaults() {
+		t.Run(f.name, func(t *testing.T) {
+			t.Parallel()
+			w := startWithEvidence(t, 6)
+			w.inject(f.fault(w, 2, 4))
+			w.tracker.Accept(w.run(14 * time.Second)[0].Entries(w.n))
+			w.wantAccepted(w.faults, 1)
+			if state := w.matrix.View(w.now).State(); state != probe.OK && f.silent == nil {
+				t.Errorf("the state is %v", state)
+			}
+		})
+	}
 }
 
 func TestAccepted_NeedsEveryCondition(t *testing.T) {

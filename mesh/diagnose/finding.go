@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
@@ -57,6 +58,8 @@ type Finding struct {
 	Claims []causes.Claim `json:"claims,omitempty"`
 	// Services are the names of the checked services that the finding is about.
 	Services []string `json:"services,omitempty"`
+	// Extent says how much fails at the location. Findings of releases before 2.3.0 have none.
+	Extent *accept.Extent `json:"extent,omitempty"`
 	// Accepted is the entry of the accepted findings that matches it; nil for none.
 	Accepted *mesh.AcceptedEntry `json:"accepted,omitempty"`
 }
@@ -172,7 +175,7 @@ func (f *Finding) Compare(other *Finding) int {
 func findingOf(a *track.Alert, v *mesh.View) Finding {
 	f := Finding{
 		Kind: a.Kind, Severity: a.Severity, Cause: a.Cause, Confidence: a.Confidence, Explains: a.Explains,
-		Settled: a.IsSettled, Services: a.Services(),
+		Settled: a.IsSettled, Services: a.Services(), Extent: new(a.Extent),
 		ID: a.ID, Key: a.Key.String(), Since: a.Since.UTC(), Check: a.Text.Check,
 		Title: a.Text.Title, Detail: a.Text.Detail, Remediation: a.Text.Remediation,
 		Location: Location(a.Location), Paths: make([]Selector, len(a.Paths)), Walked: Selector(a.Walked),

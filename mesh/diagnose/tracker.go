@@ -59,7 +59,7 @@ func (t *Tracker) Round(in Input) []Finding {
 	}
 	t.now, t.questions = in.Now, map[mesh.Key][]evidence.Question{}
 	t.roster.update(&in)
-	in.View = t.hideAccepted(&in)
+	partitions := t.hidePartitions(&in)
 	t.alerts.Begin(in.Now)
 	t.faults.Begin(in.View, in.Now, t.alerts.Results())
 	r := &rules.Round{
@@ -68,12 +68,11 @@ func (t *Tracker) Round(in Input) []Finding {
 		IsPlainHosts: in.isPlainHosts(), Experiments: t.experiments.Collect(in.View, in.Now),
 		ToleratedLoss: cmp.Or(in.ToleratedLoss, probe.DefaultToleratedLoss),
 	}
-	found := t.evaluate(&in, r)
+	found := t.evaluate(&in, r, partitions)
 	found.candidates = slices.DeleteFunc(found.candidates, func(c *finding.Candidate) bool {
 		isSilence := c.Cause == causes.NotReporting || c.Key.Topic == finding.NoReports
 		return isSilence && in.Now.Before(in.BusyUntil) && t.alerts.Firing(c.Key) == nil || in.isDeparture(c)
 	})
-	t.accepted.AwaitCauses(found.candidates)
 	alerts := t.alerts.Update(track.Round{
 		Candidates: found.candidates, Explained: found.explained, Awaited: t.roster.awaited(&in),
 		Sample: func(c *finding.Candidate) [probe.States]int {
@@ -127,7 +126,7 @@ type evaluation struct {
 	services *services.Evaluator
 }
 
-func (t *Tracker) evaluate(in *Input, r *rules.Round) (out evaluation) {
+func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Candidate) (out evaluation) {
 	if !isAnyReporting(in.View) {
 		t.faults.NoteBlind()
 		isOpen := t.alerts.Firing(finding.NewKey(finding.NoReports)) != nil
@@ -144,20 +143,26 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round) (out evaluation) {
 	t.questions = evaluator.Questions()
 	t.experiments.Start(in.View, in.Now, evaluator.Requests())
 	out.ofPaths = slices.Concat(byFamily...)
-	t.faults.Observe(out.ofPaths)
+	t.decide(out.ofPaths...)
+	t.faults.Observe(slices.Concat(out.ofPaths, partitions))
 	out.candidates, out.explained = inhibit.Paths(byFamily)
-	out.candidates = append(out.candidates, agents.Evaluate(r, in.overduePods())...)
-	out.candidates = append(out.candidates, t.speeds.Evaluate(in.View, in.Now)...)
+	t.faults.Confine(out.candidates, out.explained)
+	add := func(list []*finding.Candidate) {
+		t.decide(list...)
+		out.candidates = append(out.candidates, list...)
+	}
+	add(agents.Evaluate(r, in.overduePods()))
+	add(t.speeds.Evaluate(in.View, in.Now))
 	if slices.ContainsFunc(r.Stats, (*locate.PathStats).FewSpeak) {
 		t.faults.NoteBlind()
 	} else {
 		out.services = services.New(r, &t.services, &t.faults)
-		out.candidates = slices.Concat(out.candidates, out.services.Evaluate(),
-			out.services.NodePorts(t.nodePortInput(in)),
-			checks.Evaluate(&checks.Input{
-				Round: r, Faults: &t.faults, Services: out.services,
-				Canary: in.Canary, Sandboxes: in.Sandboxes, IsInService: in.isInService,
-			}, &t.checks))
+		out.candidates = append(out.candidates, out.services.Evaluate(t.decide)...)
+		add(out.services.NodePorts(t.nodePortInput(in)))
+		add(checks.Evaluate(&checks.Input{
+			Round: r, Faults: &t.faults, Services: out.services,
+			Canary: in.Canary, Sandboxes: in.Sandboxes, IsInService: in.isInService,
+		}, &t.checks))
 		out.services.AddQuestions(t.questions)
 	}
 	addNotes(in, out.candidates)
@@ -175,19 +180,6 @@ func (t *Tracker) nodePortInput(in *Input) services.NodePortInput {
 		out.Reported = open.Nodes
 	}
 	return out
-}
-
-// hidesBaseline reports whether a candidate means that packets are lost, or that this cannot be ruled out. A fault
-// that spares nearly all packets may last for days, and the settings of the nodes work meanwhile.
-func hidesBaseline(c *finding.Candidate) bool {
-	const light = 0.05
-	if m := c.Measure; m != nil && (m.Effect != causes.Lost || m.Share < light) {
-		return false
-	}
-	return c.Class < locate.ICMPOnly && c.Severity != causes.Info ||
-		slices.Contains([]causes.Cause{
-			causes.SelfDoubt, causes.NotReporting, causes.SignatureRefused, causes.ServerDown,
-		}, c.Cause)
 }
 
 // Questions are the look-ups that each agent should make for the next round; none while nothing is wrong.
@@ -248,4 +240,17 @@ func (t *Tracker) NodePorts() *coverage.NodePorts {
 		return coverage.AwaitedNodePort("no agent has reported")
 	}
 	return coverage.NoNodePort("too few agents report")
+}
+
+// hidesBaseline reports whether a candidate means that packets are lost, or that this cannot be ruled out. A fault
+// that spares nearly all packets may last for days, and the settings of the nodes work meanwhile.
+func hidesBaseline(c *finding.Candidate) bool {
+	const light = 0.05
+	if m := c.Measure; m != nil && (m.Effect != causes.Lost || m.Share < light) {
+		return false
+	}
+	return c.Class < locate.ICMPOnly && c.Severity != causes.Info ||
+		slices.Contains([]causes.Cause{
+			causes.SelfDoubt, causes.NotReporting, causes.SignatureRefused, causes.ServerDown,
+		}, c.Cause)
 }

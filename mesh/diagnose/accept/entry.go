@@ -21,12 +21,36 @@ type Entry struct {
 	Network string
 	// Services must include every service that a finding is about.
 	Services []string
-	Reason   string
-	Until    time.Time
+	Limits
+	Reason string
+	Until  time.Time
 }
 
 // HasExpired reports whether the entry has ended.
 func (e *Entry) HasExpired(now time.Time) bool { return !e.Until.IsZero() && !now.Before(e.Until) }
+
+// Excess says what an entry accepts beyond a single fault, because it lacks limits; "" for nothing. An entry that has a
+// severity is taken to be as wide as it was meant.
+func (e *Entry) Excess() string {
+	has := func(kinds ...causes.Kind) bool {
+		return slices.ContainsFunc(kinds, func(k causes.Kind) bool { return slices.Contains(e.Kinds, k) })
+	}
+	isOneCause := len(e.Causes) > 0 && e.Nodes.IsSet()
+	switch {
+	case e.Severity != "":
+	case len(e.Probes) == 0 && has(causes.ProtocolBlocked, causes.PortBlocked, causes.MTUBlackhole, causes.MTUMismatch):
+		return "whichever probes fail"
+	case e.MaxLoss == 0 && has(causes.PartialLoss, causes.FlowBlackhole, causes.RepeatedOutages):
+		return "any share of loss"
+	case e.MaxDelay == 0 && has(causes.HighLatency):
+		return "any delay"
+	case len(e.Endpoints) == 0 && !isOneCause && has(causes.DNSFailing, causes.ServiceBroken, causes.ServerUnreachable):
+		return "an outage of all endpoints"
+	case len(e.Endpoints) == 0 && !e.Nodes.IsSet() && e.Scope == "":
+		return "its fault on any number of nodes"
+	}
+	return ""
+}
 
 // Nodes selects nodes by their names, by their labels, or by both at once.
 type Nodes struct {

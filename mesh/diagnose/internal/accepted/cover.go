@@ -74,20 +74,8 @@ func (c *cover) addFinding(f *finding.Candidate) {
 	}
 }
 
-// addConsequences adds what the accepted findings explain in this round, which may be more than when they opened.
-func (c *cover) addConsequences(o *Outcome) {
-	isAccepted := func(key finding.Key) bool { return c.findings[o.Explained.Final(key)] }
-	var results []finding.ResultID
-	for _, f := range o.Candidates {
-		if !isAccepted(f.Key) {
-			continue
-		}
-		c.addPaths(f)
-		if results = append(results, f.Results...); f.AllResults != nil {
-			results = append(results, f.AllResults()...)
-		}
-	}
-	for id := range o.Faults.Consequences(isAccepted, results) {
+func (c *cover) addResults(results map[finding.ResultID]bool) {
+	for id := range results {
 		c.results[mesh.ServiceResult{Agent: id.Agent, Name: id.Name}] = true
 		c.addHandshakes(id)
 	}

@@ -1,13 +1,15 @@
 // Package accepted applies the list of accepted findings to the rounds of the diagnosis.
 //
-// Most entries act after a round: match.go compares them with its findings, and cover.go says which paths, agents and
-// results these account for. An entry for a partition acts before the round, see partition.go.
+// List.Decide marks each candidate before any inhibition (match.go), so that an accepted fault hides nothing beyond its
+// entry. cover.go says which paths, agents and results the accepted findings account for. The paths of a declared
+// partition are hidden before faults are located, see partition.go.
 package accepted
 
 import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"netchecker/mesh"
@@ -22,7 +24,11 @@ import (
 // List holds the entries and what they have matched. The zero value is empty, and costs nothing.
 type List struct {
 	entries []*entry
-	view    *mesh.View
+	// replaced are the partitions of the previous entries, until the next round.
+	replaced []*partition
+	// lastPartition is the number in the key of the newest one.
+	lastPartition int
+	view          *mesh.View
 	// names are those of the view's nodes, sorted.
 	names      []string
 	hidden     *mesh.PathMask
@@ -36,35 +42,56 @@ type entry struct {
 	// nodes and peers are those that it selects in this round. Without Peers, these are all other nodes.
 	nodes, peers        mesh.NodeSet
 	isExpired, hasMatch bool
+	// exceeded is the limit that keeps it from accepting an open finding, or "".
+	exceeded string
 	// partition is nil unless the entry declares one.
 	partition *partition
 }
 
-// NewList returns the list of some entries.
-func NewList(entries []accept.Entry) (l List) {
-	for i, given := range entries {
-		e := &entry{Entry: given, number: i + 1, isNode: given.Nodes.Matcher(), isPeer: given.Peers.Matcher()}
-		if e.declares(causes.Partition) {
-			e.partition = &partition{entry: e}
+// Set replaces the entries. A partition that stays in the list keeps its finding.
+func (l *List) Set(entries []accept.Entry) {
+	for _, e := range l.entries {
+		if e.partition != nil {
+			l.replaced = append(l.replaced, e.partition)
 		}
-		l.entries = append(l.entries, e)
 	}
-	return l
+	l.entries = nil
+	for i, given := range entries {
+		l.entries = append(l.entries,
+			&entry{Entry: given, number: i + 1, isNode: given.Nodes.Matcher(), isPeer: given.Peers.Matcher()})
+	}
+	if l.IsEmpty() {
+		*l = List{}
+	}
 }
 
-// declares reports whether the entry names nodes for a kind, and has no condition that only a diagnosis can meet.
-func (e *entry) declares(k causes.Kind) bool {
-	return slices.Contains(e.Kinds, k) && e.Nodes.IsSet() && len(e.Causes)+len(e.Services) == 0
+// declares reports whether the entry allows its nodes an outage of a kind, and has no condition that only a diagnosis
+// can meet.
+func (e *entry) declares(k causes.Kind, scope locate.Scope) bool {
+	outage := outageExtent()
+	outage.Paths, outage.Family = e.Paths, e.Family
+	return slices.Contains(e.Kinds, k) && e.Nodes.IsSet() && len(e.Causes)+len(e.Services) == 0 &&
+		e.Exceeded(scope, causes.Critical, &outage) == ""
 }
 
-// IsEmpty reports whether there is no entry.
-func (l *List) IsEmpty() bool { return len(l.entries) == 0 }
+// outageExtent is that of paths on which nothing passes.
+func outageExtent() accept.Extent {
+	return accept.Extent{Probes: []string{"icmp", "mtu", "tcp", "udp"}, Loss: 1}
+}
+
+// allowsSilence reports whether the entry's nodes may be cut off from everything, so that they cannot report.
+func (e *entry) allowsSilence() bool {
+	return !e.Peers.IsSet() && e.Network != mesh.Pod.String() && e.Paths == 0 && e.Family == ""
+}
+
+// IsEmpty reports whether a round has nothing to do with the list.
+func (l *List) IsEmpty() bool { return len(l.entries)+len(l.replaced) == 0 }
 
 // Begin starts a round. It returns the view to diagnose and the partitions that this hides, and marks the agents that
 // they keep from reporting as ignored.
 func (l *List) Begin(
 	v *mesh.View, now time.Time, labels func(node string) map[string]string, ignored []bool,
-) (_ *mesh.View, separations []inhibit.Separation) {
+) (_ *mesh.View, partitions []*finding.Candidate) {
 	l.view, l.names = v, l.names[:0]
 	for i := range v.Len() {
 		if node := v.Agent(i).Node; i == 0 || node != v.Agent(i-1).Node {
@@ -73,22 +100,38 @@ func (l *List) Begin(
 	}
 	var sets []mesh.PathSet
 	for _, e := range l.entries {
-		e.isExpired, e.hasMatch = e.HasExpired(now), false
+		e.isExpired, e.hasMatch, e.exceeded = e.HasExpired(now), false, ""
 		e.selectNodes(l.names, labels)
-		if e.partition == nil {
+		if !e.declares(causes.Partition, locate.ScopeGroups) {
 			continue
+		}
+		if e.partition == nil {
+			e.partition = l.partitionFor(e)
 		}
 		e.partition.observe(v, now, l.names)
 		if own := e.partition.paths(); len(own) > 0 {
 			sets = append(sets, own...)
-			separations = append(separations, inhibit.Separation{Nodes: e.nodes, Paths: own})
+			partitions = append(partitions, e.partition.candidate(own))
 		}
 		for _, i := range e.partition.silentAgents(v) {
 			ignored[i] = true
 		}
 	}
 	l.hidden = l.hidden.Next(sets)
-	return v.Hiding(l.hidden), separations
+	return v.Hiding(l.hidden), partitions
+}
+
+// partitionFor returns the partition that a replaced entry had between the same nodes, or a new one.
+func (l *List) partitionFor(e *entry) *partition {
+	for i, p := range l.replaced {
+		if slices.Equal(p.nodes.Names, e.nodes.Names) && slices.Equal(p.peers.Names, e.peers.Names) {
+			p.entry, l.replaced = e, slices.Delete(l.replaced, i, i+1)
+			return p
+		}
+	}
+	l.lastPartition = max(l.lastPartition+1, e.number)
+	key := finding.PathKey(locate.ScopeGroups, locate.Unreachable, "entry", strconv.Itoa(l.lastPartition))
+	return &partition{entry: e, key: key}
 }
 
 func (e *entry) selectNodes(names []string, labelsOf func(node string) map[string]string) {
@@ -113,25 +156,29 @@ func (e *entry) selectNodes(names []string, labelsOf func(node string) map[strin
 // Outcome is what a round of the diagnosis has found.
 type Outcome struct {
 	Alerts []track.Alert
-	// Candidates include those that others explain.
-	Candidates []*finding.Candidate
-	Explained  inhibit.Explained
-	Faults     *inhibit.Faults
+	// OfPaths are the candidates about paths, including those that others explain.
+	OfPaths   []*finding.Candidate
+	Explained inhibit.Explained
+	// Results are those that accepted faults account for.
+	Results map[finding.ResultID]bool
 }
 
 // End ends a round. It returns the alerts together with those of declared partitions, and by their IDs the entries
 // that accept them.
-func (l *List) End(o Outcome) (alerts []track.Alert, by map[string]*mesh.AcceptedEntry) {
+func (l *List) End(o Outcome, now time.Time) (alerts []track.Alert, by map[string]*mesh.AcceptedEntry) {
 	c := newCover(l.view)
 	alerts, by = o.Alerts, l.matchAlerts(o.Alerts, c)
-	c.addConsequences(&o)
+	for _, f := range o.OfPaths { // a finding lists the paths that it had when it opened, for some of its nodes
+		if c.findings[o.Explained.Final(f.Key)] {
+			c.addPaths(f)
+		}
+	}
+	c.addResults(o.Results)
+	alerts = append(alerts, l.partitionAlerts(by, now)...)
 	var states []mesh.AcceptedEntry
 	for _, e := range l.entries {
-		if p := e.partition; p != nil {
-			c.addPartition(p)
-			if a := p.alert(l.view); a != nil {
-				alerts, by[a.ID], e.hasMatch = append(alerts, *a), e.describe(), e.hasMatch || a.Closed.IsZero()
-			}
+		if e.partition != nil {
+			c.addPartition(e.partition)
 		}
 		for _, node := range e.neverHeard(l.view) {
 			c.addAbsentNode(node)
@@ -148,6 +195,51 @@ func (l *List) End(o Outcome) (alerts []track.Alert, by map[string]*mesh.Accepte
 	return alerts, by
 }
 
+// partitionAlerts returns those of the declared partitions, and adds the entries of the accepted ones to a map.
+func (l *List) partitionAlerts(by map[string]*mesh.AcceptedEntry, now time.Time) (alerts []track.Alert) {
+	all := l.replaced
+	for _, p := range all {
+		p.isExpired, p.now = true, now
+	}
+	for _, e := range l.entries {
+		if e.partition != nil {
+			all = append(all, e.partition)
+		}
+	}
+	for _, p := range all {
+		a := p.alert(l.view)
+		if a == nil {
+			continue
+		}
+		alerts = append(alerts, *a)
+		entries := []*entry{p.entry}
+		if a.Extent.IsSilent && !p.allowsSilence() {
+			entries = l.match(&a.Candidate)
+		}
+		l.mark(a, entries, by)
+	}
+	l.replaced = nil
+	return alerts
+}
+
+// mark records the entries that accept an alert, or the limits that it exceeds.
+func (l *List) mark(a *track.Alert, entries []*entry, by map[string]*mesh.AcceptedEntry) {
+	if len(entries) > 0 {
+		by[a.ID] = entries[0].describe()
+	}
+	if !a.Closed.IsZero() {
+		return
+	}
+	for _, e := range entries {
+		e.hasMatch = true
+	}
+	for _, e := range l.entries {
+		if len(entries) == 0 && e.fitsFault(&a.Candidate) && e.fitsPlace(&a.Location) {
+			e.exceeded = cmp.Or(e.exceeded, e.exceededBy(&a.Candidate))
+		}
+	}
+}
+
 // matchAlerts returns the entries of the accepted alerts by their IDs, and adds the open ones to a cover.
 func (l *List) matchAlerts(alerts []track.Alert, c *cover) map[string]*mesh.AcceptedEntry {
 	slices.SortFunc(alerts, func(a, b track.Alert) int { return cmp.Compare(a.ID, b.ID) }) // for the same mask
@@ -155,14 +247,8 @@ func (l *List) matchAlerts(alerts []track.Alert, c *cover) map[string]*mesh.Acce
 	for i := range alerts {
 		a := &alerts[i]
 		entries := l.match(&a.Candidate)
-		if len(entries) == 0 {
-			c.hasOtherOutage = c.hasOtherOutage || a.Class == locate.Unreachable
-			continue
-		}
-		by[a.ID] = entries[0].describe()
-		for _, e := range entries {
-			e.hasMatch = e.hasMatch || a.Closed.IsZero()
-		}
+		c.hasOtherOutage = c.hasOtherOutage || len(entries) == 0 && a.Class == locate.Unreachable
+		l.mark(a, entries, by)
 	}
 	for i := range alerts {
 		if a := &alerts[i]; by[a.ID] != nil && a.Closed.IsZero() {
@@ -177,7 +263,15 @@ func (l *List) Acceptance() mesh.Acceptance { return l.acceptance }
 
 // describe returns the entry as a finding names it.
 func (e *entry) describe() *mesh.AcceptedEntry {
-	return &mesh.AcceptedEntry{Number: e.number, Reason: e.Reason, Until: e.Until, State: mesh.EntryMatched}
+	s := &mesh.AcceptedEntry{Number: e.number, Reason: e.Reason, Until: e.Until, State: mesh.EntryMatched}
+	if excess := e.Excess(); excess != "" {
+		s.Note = e.note("accepts " + excess + ": netcheck findings --accept prints one with limits")
+	}
+	return s
+}
+
+func (e *entry) note(text string) string {
+	return fmt.Sprintf("Entry %d of the accepted findings (%s) %s.", e.number, e.Reason, text)
 }
 
 func (e *entry) state() mesh.AcceptedEntry {
@@ -191,10 +285,14 @@ func (e *entry) state() mesh.AcceptedEntry {
 		s.State, why = mesh.EntryUnmatched, "selects no node"
 	case !e.peers.IsComplement && len(e.peers.Names) == 0:
 		s.State, why = mesh.EntryUnmatched, "selects no peer"
+	case e.exceeded != "":
+		s.State, why = mesh.EntryUnmatched, "does not accept its finding, which goes beyond the key "+e.exceeded
+	case e.Excess() != "":
+		s.State, why = mesh.EntryUnmatched, "matches no finding, and would accept "+e.Excess()
 	default:
 		s.State, why = mesh.EntryUnmatched, "matches no finding"
 	}
-	s.Note = fmt.Sprintf("Entry %d of the accepted findings (%s) %s.", e.number, e.Reason, why)
+	s.Note = e.note(why)
 	return s
 }
 

@@ -2,6 +2,7 @@ package accepted
 
 import (
 	"slices"
+	"strings"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -9,12 +10,30 @@ import (
 	"netchecker/mesh/diagnose/locate"
 )
 
+// Decide marks a candidate if it is accepted. open is its finding, or nil. That changes only after a debounce, so it
+// decides unless the candidate is more severe: a round with another diagnosis would raise an alert.
+func (l *List) Decide(c, open *finding.Candidate) {
+	subject := c
+	if open != nil && !open.IsMilderThan(c) {
+		subject = open
+	}
+	if entries := l.match(subject); len(entries) > 0 {
+		c.Accepted = &entries[0].Entry
+	}
+	// If an experiment decides, the finding waits for it. It would otherwise be sent to receivers first.
+	for _, e := range l.entries {
+		if c.IsTesting && !allows(e.Causes, c.Cause) && e.fitsFault(c) && e.fitsPlace(&c.Location) {
+			c.IsIncomplete = true
+		}
+	}
+}
+
 // match returns the entries that accept a candidate. That is the first one that fits, or several if the diagnosis has
 // merged the faults of their nodes.
 func (l *List) match(c *finding.Candidate) (entries []*entry) {
 	var alike []*entry
 	for _, e := range l.entries {
-		if !e.fitsFault(c) || !allows(e.Causes, c.Cause) {
+		if !e.fitsFault(c) || !allows(e.Causes, c.Cause) || e.exceededBy(c) != "" {
 			continue
 		}
 		if e.fitsPlace(&c.Location) {
@@ -47,28 +66,25 @@ func partsOf(at *finding.Location) (parts []finding.Location) {
 	return parts
 }
 
-// AwaitCauses makes candidates wait for a running experiment if its result decides whether they are accepted. They
-// would otherwise be sent to the receivers of notifications first.
-func (l *List) AwaitCauses(candidates []*finding.Candidate) {
-	for _, e := range l.entries {
-		for _, c := range candidates {
-			if c.IsTesting && !allows(e.Causes, c.Cause) && e.fitsFault(c) && e.fitsPlace(&c.Location) {
-				c.IsIncomplete = true
-			}
-		}
-	}
-}
-
 func allows[T comparable](list []T, value T) bool {
 	return len(list) == 0 || slices.Contains(list, value)
 }
 
-// fitsFault checks all conditions but the cause and the nodes.
+// exceededBy returns the key of a limit that a candidate exceeds, or "".
+func (e *entry) exceededBy(c *finding.Candidate) string {
+	if c.Extent.IsSilent && e.Peers.IsSet() {
+		return "peers"
+	}
+	return e.Exceeded(c.Location.Scope, c.Severity, c.ExtentFrom(e.nodes.Has))
+}
+
+// fitsFault checks the time, the network, the services and the kind.
 func (e *entry) fitsFault(c *finding.Candidate) bool {
 	if e.isExpired || e.Network != "" && e.Network != c.Location.Network {
 		return false
 	}
-	if services := c.Services(); len(e.Services) > 0 && (len(services) == 0 || !finding.Subset(services, e.Services)) {
+	services := strings.Fields(strings.Join(c.Services(), " ")) // the list of an entry is split at spaces too
+	if len(e.Services) > 0 && (len(services) == 0 || !finding.Subset(services, e.Services)) {
 		return false
 	}
 	// The diagnosis does not call it a partition if one side has a single node.
@@ -85,7 +101,9 @@ func (e *entry) fitsPlace(at *finding.Location) bool {
 	case at.Scope == locate.ScopePair && e.Peers.IsSet():
 		return len(at.Nodes) == 2 && e.fitsEnds(at.Nodes[:1], at.Nodes[1:])
 	}
-	return e.peers.IsComplement && len(at.Nodes) > 0 && hasAll(e.nodes, at.Nodes)
+	// The fault of a node hits its paths to all others, which must be its peers.
+	hasAllPeers := e.peers.IsComplement && (!e.Peers.IsSet() || len(e.nodes.Names) == 1)
+	return hasAllPeers && len(at.Nodes) > 0 && hasAll(e.nodes, at.Nodes)
 }
 
 func (e *entry) fitsEnds(a, b []string) bool {
@@ -99,8 +117,9 @@ func hasAll(set mesh.NodeSet, nodes []string) bool {
 // neverHeard returns the nodes that may be cut off, and that were so before the server started. It knows no address of
 // their agents, and so has no path and no finding for them.
 func (e *entry) neverHeard(v *mesh.View) (nodes []string) {
-	isAboutOutage := e.declares(causes.NodeDown) || e.declares(causes.NodeUnreachable)
-	if !isAboutOutage || e.isExpired || e.Network == mesh.Pod.String() {
+	isAboutOutage := e.declares(causes.NodeDown, locate.ScopeNode) ||
+		e.declares(causes.NodeUnreachable, locate.ScopeNode)
+	if !isAboutOutage || e.isExpired || !e.allowsSilence() {
 		return nil
 	}
 	hasAddress := func(i int) bool { return v.Agent(i).Primary().IsValid() }

@@ -5,6 +5,9 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/accept"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/track"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
@@ -15,6 +18,7 @@ import (
 // and little else beside a wide one.
 type partition struct {
 	*entry
+	key finding.Key
 	now time.Time
 	// recovery is how long paths, services and reports may take to follow the end of the partition.
 	recovery time.Duration
@@ -43,9 +47,9 @@ func (p *partition) confirm(of *period) {
 	}
 }
 
-func (p *partition) update(of *period, holds bool) {
+func (p *partition) update(of *period, isAllowed, holds bool) {
 	switch {
-	case p.isExpired:
+	case p.isExpired, !isAllowed:
 		*of = period{}
 	case holds:
 		p.confirm(of)
@@ -68,18 +72,34 @@ func (p *partition) observe(v *mesh.View, now time.Time, names []string) {
 			for k := range mesh.PathKind(mesh.PathKinds) {
 				from, to := k.Ends()
 				failing, known := countPaths(v, someSources[from], destinations[to], f)
-				p.update(&p.cuts[w][f][k], p.includes(k) && known > 0 && 10*failing >= 9*known)
+				p.update(&p.cuts[w][f][k], p.includes(w, f, k), known > 0 && 10*failing >= 9*known)
 				isAnswering = isAnswering || failing < known
 			}
 		}
 	}
 	isSilent := len(ends[locate.Out]) > 0 && len(sources[locate.Out]) == 0 && len(sources[locate.In]) > 0
-	p.update(&p.silence, isSilent && !isAnswering && p.peers.IsComplement && p.includes(mesh.HostToHost))
+	// Unless all paths to the nodes are hidden, the diagnosis sees their silence by itself.
+	isHidden := p.peers.IsComplement &&
+		(p.includes(locate.In, mesh.IPv4, mesh.HostToHost) || p.includes(locate.In, mesh.IPv6, mesh.HostToHost))
+	p.update(&p.silence, isHidden, isSilent && !isAnswering)
 }
 
-// includes reports whether the entry allows the paths of a kind to fail.
-func (p *partition) includes(k mesh.PathKind) bool {
-	return k != mesh.HostToHost || p.Network != mesh.Pod.String()
+// includes reports whether the entry allows some paths to fail.
+func (p *partition) includes(w locate.Way, f mesh.Family, k mesh.PathKind) bool {
+	paths := accept.Extent{Paths: accept.PathsOf(1<<k, w), Family: f.String()}
+	return (k != mesh.HostToHost || p.Network != mesh.Pod.String()) && p.ExceededByPaths(&paths) == ""
+}
+
+// acceptsSilence reports whether the nodes do not report, and need not.
+func (p *partition) acceptsSilence() bool { return p.allowsSilence() && p.lasts(p.silence) }
+
+// candidate stands for some hidden paths where failed requests are explained.
+func (p *partition) candidate(paths []mesh.PathSet) *finding.Candidate {
+	return &finding.Candidate{
+		Key: p.key, Accepted: &p.Entry, Severity: causes.Critical, Suspect: &finding.Suspect{},
+		Location: finding.Location{Scope: locate.ScopeGroups}, Nodes: p.nodes.Names,
+		Impact: finding.Impact{Loss: [probe.Kinds]float64{1, 1, 1, 1}, Only: paths},
+	}
 }
 
 // agentsOf returns those on some nodes of the view, which are sorted, apart from agents that left.
@@ -138,7 +158,7 @@ func (p *partition) paths() (sets []mesh.PathSet) {
 	for w, s := range [locate.Ways]mesh.PathSet{
 		locate.Out: {From: p.nodes, To: p.peers}, locate.In: {From: p.peers, To: p.nodes},
 	} {
-		s.Kinds = p.kinds(locate.Way(w), func(cut period) bool { return p.lasts(cut) || p.lasts(p.silence) })
+		s.Kinds = p.kinds(locate.Way(w), func(cut period) bool { return p.lasts(cut) || p.acceptsSilence() })
 		if s.Kinds != (mesh.KindSet{}) {
 			sets = append(sets, s)
 		}
@@ -149,7 +169,7 @@ func (p *partition) paths() (sets []mesh.PathSet) {
 // silentAgents returns those that the partition keeps from reporting. Peers are never among them: a server on the wrong
 // side must not call the cluster healthy.
 func (p *partition) silentAgents(v *mesh.View) []int {
-	if !p.lasts(p.silence) {
+	if !p.acceptsSilence() {
 		return nil
 	}
 	return slices.DeleteFunc(agentsOf(v, p.nodes.Names), func(i int) bool { return isReporting(v, i) })

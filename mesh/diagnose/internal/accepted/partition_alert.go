@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
@@ -16,6 +17,9 @@ import (
 
 // debounce is how long a partition must be observed for its finding to open, and not be for it to close.
 const debounce = 3 * time.Second
+
+// silenceDebounce is how long the first reports to a new server may take, or those of restarted agents.
+const silenceDebounce = 12 * time.Second
 
 // alert returns the finding that stands for the hidden paths, if it is open or has just closed.
 func (p *partition) alert(v *mesh.View) *track.Alert {
@@ -36,7 +40,7 @@ func (p *partition) isObserved(of period) bool { return of.last.Equal(p.now) }
 
 func (p *partition) newAlert(v *mesh.View) *track.Alert {
 	a := &track.Alert{IsSettled: true}
-	a.Key = finding.PathKey(locate.ScopeGroups, locate.Unreachable, "entry", strconv.Itoa(p.number))
+	a.Key, a.Extent = p.key, outageExtent()
 	a.ID, a.Since = a.Key.ID(p.whole.first), p.whole.first
 	a.Kind, a.Severity, a.Confidence = causes.Partition, causes.Critical, 0.9
 	groups := [][]string{p.peerNames, p.nodes.Names}
@@ -57,14 +61,18 @@ func (p *partition) newAlert(v *mesh.View) *track.Alert {
 		say(out, "from "+nodes+" to "+peers)
 		say(in, "from "+peers+" to "+nodes)
 	}
-	if p.isObserved(p.silence) {
+	if p.isObserved(p.silence) && (p.allowsSilence() || p.now.Sub(p.silence.first) >= silenceDebounce) {
 		// They may as well be down.
+		a.Extent.IsSilent = true
 		a.Location.Network, a.Text.Title = "host", "No reports arrive from "+brief(p.nodes.Names)
 		a.Text.Detail = message.Join(a.Text.Detail,
 			"No agent on "+nodes+" reports, so a fault there would not be seen.")
 	}
 	finding.SortSelectors(a.Paths)
 	a.Paths = slices.Compact(a.Paths)
+	if !p.nodes.Has(a.Location.Nodes[0]) {
+		a.Extent.Paths = a.Extent.Paths.Reversed()
+	}
 	return a
 }
 
@@ -87,6 +95,7 @@ func (p *partition) addCuts(a *track.Alert, v *mesh.View, w locate.Way) string {
 			s.Family, names = "", append(names, s.Path)
 		}
 		a.Paths, a.Explains = append(a.Paths, s), a.Explains+families*len(p.nodes.Names)*len(p.peerNames)
+		a.Extent.Paths |= accept.PathsOf(1<<k, w)
 		if k == mesh.HostToHost {
 			a.Location.Network = "host"
 		}

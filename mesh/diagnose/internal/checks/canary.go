@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/internal/finding"
@@ -220,7 +221,7 @@ func staleRecords(_ *Input, h *History) []*suspect {
 	if len(addrs) == 0 {
 		return nil
 	}
-	s := h.records.suspect(recordsAreStale, "records", addrs)
+	s := h.records.suspect(recordsAreStale, accept.CheckRecords, addrs)
 	var pods, nodes []string
 	for _, addr := range addrs {
 		pods = append(pods, h.records[addr].args["pod"])

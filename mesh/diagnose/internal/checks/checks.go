@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
@@ -118,6 +119,7 @@ func (s *suspect) candidate(in *Input, proof causes.Proof, network string) *find
 		Location: finding.Location{Scope: locate.ScopeNode, Nodes: s.nodes, Network: network},
 		Evidence: s.facts[:min(len(s.facts), maxFacts)], Results: locate.Spread(s.results, finding.MaxResults),
 		AllResults: func() []finding.ResultID { return s.results },
+		Extent:     accept.Extent{Probes: []string{s.check}},
 	}
 	switch {
 	case len(s.nodes) == 0:

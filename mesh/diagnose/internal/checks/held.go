@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
@@ -65,7 +66,7 @@ func heldConnections(in *Input, _ *History) []*suspect {
 		return nil
 	}
 	first := &flows[0]
-	s := &suspect{rule: connectionsBreak, check: "held-tcp", since: first.began(), nodes: blamedNodes(flows)}
+	s := &suspect{rule: connectionsBreak, check: accept.CheckHeldTCP, since: first.began(), nodes: blamedNodes(flows)}
 	for i := range flows[:min(len(flows), maxFacts)] {
 		s.facts = append(s.facts, flows[i].fact("connection to the pod on "+flows[i].peer, "it lasts"))
 		s.results = append(s.results, flows[i].id())

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/inhibit"
 )
@@ -92,7 +93,7 @@ func sandboxes(in *Input, h *History) (list []*suspect) {
 		}
 		s := bySubject[subject]
 		if s == nil {
-			s = &suspect{rule: r, check: "sandboxes", subject: subject, since: first.First,
+			s = &suspect{rule: r, check: accept.CheckSandboxes, subject: subject, since: first.First,
 				args: map[string]string{"pod": first.Pod, "reason": first.Reason}}
 			bySubject[subject], list = s, append(list, s)
 		}

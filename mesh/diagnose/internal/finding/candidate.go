@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
@@ -28,8 +29,11 @@ type Candidate struct {
 	Evidence   []causes.Fact
 	Walk       []walk.Hop
 	Walked     Selector
+	Extent     accept.Extent
 
 	Key Key
+	// Accepted is the entry that accepts it, or nil. It is decided before any inhibition.
+	Accepted *accept.Entry
 	// Class is how its paths fail: locate.Fine if it is not about paths.
 	Class locate.Class
 	Proof causes.Proof
@@ -167,6 +171,25 @@ func (c *Candidate) Narrows(o *Candidate) bool {
 func (c *Candidate) IsMilderThan(o *Candidate) bool {
 	order := []causes.Severity{causes.Info, causes.Warning, causes.Critical}
 	return slices.Index(order, c.Severity) < slices.Index(order, o.Severity)
+}
+
+// ExtentFrom returns the extent as seen from some nodes, which may be at either end of a pair or a split.
+func (c *Candidate) ExtentFrom(has func(node string) bool) *accept.Extent {
+	hasEnds := c.Location.Scope == locate.ScopePair || c.Location.Scope == locate.ScopeGroups
+	if hasEnds && len(c.Location.Nodes) > 0 && !has(c.Location.Nodes[0]) {
+		reversed := c.Extent
+		reversed.Paths = reversed.Paths.Reversed()
+		return &reversed
+	}
+	return &c.Extent
+}
+
+// BadResults returns all results of services and checks that the candidate rests on.
+func (c *Candidate) BadResults() []ResultID {
+	if c.AllResults == nil {
+		return c.Results
+	}
+	return c.AllResults()
 }
 
 // CutsOff reports whether the candidate's nodes cannot be reached at all.

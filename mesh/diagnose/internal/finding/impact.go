@@ -22,6 +22,8 @@ type Impact struct {
 	// IsStarved stands for a node that is short of CPU, and IsUnobserved for a time in which any fault may have come
 	// and gone.
 	IsStarved, IsUnobserved bool
+	// Only, if set, are the only paths that it hits. They take the place of its location and its extent.
+	Only []mesh.PathSet
 	Extent
 }
 

@@ -20,8 +20,8 @@ type Explanation struct {
 	by *fault
 	// IsStarved is set if the reason is the agent's lack of CPU, so that its result shows nothing.
 	IsStarved bool
-	// IsSeparated is set if the reason is an accepted partition.
-	IsSeparated bool
+	// IsAccepted is set if the reason is an accepted fault.
+	IsAccepted bool
 }
 
 // Holds reports whether the request fails no more than the faults can cause.
@@ -46,28 +46,56 @@ func (fs *Faults) PartialShare(failure finding.Failure) (largest float64) {
 // Explain returns what accounts best for a request.
 func (fs *Faults) Explain(r *Request) (e Explanation) {
 	for f := range fs.near(r) {
-		if !f.isPresent && !fs.isAftermath(r, f.last) {
+		if f.Accepted != nil || !fs.lasts(f, r) {
 			continue
 		}
-		share := expectedShare(&f.Impact, &r.Failure)
-		if r.IsCached { // caches forward over TCP
-			share = max(share, allIf(f.Impact.Loss[probe.TCP] == 1))
-		}
-		isBetter := share > e.share || share == e.share && e.by != nil && e.by.IsMilderThan(&f.Candidate)
-		if isBetter && f.isOnRoute(r, fs.view) {
+		share := f.shareOf(r)
+		if e.isImprovedBy(f, share) && f.isOnRoute(r, fs.view) {
 			e.share, e.by = share, f
 		}
 	}
 	others := fs.otherImpact(r)
 	if share := expectedShare(&others, &r.Failure); share > e.share {
-		e = Explanation{share: share, IsStarved: others.IsStarved}
+		e = Explanation{share: share, IsStarved: others.IsStarved, IsAccepted: fs.dependsOnAccepted(r)}
 	}
-	if fs.isSeparated(r) {
-		e = Explanation{share: 1, IsSeparated: true}
+	if by := fs.explainAccepted(r); by.share > 0 && by.share >= e.share {
+		e = by
+	}
+	if e.IsAccepted && e.IsPartial() {
+		e.share = min(e.share, maxAcceptedShare)
 	}
 	e.excess, e.isTypical = excess(&r.Failure, e.share), r.Share < e.share*3/4
 	fs.record(r, e)
 	return e
+}
+
+func (e *Explanation) isImprovedBy(f *fault, share float64) bool {
+	return share > e.share || share == e.share && e.by != nil && e.by.IsMilderThan(&f.Candidate)
+}
+
+// shareOf returns the share of a request's probes that the fault can make fail, if it is on their way.
+func (f *fault) shareOf(r *Request) float64 {
+	share := expectedShare(&f.Impact, &r.Failure)
+	if r.IsCached { // caches forward over TCP
+		share = max(share, allIf(f.Impact.Loss[probe.TCP] == 1))
+	}
+	return share
+}
+
+// dependsOnAccepted reports whether the last round has accepted a result that a request depends on.
+func (fs *Faults) dependsOnAccepted(r *Request) bool {
+	return slices.ContainsFunc(r.Through, func(s *probe.Service) bool {
+		return fs.lastAccepted[finding.ResultID{Agent: r.Agent, Name: s.Name}]
+	})
+}
+
+func (fs *Faults) record(r *Request, e Explanation) {
+	if _, isWatched := fs.watched[r.ResultID]; isWatched {
+		fs.watched[r.ResultID] = e
+	}
+	if e.IsAccepted && e.Holds() {
+		fs.accepted[r.ResultID] = true
+	}
 }
 
 // Explains reports whether the known faults account for a request.
@@ -75,6 +103,9 @@ func (fs *Faults) Explains(r *Request) bool {
 	e := fs.Explain(r)
 	return e.Holds()
 }
+
+// lasts reports whether a fault is present, or a request may still fail from it.
+func (fs *Faults) lasts(f *fault, r *Request) bool { return f.isPresent || fs.isAftermath(r, f.last) }
 
 // isAftermath reports whether a request may still fail from a fault that ended at a time.
 func (fs *Faults) isAftermath(r *Request, ended time.Time) bool {
@@ -146,7 +177,7 @@ func (fs *Faults) stateOf(id finding.ResultID, open *finding.Candidate) (state p
 		return probe.Unknown, true
 	case !e.Holds():
 		return list[at].State, true
-	case e.IsPartial() && e.isTypical, e.supersedes(open), e.IsSeparated:
+	case e.IsPartial() && e.isTypical, e.supersedes(open), e.IsAccepted && !e.IsPartial():
 		return probe.OK, true
 	}
 	return probe.Unknown, true

@@ -57,9 +57,9 @@ type Faults struct {
 	isStarved      func(node string) bool
 	// watched has the results of open findings, with what explains them in this round.
 	watched map[finding.ResultID]Explanation
-	// These are nil unless the round has accepted findings to follow.
-	separations  []Separation
-	consequences []consequence
+	// accepted are the results that accepted faults account for in this round, and lastAccepted in the last one.
+	accepted, lastAccepted map[finding.ResultID]bool
+	hasAccepted            bool
 }
 
 // Begin starts a round. watched are the results that open findings rest on.
@@ -68,6 +68,7 @@ func (fs *Faults) Begin(v *mesh.View, now time.Time, watched []finding.ResultID)
 		fs.all, fs.started = map[phase]*fault{}, now
 	}
 	fs.view, fs.now, fs.isStarved = v, now, starvedNodes(v)
+	fs.accepted, fs.lastAccepted = map[finding.ResultID]bool{}, fs.accepted
 	fs.watched = map[finding.ResultID]Explanation{}
 	for _, id := range watched {
 		fs.watched[id] = Explanation{}
@@ -123,6 +124,7 @@ func (fs *Faults) add(c *finding.Candidate, before *fault) {
 	f := &fault{pair: c.Suspect.Nodes, first: fs.now, last: fs.now, isPresent: true, Candidate: finding.Candidate{
 		Key: c.Key, Class: c.Class, Severity: c.Severity, Since: cmp.Or(c.Since, fs.now), Impact: c.Impact,
 		Location: c.Location, Nodes: c.Nodes, IsPartial: c.IsPartial, IsOneFamily: c.IsOneFamily, Family: c.Family,
+		Accepted: c.Accepted, Extent: c.Extent,
 	}}
 	if before != nil {
 		f.first, f.Since = before.first, before.Since
@@ -140,11 +142,11 @@ func (fs *Faults) End(isOpen func(finding.Key) bool) {
 	for _, f := range fs.all {
 		f.hasFinding = f.hasFinding || isOpen(f.Key)
 	}
-	fs.view, fs.separations, fs.consequences = nil, nil, nil
+	fs.view = nil
 }
 
 // IsEmpty reports whether no paths have failed lately, so that the route of a request does not matter.
-func (fs *Faults) IsEmpty() bool { return len(fs.all)+len(fs.separations) == 0 }
+func (fs *Faults) IsEmpty() bool { return len(fs.all) == 0 }
 
 // HasPartialLoss reports whether a fault at the node of an end, or a wider one, loses only a share of some packets.
 func (fs *Faults) HasPartialLoss(end mesh.Key) bool { return fs.isLossy[""] || fs.isLossy[end.Node] }

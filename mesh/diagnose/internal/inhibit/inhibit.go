@@ -48,7 +48,7 @@ type rule struct {
 func (e Effect) Inhibits(s Source, t *finding.Candidate) bool {
 	for _, r := range table[e] {
 		if r.source(s) && r.target(t) && r.overlap(s, t) {
-			return true
+			return mayHide(s.Candidate, t)
 		}
 	}
 	return false

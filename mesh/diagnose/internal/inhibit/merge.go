@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
@@ -73,7 +74,7 @@ func (e Explained) drop(all []*finding.Candidate) (kept []*finding.Candidate) {
 		places := faultsOf(c)
 		if first := cmp.Or(firsts[places[0]], firsts[places[1]]); first != nil {
 			e[c.Key] = first.Key
-			addWeight(first, c)
+			absorb(first, c)
 			continue
 		}
 		related := slices.Clone(byNode[""])
@@ -98,6 +99,9 @@ func (e Explained) explain(c *finding.Candidate, sources []*finding.Candidate) *
 		isAbove := s.Location.Network == "pod" && c.Location.Network == "host" // the pod network runs on the other
 		if s != c && !s.Suspect.IsSecondary && !isAbove && Drop.Inhibits(Source{Candidate: s}, c) {
 			e[c.Key] = s.Key
+			if !s.IsMilderThan(c) { // an entry for the source must allow for its side effects
+				s.Extent.AddPaths(extentFrom(s, c))
+			}
 			return s
 		}
 	}
@@ -116,9 +120,11 @@ func faultsOf(c *finding.Candidate) (keys [2]finding.Key) {
 	return keys
 }
 
-func addWeight(to, c *finding.Candidate) {
+// absorb adds a candidate to another one of the same fault.
+func absorb(to, c *finding.Candidate) {
 	to.Weight += c.Weight
 	to.Explains += c.Explains
+	to.Extent.Add(&c.Extent)
 }
 
 // dropAcrossFamilies removes what a firewall in the other family explains. It admits nothing new in either, but the
@@ -154,7 +160,7 @@ func mergeFamilies(list []*finding.Candidate, c *finding.Candidate) []*finding.C
 		return append(list, c)
 	}
 	first := list[at]
-	addWeight(first, c)
+	absorb(first, c)
 	first.IsOneFamily = false
 	for i := range first.Paths {
 		first.Paths[i].Family = ""
@@ -202,9 +208,12 @@ func (e Explained) group(all []*finding.Candidate) []*finding.Candidate {
 		symptom symptom
 		kind    causes.Kind
 		cause   causes.Cause
+		entry   *accept.Entry
 	}
 	single := slices.DeleteFunc(slices.Clone(all), func(c *finding.Candidate) bool { return len(c.Suspect.Nodes) != 1 })
-	groups := GroupBy(single, func(c *finding.Candidate) fault { return fault{symptomOf(c), c.Kind, c.Cause} })
+	groups := GroupBy(single, func(c *finding.Candidate) fault {
+		return fault{symptomOf(c), c.Kind, c.Cause, c.Accepted}
+	})
 	slices.SortFunc(groups, func(a, b []*finding.Candidate) int {
 		return cmp.Or(len(b)-len(a), cmp.Compare(a[0].Kind, b[0].Kind), cmp.Compare(a[0].Cause, b[0].Cause))
 	})
@@ -219,7 +228,11 @@ func (e Explained) group(all []*finding.Candidate) []*finding.Candidate {
 		if hasGroup[s] {
 			key = finding.PathKey(locate.ScopeNode, s.class, "many", string(first.Kind), s.network, string(first.Cause))
 		}
-		hasGroup[s] = true
+		if first.Accepted == nil {
+			hasGroup[s] = true
+		} else {
+			key = first.Key.With("many")
+		}
 		for _, c := range members {
 			e[c.Key], isMerged[c] = key, c != first
 		}
@@ -236,7 +249,7 @@ func mergeGroup(members []*finding.Candidate, key finding.Key) {
 	first := members[0]
 	nodes, ofFirst := slices.Clone(first.Nodes), first.Message
 	for i, c := range members[1:] {
-		addWeight(first, c)
+		absorb(first, c)
 		nodes = append(nodes, c.Nodes...)
 		if i+1 < maxSelected {
 			first.Paths = append(first.Paths, c.Paths...)

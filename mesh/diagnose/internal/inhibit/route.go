@@ -27,9 +27,10 @@ type Route struct {
 
 // isOnRoute reports whether the fault hits a request on the way to one of its ends.
 func (f *fault) isOnRoute(r *Request, v *mesh.View) bool {
-	isOtherFamily := f.IsOneFamily && r.Address.IsValid() && r.Address.Is6() != (f.Family == mesh.IPv6)
 	switch {
-	case isOtherFamily, f.Impact.IsNamespaceOnly && !r.IsOwn:
+	case f.Impact.Only != nil:
+		return slices.ContainsFunc(r.To, func(to mesh.Key) bool { return r.takes(f.Impact.Only, to) })
+	case f.IsOneFamily && !r.mayUse(f.Family), f.Impact.IsNamespaceOnly && !r.IsOwn:
 		return false
 	case r.Symptom == finding.NodeDefect, r.IsTranslated && f.Impact.HitsNAT:
 		if f.isAt(r.Agent.Node) {
@@ -52,6 +53,27 @@ func (f *fault) isOnRoute(r *Request, v *mesh.View) bool {
 	})
 }
 
+// takes reports whether the way of a request to an end is among some paths of the mesh.
+func (r *Request) takes(paths []mesh.PathSet, to mesh.Key) bool {
+	if to.Node == "" && !r.IsHidden {
+		return false
+	}
+	from := r.Agent
+	if r.IsCached {
+		from.Network = mesh.Host
+	}
+	for f := range mesh.Family(mesh.Families) {
+		if r.mayUse(f) && slices.ContainsFunc(paths, func(set mesh.PathSet) bool { return set.Has(from, to, f) }) {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *Request) mayUse(f mesh.Family) bool {
+	return !r.Address.IsValid() || r.Address.Is6() == (f == mesh.IPv6)
+}
+
 func isListed(sorted []string, node string) bool {
 	_, isThere := slices.BinarySearch(sorted, node)
 	return isThere
@@ -64,13 +86,13 @@ func (f *fault) isAt(node string) bool {
 }
 
 // hitsInside is about two ends on one node. No probe goes from pod to pod there, so that counts as hit with any path
-// of pods.
+// of pods, unless the fault is accepted.
 func (f *fault) hitsInside(from, to mesh.Key) bool {
 	e := &f.Impact.Extent
 	if !f.isAt(from.Node) || f.Location.Scope == locate.ScopeGroups {
 		return false
 	}
-	if mesh.KindOf(from.Network, to.Network) == mesh.PodToPod {
+	if mesh.KindOf(from.Network, to.Network) == mesh.PodToPod && f.Accepted == nil {
 		return !(e.Spared[locate.Out] & e.Spared[locate.In]).Has(mesh.PodToPod) || !e.SparedInside[mesh.Pod]
 	}
 	return !e.SparedInside[to.Network]

@@ -33,7 +33,7 @@ func (d *diagnosis) candidate(isDualStack, fewReport bool) *finding.Candidate {
 		Claims: text.Claims, Variant: text.Variant(), Suspect: d.suspect(fewReport),
 		Impact: d.impact(), Failure: d.failure(),
 	}
-	c.Nodes = c.Location.Nodes
+	c.Nodes, c.Extent = c.Location.Nodes, d.extentOf(c)
 	if p.Measured != nil {
 		c.Measure = &p.Measured.Measure
 	}

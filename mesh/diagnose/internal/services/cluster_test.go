@@ -142,7 +142,7 @@ func (c *cluster) advance() *rules.Round {
 
 func (c *cluster) round() []*finding.Candidate {
 	defer c.faults.End(func(finding.Key) bool { return true })
-	return New(c.advance(), &c.history, &c.faults).Evaluate()
+	return New(c.advance(), &c.history, &c.faults).Evaluate(func(...*finding.Candidate) {})
 }
 
 // await returns how long it takes until there are so many candidates.
@@ -182,6 +182,6 @@ func BenchmarkServices5000(b *testing.B) {
 		b.StopTimer()
 		r := c.advance()
 		b.StartTimer()
-		New(r, &c.history, &c.faults).Evaluate()
+		New(r, &c.history, &c.faults).Evaluate(func(...*finding.Candidate) {})
 	}
 }

@@ -94,7 +94,7 @@ func (e *Evaluator) newService(own endpoints) *service {
 	s.endpoints = slices.DeleteFunc(slices.Clone(own), isResolver)
 	e.dropExplained(s, own)
 	s.endpoints = s.filter(func(p *endpoint) bool { return len(p.reports) > 0 })
-	s.endpoints = s.common(func(p *endpoint) int { return len(p.reports) + p.separated })
+	s.endpoints = s.common(func(p *endpoint) int { return len(p.reports) + p.accepted })
 	if s.clientNodes = len(s.nodes(anyStatus)); s.clientNodes == 0 {
 		return nil
 	}

@@ -63,8 +63,8 @@ func (t target) protocol() string {
 // endpoint is one address and protocol of a service, with the reports of agents in the order of the view.
 type endpoint struct {
 	target
-	// separated counts the reports that were dropped because they cross an accepted partition.
-	separated int
+	// accepted counts the reports that were dropped because an accepted fault explains them.
+	accepted int
 	role.Class
 	view    *mesh.View
 	reports []report

@@ -25,8 +25,8 @@ func (e *Evaluator) dropExplained(s *service, own endpoints) {
 		kept := p.reports[:0]
 		for k, r := range p.reports {
 			why := &explanations[i][k]
-			if why.IsSeparated && r.status&troubled != 0 {
-				p.separated++
+			if why.IsAccepted && why.Holds() && r.status&troubled != 0 {
+				p.accepted++
 			}
 			r.explainedShare = float32(why.Share())
 			if r.isExplained = why.Holds() && r.status&bad != 0; r.isExplained {

@@ -58,20 +58,39 @@ func New(r *rules.Round, history *History, faults *inhibit.Faults) *Evaluator {
 	return e
 }
 
-// Evaluate returns the candidates about services other than NodePorts.
-func (e *Evaluator) Evaluate() (list []*finding.Candidate) {
+// Evaluate returns the candidates about services other than NodePorts. decide marks those that are accepted.
+func (e *Evaluator) Evaluate(decide func(...*finding.Candidate)) (list []*finding.Candidate) {
 	var suspects []*input
 	for _, s := range e.services {
 		suspects = slices.Concat(suspects, e.suspects(s), e.resolverSuspects(s))
 	}
-	for _, in := range e.joinAlike(suspects) {
-		e.toAsk = append(e.toAsk, in.ipvsNodes()...)
-		for r, out := range rules.Matches(in.symptom, in, tables...) {
-			list = append(list, in.candidate(r, out))
-			break
+	list, remaining := e.diagnose(suspects, decide)
+	further, _ := e.diagnose(remaining, decide)
+	for _, c := range further {
+		if !slices.ContainsFunc(list, func(o *finding.Candidate) bool { return o.Key == c.Key }) {
+			list = append(list, c)
 		}
 	}
 	return list
+}
+
+// diagnose returns the candidates of some suspects, and the suspects that remain beside the accepted ones.
+func (e *Evaluator) diagnose(
+	suspects []*input, decide func(...*finding.Candidate),
+) (list []*finding.Candidate, remaining []*input) {
+	for _, in := range e.joinAlike(suspects) {
+		e.toAsk = append(e.toAsk, in.ipvsNodes()...)
+		for r, out := range rules.Matches(in.symptom, in, tables...) {
+			c := in.candidate(r, out)
+			decide(c)
+			list = append(list, c)
+			if c.Accepted != nil {
+				remaining = append(remaining, in.remainder()...)
+			}
+			break
+		}
+	}
+	return list, remaining
 }
 
 // input is a suspect: a service, the agents for which it fails, and how.
@@ -144,7 +163,7 @@ func (in *input) candidate(r *rule, out *result) *finding.Candidate {
 	for _, r := range locate.Spread(in.results.reports(bad), finding.MaxResults) {
 		c.Results = append(c.Results, in.idOf(r))
 	}
-	c.Variant.Names, c.AllResults = in.service.names, in.badResults
+	c.Variant.Names, c.AllResults, c.Extent = in.service.names, in.badResults, in.extent()
 	c.Message = func() message.Text { return in.render(r.Template(c.Location.Scope), c, out.args) }
 	return c
 }

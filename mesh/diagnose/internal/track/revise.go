@@ -15,6 +15,8 @@ import (
 // that operators do not read a new sentence every second.
 type revision struct {
 	text message.Text
+	// textProof is that of the candidate which gave the text and the evidence.
+	textProof causes.Proof
 	// agreed is the last round with a candidate of the published diagnosis, and isAwaiting is set if that may change.
 	agreed     time.Time
 	isAwaiting bool
@@ -27,6 +29,7 @@ type revision struct {
 	rivalFor timer
 
 	nextNote, nextCNINote pendingNote
+	nextExtent            pendingExtent
 }
 
 // adopt publishes a candidate.
@@ -36,9 +39,9 @@ func (a *alert) adopt(c finding.Candidate) {
 }
 
 func (a *alert) render(c *finding.Candidate) {
-	a.text, a.IsOneFamily = c.Render(), c.IsOneFamily
+	a.text, a.textProof, a.IsOneFamily = c.Render(), c.Proof, c.IsOneFamily
 	a.Evidence, a.Walk, a.Walked = c.Evidence, c.Walk, c.Walked
-	if c.Class == locate.Fine { // the title says "probably" or not, and the claim's grade must agree
+	if c.Class == locate.Fine {
 		a.Proof = c.Proof
 	}
 }
@@ -51,7 +54,8 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 		a.confirmed = t.now
 	}
 	a.Explains, a.Weight, a.peak = c.Explains, c.Weight, max(a.peak, c.Weight)
-	a.Impact, a.Results = c.Impact, c.Results
+	a.Impact, a.Results, a.Accepted = c.Impact, c.Results, c.Accepted
+	a.nextExtent.follow(&a.Extent, &c.Extent, t.now)
 	if isFading := 2*a.Weight < a.peak; a.fading.observe(isFading, t.now) == 0 && isFading {
 		t.noteRepair(a, t.now)
 	}

@@ -337,6 +337,7 @@ func (t *Tracker) cover(a *alert, r *Round) (best *finding.Candidate) {
 
 func (a *alert) publish(now time.Time) Alert {
 	out := Alert{Candidate: a.Candidate, ID: a.id, Text: a.text, occurrence: a.occurrence}
+	out.Proof = a.textProof // the title says "probably" or not, and the claim's grade must agree
 	out.IsSettled = a.agreed.Equal(now) && !a.isAwaiting
 	if out.Since = a.since; a.state == resolved {
 		out.Closed = a.entered

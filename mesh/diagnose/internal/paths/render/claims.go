@@ -227,6 +227,15 @@ func (in Input) Selectors(family string) []causes.Selector {
 	return list
 }
 
+// FailingKinds returns the kinds of the same paths between nodes by their way, and whether any are inside a node.
+func (in Input) FailingKinds() (ways [locate.Ways]locate.Kinds, isInside bool) {
+	if in.Pattern.Inside {
+		return ways, true
+	}
+	set := in.failingPaths()
+	return set.ways, set.inside[mesh.Pod] || set.inside[mesh.Host]
+}
+
 // classProbes are the probes that fail in a class; "" for all.
 var classProbes = [locate.Classes + 1]string{locate.MTU: "mtu", locate.TCPOnly: "tcp", locate.ICMPOnly: "icmp"}
 

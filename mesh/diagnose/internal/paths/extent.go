@@ -1,0 +1,79 @@
+package paths
+
+import (
+	"slices"
+
+	"netchecker/mesh/diagnose/accept"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/paths/render"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
+)
+
+// extentOf returns how much fails, for the limits of accepted findings. A path has one class, so a second fault of the
+// same paths shows only here.
+func (d *diagnosis) extentOf(c *finding.Candidate) accept.Extent {
+	p := d.Pattern
+	x := accept.Extent{
+		Family: p.Stats.Family.String(), Loss: d.lostShare(c), DelaySeconds: c.Impact.Delay.Seconds(),
+		IsSilent: c.Kind == causes.NodeDown || p.Silent,
+	}
+	for _, k := range probe.AllKinds() {
+		if d.hits(k, c) || d.blocks(k) {
+			x.Probes = append(x.Probes, k.String())
+		}
+	}
+	slices.Sort(x.Probes)
+	ways, isInside := render.Input(*d).FailingKinds()
+	x.Paths = accept.PathsOf(ways[locate.Out], locate.Out) | accept.PathsOf(ways[locate.In], locate.In)
+	if p.Groups != nil { // the location of a split names its second part
+		x.Paths = x.Paths.Reversed()
+	}
+	if isInside {
+		x.Paths |= accept.Local
+	}
+	return x
+}
+
+// hits reports whether the fault itself affects a kind of probe.
+func (d *diagnosis) hits(k probe.Kind, c *finding.Candidate) bool {
+	const strayLoss = 0.1
+	switch p := d.Pattern; {
+	case p.Measured != nil:
+		return p.Measured.Traffic == causes.AllPackets || k == p.Measured.Probe()
+	case p.Class == locate.Lossy:
+		return true
+	case c.Impact.Loss[k] == 1:
+		return true
+	default:
+		return p.Class == locate.TCPOnly && k == probe.UDP && p.Facts.MeanLoss(k) >= strayLoss
+	}
+}
+
+// blocks reports whether all large packets or all handshakes are lost on most of the suspect's paths. A connection that
+// stalls later needs large packets.
+func (d *diagnosis) blocks(k probe.Kind) bool {
+	facts := &d.Pattern.Facts
+	for w := range locate.Way(locate.Ways) {
+		isOwnFailure := k == probe.MTU || k == probe.TCP && !facts.Mostly(w, k, probe.CodeHung)
+		if isOwnFailure && facts.Still(w, k, probe.Failing) {
+			return true
+		}
+	}
+	return false
+}
+
+// lostShare returns that of the probes that suffer most.
+func (d *diagnosis) lostShare(c *finding.Candidate) float64 {
+	const most = 0.99 // some packets do pass
+	switch p := d.Pattern; {
+	case p.Class != locate.Lossy, d.blocks(probe.MTU), d.blocks(probe.TCP):
+		return 1
+	case p.Kind == causes.HighLatency:
+		return 0
+	case p.Measured != nil:
+		return min(p.Measured.Share, most)
+	}
+	return min(c.Failure.Share, most)
+}
