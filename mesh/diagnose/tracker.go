@@ -93,7 +93,7 @@ func (t *Tracker) Round(in Input) []Finding {
 			t.pending = append(t.pending, c.Location)
 		}
 	}
-	t.snapshots.Baseline.Learn(in.View, !slices.ContainsFunc(found.candidates, hidesBaseline), in.Now)
+	t.snapshots.Baseline.Learn(in.View, baselineFaults(found.candidates), in.Now)
 	t.snapshots.Baseline.LearnPolicies(in.Policies, workingConnections(r, found.services), in.View.Len(), in.Now)
 	return findings
 }
@@ -240,17 +240,4 @@ func (t *Tracker) NodePorts() *coverage.NodePorts {
 		return coverage.AwaitedNodePort("no agent has reported")
 	}
 	return coverage.NoNodePort("too few agents report")
-}
-
-// hidesBaseline reports whether a candidate means that packets are lost, or that this cannot be ruled out. A fault
-// that spares nearly all packets may last for days, and the settings of the nodes work meanwhile.
-func hidesBaseline(c *finding.Candidate) bool {
-	const light = 0.05
-	if m := c.Measure; m != nil && (m.Effect != causes.Lost || m.Share < light) {
-		return false
-	}
-	return c.Class < locate.ICMPOnly && c.Severity != causes.Info ||
-		slices.Contains([]causes.Cause{
-			causes.SelfDoubt, causes.NotReporting, causes.SignatureRefused, causes.ServerDown,
-		}, c.Cause)
 }

@@ -11,12 +11,16 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// Baseline knows what agents read of their nodes while nothing was wrong. A node may differ from all others on purpose;
-// what it was like before the trouble is not what broke it. It is not safe for concurrent use.
+// Baseline knows what agents read of their nodes while these worked. A node may differ from all others on purpose; what
+// it was like before a fault is not what broke it.
+//
+// Each node learns while no fault is its own. The cause of a fault may lie on any other node, so a suspect is compared
+// only with samples from outside the times of its faults. Baseline is not safe for concurrent use.
 type Baseline struct {
 	agents map[mesh.Key]*agentBaseline
-	// quiet is since when nothing has been wrong; the zero time while something is.
-	quiet time.Time
+	// started is the time of the first round.
+	started time.Time
+	outages outages
 	// watched is from when on it would be known if nobody enforced NetworkPolicies, defied since when a connection
 	// works that they deny, and ignored when one last did for longer than agents need to notice a new policy.
 	watched, defied, ignored time.Time
@@ -24,8 +28,9 @@ type Baseline struct {
 
 // agentBaseline is what one agent read.
 type agentBaseline struct {
-	// proven worked: nothing failed for long after it was read. next may be proven.
-	proven, next sample
+	// proven are the samples with which the node has worked, the oldest first. next may become one.
+	proven []sample
+	next   sample
 	// read is when the last reading came of which anything was learned.
 	read time.Time
 	// ran are the programs of dataplane.Programs that have ever listened, a bit each: what they leave outlives them.
@@ -36,6 +41,8 @@ type agentBaseline struct {
 type sample struct {
 	snapshot *evidence.Packed
 	addrs    [mesh.Families]netip.Addr
+	// A fault between from and to may show in the snapshot.
+	from, to time.Time
 }
 
 const (
@@ -48,23 +55,16 @@ const (
 	ignoredFor = time.Hour
 	// maxLearned bounds the agents of which a round learns, so that healthy rounds stay short.
 	maxLearned = 50
+	// maxSamples bounds those of an agent. It has more than one only during a fault of another node.
+	maxSamples = 3
 )
 
 // NewBaseline returns an empty baseline.
 func NewBaseline() *Baseline { return &Baseline{agents: map[mesh.Key]*agentBaseline{}} }
 
-// Learn notes what agents tell of their nodes, if nothing is wrong.
-func (b *Baseline) Learn(v *mesh.View, isQuiet bool, now time.Time) {
-	if !isQuiet {
-		for _, r := range b.agents {
-			r.next = sample{}
-		}
-		b.quiet = time.Time{}
-		return
-	}
-	if b.quiet.IsZero() {
-		b.quiet = now
-	}
+// Learn takes the faults of a round, and samples of the nodes that have none.
+func (b *Baseline) Learn(v *mesh.View, faults []Fault, now time.Time) {
+	b.started, b.outages = cmp.Or(b.started, now), b.outages.update(faults, now)
 	if len(b.agents) > 2*v.Len()+64 { // most of them are gone
 		clear(b.agents)
 	}
@@ -81,14 +81,50 @@ func (b *Baseline) Learn(v *mesh.View, isQuiet bool, now time.Time) {
 			b.agents[a.Key] = r
 		}
 		switch {
-		case r.next.snapshot != nil && now.Sub(r.read) >= wait:
-			r.proven, r.next = r.next, sample{}
-		case r.next.snapshot == nil && left > 0 && came.After(r.read) && came.Sub(b.quiet) >= wait:
-			r.next, r.read = sample{said, addrsOf(a)}, came
-			r.ran |= running(&evidence.Snapshot{Listeners: said.Listeners()})
-			left--
+		case r.next.snapshot != nil && !now.Before(r.next.to):
+			if !b.outages.disprove(a.Node, &r.next) {
+				r.add(r.next, b.outages)
+			}
+			r.next = sample{}
+		case r.next.snapshot == nil && left > 0 && came.After(r.read) && came.Sub(b.started) >= wait:
+			s := sample{said, addrsOf(a), came.Add(-wait), came.Add(wait)}
+			if !b.outages.disprove(a.Node, &s) {
+				r.next, r.read = s, came
+				r.ran |= running(&evidence.Snapshot{Listeners: said.Listeners()})
+				left--
+			}
 		}
 	}
+}
+
+// add keeps a new sample and, for each outage during it, the last one from before.
+func (r *agentBaseline) add(s sample, all outages) {
+	r.proven = append(r.proven, s)
+	needed := []int{len(r.proven) - 1}
+	for i := range all {
+		if at := r.lastOutside(all[i : i+1]); at >= 0 && !slices.Contains(needed, at) {
+			needed = append(needed, at)
+		}
+	}
+	slices.Sort(needed)
+	if len(needed) > maxSamples { // the oldest one can stand in for the next
+		needed = slices.Delete(needed, 1, 2)
+	}
+	kept := make([]sample, len(needed))
+	for i, at := range needed {
+		kept[i] = r.proven[at]
+	}
+	r.proven = kept
+}
+
+// lastOutside returns the index of the last sample that overlaps none of some outages, or -1.
+func (r *agentBaseline) lastOutside(list outages) int {
+	for i := len(r.proven) - 1; i >= 0; i-- {
+		if !slices.ContainsFunc(list, func(o *outage) bool { return o.overlaps(&r.proven[i]) }) {
+			return i
+		}
+	}
+	return -1
 }
 
 func addrsOf(a *mesh.Member) (addrs [mesh.Families]netip.Addr) {
@@ -142,9 +178,6 @@ func (b *Baseline) EnforcesPolicies(began time.Time) Answer {
 // patienceOf is how long agents need to notice what has changed.
 func patienceOf(agents int) time.Duration { return provenAfter + time.Duration(agents)*provenLater }
 
-// provenBy returns what an agent read while nothing was wrong; the zero value if that is not known.
-func (b *Baseline) provenBy(k mesh.Key) sample { return cmp.Or(b.agents[k], &agentBaseline{}).proven }
-
 // running are the programs of dataplane.Programs that listen, a bit each.
 func running(s *evidence.Snapshot) (bits uint) {
 	for i, a := range dataplane.Programs {
@@ -154,81 +187,6 @@ func running(s *evidence.Snapshot) (bits uint) {
 	}
 	return bits
 }
-
-// neverRan reports whether a program of dataplane.Programs was never seen on a node that was watched.
-func (b *Baseline) neverRan(node string, program int) bool {
-	r := b.agents[mesh.Key{Node: node, Network: mesh.Host}]
-	return r != nil && r.proven.snapshot != nil && r.ran&(1<<program) == 0
-}
-
-// RecalledAt stands for the time at which agents read what is remembered of them.
-func RecalledAt() time.Time { return time.Unix(1, 0) }
-
-// Recall adds what is remembered of nodes to what was told while nothing was wrong.
-func (s *Set) Recall(nodes ...int) *Set {
-	if s.former == nil {
-		s.former = &Set{Stats: s.Stats, decoded: s.decoded}
-		for network := range s.former.agents {
-			s.former.agents[network] = make([]received, len(s.Stats.Nodes))
-			s.former.addrs[network] = make([]netip.Addr, len(s.Stats.Nodes))
-		}
-	}
-	for _, n := range nodes {
-		if s.baseline == nil || n < 0 || s.former.HasSnapshot(n) || s.hasMoved(n) {
-			continue
-		}
-		for network, at := range s.Stats.Nodes[n].Agent {
-			if at >= 0 {
-				was := s.baseline.provenBy(s.Stats.View.Agent(int(at)).Key)
-				s.former.agents[network][n] = received{was.snapshot, RecalledAt()}
-				s.former.addrs[network][n] = was.addrs[s.Stats.Family]
-			}
-		}
-		if i, isThere := slices.BinarySearch(s.former.WithSnapshot, n); !isThere && s.former.HasSnapshot(n) {
-			s.former.WithSnapshot, s.former.PodNetworks = slices.Insert(s.former.WithSnapshot, i, n), nil
-		}
-	}
-	return s.former
-}
-
-// Recalled returns the same comparison with the baseline's snapshots, or nil if one of some nodes has none.
-func (c *Comparison) Recalled(nodes ...int) *Comparison {
-	if c.baseline == nil {
-		return nil
-	}
-	former := c.Recall(append(nodes, c.Healthy...)...)
-	isUnknown := func(n int) bool { return !former.HasSnapshot(n) }
-	healthy := slices.DeleteFunc(slices.Clone(c.Healthy), isUnknown)
-	if len(healthy) == 0 || slices.ContainsFunc(nodes, isUnknown) {
-		return nil
-	}
-	return &Comparison{Set: former, Healthy: healthy}
-}
-
-// hasMoved reports whether a node had another address then, or nobody remembers one of its agents: that nothing led to
-// the present address says nothing. Pods get others whenever they are replaced, and are looked for at those they had.
-func (s *Set) hasMoved(n int) bool {
-	return slices.ContainsFunc(s.Stats.Nodes[n].Agent[:], func(at int32) bool {
-		if at < 0 {
-			return false
-		}
-		a := s.Stats.View.Agent(int(at))
-		was := s.baseline.provenBy(a.Key)
-		return was.snapshot == nil || a.Network == mesh.Host && was.addrs != addrsOf(a)
-	})
-}
-
-// BaselineOf returns what an agent read before the fault, or nil.
-func (s *Set) BaselineOf(n int, network mesh.Network) *evidence.Snapshot {
-	if s.baseline == nil {
-		return nil
-	}
-	was, _ := s.Recall(n).Snapshot(n, network)
-	return was
-}
-
-// HostBaseline is BaselineOf the host agent.
-func (s *Set) HostBaseline(n int) *evidence.Snapshot { return s.BaselineOf(n, mesh.Host) }
 
 // Answer is yes, no, or either.
 type Answer uint8

@@ -18,6 +18,8 @@ type Comparison struct {
 	// Healthy are the nodes whose evidence stands for the healthy ones: a few, so that a round over
 	// thousands of nodes stays short. No suspect is among them.
 	Healthy []int
+	// past is nil for a comparison without the baseline.
+	past *past
 }
 
 // without compares some suspects with all other nodes.

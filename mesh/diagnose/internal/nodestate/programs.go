@@ -18,7 +18,7 @@ func (c *Comparison) AbsentPrograms(n int) (absent []dataplane.Program, facts []
 	}
 	for i, p := range dataplane.Programs {
 		if !c.Runs(p) || s.Listens("tcp", p.Port) || p.IsCNI && !c.AttachesAlike(n) ||
-			c.baseline != nil && c.baseline.neverRan(c.Name(n), i) {
+			c.past != nil && c.past.neverRan(c.Name(n), i) {
 			continue
 		}
 		if p == dataplane.KubeProxy {

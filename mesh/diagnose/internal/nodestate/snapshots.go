@@ -16,17 +16,12 @@ import (
 type Reader struct {
 	Baseline *Baseline
 	decoded  decoded
-	sets     map[setKey]*Set
-}
-
-type setKey struct {
-	stats    *locate.PathStats
-	baseline *Baseline
+	sets     map[*locate.PathStats]*Set
 }
 
 // Next begins a round. It keeps what the last one has decoded.
 func (r *Reader) Next() *Reader {
-	r.sets = map[setKey]*Set{}
+	r.sets = map[*locate.PathStats]*Set{}
 	r.decoded = decoded{r.decoded.all.next(), r.decoded.links.next(), r.decoded.traces.next()}
 	return r
 }
@@ -35,22 +30,24 @@ func (r *Reader) Next() *Reader {
 // nodes can be suspects.
 const maxDecoded = 256
 
-// Compare compares some suspects with healthy nodes and with their own baseline.
-func (r *Reader) Compare(p *locate.PathStats, suspects ...int) *Comparison {
+// Compare compares the nodes of a suspect with healthy nodes and with their own baseline.
+func (r *Reader) Compare(p *locate.PathStats, s *locate.Suspect) *Comparison {
 	r.decoded.all.limit(maxDecoded)
-	return r.set(p, r.Baseline).without(suspects)
+	c := r.CompareNow(p, s.Suspects()...)
+	c.past = c.pastOutside(r.Baseline, r.Baseline.outages.of(s.Class, p.Names(s.Suspects())))
+	return c
 }
 
 // CompareNow compares some suspects with healthy nodes only.
 func (r *Reader) CompareNow(p *locate.PathStats, suspects ...int) *Comparison {
-	return r.set(p, nil).without(suspects)
+	return r.set(p).without(suspects)
 }
 
-func (r *Reader) set(p *locate.PathStats, baseline *Baseline) *Set {
-	if s := r.sets[setKey{p, baseline}]; s != nil {
+func (r *Reader) set(p *locate.PathStats) *Set {
+	if s := r.sets[p]; s != nil {
 		return s
 	}
-	s := &Set{Stats: p, decoded: r.decoded, baseline: baseline}
+	s := &Set{Stats: p, decoded: r.decoded}
 	for network := range s.agents {
 		s.agents[network] = make([]received, len(p.Nodes))
 		for n := range p.Nodes {
@@ -65,7 +62,7 @@ func (r *Reader) set(p *locate.PathStats, baseline *Baseline) *Set {
 			}
 		}
 	}
-	r.sets[setKey{p, baseline}] = s
+	r.sets[p] = s
 	return s
 }
 
@@ -113,10 +110,8 @@ type Set struct {
 	decoded decoded
 	// twins caches the result of SharingAddress.
 	twins [][]int
-	// baseline may be nil. former holds the snapshots that Recall has taken from it.
-	baseline *Baseline
-	former   *Set
-	// addrs are the agents' addresses at the time, in a former set.
+	pasts []*past
+	// addrs are the agents' addresses at the time, in a recalled set.
 	addrs [mesh.Networks][]netip.Addr
 }
 

@@ -83,7 +83,7 @@ func (e *Evaluator) text(d *diagnosis, in pattern.Input) (text message.Text) {
 }
 
 func (e *Evaluator) withEvidence(in pattern.Input) *diagnosis {
-	nodes := e.round.Snapshots.Compare(in.Stats, in.Suspect.Suspects()...)
+	nodes := e.round.Snapshots.Compare(in.Stats, &in.Suspect)
 	in.Controls, in.IsEncrypted = nodes.Healthy, nodes.Encrypts(&in.Suspect)
 	p := pattern.Classify(in)
 	return &diagnosis{Pattern: p, Verdict: e.prover.Prove(p, nodes), IsPlainHosts: e.round.IsPlainHosts}
