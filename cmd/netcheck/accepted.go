@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -14,30 +16,50 @@ import (
 	"netchecker/mesh/diagnose"
 )
 
-// printEntries prints the entries that would accept the findings which none does yet.
+// printEntries prints the entries that would accept the findings which none does yet, or only one without limits.
 func printEntries(ctx context.Context, s *asker, o *output, findings []diagnose.Finding) error {
 	var m overview
 	if err := s.read(ctx, "/api/v1/overview", nil, &m); err != nil {
 		return err
 	}
 	entries := []acceptlist.Suggestion{}
+	comments := ""
 	for i := range findings {
-		if findings[i].Accepted == nil {
-			entries = append(entries, acceptlist.Suggest(&findings[i], len(m.Nodes))...)
+		f := &findings[i]
+		if f.Accepted != nil && f.Accepted.Note == "" {
+			continue
+		}
+		own := acceptlist.Suggest(f, len(m.Nodes))
+		entries = append(entries, own...)
+		if comment := entryComment(f, len(own) > 0); !strings.Contains(comments, comment) {
+			comments += "# " + comment + "\n"
 		}
 	}
 	switch {
 	case o.form == formJSON:
 		return json.NewEncoder(o.w).Encode(entries)
 	case len(entries) == 0:
-		_, err := fmt.Fprintln(o.w, "# There is no finding to accept.")
+		_, err := fmt.Fprint(o.w, cmp.Or(comments, "# There is no finding to accept.\n"))
 		return err
 	}
 	text, err := yaml.Marshal(entries)
 	if err == nil {
-		_, err = o.w.Write(text)
+		_, err = fmt.Fprint(o.w, comments, string(text))
 	}
 	return err
+}
+
+// entryComment returns what to know before using the entries for a finding, or "".
+func entryComment(f *diagnose.Finding, hasEntries bool) string {
+	switch {
+	case !hasEntries:
+		return "Paths that fail in no pattern get no entry, because it would accept any other path too."
+	case f.Extent == nil:
+		return "The server is older than 2.3.0 and reads no limits, so these entries accept worse faults too."
+	case f.Accepted != nil:
+		return fmt.Sprintf("Remove entry %d when you add these.", f.Accepted.Number)
+	}
+	return ""
 }
 
 // acceptanceText says why a finding is accepted; "" if it is not.

@@ -53,6 +53,16 @@ func TestFindings_PrintsAnEntryThatAccepts(t *testing.T) {
 	}
 }
 
+func TestFindings_PrintsLimitsForAWideEntry(t *testing.T) {
+	w := newWorld(t)
+	w.diagnoseWith("")
+	w.diagnoseWith("{kind: " + string(w.open[0].Kind) + ", reason: anywhere}")
+	_, out := w.types("findings", "--accept")
+	if !strings.HasPrefix(out, "# Remove entry 1 when") || !strings.Contains(out, "severity: critical") {
+		t.Error(out)
+	}
+}
+
 func TestAddAccepted_KeepsTheWholeDayOfAValuesFile(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "values.yaml")
 	text := "server: {acceptedFindings: [{kind: link_slow, reason: old, until: 2027-01-31}]}"

@@ -99,7 +99,7 @@ func TestHelm_TakesEverySpellingOfAnEntry(t *testing.T) {
 		{reason: r, kind: [Node Down]}, {reason: r, kind: ["'node_down'", null, "one_way link_slow"], cause: null},
 		{reason: 4711, causes: IP forward off}, {reason: r, kind: link_slow, cause: ""},
 		{reason: r, kind: link_slow, cause: [], node_selector: {pool: a}, maxLoss: 5},
-		{reason: r, kind: link_slow, scope: node, severity: [warning], direction: in, probes: [icmp],
+		{reason: r, kind: link_slow, scope: node, severity: [warning], maxDelay: 9ms, probes: [icmp],
 			paths: pod-to-pod, family: ipv4, endpoints: [a], maxLoss: 5%}]`)
 	if err != nil {
 		t.Error(err)

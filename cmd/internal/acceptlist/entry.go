@@ -66,6 +66,8 @@ func set(e *accept.Entry, key, text string) (err error) {
 		e.Reason, err = text, checkReason(text)
 	case "until":
 		e.Until, err = endOf(text)
+	default:
+		err = setLimit(&e.Limits, key, text)
 	}
 	if err != nil {
 		return fmt.Errorf("%.60q: %w", text, err)

@@ -29,11 +29,13 @@ type Written map[string]string
 // keys are those of an entry.
 var keys = []string{
 	"kind", "cause", "nodes", "nodeSelector", "peers", "peerSelector", "network", "services", "reason", "until",
+	"scope", "severity", "probes", "paths", "family", "endpoints", "maxLoss", "maxDelay",
 }
 
 // otherNumber has the keys in the singular or plural that they do not have.
 var otherNumber = map[string]string{
 	"kinds": "kind", "causes": "cause", "node": "nodes", "peer": "peers", "service": "services",
+	"probe": "probes", "path": "paths", "endpoint": "endpoints",
 }
 
 // List is a checked list. Both slices have the same order.

@@ -1,41 +1,48 @@
 package acceptlist
 
 import (
-	"slices"
+	"fmt"
 
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/locate"
 )
 
 // Suggestion is an entry to print.
 type Suggestion struct {
-	Kind     causes.Kind  `yaml:"kind"                    json:"kind"`
-	Cause    causes.Cause `yaml:"cause,omitempty"         json:"cause,omitempty"`
-	Nodes    []string     `yaml:"nodes,omitempty,flow"    json:"nodes,omitempty"`
-	Peers    []string     `yaml:"peers,omitempty,flow"    json:"peers,omitempty"`
-	Network  string       `yaml:"network,omitempty"       json:"network,omitempty"`
-	Services []string     `yaml:"services,omitempty,flow" json:"services,omitempty"`
-	Reason   string       `yaml:"reason"                  json:"reason"`
+	Kind      causes.Kind     `yaml:"kind"                     json:"kind"`
+	Cause     causes.Cause    `yaml:"cause,omitempty"          json:"cause,omitempty"`
+	Nodes     []string        `yaml:"nodes,omitempty,flow"     json:"nodes,omitempty"`
+	Peers     []string        `yaml:"peers,omitempty,flow"     json:"peers,omitempty"`
+	Network   string          `yaml:"network,omitempty"        json:"network,omitempty"`
+	Services  []string        `yaml:"services,omitempty,flow"  json:"services,omitempty"`
+	Scope     locate.Scope    `yaml:"scope,omitempty"          json:"scope,omitempty"`
+	Severity  causes.Severity `yaml:"severity,omitempty"       json:"severity,omitempty"`
+	Probes    []string        `yaml:"probes,omitempty,flow"    json:"probes,omitempty"`
+	Paths     []string        `yaml:"paths,omitempty,flow"     json:"paths,omitempty"`
+	Family    string          `yaml:"family,omitempty"         json:"family,omitempty"`
+	Endpoints []string        `yaml:"endpoints,omitempty,flow" json:"endpoints,omitempty"`
+	MaxLoss   string          `yaml:"maxLoss,omitempty"        json:"maxLoss,omitempty"`
+	MaxDelay  string          `yaml:"maxDelay,omitempty"       json:"maxDelay,omitempty"`
+	Reason    string          `yaml:"reason"                   json:"reason"`
 }
 
-// Suggest returns the entry that accepts a finding in a mesh of so many nodes; for a split into more than two parts,
-// one for each but the largest. The reason is the finding's title.
+// Suggest returns diagnose.Finding.Entries in the form of the list.
 func Suggest(f *diagnose.Finding, nodes int) (list []Suggestion) {
-	s := Suggestion{Kind: f.Kind, Nodes: f.Location.Nodes, Network: f.Location.Network, Services: f.Services}
-	if s.Reason = "Known: " + f.Title; f.Title == "" {
-		s.Reason = "Known"
-	}
-	// The proof of why paths fail often needs the node's healthy past, which the restart for a new list loses.
-	if len(f.Paths) == 0 {
-		s.Cause = f.Cause
-	}
-	groups := f.Location.Groups
-	if len(groups) < 2 {
-		return []Suggestion{s}
-	}
-	for i := 1; i < len(groups); i++ {
-		if s.Nodes = groups[i]; len(slices.Concat(groups...)) < nodes {
-			s.Peers = slices.Concat(groups[:i]...)
+	for _, e := range f.Entries(nodes) {
+		s := Suggestion{
+			Kind: e.Kinds[0], Nodes: e.Nodes.Names, Peers: e.Peers.Names, Network: e.Network, Services: e.Services,
+			Scope: e.Scope, Severity: e.Severity, Probes: e.Probes, Paths: e.Paths.Names(),
+			Family: e.Family, Endpoints: e.Endpoints, Reason: e.Reason,
+		}
+		if len(e.Causes) > 0 {
+			s.Cause = e.Causes[0]
+		}
+		if e.MaxLoss > 0 {
+			s.MaxLoss = fmt.Sprintf("%.0f%%", 100*e.MaxLoss)
+		}
+		if e.MaxDelay > 0 {
+			s.MaxDelay = e.MaxDelay.String()
 		}
 		list = append(list, s)
 	}
