@@ -2,6 +2,7 @@ package api
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -45,7 +46,7 @@ func (s *Server) getReport(c echo.Context) error {
 func (s *Server) getReports(c echo.Context) error {
 	s.sayStore(c)
 	now := s.now()
-	records, pods, err := s.existing(c, now)
+	records, pods, err := s.existing(c.Request().Context(), s.cfg.Expected, now)
 	if err == nil {
 		err = s.incomplete(records, pods, now)
 	}
@@ -74,8 +75,10 @@ func (s *Server) getReports(c echo.Context) error {
 }
 
 // existing returns the records of the agents that exist, and the agents, each sorted by name.
-func (s *Server) existing(c echo.Context, now time.Time) ([]*wire.Record, []ExpectedPod, error) {
-	pods, err := s.cfg.Expected.Expected(now)
+func (s *Server) existing(
+	ctx context.Context, expecter Expecter, now time.Time,
+) ([]*wire.Record, []ExpectedPod, error) {
+	pods, err := expecter.Expected(now)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -84,7 +87,7 @@ func (s *Server) existing(c echo.Context, now time.Time) ([]*wire.Record, []Expe
 		pods = slices.Clone(pods)
 		slices.SortFunc(pods, byName)
 	}
-	records, err := s.cfg.Store.All(c.Request().Context())
+	records, err := s.cfg.Store.All(ctx)
 	if err != nil {
 		return nil, nil, fmt.Errorf("store: %w", err)
 	}

@@ -199,7 +199,7 @@ func BenchmarkOverview1000(b *testing.B) {
 	plain, zipped := 0, 0
 	began := cpuTime()
 	for b.Loop() {
-		f := show.DrawFrame(m.View(epoch), nil, nil, nil)
+		f := show.DrawFrame(&show.Matrix{View: m.View(epoch)}, nil)
 		z, err := f.Zipped(0)
 		if err != nil {
 			b.Fatal(err)
@@ -229,7 +229,7 @@ func BenchmarkOverviewAtTheStart1000(b *testing.B) {
 	}
 	began := cpuTime()
 	for b.Loop() {
-		show.DrawFrame(m.View(epoch), nil, nil, nil)
+		show.DrawFrame(&show.Matrix{View: m.View(epoch)}, nil)
 	}
 	b.ReportMetric(float64((cpuTime()-began).Microseconds())/1000/float64(b.N), "cpu-ms/op")
 }

@@ -6,14 +6,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/labstack/echo/v4"
 
+	"netchecker/api/verdict"
 	"netchecker/api/wire"
 	"netchecker/internal/parse"
 	"netchecker/probe"
@@ -29,17 +32,17 @@ type CheckAnswer struct {
 
 // connectivityCheck serves GET /api/v1/connectivity_check: 200 when every expected agent reported
 // within two of its intervals, 400 with those that did not, 500 when nobody can know. With
-// ?matrix=true it is 400 also while a path or a finding is bad, and 500 while paths are unknown or
-// coverage is not complete: as netcheck check judges them.
+// ?matrix=true it follows the verdict: 200 for ok, 500 for unknown, and otherwise 400.
 func (s *Server) connectivityCheck(c echo.Context) error {
 	matrix, err := wantsMatrix(c)
 	if err != nil {
 		return wire.Fail(http.StatusBadRequest, err)
 	}
 	s.sayStore(c)
-	a, err := s.attendance(c)
+	view := s.sharedView()
+	a, err := s.attendance(c.Request().Context(), view)
 	if err != nil {
-		return wire.Failf(http.StatusInternalServerError, "%s: %w", checkFailed, err)
+		return cannotKnow(c, err)
 	}
 	if len(a.absent)+len(a.outdated) > 0 {
 		return answerCheck(c, http.StatusBadRequest, CheckAnswer{
@@ -48,18 +51,19 @@ func (s *Server) connectivityCheck(c echo.Context) error {
 			Outdated: a.outdated,
 		})
 	}
-	bad, unclear := "", ""
+	doubt := s.doubt(a)
 	if matrix {
-		bad, unclear = s.judgePaths()
+		in := s.verdictInput(c.Request().Context(), view, s.Findings())
+		v := verdict.Judge(in)
+		if v.IsFault() {
+			return answerCheck(c, http.StatusBadRequest, CheckAnswer{Message: failsBecause + checkText(v, &in)})
+		}
+		if v.State == probe.Unknown && doubt == nil {
+			doubt = notYet(askAgain, "%s", checkText(v, &in))
+		}
 	}
-	if bad != "" { // what is known to be bad needs no complete list of agents
-		return answerCheck(c, http.StatusBadRequest, CheckAnswer{Message: failsBecause + bad})
-	}
-	if err := s.doubt(c, a); err != nil {
-		return err
-	}
-	if unclear != "" {
-		return cannotKnow(c, askAgain, "%s", unclear)
+	if doubt != nil {
+		return cannotKnow(c, doubt)
 	}
 	message := fmt.Sprintf("All %d pods successfully reported back to the server", len(a.records))
 	return answerCheck(c, http.StatusOK, CheckAnswer{Message: message})
@@ -105,33 +109,30 @@ func answerCheck(c echo.Context, status int, answer CheckAnswer) error {
 	return c.JSONBlob(status, body)
 }
 
-// judgePaths says what is bad about paths and findings, and what is unclear about paths; "" is nothing.
-func (s *Server) judgePaths() (bad, unclear string) {
-	findings := s.Findings() // the worst comes first
-	view, gap := s.View(), s.Coverage().Blocker()
-	total, by := 0, [probe.States]int{}
-	accepted := view.AcceptedCounts()
-	for k, count := range view.Counts() {
-		total += count.Total
-		for state, n := range count.ByState {
-			by[state] += n - accepted[k].ByState[state]
+// checkText words a verdict that is not ok. Scripts search for these messages.
+func checkText(v verdict.Verdict, in *verdict.Input) string {
+	for _, state := range []probe.State{probe.Failing, probe.Degraded} {
+		if n := in.Paths[state]; n > 0 {
+			return fmt.Sprintf("%d paths are %s; look up /api/v1/matrix", n, state)
 		}
 	}
-	switch {
-	case by[probe.Failing] > 0:
-		return fmt.Sprintf("%d paths are failing; look up /api/v1/matrix", by[probe.Failing]), ""
-	case by[probe.Degraded] > 0:
-		return fmt.Sprintf("%d paths are degraded; look up /api/v1/matrix", by[probe.Degraded]), ""
-	case len(findings) > 0 && findings[0].Counts():
-		return fmt.Sprintf("a finding is open: %s; look up /api/v1/findings", findings[0].Summary), ""
-	case total == 0:
-		return "", "no path is known; look up /api/v1/matrix"
-	case gap != "":
-		return "", gap
-	case view.State() != probe.OK:
-		return "", fmt.Sprintf("%d of %d paths are unknown; look up /api/v1/matrix", by[probe.Unknown], total)
+	switch v.Reason {
+	case verdict.ByFinding:
+		return "a finding is open: " + v.Summary + "; look up /api/v1/findings"
+	case verdict.ByPaths:
+		return v.Summary + "; look up /api/v1/matrix"
 	}
-	return "", ""
+	return v.Summary
+}
+
+// cannotKnow answers a check without a result, and says when to ask again if waiting helps.
+func cannotKnow(c echo.Context, err error) error {
+	if early, ok := errors.AsType[notYetError](err); ok {
+		seconds := max(int(math.Ceil(early.wait.Seconds())), 1)
+		c.Response().Header().Set("Retry-After", strconv.Itoa(seconds))
+		err = fmt.Errorf("%w; ask again in %d s", err, seconds)
+	}
+	return wire.Failf(http.StatusInternalServerError, "%s: %w", checkFailed, err)
 }
 
 // failsBecause is how the original server began when agents were missing.

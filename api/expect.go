@@ -27,7 +27,10 @@ type Expecter interface {
 
 // rosterExpecter stands for Kubernetes where there is none: what gossip retains exists, and so does
 // every agent, old or unknown to gossip, whose rows come or that reported within ReportTTL.
-type rosterExpecter struct{ s *Server }
+type rosterExpecter struct {
+	s    *Server
+	view func() *mesh.View
+}
 
 // Expected implements Expecter.
 func (e rosterExpecter) Expected(now time.Time) ([]ExpectedPod, error) {
@@ -73,7 +76,7 @@ func (e rosterExpecter) members(yield func(*mesh.Member) bool) {
 			return
 		}
 	}
-	view := e.s.View()
+	view := e.view()
 	for i := range view.Len() { // both are sorted by key
 		m := view.Agent(i)
 		for len(listed) > 0 && listed[0].Key.Compare(m.Key) < 0 {

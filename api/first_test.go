@@ -173,12 +173,7 @@ func TestAFailureIsNoDoubt(t *testing.T) {
 
 func TestTextMatrix_VerdictIncludesFindings(t *testing.T) {
 	var open []diagnose.Finding
-	f := serve(t, func(c *api.Config) { c.Findings = func() []diagnose.Finding { return open } })
-	c := newCluster(t, 2)
-	f.setRoster(c.registry.Roster())
-	for _, a := range c.agents {
-		f.post(rowPath(a), string(c.encode(c.row(a, nil), true)))
-	}
+	f := healthy(t, 2, func(c *api.Config) { c.Findings = func() []diagnose.Finding { return open } })
 	for severity, want := range map[causes.Severity]string{
 		causes.Info: "OK ", causes.Warning: "DEGRADED ", causes.Critical: "FAILING ",
 	} {

@@ -95,8 +95,8 @@ func benchReaders(b *testing.B, s *api.Server) {
 	}
 	run("counts", func() { s.View().Counts() })
 	var frame *show.Frame
-	run("first-frame", func() { frame = show.DrawFrame(s.View(), nil, nil, nil) })
-	run("next-frame", func() { frame = show.DrawFrame(s.View(), nil, nil, frame) })
+	run("first-frame", func() { frame = show.DrawFrame(&show.Matrix{View: s.View()}, nil) })
+	run("next-frame", func() { frame = show.DrawFrame(&show.Matrix{View: s.View()}, frame) })
 	run("first-record", func() {
 		h, err := history.Open(history.Config{Log: &store.MemoryLog{}, MaxBytes: 1 << 30, MaxAge: time.Hour,
 			Logger: slog.New(slog.DiscardHandler)})

@@ -184,12 +184,7 @@ func TestTheMatrixInItsThreeForms(t *testing.T) {
 }
 
 func TestAHealthyClusterInText(t *testing.T) {
-	f := serve(t, nil)
-	c := newCluster(t, 3)
-	f.setRoster(c.registry.Roster())
-	for _, a := range c.agents {
-		f.post(rowPath(a), string(c.encode(c.row(a, nil), true)))
-	}
+	f := healthy(t, 3, nil)
 	_, body := f.get("/api/v1/matrix?format=text")
 	golden.Compare(t, "testdata/healthy.txt", body)
 }
@@ -224,7 +219,8 @@ func TestNothingFoundIsSaidOfWhatWasAskedForAlone(t *testing.T) {
 func TestAServerThatKnowsNobodyIsUnknown(t *testing.T) {
 	f := serve(t, nil)
 	status, body := f.get("/api/v1/matrix")
-	want := `{"generated_at":"2026-01-01T00:00:00.000Z","state":"unknown","nodes":[],"paths":{` +
+	want := `{"generated_at":"2026-01-01T00:00:00.000Z","verdict":"unknown","verdict_reason":"paths",` +
+		`"verdict_summary":"no path is known","verdict_notes":[],"state":"unknown","nodes":[],"paths":{` +
 		`"pod-to-pod":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0},"host-to-pod":{"total":0,"ok":0,` +
 		`"degraded":0,"failing":0,"unknown":0},"pod-to-host":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0},` +
 		`"host-to-host":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0}},"pairs":[],"findings":[]}` + "\n"

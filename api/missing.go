@@ -1,17 +1,14 @@
 package api
 
 import (
+	"context"
 	"fmt"
-	"math"
-	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/labstack/echo/v4"
-
 	"netchecker/api/wire"
+	"netchecker/mesh"
 )
 
 // unsure are the due agents of which nobody can know yet whether they are missing.
@@ -37,15 +34,19 @@ type attendance struct {
 }
 
 // attendance looks at all agents, unless the readers of a large mesh still share the last look.
-func (s *Server) attendance(c echo.Context) (_ *attendance, err error) {
+func (s *Server) attendance(ctx context.Context, view *mesh.View) (_ *attendance, err error) {
 	a := &attendance{at: s.now()}
 	if last := s.attended.Load(); last != nil && a.at.Sub(last.at).Abs() < sharedFor(len(last.pods)) {
 		return last, nil
 	}
-	if a.records, a.pods, err = s.existing(c, a.at); err != nil {
+	expecter := s.cfg.Expected
+	if !s.podsProven { // one view is enough for a request
+		expecter = rosterExpecter{s, func() *mesh.View { return view }}
+	}
+	if a.records, a.pods, err = s.existing(ctx, expecter, a.at); err != nil {
 		return nil, err
 	}
-	if silent := s.sharedView().Acceptance().Silent; len(silent) > 0 {
+	if silent := view.Acceptance().Silent; len(silent) > 0 {
 		a.records = slices.DeleteFunc(slices.Clone(a.records), func(r *wire.Record) bool { return silent[r.Key()] })
 		a.pods = slices.DeleteFunc(slices.Clone(a.pods), func(p ExpectedPod) bool { return silent[p.Key] })
 	}
@@ -117,32 +118,31 @@ func settle(interval time.Duration) time.Duration {
 	return interval + min(max(interval/4, time.Second), 10*time.Second)
 }
 
-// doubt answers a check that nobody can make yet, in which no agent is known to be missing; nil when it can be made.
-func (s *Server) doubt(c echo.Context, a *attendance) error {
+// doubt returns why more reports may be missing than are known to, or nil.
+func (s *Server) doubt(a *attendance) error {
 	records, pods, unsure, now := a.records, a.pods, a.unsure, a.at
 	age, wait := now.Sub(s.started).Seconds(), unsure.settled.Sub(now)
 	switch err := s.incomplete(records, pods, now); {
 	case len(unsure.names) > 0 && unsure.behind != nil:
-		return wire.Failf(http.StatusInternalServerError,
-			"%s: %d of %d agents may have reported to another server or to the one before this (%s): %w",
-			checkFailed, len(unsure.names), unsure.due, someNames(unsure.names), unsure.behind)
+		return fmt.Errorf("%d of %d agents may have reported to another server or to the one before this (%s): %w",
+			len(unsure.names), unsure.due, someNames(unsure.names), unsure.behind)
 	case len(unsure.names) > 0:
-		return cannotKnow(c, unsure.until.Sub(now),
+		return notYet(unsure.until.Sub(now),
 			"the server started %.0f s ago and cannot tell yet: %d of %d agents have not reported since (%s)",
 			age, len(unsure.names), unsure.due, someNames(unsure.names))
 	case err != nil:
-		return wire.Failf(http.StatusInternalServerError, "%s: %w", checkFailed, err)
+		return err
 	case wait >= 0 && (len(records) == 0 || s.alone()):
-		return cannotKnow(c, wait,
+		return notYet(wait,
 			"the server started %.0f s ago and cannot tell yet: agents that have reported: %d", age, len(records))
 	case len(records) == 0 && len(pods) == 0:
-		return cannotKnow(c, askAgain, "no agent is known")
+		return notYet(askAgain, "no agent is known")
 	case len(records) == 0:
 		var names []string
 		for _, p := range pods {
 			names = append(names, p.Name)
 		}
-		return cannotKnow(c, askAgain,
+		return notYet(askAgain,
 			"%d agents are known, and none of them has reported yet (%s)", len(pods), someNames(names))
 	}
 	return nil
@@ -154,12 +154,14 @@ func (s *Server) alone() bool { return !s.podsProven && s.cfg.Roster() == nil }
 // askAgain is when to repeat a question whose answer waits for nothing in particular.
 const askAgain = 10 * time.Second
 
-// cannotKnow answers a check that nobody can make yet, and says when to ask again.
-func cannotKnow(c echo.Context, wait time.Duration, format string, args ...any) error {
-	seconds := max(int(math.Ceil(wait.Seconds())), 1)
-	c.Response().Header().Set("Retry-After", strconv.Itoa(seconds))
-	return wire.Failf(http.StatusInternalServerError,
-		"%s: %s; ask again in %d s", checkFailed, fmt.Sprintf(format, args...), seconds)
+// notYetError is a doubt that waiting may end.
+type notYetError struct {
+	error
+	wait time.Duration
+}
+
+func notYet(wait time.Duration, format string, args ...any) error {
+	return notYetError{fmt.Errorf(format, args...), wait}
 }
 
 // someNames lists the first few names.

@@ -55,6 +55,7 @@ paths:
               schema: {$ref: "#/components/schemas/Matrix"}
               example:
                 generated_at: "2026-12-29T08:31:18.915Z"
+                verdict: failing
                 state: failing
                 nodes:
                   - name: node3
@@ -1233,12 +1234,25 @@ components:
         host-to-pod: {$ref: "#/components/schemas/Counts"}
         pod-to-host: {$ref: "#/components/schemas/Counts"}
         host-to-host: {$ref: "#/components/schemas/Counts"}
+    Verdict:
+      description: |
+        The worst of paths, findings and reports, and unknown in place of ok while a fault could go unnoticed. It is that
+        of the whole mesh, whatever the filters. With `at`, it judges only the recorded paths and findings.
+      $ref: "#/components/schemas/State"
+    VerdictReason:
+      description: what `verdict_summary` is about; left out if the verdict is ok
+      type: string
+      enum: [finding, paths, reports, coverage, diagnosis]
     Matrix:
       type: object
       additionalProperties: false
       required: [generated_at, state, nodes, paths, pairs, findings]
       properties:
         generated_at: {$ref: "#/components/schemas/Time"}
+        verdict: {$ref: "#/components/schemas/Verdict"}
+        verdict_reason: {$ref: "#/components/schemas/VerdictReason"}
+        verdict_summary: {type: string, description: "the reason in one line; if ok, what was judged and what was left out"}
+        verdict_notes: {type: array, items: {type: string}, description: sentences that do not change the verdict}
         state:
           description: that of the worst path, but unknown in place of ok unless coverage is complete
           $ref: "#/components/schemas/State"
@@ -1715,7 +1729,10 @@ components:
           type: [integer, "null"]
           description: the version on which this builds; null when it is whole
         generated_at: {$ref: "#/components/schemas/Time"}
-        verdict: {$ref: "#/components/schemas/State", description: "as `state`, but not ok while a warning or critical finding is open"}
+        verdict: {$ref: "#/components/schemas/Verdict"}
+        verdict_reason: {$ref: "#/components/schemas/VerdictReason"}
+        verdict_summary: {type: string, description: "the reason in one line; if ok, what was judged and what was left out"}
+        verdict_notes: {type: array, items: {type: string}, description: sentences that do not change the verdict}
         state: {$ref: "#/components/schemas/State", description: "that of the paths, which stay ok under light loss"}
         agents:
           type: object

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -48,9 +49,9 @@ func (s *Server) frame() *show.Frame {
 	if last != nil && (s.isFresh(last) || now.Before(o.rest)) {
 		return last
 	}
-	view := s.View()
-	now = s.now() // the wait for the view is no part of the drawing
-	f := show.DrawFrame(view, s.Findings(), s.Coverage(), last)
+	m := s.currentMatrix(context.Background()) // the frame outlives the request
+	now = s.now()                              // the wait for the view is no part of the drawing
+	f := show.DrawFrame(m, last)
 	o.latest.Store(f)
 	drawn := s.now()
 	o.rest = drawn.Add(min(frameRest*drawn.Sub(now), 10*time.Second))
@@ -87,7 +88,7 @@ func (s *Server) getOverview(c echo.Context) error {
 		if err != nil {
 			return err
 		}
-		f = show.DrawFrame(view, found, nil, nil)
+		f = show.DrawFrame(pastMatrix(view, found), nil)
 	}
 	c.Response().Header().Set("Cache-Control", "no-store")
 	body := f.Message(have)

@@ -33,7 +33,7 @@ func TestDrawFrame_CoarsensOnlyRowsWithTooManyRuns(t *testing.T) {
 	var frame *show.Frame
 	// draw returns the marks of these paths, and whether the row is coarse.
 	draw := func(after time.Duration) (marks [nodes]int, isCoarse bool) {
-		frame = show.DrawFrame(m.View(epoch.Add(after)), nil, nil, frame)
+		frame = show.DrawFrame(&show.Matrix{View: m.View(epoch.Add(after))}, frame)
 		var o struct {
 			Nodes []struct{ Coarse bool }
 			Rows  map[string][]int

@@ -257,8 +257,8 @@ func TestABigQuietMeshNeedsNoReload(t *testing.T) {
 	c := newCluster(t, 2000)
 	m := mesh.NewMatrix()
 	m.SetRoster(c.registry.Roster(), epoch)
-	first := show.DrawFrame(m.View(epoch), nil, nil, nil)
-	f := show.DrawFrame(m.View(epoch.Add(time.Second)), nil, nil, first)
+	first := show.DrawFrame(&show.Matrix{View: m.View(epoch)}, nil)
+	f := show.DrawFrame(&show.Matrix{View: m.View(epoch.Add(time.Second))}, first)
 	const most = 100 << 10
 	if event := f.Event(first.Version, most); event == nil || len(event) > 1000 {
 		t.Errorf("%d bytes say that nothing has changed", len(event))

@@ -103,14 +103,18 @@ func (s *Server) getMatrix(c echo.Context) error {
 	if err != nil {
 		return wire.Fail(http.StatusBadRequest, err)
 	}
-	m := &show.Matrix{Filter: q.filter}
+	var m *show.Matrix
 	if q.at.IsZero() {
-		m.View, m.Findings, m.Coverage = s.View(), s.Findings(), s.Coverage()
+		m = s.currentMatrix(c.Request().Context())
 		s.annotate(c, m)
-	} else if m.View, m.Findings, err = s.past(c, q.at); err != nil {
-		return err
+	} else {
+		view, found, err := s.past(c, q.at)
+		if err != nil {
+			return err
+		}
+		m = pastMatrix(view, found)
 	}
-	m.Agents = m.View.Agents()
+	m.Filter, m.Agents = q.filter, m.View.Agents()
 	if err := cmp.Or(findEnds(&m.Filter, m.Agents), checkFamily(&m.Filter, m.View)); err != nil {
 		return wire.Fail(http.StatusBadRequest, err)
 	}

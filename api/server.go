@@ -98,6 +98,10 @@ type Config struct {
 	Sighted func(mesh.Agent)
 	// Findings returns what diagnosis has found and what is still so; nil for none.
 	Findings func() []diagnose.Finding
+	// DiagnosedAt returns when diagnosis last completed a round, or the zero time; nil if Findings are always current.
+	DiagnosedAt func() time.Time
+	// IsDiagnosisOff is set if the operator has disabled findings.
+	IsDiagnosisOff bool
 	// Coverage returns what should be watched and is not; nil where that is not tracked.
 	Coverage func() *coverage.Report
 	// Deliveries counts what the receivers of notifications were sent; nil where there are none.
@@ -244,7 +248,7 @@ func New(cfg Config) (*Server, error) {
 	}
 	s.connect()
 	if cfg.Expected == nil {
-		s.cfg.Expected = rosterExpecter{s}
+		s.cfg.Expected = rosterExpecter{s, s.View}
 	}
 	if cfg.Auth == trust.AuthNone {
 		s.log.Warn("no authentication: whoever reaches this server can report for any agent; " +

@@ -17,6 +17,7 @@ import (
 	"netchecker/api"
 	"netchecker/api/metrics/series"
 	"netchecker/api/trust"
+	"netchecker/api/verdict"
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
@@ -71,6 +72,10 @@ func (s *source) Enrolments() api.Enrolments {
 func (s *source) ConnectionsEvicted() uint64 { return 7 }
 
 func (s *source) DiagnosisPanics() uint64 { return 0 }
+
+func (s *source) Judge(_ context.Context, view *mesh.View, findings []diagnose.Finding) verdict.Verdict {
+	return verdict.Of(view, findings)
+}
 
 func (s *source) Deliveries() []api.Deliveries {
 	return []api.Deliveries{

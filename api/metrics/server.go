@@ -8,6 +8,7 @@ import (
 
 	"netchecker/api"
 	"netchecker/api/metrics/series"
+	"netchecker/api/verdict"
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
@@ -27,6 +28,7 @@ type Source interface {
 	Conflicts() map[string]api.Conflict
 	Findings() []diagnose.Finding
 	Coverage() *coverage.Report
+	Judge(ctx context.Context, view *mesh.View, findings []diagnose.Finding) verdict.Verdict
 	HistoryErr() error
 	HistoryDamaged() uint64
 	Enrolments() api.Enrolments
@@ -139,6 +141,7 @@ func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink
 	collectProbes(large, view)
 	collectPairs(large, view, &counts, countNodes(known) <= c.pairNodes)
 	open := c.source.Findings()
+	collectVerdict(ch, c.source.Judge(context.Background(), view, open).State)
 	collectFindings(ch, open)
 	collectAcceptedFindings(ch, open)
 	collectAccepted(ch, large, view)

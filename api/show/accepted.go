@@ -3,7 +3,6 @@ package show
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 
 	"netchecker/mesh"
 	"netchecker/probe"
@@ -36,18 +35,6 @@ func (m *Matrix) countAccepted() (n int) {
 		n += c.Total
 	}
 	return n
-}
-
-// textEntries notes the entries that accept nothing.
-func (m *Matrix) textEntries(w io.Writer) {
-	end := ""
-	for _, e := range m.View.Acceptance().Entries {
-		if e.Note != "" {
-			fmt.Fprintf(w, "note: %s\n", printable(e.Note))
-			end = "\n"
-		}
-	}
-	io.WriteString(w, end)
 }
 
 // isAccepted reports whether an agent's result is bad, and accepted.

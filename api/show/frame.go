@@ -12,7 +12,6 @@ import (
 	"github.com/klauspost/compress/gzip"
 
 	"netchecker/mesh"
-	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
 )
@@ -80,15 +79,15 @@ func (r *frameRow) looksLike(other *frameRow) bool {
 }
 
 // DrawFrame makes the frame that follows prev, which is nil for the first. It draws only the rows that have changed.
-func DrawFrame(v *mesh.View, findings []diagnose.Finding, gaps *coverage.Report, prev *Frame) *Frame {
+func DrawFrame(m *Matrix, prev *Frame) *Frame {
 	if prev == nil {
 		prev = &Frame{Version: firstVersion()}
 	}
-	d := newDrawing(v)
-	f := &Frame{At: v.Generated, names: d.names, targets: d.targets, Version: prev.Version, base: prev.base,
+	d := newDrawing(m.View)
+	f := &Frame{At: m.View.Generated, names: d.names, targets: d.targets, Version: prev.Version, base: prev.base,
 		messages: map[uint64][]byte{}, zips: map[uint64][]byte{}}
 	f.drawRows(d, prev)
-	f.nodes, f.findings, f.now = d.nodesJSON(f.rows), findingsJSON(findings), nowJSON(v, findings, gaps)
+	f.nodes, f.findings, f.now = d.nodesJSON(f.rows), findingsJSON(m.Findings), nowJSON(m)
 	changed := func() uint64 { f.Version = prev.Version + 1; return f.Version }
 	f.nodesAt, f.findingsAt = prev.nodesAt, prev.findingsAt
 	if !bytes.Equal(f.nodes, prev.nodes) {
@@ -247,11 +246,12 @@ func (f *Frame) Zipped(have uint64) ([]byte, error) {
 }
 
 // nowJSON is the part of a message that says how things stand and how fresh that is.
-func nowJSON(v *mesh.View, findings []diagnose.Finding, gaps *coverage.Report) []byte {
+func nowJSON(m *Matrix) []byte {
+	v, gaps := m.View, m.Coverage
 	j := &jsonBuf{}
 	j.raw(`"generated_at":`)
 	j.time(v.Generated)
-	j.raw(`,"verdict":"` + gaps.Limit(Verdict(v.State(), findings)).String() + `"`)
+	j.verdict(m.Verdict)
 	j.raw(`,"state":"` + gaps.Limit(v.State()).String() + `","agents":{"expected":`)
 	expected, reporting, oldest := 0, 0, time.Time{}
 	for i := range v.Len() {

@@ -5,6 +5,7 @@ package show
 import (
 	"net/netip"
 
+	"netchecker/api/verdict"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
@@ -22,6 +23,8 @@ type Matrix struct {
 	// Filter chooses the paths that are listed.
 	Filter   mesh.Filter
 	Findings []diagnose.Finding
+	// Verdict is that of the whole mesh, whatever the Filter.
+	Verdict verdict.Verdict
 	// Coverage is nil for the past.
 	Coverage *coverage.Report
 	// Conflicts are two addresses that report under one name, by that name.

@@ -19,6 +19,7 @@ func (m *Matrix) WriteJSON(w io.Writer) error {
 	j := &jsonBuf{b: make([]byte, 0, chunk+chunk/4), out: w}
 	j.raw(`{"generated_at":`)
 	j.time(m.View.Generated)
+	j.verdict(m.Verdict)
 	j.raw(`,"state":"`)
 	j.raw(m.Coverage.Limit(m.View.State()).String())
 	j.raw(`","nodes":[`)

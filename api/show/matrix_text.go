@@ -27,13 +27,7 @@ func (m *Matrix) WriteText(out io.Writer) error {
 	w := bufio.NewWriterSize(out, chunk)
 	nodes := m.nodeNames()
 	m.textSummary(w, len(nodes))
-	for i := range m.Findings {
-		fmt.Fprintf(w, "%s\n", printable(m.Findings[i].Headline()))
-	}
-	if len(m.Findings) > 0 {
-		w.WriteByte('\n')
-	}
-	m.textEntries(w)
+	m.textVerdict(w)
 	m.textCoverage(w)
 	m.textCounts(w)
 	isWhole := m.Filter.Source == "" && m.Filter.Destination == ""
@@ -67,8 +61,7 @@ func (m *Matrix) textSummary(w io.Writer, nodes int) {
 			fmt.Fprintf(&parts, ", %d %s", byReport[r], r)
 		}
 	}
-	state := m.Coverage.Limit(Verdict(m.View.State(), m.Findings))
-	fmt.Fprintf(w, "%s  %s  %d nodes, %d agents%s\n\n", strings.ToUpper(state.String()),
+	fmt.Fprintf(w, "%s  %s  %d nodes, %d agents%s\n\n", strings.ToUpper(m.Verdict.State.String()),
 		m.View.Generated.UTC().Format(time.RFC3339), nodes, len(m.Agents), parts.String())
 }
 

@@ -1,27 +1,33 @@
 package show
 
 import (
-	"netchecker/mesh/diagnose"
-	"netchecker/mesh/diagnose/causes"
-	"netchecker/probe"
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"netchecker/api/verdict"
 )
 
-// Verdict returns the state to show to a person. It includes the findings, because DNS can be down while every path
-// is ok.
-func Verdict(paths probe.State, open []diagnose.Finding) probe.State {
-	if paths != probe.OK {
-		return paths
+// verdict writes the keys of a verdict as members of an object, after a comma.
+func (j *jsonBuf) verdict(v verdict.Verdict) {
+	body, err := json.Marshal(v.Fields())
+	if err != nil {
+		panic(err) // they are plain data
 	}
-	for i := range open {
-		if !open[i].Counts() {
-			continue
-		}
-		switch open[i].Severity {
-		case causes.Critical:
-			return probe.Failing
-		case causes.Warning:
-			paths = probe.Degraded
-		}
+	j.raw(",")
+	j.b = append(j.b, body[1:len(body)-1]...)
+}
+
+// textVerdict writes the findings, the verdict's summary unless that is one of them, and its notes.
+func (m *Matrix) textVerdict(w io.Writer) {
+	for i := range m.Findings {
+		fmt.Fprintf(w, "%s\n", printable(m.Findings[i].Headline()))
 	}
-	return paths
+	if m.Verdict.Reason != verdict.ByFinding {
+		fmt.Fprintf(w, "verdict %s: %s\n", m.Verdict.State, printable(m.Verdict.Summary))
+	}
+	for _, note := range m.Verdict.Notes {
+		fmt.Fprintf(w, "note: %s\n", printable(note))
+	}
+	io.WriteString(w, "\n")
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -79,21 +78,6 @@ func reasonOf(f *diagnose.Finding) string {
 		return ""
 	}
 	return clean(f.Accepted.Reason)
-}
-
-// acceptedText says what a verdict of ok leaves out.
-func (m *overview) acceptedText(paths int) string {
-	isOpen := func(f diagnose.Finding) bool { return f.Accepted == nil }
-	findings, silent := len(slices.DeleteFunc(slices.Clone(m.Findings), isOpen)), 0
-	for _, n := range m.Nodes {
-		if n.Pod.Accepted || n.Host.Accepted {
-			silent++
-		}
-	}
-	if findings+paths+silent == 0 {
-		return ""
-	}
-	return fmt.Sprintf("; accepted findings: %d, paths: %d, nodes without reports: %d", findings, paths, silent)
 }
 
 // addAccepted checks the accepted findings among the values of a test, and adds those of some files.

@@ -47,7 +47,7 @@ func TestCheckAgreesWithTheServersOwnCheck(t *testing.T) {
 				w.matrix.SetRoster(registry.Roster(), w.now)
 			}},
 		{"no row has come", 1, "cannot tell: 30 of 30 paths are unknown", func(*world) {}},
-		{"no report has come", 1, "cannot tell: http", func(w *world) {
+		{"no report has come", 1, "cannot tell: the server started 1 s ago", func(w *world) {
 			for _, a := range w.agents {
 				if err := w.store.Delete(t.Context(), a.Name); err != nil {
 					t.Fatal(err)
@@ -90,6 +90,8 @@ func TestCheckAgreesWithTheServersOwnCheck(t *testing.T) {
 				!strings.HasPrefix(out, c.says) {
 				t.Errorf("the server answers %d, netcheck exits with %d: %s", res.StatusCode, status, fmt.Sprint(out))
 			}
+			_, summary, _ := strings.Cut(strings.TrimSpace(out), ": ")
+			w.says("check --server "+w.asReleased(), c.status, summary)
 		})
 	}
 }

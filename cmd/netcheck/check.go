@@ -3,27 +3,22 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"netchecker/api/client"
+	"netchecker/api/verdict"
 	"netchecker/cmd/cli"
-	"netchecker/mesh/coverage"
-	"netchecker/mesh/diagnose"
 	"netchecker/probe"
 )
 
-// The verdicts of check, which are its exit statuses.
+// The exit statuses of check.
 const (
-	allWell verdict = 0
-	unclear verdict = 1
-	notWell verdict = 2
+	allWell exitCode = 0
+	unclear exitCode = 1
+	notWell exitCode = 2
 )
 
 // checkEvery is how often check --wait looks.
@@ -43,8 +38,8 @@ func newCheck(s *asker, o *output) *cobra.Command {
 		Long: `Exits with 0 when every path is ok and no finding is worse than an info, with 2 when a path is failing
 or degraded or such a finding is open or an agent's report is missing, and with 1 when it cannot tell: the server
 does not answer, it has just started, paths are unknown, a network, a node or DNS is not watched, or fewer nodes
-report than --nodes asks for. It prints one line that says which. The paths of agents that shut down cleanly are
-counted as unknown, but do not change the exit status.`,
+report than --nodes asks for. It prints one line that says which, and the verdict's notes on standard error. The
+paths of agents that shut down cleanly are counted as unknown, but do not change the exit status.`,
 		Args: func(cmd *cobra.Command, given []string) error {
 			if err := cobra.NoArgs(cmd, given); err != nil {
 				return cannotTell{err}
@@ -55,14 +50,14 @@ counted as unknown, but do not change the exit status.`,
 			if wait < 0 || nodes < 0 {
 				return cannotTell{cli.Usagef("--wait and --nodes: want 0 or more")}
 			}
-			v, line := s.await(cmd.Context(), wait, nodes)
-			if err := printVerdict(o, v, line); err != nil {
+			v := s.await(cmd.Context(), wait, nodes)
+			if err := printVerdict(o, cmd.ErrOrStderr(), v); err != nil {
 				return cannotTell{err}
 			}
-			if v == allWell {
+			if v.State == probe.OK {
 				return nil
 			}
-			return v
+			return exitCodeOf(v)
 		},
 	}
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return cannotTell{err} })
@@ -72,21 +67,50 @@ counted as unknown, but do not change the exit status.`,
 	return cmd
 }
 
-// state names a verdict in JSON and CSV.
-func (v verdict) state() string {
-	return [...]string{allWell: "ok", unclear: "unknown", notWell: "failing"}[v]
+func exitCodeOf(v verdict.Verdict) exitCode {
+	switch {
+	case v.IsFault():
+		return notWell
+	case v.State == probe.OK:
+		return allWell
+	}
+	return unclear
 }
 
-// printVerdict prints the line of judge, or its two parts under the names that clusters gives them.
-func printVerdict(o *output, v verdict, line string) error {
-	_, summary, _ := strings.Cut(line, ": ")
+// state names an exit status in JSON and CSV.
+func (c exitCode) state() string {
+	return [...]string{allWell: "ok", unclear: "unknown", notWell: "failing"}[c]
+}
+
+func verdictLine(v verdict.Verdict) string { return exitCodeOf(v).Error() + ": " + v.Summary }
+
+// checkResult is a verdict as check and clusters print it.
+type checkResult struct {
+	// State follows the exit status, so it is failing where Verdict is degraded.
+	State   string   `json:"state"`
+	Summary string   `json:"summary"`
+	Verdict string   `json:"verdict"`
+	Notes   []string `json:"notes,omitempty"`
+}
+
+func checkResultOf(v verdict.Verdict) checkResult {
+	return checkResult{exitCodeOf(v).state(), v.Summary, v.State.String(), v.Notes}
+}
+
+// printVerdict keeps the notes out of the line and the CSV, which scripts read.
+func printVerdict(o *output, stderr io.Writer, v verdict.Verdict) (err error) {
+	r := checkResultOf(v)
 	switch o.form {
 	case formJSON:
-		return json.NewEncoder(o.w).Encode(map[string]string{"state": v.state(), "summary": summary})
+		return json.NewEncoder(o.w).Encode(r)
 	case formCSV:
-		return (&table{header: []string{"state", "summary"}, rows: [][]string{{v.state(), summary}}}).print(o, "")
+		err = (&table{header: []string{"state", "summary"}, rows: [][]string{{r.State, r.Summary}}}).print(o, "")
+	default:
+		_, err = fmt.Fprintln(o.w, o.paint(verdictLine(v)))
 	}
-	_, err := fmt.Fprintln(o.w, o.paint(line))
+	for _, note := range r.Notes {
+		fmt.Fprintln(stderr, "note:", note)
+	}
 	return err
 }
 
@@ -95,7 +119,7 @@ const leastTime = 2 * time.Second
 
 // await judges until all is well or the time is up. With --wait a silent server holds it no longer than
 // that, or leastTime more; without, it asks once, as patiently as every command.
-func (s *asker) await(ctx context.Context, patience time.Duration, nodes int) (verdict, string) {
+func (s *asker) await(ctx context.Context, patience time.Duration, nodes int) verdict.Verdict {
 	deadline := time.Now().Add(patience)
 	what := "waiting until all is well, at most until " + deadline.UTC().Format(time.TimeOnly+"Z")
 	wait := s.progress.begin(what)
@@ -105,116 +129,15 @@ func (s *asker) await(ctx context.Context, patience time.Duration, nodes int) (v
 		if patience > 0 {
 			asks, cancel = context.WithTimeout(ctx, max(time.Until(deadline), leastTime))
 		}
-		v, line := s.judge(asks, nodes)
+		v := s.judge(asks, nodes)
 		cancel()
-		if v == allWell || ctx.Err() != nil || !time.Now().Before(deadline) {
-			return v, line
+		if v.State == probe.OK || ctx.Err() != nil || !time.Now().Before(deadline) {
+			return v
 		}
-		wait.now(what + ": " + line)
+		wait.now(what + ": " + verdictLine(v))
 		select {
 		case <-ctx.Done():
 		case <-time.After(checkEvery):
 		}
 	}
-}
-
-// overview is what check wants of /api/v1/overview.
-type overview struct {
-	State    string
-	Paths    map[string]client.Counts
-	Nodes    []struct{ Pod, Host overviewAgent }
-	Findings []diagnose.Finding
-	Coverage *coverage.Report
-}
-
-type overviewAgent struct {
-	State    string
-	Accepted bool
-}
-
-// judge asks once. Its verdict is that of connectivity_check?matrix=true: 200, 500 and 400 there are 0, 1 and 2 here.
-// It asks for the overview, which has all it wants of the paths in a few bytes: a matrix that lists the failing paths
-// grows with them, and would not come in time when a large cluster falls apart.
-func (s *asker) judge(ctx context.Context, nodes int) (verdict, string) {
-	var m overview
-	if err := s.read(ctx, "/api/v1/overview", nil, &m); err != nil {
-		return unclear, "cannot tell: " + err.Error()
-	}
-	v, line := m.judge(nodes)
-	if v == notWell {
-		return v, line
-	}
-	err := s.get(ctx, "/api/v1/connectivity_check", nil, io.Discard)
-	if r, ok := errors.AsType[*refusal](err); ok {
-		if names := missing(r.body); len(names) > 0 {
-			return notWell, fmt.Sprintf("failing: the reports of %d agents are missing or old: %s",
-				len(names), someOf(names))
-		}
-	}
-	if err != nil && v == allWell {
-		return unclear, "cannot tell: " + err.Error()
-	}
-	return v, line
-}
-
-// missing are the agents whose reports are missing or old, by the answer of connectivity_check.
-func missing(body []byte) []string {
-	var told struct{ Absent, Outdated []string }
-	if json.Unmarshal(body, &told) != nil {
-		return nil // some other answer
-	}
-	return byName(slices.Concat(told.Absent, told.Outdated))
-}
-
-// someOf lists the first few names.
-func someOf(names []string) string {
-	const few = 5
-	if len(names) > few {
-		names = append(names[:few:few], "…")
-	}
-	return clean(strings.Join(names, ", "))
-}
-
-// judge says what the paths and findings come to.
-func (m *overview) judge(nodes int) (verdict, string) {
-	counts, reporting := client.Counts{}, 0
-	for _, c := range m.Paths {
-		c = c.Unaccepted()
-		counts.Total += c.Total
-		counts.OK += c.OK
-		counts.Failing += c.Failing
-		counts.Degraded += c.Degraded
-		counts.Unknown += c.Unknown
-	}
-	for _, n := range m.Nodes {
-		if n.Pod.State == "reporting" || n.Host.State == "reporting" {
-			reporting++
-		}
-	}
-	for i := range m.Findings { // the worst comes first
-		if f := &m.Findings[i]; f.Counts() {
-			return notWell, fmt.Sprintf("failing: %s", clean(f.Summary))
-		}
-	}
-	accepted := m.acceptedText(counts.Total - counts.OK - counts.Degraded - counts.Failing - counts.Unknown)
-	state, err := probe.ParseState(m.State)
-	switch {
-	case err != nil:
-		return unclear, fmt.Sprintf("cannot tell: the server says %q", clean(m.State))
-	case state >= probe.Degraded:
-		return notWell, fmt.Sprintf("failing: %d paths failing, %d degraded, of %d",
-			counts.Failing, counts.Degraded, counts.Total)
-	case counts.Total == 0:
-		return unclear, "cannot tell: no path is known"
-	case reporting < nodes:
-		return unclear, fmt.Sprintf("cannot tell: %d nodes report, %d are asked for", reporting, nodes)
-	case m.Coverage.Blocker() != "":
-		return unclear, "cannot tell: " + clean(m.Coverage.Blocker())
-	case state != probe.OK:
-		return unclear, fmt.Sprintf("cannot tell: %d of %d paths are unknown", counts.Unknown, counts.Total)
-	case counts.Unknown > 0: // the server's state leaves out only these
-		return allWell, fmt.Sprintf("ok: %d paths between %d nodes; %d more are unknown because agents have left",
-			counts.OK, reporting, counts.Unknown) + accepted
-	}
-	return allWell, fmt.Sprintf("ok: %d paths between %d nodes", counts.OK, reporting) + accepted
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"netchecker/api/verdict"
 	"netchecker/cmd/cli"
 	"netchecker/internal/parse"
 	"netchecker/internal/parse/yamlfile"
@@ -36,12 +37,11 @@ type clusterEntry struct {
 
 // clusterState is the answer about one cluster.
 type clusterState struct {
-	Name    string `json:"name"`
-	State   string `json:"state"`
-	Summary string `json:"summary"`
+	Name string `json:"name"`
+	checkResult
 	// Page is the URL of the cluster's own page, without a password; "" if it is reached through Kubernetes.
-	Page    string `json:"-"`
-	verdict verdict
+	Page string `json:"-"`
+	code exitCode
 }
 
 func newClusters(s *asker, o *output) *cobra.Command {
@@ -92,7 +92,7 @@ Names of files are relative to FILE, or begin with ~/.`,
 			if err := printClusters(o, states); err != nil {
 				return cannotTell{err}
 			}
-			if worst := states[0].verdict; worst != allWell {
+			if worst := states[0].code; worst != allWell {
 				return worst
 			}
 			return nil
@@ -146,20 +146,19 @@ func (s *asker) judgeAll(ctx context.Context, list []clusterEntry, within time.D
 		all.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, within)
 			defer cancel()
-			v, line := unclear, ""
+			var v verdict.Verdict
 			if one, err := s.of(&list[i]); err != nil {
-				line = err.Error()
+				v.Summary = err.Error()
 			} else {
-				v, line = one.judge(ctx, 0)
-				_, line, _ = strings.Cut(line, ": ")        // the verdict stands in a column of its own
-				line = strings.TrimSuffix(line, serverHint) // the file names it
+				v = one.judge(ctx, 0)
+				v.Summary = strings.TrimSuffix(v.Summary, serverHint) // the file names it
 				one.close()
 			}
-			states[i] = clusterState{list[i].Name, v.state(), line, pageOf(&list[i]), v}
+			states[i] = clusterState{list[i].Name, checkResultOf(v), pageOf(&list[i]), exitCodeOf(v)}
 		})
 	}
 	all.Wait()
-	slices.SortStableFunc(states, func(a, b clusterState) int { return cmp.Compare(b.verdict, a.verdict) })
+	slices.SortStableFunc(states, func(a, b clusterState) int { return cmp.Compare(b.code, a.code) })
 	return states
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"netchecker/api/client"
 	"netchecker/api/show"
+	"netchecker/api/verdict"
 	"netchecker/cmd/cli"
 	"netchecker/probe"
 )
@@ -98,9 +99,10 @@ func explainText(e *show.Explanation, pairs []client.Pair, trips string, wide bo
 	if about == "" {
 		about = e.Source + " -> " + e.Destination
 	}
-	state, remark := e.State, ""
-	if verdict := show.Verdict(probe.OK, e.Findings); state == probe.OK.String() && verdict != probe.OK {
-		state, remark = verdict.String(), ", although its paths are ok"
+	paths, _ := probe.ParseState(e.State) // any other word is unknown
+	state, remark := verdict.WithFindings(paths, e.Findings).String(), ""
+	if state != paths.String() {
+		remark = ", although its paths are " + paths.String()
 	}
 	fmt.Fprintf(&b, "%s: %s at %s%s", about, strings.ToUpper(state), e.GeneratedAt.UTC().Format(time.RFC3339), remark)
 	b.WriteString("\n\n")

@@ -115,10 +115,10 @@ func newVersion() *cobra.Command {
 	}
 }
 
-// verdict is the end of check: an exit status that says something else than "it did not work".
-type verdict int
+// exitCode is the end of check: an exit status that says something else than "it did not work".
+type exitCode int
 
-func (v verdict) Error() string { return [...]string{"ok", "cannot tell", "failing"}[v] }
+func (c exitCode) Error() string { return [...]string{"ok", "cannot tell", "failing"}[c] }
 
 // exitStatus is 2 for a wrong command line and 1 for everything else that goes wrong; check has its own.
 // said is whether the error is still to be said.
@@ -126,7 +126,7 @@ func exitStatus(err error) (status int, said bool) {
 	if err == nil {
 		return 0, false
 	}
-	if v, ok := errors.AsType[verdict](err); ok {
+	if v, ok := errors.AsType[exitCode](err); ok {
 		return int(v), false
 	}
 	if _, cannot := errors.AsType[cannotTell](err); cannot {

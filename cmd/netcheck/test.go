@@ -86,7 +86,7 @@ It leaves out what the cluster does not admit, and says so. With --namespace it 
 	return cmd
 }
 
-func (f *testFlags) run(cmd *cobra.Command, place where, o *output) (verdict, error) {
+func (f *testFlags) run(cmd *cobra.Command, place where, o *output) (exitCode, error) {
 	config, err := f.config(cmd, place)
 	if err != nil {
 		return unclear, err

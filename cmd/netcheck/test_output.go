@@ -8,7 +8,7 @@ import (
 	"netchecker/cmd/internal/oneshot"
 )
 
-func verdictOf(r *oneshot.Result) verdict {
+func verdictOf(r *oneshot.Result) exitCode {
 	switch r.Status {
 	case oneshot.Passed:
 		return allWell

@@ -42,6 +42,8 @@ type diagnosis struct {
 	rechecks atomic.Pointer[map[string][]uint64]
 	// experiments are the orders of the running experiments, by the agent's name.
 	experiments atomic.Pointer[map[string]diagnose.Order]
+	// completed is when a round last ended without a panic.
+	completed atomic.Pointer[time.Time]
 	// panics counts those of rules and of whole rounds.
 	panics atomic.Uint64
 	// nodePorts is how far the last round has checked NodePorts; nil if there was no port.
@@ -122,7 +124,17 @@ func (d *diagnosis) try(
 			d.notePanics(in.Now, fmt.Sprintf("%v\n%s", p, debug.Stack()))
 		}
 	}()
-	return hold(in), true
+	found = hold(in)
+	d.completed.Store(new(time.Now()))
+	return found, true
+}
+
+// completedAt returns when the findings were last renewed; the zero time before the first round.
+func (d *diagnosis) completedAt() time.Time {
+	if at := d.completed.Load(); at != nil {
+		return *at
+	}
+	return time.Time{}
 }
 
 // notePanics counts panics, and logs one now and then.

@@ -107,4 +107,7 @@ func TestAPanicEndsNoServer(t *testing.T) {
 	if len(found) != 1 || found[0].ID != "a" {
 		t.Errorf("found %v, want what was open", found)
 	}
+	if at := d.completedAt(); !at.IsZero() {
+		t.Errorf("a round that panicked counts as completed at %v", at)
+	}
 }

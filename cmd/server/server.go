@@ -122,6 +122,8 @@ type Config struct {
 	ProfilePort uint16
 	Version     string
 	Log         *slog.Logger
+	// Expected lists the agents' pods where Kubernetes does not; nil derives them from gossip and the reports.
+	Expected api.Expecter
 	// Listening, when set, is told where the server listens.
 	Listening func(net.Addr)
 }
@@ -354,6 +356,9 @@ func (s *Server) face(kept api.Store) (*api.Server, error) {
 		Rechecks:        s.diagnosis.rechecksOf,
 		Experiment:      s.diagnosis.experimentOf,
 		DiagnosisPanics: s.diagnosis.panics.Load,
+		DiagnosedAt:     s.diagnosis.completedAt,
+		IsDiagnosisOff:  !s.cfg.Diagnose,
+		Expected:        s.cfg.Expected,
 		Trips:           &s.trips,
 		AllowUnsigned:   s.cfg.AllowUnsigned,
 		ToleratedLoss:   s.cfg.ToleratedLoss,

@@ -59,6 +59,7 @@ func main() {
 	r := &runner{world: &w, cfg: server.Default, through: *through}
 	r.cfg.Endpoint, r.cfg.DataDir, r.cfg.GossipPort = *endpoint, *data, 0
 	r.cfg.Log, r.cfg.Version, r.cfg.Diagnose = log, "synthetic", true
+	r.cfg.Expected = &w
 	if *separated != "" {
 		r.cfg.Accepted.Text = fmt.Sprintf(`{kind: partition, nodes: %q, reason: "<b>DMZ</b> & firewall"}`, *separated)
 	}

@@ -99,6 +99,7 @@ func (w *world) report(ctx context.Context, url string) error {
 		w.mu.Lock()
 		changed := w.changed
 		w.mu.Unlock()
+		w.postReport(ctx, client, url)
 		begun := time.Now()
 		for i := range w.agents {
 			if ctx.Err() != nil {

@@ -73,7 +73,7 @@ func hugeOverview(zones int) map[string]any {
 		}
 	}
 	return map[string]any{
-		"version": 7, "since": nil, "state": "failing", "agents": map[string]any{
+		"version": 7, "since": nil, "verdict": "failing", "state": "failing", "agents": map[string]any{
 			"expected": 2 * hugeNodes, "reporting": 2*hugeNodes - 4, "oldest_report": time.Now().UTC(),
 		},
 		"paths": paths, "nodes": nodes, "rows": rows, "findings": []any{nodeDown("node31"), nodeDown("node4711")},

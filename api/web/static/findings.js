@@ -29,7 +29,7 @@ function place(l) {
 /** findings shows the open findings; chosen is the ID of the expanded one. */
 export function findings(root, model, chosen) {
   const { open, generated: now } = model,
-    notes = [unexplained(model), ...model.entries.map(e => e.note)].filter(Boolean);
+    notes = [unexplained(model), ...model.verdict.notes].filter(Boolean);
   const list = some =>
     el(
       'ul',

@@ -15,8 +15,8 @@ export class Model {
   #family = '';
   findings = [];
   coverage = COMPLETE;
-  /** entries are those of the list of accepted findings. */
-  entries = [];
+  verdict = { state: 'unknown', summary: '', notes: [] };
+  /** state is that of the paths alone. */
   state = 'unknown';
   groups = [];
   zoned = false;
@@ -71,7 +71,12 @@ export class Model {
       state: message.state,
       agents: message.agents,
       paths: Object.fromEntries(Object.entries(message.paths).map(([kind, n]) => [kind, withAcceptedApart(n)])),
-      entries: message.accepted_entries ?? [],
+      verdict: {
+        state: message.verdict ?? 'unknown',
+        reason: message.verdict_reason,
+        summary: message.verdict_summary,
+        notes: message.verdict_notes ?? [],
+      },
       coverage: message.coverage ?? COMPLETE,
     });
     if (message.findings) this.findings = message.findings;

@@ -4,20 +4,13 @@ import { FAMILIES, clock, count, number, span } from './format.js';
 
 /** summary shows the headline. lost is set while the state cannot be fetched; at is the moment shown, '' for now. */
 export function summary(model, lost, at) {
-  const state = lost ? 'unknown' : overallState(model),
+  const state = lost ? 'unknown' : model.verdict.state,
     text = headline(model, lost, at),
     { failing } = model.total();
   show(document.getElementById('headline'), state + text, () => [mark(state), el('span', {}, text)]);
   document.getElementById('verdict').dataset.state = state;
   document.getElementById('fresh').textContent = lost ? '' : freshness(model, at);
   document.title = `${failing && !lost ? `${number(failing)} failing` : state} · netchecker`;
-}
-
-/** overallState includes the findings, because DNS can be down while every path is ok. */
-function overallState({ state, open }) {
-  if (state !== 'ok') return state;
-  if (open.some(f => !f.accepted && f.severity === 'critical')) return 'failing';
-  return open.some(f => !f.accepted && f.severity === 'warning') ? 'degraded' : 'ok';
 }
 
 function headline(model, lost, at) {
@@ -28,8 +21,10 @@ function headline(model, lost, at) {
   if (lost) return n ? 'The current state is unknown: the server does not answer.' : 'The server does not answer.';
   if (!model.generated) return 'Loading…';
   if (!n) return at ? 'No agent was known then.' : 'No agent has reported yet.';
+  const { state, reason, summary: text } = model.verdict;
+  if (reason === 'reports' || reason === 'diagnosis') return `The state is ${state}: ${text}.`;
   const paths = `${count(sum.total, 'path')} ${n === 1 ? 'on the only node' : `between ${count(n, 'node')}`}`;
-  if (model.state === 'ok') {
+  if (model.state === 'ok' || (reason === 'finding' && sum.ok + sum.accepted === sum.total)) {
     const problems = model.open.filter(f => !f.accepted && f.severity !== 'info').length;
     const left = sum.unknown ? `; ${number(sum.unknown)} ${are} unknown because agents have left` : '';
     if (sum.accepted) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"netchecker/api/verdict"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
@@ -220,6 +221,9 @@ func (m *meshState) checkCoverage() Check {
 	}
 	if m.Coverage.State != coverage.Complete {
 		return waiting(checkCoverage, "Not all networks and DNS are probed yet.")
+	}
+	if m.Reason == verdict.ByDiagnosis {
+		return waiting(checkCoverage, sentence(m.Summary))
 	}
 	return passed(checkCoverage, cmp.Or(strings.Join(gaps, " "), "No gap could hide a fault."))
 }

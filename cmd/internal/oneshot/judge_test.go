@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/api/client"
+	"netchecker/api/verdict"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
@@ -283,4 +284,12 @@ func TestJudge_LeavesOutOnlyWhatIsAccepted(t *testing.T) {
 			m.service("a", 0).State = "failing"
 		}),
 	})
+}
+
+func TestCheckCoverage_WaitsForAStaleDiagnosis(t *testing.T) {
+	m := healthy("a", "b")
+	m.Reason, m.Summary = verdict.ByDiagnosis, "no round"
+	if c := m.checkCoverage(); c.Status != Unknown {
+		t.Errorf("%+v", c)
+	}
 }

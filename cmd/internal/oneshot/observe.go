@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"netchecker/api/client"
+	"netchecker/api/verdict"
 	"netchecker/cmd/internal/chart"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
@@ -24,6 +25,7 @@ const (
 
 // matrix is the answer of /api/v1/matrix.
 type matrix struct {
+	verdict.Fields
 	Paths    map[string]client.Counts
 	Nodes    []client.Node
 	Pairs    []client.Pair
@@ -190,11 +192,11 @@ func (r *run) describe(ctx context.Context, result *Result) {
 		return
 	}
 	result.Findings = append(result.Findings, r.last.Findings...)
-	for _, e := range r.last.Entries {
-		if e.Note != "" {
-			result.Notes = append(result.Notes, e.Note)
-		}
+	notes := r.last.Notes
+	if r.last.Summary == "" { // a server before 2.3.0
+		notes = verdict.Judge(verdict.Input{Entries: r.last.Entries}).Notes
 	}
+	result.Notes = append(result.Notes, notes...)
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout/3)
 	defer cancel()
 	if text, err := r.read(ctx, "/api/v1/matrix", url.Values{"format": {"text"}}); err == nil {

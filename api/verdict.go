@@ -1,0 +1,63 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"netchecker/api/show"
+	"netchecker/api/verdict"
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose"
+)
+
+// staleDiagnosis is the age from which findings are out of date. A slow server rests up to 30 s between two rounds.
+const staleDiagnosis = time.Minute
+
+// Judge returns the verdict on the current view and findings.
+func (s *Server) Judge(ctx context.Context, view *mesh.View, findings []diagnose.Finding) verdict.Verdict {
+	return verdict.Judge(s.verdictInput(ctx, view, findings))
+}
+
+func (s *Server) verdictInput(ctx context.Context, view *mesh.View, findings []diagnose.Finding) verdict.Input {
+	in := verdict.InputOf(view, findings)
+	in.Coverage, in.PodsErr = s.Coverage(), s.PodsStale()
+	in.DiagnosisErr, in.IsDiagnosisOff = s.diagnosisErr(), s.cfg.IsDiagnosisOff
+	a, err := s.attendance(ctx, view)
+	if err != nil {
+		in.ReportsErr = err
+		return in
+	}
+	in.MissingReports, in.ReportsErr = slices.Concat(a.absent, a.outdated), s.doubt(a)
+	return in
+}
+
+// diagnosisErr returns why the findings are not current, or nil.
+func (s *Server) diagnosisErr() error {
+	if s.cfg.DiagnosedAt == nil || s.cfg.IsDiagnosisOff {
+		return nil
+	}
+	switch at := s.cfg.DiagnosedAt(); {
+	case at.IsZero():
+		return errors.New("the diagnosis has not completed a round yet")
+	case s.now().Sub(at) > staleDiagnosis:
+		return fmt.Errorf("the diagnosis has completed no round since %s", at.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
+// currentMatrix returns the present view with its findings and verdict.
+func (s *Server) currentMatrix(ctx context.Context) *show.Matrix {
+	view := s.View()
+	in := s.verdictInput(ctx, view, s.Findings())
+	return &show.Matrix{View: view, Findings: in.Findings, Coverage: in.Coverage, Verdict: verdict.Judge(in)}
+}
+
+// pastMatrix returns a view of the history with its findings and verdict.
+func pastMatrix(view *mesh.View, findings []diagnose.Finding) *show.Matrix {
+	in := verdict.InputOf(view, findings)
+	in.IsPast = true
+	return &show.Matrix{View: view, Findings: findings, Verdict: verdict.Judge(in)}
+}

@@ -1,0 +1,82 @@
+package api_test
+
+import (
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"netchecker/api"
+	"netchecker/api/client"
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
+)
+
+// healthy is a cluster whose agents have all sent their reports and healthy rows.
+func healthy(t *testing.T, nodes int, change func(*api.Config)) *face {
+	f, c := serve(t, change), newCluster(t, nodes)
+	f.setRoster(c.registry.Roster())
+	for _, a := range c.agents {
+		f.post(rowPath(a), string(c.encode(c.row(a, nil), true)))
+		f.post("/api/v1/agents/"+a.Name, oldReport(a.Name, a.Node, 60))
+	}
+	return f
+}
+
+func withFindings(open ...diagnose.Finding) func(*api.Config) {
+	return func(c *api.Config) { c.Findings = func() []diagnose.Finding { return open } }
+}
+
+func (f *face) decoded(path string) (m client.Matrix) {
+	f.t.Helper()
+	_, body := f.get(path)
+	if err := json.Unmarshal([]byte(body), &m); err != nil {
+		f.t.Fatalf("%s: %v", path, err)
+	}
+	return m
+}
+
+func TestVerdict_IsTheSameInEveryAnswer(t *testing.T) {
+	diagnosedAt := func(at time.Time) func(*api.Config) {
+		return func(c *api.Config) { c.DiagnosedAt = func() time.Time { return at } }
+	}
+	for name, tt := range map[string]struct {
+		change        func(*api.Config)
+		status        int
+		verdict, text string
+	}{
+		"healthy":  {diagnosedAt(epoch), 200, "ok", "12 paths between 2 nodes"},
+		"warning":  {withFindings(diagnose.Finding{Severity: causes.Warning, Summary: "loss"}), 400, "degraded", "loss"},
+		"critical": {withFindings(diagnose.Finding{Severity: causes.Critical, Summary: "DNS"}), 400, "failing", "DNS"},
+
+		"no diagnosis yet": {diagnosedAt(time.Time{}), 500, "unknown", "has not completed a round"},
+		"stale diagnosis":  {diagnosedAt(epoch.Add(-2 * time.Minute)), 500, "unknown", "has completed no round since"},
+		"diagnosis off":    {func(c *api.Config) { c.IsDiagnosisOff = true }, 200, "ok", "note: The diagnosis is off"},
+		"awaited report": {func(c *api.Config) { c.Expected = &pods{list: due("other")} },
+			500, "unknown", "have not reported since (other)"},
+		"unknown pods": {func(c *api.Config) { c.Expected = &pods{err: errors.New("no API server")} },
+			500, "unknown", "no API server"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := healthy(t, 2, tt.change)
+			f.matrix.SetAcceptance(mesh.Acceptance{ReloadNote: "typo\x1b"})
+			for _, path := range []string{"matrix", "matrix?source=node1&path=host-to-host", "overview"} {
+				m := f.decoded("/api/v1/" + path)
+				if m.State != "ok" || m.Verdict != tt.verdict || !slices.Contains(m.VerdictNotes, "typo\x1b") {
+					t.Errorf("%s: state %s, verdict %s, notes %q", path, m.State, m.Verdict, m.VerdictNotes)
+				}
+			}
+			_, text := f.get("/api/v1/matrix?format=text")
+			mustContain(t, text, strings.ToUpper(tt.verdict)+"  2026", tt.text, "\nnote: typo?\n")
+			if status, body := f.get("/api/v1/connectivity_check?matrix=true"); status != tt.status {
+				t.Errorf("connectivity_check: %d %s", status, body)
+			}
+			if v := f.server.Judge(t.Context(), f.server.View(), f.server.Findings()); v.State.String() != tt.verdict {
+				t.Errorf("for the metrics: %+v", v)
+			}
+		})
+	}
+}

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"netchecker/api/client"
+	"netchecker/api/verdict"
+	"netchecker/mesh"
+	"netchecker/mesh/coverage"
+	"netchecker/mesh/diagnose"
+	"netchecker/probe"
+)
+
+// overview is the part of /api/v1/overview that has the verdict and its input.
+type overview struct {
+	verdict.Fields
+	PathState string `json:"state"`
+	Paths     map[string]client.Counts
+	Nodes     []struct{ Pod, Host overviewAgent }
+	Findings  []diagnose.Finding
+	Coverage  *coverage.Report
+	Entries   []mesh.AcceptedEntry `json:"accepted_entries"`
+}
+
+type overviewAgent struct {
+	State    string
+	Accepted bool
+}
+
+// judge returns the server's verdict, but not ok with fewer than so many nodes. It reads the overview: a matrix lists
+// the failing paths, and would not arrive in time when a large cluster falls apart.
+func (s *asker) judge(ctx context.Context, nodes int) verdict.Verdict {
+	var m overview
+	if err := s.read(ctx, "/api/v1/overview", nil, &m); err != nil {
+		return verdict.Verdict{Summary: err.Error()}
+	}
+	v, in := m.Verdict(), m.input()
+	if v.Summary == "" { // a server before 2.3.0
+		in.MissingReports, in.ReportsErr = s.missingReports(ctx)
+		v = verdict.Judge(in)
+	}
+	if !v.IsFault() && len(m.Nodes) > 0 && in.ReportingNodes < nodes {
+		v.State, v.Summary = probe.Unknown, fmt.Sprintf("%d nodes report, %d are asked for", in.ReportingNodes, nodes)
+	}
+	v.Summary = clean(v.Summary)
+	for i := range v.Notes {
+		v.Notes[i] = clean(v.Notes[i])
+	}
+	return v
+}
+
+func (m *overview) input() verdict.Input {
+	in := verdict.Input{Findings: m.Findings, Coverage: m.Coverage, Entries: m.Entries}
+	in.PathState, _ = probe.ParseState(m.PathState) // any other word is unknown
+	for _, all := range m.Paths {
+		counts := all.Unaccepted()
+		in.Paths[probe.OK] += counts.OK
+		in.Paths[probe.Degraded] += counts.Degraded
+		in.Paths[probe.Failing] += counts.Failing
+		in.Paths[probe.Unknown] += counts.Unknown
+		in.AcceptedPaths += all.Accepted.Degraded + all.Accepted.Failing + all.Accepted.Unknown
+	}
+	for _, n := range m.Nodes {
+		if n.Pod.State == "reporting" || n.Host.State == "reporting" {
+			in.ReportingNodes++
+		}
+		if n.Pod.Accepted || n.Host.Accepted {
+			in.AcceptedSilentNodes++
+		}
+	}
+	return in
+}
+
+// missingReports returns the agents that connectivity_check lists as absent or outdated.
+func (s *asker) missingReports(ctx context.Context) ([]string, error) {
+	err := s.get(ctx, "/api/v1/connectivity_check", nil, io.Discard)
+	var answer struct{ Absent, Outdated []string }
+	if r, ok := errors.AsType[*refusal](err); !ok || json.Unmarshal(r.body, &answer) != nil {
+		return nil, err
+	}
+	return slices.Concat(answer.Absent, answer.Outdated), err
+}
