@@ -223,7 +223,8 @@ func TestAServerThatKnowsNobodyIsUnknown(t *testing.T) {
 		`"verdict_summary":"no path is known","verdict_notes":[],"state":"unknown","nodes":[],"paths":{` +
 		`"pod-to-pod":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0},"host-to-pod":{"total":0,"ok":0,` +
 		`"degraded":0,"failing":0,"unknown":0},"pod-to-host":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0},` +
-		`"host-to-host":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0}},"pairs":[],"findings":[]}` + "\n"
+		`"host-to-host":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0}},` +
+		`"pairs":[],"findings":[],"marks":[]}` + "\n"
 	if status != 200 || body != want {
 		t.Errorf("%d %s", status, body)
 	}

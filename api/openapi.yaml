@@ -1243,6 +1243,21 @@ components:
       description: what `verdict_summary` is about; left out if the verdict is ok
       type: string
       enum: [finding, paths, reports, coverage, diagnosis]
+    Mark:
+      description: a set of paths that an open finding is about
+      type: object
+      additionalProperties: false
+      required: [finding, fault, sources, destinations, paths, includes_ok]
+      properties:
+        finding: {type: string, description: its ID}
+        fault: {type: boolean, description: false if the finding is accepted or an info}
+        sources: {type: [array, "null"], items: {$ref: "#/components/schemas/Name"}, description: null for all nodes}
+        destinations: {type: [array, "null"], items: {$ref: "#/components/schemas/Name"}, description: null for all nodes}
+        paths: {type: array, items: {$ref: "#/components/schemas/PathKind"}}
+        family: {$ref: "#/components/schemas/Family", description: left out for both}
+        includes_ok:
+          description: true if the set includes the paths between nodes that are ok; otherwise it has only paths that are not ok
+          type: boolean
     Matrix:
       type: object
       additionalProperties: false
@@ -1261,6 +1276,7 @@ components:
         paths: {$ref: "#/components/schemas/Paths"}
         pairs: {type: array, items: {$ref: "#/components/schemas/Pair"}}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+        marks: {type: array, items: {$ref: "#/components/schemas/Mark"}, description: "those of the whole mesh, whatever the filters"}
         accepted_entries: {type: array, items: {$ref: "#/components/schemas/AcceptedEntry"}}
     Coverage:
       description: what should be watched and is not; left out for a past moment
@@ -1448,6 +1464,10 @@ components:
             mtu: {$ref: "#/components/schemas/Probe"}
             tcp: {$ref: "#/components/schemas/Probe"}
             icmp: {$ref: "#/components/schemas/Probe"}
+        findings:
+          description: the IDs of the findings that are about this path and change the verdict, also if the path is ok
+          type: array
+          items: {type: string}
         accepted: {const: true, description: "it is not ok because of an accepted finding"}
     Probe:
       description: what is not known is left out
@@ -1765,6 +1785,7 @@ components:
           description: left out when they did not change
           type: array
           items: {$ref: "#/components/schemas/Finding"}
+        marks: {type: array, items: {$ref: "#/components/schemas/Mark"}, description: left out when they did not change}
         rows:
           description: |
             By the number of the source in `nodes`, the runs of destinations that are not all ok: start, length, cell, and so

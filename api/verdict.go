@@ -51,13 +51,19 @@ func (s *Server) diagnosisErr() error {
 // currentMatrix returns the present view with its findings and verdict.
 func (s *Server) currentMatrix(ctx context.Context) *show.Matrix {
 	view := s.View()
-	in := s.verdictInput(ctx, view, s.Findings())
-	return &show.Matrix{View: view, Findings: in.Findings, Coverage: in.Coverage, Verdict: verdict.Judge(in)}
+	return judgedMatrix(view, s.verdictInput(ctx, view, s.Findings()))
 }
 
 // pastMatrix returns a view of the history with its findings and verdict.
 func pastMatrix(view *mesh.View, findings []diagnose.Finding) *show.Matrix {
 	in := verdict.InputOf(view, findings)
 	in.IsPast = true
-	return &show.Matrix{View: view, Findings: findings, Verdict: verdict.Judge(in)}
+	return judgedMatrix(view, in)
+}
+
+func judgedMatrix(view *mesh.View, in verdict.Input) *show.Matrix {
+	return &show.Matrix{
+		View: view, Findings: in.Findings, Coverage: in.Coverage,
+		Verdict: verdict.Judge(in), Marks: verdict.MarksOf(view, in.Findings),
+	}
 }

@@ -48,8 +48,9 @@ func TestVerdict_IsTheSameInEveryAnswer(t *testing.T) {
 		status        int
 		verdict, text string
 	}{
-		"healthy":  {diagnosedAt(epoch), 200, "ok", "12 paths between 2 nodes"},
-		"warning":  {withFindings(diagnose.Finding{Severity: causes.Warning, Summary: "loss"}), 400, "degraded", "loss"},
+		"healthy": {diagnosedAt(epoch), 200, "ok", "12 paths between 2 nodes"},
+		"warning": {withFindings(diagnose.Finding{Severity: causes.Warning, Summary: "loss"}),
+			400, "degraded", "loss"},
 		"critical": {withFindings(diagnose.Finding{Severity: causes.Critical, Summary: "DNS"}), 400, "failing", "DNS"},
 
 		"no diagnosis yet": {diagnosedAt(time.Time{}), 500, "unknown", "has not completed a round"},

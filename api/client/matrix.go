@@ -18,6 +18,10 @@ type Matrix struct {
 	Paths       map[string]Counts `json:"paths"`
 	Pairs       []Pair            `json:"pairs"`
 	Findings    []json.RawMessage `json:"findings"`
+	// Verdict includes the findings, while State is that of the paths. Servers before 2.3.0 leave it empty.
+	Verdict        string   `json:"verdict,omitempty"`
+	VerdictSummary string   `json:"verdict_summary,omitempty"`
+	VerdictNotes   []string `json:"verdict_notes,omitempty"`
 }
 
 // Node is a node and its agents by network.
@@ -94,6 +98,8 @@ type Pair struct {
 	Probes      map[string]Probe `json:"probes"`
 	// Accepted is set if the path is not ok, and an accepted finding accounts for that.
 	Accepted bool `json:"accepted,omitempty"`
+	// Findings are the IDs of those that are about the path and change the verdict, also if the path is ok.
+	Findings []string `json:"findings,omitempty"`
 }
 
 // Probe is one probe of a path; nil where a share is not known. RTT is in ms, 0 where none came back.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"netchecker/api/verdict"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
@@ -89,7 +90,7 @@ func (e *Explanation) Explain(view *mesh.View, open []diagnose.Finding, readings
 	agents := view.Agents()
 	e.GeneratedAt = view.Generated.UTC()
 	e.find(open)
-	e.paths(view)
+	e.paths(view, verdict.MarksOf(view, e.Findings))
 	e.routes(agents)
 	e.agents(agents)
 	e.compare(agents, readings)
@@ -121,7 +122,7 @@ func (e *Explanation) find(open []diagnose.Finding) {
 
 // paths counts and lists the paths concerned. What is known to be bad comes before what nobody knows:
 // of a dead node in a large cluster the latter alone are more than are listed.
-func (e *Explanation) paths(view *mesh.View) {
+func (e *Explanation) paths(view *mesh.View, marks verdict.Marks) {
 	there := mesh.Filter{Source: e.Source, Destination: e.Destination}
 	back := mesh.Filter{Source: e.Destination, Destination: e.Source}
 	lists := []uint8{0}
@@ -138,14 +139,14 @@ func (e *Explanation) paths(view *mesh.View) {
 		for _, states := range lists {
 			for i, way := range ways {
 				way.States = states
-				e.list(view, way, i == 1, isAccepted)
+				e.list(view, marks, way, i == 1, isAccepted)
 			}
 		}
 	}
 }
 
 // list adds the chosen paths that are accepted, or the others.
-func (e *Explanation) list(view *mesh.View, way mesh.Filter, isBack, isAccepted bool) {
+func (e *Explanation) list(view *mesh.View, marks verdict.Marks, way mesh.Filter, isBack, isAccepted bool) {
 	for ref := range view.Refs(way) {
 		switch from, _, _ := view.Ends(ref); {
 		case view.IsAccepted(ref) != isAccepted:
@@ -154,7 +155,7 @@ func (e *Explanation) list(view *mesh.View, way mesh.Filter, isBack, isAccepted 
 			e.PairsLeftOut++
 		default:
 			j, p := &jsonBuf{}, view.Path(ref)
-			j.pair(&p)
+			j.pair(&p, marks)
 			e.Pairs = append(e.Pairs, j.b)
 		}
 	}

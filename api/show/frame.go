@@ -35,6 +35,8 @@ type Frame struct {
 	names               []string
 	nodes, findings     []byte
 	nodesAt, findingsAt uint64
+	marks               []byte
+	marksAt             uint64
 	rows                []frameRow
 	targets             []target
 	accepted            *mesh.PathMask
@@ -96,6 +98,10 @@ func DrawFrame(m *Matrix, prev *Frame) *Frame {
 	if !bytes.Equal(f.findings, prev.findings) {
 		f.findingsAt = changed()
 	}
+	f.marks, f.marksAt = marksJSON(m.Marks), prev.marksAt
+	if !bytes.Equal(f.marks, prev.marks) {
+		f.marksAt = changed()
+	}
 	if !slices.Equal(f.names, prev.names) || prev.rows == nil || f.hasFamilies != prev.hasFamilies {
 		f.base = changed()
 		return f
@@ -138,6 +144,9 @@ func (f *Frame) sizeSince(have uint64) int {
 	}
 	if f.findingsAt > have {
 		n += len(f.findings)
+	}
+	if f.marksAt > have {
+		n += len(f.marks)
 	}
 	for i := range f.rows {
 		if r := &f.rows[i]; r.version > have || have == 0 {
@@ -194,6 +203,9 @@ func (f *Frame) message(have uint64) []byte {
 	}
 	if f.findingsAt > have {
 		b = append(append(b, `,"findings":`...), f.findings...)
+	}
+	if f.marksAt > have {
+		b = append(append(b, `,"marks":`...), f.marks...)
 	}
 	b = f.appendRows(append(b, `,"rows":`...), have, func(r *frameRow) []byte { return r.runs })
 	if f.hasFamilies {

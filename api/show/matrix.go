@@ -23,8 +23,9 @@ type Matrix struct {
 	// Filter chooses the paths that are listed.
 	Filter   mesh.Filter
 	Findings []diagnose.Finding
-	// Verdict is that of the whole mesh, whatever the Filter.
+	// Verdict and Marks are those of the whole mesh, whatever the Filter.
 	Verdict verdict.Verdict
+	Marks   verdict.Marks
 	// Coverage is nil for the past.
 	Coverage *coverage.Report
 	// Conflicts are two addresses that report under one name, by that name.

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"netchecker/api/verdict"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
@@ -32,6 +33,8 @@ func (m *Matrix) WriteJSON(w io.Writer) error {
 	if err := j.findings(m.Findings); err != nil {
 		return err
 	}
+	j.raw(`,"marks":`)
+	j.b = append(j.b, marksJSON(m.Marks)...)
 	j.coverage(m.Coverage)
 	j.acceptedEntries(m.View)
 	j.raw("}\n")
@@ -193,14 +196,14 @@ func (m *Matrix) pairs(j *jsonBuf) {
 			j.raw(",")
 		}
 		first = false
-		j.pair(&p)
+		j.pair(&p, m.Marks)
 		if !j.flush(false) {
 			return
 		}
 	}
 }
 
-func (j *jsonBuf) pair(p *mesh.Path) {
+func (j *jsonBuf) pair(p *mesh.Path, marks verdict.Marks) {
 	j.raw(`{"source":`)
 	j.text(p.Source.Node)
 	j.raw(`,"destination":`)
@@ -216,6 +219,7 @@ func (j *jsonBuf) pair(p *mesh.Path) {
 	if p.IsAccepted {
 		j.raw(acceptedKey)
 	}
+	j.pairFindings(marks.Faults(p))
 	j.raw(`,"probes":`)
 	j.probes(p)
 	j.raw("}")

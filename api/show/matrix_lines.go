@@ -83,7 +83,11 @@ func (l *pathLines) path(ref mesh.Ref, count int) {
 	if l.hasIPv6 {
 		kind += [mesh.Families]string{" v4", " v6"}[p.Family]
 	}
-	l.line(p.State, p.Source.Node+" -> "+p.Destination.Node, kind, p.Since, pathText(&p)+acceptedText(p.IsAccepted))
+	text := pathText(&p) + acceptedText(p.IsAccepted)
+	if p.State == probe.OK && len(l.m.Marks.Faults(&p)) > 0 {
+		text += " (in a finding)"
+	}
+	l.line(p.State, p.Source.Node+" -> "+p.Destination.Node, kind, p.Since, text)
 }
 
 func (l *pathLines) line(state probe.State, from, kind string, since time.Time, text string) {

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -33,6 +34,8 @@ func (m *Matrix) WriteText(out io.Writer) error {
 	isWhole := m.Filter.Source == "" && m.Filter.Destination == ""
 	if isWhole && len(nodes) > 0 && len(nodes) <= maxGrid {
 		m.textGrids(w, nodes)
+	} else {
+		m.textMarks(w)
 	}
 	m.textAgents(w)
 	m.textPaths(w)
@@ -102,6 +105,9 @@ func (m *Matrix) textGrids(w io.Writer, nodes []string) {
 	if m.countAccepted() > 0 {
 		legend += "  a accepted"
 	}
+	if slices.ContainsFunc(m.Marks, marksOKPaths) {
+		legend += "  ! ok alone, but in a finding"
+	}
 	fmt.Fprintf(w, "each cell: %s; %s\n\n", strings.Join(kinds, ", "), legend)
 }
 
@@ -118,8 +124,13 @@ func (m *Matrix) textGrid(w io.Writer, nodes []string, family mesh.Family) {
 	cells := bytes.Repeat([]byte{' '}, n*n*mesh.PathKinds)
 	for p := range m.View.Paths(mesh.Filter{Families: mesh.WantFamily(family)}) {
 		cell := (at[p.Source.Node]*n+at[p.Destination.Node])*mesh.PathKinds + int(p.Kind())
-		if cells[cell] = gridMarks[p.State]; p.IsAccepted {
+		switch {
+		case p.IsAccepted:
 			cells[cell] = 'a'
+		case p.State == probe.OK && len(m.Marks.Faults(&p)) > 0:
+			cells[cell] = '!'
+		default:
+			cells[cell] = gridMarks[p.State]
 		}
 	}
 	var head strings.Builder

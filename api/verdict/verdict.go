@@ -1,5 +1,5 @@
-// Package verdict judges a mesh as a whole. The API, the page, the metrics and netcheck all show its result. It does no
-// I/O and has no clock.
+// Package verdict judges a mesh as a whole, and marks the paths that its findings are about. The API, the page, the
+// metrics and netcheck all show its results. It does no I/O and has no clock.
 package verdict
 
 import (

@@ -10,7 +10,10 @@ import (
 )
 
 // grayFates are the faults that leave all paths ok, and what they make of grayShare of a node's probes.
-var grayFates = map[string]probe.Fate{"drop": probe.FateLost, "corrupt": probe.FateCorrupt, "stall": probe.FateLate}
+var grayFates = map[string]probe.Fate{
+	"drop": probe.FateLost, "dropto": probe.FateRequestLost, "dropzone": probe.FateLost,
+	"corrupt": probe.FateCorrupt, "stall": probe.FateLate,
+}
 
 const (
 	grayShare = 0.05
@@ -69,7 +72,11 @@ func (w *world) grayFate(from, to mesh.Key, kind probe.Kind) probe.Fate {
 		fate, isGray := grayFates[f.kind]
 		// Only full-size probes are verified, and only UDP probes are timed.
 		isUnseen := fate == probe.FateCorrupt && kind != probe.MTU || fate == probe.FateLate && kind != probe.UDP
-		if isGray && !isUnseen && f.touches(from, to) && rand.Float64() < grayShare {
+		isHit := f.touches(from, to) || f.kind == "dropzone" && f.parts(w, from, to)
+		if f.kind == "dropto" && from.Node == f.a {
+			fate = probe.FateReplyLost
+		}
+		if isGray && !isUnseen && isHit && rand.Float64() < grayShare {
 			return fate
 		}
 	}

@@ -4,7 +4,8 @@
 // with a line "ok" or "error: …".
 //
 //	fault KIND NODE [NODE]   break something: overlay, dead, mtu, tcp, loss, oneway, pair, doubt, zone,
-//	                         ipv6 (with -ipv6), dns (with -services); drop, corrupt, stall (with -counts)
+//	                         ipv6 (with -ipv6), dns (with -services); drop, dropto, dropzone, corrupt, stall
+//	                         (with -counts)
 //	heal                     mend everything
 //	noise PERCENT            that share of all paths fails, each at random for good
 //	silence                  no agent reports any more

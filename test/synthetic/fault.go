@@ -19,7 +19,7 @@ type fault struct {
 // kinds are the faults and how many nodes each names.
 var kinds = map[string]int{
 	"overlay": 1, "dead": 1, "mtu": 1, "tcp": 1, "doubt": 1, "zone": 1, "ipv6": 1, "dns": 1,
-	"drop": 1, "corrupt": 1, "stall": 1,
+	"drop": 1, "corrupt": 1, "stall": 1, "dropto": 1, "dropzone": 1,
 	"loss": 2, "oneway": 2, "pair": 2,
 }
 
@@ -39,7 +39,7 @@ func (w *world) parse(words []string) (fault, error) {
 			return fault{}, fmt.Errorf("no such node %q", words[i+1])
 		}
 		*at = w.agents[n].Node
-		if f.kind == "zone" {
+		if f.kind == "zone" || f.kind == "dropzone" {
 			*at = w.agents[n].Zone
 		}
 	}

@@ -77,8 +77,24 @@ func hugeOverview(zones int) map[string]any {
 			"expected": 2 * hugeNodes, "reporting": 2*hugeNodes - 4, "oldest_report": time.Now().UTC(),
 		},
 		"paths": paths, "nodes": nodes, "rows": rows, "findings": []any{nodeDown("node31"), nodeDown("node4711")},
+		"marks": []mark{
+			{"dead-node31", true, nil, []string{"node31"}, allKinds, false},
+			{"dead-node4711", true, nil, []string{"node4711"}, allKinds, false},
+		},
 	}
 }
+
+// mark is a set of paths that a finding is about.
+type mark struct {
+	Finding      string   `json:"finding"`
+	Fault        bool     `json:"fault"`
+	Sources      []string `json:"sources"`
+	Destinations []string `json:"destinations"`
+	Paths        []string `json:"paths"`
+	IncludesOK   bool     `json:"includes_ok"`
+}
+
+var allKinds = []string{"pod-to-pod", "host-to-pod", "pod-to-host", "host-to-host"}
 
 func nodeDown(name string) map[string]any {
 	return map[string]any{
@@ -95,15 +111,14 @@ func nodeDown(name string) map[string]any {
 	}
 }
 
-// huge puts that overview in front of a small server: to the page the answer is what counts, and 10,000
+// withOverview puts an overview in front of a small server: to the page the answer is what counts, and 10,000
 // agents would take a machine minutes to say it.
-func huge(t *testing.T, server string, zones int) string {
+func withOverview(t *testing.T, server string, whole map[string]any) string {
 	t.Helper()
 	to, err := url.Parse(server)
 	if err != nil {
 		t.Fatal(err)
 	}
-	whole := hugeOverview(zones)
 	proxy := httputil.NewSingleHostReverseProxy(to)
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/api/v1/overview" {
@@ -116,6 +131,7 @@ func huge(t *testing.T, server string, zones int) string {
 			message["since"], message["rows"] = 7, map[int][]int{}
 			delete(message, "nodes")
 			delete(message, "findings")
+			delete(message, "marks")
 		}
 		message["generated_at"] = time.Now().UTC()
 		body, err := json.Marshal(message)
@@ -135,7 +151,7 @@ func TestFiveThousandNodes(t *testing.T) {
 	s := serve(t, "-nodes", "3")
 	for zones, groups := range map[int]int{25: 25, 0: 50} {
 		t.Run(fmt.Sprintf("%d zones", zones), func(t *testing.T) {
-			front := huge(t, between(t, s.url, nil, "/api/v1/events"), zones)
+			front := withOverview(t, between(t, s.url, nil, "/api/v1/events"), hugeOverview(zones))
 			p := open(t, front, desk)
 			p.expected = true
 			p.says("#headline", "39,984 of 99,990,000 paths between 5,000 nodes are failing, 40,000 unknown.")

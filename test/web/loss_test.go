@@ -73,7 +73,7 @@ func TestLoss_IsUnknownWithoutCounts(t *testing.T) {
 
 func TestLoss_FindsOneNodeAmongFiveThousand(t *testing.T) {
 	s := serve(t, "-zones", "3", "-past", fmt.Sprint(hugeNodes), "-data-dir", t.TempDir())
-	p := open(t, huge(t, s.url, 3)+"#tab=loss", desk)
+	p := open(t, withOverview(t, s.url, hugeOverview(3))+"#tab=loss", desk)
 	p.expected = true
 	p.showsThePast()
 	p.says(areaChart, "(0.01")

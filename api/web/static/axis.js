@@ -1,47 +1,60 @@
 // What stands along the two sides of the matrix, and in which order: nodes, or groups of them.
-import { byName, isBad, markOf, merge, worst } from './model.js';
-import { ACCEPTED, DEGRADED, FAILING, NONE, OK, STATES, UNKNOWN } from './format.js';
+import { Selection, byName, isBad, markOf, merge, worst } from './model.js';
+import { ACCEPTED, AFFECTED, DEGRADED, FAILING, NONE, OK, STATES, UNKNOWN } from './format.js';
 
 /** The finest matrix that is kept: of more items, several share a place. */
 const FINEST = 2048;
+/** Up to so many suspects stand beside their collapsed group one by one. More form a group of their own. */
+const FEW_SUSPECTS = 4;
 
-/** arrange makes the items: { name, zone, nodes: [indexes], group, hit, score }. zone names a node's group, group
- * marks a collapsed one, hit a match of the search, and score weighs a node's paths that are not ok. */
+/** arrange makes the items: { name, zone, nodes: [indexes], group, hit, suspect, score }. zone names a node's group,
+ * group marks a collapsed one, hit a match of the search, suspect the place of a fault whose paths are ok, and score
+ * weighs a node's paths that are not ok. */
 export function arrange(model, options) {
   const { q, bad, worstFirst, zones, closed } = options;
   const score = model.countsByNode().map(n => 10 * n.failing + 3 * n.degraded + n.unknown);
   const needle = q.trim().toLowerCase();
   const found = n => needle && (n.name.toLowerCase().includes(needle) || n.zone.toLowerCase().includes(needle));
   let list = model.nodes.map((n, i) => ({ name: n.name, zone: n.group, nodes: [i], hit: found(n), score: score[i] }));
-  if (bad) list = list.filter(item => item.score > 0);
+  const { suspects, affecting } = model,
+    suspectsIn = new Map();
+  for (const item of list) {
+    item.suspect = suspects.has(item.name);
+    if (item.suspect) suspectsIn.set(item.zone, (suspectsIn.get(item.zone) ?? 0) + 1);
+  }
+  const ends = new Set(affecting.flatMap(mark => [mark.sources, mark.destinations].flat())); // null stands for all
+  if (bad) list = list.filter(item => item.score > 0 || ends.has(null) || ends.has(item.name));
+  const isCollapsed = item => zones && closed.has(item.zone);
   list.sort(
     (a, b) =>
       (b.hit || 0) - (a.hit || 0) ||
       (zones ? byName(a.zone, b.zone) : 0) ||
-      (worstFirst ? b.score - a.score : 0) ||
+      (isCollapsed(a) ? b.suspect - a.suspect : 0) ||
+      (worstFirst ? b.score - a.score || b.suspect - a.suspect : 0) ||
       byName(a.name, b.name),
   );
   const items = [];
   for (const item of list) {
-    if (!zones || item.hit || !closed.has(item.zone)) {
+    if (!isCollapsed(item) || item.hit || (item.suspect && suspectsIn.get(item.zone) <= FEW_SUSPECTS)) {
       items.push(item);
       continue;
     }
     const last = items.at(-1);
-    if (last?.group && last.zone === item.zone) last.nodes.push(item.nodes[0]);
-    else items.push({ name: item.zone || 'no zone', zone: item.zone, nodes: item.nodes, group: true });
+    if (last?.group && last.zone === item.zone && last.suspect === item.suspect) last.nodes.push(item.nodes[0]);
+    else items.push({ ...item, name: item.zone || 'no zone', group: true, score: 0 });
   }
   return items;
 }
 
 /** labelOf is what stands beside an item. */
-export const labelOf = item => (item.group ? `▸ ${item.name} (${item.nodes.length})` : item.name);
+export const labelOf = item =>
+  (item.suspect ? '◆ ' : '') + (item.group ? `▸ ${item.name} (${item.nodes.length})` : item.name);
 
-/** outliers lists the items that match the search or are far worse than the median, the most important first. */
+/** outliers lists the matches of the search, the suspects and the items far worse than the median, worst first. */
 export function outliers(items) {
   const scores = items.map(item => item.score ?? 0),
     median = scores.toSorted((a, b) => a - b)[(items.length - 1) >> 1];
-  const found = [...items.keys()].filter(i => items[i].hit || scores[i] > 2 * median);
+  const found = [...items.keys()].filter(i => items[i].hit || items[i].suspect || scores[i] > 2 * median);
   return found.sort((a, b) => !!items[b].hit - !!items[a].hit || scores[b] - scores[a]);
 }
 
@@ -74,8 +87,15 @@ export class Plane {
     this.cells = new Uint16Array(this.size * this.size);
     this.sums = new Map();
     this.coarser = null;
+    this.affected = this.placed(Selection.of(model, model.affecting));
     this.fill();
     this.settle();
+  }
+
+  /** placed moves a Selection of nodes onto the items. */
+  placed(selection) {
+    const isSingle = at => this.items[at].nodes.length === 1;
+    return selection.onto(i => this.place[i], this.items.length, isSingle);
   }
 
   fill() {
@@ -128,7 +148,10 @@ export class Plane {
       const i = Math.floor(key / items.length),
         j = key % items.length;
       const rest = items[i].nodes.length * items[j].nodes.length - sum[0].reduce((a, b) => a + b);
-      for (const counts of sum) counts[OK] += rest;
+      sum.forEach((counts, k) => {
+        counts[OK] += rest;
+        if (markOf(this.affected.ok(i, j), k)) [counts[AFFECTED], counts[OK]] = [counts[OK], 0];
+      });
       this.put(i, j, worstOfSum(sum));
     });
   }
@@ -140,16 +163,21 @@ export class Plane {
 
   /** census counts the paths between two items: [kind][mark]. */
   census(a, b) {
-    const known = this.sum(this.place[a.nodes[0]], this.place[b.nodes[0]]);
+    const [i, j] = [a, b].map(item => this.place[item.nodes[0]]),
+      known = this.sum(i, j);
     if (known) return known;
     const sum = noPaths(),
-      cell = a.group || b.group ? 0 : this.model.cell(a.nodes[0], b.nodes[0]);
+      cell = this.cell(i, j);
     for (let k = 0; k < 4; k++) sum[k][markOf(cell, k)] = a.nodes.length * b.nodes.length;
     return sum;
   }
 
   /** cell is the cell of the items at row i and column j. */
   cell(i, j) {
+    return this.affected.apply(i, j, this.measured(i, j));
+  }
+
+  measured(i, j) {
     const a = this.items[i],
       b = this.items[j];
     if (this.step === 1) return this.cells[i * this.size + j];
@@ -161,11 +189,11 @@ export class Plane {
   /** worst is the worst of step × step places. */
   worst(i, j, step) {
     const end = this.items.length;
-    let cell = this.cell(i, j);
+    let cell = this.measured(i, j);
     for (let a = i; step > 1 && a < Math.min(i + step, end); a++) {
       for (let b = j; b < Math.min(j + step, end); b++) {
         if (this.cells[Math.floor(a / this.step) * this.size + Math.floor(b / this.step)])
-          cell = merge(cell, this.cell(a, b));
+          cell = merge(cell, this.measured(a, b));
       }
     }
     return cell;
@@ -195,7 +223,7 @@ const noPaths = () => Array.from({ length: 4 }, () => STATES.map(() => 0));
 /** worstOfSum is the cell with the worst mark of each kind. */
 function worstOfSum(sum) {
   return sum.reduce((cell, counts, k) => {
-    const mark = [FAILING, DEGRADED, UNKNOWN, ACCEPTED, OK].find(m => counts[m]) ?? NONE;
+    const mark = [FAILING, DEGRADED, UNKNOWN, AFFECTED, ACCEPTED, OK].find(m => counts[m]) ?? NONE;
     return cell | (mark << (3 * k));
   }, 0);
 }

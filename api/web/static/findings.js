@@ -1,7 +1,7 @@
 // The findings as sentences, each of which can be chosen to light what it explains.
 import { el, link, mark, nodeLink, note, status, table, update } from './dom.js';
 import { count, since, words } from './format.js';
-import { Light, badPaths, withoutAccepted, worst } from './model.js';
+import { Selection, badPaths, withoutAccepted, worst } from './model.js';
 
 const FIRST = 3; // findings shown before the rest is folded away
 const SIGN = { critical: 'failing', warning: 'degraded', info: 'info' };
@@ -65,8 +65,8 @@ export function findingKinds(list, node) {
 }
 
 /** covers reports whether a finding explains paths from one node to another. */
-export const covers = (f, from, to) =>
-  f.paths?.some(s => (!s.source || s.source === from) && (!s.destination || s.destination === to));
+export const covers = (model, f, from, to) =>
+  model.marksOf(f).some(mark => (mark.sources?.includes(from) ?? true) && (mark.destinations?.includes(to) ?? true));
 
 function one(f, chosen, now) {
   const facts = [
@@ -189,19 +189,16 @@ async function copy({ target }) {
 
 /** unexplained describes the bad paths that no finding accounts for, with the worst as an example. */
 function unexplained(model) {
-  const light = new Light(
-    model,
-    model.open.flatMap(f => (!f.accepted && f.paths) || []),
-  );
+  const marks = model.open.flatMap(f => (f.accepted ? [] : model.marksOf(f)));
   let paths = 0,
     example = { state: 0 };
-  const visit = (i, j, cell) => {
-    const rest = withoutAccepted(cell) & ~light.mask(i, j);
+  const visit = explained => (i, j, cell) => {
+    const rest = withoutAccepted(cell) & ~explained.bad(i, j);
     if (!badPaths(rest) || model.nodes[i].coarse) return; // a coarse row shows some healthy paths as bad
     paths += badPaths(rest);
     if (worst(rest) > example.state) example = { i, j, state: worst(rest) };
   };
-  for (const family of model.families) model.bad(visit, family);
+  for (const family of model.families) model.bad(visit(Selection.of(model, marks, family)), family);
   if (!paths) return '';
   const from = model.nodes[example.i].name,
     to = model.nodes[example.j].name;

@@ -8,10 +8,12 @@ export const OK = 0,
   DEGRADED = 2,
   FAILING = 3,
   NONE = 4,
-  ACCEPTED = 5;
-export const STATES = ['ok', 'unknown', 'degraded', 'failing', 'none', 'accepted'];
+  ACCEPTED = 5,
+  AFFECTED = 6; // ok alone, but a finding is about it; only the matrix has this mark
+export const STATES = ['ok', 'unknown', 'degraded', 'failing', 'none', 'accepted', 'affected'];
+export const AFFECTED_WORDS = 'ok alone, but in a finding';
 /** RANK orders the marks from no path to the worst. */
-export const RANK = [1, 3, 4, 5, 0, 2];
+export const RANK = [1, 4, 5, 6, 0, 2, 3];
 export const STATES_WORST_FIRST = ['failing', 'degraded', 'unknown', 'accepted', 'ok'];
 export const FAMILIES = { ipv4: 'IPv4', ipv6: 'IPv6' };
 

@@ -1,6 +1,6 @@
 // What stands below the matrix: the key to its cells, and the number of paths in each state.
 import { el, show, status, table } from './dom.js';
-import { KINDS, READ, number, pathWords } from './format.js';
+import { AFFECTED_WORDS, KINDS, READ, number, pathWords } from './format.js';
 import { HEAT_RANGE } from './marks.js';
 
 const STATES = ['ok', 'degraded', 'failing', 'unknown'];
@@ -11,13 +11,16 @@ export function legend(root, { palette, heat, items, kinds, plane }) {
   const families = plane?.model.layers.length > 1;
   const groups = items.some(item => item.group);
   const states = statesOf(plane?.model);
-  show(root, JSON.stringify([!!heat, states, groups, families, kinds, palette.sheet]), () => [
+  const affected = plane?.model.affecting.length > 0;
+  show(root, JSON.stringify([!!heat, states, affected, groups, families, kinds, palette.sheet]), () => [
     heat ? ramp(palette) : kinds.length > 1 && quadrants(),
     el(
       'p',
       {},
       states.slice(heat ? 1 : 0).map(state => status(state)),
+      affected && !heat && status('affected', AFFECTED_WORDS),
     ),
+    affected && el('p', {}, '◆ before a name marks the nodes that the finding names.'),
     families &&
       el(
         'p',

@@ -9,7 +9,7 @@ const MOST = 200; // rows of a table
 
 /** pairList fills a details element with the pairs that are not ok, or those that the chosen finding explains. */
 export function pairList(root, model, light) {
-  const lit = (i, j, cell) => (light ? cell & light.mask(i, j) : cell);
+  const lit = (i, j, cell) => (light ? cell & light.bad(i, j) : cell);
   const byState = STATES.map(() => []); // the first pairs of each state, since there can be millions
   let pairs = 0,
     paths = 0;

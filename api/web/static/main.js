@@ -6,19 +6,19 @@ import { coverage } from './coverage.js';
 import { note, show, update } from './dom.js';
 import { findings } from './findings.js';
 import { KINDS, clock, span } from './format.js';
-import { roundTrips } from './heat.js';
 import { counts, legend } from './legend.js';
 import { nodeTable, pairList } from './lists.js';
 import { Live } from './live.js';
 import { LossTab } from './loss.js';
 import { Matrix } from './matrix.js';
-import { Light, Model } from './model.js';
+import { Model, Selection } from './model.js';
 import { nodeCard } from './node.js';
 import { pairCard } from './pair.js';
 import { coverageNotes, serviceAlert, serviceTable } from './services.js';
 import { summary } from './summary.js';
 import { Past } from './time.js';
 import { tooltip } from './tooltip.js';
+import { roundTrips } from './trips.js';
 import { View } from './url.js';
 
 const $ = id => document.getElementById(id);
@@ -180,13 +180,13 @@ function renderMatrix() {
     view.worst,
     view.zones,
     view.closed,
-    finding?.paths,
+    finding?.id,
     !!lost,
     $('list').open,
   ]);
   if (key !== matrixKey && model.nodes.length) {
     matrixKey = key;
-    const light = finding ? new Light(model, finding.paths ?? []).settle(model) : null;
+    const light = finding ? Selection.of(model, model.marksOf(finding)) : null;
     const items = arrange(model, {
       q: view.q,
       bad: view.bad,

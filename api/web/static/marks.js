@@ -1,11 +1,11 @@
 // How a cell looks: four quadrants, row for row host and pod as the sender, column for column host
 // and pod as the receiver. Each state has a colour and a form of its own.
-import { ACCEPTED, DEGRADED, FAILING, KINDS, NONE, OK, UNKNOWN, pathWords } from './format.js';
+import { ACCEPTED, AFFECTED, DEGRADED, FAILING, KINDS, NONE, OK, UNKNOWN, pathWords } from './format.js';
 import { markOf } from './model.js';
 
 export const HEAT_RANGE = [0.02, 300]; // ms
 
-const PILE = [FAILING, DEGRADED, UNKNOWN, ACCEPTED, OK]; // from the bottom up
+const PILE = [FAILING, DEGRADED, UNKNOWN, AFFECTED, ACCEPTED, OK]; // from the bottom up
 
 /** strips says how many of the pixels of a quadrant each state of PILE gets: its share of the paths, but some
  * where there is any path at all. */
@@ -22,15 +22,17 @@ export class Palette {
   constructor(element) {
     const style = getComputedStyle(element),
       read = name => style.getPropertyValue(name).trim();
-    this.states = ['--ok', '--unknown', '--degraded', '--failing', '--sheet', '--accepted'].map(read);
+    this.states = ['--ok', '--unknown', '--degraded', '--failing', '--sheet', '--accepted', '--affected'].map(read);
     this.signs = ['--ok-sign', '--unknown-sign', '--degraded-sign', '--failing-sign', '--sheet', '--soft'].map(read);
+    this.signs[AFFECTED] = read('--affected-sign');
     this.sheet = read('--sheet');
     this.text = read('--text');
     this.soft = read('--soft');
     this.line = read('--line');
     this.accent = read('--accent');
     this.heat = [read('--cold'), read('--hot')].map(rgb);
-    this.pixels = this.states.map(c => pixel(rgb(c)));
+    // Without room for a symbol, an affected path differs from an ok one by its brightness.
+    this.pixels = this.states.map((c, s) => pixel(rgb(s === AFFECTED ? this.signs[s] : c)));
     const paper = rgb(this.sheet);
     this.dim = this.states.map(c => pixel(blend(rgb(c), paper, 0.78)));
     const grey = rgb(this.states[UNKNOWN]);
@@ -133,7 +135,9 @@ export class Palette {
   }
 
   quadrant(g, mark, x, y, wide, high) {
-    const side = Math.min(wide, high);
+    const side = Math.min(wide, high),
+      cx = x + wide / 2,
+      cy = y + high / 2;
     g.fillStyle = this.states[mark];
     g.strokeStyle = this.signs[mark];
     g.lineWidth = Math.max(1, side / 7);
@@ -155,16 +159,23 @@ export class Palette {
     g.fillRect(x, y, wide, high);
     g.beginPath();
     if (mark === FAILING && side > 4) {
-      const arm = side * 0.26,
-        cx = x + wide / 2,
-        cy = y + high / 2;
+      const arm = side * 0.26;
       g.moveTo(cx - arm, cy - arm);
       g.lineTo(cx + arm, cy + arm);
       g.moveTo(cx + arm, cy - arm);
       g.lineTo(cx - arm, cy + arm);
     } else if (mark === ACCEPTED && side > 4) {
-      g.moveTo(x + wide / 2 - side / 4, y + high / 2);
-      g.lineTo(x + wide / 2 + side / 4, y + high / 2);
+      g.moveTo(cx - side / 4, cy);
+      g.lineTo(cx + side / 4, cy);
+    } else if (mark === AFFECTED) {
+      const arm = Math.min(side * 0.36, 6 + side / 8);
+      g.moveTo(cx - arm, cy);
+      g.lineTo(cx, cy - arm);
+      g.lineTo(cx + arm, cy);
+      g.lineTo(cx, cy + arm);
+      g.fillStyle = this.signs[mark];
+      g.fill();
+      return;
     } else if (mark === UNKNOWN) {
       const step = Math.max(3, Math.min(10, side / 3));
       g.lineWidth = Math.max(1, step / 4);

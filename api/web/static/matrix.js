@@ -44,13 +44,13 @@ export class Matrix {
     this.redraw();
   }
 
-  /** set shows other items, or the same with new cells, and lights what a Light means; null lights all. */
+  /** set shows other items, or the same with new cells, and lights what a Selection has; null lights all. */
   set(model, items, light) {
     this.plane = new Plane(model, items);
     this.outliers = new Set(outliers(items));
     this.kinds = model.kinds.length === 1 ? model.kinds : READ;
     this.root.classList.toggle('empty', !items.length);
-    this.light = light ? light.onto(this.plane.place, items.length) : null;
+    this.light = light ? this.plane.placed(light) : null;
     if (this.cursor && (this.cursor.i >= items.length || this.cursor.j >= items.length)) this.cursor = null;
     this.layout();
   }
@@ -229,7 +229,7 @@ export class Matrix {
 
   /** lit is the mask of the quadrants that the chosen finding means, -1 when none is chosen. */
   lit(i, j, cell) {
-    return this.light ? this.light.of(this.light.at(i, j), cell) : -1;
+    return this.light ? this.light.mask(i, j, cell) : -1;
   }
 
   listen() {

@@ -1,5 +1,18 @@
 // What the page knows: the nodes and, of every pair of them, the marks of its four path kinds.
-import { ACCEPTED, DEGRADED, FAILING, FAMILIES, KINDS, NONE, OK, RANK, READ, STATES, UNKNOWN } from './format.js';
+import {
+  ACCEPTED,
+  AFFECTED,
+  DEGRADED,
+  FAILING,
+  FAMILIES,
+  KINDS,
+  NONE,
+  OK,
+  RANK,
+  READ,
+  STATES,
+  UNKNOWN,
+} from './format.js';
 
 const BLOCK = 100; // nodes of a group, in a mesh that has no zones
 const COMPLETE = { state: 'complete', gaps: [] };
@@ -14,6 +27,8 @@ export class Model {
   tables = { '': [] };
   #family = '';
   findings = [];
+  /** marks are the sets of paths that the findings are about. */
+  marks = [];
   coverage = COMPLETE;
   verdict = { state: 'unknown', summary: '', notes: [] };
   /** state is that of the paths alone. */
@@ -23,7 +38,7 @@ export class Model {
   agents = { expected: 0, reporting: 0, oldest_report: null };
   paths = {};
   generated = 0;
-  /** drawn grows with every change of nodes or rows. */
+  /** drawn grows with every change of nodes, rows or marks. */
   drawn = 0;
 
   get dualStack() {
@@ -54,6 +69,21 @@ export class Model {
     return this.findings.filter(f => !f.closed_at);
   }
 
+  /** affecting lists the marks that show a fault on paths that are ok. */
+  get affecting() {
+    return this.marks.filter(m => m.fault && m.includes_ok && (!m.family || !this.family || m.family === this.family));
+  }
+
+  /** suspects names the nodes at which those faults are. */
+  get suspects() {
+    const ids = new Set(this.affecting.map(mark => mark.finding));
+    return new Set(this.open.flatMap(f => (ids.has(f.id) ? f.location.nodes : [])));
+  }
+
+  marksOf(finding) {
+    return this.marks.filter(mark => mark.finding === finding.id);
+  }
+
   /** kinds lists the path kinds that exist, in reading order. Plain hosts have only one. */
   get kinds() {
     const kinds = READ.filter(kind => this.paths[KINDS[kind]]?.total);
@@ -80,6 +110,10 @@ export class Model {
       coverage: message.coverage ?? COMPLETE,
     });
     if (message.findings) this.findings = message.findings;
+    if (message.marks) {
+      this.marks = message.marks;
+      this.drawn++;
+    }
     if (message.since == null) {
       const names = ['', ...Object.keys(message.families ?? {})];
       this.tables = Object.fromEntries(names.map(name => [name, Array.from(message.nodes, () => [])]));
@@ -211,20 +245,7 @@ export function badPaths(cell) {
 }
 
 /** withoutAccepted is the cell with its accepted paths as ok. */
-export function withoutAccepted(cell) {
-  for (let k = 0; k < 4; k++) if (markOf(cell, k) === ACCEPTED) cell &= ~(7 << (3 * k));
-  return cell;
-}
-
-/** badBits has all three bits set of each path that exists and is not ok. */
-function badBits(cell) {
-  let out = 0;
-  for (let s = 0; s < 12; s += 3) {
-    const m = (cell >> s) & 7;
-    if (m !== OK && m !== NONE) out |= 7 << s;
-  }
-  return out;
-}
+export const withoutAccepted = cell => cell & ~bitsOf(cell, ACCEPTED);
 
 /** worst is the worst mark of a cell's paths, NONE when it has none. */
 export function worst(cell) {
@@ -244,70 +265,83 @@ export function merge(a, b) {
 /** byName compares names as people do: node2 before node10. */
 export const byName = new Intl.Collator('en', { numeric: true }).compare;
 
-/** Light says which paths a set of selectors means: those of them that are not ok. Where all are ok, as
- * when only icmp is filtered, which decides nothing, it means all of them. */
-export class Light {
-  constructor(model, selectors) {
-    this.all = 0;
-    this.any = false;
-    this.from = new Map();
-    this.to = new Map();
-    this.pairs = new Map();
-    for (const s of selectors) {
-      let kinds = 0;
-      KINDS.forEach((name, k) => {
-        if (!s.path || s.path === name) kinds |= 7 << (3 * k);
+const OK_SHIFT = 12; // an entry of a row is the mask of the paths that are not ok, and above it that of the ok ones
+
+/** bitsOf has all three bits set of each path of a cell that has a mark. */
+function bitsOf(cell, mark) {
+  let bits = 0;
+  for (let s = 0; s < 12; s += 3) if (((cell >> s) & 7) === mark) bits |= 7 << s;
+  return bits;
+}
+
+/** Selection holds the paths of some marks. Sources with the same marks share a row, so it is small at any size. */
+export class Selection {
+  #rows = [];
+  #shared = new Map();
+  #coarser = null;
+
+  /** areas are { from, to, mask }, where from and to are sets of places, or null for all. isSingle reports whether a
+   * place holds one node. */
+  constructor(areas, size, isSingle) {
+    Object.assign(this, { areas, size, isSingle });
+  }
+
+  /** of selects among the nodes of a model, in one address family or, with '', in both. */
+  static of(model, marks, family = model.family) {
+    const places = names => names && new Set(names.map(name => model.index.get(name)).filter(i => i >= 0));
+    const areas = marks
+      .filter(mark => !mark.family || !family || mark.family === family)
+      .map(mark => {
+        const kinds = KINDS.reduce((bits, name, k) => (mark.paths.includes(name) ? bits | (7 << (3 * k)) : bits), 0);
+        const mask = mark.includes_ok ? kinds | (kinds << OK_SHIFT) : kinds;
+        return { from: places(mark.sources), to: places(mark.destinations), mask };
       });
-      const i = s.source ? model.index.get(s.source) : -1,
-        j = s.destination ? model.index.get(s.destination) : -1;
-      if (i === undefined || j === undefined) continue;
-      if (i < 0 && j < 0) this.all |= kinds;
-      else if (j < 0) this.from.set(i, this.from.get(i) | kinds);
-      else if (i < 0) this.to.set(j, this.to.get(j) | kinds);
-      else this.pairs.set(`${i} ${j}`, this.pairs.get(`${i} ${j}`) | kinds);
+    return new Selection(areas, model.nodes.length, () => true);
+  }
+
+  /** onto moves the selection to other places. placeOf returns -1 for one that is not shown. */
+  onto(placeOf, size, isSingle) {
+    const move = places => places && new Set([...places].map(placeOf).filter(i => i >= 0));
+    const areas = this.areas.map(({ from, to, mask }) => ({ from: move(from), to: move(to), mask }));
+    return new Selection(areas, size, isSingle);
+  }
+
+  /** pooled is this selection with 2^level × 2^level places in one. */
+  pooled(level) {
+    if (level <= 0) return this;
+    const half = i => i >> 1;
+    this.#coarser ??= this.onto(half, half(this.size + 1), () => false);
+    return this.#coarser.pooled(level - 1);
+  }
+
+  #row(i) {
+    const own = [...this.areas.keys()].filter(n => this.areas[n].from?.has(i) ?? true),
+      key = own.join();
+    if (!this.#shared.has(key)) {
+      const row = new Uint32Array(this.size);
+      for (const { to, mask } of own.map(n => this.areas[n])) for (const j of to ?? row.keys()) row[j] |= mask;
+      this.#shared.set(key, row);
     }
+    return this.#shared.get(key);
   }
 
-  /** settle finds out whether any of the paths meant is not ok. */
-  settle(model) {
-    model.bad((i, j, cell) => {
-      this.any ||= (this.mask(i, j) & badBits(cell)) !== 0;
-    });
-    return this;
+  /** bad masks the paths of a pair that are selected if they are not ok, and ok those that are even if they are ok. */
+  bad(i, j) {
+    return (this.#rows[i] ??= this.#row(i))[j] & 0o7777;
+  }
+  ok(i, j) {
+    return i === j && this.isSingle(i) ? 0 : (this.#rows[i] ??= this.#row(i))[j] >> OK_SHIFT;
   }
 
-  /** of narrows a mask to what is lit in a cell. */
-  of(mask, cell) {
-    return this.any ? mask & badBits(cell) : mask;
+  /** mask has all three bits set of each selected path of a cell. */
+  mask(i, j, cell) {
+    const bad = this.bad(i, j);
+    return bad && (this.ok(i, j) | (bad & ~bitsOf(cell, OK) & ~bitsOf(cell, AFFECTED))) & ~bitsOf(cell, NONE);
   }
 
-  /** mask has all three bits set of each path kind of the pair that is meant. */
-  mask(i, j) {
-    let m = this.all | this.from.get(i) | this.to.get(j);
-    if (this.pairs.size) m |= this.pairs.get(`${i} ${j}`);
-    return m;
-  }
-
-  /** onto is this light on items instead of nodes: place says where each node stands, -1 for nowhere. */
-  onto(place, size) {
-    const on = Object.assign(Object.create(Light.prototype), {
-      all: this.all,
-      from: new Uint16Array(size),
-      to: new Uint16Array(size),
-      pairs: new Map(),
-    });
-    this.from.forEach((m, i) => {
-      if (place[i] >= 0) on.from[place[i]] |= m;
-    });
-    this.to.forEach((m, j) => {
-      if (place[j] >= 0) on.to[place[j]] |= m;
-    });
-    this.pairs.forEach((m, key) => {
-      const [i, j] = key.split(' ').map(n => place[n]);
-      if (i >= 0 && j >= 0) on.pairs.set(`${i} ${j}`, on.pairs.get(`${i} ${j}`) | m);
-    });
-    on.any = this.any;
-    on.at = (i, j) => on.all | on.from[i] | on.to[j] | (on.pairs.size ? on.pairs.get(`${i} ${j}`) : 0);
-    return on;
+  /** apply returns a cell with its selected ok paths as affected. */
+  apply(i, j, cell) {
+    const ok = this.areas.length && this.ok(i, j);
+    return ok ? cell | (ok & bitsOf(cell, OK) & (AFFECTED * 0o1111)) : cell;
   }
 }

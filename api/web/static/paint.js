@@ -1,7 +1,7 @@
 // Drawing one frame of the matrix. Its cost depends on what is in sight, not on how many nodes there
 // are: large cells are copies of a few drawn ones, small ones are pixels.
 import { labelOf } from './axis.js';
-import { DEGRADED, NONE, OK, STATES } from './format.js';
+import { AFFECTED, DEGRADED, NONE, OK, STATES } from './format.js';
 import { markOf } from './model.js';
 
 const FORMS = 12; // the height in CSS pixels from which a cell has room for symbols
@@ -69,6 +69,12 @@ function onlyFamilies({ plane: { model }, kinds, items }, i, j, cell) {
   return kinds.map(kind => (single ? model.onlyFamily(items[i].nodes[0], items[j].nodes[0], kind) : ''));
 }
 
+/** heatMark is the mark of the path kind whose round trips are shown. Those of affected paths stay visible. */
+function heatMark(m, i, j) {
+  const mark = markOf(m.plane.cell(i, j), m.heat.kind);
+  return mark === AFFECTED ? OK : mark;
+}
+
 /** numbers writes each cell's round trip, or its state if that is not ok, where there is room. */
 function numbers(g, m, sight) {
   const { palette: p, heat, items, cellWidth } = m,
@@ -79,7 +85,7 @@ function numbers(g, m, sight) {
   g.textBaseline = 'middle';
   for (let i = sight.i0; i < sight.i1; i++) {
     for (let j = sight.j0; j < sight.j1; j++) {
-      const mark = markOf(m.plane.cell(i, j), heat.kind),
+      const mark = heatMark(m, i, j),
         ms = heat.at(items[i], items[j]);
       if (mark === NONE || (mark === OK && !ms)) continue;
       const trip = `${ms >= 10 ? Math.round(ms) : ms.toFixed(ms >= 1 ? 1 : 2)}${roomy ? ' ms' : ''}`;
@@ -123,7 +129,9 @@ function pixelsOf(width, height) {
 }
 
 function states(out, width, m, level, i0, j0, rows, cols) {
-  const { palette, light, plane } = m,
+  const { palette, plane } = m,
+    light = m.light?.pooled(level),
+    affected = plane.affected.pooled(level),
     step = 1 << level,
     pool = plane.step === 1 ? plane.pooled(level) : null;
   const normal = m.old ? palette.old : palette.pixels,
@@ -136,9 +144,10 @@ function states(out, width, m, level, i0, j0, rows, cols) {
     out.fill(normal[OK], from, from + 2 * cols); // most places are ok, and cost no more than this
     out.fill(normal[OK], from + width, from + width + 2 * cols);
     for (let j = 0; j < cols; j++) {
-      const cell = pool ? pool.cells[first + j] : plane.worst((i0 + i) * step, (j0 + j) * step, step);
+      const measured = pool ? pool.cells[first + j] : plane.worst((i0 + i) * step, (j0 + j) * step, step),
+        cell = affected.apply(i0 + i, j0 + j, measured);
       if (!cell && !all) continue;
-      const lit = light ? light.of(maskPooled(m, (i0 + i) * step, (j0 + j) * step, step), cell) : -1,
+      const lit = light ? light.mask(i0 + i, j0 + j, cell) : -1,
         at = from + 2 * j;
       const sum = grouped ? plane.sum(i0 + i, j0 + j) : undefined,
         mixed = sum && palette.mix(sum);
@@ -152,23 +161,15 @@ function states(out, width, m, level, i0, j0, rows, cols) {
   }
 }
 
-function maskPooled(m, i, j, step) {
-  let mask = 0;
-  for (let a = i; a < Math.min(i + step, m.items.length); a++) {
-    for (let b = j; b < Math.min(j + step, m.items.length); b++) mask |= m.light.at(a, b);
-  }
-  return mask;
-}
-
 /** heat draws round trips of one path kind; what is not ok keeps its state's colour. */
 function heat(out, width, m, i0, j0, rows, cols) {
   const {
     palette,
-    heat: { at, kind },
+    heat: { at },
   } = m;
   for (let i = 0; i < rows; i++) {
     for (let j = 0; j < cols; j++) {
-      const mark = (m.plane.cell(i0 + i, j0 + j) >> (3 * kind)) & 7,
+      const mark = heatMark(m, i0 + i, j0 + j),
         ms = at(m.items[i0 + i], m.items[j0 + j]);
       const colour =
           mark === OK && ms > 0 ? palette.heatPixel(ms) : mark === OK ? palette.dim[1] : palette.pixels[mark],
@@ -251,7 +252,7 @@ function labels(g, m, sight) {
 
 /** title is what there is room for of an item's label: how many nodes a group has can be left out. */
 const title = (g, item, room) =>
-  clip(g, item.group && g.measureText(labelOf(item)).width > room ? item.name : labelOf(item), room);
+  clip(g, labelOf(item.group && g.measureText(labelOf(item)).width > room ? { ...item, group: false } : item), room);
 
 const clipped = new Map(); // by the room there is, then by the text
 

@@ -3,7 +3,7 @@ import { agents, differences } from './agents.js';
 import { get } from './api.js';
 import { el, link, mark, nodeLink, note, part, status, table } from './dom.js';
 import { covers, evidence, findingLinks } from './findings.js';
-import { byPath, clock, count, millis, pathWords, percent, since, words } from './format.js';
+import { AFFECTED_WORDS, byPath, clock, count, millis, pathWords, percent, since, words } from './format.js';
 import { tripChart, tripsNote } from './trips.js';
 
 const PROBES = ['udp', 'mtu', 'tcp', 'icmp'];
@@ -47,8 +47,8 @@ function draw(current, past, fold, { from, to, at, model }) {
   const there = paths.filter(p => p.source === from),
     back = paths.filter(p => p.source !== from);
   const open = current.findings.filter(f => !f.closed_at);
-  const findings = open.filter(f => covers(f, from, to)),
-    others = at ? [] : open.filter(f => !covers(f, from, to));
+  const findings = open.filter(f => covers(model, f, from, to)),
+    others = at ? [] : open.filter(f => !covers(model, f, from, to));
   const facts = findings.flatMap(f => f.evidence ?? []).filter(f => !f.node || f.node === from || f.node === to);
   const chart = p =>
     past && tripChart(past.trips, p, 'round trip', `Round trips from ${from} to ${to}, ${name(p)}`, at && now);
@@ -84,11 +84,12 @@ function draw(current, past, fold, { from, to, at, model }) {
 }
 
 function path(p, name, now, chart) {
-  const lost = direction(p);
+  const lost = direction(p),
+    state = p.state === 'ok' && p.findings ? status('affected', AFFECTED_WORDS) : status(p.state);
   return el(
     'section',
     { class: `path ${p.state}` },
-    el('h3', {}, name, el('small', {}, status(p.state), p.accepted && status('accepted'), ` ${since(p.since, now)}`)),
+    el('h3', {}, name, el('small', {}, state, p.accepted && status('accepted'), ` ${since(p.since, now)}`)),
     lost && el('p', { class: 'direction' }, lost),
     table(
       `Probes, ${name}`,

@@ -1,6 +1,8 @@
 // Describes the cell or name under the pointer in a tooltip, and the cell under the cursor for screen readers.
 import {
   ACCEPTED,
+  AFFECTED,
+  AFFECTED_WORDS,
   DEGRADED,
   FAILING,
   KINDS,
@@ -12,7 +14,7 @@ import {
   number,
   pathWords,
 } from './format.js';
-import { markOf } from './model.js';
+import { Selection, markOf } from './model.js';
 
 /** tooltip shows item a, or the pair of a and b, at a point of the matrix. Without a point it is spoken instead. */
 export function tooltip(matrix, a, b, point) {
@@ -34,15 +36,20 @@ export function tooltip(matrix, a, b, point) {
 function describePair({ plane, heat }, a, b) {
   const { model } = plane,
     lines = [`${a.name} → ${b.name}`];
+  const [i, j] = [a.nodes[0], b.nodes[0]];
+  const cellOf = family => Selection.of(model, model.affecting, family).apply(i, j, model.cell(i, j, family));
+  const cells = new Map(model.layers.map(family => [family, cellOf(family)]));
   for (const kind of model.kinds) {
     if (a.group || b.group) {
-      const text = shares(plane.census(a, b)[kind]);
+      const counts = plane.census(a, b)[kind],
+        text = shares(counts) + (counts[AFFECTED] ? '; in a finding' : '');
       if (text) lines.push(`${pathWords(KINDS[kind])}: ${text}`);
       continue;
     }
-    for (const family of model.layers) {
-      const mark = markOf(model.cell(a.nodes[0], b.nodes[0], family), kind);
-      if (mark !== NONE) lines.push(`${pathWords(KINDS[kind], family)}: ${STATES[mark]}`);
+    for (const [family, cell] of cells) {
+      const mark = markOf(cell, kind),
+        state = mark === AFFECTED ? AFFECTED_WORDS : STATES[mark];
+      if (mark !== NONE) lines.push(`${pathWords(KINDS[kind], family)}: ${state}`);
     }
   }
   if (heat?.at(a, b)) lines.push(`round trip ${pathWords(KINDS[heat.kind])}: ${millis(heat.at(a, b))}`);

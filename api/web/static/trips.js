@@ -1,4 +1,5 @@
-// A chart of round trips over the last hour.
+// Round trips: a chart of the last hour, and those between all nodes for the matrix.
+import { get } from './api.js';
 import { el, shape } from './dom.js';
 import { clock, millis } from './format.js';
 
@@ -67,4 +68,15 @@ function lines(times, values, step) {
     out.at(-1).push(n);
   });
   return out;
+}
+
+/** roundTrips fetches those of one path kind, and returns a function from two items to ms, or 0 if not known. */
+export async function roundTrips(path, family) {
+  const body = await get('latency', { path, family });
+  const index = new Map(body.nodes.map((name, i) => [name, i]));
+  const rows = body.rows.map(atob);
+  return (from, to) => {
+    const byte = rows[index.get(from.name)]?.charCodeAt(index.get(to.name) ?? -1);
+    return byte ? 2 ** ((byte - 1) / 10.5) / 1000 : 0;
+  };
 }
