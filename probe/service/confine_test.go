@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -24,6 +25,12 @@ func probes(t *testing.T, target Target, allow string) Result {
 		t.Fatal(err)
 	}
 	return New(Config{Allow: list}).prober(t.Context(), target)
+}
+
+// isAdmitted reports whether a probe was answered. Without root, the kernel may refuse the socket for a ping, which is
+// opened only after the address has been admitted.
+func isAdmitted(r Result) bool {
+	return r.State == probe.OK || os.Geteuid() != 0 && strings.HasPrefix(r.Detail, "ping socket: permission denied")
 }
 
 // TestWhatAServerHandsOutIsConfined has servers listen on loopback: nothing that a server names reaches
@@ -60,11 +67,11 @@ func TestWhatAServerHandsOutIsConfined(t *testing.T) {
 		if asked.Load() != 0 || dns.queries.Load() != 0 {
 			t.Fatalf("%s: somebody on loopback was asked", target)
 		}
-		if got := probes(t, target, "169.254.20.10, 127.0.0.0/8,::1,0.0.0.0"); got.State != probe.OK {
+		if got := probes(t, target, "169.254.20.10, 127.0.0.0/8,::1,0.0.0.0"); !isAdmitted(got) {
 			t.Errorf("%s, which the operator allows: %+v", target, got)
 		}
 		target.Told = false
-		if got := probes(t, target, ""); got.State != probe.OK {
+		if got := probes(t, target, ""); !isAdmitted(got) {
 			t.Errorf("%s, the operator's own: %+v", target, got)
 		}
 		asked.Store(0)
