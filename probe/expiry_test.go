@@ -7,6 +7,7 @@ import (
 	"netchecker/probe"
 	"netchecker/probe/echo"
 	"netchecker/probe/echo/echotest"
+	"netchecker/test/long"
 )
 
 // jammed is a transport that cannot send the chosen probes.
@@ -82,6 +83,7 @@ func TestEngine_ExpiredFailureDoesNotMakeThePathOK(t *testing.T) {
 
 // One agent's mesh grows to 5,000 nodes, is throttled and shrinks. Its intervals range from a second to hours.
 func TestEngine_SlowRotationKeepsItsResults(t *testing.T) {
+	long.Only(t)
 	m, _ := jammedMesh(t, 1, 22_000)
 	e, keys := m.agents[0].engine, probe.NewKeys([]byte("secret"))
 	var targets []probe.Target

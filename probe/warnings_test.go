@@ -9,11 +9,13 @@ import (
 	"netchecker/probe"
 	"netchecker/probe/echo"
 	"netchecker/probe/echo/echotest"
+	"netchecker/test/long"
 )
 
 // In a mesh where each path has its turn every 5 seconds, most agents know of a dead one before half of them have asked
 // it in turn.
 func TestWhoFindsAFaultWarnsTheOthers(t *testing.T) {
+	t.Parallel()
 	m := newMesh(t, 300, func(_ int, c *probe.Config) { c.Rate = 100 })
 	m.run(12 * time.Second)
 	m.net.Rule(func(p echotest.Packet) echotest.Verdict { return drop(host(p.To) == 7 || host(p.From) == 7) })
@@ -71,6 +73,7 @@ func TestWhereEveryPathIsAskedEachSecondNobodyWarns(t *testing.T) {
 
 // Three peers that lie make the others ask once more, and nobody else repeats it.
 func TestALieSpreadsNowhere(t *testing.T) {
+	t.Parallel()
 	m := newMesh(t, 150, func(_ int, c *probe.Config) { c.Rate = 100 })
 	m.run(10 * time.Second)
 	for _, a := range m.agents[10:] {
@@ -83,6 +86,7 @@ func TestALieSpreadsNowhere(t *testing.T) {
 
 // Somebody who makes up members and lets them fall silent has nobody ask for them out of turn.
 func TestNobodyWarnsOfStrangers(t *testing.T) {
+	t.Parallel()
 	const n, madeUp = 150, 40
 	m := newMesh(t, n, func(_ int, c *probe.Config) { c.Rate = 100 })
 	for i, a := range m.agents {
@@ -107,6 +111,7 @@ func TestNobodyWarnsOfStrangers(t *testing.T) {
 
 // Of an agent whose own network fails nothing stays well that it has not asked since.
 func TestWhoIsInTroubleKnowsNothingOfBefore(t *testing.T) {
+	t.Parallel()
 	m := newMesh(t, 150, func(_ int, c *probe.Config) { c.Rate = 50 })
 	m.run(10 * time.Second)
 	isFailing := func(i int) bool { return i%2 == 0 }
@@ -233,6 +238,7 @@ func TestARackIsFoundWithinSeconds(t *testing.T) {
 // While half of all is cut off, each agent has more in doubt than it can decide. Once that is mended, nothing says that
 // connections or large packets are lost where small ones pass.
 func TestAMendedSplitLeavesNoOtherFaultBehind(t *testing.T) {
+	long.Only(t)
 	m := newMesh(t, 260, func(_ int, c *probe.Config) { c.Rate = 60 })
 	m.run(10 * time.Second)
 	m.net.Rule(func(p echotest.Packet) echotest.Verdict { return drop(host(p.To)%2 != host(p.From)%2) })

@@ -26,6 +26,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/gossip"
 	"netchecker/probe"
+	"netchecker/test/long"
 	"netchecker/test/stall"
 )
 
@@ -187,6 +188,7 @@ func TestAMeshIsJudgedByTCPWhereUDPDoesNotPass(t *testing.T) {
 // TestAServerThatHangsCostsTheOthersNothing has a second server that gossip hears and that answers no request, as
 // one whose machine has just died: gossip needs minutes to see that.
 func TestAServerThatHangsCostsTheOthersNothing(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	lo := agent.NewLoopback()
 	hung, err := net.Listen("tcp", lo.Addr(8).String()+":0") // the kernel takes connections, nobody else does

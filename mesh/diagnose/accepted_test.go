@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
+	"netchecker/test/long"
 	"netchecker/test/sweep"
 )
 
@@ -235,6 +236,7 @@ func TestAccepted_OnePairBesideAWidePartition(t *testing.T) {
 
 // The pools have no routes to each other's pods, which must not become the cause of other faults.
 func TestAccepted_CausesBesideAPartition(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	const apart, nodes = 3, 8
 	pools := fault{

@@ -105,6 +105,7 @@ func TestCilium_ProvesADropByItsReason(t *testing.T) {
 }
 
 func TestCilium_OtherDropsProveNothing(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		reason  string

@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
+	"netchecker/test/long"
 	. "netchecker/test/sim"
 	"netchecker/test/sweep"
 )
@@ -111,6 +112,7 @@ func TestAccepted_APartitionHidesNoOtherFault(t *testing.T) {
 		{"partial_loss node08 and node09 packets outbound", evenly(0.04, OneWayCut(8, 9)), gray, 0.04},
 	} {
 		t.Run(tt.want, func(t *testing.T) {
+			long.Except(t, "overlay_broken_node02", "node_down_node10")
 			a := newAccepting(t, Config{Nodes: 12}, entryFor(causes.Partition, "node0[89]", "node1?"))
 			a.Break("background", Background(0.0001, *graySeed))
 			a.Break("pools", separated(8, 11))

@@ -106,6 +106,7 @@ func TestScaleUpByAThird(t *testing.T) {
 }
 
 func TestAgentThatDiesIsFailingUntilItIsBack(t *testing.T) {
+	long.Only(t)
 	for network := range mesh.Network(mesh.Networks) {
 		t.Run(network.String(), func(t *testing.T) {
 			t.Parallel()

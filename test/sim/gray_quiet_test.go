@@ -107,6 +107,7 @@ func TestGrayFaults_AreNotSeenAfterOtherFaults(t *testing.T) {
 }
 
 func TestGrayFaults_OutliveARollout(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	d, ids := overBackground(t, Config{}, 0.0001), map[string]bool{}
 	d.Break("gray", lossTo(7, 0.01))

@@ -338,6 +338,7 @@ func TestVotes_NameAPairOnRequest(t *testing.T) {
 
 // With half of all paths dead by chance, the few votes of some nodes are all bad.
 func TestVotes_BlameNoNodeForScatteredLoss(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	m := newModel(t, 300)
 	m.inject(modelFault{drops: func(from, to int) bool {

@@ -63,6 +63,7 @@ func TestNothingIsFoundWhileAgentsAreReplaced(t *testing.T) {
 }
 
 func TestNothingIsFoundWhileTheClusterGrows(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	d := diagnosed(healthy(t, Config{Nodes: 9, Zones: 3, Seed: 22}))
 	for _, more := range []int{1, 4, 8} {
@@ -144,6 +145,7 @@ func TestNothingIsFoundWhenClocksJump(t *testing.T) {
 
 // A fault among agents that come and go is found all the same, and nothing else is.
 func TestAFaultIsFoundAmongChurn(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	l := healthy(t, Config{Nodes: 12, Seed: 28})
 	d, random := diagnosed(l), rand.New(rand.NewPCG(28, 1))

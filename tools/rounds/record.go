@@ -104,7 +104,7 @@ func (o *options) record(t transcript, dir, pattern string) error {
 		return fmt.Errorf("-run: %w", err)
 	}
 	// Commits up to release 2.2.0 select their sweeps with -short, and later ones with a tag.
-	tags, short := "-tags=", "-test.short=true"
+	tags, short := "-tags=long", "-test.short=true"
 	if o.hasSweeps {
 		tags, short = "-tags=sweep", "-test.short=false"
 	}

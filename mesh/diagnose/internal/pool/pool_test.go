@@ -10,6 +10,7 @@ import (
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
+	"netchecker/test/long"
 	"netchecker/test/sweep"
 )
 
@@ -205,6 +206,9 @@ func TestGroup_LeavesOutNoNodeThatWasUnobserved(t *testing.T) {
 	}{{3, 1, 0}, {3, 1, 5}, {3, 1, 15}, {3, 1, 40}, {3, 9, 0}, {3, 9, 40}, {1, 1, 0}, {1, 1, 40}, {1, 9, 0}} {
 		for seed := range uint64(3 * *seeds) {
 			t.Run(fmt.Sprintf("%+v/%d", tt, seed), func(t *testing.T) {
+				if seed > 0 {
+					long.Only(t)
+				}
 				g := newGenerator(size, tt.zones, seed)
 				streams, want := across(causes.Both, 0.08, third)(size)
 				for g.now < begins {
