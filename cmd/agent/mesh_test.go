@@ -26,7 +26,6 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/gossip"
 	"netchecker/probe"
-	"netchecker/test/long"
 	"netchecker/test/stall"
 )
 
@@ -45,7 +44,8 @@ func startMesh(t *testing.T, lo agent.Loopback, change func(*agent.Config)) (at 
 	listening := make(chan net.Addr, 1)
 	g.Go(func() error {
 		cfg := server.Default
-		cfg.Endpoint, cfg.Node, cfg.Pod = lo.Addr(9).String()+":0", "node1", "server"
+		// Gossip advertises the port as it is configured, so agents would post to port 0.
+		cfg.Endpoint, cfg.Node, cfg.Pod = lo.Addr(9).String()+":18081", "node1", "server"
 		cfg.IPv4, cfg.GossipPort, cfg.BindAdvertised = lo.Addr(9), 18096, true
 		cfg.Secret, cfg.GossipKeyFile, cfg.Log = []byte(secret), keyring, slog.New(slog.DiscardHandler)
 		cfg.Join = []string{lo.Addr(11).String() + ":18096"}
@@ -188,7 +188,6 @@ func TestAMeshIsJudgedByTCPWhereUDPDoesNotPass(t *testing.T) {
 // TestAServerThatHangsCostsTheOthersNothing has a second server that gossip hears and that answers no request, as
 // one whose machine has just died: gossip needs minutes to see that.
 func TestAServerThatHangsCostsTheOthersNothing(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	lo := agent.NewLoopback()
 	hung, err := net.Listen("tcp", lo.Addr(8).String()+":0") // the kernel takes connections, nobody else does
