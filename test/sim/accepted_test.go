@@ -178,6 +178,7 @@ func TestAccepted_NotTheSilenceOfThePeers(t *testing.T) {
 }
 
 func TestAccepted_NothingBeyondTheEntry(t *testing.T) {
+	long.Only(t)
 	ofPods := entryFor(causes.Partition, "node05")
 	ofPods.Network = "pod"
 	for name, tt := range map[string]struct {

@@ -124,6 +124,7 @@ func TestTraffic_AKnownFaultAtMostDoublesIt(t *testing.T) {
 // An operator's attempt at a repair often makes the next fault. If that got only what the last one has left of the
 // budget, its paths would fail one by one, and the first of them would be taken for the whole.
 func TestTraffic_AFaultAfterARepairIsFoundOnAllPathsAtOnce(t *testing.T) {
+	long.Only(t)
 	const s = time.Second
 	isLarge := func(p *Packet) bool { return p.Size > 1400 && !p.Row }
 	faults := []Fault{MTUBlackHole(3, 1400), MTUMismatch(3, 1400), only(isLarge, OutboundDropped(3)),
