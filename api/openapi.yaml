@@ -1546,7 +1546,9 @@ components:
         endpoints: {type: array, items: {type: string}, description: addresses of services}
         other_endpoints: {type: boolean, description: the services have further addresses}
         loss: {type: number, minimum: 0, maximum: 1, description: the share of the probes that fail}
+        spread: {type: number, minimum: 0, maximum: 1, description: "the share of the location's paths, or of the cluster's clients, that fail"}
         delay_seconds: {type: number, minimum: 0}
+        recurring: {type: boolean, description: the fault comes and goes}
         silent: {type: boolean, description: no agent of the location's nodes reports}
     AcceptedEntry:
       description: an entry of the list of accepted findings

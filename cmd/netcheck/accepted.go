@@ -52,7 +52,7 @@ func printEntries(ctx context.Context, s *asker, o *output, findings []diagnose.
 func entryComment(f *diagnose.Finding, hasEntries bool) string {
 	switch {
 	case !hasEntries:
-		return "Paths that fail in no pattern get no entry, because it would accept any other path too."
+		return "A fault that comes and goes, or has no pattern, gets no entry: that would accept a worse outage too."
 	case f.Extent == nil:
 		return "The server is older than 2.3.0 and reads no limits, so these entries accept worse faults too."
 	case f.Accepted != nil:

@@ -149,6 +149,69 @@ func TestAccepted_ManyNodesHideNoFurtherOne(t *testing.T) {
 	}
 }
 
+func TestAccepted_NotAFaultThatSpreads(t *testing.T) {
+	const nodes = 10
+	ofPaths := func(isHit func(is who, from, to place) bool) func(*world, who) {
+		return func(w *world, is who) {
+			w.inject(fault{path: func(from, to place) (effect, bool) {
+				return dies(true, true), from.node != to.node && (isHit(is, from, to) || isHit(is, to, from))
+			}})
+		}
+	}
+	lookups := func(w *world, is who) {
+		is.failsCheck(probe.CheckLookup, probe.CodeTimeout, "no answer")(&lossyWorld{world: w})
+	}
+	for name, tt := range map[string]struct {
+		before, after int
+		begin         func(*world, who)
+	}{
+		"peers of a node": {5, nodes, ofPaths(func(is who, a, b place) bool { return is(a) && b.node == nodes-1 })},
+		"pod networks":    {7, nodes, ofPaths(func(is who, a, b place) bool { return is(a) && kindIs(a, b, pp) })},
+		"clients of DNS":  {8, nodes, func(w *world, is who) { w.inject(is.fails("dns", probe.CodeTimeout, "")) }},
+		"lookups":         {8, nodes, lookups},
+		"restless nodes":  {1, 4, lookups},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w, reached := newWorld(t, nodes, nil), tt.before
+			w.services = true
+			tt.begin(w.start(), func(at place) bool {
+				return at.node < reached || reached == tt.after && at.node == reached && w.now.Unix()%4 < 2
+			})
+			w.tracker.Accept(w.runSlowly(30 * time.Second)[0].Entries(nodes))
+			if found := w.runSlowly(4 * time.Second); found[0].Counts() {
+				t.Fatalf("not accepted: %s", found[0].Title)
+			}
+			reached = tt.after
+			if found := w.runSlowly(20 * time.Second); !found[0].Counts() {
+				t.Errorf("still accepted: %s, %+v", found[0].Title, found[0].Extent)
+			}
+		})
+	}
+}
+
+func TestAccepted_NotAFurtherFaultThatComesAndGoes(t *testing.T) {
+	e := entryFor(causes.MTUBlackhole, "node3")
+	e.Probes = []string{"mtu"}
+	w := newWorld(t, 5, nil).start()
+	w.tracker.Accept([]accept.Entry{e})
+	hole := fault{path: func(from, to place) (effect, bool) { return effect{fails: onlyBig}, touches(from, to, 2) }}
+	w.wantAccepted([]fault{hole}, 1)
+	w.faults = append(w.faults, fault{path: func(from, to place) (effect, bool) {
+		return effect{fails: onlyTCP}, touches(from, to, 2) && w.now.Unix()%6 < 3
+	}})
+	if found := w.run(30 * time.Second); !found[0].Counts() {
+		t.Errorf("still accepted with %+v", found[0].Extent)
+	}
+}
+
+func TestAccepted_NotThatTheOtherOfTwoNodesHasNoDNS(t *testing.T) {
+	w := newWorld(t, 2, nil)
+	w.services = true
+	w.tracker.Accept([]accept.Entry{entryFor(causes.PairBroken, "node1", "node2")})
+	w.start().wantAccepted([]fault{overlayCut(1), brokenService("dns", 0, probe.CodeTimeout, "")}, 1, causes.DNSFailing)
+}
+
 func TestAccepted_APrintedEntryFitsEveryProvenCause(t *testing.T) {
 	sweep.Only(t)
 	for _, f := range shownFaults() {

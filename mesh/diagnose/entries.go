@@ -14,9 +14,10 @@ import (
 
 // Entries returns the entry that accepts the finding and nothing worse, in a mesh of so many nodes. A split has one for
 // each part but the largest. Paths that fail in no pattern have none, since any other path would count as one of them.
+// Neither has a fault that comes and goes, whose entry would accept it for good.
 func (f *Finding) Entries(nodes int) (list []accept.Entry) {
 	at := &f.Location
-	if f.Kind == causes.Unexplained && at.Scope == locate.ScopeCluster {
+	if f.Kind == causes.Unexplained && at.Scope == locate.ScopeCluster || f.Extent != nil && f.Extent.IsRecurring {
 		return nil
 	}
 	e := accept.Entry{
@@ -67,8 +68,9 @@ func (f *Finding) limits() accept.Limits {
 		return accept.Limits{}
 	}
 	l := accept.Limits{Scope: f.Location.Scope, Severity: f.Severity, Probes: x.Probes}
-	switch isMeasured := x.Loss > 0 || x.DelaySeconds > 0 || x.Paths != 0; {
-	case x.Loss < 1 && isMeasured:
+	l.MaxSpread = spreadLimit(x.Spread)
+	switch {
+	case x.Loss < 1 && (x.Loss > 0 || x.Paths != 0):
 		l.MaxLoss = lossLimit(x.Loss)
 		l.MaxDelay = time.Duration(math.Ceil(2000*x.DelaySeconds)) * time.Millisecond
 	case f.Severity == causes.Info: // pings are rare, so that more of their paths turn up for minutes
@@ -80,7 +82,8 @@ func (f *Finding) limits() accept.Limits {
 	if len(x.Probes) == probe.Kinds {
 		l.Probes = nil
 	}
-	if len(f.Paths) > 0 && f.Paths[0].Family != "" && l.Paths != 0 { // the mesh has both families
+	isOneOfTwoFamilies := len(f.Paths) > 0 && f.Paths[0].Family != ""
+	if isOneOfTwoFamilies && !x.IsSilent && f.Severity != causes.Info {
 		l.Family = x.Family
 	}
 	return l
@@ -91,4 +94,13 @@ func lossLimit(share float64) float64 {
 	const leastMargin = 0.02
 	limit := min(max(2*share, share+leastMargin), (1+share)/2)
 	return min(math.Ceil(100*limit), 99) / 100
+}
+
+// spreadLimit is 0 for a fault that cannot spread any further. It leaves room for nodes that come and go.
+func spreadLimit(share float64) float64 {
+	const margin, nearlyAll = 0.05, 0.99
+	if share == 0 || share > nearlyAll {
+		return 0
+	}
+	return min(math.Ceil(100*min(share+margin, (1+share)/2)), 99) / 100
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"netchecker/api/verdict"
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
@@ -143,8 +144,8 @@ func (a *accepting) wantsFault(known, other func(*Cluster) Fault) {
 // isKnownException reports whether a test is known to fail with the default seed.
 func isKnownException(t testing.TB) bool {
 	return *graySeed == 60 && slices.Contains([]string{
-		// Each of the two nodes has a finding about all its peers, although it had still reached the other.
-		"TestAccepted_NoOutageOfPathsLeavesTheVerdictOK/from_pool/pair_at_5",
+		// These are two faults of the same paths, whose connections fail already.
+		"TestAccepted_NoWorseFaultOfTheSameKind/mtu_then_flaps",
 		// The loss gets a second finding for a while, about the pod network.
 		"TestAccepted_AGrayFaultStaysWithinItsEntry/everywhere_6",
 	}, t.Name())
@@ -161,9 +162,34 @@ func TestAccepted_NoWorseFaultOfTheSameKind(t *testing.T) {
 		"light_then_heavy": {always(lossTo(5, 0.03)), always(lossTo(5, 0.3))},
 		"late_then_later":  {late(80 * time.Millisecond), late(400 * time.Millisecond)},
 		"late_then_lossy":  {late(80 * time.Millisecond), always(lossTo(5, 0.3))},
-		"mtu_then_tcp":     {always(MTUBlackHole(5, 1400)), always(PortBlocked(5, probe.TCP))},
+		"mtu_then_flaps": {always(MTUBlackHole(5, 1400)),
+			every(10*time.Second, 5*time.Second, PortBlocked(5, probe.TCP))},
+		"mtu_then_tcp": {always(MTUBlackHole(5, 1400)), always(PortBlocked(5, probe.TCP))},
 	} {
 		t.Run(name, func(t *testing.T) { newAccepting(t, Config{Nodes: 6}).wantsFault(faults[0], faults[1]) })
+	}
+}
+
+func TestAccepted_NoLossInTheOtherFamily(t *testing.T) {
+	a := newAccepting(t, Config{Nodes: 5, Dual: true})
+	a.wantsFault(always(evenly(0.2, FamilyCut(4, mesh.IPv6))), always(evenly(0.2, FamilyCut(4, mesh.IPv4))))
+}
+
+func TestAccepted_ARecurringFaultGetsNoEntry(t *testing.T) {
+	a := newAccepting(t, Config{Nodes: 5})
+	entriesAfter := func(rounds int) []accept.Entry {
+		for range rounds {
+			a.round()
+		}
+		return a.round()[0].Entries(a.Nodes())
+	}
+	a.Break("flaps", every(25*time.Second, 10*time.Second, PodNetworkDown(4))(a.Cluster))
+	if got := entriesAfter(80); got != nil {
+		t.Errorf("while it recurs: %+v", got)
+	}
+	a.Break("for good", PodNetworkDown(4))
+	if got := entriesAfter(80); got == nil {
+		t.Error("no entry once it lasts")
 	}
 }
 

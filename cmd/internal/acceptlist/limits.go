@@ -33,6 +33,8 @@ func setLimit(l *accept.Limits, key, text string) (err error) {
 		l.Endpoints, err = endpointsOf(text)
 	case "maxLoss":
 		l.MaxLoss, err = shareOf(text)
+	case "maxSpread":
+		l.MaxSpread, err = shareOf(text)
 	case "maxDelay":
 		l.MaxDelay, err = parse.Duration(text)
 		if l.MaxDelay <= 0 || strings.Trim(text, "0123456789., ") == "" { // 200 would be seconds

@@ -29,7 +29,7 @@ type Written map[string]string
 // keys are those of an entry.
 var keys = []string{
 	"kind", "cause", "nodes", "nodeSelector", "peers", "peerSelector", "network", "services", "reason", "until",
-	"scope", "severity", "probes", "paths", "family", "endpoints", "maxLoss", "maxDelay",
+	"scope", "severity", "probes", "paths", "family", "endpoints", "maxLoss", "maxSpread", "maxDelay",
 }
 
 // otherNumber has the keys in the singular or plural that they do not have.

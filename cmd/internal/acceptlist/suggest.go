@@ -23,6 +23,7 @@ type Suggestion struct {
 	Family    string          `yaml:"family,omitempty"         json:"family,omitempty"`
 	Endpoints []string        `yaml:"endpoints,omitempty,flow" json:"endpoints,omitempty"`
 	MaxLoss   string          `yaml:"maxLoss,omitempty"        json:"maxLoss,omitempty"`
+	MaxSpread string          `yaml:"maxSpread,omitempty"      json:"maxSpread,omitempty"`
 	MaxDelay  string          `yaml:"maxDelay,omitempty"       json:"maxDelay,omitempty"`
 	Reason    string          `yaml:"reason"                   json:"reason"`
 }
@@ -40,6 +41,9 @@ func Suggest(f *diagnose.Finding, nodes int) (list []Suggestion) {
 		}
 		if e.MaxLoss > 0 {
 			s.MaxLoss = fmt.Sprintf("%.0f%%", 100*e.MaxLoss)
+		}
+		if e.MaxSpread > 0 {
+			s.MaxSpread = fmt.Sprintf("%.0f%%", 100*e.MaxSpread)
 		}
 		if e.MaxDelay > 0 {
 			s.MaxDelay = e.MaxDelay.String()

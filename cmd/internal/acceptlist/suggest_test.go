@@ -17,13 +17,14 @@ func TestSuggest_IsReadBackUnchanged(t *testing.T) {
 		"maxLoss: 7%": `{"kind": "partial_loss", "severity": "warning", "title": "About 3.1 % loss: a",
 			"location": {"scope": "pair", "nodes": ["007", "No"]}, "extent": {"probes": ["tcp"], "loss": 0.031}}`,
 		"maxDelay: 161ms": `{"kind": "high_latency", "severity": "warning",
-			"location": {"scope": "node", "nodes": ["a"]}, "extent": {"delay_seconds": 0.0802}}`,
+			"location": {"scope": "node", "nodes": ["a"]}, "extent": {"paths": ["local"], "delay_seconds": 0.0802}}`,
 		"peers: ['*']": `{"kind": "partition", "severity": "critical", "paths": [{"family": "ipv6"}],
 			"location": {"scope": "groups", "network": "pod", "groups": [["a", "b"], ["c", "d"]]},
 			"extent": {"paths": ["local", "pod-to-pod", "host-to-pod/inbound"], "family": "ipv6", "loss": 1}}`,
 		"'[fd00::53]:53'": `{"kind": "dns_failing", "cause": "dns_server_down", "severity": "warning",
 			"services": ["resolv.conf 10.0.0.1:53"], "location": {"scope": "cluster"},
-			"extent": {"probes": ["udp"], "endpoints": ["[fd00::53]:53"], "other_endpoints": true, "loss": 1}}`,
+			"extent": {"probes": ["udp"], "endpoints": ["[fd00::53]:53"], "other_endpoints": true, "loss": 1,
+				"spread": 0.8}}`,
 		// A server of release 2.2.0 sends no extent, and would refuse the keys of limits.
 		"- kind: link_slow\n  reason": `{"kind": "link_slow", "severity": "info", "location": {"scope": "cluster"}}`,
 	} {

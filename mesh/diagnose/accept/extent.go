@@ -21,10 +21,14 @@ type Extent struct {
 	HasOtherEndpoints bool `json:"other_endpoints,omitempty"`
 	// Loss is the share of the probes that fail. Below 1, chance decides which paths and endpoints show it.
 	Loss float64 `json:"loss,omitempty"`
+	// Spread is the share of the location's paths, or of the cluster's clients, that fail; 0 if it is not counted.
+	Spread float64 `json:"spread,omitempty"`
 	// DelaySeconds is how late answers are.
 	DelaySeconds float64 `json:"delay_seconds,omitempty"`
 	// IsSilent is set if no agent of the location's nodes reports.
 	IsSilent bool `json:"silent,omitempty"`
+	// IsRecurring is set while the fault comes and goes.
+	IsRecurring bool `json:"recurring,omitempty"`
 }
 
 // The application checks whose findings rest on no single result of agents.
@@ -47,7 +51,7 @@ func (x *Extent) Add(o *Extent) {
 	x.AddPaths(o)
 	x.Probes, x.Endpoints = union(x.Probes, o.Probes), union(x.Endpoints, o.Endpoints)
 	x.Loss, x.DelaySeconds = max(x.Loss, o.Loss), max(x.DelaySeconds, o.DelaySeconds)
-	x.IsSilent = x.IsSilent || o.IsSilent
+	x.Spread, x.IsSilent = max(x.Spread, o.Spread), x.IsSilent || o.IsSilent
 }
 
 // AddPaths widens the extent by the paths of another one.
@@ -62,7 +66,7 @@ func (x *Extent) AddPaths(o *Extent) {
 func (x *Extent) Includes(o *Extent) bool {
 	return isSubset(o.Probes, x.Probes) && x.Paths.Includes(o.Paths) && isSubset(o.Endpoints, x.Endpoints) &&
 		cmp.Or(x.Family, o.Family) == o.Family &&
-		o.Loss <= x.Loss && o.DelaySeconds <= x.DelaySeconds && (x.IsSilent || !o.IsSilent)
+		o.Loss <= x.Loss && o.Spread <= x.Spread && o.DelaySeconds <= x.DelaySeconds && (x.IsSilent || !o.IsSilent)
 }
 
 func isSubset(some, all []string) bool {

@@ -15,11 +15,11 @@ type Limits struct {
 	Scope    locate.Scope
 	Severity causes.Severity
 	// The others bound the fields of Extent. Paths are seen from the entry's nodes, and an endpoint needs no port.
-	Probes, Endpoints []string
-	Paths             Paths
-	Family            string
-	MaxLoss           float64
-	MaxDelay          time.Duration
+	Probes, Endpoints  []string
+	Paths              Paths
+	Family             string
+	MaxLoss, MaxSpread float64
+	MaxDelay           time.Duration
 }
 
 var (
@@ -41,9 +41,11 @@ func (l *Limits) Exceeded(scope locate.Scope, severity causes.Severity, x *Exten
 		return "probes"
 	case !isWithin(l.asListed(x.Endpoints), l.Endpoints):
 		return "endpoints"
-	case l.MaxLoss > 0 && x.Loss > l.MaxLoss:
+	case isAbove(x.Loss, l.MaxLoss):
 		return "maxLoss"
-	case l.MaxDelay > 0 && x.DelaySeconds > l.MaxDelay.Seconds():
+	case isAbove(x.Spread, l.MaxSpread):
+		return "maxSpread"
+	case isAbove(x.DelaySeconds, l.MaxDelay.Seconds()):
 		return "maxDelay"
 	}
 	return l.ExceededByPaths(x)
@@ -59,6 +61,8 @@ func (l *Limits) ExceededByPaths(x *Extent) string {
 	}
 	return ""
 }
+
+func isAbove(value, limit float64) bool { return limit > 0 && value > limit }
 
 // isWithin is false for a fault without such items, since the limit was meant for another one.
 func isWithin(items, limit []string) bool {

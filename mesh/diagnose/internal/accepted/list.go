@@ -76,7 +76,7 @@ func (e *entry) declares(k causes.Kind, scope locate.Scope) bool {
 
 // outageExtent is that of paths on which nothing passes.
 func outageExtent() accept.Extent {
-	return accept.Extent{Probes: []string{"icmp", "mtu", "tcp", "udp"}, Loss: 1}
+	return accept.Extent{Probes: []string{"icmp", "mtu", "tcp", "udp"}, Loss: 1, Spread: 1}
 }
 
 // allowsSilence reports whether the entry's nodes may be cut off from everything, so that they cannot report.

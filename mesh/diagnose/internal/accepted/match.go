@@ -32,16 +32,18 @@ func (l *List) Decide(c, open *finding.Candidate) {
 // merged the faults of their nodes.
 func (l *List) match(c *finding.Candidate) (entries []*entry) {
 	var alike []*entry
+	place := c.Location
+	place.Nodes = c.AllNodes()
 	for _, e := range l.entries {
 		if !e.fitsFault(c) || !allows(e.Causes, c.Cause) || e.exceededBy(c) != "" {
 			continue
 		}
-		if e.fitsPlace(&c.Location) {
+		if e.fitsPlace(&place) {
 			return []*entry{e}
 		}
 		alike = append(alike, e)
 	}
-	for _, part := range partsOf(&c.Location) {
+	for _, part := range partsOf(&place) {
 		at := slices.IndexFunc(alike, func(e *entry) bool { return e.fitsPlace(&part) })
 		if at < 0 {
 			return nil

@@ -70,6 +70,10 @@ func (p *partition) newAlert(v *mesh.View) *track.Alert {
 	}
 	finding.SortSelectors(a.Paths)
 	a.Paths = slices.Compact(a.Paths)
+	isOtherFamily := func(s finding.Selector) bool { return s.Family != a.Paths[0].Family }
+	if len(a.Paths) > 0 && !slices.ContainsFunc(a.Paths, isOtherFamily) {
+		a.Extent.Family = a.Paths[0].Family
+	}
 	if !p.nodes.Has(a.Location.Nodes[0]) {
 		a.Extent.Paths = a.Extent.Paths.Reversed()
 	}

@@ -96,6 +96,8 @@ type suspect struct {
 	check, subject string
 	// nodes are sorted. They are empty if the fault is not one of particular nodes.
 	nodes []string
+	// spread is the share of the nodes with the fault, if that is the cluster's.
+	spread float64
 	// isPair is set if the fault lies at either of two nodes or between them.
 	isPair   bool
 	severity causes.Severity
@@ -119,7 +121,7 @@ func (s *suspect) candidate(in *Input, proof causes.Proof, network string) *find
 		Location: finding.Location{Scope: locate.ScopeNode, Nodes: s.nodes, Network: network},
 		Evidence: s.facts[:min(len(s.facts), maxFacts)], Results: locate.Spread(s.results, finding.MaxResults),
 		AllResults: func() []finding.ResultID { return s.results },
-		Extent:     accept.Extent{Probes: []string{s.check}},
+		Extent:     accept.Extent{Probes: []string{s.check}, Spread: s.spread},
 	}
 	switch {
 	case len(s.nodes) == 0:
@@ -227,7 +229,7 @@ func suspectOf(r rule, bad []result, all int, fact func(*result) causes.Fact) *s
 		}
 	}
 	if isMost(len(bad), all) {
-		s.nodes = nil
+		s.nodes, s.spread = nil, float64(len(bad))/float64(all)
 	}
 	return s
 }

@@ -44,6 +44,8 @@ type Candidate struct {
 	AtNodes []string
 	// Nodes relate it to other findings. They are those of its location, except that a group of agents has none.
 	Nodes []string
+	// ReachedNodes are those at which an open finding was lately observed, which its location may not name yet.
+	ReachedNodes []string
 	// Weight is the number of failing paths or service probes that it accounts for.
 	Weight int
 	// IsPartial is set if healthy paths contradict a part of it.
@@ -182,6 +184,14 @@ func (c *Candidate) ExtentFrom(has func(node string) bool) *accept.Extent {
 		return &reversed
 	}
 	return &c.Extent
+}
+
+// AllNodes returns those of the location and those reached; none if the location is about all.
+func (c *Candidate) AllNodes() []string {
+	if len(c.Location.Nodes) == 0 || Subset(c.ReachedNodes, c.Location.Nodes) {
+		return c.Location.Nodes
+	}
+	return SortedSet(slices.Concat(c.Location.Nodes, c.ReachedNodes))
 }
 
 // BadResults returns all results of services and checks that the candidate rests on.

@@ -102,9 +102,11 @@ func (fs *Faults) acceptedShare(f *fault, r *Request) float64 {
 	return f.shareOf(r)
 }
 
-// names reports whether a node is one of those that the fault's finding is about.
+// names reports whether a node is one of those that the fault's finding is about. Of a pair, either node may be the
+// one that only suffers.
 func (f *fault) names(node string) bool {
-	return f.Location.Scope != locate.ScopeCluster && isListed(f.Nodes, node)
+	scope := f.Location.Scope
+	return scope != locate.ScopeCluster && scope != locate.ScopePair && isListed(f.Nodes, node)
 }
 
 // FollowsFrom reports whether a request to a Service address fails no more than a share of dead endpoints makes it.

@@ -1,8 +1,10 @@
 package paths
 
 import (
+	"math/bits"
 	"slices"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
@@ -18,6 +20,7 @@ func (d *diagnosis) extentOf(c *finding.Candidate) accept.Extent {
 	x := accept.Extent{
 		Family: p.Stats.Family.String(), Loss: d.lostShare(c), DelaySeconds: c.Impact.Delay.Seconds(),
 		IsSilent: c.Kind == causes.NodeDown || p.Silent,
+		Spread:   d.spread(),
 	}
 	for _, k := range probe.AllKinds() {
 		if d.hits(k, c) || d.blocks(k) {
@@ -76,4 +79,29 @@ func (d *diagnosis) lostShare(c *finding.Candidate) float64 {
 		return min(p.Measured.Share, most)
 	}
 	return min(c.Failure.Share, most)
+}
+
+// spread returns the share of a node's or the cluster's paths that fail, of the kind that fails most. Chance decides
+// that for a loss and for the rare pings.
+func (d *diagnosis) spread() (share float64) {
+	const sampledAll = 0.9 // some votes of a large mesh are older than the fault
+	p := d.Pattern
+	switch nodes := float64(len(p.Stats.Nodes)); {
+	case p.Class >= locate.Lossy, p.Kind == causes.NodeDown, !p.IsNode() && !p.IsCluster():
+		return 0
+	case p.Partial && p.IsNode(): // the cells of a partial suspect have only its bad pairs
+		return float64(len(p.Peers)) / max(nodes-1, 1)
+	case p.Partial:
+		kinds := max(bits.OnesCount8(uint8(p.Cells.Touched(locate.Out))), 1)
+		return min(float64(p.Weight)/float64(kinds)/max(nodes*(nodes-1), 1), 1)
+	}
+	for k := range mesh.PathKind(mesh.PathKinds) {
+		for w, bad := range p.Cells.Bad[k] {
+			share = max(share, float64(bad)/float64(max(p.Cells.Known[k][w], bad, 1)))
+		}
+	}
+	if p.Stats.View.IsSampled() && share >= sampledAll {
+		return 1
+	}
+	return share
 }

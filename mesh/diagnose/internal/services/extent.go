@@ -15,6 +15,9 @@ func (in *input) extent() (x accept.Extent) {
 	for _, p := range failing {
 		x.Probes = append(x.Probes, strings.ToLower(p.protocol()))
 		x.Endpoints = append(x.Endpoints, p.hostPort())
+		if in.isWhole && !in.isLossOnly {
+			x.Spread = max(x.Spread, float64(p.count(bad))/float64(len(p.reports)))
+		}
 	}
 	x.Probes, x.Endpoints = finding.SortedSet(x.Probes), finding.SortedSet(x.Endpoints)
 	x.HasOtherEndpoints = in.service.any(func(p *endpoint) bool { return !slices.Contains(x.Endpoints, p.hostPort()) })

@@ -112,6 +112,7 @@ func (s *series) publish(now time.Time, isClosed bool) Alert {
 	if s.hold > 0 && s.last.Cause == s.earlierCause {
 		period := (s.latest.Sub(s.first) / time.Duration(s.count-1)).Round(time.Second)
 		times := fmt.Sprintf("%d times, about every %v", s.count, period)
+		out.Extent.IsRecurring = now.Sub(s.latest) < 2*period
 		out.Text.Title = "Recurring: " + out.Text.Title
 		out.Text.Detail = message.Join("It has occurred "+times+".", out.Text.Detail)
 		out.Evidence = append(slices.Clip(out.Evidence),

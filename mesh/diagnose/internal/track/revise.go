@@ -55,7 +55,7 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 	}
 	a.Explains, a.Weight, a.peak = c.Explains, c.Weight, max(a.peak, c.Weight)
 	a.Impact, a.Results, a.Accepted = c.Impact, c.Results, c.Accepted
-	a.nextExtent.follow(&a.Extent, &c.Extent, t.now)
+	a.nextExtent.follow(&a.Candidate, c, t.now, t.now.Sub(t.lastRound))
 	if isFading := 2*a.Weight < a.peak; a.fading.observe(isFading, t.now) == 0 && isFading {
 		t.noteRepair(a, t.now)
 	}
