@@ -134,6 +134,7 @@ func (w *lossyWorld) loseShare(part string, share float64) {
 func (w *lossyWorld) wait(d time.Duration) (found []Finding, first time.Duration) {
 	for passed := time.Second; passed <= d; passed += time.Second {
 		time.Sleep(time.Second)
+		synctest.Wait() // for the probes that end at this moment
 		if found = w.step(time.Second); first == 0 && len(found) > 0 {
 			first = passed
 		}

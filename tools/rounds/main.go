@@ -13,6 +13,7 @@ import (
 	"log"
 	"os"
 	"strings"
+	"sync"
 )
 
 func main() {
@@ -32,8 +33,14 @@ func main() {
 	if *hasOwnTests {
 		newTests = newCommit
 	}
-	before, oldErr := o.transcript(oldCommit, oldCommit)
-	after, newErr := o.transcript(newCommit, newTests)
+	var (
+		before, after  transcript
+		oldErr, newErr error
+		recordings     sync.WaitGroup
+	)
+	recordings.Go(func() { before, oldErr = o.transcript(oldCommit, oldCommit) })
+	recordings.Go(func() { after, newErr = o.transcript(newCommit, newTests) })
+	recordings.Wait()
 	if err := errors.Join(oldErr, newErr); err != nil {
 		log.Fatal(err)
 	}

@@ -97,11 +97,26 @@ func addRecorder(dir string) error {
 		os.WriteFile(filepath.Join(dir, "recorder.go"), recorder, 0o644))
 }
 
-// record adds the rounds of a package's tests. They run one at a time, so that each line belongs to a known test.
+// makeSequential lets a package's tests run one at a time, so that each line belongs to a known test. With -parallel 1,
+// subtests still overlap.
+func makeSequential(dir string) error {
+	files, err := filepath.Glob(filepath.Join(dir, "*_test.go"))
+	for _, file := range files {
+		source, readErr := os.ReadFile(file)
+		source = bytes.ReplaceAll(source, []byte("t.Parallel()"), []byte("_ = t"))
+		err = errors.Join(err, readErr, os.WriteFile(file, source, 0o644))
+	}
+	return err
+}
+
+// record adds the rounds of a package's tests.
 func (o *options) record(t transcript, dir, pattern string) error {
 	wanted, err := regexp.Compile(o.run)
 	if err != nil {
 		return fmt.Errorf("-run: %w", err)
+	}
+	if err := makeSequential(dir); err != nil {
+		return err
 	}
 	// Commits up to release 2.2.0 select their sweeps with -short, and later ones with a tag.
 	tags, short := "-tags=long", "-test.short=true"
@@ -122,7 +137,7 @@ func (o *options) record(t transcript, dir, pattern string) error {
 		}
 	}
 	events, err := output(dir, "go", "tool", "test2json", "-p", filepath.Base(dir), "./recorded.test", short,
-		"-test.v=test2json", "-test.parallel=1", "-test.run=^("+strings.Join(names, "|")+")$")
+		"-test.v=test2json", "-test.run=^("+strings.Join(names, "|")+")$")
 	if err != nil && !bytes.Contains(events, []byte(`"Output":"FAIL\n"`)) { // the rounds of a failed test still count
 		return fmt.Errorf("the tests did not finish: %w", err)
 	}
