@@ -209,6 +209,7 @@ lab-sample: setup-lab setup-planes
 cluster-sample: setup-lab
 	@cd test/kube && $(GOTEST) ./policies
 	@cd test/kube && $(call sample,TestCluster_Sample,-timeout $(CLUSTER_TIMEOUT) ./e2e)
+seeds: TEST_TIMEOUT = 60m
 seeds:
 	@$(GOTEST) -tags sweep -p 1 ./...
 # Labs mostly wait, so three run at a time. A test that loads the machine does not call t.Parallel.

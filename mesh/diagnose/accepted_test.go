@@ -273,6 +273,7 @@ func TestAccepted_NodesThatANewServerNeverHears(t *testing.T) {
 
 // Rows with so many bad paths keep no list of them.
 func TestAccepted_OnePairBesideAWidePartition(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	const nodes = 1040
 	m, now := largeMatrix(t, nodes, func(from, to int, _ *rand.Rand) bool {

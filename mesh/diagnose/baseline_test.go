@@ -8,6 +8,7 @@ import (
 
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/test/long"
 )
 
 // runSlowly holds a round every two seconds, which is enough to learn a baseline.
@@ -19,6 +20,7 @@ func (w *world) runSlowly(d time.Duration) (found []Finding) {
 }
 
 func TestBaseline_IsLearntBesideALastingFault(t *testing.T) {
+	long.Only(t)
 	for name, tt := range map[string]struct {
 		node    int
 		entries []accept.Entry

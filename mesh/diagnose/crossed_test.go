@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/test/long"
 	"netchecker/test/sweep"
 )
 
@@ -35,7 +36,7 @@ func TestCrossedFaults_AreBothNamed(t *testing.T) {
 	t.Parallel()
 	const sample = 37 // shares no factor with the numbers of variants and mild faults
 	for _, c := range crossings() {
-		if sweep.Enabled || c.seed%sample == 0 {
+		if sweep.Enabled || long.Enabled && c.seed%sample == 0 || c.seed%(5*sample) == 0 {
 			t.Run(fmt.Sprintf("seed %d %s and %s", c.seed, c.mild.name, c.serious.name), func(t *testing.T) {
 				t.Parallel()
 				playLossy(t, c.seed, func(w *world) { w.asked, w.nodePort = crossedTargets, testNodePort }, c.play)

@@ -12,6 +12,7 @@ import (
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
+	"netchecker/test/long"
 	. "netchecker/test/sim"
 	"netchecker/test/sweep"
 )
@@ -108,6 +109,7 @@ var contains = map[string][]string{
 }
 
 func TestAccepted_NoOutageOfPathsLeavesTheVerdictOK(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	const home, elsewhere, sample = 5, 2, 53
 	knownFaults := func() []namedFault { return slices.Concat(outagesAt(home), lesserFaultsAt(home)) }
@@ -166,7 +168,10 @@ func TestAccepted_NoWorseFaultOfTheSameKind(t *testing.T) {
 			every(10*time.Second, 5*time.Second, PortBlocked(5, probe.TCP))},
 		"mtu_then_tcp": {always(MTUBlackHole(5, 1400)), always(PortBlocked(5, probe.TCP))},
 	} {
-		t.Run(name, func(t *testing.T) { newAccepting(t, Config{Nodes: 6}).wantsFault(faults[0], faults[1]) })
+		t.Run(name, func(t *testing.T) {
+			long.Except(t, "pings_then_tcp")
+			newAccepting(t, Config{Nodes: 6}).wantsFault(faults[0], faults[1])
+		})
 	}
 }
 

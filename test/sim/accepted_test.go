@@ -139,6 +139,7 @@ func TestAccepted_InASampledMesh(t *testing.T) {
 }
 
 func TestAccepted_SeveralPoolsGrowAndReunite(t *testing.T) {
+	long.Only(t)
 	a := newAccepting(t, Config{Nodes: 8, Dual: true},
 		entryFor(causes.Partition, "node0[345]"), entryFor(causes.Partition, "node0[6-9]"))
 	a.Break("first", separated(3, 5))

@@ -8,10 +8,12 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
+	"netchecker/test/long"
 	. "netchecker/test/sim"
 )
 
 func TestMarks_ShowWhereLightLossIs(t *testing.T) {
+	long.Only(t)
 	isRack := func(end mesh.Key) bool { return end.Node == "node01" || end.Node == "node04" || end.Node == "node07" }
 	isIntoRack := func(p *Packet) bool { return p.To().Node%3 == 1 }
 	isToPod := func(p *Packet) bool { return p.To().Network == mesh.Pod }
