@@ -15,6 +15,8 @@ type Acceptance struct {
 	// Results are those of services and application checks that need not be ok.
 	Results map[ServiceResult]bool
 	Entries []AcceptedEntry
+	// CausesOutage is set while an accepted fault takes a service from other nodes, also before that has its finding.
+	CausesOutage bool
 	// ReloadNote says why the configured list is not the one in use; "" if it is.
 	ReloadNote string
 }

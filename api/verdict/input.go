@@ -18,9 +18,10 @@ type Input struct {
 	ReportingNodes, AcceptedSilentNodes int
 	// Findings may include closed ones, which are ignored.
 	Findings []diagnose.Finding
-	// Entries and ReloadNote are those of mesh.Acceptance.
-	Entries    []mesh.AcceptedEntry
-	ReloadNote string
+	// Entries, ReloadNote and CausesOutage are those of mesh.Acceptance.
+	Entries      []mesh.AcceptedEntry
+	ReloadNote   string
+	CausesOutage bool
 
 	// Coverage is nil where it is not tracked.
 	Coverage *coverage.Report
@@ -39,6 +40,7 @@ func InputOf(view *mesh.View, findings []diagnose.Finding) Input {
 	acceptance := view.Acceptance()
 	in := Input{
 		PathState: view.State(), Findings: findings, Entries: acceptance.Entries, ReloadNote: acceptance.ReloadNote,
+		CausesOutage: acceptance.CausesOutage,
 	}
 	accepted := view.AcceptedCounts()
 	for kind, counts := range view.Counts() {

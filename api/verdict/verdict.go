@@ -116,6 +116,8 @@ func (in *Input) uncertainty() (Reason, string) {
 		return ByCoverage, in.Coverage.Blocker()
 	case in.DiagnosisErr != nil:
 		return ByDiagnosis, in.DiagnosisErr.Error()
+	case in.CausesOutage:
+		return ByDiagnosis, "requests of other nodes fail behind an accepted fault, and have no finding yet"
 	case in.PathState != probe.OK:
 		return ByPaths, fmt.Sprintf("%d of %d paths are unknown", in.Paths[probe.Unknown], in.totalPaths())
 	case in.ReportsErr != nil:

@@ -66,3 +66,9 @@ func TestOf_HasTheNotesOfTheList(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 }
+
+func TestJudge_IsUnknownUntilAnOutageBehindAnAcceptedFaultIsNamed(t *testing.T) {
+	if v := Judge(Input{PathState: probe.OK, AcceptedPaths: 8, CausesOutage: true}); v.State != probe.Unknown {
+		t.Errorf("%+v", v)
+	}
+}

@@ -41,7 +41,7 @@ func (t *Tracker) findingsOf(alerts []track.Alert, found *evaluation, v *mesh.Vi
 	if !t.accepted.IsEmpty() {
 		alerts, entries = t.accepted.End(accepted.Outcome{
 			Alerts: alerts, OfPaths: found.ofPaths, Explained: found.explained,
-			Results: t.faults.AcceptedResults(found.candidates),
+			Results: t.faults.AcceptedResults(found.candidates), CausesOutage: t.faults.CausesOutage(found.candidates),
 		}, t.now)
 	}
 	for i := range alerts {

@@ -96,6 +96,23 @@ func TestAccepted_NotThatAllDNSPodsAreBeyondAFault(t *testing.T) {
 	}
 }
 
+func TestAccepted_AnOutageOfOthersShowsBeforeItsFinding(t *testing.T) {
+	w := startAccepting(t)
+	others := who(func(at place) bool { return at.node != 1 })
+	found := w.wantAccepted([]fault{overlayCut(1), others.fails("dns", probe.CodeTimeout, "")}, 0, causes.OverlayBroken)
+	entries := found[0].Entries(w.n)
+	w.tracker.Accept(entries)
+	for round := range 20 {
+		if found = w.step(time.Second); !w.tracker.Acceptance().CausesOutage {
+			t.Fatalf("round %d shows no outage", round)
+		}
+	}
+	w.tracker.Accept(append(entries, found[0].Entries(w.n)...))
+	if w.step(time.Second); w.tracker.Acceptance().CausesOutage {
+		t.Error("the outage counts although it has an entry")
+	}
+}
+
 func TestAccepted_NotThatTwoFaultsTakeBothDNSPods(t *testing.T) {
 	known := knownFault{hasChance: true, entries: []accept.Entry{
 		entryFor(causes.OverlayBroken, "node2"), entryFor(causes.Partition, "node4"),

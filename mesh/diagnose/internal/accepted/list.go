@@ -161,6 +161,8 @@ type Outcome struct {
 	Explained inhibit.Explained
 	// Results are those that accepted faults account for.
 	Results map[finding.ResultID]bool
+	// CausesOutage is that of mesh.Acceptance.
+	CausesOutage bool
 }
 
 // End ends a round. It returns the alerts together with those of declared partitions, and by their IDs the entries
@@ -192,6 +194,7 @@ func (l *List) End(o Outcome, now time.Time) (alerts []track.Alert, by map[strin
 		paths = l.acceptance.Paths.Next(sets)
 	}
 	l.acceptance, l.view = mesh.Acceptance{Paths: paths, Silent: c.silent, Results: c.results, Entries: states}, nil
+	l.acceptance.CausesOutage = o.CausesOutage
 	return alerts, by
 }
 

@@ -59,7 +59,9 @@ type Faults struct {
 	watched map[finding.ResultID]Explanation
 	// accepted are the results that accepted faults account for in this round, and lastAccepted in the last one.
 	accepted, lastAccepted map[finding.ResultID]bool
-	hasAccepted            bool
+	// cutOff are the results of other nodes that they leave without an endpoint.
+	cutOff      map[finding.ResultID]bool
+	hasAccepted bool
 }
 
 // Begin starts a round. watched are the results that open findings rest on.
@@ -69,6 +71,7 @@ func (fs *Faults) Begin(v *mesh.View, now time.Time, watched []finding.ResultID)
 	}
 	fs.view, fs.now, fs.isStarved = v, now, starvedNodes(v)
 	fs.accepted, fs.lastAccepted = map[finding.ResultID]bool{}, fs.accepted
+	fs.cutOff = map[finding.ResultID]bool{}
 	fs.watched = map[finding.ResultID]Explanation{}
 	for _, id := range watched {
 		fs.watched[id] = Explanation{}
