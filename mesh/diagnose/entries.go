@@ -89,11 +89,10 @@ func (f *Finding) limits() accept.Limits {
 	return l
 }
 
-// lossLimit leaves room for the error of a measured share, and stays below a total loss. It is a whole percentage.
+// lossLimit leaves room for the error of a measured share.
 func lossLimit(share float64) float64 {
 	const leastMargin = 0.02
-	limit := min(max(2*share, share+leastMargin), (1+share)/2)
-	return min(math.Ceil(100*limit), 99) / 100
+	return belowTotal(max(2*share, share+leastMargin), share)
 }
 
 // spreadLimit is 0 for a fault that cannot spread any further. It leaves room for nodes that come and go.
@@ -102,5 +101,10 @@ func spreadLimit(share float64) float64 {
 	if share == 0 || share > nearlyAll {
 		return 0
 	}
-	return min(math.Ceil(100*min(share+margin, (1+share)/2)), 99) / 100
+	return belowTotal(share+margin, share)
+}
+
+// belowTotal caps the limit for a share halfway to 100 %, and rounds it up to a whole percentage below that.
+func belowTotal(limit, share float64) float64 {
+	return min(math.Ceil(100*min(limit, (1+share)/2)), 99) / 100
 }

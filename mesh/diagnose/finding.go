@@ -157,14 +157,14 @@ func (f *Finding) Headline() string { return fmt.Sprintf("%s: %s", f.Label(), f.
 // are the same however they came about.
 func (f *Finding) Compare(other *Finding) int {
 	rank := func(f *Finding) int {
-		severities := []causes.Severity{causes.Info, causes.Warning, causes.Critical}
+		accepted := causes.Critical.Rank() + 1
 		if f.ClosedAt == nil && f.Accepted != nil {
-			return len(severities)
+			return accepted
 		}
 		if f.ClosedAt == nil {
-			return slices.Index(severities, f.Severity) + len(severities) + 1
+			return f.Severity.Rank() + accepted + 1
 		}
-		return slices.Index(severities, f.Severity)
+		return f.Severity.Rank()
 	}
 	return cmp.Or(rank(other)-rank(f), other.Explains-f.Explains,
 		slices.Compare(f.Location.Nodes, other.Location.Nodes), cmp.Compare(f.Kind, other.Kind),

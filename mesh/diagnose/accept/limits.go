@@ -22,18 +22,15 @@ type Limits struct {
 	MaxDelay           time.Duration
 }
 
-var (
-	scopeRanks = map[locate.Scope]int{
-		locate.ScopeAgent: 1, locate.ScopePair: 2, locate.ScopeNode: 3, locate.ScopeGroups: 4, locate.ScopeZone: 4,
-		locate.ScopeCluster: 5,
-	}
-	severityRanks = map[causes.Severity]int{causes.Info: 1, causes.Warning: 2, causes.Critical: 3}
-)
+var scopeRanks = map[locate.Scope]int{
+	locate.ScopeAgent: 1, locate.ScopePair: 2, locate.ScopeNode: 3, locate.ScopeGroups: 4, locate.ScopeZone: 4,
+	locate.ScopeCluster: 5,
+}
 
 // Exceeded returns the key of the first limit that a fault exceeds, or "".
 func (l *Limits) Exceeded(scope locate.Scope, severity causes.Severity, x *Extent) string {
 	switch {
-	case l.Severity != "" && severityRanks[severity] > severityRanks[l.Severity]:
+	case l.Severity != "" && severity.Rank() > l.Severity.Rank():
 		return "severity"
 	case l.Scope != "" && scopeRanks[scope] > scopeRanks[l.Scope]:
 		return "scope"

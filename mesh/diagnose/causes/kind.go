@@ -2,6 +2,7 @@ package causes
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -186,6 +187,9 @@ const (
 	Warning  Severity = "warning"
 	Info     Severity = "info"
 )
+
+// Rank orders severities from 0 for Info. It is -1 for an unknown one.
+func (s Severity) Rank() int { return slices.Index([]Severity{Info, Warning, Critical}, s) }
 
 // Fact is one piece of evidence.
 type Fact struct {

@@ -171,8 +171,7 @@ func (c *Candidate) Narrows(o *Candidate) bool {
 
 // IsMilderThan reports whether the candidate has a lower severity than another.
 func (c *Candidate) IsMilderThan(o *Candidate) bool {
-	order := []causes.Severity{causes.Info, causes.Warning, causes.Critical}
-	return slices.Index(order, c.Severity) < slices.Index(order, o.Severity)
+	return c.Severity.Rank() < o.Severity.Rank()
 }
 
 // ExtentFrom returns the extent as seen from some nodes, which may be at either end of a pair or a split.
