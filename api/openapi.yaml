@@ -1540,12 +1540,12 @@ components:
       type: object
       additionalProperties: false
       properties:
-        probes: {type: array, items: {type: string}, description: "kinds of probe, protocols of a service, or application checks"}
+        probes: {type: array, items: {type: string}, description: "kinds of probe, protocols of a service, or application checks; all four kinds for an outage or a general loss"}
         paths: {type: array, items: {type: string}, description: "kinds of path, with /inbound or /outbound as seen from the location's first node, and local"}
         family: {$ref: "#/components/schemas/Family", description: absent if both fail}
         endpoints: {type: array, items: {type: string}, description: addresses of services}
         other_endpoints: {type: boolean, description: the services have further addresses}
-        loss: {type: number, minimum: 0, maximum: 1, description: the share of the probes that fail}
+        loss: {type: number, minimum: 0, maximum: 1, description: the share of the probes that fail; 1 also for a slow service}
         spread: {type: number, minimum: 0, maximum: 1, description: "the share of the location's paths, or of the cluster's clients, that fail"}
         delay_seconds: {type: number, minimum: 0}
         recurring: {type: boolean, description: the fault comes and goes}
@@ -1560,7 +1560,7 @@ components:
         reason: {type: string}
         until: {$ref: "#/components/schemas/Time"}
         state: {type: string, enum: [matched, unmatched, expired]}
-        note: {type: string, description: why it accepts nothing}
+        note: {type: string, description: "why it accepts nothing, or that it may accept more than was meant"}
     Claim:
       description: one statement of a finding
       type: object
