@@ -100,7 +100,7 @@ func (v *View) countFrom(i int) (out [Networks][probe.States]int) {
 	return out
 }
 
-// CountBad counts the paths from agent i that are not ok, except those to agents that left.
+// CountBad counts the paths from agent i that are not ok, except those to agents that are away.
 func (v *View) CountBad(i int) (n int) {
 	for _, counts := range v.CountsFrom(i) {
 		n += counts[probe.Unknown] + counts[probe.Degraded] + counts[probe.Failing]
@@ -109,7 +109,7 @@ func (v *View) CountBad(i int) (n int) {
 		if v.slot(i, Family(f)) < 0 {
 			continue
 		}
-		if n -= left; v.reports[i] == ReportLeft {
+		if n -= left; v.reports[i].IsAway() {
 			n++ // it has no path to itself
 		}
 	}
@@ -132,7 +132,7 @@ func (e *entry) believe(s probe.State) probe.State {
 	return s
 }
 
-// State is the state of the whole: the worst path. Paths from or to agents that left on purpose
+// State is the state of the whole: the worst path. Paths from or to agents that are away
 // do not count, nor do accepted ones; with no path at all it is unknown.
 func (v *View) State() probe.State { return v.derived.state.get(v.worstState) }
 
@@ -142,7 +142,7 @@ func (v *View) worstState() probe.State {
 		if worst == probe.Failing {
 			return worst
 		}
-		if v.reports[i] == ReportLeft {
+		if v.reports[i].IsAway() {
 			continue
 		}
 		counts := v.unacceptedFrom(i)

@@ -79,7 +79,7 @@ func (l *layout) slot(agent int, f Family) int { return int(l.slotOf[placeAt(age
 // newBits returns an empty set of places.
 func (l *layout) newBits() bitset { return make(bitset, (len(l.slotOf)+63)/64) }
 
-// classify notes the agents that left, and returns the class of each slot.
+// classify notes the agents that are away, and returns the class of each slot.
 func (v *View) classify() []class {
 	out := slices.Repeat([]class{classNone}, len(v.placeOf))
 	for place, slot := range v.slotOf {
@@ -88,7 +88,7 @@ func (v *View) classify() []class {
 		}
 		agent, f := place>>1, Family(place&1)
 		out[slot] = classOf(f, v.members[agent].Network)
-		if v.reports[agent] == ReportLeft {
+		if v.reports[agent].IsAway() {
 			out[slot] = classLeft
 			v.left.set(place)
 			v.leftIn[f]++
@@ -109,23 +109,31 @@ const (
 	ReportStale
 	// ReportLeft agents said that they go.
 	ReportLeft
+	// ReportExcused agents have an expected absence, see View.AbsenceOf. Their rows, if any come, are not used.
+	ReportExcused
 )
+
+// IsAway reports whether an agent has left or is excused. Paths from and to it are unknown, and count in no verdict.
+func (s ReportState) IsAway() bool { return s >= ReportLeft }
 
 // String returns the state as it stands in JSON and metrics.
 func (s ReportState) String() string {
-	return [...]string{"absent", "reporting", "stale", "left"}[min(s, ReportLeft)]
+	return [...]string{"absent", "reporting", "stale", "left", "excused"}[min(s, ReportExcused)]
 }
 
 // report judges the row of agent i. A row of an earlier run than the roster's counts for nothing:
 // its successor has not spoken yet.
 func (v *View) report(i int) ReportState {
 	m, e := &v.members[i], v.entries[i]
-	if e != nil && e.row.Source.Boot < m.Boot && e.row.Source.Name != m.Name {
+	if e != nil && e.row.Source.Boot < m.Boot && (e.row.Source.Name != m.Name || e.row.Leaving) {
 		e = nil
 	}
+	_, isExcused := v.AbsenceOf(i)
 	switch {
 	case m.Life == Left && (e == nil || e.row.Source.Name == m.Name), e != nil && e.row.Leaving:
 		return ReportLeft
+	case isExcused:
+		return ReportExcused
 	case e == nil:
 		return ReportAbsent
 	case e.stale(v.Generated):
@@ -139,7 +147,10 @@ func (v *View) unknownSince(i int) time.Time {
 	if v.reports[i] == ReportStale {
 		return v.entries[i].staleAt()
 	}
-	if v.reports[i] == ReportLeft || v.reports[i] == ReportAbsent {
+	if a, isKnown := v.AbsenceOf(i); isKnown && v.reports[i] == ReportExcused {
+		return a.Since
+	}
+	if v.reports[i].IsAway() || v.reports[i] == ReportAbsent {
 		return v.members[i].Since
 	}
 	return time.Time{}

@@ -25,8 +25,9 @@ type Matrix struct {
 	used   usage
 	swept  time.Time
 	ledger ledger
-	// acceptance is that of new views.
+	// acceptance and absences are those of new views.
 	acceptance Acceptance
+	absences   Absences
 	// These are buffers for the row that is being stored: its cells and round trips, and the slots of its changes and
 	// outcomes.
 	draft           draft
@@ -202,7 +203,7 @@ func (m *Matrix) view(now time.Time) *View {
 		m.ledger.follow(m.layout)
 	}
 	v := newView(m.layout, now)
-	v.ledger, v.acceptance = &m.ledger, m.acceptance
+	v.ledger, v.acceptance, v.absences = &m.ledger, m.acceptance, m.absences
 	for i := range v.members {
 		v.entries[i] = m.entries[v.members[i].Key]
 		v.reports[i] = v.report(i)

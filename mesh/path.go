@@ -48,7 +48,7 @@ func (v *View) Path(ref Ref) Path {
 		p.Since = v.unknownSince(i)
 		return p
 	}
-	if v.reports[to] == ReportLeft {
+	if v.reports[to].IsAway() {
 		p.Since = v.unknownSince(to)
 		return p
 	}

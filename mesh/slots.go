@@ -6,7 +6,7 @@ import "slices"
 type class uint8
 
 const (
-	// classLeft is for an agent that left on purpose. Paths to it are unknown, whatever a row says.
+	// classLeft is for an agent that is away. Paths to it are unknown, whatever a row says.
 	classLeft class = Families*Networks + iota
 	// classNone is for a slot that is free, or whose destination is no member.
 	classNone

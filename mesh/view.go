@@ -19,7 +19,7 @@ type View struct {
 	entries []*entry
 	reports []ReportState
 	tallies []tally
-	// left has the places of agents that left on purpose, and leftIn counts them by family.
+	// left has the places of agents that are away, and leftIn counts them by family.
 	left   bitset
 	leftIn [Families]int
 	// past says that the rows are made of what was kept: they say nothing of what was heard.
@@ -29,6 +29,7 @@ type View struct {
 	// hidden is nil except in the result of Hiding.
 	hidden     *placedMask
 	acceptance Acceptance
+	absences   Absences
 }
 
 func newView(l *layout, at time.Time) *View {
@@ -115,7 +116,7 @@ func believed(row *Row, results []probe.Service) []probe.Service {
 
 // stateOf is the state of the path from agent i to a place that has a slot.
 func (v *View) stateOf(i, place int) probe.State {
-	if v.reports[i] != Reporting || v.reports[place>>1] == ReportLeft || v.IsHidden(i, place>>1, Family(place&1)) {
+	if v.reports[i] != Reporting || v.reports[place>>1].IsAway() || v.IsHidden(i, place>>1, Family(place&1)) {
 		return probe.Unknown
 	}
 	e := v.entries[i]

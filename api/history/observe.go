@@ -166,7 +166,7 @@ func (o *observer) observeAgents(v *mesh.View, at int64) (out []agentRecord, aga
 			if *old == now {
 				continue
 			}
-			again = again || old.Report == mesh.ReportLeft && now.Report != mesh.ReportLeft
+			again = again || old.Report.IsAway() && !now.Report.IsAway()
 		} else {
 			again = true
 		}
@@ -200,7 +200,7 @@ func (o *observer) observePaths(v *mesh.View, i int, at int64) (out []change) {
 	for a, b := 0, 0; a < len(old) || b < len(fresh); {
 		switch {
 		case b == len(fresh) || a < len(old) && old[a].to < fresh[b].to:
-			if to := &o.agents[old[a].to>>1]; !to.gone && to.Report != mesh.ReportLeft {
+			if to := &o.agents[old[a].to>>1]; !to.gone && !to.Report.IsAway() {
 				out = append(out, change{old[a].to, old[a].look.state, okLook})
 			}
 			a++
@@ -261,7 +261,7 @@ func (o *observer) look(v *mesh.View, i int) []mark {
 	}
 	for ref := range v.BadFrom(i) {
 		_, to, family := v.Ends(ref)
-		if report, _ := v.Reported(to); report == mesh.ReportLeft {
+		if report, _ := v.Reported(to); report.IsAway() {
 			continue
 		}
 		p := v.Path(ref)

@@ -268,7 +268,7 @@ func nowJSON(m *Matrix) []byte {
 	expected, reporting, oldest := 0, 0, time.Time{}
 	for i := range v.Len() {
 		state, at := v.Reported(i)
-		if state != mesh.ReportLeft {
+		if !state.IsAway() {
 			expected++
 		}
 		if state == mesh.Reporting {

@@ -95,7 +95,7 @@ func newDrawing(v *mesh.View) *drawing {
 		n := len(d.names) - 1
 		state, _ := v.Reported(i)
 		d.agents[n][a.Network] = i
-		d.targets[i] = target{node: int32(n), network: a.Network, hasLeft: state == mesh.ReportLeft}
+		d.targets[i] = target{node: int32(n), network: a.Network, hasLeft: state.IsAway()}
 		for f := range mesh.Family(mesh.Families) {
 			if a.Addr(f).IsValid() {
 				d.targets[i].families |= 1 << f

@@ -103,7 +103,7 @@ func (r *roster) awaited(in *Input) map[string]bool {
 func (r *roster) lastReport(in *Input, isOpen bool) (last time.Time, isOverdue bool) {
 	isExpected := false
 	for i := range in.View.Len() {
-		if state, at := in.View.Reported(i); state != mesh.ReportLeft && !r.ignored[i] {
+		if state, at := in.View.Reported(i); !state.IsAway() && !r.ignored[i] {
 			if isExpected = true; at.After(last) {
 				last = at
 			}

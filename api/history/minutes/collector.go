@@ -132,7 +132,7 @@ func (a *agent) take(v *mesh.View, i int) group {
 			g.incoming[distance].Add(countsSince(now.to[f][distance], a.before.to[f][distance]))
 		}
 	}
-	if state, _ := v.Reported(i); state == mesh.ReportLeft && now == a.before {
+	if state, _ := v.Reported(i); state.IsAway() && now == a.before {
 		g = group{} // no counts are expected
 	}
 	a.before, a.counted = now, 0

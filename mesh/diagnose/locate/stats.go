@@ -77,7 +77,7 @@ func New(view *mesh.View, family mesh.Family, ignored func(i int) bool) *PathSta
 		}
 		p.Nodes[at].Agent[m.Network] = int32(i)
 		state, last := view.Reported(i)
-		noAccount := ignored(i) || state == mesh.ReportLeft
+		noAccount := ignored(i) || state.IsAway()
 		row, _ := view.RowOf(i)
 		doubt := mesh.Doubt(0)
 		if state == mesh.Reporting {

@@ -107,7 +107,7 @@ func agentsOf(v *mesh.View, nodes []string) (agents []int) {
 	i := 0
 	for _, node := range nodes {
 		for ; i < v.Len() && v.Agent(i).Node <= node; i++ {
-			if state, _ := v.Reported(i); state != mesh.ReportLeft && v.Agent(i).Node == node {
+			if state, _ := v.Reported(i); !state.IsAway() && v.Agent(i).Node == node {
 				agents = append(agents, i)
 			}
 		}

@@ -157,7 +157,7 @@ func signaturesRefused(s *suspect) *result {
 	silent, refused := 0, 0
 	for i := range s.View.Len() {
 		state, last := s.View.Reported(i)
-		if state == mesh.ReportLeft || s.symptom != noReports && !isSuspect[s.View.Agent(i)] {
+		if state.IsAway() || s.symptom != noReports && !isSuspect[s.View.Agent(i)] {
 			continue
 		}
 		if silent++; s.RefusedAt(s.View.Agent(i).Name).After(last) {

@@ -96,7 +96,7 @@ func (h *History) follow(in *Input) {
 func (in *Input) isOnlyNode(node string) bool {
 	for i := range in.View.Len() {
 		state, _ := in.View.Reported(i)
-		if a := in.View.Agent(i); a.Network == mesh.Pod && a.Node != node && state != mesh.ReportLeft {
+		if a := in.View.Agent(i); a.Network == mesh.Pod && a.Node != node && !state.IsAway() {
 			return false
 		}
 	}

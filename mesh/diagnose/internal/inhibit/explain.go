@@ -160,7 +160,7 @@ func (fs *Faults) stateOf(id finding.ResultID, open *finding.Candidate) (state p
 		return probe.Unknown, false
 	}
 	if report, _ := fs.view.Reported(i); report != mesh.Reporting {
-		return probe.Unknown, report != mesh.ReportLeft
+		return probe.Unknown, !report.IsAway()
 	}
 	row, _ := fs.view.RowOf(i)
 	list := row.Services

@@ -160,7 +160,7 @@ func (r *nodePortRound) nodePortResults(ports []*nodePort) coverage.NodePortResu
 	verdicts, reporting := map[string]nodePortVerdict{}, 0
 	for i := range r.View.Len() {
 		state, _ := r.View.Reported(i)
-		if node := r.View.Agent(i).Node; state != mesh.ReportLeft && !r.IsGone(node) {
+		if node := r.View.Agent(i).Node; !state.IsAway() && !r.IsGone(node) {
 			verdicts[node] = 0
 		}
 		if state == mesh.Reporting {

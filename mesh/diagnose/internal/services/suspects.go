@@ -137,7 +137,7 @@ func (e *Evaluator) suspects(s *service) []*input {
 func (e *Evaluator) hasOneNode() bool {
 	nodes := map[string]bool{}
 	for i := 0; i < e.View.Len() && len(nodes) < 2; i++ {
-		if state, _ := e.View.Reported(i); state != mesh.ReportLeft && !e.Ignored[i] {
+		if state, _ := e.View.Reported(i); !state.IsAway() && !e.Ignored[i] {
 			nodes[e.View.Agent(i).Node] = true
 		}
 	}

@@ -1,0 +1,70 @@
+package mesh
+
+import "time"
+
+// Phase is where a node is in its lifecycle. In every phase but PhaseServing, its paths are not judged.
+type Phase uint8
+
+// The phases. Package lifecycle has the transitions.
+const (
+	PhaseServing Phase = iota
+	PhaseJoining
+	PhaseMaintenance
+	PhaseLeaving
+	PhaseGone
+	// Phases is the number of phases.
+	Phases = iota
+)
+
+// String returns the phase as it stands in JSON and metrics.
+func (p Phase) String() string {
+	return [Phases]string{"serving", "joining", "maintenance", "leaving", "gone"}[min(p, PhaseGone)]
+}
+
+// Absence says why the paths of a node or an agent are not expected to work. The zero value is that of a serving node.
+type Absence struct {
+	Phase Phase
+	// Reason is a short clause from a fixed set, such as "it was cordoned and then stopped".
+	Reason string
+	// Until is the present time limit, which may move while the absence lasts. It is zero in PhaseGone.
+	Since, Until time.Time
+}
+
+// Absences are the expected absences of one moment. They are immutable, and the zero value has none.
+type Absences struct {
+	// Nodes has those that are not serving, by name. One that joins may have no agent in the view yet.
+	Nodes map[string]Absence
+	// Agents has, by name, the agents on serving nodes whose pods are being deleted.
+	Agents map[string]Absence
+}
+
+// SetAbsences sets those of all later views. The probes from and to absent agents are not counted from now on.
+func (m *Matrix) SetAbsences(a Absences, now time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.absences = a
+	m.view(now)
+}
+
+// Absences returns the expected absences. A view of the past has none, although its agents may be ReportExcused.
+func (v *View) Absences() Absences { return v.absences }
+
+// AbsenceOf returns the expected absence of agent i or of its node. Such an agent is ReportExcused or ReportLeft.
+func (v *View) AbsenceOf(i int) (a Absence, isAbsent bool) {
+	m := &v.members[i]
+	if a, isAbsent = v.absences.Nodes[m.Node]; !isAbsent {
+		a, isAbsent = v.absences.Agents[m.Name]
+	}
+	return a, isAbsent
+}
+
+// Unexcused returns a view in which single agents and paths are as reported, despite the absences. Counts, lists of
+// paths and State are not valid in it.
+func (v *View) Unexcused() *View {
+	out := *v
+	out.derived, out.absences, out.reports = &derived{}, Absences{}, make([]ReportState, len(v.reports))
+	for i := range out.reports {
+		out.reports[i] = out.report(i)
+	}
+	return &out
+}
