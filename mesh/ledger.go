@@ -42,6 +42,8 @@ type ledger struct {
 	// misses has the late probes apart, whose number must not displace the others.
 	misses [2]missLog
 	totals totals
+	// suspended has the slots of the agents that are away, or were a moment ago.
+	suspended map[int32]suspension
 }
 
 // site is where the member with a slot is. Nodes are numbered from 1, and 0 stands for no member.
@@ -87,6 +89,7 @@ func (l *ledger) follow(of *layout) {
 		}
 	}
 	l.totals.follow(nodeNames, zoneNames)
+	l.keepSuspensions()
 }
 
 func extend[T site | ProbeCounts | Histogram | uint8](list []T, size int) []T {
@@ -130,8 +133,7 @@ func (m *Matrix) count(e *entry, u *Update) {
 		return
 	}
 	e.counted, e.countedAt = u.Head.Sequence, e.received
-	id := u.Head.Source.ID()
-	own := [Families]int32{m.slots.find(DestID{id, IPv4}), m.slots.find(DestID{id, IPv6})}
+	own := m.slotsOf(&u.Head.Source)
 
 	l := &m.ledger
 	l.mu.Lock()
@@ -150,6 +152,11 @@ func (m *Matrix) count(e *entry, u *Update) {
 	for _, miss := range t.Misses {
 		l.addMiss(own[miss.Dest.Family&1], m.slots.find(miss.Dest), miss, e.received)
 	}
+}
+
+func (m *Matrix) slotsOf(a *Agent) [Families]int32 {
+	id := a.ID()
+	return [Families]int32{m.slots.find(DestID{id, IPv4}), m.slots.find(DestID{id, IPv6})}
 }
 
 // fitsDestinations reports whether no destination has too many probes, however often the tally lists it, or more misses

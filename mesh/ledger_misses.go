@@ -81,7 +81,8 @@ func (v *View) Misses(cursor *MissCursor, yield func(PathMiss)) {
 				if m.isVoid || int(max(m.from, m.to)) >= len(v.placeOf) {
 					continue
 				}
-				if from, to := v.placeOf[m.from], v.placeOf[m.to]; from != NoPlace && to != NoPlace {
+				from, to := v.placeOf[m.from], v.placeOf[m.to]
+				if from != NoPlace && to != NoPlace && !v.reports[from>>1].IsAway() && !v.reports[to>>1].IsAway() {
 					yield(PathMiss{int(from >> 1), int(to >> 1), Family(to & 1), m.kind, m.fate,
 						time.Duration(now - m.sent), time.Duration(m.millis) * time.Millisecond})
 				}

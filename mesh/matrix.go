@@ -209,6 +209,7 @@ func (m *Matrix) view(now time.Time) *View {
 		v.reports[i] = v.report(i)
 	}
 	was, changed := m.slots.reclassify(v.classify())
+	m.ledger.followAway(v)
 	m.table = v.table
 	for i, e := range v.entries {
 		if e == nil {

@@ -205,7 +205,9 @@ func supersedes(row *Row, old *entry, now time.Time) error {
 
 // store puts a complete entry in the place of old, which may be nil.
 func (m *Matrix) store(old, e *entry) {
-	m.ledger.services.add(old, e)
+	if !m.ledger.isSuspended(m.slotsOf(&e.row.Source)) {
+		m.ledger.services.add(old, e)
+	}
 	e.since = sinceTimes(e, old)
 	if e.unlistedBytes > 0 && (old == nil || old.row.Source != e.row.Source) {
 		m.layout = nil // it has the agent as its row describes it

@@ -1,0 +1,50 @@
+package mesh
+
+import (
+	"testing"
+	"time"
+
+	"netchecker/probe"
+)
+
+func inMaintenance(node string) Absences {
+	return Absences{Nodes: map[string]Absence{node: {Phase: PhaseMaintenance}}}
+}
+
+func TestLedger_CountsNothingOfAnAbsence(t *testing.T) {
+	for _, node := range []string{"node1", "node2"} {
+		t.Run(node, func(t *testing.T) {
+			c := countingCluster(t)
+			c.mustSendTally(1, oneOfTenLost(2, 0))
+			c.matrix.SetAbsences(inMaintenance(node), epoch)
+			c.mustSendTally(2, oneOfTenLost(2, 1))
+			if got := missesOf(c.matrix.View(epoch), &MissCursor{}); got != nil {
+				t.Errorf("misses during the absence: %+v", got)
+			}
+			c.matrix.SetAbsences(Absences{}, epoch)
+			c.setRoster(&Roster{Agents: c.roster.Agents[:4]})
+			c.matrix.View(epoch.Add(probe.MaxInterruption))
+			c.mustSendTally(3, oneOfTenLost(2, 2))
+			later := epoch.Add(8 * time.Second)
+			checkTallies(t, c.matrix.View(later), 2, 1)
+			c.mustSendTally(4, oneOfTenLost(2, 3))
+			checkTallies(t, c.matrix.View(later), 2, 2)
+		})
+	}
+}
+
+func TestLedger_AnAbsenceSplitsABatch(t *testing.T) {
+	c := newCluster(t, 3)
+	send := func(n uint64, probes uint32) {
+		c.mustSendTally(n+1, Tally{Since: n, Paths: []PathCount{{podOf(3), probe.UDP, ProbeCount{Sent: probes}}}})
+	}
+	send(0, 1)
+	c.matrix.SetAbsences(inMaintenance("node3"), epoch)
+	send(1, 2)
+	c.matrix.SetAbsences(Absences{}, epoch)
+	v := c.matrix.View(epoch.Add(8 * time.Second))
+	send(2, 4)
+	if _, nodes := v.NodeTotals(); nodes[0][Pod].Sent != 5 || nodes[2][Pod].Sent != 5 {
+		t.Errorf("got %+v, want 5 sent at both ends", nodes)
+	}
+}
