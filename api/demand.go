@@ -73,12 +73,13 @@ func hasFailingService(row *mesh.Row, accepting *mesh.View) bool {
 	})
 }
 
-// countAccepted counts the bad paths of an agent that are accepted.
+// countAccepted counts the bad paths of an agent that are accepted, or lead to absent nodes.
 func countAccepted(accepting *mesh.View, agent mesh.Key) (n int) {
 	if accepting == nil {
 		return 0
 	}
 	if i, isKnown := accepting.Find(agent); isKnown {
+		n = accepting.BadToAway(i)
 		for _, counts := range accepting.AcceptedFrom(i) {
 			n += counts[probe.Degraded] + counts[probe.Failing]
 		}

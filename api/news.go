@@ -37,9 +37,7 @@ type newsLog struct {
 	checks     wire.Checks
 	// checksAt is like servedAt.
 	checksAt uint64
-	// accepted is immutable, and acceptedAt is like servedAt.
-	accepted   *[]mesh.PackedPathSet
-	acceptedAt uint64
+	accepted acceptedNews
 }
 
 type newsKey struct {
@@ -160,8 +158,8 @@ func (n *newsLog) addSettings(out *wire.RowAnswer, version uint64) {
 	if n.checksAt > version {
 		out.Checks = new(n.checks)
 	}
-	if n.acceptedAt > version {
-		out.AcceptedPaths = n.accepted
+	if n.accepted.version > version {
+		out.AcceptedPaths = n.accepted.list
 	}
 }
 
@@ -237,15 +235,6 @@ func (s *Server) SetChecks(checks wire.Checks) {
 	}
 }
 
-// SetAcceptedPaths sets the paths that may fail. Until it is called, agents keep those that they know.
-func (s *Server) SetAcceptedPaths(sets []mesh.PackedPathSet) {
-	n := &s.news
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.version++
-	n.accepted, n.acceptedAt = &sets, n.version
-}
-
 // SetNodePort sets the NodePort that host agents probe; zero for none.
 func (s *Server) SetNodePort(port wire.NodePort) {
 	s.news.mu.Lock()
@@ -299,6 +288,7 @@ const (
 func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAnswer {
 	r := s.cfg.Roster()
 	row := m.Row
+	recent := s.stateNow(now)
 	s.news.mu.Lock()
 	s.news.follow(r)
 	out, items := s.news.since(have, row.Known)
@@ -311,7 +301,6 @@ func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAns
 	if zone != "" && zone != row.Source.Zone {
 		out.Zones = map[string]string{row.Source.Node: zone}
 	}
-	recent := s.stateNow(now)
 	out.State, out.ToleratedLoss = recent.state.String(), s.cfg.ToleratedLoss
 	if s.cfg.LookUps != nil {
 		out.LookUps = s.cfg.LookUps(m.Name)

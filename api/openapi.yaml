@@ -2137,6 +2137,7 @@ components:
               to: {$ref: "#/components/schemas/PackedNodeSet"}
               kinds: {type: array, items: {type: integer}, description: "a bit for each path kind, for IPv4 and for IPv6"}
               inside: {type: boolean, description: the paths inside each node of `from`}
+              excuse: {type: string, enum: [stopped, changing], description: set if the agents of `to` have an expected absence}
     PackedNodeSet:
       type: object
       additionalProperties: false

@@ -19,12 +19,12 @@ type recentState struct {
 type datedState struct {
 	state probe.State
 	at    time.Time
-	// accepting is the view of that state if the list of accepted findings has entries, else nil.
+	// accepting is the view of that state if the list of accepted findings has entries or nodes are absent, else nil.
 	accepting *mesh.View
 }
 
 // stateNow is the matrix's state, about a second old at most: every answer to an agent carries it, and it takes a look
-// at all agents.
+// at all agents. The absences in answers are renewed with it.
 func (s *Server) stateNow(now time.Time) *datedState {
 	r := &s.state
 	last := r.last.Load()
@@ -37,9 +37,10 @@ func (s *Server) stateNow(now time.Time) *datedState {
 	defer r.mu.Unlock()
 	view := s.sharedView()
 	last = &datedState{state: view.State(), at: now}
-	if len(view.Acceptance().Entries) > 0 {
+	if len(view.Acceptance().Entries) > 0 || len(view.Absences().Nodes) > 0 {
 		last.accepting = view
 	}
+	s.announceAbsences(view, now)
 	r.last.Store(last)
 	return last
 }

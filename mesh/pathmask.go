@@ -54,7 +54,9 @@ func (m *PathMask) PackFailing() []PackedPathSet {
 	}
 	for _, s := range m.sets {
 		if !s.IsOnlyDegraded {
-			packed = append(packed, PackedPathSet{s.From.pack(), s.To.pack(), s.Kinds, s.IsInside})
+			packed = append(packed, PackedPathSet{
+				From: s.From.pack(), To: s.To.pack(), Kinds: s.Kinds, IsInside: s.IsInside,
+			})
 		}
 	}
 	return packed

@@ -57,6 +57,14 @@ type PackedPathSet struct {
 	To       PackedNodeSet `json:"to"`
 	Kinds    KindSet       `json:"kinds"`
 	IsInside bool          `json:"inside,omitempty"`
+	// Excuse is empty for the paths of an accepted finding.
+	Excuse Excuse `json:"excuse,omitempty"`
+}
+
+// Equal reports whether two sets have the same encoding.
+func (s PackedPathSet) Equal(other PackedPathSet) bool {
+	return s.From.equal(other.From) && s.To.equal(other.To) && s.Kinds == other.Kinds &&
+		s.IsInside == other.IsInside && s.Excuse == other.Excuse
 }
 
 // PackedNodeSet has a hash of four bytes for each node, since every agent gets it. After a collision, an agent only
@@ -64,6 +72,10 @@ type PackedPathSet struct {
 type PackedNodeSet struct {
 	Hashes       []byte `json:"hashes,omitempty"`
 	IsComplement bool   `json:"complement,omitempty"`
+}
+
+func (s PackedNodeSet) equal(other PackedNodeSet) bool {
+	return s.IsComplement == other.IsComplement && slices.Equal(s.Hashes, other.Hashes)
 }
 
 const nodeHashBytes = 4

@@ -12,3 +12,12 @@ func (e *Engine) needsConfirmation(t *target, k Kind) bool {
 	c := &t.probes[k]
 	return c.needs() && (c.forced > 0 || !e.isAcceptedOutage(t))
 }
+
+// setAccepted resumes the confirmations of a path that may no longer fail. Its next regular probe can be a minute away.
+func (e *Engine) setAccepted(t *target, isAccepted bool) {
+	wasOutage := e.isAcceptedOutage(t)
+	t.IsAccepted = isAccepted
+	if wasOutage && !isAccepted {
+		e.heat(t, e.DecisiveKind())
+	}
+}

@@ -49,7 +49,7 @@ func (e *Engine) SetTargets(targets []Target) {
 			t.probes[MTU].off = e.off(MTU, t)
 		}
 		t.Stranger, t.Zone, t.Sibling, t.PathMTU = wanted.Stranger, wanted.Zone, wanted.Sibling, wanted.PathMTU
-		t.IsAccepted = wanted.IsAccepted
+		e.setAccepted(t, wanted.IsAccepted)
 		if t.gone { // not listed twice
 			t.gone = false
 			e.order = append(e.order, t)

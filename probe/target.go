@@ -19,7 +19,7 @@ type Target struct {
 	Zone Zone
 	// Sibling is the identity of the other agent on the target's node; 0 if not known.
 	Sibling uint64
-	// IsAccepted says that the path may fail: its finding is accepted.
+	// IsAccepted says that the path may fail: its finding is accepted, or its destination has stopped as planned.
 	IsAccepted bool
 }
 

@@ -20,7 +20,8 @@ type RowAnswer struct {
 	Services *[]ServiceTarget `json:"services,omitempty"`
 	// Checks is null when they have not changed since the agent's version, and from a server before release 2.1.0.
 	Checks *Checks `json:"checks,omitempty"`
-	// AcceptedPaths are those that may fail; null when they have not changed since the agent's version.
+	// AcceptedPaths are those that may fail, by an accepted finding or an absence; null when they have not changed
+	// since the agent's version.
 	AcceptedPaths *[]mesh.PackedPathSet `json:"accepted_paths,omitempty"`
 	// NodePort is the port that host agents probe on their own node and its neighbours; zero for none.
 	NodePort NodePort `json:"node_port,omitzero"`

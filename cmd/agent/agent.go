@@ -100,8 +100,9 @@ type Agent struct {
 	// These belong to the goroutine that sends updates.
 	measurements *core.Measurements
 	// posted are the addresses to post to, best first, and serverStates has an entry for each.
-	posted       []string
-	serverStates map[string]*serverState
+	posted        []string
+	serverStates  map[string]*serverState
+	acceptedLists core.AcceptedPaths
 	// underWay counts the deliveries that have not come out of delivered yet.
 	underWay  int
 	delivered chan *delivery

@@ -96,7 +96,7 @@ type Config struct {
 var Default = Config{
 	ProbePort: 8095, GossipPort: 8096, ProbeRate: probe.DefaultRate, Retain: 24 * time.Hour,
 	ServerEndpoint: "netchecker-service:8081", ReportInterval: time.Minute, LameDuck: 10 * time.Second,
-	TrafficBudget: probe.DefaultBudget, PathMetricsTargets: 200,
+	TrafficBudget: probe.DefaultBudget, PathMetricsTargets: mesh.PathSeriesTargets,
 }
 
 // minTrafficBudget, in bytes per second, pays for three udp probes a second. A smaller number was probably meant as kB.

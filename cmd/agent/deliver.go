@@ -225,7 +225,7 @@ func (a *Agent) finish(d *delivery) {
 	}
 	s.isUnreached = !s.isReached
 	a.noteReached()
-	a.followAccepted()
+	a.followAccepted(now)
 	a.wonder(a.posted, a.serverStates)
 	a.takeOrder(a.posted, a.serverStates)
 	a.watchServices(a.posted, a.serverStates)
@@ -287,7 +287,9 @@ func (a *Agent) obey(s *serverState, answer *wire.RowAnswer, known mesh.Known) {
 		s.services = answer.Services
 	}
 	s.checks = cmp.Or(answer.Checks, s.checks)
-	s.accepted = cmp.Or(answer.AcceptedPaths, s.accepted)
+	if answer.AcceptedPaths != nil || answer.Roster.Full { // a restarted server does not confirm its old list
+		s.accepted = answer.AcceptedPaths
+	}
 	s.lookUps, s.throughput, s.nodePort = answer.LookUps, answer.Throughput, answer.NodePort
 	s.Hold(answer.HoldEvidence, a.plan.Load().Nodes)
 	if now := time.Now(); s.Hurries(a.packed.Load(), now) { // it was restarted, or holds nothing back any longer
@@ -310,20 +312,15 @@ func (a *Agent) obey(s *serverState, answer *wire.RowAnswer, known mesh.Known) {
 	}
 }
 
-// followAccepted has the plan made anew when the paths that may fail have changed. The first server that names any
-// decides, and they stay while none has sent a list.
-func (a *Agent) followAccepted() {
-	sets := a.acceptedPaths.Load()
+// followAccepted has the plan made anew when the paths that may fail have changed.
+func (a *Agent) followAccepted(now time.Time) {
+	var lists []*[]mesh.PackedPathSet
 	for _, at := range slices.Sorted(slices.Values(a.posted)) {
-		s := a.serverStates[at]
-		if s.accepted == nil || !s.isReached {
-			continue
-		}
-		if sets = nil; len(*s.accepted) > 0 {
-			sets = s.accepted
-			break
+		if s := a.serverStates[at]; s.isReached {
+			lists = append(lists, s.accepted)
 		}
 	}
+	sets := a.acceptedLists.Follow(now, lists...)
 	if a.acceptedPaths.Swap(sets) != sets {
 		wake(a.sizesNews)
 	}

@@ -9,7 +9,7 @@ import (
 	"netchecker/probe"
 )
 
-// snapshot is what the agent's metrics say at a scrape.
+// snapshot is what the agent's metrics say at a scrape. It has no results from or to absent agents.
 func (a *Agent) snapshot() series.AgentSnapshot {
 	p, g := a.plan.Load(), a.gossip.Stats()
 	s := series.AgentSnapshot{
@@ -17,7 +17,6 @@ func (a *Agent) snapshot() series.AgentSnapshot {
 		Doubt:    a.engine.Doubt(),
 		Probes:   a.engine.Stats(),
 		Requests: series.RequestStats(a.echo.Stats()),
-		Services: a.watch.Snapshot(),
 		Gossip:   gossipStats(g),
 		Traffic:  a.trafficStats(g),
 		Evicted:  a.door.Stats().Evicted,
@@ -26,12 +25,16 @@ func (a *Agent) snapshot() series.AgentSnapshot {
 	s.Direct, s.Relayed, s.Undelivered = c.Direct, c.Relayed, c.Failed
 	s.RelayDone, s.RelayRefused = r.Done, r.Refused
 	s.Throttle = a.throttleSeries()
+	if p.IsExcused(s.Self) {
+		return s
+	}
+	s.Services = a.watch.Snapshot()
 	if uint(len(p.Targets)) > a.cfg.PathMetricsTargets {
 		return s
 	}
 	qualities := a.engine.Qualities()
 	for _, status := range a.engine.Snapshot(nil) {
-		if i := p.ColumnOf(status.Target); i >= 0 {
+		if i := p.ColumnOf(status.Target); i >= 0 && !p.IsExcused(p.Table.Dest(i).Key) {
 			d := p.Table.Dest(i)
 			s.Paths = append(s.Paths, series.AgentPath{Destination: d.Key, Family: d.Family, Probes: status.Probes,
 				Quality: qualities[status.Target], IsAccepted: status.Target.IsAccepted && badPath(&status.Probes)})

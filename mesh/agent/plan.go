@@ -40,6 +40,8 @@ type Plan struct {
 	columns map[columnKey]int
 	// silent are the names, by column, of the agents that gossip does not hear.
 	silent map[int]string
+	// excused are the agents with an expected absence.
+	excused map[mesh.Key]bool
 }
 
 // Place returns where the agent is in the order of the roster, from 0 to below 1.

@@ -11,6 +11,7 @@ import (
 type reporting struct {
 	measurements *core.Measurements
 	sender       *core.Sender
+	lists        core.AcceptedPaths
 	isBusy       bool          // a delivery is under way
 	index        uint64        // the hash of the server's index
 	relay        *Agent        // who relayed last; nil while the direct way works
@@ -64,7 +65,7 @@ func (a *Agent) report(isLeaving bool) {
 			sender.Acked(c.wall(), ack)
 			r.index = ack.Index
 			a.engine.Request(rechecks)
-			a.accepted = c.server.accepted
+			a.accepted = r.lists.Follow(c.wall(), c.server.acceptedPaths())
 		}
 	}
 	via, wait, isFound := a.findWay()
@@ -75,6 +76,7 @@ func (a *Agent) report(isLeaving bool) {
 			return
 		}
 		c.rows.Undelivered++
+		a.accepted = r.lists.Follow(c.wall())
 		sender.Failed(c.wall(), 0)
 	})
 }

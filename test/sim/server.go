@@ -20,6 +20,8 @@ type server struct {
 	seen     map[mesh.Agent]bool
 	skew     time.Duration // of its clock
 	expired  time.Duration
+
+	announced announced
 }
 
 func newServer(c *Cluster) *server {
