@@ -44,6 +44,9 @@ func (s *Server) connectivityCheck(c echo.Context) error {
 	if err != nil {
 		return cannotKnow(c, err)
 	}
+	if matrix {
+		a = a.judged
+	}
 	if len(a.absent)+len(a.outdated) > 0 {
 		return answerCheck(c, http.StatusBadRequest, CheckAnswer{
 			Message:  failsBecause + "there are absent or outdated pods; look up the payload",

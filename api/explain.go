@@ -7,6 +7,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"netchecker/api/show"
+	"netchecker/api/verdict"
 	"netchecker/api/wire"
 )
 
@@ -28,9 +29,10 @@ func (s *Server) getExplain(c echo.Context) error {
 		}
 	}
 	var errs [3]error
-	e.Node, errs[0] = nodeOf("node", values, view.Agents())
-	e.Source, errs[1] = nodeOf("source", values, view.Agents())
-	e.Destination, errs[2] = nodeOf("destination", values, view.Agents())
+	absent := verdict.AbsentNodesOf(view).Names() // they may have no agent
+	e.Node, errs[0] = nodeOf("node", values, view.Agents(), absent...)
+	e.Source, errs[1] = nodeOf("source", values, view.Agents(), absent...)
+	e.Destination, errs[2] = nodeOf("destination", values, view.Agents(), absent...)
 	if err := cmp.Or(errs[:]...); err != nil {
 		return wire.Fail(http.StatusBadRequest, err)
 	}

@@ -31,6 +31,8 @@ type attendance struct {
 	pods             []ExpectedPod
 	absent, outdated []string
 	unsure           unsure
+	// judged is the attendance for the verdict, which excuses expected absences.
+	judged *attendance
 }
 
 // attendance looks at all agents, unless the readers of a large mesh still share the last look.
@@ -51,6 +53,7 @@ func (s *Server) attendance(ctx context.Context, view *mesh.View) (_ *attendance
 		a.pods = slices.DeleteFunc(slices.Clone(a.pods), func(p ExpectedPod) bool { return silent[p.Key] })
 	}
 	a.absent, a.outdated, a.unsure = s.missing(a.records, a.pods, a.at)
+	a.judged = s.withoutExcused(a, view)
 	s.attended.Store(a)
 	return a, nil
 }

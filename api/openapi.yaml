@@ -703,7 +703,7 @@ paths:
       parameters:
         - name: matrix
           in: query
-          description: "true asks about paths and findings too: 400 also while a path is failing or degraded or a finding is worse than an info, 500 also while paths are unknown or coverage is not complete"
+          description: "true asks about paths and findings too: 400 also while a path is failing or degraded or a finding is worse than an info, 500 also while paths are unknown or coverage is not complete. The paths and reports of nodes that are not serving then do not count"
           schema: {type: boolean, default: false}
       responses:
         "200":
@@ -1277,6 +1277,7 @@ components:
         pairs: {type: array, items: {$ref: "#/components/schemas/Pair"}}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
         marks: {type: array, items: {$ref: "#/components/schemas/Mark"}, description: "those of the whole mesh, whatever the filters"}
+        absent_nodes: {$ref: "#/components/schemas/AbsentNodes", description: left out if there is none}
         accepted_entries: {type: array, items: {$ref: "#/components/schemas/AcceptedEntry"}}
     Coverage:
       description: what should be watched and is not; left out for a past moment
@@ -1329,6 +1330,23 @@ components:
               enum: [pending, checked, partial, unchecked]
             port: {type: integer, minimum: 1, maximum: 65535}
             summary: {type: string}
+    Phase:
+      description: where a node that is not serving is in its lifecycle; its paths are unknown, and change no verdict
+      type: string
+      enum: [joining, maintenance, leaving, gone]
+    AbsentNodes:
+      description: the nodes that are not serving, by phase and name, also those without an agent; none for a past moment
+      type: array
+      items:
+        type: object
+        additionalProperties: false
+        required: [name, phase, reason]
+        properties:
+          name: {$ref: "#/components/schemas/Name"}
+          phase: {$ref: "#/components/schemas/Phase"}
+          reason: {type: string}
+          since: {$ref: "#/components/schemas/Time"}
+          until: {$ref: "#/components/schemas/Time", description: "the time limit, which may move; left out if the node is gone"}
     Node:
       type: object
       additionalProperties: false
@@ -1336,8 +1354,12 @@ components:
       properties:
         name: {$ref: "#/components/schemas/Name"}
         zone: {$ref: "#/components/schemas/NameOrNone"}
+        phase: {$ref: "#/components/schemas/Phase", description: "as in `absent_nodes`, like the next three; left out while it is serving"}
+        reason: {type: string}
+        since: {$ref: "#/components/schemas/Time"}
+        until: {$ref: "#/components/schemas/Time"}
         schedulable: {type: boolean, description: "false for a cordoned node; absent, as ready, where Kubernetes does not say"}
-        ready: {type: boolean, description: what the control plane of Kubernetes says of the node; netchecker draws no conclusion from it}
+        ready: {type: boolean, description: what the control plane of Kubernetes says of the node}
         agents:
           type: object
           additionalProperties: false
@@ -1346,8 +1368,8 @@ components:
             host: {$ref: "#/components/schemas/Agent"}
     AgentState:
       type: string
-      enum: [reporting, stale, absent, left]
-      description: stale agents are silent for 2.5 of their intervals, absent ones never reported, those that left were shut down on purpose
+      enum: [reporting, stale, absent, left, excused]
+      description: stale agents are silent for 2.5 of their intervals, absent ones never reported, those that left were shut down on purpose, and excused ones are terminating or on a node that is not serving
     Agent:
       type: object
       additionalProperties: false
@@ -1464,6 +1486,7 @@ components:
             mtu: {$ref: "#/components/schemas/Probe"}
             tcp: {$ref: "#/components/schemas/Probe"}
             icmp: {$ref: "#/components/schemas/Probe"}
+        reason: {type: string, description: "set if an end is excused or has left; the path is then unknown, in no mark, and changes no verdict"}
         findings:
           description: the IDs of the findings that are about this path and change the verdict, also if the path is ok
           type: array
@@ -1675,6 +1698,8 @@ components:
           type: array
           maxItems: 200
           items: {$ref: "#/components/schemas/Pair"}
+        absent_nodes: {$ref: "#/components/schemas/AbsentNodes", description: those of the nodes concerned}
+        excused_paths: {type: integer, minimum: 1, description: "how many of the unknown paths have a `reason`; the state of a node leaves them out"}
         pairs_left_out: {type: integer, minimum: 0, description: how many more there are}
         routes:
           description: of a pair, the routers between its hosts, both ways; only while a flow_blackhole is open
@@ -1788,6 +1813,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/Finding"}
         marks: {type: array, items: {$ref: "#/components/schemas/Mark"}, description: left out when they did not change}
+        absent_nodes: {$ref: "#/components/schemas/AbsentNodes", description: left out when they did not change}
         rows:
           description: |
             By the number of the source in `nodes`, the runs of destinations that are not all ok: start, length, cell, and so
@@ -1815,6 +1841,7 @@ components:
       required: [state]
       properties:
         state: {$ref: "#/components/schemas/AgentState"}
+        reason: {type: string, description: "why its paths are not judged, if it is excused or has left"}
         via: {type: string}
         doubt: {type: string}
         accepted: {const: true, description: "it does not report because of an accepted finding"}
@@ -1862,8 +1889,8 @@ components:
               node: {$ref: "#/components/schemas/Name"}
               network: {type: string, enum: [pod, host]}
               name: {$ref: "#/components/schemas/Name"}
-              from: {type: string, enum: [reporting, stale, absent, left, gone]}
-              state: {type: string, enum: [reporting, stale, absent, left, gone]}
+              from: {type: string, enum: [reporting, stale, absent, left, excused, gone]}
+              state: {type: string, enum: [reporting, stale, absent, left, excused, gone]}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
         next: {type: string, description: what to give as `after` for the next page; empty when this was the last}
     Probes:

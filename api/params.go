@@ -126,12 +126,12 @@ func nodeWord(what string, values url.Values) (string, error) {
 }
 
 // nodeOf returns the name of the node that a parameter means, "" if it is missing.
-func nodeOf(what string, values url.Values, agents []mesh.AgentView) (string, error) {
+func nodeOf(what string, values url.Values, agents []mesh.AgentView, others ...string) (string, error) {
 	text, err := nodeWord(what, values)
 	if err != nil {
 		return "", err
 	}
-	return findNode(what, text, agents)
+	return findNode(what, text, agents, others...)
 }
 
 // findNode returns the name of the node that text means, among the agents' nodes and former ones. An unknown node is

@@ -89,7 +89,7 @@ type Config struct {
 	// PodsStale says since when and why what Expected tells is not current; nil, or a nil error, while it is.
 	PodsStale func(now time.Time) error
 	// Nodes returns what Kubernetes says of its nodes, Leaving the names of agents whose pods were told to
-	// go: annotations, no verdicts. Nil, and nil maps, where nobody knows.
+	// go: annotations, no verdicts. Nil, and nil maps, where nobody knows. Leaving adds to the view's absent agents.
 	Nodes   func() map[string]diagnose.NodeFacts
 	Leaving func() map[string]bool
 	// Roster returns the agents that gossip knows; nil, or a nil roster, stands for none.
@@ -190,10 +190,11 @@ type Server struct {
 	unreadyFor  string     // what was last said of /readyz, "" for ready
 	unreadySaid time.Time
 
-	shared   sharedView
-	attended atomic.Pointer[attendance]
-	state    recentState
-	readings show.Readings
+	shared       sharedView
+	attended     atomic.Pointer[attendance]
+	lastAbsences lastAbsences
+	state        recentState
+	readings     show.Readings
 }
 
 // What the packages below count, under the names by which the metrics know it.

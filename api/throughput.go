@@ -134,6 +134,9 @@ func endsOf(values url.Values, view *mesh.View) (from, to *mesh.AgentView, err e
 			return nil, nil, fmt.Errorf("want source and destination")
 		}
 		at, isThere := view.Find(mesh.Key{Node: node, Network: networks[i]})
+		if isThere && agents[at].Report == mesh.ReportExcused {
+			return nil, nil, fmt.Errorf("%s %q: its %s agent is not serving", what, node, networks[i])
+		}
 		if !isThere || agents[at].Report != mesh.Reporting {
 			return nil, nil, fmt.Errorf("%s %q: no agent reports from its %s network", what, node, networks[i])
 		}

@@ -30,7 +30,7 @@ func (s *Server) verdictInput(ctx context.Context, view *mesh.View, findings []d
 		in.ReportsErr = err
 		return in
 	}
-	in.MissingReports, in.ReportsErr = slices.Concat(a.absent, a.outdated), s.doubt(a)
+	in.MissingReports, in.ReportsErr = slices.Concat(a.judged.absent, a.judged.outdated), s.doubt(a.judged)
 	return in
 }
 

@@ -46,6 +46,7 @@ func (s *Server) sharedView() *mesh.View {
 	now, last := s.now(), s.shared.view
 	if last == nil || now.Sub(last.Generated).Abs() >= sharedFor(last.Len()) {
 		s.shared.view = s.cfg.Matrix.View(now)
+		s.lastAbsences.observe(s.shared.view)
 	}
 	return s.shared.view
 }
@@ -56,6 +57,7 @@ func (s *Server) BeginRound(view *mesh.View, late time.Duration) (end func()) {
 	s.shared.mu.Lock()
 	s.shared.view = view
 	s.shared.mu.Unlock()
+	s.lastAbsences.observe(view)
 	if late < lateRound && !s.BusyUntil().After(s.now()) {
 		return func() {}
 	}

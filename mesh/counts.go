@@ -116,6 +116,16 @@ func (v *View) CountBad(i int) (n int) {
 	return n
 }
 
+// CountExcused counts the paths from and to agents that are away.
+func (v *View) CountExcused() (n int) {
+	for f, away := range v.leftIn {
+		all := v.columns[f][Pod] + v.columns[f][Host]
+		present := all - away
+		n += all*(all-1) - present*(present-1)
+	}
+	return n
+}
+
 // Revision changes whenever the row of agent i gives a path another state. Revisions of one matrix never repeat.
 func (v *View) Revision(i int) uint64 {
 	if e := v.entries[i]; e != nil {

@@ -18,6 +18,8 @@ type Path struct {
 	IsJudgedByTCP bool
 	// IsAccepted is set if the path is not ok, and an accepted finding accounts for that.
 	IsAccepted bool
+	// IsExcused is that of View.IsExcused.
+	IsExcused bool
 }
 
 // Measured returns the probes as they were sent, for people to read.
@@ -34,12 +36,18 @@ func (p *Path) Measured() [probe.Kinds]probe.Status {
 // Kind is the path's kind.
 func (p *Path) Kind() PathKind { return KindOf(p.Source.Network, p.Destination.Network) }
 
+// IsExcused reports whether a path leads from or to an agent that is away. It is then unknown, and in no verdict.
+func (v *View) IsExcused(ref Ref) bool {
+	from, to, _ := v.Ends(ref)
+	return v.reports[from].IsAway() || v.reports[to].IsAway()
+}
+
 // Path tells everything about a path that Refs of this same view named.
 func (v *View) Path(ref Ref) Path {
 	i, to, family := v.Ends(ref)
 	state := ref.State
 	p := Path{Source: v.members[i].Key, Destination: v.members[to].Key, Family: family, State: state}
-	p.IsAccepted = v.IsAccepted(ref)
+	p.IsAccepted, p.IsExcused = v.IsAccepted(ref), v.IsExcused(ref)
 	for k := range p.Probes {
 		s := &p.Probes[k]
 		s.Loss, s.Forward, s.Return = probe.LossUnknown, probe.LossUnknown, probe.LossUnknown

@@ -35,6 +35,9 @@ func (v *View) destinations(f Filter) (out [Networks]bitset) {
 			from, to := k.Ends()
 			for w := range out[from] {
 				out[from][w] |= v.network[to][w] & v.family[family][w]
+				if f.SkipsExcused {
+					out[from][w] &^= v.left[w]
+				}
 			}
 		}
 	}
@@ -43,7 +46,7 @@ func (v *View) destinations(f Filter) (out [Networks]bitset) {
 
 // scan calls yield with every chosen path from agent i, in order, and reports whether to go on.
 func (s *scanner) scan(i int, yield func(Ref) bool) bool {
-	if s.Source != "" && s.members[i].Node != s.Source {
+	if s.Source != "" && s.members[i].Node != s.Source || s.SkipsExcused && s.reports[i].IsAway() {
 		return true
 	}
 	visit := func(place int) bool {

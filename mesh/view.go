@@ -135,6 +135,8 @@ type Filter struct {
 	Families uint8
 	// SkipsAccepted leaves out the accepted paths.
 	SkipsAccepted bool
+	// SkipsExcused leaves out the paths from and to agents that are away.
+	SkipsExcused bool
 }
 
 // Sets of states, as in Filter.States.

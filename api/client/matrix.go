@@ -29,6 +29,11 @@ type Node struct {
 	Name   string           `json:"name"`
 	Zone   string           `json:"zone"`
 	Agents map[string]Agent `json:"agents"`
+	// Phase is empty while the node is serving. Otherwise its paths are not judged, at most until Until.
+	Phase  string    `json:"phase,omitempty"`
+	Reason string    `json:"reason,omitempty"`
+	Since  time.Time `json:"since,omitzero"`
+	Until  time.Time `json:"until,omitzero"`
 }
 
 // Agent is one agent of a node.
@@ -100,6 +105,8 @@ type Pair struct {
 	Accepted bool `json:"accepted,omitempty"`
 	// Findings are the IDs of those that are about the path and change the verdict, also if the path is ok.
 	Findings []string `json:"findings,omitempty"`
+	// Reason is set if the path is unknown because an end is expected to be absent, or has left.
+	Reason string `json:"reason,omitempty"`
 }
 
 // Probe is one probe of a path; nil where a share is not known. RTT is in ms, 0 where none came back.

@@ -1,7 +1,6 @@
 package show
 
 import (
-	"encoding/json"
 	"fmt"
 
 	"netchecker/mesh"
@@ -22,11 +21,7 @@ func (j *jsonBuf) acceptedCounts(c mesh.Counts) {
 // acceptedEntries adds the entries of the accepted findings, if there are any.
 func (j *jsonBuf) acceptedEntries(v *mesh.View) {
 	if entries := v.Acceptance().Entries; len(entries) > 0 {
-		body, err := json.Marshal(entries)
-		if err != nil {
-			panic(err) // they are plain data
-		}
-		j.b = append(append(j.b, `,"accepted_entries":`...), body...)
+		j.b = append(append(j.b, `,"accepted_entries":`...), mustJSON(entries)...)
 	}
 }
 
@@ -43,7 +38,7 @@ func isAccepted(v *mesh.View, agent mesh.Key, s *probe.Service) bool {
 }
 
 func (m *Matrix) isSilenceAccepted(a *mesh.AgentView) bool {
-	return a.Report != mesh.Reporting && m.View.Acceptance().Silent[a.Key]
+	return a.Report != mesh.Reporting && !a.Report.IsAway() && m.View.Acceptance().Silent[a.Key]
 }
 
 // acceptedText ends a line about something that is accepted.

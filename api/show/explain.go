@@ -20,9 +20,13 @@ type Explanation struct {
 	Node        string `json:"node,omitempty"`
 	Source      string `json:"source,omitempty"`
 	Destination string `json:"destination,omitempty"`
-	// State is that of the worst of the paths concerned. That of a node leaves out the accepted ones.
+	// State is that of the worst of the paths concerned. That of a node leaves out the accepted and excused ones.
 	State    string             `json:"state"`
 	Findings []diagnose.Finding `json:"findings"`
+	// AbsentNodes are those of the nodes concerned that are not serving.
+	AbsentNodes verdict.AbsentNodes `json:"absent_nodes,omitempty"`
+	// ExcusedPaths are among the unknown ones of Counts.
+	ExcusedPaths int `json:"excused_paths,omitempty"`
 	// Counts are the paths concerned, by kind and direction: from and to the node, or from source to
 	// destination ("from") and back ("to").
 	Counts []PathCounts `json:"counts"`
@@ -81,7 +85,7 @@ type AgentSummary struct {
 // maxExplained bounds the paths of an explanation.
 const maxExplained = 200
 
-// Explain lays out what is known of e.Node, or of the pair of e.Source and e.Destination, which must be agents' nodes
+// Explain lays out what is known of e.Node, or of the pair of e.Source and e.Destination, which must be nodes
 // of the view.
 func (e *Explanation) Explain(view *mesh.View, open []diagnose.Finding, readings *Readings) {
 	// Lists are empty in JSON, not null.
@@ -89,6 +93,9 @@ func (e *Explanation) Explain(view *mesh.View, open []diagnose.Finding, readings
 	e.Agents, e.Different, e.Same = []AgentSummary{}, []Difference{}, []Sameness{}
 	agents := view.Agents()
 	e.GeneratedAt = view.Generated.UTC()
+	e.AbsentNodes = slices.DeleteFunc(verdict.AbsentNodesOf(view), func(n verdict.AbsentNode) bool {
+		return !slices.Contains(e.nodes(), n.Name)
+	})
 	e.find(open)
 	e.paths(view, verdict.MarksOf(view, e.Findings))
 	e.routes(agents)
@@ -135,27 +142,27 @@ func (e *Explanation) paths(view *mesh.View, marks verdict.Marks) {
 		ways = ways[:1]
 	}
 	e.State = e.count(view, ways).String()
-	for _, isAccepted := range [...]bool{false, true} {
+	for group := range pathGroups {
 		for _, states := range lists {
 			for i, way := range ways {
 				way.States = states
-				e.list(view, marks, way, i == 1, isAccepted)
+				e.list(view, marks, way, i == 1, group)
 			}
 		}
 	}
 }
 
-// list adds the chosen paths that are accepted, or the others.
-func (e *Explanation) list(view *mesh.View, marks verdict.Marks, way mesh.Filter, isBack, isAccepted bool) {
+// list adds the chosen paths of a group.
+func (e *Explanation) list(view *mesh.View, marks verdict.Marks, way mesh.Filter, isBack bool, group pathGroup) {
 	for ref := range view.Refs(way) {
 		switch from, _, _ := view.Ends(ref); {
-		case view.IsAccepted(ref) != isAccepted:
+		case groupOf(view, ref) != group:
 		case e.Node != "" && isBack && view.Agent(from).Node == e.Node: // it was listed as from
 		case len(e.Pairs) == maxExplained:
 			e.PairsLeftOut++
 		default:
-			j, p := &jsonBuf{}, view.Path(ref)
-			j.pair(&p, marks)
+			j := &jsonBuf{}
+			j.pair(view, ref, marks)
 			e.Pairs = append(e.Pairs, j.b)
 		}
 	}
@@ -173,7 +180,11 @@ func (e *Explanation) count(view *mesh.View, ways []mesh.Filter) probe.State {
 				continue // it was counted as from
 			}
 			counts[mesh.KindOf(view.Agent(from).Network, view.Agent(to).Network)][ref.State]++
-			if !view.IsAccepted(ref) || e.Node == "" {
+			group := groupOf(view, ref)
+			if group == excusedPaths {
+				e.ExcusedPaths++
+			}
+			if group == judgedPaths || e.Node == "" {
 				worst, any = probe.Worst(worst, ref.State), true
 			}
 		}

@@ -2,7 +2,6 @@ package show
 
 import (
 	"bytes"
-	"encoding/json"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
+	"netchecker/api/verdict"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
@@ -31,21 +31,25 @@ type Frame struct {
 	base uint64
 	At   time.Time
 	// now is what every message says: the moment, the state, the counts and the coverage.
-	now                 []byte
-	names               []string
-	nodes, findings     []byte
-	nodesAt, findingsAt uint64
-	marks               []byte
-	marksAt             uint64
-	rows                []frameRow
-	targets             []target
-	accepted            *mesh.PathMask
+	now      []byte
+	names    []string
+	parts    [4]framePart
+	rows     []frameRow
+	targets  []target
+	accepted *mesh.PathMask
 	// hasFamilies says that the mesh has both address families.
 	hasFamilies bool
 
 	mu       sync.Mutex // guards the two below
 	messages map[uint64][]byte
 	zips     map[uint64][]byte
+}
+
+// framePart is a member of a message that is sent only if it has changed.
+type framePart struct {
+	key     string
+	body    []byte
+	version uint64
 }
 
 // frameRow is the row of one node.
@@ -89,18 +93,19 @@ func DrawFrame(m *Matrix, prev *Frame) *Frame {
 	f := &Frame{At: m.View.Generated, names: d.names, targets: d.targets, Version: prev.Version, base: prev.base,
 		messages: map[uint64][]byte{}, zips: map[uint64][]byte{}}
 	f.drawRows(d, prev)
-	f.nodes, f.findings, f.now = d.nodesJSON(f.rows), findingsJSON(m.Findings), nowJSON(m)
+	f.now = nowJSON(m)
+	f.parts = [...]framePart{
+		{key: "nodes", body: d.nodesJSON(f.rows)},
+		{key: "findings", body: findingsJSON(m.Findings)},
+		{key: "marks", body: marksJSON(m.Marks)},
+		{key: "absent_nodes", body: mustJSON(verdict.AbsentNodesOf(m.View))},
+	}
 	changed := func() uint64 { f.Version = prev.Version + 1; return f.Version }
-	f.nodesAt, f.findingsAt = prev.nodesAt, prev.findingsAt
-	if !bytes.Equal(f.nodes, prev.nodes) {
-		f.nodesAt = changed()
-	}
-	if !bytes.Equal(f.findings, prev.findings) {
-		f.findingsAt = changed()
-	}
-	f.marks, f.marksAt = marksJSON(m.Marks), prev.marksAt
-	if !bytes.Equal(f.marks, prev.marks) {
-		f.marksAt = changed()
+	for i := range f.parts {
+		f.parts[i].version = prev.parts[i].version
+		if !bytes.Equal(f.parts[i].body, prev.parts[i].body) {
+			f.parts[i].version = changed()
+		}
 	}
 	if !slices.Equal(f.names, prev.names) || prev.rows == nil || f.hasFamilies != prev.hasFamilies {
 		f.base = changed()
@@ -139,14 +144,10 @@ func (f *Frame) drawRows(d *drawing, prev *Frame) {
 // sizeSince is about how long the message is for somebody who has a version.
 func (f *Frame) sizeSince(have uint64) int {
 	n := len(f.now)
-	if f.nodesAt > have {
-		n += len(f.nodes)
-	}
-	if f.findingsAt > have {
-		n += len(f.findings)
-	}
-	if f.marksAt > have {
-		n += len(f.marks)
+	for _, part := range f.parts {
+		if part.version > have {
+			n += len(part.body)
+		}
 	}
 	for i := range f.rows {
 		if r := &f.rows[i]; r.version > have || have == 0 {
@@ -198,14 +199,10 @@ func (f *Frame) message(have uint64) []byte {
 		b = strconv.AppendUint(b, have, 10)
 	}
 	b = append(append(b, ','), f.now...)
-	if f.nodesAt > have {
-		b = append(append(b, `,"nodes":`...), f.nodes...)
-	}
-	if f.findingsAt > have {
-		b = append(append(b, `,"findings":`...), f.findings...)
-	}
-	if f.marksAt > have {
-		b = append(append(b, `,"marks":`...), f.marks...)
+	for _, part := range f.parts {
+		if part.version > have {
+			b = append(append(b, `,"`+part.key+`":`...), part.body...)
+		}
 	}
 	b = f.appendRows(append(b, `,"rows":`...), have, func(r *frameRow) []byte { return r.runs })
 	if f.hasFamilies {
@@ -263,7 +260,7 @@ func nowJSON(m *Matrix) []byte {
 	j := &jsonBuf{}
 	j.raw(`"generated_at":`)
 	j.time(v.Generated)
-	j.verdict(m.Verdict)
+	j.members(mustJSON(m.Verdict.Fields()))
 	j.raw(`,"state":"` + gaps.Limit(v.State()).String() + `","agents":{"expected":`)
 	expected, reporting, oldest := 0, 0, time.Time{}
 	for i := range v.Len() {
@@ -320,11 +317,7 @@ func findingsJSON(list []diagnose.Finding) []byte {
 	for i := range list {
 		graded[i] = gradedFinding{&list[i], list[i].Grade()}
 	}
-	body, err := json.Marshal(graded)
-	if err != nil {
-		panic(err) // the matrix's own answer would say so; a finding is plain data
-	}
-	return body
+	return mustJSON(graded)
 }
 
 // firstVersion is the version before a server's first frame. One from before a restart must not pass

@@ -63,7 +63,7 @@ type target struct {
 	node     int32
 	network  mesh.Network
 	families uint8
-	hasLeft  bool
+	isAway   bool
 }
 
 // blankKey is what of a source decides how its row looks when it has no complaint: for each network
@@ -95,7 +95,7 @@ func newDrawing(v *mesh.View) *drawing {
 		n := len(d.names) - 1
 		state, _ := v.Reported(i)
 		d.agents[n][a.Network] = i
-		d.targets[i] = target{node: int32(n), network: a.Network, hasLeft: state.IsAway()}
+		d.targets[i] = target{node: int32(n), network: a.Network, isAway: state.IsAway()}
 		for f := range mesh.Family(mesh.Families) {
 			if a.Addr(f).IsValid() {
 				d.targets[i].families |= 1 << f
@@ -212,10 +212,10 @@ func (d *drawing) blank(key blankKey) *blank {
 			mark := uint16(markNone)
 			if i := d.agents[n][to]; i >= 0 && d.families(i)&key[from].families != 0 {
 				mark = markOK
-				if !key[from].knows || d.targets[i].hasLeft {
+				if !key[from].knows || d.targets[i].isAway {
 					mark = markUnknown
 				}
-				if key[from].isSilenceAccepted && !d.targets[i].hasLeft {
+				if key[from].isSilenceAccepted && !d.targets[i].isAway {
 					mark = markAccepted
 				}
 			}
@@ -243,7 +243,7 @@ func (d *drawing) complain(i int, hasDoubt bool) {
 		if accepts != nil && state != probe.OK && accepts(place, state) {
 			mark = markAccepted
 		}
-		if to := &d.targets[place>>1]; !to.hasLeft { // one that left is unknown, whatever is said of it
+		if to := &d.targets[place>>1]; !to.isAway { // one that is away is unknown, whatever is said of it
 			shift, cell := shifts[to.network&1]&15, &d.cells[to.node]
 			old := *cell >> shift & 7
 			*cell ^= (worseMark(old, mark) ^ old) << shift
@@ -335,10 +335,11 @@ func (d *drawing) nodesJSON(rows []frameRow) []byte {
 			}
 			state, _ := d.v.Reported(i)
 			j.raw(`,"` + mesh.Network(network).String() + `":{"state":"` + state.String() + `"`)
+			j.reason(agentReason(d.v, i))
 			if d.v.IsSilenceAccepted(i) {
 				j.raw(acceptedKey)
 			}
-			if row, via := d.v.RowOf(i); row != nil {
+			if row, via := d.v.RowOf(i); row != nil && !state.IsAway() {
 				if via != "" {
 					j.raw(`,"via":`)
 					j.text(via)

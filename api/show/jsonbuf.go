@@ -47,6 +47,21 @@ func (j *jsonBuf) text(s string) {
 	j.b = append(append(append(j.b, '"'), s...), '"')
 }
 
+// mustJSON encodes plain data, which cannot fail.
+func mustJSON[T any](data T) []byte {
+	body, err := json.Marshal(data)
+	if err != nil {
+		panic(err)
+	}
+	return body
+}
+
+// members appends those of an encoded object, after a comma.
+func (j *jsonBuf) members(object []byte) {
+	j.raw(",")
+	j.b = append(j.b, object[1:len(object)-1]...)
+}
+
 // time appends a time in UTC, null for the zero time.
 func (j *jsonBuf) time(t time.Time) {
 	if t.IsZero() {

@@ -65,6 +65,9 @@ func (d *drawing) roundTrips(n int, kind mesh.PathKind, out []byte) {
 		if p == mesh.NoPlace || int(p>>1) == i || d.only>>(p&1)&1 == 0 || d.v.Agent(int(p>>1)).Network != to {
 			continue
 		}
+		if d.targets[p>>1].isAway {
+			continue
+		}
 		c, node := row.Cell(at), d.targets[p>>1].node
 		if c.ProbeState(probe.UDP) != probe.Failing { // of what fails it is of earlier
 			out[node] = max(out[node], c.RTT[probe.UDP])

@@ -2,7 +2,6 @@ package show
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -13,13 +12,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 )
 
-func marksJSON(marks verdict.Marks) []byte {
-	body, err := json.Marshal(append(verdict.Marks{}, marks...))
-	if err != nil {
-		panic(err) // they are plain data
-	}
-	return body
-}
+func marksJSON(marks verdict.Marks) []byte { return mustJSON(append(verdict.Marks{}, marks...)) }
 
 // pairFindings adds the IDs of the findings about a path, if there are any.
 func (j *jsonBuf) pairFindings(ids []string) {

@@ -20,7 +20,7 @@ func (m *Matrix) WriteJSON(w io.Writer) error {
 	j := &jsonBuf{b: make([]byte, 0, chunk+chunk/4), out: w}
 	j.raw(`{"generated_at":`)
 	j.time(m.View.Generated)
-	j.verdict(m.Verdict)
+	j.members(mustJSON(m.Verdict.Fields()))
 	j.raw(`,"state":"`)
 	j.raw(m.Coverage.Limit(m.View.State()).String())
 	j.raw(`","nodes":[`)
@@ -35,6 +35,10 @@ func (m *Matrix) WriteJSON(w io.Writer) error {
 	}
 	j.raw(`,"marks":`)
 	j.b = append(j.b, marksJSON(m.Marks)...)
+	if absent := verdict.AbsentNodesOf(m.View); len(absent) > 0 {
+		j.raw(`,"absent_nodes":`)
+		j.b = append(j.b, mustJSON(absent)...)
+	}
 	j.coverage(m.Coverage)
 	j.acceptedEntries(m.View)
 	j.raw("}\n")
@@ -70,6 +74,9 @@ func (m *Matrix) nodesJSON(j *jsonBuf) {
 		j.raw(`,"zone":`)
 		zone := slices.IndexFunc(m.Agents[i:end], func(a mesh.AgentView) bool { return a.Zone != "" })
 		j.text(m.Agents[i+max(zone, 0)].Zone)
+		if absence, isAbsent := m.View.Absences().Nodes[first.Node]; isAbsent {
+			j.members(mustJSON(verdict.AbsenceOf(absence)))
+		}
 		if facts, known := m.Nodes[first.Node]; known && !facts.Gone {
 			j.raw(`,"schedulable":` + strconv.FormatBool(!facts.Cordoned))
 			j.raw(`,"ready":` + strconv.FormatBool(!facts.NotReady))
@@ -110,7 +117,7 @@ func (m *Matrix) agent(j *jsonBuf, a *mesh.AgentView) {
 	if m.isSilenceAccepted(a) {
 		j.raw(acceptedKey)
 	}
-	if m.Leaving[a.Name] {
+	if m.isTerminating(a) {
 		j.raw(`,"terminating":true`)
 	}
 	if a.Doubt != 0 {
@@ -138,11 +145,14 @@ func (m *Matrix) agent(j *jsonBuf, a *mesh.AgentView) {
 
 func (m *Matrix) services(j *jsonBuf, opening string, a *mesh.AgentView, list []probe.Service) {
 	j.raw(opening)
-	for i := range list {
+	for i, s := range list {
 		if i > 0 {
 			j.raw(",")
 		}
-		j.service(&list[i], a.LastReport, isAccepted(m.View, a.Key, &list[i]))
+		if a.Report.IsAway() {
+			s = withoutResult(s)
+		}
+		j.service(&s, a.LastReport, isAccepted(m.View, a.Key, &s))
 	}
 	j.raw("]")
 }
@@ -191,19 +201,20 @@ func (j *jsonBuf) service(s *probe.Service, at time.Time, isAccepted bool) {
 
 func (m *Matrix) pairs(j *jsonBuf) {
 	first := true
-	for p := range m.View.Paths(m.Filter) {
+	for ref := range m.View.Refs(m.Filter) {
 		if !first {
 			j.raw(",")
 		}
 		first = false
-		j.pair(&p, m.Marks)
+		j.pair(m.View, ref, m.Marks)
 		if !j.flush(false) {
 			return
 		}
 	}
 }
 
-func (j *jsonBuf) pair(p *mesh.Path, marks verdict.Marks) {
+func (j *jsonBuf) pair(v *mesh.View, ref mesh.Ref, marks verdict.Marks) {
+	p := new(v.Path(ref))
 	j.raw(`{"source":`)
 	j.text(p.Source.Node)
 	j.raw(`,"destination":`)
@@ -219,6 +230,7 @@ func (j *jsonBuf) pair(p *mesh.Path, marks verdict.Marks) {
 	if p.IsAccepted {
 		j.raw(acceptedKey)
 	}
+	j.reason(pathReason(v, ref))
 	j.pairFindings(marks.Faults(p))
 	j.raw(`,"probes":`)
 	j.probes(p)

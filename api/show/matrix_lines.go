@@ -1,6 +1,7 @@
 package show
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -12,18 +13,28 @@ import (
 )
 
 // textPaths lists the paths, the worst first and the accepted ones last. What an agent that does not report would say
-// of its paths is one line.
+// of its paths is one line. Excused paths follow only if a state or a single pair was asked for.
 func (m *Matrix) textPaths(w io.Writer) {
 	l := &pathLines{m: m, w: w, hasIPv6: m.View.HasFamily(mesh.IPv6)}
-	l.list(m.View.Counts(), false)
-	l.list(m.View.AcceptedCounts(), true)
+	l.list(m.View.Counts(), judgedPaths)
+	l.list(m.View.AcceptedCounts(), acceptedPaths)
+	unlisted := m.View.CountExcused()
+	if unlisted > 0 && (m.Filter.States != NotOK || m.Filter.Source != "" && m.Filter.Destination != "") {
+		l.list(m.View.Counts(), excusedPaths)
+		unlisted = 0
+	}
 	switch {
 	case len(m.Agents) == 0:
 		io.WriteString(w, "no agent is known yet\n")
+	case l.n == 0 && unlisted > 0:
+		io.WriteString(w, "among the judged paths, "+none(m.Filter)+"\n")
 	case l.n == 0:
 		io.WriteString(w, none(m.Filter)+"\n")
 	case l.isFull:
 		io.WriteString(w, "… and more: format=csv has them all\n")
+	}
+	if unlisted > 0 {
+		fmt.Fprintf(w, "not listed: %d unknown paths of agents that are excused or have left\n", unlisted)
 	}
 }
 
@@ -50,17 +61,18 @@ type pathLines struct {
 	hasIPv6 bool // lines then name their family
 }
 
-// list writes the paths that are accepted, or the others.
-func (l *pathLines) list(counts [mesh.PathKinds]mesh.Counts, isAccepted bool) {
+// list writes the paths of a group.
+func (l *pathLines) list(counts [mesh.PathKinds]mesh.Counts, group pathGroup) {
 	for _, state := range [...]probe.State{probe.Failing, probe.Degraded, probe.Unknown, probe.OK} {
 		filter := l.m.Filter
 		occurs := slices.ContainsFunc(counts[:], func(c mesh.Counts) bool { return c.ByState[state] > 0 })
 		if l.isFull || !occurs || filter.States != 0 && filter.States&mesh.WantState(state) == 0 {
 			continue
 		}
-		filter.States, filter.SkipsAccepted = mesh.WantState(state), !isAccepted
+		filter.States = mesh.WantState(state)
+		filter.SkipsAccepted, filter.SkipsExcused = group != acceptedPaths, group != excusedPaths
 		for ref, count := range l.m.View.FoldedByName(filter) {
-			if l.m.View.IsAccepted(ref) != isAccepted {
+			if groupOf(l.m.View, ref) != group {
 				continue
 			}
 			if l.path(ref, count); l.isFull {
@@ -75,15 +87,19 @@ func (l *pathLines) path(ref mesh.Ref, count int) {
 	from, _, _ := l.m.View.Ends(ref)
 	p := l.m.View.Path(ref)
 	if a := &l.m.Agents[from]; a.Report != mesh.Reporting {
+		if p.IsExcused && !a.Report.IsAway() {
+			return // the agent has its line already
+		}
 		why := "nobody fresh reports them: the agent is " + a.Report.String() + acceptedText(p.IsAccepted)
-		l.line(probe.Unknown, a.Key.String(), fmt.Sprintf("%d paths", count), p.Since, why)
+		l.line(probe.Unknown, a.Key.String(), fmt.Sprintf("%d paths", count), p.Since,
+			cmp.Or(agentReason(l.m.View, from), why))
 		return
 	}
 	kind := p.Kind().String()
 	if l.hasIPv6 {
 		kind += [mesh.Families]string{" v4", " v6"}[p.Family]
 	}
-	text := pathText(&p) + acceptedText(p.IsAccepted)
+	text := cmp.Or(pathReason(l.m.View, ref), pathText(&p)) + acceptedText(p.IsAccepted)
 	if p.State == probe.OK && len(l.m.Marks.Faults(&p)) > 0 {
 		text += " (in a finding)"
 	}

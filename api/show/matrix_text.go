@@ -39,6 +39,7 @@ func (m *Matrix) WriteText(out io.Writer) error {
 	}
 	m.textAgents(w)
 	m.textPaths(w)
+	m.textAbsences(w)
 	w.Flush() // a reader who went away needs no error
 	return nil
 }
@@ -54,12 +55,14 @@ func (m *Matrix) nodeNames() []string {
 }
 
 func (m *Matrix) textSummary(w io.Writer, nodes int) {
-	var byReport [4]int
+	var byReport [mesh.ReportExcused + 1]int
 	for i := range m.Agents {
-		byReport[m.Agents[i].Report&3]++
+		byReport[m.Agents[i].Report]++
 	}
 	var parts strings.Builder
-	for _, r := range [...]mesh.ReportState{mesh.Reporting, mesh.ReportStale, mesh.ReportAbsent, mesh.ReportLeft} {
+	for _, r := range [...]mesh.ReportState{
+		mesh.Reporting, mesh.ReportStale, mesh.ReportAbsent, mesh.ReportLeft, mesh.ReportExcused,
+	} {
 		if byReport[r] > 0 || r == mesh.Reporting {
 			fmt.Fprintf(&parts, ", %d %s", byReport[r], r)
 		}
@@ -170,6 +173,9 @@ func (m *Matrix) textAgents(w io.Writer) {
 	node := ""
 	for _, i := range m.View.ByName() {
 		a := &m.Agents[i]
+		if _, isAbsent := m.View.Absences().Nodes[a.Node]; isAbsent {
+			continue // textAbsences lists it
+		}
 		if node != a.Node {
 			if text := nodeText(m.Nodes[a.Node]); text != "" {
 				note(a.Node, text)
@@ -188,19 +194,24 @@ func (m *Matrix) textAgents(w io.Writer) {
 // agentTexts says what is unusual about an agent, a line each.
 func (m *Matrix) agentTexts(a *mesh.AgentView) (out []string) {
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
-	if m.Leaving[a.Name] {
+	if m.isTerminating(a) {
 		say("terminating")
 	}
 	if a.Report != mesh.Reporting {
-		last := "never reported"
+		last := ""
 		if !a.LastReport.IsZero() {
-			last = "last report " + m.ago(a.LastReport)
+			last = ", last report " + m.ago(a.LastReport)
+		} else if !a.Report.IsAway() { // the history does not keep the time
+			last = ", never reported"
 		}
 		who := a.Name
 		if address := addressOf(a); address != "" {
 			who += " at " + address
 		}
-		say("%s, %s (%s)%s", a.Report, last, who, acceptedText(m.isSilenceAccepted(a)))
+		say("%s%s (%s)%s", a.Report, last, who, acceptedText(m.isSilenceAccepted(a)))
+	}
+	if a.Report.IsAway() {
+		return out
 	}
 	if a.Doubt != 0 {
 		say("doubts its own measurements: %s", a.Doubt)
@@ -231,7 +242,7 @@ func (m *Matrix) unproven() string {
 	}
 	var names []string
 	for _, i := range m.View.ByName() {
-		if a := &m.Agents[i]; a.Life == mesh.Alive && a.Badge.Proof != mesh.Proven {
+		if a := &m.Agents[i]; a.Life == mesh.Alive && a.Badge.Proof != mesh.Proven && !a.Report.IsAway() {
 			names = append(names, a.Key.String())
 		}
 	}

@@ -84,7 +84,7 @@ func summarise(view *mesh.View, node string, resultsOf func(*mesh.AgentView) []p
 	byKey, agents := map[key]*ServiceSummary{}, view.Agents()
 	for i := range agents {
 		a := &agents[i]
-		if a.Report.IsAway() || node != "" && a.Node != node {
+		if node == "" && a.Report.IsAway() || node != "" && a.Node != node {
 			continue
 		}
 		for _, s := range resultsOf(a) {

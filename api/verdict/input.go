@@ -14,6 +14,11 @@ type Input struct {
 	// Paths counts those that are not accepted by their state, and AcceptedPaths the others.
 	Paths         [probe.States]int
 	AcceptedPaths int
+	// ExcusedPaths are those of the unknown paths that PathState leaves out.
+	ExcusedPaths int
+	AbsentNodes  AbsentNodes
+	// WithExcusedAgents names the other nodes that have an excused agent. The history keeps no more of an absence.
+	WithExcusedAgents []string
 	// ReportingNodes have an agent that reports, and AcceptedSilentNodes one that need not.
 	ReportingNodes, AcceptedSilentNodes int
 	// Findings may include closed ones, which are ignored.
@@ -41,6 +46,7 @@ func InputOf(view *mesh.View, findings []diagnose.Finding) Input {
 	in := Input{
 		PathState: view.State(), Findings: findings, Entries: acceptance.Entries, ReloadNote: acceptance.ReloadNote,
 		CausesOutage: acceptance.CausesOutage,
+		ExcusedPaths: view.CountExcused(), AbsentNodes: AbsentNodesOf(view), WithExcusedAgents: withExcusedAgents(view),
 	}
 	accepted := view.AcceptedCounts()
 	for kind, counts := range view.Counts() {

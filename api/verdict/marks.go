@@ -21,13 +21,14 @@ type Mark struct {
 	// Kinds are the names of kinds of paths. Family is "" for both.
 	Kinds  []string `json:"paths"`
 	Family string   `json:"family,omitempty"`
-	// IncludesOK adds the paths between nodes that are ok. Otherwise the set has only those that are not.
+	// IncludesOK adds the paths between nodes that are ok. Otherwise the set has only those that are not. It never
+	// has an excused path.
 	IncludesOK bool `json:"includes_ok"`
 }
 
 // Has reports whether a path is in the set.
 func (m *Mark) Has(p *mesh.Path) bool {
-	if p.State == probe.OK && (!m.IncludesOK || p.Source.Node == p.Destination.Node) {
+	if p.IsExcused || p.State == probe.OK && (!m.IncludesOK || p.Source.Node == p.Destination.Node) {
 		return false
 	}
 	return hasNode(m.Destinations, p.Destination.Node) && hasNode(m.Sources, p.Source.Node) &&

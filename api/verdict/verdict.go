@@ -110,6 +110,8 @@ func (in *Input) fault() (Reason, string) {
 // uncertainty describes why a fault could go unnoticed. The reason is "" if none could.
 func (in *Input) uncertainty() (Reason, string) {
 	switch {
+	case in.totalPaths() == in.ExcusedPaths && len(in.AbsentNodes) > 0:
+		return ByPaths, "no path between serving nodes is known" + in.absenceClauses()
 	case in.totalPaths() == 0:
 		return ByPaths, "no path is known"
 	case in.Coverage.Blocker() != "":
@@ -128,9 +130,14 @@ func (in *Input) uncertainty() (Reason, string) {
 
 func (in *Input) okSummary() string {
 	text := fmt.Sprintf("%d paths between %d nodes", in.Paths[probe.OK], in.ReportingNodes)
+	absences := in.absenceClauses()
 	if unknown := in.Paths[probe.Unknown]; unknown > 0 { // PathState leaves out only these
-		text += fmt.Sprintf("; %d more are unknown because agents have left", unknown)
+		text += fmt.Sprintf("; %d more are unknown", unknown)
+		if absences == "" {
+			text += " because agents have left"
+		}
 	}
+	text += absences
 	if findings := in.acceptedFindings(); findings+in.AcceptedPaths+in.AcceptedSilentNodes > 0 {
 		text += fmt.Sprintf("; accepted findings: %d, paths: %d, nodes without reports: %d",
 			findings, in.AcceptedPaths, in.AcceptedSilentNodes)
@@ -156,5 +163,5 @@ func (in *Input) notes() (notes []string) {
 	if in.PodsErr != nil {
 		notes = append(notes, fmt.Sprintf("The list of agents may be out of date: %v.", in.PodsErr))
 	}
-	return notes
+	return append(notes, in.AbsentNodes.notes()...)
 }

@@ -1,0 +1,78 @@
+package api
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"netchecker/api/wire"
+	"netchecker/mesh"
+)
+
+// absenceKept is how long the end of an absence is remembered.
+const absenceKept = time.Hour
+
+// lastAbsences records when each node was last absent. A node is serving again as soon as its paths work, but the next
+// report of its agents may take an interval.
+type lastAbsences struct {
+	mu     sync.Mutex
+	byNode map[string]time.Time
+}
+
+func (l *lastAbsences) observe(view *mesh.View) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.byNode == nil {
+		l.byNode = map[string]time.Time{}
+	}
+	maps.DeleteFunc(l.byNode, func(_ string, at time.Time) bool { return view.Generated.Sub(at) > absenceKept })
+	for node := range view.Absences().Nodes {
+		l.byNode[node] = view.Generated
+	}
+}
+
+// excuses reports whether the verdict does without the report of a pod.
+func (l *lastAbsences) excuses(view *mesh.View, pod ExpectedPod, interval time.Duration) bool {
+	_, isNodeAbsent := view.Absences().Nodes[pod.Node]
+	_, isAgentAbsent := view.Absences().Agents[pod.Name]
+	if isNodeAbsent || isAgentAbsent {
+		return true
+	}
+	if i, isKnown := view.Find(pod.Key); isKnown {
+		if state, _ := view.Reported(i); state != mesh.Reporting {
+			return false // it has not returned
+		}
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return view.Generated.Sub(l.byNode[pod.Node]) <= 2*interval
+}
+
+// withoutExcused returns the attendance in which the missing reports that an absence excuses are not due.
+func (s *Server) withoutExcused(all *attendance, view *mesh.View) *attendance {
+	isMissing := map[string]bool{}
+	for _, name := range slices.Concat(all.absent, all.outdated, all.unsure.names) {
+		isMissing[name] = true
+	}
+	if len(isMissing) == 0 {
+		return all
+	}
+	a := &attendance{at: all.at, pods: slices.Clone(all.pods)}
+	isExcused, common := map[string]bool{}, commonInterval(all.records)
+	for i, pod := range a.pods {
+		if !isMissing[pod.Name] {
+			continue
+		}
+		interval := common
+		if at, hasReported := find(all.records, pod.Name); hasReported {
+			interval = all.records[at].Interval()
+		}
+		if s.lastAbsences.excuses(view, pod, interval) {
+			isExcused[pod.Name], a.pods[i].Due = true, false
+		}
+	}
+	a.records = slices.DeleteFunc(slices.Clone(all.records), func(r *wire.Record) bool { return isExcused[r.Name] })
+	a.absent, a.outdated, a.unsure = s.missing(a.records, a.pods, a.at)
+	return a
+}

@@ -1,0 +1,172 @@
+package api_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"netchecker/api"
+	"netchecker/api/show"
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/probe"
+)
+
+var (
+	drained = mesh.Absence{Phase: mesh.PhaseMaintenance, Reason: "it was drained", Since: epoch,
+		Until: epoch.Add(15 * time.Minute)}
+	joining = mesh.Absence{Phase: mesh.PhaseJoining, Reason: "it is new", Since: epoch, Until: epoch.Add(time.Minute)}
+)
+
+func (f *face) setAbsent(nodes map[string]mesh.Absence) {
+	f.matrix.SetAbsences(mesh.Absences{Nodes: nodes}, f.clock())
+}
+
+func (f *face) wantAnswer(t *testing.T, path string, status int, texts ...string) string {
+	t.Helper()
+	got, body := f.get("/api/v1/" + path)
+	if got != status {
+		t.Errorf("%s: status %d, want %d: %.300s", path, got, status, body)
+	}
+	mustContain(t, body, texts...)
+	return body
+}
+
+// withAbsentNodes has three nodes. node1 is in maintenance, with failing paths and DNS. node9 joins without agents.
+func withAbsentNodes(t *testing.T, change func(*api.Config)) *face {
+	f, c := healthy(t, 3, change), newCluster(t, 3)
+	c.sequence = 100
+	for _, a := range c.agents {
+		row := c.row(a, func(to mesh.Key) [probe.Kinds]probe.Status {
+			if to == (mesh.Key{Node: "node1", Network: mesh.Pod}) {
+				return lost(time.Second)
+			}
+			return good()
+		}, func(r *mesh.Row) {
+			if a.Node == "node1" {
+				r.Services = []probe.Service{{Name: "dns", Kind: probe.ServiceDNSUDP, State: probe.Failing}}
+			}
+		})
+		if err := f.matrix.Put(row, "", f.clock()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f.setAbsent(map[string]mesh.Absence{"node1": drained, "node9": joining})
+	return f
+}
+
+func TestAbsence_IsNamedInEveryAnswerAndFailsNone(t *testing.T) {
+	const (
+		summary = "12 paths between 2 nodes; 18 more are unknown; joining: node9; in maintenance: node1"
+		reason  = "node1 is in maintenance: it was drained"
+		fields  = `"phase":"maintenance","reason":"it was drained",` +
+			`"since":"2026-01-01T00:00:00Z","until":"2026-01-01T00:15:00Z"`
+	)
+	f := withAbsentNodes(t, nil)
+	for path, texts := range map[string][]string{
+		"matrix":   {`"verdict":"ok"`, summary, reason, `"zone":"b",` + fields, `{"name":"node9","phase":"joining"`},
+		"overview": {`"verdict":"ok"`, summary, fields, `"state":"excused","reason":"` + reason},
+		"matrix?format=text": {"OK  ", "4 reporting, 2 excused", summary, "not listed: 18 unknown paths",
+			"note: In maintenance: node1 (it was drained). Not judged until 00:15:00 UTC at the latest."},
+		"matrix?format=text&state=unknown": {"node2 -> node1", reason},
+		"explain?node=node1":               {`"node":"node1","state":"unknown"`, fields, reason},
+		"explain?node=node2":               {`"node":"node2","state":"ok"`, `"excused_paths":8`},
+		"explain?node=node9":               {`"node":"node9","state":"unknown"`, `"phase":"joining"`},
+		"services":                         {`"services":[]`},
+		"services?node=node1":              {`"failing":0,"unknown":1`},
+		"latency?path=host-to-host":        {`"rows":["AAAA","AA`},
+	} {
+		body := f.wantAnswer(t, path, 200, texts...)
+		if strings.Contains(body, `"state":"failing"`) || strings.Contains(body, "service dns") {
+			t.Errorf("%s shows a failure: %s", path, body)
+		}
+	}
+}
+
+func TestAbsence_PathsHaveAReasonAndNoFinding(t *testing.T) {
+	f := withAbsentNodes(t, withFindings(diagnose.Finding{
+		ID: "a", Severity: causes.Critical, Paths: []diagnose.Selector{{Source: "node2"}},
+	}))
+	pairs := f.decoded("/api/v1/matrix").Pairs
+	if len(pairs) != 18 {
+		t.Errorf("%d paths are not ok, want 18", len(pairs))
+	}
+	for _, p := range pairs {
+		if p.State != "unknown" || p.Reason == "" || p.Findings != nil || p.Probes["udp"].RTT != 0 {
+			t.Errorf("%+v", p)
+		}
+	}
+}
+
+func TestAbsence_OfManyNodesHidesNoSilentAgent(t *testing.T) {
+	f, c := serve(t, nil), newCluster(t, 60)
+	f.setRoster(c.registry.Roster())
+	for _, a := range c.agents[:len(c.agents)-1] {
+		f.post(rowPath(a), string(c.encode(c.row(a, nil), true)))
+	}
+	absent := map[string]mesh.Absence{}
+	for i := range 1050 {
+		if i < 40 || i > 60 {
+			absent[fmt.Sprint("node", i)] = drained
+		}
+	}
+	f.setAbsent(absent)
+	text := f.wantAnswer(t, "matrix?format=text", 200, "\nunknown   node60/host", "node3 and 1025 more")
+	if lines := strings.Count(text, "\n"); lines > 100 {
+		t.Errorf("%d lines", lines)
+	}
+	var e show.Explanation
+	if err := json.Unmarshal([]byte(f.wantAnswer(t, "explain?node=node50", 200)), &e); err != nil {
+		t.Fatal(err)
+	}
+	mustContain(t, string(e.Pairs[0]), `"source":"node60"`)
+}
+
+func TestVerdict_IsUnknownWithoutAServingNode(t *testing.T) {
+	f := healthy(t, 2, nil)
+	f.setAbsent(map[string]mesh.Absence{"node1": joining, "node2": joining})
+	f.wantAnswer(t, "connectivity_check?matrix=true", 500,
+		"no path between serving nodes is known; joining: node1 and node2")
+}
+
+func TestMatrix_ShowsATerminatingAgentOfTheView(t *testing.T) {
+	f := healthy(t, 2, nil)
+	deleted := mesh.Absence{Phase: mesh.PhaseLeaving, Reason: "its pod is being deleted"}
+	f.matrix.SetAbsences(mesh.Absences{Agents: map[string]mesh.Absence{"agent-pod-1": deleted}}, f.clock())
+	f.wantAnswer(t, "matrix", 200, `"verdict":"ok"`, `"terminating":true`, "; with an excused agent: node1",
+		"the pod agent of node1 is excused: its pod is being deleted")
+}
+
+func TestConnectivityCheck_ExcusesReportsOnlyWithMatrix(t *testing.T) {
+	f, c := healthy(t, 3, nil), newCluster(t, 3)
+	c.sequence = 100
+	// node3 sends no report.
+	pass := func(d time.Duration, withRows []mesh.Agent) {
+		f.pass(d)
+		for _, a := range withRows {
+			f.post(rowPath(a), string(c.encode(c.row(a, nil), true)))
+		}
+		for _, a := range c.agents[:4] {
+			f.post("/api/v1/agents/"+a.Name, oldReport(a.Name, a.Node, 60))
+		}
+	}
+	const outdated = `"Outdated":["agent-host-3","agent-pod-3"]`
+	f.setAbsent(map[string]mesh.Absence{"node3": drained})
+	pass(5*time.Minute, c.agents[:4])
+	f.wantAnswer(t, "connectivity_check", 400, outdated)
+	f.wantAnswer(t, "connectivity_check?matrix=true", 200, "All 4 pods")
+
+	pass(5*time.Minute, c.agents[:4])
+	f.setAbsent(nil)
+	f.wantAnswer(t, "connectivity_check?matrix=true", 400, outdated) // the limit has passed
+
+	pass(time.Minute, c.agents) // the node is back
+	f.wantAnswer(t, "connectivity_check", 400, outdated)
+	f.wantAnswer(t, "connectivity_check?matrix=true", 200)
+
+	pass(time.Minute+time.Second, c.agents)
+	f.wantAnswer(t, "connectivity_check?matrix=true", 400, outdated)
+}
