@@ -16,6 +16,7 @@ import (
 	"netchecker/mesh"
 	core "netchecker/mesh/agent"
 	"netchecker/probe"
+	"netchecker/test/fakekube"
 )
 
 const reportInterval = time.Minute
@@ -33,6 +34,10 @@ type agent struct {
 	predecessor *agent // until it has left
 	// leave is closed when the agent is to go, gone when it has.
 	leave, gone chan struct{}
+	// kill ends the agent without a goodbye.
+	kill context.CancelFunc
+	// keepsPod is set if the successor runs in the same pod, as after a reboot.
+	keepsPod bool
 }
 
 func newAgent(c *cluster, column int, predecessor *agent) *agent {
@@ -47,30 +52,46 @@ func newAgent(c *cluster, column int, predecessor *agent) *agent {
 	if a.self.Network == mesh.Host {
 		a.self.MTU = 1500
 	}
-	a.self.Name = fmt.Sprintf("%s-%d%05d", appOf(a.self.Network), a.revision, nodeOf(column))
+	a.self.Name = fmt.Sprintf("%s-%d%05d", fakekube.DaemonSet(a.self.Network), a.revision, nodeOf(column))
+	if predecessor != nil && predecessor.keepsPod {
+		a.self.Name, a.self.IPv4 = predecessor.self.Name, predecessor.self.IPv4
+	}
 	return a
 }
 
-// appOf returns the name of a network's DaemonSet.
-func appOf(network mesh.Network) string {
-	if network == mesh.Host {
-		return "netchecker-agent-hostnet"
+// stop has the agent say goodbye, unless it has ended, and waits for its end.
+func (a *agent) stop() {
+	select {
+	case <-a.gone:
+	default:
+		close(a.leave)
+		<-a.gone
 	}
-	return "netchecker-agent"
+}
+
+// remove stops the agent and deletes its pod, unless the successor needs that.
+func (a *agent) remove() {
+	if kube := a.cluster.kube; kube != nil && !a.keepsPod {
+		kube.TerminatePod(a.self.Name)
+		defer kube.DeletePod(a.self.Name)
+	}
+	a.stop()
 }
 
 // run replaces the predecessor and then reports to all servers, until ctx ends or the agent is to leave.
 func (a *agent) run(ctx context.Context) {
 	defer close(a.gone)
 	if a.predecessor != nil {
-		close(a.predecessor.leave)
-		<-a.predecessor.gone
+		a.predecessor.remove()
 		a.predecessor = nil
 	}
 	c := a.cluster
 	identity := a.connect()
 	defer a.client.Close()
-	c.kube.createPod(a.self)
+	if c.kube != nil {
+		c.kube.CreatePod(a.self.Name, a.self.Key)
+		c.kube.RunPod(a.self.Name, a.self.IPv4)
+	}
 	c.members.join(a.self, identity())
 	var links sync.WaitGroup
 	for _, s := range c.servers {
@@ -80,13 +101,12 @@ func (a *agent) run(ctx context.Context) {
 	links.Wait()
 	if ctx.Err() == nil {
 		c.members.leave(a.self, identity())
-		c.kube.deletePod(a.self.Name)
 	}
 }
 
 // connect makes the agent's key and client. It returns a function for what the agent proves in gossip.
 func (a *agent) connect() func() *mesh.Identity {
-	c, seed := a.cluster, sha256.Sum256([]byte(a.self.Name))
+	c, seed := a.cluster, sha256.Sum256(fmt.Append(nil, a.self.Name, a.revision))
 	a.private = ed25519.NewKeyFromSeed(seed[:])
 	cfg := client.Config{Name: a.self.Name, Agent: a.self.Key, Boot: a.self.Boot, Local: a.self.IPv4,
 		Private: a.private, Keys: c.secrets.keys, MeshKeys: c.secrets.meshKeys, Codec: c.codec}

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"net/http/httptrace"
+	"net/netip"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	"netchecker/probe/service"
+	"netchecker/test/fakekube"
 )
 
 // serviceText are the services that the server has all agents probe. Their results are made up.
@@ -23,7 +25,7 @@ type cluster struct {
 	secrets    *secrets
 	servers    []*server
 	members    *members
-	kube       *apiServer // nil with -auth secret
+	kube       *fakekube.Server // nil with -auth secret
 	references [groups]*reference
 	table      *mesh.Table // of all columns
 	codec      *mesh.Codec
@@ -81,6 +83,11 @@ func newCluster(cfg *config, secrets *secrets) (c *cluster, err error) {
 	return c, err
 }
 
+func (c *cluster) isOff(addr netip.Addr) bool {
+	f := c.fault.Load()
+	return f.isOff && f.isApart(c.groupOf(mesh.Networks*nodeAt(addr)))
+}
+
 // probe runs the references until ctx ends.
 func (c *cluster) probe(ctx context.Context) {
 	for at := time.Now(); ctx.Err() == nil; {
@@ -122,18 +129,20 @@ func (c *cluster) publish() {
 	r := &roster{Roster: c.registry.Roster(), boots: make([]uint64, c.columns())}
 	r.known, r.index = r.Known(nil), mesh.IndexOf(r.Roster)
 	for i := range r.Agents {
-		r.boots[c.columnOf[r.Agents[i].ID()]] = r.Agents[i].Boot
+		if m := &r.Agents[i]; m.Life != mesh.Left {
+			r.boots[c.columnOf[m.ID()]] = m.Boot
+		}
 	}
 	c.roster.Store(r)
 }
 
-// deploy starts new agents in the first count columns, perSecond at a time, each after its predecessor has left. They
-// run until ctx ends.
-func (c *cluster) deploy(ctx context.Context, count, perSecond int) {
-	for from := 0; from < count && ctx.Err() == nil; from += perSecond {
+// deploy starts new agents in a range of columns, perSecond at a time, each after its predecessor has left. They run
+// until ctx ends.
+func (c *cluster) deploy(ctx context.Context, first, end, perSecond int) {
+	for from := first; from < end && ctx.Err() == nil; from += perSecond {
 		began := time.Now()
 		var batch []*agent
-		for column := from; column < min(from+perSecond, count); column++ {
+		for column := from; column < min(from+perSecond, end); column++ {
 			a := newAgent(c, column, c.agents[column])
 			batch, c.agents[column] = append(batch, a), a
 			if a.predecessor != nil {
@@ -143,6 +152,8 @@ func (c *cluster) deploy(ctx context.Context, count, perSecond int) {
 		}
 		c.publish()
 		for i, a := range batch {
+			ctx, kill := context.WithCancel(ctx)
+			a.kill = kill
 			c.running.Go(func() {
 				sleep(ctx, time.Second*time.Duration(i)/time.Duration(len(batch)))
 				a.run(ctx)

@@ -25,14 +25,16 @@ type members struct {
 	streams net.Listener
 	packets *net.UDPConn
 	servers []netip.AddrPort
+	// isOff reports whether an address is on a node that is switched off. Its connections get no answer.
+	isOff func(netip.Addr) bool
 }
 
-func newMembers(key []byte) (*members, error) {
+func newMembers(key []byte, isOff func(netip.Addr) bool) (*members, error) {
 	free, err := ports.Free(1)
 	if err != nil {
 		return nil, err
 	}
-	m := &members{Crowd: gossiptest.NewCrowd(key), port: uint16(free[0])}
+	m := &members{Crowd: gossiptest.NewCrowd(key), port: uint16(free[0]), isOff: isOff}
 	if m.streams, err = net.Listen("tcp4", fmt.Sprintf(":%d", m.port)); err != nil {
 		return nil, err
 	}
@@ -63,6 +65,9 @@ func (m *members) serve() {
 		}
 		work.Go(func() {
 			defer conn.Close()
+			if m.isOff(conn.LocalAddr().(*net.TCPAddr).AddrPort().Addr()) {
+				return
+			}
 			conn.SetDeadline(time.Now().Add(exchangeTime))
 			m.AnswerStream(conn) // the server tries again
 		})

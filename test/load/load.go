@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -15,6 +16,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"netchecker/test/fakekube"
 )
 
 // load is one test under way.
@@ -70,16 +73,16 @@ func run(ctx context.Context, cfg *config, out io.Writer) ([]result, error) {
 
 // open starts gossip, Kubernetes and the servers.
 func (l *load) open(ctx context.Context, dir string) (err error) {
-	if l.members, err = newMembers(l.secrets.gossipKey); err != nil {
+	if l.members, err = newMembers(l.secrets.gossipKey, l.isOff); err != nil {
 		return err
 	}
 	l.running.Go(l.members.serve)
 	flags, seeds := l.secrets.flags, []string{l.members.seed()}
 	if l.cfg.auth == "kubernetes" {
-		if l.kube, err = startAPIServer(l.nodes, dir); err != nil {
+		if err := l.startKubernetes(dir); err != nil {
 			return err
 		}
-		flags = append(flags, "-kubeconfig="+l.kube.kubeconfig)
+		flags = append(flags, "-kubeconfig="+l.kube.Kubeconfig)
 	}
 	for node := range l.cfg.servers {
 		s, err := newServer(l.cfg, node, dir)
@@ -98,6 +101,20 @@ func (l *load) open(ctx context.Context, dir string) (err error) {
 		if err := s.start(ctx); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+func (l *load) startKubernetes(dir string) error {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	if l.kube, err = fakekube.Start(listener, dir); err != nil {
+		return err
+	}
+	for node := range l.nodes {
+		l.kube.AddOldNode(machineOf(node))
 	}
 	return nil
 }

@@ -39,6 +39,7 @@ func TestLoad_Small(t *testing.T) {
 	for name, cfg := range map[string]config{
 		"one server and released agents": {nodes: 130, servers: 1, auth: "secret", released: 33},
 		"two servers and Kubernetes":     {nodes: 60, servers: 2, auth: "kubernetes", phases: []string{"failover"}},
+		"living nodes":                   {nodes: 60, servers: 1, auth: "kubernetes", phases: []string{"living"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

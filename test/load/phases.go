@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -28,11 +29,24 @@ func phases() []phase {
 		{name: "hasty", about: "agents send twice as often as they may", play: (*load).hasten, isExtreme: true},
 		{name: "overload", about: "the server gets half of the CPU time that it needs", play: (*load).overload,
 			isExtreme: true},
+		{name: "living", about: "nodes reboot, leave and join", play: (*load).live},
 		{name: "cut", about: "some nodes are cut off", play: (*load).cut},
 		{name: "failover", about: "one of two servers is killed during a fault", play: (*load).failover},
 		{name: "update", about: "agents are replaced", play: (*load).update},
 		{name: "partition", about: "two halves are apart, and both report", play: (*load).partition},
 	}
+}
+
+func (p phase) fits(cfg *config) bool {
+	switch p.name {
+	case "failover":
+		return cfg.servers == 2
+	case "lossy":
+		return !cfg.isReleased(lossyNode(cfg.nodes))
+	case "living":
+		return cfg.auth == "kubernetes"
+	}
+	return true
 }
 
 // choosePhases returns the first phase and those that cfg names. No names mean all usual ones.
@@ -41,7 +55,7 @@ func choosePhases(cfg *config) ([]phase, error) {
 	var known []string
 	var chosen []phase
 	for i, p := range phases() {
-		if p.name == "failover" && cfg.servers < 2 || p.name == "lossy" && cfg.isReleased(lossyNode(cfg.nodes)) {
+		if !p.fits(cfg) {
 			continue
 		}
 		known = append(known, p.name)
@@ -51,8 +65,8 @@ func choosePhases(cfg *config) ([]phase, error) {
 	}
 	for _, name := range names {
 		if !slices.Contains(known, name) {
-			return nil, fmt.Errorf("-phases %q: want some of %s, or failover with -servers 2", name,
-				strings.Join(known, ", "))
+			return nil, fmt.Errorf("-phases %q: want some of %s; failover needs -servers 2, living -auth kubernetes",
+				name, strings.Join(known, ", "))
 		}
 	}
 	return chosen, nil
@@ -69,9 +83,8 @@ const (
 func (l *load) start(ctx context.Context) error {
 	l.isStarting.Store(true)
 	defer l.isStarting.Store(false)
-	l.deploy(ctx, l.columns(), startRate)
-	sleep(ctx, l.references[majority].last.Load().head.Turn)
-	l.awaitComplete(ctx, "matrix complete after the first turn", time.Now())
+	l.deploy(ctx, 0, l.columns(), startRate)
+	l.awaitTurn(ctx, "matrix complete after the first turn")
 	return nil
 }
 
@@ -110,7 +123,7 @@ func (l *load) overload(ctx context.Context) error {
 func (l *load) update(ctx context.Context) error {
 	seconds := int(l.cfg.length / time.Second)
 	count := min(updateRate*seconds, l.columns())
-	l.deploy(ctx, count, (count+seconds-1)/seconds)
+	l.deploy(ctx, 0, count, (count+seconds-1)/seconds)
 	return nil
 }
 
@@ -197,7 +210,9 @@ const (
 func (l *load) await(ctx context.Context, name string, since time.Time, hasCome func() bool) {
 	for !hasCome() {
 		if time.Since(since) > patience || ctx.Err() != nil {
-			l.fail("not within %v: %s", patience, name)
+			m := cmp.Or(l.matrix.Load(), &matrixCounts{})
+			l.fail("not within %v: %s; %d paths are ok, %d degraded, %d failing, %d unknown", patience, name,
+				m.ok, m.degraded, m.failing, m.unknown)
 			return
 		}
 		sleep(ctx, pollEvery)
@@ -205,12 +220,23 @@ func (l *load) await(ctx context.Context, name string, since time.Time, hasCome 
 	l.current.events = append(l.current.events, event{name, time.Since(since)})
 }
 
-// awaitComplete waits until the first server has all paths ok.
-func (l *load) awaitComplete(ctx context.Context, name string, since time.Time) {
+// awaitMatrix waits until the first server's counts meet a condition.
+func (l *load) awaitMatrix(ctx context.Context, name string, since time.Time, holds func(*matrixCounts) bool) {
 	l.await(ctx, name, since, func() bool {
 		m := l.matrix.Load()
-		return m != nil && m.asked.After(since) && m.ok == l.columns()*(l.columns()-1)
+		return m != nil && m.asked.After(since) && holds(m)
 	})
+}
+
+// awaitComplete waits until the first server has all paths ok.
+func (l *load) awaitComplete(ctx context.Context, name string, since time.Time) {
+	l.awaitMatrix(ctx, name, since, func(m *matrixCounts) bool { return m.ok == l.columns()*(l.columns()-1) })
+}
+
+// awaitTurn is awaitComplete after the time in which an agent probes every path once.
+func (l *load) awaitTurn(ctx context.Context, name string) {
+	sleep(ctx, l.references[majority].last.Load().head.Turn)
+	l.awaitComplete(ctx, name, time.Now())
 }
 
 // sleep returns after d, or when ctx ends.

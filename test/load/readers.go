@@ -135,22 +135,24 @@ func (r *reader) findings(ctx context.Context, j *judge) {
 	j.look(asked, r.found)
 }
 
-// matrixCounts is how many paths were ok when the server was asked.
+// matrixCounts is how many paths were in each state when the server was asked.
 type matrixCounts struct {
-	asked time.Time
-	ok    int
+	asked                          time.Time
+	ok, degraded, failing, unknown int
 }
 
-// countsLine is a kind of path in the text of the matrix, with the numbers of all and of those that are ok.
-var countsLine = regexp.MustCompile(`(?m)^\w+-to-\w+ +\d+ +(\d+) `)
+// countsLine is a kind of path in the text of the matrix, with the numbers of all and of those in each state.
+var countsLine = regexp.MustCompile(`(?m)^\w+-to-\w+ +\d+ +(\d+) +(\d+) +(\d+) +(\d+)`)
 
 func (r *reader) matrix(ctx context.Context) *matrixCounts {
 	m := &matrixCounts{asked: time.Now()}
 	body, _ := r.get(ctx, "matrix", "/api/v1/matrix?format=text") // without an answer no path is ok
 	text, _ := io.ReadAll(unpacked(body))
 	for _, line := range countsLine.FindAllSubmatch(text, -1) {
-		ok, _ := strconv.Atoi(string(line[1])) // it has only digits
-		m.ok += ok
+		for i, sum := range []*int{&m.ok, &m.degraded, &m.failing, &m.unknown} {
+			count, _ := strconv.Atoi(string(line[1+i])) // it has only digits
+			*sum += count
+		}
 	}
 	return m
 }

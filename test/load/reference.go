@@ -3,6 +3,7 @@ package main
 import (
 	"math/rand/v2"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -118,9 +119,11 @@ func newReference(t *topology, g group, seed uint64) (r *reference, err error) {
 		if p.Reply {
 			peer, peerGroup = p.From.Addr(), from
 		}
-		isStray := peerGroup != few && stray.drops(peer) // all agents would replay a loss on these few nodes
+		isStray := peerGroup < spot && stray.drops(peer) // all agents would replay a loss on these few nodes
 		delay := leastDelay + time.Duration(random.Int64N(int64(jitter)))
-		return echotest.Verdict{Drop: isStray || !r.fault.connects(from, to), Delay: delay}
+		// A node that is off sends nothing, so the responder must find no gap when it returns.
+		isCut := !r.fault.connects(from, to) && (p.Reply || !r.fault.isOff)
+		return echotest.Verdict{Drop: isStray || isCut, Delay: delay}
 	})
 	r.engine, err = probe.NewEngine(probe.Config{Self: r.id, Boot: 1, IPv4: true, Budget: probe.DefaultBudget,
 		Transport: network.Port(podAddr(nodeOf(t.first[g]), 200)), Clock: r.clock.Now})
@@ -146,12 +149,15 @@ func newReference(t *topology, g group, seed uint64) (r *reference, err error) {
 // advance runs the engine until a moment, frameTicks after the last one, and publishes a frame. The engine has its own
 // clock, which leaves out no tick: an engine that ran late would doubt itself instead of the network.
 func (r *reference) advance(now time.Time, f fault) {
-	if f != r.fault && f == cutOff && r.group != few {
+	if f.isOff && f.isApart(r.group) {
+		f = noFault
+	}
+	if f != r.fault && f.isSilent && !f.isApart(r.group) {
 		r.hintsAt = now.Add(hintsAfter - frameTicks*probe.Tick)
 	}
 	if !r.hintsAt.IsZero() && now.After(r.hintsAt) {
 		r.hintsAt = time.Time{}
-		r.hint()
+		r.hint(f)
 	}
 	if f != r.fault {
 		r.fault, r.changed = f, now
@@ -165,9 +171,9 @@ func (r *reference) advance(now time.Time, f fault) {
 }
 
 // hint passes the engine what its peers would send it about the nodes that are cut off.
-func (r *reference) hint() {
+func (r *reference) hint(f fault) {
 	const witnesses = 3
-	for _, about := range r.ids[r.first[few]:] {
+	for _, about := range r.ids[r.first[f.firstApart]:] {
 		for by := range witnesses {
 			r.engine.Warned(r.ids[mesh.Networks*by].Agent, about.Agent)
 		}
@@ -243,6 +249,10 @@ func (r *reference) measure(f *frame) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.paths, r.heard = r.engine.Snapshot(r.paths[:0]), r.responder.Heard(r.heard[:0])
+	if r.fault.isOff {
+		isOff := func(h probe.Heard) bool { return r.fault.isApart(r.groupOf(r.senderOf(&h))) }
+		r.heard = slices.DeleteFunc(r.heard, isOff)
+	}
 	r.rows, f.values = [rowVariants]*mesh.Row{}, make([]value, r.columns())
 	most := mesh.DetailsFor(r.columns())
 	for i := range r.paths {

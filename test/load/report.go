@@ -30,6 +30,8 @@ type result struct {
 	cores, ownCores float64
 	peak, ownPeak   uint64
 	events          []event
+	// steps has a line of figures for each part of a long phase.
+	steps []string
 	// wrong has the headlines of false findings, failures what else a server did wrong.
 	wrong, failures []string
 }
@@ -46,6 +48,9 @@ func (r *result) print(w io.Writer) {
 	fmt.Fprintf(w, "\n%s: %s (%.0f s)\n", r.name, r.about, r.length.Seconds())
 	fmt.Fprintf(w, "server %.2f cores, at most %d MiB; generator %.2f cores, %d MiB, lag p99 %d ms\n",
 		r.cores, r.peak>>20, r.ownCores, r.ownPeak>>20, percentile(r.lag, 0.99).Milliseconds())
+	for _, step := range r.steps {
+		fmt.Fprintln(w, step)
+	}
 	for _, e := range r.events {
 		fmt.Fprintf(w, "%s: %.1f s\n", e.name, e.after.Seconds())
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
+	"netchecker/test/fakekube"
 	"netchecker/test/ports"
 )
 
@@ -59,8 +60,8 @@ func newServer(cfg *config, node int, dir string) (*server, error) {
 	s.args = []string{cfg.program, "-v=5", "-logtostderr", "-endpoint=" + s.host, "-services=" + serviceText,
 		fmt.Sprint("-gossip-port=", free[1]), fmt.Sprint("-pprof-port=", free[2]),
 		"-data-dir=" + filepath.Join(dir, name)}
-	s.env = []string{"MY_NODE_NAME=" + nodeName(node), "MY_POD_NAME=" + name, "MY_POD_NAMESPACE=" + namespace,
-		"MY_POD_IP=127.0.0.1", "GOMEMLIMIT=" + cfg.memory}
+	s.env = []string{"MY_NODE_NAME=" + nodeName(node), "MY_POD_NAME=" + name,
+		"MY_POD_NAMESPACE=" + fakekube.Namespace, "MY_POD_IP=127.0.0.1", "GOMEMLIMIT=" + cfg.memory}
 	return s, nil
 }
 

@@ -43,11 +43,13 @@ type group int
 const (
 	// majority has the servers' nodes.
 	majority group = iota
-	// minority is the other side of the partition, together with few.
+	// minority is the other side of the partition, together with spot and few.
 	minority
+	// spot and few are the fifth of the nodes that is replaced at once.
+	spot
 	// few are the nodes that are cut off by themselves.
 	few
-	groups = 3
+	groups = 4
 )
 
 // mostCut is the most nodes of the group few.
@@ -58,6 +60,8 @@ type fault struct {
 	firstApart group
 	// isSilent is set if the separated nodes cannot reach a server either.
 	isSilent bool
+	// isOff is set if they are switched off, and so measure nothing of the fault.
+	isOff bool
 	// loss is the share of the packets to the lossy node that is lost.
 	loss float64
 }
@@ -97,7 +101,7 @@ type sortedColumn struct {
 func newTopology(nodes int) *topology {
 	t := &topology{nodes: nodes, columnOf: map[uint64]int{}}
 	t.buffers.New = func() any { return &buffer{values: make([]value, t.columns())} }
-	for g, node := range [...]int{0, nodes/2 + 1, nodes - min(nodes/10, mostCut), nodes} {
+	for g, node := range [...]int{0, nodes/2 + 1, nodes - nodes/5, nodes - min(nodes/10, mostCut), nodes} {
 		t.first[g] = mesh.Networks * node
 	}
 	for column := range t.columns() {
@@ -119,8 +123,10 @@ func (t *topology) groupOf(column int) group {
 	switch {
 	case column < t.first[minority]:
 		return majority
-	case column < t.first[few]:
+	case column < t.first[spot]:
 		return minority
+	case column < t.first[few]:
+		return spot
 	}
 	return few
 }

@@ -51,6 +51,19 @@ func (c *Crowd) Leave(a mesh.Agent, id *mesh.Identity) []byte {
 	return c.put(a, a.SealMeta(id, true), memberlist.StateLeft)
 }
 
+// Kill makes a member that has joined dead, and returns the packet in which a peer announces that.
+func (c *Crowd) Kill(name string) []byte {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e := &c.entries[c.byName[name]]
+	e.State, c.list = memberlist.StateDead, nil
+	dead := struct {
+		Node, From  string
+		Incarnation uint32
+	}{name, "peer", e.Incarnation}
+	return c.key.encrypt(nil, pack(msgDead, dead), nil)
+}
+
 func (c *Crowd) put(a mesh.Agent, meta []byte, state memberlist.NodeStateType) []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -15,6 +15,7 @@ const (
 	msgPing      = 0
 	msgAck       = 2
 	msgAlive     = 4
+	msgDead      = 5
 	msgPushPull  = 6
 	msgCompound  = 7
 	msgEncrypted = 10
