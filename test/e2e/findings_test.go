@@ -102,6 +102,7 @@ var beyond = []verdict{
 type finding struct {
 	ID       string  `json:"id"`
 	Kind     string  `json:"kind"`
+	Severity string  `json:"severity"`
 	Cause    string  `json:"cause"`
 	Summary  string  `json:"summary"`
 	ClosedAt *string `json:"closed_at"`

@@ -37,6 +37,8 @@ type Config struct {
 	IPv6 bool
 	// Privileged gives host agents NET_ADMIN and has them read the packet filter.
 	Privileged bool
+	// WithoutAgents leaves it to the caller to start them.
+	WithoutAgents bool
 }
 
 // Cluster is a running mesh. Its methods may be called by many goroutines.
@@ -81,6 +83,9 @@ func Start(ctx context.Context, l *lab.Lab, cfg Config) (*Cluster, error) {
 	}
 	if err := c.StartServer(); err != nil {
 		return nil, err
+	}
+	if cfg.WithoutAgents {
+		return c, nil
 	}
 	for i := 1; i <= l.Nodes(); i++ {
 		for network := range mesh.Network(mesh.Networks) {
@@ -166,6 +171,11 @@ func (c *Cluster) startAgentAt(at lab.Endpoint, prefix string, network mesh.Netw
 	c.runs++
 	name := fmt.Sprintf("%s-%d-r%d", prefix, at.Node, c.runs)
 	c.mu.Unlock()
+	return c.StartNamedAgent(name, at, network)
+}
+
+// StartNamedAgent starts an agent under a name that the caller has chosen.
+func (c *Cluster) StartNamedAgent(name string, at lab.Endpoint, network mesh.Network) error {
 	server, _ := c.Lab.VIPs()
 	args := append([]string{
 		"-v=5", "-logtostderr",
@@ -259,10 +269,14 @@ func (c *Cluster) Get(ctx context.Context, path string) (int, []byte, error) {
 type Matrix struct {
 	GeneratedAt time.Time                 `json:"generated_at"`
 	State       string                    `json:"state"`
+	Verdict     string                    `json:"verdict"`
+	Summary     string                    `json:"verdict_summary"`
 	Paths       map[string]map[string]int `json:"paths"`
 	Pairs       []Pair                    `json:"pairs"`
 	Nodes       []struct {
 		Name   string `json:"name"`
+		Phase  string `json:"phase"` // empty while it serves
+		Reason string `json:"reason"`
 		Agents map[string]struct {
 			State string `json:"state"`
 			Via   string `json:"via"`
