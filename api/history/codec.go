@@ -110,6 +110,10 @@ func appendSnapshot(s *state, at int64) (out [][]byte) {
 	return out
 }
 
+// flagExcused marks an excused agent. Its state is stored as left, so that a release without this flag shows its paths
+// as unknown too.
+const flagExcused = 1 << 5
+
 func appendAgents(b []byte, list []agentRecord) []byte {
 	b = binary.AppendUvarint(b, uint64(len(list)))
 	before := uint32(0)
@@ -117,7 +121,10 @@ func appendAgents(b []byte, list []agentRecord) []byte {
 		r := &list[i]
 		b = binary.AppendUvarint(b, uint64(r.id-before))
 		before = r.id
-		flags := byte(r.Network&1) | byte(r.Report&3)<<1
+		flags := byte(r.Network&1) | byte(min(r.Report, mesh.ReportLeft))<<1
+		if r.Report == mesh.ReportExcused {
+			flags |= flagExcused
+		}
 		if r.gone {
 			flags |= 1 << 3
 		}
@@ -169,6 +176,9 @@ func (r *contentReader) agents(yield func(*agentRecord) bool) {
 		a.id, a.Doubt = uint32(min(id, maxAgents)), mesh.Doubt(doubt)
 		a.Network, a.Report, a.gone = mesh.Network(flags&1), mesh.ReportState(flags>>1&3), flags>>3&1 == 1
 		a.IsUnrecorded = flags>>4&1 == 1
+		if flags&flagExcused != 0 {
+			a.Report = mesh.ReportExcused
+		}
 		a.Name, a.Node, a.Zone = r.text(), r.text(), r.text()
 		a.IPv4, a.IPv6 = r.addr(), r.addr()
 		a.Since = time.UnixMilli(int64(r.bounded(1 << 62)))

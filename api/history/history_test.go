@@ -73,6 +73,9 @@ func TestEveryMomentComesBackAsItWas(t *testing.T) {
 				h.Close()
 				h, said = open(t, log) // as after a restart
 			}
+			if step%7 == 0 {
+				w.excuse(key(step%5, mesh.Pod).Node)
+			}
 			step := time.Duration(1+r.IntN(3)) * time.Second
 			if r.IntN(20) == 0 {
 				step = 11 * time.Minute // a new chapter

@@ -24,6 +24,9 @@ type look struct {
 // okLook is every path that no record says anything else of.
 var okLook = look{state: probe.OK, loss: probe.LossUnknown, forward: probe.LossUnknown, returns: probe.LossUnknown}
 
+// excusedLook ends the failure of a path from or to an agent that is away.
+var excusedLook = look{loss: probe.LossUnknown, forward: probe.LossUnknown, returns: probe.LossUnknown}
+
 func lookOf(p *mesh.Path) look {
 	udp := &p.Probes[probe.UDP]
 	l := look{

@@ -31,6 +31,8 @@ type observer struct {
 	rows []seenRow
 	// unsettled are sources with looks to be renewed, by when.
 	unsettled map[uint32]int64
+	// returned has when agents ceased to be away, in Unix ms.
+	returned map[mesh.Key]int64
 	// leftOut says that more paths are not ok than can be recorded.
 	leftOut bool
 	// total is how many paths of the last view were to be recorded.
@@ -50,17 +52,28 @@ type seenRow struct {
 }
 
 func newObserver(most int) *observer {
-	return &observer{state: newState(), most: most, unsettled: map[uint32]int64{}}
+	return &observer{state: newState(), most: most, unsettled: map[uint32]int64{}, returned: map[mesh.Key]int64{}}
 }
 
 // observe takes in a view and returns what has changed; at is its moment in Unix ms. It reads only the rows that
 // have, or had, paths that are not ok.
 func (o *observer) observe(v *mesh.View, at int64) (agents []agentRecord, sources []sourceRecord) {
 	agents, again := o.observeAgents(v, at)
+	record := func(id uint32, changes []change) {
+		if len(changes) > 0 {
+			r := sourceRecord{id, changes}
+			o.applyPaths(&r, at)
+			sources = append(sources, r)
+		}
+	}
 	for i, id := range o.ids {
 		if o.agents[id].IsUnrecorded {
 			o.rows[id] = seenRow{}
 			continue
+		}
+		if o.agents[id].Report.IsAway() && o.rows[id] != (seenRow{}) {
+			record(id, endFailures(o.bad[id]...))
+			o.rows[id] = seenRow{}
 		}
 		if o.agents[id].Report != mesh.Reporting {
 			continue
@@ -73,11 +86,7 @@ func (o *observer) observe(v *mesh.View, at int64) (agents []agentRecord, source
 		if waiting && due <= at {
 			delete(o.unsettled, id)
 		}
-		if changes := o.observePaths(v, i, at); len(changes) > 0 {
-			r := sourceRecord{id, changes}
-			o.applyPaths(&r, at)
-			sources = append(sources, r)
-		}
+		record(id, o.observePaths(v, i, at))
 		o.rows[id] = latest
 	}
 	slices.SortFunc(sources, func(a, b sourceRecord) int { return cmp.Compare(a.id, b.id) })
@@ -143,7 +152,7 @@ func reported(v *mesh.View, i int) mesh.ReportState {
 }
 
 // observeAgents takes in the agents; again says that rows mean something else than before, since an
-// agent came back or is new.
+// agent is new, went away or came back.
 func (o *observer) observeAgents(v *mesh.View, at int64) (out []agentRecord, again bool) {
 	seen := make([]bool, len(o.agents)+v.Len())
 	o.ids = slices.Grow(o.ids[:0], v.Len())[:v.Len()]
@@ -166,7 +175,10 @@ func (o *observer) observeAgents(v *mesh.View, at int64) (out []agentRecord, aga
 			if *old == now {
 				continue
 			}
-			again = again || old.Report.IsAway() && !now.Report.IsAway()
+			again = again || old.Report.IsAway() != now.Report.IsAway()
+			if old.Report.IsAway() && !now.Report.IsAway() {
+				o.returned[m.Key] = at
+			}
 		} else {
 			again = true
 		}
@@ -178,6 +190,7 @@ func (o *observer) observeAgents(v *mesh.View, at int64) (out []agentRecord, aga
 		if !seen[id] && !o.agents[id].gone {
 			r := agentRecord{uint32(id), o.agents[id]}
 			r.gone = true
+			delete(o.returned, r.Key)
 			o.applyAgent(r)
 			out, o.rows[id] = append(out, r), seenRow{}
 		}
@@ -200,12 +213,17 @@ func (o *observer) observePaths(v *mesh.View, i int, at int64) (out []change) {
 	for a, b := 0, 0; a < len(old) || b < len(fresh); {
 		switch {
 		case b == len(fresh) || a < len(old) && old[a].to < fresh[b].to:
-			if to := &o.agents[old[a].to>>1]; !to.gone && !to.Report.IsAway() {
+			switch to := &o.agents[old[a].to>>1]; {
+			case to.gone:
+			case to.Report.IsAway():
+				out = append(out, endFailures(old[a])...)
+			default:
 				out = append(out, change{old[a].to, old[a].look.state, okLook})
 			}
 			a++
 		case a == len(old) || fresh[b].to < old[a].to:
-			out = append(out, change{fresh[b].to, stateBefore(&fresh[b].look, isNew), fresh[b].look})
+			wasAway := o.returned[o.agents[fresh[b].to>>1].Key] > o.rows[id].at
+			out = append(out, change{fresh[b].to, stateBefore(&fresh[b].look, isNew || wasAway), fresh[b].look})
 			o.expect(id, at)
 			b++
 		default:
@@ -222,11 +240,22 @@ func (o *observer) observePaths(v *mesh.View, i int, at int64) (out []change) {
 	return out
 }
 
-// stateBefore returns the state that a path had before its first look that is not ok. Nobody knows it for a new
-// source, and a path that was never probed has always been unknown.
-func stateBefore(l *look, isNewSource bool) probe.State {
+// endFailures returns the changes that make failing and degraded paths unknown. Without them, a failure from just
+// before an absence would seem to last throughout it.
+func endFailures(marks ...mark) (out []change) {
+	for _, m := range marks {
+		if m.look.state != probe.Unknown {
+			out = append(out, change{m.to, m.look.state, excusedLook})
+		}
+	}
+	return out
+}
+
+// stateBefore returns the state that a path had before its first look that is not ok. It was unknown if the source is
+// new, if an end was away, or if the path was never probed.
+func stateBefore(l *look, wasUnwatched bool) probe.State {
 	neverProbed := l.state == probe.Unknown && l.codes[probe.UDP] == probe.CodeNone
-	if isNewSource || neverProbed {
+	if wasUnwatched || neverProbed {
 		return probe.Unknown
 	}
 	return probe.OK
@@ -252,7 +281,7 @@ func (o *observer) expect(id uint32, at int64) {
 	}
 }
 
-// look reads the paths of agent i that are not ok, but for those to agents that left: that they
+// look reads the paths of agent i that are not ok, but for those to agents that are away: that they
 // are unknown goes without saying. What it returns is good until the next call.
 func (o *observer) look(v *mesh.View, i int) []mark {
 	out := o.fresh[:0]

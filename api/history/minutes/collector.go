@@ -68,7 +68,8 @@ func (c *Collector) Observe(v *mesh.View, now time.Time) (ended Minute) {
 // isCounting reports whether the counts of agent i are arriving. An agent that is short of CPU leaves out its losses.
 func isCounting(v *mesh.View, i int) bool {
 	row, _ := v.RowOf(i)
-	if row == nil || row.Doubt&(probe.DoubtLag|probe.DoubtDrops) != 0 {
+	state, _ := v.Reported(i)
+	if row == nil || state == mesh.ReportExcused || row.Doubt&(probe.DoubtLag|probe.DoubtDrops) != 0 {
 		return false
 	}
 	return v.Generated.Sub(v.CountedAt(i)) < row.Interval*3/2+ObserveEvery/2
