@@ -231,3 +231,29 @@ func TestKinds_AreKnownToTheInstallers(t *testing.T) {
 		}
 	}
 }
+
+func TestTracker_AnAbsenceNeitherOpensNorClosesAGap(t *testing.T) {
+	var tracker Tracker
+	in := healthy(3)
+	want := func(after time.Duration, text string) {
+		t.Helper()
+		in.Now = in.Now.Add(after)
+		if got := brief(tracker.Evaluate(*in)); got != text {
+			t.Errorf("got %q, want %q", got, text)
+		}
+	}
+	in.Agents[1].Gaps = []mesh.Gap{{Kind: mesh.GapThrottled}}
+	want(0, "complete throttled:host[node1]")
+
+	in.AbsentNodes = map[string]mesh.Absence{
+		"node1": {Phase: mesh.PhaseMaintenance}, "node3": {Phase: mesh.PhaseJoining},
+	}
+	in.Agents[0].Report, in.Agents[1].Report = mesh.ReportExcused, mesh.ReportExcused
+	in.Agents[0].Gaps = []mesh.Gap{{Kind: mesh.GapEvidence}}
+	in.remove("node3/pod")
+	want(0, "complete throttled:host[node1]")
+	want(10*time.Minute, "complete throttled:host[node1]")
+
+	delete(in.AbsentNodes, "node3") // its limit has passed
+	want(0, "incomplete node:pod[node3] throttled:host[node1]")
+}

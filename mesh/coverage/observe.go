@@ -57,10 +57,15 @@ func observe(in Input, ignored Ignored) []observation {
 	return slices.Concat(list, missingFamilies(in), missingDNS(in.Agents), canaryGap(in))
 }
 
+// keepsGaps reports whether the gaps of an agent are current. An absence would otherwise close and reopen them.
+func keepsGaps(a *mesh.AgentView) bool {
+	return a.Report == mesh.Reporting || a.Report == mesh.ReportExcused
+}
+
 func agentGaps(agents []mesh.AgentView) (list []observation) {
 	for i := range agents {
 		a := &agents[i]
-		if a.Report != mesh.Reporting {
+		if !keepsGaps(a) {
 			continue
 		}
 		for _, g := range a.Gaps {
@@ -163,7 +168,7 @@ func missingFamilies(in Input) (list []observation) {
 		a := &in.Agents[i]
 		for family, name := range [mesh.Families]string{"IPv4", "IPv6"} {
 			f := mesh.Family(family)
-			if a.Report != mesh.Reporting || a.Addr(f).IsValid() || !dualStack[a.Key] {
+			if !keepsGaps(a) || a.Addr(f).IsValid() || !dualStack[a.Key] {
 				continue
 			}
 			list = append(list, observation{key: key{Family, f.String(), a.Node}, blocking: true, grace: createGrace,

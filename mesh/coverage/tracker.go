@@ -13,6 +13,8 @@ import (
 type Input struct {
 	Now    time.Time
 	Agents []mesh.AgentView
+	// AbsentNodes are those that are not serving. No gap opens there, but its grace runs, and an open one stays.
+	AbsentNodes map[string]mesh.Absence
 	// Cluster is nil without Kubernetes.
 	Cluster *Cluster
 	// Checks is nil where they are not tracked.
@@ -94,7 +96,8 @@ func (t *Tracker) Evaluate(in Input) *Report {
 		if !known {
 			r.since = in.Now
 		}
-		r.reported = r.reported || in.Now.Sub(r.since) >= o.grace
+		_, isAbsent := in.AbsentNodes[o.node]
+		r.reported = r.reported || !isAbsent && in.Now.Sub(r.since) >= o.grace
 		records[o.key] = r
 		if r.reported {
 			due = append(due, o)
