@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -39,7 +40,9 @@ func newCheck(s *asker, o *output) *cobra.Command {
 or degraded or such a finding is open or an agent's report is missing, and with 1 when it cannot tell: the server
 does not answer, it has just started, paths are unknown, a network, a node or DNS is not watched, or fewer nodes
 report than --nodes asks for. It prints one line that says which, and the verdict's notes on standard error. The
-paths of agents that shut down cleanly are counted as unknown, but do not change the exit status.`,
+paths of agents that shut down cleanly, and of nodes that are joining, in maintenance or leaving, are counted as
+unknown, but do not change the exit status. The line names such nodes, and --nodes does not count them. --wait also
+waits for the nodes that are joining when all others are first well; if they outlast it, the exit status is still 0.`,
 		Args: func(cmd *cobra.Command, given []string) error {
 			if err := cobra.NoArgs(cmd, given); err != nil {
 				return cannotTell{err}
@@ -124,6 +127,7 @@ func (s *asker) await(ctx context.Context, patience time.Duration, nodes int) ve
 	what := "waiting until all is well, at most until " + deadline.UTC().Format(time.TimeOnly+"Z")
 	wait := s.progress.begin(what)
 	defer wait.end()
+	var joins awaitedJoins
 	for {
 		asks, cancel := ctx, context.CancelFunc(func() {})
 		if patience > 0 {
@@ -131,13 +135,30 @@ func (s *asker) await(ctx context.Context, patience time.Duration, nodes int) ve
 		}
 		v := s.judge(asks, nodes)
 		cancel()
-		if v.State == probe.OK || ctx.Err() != nil || !time.Now().Before(deadline) {
-			return v
+		isDone := v.State == probe.OK && joins.update(v.joining) == 0
+		if isDone || ctx.Err() != nil || !time.Now().Before(deadline) {
+			return v.Verdict
 		}
-		wait.now(what + ": " + verdictLine(v))
+		wait.now(what + ": " + verdictLine(v.Verdict))
 		select {
 		case <-ctx.Done():
 		case <-time.After(checkEvery):
 		}
 	}
+}
+
+// awaitedJoins are the nodes that were joining at the first verdict of ok, and may yet turn out broken. Later ones are
+// not awaited, because a large cluster always has some.
+type awaitedJoins struct {
+	nodes    []string
+	hasBegun bool
+}
+
+// update takes the nodes that are joining now, and returns how many are still awaited.
+func (a *awaitedJoins) update(joining []string) int {
+	if !a.hasBegun {
+		a.nodes, a.hasBegun = slices.Clone(joining), true
+	}
+	a.nodes = slices.DeleteFunc(a.nodes, func(node string) bool { return !slices.Contains(joining, node) })
+	return len(a.nodes)
 }

@@ -150,7 +150,7 @@ func (s *asker) judgeAll(ctx context.Context, list []clusterEntry, within time.D
 			if one, err := s.of(&list[i]); err != nil {
 				v.Summary = err.Error()
 			} else {
-				v = one.judge(ctx, 0)
+				v = one.judge(ctx, 0).Verdict
 				v.Summary = strings.TrimSuffix(v.Summary, serverHint) // the file names it
 				one.close()
 			}

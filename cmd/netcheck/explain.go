@@ -105,6 +105,12 @@ func explainText(e *show.Explanation, pairs []client.Pair, trips string, wide bo
 		remark = ", although its paths are " + paths.String()
 	}
 	fmt.Fprintf(&b, "%s: %s at %s%s", about, strings.ToUpper(state), e.GeneratedAt.UTC().Format(time.RFC3339), remark)
+	for _, n := range e.AbsentNodes {
+		b.WriteString("\n" + clean(n.String()))
+		if !n.Until.IsZero() {
+			b.WriteString("; not judged for up to " + ago(n.Until.Sub(e.GeneratedAt)))
+		}
+	}
 	b.WriteString("\n\n")
 	if len(e.Findings) == 0 {
 		b.WriteString("FINDINGS\n  none\n\n")
@@ -196,6 +202,10 @@ func explainPaths(b *strings.Builder, e *show.Explanation, pairs []client.Pair, 
 		if !p.Since.IsZero() && p.State != "ok" {
 			fmt.Fprintf(b, ", for %s", ago(e.GeneratedAt.Sub(p.Since)))
 		}
+		if p.Reason != "" {
+			fmt.Fprintf(b, " (%s)\n", clean(p.Reason))
+			continue
+		}
 		b.WriteByte('\n')
 		for _, name := range probeNames {
 			result := p.Probes[name]
@@ -206,8 +216,11 @@ func explainPaths(b *strings.Builder, e *show.Explanation, pairs []client.Pair, 
 	if left := len(pairs) - len(shown) - silent + e.PairsLeftOut; left > 0 {
 		fmt.Fprintf(b, "  … and %d more paths: netcheck pairs lists them\n", left)
 	}
-	if silent > 0 {
-		fmt.Fprintf(b, "  unknown   %d paths: nobody fresh reports them\n", silent)
+	if silent > e.ExcusedPaths {
+		fmt.Fprintf(b, "  unknown   %d paths: nobody fresh reports them\n", silent-e.ExcusedPaths)
+	}
+	if silent > 0 && e.ExcusedPaths > 0 {
+		fmt.Fprintf(b, "  unknown   %d paths: an end is excused or has left\n", e.ExcusedPaths)
 	}
 	if len(pairs) > 0 {
 		b.WriteByte('\n')

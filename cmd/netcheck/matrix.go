@@ -70,6 +70,9 @@ func newPairs(s *asker, o *output) *cobra.Command {
 				return err
 			}
 			sortPairs(m.Pairs)
+			if o.form == formTable && !query.Has("state") {
+				return printFolded(o, m.Pairs, noPairs(query))
+			}
 			return pairTable(o, m.Pairs).print(o, noPairs(query))
 		},
 	}
@@ -77,6 +80,20 @@ func newPairs(s *asker, o *output) *cobra.Command {
 	query = o.parameters(cmd, "at", "state", "path", "family", "source", "destination")
 	completeNodes(s, cmd, "source", "destination")
 	return cmd
+}
+
+// printFolded prints the judged paths, and only the number of the excused ones, which would bury them.
+func printFolded(o *output, pairs []client.Pair, none string) error {
+	all := len(pairs)
+	judged := slices.DeleteFunc(pairs, func(p client.Pair) bool { return p.Reason != "" })
+	if len(judged) == all {
+		return pairTable(o, judged).print(o, none)
+	}
+	if err := pairTable(o, judged).print(o, "among the judged paths, "+none); err != nil {
+		return err
+	}
+	return o.lines(fmt.Sprintf("not listed: %d unknown paths of agents that are excused or have left; "+
+		"--state unknown lists them", all-len(judged)))
 }
 
 // noPairs says that there are no pairs, of those alone that were asked for: others may be failing.
@@ -115,6 +132,9 @@ func pairTable(o *output, pairs []client.Pair) *table {
 			row[0] += " (accepted)"
 		} else if p.Accepted {
 			row[len(row)-1] = "true"
+		}
+		if p.Reason != "" && o.form != formCSV {
+			row[0] += " (excused)"
 		}
 		t.rows = append(t.rows, row)
 	}

@@ -36,6 +36,9 @@ func sortOfNode(pairs []client.Pair, node string) {
 		if p.State == "unknown" {
 			n = 2
 		}
+		if p.Reason != "" {
+			n = 4
+		}
 		if p.Source != node {
 			n++
 		}

@@ -25,6 +25,7 @@ type overview struct {
 	Findings  []diagnose.Finding
 	Coverage  *coverage.Report
 	Entries   []mesh.AcceptedEntry `json:"accepted_entries"`
+	Absent    verdict.AbsentNodes  `json:"absent_nodes"`
 }
 
 type overviewAgent struct {
@@ -32,12 +33,18 @@ type overviewAgent struct {
 	Accepted bool
 }
 
+// judgement is a verdict, and the joining nodes that it does not cover yet.
+type judgement struct {
+	verdict.Verdict
+	joining []string
+}
+
 // judge returns the server's verdict, but not ok with fewer than so many nodes. It reads the overview: a matrix lists
 // the failing paths, and would not arrive in time when a large cluster falls apart.
-func (s *asker) judge(ctx context.Context, nodes int) verdict.Verdict {
+func (s *asker) judge(ctx context.Context, nodes int) judgement {
 	var m overview
 	if err := s.read(ctx, "/api/v1/overview", nil, &m); err != nil {
-		return verdict.Verdict{Summary: err.Error()}
+		return judgement{Verdict: verdict.Verdict{Summary: err.Error()}}
 	}
 	v, in := m.Verdict(), m.input()
 	if v.Summary == "" { // a server before 2.3.0
@@ -46,12 +53,14 @@ func (s *asker) judge(ctx context.Context, nodes int) verdict.Verdict {
 	}
 	if !v.IsFault() && len(m.Nodes) > 0 && in.ReportingNodes < nodes {
 		v.State, v.Summary = probe.Unknown, fmt.Sprintf("%d nodes report, %d are asked for", in.ReportingNodes, nodes)
+		v.Summary += m.Absent.Clauses()
 	}
 	v.Summary = clean(v.Summary)
 	for i := range v.Notes {
 		v.Notes[i] = clean(v.Notes[i])
 	}
-	return v
+	isNotJoining := func(n verdict.AbsentNode) bool { return n.Phase != mesh.PhaseJoining.String() }
+	return judgement{v, slices.DeleteFunc(m.Absent, isNotJoining).Names()}
 }
 
 func (m *overview) input() verdict.Input {

@@ -94,7 +94,7 @@ func TestWithoutAWordItIsTheServerHereElseTheClusters(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 2 { // what is settled stays so
-			if line := verdictLine(s.judge(t.Context(), 0)); !strings.HasPrefix(line, test.says) {
+			if line := verdictLine(s.judge(t.Context(), 0).Verdict); !strings.HasPrefix(line, test.says) {
 				t.Errorf("%s, kubeconfig %q: %s", test.local, test.kubeconfig, line)
 			}
 		}

@@ -161,6 +161,9 @@ func checkOf(f *diagnose.Finding, checks []Check) string {
 }
 
 func (m *meshState) checkReports() Check {
+	if untested := m.untested(); len(untested) > 0 {
+		return awaitNodes(checkReports, untested)
+	}
 	if len(m.silent) == 0 {
 		text := "Results arrive from " + count(len(m.agents), "agent") + "."
 		if len(m.acceptedSilent) > 0 {

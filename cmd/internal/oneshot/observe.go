@@ -32,6 +32,7 @@ type matrix struct {
 	Findings []diagnose.Finding
 	Coverage coverage.Report
 	Entries  []mesh.AcceptedEntry `json:"accepted_entries"`
+	Absent   verdict.AbsentNodes  `json:"absent_nodes"`
 }
 
 // meshState is one observation of the running mesh.
@@ -107,6 +108,9 @@ func (r *run) checkMesh(ctx context.Context) []Check {
 	}
 	if len(m.acceptedSilent) > 0 {
 		checks[0].Message += " Of these, " + nodesOf(m.acceptedSilent) + " gave no results."
+	}
+	if untested := m.untested(); len(untested) > 0 && checks[0].Status == Passed {
+		checks[0] = awaitNodes(checkNodes, untested)
 	}
 	if r.last, m.proxy.Name = m, checkProxy; !r.Checks.skips(checkProxy) && !m.isSecondNetwork {
 		m.proxy = r.checkProxy(ctx, pods, m.agents)

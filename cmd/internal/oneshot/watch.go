@@ -99,6 +99,7 @@ type watcher struct {
 	latest map[path]*outage
 	// transits holds when each node was joining, leaving or cordoned.
 	transits map[string][]span
+	absences absenceLog
 }
 
 func newWatcher() *watcher {
@@ -135,6 +136,7 @@ func (w *watcher) add(page *historyPage, m *meshState) {
 		w.gaps = extend(w.gaps, span{w.watched.end, kept}, 0)
 	}
 	w.watched.end = page.Until
+	w.absences.add(m.Absent, page.Until)
 	for node := range m.nodes.inTransit {
 		w.transits[node] = extend(w.transits[node], span{page.Until, page.Until}, transitMargin)
 	}
@@ -289,7 +291,7 @@ func (w *watcher) interruptions() []Interruption {
 			unplanned = append(unplanned, o)
 		}
 	}
-	list = slices.Concat(list, mergeOutages(planned, true), mergeOutages(unplanned, false))
+	list = slices.Concat(list, w.absences.list, mergeOutages(planned, true), mergeOutages(unplanned, false))
 	slices.SortStableFunc(list, func(a, b Interruption) int { return a.Start.Compare(b.Start) })
 	return list
 }
