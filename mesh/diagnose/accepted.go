@@ -7,6 +7,7 @@ import (
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/internal/accepted"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/internal/track"
 )
 
@@ -17,10 +18,10 @@ func (t *Tracker) Accept(entries []accept.Entry) { t.accepted.Set(entries) }
 func (t *Tracker) Acceptance() mesh.Acceptance { return t.accepted.Acceptance() }
 
 // hidePartitions takes the paths of declared partitions out of the view of a round, and returns their faults.
-func (t *Tracker) hidePartitions(in *Input) (partitions []*finding.Candidate) {
+func (t *Tracker) hidePartitions(in *Input, standings *standing.Round) (partitions []*finding.Candidate) {
 	if !t.accepted.IsEmpty() {
 		labels := func(node string) map[string]string { return in.Nodes[node].Labels }
-		in.View, partitions = t.accepted.Begin(in.View, in.Now, labels, t.roster.ignored)
+		in.View, partitions = t.accepted.Begin(in.View, in.Now, labels, standings)
 	}
 	return partitions
 }

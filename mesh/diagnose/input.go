@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
-	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/standing"
 )
 
 // Input is what one round of diagnosis looks at. What agents read about their nodes is in the view.
@@ -56,6 +56,8 @@ type NodeFacts struct {
 	PodCIDRs []netip.Prefix
 	// Labels are those of the Node.
 	Labels map[string]string
+	// Machine is the UID of the Node, and BootID that of its present boot. Either is "" if it is unknown.
+	Machine, BootID string
 }
 
 // isPlainHosts reports whether the mesh runs without Kubernetes and has no agent in a pod.
@@ -72,20 +74,18 @@ func (in *Input) isPlainHosts() bool {
 const startTime = time.Minute
 
 // overduePods returns the agents' pods that should have started by now, on nodes that are ready.
-func (in *Input) overduePods() []mesh.UnstartedPod {
+func (in *Input) overduePods(standings *standing.Round) []mesh.UnstartedPod {
 	return slices.DeleteFunc(slices.Clone(in.Unstarted), func(p mesh.UnstartedPod) bool {
-		node, isKnown := in.Nodes[p.Node]
-		return !isKnown || node.Gone || node.NotReady || in.Now.Sub(p.Since) < startTime
+		_, isKnown := in.Nodes[p.Node]
+		return !isKnown || !standings.OfNode(p.Node).Allows(standing.NewPods) || in.Now.Sub(p.Since) < startTime
 	})
 }
 
-func (in *Input) isInService(node string) bool {
-	facts := in.Nodes[node]
-	return !facts.Gone && !facts.Leaving && !facts.NotReady
-}
-
-// isDeparture reports whether a candidate says no more than that nodes which are leaving have fallen silent.
-func (in *Input) isDeparture(c *finding.Candidate) bool {
-	stays := func(node string) bool { return !in.Nodes[node].Leaving }
-	return c.IsSilence() && len(c.Location.Nodes) > 0 && !slices.ContainsFunc(c.Location.Nodes, stays)
+func (in *Input) standingInput() standing.Input {
+	nodes := in.Nodes
+	facts := func(node string) standing.Facts {
+		f := nodes[node]
+		return standing.Facts{IsGone: f.Gone, IsDeparting: f.Leaving, IsNotReady: f.NotReady}
+	}
+	return standing.Input{View: in.View, Now: in.Now, Facts: facts, Terminating: in.Leaving}
 }

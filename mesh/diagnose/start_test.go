@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/standing"
 )
 
 func TestARestartedServerWaitsForTheFirstRowsOfASuspect(t *testing.T) {
@@ -14,7 +15,7 @@ func TestARestartedServerWaitsForTheFirstRowsOfASuspect(t *testing.T) {
 	w.matrix, w.tracker = mesh.NewMatrix(), NewTracker()
 	w.roster()
 	w.skip[place{1, mesh.Pod}], w.skip[place{1, mesh.Host}] = true, true
-	if found := w.run(firstRows); len(found) > 0 {
+	if found := w.run(standing.FirstRows); len(found) > 0 {
 		t.Errorf("before the node could report: %s", found[0].Summary)
 	}
 	if found := w.run(time.Second); len(found) != 1 {

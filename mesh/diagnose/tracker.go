@@ -20,6 +20,7 @@ import (
 	"netchecker/mesh/diagnose/internal/pool"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/internal/services"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/internal/track"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
@@ -29,7 +30,8 @@ import (
 // Tracker remembers findings from round to round. It is not safe for concurrent use.
 type Tracker struct {
 	now         time.Time
-	roster      roster
+	standings   standing.History
+	reports     reports
 	snapshots   nodestate.Reader
 	services    services.History
 	pools       [mesh.Families]pool.Pool
@@ -48,7 +50,7 @@ type Tracker struct {
 // NewTracker returns a Tracker without findings.
 func NewTracker() *Tracker {
 	snapshots := nodestate.Reader{Baseline: nodestate.NewBaseline()}
-	return &Tracker{roster: roster{runs: map[mesh.Key]run{}}, snapshots: snapshots}
+	return &Tracker{snapshots: snapshots}
 }
 
 // Round looks at one view and returns all findings that are open, and those that this round closed (with ClosedAt set),
@@ -58,23 +60,23 @@ func (t *Tracker) Round(in Input) []Finding {
 		in.Now = t.now
 	}
 	t.now, t.questions = in.Now, map[mesh.Key][]evidence.Question{}
-	t.roster.update(&in)
-	partitions := t.hidePartitions(&in)
+	t.reports.update(&in)
+	standings := t.standings.Assess(in.standingInput())
+	partitions := t.hidePartitions(&in, standings)
 	t.alerts.Begin(in.Now)
-	t.faults.Begin(in.View, in.Now, t.alerts.Results())
+	t.faults.Begin(in.View, standings, in.Now, t.alerts.Results())
 	r := &rules.Round{
-		View: in.View, Now: in.Now, Ignored: t.roster.ignored, Stats: t.locate(in.View),
+		View: in.View, Now: in.Now, Standings: standings, Stats: pathStats(in.View, standings),
 		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads, RefusedAt: in.RefusedAt,
 		IsPlainHosts: in.isPlainHosts(), Experiments: t.experiments.Collect(in.View, in.Now),
 		ToleratedLoss: cmp.Or(in.ToleratedLoss, probe.DefaultToleratedLoss),
 	}
 	found := t.evaluate(&in, r, partitions)
 	found.candidates = slices.DeleteFunc(found.candidates, func(c *finding.Candidate) bool {
-		isSilence := c.Cause == causes.NotReporting || c.Key.Topic == finding.NoReports
-		return isSilence && in.Now.Before(in.BusyUntil) && t.alerts.Firing(c.Key) == nil || in.isDeparture(c)
+		return t.isExpectedSilence(&in, standings, c)
 	})
 	alerts := t.alerts.Update(track.Round{
-		Candidates: found.candidates, Explained: found.explained, Awaited: t.roster.awaited(&in),
+		Candidates: found.candidates, Explained: found.explained, Standings: standings,
 		Sample: func(c *finding.Candidate) [probe.States]int {
 			if len(c.Results) > 0 && !slices.ContainsFunc(c.Nodes, in.hasLeft) {
 				return t.faults.States(c)
@@ -98,17 +100,27 @@ func (t *Tracker) Round(in Input) []Finding {
 	return findings
 }
 
+// isExpectedSilence reports whether a candidate only states a silence that the server's load or a departure explains.
+func (t *Tracker) isExpectedSilence(in *Input, standings *standing.Round, c *finding.Candidate) bool {
+	lacksRows := c.Cause == causes.NotReporting || c.Key.Topic == finding.NoReports
+	if lacksRows && in.Now.Before(in.BusyUntil) && t.alerts.Firing(c.Key) == nil {
+		return true
+	}
+	stays := func(node string) bool { return standings.OfNode(node).Allows(standing.Outage) }
+	return c.IsSilence() && len(c.Location.Nodes) > 0 && !slices.ContainsFunc(c.Location.Nodes, stays)
+}
+
 // hasRecovered reports whether the newest votes clear a finding. They are too few to clear a pair.
 func hasRecovered(stats []*locate.PathStats, c *finding.Candidate) bool {
 	isBad := func(p *locate.PathStats) bool { return !p.HasRecovered(c.Class, c.Nodes) }
 	return c.Location.Scope != locate.ScopePair && !c.IsPartial && len(stats) > 0 && !slices.ContainsFunc(stats, isBad)
 }
 
-// locate reads the paths of each address family in use.
-func (t *Tracker) locate(v *mesh.View) (list []*locate.PathStats) {
+// pathStats reads the paths of each address family in use.
+func pathStats(v *mesh.View, standings *standing.Round) (list []*locate.PathStats) {
 	hasAgent := func(n locate.Node) bool { return n.Agent != [mesh.Networks]int32{-1, -1} }
 	for f := range mesh.Family(mesh.Families) {
-		p := locate.New(v, f, func(i int) bool { return t.roster.ignored[i] })
+		p := locate.New(v, f, standings)
 		if slices.ContainsFunc(p.Nodes, hasAgent) {
 			list = append(list, p)
 		}
@@ -130,7 +142,7 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 	if !isAnyReporting(in.View) {
 		t.faults.NoteBlind()
 		isOpen := t.alerts.Firing(finding.NewKey(finding.NoReports)) != nil
-		if since, isOverdue := t.roster.lastReport(in, isOpen); isOverdue {
+		if since, isOverdue := t.reports.last(r, isOpen); isOverdue {
 			out.candidates = append(out.candidates, agents.NoReports(r, since))
 		}
 		return out
@@ -151,7 +163,7 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 		t.decide(list...)
 		out.candidates = append(out.candidates, list...)
 	}
-	add(agents.Evaluate(r, in.overduePods()))
+	add(agents.Evaluate(r, in.overduePods(r.Standings)))
 	add(t.speeds.Evaluate(in.View, in.Now))
 	if slices.ContainsFunc(r.Stats, (*locate.PathStats).FewSpeak) {
 		t.faults.NoteBlind()
@@ -161,7 +173,7 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 		add(out.services.NodePorts(t.nodePortInput(in)))
 		add(checks.Evaluate(&checks.Input{
 			Round: r, Faults: &t.faults, Services: out.services,
-			Canary: in.Canary, Sandboxes: in.Sandboxes, IsInService: in.isInService,
+			Canary: in.Canary, Sandboxes: in.Sandboxes,
 		}, &t.checks))
 		out.services.AddQuestions(t.questions)
 	}
@@ -173,7 +185,6 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 func (t *Tracker) nodePortInput(in *Input) services.NodePortInput {
 	out := services.NodePortInput{
 		Port:           in.NodePort,
-		IsGone:         func(node string) bool { return in.Nodes[node].Gone },
 		TakesNoTraffic: func(node string) bool { return in.Nodes[node].NoLoadBalancer },
 	}
 	if open := t.alerts.Firing(finding.NewKey(finding.NodePorts)); open != nil {
@@ -236,7 +247,7 @@ func (t *Tracker) NodePorts() *coverage.NodePorts {
 	switch {
 	case t.services.Checked.Equal(t.now):
 		return t.services.Results.Summarize()
-	case !t.roster.hasReport:
+	case !t.reports.hasAny:
 		return coverage.AwaitedNodePort("no agent has reported")
 	}
 	return coverage.NoNodePort("too few agents report")

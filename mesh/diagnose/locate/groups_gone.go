@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/standing"
 )
 
 // goneTogether finds nodes that nobody reaches by any kind of path, that do not report and that went
@@ -19,11 +20,12 @@ func (p *PathStats) goneTogether(c Class, x *excuse) [][]int {
 	if len(quiet) < 2 {
 		return p.gone()
 	}
-	speaks, polls := slices.Clone(p.Speaks), p.polls
+	standings, polls := p.Standings, p.polls
+	p.Standings = standings.Clone()
 	for _, n := range quiet {
 		for _, at := range p.Nodes[n].Agent {
 			if at >= 0 {
-				p.Speaks[at] = false
+				p.Standings.Agents[at] |= standing.Overdue
 			}
 		}
 	}
@@ -33,7 +35,7 @@ func (p *PathStats) goneTogether(c Class, x *excuse) [][]int {
 	}
 	parts := p.gone()
 	if parts == nil { // then they may have nothing to tell
-		p.Speaks, p.polls = speaks, polls
+		p.Standings, p.polls = standings, polls
 		p.count(c, x)
 	}
 	return parts

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/standing"
 )
 
 // maxPairs is how many pairs are told apart; maxTold how many become findings of their own.
@@ -256,7 +257,9 @@ func (p *PathStats) LoneRow(s *Suspect) (came time.Time) {
 
 // isSilent reports whether no agent of a node reports any more.
 func (p *PathStats) isSilent(n int) bool {
-	return !slices.ContainsFunc(p.Nodes[n].Agent[:], func(i int32) bool { return i >= 0 && p.Speaks[i] })
+	return !slices.ContainsFunc(p.Nodes[n].Agent[:], func(i int32) bool {
+		return i >= 0 && p.Allows(int(i), standing.Source)
+	})
 }
 
 func (p *PathStats) excuseNode(s *Suspect, x *excuse) {

@@ -7,6 +7,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/pool"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/probe"
 )
 
@@ -70,7 +71,8 @@ func (p *PathStats) isExcused(a, b int, k mesh.PathKind, by probe.Kind, effect c
 	switch {
 	case effect == causes.Corrupt:
 		return false
-	case from < 0 || to < 0 || !p.Counts[from] || !p.Counts[to], p.View.IsHidden(from, to, p.Family):
+	case from < 0 || to < 0 || !p.Allows(from, standing.Destination) || !p.Allows(to, standing.Destination),
+		p.View.IsHidden(from, to, p.Family):
 		return true
 	case effect == causes.Interrupted: // a short outage is a suspect too, for a moment
 		return false
@@ -81,7 +83,9 @@ func (p *PathStats) isExcused(a, b int, k mesh.PathKind, by probe.Kind, effect c
 }
 
 func (p *PathStats) isObserved(n int) bool {
-	return !slices.ContainsFunc(p.Nodes[n].Agent[:], func(i int32) bool { return i >= 0 && !p.Counts[i] })
+	return !slices.ContainsFunc(p.Nodes[n].Agent[:], func(i int32) bool {
+		return i >= 0 && !p.Allows(int(i), standing.Destination)
+	})
 }
 
 var classOfProbe = [probe.Kinds]Class{probe.UDP: Unreachable, probe.MTU: MTU, probe.TCP: TCPOnly}

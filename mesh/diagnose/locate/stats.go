@@ -6,23 +6,24 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/probe"
 )
 
 // PathStats is one view in one address family, read for diagnosis: which agents may be believed, and
 // how many paths of each class lead from and to each node.
 type PathStats struct {
-	View     *mesh.View
-	Family   mesh.Family
-	Nodes    []Node
-	NodeOf   []int32
-	networks []mesh.Network // of the agents; the view's members are too large to look up for every vote
-	// Speaks and counts say of each agent whether its row, and paths to it, may be believed.
-	Speaks, Counts []bool
-	tallies        []tally
-	total          tally
-	Sources        int
-	polls          [probe.Kinds]*poll
+	View       *mesh.View
+	Family     mesh.Family
+	Nodes      []Node
+	NodeOf     []int32
+	networks   []mesh.Network // of the agents; the view's members are too large to look up for every vote
+	Standings  *standing.Round
+	hasAddress []bool
+	tallies    []tally
+	total      tally
+	Sources    int
+	polls      [probe.Kinds]*poll
 	// matrixLag is how much longer than in a small mesh it takes to probe every path twice.
 	matrixLag time.Duration
 	all       []int
@@ -57,12 +58,11 @@ func (t *tally) add(k mesh.PathKind, w Way, c Class) {
 	}
 }
 
-// New reads a view in one address family. ignored says which agents are of no account: those that
-// left, that were just replaced, whose node is gone.
-func New(view *mesh.View, family mesh.Family, ignored func(i int) bool) *PathStats {
-	p := &PathStats{View: view, Family: family, NodeOf: make([]int32, view.Len()),
-		Speaks: make([]bool, view.Len()), Counts: make([]bool, view.Len()),
-		matrixLag: 2 * (view.Turn() - probe.LeastPeriod), peers: map[string][]int{}}
+// New reads a view in one address family.
+func New(view *mesh.View, family mesh.Family, standings *standing.Round) *PathStats {
+	p := &PathStats{View: view, Family: family, NodeOf: make([]int32, view.Len()), Standings: standings,
+		hasAddress: make([]bool, view.Len()),
+		matrixLag:  2 * (view.Turn() - probe.LeastPeriod), peers: map[string][]int{}}
 	p.Nodes = slices.Grow(p.Nodes, view.Len()/mesh.Networks)
 	for i := range view.Len() {
 		m := view.Agent(i)
@@ -75,19 +75,8 @@ func New(view *mesh.View, family mesh.Family, ignored func(i int) bool) *PathSta
 		if !m.Addr(family).IsValid() {
 			continue
 		}
-		p.Nodes[at].Agent[m.Network] = int32(i)
-		state, last := view.Reported(i)
-		noAccount := ignored(i) || state.IsAway()
-		row, _ := view.RowOf(i)
-		doubt := mesh.Doubt(0)
-		if state == mesh.Reporting {
-			doubt = row.Doubt
-		}
-		isBusy := doubt&^probe.DoubtLoopback != 0 // what keeps packets to itself from it is a fault of its network
-		p.Counts[i] = !noAccount && !isBusy
-		p.Speaks[i] = p.Counts[i] && doubt == 0 && state == mesh.Reporting &&
-			view.Generated.Sub(last) <= overdue(row.Interval)
-		if p.Speaks[i] {
+		p.Nodes[at].Agent[m.Network], p.hasAddress[i] = int32(i), true
+		if p.Allows(i, standing.Source) {
 			p.Sources++
 		}
 	}
@@ -95,10 +84,10 @@ func New(view *mesh.View, family mesh.Family, ignored func(i int) bool) *PathSta
 	return p
 }
 
-// overdue is the age from which a row says nothing about now. It is less than what makes the row
-// stale: one that did not come is the first sign that its node is cut off, and what the last one
-// said was before that.
-func overdue(interval time.Duration) time.Duration { return interval*8/5 + 300*time.Millisecond }
+// Allows reports whether an agent has an address in the family, and a standing that allows a use.
+func (p *PathStats) Allows(agent int, u standing.Use) bool {
+	return p.Standings.Allows(agent, u) && p.hasAddress[agent]
+}
 
 // locals reads the paths inside nodes.
 func (p *PathStats) locals() {
@@ -139,7 +128,7 @@ func (p *PathStats) ownInside(c *Cells) {
 func (p *PathStats) Ends(a, b int, k mesh.PathKind) (from, to int, counts bool) {
 	source, destination := k.Ends()
 	from, to = int(p.Nodes[a].Agent[source]), int(p.Nodes[b].Agent[destination])
-	return from, to, from >= 0 && to >= 0 && p.Speaks[from] && p.Counts[to] &&
+	return from, to, from >= 0 && to >= 0 && p.Allows(from, standing.Source) && p.Allows(to, standing.Destination) &&
 		!p.View.IsHidden(from, to, p.Family)
 }
 
@@ -164,16 +153,22 @@ func (p *PathStats) Path(a, b int, k mesh.PathKind) (path mesh.Path) {
 // FewSpeak reports whether most of the agents that should report do not: what the few others see of
 // them has too few witnesses to tell a place by what is left over.
 func (p *PathStats) FewSpeak() bool {
-	return 5*p.Sources < 2*Count(p.Counts, func(counts bool) bool { return counts })
+	expected := 0
+	for i := range p.NodeOf {
+		if p.Allows(i, standing.Destination) {
+			expected++
+		}
+	}
+	return 5*p.Sources < 2*expected
 }
 
 // OnlySpeaker is the node whose agents alone report, -1 where there is none such. The server lives
 // there, or its agents have the only way to it.
 func (p *PathStats) OnlySpeaker() int {
 	only := -1
-	for i, speaks := range p.Speaks {
+	for i := range p.NodeOf {
 		n := int(p.NodeOf[i])
-		if !speaks || n == only {
+		if !p.Allows(i, standing.Source) || n == only {
 			continue
 		}
 		if only >= 0 {
@@ -266,9 +261,9 @@ func (p *PathStats) eachBad(c Class, yield func(vote)) {
 	quiet := func(to int, f mesh.Family, states uint8) {
 		list = append(list, mesh.Vote{Place: uint32(to)<<1 | uint32(f), States: states})
 	}
-	for i, speaks := range p.Speaks {
+	for i := range p.NodeOf {
 		switch list = list[:0]; {
-		case !speaks:
+		case !p.Allows(i, standing.Source):
 		case c == ICMPOnly:
 			p.View.QuietOf(i, quiet)
 		default:

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/internal/viewtest"
 	"netchecker/probe"
 )
@@ -26,7 +27,8 @@ func TestSuspects_AreTheFewestPlacesThatCoverTheBadPaths(t *testing.T) {
 		{"a split", viewtest.Leaving("node1", "node2"), []string{"groups [node1 node2]"}},
 	} {
 		for _, nodes := range []int{6, 13, 40} {
-			stats := New(viewtest.Mesh{Nodes: nodes, Fails: c.fails}.View(t), mesh.IPv4, ignoreNone)
+			view := viewtest.Mesh{Nodes: nodes, Fails: c.fails}.View(t)
+			stats := New(view, mesh.IPv4, standing.Of(view))
 			var got []string
 			for _, s := range stats.Suspects() {
 				place := s.Suspects()
@@ -48,10 +50,8 @@ func TestSuspects_HaveTheClassOfTheFailingProbe(t *testing.T) {
 		probe.UDP: Unreachable, probe.MTU: MTU, probe.TCP: TCPOnly, probe.ICMP: ICMPOnly,
 	} {
 		view := viewtest.Mesh{Nodes: 5, Fails: viewtest.Touching("node3"), Probes: []probe.Kind{kind}}.View(t)
-		if got := New(view, mesh.IPv4, ignoreNone).Suspects(); len(got) != 1 || got[0].Class != want {
+		if got := New(view, mesh.IPv4, standing.Of(view)).Suspects(); len(got) != 1 || got[0].Class != want {
 			t.Errorf("%s fails: got %+v, want one suspect of class %d", kind, got, want)
 		}
 	}
 }
-
-func ignoreNone(int) bool { return false }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/probe"
 )
 
@@ -146,14 +147,14 @@ func (p *PathStats) resolve(v *vote, i int, path mesh.Vote) bool {
 	to := int32(path.Place >> 1)
 	v.a, v.b, v.class = p.NodeOf[i], p.NodeOf[to], ClassOf[path.States]
 	v.kind = mesh.KindOf(p.networks[i], p.networks[to])
-	return mesh.Family(path.Place&1) == p.Family && p.Counts[to] && v.a != v.b
+	return mesh.Family(path.Place&1) == p.Family && p.Allows(int(to), standing.Destination) && v.a != v.b
 }
 
 // newestFirst returns the agents that speak, in the order of the age of their votes.
 func (p *PathStats) newestFirst() (agents []int) {
 	ages := make([]time.Duration, p.View.Len())
-	for i, speaks := range p.Speaks {
-		if speaks {
+	for i := range p.NodeOf {
+		if p.Allows(i, standing.Source) {
 			agents, ages[i] = append(agents, i), p.rowLag(i, true)
 		}
 	}
@@ -224,7 +225,7 @@ func (p *PathStats) HasRecovered(c Class, names []string) bool {
 	for i, n := range p.NodeOf {
 		if _, isListed := slices.BinarySearch(names, p.Nodes[n].Name); isListed || len(names) == 0 {
 			isNamed[n] = true
-			mute.add(!p.Speaks[i])
+			mute.add(!p.Allows(i, standing.Source))
 		}
 	}
 	var lost [Ways]share

@@ -17,6 +17,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/internal/track"
 	"netchecker/mesh/diagnose/locate"
 )
@@ -88,9 +89,9 @@ func (e *entry) allowsSilence() bool {
 func (l *List) IsEmpty() bool { return len(l.entries)+len(l.replaced) == 0 }
 
 // Begin starts a round. It returns the view to diagnose and the partitions that this hides, and marks the agents that
-// they keep from reporting as ignored.
+// they keep from reporting as separated.
 func (l *List) Begin(
-	v *mesh.View, now time.Time, labels func(node string) map[string]string, ignored []bool,
+	v *mesh.View, now time.Time, labels func(node string) map[string]string, standings *standing.Round,
 ) (_ *mesh.View, partitions []*finding.Candidate) {
 	l.view, l.names = v, l.names[:0]
 	for i := range v.Len() {
@@ -114,7 +115,7 @@ func (l *List) Begin(
 			partitions = append(partitions, e.partition.candidate(own))
 		}
 		for _, i := range e.partition.silentAgents(v) {
-			ignored[i] = true
+			standings.Agents[i] |= standing.Separated
 		}
 	}
 	l.hidden = l.hidden.Next(sets)

@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -120,11 +121,8 @@ func grouped(list []*suspect, many rules.Symptoms) []*suspect {
 func byReports(r *rules.Round) (list []*suspect) {
 	var missing []*suspect
 	for i := range r.View.Len() {
-		if r.Ignored[i] {
-			continue
-		}
-		switch state, last := r.View.Reported(i); state {
-		case mesh.Reporting:
+		switch {
+		case r.Standings.Allows(i, standing.SelfReport):
 			row, _ := r.View.RowOf(i)
 			if row.Unwanted.Rate() > 0 {
 				list = append(list, &suspect{symptom: flooded, agents: []*mesh.Member{r.View.Agent(i)}, row: row})
@@ -132,11 +130,9 @@ func byReports(r *rules.Round) (list []*suspect) {
 			if row.Doubt != 0 {
 				list = append(list, &suspect{symptom: doubting, agents: []*mesh.Member{r.View.Agent(i)}, row: row})
 			}
-		case mesh.ReportStale, mesh.ReportAbsent:
-			if isReached(r, i) {
-				missing = append(missing,
-					&suspect{symptom: silent, agents: []*mesh.Member{r.View.Agent(i)}, since: last})
-			}
+		case r.Standings.Allows(i, standing.Expected) && isReached(r, i):
+			_, last := r.View.Reported(i)
+			missing = append(missing, &suspect{symptom: silent, agents: []*mesh.Member{r.View.Agent(i)}, since: last})
 		}
 	}
 	return append(list, grouped(missing, manySilent)...)
@@ -149,7 +145,7 @@ func isReached(r *rules.Round, agent int) bool {
 	for _, p := range r.Stats {
 		for _, n := range locate.Spread(p.PeersOf(int(p.NodeOf[agent])), sample+1) {
 			for _, from := range p.Nodes[n].Agent {
-				if from < 0 || !p.Speaks[from] || p.NodeOf[agent] == int32(n) {
+				if from < 0 || !p.Allows(int(from), standing.Source) || p.NodeOf[agent] == int32(n) {
 					continue
 				}
 				if path, isKnown := p.View.PathBetween(int(from), agent, p.Family); isKnown {
@@ -183,8 +179,7 @@ func byMTU(r *rules.Round) []*suspect {
 	var hosts []*mesh.Member
 	for i := range r.View.Len() {
 		m := r.View.Agent(i)
-		if state, _ := r.View.Reported(i); m.Network == mesh.Host && m.MTU > 0 && state == mesh.Reporting &&
-			!r.Ignored[i] {
+		if m.Network == mesh.Host && m.MTU > 0 && r.Standings.Allows(i, standing.SelfReport) {
 			hosts = append(hosts, m)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/probe"
 )
 
@@ -156,8 +157,8 @@ func signaturesRefused(s *suspect) *result {
 	}
 	silent, refused := 0, 0
 	for i := range s.View.Len() {
-		state, last := s.View.Reported(i)
-		if state.IsAway() || s.symptom != noReports && !isSuspect[s.View.Agent(i)] {
+		_, last := s.View.Reported(i)
+		if !s.Standings.Allows(i, standing.Member) || s.symptom != noReports && !isSuspect[s.View.Agent(i)] {
 			continue
 		}
 		if silent++; s.RefusedAt(s.View.Agent(i).Name).After(last) {

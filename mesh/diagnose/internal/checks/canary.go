@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/probe"
 )
 
@@ -72,7 +73,7 @@ var (
 func (h *History) follow(in *Input) {
 	isNode := func(node string) bool {
 		_, hasAgent := in.View.Find(mesh.Key{Node: node, Network: mesh.Pod})
-		return hasAgent && in.IsInService(node)
+		return hasAgent && in.Standings.OfNode(node).Allows(standing.NewPods)
 	}
 	for _, v := range []verdicts{h.rules, h.unreached, h.pods, h.policy.denying, h.policy.from, h.policy.to} {
 		v.expire(in.Now, isNode)
@@ -95,8 +96,7 @@ func (h *History) follow(in *Input) {
 // isOnlyNode reports whether no other node has a pod agent.
 func (in *Input) isOnlyNode(node string) bool {
 	for i := range in.View.Len() {
-		state, _ := in.View.Reported(i)
-		if a := in.View.Agent(i); a.Network == mesh.Pod && a.Node != node && !state.IsAway() {
+		if a := in.View.Agent(i); a.Network == mesh.Pod && a.Node != node && in.Standings.Allows(i, standing.Member) {
 			return false
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/internal/services"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -32,8 +33,6 @@ type Input struct {
 	// Canary is nil between two rounds of it.
 	Canary    *mesh.Canary
 	Sandboxes []mesh.SandboxFailure
-	// IsInService reports whether a node is neither gone, leaving nor not ready.
-	IsInService func(node string) bool
 }
 
 // History holds the verdicts that last from one canary to the next. The zero value is empty.
@@ -181,13 +180,13 @@ func (r *result) fact(what, expected string) causes.Fact {
 func (in *Input) results(name string) iter.Seq[result] {
 	return func(yield func(result) bool) {
 		for i := range in.View.Len() {
-			state, reported := in.View.Reported(i)
-			if state != mesh.Reporting || in.Ignored[i] {
+			if !in.Standings.Allows(i, standing.Checks) {
 				continue
 			}
+			_, reported := in.View.Reported(i)
 			row, _ := in.View.RowOf(i)
 			s := named(row.Checks, name)
-			if s == nil || s.State == probe.Unknown || row.Doubt != 0 || !in.IsInService(row.Source.Node) {
+			if s == nil || s.State == probe.Unknown {
 				continue
 			}
 			if !yield(result{s, row.Source.Node, row, reported}) {

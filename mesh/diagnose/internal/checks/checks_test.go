@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/internal/services"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/internal/viewtest"
 	"netchecker/probe"
 )
@@ -26,13 +27,12 @@ func roundWith(t *testing.T, check string, doubt probe.Doubt, nodes ...string) *
 		}
 		r.Checks = []probe.Service{s}
 	}}.View(t)
-	round := &rules.Round{View: view, Now: view.Generated, Ignored: make([]bool, view.Len())}
+	round := &rules.Round{View: view, Now: view.Generated, Standings: standing.Of(view)}
 	faults := &inhibit.Faults{}
-	faults.Begin(view, round.Now.Add(-time.Hour), nil) // a new server excuses what broke before its start
-	faults.Begin(view, round.Now, nil)
+	faults.Begin(view, round.Standings, round.Now.Add(-time.Hour), nil) // a new server excuses what broke before its start
+	faults.Begin(view, round.Standings, round.Now, nil)
 	return &Input{
 		Round: round, Faults: faults, Services: services.New(round, &services.History{}, faults),
-		IsInService: func(string) bool { return true },
 	}
 }
 
@@ -60,9 +60,10 @@ func TestEvaluate_LeavesOutResultsThatDoNotCount(t *testing.T) {
 	wantPlaces(t, "failed self-check", roundWith(t, probe.CheckLookup, probe.DoubtLag, "node2"))
 
 	in := roundWith(t, probe.CheckLookup, 0, "node2", "node4")
-	in.IsInService = func(node string) bool { return node != "node2" }
+	agent, _ := in.View.Find(mesh.Key{Node: "node2"})
+	in.Standings.Agents[agent] = standing.NotReady
 	wantPlaces(t, "node out of service", in, "node [node4]")
 
-	in.Ignored = slices.Repeat([]bool{true}, in.View.Len())
+	in.Standings.Agents = slices.Repeat([]standing.Standing{standing.New}, in.View.Len())
 	wantPlaces(t, "ignored agents", in)
 }

@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/probe"
 )
 
@@ -105,8 +106,7 @@ func (in *Input) steadyPods() map[netip.Addr]string {
 	nodes := map[netip.Addr]string{}
 	for i := range in.View.Len() {
 		m := in.View.Agent(i)
-		if state, _ := in.View.Reported(i); m.Network == mesh.Pod && state == mesh.Reporting && !in.Ignored[i] &&
-			in.IsInService(m.Node) {
+		if m.Network == mesh.Pod && in.Standings.Allows(i, standing.Peer) {
 			nodes[m.Primary()] = m.Node
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/inhibit"
+	"netchecker/mesh/diagnose/internal/standing"
 )
 
 // A pod keeps failing if the kubelet has said so this often, over this time. The CNI of a new node takes a while.
@@ -79,7 +80,7 @@ func (h *History) isDisproved(f mesh.SandboxFailure) bool {
 func sandboxes(in *Input, h *History) (list []*suspect) {
 	lasting := slices.DeleteFunc(slices.Clone(in.Sandboxes), func(f mesh.SandboxFailure) bool {
 		isBrief := f.Count < failingEvents || f.Last.Sub(f.First) < failingFor
-		return isBrief || !in.IsInService(f.Node) || h.isDisproved(f)
+		return isBrief || !in.Standings.OfNode(f.Node).Allows(standing.NewPods) || h.isDisproved(f)
 	})
 	bySubject := map[string]*suspect{}
 	for _, pods := range inhibit.GroupBy(lasting, func(f mesh.SandboxFailure) string { return f.Node }) {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/probe"
 )
 
@@ -116,7 +116,7 @@ func (fs *Faults) isAftermath(r *Request, ended time.Time) bool {
 // that the server has not seen.
 func (fs *Faults) otherImpact(r *Request) finding.Impact {
 	impact := finding.Impact{
-		IsStarved:    fs.isStarved(r.Agent.Node),
+		IsStarved:    fs.areManyStarved || !fs.standings.AllAllow(r.Agent.Node, standing.Timeouts),
 		IsUnobserved: fs.isAftermath(r, fs.blind) || r.Began.Before(fs.started) && fs.isAftermath(r, fs.started),
 	}
 	for _, s := range r.Through {
@@ -159,8 +159,8 @@ func (fs *Faults) stateOf(id finding.ResultID, open *finding.Candidate) (state p
 	if !isKnown {
 		return probe.Unknown, false
 	}
-	if report, _ := fs.view.Reported(i); report != mesh.Reporting {
-		return probe.Unknown, !report.IsAway()
+	if s := fs.standings.Agents[i]; s.Has(standing.Silent) {
+		return probe.Unknown, s.Allows(standing.Member)
 	}
 	row, _ := fs.view.RowOf(i)
 	list := row.Services
@@ -173,7 +173,7 @@ func (fs *Faults) stateOf(id finding.ResultID, open *finding.Candidate) (state p
 		return probe.Unknown, false
 	case list[at].State == probe.OK:
 		return probe.OK, true
-	case row.Doubt != 0, fs.blind.Equal(fs.now):
+	case !fs.standings.Allows(i, standing.Timeouts), fs.blind.Equal(fs.now):
 		return probe.Unknown, true
 	case !e.Holds():
 		return list[at].State, true

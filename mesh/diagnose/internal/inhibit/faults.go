@@ -9,6 +9,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -54,7 +55,9 @@ type Faults struct {
 	isLossy map[string]bool
 	// started is the first round, and blind the last one in which too few agents reported.
 	started, blind time.Time
-	isStarved      func(node string) bool
+	standings      *standing.Round
+	// areManyStarved is set if a third of the agents fail their self-check. Too few are left to report broken paths.
+	areManyStarved bool
 	// watched has the results of open findings, with what explains them in this round.
 	watched map[finding.ResultID]Explanation
 	// accepted are the results that accepted faults account for in this round, and lastAccepted in the last one.
@@ -65,11 +68,13 @@ type Faults struct {
 }
 
 // Begin starts a round. watched are the results that open findings rest on.
-func (fs *Faults) Begin(v *mesh.View, now time.Time, watched []finding.ResultID) {
+func (fs *Faults) Begin(v *mesh.View, standings *standing.Round, now time.Time, watched []finding.ResultID) {
 	if fs.all == nil {
 		fs.all, fs.started = map[phase]*fault{}, now
 	}
-	fs.view, fs.now, fs.isStarved = v, now, starvedNodes(v)
+	fs.view, fs.now, fs.standings = v, now, standings
+	reporting := locate.Count(standings.Agents, func(s standing.Standing) bool { return !s.Has(standing.Silent) })
+	fs.areManyStarved = 3*(v.Len()-standings.Count(standing.Timeouts)) > reporting
 	fs.accepted, fs.lastAccepted = map[finding.ResultID]bool{}, fs.accepted
 	fs.cutOff = map[finding.ResultID]bool{}
 	fs.watched = map[finding.ResultID]Explanation{}
@@ -145,7 +150,7 @@ func (fs *Faults) End(isOpen func(finding.Key) bool) {
 	for _, f := range fs.all {
 		f.hasFinding = f.hasFinding || isOpen(f.Key)
 	}
-	fs.view = nil
+	fs.view, fs.standings = nil, nil
 }
 
 // IsEmpty reports whether no paths have failed lately, so that the route of a request does not matter.
@@ -174,21 +179,4 @@ func (fs *Faults) IsSpreading(r *Request) bool {
 		}
 	}
 	return false
-}
-
-// starvedNodes returns whether a node's timeouts may be due to its CPU, because one of its agents fails its self-check.
-// If a third of all agents do, too few are left to report broken paths, and that holds for every node.
-func starvedNodes(v *mesh.View) func(node string) bool {
-	nodes, reporting, doubting := map[string]bool{}, 0, 0
-	for i := range v.Len() {
-		if state, _ := v.Reported(i); state != mesh.Reporting {
-			continue
-		}
-		reporting++
-		if row, _ := v.RowOf(i); row.Doubt != 0 {
-			doubting++
-			nodes[v.Agent(i).Node] = true
-		}
-	}
-	return func(node string) bool { return 3*doubting > reporting || nodes[node] }
 }

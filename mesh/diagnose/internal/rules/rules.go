@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose/internal/experiment"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
@@ -85,8 +86,8 @@ func (r *Rule[In, Out]) Template(scope locate.Scope) message.Text {
 type Round struct {
 	View *mesh.View
 	Now  time.Time
-	// Ignored marks, by their index in the view, the agents that are new, leaving or on a deleted node.
-	Ignored []bool
+	// Standings say whose data may be used.
+	Standings *standing.Round
 	// Stats has the paths of each address family in use.
 	Stats     []*locate.PathStats
 	Snapshots *nodestate.Reader

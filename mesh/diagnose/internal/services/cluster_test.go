@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/probe"
 	probes "netchecker/probe/service"
 )
@@ -135,9 +136,10 @@ func (c *cluster) advance() *rules.Round {
 		}
 	}
 	v := c.matrix.View(c.now)
-	c.faults.Begin(v, c.now, nil)
+	standings := standing.Of(v)
+	c.faults.Begin(v, standings, c.now, nil)
 	c.faults.Observe(c.paths)
-	return &rules.Round{View: v, Now: c.now, Ignored: make([]bool, v.Len()), ToleratedLoss: c.tolerated}
+	return &rules.Round{View: v, Now: c.now, Standings: standings, ToleratedLoss: c.tolerated}
 }
 
 func (c *cluster) round() []*finding.Candidate {

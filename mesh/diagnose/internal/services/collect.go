@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/inhibit"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/probe"
 )
 
@@ -124,8 +125,7 @@ func (e *Evaluator) readRows() (all endpoints) {
 		if row == nil {
 			continue
 		}
-		state, _ := e.View.Reported(i)
-		isTrusted := state == mesh.Reporting && row.Doubt == 0 && !e.Ignored[i]
+		isTrusted := e.Standings.Allows(i, standing.Services)
 		for s := range diagnosed(row.Services, hasResolver) {
 			p := e.endpointAfter(last, targetOf(s))
 			if last = p; p.listedBy == 0 {

@@ -16,6 +16,7 @@ import (
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -83,8 +84,8 @@ type NodePortInput struct {
 	Port uint16
 	// Reported are the nodes that the open finding about NodePorts names.
 	Reported []string
-	// IsGone reports whether a node was deleted, TakesNoTraffic whether external load balancers exclude it.
-	IsGone, TakesNoTraffic func(node string) bool
+	// TakesNoTraffic reports whether external load balancers exclude a node.
+	TakesNoTraffic func(node string) bool
 }
 
 // nodePortRound is the diagnosis of NodePorts in one round.
@@ -158,12 +159,11 @@ func (r *nodePortRound) judgeNodePorts(ports []*nodePort) {
 // nodePortResults sorts all nodes by their verdict.
 func (r *nodePortRound) nodePortResults(ports []*nodePort) coverage.NodePortResults {
 	verdicts, reporting := map[string]nodePortVerdict{}, 0
-	for i := range r.View.Len() {
-		state, _ := r.View.Reported(i)
-		if node := r.View.Agent(i).Node; !state.IsAway() && !r.IsGone(node) {
-			verdicts[node] = 0
+	for i, s := range r.Standings.Agents {
+		if s.Allows(standing.Member) {
+			verdicts[r.View.Agent(i).Node] = 0
 		}
-		if state == mesh.Reporting {
+		if !s.Has(standing.Silent) {
 			reporting++
 		}
 	}
@@ -235,7 +235,7 @@ func (r *nodePortRound) nodePortProbes() (own []nodePortProbe, remote map[string
 	remote, port := map[string][]nodePortProbe{}, fmt.Sprint(":", r.Port)
 	for i, row := range r.rows {
 		_, at := r.View.Reported(i)
-		if row.Doubt != 0 || r.Ignored[i] || r.View.Agent(i).Network != mesh.Host {
+		if !r.Standings.Allows(i, standing.Services) || r.View.Agent(i).Network != mesh.Host {
 			continue
 		}
 		for k := range row.Services {

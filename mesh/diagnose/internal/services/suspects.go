@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -137,7 +138,7 @@ func (e *Evaluator) suspects(s *service) []*input {
 func (e *Evaluator) hasOneNode() bool {
 	nodes := map[string]bool{}
 	for i := 0; i < e.View.Len() && len(nodes) < 2; i++ {
-		if state, _ := e.View.Reported(i); !state.IsAway() && !e.Ignored[i] {
+		if e.Standings.Allows(i, standing.Expected) {
 			nodes[e.View.Agent(i).Node] = true
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -82,8 +83,7 @@ type Tracker struct {
 type Round struct {
 	Candidates []*finding.Candidate
 	Explained  inhibit.Explained
-	// Awaited are the nodes whose first report to a new server may still be on its way.
-	Awaited map[string]bool
+	Standings  *standing.Round
 	// Sample counts the states of some paths or results of a finding.
 	Sample func(*finding.Candidate) [probe.States]int
 }
@@ -219,7 +219,7 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 		}
 		t.revise(a, c)
 	} else {
-		t.consider(a, c, r.Awaited)
+		t.consider(a, c, r.Standings)
 	}
 	a.Message, a.Claims, a.AllResults, a.Suspect = nil, nil, nil, nil // they would keep the round's view in memory
 }
@@ -240,12 +240,13 @@ func (t *Tracker) provenSince(c *finding.Candidate) time.Time {
 }
 
 // consider applies a candidate to a pending alert, which may then fire.
-func (t *Tracker) consider(a *alert, c *finding.Candidate, awaited map[string]bool) {
+func (t *Tracker) consider(a *alert, c *finding.Candidate, standings *standing.Round) {
 	if c.IsPartial && a.jumpsTo(c) && t.now.Sub(a.began) < recovery {
 		a.stable, a.peak = t.now, 0 // a fault has no pattern while it spreads or ends
 	}
 	a.Candidate, a.peak = *c, max(a.peak, c.Weight)
-	awaitsFirstRow := a.Cause == causes.CauseUnknown && len(a.Nodes) == 1 && awaited[a.Nodes[0]]
+	awaitsFirstRow := a.Cause == causes.CauseUnknown && len(a.Nodes) == 1 &&
+		!standings.AllAllow(a.Nodes[0], standing.UnknownCause)
 	if t.hasLasted(a) && !awaitsFirstRow && !t.isDelayed(c) {
 		t.fire(a)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -58,8 +59,8 @@ func losesOtherPorts(p *Pattern) bool { return p.losesServices(p.Node) }
 func losesNodePort(p *Pattern) bool {
 	const coincident = 15 * time.Second
 	view, host := p.Stats.View, p.Stats.Addr(p.Node, mesh.Host)
-	for i, speaks := range p.Stats.Speaks {
-		if !speaks || int(p.Stats.NodeOf[i]) == p.Node {
+	for i := range p.Stats.NodeOf {
+		if !p.Stats.Allows(i, standing.Source) || int(p.Stats.NodeOf[i]) == p.Node {
 			continue
 		}
 		row, _ := view.RowOf(i)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -34,7 +35,7 @@ func (p *Pattern) readReports() {
 		}
 		state, last := p.Stats.View.Reported(int(agent))
 		r.Silent[network] = state == mesh.ReportStale || state == mesh.ReportAbsent
-		r.Late[network] = !p.Stats.Speaks[agent]
+		r.Late[network] = !p.Stats.Allows(int(agent), standing.Source)
 		if p.Class != locate.Unreachable || state != mesh.Reporting || last.After(p.Began) {
 			continue
 		}

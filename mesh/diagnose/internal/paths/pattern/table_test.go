@@ -6,6 +6,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/internal/viewtest"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
@@ -28,7 +29,8 @@ func TestClassify_NamesTheKindByTheFailingPaths(t *testing.T) {
 		causes.ProtocolBlocked:     {Fails: node, Probes: []probe.Kind{probe.ICMP}},
 	} {
 		for _, m.Nodes = range []int{5, 40} {
-			stats := locate.New(m.View(t), mesh.IPv4, func(int) bool { return false })
+			view := m.View(t)
+			stats := locate.New(view, mesh.IPv4, standing.Of(view))
 			var got []causes.Kind
 			for _, s := range stats.Suspects() {
 				got = append(got, Classify(Input{Stats: stats, Suspect: s}).Kind)

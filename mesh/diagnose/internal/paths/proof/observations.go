@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/paths/pattern"
 	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
@@ -58,11 +59,7 @@ var observations = []rules.Observation[*diagnosis]{
 func (in *Input) hasIgnoredWitness() bool {
 	const small = 5
 	isIgnored := func(i int32) bool {
-		if i < 0 || in.Stats.Counts[i] {
-			return false
-		}
-		state, _ := in.Stats.View.Reported(int(i))
-		return state == mesh.Reporting
+		return i >= 0 && !in.Stats.Allows(int(i), standing.Destination) && !in.Stats.Standings.Agents[i].Has(standing.Silent)
 	}
 	nodes := in.Suspects()
 	if len(in.Stats.Nodes) <= small {

@@ -8,6 +8,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
@@ -70,7 +71,7 @@ func (in *Input) losesSome(d direction) bool {
 func (in *Input) readRoutes() (r flowRoutes) {
 	nodes := map[netip.Addr]int{}
 	for n := range in.Stats.Nodes {
-		if at := in.Stats.Nodes[n].Agent[mesh.Host]; at >= 0 && in.Stats.Counts[at] {
+		if at := in.Stats.Nodes[n].Agent[mesh.Host]; at >= 0 && in.Stats.Allows(int(at), standing.Destination) {
 			nodes[in.Addr(n, mesh.Host)] = n
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/nodestate"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
@@ -116,7 +117,8 @@ func (in *Input) pathOf(d direction, kind mesh.PathKind) *walk.Path {
 func (in *Input) end(n int) *walk.End {
 	pod, at := in.Snapshot(n, mesh.Pod)
 	if pod != nil && !at.After(in.began) &&
-		(slices.Contains(in.Suspects(), n) || !in.Stats.Speaks[in.Stats.Nodes[n].Agent[mesh.Pod]]) {
+		(slices.Contains(in.Suspects(), n) ||
+			!in.Stats.Allows(int(in.Stats.Nodes[n].Agent[mesh.Pod]), standing.Source)) {
 		pod = &evidence.Snapshot{Links: pod.Links, Neighbors: pod.Neighbors, Missing: pod.Missing}
 	}
 	return &walk.End{

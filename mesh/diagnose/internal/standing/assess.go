@@ -1,0 +1,142 @@
+package standing
+
+import (
+	"maps"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/probe"
+)
+
+const (
+	// newRun is the least time for which a restarted agent is New.
+	newRun = 6 * time.Second
+	// FirstRows is how long after the server's start the first row of an agent may take if it needs a relay.
+	FirstRows = 8 * time.Second
+)
+
+// Input is what the standings follow from.
+type Input struct {
+	View *mesh.View
+	Now  time.Time
+	// Facts returns the zero value for a node that Kubernetes does not list.
+	Facts func(node string) Facts
+	// Terminating has the names of agents whose pods are being deleted, besides those that the view excuses.
+	Terminating map[string]bool
+}
+
+// Facts is what Kubernetes reports about a node.
+type Facts struct {
+	IsGone, IsDeparting, IsNotReady bool
+}
+
+// History is what Assess keeps between rounds. The zero value is empty. It is not safe for concurrent use.
+type History struct {
+	// started is the time of the first round.
+	started time.Time
+	runs    map[mesh.Key]run
+}
+
+// run is one life of an agent's process.
+type run struct {
+	name string
+	boot uint64
+	seen time.Time
+}
+
+// Of returns the standings of a single view, without Kubernetes and earlier rounds.
+func Of(v *mesh.View) *Round {
+	return new(History).Assess(Input{View: v, Now: v.Generated, Facts: func(string) Facts { return Facts{} }})
+}
+
+// Assess returns the standings of the next round.
+func (h *History) Assess(in Input) *Round {
+	if h.runs == nil {
+		h.started, h.runs = in.Now, map[mesh.Key]run{}
+	}
+	v := in.View
+	r := &Round{Agents: make([]Standing, v.Len()), in: in}
+	var ofNode Standing
+	for i := range r.Agents {
+		m := v.Agent(i)
+		if i == 0 || m.Node != v.Agent(i-1).Node {
+			ofNode = r.OfNode(m.Node)
+		}
+		r.Agents[i] = ofNode | h.followRun(&in, i) | h.ofReports(&in, i)
+		_, isExcused := v.Absences().Agents[m.Name]
+		// The pods of a dead node are deleted as well.
+		if isExcused || in.Terminating[m.Name] && !ofNode.Has(NotReady) {
+			r.Agents[i] |= Terminating
+		}
+	}
+	h.forget(&in)
+	return r
+}
+
+func (in *Input) ofNode(node string, facts Facts) (s Standing) {
+	switch phase := in.View.Absences().Nodes[node].Phase; {
+	case phase == mesh.PhaseGone, facts.IsGone:
+		s = Gone
+	case phase != mesh.PhaseServing:
+		s = Absent
+	}
+	if facts.IsDeparting {
+		s |= Departing
+	}
+	if facts.IsNotReady {
+		s |= NotReady
+	}
+	return s
+}
+
+// followRun records the run of an agent, and returns New if it has just started.
+func (h *History) followRun(in *Input, agent int) Standing {
+	m := in.View.Agent(agent)
+	current, isKnown := h.runs[m.Key]
+	if !isKnown || current.name != m.Name || current.boot != m.Boot {
+		current = run{m.Name, m.Boot, in.Now}
+		h.runs[m.Key] = current
+	}
+	settle := newRun
+	if row, _ := in.View.RowOf(agent); row != nil {
+		settle = max(settle, row.Interval*3/2)
+	}
+	if current.seen.After(h.started) && in.Now.Sub(current.seen) < settle {
+		return New
+	}
+	return 0
+}
+
+// ofReports returns what follows from the rows of an agent.
+func (h *History) ofReports(in *Input, agent int) (s Standing) {
+	state, last := in.View.Reported(agent)
+	switch {
+	case state == mesh.ReportLeft:
+		return Silent | Left
+	case state == mesh.ReportAbsent && in.Now.Sub(h.started) < FirstRows:
+		return Silent | Awaited
+	case state != mesh.Reporting:
+		return Silent
+	}
+	row, _ := in.View.RowOf(agent)
+	if in.View.Generated.Sub(last) > row.Interval*8/5+300*time.Millisecond {
+		s |= Overdue
+	}
+	if row.Doubt&probe.DoubtLoopback != 0 {
+		s |= NoLoopback
+	}
+	if row.Doubt&^probe.DoubtLoopback != 0 {
+		s |= Starved
+	}
+	return s
+}
+
+// forget bounds the history by the size of the view.
+func (h *History) forget(in *Input) {
+	if len(h.runs) > 2*in.View.Len()+64 {
+		maps.DeleteFunc(h.runs, func(key mesh.Key, _ run) bool {
+			_, isThere := in.View.Find(key)
+			return !isThere
+		})
+	}
+}

@@ -1,0 +1,49 @@
+package standing
+
+import (
+	"slices"
+
+	"netchecker/mesh"
+)
+
+// Round has the standings of one round.
+type Round struct {
+	// Agents is in the order of the view.
+	Agents []Standing
+
+	in Input
+}
+
+// Allows reports whether the standing of an agent allows a use.
+func (r *Round) Allows(agent int, u Use) bool { return r.Agents[agent].Allows(u) }
+
+// Count returns the number of agents that allow a use.
+func (r *Round) Count(u Use) (n int) {
+	for _, s := range r.Agents {
+		if s.Allows(u) {
+			n++
+		}
+	}
+	return n
+}
+
+// OfNode returns the circumstances of a node itself, which need not have an agent.
+func (r *Round) OfNode(node string) Standing { return r.in.ofNode(node, r.in.Facts(node)) }
+
+// AllAllow reports whether every agent of a node allows a use.
+func (r *Round) AllAllow(node string, u Use) bool {
+	v := r.in.View
+	for i, _ := v.Find(mesh.Key{Node: node}); i < v.Len() && v.Agent(i).Node == node; i++ {
+		if !r.Allows(i, u) {
+			return false
+		}
+	}
+	return true
+}
+
+// Clone returns a copy whose Agents may be changed.
+func (r *Round) Clone() *Round {
+	out := *r
+	out.Agents = slices.Clone(r.Agents)
+	return &out
+}

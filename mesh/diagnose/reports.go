@@ -1,0 +1,54 @@
+package diagnose
+
+import (
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/internal/standing"
+)
+
+// stallDelay is the delay of a round that shows that the server lacks CPU. It then needs catchUp to read the rows that
+// have waited, and missing rows are blamed on that for at most maxStall.
+const stallDelay, catchUp, maxStall = 500 * time.Millisecond, 8 * time.Second, time.Minute
+
+// reports distinguishes a server that receives no rows from one that has just started or stalled.
+type reports struct {
+	// lastStall is the time of the last late round.
+	lastStall time.Time
+	// hasAny is set once any agent has reported.
+	hasAny bool
+}
+
+func (r *reports) update(in *Input) {
+	if in.Late >= stallDelay {
+		r.lastStall = in.Now
+	}
+	r.hasAny = r.hasAny || isAnyReporting(in.View)
+}
+
+func isAnyReporting(v *mesh.View) bool {
+	for i := range v.Len() {
+		if state, _ := v.Reported(i); state == mesh.Reporting {
+			return true
+		}
+	}
+	return false
+}
+
+// last returns the time of the last row while no agent reports, and whether rows are overdue. They are not if the
+// server is new or, unless the finding is open already, has just stalled.
+func (r *reports) last(round *rules.Round, isOpen bool) (last time.Time, isOverdue bool) {
+	isExpected := false
+	for i, s := range round.Standings.Agents {
+		if !s.Allows(standing.Expected) {
+			continue
+		}
+		isExpected = true
+		if _, at := round.View.Reported(i); at.After(last) {
+			last = at
+		}
+	}
+	isCatchingUp := round.Now.Sub(r.lastStall) < catchUp && round.Now.Sub(last) < maxStall
+	return last, isExpected && r.hasAny && (isOpen || !isCatchingUp)
+}
