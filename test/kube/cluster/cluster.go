@@ -78,6 +78,7 @@ type Cluster struct {
 	proxy   string // kube-proxy's mode
 	network network
 	log     io.Writer
+	created int // nodes, including deleted ones
 }
 
 // Start builds what is missing and starts a cluster; it returns when all nodes are ready and
@@ -137,8 +138,8 @@ func (c *Cluster) start(ctx context.Context, config Config) error {
 		return err
 	}
 	c.say(began, "controllers ready")
-	for i := range config.Nodes {
-		n, err := c.newNode(ctx, i+1)
+	for range config.Nodes {
+		n, err := c.newNode(ctx)
 		if err != nil {
 			return err
 		}
@@ -242,7 +243,9 @@ func (c *Cluster) hasDefaultAccount(ctx context.Context) error {
 	return err
 }
 
-func (c *Cluster) newNode(ctx context.Context, i int) (*Node, error) {
+func (c *Cluster) newNode(ctx context.Context) (*Node, error) {
+	c.created++
+	i := c.created
 	n := &Node{
 		Name:    fmt.Sprintf("node%d", i),
 		Address: fmt.Sprintf("10.200.0.%d", 10+i),

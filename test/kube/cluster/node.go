@@ -35,6 +35,8 @@ type Node struct {
 	index   int // from 1
 	space   *space
 	booted  time.Time
+	// lacksCNI is set between AddNode and InstallCNI.
+	lacksCNI bool
 }
 
 // Start boots the node and returns when Kubernetes calls it ready. After Kill its images and its
@@ -47,11 +49,21 @@ func (n *Node) Start(ctx context.Context) error {
 		n.Kill()
 		return fmt.Errorf("%s: %w", n.Name, err)
 	}
+	return n.startDaemons(ctx)
+}
+
+// startDaemons imports the cluster's images and those of the archives before it starts the kubelet.
+func (n *Node) startDaemons(ctx context.Context, archives ...string) error {
 	if err := n.Containerd.Start(ctx); err != nil {
 		return err
 	}
 	for _, image := range []string{"pause", "coredns", n.cluster.network.name} {
 		if err := n.importImage(ctx, filepath.Join(n.cluster.store.Images(), image+".tar")); err != nil {
+			return err
+		}
+	}
+	for _, archive := range archives {
+		if err := n.importImage(ctx, archive); err != nil {
 			return err
 		}
 	}
@@ -147,7 +159,7 @@ func (n *Node) prepareDaemons() {
 }
 
 // ready says whether the kubelet renewed the node's status since this boot and Kubernetes calls it
-// ready.
+// ready, which it cannot without a CNI.
 func (n *Node) ready(ctx context.Context) error {
 	node, err := n.cluster.Client().CoreV1().Nodes().Get(ctx, n.Name, metav1.GetOptions{})
 	if err != nil {
@@ -158,7 +170,7 @@ func (n *Node) ready(ctx context.Context) error {
 	}
 	for _, condition := range node.Status.Conditions {
 		fresh := !condition.LastHeartbeatTime.Time.Before(n.booted)
-		if condition.Type == corev1.NodeReady && condition.Status == corev1.ConditionTrue && fresh {
+		if condition.Type == corev1.NodeReady && (condition.Status == corev1.ConditionTrue || n.lacksCNI) && fresh {
 			return nil
 		}
 	}

@@ -33,6 +33,9 @@ for setting in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/p
     echo "${setting#*=}" >"$file"
     mount --bind "$file" "/proc/sys/${setting%=*}"
 done
+# Kubernetes recognizes a reboot by a new boot ID.
+cat /proc/sys/kernel/random/uuid >/run/sysctl/boot_id
+mount --bind /run/sysctl/boot_id /proc/sys/kernel/random/boot_id
 mount --make-rshared /
 
 for _ in $(seq 600); do

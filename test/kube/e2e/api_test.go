@@ -105,7 +105,7 @@ func (w *world) matrix(ctx context.Context) (*matrix, error) {
 }
 
 // awaitAllOK waits until every path there should be is there and ok, every service, and nothing is
-// found.
+// found. No node is joining then, since its paths would be unknown.
 func (w *world) awaitAllOK(t *testing.T) time.Duration {
 	t.Helper()
 	return await(t, "all paths ok", func() error {

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"encoding/json"
-	"errors"
 	"path/filepath"
 	"testing"
 )
@@ -57,10 +56,14 @@ func argoSyncsTwice(t *testing.T, w *world) {
 
 // scaleDown does what Karpenter does: it taints a node and ends its machine without evicting the agents.
 func scaleDown(t *testing.T, w *world) {
+	w.awaitAllOK(t)
 	victim := w.victim(t)
 	w.kubectl(t, "taint", "node", victim.Name, "karpenter.sh/disrupted:NoSchedule")
-	victim.Kill()
-	await(t, "the node has left the matrix", func() error { return w.lacksNode(t, victim.Name) })
+	powerOff(victim)
+	w.kubectl(t, "wait", "node", victim.Name, "--for=condition=Ready=Unknown", "--timeout=180s")
+	if err := w.isOnlyAbsent(t, victim, "leaving"); err != nil {
+		t.Error(err)
+	}
 	_, history, err := w.get(t.Context(), "/api/v1/findings?since=10m")
 	if err != nil || hasFindings(t, history) {
 		t.Errorf("%v: %s", err, history)
@@ -68,19 +71,6 @@ func scaleDown(t *testing.T, w *world) {
 	boot(t, w, victim)
 	w.kubectl(t, "taint", "node", victim.Name, "karpenter.sh/disrupted-")
 	w.awaitAllOK(t)
-}
-
-func (w *world) lacksNode(t *testing.T, name string) error {
-	m, err := w.matrix(t.Context())
-	if err != nil {
-		return err
-	}
-	for _, n := range m.Nodes {
-		if n.Name == name {
-			return errors.New("it is listed")
-		}
-	}
-	return nil
 }
 
 func hasFindings(t *testing.T, body string) bool {
