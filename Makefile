@@ -198,7 +198,7 @@ unit-labs: setup-lab
 race: setup-lab setup-race
 	@CGO_ENABLED=1 $(GOTEST) -tags long,lab -race -gcflags 'k8s.io/client-go/...=-N -l -dwarf=false' -exec 'env CGO_ENABLED=0' \
 		$(call except,./api/... ./cmd/... ./internal/... ./mesh/... ./probe/...,$(NO_RACE))
-compat:
+compat: setup-deploy
 	@$(GOTEST) -tags compat ./test/compat
 deployment: setup-deploy setup-release setup-packages
 	@failed=0; for m in tools test/deploy; do (cd $$m && $(GOTEST) ./...) || failed=1; done; exit $$failed

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"netchecker/api/wire"
+	"netchecker/mesh"
 )
 
 // book counts reports and missed reports under the agents' old metric label. A label is NODE and
@@ -22,6 +23,18 @@ type tally struct {
 	reports, missed uint64
 	last            time.Time
 	interval        time.Duration
+	// isExcused is set during an expected absence, in which no report is missed.
+	isExcused bool
+	// exported is the last count of missed reports, below which the counter must not fall.
+	exported uint64
+}
+
+// missedBy returns all reports that were missed until now.
+func (t *tally) missedBy(now time.Time) uint64 {
+	if t.isExcused {
+		return t.missed
+	}
+	return t.missed + missedIn(now.Sub(t.last), t.interval)
 }
 
 func (b *book) init() { b.byLabel, b.urls = map[string]*tally{}, map[string]map[string]time.Time{} }
@@ -36,7 +49,7 @@ func (b *book) reported(label string, interval time.Duration, since, now time.Ti
 		t = &tally{last: since, interval: interval}
 		b.byLabel[label] = t
 	}
-	t.missed += missedIn(now.Sub(t.last), t.interval)
+	t.missed = t.missedBy(now)
 	t.reports, t.last, t.interval = t.reports+1, now, interval
 }
 
@@ -46,15 +59,40 @@ func missedIn(silence, interval time.Duration) uint64 {
 	return uint64(max(int64(silence/interval)-1, 0))
 }
 
-// count returns the reports and the missed ones so far; since serves a label not known yet.
-func (b *book) count(label string, interval time.Duration, since, now time.Time) (reports, missed uint64) {
+// count returns the reports and the missed ones so far, and pauses or resumes the latter. Counting for a label not
+// known yet begins with its record, or with the start of the server.
+func (b *book) count(rec *wire.Record, absence mesh.Absence, started, now time.Time) (reports, missed uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	t := b.byLabel[label]
+	t := b.byLabel[rec.Label()]
 	if t == nil {
-		return 0, missedIn(now.Sub(since), interval)
+		t = &tally{last: rec.LastUpdated, interval: rec.Interval()}
+		if t.last.Before(started) {
+			t.last = started
+		}
+		b.byLabel[rec.Label()] = t
 	}
-	return t.reports, t.missed + missedIn(now.Sub(t.last), t.interval)
+	if isExcused := absence.Phase != mesh.PhaseServing; isExcused != t.isExcused {
+		t.missed = max(t.missedBy(absence.Since), t.exported)
+		t.last, t.isExcused = now, isExcused
+	}
+	t.exported = t.missedBy(now)
+	return t.reports, t.exported
+}
+
+// overdueAfter is how long after its interval a report may still be under way.
+const overdueAfter = 10 * time.Second
+
+// seriesOf returns the original metrics of an agent. One that is silent in an expected absence has none: the rules of
+// every release alert on a counter of reports that stands still.
+func (s *Server) seriesOf(rec *wire.Record, absences mesh.Absences, now time.Time) (a AgentSeries, exists bool) {
+	absence, isExcused := absences.Nodes[rec.NodeName]
+	if !isExcused {
+		absence, isExcused = absences.Agents[rec.Name]
+	}
+	a = AgentSeries{Label: rec.Label(), Probes: s.book.series(rec.Label(), rec.Series(), now)}
+	a.Reports, a.Missed = s.book.count(rec, absence, s.started, now)
+	return a, !isExcused || now.Sub(rec.LastUpdated) <= rec.Interval()+overdueAfter
 }
 
 // keep drops the labels not in use: no series outlives its agent.

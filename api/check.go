@@ -214,14 +214,11 @@ func (s *Server) AgentSeries(ctx context.Context) ([]AgentSeries, error) {
 		}
 	}
 	out := make([]AgentSeries, 0, len(latest))
-	for label, rec := range latest {
-		since := rec.LastUpdated
-		if since.Before(s.started) {
-			since = s.started
+	absences := s.sharedView().Absences()
+	for _, rec := range latest {
+		if a, exists := s.seriesOf(rec, absences, now); exists {
+			out = append(out, a)
 		}
-		a := AgentSeries{Label: label, Probes: s.book.series(label, rec.Series(), now)}
-		a.Reports, a.Missed = s.book.count(label, rec.Interval(), since, now)
-		out = append(out, a)
 	}
 	slices.SortFunc(out, func(a, b AgentSeries) int { return strings.Compare(a.Label, b.Label) })
 	return out, nil

@@ -92,6 +92,8 @@ type Config struct {
 	// go: annotations, no verdicts. Nil, and nil maps, where nobody knows. Leaving adds to the view's absent agents.
 	Nodes   func() map[string]diagnose.NodeFacts
 	Leaving func() map[string]bool
+	// DNSPods returns the endpoints of the cluster's DNS in the family of an address; nil without Kubernetes.
+	DNSPods func(like netip.Addr) []mesh.DNSPod
 	// Roster returns the agents that gossip knows; nil, or a nil roster, stands for none.
 	Roster func() *mesh.Roster
 	// Sighted is told of every agent whose row shows it new or changed, so that gossip can look for it.

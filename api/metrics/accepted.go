@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"maps"
 	"strconv"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -22,16 +23,17 @@ var (
 		"1 for each entry of the accepted findings; state is matched, unmatched or expired.",
 		[]string{"entry", "state", "reason"}, nil)
 	pathsAccepted = prometheus.NewDesc("netchecker_paths_accepted",
-		"Number of the paths in netchecker_paths that are accepted. Absent where it is 0.",
+		"Number of the paths in netchecker_paths that are accepted, or whose agents have left or are excused. "+
+			"Absent where it is 0.",
 		[]string{"path", "state"}, nil)
 	agentsAccepted = prometheus.NewDesc("netchecker_agents_accepted",
 		"Number of the agents in netchecker_agents that need not report. Absent where it is 0.",
 		[]string{"network", "state"}, nil)
 	silenceAccepted = series.NewFamily("netchecker_silence_accepted",
-		"1 for each agent that need not report; agent is as in the ncagent series.",
+		"1 for each agent that need not report; agent is as in the ncagent series, or empty in an expected absence.",
 		[]string{"node", "network", "agent"})
 	serviceAccepted = series.NewFamily("netchecker_service_accepted",
-		"1 for each service that fails from an agent because of an accepted finding.",
+		"1 for each service that fails from an agent because of an accepted finding, or whose node is absent.",
 		[]string{"node", "network", "service"})
 )
 
@@ -44,13 +46,6 @@ func collectAccepted(ch chan<- prometheus.Metric, large series.Sink, view *mesh.
 	}
 	for _, e := range entries {
 		series.Gauge(ch, acceptedEntry, 1, strconv.Itoa(e.Number), string(e.State), series.Valid(e.Reason))
-	}
-	for k, counts := range view.AcceptedCounts() {
-		for state, n := range counts.ByState {
-			if n > 0 {
-				series.Gauge(ch, pathsAccepted, float64(n), mesh.PathKind(k).String(), probe.State(state).String())
-			}
-		}
 	}
 	collectExpectedPeers(large, view)
 	silent := map[[2]string]int{}
@@ -65,13 +60,33 @@ func collectAccepted(ch chan<- prometheus.Metric, large series.Sink, view *mesh.
 	}
 }
 
-// collectAcceptedServices marks the results of the services that have series.
-func collectAcceptedServices(large series.Sink, view *mesh.View, common map[series.ServiceKey]bool) {
+// collectAcceptedPaths counts the paths that the verdict leaves out.
+func collectAcceptedPaths(ch chan<- prometheus.Metric, view *mesh.View) {
+	away := awayPaths(view)
+	for k, counts := range view.AcceptedCounts() {
+		counts.ByState[probe.Unknown] += away[k]
+		for state, n := range counts.ByState {
+			if n > 0 {
+				series.Gauge(ch, pathsAccepted, float64(n), mesh.PathKind(k).String(), probe.State(state).String())
+			}
+		}
+	}
+}
+
+// collectAcceptedServices marks the accepted and the absent results of the services that have series.
+func collectAcceptedServices(
+	large series.Sink, view *mesh.View, absent []mesh.ServiceResult, common map[series.ServiceKey]bool,
+) {
+	results := map[mesh.ServiceResult]bool{}
+	maps.Copy(results, view.Acceptance().Results)
+	for _, r := range absent {
+		results[r] = true
+	}
 	hasSeries := map[string]bool{}
 	for key := range common {
 		hasSeries[key.Name] = !probe.IsNodePort(key.Name) && series.Valid(key.Name) == key.Name
 	}
-	for r := range view.Acceptance().Results {
+	for r := range results {
 		if hasSeries[r.Name] {
 			large.Add(serviceAccepted, 1, r.Agent.Node, r.Agent.Network.String(), r.Name)
 		}

@@ -71,6 +71,8 @@ func (s *source) Enrolments() api.Enrolments {
 }
 func (s *source) ConnectionsEvicted() uint64 { return 7 }
 
+func (s *source) AbsentServices(*mesh.View) []mesh.ServiceResult { return nil }
+
 func (s *source) DiagnosisPanics() uint64 { return 0 }
 
 func (s *source) Judge(_ context.Context, view *mesh.View, findings []diagnose.Finding) verdict.Verdict {

@@ -37,7 +37,9 @@ func collectPairs(sink series.Sink, view *mesh.View, counts *[mesh.PathKinds]mes
 		source, destination, kind := p.Source.Node, p.Destination.Node, p.Kind()
 		sink.Add(pathState, float64(p.State), source, destination, kind.String(), p.Family.String())
 		series.CollectPath(sink, source, destination, kind, p.Family, new(p.Measured()))
-		series.CollectPathAccepted(sink, p.IsAccepted, source, destination, kind.String(), p.Family.String())
+		from, to, _ := view.Ends(ref)
+		isAccepted := p.IsAccepted || isAway(view, from) || isAway(view, to) // older agents export them as failing
+		series.CollectPathAccepted(sink, isAccepted, source, destination, kind.String(), p.Family.String())
 		series.CollectPathProbes(sink, view.PathTotal(ref), source, destination, kind.String(), p.Family.String())
 	}
 	sink.Add(pathsLeftOut, float64(max(bad-maxPairs, 0)))

@@ -20,6 +20,7 @@ import (
 type Source interface {
 	View() *mesh.View
 	AgentSeries(ctx context.Context) ([]api.AgentSeries, error)
+	AbsentServices(view *mesh.View) []mesh.ServiceResult
 	Reports() api.Intake
 	Rows() api.Intake
 	StoreErr() error
@@ -60,7 +61,7 @@ var (
 	paths = prometheus.NewDesc("netchecker_paths",
 		"Number of paths by kind and state.", []string{"path", "state"}, nil)
 	agents = prometheus.NewDesc("netchecker_agents",
-		"Number of agents that should exist, by network and by what the server knows of their rows.",
+		"Number of agents that should exist, by network and state: reporting, stale, absent, left or excused.",
 		[]string{"network", "state"}, nil)
 	unwantedPackets = prometheus.NewDesc("netchecker_unwanted_packets",
 		"Packets per second at an agent's probe port that no agent sends there: "+
@@ -135,7 +136,7 @@ func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink
 	counts := view.Counts()
 	collectCounts(ch, &counts)
 	known := view.Agents()
-	collectAgents(ch, large, view, known)
+	c.collectAgents(ch, large, view, known)
 	collectChecks(ch, known)
 	collectNodes(large, view, known)
 	collectProbes(large, view)
@@ -145,6 +146,8 @@ func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink
 	collectFindings(ch, open)
 	collectAcceptedFindings(ch, open)
 	collectAccepted(ch, large, view)
+	collectAcceptedPaths(ch, view)
+	collectAbsences(large, view)
 	series.Counter(ch, diagnosisPanics, c.source.DiagnosisPanics())
 	collectCoverage(ch, c.source.Coverage())
 	series.Gauge(ch, conflicts, float64(len(c.source.Conflicts())))
@@ -164,15 +167,17 @@ func collectCounts(ch chan<- prometheus.Metric, all *[mesh.PathKinds]mesh.Counts
 	}
 }
 
-func collectAgents(ch chan<- prometheus.Metric, large series.Sink, view *mesh.View, known []mesh.AgentView) {
-	var count [mesh.Networks][mesh.ReportLeft + 1]int
+func (c *ServerCollector) collectAgents(
+	ch chan<- prometheus.Metric, large series.Sink, view *mesh.View, known []mesh.AgentView,
+) {
+	var count [mesh.Networks][mesh.ReportExcused + 1]int
 	common, others := commonServices(known)
 	collectServiceProbes(ch, view, common)
-	collectAcceptedServices(large, view, common)
+	collectAcceptedServices(large, view, c.source.AbsentServices(view), common)
 	series.Gauge(ch, servicesLeftOut, float64(others))
 	for i := range known {
 		a := &known[i]
-		count[a.Network&1][min(a.Report, mesh.ReportLeft)]++
+		count[a.Network&1][min(a.Report, mesh.ReportExcused)]++
 		if a.Report != mesh.Reporting {
 			continue
 		}

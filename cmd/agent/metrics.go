@@ -5,11 +5,12 @@ import (
 
 	"netchecker/api/metrics/series"
 	"netchecker/mesh"
+	core "netchecker/mesh/agent"
 	"netchecker/mesh/gossip"
 	"netchecker/probe"
 )
 
-// snapshot is what the agent's metrics say at a scrape. It has no results from or to absent agents.
+// snapshot is what the agent's metrics say at a scrape.
 func (a *Agent) snapshot() series.AgentSnapshot {
 	p, g := a.plan.Load(), a.gossip.Stats()
 	s := series.AgentSnapshot{
@@ -17,6 +18,7 @@ func (a *Agent) snapshot() series.AgentSnapshot {
 		Doubt:    a.engine.Doubt(),
 		Probes:   a.engine.Stats(),
 		Requests: series.RequestStats(a.echo.Stats()),
+		Services: a.watch.Snapshot(),
 		Gossip:   gossipStats(g),
 		Traffic:  a.trafficStats(g),
 		Evicted:  a.door.Stats().Evicted,
@@ -25,22 +27,23 @@ func (a *Agent) snapshot() series.AgentSnapshot {
 	s.Direct, s.Relayed, s.Undelivered = c.Direct, c.Relayed, c.Failed
 	s.RelayDone, s.RelayRefused = r.Done, r.Refused
 	s.Throttle = a.throttleSeries()
-	if p.IsExcused(s.Self) {
-		return s
+	if uint(len(p.Targets)) <= a.cfg.PathMetricsTargets {
+		s.Paths = a.pathSeries(p)
 	}
-	s.Services = a.watch.Snapshot()
-	if uint(len(p.Targets)) > a.cfg.PathMetricsTargets {
-		return s
-	}
+	s.Excuse(p.IsExcused)
+	return s
+}
+
+func (a *Agent) pathSeries(p *core.Plan) (paths []series.AgentPath) {
 	qualities := a.engine.Qualities()
 	for _, status := range a.engine.Snapshot(nil) {
-		if i := p.ColumnOf(status.Target); i >= 0 && !p.IsExcused(p.Table.Dest(i).Key) {
+		if i := p.ColumnOf(status.Target); i >= 0 {
 			d := p.Table.Dest(i)
-			s.Paths = append(s.Paths, series.AgentPath{Destination: d.Key, Family: d.Family, Probes: status.Probes,
+			paths = append(paths, series.AgentPath{Destination: d.Key, Family: d.Family, Probes: status.Probes,
 				Quality: qualities[status.Target], IsAccepted: status.Target.IsAccepted && badPath(&status.Probes)})
 		}
 	}
-	return s
+	return paths
 }
 
 // gossipStats picks the counters of gossip that have series.

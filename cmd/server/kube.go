@@ -103,6 +103,7 @@ func (s *Server) useKube() error {
 func (k *kubernetes) apply(c *api.Config) {
 	k.store = c.Store
 	if k.cluster != nil {
+		c.DNSPods = k.cluster.DNSPods
 		c.Expected, c.PodsStale, c.PodAddrs = k, k.cluster.PodsStale, k.addrs
 		c.PodGone, c.PodPlace = k.past.gone(k.cluster), k.place
 		c.Nodes, c.Leaving = k.facts, k.leavers

@@ -2,7 +2,7 @@
 //
 // testdata has one archive per release, recorded from that release's own programs: its surface, the behaviour of a
 // small mesh, and what it stored. The tree may lose nothing of these, and add anything but a CSV column. Only the tests
-// that run a release's programs or compile against it need the git history, and they have the build tag compat.
+// that run a release's programs or rules, or compile against it, need the git history. They have the build tag compat.
 package compat
 
 import (

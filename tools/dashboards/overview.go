@@ -56,7 +56,7 @@ func currentPanels() []panel {
 				` * (3 * group(` + findings + `{severity="critical"})` +
 				` or 2 * group(` + findings + `{severity="warning"}) or vector(1))`}).
 			Mappings(mappings(pathStates)).ColorMode(common.BigValueColorModeBackground),
-		statPanel("Paths", "The number of paths in each state, without the accepted ones.",
+		statPanel("Paths", "The number of paths in each state, without accepted ones and those of absent nodes.",
 			append(pathCounts(), query{"ok", `sum(max by (path) (netchecker_paths{state="ok"}))`})...).
 			OverrideByName("failing", whenPositive("text", red)).
 			OverrideByName("degraded", whenPositive("text", yellow)).

@@ -133,7 +133,8 @@ func nodesTable(nodes string) *table.PanelBuilder {
 	}
 	return tablePanel("Nodes",
 		"Paths from each node by state, and degraded or failing paths to it. Host is host-to-host, pod the three "+
-			"other kinds. The paths from a node whose agents do not report are unknown.",
+			"other kinds. The paths from a node whose agents do not report are unknown, as are those from and to "+
+			"a node that joins, is in maintenance or leaves.",
 		column{title: "Node", label: "node", style: []property{nodeLink(), width(220)}},
 		column{title: "Zone", label: "zone"},
 		count("Failing (host)", red, `max by (node) (netchecker_node_paths{state="failing",network="host"})`),

@@ -2,6 +2,7 @@ package series
 
 import (
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -39,6 +40,14 @@ type AgentSnapshot struct {
 	Throttle                Throttle
 	// Evicted counts the HTTP connections that were reset to make room for others.
 	Evicted uint64
+}
+
+// Excuse removes the results from and to agents with an expected absence: they are neither up nor down.
+func (s *AgentSnapshot) Excuse(isExcused func(mesh.Key) bool) {
+	if isExcused(s.Self) {
+		s.Paths, s.Services = nil, nil
+	}
+	s.Paths = slices.DeleteFunc(s.Paths, func(p AgentPath) bool { return isExcused(p.Destination) })
 }
 
 // Throttle is the sysctl that slows an agent down and the probes a second that it allows; the zero value for none.

@@ -136,7 +136,7 @@ func CollectPathProbes(to Sink, total mesh.ProbeTotal, labels ...string) {
 }
 
 var pathAccepted = NewFamily("netchecker_path_accepted",
-	"1 for a path that is not ok because of an accepted finding.",
+	"1 for a path that is not ok because of an accepted finding, or of an agent that has left or is excused.",
 	[]string{"source", "destination", "path", "family"})
 
 // CollectPathAccepted marks a path if it is accepted. The labels are those of CollectPathProbes.
