@@ -144,8 +144,8 @@ func (r *Registry) Hint(a Agent, now time.Time) {
 	old, known := r.members[a.Name]
 	t, buried := r.tombs[a.Name]
 	// A run may discover its IPv6 address after it started.
-	isNews := old.Boot < a.Boot || old.Boot == a.Boot && !old.IPv6.IsValid() && a.IPv6.IsValid()
-	tooLate := buried && t.boot >= a.Boot || known && (old.Life != Dead || !isNews)
+	isNews := old.Boot < a.Boot || old.Boot == a.Boot && old.Life == Dead && !old.IPv6.IsValid() && a.IPv6.IsValid()
+	tooLate := buried && t.boot >= a.Boot || known && (old.Life == Alive || !isNews)
 	switch {
 	case !known && (tooLate || len(r.members) >= MaxMembers):
 		return

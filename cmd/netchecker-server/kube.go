@@ -7,12 +7,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"netchecker/cmd/server"
 	"netchecker/internal/parse"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/kube"
+	"netchecker/mesh/lifecycle"
 )
 
 // registerCoverage registers the flags that say what should be watched.
@@ -50,6 +52,25 @@ func registerCoverage(fs *flag.FlagSet, c *server.Config) {
 		c.DNS.Selector = text
 		return kube.CheckSelector(text)
 	})
+}
+
+// registerNodeLimits registers the flags that bound the expected absences of nodes.
+func registerNodeLimits(fs *flag.FlagSet, l *lifecycle.Limits) {
+	register := func(name string, limit *time.Duration, initial time.Duration, usage string) {
+		fs.Func(name, fmt.Sprintf("longest `duration` %s; default %v", usage, initial), func(text string) (err error) {
+			if *limit, err = parse.Duration(text); err == nil && *limit < time.Second {
+				return errors.New("want at least 1s")
+			}
+			return err
+		})
+	}
+	register("node-join-limit", &l.Join, lifecycle.DefaultJoin, "for which a new node is not judged")
+	register("node-settle-limit", &l.Settle, lifecycle.DefaultSettle,
+		"for which a new or restarted node is not judged once it is Ready and its agents run")
+	register("node-maintenance-limit", &l.Maintenance, lifecycle.DefaultMaintenance,
+		"for which a node may be silent after a cordon or an orderly shutdown")
+	register("node-leave-limit", &l.Leave, lifecycle.DefaultLeave,
+		"for which a node that is marked for removal may be silent before its Node is deleted")
 }
 
 // connectKube finds the way to the API server, if there is one, without asking it anything.

@@ -87,6 +87,7 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 		"kept for old manifests: it has no effect")
 	fs.BoolVar(&f.showVersion, "version", false, "print the version and stop")
 	registerCoverage(fs, c)
+	registerNodeLimits(fs, &c.NodeLimits)
 	registerAccepted(fs, &c.Accepted)
 	registerStore(fs, c, f)
 	registerTrust(fs, c, f)

@@ -69,11 +69,12 @@ func (d *diagnosis) run(ctx context.Context, face *api.Server) error {
 		}
 		began := time.Now()
 		accepted.update(tracker, began)
+		d.s.stepLifecycle(face) // so that no finding precedes an expected absence
 		view, port := d.s.matrix.View(began), d.s.nodePort.Load().port.Port
 		endRound := face.BeginRound(view, began.Sub(due))
 		d.publish(d.round(tracker.Round, diagnose.Input{View: view, Nodes: d.s.kube.facts(),
-			Workloads: d.s.kube.workloads(), Policies: d.s.kube.policies(), Leaving: d.s.kube.leavers(),
-			Unstarted: d.s.kube.unstarted(), NodePort: port, Now: began, Late: began.Sub(due),
+			Workloads: d.s.kube.workloads(), Policies: d.s.kube.policies(),
+			Unstarted: d.s.kube.nodes.current().Unstarted, NodePort: port, Now: began, Late: began.Sub(due),
 			BusyUntil: face.BusyUntil(), RefusedAt: face.RefusedAt, ToleratedLoss: d.s.cfg.ToleratedLoss,
 			Canary: d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began)}), known)
 		accepted.publish(tracker.Acceptance(), view)

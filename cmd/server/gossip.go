@@ -11,6 +11,7 @@ import (
 	"netchecker/cmd/cli"
 	"netchecker/mesh"
 	"netchecker/mesh/gossip"
+	"netchecker/mesh/lifecycle"
 )
 
 func (s *Server) startGossip() (err error) {
@@ -60,9 +61,10 @@ func (s *Server) followRoster(ctx context.Context) error {
 	if s.gossip == nil {
 		return nil
 	}
+	var expected lifecycle.Expected
 	for {
 		began := time.Now()
-		roster := s.kube.expect(s.gossip.Roster())
+		roster := expected.Roster(s.gossip.Roster(), s.kube.nodes.current())
 		s.peers.List(roster.Addrs())
 		s.matrix.SetRoster(roster, time.Now())
 		select {
@@ -74,7 +76,7 @@ func (s *Server) followRoster(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-s.gossip.Changed():
-		case <-s.kube.moved:
+		case <-s.kube.nodes.moved:
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -18,6 +17,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/kube"
+	"netchecker/mesh/lifecycle"
 	"netchecker/probe"
 	"netchecker/probe/evidence/read"
 )
@@ -31,14 +31,7 @@ type kubernetes struct {
 	store  api.Store
 	// domain is the cluster's domain for DNS; "" where the container does not know it.
 	domain string
-	// moved receives a token when expect may answer otherwise.
-	moved chan struct{}
-	nodes atomic.Pointer[map[string]diagnose.NodeFacts]
-	zones atomic.Pointer[map[string]string]
-	// leaving says since when agents' pods are terminating, or were when last seen.
-	leaving atomic.Pointer[map[string]time.Time]
-	// last holds, by key, who was in the roster; followRoster alone touches it.
-	last map[mesh.Key]mesh.Member
+	nodes  nodeLifecycle
 	// served says that agents have been told services; tell alone touches it.
 	served bool
 	// started is when the server began to follow Kubernetes.
@@ -51,15 +44,15 @@ type kubernetes struct {
 
 	mu        sync.Mutex // guards what Expected derives from the pods
 	from      []kube.Pod
-	fromFacts *map[string]diagnose.NodeFacts
+	fromNodes *lifecycle.Status
 	list      []api.ExpectedPod
 	at, due   time.Time
 }
 
 // useKube lets Kubernetes answer what the configuration leaves open.
 func (s *Server) useKube() error {
-	s.kube = &kubernetes{moved: make(chan struct{}, 1), last: map[mesh.Key]mesh.Member{}, started: time.Now(),
-		networkName: s.cfg.NetworkName}
+	s.kube = &kubernetes{started: time.Now(), networkName: s.cfg.NetworkName,
+		nodes: nodeLifecycle{moved: make(chan struct{}, 1), tracker: lifecycle.NewTracker(s.cfg.NodeLimits)}}
 	if s.cfg.Kube == nil {
 		return nil
 	}
@@ -106,7 +99,7 @@ func (k *kubernetes) apply(c *api.Config) {
 		c.DNSPods = k.cluster.DNSPods
 		c.Expected, c.PodsStale, c.PodAddrs = k, k.cluster.PodsStale, k.addrs
 		c.PodGone, c.PodPlace = k.past.gone(k.cluster), k.place
-		c.Nodes, c.Leaving = k.facts, k.leavers
+		c.Nodes = k.facts
 	}
 }
 
@@ -139,16 +132,16 @@ func (k *kubernetes) Expected(now time.Time) ([]api.ExpectedPod, error) {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	facts := k.nodes.Load()
-	same := k.list != nil && facts == k.fromFacts && len(pods) == len(k.from) &&
+	nodes := k.nodes.current()
+	same := k.list != nil && nodes == k.fromNodes && len(pods) == len(k.from) &&
 		(len(pods) == 0 || &pods[0] == &k.from[0])
 	if same && !now.Before(k.at) && (k.due.IsZero() || !now.After(k.due)) {
 		return k.list, nil
 	}
-	k.from, k.fromFacts, k.at = pods, facts, now
+	k.from, k.fromNodes, k.at = pods, nodes, now
 	k.list, k.due = expectedOf(pods, now)
 	k.list = slices.DeleteFunc(k.list, func(p api.ExpectedPod) bool {
-		return facts != nil && (*facts)[p.Key.Node].Gone && (*facts)[p.Key.Node].Leaving
+		return nodes.Absences.Nodes[p.Node].Phase == mesh.PhaseLeaving
 	})
 	return k.list, nil
 }
@@ -174,7 +167,7 @@ func expectedOf(pods []kube.Pod, now time.Time) (list []api.ExpectedPod, next ti
 const (
 	// kubePause bounds how often news is taken: 300 nodes in a minute are not 300 rosters.
 	kubePause = 250 * time.Millisecond
-	// kubeLook is how often the roster is compared with the nodes when Kubernetes has no news.
+	// kubeLook is how often news is taken although Kubernetes has none.
 	kubeLook = 10 * time.Second
 )
 
@@ -189,13 +182,13 @@ func (k *kubernetes) follow(ctx context.Context, s *Server, face *api.Server) er
 	if k.leader != nil {
 		g.Go(func() error { return k.leader.Run(ctx) })
 	}
+	g.Go(func() error { return s.followLifecycle(ctx, face) })
 	g.Go(func() error {
-		book := goneBook{seen: map[string]bool{}, gone: map[string]time.Time{}}
 		look := time.NewTicker(kubeLook)
 		defer look.Stop()
 		for {
 			began := time.Now()
-			k.tell(s, face, &book)
+			k.tell(s, face)
 			select {
 			case <-ctx.Done():
 				return nil
@@ -212,57 +205,16 @@ func (k *kubernetes) follow(ctx context.Context, s *Server, face *api.Server) er
 	return g.Wait()
 }
 
-func (k *kubernetes) tell(s *Server, face *api.Server, book *goneBook) {
+func (k *kubernetes) tell(s *Server, face *api.Server) {
 	if list, all := k.services(s); all || k.served { // else agents would drop what is only not listed yet
 		face.SetServices(list)
 		k.served = true
 	}
 	own := k.cluster.OwnService()
 	s.publishNodePort(face, &own)
-	nodes, current, err := k.cluster.Nodes()
-	if err == nil {
-		zones, facts := make(map[string]string, len(nodes)), make(map[string]diagnose.NodeFacts, len(nodes))
-		for name, n := range nodes {
-			facts[name] = diagnose.NodeFacts{
-				Cordoned: n.Cordoned, NotReady: n.NotReady, Lost: n.Lost, PodCIDRs: n.PodCIDRs,
-				NoLoadBalancer: n.NoLoadBalancer, Leaving: n.Leaving, Labels: n.Labels(),
-			}
-			if n.Zone != "" && mesh.CheckName("zone", n.Zone) == nil {
-				zones[name] = n.Zone
-			}
-		}
-		now := time.Now()
-		gone, back, past := book.update(book.withoutDeparted(nodes, s.roster()), current, s.roster(), now)
-		for name := range book.gone {
-			facts[name] = diagnose.NodeFacts{Gone: true, Leaving: nodes[name].Leaving}
-		}
-		face.SetZones(zones)
-		told := append(book.late(s.roster(), now), gone...)
-		face.NodesGone(told...)
-		face.NodeBack(slices.Concat(back, past)...) // new agents are no longer told about expired nodes
-		if len(gone)+len(back) > 0 {
-			s.log.Info("nodes deleted or back in Kubernetes",
-				"gone", gone[:min(len(gone), 10)], "back", back[:min(len(back), 10)])
-		}
-		if s.gossip != nil {
-			s.gossip.Gone(told)
-			s.gossip.Back(back)
-		}
-		k.zones.Store(&zones)
-		k.nodes.Store(&facts)
-	}
-	if pods, err := k.cluster.Pods(); err == nil {
-		var before map[string]time.Time
-		if leaving := k.leaving.Load(); leaving != nil {
-			before = *leaving
-		}
-		leaving := leave(before, pods, s.roster(), time.Now())
-		k.leaving.Store(&leaving)
-	}
-	select {
-	case k.moved <- struct{}{}:
-	default:
-	}
+	k.nodes.cluster.Store(k.cluster.Lifecycle())
+	s.stepLifecycle(face)
+	face.SetZones(k.nodes.current().Zones)
 }
 
 // services are what Kubernetes tells after what the configuration names, which comes first and keeps its names.
@@ -287,12 +239,7 @@ func (k *kubernetes) services(s *Server) ([]wire.ServiceTarget, bool) {
 }
 
 // facts is what diagnosis is told of the nodes; nil where nobody knows.
-func (k *kubernetes) facts() map[string]diagnose.NodeFacts {
-	if facts := k.nodes.Load(); facts != nil {
-		return *facts
-	}
-	return nil
-}
+func (k *kubernetes) facts() map[string]diagnose.NodeFacts { return k.nodes.current().Facts }
 
 // workloads is what diagnosis is told of the pods that the network depends on; nil where nobody knows.
 func (k *kubernetes) workloads() []mesh.Workload {
@@ -316,21 +263,6 @@ func (k *kubernetes) policies() mesh.Policies {
 		return nil
 	}
 	return k.cluster.Policies()
-}
-
-// leavers are the names of agents that were told to go lately; nil where nobody knows.
-func (k *kubernetes) leavers() map[string]bool {
-	leaving := k.leaving.Load()
-	if leaving == nil {
-		return nil
-	}
-	lately := map[string]bool{}
-	for name, at := range *leaving {
-		if time.Since(at) < leaveRemember {
-			lately[name] = true
-		}
-	}
-	return lately
 }
 
 // Reviewer has the API server say whose tokens are.

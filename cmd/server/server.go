@@ -35,6 +35,7 @@ import (
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/gossip"
 	"netchecker/mesh/kube"
+	"netchecker/mesh/lifecycle"
 	"netchecker/probe/service"
 )
 
@@ -64,6 +65,8 @@ type Config struct {
 	DNS kube.DNS
 	// IgnoredGaps are the coverage gaps that are intended.
 	IgnoredGaps coverage.Ignored
+	// NodeLimits bound the expected absences of nodes.
+	NodeLimits lifecycle.Limits
 	// Accepted lists the findings that are intended or known.
 	Accepted AcceptedSource
 	// NodeConditions writes the condition NetcheckerNetworkReady of nodes, which needs Kube and Diagnose. It is False

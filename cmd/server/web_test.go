@@ -12,6 +12,7 @@ import (
 
 	"netchecker/api/wire"
 	"netchecker/mesh/diagnose"
+	"netchecker/mesh/lifecycle"
 	"netchecker/probe"
 )
 
@@ -48,7 +49,7 @@ func TestNamesOfTheServer(t *testing.T) {
 		kube: &kubernetes{},
 		cfg:  Config{Node: "Node1.dc.acme.com", WebHosts: []string{"netchecker.acme.com", ".ops.acme.com"}},
 	}
-	s.kube.nodes.Store(&map[string]diagnose.NodeFacts{"node2.dc.acme.com": {}})
+	s.kube.nodes.status.Store(&lifecycle.Status{Facts: map[string]diagnose.NodeFacts{"node2.dc.acme.com": {}}})
 	for name, want := range map[string]bool{
 		"node1.dc.acme.com": true, "node2.dc.acme.com": true, "netchecker.acme.com": true, "a.ops.acme.com": true,
 		"node3.dc.acme.com": false, "ops.acme.com": false, "x.netchecker.acme.com": false, "devops.acme.com": false,

@@ -200,9 +200,14 @@ func (o *owner) hint(agents []mesh.Agent, now time.Time) {
 			if a.Name == o.g.cfg.Self.Name {
 				continue
 			}
+			_, wasKnown := r.Member(a.Name)
 			r.Hint(a, now)
-			if o.g.cfg.Self.Role == mesh.RoleAgent { // a server's hints are the agents' own word
-				r.Prefer(a)
+			if o.g.cfg.Self.Role != mesh.RoleAgent { // a server's hints are the agents' own word
+				continue
+			}
+			r.Prefer(a)
+			if _, isKnown := r.Member(a.Name); isKnown && !wasKnown && a.Role == mesh.RoleAgent {
+				delete(o.gone, a.Node) // its name is in use again, and gossip may never hear the new machine
 			}
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -37,15 +38,17 @@ type Node struct {
 	Network   mesh.NodeCondition
 	Heartbeat time.Time
 
+	// These are as in lifecycle.Node.
+	bootID                                        string
+	isStarting                                    bool
+	created, announced, readyChanged, readyPosted time.Time
+
 	// These decide whether a DaemonSet runs a pod on the node.
 	name     string
 	labels   map[string]string
 	taints   []corev1.Taint
 	deleting bool
 }
-
-// Labels returns those of the node. The caller must not change them.
-func (n *Node) Labels() map[string]string { return n.labels }
 
 // ParseNodeSelector reads the syntax of kubectl's --selector, and returns a test for the labels of a node.
 func ParseNodeSelector(text string) (func(map[string]string) bool, error) {
@@ -56,14 +59,50 @@ func ParseNodeSelector(text string) (func(map[string]string) bool, error) {
 	return func(set map[string]string) bool { return selector.Matches(labels.Set(set)) }, nil
 }
 
-// IsLeaving reports whether a node is being deleted, or has the taint with which Cluster Autoscaler or Karpenter
-// announces that. Neither evicts the pods of DaemonSets first, so its agents may fall silent without a word.
+// autoscalerTaint has the Unix time at which it was set as its value.
+const autoscalerTaint = "ToBeDeletedByClusterAutoscaler"
+
+// IsLeaving reports whether a node is being deleted, or has a taint that announces the end of its machine. The pods of
+// DaemonSets need not be evicted first, so its agents may stop without a goodbye.
 func IsLeaving(n *corev1.Node) bool {
-	return n.DeletionTimestamp != nil || slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool {
-		const karpenterBeforeV1 = "karpenter.sh/disruption"
-		return t.Key == "ToBeDeletedByClusterAutoscaler" || t.Key == "karpenter.sh/disrupted" ||
-			t.Key == karpenterBeforeV1
-	})
+	return n.DeletionTimestamp != nil || slices.ContainsFunc(n.Spec.Taints, announcesRemoval)
+}
+
+func announcesRemoval(t corev1.Taint) bool {
+	switch t.Key {
+	case autoscalerTaint, "karpenter.sh/disrupted", "karpenter.sh/disruption",
+		"cloud.google.com/impending-node-termination",
+		"aws-node-termination-handler/spot-itn", "aws-node-termination-handler/asg-lifecycle-termination":
+		return true
+	}
+	return false
+}
+
+// isStartupTaint reports whether a taint keeps pods off a node until its network is set up.
+func isStartupTaint(t corev1.Taint) bool {
+	return t.Key == "node.cilium.io/agent-not-ready" || t.Key == "node.cloudprovider.kubernetes.io/uninitialized"
+}
+
+// announcedAt returns the earliest recorded time of a node's cordon or removal, or the zero time. The node controller
+// dates the taint that mirrors a cordon.
+func announcedAt(n *corev1.Node) time.Time {
+	var times []time.Time
+	if n.DeletionTimestamp != nil {
+		times = append(times, n.DeletionTimestamp.Time)
+	}
+	for _, t := range n.Spec.Taints {
+		seconds, err := strconv.ParseInt(t.Value, 10, 64)
+		switch {
+		case t.Key == autoscalerTaint && err == nil:
+			times = append(times, time.Unix(seconds, 0))
+		case t.TimeAdded != nil && (t.Key == corev1.TaintNodeUnschedulable || announcesRemoval(t)):
+			times = append(times, t.TimeAdded.Time)
+		}
+	}
+	if len(times) == 0 {
+		return time.Time{}
+	}
+	return slices.MinFunc(times, time.Time.Compare)
 }
 
 func trimNode(obj runtime.Object) runtime.Object {
@@ -72,10 +111,11 @@ func trimNode(obj runtime.Object) runtime.Object {
 		return obj
 	}
 	out := &corev1.Node{ObjectMeta: trimMeta(&n.ObjectMeta)}
+	out.CreationTimestamp, out.Status.NodeInfo.BootID = n.CreationTimestamp, n.Status.NodeInfo.BootID
 	out.Labels, out.Spec.Taints = n.Labels, n.Spec.Taints
 	out.Spec.Unschedulable, out.Spec.PodCIDRs = n.Spec.Unschedulable, n.Spec.PodCIDRs
 	for _, c := range n.Status.Conditions {
-		if c.Type == corev1.NodeReady || c.Type == NetworkReady {
+		if c.Type == corev1.NodeReady || c.Type == corev1.NodeNetworkUnavailable || c.Type == NetworkReady {
 			out.Status.Conditions = append(out.Status.Conditions, c)
 		}
 	}
@@ -87,11 +127,16 @@ func readNode(obj any) (string, Node) {
 	out := Node{Zone: cmp.Or(n.Labels[corev1.LabelTopologyZone], n.Labels[corev1.LabelFailureDomainBetaZone]),
 		UID: string(n.UID), Cordoned: n.Spec.Unschedulable, NotReady: true, Leaving: IsLeaving(n),
 		name: n.Name, labels: n.Labels, taints: n.Spec.Taints, deleting: n.DeletionTimestamp != nil}
+	out.bootID, out.created, out.announced = n.Status.NodeInfo.BootID, n.CreationTimestamp.Time, announcedAt(n)
+	out.isStarting = slices.ContainsFunc(n.Spec.Taints, isStartupTaint)
 	_, out.NoLoadBalancer = n.Labels[corev1.LabelNodeExcludeBalancers]
 	for _, c := range n.Status.Conditions {
 		switch c.Type {
 		case corev1.NodeReady:
 			out.NotReady, out.Lost = c.Status != corev1.ConditionTrue, c.Status == corev1.ConditionUnknown
+			out.readyChanged, out.readyPosted = c.LastTransitionTime.Time, c.LastHeartbeatTime.Time
+		case corev1.NodeNetworkUnavailable:
+			out.isStarting = out.isStarting || c.Status == corev1.ConditionTrue
 		case NetworkReady:
 			out.Heartbeat = c.LastHeartbeatTime.Time
 			out.Network = mesh.NodeCondition{

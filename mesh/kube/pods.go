@@ -46,6 +46,10 @@ type Pod struct {
 	Labels      labels.Set
 	Ports       []corev1.ContainerPort
 	HostNetwork bool
+
+	// These are as in lifecycle.Pod.
+	image   string
+	started time.Time
 }
 
 // defaultInterval is that of an agent whose flags say nothing.
@@ -81,7 +85,7 @@ func trimPod(obj runtime.Object) runtime.Object {
 	out.Status.Phase, out.Status.StartTime, out.Status.PodIPs = p.Status.Phase, p.Status.StartTime, p.Status.PodIPs
 	for i := range p.Spec.Containers {
 		c := &p.Spec.Containers[i]
-		kept := corev1.Container{Args: c.Args, Command: c.Command, Env: c.Env, Ports: c.Ports}
+		kept := corev1.Container{Image: c.Image, Args: c.Args, Command: c.Command, Env: c.Env, Ports: c.Ports}
 		out.Spec.Containers = append(out.Spec.Containers, kept)
 	}
 	for i := range p.Status.ContainerStatuses {
@@ -108,6 +112,7 @@ func readPod(obj any) (string, Pod) {
 	out := Pod{Name: p.Name, Key: mesh.Key{Node: p.Spec.NodeName}, Terminating: p.DeletionTimestamp != nil,
 		Running: runningSince(p), Interval: defaultInterval, Labels: p.Labels, HostNetwork: p.Spec.HostNetwork}
 	out.Network, out.Created = networkOf(p), p.CreationTimestamp.Time
+	out.started = lastStart(p, out.Running)
 	if p.Status.Phase == corev1.PodPending && p.Status.StartTime != nil {
 		out.Taken, out.Waiting = p.Status.StartTime.Time, waitingFor(p)
 	}
@@ -119,6 +124,7 @@ func readPod(obj any) (string, Pod) {
 		if d := reportInterval(c); d > 0 {
 			out.Interval = d
 		}
+		out.image += c.Image
 		out.Ports = append(out.Ports, c.Ports...)
 	}
 	return p.Name, out
@@ -146,6 +152,17 @@ func runningSince(p *corev1.Pod) (since time.Time) {
 		c := &p.Status.ContainerStatuses[i]
 		if running := c.State.Running; running != nil && c.RestartCount == 0 && running.StartedAt.After(since) {
 			since = running.StartedAt.Time // the image may have taken minutes
+		}
+	}
+	return since
+}
+
+// lastStart is when a container last started in a pod that has run since a time; zero if that is.
+func lastStart(p *corev1.Pod, since time.Time) time.Time {
+	for i := range p.Status.ContainerStatuses {
+		running := p.Status.ContainerStatuses[i].State.Running
+		if running != nil && !since.IsZero() && running.StartedAt.After(since) {
+			since = running.StartedAt.Time
 		}
 	}
 	return since

@@ -11,12 +11,14 @@ import (
 // tools is a module of its own, so that what builds the product is no part of it.
 // Any package may import those under internal, which therefore import no layer.
 var mayImport = map[string][]string{
-	"internal/": {},
-	"deploy/":   {},
-	"probe":     {},
-	"probe/":    {"probe"},
-	"mesh":      {"probe", "probe/evidence"},
-	"mesh/":     {"mesh", "mesh/coverage", "probe", "probe/evidence"},
+	"internal/":      {},
+	"deploy/":        {},
+	"probe":          {},
+	"probe/":         {"probe"},
+	"mesh":           {"probe", "probe/evidence"},
+	"mesh/":          {"mesh", "mesh/coverage", "probe", "probe/evidence"},
+	"mesh/lifecycle": {"mesh", "mesh/diagnose", "mesh/diagnose/causes", "mesh/diagnose/locate", "probe"},
+	"mesh/kube":      {"mesh", "mesh/coverage", "mesh/diagnose", "mesh/lifecycle", "probe", "probe/evidence"},
 	// api/guard counts connections and bytes for all of them and imports nothing of ours.
 	"api": {
 		"api/wire", "api/guard", "api/show", "api/trust", "api/intake", "api/verdict",
@@ -39,6 +41,9 @@ func direction(t *Tree) (bad []Violation) {
 		key, self := top, top
 		if sub != "" {
 			key, self = top+"/", top+"/"+sub
+		}
+		if _, hasOwn := mayImport[self]; hasOwn {
+			key = self
 		}
 		allowed, known := mayImport[key]
 		if !known {
@@ -100,7 +105,7 @@ var wiring = []string{"cmd/agent/", "cmd/server/", "test/"}
 
 // pure packages do no I/O at all; pureDirs are those of which only the directory itself is pure.
 var (
-	pure     = []string{"mesh/agent/", "mesh/coverage/", "mesh/diagnose/", "api/verdict/"}
+	pure     = []string{"mesh/agent/", "mesh/coverage/", "mesh/diagnose/", "mesh/lifecycle/", "api/verdict/"}
 	pureDirs = []string{"mesh", "probe/evidence"}
 )
 

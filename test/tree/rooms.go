@@ -63,7 +63,7 @@ func process(t *Tree) (bad []Violation) {
 // timeless are the packages and files that get the time as an argument, so that tests and replays
 // can choose it.
 var timeless = []string{
-	"mesh/agent/", "mesh/coverage/", "mesh/diagnose/", "api/metrics/", "api/verdict/",
+	"mesh/agent/", "mesh/coverage/", "mesh/diagnose/", "mesh/lifecycle/", "api/metrics/", "api/verdict/",
 	"probe/window*", "probe/schedule*", "probe/heard*", "probe/packet*", "probe/keys*",
 }
 

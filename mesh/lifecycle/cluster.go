@@ -1,0 +1,52 @@
+package lifecycle
+
+import (
+	"net/netip"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose"
+)
+
+// Cluster is what Kubernetes last reported. It is immutable. Its times are by other machines' clocks, so they only date
+// what happened before the server began to watch.
+type Cluster struct {
+	// Nodes and Pods are nil until they have been listed.
+	Nodes map[string]Node
+	Pods  []Pod
+	// IsCurrent is set if a node that is not among Nodes does not exist.
+	IsCurrent bool
+}
+
+// Node is a Node of Kubernetes.
+type Node struct {
+	diagnose.NodeFacts
+	Zone string
+	// IsStarting is set while a condition or a taint says that its network is not set up.
+	IsStarting bool
+	Created    time.Time
+	// ReadyChanged and Heartbeat are the times of the condition Ready.
+	ReadyChanged, Heartbeat time.Time
+	// Announced is when it was cordoned or marked for removal; zero if that is not recorded.
+	Announced time.Time
+}
+
+func (n *Node) isAnnounced() bool { return n.Cordoned || n.Leaving }
+
+func (n *Node) isReady() bool { return !n.NotReady && !n.IsStarting }
+
+// Pod is an agent's pod.
+type Pod struct {
+	Name string
+	mesh.Key
+	Image string
+	// Addrs has the zero Addr for a family in which the pod has none.
+	Addrs [mesh.Families]netip.Addr
+	// Started is when its container last started, and Due when its first report is due. Both are zero unless the pod
+	// is Running.
+	Started, Due time.Time
+	// Taken is since when its node has tried to start a pending pod, and Waiting why that does not start.
+	Taken         time.Time
+	Waiting       string
+	IsTerminating bool
+}

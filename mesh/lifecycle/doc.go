@@ -1,0 +1,13 @@
+// Package lifecycle decides which nodes are expected to be absent, and which agents should exist, from what Kubernetes
+// and the agents report. It does no I/O and has no clock, so that the simulation runs the same code as the server.
+//
+// Each node is in one mesh.Phase:
+//
+//	new Node, new boot   → joining
+//	serving              → maintenance  it was cordoned while healthy and then stopped, or it shut down in order
+//	serving              → leaving      it was marked for removal while healthy and then stopped
+//	any of these three   → serving      its paths work, or a time limit has passed
+//	any                  → gone         its Node was deleted
+//
+// machine.go has the transitions and limits.go the time limits. node.go and paths.go observe a node for them.
+package lifecycle

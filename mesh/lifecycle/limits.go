@@ -1,0 +1,45 @@
+package lifecycle
+
+import (
+	"cmp"
+	"time"
+)
+
+// Limits bound how long an absence is expected. Past them, the node is judged like any other. A zero field has its
+// default.
+type Limits struct {
+	// Join, Maintenance and Leave bound their phases.
+	Join, Maintenance, Leave time.Duration
+	// Settle is how long the network may take once agents run on a Ready node that joins or returns.
+	Settle time.Duration
+}
+
+// The defaults of Limits, and the limits that are no settings.
+const (
+	DefaultJoin        = 10 * time.Minute
+	DefaultMaintenance = 15 * time.Minute // a physical server takes up to ten minutes to boot
+	DefaultLeave       = 10 * time.Minute
+	DefaultSettle      = 45 * time.Second
+
+	// startLimit is how long agents may take to start on a Ready node, or to replace a deleted pod. It must exceed the
+	// 50 s for which the control plane calls a dead node Ready.
+	startLimit = 2 * time.Minute
+	// recoveryLimit is how long after a limit paths that answer again may take to become ok.
+	recoveryLimit = 12 * time.Second
+	// briefSilence is the longest after which a node that has not restarted gets no time to settle. It exceeds the
+	// longest interval between two updates.
+	briefSilence = 20 * time.Second
+	// enrolLimit is how long a running agent may take to join the mesh before it is probed at its pod's address.
+	enrolLimit = 20 * time.Second
+	// discoveryLimit is how long a new server may take to find all agents.
+	discoveryLimit = time.Minute
+	// goneLimit is how long a node stays known as deleted: as long as an agent could still name it.
+	goneLimit = 24 * time.Hour
+)
+
+func (l Limits) withDefaults() Limits {
+	return Limits{
+		Join: cmp.Or(l.Join, DefaultJoin), Maintenance: cmp.Or(l.Maintenance, DefaultMaintenance),
+		Leave: cmp.Or(l.Leave, DefaultLeave), Settle: cmp.Or(l.Settle, DefaultSettle),
+	}
+}

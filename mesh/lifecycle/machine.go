@@ -1,0 +1,199 @@
+package lifecycle
+
+import (
+	"time"
+
+	"netchecker/mesh"
+)
+
+// The reasons of absences.
+const (
+	reasonNew        = "it is new, and its network is not known to work yet"
+	reasonBooted     = "it has restarted, and its network is not known to work yet"
+	reasonCordoned   = "it was cordoned, and then its agents fell silent"
+	reasonShutDown   = "its agents shut down, and it is not ready"
+	reasonRemoval    = "it was marked for removal, and then its agents fell silent"
+	reasonDeleted    = "its Node was deleted"
+	reasonPodDeleted = "its pod is being deleted"
+)
+
+// state is the lifecycle of a node that exists. The zero value is serving.
+type state struct {
+	mesh.Absence
+	// limit is when the phase ends at the latest.
+	limit time.Time
+	// up is since when an absent node is known to run and be Ready, and settled when its network should work. Both are
+	// zero until then.
+	up, settled time.Time
+	// isPlanned is set if the node was healthy at some time under its present cordon or taint.
+	isPlanned bool
+	// spent is the time of its recent absences, so that a node that keeps stopping reaches its limit too.
+	spent time.Duration
+	// ended is when its last absence ended. isOverdue is set if it had not come back by then, until it is healthy.
+	ended     time.Time
+	isOverdue bool
+}
+
+// observation is all that a transition depends on.
+type observation struct {
+	now time.Time
+	// Node is the zero value, which is Ready, if Kubernetes does not list it.
+	*Node
+	// isHealthy is set if its agents report, and neither a finding nor most peers say that it is broken.
+	isHealthy bool
+	// isStopped is set if its agents have fallen silent, and saidGoodbye if all of them left on purpose.
+	isStopped, saidGoodbye bool
+	// hasBooted is set in the one step that finds a new boot.
+	hasBooted bool
+	// hasFinding is set while a finding blames the node.
+	hasFinding bool
+	// heartbeat is when its kubelet last posted a status, and restarted when an agent last started.
+	heartbeat, restarted time.Time
+	// firstRuns and allRun are since when one and all of its agents have run during the absence; zero if they do not.
+	firstRuns, allRun time.Time
+	// works reports whether its paths and services are ok. isRecovering reports whether those paths that are not have
+	// answered since a time. They are functions, because they read all its paths.
+	works        func() bool
+	isRecovering func(since time.Time) bool
+}
+
+// resumed returns the state of a node whose earlier life the server did not see.
+func resumed(n *Node, l Limits, now time.Time) (s state) {
+	s.isPlanned = n.isAnnounced() && (!n.NotReady || !n.Announced.After(n.ReadyChanged))
+	changed := notAfter(n.ReadyChanged, now)
+	switch {
+	case n.Lost:
+		s.spent = now.Sub(changed)
+	case now.Sub(n.Created) < l.Join:
+		s.begin(mesh.PhaseJoining, reasonNew, notAfter(n.Created, now), l.Join)
+	case n.NotReady:
+		s.spent = now.Sub(changed)
+	case now.Sub(n.ReadyChanged) < l.Settle:
+		s.begin(mesh.PhaseJoining, reasonBooted, changed, l.Settle)
+	}
+	s.up = changed
+	return s
+}
+
+func (s *state) begin(phase mesh.Phase, reason string, at time.Time, limit time.Duration) {
+	s.Absence = mesh.Absence{Phase: phase, Reason: reason, Since: at, Until: at.Add(limit)}
+	s.limit, s.up, s.settled, s.isOverdue = s.Until, time.Time{}, time.Time{}, false
+}
+
+// step makes the transitions that an observation causes.
+func (s *state) step(o *observation, l Limits) {
+	if s.Phase == mesh.PhaseServing {
+		s.serve(o, l)
+	}
+	if s.Phase != mesh.PhaseServing {
+		s.await(o, l)
+	}
+}
+
+// serve decides whether an absence begins.
+func (s *state) serve(o *observation, l Limits) {
+	s.isPlanned = o.isAnnounced() && (s.isPlanned || o.isHealthy)
+	if o.isHealthy && !o.isStopped {
+		s.isOverdue = false
+		if !o.isAnnounced() || o.now.Sub(s.ended) >= l.Maintenance {
+			s.spent = 0
+		}
+	}
+	switch {
+	case o.hasBooted && o.hasFinding: // the finding stays open, and must not be out of date for long
+		s.begin(mesh.PhaseJoining, reasonBooted, o.now, min(l.Join, startLimit))
+	case o.hasBooted:
+		s.begin(mesh.PhaseJoining, reasonBooted, o.now, l.Join)
+	case o.isStopped && !s.isOverdue:
+		s.stop(o, l)
+	}
+}
+
+// stop begins the absence of a node that has stopped, if that was announced.
+func (s *state) stop(o *observation, l Limits) {
+	switch {
+	case s.isPlanned && o.Leaving:
+		s.begin(mesh.PhaseLeaving, reasonRemoval, o.now, l.Leave-s.spent)
+	case s.isPlanned:
+		s.begin(mesh.PhaseMaintenance, reasonCordoned, o.now, l.Maintenance-s.spent)
+	case o.saidGoodbye && o.NotReady:
+		s.begin(mesh.PhaseMaintenance, reasonShutDown, o.now, l.Maintenance-s.spent)
+	}
+}
+
+// await decides whether an absence ends.
+func (s *state) await(o *observation, l Limits) {
+	if s.Phase != mesh.PhaseLeaving && o.Leaving && o.isStopped && !o.hasFinding {
+		s.begin(mesh.PhaseLeaving, reasonRemoval, s.Since, l.Leave)
+	}
+	s.followReturn(o, l)
+	s.Until = s.deadline(l)
+	if !s.isOver(o) {
+		return
+	}
+	if s.Phase != mesh.PhaseJoining {
+		s.spent += o.now.Sub(s.Since)
+	}
+	s.Absence, s.ended, s.isOverdue = mesh.Absence{}, o.now, o.isStopped
+}
+
+// followReturn notes how far the node has come up.
+func (s *state) followReturn(o *observation, l Limits) {
+	isJoining := s.Phase == mesh.PhaseJoining
+	if !isJoining && !o.isStopped && o.restarted.Before(s.Since) && o.now.Sub(s.Since) < briefSilence {
+		s.settled = notAfter(s.settled, o.now) // it never stopped
+		return
+	}
+	// A dead node is still Ready for a while, so that alone is no sign of life.
+	isAlive := isJoining || !o.firstRuns.IsZero() || !o.heartbeat.Before(s.Since) || !o.isAnnounced()
+	if !isAlive || !o.isReady() {
+		s.up, s.settled = time.Time{}, time.Time{}
+		return
+	}
+	s.up = notAfter(s.up, o.now)
+	runs := o.allRun
+	if s.Reason == reasonNew {
+		runs = o.firstRuns
+	}
+	if s.settled.IsZero() && !runs.IsZero() {
+		s.settled = later(s.up, runs).Add(l.Settle)
+	}
+}
+
+func (s *state) deadline(l Limits) time.Time {
+	switch {
+	case !s.settled.IsZero():
+		return notAfter(s.settled, s.limit)
+	case !s.up.IsZero():
+		return notAfter(s.up.Add(max(startLimit, l.Settle)), s.limit)
+	}
+	return s.limit
+}
+
+func (s *state) isOver(o *observation) bool {
+	wasAnnounced := s.Reason == reasonCordoned || s.Reason == reasonRemoval
+	switch late := o.now.Sub(s.Until); {
+	case wasAnnounced && !o.isAnnounced() && o.Lost && o.isStopped:
+		return true
+	case late < 0:
+		return !o.isStopped && o.works()
+	case o.isStopped, late >= recoveryLimit, !o.now.Before(s.limit):
+		return true
+	}
+	return !o.isRecovering(s.Until)
+}
+
+// notAfter returns the earlier time, and limit if t is zero.
+func notAfter(t, limit time.Time) time.Time {
+	if t.IsZero() || t.After(limit) {
+		return limit
+	}
+	return t
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}

@@ -1,0 +1,192 @@
+package lifecycle
+
+import (
+	"time"
+
+	"netchecker/mesh"
+)
+
+// node is what the tracker remembers of one node. Its times are by the server's clock.
+type node struct {
+	state
+	name string
+	// listed is its Node, if isListed.
+	listed    Node
+	isListed  bool
+	heartbeat time.Time
+	hasBooted bool
+	// wasDown is set once it was silent and NotReady, until it reports again.
+	wasDown bool
+	agents  [mesh.Networks]agent
+}
+
+// agent is what the tracker remembers of a node's agent in one network.
+type agent struct {
+	// index is its number in the present view, and member nil if it has no address there.
+	index  int
+	member *mesh.Member
+	report mesh.ReportState
+	// pod is the one that is not terminating; nil for none.
+	pod *Pod
+	// boot is that of the run that reported last, and started when a run last began.
+	boot    uint64
+	started time.Time
+	// standIn is the Boot under which it was put into the roster without having joined.
+	standIn uint64
+	silence
+}
+
+// silence notices that an agent has stopped before its row goes stale, which takes longer than a finding does.
+type silence struct {
+	lastRow time.Time
+	// failing is how many nodes had bad paths to it in the last step, and usual how many had at its last row.
+	failing, usual int
+	isWatched      bool
+	// isSuspected is set once further paths have failed after its last row.
+	isSuspected bool
+	// refuted is when a row last showed that to be a fault of the network.
+	refuted time.Time
+}
+
+// follow takes the time of the last row, and the number of nodes that have bad paths to the agent, of so many peers.
+func (s *silence) follow(lastRow time.Time, failing, peers int, now time.Time) {
+	if !s.isWatched {
+		s.failing, s.usual, s.isWatched = failing, failing, true
+	}
+	if !lastRow.Equal(s.lastRow) {
+		if s.usual = s.failing; s.isSuspected {
+			s.usual, s.refuted = failing, now
+		}
+		s.lastRow, s.isSuspected = lastRow, false
+	}
+	enough := min(2, peers)
+	if now.Sub(s.refuted) < time.Minute { // on a lossy node, some paths always begin to fail
+		enough = (peers - s.usual + 1) / 2
+	}
+	s.failing, s.usual = failing, min(s.usual, failing)
+	s.isSuspected = s.isSuspected || failing-s.usual >= max(enough, 1)
+}
+
+func (a *agent) isLive() bool { return a.report == mesh.Reporting && !a.isSuspected }
+
+func (a *agent) hasRunningPod() bool { return a.pod != nil && !a.pod.Started.IsZero() }
+
+// isExpected reports whether the agent should report once its node serves.
+func (a *agent) isExpected() bool {
+	return a.pod != nil || a.member != nil && a.report != mesh.ReportLeft
+}
+
+func (n *node) hasAgents() bool {
+	return n.hasMembers() || n.agents[mesh.Pod].pod != nil || n.agents[mesh.Host].pod != nil
+}
+
+func (n *node) hasMembers() bool {
+	return n.agents[mesh.Pod].member != nil || n.agents[mesh.Host].member != nil
+}
+
+func (n *node) isReporting() bool {
+	return n.agents[mesh.Pod].report == mesh.Reporting || n.agents[mesh.Host].report == mesh.Reporting
+}
+
+// isHeard reports whether the server or gossip still hears one of its agents.
+func (n *node) isHeard() bool {
+	for i := range n.agents {
+		if m := n.agents[i].member; m != nil && m.Life == mesh.Alive {
+			return true
+		}
+	}
+	return n.isReporting()
+}
+
+// list takes the node's latest Node.
+func (n *node) list(next *Node, now time.Time) {
+	n.hasBooted = n.listed.BootID != "" && next.BootID != n.listed.BootID
+	if !next.Heartbeat.Equal(n.listed.Heartbeat) {
+		n.heartbeat = now
+	}
+	n.listed, n.isListed = *next, true
+}
+
+// followAgents notes the restarts and the silence of the node's agents.
+func (n *node) followAgents(p *paths) {
+	now := p.view.Generated
+	for i := range n.agents {
+		a := &n.agents[i]
+		if a.report != mesh.Reporting {
+			a.silence = silence{}
+			continue
+		}
+		row, _ := p.view.RowOf(a.index)
+		if a.boot != 0 && a.boot != row.Source.Boot {
+			a.started, a.silence = now, silence{}
+			n.hasBooted = n.hasBooted || n.wasDown // Kubernetes may report the new boot later
+		}
+		a.boot = row.Source.Boot
+		if !n.listed.isAnnounced() {
+			a.silence = silence{}
+			continue
+		}
+		_, lastRow := p.view.Reported(a.index)
+		a.follow(lastRow, p.failingTo(a.index), p.reportingNodes-1, now)
+	}
+	n.wasDown = !n.isReporting() && (n.wasDown || n.listed.NotReady)
+}
+
+// observe returns the input of the node's next transition.
+func (n *node) observe(p *paths) observation {
+	o := observation{
+		now: p.view.Generated, Node: &n.listed, hasBooted: n.hasBooted, heartbeat: n.heartbeat,
+		hasFinding: p.isBlamed[n.name],
+	}
+	var live, left, silent int
+	isBroken := o.hasFinding
+	for i := range n.agents {
+		a := &n.agents[i]
+		o.restarted = later(o.restarted, a.started)
+		isBroken = isBroken || a.failing > 0 && 2*a.failing >= p.reportingNodes
+		switch {
+		case a.isLive():
+			live++
+		case a.report == mesh.ReportLeft:
+			left++
+		case a.member != nil, a.hasRunningPod():
+			silent++
+		}
+	}
+	o.isHealthy = silent == 0 && !isBroken
+	o.saidGoodbye = left > 0 && live+silent == 0 && !n.hasLostItsPods()
+	// A node that is removed may lose its pods before its host. A cordoned one with a live agent still runs.
+	o.isStopped = o.saidGoodbye || silent > 0 && (live == 0 || n.listed.Leaving)
+	if n.Phase != mesh.PhaseServing {
+		o.firstRuns, o.allRun = n.runsSince(o.now)
+	}
+	o.works = func() bool { return p.work(n) }
+	o.isRecovering = func(since time.Time) bool { return p.areRecovering(n, since) }
+	return o
+}
+
+// hasLostItsPods reports whether the agents were taken off a node that stays, as by a new nodeSelector.
+func (n *node) hasLostItsPods() bool {
+	return n.agents[mesh.Pod].pod == nil && n.agents[mesh.Host].pod == nil && !n.listed.Leaving
+}
+
+// runsSince returns since when one and all of the agents have run during the node's absence. A pod stays Running while
+// its node is down, so only its start counts.
+func (n *node) runsSince(now time.Time) (first, all time.Time) {
+	isComplete := true
+	for i := range n.agents {
+		a, since := &n.agents[i], now
+		switch {
+		case !a.started.Before(n.Since):
+			since = a.started
+		case !a.isLive():
+			isComplete = isComplete && !a.isExpected()
+			continue
+		}
+		first, all = notAfter(first, since), later(all, since)
+	}
+	if !isComplete {
+		return first, time.Time{}
+	}
+	return first, all
+}
