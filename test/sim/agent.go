@@ -22,19 +22,22 @@ type Agent struct {
 	reg     *mesh.Registry
 	roster  *mesh.Roster
 	plan    *core.Plan
+	number  int           // of its address
 	phase   int           // which steps wake it
 	born    time.Duration // when it started, simulation time
 	skew    time.Duration // of its wall clock
 
-	asking      bool // false from its end or farewell on
-	left        bool // it said farewell
-	called      bool // gossip calls it dead
-	pausedUntil time.Duration
-	held        []held
-	swept       time.Duration
-	expired     time.Duration
-	rows        reporting
-	accepted    *[]mesh.PackedPathSet
+	asking       bool // false from its end or farewell on
+	left         bool // it said farewell
+	called       bool // gossip calls it dead
+	isUnjoined   bool // gossip has never heard of it
+	isPoweredOff bool // its address ends with it
+	pausedUntil  time.Duration
+	held         []held
+	swept        time.Duration
+	expired      time.Duration
+	rows         reporting
+	accepted     *[]mesh.PackedPathSet
 }
 
 const (
@@ -58,10 +61,23 @@ func pathMTU(a, b Place) uint16 {
 // start runs a new agent in a place. It knows itself alone until news reach it.
 func (c *Cluster) start(p Place, skew time.Duration) (*Agent, error) {
 	c.serial++
+	number := c.serial
+	if p.Network == mesh.Host {
+		number = c.hostNumber(p.Node)
+	}
+	return c.startAs(p, skew, podName(p, c.serial), number)
+}
+
+func podName(p Place, serial int) string {
+	return fmt.Sprintf("netchecker-agent-%s-%s-%d", p.Network, nodeName(p.Node), serial)
+}
+
+// startAs runs an agent with a name, at the address with a number.
+func (c *Cluster) startAs(p Place, skew time.Duration, name string, number int) (*Agent, error) {
 	a := &Agent{Place: p, cluster: c, asking: true, born: c.now, skew: skew, phase: c.serial % phases,
-		reg: mesh.NewRegistry(retain, leftRetain)}
+		number: number, reg: mesh.NewRegistry(retain, leftRetain)}
 	a.self = mesh.Agent{
-		Name:       fmt.Sprintf("netchecker-agent-%s-%s-%d", p.Network, nodeName(p.Node), c.serial),
+		Name:       name,
 		Key:        p.Key(),
 		Zone:       fmt.Sprintf("zone%d", p.Zone),
 		ProbePort:  probePort,
@@ -69,10 +85,9 @@ func (c *Cluster) start(p Place, skew time.Duration) (*Agent, error) {
 		MTU:        hostMTU,
 		Boot:       uint64(a.instant(c.now).Wall),
 	}
-	number := p.Node
 	subnet := byte(172)
 	if p.Network == mesh.Pod {
-		a.self.MTU, number, subnet = podMTU, c.serial, 10
+		a.self.MTU, subnet = podMTU, 10
 	}
 	high, middle, low := byte(number>>16), byte(number>>8), byte(number)
 	a.self.IPv4 = netip.AddrFrom4([4]byte{subnet, high, middle, low})
@@ -103,11 +118,17 @@ func (c *Cluster) start(p Place, skew time.Duration) (*Agent, error) {
 			c.sites[addr] = &site{place: p, agent: a}
 		}
 	}
+	c.api.run(a)
 	return a, nil
 }
 
 // Name is the agent's pod name.
 func (a *Agent) Name() string { return a.self.Name }
+
+// IsReleased reports whether the agent sends rows, as early releases do.
+func (a *Agent) IsReleased() bool {
+	return a.cluster.cfg.Released != nil && a.cluster.cfg.Released(a.Place)
+}
 
 // instant is what the agent's clocks show at a moment of the simulation.
 func (a *Agent) instant(at time.Duration) probe.Instant {
@@ -131,6 +152,7 @@ func (a *Agent) step() {
 	if c.now-a.expired >= expireEvery {
 		a.expired = c.now
 		a.reg.Expire(c.wall())
+		c.server.dropGone(a.reg, c.wall())
 	}
 	a.adopt()
 	a.engine.Step()
@@ -177,6 +199,23 @@ func (a *Agent) Jump(d time.Duration) {
 
 // Jam keeps the agent from sending probes, as full send buffers do, or ends that.
 func (a *Agent) Jam(isOn bool) { a.port.isJammed = isOn }
+
+// FailingPeers returns the agents to which this one's own metrics show a failing path.
+func (a *Agent) FailingPeers() (peers []mesh.Key) {
+	if !a.asking || a.plan == nil || a.plan.IsExcused(a.Key()) {
+		return nil
+	}
+	for _, status := range a.engine.Snapshot(nil) {
+		column := a.plan.ColumnOf(status.Target)
+		if column < 0 || status.Probes[probe.UDP].State != probe.Failing {
+			continue
+		}
+		if peer := a.plan.Table.Dest(column).Key; !a.plan.IsExcused(peer) {
+			peers = append(peers, peer)
+		}
+	}
+	return peers
+}
 
 // Traffic is the bytes of the agent's probes and of their replies.
 func (a *Agent) Traffic() (total uint64) {

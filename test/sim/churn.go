@@ -20,7 +20,7 @@ const (
 // delay. What they learn is what holds when the news arrives, as gossip orders the news about a member.
 func (c *Cluster) tell(about *Agent) {
 	for _, a := range c.agents {
-		if a != about {
+		if a != about && !a.isUnjoined {
 			c.at(c.now+c.cfg.NewsDelay(c.random), func() { about.describe(a.reg, c.wall()) })
 		}
 	}
@@ -30,6 +30,9 @@ func (c *Cluster) tell(about *Agent) {
 
 // describe tells a registry what gossip knows of the agent.
 func (a *Agent) describe(r *mesh.Registry, now time.Time) {
+	if a.isUnjoined {
+		return
+	}
 	r.Alive(a.self, now)
 	switch {
 	case a.left:
@@ -73,7 +76,7 @@ func (c *Cluster) end(a *Agent, removed bool) {
 	c.agents = slices.DeleteFunc(c.agents, func(b *Agent) bool { return b == a })
 	for f := range mesh.Family(mesh.Families) {
 		if s := c.sites[a.self.Addr(f)]; s != nil && s.agent == a {
-			s.agent, s.removed = nil, removed && a.Network == mesh.Pod
+			s.agent, s.removed = nil, removed && a.Network == mesh.Pod || a.isPoweredOff
 		}
 	}
 	a.engine.Close()

@@ -7,7 +7,10 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"netchecker/mesh"
+	"netchecker/mesh/lifecycle"
 	"netchecker/probe"
 )
 
@@ -35,6 +38,9 @@ type Config struct {
 	TCPOnly  bool // agents send no UDP
 	// ToleratedLoss is -tolerated-loss as a share; 0: the default.
 	ToleratedLoss float64
+	// Kubernetes makes the server follow Nodes and Pods, with these limits for their absences.
+	Kubernetes bool
+	Limits     lifecycle.Limits
 	// NewsDelay is how long what happens to an agent takes to reach a member, itself among them
 	// when it learns of the mesh; nil: 0.1 to 1 s.
 	NewsDelay func(random *rand.Rand) time.Duration
@@ -58,6 +64,13 @@ type Cluster struct {
 	rows   RowStats
 	peak   int    // the most probes an ended agent sent within one second
 	packet Packet // the one being judged
+
+	api apiServer
+	// switched is when each machine was last switched on or off.
+	switched map[int]time.Duration
+	// hostNumbers has the addresses of nodes that joined later, and freed those of terminated machines.
+	hostNumbers map[int]int
+	freed       [mesh.Networks][]int
 }
 
 type namedFault struct {
@@ -84,6 +97,8 @@ func New(cfg Config) (*Cluster, error) {
 	}
 	c := &Cluster{cfg: cfg, random: rand.New(rand.NewPCG(cfg.Seed, 0)), keys: probe.NewKeys([]byte("secret")),
 		codec: mesh.NewCodec(), sites: map[netip.Addr]*site{}, places: map[mesh.Key]Place{}}
+	c.switched, c.hostNumbers = map[int]time.Duration{}, map[int]int{}
+	c.api = apiServer{cluster: c, nodes: map[int]*corev1.Node{}, pods: map[Place]*corev1.Pod{}}
 	c.server = newServer(c)
 	for range cfg.Nodes {
 		if err := c.addNode(); err != nil {
@@ -96,6 +111,7 @@ func New(cfg Config) (*Cluster, error) {
 			a.reg.Alive(b.self, c.wall())
 		}
 	}
+	c.api.adopt(c.agents)
 	return c, nil
 }
 
@@ -122,7 +138,7 @@ func (c *Cluster) Place(node int, network mesh.Network) Place {
 	return Place{Node: node, Network: network, Zone: node % c.cfg.Zones}
 }
 
-// Nodes is the number of nodes.
+// Nodes is the number of nodes, including those that are gone.
 func (c *Cluster) Nodes() int { return c.nodes }
 
 // Now is the time since the start.
@@ -219,6 +235,7 @@ func (c *Cluster) Traffic() (total [probe.Kinds][probe.Zones]uint64) {
 // RestartServer replaces the server by one that knows nothing. Gossip and rows tell it the rest.
 func (c *Cluster) RestartServer() {
 	c.server = newServer(c)
+	c.api.changed()
 	fresh := c.server
 	for _, a := range c.agents {
 		c.at(c.now+c.cfg.NewsDelay(c.random), func() { a.describe(fresh.reg, fresh.clock()) })

@@ -49,7 +49,7 @@ func (a *Agent) report(isLeaving bool) {
 	head := r.measurements.Read(now, a.self, a.plan, sender)
 	head.Leaving = isLeaving
 	var deliver func(via string)
-	if c.cfg.Released != nil && c.cfg.Released(a.Place) {
+	if a.IsReleased() {
 		row := r.measurements.Row(now, sender, head)
 		deliver = func(via string) {
 			c.server.put(row, via)

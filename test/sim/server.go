@@ -22,14 +22,16 @@ type server struct {
 	expired  time.Duration
 
 	announced announced
+	following
 }
 
 func newServer(c *Cluster) *server {
 	return &server{
-		cluster: c,
-		matrix:  mesh.NewMatrix(),
-		reg:     mesh.NewRegistry(retain, leftRetain),
-		seen:    map[mesh.Agent]bool{},
+		cluster:   c,
+		following: newFollowing(c.cfg.Limits),
+		matrix:    mesh.NewMatrix(),
+		reg:       mesh.NewRegistry(retain, leftRetain),
+		seen:      map[mesh.Agent]bool{},
 	}
 }
 
@@ -81,10 +83,14 @@ func (s *server) step() {
 	if c.now-s.expired >= expireEvery {
 		s.expired = c.now
 		s.reg.Expire(s.clock())
+		s.dropGone(s.reg, s.clock())
+	}
+	if c.now >= s.stepAt {
+		s.stepLifecycle()
 	}
 	if roster := s.reg.Roster(); roster != s.roster {
 		s.roster = roster
-		s.matrix.SetRoster(roster, s.clock())
+		s.matrix.SetRoster(s.expected.Roster(roster, s.status), s.clock())
 	}
 }
 
