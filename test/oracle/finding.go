@@ -65,3 +65,6 @@ func (s Selector) selects(one Selector) bool {
 	return fits(s.Path, one.Path) && fits(s.Source, one.Source) && fits(s.Destination, one.Destination) &&
 		fits(s.Family, one.Family) && fits(s.Probe, one.Probe)
 }
+
+// isAdvisory reports whether a finding claims no harm to packets. Latency does, although it begins as info.
+func (f *Finding) isAdvisory() bool { return f.Severity == "info" && f.Kind != "high_latency" }

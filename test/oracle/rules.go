@@ -13,7 +13,7 @@ type reporter func(rule, format string, args ...any)
 func (t *Trial) alarm(f *Finding, report reporter) {
 	hasReason := t.probes.wasBad
 	if len(t.Damage) > 0 {
-		hasReason = len(t.probes.disturbed) > 0 || f.Severity == "info" || t.hasGray()
+		hasReason = len(t.probes.disturbed) > 0 || f.isAdvisory() || t.hasGray()
 	}
 	if !hasReason {
 		report("alarm", "nothing is broken")

@@ -21,7 +21,7 @@ func (t *Trial) steady(now time.Duration, before []Finding) {
 	}
 	for i := range t.Damage {
 		d := &t.Damage[i]
-		locates := func(f Finding) bool { return f.Severity != "info" && t.locates(d, &f) }
+		locates := func(f Finding) bool { return !f.isAdvisory() && t.locates(d, &f) }
 		isLocated := slices.ContainsFunc(t.open, locates)
 		c, hasClosed := t.closed[i]
 		if at := slices.IndexFunc(before, locates); at >= 0 && !isLocated {
