@@ -1,0 +1,73 @@
+package lifecycle
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose"
+)
+
+func observed(now time.Time, facts diagnose.NodeFacts, isStopped bool) *observation {
+	return &observation{
+		now: now, Node: &Node{NodeFacts: facts}, isHealthy: !isStopped, isStopped: isStopped,
+		works: func() bool { return true }, isRecovering: func(time.Time) bool { return true },
+	}
+}
+
+// excusedFor steps a cordoned node for some hours, and returns for how long it was not serving.
+func excusedFor(change func(elapsed time.Duration, o *observation)) (total time.Duration) {
+	var s state
+	for elapsed := time.Duration(0); elapsed < 4*time.Hour; elapsed += time.Second {
+		o := observed(time.Unix(1, 0).Add(elapsed), diagnose.NodeFacts{Cordoned: true}, false)
+		change(elapsed, o)
+		o.isHealthy = !o.isStopped
+		if s.step(o, Limits{}.withDefaults()); s.Phase != mesh.PhaseServing {
+			total += time.Second
+		}
+	}
+	return total
+}
+
+func TestState_BoundsWhatACordonExcuses(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change func(time.Duration, *observation)
+		want   time.Duration
+	}{
+		"runs":           {func(time.Duration, *observation) {}, 0},
+		"stopped before": {func(_ time.Duration, o *observation) { o.isStopped = true }, 0},
+		"stops hours later": {func(d time.Duration, o *observation) {
+			o.isStopped = d > 3*time.Hour
+		}, DefaultMaintenance},
+		"keeps stopping": {func(d time.Duration, o *observation) {
+			o.isStopped = d%(5*time.Minute) >= time.Minute
+		}, DefaultMaintenance},
+		"stops once an hour": {func(d time.Duration, o *observation) {
+			o.isStopped = d%time.Hour >= 50*time.Minute
+		}, 40 * time.Minute},
+		"its kubelet still posts": {func(d time.Duration, o *observation) {
+			o.isStopped, o.heartbeat = d > 0, o.now
+		}, startLimit},
+	} {
+		if got := excusedFor(tt.change); got != tt.want {
+			t.Errorf("%s: excused for %v, want %v", name, got, tt.want)
+		}
+	}
+}
+
+func TestState_NoSignalRenewsTheLimitOfASilentNode(t *testing.T) {
+	for seed := range uint64(30) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		facts, saidGoodbye := diagnose.NodeFacts{Cordoned: true}, random.IntN(2) == 0
+		got := excusedFor(func(elapsed time.Duration, o *observation) {
+			for _, flag := range []*bool{&facts.Cordoned, &facts.Leaving, &facts.NotReady, &facts.Lost} {
+				*flag = *flag != (random.IntN(300) == 0)
+			}
+			o.NodeFacts, o.isStopped, o.saidGoodbye = facts, elapsed > 0, saidGoodbye
+		})
+		if got > DefaultMaintenance {
+			t.Errorf("seed %d: excused for %v", seed, got)
+		}
+	}
+}
