@@ -176,6 +176,19 @@ func TestGoneNodes(t *testing.T) {
 	})
 }
 
+func TestHint_KeepsANewAgentOfANodeThatWasGone(t *testing.T) {
+	bubble(t, func(t *testing.T, net *memnet) {
+		g, unjoined := net.mesh(t, 2)[0], testAgent(5)
+		g.Gone([]string{unjoined.Node})
+		time.Sleep(time.Minute)
+		g.Hint([]mesh.Agent{unjoined})
+		time.Sleep(time.Minute)
+		if got := life(g, unjoined); got != "agent-5 dead" {
+			t.Errorf("it is not probed: %s", got)
+		}
+	})
+}
+
 func TestUpdateSelf(t *testing.T) {
 	bubble(t, func(t *testing.T, net *memnet) {
 		members := net.mesh(t, 5)
