@@ -59,7 +59,7 @@ func (v *View) AbsenceOf(i int) (a Absence, isAbsent bool) {
 }
 
 // Unexcused returns a view in which single agents and paths are as reported, despite the absences. Counts, lists of
-// paths and State are not valid in it.
+// paths and State still leave out the paths to absent agents.
 func (v *View) Unexcused() *View {
 	out := *v
 	out.derived, out.absences, out.reports = &derived{}, Absences{}, make([]ReportState, len(v.reports))

@@ -51,10 +51,19 @@ type observation struct {
 	heartbeat, restarted time.Time
 	// firstRuns and allRun are since when one and all of its agents have run during the absence; zero if they do not.
 	firstRuns, allRun time.Time
-	// works reports whether its paths and services are ok. isRecovering reports whether those paths that are not have
-	// answered since a time. They are functions, because they read all its paths.
-	works        func() bool
-	isRecovering func(since time.Time) bool
+	// turn is how long agents take to probe each path once.
+	turn  time.Duration
+	paths pathTests
+}
+
+// pathTests are the parts of an observation that read many paths, and so are made on demand.
+type pathTests interface {
+	// work reports whether the node's paths and services are ok.
+	work() bool
+	// haveNoFault reports whether they are ok or have not been probed yet.
+	haveNoFault() bool
+	// areRecovering reports whether some are bad, and these have answered since a time.
+	areRecovering(since time.Time) bool
 }
 
 // resumed returns the state of a node whose earlier life the server did not see.
@@ -127,7 +136,7 @@ func (s *state) await(o *observation, l Limits) {
 		s.begin(mesh.PhaseLeaving, reasonRemoval, s.Since, l.Leave)
 	}
 	s.followReturn(o, l)
-	s.Until = s.deadline(l)
+	s.Until = s.deadline(o, l)
 	if !s.isOver(o) {
 		return
 	}
@@ -160,8 +169,11 @@ func (s *state) followReturn(o *observation, l Limits) {
 	}
 }
 
-func (s *state) deadline(l Limits) time.Time {
-	switch {
+func (s *state) deadline(o *observation, l Limits) time.Time {
+	// A large mesh takes minutes to probe a node's paths, which would make the verdict unknown after every join.
+	switch probing := 2*o.turn - l.Settle; {
+	case !s.settled.IsZero() && probing > 0 && !o.now.Before(s.settled) && o.paths.haveNoFault():
+		return notAfter(s.settled.Add(probing), s.limit)
 	case !s.settled.IsZero():
 		return notAfter(s.settled, s.limit)
 	case !s.up.IsZero():
@@ -176,11 +188,11 @@ func (s *state) isOver(o *observation) bool {
 	case wasAnnounced && !o.isAnnounced() && o.Lost && o.isStopped:
 		return true
 	case late < 0:
-		return !o.isStopped && o.works()
+		return !o.isStopped && o.paths.work()
 	case o.isStopped, late >= recoveryLimit, !o.now.Before(s.limit):
 		return true
 	}
-	return !o.isRecovering(s.Until)
+	return !o.paths.areRecovering(s.Until)
 }
 
 // notAfter returns the earlier time, and limit if t is zero.

@@ -9,10 +9,16 @@ import (
 	"netchecker/mesh/diagnose"
 )
 
+type fixedPaths struct{ isOK, isUnprobed bool }
+
+func (p fixedPaths) work() bool                   { return p.isOK }
+func (p fixedPaths) haveNoFault() bool            { return p.isOK || p.isUnprobed }
+func (p fixedPaths) areRecovering(time.Time) bool { return false }
+
 func observed(now time.Time, facts diagnose.NodeFacts, isStopped bool) *observation {
 	return &observation{
 		now: now, Node: &Node{NodeFacts: facts}, isHealthy: !isStopped, isStopped: isStopped,
-		works: func() bool { return true }, isRecovering: func(time.Time) bool { return true },
+		paths: fixedPaths{isOK: true},
 	}
 }
 
@@ -68,6 +74,19 @@ func TestState_NoSignalRenewsTheLimitOfASilentNode(t *testing.T) {
 		})
 		if got > DefaultMaintenance {
 			t.Errorf("seed %d: excused for %v", seed, got)
+		}
+	}
+}
+
+func TestState_WaitsForTheFirstProbesOfALargeMeshUntilOneFails(t *testing.T) {
+	const turn = 150 * time.Second
+	for failsAfter, want := range map[time.Duration]time.Duration{0: DefaultSettle, turn: turn, time.Hour: 2 * turn} {
+		got := excusedFor(func(elapsed time.Duration, o *observation) {
+			o.hasBooted, o.allRun, o.turn = elapsed == 0, o.now, turn
+			o.paths = fixedPaths{isUnprobed: elapsed < failsAfter}
+		})
+		if got != want {
+			t.Errorf("a path fails after %v: excused for %v, want %v", failsAfter, got, want)
 		}
 	}
 }

@@ -127,7 +127,7 @@ func (n *node) followAgents(p *paths) {
 			continue
 		}
 		_, lastRow := p.view.Reported(a.index)
-		a.follow(lastRow, p.failingTo(a.index), p.reportingNodes-1, now)
+		a.follow(lastRow, p.complaintsAbout(a.index).unreachable, p.reportingNodes-1, now)
 	}
 	n.wasDown = !n.isReporting() && (n.wasDown || n.listed.NotReady)
 }
@@ -136,7 +136,7 @@ func (n *node) followAgents(p *paths) {
 func (n *node) observe(p *paths) observation {
 	o := observation{
 		now: p.view.Generated, Node: &n.listed, hasBooted: n.hasBooted, heartbeat: n.heartbeat,
-		hasFinding: p.isBlamed[n.name],
+		hasFinding: p.isBlamed[n.name], turn: p.turn, paths: nodePaths{p, n},
 	}
 	var live, left, silent int
 	isBroken := o.hasFinding
@@ -160,8 +160,6 @@ func (n *node) observe(p *paths) observation {
 	if n.Phase != mesh.PhaseServing {
 		o.firstRuns, o.allRun = n.runsSince(o.now)
 	}
-	o.works = func() bool { return p.work(n) }
-	o.isRecovering = func(since time.Time) bool { return p.areRecovering(n, since) }
 	return o
 }
 

@@ -18,8 +18,20 @@ type paths struct {
 	// reportingNodes counts those that serve and report.
 	reportingNodes int
 	isBlamed       map[string]bool
-	// failing is nil until failingTo needs it.
-	failing []int32
+	turn           time.Duration
+	// complaints is nil until complaintsAbout needs it.
+	complaints []complaints
+	// votes is the buffer of badFrom.
+	votes []mesh.Vote
+}
+
+// complaints are what other serving nodes report of their paths to one agent.
+type complaints struct {
+	// unreachable counts the nodes whose small probes are lost, and last is the last of them.
+	unreachable int
+	last        *node
+	// isAnyBad is set if a path is bad in any way.
+	isAnyBad bool
 }
 
 // isWitness reports whether the paths of agent i say something about their other end.
@@ -31,37 +43,48 @@ func (p *paths) isWitness(i int) bool {
 	return row.Doubt == 0
 }
 
-// failingTo returns how many other nodes have a bad path to an agent.
-func (p *paths) failingTo(agent int) int {
-	if p.failing == nil {
-		p.countFailing()
+func (p *paths) complaintsAbout(agent int) complaints {
+	if p.complaints == nil {
+		p.complaints = make([]complaints, p.view.Len())
+		for i, source := range p.nodeOf {
+			if p.view.HasBad(i) && p.isWitness(i) {
+				p.addComplaints(i, source)
+			}
+		}
 	}
-	return int(p.failing[agent])
+	return p.complaints[agent]
 }
 
-// countFailing reads the same paths as the diagnosis does, so that no finding comes first.
-func (p *paths) countFailing() {
-	v := p.view
-	p.failing = make([]int32, v.Len())
-	lastSource := make([]*node, v.Len())
-	var votes []mesh.Vote
-	for i, source := range p.nodeOf {
-		if !v.HasBad(i) || !p.isWitness(i) {
+func (p *paths) addComplaints(i int, source *node) {
+	for to, cell := range p.badFrom(i) {
+		if p.nodeOf[to] == source {
 			continue
 		}
-		votes = v.BadPaths(votes[:0], i)
-		if v.HasDatedVotes(i) {
-			votes = v.Votes(votes, i, probe.UDP, mesh.SampleSize)
+		c := &p.complaints[to]
+		c.isAnyBad = true
+		if cell.ProbeState(probe.UDP) >= probe.Degraded && c.last != source {
+			c.unreachable, c.last = c.unreachable+1, source
 		}
-		accepts := v.AcceptsFrom(i)
-		for _, vote := range votes {
-			to, state := vote.Place>>1, mesh.Cell{States: vote.States}.ProbeState(probe.UDP)
-			if state < probe.Degraded || p.nodeOf[to] == source || lastSource[to] == source {
+	}
+}
+
+// badFrom yields the destinations of the bad paths of agent i that are not accepted. When many fail at once, its newest
+// probes show that before its cells do, and the diagnosis reads those too.
+func (p *paths) badFrom(i int) iter.Seq2[int, mesh.Cell] {
+	const many = 32
+	return func(yield func(int, mesh.Cell) bool) {
+		p.votes = p.view.BadPaths(p.votes[:0], i)
+		if p.view.HasDatedVotes(i) && p.view.CountBad(i) > many {
+			p.votes = p.view.Votes(p.votes, i, probe.UDP, mesh.SampleSize)
+		}
+		accepts := p.view.AcceptsFrom(i)
+		for _, vote := range p.votes {
+			cell := mesh.Cell{States: vote.States}
+			if cell.State() < probe.Degraded || accepts != nil && accepts(vote.Place, cell.State()) {
 				continue
 			}
-			if accepts == nil || !accepts(vote.Place, state) {
-				lastSource[to] = source
-				p.failing[to]++
+			if !yield(int(vote.Place>>1), cell) {
+				return
 			}
 		}
 	}
@@ -97,14 +120,38 @@ func (p *paths) between(a, b int, yield func(mesh.Path) bool) bool {
 	return true
 }
 
-// work reports whether all agents of a node report, and their paths and services are ok.
-func (p *paths) work(n *node) bool {
+// nodePaths implements pathTests.
+type nodePaths struct {
+	*paths
+	node *node
+}
+
+func (p nodePaths) haveNoFault() bool {
+	for i := range p.node.agents {
+		a := &p.node.agents[i]
+		if !a.isExpected() {
+			continue
+		}
+		if !a.isLive() || p.complaintsAbout(a.index).isAnyBad || p.worstService(a) >= probe.Degraded {
+			return false
+		}
+		for to := range p.badFrom(a.index) {
+			if p.nodeOf[to] == p.node || p.isWitness(to) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func (p nodePaths) work() bool {
+	n := p.node
 	// Until a node is Ready, the pod of its pod agent may not exist.
 	if !n.isReporting() || !n.listed.isReady() && !n.agents[mesh.Pod].isLive() {
 		return false
 	}
 	for i := range n.agents {
-		if a := &n.agents[i]; a.isExpected() && (!a.isLive() || !p.servicesWork(a)) {
+		if a := &n.agents[i]; a.isExpected() && (!a.isLive() || p.worstService(a) != probe.OK) {
 			return false
 		}
 	}
@@ -116,28 +163,32 @@ func (p *paths) work(n *node) bool {
 	return true
 }
 
-// servicesWork reports whether an agent reaches the services that one on a serving node does. The node's service proxy
-// may start after its CNI.
-func (p *paths) servicesWork(a *agent) bool {
+// worstService returns an agent's worst result for the services that one on a serving node reaches. The node's service
+// proxy may start after its CNI.
+func (p *paths) worstService(a *agent) probe.State {
+	worst := probe.OK
 	own, _ := p.view.RowOf(a.index)
 	for i := range p.nodeOf {
 		if p.view.Agent(i).Network != a.member.Network || !p.isWitness(i) {
 			continue
 		}
 		other, _ := p.view.RowOf(i)
-		return !slices.ContainsFunc(own.Services, func(s probe.Service) bool {
+		for _, s := range own.Services {
 			worksThere := func(o probe.Service) bool { return o.Name == s.Name && o.State == probe.OK }
-			return s.State != probe.OK && slices.ContainsFunc(other.Services, worksThere)
-		})
+			if slices.ContainsFunc(other.Services, worksThere) {
+				worst = probe.Worst(worst, s.State)
+			}
+		}
+		break
 	}
-	return true
+	return worst
 }
 
-// areRecovering reports whether a node has bad paths, and hardly any of them has lost a probe since a time.
-func (p *paths) areRecovering(n *node, since time.Time) bool {
+// areRecovering allows for a tenth of the bad paths to lose a probe by chance.
+func (p nodePaths) areRecovering(since time.Time) bool {
 	const sample = 256
 	bad, losing := 0, 0
-	for path := range p.of(n) {
+	for path := range p.of(p.node) {
 		if path.State < probe.Degraded {
 			continue
 		}

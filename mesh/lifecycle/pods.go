@@ -68,7 +68,9 @@ func (t *Tracker) deletedAgents(p *paths) map[string]mesh.Absence {
 			continue
 		}
 		if until := since.Add(startLimit); p.view.Generated.Before(until) {
-			absences[name] = mesh.Absence{Phase: mesh.PhaseLeaving, Reason: reasonPodDeleted, Since: since, Until: until}
+			absences[name] = mesh.Absence{
+				Phase: mesh.PhaseLeaving, Reason: reasonPodDeleted, Since: since, Until: until,
+			}
 		}
 	}
 	return absences

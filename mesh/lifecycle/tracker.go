@@ -180,7 +180,7 @@ func (t *Tracker) followUnlisted(now time.Time, news *News) {
 // readView finds the agents of each node.
 func (t *Tracker) readView(in Input) *paths {
 	v := in.View.Unexcused()
-	p := &paths{view: v, nodeOf: make([]*node, v.Len()), isBlamed: blamed(in.Findings)}
+	p := &paths{view: v, turn: v.Turn(), nodeOf: make([]*node, v.Len()), isBlamed: blamed(in.Findings)}
 	for _, n := range t.nodes {
 		for i := range n.agents {
 			n.agents[i].member, n.agents[i].report = nil, mesh.ReportAbsent

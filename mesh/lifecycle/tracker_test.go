@@ -24,14 +24,16 @@ type fixture struct {
 
 func newFixture(t testing.TB, members ...mesh.Member) *fixture {
 	return &fixture{
-		t: t, now: time.Unix(1_790_000_000, 0), tracker: NewTracker(Limits{}), matrix: mesh.NewMatrix(), members: members,
+		t: t, now: time.Unix(1_790_000_000, 0), tracker: NewTracker(Limits{}), matrix: mesh.NewMatrix(),
+		members: members,
 	}
 }
 
 func member(node string, life mesh.Life) mesh.Member {
 	key := mesh.Key{Node: node}
 	addr := netip.AddrFrom4([4]byte{10, 0, byte(key.ID() >> 8), byte(key.ID())})
-	return mesh.Member{Agent: mesh.Agent{Name: "agent-" + node, Key: key, IPv4: addr, ProbePort: 9000, Boot: 7}, Life: life}
+	a := mesh.Agent{Name: "agent-" + node, Key: key, IPv4: addr, ProbePort: 9000, Boot: 7}
+	return mesh.Member{Agent: a, Life: life}
 }
 
 func (f *fixture) podOn(node string) Pod {
@@ -181,7 +183,9 @@ func TestTracker_ProbesOnlyPodsThatShouldAnswer(t *testing.T) {
 func TestExpected_FollowsTheListOfNodes(t *testing.T) {
 	f, vouched := newFixture(t), member("vouched", mesh.Alive)
 	vouched.Vouched = true
-	all := []mesh.Member{member("made-up", mesh.Alive), member("node1", mesh.Alive), member("node2", mesh.Left), vouched}
+	all := []mesh.Member{
+		member("made-up", mesh.Alive), member("node1", mesh.Alive), member("node2", mesh.Left), vouched,
+	}
 	var expected Expected
 	want := func(gossip []mesh.Member, want string) {
 		t.Helper()
