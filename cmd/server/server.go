@@ -127,6 +127,8 @@ type Config struct {
 	Log         *slog.Logger
 	// Expected lists the agents' pods where Kubernetes does not; nil derives them from gossip and the reports.
 	Expected api.Expecter
+	// Matrix lets a caller without Kubernetes set absences; nil for a new one.
+	Matrix *mesh.Matrix
 	// Listening, when set, is told where the server listens.
 	Listening func(net.Addr)
 }
@@ -181,7 +183,7 @@ func newServer(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{cfg: cfg, log: cfg.Log, matrix: mesh.NewMatrix(), accepted: accepted}
+	s := &Server{cfg: cfg, log: cfg.Log, matrix: cmp.Or(cfg.Matrix, mesh.NewMatrix()), accepted: accepted}
 	s.publishReloadNote()
 	s.matrix.KeepPathTotals(cfg.PairMetricsNodes)
 	s.diagnosis.s = s

@@ -7,6 +7,7 @@
 //	                         ipv6 (with -ipv6), dns (with -services); drop, dropto, dropzone, corrupt, stall
 //	                         (with -counts)
 //	heal                     mend everything
+//	maintenance [NODE...]    these nodes, and no others, are in maintenance
 //	noise PERCENT            that share of all paths fails, each at random for good
 //	silence                  no agent reports any more
 //	down, up                 stop the server, start it on the same address with the same data

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"netchecker/cmd/server"
+	"netchecker/mesh"
 )
 
 func main() {
@@ -142,10 +143,23 @@ func (r *runner) command(ctx context.Context, words []string) error {
 	switch words[0] {
 	case "up":
 		return r.up(ctx)
+	case "maintenance":
+		r.setMaintenance(words[1:])
+		return nil
 	case "down":
 		return r.down()
 	}
 	return r.world.command(words)
+}
+
+func (r *runner) setMaintenance(nodes []string) {
+	now, absent := time.Now(), map[string]mesh.Absence{}
+	for _, node := range nodes {
+		absent[node] = mesh.Absence{
+			Phase: mesh.PhaseMaintenance, Reason: "it was drained", Since: now, Until: now.Add(time.Hour),
+		}
+	}
+	r.cfg.Matrix.SetAbsences(mesh.Absences{Nodes: absent}, now)
 }
 
 func (r *runner) up(ctx context.Context) error {
@@ -153,6 +167,7 @@ func (r *runner) up(ctx context.Context) error {
 		return fmt.Errorf("the server runs already")
 	}
 	listening := make(chan net.Addr, 1)
+	r.cfg.Matrix = mesh.NewMatrix()
 	cfg := r.cfg
 	cfg.Listening = func(a net.Addr) { listening <- a }
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))

@@ -30,19 +30,11 @@ export function differences({ compared, different, same }, fold) {
   ]);
   const equal = same.reduce((sum, s) => sum + s.facts, 0);
   const examples = s => `${s.examples.join(', ')}${s.facts > s.examples.length ? ', …' : ''}`;
+  const items = same.map(s => el('li', {}, `${s.node}/${s.network}, ${s.sort}: ${examples(s)}`));
   return part(
     `${title} (${compared} compared)`,
     rows.length ? table(title, ['node', 'fact', 'here', 'elsewhere'], rows) : note('No difference.'),
     equal > 0 &&
-      fold(
-        'same',
-        false,
-        `As on healthy nodes: ${count(equal, 'fact')}`,
-        el(
-          'ul',
-          { class: 'same' },
-          same.map(s => el('li', {}, `${s.node}/${s.network}, ${s.sort}: ${examples(s)}`)),
-        ),
-      ),
+      fold('same', false, `As on healthy nodes: ${count(equal, 'fact')}`, el('ul', { class: 'same' }, items)),
   );
 }

@@ -64,33 +64,11 @@ export const part = (title, ...content) => el('section', { class: 'part' }, el('
 
 /** table scrolls sideways where it does not fit. A row is an array of cells; numeric lists the columns of numbers. */
 export function table(label, heads, rows, numeric = []) {
-  const cell = (tag, content, i) => el(tag, { class: numeric.includes(i) && 'n' }, content);
+  const row = (tag, cells) => el('tr', {}, ...cells.map((c, i) => el(tag, { class: numeric.includes(i) && 'n' }, c)));
+  const body = rows.map(cells => row('td', cells));
   return el(
     'div',
     { class: 'scroll', tabindex: '0', role: 'group', 'aria-label': label },
-    el(
-      'table',
-      {},
-      el(
-        'thead',
-        {},
-        el(
-          'tr',
-          {},
-          heads.map((head, i) => cell('th', head, i)),
-        ),
-      ),
-      el(
-        'tbody',
-        {},
-        rows.map(row =>
-          el(
-            'tr',
-            {},
-            row.map((content, i) => cell('td', content, i)),
-          ),
-        ),
-      ),
-    ),
+    el('table', {}, el('thead', {}, row('th', heads)), el('tbody', {}, body)),
   );
 }

@@ -21,14 +21,8 @@ export function legend(root, { palette, heat, items, kinds, plane }) {
       affected && !heat && status('affected', AFFECTED_WORDS),
     ),
     affected && el('p', {}, '◆ before a name marks the nodes that the finding names.'),
-    families &&
-      el(
-        'p',
-        {},
-        heat
-          ? 'A cell shows the slower of IPv4 and IPv6.'
-          : 'A cell shows the worse of IPv4 and IPv6, and names it if they differ.',
-      ),
+    families && heat && el('p', {}, 'A cell shows the slower of IPv4 and IPv6.'),
+    families && !heat && el('p', {}, 'A cell shows the worse of IPv4 and IPv6, and names it if they differ.'),
     groups &&
       !heat &&
       el(

@@ -31,11 +31,11 @@ export function pairTable(model, pairs, total = pairs.length) {
   const rows = pairs
     .toSorted((a, b) => badness(worst(b[2])) - badness(worst(a[2])))
     .slice(0, MOST)
-    .map(([i, j, cell]) => {
+    .map(([i, j]) => {
       const from = model.nodes[i].name,
         to = model.nodes[j].name;
       const states = model.kinds.map(kind => {
-        const mark = markOf(cell, kind);
+        const mark = markOf(model.cell(i, j), kind);
         return mark !== NONE && status(STATES[mark], `${STATES[mark]} ${model.onlyFamily(i, j, kind)}`.trim());
       });
       return [link(`${from} → ${to}`, { from, to, node: '' }), ...states];
@@ -75,7 +75,7 @@ export function nodeTable(model, search) {
     .map(node => [
       [nodeLink(node.name), el('small', {}, ` ${node.zone}`)],
       findingKinds(model.open, node.name),
-      tally(node.counts),
+      [tally(node.counts), ' ', node.reason],
       ...networks.map(network => agent(node[network])),
     ]);
   return [

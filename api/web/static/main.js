@@ -2,7 +2,6 @@
 import { Poll, get } from './api.js';
 import { arrange } from './axis.js';
 import { CLOSED, Card } from './card.js';
-import { coverage } from './coverage.js';
 import { note, show, update } from './dom.js';
 import { findings } from './findings.js';
 import { KINDS, clock, span } from './format.js';
@@ -15,7 +14,7 @@ import { Model, Selection } from './model.js';
 import { nodeCard } from './node.js';
 import { pairCard } from './pair.js';
 import { coverageNotes, serviceAlert, serviceTable } from './services.js';
-import { summary } from './summary.js';
+import { coverage, summary } from './summary.js';
 import { Past } from './time.js';
 import { tooltip } from './tooltip.js';
 import { roundTrips } from './trips.js';

@@ -122,6 +122,7 @@ export class Model {
     if (message.nodes) {
       this.nodes = message.nodes;
       this.index = new Map(message.nodes.map((n, i) => [n.name, i]));
+      maskExcused(this.nodes);
       this.group();
       this.drawn++;
     }
@@ -145,18 +146,35 @@ export class Model {
     return 3 * lo < runs.length && runs[3 * lo] <= j ? runs[3 * lo + 2] : 0;
   }
 
-  /** bad calls yield with every pair that is not ok: source, destination, cell. */
-  bad(yieldPair, family = this.family) {
+  /** judged is a cell without its excused paths. */
+  judged(i, j, cell) {
+    return cell & ~(this.nodes[i].excusedFrom | this.nodes[j].excusedTo);
+  }
+
+  /** badRuns calls visit with every run of judged cells that are not ok: source, start, end, cell. */
+  badRuns(visit, family) {
     for (const [i, runs] of this.tables[family].entries()) {
       for (let r = 0; r < runs.length; r += 3) {
-        if (!isBad(runs[r + 2])) continue;
-        for (let j = runs[r], end = j + runs[r + 1]; j < end; j++) yieldPair(i, j, runs[r + 2]);
+        for (let start = runs[r], end; start < runs[r] + runs[r + 1]; start = end) {
+          end = Math.min(runs[r] + runs[r + 1], this.nodes[start].sameUntil);
+          const cell = this.judged(i, start, runs[r + 2]);
+          if (isBad(cell)) visit(i, start, end, cell);
+        }
       }
     }
   }
 
+  /** bad calls visit with every pair of those runs: source, destination, cell. */
+  bad(visit, family = this.family) {
+    this.badRuns((i, start, end, cell) => {
+      for (let j = start; j < end; j++) visit(i, j, cell);
+    }, family);
+  }
+
   anyBad(family) {
-    return this.tables[family].some(runs => runs.some((cell, r) => r % 3 === 2 && isBad(withoutAccepted(cell))));
+    let any = false;
+    this.badRuns((i, start, end, cell) => (any ||= isBad(withoutAccepted(cell))), family);
+    return any;
   }
 
   /** onlyFamily names the family that causes a path kind's mark, if two are shown and the other one is better. */
@@ -173,17 +191,14 @@ export class Model {
     const outgoing = perMark(),
       incoming = perMark(); // incoming holds differences, so that a run costs two writes
     for (const family of this.layers) {
-      this.tables[family].forEach((runs, i) => {
-        for (let r = 0; r < runs.length; r += 3) {
-          const [start, length, cell] = runs.slice(r, r + 3),
-            own = start <= i && i < start + length ? 1 : 0;
-          for (const mark of READ.map(kind => markOf(cell, kind))) {
-            outgoing[mark][i] += length - own; // paths within the node count once, as incoming
-            incoming[mark][start]++;
-            incoming[mark][start + length]--;
-          }
+      this.badRuns((i, start, end, cell) => {
+        const own = start <= i && i < end ? 1 : 0;
+        for (const mark of READ.map(kind => markOf(cell, kind))) {
+          outgoing[mark][i] += end - start - own; // paths within the node count once, as incoming
+          incoming[mark][start]++;
+          incoming[mark][end]--;
         }
-      });
+      }, family);
     }
     for (const sums of incoming) for (let j = 1; j < n; j++) sums[j] += sums[j - 1];
     return this.nodes.map((_, i) =>
@@ -217,6 +232,17 @@ export class Model {
   }
 }
 
+/** maskExcused gives each node the masks of its excused paths, and the next node with another excusedTo. */
+function maskExcused(nodes) {
+  for (const [i, n] of [...nodes.entries()].reverse()) {
+    const [pod, host] = [n.pod, n.host].map(agent => !agent || agent.reason);
+    n.reason = n.pod?.reason ?? n.host?.reason;
+    n.excusedFrom = (pod ? 0o0707 : 0) | (host ? 0o7070 : 0);
+    n.excusedTo = (pod ? 0o0077 : 0) | (host ? 0o7700 : 0);
+    n.sameUntil = n.excusedTo === nodes[i + 1]?.excusedTo ? nodes[i + 1].sameUntil : i + 1;
+  }
+}
+
 /** withAcceptedApart counts the accepted paths as a state of their own. */
 function withAcceptedApart({ accepted = {}, ...counts }) {
   counts.accepted = 0;
@@ -234,7 +260,6 @@ const worse = (a, b) => (RANK[a] > RANK[b] ? a : b);
 
 export const markOf = (cell, kind) => (cell >> (3 * kind)) & 7;
 
-/** isBad tells whether any of the four paths exists and is not ok. */
 export const isBad = cell => badPaths(cell) > 0;
 
 /** badPaths counts the paths of a cell that exist and are not ok. */
@@ -280,15 +305,16 @@ export class Selection {
   #shared = new Map();
   #coarser = null;
 
-  /** areas are { from, to, mask }, where from and to are sets of places, or null for all. isSingle reports whether a
-   * place holds one node. */
+  /** areas are { from, to, mask }, where from and to are sets of places. isSingle reports whether a place holds
+   * one node. */
   constructor(areas, size, isSingle) {
     Object.assign(this, { areas, size, isSingle });
   }
 
   /** of selects among the nodes of a model, in one address family or, with '', in both. */
   static of(model, marks, family = model.family) {
-    const places = names => names && new Set(names.map(name => model.index.get(name)).filter(i => i >= 0));
+    const all = new Set([...model.nodes.keys()].filter(i => model.nodes[i].excusedTo !== 0o7777));
+    const places = names => (names ? new Set(names.map(name => model.index.get(name)).filter(i => all.has(i))) : all);
     const areas = marks
       .filter(mark => !mark.family || !family || mark.family === family)
       .map(mark => {
@@ -301,7 +327,7 @@ export class Selection {
 
   /** onto moves the selection to other places. placeOf returns -1 for one that is not shown. */
   onto(placeOf, size, isSingle) {
-    const move = places => places && new Set([...places].map(placeOf).filter(i => i >= 0));
+    const move = places => new Set([...places].map(placeOf).filter(i => i >= 0));
     const areas = this.areas.map(({ from, to, mask }) => ({ from: move(from), to: move(to), mask }));
     return new Selection(areas, size, isSingle);
   }
@@ -315,11 +341,11 @@ export class Selection {
   }
 
   #row(i) {
-    const own = [...this.areas.keys()].filter(n => this.areas[n].from?.has(i) ?? true),
+    const own = [...this.areas.keys()].filter(n => this.areas[n].from.has(i)),
       key = own.join();
     if (!this.#shared.has(key)) {
       const row = new Uint32Array(this.size);
-      for (const { to, mask } of own.map(n => this.areas[n])) for (const j of to ?? row.keys()) row[j] |= mask;
+      for (const { to, mask } of own.map(n => this.areas[n])) for (const j of to) row[j] |= mask;
       this.#shared.set(key, row);
     }
     return this.#shared.get(key);

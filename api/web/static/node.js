@@ -38,6 +38,7 @@ function draw([explanation, services], [trips, probes], fold, { node, at, model 
         ? `As it was at ${clock(model.generated)}. Services and evidence are not kept in the history.`
         : `As of ${clock(explanation.generated_at)}.`,
     ),
+    model.nodes[i].reason && note(model.nodes[i].reason),
     findingLinks(own),
     el(
       'div',
@@ -84,7 +85,7 @@ function pathTable(model, i) {
 function badPairs(model, i) {
   const outgoing = model.nodes.map((_, j) => [i, j, model.cell(i, j)]);
   const incoming = model.nodes.map((_, j) => [j, i, model.cell(j, i)]).filter(([j]) => j !== i);
-  return [...outgoing, ...incoming].filter(([, , cell]) => isBad(cell));
+  return [...outgoing, ...incoming].filter(pair => isBad(model.judged(...pair)));
 }
 
 function roundTrips(model, trips, at) {

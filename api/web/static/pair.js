@@ -19,17 +19,10 @@ export function pairCard(model, from, to, at) {
       el('h2', {}, nodeLink(from), ' → ', nodeLink(to)),
       from !== to && link('⇄ reverse', reverse, { class: 'reverse', 'aria-label': `Reverse: from ${to} to ${from}` }),
     ],
-    current: () => (at ? pastPair(from, to, at) : get('explain', { source: from, destination: to })),
+    current: () => get('explain', { source: from, destination: to, at }),
     history: () => history({ source: from, destination: to }, at),
     draw: (current, past, fold) => draw(current, past, fold, { from, to, at, model }),
   };
-}
-
-/** pastPair returns the parts of an explanation that the history keeps. */
-async function pastPair(from, to, at) {
-  const matrix = (source, destination) => get('matrix', { state: 'all', source, destination, at });
-  const [there, back] = await Promise.all([matrix(from, to), from === to ? { pairs: [] } : matrix(to, from)]);
-  return { generated_at: there.generated_at, findings: there.findings, pairs: [...there.pairs, ...back.pairs] };
 }
 
 async function history(pair, at) {
@@ -46,9 +39,8 @@ function draw(current, past, fold, { from, to, at, model }) {
   const paths = current.pairs.filter(p => !model.family || p.family === model.family).sort(byPath);
   const there = paths.filter(p => p.source === from),
     back = paths.filter(p => p.source !== from);
-  const open = current.findings.filter(f => !f.closed_at);
-  const findings = open.filter(f => covers(model, f, from, to)),
-    others = at ? [] : open.filter(f => !covers(model, f, from, to));
+  const findings = current.findings.filter(f => covers(model, f, from, to)),
+    others = current.findings.filter(f => !covers(model, f, from, to));
   const facts = findings.flatMap(f => f.evidence ?? []).filter(f => !f.node || f.node === from || f.node === to);
   const chart = p =>
     past && tripChart(past.trips, p, 'round trip', `Round trips from ${from} to ${to}, ${name(p)}`, at && now);
@@ -84,7 +76,7 @@ function draw(current, past, fold, { from, to, at, model }) {
 }
 
 function path(p, name, now, chart) {
-  const lost = direction(p),
+  const lost = p.reason ?? direction(p),
     state = p.state === 'ok' && p.findings ? status('affected', AFFECTED_WORDS) : status(p.state);
   return el(
     'section',
@@ -130,16 +122,12 @@ function flows(udp) {
   const dead = new Set(udp.dead_flows);
   if (!dead.size || dead.size === FLOWS) return null;
   const label = `by source port: ${[...dead].map(n => n + 1).join(', ')} of ${FLOWS} lose everything`;
-  const flow = n =>
+  const flow = (_, n) =>
     dead.has(n) ? mark('failing', `flow ${n + 1}: loses everything`) : mark('ok', `flow ${n + 1}: passes`);
   return el(
     'p',
     { class: 'flows' },
-    el(
-      'span',
-      { role: 'img', 'aria-label': label },
-      Array.from({ length: FLOWS }, (_, n) => flow(n)),
-    ),
+    el('span', { role: 'img', 'aria-label': label }, Array.from({ length: FLOWS }, flow)),
     ` ${dead.size} of ${FLOWS} source ports lose everything, always the same ones.`,
   );
 }

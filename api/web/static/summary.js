@@ -1,4 +1,4 @@
-// The headline: the state of the whole mesh, and how fresh it is.
+// The state of the whole mesh, how fresh it is, and what it does not cover.
 import { el, mark, show } from './dom.js';
 import { FAMILIES, clock, count, number, span } from './format.js';
 
@@ -22,11 +22,12 @@ function headline(model, lost, at) {
   if (!model.generated) return 'Loading…';
   if (!n) return at ? 'No agent was known then.' : 'No agent has reported yet.';
   const { state, reason, summary: text } = model.verdict;
-  if (reason === 'reports' || reason === 'diagnosis') return `The state is ${state}: ${text}.`;
+  if (reason === 'reports' || reason === 'diagnosis' || (reason === 'paths' && !model.agents.expected))
+    return `The state is ${state}: ${text}.`;
   const paths = `${count(sum.total, 'path')} ${n === 1 ? 'on the only node' : `between ${count(n, 'node')}`}`;
   if (model.state === 'ok' || (reason === 'finding' && sum.ok + sum.accepted === sum.total)) {
     const problems = model.open.filter(f => !f.accepted && f.severity !== 'info').length;
-    const left = sum.unknown ? `; ${number(sum.unknown)} ${are} unknown because agents have left` : '';
+    const left = sum.unknown ? `; ${number(sum.unknown)} ${are} unknown because agents ${are} excused or have left` : '';
     if (sum.accepted) {
       const lead = problems ? `${count(problems, 'finding')}. ` : '';
       return `${lead}${number(sum.ok)} of ${paths} ${are} ok, ${number(sum.accepted)} accepted${left}.`;
@@ -65,4 +66,17 @@ function freshness(model, at) {
       ? ' So many paths are not ok that cells show the worst of several destinations. Open a pair for its own state.'
       : '',
   ].join('');
+}
+
+/** coverage lists the gaps with their remedies, or hides the list when there are none. */
+export function coverage(root, gaps) {
+  const item = ({ blocking, summary, remedy }) =>
+    el(
+      'li',
+      { class: blocking && 'blocking' },
+      el('p', {}, mark(blocking ? 'unknown' : 'info'), el('b', {}, blocking ? 'Not watched. ' : 'Limited. '), summary),
+      el('p', { class: 'remedy' }, remedy),
+    );
+  root.hidden = !gaps.length;
+  show(root, JSON.stringify(gaps), () => el('ul', {}, gaps.map(item)));
 }

@@ -52,6 +52,8 @@ function describePair({ plane, heat }, a, b) {
       if (mark !== NONE) lines.push(`${pathWords(KINDS[kind], family)}: ${state}`);
     }
   }
+  const reason = !a.group && !b.group && (model.nodes[i].reason ?? model.nodes[j].reason);
+  if (reason) lines.push(reason);
   if (heat?.at(a, b)) lines.push(`round trip ${pathWords(KINDS[heat.kind])}: ${millis(heat.at(a, b))}`);
   return lines.join('\n');
 }
