@@ -70,7 +70,7 @@ func TestAbsence_IsNamedInEveryAnswerAndFailsNone(t *testing.T) {
 		"matrix":   {`"verdict":"ok"`, summary, reason, `"zone":"b",` + fields, `{"name":"node9","phase":"joining"`},
 		"overview": {`"verdict":"ok"`, summary, fields, `"state":"excused","reason":"` + reason},
 		"matrix?format=text": {"OK  ", "4 reporting, 2 excused", summary, "not listed: 18 unknown paths",
-			"note: In maintenance: node1 (it was drained). Not judged until 00:15:00 UTC at the latest."},
+			"note: In maintenance: node1 (it was drained). Excused until 00:15:00 UTC."},
 		"matrix?format=text&state=unknown": {"node2 -> node1", reason},
 		"explain?node=node1":               {`"node":"node1","state":"unknown"`, fields, reason},
 		"explain?node=node2":               {`"node":"node2","state":"ok"`, `"excused_paths":8`},

@@ -77,7 +77,7 @@ func (nodes AbsentNodes) notes() (notes []string) {
 		note := fmt.Sprintf("%s: %s (%s).", strings.ToUpper(phase[:1])+phase[1:], causes.Enumerate(group.Names()),
 			last.Reason)
 		if !last.Until.IsZero() {
-			note += " Not judged until " + last.Until.Format("15:04:05 MST") + " at the latest."
+			note += " Excused until " + last.Until.Format("15:04:05 MST") + "."
 		}
 		notes = append(notes, note)
 	}

@@ -24,7 +24,8 @@ func TestCommands_NameAnAbsentNode(t *testing.T) {
 	w.says("check --server "+w.asReleased(), 0, "ok: 12 paths between 2 nodes")
 	w.says("pairs", 0, "not listed: 18 unknown paths")
 	w.says("pairs --state unknown", 0, "unknown (excused) node1 node3")
-	w.says("explain node3", 0, "node3 is joining: it is new; not judged for up to 1m0s")
+	w.says("explain node3", 0,
+		"node3 is joining: it is new; excused until "+w.now.Add(time.Minute).Format(time.RFC3339))
 	w.says("explain node1", 0, "node1: OK")
 	w.says("explain node1", 0, "8 paths: an end is excused")
 	w.says("explain node1 node3", 0, "(node3 is joining: it is new)")

@@ -108,7 +108,7 @@ func explainText(e *show.Explanation, pairs []client.Pair, trips string, wide bo
 	for _, n := range e.AbsentNodes {
 		b.WriteString("\n" + clean(n.String()))
 		if !n.Until.IsZero() {
-			b.WriteString("; not judged for up to " + ago(n.Until.Sub(e.GeneratedAt)))
+			b.WriteString("; excused until " + n.Until.UTC().Format(time.RFC3339))
 		}
 	}
 	b.WriteString("\n\n")

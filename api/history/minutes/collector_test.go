@@ -159,3 +159,17 @@ func TestQuantiles_AreCloseToTheTrueOnes(t *testing.T) {
 		}
 	}
 }
+
+func TestCollector_CountsNothingOfAnExcusedNode(t *testing.T) {
+	c := newCluster(t, 4)
+	c.run(30*time.Second, healthy)
+	c.matrix.SetAbsences(mesh.Absences{Nodes: map[string]mesh.Absence{"node3": {Phase: mesh.PhaseJoining}}}, c.now)
+	c.run(90*time.Second, losing("node3", 5))
+	node := ask(t, c.store, show.Place{Node: "node3"}, 2).Steps
+	if node[0].Probes.Lost != 0 || node[0].Probes.Coverage != 0.5 || node[1].Probes != nil {
+		t.Errorf("the node has %+v, then %+v", node[0].Probes, node[1].Probes)
+	}
+	if all := ask(t, c.store, show.Place{}, 2).Steps[1].Probes; all.Lost != 0 || all.Coverage != 1 {
+		t.Errorf("the cluster has %+v", all)
+	}
+}
