@@ -94,7 +94,7 @@ func (v *View) listAgents() []AgentView {
 			out[i].Doubt, out[i].Services = e.row.Doubt, believed(&e.row, e.row.Services)
 			out[i].Checks = believed(&e.row, e.row.Checks)
 			out[i].Unwanted, out[i].Gaps = e.row.Unwanted, e.row.Gaps
-			out[i].Evidence, out[i].EvidenceAt = e.evidence, e.evidenceAt
+			out[i].Evidence, out[i].EvidenceAt = v.EvidenceOf(i)
 		}
 	}
 	return out

@@ -33,9 +33,9 @@ func (v *View) RowOf(i int) (row *Row, via string) {
 	return nil, ""
 }
 
-// EvidenceOf returns what agent i last told about its node and when that came; nil when it never did.
+// EvidenceOf returns what agent i last told about its node and when that came; nil unless its present run did.
 func (v *View) EvidenceOf(i int) (*evidence.Packed, time.Time) {
-	if e := v.entries[i]; e != nil {
+	if e := v.entries[i]; e != nil && e.row.Source.Boot >= v.members[i].Boot {
 		return e.evidence, e.evidenceAt
 	}
 	return nil, time.Time{}

@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"netchecker/mesh"
@@ -10,6 +9,8 @@ import (
 	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe/evidence"
 )
@@ -27,19 +28,19 @@ type cniFailure struct {
 // addCNINotes quotes the failing health endpoints on the nodes of each candidate. They open no finding, since packets
 // pass without the CNI's agent and another program may hold its port. A fault of the whole cluster gets a note only if
 // most nodes of a sample have one.
-func addCNINotes(in *Input, candidates []*finding.Candidate) {
+func addCNINotes(r *rules.Round, candidates []*finding.Candidate) {
 	for _, c := range candidates {
 		if c.Severity == causes.Info {
 			continue
 		}
 		nodes, least := locate.Spread(c.Location.Nodes, maxCNINodes), 1
-		if len(nodes) == 0 {
-			nodes = sampleNodes(in.View)
+		if len(nodes) == 0 && len(r.Stats) > 0 {
+			nodes = r.Stats[0].Names(locate.Spread(r.Stats[0].All(), maxCNINodes))
 			least = len(nodes)/2 + 1
 		}
 		var failures []cniFailure
 		for _, node := range nodes {
-			if f, isFailing := in.cniFailure(node); isFailing {
+			if f, isFailing := cniFailureOn(r, node); isFailing {
 				failures = append(failures, f)
 			}
 		}
@@ -49,24 +50,13 @@ func addCNINotes(in *Input, candidates []*finding.Candidate) {
 	}
 }
 
-// sampleNodes returns some nodes from all parts of a view that is not empty.
-func sampleNodes(v *mesh.View) (nodes []string) {
-	for i := range maxCNINodes {
-		nodes = append(nodes, v.Agent(i*v.Len()/maxCNINodes).Node)
-	}
-	return slices.Compact(nodes)
-}
-
-// cniFailure reads the last snapshot of a node's host agent. While that agent reports, it sends one after each change.
-func (in *Input) cniFailure(node string) (_ cniFailure, isFailing bool) {
-	i, isKnown := in.View.Find(mesh.Key{Node: node, Network: mesh.Host})
-	if !isKnown {
+// cniFailureOn reads the last snapshot of a node's host agent. While it reports, it sends one after each change.
+func cniFailureOn(r *rules.Round, node string) (_ cniFailure, isFailing bool) {
+	i, isKnown := r.View.Find(mesh.Key{Node: node, Network: mesh.Host})
+	if !isKnown || r.Standings.Agents[i].Has(standing.Silent) {
 		return cniFailure{}, false
 	}
-	if state, _ := in.View.Reported(i); state != mesh.Reporting {
-		return cniFailure{}, false
-	}
-	packed, at := in.View.EvidenceOf(i)
+	packed, at := r.Standings.EvidenceOf(i)
 	for _, a := range packed.CNIAgents() {
 		if _, isKnown := dataplane.HealthEndpoints[a.Program]; isKnown && a.Health.IsFailing() {
 			return cniFailure{a, node, at}, true

@@ -1,7 +1,7 @@
 // Package diagnose turns a view of the matrix, and what nodes read about themselves, into findings: what is broken,
 // where, why, and what to check. It does no I/O, starts no goroutine and reads no clock.
 //
-// Tracker.Round runs five stages:
+// Tracker.Round first decides whose data counts (package standing), and then runs five stages:
 //
 //	locate   finds the suspects that explain the failing paths and that no healthy path contradicts
 //	rules    name the cause of each suspect: packages paths, services and agents

@@ -84,8 +84,11 @@ func (in *Input) overduePods(standings *standing.Round) []mesh.UnstartedPod {
 func (in *Input) standingInput() standing.Input {
 	nodes := in.Nodes
 	facts := func(node string) standing.Facts {
-		f := nodes[node]
-		return standing.Facts{IsGone: f.Gone, IsDeparting: f.Leaving, IsNotReady: f.NotReady}
+		f, isListed := nodes[node]
+		return standing.Facts{
+			IsListed: isListed, IsGone: f.Gone, IsDeparting: f.Leaving, IsNotReady: f.NotReady,
+			Machine: f.Machine, BootID: f.BootID,
+		}
 	}
 	return standing.Input{View: in.View, Now: in.Now, Facts: facts, Terminating: in.Leaving}
 }

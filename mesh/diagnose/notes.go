@@ -12,6 +12,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 )
 
@@ -36,13 +37,14 @@ const minControls = 2
 // annotator adds what Kubernetes knows to the candidates of a round.
 type annotator struct {
 	*Input
+	standings  *standing.Round
 	candidates []*finding.Candidate
 }
 
 // addNotes notes which pods that the network depends on are not ready where a candidate is, and whose addresses are not
 // those that Kubernetes assigned.
-func addNotes(in *Input, candidates []*finding.Candidate) {
-	r := &annotator{in, candidates}
+func addNotes(in *Input, standings *standing.Round, candidates []*finding.Candidate) {
+	r := &annotator{in, standings, candidates}
 	for _, c := range candidates {
 		switch {
 		case c.Location.Scope == locate.ScopeNode:
@@ -64,8 +66,10 @@ func (f *Finding) addNote(n *finding.Note) {
 	}
 }
 
-// isLost reports whether Kubernetes knows nothing of the pods of a node.
-func (r *annotator) isLost(node string) bool { return r.Nodes[node].Gone || r.Nodes[node].Lost }
+// isLost reports whether Kubernetes knows nothing of the pods of a node, or they need not be ready.
+func (r *annotator) isLost(node string) bool {
+	return r.Nodes[node].Lost || !r.standings.OfNode(node).Allows(standing.Member)
+}
 
 // controls returns the nodes without a finding that workloads of a role could explain.
 func (r *annotator) controls(role mesh.WorkloadRole) (list []string) {
@@ -76,7 +80,7 @@ func (r *annotator) controls(role mesh.WorkloadRole) (list []string) {
 		}
 	}
 	for i := range r.View.Len() { // in the order of their nodes
-		if node := r.View.Agent(i).Node; !suspect[node] {
+		if node := r.View.Agent(i).Node; !suspect[node] && r.standings.Allows(i, standing.Member) {
 			list = append(list, node)
 		}
 	}

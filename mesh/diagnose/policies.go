@@ -1,6 +1,8 @@
 package diagnose
 
 import (
+	"slices"
+
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/internal/services"
@@ -16,7 +18,7 @@ func workingConnections(r *rules.Round, s *services.Evaluator) (list []mesh.Conn
 	}
 	p := r.Stats[0]
 	for _, n := range locate.Spread(p.All(), sample) {
-		next := (n + 1) % len(p.Nodes)
+		next := p.All()[(slices.Index(p.All(), n)+1)%len(p.All())]
 		from, to, _ := p.Ends(n, next, mesh.PodToPod)
 		class, isKnown := p.Class(n, next, mesh.PodToPod)
 		if n != next && isKnown && class == locate.Fine && r.View.Hears(to, from, p.Family) {

@@ -6,15 +6,46 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
 
-// sampleStates counts the states of some paths of a finding, from which the tracker learns whether it has recovered. It
-// counts none for a finding about a node that has left.
-func sampleStates(in *Input, stats []*locate.PathStats, c *finding.Candidate) (states [probe.States]int) {
+// sample counts the states of some paths or results of a finding, from which the tracker learns whether it has
+// recovered. It counts none for a finding about a node that has left.
+func (t *Tracker) sample(r *rules.Round, c *finding.Candidate) (states [probe.States]int) {
+	switch {
+	case slices.ContainsFunc(c.Nodes, func(node string) bool { return hasLeft(r, node) }):
+		return states
+	case awaitsReturn(r, c):
+		return [probe.States]int{probe.Unknown: 1}
+	case len(c.Results) > 0:
+		return t.faults.States(c)
+	case hasRecovered(r.Stats, c):
+		return [probe.States]int{probe.OK: 1}
+	}
+	return sampleStates(r.Stats, c)
+}
+
+// awaitsReturn reports whether only nodes that are absent could show the repair of a finding.
+func awaitsReturn(r *rules.Round, c *finding.Candidate) bool {
+	isAbsent := func(node string) bool { return r.Standings.OfNode(node).Has(standing.Absent) }
+	areAbsent := func(nodes []string) bool { return len(nodes) > 0 && locate.Count(nodes, isAbsent) == len(nodes) }
+	switch {
+	case c.Location.Scope == locate.ScopePair:
+		return slices.ContainsFunc(c.Nodes, isAbsent)
+	case areAbsent(c.Location.Nodes), slices.ContainsFunc(c.Location.Groups, areAbsent):
+		return true
+	}
+	hasPeers := len(r.Stats) > 0 && len(r.Stats[0].All()) > 1
+	return len(c.Paths) > 0 && !hasPeers && r.Standings.LastAbsence().Equal(r.Now)
+}
+
+// sampleStates counts the states of some paths of a finding.
+func sampleStates(stats []*locate.PathStats, c *finding.Candidate) (states [probe.States]int) {
 	const sample = 8
-	if len(stats) == 0 || slices.ContainsFunc(c.Nodes, in.hasLeft) {
+	if len(stats) == 0 {
 		return states
 	}
 	for _, s := range c.Paths {
@@ -39,13 +70,15 @@ func sampleStates(in *Input, stats []*locate.PathStats, c *finding.Candidate) (s
 	return states
 }
 
-// hasLeft reports whether a node was deleted, or has no agent any more.
-func (in *Input) hasLeft(node string) bool {
+// hasLeft reports whether a node was deleted, or has no agent any more and is not expected back.
+func hasLeft(r *rules.Round, node string) bool {
+	if s := r.Standings.OfNode(node); !s.Allows(standing.Member) {
+		return s.Has(standing.Gone)
+	}
 	for network := range mesh.Network(mesh.Networks) {
-		if i, isKnown := in.View.Find(mesh.Key{Node: node, Network: network}); isKnown {
-			if state, _ := in.View.Reported(i); state != mesh.ReportLeft {
-				return in.Nodes[node].Gone
-			}
+		i, isKnown := r.View.Find(mesh.Key{Node: node, Network: network})
+		if isKnown && !r.Standings.Agents[i].Has(standing.Left) {
+			return false
 		}
 	}
 	return true

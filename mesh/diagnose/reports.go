@@ -24,7 +24,7 @@ func (r *reports) update(in *Input) {
 	if in.Late >= stallDelay {
 		r.lastStall = in.Now
 	}
-	r.hasAny = r.hasAny || isAnyReporting(in.View)
+	r.hasAny = r.hasAny || isAnyReporting(in.View.Unexcused())
 }
 
 func isAnyReporting(v *mesh.View) bool {
@@ -39,13 +39,20 @@ func isAnyReporting(v *mesh.View) bool {
 // last returns the time of the last row while no agent reports, and whether rows are overdue. They are not if the
 // server is new or, unless the finding is open already, has just stalled.
 func (r *reports) last(round *rules.Round, isOpen bool) (last time.Time, isOverdue bool) {
-	isExpected := false
+	isExpected := round.Standings.Count(standing.Expected) > 0
+	unexcused := round.View.Unexcused()
+	if !isExpected && isAnyReporting(unexcused) {
+		return last, false
+	}
 	for i, s := range round.Standings.Agents {
-		if !s.Allows(standing.Expected) {
+		state, at := unexcused.Reported(i)
+		// If all nodes are absent and their rows stop, the server cannot see their return either.
+		hasStopped := s.Has(standing.Absent) && state == mesh.ReportStale
+		if !s.Allows(standing.Expected) && !hasStopped {
 			continue
 		}
 		isExpected = true
-		if _, at := round.View.Reported(i); at.After(last) {
+		if at.After(last) {
 			last = at
 		}
 	}

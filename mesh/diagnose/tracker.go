@@ -77,15 +77,7 @@ func (t *Tracker) Round(in Input) []Finding {
 	})
 	alerts := t.alerts.Update(track.Round{
 		Candidates: found.candidates, Explained: found.explained, Standings: standings,
-		Sample: func(c *finding.Candidate) [probe.States]int {
-			if len(c.Results) > 0 && !slices.ContainsFunc(c.Nodes, in.hasLeft) {
-				return t.faults.States(c)
-			}
-			if hasRecovered(r.Stats, c) {
-				return [probe.States]int{probe.OK: 1}
-			}
-			return sampleStates(&in, r.Stats, c)
-		},
+		Sample: func(c *finding.Candidate) [probe.States]int { return t.sample(r, c) },
 	})
 	findings := t.findingsOf(alerts, &found, in.View)
 	t.faults.End(func(key finding.Key) bool { return t.alerts.Firing(found.explained.Final(key)) != nil })
@@ -95,7 +87,7 @@ func (t *Tracker) Round(in Input) []Finding {
 			t.pending = append(t.pending, c.Location)
 		}
 	}
-	t.snapshots.Baseline.Learn(in.View, baselineFaults(found.candidates), in.Now)
+	t.snapshots.Baseline.Learn(in.View, standings, baselineFaults(found.candidates), in.Now)
 	t.snapshots.Baseline.LearnPolicies(in.Policies, workingConnections(r, found.services), in.View.Len(), in.Now)
 	return findings
 }
@@ -164,7 +156,7 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 		out.candidates = append(out.candidates, list...)
 	}
 	add(agents.Evaluate(r, in.overduePods(r.Standings)))
-	add(t.speeds.Evaluate(in.View, in.Now))
+	add(t.speeds.Evaluate(in.View, r.Standings, in.Now))
 	if slices.ContainsFunc(r.Stats, (*locate.PathStats).FewSpeak) {
 		t.faults.NoteBlind()
 	} else {
@@ -177,8 +169,8 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 		}, &t.checks))
 		out.services.AddQuestions(t.questions)
 	}
-	addNotes(in, out.candidates)
-	addCNINotes(in, out.candidates)
+	addNotes(in, r.Standings, out.candidates)
+	addCNINotes(r, out.candidates)
 	return out
 }
 

@@ -15,7 +15,8 @@ type Kind string
 // Kinds of findings.
 const (
 	// NodeDown means that neither agent of the node reports and no other node reaches it. Paths to it fail, and paths
-	// from it are unknown.
+	// from it are unknown. If the node is Ready and its agents have never reported, suspect a security group or
+	// firewall.
 	// Remedy: Check the machine's power and console, and `kubectl describe node NODE`. Repair the node, or delete its
 	// Node object to remove it from the matrix.
 	NodeDown Kind = "node_down"
@@ -138,6 +139,7 @@ const (
 	// PolicyMisapplied means that traffic which a NetworkPolicy allows by a pod selector is denied, while traffic that
 	// it allows from everywhere arrives.
 	// Remedy: Check the log of the CNI's agent on the named node, and whether traffic between pods is masqueraded.
+	// If the finding names an agent's pod, delete that pod.
 	PolicyMisapplied Kind = "policy_misapplied"
 	// DataCorruption means that large packets arrive with altered content and valid checksums, so that applications
 	// receive wrong data.

@@ -9,7 +9,7 @@ import (
 
 // divided looks for a split: parts that do not reach each other by a kind of path, while each is well inside.
 func (p *PathStats) divided(c Class, x *excuse) (Suspect, bool) {
-	if len(p.Nodes) < 4 || x.between[c] != 0 {
+	if len(p.all) < 4 || x.between[c] != 0 {
 		return Suspect{}, false
 	}
 	concerned := p.concerned(c, x)

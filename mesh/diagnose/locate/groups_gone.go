@@ -212,7 +212,7 @@ const sameMoment = 3 * time.Second
 // zonesAgree reports whether the nodes are whole zones, or zones are not known.
 func (p *PathStats) zonesAgree(list []int) bool {
 	all, inside := map[string]int{}, map[string]int{}
-	for n := range p.Nodes {
+	for _, n := range p.all {
 		all[p.Nodes[n].zone]++
 	}
 	for _, n := range list {

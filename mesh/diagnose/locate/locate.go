@@ -50,6 +50,7 @@ func (p *PathStats) Suspects() (all []Suspect) {
 // that its peers are not blamed for it; a node that healthy paths clear is none.
 func (p *PathStats) locate(c Class, x *excuse) (found []Suspect) {
 	p.count(c, x)
+	found = p.unjoined(c, x)
 	wide := []func(Class, *excuse) (Suspect, bool){p.everywhere, p.divided}
 	if c == Lossy { // half of all paths are enough for the first, and all that a split may have
 		wide = []func(Class, *excuse) (Suspect, bool){p.divided, p.everywhere}
@@ -120,7 +121,7 @@ func (p *PathStats) everywhere(c Class, x *excuse) (Suspect, bool) {
 			s.Cells.Bad[k][Out] = 0
 			continue
 		}
-		s.Weight += p.weight(&s.Cells, k, Out, len(p.Nodes)*(len(p.Nodes)-1))
+		s.Weight += p.weight(&s.Cells, k, Out, len(p.all)*(len(p.all)-1))
 		s.Witnesses = max(s.Witnesses, all[k].sources)
 	}
 	x.any = true
@@ -296,7 +297,7 @@ func (p *PathStats) inside(c Class, x *excuse, found []Suspect) (more []Suspect)
 		s.Weight = Count(node.local[:], func(l Class) bool { return l == c })
 		more = append(more, s)
 	}
-	if len(more) >= 3 && 2*len(more) > len(p.Nodes) {
+	if len(more) >= 3 && 2*len(more) > len(p.all) {
 		return []Suspect{p.allInside(c, more)}
 	}
 	isByChance := len(more) > 0 && slices.ContainsFunc(found, func(s Suspect) bool { return p.strikesInside(&s) })
@@ -314,7 +315,7 @@ func (p *PathStats) strikesInside(s *Suspect) bool {
 	}
 	known := p.Sources * (p.View.Len() - mesh.Networks)
 	const rarely = 100 // one such picture in so many may blame a node for chance
-	return rarely*s.Weight*len(localKinds)*len(p.Nodes) > known
+	return rarely*s.Weight*len(localKinds)*len(p.all) > known
 }
 
 // allInside makes one suspect of most nodes.

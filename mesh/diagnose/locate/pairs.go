@@ -134,7 +134,7 @@ func (p *PathStats) scattered(c Class) (all Cells) {
 func (p *PathStats) stars(c Class, keys [][2]int32) (found []Suspect, rest [][2]int32) {
 	for {
 		best, most := hub(keys)
-		if most < 3 || 2*most < len(p.Nodes)-1 {
+		if most < 3 || 2*most < len(p.all)-1 {
 			return found, keys
 		}
 		s := newSuspect(c, ScopeNode)

@@ -104,7 +104,7 @@ func (p *PathStats) lookBetween(s *Suspect, a, b int) {
 	})
 }
 
-// All are the numbers of all nodes. Nobody may change the list.
+// All are the numbers of the nodes that are neither absent nor gone. Callers must not change the list.
 func (p *PathStats) All() []int { return slices.Clip(p.all) }
 
 // Count returns how many elements of a list fit.

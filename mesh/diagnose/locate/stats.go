@@ -35,7 +35,7 @@ type PathStats struct {
 	common [2]Class
 }
 
-// Node is a node and its agents' numbers, -1 for none.
+// Node is a node and its agents' numbers, -1 for none. A node that is absent or gone has none.
 type Node struct {
 	Name, zone string
 	Agent      [mesh.Networks]int32
@@ -65,14 +65,17 @@ func New(view *mesh.View, family mesh.Family, standings *standing.Round) *PathSt
 		matrixLag:  2 * (view.Turn() - probe.LeastPeriod), peers: map[string][]int{}}
 	p.Nodes = slices.Grow(p.Nodes, view.Len()/mesh.Networks)
 	for i := range view.Len() {
-		m := view.Agent(i)
+		m, isPresent := view.Agent(i), !standings.Agents[i].Has(standing.Absent|standing.Gone)
 		if n := len(p.Nodes); n == 0 || p.Nodes[n-1].Name != m.Node {
-			p.all, p.Nodes = append(p.all, n), append(p.Nodes,
+			if isPresent {
+				p.all = append(p.all, n)
+			}
+			p.Nodes = append(p.Nodes,
 				Node{Name: m.Node, zone: m.Zone, Agent: [mesh.Networks]int32{-1, -1}, local: [2]Class{Fine, Fine}})
 		}
 		at := len(p.Nodes) - 1
 		p.NodeOf[i], p.networks = int32(at), append(p.networks, m.Network)
-		if !m.Addr(family).IsValid() {
+		if !isPresent || !m.Addr(family).IsValid() {
 			continue
 		}
 		p.Nodes[at].Agent[m.Network], p.hasAddress[i] = int32(i), true
@@ -144,18 +147,27 @@ func (p *PathStats) Class(a, b int, k mesh.PathKind) (Class, bool) {
 
 // Path returns a path between two nodes. It is the zero value, which is unknown, unless the path counts.
 func (p *PathStats) Path(a, b int, k mesh.PathKind) (path mesh.Path) {
-	if from, to, counts := p.Ends(a, b, k); counts {
-		path, _ = p.View.PathBetween(from, to, p.Family)
+	from, to, counts := p.Ends(a, b, k)
+	if !counts {
+		return path
+	}
+	path, _ = p.View.PathBetween(from, to, p.Family)
+	if path.State == probe.Failing && p.Standings.Agents[to].Has(standing.Displaced) {
+		for k := range path.Probes { // any answer is that of the address's new holder
+			path.Probes[k].State, path.Probes[k].Code = probe.Failing, probe.CodeTimeout
+		}
 	}
 	return path
 }
 
 // FewSpeak reports whether most of the agents that should report do not: what the few others see of
-// them has too few witnesses to tell a place by what is left over.
+// them has too few witnesses to tell a place by what is left over. Agents that never joined are
+// no lost witnesses, as long as several nodes report.
 func (p *PathStats) FewSpeak() bool {
-	expected := 0
-	for i := range p.NodeOf {
-		if p.Allows(i, standing.Destination) {
+	expected, hasSeveral := 0, p.Sources > 0 && p.OnlySpeaker() < 0
+	for i, s := range p.Standings.Agents {
+		isDispensable := hasSeveral && s.Has(standing.Unjoined) && !s.Has(standing.Awaited)
+		if p.Allows(i, standing.Destination) && !isDispensable {
 			expected++
 		}
 	}

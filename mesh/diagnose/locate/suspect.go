@@ -209,7 +209,7 @@ func (p *PathStats) weight(c *Cells, k mesh.PathKind, w Way, paths int) int {
 // nodeWeight is weight for all cells of a node.
 func (p *PathStats) nodeWeight(c *Cells) (sum int) {
 	for k := range mesh.PathKind(mesh.PathKinds) {
-		sum += p.weight(c, k, Out, len(p.Nodes)-1) + p.weight(c, k, In, len(p.Nodes)-1)
+		sum += p.weight(c, k, Out, len(p.all)-1) + p.weight(c, k, In, len(p.all)-1)
 	}
 	return sum
 }

@@ -223,6 +223,9 @@ func (p *PathStats) HasRecovered(c Class, names []string) bool {
 	var mute share
 	isNamed := make([]bool, len(p.Nodes))
 	for i, n := range p.NodeOf {
+		if p.Standings.Agents[i].Has(standing.Absent | standing.Gone) {
+			continue
+		}
 		if _, isListed := slices.BinarySearch(names, p.Nodes[n].Name); isListed || len(names) == 0 {
 			isNamed[n] = true
 			mute.add(!p.Allows(i, standing.Source))

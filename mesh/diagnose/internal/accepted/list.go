@@ -109,7 +109,7 @@ func (l *List) Begin(
 		if e.partition == nil {
 			e.partition = l.partitionFor(e)
 		}
-		e.partition.observe(v, now, l.names)
+		e.partition.observe(v, standings, now, l.names)
 		if own := e.partition.paths(); len(own) > 0 {
 			sets = append(sets, own...)
 			partitions = append(partitions, e.partition.candidate(own))

@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/internal/track"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
@@ -26,8 +27,10 @@ type partition struct {
 	cuts [locate.Ways][mesh.Families][mesh.PathKinds]period
 	// silence is when no agent of the nodes has reported or answered, and whole when that or any cut was observed.
 	silence, whole period
-	peerNames      []string
-	open           *track.Alert
+	// nodeNames and peerNames are those that are serving. While a whole side is absent, no repair can be observed.
+	nodeNames, peerNames []string
+	isSideAbsent         bool
+	open                 *track.Alert
 }
 
 // period is the time for which a condition was observed.
@@ -59,10 +62,10 @@ func (p *partition) update(of *period, isAllowed, holds bool) {
 }
 
 // observe judges a sample of the paths. names are those of all nodes.
-func (p *partition) observe(v *mesh.View, now time.Time, names []string) {
+func (p *partition) observe(v *mesh.View, standings *standing.Round, now time.Time, names []string) {
 	p.now, p.recovery = now, time.Minute+2*v.Turn()
-	p.peerNames = slices.DeleteFunc(slices.Clone(names), func(node string) bool { return !p.peers.Has(node) })
-	ends := [locate.Ways][]int{locate.Out: agentsOf(v, p.nodes.Names), locate.In: agentsOf(v, p.peerNames)}
+	p.selectSides(standings, names)
+	ends := [locate.Ways][]int{locate.Out: agentsOf(v, p.nodeNames), locate.In: agentsOf(v, p.peerNames)}
 	var sources [locate.Ways][]int
 	isAnswering := false
 	for w := range locate.Way(locate.Ways) {
@@ -82,6 +85,16 @@ func (p *partition) observe(v *mesh.View, now time.Time, names []string) {
 	isHidden := p.peers.IsComplement &&
 		(p.includes(locate.In, mesh.IPv4, mesh.HostToHost) || p.includes(locate.In, mesh.IPv6, mesh.HostToHost))
 	p.update(&p.silence, isHidden, isSilent && !isAnswering)
+}
+
+func (p *partition) selectSides(standings *standing.Round, names []string) {
+	isAway := func(node string) bool { return !standings.OfNode(node).Allows(standing.Member) }
+	isAbsent := func(node string) bool { return standings.OfNode(node).Has(standing.Absent) }
+	peers := slices.DeleteFunc(slices.Clone(names), func(node string) bool { return !p.peers.Has(node) })
+	p.nodeNames = slices.DeleteFunc(slices.Clone(p.nodes.Names), isAway)
+	p.peerNames = slices.DeleteFunc(slices.Clone(peers), isAway)
+	p.isSideAbsent = len(p.nodeNames) == 0 && slices.ContainsFunc(p.nodes.Names, isAbsent) ||
+		len(p.peerNames) == 0 && slices.ContainsFunc(peers, isAbsent)
 }
 
 // includes reports whether the entry allows some paths to fail.

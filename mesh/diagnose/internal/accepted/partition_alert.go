@@ -24,7 +24,7 @@ const silenceDebounce = 12 * time.Second
 // alert returns the finding that stands for the hidden paths, if it is open or has just closed.
 func (p *partition) alert(v *mesh.View) *track.Alert {
 	switch {
-	case p.isExpired || p.now.Sub(p.whole.last) > debounce:
+	case p.isExpired || p.now.Sub(p.whole.last) > debounce && !p.isSideAbsent:
 		closed := p.open
 		if p.open, p.whole = nil, (period{}); closed != nil {
 			closed.Closed = p.now
@@ -43,12 +43,12 @@ func (p *partition) newAlert(v *mesh.View) *track.Alert {
 	a.Key, a.Extent = p.key, outageExtent()
 	a.ID, a.Since = a.Key.ID(p.whole.first), p.whole.first
 	a.Kind, a.Severity, a.Confidence = causes.Partition, causes.Critical, 0.9
-	groups := [][]string{p.peerNames, p.nodes.Names}
+	groups := [][]string{p.peerNames, p.nodeNames}
 	slices.SortStableFunc(groups, func(a, b []string) int { return len(b) - len(a) })
 	a.Location = finding.Location{Scope: locate.ScopeGroups, Groups: groups, Nodes: groups[1], Network: "pod"}
 
-	nodes, peers := causes.Enumerate(p.nodes.Names), causes.Enumerate(p.peerNames)
-	a.Text.Title = fmt.Sprintf("A partition separates %s from %s", brief(p.nodes.Names), brief(p.peerNames))
+	nodes, peers := causes.Enumerate(p.nodeNames), causes.Enumerate(p.peerNames)
+	a.Text.Title = fmt.Sprintf("A partition separates %s from %s", brief(p.nodeNames), brief(p.peerNames))
 	out, in := p.addCuts(a, v, locate.Out), p.addCuts(a, v, locate.In)
 	say := func(kinds, ends string) {
 		if kinds != "" {
@@ -64,7 +64,7 @@ func (p *partition) newAlert(v *mesh.View) *track.Alert {
 	if p.isObserved(p.silence) && (p.allowsSilence() || p.now.Sub(p.silence.first) >= silenceDebounce) {
 		// They may as well be down.
 		a.Extent.IsSilent = true
-		a.Location.Network, a.Text.Title = "host", "No reports arrive from "+brief(p.nodes.Names)
+		a.Location.Network, a.Text.Title = "host", "No reports arrive from "+brief(p.nodeNames)
 		a.Text.Detail = message.Join(a.Text.Detail,
 			"No agent on "+nodes+" reports, so a fault there would not be seen.")
 	}
@@ -98,7 +98,7 @@ func (p *partition) addCuts(a *track.Alert, v *mesh.View, w locate.Way) string {
 		default:
 			s.Family, names = "", append(names, s.Path)
 		}
-		a.Paths, a.Explains = append(a.Paths, s), a.Explains+families*len(p.nodes.Names)*len(p.peerNames)
+		a.Paths, a.Explains = append(a.Paths, s), a.Explains+families*len(p.nodeNames)*len(p.peerNames)
 		a.Extent.Paths |= accept.PathsOf(1<<k, w)
 		if k == mesh.HostToHost {
 			a.Location.Network = "host"

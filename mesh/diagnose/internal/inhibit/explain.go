@@ -58,6 +58,9 @@ func (fs *Faults) Explain(r *Request) (e Explanation) {
 	if share := expectedShare(&others, &r.Failure); share > e.share {
 		e = Explanation{share: share, IsStarved: others.IsStarved, IsAccepted: fs.dependsOnAccepted(r)}
 	}
+	if share := fs.absentShare(r); share > e.share {
+		e = Explanation{share: share}
+	}
 	if by := fs.explainAccepted(r); by.share > 0 && by.share >= e.share {
 		e = by
 	}
@@ -150,6 +153,10 @@ func (fs *Faults) States(open *finding.Candidate) (states [probe.States]int) {
 		if state, exists := fs.stateOf(id, open); exists {
 			states[state]++
 		}
+	}
+	isAbsent := func(id finding.ResultID) bool { return fs.standings.OfNode(id.Agent.Node).Has(standing.Absent) }
+	if states == [probe.States]int{} && slices.ContainsFunc(open.Results, isAbsent) {
+		states[probe.Unknown]++
 	}
 	return states
 }

@@ -153,8 +153,8 @@ func (fs *Faults) End(isOpen func(finding.Key) bool) {
 	fs.view, fs.standings = nil, nil
 }
 
-// IsEmpty reports whether no paths have failed lately, so that the route of a request does not matter.
-func (fs *Faults) IsEmpty() bool { return len(fs.all) == 0 }
+// IsEmpty reports whether no paths have failed and no node was absent lately, so that routes do not matter.
+func (fs *Faults) IsEmpty() bool { return len(fs.all) == 0 && !fs.hasAbsences() }
 
 // HasPartialLoss reports whether a fault at the node of an end, or a wider one, loses only a share of some packets.
 func (fs *Faults) HasPartialLoss(end mesh.Key) bool { return fs.isLossy[""] || fs.isLossy[end.Node] }

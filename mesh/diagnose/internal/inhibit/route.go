@@ -15,6 +15,8 @@ type Route struct {
 	// To are the ends that it may reach. One without a node is outside the mesh or, with IsHidden, on an unknown node.
 	To       []mesh.Key
 	IsHidden bool
+	// MayBeOutside is set if only a similar address suggests that it leads to a node at all.
+	MayBeOutside bool
 	// Backends are the ends of all endpoints of its service; nil if it has none.
 	Backends []mesh.Key
 	// Address is the zero value for a name.

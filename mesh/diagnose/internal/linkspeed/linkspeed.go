@@ -14,6 +14,7 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe/evidence"
 )
@@ -63,10 +64,10 @@ type slowCard struct {
 }
 
 // Evaluate returns the candidates of a round.
-func (h *History) Evaluate(v *mesh.View, now time.Time) (list []*finding.Candidate) {
+func (h *History) Evaluate(v *mesh.View, standings *standing.Round, now time.Time) (list []*finding.Candidate) {
 	if now.Sub(h.read) >= readEvery {
 		h.read = now
-		h.readCards(v)
+		h.readCards(v, standings)
 		h.compare()
 	}
 	for _, s := range h.slow {
@@ -75,7 +76,7 @@ func (h *History) Evaluate(v *mesh.View, now time.Time) (list []*finding.Candida
 	return list
 }
 
-func (h *History) readCards(v *mesh.View) {
+func (h *History) readCards(v *mesh.View, standings *standing.Round) {
 	if h.nodes == nil {
 		h.nodes = map[string]node{}
 	}
@@ -86,12 +87,17 @@ func (h *History) readCards(v *mesh.View) {
 			continue
 		}
 		hosts++
-		n, isKnown := h.nodes[a.Node]
-		if packed, at := v.EvidenceOf(i); packed != nil && !at.Equal(n.read) && left > 0 {
-			h.nodes[a.Node], left = node{at, cardsOf(a, packed, n.cards)}, left-1
-		} else if !isKnown {
-			h.nodes[a.Node] = n
+		n, times := h.nodes[a.Node], standings.TimesOf(a.Node)
+		switch {
+		case n.read.Before(times.Replaced), standings.Agents[i].Has(standing.Gone):
+			n = node{}
+		case n.read.Before(times.Booted): // a machine may be resized, but a reboot alone repairs no slow card
+			n.cards = slices.DeleteFunc(n.cards, func(c card) bool { return !h.isSlow(a.Node, c) })
 		}
+		if packed, at := standings.EvidenceOf(i); packed != nil && !at.Equal(n.read) && left > 0 {
+			n, left = node{at, cardsOf(a, packed, n.cards)}, left-1
+		}
+		h.nodes[a.Node] = n
 	}
 	if len(h.nodes) > hosts {
 		maps.DeleteFunc(h.nodes, func(name string, _ node) bool {
@@ -99,6 +105,10 @@ func (h *History) readCards(v *mesh.View) {
 			return !isThere
 		})
 	}
+}
+
+func (h *History) isSlow(node string, c card) bool {
+	return slices.ContainsFunc(h.slow, func(s slowCard) bool { return s.node == node && s.Dev == c.Dev })
 }
 
 // cardsOf returns the cards that carry an agent's address. One without a speed just now keeps its past.

@@ -2,12 +2,14 @@ package nodestate
 
 import (
 	"cmp"
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/dataplane"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/probe/evidence"
 )
 
@@ -28,6 +30,8 @@ type Baseline struct {
 
 // agentBaseline is what one agent read.
 type agentBaseline struct {
+	// since is the last boot or absence of its node.
+	since time.Time
 	// proven are the samples with which the node has worked, the oldest first. next may become one.
 	proven []sample
 	next   sample
@@ -41,6 +45,7 @@ type agentBaseline struct {
 type sample struct {
 	snapshot *evidence.Packed
 	addrs    [mesh.Families]netip.Addr
+	read     time.Time
 	// A fault between from and to may show in the snapshot.
 	from, to time.Time
 }
@@ -63,31 +68,28 @@ const (
 func NewBaseline() *Baseline { return &Baseline{agents: map[mesh.Key]*agentBaseline{}} }
 
 // Learn takes the faults of a round, and samples of the nodes that have none.
-func (b *Baseline) Learn(v *mesh.View, faults []Fault, now time.Time) {
+func (b *Baseline) Learn(v *mesh.View, standings *standing.Round, faults []Fault, now time.Time) {
 	b.started, b.outages = cmp.Or(b.started, now), b.outages.update(faults, now)
 	if len(b.agents) > 2*v.Len()+64 { // most of them are gone
-		clear(b.agents)
+		maps.DeleteFunc(b.agents, func(key mesh.Key, _ *agentBaseline) bool {
+			_, isThere := v.Find(key)
+			return !isThere
+		})
 	}
 	wait, left := patienceOf(v.Len()), maxLearned
 	for i := range v.Len() {
-		said, came := v.EvidenceOf(i)
-		if said == nil {
-			continue
-		}
 		a := v.Agent(i)
-		r := b.agents[a.Key]
-		if r == nil {
-			r = &agentBaseline{}
-			b.agents[a.Key] = r
-		}
+		r := b.of(a.Key, standings.TimesOf(a.Node).Since())
+		said, came := standings.EvidenceOf(i)
 		switch {
+		case said == nil:
 		case r.next.snapshot != nil && !now.Before(r.next.to):
 			if !b.outages.disprove(a.Node, &r.next) {
 				r.add(r.next, b.outages)
 			}
 			r.next = sample{}
 		case r.next.snapshot == nil && left > 0 && came.After(r.read) && came.Sub(b.started) >= wait:
-			s := sample{said, addrsOf(a), came.Add(-wait), came.Add(wait)}
+			s := sample{said, addrsOf(a), came, came.Add(-wait), came.Add(wait)}
 			if !b.outages.disprove(a.Node, &s) {
 				r.next, r.read = s, came
 				r.ran |= running(&evidence.Snapshot{Listeners: said.Listeners()})
@@ -95,6 +97,16 @@ func (b *Baseline) Learn(v *mesh.View, faults []Fault, now time.Time) {
 			}
 		}
 	}
+}
+
+// of returns the baseline of an agent, which begins anew with each boot and absence of its node.
+func (b *Baseline) of(agent mesh.Key, since time.Time) *agentBaseline {
+	r := b.agents[agent]
+	if r == nil || !r.since.Equal(since) {
+		r = &agentBaseline{since: since}
+		b.agents[agent] = r
+	}
+	return r
 }
 
 // add keeps a new sample and, for each outage during it, the last one from before.

@@ -8,6 +8,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe/evidence"
 )
@@ -18,6 +19,8 @@ type Comparison struct {
 	// Healthy are the nodes whose evidence stands for the healthy ones: a few, so that a round over
 	// thousands of nodes stays short. No suspect is among them.
 	Healthy []int
+	// Outdated are the suspects and a few controls that have sent no snapshot since a suspect booted or returned.
+	Outdated []int
 	// past is nil for a comparison without the baseline.
 	past *past
 }
@@ -34,6 +37,12 @@ func (s *Set) without(suspects []int) *Comparison {
 	isSuspect := func(n int) bool { return s.Stats.Nodes[n].IsSuspect }
 	if len(rest)-locate.Count(rest, isSuspect) > 1 { // another suspect may have the same fault
 		rest = slices.DeleteFunc(rest, isSuspect)
+	}
+	// Older snapshots lack the routes and neighbours of a new node, or have those of its predecessor.
+	if changed := s.LastChange(suspects...); !changed.IsZero() {
+		isCurrent := func(n int) bool { return s.agents[mesh.Host][n].at.After(changed) }
+		c.Outdated = slices.DeleteFunc(slices.Concat(suspects, locate.Spread(rest, MaxWitnesses)), isCurrent)
+		rest = slices.DeleteFunc(rest, func(n int) bool { return !isCurrent(n) })
 	}
 	c.Healthy = locate.Spread(c.familiar(rest, suspects), locate.MaxCompared)
 	return c
@@ -61,12 +70,17 @@ func (c *Comparison) familiar(list, suspects []int) (known []int) {
 	return known
 }
 
-// Addr is the address of a node's agent in the address family, the zero Addr when there is none.
+// Addr is the address of a node's agent in the address family, the zero Addr when there is none or it has
+// passed to a newer agent.
 func (c *Comparison) Addr(n int, network mesh.Network) netip.Addr {
 	if n >= 0 && c.addrs[network] != nil { // the zero Addr for an agent that is not in the baseline
 		return c.addrs[network][n]
 	}
-	return c.Stats.Addr(n, network)
+	addr := c.Stats.Addr(n, network)
+	if addr.IsValid() && c.Stats.Standings.Agents[c.Stats.Nodes[n].Agent[network]].Has(standing.Displaced) {
+		return netip.Addr{}
+	}
+	return addr
 }
 
 // SharingAddress lists the nodes that are known by one address, once for all suspects: there may be a thousand.
@@ -163,9 +177,10 @@ func (c *Comparison) InFamily(counter evidence.Counter) evidence.Counter {
 	return counter
 }
 
-// rates returns how fast something grows at a node, and Highest.
+// rates returns how fast something grows at a node, and Highest. Both are 0 if the period includes an absence.
 func (c *Comparison) rates(n int, of rate) (here, elsewhere float64) {
-	if s := c.Host(n); s != nil {
+	s, at := c.Snapshot(n, mesh.Host)
+	if s != nil && (at.Equal(RecalledAt()) || at.Add(-s.Interval).After(c.LastChange(n))) {
 		here = of(s)
 		elsewhere, _ = c.Highest(n, mesh.Host, of)
 	}

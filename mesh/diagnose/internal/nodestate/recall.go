@@ -86,7 +86,10 @@ func (c *Comparison) Recalled(nodes ...int) *Comparison {
 	}
 	former := c.Recall(append(nodes, c.Healthy...)...)
 	isUnknown := func(n int) bool { return !former.HasSnapshot(n) }
-	healthy := slices.DeleteFunc(slices.Clone(c.Healthy), isUnknown)
+	changed := c.LastChange(nodes...) // before that, a missing route to them was normal
+	healthy := slices.DeleteFunc(slices.Clone(c.Healthy), func(n int) bool {
+		return isUnknown(n) || c.past.sampleOf(mesh.Key{Node: c.Name(n), Network: mesh.Host}).read.Before(changed)
+	})
 	if len(healthy) == 0 || slices.ContainsFunc(nodes, isUnknown) {
 		return nil
 	}

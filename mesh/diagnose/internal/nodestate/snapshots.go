@@ -55,7 +55,7 @@ func (r *Reader) set(p *locate.PathStats) *Set {
 			if agent < 0 {
 				continue
 			}
-			packed, at := p.View.EvidenceOf(int(agent))
+			packed, at := p.Standings.EvidenceOf(int(agent))
 			s.agents[network][n] = received{packed, at}
 			if network == int(mesh.Host) && packed != nil {
 				s.WithSnapshot = append(s.WithSnapshot, n)
@@ -134,6 +134,16 @@ func (s *Set) Snapshot(n int, network mesh.Network) (*evidence.Snapshot, time.Ti
 func (s *Set) Host(n int) *evidence.Snapshot {
 	snapshot, _ := s.Snapshot(n, mesh.Host)
 	return snapshot
+}
+
+// LastChange returns when any of some nodes last booted or was absent; the zero time if none was seen to.
+func (s *Set) LastChange(nodes ...int) (last time.Time) {
+	for _, n := range nodes {
+		if since := s.Stats.Standings.TimesOf(s.Stats.Name(n)).Since(); since.After(last) {
+			last = since
+		}
+	}
+	return last
 }
 
 // HasSnapshot reports whether the host agent of a node has sent a snapshot.

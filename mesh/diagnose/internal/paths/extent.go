@@ -86,7 +86,7 @@ func (d *diagnosis) lostShare(c *finding.Candidate) float64 {
 func (d *diagnosis) spread() (share float64) {
 	const sampledAll = 0.9 // some votes of a large mesh are older than the fault
 	p := d.Pattern
-	switch nodes := float64(len(p.Stats.Nodes)); {
+	switch nodes := float64(len(p.Stats.All())); {
 	case p.Class >= locate.Lossy, p.Kind == causes.NodeDown, !p.IsNode() && !p.IsCluster():
 		return 0
 	case p.Partial && p.IsNode(): // the cells of a partial suspect have only its bad pairs

@@ -241,3 +241,13 @@ func TestCounts_NameANodeBesideALossEverywhere(t *testing.T) {
 		c.expectOne(0.4, "on node7")
 	})
 }
+
+func TestCounts_LeaveOutTheLossesOfAnAbsentEndpoint(t *testing.T) {
+	c := newCluster(t, 20, 1)
+	c.matrix.SetAbsences(mesh.Absences{Nodes: map[string]mesh.Absence{"node1": {Phase: mesh.PhaseMaintenance}}}, c.now)
+	c.lose = atFirstDNSPod(1)
+	c.expectNone(time.Minute)
+	c.lose = nil
+	c.matrix.SetAbsences(mesh.Absences{}, c.now)
+	c.expectNone(3 * time.Minute)
+}

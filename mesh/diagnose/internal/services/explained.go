@@ -57,7 +57,7 @@ func (e *Evaluator) explain(own endpoints) (all [][]inhibit.Explanation) {
 	groups := map[alike][]*inhibit.Explanation{}
 	for _, p := range own {
 		list := make([]inhibit.Explanation, len(p.reports))
-		isBehindLoss := slices.ContainsFunc(p.route.To, e.faults.HasPartialLoss)
+		isBehindLoss := slices.ContainsFunc(p.route.To, e.faults.HasPartialLoss) || e.faults.LosesToAbsence(&p.route)
 		for k, r := range p.reports {
 			isPooled := isBehindLoss || !e.faults.IsEmpty() && e.faults.HasPartialLoss(e.View.Agent(r.agent).Key)
 			if r.status == clean && !isPooled {

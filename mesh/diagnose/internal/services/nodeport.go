@@ -120,7 +120,9 @@ func (e *Evaluator) NodePorts(in NodePortInput) []*finding.Candidate {
 	for _, family := range inhibit.GroupBy(ports, func(p *nodePort) bool { return p.isIPv6 }) {
 		r.judgeNodePorts(family)
 	}
-	maps.DeleteFunc(history.reached, func(k nodePortKey, _ bool) bool { return len(agentsOn(r.View, k.node)) == 0 })
+	maps.DeleteFunc(history.reached, func(k nodePortKey, _ bool) bool {
+		return len(agentsOn(r.View, k.node)) == 0 || r.Standings.TimesOf(k.node).Replaced.After(history.Checked)
+	})
 	history.Results, history.Checked = r.nodePortResults(ports), r.Now
 	if broken := slices.DeleteFunc(ports, func(p *nodePort) bool { return p.verdict != portBroken }); len(broken) > 0 {
 		return []*finding.Candidate{r.evaluate(broken)}

@@ -8,6 +8,7 @@ import (
 	"netchecker/internal/role"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/inhibit"
+	"netchecker/mesh/diagnose/internal/standing"
 )
 
 // setRoutes says where the requests to each endpoint of a service go, as far as addresses tell.
@@ -17,7 +18,7 @@ func (e *Evaluator) setRoutes(s *service, own endpoints) {
 	for _, p := range s.common(func(p *endpoint) int { return p.listedBy }).backends() {
 		p.route = elsewhere
 		if near := e.agentNear(p.Addr()); near.Node != "" {
-			p.route = inhibit.Route{To: []mesh.Key{near}}
+			p.route = inhibit.Route{To: []mesh.Key{near}, MayBeOutside: near.Network == mesh.Pod && !elsewhere.IsHidden}
 		}
 		if !slices.Contains(behind.To, p.route.To[0]) {
 			behind.To, behind.IsHidden = append(behind.To, p.route.To[0]), behind.IsHidden || p.route.IsHidden
@@ -83,6 +84,7 @@ func (e *Evaluator) agentNear(addr netip.Addr) (near mesh.Key) {
 	for i := range e.View.Len() {
 		m := e.View.Agent(i)
 		switch bits := max(commonBits(addr, m.IPv4), commonBits(addr, m.IPv6)); {
+		case e.Standings.Agents[i].Has(standing.Displaced):
 		case m.Network == mesh.Host && bits < addr.BitLen(): // its neighbours are other machines
 		case bits > best:
 			best, near, isTie = bits, m.Key, false

@@ -2,6 +2,7 @@ package standing
 
 import (
 	"maps"
+	"net/netip"
 	"time"
 
 	"netchecker/mesh"
@@ -27,21 +28,27 @@ type Input struct {
 
 // Facts is what Kubernetes reports about a node.
 type Facts struct {
-	IsGone, IsDeparting, IsNotReady bool
+	IsListed, IsGone, IsDeparting, IsNotReady bool
+	// Machine and BootID are "" if they are unknown.
+	Machine, BootID string
 }
 
 // History is what Assess keeps between rounds. The zero value is empty. It is not safe for concurrent use.
 type History struct {
 	// started is the time of the first round.
-	started time.Time
-	runs    map[mesh.Key]run
+	started     time.Time
+	runs        map[mesh.Key]run
+	nodes       map[string]node
+	lastAbsence time.Time
 }
 
 // run is one life of an agent's process.
 type run struct {
-	name string
-	boot uint64
-	seen time.Time
+	name  string
+	boot  uint64
+	addrs [mesh.Families]netip.Addr
+	// seen is its first round, and addressed the first in which this or an earlier run had these addresses.
+	seen, addressed time.Time
 }
 
 // Of returns the standings of a single view, without Kubernetes and earlier rounds.
@@ -52,15 +59,18 @@ func Of(v *mesh.View) *Round {
 // Assess returns the standings of the next round.
 func (h *History) Assess(in Input) *Round {
 	if h.runs == nil {
-		h.started, h.runs = in.Now, map[mesh.Key]run{}
+		h.started, h.runs, h.nodes = in.Now, map[mesh.Key]run{}, map[string]node{}
 	}
 	v := in.View
-	r := &Round{Agents: make([]Standing, v.Len()), in: in}
+	r := &Round{Agents: make([]Standing, v.Len()), in: in, history: h}
+	for name := range v.Absences().Nodes { // some have no agent
+		h.followNode(&in, name)
+	}
 	var ofNode Standing
 	for i := range r.Agents {
 		m := v.Agent(i)
 		if i == 0 || m.Node != v.Agent(i-1).Node {
-			ofNode = r.OfNode(m.Node)
+			ofNode = h.followNode(&in, m.Node)
 		}
 		r.Agents[i] = ofNode | h.followRun(&in, i) | h.ofReports(&in, i)
 		_, isExcused := v.Absences().Agents[m.Name]
@@ -69,6 +79,7 @@ func (h *History) Assess(in Input) *Round {
 			r.Agents[i] |= Terminating
 		}
 	}
+	r.markDisplaced()
 	h.forget(&in)
 	return r
 }
@@ -93,8 +104,12 @@ func (in *Input) ofNode(node string, facts Facts) (s Standing) {
 func (h *History) followRun(in *Input, agent int) Standing {
 	m := in.View.Agent(agent)
 	current, isKnown := h.runs[m.Key]
+	if addrs := [...]netip.Addr{m.IPv4, m.IPv6}; addrs != current.addrs {
+		current.addrs, current.addressed = addrs, in.Now
+		h.runs[m.Key] = current
+	}
 	if !isKnown || current.name != m.Name || current.boot != m.Boot {
-		current = run{m.Name, m.Boot, in.Now}
+		current.name, current.boot, current.seen = m.Name, m.Boot, in.Now
 		h.runs[m.Key] = current
 	}
 	settle := newRun
@@ -113,8 +128,8 @@ func (h *History) ofReports(in *Input, agent int) (s Standing) {
 	switch {
 	case state == mesh.ReportLeft:
 		return Silent | Left
-	case state == mesh.ReportAbsent && in.Now.Sub(h.started) < FirstRows:
-		return Silent | Awaited
+	case state == mesh.ReportAbsent:
+		return h.ofUnreported(in, in.View.Agent(agent))
 	case state != mesh.Reporting:
 		return Silent
 	}
@@ -131,8 +146,27 @@ func (h *History) ofReports(in *Input, agent int) (s Standing) {
 	return s
 }
 
+// ofUnreported returns the standing of an agent that has sent no row.
+func (h *History) ofUnreported(in *Input, m *mesh.Member) Standing {
+	s := Silent
+	if in.Now.Sub(h.started) < FirstRows {
+		s |= Awaited
+	}
+	if facts := in.Facts(m.Node); m.Life == mesh.Dead && facts.IsListed && !facts.IsNotReady {
+		s |= Unjoined
+	}
+	return s
+}
+
 // forget bounds the history by the size of the view.
 func (h *History) forget(in *Input) {
+	if len(h.nodes) > 2*in.View.Len()+64 {
+		maps.DeleteFunc(h.nodes, func(name string, n node) bool {
+			i, _ := in.View.Find(mesh.Key{Node: name})
+			hasAgent := i < in.View.Len() && in.View.Agent(i).Node == name
+			return !hasAgent && in.Now.Sub(n.Absent) > absenceRetention
+		})
+	}
 	if len(h.runs) > 2*in.View.Len()+64 {
 		maps.DeleteFunc(h.runs, func(key mesh.Key, _ run) bool {
 			_, isThere := in.View.Find(key)

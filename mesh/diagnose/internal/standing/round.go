@@ -6,12 +6,13 @@ import (
 	"netchecker/mesh"
 )
 
-// Round has the standings of one round.
+// Round has the standings of one round. It is valid until the next one.
 type Round struct {
 	// Agents is in the order of the view.
 	Agents []Standing
 
-	in Input
+	in      Input
+	history *History
 }
 
 // Allows reports whether the standing of an agent allows a use.

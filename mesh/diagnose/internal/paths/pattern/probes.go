@@ -135,7 +135,7 @@ func (p *Pattern) hasSnapshotSince() bool {
 	if agent < 0 || p.Began.IsZero() {
 		return false
 	}
-	snapshot, at := p.Stats.View.EvidenceOf(int(agent))
+	snapshot, at := p.Stats.Standings.EvidenceOf(int(agent))
 	return snapshot != nil && at.After(p.Began)
 }
 
@@ -215,7 +215,7 @@ func WithSharedPathMTU(stats *locate.PathStats, suspects []locate.Suspect) []loc
 		return s.Class == locate.MTU && locate.Median(s.Facts.Sizes) == int(mtu) && connects && areSendersTold(&s.Facts)
 	})
 	return append(suspects, locate.Suspect{
-		Class: locate.MTU, Scope: locate.ScopeCluster, Node: None, A: None, B: None, Witnesses: len(stats.Nodes),
+		Class: locate.MTU, Scope: locate.ScopeCluster, Node: None, A: None, B: None, Witnesses: len(stats.All()),
 		Facts: locate.Sample{Sizes: []int{int(mtu)}},
 	})
 }

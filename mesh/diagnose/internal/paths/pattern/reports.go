@@ -14,6 +14,8 @@ import (
 type Reports struct {
 	// Silent agents do not report, and Late ones are about to be silent. Missing ones never existed.
 	Silent, Late, Missing [mesh.Networks]bool
+	// unjoined agents are known only from Kubernetes.
+	unjoined [mesh.Networks]bool
 	// Due is how long after the fault began a late agent counts as silent.
 	Due time.Duration
 	// isPinged is set if the node answers the pings of others while its host agent is late.
@@ -35,6 +37,7 @@ func (p *Pattern) readReports() {
 		}
 		state, last := p.Stats.View.Reported(int(agent))
 		r.Silent[network] = state == mesh.ReportStale || state == mesh.ReportAbsent
+		r.unjoined[network] = p.Stats.Standings.Agents[agent].Has(standing.Unjoined)
 		r.Late[network] = !p.Stats.Allows(int(agent), standing.Source)
 		if p.Class != locate.Unreachable || state != mesh.Reporting || last.After(p.Began) {
 			continue
@@ -132,6 +135,14 @@ func (p *Pattern) ofAgents(holds [mesh.Networks]bool) bool {
 
 func isAgentSilent(p *Pattern) bool  { return p.ofAgents(p.Reports.Silent) }
 func hasNoHostAgent(p *Pattern) bool { return p.Reports.Missing[mesh.Host] }
+
+// IsUnjoined reports whether the agents that the shape of a node points to have never joined.
+func (p *Pattern) IsUnjoined() bool { return p.ofAgents(p.Reports.unjoined) }
+
+// isRefusedByOwnNode reports whether an agent refuses the other one of its node, which rules out the network.
+func isRefusedByOwnNode(p *Pattern) bool {
+	return p.isRefusedInside(mesh.Pod) || p.isRefusedInside(mesh.Host)
+}
 
 // refusingNetwork is the network whose agents refuse probes all over the cluster.
 func (p *Pattern) refusingNetwork() mesh.Network {

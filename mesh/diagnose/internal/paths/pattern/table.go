@@ -73,6 +73,8 @@ var table = []Rule{
 	// One node.
 	entry(AtNodeCut, nodeAlone, isAlone).
 		Waiting(second).Needing(ofOutage | hostProbes | NodeReport),
+	entry(AtAgent, unjoinedRefuses, (*Pattern).IsUnjoined, isRefusedIn, not(isRefusedByOwnNode)).
+		Waiting(2 * second).Needing(agentReports),
 	proven(causes.Answered, AtAgent, agentStopped, isAgentSilent, isRefusedIn).
 		Waiting(2*second, ifPlainHosts).Needing(agentReports),
 	proven(causes.Answered, AtAgent, agentHung, isAgentSilent, isHung).
@@ -87,6 +89,8 @@ var table = []Rule{
 		Waiting(second).Needing(ofOutage),
 	entry(AtPair, as(causes.OneWay, repliesLost), isUnanswered).
 		Waiting(second, ifPair).Needing(ofOutage),
+	entry(AtNodeCut, nodeUnjoined, (*Pattern).IsUnjoined).
+		Waiting(second, ifPartial).Needing(agentReports | Witnesses),
 	entry(AtNodeCut, podsOrNodeDown, isAgentSilent, hasNoHostAgent).
 		Waiting(second, ifPartial).Needing(agentReports | Witnesses),
 	entry(AtNodeCut, nodeDown, isAgentSilent).

@@ -38,6 +38,10 @@ var (
 	podsOrNodeDown = Rule{Kind: causes.NodeDown, Title: "{node} is down, or its pods are cut off",
 		Detail: nodeDown.Detail, Check: nodeDown.Check,
 		Remediation: "Check whether it still runs (console, VM), then its network link and the CNI agent there."}
+	nodeUnjoined = Rule{Kind: causes.NodeDown, Title: "{node} is Ready, but no other node reaches its agents",
+		Detail:      "Its agents have never reported to this server.{passingProbes}",
+		Remediation: "Compare its security groups, firewall and routes with those of the nodes that work.",
+		Possible:    advice.Likely(advice.NetworkFilter, advice.HostFirewall, advice.WrongRoute)}
 	nodesApart = Rule{At: walk.Network, Title: "{packets} between {node} and {otherNodes} are lost",
 		Detail:  "{observed}{stillReports}",
 		Pair:    message.Text{Title: "{from} and {to} do not reach each other"},
@@ -147,13 +151,17 @@ var (
 
 	agentStopped = Rule{Kind: causes.AgentDown, Cause: causes.ProcessDown,
 		Title: "The {silentAgents} agent of {node} is not running", Check: advice.CheckAgents,
-		Detail:      "Its port refuses at once, and it has stopped reporting. This is not a network fault.",
+		Detail:      "Its port refuses at once, and it does not report. This is not a network fault.",
 		Remediation: "Check the restarts, limits and log.",
 		Cluster: message.Text{Title: "The {silentAgents} agents are not running on any node",
-			Detail: "Their ports refuse at once, and they have stopped reporting. This is not a network fault."}}
+			Detail: "Their ports refuse at once, and they do not report. This is not a network fault."}}
+	unjoinedRefuses = Rule{Kind: causes.AgentDown, Title: "Probes of the {silentAgents} agent of {node} are refused",
+		Detail: "The node is Ready, but the agent has never reported to this server.",
+		Possible: advice.Likely(advice.HostFirewall,
+			message.Possible{Text: "an agent that crashes", Cause: causes.ProcessDown, Check: advice.CheckAgents})}
 	agentHung = Rule{Kind: causes.AgentDown, Cause: causes.ProcessHung,
 		Title: "The {silentAgents} agent of {node} hangs", Check: advice.CheckAgents,
-		Detail: "Its {signOfLife}, but it answers nothing else and has stopped reporting. " +
+		Detail: "Its {signOfLife}, but it answers nothing else and does not report. " +
 			"This is not a network fault.",
 		Remediation: "Check its CPU limit and its log."}
 	agentStalls = Rule{Kind: causes.AgentUnhealthy, Cause: causes.ProcessHung, Check: advice.CheckAgents,

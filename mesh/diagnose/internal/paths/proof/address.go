@@ -321,7 +321,7 @@ func samePodNetwork(in *Input, n int) *Result {
 	twins := slices.DeleteFunc(slices.Clone(in.WithSnapshot), func(m int) bool {
 		other := in.overlapping(m, own)
 		return m == n || !other.IsValid() || in.isCommon(own, n, m) || in.isCommon(other, n, m) ||
-			!in.isConfirmed(n, m, own, other)
+			!in.isConfirmed(n, m, own, other) || in.areSuccessive(n, m)
 	})
 	if !in.isConflict(n, twins) {
 		return nil
@@ -330,6 +330,12 @@ func samePodNetwork(in *Input, n int) *Result {
 		in.NewFact(twins[0], "pod network", in.overlapping(twins[0], own).String(), "its own"))
 	v.Pending = !in.hasReadSince(n, mesh.Pod) || !in.hasReadSince(twins[0], mesh.Pod) // they may share an address too
 	return v
+}
+
+// areSuccessive reports whether one of two nodes came only after the other had fallen silent.
+func (in *Input) areSuccessive(n, m int) bool {
+	a, b := int(in.Stats.Nodes[n].Agent[mesh.Host]), int(in.Stats.Nodes[m].Agent[mesh.Host])
+	return min(a, b) >= 0 && (in.Stats.Standings.Succeeds(a, b) || in.Stats.Standings.Succeeds(b, a))
 }
 
 // isConfirmed reports whether more than the word of one node says that n and m have the same pod network: the pods of
@@ -365,13 +371,13 @@ func nodeTowards(s *evidence.Snapshot, pod netip.Addr) netip.Addr {
 // bridges of all nodes are one network. A few may be machines that were made from one image.
 func (in *Input) isCommon(network netip.Prefix, n, m int) bool {
 	isIn := func(other int) bool { return other != n && other != m && network.Contains(in.Addr(other, mesh.Pod)) }
-	return locate.Count(in.Stats.All(), isIn) > min(3, len(in.Stats.Nodes)/4)
+	return locate.Count(in.Stats.All(), isIn) > min(3, len(in.Stats.All())/4)
 }
 
 // isConflict reports whether the pod network that node n has in common with its twins should be its own, as those of
 // most other nodes are theirs. Where pods of many nodes live in one network nothing is wrong.
 func (in *Input) isConflict(n int, twins []int) bool {
-	if len(twins) == 0 || len(twins) > 1+len(in.Stats.Nodes)/4 {
+	if len(twins) == 0 || len(twins) > 1+len(in.Stats.All())/4 {
 		return false
 	}
 	owners := map[netip.Prefix]int{}
@@ -410,7 +416,7 @@ func (in *Input) hasLost(n int) bool {
 // that are alike on all.
 func registeredAlike(in *Input) *Result {
 	for _, twins := range in.SharingAddress() {
-		isFew := in.Scope == locate.ScopeCluster && 2*len(twins) <= len(in.Stats.Nodes)
+		isFew := in.Scope == locate.ScopeCluster && 2*len(twins) <= len(in.Stats.All())
 		if isFew || !in.accountFor(twins) {
 			continue
 		}
@@ -486,7 +492,7 @@ func (in *Input) sameMAC(links string, of func(n int) (*evidence.Link, netip.Pre
 		in.sameMACs[search] = groups
 	}
 	for _, twins := range groups {
-		if !in.accountFor(twins) {
+		if !in.accountFor(twins) || len(twins) == 2 && in.areSuccessive(twins[0], twins[1]) {
 			continue
 		}
 		l, _ := of(twins[0])

@@ -61,12 +61,16 @@ func (in *Input) ownTests(all []test) (list []*test) {
 }
 
 // failsSince returns when a path began to fail. One that loses only some probes changes its state by chance.
+// Failures before a node's last boot or absence belong to another fault.
 func (in *Input) failsSince(p testPath) time.Time {
-	path := in.Stats.Path(p.from, p.to, p.kind)
-	if in.Class == locate.Lossy || path.Since.IsZero() {
-		return in.Began
+	since := in.Stats.Path(p.from, p.to, p.kind).Since
+	if in.Class == locate.Lossy || since.IsZero() {
+		since = in.Began
 	}
-	return path.Since
+	if changed := in.LastChange(p.from, p.to); changed.After(since) {
+		return changed
+	}
+	return since
 }
 
 // isOwn reports whether a path fails, and for the reason that the suspect stands for.

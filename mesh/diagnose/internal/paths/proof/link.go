@@ -278,9 +278,12 @@ func filterDrops(in *Input, d device, _ *evidence.Snapshot) *Result {
 	return v
 }
 
+// seemsDown reports whether the suspect is a silent node that was a part of the mesh before.
+func (in *Input) seemsDown() bool { return in.Kind == causes.NodeDown && !in.IsUnjoined() }
+
 // answersPing looks for a silent node whose kernel still answers.
 func answersPing(in *Input) *Result {
-	if ping, sure := in.Facts.AnswersPing(locate.In); in.Kind != causes.NodeDown || !ping || !sure {
+	if ping, sure := in.Facts.AnswersPing(locate.In); !in.seemsDown() || !ping || !sure {
 		return nil
 	}
 	return in.shown(in.Node, in.ProbeFact(in.Node, "ping from other nodes", "answered", "unanswered, if it were down"))
@@ -318,7 +321,7 @@ func (in *Input) neighborResult(have, asked int, state, expected string) *Result
 func answersARP(in *Input) *Result {
 	isReachable := func(s evidence.NeighborState) bool { return s == evidence.NeighborReachable }
 	have, asked := in.neighborVotes(maxNeighborLife, math.MaxInt64, isReachable)
-	if in.Kind != causes.NodeDown || have < 2 || 2*have <= asked {
+	if !in.seemsDown() || have < 2 || 2*have <= asked {
 		return nil
 	}
 	return in.neighborResult(have, asked, "reachable", "failed, if it were down")
@@ -327,7 +330,7 @@ func answersARP(in *Input) *Result {
 // neighborUnresolved looks for a node whose MAC address its neighbours lost sooner than if it were down.
 func neighborUnresolved(in *Input) *Result {
 	have, asked := in.neighborVotes(0, minNeighborLife, func(s evidence.NeighborState) bool { return !s.Good() })
-	if have < 3 || have < asked {
+	if have < 3 || have < asked || in.IsUnjoined() {
 		return nil
 	}
 	return in.neighborResult(have, asked, "failed", "known for 8 s and more after a node goes down")
@@ -397,7 +400,7 @@ func nicGone(in *Input) *Result {
 // nicDown looks at the interface that has the suspect's address. If none has it and no card is up, it looks at the
 // interface that other nodes use. In a cluster of two nodes, either may be at fault.
 func nicDown(in *Input) *Result {
-	if in.Scope == locate.ScopePair && (len(in.Stats.Nodes) > 2 || in.Network != "host") {
+	if in.Scope == locate.ScopePair && (len(in.Stats.All()) > 2 || in.Network != "host") {
 		return nil
 	}
 	isDiverted := in.broken != nil && in.broken.Problem() == walk.WrongWay // to a second card

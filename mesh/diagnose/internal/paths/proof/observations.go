@@ -62,7 +62,7 @@ func (in *Input) hasIgnoredWitness() bool {
 		return i >= 0 && !in.Stats.Allows(int(i), standing.Destination) && !in.Stats.Standings.Agents[i].Has(standing.Silent)
 	}
 	nodes := in.Suspects()
-	if len(in.Stats.Nodes) <= small {
+	if len(in.Stats.All()) <= small {
 		nodes = in.Stats.All()
 	}
 	return in.Scope != locate.ScopePair && slices.ContainsFunc(nodes, func(n int) bool {

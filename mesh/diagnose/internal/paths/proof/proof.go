@@ -110,6 +110,9 @@ func (pr *Prover) ask(in *Input) {
 			pr.askAlong(in, t.reversed().direction, t.reversed().kind)
 		}
 	}
+	for _, n := range in.Outdated {
+		pr.askNode(in, n, evidence.Question{Destination: in.Addr(in.Suspects()[0], mesh.Host)})
+	}
 	for _, d := range in.unansweredHosts() {
 		pr.askNode(in, d.to, in.replyQuestion(d))
 	}

@@ -1,0 +1,70 @@
+package standing
+
+import (
+	"cmp"
+	"time"
+
+	"netchecker/probe/evidence"
+)
+
+// Times are the last changes of a node. Each is zero unless this server has seen one.
+type Times struct {
+	// Replaced is when another Node took its name. Booted is when that happened, or the machine restarted.
+	Replaced, Booted time.Time
+	// Absent is the last round in which it was absent or gone.
+	Absent time.Time
+}
+
+// Since returns the time from which observations describe the node as it is now.
+func (t Times) Since() time.Time {
+	if t.Absent.After(t.Booted) {
+		return t.Absent
+	}
+	return t.Booted
+}
+
+// node is the history of a node's name.
+type node struct {
+	Times
+	machine, bootID string
+}
+
+// absenceRetention is how long the history of a node without agents outlasts its absence.
+const absenceRetention = 10 * time.Minute
+
+// followNode records the changes of a node, and returns its standing.
+func (h *History) followNode(in *Input, name string) Standing {
+	n, facts := h.nodes[name], in.Facts(name)
+	if differ(n.machine, facts.Machine) {
+		n.Replaced, n.Booted = in.Now, in.Now
+	}
+	if differ(n.bootID, facts.BootID) {
+		n.Booted = in.Now
+	}
+	n.machine, n.bootID = cmp.Or(facts.Machine, n.machine), cmp.Or(facts.BootID, n.bootID)
+	s := in.ofNode(name, facts)
+	if !s.Allows(Member) {
+		n.Absent, h.lastAbsence = in.Now, in.Now
+	}
+	h.nodes[name] = n
+	return s
+}
+
+// differ reports whether two IDs are known and not equal.
+func differ(a, b string) bool { return a != "" && b != "" && a != b }
+
+// TimesOf returns those of a node.
+func (r *Round) TimesOf(node string) Times { return r.history.nodes[node].Times }
+
+// LastAbsence returns the last round in which any node was absent or gone.
+func (r *Round) LastAbsence() time.Time { return r.history.lastAbsence }
+
+// EvidenceOf is View.EvidenceOf, without what an agent read before its node last booted or returned.
+func (r *Round) EvidenceOf(agent int) (*evidence.Packed, time.Time) {
+	v := r.in.View
+	packed, at := v.EvidenceOf(agent)
+	if packed == nil || !r.Allows(agent, Evidence) || !at.After(r.TimesOf(v.Agent(agent).Node).Since()) {
+		return nil, time.Time{}
+	}
+	return packed, at
+}
