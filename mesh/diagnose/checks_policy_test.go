@@ -50,7 +50,7 @@ func TestChecks_ADeniedSelectorStaysUntilItIsDisproved(t *testing.T) {
 		// useless is the node of a canary that cannot show the repair, and useful that of one that can.
 		useless, useful string
 	}{
-		{"Traffic that a NetworkPolicy allows does not reach pods on node1.", "", 0, []int{3}, "node2", "node1"},
+		{"Traffic that a NetworkPolicy allows is denied on node1.", "", 0, []int{3}, "node2", "node1"},
 		{"NetworkPolicies deny masqueraded traffic from pods on node3.", causes.SourceMasqueraded,
 			probe.ReasonMasqueraded, []int{3}, "node3", "node2"},
 		{"NetworkPolicies deny masqueraded traffic to pods on node1.", causes.SourceMasqueraded,
@@ -75,4 +75,21 @@ func TestChecks_APolicyPortThatNeverAdmittedGivesNoFinding(t *testing.T) {
 	if w.tracker.HasTestedPolicy() {
 		t.Error("the policy counts as tested")
 	}
+}
+
+func TestChecks_AClientThatSeveralNodesDenyIsBlamed(t *testing.T) {
+	const whole, client = 70 * time.Second, "NetworkPolicies do not match the agent's pod on node3."
+	w := newWorld(t, 4, nil).start()
+	w.policyRound("node1", whole, 0, 3)
+	wantSummaries(t, "two nodes", w.policyRound("node2", whole, 0, 3), client)
+	found := w.policyRound("node4", whole, 0, 3)
+	wantSummaries(t, "three nodes", found, client)
+	if !strings.Contains(found[0].Remediation, "Delete the pod agent-pod-2-0") {
+		t.Errorf("advice: %s", found[0].Remediation)
+	}
+	wantSummaries(t, "re-created", w.policyRound("node2", whole, 0))
+
+	w.policyRound("node1", whole, 0, 2, 3, 4)
+	wantSummaries(t, "two nodes deny all others", w.policyRound("node2", whole, 0, 1, 3, 4),
+		"Traffic that a NetworkPolicy allows is denied on node1 and node2.")
 }

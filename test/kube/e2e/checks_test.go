@@ -98,7 +98,7 @@ func selectorIsMisapplied(t *testing.T, w *world) {
 		}
 	}
 	changeSets("del")
-	w.awaitFindings(t, patience, "Traffic that a NetworkPolicy allows does not reach pods on "+host.Name+
+	w.awaitFindings(t, patience, "Traffic that a NetworkPolicy allows is denied on "+host.Name+
 		". From the agent's pod on "+victim.Name+",")
 	changeSets("add")
 	w.awaitFindings(t, patience)

@@ -71,26 +71,37 @@ var (
 
 // follow takes in the results of the current canary.
 func (h *History) follow(in *Input) {
-	isNode := func(node string) bool {
-		_, hasAgent := in.View.Find(mesh.Key{Node: node, Network: mesh.Pod})
-		return hasAgent && in.Standings.OfNode(node).Allows(standing.NewPods)
-	}
 	for _, v := range []verdicts{h.rules, h.unreached, h.pods, h.policy.denying, h.policy.from, h.policy.to} {
-		v.expire(in.Now, isNode)
+		v.expire(in.Now, in.stillApplies)
 	}
+	h.policy.forgetClients(func(client string, last verdict) bool { return !in.stillApplies(client, last) })
 	c := in.Canary
-	h.records.expire(in.Now, func(addr string) bool {
-		return c == nil || len(c.DNS) == 0 || isListed(c, addr) || in.Now.Sub(h.records[addr].renewed) < 2*overdue
+	h.records.expire(in.Now, func(addr string, last verdict) bool {
+		return c == nil || len(c.DNS) == 0 || isListed(c, addr) || in.Now.Sub(last.renewed) < 2*overdue
 	})
-	if c != nil {
+	if c == nil {
+		return
+	}
+	h.noteStart(in, c)
+	// A canary does not survive an absence or a reboot of its node.
+	if h.started[c.Node].at.After(in.Standings.TimesOf(c.Node).Since()) {
 		h.followPod(in, c)
 		h.followService(in, c)
 		h.followRecords(in, c)
 		h.policy.follow(in, c)
-		h.noteStart(in, c)
 		_, hasAnsweredOwnNode := h.rules[c.Node]
 		h.HasAnsweredOnlyNode = hasAnsweredOwnNode && in.isOnlyNode(c.Node)
 	}
+}
+
+// stillApplies reports whether to keep the verdict on a node. An absence does not repair it, but a new machine does.
+func (in *Input) stillApplies(node string, last verdict) bool {
+	if last.renewed.Before(in.Standings.TimesOf(node).Replaced) {
+		return false
+	}
+	_, hasAgent := in.View.Find(mesh.Key{Node: node, Network: mesh.Pod})
+	s := in.Standings.OfNode(node)
+	return s.Has(standing.Absent) || hasAgent && s.Allows(standing.NewPods)
 }
 
 // isOnlyNode reports whether no other node has a pod agent.
@@ -105,6 +116,11 @@ func (in *Input) isOnlyNode(node string) bool {
 
 func isListed(c *mesh.Canary, addr string) bool {
 	return slices.ContainsFunc(c.DNS, func(r mesh.CanaryRecord) bool { return r.Addr.String() == addr })
+}
+
+// isOverdue reports whether a result has lasted for long enough, and its node was serving meanwhile.
+func (in *Input) isOverdue(r *result) bool {
+	return r.Age >= overdue && in.Now.Sub(in.Standings.TimesOf(r.node).Since()) >= overdue
 }
 
 // failure is the verdict that a result is overdue.
@@ -125,7 +141,7 @@ func (h *History) followPod(in *Input, c *mesh.Canary) {
 			good++
 			h.unreached.set(r.node, verdict{renewed: in.Now})
 		case inhibit.HasResponse(r.Service) || in.Faults.Explains(toOwnPod(&r, c.Node)):
-		case r.Age >= overdue:
+		case in.isOverdue(&r):
 			bad = append(bad, r)
 		default:
 			isPending = true
@@ -153,7 +169,7 @@ func (h *History) followService(in *Input, c *mesh.Canary) {
 		case r.Address != url:
 		case r.State == probe.OK:
 			h.rules.pass(r.node, c.Addr.Addr(), in.Now)
-		case r.Age < overdue || pod == nil || pod.Address != direct || pod.State != probe.OK:
+		case !in.isOverdue(&r) || pod == nil || pod.Address != direct || pod.State != probe.OK:
 		case !in.Faults.Explains(in.toCanaryService(&r)):
 			what := fmt.Sprintf("request to the Service %v of the new pod %v", c.Service, c.Addr.Addr())
 			h.rules.fail(r.node, failure(in, &r, what))
@@ -166,7 +182,7 @@ func (h *History) followRecords(in *Input, c *mesh.Canary) {
 		switch addr := r.Addr.String(); {
 		case r.MissingFor == 0:
 			h.records.pass(addr, c.Addr.Addr(), in.Now)
-		case r.MissingFor >= overdue:
+		case r.MissingFor >= overdue && in.Now.Sub(in.Standings.TimesOf(r.Node).Since()) >= overdue:
 			pod, logs := r.Addr.Addr().String(), "kubectl get pods -A -o wide"
 			if r.Name != "" {
 				pod, logs = r.Name, fmt.Sprintf("kubectl -n %s logs %s", r.Namespace, r.Name)

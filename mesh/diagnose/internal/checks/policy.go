@@ -3,6 +3,7 @@ package checks
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -15,11 +16,12 @@ const deniedDetail = "From the agent's pod on {clients}, a canary on {host} answ
 
 var policyDenies = rule{
 	Kind: causes.PolicyMisapplied, Eval: always(causes.Unproven),
-	Title:       "Traffic that a NetworkPolicy allows does not reach pods on {nodes}",
+	Title:       "Traffic that a NetworkPolicy allows is denied on {nodes}",
 	Detail:      deniedDetail,
 	Remediation: fixCNI, Check: checkCNI + "; on {node}: ipset list; nft list sets",
 	Possible: []message.Possible{
 		{Text: "stale address sets"}, {Text: "stale identities"}, {Text: "a cluster-wide policy for that port"},
+		unmanagedClient,
 	},
 }
 
@@ -50,8 +52,8 @@ func (h *History) HasTestedPolicy() bool {
 
 // policyRound has the results of one canary.
 type policyRound struct {
-	// admitted counts the agents of other nodes.
-	admitted            int
+	// admitted are the other nodes whose agents it admits.
+	admitted            []string
 	denied, masqueraded []result
 	// isPending is set while a failure is too young to count.
 	isPending bool
@@ -65,17 +67,18 @@ func (p *policyHistory) follow(in *Input, c *mesh.Canary) {
 		return
 	}
 	round := p.collect(in, c)
+	p.forgetClients(func(client string, _ verdict) bool { return slices.Contains(round.admitted, client) })
 	for _, byHost := range []verdicts{p.denying, p.to} {
 		if last, hasFailed := byHost[c.Node]; hasFailed && round.clears(in, last.fact.Node) {
 			delete(byHost, c.Node)
 		}
 	}
 	if len(round.denied) > 0 && p.hasAdmitted {
-		p.denying.fail(c.Node, denial(in, round.denied))
+		p.denying.fail(c.Node, round.hostDenial(in))
 	}
 	switch {
 	case round.isPending:
-	case len(round.masqueraded) > round.admitted:
+	case len(round.masqueraded) > len(round.admitted):
 		p.to.fail(c.Node, denial(in, round.masqueraded))
 	default:
 		for i, r := range round.masqueraded {
@@ -93,10 +96,10 @@ func (p *policyHistory) collect(in *Input, c *mesh.Canary) (round policyRound) {
 		case r.State == probe.OK:
 			p.hasAdmitted = true
 			if r.node != c.Node {
-				round.admitted++
+				round.admitted = append(round.admitted, r.node)
 				delete(p.from, r.node)
 			}
-		case r.Age < overdue:
+		case !in.isOverdue(&r):
 			round.isPending = true
 		case in.Faults.Explains(toOwnPod(&r, c.Node)):
 		case r.Reason == probe.ReasonMasqueraded:
@@ -135,6 +138,7 @@ func denial(in *Input, bad []result) verdict {
 	}
 	v := failure(in, &bad[0], fmt.Sprintf("connection to port %d of the canary on %s", c.PolicyPort, c.Node))
 	v.args["clients"], v.args["detail"] = causes.Enumerate(clients), bad[0].Detail
+	v.args["pod"] = bad[0].row.Source.Name
 	return v
 }
 
@@ -145,7 +149,9 @@ func misappliedPolicies(_ *Input, h *History) (list []*suspect) {
 			s.subject, list = subject, append(list, s)
 		}
 	}
-	add(h.policy.denying, policyDenies, "denied")
+	clients, hosts := h.policy.blame()
+	add(clients, clientIsDenied, "client")
+	add(hosts, policyDenies, "denied")
 	add(h.policy.from, masqueradeRule("from"), "from")
 	add(h.policy.to, masqueradeRule("to"), "to")
 	return list

@@ -79,7 +79,8 @@ func (h *History) isDisproved(f mesh.SandboxFailure) bool {
 // sandboxes returns one suspect for each reason why pods get no network. A single pod may have needs of its own.
 func sandboxes(in *Input, h *History) (list []*suspect) {
 	lasting := slices.DeleteFunc(slices.Clone(in.Sandboxes), func(f mesh.SandboxFailure) bool {
-		isBrief := f.Count < failingEvents || f.Last.Sub(f.First) < failingFor
+		lasted := min(f.Last.Sub(f.First), f.Last.Sub(in.Standings.TimesOf(f.Node).Since()))
+		isBrief := f.Count < failingEvents || lasted < failingFor
 		return isBrief || !in.Standings.OfNode(f.Node).Allows(standing.NewPods) || h.isDisproved(f)
 	})
 	bySubject := map[string]*suspect{}

@@ -24,6 +24,8 @@ type verdict struct {
 	since, renewed time.Time
 	fact           causes.Fact
 	args           map[string]string
+	// clients has the verdict on each one that a canary's node denies; nil if it denies all of several.
+	clients verdicts
 }
 
 // pass records that a canary works. Stale rules or records still have the address of the last one that did, so a
@@ -35,7 +37,7 @@ func (v *verdicts) pass(subject string, addr netip.Addr, now time.Time) {
 	}
 }
 
-// fail records that a canary does not work. Only failed, since, renewed, fact and args of a verdict count.
+// fail records that a canary does not work. It ignores next.passed.
 func (v *verdicts) fail(subject string, next verdict) {
 	old := (*v)[subject]
 	if next.passed = old.passed; old.failed.IsValid() {
@@ -52,9 +54,9 @@ func (v *verdicts) set(subject string, to verdict) {
 }
 
 // expire forgets old verdicts, and those of subjects that are gone.
-func (v verdicts) expire(now time.Time, exists func(subject string) bool) {
+func (v verdicts) expire(now time.Time, exists func(subject string, last verdict) bool) {
 	maps.DeleteFunc(v, func(subject string, old verdict) bool {
-		return now.Sub(old.renewed) > verdictLife || old.failed.IsValid() && !exists(subject)
+		return now.Sub(old.renewed) > verdictLife || old.failed.IsValid() && !exists(subject, old)
 	})
 }
 
