@@ -117,3 +117,15 @@ func (p *PathStats) across(parts [][]int, c Class, x *excuse) (t tally) {
 	}
 	return t
 }
+
+// withoutAbsent returns the serving nodes of a part of a split, or the whole part if it has none.
+func (p *PathStats) withoutAbsent(part []int) []int {
+	serving := slices.DeleteFunc(slices.Clone(part), func(n int) bool {
+		_, isServing := slices.BinarySearch(p.all, n)
+		return !isServing
+	})
+	if len(serving) == 0 {
+		return part
+	}
+	return serving
+}

@@ -96,12 +96,12 @@ func (p *PathStats) roundTrip(a, b int, k mesh.PathKind) time.Duration {
 
 // pooledSuspect returns a suspect with the place and the paths of a fault.
 func (p *PathStats) pooledSuspect(f *pool.Fault) Suspect {
-	s, paths := newSuspect(Lossy, ScopeCluster), len(p.Nodes)*(len(p.Nodes)-1)
-	s.Measured, s.Witnesses, s.Cells.Local = f, len(p.Nodes)-1, [2]Class{Fine, Fine}
+	s, paths := newSuspect(Lossy, ScopeCluster), len(p.all)*(len(p.all)-1)
+	s.Measured, s.Witnesses, s.Cells.Local = f, max(len(p.all)-1, 1), [2]Class{Fine, Fine}
 	switch {
 	case f.IsCluster():
 	case f.IsNode():
-		s.Scope, s.Node, paths = ScopeNode, f.Nodes[0], len(p.Nodes)-1
+		s.Scope, s.Node, paths = ScopeNode, f.Nodes[0], max(len(p.all)-1, 1)
 	case f.IsPair():
 		s.Scope, s.A, s.B, s.Witnesses, paths = ScopePair, f.Nodes[0], f.Peers[0], 1, 1
 	default:
@@ -109,6 +109,7 @@ func (p *PathStats) pooledSuspect(f *pool.Fault) Suspect {
 		if f.Peers == nil {
 			s.Groups[0] = pool.Others(f.Nodes, len(p.Nodes))
 		}
+		s.Groups = [][]int{p.withoutAbsent(s.Groups[0]), p.withoutAbsent(s.Groups[1])}
 		paths = Ways * len(s.Groups[0]) * len(s.Groups[1])
 	}
 	var has [mesh.Networks]bool

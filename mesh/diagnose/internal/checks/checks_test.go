@@ -29,7 +29,7 @@ func roundWith(t *testing.T, check string, doubt probe.Doubt, nodes ...string) *
 	}}.View(t)
 	round := &rules.Round{View: view, Now: view.Generated, Standings: standing.Of(view)}
 	faults := &inhibit.Faults{}
-	faults.Begin(view, round.Standings, round.Now.Add(-time.Hour), nil) // a new server excuses what broke before its start
+	faults.Begin(view, round.Standings, round.Now.Add(-time.Hour), nil) // a new server excuses earlier breaks
 	faults.Begin(view, round.Standings, round.Now, nil)
 	return &Input{
 		Round: round, Faults: faults, Services: services.New(round, &services.History{}, faults),

@@ -59,7 +59,8 @@ var observations = []rules.Observation[*diagnosis]{
 func (in *Input) hasIgnoredWitness() bool {
 	const small = 5
 	isIgnored := func(i int32) bool {
-		return i >= 0 && !in.Stats.Allows(int(i), standing.Destination) && !in.Stats.Standings.Agents[i].Has(standing.Silent)
+		return i >= 0 && !in.Stats.Allows(int(i), standing.Destination) &&
+			!in.Stats.Standings.Agents[i].Has(standing.Silent)
 	}
 	nodes := in.Suspects()
 	if len(in.Stats.All()) <= small {
