@@ -38,6 +38,8 @@ type Agent struct {
 	expired      time.Duration
 	rows         reporting
 	accepted     *[]mesh.PackedPathSet
+
+	heldDatagrams, heldConnections int
 }
 
 const (
@@ -165,7 +167,7 @@ func (a *Agent) answerHeld() {
 		h := &a.held[i]
 		h.from.port.respond(a, h.packet, h.back, h.answer, a.cluster.now-h.came)
 	}
-	a.held = nil
+	a.held, a.heldDatagrams, a.heldConnections = nil, 0, 0
 }
 
 // adopt takes the roster over if it changed.

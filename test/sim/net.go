@@ -56,7 +56,8 @@ type held struct {
 
 var _ probe.Transport = (*port)(nil)
 
-// maxHeld is how many requests the receive buffer of a process that does not run can take.
+// maxHeld is how many datagrams the receive buffer of a process that does not run can take. As many connections can
+// wait in its accept queue.
 const maxHeld = 1024
 
 // Available implements probe.Transport.
@@ -180,7 +181,11 @@ func (p *port) deliver(to *site, packet []byte, back Packet, reply arrival) {
 		return
 	}
 	if d := to.agent; d.pausedUntil > p.agent.cluster.now {
-		if len(d.held) < maxHeld {
+		queued := &d.heldDatagrams
+		if reply.kind == probe.TCP {
+			queued = &d.heldConnections
+		}
+		if *queued++; *queued <= maxHeld {
 			kept := slices.Clone(packet[:probe.PacketSize])
 			d.held = append(d.held, held{from: p.agent, came: reply.due, answer: reply, back: back, packet: kept})
 		}
