@@ -73,7 +73,7 @@ func resumed(n *Node, l Limits, now time.Time) (s state) {
 	switch {
 	case n.Lost:
 		s.spent = now.Sub(changed)
-	case now.Sub(n.Created) < l.Join:
+	case now.Sub(n.Created) < l.Join && (!n.isReady() || now.Sub(changed) < max(startLimit, l.Settle)):
 		s.begin(mesh.PhaseJoining, reasonNew, notAfter(n.Created, now), l.Join)
 	case n.NotReady:
 		s.spent = now.Sub(changed)
