@@ -37,10 +37,10 @@ const (
 	Starved
 	// NoLoopback agents lose their packets to themselves. That may be a fault of their network.
 	NoLoopback
-// Unjoined agents are on a Ready node, have never reported to this server and do not answer gossip.
-Unjoined
-// Displaced agents are silent, and a newer agent has their address.
-Displaced
+	// Unjoined agents are on a Ready node, have never reported to this server and do not answer gossip.
+	Unjoined
+	// Displaced agents are silent, and a newer agent has their address.
+	Displaced
 )
 
 // Use is something that the diagnosis does with an agent or a node.
@@ -70,8 +70,8 @@ const (
 	Outage
 	// UnknownCause opens a finding about the node that names no cause.
 	UnknownCause
-// Evidence reads its snapshots.
-Evidence
+	// Evidence reads its snapshots.
+	Evidence
 )
 
 const (
@@ -95,7 +95,7 @@ var forbiddenBy = [...]Standing{
 	NewPods:      outOfService,
 	Outage:       Absent | Gone | Departing,
 	UnknownCause: Awaited,
-Evidence: Absent | Gone | Displaced,
+	Evidence:     Absent | Gone | Displaced,
 }
 
 // Allows reports whether no circumstance rules out a use.
