@@ -302,6 +302,7 @@ func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAns
 		out.Zones = map[string]string{row.Source.Node: zone}
 	}
 	out.State, out.ToleratedLoss = recent.state.String(), s.cfg.ToleratedLoss
+	out.ToleratedZones = s.cfg.ToleratedZones
 	if s.cfg.LookUps != nil {
 		out.LookUps = s.cfg.LookUps(m.Name)
 	}

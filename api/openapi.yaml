@@ -2135,6 +2135,7 @@ components:
                   slots: {type: integer, minimum: 0, description: bit i is set for a burst in slot i}
             links: {type: array, maxItems: 8, items: {type: string}, description: the links whose counters to record}
         tolerated_loss: {type: number, description: "the server's -tolerated-loss as a share, if it is set"}
+        tolerated_zones: {type: object, additionalProperties: {type: number}, description: "its shares for single zones"}
         hold_evidence:
           type: boolean
           description: >-

@@ -112,6 +112,8 @@ type Config struct {
 	DiagnosisPanics func() uint64
 	// ToleratedLoss is the share of packets that may be lost in each direction; 0 for probe.DefaultToleratedLoss.
 	ToleratedLoss float64
+	// ToleratedZones has the shares that replace it in single zones.
+	ToleratedZones map[string]float64
 	// NetworkName is that of the second host network which the mesh probes; "" for the primary mesh.
 	NetworkName string
 	// LookUps returns what diagnosis wants an agent's kernel to be asked, by the agent's name; nil for nothing.

@@ -52,7 +52,7 @@
 # env: OTLP_ENDPOINT - an OpenTelemetry collector (OTLP over HTTP) that the server sends metrics and findings
 # env: OTLP_SECRET - a Secret in NS with http.yml, the file for -otlp-http-config, and the files that it
 #      names: headers, credentials and TLS for it
-# env: TOLERATED_LOSS - packet loss in each direction that is no fault, up to 5%; empty is the default, 0.05%
+# env: TOLERATED_LOSS - packet loss in each direction that is no fault, up to 5%, as in 0.1%,ZONE=2%; empty is 0.05%
 # env: TRAFFIC_BUDGET - bytes per second for each agent's probes and service checks; empty is the default, 22000
 # env: SERVER_ARGS, AGENT_ARGS - further flags of the programs, separated by spaces
 # env: MON_NS - the namespace of the Prometheus operator's objects                 [monitoring]
@@ -200,7 +200,8 @@ check() {
     [[ $PROBE_PORT != "$GOSSIP_PORT" ]] || fail "GOSSIP_PORT=$GOSSIP_PORT: PROBE_PORT is the same"
     [[ $SERVER_PORT != "$GOSSIP_PORT" ]] || fail "GOSSIP_PORT=$GOSSIP_PORT: SERVER_PORT is the same"
     number AGENT_REPORT_INTERVAL 1 86400
-    matches TOLERATED_LOSS '((0?[.,](0[5-9]|[1-9])[0-9]*|[1-4]([.,][0-9]+)?|5([.,]0+)?) ?%)?' '0.05% to 5%'
+    local zone='[-._A-Za-z0-9]+=' share='(0?[.,](0[5-9]|[1-9])[0-9]*|[1-4]([.,][0-9]+)?|5([.,]0+)?) ?%'
+    matches TOLERATED_LOSS "(($zone)?$share(, ?$zone$share)*)?" '0.05% to 5%, then any zones, as in 0.1%,edge=2%'
     [[ -z $TRAFFIC_BUDGET ]] || number TRAFFIC_BUDGET 1000 999999
     number SERVER_REPLICAS 1 9
     matches DATA_VOLUME '|pvc:[a-z0-9]([-.a-z0-9]*[a-z0-9])?|hostpath:/[-._/A-Za-z0-9]+' "pvc:NAME or hostpath:/FOLDER"

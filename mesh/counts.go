@@ -144,9 +144,12 @@ func (e *entry) believe(s probe.State) probe.State {
 
 // State is the state of the whole: the worst path. Paths from or to agents that are away
 // do not count, nor do accepted ones; with no path at all it is unknown.
-func (v *View) State() probe.State { return v.derived.state.get(v.worstState) }
+func (v *View) State() probe.State {
+	return v.derived.state.get(func() probe.State { return v.worstState(func(int) bool { return false }) })
+}
 
-func (v *View) worstState() probe.State {
+// worstState counts the degraded paths of some agents as ok.
+func (v *View) worstState(isHarmless func(agent int) bool) probe.State {
 	worst, any := probe.OK, false
 	for i := range v.members {
 		if worst == probe.Failing {
@@ -165,7 +168,11 @@ func (v *View) worstState() probe.State {
 		for n := range counts {
 			unknown += counts[n][probe.Unknown]
 			for s := probe.OK; s <= probe.Failing; s++ {
-				if counts[n][s] > 0 {
+				switch {
+				case counts[n][s] == 0:
+				case s == probe.Degraded && worst != s && isHarmless(i):
+					any = true
+				default:
 					worst, any = probe.Worst(worst, s), true
 				}
 			}

@@ -59,9 +59,10 @@ type Engine struct {
 	rotated   time.Duration // when a source port was last replaced by plan
 	flow      int           // which one is next
 	renewed   time.Duration // when source ports were last replaced out of suspicion
-	// tolerated is the value of SetToleratedLoss.
+	// tolerance and zoneName are those of SetTolerance, and tolerated is the mean share of all paths.
+	tolerance Tolerance
+	zoneName  string
 	tolerated float64
-	lossTest  lossTest
 	// throttle replaces Config.Rate for the regular rounds, unless it is 0.
 	throttle int
 	// strangers is when the next probe may go to a stranger that has never answered.
@@ -105,7 +106,6 @@ func NewEngine(cfg Config) (*Engine, error) {
 	e := &Engine{
 		cfg: cfg, tr: cfg.Transport, clock: cfg.Clock, alarm: new(Alarm), changed: make(chan struct{}, 1),
 		pend: newPendings(cfg.Rate), spend: budget{rate: cfg.Rate}, buffer: make([]byte, 1<<16),
-		tolerated: DefaultToleratedLoss,
 	}
 	e.receiveFn = e.receive
 	if e.tr == nil {

@@ -146,7 +146,7 @@ func (e *Engine) followRun(t *target, k Kind) {
 		e.warn(t)
 	}
 	isUDPSteady := udp.suspects == 0 && udp.win.state <= OK && !e.isWithin(flapTime, udp.win.healed)
-	if k != UDP && run == e.lossTest.run && c.win.state == OK && !c.losesSome() && isUDPSteady {
+	if k != UDP && run == c.win.lossTest().run && c.win.state == OK && !c.losesSome() && isUDPSteady {
 		e.escalate(t, k, RecheckOnce)
 	}
 	if k != UDP && run == suspicious && udp.win.state == OK {
@@ -211,7 +211,7 @@ func (e *Engine) compare(t *target, k Kind) {
 			return
 		}
 		others = []Kind{ICMP}
-		e.want(t, TCP, uint8(e.lossTest.run)) // enough for a verdict, which no recheck may bring
+		e.want(t, TCP, uint8(t.probes[TCP].win.lossTest().run)) // enough for a verdict, which no recheck may bring
 	}
 	for _, other := range others {
 		e.want(t, other, compared)

@@ -49,6 +49,7 @@ func (e *Engine) SetTargets(targets []Target) {
 			t.probes[MTU].off = e.off(MTU, t)
 		}
 		t.Stranger, t.Zone, t.Sibling, t.PathMTU = wanted.Stranger, wanted.Zone, wanted.Sibling, wanted.PathMTU
+		t.ZoneName = wanted.ZoneName
 		e.setAccepted(t, wanted.IsAccepted)
 		if t.gone { // not listed twice
 			t.gone = false
@@ -76,7 +77,7 @@ func (e *Engine) newTarget(wanted Target) *target {
 
 func (e *Engine) newWindow(k Kind, base uint32) Window {
 	w := NewWindow(base)
-	w.test, w.isCostly = &e.lossTest, k != UDP
+	w.isCostly = k != UDP
 	return w
 }
 
@@ -100,7 +101,7 @@ func (e *Engine) reorder() {
 		e.rounds[k].reset(fastest[k], len(e.order), now, float64(k)/Kinds)
 	}
 	e.planRotations(fastest, now)
-	e.planLossTest()
+	e.planLossTests()
 	if e.cfg.Budget > 0 {
 		e.extra.rate = extraShare * e.regularTraffic()
 	}

@@ -128,7 +128,7 @@ func (e *Engine) isPaced(t *target, k Kind) bool {
 		return false
 	}
 	return c.burst >= burstMixed || c.burst >= burstLen && c.win.state == Failing ||
-		int(c.burst) >= e.lossTest.run && e.isWithin(time.Minute, max(t.warned, t.named))
+		int(c.burst) >= c.win.lossTest().run && e.isWithin(time.Minute, max(t.warned, t.named))
 }
 
 // tells reports whether confirming kind k of a target now can tell anything.

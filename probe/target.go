@@ -21,6 +21,8 @@ type Target struct {
 	Sibling uint64
 	// IsAccepted says that the path may fail: its finding is accepted, or its destination has stopped as planned.
 	IsAccepted bool
+	// ZoneName chooses its share of a Tolerance.
+	ZoneName string
 }
 
 // PathStatus is the state of one target's probes, indexed by Kind.

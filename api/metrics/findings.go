@@ -9,7 +9,7 @@ import (
 
 var (
 	finding = prometheus.NewDesc("netchecker_finding",
-		"1 for each open finding; cause is empty if the evidence does not decide.",
+		"1 for each open finding but high_latency at info; cause is empty if the evidence does not decide.",
 		[]string{"kind", "node", "peer", "network", "cause"}, nil)
 	findingSince = prometheus.NewDesc("netchecker_finding_since_timestamp_seconds",
 		"When the fault of an open finding began; summary is its sentence.",
@@ -39,7 +39,9 @@ func collectFindings(ch chan<- prometheus.Metric, open []diagnose.Finding) {
 			left++
 		default:
 			seen[key] = true
-			series.Gauge(ch, finding, 1, key[:]...)
+			if !f.IsRoutine() { // released rules alert on every series
+				series.Gauge(ch, finding, 1, key[:]...)
+			}
 			series.Gauge(ch, findingSince, float64(f.Since.UnixMilli())/1e3,
 				key[0], string(f.Severity), key[1], key[2], key[3], key[4], series.Valid(f.Summary))
 		}

@@ -64,3 +64,15 @@ func TestTooManyFindingsAreCounted(t *testing.T) {
 		t.Errorf("what is left out is not counted")
 	}
 }
+
+func TestFindings_LatencyHasASeriesToAlertOnOnceItIsAWarning(t *testing.T) {
+	s := newSource(t, 2)
+	c := NewServerCollector(s, "", 0)
+	for want, severity := range []causes.Severity{causes.Info, causes.Warning} {
+		s.open = []diagnose.Finding{{Kind: causes.HighLatency, Severity: severity}}
+		got, shown := count(t, c, "netchecker_finding"), count(t, c, "netchecker_finding_since_timestamp_seconds")
+		if got != want || shown != 1 {
+			t.Errorf("%s: %d series to alert on and %d to read, want %d and 1", severity, got, shown, want)
+		}
+	}
+}

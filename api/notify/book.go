@@ -46,7 +46,7 @@ func (b book) compare(open []diagnose.Finding, now time.Time) {
 	lasting := len(b) - len(b.ended())
 	for i := range open {
 		f := &open[i]
-		if f.Accepted != nil {
+		if f.Accepted != nil || f.IsRoutine() {
 			if e := b[f.Key]; e != nil && e.ClosedAt == nil && e.ID == f.ID {
 				e.Accepted = f.Accepted // so that its end does not look like a repair
 			}

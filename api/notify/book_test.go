@@ -6,6 +6,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
 )
 
 func TestBook_FollowsAcceptance(t *testing.T) {
@@ -26,5 +27,18 @@ func TestBook_FollowsAcceptance(t *testing.T) {
 		if event != step.event {
 			t.Errorf("step %d: event %q, want %q", i, event, step.event)
 		}
+	}
+}
+
+func TestBook_OpensLatencyOnceItIsAWarning(t *testing.T) {
+	b, open := book{}, []diagnose.Finding{{ID: "a", Key: "a", Kind: causes.HighLatency, Severity: causes.Info}}
+	b.compare(open, time.Unix(1, 0))
+	if len(b) != 0 {
+		t.Error("routine load is sent")
+	}
+	open[0].Severity = causes.Warning
+	b.compare(open, time.Unix(2, 0))
+	if e := b["a"]; e == nil || !e.isNews() || e.event() != "opened" {
+		t.Errorf("the warning is not sent: %+v", e)
 	}
 }

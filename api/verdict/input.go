@@ -9,7 +9,7 @@ import (
 
 // Input is all that a verdict depends on.
 type Input struct {
-	// PathState is that of mesh.View.State.
+	// PathState is that of mesh.View.StateDespiteLoad.
 	PathState probe.State
 	// Paths counts those that are not accepted by their state, and AcceptedPaths the others.
 	Paths         [probe.States]int
@@ -44,7 +44,8 @@ type Input struct {
 func InputOf(view *mesh.View, findings []diagnose.Finding) Input {
 	acceptance := view.Acceptance()
 	in := Input{
-		PathState: view.State(), Findings: findings, Entries: acceptance.Entries, ReloadNote: acceptance.ReloadNote,
+		PathState: view.StateDespiteLoad(), Findings: findings, Entries: acceptance.Entries,
+		ReloadNote:   acceptance.ReloadNote,
 		CausesOutage: acceptance.CausesOutage,
 		ExcusedPaths: view.CountExcused(), AbsentNodes: AbsentNodesOf(view), WithExcusedAgents: withExcusedAgents(view),
 	}

@@ -138,6 +138,9 @@ func (in *Input) okSummary() string {
 		}
 	}
 	text += absences
+	if slow := in.Paths[probe.Degraded]; slow > 0 {
+		text += fmt.Sprintf("; %d more have been slow for less than %.0f minutes", slow, mesh.RoutineLoad.Minutes())
+	}
 	if findings := in.acceptedFindings(); findings+in.AcceptedPaths+in.AcceptedSilentNodes > 0 {
 		text += fmt.Sprintf("; accepted findings: %d, paths: %d, nodes without reports: %d",
 			findings, in.AcceptedPaths, in.AcceptedSilentNodes)

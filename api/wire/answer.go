@@ -46,6 +46,8 @@ type RowAnswer struct {
 	HoldEvidence bool `json:"hold_evidence,omitempty"`
 	// ToleratedLoss is the share of packets that may be lost in each direction; 0 for probe.DefaultToleratedLoss.
 	ToleratedLoss float64 `json:"tolerated_loss,omitempty"`
+	// ToleratedZones has the shares that replace it in single zones.
+	ToleratedZones map[string]float64 `json:"tolerated_zones,omitempty"`
 	// WantsReport says that the server has no report of the agent, and has time for one now.
 	WantsReport bool `json:"wants_report,omitempty"`
 	// Throughput asks the agent to measure; nil for nothing. It stands in every answer until the result is here.

@@ -295,9 +295,10 @@ func (a *Agent) obey(s *serverState, answer *wire.RowAnswer, known mesh.Known) {
 	if now := time.Now(); s.Hurries(a.packed.Load(), now) { // it was restarted, or holds nothing back any longer
 		s.sender.Hurry(now)
 	}
-	tolerated := min(max(answer.ToleratedLoss, 0), probe.MaxToleratedLoss)
-	a.engine.SetToleratedLoss(tolerated)
-	a.watch.SetToleratedLoss(tolerated)
+	tolerance := probe.Tolerance{Loss: answer.ToleratedLoss, Zones: answer.ToleratedZones}
+	ownZone := a.gossip.Self().Zone
+	a.engine.SetTolerance(tolerance, ownZone)
+	a.watch.SetToleratedLoss(tolerance.Of(ownZone))
 	a.engine.Request(answer.Rechecks)
 	if answer.WantsReport {
 		wake(a.reportWanted)

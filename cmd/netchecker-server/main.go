@@ -18,7 +18,6 @@ import (
 	"netchecker/cmd/server"
 	"netchecker/internal/parse"
 	"netchecker/mesh"
-	"netchecker/probe"
 	"netchecker/probe/evidence/read"
 	"netchecker/probe/service"
 )
@@ -68,8 +67,9 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 	cli.NetworkName(fs, &c.NetworkName, "a label of metrics and alerts; no services are checked")
 	fs.BoolVar(&c.Diagnose, "diagnose", c.Diagnose, "diagnose faults and report them in /api/v1/findings")
 	fs.Func("tolerated-loss", "the `percentage` of packets that may be lost in each direction without a finding, "+
-		"up to 5%; default 0.05%", func(text string) (err error) {
-		c.ToleratedLoss, err = toleratedLoss(text)
+		"up to 5%; default 0.05%. Single zones can have their own, as in 0.1%,edge=2%", func(text string) error {
+		t, err := parseTolerance(text)
+		c.ToleratedLoss, c.ToleratedZones = t.Loss, t.Zones
 		return err
 	})
 	fs.StringVar(&f.kubeconfig, "kubeconfig", "", "kubeconfig `file` for the Kubernetes API server; "+
@@ -93,14 +93,6 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 	registerTrust(fs, c, f)
 	registerGossip(fs, c, f)
 	registerNotify(fs, c, f)
-}
-
-func toleratedLoss(text string) (float64, error) {
-	share, err := parse.Percent(text)
-	if err == nil && (share < probe.DefaultToleratedLoss || share > probe.MaxToleratedLoss) {
-		return 0, fmt.Errorf("want %v%% to %v%%", 100*probe.DefaultToleratedLoss, 100*probe.MaxToleratedLoss)
-	}
-	return share, err
 }
 
 // registerStore registers what says where reports and history are kept, and how long.

@@ -76,7 +76,8 @@ func (d *diagnosis) run(ctx context.Context, face *api.Server) error {
 			Workloads: d.s.kube.workloads(), Policies: d.s.kube.policies(),
 			Unstarted: d.s.kube.nodes.current().Unstarted, NodePort: port, Now: began, Late: began.Sub(due),
 			BusyUntil: face.BusyUntil(), RefusedAt: face.RefusedAt, ToleratedLoss: d.s.cfg.ToleratedLoss,
-			Canary: d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began)}), known)
+			ToleratedZones: d.s.cfg.ToleratedZones,
+			Canary:         d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began)}), known)
 		accepted.publish(tracker.Acceptance(), view)
 		endRound()
 		d.hasCanaryAnswered.Store(tracker.HasCanaryAnswered())
@@ -150,11 +151,11 @@ func (d *diagnosis) notePanics(now time.Time, panics ...string) {
 }
 
 // publish publishes what a round found and tells of what has opened and closed since the one before. known says
-// of each open finding whether it was accepted: one that no longer is opens again.
+// of each open finding whether it was quiet: one that no longer is opens again.
 func (d *diagnosis) publish(found []diagnose.Finding, known map[string]bool) {
 	news := d.vanished(found)
 	for _, f := range found {
-		if wasAccepted, isKnown := known[f.ID]; f.ClosedAt != nil || !isKnown || wasAccepted != (f.Accepted != nil) {
+		if wasQuiet, isKnown := known[f.ID]; f.ClosedAt != nil || !isKnown || wasQuiet != isQuiet(&f) {
 			news = append(news, f)
 		}
 	}
@@ -162,7 +163,7 @@ func (d *diagnosis) publish(found []diagnose.Finding, known map[string]bool) {
 	d.open.Store(&open) // before anybody is told, so that who is told can look
 	clear(known)
 	for i := range open {
-		known[open[i].ID] = open[i].Accepted != nil
+		known[open[i].ID] = isQuiet(&open[i])
 	}
 	for _, f := range news {
 		d.say(&f)
@@ -171,6 +172,9 @@ func (d *diagnosis) publish(found []diagnose.Finding, known map[string]bool) {
 		}
 	}
 }
+
+// isQuiet reports whether a finding alerts nobody.
+func isQuiet(f *diagnose.Finding) bool { return f.Accepted != nil || f.IsRoutine() }
 
 // vanished returns the accepted findings that a round no longer has, as closed. That of a declared partition ends with
 // its entry, and would otherwise stay open in the history.
@@ -199,6 +203,10 @@ func (d *diagnosis) say(f *diagnose.Finding) {
 	}
 	if f.Accepted != nil {
 		d.s.log.Info("finding accepted", append(facts, "reason", f.Accepted.Reason, "summary", f.Summary)...)
+		return
+	}
+	if f.IsRoutine() {
+		d.s.log.Info("finding opened", append(facts, "summary", f.Summary)...)
 		return
 	}
 	d.s.log.Warn("finding opened", append(facts, "summary", f.Summary)...)

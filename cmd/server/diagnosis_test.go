@@ -111,3 +111,15 @@ func TestAPanicEndsNoServer(t *testing.T) {
 		t.Errorf("a round that panicked counts as completed at %v", at)
 	}
 }
+
+func TestDiagnosis_PublishesThatLatencyBecameAWarning(t *testing.T) {
+	var got []causes.Severity
+	d, known := &diagnosis{s: &Server{log: slog.New(slog.DiscardHandler)}}, map[string]bool{}
+	d.listeners = append(d.listeners, func(f diagnose.Finding) { got = append(got, f.Severity) })
+	for _, severity := range []causes.Severity{causes.Info, causes.Info, causes.Warning, causes.Warning} {
+		d.publish([]diagnose.Finding{{ID: "same", Kind: causes.HighLatency, Severity: severity}}, known)
+	}
+	if !slices.Equal(got, []causes.Severity{causes.Info, causes.Warning}) {
+		t.Errorf("published %v", got)
+	}
+}

@@ -11,9 +11,9 @@ import (
 // eventNodes is on how many nodes one finding is said: the others are in its text.
 const eventNodes = 3
 
-// record makes Events of a finding that opens or closes, unless it is accepted.
+// record makes Events of a finding that opens or closes, unless it is accepted or routine.
 func (k *kubernetes) record(f diagnose.Finding) {
-	if f.Accepted != nil {
+	if isQuiet(&f) {
 		return
 	}
 	facts, nodes := k.facts(), f.Location.Blamed()

@@ -75,6 +75,8 @@ type Config struct {
 	NodeConditionsMax int
 	// ToleratedLoss is the share of packets that may be lost in each direction; 0 for probe.DefaultToleratedLoss.
 	ToleratedLoss float64
+	// ToleratedZones has the shares that replace it in single zones.
+	ToleratedZones map[string]float64
 	// DataDir keeps the reports over a restart; "" keeps them in memory only.
 	DataDir string
 	// LazyReports answers a report before it is on disk, which has it within two seconds.
@@ -367,6 +369,7 @@ func (s *Server) face(kept api.Store) (*api.Server, error) {
 		Trips:           &s.trips,
 		AllowUnsigned:   s.cfg.AllowUnsigned,
 		ToleratedLoss:   s.cfg.ToleratedLoss,
+		ToleratedZones:  s.cfg.ToleratedZones,
 		ReportTTL:       s.cfg.ReportTTL,
 		Version:         s.cfg.Version,
 		NetworkName:     s.cfg.NetworkName,

@@ -92,7 +92,8 @@ func NewPlan(roster *mesh.Roster, self mesh.Agent) (*Plan, error) {
 			if addr := m.Addr(f); addr.IsValid() && self.Addr(f).IsValid() {
 				p.Targets = append(p.Targets, probe.Target{ID: m.Key.ID(), Addr: netip.AddrPortFrom(addr, m.ProbePort),
 					Bytes: min(typical[self.Network], typical[m.Network]), Stranger: p.IsStranger(&m),
-					Zone: zoneOf(&self, &m.Agent), Sibling: siblingOf(m.Key).ID(), PathMTU: pathMTU[f]})
+					Zone: zoneOf(&self, &m.Agent), Sibling: siblingOf(m.Key).ID(), PathMTU: pathMTU[f],
+					ZoneName: m.Zone})
 				if m.Life == mesh.Dead {
 					p.silent[p.Column(m.Key.ID(), f)] = m.Name
 				}

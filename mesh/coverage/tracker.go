@@ -21,6 +21,8 @@ type Input struct {
 	Checks *Checks
 	// NetworkName is set for the mesh of a second host network, which has neither pod agents nor services.
 	NetworkName string
+	// ToleratedZones are the zones with a tolerated loss of their own.
+	ToleratedZones map[string]float64
 }
 
 // Cluster is what Kubernetes reports about the agents.
@@ -85,7 +87,7 @@ type Tracker struct {
 
 // Evaluate returns the current gaps.
 func (t *Tracker) Evaluate(in Input) *Report {
-	report := &Report{State: Complete, Gaps: []Gap{}, Notes: notes(in)}
+	report := &Report{State: Complete, Gaps: []Gap{}, Notes: append(notes(in), zoneNotes(in)...)}
 	records := map[key]record{}
 	var due []observation
 	for _, o := range observe(in, t.Ignored) {

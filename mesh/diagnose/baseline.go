@@ -29,7 +29,7 @@ func hidesBaseline(c *finding.Candidate) bool {
 	if m := c.Measure; m != nil && (m.Effect != causes.Lost || m.Share < light) {
 		return false
 	}
-	return c.Class < locate.ICMPOnly && c.Severity != causes.Info ||
+	return c.Class < locate.ICMPOnly && c.Severity != causes.Info || c.Kind == causes.HighLatency ||
 		slices.Contains([]causes.Cause{
 			causes.SelfDoubt, causes.NotReporting, causes.SignatureRefused, causes.ServerDown,
 		}, c.Cause)

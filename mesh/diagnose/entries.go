@@ -68,6 +68,9 @@ func (f *Finding) limits() accept.Limits {
 		return accept.Limits{}
 	}
 	l := accept.Limits{Scope: f.Location.Scope, Severity: f.Severity, Probes: x.Probes}
+	if f.IsRoutine() { // it becomes a warning by lasting
+		l.Severity = causes.Warning
+	}
 	l.MaxSpread = spreadLimit(x.Spread)
 	switch {
 	case x.Loss < 1 && (x.Loss > 0 || x.Paths != 0):
@@ -83,7 +86,7 @@ func (f *Finding) limits() accept.Limits {
 		l.Probes = nil
 	}
 	isOneOfTwoFamilies := len(f.Paths) > 0 && f.Paths[0].Family != ""
-	if isOneOfTwoFamilies && !x.IsSilent && f.Severity != causes.Info {
+	if isOneOfTwoFamilies && !x.IsSilent && l.Severity != causes.Info {
 		l.Family = x.Family
 	}
 	return l

@@ -67,6 +67,9 @@ type Finding struct {
 // Counts reports whether the finding changes a verdict.
 func (f *Finding) Counts() bool { return f.Severity != causes.Info && f.Accepted == nil }
 
+// IsRoutine reports whether the finding is latency that load or distance accounts for. It is shown, and alerts nobody.
+func (f *Finding) IsRoutine() bool { return f.Kind == causes.HighLatency && f.Severity == causes.Info }
+
 // Label is the severity, or "accepted".
 func (f *Finding) Label() string {
 	if f.Accepted != nil {

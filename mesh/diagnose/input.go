@@ -29,6 +29,8 @@ type Input struct {
 	// ToleratedLoss is the share of packets that may be lost in each direction without a finding; 0 for
 	// probe.DefaultToleratedLoss.
 	ToleratedLoss float64
+	// ToleratedZones has the shares that replace it in single zones.
+	ToleratedZones map[string]float64
 	// NodePort is the server's NodePort that agents probe; 0 for none.
 	NodePort uint16
 	Now      time.Time

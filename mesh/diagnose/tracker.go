@@ -1,7 +1,6 @@
 package diagnose
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -35,6 +34,7 @@ type Tracker struct {
 	snapshots   nodestate.Reader
 	services    services.History
 	pools       [mesh.Families]pool.Pool
+	latencies   paths.Latencies
 	checks      checks.History
 	speeds      linkspeed.History
 	faults      inhibit.Faults
@@ -69,7 +69,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		View: in.View, Now: in.Now, Standings: standings, Stats: pathStats(in.View, standings),
 		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads, RefusedAt: in.RefusedAt,
 		IsPlainHosts: in.isPlainHosts(), Experiments: t.experiments.Collect(in.View, in.Now),
-		ToleratedLoss: cmp.Or(in.ToleratedLoss, probe.DefaultToleratedLoss),
+		Tolerance: probe.Tolerance{Loss: in.ToleratedLoss, Zones: in.ToleratedZones},
 	}
 	found := t.evaluate(&in, r, partitions)
 	found.candidates = slices.DeleteFunc(found.candidates, func(c *finding.Candidate) bool {
@@ -139,7 +139,7 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 		}
 		return out
 	}
-	evaluator := paths.New(r)
+	evaluator := paths.New(r, &t.latencies)
 	var byFamily [][]*finding.Candidate
 	for _, p := range r.Stats {
 		byFamily = append(byFamily, evaluator.Evaluate(p, &t.pools[p.Family]))

@@ -45,10 +45,10 @@ func installs() []install {
 		{"other numbers", "netchecker", []string{
 			"SERVER_PORT=9081", "NODE_PORT=32000", "PROBE_PORT=9095", "GOSSIP_PORT=9096", "AGENT_REPORT_INTERVAL=15",
 			"SERVER_REPLICAS=2", "TRAFFIC_BUDGET=500000", "AGENT_ARGS=-path-metrics-targets=0", "PROBE_PROTOCOL=TCP",
-			"TOLERATED_LOSS=0.5%",
+			"TOLERATED_LOSS=0.5%,edge=2%",
 		},
 			values{
-				"server": values{"port": 9081, "nodePort": 32000, "replicas": 2, "toleratedLoss": "0.5%"},
+				"server": values{"port": 9081, "nodePort": 32000, "replicas": 2, "toleratedLoss": "0.5%,edge=2%"},
 				"agent": values{"probePort": 9095, "gossipPort": 9096, "reportInterval": 15, "trafficBudget": 500000,
 					"pathMetricsTargets": 0, "probeProtocol": "tcp"},
 			}},

@@ -111,7 +111,7 @@ func (c *Cluster) startAs(p Place, skew time.Duration, name string, number int) 
 		return nil, err
 	}
 	a.engine = engine
-	engine.SetToleratedLoss(c.cfg.ToleratedLoss)
+	engine.SetTolerance(probe.Tolerance{Loss: c.cfg.ToleratedLoss, Zones: c.cfg.ToleratedZones}, a.self.Zone)
 	a.rows.measurements, a.rows.sender = core.NewMeasurements(engine, a.echo), core.NewSender(c.wall(), a.self.ID(), 1)
 	a.reg.Alive(a.self, c.wall())
 	c.agents = append(c.agents, a)

@@ -38,6 +38,8 @@ type Config struct {
 	TCPOnly  bool // agents send no UDP
 	// ToleratedLoss is -tolerated-loss as a share; 0: the default.
 	ToleratedLoss float64
+	// ToleratedZones has the shares that replace it in single zones.
+	ToleratedZones map[string]float64
 	// Kubernetes makes the server follow Nodes and Pods, with these limits for their absences.
 	Kubernetes bool
 	Limits     lifecycle.Limits

@@ -60,7 +60,7 @@ func (d *doctor) open() []diagnose.Finding {
 	d.Run(time.Second)
 	d.Recheck(d.tracker.Rechecks())
 	v := d.View()
-	found := d.tracker.Round(diagnose.Input{View: v, Now: v.Generated})
+	found := d.tracker.Round(diagnose.Input{View: v, Now: v.Generated, ToleratedZones: d.toleratedZones})
 	return slices.DeleteFunc(found, func(f diagnose.Finding) bool { return f.ClosedAt != nil })
 }
 

@@ -20,6 +20,8 @@ type doctor struct {
 	tracker *diagnose.Tracker
 	said    map[string]bool
 	rounds  int
+
+	toleratedZones map[string]float64
 }
 
 func diagnosed(l *lab) *doctor {

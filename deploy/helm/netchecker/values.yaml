@@ -53,7 +53,8 @@ server:
   readPodsIn: []
   # Publish the condition NetcheckerNetworkReady on each Node. [NODE_CONDITIONS]
   nodeConditions: false
-  # Packet loss in each direction that counts as normal, up to 5%; empty is the default, 0.05%. [TOLERATED_LOSS]
+  # Packet loss in each direction that counts as normal, up to 5%; empty is the default, 0.05%. Single zones can
+  # have their own, as in "0.1%,edge=2%". [TOLERATED_LOSS]
   toleratedLoss: ""
   # Coverage gaps that are intended, such as dns_service or node:gpu-*. [IGNORE_GAPS]
   ignoreGaps: []

@@ -91,7 +91,8 @@ const (
 	// probes. Ping may still work, because the other machine answers it.
 	// Remedy: Check `arping -D -I DEV ADDRESS` and the `podCIDR` of the Nodes.
 	AddressConflict Kind = "address_conflict"
-	// HighLatency means that round trips of a node or a pair are far above their baseline.
+	// HighLatency means that round trips of a node or a pair are far above their baseline. It is info until
+	// that has lasted three minutes or keeps returning, and for a node that has always been far from its zone.
 	// Remedy: Check `ip -s link`, `tc -s qdisc` and `ping PEER`. If the paths inside the node are as fast as before,
 	// the link is slow, not the CPU.
 	HighLatency Kind = "high_latency"

@@ -13,9 +13,9 @@ import (
 
 // WithPooled adds the faults that pooled counts show to the result of Suspects. They replace the suspects of the paths
 // that they degrade by chance.
-func (p *PathStats) WithPooled(suspects []Suspect, counts *pool.Pool, tolerated float64) []Suspect {
+func (p *PathStats) WithPooled(suspects []Suspect, counts *pool.Pool, tolerance probe.Tolerance) []Suspect {
 	faults := counts.Update(pool.Input{
-		View: p.View, Family: p.Family, Tolerated: tolerated,
+		View: p.View, Family: p.Family, Tolerance: tolerance,
 		IsExcused: p.isExcused, IsObserved: p.isObserved, RoundTrip: p.roundTrip,
 	})
 	wide := slices.DeleteFunc(slices.Clone(suspects), func(s Suspect) bool {
@@ -82,11 +82,7 @@ func (p *PathStats) isExcused(a, b int, k mesh.PathKind, by probe.Kind, effect c
 	return is(classOfProbe[by])
 }
 
-func (p *PathStats) isObserved(n int) bool {
-	return !slices.ContainsFunc(p.Nodes[n].Agent[:], func(i int32) bool {
-		return i >= 0 && !p.Allows(int(i), standing.Destination)
-	})
-}
+func (p *PathStats) isObserved(agent int) bool { return p.Allows(agent, standing.Destination) }
 
 var classOfProbe = [probe.Kinds]Class{probe.UDP: Unreachable, probe.MTU: MTU, probe.TCP: TCPOnly}
 
@@ -149,6 +145,9 @@ func (s *Suspect) IsSlow() bool {
 	return s.Facts.Mostly(Out, probe.UDP, probe.CodeSlow) || s.Facts.Mostly(In, probe.UDP, probe.CodeSlow)
 }
 
+// IsDistant reports whether the suspect is a node that has always been far from its zone.
+func (s *Suspect) IsDistant() bool { return s.Measured != nil && s.Measured.IsDistant }
+
 // IsLightLoss reports whether chance decides which paths of the suspect are degraded. They are then those that have
 // lost most, and the others need not be healthy.
 func (s *Suspect) IsLightLoss() bool {
@@ -198,7 +197,7 @@ func (s *Suspect) accountsFor(o *Suspect) bool {
 	switch {
 	case o.failsByChanceIn(s):
 		return s.Measured.Effect == causes.Lost && s.Measured.Share > degrading
-	case !s.isLike(o) || s.isMeasureOf(o):
+	case s.IsDistant() || !s.isLike(o) || s.isMeasureOf(o):
 		return false
 	case o.Scope == ScopeCluster:
 		return o.Partial || o.Inside && s.Scope == ScopeCluster

@@ -230,6 +230,9 @@ func isLocalPathFault(t *target) bool {
 // isAsSevere reports whether the target is no worse than the source and can be its effect. An intermittent cause hits
 // other packets from one moment to the next, so only a critical target must match what it was measured to lose.
 func isAsSevere(s Source, t *target) bool {
+	if s.Severity == causes.Info && s.IsMilderThan(t) {
+		return false
+	}
 	if s.Suspect.IsIntermittent {
 		return t.Severity != causes.Critical || canCause(s, t)
 	}

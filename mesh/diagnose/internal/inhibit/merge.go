@@ -122,6 +122,9 @@ func faultsOf(c *finding.Candidate) (keys [2]finding.Key) {
 
 // absorb adds a candidate to another one of the same fault.
 func absorb(to, c *finding.Candidate) {
+	if to.Severity == causes.Info {
+		to.Severity = c.Severity
+	}
 	to.Weight += c.Weight
 	to.Explains += c.Explains
 	to.Extent.Add(&c.Extent)

@@ -52,6 +52,9 @@ func (d *diagnosis) key() finding.Key {
 	if m := p.Measured; m != nil && m.Effect != causes.Lost {
 		key = key.With(string(m.Effect))
 	}
+	if p.IsDistant() {
+		key = key.With("distant")
+	}
 	if !p.IsCluster() {
 		return key
 	}

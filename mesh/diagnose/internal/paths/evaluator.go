@@ -24,13 +24,15 @@ import (
 
 // Evaluator diagnoses the paths of one round.
 type Evaluator struct {
-	round  *rules.Round
-	prover *proof.Prover
+	round     *rules.Round
+	prover    *proof.Prover
+	latencies *Latencies
 }
 
 // New begins a round.
-func New(r *rules.Round) *Evaluator {
-	return &Evaluator{r, proof.NewProver(r)}
+func New(r *rules.Round, latencies *Latencies) *Evaluator {
+	latencies.expire(r.View.Absences(), r.Now)
+	return &Evaluator{r, proof.NewProver(r), latencies}
 }
 
 // Questions returns the look-ups that agents should make for the next round; none while all paths are healthy.
@@ -45,7 +47,7 @@ func (e *Evaluator) Evaluate(stats *locate.PathStats, counts *pool.Pool) (list [
 	if fewReport {
 		onlyReporter = stats.OnlySpeaker()
 	}
-	suspects := stats.WithPooled(stats.Suspects(), counts, e.round.ToleratedLoss)
+	suspects := stats.WithPooled(stats.Suspects(), counts, e.round.Tolerance)
 	for _, s := range pattern.WithSharedPathMTU(stats, suspects) {
 		in := pattern.Input{
 			Stats: stats, Suspect: s, IsAlone: s.Node != pattern.None && s.Node == onlyReporter,
@@ -56,6 +58,9 @@ func (e *Evaluator) Evaluate(stats *locate.PathStats, counts *pool.Pool) (list [
 			continue
 		}
 		c := d.candidate(len(e.round.Stats) > 1, fewReport)
+		if c.Kind == causes.HighLatency {
+			c.Severity = e.latencies.severity(d, e.round.Now)
+		}
 		c.Message = func() message.Text { return e.text(d, in) }
 		list = append(list, c)
 	}
@@ -68,7 +73,7 @@ func (e *Evaluator) Evaluate(stats *locate.PathStats, counts *pool.Pool) (list [
 // rule panic, the suspect has the cause of its pattern.
 func (e *Evaluator) diagnose(in pattern.Input) (d *diagnosis) {
 	m := in.Suspect.Measured
-	leavesNoEvidence := m != nil && (m.Effect == causes.Corrupt || m.Effect == causes.Interrupted)
+	leavesNoEvidence := m != nil && (m.Effect == causes.Corrupt || m.Effect == causes.Interrupted || m.IsDistant)
 	if leavesNoEvidence || !e.round.Try(func() { d = e.withEvidence(in) }) {
 		return e.withoutEvidence(in)
 	}

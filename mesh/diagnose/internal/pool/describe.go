@@ -6,15 +6,13 @@ import (
 
 	"netchecker/internal/chance"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/probe"
 )
 
 // describe returns the faults that the search has found. Each is measured without the events of narrower ones.
 func (s *search) describe() (list []Fault) {
 	if len(s.found) == 0 {
 		return nil
-	}
-	elsewhere := func(since float64) float64 {
-		return s.after[s.second(since)][0] / max(s.all.sum(selection{outward: allPaths}), 1) / s.span(since)
 	}
 	for i := range s.events {
 		if e := &s.events[i]; e.marks&discarded == 0 {
@@ -28,7 +26,8 @@ func (s *search) describe() (list []Fault) {
 	for _, r := range s.found {
 		f := Fault{Place: r.Place, Measure: causes.Measure{Effect: s.effect}, IsPending: true}
 		if !r.isPending {
-			f = s.measure(r, elsewhere(r.Since))
+			s.deferAbove(r.tolerated)
+			f = s.measure(r)
 			r.matcher(s.size).mark(s.events, claimed)
 			if r.IsNode() {
 				s.isTaken[r.Nodes[0]] = true
@@ -37,6 +36,7 @@ func (s *search) describe() (list []Fault) {
 		list = append(list, f)
 	}
 	clear(s.isTaken)
+	s.deferAbove(probe.MaxToleratedLoss)
 	return list
 }
 
@@ -47,14 +47,14 @@ func (r *rise) share() float64 {
 	return r.stated.Share
 }
 
-// measure returns the statement about a rise, given the share on the other paths.
-func (s *search) measure(r *rise, elsewhere float64) Fault {
-	m, packets := r.matcher(s.size), s.packets(r.Place)
+// measure returns the statement about a rise.
+func (s *search) measure(r *rise) Fault {
+	m := r.matcher(s.size)
 	from := s.steadySince(r.Since, s.times(m, r.of, claimed|inBurst))
-	events := since(s.events, from)
+	events, packets := since(s.events, from), s.packets(r.Place, from)
 	hit, apart := m.count(events, claimed), m.count(events, claimed|inBurst)
 	paths, arePathsClear := hitPaths(&apart, &packets)
-	of, direction, isDirectionClear := s.direction(r, paths, events, elsewhere*s.span(from))
+	of, direction, isDirectionClear := s.direction(r, paths, from, r.elsewhere*s.span(from))
 	if r.stated != nil && !(arePathsClear && isDirectionClear) && s.signal != corruption {
 		paths, direction = r.stated.Paths, r.stated.Direction
 		of = towards(direction, paths)
@@ -64,7 +64,7 @@ func (s *search) measure(r *rise, elsewhere float64) Fault {
 	}
 	count, sent := hit.sum(of), packets.sum(of)*s.span(from)
 	f := Fault{
-		Place: r.Place, Paths: paths, Since: s.timeOf(r.Since), Elsewhere: elsewhere,
+		Place: r.Place, Paths: paths, Since: s.timeOf(r.Since), Elsewhere: r.elsewhere,
 		Count: int(count / s.sampled), Of: int(max(sent, count) / s.sampled),
 		Measure: causes.Measure{Effect: s.effect, Traffic: s.traffic, Direction: direction},
 	}
@@ -74,16 +74,17 @@ func (s *search) measure(r *rise, elsewhere float64) Fault {
 		f.Share = min(s.typical(s.times(m, of, claimed), from)/max(sent, 1), 1)
 	}
 	isClear := arePathsClear && isDirectionClear || apart.sum(of) >= patience
-	isClear = isClear && f.Share > margin*s.latelyElsewhere()
+	isClear = isClear && f.Share > margin*r.latelyElsewhere
 	f.IsPending = r.stated == nil && s.signal != corruption && !(isEnough && isClear)
 	return s.state(r, f)
 }
 
-// latelyElsewhere returns the share of unclaimed events in the last seconds. When a wide fault begins, a place with
-// earlier events is the first to have enough.
-func (s *search) latelyElsewhere() float64 {
+// compare notes the shares of unclaimed events at the end of a rise's pass. When a wide fault begins, a place with
+// earlier events is the first to have enough, which only the last seconds show.
+func (s *search) compare(r *rise) {
 	const lately = 3
-	return s.after[s.second(s.now-lately)][0] / max(s.all.sum(selection{outward: allPaths}), 1) / lately
+	r.elsewhere = s.after[s.second(r.Since)][0] / max(s.allSince(r.Since), 1) / s.span(r.Since)
+	r.latelyElsewhere = s.after[s.second(s.now-lately)][0] / max(s.allSince(s.now-lately), 1) / lately
 }
 
 // steadySince returns from when on the events of a rise show its present share.
@@ -181,12 +182,12 @@ func hitPaths(hit, packets *counts) (paths Paths, isClear bool) {
 
 // direction returns the packets that a rise hits, and their direction if that can be known. usual is the number of
 // events that is to be expected of one packet a second.
-func (s *search) direction(r *rise, paths Paths, events []event, usual float64) (selection, causes.Direction, bool) {
+func (s *search) direction(r *rise, paths Paths, from, usual float64) (selection, causes.Direction, bool) {
 	if r.IsCluster() || s.signal == lateness {
 		return both(paths), "", true
 	}
 	outer := Place{Nodes: r.Nodes, Peers: r.Peers}
-	m, packets := outer.matcher(s.size), s.packets(outer)
+	m, events, packets := outer.matcher(s.size), since(s.events, from), s.packets(outer, from)
 	apart, hit := m.count(events, claimed|inBurst), m.count(events, claimed)
 	major, minor := causes.Inbound, causes.Outbound
 	if apart.sum(towards(major, paths)) < apart.sum(towards(minor, paths)) {
@@ -251,7 +252,7 @@ func (s *search) mayBeWorse(r *rise) bool {
 	if r.isPending || r.isPublished || s.span(r.Since) > longest {
 		return false
 	}
-	hit, packets := r.matcher(s.size).count(since(s.events, r.Since), 0), s.packets(r.Place)
+	hit, packets := r.matcher(s.size).count(since(s.events, r.Since), 0), s.packets(r.Place, r.Since)
 	expected := s.overSmall * s.small.roundTripShare(r.Place, r.Since) * packets.sum(r.of) * s.span(r.Since)
 	return hit.sum(r.of) > 1 && chance.Excess(hit.sum(r.of), expected) > 1
 }

@@ -10,52 +10,98 @@ import (
 
 // This file says how many packets a place has, and how many events are expected of them.
 
-// packets returns how many packets a second the place has that the log would show. A node's probes are taken to be
-// spread evenly over its peers at each distance.
-func (s *search) packets(p Place) (c counts) {
-	if s.sides.ofNode != nil {
-		return s.packetsBySide(p)
-	}
-	m, all := p.matcher(s.size), 0.0
-	peers := make([]float64, len(s.nodes.zones))
-	for n, of := range s.nodes.list {
-		if m[n].isPeer && !s.isTaken[n] {
-			peers[of.zone]++
-			all++
+// census has the weights of some agents by node, and their sums.
+type census struct {
+	nodes          *topology
+	byNode, byZone []weights
+	all            weights
+}
+
+// peerWeights are the sums of the weights of a node's peers, by their distance.
+type peerWeights [mesh.Distances]weights
+
+func (t *topology) censusOf(byNode []weights) census {
+	c := census{nodes: t, byNode: byNode, byZone: make([]weights, len(t.zones))}
+	for n, of := range t.list {
+		for network, w := range byNode[n] {
+			c.byZone[of.zone][network] += w
+			c.all[network] += w
 		}
-	}
-	for n, of := range s.nodes.list {
-		if !m[n].isNode || s.isTaken[n] {
-			continue
-		}
-		near, zone := peers[of.zone], len(s.nodes.zones[of.zone])
-		far := all - near
-		if m[n].isPeer {
-			near--
-		}
-		s.addPackets(&c, of, near/float64(max(zone-1, 1)), far/float64(max(s.size-zone, 1)))
 	}
 	return c
 }
 
-// addPackets adds those of a node with a share of its peers in its own zone and in others.
-func (s *search) addPackets(c *counts, n *node, near, far float64) {
+func (c *census) around(n int) (peers peerWeights) {
+	for network, zone := range c.byZone[c.nodes.list[n].zone] {
+		peers[mesh.SameZone][network] = zone - c.byNode[n][network]
+		peers[mesh.OtherZone][network] = c.all[network] - zone
+	}
+	return peers
+}
+
+// peersOf weighs the peers of a place since a moment.
+func (s *search) peersOf(m matcher, since float64) census {
+	byNode := make([]weights, s.size)
+	for n := range byNode {
+		if m[n].isPeer {
+			byNode[n] = s.weightsOf(n, since)
+		}
+	}
+	return s.nodes.censusOf(byNode)
+}
+
+// packets returns how many packets a second that the log would show the place has had since a moment. A node's probes
+// are taken to be spread evenly over its peers at each distance.
+func (s *search) packets(p Place, since float64) (c counts) {
+	if s.sides.ofNode != nil {
+		return s.packetsBySide(p, since)
+	}
+	m := p.matcher(s.size)
+	all, probed := s.peersOf(m, withoutGaps), s.peersOf(m, since)
+	for n, of := range s.nodes.list {
+		if m[n].isNode {
+			s.addPackets(&c, of, s.weightsOf(n, since), all.around(n), probed.around(n))
+		}
+	}
+	return c
+}
+
+// addPackets adds those of a node, given its weights, the number of its peers and their weights. Like a clock, it takes
+// the gaps of both ends to coincide.
+func (s *search) addPackets(c *counts, n *node, own weights, all, probed peerWeights) {
 	meters := &n.probes[s.kindAt(n)]
 	for sort := range meters {
-		s.addSort(c, sort, &meters[sort], near, far)
+		here, there := mesh.PathKind(sort % mesh.PathKinds).Ends()
+		if !fromNodes.has(sort) {
+			here, there = there, here
+		}
+		paths := func(d mesh.Distance) float64 { return min(own[here]*all[d][there], probed[d][there]) }
+		s.addSort(c, sort, &meters[sort], paths(mesh.SameZone), paths(mesh.OtherZone))
 	}
+}
+
+// nodePackets is packets for one node without gaps, in constant time.
+func (s *search) nodePackets(n int) (c counts) {
+	peers := s.peers.around(n)
+	s.addPackets(&c, s.nodes.list[n], s.weightsOf(n, withoutGaps), peers, peers)
+	return c
+}
+
+// allSince returns the packets a second that the cluster has had since a moment.
+func (s *search) allSince(since float64) float64 {
+	return s.all.sum(selection{outward: allPaths}) * s.probedShare(s.clockOf(Place{}), since)
 }
 
 // kindAt returns the kind of probe that shows the signal at a node.
 func (s *search) kindAt(n *node) probe.Kind {
-	if s.signal != smallLoss && s.kind == probe.UDP && n.rate(s.kind) == 0 { // tcp decides in its place
+	if s.signal != smallLoss && s.kind == probe.UDP && s.nodes.rate(n, s.kind) == 0 { // tcp decides in its place
 		return probe.TCP
 	}
 	return s.kind
 }
 
-// addSort adds the packets of one sort of path. Only the loss of a small probe is known to be that of its request or of
-// its reply; other events count for the request.
+// addSort adds the packets of so many near and far paths of one sort. Only the loss of a small probe is known to be
+// that of its request or of its reply; other events count for the request.
 func (s *search) addSort(c *counts, sort int, m *[mesh.Distances]meter, near, far float64) {
 	rate := (near*float64(m[mesh.SameZone].rate) + far*float64(m[mesh.OtherZone].rate)) * s.sampled
 	w := sort / mesh.PathKinds
@@ -66,7 +112,7 @@ func (s *search) addSort(c *counts, sort int, m *[mesh.Distances]meter, near, fa
 
 // summarize counts the unclaimed events and the packets of the whole cluster.
 func (s *search) summarize() {
-	s.all = s.packets(Place{})
+	s.all, s.peers = s.packets(Place{}, withoutGaps), s.peersOf(Place{}.matcher(s.size), withoutGaps)
 	s.after = append(s.after[:0], make([][2]float64, window+2)...)
 	for i := range s.events {
 		if e := &s.events[i]; e.marks&claimed == 0 {
@@ -101,7 +147,7 @@ func (s *search) elsewhere(of selection, packets float64, times []float64) func(
 		second := s.second(since)
 		own := len(chance.Since(times, s.begins+float64(second)))
 		count := max(s.after[second][network]-float64(own), 0)
-		return (count + math.Sqrt(count) + 1) / others / s.span(since)
+		return (count + math.Sqrt(count) + 1) / others / s.span(since+s.downtime.since(since))
 	}
 }
 
@@ -134,8 +180,10 @@ func (s *search) betweenOtherZones(p Place, from float64) float64 {
 	}
 	var all, own counts
 	for n, of := range s.nodes.list {
-		if s.addPackets(&all, of, 0, 1); m[n].isNode {
-			s.addPackets(&own, of, 0, 1)
+		w, far := s.weightsOf(n, from), peerWeights{mesh.OtherZone: s.peers.around(n)[mesh.OtherZone]}
+		s.addPackets(&all, of, w, far, far)
+		if m[n].isNode {
+			s.addPackets(&own, of, w, far, far)
 		}
 	}
 	total := all.sum(selection{outward: allPaths})
@@ -147,7 +195,7 @@ func (s *search) betweenOtherZones(p Place, from float64) float64 {
 
 // roundTripShare returns the highest share of small probes that a network of a place has lost since a moment.
 func (s *search) roundTripShare(p Place, from float64) (share float64) {
-	lost, packets := p.matcher(s.size).count(since(s.events, from), 0), s.packets(p)
+	lost, packets := p.matcher(s.size).count(since(s.events, from), 0), s.packets(p, from)
 	for _, paths := range []Paths{allPaths, overlay} {
 		if n := packets.sum(both(paths)); n > 0 {
 			share = max(share, ways*lost.sum(both(paths))/n/s.span(from))

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"netchecker/internal/chance"
 )
 
 // fitted is a place with the log-likelihood that it adds to a uniform cluster, less what it costs to choose it among
@@ -23,6 +25,8 @@ const (
 	patience = 60
 	// fewNodes are separate faults unless the paths among them are healthy.
 	fewNodes = 3
+	// wellProbed is the weight from which a node's events can be compared with those of others.
+	wellProbed = 0.5
 )
 
 // fitter compares places by the events since the beginning of a rise.
@@ -35,6 +39,9 @@ type fitter struct {
 	list []fitted
 	// withBursts are the degrees of the nodes by all their events.
 	withBursts []float64
+	// from is when the events begin. Since then, the nodes had the weights and the cluster total packets a second.
+	from, total float64
+	weights     []float64
 }
 
 // fit returns the place that best explains the events of a rise. That of an open one must be beaten clearly.
@@ -44,6 +51,11 @@ func (s *search) fit(r *rise, isOpen bool) fitted {
 	s.fits--
 	f := &fitter{search: s, of: r.of, list: []fitted{{}}}
 	f.events = append(s.index.fitted[:0], recent[max(len(recent)-plenty*s.size, 0):]...)
+	if len(f.events) > 0 {
+		f.from = f.events[0].at
+	}
+	all := s.packets(Place{}, f.from)
+	f.weights, f.total = s.nodeWeights(f.from), all.sum(selection{outward: allPaths})
 	s.index.fitted, f.events = f.events, slices.DeleteFunc(f.events, func(e event) bool { return e.marks&claimed != 0 })
 	f.withBursts = f.degrees(nil, both(allPaths))
 	f.events = slices.DeleteFunc(f.events, func(e event) bool { return e.marks != 0 })
@@ -53,11 +65,13 @@ func (s *search) fit(r *rise, isOpen bool) fitted {
 			f.seed = n
 		}
 	}
-	if s.size == 2 {
-		return fitted{Place: between([]int{0}, nil, s.size), isClear: true}
+	probed := slices.DeleteFunc(Others(nil, s.size), func(n int) bool { return f.weights[n] == 0 && !s.isTaken[n] })
+	if len(probed) == 2 {
+		return fitted{Place: between(probed[:1], probed[1:], s.size), isClear: !isOpen}
 	}
 	if isOpen {
 		f.try(r.Place, -clearly)
+		f.tryNewMembers(r.Place)
 	}
 	f.tryKnownPlaces()
 	f.tryGroups()
@@ -67,6 +81,47 @@ func (s *search) fit(r *rise, isOpen bool) fitted {
 	lead := clearly + math.Log(float64(max(len(best.Nodes), 1))) // each node of a group may be wrong
 	best.isClear = rival < 0 || best.score-f.list[rival].score >= lead || degrees[f.seed] >= patience
 	return best
+}
+
+// tryNewMembers tries an open group with the nodes that were probed for a shorter time, and suffer like its members.
+func (f *fitter) tryNewMembers(p Place) {
+	if len(p.Nodes) < 2 {
+		return
+	}
+	grown, outside := p, Others(slices.Sorted(slices.Values(slices.Concat(p.Nodes, p.Peers))), f.size)
+	if p.Peers == nil {
+		grown.Nodes = f.withAlike(p.Nodes, outside, f.degrees(outside, f.of))
+	} else {
+		grown.Nodes = f.withAlike(p.Nodes, outside, f.degrees(p.Peers, f.of))
+		outside = slices.DeleteFunc(outside, func(n int) bool { return slices.Contains(grown.Nodes, n) })
+		grown.Peers = f.withAlike(p.Peers, outside, f.degrees(p.Nodes, f.of.reversed()))
+	}
+	if !grown.equal(p) {
+		f.try(grown, -clearly)
+	}
+}
+
+// withAlike returns a group with those others that have gaps, and about its degree for their weight.
+func (f *fitter) withAlike(group, others []int, degrees []float64) []int {
+	rate, grown := f.meanDegree(group, degrees), slices.Clone(group)
+	for _, n := range others {
+		expected := rate * f.weights[n]
+		isAlike := degrees[n] > expected/margin && chance.Excess(degrees[n], expected) < clearly
+		if f.weights[n] < 1 && degrees[n] >= float64(f.test.Events) && isAlike {
+			grown = append(grown, n)
+		}
+	}
+	slices.Sort(grown)
+	return grown
+}
+
+// meanDegree returns the degree of some nodes for a weight of 1.
+func (f *fitter) meanDegree(nodes []int, degrees []float64) float64 {
+	var sum, weight float64
+	for _, n := range nodes {
+		sum, weight = sum+degrees[n], weight+f.weights[n]
+	}
+	return sum / cmp.Or(weight, 1)
 }
 
 // tryKnownPlaces tries the seed and its commonest peer, and their zones.
@@ -101,10 +156,10 @@ func (f *fitter) tryGroups() {
 	var degrees []float64
 	var peers []int
 	for nodes, turn := []int{f.seed}, 1; turn <= turns && len(nodes) > 0; turn++ {
-		order, size := leaders(f.degrees(nodes, f.of.reversed()), false)
+		order, size := f.leaders(f.degrees(nodes, f.of.reversed()), false)
 		peers = order[:size]
 		degrees = f.degrees(peers, f.of)
-		order, size = leaders(degrees, false)
+		order, size = f.leaders(degrees, false)
 		if size == len(nodes) {
 			break
 		}
@@ -115,7 +170,7 @@ func (f *fitter) tryGroups() {
 
 // tryGroup tries the nodes with the highest degrees, and one more and one fewer, which shows whether they are clear.
 func (f *fitter) tryGroup(degrees []float64, peers []int) {
-	order, best := leaders(degrees, true)
+	order, best := f.leaders(degrees, true)
 	for size := max(best-1, 2); size <= min(best+1, f.size-2); size++ {
 		nodes, cost := slices.Sorted(slices.Values(order[:size])), choices(f.size, size)
 		if 2*size <= f.size {
@@ -135,9 +190,18 @@ func (f *fitter) tryGroup(degrees []float64, peers []int) {
 
 // areAlike reports whether no node of a group has several times the events of the others, with their bursts.
 func (f *fitter) areAlike(nodes []int) bool {
+	most := 0.0
+	for _, n := range nodes {
+		most = max(most, f.weights[n])
+	}
 	var roots []float64 // of counts, which vary by about a half
 	for _, n := range nodes {
-		roots = append(roots, math.Sqrt(f.withBursts[n]))
+		if w := f.weights[n]; w > 0 && w >= wellProbed*most {
+			roots = append(roots, math.Sqrt(f.withBursts[n]*most/w))
+		}
+	}
+	if len(roots) < 2 { // one node's events show nothing of a group
+		return len(nodes) == 1
 	}
 	slices.Sort(roots)
 	return roots[len(roots)-1-len(roots)/8] <= 1.25*roots[(len(roots)-1)/2]+2
@@ -148,8 +212,8 @@ func (f *fitter) areAlike(nodes []int) bool {
 func (f *fitter) areMostlyReleased(nodes []int) bool {
 	released := 0
 	for _, n := range nodes {
-		var packets counts
-		if f.addPackets(&packets, f.nodes.list[n], 1, 1); packets.sum(both(fromNodes)) == 0 {
+		packets := f.nodePackets(n)
+		if f.weights[n] > 0 && packets.sum(both(fromNodes)) == 0 {
 			released++
 		}
 	}
@@ -158,12 +222,12 @@ func (f *fitter) areMostlyReleased(nodes []int) bool {
 
 // try scores a place by the direction that fits best.
 func (f *fitter) try(p Place, cost float64) {
-	hit, packets := p.matcher(f.size).count(f.events, 0), f.packets(p)
-	events, all := float64(len(f.events)), f.all.sum(selection{outward: allPaths})
+	hit, packets := p.matcher(f.size).count(f.events, 0), f.packets(p, f.from)
+	events, all := float64(len(f.events)), f.total
 	var inner, innerPackets float64 // these go both ways
 	if p.HasInside {
 		outer := Place{Nodes: p.Nodes}
-		outerHit, outerPackets := outer.matcher(f.size).count(f.events, 0), f.packets(outer)
+		outerHit, outerPackets := outer.matcher(f.size).count(f.events, 0), f.packets(outer, f.from)
 		inner = (hit.sum(both(allPaths)) - outerHit.sum(both(allPaths))) / ways
 		innerPackets = (packets.sum(both(allPaths)) - outerPackets.sum(both(allPaths))) / ways
 	}
@@ -202,17 +266,38 @@ func (f *fitter) degrees(peers []int, of selection) []float64 {
 	return degrees
 }
 
-// leaders sorts the nodes by degree, and returns how many stand out. With isStrict, each must be worth its choice.
-func leaders(degrees []float64, isStrict bool) (order []int, size int) {
-	order, total := Others(nil, len(degrees)), 0.0
+// leaders sorts the nodes by how far they stand out, and returns how many do. With isStrict, each must be worth its
+// choice. A node that was hardly probed comes last, unless its events clearly put it among the leaders.
+func (f *fitter) leaders(degrees []float64, isStrict bool) (order []int, size int) {
+	order = Others(nil, len(degrees))
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(degrees[b], degrees[a]) })
-	for _, d := range degrees {
-		total += d
+	size = f.split(order, degrees, isStrict)
+	high := f.meanDegree(order[:size], degrees)
+	low := max(f.meanDegree(order[size:], degrees), 1/float64(f.size))
+	if high <= low || slices.Min(f.weights) == 1 {
+		return order, size
 	}
-	best, sum := math.Inf(-1), 0.0
+	favour := make([]float64, f.size)
+	for n, w := range f.weights {
+		favour[n] = degrees[n]*math.Log(high/low) - w*(high-low)
+		if w < wellProbed && favour[n] < 2*clearly {
+			favour[n] = math.Inf(-1)
+		}
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(favour[b], favour[a]) })
+	return order, f.split(order, degrees, isStrict)
+}
+
+// split returns how many of the first nodes have the clearest excess of events for their weight.
+func (f *fitter) split(order []int, degrees []float64, isStrict bool) (size int) {
+	var total, totalWeight, sum, weight float64
+	for n, d := range degrees {
+		total, totalWeight = total+d, totalWeight+f.weights[n]
+	}
+	best := math.Inf(-1)
 	for i, n := range order[:len(order)-1] {
-		sum += degrees[n]
-		score := concentration(sum, total, float64(i+1)/float64(len(order)))
+		sum, weight = sum+degrees[n], weight+f.weights[n]
+		score := concentration(sum, total, weight/totalWeight)
 		if isStrict {
 			score -= choices(len(order), i+1)
 		}
@@ -220,7 +305,7 @@ func leaders(degrees []float64, isStrict bool) (order []int, size int) {
 			best, size = score, i+1
 		}
 	}
-	return order, size
+	return size
 }
 
 // concentration returns the log-likelihood ratio of so many of all events falling on a part of the packets.

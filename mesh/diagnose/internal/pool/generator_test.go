@@ -19,6 +19,7 @@ type generator struct {
 	size, zones   int
 	now, interval float64
 	tolerated     float64
+	byZone        map[string]float64
 	// perPath is the probes a second on one path, by kind and distance.
 	perPath  [probe.CountedKinds][mesh.Distances]float64
 	underWay []event
@@ -40,11 +41,12 @@ func newGenerator(nodes, zones int, seed uint64) *generator {
 	}
 	names := map[string]int{}
 	for n := range nodes {
-		of := &node{name: fmt.Sprint(n), counted: window}
+		of := &node{name: fmt.Sprint(n)}
+		of.agents = [mesh.Networks]presence{{counted: window}, {counted: window}}
 		for k := range of.probes {
 			for sort := range of.probes[k] {
-				for d, count := range peers {
-					of.probes[k][sort][d].rate = float32(g.perPath[k][d] * count)
+				for d := range peers {
+					of.probes[k][sort][d].rate = float32(g.perPath[k][d])
 				}
 			}
 		}
@@ -93,7 +95,7 @@ func (g *generator) emit(s stream, k probe.Kind, length float64) {
 		if zone := g.nodes.zones[g.nodes.list[first].zone]; s.isUplink {
 			to = nodeRange{zone[0], zone[0] + len(zone)}
 		}
-		gap := 1 / g.nodes.list[first].rate(k) / float64(to[1]-to[0])
+		gap := 1 / g.nodes.rate(g.nodes.list[first], k) / float64(to[1]-to[0])
 		for i := 0.0; i == 0 || g.random.Float64()*s.burst > 1; i++ {
 			g.hit(s, k, g.pick(s.from), g.pick(to), g.now+at+i*gap)
 		}
@@ -138,13 +140,15 @@ func (g *generator) step(streams []stream) []Fault {
 	g.underWay = slices.DeleteFunc(g.underWay, func(e event) bool {
 		network, _ := e.path.Ends()
 		reported := g.now - math.Mod(g.now+float64(2*e.source+int32(network))*math.Phi*g.interval, g.interval)
-		if s, _ := signalOf(e.kind, e.fate); e.at+1 < reported {
+		if s, _ := signalOf(e.kind, e.fate); e.at+1 < reported && g.nodes.isCounting(&e) {
 			g.logs[s].add(e)
 		}
 		return e.at+1 < reported
 	})
 	for n, of := range g.nodes.list {
-		of.observe(!slices.Contains(g.unobserved, n), length)
+		for network := range of.agents {
+			of.agents[network].observe(!slices.Contains(g.unobserved, n), g.now-g.interval-noticed, g.now)
+		}
 	}
 	isQuiet := len(g.faults) == 0
 	for s := range g.logs {
@@ -152,7 +156,9 @@ func (g *generator) step(streams []stream) []Fault {
 		g.logs[s].revise(g.now-g.interval-noticed, g.isExcused)
 	}
 	if !isQuiet { // nothing rises without a new event
-		g.search(&Input{Tolerated: g.tolerated, RoundTrip: isNear}, g.now, g.interval, make([]bool, g.size))
+		in := &Input{Tolerance: probe.Tolerance{Loss: g.tolerated, Zones: g.byZone}, RoundTrip: isNear}
+		g.nodes.tolerate(in)
+		g.search(in, g.now, g.interval, make([]bool, g.size))
 	}
 	return slices.DeleteFunc(slices.Clone(g.faults), func(f Fault) bool { return f.IsPending })
 }

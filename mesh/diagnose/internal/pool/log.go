@@ -36,6 +36,7 @@ const (
 	claimed                     // a place explains it
 	reserved                    // that place is pending
 	discarded                   // it belongs to a fault that has ended
+	deferred                    // it is claimed only until a later pass
 )
 
 // ends returns the nodes from and to which the packet went.
@@ -122,13 +123,14 @@ func (l *log) renumber(numbers []int) {
 		e.orient()
 	}
 	l.events = slices.DeleteFunc(l.events, func(e event) bool { return min(e.source, e.destination) < 0 })
-	l.open = slices.DeleteFunc(l.open, func(r *rise) bool { return !r.renumber(numbers) })
+	l.last = slices.DeleteFunc(l.last, func(r *rise) bool { return !r.renumber(numbers) })
+	l.open = slices.DeleteFunc(l.open, func(r *rise) bool { return !slices.Contains(l.last, r) })
 }
 
 // index lists the events of each node. Its memory is reused from search to search.
 type index struct {
 	starts, events []int32
-	times          []float64
+	times, probed  []float64
 	own            []ownEvent
 	fitted         []event
 }

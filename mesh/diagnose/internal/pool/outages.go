@@ -86,7 +86,7 @@ func (s *search) placeOf(node int, series []outage) Place {
 // repeated returns the outages of a place if there were several and the next is not overdue. In each, at least a share
 // of the probes on the paths that it hit must have been interrupted.
 func (s *search) repeated(p Place, share float64) []outage {
-	m, packets := p.matcher(s.size), s.packets(p)
+	m, packets := p.matcher(s.size), s.packets(p, withoutGaps)
 	series := slices.DeleteFunc(s.split(p), func(o outage) bool {
 		isShort := o.length >= shortestOutage && o.length <= longestOutage && o.start+o.length <= s.complete
 		return !isShort || len(o.events) < 3 || o.density(m, &packets) < share
@@ -172,7 +172,7 @@ func (s *search) describeOutages(p Place, series []outage) Fault {
 		lengths = append(lengths, o.length)
 	}
 	hit := p.matcher(s.size).count(since(s.events, series[0].start), claimed)
-	paths, _ := hitPaths(&hit, new(s.packets(p)))
+	paths, _ := hitPaths(&hit, new(s.packets(p, series[0].start)))
 	length, period := median(lengths), median(gaps(series))
 	return Fault{
 		Place: p, Paths: paths, Count: len(series),

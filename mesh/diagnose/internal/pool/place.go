@@ -181,8 +181,8 @@ func (m matcher) count(events []event, unless marks) (c counts) {
 
 func (m matcher) mark(events []event, with marks) {
 	for i := range events {
-		if e := &events[i]; e.marks&claimed == 0 && m.has(e) {
-			e.marks |= with
+		if e := &events[i]; e.marks&(claimed|deferred) != claimed && m.has(e) {
+			e.marks = e.marks&^deferred | with
 		}
 	}
 }

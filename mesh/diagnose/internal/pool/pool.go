@@ -29,6 +29,8 @@ type Fault struct {
 	SmallShare float64
 	// IsPending is set while the counts do not suffice for a statement.
 	IsPending bool
+	// IsDistant is set for a slow node that has never been seen closer to its zone.
+	IsDistant bool
 }
 
 // Probe returns the kind of probe that stands for the fault's traffic.
@@ -38,16 +40,20 @@ func (f *Fault) Probe() probe.Kind {
 
 // Input is what a round of pooling looks at.
 type Input struct {
-	View   *mesh.View
-	Family mesh.Family
-	// Tolerated is the harmless share of lost packets in each direction.
-	Tolerated float64
+	View      *mesh.View
+	Family    mesh.Family
+	Tolerance probe.Tolerance
 	// IsExcused reports whether something else explains the recent misses of a path between two nodes.
 	IsExcused func(from, to int, path mesh.PathKind, kind probe.Kind, effect causes.Effect) bool
-	// IsObserved reports whether the misses of all agents of a node count.
-	IsObserved func(node int) bool
+	// IsObserved reports whether the misses of an agent count.
+	IsObserved func(agent int) bool
 	// RoundTrip returns that of a path between two nodes, 0 if it is unknown.
 	RoundTrip func(from, to int, path mesh.PathKind) time.Duration
+}
+
+// isCounted reports whether the ledger counts the probes of an agent in the family.
+func (in *Input) isCounted(agent int) bool {
+	return in.View.Agent(agent).Addr(in.Family).IsValid() && in.View.IsCounted(agent)
 }
 
 // Pool has the counts of one address family. The zero value is empty. Nodes are numbered in the order of the view, and
@@ -64,6 +70,8 @@ type Pool struct {
 	faults   []Fault
 	searched float64
 	index    index
+	// downtime is that of all agents in the last search.
+	downtime downtime
 }
 
 // Update takes in the new counts of a view, and returns the faults. The caller must not change them.
@@ -75,12 +83,14 @@ func (p *Pool) Update(in Input) []Fault {
 	if numbers := p.nodes.follow(in.View); numbers != nil {
 		p.renumber(numbers)
 	}
+	p.nodes.tolerate(&in)
+	p.nodes.observe(&in, now-interval-noticed, now)
 	p.ingest(&in, now, interval)
 	if now-p.searched < interval*0.45 {
 		return p.faults
 	}
 	p.sides = p.nodes.sidesIn(in.View.HiddenPaths(), in.Family)
-	p.search(&in, now, interval, p.nodes.count(&in, now-p.searched))
+	p.search(&in, now, interval, p.nodes.count(&in, now-p.searched, now))
 	return p.faults
 }
 
@@ -90,8 +100,9 @@ func (p *Pool) search(in *Input, now, interval float64, isOutdated []bool) {
 	var found [signals]*search
 	for i := range p.logs {
 		p.logs[i].tidy(now, isOutdated)
-		found[i] = p.newSearch(signal(i), in.Tolerated, now, interval)
+		found[i] = p.newSearch(signal(i), now, interval)
 	}
+	p.downtime = p.nodes.downtimeOf(Others(nil, len(p.nodes.list)), found[smallLoss].now)
 	for _, s := range found[:interruptions] {
 		if s.small = found[smallLoss]; s.isCalm(now) && len(s.small.ended) == 0 {
 			continue
@@ -104,6 +115,7 @@ func (p *Pool) search(in *Input, now, interval float64, isOutdated []bool) {
 	p.faults = slices.Concat(describeLosses(found[smallLoss], found[largeLoss], found[connectionLoss]),
 		found[corruption].describe(), p.withSlowNodes(in, found[lateness].describe()))
 	p.faults = append(p.faults, found[interruptions].outages(p.faults)...)
+	p.faults = slices.DeleteFunc(p.faults, func(f Fault) bool { return p.nodes.isAbsent(f.Place) })
 }
 
 // DiscardLate forgets the late replies of a place, because another finding states its latency.
@@ -148,7 +160,7 @@ func (p *Pool) ingest(in *Input, now, interval float64) {
 			delay: float32(m.Delay.Seconds()), kind: m.Kind, fate: m.Fate,
 		}
 		s, isKnown := signalOf(m.Kind, m.Fate)
-		if isKnown && m.Family == in.Family && p.nodes.isCounting(&e) {
+		if isKnown && m.Family == in.Family && p.nodes.isCounting(&e) && !p.nodes.isJitter(&e, m.Delay) {
 			p.logs[s].add(e)
 		}
 	})

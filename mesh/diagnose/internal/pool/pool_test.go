@@ -197,7 +197,7 @@ func (s scene) play(size int, seed uint64) (named, closed float64, wrong []strin
 	return cmp.Or(named, longest), closed, wrong
 }
 
-func TestGroup_LeavesOutNoNodeThatWasUnobserved(t *testing.T) {
+func TestGroup_IncludesANodeOnceItIsObserved(t *testing.T) {
 	t.Parallel()
 	const size, begins, pause = 12, 60, 12
 	for _, tt := range []struct {
@@ -222,7 +222,11 @@ func TestGroup_LeavesOutNoNodeThatWasUnobserved(t *testing.T) {
 					}
 					found = g.step(streams)
 					for _, f := range found {
-						if !f.equal(want[0].Place) {
+						// Without a label, only its own losses show that a node belongs to the rack.
+						isUnknown := tt.zones == 1 && tt.after == 0 && g.now < begins+pause+noticed
+						others := slices.DeleteFunc(slices.Clone(want[0].Nodes),
+							func(n int) bool { return n == tt.node })
+						if !f.equal(want[0].Place) && !(isUnknown && f.equal(Place{Nodes: others})) {
 							t.Fatalf("after %.0f s: %s", g.now-begins, summary(f))
 						}
 					}

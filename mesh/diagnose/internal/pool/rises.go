@@ -26,19 +26,31 @@ func (s *search) strongest(p Place, packets *counts, floor float64, isCompared b
 	if p.IsCluster() {
 		tested = tested[:2]
 	}
+	c := s.clockOf(p)
 	for _, of := range tested {
 		rate, list := packets.sum(of), s.index.ownTimes(of, p.ignored())
-		if rate <= 0 || !test.MayRise(list, s.now, floor*rate) {
+		if rate <= 0 || len(list) < test.Events {
 			continue
 		}
-		expected := chance.Constant(floor * rate)
+		s.index.probed = c.convert(s.index.probed[:0], list)
+		if !test.MayRise(s.index.probed, s.now, floor*rate) {
+			continue
+		}
+		share := chance.Constant(floor)
 		if isCompared {
 			list = slices.Clone(list)
 			elsewhere := s.elsewhere(of, rate, s.index.ownTimes(of, claimed))
-			expected = func(since float64) float64 { return max(floor, margin*elsewhere(since)) * rate }
+			share = func(since float64) float64 {
+				others := elsewhere(since)
+				if later := c.at(since); later > since { // it may have been probed only since a wider fault began
+					others = max(others, elsewhere(later))
+				}
+				return max(floor, margin*others)
+			}
 		}
+		expected := func(since float64) float64 { return share(since) * rate * s.probedShare(c, since) }
 		if r := test.Rise(list, s.now, expected); r.Excess > 0 && (best == nil || r.Excess > best.Excess) {
-			best = &rise{Place: p, Rise: r, of: of, expected: expected(r.Since) / rate}
+			best = &rise{Place: p, Rise: r, of: of, expected: share(r.Since)}
 		}
 	}
 	return best
@@ -60,7 +72,7 @@ func (s *search) riseAt(p Place, floor float64) *rise {
 		e := &s.events[i]
 		s.index.add(e, m.goes(e, outward), m.goes(e, inward))
 	}
-	return s.strongest(p, new(s.packets(p)), floor, !p.IsCluster())
+	return s.strongest(p, new(s.packets(p, withoutGaps)), floor, !p.IsCluster())
 }
 
 // times returns those of some events. They are valid until the next call.
@@ -81,8 +93,7 @@ func (s *search) nodeRise(n int, isCompared bool) *rise {
 	if len(own) < s.test.Events {
 		return nil
 	}
-	var packets counts
-	s.addPackets(&packets, s.nodes.list[n], 1, 1)
+	packets := s.nodePackets(n)
 	s.index.own = s.index.own[:0]
 	for _, i := range own {
 		e := &s.events[i]

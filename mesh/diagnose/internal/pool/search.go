@@ -27,6 +27,9 @@ type search struct {
 	// and those of the overlay.
 	all   counts
 	after [][2]float64
+	// peers has the agents that all rests on, and tolerated is the tolerance of the present pass.
+	peers     census
+	tolerated float64
 	// found are the places that have claimed events, and fits is how many more may be fitted.
 	found []*rise
 	fits  int
@@ -47,6 +50,10 @@ type rise struct {
 	isPublished bool
 	// confirmed is when the stated share was last measured.
 	confirmed float64
+	// tolerated is the tolerance of the pass in which it claimed its events.
+	tolerated float64
+	// elsewhere is the share on the other paths since it began, and latelyElsewhere that in the last seconds.
+	elsewhere, latelyElsewhere float64
 }
 
 const (
@@ -56,16 +63,12 @@ const (
 	lossKnown = 1.1
 )
 
-func (p *Pool) newSearch(of signal, tolerated, now, interval float64) *search {
-	s := &search{
+func (p *Pool) newSearch(of signal, now, interval float64) *search {
+	return &search{
 		Pool: p, log: &p.logs[of], definition: table[of], signal: of, size: len(p.nodes.list),
 		sampled: 1 / float64(int(1)<<p.logs[of].halvings), isTaken: make([]bool, len(p.nodes.list)),
-		now: now - lossKnown - interval/2, complete: now - lossKnown - interval,
+		now: now - lossKnown - interval/2, complete: now - lossKnown - interval, tolerated: probe.MaxToleratedLoss,
 	}
-	const rateError = 1.2 // of the cluster's packets, which no comparison with other paths cancels
-	s.harmless = max(s.harmless, s.crossings*tolerated)
-	s.everywhere = max(s.everywhere, rateError*s.harmless)
-	return s
 }
 
 // run follows the open faults, and looks for new ones among the other events.
@@ -82,9 +85,20 @@ func (s *search) run() {
 			s.summarize()
 		}
 	}
+	for _, tolerated := range s.passes() {
+		s.beginPass(tolerated)
+		s.runPass()
+	}
+	s.last = s.found
+	s.open = slices.DeleteFunc(slices.Clone(s.found), func(r *rise) bool { return r.isPending })
+	clear(s.isTaken)
+}
+
+// runPass searches the paths of one tolerance, and of all lower ones.
+func (s *search) runPass() {
 	s.fits = maxFits / 2
 	for _, r := range s.open {
-		if !r.IsCluster() {
+		if !r.IsCluster() && s.hasPaths(r.Place) {
 			s.follow(r)
 		}
 	}
@@ -103,10 +117,14 @@ func (s *search) run() {
 		s.locate(s.nodeRise(rises[i].Nodes[0], false))
 	}
 	s.found = slices.DeleteFunc(s.found, s.isLikeOthers)
-	s.testCluster()
-	s.last = s.found
-	s.open = slices.DeleteFunc(slices.Clone(s.found), func(r *rise) bool { return r.isPending })
-	clear(s.isTaken)
+	if !slices.ContainsFunc(s.found, (*rise).IsCluster) {
+		s.testCluster()
+	}
+	for _, r := range s.found {
+		if r.tolerated == s.tolerated {
+			s.compare(r)
+		}
+	}
 }
 
 // testCluster tests the events that no place has claimed. A new rise waits until a rack would have shown.
@@ -147,11 +165,12 @@ func (s *search) markBursts() {
 		}
 	}
 	mean := max(s.after[0][0]/s.span(s.begins), s.after[s.second(s.now-recent)][0]/recent)
-	rate := max(s.harmless*packets, margin*mean) / float64(s.size)
 	counters := slices.Repeat([]chance.Counter{{Burst: s.test.Burst}}, ways*s.size)
 	for i := range s.events {
 		e := &s.events[i]
 		for w, n := range e.ends() {
+			harmless := max(s.harmless, s.crossings*s.nodes.list[n].tolerated)
+			rate := max(harmless*packets, margin*mean) / float64(s.size)
 			if !counters[ways*int(n)+w].Add(e.at, rate) {
 				e.marks |= inBurst
 			}
@@ -168,7 +187,7 @@ func (s *search) locate(r *rise) {
 			s.claim(&rise{Place: best.Place, isPending: true}) // or a wider place would be blamed for its events
 		}
 	case r.IsNode():
-		s.confirm(r.Place, r.Since, s.span(r.Since) > 2*rateSpan)
+		s.confirm(r.Place, r.Since, s.span(s.clockOf(r.Place).at(r.Since)) > 2*rateSpan)
 	}
 }
 
@@ -199,14 +218,15 @@ func (s *search) opened(p Place) *rise {
 func (s *search) keep(r *rise) {
 	const stillLikely = 2
 	times, rate := s.series(r)
-	if chance.Excess(float64(len(times)), rate*s.span(r.Since)) > stillLikely && !s.discardIfEnded(r) {
+	probed := s.span(s.clockOf(r.Place).at(r.Since))
+	if chance.Excess(float64(len(times)), rate*probed) > stillLikely && !s.discardIfEnded(r) {
 		s.claim(r)
 	}
 }
 
-// series returns the times of the events of a rise, and their expected rate.
+// series returns the times of the events of a rise, and their expected rate while it is probed.
 func (s *search) series(r *rise) (times []float64, rate float64) {
-	packets := s.packets(r.Place)
+	packets := s.packets(r.Place, withoutGaps)
 	return chance.Since(s.times(r.matcher(s.size), r.of, r.ignored()), r.Since), r.expected * packets.sum(r.of)
 }
 
@@ -214,13 +234,15 @@ func (s *search) series(r *rise) (times []float64, rate float64) {
 // fault of the cluster go together, or the last would stand out.
 func (s *search) discardIfEnded(r *rise) bool {
 	times, rate := s.series(r)
-	observed := s.complete
-	if len(r.Nodes) == 1 && r.stated != nil {
-		observed -= s.nodes.list[r.Nodes[0]].unobserved
-	}
-	last, hasEnded := s.test.End(times, max(r.Since, s.begins), observed, rate)
+	c := s.clockOf(r.Place)
+	probed := c.convert(nil, times)
+	end, hasEnded := s.test.End(probed, c.at(max(r.Since, s.begins)), c.at(s.complete), rate)
 	if isPart := s.opened(Place{}) != nil && s.opened(r.Place) == nil; hasEnded && !isPart {
-		own := since(s.events, r.Since)
+		own, last := since(s.events, r.Since), times[slices.Index(probed, end)]
+		// The last late replies count so little that they follow the end. They would begin the next rise.
+		if s.signal == lateness {
+			last = times[len(times)-1]
+		}
 		r.matcher(s.size).mark(own[:len(own)-len(since(own, last+s.test.Burst))], claimed|discarded)
 		s.summarize()
 		s.ended = append(s.ended, r)
@@ -233,7 +255,8 @@ func (s *search) tested(p Place, since float64) *rise {
 	r := s.riseAt(p, s.floor(p, since))
 	if r != nil {
 		times, rate := s.series(r)
-		r.isPending = !s.test.Lasts(times, r.Since, s.now, rate) || !s.isCorroborated(r)
+		c := s.clockOf(p)
+		r.isPending = !s.test.Lasts(c.convert(nil, times), c.at(r.Since), s.now, rate) || !s.isCorroborated(r)
 	}
 	return r
 }
@@ -254,11 +277,11 @@ func (s *search) isSettled(r *rise) bool {
 	if len(r.Nodes) <= 1 || s.span(r.Since) > 2*rateSpan {
 		return true
 	}
-	isSame := func(o *rise) bool { return o.equal(r.Place) }
-	return slices.ContainsFunc(s.last, isSame) && !s.nodes.mayLackMember(r.Nodes) && !s.nodes.mayLackMember(r.Peers)
+	return slices.ContainsFunc(s.last, func(o *rise) bool { return o.equal(r.Place) })
 }
 
 func (s *search) claim(r *rise) {
+	r.tolerated = s.tolerated
 	with := claimed
 	if r.isPending {
 		with |= reserved
@@ -272,8 +295,9 @@ func (s *search) claim(r *rise) {
 
 // isLikeOthers reports whether the paths that no place has claimed have come to suffer as much as an open fault.
 func (s *search) isLikeOthers(r *rise) bool {
-	packets := s.all.sum(selection{outward: allPaths}) * s.span(r.Since)
-	return r.stated != nil && r.stated.Traffic == s.traffic && r.stated.Share > 0 && s.opened(Place{}) != nil &&
+	packets := s.allSince(r.Since) * s.span(r.Since)
+	return r.tolerated == s.tolerated &&
+		r.stated != nil && r.stated.Traffic == s.traffic && r.stated.Share > 0 && s.opened(Place{}) != nil &&
 		s.after[s.second(r.Since)][0] > packets*r.stated.Share/margin
 }
 
@@ -290,7 +314,7 @@ func (s *search) isCorroborated(r *rise) bool {
 			all++
 		}
 	}
-	hit, packets := m.count(events, claimed), s.packets(r.Place)
+	hit, packets := m.count(events, claimed), s.packets(r.Place, r.Since)
 	isOfSeveral := slices.Max(byAgent) <= 0.8*all
 	switch {
 	case s.signal == lateness:

@@ -40,36 +40,37 @@ func (t *topology) sidesIn(hidden *mesh.PathMask, f mesh.Family) (s sides) {
 	return s
 }
 
-// census counts nodes, and those of them that are peers of a place.
-type census struct{ nodes, peers float64 }
+// sideCount counts nodes, and those of them that are peers of a place.
+type sideCount struct{ nodes, peers float64 }
 
-func (c *census) add(other census, times float64) {
+func (c *sideCount) add(other sideCount, times float64) {
 	c.nodes, c.peers = c.nodes+times*other.nodes, c.peers+times*other.peers
 }
 
-func (c *census) share() float64 { return c.peers / max(c.nodes, 1) }
+func (c *sideCount) share() float64 { return c.peers / max(c.nodes, 1) }
 
 // packetsBySide is search.packets beside accepted partitions.
-func (s *search) packetsBySide(p Place) (c counts) {
+func (s *search) packetsBySide(p Place, since float64) (c counts) {
 	m, size := p.matcher(s.size), len(s.sides.reached)
-	own := func(n int) census {
-		if m[n].isPeer && !s.isTaken[n] {
-			return census{1, 1}
+	weights := s.nodeWeights(since)
+	own := func(n int) sideCount {
+		if m[n].isPeer {
+			return sideCount{1, weights[n]}
 		}
-		return census{nodes: 1}
+		return sideCount{nodes: 1}
 	}
-	bySide, byZone := make([]census, size), make([]census, size*len(s.nodes.zones))
+	bySide, byZone := make([]sideCount, size), make([]sideCount, size*len(s.nodes.zones))
 	for n, of := range s.nodes.list {
 		bySide[s.sides.ofNode[n]].add(own(n), 1)
 		byZone[of.zone*size+s.sides.ofNode[n]].add(own(n), 1)
 	}
 	for n, of := range s.nodes.list {
-		if !m[n].isNode || s.isTaken[n] {
+		if !m[n].isNode {
 			continue
 		}
-		kind := s.kindAt(of)
+		kind, zone := s.kindAt(of), len(s.nodes.zones[of.zone])
 		for sort := range pathSorts {
-			var near, far census
+			var near, far sideCount
 			for side, paths := range s.sides.reached[s.sides.ofNode[n]] {
 				if paths.has(sort) {
 					near.add(byZone[of.zone*size+side], 1)
@@ -78,7 +79,8 @@ func (s *search) packetsBySide(p Place) (c counts) {
 			}
 			far.add(near, -1)
 			near.add(own(n), -1)
-			s.addSort(&c, sort, &of.probes[kind][sort], near.share(), far.share())
+			s.addSort(&c, sort, &of.probes[kind][sort],
+				weights[n]*near.share()*float64(zone-1), weights[n]*far.share()*float64(s.size-zone))
 		}
 	}
 	return c

@@ -7,14 +7,14 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/probe"
 )
 
 // slowFactor is how many times the round trip among its peers a slow node takes, and probe.LateAfter on top.
 const slowFactor = 3
 
 // withSlowNodes adds the nodes that are far from all others of their zone. No baseline shows that if the delay came
-// slowly, or before the agents started. Such a fault replaces that of the node's late replies.
+// slowly, or before the agents started. Such a fault replaces that of the node's late replies, unless the node has
+// always been far away: its late replies are then the only sign of a change.
 func (p *Pool) withSlowNodes(in *Input, late []Fault) []Fault {
 	was := p.slow
 	p.slow = map[string]Fault{}
@@ -24,7 +24,11 @@ func (p *Pool) withSlowNodes(in *Input, late []Fault) []Fault {
 		if !isSlow || len(p.slow) == maxFaults {
 			continue
 		}
-		if isOpen {
+		isLate := slices.ContainsFunc(late, func(o Fault) bool { return o.equal(f.Place) && !o.IsPending })
+		if f.IsDistant && isLate {
+			continue
+		}
+		if isOpen && f.IsDistant == old.IsDistant {
 			f.Since, f.Seconds = old.Since, steady(old.Seconds, f.Seconds)
 		}
 		p.slow[of.name] = f
@@ -34,18 +38,19 @@ func (p *Pool) withSlowNodes(in *Input, late []Fault) []Fault {
 }
 
 func (p *Pool) slowNode(in *Input, n int, isOpen bool) (Fault, bool) {
-	zone, extra := p.nodes.zones[p.nodes.list[n].zone], probe.LateAfter
+	zone, extra := p.nodes.zones[p.nodes.list[n].zone], p.nodes.list[n].lateAfter
 	if isOpen {
 		extra /= 2
 	}
 	for _, kind := range [...]mesh.PathKind{mesh.HostToHost, mesh.PodToPod} {
+		nearest := p.noteDistance(in, n, kind)
 		own, usual := compare(in, n, zone, kind, extra)
 		if own == 0 {
 			continue
 		}
 		f := Fault{
 			Place: Place{Nodes: []int{n}}, Paths: allPaths, Since: in.View.Generated, Last: in.View.Generated,
-			Elsewhere: usual.Seconds(),
+			Elsewhere: usual.Seconds(), IsDistant: nearest == 0 || own < margin*nearest,
 			Measure: causes.Measure{
 				Effect: causes.Late, Traffic: causes.AllPackets, Share: 1, Seconds: (own - usual).Seconds(),
 			},
@@ -56,6 +61,31 @@ func (p *Pool) slowNode(in *Input, n int, isOpen bool) (Fault, bool) {
 		return f, true
 	}
 	return Fault{}, false
+}
+
+// noteDistance returns the lowest median round trip that a node has had to some others of its zone; 0 if there is none
+// yet. Each search measures a few nodes anew.
+func (p *Pool) noteDistance(in *Input, n int, kind mesh.PathKind) time.Duration {
+	const sample, every = 5, 31
+	of := p.nodes.list[n]
+	nearest, zone := &of.nearest[kind], p.nodes.zones[of.zone]
+	from, _ := kind.Ends()
+	if of.agents[from].counted == 0 || *nearest > 0 && (n+int(p.searched))%every != 0 {
+		return *nearest
+	}
+	var trips []time.Duration
+	for i := 0; i < len(zone); i += 1 + len(zone)/sample {
+		if zone[i] == n {
+			continue
+		}
+		if rtt := in.RoundTrip(n, zone[i], kind); rtt > 0 {
+			trips = append(trips, rtt)
+		}
+	}
+	if rtt := median(trips); rtt > 0 {
+		*nearest = min(cmp.Or(*nearest, rtt), rtt)
+	}
+	return *nearest
 }
 
 // compare returns the shortest round trip between a node and its zone, and the median among the others, if the first

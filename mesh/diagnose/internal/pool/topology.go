@@ -1,8 +1,11 @@
 package pool
 
 import (
+	"cmp"
 	"math"
+	"net/netip"
 	"slices"
+	"time"
 
 	"netchecker/mesh"
 	"netchecker/probe"
@@ -21,20 +24,33 @@ type topology struct {
 type node struct {
 	name, zoneName string
 	zone           int
-	// probes is by kind of probe, sort of path and distance.
+	// tolerated and lateAfter are the tolerance of its zone.
+	tolerated float64
+	lateAfter time.Duration
+	// address is that of its host agent, and boots are those of both agents.
+	address netip.Addr
+	boots   [mesh.Networks]uint64
+	// isAbsent is set during an expected absence, and isOutdated until its events have been dropped.
+	isAbsent, isOutdated bool
+	machine
+}
+
+// machine is what was measured of a node. The next machine with its name inherits none of it.
+type machine struct {
+	agents [mesh.Networks]presence
+	// probes is by kind of probe, sort of path and distance. The rates are those of one path.
 	probes [probe.CountedKinds][pathSorts][mesh.Distances]meter
-	// counted is for how long the node has had counts, and peak its highest rate of probes.
-	counted, peak float64
-	isRead        bool
-	// unobserved is about for how long its misses have not counted lately. That time shows no repair.
-	unobserved float64
-	isPaused   bool
+	isRead [mesh.Networks]bool
+	// peak is its highest rate of probes with one peer, and observed when the misses of an agent last counted.
+	peak, observed float64
+	// nearest is by kind of path, see Pool.noteDistance.
+	nearest [mesh.PathKinds]time.Duration
 }
 
 // meter turns a running total into a mean rate.
 type meter struct {
-	total uint32
-	rate  float32
+	total     uint32
+	rate, age float32
 }
 
 // follow reads the nodes of a view. If their numbers have changed, it returns the new one of each, or -1.
@@ -71,88 +87,129 @@ func (t *topology) add(n *node, zone string, zones map[string]int) {
 	if _, isKnown := zones[zone]; !isKnown {
 		zones[zone], t.zones = len(t.zones), append(t.zones, nil)
 	}
+	if zone != n.zoneName {
+		clear(n.nearest[:])
+	}
 	n.zoneName, n.zone = zone, zones[zone]
 	t.zones[n.zone], t.list = append(t.zones[n.zone], len(t.list)), append(t.list, n)
 }
 
-// isCounting reports whether the rates of both nodes of an event are known.
+// isCounting reports whether both agents of an event were observed at its time.
 func (t *topology) isCounting(e *event) bool {
-	return t.list[e.source].counted > 0 && t.list[e.destination].counted > 0
+	from, to := e.path.Ends()
+	return t.list[e.source].agents[from].has(e.at) && t.list[e.destination].agents[to].has(e.at)
+}
+
+// observe notes whose misses count now, and forgets the machines that have been replaced, rebooted or gone for long.
+func (t *topology) observe(in *Input, revised, now float64) {
+	const longestRestart = 60
+	isObserved := make([][mesh.Networks]bool, len(t.list))
+	for i, n := range t.ofAgent {
+		m := in.View.Agent(i)
+		t.list[n].identify(m, in.View.Absences().Nodes[m.Node].Phase)
+		isObserved[n][m.Network&1] = in.isCounted(i) && in.IsObserved(i)
+	}
+	for i, n := range t.list {
+		if isObserved[i] != [mesh.Networks]bool{} {
+			n.observed = now
+		} else if now-n.observed > longestRestart {
+			n.forget()
+		}
+		for network := range n.agents {
+			n.agents[network].observe(isObserved[i][network], revised, now)
+		}
+	}
+}
+
+// identify forgets the node's past if an agent shows another machine or boot. A new agent alone does not.
+func (n *node) identify(m *mesh.Member, phase mesh.Phase) {
+	address := n.address
+	if m.Network == mesh.Host {
+		address = cmp.Or(m.IPv4, m.IPv6)
+	}
+	n.isAbsent = phase != mesh.PhaseServing
+	hasRebooted := n.isAbsent && m.Boot != n.boots[m.Network&1]
+	if phase == mesh.PhaseJoining || hasRebooted || n.address.IsValid() && address != n.address {
+		n.forget()
+	}
+	n.address, n.boots[m.Network&1] = address, m.Boot
+}
+
+func (n *node) forget() { n.machine, n.isOutdated = machine{}, true }
+
+// isAbsent reports whether all nodes at one end of a place have an expected absence.
+func (t *topology) isAbsent(p Place) bool {
+	isServing := func(n int) bool { return !t.list[n].isAbsent }
+	return p.Nodes != nil && !slices.ContainsFunc(p.Nodes, isServing) ||
+		p.Peers != nil && !slices.ContainsFunc(p.Peers, isServing)
 }
 
 // rateSpan is the time over which rates are averaged.
 const rateSpan = 20
 
-// count updates the rates after some time. It returns the nodes whose rate has fallen so far that their earlier events
-// would look too many.
-func (t *topology) count(in *Input, elapsed float64) (isOutdated []bool) {
-	for i, n := range t.list {
-		n.observe(in.IsObserved(i), elapsed)
+// count updates the rates after some time. It returns the nodes whose earlier events must go: those that were
+// forgotten, and those whose rate has fallen so far that the events would look too many.
+func (t *topology) count(in *Input, elapsed, now float64) (isOutdated []bool) {
+	counted := make([]weights, len(t.list))
+	for i, n := range t.ofAgent {
+		if in.isCounted(i) {
+			counted[n][in.View.Agent(i).Network&1] = 1
+		}
 	}
+	peers := t.censusOf(counted)
 	for i, n := range t.ofAgent {
 		totals := in.View.Probes(i, in.Family)
-		t.list[n].count(in.View.Agent(i).Network&1, &totals, elapsed)
+		t.list[n].count(in.View.Agent(i).Network&1, &totals, peers.around(int(n)), elapsed, now)
 	}
 	isOutdated = make([]bool, len(t.list))
 	for i, n := range t.list {
-		rate := n.rate(probe.UDP) + n.rate(probe.TCP)
-		if n.isRead = true; rate > 0 {
-			n.counted += elapsed
-		}
-		if isOutdated[i] = rate < 0.6*n.peak; isOutdated[i] || rate > n.peak && n.counted > rateSpan {
+		rate := (t.rate(n, probe.UDP) + t.rate(n, probe.TCP)) / float64(max(len(t.list)-1, 1))
+		isSteady := max(n.agents[mesh.Pod].counted, n.agents[mesh.Host].counted) > rateSpan
+		isOutdated[i], n.isOutdated = n.isOutdated || rate < 0.6*n.peak, false
+		if isOutdated[i] || rate > n.peak && isSteady {
 			n.peak = rate
 		}
 	}
 	return isOutdated
 }
 
-// observe pauses the node's rates while an agent restarts or is short of CPU, unless that goes on and on.
-func (n *node) observe(isObserved bool, elapsed float64) {
-	const longest, fading = 60, 4
-	if isObserved || n.counted < rateSpan {
-		n.unobserved, n.isPaused = max(n.unobserved-elapsed/fading, 0), false
-		return
-	}
-	n.unobserved = min(max(n.unobserved, noticed)+elapsed, longest)
-	n.isPaused = n.unobserved < longest
-}
-
-// mayLackMember reports whether a sorted group leaves out a node of its zones that has been unobserved lately. Such a
-// node has too few events, whether it suffers or not.
-func (t *topology) mayLackMember(group []int) bool {
-	hasZone := make([]bool, len(t.zones))
-	for _, n := range group {
-		hasZone[t.list[n].zone] = true
-	}
-	return slices.ContainsFunc(Others(group, len(t.list)), func(n int) bool {
-		return hasZone[t.list[n].zone] && t.list[n].unobserved > 0
-	})
-}
-
 // count takes the totals of one of the node's agents. Probes of paths that are down have no events, and do not count.
-func (n *node) count(own mesh.Network, totals *mesh.AgentProbes, elapsed float64) {
-	// The first counts of a node are incomplete, so a young mean forgets sooner.
-	weight := float32(min(1, elapsed/min(n.counted/2+elapsed, rateSpan)))
+func (n *node) count(own mesh.Network, totals *mesh.AgentProbes, peers peerWeights, elapsed, now float64) {
+	agent := &n.agents[own]
+	isMeasured, hasProbes := n.isRead[own] && !agent.isPaused(), false
 	for w, counts := range [ways]*mesh.ProbeCounts{&totals.From, &totals.To} {
 		for peer := range mesh.Network(mesh.Networks) {
 			sort := sortOf([ways]mesh.PathKind{mesh.KindOf(own, peer), mesh.KindOf(peer, own)}[w], way(w))
 			for d := range counts[peer] {
 				for k, c := range counts[peer][d] {
 					m := &n.probes[k][sort][d]
-					if gain := c.Sent - c.Down - m.total; n.isRead && !n.isPaused && gain <= math.MaxInt32 {
-						m.rate += weight * (float32(gain)/float32(elapsed) - m.rate)
+					if gain := c.Sent - c.Down - m.total; isMeasured && peers[d][peer] > 0 && gain <= math.MaxInt32 {
+						m.add(float32(float64(gain)/peers[d][peer]), float32(elapsed))
+						hasProbes = hasProbes || m.rate > 0
 					}
 					m.total = c.Sent - c.Down
 				}
 			}
 		}
 	}
+	n.isRead[own] = true
+	if hasProbes {
+		agent.add(elapsed, now)
+	}
 }
 
-// rate returns the probes a second from and to the node.
-func (n *node) rate(k probe.Kind) (sum float64) {
+// add takes the probes of some time. The first counts are incomplete, so a young mean forgets sooner.
+func (m *meter) add(probes, elapsed float32) {
+	m.rate += min(1, elapsed/min(m.age/2+elapsed, rateSpan)) * (probes/elapsed - m.rate)
+	m.age += elapsed
+}
+
+// rate returns the probes a second from and to a node while all its peers are probed.
+func (t *topology) rate(n *node, k probe.Kind) (sum float64) {
+	zone := len(t.zones[n.zone])
 	for _, m := range n.probes[k] {
-		sum += float64(m[mesh.SameZone].rate + m[mesh.OtherZone].rate)
+		sum += float64(m[mesh.SameZone].rate) * float64(zone-1)
+		sum += float64(m[mesh.OtherZone].rate) * float64(len(t.list)-zone)
 	}
 	return sum
 }

@@ -16,6 +16,7 @@ import (
 	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
 
@@ -98,8 +99,8 @@ type Round struct {
 	// Policies and Workloads are nil where Kubernetes does not provide them.
 	Policies  mesh.Policies
 	Workloads []mesh.Workload
-	// ToleratedLoss is that of diagnose.Input, with its default applied.
-	ToleratedLoss float64
+	// Tolerance is the loss that is no fault.
+	Tolerance probe.Tolerance
 	// IsPlainHosts is set for a mesh without Kubernetes and pods.
 	IsPlainHosts bool
 	// Panics has the value and the stack of each panic that Try has recovered from.

@@ -42,6 +42,7 @@ type cluster struct {
 	step time.Duration
 	// background and tolerated are shares of packets in each direction.
 	background, tolerated float64
+	toleratedZones        map[string]float64
 	// lose returns the share of an agent's requests to a target that a fault loses; nil for none.
 	lose func(a *generatedAgent, name string) float64
 	// deliver may change an update, and returns false if that is lost; nil for neither.
@@ -139,7 +140,8 @@ func (c *cluster) advance() *rules.Round {
 	standings := standing.Of(v)
 	c.faults.Begin(v, standings, c.now, nil)
 	c.faults.Observe(c.paths)
-	return &rules.Round{View: v, Now: c.now, Standings: standings, ToleratedLoss: c.tolerated}
+	return &rules.Round{View: v, Now: c.now, Standings: standings,
+		Tolerance: probe.Tolerance{Loss: c.tolerated, Zones: c.toleratedZones}}
 }
 
 func (c *cluster) round() []*finding.Candidate {

@@ -29,10 +29,22 @@ type agentRun struct {
 
 // harmlessShare is the share of requests that a service may lose. A request crosses the network twice, and a network at
 // the tolerated loss must stay well below the result.
-func (e *Evaluator) harmlessShare() float64 {
+func harmlessShare(tolerated float64) float64 {
 	const least = 0.005
-	return max(least, 3*e.ToleratedLoss)
+	return max(least, 3*tolerated)
 }
+
+// toleratedAt returns the highest tolerated loss of the zones that an endpoint is known to lead to, or 0.
+func (e *Evaluator) toleratedAt(p *endpoint) (share float64) {
+	for _, key := range p.route.To {
+		if i, isKnown := e.View.Find(key); isKnown {
+			share = max(share, e.toleratedFrom(i))
+		}
+	}
+	return share
+}
+
+func (e *Evaluator) toleratedFrom(agent int) float64 { return e.Tolerance.Of(e.View.Agent(agent).Zone) }
 
 // lossesOf returns the faults that the counts of a service show, the heaviest first.
 func (e *Evaluator) lossesOf(service string) []*loss.Fault {
@@ -125,7 +137,10 @@ func (c *counts) followAgents(v *mesh.View) {
 func (e *Evaluator) describeAgents() (in loss.Input, agents []loss.Sample) {
 	const timeout = 3 * time.Second
 	start := e.history.counts.start
-	in.Now, in.Harmless = e.Now.Sub(start).Seconds(), e.harmlessShare()
+	in.Now, in.Harmless = e.Now.Sub(start).Seconds(), harmlessShare(e.Tolerance.Loss)
+	for _, share := range e.Tolerance.Zones {
+		in.Harmless = min(in.Harmless, harmlessShare(share))
+	}
 	agents = make([]loss.Sample, e.View.Len())
 	zones, intervals := map[string]int32{}, []time.Duration{0}
 	for i := range agents {
@@ -174,7 +189,7 @@ func (e *Evaluator) addSamples(in *loss.Input, p *endpoint, agents []loss.Sample
 		in.Unplaced = max(in.Unplaced, e.faults.PartialShare(e.request(p, p.reports[0]).Failure))
 	}
 	protocol, address := groupOf(in, loss.Protocol, p.protocol()), groupOf(in, loss.Address, p.Address)
-	isForwarded := p.IsDNS() && p.isOutside()
+	isForwarded, tolerated := p.IsDNS() && p.isOutside(), e.toleratedAt(p)
 	for _, r := range p.reports {
 		s := agents[r.agent]
 		s.Series, s.Result, s.Explained, s.IsDown = &series[r.agent], r.Service, r.explainedShare, r.status == failed
@@ -182,6 +197,8 @@ func (e *Evaluator) addSamples(in *loss.Input, p *endpoint, agents []loss.Sample
 		if isForwarded { // twice, since the share is measured roughly
 			s.Explained = max(s.Explained, float32(2*e.countedShare(role.DNS, p, &e.View.Agent(r.agent).Agent)))
 		}
+		// A zone's usual loss counts like that of a known fault, so that it hides no lighter one elsewhere.
+		s.Explained += float32(max(harmlessShare(max(tolerated, e.toleratedFrom(r.agent)))-in.Harmless, 0))
 		in.Samples = append(in.Samples, s)
 	}
 }

@@ -251,3 +251,20 @@ func TestCounts_LeaveOutTheLossesOfAnAbsentEndpoint(t *testing.T) {
 	c.matrix.SetAbsences(mesh.Absences{}, c.now)
 	c.expectNone(3 * time.Minute)
 }
+
+func TestCounts_TolerateLossInOneZone(t *testing.T) {
+	inRack0 := func(a *generatedAgent) bool { return a.Source.Zone == "rack0" }
+	for _, tt := range []struct {
+		fault lossFunc
+		share float64
+		place string
+	}{{loses(0.1, "shop", onNode7), 0.1, "node7"}, {loses(0.4, "shop", inRack0), 0.5, "rack0"}} {
+		inClusters(t, tt.place, []int{12}, func(c *cluster) {
+			usual := loses(0.1, "", inRack0)
+			c.toleratedZones, c.lose = map[string]float64{"rack0": 0.05}, usual
+			c.expectNone(5 * time.Minute)
+			c.lose = func(a *generatedAgent, name string) float64 { return usual(a, name) + tt.fault(a, name) }
+			c.expectOne(tt.share, tt.place)
+		})
+	}
+}

@@ -34,21 +34,21 @@ func (e *Evaluator) discountChance(s *service) {
 
 // discountChanceAt takes the number of probes that each node has lost in a row.
 func (e *Evaluator) discountChanceAt(p *endpoint, inARow map[string]float64) {
-	usual := max(2*e.ToleratedLoss, meanShare(endpoints{p}.reports(well|lossy)))
+	usual, atEndpoint := meanShare(endpoints{p}.reports(well|lossy)), e.toleratedAt(p)
 	failures := p.count(unanswered)
 	for i := range p.reports {
 		r, a := &p.reports[i], &e.View.Agent(p.reports[i].agent).Agent
 		if r.share() == 0 {
 			continue
 		}
-		counted := e.countedShare(p.Service, p, a)
-		if r.status&unanswered != 0 && p.failsByChance(r, max(usual, counted), inARow[a.Node], failures) {
+		counted, tolerated := e.countedShare(p.Service, p, a), 2*max(atEndpoint, e.toleratedFrom(r.agent))
+		if r.status&unanswered != 0 && p.failsByChance(r, max(usual, counted, tolerated), inARow[a.Node], failures) {
 			r.status = lossy
 		}
 		switch {
 		case r.status == tainted && counted >= heavyLoss:
 			r.status = lossy
-		case r.status == lossy && chance.Excess(window*r.share(), window*2*e.ToleratedLoss) < chance.Significant:
+		case r.status == lossy && chance.Excess(window*r.share(), window*tolerated) < chance.Significant:
 			r.status = tainted
 		}
 	}

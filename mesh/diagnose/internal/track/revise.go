@@ -130,7 +130,7 @@ func (a *alert) refine(c *finding.Candidate, now time.Time) {
 		a.text, a.Paths, a.IsOneFamily = c.Render(), c.Paths, false
 	}
 	a.Confidence = max(a.Confidence, c.Confidence)
-	if c.Severity == causes.Critical { // it may have opened while only some probes had failed
+	if a.IsMilderThan(c) { // it may have opened while only some probes had failed, or as routine load
 		a.Severity = c.Severity
 	}
 	if knownHops(c.Walk) > knownHops(a.Walk) {

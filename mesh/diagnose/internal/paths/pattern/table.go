@@ -205,6 +205,8 @@ var table = []Rule{
 		Waiting(second).Needing(agentReports),
 	entry(AtQuality, repeatedOutages, measures(causes.Interrupted)).
 		Waiting(second).Needing(agentReports),
+	entry(AtQuality, distantNode, (*Pattern).IsDistant).
+		Waiting(3 * second).Needing(agentReports),
 	entry(AtQuality, alwaysLate, measures(causes.Late), isAlwaysLate).
 		Waiting(3 * second).Needing(ofCause),
 	entry(AtQuality, lateReplies, measures(causes.Late)).

@@ -195,6 +195,10 @@ var (
 		Possible: packetLoss.Possible}
 	connectionLoss = Rule{Kind: causes.PartialLoss, Title: "{loss} of new connections {scope} fail",
 		Possible: append(advice.Likely(advice.Masquerading), packetLoss.Possible...)}
+	distantNode = Rule{Kind: causes.HighLatency, Title: "Round trips {scope} have been long from the start",
+		Remediation: "If the node is at another site, give it a zone of its own: set its label " +
+			"topology.kubernetes.io/zone, or -zone on a plain host.",
+		Possible: highLatency.Possible}
 	alwaysLate  = Rule{Kind: causes.HighLatency, Title: highLatency.Title, Possible: highLatency.Possible}
 	lateReplies = Rule{Kind: causes.HighLatency, Title: "{loss} of replies {scope} are late",
 		Possible: highLatency.Possible}

@@ -97,6 +97,9 @@ func (in Input) Variant() finding.Variant {
 	if v.Proof < causes.Answered && v.Counted != "" {
 		out.Details |= finding.Counters
 	}
+	if p.IsDistant() {
+		out.Names = append(out.Names, "distant")
+	}
 	if p.Measured != nil {
 		out.Details |= finding.Share
 	}

@@ -1,0 +1,79 @@
+package paths
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/locate"
+)
+
+const (
+	// Latency keeps returning if it has so many episodes within returnWindow.
+	returning, returnWindow = 3, 30 * time.Minute
+	// episodeGap is the time without a candidate that ends an episode. One shorter than leastEpisode does not count.
+	episodeGap, leastEpisode = 20 * time.Second, 10 * time.Second
+)
+
+// Latencies remembers when each place was slow, to tell routine load from a fault. The zero value is empty.
+type Latencies struct {
+	places map[finding.Key]*episodes
+}
+
+// episodes are the times in which a place was slow.
+type episodes struct {
+	// began and observed are the first and the last slow reply of the latest one, and seen its last candidate.
+	began, observed, seen time.Time
+	// earlier are the ends of those before it.
+	earlier []time.Time
+}
+
+// expire forgets the places that have been healthy for long, and the nodes that are new machines.
+func (l *Latencies) expire(absences mesh.Absences, now time.Time) {
+	maps.DeleteFunc(l.places, func(_ finding.Key, e *episodes) bool { return now.Sub(e.seen) > returnWindow })
+	for node, a := range absences.Nodes {
+		if a.Phase == mesh.PhaseJoining {
+			delete(l.places, finding.NewKey(finding.Topic(locate.ScopeNode), node))
+		}
+	}
+}
+
+// severity returns that of a diagnosis of high latency. It goes by place, since votes and pooled counts may take turns.
+func (l *Latencies) severity(d *diagnosis, now time.Time) causes.Severity {
+	p, observed := d.Pattern, now
+	if p.IsDistant() {
+		return causes.Info
+	}
+	if p.Measured != nil { // such a suspect outlasts its late replies
+		observed = p.Measured.Last
+	}
+	place := finding.NewKey(finding.Topic(p.Scope), p.Stats.Names(p.Suspects())...)
+	if l.places == nil {
+		l.places = map[finding.Key]*episodes{}
+	}
+	e := cmp.Or(l.places[place], &episodes{})
+	l.places[place] = e
+	e.add(cmp.Or(p.Began, now), observed, now)
+	if e.observed.Sub(e.began) >= mesh.RoutineLoad || len(e.earlier)+1 >= returning {
+		return causes.Warning
+	}
+	return causes.Info
+}
+
+func (e *episodes) add(began, observed, now time.Time) {
+	if now.Sub(e.seen) > episodeGap && began.After(e.observed) {
+		if e.observed.Sub(e.began) >= leastEpisode {
+			e.earlier = append(e.earlier, e.observed)
+		}
+		e.earlier = slices.DeleteFunc(e.earlier, func(end time.Time) bool { return now.Sub(end) > returnWindow })
+		e.began = began
+	}
+	e.seen = now
+	if observed.After(e.observed) {
+		e.observed = observed
+	}
+}
