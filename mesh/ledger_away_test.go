@@ -48,3 +48,20 @@ func TestLedger_AnAbsenceSplitsABatch(t *testing.T) {
 		t.Errorf("got %+v, want 5 sent at both ends", nodes)
 	}
 }
+
+func TestServiceTotals_CountNothingOfAnAbsence(t *testing.T) {
+	c := newCluster(t, 3)
+	for n := range uint32(4) {
+		now := epoch.Add(time.Duration(n) * time.Second)
+		if n == 2 {
+			c.matrix.SetAbsences(inMaintenance("node1"), now)
+		}
+		row := c.row(testAgent(1, Pod, 0), nil, nil)
+		row.Sequence = uint64(n + 1)
+		row.Services = []probe.Service{{Name: "dns", Counts: probe.ServiceCounts{Sent: n + 1, Lost: n}}}
+		c.put(row, now)
+	}
+	if got := c.matrix.View(epoch).ServiceTotals()[ProbedService{Name: "dns"}]; got.Sent != 1 || got.Lost != 1 {
+		t.Errorf("got %+v, want only the probe before the absence", got)
+	}
+}

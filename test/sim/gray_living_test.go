@@ -117,3 +117,20 @@ func TestGrayFaults_AreNotSeenInLiveMigrations(t *testing.T) {
 	}
 	d.live(time.Minute)
 }
+
+func TestGrayFaults_ToleratedLossStaysQuietInBatches(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	zones := map[string]float64{"zone3": 0.01}
+	d := startedWith(t, Config{Nodes: 8, Zones: 4, ToleratedZones: zones}, remoteZone(0.01))
+	d.toleratedZones = zones
+	d.live(time.Minute)
+	for range 12 {
+		d.joinOne()
+	}
+	d.live(2 * time.Minute)
+	for node := range 12 {
+		d.leaveWithGoodbye(node)
+	}
+	d.live(3 * time.Minute)
+}

@@ -13,6 +13,7 @@ import (
 // census has the weights of some agents by node, and their sums.
 type census struct {
 	nodes          *topology
+	has            func(node int) bool
 	byNode, byZone []weights
 	all            weights
 }
@@ -20,34 +21,31 @@ type census struct {
 // peerWeights are the sums of the weights of a node's peers, by their distance.
 type peerWeights [mesh.Distances]weights
 
-func (t *topology) censusOf(byNode []weights) census {
-	c := census{nodes: t, byNode: byNode, byZone: make([]weights, len(t.zones))}
-	for n, of := range t.list {
-		for network, w := range byNode[n] {
-			c.byZone[of.zone][network] += w
-			c.all[network] += w
+func (t *topology) censusOf(byNode []weights, has func(node int) bool) census {
+	c := census{nodes: t, has: has, byNode: byNode, byZone: make([]weights, len(t.zones))}
+	for z, zone := range t.zones {
+		for _, n := range zone {
+			if has(n) {
+				c.byZone[z].add(byNode[n], 1)
+			}
 		}
+		c.all.add(c.byZone[z], 1)
 	}
 	return c
 }
 
-func (c *census) around(n int) (peers peerWeights) {
-	for network, zone := range c.byZone[c.nodes.list[n].zone] {
-		peers[mesh.SameZone][network] = zone - c.byNode[n][network]
-		peers[mesh.OtherZone][network] = c.all[network] - zone
+func (c *census) around(n int) peerWeights {
+	near, far := c.byZone[c.nodes.list[n].zone], c.all
+	far.add(near, -1)
+	if c.has(n) {
+		near.add(c.byNode[n], -1)
 	}
-	return peers
+	return peerWeights{mesh.SameZone: near, mesh.OtherZone: far}
 }
 
 // peersOf weighs the peers of a place since a moment.
 func (s *search) peersOf(m matcher, since float64) census {
-	byNode := make([]weights, s.size)
-	for n := range byNode {
-		if m[n].isPeer {
-			byNode[n] = s.weightsOf(n, since)
-		}
-	}
-	return s.nodes.censusOf(byNode)
+	return s.nodes.censusOf(s.weightsSince(since), func(n int) bool { return m[n].isPeer && !s.isTaken[n] })
 }
 
 // packets returns how many packets a second that the log would show the place has had since a moment. A node's probes
@@ -59,8 +57,8 @@ func (s *search) packets(p Place, since float64) (c counts) {
 	m := p.matcher(s.size)
 	all, probed := s.peersOf(m, withoutGaps), s.peersOf(m, since)
 	for n, of := range s.nodes.list {
-		if m[n].isNode {
-			s.addPackets(&c, of, s.weightsOf(n, since), all.around(n), probed.around(n))
+		if m[n].isNode && !s.isTaken[n] {
+			s.addPackets(&c, of, probed.byNode[n], all.around(n), probed.around(n))
 		}
 	}
 	return c
@@ -83,7 +81,7 @@ func (s *search) addPackets(c *counts, n *node, own weights, all, probed peerWei
 // nodePackets is packets for one node without gaps, in constant time.
 func (s *search) nodePackets(n int) (c counts) {
 	peers := s.peers.around(n)
-	s.addPackets(&c, s.nodes.list[n], s.weightsOf(n, withoutGaps), peers, peers)
+	s.addPackets(&c, s.nodes.list[n], s.peers.byNode[n], peers, peers)
 	return c
 }
 
@@ -179,8 +177,9 @@ func (s *search) betweenOtherZones(p Place, from float64) float64 {
 		}
 	}
 	var all, own counts
+	probed := s.weightsSince(from)
 	for n, of := range s.nodes.list {
-		w, far := s.weightsOf(n, from), peerWeights{mesh.OtherZone: s.peers.around(n)[mesh.OtherZone]}
+		w, far := probed[n], peerWeights{mesh.OtherZone: s.peers.around(n)[mesh.OtherZone]}
 		s.addPackets(&all, of, w, far, far)
 		if m[n].isNode {
 			s.addPackets(&own, of, w, far, far)

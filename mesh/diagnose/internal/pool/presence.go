@@ -72,23 +72,40 @@ const withoutGaps = math.MaxFloat64
 // weights has a number for each network of a node, or their sums.
 type weights [mesh.Networks]float64
 
-// weightsOf returns the part of the time since a moment in which each agent of a node was probed.
-func (s *search) weightsOf(n int, since float64) (w weights) {
-	if s.isTaken[n] || s.isDeferred(n) {
-		return w
+func (w *weights) add(other weights, times float64) {
+	w[mesh.Pod] += times * other[mesh.Pod]
+	w[mesh.Host] += times * other[mesh.Host]
+}
+
+// weightsSince returns, by node, the part of the time since a moment in which each agent of the pass was probed.
+func (s *search) weightsSince(since float64) []weights {
+	const kept = 16
+	list, isKnown := s.weighed[since]
+	if isKnown {
+		return list
 	}
-	for network := range w {
-		w[network] = s.nodes.list[n].agents[network].share(max(since, s.begins), s.now)
+	list = make([]weights, s.size)
+	for n, of := range s.nodes.list {
+		for network := range of.agents {
+			if !s.isDeferred(n) {
+				list[n][network] = of.agents[network].share(max(since, s.begins), s.now)
+			}
+		}
 	}
-	return w
+	if s.weighed == nil || len(s.weighed) == kept {
+		s.weighed = map[float64][]weights{}
+	}
+	s.weighed[since] = list
+	return list
 }
 
 // nodeWeights returns the mean weight of each node's agents.
 func (s *search) nodeWeights(since float64) []float64 {
-	list := make([]float64, s.size)
-	for n := range list {
-		w, whole := s.weightsOf(n, since), s.weightsOf(n, withoutGaps)
-		list[n] = (w[mesh.Pod] + w[mesh.Host]) / max(whole[mesh.Pod]+whole[mesh.Host], 1)
+	list, whole := make([]float64, s.size), s.weightsSince(withoutGaps)
+	for n, w := range s.weightsSince(since) {
+		if !s.isTaken[n] {
+			list[n] = (w[mesh.Pod] + w[mesh.Host]) / max(whole[n][mesh.Pod]+whole[n][mesh.Host], 1)
+		}
 	}
 	return list
 }

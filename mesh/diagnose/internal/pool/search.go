@@ -30,6 +30,8 @@ type search struct {
 	// peers has the agents that all rests on, and tolerated is the tolerance of the present pass.
 	peers     census
 	tolerated float64
+	// weighed caches the results of weightsSince.
+	weighed map[float64][]weights
 	// found are the places that have claimed events, and fits is how many more may be fitted.
 	found []*rise
 	fits  int

@@ -63,6 +63,7 @@ func (s *search) deferAbove(tolerated float64) {
 	if len(s.passes()) == 1 {
 		return
 	}
+	s.weighed = nil
 	for i := range s.events {
 		e := &s.events[i]
 		if e.marks&deferred != 0 {

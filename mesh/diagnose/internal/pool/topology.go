@@ -41,7 +41,7 @@ type machine struct {
 	// probes is by kind of probe, sort of path and distance. The rates are those of one path.
 	probes [probe.CountedKinds][pathSorts][mesh.Distances]meter
 	isRead [mesh.Networks]bool
-	// peak is its highest rate of probes with one peer, and observed when the misses of an agent last counted.
+	// peak is its highest recent rate of probes with one peer, and observed when the misses of an agent last counted.
 	peak, observed float64
 	// nearest is by kind of path, see Pool.noteDistance.
 	nearest [mesh.PathKinds]time.Duration
@@ -156,7 +156,7 @@ func (t *topology) count(in *Input, elapsed, now float64) (isOutdated []bool) {
 			counted[n][in.View.Agent(i).Network&1] = 1
 		}
 	}
-	peers := t.censusOf(counted)
+	peers := t.censusOf(counted, func(int) bool { return true })
 	for i, n := range t.ofAgent {
 		totals := in.View.Probes(i, in.Family)
 		t.list[n].count(in.View.Agent(i).Network&1, &totals, peers.around(int(n)), elapsed, now)
@@ -169,6 +169,7 @@ func (t *topology) count(in *Input, elapsed, now float64) (isOutdated []bool) {
 		if isOutdated[i] || rate > n.peak && isSteady {
 			n.peak = rate
 		}
+		n.peak -= max(n.peak-rate, 0) * min(elapsed/window, 1) // a cluster that grows slowly outdates nothing
 	}
 	return isOutdated
 }
