@@ -73,6 +73,7 @@ func (c *Cluster) Diagnose() []diagnose.Finding {
 	v := c.View()
 	found := s.diagnosis.Round(diagnose.Input{
 		View: v, Now: v.Generated, Nodes: s.status.Facts, Unstarted: s.status.Unstarted,
+		ToleratedLoss: c.cfg.ToleratedLoss, ToleratedZones: c.cfg.ToleratedZones,
 	})
 	c.Recheck(s.diagnosis.Rechecks())
 	s.findings = slices.DeleteFunc(found, func(f diagnose.Finding) bool { return f.ClosedAt != nil })

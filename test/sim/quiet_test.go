@@ -36,7 +36,8 @@ func (d *doctor) live(length time.Duration) {
 		v := d.View()
 		d.rounds++
 		d.Recheck(d.tracker.Rechecks())
-		for _, f := range d.tracker.Round(diagnose.Input{View: v, Now: v.Generated}) {
+		in := diagnose.Input{View: v, Now: v.Generated, ToleratedZones: d.toleratedZones}
+		for _, f := range d.tracker.Round(in) {
 			if !d.said[f.Summary] {
 				d.said[f.Summary] = true
 				d.t.Errorf("after %v: %s/%s %v: %s", d.Now(), f.Kind, f.Cause, f.Location.Nodes, f.Summary)
