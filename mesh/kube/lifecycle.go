@@ -40,7 +40,7 @@ func lifecycleOf(nodes map[string]Node, pods []Pod, isCurrent bool) *lifecycle.C
 				BootID: n.bootID, NoLoadBalancer: n.NoLoadBalancer, PodCIDRs: n.PodCIDRs, Labels: n.labels,
 			},
 			Zone: n.Zone, IsStarting: n.isStarting, Created: n.created, Announced: n.announced,
-			ReadyChanged: n.readyChanged, Heartbeat: n.readyPosted,
+			ReadyChanged: n.readyChanged, IsShuttingDown: n.isShuttingDown,
 		}
 	}
 	if pods != nil {

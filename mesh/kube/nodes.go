@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -39,9 +40,9 @@ type Node struct {
 	Heartbeat time.Time
 
 	// These are as in lifecycle.Node.
-	bootID                                        string
-	isStarting                                    bool
-	created, announced, readyChanged, readyPosted time.Time
+	bootID                           string
+	isStarting, isShuttingDown       bool
+	created, announced, readyChanged time.Time
 
 	// These decide whether a DaemonSet runs a pod on the node.
 	name     string
@@ -134,7 +135,8 @@ func readNode(obj any) (string, Node) {
 		switch c.Type {
 		case corev1.NodeReady:
 			out.NotReady, out.Lost = c.Status != corev1.ConditionTrue, c.Status == corev1.ConditionUnknown
-			out.readyChanged, out.readyPosted = c.LastTransitionTime.Time, c.LastHeartbeatTime.Time
+			out.readyChanged = c.LastTransitionTime.Time
+			out.isShuttingDown = out.NotReady && strings.Contains(c.Message, "node is shutting down")
 		case corev1.NodeNetworkUnavailable:
 			out.isStarting = out.isStarting || c.Status == corev1.ConditionTrue
 		case NetworkReady:

@@ -24,9 +24,11 @@ type Node struct {
 	Zone string
 	// IsStarting is set while a condition or a taint says that its network is not set up.
 	IsStarting bool
-	Created    time.Time
-	// ReadyChanged and Heartbeat are the times of the condition Ready.
-	ReadyChanged, Heartbeat time.Time
+	// IsShuttingDown is set during the kubelet's graceful node shutdown.
+	IsShuttingDown bool
+	Created        time.Time
+	// ReadyChanged is when the condition Ready last changed.
+	ReadyChanged time.Time
 	// Announced is when it was cordoned or marked for removal; zero if that is not recorded.
 	Announced time.Time
 }

@@ -9,9 +9,9 @@ import (
 // The reasons of absences.
 const (
 	reasonNew        = "it is new, and its network is not known to work yet"
-	reasonBooted     = "it has restarted, and its network is not known to work yet"
+	reasonBooted     = "it is starting, and its network is not known to work yet"
 	reasonCordoned   = "it was cordoned, and then its agents fell silent"
-	reasonShutDown   = "its agents shut down, and it is not ready"
+	reasonShutDown   = "it was shut down in order"
 	reasonRemoval    = "it was marked for removal, and then its agents fell silent"
 	reasonDeleted    = "its Node was deleted"
 	reasonPodDeleted = "its pod is being deleted"
@@ -25,6 +25,9 @@ type state struct {
 	// up is since when an absent node is known to run and be Ready, and settled when its network should work. Both are
 	// zero until then.
 	up, settled time.Time
+	// stopped is when it last stopped during the absence, and hasRun is set if it has run since.
+	stopped time.Time
+	hasRun  bool
 	// isPlanned is set if the node was healthy at some time under its present cordon or taint.
 	isPlanned bool
 	// spent is the time of its recent absences, so that a node that keeps stopping reaches its limit too.
@@ -39,16 +42,18 @@ type observation struct {
 	now time.Time
 	// Node is the zero value, which is Ready, if Kubernetes does not list it.
 	*Node
+	// isCurrent is false while the API server does not answer.
+	isCurrent bool
 	// isHealthy is set if its agents report, and neither a finding nor most peers say that it is broken.
 	isHealthy bool
-	// isStopped is set if its agents have fallen silent, and saidGoodbye if all of them left on purpose.
-	isStopped, saidGoodbye bool
+	// isStopped is set if its agents have fallen silent or are about to, and isShutDown if that happened in order.
+	isStopped, isShutDown bool
 	// hasBooted is set in the one step that finds a new boot.
 	hasBooted bool
-	// hasFinding is set while a finding blames the node.
+	// hasFinding is set while a finding blames the node, or if one did when its agents stopped.
 	hasFinding bool
-	// heartbeat is when its kubelet last posted a status, and restarted when an agent last started.
-	heartbeat, restarted time.Time
+	// restarted is when an agent last started.
+	restarted time.Time
 	// firstRuns and allRun are since when one and all of its agents have run during the absence; zero if they do not.
 	firstRuns, allRun time.Time
 	// turn is how long agents take to probe each path once.
@@ -71,12 +76,14 @@ func resumed(n *Node, l Limits, now time.Time) (s state) {
 	s.isPlanned = n.isAnnounced() && (!n.NotReady || !n.Announced.After(n.ReadyChanged))
 	changed := notAfter(n.ReadyChanged, now)
 	switch {
-	case n.Lost:
+	case n.Lost, n.IsShuttingDown:
 		s.spent = now.Sub(changed)
 	case now.Sub(n.Created) < l.Join && (!n.isReady() || now.Sub(changed) < max(startLimit, l.Settle)):
 		s.begin(mesh.PhaseJoining, reasonNew, notAfter(n.Created, now), l.Join)
+	case n.NotReady && s.isPlanned:
+		s.begin(mesh.PhaseJoining, reasonBooted, changed, l.Join)
 	case n.NotReady:
-		s.spent = now.Sub(changed)
+		s.begin(mesh.PhaseJoining, reasonBooted, changed, min(l.Join, startLimit))
 	case now.Sub(n.ReadyChanged) < l.Settle:
 		s.begin(mesh.PhaseJoining, reasonBooted, changed, l.Settle)
 	}
@@ -87,6 +94,7 @@ func resumed(n *Node, l Limits, now time.Time) (s state) {
 func (s *state) begin(phase mesh.Phase, reason string, at time.Time, limit time.Duration) {
 	s.Absence = mesh.Absence{Phase: phase, Reason: reason, Since: at, Until: at.Add(limit)}
 	s.limit, s.up, s.settled, s.isOverdue = s.Until, time.Time{}, time.Time{}, false
+	s.stopped, s.hasRun = at, false
 }
 
 // step makes the transitions that an observation causes.
@@ -101,10 +109,11 @@ func (s *state) step(o *observation, l Limits) {
 
 // serve decides whether an absence begins.
 func (s *state) serve(o *observation, l Limits) {
-	s.isPlanned = o.isAnnounced() && (s.isPlanned || o.isHealthy)
+	wasPlanned := s.isPlanned
+	s.isPlanned = o.isAnnounced() && (wasPlanned || o.isHealthy)
 	if o.isHealthy && !o.isStopped {
 		s.isOverdue = false
-		if !o.isAnnounced() || o.now.Sub(s.ended) >= l.Maintenance {
+		if s.isPlanned && !wasPlanned || o.now.Sub(s.ended) >= l.Maintenance {
 			s.spent = 0
 		}
 	}
@@ -125,7 +134,9 @@ func (s *state) stop(o *observation, l Limits) {
 		s.begin(mesh.PhaseLeaving, reasonRemoval, o.now, l.Leave-s.spent)
 	case s.isPlanned:
 		s.begin(mesh.PhaseMaintenance, reasonCordoned, o.now, l.Maintenance-s.spent)
-	case o.saidGoodbye && o.NotReady:
+	case o.isShutDown && o.hasFinding:
+		s.isOverdue = true
+	case o.isShutDown:
 		s.begin(mesh.PhaseMaintenance, reasonShutDown, o.now, l.Maintenance-s.spent)
 	}
 }
@@ -148,14 +159,19 @@ func (s *state) await(o *observation, l Limits) {
 
 // followReturn notes how far the node has come up.
 func (s *state) followReturn(o *observation, l Limits) {
+	stopsAgain := s.hasRun && o.isStopped && o.isAnnounced()
+	if stopsAgain {
+		s.stopped = o.now
+	}
+	s.hasRun = !o.isStopped
 	isJoining := s.Phase == mesh.PhaseJoining
 	if !isJoining && !o.isStopped && o.restarted.Before(s.Since) && o.now.Sub(s.Since) < briefSilence {
 		s.settled = notAfter(s.settled, o.now) // it never stopped
 		return
 	}
-	// A dead node is still Ready for a while, so that alone is no sign of life.
-	isAlive := isJoining || !o.firstRuns.IsZero() || !o.heartbeat.Before(s.Since) || !o.isAnnounced()
-	if !isAlive || !o.isReady() {
+	// A Node stays Ready only while its kubelet runs, unless the API server is away.
+	isAlive := isJoining || o.isCurrent || !o.firstRuns.IsZero()
+	if stopsAgain || !isAlive || !o.isReady() {
 		s.up, s.settled = time.Time{}, time.Time{}
 		return
 	}

@@ -49,11 +49,15 @@ func TestState_BoundsWhatACordonExcuses(t *testing.T) {
 		"keeps stopping": {func(d time.Duration, o *observation) {
 			o.isStopped = d%(5*time.Minute) >= time.Minute
 		}, DefaultMaintenance},
+		"keeps shutting down without a cordon": {func(d time.Duration, o *observation) {
+			o.isStopped = d%(5*time.Minute) >= time.Minute
+			o.Cordoned, o.isShutDown = false, o.isStopped
+		}, DefaultMaintenance},
 		"stops once an hour": {func(d time.Duration, o *observation) {
 			o.isStopped = d%time.Hour >= 50*time.Minute
 		}, 40 * time.Minute},
-		"its kubelet still posts": {func(d time.Duration, o *observation) {
-			o.isStopped, o.heartbeat = d > 0, o.now
+		"stays Ready": {func(d time.Duration, o *observation) {
+			o.isStopped, o.isCurrent = d > 0, true
 		}, startLimit},
 	} {
 		if got := excusedFor(tt.change); got != tt.want {
@@ -70,7 +74,7 @@ func TestState_NoSignalRenewsTheLimitOfASilentNode(t *testing.T) {
 			for _, flag := range []*bool{&facts.Cordoned, &facts.Leaving, &facts.NotReady, &facts.Lost} {
 				*flag = *flag != (random.IntN(300) == 0)
 			}
-			o.NodeFacts, o.isStopped, o.saidGoodbye = facts, elapsed > 0, saidGoodbye
+			o.NodeFacts, o.isStopped, o.isShutDown = facts, elapsed > 0, saidGoodbye
 		})
 		if got > DefaultMaintenance {
 			t.Errorf("seed %d: excused for %v", seed, got)

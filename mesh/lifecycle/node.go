@@ -13,11 +13,12 @@ type node struct {
 	// listed is its Node, if isListed.
 	listed    Node
 	isListed  bool
-	heartbeat time.Time
 	hasBooted bool
 	// wasDown is set once it was silent and NotReady, until it reports again.
 	wasDown bool
-	agents  [mesh.Networks]agent
+	// hadFinding is whether it was blamed when an agent last ran.
+	hadFinding bool
+	agents     [mesh.Networks]agent
 }
 
 // agent is what the tracker remembers of a node's agent in one network.
@@ -99,11 +100,8 @@ func (n *node) isHeard() bool {
 }
 
 // list takes the node's latest Node.
-func (n *node) list(next *Node, now time.Time) {
+func (n *node) list(next *Node) {
 	n.hasBooted = n.listed.BootID != "" && next.BootID != n.listed.BootID
-	if !next.Heartbeat.Equal(n.listed.Heartbeat) {
-		n.heartbeat = now
-	}
 	n.listed, n.isListed = *next, true
 }
 
@@ -133,34 +131,40 @@ func (n *node) followAgents(p *paths) {
 }
 
 // observe returns the input of the node's next transition.
-func (n *node) observe(p *paths) observation {
+func (n *node) observe(p *paths, isCurrent bool) observation {
 	o := observation{
-		now: p.view.Generated, Node: &n.listed, hasBooted: n.hasBooted, heartbeat: n.heartbeat,
-		hasFinding: p.isBlamed[n.name], turn: p.turn, paths: nodePaths{p, n},
+		now: p.view.Generated, Node: &n.listed, isCurrent: isCurrent, hasBooted: n.hasBooted,
+		restarted: later(n.agents[mesh.Pod].started, n.agents[mesh.Host].started), turn: p.turn, paths: nodePaths{p, n},
 	}
-	var live, left, silent int
-	isBroken := o.hasFinding
-	for i := range n.agents {
-		a := &n.agents[i]
-		o.restarted = later(o.restarted, a.started)
-		isBroken = isBroken || a.failing > 0 && 2*a.failing >= p.reportingNodes
-		switch {
-		case a.isLive():
-			live++
-		case a.report == mesh.ReportLeft:
-			left++
-		case a.member != nil, a.hasRunningPod():
-			silent++
-		}
+	live, left, silent := n.countAgents()
+	if live > 0 {
+		n.hadFinding = p.isBlamed[n.name]
 	}
-	o.isHealthy = silent == 0 && !isBroken
-	o.saidGoodbye = left > 0 && live+silent == 0 && !n.hasLostItsPods()
-	// A node that is removed may lose its pods before its host. A cordoned one with a live agent still runs.
-	o.isStopped = o.saidGoodbye || silent > 0 && (live == 0 || n.listed.Leaving)
+	o.hasFinding = n.hadFinding || p.isBlamed[n.name]
+	failing := max(n.agents[mesh.Pod].failing, n.agents[mesh.Host].failing)
+	o.isHealthy = silent == 0 && !o.hasFinding && 2*failing < max(p.reportingNodes, 1)
+	saidGoodbye := left > 0 && live+silent == 0 && !n.hasLostItsPods()
+	// The kubelet may end the CNI's pod before those of the agents.
+	o.isShutDown = n.listed.IsShuttingDown || saidGoodbye && n.listed.NotReady
+	o.isStopped = o.isShutDown || saidGoodbye || silent > 0 && live == 0
 	if n.Phase != mesh.PhaseServing {
 		o.firstRuns, o.allRun = n.runsSince(o.now)
 	}
 	return o
+}
+
+func (n *node) countAgents() (live, left, silent int) {
+	for i := range n.agents {
+		switch a := &n.agents[i]; {
+		case a.isLive():
+			live++
+		case a.report == mesh.ReportLeft:
+			left++
+		case a.member != nil, a.hasRunningPod(), a.pod != nil && n.listed.Lost:
+			silent++
+		}
+	}
+	return live, left, silent
 }
 
 // hasLostItsPods reports whether the agents were taken off a node that stays, as by a new nodeSelector.
@@ -175,7 +179,7 @@ func (n *node) runsSince(now time.Time) (first, all time.Time) {
 	for i := range n.agents {
 		a, since := &n.agents[i], now
 		switch {
-		case !a.started.Before(n.Since):
+		case !a.started.Before(n.stopped):
 			since = a.started
 		case !a.isLive():
 			isComplete = isComplete && !a.isExpected()

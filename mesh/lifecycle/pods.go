@@ -94,13 +94,13 @@ func (t *Tracker) unjoined(now time.Time) (probed []mesh.Agent, owed []mesh.Memb
 	for _, n := range t.nodes {
 		for i := range n.agents {
 			a := &n.agents[i]
-			isMissing := t.isMissing(a) && now.Sub(later(a.started, t.started)) >= enrolLimit
+			isMissing := t.isMissing(a) && (n.listed.Lost || now.Sub(later(a.started, t.started)) >= enrolLimit)
 			switch model := models[i]; {
 			case isMissing && model.fits(a.pod, now):
 				probed = append(probed, a.succeed(model.agentOf(a.pod, t.status.Zones[n.name])))
 			case n.isOverdue && a.report == mesh.ReportLeft && a.pod != nil:
 				probed = append(probed, a.succeed(a.member.Agent))
-			case a.member == nil && a.hasRunningPod() && now.After(a.pod.Due):
+			case a.member == nil && a.pod != nil && (n.listed.Lost || a.hasRunningPod() && now.After(a.pod.Due)):
 				unknown := mesh.Agent{Name: a.pod.Name, Key: a.pod.Key}
 				owed = append(owed, mesh.Member{Agent: unknown, Life: mesh.Dead, Since: a.started})
 			}

@@ -132,7 +132,7 @@ func (t *Tracker) readNodes(c *Cluster, now time.Time, news *News) {
 		default:
 			n = &node{name: name, state: resumed(&listed, t.limits, now)}
 		}
-		n.list(&listed, now)
+		n.list(&listed)
 		t.nodes[name] = n
 	}
 	for name, n := range t.nodes {
@@ -244,7 +244,7 @@ func (t *Tracker) stepNodes(p *paths) map[string]mesh.Absence {
 	step := func(n *node) {
 		if n.Phase != mesh.PhaseGone {
 			n.followAgents(p)
-			o := n.observe(p)
+			o := n.observe(p, t.cluster.IsCurrent)
 			n.step(&o, t.limits)
 			n.hasBooted = false
 			t.isBusy = t.isBusy || n.isPlanned || n.Phase != mesh.PhaseServing

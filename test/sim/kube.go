@@ -93,7 +93,6 @@ func (k *apiServer) boot(node int, ready corev1.ConditionStatus) {
 	k.setReady(node, ready)
 }
 
-// setReady writes the condition. Unknown comes from the node controller, which leaves the heartbeat as it is.
 func (k *apiServer) setReady(node int, status corev1.ConditionStatus) {
 	k.edit(node, func(n *corev1.Node) {
 		if n.Status.Conditions == nil {
@@ -103,9 +102,7 @@ func (k *apiServer) setReady(node int, status corev1.ConditionStatus) {
 		if ready.Status != status {
 			ready.Status, ready.LastTransitionTime = status, k.now()
 		}
-		if status != corev1.ConditionUnknown {
-			ready.LastHeartbeatTime = k.now()
-		}
+		ready.Message = ""
 	})
 }
 
@@ -155,6 +152,12 @@ func setTaint(n *corev1.Node, taint corev1.Taint, isOn bool) {
 	if isOn {
 		n.Spec.Taints = append(n.Spec.Taints, taint)
 	}
+}
+
+// BeginShutdown does what a kubelet does first in a graceful node shutdown.
+func (c *Cluster) BeginShutdown(node int) {
+	c.api.setReady(node, corev1.ConditionFalse)
+	c.api.edit(node, func(n *corev1.Node) { n.Status.Conditions[0].Message = "node is shutting down" })
 }
 
 // DeleteNode removes a Node and its pods from Kubernetes.

@@ -30,6 +30,14 @@ func (o *onCall) drain(withGoodbye bool) {
 	o.PowerOff(1, withGoodbye)
 }
 
+// restartServer discounts the first seconds of the new server, in which it knows nothing.
+func (o *onCall) restartServer() {
+	samples := o.samples
+	o.RestartServer()
+	o.pass(15 * time.Second)
+	o.samples = samples
+}
+
 func joins(how Startup) func(*onCall) {
 	return func(o *onCall) {
 		node := o.NewNode()
@@ -80,6 +88,28 @@ var routineEvents = map[string]func(*onCall){
 		o.pass(35 * time.Second)
 		o.Boot(1, lateCNI)
 	},
+	"shutdown_ends_the_CNI_first": func(o *onCall) {
+		o.BeginShutdown(1)
+		o.Break("routes", PodNetworkDown(1))
+		o.pass(10 * time.Second)
+		o.PowerOff(1, true)
+		o.pass(time.Minute)
+		o.Heal("routes")
+		o.Boot(1, lateCNI)
+	},
+	"two_reboots": func(o *onCall) {
+		o.drain(false)
+		o.pass(time.Minute)
+		o.Boot(1, lateRoutes)
+		o.pass(20 * time.Second)
+		o.PowerOff(1, false)
+		o.pass(time.Minute)
+		o.Boot(1, lateRoutes)
+	},
+	"server_restarts_while_it_boots": func(o *onCall) {
+		reboots(false, time.Minute, lateCNI)(o)
+		o.restartServer()
+	},
 	"deleted_while_it_runs": func(o *onCall) {
 		o.DeleteNode(1)
 		o.Break("routes", PodNetworkDown(1))
@@ -116,9 +146,7 @@ var routineEvents = map[string]func(*onCall){
 		o.pass(time.Minute)
 		o.Join(o.NewNode(), lateCNI)
 		o.pass(10 * time.Second)
-		o.RestartServer()
-		o.pass(15 * time.Second)
-		o.samples = [probe.States]int{} // a new server knows nothing
+		o.restartServer()
 		o.pass(45 * time.Second)
 		o.wantPhase(1, mesh.PhaseMaintenance)
 		o.Boot(1, lateCNI)
@@ -216,7 +244,22 @@ var unexcusedFaults = map[string]func(*onCall){
 		o.Cordon(1, true)
 		o.RestartServer()
 		o.pass(time.Second)
-		o.wantNamed(4*promptly, 1)
+		o.wantNamed(promptly, 1)
+	},
+	"shut_down_after_a_fault": func(o *onCall) {
+		o.Break("fault", PodNetworkDown(1))
+		o.wantNamed(promptly, 1)
+		o.drain(true)
+	},
+	"cordoned_and_cut_off_but_Ready": func(o *onCall) {
+		o.Cordon(1, true)
+		o.Break("fault", CutNode(1))
+		o.wantNamed(2*time.Minute+promptly, 1)
+	},
+	"tainted_with_a_dead_agent": func(o *onCall) {
+		o.Taint(1, true)
+		o.Kill(o.Agent(o.Place(1, mesh.Pod)))
+		o.wantNamed(promptly, 1)
 	},
 	"taint_withdrawn": func(o *onCall) {
 		o.Taint(1, true)
