@@ -77,7 +77,7 @@ func hasLeft(r *rules.Round, node string) bool {
 	}
 	for network := range mesh.Network(mesh.Networks) {
 		i, isKnown := r.View.Find(mesh.Key{Node: node, Network: network})
-		if isKnown && !r.Standings.Agents[i].Has(standing.Left) {
+		if isKnown && !isRetired(r.View, i) {
 			return false
 		}
 	}
