@@ -17,7 +17,7 @@ import (
 // onCall watches a cluster with Kubernetes as an operator does: by its findings, its verdict and its alerts.
 type onCall struct {
 	*lab
-	// found are the open findings that are more than info.
+	// found are the open findings that fire an alert.
 	found []diagnose.Finding
 	// broken are the nodes that findings and alerts may name. Any other one fails the test.
 	broken []string
@@ -57,12 +57,13 @@ func (o *onCall) complain(text string) {
 func (o *onCall) pass(d time.Duration) {
 	o.t.Helper()
 	isHealthy := func(node string) bool { return !slices.Contains(o.broken, node) }
+	isRoutine := func(f diagnose.Finding) bool { return f.IsRoutine() }
 	for end := o.Now() + d; o.Now() < end; {
 		for range samplesPerSecond {
 			o.Run(time.Second / samplesPerSecond)
 			o.samples[verdict.Of(o.View(), o.found).State]++
 		}
-		o.found = slices.DeleteFunc(slices.Clone(o.Diagnose()), func(f diagnose.Finding) bool { return !f.Counts() })
+		o.found = slices.DeleteFunc(slices.Clone(o.Diagnose()), isRoutine)
 		for _, f := range o.found {
 			if o.broken == nil || slices.ContainsFunc(f.Location.Blamed(), isHealthy) {
 				o.complain(f.Title)
