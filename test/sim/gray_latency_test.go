@@ -179,3 +179,36 @@ func TestTolerance_AppliesToOneZone(t *testing.T) {
 		})
 	}
 }
+
+func TestLatency_IsNotTakenForDistance(t *testing.T) {
+	slowed := func(where Fault) Fault {
+		return func(p *Packet) (v Verdict) {
+			if !p.Row && where(p).Drop {
+				v.Delay = 100 * time.Millisecond
+			}
+			return v
+		}
+	}
+	for name, play := range map[string]func(*onCall) (node int){
+		"after_a_reboot": func(o *onCall) int {
+			o.drain(true)
+			o.pass(70 * time.Second)
+			o.Boot(1, Startup{})
+			o.Break("fault", slowed(CutNode(1)))
+			return 1
+		},
+		"of_a_new_node's_pods": func(o *onCall) int {
+			node := o.NewNode()
+			o.Break("fault", slowed(PodNetworkDown(node)))
+			o.Join(node, Startup{})
+			return node
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			long.Only(t)
+			t.Parallel()
+			o := living(t, Config{Nodes: 5, Zones: 1})
+			o.wantNamed(mesh.RoutineLoad+time.Minute, play(o))
+		})
+	}
+}

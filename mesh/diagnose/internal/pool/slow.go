@@ -57,6 +57,9 @@ func (p *Pool) slowNode(in *Input, n int, isOpen bool) (Fault, bool) {
 		}
 		if kind == mesh.PodToPod {
 			f.Paths = betweenPods
+			if host := p.nodes.list[n].nearest[mesh.HostToHost]; host > 0 && own > slowFactor*host+extra {
+				f.IsDistant = false // distance would delay its host too
+			}
 		}
 		return f, true
 	}

@@ -32,6 +32,8 @@ type node struct {
 	boots   [mesh.Networks]uint64
 	// isAbsent is set during an expected absence, and isOutdated until its events have been dropped.
 	isAbsent, isOutdated bool
+	// nearest is by kind of path, see Pool.noteDistance. It outlasts a reboot, which moves no machine.
+	nearest [mesh.PathKinds]time.Duration
 	machine
 }
 
@@ -43,8 +45,6 @@ type machine struct {
 	isRead [mesh.Networks]bool
 	// peak is its highest recent rate of probes with one peer, and observed when the misses of an agent last counted.
 	peak, observed float64
-	// nearest is by kind of path, see Pool.noteDistance.
-	nearest [mesh.PathKinds]time.Duration
 }
 
 // meter turns a running total into a mean rate.
@@ -129,7 +129,11 @@ func (n *node) identify(m *mesh.Member, phase mesh.Phase) {
 	}
 	n.isAbsent = phase != mesh.PhaseServing
 	hasRebooted := n.isAbsent && m.Boot != n.boots[m.Network&1]
-	if phase == mesh.PhaseJoining || hasRebooted || n.address.IsValid() && address != n.address {
+	hasMoved := n.address.IsValid() && address != n.address
+	if hasMoved {
+		clear(n.nearest[:])
+	}
+	if phase == mesh.PhaseJoining || hasRebooted || hasMoved {
 		n.forget()
 	}
 	n.address, n.boots[m.Network&1] = address, m.Boot
