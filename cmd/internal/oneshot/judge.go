@@ -46,7 +46,18 @@ func (m *meshState) judge() []Check {
 		!slices.ContainsFunc(services, isNotPassed) {
 		m.explainClosedPorts(checks, faults[0])
 	}
+	m.mentionLatency(checks, excused)
 	return checks
+}
+
+// mentionLatency adds routine latency to its check. The test is too short to tell that from a lasting fault.
+func (m *meshState) mentionLatency(checks []Check, excused []*diagnose.Finding) {
+	for _, f := range excused {
+		name := m.checkOf(f, checks)
+		if i := slices.IndexFunc(checks, func(c Check) bool { return c.Name == name }); i >= 0 && f.IsRoutine() {
+			checks[i].Message += " " + f.Summary
+		}
+	}
 }
 
 func (m *meshState) checkServices() []Check {

@@ -293,3 +293,15 @@ func TestCheckCoverage_WaitsForAStaleDiagnosis(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 }
+
+func TestJudge_MentionsRoutineLatency(t *testing.T) {
+	m, f := healthy("a", "b"), finding(causes.HighLatency, "", "b")
+	f.Severity, f.Summary = causes.Info, "Round trips take 400ms."
+	m.Findings = append(m.Findings, f)
+	for _, c := range m.judge() {
+		if c.Status == Passed && strings.Contains(c.Message, f.Summary) {
+			return
+		}
+	}
+	t.Errorf("no check passes and mentions it: %+v", m.judge())
+}
