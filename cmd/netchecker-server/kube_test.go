@@ -29,7 +29,7 @@ func TestConditionsWantKubernetesAndDiagnosis(t *testing.T) {
 		"-tolerated-loss 0.01":               `invalid value "0.01" for flag -tolerated-loss: want a percentage`,
 		"-tolerated-loss 6%":                 `invalid value "6%" for flag -tolerated-loss: want 0.05% to 5%`,
 		"-node-conditions-max 0":             "-node-conditions-max 0: want 1 to 100",
-		"-node-leave-limit 0":                "want at least 1s",
+		"-node-leave-limit 0":                `invalid value "0" for flag -node-leave-limit: want at least 1s`,
 		"-node-conditions-max 101":           "-node-conditions-max 101: want 1 to 100",
 		"-node-conditions-max 101%":          "-node-conditions-max 101: want 1 to 100",
 		"-node-conditions -kubeconfig /no/x": "-kubeconfig: kubeconfig: stat /no/x",
