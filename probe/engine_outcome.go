@@ -64,7 +64,7 @@ func (e *Engine) lost(p *pending, code Code) {
 		return
 	}
 	e.stats.Lost[p.kind]++
-	if e.now.Mono < c.excused {
+	if e.now.Mono < c.excused || p.excuseByStall(code) {
 		return
 	}
 	e.enterLoss(p, code)

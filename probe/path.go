@@ -16,6 +16,7 @@ type target struct {
 	refreshed   time.Duration
 	asked       time.Duration // when the first probe left, 0 for not yet
 	woke        time.Duration // when the last stall that excused losses ended, 0 for none
+	stalled     time.Duration // when its last stall ended that may be excused
 	watched     time.Duration // until when a recheck probes it at the fastest pace
 	named       time.Duration // when a peer last asked for a recheck of its node, 0 for never
 	warned      time.Duration // when several peers last warned of it, 0 for never

@@ -36,6 +36,9 @@ func (e *Engine) noteStall(p *pending, hold time.Duration) {
 	if !isSameStall && e.isWithin(stallAgain, t.woke) {
 		return
 	}
+	if !isSameStall {
+		t.stalled = e.now.Mono
+	}
 	for _, k := range [...]Kind{UDP, MTU, TCP} { // pings are answered by the kernel
 		// Not through Engine.judge: when udp recovers, that forgets the faults of the other kinds.
 		if c := &t.probes[k]; c.began+timeout < p.mono || !c.win.Excuse(e.now.Mono) {
@@ -46,4 +49,14 @@ func (e *Engine) noteStall(p *pending, hold time.Duration) {
 			t.woke = e.now.Mono
 		}
 	}
+}
+
+// excuseByStall reports whether an unanswered probe was sent during a stall that has ended since, and counts that stall
+// as excused. The probes of a hundred nodes fill a stalled peer's receive buffer within two seconds.
+func (p *pending) excuseByStall(code Code) bool {
+	if p.mono >= p.t.stalled || p.kind == ICMP || code != CodeTimeout && code != CodeHung {
+		return false
+	}
+	p.t.woke = p.t.stalled
+	return true
 }

@@ -62,6 +62,28 @@ func TestEngine_a_stalled_peer_leaves_no_loss_behind(t *testing.T) {
 	}
 }
 
+func TestEngine_a_stall_that_fills_the_peers_buffer_leaves_no_loss_behind(t *testing.T) {
+	for length := 800 * time.Millisecond; length <= 2*time.Second; length += 200 * time.Millisecond {
+		m := healthy(t, 2)
+		m.run(time.Minute)
+		var end time.Duration
+		m.net.Rule(func(p echotest.Packet) (v echotest.Verdict) {
+			switch now := m.clock.Now().Mono; {
+			case host(p.To) != 1 || p.Reply || p.Kind != probe.UDP:
+			case end == 0: // the last probe that fits into the buffer
+				end, v.Hold = now+length, length
+			default:
+				v.Drop = now < end
+			}
+			return v
+		})
+		m.run(length + 3*time.Second)
+		if udp := m.path(0, 1).Probes[probe.UDP]; end == 0 || udp.State != probe.OK || udp.Loss != 0 {
+			t.Errorf("after a stall of %v: %+v", length, udp)
+		}
+	}
+}
+
 func TestEngine_a_stall_is_excused_after_harmless_trouble(t *testing.T) {
 	m := healthy(t, 2)
 	m.net.Rule(once(probe.UDP, probe.CodeRefused))

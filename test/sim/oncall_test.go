@@ -61,7 +61,7 @@ func (o *onCall) pass(d time.Duration) {
 	for end := o.Now() + d; o.Now() < end; {
 		for range samplesPerSecond {
 			o.Run(time.Second / samplesPerSecond)
-			o.samples[verdict.Of(o.View(), o.found).State]++
+			o.sample()
 		}
 		o.found = slices.DeleteFunc(slices.Clone(o.Diagnose()), isRoutine)
 		for _, f := range o.found {
@@ -72,6 +72,20 @@ func (o *onCall) pass(d time.Duration) {
 		if o.broken == nil && o.Now()%(5*time.Second) == 0 {
 			o.evaluateAlerts()
 		}
+	}
+}
+
+// sample counts the verdict. In a healthy cluster it logs a bad path, to show why that is not ok.
+func (o *onCall) sample() {
+	v := o.View()
+	now := verdict.Of(v, o.found)
+	if o.samples[now.State]++; o.broken != nil || !now.IsFault() {
+		return
+	}
+	for p := range v.Paths(mesh.Filter{States: mesh.WantState(now.State)}) {
+		o.t.Logf("after %v: %s; %s to %s has udp %s, mtu %s, tcp %s", o.Now(), now.Summary, p.Source, p.Destination,
+			p.Probes[probe.UDP].State, p.Probes[probe.MTU].State, p.Probes[probe.TCP].State)
+		break
 	}
 }
 
