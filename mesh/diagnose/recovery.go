@@ -77,7 +77,11 @@ func hasLeft(r *rules.Round, node string) bool {
 	}
 	for network := range mesh.Network(mesh.Networks) {
 		i, isKnown := r.View.Find(mesh.Key{Node: node, Network: network})
-		if isKnown && !isRetired(r.View, i) {
+		if !isKnown {
+			continue
+		}
+		awaitsSuccessor := r.Standings.IsListed(node) && !isRetired(r.View, i)
+		if awaitsSuccessor || !r.Standings.Agents[i].Has(standing.Left) {
 			return false
 		}
 	}

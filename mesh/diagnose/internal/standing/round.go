@@ -31,6 +31,9 @@ func (r *Round) Count(u Use) (n int) {
 // OfNode returns the circumstances of a node itself, which need not have an agent.
 func (r *Round) OfNode(node string) Standing { return r.in.ofNode(node, r.in.Facts(node)) }
 
+// IsListed reports whether Kubernetes lists a node.
+func (r *Round) IsListed(node string) bool { return r.in.Facts(node).IsListed }
+
 // AllAllow reports whether every agent of a node allows a use.
 func (r *Round) AllAllow(node string, u Use) bool {
 	v := r.in.View
