@@ -57,7 +57,8 @@ func registerCoverage(fs *flag.FlagSet, c *server.Config) {
 // registerNodeLimits registers the flags that bound the expected absences of nodes.
 func registerNodeLimits(fs *flag.FlagSet, l *lifecycle.Limits) {
 	register := func(name string, limit *time.Duration, initial time.Duration, usage string) {
-		fs.Func(name, fmt.Sprintf("the longest `duration` %s; default %v", usage, initial), func(text string) (err error) {
+		usage = fmt.Sprintf("the longest `duration` %s; default %v", usage, initial)
+		fs.Func(name, usage, func(text string) (err error) {
 			if *limit, err = parse.Duration(text); err == nil && *limit < time.Second {
 				return errors.New("want at least 1s")
 			}

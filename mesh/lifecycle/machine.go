@@ -146,6 +146,11 @@ func (s *state) await(o *observation, l Limits) {
 	if s.Phase != mesh.PhaseLeaving && o.Leaving && o.isStopped && !o.hasFinding {
 		s.begin(mesh.PhaseLeaving, reasonRemoval, s.Since, l.Leave)
 	}
+	if s.hasRun && o.isStopped && o.isAnnounced() { // an update may take several reboots
+		s.stopped, s.up, s.settled = o.now, time.Time{}, time.Time{}
+		o.firstRuns, o.allRun = time.Time{}, time.Time{}
+	}
+	s.hasRun = !o.isStopped
 	s.followReturn(o, l)
 	s.Until = s.deadline(o, l)
 	if !s.isOver(o) {
@@ -159,11 +164,6 @@ func (s *state) await(o *observation, l Limits) {
 
 // followReturn notes how far the node has come up.
 func (s *state) followReturn(o *observation, l Limits) {
-	stopsAgain := s.hasRun && o.isStopped && o.isAnnounced()
-	if stopsAgain {
-		s.stopped = o.now
-	}
-	s.hasRun = !o.isStopped
 	isJoining := s.Phase == mesh.PhaseJoining
 	if !isJoining && !o.isStopped && o.restarted.Before(s.Since) && o.now.Sub(s.Since) < briefSilence {
 		s.settled = notAfter(s.settled, o.now) // it never stopped
@@ -171,7 +171,7 @@ func (s *state) followReturn(o *observation, l Limits) {
 	}
 	// A Node stays Ready only while its kubelet runs, unless the API server is away.
 	isAlive := isJoining || o.isCurrent || !o.firstRuns.IsZero()
-	if stopsAgain || !isAlive || !o.isReady() {
+	if !isAlive || !o.isReady() {
 		s.up, s.settled = time.Time{}, time.Time{}
 		return
 	}
