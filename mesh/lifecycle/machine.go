@@ -143,12 +143,12 @@ func (s *state) stop(o *observation, l Limits) {
 
 // await decides whether an absence ends.
 func (s *state) await(o *observation, l Limits) {
-	if s.Phase != mesh.PhaseLeaving && o.Leaving && o.isStopped && !o.hasFinding {
-		s.begin(mesh.PhaseLeaving, reasonRemoval, s.Since, l.Leave)
-	}
 	if s.hasRun && o.isStopped && o.isAnnounced() { // an update may take several reboots
 		s.stopped, s.up, s.settled = o.now, time.Time{}, time.Time{}
 		o.firstRuns, o.allRun = time.Time{}, time.Time{}
+	}
+	if s.Phase != mesh.PhaseLeaving && o.Leaving && o.isStopped && !o.hasFinding {
+		s.begin(mesh.PhaseLeaving, reasonRemoval, s.stopped, l.Leave)
 	}
 	s.hasRun = !o.isStopped
 	s.followReturn(o, l)

@@ -94,3 +94,18 @@ func TestState_WaitsForTheFirstProbesOfALargeMeshUntilOneFails(t *testing.T) {
 		}
 	}
 }
+
+func TestState_GivesANodeThatLeavesWhileItJoinsTheWholeLimit(t *testing.T) {
+	const leaves = 30 * time.Second
+	got := excusedFor(func(elapsed time.Duration, o *observation) {
+		o.hasBooted, o.paths = elapsed == 0, fixedPaths{isUnprobed: true}
+		o.Cordoned, o.Leaving, o.isStopped = false, elapsed >= leaves, elapsed >= leaves
+		if elapsed <= leaves {
+			o.firstRuns, o.allRun = o.now.Add(-elapsed), o.now.Add(-elapsed)
+		}
+		o.isCurrent, o.NotReady = true, elapsed > leaves+50*time.Second
+	})
+	if want := leaves + DefaultLeave; got != want {
+		t.Errorf("excused for %v, want %v", got, want)
+	}
+}
