@@ -78,7 +78,7 @@ func resumed(n *Node, l Limits, now time.Time) (s state) {
 	switch {
 	case n.Lost, n.IsShuttingDown:
 		s.spent = now.Sub(changed)
-	case now.Sub(n.Created) < l.Join && (!n.isReady() || now.Sub(changed) < max(startLimit, l.Settle)):
+	case now.Sub(n.Created) < l.Join && !n.isReady():
 		s.begin(mesh.PhaseJoining, reasonNew, notAfter(n.Created, now), l.Join)
 	case n.NotReady && s.isPlanned:
 		s.begin(mesh.PhaseJoining, reasonBooted, changed, l.Join)
