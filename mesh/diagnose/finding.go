@@ -24,9 +24,14 @@ type Finding struct {
 	Since time.Time `json:"since"`
 	// ID stays the same for as long as the finding lasts.
 	ID string `json:"id"`
-	// Key names what the finding is about. Unlike the ID, it is the same on every server, after a restart, and
-	// when the fault comes back.
+	// Key names what the finding was about when it opened. Unlike the ID, it is the same when the fault comes back.
 	Key string `json:"-"`
+	// Alert has the labels of the finding's alert; read them with AlertLabels.
+	Alert Labels `json:"-"`
+	// LastObserved is set while probes show neither the fault nor its repair, as after a restart.
+	LastObserved time.Time `json:"last_observed,omitzero"`
+	// MergedInto is set if it closed without a repair, as a part of the open finding with this ID.
+	MergedInto string `json:"merged_into,omitempty"`
 	// ClosedAt is when the finding ended; nil while it lasts.
 	ClosedAt *time.Time `json:"closed_at"`
 	// Summary joins Title, Detail and Remediation. Findings that an earlier release stored have nothing else.
@@ -62,6 +67,17 @@ type Finding struct {
 	Extent *accept.Extent `json:"extent,omitempty"`
 	// Accepted is the entry of the accepted findings that matches it; nil for none.
 	Accepted *mesh.AcceptedEntry `json:"accepted,omitempty"`
+}
+
+// Labels identify an alert, together with the finding's key. Kind and place are those with which the finding opened.
+// The severity rises with the finding's, and falls only once that has lasted.
+type Labels = finding.Labels
+
+// AlertLabels returns Alert or, for a finding that no Tracker made, the labels of its present state.
+func (f *Finding) AlertLabels() Labels {
+	node, peer := f.Location.Place()
+	present := Labels{Kind: f.Kind, Severity: f.Severity, Node: node, Peer: peer, Network: f.Location.Network}
+	return cmp.Or(f.Alert, present)
 }
 
 // Counts reports whether the finding changes a verdict.

@@ -20,8 +20,10 @@ func (t *Tracker) sample(r *rules.Round, c *finding.Candidate) (states [probe.St
 		return states
 	case awaitsReturn(r, c):
 		return [probe.States]int{probe.Unknown: 1}
-	case len(c.Results) > 0:
-		return t.faults.States(c)
+	case c.Class == locate.Fine:
+		return t.sampleResults(r, c)
+	case (c.Measure != nil || c.Class == locate.Lossy) && !t.countsShowRepair(r, c):
+		return [probe.States]int{probe.Unknown: 1}
 	case hasRecovered(r.Stats, c):
 		return [probe.States]int{probe.OK: 1}
 	}
