@@ -137,26 +137,7 @@ type Location struct {
 
 // Place names the node that a finding is about and, for a pair, the other one. A split, and a fault
 // of many nodes or the whole cluster, are about no node.
-func (l *Location) Place() (node, peer string) {
-	switch l.Scope {
-	case locate.ScopePair:
-		return l.Source, l.Destination
-	case locate.ScopeNode, locate.ScopeAgent:
-		if len(l.Nodes) > 2 { // many nodes with one fault
-			return "", ""
-		}
-		node = l.Culprit
-		if len(l.Nodes) > 0 {
-			node = cmp.Or(node, l.Nodes[0])
-		}
-		for _, n := range l.Nodes { // the other owner of an address
-			if n != node {
-				return node, n
-			}
-		}
-	}
-	return node, peer
-}
+func (l *Location) Place() (node, peer string) { return (*finding.Location)(l).Place() }
 
 // Blamed returns the culprit, or all nodes that the finding names if there is no single culprit.
 func (l *Location) Blamed() []string {
@@ -195,7 +176,8 @@ func findingOf(a *track.Alert, v *mesh.View) Finding {
 	f := Finding{
 		Kind: a.Kind, Severity: a.Severity, Cause: a.Cause, Confidence: a.Confidence, Explains: a.Explains,
 		Settled: a.IsSettled, Services: a.Services(), Extent: new(a.Extent),
-		ID: a.ID, Key: a.Key.String(), Since: a.Since.UTC(), Check: a.Text.Check,
+		Alert: a.AlertLabels, LastObserved: a.LastObserved, MergedInto: a.MergedInto,
+		ID: a.ID, Key: cmp.Or(a.PublishedKey, a.Key.String()), Since: a.Since.UTC(), Check: a.Text.Check,
 		Title: a.Text.Title, Detail: a.Text.Detail, Remediation: a.Text.Remediation,
 		Location: Location(a.Location), Paths: make([]Selector, len(a.Paths)), Walked: Selector(a.Walked),
 		Alternatives: []string{}, Evidence: orEmpty(a.Evidence), Walk: orEmpty(a.Walk),

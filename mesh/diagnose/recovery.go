@@ -1,10 +1,12 @@
 package diagnose
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/internal/standing"
@@ -12,22 +14,120 @@ import (
 	"netchecker/probe"
 )
 
-// sample counts the states of some paths or results of a finding, from which the tracker learns whether it has
-// recovered. It counts none for a finding about a node that has left.
-func (t *Tracker) sample(r *rules.Round, c *finding.Candidate) (states [probe.States]int) {
+// successorTime is how long a place may be without an agent before it counts as removed. Gossip forgets an agent that
+// has left after as long.
+const successorTime = 2 * time.Minute
+
+var unobserved = [probe.States]int{probe.Unknown: 1}
+
+// recovery looks for the repair of the findings that have no candidate in a round.
+type recovery struct {
+	*rules.Round
+	tracker *Tracker
+	in      *Input
+	// candidates are those of the round.
+	candidates []*finding.Candidate
+}
+
+// sample counts the states of some paths, results or agents of a finding, from which the tracker learns whether it has
+// recovered. It counts none if its subject was removed.
+func (r *recovery) sample(c *finding.Candidate) (states [probe.States]int) {
 	switch {
-	case slices.ContainsFunc(c.Nodes, func(node string) bool { return hasLeft(r, node) }):
+	case r.isRemoved(c):
 		return states
-	case awaitsReturn(r, c):
-		return [probe.States]int{probe.Unknown: 1}
+	case awaitsReturn(r.Round, c), !isAnyReporting(r.View.Unexcused()):
+		return unobserved
+	case c.Key.Topic.IsAboutAgents():
+		states = r.sampleAgents(c)
 	case c.Class == locate.Fine:
-		return t.sampleResults(r, c)
-	case (c.Measure != nil || c.Class == locate.Lossy) && !t.countsShowRepair(r, c):
-		return [probe.States]int{probe.Unknown: 1}
+		return r.tracker.sampleResults(r.Round, c)
+	case (c.Measure != nil || c.Class == locate.Lossy) && !r.tracker.countsShowRepair(r.Round, c):
+		return unobserved
 	case hasRecovered(r.Stats, c):
 		return [probe.States]int{probe.OK: 1}
+	default:
+		states = r.samplePaths(c)
 	}
-	return sampleStates(r.Stats, c)
+	if states == [probe.States]int{} && r.awaitsAgents(c) {
+		return unobserved
+	}
+	return states
+}
+
+// isRemoved reports whether all nodes of a finding have left, or one of two that it needs.
+func (r *recovery) isRemoved(c *finding.Candidate) bool {
+	hasLeft := func(node string) bool { return r.hasLeft(node, c) }
+	haveLeft := func(nodes []string) bool {
+		return len(nodes) > 0 && !slices.ContainsFunc(nodes, func(node string) bool { return !hasLeft(node) })
+	}
+	if c.Location.Scope == locate.ScopePair || c.Kind == causes.AddressConflict && len(c.Nodes) == 2 {
+		return slices.ContainsFunc(c.Nodes, hasLeft)
+	}
+	return haveLeft(c.Nodes) || len(c.Location.Groups) == 2 && haveLeft(c.Location.Groups[0])
+}
+
+// hasLeft reports whether a node of a finding was deleted, or has no agent any more and is not expected back.
+func (r *recovery) hasLeft(node string, c *finding.Candidate) bool {
+	if s := r.Standings.OfNode(node); !s.Allows(standing.Member) {
+		return s.Has(standing.Gone)
+	}
+	for _, i := range r.agentsOn(node) {
+		awaitsSuccessor := r.Standings.IsListed(node) && !isRetired(r.View, i)
+		if awaitsSuccessor || !r.Standings.Agents[i].Has(standing.Left) {
+			return false
+		}
+	}
+	return !r.awaitsAgentOn(node, c)
+}
+
+// awaitsAgents reports whether the agents that a finding lacks may yet come.
+func (r *recovery) awaitsAgents(c *finding.Candidate) bool {
+	return r.Now.Sub(c.Restored) < successorTime || len(c.Location.Nodes) == 0 && len(r.in.Unstarted) > 0 ||
+		slices.ContainsFunc(c.Location.Nodes, func(node string) bool { return r.awaitsAgentOn(node, c) })
+}
+
+func (r *recovery) awaitsAgentOn(node string, c *finding.Candidate) bool {
+	facts, isListed := r.in.Nodes[node]
+	if !isListed { // without Kubernetes, a new server cannot tell a dead host from one that was removed
+		return len(r.in.Nodes) == 0 && !c.Restored.IsZero() && len(r.agentsOn(node)) == 0
+	}
+	return facts.NotReady || r.hasUnstartedPod(node) || r.Now.Sub(c.Restored) < successorTime ||
+		!isAnyReporting(r.View.Unexcused())
+}
+
+func (r *recovery) hasUnstartedPod(node string) bool {
+	return slices.ContainsFunc(r.in.Unstarted, func(p mesh.UnstartedPod) bool { return p.Node == node })
+}
+
+func (r *recovery) agentsOn(node string) (agents []int) {
+	for network := range mesh.Network(mesh.Networks) {
+		if i, isKnown := r.View.Find(mesh.Key{Node: node, Network: network}); isKnown {
+			agents = append(agents, i)
+		}
+	}
+	return agents
+}
+
+// sampleAgents counts the agents of a finding about their own health as ok once they report.
+func (r *recovery) sampleAgents(c *finding.Candidate) (states [probe.States]int) {
+	if c.Key.Topic == finding.NoReports {
+		states[probe.OK]++
+	}
+	for _, node := range locate.Spread(c.Location.Nodes, finding.MaxResults) {
+		agents := slices.DeleteFunc(r.agentsOn(node), func(i int) bool {
+			network := r.View.Agent(i).Network.String()
+			return isRetired(r.View, i) || cmp.Or(c.Location.Network, network) != network
+		})
+		isSilent := func(i int) bool { return r.Standings.Agents[i].Has(standing.Silent) }
+		switch {
+		case r.hasLeft(node, c):
+		case slices.ContainsFunc(agents, isSilent), c.Cause == causes.PodNotStarted && r.hasUnstartedPod(node):
+			states[probe.Unknown]++
+		case len(agents) > 0:
+			states[probe.OK]++
+		}
+	}
+	return states
 }
 
 // awaitsReturn reports whether only nodes that are absent could show the repair of a finding.
@@ -44,99 +144,8 @@ func awaitsReturn(r *rules.Round, c *finding.Candidate) bool {
 	return len(c.Paths) > 0 && !hasPeers && r.Standings.LastAbsence().Equal(r.Now)
 }
 
-// sampleStates counts the states of some paths of a finding.
-func sampleStates(stats []*locate.PathStats, c *finding.Candidate) (states [probe.States]int) {
-	const sample = 8
-	if len(stats) == 0 {
-		return states
-	}
-	for _, s := range c.Paths {
-		kind, err := mesh.ParsePathKind(s.Path)
-		// A node that returns has thousands of paths to probe, and the others have only a few to it.
-		if err != nil || c.CutsOff() && s.Source != "" && s.Destination == "" {
-			continue
-		}
-		p := stats[0]
-		if s.Family == mesh.IPv6.String() {
-			p = stats[len(stats)-1]
-		}
-		destinations := locate.Spread(selectedNodes(p, s.Destination, c.Location.Groups, 1), sample)
-		for _, a := range locate.Spread(selectedNodes(p, s.Source, c.Location.Groups, 0), sample) {
-			for _, b := range destinations {
-				if state, exists := selectedState(p, &s, kind, a, b); exists {
-					states[state]++
-				}
-			}
-		}
-	}
-	return states
-}
-
-// hasLeft reports whether a node was deleted, or has no agent any more and is not expected back.
-func hasLeft(r *rules.Round, node string) bool {
-	if s := r.Standings.OfNode(node); !s.Allows(standing.Member) {
-		return s.Has(standing.Gone)
-	}
-	for network := range mesh.Network(mesh.Networks) {
-		i, isKnown := r.View.Find(mesh.Key{Node: node, Network: network})
-		if !isKnown {
-			continue
-		}
-		awaitsSuccessor := r.Standings.IsListed(node) && !isRetired(r.View, i)
-		if awaitsSuccessor || !r.Standings.Agents[i].Has(standing.Left) {
-			return false
-		}
-	}
-	return true
-}
-
-// selectedNodes returns the nodes at one end of a selector's paths: the one that it names, a part of a split, or all.
-func selectedNodes(p *locate.PathStats, name string, groups [][]string, end int) []int {
-	var names []string
-	switch {
-	case name != "":
-		names = []string{name}
-	case len(groups) > 1:
-		names = groups[end]
-	default:
-		return p.All()
-	}
-	return slices.DeleteFunc(slices.Clone(p.All()), func(n int) bool {
-		_, isNamed := slices.BinarySearch(names, p.Nodes[n].Name)
-		return !isNamed
-	})
-}
-
-// selectedState returns the state of the path between two nodes, as far as a selector is about it; false if there is no
-// such path.
-func selectedState(p *locate.PathStats, s *finding.Selector, kind mesh.PathKind, a, b int) (probe.State, bool) {
-	i, j, counts := p.Ends(a, b, kind)
-	if i < 0 || j < 0 || i == j || a == b && (s.Source == "" || s.Destination == "") {
-		return probe.Unknown, false
-	}
-	path, ok := p.View.PathBetween(i, j, p.Family)
-	switch {
-	case !ok, isRetired(p.View, i), isRetired(p.View, j), p.View.IsHidden(i, j, p.Family):
-		return probe.Unknown, false
-	case !counts:
-		return probe.Unknown, true
-	}
-	return probeState(&path, s.Probe), true
-}
-
-// probeState returns the state of a path or, if that is ok, of the probe that a finding is about.
-func probeState(path *mesh.Path, name string) probe.State {
-	for _, k := range probe.AllKinds() {
-		if path.State == probe.OK && k.String() == name {
-			return path.Probes[k].State
-		}
-	}
-	return path.State
-}
-
 // isRetired reports whether an agent has left without a successor, so that its paths stay unknown.
 func isRetired(v *mesh.View, agent int) bool {
-	const successor = 2 * time.Minute // gossip forgets it after as long
 	m := v.Agent(agent)
-	return m.Life == mesh.Left && v.Generated.Sub(m.Since) > successor
+	return m.Life == mesh.Left && v.Generated.Sub(m.Since) > successorTime
 }

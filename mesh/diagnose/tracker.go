@@ -77,7 +77,7 @@ func (t *Tracker) Round(in Input) []Finding {
 	})
 	alerts := t.alerts.Update(track.Round{
 		Candidates: found.candidates, Explained: found.explained, Standings: standings,
-		Sample: func(c *finding.Candidate) [probe.States]int { return t.sample(r, c) },
+		Sample: (&recovery{Round: r, tracker: t, in: &in, candidates: found.candidates}).sample,
 	})
 	findings := t.findingsOf(alerts, &found, in.View)
 	t.faults.End(func(key finding.Key) bool { return t.alerts.Firing(found.explained.Final(key)) != nil })

@@ -234,15 +234,5 @@ func (c *Cluster) Traffic() (total [probe.Kinds][probe.Zones]uint64) {
 	return total
 }
 
-// RestartServer replaces the server by one that knows nothing. Gossip and rows tell it the rest.
-func (c *Cluster) RestartServer() {
-	c.server = newServer(c)
-	c.api.changed()
-	fresh := c.server
-	for _, a := range c.agents {
-		c.at(c.now+c.cfg.NewsDelay(c.random), func() { a.describe(fresh.reg, fresh.clock()) })
-	}
-}
-
 // JumpServer sets the server's clock.
 func (c *Cluster) JumpServer(d time.Duration) { c.server.skew += d }

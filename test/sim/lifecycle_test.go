@@ -33,7 +33,7 @@ func (o *onCall) drain(withGoodbye bool) {
 // restartServer discounts the first seconds of the new server, in which it knows nothing.
 func (o *onCall) restartServer() {
 	samples := o.samples
-	o.RestartServer()
+	o.ReplaceServer()
 	o.pass(15 * time.Second)
 	o.samples = samples
 }
@@ -242,7 +242,7 @@ var unexcusedFaults = map[string]func(*onCall){
 		o.wantNamed(promptly, 1)
 		o.pass(time.Minute)
 		o.Cordon(1, true)
-		o.RestartServer()
+		o.ReplaceServer()
 		o.pass(time.Second)
 		o.wantNamed(promptly, 1)
 	},
@@ -306,7 +306,7 @@ var unexcusedFaults = map[string]func(*onCall){
 		o.drain(false)
 		for range 3 {
 			o.pass(shortLimit / 3)
-			o.RestartServer()
+			o.ReplaceServer()
 		}
 		o.wantNamed(time.Minute, 1) // the new server dates it by the condition Ready
 	},

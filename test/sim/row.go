@@ -114,6 +114,9 @@ func (a *Agent) findWay() (via string, wait time.Duration, isFound bool) {
 // exchange reports whether a small tcp exchange from one place to another succeeds. Each way has one retransmission
 // before the client gives up.
 func (c *Cluster) exchange(from, to Place) bool {
+	if to == serverPlace && c.server.isDown {
+		return false
+	}
 	p := Packet{Source: from, Destination: to, Kind: probe.TCP, Size: 1200, Flow: 1 << 30, Row: true}
 	for _, p.Reply = range [...]bool{false, true} {
 		if first := c.judge(&p); first.Drop && c.judge(&p).Drop {

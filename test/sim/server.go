@@ -20,6 +20,7 @@ type server struct {
 	seen     map[mesh.Agent]bool
 	skew     time.Duration // of its clock
 	expired  time.Duration
+	isDown   bool
 
 	announced announced
 	following

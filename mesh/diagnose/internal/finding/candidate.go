@@ -71,6 +71,9 @@ type Candidate struct {
 	// that may prove its cause is.
 	IsIncomplete, IsTesting bool
 
+	// Restored is when a checkpoint gave the finding to this server; zero once this server has observed it.
+	Restored time.Time
+
 	// Message renders the text. Claims, which may be nil, returns what the probes show.
 	Message func() message.Text
 	Claims  func() []causes.Claim
@@ -87,10 +90,13 @@ const Deadline = 5 * time.Second
 
 // Location has the fields of diagnose.Location.
 type Location struct {
-	Scope                                 locate.Scope
-	Nodes                                 []string
-	Source, Destination, Culprit, Network string
-	Groups                                [][]string
+	Scope       locate.Scope `json:"scope"`
+	Nodes       []string     `json:"nodes,omitempty"`
+	Source      string       `json:"source,omitempty"`
+	Destination string       `json:"destination,omitempty"`
+	Culprit     string       `json:"culprit,omitempty"`
+	Network     string       `json:"network,omitempty"`
+	Groups      [][]string   `json:"groups,omitempty"`
 }
 
 func (l *Location) equal(o *Location) bool {

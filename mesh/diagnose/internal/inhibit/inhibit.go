@@ -170,7 +170,7 @@ var table = [...][]rule{
 		// The nodes on the far side of a split look down at first.
 		{
 			source:  func(s Source) bool { return s.Kind == causes.Partition },
-			target:  func(t *target) bool { return isLocalPathFault(t) && groupKind(t.Kind) == causes.NodeUnreachable },
+			target:  func(t *target) bool { return isLocalPathFault(t) && GroupKind(t.Kind) == causes.NodeUnreachable },
 			overlap: func(s Source, t *target) bool { return includes(s, t) && finding.Subset(t.Nodes, s.Nodes) },
 		},
 	},

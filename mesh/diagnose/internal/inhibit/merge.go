@@ -35,7 +35,7 @@ type Explained map[finding.Key]finding.Key
 
 // Final returns the key of the candidate that was kept in place of one; its own if none.
 func (e Explained) Final(key finding.Key) finding.Key {
-	const steps = 4 // it may be dropped, grouped, merged and given the key of an open finding
+	const steps = 3 // it may be dropped, grouped and merged
 	for range steps {
 		key = cmp.Or(e[key], key)
 	}
@@ -194,11 +194,11 @@ type symptom struct {
 }
 
 func symptomOf(c *finding.Candidate) symptom {
-	return symptom{groupKind(c.Kind), c.Class, c.Location.Network}
+	return symptom{GroupKind(c.Kind), c.Class, c.Location.Network}
 }
 
-// groupKind counts node_down as node_unreachable, because reports time out one node at a time.
-func groupKind(k causes.Kind) causes.Kind {
+// GroupKind counts node_down as node_unreachable, because reports time out one node at a time.
+func GroupKind(k causes.Kind) causes.Kind {
 	if k == causes.NodeDown {
 		return causes.NodeUnreachable
 	}

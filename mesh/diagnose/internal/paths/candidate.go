@@ -37,6 +37,9 @@ func (d *diagnosis) candidate(isDualStack, fewReport bool) *finding.Candidate {
 	if p.Measured != nil {
 		c.Measure = &p.Measured.Measure
 	}
+	if p.Measured != nil && p.Groups != nil {
+		c.Key = c.Key.At(causes.Enumerate(c.Nodes))
+	}
 	if v.For > 0 {
 		c.For = min(c.For, v.For)
 	}
@@ -62,17 +65,6 @@ func (d *diagnosis) key() finding.Key {
 		return key.With(d.Verdict.Network, "inside")
 	}
 	return key.With(d.Verdict.Network)
-}
-
-// separateKeys gives a further measured fault with the same key, such as a second lossy rack, one of its own.
-func separateKeys(list []*finding.Candidate) {
-	isUsed := map[finding.Key]bool{}
-	for _, c := range list {
-		if isUsed[c.Key] && c.Measure != nil {
-			c.Key = c.Key.With("measured").With(c.Nodes[:min(len(c.Nodes), 1)]...)
-		}
-		isUsed[c.Key] = true
-	}
 }
 
 // awaitShortOutages makes failing paths outlast the outages that are known to repeat at their place.

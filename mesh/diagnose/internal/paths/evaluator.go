@@ -64,7 +64,6 @@ func (e *Evaluator) Evaluate(stats *locate.PathStats, counts *pool.Pool) (list [
 		c.Message = func() message.Text { return e.text(d, in) }
 		list = append(list, c)
 	}
-	separateKeys(list)
 	awaitShortOutages(list)
 	return list
 }

@@ -80,6 +80,7 @@ func (h *History) Assess(in Input) *Round {
 		}
 	}
 	r.markDisplaced()
+	r.noteRestarts()
 	h.forget(&in)
 	return r
 }

@@ -13,6 +13,8 @@ type Round struct {
 
 	in      Input
 	history *History
+	// restarting has the nodes with an agent that stops or starts.
+	restarting map[string]bool
 }
 
 // Allows reports whether the standing of an agent allows a use.
@@ -50,4 +52,29 @@ func (r *Round) Clone() *Round {
 	out := *r
 	out.Agents = slices.Clone(r.Agents)
 	return &out
+}
+
+func (r *Round) noteRestarts() {
+	r.restarting = map[string]bool{}
+	for i, s := range r.Agents {
+		if s.Has(New|Terminating|Left|Absent) && !s.Has(Gone) {
+			r.restarting[r.in.View.Agent(i).Node] = true
+		}
+	}
+}
+
+// AreRestarting reports whether agents stop or start on so many of some nodes, or of all nodes, that a fault of the
+// former may show in another pattern or not at all.
+func (r *Round) AreRestarting(nodes []string) bool {
+	const oneIn = 5
+	if r == nil || len(r.restarting) == 0 {
+		return false
+	}
+	own := 0
+	for _, node := range nodes {
+		if r.restarting[node] {
+			own++
+		}
+	}
+	return own > 0 && oneIn*own >= len(nodes) || oneIn*mesh.Networks*len(r.restarting) >= len(r.Agents)
 }

@@ -23,7 +23,7 @@ const repairRetention = 30 * time.Minute
 // noteRepair records that an alert was last at its full weight at a moment, unless it was too short or unclear to
 // count.
 func (t *Tracker) noteRepair(a *alert, at time.Time) {
-	if !a.hasFired() && (a.Kind == causes.Unexplained || a.seen.Sub(a.stable) < closing) {
+	if a.state == pending && (a.Kind == causes.Unexplained || a.seen.Sub(a.stable) < closing) {
 		return
 	}
 	was := &finding.Candidate{
@@ -33,10 +33,10 @@ func (t *Tracker) noteRepair(a *alert, at time.Time) {
 }
 
 // noteRepairs records the alerts that had a candidate in the last round, and have none in this one.
-func (t *Tracker) noteRepairs(isPresent map[finding.Key]bool) {
+func (t *Tracker) noteRepairs(absent []*alert) {
 	maps.DeleteFunc(t.repairs, func(_ finding.Key, r repair) bool { return t.now.Sub(r.at) > repairRetention })
-	for key, a := range t.alerts {
-		if !isPresent[key] && a.seen.Equal(t.lastRound) {
+	for _, a := range absent {
+		if a.seen.Equal(t.lastRound) {
 			t.noteRepair(a, a.seen)
 		}
 	}

@@ -20,6 +20,9 @@ type revision struct {
 	// agreed is the last round with a candidate of the published diagnosis, and isAwaiting is set if that may change.
 	agreed     time.Time
 	isAwaiting bool
+	// adopted is when the diagnosis was first published, and milder runs while its candidate is less severe.
+	adopted time.Time
+	milder  timer
 	// incomplete runs while the candidate lacks an observation, which may never come.
 	incomplete timer
 	// untrue runs while the candidate observes something else than the text states.
@@ -35,12 +38,12 @@ type revision struct {
 // adopt publishes a candidate.
 func (a *alert) adopt(c finding.Candidate) {
 	a.render(&c)
-	a.Candidate = c
+	a.Candidate, a.adopted = c, a.seen
 }
 
 func (a *alert) render(c *finding.Candidate) {
 	a.text, a.textProof, a.IsOneFamily = c.Render(), c.Proof, c.IsOneFamily
-	a.Evidence, a.Walk, a.Walked = c.Evidence, c.Walk, c.Walked
+	a.Evidence, a.Walk, a.Walked, a.Measure = c.Evidence, c.Walk, c.Walked, c.Measure
 	if c.Class == locate.Fine {
 		a.Proof = c.Proof
 	}
@@ -51,7 +54,7 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 	a.nextNote.follow(&a.Note, &c.Note, t.now)
 	a.nextCNINote.follow(&a.CNINote, &c.CNINote, t.now)
 	if c.Kind == a.Kind && (a.SameDiagnosis(c) || !c.Outdates(&a.text)) {
-		a.confirmed = t.now
+		a.confirmed, a.Restored = t.now, time.Time{}
 	}
 	a.Explains, a.Weight, a.peak = c.Explains, c.Weight, max(a.peak, c.Weight)
 	a.Impact, a.Results, a.Accepted = c.Impact, c.Results, c.Accepted
@@ -80,17 +83,25 @@ func (t *Tracker) followRival(a *alert, c *finding.Candidate) {
 	if !c.Supported.IsZero() {
 		observed = min(observed, max(c.Supported.Add(verdictTime).Sub(a.rivalFor.since), 0))
 	}
-	if a.isCompletedBy(c) || observed >= rivalWait(a, c) && !t.isDelayed(c) {
+	if a.isCompletedBy(c) || observed >= rivalWait(a, c) && !t.isDelayed(c) && !a.awaitsRestart(c, t.now) {
 		a.adopt(*c)
 		a.rival, a.confirmed, a.agreed = nil, t.now, t.now
 	}
 }
 
+// awaitsRestart reports whether another diagnosis may only be what an open finding looks like while processes restart.
+func (a *alert) awaitsRestart(c *finding.Candidate, now time.Time) bool {
+	isWorse := a.IsMilderThan(c) || c.CutsOff() && !a.CutsOff()
+	isBetter := c.Kind == a.Kind && c.Proof > a.Proof
+	isOverdue := min(now.Sub(a.agreed), now.Sub(a.entered)) >= maxRestart
+	return a.hasJustRestarted(now) && !isWorse && !isBetter && !isOverdue
+}
+
 // isFollowedBy reports whether a candidate is the next fault at the place of an open finding: it has another diagnosis,
 // and its paths began to fail after the finding's was last confirmed. Paths that lose only some probes do that by
-// chance.
+// chance, and so do those of new agents.
 func (a *alert) isFollowedBy(c *finding.Candidate) bool {
-	isSteady := c.Class != locate.Lossy && c.Class != locate.Fine
+	isSteady := c.Class != locate.Lossy && c.Class != locate.Fine && !a.hasJustRestarted(a.agreed)
 	return isSteady && !a.isSilence() && !a.SameDiagnosis(c) && c.Since.After(a.agreed) && c.Supported.After(c.Since)
 }
 
@@ -130,7 +141,8 @@ func (a *alert) refine(c *finding.Candidate, now time.Time) {
 		a.text, a.Paths, a.IsOneFamily = c.Render(), c.Paths, false
 	}
 	a.Confidence = max(a.Confidence, c.Confidence)
-	if a.IsMilderThan(c) { // it may have opened while only some probes had failed, or as routine load
+	hasEased := a.milder.observe(c.IsMilderThan(&a.Candidate) && !a.hasJustRestarted(now), now) >= severityHold
+	if hasEased || a.IsMilderThan(c) { // it may have opened while only some probes had failed, or as routine load
 		a.Severity = c.Severity
 	}
 	if knownHops(c.Walk) > knownHops(a.Walk) {

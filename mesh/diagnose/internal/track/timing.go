@@ -12,14 +12,25 @@ import (
 const (
 	// settled is how long the candidates must be unchanged before one opens, and settling the longest wait for that.
 	settled, settling = 900 * time.Millisecond, 2 * time.Second
-	// closing is how long a finding must be absent before it closes, and retention how long its alert is kept then.
-	closing, retention = 3 * time.Second, 2 * time.Minute
+	// closing is how long a finding must be absent before it closes.
+	closing = 3 * time.Second
 	// recovery is how long repaired paths may still show loss: their windows need 20 clean probes.
 	recovery = 15 * time.Second
 	// lastPaths is how much later than most paths of a fault the last ones may be repaired.
 	lastPaths = 6 * time.Second
 	// verdictTime is how long after a probe left its loss is reported.
 	verdictTime = 2 * time.Second
+
+	// spreading is how long after a finding has opened its fault may still show at further places.
+	spreading = 20 * time.Second
+	// afterRestart is how long new agents or a new server need to show a fault as it is. A finding waits at most
+	// maxRestart for the restarts to end.
+	afterRestart, maxRestart = 15 * time.Second, 2 * time.Minute
+	// maxUnobserved is how long a finding stays open while probes show neither the fault nor its repair. One from an
+	// older checkpoint has minRestored to be observed again.
+	maxUnobserved, minRestored = 24 * time.Hour, 10 * time.Minute
+	// severityHold is how long a fault must be milder for its finding to be so, and labelHold for its alert after that.
+	severityHold, labelHold = 30 * time.Second, 2 * time.Minute
 
 	// young is for how long a new finding is readily corrected.
 	young = 3 * time.Second

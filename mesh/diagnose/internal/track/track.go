@@ -1,14 +1,16 @@
 // Package track turns the candidates of successive rounds into findings that open, change and close calmly.
 //
-// Each key has an alert, which is a state machine:
+// Each diagnosis has an alert, which is a state machine:
 //
 //	pending  → firing    the candidate has been observed for its debounce, and nothing inhibits it
-//	firing   → resolved  its paths have recovered, or a finding that is as severe covers them
-//	resolved → pending   the candidate returns
+//	firing   → resolved  what failed has recovered or was removed, or another alert stands for the same fault
 //
 // A candidate opens or changes a finding by the times of its observations, not by its own age: the paths that support
 // it must have failed after the last repair (repairs.go), and those that clear other places must have been probed
-// after it appeared. The alerts of a fault that keeps returning are published as one finding, see recurrence.go.
+// after it appeared.
+//
+// A finding is an incident (incident.go): the successive alerts of one fault. subject.go decides which these are, and
+// recurrence.go adds those of a fault that keeps returning. record.go carries incidents to another server.
 package track
 
 import (
@@ -20,7 +22,6 @@ import (
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/standing"
-	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
 
@@ -32,7 +33,7 @@ const (
 	resolved
 )
 
-// alert is the history of one key.
+// alert is the history of one diagnosis.
 type alert struct {
 	// Candidate is the latest one while the alert is pending, and the published one once it fires.
 	finding.Candidate
@@ -41,36 +42,29 @@ type alert struct {
 	stable time.Time
 	// seen is the last round with a candidate, and entered when the alert began to fire or was resolved.
 	seen, entered time.Time
-	// id and since are fixed when it fires.
-	id    string
-	since time.Time
+	// began is when it became pending, and confirmed the last round with a candidate of the published kind.
+	began, confirmed time.Time
+	// paused is when its paths answered again, if they did while it was firing.
+	paused time.Time
+	// restarted is the last round in which the agents that observe it, or the server, were restarting.
+	restarted time.Time
+	// since and incident are set when it fires.
+	since    time.Time
+	incident *incident
 	// peak is its highest weight, and fading runs while it has less than half of that.
 	peak   int
 	fading timer
-	// isOver is set if its paths have recovered and now fail for another reason.
-	isOver bool
-	occurrence
 	revision
 }
 
-// occurrence is what recurrence.go needs to know of an alert.
-type occurrence struct {
-	// began is when it became pending, and confirmed the last round with a candidate of the published kind.
-	began, confirmed time.Time
-	// paused is when its paths answered again, if they did while it was firing, and returns counts how often the fault
-	// has come back after that.
-	paused  time.Time
-	returns int
-	// isSuperseded is set if it was resolved because another finding covers it.
-	isSuperseded bool
-}
-
-func (a *alert) hasFired() bool { return a.state == firing || a.state == resolved }
-
 // Tracker holds the alerts. The zero value is empty. It is not safe for concurrent use.
 type Tracker struct {
+	// alerts has the pending and firing ones, by the key of their last candidate.
 	alerts map[finding.Key]*alert
-	series map[finding.Key]*series
+	// incidents has the open and recently closed ones, in the order in which they first opened.
+	incidents []*incident
+	// foreign are the incidents of another server that have no counterpart here yet.
+	foreign []*incident
 	// repairs has the last one of each key.
 	repairs        map[finding.Key]repair
 	now, lastRound time.Time
@@ -86,24 +80,29 @@ type Round struct {
 	Standings  *standing.Round
 	// Sample counts the states of some paths or results of a finding.
 	Sample func(*finding.Candidate) [probe.States]int
+
+	// absent are the alerts without a candidate, the oldest first.
+	absent []*alert
 }
 
 // Alert is an open finding, or one that has just closed.
 type Alert struct {
 	finding.Candidate
-	ID   string
-	Text message.Text
+	// These fields become those of diagnose.Finding.
+	ID, PublishedKey, MergedInto string
+	AlertLabels                  finding.Labels
+	LastObserved                 time.Time
+	Text                         message.Text
 	// Closed is zero while it is open.
 	Closed time.Time
 	// IsSettled is set if the last round has confirmed it, and no observation that may change it is on its way.
 	IsSettled bool
-	occurrence
 }
 
 // Begin starts a round.
 func (t *Tracker) Begin(now time.Time) { t.lastRound, t.now = t.now, now }
 
-// Len returns the number of alerts in any state.
+// Len returns the number of alerts that are pending or firing.
 func (t *Tracker) Len() int { return len(t.alerts) }
 
 // Firing returns the open finding with a key, or nil.
@@ -135,55 +134,29 @@ func (t *Tracker) Results() (list []finding.ResultID) {
 }
 
 // Update ends a round. It returns the open findings and those that this round closed.
-func (t *Tracker) Update(r Round) (list []Alert) {
-	if t.alerts == nil {
-		t.alerts, t.series = map[finding.Key]*alert{}, map[finding.Key]*series{}
-		t.repairs = map[finding.Key]repair{}
-	}
-	t.keepKeys(r.Candidates, r.Explained)
-	t.noteRepairs(keysOf(r.Candidates))
+func (t *Tracker) Update(r Round) []Alert {
+	t.init()
+	r.absent = t.match(r.Candidates)
+	t.noteRepairs(r.absent)
 	t.noteChanges(r.Candidates)
+	for _, a := range t.alerts {
+		if a.state == firing && r.Standings.AreRestarting(a.Location.Nodes) {
+			a.restarted = t.now
+		}
+	}
 	for _, c := range r.Candidates {
 		t.observe(c, &r)
 	}
-	for key, a := range t.alerts {
-		wasFiring := a.state == firing
-		if t.expire(a, &r) {
-			delete(t.alerts, key)
-		}
-		if wasFiring {
-			list = append(list, a.publish(t.now))
-		}
+	for _, a := range r.absent {
+		t.expire(a, &r)
 	}
-	return t.joinOccurrences(list)
+	return t.publish()
 }
 
-// keepKeys gives a candidate the key of an open finding with the same message, so that the finding keeps its ID when
-// its paths begin to fail in another way.
-func (t *Tracker) keepKeys(candidates []*finding.Candidate, explained inhibit.Explained) {
-	isPresent := keysOf(candidates)
-	for key, a := range t.alerts {
-		if a.state != firing || isPresent[key] {
-			continue
-		}
-		for _, c := range candidates {
-			if own := t.alerts[c.Key]; len(c.Nodes) > 0 && c.SameMessage(&a.Candidate) &&
-				(own == nil || !own.hasFired()) {
-				delete(t.alerts, c.Key)
-				delete(explained, key)
-				explained[c.Key], c.Key = key, key
-				break
-			}
-		}
+func (t *Tracker) init() {
+	if t.alerts == nil {
+		t.alerts, t.repairs = map[finding.Key]*alert{}, map[finding.Key]repair{}
 	}
-}
-
-func keysOf(candidates []*finding.Candidate) map[finding.Key]bool {
-	keys := make(map[finding.Key]bool, len(candidates))
-	for _, c := range candidates {
-		keys[c.Key] = true
-	}
-	return keys
 }
 
 func (t *Tracker) noteChanges(candidates []*finding.Candidate) {
@@ -205,50 +178,47 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 	if a == nil && t.isDelayed(c) {
 		return
 	}
-	if a == nil || a.state == resolved {
-		a = &alert{Candidate: *c, occurrence: occurrence{began: t.now}, stable: t.provenSince(c)}
+	if a == nil {
+		a = &alert{Candidate: *c, began: t.now, stable: t.now}
 		t.alerts[c.Key] = a
 	}
-	if a.isOver = a.state == firing && a.isFollowedBy(c); a.isOver {
+	if a.state == firing && a.isFollowedBy(c) {
+		t.resolve(a)
 		return
 	}
 	a.seen = t.now
 	if a.state == firing {
 		if !a.paused.IsZero() && c.Kind == a.Kind {
-			a.paused, a.began, a.returns = time.Time{}, t.now, a.returns+1
+			a.incident.addOccurrence(a, t.now.Sub(a.paused), t.now)
+			a.paused = time.Time{}
 		}
 		t.revise(a, c)
 	} else {
-		t.consider(a, c, r.Standings)
+		t.consider(a, c, r)
 	}
 	a.Message, a.Claims, a.AllResults, a.Suspect = nil, nil, nil, nil // they would keep the round's view in memory
 }
 
-// provenSince returns when the wait of a new alert begins. A proven cause keeps the time that it has waited under
-// another key: it would never open if its paths kept failing in another way.
-func (t *Tracker) provenSince(c *finding.Candidate) time.Time {
-	since := t.now
-	if c.Proof < causes.Shown || len(c.Nodes) == 0 {
-		return since
-	}
-	for _, a := range t.alerts {
-		if a.state == pending && a.Proof == c.Proof && a.stable.Before(since) && a.SameMessage(c) {
-			since = a.stable
-		}
-	}
-	return since
-}
-
 // consider applies a candidate to a pending alert, which may then fire.
-func (t *Tracker) consider(a *alert, c *finding.Candidate, standings *standing.Round) {
+func (t *Tracker) consider(a *alert, c *finding.Candidate, r *Round) {
 	if c.IsPartial && a.jumpsTo(c) && t.now.Sub(a.began) < recovery {
 		a.stable, a.peak = t.now, 0 // a fault has no pattern while it spreads or ends
 	}
 	a.Candidate, a.peak = *c, max(a.peak, c.Weight)
 	awaitsFirstRow := a.Cause == causes.CauseUnknown && len(a.Nodes) == 1 &&
-		!standings.AllAllow(a.Nodes[0], standing.UnknownCause)
-	if t.hasLasted(a) && !awaitsFirstRow && !t.isDelayed(c) {
+		!r.Standings.AllAllow(a.Nodes[0], standing.UnknownCause)
+	if !t.hasLasted(a) || awaitsFirstRow || t.isDelayed(c) {
+		return
+	}
+	switch earlier := r.predecessorOf(a); {
+	case earlier == nil:
 		t.fire(a)
+		t.open(a)
+	case !earlier.awaitsRestart(c, t.now):
+		t.fire(a)
+		a.restarted = earlier.restarted
+		earlier.incident.attach(a)
+		t.resolve(earlier)
 	}
 }
 
@@ -278,70 +248,4 @@ func (t *Tracker) fire(a *alert) {
 	if a.since.IsZero() || a.since.After(a.stable) {
 		a.since = a.stable
 	}
-	a.id = a.Key.ID(a.since)
-}
-
-// expire makes the transitions that the absence of a candidate causes. It reports whether to forget the alert.
-func (t *Tracker) expire(a *alert, r *Round) bool {
-	absent := t.now.Sub(a.seen)
-	switch {
-	case a.state == resolved:
-		return t.now.Sub(a.entered) > retention
-	case a.state == firing:
-		by := t.cover(a, r)
-		a.isSuperseded = by != nil && !by.IsMilderThan(&a.Candidate)
-		if a.isSuperseded || a.isOver || t.hasRecovered(a, r, by != nil) {
-			a.state, a.entered = resolved, t.now
-		}
-		return false
-	}
-	return absent > settled
-}
-
-// hasRecovered reports whether a finding has been absent for long enough and its paths are healthy. Paths that no agent
-// reports have not recovered. Neither have those that still fail behind a milder finding, which isHidden says. It also
-// notes a pause of the fault.
-func (t *Tracker) hasRecovered(a *alert, r *Round, isHidden bool) bool {
-	absent := t.now.Sub(a.seen)
-	if absent < closing {
-		return false
-	}
-	a.Since = a.since
-	states := r.Sample(&a.Candidate)
-	answering := states[probe.OK] + states[probe.Degraded]
-	if isHidden && states[probe.Failing] > answering {
-		return false
-	}
-	// While some paths still fail, the fault varies and has not paused.
-	if a.paused.IsZero() && a.Class == locate.Unreachable &&
-		answering > 5*states[probe.Failing]+states[probe.Unknown] {
-		a.paused = t.now // paths that relapse take long to count as healthy
-	}
-	ok, bad := states[probe.OK], states[probe.Degraded]+states[probe.Failing]
-	return states[probe.Unknown] <= 2*(ok+bad) && (bad <= ok || absent >= recovery)
-}
-
-// cover returns the most severe open finding that accounts for the paths of an absent alert, or nil.
-func (t *Tracker) cover(a *alert, r *Round) (best *finding.Candidate) {
-	if a.seen.Equal(t.now) {
-		return nil
-	}
-	best = t.Firing(r.Explained[a.Key])
-	for _, by := range t.alerts {
-		if by.state == firing && by.seen.Equal(t.now) && (best == nil || best.IsMilderThan(&by.Candidate)) &&
-			inhibit.Resolve.Inhibits(by.source(), &a.Candidate) {
-			best = &by.Candidate
-		}
-	}
-	return best
-}
-
-func (a *alert) publish(now time.Time) Alert {
-	out := Alert{Candidate: a.Candidate, ID: a.id, Text: a.text, occurrence: a.occurrence}
-	out.Proof = a.textProof // the title says "probably" or not, and the claim's grade must agree
-	out.IsSettled = a.agreed.Equal(now) && !a.isAwaiting
-	if out.Since = a.since; a.state == resolved {
-		out.Closed = a.entered
-	}
-	return out
 }

@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/locate"
 )
 
 func TestAWarningBecomesCriticalAndStaysSo(t *testing.T) {
@@ -52,7 +53,8 @@ func TestAProvenCauseOpensWhileItsSymptomsAlternate(t *testing.T) {
 				Kind: causes.NodeUnreachable, Cause: causes.ConntrackFull, Proof: proof, Nodes: []string{"node1"},
 				For: wait, Weight: 16, Message: func() message.Text { return message.Text{} },
 			}
-			c.Key = c.Key.With([]string{"failing", "lossy"}[round/2%2])
+			c.Class = []locate.Class{locate.Unreachable, locate.Lossy}[round/2%2]
+			c.Key = finding.PathKey(locate.ScopeNode, c.Class, c.Nodes...)
 			elapsed := time.Duration(round) * time.Second
 			tracker.Begin(start.Add(elapsed))
 			r := Round{Candidates: []*finding.Candidate{c}, Explained: inhibit.Explained{}}

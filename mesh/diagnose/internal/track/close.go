@@ -1,0 +1,112 @@
+package track
+
+import (
+	"slices"
+	"time"
+
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
+)
+
+// expire makes the transitions that the absence of a candidate causes.
+func (t *Tracker) expire(a *alert, r *Round) {
+	absent := t.now.Sub(a.seen)
+	if a.state == pending && absent > settled {
+		delete(t.alerts, a.Key)
+	}
+	if a.state != firing {
+		return
+	}
+	switch by := t.standIn(a, r); {
+	case by != nil && r.covers(by, a):
+		t.merge(a, by)
+	case t.hasRecovered(a, r):
+		t.resolve(a)
+	case by != nil && absent >= recovery && !a.hasJustRestarted(t.now):
+		t.merge(a, by)
+	case absent >= maxUnobserved && t.now.Sub(a.entered) >= minRestored:
+		a.text.Detail = message.Join(a.text.Detail, "It was closed because no probe has shown it or its repair since.")
+		t.resolve(a)
+	}
+}
+
+func (t *Tracker) resolve(a *alert) {
+	a.state, a.entered = resolved, t.now
+	delete(t.alerts, a.Key)
+}
+
+// standIn returns an open finding that is observed, as severe as an absent one and about the same fault; nil if there
+// is none.
+func (t *Tracker) standIn(a *alert, r *Round) (found *alert) {
+	for _, in := range t.incidents {
+		by := in.alert
+		if by.state != firing || !by.seen.Equal(t.now) || by.IsMilderThan(&a.Candidate) || !r.continues(by, a) {
+			continue
+		}
+		if found == nil || !r.covers(found, a) && r.covers(by, a) {
+			found = by
+		}
+	}
+	return found
+}
+
+// merge makes one incident of two. The older one stays, unless its alert would have to be sent again as more severe.
+func (t *Tracker) merge(a, into *alert) {
+	closed, kept := a.incident, into.incident
+	if closed.opened.Before(kept.opened) && a.Severity == into.Severity {
+		closed, kept = kept, closed
+		kept.attach(into)
+		closed.attach(a)
+	}
+	closed.mergedInto = kept.id
+	t.resolve(a)
+}
+
+// hasRecovered reports whether a finding has been absent for long enough, and what failed works or was removed. It also
+// notes a pause of the fault.
+func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
+	absent := min(t.now.Sub(a.seen), t.now.Sub(a.entered))
+	if absent < closing {
+		return false
+	}
+	a.Since = a.since
+	states := r.Sample(&a.Candidate)
+	if states == [probe.States]int{} {
+		return true
+	}
+	answering := states[probe.OK] + states[probe.Degraded]
+	// While some paths still fail, the fault varies and has not paused.
+	if a.paused.IsZero() && a.Class == locate.Unreachable && !a.hasJustRestarted(t.now) &&
+		answering > 5*states[probe.Failing]+states[probe.Unknown] {
+		a.paused = t.now // paths that relapse take long to count as healthy
+	}
+	ok, bad := states[probe.OK], states[probe.Degraded]+states[probe.Failing]
+	switch {
+	case states[probe.Unknown] > 2*(ok+bad), states[probe.Failing] > answering:
+		return false
+	case a.passesFirstProbes() && a.hasJustRestarted(t.now) && absent < maxRestart:
+		return false
+	case bad > 0 && absent < maxRestart && t.hasPendingSuccessor(a, r, bad > ok):
+		return false
+	}
+	return bad <= ok || absent >= recovery
+}
+
+// passesFirstProbes reports whether new agents may report mostly good results although the fault lasts.
+func (a *alert) passesFirstProbes() bool {
+	return a.IsPartial || a.Class == locate.Lossy || a.Key.Topic.IsAboutAgents() && !a.IsSilence()
+}
+
+func (a *alert) hasJustRestarted(now time.Time) bool { return now.Sub(a.restarted) < afterRestart }
+
+// hasPendingSuccessor reports whether another diagnosis is about to continue a finding. One with another symptom counts
+// only while most paths are bad.
+func (t *Tracker) hasPendingSuccessor(a *alert, r *Round, isMostlyBad bool) bool {
+	return slices.ContainsFunc(r.Candidates, func(c *finding.Candidate) bool {
+		next := t.alerts[c.Key]
+		return next != nil && next.state == pending && (isMostlyBad || c.Class == a.Class) &&
+			r.continues(next, a) && !t.isLeftOver(c)
+	})
+}
