@@ -3,6 +3,8 @@ package lifecycle
 import (
 	"cmp"
 	"time"
+
+	"netchecker/mesh"
 )
 
 // Limits bound how long an absence is expected. Past them, the node is judged like any other. A zero field has its
@@ -33,9 +35,21 @@ const (
 	enrolLimit = 20 * time.Second
 	// discoveryLimit is how long a new server may take to find all agents.
 	discoveryLimit = time.Minute
+	// savedLimit is the age of a checkpoint from which the Nodes' timestamps are the better source.
+	savedLimit = 2 * time.Hour
 	// goneLimit is how long a node stays known as deleted: as long as an agent could still name it.
 	goneLimit = 24 * time.Hour
 )
+
+func (l Limits) of(phase mesh.Phase) time.Duration {
+	switch phase {
+	case mesh.PhaseMaintenance:
+		return l.Maintenance
+	case mesh.PhaseLeaving:
+		return l.Leave
+	}
+	return l.Join
+}
 
 func (l Limits) withDefaults() Limits {
 	return Limits{

@@ -10,6 +10,7 @@ import (
 const (
 	reasonNew        = "it is new, and its network is not known to work yet"
 	reasonBooted     = "it is starting, and its network is not known to work yet"
+	reasonReadiness  = "its readiness changed recently, and its network is not known to work yet"
 	reasonCordoned   = "it was cordoned, and then its agents fell silent"
 	reasonShutDown   = "it was shut down in order"
 	reasonRemoval    = "it was marked for removal, and then its agents fell silent"
@@ -32,6 +33,8 @@ type state struct {
 	isPlanned bool
 	// spent is the time of its recent absences, so that a node that keeps stopping reaches its limit too.
 	spent time.Duration
+	// booting is the same for its recent boots.
+	booting time.Duration
 	// ended is when its last absence ended. isOverdue is set if it had not come back by then, until it is healthy.
 	ended     time.Time
 	isOverdue bool
@@ -71,7 +74,7 @@ type pathTests interface {
 	areRecovering(since time.Time) bool
 }
 
-// resumed returns the state of a node whose earlier life the server did not see.
+// resumed returns the state that a Node's timestamps suggest.
 func resumed(n *Node, l Limits, now time.Time) (s state) {
 	s.isPlanned = n.isAnnounced() && (!n.NotReady || !n.Announced.After(n.ReadyChanged))
 	changed := notAfter(n.ReadyChanged, now)
@@ -81,11 +84,11 @@ func resumed(n *Node, l Limits, now time.Time) (s state) {
 	case now.Sub(n.Created) < l.Join && !n.isReady():
 		s.begin(mesh.PhaseJoining, reasonNew, notAfter(n.Created, now), l.Join)
 	case n.NotReady && s.isPlanned:
-		s.begin(mesh.PhaseJoining, reasonBooted, changed, l.Join)
+		s.begin(mesh.PhaseJoining, reasonReadiness, changed, l.Join)
 	case n.NotReady:
-		s.begin(mesh.PhaseJoining, reasonBooted, changed, min(l.Join, startLimit))
+		s.begin(mesh.PhaseJoining, reasonReadiness, changed, min(l.Join, startLimit))
 	case now.Sub(n.ReadyChanged) < l.Settle:
-		s.begin(mesh.PhaseJoining, reasonBooted, changed, l.Settle)
+		s.begin(mesh.PhaseJoining, reasonReadiness, changed, l.Settle)
 	}
 	s.up = changed
 	return s
@@ -114,14 +117,14 @@ func (s *state) serve(o *observation, l Limits) {
 	if o.isHealthy && !o.isStopped {
 		s.isOverdue = false
 		if s.isPlanned && !wasPlanned || o.now.Sub(s.ended) >= l.Maintenance {
-			s.spent = 0
+			s.spent, s.booting = 0, 0
 		}
 	}
 	switch {
 	case o.hasBooted && o.hasFinding: // the finding stays open, and must not be out of date for long
-		s.begin(mesh.PhaseJoining, reasonBooted, o.now, min(l.Join, startLimit))
+		s.begin(mesh.PhaseJoining, reasonBooted, o.now, min(l.Join-s.booting, startLimit))
 	case o.hasBooted:
-		s.begin(mesh.PhaseJoining, reasonBooted, o.now, l.Join)
+		s.begin(mesh.PhaseJoining, reasonBooted, o.now, l.Join-s.booting)
 	case o.isStopped && !s.isOverdue:
 		s.stop(o, l)
 	}
@@ -158,6 +161,8 @@ func (s *state) await(o *observation, l Limits) {
 	}
 	if s.Phase != mesh.PhaseJoining {
 		s.spent += o.now.Sub(s.Since)
+	} else if s.Reason == reasonBooted {
+		s.booting += o.now.Sub(s.Since)
 	}
 	s.Absence, s.ended, s.isOverdue = mesh.Absence{}, o.now, o.isStopped
 }

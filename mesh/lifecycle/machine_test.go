@@ -120,3 +120,28 @@ func TestResumed_CountsTheSettlingOfAYoungNodeFromItsReadiness(t *testing.T) {
 		}
 	}
 }
+
+func TestResumed_ClaimsNoBootThatItHasNotObserved(t *testing.T) {
+	now := time.Unix(1_790_000_000, 0)
+	for _, facts := range []diagnose.NodeFacts{{}, {NotReady: true}, {NotReady: true, Cordoned: true}} {
+		n := &Node{NodeFacts: facts, ReadyChanged: now.Add(-time.Second)}
+		if s := resumed(n, Limits{}.withDefaults(), now); s.Reason == reasonBooted {
+			t.Errorf("%+v: %s", facts, s.Reason)
+		}
+	}
+}
+
+func TestState_BoundsWhatBootsExcuse(t *testing.T) {
+	const down = 2 * time.Minute
+	for every, want := range map[time.Duration]time.Duration{
+		down: DefaultJoin, 3 * time.Minute: DefaultJoin, 30 * time.Minute: 8 * down,
+	} {
+		got := excusedFor(func(elapsed time.Duration, o *observation) {
+			o.Cordoned, o.hasBooted, o.isStopped = false, elapsed%every == 0, elapsed%every < down
+			o.NotReady = o.isStopped
+		})
+		if got != want {
+			t.Errorf("a boot every %v: excused for %v, want %v", every, got, want)
+		}
+	}
+}

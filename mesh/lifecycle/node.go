@@ -14,6 +14,9 @@ type node struct {
 	listed    Node
 	isListed  bool
 	hasBooted bool
+	// found is when it was first listed, if it existed before. mustResume is set until resume has given it a state.
+	found      time.Time
+	mustResume bool
 	// wasDown is set once it was silent and NotReady, until it reports again.
 	wasDown bool
 	// hadFinding is whether it was blamed when an agent last ran.
@@ -101,7 +104,7 @@ func (n *node) isHeard() bool {
 
 // list takes the node's latest Node.
 func (n *node) list(next *Node) {
-	n.hasBooted = n.listed.BootID != "" && next.BootID != n.listed.BootID
+	n.hasBooted = n.hasBooted || n.listed.BootID != "" && next.BootID != n.listed.BootID
 	n.listed, n.isListed = *next, true
 }
 

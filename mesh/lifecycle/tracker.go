@@ -57,6 +57,9 @@ type Tracker struct {
 	// repeated is when the news were last sent that gossip may have missed.
 	repeated time.Time
 	isBusy   bool
+	// saved is what another server knew at savedAt.
+	saved   Saved
+	savedAt time.Time
 }
 
 type deletion struct {
@@ -130,7 +133,7 @@ func (t *Tracker) readNodes(c *Cluster, now time.Time, news *News) {
 			n = &node{name: name}
 			n.begin(mesh.PhaseJoining, reasonNew, now, t.limits.Join)
 		default:
-			n = &node{name: name, state: resumed(&listed, t.limits, now)}
+			n = &node{name: name, found: now, mustResume: true}
 		}
 		n.list(&listed)
 		t.nodes[name] = n
@@ -182,6 +185,9 @@ func (t *Tracker) readView(in Input) *paths {
 	v := in.View.Unexcused()
 	p := &paths{view: v, turn: v.Turn(), nodeOf: make([]*node, v.Len()), isBlamed: blamed(in.Findings)}
 	for _, n := range t.nodes {
+		if n.mustResume && n.isListed {
+			t.resume(n, p.isBlamed[n.name], v.Generated)
+		}
 		for i := range n.agents {
 			n.agents[i].member, n.agents[i].report = nil, mesh.ReportAbsent
 		}
@@ -261,6 +267,7 @@ func (t *Tracker) stepNodes(p *paths) map[string]mesh.Absence {
 	for name, n := range t.nodes {
 		switch {
 		case n.hasMembers():
+		case n.isListed && t.cluster.Pods == nil: // it would pass for healthy, since no agent is known to be silent
 		case n.isListed, n.hasAgents():
 			step(n)
 		default:

@@ -1,0 +1,116 @@
+package lifecycle
+
+import (
+	"time"
+
+	"netchecker/mesh"
+)
+
+// Saved has, by name, the nodes whose state a new server cannot derive from Kubernetes. Its JSON is a stored format.
+type Saved map[string]SavedNode
+
+// SavedNode is a node's state in a checkpoint.
+type SavedNode struct {
+	Machine string `json:"machine,omitempty"`
+	BootID  string `json:"boot_id,omitempty"`
+	// Absence is a key of savedAbsences, or "" for a serving node.
+	Absence     string        `json:"absence,omitempty"`
+	Since       time.Time     `json:"since,omitzero"`
+	Limit       time.Time     `json:"limit,omitzero"`
+	Up          time.Time     `json:"up,omitzero"`
+	Settled     time.Time     `json:"settled,omitzero"`
+	Stopped     time.Time     `json:"stopped,omitzero"`
+	Ended       time.Time     `json:"ended,omitzero"`
+	Spent       time.Duration `json:"spent_ns,omitempty"`
+	Booting     time.Duration `json:"booting_ns,omitempty"`
+	IsAnnounced bool          `json:"announced,omitempty"`
+	IsPlanned   bool          `json:"planned,omitempty"`
+	IsOverdue   bool          `json:"overdue,omitempty"`
+}
+
+// savedAbsences keeps the wording of reasons out of the stored format.
+var savedAbsences = map[string]mesh.Absence{
+	"new":       {Phase: mesh.PhaseJoining, Reason: reasonNew},
+	"booted":    {Phase: mesh.PhaseJoining, Reason: reasonBooted},
+	"readiness": {Phase: mesh.PhaseJoining, Reason: reasonReadiness},
+	"cordoned":  {Phase: mesh.PhaseMaintenance, Reason: reasonCordoned},
+	"shut_down": {Phase: mesh.PhaseMaintenance, Reason: reasonShutDown},
+	"removal":   {Phase: mesh.PhaseLeaving, Reason: reasonRemoval},
+}
+
+// Save returns the state for a checkpoint. It is nil if the tracker knows nothing about nodes.
+func (t *Tracker) Save() Saved {
+	if t.cluster.Nodes == nil {
+		return t.saved
+	}
+	saved := Saved{}
+	for name, n := range t.nodes {
+		hasPast := n.isOverdue || n.spent > 0 || n.booting > 0
+		if n.isListed && (hasPast || n.Phase != mesh.PhaseServing || n.listed.isAnnounced()) {
+			saved[name] = n.save()
+		}
+	}
+	return saved
+}
+
+func (n *node) save() SavedNode {
+	s := SavedNode{
+		Machine: n.listed.Machine, BootID: n.listed.BootID, Ended: n.ended.UTC(), Spent: n.spent, Booting: n.booting,
+		IsAnnounced: n.listed.isAnnounced(), IsPlanned: n.isPlanned, IsOverdue: n.isOverdue,
+	}
+	for key, a := range savedAbsences {
+		if a.Reason == n.Reason {
+			s.Absence, s.Since, s.Limit = key, n.Since.UTC(), n.limit.UTC()
+			s.Up, s.Settled, s.Stopped = n.up.UTC(), n.settled.UTC(), n.stopped.UTC()
+		}
+	}
+	return s
+}
+
+// Restore continues from what another server saved at a time, from the next step on. A tracker that has watched the
+// nodes for a while keeps its own state.
+func (t *Tracker) Restore(saved Saved, at, now time.Time) {
+	if saved == nil || now.Sub(at).Abs() > savedLimit {
+		saved, at = nil, time.Time{}
+	}
+	t.saved, t.savedAt = saved, at
+	for _, n := range t.nodes {
+		n.mustResume = n.isListed && now.Sub(n.found) < discoveryLimit
+	}
+}
+
+// resume sets the state of a node whose earlier life the server did not see. The checkpoint and the open findings
+// take precedence over what the Node's timestamps suggest.
+func (t *Tracker) resume(n *node, isBlamed bool, now time.Time) {
+	n.state, n.mustResume, n.hadFinding = resumed(&n.listed, t.limits, now), false, isBlamed
+	if isBlamed {
+		n.state = state{}
+	}
+	saved, isSaved := t.saved[n.name]
+	switch {
+	case isSaved && saved.Machine == n.listed.Machine:
+		n.restore(&saved, t.limits, now)
+	case n.Reason == reasonReadiness && n.listed.ReadyChanged.Before(t.savedAt): // the last server saw no boot
+		n.Absence = mesh.Absence{}
+	}
+}
+
+// restore replaces the state that resumed has derived.
+func (n *node) restore(s *SavedNode, l Limits, now time.Time) {
+	derived := n.state
+	n.state = state{
+		isPlanned: s.IsPlanned || !s.IsAnnounced && derived.isPlanned, isOverdue: s.IsOverdue,
+		spent: max(s.Spent, 0), booting: max(s.Booting, 0), ended: s.Ended,
+	}
+	n.hasBooted = s.BootID != "" && s.BootID != n.listed.BootID
+	a, isAbsent := savedAbsences[s.Absence]
+	if !isAbsent {
+		n.spent = max(n.spent, derived.spent) // it may have stopped while no server ran
+		return
+	}
+	n.begin(a.Phase, a.Reason, notAfter(s.Since, now), min(s.Limit.Sub(s.Since), l.of(a.Phase)))
+	n.stopped = notAfter(s.Stopped, now)
+	if !n.hasBooted {
+		n.up, n.settled = s.Up, s.Settled
+	}
+}
