@@ -71,13 +71,8 @@ func (r *recovery) hasLeft(node string, c *finding.Candidate) bool {
 	if s := r.Standings.OfNode(node); !s.Allows(standing.Member) {
 		return s.Has(standing.Gone)
 	}
-	for _, i := range r.agentsOn(node) {
-		awaitsSuccessor := r.Standings.IsListed(node) && !isRetired(r.View, i)
-		if awaitsSuccessor || !r.Standings.Agents[i].Has(standing.Left) {
-			return false
-		}
-	}
-	return !r.awaitsAgentOn(node, c)
+	stays := func(i int) bool { return !isRetired(r.View, i) }
+	return !slices.ContainsFunc(r.agentsOn(node), stays) && !r.awaitsAgentOn(node, c)
 }
 
 // awaitsAgents reports whether the agents that a finding lacks may yet come.

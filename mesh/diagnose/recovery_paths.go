@@ -9,23 +9,37 @@ import (
 	"netchecker/probe"
 )
 
-// samplePaths counts the states of some paths of a finding; only those of one selector if most of these still fail.
-// Paths that fail under another open finding show nothing.
+// samplePaths counts the states of some paths of a finding. If most paths of a kind and direction still fail, it counts
+// only these. Paths that fail under another open finding show nothing.
 func (r *recovery) samplePaths(c *finding.Candidate) (states [probe.States]int) {
-	hasHidden := false
+	type direction struct {
+		path       string
+		isOutbound bool
+	}
+	byDirection, hasHidden := map[direction][probe.States]int{}, false
 	for _, s := range c.Paths {
 		// A node that returns has thousands of paths to probe, and the others have only a few to it.
 		if c.CutsOff() && s.Source != "" && s.Destination == "" {
 			continue
 		}
+		d := direction{s.Path, s.Source > s.Destination}
 		own, isHidden := r.sampleSelector(c, s)
-		if own[probe.Failing] > own[probe.OK]+own[probe.Degraded]+own[probe.Unknown] {
-			return own
-		}
+		sum := byDirection[d]
 		for state, n := range own {
 			states[state] += n
+			sum[state] += n
 		}
-		hasHidden = hasHidden || isHidden
+		byDirection[d], hasHidden = sum, hasHidden || isHidden
+	}
+	var failing [probe.States]int
+	for _, sum := range byDirection {
+		if answering := sum[probe.OK] + sum[probe.Degraded]; sum[probe.Failing] > answering+sum[probe.Unknown] {
+			failing[probe.Failing] += sum[probe.Failing]
+			failing[probe.OK] += answering
+		}
+	}
+	if failing[probe.Failing] > 0 {
+		return failing
 	}
 	if hasHidden && states == [probe.States]int{} {
 		return unobserved

@@ -23,10 +23,13 @@ func (t *Tracker) expire(a *alert, r *Round) {
 	case by != nil && r.covers(by, a):
 		t.merge(a, by)
 	case t.hasRecovered(a, r):
+		if a.hasJustRestarted(a.seen) { // the repair may have come at any time since
+			t.noteRepair(a, t.now.Add(-closing))
+		}
 		t.resolve(a)
 	case by != nil && absent >= recovery && !a.hasJustRestarted(t.now):
 		t.merge(a, by)
-	case absent >= maxUnobserved && t.now.Sub(a.entered) >= minRestored:
+	case min(absent, t.now.Sub(a.confirmed)) >= maxUnobserved && t.now.Sub(a.entered) >= minRestored:
 		a.text.Detail = message.Join(a.text.Detail, "It was closed because no probe has shown it or its repair since.")
 		t.resolve(a)
 	}

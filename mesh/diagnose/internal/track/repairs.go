@@ -32,11 +32,12 @@ func (t *Tracker) noteRepair(a *alert, at time.Time) {
 	t.repairs[a.Key] = repair{inhibit.Source{Candidate: was, Peak: a.peak}, at}
 }
 
-// noteRepairs records the alerts that had a candidate in the last round, and have none in this one.
+// noteRepairs records the alerts that had a candidate in the last round, and have none in this one. A restart
+// of agents that were running is no repair.
 func (t *Tracker) noteRepairs(absent []*alert) {
 	maps.DeleteFunc(t.repairs, func(_ finding.Key, r repair) bool { return t.now.Sub(r.at) > repairRetention })
 	for _, a := range absent {
-		if a.seen.Equal(t.lastRound) {
+		if a.seen.Equal(t.lastRound) && (a.IsSilence() || !a.hasJustRestarted(t.now)) {
 			t.noteRepair(a, a.seen)
 		}
 	}

@@ -91,7 +91,7 @@ func (t *Tracker) followRival(a *alert, c *finding.Candidate) {
 
 // awaitsRestart reports whether another diagnosis may only be what an open finding looks like while processes restart.
 func (a *alert) awaitsRestart(c *finding.Candidate, now time.Time) bool {
-	isWorse := a.IsMilderThan(c) || c.CutsOff() && !a.CutsOff()
+	isWorse := a.IsMilderThan(c) || c.Extent.IsSilent && !a.Extent.IsSilent
 	isBetter := c.Kind == a.Kind && c.Proof > a.Proof
 	isOverdue := min(now.Sub(a.agreed), now.Sub(a.entered)) >= maxRestart
 	return a.hasJustRestarted(now) && !isWorse && !isBetter && !isOverdue

@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
 )
 
 // match files each alert under the key of the candidate that has its diagnosis. It returns those without a candidate,
@@ -63,6 +64,18 @@ func (r *Round) predecessorOf(next *alert) (found *alert) {
 		}
 	}
 	return found
+}
+
+// isPartOf reports whether a candidate has some paths of an open finding whose other paths still fail too. Restarts
+// change the times by which the parts of one outage are grouped.
+func (r *Round) isPartOf(c *finding.Candidate, open *alert) bool {
+	isNarrower := width(c) < width(&open.Candidate) && (len(open.Nodes) <= 1 || finding.Subset(c.Nodes, open.Nodes))
+	hasOwnCause := c.Proof == causes.Shown && c.Cause != open.Cause
+	if c.Class != locate.Unreachable || open.Class != c.Class || !isNarrower || hasOwnCause {
+		return false
+	}
+	states := r.Sample(&open.Candidate)
+	return !open.IsMilderThan(c) && states[probe.Failing] > 10*(states[probe.OK]+states[probe.Degraded])
 }
 
 // continues reports whether an alert is about the fault of an open finding. A fault that only hides a finding is the

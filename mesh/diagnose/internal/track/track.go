@@ -137,13 +137,13 @@ func (t *Tracker) Results() (list []finding.ResultID) {
 func (t *Tracker) Update(r Round) []Alert {
 	t.init()
 	r.absent = t.match(r.Candidates)
-	t.noteRepairs(r.absent)
 	t.noteChanges(r.Candidates)
 	for _, a := range t.alerts {
 		if a.state == firing && r.Standings.AreRestarting(a.Location.Nodes) {
 			a.restarted = t.now
 		}
 	}
+	t.noteRepairs(r.absent)
 	for _, c := range r.Candidates {
 		t.observe(c, &r)
 	}
@@ -214,6 +214,8 @@ func (t *Tracker) consider(a *alert, c *finding.Candidate, r *Round) {
 	case earlier == nil:
 		t.fire(a)
 		t.open(a)
+	case r.isPartOf(c, earlier):
+		earlier.confirmed, earlier.Restored = t.now, time.Time{}
 	case !earlier.awaitsRestart(c, t.now):
 		t.fire(a)
 		a.restarted = earlier.restarted
