@@ -70,12 +70,11 @@ func (t *Tracker) merge(a, into *alert) {
 // hasRecovered reports whether a finding has been absent for long enough, and what failed works or was removed. It also
 // notes a pause of the fault.
 func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
-	absent := min(t.now.Sub(a.seen), t.now.Sub(a.entered))
+	absent := min(t.now.Sub(a.seen), t.now.Sub(a.confirmed), t.now.Sub(a.entered))
 	if absent < closing {
 		return false
 	}
-	a.Since = a.since
-	states := r.Sample(&a.Candidate)
+	states := r.sample(a)
 	if states == [probe.States]int{} {
 		return true
 	}
@@ -96,13 +95,6 @@ func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
 	}
 	return bad <= ok || absent >= recovery
 }
-
-// passesFirstProbes reports whether new agents may report mostly good results although the fault lasts.
-func (a *alert) passesFirstProbes() bool {
-	return a.IsPartial || a.Class == locate.Lossy || a.Key.Topic.IsAboutAgents() && !a.IsSilence()
-}
-
-func (a *alert) hasJustRestarted(now time.Time) bool { return now.Sub(a.restarted) < afterRestart }
 
 // hasPendingSuccessor reports whether another diagnosis is about to continue a finding. One with another symptom counts
 // only while most paths are bad.

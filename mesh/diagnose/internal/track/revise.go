@@ -89,14 +89,6 @@ func (t *Tracker) followRival(a *alert, c *finding.Candidate) {
 	}
 }
 
-// awaitsRestart reports whether another diagnosis may only be what an open finding looks like while processes restart.
-func (a *alert) awaitsRestart(c *finding.Candidate, now time.Time) bool {
-	isWorse := a.IsMilderThan(c) || c.Extent.IsSilent && !a.Extent.IsSilent
-	isBetter := c.Kind == a.Kind && c.Proof > a.Proof
-	isOverdue := min(now.Sub(a.agreed), now.Sub(a.entered)) >= maxRestart
-	return a.hasJustRestarted(now) && !isWorse && !isBetter && !isOverdue
-}
-
 // isFollowedBy reports whether a candidate is the next fault at the place of an open finding: it has another diagnosis,
 // and its paths began to fail after the finding's was last confirmed. Paths that lose only some probes do that by
 // chance, and so do those of new agents.

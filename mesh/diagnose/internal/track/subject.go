@@ -66,16 +66,32 @@ func (r *Round) predecessorOf(next *alert) (found *alert) {
 	return found
 }
 
-// isPartOf reports whether a candidate has some paths of an open finding whose other paths still fail too. Restarts
-// change the times by which the parts of one outage are grouped.
-func (r *Round) isPartOf(c *finding.Candidate, open *alert) bool {
-	isNarrower := width(c) < width(&open.Candidate) && (len(open.Nodes) <= 1 || finding.Subset(c.Nodes, open.Nodes))
-	hasOwnCause := c.Proof == causes.Shown && c.Cause != open.Cause
-	if c.Class != locate.Unreachable || open.Class != c.Class || !isNarrower || hasOwnCause {
-		return false
+// wholeOf returns the open outage without a candidate that has the paths of a smaller one, if its other paths still
+// fail too; otherwise nil. Restarts change the times by which the parts of one outage are grouped.
+func (r *Round) wholeOf(c *finding.Candidate) *alert {
+	for _, a := range r.absent {
+		if a.state != firing || !isPartOf(c, &a.Candidate) {
+			continue
+		}
+		if states := r.sample(a); states[probe.Failing] > 10*(states[probe.OK]+states[probe.Degraded]) {
+			return a
+		}
 	}
-	states := r.Sample(&open.Candidate)
-	return !open.IsMilderThan(c) && states[probe.Failing] > 10*(states[probe.OK]+states[probe.Degraded])
+	return nil
+}
+
+func isPartOf(c, whole *finding.Candidate) bool {
+	hasOwnCause := c.Proof == causes.Shown && c.Cause != whole.Cause
+	return c.Class == locate.Unreachable && whole.Class == c.Class && !hasOwnCause && !whole.IsMilderThan(c) &&
+		width(c) < width(whole) && overlap(c, whole) && finding.Subset(kindsOf(c), kindsOf(whole)) &&
+		(len(whole.Nodes) <= 1 || finding.Subset(c.Nodes, whole.Nodes))
+}
+
+func kindsOf(c *finding.Candidate) (kinds []string) {
+	for _, s := range c.Paths {
+		kinds = append(kinds, s.Path)
+	}
+	return kinds
 }
 
 // continues reports whether an alert is about the fault of an open finding. A fault that only hides a finding is the

@@ -82,7 +82,18 @@ type Round struct {
 	Sample func(*finding.Candidate) [probe.States]int
 
 	// absent are the alerts without a candidate, the oldest first.
-	absent []*alert
+	absent  []*alert
+	samples map[*alert][probe.States]int
+}
+
+func (r *Round) sample(a *alert) [probe.States]int {
+	states, isKnown := r.samples[a]
+	if !isKnown {
+		a.Since = a.since
+		states = r.Sample(&a.Candidate)
+		r.samples[a] = states
+	}
+	return states
 }
 
 // Alert is an open finding, or one that has just closed.
@@ -136,7 +147,7 @@ func (t *Tracker) Results() (list []finding.ResultID) {
 // Update ends a round. It returns the open findings and those that this round closed.
 func (t *Tracker) Update(r Round) []Alert {
 	t.init()
-	r.absent = t.match(r.Candidates)
+	r.absent, r.samples = t.match(r.Candidates), map[*alert][probe.States]int{}
 	t.noteChanges(r.Candidates)
 	for _, a := range t.alerts {
 		if a.state == firing && r.Standings.AreRestarting(a.Location.Nodes) {
@@ -175,6 +186,12 @@ func (t *Tracker) noteChanges(candidates []*finding.Candidate) {
 // observe makes the transitions that a candidate causes.
 func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 	a := t.alerts[c.Key]
+	if whole := r.wholeOf(c); whole != nil && (a == nil || a.state == pending) {
+		whole.confirmed, whole.Restored = t.now, time.Time{}
+		t.noteRepair(whole, t.now) // in case that this round is its last
+		delete(t.alerts, c.Key)
+		return
+	}
 	if a == nil && t.isDelayed(c) {
 		return
 	}
@@ -211,12 +228,12 @@ func (t *Tracker) consider(a *alert, c *finding.Candidate, r *Round) {
 		return
 	}
 	switch earlier := r.predecessorOf(a); {
+	case earlier != nil && earlier.awaitsRestart(c, t.now), earlier == nil && t.mayComeFromRestart(a):
+		a.stable = t.now
 	case earlier == nil:
 		t.fire(a)
 		t.open(a)
-	case r.isPartOf(c, earlier):
-		earlier.confirmed, earlier.Restored = t.now, time.Time{}
-	case !earlier.awaitsRestart(c, t.now):
+	default:
 		t.fire(a)
 		a.restarted = earlier.restarted
 		earlier.incident.attach(a)
