@@ -2,7 +2,6 @@ package track
 
 import (
 	"slices"
-	"time"
 
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
