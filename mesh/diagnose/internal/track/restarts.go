@@ -1,0 +1,38 @@
+package track
+
+import (
+	"slices"
+	"time"
+
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/locate"
+)
+
+// passesFirstProbes reports whether new agents may report mostly good results although the fault lasts.
+func (a *alert) passesFirstProbes() bool {
+	return a.IsPartial || a.Class == locate.Lossy || a.Key.Topic == finding.Agent && !a.IsSilence()
+}
+
+func (a *alert) hasJustRestarted(now time.Time) bool { return now.Sub(a.restarted) < afterRestart }
+
+// awaitsRestart reports whether another diagnosis may only be what an open finding looks like while processes restart.
+func (a *alert) awaitsRestart(c *finding.Candidate, now time.Time) bool {
+	isWorse := a.IsMilderThan(c) || c.Extent.IsSilent && !a.Extent.IsSilent
+	isBetter := c.Kind == a.Kind && c.Proof > a.Proof
+	isOverdue := min(now.Sub(a.agreed), now.Sub(a.entered)) >= maxRestart
+	return a.hasJustRestarted(now) && !isWorse && !isBetter && !isOverdue
+}
+
+// mayComeFromRestart reports whether a pending alert may have paths of an open finding that are located elsewhere,
+// because so many others are unknown.
+func (t *Tracker) mayComeFromRestart(a *alert) bool {
+	if a.Class == locate.Fine || a.Proof == causes.Shown || a.Extent.IsSilent || t.now.Sub(a.began) >= maxRestart {
+		return false
+	}
+	return slices.ContainsFunc(t.incidents, func(in *incident) bool {
+		open := in.alert
+		return open.state == firing && open.hasJustRestarted(t.now) && open.Class == a.Class &&
+			!open.IsMilderThan(&a.Candidate) && (len(open.Location.Groups) > 1 || overlap(&open.Candidate, &a.Candidate))
+	})
+}
