@@ -106,6 +106,8 @@ type Config struct {
 	IsDiagnosisOff bool
 	// Coverage returns what should be watched and is not; nil where that is not tracked.
 	Coverage func() *coverage.Report
+	// Checkpoint returns whether open findings would outlive the server; nil if no store keeps them.
+	Checkpoint func() CheckpointStatus
 	// Deliveries counts what the receivers of notifications were sent; nil where there are none.
 	Deliveries func() []Deliveries
 	// DiagnosisPanics counts the panics that diagnosis has recovered from; nil for none.

@@ -25,6 +25,7 @@ func (s *Server) verdictInput(ctx context.Context, view *mesh.View, findings []d
 	in := verdict.InputOf(view, findings)
 	in.Coverage, in.PodsErr = s.Coverage(), s.PodsStale()
 	in.DiagnosisErr, in.IsDiagnosisOff = s.diagnosisErr(), s.cfg.IsDiagnosisOff
+	in.CheckpointNote = s.Checkpoint().Note
 	a, err := s.attendance(ctx, view)
 	if err != nil {
 		in.ReportsErr = err

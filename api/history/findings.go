@@ -18,6 +18,8 @@ type kept struct {
 	// OpenedAt is when it was found, which is later than when the trouble began.
 	OpenedAt time.Time        `json:"opened_at"`
 	Finding  diagnose.Finding `json:"finding"`
+	// Replaces are the IDs under which earlier blocks have the finding.
+	Replaces []string `json:"replaces,omitempty"`
 }
 
 // findings remembers findings by id. Its owner guards it.
@@ -38,6 +40,20 @@ func (f *findings) note(finding diagnose.Finding, at time.Time) {
 	k.Finding = finding
 	f.news[finding.ID] = true
 	f.bound()
+}
+
+// replace makes one entry of two.
+func (f *findings) replace(oldID, id string) {
+	old, k := f.byID[oldID], f.byID[id]
+	if old == nil || k == nil {
+		return
+	}
+	if old.OpenedAt.Before(k.OpenedAt) {
+		k.OpenedAt = old.OpenedAt
+	}
+	k.Replaces = slices.Concat(k.Replaces, old.Replaces, []string{oldID})
+	delete(f.byID, oldID)
+	delete(f.news, oldID)
 }
 
 // encodeChanges returns the content of a block with what is new, nil for nothing; all adds every finding that is open.
@@ -76,6 +92,9 @@ func (f *findings) restore(b *block) error {
 	}
 	for _, k := range list {
 		if k != nil && k.Finding.ID != "" {
+			for _, id := range k.Replaces {
+				delete(f.byID, id)
+			}
 			f.byID[k.Finding.ID] = k
 		}
 	}
@@ -83,7 +102,7 @@ func (f *findings) restore(b *block) error {
 	return nil
 }
 
-// interrupt closes what was open when nobody watched any more: if it still lasts, it is found anew.
+// interrupt closes what was open when nobody watched any more. A finding that is restored opens its entry again.
 func (f *findings) interrupt(at time.Time) {
 	for id, k := range f.byID {
 		if k.Finding.ClosedAt == nil {

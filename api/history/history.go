@@ -167,6 +167,14 @@ func (h *History) Note(f diagnose.Finding, at time.Time) {
 	h.findings.note(f, at)
 }
 
+// Continue takes in a finding from a checkpoint. It continues the entry of its ID, or that of oldID unless that is "".
+func (h *History) Continue(f diagnose.Finding, oldID string, at time.Time) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.findings.note(f, at)
+	h.findings.replace(oldID, f.ID)
+}
+
 // Record takes in the matrix as it stands now and the findings that are open. It returns after what
 // changed is in the log; when the log cannot take it, it is kept in memory, tried again with the
 // next call, and Err says so.

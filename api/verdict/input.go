@@ -36,6 +36,8 @@ type Input struct {
 	// DiagnosisErr says why the findings are not current, and PodsErr why the list of the agents' pods is not.
 	DiagnosisErr, PodsErr error
 	IsDiagnosisOff        bool
+	// CheckpointNote is a sentence about a failure of the checkpoint, or "".
+	CheckpointNote string
 	// IsPast is set if the paths and findings come from the history.
 	IsPast bool
 }

@@ -163,6 +163,9 @@ func (in *Input) notes() (notes []string) {
 	if in.IsDiagnosisOff {
 		notes = append(notes, "The diagnosis is off, so DNS, other services and light loss are not judged.")
 	}
+	if in.CheckpointNote != "" {
+		notes = append(notes, in.CheckpointNote)
+	}
 	if in.PodsErr != nil {
 		notes = append(notes, fmt.Sprintf("The list of agents may be out of date: %v.", in.PodsErr))
 	}

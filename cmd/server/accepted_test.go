@@ -13,18 +13,18 @@ import (
 
 func TestDiagnosis_PublishesEachChangeOfAcceptanceOnce(t *testing.T) {
 	var got []string
-	d, known := &diagnosis{s: &Server{log: slog.New(slog.DiscardHandler)}}, map[string]bool{}
+	d := &diagnosis{s: &Server{log: slog.New(slog.DiscardHandler)}}
 	d.listeners = append(d.listeners, func(f diagnose.Finding) {
 		got = append(got, fmt.Sprintf("accepted %t, open %t", f.Accepted != nil, f.ClosedAt == nil))
 	})
 	for _, entry := range []*mesh.AcceptedEntry{{Number: 1}, {Number: 2}, nil, nil, {Number: 1}} {
-		d.publish([]diagnose.Finding{{ID: "same", Accepted: entry}}, known)
+		d.publish([]diagnose.Finding{{ID: "same", Accepted: entry}})
 		if len(d.findings()) != 1 {
 			t.Errorf("with the entry %v: %d findings", entry, len(d.findings()))
 		}
 	}
-	d.publish(nil, known) // the finding has gone with its entry
-	d.publish(nil, known)
+	d.publish(nil) // the finding has gone with its entry
+	d.publish(nil)
 	want := []string{
 		"accepted true, open true", "accepted false, open true", "accepted true, open true",
 		"accepted true, open false",

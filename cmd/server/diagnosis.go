@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -26,7 +27,7 @@ const (
 )
 
 // listener is told of every finding when it opens and when it closes, ClosedAt set, and of no
-// round in between. It is called by one goroutine, which waits for it: what takes long, or may
+// round in between. It is called by the round, which waits for it: what takes long, or may
 // block, must be handed on.
 type listener func(f diagnose.Finding)
 
@@ -50,54 +51,110 @@ type diagnosis struct {
 	nodePorts         atomic.Pointer[coverage.NodePorts]
 	hasCanaryAnswered atomic.Bool
 	hasTestedPolicy   atomic.Bool
-	// panicked is when it was last logged that a round panicked; run alone touches it.
+
+	// mu guards the fields below. It is held during a round, and never during a request to a store.
+	mu       sync.Mutex
+	face     *api.Server
+	tracker  *diagnose.Tracker
+	accepted acceptance
+	// inherited has the IDs that a checkpoint has brought since the last round, each with the ID that it replaces or "".
+	inherited map[string]string
+	// panicked is when it was last logged that a round panicked.
 	panicked time.Time
 }
 
-// run diagnoses the matrix until ctx ends. It alone touches the tracker.
-func (d *diagnosis) run(ctx context.Context, face *api.Server) error {
-	tracker := diagnose.NewTracker()
-	accepted := acceptance{s: d.s, face: face, began: time.Now()}
-	known := map[string]bool{}
-	timer, due := time.NewTimer(firstRound), time.Now().Add(firstRound)
-	defer timer.Stop()
-	for {
+// reset begins a diagnosis without findings.
+func (d *diagnosis) reset(face *api.Server) {
+	d.face, d.tracker = face, diagnose.NewTracker()
+	d.accepted = acceptance{s: d.s, face: face, began: time.Now()}
+}
+
+// run diagnoses the matrix until ctx ends.
+func (d *diagnosis) run(ctx context.Context) error {
+	for pause := firstRound; ; {
+		due := time.Now().Add(pause)
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-timer.C:
+		case <-time.After(pause):
 		}
-		began := time.Now()
-		accepted.update(tracker, began)
-		d.s.stepLifecycle(face) // so that no finding precedes an expected absence
-		view, port := d.s.matrix.View(began), d.s.nodePort.Load().port.Port
-		endRound := face.BeginRound(view, began.Sub(due))
-		d.publish(d.round(tracker.Round, diagnose.Input{View: view, Nodes: d.s.kube.facts(),
-			Workloads: d.s.kube.workloads(), Policies: d.s.kube.policies(),
-			Unstarted: d.s.kube.nodes.current().Unstarted, NodePort: port, Now: began, Late: began.Sub(due),
-			BusyUntil: face.BusyUntil(), RefusedAt: face.RefusedAt, ToleratedLoss: d.s.cfg.ToleratedLoss,
-			ToleratedZones: d.s.cfg.ToleratedZones,
-			Canary:         d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began)}), known)
-		accepted.publish(tracker.Acceptance(), view)
-		endRound()
-		d.hasCanaryAnswered.Store(tracker.HasCanaryAnswered())
-		d.hasTestedPolicy.Store(tracker.HasTestedPolicy())
-		if port == 0 {
-			d.nodePorts.Store(nil)
-		} else {
-			d.nodePorts.Store(tracker.NodePorts())
-		}
-		d.notePanics(began, tracker.Panics()...)
-		d.ask(view, tracker.Questions())
-		d.rechecks.Store(byName(view, tracker.Rechecks()))
-		d.experiments.Store(byName(view, tracker.Experiments()))
-		pause := tracker.Pause()
-		if pause >= time.Second { // else a finding is about to open
-			pause = rest(pause, diagnoseShare, began)
-		}
-		timer.Reset(pause)
-		due = time.Now().Add(pause)
+		d.mu.Lock()
+		pause = d.step(due)
+		d.mu.Unlock()
 	}
+}
+
+// step runs and publishes the round that was due at a time, and returns the pause before the next.
+func (d *diagnosis) step(due time.Time) time.Duration {
+	tracker, face, began := d.tracker, d.face, time.Now()
+	d.accepted.update(tracker, began)
+	d.s.stepLifecycle(face) // so that no finding precedes an expected absence
+	view, port := d.s.matrix.View(began), d.s.nodePort.Load().port.Port
+	endRound := face.BeginRound(view, began.Sub(due))
+	d.publish(d.round(tracker.Round, diagnose.Input{View: view, Nodes: d.s.kube.facts(),
+		Workloads: d.s.kube.workloads(), Policies: d.s.kube.policies(),
+		Unstarted: d.s.kube.nodes.current().Unstarted, NodePort: port, Now: began, Late: began.Sub(due),
+		BusyUntil: face.BusyUntil(), RefusedAt: face.RefusedAt, ToleratedLoss: d.s.cfg.ToleratedLoss,
+		ToleratedZones: d.s.cfg.ToleratedZones,
+		Canary:         d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began)}))
+	d.accepted.publish(tracker.Acceptance(), view)
+	endRound()
+	d.hasCanaryAnswered.Store(tracker.HasCanaryAnswered())
+	d.hasTestedPolicy.Store(tracker.HasTestedPolicy())
+	if port == 0 {
+		d.nodePorts.Store(nil)
+	} else {
+		d.nodePorts.Store(tracker.NodePorts())
+	}
+	d.notePanics(began, tracker.Panics()...)
+	d.ask(view, tracker.Questions())
+	d.rechecks.Store(byName(view, tracker.Rechecks()))
+	d.experiments.Store(byName(view, tracker.Experiments()))
+	pause := tracker.Pause()
+	if pause >= time.Second { // else a finding is about to open
+		pause = rest(pause, diagnoseShare, began)
+	}
+	return pause
+}
+
+// inherit lets take pass a checkpoint to the tracker, and publishes the findings that it has opened or renamed. If the
+// checkpoint makes the diagnosis panic, that begins anew, since it would do so after every restart too.
+func (d *diagnosis) inherit(take func(*diagnose.Tracker)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	began := time.Now()
+	defer func() {
+		if p := recover(); p != nil {
+			d.notePanics(began, fmt.Sprintf("checkpoint: %v\n%s", p, debug.Stack()))
+			d.reset(d.face)
+		}
+	}()
+	before := d.tracker.Incidents()
+	take(d.tracker)
+	d.inherited = newIDs(before, d.tracker.Incidents())
+	if len(d.inherited) == 0 {
+		return
+	}
+	d.step(time.Now())
+	if d.completedAt().Before(began) {
+		d.reset(d.face)
+	}
+}
+
+// newIDs returns the IDs that only the later list has, each with the earlier ID of its subject or "".
+func newIDs(before, after []diagnose.Incident) map[string]string {
+	subject := func(in *diagnose.Incident) string { return strings.Join(in.Subject, "\x00") }
+	bySubject, added := map[string]string{}, map[string]string{}
+	for i := range before {
+		bySubject[subject(&before[i])] = before[i].ID
+	}
+	for i := range after {
+		added[after[i].ID] = bySubject[subject(&after[i])]
+	}
+	for i := range before {
+		delete(added, before[i].ID)
+	}
+	return added
 }
 
 // panicEvery is how often at most it is logged that diagnosis panics.
@@ -150,46 +207,53 @@ func (d *diagnosis) notePanics(now time.Time, panics ...string) {
 	}
 }
 
-// publish publishes what a round found and tells of what has opened and closed since the one before. known says
-// of each open finding whether it was quiet: one that no longer is opens again.
-func (d *diagnosis) publish(found []diagnose.Finding, known map[string]bool) {
-	news := d.vanished(found)
+// publish publishes what a round found, and announces what has opened, closed, or begun or ceased to be quiet.
+func (d *diagnosis) publish(found []diagnose.Finding) {
+	before := map[string]diagnose.Finding{}
+	for _, f := range d.findings() {
+		before[f.ID] = f
+	}
+	open := slices.DeleteFunc(slices.Clone(found), func(f diagnose.Finding) bool { return f.ClosedAt != nil })
+	d.open.Store(&open) // first, so that listeners can look
 	for _, f := range found {
-		if wasQuiet, isKnown := known[f.ID]; f.ClosedAt != nil || !isKnown || wasQuiet != isQuiet(&f) {
-			news = append(news, f)
+		was, isKnown := before[f.ID]
+		delete(before, f.ID)
+		if oldID, isInherited := d.inherited[f.ID]; isInherited {
+			was, isKnown = f, true
+			delete(before, oldID)
+			d.noteContinued(f, oldID)
+		}
+		if f.ClosedAt != nil || !isKnown || isQuiet(&was) != isQuiet(&f) {
+			d.announce(f)
 		}
 	}
-	open := slices.DeleteFunc(found, func(f diagnose.Finding) bool { return f.ClosedAt != nil })
-	d.open.Store(&open) // before anybody is told, so that who is told can look
-	clear(known)
-	for i := range open {
-		known[open[i].ID] = isQuiet(&open[i])
+	for _, f := range before { // such as that of a declared partition, which ends with its entry
+		f.ClosedAt = new(time.Now().UTC())
+		d.announce(f)
 	}
-	for _, f := range news {
-		d.say(&f)
-		for _, tell := range d.listeners {
-			tell(f)
-		}
-	}
+	d.inherited = nil
 }
 
 // isQuiet reports whether a finding alerts nobody.
 func isQuiet(f *diagnose.Finding) bool { return f.Accepted != nil || f.IsRoutine() }
 
-// vanished returns the accepted findings that a round no longer has, as closed. That of a declared partition ends with
-// its entry, and would otherwise stay open in the history.
-func (d *diagnosis) vanished(found []diagnose.Finding) (closed []diagnose.Finding) {
-	isFound := make(map[string]bool, len(found))
-	for i := range found {
-		isFound[found[i].ID] = true
+func (d *diagnosis) announce(f diagnose.Finding) {
+	d.say(&f)
+	for _, tell := range d.listeners {
+		tell(f)
 	}
-	for _, f := range d.findings() {
-		if f.Accepted != nil && !isFound[f.ID] {
-			f.ClosedAt = new(time.Now().UTC())
-			closed = append(closed, f)
-		}
+}
+
+// noteContinued records a finding that another server has announced.
+func (d *diagnosis) noteContinued(f diagnose.Finding, oldID string) {
+	if oldID == "" {
+		d.s.log.Info("finding restored", "id", f.ID, "kind", string(f.Kind), "summary", f.Summary)
+	} else {
+		d.s.log.Info("finding takes the ID that another server gave it", "id", f.ID, "was", oldID)
 	}
-	return closed
+	if d.s.history != nil {
+		d.s.history.Continue(f, oldID, time.Now())
+	}
 }
 
 // say logs one line when a finding opens and one when it closes. What is learnt in between, such

@@ -33,26 +33,25 @@ func TestAFindingIsToldOnceWhenItOpensAndOnceWhenItCloses(t *testing.T) {
 			Summary: "node3 " + string(cause),
 		}
 	}
-	known := map[string]bool{}
 	for _, round := range [][]diagnose.Finding{
 		{},
 		{finding("a", "", nil)},
 		{finding("a", "", nil)},
 		{finding("a", causes.VXLANPortBlocked, nil), finding("b", "", nil)},
 		{finding("b", "", nil), finding("a", causes.VXLANPortBlocked, &end)},
-		{finding("c", "", &end)}, // opened and closed between two looks
+		{finding("c", "", &end)}, // opened and closed between two looks, and b has vanished
 		{},
 		{finding("a", "", nil)}, // it comes back under its name
 	} {
-		d.publish(round, known)
+		d.publish(round)
 	}
-	want := []string{"a  false 1", "b  false 2", "a vxlan_port_blocked true 1", "c  true 0", "a  false 1"}
+	want := []string{"a  false 1", "b  false 2", "a vxlan_port_blocked true 1", "c  true 0", "b  true 0", "a  false 1"}
 	if !slices.Equal(told, want) {
 		t.Errorf("told\n%q\nwant\n%q", told, want)
 	}
 	log := text.String()
 	for part, n := range map[string]int{
-		"finding opened": 3, "finding closed": 2, "\n": 5, "after=1m30s": 2, "cause=vxlan_port_blocked": 1,
+		"finding opened": 3, "finding closed": 3, "\n": 6, "after=1m30s": 2, "cause=vxlan_port_blocked": 1,
 		"level=WARN": 3,
 	} {
 		if got := strings.Count(log, part); got != n {
@@ -101,7 +100,7 @@ func TestEvidenceThatCannotBeJudgedIsLeftOut(t *testing.T) {
 // TestAPanicEndsNoServer has every round panic, whatever is left out.
 func TestAPanicEndsNoServer(t *testing.T) {
 	d := &diagnosis{s: &Server{log: slog.New(slog.DiscardHandler)}}
-	d.publish([]diagnose.Finding{{ID: "a"}}, map[string]bool{})
+	d.publish([]diagnose.Finding{{ID: "a"}})
 	hold := func(diagnose.Input) []diagnose.Finding { panic("no such service") }
 	found := d.round(hold, diagnose.Input{View: mesh.NewMatrix().View(time.Now()), Now: time.Now()})
 	if len(found) != 1 || found[0].ID != "a" {
@@ -114,10 +113,10 @@ func TestAPanicEndsNoServer(t *testing.T) {
 
 func TestDiagnosis_PublishesThatLatencyBecameAWarning(t *testing.T) {
 	var got []causes.Severity
-	d, known := &diagnosis{s: &Server{log: slog.New(slog.DiscardHandler)}}, map[string]bool{}
+	d := &diagnosis{s: &Server{log: slog.New(slog.DiscardHandler)}}
 	d.listeners = append(d.listeners, func(f diagnose.Finding) { got = append(got, f.Severity) })
 	for _, severity := range []causes.Severity{causes.Info, causes.Info, causes.Warning, causes.Warning} {
-		d.publish([]diagnose.Finding{{ID: "same", Kind: causes.HighLatency, Severity: severity}}, known)
+		d.publish([]diagnose.Finding{{ID: "same", Kind: causes.HighLatency, Severity: severity}})
 	}
 	if !slices.Equal(got, []causes.Severity{causes.Info, causes.Warning}) {
 		t.Errorf("published %v", got)

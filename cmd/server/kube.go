@@ -82,12 +82,12 @@ func (s *Server) useKube() error {
 	if s.cfg.Reviewer == nil {
 		s.cfg.Reviewer = Reviewer(s.cfg.Kube)
 	}
-	if s.cfg.NodeConditions || s.cfg.Notify.Webhook != nil {
+	if s.cfg.NodeConditions || s.cfg.Notify.Webhook != nil || s.cfg.sharesCheckpoint() {
 		leader, err := s.cfg.Kube.Leader(s.cfg.Pod, s.log)
 		if err != nil {
 			return err
 		}
-		s.kube.leader = leader
+		s.kube.leader, s.election = leader, leader
 	}
 	return nil
 }
@@ -179,9 +179,6 @@ func (k *kubernetes) follow(ctx context.Context, s *Server, face *api.Server) er
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return k.cluster.Run(ctx) })
 	g.Go(func() error { return k.events.Run(ctx) })
-	if k.leader != nil {
-		g.Go(func() error { return k.leader.Run(ctx) })
-	}
 	g.Go(func() error { return s.followLifecycle(ctx, face) })
 	g.Go(func() error {
 		look := time.NewTicker(kubeLook)

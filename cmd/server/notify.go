@@ -15,14 +15,14 @@ import (
 // openReceivers creates the receivers of notifications.
 func (s *Server) openReceivers() (err error) {
 	cfg := &s.cfg.Notify
-	cfg.Open, cfg.Log = s.diagnosis.findings, s.log
+	cfg.Open, cfg.Log = s.findingsToSend, s.log
 	if cfg.Collector != nil {
 		if cfg.Resource, err = s.resource(); err != nil {
 			return err
 		}
 	}
 	if s.kube.leader != nil {
-		cfg.Leads = s.kube.leader.MayLead
+		cfg.Leads = s.leadsDeliveries
 	}
 	s.receivers, err = notify.New(*cfg)
 	return err

@@ -31,6 +31,7 @@ import (
 	"netchecker/api/trust"
 	"netchecker/api/web"
 	"netchecker/api/wire"
+	"netchecker/cmd/server/internal/checkpoint"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/gossip"
@@ -118,6 +119,8 @@ type Config struct {
 	NetworkName string
 	// Diagnose runs the diagnosis of the matrix.
 	Diagnose bool
+	// Checkpoint keeps open findings in the store, so that they outlive the server.
+	Checkpoint bool
 	// Notify says who is told of findings, and of metrics if it has a Collector; the server fills in Open, Log and
 	// Resource.
 	Notify notify.Config
@@ -144,6 +147,7 @@ var Default = Config{
 	HistoryAge:        24 * time.Hour,
 	PairMetricsNodes:  30,
 	Diagnose:          true,
+	Checkpoint:        true,
 	NodeConditionsMax: 10,
 }
 
@@ -167,6 +171,8 @@ type Server struct {
 
 	accepted  *acceptedList
 	diagnosis diagnosis
+	keeper    *checkpoint.Keeper // nil without a checkpoint
+	election  election           // nil without one
 	canaries  canaries
 	coverage  atomic.Pointer[coverage.Report]
 	nodePort  atomic.Pointer[nodePortCheck]
@@ -226,6 +232,7 @@ func Run(ctx context.Context, cfg Config) error {
 		return err
 	}
 	defer closeStore()
+	s.openCheckpoint(kept)
 	closeHistory, err := s.openHistory()
 	if err != nil {
 		return err
@@ -254,6 +261,10 @@ func Run(ctx context.Context, cfg Config) error {
 }
 
 func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listener) error {
+	s.diagnosis.reset(face)
+	if s.keeper != nil {
+		s.keeper.Start(ctx) // requests wait meanwhile, so that no answer lacks the restored findings
+	}
 	front := s.door.Server(s.named(face.Handler()))
 	front.RegisterOnShutdown(face.EndStreams)
 	front.ErrorLog = slog.NewLogLogger(s.log.Handler(), slog.LevelDebug)
@@ -288,12 +299,7 @@ func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listen
 		g.Go(func() error { return s.record(ctx, face.View) })
 		g.Go(func() error { return s.recordMinutes(ctx, face.View) })
 	}
-	if s.cfg.Diagnose {
-		g.Go(func() error { return s.diagnosis.run(ctx, face) })
-	}
-	for _, r := range s.receivers {
-		g.Go(func() error { return r.Run(ctx) })
-	}
+	g.Go(func() error { return s.followIncidents(ctx) })
 	if s.cfg.Notify.Collector != nil {
 		g.Go(func() error { return s.pushMetrics(ctx) })
 	}
@@ -377,6 +383,9 @@ func (s *Server) face(kept api.Store) (*api.Server, error) {
 	}
 	if s.history != nil {
 		cfg.History, cfg.Probes = s.history, s.minutes
+	}
+	if s.keeper != nil {
+		cfg.Checkpoint = s.keeper.Status
 	}
 	s.kube.apply(&cfg)
 	if err := s.trust.apply(&cfg); err != nil {

@@ -100,6 +100,11 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
+  # The checkpoint, by which open findings outlive a server.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [netchecker-checkpoint]
+    verbs: [get, update]
   # The reports, with -kubeproxyinit.
   - apiGroups: [network-checker.ext]
     resources: [agents]

@@ -11,6 +11,16 @@ metadata:
 data:
   accepted.yaml: "[]" # deploy.sh: accepted.yaml: ${ACCEPTED_LIST}
 ---
+# The server writes its checkpoint here. No data is declared, so that an upgrade or a sync leaves it alone.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: netchecker-checkpoint
+  namespace: netchecker # deploy.sh: namespace: ${NS}
+  labels:
+    app.kubernetes.io/name: netchecker
+    app.kubernetes.io/part-of: netchecker
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -42,7 +42,7 @@ type Access struct {
 	config    *rest.Config
 	client    kubernetes.Interface
 	reviews   kubernetes.Interface // for tokens alone
-	election  kubernetes.Interface // for the lease alone
+	election  kubernetes.Interface // for the lease and the checkpoint, which must not wait for Events
 	namespace string
 	denied    denials
 }

@@ -204,7 +204,8 @@ func TestWithoutMonitoring(t *testing.T) {
 	for key := range charted {
 		if slices.Contains([]string{"ServiceMonitor monitoring/netchecker-server",
 			"PodMonitor monitoring/netchecker-agent", "PrometheusRule monitoring/netchecker"}, key) ||
-			strings.HasPrefix(key, "ConfigMap") && key != "ConfigMap netchecker/netchecker-accepted-findings" {
+			strings.HasPrefix(key, "ConfigMap") && key != "ConfigMap netchecker/netchecker-accepted-findings" &&
+				key != "ConfigMap netchecker/netchecker-checkpoint" {
 			t.Errorf("%s without being asked for", key)
 		}
 	}

@@ -256,6 +256,7 @@ var base = []string{
 	"netchecker: get list watch create update delete network-checker.ext/agents",
 	"netchecker: get list watch discovery.k8s.io/endpointslices",
 	"netchecker: get list watch networking.k8s.io/networkpolicies",
+	"netchecker: get update /configmaps netchecker-checkpoint",
 	"netchecker: get update coordination.k8s.io/leases netchecker-server",
 	"netchecker: list watch apps/daemonsets",
 }

@@ -1,6 +1,6 @@
 // Package fakekube is as much of an API server as netchecker's server needs in labs and the load test: Nodes and the
-// agents' pods with watches, and token reviews. A pod's token is its name. All other lists are empty. No controller
-// runs: tests call the methods that write what the kubelet and the controllers would.
+// agents' pods with watches, token reviews, the Lease and the checkpoint. A pod's token is its name. All other lists
+// are empty. No controller runs: tests call the methods that write what the kubelet and the controllers would.
 package fakekube
 
 import (
@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
+	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -52,6 +53,17 @@ func Start(listener net.Listener, dir string) (*Server, error) {
 	mux.HandleFunc("GET /api/v1/namespaces/"+Namespace+"/pods", s.pods.serveList)
 	mux.HandleFunc("GET /api/v1/namespaces/"+Namespace+"/pods/{name}", s.pods.serveItem)
 	mux.HandleFunc("POST /apis/authentication.k8s.io/v1/tokenreviews", reviewToken)
+	mux.Handle("/api/v1/namespaces/"+Namespace+"/configmaps/netchecker-checkpoint", &singleObject{
+		object: &corev1.ConfigMap{
+			TypeMeta: coreType("ConfigMap"), ObjectMeta: metav1.ObjectMeta{Name: "netchecker-checkpoint"},
+		},
+	})
+	mux.Handle("/apis/coordination.k8s.io/v1/namespaces/"+Namespace+"/leases/netchecker-server", &singleObject{
+		object: &coordinationv1.Lease{
+			TypeMeta:   metav1.TypeMeta{APIVersion: "coordination.k8s.io/v1", Kind: "Lease"},
+			ObjectMeta: metav1.ObjectMeta{Name: "netchecker-server"},
+		},
+	})
 	mux.HandleFunc("/", serveRest)
 	s.http = &httptest.Server{Listener: listener, Config: &http.Server{Handler: withoutWatchList(mux)}}
 	s.http.Start()

@@ -23,6 +23,7 @@ import (
 
 	"netchecker/cmd/internal/chart"
 	"netchecker/internal/images"
+	"netchecker/mesh/kube"
 	"netchecker/mesh/kube/forward"
 )
 
@@ -159,6 +160,10 @@ func (s *settings) add(m *manifests, o object) {
 			o.Spec.IPFamilyPolicy, m.service = new(corev1.IPFamilyPolicyPreferDualStack), o
 			return
 		}
+	case *corev1.ConfigMap:
+		if o.Name == kube.CheckpointName {
+			return
+		}
 	case *rbacv1.ClusterRole:
 		o.Rules = slices.DeleteFunc(o.Rules, isUnneeded)
 	case *rbacv1.Role:
@@ -194,6 +199,8 @@ func (s *settings) adaptServer(pod *corev1.PodSpec) {
 	c := &pod.Containers[0]
 	c.LivenessProbe = nil // a restart would lose the findings
 	takeFlag(c, "-kubeproxyinit")
+	// Not a flag, which the image of an earlier release would reject.
+	c.Env = append(c.Env, corev1.EnvVar{Name: "NETCHECKER_CHECKPOINT", Value: "false"})
 	if s.apiAddress != "" && !s.isSecondNetwork() { // a server that cannot reach the API server would not discover it
 		services := strings.TrimSuffix("apiserver-vip=tcp://"+s.apiAddress+","+takeFlag(c, "-services"), ",")
 		c.Args = append(c.Args, "-services="+services)

@@ -203,6 +203,7 @@ addressType: IPv4
 endpoints: [{addresses: [%s], conditions: {ready: true}}]
 ports: [{name: dns, port: 53, protocol: UDP}, {name: dns-tcp, port: 53, protocol: TCP}]
 `, vip, endpoint), "apply", "-f", "-")
+	kubectl(t, "", "-n", namespace, "create", "configmap", kube.CheckpointName)
 	definition, err := os.ReadFile(crdFile)
 	must(t, err)
 	older := strings.Replace(string(definition), `network-checker.ext/schema: "1"`,
@@ -267,6 +268,11 @@ func deeds(t *testing.T, a *kube.Access, namespace, token string, log *slog.Logg
 			return strings.Contains(kubectl(t, "", "get", "events"), "of "+namespace)
 		},
 		"one server leads": leader.Leads,
+		"the checkpoint is kept": func() bool {
+			checkpoint := a.Checkpoint("a")
+			_, err := checkpoint.Load(ctx)
+			return err == nil && checkpoint.Save(ctx, []byte{1}) == nil
+		},
 		"conditions are written": func() bool {
 			conditions.Write(ctx, map[string]kube.Node{node: {}}, map[string]mesh.NodeCondition{node: works})
 			return strings.Contains(kubectl(t, "", "describe", "node", node), works.Message)
@@ -294,6 +300,7 @@ var needed = map[string][]string{
 	"tokenreviews":              {"agents enrol"},
 	"events":                    {"findings become Events"},
 	"leases":                    {"one server leads"},
+	"configmaps":                {"the checkpoint is kept"},
 	"nodes/status":              {"conditions are written"},
 	"agents":                    {"reports are kept"},
 	"customresourcedefinitions": {"the definition is renewed"},

@@ -9,6 +9,15 @@ metadata:
 data:
   accepted.yaml: {{ get .Values.server "acceptedFindings" | default list | toJson | quote }}
 ---
+# The server writes its checkpoint here. No data is declared, so that an upgrade or a sync leaves it alone.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: netchecker-checkpoint
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "netchecker.labels" . | nindent 4 }}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,0 +1,68 @@
+package checkpoint
+
+import (
+	"bytes"
+	"crypto/rand"
+	"encoding/base64"
+	"strconv"
+	"strings"
+	"testing"
+
+	"netchecker/mesh/diagnose"
+)
+
+// noise returns text that gzip shrinks to about size bytes.
+func noise(size int) string {
+	data := make([]byte, size)
+	rand.Read(data)
+	return base64.StdEncoding.EncodeToString(data)
+}
+
+func TestDecode_NamesWhatIsWrong(t *testing.T) {
+	flipped := compress([]byte(`{"version": 1}`))
+	flipped[len(flipped)-5] ^= 1
+	for want, data := range map[string][]byte{
+		"invalid header":    []byte("some other file"),
+		"invalid checksum":  flipped,
+		"no version":        compress([]byte(`null`)),
+		"damaged: json":     compress([]byte(`{"version": 1, "nodes": 7}`)),
+		"later release":     compress([]byte(`{"incidents": {}, "version": 2}`)),
+		"more than 768 KiB": make([]byte, maxBytes+1),
+		"uncompressed":      bytes.Repeat(compress(make([]byte, 1<<20)), 200),
+		"5000 findings":     compress([]byte(`{"version": 1, "incidents": [{}` + strings.Repeat(",{}", 5000) + `]}`)),
+	} {
+		if _, err := decode(data); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
+		}
+	}
+	if _, err := decode(compress([]byte(`{"version": 1, "added_later": true}`))); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestFit_KeepsIdentitiesLongest(t *testing.T) {
+	for wantLost, tt := range map[string]struct {
+		inflate func(*diagnose.Incident)
+		kept    int
+	}{
+		"": {func(in *diagnose.Incident) { in.Walked.Source = noise(900) }, 1000},
+		"what is normal and the details of findings": {func(in *diagnose.Incident) { in.Detail = noise(900) }, 1000},
+		"the 250 mildest findings":                   {func(in *diagnose.Incident) { in.Key = noise(900) }, 750},
+	} {
+		s := &State{Incidents: make([]diagnose.Incident, 1000)}
+		for i := range s.Incidents {
+			s.Incidents[i].ID = strconv.Itoa(i)
+			tt.inflate(&s.Incidents[i])
+		}
+		data, lost, err := s.fit()
+		if err == nil {
+			s, err = decode(data)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if lost != wantLost || len(s.Incidents) != tt.kept || s.Incidents[0].ID != "0" {
+			t.Errorf("kept %d and lost %q, want %d and %q", len(s.Incidents), lost, tt.kept, wantLost)
+		}
+	}
+}
