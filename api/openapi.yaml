@@ -999,7 +999,7 @@ webhooks:
       operationId: findingEvent
       security: [{}]
       parameters:
-        - {name: webhook-id, in: header, required: true, description: the same when an event is sent again, schema: {type: string}}
+        - {name: webhook-id, in: header, required: true, description: the same when any server sends the event again, schema: {type: string}}
         - {name: webhook-timestamp, in: header, required: true, description: seconds since 1970, schema: {type: integer}}
         - {name: webhook-signature, in: header, required: true, schema: {type: string}}
       requestBody:
@@ -1008,7 +1008,7 @@ webhooks:
       responses:
         2XX: {description: accepted}
         4XX: {description: refused; after eight attempts in a row the event is given up}
-        default: {description: sent again until it is accepted or no longer true}
+        default: {description: sent again until it is accepted}
 components:
   securitySchemes:
     password: {type: http, scheme: basic, description: of `-web-config`}
@@ -1527,6 +1527,8 @@ components:
         since: {$ref: "#/components/schemas/Time"}
         id: {type: string, description: the same for as long as the finding lasts}
         closed_at: {$ref: "#/components/schemas/TimeOrNone"}
+        last_observed: {$ref: "#/components/schemas/Time", description: "present while probes show neither the fault nor its repair, as after a restart"}
+        merged_into: {type: string, description: "present if it closed without a repair: the id of the open finding that it is a part of"}
         summary: {type: string, minLength: 1, description: "title, detail and remediation in one text"}
         title: {type: string, description: the fault in about twelve words; absent in findings that a preview of 2.0.0 stored}
         detail: {type: string, description: what was observed}
@@ -1621,7 +1623,8 @@ components:
       required: [event, key, finding]
       properties:
         event: {type: string, enum: [opened, changed, closed], description: changed when more became known, such as the cause}
-        key: {type: string, description: "what the finding is about: the same from every server, after a restart, and when the fault comes back"}
+        key: {type: string, description: "what the finding was about when it opened: the same in all its events, and when the fault comes back"}
+        escalated: {type: boolean, description: true in a changed event that raises the severity; no other changed event should page}
         finding: {$ref: "#/components/schemas/Finding"}
         network_name: {type: string, description: the second host network that the server watches; absent for the primary mesh}
     Selector:

@@ -20,6 +20,9 @@ const (
 	lasting = 4 * repeatEvery
 	// resolvedFor is how long a resolved alert is repeated.
 	resolvedFor = 5 * time.Minute
+	// followerWait is how long a follower holds back a new alert. By then it has the labels of the leader's, unless
+	// the leader is cut off.
+	followerWait = 30 * time.Second
 	// maxAlertsPause caps an Alertmanager's Retry-After, so that the next repeat arrives before firing alerts expire.
 	maxAlertsPause = lasting - 2*repeatEvery
 )
@@ -36,26 +39,22 @@ type alert struct {
 type alerts struct {
 	url, network string
 	last         time.Time // when the last request was accepted
+	current      []change  // the news in the last request
 }
 
 func newAlerts(alertmanager *url.URL, network string) *alerts {
 	return &alerts{url: alertmanager.JoinPath("api/v2/alerts").String(), network: network}
 }
 
-func (a *alerts) next(b book, now time.Time) (message, error) {
-	isDue := now.Sub(a.last) >= repeatEvery
-	all := make([]alert, 0, len(b))
-	for _, e := range b {
-		isDue = isDue || e.isNews()
-		current := a.of(e, now)
-		all = append(all, current)
-		// Labels identify an alert, so new labels make a new alert and the old one must end. Its end is not repeated:
-		// another server may still be sending it.
-		if old := e.sent; old != nil && old.EndsAt.After(now) && !maps.Equal(old.Labels, current.Labels) {
-			all = append(all, alert{old.Labels, old.Annotations, old.StartsAt, now})
-		}
-	}
-	if len(all) == 0 || !isDue {
+// alertID identifies an alert, as its labels do.
+type alertID struct {
+	key    string
+	labels diagnose.Labels
+}
+
+func (a *alerts) next(o *outbox, now time.Time) (message, error) {
+	all := a.collect(o, now)
+	if len(all) == 0 || len(a.current) == 0 && now.Sub(a.last) < repeatEvery {
 		return nil, nil
 	}
 	body, err := json.Marshal(all)
@@ -66,33 +65,81 @@ func (a *alerts) next(b book, now time.Time) (message, error) {
 	return post(request), err
 }
 
-func (a *alerts) settle(b book, now time.Time) {
+// collect returns all alerts, and sets current.
+func (a *alerts) collect(o *outbox, now time.Time) (all []alert) {
+	a.current = nil
+	// Of the incidents with the same labels, the alert follows the open one, or else the last.
+	owner := map[alertID]*entry{}
+	for _, e := range o.entries {
+		id := alertID{e.Key, e.AlertLabels()}
+		if owner[id] == nil || !owner[id].isOpen() {
+			owner[id] = e
+		}
+	}
+	for _, e := range o.entries {
+		if !e.hasAlert(o.leads, now) {
+			continue
+		}
+		if e.isAlertOutdated(e.Finding) || e.isOpen() && e.annotated != wording(e.Finding) {
+			a.current = append(a.current, change{entry: e, finding: e.Finding})
+		}
+		if owner[alertID{e.Key, e.AlertLabels()}] == e {
+			all = append(all, a.of(e.Finding, now))
+		}
+		// New labels make a new alert, so the old one must end. Its end is not repeated: another server may still be
+		// sending it.
+		if old := owner[alertID{e.Key, e.sent.Labels}]; e.isRelabelled() && (old == nil || !old.isOpen()) {
+			f := *e.Finding
+			f.Alert, f.ClosedAt = e.sent.Labels, &now
+			all = append(all, a.of(&f, now))
+		}
+	}
+	return all
+}
+
+// hasAlert reports whether this server sends an alert for the incident now.
+func (e *entry) hasAlert(leads bool, now time.Time) bool {
+	if e.sent.IsClosed {
+		return now.Sub(e.sent.At) <= resolvedFor
+	}
+	return leads || e.sent.Count > 0 || e.isOpen() && now.Sub(e.added) >= followerWait
+}
+
+func (e *entry) isRelabelled() bool { return e.sent.Count > 0 && e.sent.Labels != e.AlertLabels() }
+
+// isAlertOutdated reports whether f differs from the accepted alert in more than its annotations.
+func (e *entry) isAlertOutdated(f *diagnose.Finding) bool {
+	return e.sent.Count == 0 || e.sent.Labels != f.AlertLabels() || e.sent.IsClosed != (f.ClosedAt != nil)
+}
+
+func (a *alerts) settle(now time.Time) {
 	a.last = now
-	for key, e := range b {
-		e.told, e.isKnown, e.sent = e.changed, true, new(a.of(e, now))
-		if e.ClosedAt != nil && now.Sub(*e.ClosedAt) >= resolvedFor {
-			delete(b, key)
+	for _, c := range a.current {
+		e, f := c.entry, c.finding
+		e.annotated = wording(f)
+		if e.isAlertOutdated(f) {
+			e.sent = delivered{Count: e.sent.Count + 1, At: now, IsClosed: f.ClosedAt != nil, Labels: f.AlertLabels()}
+			e.recorded = new(*e.Finding)
 		}
 	}
 }
 
 // of returns the alert for a finding's current state.
-func (a *alerts) of(e *entry, now time.Time) alert {
+func (a *alerts) of(f *diagnose.Finding, now time.Time) alert {
 	end := now.Add(lasting)
-	if e.ClosedAt != nil {
-		end = *e.ClosedAt
+	if f.ClosedAt != nil {
+		end = *f.ClosedAt
 	}
-	return alert{labels(&e.Finding, a.network), annotations(&e.Finding), e.Since, end}
+	return alert{labels(f, a.network), annotations(f), f.Since, end}
 }
 
 // labels are those of the alert NetCheckerFindingOpen in deploy/monitoring, so that its routes and silences apply,
-// without the cause, which may become known later. They depend only on the finding's current state, so servers that
-// saw different stages of a fault send the same alert.
+// without the cause, which may become known later. Only the severity changes during an incident.
 func labels(f *diagnose.Finding, network string) map[string]string {
-	node, peer := f.Location.Place()
+	l := f.AlertLabels()
 	all := map[string]string{
-		"alertname": "NetCheckerFindingOpen", "severity": string(f.Severity), "kind": string(f.Kind),
-		"node": node, "peer": peer, "network": f.Location.Network, "finding": f.Key, "network_name": network,
+		"alertname": "NetCheckerFindingOpen", "severity": string(l.Severity), "kind": string(l.Kind),
+		"node": l.Node, "peer": l.Peer, "network": l.Network, "finding": f.Key, "network_name": network,
 	}
 	maps.DeleteFunc(all, func(_, value string) bool { return value == "" })
 	return all
@@ -107,7 +154,8 @@ func annotations(f *diagnose.Finding) map[string]string {
 		facts = append(facts, fact.String())
 	}
 	all := map[string]string{
-		"summary": f.Summary, "title": f.Title, "detail": f.Detail, "remediation": f.Remediation,
+		"summary": notRepaired(f) + f.Summary, "title": notRepaired(f) + f.Title,
+		"detail": f.Detail, "remediation": f.Remediation, "merged_into": f.MergedInto,
 		"cause": string(f.Cause), "check": f.Check, "evidence": strings.Join(facts, "\n"),
 	}
 	maps.DeleteFunc(all, func(_, value string) bool { return value == "" })

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -27,6 +28,9 @@ type bubble struct {
 	t     *testing.T
 	hosts map[string]*host
 	log   bytes.Buffer
+	// saved is restored by start, and receivers are those that it started last.
+	saved     State
+	receivers []*Receiver
 
 	mu   sync.Mutex // guards open
 	open []diagnose.Finding
@@ -154,6 +158,8 @@ func (b *bubble) start(c Config) (stop func()) {
 	if err != nil {
 		b.t.Fatal(err)
 	}
+	b.receivers = all
+	Restore(all, b.saved)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	for _, r := range all {
@@ -168,10 +174,11 @@ func (b *bubble) start(c Config) (stop func()) {
 
 const secret = "0123456789abcdef"
 
-// now makes these findings the open ones and lets the receivers hear of it.
-func (b *bubble) now(open ...diagnose.Finding) {
+// now publishes the findings of a round, and lets the receivers send them.
+func (b *bubble) now(round ...diagnose.Finding) {
+	Observe(b.receivers, round)
 	b.mu.Lock()
-	b.open = open
+	b.open = slices.DeleteFunc(slices.Clone(round), func(f diagnose.Finding) bool { return f.ClosedAt != nil })
 	b.mu.Unlock()
 	time.Sleep(lookEvery + time.Millisecond)
 }

@@ -1,5 +1,4 @@
-// Package notify tells Alertmanagers, a webhook and an OpenTelemetry collector what diagnosis has found. Each receiver
-// has a loop of its own, which compares the open findings with what the receiver was told last and sends the
-// difference. So there is no queue that could grow, a receiver that was away hears only what still matters, and none
-// delays another one.
+// Package notify sends findings to Alertmanagers, a webhook, an OpenTelemetry collector and Kubernetes Events. Each
+// receiver has its own loop, so that none delays another, and its own outbox, which keeps an incident until its opening
+// and its close are delivered. Save and Restore carry the outboxes to the next server.
 package notify

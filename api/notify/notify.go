@@ -26,13 +26,15 @@ type Config struct {
 	// for none. CollectorConfig is a file like HTTPConfig, for the collector.
 	Collector       *url.URL
 	CollectorConfig string
+	// Events writes findings as Kubernetes Events; nil for none.
+	Events EventWriter
 	// Resource describes this server to the collector.
 	Resource *resource.Resource
 	// Secret returns the secret that signs events. It is called for each event, so that the secret may change.
 	Secret func() ([]byte, error)
-	// Leads reports whether this server tells the webhook and the collector; nil means that it does. While nobody can
-	// be elected, as when the API server is down, the last leader must go on: they can recognize an event that two
-	// servers send, but one that none of them sends is lost.
+	// Leads reports whether this server is the one that sends events; nil means that it does. While nobody can
+	// be elected, as when the API server is down, the last leader must go on: receivers can recognize an event
+	// that two servers send, but one that none of them sends is lost.
 	Leads func() bool
 	// NetworkName is that of the second host network whose findings these are; "" for the primary mesh.
 	NetworkName string
@@ -55,7 +57,7 @@ func (c *Config) Check() error {
 	return err
 }
 
-// New returns a receiver for each Alertmanager, one for the webhook and one for the collector.
+// New returns a receiver for each Alertmanager, and one each for the webhook, the collector and Events.
 func New(c Config) ([]*Receiver, error) {
 	var all []*Receiver
 	for _, u := range c.Alertmanagers {
@@ -70,7 +72,7 @@ func New(c Config) ([]*Receiver, error) {
 		if err != nil {
 			return nil, err
 		}
-		hook := &events{cfg: &c, paces: paces{}}
+		hook := &events{cfg: &c}
 		all = append(all, newReceiver(&c, "webhook", client, hook)) // its URL may hold a secret
 	}
 	if c.Collector != nil {
@@ -85,6 +87,9 @@ func New(c Config) ([]*Receiver, error) {
 		collector := newReceiver(&c, "otlp", client, records)
 		collector.attempts = 1 // OTLP forbids retrying a refused request
 		all = append(all, collector)
+	}
+	if c.Events != nil {
+		all = append(all, newReceiver(&c, KubernetesEvents, &http.Client{}, &nodeEvents{cfg: &c}))
 	}
 	return all, nil
 }

@@ -16,13 +16,14 @@ import (
 )
 
 // records is the protocol of OpenTelemetry collectors: every request has all news, one log record for each. The SDK
-// encodes and sends them. It neither queues nor retries: what is news is in the book, and the receiver tries again.
+// encodes and sends them. It neither queues nor retries: the outbox keeps the news, and the receiver tries again.
 type records struct {
 	cfg      *Config
 	logger   log.Logger
 	batch    batch
 	exporter *otlploghttp.Exporter
 	answer   *answer
+	current  []change // those of the last request
 }
 
 func newRecords(c *Config, client *http.Client) (*records, error) {
@@ -45,17 +46,11 @@ func newRecords(c *Config, client *http.Client) (*records, error) {
 	return r, nil
 }
 
-func (r *records) next(b book, now time.Time) (message, error) {
-	if !r.cfg.leads() {
-		follow(b, now)
-		return nil, nil
-	}
-	r.batch.records = nil
-	for _, e := range b {
-		if e.isNews() {
-			e.isKnown = true // even if no answer comes
-			r.logger.Emit(context.Background(), record(e))
-		}
+func (r *records) next(o *outbox, now time.Time) (message, error) {
+	r.batch.records, r.current = nil, o.changes(now)
+	for _, c := range r.current {
+		c.begin()
+		r.logger.Emit(context.Background(), record(c, now))
 	}
 	if len(r.batch.records) == 0 {
 		return nil, nil
@@ -63,11 +58,9 @@ func (r *records) next(b book, now time.Time) (message, error) {
 	return r.send, nil
 }
 
-func (r *records) settle(b book, _ time.Time) {
-	for _, e := range b {
-		if e.isNews() {
-			finish(b, e)
-		}
+func (r *records) settle(now time.Time) {
+	for _, c := range r.current {
+		c.settle(now)
 	}
 }
 
@@ -89,25 +82,30 @@ func (r *records) send(ctx context.Context, _ *http.Client) (outcome, error) {
 }
 
 // record makes a log record of news. Its attributes have the names that the finding's fields have in JSON.
-func record(e *entry) (out log.Record) {
-	out.SetEventName("netchecker.finding." + e.event())
-	out.SetTimestamp(e.changed)
-	out.SetBody(attribute.StringValue(valid(e.Summary)))
-	out.SetSeverity(severity(&e.Finding))
+func record(c change, now time.Time) (out log.Record) {
+	e := c.finding
+	out.SetEventName("netchecker.finding." + c.name())
+	out.SetTimestamp(c.at(now))
+	out.SetBody(attribute.StringValue(valid(notRepaired(e) + e.Summary)))
+	out.SetSeverity(severity(e))
 	out.SetSeverityText(string(e.Severity))
 	nodes := make([]string, len(e.Location.Nodes))
 	for i, node := range e.Location.Nodes {
 		nodes[i] = valid(node)
 	}
 	out.AddAttributes(
-		attribute.String("netchecker.finding.event", e.event()),
+		attribute.String("netchecker.finding.event", c.name()),
 		attribute.String("netchecker.finding.id", e.ID),
 		attribute.String("netchecker.finding.key", e.Key),
 		attribute.String("netchecker.finding.kind", string(e.Kind)),
 		attribute.String("netchecker.finding.cause", string(e.Cause)),
 		attribute.StringSlice("netchecker.finding.nodes", nodes),
 		attribute.String("netchecker.finding.network", e.Location.Network),
+		attribute.String("netchecker.finding.event_id", c.id()),
 	)
+	if e.MergedInto != "" {
+		out.AddAttributes(attribute.String("netchecker.finding.merged_into", e.MergedInto))
+	}
 	return out
 }
 

@@ -92,7 +92,12 @@ func TestTheCollectorReceivesEachChangeAsALogRecord(t *testing.T) {
 				logs.SeverityNumber_SEVERITY_NUMBER_INFO},
 		} {
 			r := got[i]
-			said := fmt.Sprint(attributes(r))
+			have := attributes(r)
+			if !strings.HasPrefix(have["event_id"], "id-node3-0-"+want.event) {
+				t.Errorf("%d: event_id %q", i, have["event_id"])
+			}
+			delete(have, "event_id")
+			said := fmt.Sprint(have)
 			described := fmt.Sprint(map[string]string{
 				"event": want.event, "cause": want.cause, "kind": "overlay_broken",
 				"id": "id-node3", "key": "key-node3", "nodes": "node3;", "network": "pod",
@@ -138,8 +143,8 @@ func TestACollectorThatIsAwayCostsNothing(t *testing.T) {
 		for _, r := range recordsIn(t, host.take()) {
 			events[attributes(r)["event"]]++
 		}
-		if events["opened"] != 1 || events["closed"] == 0 {
-			t.Errorf("afterwards the collector received %v, want one that is open", events)
+		if events["opened"] != 601 || events["closed"] != 601 {
+			t.Errorf("afterwards the collector received %v, want 601 of each", events)
 		}
 		if b.logged("starting") != 1 || b.logged("arrive again") != 1 || b.logged("") != 2 {
 			t.Errorf("log: %s", b.log.String())
@@ -196,7 +201,7 @@ func TestOnlyTheLeaderTellsTheCollector(t *testing.T) {
 		b.receives(host, "from one that follows")
 		leads.Store(true)
 		b.now(overlay("old"), overlay("new"))
-		b.receives(host, "from the leader", "opened key-new")
+		b.receives(host, "from the leader, without a checkpoint", "opened key-old", "opened key-new")
 	})
 }
 
@@ -240,8 +245,8 @@ func TestTheCollectorsCertificateAndHeadersComeFromFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := book{}
-	b.compare([]diagnose.Finding{overlay("node3")}, time.Now())
+	b := &outbox{}
+	b.update([]diagnose.Finding{overlay("node3")}, true, time.Now())
 	send, err := r.next(b, time.Now())
 	if err != nil {
 		t.Fatal(err)

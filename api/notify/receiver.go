@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,10 +34,10 @@ const (
 
 // protocol is how a kind of receiver is told of findings.
 type protocol interface {
-	// next returns a message that tells of news in the book, nil if there is nothing to tell.
-	next(b book, now time.Time) (message, error)
-	// settle notes in the book that the receiver has the news of the last message, or does not want them.
-	settle(b book, now time.Time)
+	// next returns a message that tells of news in the outbox, nil if there is nothing to tell.
+	next(o *outbox, now time.Time) (message, error)
+	// settle notes in the outbox that the receiver has the news of the last message, or does not want them.
+	settle(now time.Time)
 }
 
 // message sends itself once. An error says why it was not accepted.
@@ -52,18 +53,20 @@ const (
 	outcomes
 )
 
-// Receiver is an Alertmanager or a webhook that is told of findings.
+// Receiver is one destination of findings.
 type Receiver struct {
 	name     string
 	client   *http.Client
 	protocol protocol
 	attempts int // how many refusals in a row drop a message
-	open     func() []diagnose.Finding
+	cfg      *Config
 	log      *slog.Logger
 	counts   [outcomes]atomic.Uint64
 
+	mu     sync.Mutex // guards outbox and its entries; not held during a request
+	outbox outbox
+
 	// Run alone uses the fields below.
-	book     book
 	last     outcome
 	failures int       // since the last delivery that was accepted, refusals included
 	refusals int       // in a row
@@ -73,7 +76,7 @@ type Receiver struct {
 func newReceiver(c *Config, name string, client *http.Client, p protocol) *Receiver {
 	log := c.Log.With("receiver", name)
 	return &Receiver{
-		name: name, client: client, protocol: p, attempts: maxRefusals, open: c.Open, log: log, book: book{},
+		name: name, client: client, protocol: p, attempts: maxRefusals, cfg: c, log: log,
 	}
 }
 
@@ -90,7 +93,7 @@ func (r *Receiver) Run(ctx context.Context) error {
 	defer r.client.CloseIdleConnections()
 	for ctx.Err() == nil {
 		now := time.Now()
-		r.book.compare(r.open(), now)
+		r.observe(nil, now)
 		if !now.Before(r.retry) && r.tell(ctx, now) {
 			continue // there may be more to tell
 		}
@@ -102,10 +105,44 @@ func (r *Receiver) Run(ctx context.Context) error {
 	return nil
 }
 
+// Observe must get the findings of each round, the closed ones too, before Config.Open returns the open ones of them.
+// A receiver that waits for a response then misses none. Observe waits for no request.
+func Observe(receivers []*Receiver, round []diagnose.Finding) {
+	for _, r := range receivers {
+		r.observe(round, time.Now())
+	}
+}
+
+func (r *Receiver) observe(round []diagnose.Finding, now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.update(now)
+	r.outbox.noteClosed(round, now)
+}
+
+// update brings the outbox up to date. The caller holds mu.
+func (r *Receiver) update(now time.Time) { r.outbox.update(r.cfg.Open(), r.cfg.leads(), now) }
+
+func (r *Receiver) next(now time.Time) (message, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.outbox.dropped > 0 {
+		r.log.Error("too many undelivered findings: dropped the oldest closed ones", "count", r.outbox.dropped)
+		r.outbox.dropped = 0
+	}
+	return r.protocol.next(&r.outbox, now)
+}
+
+func (r *Receiver) settle(now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.protocol.settle(now)
+}
+
 // tell sends the receiver one message if there is one, and reports whether it was accepted.
 func (r *Receiver) tell(ctx context.Context, now time.Time) bool {
 	result := failed
-	send, err := r.protocol.next(r.book, now)
+	send, err := r.next(now)
 	if send == nil && err == nil {
 		return false
 	}
@@ -114,7 +151,7 @@ func (r *Receiver) tell(ctx context.Context, now time.Time) bool {
 		result, err = send(limited, r.client)
 		cancel()
 	}
-	if ctx.Err() != nil { // the server stops, which is no fault of the receiver
+	if ctx.Err() != nil && result != accepted { // the server stops, which is no fault of the receiver
 		return false
 	}
 	r.counts[result].Add(1)
@@ -126,7 +163,7 @@ func (r *Receiver) tell(ctx context.Context, now time.Time) bool {
 	}
 	if result == accepted {
 		r.failures = 0
-		r.protocol.settle(r.book, now)
+		r.settle(now)
 		return true
 	}
 	wait := min(firstRetry<<min(r.failures, 10), longestRetry)
@@ -136,7 +173,7 @@ func (r *Receiver) tell(ctx context.Context, now time.Time) bool {
 	}
 	r.failures++
 	if r.refusals >= r.attempts {
-		r.protocol.settle(r.book, now)
+		r.settle(now)
 	}
 	return false
 }

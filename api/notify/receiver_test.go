@@ -9,13 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 )
 
-// TestAfterAnOutageOnlyWhatLastsIsTold has both receivers answer 500 for an hour, in which one finding opens and
+// TestReceiver_CatchesUpAfterOutage has both receivers answer 500 for an hour, in which one finding opens and
 // closes, one opens and stays, and one closes of which they knew.
-func TestAfterAnOutageOnlyWhatLastsIsTold(t *testing.T) {
+func TestReceiver_CatchesUpAfterOutage(t *testing.T) {
 	inBubble(t, func(b *bubble) {
 		var broken atomic.Bool
 		answer := func(w http.ResponseWriter, _ *http.Request) {
@@ -51,8 +50,8 @@ func TestAfterAnOutageOnlyWhatLastsIsTold(t *testing.T) {
 			states[a.Labels["node"]] = a.EndsAt.After(time.Now())
 		}
 		time.Sleep(time.Until(retried))
-		b.hears(hook, "after", "opened key-stays", "closed key-known")
-		if fmt.Sprint(states) != "map[known:false stays:true]" {
+		b.hears(hook, "after", "opened key-stays", "closed key-known", "opened key-short", "closed key-short")
+		if fmt.Sprint(states) != "map[known:false short:false stays:true]" {
 			t.Errorf("alerts that fire: %v", states)
 		}
 	})
@@ -144,43 +143,6 @@ func TestABadReceiverCostsNothing(t *testing.T) {
 type zeros struct{}
 
 func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
-
-func TestFindingsWithoutNumberAreBounded(t *testing.T) {
-	var open []diagnose.Finding
-	for i := range 2 * maxFindings {
-		open = append(open, overlay(fmt.Sprint("node", i)))
-	}
-	b := book{}
-	for range 2 {
-		b.compare(open, time.Now())
-	}
-	if len(b) != maxFindings {
-		t.Errorf("%d findings are kept, want %d", len(b), maxFindings)
-	}
-}
-
-// TestWhatHasEndedKeepsNothingNewOut has findings come and go, as one agent can bring about, before one opens that
-// lasts.
-func TestWhatHasEndedKeepsNothingNewOut(t *testing.T) {
-	b, now := book{}, time.Now()
-	told := newAlerts(at(t, "http://am"), "")
-	for i := range 10 {
-		var open []diagnose.Finding
-		for j := range maxFindings / 4 {
-			open = append(open, overlay(fmt.Sprint("made-up-", i, "-", j)))
-		}
-		b.compare(open, now)
-		told.settle(b, now)
-		now = now.Add(time.Second)
-	}
-	b.compare([]diagnose.Finding{overlay("node3")}, now)
-	if b["key-node3"] == nil {
-		t.Error("nobody hears of the finding that lasts")
-	}
-	if len(b) > 2*maxFindings {
-		t.Errorf("%d findings are kept", len(b))
-	}
-}
 
 func TestReceiver_ReportsChangeOfSeverityAlone(t *testing.T) {
 	inBubble(t, func(b *bubble) {

@@ -1,12 +1,125 @@
 package notify
 
+import (
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"time"
+)
+
+// maxStateBytes bounds a State after gzip.
+const maxStateBytes = 150 << 10
+
 // State is what the receivers have been sent, as a checkpoint holds it. Its JSON is a stored format.
 type State struct {
+	Incidents []savedIncident `json:"incidents,omitempty"`
 }
 
 // Save returns the state of the receivers. It is safe for concurrent use.
-func Save(receivers []*Receiver) State { return State{} }
+func Save(receivers []*Receiver) State {
+	type identity struct {
+		id       string
+		reopened int
+	}
+	var s State
+	index := map[identity]int{}
+	for _, r := range receivers {
+		name := r.storedName()
+		r.mu.Lock()
+		r.update(time.Now())
+		for _, e := range r.outbox.entries {
+			i, exists := index[identity{e.ID, e.reopened}]
+			if !exists {
+				i = len(s.Incidents)
+				index[identity{e.ID, e.reopened}] = i
+				s.Incidents = append(s.Incidents, savedOf(e))
+			}
+			sent := e.sent
+			sent.At = sent.At.Truncate(time.Second).UTC()
+			s.Incidents[i].Sent[name] = sent
+		}
+		r.mu.Unlock()
+	}
+	s.fit()
+	return s
+}
+
+// storedName identifies a receiver without its URL, which may hold a secret.
+func (r *Receiver) storedName() string { return fmt.Sprintf("%x", crc32.ChecksumIEEE([]byte(r.name))) }
+
+// fit drops the least important incidents of a state that is too large.
+func (s *State) fit() {
+	slices.SortStableFunc(s.Incidents, func(a, b savedIncident) int { return b.importance() - a.importance() })
+	for size := s.size(); size > maxStateBytes; size = s.size() {
+		share := 0.95 * maxStateBytes / float64(size)
+		s.Incidents = s.Incidents[:int(share*float64(len(s.Incidents)))]
+	}
+}
+
+// size is at least that of the state in a checkpoint.
+func (s *State) size() int {
+	text, _ := json.Marshal(s) // the checkpoint reports the same error
+	if len(text) <= maxStateBytes {
+		return len(text)
+	}
+	var packed bytes.Buffer // which accepts every write
+	w := gzip.NewWriter(&packed)
+	_, _ = w.Write(text)
+	_ = w.Close()
+	return packed.Len()
+}
 
 // Restore continues the deliveries of the server that saved s. Config.Open must already return the findings of the same
-// checkpoint. It is safe for concurrent use.
-func Restore(receivers []*Receiver, s State) {}
+// checkpoint: an incident that it lacks is closed. Restore is safe for concurrent use.
+func Restore(receivers []*Receiver, s State) {
+	for _, r := range receivers {
+		var saved []*entry
+		name, now := r.storedName(), time.Now()
+		for i := range s.Incidents {
+			in := &s.Incidents[i]
+			if sent, exists := in.Sent[name]; exists && in.ID != "" && in.Key != "" {
+				saved = append(saved, in.entry(sent, now))
+			}
+		}
+		r.mu.Lock()
+		r.update(now)
+		r.outbox.merge(saved)
+		r.update(now)
+		r.mu.Unlock()
+	}
+}
+
+// merge takes the saved entries of each ID, unless this server has sent something of it more recently.
+func (o *outbox) merge(saved []*entry) {
+	ours, theirs := lastSent(o.entries), lastSent(saved)
+	isReplaced := func(e *entry) bool {
+		at, isSaved := theirs[e.ID]
+		return isSaved && !ours[e.ID].After(at)
+	}
+	saved = slices.DeleteFunc(saved, func(e *entry) bool { return !isReplaced(e) })
+	latest := o.latest()
+	for _, e := range saved {
+		if own := latest[e.ID]; own != nil && own.reopened == e.reopened {
+			e.isOwn, e.final = own.isOwn, cmp.Or(e.final, own.final)
+		}
+	}
+	slices.SortStableFunc(saved, func(a, b *entry) int {
+		return cmp.Or(a.added.Compare(b.added), a.reopened-b.reopened)
+	})
+	o.entries = append(saved, slices.DeleteFunc(o.entries, isReplaced)...)
+}
+
+// lastSent returns the time of the last delivery for each ID.
+func lastSent(entries []*entry) map[string]time.Time {
+	times := map[string]time.Time{}
+	for _, e := range entries {
+		if !e.sent.At.Before(times[e.ID]) {
+			times[e.ID] = e.sent.At
+		}
+	}
+	return times
+}

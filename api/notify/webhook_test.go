@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -64,60 +63,6 @@ func TestTheWebhookHearsOfEachChangeOnce(t *testing.T) {
 		b.hears(hook, "in the hour after that")
 		b.now(fault, overlay("node4"))
 		b.hears(hook, "when it comes back", "opened key-node3")
-	})
-}
-
-// TestAFindingThatComesAndGoesIsToldNowAndThen has one open and close every 20 s for a day, and then stay.
-func TestAFindingThatComesAndGoesIsToldNowAndThen(t *testing.T) {
-	inBubble(t, func(b *bubble) {
-		hook := b.host("hook", nil)
-		defer b.start(Config{Webhook: at(t, "http://hook/")})()
-		for i := range 24 * 60 * 3 {
-			fault := overlay("node3")
-			fault.ID += fmt.Sprint(i)
-			b.now(fault)
-			time.Sleep(10 * time.Second)
-			b.now()
-			time.Sleep(8 * time.Second)
-		}
-		heard := told(t, hook.take())
-		if most := atOnce + int(24*time.Hour/flapPause); len(heard) < 24 || len(heard) > most {
-			t.Errorf("%d events in a day, want %d at most", len(heard), most)
-		}
-		b.now(overlay("node3"), overlay("node4"))
-		others := told(t, hook.take())
-		if !slices.Contains(others, "opened key-node4") {
-			t.Errorf("at once the webhook heard %q, want another finding too", others)
-		}
-		time.Sleep(flapPause)
-		all := slices.Concat(heard, others, told(t, hook.take()))
-		all = slices.DeleteFunc(all, func(event string) bool { return strings.HasSuffix(event, "node4") })
-		if all[len(all)-1] == "closed key-node3" {
-			t.Error("the webhook takes it for closed while it lasts")
-		}
-	})
-}
-
-// TestANewLeaderTellsWhatTheOldOneCouldNot has one server follow and then lead.
-func TestANewLeaderTellsWhatTheOldOneCouldNot(t *testing.T) {
-	inBubble(t, func(b *bubble) {
-		hook, leads := b.host("hook", nil), make(chan bool, 1)
-		leads <- false
-		now := func() bool { l := <-leads; leads <- l; return l }
-		defer b.start(Config{Webhook: at(t, "http://hook/"), Leads: now})()
-		b.now(overlay("old"), overlay("ends early"), overlay("ends late"))
-		time.Sleep(handover)
-		b.now(overlay("old"), overlay("ends late"))
-		time.Sleep(handover)
-		b.now(overlay("old"), overlay("new"), overlay("ends late"))
-		b.now(overlay("old"), overlay("new"))
-		b.hears(hook, "from one that follows")
-		<-leads
-		leads <- true
-		b.now(overlay("old"), overlay("new"))
-		b.hears(hook, "from the new leader", "opened key-new", "closed key-ends late")
-		b.now()
-		b.hears(hook, "when all is well", "closed key-new", "closed key-old")
 	})
 }
 

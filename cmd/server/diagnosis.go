@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"netchecker/api"
+	"netchecker/api/notify"
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
@@ -209,6 +210,7 @@ func (d *diagnosis) notePanics(now time.Time, panics ...string) {
 
 // publish publishes what a round found, and announces what has opened, closed, or begun or ceased to be quiet.
 func (d *diagnosis) publish(found []diagnose.Finding) {
+	notify.Observe(d.s.receivers, found)
 	before := map[string]diagnose.Finding{}
 	for _, f := range d.findings() {
 		before[f.ID] = f

@@ -37,9 +37,6 @@ type kubernetes struct {
 	// started is when the server began to follow Kubernetes.
 	started time.Time
 
-	// networkName is that of a second network, or "".
-	networkName string
-
 	past pastPods
 
 	mu        sync.Mutex // guards what Expected derives from the pods
@@ -51,7 +48,7 @@ type kubernetes struct {
 
 // useKube lets Kubernetes answer what the configuration leaves open.
 func (s *Server) useKube() error {
-	s.kube = &kubernetes{started: time.Now(), networkName: s.cfg.NetworkName,
+	s.kube = &kubernetes{started: time.Now(),
 		nodes: nodeLifecycle{moved: make(chan struct{}, 1), tracker: lifecycle.NewTracker(s.cfg.NodeLimits)}}
 	if s.cfg.Kube == nil {
 		return nil
@@ -62,7 +59,6 @@ func (s *Server) useKube() error {
 	}
 	s.log.Info("following Kubernetes", "api", s.cfg.Kube.Host(), "namespace", s.cfg.Kube.Namespace(),
 		"read_pods_in", readPodsIn)
-	s.diagnosis.listeners = append(s.diagnosis.listeners, s.kube.record)
 	domain, err := read.ClusterDomain()
 	if err != nil {
 		s.log.Info("cluster domain not known: agents ask DNS for a name in cluster.local", "error", err)

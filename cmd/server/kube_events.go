@@ -1,41 +1,32 @@
 package server
 
 import (
-	"slices"
+	"context"
 
-	"netchecker/mesh/diagnose"
-	"netchecker/mesh/diagnose/causes"
+	"netchecker/api/notify"
 	"netchecker/mesh/kube"
 )
 
-// eventNodes is on how many nodes one finding is said: the others are in its text.
-const eventNodes = 3
+// nodeEvents writes the Events of findings.
+type nodeEvents struct{ *kubernetes }
 
-// record makes Events of a finding that opens or closes, unless it is accepted or routine.
-func (k *kubernetes) record(f diagnose.Finding) {
-	if isQuiet(&f) {
-		return
-	}
-	facts, nodes := k.facts(), f.Location.Blamed()
-	nodes = nodes[:min(len(nodes), eventNodes)]
-	for i, node := range nodes {
-		if known, listed := facts[node]; !listed || known.Gone {
+// IsReady implements notify.EventWriter. Until the nodes are listed, Write would skip them all.
+func (k nodeEvents) IsReady() bool { return len(k.facts()) > 0 }
+
+// Admit implements notify.EventWriter.
+func (k nodeEvents) Admit(nodes []string) bool { return k.events.Admit(nodes) }
+
+// Write implements notify.EventWriter, for the nodes that Kubernetes has.
+func (k nodeEvents) Write(ctx context.Context, e notify.NodeEvent) error {
+	facts := k.facts()
+	for _, node := range e.Nodes {
+		if known, isListed := facts[node]; !isListed || known.Gone {
 			continue
 		}
-		e := kube.Event{
-			Node:    node,
-			Topic:   string(f.Kind),
-			Reason:  "Finding",
-			Warning: f.Severity != causes.Info,
-			Text:    f.Summary,
-			With:    slices.Concat(nodes[:i], nodes[i+1:]),
+		event := kube.Event{Node: node, Topic: e.ID, Reason: e.Reason, Warning: e.IsWarning, Text: e.Text, At: e.At}
+		if err := k.events.Write(ctx, event); err != nil {
+			return err
 		}
-		if f.ClosedAt != nil {
-			e.Reason, e.Warning, e.Text = "FindingClosed", false, "No longer: "+f.Title
-		}
-		if k.networkName != "" {
-			e.Text = "Network " + k.networkName + ": " + e.Text
-		}
-		k.events.Record(e)
 	}
+	return nil
 }

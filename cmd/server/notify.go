@@ -24,6 +24,9 @@ func (s *Server) openReceivers() (err error) {
 	if s.kube.leader != nil {
 		cfg.Leads = s.leadsDeliveries
 	}
+	if s.kube.events != nil {
+		cfg.Events = nodeEvents{s.kube}
+	}
 	s.receivers, err = notify.New(*cfg)
 	return err
 }
@@ -55,10 +58,12 @@ func (s *Server) pushMetrics(ctx context.Context) error {
 	return metrics.Push(ctx, s.registry, to)
 }
 
-// deliveries counts what the receivers were sent.
+// deliveries counts what the configured receivers were sent.
 func (s *Server) deliveries() (all []api.Deliveries) {
 	for _, r := range s.receivers {
-		all = append(all, r.Deliveries())
+		if d := r.Deliveries(); d.Receiver != notify.KubernetesEvents {
+			all = append(all, d)
+		}
 	}
 	return all
 }

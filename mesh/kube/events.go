@@ -24,10 +24,10 @@ const (
 	// eventQueue bounds the Events that wait: what does not fit is in the findings all the same.
 	eventQueue = 64
 	// eventEvery and eventBurst bound what a cluster in trouble gets from us on top of it.
-	eventEvery, eventBurst = 10 * time.Second, 25
+	eventEvery, eventBurst = time.Second, 25
 	// eventAgain is how long the same Event of the same node is not repeated, also by another server.
 	eventAgain = 10 * time.Minute
-	// eventShare is how much may be said of a node in that time, and as much again of it together with others: one
+	// eventShare is how many findings may open on a node in that time, and as many again together with others: one
 	// agent that makes up trouble with everybody leaves room for what is true.
 	eventShare = 4
 	// eventRetry is the pause before the API server is asked again, eventKeep how long it is worth it.
@@ -36,14 +36,12 @@ const (
 	maxEventText = 1024
 )
 
-// Event is something to be said of a node. Topic is what it is about: the same Reason and Topic of
-// one node are said once in ten minutes.
+// Event is an Event of a node. Kubernetes keeps one for each Node, Reason and Topic, whichever server writes it.
 type Event struct {
 	Node, Reason, Topic, Text string
 	Warning                   bool
-	// With are other nodes that it is about as well.
-	With []string
-	at   time.Time
+	// At is when it happened; Record sets it.
+	At time.Time
 }
 
 // Recorder writes Events to Kubernetes.
@@ -54,11 +52,12 @@ type Recorder struct {
 	queue  chan Event
 	limit  *rate.Limiter
 	denied *denials
+	// forbidden logs missing rights.
+	forbidden sync.Once
 
 	mu   sync.Mutex // guards what follows
 	slot int64
-	said map[string]bool // the names of the Events taken in the slot
-	used map[share]int   // in the slot
+	used map[share]int // in the slot
 }
 
 // share is what is said of a node alone, or of it and others.
@@ -67,7 +66,7 @@ type share struct {
 	isAlone bool
 }
 
-// Recorder returns one that speaks for the pod by that name. Run must run for anything to be written.
+// Recorder returns one that speaks for the pod by that name. Record needs Run.
 func (a *Access) Recorder(name string, log *slog.Logger) *Recorder {
 	return &Recorder{
 		client: a.client,
@@ -79,88 +78,74 @@ func (a *Access) Recorder(name string, log *slog.Logger) *Recorder {
 	}
 }
 
-// Record takes an Event. It never blocks; what is too much is dropped with a line in the log. One agent that lies could
-// use up all Events: so what Kubernetes would refuse, since it was said lately, takes the place of no other, and a node
-// has a share.
-func (r *Recorder) Record(e Event) {
-	e.at = time.Now()
+// Admit reports whether a finding about these nodes fits into the share of each, and counts it if so.
+func (r *Recorder) Admit(nodes []string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if slot := e.slot(); slot != r.slot {
-		r.said, r.used, r.slot = map[string]bool{}, map[share]int{}, slot
+	if slot := slotOf(time.Now()); slot != r.slot {
+		r.used, r.slot = map[share]int{}, slot
 	}
-	name := e.name()
-	if r.said[name] || !r.hasShare(&e) {
-		return
+	isAlone := len(nodes) == 1
+	if slices.ContainsFunc(nodes, func(node string) bool { return r.used[share{node, isAlone}] >= eventShare }) {
+		return false
 	}
-	if !r.limit.Allow() {
-		r.log.Warn("cannot write event: too many", "node", e.Node, "reason", e.Reason)
-		return
+	for _, node := range nodes {
+		r.used[share{node, isAlone}]++
 	}
+	return true
+}
+
+// Write makes one attempt. It returns an error only if another may succeed, and logs the others.
+func (r *Recorder) Write(ctx context.Context, e Event) error {
+	if err := r.limit.Wait(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+	_, err := r.client.CoreV1().Events(metav1.NamespaceDefault).Create(ctx, r.object(&e), metav1.CreateOptions{})
+	if apierrors.IsAlreadyExists(err) {
+		err = nil
+	}
+	r.denied.record(coverage.Denial{Verb: "create", Resource: "events",
+		Effect: "findings are not written as Events"}, err)
+	switch {
+	case mayPass(err), apierrors.IsInternalError(err), apierrors.IsTimeout(err):
+		return err
+	case apierrors.IsForbidden(err):
+		r.forbidden.Do(func() {
+			r.log.Warn("events may not be written: findings are in the log and the API only", "error", err)
+		})
+	case err != nil:
+		r.log.Debug("cannot write event", "node", e.Node, "error", err)
+	}
+	return nil
+}
+
+// Record queues an Event that is written once in eventAgain at most. It never blocks.
+func (r *Recorder) Record(e Event) {
+	e.At = time.Now()
+	e.Topic = fmt.Sprintf("%s\x00%d", e.Topic, slotOf(e.At))
 	select {
 	case r.queue <- e:
-		r.said[name] = true
-		for _, of := range e.shares() {
-			r.used[of]++
-		}
 	default:
 		r.log.Warn("cannot write event: the API server does not accept them", "node", e.Node, "reason", e.Reason)
 	}
 }
 
-// hasShare reports whether none of the nodes that an Event is about has used up its share. The caller holds mu.
-func (r *Recorder) hasShare(e *Event) bool {
-	isUsedUp := func(of share) bool { return r.used[of] >= eventShare }
-	return !slices.ContainsFunc(e.shares(), isUsedUp)
-}
-
-// shares are those that an Event uses.
-func (e *Event) shares() []share {
-	list := []share{{e.Node, len(e.With) == 0}}
-	for _, node := range e.With {
-		list = append(list, share{node, false})
-	}
-	return list
-}
-
-// Run writes what Record takes, until ctx ends.
+// Run writes what Record has queued, until ctx ends.
 func (r *Recorder) Run(ctx context.Context) error {
-	forbidden := false
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case e := <-r.queue:
-			err := r.write(ctx, &e)
-			r.denied.record(coverage.Denial{Verb: "create", Resource: "events",
-				Effect: "findings are not written as Events"}, err)
-			if apierrors.IsForbidden(err) && !forbidden {
-				r.log.Warn("events may not be written: findings are in the log and the API only", "error", err)
-			} else if err != nil && ctx.Err() == nil {
-				r.log.Debug("cannot write event", "node", e.Node, "error", err)
+			for r.Write(ctx, e) != nil && time.Since(e.At) <= eventKeep {
+				select {
+				case <-ctx.Done():
+					return nil
+				case <-time.After(eventRetry):
+				}
 			}
-			forbidden = forbidden || apierrors.IsForbidden(err)
-		}
-	}
-}
-
-// write tries again while the API server cannot be reached: a broken network is just when there
-// is something to say.
-func (r *Recorder) write(ctx context.Context, e *Event) error {
-	for {
-		try, cancel := context.WithTimeout(ctx, requestTime)
-		_, err := r.client.CoreV1().Events(metav1.NamespaceDefault).Create(try, r.object(e), metav1.CreateOptions{})
-		cancel()
-		if apierrors.IsAlreadyExists(err) {
-			return nil
-		}
-		if !mayPass(err) || time.Since(e.at) > eventKeep {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(eventRetry):
 		}
 	}
 }
@@ -172,13 +157,13 @@ func mayPass(err error) bool {
 		apierrors.IsServerTimeout(err)
 }
 
-// slot is the time in which the same Event is not said twice.
-func (e *Event) slot() int64 { return e.at.UnixNano() / int64(eventAgain) }
+// slotOf numbers the periods of eventAgain.
+func slotOf(at time.Time) int64 { return at.UnixNano() / int64(eventAgain) }
 
 // name is the same for all that is not to be said twice: Kubernetes itself refuses the second, of another server too.
 func (e *Event) name() string {
 	h := fnv.New64a()
-	fmt.Fprintf(h, "%s\x00%s\x00%d", e.Reason, e.Topic, e.slot())
+	fmt.Fprintf(h, "%s\x00%s", e.Reason, e.Topic)
 	return fmt.Sprintf("%s.netchecker-%x", e.Node, h.Sum64())
 }
 
@@ -188,7 +173,7 @@ func (r *Recorder) object(e *Event) *corev1.Event {
 	if e.Warning {
 		kind = corev1.EventTypeWarning
 	}
-	at := metav1.NewTime(e.at)
+	at := metav1.NewTime(e.At)
 	return &corev1.Event{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: metav1.NamespaceDefault,

@@ -67,7 +67,7 @@ func TestAlertmanager_PagesWhenFindingTurnsCritical(t *testing.T) {
 
 			fault := diagnose.Finding{Key: "a", Kind: causes.PortBlocked, Severity: causes.Warning, Since: time.Now()}
 			unrelated := fault
-			unrelated.Key = "b"
+			fault.ID, unrelated.ID, unrelated.Key = "1", "2", "b"
 			var open atomic.Pointer[[]diagnose.Finding]
 			open.Store(&[]diagnose.Finding{fault, unrelated})
 			startNotifier(t, m, &open)
