@@ -58,7 +58,7 @@ type diagnosis struct {
 	face     *api.Server
 	tracker  *diagnose.Tracker
 	accepted acceptance
-	// inherited has the IDs that a checkpoint has brought since the last round, each with the ID that it replaces or "".
+	// inherited has the IDs from a checkpoint since the last round, each with the ID that it replaces or "".
 	inherited map[string]string
 	// panicked is when it was last logged that a round panicked.
 	panicked time.Time

@@ -73,7 +73,7 @@ type Keeper struct {
 	hasLed     bool
 	yieldUntil time.Time
 
-	// data is what the store last had, and latest the last of that which could be decoded.
+	// data is what the store last had, and latest the last checkpoint of another server, until this one writes.
 	data   []byte
 	latest *State
 	// readAt is zero while the store may have something else.
@@ -212,14 +212,13 @@ func (k *Keeper) read(ctx context.Context) error {
 
 // takeForeign takes in a new checkpoint of another server.
 func (k *Keeper) takeForeign(s *State, isFirst bool) {
-	k.latest = s
+	k.latest, k.yieldUntil = s, time.Now().Add(yieldTime)
 	closed := k.gate.setStored(s)
 	if isFirst {
 		k.log.Info("checkpoint read", "findings", len(s.Incidents), "age", time.Since(s.SavedAt).Round(time.Second))
 		k.restore(s)
 		return
 	}
-	k.yieldUntil = time.Now().Add(yieldTime)
 	k.isWriter.Store(false) // a leader takes over again in its next step
 	k.server.Adopt(s.Incidents)
 	k.gate.hide(closed) // only now, since a finding may go on under another ID

@@ -278,3 +278,21 @@ func TestKeeper_BoundsItsWrites(t *testing.T) {
 		w.wantStored("59")
 	})
 }
+
+func TestKeeper_AServerThatStartedCutOffWaitsForTheElection(t *testing.T) {
+	withLeader(t, func(w *world, _ *replica) {
+		w.isAway = true
+		late := w.start()
+		late.isCutOff = true
+		late.find("b")
+		w.pass(20 * time.Second)
+		w.isAway = false
+		for !late.keeper.hasRead {
+			w.pass(stepEvery)
+		}
+		w.pass(5 * time.Second)
+		late.isCutOff = false
+		w.pass(2 * time.Minute)
+		w.wantStored("a")
+	})
+}

@@ -93,7 +93,7 @@ func (k *Keeper) write(ctx context.Context) error {
 		p.forget()
 		return err
 	}
-	k.data, k.latest, p.written, p.compared = data, s, time.Now(), time.Now()
+	k.data, k.latest, p.written, p.compared = data, nil, time.Now(), time.Now()
 	k.gate.setStored(s)
 	k.status.setLost(lost)
 	return nil
