@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 )
@@ -152,4 +153,24 @@ func TestRestore_ClosesWhatCannotBeObserved(t *testing.T) {
 	cluster.facts = map[string]NodeFacts{"node1": {}, "node2": {}, "node3": {}}
 	cluster.tracker.Restore(stored, cluster.now)
 	wantSummaries(t, "the Node was deleted", cluster.seconds(5))
+}
+
+func TestRestore_KeepsAnAcceptedFinding(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []causes.Kind{causes.Partition, causes.OverlayBroken} {
+		w := startAccepting(t, entryFor(kind, "node4"))
+		before := w.wantAccepted([]fault{overlayCut(3)}, 1)[0]
+		stored := w.storedIncidents()
+		w.tracker = NewTracker()
+		w.tracker.Restore(stored, w.now)
+		w.tracker.Accept([]accept.Entry{entryFor(kind, "node4")})
+		for range 30 {
+			f := w.oneAfter(1)
+			if wantIdentity(t, f, before); f.Accepted == nil {
+				t.Fatalf("%s is no longer accepted", kind)
+			}
+		}
+		w.heal()
+		wantSummaries(t, "repaired", w.seconds(10))
+	}
 }

@@ -5,12 +5,15 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose"
+	"netchecker/mesh/lifecycle"
 )
 
 // checkpoint is what a server leaves to its successor.
 type checkpoint struct {
 	Incidents []diagnose.Incident
 	Norms     diagnose.Norms
+	Nodes     lifecycle.Saved
+	At        time.Time
 }
 
 // RestartServer replaces the server by one that has only its checkpoint. Gossip and rows give it the rest.
@@ -19,7 +22,9 @@ func (c *Cluster) RestartServer() { c.StopServer(0, nil) }
 // StopServer is RestartServer with a time in which no server runs. meanwhile, which may be nil, runs at its start.
 func (c *Cluster) StopServer(d time.Duration, meanwhile func()) {
 	old := c.server
-	stored, err := json.Marshal(checkpoint{Incidents: old.diagnosis.Incidents(), Norms: old.diagnosis.Norms()})
+	stored, err := json.Marshal(checkpoint{
+		Incidents: old.diagnosis.Incidents(), Norms: old.diagnosis.Norms(), Nodes: old.nodes.Save(), At: old.clock(),
+	})
 	if err != nil {
 		panic(err)
 	}
@@ -34,6 +39,7 @@ func (c *Cluster) StopServer(d time.Duration, meanwhile func()) {
 		panic(err)
 	}
 	s := c.server
+	s.nodes.Restore(read.Nodes, read.At, s.clock())
 	s.diagnosis.RestoreNorms(read.Norms, s.clock())
 	s.diagnosis.Restore(read.Incidents, s.clock())
 }

@@ -27,6 +27,8 @@ type List struct {
 	entries []*entry
 	// replaced are the partitions of the previous entries, until the next round.
 	replaced []*partition
+	// restored are the findings of another server's partitions, until the next round.
+	restored []track.Alert
 	// lastPartition is the number in the key of the newest one.
 	lastPartition int
 	view          *mesh.View
@@ -109,6 +111,7 @@ func (l *List) Begin(
 		if e.partition == nil {
 			e.partition = l.partitionFor(e)
 		}
+		e.partition.resume(l.restored, now)
 		e.partition.observe(v, standings, now, l.names)
 		if own := e.partition.paths(); len(own) > 0 {
 			sets = append(sets, own...)
@@ -118,7 +121,7 @@ func (l *List) Begin(
 			standings.Agents[i] |= standing.Separated
 		}
 	}
-	l.hidden = l.hidden.Next(sets)
+	l.hidden, l.restored = l.hidden.Next(sets), nil
 	return v.Hiding(l.hidden), partitions
 }
 
@@ -131,7 +134,7 @@ func (l *List) partitionFor(e *entry) *partition {
 		}
 	}
 	l.lastPartition = max(l.lastPartition+1, e.number)
-	key := finding.PathKey(locate.ScopeGroups, locate.Unreachable, "entry", strconv.Itoa(l.lastPartition))
+	key := finding.PathKey(locate.ScopeGroups, locate.Unreachable, declared, strconv.Itoa(l.lastPartition))
 	return &partition{entry: e, key: key}
 }
 

@@ -31,6 +31,8 @@ type partition struct {
 	nodeNames, peerNames []string
 	isSideAbsent         bool
 	open                 *track.Alert
+	// restarted is when the server or many agents last did, after which paths are unknown for a moment.
+	restarted time.Time
 }
 
 // period is the time for which a condition was observed.
@@ -65,6 +67,9 @@ func (p *partition) update(of *period, isAllowed, holds bool) {
 func (p *partition) observe(v *mesh.View, standings *standing.Round, now time.Time, names []string) {
 	p.now, p.recovery = now, time.Minute+2*v.Turn()
 	p.selectSides(standings, names)
+	if standings.AreRestarting(p.nodes.Names) {
+		p.restarted = now
+	}
 	ends := [locate.Ways][]int{locate.Out: agentsOf(v, p.nodeNames), locate.In: agentsOf(v, p.peerNames)}
 	var sources [locate.Ways][]int
 	isAnswering := false

@@ -23,15 +23,23 @@ const silenceDebounce = 12 * time.Second
 
 // alert returns the finding that stands for the hidden paths, if it is open or has just closed.
 func (p *partition) alert(v *mesh.View) *track.Alert {
+	hasJustRestarted := p.now.Sub(p.restarted) < silenceDebounce+debounce
 	switch {
-	case p.isExpired || p.now.Sub(p.whole.last) > debounce && !p.isSideAbsent:
+	case p.isExpired || p.now.Sub(p.whole.last) > debounce && !p.isSideAbsent && !hasJustRestarted:
 		closed := p.open
 		if p.open, p.whole = nil, (period{}); closed != nil {
 			closed.Closed = p.now
 		}
 		return closed
 	case p.isObserved(p.whole) && p.now.Sub(p.whole.first) >= debounce:
-		p.open = p.newAlert(v)
+		next := p.newAlert(v)
+		if p.open != nil {
+			next.ID, next.Since = p.open.ID, p.open.Since
+		}
+		staysSilent := p.open != nil && p.open.Extent.IsSilent && p.isObserved(p.silence)
+		if next.Extent.IsSilent || !staysSilent {
+			p.open = next
+		}
 	}
 	return p.open
 }

@@ -93,6 +93,23 @@ func recordOf(in *incident) Record {
 	return r
 }
 
+// Record returns that of a finding which the tracker does not follow.
+func (a *Alert) Record(observed time.Time) Record {
+	return recordOf(&incident{
+		identity: identity{id: a.ID, key: a.Key.String(), since: a.Since, opened: a.Since, labels: a.Labels()},
+		alert:    &alert{Candidate: a.Candidate, confirmed: observed, revision: revision{text: a.Text}},
+	})
+}
+
+// Alert is the inverse of Alert.Record. It returns nil if this release cannot read the record.
+func (r *Record) Alert() *Alert {
+	in := r.incident()
+	if in == nil {
+		return nil
+	}
+	return &Alert{Candidate: in.alert.Candidate, ID: r.ID, Text: in.alert.text, LastObserved: r.Observed}
+}
+
 // incident returns the open incident of a record; nil if this release cannot follow it.
 func (r *Record) incident() *incident {
 	class := slices.Index(finding.ClassNames[:], r.Class)
