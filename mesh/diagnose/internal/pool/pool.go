@@ -69,6 +69,8 @@ type Pool struct {
 	// faults are the result of the last search, at searched.
 	faults   []Fault
 	searched float64
+	// interval is the time between two updates of an agent.
+	interval float64
 	index    index
 	// downtime is that of all agents in the last search.
 	downtime downtime
@@ -96,7 +98,7 @@ func (p *Pool) Update(in Input) []Fault {
 
 // search replaces the faults.
 func (p *Pool) search(in *Input, now, interval float64, isOutdated []bool) {
-	p.searched = now
+	p.searched, p.interval = now, interval
 	var found [signals]*search
 	for i := range p.logs {
 		p.logs[i].tidy(now, isOutdated)

@@ -23,6 +23,18 @@ func (t *topology) tolerate(in *Input) {
 	}
 }
 
+// leastTolerance returns that of some nodes, nil for all.
+func (t *topology) leastTolerance(nodes []int) float64 {
+	if nodes == nil {
+		nodes = Others(nil, len(t.list))
+	}
+	least := probe.MaxToleratedLoss
+	for _, n := range nodes {
+		least = min(least, t.list[n].tolerated)
+	}
+	return least
+}
+
 // isJitter reports whether a late reply is within the tolerance of its path.
 func (t *topology) isJitter(e *event, delay time.Duration) bool {
 	return e.fate == probe.FateLate && delay < max(t.list[e.source].lateAfter, t.list[e.destination].lateAfter)

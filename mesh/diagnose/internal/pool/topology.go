@@ -15,6 +15,7 @@ import (
 type topology struct {
 	list    []*node
 	ofAgent []int32
+	byName  map[string]int
 	// zones lists the nodes of each zone.
 	zones [][]int
 	// members identifies the list of agents that views share until it changes.
@@ -32,6 +33,11 @@ type node struct {
 	boots   [mesh.Networks]uint64
 	// isAbsent is set during an expected absence, and isOutdated until its events have been dropped.
 	isAbsent, isOutdated bool
+	// isObserved is by agent, and resumed is since when that has been so, with the same agents.
+	isObserved [mesh.Networks]bool
+	resumed    float64
+	// dropped is when its events were last dropped.
+	dropped float64
 	// nearest is by kind of path, see Pool.noteDistance. It outlasts a reboot, which moves no machine.
 	nearest [mesh.PathKinds]time.Duration
 	machine
@@ -58,12 +64,9 @@ func (t *topology) follow(v *mesh.View) (numbers []int) {
 	if v.Len() == 0 || v.Agent(0) == t.members && v.Len() == len(t.ofAgent) {
 		return nil
 	}
-	old, zones := t.list, map[string]int{}
+	old, was, zones := t.list, t.byName, map[string]int{}
 	*t = topology{members: v.Agent(0), ofAgent: make([]int32, v.Len())}
-	was := make(map[string]int, len(old))
-	for n, o := range old {
-		was[o.name], numbers = n, append(numbers, -1)
-	}
+	numbers = slices.Repeat([]int{-1}, len(old))
 	for i := range v.Len() {
 		if m := v.Agent(i); i == 0 || m.Node != v.Agent(i-1).Node {
 			if n, isKnown := was[m.Node]; isKnown {
@@ -91,7 +94,36 @@ func (t *topology) add(n *node, zone string, zones map[string]int) {
 		clear(n.nearest[:])
 	}
 	n.zoneName, n.zone = zone, zones[zone]
+	if t.byName == nil {
+		t.byName = map[string]int{}
+	}
+	t.byName[n.name] = len(t.list)
 	t.zones[n.zone], t.list = append(t.zones[n.zone], len(t.list)), append(t.list, n)
+}
+
+// placeOf returns the place between two sets of nodes, of which an empty one stands for all; false if one is gone.
+func (t *topology) placeOf(nodes, peers []string) (p Place, exists bool) {
+	if len(nodes) == 0 {
+		return p, true
+	}
+	p = Place{Nodes: t.numbersOf(nodes), Peers: t.numbersOf(peers)}
+	if p.Nodes == nil || p.Peers == nil && len(peers) > 0 {
+		return p, false
+	}
+	if p.Peers != nil {
+		p = between(p.Nodes, p.Peers, len(t.list))
+	}
+	return p, true
+}
+
+func (t *topology) numbersOf(names []string) (numbers []int) {
+	for _, name := range names {
+		if n, isKnown := t.byName[name]; isKnown {
+			numbers = append(numbers, n)
+		}
+	}
+	slices.Sort(numbers)
+	return slices.Compact(numbers)
 }
 
 // isCounting reports whether both agents of an event were observed at its time.
@@ -106,10 +138,16 @@ func (t *topology) observe(in *Input, revised, now float64) {
 	isObserved := make([][mesh.Networks]bool, len(t.list))
 	for i, n := range t.ofAgent {
 		m := in.View.Agent(i)
+		if m.Boot != t.list[n].boots[m.Network&1] {
+			t.list[n].resumed = now
+		}
 		t.list[n].identify(m, in.View.Absences().Nodes[m.Node].Phase)
 		isObserved[n][m.Network&1] = in.isCounted(i) && in.IsObserved(i)
 	}
 	for i, n := range t.list {
+		if isObserved[i] != n.isObserved || isObserved[i] == [mesh.Networks]bool{} {
+			n.isObserved, n.resumed = isObserved[i], now
+		}
 		if isObserved[i] != [mesh.Networks]bool{} {
 			n.observed = now
 		} else if now-n.observed > longestRestart {
@@ -170,6 +208,9 @@ func (t *topology) count(in *Input, elapsed, now float64) (isOutdated []bool) {
 		rate := (t.rate(n, probe.UDP) + t.rate(n, probe.TCP)) / float64(max(len(t.list)-1, 1))
 		isSteady := max(n.agents[mesh.Pod].counted, n.agents[mesh.Host].counted) > rateSpan
 		isOutdated[i], n.isOutdated = n.isOutdated || rate < 0.6*n.peak, false
+		if isOutdated[i] {
+			n.dropped = now
+		}
 		if isOutdated[i] || rate > n.peak && isSteady {
 			n.peak = rate
 		}
