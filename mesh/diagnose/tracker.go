@@ -139,6 +139,7 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 		}
 		return out
 	}
+	t.latencies.Open = t.alerts.FiringOf(causes.HighLatency)
 	evaluator := paths.New(r, &t.latencies)
 	var byFamily [][]*finding.Candidate
 	for _, p := range r.Stats {

@@ -5,10 +5,12 @@ import (
 	"testing"
 	"time"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/test/long"
 	. "netchecker/test/sim"
+	"netchecker/test/sweep"
 )
 
 // grayIncident follows the one finding of a gray fault.
@@ -99,6 +101,11 @@ func TestGrayFaults_OutlastRestarts(t *testing.T) {
 		"all_agents":     func(g *grayIncident) { g.updateAgents(0) },
 		"rolling_update": func(g *grayIncident) { g.updateAgents(8 * time.Second) },
 		"reboots":        (*grayIncident).rebootNodes,
+		"agents_and_server": func(g *grayIncident) {
+			g.stays(mesh.RoutineLoad)
+			g.updateAgents(0)
+			g.RestartServer()
+		},
 	}
 	for _, tt := range []struct {
 		name         string
@@ -110,11 +117,19 @@ func TestGrayFaults_OutlastRestarts(t *testing.T) {
 		{"heavy_loss", 4, 1, func() func(*Cluster) Fault { return always(lossTo(2, 0.3)) }},
 		{"corruption", 4, 1, func() func(*Cluster) Fault { return altered(lossTo(2, 0.2)) }},
 		{"outages", 4, 1, func() func(*Cluster) Fault { return every(20*time.Second, 1500*ms, CutNode(2)) }},
+		{"slow_node", 4, 1, func() func(*Cluster) Fault { return slowerBy(20*ms, CutNode(2)) }},
+		{"slow_pair", 5, 1, func() func(*Cluster) Fault { return slowerBy(40*ms, OneWayCut(1, 3)) }},
+		{"slow_two", 2, 1, func() func(*Cluster) Fault { return slowerBy(20*ms, CutNode(1)) }},
+		{"slow_zone", 6, 3, func() func(*Cluster) Fault { return slowerBy(20*ms, ZoneSplit(1)) }},
+		{"slow_rack", 9, 1, func() func(*Cluster) Fault { return slowerBy(20*ms, uplinkOfRack1) }},
+		{"late_rack", 6, 1, func() func(*Cluster) Fault { return slowerBy(5*ms, uplinkOfRack1) }},
+		{"slow_pods", 4, 1, func() func(*Cluster) Fault { return slowerBy(20*ms, PodNetworkDown(2)) }},
+		{"slow_cluster", 4, 1, func() func(*Cluster) Fault { return slowerBy(20*ms, betweenNodes) }},
 		{"stalls", 4, 1, func() func(*Cluster) Fault { return delayed(InboundDropped(2), stall) }},
 	} {
 		for name, event := range events {
 			t.Run(tt.name+"_"+name, func(t *testing.T) {
-				long.Except(t, "lossy_zone_reboots")
+				long.Except(t, "lossy_node_all_agents", "slow_zone_rolling_update")
 				t.Parallel()
 				g := openGray(t, Config{Nodes: tt.nodes, Zones: tt.zones}, tt.fault())
 				event(g)
@@ -123,5 +138,72 @@ func TestGrayFaults_OutlastRestarts(t *testing.T) {
 				g.closes(3 * time.Minute)
 			})
 		}
+	}
+}
+
+func TestGrayFaults_RepairedWithoutAServerCloseWithinAMinute(t *testing.T) {
+	for name, fault := range map[string]func(*Cluster) Fault{
+		"light_loss": always(lossTo(2, 0.02)), "heavy_loss": always(lossTo(2, 0.3)),
+		"delay": slowerBy(20*time.Millisecond, CutNode(2)), "stalls": delayed(InboundDropped(2), stall),
+		"corruption": altered(lossTo(2, 0.4)), "outages": every(20*time.Second, 1500*time.Millisecond, CutNode(2)),
+	} {
+		t.Run(name, func(t *testing.T) {
+			long.Except(t, "light_loss")
+			t.Parallel()
+			g := openGray(t, Config{Nodes: 3, Zones: 1}, fault)
+			g.stays(time.Minute) // until it has a share
+			g.StopServer(20*time.Second, func() { g.Heal("gray") })
+			g.stays(5 * time.Second)
+			g.closes(55 * time.Second)
+		})
+	}
+}
+
+func TestGrayFaults_OfReleasedAgentsCloseAfterARestart(t *testing.T) {
+	t.Parallel()
+	g := openGray(t, Config{Nodes: 4, Zones: 1, Released: func(Place) bool { return true }}, always(lossTo(2, 0.3)))
+	g.StopServer(20*time.Second, func() { g.Heal("gray") })
+	g.closes(time.Minute)
+}
+
+func TestGrayFaults_CloseWithinTheTolerance(t *testing.T) {
+	t.Parallel()
+	g := openGray(t, Config{Nodes: 4, Zones: 1, ToleratedLoss: 0.01}, always(lossTo(2, 0.1)))
+	g.Heal("gray")
+	g.Break("gray", lossTo(2, 0.005))
+	g.closes(2 * time.Minute)
+}
+
+func TestLatency_ThatBeginsAsAgentsRestartIsFound(t *testing.T) {
+	t.Parallel()
+	g := openGray(t, Config{Nodes: 6, Zones: 1}, func(c *Cluster) Fault {
+		for _, a := range slices.Clone(c.Agents()) {
+			c.Replace(a)
+		}
+		return slowerBy(20*time.Millisecond, uplinkOfRack1)(c)
+	})
+	if f := g.first; f.Kind != causes.HighLatency || !slices.Equal(f.Location.Nodes, []string{"node01", "node04"}) {
+		t.Errorf("%s at %v", f.Title, f.Location.Nodes)
+	}
+}
+
+func TestLatency_OutlastsTheBaselinesOfAgents(t *testing.T) {
+	sweep.Only(t)
+	t.Parallel()
+	g := openGray(t, Config{Nodes: 2, Zones: 1}, slowerBy(20*time.Millisecond, CutNode(1)))
+	g.stays(25 * time.Hour)
+	g.Heal("gray")
+	g.closes(10 * time.Second)
+}
+
+func TestLatency_OfAZoneHidesNoOtherSlowNode(t *testing.T) {
+	t.Parallel()
+	g := openGray(t, Config{Nodes: 9}, slowerBy(20*time.Millisecond, ZoneSplit(1)))
+	g.updateAgents(0)
+	g.stays(time.Minute)
+	g.Break("node", slowerBy(20*time.Millisecond, CutNode(5))(g.Cluster))
+	g.wantNamed(mesh.RoutineLoad+time.Minute, 1, 4, 7, 5)
+	if len(g.found) != 2 {
+		t.Errorf("%d findings, want 2", len(g.found))
 	}
 }

@@ -14,10 +14,15 @@ import (
 // WithPooled adds the faults that pooled counts show to the result of Suspects. They replace the suspects of the paths
 // that they degrade by chance.
 func (p *PathStats) WithPooled(suspects []Suspect, counts *pool.Pool, tolerance probe.Tolerance) []Suspect {
-	faults := counts.Update(pool.Input{
+	in := pool.Input{
 		View: p.View, Family: p.Family, Tolerance: tolerance,
 		IsExcused: p.isExcused, IsObserved: p.isObserved, RoundTrip: p.roundTrip,
+	}
+	faults := counts.Update(in)
+	suspects = slices.DeleteFunc(suspects, func(s Suspect) bool {
+		return s.Class == Lossy && s.IsSlow() && s.noteSlow(counts, &in)
 	})
+
 	wide := slices.DeleteFunc(slices.Clone(suspects), func(s Suspect) bool {
 		return s.Class != Lossy || s.Scope == ScopePair || s.Inside || s.IsWithinNode() || s.IsSlow()
 	})
@@ -42,6 +47,25 @@ func (p *PathStats) WithPooled(suspects []Suspect, counts *pool.Pool, tolerance 
 		}
 	}
 	return suspects
+}
+
+// noteSlow passes the places of a suspect with slow paths to Pool.NoteSlow, and reports whether all of them are held.
+func (s *Suspect) noteSlow(counts *pool.Pool, in *pool.Input) bool {
+	isHeld := func(nodes, peers []int) bool {
+		place := pool.Place{Nodes: slices.Sorted(slices.Values(nodes)), Peers: slices.Sorted(slices.Values(peers))}
+		return counts.NoteSlow(in, place, in.View.Generated)
+	}
+	switch {
+	case s.Inside || s.IsWithinNode():
+		return false
+	case s.Scope == ScopePair:
+		return isHeld([]int{s.A}, []int{s.B})
+	case len(s.Groups) == 2:
+		return isHeld(s.Groups[1], s.Groups[0])
+	case len(s.Groups) > 2:
+		return Count(s.Groups[1:], func(group []int) bool { return !isHeld(group, nil) }) == 0
+	}
+	return isHeld(s.Suspects(), nil)
 }
 
 // failsByChanceIn reports whether the suspect is what a heavy loss does to some of its many paths: one probe

@@ -21,6 +21,8 @@ const (
 
 // Latencies remembers when each place was slow, to tell routine load from a fault. The zero value is empty.
 type Latencies struct {
+	// Open are the findings of high latency. A warning among them outlasts a gap in its observations, or a restart.
+	Open   []*finding.Candidate
 	places map[finding.Key]*episodes
 }
 
@@ -58,10 +60,17 @@ func (l *Latencies) severity(d *diagnosis, now time.Time) causes.Severity {
 	e := cmp.Or(l.places[place], &episodes{})
 	l.places[place] = e
 	e.add(cmp.Or(p.Began, now), observed, now)
-	if e.observed.Sub(e.began) >= mesh.RoutineLoad || len(e.earlier)+1 >= returning {
+	if e.observed.Sub(e.began) >= mesh.RoutineLoad || len(e.earlier)+1 >= returning || l.hasWarning(d.location()) {
 		return causes.Warning
 	}
 	return causes.Info
+}
+
+func (l *Latencies) hasWarning(at finding.Location) bool {
+	return slices.ContainsFunc(l.Open, func(c *finding.Candidate) bool {
+		isThere := c.Location.Scope == at.Scope && (len(at.Nodes) == 0 || finding.Intersect(at.Nodes, c.Location.Nodes))
+		return isThere && c.Severity == causes.Warning
+	})
 }
 
 func (e *episodes) add(began, observed, now time.Time) {

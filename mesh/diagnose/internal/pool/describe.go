@@ -50,7 +50,11 @@ func (r *rise) share() float64 {
 // measure returns the statement about a rise.
 func (s *search) measure(r *rise) Fault {
 	m := r.matcher(s.size)
-	from := s.steadySince(r.Since, s.times(m, r.of, claimed|inBurst))
+	fell, isMeasurable := s.fall(r, s.times(m, r.of, r.ignored()))
+	if isMeasurable {
+		r.fell = fell
+	}
+	from := s.steadySince(max(r.Since, r.fell), s.times(m, r.of, claimed|inBurst))
 	events, packets := since(s.events, from), s.packets(r.Place, from)
 	hit, apart := m.count(events, claimed), m.count(events, claimed|inBurst)
 	paths, arePathsClear := hitPaths(&apart, &packets)
@@ -69,6 +73,9 @@ func (s *search) measure(r *rise) Fault {
 		Measure: causes.Measure{Effect: s.effect, Traffic: s.traffic, Direction: direction},
 	}
 	s.addTimes(&f, m, events)
+	if fell > r.fell { // the few events since then may be strays, which do not confirm the fault
+		f.Last = s.timeOf(fell)
+	}
 	isEnough := apart.sum(of) >= s.enough || count >= 5*s.enough || r.share() > 0
 	if isEnough {
 		f.Share = min(s.typical(s.times(m, of, claimed), from)/max(sent, 1), 1)
@@ -85,6 +92,33 @@ func (s *search) compare(r *rise) {
 	const lately = 3
 	r.elsewhere = s.after[s.second(r.Since)][0] / max(s.allSince(r.Since), 1) / s.span(r.Since)
 	r.latelyElsewhere = s.after[s.second(s.now-lately)][0] / max(s.allSince(s.now-lately), 1) / lately
+}
+
+// fall returns the moment since which a stated rise has clearly had less than half of its events, or 0, and whether
+// these are enough for a new share.
+func (s *search) fall(r *rise, times []float64) (at float64, isMeasurable bool) {
+	if r.stated == nil {
+		return 0, false
+	}
+	from := max(r.Since, r.fell, s.begins, s.now-window/2)
+	c, best := s.clockOf(r.Place), float64(chance.Significant)
+	times = chance.Since(times, from)
+	began, now, all := c.at(from), c.at(s.complete), float64(len(times))
+	for i, moment := range times {
+		before, after, count := c.at(moment)-began, now-c.at(moment), float64(i+1)
+		if before < s.test.Span || after <= 0 || count/before < margin*(all-count)/after {
+			continue
+		}
+		if score := concentration(count, all, before/(before+after)); score > best {
+			best, at = score, moment
+		}
+	}
+	if at == 0 || now-c.at(at) < s.test.Quiet+noticed {
+		return at, false
+	}
+	rate := r.expected * new(s.packets(r.Place, withoutGaps)).sum(r.of)
+	count := s.test.Count(chance.Since(times, at), rate) - 1
+	return at, count >= float64(s.test.Events) && chance.Excess(count, rate*(now-c.at(at))) >= clearly
 }
 
 // steadySince returns from when on the events of a rise show its present share.
@@ -143,7 +177,10 @@ func (s *search) state(r *rise, f Fault) Fault {
 	if f.Share >= r.share() {
 		r.confirmed = s.now
 	} else if s.now-r.confirmed < s.test.Quiet+noticed {
-		f.Share = r.share()
+		f.Share, f.Seconds = r.share(), r.stated.Seconds
+	}
+	if f.Share > 0 && f.Share == r.share() { // the counts must be those of the share
+		f.Count, f.Of, f.Elsewhere = r.stated.Count, r.stated.Of, r.stated.Elsewhere
 	}
 	if !f.IsPending {
 		r.stated = new(f)

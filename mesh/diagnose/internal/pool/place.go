@@ -154,6 +154,22 @@ func (m matcher) goes(e *event, w way) bool {
 
 func (m matcher) has(e *event) bool { return m.goes(e, outward) || m.goes(e, inward) }
 
+// joins reports whether the paths between two nodes belong to the place.
+func (m matcher) joins(a, b int) bool {
+	return m[a].isNode && m[b].isPeer || m[b].isNode && m[a].isPeer
+}
+
+// overlaps reports whether two places have paths in common.
+func (m matcher) overlaps(o matcher) bool {
+	var nodes, peers, nodesAsPeers, peersAsNodes bool
+	for n := range m {
+		nodes, peers = nodes || m[n].isNode && o[n].isNode, peers || m[n].isPeer && o[n].isPeer
+		nodesAsPeers = nodesAsPeers || m[n].isNode && o[n].isPeer
+		peersAsNodes = peersAsNodes || m[n].isPeer && o[n].isNode
+	}
+	return nodes && peers || nodesAsPeers && peersAsNodes
+}
+
 func (m matcher) selects(e *event, of selection) bool {
 	return m.goes(e, outward) && of[outward].has(e.sort(outward)) ||
 		m.goes(e, inward) && of[inward].has(e.sort(inward))

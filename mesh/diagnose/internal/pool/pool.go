@@ -3,6 +3,8 @@
 // Each signal, such as lost small packets, has a log of its events. A node, a zone or the cluster whose events exceed
 // the expected number beyond chance starts a search for the place that fits them best (fit.go). That place's events are
 // removed, and the search repeats (search.go). describe.go then says which share of which packets is hit.
+//
+// Steady delays are also judged by the server's own baselines (delays.go). repair.go decides whether a fault has ended.
 package pool
 
 import (
@@ -25,6 +27,8 @@ type Fault struct {
 	Count, Of int
 	// Elsewhere is the share on the other paths, or for a slow node their round trip in seconds.
 	Elsewhere float64
+	// Normal is the round trip before a delay that the server holds, and otherwise 0.
+	Normal time.Duration
 	// SmallShare is the share of small packets that are lost too, if Traffic is another.
 	SmallShare float64
 	// IsPending is set while the counts do not suffice for a statement.
@@ -66,6 +70,10 @@ type Pool struct {
 	logs   [signals]log
 	// slow has the nodes whose round trips are far above those of their peers, by name.
 	slow map[string]Fault
+	// delays are the places whose round trips are far above their baselines.
+	delays []*delay
+	// searches is how many there have been.
+	searches int
 	// faults are the result of the last search, at searched.
 	faults   []Fault
 	searched float64
@@ -79,19 +87,30 @@ type Pool struct {
 // Update takes in the new counts of a view, and returns the faults. The caller must not change them.
 func (p *Pool) Update(in Input) []Fault {
 	if p.start.IsZero() || in.View.Generated.Before(p.timeOf(p.searched-1)) { // the clock may have been set back
+		delays := p.Delays()
 		*p = Pool{start: in.View.Generated, cursor: p.cursor}
+		p.RestoreDelays(delays, p.start)
 	}
 	now, interval := in.View.Generated.Sub(p.start).Seconds(), reportInterval(in.View)
+	members := p.nodes.members
 	if numbers := p.nodes.follow(in.View); numbers != nil {
 		p.renumber(numbers)
 	}
+	for _, d := range p.delays {
+		if members != p.nodes.members || len(d.matcher) != len(p.nodes.list) {
+			d.locate(&p.nodes)
+		}
+	}
 	p.nodes.tolerate(&in)
 	p.nodes.observe(&in, now-interval-noticed, now)
+	p.nodes.forgetMoved()
 	p.ingest(&in, now, interval)
 	if now-p.searched < interval*0.45 {
 		return p.faults
 	}
 	p.sides = p.nodes.sidesIn(in.View.HiddenPaths(), in.Family)
+	p.searches++
+	p.nodes.learn(&in, p.searches, now)
 	p.search(&in, now, interval, p.nodes.count(&in, now-p.searched, now))
 	return p.faults
 }
@@ -99,6 +118,8 @@ func (p *Pool) Update(in Input) []Fault {
 // search replaces the faults.
 func (p *Pool) search(in *Input, now, interval float64, isOutdated []bool) {
 	p.searched, p.interval = now, interval
+	p.findDelay(in)
+	held := p.followDelays(in)
 	var found [signals]*search
 	for i := range p.logs {
 		p.logs[i].tidy(now, isOutdated)
@@ -115,7 +136,7 @@ func (p *Pool) search(in *Input, now, interval float64, isOutdated []bool) {
 		}
 	}
 	p.faults = slices.Concat(describeLosses(found[smallLoss], found[largeLoss], found[connectionLoss]),
-		found[corruption].describe(), p.withSlowNodes(in, found[lateness].describe()))
+		found[corruption].describe(), p.withSlowNodes(in, found[lateness].describe()), held)
 	p.faults = append(p.faults, found[interruptions].outages(p.faults)...)
 	p.faults = slices.DeleteFunc(p.faults, func(f Fault) bool { return p.nodes.isAbsent(f.Place) })
 }
@@ -164,6 +185,9 @@ func (p *Pool) ingest(in *Input, now, interval float64) {
 		s, isKnown := signalOf(m.Kind, m.Fate)
 		if isKnown && m.Family == in.Family && p.nodes.isCounting(&e) && !p.nodes.isJitter(&e, m.Delay) {
 			p.logs[s].add(e)
+			if s == lateness {
+				p.nodes.learnBeforeDelay(in, &e, now)
+			}
 		}
 	})
 	for s := range p.logs {

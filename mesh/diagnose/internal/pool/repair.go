@@ -49,6 +49,9 @@ func (p *Pool) ShowsRepair(of Subject) bool {
 	if !exists || len(p.nodes.list) == 0 {
 		return p.searched >= statesKnown
 	}
+	if of.Effect == causes.Late && p.isStillSlow(place) {
+		return false
+	}
 	observed := p.observedFor(place)
 	if of.ShowsOnPaths && observed >= statesSettled {
 		return true

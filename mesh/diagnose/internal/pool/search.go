@@ -50,8 +50,8 @@ type rise struct {
 	// stated is the last statement about it, or nil. isPublished is set once it has been reported.
 	stated      *Fault
 	isPublished bool
-	// confirmed is when the stated share was last measured.
-	confirmed float64
+	// confirmed is when the stated share was last measured, and fell when the share last fell by half or more.
+	confirmed, fell float64
 	// tolerated is the tolerance of the pass in which it claimed its events.
 	tolerated float64
 	// elsewhere is the share on the other paths since it began, and latelyElsewhere that in the last seconds.
@@ -199,7 +199,8 @@ func (s *search) follow(r *rise) {
 		return
 	}
 	if s.fits > 0 {
-		if best := s.fit(r, true); best.isClear && !best.IsCluster() && !best.equal(r.Place) {
+		best := s.fit(r, true)
+		if best.isClear && !best.IsCluster() && !best.equal(r.Place) && !s.lacksOnlyUnprobed(best.Place, r) {
 			better := cmp.Or(s.opened(best.Place), s.tested(best.Place, r.Since))
 			if better != nil && !better.isPending {
 				s.keep(better)
@@ -207,6 +208,16 @@ func (s *search) follow(r *rise) {
 		}
 	}
 	s.keep(r)
+}
+
+// lacksOnlyUnprobed reports whether a place is the one node of a rise's group that has been probed for most of its
+// time. That the others have rebooted does not clear them.
+func (s *search) lacksOnlyUnprobed(p Place, r *rise) bool {
+	if !p.IsNode() || len(r.Nodes) < 2 || !slices.Contains(r.Nodes, p.Nodes[0]) {
+		return false
+	}
+	weights := s.nodeWeights(r.Since)
+	return !slices.ContainsFunc(r.Nodes, func(n int) bool { return n != p.Nodes[0] && weights[n] >= wellProbed })
 }
 
 func (s *search) opened(p Place) *rise {
@@ -238,7 +249,7 @@ func (s *search) discardIfEnded(r *rise) bool {
 	times, rate := s.series(r)
 	c := s.clockOf(r.Place)
 	probed := c.convert(nil, times)
-	end, hasEnded := s.test.End(probed, c.at(max(r.Since, s.begins)), c.at(s.complete), rate)
+	end, hasEnded := s.test.End(probed, c.at(max(r.Since, r.fell, s.begins)), c.at(s.complete), rate)
 	if isPart := s.opened(Place{}) != nil && s.opened(r.Place) == nil; hasEnded && !isPart {
 		own, last := since(s.events, r.Since), times[slices.Index(probed, end)]
 		// The last late replies count so little that they follow the end. They would begin the next rise.

@@ -16,12 +16,17 @@ const slowFactor = 3
 // slowly, or before the agents started. Such a fault replaces that of the node's late replies, unless the node has
 // always been far away: its late replies are then the only sign of a change.
 func (p *Pool) withSlowNodes(in *Input, late []Fault) []Fault {
+	for _, f := range late {
+		if !f.IsPending {
+			p.NoteSlow(in, f.Place, f.Since)
+		}
+	}
 	was := p.slow
 	p.slow = map[string]Fault{}
 	for n, of := range p.nodes.list {
 		old, isOpen := was[of.name]
 		f, isSlow := p.slowNode(in, n, isOpen)
-		if !isSlow || len(p.slow) == maxFaults {
+		if !isSlow || len(p.slow) == maxFaults || p.isHeldNode(in, f) {
 			continue
 		}
 		isLate := slices.ContainsFunc(late, func(o Fault) bool { return o.equal(f.Place) && !o.IsPending })
@@ -37,17 +42,27 @@ func (p *Pool) withSlowNodes(in *Input, late []Fault) []Fault {
 	return late
 }
 
+// isHeldNode notes a slow node, and reports whether it belongs to a held delay.
+func (p *Pool) isHeldNode(in *Input, f Fault) bool {
+	p.NoteSlow(in, f.Place, f.Since)
+	return slices.ContainsFunc(p.delays, func(d *delay) bool {
+		isAlike := d.fault.Seconds == 0 || d.fault.IsNode() || f.Seconds < slowFactor*d.fault.Seconds
+		return d.isHeld && d.matcher != nil && d.matcher[f.Nodes[0]].isNode && isAlike
+	})
+}
+
 func (p *Pool) slowNode(in *Input, n int, isOpen bool) (Fault, bool) {
 	zone, extra := p.nodes.zones[p.nodes.list[n].zone], p.nodes.list[n].lateAfter
 	if isOpen {
 		extra /= 2
 	}
 	for _, kind := range [...]mesh.PathKind{mesh.HostToHost, mesh.PodToPod} {
-		nearest := p.noteDistance(in, n, kind)
 		own, usual := compare(in, n, zone, kind, extra)
 		if own == 0 {
 			continue
 		}
+		network, _ := kind.Ends()
+		nearest := p.nodes.list[n].distance(network)
 		f := Fault{
 			Place: Place{Nodes: []int{n}}, Paths: allPaths, Since: in.View.Generated, Last: in.View.Generated,
 			Elsewhere: usual.Seconds(), IsDistant: nearest == 0 || own < margin*nearest,
@@ -57,38 +72,13 @@ func (p *Pool) slowNode(in *Input, n int, isOpen bool) (Fault, bool) {
 		}
 		if kind == mesh.PodToPod {
 			f.Paths = betweenPods
-			if host := p.nodes.list[n].nearest[mesh.HostToHost]; host > 0 && own > slowFactor*host+extra {
+			if host := p.nodes.list[n].distance(mesh.Host); host > 0 && own > slowFactor*host+extra {
 				f.IsDistant = false // distance would delay its host too
 			}
 		}
 		return f, true
 	}
 	return Fault{}, false
-}
-
-// noteDistance returns the lowest median round trip that a node has had to some others of its zone; 0 if there is none
-// yet. Each search measures a few nodes anew.
-func (p *Pool) noteDistance(in *Input, n int, kind mesh.PathKind) time.Duration {
-	const sample, every = 5, 31
-	of := p.nodes.list[n]
-	nearest, zone := &of.nearest[kind], p.nodes.zones[of.zone]
-	from, _ := kind.Ends()
-	if of.agents[from].counted == 0 || *nearest > 0 && (n+int(p.searched))%every != 0 {
-		return *nearest
-	}
-	var trips []time.Duration
-	for i := 0; i < len(zone); i += 1 + len(zone)/sample {
-		if zone[i] == n {
-			continue
-		}
-		if rtt := in.RoundTrip(n, zone[i], kind); rtt > 0 {
-			trips = append(trips, rtt)
-		}
-	}
-	if rtt := median(trips); rtt > 0 {
-		*nearest = min(cmp.Or(*nearest, rtt), rtt)
-	}
-	return *nearest
 }
 
 // compare returns the shortest round trip between a node and its zone, and the median among the others, if the first

@@ -20,11 +20,13 @@ type topology struct {
 	zones [][]int
 	// members identifies the list of agents that views share until it changes.
 	members *mesh.Member
+	// started is when the newest agent appeared.
+	started float64
 }
 
 type node struct {
 	name, zoneName string
-	zone           int
+	number, zone   int
 	// tolerated and lateAfter are the tolerance of its zone.
 	tolerated float64
 	lateAfter time.Duration
@@ -38,8 +40,9 @@ type node struct {
 	resumed    float64
 	// dropped is when its events were last dropped.
 	dropped float64
-	// nearest is by kind of path, see Pool.noteDistance. It outlasts a reboot, which moves no machine.
-	nearest [mesh.PathKinds]time.Duration
+	// baselines outlast a reboot, which moves no machine. hasMoved is set until they have been dropped.
+	baselines []baseline
+	hasMoved  bool
 	machine
 }
 
@@ -65,7 +68,7 @@ func (t *topology) follow(v *mesh.View) (numbers []int) {
 		return nil
 	}
 	old, was, zones := t.list, t.byName, map[string]int{}
-	*t = topology{members: v.Agent(0), ofAgent: make([]int32, v.Len())}
+	*t = topology{members: v.Agent(0), ofAgent: make([]int32, v.Len()), started: t.started}
 	numbers = slices.Repeat([]int{-1}, len(old))
 	for i := range v.Len() {
 		if m := v.Agent(i); i == 0 || m.Node != v.Agent(i-1).Node {
@@ -90,10 +93,8 @@ func (t *topology) add(n *node, zone string, zones map[string]int) {
 	if _, isKnown := zones[zone]; !isKnown {
 		zones[zone], t.zones = len(t.zones), append(t.zones, nil)
 	}
-	if zone != n.zoneName {
-		clear(n.nearest[:])
-	}
-	n.zoneName, n.zone = zone, zones[zone]
+	n.hasMoved = n.hasMoved || zone != n.zoneName && n.baselines != nil
+	n.number, n.zoneName, n.zone = len(t.list), zone, zones[zone]
 	if t.byName == nil {
 		t.byName = map[string]int{}
 	}
@@ -107,13 +108,24 @@ func (t *topology) placeOf(nodes, peers []string) (p Place, exists bool) {
 		return p, true
 	}
 	p = Place{Nodes: t.numbersOf(nodes), Peers: t.numbersOf(peers)}
-	if p.Nodes == nil || p.Peers == nil && len(peers) > 0 {
+	p.Peers = slices.DeleteFunc(p.Peers, func(n int) bool {
+		_, isNode := slices.BinarySearch(p.Nodes, n)
+		return isNode
+	})
+	if p.Nodes == nil || len(p.Peers) == 0 && len(peers) > 0 {
 		return p, false
 	}
 	if p.Peers != nil {
 		p = between(p.Nodes, p.Peers, len(t.list))
 	}
 	return p, true
+}
+
+func (t *topology) namesOf(numbers []int) (names []string) {
+	for _, n := range numbers {
+		names = append(names, t.list[n].name)
+	}
+	return names
 }
 
 func (t *topology) numbersOf(names []string) (numbers []int) {
@@ -139,7 +151,7 @@ func (t *topology) observe(in *Input, revised, now float64) {
 	for i, n := range t.ofAgent {
 		m := in.View.Agent(i)
 		if m.Boot != t.list[n].boots[m.Network&1] {
-			t.list[n].resumed = now
+			t.list[n].resumed, t.started = now, now
 		}
 		t.list[n].identify(m, in.View.Absences().Nodes[m.Node].Phase)
 		isObserved[n][m.Network&1] = in.isCounted(i) && in.IsObserved(i)
@@ -168,9 +180,7 @@ func (n *node) identify(m *mesh.Member, phase mesh.Phase) {
 	n.isAbsent = phase != mesh.PhaseServing
 	hasRebooted := n.isAbsent && m.Boot != n.boots[m.Network&1]
 	hasMoved := n.address.IsValid() && address != n.address
-	if hasMoved {
-		clear(n.nearest[:])
-	}
+	n.hasMoved = n.hasMoved || hasMoved
 	if phase == mesh.PhaseJoining || hasRebooted || hasMoved {
 		n.forget()
 	}

@@ -134,6 +134,16 @@ func (t *Tracker) HasNew() bool {
 	return false
 }
 
+// FiringOf returns the open findings of a kind.
+func (t *Tracker) FiringOf(kind causes.Kind) (list []*finding.Candidate) {
+	for _, a := range t.alerts {
+		if a.state == firing && a.Kind == kind {
+			list = append(list, &a.Candidate)
+		}
+	}
+	return list
+}
+
 // Results returns those that the open findings about services and checks rest on.
 func (t *Tracker) Results() (list []finding.ResultID) {
 	for _, a := range t.alerts {

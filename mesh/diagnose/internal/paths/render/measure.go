@@ -73,6 +73,9 @@ func (w *writer) counted() string {
 		return ""
 	case f.Effect == causes.Interrupted:
 		return fmt.Sprintf("There were %d since %s UTC.", f.Count, f.Since.UTC().Format(time.TimeOnly))
+	case f.Normal > 0:
+		return fmt.Sprintf("They take at least %s, and took %s before.",
+			seconds(f.Seconds+f.Normal.Seconds()), seconds(f.Normal.Seconds()))
 	case f.Of == 0:
 		return fmt.Sprintf("They take at least %s, and %s among the other nodes of its zone.",
 			seconds(f.Seconds+f.Elsewhere), seconds(f.Elsewhere))
