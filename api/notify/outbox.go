@@ -87,10 +87,9 @@ func (o *outbox) update(open []diagnose.Finding, leads bool, now time.Time) {
 		}
 	}
 	o.addNew(open, room, now)
-	latest := o.latest()
+	// While its finding lasts, an entry stays for the count of reopened.
 	o.entries = slices.DeleteFunc(o.entries, func(e *entry) bool {
-		mayReopen := current[e.ID] != nil && latest[e.ID] == e
-		return !mayReopen && o.hasExpired(e, now)
+		return current[e.ID] == nil && o.hasExpired(e, now)
 	})
 	o.trim()
 }
@@ -128,6 +127,9 @@ func (o *outbox) add(f diagnose.Finding, now time.Time) *entry {
 
 // noteClosed keeps the closed findings of a round for the update that no longer lists them.
 func (o *outbox) noteClosed(round []diagnose.Finding, now time.Time) {
+	if len(round) == 0 {
+		return
+	}
 	latest := o.latest()
 	for _, f := range round {
 		if f.ClosedAt == nil {
@@ -159,6 +161,9 @@ func (o *outbox) hasExpired(e *entry, now time.Time) bool {
 // as open.
 func (o *outbox) trim() {
 	excess := len(o.entries) - maxEntries
+	if excess <= 0 {
+		return
+	}
 	for _, mayDrop := range []func(*entry) bool{
 		func(e *entry) bool { return e.sent.IsClosed },
 		func(e *entry) bool { return !e.mayBeKnown() },

@@ -202,7 +202,7 @@ func TestOutbox_MarksCloseWithoutRepair(t *testing.T) {
 			s.now(last)
 			for _, h := range []*host{s.hook, s.collector, s.manager} {
 				if got := h.take(); len(got) != 2 || !bytes.Contains(got[1].body, []byte(want)) {
-					t.Errorf("requests %q, want %q in the second", got, want)
+					t.Errorf("%d requests, want two and %q in the second", len(got), want)
 				}
 			}
 			if got := s.takeEvents(); len(got) != 2 || !strings.Contains(got[1].Text, want) {

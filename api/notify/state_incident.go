@@ -8,7 +8,6 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/mesh/diagnose/walk"
 )
 
 // maxSavedText and maxSavedNodes bound what a checkpoint repeats of a finding.
@@ -65,9 +64,10 @@ func (s *savedIncident) entry(sent delivered, now time.Time) *entry {
 		ID: s.ID, Key: s.Key, Since: s.Since, ClosedAt: s.ClosedAt, MergedInto: s.MergedInto, Accepted: s.Accepted,
 		Kind: s.Kind, Cause: s.Cause, Severity: s.Severity, Location: s.Location, Alert: s.Labels,
 		Title: s.Title, Summary: s.Title,
-		Paths: []diagnose.Selector{}, Alternatives: []string{}, Evidence: []causes.Fact{}, Walk: []walk.Hop{},
 	}
-	f.Location.Nodes, f.Location.Groups = append([]string{}, s.Location.Nodes...), [][]string{}
+	f.Paths, f.Alternatives = orEmpty(f.Paths), orEmpty(f.Alternatives)
+	f.Evidence, f.Walk = orEmpty(f.Evidence), orEmpty(f.Walk)
+	f.Location.Nodes, f.Location.Groups = orEmpty(f.Location.Nodes), orEmpty(f.Location.Groups)
 	if sent.At.After(now) { // the other server's clock was ahead
 		sent.At = now
 	}
@@ -80,6 +80,9 @@ func (s *savedIncident) entry(sent delivered, now time.Time) *entry {
 	}
 	return e
 }
+
+// orEmpty keeps a list from being null in JSON, which the webhook's schema forbids.
+func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
 
 // importance ranks what it would cost to lose the record. The diagnosis restores an open finding by itself.
 func (s *savedIncident) importance() int {

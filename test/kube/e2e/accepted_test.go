@@ -43,7 +43,7 @@ func TestAClusterWithASeparatedNode(t *testing.T) {
 	s.namesBlockedTunnel()
 
 	s.setByScript(acceptedList(time.Now().Add(40 * time.Second).Format(time.RFC3339)))
-	s.restartServer() // this server has never heard of the node
+	s.restartServer() // this server gets no report of the node
 	s.prints("check", 0, "nodes without reports: 1")
 	s.prints("findings", 0, ") expired at ")
 	s.prints("check", 2, "failing: ")
