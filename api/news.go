@@ -303,12 +303,7 @@ func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAns
 	}
 	out.State, out.ToleratedLoss = recent.state.String(), s.cfg.ToleratedLoss
 	out.ToleratedZones = s.cfg.ToleratedZones
-	if s.cfg.LookUps != nil {
-		out.LookUps = s.cfg.LookUps(m.Name)
-	}
-	if s.cfg.Rechecks != nil && m.Update != nil {
-		out.Rechecks = s.cfg.Rechecks(m.Name)
-	}
+	s.addRequests(&out, m)
 	if s.cfg.Experiment != nil && row.Experiments {
 		out.Experiment = s.cfg.Experiment(m.Name, now)
 	}
@@ -329,4 +324,17 @@ func (s *Server) wantsReport(name string, now time.Time) bool {
 	}
 	record, err := s.cfg.Store.Get(context.Background(), name)
 	return err == nil && record == nil && s.news.reportPace.AllowN(now, 1)
+}
+
+// addRequests adds what the diagnosis wants the agent to look up and to probe.
+func (s *Server) addRequests(out *wire.RowAnswer, m *wire.Message) {
+	if s.cfg.LookUps != nil {
+		out.LookUps = s.cfg.LookUps(m.Name)
+	}
+	if s.cfg.Rechecks != nil && m.Update != nil {
+		out.Rechecks = s.cfg.Rechecks(m.Name)
+	}
+	if s.cfg.Worked != nil {
+		out.Worked = s.cfg.Worked(m.Name)
+	}
 }

@@ -2111,6 +2111,10 @@ components:
               source: {type: string}
               incoming_interface: {type: string, description: by which the packet arrives; absent for the one that leads to its source}
               trace: {type: boolean, description: "the agent traces some of its flows to the destination, from router to router"}
+        worked:
+          description: the undecided checks that have worked on the agent's node before, so that their failures count
+          type: array
+          items: {type: string}
         rechecks:
           description: the IDs of the agents to probe now, by every probe
           type: array

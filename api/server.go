@@ -124,6 +124,8 @@ type Config struct {
 	Experiment func(name string, now time.Time) *evidence.Order
 	// Rechecks returns the IDs of the agents that diagnosis wants an agent to probe now; nil for none.
 	Rechecks func(name string) []uint64
+	// Worked returns wire.RowAnswer.Worked by the agent's name; nil for none.
+	Worked func(name string) []string
 	// History is what is remembered of earlier; nil remembers nothing.
 	History History
 	// Probes holds loss and latency by minute; nil for none.

@@ -20,6 +20,8 @@ type RowAnswer struct {
 	Services *[]ServiceTarget `json:"services,omitempty"`
 	// Checks is null when they have not changed since the agent's version, and from a server before release 2.1.0.
 	Checks *Checks `json:"checks,omitempty"`
+	// Worked names the checks that the agent reports as undecided, and that have worked on its node before.
+	Worked []string `json:"worked,omitempty"`
 	// AcceptedPaths are those that may fail, by an accepted finding or an absence; null when they have not changed
 	// since the agent's version.
 	AcceptedPaths *[]mesh.PackedPathSet `json:"accepted_paths,omitempty"`

@@ -300,6 +300,7 @@ func (a *Agent) obey(s *serverState, answer *wire.RowAnswer, known mesh.Known) {
 	a.engine.SetTolerance(tolerance, ownZone)
 	a.watch.SetToleratedLoss(tolerance.Of(ownZone))
 	a.engine.Request(answer.Rechecks)
+	a.watch.SetWorked(answer.Worked)
 	if answer.WantsReport {
 		wake(a.reportWanted)
 	}

@@ -42,6 +42,8 @@ type diagnosis struct {
 	asks atomic.Pointer[map[string][]wire.LookUp]
 	// rechecks are the agents that each should probe now, by name.
 	rechecks atomic.Pointer[map[string][]uint64]
+	// worked are the undecided checks of each agent that have worked on its node, by name.
+	worked atomic.Pointer[map[string][]string]
 	// experiments are the orders of the running experiments, by the agent's name.
 	experiments atomic.Pointer[map[string]diagnose.Order]
 	// completed is when a round last ended without a panic.
@@ -96,8 +98,8 @@ func (d *diagnosis) step(due time.Time) time.Duration {
 		Workloads: d.s.kube.workloads(), Policies: d.s.kube.policies(),
 		Unstarted: d.s.kube.nodes.current().Unstarted, NodePort: port, Now: began, Late: began.Sub(due),
 		BusyUntil: face.BusyUntil(), RefusedAt: face.RefusedAt, ToleratedLoss: d.s.cfg.ToleratedLoss,
-		ToleratedZones: d.s.cfg.ToleratedZones,
-		Canary:         d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began)}))
+		ToleratedZones: d.s.cfg.ToleratedZones, DisabledChecks: d.s.cfg.DisabledChecks,
+		Canary: d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began)}))
 	d.accepted.publish(tracker.Acceptance(), view)
 	endRound()
 	d.hasCanaryAnswered.Store(tracker.HasCanaryAnswered())
@@ -110,6 +112,7 @@ func (d *diagnosis) step(due time.Time) time.Duration {
 	d.notePanics(began, tracker.Panics()...)
 	d.ask(view, tracker.Questions())
 	d.rechecks.Store(byName(view, tracker.Rechecks()))
+	d.worked.Store(byName(view, tracker.Worked()))
 	d.experiments.Store(byName(view, tracker.Experiments()))
 	pause := tracker.Pause()
 	if pause >= time.Second { // else a finding is about to open
@@ -328,6 +331,14 @@ func (d *diagnosis) experimentOf(name string, now time.Time) *evidence.Order {
 func (d *diagnosis) rechecksOf(name string) []uint64 {
 	if ids := d.rechecks.Load(); ids != nil {
 		return (*ids)[name]
+	}
+	return nil
+}
+
+// workedOf returns the undecided checks of the agent of a name that have worked on its node.
+func (d *diagnosis) workedOf(name string) []string {
+	if checks := d.worked.Load(); checks != nil {
+		return (*checks)[name]
 	}
 	return nil
 }

@@ -367,6 +367,7 @@ func (s *Server) face(kept api.Store) (*api.Server, error) {
 		Deliveries:      s.deliveries,
 		LookUps:         s.diagnosis.lookUps,
 		Rechecks:        s.diagnosis.rechecksOf,
+		Worked:          s.diagnosis.workedOf,
 		Experiment:      s.diagnosis.experimentOf,
 		DiagnosisPanics: s.diagnosis.panics.Load,
 		DiagnosedAt:     s.diagnosis.completedAt,

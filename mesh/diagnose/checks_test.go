@@ -86,7 +86,9 @@ func TestCanary_BlamesItsNodeOnlyOnceOneHasAnswered(t *testing.T) {
 	wantSummaries(t, "unreached", w.canaryRound(12, isDenied), "New pods on node1 are not reached.")
 	wantSummaries(t, "one client", w.canaryRound(13, func(node int, _ string) bool { return node == 4 }),
 		"Pods on node4 do not reach new pods.")
-	wantSummaries(t, "no canary any more", w.run(31*time.Minute))
+	wantSummaries(t, "no canary any more", w.runSlowly(31*time.Minute), "Pods on node4 do not reach new pods.")
+	w.disabled = []mesh.CheckGroup{mesh.CanaryChecks}
+	wantSummaries(t, "turned off", w.run(5*time.Second))
 }
 
 func TestCanary_AddsNothingToABrokenOverlay(t *testing.T) {
@@ -142,7 +144,11 @@ func TestSandboxes_NeedTwoPodsOrAKnownReason(t *testing.T) {
 			w.wantCause(c.cause)
 		}
 		w.facts = map[string]NodeFacts{"node2": {NotReady: true}}
-		wantSummaries(t, "node not ready", w.run(10*time.Second))
+		if found := w.run(10 * time.Second); len(found) != len(w.seen) {
+			t.Errorf("a node that is not ready counts as repaired: %s", c.want)
+		}
+		w.tracker = NewTracker()
+		wantSummaries(t, "node not ready from the start", w.run(10*time.Second))
 	}
 }
 

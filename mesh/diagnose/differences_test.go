@@ -73,9 +73,9 @@ func differenceCases() []differenceCase {
 		{planeFault{name: "tc filter that drops", path: overlayIn, change: filtering("flannel.1", 300)},
 			flannel, causes.TCFilter, []string{"flannel.1 of node3 drops", "count the lost probes"}, false},
 		{planeFault{name: "tc filter that counts nothing", path: overlayIn, change: filtering("flannel.1", 0)},
-			flannel, causes.TCFilter, []string{"probably"}, false},
+			flannel, causes.TCFilter, []string{"probably"}, true},
 		{planeFault{name: "XDP", path: nodeCutOff, change: atSick(func(n *node) { n.Control(uplink).XDP = true })},
-			flannel, causes.TCFilter, []string{"probably", "XDP program of eth0"}, false},
+			flannel, causes.TCFilter, []string{"probably", "XDP program of eth0"}, true},
 		{planeFault{name: "NOARP", path: podDetached, change: atSick(func(n *node) { n.Control("cni0").NoARP = true })},
 			flannel, causes.NeighborUnresolved, []string{"ip link set cni0 arp on"}, false},
 		{planeFault{name: "proxy_arp", path: podDetached, change: atSick(func(n *node) {

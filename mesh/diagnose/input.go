@@ -22,6 +22,8 @@ type Input struct {
 	Unstarted []mesh.UnstartedPod
 	// Canary is the one that agents are told to ask; nil for none.
 	Canary *mesh.Canary
+	// DisabledChecks are the application checks that do not run.
+	DisabledChecks []mesh.CheckGroup
 	// Sandboxes are the pods that have lately got no network, sorted by node.
 	Sandboxes []mesh.SandboxFailure
 	// Leaving are the names of agents whose pods were told to go: that they fall silent is no fault.

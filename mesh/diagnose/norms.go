@@ -4,7 +4,10 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/checks"
+	"netchecker/mesh/diagnose/internal/learnt"
 	"netchecker/mesh/diagnose/internal/pool"
+	"netchecker/mesh/diagnose/internal/services"
 )
 
 // Norms is what a server has learnt while the network was healthy, and cannot learn again during a fault. Its JSON is
@@ -12,6 +15,10 @@ import (
 type Norms struct {
 	// Delays has the normal round trips of the places that are slow, by address family.
 	Delays [mesh.Families][]pool.Delay `json:"delays,omitzero"`
+	// These have what has worked before.
+	Checks     checks.Norms   `json:"checks,omitzero"`
+	Services   services.Norms `json:"services,omitzero"`
+	LinkSpeeds learnt.Stored  `json:"link_speeds,omitempty"`
 }
 
 // Norms returns a copy of them for a checkpoint.
@@ -19,6 +26,7 @@ func (t *Tracker) Norms() (n Norms) {
 	for f := range t.pools {
 		n.Delays[f] = t.pools[f].Delays()
 	}
+	n.Checks, n.Services, n.LinkSpeeds = t.checks.Norms(), t.services.Norms(), t.speeds.Norms()
 	return n
 }
 
@@ -27,4 +35,7 @@ func (t *Tracker) RestoreNorms(n Norms, now time.Time) {
 	for f := range t.pools {
 		t.pools[f].RestoreDelays(n.Delays[f], now)
 	}
+	t.checks.Restore(n.Checks, now)
+	t.services.Restore(n.Services, now)
+	t.speeds.Restore(n.LinkSpeeds, now)
 }

@@ -7,6 +7,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/checks"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/internal/standing"
@@ -27,6 +28,8 @@ type recovery struct {
 	in      *Input
 	// candidates are those of the round.
 	candidates []*finding.Candidate
+	// checks is nil if too few agents report to diagnose services and checks.
+	checks *checks.Input
 }
 
 // sample counts the states of some paths, results or agents of a finding, from which the tracker learns whether it has
@@ -40,7 +43,7 @@ func (r *recovery) sample(c *finding.Candidate) (states [probe.States]int) {
 	case c.Key.Topic.IsAboutAgents():
 		states = r.sampleAgents(c)
 	case c.Class == locate.Fine:
-		return r.tracker.sampleResults(r.Round, c)
+		return r.sampleResults(c)
 	case (c.Measure != nil || c.Class == locate.Lossy) && !r.tracker.countsShowRepair(r.Round, c):
 		return unobserved
 	case hasRecovered(r.Stats, c):

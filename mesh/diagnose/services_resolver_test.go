@@ -36,8 +36,7 @@ func TestTracker_LeavesAResolverThatNeverAnsweredToCoverage(t *testing.T) {
 	w := newWorld(t, 4, nil)
 	w.services = true
 	w.asked = []probe.Service{{Name: coverage.SoleResolver, Kind: probe.ServiceDNSUDP, Address: "10.96.0.10:53"}}
-	w.start()
-	w.inject(brokenService("dns", -1, probe.CodeTimeout, "no answer in time"))
+	w.startBroken(brokenService("dns", -1, probe.CodeTimeout, "no answer in time"))
 	if found := w.run(time.Minute); len(found) != 0 {
 		t.Errorf("got %+v", found)
 	}

@@ -77,7 +77,7 @@ func (t *Tracker) Round(in Input) []Finding {
 	})
 	alerts := t.alerts.Update(track.Round{
 		Candidates: found.candidates, Explained: found.explained, Standings: standings,
-		Sample: (&recovery{Round: r, tracker: t, in: &in, candidates: found.candidates}).sample,
+		Sample: (&recovery{Round: r, tracker: t, in: &in, candidates: found.candidates, checks: found.checks}).sample,
 	})
 	findings := t.findingsOf(alerts, &found, in.View)
 	t.faults.End(func(key finding.Key) bool { return t.alerts.Firing(found.explained.Final(key)) != nil })
@@ -87,7 +87,8 @@ func (t *Tracker) Round(in Input) []Finding {
 			t.pending = append(t.pending, c.Location)
 		}
 	}
-	t.snapshots.Baseline.Learn(in.View, standings, baselineFaults(found.candidates), in.Now)
+	t.snapshots.Baseline.Learn(in.View, standings, baselineFaults(found.candidates, alerts), in.Now)
+	t.snapshots.Baseline.Inherit(inheritedVerdicts(alerts))
 	t.snapshots.Baseline.LearnPolicies(in.Policies, workingConnections(r, found.services), in.View.Len(), in.Now)
 	return findings
 }
@@ -126,8 +127,9 @@ type evaluation struct {
 	explained  inhibit.Explained
 	// ofPaths are the candidates about paths before inhibition.
 	ofPaths []*finding.Candidate
-	// services is nil if too few agents report to diagnose them.
+	// services and checks are nil if too few agents report to diagnose them.
 	services *services.Evaluator
+	checks   *checks.Input
 }
 
 func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Candidate) (out evaluation) {
@@ -157,17 +159,19 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 		out.candidates = append(out.candidates, list...)
 	}
 	add(agents.Evaluate(r, in.overduePods(r.Standings)))
-	add(t.speeds.Evaluate(in.View, r.Standings, in.Now))
+	add(t.speeds.Evaluate(in.View, r.Standings, in.standingInput().Facts, in.Now))
+	t.checks.Learn(r)
 	if slices.ContainsFunc(r.Stats, (*locate.PathStats).FewSpeak) {
 		t.faults.NoteBlind()
 	} else {
 		out.services = services.New(r, &t.services, &t.faults)
 		out.candidates = append(out.candidates, out.services.Evaluate(t.decide)...)
 		add(out.services.NodePorts(t.nodePortInput(in)))
-		add(checks.Evaluate(&checks.Input{
+		out.checks = &checks.Input{
 			Round: r, Faults: &t.faults, Services: out.services,
-			Canary: in.Canary, Sandboxes: in.Sandboxes,
-		}, &t.checks))
+			Canary: in.Canary, Sandboxes: in.Sandboxes, Disabled: in.DisabledChecks,
+		}
+		add(checks.Evaluate(out.checks, &t.checks))
 		out.services.AddQuestions(t.questions)
 	}
 	addNotes(in, r.Standings, out.candidates)
@@ -226,6 +230,9 @@ func (t *Tracker) Rechecks() map[mesh.Key][]uint64 {
 	}
 	return rechecks
 }
+
+// Worked returns the checks that each agent reports as undecided, although they have worked on its node before.
+func (t *Tracker) Worked() map[mesh.Key][]string { return t.checks.Undecided }
 
 // HasTestedPolicy reports whether a canary's policy port has admitted an agent, or denied one for a known reason.
 func (t *Tracker) HasTestedPolicy() bool { return t.checks.HasTestedPolicy() }

@@ -140,6 +140,7 @@ type world struct {
 	hurt               []int               // nodes that they tell of besides
 	unstarted          []mesh.UnstartedPod
 	checks             func(at place) []probe.Service // nil for none
+	disabled           []mesh.CheckGroup
 	canary             *mesh.Canary
 	sandboxes          []mesh.SandboxFailure
 	facts              map[string]NodeFacts
@@ -417,6 +418,7 @@ func (w *world) step(d time.Duration) []Finding {
 		View: w.matrix.View(w.now), Nodes: w.facts, Workloads: w.workloads, Policies: w.policies,
 		Leaving: w.leaving, Unstarted: w.unstarted, NodePort: w.nodePort, Now: w.now, Late: w.late,
 		BusyUntil: w.busyUntil, RefusedAt: w.refusedAt, Canary: w.canary, Sandboxes: w.sandboxes,
+		DisabledChecks: w.disabled,
 	})
 	if panics := w.tracker.Panics(); len(panics) > 0 && !w.mayPanic {
 		w.t.Fatal(panics[0])

@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"sync/atomic"
 	"time"
 
 	"netchecker/probe"
@@ -50,7 +51,7 @@ func HeldService(at netip.AddrPort, isTLS bool) Check {
 	}
 	check := h.check(probe.CheckHeldService, probe.ServiceTCP, at.String())
 	check.variant = fmt.Sprint(isTLS)
-	check.step = backingOff(retryInterval, func(ctx context.Context) (Result, time.Duration) {
+	check.step = backingOff(new(atomic.Bool), retryInterval, func(ctx context.Context) (Result, time.Duration) {
 		result, pause := h.step(ctx)
 		result.RTT = 0 // a heartbeat makes no round trip
 		return result, pause

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
@@ -25,12 +26,13 @@ func NameLookup(want []netip.Addr, nodes int) Check {
 	interval := max(10*time.Second, IntervalFor(nodes))
 	resolver := &net.Resolver{PreferGo: true, StrictErrors: true, Dial: dialResolver}
 	try := func(ctx context.Context) Result { return resolve(ctx, resolver, want) }
+	hasWorked := new(atomic.Bool)
 	if len(want) == 0 {
-		try = onceWorking(try)
+		try = onceWorking(hasWorked, try)
 	}
 	return Check{
 		name: probe.CheckLookup, kind: probe.ServiceDNSUDP, address: LookupName, variant: fmt.Sprint(want, interval),
-		interval: interval, step: backingOff(interval, confirming(interval, try)),
+		interval: interval, hasWorked: hasWorked, step: backingOff(hasWorked, interval, confirming(interval, try)),
 	}
 }
 
@@ -81,9 +83,10 @@ const upstreamInterval = 16 * time.Second
 // Upstream returns a check that sends a resolver queries which the cluster's DNS must forward, and which name no third
 // party. It concludes nothing until it has worked, as in an air-gapped cluster.
 func Upstream(resolver netip.AddrPort) Check {
-	try := onceWorking(func(ctx context.Context) Result { return askUpstream(ctx, resolver, time.Now()) })
-	return Check{name: probe.CheckUpstream, kind: probe.ServiceDNSUDP, address: resolver.String(),
-		interval: upstreamInterval, step: backingOff(upstreamInterval, confirming(upstreamInterval, try))}
+	hasWorked := new(atomic.Bool)
+	try := onceWorking(hasWorked, func(ctx context.Context) Result { return askUpstream(ctx, resolver, time.Now()) })
+	return Check{name: probe.CheckUpstream, kind: probe.ServiceDNSUDP, address: resolver.String(), hasWorked: hasWorked,
+		interval: upstreamInterval, step: backingOff(hasWorked, upstreamInterval, confirming(upstreamInterval, try))}
 }
 
 // askUpstream asks for the name servers of the root zone, which caches may keep for days, and then for a name that is

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"netchecker/probe"
@@ -31,7 +32,8 @@ func SearchDomains(server netip.AddrPort, domains func() ([]string, error), node
 	}
 	return Check{
 		name: probe.CheckSearchDomains, kind: probe.ServiceDNSUDP, address: server.String(),
-		variant: interval.String(), interval: interval, step: backingOff(interval, confirming(interval, try)),
+		variant: interval.String(), interval: interval,
+		step: backingOff(new(atomic.Bool), interval, confirming(interval, try)),
 	}
 }
 

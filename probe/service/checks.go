@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"netchecker/probe"
@@ -18,6 +19,8 @@ type Check struct {
 	// isFixed keeps the budget from stretching the interval. The check's traffic still counts.
 	isFixed bool
 	step    step
+	// hasWorked is nil unless the check concludes nothing before that. The check sets it, and so does Watch.SetWorked.
+	hasWorked *atomic.Bool
 	// release, which may be nil, closes its sockets after the last step. It may be called twice.
 	release func()
 }
@@ -65,15 +68,14 @@ func confirming(interval time.Duration, try func(context.Context) Result) step {
 }
 
 // onceWorking turns the failures before the first answer into undecided results.
-func onceWorking(try func(context.Context) Result) func(context.Context) Result {
-	hasWorked := false
+func onceWorking(hasWorked *atomic.Bool, try func(context.Context) Result) func(context.Context) Result {
 	return func(ctx context.Context) Result {
 		result := try(ctx)
 		switch {
-		case hasWorked:
+		case hasWorked.Load():
 			return result
 		case result.State == probe.OK, result.State == probe.Degraded:
-			hasWorked = true
+			hasWorked.Store(true)
 			return Result{State: probe.OK, RTT: result.RTT}
 		}
 		return undecided("has never worked: " + result.Detail)
@@ -81,12 +83,13 @@ func onceWorking(try func(context.Context) Result) func(context.Context) Result 
 }
 
 // backingOff doubles the pause, up to an hour, until a check has its first conclusion.
-func backingOff(wait time.Duration, next step) step {
-	hasConcluded := false
+func backingOff(hasConcluded *atomic.Bool, wait time.Duration, next step) step {
 	return func(ctx context.Context) (Result, time.Duration) {
 		result, pause := next(ctx)
-		hasConcluded = hasConcluded || result.State != probe.Unknown
-		if !hasConcluded && pause == regular {
+		if result.State != probe.Unknown {
+			hasConcluded.Store(true)
+		}
+		if !hasConcluded.Load() && pause == regular {
 			pause, wait = wait, min(2*wait, time.Hour)
 		}
 		return result, pause

@@ -122,12 +122,44 @@ func TestOnceWorking_ConcludesNothingAndBacksOff(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 24*time.Hour)
 		defer cancel()
 		var states []probe.State
-		try := onceWorking(func(context.Context) Result { return wrong(0, servfail) })
-		check := Check{interval: time.Second, step: backingOff(16*time.Second, confirming(time.Second, try))}
+		worked := new(atomic.Bool)
+		try := onceWorking(worked, func(context.Context) Result { return wrong(0, servfail) })
+		check := Check{interval: time.Second, step: backingOff(worked, 16*time.Second, confirming(time.Second, try))}
 		runCheck(ctx, check, func(r Result) { states = append(states, r.State) })
 		if len(states) > 35 || slices.Max(states) != probe.Unknown {
 			t.Errorf("a day without an upstream server: %v", states)
 		}
+	})
+}
+
+func TestSetWorked_EndsTheBackoffAndCountsFailures(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var isRepaired atomic.Bool
+		check := Upstream(netip.AddrPort{})
+		try := onceWorking(check.hasWorked, func(context.Context) Result {
+			if isRepaired.Load() {
+				return Result{State: probe.OK}
+			}
+			return wrong(0, servfail)
+		})
+		check.step = backingOff(check.hasWorked, upstreamInterval, confirming(upstreamInterval, try))
+		w := New(Config{})
+		w.SetChecks([]Check{check})
+		go func() { _ = w.Run(t.Context()) }()
+		expect := func(after time.Duration, want probe.State) {
+			t.Helper()
+			time.Sleep(after)
+			if got := w.CheckResults()[0]; got.State != want {
+				t.Fatalf("got %+v, want %v", got, want)
+			}
+		}
+		w.SetWorked([]string{probe.CheckLookup})
+		expect(90*time.Minute, probe.Unknown)
+		w.SetWorked([]string{probe.CheckUpstream})
+		expect(upstreamInterval, probe.Failing)
+		expect(time.Hour, probe.Failing)
+		isRepaired.Store(true)
+		expect(upstreamInterval, probe.OK)
 	})
 }
 

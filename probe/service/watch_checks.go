@@ -55,6 +55,22 @@ func (w *Watch) SetChecks(checks []Check) {
 	notify(w.kick)
 }
 
+// SetWorked names the checks that a server has seen work on this node. Their failures count, and they do not back off.
+func (w *Watch) SetWorked(names []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, c := range w.checks {
+		if c.hasWorked == nil || !slices.Contains(names, c.name) {
+			continue
+		}
+		c.hasWorked.Store(true)
+		if c.result.Code == probe.CodeOff && time.Until(c.next) > c.interval {
+			c.next = time.Now().Add(rand.N(c.interval/4 + 1))
+			notify(w.kick)
+		}
+	}
+}
+
 // launchChecks starts the steps that are due, and brings w.wake forward to the next one. They do not count against
 // Width, which dead targets may fill.
 func (w *Watch) launchChecks(ctx context.Context, now time.Time) {

@@ -88,7 +88,7 @@ func (h *History) follow(in *Input) {
 		h.followPod(in, c)
 		h.followService(in, c)
 		h.followRecords(in, c)
-		h.policy.follow(in, c)
+		h.policy.follow(in, c, h.started[c.Node].at)
 		_, hasAnsweredOwnNode := h.rules[c.Node]
 		h.HasAnsweredOnlyNode = hasAnsweredOwnNode && in.isOnlyNode(c.Node)
 	}
@@ -151,7 +151,7 @@ func (h *History) followPod(in *Input, c *mesh.Canary) {
 	h.HasCanaryAnswered = h.HasCanaryAnswered || good > 0
 	switch {
 	case good > 0 && good >= len(bad):
-		delete(h.pods, c.Node)
+		h.pods.set(c.Node, verdict{renewed: in.Now})
 		for i := range bad {
 			h.unreached.fail(bad[i].node, failure(in, &bad[i], what))
 		}
@@ -178,6 +178,11 @@ func (h *History) followService(in *Input, c *mesh.Canary) {
 }
 
 func (h *History) followRecords(in *Input, c *mesh.Canary) {
+	if slices.ContainsFunc(c.DNS, func(r mesh.CanaryRecord) bool { return r.MissingFor > 0 }) {
+		h.recordsKnown = time.Time{}
+	} else if len(c.DNS) > 0 {
+		h.recordsKnown = cmp.Or(h.recordsKnown, in.Now)
+	}
 	for _, r := range c.DNS {
 		switch addr := r.Addr.String(); {
 		case r.MissingFor == 0:

@@ -16,6 +16,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
+	"netchecker/mesh/diagnose/internal/learnt"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/internal/services"
@@ -33,9 +34,11 @@ type Input struct {
 	// Canary is nil between two rounds of it.
 	Canary    *mesh.Canary
 	Sandboxes []mesh.SandboxFailure
+	// Disabled are the checks that do not run.
+	Disabled []mesh.CheckGroup
 }
 
-// History holds the verdicts that last from one canary to the next. The zero value is empty.
+// History holds the verdicts that last from one canary to the next, and what has worked. The zero value is empty.
 type History struct {
 	// HasCanaryAnswered is set once an agent has reached a canary on another node.
 	HasCanaryAnswered bool
@@ -46,6 +49,12 @@ type History struct {
 	// rules and unreached are by the node of the client, pods by that of the canary, and records by the DNS pod.
 	rules, unreached, pods, records verdicts
 	policy                          policyHistory
+	// recordsKnown is since when all DNS pods that answer have known the canaries; zero if one has not.
+	recordsKnown time.Time
+	// worked has the bits of worked.go for each node.
+	worked learnt.Table
+	// Undecided has the checks of each agent that have no conclusion, although they have worked on its node.
+	Undecided map[mesh.Key][]string
 }
 
 // finders return the suspects of the checks, each with its rule. network is that of the findings' location.
@@ -121,6 +130,9 @@ func (s *suspect) candidate(in *Input, proof causes.Proof, network string) *find
 		Evidence: s.facts[:min(len(s.facts), maxFacts)], Results: locate.Spread(s.results, finding.MaxResults),
 		AllResults: func() []finding.ResultID { return s.results },
 		Extent:     accept.Extent{Probes: []string{s.check}, Spread: s.spread},
+	}
+	if s.lastTest != "" {
+		c.Variant.Names = []string{s.check + "/" + s.subject}
 	}
 	switch {
 	case len(s.nodes) == 0:

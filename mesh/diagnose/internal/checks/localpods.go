@@ -7,6 +7,7 @@ import (
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/inhibit"
+	"netchecker/mesh/diagnose/internal/learnt"
 	"netchecker/probe"
 )
 
@@ -49,10 +50,10 @@ var podRules = map[probe.Reason]rule{
 
 // localPods returns one suspect for each defect that nodes find in the routing of their pods. What most nodes have had
 // from the start is taken to be normal for the CNI.
-func localPods(in *Input, _ *History) (list []*suspect) {
+func localPods(in *Input, h *History) (list []*suspect) {
 	bad, all := in.failures(probe.CheckLocalPods, ofNode)
 	defectOf := func(r result) probe.Reason { return r.Reason }
-	isOld := func(r result) bool { return !r.HasWorked }
+	isOld := func(r result) bool { return h.worked.Get(learnt.IDOf(r.node))&brokenPodWorked == 0 }
 	for _, alike := range inhibit.GroupBy(bad, defectOf) {
 		if len(alike) > 1 && 2*len(alike) > all {
 			alike = slices.DeleteFunc(alike, isOld)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -40,6 +41,8 @@ func masqueradeRule(direction string) rule {
 type policyHistory struct {
 	// hasAdmitted is set once the port has admitted an agent. Until then, another policy may deny it on purpose.
 	hasAdmitted bool
+	// isOff is set if the last canary had no enforced policy.
+	isOff bool
 	// denying is by the canary's node. Masquerading is in from, by the client's node, or in to, by the canary's node,
 	// if it affects most clients.
 	denying, from, to verdicts
@@ -59,18 +62,21 @@ type policyRound struct {
 	isPending bool
 }
 
-func (p *policyHistory) follow(in *Input, c *mesh.Canary) {
+func (p *policyHistory) follow(in *Input, c *mesh.Canary, asked time.Time) {
 	if c.Policy == mesh.PolicyAbsent {
 		*p = policyHistory{}
+	}
+	if c.Policy != mesh.PolicyUnknown {
+		p.isOff = c.Policy != mesh.PolicyEnforced
 	}
 	if c.Policy != mesh.PolicyEnforced {
 		return
 	}
 	round := p.collect(in, c)
 	p.forgetClients(func(client string, _ verdict) bool { return slices.Contains(round.admitted, client) })
-	for _, byHost := range []verdicts{p.denying, p.to} {
-		if last, hasFailed := byHost[c.Node]; hasFailed && round.clears(in, last.fact.Node) {
-			delete(byHost, c.Node)
+	for _, byHost := range []*verdicts{&p.denying, &p.to} {
+		if round.clears(in, (*byHost)[c.Node].fact.Node, asked) {
+			byHost.set(c.Node, verdict{renewed: in.Now})
 		}
 	}
 	if len(round.denied) > 0 && p.hasAdmitted {
@@ -97,7 +103,7 @@ func (p *policyHistory) collect(in *Input, c *mesh.Canary) (round policyRound) {
 			p.hasAdmitted = true
 			if r.node != c.Node {
 				round.admitted = append(round.admitted, r.node)
-				delete(p.from, r.node)
+				p.from.set(r.node, verdict{renewed: in.Now})
 			}
 		case !in.isOverdue(&r):
 			round.isPending = true
@@ -115,10 +121,14 @@ func policyURL(c *mesh.Canary) string {
 	return probe.CanaryURL(netip.AddrPortFrom(c.Addr.Addr(), c.PolicyPort), c.UID)
 }
 
-// clears reports whether the canary denies no client, and has admitted the one that its node denied before.
-func (r *policyRound) clears(in *Input, client string) bool {
+// clears reports whether the canary denies no client, and has admitted the one that its node denied before. If
+// that is not known, all clients must have had the time to ask.
+func (r *policyRound) clears(in *Input, client string, asked time.Time) bool {
 	if r.isPending || len(r.denied)+len(r.masqueraded) > 0 {
 		return false
+	}
+	if client == "" {
+		return len(r.admitted) > 0 && in.Now.Sub(asked) >= overdue
 	}
 	url := policyURL(in.Canary)
 	for result := range in.results(probe.CheckCanaryPolicy) {

@@ -57,7 +57,7 @@ func (p *policyHistory) forgetClients(isChosen func(client string, last verdict)
 		for host, v := range p.denying {
 			delete(v.clients, client)
 			if v.clients != nil && len(v.clients) == 0 {
-				delete(p.denying, host)
+				p.denying[host] = verdict{renewed: v.renewed}
 			}
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 )
 
-// verdictLife is how long a verdict lasts that no canary renews.
+// verdictLife is how long a verdict lasts that no canary renews. Its finding stays open without it.
 const verdictLife = 30 * time.Minute
 
 // verdicts remembers, for each node or DNS pod, how its last canary went.
@@ -83,8 +83,7 @@ func (v verdicts) suspect(r rule, check string, subjects []string) *suspect {
 	if first.args["host"] == subjects[0] {
 		another += " there"
 	}
-	s.lastTest = fmt.Sprintf("A canary last tested this at %s UTC. Only %s can show a repair; "+
-		"without one, the result expires after %.0f minutes.", oldest.renewed.UTC().Format("15:04"),
-		another, verdictLife.Minutes())
+	s.lastTest = fmt.Sprintf("A canary last tested this at %s UTC. Only %s can show a repair.",
+		oldest.renewed.UTC().Format("15:04"), another)
 	return s
 }

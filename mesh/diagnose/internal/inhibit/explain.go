@@ -14,6 +14,8 @@ import (
 type Explanation struct {
 	// share is the part of its probes that they can make fail, and excess how far more do.
 	share, excess float64
+	// present is the share without the times that the server has not seen.
+	present float64
 	// isTypical is set if it fails about as often as they alone would make it, well below that bound.
 	isTypical bool
 	// by is the fault of paths with that share; nil if it is another reason.
@@ -30,8 +32,8 @@ func (e *Explanation) Holds() bool { return e.share > 0 && e.excess < significan
 // IsPartial reports whether the faults let some of its probes pass.
 func (e *Explanation) IsPartial() bool { return e.share > 0 && e.share < 1 }
 
-// Share returns the part of the request's probes that the faults can make fail.
-func (e *Explanation) Share() float64 { return e.share }
+// Share returns the part of the request's new probes that the faults can make fail.
+func (e *Explanation) Share() float64 { return min(e.share, e.present) }
 
 // PartialShare returns the largest share of such probes that a partial loss can make fail, wherever it is.
 func (fs *Faults) PartialShare(failure finding.Failure) (largest float64) {
@@ -54,20 +56,24 @@ func (fs *Faults) Explain(r *Request) (e Explanation) {
 			e.share, e.by = share, f
 		}
 	}
-	others := fs.otherImpact(r)
+	others, absent, accepted := fs.otherImpact(r), fs.absentShare(r), fs.explainAccepted(r)
+	observed := others
+	observed.IsUnobserved = false
+	present := max(e.share, expectedShare(&observed, &r.Failure), absent, accepted.share)
 	if share := expectedShare(&others, &r.Failure); share > e.share {
 		e = Explanation{share: share, IsStarved: others.IsStarved, IsAccepted: fs.dependsOnAccepted(r)}
 	}
-	if share := fs.absentShare(r); share > e.share {
-		e = Explanation{share: share}
+	if absent > e.share {
+		e = Explanation{share: absent}
 	}
-	if by := fs.explainAccepted(r); by.share > 0 && by.share >= e.share {
-		e = by
+	if accepted.share > 0 && accepted.share >= e.share {
+		e = accepted
 	}
 	if e.IsAccepted && e.IsPartial() {
 		e.share = min(e.share, maxAcceptedShare)
 	}
 	e.excess, e.isTypical = excess(&r.Failure, e.share), r.Share < e.share*3/4
+	e.present = present
 	fs.record(r, e)
 	return e
 }
@@ -144,50 +150,6 @@ func Pool(groups [][]*Explanation) {
 			e.excess = significant
 		}
 	}
-}
-
-// States counts the states of the results that an open finding rests on. A result is unknown while its agent cannot
-// measure or another fault hides it: neither shows a repair.
-func (fs *Faults) States(open *finding.Candidate) (states [probe.States]int) {
-	for _, id := range open.Results {
-		if state, exists := fs.stateOf(id, open); exists {
-			states[state]++
-		}
-	}
-	isAbsent := func(id finding.ResultID) bool { return fs.standings.OfNode(id.Agent.Node).Has(standing.Absent) }
-	if states == [probe.States]int{} && slices.ContainsFunc(open.Results, isAbsent) {
-		states[probe.Unknown]++
-	}
-	return states
-}
-
-func (fs *Faults) stateOf(id finding.ResultID, open *finding.Candidate) (state probe.State, exists bool) {
-	i, isKnown := fs.view.Find(id.Agent)
-	if !isKnown {
-		return probe.Unknown, false
-	}
-	if s := fs.standings.Agents[i]; s.Has(standing.Silent) {
-		return probe.Unknown, s.Allows(standing.Member)
-	}
-	row, _ := fs.view.RowOf(i)
-	list := row.Services
-	if id.IsCheck {
-		list = row.Checks
-	}
-	at := slices.IndexFunc(list, func(s probe.Service) bool { return s.Name == id.Name })
-	switch e := fs.watched[id]; {
-	case at < 0:
-		return probe.Unknown, false
-	case list[at].State == probe.OK:
-		return probe.OK, true
-	case !fs.standings.Allows(i, standing.Timeouts), fs.blind.Equal(fs.now):
-		return probe.Unknown, true
-	case !e.Holds():
-		return list[at].State, true
-	case e.IsPartial() && e.isTypical, e.supersedes(open), e.IsAccepted && !e.IsPartial():
-		return probe.OK, true
-	}
-	return probe.Unknown, true
 }
 
 // supersedes reports whether an open finding was only the first sign of the fault that explains its results.

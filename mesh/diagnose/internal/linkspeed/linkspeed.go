@@ -12,6 +12,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/learnt"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/internal/standing"
@@ -33,6 +34,8 @@ type History struct {
 	nodes map[string]node
 	read  time.Time
 	slow  []slowCard
+	// highest has the highest speed of each card for a checkpoint.
+	highest learnt.Table
 }
 
 type node struct {
@@ -63,14 +66,17 @@ type slowCard struct {
 	severity  causes.Severity
 }
 
-// Evaluate returns the candidates of a round.
-func (h *History) Evaluate(v *mesh.View, standings *standing.Round, now time.Time) (list []*finding.Candidate) {
+// Evaluate returns the candidates of a round. facts returns what Kubernetes knows of a node.
+func (h *History) Evaluate(
+	v *mesh.View, standings *standing.Round, facts func(node string) standing.Facts, now time.Time,
+) (list []*finding.Candidate) {
 	if now.Sub(h.read) >= readEvery {
 		h.read = now
 		h.readCards(v, standings)
+		h.remember(facts, now)
 		h.compare()
 	}
-	for _, s := range h.slow {
+	for _, s := range h.slow[:min(len(h.slow), maxReported)] {
 		list = append(list, s.candidate())
 	}
 	return list
@@ -162,19 +168,20 @@ func (h *History) compare() {
 		}
 	}
 	slices.SortStableFunc(h.slow, func(a, b slowCard) int { return b.rank() - a.rank() })
-	h.slow = h.slow[:min(len(h.slow), maxReported)]
 }
 
 func (s slowCard) rank() int {
 	return slices.Index([]causes.Severity{causes.Info, causes.Warning}, s.severity)
 }
 
+func (c card) hasFallen() bool { return c.Mbits > 0 && c.Mbits <= c.highest/2 }
+
 // judge compares a card with its past, and with the sorted speeds of its model.
 func (c card) judge(alike []uint32) (_ slowCard, isSlow bool) {
 	switch {
 	case c.Mbits == 0:
 		return slowCard{}, false
-	case c.Mbits <= c.highest/2:
+	case c.hasFallen():
 		return slowCard{card: c, usual: c.highest, reference: "before", severity: causes.Warning}, true
 	case len(alike) < 3:
 		return slowCard{}, false
@@ -192,6 +199,7 @@ func (s slowCard) candidate() *finding.Candidate {
 	return &finding.Candidate{
 		Kind: causes.LinkSlow, Severity: s.severity, Confidence: 0.9, Class: locate.Fine, For: time.Second,
 		Key: finding.NewKey(finding.LinkSpeed, s.node, s.Dev), Nodes: nodes,
+		Variant:  finding.Variant{Names: []string{s.Dev}},
 		Location: finding.Location{Scope: locate.ScopeNode, Nodes: nodes, Culprit: s.node, Network: "host"},
 		Evidence: []causes.Fact{{Node: s.node, Fact: "speed of " + s.Dev, Value: got, Expected: want, At: s.at.UTC()}},
 		Message: func() message.Text {

@@ -23,6 +23,8 @@ type Baseline struct {
 	// started is the time of the first round.
 	started time.Time
 	outages outages
+	// verdicts are by the ID of their finding.
+	verdicts map[string]*Verdict
 	// watched is from when on it would be known if nobody enforced NetworkPolicies, defied since when a connection
 	// works that they deny, and ignored when one last did for longer than agents need to notice a new policy.
 	watched, defied, ignored time.Time

@@ -205,9 +205,16 @@ func (e *Evaluator) rows(yield func(int, *mesh.Row) bool) {
 // hasResolverAnswered reports whether any agent has had an answer from the resolver that stands in for a DNS Service.
 // Until then the cluster may have no DNS at all, which is a coverage gap.
 func (e *Evaluator) hasResolverAnswered() bool {
-	isAnswered := func(s probe.Service) bool { return s.Name == coverage.SoleResolver && coverage.IsAnswered(&s) }
+	hasAnswered := func(s probe.Service) bool {
+		return s.Name == coverage.SoleResolver && (coverage.IsAnswered(&s) || s.Address == e.history.resolver)
+	}
 	for i := range e.View.Len() {
-		if row, _ := e.View.RowOf(i); row != nil && slices.ContainsFunc(row.Services, isAnswered) {
+		row, _ := e.View.RowOf(i)
+		if row == nil {
+			continue
+		}
+		if at := slices.IndexFunc(row.Services, hasAnswered); at >= 0 {
+			e.history.resolver = row.Services[at].Address
 			return true
 		}
 	}

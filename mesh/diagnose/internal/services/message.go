@@ -41,7 +41,7 @@ func (e *Evaluator) fill(template message.Text, args map[string]string) message.
 func (in *input) arguments(c *finding.Candidate) map[string]string {
 	first := in.worst()[0]
 	args := map[string]string{
-		"service": in.service.title(), "clients": in.clients.brief(), "share": percent(in.results.with(lossy)),
+		"service": in.service.title(), "clients": in.clients.brief(), "share": in.lostPercent(),
 		"address": first.host(), "link": cmp.Or(in.link, in.cacheLink(first, in.clients.nodes[0])),
 		"nodes": "the nodes", "node": cmp.Or(c.Location.Culprit, in.clients.nodes[0]), "iptables": first.iptables(),
 		"probably": "probably ",
@@ -90,7 +90,7 @@ func (in *input) failures() (text string) {
 	for _, group := range inhibit.GroupBy(in.worst(), mannerOf) {
 		alike, requests := endpoints(group), "Requests"
 		if alike[0].typical().status == lossy {
-			requests = "About " + percent(alike) + " of the requests"
+			requests = "About " + in.lostPercent() + " of the requests"
 		}
 		from := in.clientsOf(in.service, alike.agents(bad))
 		text = message.Join(text, requests, "from", from.String(), "to", in.list(alike), alike[0].outcome()+".")
@@ -187,6 +187,15 @@ func (in *input) facts() (facts []causes.Fact) {
 		facts = append(facts, f)
 	}
 	return facts
+}
+
+// lostPercent is the one share that the title and the detail state.
+func (in *input) lostPercent() string {
+	worst := in.worst().filter(func(p *endpoint) bool { return p.typical().status == lossy })
+	if len(worst) == 0 {
+		return percent(in.results.with(lossy))
+	}
+	return percent(worst)
 }
 
 // percent rounds the share of lost requests to a simple fraction, since it varies from round to round.

@@ -3,7 +3,6 @@ package services
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
+	"netchecker/mesh/diagnose/internal/learnt"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/internal/standing"
@@ -68,8 +68,10 @@ func (p nodePortProbe) id() finding.ResultID {
 // NodePorts is the state of one NodePort number between rounds. It is not safe for concurrent use.
 type NodePorts struct {
 	port uint16
-	// reached are the ports that another node has connected to at some time.
-	reached map[nodePortKey]bool
+	// reached has, by node and port, the address families in which another node has connected at some time.
+	reached learnt.Table
+	// verdicts are by node.
+	verdicts map[string]nodePortVerdict
 	// reporting is the number of agents that report, and changed when it last changed.
 	reporting int
 	changed   time.Time
@@ -110,19 +112,17 @@ const (
 func (e *Evaluator) NodePorts(in NodePortInput) []*finding.Candidate {
 	history := &e.history.NodePorts
 	if history.port != in.Port {
-		*history = NodePorts{port: in.Port, reached: map[nodePortKey]bool{}}
+		*history = NodePorts{port: in.Port, reached: history.reached}
 	}
 	if in.Port == 0 {
 		return nil
 	}
 	r := &nodePortRound{e, in}
+	r.renewReached()
 	ports := r.collectNodePorts()
 	for _, family := range inhibit.GroupBy(ports, func(p *nodePort) bool { return p.isIPv6 }) {
 		r.judgeNodePorts(family)
 	}
-	maps.DeleteFunc(history.reached, func(k nodePortKey, _ bool) bool {
-		return len(agentsOn(r.View, k.node)) == 0 || r.Standings.TimesOf(k.node).Replaced.After(history.Checked)
-	})
 	history.Results, history.Checked = r.nodePortResults(ports), r.Now
 	if broken := slices.DeleteFunc(ports, func(p *nodePort) bool { return p.verdict != portBroken }); len(broken) > 0 {
 		return []*finding.Candidate{r.evaluate(broken)}
@@ -132,12 +132,14 @@ func (e *Evaluator) NodePorts(in NodePortInput) []*finding.Candidate {
 
 // judgeNodePorts sets the verdicts of the ports of one address family.
 func (r *nodePortRound) judgeNodePorts(ports []*nodePort) {
-	reached, working := r.history.reached, 0
+	reached, working := &r.history.reached, 0
 	var failing []*nodePort
 	for _, p := range ports {
 		switch {
 		case p.isReached:
-			p.verdict, reached[p.nodePortKey] = portWorks, true
+			id := r.idOfPort(p.node)
+			reached.Set(id, reached.Get(id)|p.familyBit(), r.Now)
+			p.verdict = portWorks
 			working++
 		case p.isLocalOnly && len(p.failed) == 0:
 			p.verdict = portLocalOnly
@@ -152,7 +154,8 @@ func (r *nodePortRound) judgeNodePorts(ports []*nodePort) {
 	for _, p := range failing {
 		// A firewall or nodePortAddresses closes the port on most nodes, or on those that take no outside traffic.
 		isOutlier := len(failing) <= working && !r.TakesNoTraffic(p.node)
-		if working > 0 && (isOutlier || reached[p.nodePortKey] || slices.Contains(r.Reported, p.node)) {
+		wasReached := reached.Get(r.idOfPort(p.node))&p.familyBit() != 0
+		if working > 0 && (isOutlier || wasReached || slices.Contains(r.Reported, p.node)) {
 			p.verdict = portBroken
 		}
 	}
@@ -190,6 +193,7 @@ func (r *nodePortRound) nodePortResults(ports []*nodePort) coverage.NodePortResu
 		}
 	}
 	history := r.history
+	history.verdicts = verdicts
 	if history.reporting != reporting {
 		history.reporting, history.changed = reporting, r.Now
 	}

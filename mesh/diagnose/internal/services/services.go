@@ -28,6 +28,8 @@ import (
 type History struct {
 	NodePorts
 	counts counts
+	// resolver is the address at which coverage.SoleResolver has last answered.
+	resolver string
 }
 
 // Evaluator diagnoses the services of one round.

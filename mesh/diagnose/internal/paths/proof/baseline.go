@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"slices"
 
 	"netchecker/mesh/diagnose/causes"
@@ -38,6 +39,20 @@ func (in *Input) isInBaseline(rule *Rule, v *Result, before func() *Input) bool 
 	in.Recall(v.Culprit, v.Peer)
 	then := rule.Eval(before())
 	return then != nil && !slices.ContainsFunc(faults, func(f causes.Fact) bool { return isNew(f, then.Facts) })
+}
+
+// mayBeOld reports whether a result needs a baseline that is missing. A setting that may be harmless counts only if it
+// came with the fault. Other readings count unless an earlier server, which could compare them, named another cause.
+func (in *Input) mayBeOld(rule *Rule, v *Result) bool {
+	isReading := func(f causes.Fact) bool { return !f.IsExternal && f.Value != f.Expected }
+	at := slices.IndexFunc(v.Facts, isReading)
+	if at < 0 || v.provenBy != nil {
+		return false
+	}
+	blamed := in.baseline.WasBlamed(cmp.Or(v.Cause, rule.Cause), in.Class, in.Stats.Names(in.Suspects()))
+	isGuess := v.mayBeHarmless && blamed != nodestate.Yes
+	wasRejected := v.Proof == causes.Shown && blamed == nodestate.No && in.broken == nil
+	return (isGuess || wasRejected) && in.HostBaseline(in.NumberOf(v.Facts[at].Node)) == nil
 }
 
 // isNew reports whether a fact is not among earlier ones, or has grown at least fourfold.

@@ -261,7 +261,7 @@ func probably(eval func(*Input) *Result) func(*Input) *Result {
 				return nil
 			}
 		}
-		v.Proof = causes.Eliminated
+		v.Proof, v.mayBeHarmless = causes.Eliminated, true
 		return v
 	}
 }

@@ -191,7 +191,7 @@ func (d *diagnosis) moveToCulprit() {
 func (in *Input) match() *diagnosis {
 	before := sync.OnceValue(in.before)
 	for rule, v := range rules.Matches(in.Symptom(), in, tables...) {
-		if in.isInBaseline(rule, v, before) {
+		if in.isInBaseline(rule, v, before) || in.mayBeOld(rule, v) {
 			continue
 		}
 		v.Kind, v.Cause = cmp.Or(rule.Kind, v.Kind), cmp.Or(v.Cause, rule.Cause)

@@ -84,6 +84,8 @@ type Result struct {
 	// isDrop is set if the packets are known to be dropped at At on the culprit, and hasArrived if those of the
 	// experiment's other node are known to get that far.
 	isDrop, hasArrived bool
+	// mayBeHarmless is set if a setting is suspected only because it differs.
+	mayBeHarmless bool
 	// isOfNode is set if the fault of a pair is that of its culprit with any peer.
 	isOfNode bool
 }

@@ -30,6 +30,8 @@ type Series struct {
 	losses []float64
 	// reported is the time of totals.
 	reported float64
+	// obscured is when another fault last accounted for all its losses.
+	obscured float64
 	sent     [windows]uint16
 	// round is the last one in which it had a sample, and explained the share that other faults then accounted for.
 	round     uint32
@@ -87,6 +89,9 @@ func (s *Service) Update(in *Input) {
 		}
 		added := sample.read(s.round)
 		explained := sample.Explained + float32(s.follow(in, sample, added))
+		if sample.Explained >= 1 {
+			sample.obscured = in.Now
+		}
 		// The losses of a fault that has ended must not open another one.
 		if isRollout || explained >= 1 || explained < sample.explained/2 {
 			sample.losses, sample.explained = nil, 0

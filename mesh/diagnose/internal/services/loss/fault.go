@@ -22,6 +22,12 @@ type Fault struct {
 	counted, recent tally
 	// repaired is the log-likelihood ratio by which the recent probes favour a repair.
 	repaired float64
+	// latest has the last few losses of counted, which show a change of the share sooner.
+	latest tally
+	// fell is when the recent probes last fitted Share. rest has the probes since, and harmless the losses that
+	// they may have.
+	fell, harmless float64
+	rest           tally
 	// answered counts the probes of each named node since its last loss.
 	answered map[string]float64
 	// seen is when it last had a sample. Of the samples of this round, hidden ones are behind a loss of paths as heavy.
@@ -31,6 +37,9 @@ type Fault struct {
 
 // margin is the factor within which two shares may be the same.
 const margin = 2
+
+// measured is the number of losses that give a share within that margin.
+const measured = 30
 
 // follow gives new probes to the heaviest fault that covers them, and returns the share that it can explain.
 func (s *Service) follow(in *Input, sample *Sample, added probe.ServiceCounts) (explained float64) {
@@ -64,6 +73,7 @@ func (f *Fault) add(in *Input, sample *Sample, t tally) {
 	answer := chance.Favour(0, share, harmless)
 	f.repaired -= t.sent*answer + t.lost*(chance.Favour(1, share, harmless)-answer)
 	f.recent = f.recent.plus(t)
+	f.rest, f.harmless = f.rest.plus(t), f.harmless+harmless*t.sent
 	if node := in.Names[Node][sample.Groups[Node]]; t.lost > 0 {
 		delete(f.answered, node)
 	} else if len(f.Place[Node]) > 1 {
@@ -80,7 +90,14 @@ func (f *Fault) settle(in *Input) bool {
 		unseen = 60
 	)
 	if f.repaired <= 0 {
-		f.counted, f.recent, f.repaired = f.counted.plus(f.recent), tally{}, 0
+		f.counted, f.latest = f.counted.plus(f.recent), f.latest.plus(f.recent)
+		f.recent, f.repaired = tally{}, 0
+		if f.latest.lost >= measured {
+			if margin*f.latest.share() < f.counted.share() {
+				f.counted = f.latest
+			}
+			f.latest = tally{}
+		}
 		if f.counted.lost > memory {
 			f.counted = tally{f.counted.sent * memory / f.counted.lost, memory}
 		}
@@ -93,7 +110,23 @@ func (f *Fault) settle(in *Input) bool {
 	}
 	isOfPaths := 5*f.hidden > 4*f.samples
 	f.samples, f.hidden = 0, 0
-	return f.repaired >= chance.Significant || isOfPaths || in.Now-f.seen > unseen
+	return f.followFall(in) || isOfPaths || in.Now-f.seen > unseen
+}
+
+// followFall tells a repair from a lighter loss, whose share it takes. It reports whether the fault is repaired.
+func (f *Fault) followFall(in *Input) bool {
+	// So many probes would show a light loss. Where they are rare, a repair waits for no more than patience.
+	const enough, patience = 500, 10
+	switch {
+	case f.repaired < chance.Significant/2:
+		f.fell, f.rest, f.harmless = in.Now, tally{}, 0
+	case f.rest.lost <= f.harmless, f.rest.sent >= enough && f.rest.lost <= margin*f.harmless:
+		return f.repaired >= chance.Significant && (f.rest.sent >= enough || in.Now-f.fell >= patience)
+	case f.rest.lost >= float64(test.Events) && in.Now-f.fell >= patience:
+		f.Share, f.counted = f.rest.share(), f.rest
+		f.recent, f.latest, f.repaired = tally{}, tally{}, 0
+	}
+	return false
 }
 
 func isWithin(factor, a, b float64) bool { return a <= factor*b && b <= factor*a }

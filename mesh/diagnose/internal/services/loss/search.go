@@ -162,8 +162,8 @@ func isSteady(times []float64, end float64) bool {
 // suffices reports whether losses are enough, and have lasted long enough, for a statement.
 func (s *selection) suffices(times []float64, share float64) bool {
 	const (
-		// measured losses give the share within a factor of two. A heavy loss needs only some divided by its share.
-		measured, some = 30, 2.5
+		// A heavy loss needs only some losses divided by its share.
+		some = 2.5
 		// The paths name a node that loses 1 % within pathsAtOnePercent seconds, and a heavier loss sooner.
 		pathsAtOnePercent = 60
 		// The replacement of a pod loses requests until all nodes have new rules.

@@ -1,0 +1,74 @@
+package checks
+
+import (
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/learnt"
+	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/probe"
+)
+
+// What has worked on a node. The bits are stored: append only.
+const (
+	upstreamWorked uint32 = 1 << iota
+	lookupWorked
+	// brokenPodWorked is set while the node has a defective pod that an agent has seen without the defect.
+	brokenPodWorked
+)
+
+// workedBits has the checks that conclude nothing until they have worked.
+var workedBits = map[string]uint32{probe.CheckUpstream: upstreamWorked, probe.CheckLookup: lookupWorked}
+
+// Norms is what has worked before. Its JSON is a stored format.
+type Norms struct {
+	Nodes          learnt.Stored `json:"nodes,omitempty"`
+	CanaryAnswered bool          `json:"canary_answered,omitempty"`
+	PolicyAdmitted bool          `json:"policy_admitted,omitempty"`
+}
+
+// Norms returns a copy of them.
+func (h *History) Norms() Norms {
+	return Norms{Nodes: h.worked.Save(), CanaryAnswered: h.HasCanaryAnswered, PolicyAdmitted: h.policy.hasAdmitted}
+}
+
+// Restore adds the norms of another server.
+func (h *History) Restore(n Norms, now time.Time) {
+	h.worked.Restore(n.Nodes, learnt.Union, now)
+	h.HasCanaryAnswered = h.HasCanaryAnswered || n.CanaryAnswered
+	h.policy.hasAdmitted = h.policy.hasAdmitted || n.PolicyAdmitted
+}
+
+// Learn records what works on each node, and sets Undecided.
+func (h *History) Learn(r *rules.Round) {
+	h.Undecided = map[mesh.Key][]string{}
+	for i := range r.View.Len() {
+		agent := r.View.Agent(i).Key
+		id := learnt.IDOf(agent.Node)
+		worked := h.worked.Get(id)
+		if row, _ := r.View.RowOf(i); row != nil {
+			for k := range row.Checks {
+				s := &row.Checks[k]
+				worked = workedAfter(worked, s)
+				if s.State == probe.Unknown && worked&workedBits[s.Name] != 0 {
+					h.Undecided[agent] = append(h.Undecided[agent], s.Name)
+				}
+			}
+		}
+		h.worked.Set(id, worked, r.Now)
+	}
+	h.worked.Expire(r.Now)
+}
+
+// workedAfter returns the bits of a node after one of its results.
+func workedAfter(worked uint32, s *probe.Service) uint32 {
+	switch {
+	case s.Name == probe.CheckLocalPods && s.HasWorked:
+		return worked | brokenPodWorked
+	case s.Name == probe.CheckLocalPods && s.State == probe.OK && s.Age >= podsWarmUp:
+		return worked &^ brokenPodWorked
+	case s.State == probe.OK, s.Name == probe.CheckUpstream && s.State == probe.Failing: // else it would be undecided
+		return worked | workedBits[s.Name]
+	}
+	return worked
+}
