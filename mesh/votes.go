@@ -235,6 +235,21 @@ func (v *View) StatesBetween(i, j int, f Family) (uint8, bool) {
 	return v.entries[i].cells.statesAt(v.slot(j, f)), true
 }
 
+// ProbesLike returns the probes of a known path from agent i to agent j. If the row has no room for the path's detail,
+// another path with the same states stands in for it.
+func (v *View) ProbesLike(i, j int, f Family) [probe.Kinds]probe.Status {
+	const tries = 8
+	e, slot := v.entries[i], v.slot(j, f)
+	if details := e.row.Details; e.row.Detail(slot) == nil {
+		for n := range min(tries, len(details)) {
+			if other := int(details[n].Dest); e.cells.statesAt(other) == e.cells.statesAt(slot) {
+				return e.row.Status(other)
+			}
+		}
+	}
+	return e.row.Status(slot)
+}
+
 // ProbeAge returns how long ago agent i last sent a udp probe to agent j; false if that is not among its newest or
 // requested ones.
 func (v *View) ProbeAge(i, j int, f Family) (age time.Duration, ok bool) {

@@ -215,12 +215,10 @@ const (
 
 // knownHidden has the seeds in which the verdict stays ok.
 var knownHidden = map[string][]uint64{
-	// A path has one class, and the second fault hits too few of the finding's paths to change its extent.
+	// The first fault could cause the symptom of the second, which hits too few paths to change its extent.
 	ofBadPaths: {
-		1559, 1561, 1570, 1678, 1689, 1792, 1911, 2636, 3824, 3904, 3945, 3959, 3963, 3965, 4025, 4039, 4040, 4064,
-		4183, 4197, 4201, 4203, 4263, 4277, 4278, 4300, 4419, 4420, 4423, 4451, 4499, 4500, 4503, 4521, 4538, 4657,
-		4658, 4661, 4689, 4737, 4738, 4741, 4759, 4778, 4897, 4911, 4915, 4917, 4977, 4991, 4992, 5016, 5135, 5149,
-		5153, 5155, 5215, 5229, 5230, 5254, 5373, 5387, 5391, 5393, 5453, 5467, 5468, 9895,
+		1559, 1561, 1570, 1678, 1689, 1792, 1911, 3945, 3959, 3963, 3965, 4025, 4039, 4040, 4197, 4420, 4500, 4658,
+		4738, 4911, 5149, 5254, 5373, 5387, 5391, 5393, 5453, 5467, 5468, 9895,
 	},
 	onOwnNodes: {
 		1432, 1436, 1441, 1442, // they take paths that the accepted firewall has broken

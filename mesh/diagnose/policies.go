@@ -20,8 +20,8 @@ func workingConnections(r *rules.Round, s *services.Evaluator) (list []mesh.Conn
 	for _, n := range locate.Spread(p.All(), sample) {
 		next := p.All()[(slices.Index(p.All(), n)+1)%len(p.All())]
 		from, to, _ := p.Ends(n, next, mesh.PodToPod)
-		class, isKnown := p.Class(n, next, mesh.PodToPod)
-		if n != next && isKnown && class == locate.Fine && r.View.Hears(to, from, p.Family) {
+		symptoms, isKnown := p.Symptoms(n, next, mesh.PodToPod)
+		if n != next && isKnown && symptoms == 0 && r.View.Hears(to, from, p.Family) {
 			src, dst := &r.View.Agent(from).Agent, &r.View.Agent(to).Agent
 			list = append(list, mesh.ConnectionBetween(src, dst, p.Family, true))
 		}

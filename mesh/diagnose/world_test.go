@@ -307,6 +307,9 @@ func (e *effect) apply(s *[probe.Kinds]probe.Status, age time.Duration) {
 		if e.codes[k] != probe.CodeNone {
 			code = e.codes[k]
 		}
+		if code == probe.CodeNone && k == int(probe.TCP) && e.size > 0 { // the handshake is small enough
+			code = probe.CodeHung
+		}
 		if code == probe.CodeNone {
 			code = probe.CodeTimeout
 		}

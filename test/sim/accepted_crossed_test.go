@@ -146,7 +146,7 @@ func (a *accepting) wantsFault(known, other func(*Cluster) Fault) {
 // isKnownException reports whether a test is known to fail with the default seed.
 func isKnownException(t testing.TB) bool {
 	return *graySeed == 60 && slices.Contains([]string{
-		// These are two faults of the same paths, whose connections fail already.
+		// The connections stall already, and agents keep that error through a few failed handshakes.
 		"TestAccepted_NoWorseFaultOfTheSameKind/mtu_then_flaps",
 		// The loss gets a second finding for a while, about the pod network.
 		"TestAccepted_AGrayFaultStaysWithinItsEntry/everywhere_6",

@@ -1,12 +1,9 @@
 package locate
 
-import (
-	"netchecker/mesh"
-	"netchecker/probe"
-)
+import "netchecker/mesh"
 
-// Class is the way in which a path is bad. Faults of different classes have different causes, so
-// each is located on its own; a path has the first class that fits.
+// Class is one way in which a path is bad. Faults of different classes have different causes, so
+// each is located on its own; a path may have several, see Symptoms.
 type Class uint8
 
 // The classes, the gravest first.
@@ -19,34 +16,6 @@ const (
 	Classes                      // how many there are
 	Fine        = Classes        // no class: the path is well
 )
-
-// ClassOf maps mesh.Cell.States to the class of a path.
-var ClassOf = func() (table [256]Class) {
-	for s := range table {
-		table[s] = classify(mesh.Cell{States: uint8(s)})
-	}
-	return table
-}()
-
-func classify(c mesh.Cell) Class {
-	switch udp, mtu, tcp := c.ProbeState(probe.UDP), c.ProbeState(probe.MTU), c.ProbeState(probe.TCP); {
-	case udp == probe.Failing:
-		return Unreachable
-	case udp == probe.Degraded && tcp == probe.Failing: // what is new fails, while flows from before live on
-		return TCPOnly
-	case udp == probe.Degraded:
-		return Lossy
-	case udp == probe.OK && mtu == probe.Failing:
-		return MTU
-	case tcp == probe.Failing:
-		return TCPOnly
-	case mtu == probe.Degraded || tcp == probe.Degraded || mtu == probe.Failing:
-		return Lossy
-	case udp == probe.OK && c.ProbeState(probe.ICMP) == probe.Failing:
-		return ICMPOnly
-	}
-	return Fine
-}
 
 // Way is a direction as seen from a node, or from the first node of a pair.
 type Way uint8

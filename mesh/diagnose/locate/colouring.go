@@ -52,8 +52,8 @@ func (p *PathStats) isUndirected(c Class) bool { return c == Lossy && len(p.Node
 
 // sideOf is vote.side, with the opposite path where that counts too.
 func (p *PathStats) sideOf(v vote, c Class) Class {
-	if v.class == Fine && p.isUndirected(c) {
-		if back, isKnown := p.Class(int(v.b), int(v.a), v.kind); isKnown && back == c {
+	if v.symptoms == 0 && p.isUndirected(c) {
+		if back, isKnown := p.Symptoms(int(v.b), int(v.a), v.kind); isKnown && back.Has(c) {
 			return c
 		}
 	}
@@ -124,8 +124,8 @@ func (g *graph) addCells(rest []int, isOpen []bool) {
 			continue // its healthy cells may be minutes older than the split
 		}
 		for _, b := range panel {
-			if class, isKnown := g.Class(a, b, g.kind); isKnown && a != b {
-				g.link(int32(a), int32(b), class)
+			if symptoms, isKnown := g.Symptoms(a, b, g.kind); isKnown && a != b {
+				g.link(int32(a), int32(b), symptoms.For(g.class))
 			}
 		}
 	}
@@ -188,7 +188,7 @@ func (g *graph) addOthers(parts [][]int, x *excuse) {
 	towards := make([][mesh.PathKinds]share, len(g.Nodes)*len(parts))
 	for _, v := range g.poll(g.class).votes {
 		isLost := isOf(v.side(g.class), g.class)
-		if !v.counts[In] || !isLost && v.class == Unreachable || x.explained(g.class, v.kind, v.a, v.b) {
+		if !v.counts[In] || !isLost && v.symptoms.Has(Unreachable) || x.explained(g.class, v.kind, v.a, v.b) {
 			continue
 		}
 		a, b := g.part[v.a], g.part[v.b]

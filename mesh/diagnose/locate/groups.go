@@ -37,7 +37,7 @@ func isOf(path, c Class) bool { return path == c || c == Lossy && path == Unreac
 func (p *PathStats) concerned(c Class, x *excuse) (nodes [mesh.PathKinds][]int) {
 	cells := make([][mesh.PathKinds][Ways]int32, len(p.Nodes))
 	p.eachBad(c, func(v vote) {
-		if isOf(v.class, c) && !x.explained(c, v.kind, v.a, v.b) {
+		if isOf(v.symptoms.For(c), c) && !x.explained(c, v.kind, v.a, v.b) {
 			cells[v.a][v.kind][Out]++
 			cells[v.b][v.kind][In]++
 		}
@@ -104,7 +104,7 @@ func (p *PathStats) excuseGroups(parts [][]int, silent bool, c Class, x *excuse)
 func (p *PathStats) across(parts [][]int, c Class, x *excuse) (t tally) {
 	for _, v := range p.poll(c).votes {
 		if v.counts[In] && x.areApart(v.a, v.b) {
-			t.add(v.kind, Out, v.class)
+			t.add(v.kind, Out, v.symptoms, c)
 		}
 	}
 	if !p.View.IsSampled() || t.known[hh][Out]+t.known[pp][Out] >= 2*witnesses {
@@ -112,7 +112,7 @@ func (p *PathStats) across(parts [][]int, c Class, x *excuse) (t tally) {
 	}
 	for _, a := range Spread(parts[0], 8) {
 		for _, b := range Spread(parts[1], 8) {
-			p.between(a, b, func(path *mesh.Path, _ Way, is Class) { t.add(path.Kind(), Out, is) })
+			p.between(a, b, func(path *mesh.Path, _ Way, is Symptoms) { t.add(path.Kind(), Out, is, c) })
 		}
 	}
 	return t

@@ -193,8 +193,8 @@ func (p *PathStats) unreached(n int) bool {
 func (p *PathStats) lostAt(n int) (began time.Time, interval time.Duration) {
 	isMute := func(m int) bool { return m == n || p.isSilent(m) }
 	for _, peer := range Spread(slices.DeleteFunc(slices.Clone(p.peersOf(n, Unreachable)), isMute), 4) {
-		p.between(peer, n, func(path *mesh.Path, w Way, is Class) {
-			if w != Out || is != Unreachable || path.Since.IsZero() {
+		p.between(peer, n, func(path *mesh.Path, w Way, is Symptoms) {
+			if w != Out || !is.Has(Unreachable) || path.Since.IsZero() {
 				return
 			}
 			row, _ := p.View.RowOf(int(p.Nodes[peer].Agent[path.Source.Network]))

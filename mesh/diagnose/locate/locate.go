@@ -21,13 +21,12 @@ const (
 func (p *PathStats) Suspects() (all []Suspect) {
 	x := newExcuse(len(p.Nodes))
 	p.excused = x
-	var occurs [Classes + 1]bool
-	for _, c := range [...]Class{Unreachable, ICMPOnly} {
-		p.eachBad(c, func(v vote) { occurs[v.class] = true })
-	}
+	p.eachBad(Unreachable, func(v vote) { p.ofBadPaths |= v.symptoms })
+	occurs := p.ofBadPaths
+	p.eachBad(ICMPOnly, func(v vote) { occurs |= v.symptoms })
 	for c := range Class(Classes) {
 		var found []Suspect
-		if occurs[c] && !x.isWideSplit() {
+		if occurs.Has(c) && !x.isWideSplit() {
 			found = p.locate(c, x)
 		}
 		for i, s := range append(found, p.inside(c, x, found)...) {
@@ -265,7 +264,7 @@ func (p *PathStats) isSilent(n int) bool {
 
 func (p *PathStats) excuseNode(s *Suspect, x *excuse) {
 	x.any = true
-	m := &x.mask[s.Node]
+	m, explainsLoss := &x.mask[s.Node], s.Class == TCPOnly && !p.hasUnrelatedLoss(*s)
 	for w := range Way(Ways) {
 		set := s.Cells.Touched(w)
 		if s.Class == Unreachable { // what gets through to a half-dead node suffers from the same
@@ -274,17 +273,28 @@ func (p *PathStats) excuseNode(s *Suspect, x *excuse) {
 			}
 		}
 		m[s.Class][w] |= set
-		if s.Class == TCPOnly { // flows that fail one by one look like loss for a while
+		if explainsLoss { // flows that fail one by one look like loss for a while
 			m[Lossy][w] |= set
 		}
 	}
+}
+
+// hasUnrelatedLoss reports whether the lossy or slow paths of a suspect have a second fault.
+func (p *PathStats) hasUnrelatedLoss(s Suspect) bool {
+	if !p.ofBadPaths.Has(Lossy) {
+		return false
+	}
+	p.look(&s)
+	return s.Facts.hasUnrelatedLoss()
 }
 
 // inside finds nodes of which only the paths within are bad.
 func (p *PathStats) inside(c Class, x *excuse, found []Suspect) (more []Suspect) {
 	for n := range p.Nodes {
 		node := &p.Nodes[n]
-		isBad := func(i int) bool { return node.local[i] == c && x.within[c][i] != c }
+		isBad := func(i int) bool { // one lossy path may have any further symptom by chance
+			return node.local[i].Has(c) && !node.local[i].hasBesideLoss(c) && x.within[c][i] != c
+		}
 		if !isBad(0) && !isBad(1) || x.mask[n][Unreachable][Out]|x.mask[n][Unreachable][In] != 0 ||
 			slices.ContainsFunc(found, func(s Suspect) bool { return s.Node == n }) {
 			continue
@@ -294,7 +304,7 @@ func (p *PathStats) inside(c Class, x *excuse, found []Suspect) (more []Suspect)
 		}
 		s := newSuspect(c, ScopeNode)
 		s.Node, s.Cells, s.Witnesses = n, p.cellsOf(n, c), 1
-		s.Weight = Count(node.local[:], func(l Class) bool { return l == c })
+		s.Weight = Count(node.local[:], func(l Symptoms) bool { return l.Has(c) })
 		more = append(more, s)
 	}
 	if len(more) >= 3 && 2*len(more) > len(p.all) {

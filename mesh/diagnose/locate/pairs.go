@@ -57,7 +57,7 @@ func (p *PathStats) distinct(c Class, keys [][2]int32) [][2]int32 {
 	}
 	return slices.DeleteFunc(keys, func(key [2]int32) bool {
 		var paths share
-		p.between(int(key[0]), int(key[1]), func(_ *mesh.Path, _ Way, is Class) { paths.add(isOf(is, c)) })
+		p.between(int(key[0]), int(key[1]), func(_ *mesh.Path, _ Way, is Symptoms) { paths.add(isOf(is.For(c), c)) })
 		return !paths.isNearlyAll()
 	})
 }
@@ -85,16 +85,23 @@ func hub(keys [][2]int32) (node int32, degree int) {
 // badPairs are the pairs of nodes, at most maxPairs, with paths that are bad and not explained, and how many
 // paths these are.
 func (p *PathStats) badPairs(c Class, x *excuse) (keys [][2]int32, weight int) {
-	met := map[[2]int32]bool{}
+	met, besideLoss := map[[2]int32]bool{}, map[[2]int32]int{}
 	hasOwn := false
 	p.eachBad(c, func(v vote) {
-		if !isOf(v.class, c) || x.explained(c, v.kind, v.a, v.b) {
+		if !isOf(v.symptoms.For(c), c) || x.explained(c, v.kind, v.a, v.b) {
 			return
 		}
-		hasOwn = hasOwn || v.class == c
+		key := [2]int32{min(v.a, v.b), max(v.a, v.b)}
+		if v.symptoms.hasBesideLoss(c) && !met[key] {
+			if besideLoss[key]++; besideLoss[key] < beyondChance {
+				return
+			}
+			weight += beyondChance - 1
+		}
+		hasOwn = hasOwn || v.symptoms.Has(c)
 		weight++
 		if len(met) < maxPairs {
-			met[[2]int32{min(v.a, v.b), max(v.a, v.b)}] = true
+			met[key] = true
 		}
 	})
 	if !hasOwn {
@@ -103,19 +110,24 @@ func (p *PathStats) badPairs(c Class, x *excuse) (keys [][2]int32, weight int) {
 	return slices.SortedFunc(maps.Keys(met), func(a, b [2]int32) int { return slices.Compare(a[:], b[:]) }), weight
 }
 
-// lossy reports whether more paths of a pair are lossy than of class c.
+// lossy reports whether more paths of a pair are lossy than of class c, and the loss may be the cause.
 func (p *PathStats) lossy(s *Suspect, c Class) bool {
-	only := [Fine + 1]int{}
-	p.between(s.A, s.B, func(_ *mesh.Path, _ Way, is Class) { only[is]++ })
-	return only[Lossy] > only[c]
+	only, besideLoss := [Fine + 1]int{}, 0
+	p.between(s.A, s.B, func(_ *mesh.Path, _ Way, is Symptoms) {
+		only[is.For(c)]++
+		if is.hasBesideLoss(c) {
+			besideLoss++
+		}
+	})
+	return only[Lossy] > only[c] && besideLoss < beyondChance
 }
 
 // between visits the paths between two nodes of which something is known: out from a, in from b.
-func (p *PathStats) between(a, b int, visit func(path *mesh.Path, w Way, is Class)) {
+func (p *PathStats) between(a, b int, visit func(path *mesh.Path, w Way, is Symptoms)) {
 	for k := range mesh.PathKind(mesh.PathKinds) {
 		for w, ends := range [Ways][2]int{{a, b}, {b, a}} {
-			if class, isKnown := p.Class(ends[0], ends[1], k); isKnown {
-				visit(new(p.Path(ends[0], ends[1], k)), Way(w), class)
+			if symptoms, isKnown := p.Symptoms(ends[0], ends[1], k); isKnown {
+				visit(new(p.Path(ends[0], ends[1], k)), Way(w), symptoms)
 			}
 		}
 	}
@@ -148,7 +160,7 @@ func (p *PathStats) stars(c Class, keys [][2]int32) (found []Suspect, rest [][2]
 			s.Cells = s.Cells.plus(p.pairCells(int(best), peer, c))
 			return true
 		})
-		s.Cells.Local, s.Cells.Heard = p.Nodes[best].local, p.Nodes[best].heard
+		s.Cells.Local, s.Cells.Heard = p.Nodes[best].localFor(c), p.Nodes[best].heard
 		p.ownInside(&s.Cells)
 		s.Weight = s.Cells.Weight()
 		found = append(found, s)

@@ -72,7 +72,8 @@ func (s *Suspect) noteSlow(counts *pool.Pool, in *pool.Input) bool {
 // fails, or scattered pings do, which are one flow each.
 func (s *Suspect) failsByChanceIn(loss *Suspect) bool {
 	if s.Class == ICMPOnly {
-		return s.Partial || s.Scope == ScopePair && loss.contains(s)
+		isOwnFault := s.Facts.besideLoss >= beyondChance && 2*loss.Facts.Flows <= loss.Facts.recorded
+		return s.Partial || s.Scope == ScopePair && loss.contains(s) && !isOwnFault
 	}
 	return s.IsOneProbe() && loss.contains(s)
 }
@@ -100,15 +101,16 @@ func (p *PathStats) isExcused(a, b int, k mesh.PathKind, by probe.Kind, effect c
 		return true
 	case effect == causes.Interrupted: // a short outage is a suspect too, for a moment
 		return false
+	case by == probe.MTU && is(MTU):
+		return true
 	case is(TCPOnly) && !is(Unreachable) && by != probe.TCP: // a filter of new flows kills source ports one by one
-		return p.Path(a, b, k).Probes[probe.UDP].State != probe.OK
+		symptoms, _ := p.Symptoms(a, b, k)
+		return !symptoms.hasBesideLoss(TCPOnly) && p.Path(a, b, k).Probes[probe.UDP].State != probe.OK
 	}
 	return is(classOfProbe[by])
 }
 
 func (p *PathStats) isObserved(agent int) bool { return p.Allows(agent, standing.Destination) }
-
-var classOfProbe = [probe.Kinds]Class{probe.UDP: Unreachable, probe.MTU: MTU, probe.TCP: TCPOnly}
 
 func (p *PathStats) roundTrip(a, b int, k mesh.PathKind) time.Duration {
 	return p.Path(a, b, k).Probes[probe.UDP].RTT

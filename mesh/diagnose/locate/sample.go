@@ -26,6 +26,9 @@ type Sample struct {
 	// unheard are those on which packets do not get to whom they are for, unanswered those on which answers are lost.
 	unheard, unanswered int
 
+	// besideLoss counts the paths that are lossy or slow for another reason.
+	besideLoss int
+
 	// Flows and BigFlows count the paths on which some source ports lose everything, or only what is of full size.
 	Flows, BigFlows   int
 	Loss              []float64
@@ -283,6 +286,11 @@ func (a *Answers) Still(w Way, k probe.Kind, state probe.State) bool {
 		sum += n
 	}
 	return sum > 0 && 10*a.States[w][k][state] >= 7*sum
+}
+
+// hasUnrelatedLoss reports whether another fault accounts for most of the paths whose small probes are degraded.
+func (s *Sample) hasUnrelatedLoss() bool {
+	return s.besideLoss > s.now[Out][probe.UDP][probe.Degraded]+s.now[In][probe.UDP][probe.Degraded]
 }
 
 // MeanLoss returns the share of probes of a kind that the sampled paths lose.

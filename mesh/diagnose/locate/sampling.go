@@ -78,7 +78,8 @@ func (p *PathStats) peersOf(n int, c Class) []int {
 // lookInside samples the bad paths within a node.
 func (p *PathStats) lookInside(s *Suspect, n int) {
 	for i, kind := range localKinds {
-		if path := p.Path(n, n, kind); p.Nodes[n].local[i] == s.Class {
+		if path := p.Path(n, n, kind); p.Nodes[n].local[i].Has(s.Class) {
+			p.Nodes[n].local[i].isolate(&path, s.Class)
 			s.Facts.answer(&path, Out)
 			s.Facts.record(&path, Out)
 			s.Facts.recordLoss(p.View, &path)
@@ -89,10 +90,15 @@ func (p *PathStats) lookInside(s *Suspect, n int) {
 // lookBetween samples the paths between two nodes that are bad in the suspect's way. Those that another suspect
 // explains count as unheard, and say nothing of this one.
 func (p *PathStats) lookBetween(s *Suspect, a, b int) {
-	p.between(a, b, func(path *mesh.Path, w Way, is Class) {
+	p.between(a, b, func(path *mesh.Path, w Way, symptoms Symptoms) {
 		if s.Scope == ScopeNode && s.Cells.At(path.Kind(), w) <= good ||
 			s.Scope == ScopeCluster && s.Cells.At(path.Kind(), Out) <= good {
 			return
+		}
+		is := symptoms.For(s.Class)
+		symptoms.isolate(path, s.Class)
+		if symptoms.hasBesideLoss(s.Class) {
+			s.Facts.besideLoss++
 		}
 		if is == s.Class {
 			s.Facts.answer(path, w)

@@ -31,8 +31,12 @@ type PathStats struct {
 	peers map[string][]int
 	// excused has the paths that the result of Suspects explains.
 	excused *excuse
-	// common are the classes of the paths inside nodes that most nodes have, Fine where there is no such.
-	common [2]Class
+	// common are the classes of the paths inside nodes that most nodes have.
+	common [2]Symptoms
+	// ofBadPaths has the symptoms that occur on degraded and failing paths. Suspects sets it.
+	ofBadPaths Symptoms
+	// withoutPings is the result of kindsWithoutPings.
+	withoutPings Kinds
 }
 
 // Node is a node and its agents' numbers, -1 for none. A node that is absent or gone has none.
@@ -41,20 +45,32 @@ type Node struct {
 	Agent      [mesh.Networks]int32
 	// IsSuspect is set by Suspects if paths of the node fail in more than ping.
 	IsSuspect bool
-	// local is the class of the paths inside the node: host to pod, and pod to host.
-	local [2]Class
+	// local has the symptoms of the paths inside the node: host to pod, and pod to host.
+	local [2]Symptoms
 	heard [2]bool
 }
+
+func (n *Node) localFor(c Class) [2]Class { return [2]Class{n.local[0].For(c), n.local[1].For(c)} }
 
 // tally counts the votes on paths that leave or reach a node.
 type tally struct {
 	bad   [Classes][mesh.PathKinds][Ways]int32
 	known [mesh.PathKinds][Ways]int32
+	// besideLoss counts the paths of the class in question that are lossy or slow for another reason.
+	besideLoss [mesh.PathKinds][Ways]int32
 }
 
-func (t *tally) add(k mesh.PathKind, w Way, c Class) {
-	if t.known[k][w]++; c != Fine {
-		t.bad[c][k][w]++
+// add counts a path in the search for faults of class c.
+func (t *tally) add(k mesh.PathKind, w Way, s Symptoms, c Class) {
+	if t.known[k][w]++; s != 0 {
+		t.addBad(k, w, s, c)
+	}
+}
+
+func (t *tally) addBad(k mesh.PathKind, w Way, s Symptoms, c Class) {
+	t.bad[s.For(c)][k][w]++
+	if s.hasBesideLoss(c) {
+		t.besideLoss[k][w]++
 	}
 }
 
@@ -71,7 +87,7 @@ func New(view *mesh.View, family mesh.Family, standings *standing.Round) *PathSt
 				p.all = append(p.all, n)
 			}
 			p.Nodes = append(p.Nodes,
-				Node{Name: m.Node, zone: m.Zone, Agent: [mesh.Networks]int32{-1, -1}, local: [2]Class{Fine, Fine}})
+				Node{Name: m.Node, zone: m.Zone, Agent: [mesh.Networks]int32{-1, -1}})
 		}
 		at := len(p.Nodes) - 1
 		p.NodeOf[i], p.networks = int32(at), append(p.networks, m.Network)
@@ -83,6 +99,7 @@ func New(view *mesh.View, family mesh.Family, standings *standing.Round) *PathSt
 			p.Sources++
 		}
 	}
+	p.withoutPings = p.kindsWithoutPings()
 	p.locals()
 	return p
 }
@@ -96,16 +113,15 @@ func (p *PathStats) Allows(agent int, u standing.Use) bool {
 func (p *PathStats) locals() {
 	for n := range p.Nodes {
 		for i, kind := range localKinds {
-			if class, isKnown := p.Class(n, n, kind); isKnown {
-				p.Nodes[n].heard[i], p.Nodes[n].local[i] = true, class
+			if symptoms, isKnown := p.Symptoms(n, n, kind); isKnown {
+				p.Nodes[n].heard[i], p.Nodes[n].local[i] = true, symptoms
 			}
 		}
 	}
-	p.common = [2]Class{Fine, Fine}
 	for k := range p.common {
 		for c := range Class(Classes) {
 			if bad, known := p.inClass(k, c); known > 2 && judge(bad, known) == Broken {
-				p.common[k] = c
+				p.common[k] |= 1 << c
 			}
 		}
 	}
@@ -113,7 +129,7 @@ func (p *PathStats) locals() {
 
 // inClass counts the nodes whose inner path of a kind is in a class, and those of which it is known.
 func (p *PathStats) inClass(k int, c Class) (bad, known int) {
-	return Count(p.Nodes, func(n Node) bool { return n.local[k] == c }),
+	return Count(p.Nodes, func(n Node) bool { return n.local[k].Has(c) }),
 		Count(p.Nodes, func(n Node) bool { return n.heard[k] })
 }
 
@@ -121,7 +137,7 @@ func (p *PathStats) inClass(k int, c Class) (bad, known int) {
 // what is wrong with this one.
 func (p *PathStats) ownInside(c *Cells) {
 	for k, common := range p.common {
-		if common != Fine && c.Local[k] == common {
+		if common.Has(c.Local[k]) {
 			c.Local[k], c.Heard[k] = Fine, false
 		}
 	}
@@ -135,14 +151,14 @@ func (p *PathStats) Ends(a, b int, k mesh.PathKind) (from, to int, counts bool) 
 		!p.View.IsHidden(from, to, p.Family)
 }
 
-// Class returns the class of a path between two nodes, and whether it is known.
-func (p *PathStats) Class(a, b int, k mesh.PathKind) (Class, bool) {
+// Symptoms returns those of a path between two nodes, and whether it is known.
+func (p *PathStats) Symptoms(a, b int, k mesh.PathKind) (Symptoms, bool) {
 	from, to, counts := p.Ends(a, b, k)
 	if !counts {
-		return Fine, false
+		return 0, false
 	}
 	states, isKnown := p.View.StatesBetween(from, to, p.Family)
-	return ClassOf[states], isKnown
+	return p.symptomsOf(from, to, states), isKnown
 }
 
 // Path returns a path between two nodes. It is the zero value, which is unknown, unless the path counts.
@@ -267,7 +283,7 @@ func (x *excuse) areApart(a, b int32) bool {
 }
 
 // eachBad calls yield with the bad cells between nodes, however old, as far as they may be believed. For ICMPOnly these
-// are the paths that are ok although ping fails.
+// include the paths that are ok although ping fails.
 func (p *PathStats) eachBad(c Class, yield func(vote)) {
 	var list []mesh.Vote
 	quiet := func(to int, f mesh.Family, states uint8) {
@@ -278,6 +294,9 @@ func (p *PathStats) eachBad(c Class, yield func(vote)) {
 		case !p.Allows(i, standing.Source):
 		case c == ICMPOnly:
 			p.View.QuietOf(i, quiet)
+			if p.ofBadPaths.Has(ICMPOnly) {
+				list = p.View.BadPaths(list, i)
+			}
 		default:
 			list = p.View.BadPaths(list, i)
 		}
@@ -296,16 +315,16 @@ func (p *PathStats) count(c Class, x *excuse) {
 		if x.any && x.covers(c, v.kind, v.a, v.b) {
 			continue
 		}
-		if v.class != Fine && x.isOfPair(v.kind, v.a, v.b) {
-			v.class = Fine
+		if v.symptoms != 0 && x.isOfPair(v.kind, v.a, v.b) {
+			v.symptoms = 0
 		}
 		if v.counts[Out] {
-			p.tallies[v.a].add(v.kind, Out, v.class)
-			p.total.add(v.kind, Out, v.class)
+			p.tallies[v.a].add(v.kind, Out, v.symptoms, c)
+			p.total.add(v.kind, Out, v.symptoms, c)
 		}
 		if v.counts[In] {
-			p.tallies[v.b].add(v.kind, In, v.class)
-			p.total.add(v.kind, In, v.class)
+			p.tallies[v.b].add(v.kind, In, v.symptoms, c)
+			p.total.add(v.kind, In, v.symptoms, c)
 		}
 	}
 }

@@ -166,7 +166,10 @@ func effective(t *tally, c Class, k mesh.PathKind, w Way) int32 {
 		}
 		return l
 	case TCPOnly:
-		if n := t.bad[TCPOnly][k][w]; n >= l {
+		switch n := t.bad[TCPOnly][k][w]; {
+		case 2*t.besideLoss[k][w] > n:
+			return n
+		case n >= l:
 			return l + n
 		}
 		return 0
@@ -188,7 +191,7 @@ func (p *PathStats) cellsOf(n int, c Class) (out Cells) {
 			out.Fresh[k][w] = t.bad[TCPOnly][k][w]
 		}
 	}
-	out.Local, out.Heard = p.Nodes[n].local, p.Nodes[n].heard
+	out.Local, out.Heard = p.Nodes[n].localFor(c), p.Nodes[n].heard
 	return out
 }
 
@@ -218,15 +221,15 @@ func (p *PathStats) nodeWeight(c *Cells) (sum int) {
 // another matter.
 func (p *PathStats) pairCells(a, b int, c Class) (out Cells) {
 	var own Kinds
-	p.between(a, b, func(path *mesh.Path, _ Way, is Class) {
-		if is == c {
+	p.between(a, b, func(path *mesh.Path, _ Way, is Symptoms) {
+		if is.Has(c) {
 			own |= 1 << path.Kind()
 		}
 	})
-	p.between(a, b, func(path *mesh.Path, w Way, is Class) {
+	p.between(a, b, func(path *mesh.Path, w Way, is Symptoms) {
 		k := path.Kind()
 		out.Known[k][w] = 1
-		if own.Has(k) && (isOf(is, c) || isOf(c, is)) {
+		if own.Has(k) && (isOf(is.For(c), c) || isOf(c, is.For(c))) {
 			out.Bad[k][w] = 1
 		}
 	})

@@ -36,5 +36,5 @@ func (p *PathStats) unjoined(c Class, x *excuse) (found []Suspect) {
 
 // hasWorkingPath reports whether any node reaches another.
 func (p *PathStats) hasWorkingPath() bool {
-	return slices.ContainsFunc(p.poll(Unreachable).votes, func(v vote) bool { return v.class != Unreachable })
+	return slices.ContainsFunc(p.poll(Unreachable).votes, func(v vote) bool { return !v.symptoms.Has(Unreachable) })
 }

@@ -24,12 +24,12 @@ const (
 	warnedWithin = 4 * time.Second
 )
 
-// vote is the class of a path from node a to node b.
+// vote has the symptoms of a path from node a to node b.
 type vote struct {
-	a, b   int32
-	kind   mesh.PathKind
-	class  Class
-	isLost bool
+	a, b     int32
+	kind     mesh.PathKind
+	symptoms Symptoms
+	isLost   bool
 	// counts says whether it is among the newest from a, and among the newest to b.
 	counts [Ways]bool
 }
@@ -40,7 +40,7 @@ func (v *vote) side(c Class) Class {
 	if c == Unreachable && v.isLost {
 		return c
 	}
-	return v.class
+	return v.symptoms.For(c)
 }
 
 // poll is the votes by one kind of probe.
@@ -116,14 +116,14 @@ func (p *PathStats) addVotes(out *poll, i int, list []mesh.Vote, isWitness bool)
 func isTroubled(votes []mesh.Vote) bool {
 	var lost share
 	for _, v := range votes {
-		lost.add(ClassOf[v.States] == Unreachable)
+		lost.add(byStates[v.States].symptoms.Has(Unreachable))
 	}
 	return 4*lost.bad >= lost.known
 }
 
 func (l *poll) add(v vote, lag, age time.Duration) {
 	from, to := &l.nodes[v.a], &l.nodes[v.b]
-	if v.class == Unreachable {
+	if v.symptoms.Has(Unreachable) {
 		to.lostFor = max(to.lostFor, age)
 	}
 	for w, end := range [Ways]*polled{from, to} {
@@ -131,7 +131,7 @@ func (l *poll) add(v vote, lag, age time.Duration) {
 			continue
 		}
 		end.votes[v.kind][w]++
-		if v.class == Fine {
+		if v.symptoms == 0 {
 			end.lag[w] = max(end.lag[w], lag)
 		} else if len(end.peers) < maxSample {
 			end.peers = append(slices.Grow(end.peers, maxSample-len(end.peers)), [Ways]int32{v.b, v.a}[w])
@@ -145,9 +145,13 @@ func (l *poll) add(v vote, lag, age time.Duration) {
 // resolve fills in the vote of agent i about a path. It returns false if the path does not count, or is inside a node.
 func (p *PathStats) resolve(v *vote, i int, path mesh.Vote) bool {
 	to := int32(path.Place >> 1)
-	v.a, v.b, v.class = p.NodeOf[i], p.NodeOf[to], ClassOf[path.States]
+	v.a, v.b = p.NodeOf[i], p.NodeOf[to]
 	v.kind = mesh.KindOf(p.networks[i], p.networks[to])
-	return mesh.Family(path.Place&1) == p.Family && p.Allows(int(to), standing.Destination) && v.a != v.b
+	if mesh.Family(path.Place&1) != p.Family || !p.Allows(int(to), standing.Destination) || v.a == v.b {
+		return false
+	}
+	v.symptoms = p.symptomsOf(i, int(to), path.States)
+	return true
 }
 
 // newestFirst returns the agents that speak, in the order of the age of their votes.
@@ -199,7 +203,7 @@ func (p *PathStats) lagOf(s *Suspect) time.Duration {
 
 // pairLag returns the lag of the oldest healthy path of a pair.
 func (p *PathStats) pairLag(s *Suspect) (lag time.Duration) {
-	p.between(s.A, s.B, func(path *mesh.Path, _ Way, _ Class) {
+	p.between(s.A, s.B, func(path *mesh.Path, _ Way, _ Symptoms) {
 		if path.Probes[probe.UDP].State != probe.OK {
 			return
 		}
@@ -235,7 +239,7 @@ func (p *PathStats) HasRecovered(c Class, names []string) bool {
 	for _, v := range p.poll(c).votes {
 		for w, n := range [Ways]int32{v.a, v.b} {
 			if v.counts[w] && isNamed[n] {
-				lost[w].add(v.class <= c)
+				lost[w].add(v.symptoms.Gravest() <= c)
 			}
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"netchecker/probe"
 )
 
-// extentOf returns how much fails, for the limits of accepted findings. A path has one class, so a second fault of the
-// same paths shows only here.
+// extentOf returns how much fails, for the limits of accepted findings. A second fault of the same paths shows only
+// here if the first one could cause its symptom.
 func (d *diagnosis) extentOf(c *finding.Candidate) accept.Extent {
 	p := d.Pattern
 	x := accept.Extent{

@@ -118,12 +118,12 @@ func (p *Pattern) Count(kind mesh.PathKind, w locate.Way, some, others []int) (c
 	}
 	for _, a := range some {
 		for _, b := range others {
-			class, isKnown := p.Stats.Class(a, b, kind)
+			symptoms, isKnown := p.Stats.Symptoms(a, b, kind)
 			if a == b || !isKnown {
 				continue
 			}
 			c.Known++
-			if class < locate.ICMPOnly {
+			if symptoms.Gravest() < locate.ICMPOnly {
 				c.Bad++
 			}
 		}

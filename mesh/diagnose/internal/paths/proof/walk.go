@@ -141,7 +141,8 @@ func (in *Input) fabric(d direction) walk.State {
 
 // classOf is the class of the path of one kind between two nodes; false when its state is unknown.
 func (in *Input) classOf(d direction, kind mesh.PathKind) (locate.Class, bool) {
-	return in.Stats.Class(d.from, d.to, kind)
+	symptoms, isKnown := in.Stats.Symptoms(d.from, d.to, kind)
+	return symptoms.For(in.Class), isKnown
 }
 
 // held counts the nodes looked at that have an address on one of their interfaces.
