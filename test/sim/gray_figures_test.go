@@ -46,7 +46,7 @@ func TestFigures_FollowLatencyUpAndDown(t *testing.T) {
 	share, random := 0.2, rand.New(rand.NewPCG(*graySeed, 9))
 	g := openGray(t, Config{Nodes: 5, Zones: 1}, delayed(InboundDropped(2), func(time.Duration) time.Duration {
 		if random.Float64() < share {
-			return 15 * time.Millisecond
+			return time.Duration((8 + 40*share) * float64(time.Millisecond))
 		}
 		return 0
 	}))

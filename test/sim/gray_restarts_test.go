@@ -196,6 +196,22 @@ func TestLatency_OutlastsTheBaselinesOfAgents(t *testing.T) {
 	g.closes(10 * time.Second)
 }
 
+// Among so many nodes, most paths have no baseline at the server.
+func TestLatency_OutlastsRestartsAmongMoreNodes(t *testing.T) {
+	for name, where := range map[string]Fault{"rack": uplinkOfRack1, "pair": OneWayCut(1, 4)} {
+		t.Run(name, func(t *testing.T) {
+			long.Only(t)
+			t.Parallel()
+			g := openGray(t, Config{Nodes: 36, Zones: 1}, slowerBy(30*time.Millisecond, where))
+			g.updateAgents(time.Second)
+			g.RestartServer()
+			g.stays(70 * time.Second)
+			g.Heal("gray")
+			g.closes(15 * time.Second)
+		})
+	}
+}
+
 func TestLatency_OfAZoneHidesNoOtherSlowNode(t *testing.T) {
 	t.Parallel()
 	g := openGray(t, Config{Nodes: 9}, slowerBy(20*time.Millisecond, ZoneSplit(1)))

@@ -2,6 +2,7 @@ package pool
 
 import (
 	"cmp"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -12,7 +13,7 @@ import (
 // restarts and reboots.
 
 const (
-	// A node has baselines for spreadPeers of its zone and as many of the cluster. Peers whose replies are late fill up
+	// A node has baselines for twice spreadPeers, about half of them in its zone. Peers whose replies are late fill up
 	// to maxBaselines.
 	spreadPeers, maxBaselines = 6, 20
 	// baselineAge is after how many seconds a baseline follows a round trip that has grown, but is not slow.
@@ -58,15 +59,27 @@ func (t *topology) learn(in *Input, turn int, now float64) {
 	for i := turn % step; i < len(t.list); i += step {
 		n := t.list[i]
 		n.baselines = slices.DeleteFunc(n.baselines, func(b baseline) bool { return !t.has(b.peer) })
-		zone := t.zones[n.zone]
-		at, _ := slices.BinarySearch(zone, i)
-		for k := 0; k < spreadPeers && len(n.baselines) < 2*spreadPeers; k++ {
-			n.baselineTo(t.list[zone[(at+1+k*len(zone)/spreadPeers)%len(zone)]])
-			n.baselineTo(t.list[(i+1+k+k*(len(t.list)/(spreadPeers+1)))%len(t.list)])
-		}
+		t.choosePeers(n)
 		for k := range n.baselines {
 			t.measure(in, n, &n.baselines[k], now)
 		}
+	}
+}
+
+// choosePeers fills up the baselines of a node. It chooses at random, since racks often follow a pattern of names.
+func (t *topology) choosePeers(n *node) {
+	if len(n.baselines) >= min(2*spreadPeers, len(t.list)-1) {
+		return
+	}
+	zone, random := t.zones[n.zone], rand.New(&t.random)
+	for range spreadPeers {
+		n.baselineTo(t.list[zone[random.IntN(len(zone))]])
+		if len(n.baselines) >= spreadPeers {
+			break
+		}
+	}
+	for len(n.baselines) < min(2*spreadPeers, len(t.list)-1) {
+		n.baselineTo(t.list[random.IntN(len(t.list))])
 	}
 }
 

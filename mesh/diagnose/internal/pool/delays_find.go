@@ -66,8 +66,24 @@ func (p *Pool) NoteSlow(in *Input, place Place, since time.Time) (isHeld bool) {
 	if 10*s.slow <= s.known {
 		return p.isHeldAt(m)
 	}
-	if len(s.samples) > 0 {
+	if len(s.samples) > 0 && !p.confirmWider(in, s.samples) {
 		p.record(in, place, s.samples, since)
+	}
+	return false
+}
+
+// confirmWider reports whether some slow paths belong to a delay that is still slow as a whole. The agents show only a
+// part of it while some of them restart.
+func (p *Pool) confirmWider(in *Input, slow []trip) bool {
+	for _, d := range p.delays {
+		isOutside := func(of trip) bool { return !d.matcher.joins(of.a, of.b) }
+		if d.isHeld || d.matcher == nil || slices.ContainsFunc(slow, isOutside) {
+			continue
+		}
+		if len(p.survey(in, d.matcher).samples) > 0 {
+			d.seen = p.timeOf(p.searched)
+			return true
+		}
 	}
 	return false
 }
@@ -85,6 +101,9 @@ func (d *delay) addNetworks(t *topology, samples []trip) {
 // record adds a delay, in place of those that are parts of it. It returns nil if there are too many.
 func (p *Pool) record(in *Input, place Place, samples []trip, since time.Time) *delay {
 	t := &p.nodes
+	if len(place.Nodes) > 1 && len(p.survey(in, Place{Nodes: place.Nodes}.matcher(len(t.list))).samples) > 0 {
+		place.Peers = nil // which lack only the nodes that are not observed
+	}
 	d := &delay{Delay: Delay{Nodes: t.namesOf(place.Nodes), Peers: t.namesOf(place.Peers), Since: since}}
 	if len(place.Nodes) > 1 && place.Peers == nil {
 		inside := Place{Nodes: place.Nodes, Peers: place.Nodes}
@@ -133,11 +152,11 @@ func (p *Pool) findDelay(in *Input) {
 	if size > 2 {
 		places = append(places, Place{})
 	}
-	for _, group := range [][]int{t.zones[n.zone], t.nearby(in, n, slow[0]), {n.number}} {
-		if len(group) < size {
-			places = append(places, between(group, nil, size))
-		}
+	if zone := t.zones[n.zone]; len(zone) < size {
+		places = append(places, between(zone, nil, size))
 	}
+	places = append(places, t.splitAround(in, n, slow[0])...)
+	places = append(places, between([]int{n.number}, nil, size))
 	if len(slow) == 1 && !in.View.IsSampled() {
 		places = append(places, between([]int{n.number}, []int{slow[0].peer.number}, size))
 	}
@@ -175,16 +194,25 @@ func (p *Pool) slowestNode() (slowest *node, most []baseline) {
 	return slowest, most
 }
 
-// nearby returns a node and those that are much closer to it than a slow peer: its rack, if that has no label.
-func (t *topology) nearby(in *Input, n *node, slow baseline) (group []int) {
+// splitAround returns the place between the nodes that are close to one, and those about as far as a slow peer: the
+// uplink of a rack without a label. It returns none while many round trips are unknown.
+func (t *topology) splitAround(in *Input, n *node, slow baseline) []Place {
 	roundTrip := func(to int) time.Duration {
-		return max(in.roundTrip(n.number, to, mesh.Host), in.roundTrip(n.number, to, mesh.Pod))
+		host, pod := in.roundTrip(n.number, to, mesh.Host), in.roundTrip(n.number, to, mesh.Pod)
+		return max(host, pod)
 	}
-	far := roundTrip(slow.peer.number)
+	limit := roundTrip(slow.peer.number) / margin
+	var near, far []int
 	for peer := range t.list {
-		if rtt := roundTrip(peer); peer == n.number || rtt > 0 && rtt < far/margin {
-			group = append(group, peer)
+		switch rtt := roundTrip(peer); {
+		case peer == n.number || rtt > 0 && rtt < limit:
+			near = append(near, peer)
+		case rtt > 0:
+			far = append(far, peer)
 		}
 	}
-	return group
+	if len(near) < 2 || len(far) < 2 || 10*(len(near)+len(far)) < 9*len(t.list) {
+		return nil
+	}
+	return []Place{between(near, far, len(t.list))}
 }

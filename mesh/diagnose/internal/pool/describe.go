@@ -113,7 +113,8 @@ func (s *search) fall(r *rise, times []float64) (at float64, isMeasurable bool) 
 			best, at = score, moment
 		}
 	}
-	if at == 0 || now-c.at(at) < s.test.Quiet+noticed {
+	const wellKnown = 0.9 // while many agents restart, the number of packets is overstated
+	if at == 0 || now-c.at(at) < s.test.Quiet+noticed || s.probedShare(c, at) < wellKnown {
 		return at, false
 	}
 	rate := r.expected * new(s.packets(r.Place, withoutGaps)).sum(r.of)

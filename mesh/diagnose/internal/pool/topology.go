@@ -3,6 +3,7 @@ package pool
 import (
 	"cmp"
 	"math"
+	"math/rand/v2"
 	"net/netip"
 	"slices"
 	"time"
@@ -22,6 +23,7 @@ type topology struct {
 	members *mesh.Member
 	// started is when the newest agent appeared.
 	started float64
+	random  rand.PCG
 }
 
 type node struct {
@@ -68,7 +70,7 @@ func (t *topology) follow(v *mesh.View) (numbers []int) {
 		return nil
 	}
 	old, was, zones := t.list, t.byName, map[string]int{}
-	*t = topology{members: v.Agent(0), ofAgent: make([]int32, v.Len()), started: t.started}
+	*t = topology{members: v.Agent(0), ofAgent: make([]int32, v.Len()), started: t.started, random: t.random}
 	numbers = slices.Repeat([]int{-1}, len(old))
 	for i := range v.Len() {
 		if m := v.Agent(i); i == 0 || m.Node != v.Agent(i-1).Node {
