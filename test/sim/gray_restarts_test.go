@@ -49,8 +49,8 @@ func (g *grayIncident) stays(d time.Duration) {
 		for _, f := range found {
 			hasFallen := f.Severity == causes.Info && g.last.Severity != causes.Info
 			if f.ID != g.first.ID || slices.ContainsFunc(f.Location.Nodes, isHealthy) || hasFallen {
-				g.t.Fatalf("after %v: %s (was %s) at %v: %s: %s", g.Now(), f.ID, g.first.ID, f.Location.Nodes, f.Severity,
-					f.Title)
+				g.t.Fatalf("after %v: %s (was %s) at %v: %s: %s", g.Now(), f.ID, g.first.ID, f.Location.Nodes,
+					f.Severity, f.Title)
 			}
 			if f.Title != g.last.Title {
 				g.t.Log(g.Now(), f.Title, f.Detail)

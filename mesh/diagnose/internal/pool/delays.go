@@ -34,6 +34,8 @@ type delay struct {
 	matcher matcher
 }
 
+func (d *delay) isAt(p Place) bool { return d.matcher != nil && d.fault.equal(p) }
+
 // covers reports whether the delay is held, and has the paths between two nodes on a network.
 func (d *delay) covers(a, b int, network mesh.Network) bool {
 	return d.isHeld && d.matcher != nil && d.fault.Paths.From(mesh.KindOf(network, network)) && d.matcher.joins(a, b)
@@ -160,7 +162,7 @@ func (p *Pool) isHeldAt(m matcher) bool {
 
 // isStillSlow reports whether a place has a held delay, or most of its round trips are above their baselines.
 func (p *Pool) isStillSlow(place Place) bool {
-	if slices.ContainsFunc(p.delays, func(d *delay) bool { return d.isHeld && d.matcher != nil && d.fault.equal(place) }) {
+	if slices.ContainsFunc(p.delays, func(d *delay) bool { return d.isHeld && d.isAt(place) }) {
 		return true
 	}
 	m, slow, all := place.matcher(len(p.nodes.list)), 0, 0

@@ -56,7 +56,7 @@ func (p *Pool) NoteSlow(in *Input, place Place, since time.Time) (isHeld bool) {
 	}
 	m := place.matcher(len(p.nodes.list))
 	s := p.survey(in, m)
-	if i := slices.IndexFunc(p.delays, func(d *delay) bool { return d.matcher != nil && d.fault.equal(place) }); i >= 0 {
+	if i := slices.IndexFunc(p.delays, func(d *delay) bool { return d.isAt(place) }); i >= 0 {
 		d := p.delays[i]
 		if d.seen = p.timeOf(p.searched); s.slow > 0 && len(s.samples) > 0 {
 			d.addNetworks(&p.nodes, s.samples)

@@ -41,7 +41,8 @@ func TestDelays_EndOnlyByRepairOrANewZone(t *testing.T) {
 		{"moved", "y", 40 * ms, 0, nil},
 	} {
 		p := restoredAmong(stored, tt.zone, "x", "x")
-		if faults := p.followDelays(allTake(tt.rtt)); len(faults) != tt.faults || !reflect.DeepEqual(p.Delays(), tt.kept) {
+		faults := p.followDelays(allTake(tt.rtt))
+		if len(faults) != tt.faults || !reflect.DeepEqual(p.Delays(), tt.kept) {
 			t.Errorf("%s: faults %+v, stored %+v", tt.name, faults, p.Delays())
 		}
 	}

@@ -3,6 +3,7 @@ package pool
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"netchecker/internal/chance"
 	"netchecker/mesh/diagnose/causes"
@@ -50,10 +51,7 @@ func (r *rise) share() float64 {
 // measure returns the statement about a rise.
 func (s *search) measure(r *rise) Fault {
 	m := r.matcher(s.size)
-	fell, isMeasurable := s.fall(r, s.times(m, r.of, r.ignored()))
-	if isMeasurable {
-		r.fell = fell
-	}
+	lastConfirmed := s.followFall(r, m)
 	from := s.steadySince(max(r.Since, r.fell), s.times(m, r.of, claimed|inBurst))
 	events, packets := since(s.events, from), s.packets(r.Place, from)
 	hit, apart := m.count(events, claimed), m.count(events, claimed|inBurst)
@@ -73,9 +71,7 @@ func (s *search) measure(r *rise) Fault {
 		Measure: causes.Measure{Effect: s.effect, Traffic: s.traffic, Direction: direction},
 	}
 	s.addTimes(&f, m, events)
-	if fell > r.fell { // the few events since then may be strays, which do not confirm the fault
-		f.Last = s.timeOf(fell)
-	}
+	f.Last = cmp.Or(lastConfirmed, f.Last)
 	isEnough := apart.sum(of) >= s.enough || count >= 5*s.enough || r.share() > 0
 	if isEnough {
 		f.Share = min(s.typical(s.times(m, of, claimed), from)/max(sent, 1), 1)
@@ -92,6 +88,19 @@ func (s *search) compare(r *rise) {
 	const lately = 3
 	r.elsewhere = s.after[s.second(r.Since)][0] / max(s.allSince(r.Since), 1) / s.span(r.Since)
 	r.latelyElsewhere = s.after[s.second(s.now-lately)][0] / max(s.allSince(s.now-lately), 1) / lately
+}
+
+// followFall lets a rise be measured from when it fell. While the events since then may be strays, which do not confirm
+// the fault, it returns that time; otherwise the zero time.
+func (s *search) followFall(r *rise, m matcher) time.Time {
+	at, isMeasurable := s.fall(r, s.times(m, r.of, r.ignored()))
+	if isMeasurable {
+		r.fell = at
+	}
+	if at > r.fell {
+		return s.timeOf(at)
+	}
+	return time.Time{}
 }
 
 // fall returns the moment since which a stated rise has clearly had less than half of its events, or 0, and whether
