@@ -1,4 +1,4 @@
-// The findings as sentences, each of which can be chosen to light what it explains.
+// The list of findings.
 import { el, link, mark, nodeLink, note, status, table, update } from './dom.js';
 import { count, since, words } from './format.js';
 import { Selection, badPaths, withoutAccepted, worst } from './model.js';
@@ -7,14 +7,12 @@ const FIRST = 3; // findings shown before the rest is folded away
 const SIGN = { critical: 'failing', warning: 'degraded', info: 'info' };
 const sign = f => (f.accepted ? 'accepted' : SIGN[f.severity]);
 
-/** acceptance says why a finding is accepted. */
 const acceptance = ({ reason, until }) =>
   `accepted${until ? ` until ${until.slice(0, 16).replace('T', ' ')}Z` : ''}: ${reason}`;
 
 /** title falls back on the summary, which is all that the history has of older findings. */
 const title = f => f.title || f.summary;
 
-/** place says where a finding is. */
 function place(l) {
   if (l.scope === 'cluster') return 'the whole cluster';
   if (l.source && l.destination) {
@@ -29,7 +27,8 @@ function place(l) {
 /** findings shows the open findings; chosen is the ID of the expanded one. */
 export function findings(root, model, chosen) {
   const { open, generated: now } = model,
-    notes = [unexplained(model), ...model.verdict.notes].filter(Boolean);
+    ended = now && chosen && !open.some(f => f.id === chosen) && 'The chosen finding is not open.',
+    notes = [ended, unexplained(model), ...model.verdict.notes].filter(Boolean);
   const list = some =>
     el(
       'ul',
@@ -58,7 +57,6 @@ export function findingLinks(list) {
 export const nodesOf = ({ location: l }) => [l.nodes, l.groups, l.source, l.destination, l.culprit].flat(2);
 export const isAbout = (finding, node) => nodesOf(finding).includes(node);
 
-/** findingKinds lists the kinds of the findings about a node. */
 export function findingKinds(list, node) {
   const own = list.filter(f => isAbout(f, node));
   return own.length ? own.map(f => status(sign(f), words(f.kind))) : '–';
@@ -124,7 +122,6 @@ function more(f) {
   ];
 }
 
-/** HOPS are the names of the hops of a walk. */
 const HOPS = {
   source_pod: 'pod',
   into_node: 'into its node',
@@ -175,13 +172,11 @@ function whereLost(lost) {
   return `at ${place(first)}, ${hopFact(first)}${first.expected ? ` (expected: ${first.expected})` : ''}`;
 }
 
-/** evidence is a table of facts. */
 export function evidence(facts) {
   const rows = facts.map(e => [e.node, words(e.fact), e.value, e.expected].map(text => text || '–'));
   return table('Evidence', ['node', 'fact', 'value', 'expected'], rows);
 }
 
-/** copy puts the command before the clicked button on the clipboard. */
 async function copy({ target }) {
   await navigator.clipboard.writeText(target.previousSibling.textContent);
   target.textContent = 'copied';

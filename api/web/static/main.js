@@ -1,4 +1,4 @@
-// The page. The model holds what the server sends, the view what the reader chose, and render() shows both.
+// The model holds what the server sends, and the view what the reader chose.
 import { Poll, get } from './api.js';
 import { arrange } from './axis.js';
 import { CLOSED, Card } from './card.js';
@@ -68,8 +68,9 @@ async function load() {
 
 function received() {
   lost = lastError = '';
-  if (!started) start();
-  render();
+  if (started) return render();
+  start();
+  navigated({ finding: view.finding });
 }
 
 function disconnected(why) {
