@@ -118,6 +118,10 @@ type Config struct {
 	ToleratedZones map[string]float64
 	// NetworkName is that of the second host network which the mesh probes; "" for the primary mesh.
 	NetworkName string
+	// AlertLinks are the URLs that the alerts of findings link to.
+	AlertLinks AlertLinks
+	// Leads reports whether alerts follow this server's findings; nil means that they do.
+	Leads func() bool
 	// LookUps returns what diagnosis wants an agent's kernel to be asked, by the agent's name; nil for nothing.
 	LookUps func(name string) []wire.LookUp
 	// Experiment returns an agent's part in an experiment as of now, by the agent's name; nil for none.

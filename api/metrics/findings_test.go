@@ -39,6 +39,7 @@ func TestAFindingHasASeriesForAsLongAsItIsOpen(t *testing.T) {
 	}
 	for i := 1; i < len(s.open); i++ {
 		s.open[i].Since, s.open[i].Severity = epoch.Add(time.Second), causes.Warning
+		s.open[i].Key = fmt.Sprint("key", i)
 	}
 	compare(t, "findings.prom", c)
 	s.open = s.open[3:4]
@@ -56,6 +57,9 @@ func TestTooManyFindingsAreCounted(t *testing.T) {
 			diagnose.Finding{Kind: causes.NodeDown, Location: at1(locate.ScopeNode, fmt.Sprint("n", i))})
 	}
 	s.open = append(s.open, slices.Clone(s.open[:3])...)
+	for i := range s.open {
+		s.open[i].Key = fmt.Sprint("key", i)
+	}
 	c := NewServerCollector(s, "", 0)
 	if n := count(t, c, "netchecker_finding"); n != maxFindings {
 		t.Errorf("%d series, want %d", n, maxFindings)

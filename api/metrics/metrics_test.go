@@ -75,6 +75,8 @@ func (s *source) AbsentServices(*mesh.View) []mesh.ServiceResult { return nil }
 
 func (s *source) Checkpoint() api.CheckpointStatus { return api.CheckpointStatus{IsUp: true} }
 
+func (s *source) Alerting() api.Alerting { return api.Alerting{Role: api.RoleLeader, Now: s.now} }
+
 func (s *source) DiagnosisPanics() uint64 { return 0 }
 
 func (s *source) Judge(_ context.Context, view *mesh.View, findings []diagnose.Finding) verdict.Verdict {

@@ -28,6 +28,7 @@ type Source interface {
 	StoreStats() api.StoreStats
 	Conflicts() map[string]api.Conflict
 	Findings() []diagnose.Finding
+	Alerting() api.Alerting
 	Coverage() *coverage.Report
 	Judge(ctx context.Context, view *mesh.View, findings []diagnose.Finding) verdict.Verdict
 	Checkpoint() api.CheckpointStatus
@@ -145,9 +146,11 @@ func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink
 	collectNodes(large, view, known)
 	collectProbes(large, view)
 	collectPairs(large, view, &counts, countNodes(known) <= c.pairNodes)
+	alerting := c.source.Alerting() // first, since a new leader restores its findings before it has that role
 	open := c.source.Findings()
 	collectVerdict(ch, c.source.Judge(context.Background(), view, open).State)
 	collectFindings(ch, open)
+	collectIncidents(ch, alerting, open)
 	collectAcceptedFindings(ch, open)
 	collectAccepted(ch, large, view)
 	collectAcceptedPaths(ch, view)

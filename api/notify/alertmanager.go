@@ -27,6 +27,9 @@ const (
 	maxAlertsPause = lasting - 2*repeatEvery
 )
 
+// MaxResolveDelay bounds Config.ResolveDelay, so that an end is sent before a follower drops it.
+const MaxResolveDelay = handover - 30*time.Second
+
 // alert is one of Alertmanager's API v2.
 type alert struct {
 	Labels      map[string]string `json:"labels"`
@@ -37,13 +40,14 @@ type alert struct {
 
 // alerts is the protocol of Alertmanager: every request has all alerts.
 type alerts struct {
-	url, network string
-	last         time.Time // when the last request was accepted
-	current      []change  // the news in the last request
+	url     string
+	cfg     *Config
+	last    time.Time // when the last request was accepted
+	current []change  // the news in the last request
 }
 
-func newAlerts(alertmanager *url.URL, network string) *alerts {
-	return &alerts{url: alertmanager.JoinPath("api/v2/alerts").String(), network: network}
+func newAlerts(alertmanager *url.URL, cfg *Config) *alerts {
+	return &alerts{url: alertmanager.JoinPath("api/v2/alerts").String(), cfg: cfg}
 }
 
 // alertID identifies an alert, as its labels do.
@@ -77,7 +81,7 @@ func (a *alerts) collect(o *outbox, now time.Time) (all []alert) {
 		}
 	}
 	for _, e := range o.entries {
-		if !e.hasAlert(o.leads, now) {
+		if !e.hasAlert(o.leads, now) || a.delaysEnd(e, now) {
 			continue
 		}
 		if e.isAlertOutdated(e.Finding) || e.isOpen() && e.annotated != wording(e.Finding) {
@@ -95,6 +99,10 @@ func (a *alerts) collect(o *outbox, now time.Time) (all []alert) {
 		}
 	}
 	return all
+}
+
+func (a *alerts) delaysEnd(e *entry, now time.Time) bool {
+	return a.cfg.ResolveDelay > 0 && !e.isOpen() && now.Sub(*e.ClosedAt) < a.cfg.ResolveDelay
 }
 
 // hasAlert reports whether this server sends an alert for the incident now.
@@ -130,17 +138,18 @@ func (a *alerts) of(f *diagnose.Finding, now time.Time) alert {
 	if f.ClosedAt != nil {
 		end = *f.ClosedAt
 	}
-	return alert{labels(f, a.network), annotations(f), f.Since, end}
+	return alert{a.labels(f), a.annotations(f), f.Since, end}
 }
 
-// labels are those of the alert NetCheckerFindingOpen in deploy/monitoring, so that its routes and silences apply,
-// without the cause, which may become known later. Only the severity changes during an incident.
-func labels(f *diagnose.Finding, network string) map[string]string {
+// labels are those of the alert NetCheckerFindingOpen in incidents.rules.yml, so that Alertmanager merges the two.
+// Only the severity changes during an incident.
+func (a *alerts) labels(f *diagnose.Finding) map[string]string {
 	l := f.AlertLabels()
 	all := map[string]string{
 		"alertname": "NetCheckerFindingOpen", "severity": string(l.Severity), "kind": string(l.Kind),
-		"node": l.Node, "peer": l.Peer, "network": l.Network, "finding": f.Key, "network_name": network,
+		"node": l.Node, "peer": l.Peer, "network": l.Network, "finding": f.Key, "network_name": a.cfg.NetworkName,
 	}
+	maps.Copy(all, a.cfg.Labels)
 	maps.DeleteFunc(all, func(_, value string) bool { return value == "" })
 	return all
 }
@@ -148,7 +157,7 @@ func labels(f *diagnose.Finding, network string) map[string]string {
 // maxEvidence is how many facts an alert has: it is read on a phone.
 const maxEvidence = 5
 
-func annotations(f *diagnose.Finding) map[string]string {
+func (a *alerts) annotations(f *diagnose.Finding) map[string]string {
 	var facts []string
 	for _, fact := range f.Evidence[:min(len(f.Evidence), maxEvidence)] {
 		facts = append(facts, fact.String())
@@ -157,6 +166,8 @@ func annotations(f *diagnose.Finding) map[string]string {
 		"summary": notRepaired(f) + f.Summary, "title": notRepaired(f) + f.Title,
 		"detail": f.Detail, "remediation": f.Remediation, "merged_into": f.MergedInto,
 		"cause": string(f.Cause), "check": f.Check, "evidence": strings.Join(facts, "\n"),
+		"description": strings.TrimSpace(f.Detail + " " + f.Remediation),
+		"finding_url": a.cfg.Links.PageOf(f), "runbook_url": a.cfg.Links.HelpOf(f),
 	}
 	maps.DeleteFunc(all, func(_, value string) bool { return value == "" })
 	return all

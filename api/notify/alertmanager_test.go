@@ -29,6 +29,32 @@ func (b *bubble) alertsOf(h *host, when string) (all []alert) {
 	return all
 }
 
+func TestAlertmanager_MatchesTheAlertOfPrometheus(t *testing.T) {
+	inBubble(t, func(b *bubble) {
+		manager := b.host("am", nil)
+		cfg := Config{Alertmanagers: []*url.URL{at(t, "http://am:9093/prefix/")}, ResolveDelay: MaxResolveDelay,
+			Labels: map[string]string{"cluster": "berlin"}}
+		cfg.Links.Page, cfg.Links.Help = at(t, "http://page"), at(t, "http://help/docs/")
+		defer b.start(cfg)()
+		fault := overlay("node3")
+		b.now(fault)
+		got := b.alertsOf(manager, "when it opens")[0]
+		if got.Labels["cluster"] != "berlin" || got.Annotations["finding_url"] != "http://page/#finding="+fault.ID ||
+			got.Annotations["runbook_url"] != "http://help/docs/reference/causes.md#overlay_broken" {
+			t.Errorf("labels %v, annotations %v", got.Labels, got.Annotations)
+		}
+		b.now()
+		time.Sleep(MaxResolveDelay - 10*time.Second)
+		if early := manager.take(); len(early) > 0 {
+			t.Errorf("sent during the delay: %s", early[0].body)
+		}
+		time.Sleep(20 * time.Second)
+		if last := b.alertsOf(manager, "after the delay")[0]; last.EndsAt.After(time.Now()) {
+			t.Errorf("it ends at %v", last.EndsAt)
+		}
+	})
+}
+
 func TestAlertmanagerIsToldAgainWhileAFindingLasts(t *testing.T) {
 	inBubble(t, func(b *bubble) {
 		manager := b.host("am", nil)
@@ -52,7 +78,8 @@ func TestAlertmanagerIsToldAgainWhileAFindingLasts(t *testing.T) {
 		later := b.alertsOf(manager, "when the cause becomes known")[0]
 		want = map[string]string{"summary": "UDP port 8472 is blocked at node3.", "cause": "vxlan_port_blocked",
 			"title": "A port is blocked", "detail": "Nothing arrives.", "remediation": "Open it.",
-			"check": "ip -d link show flannel.1", "evidence": "node3: udp/8472: closed (expected: open)"}
+			"description": "Nothing arrives. Open it.",
+			"check":       "ip -d link show flannel.1", "evidence": "node3: udp/8472: closed (expected: open)"}
 		if !maps.Equal(later.Labels, first.Labels) || !maps.Equal(later.Annotations, want) {
 			t.Errorf("labels %v, annotations %v, want %v", later.Labels, later.Annotations, want)
 		}

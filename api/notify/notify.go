@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/common/config"
 	"go.opentelemetry.io/otel/sdk/resource"
 
+	"netchecker/api"
 	"netchecker/internal/parse/yamlfile"
 	"netchecker/mesh/diagnose"
 )
@@ -20,6 +21,12 @@ type Config struct {
 	Alertmanagers []*url.URL
 	// HTTPConfig is a file with an http_config of Prometheus: credentials and TLS for the Alertmanagers. "" for none.
 	HTTPConfig string
+	// Labels and Links are added to each alert.
+	Labels map[string]string
+	Links  api.AlertLinks
+	// ResolveDelay holds back the end of an alert. A Prometheus that sends the same alert learns of the end later, and
+	// would otherwise fire it again.
+	ResolveDelay time.Duration
 	// Webhook is the URL that events are posted to; nil for none.
 	Webhook *url.URL
 	// Collector is the URL of an OpenTelemetry collector that receives findings as log records, without /v1/logs; nil
@@ -65,7 +72,7 @@ func New(c Config) ([]*Receiver, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, newReceiver(&c, u.Redacted(), client, newAlerts(u, c.NetworkName)))
+		all = append(all, newReceiver(&c, u.Redacted(), client, newAlerts(u, &c)))
 	}
 	if c.Webhook != nil {
 		client, err := c.client("", "", maxPause)

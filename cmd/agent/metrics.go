@@ -27,16 +27,22 @@ func (a *Agent) snapshot() series.AgentSnapshot {
 	s.Direct, s.Relayed, s.Undelivered = c.Direct, c.Relayed, c.Failed
 	s.RelayDone, s.RelayRefused = r.Done, r.Refused
 	s.Throttle = a.throttleSeries()
-	if uint(len(p.Targets)) <= a.cfg.PathMetricsTargets {
-		s.Paths = a.pathSeries(p)
-	}
+	s.SkipsPathSeries = uint(len(p.Targets)) > a.cfg.PathMetricsTargets
+	s.Paths = a.pathSeries(p, s.SkipsPathSeries)
 	s.Excuse(p.IsExcused)
 	return s
 }
 
-func (a *Agent) pathSeries(p *core.Plan) (paths []series.AgentPath) {
-	qualities := a.engine.Qualities()
+// pathSeries returns all paths, or only the bad ones and without their quality.
+func (a *Agent) pathSeries(p *core.Plan, onlyBad bool) (paths []series.AgentPath) {
+	var qualities map[probe.Target]probe.Quality
+	if !onlyBad {
+		qualities = a.engine.Qualities()
+	}
 	for _, status := range a.engine.Snapshot(nil) {
+		if onlyBad && !badPath(&status.Probes) {
+			continue
+		}
 		if i := p.ColumnOf(status.Target); i >= 0 {
 			d := p.Table.Dest(i)
 			paths = append(paths, series.AgentPath{Destination: d.Key, Family: d.Family, Probes: status.Probes,

@@ -20,6 +20,7 @@ func registerNotify(fs *flag.FlagSet, c *server.Config, f *flags) {
 		"`URLs` of all members of an Alertmanager cluster, separated by commas; each receives the findings")
 	fs.StringVar(&c.Notify.HTTPConfig, "alertmanager-http-config", "",
 		"`file` with credentials and TLS for the Alertmanagers, in the form of an http_config of Prometheus")
+	registerAlerts(fs, c, f)
 	fs.StringVar(&f.webhook, "webhook-url", "", "`URL` that receives an event when a finding opens, changes or closes")
 	fs.StringVar(&f.webhookSecretFile, "webhook-secret-file", "",
 		"`file` with the secret that signs the events of -webhook-url, read again for each")
@@ -33,6 +34,9 @@ func registerNotify(fs *flag.FlagSet, c *server.Config, f *flags) {
 func (f *flags) notify(c *server.Config) error {
 	n := &c.Notify
 	if err := f.alertmanagerURLs(c); err != nil {
+		return err
+	}
+	if err := f.alerts(c); err != nil {
 		return err
 	}
 	if (f.webhook == "") != (f.webhookSecretFile == "") {

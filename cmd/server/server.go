@@ -380,6 +380,8 @@ func (s *Server) face(kept api.Store) (*api.Server, error) {
 		ReportTTL:       s.cfg.ReportTTL,
 		Version:         s.cfg.Version,
 		NetworkName:     s.cfg.NetworkName,
+		AlertLinks:      s.cfg.Notify.Links,
+		Leads:           s.cfg.Notify.Leads,
 		Log:             s.log,
 	}
 	if s.history != nil {

@@ -28,11 +28,12 @@ type AgentSnapshot struct {
 	Probes probe.Stats
 	// Requests counts what came to the probe port since the agent started.
 	Requests RequestStats
-	// Paths may be left empty in a mesh where nobody wants a series for each.
 	Paths    []AgentPath
-	Services []probe.Service
-	Gossip   GossipStats
-	Traffic  TrafficStats
+	// SkipsPathSeries is set in a mesh that is too large for series of each path.
+	SkipsPathSeries bool
+	Services        []probe.Service
+	Gossip          GossipStats
+	Traffic         TrafficStats
 	// Deliveries of rows and reports: direct to the server, through a peer, and not at all.
 	Direct, Relayed, Undelivered uint64
 	// Relay counts what peers asked this agent to relay: done, and refused or not delivered.
@@ -48,6 +49,22 @@ func (s *AgentSnapshot) Excuse(isExcused func(mesh.Key) bool) {
 		s.Paths, s.Services = nil, nil
 	}
 	s.Paths = slices.DeleteFunc(s.Paths, func(p AgentPath) bool { return isExcused(p.Destination) })
+}
+
+// unreachableNodes counts the nodes to which a path fails that is not accepted.
+func (s *AgentSnapshot) unreachableNodes() int {
+	nodes := map[string]bool{}
+	for i := range s.Paths {
+		p := &s.Paths[i]
+		state := p.Probes[probe.UDP].State
+		if state == probe.Unknown { // the mesh may probe by TCP alone
+			state = p.Probes[probe.TCP].State
+		}
+		if state == probe.Failing && !p.IsAccepted {
+			nodes[p.Destination.Node] = true
+		}
+	}
+	return len(nodes)
 }
 
 // Throttle is the sysctl that slows an agent down and the probes a second that it allows; the zero value for none.
@@ -103,6 +120,9 @@ func (a *Agent) ObserveRTT(path mesh.PathKind, kind probe.Kind, rtt time.Duratio
 var (
 	agentInfo = prometheus.NewDesc("netchecker_agent_info",
 		"Always 1; the labels say whose series these are.", []string{"node", "network"}, nil)
+	agentUnreachable = prometheus.NewDesc("netchecker_agent_unreachable_nodes",
+		"Number of nodes to which a path of this agent fails, without accepted paths and expected absences. "+
+			"Absent while the agent does not trust its measurements.", []string{"node", "network"}, nil)
 	agentDoubt = prometheus.NewDesc("netchecker_agent_doubt",
 		"1 for each reason why the agent does not trust its own measurements.", []string{"reason"}, nil)
 	agentSent = prometheus.NewDesc("netchecker_agent_probes_sent_total",
@@ -195,6 +215,12 @@ func (a *Agent) Collect(ch chan<- prometheus.Metric) {
 	Gauge(ch, agentLag, s.Probes.MaxLag.Seconds())
 	for _, d := range [...]probe.Doubt{probe.DoubtLoopback, probe.DoubtLag, probe.DoubtDrops} {
 		Gauge(ch, agentDoubt, Truth(s.Doubt&d != 0), d.String())
+	}
+	if s.Doubt == 0 {
+		Gauge(ch, agentUnreachable, float64(s.unreachableNodes()), s.Self.Node, s.Self.Network.String())
+	}
+	if s.SkipsPathSeries {
+		s.Paths = nil
 	}
 	for i := range s.Paths {
 		p := &s.Paths[i]

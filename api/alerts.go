@@ -1,0 +1,72 @@
+package api
+
+import (
+	"cmp"
+	"net/url"
+	"strings"
+	"time"
+
+	"netchecker/mesh/diagnose"
+)
+
+// AlertLinks has the URLs below which alerts link. Each may be nil.
+type AlertLinks struct {
+	// Page is where people open the server's page, and Help where they read the directory docs.
+	Page, Help *url.URL
+}
+
+// PageOf returns the link that opens a finding on the page, or "".
+func (l AlertLinks) PageOf(f *diagnose.Finding) string {
+	return link(l.Page, "/#finding="+url.QueryEscape(f.ID))
+}
+
+// HelpOf returns the link to the description of a finding's cause or, without one, of its kind; or "".
+func (l AlertLinks) HelpOf(f *diagnose.Finding) string {
+	return link(l.Help, "/reference/causes.md#"+url.PathEscape(cmp.Or(string(f.Cause), string(f.Kind))))
+}
+
+func link(base *url.URL, rest string) string {
+	if base == nil {
+		return ""
+	}
+	return strings.TrimRight(base.String(), "/") + rest
+}
+
+// AlertRole says how far alert rules can rely on a server's findings.
+type AlertRole string
+
+// The roles, the most reliable first.
+const (
+	// RoleLeader is that of the elected server, and of one that takes part in no election.
+	RoleLeader AlertRole = "leader"
+	// RoleFollower is that of a server whose findings may still take the leader's labels.
+	RoleFollower AlertRole = "follower"
+	// RoleStarting is that of a server which may not have found every fault again.
+	RoleStarting AlertRole = "starting"
+)
+
+// startingFor is how long a server without a checkpoint needs to find an outage again.
+const startingFor = 45 * time.Second
+
+// Alerting is what alert rules need to know of a server besides its findings.
+type Alerting struct {
+	// Role is "" while the diagnosis is off or out of date.
+	Role  AlertRole
+	Now   time.Time
+	Links AlertLinks
+}
+
+// Alerting returns the present state.
+func (s *Server) Alerting() Alerting {
+	a := Alerting{Now: s.now(), Links: s.cfg.AlertLinks}
+	switch {
+	case s.cfg.IsDiagnosisOff || s.diagnosisErr() != nil:
+	case a.Now.Sub(s.started) < startingFor:
+		a.Role = RoleStarting
+	case s.cfg.Leads == nil || s.cfg.Leads():
+		a.Role = RoleLeader
+	default:
+		a.Role = RoleFollower
+	}
+	return a
+}
