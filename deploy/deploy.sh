@@ -55,6 +55,10 @@
 # env: TOLERATED_LOSS - packet loss in each direction that is no fault, up to 5%, as in 0.1%,ZONE=2%; empty is 0.05%
 # env: TRAFFIC_BUDGET - bytes per second for each agent's probes and service checks; empty is the default, 22000
 # env: SERVER_ARGS, AGENT_ARGS - further flags of the programs, separated by spaces
+# env: EXTERNAL_URL - where people open the page; alerts link to their finding there
+# env: HELP_URL - where people read netchecker's directory docs; alerts link to their help there
+# env: ALERT_LABELS - labels for every alert, NAME=VALUE, separated by commas
+# env: MON_RULES - incidents for one alert per finding (recommended), or classic   [classic]
 # env: MON_NS - the namespace of the Prometheus operator's objects                 [monitoring]
 # env: MON_LABELS - labels that it selects them by, NAME=VALUE, separated by commas
 # env: MON_ACCOUNT - the service account of Prometheus in MON_NS                   [prometheus-k8s]
@@ -123,6 +127,10 @@ SERVER_ARGS=${SERVER_ARGS:-}
 AGENT_ARGS=${AGENT_ARGS:-}
 TOLERATED_LOSS=${TOLERATED_LOSS:-}
 TRAFFIC_BUDGET=${TRAFFIC_BUDGET:-}
+EXTERNAL_URL=${EXTERNAL_URL:-}
+HELP_URL=${HELP_URL:-}
+ALERT_LABELS=${ALERT_LABELS:-}
+MON_RULES=${MON_RULES:-classic}
 MON_NS=${MON_NS:-monitoring}
 MON_LABELS=${MON_LABELS:-}
 MON_ACCOUNT=${MON_ACCOUNT:-prometheus-k8s}
@@ -148,11 +156,11 @@ number() {
 normalize() {
     local name
     for name in READ_PODS_IN IGNORE_GAPS PURGE PLATFORM HOST_AGENTS USE_ETCD_ENDPOINT AUTH EVIDENCE NODE_CONDITIONS \
-        ALLOW_OLD_AGENTS WEB_CONFIG_TLS MON_WATCHDOG PROBE_PROTOCOL DISABLE_CHECKS; do
+        ALLOW_OLD_AGENTS WEB_CONFIG_TLS MON_RULES MON_WATCHDOG PROBE_PROTOCOL DISABLE_CHECKS; do
         printf -v $name '%s' "$(tr '[:upper:]' '[:lower:]' <<<"${!name}")"
     done
     local items item list
-    for name in PULL_SECRETS ETCD_ENDPOINT READ_PODS_IN IGNORE_GAPS DISABLE_CHECKS ALERTMANAGER_URLS MON_LABELS; do
+    for name in PULL_SECRETS ETCD_ENDPOINT READ_PODS_IN IGNORE_GAPS DISABLE_CHECKS ALERTMANAGER_URLS MON_LABELS ALERT_LABELS; do
         list=
         read -ra items <<<"${!name//[,;[:space:]]/ }"
         for item in ${items[@]+"${items[@]}"}; do
@@ -207,6 +215,11 @@ check() {
     matches DATA_VOLUME '|pvc:[a-z0-9]([-.a-z0-9]*[a-z0-9])?|hostpath:/[-._/A-Za-z0-9]+' "pvc:NAME or hostpath:/FOLDER"
     matches SERVER_NODE '|[a-z0-9]([-.a-z0-9]*[a-z0-9])?' "the name of a node"
     matches ALERTMANAGER_URLS "|$url(,$url)*" "URLs such as http://alertmanager.monitoring:9093, separated by commas"
+    matches EXTERNAL_URL "|$url" "a URL such as https://netchecker.example.org"
+    matches HELP_URL "|$url" "a URL such as https://git.example.org/netchecker/blob/main/docs"
+    matches MON_RULES 'incidents|classic' "incidents or classic"
+    local pair='[A-Za-z][A-Za-z0-9_]*=[-._:/@A-Za-z0-9]+'
+    matches ALERT_LABELS "|$pair(,$pair)*" "NAME=VALUE, separated by commas, such as cluster=berlin"
     matches WEBHOOK_URL "|$url([?][A-Za-z0-9._~:/%=&+-]*)?" "a URL such as https://example.org/netchecker"
     matches OTLP_ENDPOINT "|$url" "a URL such as http://otel-collector.monitoring:4318"
     for name in ETCD_SECRET WEB_CONFIG_SECRET MON_CA_SECRET MON_AUTH_SECRET ALERTMANAGER_SECRET WEBHOOK_SECRET OTLP_SECRET; do
@@ -422,7 +435,11 @@ web_values() {
 # shellcheck disable=SC2034 # they are used by their names, in fill
 notify_values() {
     NOTIFY_ARGS=''
+    [[ -z $EXTERNAL_URL ]] || add NOTIFY_ARGS "- '-external-url=$EXTERNAL_URL'"
+    [[ -z $HELP_URL ]] || add NOTIFY_ARGS "- '-help-url=$HELP_URL'"
     [[ -z $ALERTMANAGER_URLS ]] || add NOTIFY_ARGS "- '-alertmanager-urls=$ALERTMANAGER_URLS'"
+    [[ -z $ALERTMANAGER_URLS || $MON_RULES != incidents ]] || add NOTIFY_ARGS '- -alert-resolve-delay=90s'
+    [[ -z $ALERTMANAGER_URLS || -z $ALERT_LABELS ]] || add NOTIFY_ARGS "- '-alert-labels=$ALERT_LABELS'"
     if [[ -n $ALERTMANAGER_SECRET ]]; then
         add NOTIFY_ARGS '- -alertmanager-http-config=/etc/netchecker/alertmanager/http.yml'
         add SERVER_MOUNTS '- {name: alertmanager, mountPath: /etc/netchecker/alertmanager, readOnly: true}'
@@ -440,6 +457,28 @@ notify_values() {
         add SERVER_MOUNTS '- {name: otlp, mountPath: /etc/netchecker/otlp, readOnly: true}'
         add SERVER_VOLUMES "- {name: otlp, secret: {secretName: $OTLP_SECRET, defaultMode: 0440}}"
     fi
+}
+
+# monitoring_values chooses the alert rules and adapts the monitors. It needs the platform.
+# shellcheck disable=SC2034 # they are used by their names, in fill
+monitoring_values() {
+    RULES_FILE=$HERE/monitoring/prometheusrule.yaml RULE_LABELS='' RULE_HELP=''
+    [[ $MON_RULES != incidents ]] || RULES_FILE=$HERE/kustomize/monitoring/prometheusrule.yaml
+    [[ -z $HELP_URL ]] || RULE_HELP="runbook_url: '${HELP_URL%/}/alerting.md#alerts'"
+    local labels label taken=' alertname severity finding kind node peer network network_name '
+    taken+='cause title detail remediation finding_url runbook_url '
+    IFS=, read -ra labels <<<"$ALERT_LABELS"
+    for label in ${labels[@]+"${labels[@]}"}; do
+        [[ $taken != *" ${label%%=*} "* ]] || fail "ALERT_LABELS=$ALERT_LABELS: the alerts already have the label ${label%%=*}"
+        taken+="${label%%=*} "
+        add RULE_LABELS "\"${label%%=*}\": \"${label#*=}\""
+    done
+    [[ $PLATFORM == openshift ]] || return 0
+    # Its Prometheus ignores the namespaceSelector and honorLabels of a monitor.
+    [[ $MON_RULES != incidents || $MON_NS != monitoring ]] || MON_NS=$NS
+    add MONITOR_WEB 'metricRelabelings:'
+    add MONITOR_WEB '  - {action: replace, sourceLabels: [exported_service], regex: (.+), targetLabel: service}'
+    add MONITOR_WEB '  - {action: labeldrop, regex: exported_service}'
 }
 
 # fill TEXT: sets REPLY to the text with each ${NAME} replaced by the variable's value.
@@ -527,7 +566,7 @@ write() {
     else
         rm -f "$KUBE_DIR/netchecker-canary.yml"
     fi
-    render "$HERE"/monitoring/{access,servicemonitor,podmonitor,prometheusrule,dashboards}.yaml >"$KUBE_DIR/mon.yml"
+    render "$HERE"/monitoring/{access,servicemonitor,podmonitor}.yaml "$RULES_FILE" "$HERE/monitoring/dashboards.yaml" >"$KUBE_DIR/mon.yml"
     [[ $MON_WATCHDOG != true ]] || { echo --- && render "$HERE/monitoring/watchdog.yaml"; } >>"$KUBE_DIR/mon.yml"
     [[ -n $KUBE_USER ]] || return 0
     for name in "${FILES[@]}"; do files+=("netchecker-$name.yml"); done
@@ -567,7 +606,7 @@ look_for_operator() {
         [[ -n $found ]] || return 0
     done
     found=$(kubectl get namespace "$MON_NS" --ignore-not-found -o name)
-    [[ -z $found ]] || OPERATOR=true
+    [[ -z $found && $MON_NS != "$NS" ]] || OPERATOR=true # the script creates NS
 }
 
 # remove_watchdog deletes the rule of an earlier run with MON_WATCHDOG, unless this run has it too.
@@ -782,6 +821,7 @@ main() {
     # check there are nodes in the cluster
     kubectl get nodes || fail "kubectl get nodes: failed, so nothing was changed"
     platform_values
+    monitoring_values
     look_at_namespace
     look_for_operator
     look_for_old_binding

@@ -19,6 +19,8 @@ spec:
           expr: sum(netchecker_paths) > 0
           labels:
             severity: none
+            # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "netchecker is watched"
+            # deploy.sh: ${RULE_HELP}
             description: "Always firing while a server is scraped and knows of paths"

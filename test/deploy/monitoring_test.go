@@ -79,8 +79,8 @@ func TestWatchdog_IsRemovedUnlessRequested(t *testing.T) {
 // oldestPromQL lists functions and keywords that Prometheus 2.40 accepts. An unknown function in a rule keeps
 // Prometheus from starting, so check a new one against that version before adding it.
 var oldestPromQL = strings.Fields(`absent and avg avg_over_time bottomk by changes count delta end group
-	group_left histogram_count histogram_quantile histogram_sum ignoring increase label_replace max max_over_time
-	min min_over_time on or quantile rate scalar sort_desc sum topk unless vector without`)
+	group_left histogram_count histogram_quantile histogram_sum ignoring increase label_replace last_over_time max
+	max_over_time min min_over_time on or quantile rate scalar sort_desc sum topk unless vector without`)
 
 func checkOldestPromQL(t *testing.T, name, expr string) {
 	t.Helper()
@@ -93,10 +93,12 @@ func checkOldestPromQL(t *testing.T, name, expr string) {
 
 func TestRules_LoadInOldestPrometheus(t *testing.T) {
 	t.Parallel()
-	all := kustomized(t, root+"/monitoring")
-	for _, group := range all["PrometheusRule monitoring/netchecker"].(*monitoringv1.PrometheusRule).Spec.Groups {
-		for _, rule := range group.Rules {
-			checkOldestPromQL(t, rule.Alert+rule.Record, rule.Expr.String())
+	for _, folder := range []string{"/monitoring", "/kustomize/monitoring"} {
+		all := kustomized(t, root+folder)
+		for _, group := range all["PrometheusRule monitoring/netchecker"].(*monitoringv1.PrometheusRule).Spec.Groups {
+			for _, rule := range group.Rules {
+				checkOldestPromQL(t, rule.Alert+rule.Record, rule.Expr.String())
+			}
 		}
 	}
 }

@@ -25,7 +25,7 @@ func promtool(t *testing.T, folder string, args ...string) {
 
 func TestPrometheusTakesTheFiles(t *testing.T) {
 	promtool(t, root+"/monitoring", "check", "rules", "--lint-fatal", "netchecker.rules.yml", "budget.rules.yml",
-		"watchdog.rules.yml")
+		"watchdog.rules.yml", "incidents.rules.yml")
 	promtool(t, root+"/monitoring", "check", "config", "--lint-fatal", "prometheus.yml")
 }
 
@@ -160,7 +160,7 @@ func unknownMetrics(t *testing.T, text string) (names int, unknown []string) {
 
 // TestMetricsOfTheRulesExist: a rule over a metric that nobody exports never fires.
 func TestMetricsOfTheRulesExist(t *testing.T) {
-	names, unknown := unknownMetrics(t, read(rulesFile))
+	names, unknown := unknownMetrics(t, read(rulesFile)+read(incidentsFile))
 	if names < 10 || len(unknown) > 0 {
 		t.Errorf("%d metrics; nobody exports %q", names, unknown)
 	}

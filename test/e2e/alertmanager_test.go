@@ -194,8 +194,8 @@ func (m *alertmanager) await(what string, is func() bool) {
 
 // known is an alert as Alertmanager lists it.
 type known struct {
-	Labels map[string]string
-	Status struct{ State string }
+	Labels, Annotations map[string]string
+	Status              struct{ State string }
 }
 
 func (m *alertmanager) alerts() (all []known) {

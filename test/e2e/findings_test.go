@@ -105,6 +105,7 @@ type finding struct {
 	Severity string  `json:"severity"`
 	Cause    string  `json:"cause"`
 	Summary  string  `json:"summary"`
+	Title    string  `json:"title"`
 	ClosedAt *string `json:"closed_at"`
 	Location struct {
 		Scope       string     `json:"scope"`

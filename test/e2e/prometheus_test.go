@@ -68,13 +68,7 @@ func scrape(
 ) *prometheus {
 	t.Helper()
 	dir := openFolder(t)
-	agents := []string{}
-	for i := 1; i <= c.Lab.Nodes(); i++ {
-		for network := range mesh.Network(mesh.Networks) {
-			agents = append(agents, net.JoinHostPort(c.Agent(i, network).Endpoint.Addr.String(), agentPort))
-		}
-	}
-	targets := map[string]string{serverPort: server, agentPort: strings.Join(agents, ", ")}
+	targets := map[string]string{serverPort: server, agentPort: agentTargets(c)}
 	for _, file := range []string{"prometheus.yml", "netchecker.rules.yml"} {
 		text, err := os.ReadFile(filepath.Join("..", "..", "deploy", "monitoring", file))
 		if err != nil {
@@ -102,6 +96,16 @@ func scrape(
 		t.Fatalf("prometheus.yml scrapes nothing at %v: does this test read it right?", targets)
 	}
 	return startPrometheus(t, c, port, dir, args...)
+}
+
+func agentTargets(c *cluster.Cluster) string {
+	agents := []string{}
+	for i := 1; i <= c.Lab.Nodes(); i++ {
+		for network := range mesh.Network(mesh.Networks) {
+			agents = append(agents, net.JoinHostPort(c.Agent(i, network).Endpoint.Addr.String(), agentPort))
+		}
+	}
+	return strings.Join(agents, ", ")
 }
 
 // centralStore starts a Prometheus that only takes what others write to it.

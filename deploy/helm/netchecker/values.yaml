@@ -38,6 +38,10 @@ server:
   port: 8081
   # The NodePort of the server. [NODE_PORT]
   nodePort: 31081
+  # The URL at which people open the page. Alerts link to their finding there. [EXTERNAL_URL]
+  externalURL: ""
+  # The URL at which people read netchecker's directory docs. Alerts link to their help there. [HELP_URL]
+  helpURL: ""
   # The node that the server must run on; empty for any. [SERVER_NODE]
   node: ""
   # Labels of the nodes that the server may run on, besides kubernetes.io/os: linux.
@@ -195,10 +199,17 @@ networkPolicy:
   create: true
 
 monitoring:
-  # Create the ServiceMonitor, PodMonitor, PrometheusRule and the Role that Prometheus needs; they need
-  # the Prometheus operator.
+  # Create the monitors, the Role that Prometheus needs and the rules with one alert for each finding; they need
+  # the Prometheus operator. [MON_RULES=incidents]
+  enabled: false
+  # The same with the classic rules, which alert for each pair and service. monitoring.enabled replaces them.
   create: false
-  # The namespace of the Prometheus operator's objects. [MON_NS]
+  # Labels for every alert, of Prometheus and of the server, such as cluster or namespace. [ALERT_LABELS]
+  alertLabels: {}
+  # Settings of single rules by the name of the alert: labels, a delay as "for", and "enabled: false".
+  rules: {}
+  # The namespace of the Prometheus operator's objects. With monitoring.enabled on OpenShift, the default stands
+  # for the release's namespace. [MON_NS]
   namespace: monitoring
   # Labels by which the Prometheus operator selects monitors and rules. [MON_LABELS]
   labels: {}

@@ -50,6 +50,8 @@ func outputs() []output {
 		{"monitoring/podmonitor.yaml", "monitoring.yaml", "kind: PodMonitor", monitoring},
 		{"monitoring/servicemonitor.yaml", "monitoring.yaml", "kind: ServiceMonitor", monitoring},
 		{"monitoring/prometheusrule.yaml", "monitoring.yaml", "  name: netchecker", monitoring},
+		{"kustomize/monitoring/prometheusrule.yaml", "monitoring.yaml", "  name: netchecker",
+			chart.Values{"monitoring": chart.Values{"enabled": true}}},
 		{"monitoring/watchdog.yaml", "monitoring.yaml", "  name: netchecker-watchdog", monitoring},
 	}
 }
@@ -82,6 +84,7 @@ func generate() (map[string]string, error) {
 	}
 	for path, source := range map[string]string{
 		"base/crd.yaml":                   "crd.yaml",
+		"monitoring/incidents.rules.yml":  "incidents.rules.yml",
 		"monitoring/netchecker.rules.yml": "netchecker.rules.yml",
 		"monitoring/watchdog.rules.yml":   "watchdog.rules.yml",
 	} {
@@ -91,6 +94,7 @@ func generate() (map[string]string, error) {
 		}
 		files[path] = fmt.Sprintf(header, "helm/netchecker/files/"+source) + string(text)
 	}
+	files["monitoring/incidents.rules.yml"] += dashboardRules.FindString(files["monitoring/netchecker.rules.yml"])
 	files["helm/netchecker/files/finding-names.yaml"] = fmt.Sprintf(header, "package causes") +
 		yamlList("kind", causes.Kinds()) + yamlList("cause", causes.Causes())
 	return files, nil
@@ -108,6 +112,8 @@ var (
 	// releaseLabel matches the labels that describe a Helm release.
 	releaseLabel = regexp.MustCompile(`(?m)^ +(helm\.sh/chart|app\.kubernetes\.io/(instance|managed-by|version)): .*\n`)
 	blankLine    = regexp.MustCompile(`(?m)^ *\n`)
+	// dashboardRules matches the last group of the classic rules, which those by incident need too.
+	dashboardRules = regexp.MustCompile(`(?s)\n  - name: netchecker-dashboards.*`)
 	// quotedImage loses its quotes, so that a release and a user's sed find the image as it is.
 	quotedImage = regexp.MustCompile(`image: "(.*)"`)
 )

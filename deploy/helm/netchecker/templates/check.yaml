@@ -22,6 +22,9 @@
 {{- if and .Values.monitoring.authSecret (not $web.secretName) }}
 {{- fail "monitoring.authSecret: want server.webConfig.secretName too, without which there are no passwords" }}
 {{- end }}
+{{- if regexMatch "(^|,)severity=" (include "netchecker.alertLabels" .) }}
+{{- fail "monitoring: the alert of a finding has that finding's severity; want severity only in the labels of another rule" }}
+{{- end }}
 {{- if and .Values.notifications.alertmanager.secretName (not .Values.notifications.alertmanager.urls) }}
 {{- fail "notifications.alertmanager.secretName: want notifications.alertmanager.urls too" }}
 {{- end }}

@@ -5,7 +5,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: netchecker-dashboard-{{ trimSuffix ".json" (base $path) }}
-  namespace: {{ $.Values.monitoring.dashboards.namespace | default $.Values.monitoring.namespace }}
+  namespace: {{ $.Values.monitoring.dashboards.namespace | default (include "netchecker.monitoringNamespace" $) }}
   labels:
     {{- $selected := $.Values.monitoring.dashboards.labels | default (dict "grafana_dashboard" "1") }}
     {{- include "netchecker.objectLabels" (list $ $selected) | nindent 4 }}

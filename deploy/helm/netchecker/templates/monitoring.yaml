@@ -1,4 +1,13 @@
-{{- if .Values.monitoring.create }}
+{{- if or (get .Values.monitoring "enabled") .Values.monitoring.create }}
+{{- $namespace := include "netchecker.monitoringNamespace" . }}
+{{- $rules := include (empty (get .Values.monitoring "enabled") | ternary "netchecker.classicRules" "netchecker.incidentRules") . }}
+{{- $alerts := list "NetCheckerWatchdog" }}
+{{- range regexFindAll "alert: NetChecker[A-Za-z]+" $rules -1 }}{{ $alerts = append $alerts (trimPrefix "alert: " .) }}{{ end }}
+{{- range $name, $_ := get .Values.monitoring "rules" | default dict }}
+{{- if not (has $name $alerts) }}
+{{- fail (printf "monitoring.rules.%s: want one of %s" $name (join ", " $alerts)) }}
+{{- end }}
+{{- end }}
 # Prometheus may look for what it scrapes in this namespace. kube-prometheus grants its own only
 # default, kube-system and monitoring.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -30,13 +39,13 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: {{ .Values.monitoring.serviceAccount }}
-    namespace: {{ .Values.monitoring.namespace }}
+    namespace: {{ $namespace }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: netchecker-server{{ include "netchecker.suffix" $ }}
-  namespace: {{ .Values.monitoring.namespace }}
+  namespace: {{ $namespace }}
   labels:
     {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels (dict "app" "netchecker-server")) | nindent 4 }}
 spec:
@@ -44,6 +53,11 @@ spec:
     - interval: 15s
       port: http-metrics
       honorLabels: true # or the operator's target label "service" replaces that of netchecker_service_up
+      {{- if eq (include "netchecker.platform" .) "openshift" }}
+      metricRelabelings: # its Prometheus overrides honorLabels
+        - {action: replace, sourceLabels: [exported_service], regex: (.+), targetLabel: service}
+        - {action: labeldrop, regex: exported_service}
+      {{- end }}
       {{- if .Values.server.webConfig.tls }}
       scheme: https
       tlsConfig:
@@ -66,7 +80,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: netchecker-agent{{ include "netchecker.suffix" $ }}
-  namespace: {{ .Values.monitoring.namespace }}
+  namespace: {{ $namespace }}
   labels:
     {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels) | nindent 4 }}
 spec:
@@ -85,34 +99,21 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: netchecker{{ include "netchecker.suffix" $ }}
-  namespace: {{ .Values.monitoring.namespace }}
+  namespace: {{ $namespace }}
   labels:
     {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels) | nindent 4 }}
 spec:
-  {{- with $name := include "netchecker.network" . }}
-  {{- /* The rules about paths select this network's series, and give their results its label. */}}
-  {{- $rules := $.Files.Get "files/netchecker.rules.yml" | replace "network_name=\"\"" (printf "network_name=%q" $name) }}
-  {{- $rules = replace "NODE:31081" (printf "netchecker-service.%s:%v" $.Release.Namespace $.Values.server.port) $rules }}
-  {{- $rules = replace "-n netchecker " (printf "-n %s " $.Release.Namespace) $rules }}
-  {{- $group := index (fromYaml $rules).groups 1 }}
-  {{- range $group.rules }}
-  {{- $_ := set . "labels" (set (get . "labels" | default dict) "network_name" $name) }}
-  {{- with get . "annotations" }}{{ $_ := set . "summary" (printf "Network %s: %s" $name .summary) }}{{ end }}
-  {{- end }}
-  {{- toYaml (dict "groups" (list $group)) | nindent 2 }}
-  {{- else }}
-  {{- .Files.Get "files/netchecker.rules.yml" | nindent 2 }}
-  {{- end }}
+  {{- include "netchecker.tunedRules" (list . $rules) | nindent 2 }}
 {{- if and .Values.monitoring.watchdog (not (include "netchecker.network" .)) }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: netchecker-watchdog
-  namespace: {{ .Values.monitoring.namespace }}
+  namespace: {{ $namespace }}
   labels:
     {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels) | nindent 4 }}
 spec:
-  {{- .Files.Get "files/watchdog.rules.yml" | nindent 2 }}
+  {{- include "netchecker.tunedRules" (list . (.Files.Get "files/watchdog.rules.yml")) | nindent 2 }}
 {{- end }}
 {{- end }}

@@ -143,9 +143,21 @@ spec:
             {{- with .Values.server.dnsSelector }}
             - {{ printf "-dns-selector=%s" . | quote }}
             {{- end }}
+            {{- with get .Values.server "externalURL" }}
+            - {{ printf "-external-url=%s" . | quote }}
+            {{- end }}
+            {{- with get .Values.server "helpURL" }}
+            - {{ printf "-help-url=%s" . | quote }}
+            {{- end }}
             {{- with .Values.notifications.alertmanager }}
             {{- with .urls }}
             - {{ join "," . | printf "-alertmanager-urls=%s" | quote }}
+            {{- if get $.Values.monitoring "enabled" }}
+            - -alert-resolve-delay=90s
+            {{- end }}
+            {{- with include "netchecker.alertLabels" $ }}
+            - {{ printf "-alert-labels=%s" . | quote }}
+            {{- end }}
             {{- end }}
             {{- if .secretName }}
             - -alertmanager-http-config=/etc/netchecker/alertmanager/http.yml

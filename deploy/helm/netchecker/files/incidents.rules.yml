@@ -1,0 +1,197 @@
+# One alert for each finding, and a few for when there can be no findings. Load it in place of netchecker.rules.yml.
+# A mesh is identified by the labels cluster and network_name, of which both may be absent. The chart narrows the
+# selectors of network_name to the network of its release.
+groups:
+  - name: netchecker-incidents
+    interval: 15s
+    rules:
+      # The one server whose findings count, with the time of its last scrape. In order of preference:
+      # the oldest leader; the last leader, while another takes over; any server of the last hour; one that is starting.
+      - record: netchecker:alerting_server
+        expr: |
+          max by (cluster, network_name, instance) (
+              netchecker_diagnosis_timestamp_seconds{network_name=~".*", role="leader"}
+              and bottomk by (cluster, network_name) (1,
+                  0 * netchecker_diagnosis_timestamp_seconds{network_name=~".*", role="leader"}
+                + on (cluster, job, instance) group_left ()
+                  max by (cluster, job, instance) (process_start_time_seconds))
+            or on (cluster, network_name)
+              topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name=~".*", role="leader"}[2m]))
+            or on (cluster, network_name)
+              topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name=~".*", role!="starting"}[1h]))
+            or on (cluster, network_name)
+              topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name=~".*"}[1h])))
+
+      # The findings of that scrape, each with its latest text. A repair ends one at once; a server's absence does not.
+      - record: netchecker:incident
+        expr: |
+          group by (cluster, network_name, finding, severity, kind, node, peer, network, cause, title, detail, remediation, finding_url, runbook_url) (
+              topk by (cluster, network_name, finding) (1,
+                  last_over_time(netchecker_incident_timestamp_seconds{network_name=~".*"}[1h])
+                >= on (cluster, network_name, instance) group_left ()
+                  netchecker:alerting_server{network_name=~".*"}))
+
+      # An empty value removes a label, so that a new text changes only the annotations. The remaining labels are those
+      # that the server sends to Alertmanager itself.
+      - alert: NetCheckerFindingOpen
+        expr: netchecker:incident{network_name=~".*"}
+        labels:
+          severity: "{{ $labels.severity }}"
+          cause: ""
+          title: ""
+          detail: ""
+          remediation: ""
+          finding_url: ""
+          runbook_url: ""
+        annotations:
+          summary: "{{ $labels.title }}"
+          description: "{{ $labels.detail }} {{ $labels.remediation }}"
+          title: "{{ $labels.title }}"
+          detail: "{{ $labels.detail }}"
+          remediation: "{{ $labels.remediation }}"
+          cause: "{{ $labels.cause }}"
+          finding_url: "{{ $labels.finding_url }}"
+          runbook_url: "{{ $labels.runbook_url }}"
+
+      # The findings that can explain the alerts below. A mild one hides nothing.
+      - record: netchecker:outage
+        expr: |
+          group by (cluster, network_name, severity) (
+              netchecker:incident{network_name=~".*", severity="critical"}
+            or
+              netchecker:incident{network_name=~".*", kind!~"high_latency|partial_loss|link_slow|mtu_.*|data_corruption|protocol_blocked|service_broken|connections_broken|policy_misapplied"})
+
+      - record: netchecker:without_server
+        expr: |
+          (
+              group by (cluster, network_name) (netchecker:alerting_server{network_name=~".*"} or netchecker_build_info{network_name=~".*"})
+            or
+              absent(netchecker:alerting_server{network_name=~".*"}) and absent(netchecker_build_info{network_name=~".*"})
+          )
+          unless on (cluster, network_name) netchecker_diagnosis_timestamp_seconds{network_name=~".*", role!="starting"}
+
+      - alert: NetCheckerServerDown
+        expr: netchecker:without_server{network_name=~".*"}
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No netchecker server reports findings"
+          description: "Faults and repairs go unnoticed. Check that Prometheus scrapes the server, and that it runs 2.3.0 or later with its diagnosis on: kubectl -n netchecker logs deployment/netchecker-server"
+
+      # The server's counts without what is accepted or absent. There are none while all nodes are absent.
+      - record: netchecker:paths_expected
+        expr: |
+          sum by (cluster, network_name, state) (
+              (netchecker_paths{network_name=~".*"} - netchecker_paths_accepted{network_name=~".*"} or netchecker_paths{network_name=~".*"})
+            and on (cluster, network_name, instance)
+              netchecker:alerting_server{network_name=~".*"})
+          unless on (cluster, network_name) (
+              netchecker_node_absent{network_name=~".*"}
+            unless on (cluster, network_name)
+              netchecker_agents{network_name=~".*", state=~"reporting|stale|absent"} > 0)
+
+      - alert: NetCheckerMatrixStale
+        expr: |
+          (
+              sum by (cluster, network_name) (netchecker:paths_expected{network_name=~".*", state="unknown"})
+              > 0.5 * sum by (cluster, network_name) (netchecker:paths_expected{network_name=~".*"})
+            or
+              sum by (cluster, network_name) (netchecker_agents{network_name=~".*", state="reporting"}) == 0
+              and on (cluster, network_name) netchecker:paths_expected{network_name=~".*"}
+          )
+          unless on (cluster, network_name) (netchecker:outage{network_name=~".*"} or netchecker:without_server{network_name=~".*"})
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The state of most paths is unknown"
+          description: "The server has no recent results from most agents, so a fault would go unnoticed. Check the agents: kubectl -n netchecker get pods -o wide"
+
+      # An outage can keep agents from starting. Without any agent, NetCheckerMatrixStale fires instead.
+      - alert: NetCheckerCoverageGap
+        expr: |
+          group by (cluster, network_name) (
+              netchecker_coverage_gap{network_name=~".*", blocking="true", kind!~"network|node|dns"}
+            or
+              netchecker_coverage_gap{network_name=~".*", blocking="true"}
+              unless on (cluster, network_name) netchecker:outage{network_name=~".*"})
+          and on (cluster, network_name) netchecker_agents{network_name=~".*", state="reporting"} > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Part of the cluster is not watched"
+          description: "A fault there would go unnoticed. For the gap and its remedy, run: netcheck -n netchecker matrix"
+
+      - alert: NetCheckerStoreFailing
+        expr: |
+          group by (cluster, network_name) (netchecker_store_up{network_name=~".*"} == 0)
+          unless on (cluster, network_name) netchecker:outage{network_name=~".*", severity="critical"}
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The netchecker server cannot write to its store"
+          description: "Paths are still watched, but a restart may lose reports and open findings. For the reason, run: kubectl -n netchecker logs deployment/netchecker-server"
+
+      # The rest falls back on the agents' series while there is no server, and no outage was known before.
+      - record: netchecker:fallback
+        expr: netchecker:without_server{network_name=~".*"} unless on (cluster, network_name) netchecker:outage{network_name=~".*"}
+
+      # Agents forget the absences after two minutes without a server. The range outlasts their time limits.
+      - record: netchecker:node_recently_absent
+        expr: group by (cluster, network_name, node) (last_over_time(netchecker_node_absent{network_name=~".*"}[30m]))
+
+      # An agent counts if it misses more nodes than were absent. Agents before 2.3.0 export only single paths.
+      - record: netchecker:fallback_nodes_failing
+        expr: |
+          count by (cluster, network_name) (
+              (
+                  max by (cluster, network_name, node) (netchecker_agent_unreachable_nodes{network_name=~".*"})
+                or
+                  count by (cluster, network_name, node) (group by (cluster, network_name, node, destination) (label_replace(
+                      netchecker_path_up{network_name=~".*", path="pod-to-pod", probe="udp"} == 0
+                      unless ignoring (probe) netchecker_path_accepted{network_name=~".*"},
+                      "node", "$1", "source", "(.*)")))
+              )
+              > on (cluster, network_name) group_left ()
+              (count by (cluster, network_name) (netchecker:node_recently_absent{network_name=~".*"}) or on (cluster, network_name) 0 * netchecker:fallback{network_name=~".*"})
+            unless on (cluster, network_name, node)
+              netchecker:node_recently_absent{network_name=~".*"})
+          and on (cluster, network_name) netchecker:fallback{network_name=~".*"}
+
+      - alert: NetCheckerPathsFailing
+        expr: netchecker:fallback_nodes_failing{network_name=~".*"}
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Paths from {{ $value }} nodes fail, and no netchecker server reports why"
+          description: "Traffic between nodes is lost. Restore the server for a diagnosis; until then, query netchecker_agent_unreachable_nodes > 0"
+
+      # Only the server knows for how many agents a service may fail. A count is cheap to remember for a day.
+      - record: netchecker:service_accepted
+        expr: count by (cluster, network_name, service) (group by (cluster, network_name, service, node) (netchecker_service_accepted{network_name=~".*", network="pod", service=~"dns-(vip|nameserver).*"}))
+
+      - record: netchecker:dns_up
+        expr: |
+          min by (cluster, network_name, service, node) (netchecker_service_up{network_name=~".*", network="pod", kind="dns-udp", service=~"dns-(vip|nameserver).*"})
+          and on (cluster, network_name) netchecker:fallback{network_name=~".*"}
+          unless on (cluster, network_name, node) netchecker:node_recently_absent{network_name=~".*"}
+
+      - alert: NetCheckerDNSFailing
+        expr: |
+          group by (cluster, network_name) (
+              count by (cluster, network_name, service) (netchecker:dns_up{network_name=~".*"} == 0)
+              >= 0.5 * count by (cluster, network_name, service) (netchecker:dns_up{network_name=~".*"})
+            unless
+              count by (cluster, network_name, service) (netchecker:dns_up{network_name=~".*"} == 0)
+              <= max by (cluster, network_name, service) (max_over_time(netchecker:service_accepted{network_name=~".*"}[1d])))
+          unless on (cluster, network_name) netchecker:fallback_nodes_failing{network_name=~".*"}
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "DNS fails for pods on at least half of the nodes, and no netchecker server reports why"
+          description: "Names do not resolve. Check the DNS pods and restore the server; until then, query netchecker_service_up == 0"

@@ -1,0 +1,74 @@
+{{- /* The namespace of monitors and rules. OpenShift's Prometheus confines each to the namespace that it is in. */}}
+{{- define "netchecker.monitoringNamespace" -}}
+{{- $m := .Values.monitoring }}
+{{- $isConfined := and (get $m "enabled") (eq (include "netchecker.platform" .) "openshift") (eq $m.namespace "monitoring") }}
+{{- if $isConfined }}{{ .Release.Namespace }}{{ else }}{{ $m.namespace }}{{ end }}
+{{- end }}
+
+{{- /* The value of -alert-labels: what the rule NetCheckerFindingOpen gets, so that both alerts are one. */}}
+{{- define "netchecker.alertLabels" -}}
+{{- $labels := dict }}
+{{- $rule := get (get .Values.monitoring "rules" | default dict) "NetCheckerFindingOpen" | default dict }}
+{{- range list (get .Values.monitoring "alertLabels") (get $rule "labels") }}
+{{- range $name, $value := default dict . }}{{ $_ := set $labels $name $value }}{{ end }}
+{{- end }}
+{{- $items := list }}
+{{- range $name, $value := $labels }}{{ $items = append $items (printf "%s=%s" $name $value) }}{{ end }}
+{{- join "," $items }}
+{{- end }}
+
+{{- /* The rules of monitoring.enabled for this release's network. The first release adds those of the dashboards. */}}
+{{- define "netchecker.incidentRules" -}}
+{{- $network := include "netchecker.network" . }}
+{{- $rules := .Files.Get "files/incidents.rules.yml" | replace "network_name=~\".*\"" (printf "network_name=%q" $network) }}
+{{- replace "-n netchecker " (printf "-n %s " .Release.Namespace) $rules }}
+{{- if not $network }}
+{{ .Files.Get "files/netchecker.rules.yml" | regexFind "(?s)  - name: netchecker-dashboards.*" }}
+{{- end }}
+{{- end }}
+
+{{- /* The rules of monitoring.create. For a second network, those about paths select its series and add its label. */}}
+{{- define "netchecker.classicRules" -}}
+{{- with $name := include "netchecker.network" . }}
+{{- $rules := $.Files.Get "files/netchecker.rules.yml" | replace "network_name=\"\"" (printf "network_name=%q" $name) }}
+{{- $rules = replace "NODE:31081" (printf "netchecker-service.%s:%v" $.Release.Namespace $.Values.server.port) $rules }}
+{{- $rules = replace "-n netchecker " (printf "-n %s " $.Release.Namespace) $rules }}
+{{- $group := index (fromYaml $rules).groups 1 }}
+{{- range $group.rules }}
+{{- $_ := set . "labels" (set (get . "labels" | default dict) "network_name" $name) }}
+{{- with get . "annotations" }}{{ $_ := set . "summary" (printf "Network %s: %s" $name .summary) }}{{ end }}
+{{- end }}
+{{- toYaml (dict "groups" (list $group)) }}
+{{- else }}
+{{- .Files.Get "files/netchecker.rules.yml" }}
+{{- end }}
+{{- end }}
+
+{{- /* A rule file with the labels, delays and links of the values, as (list . TEXT). Without any it keeps its comments. */}}
+{{- define "netchecker.tunedRules" -}}
+{{- $m := (first .).Values.monitoring }}
+{{- $help := get (first .).Values.server "helpURL" }}
+{{- if not (or (get $m "alertLabels") (get $m "rules") $help) }}
+{{- last . }}
+{{- else }}
+{{- $file := fromYaml (last .) }}
+{{- range $group := $file.groups }}
+  {{- $kept := list }}
+  {{- range $rule := $group.rules }}
+    {{- $own := get (get $m "rules" | default dict) (get $rule "alert") | default dict }}
+    {{- if get $rule "alert" }}
+      {{- range list (get $m "alertLabels") (get $own "labels") }}
+        {{- range $name, $value := default dict . }}{{ $_ := set $rule.labels $name $value }}{{ end }}
+      {{- end }}
+      {{- with get $own "for" }}{{ $_ := set $rule "for" . }}{{ end }}
+      {{- if and $help (not (hasKey $rule.annotations "runbook_url")) }}
+        {{- $_ := set $rule.annotations "runbook_url" (printf "%s/alerting.md#alerts" (trimSuffix "/" $help)) }}
+      {{- end }}
+    {{- end }}
+    {{- if ne (toString (get $own "enabled")) "false" }}{{ $kept = append $kept $rule }}{{ end }}
+  {{- end }}
+  {{- $_ := set $group "rules" $kept }}
+{{- end }}
+{{- toYaml $file }}
+{{- end }}
+{{- end }}
