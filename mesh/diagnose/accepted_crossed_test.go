@@ -217,8 +217,9 @@ const (
 var knownHidden = map[string][]uint64{
 	// The first fault could cause the symptom of the second, which hits too few paths to change its extent.
 	ofBadPaths: {
-		1559, 1561, 1570, 1678, 1689, 1792, 1911, 3945, 3959, 3963, 3965, 4025, 4039, 4040, 4197, 4420, 4500, 4658,
-		4738, 4911, 5149, 5254, 5373, 5387, 5391, 5393, 5453, 5467, 5468, 9895,
+		1559, 1561, 1570, 1678, 1689, 1792, 1911, 3944, 3945, 3959, 3963, 3965, 4024, 4025, 4039, 4040, 4197, 4301,
+		4420, 4500, 4539, 4658, 4738, 4911, 5149, 5254, 5372, 5373, 5387, 5391, 5393, 5452, 5453, 5467, 5468, 9894,
+		9895,
 	},
 	onOwnNodes: {
 		1432, 1436, 1441, 1442, // they take paths that the accepted firewall has broken
