@@ -125,6 +125,10 @@ func selectedState(p *locate.PathStats, s *finding.Selector, kind mesh.PathKind,
 
 // probeState returns the state of a path or, if that answers, of the probe that a finding is about.
 func probeState(path *mesh.Path, name string) probe.State {
+	stallsForSize := path.Probes[probe.TCP].Code == probe.CodeHung && path.Probes[probe.MTU].State == probe.Failing
+	if name == probe.TCP.String() && stallsForSize { // the handshake passes, and the rest is a fault of the MTU
+		return path.State
+	}
 	for _, k := range probe.AllKinds() {
 		if (path.State == probe.OK || path.State == probe.Degraded) && k.String() == name {
 			return path.Probes[k].State

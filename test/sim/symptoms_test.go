@@ -104,7 +104,7 @@ func (s faultSite) cross(t *testing.T, c Config, first, second namedFault) {
 
 func TestSymptoms_TwoFaultsOfTheSamePathsAreBothNamed(t *testing.T) {
 	t.Parallel()
-	sample := []string{"node/mtu_then_tcp", "node/latency_then_mtu", "node/loss_then_tcp"}
+	sample := []string{"node/mtu_then_tcp", "node/tcp_then_mtu", "node/latency_then_mtu", "node/loss_then_tcp"}
 	for _, site := range faultSites {
 		for _, first := range symptomsOn(site.where) {
 			for _, second := range symptomsOn(site.where) {
