@@ -38,7 +38,8 @@ func (w *world) oneAfter(seconds int) Finding {
 func wantIdentity(t *testing.T, got, want Finding) {
 	t.Helper()
 	if got.ID != want.ID || got.Key != want.Key || !got.Since.Equal(want.Since) || got.ClosedAt != nil {
-		t.Errorf("%s since %v (%s) is not %s since %v (%s)", got.ID, got.Since, got.Title, want.ID, want.Since, want.Title)
+		t.Errorf("%s since %v (%s) is not %s since %v (%s)",
+			got.ID, got.Since, got.Title, want.ID, want.Since, want.Title)
 	}
 }
 
@@ -59,7 +60,7 @@ func TestIncident_AlertsAgainWhenItLaterSpreads(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 12, nil).start()
 	w.inject(overlayCut(2))
-	one := w.oneAfter(150)
+	one := w.oneAfter(40)
 	w.faults = append(w.faults, overlayCut(0, 1, 3))
 	many := w.oneAfter(20)
 	wantIdentity(t, many, one)
@@ -172,5 +173,25 @@ func TestRestore_KeepsAnAcceptedFinding(t *testing.T) {
 		}
 		w.heal()
 		wantSummaries(t, "repaired", w.seconds(10))
+	}
+}
+
+func TestRestore_GivesAnotherFaultItsOwnIncident(t *testing.T) {
+	t.Parallel()
+	split := func(rack int) fault {
+		return fault{path: func(from, to place) (effect, bool) {
+			return dies(true, true), from.node/2 == rack != (to.node/2 == rack)
+		}}
+	}
+	for _, faults := range [][2]fault{{overlayCut(0, 1, 2, 3, 4, 5), poweredOff(4)}, {split(1), split(2)}} {
+		w := newWorld(t, 6, nil).start()
+		w.inject(faults[0])
+		before, stored := w.oneAfter(40), w.storedIncidents()
+		w.tracker = NewTracker()
+		w.tracker.Restore(stored, w.now)
+		w.inject(faults[1])
+		if after := w.oneAfter(40); after.ID == before.ID {
+			t.Errorf("%q has the ID of %q", after.Title, before.Title)
+		}
 	}
 }

@@ -3,7 +3,6 @@ package diagnose
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -14,10 +13,6 @@ import (
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
-
-// successorTime is how long a place may be without an agent before it counts as removed. Gossip forgets an agent that
-// has left after as long.
-const successorTime = 2 * time.Minute
 
 var unobserved = [probe.States]int{probe.Unknown: 1}
 
@@ -80,7 +75,7 @@ func (r *recovery) hasLeft(node string, c *finding.Candidate) bool {
 
 // awaitsAgents reports whether the agents that a finding lacks may yet come.
 func (r *recovery) awaitsAgents(c *finding.Candidate) bool {
-	return r.Now.Sub(c.Restored) < successorTime || len(c.Location.Nodes) == 0 && len(r.in.Unstarted) > 0 ||
+	return r.Now.Sub(c.Restored) < standing.SuccessorTime || len(c.Location.Nodes) == 0 && len(r.in.Unstarted) > 0 ||
 		slices.ContainsFunc(c.Location.Nodes, func(node string) bool { return r.awaitsAgentOn(node, c) })
 }
 
@@ -89,7 +84,7 @@ func (r *recovery) awaitsAgentOn(node string, c *finding.Candidate) bool {
 	if !isListed { // without Kubernetes, a new server cannot tell a dead host from one that was removed
 		return len(r.in.Nodes) == 0 && !c.Restored.IsZero() && len(r.agentsOn(node)) == 0
 	}
-	return facts.NotReady || r.hasUnstartedPod(node) || r.Now.Sub(c.Restored) < successorTime ||
+	return facts.NotReady || r.hasUnstartedPod(node) || r.Now.Sub(c.Restored) < standing.SuccessorTime ||
 		!isAnyReporting(r.View.Unexcused())
 }
 
@@ -145,5 +140,5 @@ func awaitsReturn(r *rules.Round, c *finding.Candidate) bool {
 // isRetired reports whether an agent has left without a successor, so that its paths stay unknown.
 func isRetired(v *mesh.View, agent int) bool {
 	m := v.Agent(agent)
-	return m.Life == mesh.Left && v.Generated.Sub(m.Since) > successorTime
+	return m.Life == mesh.Left && v.Generated.Sub(m.Since) > standing.SuccessorTime
 }

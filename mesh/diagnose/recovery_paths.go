@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"slices"
+	"strings"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/finding"
@@ -17,11 +18,7 @@ func (r *recovery) samplePaths(c *finding.Candidate) (states [probe.States]int) 
 		isOutbound bool
 	}
 	byDirection, hasHidden := map[direction][probe.States]int{}, false
-	for _, s := range c.Paths {
-		// A node that returns has thousands of paths to probe, and the others have only a few to it.
-		if c.CutsOff() && s.Source != "" && s.Destination == "" {
-			continue
-		}
+	for _, s := range selectorsToSample(c) {
 		d := direction{s.Path, s.Source > s.Destination}
 		own, isHidden := r.sampleSelector(c, s)
 		sum := byDirection[d]
@@ -45,6 +42,16 @@ func (r *recovery) samplePaths(c *finding.Candidate) (states [probe.States]int) 
 		return unobserved
 	}
 	return states
+}
+
+// selectorsToSample prefers the paths to a node that was cut off. When it returns it has thousands of paths to probe,
+// and the others have only a few to it.
+func selectorsToSample(c *finding.Candidate) []finding.Selector {
+	isOutbound := func(s finding.Selector) bool { return s.Source != "" && s.Destination == "" }
+	if others := slices.DeleteFunc(slices.Clone(c.Paths), isOutbound); c.CutsOff() && len(others) > 0 {
+		return others
+	}
+	return c.Paths
 }
 
 func (r *recovery) sampleSelector(c *finding.Candidate, s finding.Selector) (states [probe.States]int, hasHidden bool) {
@@ -100,10 +107,14 @@ func selectedNodes(p *locate.PathStats, name string, groups [][]string, end int)
 	default:
 		return p.All()
 	}
-	return slices.DeleteFunc(slices.Clone(p.All()), func(n int) bool {
-		_, isNamed := slices.BinarySearch(names, p.Nodes[n].Name)
-		return !isNamed
-	})
+	all, nodes := p.All(), []int(nil)
+	byName := func(n int, name string) int { return strings.Compare(p.Name(n), name) }
+	for _, name := range names {
+		if at, isKnown := slices.BinarySearchFunc(all, name, byName); isKnown {
+			nodes = append(nodes, all[at])
+		}
+	}
+	return nodes
 }
 
 // selectedState returns the state of the path between two nodes, as far as a selector is about it; false if there is no

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"netchecker/api/verdict"
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
@@ -230,4 +231,26 @@ func TestIncident_FollowsALossThatBecomesTotal(t *testing.T) {
 	}
 	in.repair()
 	in.wantClosed()
+}
+
+func TestIncident_OutlastsAPartialRepair(t *testing.T) {
+	t.Parallel()
+	in := watchIncident(t, Config{Nodes: 6, Kubernetes: true})
+	in.Break("fault", only(func(p *Packet) bool { return p.Destination.Network == mesh.Pod }, betweenNodes))
+	in.pass(40 * time.Second)
+	in.Break("fault", PodNetworkDown(1))
+	in.await("narrowed", time.Minute, func() bool { return in.last.Location.Culprit == "node01" })
+	in.repair()
+	in.wantClosed()
+}
+
+func TestIncident_OfASplitDelaysNoOtherFault(t *testing.T) {
+	t.Parallel()
+	o := living(t, Config{Nodes: 9})
+	o.Break("split", ZoneSplit(1))
+	o.wantNamed(15*time.Second, 1, 4, 7)
+	o.PowerOff(4, true)
+	o.pass(time.Minute)
+	o.Break("tunnel", PodNetworkDown(3))
+	o.wantNamed(15*time.Second, 3)
 }

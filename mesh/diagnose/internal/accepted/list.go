@@ -111,7 +111,7 @@ func (l *List) Begin(
 		if e.partition == nil {
 			e.partition = l.partitionFor(e)
 		}
-		e.partition.resume(l.restored, now)
+		l.resume(e.partition, now)
 		e.partition.observe(v, standings, now, l.names)
 		if own := e.partition.paths(); len(own) > 0 {
 			sets = append(sets, own...)

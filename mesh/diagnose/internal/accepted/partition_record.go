@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/track"
 )
 
@@ -35,16 +34,27 @@ func (l *List) Restore(records []track.Record) (others []track.Record) {
 	return others
 }
 
-// resume continues the finding that another server had for the same two sides.
-func (p *partition) resume(restored []track.Alert, now time.Time) {
-	for _, a := range restored {
-		isOwnSide := func(side []string) bool { return finding.Intersect(side, p.nodes.Names) }
-		switch {
-		case a.Key != p.key, len(p.nodes.Names) > 0 && !slices.ContainsFunc(a.Location.Groups, isOwnSide):
-		case p.open != nil:
-			p.open.ID, p.open.Since = a.ID, a.Since
-		default:
-			p.open, p.restarted = &a, now
-		}
+// resume lets a partition continue the finding that another server had for the same two sides.
+func (l *List) resume(p *partition, now time.Time) {
+	at := slices.IndexFunc(l.restored, func(a track.Alert) bool {
+		return p.separates(a.Location.Groups) || len(p.nodes.Names) == 0 && a.Key == p.key
+	})
+	if at < 0 {
+		return
 	}
+	a := l.restored[at]
+	l.restored = slices.Delete(l.restored, at, at+1)
+	if p.open == nil {
+		p.open, p.restarted = &a, now
+	}
+	p.open.Key, p.open.ID, p.open.Since = p.key, a.ID, a.Since
+}
+
+// separates reports whether one of two groups has nodes of the entry, and the other has its peers and none of these.
+func (p *partition) separates(groups [][]string) bool {
+	fits := func(own, far []string) bool {
+		return slices.ContainsFunc(own, p.nodes.Has) && slices.ContainsFunc(far, p.peers.Has) &&
+			!slices.ContainsFunc(far, p.nodes.Has)
+	}
+	return len(groups) == 2 && (fits(groups[0], groups[1]) || fits(groups[1], groups[0]))
 }

@@ -2,9 +2,14 @@ package standing
 
 import (
 	"slices"
+	"time"
 
 	"netchecker/mesh"
 )
+
+// SuccessorTime is how long a place may be without an agent before it counts as removed. Gossip forgets an agent that
+// has left after as long.
+const SuccessorTime = 2 * time.Minute
 
 // Round has the standings of one round. It is valid until the next one.
 type Round struct {
@@ -33,9 +38,6 @@ func (r *Round) Count(u Use) (n int) {
 // OfNode returns the circumstances of a node itself, which need not have an agent.
 func (r *Round) OfNode(node string) Standing { return r.in.ofNode(node, r.in.Facts(node)) }
 
-// IsListed reports whether Kubernetes lists a node.
-func (r *Round) IsListed(node string) bool { return r.in.Facts(node).IsListed }
-
 // AllAllow reports whether every agent of a node allows a use.
 func (r *Round) AllAllow(node string, u Use) bool {
 	v := r.in.View
@@ -57,8 +59,10 @@ func (r *Round) Clone() *Round {
 func (r *Round) noteRestarts() {
 	r.restarting = map[string]bool{}
 	for i, s := range r.Agents {
-		if s.Has(New|Terminating|Left|Absent) && !s.Has(Gone) {
-			r.restarting[r.in.View.Agent(i).Node] = true
+		m := r.in.View.Agent(i)
+		awaitsSuccessor := s.Has(Left) && (m.Life != mesh.Left || r.in.Now.Sub(m.Since) < SuccessorTime)
+		if awaitsSuccessor || s.Has(New|Terminating) && !s.Has(Left) {
+			r.restarting[m.Node] = true
 		}
 	}
 }

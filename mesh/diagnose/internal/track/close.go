@@ -15,7 +15,7 @@ func (t *Tracker) expire(a *alert, r *Round) {
 	if a.state == pending && absent > settled {
 		delete(t.alerts, a.Key)
 	}
-	if a.state != firing {
+	if a.state != firing || absent == 0 {
 		return
 	}
 	switch by := t.standIn(a, r); {
@@ -28,7 +28,7 @@ func (t *Tracker) expire(a *alert, r *Round) {
 		t.resolve(a)
 	case by != nil && absent >= recovery && !a.hasJustRestarted(t.now):
 		t.merge(a, by)
-	case min(absent, t.now.Sub(a.confirmed)) >= maxUnobserved && t.now.Sub(a.entered) >= minRestored:
+	case absent >= maxUnobserved && t.now.Sub(a.entered) >= minRestored:
 		a.text.Detail = message.Join(a.text.Detail, "It was closed because no probe has shown it or its repair since.")
 		t.resolve(a)
 	}
@@ -69,7 +69,7 @@ func (t *Tracker) merge(a, into *alert) {
 // hasRecovered reports whether a finding has been absent for long enough, and what failed works or was removed. It also
 // notes a pause of the fault.
 func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
-	absent := min(t.now.Sub(a.seen), t.now.Sub(a.confirmed), t.now.Sub(a.entered))
+	absent := min(t.now.Sub(a.seen), t.now.Sub(a.entered))
 	if absent < closing {
 		return false
 	}
@@ -89,7 +89,7 @@ func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
 		return false
 	case a.passesFirstProbes() && a.hasJustRestarted(t.now) && absent < maxRestart:
 		return false
-	case bad > 0 && absent < maxRestart && t.hasPendingSuccessor(a, r, bad > ok):
+	case absent < maxRestart && t.hasPendingSuccessor(a, r, bad > ok):
 		return false
 	}
 	return bad <= ok || absent >= recovery
@@ -100,7 +100,10 @@ func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
 func (t *Tracker) hasPendingSuccessor(a *alert, r *Round, isMostlyBad bool) bool {
 	return slices.ContainsFunc(r.Candidates, func(c *finding.Candidate) bool {
 		next := t.alerts[c.Key]
-		return next != nil && next.state == pending && (isMostlyBad || c.Class == a.Class) &&
-			r.continues(next, a) && !t.isLeftOver(c)
+		if next != nil && !t.isLeftOver(c) {
+			return next.state == pending && (isMostlyBad || c.Class == a.Class) && r.continues(next, a)
+		}
+		stillFails := c.Class == a.Class && c.Class != locate.Lossy && t.now.Sub(c.Supported) <= verdictTime
+		return stillFails && t.Firing(c.Key) == nil && isSameFault(&a.Candidate, c)
 	})
 }

@@ -87,7 +87,7 @@ func (in *incident) followLabels(now time.Time) {
 	present := in.alert.Labels()
 	rise := present.Severity.Rank() - in.labels.Severity.Rank()
 	hasFallen := in.milder.observe(rise < 0, now) >= labelHold
-	hasSpread := in.labels.Node != "" && present.Node == "" && in.alert.adopted.Sub(in.opened) >= labelHold
+	hasSpread := in.labels.Node != "" && present.Node == "" && in.alert.adopted.Sub(in.opened) >= spreading
 	if rise > 0 || hasFallen || rise == 0 && hasSpread || in.alert.Accepted != nil {
 		in.labels = present
 	}

@@ -32,7 +32,11 @@ func (t *Tracker) mayComeFromRestart(a *alert) bool {
 	}
 	return slices.ContainsFunc(t.incidents, func(in *incident) bool {
 		open := in.alert
-		return open.state == firing && open.hasJustRestarted(t.now) && open.Class == a.Class &&
-			!open.IsMilderThan(&a.Candidate) && (len(open.Location.Groups) > 1 || overlap(&open.Candidate, &a.Candidate))
+		if open.state != firing || open.Class != a.Class || open.IsMilderThan(&a.Candidate) {
+			return false
+		}
+		knowsOnlyFarSide := len(open.Location.Groups) > 1 && a.CutsOff()
+		return open.hasJustRestarted(t.now) && finding.Subset(kindsOf(&a.Candidate), kindsOf(&open.Candidate)) &&
+			(knowsOnlyFarSide || overlap(&open.Candidate, &a.Candidate))
 	})
 }

@@ -42,7 +42,7 @@ func (t *Tracker) Adopt(records []Record) {
 // adoptForeign gives some incidents the identities that another server has for them. Those that both have diagnosed
 // alike go first.
 func (t *Tracker) adoptForeign(incidents ...*incident) {
-	hasKey := func(a, b *alert) bool { return a.Key == b.Key }
+	hasKey := func(a, b *alert) bool { return a.Key == b.Key && overlap(&a.Candidate, &b.Candidate) }
 	hasFault := func(a, b *alert) bool { return isSameFault(&a.Candidate, &b.Candidate) }
 	for _, isSame := range []func(a, b *alert) bool{hasKey, hasFault} {
 		for _, own := range incidents {
@@ -74,7 +74,7 @@ func (t *Tracker) Restore(records []Record, now time.Time) {
 	for _, in := range t.foreign {
 		a := in.alert
 		if t.Firing(a.Key) != nil {
-			continue
+			a.Key = a.Key.At(in.id)
 		}
 		if !a.seen.Before(now) { // the other server's clock was ahead
 			a.seen = now.Add(-time.Millisecond)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
@@ -16,6 +17,13 @@ import (
 // match files each alert under the key of the candidate that has its diagnosis. It returns those without a candidate,
 // the firing and the oldest ones first.
 func (t *Tracker) match(candidates []*finding.Candidate) []*alert {
+	for _, c := range candidates {
+		// The key of a split or a group does not name its nodes.
+		a := t.alerts[c.Key]
+		if a != nil && a.state == firing && c.Class != locate.Fine && !sharePlace(&a.Location, &c.Location) {
+			t.move(a, a.Key.At(a.incident.id))
+		}
+	}
 	unmatched := maps.Clone(t.alerts)
 	for _, c := range candidates {
 		delete(unmatched, c.Key)
@@ -34,12 +42,15 @@ func (t *Tracker) match(candidates []*finding.Candidate) []*alert {
 		if at < 0 {
 			continue
 		}
-		a := absent[at]
-		delete(t.alerts, a.Key)
-		a.Key, t.alerts[c.Key] = c.Key, a
+		t.move(absent[at], c.Key)
 		absent = slices.Delete(absent, at, at+1)
 	}
 	return absent
+}
+
+func (t *Tracker) move(a *alert, to finding.Key) {
+	delete(t.alerts, a.Key)
+	a.Key, t.alerts[to] = to, a
 }
 
 // hasDiagnosisOf reports whether a candidate differs only in its symptom, or in some of its many nodes. Without a
@@ -64,6 +75,20 @@ func (r *Round) predecessorOf(next *alert) (found *alert) {
 		}
 	}
 	return found
+}
+
+// withoutParts returns the candidates that are no part of an open outage. The parts confirm it.
+func (t *Tracker) withoutParts(r *Round) (others []*finding.Candidate) {
+	for _, c := range r.Candidates {
+		whole := r.wholeOf(c)
+		if whole == nil || t.Firing(c.Key) != nil {
+			others = append(others, c)
+			continue
+		}
+		whole.seen, whole.confirmed, whole.Restored = t.now, t.now, time.Time{}
+		delete(t.alerts, c.Key)
+	}
+	return others
 }
 
 // wholeOf returns the open outage without a candidate that has the paths of a smaller one, if its other paths still
@@ -134,12 +159,14 @@ func isSameFault(was, is *finding.Candidate) bool {
 	return finding.Intersect(was.Variant.Names, is.Variant.Names)
 }
 
-// overlap reports whether two locations have a part in common. One without nodes is the cluster.
+// overlap reports whether two candidates have a place and an address family in common.
 func overlap(a, b *finding.Candidate) bool {
-	at, other := &a.Location, &b.Location
+	return (!a.IsOneFamily || !b.IsOneFamily || a.Family == b.Family) && sharePlace(&a.Location, &b.Location)
+}
+
+// sharePlace reports whether two locations have a part in common. One without nodes is the cluster.
+func sharePlace(at, other *finding.Location) bool {
 	switch {
-	case a.IsOneFamily && b.IsOneFamily && a.Family != b.Family:
-		return false
 	case at.Scope == locate.ScopePair && other.Scope == locate.ScopePair:
 		return slices.Equal(at.Nodes, other.Nodes)
 	case len(at.Groups) > 1 && len(other.Groups) > 1: // the larger part may have become the smaller
@@ -159,7 +186,8 @@ func hasSameSymptom(was, is *finding.Candidate, hasSameNodes bool) bool {
 	if was.Class != is.Class || was.Class == locate.Lossy && !isAlike {
 		return false
 	}
-	return hasSameNodes || hasSameKind || width(is) < width(was) || is.Weight <= 2*was.Weight
+	isNoWider := width(is) < width(was) || is.Weight <= 2*was.Weight
+	return hasSameNodes || hasSameKind || isNoWider && finding.Subset(kindsOf(is), kindsOf(was))
 }
 
 func losesSmallPackets(c *finding.Candidate) bool {

@@ -164,6 +164,7 @@ func (t *Tracker) Update(r Round) []Alert {
 			a.restarted = t.now
 		}
 	}
+	r.Candidates = t.withoutParts(&r)
 	t.noteRepairs(r.absent)
 	for _, c := range r.Candidates {
 		t.observe(c, &r)
@@ -196,12 +197,6 @@ func (t *Tracker) noteChanges(candidates []*finding.Candidate) {
 // observe makes the transitions that a candidate causes.
 func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 	a := t.alerts[c.Key]
-	if whole := r.wholeOf(c); whole != nil && (a == nil || a.state == pending) {
-		whole.confirmed, whole.Restored = t.now, time.Time{}
-		t.noteRepair(whole, t.now) // in case that this round is its last
-		delete(t.alerts, c.Key)
-		return
-	}
 	if a == nil && t.isDelayed(c) {
 		return
 	}
