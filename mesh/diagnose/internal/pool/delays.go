@@ -69,7 +69,8 @@ func (d *delay) locate(t *topology) {
 func (p *Pool) followDelays(in *Input) (faults []Fault) {
 	now := p.timeOf(p.searched)
 	p.delays = slices.DeleteFunc(p.delays, func(d *delay) bool {
-		d.isHeld = d.isHeld || p.nodes.started > d.noted-lastingDelay || now.Sub(d.Since) > trusted
+		hasNewAgent := p.nodes.started > max(d.noted-lastingDelay, 0) // those of the first round gave the baselines
+		d.isHeld = d.isHeld || hasNewAgent || now.Sub(d.Since) > trusted
 		if d.seen = cmp.Or(d.seen, now); !d.isHeld {
 			return now.Sub(d.seen) > unconfirmedDelay
 		}
