@@ -1,8 +1,10 @@
 package kube
 
 import (
+	"bytes"
 	"context"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -25,6 +27,7 @@ const (
 // once, however many servers there are.
 type Leader struct {
 	elector *leaderelection.LeaderElector
+	lock    *loudLock
 }
 
 // Leader returns a candidate by a name that no other server has. It can be elected only while Run runs.
@@ -34,8 +37,9 @@ func (a *Access) Leader(name string, log *slog.Logger) (*Leader, error) {
 		Client:     a.election.CoordinationV1(),
 		LockConfig: resourcelock.ResourceLockConfig{Identity: name},
 	}
+	loud := &loudLock{Interface: lock, log: log, access: a}
 	elector, err := leaderelection.NewLeaderElector(leaderelection.LeaderElectionConfig{
-		Lock:            &loudLock{Interface: lock, log: log, access: a},
+		Lock:            loud,
 		LeaseDuration:   leaseTime,
 		RenewDeadline:   renewTime,
 		RetryPeriod:     tryEvery,
@@ -49,7 +53,7 @@ func (a *Access) Leader(name string, log *slog.Logger) (*Leader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Leader{elector: elector}, nil
+	return &Leader{elector: elector, lock: loud}, nil
 }
 
 // Run takes part until ctx ends, and then makes room for another server.
@@ -65,8 +69,10 @@ func (l *Leader) Run(ctx context.Context) error {
 func (l *Leader) Leads() bool { return l.elector.IsLeader() && l.elector.Check(0) == nil }
 
 // MayLead reports whether no other server is known to lead. While the API server is down, it stays true for the one
-// that led last, and for all that have started since.
-func (l *Leader) MayLead() bool { return l.elector.IsLeader() || l.elector.GetLeader() == "" }
+// that led last, and for all that have started since. It is true for all while an expired lease cannot be written.
+func (l *Leader) MayLead() bool {
+	return l.elector.IsLeader() || l.elector.GetLeader() == "" || l.lock.isVacant.Load()
+}
 
 // loudLock is a lock that says in the log when it is forbidden: client-go mentions it for debugging only.
 type loudLock struct {
@@ -74,11 +80,19 @@ type loudLock struct {
 	log    *slog.Logger
 	said   bool
 	access *Access
+	// read is the lease as it was last read. isVacant is set if this server has failed to take that one, which it tries
+	// only if no other server holds it.
+	read     []byte
+	isVacant atomic.Bool
 }
 
 // Get implements resourcelock.Interface, as do the methods below.
 func (l *loudLock) Get(ctx context.Context) (*resourcelock.LeaderElectionRecord, []byte, error) {
 	record, raw, err := l.Interface.Get(ctx)
+	if err == nil && !bytes.Equal(raw, l.read) {
+		l.read = raw
+		l.isVacant.Store(false)
+	}
 	return record, raw, l.heed(err)
 }
 
@@ -89,7 +103,9 @@ func (l *loudLock) Create(ctx context.Context, record resourcelock.LeaderElectio
 
 // Update renews the lease, or takes it over.
 func (l *loudLock) Update(ctx context.Context, record resourcelock.LeaderElectionRecord) error {
-	return l.heed(l.Interface.Update(ctx, record))
+	err := l.Interface.Update(ctx, record)
+	l.isVacant.Store(err != nil && !apierrors.IsConflict(err))
+	return l.heed(err)
 }
 
 func (l *loudLock) heed(err error) error {

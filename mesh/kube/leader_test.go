@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -155,6 +156,34 @@ func TestAForbiddenLeaseIsSaidOnce(t *testing.T) {
 		a.stop()
 		if n := strings.Count(said.String(), "lease is forbidden"); n != 1 {
 			t.Errorf("said %d times: %s", n, said)
+		}
+	})
+}
+
+// A full etcd answers reads, so the Lease goes on naming a dead server.
+func TestLeader_MayLeadWhileAnExpiredLeaseCannotBeTaken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client, log := fake.NewClientset(), slog.New(slog.DiscardHandler)
+		var writer atomic.Value
+		writer.Store("dead")
+		client.PrependReactor("update", "leases", func(action clienttesting.Action) (bool, runtime.Object, error) {
+			lease := action.(clienttesting.UpdateAction).GetObject().(*coordinationv1.Lease)
+			return *lease.Spec.HolderIdentity != writer.Load(), nil, errors.New("database space exceeded")
+		})
+		dead := stands(t, client, "dead", log)
+		synctest.Wait()
+		dead.stop()
+		a, b := stands(t, client, "a", log), stands(t, client, "b", log)
+		defer a.stop()
+		defer b.stop()
+		time.Sleep(time.Minute)
+		if a.Leads() || !a.MayLead() {
+			t.Errorf("without writes: a leads: %t, may lead: %t", a.Leads(), a.MayLead())
+		}
+		writer.Store("b")
+		time.Sleep(time.Minute)
+		if a.MayLead() || !b.Leads() {
+			t.Errorf("afterwards: a may lead: %t, b leads: %t", a.MayLead(), b.Leads())
 		}
 	})
 }
