@@ -1007,7 +1007,7 @@ webhooks:
         content: {application/json: {schema: {$ref: "#/components/schemas/FindingEvent"}}}
       responses:
         2XX: {description: accepted}
-        4XX: {description: refused; after eight attempts in a row the event is given up}
+        4XX: {description: refused; after eight attempts in a row the event is given up unless the status is about the route or the credentials}
         default: {description: sent again until it is accepted}
 components:
   securitySchemes:
@@ -1527,7 +1527,7 @@ components:
         since: {$ref: "#/components/schemas/Time"}
         id: {type: string, description: the same for as long as the finding lasts}
         closed_at: {$ref: "#/components/schemas/TimeOrNone"}
-        last_observed: {$ref: "#/components/schemas/Time", description: "present while probes show neither the fault nor its repair, as after a restart"}
+        last_observed: {$ref: "#/components/schemas/Time", description: "present while probes show neither the fault nor its repair, as after a restart, and if it closed in that state"}
         merged_into: {type: string, description: "present if it closed without a repair: the id of the open finding that it is a part of"}
         summary: {type: string, minLength: 1, description: "title, detail and remediation in one text"}
         title: {type: string, description: the fault in about twelve words; absent in findings that a preview of 2.0.0 stored}

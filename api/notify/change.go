@@ -126,7 +126,7 @@ func (c change) settle(now time.Time) {
 	e.sent.Count++
 	e.sent.At, e.sent.IsClosed = now, c.step == closed
 	e.sent.Severity, e.sent.Wording = c.finding.Severity, wording(c.finding)
-	e.recorded = new(*e.Finding)
+	e.recorded, e.postponed = new(*e.Finding), time.Time{}
 }
 
 // notRepaired says why a finding closed without a repair; "" if it is open or repaired.
@@ -138,6 +138,8 @@ func notRepaired(f *diagnose.Finding) string {
 		return "Not repaired, continues as finding " + f.MergedInto + ": "
 	case f.Accepted != nil:
 		return "Accepted, not repaired: "
+	case !f.LastObserved.IsZero():
+		return "No repair observed, no longer tracked: "
 	}
 	return ""
 }

@@ -33,6 +33,8 @@ type entry struct {
 	final *diagnose.Finding
 	// isOwn is set if this server has tried to send the opening.
 	isOwn bool
+	// postponed is when its next event was last put behind the others; zero if it was not.
+	postponed time.Time
 	// annotated is the wording that an Alertmanager last accepted.
 	annotated uint32
 }
@@ -47,7 +49,7 @@ func (e *entry) close(now time.Time) {
 	if e.final != nil {
 		f = *e.final
 	} else {
-		f.ClosedAt = new(now.UTC())
+		f.ClosedAt, f.LastObserved = new(now.UTC()), time.Time{}
 	}
 	e.Finding, e.recorded = &f, &f
 }

@@ -25,8 +25,8 @@ const (
 	answerWait = 10 * time.Second
 	// firstRetry is the pause after a failed delivery. It doubles with each further failure, up to longestRetry.
 	firstRetry, longestRetry = time.Second, time.Minute
-	// maxRefusals is how often in a row a receiver may refuse before a message is given up. That takes at least
-	// a minute, in which a secret that was changed on one side arrives on the other.
+	// maxRefusals is how often in a row a receiver may refuse before a message is given up or postponed. That takes at
+	// least a minute, in which a secret that was changed on one side arrives on the other.
 	maxRefusals = 8
 	// maxAnswer bounds what is read of an answer, in bytes.
 	maxAnswer = 1 << 10
@@ -139,6 +139,15 @@ func (r *Receiver) settle(now time.Time) {
 	r.protocol.settle(now)
 }
 
+// postpone reports whether a refused message is kept for later.
+func (r *Receiver) postpone(err error, now time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	hook, isWebhook := r.protocol.(*events)
+	refusal, hasStatus := errors.AsType[statusError](err)
+	return isWebhook && hasStatus && refusal.isAboutAccess() && hook.postpone(&r.outbox, now)
+}
+
 // tell sends the receiver one message if there is one, and reports whether it was accepted.
 func (r *Receiver) tell(ctx context.Context, now time.Time) bool {
 	result := failed
@@ -172,7 +181,7 @@ func (r *Receiver) tell(ctx context.Context, now time.Time) bool {
 		r.retry = t.resumesAt()
 	}
 	r.failures++
-	if r.refusals >= r.attempts {
+	if r.refusals >= r.attempts && !r.postpone(err, now) {
 		r.settle(now)
 	}
 	return false
@@ -193,8 +202,27 @@ func post(request *http.Request) message {
 		}
 		text, _ := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
 		line, _, _ := strings.Cut(strings.TrimSpace(string(text)), "\n")
-		return result, fmt.Errorf("status %d: %s", answer.StatusCode, line)
+		return result, statusError{answer.StatusCode, line}
 	}
+}
+
+// statusError is a response other than a success.
+type statusError struct {
+	status int
+	text   string
+}
+
+// Error implements error.
+func (e statusError) Error() string { return fmt.Sprintf("status %d: %s", e.status, e.text) }
+
+// isAboutAccess reports whether the same message may be accepted once a route or a secret is corrected.
+func (e statusError) isAboutAccess() bool {
+	switch e.status {
+	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed,
+		http.StatusProxyAuthRequired:
+		return true
+	}
+	return e.status/100 == 3
 }
 
 // withoutURL leaves out the URL, which may hold a secret, from an error of an HTTP client.

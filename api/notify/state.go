@@ -9,6 +9,8 @@ import (
 	"hash/crc32"
 	"slices"
 	"time"
+
+	"netchecker/mesh/diagnose"
 )
 
 // maxStateBytes bounds a State after gzip.
@@ -88,6 +90,7 @@ func Restore(receivers []*Receiver, s State) {
 		r.mu.Lock()
 		r.update(now)
 		r.outbox.merge(saved)
+		r.outbox.noteLost(r.cfg.Open(), now)
 		r.update(now)
 		r.mu.Unlock()
 	}
@@ -111,6 +114,35 @@ func (o *outbox) merge(saved []*entry) {
 		return cmp.Or(a.added.Compare(b.added), a.reopened-b.reopened)
 	})
 	o.entries = append(saved, slices.DeleteFunc(o.entries, isReplaced)...)
+}
+
+// noteLost marks the restored entries whose findings were not restored, so that their closes claim no repair.
+func (o *outbox) noteLost(open []diagnose.Finding, now time.Time) {
+	isOpen := make(map[string]bool, len(open))
+	for i := range open {
+		isOpen[open[i].ID] = true
+	}
+	for _, e := range o.entries {
+		if e.isOpen() && e.final == nil && !isOpen[e.ID] {
+			e.final = new(*e.Finding)
+			e.final.ClosedAt, e.final.LastObserved = new(now.UTC()), cmp.Or(e.LastObserved, e.sent.At, e.added)
+		}
+	}
+}
+
+// Rename must be called before Config.Open returns a finding under the identity that another server gave it. If a
+// receiver knows it by another key, the close of that says where it continues.
+func Rename(receivers []*Receiver, oldID string, f *diagnose.Finding) {
+	for _, r := range receivers {
+		r.mu.Lock()
+		for _, e := range r.outbox.entries {
+			if e.ID == oldID && e.Key != f.Key && e.isOpen() && e.mayBeKnown() {
+				e.final = new(*e.Finding)
+				e.final.ClosedAt, e.final.MergedInto = new(time.Now().UTC()), f.ID
+			}
+		}
+		r.mu.Unlock()
+	}
 }
 
 // lastSent returns the time of the last delivery for each ID.

@@ -15,20 +15,21 @@ const maxSavedText, maxSavedNodes = 300, 10
 
 // savedIncident has enough of a finding to open and close it after the diagnosis has forgotten it.
 type savedIncident struct {
-	ID         string              `json:"id"`
-	Key        string              `json:"key"`
-	Reopened   int                 `json:"reopened,omitempty"`
-	Since      time.Time           `json:"since"`
-	Added      time.Time           `json:"added"`
-	ClosedAt   *time.Time          `json:"closed_at,omitempty"`
-	MergedInto string              `json:"merged_into,omitempty"`
-	Accepted   *mesh.AcceptedEntry `json:"accepted,omitempty"`
-	Kind       causes.Kind         `json:"kind"`
-	Cause      causes.Cause        `json:"cause,omitempty"`
-	Severity   causes.Severity     `json:"severity"`
-	Title      string              `json:"title"`
-	Location   diagnose.Location   `json:"location"`
-	Labels     diagnose.Labels     `json:"labels"`
+	ID           string              `json:"id"`
+	Key          string              `json:"key"`
+	Reopened     int                 `json:"reopened,omitempty"`
+	Since        time.Time           `json:"since"`
+	Added        time.Time           `json:"added"`
+	ClosedAt     *time.Time          `json:"closed_at,omitempty"`
+	LastObserved time.Time           `json:"last_observed,omitzero"`
+	MergedInto   string              `json:"merged_into,omitempty"`
+	Accepted     *mesh.AcceptedEntry `json:"accepted,omitempty"`
+	Kind         causes.Kind         `json:"kind"`
+	Cause        causes.Cause        `json:"cause,omitempty"`
+	Severity     causes.Severity     `json:"severity"`
+	Title        string              `json:"title"`
+	Location     diagnose.Location   `json:"location"`
+	Labels       diagnose.Labels     `json:"labels"`
 	// Sent is keyed by Receiver.storedName.
 	Sent map[string]delivered `json:"sent"`
 }
@@ -53,7 +54,7 @@ func savedOf(e *entry) savedIncident {
 	place.Nodes, place.Groups = place.Nodes[:min(len(place.Nodes), maxSavedNodes)], nil
 	return savedIncident{
 		ID: f.ID, Key: f.Key, Reopened: e.reopened, Since: f.Since, Added: e.added.Truncate(time.Millisecond).UTC(),
-		ClosedAt: f.ClosedAt, MergedInto: f.MergedInto, Accepted: f.Accepted,
+		ClosedAt: f.ClosedAt, MergedInto: f.MergedInto, Accepted: f.Accepted, LastObserved: f.LastObserved,
 		Kind: f.Kind, Cause: f.Cause, Severity: f.Severity, Location: place, Labels: f.AlertLabels(),
 		Title: strings.ToValidUTF8(title[:min(len(title), maxSavedText)], ""), Sent: map[string]delivered{},
 	}
@@ -63,7 +64,7 @@ func (s *savedIncident) entry(sent delivered, now time.Time) *entry {
 	f := &diagnose.Finding{
 		ID: s.ID, Key: s.Key, Since: s.Since, ClosedAt: s.ClosedAt, MergedInto: s.MergedInto, Accepted: s.Accepted,
 		Kind: s.Kind, Cause: s.Cause, Severity: s.Severity, Location: s.Location, Alert: s.Labels,
-		Title: s.Title, Summary: s.Title,
+		Title: s.Title, Summary: s.Title, LastObserved: s.LastObserved,
 	}
 	f.Paths, f.Alternatives = orEmpty(f.Paths), orEmpty(f.Alternatives)
 	f.Evidence, f.Walk = orEmpty(f.Evidence), orEmpty(f.Walk)

@@ -233,3 +233,28 @@ func TestState_KeepsOwedClosesWhenTooLarge(t *testing.T) {
 		t.Errorf("%d bytes, %d incidents, the first is %s", s.size(), len(s.Incidents), s.Incidents[0].ID)
 	}
 }
+
+func TestRestore_ClaimsNoRepairThatNobodyObserved(t *testing.T) {
+	inBubble(t, func(b *bubble) {
+		hook, cfg := b.host("hook", nil), Config{Webhook: at(t, "http://hook/")}
+		stop := b.start(cfg)
+		b.now(overlay("omitted"), overlay("expired"), overlay("repaired"))
+		stop()
+		hook.take()
+		expired := ended(overlay("expired"))
+		expired.LastObserved = expired.Since
+		b.now(overlay("omitted"), expired, ended(overlay("repaired")))
+		b.saved, b.open = Save(b.receivers), nil
+		defer b.start(cfg)()
+		closes := hook.take()
+		if len(closes) != 3 {
+			t.Errorf("%d closes, want 3", len(closes))
+		}
+		for _, d := range closes {
+			isRepaired := d.header.Get("webhook-id") == "id-repaired-0-closed"
+			if bytes.Contains(d.body, []byte("No repair observed")) == isRepaired {
+				t.Errorf("%s", d.body)
+			}
+		}
+	})
+}

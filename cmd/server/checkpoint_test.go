@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"netchecker/api/notify"
 	"netchecker/api/store/storetest"
 	"netchecker/cmd/server/internal/checkpoint"
 	"netchecker/mesh/diagnose"
@@ -178,4 +179,41 @@ func TestDiagnosis_AnnouncesNoAdoptedID(t *testing.T) {
 	for range 2 {
 		d.publish([]diagnose.Finding{{ID: "adopted"}})
 	}
+}
+
+// A server that started without its store has announced the fault under another key.
+func TestDiagnosis_AnAdoptedKeyIsNoRepair(t *testing.T) {
+	t.Parallel()
+	s := &Server{log: slog.New(slog.DiscardHandler)}
+	d, events := &diagnosis{s: s}, addWebhook(t, &s.cfg)
+	s.cfg.Notify.Open, s.cfg.Notify.Log = d.findings, s.log
+	var err error
+	if s.receivers, err = notify.New(s.cfg.Notify); err != nil {
+		t.Fatal(err)
+	}
+	d.publish([]diagnose.Finding{{ID: "own", Key: "node"}})
+	go s.receivers[0].Run(t.Context())
+	storetest.Await(t, "the opening", func() bool { return strings.Contains(events.String(), "opened") })
+	d.inherited = map[string]string{"adopted": "own"}
+	d.publish([]diagnose.Finding{{ID: "adopted", Key: "pair"}})
+	storetest.Await(t, "the new key", func() bool { return strings.Contains(events.String(), `"pair"`) })
+	if got := events.String(); !strings.Contains(got, `"merged_into":"adopted"`) {
+		t.Errorf("the close looks like a repair: %s", got)
+	}
+}
+
+func TestRun_NotifiesWithoutRightsToTheLease(t *testing.T) {
+	t.Parallel()
+	cfg, cluster := Default, &apiServer{forbidsLeases: true}
+	cfg.Kube, cfg.DataDir = connectTo(t, cluster.kubeconfig(t)), t.TempDir()
+	events := addWebhook(t, &cfg)
+	storeIncident(t, checkpoint.File(filepath.Join(cfg.DataDir, "checkpoint.json.gz")), time.Now().Add(-72*time.Hour))
+	r := startServer(t, cfg, "server")
+	storetest.Await(t, "the opening", func() bool { return strings.Contains(events.String(), "f00d") })
+	storetest.Await(t, "the Event", func() bool {
+		cluster.mu.Lock()
+		defer cluster.mu.Unlock()
+		return len(cluster.events) > 0
+	})
+	r.want("/api/v1/findings", "last_observed")
 }

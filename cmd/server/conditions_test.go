@@ -30,7 +30,8 @@ type apiServer struct {
 	mu     sync.Mutex
 	events []corev1.Event
 	// conditions holds the patches of the nodes' status, by path.
-	conditions map[string]string
+	conditions    map[string]string
+	forbidsLeases bool
 }
 
 func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -51,6 +52,8 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 				reason, status))
 	}
 	switch {
+	case a.forbidsLeases && strings.Contains(r.URL.Path, "/leases"):
+		refuse(http.StatusForbidden, "Forbidden")
 	case r.URL.Path == "/api/v1/nodes" && r.URL.Query().Get("watch") == "":
 		answer(http.StatusOK, `{"kind": "NodeList", "apiVersion": "v1", "metadata": {"resourceVersion": "1"},
 			"items": [{"metadata": {"name": "node1"}}, {"metadata": {"name": "node2"}},

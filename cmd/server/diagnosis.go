@@ -214,6 +214,11 @@ func (d *diagnosis) notePanics(now time.Time, panics ...string) {
 // publish publishes what a round found, and announces what has opened, closed, or begun or ceased to be quiet.
 func (d *diagnosis) publish(found []diagnose.Finding) {
 	notify.Observe(d.s.receivers, found)
+	for i := range found {
+		if oldID := d.inherited[found[i].ID]; oldID != "" {
+			notify.Rename(d.s.receivers, oldID, &found[i])
+		}
+	}
 	before := map[string]diagnose.Finding{}
 	for _, f := range d.findings() {
 		before[f.ID] = f

@@ -148,7 +148,13 @@ func TestRestore_ClosesWhatCannotBeObserved(t *testing.T) {
 	if day := stored[0].Observed.UTC().Format(time.DateOnly); !strings.Contains(restored.Detail, day) {
 		t.Errorf("%q lacks the day %s", restored.Detail, day)
 	}
-	wantSummaries(t, "ten minutes later", hosts.seconds(15))
+	for i := 0; i < 14 && restored.ClosedAt == nil; i++ {
+		restored = hosts.oneAfter(1)
+	}
+	if restored.LastObserved.IsZero() {
+		t.Error("its close looks like a repair")
+	}
+	wantSummaries(t, "ten minutes later", hosts.seconds(1))
 
 	cluster := newWorld(t, 3, nil).start()
 	cluster.facts = map[string]NodeFacts{"node1": {}, "node2": {}, "node3": {}}

@@ -30,6 +30,7 @@ func (t *Tracker) expire(a *alert, r *Round) {
 		t.merge(a, by)
 	case absent >= maxUnobserved && t.now.Sub(a.entered) >= minRestored:
 		a.text.Detail = message.Join(a.text.Detail, "It was closed because no probe has shown it or its repair since.")
+		a.incident.hasExpired = true
 		t.resolve(a)
 	}
 }

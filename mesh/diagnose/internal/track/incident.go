@@ -26,6 +26,8 @@ type incident struct {
 	isAdopted bool
 	// mergedInto is the ID of the incident that has taken its place, or "".
 	mergedInto string
+	// hasExpired is set if it has closed for lack of observations.
+	hasExpired bool
 	// milder runs while the finding is less severe than its labels.
 	milder timer
 	series
@@ -46,7 +48,7 @@ func (t *Tracker) open(a *alert) {
 		}
 	}
 	in.attach(a)
-	in.isOpen, in.isAdopted = true, false
+	in.isOpen, in.isAdopted, in.hasExpired = true, false, false
 	t.makeUnique(in)
 	t.adoptForeign(in)
 }
@@ -104,6 +106,9 @@ func (in *incident) publish(now time.Time) Alert {
 	switch {
 	case !in.isOpen:
 		out.Closed = now
+		if in.hasExpired {
+			out.LastObserved = a.confirmed.UTC()
+		}
 	case now.Sub(a.confirmed) >= closing, !a.Restored.IsZero(): // what it says of the present may no longer be so
 		out.LastObserved, out.Text.Observed = a.confirmed.UTC(), nil
 		out.Text.Detail = message.Join(lastObserved(out.LastObserved, now), out.Text.Detail)
