@@ -253,6 +253,19 @@ func TestAnAnswerAsksTheAgentThatIsMeant(t *testing.T) {
 	}
 }
 
+func TestAnswer_NamesWhatHasWorked(t *testing.T) {
+	c := newCluster(t, 2)
+	worked := map[string][]string{c.agents[0].Name: {"upstream"}}
+	f := serve(t, func(cfg *api.Config) { cfg.Worked = func(name string) []string { return worked[name] } })
+	f.setRoster(c.registry.Roster())
+	for _, a := range c.agents {
+		_, body := f.post(rowPath(a), string(c.encode(c.row(a, nil), true)))
+		if !slices.Equal(answerOf(t, body).Worked, worked[a.Name]) {
+			t.Errorf("%s got %s", a.Name, body)
+		}
+	}
+}
+
 // In a big mesh thousands of agents see a fault at once, and few of them can say why it is there.
 func TestFewAgentsOfABigMeshAreToTellWhatTheyRead(t *testing.T) {
 	sweep.Only(t)

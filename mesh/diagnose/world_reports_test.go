@@ -34,7 +34,7 @@ func (w *world) report(at place) error {
 		}
 	})
 	head := w.head(at)
-	head.Experiments, head.Recording = w.evidence, w.recording(at)
+	head.Experiments, head.Recording = w.evidence && !w.lacksExperiments, w.recording(at)
 	return a.Report(w.now, head, w.matrix)
 }
 

@@ -115,6 +115,8 @@ type world struct {
 	records func(r *evidence.Recording, t *trial, at place)
 	// isDisplaced tells the agents that run another server's experiments; nil for none.
 	isDisplaced func(at place) bool
+	// lacksExperiments is set if agents take part in none.
+	lacksExperiments bool
 	// clearsMarks is set for a network that clears ECT(1), and usesMarks for applications that set it.
 	clearsMarks, usesMarks bool
 	// holdsBack is set if the lost probes never leave their source.

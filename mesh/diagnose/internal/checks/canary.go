@@ -168,11 +168,11 @@ func (h *History) followService(in *Input, c *mesh.Canary) {
 		switch {
 		case r.Address != url:
 		case r.State == probe.OK:
-			h.rules.pass(r.node, c.Addr.Addr(), in.Now)
+			h.stale.pass(&h.rules, r.node, c.Addr.Addr(), in.Now)
 		case !in.isOverdue(&r) || pod == nil || pod.Address != direct || pod.State != probe.OK:
 		case !in.Faults.Explains(in.toCanaryService(&r)):
 			what := fmt.Sprintf("request to the Service %v of the new pod %v", c.Service, c.Addr.Addr())
-			h.rules.fail(r.node, failure(in, &r, what))
+			h.stale.fail(&h.rules, r.node, failure(in, &r, what))
 		}
 	}
 }
@@ -186,13 +186,15 @@ func (h *History) followRecords(in *Input, c *mesh.Canary) {
 	for _, r := range c.DNS {
 		switch addr := r.Addr.String(); {
 		case r.MissingFor == 0:
-			h.records.pass(addr, c.Addr.Addr(), in.Now)
+			if !h.stale.pass(&h.records, addr, c.Addr.Addr(), in.Now) {
+				h.recordsKnown = time.Time{}
+			}
 		case r.MissingFor >= overdue && in.Now.Sub(in.Standings.TimesOf(r.Node).Since()) >= overdue:
 			pod, logs := r.Addr.Addr().String(), "kubectl get pods -A -o wide"
 			if r.Name != "" {
 				pod, logs = r.Name, fmt.Sprintf("kubectl -n %s logs %s", r.Namespace, r.Name)
 			}
-			h.records.fail(addr, verdict{
+			h.stale.fail(&h.records, addr, verdict{
 				failed: c.Addr.Addr(), since: in.Now.Add(-r.MissingFor), renewed: in.Now,
 				args: map[string]string{"pod": pod, "logs": logs},
 				fact: causes.Fact{

@@ -51,6 +51,7 @@ type History struct {
 	policy                          policyHistory
 	// recordsKnown is since when all DNS pods that answer have known the canaries; zero if one has not.
 	recordsKnown time.Time
+	stale        staleAddresses
 	// worked has the bits of worked.go for each node.
 	worked learnt.Table
 	// Undecided has the checks of each agent that have no conclusion, although they have worked on its node.

@@ -7,7 +7,6 @@ import (
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/inhibit"
-	"netchecker/mesh/diagnose/internal/learnt"
 	"netchecker/probe"
 )
 
@@ -53,7 +52,7 @@ var podRules = map[probe.Reason]rule{
 func localPods(in *Input, h *History) (list []*suspect) {
 	bad, all := in.failures(probe.CheckLocalPods, ofNode)
 	defectOf := func(r result) probe.Reason { return r.Reason }
-	isOld := func(r result) bool { return h.worked.Get(learnt.IDOf(r.node))&brokenPodWorked == 0 }
+	isOld := func(r result) bool { return h.worked.Get(idOfNode(in.Round, r.node))&brokenPodWorked == 0 }
 	for _, alike := range inhibit.GroupBy(bad, defectOf) {
 		if len(alike) > 1 && 2*len(alike) > all {
 			alike = slices.DeleteFunc(alike, isOld)

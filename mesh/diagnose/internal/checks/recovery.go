@@ -2,13 +2,13 @@ package checks
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/probe"
@@ -19,6 +19,8 @@ const (
 	podsWarmUp = 75 * time.Second
 	// eventGap is twice the longest time between the kubelet's Events about a pod that keeps failing.
 	eventGap = 10 * time.Minute
+	// canaryLife is how long a canary runs.
+	canaryLife = 3 * time.Minute
 	// recordsSettle is how long the server takes to get two answers from each DNS pod.
 	recordsSettle = 15 * time.Second
 )
@@ -38,13 +40,27 @@ func (h *History) States(in *Input, open inhibit.Open) [probe.States]int {
 		isRunning := len(slices.Collect(in.results(probe.CheckHeldService))) > 0
 		open.WarmUp, open.TakesTurns = 2*timeToNotice, isRunning && open.Results[0].Name == probe.CheckHeldService
 	case group == mesh.LocalPods:
-		open.WarmUp = podsWarmUp
-		hasBooted := in.Standings.TimesOf(open.Results[0].Agent.Node).Booted.After(open.Since)
-		if open.Cause == causes.PolicyRuleMissing && !hasBooted { // only an agent that saw the rule can miss it
-			open.WarmUp = math.MaxInt64
-		}
+		open.WarmUp, open.NeedsMemory = podsWarmUp, open.Cause == causes.PolicyRuleMissing
+	case open.Results[0].Name == probe.CheckProxyHealth && h.worksWithoutProxy(in, open):
+		return [probe.States]int{probe.OK: 1}
 	}
 	return in.Faults.States(open)
+}
+
+// worksWithoutProxy reports whether the health ports of a finding are gone, and its nodes have reached the Service
+// of a later canary. That tells a replacement of kube-proxy from its crash.
+func (h *History) worksWithoutProxy(in *Input, open inhibit.Open) bool {
+	for _, id := range open.Results {
+		if open.HasLeft(id.Agent.Node) {
+			continue
+		}
+		s, last := in.Faults.ResultOf(id), h.rules[id.Agent.Node]
+		if s == nil || s.Code != probe.CodeOff || last.failed.IsValid() ||
+			in.Now.Sub(last.renewed) > s.Age-canaryLife {
+			return false
+		}
+	}
+	return slices.ContainsFunc(open.Results, func(id finding.ResultID) bool { return !open.HasLeft(id.Agent.Node) })
 }
 
 func groupOf(open inhibit.Open) mesh.CheckGroup {

@@ -28,15 +28,6 @@ type verdict struct {
 	clients verdicts
 }
 
-// pass records that a canary works. Stale rules or records still have the address of the last one that did, so a
-// canary that gets it again proves nothing.
-func (v *verdicts) pass(subject string, addr netip.Addr, now time.Time) {
-	old := (*v)[subject]
-	if !old.failed.IsValid() || addr != old.passed || addr == old.failed {
-		v.set(subject, verdict{passed: addr, renewed: now})
-	}
-}
-
 // fail records that a canary does not work. It ignores next.passed.
 func (v *verdicts) fail(subject string, next verdict) {
 	old := (*v)[subject]

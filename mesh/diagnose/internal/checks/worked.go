@@ -1,6 +1,7 @@
 package checks
 
 import (
+	"cmp"
 	"time"
 
 	"netchecker/mesh"
@@ -23,18 +24,23 @@ var workedBits = map[string]uint32{probe.CheckUpstream: upstreamWorked, probe.Ch
 // Norms is what has worked before. Its JSON is a stored format.
 type Norms struct {
 	Nodes          learnt.Stored `json:"nodes,omitempty"`
+	StaleAddresses learnt.Stored `json:"stale_addresses,omitempty"`
 	CanaryAnswered bool          `json:"canary_answered,omitempty"`
 	PolicyAdmitted bool          `json:"policy_admitted,omitempty"`
 }
 
 // Norms returns a copy of them.
 func (h *History) Norms() Norms {
-	return Norms{Nodes: h.worked.Save(), CanaryAnswered: h.HasCanaryAnswered, PolicyAdmitted: h.policy.hasAdmitted}
+	return Norms{
+		Nodes: h.worked.Save(), StaleAddresses: h.stale.Save(),
+		CanaryAnswered: h.HasCanaryAnswered, PolicyAdmitted: h.policy.hasAdmitted,
+	}
 }
 
 // Restore adds the norms of another server.
 func (h *History) Restore(n Norms, now time.Time) {
 	h.worked.Restore(n.Nodes, learnt.Union, now)
+	h.stale.Restore(n.StaleAddresses, func(own, stored uint32) uint32 { return cmp.Or(own, stored) }, now)
 	h.HasCanaryAnswered = h.HasCanaryAnswered || n.CanaryAnswered
 	h.policy.hasAdmitted = h.policy.hasAdmitted || n.PolicyAdmitted
 }
@@ -44,9 +50,10 @@ func (h *History) Learn(r *rules.Round) {
 	h.Undecided = map[mesh.Key][]string{}
 	for i := range r.View.Len() {
 		agent := r.View.Agent(i).Key
-		id := learnt.IDOf(agent.Node)
+		id := idOfNode(r, agent.Node)
 		worked := h.worked.Get(id)
-		if row, _ := r.View.RowOf(i); row != nil {
+		_, reported := r.View.Reported(i)
+		if row, _ := r.View.RowOf(i); row != nil && reported.After(r.Standings.TimesOf(agent.Node).Replaced) {
 			for k := range row.Checks {
 				s := &row.Checks[k]
 				worked = workedAfter(worked, s)
@@ -58,6 +65,11 @@ func (h *History) Learn(r *rules.Round) {
 		h.worked.Set(id, worked, r.Now)
 	}
 	h.worked.Expire(r.Now)
+	h.stale.Expire(r.Now)
+}
+
+func idOfNode(r *rules.Round, node string) learnt.ID {
+	return learnt.IDOf(node, r.Standings.MachineOf(node))
 }
 
 // workedAfter returns the bits of a node after one of its results.

@@ -1,6 +1,7 @@
 package inhibit
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -20,6 +21,8 @@ type Open struct {
 	HasLeft func(node string) bool
 	// WarmUp is how long a new agent reports ok in spite of the fault.
 	WarmUp time.Duration
+	// NeedsMemory is set if a new agent never sees the fault, which a reboot repairs.
+	NeedsMemory bool
 	// TakesTurns is set if agents list the result only now and then.
 	TakesTurns bool
 }
@@ -150,7 +153,11 @@ func (fs *Faults) isNew(key mesh.Key, open Open, limit time.Duration) bool {
 }
 
 func (fs *Faults) stateOf(id finding.ResultID, s *probe.Service, open Open) probe.State {
-	if s.State == probe.OK && !fs.isNew(id.Agent, open, open.WarmUp) {
+	warmUp := open.WarmUp
+	if open.NeedsMemory && !fs.standings.TimesOf(id.Agent.Node).Booted.After(open.Since) {
+		warmUp = math.MaxInt64
+	}
+	if s.State == probe.OK && !fs.isNew(id.Agent, open, warmUp) {
 		return probe.OK
 	}
 	agent, _ := fs.rowOf(id.Agent)

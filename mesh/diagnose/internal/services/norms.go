@@ -27,7 +27,7 @@ func (h *History) Restore(n Norms, now time.Time) {
 }
 
 func (r *nodePortRound) idOfPort(node string) learnt.ID {
-	return learnt.IDOf(node, strconv.Itoa(int(r.Port)))
+	return learnt.IDOf(node, r.Standings.MachineOf(node), strconv.Itoa(int(r.Port)))
 }
 
 func (k nodePortKey) familyBit() uint32 {
@@ -46,11 +46,7 @@ func (r *nodePortRound) renewReached() {
 			continue
 		}
 		id := r.idOfPort(a.Node)
-		families := reached.Get(id)
-		if r.Standings.TimesOf(a.Node).Replaced.After(r.history.Checked) {
-			families = 0
-		}
-		reached.Set(id, families, r.Now)
+		reached.Set(id, reached.Get(id), r.Now)
 	}
 	reached.Expire(r.Now)
 }

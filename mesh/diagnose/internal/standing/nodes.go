@@ -56,6 +56,9 @@ func differ(a, b string) bool { return a != "" && b != "" && a != b }
 // TimesOf returns those of a node.
 func (r *Round) TimesOf(node string) Times { return r.history.nodes[node].Times }
 
+// MachineOf tells a node from earlier ones with its name. It returns "" if Kubernetes has not listed it.
+func (r *Round) MachineOf(node string) string { return r.history.nodes[node].machine }
+
 // LastAbsence returns the last round in which any node was absent or gone.
 func (r *Round) LastAbsence() time.Time { return r.history.lastAbsence }
 

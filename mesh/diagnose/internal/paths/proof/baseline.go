@@ -51,7 +51,7 @@ func (in *Input) mayBeOld(rule *Rule, v *Result) bool {
 	}
 	blamed := in.baseline.WasBlamed(cmp.Or(v.Cause, rule.Cause), in.Class, in.Stats.Names(in.Suspects()))
 	isGuess := v.mayBeHarmless && blamed != nodestate.Yes
-	wasRejected := v.Proof == causes.Shown && blamed == nodestate.No && in.broken == nil
+	wasRejected := (v.Proof == causes.Shown || v.countsDrops) && blamed == nodestate.No && in.broken == nil
 	return (isGuess || wasRejected) && in.HostBaseline(in.NumberOf(v.Facts[at].Node)) == nil
 }
 

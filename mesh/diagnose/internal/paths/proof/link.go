@@ -261,7 +261,7 @@ func probably(eval func(*Input) *Result) func(*Input) *Result {
 				return nil
 			}
 		}
-		v.Proof, v.mayBeHarmless = causes.Eliminated, true
+		v.Proof, v.mayBeHarmless = causes.Eliminated, !v.countsDrops
 		return v
 	}
 }

@@ -98,7 +98,13 @@ func queueShaped(in *Input) *Result {
 	if in.IsNode() && in.Lost == locate.InOnly {
 		roles = onPodPort | onBridge
 	}
-	return qdisc.differs(roles, func(_ *Input, got, _ string) bool { return slices.Contains(shapers, got) })(in)
+	return onDevices(roles, func(in *Input, d device, s *evidence.Snapshot) *Result {
+		v := qdisc.compare(in, d, func(_ *Input, got, _ string) bool { return slices.Contains(shapers, got) })
+		if v != nil {
+			v.countsDrops = s.Link(d.name).TX.Dropped > 0
+		}
+		return v
+	})(in)
 }
 
 // bondLacksMember looks for a bond on the way of dead flows that has a member without a carrier.

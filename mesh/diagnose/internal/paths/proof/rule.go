@@ -86,6 +86,8 @@ type Result struct {
 	isDrop, hasArrived bool
 	// mayBeHarmless is set if a setting is suspected only because it differs.
 	mayBeHarmless bool
+	// countsDrops is set if that setting drops some packets, which need not be the probes.
+	countsDrops bool
 	// isOfNode is set if the fault of a pair is that of its culprit with any peer.
 	isOfNode bool
 }
