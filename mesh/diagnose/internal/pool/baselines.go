@@ -50,6 +50,9 @@ func (t *topology) allowance(of trip) time.Duration {
 
 func (t *topology) isSlow(of trip) bool { return of.rtt > of.normal+t.allowance(of) }
 
+// isNormal reports whether a slow round trip has recovered. Its lower limit keeps a finding from flapping.
+func (t *topology) isNormal(of trip) bool { return of.rtt <= of.normal+t.allowance(of)/2 }
+
 // has reports whether a node is still in the cluster.
 func (t *topology) has(n *node) bool { return n.number < len(t.list) && t.list[n.number] == n }
 

@@ -105,7 +105,7 @@ func (d *delay) measure(in *Input, t *topology) (slow, normal []trip) {
 			b.normal[of.network] = min(cmp.Or(b.normal[of.network], of.normal), of.normal)
 		}
 		of.rtt = in.roundTrip(of.a, of.b, of.network)
-		if of.rtt > of.normal+t.allowance(of)/2 {
+		if !t.isNormal(of) {
 			slow = append(slow, of)
 		} else if of.rtt > 0 {
 			normal = append(normal, of)
@@ -114,13 +114,21 @@ func (d *delay) measure(in *Input, t *topology) (slow, normal []trip) {
 	return slow, normal
 }
 
-// replaceSample passes the baseline of a node that is gone to a path of the place that is just as slow.
+// replaceSample passes the baseline of a node that is gone to a path of the place that is just as slow or, if there
+// is none, to one between the same zones that is normal.
 func (d *delay) replaceSample(in *Input, t *topology, i int) {
 	s := &d.Samples[i]
 	expected := s.Normal.Seconds() + d.fault.Seconds
-	alike := slices.DeleteFunc(t.tripsAt(in, d.matcher, s.network()), func(of trip) bool {
+	trips := t.tripsAt(in, d.matcher, s.network())
+	alike := slices.DeleteFunc(slices.Clone(trips), func(of trip) bool {
 		return d.fault.Seconds == 0 || steady(expected, of.rtt.Seconds()) != expected
 	})
+	if len(alike) == 0 {
+		alike = slices.DeleteFunc(trips, func(of trip) bool {
+			of.normal = s.Normal
+			return t.sampleOf(of).Zones != s.Zones || !t.isNormal(of)
+		})
+	}
 	if len(alike) > 0 {
 		of := alike[i%len(alike)]
 		of.normal = s.Normal

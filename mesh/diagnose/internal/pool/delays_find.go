@@ -141,7 +141,7 @@ func (d *delay) includes(t *topology, o *delay) bool {
 	return 4*inside > 3*len(o.Samples) && o.fault.Seconds < slowFactor*d.fault.Seconds
 }
 
-// findDelay looks for a delay that the agents may not show, because some have started since it began.
+// findDelay looks for a delay that the agents may not show, because it is old or some have started since it began.
 func (p *Pool) findDelay(in *Input) {
 	n, slow := p.slowestNode()
 	if n == nil {
@@ -173,13 +173,14 @@ func (p *Pool) findDelay(in *Input) {
 }
 
 // slowestNode returns the node with the most baselines that have been slow for a while, and are in no delay. It returns
-// nil if there is none, or no agent has started since.
+// nil if there is none, or no agent can have learnt them.
 func (p *Pool) slowestNode() (slowest *node, most []baseline) {
 	for a, n := range p.nodes.list {
 		var slow []baseline
 		for _, b := range n.baselines {
 			isLasting := b.slowSince > 0 && p.searched-b.slowSince >= lastingDelay
-			if !isLasting || p.nodes.started < b.slowSince-statesSettled || !p.nodes.has(b.peer) {
+			mayBeLearnt := p.nodes.started >= b.slowSince-statesSettled || p.searched-b.slowSince > trusted.Seconds()
+			if !isLasting || !mayBeLearnt || !p.nodes.has(b.peer) {
 				continue
 			}
 			isRecorded := func(d *delay) bool { return d.matcher != nil && d.matcher.joins(a, b.peer.number) }

@@ -2,6 +2,7 @@ package pool
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -62,6 +63,51 @@ func TestDelays_ThatAreDamagedStateNothingAndExpire(t *testing.T) {
 		p.searched += unmeasuredDelay.Seconds() + 1
 		if faults = append(faults, p.followDelays(in)...); len(faults)+len(p.Delays()) > 0 {
 			t.Errorf("%s: faults %+v, stored %+v", name, faults, p.Delays())
+		}
+	}
+}
+
+// After half a day, the agents take what remains of a delay for normal.
+func TestDelays_OutlastAPartialRepair(t *testing.T) {
+	const fast, slow = time.Millisecond, 40 * time.Millisecond
+	for name, tt := range map[string]struct {
+		nodes []int
+		left  Paths
+	}{"of the hosts": {[]int{0}, betweenPods}, "of most nodes": {[]int{0, 1, 2}, allPaths}} {
+		p := restoredAmong(Delay{}, make([]string, 8)...)
+		var faults []Fault
+		searchAt := func(seconds float64, nodes []int, paths Paths) *Input {
+			in := &Input{RoundTrip: func(from, to int, kind mesh.PathKind) time.Duration {
+				if paths.From(kind) && slices.Contains(nodes, from) != slices.Contains(nodes, to) {
+					return slow
+				}
+				return fast
+			}}
+			p.searched = seconds
+			p.nodes.learn(in, 0, seconds)
+			p.findDelay(in)
+			faults = p.followDelays(in)
+			return in
+		}
+		searchAt(1, nil, 0)
+		p.NoteSlow(searchAt(600, tt.nodes, allPaths), Place{Nodes: tt.nodes}, p.timeOf(600))
+		searchAt(50000, tt.nodes, allPaths)
+		searchAt(50001, []int{0}, tt.left)
+		searchAt(50002, []int{0}, tt.left)
+		if len(faults) != 1 || faults[0].Paths != tt.left || !slices.Equal(faults[0].Nodes, []int{0}) {
+			t.Errorf("%s: faults %+v, want one at the first node", name, faults)
+		}
+	}
+}
+
+func TestDelays_OfReplacedNodesEndIfTheNewOnesAreFast(t *testing.T) {
+	stored := Delay{Samples: []Sample{{Nodes: [2]string{"x", "y"}, Normal: time.Millisecond}}}
+	for rtt, want := range map[time.Duration]int{time.Millisecond: 0, 40 * time.Millisecond: 1} {
+		p, in := restoredAmong(stored, "", "", ""), allTake(rtt)
+		p.nodes.learn(in, 0, 0)
+		p.followDelays(in)
+		if p.followDelays(in); len(p.Delays()) != want {
+			t.Errorf("at %v: stored %+v, want %d", rtt, p.Delays(), want)
 		}
 	}
 }
