@@ -39,6 +39,8 @@ type AlertRole string
 const (
 	// RoleLeader is that of the elected server, and of one that takes part in no election.
 	RoleLeader AlertRole = "leader"
+	// RoleRestored is that of a starting leader which has the earlier findings, but may not have found new faults.
+	RoleRestored AlertRole = "restored"
 	// RoleFollower is that of a server whose findings may still take the leader's labels.
 	RoleFollower AlertRole = "follower"
 	// RoleStarting is that of a server which may not have found every fault again.
@@ -59,11 +61,14 @@ type Alerting struct {
 // Alerting returns the present state.
 func (s *Server) Alerting() Alerting {
 	a := Alerting{Now: s.now(), Links: s.cfg.AlertLinks}
+	isStarting, leads := a.Now.Sub(s.started) < startingFor, s.cfg.Leads == nil || s.cfg.Leads()
 	switch {
 	case s.cfg.IsDiagnosisOff || s.diagnosisErr() != nil:
-	case a.Now.Sub(s.started) < startingFor:
+	case isStarting && leads && s.Checkpoint().IsRestored:
+		a.Role = RoleRestored
+	case isStarting:
 		a.Role = RoleStarting
-	case s.cfg.Leads == nil || s.cfg.Leads():
+	case leads:
 		a.Role = RoleLeader
 	default:
 		a.Role = RoleFollower

@@ -4,6 +4,8 @@ package api
 type CheckpointStatus struct {
 	// IsUp is set while a restart would lose none of them.
 	IsUp bool
+	// IsRestored is set once the server has taken over the findings of a checkpoint.
+	IsRestored bool
 	// Note is a sentence about what is wrong; "" if nothing is, or if no store is configured.
 	Note string
 }

@@ -18,7 +18,7 @@ import (
 // open at a server's last scrape, also after that server has gone.
 var (
 	diagnosisTime = prometheus.NewDesc("netchecker_diagnosis_timestamp_seconds",
-		"The server's time while its findings are current; role is leader, follower or starting.",
+		"The server's time while its findings are current; role is leader, restored, follower or starting.",
 		[]string{"role"}, nil)
 	incidentTime = prometheus.NewDesc("netchecker_incident_timestamp_seconds",
 		"The server's time for each open finding that is neither info nor accepted, up to 5,000. "+

@@ -77,7 +77,7 @@ var (
 	storeUp = prometheus.NewDesc("netchecker_store_up",
 		"1 while the store keeps the reports, 0 while they are in memory only or lost.", nil, nil)
 	checkpointUp = prometheus.NewDesc("netchecker_checkpoint_up",
-		"1 while open findings would outlive the server, 0 without a store or while it fails or is full.", nil, nil)
+		"1 while open findings would outlive the server, 0 while the store, if any, fails or is full.", nil, nil)
 	historyUp = prometheus.NewDesc("netchecker_history_up",
 		"0 while the history cannot be written, else 1.", nil, nil)
 	historyDamaged = prometheus.NewDesc("netchecker_history_damaged_total",
@@ -133,7 +133,9 @@ func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink
 	series.Gauge(ch, storeUp, series.Truth(err == nil))
 	series.Gauge(ch, podsCurrent, series.Truth(!unlisted && c.source.PodsStale() == nil))
 	collectStore(ch, c.source.StoreStats())
-	series.Gauge(ch, checkpointUp, series.Truth(c.source.Checkpoint().IsUp))
+	if status := c.source.Checkpoint(); status != (api.CheckpointStatus{}) {
+		series.Gauge(ch, checkpointUp, series.Truth(status.IsUp))
+	}
 	series.Gauge(ch, historyUp, series.Truth(c.source.HistoryErr() == nil))
 	series.Counter(ch, historyDamaged, c.source.HistoryDamaged())
 	collectOriginal(large, original)

@@ -114,6 +114,7 @@ func TestRun_HasRestoredFindingsInItsFirstAnswer(t *testing.T) {
 		r.want("/api/v1/findings", "last_observed")
 		r.want("/api/v1/findings?since=1h", "f00d")
 		r.want("/metrics", "netchecker_checkpoint_up 1")
+		r.want("/metrics", `role="restored"`)
 		r.stop()
 		if log := r.log.String(); !strings.Contains(log, "finding restored") || strings.Contains(log, "opened") {
 			t.Error(log)

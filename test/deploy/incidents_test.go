@@ -127,6 +127,27 @@ func TestIncidents_OutlastRestartsWithoutACheckpoint(t *testing.T) {
 	s.want(firing{tunnelAlert: 16 * minute})
 }
 
+func (s *scrapes) restoredServer() *server {
+	status := func() api.CheckpointStatus { return api.CheckpointStatus{IsUp: true, IsRestored: true} }
+	return s.start(`instance="b"`, 4, api.Config{Checkpoint: status})
+}
+
+func TestIncidents_FollowARestoredServerAtOnce(t *testing.T) {
+	s := newScrapes(t)
+	s.run(2*minute, s.serverWith("a", tunnel()).scrape)
+	s.run(minute)
+	s.run(2*minute, s.restoredServer().scrape) // repaired meanwhile
+	s.want(firing{tunnelAlert: 3 * minute})
+}
+
+func TestIncidents_ReportARestoredServerThatKeepsCrashing(t *testing.T) {
+	s := newScrapes(t)
+	for range 12 {
+		s.run(minute/2, s.restoredServer().scrape)
+	}
+	s.want(firing{serverDown: minute})
+}
+
 func TestIncidents_EndAnHourAfterTheLastServer(t *testing.T) {
 	s := newScrapes(t)
 	s.run(2*minute, s.serverWith("a", tunnel()).scrape)
@@ -228,6 +249,7 @@ netchecker_coverage_gap{kind="node",subject="host",blocking="true"} 1
 		"all nodes absent":   {silent: 4, absent: 4},
 		"gaps":               {series: gaps, want: firing{`CoverageGap severity="warning"`: minute}},
 		"store":              {series: storeDown, want: store},
+		"checkpoint":         {series: "netchecker_checkpoint_up 0\n", want: store},
 		"all with a finding": {3, 0, gaps + storeDown, []diagnose.Finding{tunnel()}, firing{tunnelAlert: 6 * minute}},
 	} {
 		t.Run(name, func(t *testing.T) {

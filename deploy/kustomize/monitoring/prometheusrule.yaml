@@ -17,7 +17,7 @@ spec:
       interval: 15s
       rules:
         # The one server whose findings count, with the time of its last scrape. In order of preference:
-        # the oldest leader; the last leader, while another takes over; any server of the last hour; one that is starting.
+        # the oldest leader; the last leader or its restored successor; any server of the last hour; one that is starting.
         - record: netchecker:alerting_server
           expr: |
             max by (cluster, network_name, instance) (
@@ -27,7 +27,7 @@ spec:
                   + on (cluster, job, instance) group_left ()
                     max by (cluster, job, instance) (process_start_time_seconds))
               or on (cluster, network_name)
-                topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name="", role="leader"}[2m]))
+                topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name="", role=~"leader|restored"}[2m]))
               or on (cluster, network_name)
                 topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name="", role!="starting"}[1h]))
               or on (cluster, network_name)
@@ -76,7 +76,7 @@ spec:
               or
                 absent(netchecker:alerting_server{network_name=""}) and absent(netchecker_build_info{network_name=""})
             )
-            unless on (cluster, network_name) netchecker_diagnosis_timestamp_seconds{network_name="", role!="starting"}
+            unless on (cluster, network_name) netchecker_diagnosis_timestamp_seconds{network_name="", role=~"leader|follower"}
         - alert: NetCheckerServerDown
           expr: netchecker:without_server{network_name=""}
           for: 5m
@@ -135,7 +135,7 @@ spec:
             description: "A fault there would go unnoticed. For the gap and its remedy, run: netcheck -n netchecker matrix" # deploy.sh: description: "A fault there would go unnoticed. For the gap and its remedy, run: netcheck -n ${NS} matrix"
         - alert: NetCheckerStoreFailing
           expr: |
-            group by (cluster, network_name) (netchecker_store_up{network_name=""} == 0)
+            group by (cluster, network_name) (netchecker_store_up{network_name=""} == 0 or netchecker_checkpoint_up{network_name=""} == 0)
             unless on (cluster, network_name) netchecker:outage{network_name="", severity="critical"}
           for: 5m
           labels:

@@ -70,6 +70,7 @@ type Keeper struct {
 	pace   pace
 
 	isWriter   atomic.Bool
+	isRestored atomic.Bool
 	hasLed     bool
 	yieldUntil time.Time
 
@@ -227,6 +228,7 @@ func (k *Keeper) takeForeign(s *State, isFirst bool) {
 func (k *Keeper) restore(s *State) {
 	k.server.Restore(s)
 	k.server.RestoreDeliveries(s.Deliveries)
+	k.isRestored.Store(true)
 }
 
 func (k *Keeper) noteResult(err error) {

@@ -42,7 +42,7 @@ func (k *Keeper) Status() api.CheckpointStatus {
 			IsUp: true, Note: fmt.Sprintf("No findings were restored from %s, which was %v.", s.store, s.discarded),
 		}
 	}
-	return api.CheckpointStatus{IsUp: true}
+	return api.CheckpointStatus{IsUp: true, IsRestored: k.isRestored.Load()}
 }
 
 func (s *status) setFailure(err error) {
