@@ -81,7 +81,7 @@ func TestGrayFaults_EndWhenTheLossyNodeLeaves(t *testing.T) {
 	d.Break("gray", lossTo(7, 0.02))
 	grayFault{within: time.Minute, want: lossAt("node07", causes.Inbound, 0.02)}.follow(d, ids)
 	d.leaveWithGoodbye(7)
-	for second := range 80 {
+	for second := range 130 { // for two minutes, the goodbye may be that of a restart
 		for _, f := range d.open() {
 			if !ids[f.ID] {
 				t.Fatalf("after %d s: %s", second, f.Title)

@@ -37,26 +37,44 @@ type series struct {
 func (t *Tracker) earlierOccurrence(a *alert) (_ *incident, gap time.Duration) {
 	for _, in := range t.incidents {
 		last := in.alert
-		if last.state != resolved || last.Key != a.Key || in.isOver || in.mergedInto != "" {
+		if last.state != resolved || !last.hasSubjectOf(a) || in.isOver || in.mergedInto != "" {
 			continue
 		}
-		isSameKind := a.Kind == last.Kind || a.CutsOff() && last.CutsOff()
-		if isSameKind && (a.Cause == last.Cause || a.Cause == in.firstCause) && slices.Equal(a.Nodes, last.Nodes) {
+		if in.isResumedBy(a) {
 			return in, a.began.Sub(last.entered)
 		}
-		in.isOver = true
+		in.isOver = last.Class == a.Class
 	}
 	return nil, 0
 }
 
+func (a *alert) hasSubjectOf(next *alert) bool {
+	return a.Key == next.Key || slices.Equal(a.Nodes, next.Nodes) && isSameFault(&a.Candidate, &next.Candidate)
+}
+
+// isResumedBy reports whether a new alert has the diagnosis of the last occurrence.
+func (in *incident) isResumedBy(a *alert) bool {
+	last := in.alert
+	isSameKind := a.Kind == last.Kind || a.CutsOff() && last.CutsOff()
+	return isSameKind && (a.Cause == last.Cause || a.Cause == in.firstCause) && slices.Equal(a.Nodes, last.Nodes)
+}
+
 // lasts reports whether the fault of an open incident is present, or may yet return in time.
 func (t *Tracker) lasts(in *incident) bool {
-	if in.alert.state == firing {
+	switch {
+	case in.alert.state == firing:
+		return true
+	case in.hold == 0, in.mergedInto != "", in.isOver:
+		return false
+	case t.now.Sub(in.alert.entered) < in.hold:
 		return true
 	}
-	next := t.alerts[in.alert.Key]
-	isReturning := in.hold > 0 && next != nil && next.state == pending
-	return in.mergedInto == "" && !in.isOver && (t.now.Sub(in.alert.entered) < in.hold || isReturning)
+	for _, next := range t.alerts {
+		if next.state == pending && in.alert.hasSubjectOf(next) {
+			return true
+		}
+	}
+	return false
 }
 
 // followCause begins the series anew if its latest occurrence has turned out to be another fault than the one before.
