@@ -85,6 +85,23 @@ func TestResults_HaveTheDirectionOfAStrayLoss(t *testing.T) {
 	})
 }
 
+func TestResults_HaveNoStrayLossOfLargeProbesInAnOutage(t *testing.T) {
+	m := newMesh(t, 2, func(int, *probe.Config) {})
+	m.run(5 * time.Second)
+	m.agents[0].engine.Results(nil)
+	const failsAfter = 2500 * time.Millisecond
+	for length := failsAfter; length < 6*time.Second; length += 70 * time.Millisecond {
+		m.cutFor(length)
+		m.net.Rule(nil)
+		m.run(time.Minute)
+		for _, r := range m.agents[0].engine.Results(nil) {
+			if r.Kind != probe.UDP && r.Fate == probe.FateLost {
+				t.Errorf("an outage of %v leaves a stray loss of a %s probe", length, r.Kind)
+			}
+		}
+	}
+}
+
 func TestResults_LeaveOutWhatAnAgentCauses(t *testing.T) {
 	for name, cause := range map[string]func(*mesh){
 		"the peer keeps stalling": func(m *mesh) {
