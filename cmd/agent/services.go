@@ -33,9 +33,12 @@ func watched(
 	own []service.Target, servers []string, states map[string]*serverState,
 ) (targets []service.Target, known bool) {
 	targets = slices.Clone(own)
+	hasCurrent := slices.ContainsFunc(servers, func(at string) bool {
+		return states[at].isReached && states[at].services != nil
+	})
 	for _, at := range slices.Sorted(slices.Values(servers)) { // of two with one name always the same counts
 		list := states[at].services
-		if list == nil {
+		if list == nil || hasCurrent && states[at].isUnreached { // the list of a dead server has its own address
 			continue
 		}
 		known = true
