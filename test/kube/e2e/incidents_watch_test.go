@@ -40,7 +40,7 @@ func (w *world) watchIncident(t *testing.T, id string) (stop func()) {
 		last, readings := "", 0
 		for ; ctx.Err() == nil; time.Sleep(200 * time.Millisecond) {
 			var answer struct {
-				State    string
+				Verdict  string
 				Findings []diagnose.Finding
 			}
 			status, body, err := w.getVia(ctx, w.Nodes[0], "/api/v1/matrix")
@@ -48,14 +48,14 @@ func (w *world) watchIncident(t *testing.T, id string) (stop func()) {
 				continue // the server is restarting
 			}
 			readings++
-			seen := answer.State + " " + describeFindings(answer.Findings)
+			seen := answer.Verdict + " " + describeFindings(answer.Findings)
 			if seen == last {
 				continue
 			}
 			last = seen
 			t.Log(clockOf(time.Now()), seen)
 			counting := slices.DeleteFunc(answer.Findings, func(f diagnose.Finding) bool { return !f.Counts() })
-			if answer.State == "ok" || len(counting) != 1 || counting[0].ID != id {
+			if answer.Verdict == "" || answer.Verdict == "ok" || len(counting) != 1 || counting[0].ID != id {
 				t.Errorf("want only %s, and a verdict that is not ok; findings: %+v", id, counting)
 			}
 		}
