@@ -19,7 +19,7 @@ func (a *alert) hasJustRestarted(now time.Time) bool { return now.Sub(a.restarte
 // awaitsRestart reports whether another diagnosis may only be what an open finding looks like while processes restart.
 func (a *alert) awaitsRestart(c *finding.Candidate, now time.Time) bool {
 	isWorse := a.IsMilderThan(c) || c.Extent.IsSilent && !a.Extent.IsSilent
-	isBetter := c.Kind == a.Kind && c.Proof > a.Proof
+	isBetter := c.Kind == a.Kind && c.Proof > a.Proof && slices.Equal(c.Nodes, a.Nodes)
 	isOverdue := min(now.Sub(a.agreed), now.Sub(a.entered)) >= maxRestart
 	return a.hasJustRestarted(now) && !isWorse && !isBetter && !isOverdue
 }
