@@ -35,7 +35,7 @@ type Explained map[finding.Key]finding.Key
 
 // Final returns the key of the candidate that was kept in place of one; its own if none.
 func (e Explained) Final(key finding.Key) finding.Key {
-	const steps = 3 // it may be dropped, grouped and merged
+	const steps = 4 // it may be dropped, grouped, merged and a part of an open finding
 	for range steps {
 		key = cmp.Or(e[key], key)
 	}

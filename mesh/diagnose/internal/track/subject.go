@@ -86,6 +86,7 @@ func (t *Tracker) withoutParts(r *Round) (others []*finding.Candidate) {
 			continue
 		}
 		whole.seen, whole.confirmed, whole.Restored = t.now, t.now, time.Time{}
+		r.Explained[c.Key] = whole.Key
 		delete(t.alerts, c.Key)
 	}
 	return others
