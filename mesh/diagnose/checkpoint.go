@@ -9,7 +9,8 @@ import (
 // Incident is an open finding as a checkpoint holds it. Its JSON is a stored format.
 type Incident = track.Record
 
-// Incidents returns the open findings of the last round for a checkpoint, the most severe first.
+// Incidents returns the open findings of the last round for a checkpoint, the most severe first and declared
+// partitions last.
 func (t *Tracker) Incidents() []Incident { return append(t.alerts.Save(), t.accepted.Save()...) }
 
 // Adopt gives open findings the ID, key, start and labels under which another server has published the same faults.

@@ -69,8 +69,8 @@ type Finding struct {
 	Accepted *mesh.AcceptedEntry `json:"accepted,omitempty"`
 }
 
-// Labels identify an alert, together with the finding's key. Kind and place are those with which the finding opened.
-// The severity rises with the finding's, and falls only once that has lasted.
+// Labels identify an alert, together with the finding's key. They stay those with which the finding opened, until its
+// severity rises or has been lower for a while, or its fault spreads from one place to many.
 type Labels = finding.Labels
 
 // AlertLabels returns Alert or, for a finding that no Tracker made, the labels of its present state.

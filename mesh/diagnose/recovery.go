@@ -70,7 +70,7 @@ func (r *recovery) hasLeft(node string, c *finding.Candidate) bool {
 		return s.Has(standing.Gone)
 	}
 	stays := func(i int) bool { return !isRetired(r.View, i) }
-	return !slices.ContainsFunc(r.agentsOn(node), stays) && !r.awaitsAgentOn(node, c)
+	return !slices.ContainsFunc(locate.AgentsOn(r.View, node), stays) && !r.awaitsAgentOn(node, c)
 }
 
 // awaitsAgents reports whether the agents that a finding lacks may yet come.
@@ -82,7 +82,7 @@ func (r *recovery) awaitsAgents(c *finding.Candidate) bool {
 func (r *recovery) awaitsAgentOn(node string, c *finding.Candidate) bool {
 	facts, isListed := r.in.Nodes[node]
 	if !isListed { // without Kubernetes, a new server cannot tell a dead host from one that was removed
-		return len(r.in.Nodes) == 0 && !c.Restored.IsZero() && len(r.agentsOn(node)) == 0
+		return len(r.in.Nodes) == 0 && !c.Restored.IsZero() && len(locate.AgentsOn(r.View, node)) == 0
 	}
 	return facts.NotReady || r.hasUnstartedPod(node) || r.Now.Sub(c.Restored) < standing.SuccessorTime ||
 		!isAnyReporting(r.View.Unexcused())
@@ -92,22 +92,13 @@ func (r *recovery) hasUnstartedPod(node string) bool {
 	return slices.ContainsFunc(r.in.Unstarted, func(p mesh.UnstartedPod) bool { return p.Node == node })
 }
 
-func (r *recovery) agentsOn(node string) (agents []int) {
-	for network := range mesh.Network(mesh.Networks) {
-		if i, isKnown := r.View.Find(mesh.Key{Node: node, Network: network}); isKnown {
-			agents = append(agents, i)
-		}
-	}
-	return agents
-}
-
 // sampleAgents counts the agents of a finding about their own health as ok once they report.
 func (r *recovery) sampleAgents(c *finding.Candidate) (states [probe.States]int) {
 	if c.Key.Topic == finding.NoReports {
 		states[probe.OK]++
 	}
 	for _, node := range locate.Spread(c.Location.Nodes, finding.MaxResults) {
-		agents := slices.DeleteFunc(r.agentsOn(node), func(i int) bool {
+		agents := slices.DeleteFunc(locate.AgentsOn(r.View, node), func(i int) bool {
 			network := r.View.Agent(i).Network.String()
 			return isRetired(r.View, i) || cmp.Or(c.Location.Network, network) != network
 		})

@@ -51,7 +51,7 @@ func (c *cover) addPartition(p *partition) {
 // addAbsentNode adds the paths too, since the agents that knew the node still probe it.
 func (c *cover) addAbsentNode(node string) {
 	c.selected[ends{to: node}] = everyKind
-	for _, i := range agentsOn(c.view, node) {
+	for _, i := range locate.AgentsOn(c.view, node) {
 		c.silent[c.view.Agent(i).Key] = true
 	}
 }
@@ -63,7 +63,7 @@ func (c *cover) addFinding(f *finding.Candidate) {
 		return
 	}
 	for _, node := range f.Location.Nodes {
-		for _, i := range agentsOn(c.view, node) {
+		for _, i := range locate.AgentsOn(c.view, node) {
 			key := c.view.Agent(i).Key
 			isNamed := f.Location.Scope != locate.ScopeAgent || slices.Contains(
 				[]string{"", key.Network.String()}, f.Location.Network)

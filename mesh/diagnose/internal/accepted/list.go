@@ -303,14 +303,6 @@ func (e *entry) state() mesh.AcceptedEntry {
 	return s
 }
 
-// agentsOn returns the numbers of a node's agents.
-func agentsOn(v *mesh.View, node string) (agents []int) {
-	for i, _ := v.Find(mesh.Key{Node: node}); i < v.Len() && v.Agent(i).Node == node; i++ {
-		agents = append(agents, i)
-	}
-	return agents
-}
-
 func isReporting(v *mesh.View, agent int) bool {
 	state, _ := v.Reported(agent)
 	return state == mesh.Reporting

@@ -126,7 +126,7 @@ func (e *entry) neverHeard(v *mesh.View) (nodes []string) {
 	}
 	hasAddress := func(i int) bool { return v.Agent(i).Primary().IsValid() }
 	for _, node := range e.nodes.Names {
-		if !slices.ContainsFunc(agentsOn(v, node), hasAddress) {
+		if !slices.ContainsFunc(locate.AgentsOn(v, node), hasAddress) {
 			nodes = append(nodes, node)
 		}
 	}

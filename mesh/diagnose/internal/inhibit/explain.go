@@ -30,7 +30,7 @@ type Explanation struct {
 func (e *Explanation) Holds() bool { return e.share > 0 && e.excess < significant }
 
 // IsPartial reports whether the faults let some of its probes pass.
-func (e *Explanation) IsPartial() bool { return e.share > 0 && e.share < 1 }
+func (e *Explanation) IsPartial() bool { return isPartial(e.share) }
 
 // Share returns the part of the request's new probes that the faults can make fail.
 func (e *Explanation) Share() float64 { return min(e.share, e.present) }

@@ -110,8 +110,9 @@ func (fs *Faults) Observe(candidates []*finding.Candidate) {
 	fs.index()
 }
 
+func isPartial(share float64) bool { return share > 0 && share < 1 }
+
 func (fs *Faults) index() {
-	isPartial := func(share float64) bool { return share > 0 && share < 1 }
 	fs.byNode, fs.isLossy = map[string][]*fault{}, map[string]bool{}
 	for _, f := range fs.all {
 		nodes := f.Nodes

@@ -182,7 +182,6 @@ func (e *Explanation) stateBehind(open *finding.Candidate) probe.State {
 
 // HasLossBefore reports whether a present partial loss of paths began before a time.
 func (fs *Faults) HasLossBefore(at time.Time) bool {
-	isPartial := func(share float64) bool { return share > 0 && share < 1 }
 	for _, f := range fs.all {
 		if f.isPresent && f.Since.Before(at) && slices.ContainsFunc(f.Impact.Loss[:], isPartial) {
 			return true

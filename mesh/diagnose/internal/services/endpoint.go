@@ -213,23 +213,10 @@ func (list endpoints) nodes(of status) (nodes []string) {
 	return slices.Compact(nodes) // a view is sorted by node
 }
 
-// agentsOn returns the agents of some nodes, sorted.
-func agentsOn(v *mesh.View, nodes ...string) (agents []int) {
-	for _, node := range nodes {
-		for network := range mesh.Network(mesh.Networks) {
-			if i, isKnown := v.Find(mesh.Key{Node: node, Network: network}); isKnown {
-				agents = append(agents, i)
-			}
-		}
-	}
-	slices.Sort(agents)
-	return agents
-}
-
 // on returns copies of the endpoints with only the reports of some nodes.
 func (list endpoints) on(nodes ...string) endpoints {
 	if len(list) == 0 {
 		return nil
 	}
-	return list.from(agentsOn(list[0].view, nodes...))
+	return list.from(locate.AgentsOn(list[0].view, nodes...))
 }

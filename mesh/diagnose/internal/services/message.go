@@ -14,6 +14,7 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
 
@@ -108,7 +109,7 @@ func (in *input) successes() string {
 		parts = append(parts, "to "+in.list(good))
 	}
 	affected := slices.Sorted(slices.Values(slices.Concat(in.service.agents(bad), in.service.explained)))
-	near := agentsOn(in.View, in.clients.nodes...)
+	near := locate.AgentsOn(in.View, in.clients.nodes...)
 	others := slices.DeleteFunc(in.service.agents(well), func(i int) bool { return has(affected, i) })
 	for _, group := range inhibit.GroupBy(others, func(i int) bool { return has(near, i) }) {
 		switch c := in.clientsOf(in.service, group); {

@@ -1,0 +1,20 @@
+package locate
+
+import (
+	"slices"
+
+	"netchecker/mesh"
+)
+
+// AgentsOn returns the numbers of the agents on some nodes.
+func AgentsOn(v *mesh.View, nodes ...string) (agents []int) {
+	for _, node := range nodes {
+		for network := range mesh.Network(mesh.Networks) {
+			if i, isKnown := v.Find(mesh.Key{Node: node, Network: network}); isKnown {
+				agents = append(agents, i)
+			}
+		}
+	}
+	slices.Sort(agents)
+	return agents
+}
