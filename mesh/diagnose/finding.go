@@ -37,10 +37,12 @@ type Finding struct {
 	// Summary joins Title, Detail and Remediation. Findings that an earlier release stored have nothing else.
 	Summary string `json:"summary"`
 	// Title names the fault in about twelve words, Detail says what was observed, and Remediation what to do.
-	Title       string   `json:"title,omitempty"`
-	Detail      string   `json:"detail,omitempty"`
-	Remediation string   `json:"remediation,omitempty"`
-	Location    Location `json:"location"`
+	Title       string `json:"title,omitempty"`
+	Detail      string `json:"detail,omitempty"`
+	Remediation string `json:"remediation,omitempty"`
+	// Remedy has the steps from which Remediation and Check are rendered. Findings of releases before 2.3.0 have none.
+	Remedy   []causes.Step `json:"remedy,omitempty"`
+	Location Location      `json:"location"`
 	// Cause is why; "" when the evidence does not decide. Its claim says whether it is proven or only the likeliest.
 	Cause causes.Cause `json:"cause"`
 	// Confidence ranks findings, from 0 to 1. It is not a probability: show people the Grade.
@@ -178,7 +180,7 @@ func findingOf(a *track.Alert, v *mesh.View) Finding {
 		Settled: a.IsSettled, Services: a.Services(), Extent: new(a.Extent),
 		Alert: a.AlertLabels, LastObserved: a.LastObserved, MergedInto: a.MergedInto,
 		ID: a.ID, Key: cmp.Or(a.PublishedKey, a.Key.String()), Since: a.Since.UTC(), Check: a.Text.Check,
-		Title: a.Text.Title, Detail: a.Text.Detail, Remediation: a.Text.Remediation,
+		Title: a.Text.Title, Detail: a.Text.Detail, Remediation: a.Text.Remediation, Remedy: a.Text.Steps,
 		Location: Location(a.Location), Paths: make([]Selector, len(a.Paths)), Walked: Selector(a.Walked),
 		Alternatives: []string{}, Evidence: orEmpty(a.Evidence), Walk: orEmpty(a.Walk),
 	}

@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 )
 
@@ -28,6 +29,13 @@ func (c *Candidate) Render() message.Text {
 		if place = nodes[0]; c.Location.Scope == locate.ScopePair {
 			place = causes.Enumerate(nodes)
 		}
+	}
+	if text.Remedy == nil && (c.Cause != causes.CauseUnknown || len(text.Possible) == 0) {
+		text.Remedy = remedy.Default(c.Kind, c.Cause)
+	}
+	text.Context.Nodes, text.Context.IsProven = c.Location.Nodes, c.Proof >= causes.Answered
+	if c.Location.Culprit != "" {
+		text.Context.Nodes = []string{c.Location.Culprit}
 	}
 	return text.Complete("on " + place)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 )
 
@@ -19,6 +20,11 @@ type Text struct {
 	// Check has commands that show more, separated by semicolons.
 	Check    string
 	Possible []Possible
+	// Remedy replaces that of the cause or kind. Advice and Context apply it to the fault, which gives Steps.
+	Remedy  *remedy.Remedy
+	Advice  []remedy.Advice
+	Context remedy.Context
+	Steps   []causes.Step
 	// Observed are the claims about paths from which the text was rendered.
 	Observed []causes.Claim
 }
@@ -28,6 +34,8 @@ type Possible struct {
 	// Text is a noun phrase, such as "a firewall rule on node3", and Check the command that decides it, if
 	// that is not the finding's own.
 	Text, Check string
+	// Step is the check that decides it, if that is not the finding's own.
+	Step remedy.Step
 	// Cause may be empty.
 	Cause causes.Cause
 	// At is where it would lie: on the finding's nodes, or on others if IsElsewhere is set.
@@ -51,13 +59,15 @@ func (t Text) Or(other Text) Text {
 	return Text{
 		Title: cmp.Or(t.Title, other.Title), Detail: cmp.Or(t.Detail, other.Detail),
 		Remediation: cmp.Or(t.Remediation, other.Remediation), Check: cmp.Or(t.Check, other.Check),
-		Possible: t.Possible,
+		Possible: t.Possible, Remedy: cmp.Or(t.Remedy, other.Remedy),
 	}
 }
 
 // Map applies a function to all parts.
 func (t Text) Map(f func(string) string) Text {
-	out := Text{Title: f(t.Title), Detail: f(t.Detail), Remediation: f(t.Remediation), Check: f(t.Check)}
+	out := t
+	out.Title, out.Detail, out.Possible = f(t.Title), f(t.Detail), nil
+	out.Remediation, out.Check = f(t.Remediation), f(t.Check)
 	for _, p := range t.Possible {
 		p.Text, p.Check = f(p.Text), f(p.Check)
 		out.Possible = append(out.Possible, p)
@@ -74,16 +84,24 @@ func (t Text) Render(isPlainHosts bool, arg func(name string) string) Text {
 // to run the commands that name none, such as "on node3".
 func (t Text) Complete(place string) Text {
 	var names []string
+	var ofPossible []causes.Step
+	own := t.ownSteps()
 	checks := []string{t.Check}
 	t.Possible = slices.Clone(t.Possible)
 	for i, p := range t.Possible {
 		names, checks = append(names, p.Text), append(checks, p.Check)
 		t.Possible[i].Check = joinChecks(place, cmp.Or(p.Check, t.Check))
+		if step, applies := t.Context.Step(p.Step); applies {
+			t.Possible[i].Check, ofPossible = remedy.Checks([]causes.Step{step}), append(ofPossible, step)
+		}
+		t.Possible[i].Check = cmp.Or(t.Possible[i].Check, remedy.Checks(own))
 	}
 	if len(names) > 0 {
 		t.Detail = Join(t.Detail, "Likely causes include "+causes.Enumerate(names)+".")
 	}
-	t.Check = joinChecks(place, checks...)
+	t.Steps = arrange(own, ofPossible, t.Context.IsProven)
+	t.Check = strings.Trim(joinChecks(place, checks...)+"; "+remedy.Checks(slices.Concat(own, ofPossible)), "; ")
+	t.Remediation = cmp.Or(t.Remediation, remedy.Remediation(t.Steps))
 	return t
 }
 

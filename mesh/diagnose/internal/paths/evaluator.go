@@ -90,10 +90,10 @@ func (e *Evaluator) withEvidence(in pattern.Input) *diagnosis {
 	nodes := e.round.Snapshots.Compare(in.Stats, &in.Suspect)
 	in.Controls, in.IsEncrypted = nodes.Healthy, nodes.Encrypts(&in.Suspect)
 	p := pattern.Classify(in)
-	return &diagnosis{Pattern: p, Verdict: e.prover.Prove(p, nodes), IsPlainHosts: e.round.IsPlainHosts}
+	return &diagnosis{Pattern: p, Verdict: e.prover.Prove(p, nodes), Round: e.round}
 }
 
 func (e *Evaluator) withoutEvidence(in pattern.Input) *diagnosis {
 	p := pattern.Classify(in)
-	return &diagnosis{Pattern: p, Verdict: proof.ByPattern(p), IsPlainHosts: e.round.IsPlainHosts}
+	return &diagnosis{Pattern: p, Verdict: proof.ByPattern(p), Round: e.round}
 }

@@ -15,6 +15,7 @@ import (
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
@@ -42,6 +43,8 @@ type Rule[In, Out any] struct {
 	Title, Detail, Remediation, Check string
 	Possible                          []message.Possible
 	Pair, Cluster                     message.Text
+	// Remedy is nil for the first one of the cause.
+	Remedy *remedy.Remedy
 	// Counters are added to the evidence if they grow at the blamed node.
 	Counters []evidence.Counter
 	// Intermittent causes hit some packets and spare others, so that their paths fail in changing ways.
@@ -73,6 +76,7 @@ func Matches[In, Out any](symptoms Symptoms, in In, tables ...[]Rule[In, Out]) i
 func (r *Rule[In, Out]) Template(scope locate.Scope) message.Text {
 	text := message.Text{
 		Title: r.Title, Detail: r.Detail, Remediation: r.Remediation, Check: r.Check, Possible: r.Possible,
+		Remedy: r.Remedy,
 	}
 	switch scope {
 	case locate.ScopePair:

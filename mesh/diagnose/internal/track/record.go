@@ -48,6 +48,7 @@ type Record struct {
 	Detail      string           `json:"detail,omitempty"`
 	Remediation string           `json:"remediation,omitempty"`
 	Check       string           `json:"check,omitempty"`
+	Remedy      []causes.Step    `json:"remedy,omitempty"`
 	Evidence    []causes.Fact    `json:"evidence,omitempty"`
 	Walk        []walk.Hop       `json:"walk,omitempty"`
 	Walked      finding.Selector `json:"walked,omitzero"`
@@ -85,7 +86,7 @@ func recordOf(in *incident) Record {
 		IsIPv6: a.Family == mesh.IPv6, Measure: a.Measure, Names: a.Variant.Names,
 
 		Title: a.text.Title, Detail: a.text.Detail, Remediation: a.text.Remediation, Check: a.text.Check,
-		Evidence: a.Evidence, Walk: a.Walk, Walked: a.Walked,
+		Remedy: a.text.Steps, Evidence: a.Evidence, Walk: a.Walk, Walked: a.Walked,
 	}
 	for _, id := range a.Results {
 		r.Results = append(r.Results, recordedResult{id.Agent.Node, id.Agent.Network == mesh.Host, id.Name, id.IsCheck})
@@ -121,7 +122,7 @@ func (r *Record) incident() *incident {
 		Candidate: r.candidate(locate.Class(class)), state: firing, peak: r.Weight,
 		since: r.Since, began: r.Opened, seen: r.Observed,
 	}
-	a.text = message.Text{Title: r.Title, Detail: r.Detail, Remediation: r.Remediation, Check: r.Check}
+	a.text = message.Text{Title: r.Title, Detail: r.Detail, Remediation: r.Remediation, Check: r.Check, Steps: r.Remedy}
 	a.textProof = a.Proof
 	in := &incident{
 		identity: identity{id: r.ID, key: r.Key, since: r.Since, opened: r.Opened, labels: r.Labels}, isOpen: true,

@@ -13,6 +13,7 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/paths/pattern"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
@@ -64,6 +65,8 @@ type Context struct {
 	RuleWriters, AddressSource string
 	// ShowAnnounced is the command that shows what the nodes' routing daemon announces.
 	ShowAnnounced string
+	// Advice has the values of the remedy.
+	Advice []remedy.Advice
 }
 
 // IsDrop reports whether an experiment shows that a node drops the probes.
@@ -157,6 +160,7 @@ func (d *diagnosis) context() Context {
 		LookupsSucceed: d.isThrough(), HasOnlyDefaultRoutes: d.hasOnlyDefaultRoutes(),
 		HopNode: d.hopNode(), OddHop: d.oddHop(), LacksDropCounters: d.lacksDropCounters(example),
 		RuleWriters: d.RuleWriters(), AddressSource: d.addressSource(), ShowAnnounced: d.showAnnounced(),
+		Advice: d.advice(),
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"netchecker/mesh/diagnose/internal/paths/advice"
 	"netchecker/mesh/diagnose/internal/paths/pattern"
 	"netchecker/mesh/diagnose/internal/paths/proof"
+	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
 )
@@ -34,8 +35,7 @@ const (
 type Input struct {
 	Pattern *pattern.Pattern
 	Verdict *proof.Verdict
-	// IsPlainHosts is set for a mesh without Kubernetes and pods.
-	IsPlainHosts bool
+	*rules.Round
 }
 
 // writer renders one text.
@@ -50,6 +50,7 @@ func (in Input) Text() message.Text {
 	template := w.template()
 	template.Possible = w.possible(w.withHints(template.Possible))
 	text := template.Map(w.inFamily).Render(in.IsPlainHosts, func(name string) string { return arguments[name](w) })
+	text.Advice, text.Context = w.context.Advice, w.remedyContext()
 	if in.Pattern.IsDiscovered() {
 		text.Detail = message.Join(text.Detail, "Path MTU discovery handles this, and large transfers succeed.")
 	}

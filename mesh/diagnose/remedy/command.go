@@ -1,0 +1,69 @@
+package remedy
+
+import (
+	"regexp"
+	"strings"
+
+	"netchecker/mesh/diagnose/causes"
+)
+
+var (
+	commandArgument = regexp.MustCompile(`\{[a-z][A-Za-z0-9]*\}`)
+	textArgument    = regexp.MustCompile(`\{([a-z][A-Za-z0-9]*)\|([^{}]*)\}`)
+	wordStart       = regexp.MustCompile(`([a-z0-9])([A-Z])`)
+	// takesWords matches the plain calls of programs that do not parse an argument again, as nft and sh -c do.
+	takesWords = regexp.MustCompile(`^(\{ip\}|ip|bridge|tc|ethtool|wg) [A-Za-z0-9{} -]*$`)
+)
+
+// render fills in an instruction.
+func (i Instruction) render(values Values) causes.Instruction {
+	out := causes.Instruction{Text: fillText(i.Text, values)}
+	if i.Command == "" {
+		return out
+	}
+	count := 1
+	for _, argument := range commandArgument.FindAllString(i.Command, -1) {
+		count = max(count, len(values[strings.Trim(argument, "{}")].items))
+	}
+	commands := make([]string, count)
+	for item := range commands {
+		commands[item], out.Ready = fillCommand(i.Command, values, item, count)
+	}
+	out.Command = strings.Join(commands, " && ")
+	return out
+}
+
+// fillCommand renders a command for one of count items of its lists.
+func fillCommand(template string, values Values, item, count int) (command string, isReady bool) {
+	isReady = true
+	command = commandArgument.ReplaceAllStringFunc(template, func(argument string) string {
+		name := strings.Trim(argument, "{}")
+		v := values[name]
+		fits := len(v.items) == 1 || len(v.items) == count
+		if !fits || v.needsQuotes && !takesWords.MatchString(template) {
+			isReady = false
+			return placeholder(name)
+		}
+		text := v.items[item%len(v.items)]
+		if v.needsQuotes {
+			return "'" + text + "'"
+		}
+		return text
+	})
+	return strings.Join(strings.Fields(command), " "), isReady
+}
+
+// placeholder turns podCIDR into <POD_CIDR>. A shell takes that for a missing input file, and does not run the command.
+func placeholder(name string) string {
+	return "<" + strings.ToUpper(wordStart.ReplaceAllString(name, "${1}_$2")) + ">"
+}
+
+func fillText(template string, values Values) string {
+	return textArgument.ReplaceAllStringFunc(template, func(argument string) string {
+		parts := textArgument.FindStringSubmatch(argument)
+		if v := values[parts[1]]; v.IsKnown() && !v.needsQuotes {
+			return causes.Enumerate(v.items)
+		}
+		return parts[2]
+	})
+}

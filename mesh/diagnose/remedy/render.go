@@ -1,0 +1,115 @@
+package remedy
+
+import (
+	"slices"
+
+	"netchecker/mesh/diagnose/causes"
+)
+
+// Advice is a remedy as it applies to a fault. A fault that needs different commands on different nodes has several.
+type Advice struct {
+	// Remedy is nil for that of the finding's rule or cause.
+	Remedy *Remedy
+	// Values add to those of the context, and Nodes, if there are any, replace its nodes.
+	Values Values
+	Nodes  []string
+}
+
+// Context is what all steps of a finding have in common.
+type Context struct {
+	// Nodes are those at fault; none for the whole cluster.
+	Nodes []string
+	// Example is a node that shows the fault, and Peer one at the other end of its failing paths. Either may be "".
+	Example, Peer string
+	Values        Values
+	IsProven      bool
+	IsPlainHosts  bool
+}
+
+// Steps renders a piece of advice.
+func (c Context) Steps(a Advice) (steps []causes.Step) {
+	if a.Remedy == nil {
+		return nil
+	}
+	c.Values = c.Values.With(a.Values)
+	if len(a.Nodes) > 0 {
+		c.Nodes = a.Nodes
+	}
+	for _, template := range a.Remedy.Steps {
+		if step, applies := c.Step(template); applies {
+			steps = append(steps, step)
+		}
+	}
+	return steps
+}
+
+// Step renders one step, and reports whether it applies.
+func (c Context) Step(s Step) (step causes.Step, applies bool) {
+	needsCluster := s.Only == InCluster || s.Where == Pod || s.Where == Kubectl
+	switch {
+	case s.Action == "", s.NeedsProof && !c.IsProven:
+	case needsCluster && c.IsPlainHosts, s.Only == OnPlainHosts && !c.IsPlainHosts:
+	default:
+		return c.render(s), true
+	}
+	return causes.Step{}, false
+}
+
+// Reference renders all steps of a remedy for no particular fault, with the commands of IPv4.
+func (r *Remedy) Reference() (steps []causes.Step) {
+	c := Context{Nodes: []string{"the affected node"}, Peer: "another node", Values: OfFamily(false)}
+	for _, s := range r.Steps {
+		steps = append(steps, c.render(s))
+	}
+	return steps
+}
+
+func (c Context) render(s Step) causes.Step {
+	step := causes.Step{
+		Action: s.Action, If: s.If, Instruction: Instruction{s.Text, s.Command}.render(c.Values),
+		LookFor: fillText(s.LookFor, c.Values), Keep: s.Keep.render(c.Values), Undo: s.Undo.render(c.Values),
+	}
+	step.Place, step.Nodes = c.place(s)
+	return step
+}
+
+func (c Context) place(s Step) (causes.Place, []string) {
+	nodes := slices.Clone(c.Nodes)
+	if s.Action == causes.Check && len(nodes) != 2 {
+		nodes = names(c.example())
+	}
+	switch s.Where {
+	case Node:
+		if len(nodes) == 0 && s.Action != causes.Check {
+			return causes.OnAllNodes, nil
+		}
+		return causes.OnNodes, nodes
+	case Pod:
+		return causes.InPod, nodes
+	case Peer:
+		return causes.OnNodes, names(c.Peer)
+	case BothEnds:
+		return causes.OnNodes, names(c.example(), c.Peer)
+	case OtherNodes:
+		if len(c.Nodes) == 0 {
+			return causes.OnAllNodes, nil
+		}
+		return causes.OnOtherNodes, slices.Clone(c.Nodes)
+	case AllNodes:
+		return causes.OnAllNodes, nil
+	case Network:
+		return causes.InNetwork, nil
+	}
+	return causes.Anywhere, nil
+}
+
+func (c Context) example() string {
+	if len(c.Nodes) == 0 || slices.Contains(c.Nodes, c.Example) {
+		return c.Example
+	}
+	return c.Nodes[0]
+}
+
+func names(list ...string) []string {
+	return slices.Compact(slices.DeleteFunc(list, func(name string) bool { return name == "" }))
+}
