@@ -1532,7 +1532,8 @@ components:
         summary: {type: string, minLength: 1, description: "title, detail and remediation in one text"}
         title: {type: string, description: the fault in about twelve words; absent in findings that a preview of 2.0.0 stored}
         detail: {type: string, description: what was observed}
-        remediation: {type: string, description: what to do}
+        remediation: {type: string, description: "what to do, in one line; commands are in backquotes"}
+        remedy: {type: array, items: {$ref: "#/components/schemas/Step"}, description: "the steps from which remediation and check are rendered; absent in findings of releases before 2.3.0"}
         location:
           type: object
           additionalProperties: false
@@ -1560,6 +1561,31 @@ components:
         services: {type: array, items: {type: string}, description: the checked services that it is about}
         extent: {$ref: "#/components/schemas/Extent"}
         accepted: {$ref: "#/components/schemas/AcceptedEntry", description: "the entry that accepts it; it then changes no verdict"}
+    Step:
+      description: one step of a remedy; netchecker never runs it
+      type: object
+      additionalProperties: false
+      required: [action, place, ready]
+      properties:
+        action: {type: string, enum: [fix, identify, check], description: only a fix changes anything}
+        if: {type: string, description: the step applies only if the preceding identify step prints this word on a line}
+        place: {type: string, enum: [nodes, other_nodes, all_nodes, pod, anywhere, network], description: "pod is the agent's pod; commands on nodes and in pods need root"}
+        nodes: {type: array, items: {$ref: "#/components/schemas/Name"}, description: "the nodes to run it on, or for other_nodes those to leave out"}
+        text: {type: string}
+        command: {type: string, description: one line for a POSIX shell}
+        ready: {type: boolean, description: "the command can be pasted as it is; otherwise it has a placeholder such as `<DEVICE>`"}
+        look_for: {type: string, description: what matters in the output of a check}
+        keep: {$ref: "#/components/schemas/Instruction", description: makes a fix outlast a reload or a boot}
+        undo: {$ref: "#/components/schemas/Instruction", description: reverses the fix and what keeps it}
+    Instruction:
+      description: something to do at the place of its step, in words, as a command or both
+      type: object
+      additionalProperties: false
+      required: [ready]
+      properties:
+        text: {type: string}
+        command: {type: string}
+        ready: {type: boolean}
     Extent:
       description: how much fails at the location of a finding; the limits of an accepted entry bound it
       type: object
