@@ -1,0 +1,62 @@
+package show
+
+import (
+	"slices"
+	"strings"
+
+	"netchecker/mesh/diagnose/causes"
+)
+
+// Steps lays out a remedy as plain text, with indent before each line. Each command is alone on its line, so that it
+// can be copied whole. A place is named only where it changes, and each alternative is a paragraph.
+func Steps(steps []causes.Step, indent string) string {
+	var b strings.Builder
+	var previous causes.Step
+	for _, s := range steps {
+		if s.If != previous.If {
+			b.WriteString("\n")
+		}
+		margin := indent
+		if s.If != "" {
+			margin += "  "
+			if s.If != previous.If {
+				b.WriteString(indent + "If it prints " + s.If + ":\n")
+			}
+		}
+		writeInstruction(&b, margin, stepLabel(&s, &previous), s.Instruction)
+		writeInstruction(&b, margin, "Look for", causes.Instruction{Text: s.LookFor})
+		writeInstruction(&b, margin, "To keep it", s.Keep)
+		writeInstruction(&b, margin, "To undo it", s.Undo)
+		previous = s
+	}
+	return b.String()
+}
+
+// stepLabel gives the purpose and the place of a step, such as "Fix on node3".
+func stepLabel(s, previous *causes.Step) string {
+	action := "Check"
+	if s.Action != causes.Check && s.Action != causes.Identify {
+		action = "Fix"
+	}
+	switch {
+	case s.Where() == "":
+		return action
+	case s.Place == previous.Place && slices.Equal(s.Nodes, previous.Nodes):
+		return action + " there"
+	}
+	return action + " " + s.Where()
+}
+
+func writeInstruction(b *strings.Builder, margin, label string, i causes.Instruction) {
+	if i.Text == "" && i.Command == "" {
+		return
+	}
+	b.WriteString(margin + strings.TrimSpace(label+": "+i.Text))
+	if i.Command != "" {
+		if !i.Ready {
+			b.WriteString(" (Not ready to paste: fill in each <VALUE>.)")
+		}
+		b.WriteString("\n" + margin + "    " + i.Command)
+	}
+	b.WriteString("\n")
+}
