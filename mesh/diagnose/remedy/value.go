@@ -2,7 +2,6 @@ package remedy
 
 import (
 	"maps"
-	"net"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -38,9 +37,10 @@ type literal string
 var (
 	plainName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}$`)
 	// oddDevice has no + or *, which are wildcards for firewalls, and no comma, which makes a list.
-	oddDevice = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_.@#$&;|()<>=~^-]{0,14}$`)
-	sysctlKey = regexp.MustCompile(`^net([./][A-Za-z0-9_-]+){2,10}$`)
-	label     = regexp.MustCompile(`^([a-z0-9][a-z0-9.-]*/)?[A-Za-z0-9][A-Za-z0-9_.-]*=[A-Za-z0-9_.-]*$`)
+	oddDevice    = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_.@#$&;|()<>=~^-]{0,14}$`)
+	hardwareAddr = regexp.MustCompile(`^[0-9a-f]{2}(:[0-9a-f]{2}){5}$`)
+	sysctlKey    = regexp.MustCompile(`^net([./][A-Za-z0-9_-]+){2,10}$`)
+	label        = regexp.MustCompile(`^([a-z0-9][a-z0-9.-]*/)?[A-Za-z0-9][A-Za-z0-9_.-]*=[A-Za-z0-9_.-]*$`)
 )
 
 func valueIf(isValid bool, text string) Value {
@@ -73,10 +73,7 @@ func Addr(addr netip.Addr) Value { return valueIf(addr.IsValid(), addr.WithZone(
 func Prefix(prefix netip.Prefix) Value { return valueIf(prefix.Bits() > 0, prefix.String()) }
 
 // MAC is a hardware address.
-func MAC(text string) Value {
-	mac, err := net.ParseMAC(text)
-	return valueIf(err == nil, mac.String())
-}
+func MAC(text string) Value { return valueIf(hardwareAddr.MatchString(text), text) }
 
 // Number is a number. A negative one is unknown, since it would be an option.
 func Number[T ~int | ~int32 | ~int64 | ~uint8 | ~uint16 | ~uint32](n T) Value {

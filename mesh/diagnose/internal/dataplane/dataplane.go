@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe/evidence"
 )
 
@@ -39,8 +40,8 @@ var Programs = []Program{
 // Forwarder forwards packets in place of the kernel's routing tables, so that an agent cannot look up their route.
 type Forwarder struct {
 	Name string
-	// Command shows what it does with packets, and Where is the place on the node to run it.
-	Where, Command string
+	// Check shows what it does with packets.
+	Check *remedy.Step
 	// link is the prefix of its interfaces' names.
 	link string
 }
@@ -70,30 +71,27 @@ var planes = []plane{
 		tunnelAddress: "the Node's annotation flannel.alpha.coreos.com/public-ip; --iface",
 		masquerading:  "FLANNEL-POSTRTG",
 	},
-	{forwarder: Forwarder{"cilium (eBPF)", "in cilium-agent's pod", "cilium-dbg status; cilium-dbg monitor --type drop",
-		ciliumLink}},
+	{forwarder: Forwarder{"cilium (eBPF)", &remedy.CheckCilium, ciliumLink}},
 	{
 		tunnel:        regexp.MustCompile(`\.calico$|^tunl0$`),
 		tunnelAddress: "the Node's annotation projectcalico.org/IPv4Address; IP_AUTODETECTION_METHOD",
 		masquerading:  "cali-nat-outgoing",
-		forwarder: Forwarder{"calico (eBPF)", "in calico-node's pod", "calico-node -bpf counters dump",
-			"bpfin.cali"},
+		forwarder:     Forwarder{"calico (eBPF)", &remedy.CheckCalicoBPF, "bpfin.cali"},
 	},
-	{forwarder: Forwarder{"antrea (Open vSwitch)", "in antrea-agent's pod", dumpFlows, "antrea-gw"}},
-	{forwarder: Forwarder{"OVN-Kubernetes (Open vSwitch)", "where ovs-vswitchd runs", dumpFlows, "ovn-k8s-mp"}},
+	{forwarder: Forwarder{"antrea (Open vSwitch)", &remedy.CheckAntrea, "antrea-gw"}},
+	{forwarder: Forwarder{"OVN-Kubernetes (Open vSwitch)", &remedy.CheckSwitch, "ovn-k8s-mp"}},
 }
 
 var (
 	// anySwitch is Open vSwitch under a CNI that is not in the table.
-	anySwitch = Forwarder{"Open vSwitch", "where ovs-vswitchd runs", dumpFlows, "ovs-system"}
+	anySwitch = Forwarder{"Open vSwitch", &remedy.CheckSwitch, "ovs-system"}
 	// orphanedCilium are Cilium's eBPF programs after its agent was removed. They stay attached until a reboot.
-	orphanedCilium = Forwarder{"cilium's eBPF without its agent", "as root", "bpftool net", ciliumLink}
+	orphanedCilium = Forwarder{"cilium's eBPF without its agent", &remedy.CheckBPF, ciliumLink}
 )
 
 const (
 	ciliumLink    = "cilium_"
 	ciliumPodLink = "lxc"
-	dumpFlows     = "ovs-appctl dpctl/dump-flows"
 
 	// OpenVSwitch is the kind of its links.
 	OpenVSwitch = "openvswitch"
@@ -149,7 +147,7 @@ func ForwarderWith(links evidence.Links) Forwarder {
 }
 
 // IsSwitch reports whether the forwarder is Open vSwitch.
-func (f Forwarder) IsSwitch() bool { return f.Command == dumpFlows }
+func (f Forwarder) IsSwitch() bool { return strings.Contains(f.Name, anySwitch.Name) }
 
 // Owns reports whether an interface belongs to the forwarder.
 func (f Forwarder) Owns(l *evidence.Link) bool {

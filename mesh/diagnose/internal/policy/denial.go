@@ -7,6 +7,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/remedy"
 )
 
 // Denial is a connection, and the NetworkPolicies that deny it at one of its ends.
@@ -79,6 +80,15 @@ func (d *Denial) Fact() causes.Fact {
 func (d *Denial) Check() string {
 	return fmt.Sprintf("kubectl -n %s describe networkpolicy %s", d.namespace,
 		strings.Join(d.Policies[:min(len(d.Policies), maxPolicies)], " "))
+}
+
+// Values are those of the command that shows the policies.
+func (d *Denial) Values() remedy.Values {
+	var names []remedy.Value
+	for _, name := range d.Policies[:min(len(d.Policies), maxPolicies)] {
+		names = append(names, remedy.Name(name))
+	}
+	return remedy.Values{"deniedNamespace": remedy.Name(d.namespace), "denyingPolicies": remedy.Join(" ", names...)}
 }
 
 // maxPolicies is how many policies a command names.

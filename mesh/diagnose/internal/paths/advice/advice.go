@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 )
 
@@ -39,72 +40,72 @@ func Likely(list ...message.Possible) []message.Possible { return list }
 // The possible causes. They are listed only where they are relevant.
 var (
 	HostFirewall = message.Possible{Text: "a host firewall rule{there}", Cause: causes.HostFirewallDrop,
-		At: walk.Input | walk.Output, Check: CheckFilter}
+		At: walk.Input | walk.Output, Step: remedy.ShowFilter}
 	PeerFirewalls = message.Possible{Text: "firewalls of other nodes that do not admit {node}", IsElsewhere: true,
-		At: walk.Input, Check: "on another node: " + CheckInput}
-	ForwardFilter = message.Possible{Text: "{forwardFilter}{there}", At: walk.Forward, Check: "{showForwardFilter}"}
+		At: walk.Input, Step: remedy.ShowFilter.At(remedy.Peer)}
+	ForwardFilter = message.Possible{Text: "{forwardFilter}{there}", At: walk.Forward, Step: remedy.ShowFilter}
 	PodPolicy     = message.Possible{Text: "{policy}", Cause: causes.PolicyOrFilter, At: walk.Forward | walk.Pod,
-		Check: "{showPolicies}"}
+		Step: remedy.CheckPolicies}
 	NetworkFilter = message.Possible{Text: "a security group or ACL between the nodes", At: walk.Network,
-		Check: "on both ends: tcpdump -ni any host {ip}"}
+		Step: remedy.CheckArrival}
 	NetworkFault = message.Possible{Text: "a switch or router between the nodes", At: walk.Network,
-		Check: "on both ends: traceroute -n PEER"}
+		Step: remedy.CheckHops}
 	HostNetwork = message.Possible{Text: "the host network, which no agent probes", At: walk.Uplink | walk.Network,
-		Check: "ping PEER"}
-	UplinkFault = message.Possible{Text: "the interface or its link{there}", At: walk.Uplink, Check: "ip -s link"}
+		Step: remedy.CheckPing}
+	UplinkFault = message.Possible{Text: "the interface or its link{there}", At: walk.Uplink, Step: remedy.CheckUplink}
 	WrongRoute  = message.Possible{Text: "a route or routing rule{there}", At: walk.Routes,
-		Check: "ip rule; ip route show table all"}
+		Step: remedy.CheckRoutes}
 	TunnelFault = message.Possible{Text: "the entries of the tunnel {tunnel}{there}", At: walk.Tunnel,
-		Check: "{showTunnel}"}
+		Step: remedy.CheckTunnel}
 	// No look-up shows what these two name.
 	TunnelKeys = message.Possible{Text: "the keys, peers or port of {tunnel}{there}", At: walk.Tunnel,
-		Check: "wg show {tunnel}"}
+		Step: remedy.CheckWireGuard}
 	TunnelProgram = message.Possible{Text: "the program behind {tunnel}{there} (its keys, peers or port)",
-		At: walk.Tunnel, Check: "ss -ulpn; if it is WireGuard: wg show {tunnel}"}
+		At: walk.Tunnel, Step: remedy.CheckTunnelProgram}
 	WireGuard = message.Possible{Text: "outdated WireGuard keys or endpoints", At: walk.Tunnel | walk.Uplink,
-		Check: "wg show"}
+		Step: remedy.CheckWireGuard}
 	SwitchFlows = message.Possible{Text: "the flows of Open vSwitch or the CNI agent that writes them{there}",
-		At: walk.Forward | walk.Tunnel, Check: "{showForwardFilter}; kubectl get pods -A -o wide"}
+		At: walk.Forward | walk.Tunnel, Step: remedy.CheckSwitch}
 	PodLink = message.Possible{Text: "the links or addresses of the pods{there}", At: walk.PodLink | walk.Pod,
-		Check: "ip addr; ip link"}
-	Masquerading = message.Possible{Text: "address translation{there}", At: walk.Forward, Check: CheckNAT}
+		Step: remedy.CheckPodLinks}
+	Masquerading = message.Possible{Text: "address translation{there}", At: walk.Forward, Step: remedy.ShowNAT}
 	ReversePaths = message.Possible{Text: "rp_filter{there}", Cause: causes.RPFilterDrop, At: walk.Input | walk.PodLink,
-		Check: CheckReverse}
+		Step: remedy.CheckReversePath}
 	Offloads = message.Possible{Text: "a faulty offload{there}", At: walk.Uplink | walk.Tunnel,
-		Check: "ethtool -k DEV; nstat -az | grep -i csum"}
+		Step: remedy.CheckOffloads}
 	Queues = message.Possible{Text: "traffic shaping{there}", At: walk.Uplink | walk.Tunnel | walk.PodLink,
-		Check: "tc -s qdisc"}
-	BusyCPU      = message.Possible{Text: "a busy or throttled CPU{there}", Check: "top"}
+		Step: remedy.CheckQueues}
+	BusyCPU      = message.Possible{Text: "a busy or throttled CPU{there}", Step: remedy.CheckCPU}
 	PhysicalLink = message.Possible{Text: "a cable, port or link on the way", At: walk.Uplink | walk.Network,
-		Check: "ip -s link; ethtool -S DEV"}
+		Step: remedy.CheckUplink}
 	NodeFirewalls = message.Possible{Text: "host firewalls that do not admit pod addresses", At: walk.Input,
-		IsElsewhere: true, Check: "on another node: " + CheckInput}
+		IsElsewhere: true, Step: remedy.ShowFilter.At(remedy.Peer)}
 	CalicoDefault = message.Possible{Text: "Calico's setting defaultEndpointToHostAction",
-		At:    walk.Input | walk.PodLink,
-		Check: "calicoctl get felixconfiguration default -o yaml"}
+		At:   walk.Input | walk.PodLink,
+		Step: remedy.CheckFelix}
 	SilentHosts = message.Possible{Text: "host agents that hang, since they do not report", Check: CheckAgents}
-	ServiceMesh = message.Possible{Text: "[[a service mesh that expects TLS||a proxy]]", Check: "nft list ruleset"}
+	ServiceMesh = message.Possible{Text: "[[a service mesh that expects TLS||a proxy]]", Step: remedy.ShowNAT}
 	DeadMember  = message.Possible{Text: "a dead member of an ECMP or LAG group", At: PhysicalLink.At,
-		Check: PhysicalLink.Check}
+		Step: remedy.CheckBonds}
 	PathMTU = message.Possible{Text: "a smaller MTU on a switch, router or VPN", At: PhysicalLink.At,
-		Check: "tracepath -n PEER"}
+		Step: remedy.CheckHops}
 	PodMTU = message.Possible{Text: "a pod MTU that leaves no room for a tunnel or encryption",
-		At:    walk.Pod | walk.Tunnel,
-		Check: "ip link"}
+		At:   walk.Pod | walk.Tunnel,
+		Step: remedy.CheckMTUs}
 	FullConntrack = message.Possible{Text: "a full connection tracking table{there}", Cause: causes.ConntrackFull,
-		At: walk.Forward | walk.Output, Check: "conntrack -S"}
+		At: walk.Forward | walk.Output, Step: remedy.CheckConntrack}
 	FullNeighbors = message.Possible{Text: "a full neighbour table{there}", Cause: causes.NeighborTableFull,
-		At: walk.Uplink | walk.PodLink | walk.Pod, Check: "ip -s neigh | wc -l"}
+		At: walk.Uplink | walk.PodLink | walk.Pod, Step: remedy.CheckNeighborTable}
 	NATPorts = message.Possible{Text: "a lack of ports for source NAT{there}", Cause: causes.NATPortsExhausted,
-		At: walk.Forward | walk.Output, Check: "conntrack -S"}
+		At: walk.Forward | walk.Output, Step: remedy.CheckConntrack}
 	FullBacklog = message.Possible{Text: "an overflowing backlog queue{there}", Cause: causes.BacklogFull,
-		At: walk.Forward, Check: "cat /proc/net/softnet_stat"}
+		At: walk.Forward, Step: remedy.CheckBacklog}
 	IPsec = message.Possible{Text: "IPsec keys or policies{there}", Cause: causes.IPsecDrops,
-		At: walk.Forward | walk.Output, Check: "cat /proc/net/xfrm_stat"}
+		At: walk.Forward | walk.Output, Step: remedy.CheckIPsec}
 	Redirection = message.Possible{Text: "a NAT rule on {sender} that sends them elsewhere",
-		Cause: causes.AddressTranslated, At: walk.Forward | walk.Output, Check: "on {sender}: " + CheckNAT}
+		Cause: causes.AddressTranslated, At: walk.Forward | walk.Output, Step: remedy.ShowNAT.At(remedy.BothEnds)}
 	LocalMTU = message.Possible{Text: "the MTU of an interface or route{there}", At: AnyHop &^ walk.Network,
-		Check: "ip link; ip route"}
+		Step: remedy.CheckMTUs}
 )
 
 // inIPv6 turns the commands and protocols that templates name into those of IPv6: the ones of IPv4 do not show it.

@@ -7,7 +7,6 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/mesh/diagnose/internal/paths/advice"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/locate"
 )
@@ -254,7 +253,7 @@ func proven(proof causes.Proof, symptoms rules.Symptoms, r Rule, conditions ...c
 		return new(proof)
 	}
 	r.Longer = []wait{ifOneProbe, ifBesideSplit}
-	r.Detail, r.Remediation = cmp.Or(r.Detail, "{observed}"), cmp.Or(r.Remediation, advice.CheckCandidates)
+	r.Detail = cmp.Or(r.Detail, "{observed}")
 	return r
 }
 

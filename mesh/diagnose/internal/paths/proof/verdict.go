@@ -50,6 +50,8 @@ type Context struct {
 	Example int
 	// Tunnel is the device that leads to the pods of other nodes, or "".
 	Tunnel, TunnelKind string
+	// Uplink is the device by which the example reaches other nodes, or "".
+	Uplink string
 	// Transport carries the lost packets between nodes.
 	Transport  evidence.Transport
 	Forwarder  dataplane.Forwarder
@@ -80,6 +82,14 @@ func (v *Result) NodeToCheck(p *pattern.Pattern) int {
 		}
 	}
 	return none
+}
+
+// example returns the node to look at first or, where there is none, some affected node.
+func (v *Result) example(p *pattern.Pattern) int {
+	if _, others := p.Ends(); v.NodeToCheck(p) == none && len(others) > 0 {
+		return others[0]
+	}
+	return v.NodeToCheck(p)
 }
 
 func (d *diagnosis) verdict() *Verdict {
@@ -149,9 +159,10 @@ func (d *diagnosis) datedFacts() []causes.Fact {
 }
 
 func (d *diagnosis) context() Context {
-	example := d.NodeToCheck(d.Pattern)
-	if _, others := d.Ends(); example == none && len(others) > 0 {
-		example = others[0]
+	example := d.example(d.Pattern)
+	uplink := d.UsualUplink()
+	if l := d.Uplink(example); l != nil {
+		uplink = l.Name
 	}
 	return Context{
 		Example: example, Tunnel: d.tunnel, TunnelKind: d.linkKind(example, d.tunnel),
@@ -160,7 +171,7 @@ func (d *diagnosis) context() Context {
 		LookupsSucceed: d.isThrough(), HasOnlyDefaultRoutes: d.hasOnlyDefaultRoutes(),
 		HopNode: d.hopNode(), OddHop: d.oddHop(), LacksDropCounters: d.lacksDropCounters(example),
 		RuleWriters: d.RuleWriters(), AddressSource: d.addressSource(), ShowAnnounced: d.showAnnounced(),
-		Advice: d.advice(),
+		Uplink: uplink, Advice: d.advice(),
 	}
 }
 
@@ -233,6 +244,6 @@ func (in *Input) addressSource() string {
 func ByPattern(p *pattern.Pattern) *Verdict {
 	v := &Verdict{Result: *(&Input{Pattern: p}).result(), IsByPattern: true, Site: p.Rule.At}
 	v.Cause, v.Proof, v.SiteNodes = p.Cause, p.Proof, p.Stats.Names(p.Suspects())
-	v.Context = func() Context { return Context{Example: v.NodeToCheck(p)} }
+	v.Context = func() Context { return Context{Example: v.example(p)} }
 	return v
 }

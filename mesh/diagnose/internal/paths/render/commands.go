@@ -43,9 +43,6 @@ func (w *writer) forwardFilter() string {
 
 // showForwardFilter returns the command that shows what filters forwarded packets: eBPF and Open vSwitch pass no chain.
 func (w *writer) showForwardFilter() string {
-	if f := w.context.Forwarder; f.Command != "" {
-		return fmt.Sprintf("%s on %s: %s", f.Where, w.name(w.context.Example), f.Command)
-	}
 	return w.inFamily(advice.CheckFilter)
 }
 

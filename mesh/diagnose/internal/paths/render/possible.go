@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/paths/advice"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 )
 
@@ -19,6 +20,7 @@ func (w *writer) possible(all []message.Possible) (list []message.Possible) {
 		if isRelevant := relevant[p]; len(list) == most || isRelevant != nil && !isRelevant(w) {
 			continue
 		}
+		p.Step = w.checkOf(p)
 		if slices.ContainsFunc(list, namesPlace) { // once is enough
 			p.Text = strings.ReplaceAll(p.Text, "{there}", "")
 		}
@@ -28,6 +30,17 @@ func (w *writer) possible(all []message.Possible) (list []message.Possible) {
 		list = append(list, p)
 	}
 	return list
+}
+
+// checkOf adapts the check of a possible cause to the cluster: eBPF and Open vSwitch pass no chain.
+func (w *writer) checkOf(p message.Possible) remedy.Step {
+	switch {
+	case (p == advice.ForwardFilter || p == advice.SwitchFlows) && w.context.Forwarder.Check != nil:
+		return *w.context.Forwarder.Check
+	case p == advice.PodPolicy && w.Verdict.Policies.Admitting != "":
+		return remedy.CheckOtherPolicies
+	}
+	return p.Step
 }
 
 // withSwitchFirst replaces a filter for forwarded packets by the flows where Open vSwitch forwards them. It leaves a

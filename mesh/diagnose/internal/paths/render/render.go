@@ -18,6 +18,7 @@ import (
 	"netchecker/mesh/diagnose/internal/paths/proof"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 )
 
@@ -56,11 +57,11 @@ func (in Input) Text() message.Text {
 	}
 	text.Detail = message.Join(text.Detail, w.absentPrograms())
 	if w.context.LacksDropCounters {
-		text.Remediation = message.Join(text.Remediation, dataplane.EnableCiliumMetrics)
+		text.Detail = message.Join(text.Detail, dataplane.EnableCiliumMetrics)
 	}
 	if policy := v.Policies.Perhaps(); policy != "" {
 		text.Possible = append(text.Possible, message.Possible{
-			Text: policy, Cause: causes.NetworkPolicy, At: advice.PodPolicy.At, Check: v.Policies.Denials[0].Check(),
+			Text: policy, Cause: causes.NetworkPolicy, At: advice.PodPolicy.At, Step: remedy.CheckDenial,
 		})
 	}
 	return text
@@ -74,10 +75,11 @@ func (w *writer) template() message.Text {
 	switch {
 	case w.Verdict.Proof != causes.Shown || w.Verdict.IsByPattern:
 	case w.Verdict.Site == walk.Network:
-		template.Remediation, template.Check = advice.CheckNetwork, ""
+		if w.Verdict.Cause == causes.CauseUnknown && template.Remedy == nil {
+			template.Remedy = remedy.PassInNetwork
+		}
 		template.Possible = advice.Likely(advice.NetworkFilter, advice.NetworkFault, advice.Redirection)
 	default: // a filter on the culprit
-		template.Remediation, template.Check = advice.FindRule, cmp.Or(template.Check, advice.CheckFilter)
 		template.Possible = slices.DeleteFunc(slices.Clone(template.Possible), func(p message.Possible) bool {
 			return p != advice.PodPolicy && p != advice.ForwardFilter
 		})
@@ -120,7 +122,11 @@ func (w *writer) inFamily(text string) string {
 func (in Input) parts(groups [][]int) string {
 	var parts []string
 	for _, g := range groups {
-		parts = append(parts, "{"+in.names(g)+"}")
+		if zone := in.Pattern.Stats.Zone(g); zone != "" && len(g) > 1 {
+			parts = append(parts, "zone "+zone)
+		} else {
+			parts = append(parts, "{"+in.names(g)+"}")
+		}
 	}
 	return strings.Join(parts, " and ")
 }

@@ -1,0 +1,94 @@
+package remedy
+
+import "netchecker/mesh/diagnose/causes"
+
+func checkAt(where Where, text, command, lookFor string) Step {
+	return Step{Action: causes.Check, Where: where, Text: text, Command: command, LookFor: lookFor}
+}
+
+// At returns the step for another place.
+func (s Step) At(where Where) Step {
+	s.Where = where
+	return s
+}
+
+// The checks that decide the possible causes of failing paths.
+var (
+	CheckArrival = checkAt(BothEnds, "Capture the probes on both nodes at once.",
+		"timeout 10 tcpdump -nn -c 20 -i any {probeFilter}",
+		"Packets that leave one node and miss the other are lost in the network, and any others on a node.")
+	CheckHops = checkAt(Peer, "Trace the route.", "timeout 20 tracepath -n -m 8 {nodeIP}",
+		"The last router that answers, and the hop at which pmtu falls.")
+	CheckPing = checkAt(Peer, "Ping the node.", "ping -c 3 -w 5 {nodeIP}", "Replies show that the host network works.")
+
+	CheckUplink = checkAt(Node, "Read the state and the counters of the uplink.", "ip -s -s link show dev {uplink}",
+		"NO-CARRIER, or errors, drops or carrier changes (transns) that grow.")
+	CheckBonds = checkAt(Node, "Read the counters of bonded links.", "ip -s link show type bond_slave",
+		"A member that receives nothing. Without one, read the counters of the switch's LAG and ECMP groups.")
+	CheckOffloads = checkAt(Node, "List the offloads of the uplink.",
+		"ethtool -k {uplink} | grep -E 'checksum|segmentation|offload' | grep -v fixed",
+		"An offload that is on here and off on healthy nodes.")
+	CheckQueues = checkAt(Node, "List the queues.", "tc -s qdisc | grep -A1 ^qdisc | grep -B1 'dropped [1-9]'; "+
+		"tc qdisc | grep -E 'tbf|htb|netem|cake'", "A rate limit, a delay, or drops that grow.")
+	CheckMTUs = checkAt(Node, "List the MTUs of devices and routes.",
+		"ip -o link | awk '!seen[$5]++ { print $2, $4, $5 }'; {ip} route show table all | grep mtu",
+		"A value that differs from healthy nodes, or pods without room for the tunnel's header.")
+	CheckPodLinks = checkAt(Node, "Look up the way to the agent's pod.",
+		"{ip} route show table all match {podIP}; ip -br link | grep DOWN",
+		"A missing route, or a bridge or veth that is down.")
+
+	CheckRoutes = checkAt(Node, "List the rules and routes for the other node.",
+		"{ip} rule; {ip} route show table all match {targetIP}", "A rule or route that differs from healthy nodes.")
+	CheckReversePath = checkAt(Node, "Count the packets that the reverse path filter drops.",
+		"nstat -asz TcpExtIPReversePathFilter; sleep 5; nstat -asz TcpExtIPReversePathFilter",
+		"A count that grows: rp_filter finds no route back by the same device.")
+	CheckNeighbor = checkAt(Peer, "Look up who answers for the address.", "{ip} neigh show {nodeIP}",
+		"A MAC address that the node does not have. The switch's MAC table shows its port.")
+
+	CheckTunnel = checkAt(Node, "Show the tunnel and its entries for the other node.",
+		"ip -d link show dev {tunnel}; bridge fdb show dev {tunnel} | grep -w {peerIP}",
+		"An ID, port or local address unlike those of healthy nodes; with VXLAN, a missing entry.")
+	CheckWireGuard = checkAt(Node, "List the oldest handshakes of WireGuard.",
+		"wg show all latest-handshakes | sort -nk3 | head", "A time of 0, or one more than three minutes ago.")
+	CheckTunnelProgram = checkAt(Node, "Find the program behind the tunnel.", "ss -ulpn",
+		"Whether it listens on its port. Then compare its keys and peers; for WireGuard, with wg show.")
+	CheckIPsec = checkAt(Node, "Read the error counters of IPsec.", "grep -vw 0 /proc/net/xfrm_stat",
+		"A counter that grows.")
+
+	CheckCPU = checkAt(Node, "Read the load.", "top -bn1 | head -15",
+		"Little idle time (id), or much in interrupts (si) or stolen (st).")
+	CheckConntrack = checkAt(Node, "Read the counters of connection tracking.", "conntrack -S",
+		"drop grows if the table is full, and insert_failed if source NAT lacks ports.")
+	CheckNeighborTable = checkAt(Node, "Search the kernel's log.", "dmesg | grep 'table overflow' | tail -3",
+		"Recent messages about the neighbour table.")
+	CheckBacklog = checkAt(Node, "Read the drops of each CPU's backlog.", "cut -d' ' -f2 /proc/net/softnet_stat",
+		"A number that grows.")
+	CheckListener = checkAt(Node, "See what listens on the agent's port.", "ss -ltnp sport = :{port}",
+		"netchecker-agent. If it is there, a filter rejects the connections.")
+
+	CheckPolicies = checkAt(Kubectl, "List the NetworkPolicies.", "kubectl get networkpolicy -A",
+		"One that selects the agents and does not admit their ports.")
+	CheckOtherPolicies = checkAt(Kubectl, "List the other kinds of policy.", "kubectl api-resources | grep -i polic",
+		"Those of the CNI or of the whole cluster. One of their objects may select the agents.")
+	CheckDenial = checkAt(Kubectl, "Read the policy.",
+		"kubectl -n {deniedNamespace} describe networkpolicy {denyingPolicies}",
+		"Whether a rule admits the agents' ports from the failing sources.")
+	CheckFelix = checkAt(Kubectl, "Read Calico's setting.",
+		"kubectl get felixconfigurations.crd.projectcalico.org -o yaml | grep -i EndpointToHost",
+		"Drop, which is also the default unless calico-node's environment sets another value.")
+)
+
+// The checks of the programs that forward packets in place of the kernel's tables.
+var (
+	CheckCilium = checkAt(Kubectl, "Watch the packets that Cilium drops.",
+		inCNIPod+"timeout 10 cilium-dbg monitor --type drop", "The reason beside the address of a probe.")
+	CheckCalicoBPF = checkAt(Kubectl, "Read the counters of Calico's eBPF programs.",
+		inCNIPod+"calico-node -bpf counters dump", "A Dropped counter that grows.")
+	CheckAntrea = checkAt(Kubectl, CheckSwitch.Text, inCNIPod+CheckSwitch.Command, CheckSwitch.LookFor)
+	CheckSwitch = checkAt(Node, "List the flows that Open vSwitch drops, where ovs-vswitchd runs.",
+		"ovs-appctl dpctl/dump-flows | grep actions:drop", "A flow that matches the probes.")
+	CheckBPF = checkAt(Node, "List the attached eBPF programs.", "bpftool net",
+		"Programs of Cilium (cil_), which stay until a reboot.")
+)
+
+const inCNIPod = "kubectl -n {cniNamespace} exec {cniPod} -- "
