@@ -198,6 +198,9 @@ func findingOf(a *track.Alert, v *mesh.View) Finding {
 	f.addNote(&a.Note)
 	f.Claims = a.ClaimsOf(&a.Text, f.Evidence)
 	f.stateSilence(v)
+	f.Detail = message.ShortenRepeats(f.Title, f.Detail, func(name string) bool {
+		return slices.Contains(f.Location.Nodes, name) || len(locate.AgentsOn(v, name)) > 0
+	})
 	f.Summary = message.Text{Title: f.Title, Detail: f.Detail, Remediation: f.Remediation}.String()
 	return f
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"netchecker/mesh"
 )
 
 // Kind says what is broken. The names are part of the API: append only.
@@ -246,4 +248,9 @@ func Enumerate(names []string) string {
 		return strings.Join(names[:last], ", ") + " and " + names[last]
 	}
 	return strings.Join(names, "")
+}
+
+// EnumerateNodes is Enumerate in natural order: node2 comes before node10.
+func EnumerateNodes(names []string) string {
+	return Enumerate(slices.SortedFunc(slices.Values(names), mesh.CompareNames))
 }

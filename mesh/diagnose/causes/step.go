@@ -57,7 +57,7 @@ const (
 
 // Where words the place of a step, such as "on node3"; "" if it does not matter.
 func (s *Step) Where() string {
-	nodes := Enumerate(s.Nodes)
+	nodes := EnumerateNodes(s.Nodes)
 	if nodes == "" {
 		nodes = "an affected node"
 	}

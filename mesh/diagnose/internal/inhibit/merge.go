@@ -2,7 +2,6 @@ package inhibit
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"netchecker/mesh/diagnose/accept"
@@ -168,8 +167,13 @@ func mergeFamilies(list []*finding.Candidate, c *finding.Candidate) []*finding.C
 	for i := range first.Paths {
 		first.Paths[i].Family = ""
 	}
+	needsBoth, other := first.Cause == c.Cause && min(first.Proof, c.Proof) >= causes.Answered, c.Message
 	if c.Proof > first.Proof {
+		other = first.Message
 		first.Cause, first.Proof, first.Evidence, first.Message = c.Cause, c.Proof, c.Evidence, c.Message
+	}
+	if needsBoth {
+		first.Message = textOfFamilies(first.Message, other)
 	}
 	return list
 }
@@ -250,7 +254,7 @@ const maxSelected = 32
 // mergeGroup makes the first member stand for all.
 func mergeGroup(members []*finding.Candidate, key finding.Key) {
 	first := members[0]
-	nodes, ofFirst := slices.Clone(first.Nodes), first.Message
+	nodes, sample := slices.Clone(first.Nodes), sampleOf(members)
 	for i, c := range members[1:] {
 		absorb(first, c)
 		nodes = append(nodes, c.Nodes...)
@@ -261,12 +265,5 @@ func mergeGroup(members []*finding.Candidate, key finding.Key) {
 	slices.Sort(nodes)
 	finding.SortSelectors(first.Paths)
 	first.Key, first.Nodes, first.Location.Nodes, first.Location.Culprit = key, nodes, nodes, ""
-	first.Message = func() message.Text {
-		text := ofFirst()
-		text.Title += fmt.Sprintf(" (+%d nodes)", len(nodes)-1)
-		text.Detail = message.Join(fmt.Sprintf("%d nodes have the same fault (%s); the evidence is that of the first.",
-			len(nodes), causes.Enumerate(nodes)), text.Detail)
-		text.Remediation = message.Join("Look for what changed on all of them.", text.Remediation)
-		return text
-	}
+	first.Message = func() message.Text { return textOfGroup(sample, nodes) }
 }

@@ -84,22 +84,21 @@ func (t Text) Render(isPlainHosts bool, arg func(name string) string) Text {
 // to run the commands that name none, such as "on node3".
 func (t Text) Complete(place string) Text {
 	var names []string
-	var ofPossible []causes.Step
-	own := t.ownSteps()
+	own, ofPossible := t.ownSteps(), t.separatingChecks()
 	checks := []string{t.Check}
 	t.Possible = slices.Clone(t.Possible)
 	for i, p := range t.Possible {
 		names, checks = append(names, p.Text), append(checks, p.Check)
 		t.Possible[i].Check = joinChecks(place, cmp.Or(p.Check, t.Check))
 		if step, applies := t.Context.Step(p.Step); applies {
-			t.Possible[i].Check, ofPossible = remedy.Checks([]causes.Step{step}), append(ofPossible, step)
+			t.Possible[i].Check = remedy.Checks([]causes.Step{step})
 		}
 		t.Possible[i].Check = cmp.Or(t.Possible[i].Check, remedy.Checks(own))
 	}
 	if len(names) > 0 {
 		t.Detail = Join(t.Detail, "Likely causes include "+causes.Enumerate(names)+".")
 	}
-	t.Steps = arrange(own, ofPossible, t.Context.IsProven)
+	t.Steps = arrange(slices.Concat(own, ofPossible), t.Context.IsProven)
 	t.Check = strings.Trim(joinChecks(place, checks...)+"; "+remedy.Checks(slices.Concat(own, ofPossible)), "; ")
 	t.Remediation = cmp.Or(t.Remediation, remedy.Remediation(t.Steps))
 	return t

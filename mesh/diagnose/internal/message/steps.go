@@ -2,33 +2,68 @@ package message
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/remedy"
+	"netchecker/mesh/diagnose/walk"
 )
 
 // maxChecks is the number of checks that a finding lists as steps. Its claims have those of all possible causes.
 const maxChecks = 2
 
-// ownSteps renders the remedy.
-func (t Text) ownSteps() (steps []causes.Step) {
-	if len(t.Advice) == 0 {
-		return t.Context.Steps(remedy.Advice{Remedy: t.Remedy})
+// OwnAdvice returns the advice with the remedy and the values of the text, so that another text can take it over.
+func (t Text) OwnAdvice() []remedy.Advice {
+	list := slices.Clone(t.Advice)
+	if len(list) == 0 {
+		list = []remedy.Advice{{}}
 	}
-	for _, a := range t.Advice {
-		a.Remedy = cmp.Or(a.Remedy, t.Remedy)
-		steps = append(steps, t.Context.Steps(a)...)
+	for i, a := range list {
+		list[i].Remedy, list[i].Values = cmp.Or(a.Remedy, t.Remedy), t.Context.Values.With(a.Values)
+	}
+	return list
+}
+
+// ownSteps renders the remedy. It has each step once, but for one that identifies alternatives after another has.
+func (t Text) ownSteps() (steps []causes.Step) {
+	var identify causes.Step
+	for _, a := range t.OwnAdvice() {
+		for _, s := range t.Context.Steps(a) {
+			isSame := func(other causes.Step) bool { return reflect.DeepEqual(other, s) }
+			switch {
+			case s.Action == causes.Identify && !isSame(identify):
+				steps, identify = append(steps, s), s
+			case !slices.ContainsFunc(steps, isSame):
+				steps = append(steps, s)
+			}
+		}
 	}
 	return steps
 }
 
-// arrange orders the steps of a remedy and the checks of the possible causes. With proof the remedy keeps its order,
-// and without it the checks come first.
-func arrange(own, ofPossible []causes.Step, isProven bool) []causes.Step {
+// separatingChecks returns the checks of the possible causes: that of the likeliest, then one that separates the nodes
+// from the network between them, then the others.
+func (t Text) separatingChecks() (steps []causes.Step) {
+	list := slices.Clone(t.Possible)
+	isOpposite := func(p Possible) bool { return (p.At == walk.Network) != (list[0].At == walk.Network) }
+	if at := slices.IndexFunc(list, isOpposite); at > 1 {
+		list = slices.Concat(list[:1], list[at:at+1], list[1:at], list[at+1:])
+	}
+	for _, p := range list {
+		if step, applies := t.Context.Step(p.Step); applies {
+			steps = append(steps, step)
+		}
+	}
+	return steps
+}
+
+// arrange limits the checks among some steps. With proof the steps keep their order, and without it the checks come
+// first.
+func arrange(steps []causes.Step, isProven bool) []causes.Step {
 	var all, checks, fixes []causes.Step
-	for _, s := range slices.Concat(own, ofPossible) {
-		isRepeated := slices.ContainsFunc(checks, func(c causes.Step) bool { return c.Instruction == s.Instruction })
+	for _, s := range steps {
+		isRepeated := slices.ContainsFunc(checks, func(c causes.Step) bool { return c.Text == s.Text })
 		switch {
 		case s.Action != causes.Check:
 			all, fixes = append(all, s), append(fixes, s)
@@ -40,4 +75,9 @@ func arrange(own, ofPossible []causes.Step, isProven bool) []causes.Step {
 		return all
 	}
 	return append(checks, fixes...)
+}
+
+// Fixes returns the steps that are no checks.
+func (t Text) Fixes() []causes.Step {
+	return slices.DeleteFunc(slices.Clone(t.Steps), func(s causes.Step) bool { return s.Action == causes.Check })
 }

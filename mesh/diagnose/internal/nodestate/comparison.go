@@ -112,7 +112,7 @@ func (c *Comparison) NumberOf(name string) int {
 }
 
 // Names lists some nodes for a message.
-func (c *Comparison) Names(list []int) string { return causes.Enumerate(c.Stats.Names(list)) }
+func (c *Comparison) Names(list []int) string { return causes.EnumerateNodes(c.Stats.Names(list)) }
 
 // NewFact returns a fact about a node.
 func (c *Comparison) NewFact(n int, what, value, expected string) causes.Fact {

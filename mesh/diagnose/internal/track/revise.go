@@ -1,6 +1,7 @@
 package track
 
 import (
+	"reflect"
 	"slices"
 	"time"
 
@@ -27,6 +28,8 @@ type revision struct {
 	incomplete timer
 	// untrue runs while the candidate observes something else than the text states.
 	untrue timer
+	// fixesChecked is when the fixes were last compared with those of a candidate.
+	fixesChecked time.Time
 	// rival is a different diagnosis with the same key.
 	rival    *finding.Candidate
 	rivalFor timer
@@ -132,6 +135,7 @@ func (a *alert) refine(c *finding.Candidate, now time.Time) {
 	if a.IsOneFamily && !c.IsOneFamily {
 		a.text, a.Paths, a.IsOneFamily = c.Render(), c.Paths, false
 	}
+	a.refreshFixes(c, now)
 	a.Confidence = max(a.Confidence, c.Confidence)
 	hasEased := a.milder.observe(c.IsMilderThan(&a.Candidate) && !a.hasJustRestarted(now), now) >= severityHold
 	if hasEased || a.IsMilderThan(c) { // it may have opened while only some probes had failed, or as routine load
@@ -139,6 +143,18 @@ func (a *alert) refine(c *finding.Candidate, now time.Time) {
 	}
 	if knownHops(c.Walk) > knownHops(a.Walk) {
 		a.Walk, a.Walked = c.Walk, c.Walked
+	}
+}
+
+// refreshFixes follows the values of a proven cause's commands, which change as evidence arrives and as nodes join or
+// are repaired. It compares them less often as the finding ages, since that takes a rendering.
+func (a *alert) refreshFixes(c *finding.Candidate, now time.Time) {
+	if c.Proof < max(a.textProof, causes.Answered) || now.Sub(a.fixesChecked) < min(now.Sub(a.adopted)/8, TextHold) {
+		return
+	}
+	a.fixesChecked = now
+	if !reflect.DeepEqual(c.Render().Fixes(), a.text.Fixes()) {
+		a.render(c)
 	}
 }
 

@@ -30,8 +30,7 @@ func (in Input) Claims() (list []causes.Claim) {
 
 // observed renders the claims, and what the counters and the walk add to them.
 func (w *writer) observed() string {
-	failing, healthy, direction := w.failing(), w.healthy(), w.lossDirection()
-	text := fmt.Sprintf("%s, %s are %s", w.sides(), cmp.Or(failing.Subject, "some paths"), failing.Value)
+	text, healthy, direction := w.impact(), w.healthy(), w.lossDirection()
 	if healthy.Passes {
 		text += ", while " + healthy.Subject + " work"
 	}
@@ -51,6 +50,12 @@ func (w *writer) observed() string {
 			fmt.Sprintf("On %s, one hop differs from healthy paths (%s: %s).", w.context.HopNode, h.Fact, h.Value))
 	}
 	return message.Join(sentences...)
+}
+
+// impact says which paths the fault affects, without a final period.
+func (w *writer) impact() string {
+	failing := w.failing()
+	return fmt.Sprintf("%s, %s are %s", w.sides(), cmp.Or(failing.Subject, "some paths"), failing.Value)
 }
 
 func (w *writer) healthySentence() string {

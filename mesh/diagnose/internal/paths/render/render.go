@@ -52,6 +52,9 @@ func (in Input) Text() message.Text {
 	template.Possible = w.possible(w.withHints(template.Possible))
 	text := template.Map(w.inFamily).Render(in.IsPlainHosts, func(name string) string { return arguments[name](w) })
 	text.Advice, text.Context = w.context.Advice, w.remedyContext()
+	if v.Template.Title != "" && v.Severity != causes.Info && !strings.Contains(template.Detail, "{observed}") {
+		text.Detail = message.Join(w.impact()+".", text.Detail)
+	}
 	if in.Pattern.IsDiscovered() {
 		text.Detail = message.Join(text.Detail, "Path MTU discovery handles this, and large transfers succeed.")
 	}
@@ -112,8 +115,10 @@ func (in Input) Variant() finding.Variant {
 	return out
 }
 
-func (in Input) name(n int) string        { return in.Pattern.Stats.Name(n) }
-func (in Input) names(nodes []int) string { return causes.Enumerate(in.Pattern.Stats.Names(nodes)) }
+func (in Input) name(n int) string { return in.Pattern.Stats.Name(n) }
+func (in Input) names(nodes []int) string {
+	return causes.EnumerateNodes(in.Pattern.Stats.Names(nodes))
+}
 func (w *writer) inFamily(text string) string {
 	return advice.InFamily(w.Pattern.Stats.Family, text)
 }
