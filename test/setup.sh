@@ -4,10 +4,16 @@
 #   test/setup.sh [PURPOSE ...]     all purposes when none is named
 set -euo pipefail
 
-# program:package
+python=/usr/lib/python3/dist-packages
+# program:package, or file:package
 declare -A needs=(
     [lab]="ip:iproute2 iptables-restore:iptables nft:nftables modprobe:kmod" # networks of namespaces
     [planes]="bird:bird2"                                                    # data planes with BGP
+    [advice]="conntrack:conntrack tcpdump:tcpdump ethtool:ethtool tracepath:iputils-tracepath ping:iputils-ping
+        arping:iputils-arping dig:bind9-dnsutils curl:curl nc:netcat-openbsd sysctl:procps" # what findings tell to run
+    [firewalls]="dbus-daemon:dbus-daemon /usr/share/dbus-1/system.conf:dbus-system-bus-common networkctl:systemd
+        $python/firewall:python3-firewall $python/nftables:python3-nftables $python/dbus:python3-dbus
+        $python/gi:python3-gi"                                               # what the packages of node_packages need
     [cluster]="ipset:ipset"                                                  # kube-router, Calico
     [cilium]="clang-19:clang-19"                                             # its agent compiles programs for the kernel
     [kernels]="qemu-system-x86_64:qemu-system-x86 cpio:cpio xz:xz-utils ipset:ipset ipvsadm:ipvsadm wg:wireguard-tools
@@ -23,7 +29,7 @@ declare -A needs=(
     [fresh]="debootstrap:debootstrap slirp4netns:slirp4netns git:git ip:iproute2 systemd-nspawn:systemd-container" # test/fresh.sh
 )
 purposes=("$@")
-((${#purposes[@]})) || purposes=(lab planes bench race deploy store dashboards page release packages)
+((${#purposes[@]})) || purposes=(lab planes advice firewalls bench race deploy store dashboards page release packages)
 
 PATH=$PATH:/usr/sbin:/sbin
 packages=()
@@ -32,9 +38,9 @@ for purpose in "${purposes[@]}"; do
         echo "setup.sh: purpose \"$purpose\": want one of ${!needs[*]}" >&2
         exit 2
     fi
-    [[ $purpose == @(lab|planes|cluster) && $EUID != 0 ]] && continue # without root there are no namespaces
+    [[ $purpose == @(lab|planes|advice|firewalls|cluster) && $EUID != 0 ]] && continue # without root there are no namespaces
     for need in ${needs[$purpose]}; do
-        command -v "${need%%:*}" >/dev/null || packages+=("${need##*:}")
+        command -v "${need%%:*}" >/dev/null || [[ $need == /* && -e ${need%%:*} ]] || packages+=("${need##*:}")
     done
     [[ $purpose != race || -e /usr/include/stdlib.h ]] || packages+=(libc6-dev)
 done
@@ -49,12 +55,26 @@ npm_ci() {
     npm --prefix "$dir" ci --ignore-scripts --no-audit --no-fund --loglevel=error
 }
 
-npm_packages() {
+# Installing a firewall would enable it on this machine. These are only downloaded, and test/lab unpacks them on its nodes.
+node_packages() {
+    local dir=/var/cache/netchecker-lab package
+    [[ " ${purposes[*]} " == *" firewalls "* && $EUID == 0 ]] && command -v apt-get >/dev/null || return 0
+    mkdir -p $dir
+    chown _apt $dir
+    for package in firewalld ufw netfilter-persistent iptables-persistent; do
+        compgen -G "$dir/${package}_*.deb" >/dev/null && continue
+        echo "downloading $package"
+        (cd $dir && { apt-get download -qq $package 2>/dev/null || { apt-get update -qq && apt-get download -qq $package; }; })
+    done
+}
+
+other_packages() {
+    node_packages
     npm_ci page web/testdata/axe
     npm_ci dashboards e2e/testdata/grafana
 }
 
-((${#packages[@]})) || { npm_packages; exit 0; }
+((${#packages[@]})) || { other_packages; exit 0; }
 
 missing=$(printf '%s\n' "${packages[@]}" | sort -u | tr '\n' ' ')
 missing=${missing% }
@@ -73,4 +93,4 @@ if ! { apt-get update -qq && apt-get install -qq -y --no-install-recommends $mis
     echo "apt-get could not install $missing" >&2
     exit 1
 fi
-npm_packages
+other_packages

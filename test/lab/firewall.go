@@ -144,20 +144,21 @@ func (l *Lab) loadSets(i int, commands []string) error {
 	return err
 }
 
+func (l *Lab) proxyRules(at servicePlaces) rules {
+	switch l.cfg.Proxy {
+	case IPTables:
+		return kubeProxyRules(at)
+	case IPVS:
+		return ipvsRules(at.podNetwork)
+	}
+	return rules{}
+}
+
 // loadFirewall writes the whole rule set of node i, replacing what is there. The node's own pod
 // network is that of node subnet: the same node, unless two nodes were given one network.
 func (l *Lab) loadFirewall(i, subnet int) error {
 	if err := l.loadServices(i); err != nil {
 		return err
-	}
-	proxy := func(at servicePlaces) rules {
-		switch l.cfg.Proxy {
-		case IPTables:
-			return kubeProxyRules(at)
-		case IPVS:
-			return ipvsRules(at.podNetwork)
-		}
-		return rules{}
 	}
 	load := func(command string, owners ...rules) error {
 		if _, err := l.runInput(NodeName(i), restore(owners...), command, "-w"); err != nil {
@@ -166,10 +167,10 @@ func (l *Lab) loadFirewall(i, subnet int) error {
 		return nil
 	}
 	if !l.cfg.IPv6Only {
-		err := load("iptables-restore", nodeRules(), proxy(l.servicePlaces()), l.plane.rules(subnet))
+		err := load("iptables-restore", nodeRules(), l.proxyRules(l.servicePlaces()), l.plane.rules(subnet))
 		if err != nil || !l.cfg.IPv6 {
 			return err
 		}
 	}
-	return load("ip6tables-restore", nodeRules6, proxy(l.servicePlaces6()), flannelRules6)
+	return load("ip6tables-restore", nodeRules6, l.proxyRules(l.servicePlaces6()), flannelRules6)
 }

@@ -55,6 +55,8 @@ type Lab struct {
 	// serverNode and dnsNode are where the server's pod and the DNS pod run.
 	serverNode, dnsNode atomic.Int64
 
+	sandboxMu sync.Mutex
+
 	mu      sync.Mutex
 	spaces  map[string]*space // by short name
 	pods    []Endpoint        // index 0 is node 1
@@ -205,6 +207,7 @@ func (l *Lab) Close() error {
 	l.mu.Unlock()
 
 	close(l.stop)
+	l.ResetSandboxes() // the first process of a PID namespace ignores SIGTERM
 	l.stopProcesses(2 * time.Second)
 	for c := range closers {
 		c.Close() // a listener may be closed already

@@ -26,6 +26,8 @@ type space struct {
 	nl   *netlink.Handle
 	// noIPv4 leaves out addresses and routes of IPv4.
 	noIPv4 bool
+	// sandbox is guarded by Lab.sandboxMu.
+	sandbox *Process
 
 	mu   sync.RWMutex // held for writing when fd is closed
 	fd   netns.NsHandle

@@ -31,6 +31,8 @@ type Process struct {
 	Root           bool      // run as root with all capabilities
 	Caps           []uintptr // capabilities that user 65534 keeps, e.g. unix.CAP_NET_ADMIN
 
+	isSandbox bool
+
 	lab  *Lab
 	ns   string
 	cmd  *exec.Cmd
@@ -108,6 +110,9 @@ func (p *Process) open() (*os.File, error) {
 		ExtraFiles:  inherited,
 		WaitDelay:   time.Second,
 		SysProcAttr: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true},
+	}
+	if p.isSandbox {
+		p.cmd.SysProcAttr.Cloneflags = syscall.CLONE_NEWPID | syscall.CLONE_NEWIPC | syscall.CLONE_NEWUTS
 	}
 	if !p.Root {
 		p.cmd.SysProcAttr.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
