@@ -25,6 +25,16 @@ type Workload struct {
 	Pods, Ready int
 	// ByNode holds the pod of each node. It is nil for a Deployment, whose pods may be anywhere.
 	ByNode map[string]WorkloadPod
+	// IsHostNetwork is set if all its pods use the network of their nodes.
+	IsHostNetwork bool
+}
+
+// ClusterNames are the names of objects that commands refer to. Each is "" if it is not known.
+type ClusterNames struct {
+	// Namespace is that of netchecker.
+	Namespace string
+	// DNSNamespace and DNSService name the Service of the cluster's DNS.
+	DNSNamespace, DNSService string
 }
 
 // WorkloadPod is the status of one pod of a workload.

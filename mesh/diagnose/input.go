@@ -16,6 +16,8 @@ type Input struct {
 	Nodes map[string]NodeFacts
 	// Workloads are what Kubernetes says of the pods that the network depends on; nil where it is not asked.
 	Workloads []mesh.Workload
+	// Names go into the commands of remedies.
+	Names mesh.ClusterNames
 	// Policies judge connections of agents; nil where Kubernetes is not asked, or does not answer.
 	Policies mesh.Policies
 	// Unstarted are the agents' pods that do not start, as Kubernetes says.

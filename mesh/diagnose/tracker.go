@@ -69,7 +69,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		View: in.View, Now: in.Now, Standings: standings, Stats: pathStats(in.View, standings),
 		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads, RefusedAt: in.RefusedAt,
 		IsPlainHosts: in.isPlainHosts(), Experiments: t.experiments.Collect(in.View, in.Now),
-		Tolerance: probe.Tolerance{Loss: in.ToleratedLoss, Zones: in.ToleratedZones},
+		Tolerance: probe.Tolerance{Loss: in.ToleratedLoss, Zones: in.ToleratedZones}, Names: in.Names,
 	}
 	found := t.evaluate(&in, r, partitions)
 	found.candidates = slices.DeleteFunc(found.candidates, func(c *finding.Candidate) bool {

@@ -6,7 +6,7 @@ type Step struct {
 	// If makes the step an alternative: it applies only if the preceding Identify step prints this word on a line.
 	If    string `json:"if,omitempty"`
 	Place Place  `json:"place"`
-	// Nodes are those that Place refers to.
+	// Nodes are those that Place refers to, or whose pods a command restarts from anywhere.
 	Nodes []string `json:"nodes,omitempty"`
 	Instruction
 	// LookFor says what matters in the output of a check.

@@ -30,6 +30,8 @@ type Step struct {
 	// Text and LookFor are sentences that name no node.
 	Text, Command, LookFor string
 	Keep, Undo             Instruction
+	// Restarts takes the place of Command, which then depends on the nodes and on how the program runs.
+	Restarts Program
 	// NeedsProof is set if the step removes protection or interrupts traffic. A finding without proof leaves it out.
 	NeedsProof bool
 	Only       Environment

@@ -3,6 +3,7 @@ package remedy
 import (
 	"slices"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 )
 
@@ -24,6 +25,8 @@ type Context struct {
 	Values        Values
 	IsProven      bool
 	IsPlainHosts  bool
+	// Workloads are those that may run each program.
+	Workloads map[Program][]*mesh.Workload
 }
 
 // Steps renders a piece of advice.
@@ -65,6 +68,12 @@ func (r *Remedy) Reference() (steps []causes.Step) {
 }
 
 func (c Context) render(s Step) causes.Step {
+	c.Values = c.Values.With(c.workloadValues())
+	if s.Restarts != "" {
+		var values Values
+		s, values = c.withRestart(s)
+		c.Values = c.Values.With(values)
+	}
 	step := causes.Step{
 		Action: s.Action, If: s.If, Instruction: Instruction{s.Text, s.Command}.render(c.Values),
 		LookFor: fillText(s.LookFor, c.Values), Keep: s.Keep.render(c.Values), Undo: s.Undo.render(c.Values),
@@ -99,6 +108,9 @@ func (c Context) place(s Step) (causes.Place, []string) {
 		return causes.OnAllNodes, nil
 	case Network:
 		return causes.InNetwork, nil
+	}
+	if s.Restarts != "" && s.Restarts != DNS && len(nodes) <= maxDeleted {
+		return causes.Anywhere, nodes
 	}
 	return causes.Anywhere, nil
 }

@@ -1,22 +1,130 @@
 package remedy
 
-import "netchecker/mesh/diagnose/causes"
+import (
+	"slices"
+	"strings"
 
-// The steps that have Kubernetes replace a pod. Every finding has their values.
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+)
+
+// Program is a part of the cluster that runs in pods. For the program cni, a template can name {cni}, {cniNamespace}
+// and {cniPod}, which is the pod on a node with the fault.
+type Program string
+
+// The programs.
+const (
+	CNI      Program = "cni"
+	Proxy    Program = "proxy"
+	DNS      Program = "dns"
+	DNSCache Program = "cache"
+	// Agent is netchecker's agent of the app in the value agentApp, and PodAgent that in the pod network.
+	Agent    Program = "agent"
+	PodAgent Program = "podAgent"
+)
+
+// The steps that have Kubernetes replace the pods on the nodes with the fault.
 var (
 	// RestartCNI has the CNI agent write its devices, routes and rules again.
-	RestartCNI = Step{
-		Action: causes.Fix, Where: Kubectl, Text: "Restart {cni|the CNI agent}.",
-		Command: "kubectl -n {cniNamespace} delete pod -l {cniLabel} --field-selector spec.nodeName={node}",
-	}
+	RestartCNI = restart(CNI, "Restart {cni|the CNI agent, or the service that embeds it}.")
 	// RestartProxy has the service proxy write its rules again.
-	RestartProxy = Step{
-		Action: causes.Fix, Where: Kubectl, Text: "Restart {proxy|kube-proxy}.",
-		Command: "kubectl -n {proxyNamespace} delete pod -l {proxyLabel} --field-selector spec.nodeName={node}",
-	}
+	RestartProxy = restart(Proxy, "Restart {proxy|kube-proxy, or what does its work}.")
 	// RecreateAgentPod gives the pod agent a new network namespace and link.
-	RecreateAgentPod = Step{
-		Action: causes.Fix, Where: Kubectl, Text: "Re-create the agent's pod.",
-		Command: "kubectl -n {namespace} delete pod -l app=netchecker-agent --field-selector spec.nodeName={node}",
+	RecreateAgentPod = restart(PodAgent, "Re-create the agent's pod.")
+)
+
+// The checks of whether netchecker's agents run.
+var (
+	ShowAgents = checkAt(Kubectl, "List netchecker's pods on the node.",
+		"kubectl -n {namespace} get pods -o wide --field-selector spec.nodeName={node}",
+		"An agent that is missing, is not Running or has restarted.")
+	ShowAgentUnit = Step{
+		Action: causes.Check, Only: OnPlainHosts, Text: "Read the agent's state and log.",
+		Command: "systemctl --no-pager -l status netchecker-agent",
+		LookFor: "A unit that is not active, and the last errors.",
 	}
 )
+
+func restart(p Program, text string) Step {
+	return Step{Action: causes.Fix, Where: Kubectl, Text: text, Restarts: p}
+}
+
+// maxDeleted is the number of pods that a command deletes at once. More get a rolling restart.
+const maxDeleted = 8
+
+// workloadOn returns the workload that runs a program on some nodes, or on all if there are none. It returns nil if
+// several do, since the wrong one must not be restarted.
+func (c Context) workloadOn(p Program, nodes []string) (only *mesh.Workload) {
+	for _, w := range c.Workloads[p] {
+		hasPod := func(node string) bool { return w.ByNode[node].Name != "" }
+		if w.ByNode != nil && len(nodes) > 0 && !slices.ContainsFunc(nodes, hasPod) {
+			continue
+		}
+		if only != nil {
+			return nil
+		}
+		only = w
+	}
+	return only
+}
+
+// workloadValues returns the values of the programs whose workloads are known.
+func (c Context) workloadValues() Values {
+	values := Values{}
+	for p := range c.Workloads {
+		if w := c.workloadOn(p, c.Nodes); w != nil {
+			values[string(p)], values[string(p)+"Namespace"] = Name(w.Name), Name(w.Namespace)
+			values[string(p)+"Pod"] = Name(w.ByNode[c.example()].Name)
+		}
+	}
+	return values
+}
+
+// withRestart gives a step the command that restarts its program, and returns the further values of that command.
+// Known pods are deleted by name, since a label might match others.
+func (c Context) withRestart(s Step) (Step, Values) {
+	p, nodes := s.Restarts, c.Nodes
+	if len(nodes) > maxDeleted || p == DNS {
+		nodes = nil
+	}
+	w := c.workloadOn(p, c.Nodes)
+	switch {
+	case p == PodAgent:
+		s.Command = restartByLabel("{namespace}", "app=netchecker-agent", "daemonset/netchecker-agent", len(nodes))
+	case p == Agent:
+		s.Command = restartByLabel("{namespace}", "app={agentApp}", "daemonset/{agentApp}", len(nodes))
+	case w == nil && p == DNS, w != nil && w.Kind == "Deployment":
+		s.Command = "kubectl -n {@Namespace} rollout restart deployment/{@}"
+	case w == nil:
+		s.Command = restartByLabel("{@Namespace}", "{@Label}", "daemonset/{@Name}", len(nodes))
+	case w.Kind == "": // kubectl would delete only the mirror of a static pod
+		s.Where = Node
+		s.Command = "crictl ps -q --label io.kubernetes.pod.namespace={@Namespace} --name '^{@}$' | xargs crictl stop"
+	case len(nodes) == 0:
+		s.Command = "kubectl -n {@Namespace} rollout restart daemonset/{@}"
+	default:
+		s.Command = "kubectl -n {@Namespace} delete pod --ignore-not-found {pods}"
+	}
+	s.Command = strings.ReplaceAll(s.Command, "@", string(p))
+
+	var names, pods []Value
+	for _, node := range nodes {
+		names = append(names, Name(node))
+		if w != nil && w.ByNode[node].Name != "" {
+			pods = append(pods, Name(w.ByNode[node].Name))
+		}
+	}
+	return s, Values{"node": Join(" ", names...), "pods": Join(" ", pods...)}
+}
+
+// restartByLabel returns the template that restarts a DaemonSet on a number of nodes, or on all for 0.
+func restartByLabel(namespace, label, daemonSet literal, nodes int) string {
+	deletePod := "kubectl -n " + namespace + " delete pod -l " + label + " --field-selector spec.nodeName="
+	switch nodes {
+	case 0:
+		return string("kubectl -n " + namespace + " rollout restart " + daemonSet)
+	case 1:
+		return string(deletePod + "{node}")
+	}
+	return string("for node in {node}; do " + deletePod + "$node; done")
+}

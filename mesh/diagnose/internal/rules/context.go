@@ -1,9 +1,42 @@
 package rules
 
-import "netchecker/mesh/diagnose/remedy"
+import (
+	"strings"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/remedy"
+)
 
 // Context returns what the steps of any finding can name, for a node that shows the fault.
 func (r *Round) Context(node string, isIPv6 bool) remedy.Context {
-	values := remedy.OfFamily(isIPv6).With(remedy.Values{"node": remedy.Name(node)})
-	return remedy.Context{Example: node, Values: values, IsPlainHosts: r.IsPlainHosts}
+	values := remedy.OfFamily(isIPv6).With(remedy.Values{
+		"node": remedy.Name(node), "namespace": remedy.Name(r.Names.Namespace),
+		"dnsNamespace": remedy.Name(r.Names.DNSNamespace), "dnsService": remedy.Name(r.Names.DNSService),
+	})
+	workloads := map[remedy.Program][]*mesh.Workload{}
+	for i := range r.Workloads {
+		if p := r.programOf(&r.Workloads[i]); p != "" {
+			workloads[p] = append(workloads[p], &r.Workloads[i])
+		}
+	}
+	return remedy.Context{Example: node, Values: values, Workloads: workloads, IsPlainHosts: r.IsPlainHosts}
+}
+
+// programOf returns "" for a workload that no command may restart. Its role follows from its name, which a tenant can
+// choose. So it must also use the host's network, or be in the namespace of the cluster's DNS.
+func (r *Round) programOf(w *mesh.Workload) remedy.Program {
+	isBesideDNS := w.Namespace == r.Names.DNSNamespace
+	isCache := w.Role == mesh.AnswersDNS && w.ByNode != nil && strings.Contains(w.Name, "local")
+	switch {
+	case strings.Contains(w.Name, "windows"): // agents run only on Linux
+	case w.Role == mesh.ConnectsPods && w.IsHostNetwork:
+		return remedy.CNI
+	case w.Role == mesh.TranslatesServices && w.IsHostNetwork:
+		return remedy.Proxy
+	case isCache && (w.IsHostNetwork || isBesideDNS):
+		return remedy.DNSCache
+	case w.Role == mesh.AnswersDNS && isBesideDNS:
+		return remedy.DNS
+	}
+	return ""
 }

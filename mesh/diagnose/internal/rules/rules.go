@@ -103,6 +103,7 @@ type Round struct {
 	// Policies and Workloads are nil where Kubernetes does not provide them.
 	Policies  mesh.Policies
 	Workloads []mesh.Workload
+	Names     mesh.ClusterNames
 	// Tolerance is the loss that is no fault.
 	Tolerance probe.Tolerance
 	// IsPlainHosts is set for a mesh without Kubernetes and pods.
