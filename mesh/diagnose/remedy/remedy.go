@@ -75,6 +75,7 @@ var table = slices.Concat(
 	linkRemedies,
 	serviceRemedies,
 	patternRemedies,
+	linkVariants,
 )
 
 // All returns the whole table.

@@ -50,8 +50,8 @@ type Forwarder struct {
 type plane struct {
 	// tunnel matches the names of its tunnel devices.
 	tunnel *regexp.Regexp
-	// tunnelAddress says where it records the address of a node's tunnel, and which setting selects it.
-	tunnelAddress string
+	// annotation records the address of a node's tunnel, and setting selects it.
+	annotation, setting remedy.Value
 	// masquerading is the chain that translates the source of what pods send out of the cluster.
 	masquerading string
 	forwarder    Forwarder
@@ -59,24 +59,28 @@ type plane struct {
 
 var planes = []plane{
 	{
-		tunnel:        regexp.MustCompile(`^flannel.*-v6`),
-		tunnelAddress: "the Node's annotation flannel.alpha.coreos.com/public-ipv6; --iface",
+		tunnel:     regexp.MustCompile(`^flannel.*-v6`),
+		annotation: remedy.Words("flannel.alpha.coreos.com/public-ipv6"),
+		setting:    remedy.Words("--iface"),
 	},
 	{
-		tunnel:        regexp.MustCompile(`-v6\.cali`),
-		tunnelAddress: "the Node's annotation projectcalico.org/IPv6Address; IP6_AUTODETECTION_METHOD",
+		tunnel:     regexp.MustCompile(`-v6\.cali`),
+		annotation: remedy.Words("projectcalico.org/IPv6Address"),
+		setting:    remedy.Words("IP6_AUTODETECTION_METHOD"),
 	},
 	{
-		tunnel:        regexp.MustCompile(`^flannel`),
-		tunnelAddress: "the Node's annotation flannel.alpha.coreos.com/public-ip; --iface",
-		masquerading:  "FLANNEL-POSTRTG",
+		tunnel:       regexp.MustCompile(`^flannel`),
+		annotation:   remedy.Words("flannel.alpha.coreos.com/public-ip"),
+		setting:      remedy.Words("--iface"),
+		masquerading: "FLANNEL-POSTRTG",
 	},
 	{forwarder: Forwarder{"cilium (eBPF)", &remedy.CheckCilium, ciliumLink}},
 	{
-		tunnel:        regexp.MustCompile(`\.calico$|^tunl0$`),
-		tunnelAddress: "the Node's annotation projectcalico.org/IPv4Address; IP_AUTODETECTION_METHOD",
-		masquerading:  "cali-nat-outgoing",
-		forwarder:     Forwarder{"calico (eBPF)", &remedy.CheckCalicoBPF, "bpfin.cali"},
+		tunnel:       regexp.MustCompile(`\.calico$|^tunl0$`),
+		annotation:   remedy.Words("projectcalico.org/IPv4Address"),
+		setting:      remedy.Words("IP_AUTODETECTION_METHOD"),
+		masquerading: "cali-nat-outgoing",
+		forwarder:    Forwarder{"calico (eBPF)", &remedy.CheckCalicoBPF, "bpfin.cali"},
 	},
 	{forwarder: Forwarder{"antrea (Open vSwitch)", &remedy.CheckAntrea, "antrea-gw"}},
 	{forwarder: Forwarder{"OVN-Kubernetes (Open vSwitch)", &remedy.CheckSwitch, "ovn-k8s-mp"}},
@@ -102,13 +106,13 @@ const (
 )
 
 // TunnelAddress says where the CNI that owns a tunnel device records its address, and which setting selects it.
-func TunnelAddress(device string) string {
+func TunnelAddress(device string) (annotation, setting remedy.Value) {
 	for _, p := range planes {
 		if p.tunnel != nil && p.tunnel.MatchString(device) {
-			return p.tunnelAddress
+			return p.annotation, p.setting
 		}
 	}
-	return "the Node's annotations; the interface that it is told to use"
+	return remedy.Value{}, remedy.Value{}
 }
 
 // IsMasqueradingChain reports whether a CNI masquerades the packets of pods in a chain of this name.

@@ -17,6 +17,7 @@ import (
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe/evidence"
 )
 
@@ -204,10 +205,9 @@ func (s slowCard) candidate() *finding.Candidate {
 		Evidence: []causes.Fact{{Node: s.node, Fact: "speed of " + s.Dev, Value: got, Expected: want, At: s.at.UTC()}},
 		Message: func() message.Text {
 			return message.Text{
-				Title:       fmt.Sprintf("The link %s of %s runs at %s", s.Dev, s.node, got),
-				Detail:      fmt.Sprintf("Its speed is %s, against %s %s.", got, want, s.reference),
-				Remediation: "Check the cable, the transceiver and the switch port's negotiation.",
-				Check:       "ethtool " + s.Dev,
+				Title:   fmt.Sprintf("The link %s of %s runs at %s", s.Dev, s.node, got),
+				Detail:  fmt.Sprintf("Its speed is %s, against %s %s.", got, want, s.reference),
+				Context: remedy.Context{Values: remedy.Values{"device": remedy.Device(s.Dev)}},
 			}
 		},
 	}

@@ -19,27 +19,21 @@ var bondRules = []Rule{
 	{
 		Cause: causes.NICMTULow, Symptoms: atSize | atQuality | atConnections, Eval: onBonds(memberMTULow),
 		At: walk.Uplink, Title: "The MTU of bond member {device} is too low on {node}",
-		Detail: "It is {got}, while {others} has {want}.", Remediation: "Raise it to {want}.", Check: checkMTU,
+		Detail: "It is {got}, while {others} has {want}.",
 	},
 	{
 		Cause: causes.BondMemberFaulty, Symptoms: atQuality | atConnections | atDead, Eval: onBonds(memberSilent),
 		At: atMember, Intermittent: true, Title: "Member {device} of {others} on {node} receives almost nothing",
-		Detail:      "It has carrier and sends, while the other members also receive. {observed}",
-		Remediation: replaceMember, Check: checkMember,
+		Detail: "It has carrier and sends, while the other members also receive. {observed}",
 	},
 	{
 		Cause: causes.BondMemberFaulty, Symptoms: atQuality, Eval: onBonds(memberLosesFlows),
 		At: atMember, Intermittent: true, Title: "Flows that leave {node} by {device} of {others} lose packets",
-		Detail:      "That member has carrier. Flows that leave by the other members pass. {observed}",
-		Remediation: replaceMember, Check: checkMember,
+		Detail: "That member has carrier. Flows that leave by the other members pass. {observed}",
 	},
 }
 
-const (
-	atMember      = walk.Uplink | walk.Network
-	replaceMember = "Set {device} down, then check its cable, and the VLANs and LAG of its switch port."
-	checkMember   = "ip -s link show master {others}; cat /proc/net/bonding/{others}"
-)
+const atMember = walk.Uplink | walk.Network
 
 // bond is a bond or a team of a node, with the members that have carrier.
 type bond struct {

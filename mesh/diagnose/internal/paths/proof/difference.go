@@ -291,14 +291,14 @@ func (in *Input) countedByLink(d device, counter evidence.LinkCounter, what stri
 	if v == nil {
 		return nil
 	}
-	v.At, v.Args.Device, v.Args.Holder = d.layer(), d.name, in.holder(d.node, d.network())
+	v.At, v.device, v.Args.Device, v.Args.Holder = d.layer(), d, d.name, in.holder(d.node, d.network())
 	return v
 }
 
 // onDevice returns the result that a value is wrong at a device.
 func (in *Input) onDevice(d device, name, got, want string) *Result {
 	v := in.inNamespace(d.node, d.network(), name, got, want)
-	v.At, v.Args.Device = d.layer(), d.name
+	v.At, v.device, v.Args.Device = d.layer(), d, d.name
 	return v
 }
 

@@ -19,21 +19,17 @@ var limitRules = []Rule{
 		Cause: causes.ConntrackFull, Kind: causes.NodeUnreachable,
 		Symptoms: atNodes | atNodeItself | atNodeSomehow | atPair | atCluster | atConnections | atQuality,
 		Eval:     conntrackFull, Intermittent: true, At: walk.Forward | walk.Output,
-		For:         3 * time.Second, // its losses are no chance, even on few paths
-		Title:       "The connection tracking table is full on {holder}",
-		Detail:      "It has {got} of {want} entries, so new flows are dropped.",
-		Remediation: "Raise net.netfilter.nf_conntrack_max, and find what opens so many flows.",
-		Check:       "sysctl net.netfilter.nf_conntrack_count net.netfilter.nf_conntrack_max; conntrack -S",
+		For:    3 * time.Second, // its losses are no chance, even on few paths
+		Title:  "The connection tracking table is full on {holder}",
+		Detail: "It has {got} of {want} entries, so new flows are dropped.",
 	},
 	{
 		Cause: causes.NeighborTableFull,
 		Symptoms: atPods | atNodeCut | atNodeIngress | atNodeEgress | atNodeSomehow | atPair | atCluster |
 			atConnections | atQuality,
 		Eval: neighborTableFull, Intermittent: true, At: walk.Uplink | walk.PodLink | walk.Pod,
-		Title:       "The neighbour table is full on {holder}",
-		Detail:      "It has room for {want} entries[[, shared by the node and all its pods||]].",
-		Remediation: "Raise {setting}, and gc_thresh1 and gc_thresh2 with it.",
-		Check:       "sysctl {setting}; ip -s neigh | wc -l",
+		Title:  "The neighbour table is full on {holder}",
+		Detail: "It has room for {want} entries[[, shared by the node and all its pods||]].",
 	},
 	{
 		Cause:    causes.NATPortsExhausted,
@@ -41,8 +37,6 @@ var limitRules = []Rule{
 		Intermittent: true, At: walk.Forward | walk.Output, Title: "Source NAT has no free ports on {node}",
 		Detail: "conntrack counts the lost probes as insert_failed, and only translated connections of its pods " +
 			"fail.",
-		Remediation: "Give masquerading more ports or addresses, or find what opens so many connections.",
-		Check:       "conntrack -S; iptables -t nat -S POSTROUTING",
 	},
 }
 

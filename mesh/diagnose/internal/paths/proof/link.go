@@ -12,9 +12,9 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
-	"netchecker/mesh/diagnose/internal/paths/advice"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
@@ -28,28 +28,24 @@ const (
 
 var linkRules = []Rule{
 	{
-		Kind: causes.NodeUnreachable, Symptoms: atNodeCut, Eval: answersPing,
-		Title: "{node} answers ping and nothing else", Remediation: "Look at its console.",
+		Kind: causes.NodeUnreachable, Symptoms: atNodeCut, Eval: answersPing, Remedy: remedy.OpenConsole,
+		Title: "{node} answers ping and nothing else",
 		Possible: []message.Possible{
-			{Text: "programs that all hang (memory, disk)", Check: "on the console of {node}: uptime; free"},
-			{Text: "a firewall that passes only ping", At: walk.Input, Check: "nft list ruleset"},
+			{Text: "programs that all hang (memory, disk)"},
+			{Text: "a firewall that passes only ping", At: walk.Input, Step: remedy.ShowFilter},
 		},
 	},
 	{
-		Kind: causes.NodeUnreachable, Symptoms: atNodeCut, Eval: answersARP,
+		Kind: causes.NodeUnreachable, Symptoms: atNodeCut, Eval: answersARP, Remedy: remedy.OpenConsole,
 		Title: "{node} is down or cut off",
 		Detail: "No other node reaches it. ARP for its address is still answered, by the node " +
 			"or by a cloud's network in its place.",
-		Remediation: "Look at its console. If it runs, check its routes, policy rules and filters.",
-		Check:       "on the console of {node}: ip rule; ip route; ip -s link",
 	},
 	{
 		Cause: causes.NICDown, Symptoms: atNodeCut | atNodeIngress,
-		Eval:        linkMaster.differs(onUplink, func(_ *Input, _, want string) bool { return want == "none" }),
-		Title:       "Interface {device} of {node} has become a port of {got}",
-		Detail:      "{device} has the node's address, but {got} receives its packets.",
-		Remediation: "Remove it from {got}, or move its address and routes to {got}.",
-		Check:       "ip -d link show {device}; ip addr; ip route",
+		Eval:   linkMaster.differs(onUplink, func(_ *Input, _, want string) bool { return want == "none" }),
+		Title:  "Interface {device} of {node} has become a port of {got}",
+		Detail: "{device} has the node's address, but {got} receives its packets.", Remedy: remedy.ReleaseUplink,
 	},
 	{
 		Cause: causes.NeighborUnresolved, Kind: causes.NodeUnreachable, Symptoms: atNodeCut, Eval: neighborUnresolved,
@@ -57,40 +53,28 @@ var linkRules = []Rule{
 		Title: "ARP for {node} is not answered",
 		Detail: "Its neighbours lost the MAC address of {address} when the fault began. They would keep that of a " +
 			"node that went down for several seconds.",
-		Remediation: "Check what filters ARP there: port security, ARP inspection, the VLAN.",
-		Check:       "on another node: ip neigh show {address}",
 	},
 	{
 		Cause: causes.NeighborUnresolved, Symptoms: atNodeCut, Eval: requestsUnanswered,
 		Title:  "ARP requests of {node} are not answered",
 		Detail: "It receives packets of other nodes, but they receive none of its own ({what}: {got}).",
-		Remediation: "Check whether its interface still counts sent packets, and what filters ARP there: port " +
-			"security, ARP inspection, the VLAN.",
-		Check: "ip neigh; ip -s link; nft list ruleset",
 	},
 	{
 		Cause: causes.NICDown, Symptoms: atNodeCut | atNodeIngress, Eval: nicGone,
 		Title: "Interface {device} of {node} is gone", Detail: "It had the node's address before the fault. {found}",
-		Remediation: "Restore the interface, or adapt the node's network settings.", Check: "ip -d link; ip addr",
 	},
 
 	{
 		Cause: causes.NICDown, Symptoms: atNodeItself | atPair, Eval: nicDown, At: walk.Uplink,
-		Title:       "Interface {device} of {node} is down or has no carrier",
-		Remediation: "Check cable, port and driver.", Check: "ip -s link show {device}",
+		Title: "Interface {device} of {node} is down or has no carrier",
 	},
 	{
 		Cause: causes.NICDown, Symptoms: atPods, Eval: firstOf(podCardDown, podNICDown), At: walk.Uplink | walk.Routes,
 		Title: "Interface {device} of {node} is down or has no carrier", Detail: "Pods reach other nodes through it.",
-		Remediation: "Bring it up, then restart the CNI agent on {node} if routes are still missing.",
-		Check:       "ip link show {device}; ip route",
 	},
 	{
 		Cause: causes.NeighborWrong, Symptoms: atDead, Eval: onDevices(onPath&^onTunnel, macChanged),
 		Title: "Neighbours still use a former MAC address of {holder}", Detail: settingDetail,
-		Remediation: "Find what changed it, such as a bond failover or udev. Learned entries follow within a minute, " +
-			"or at once after arping -U -I {device} ADDRESS. Permanent ones must be rewritten.",
-		Check: "ip link show {device}; ip neigh",
 	},
 }
 
@@ -104,8 +88,6 @@ var settingRules = []Rule{
 				return in.Stats.Family == mesh.IPv6 && got < minIPv6MTU
 			})),
 		Title: "IPv6 is off on {device} of {holder}", Detail: sysctlDetail,
-		Remediation: "Restore that value, then the addresses of {device}, which the kernel has dropped.",
-		Check:       "ip link show {device}; ip -6 addr show {device}",
 	},
 	{
 		Cause: causes.NeighborUnresolved, Symptoms: atDead,
@@ -114,26 +96,25 @@ var settingRules = []Rule{
 			when(func(in *Input) bool { return !in.IsNode() || in.hasPodLink(in.Node) }, // or it has left a bridge
 				sysctl(mesh.IPv4, "net.ipv4.conf.DEV.proxy_arp", "net.ipv4.conf.all.proxy_arp").becomes(0, onPodPort))),
 		Title: "{device} of {holder} does not answer ARP requests", Detail: sysctlDetail,
-		Remediation: restoreSysctl, Check: "sysctl {setting}",
 	},
 	{
 		Cause: causes.SysctlWrong, Symptoms: atDead,
 		Eval: firstOf(sysctl(mesh.IPv4, "net.ipv4.ip_default_ttl").differs(onPath, expiresEarly),
 			sysctl(mesh.IPv6, "net.ipv6.conf.DEV.hop_limit").differs(onPath, expiresEarly)),
 		Title: "Packets from {holder} expire on their way", Detail: sysctlDetail,
-		Remediation: restoreSysctl, Check: "sysctl {setting}",
 	},
 	{
 		Cause: causes.NeighborUnresolved, Symptoms: atDead, Eval: arpFlag.becomes("NOARP", onPath),
 		Title: "ARP is switched off on {device} of {holder}", Detail: settingDetail,
-		Remediation: "Switch it on: ip link set {device} arp on.", Check: "ip link show {device}",
 	},
 	{
 		Cause: causes.TCFilter, Symptoms: ^rules.Symptoms(0), Eval: onTestedDevices(filterDrops),
 		Title:  "A tc filter on {device} of {holder} drops packets",
 		Detail: "The tc filters of {device} count the lost probes as dropped.",
-		Remediation: "Find what attached it. [[If that is the CNI, check its policies. Otherwise correct||Correct]] " +
-			"or remove that filter.", Check: checkFilters,
+		Cluster: message.Text{
+			Title:  "tc filters drop packets across the cluster",
+			Detail: "Those of {device} count the lost probes on {holder}.",
+		},
 	},
 }
 
@@ -143,26 +124,20 @@ var changeRules = []Rule{
 		Cause: causes.TCFilter, Symptoms: ^rules.Symptoms(0),
 		Eval:   probably(firstOf(tcFilters.differs(onPath, isAttached), xdpProgram.differs(onPath, isAttached))),
 		Title:  "A filter on {device} of {holder} probably takes packets",
-		Detail: settingDetail, Remediation: "Find what attached it, and what it does with these packets.",
-		Check: checkFilters + "; ip link show {device}",
+		Detail: settingDetail,
 	},
 	{
 		Cause: causes.RPFilterDrop, Symptoms: atCluster, At: walk.Forward,
 		Eval:  when((*Input).refusesUntested, probably(rpFilter.becomes(1, onPath))),
 		Title: "The reverse path filter (rp_filter) probably drops packets on {holder}", Detail: settingDetail,
-		Remediation: restoreSysctl, Check: advice.CheckReverse,
 	},
 	{ // a tight shaper also delays the reports that an experiment needs
 		Cause: causes.QueueShaped, Symptoms: atDead | atConnections | atSize, Eval: probably(queueShaped),
 		Title: "A shaper on {device} of {holder} probably drops packets", Detail: settingDetail,
-		Remediation: "Find what set it. To remove it: tc qdisc del dev {device} root.", Check: checkQueue,
 	},
 }
 
 const (
-	checkFilters  = "tc -s filter show dev {device} ingress; tc -s filter show dev {device} egress"
-	restoreSysctl = "Set it to {want}, and find what changed it (/etc/sysctl.d)."
-
 	absent = "does not exist"
 	// minIPv6MTU is the smallest MTU of a link with IPv6.
 	minIPv6MTU = 1280

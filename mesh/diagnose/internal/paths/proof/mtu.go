@@ -10,61 +10,54 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
-
-const checkMTU = "ip link | grep mtu"
 
 var mtuRules = []Rule{
 	{Symptoms: atSize, Eval: sizeIntended},
 	{
 		Cause: causes.PodMTUHigh, Kind: causes.MTUMismatch, Symptoms: atSize, Eval: podMTUOverTunnel, At: atPodMTU,
 		Title: "Pods use MTU {got} over an overlay of {want}", Detail: "On most nodes, {device} has MTU {want}.",
-		Remediation: fixPodMTU, Check: checkMTU,
 	},
 	{
 		Cause: causes.PodMTUHigh, Symptoms: atSize, Eval: podMTUOverUplink, At: atPodMTU | walk.Uplink,
-		Title:       "Pods use MTU {got}, but only {want} bytes fit through {device}",
-		Detail:      "On most nodes, {device} has MTU {what}, which must also hold the header of any tunnel.",
-		Remediation: fixPodMTU, Check: checkMTU,
+		Title:  "Pods use MTU {got}, but only {want} bytes fit through {device}",
+		Detail: "On most nodes, {device} has MTU {what}, which must also hold the header of any tunnel.",
 	},
 	{
 		Cause: causes.NICMTULow, Kind: causes.MTUMismatch, Symptoms: atSize, Eval: linkMTU.differs(onUplink, nicTooLow),
-		Title: lowMTU, Detail: settingDetail, Check: checkMTU,
-		Remediation: "Raise it or, if its network carries no more, lower that of [[all pods||all nodes]].",
+		Title: lowMTU, Detail: settingDetail,
 	},
 	{
 		Cause: causes.NICMTUHigh, Kind: causes.MTUMismatch, Symptoms: atSize,
 		Eval: linkMTU.differs(onUplink, func(in *Input, got, want int) bool {
 			return got > want && in.Cells.Touched(locate.Out) != 0 && !in.passesLess(want-maxHeader)
 		}),
-		Title: highMTU, Detail: settingDetail, Remediation: "Align it with the network.", Check: checkMTU,
+		Title: highMTU, Detail: settingDetail,
 	},
 	{
 		Cause: causes.PodMTUHigh, Kind: causes.MTUMismatch, Symptoms: atSize,
 		Eval: linkMTU.differs(onPodInterface|onBridge, func(in *Input, got, want int) bool {
 			return got > want && in.Cells.Touched(locate.Out) != 0
 		}),
-		Title: highMTU, Detail: settingDetail, Check: checkMTU,
-		Remediation: "Align the CNI's MTU there, and re-create the pods that were started before.",
+		Title: highMTU, Detail: settingDetail,
 	},
 	{
 		Cause: causes.FragNeededFiltered, Kind: causes.MTUBlackhole, Symptoms: atSize, Eval: fragNeededFiltered,
-		Counters:    []evidence.Counter{evidence.IPFragFails, evidence.IPOutDiscards},
-		Title:       "MTU black hole at {device} of {holder}",
-		Detail:      settingDetail + " ICMP fragmentation-needed does not reach the senders, so connections can stall.",
-		Remediation: "Allow ICMP type 3 code 4, fix the MTU, or clamp the MSS.",
-		Check:       "iptables -S OUTPUT | grep icmp; " + checkMTU,
+		Counters: []evidence.Counter{evidence.IPFragFails, evidence.IPOutDiscards},
+		Title:    "MTU black hole at {device} of {holder}",
+		Detail:   settingDetail + " ICMP fragmentation-needed does not reach the senders, so connections can stall.",
 	},
 	{
 		Cause: causes.OverlayMTULow, Kind: causes.MTUMismatch, Symptoms: atSize,
 		Eval: linkMTU.differs(onTunnel, tooLow), Counters: []evidence.Counter{evidence.IPFragFails},
-		Title: lowMTU, Detail: settingDetail, Remediation: "Align the MTU.", Check: checkMTU,
+		Title: lowMTU, Detail: settingDetail,
 	},
 	{
 		Cause: causes.PodMTULow, Kind: causes.MTUMismatch, Symptoms: atSize, Eval: linkMTU.differs(onPodSide, tooLow),
-		Title: lowMTU, Detail: settingDetail, Remediation: "Align the MTU, or re-create the pod.", Check: checkMTU,
+		Title: lowMTU, Detail: settingDetail,
 	},
 	{
 		Cause: causes.SysctlWrong, Kind: causes.MTUMismatch, Symptoms: atSize,
@@ -72,50 +65,41 @@ var mtuRules = []Rule{
 			return tooLow(in, int(got), int(want))
 		}),
 		Title: "IPv6 has a low MTU on {device} of {holder}", Detail: sysctlDetail,
-		Remediation: "Set it to {want}. Router advertisements can lower it.", Check: "sysctl {setting}",
 	},
 	{
 		Cause: causes.RouteMTULow, Kind: causes.MTUMismatch, Symptoms: atSize, Eval: routeMTULow, At: walk.Routes,
-		Title: "A route on {holder} has the low MTU {got}", Check: "ip route",
-		Detail:      "The link of \"{route}\" has MTU {want}, and routes on healthy paths do not set {got}.",
-		Remediation: "Find what wrote it.",
+		Title:  "A route on {holder} has the low MTU {got}",
+		Detail: "The link of \"{route}\" has MTU {want}, and routes on healthy paths do not set {got}.",
 	},
 	{
 		Cause: causes.RouterMTULow, Symptoms: atSize | atQuality, Eval: routerOf(causes.MTUBlackhole), At: walk.Network,
-		Title:       "MTU black hole at or after router {address}",
-		Detail:      "Full-size packets {where} vanish without an error. {found}",
-		Remediation: "Check the MTU at both ends of its links.", Check: "on {address}: the MTUs of its ports",
+		Title:  "MTU black hole at or after router {address}",
+		Detail: "Full-size packets {where} vanish without an error. {found}",
 	},
 	{
 		Cause: causes.RouterMTULow, Symptoms: atSize | atQuality, Eval: routerOf(causes.MTUMismatch), At: walk.Network,
-		Title:       "Router {address} refuses full-size packets",
-		Detail:      "Packets {where} are too big for a link behind it{passingSize}. {found}",
-		Remediation: "Align the MTU of that link, or lower that of [[nodes and pods||the nodes]].",
-		Check:       "on {address}: the MTUs of its ports",
+		Title:  "Router {address} refuses full-size packets",
+		Detail: "Packets {where} are too big for a link behind it{passingSize}. {found}",
 	},
 	{
 		Cause: causes.UnderlayMTULow, Kind: causes.MTUBlackhole, Symptoms: atSize, Eval: fabricMTULow, At: walk.Network,
 		Title:  "The network of {node} probably has a low MTU",
-		Detail: "Large packets {where} vanish without an error{passingSize}. Its interface has MTU {want}.",
+		Detail: "Large packets vanish without an error{passingSize}. Its interface has MTU {want}.",
 		Possible: []message.Possible{
-			{Text: "a filter for large packets on {node}", At: walk.Input | walk.Output, Check: "nft list ruleset"},
+			{Text: "a filter for large packets on the node", At: walk.Input | walk.Output, Step: remedy.ShowFilter},
 		},
-		Remediation: "Check the MTU of the switch port, VM network or VPN, or lower that of nodes[[ and pods||]].",
-		Check:       "tracepath -n PEER; " + checkMTU,
 	},
 	{
 		Kind: causes.MTUMismatch, Symptoms: atSize, Eval: when((*Input).IsDiscovered, (*Input).result),
-		Title: "Paths between nodes have a smaller MTU than their ends", Check: checkMTU,
-		Detail:      "Senders are told that full-size packets are too big{passingSize}.",
-		Remediation: "Lower the MTU of [[the pods||the nodes]] to that size to avoid depending on ICMP.",
+		Title: "Paths between nodes have a smaller MTU than their ends", Remedy: remedy.AvoidPathMTU,
+		Detail: "Senders are told that full-size packets are too big{passingSize}.",
 	},
 }
 
 const (
-	lowMTU    = "The MTU of {device} is too low on {holder}"
-	highMTU   = "The MTU of {device} is too high on {holder}"
-	fixPodMTU = "Set the MTU of the CNI to {want} and re-create the pods."
-	atPodMTU  = walk.Pod | walk.PodLink | walk.Tunnel
+	lowMTU   = "The MTU of {device} is too low on {holder}"
+	highMTU  = "The MTU of {device} is too high on {holder}"
+	atPodMTU = walk.Pod | walk.PodLink | walk.Tunnel
 
 	// maxHeader is the largest of headers.
 	maxHeader = 60

@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
@@ -15,59 +17,48 @@ var qualityRules = []Rule{
 		Cause: causes.QueueDrops, Kind: causes.PartialLoss,
 		Symptoms: atQuality | atConnections | atSize | atNodes | atPods | atHost | atPair,
 		Eval:     onTestedDevices(queueDrops), Intermittent: true,
-		Title:       "The queue of {device} drops packets on {holder}",
-		Detail:      "Its qdisc {got} counts the lost probes.",
-		Remediation: "Find what sends so much, or what limits the rate.", Check: checkQueue,
+		Title:  "The queue of {device} drops packets on {holder}",
+		Detail: "Its qdisc {got} counts the lost probes.",
+		Cluster: message.Text{
+			Title:  "Queues drop packets across the cluster",
+			Detail: "The qdisc {got} of {device} counts the lost probes on {holder}.",
+		},
 	},
 	{
 		Cause: causes.QueueShaped, Symptoms: atQuality, Eval: queueShaped, Intermittent: true,
 		Title: "Traffic is shaped on {device} of {holder}", Detail: settingDetail,
-		Remediation: "Find what set it. To remove it: tc qdisc del dev {device} root.", Check: checkQueue,
 	},
 	{
 		Cause: causes.BacklogFull, Kind: causes.PartialLoss, Symptoms: atQuality | atConnections,
 		Eval: onLossy(backlogFull), Intermittent: true, At: walk.Forward,
-		Title:       "A CPU's backlog queue overflows on {node}",
-		Detail:      "softnet.dropped counts the lost probes.",
-		Remediation: "Raise net.core.netdev_max_backlog there, and spread the interfaces' interrupts over more CPUs.",
-		Check:       "cat /proc/net/softnet_stat; sysctl net.core.netdev_max_backlog",
+		Title:  "A CPU's backlog queue overflows on {node}",
+		Detail: "softnet.dropped counts the lost probes.",
 	},
 	{
 		Symptoms: atQuality, Eval: bondLacksMember, Title: "Some flows of {node} are lost completely",
-		Detail: deadFlows + " {others}, a member of {device}, has no carrier.",
-		Remediation: "Check that {device} monitors its members (miimon is not 0), then the other members and the " +
-			"switch (LACP).",
-		Check: "cat /proc/net/bonding/{device}",
+		Detail: deadFlows + " {others}, a member of {device}, has no carrier.", Remedy: remedy.MonitorBond,
 	},
 	{
 		Cause: causes.RouterLosesFlows, Symptoms: atQuality, Eval: routerOf(causes.FlowBlackhole), At: walk.Network,
 		Title: "Some flows are lost at or after router {address}", Detail: deadFlows + " {found}",
-		Remediation: "Check its ECMP next hops.", Check: "on {address}: the counters of its ports",
 	},
 	{
 		Cause: causes.RouterLinkLossy, Symptoms: atQuality, Eval: lossyLink, At: walk.Network,
-		Title:       "The link between routers {address} and {route} loses packets",
-		Detail:      "{loss} packet loss {where} hits the traced flows that take this link, and no others.",
-		Remediation: "Check its ports and cable.", Check: "on {address}: the counters of its port to {route}",
+		Title:  "The link between routers {address} and {route} loses packets",
+		Detail: "{loss} packet loss {where} hits the traced flows that take this link, and no others.",
 	},
 	{
 		Symptoms: atQuality, Eval: hiddenByRouters, Title: "Some flows are lost completely",
-		Detail:      deadFlows + " No router can be named, because some return no ICMP time exceeded.",
-		Remediation: "Check the counters of the routers' ECMP and LAG groups.",
-		Check:       "traceroute --sport=PORT PEER",
+		Detail: deadFlows + " No router can be named, because some return no ICMP time exceeded.",
+		Remedy: remedy.InspectLinkGroups,
 	},
 	{
 		Cause: causes.NICErrors, Symptoms: atQuality, Eval: onLossy(nicErrors), Intermittent: true, At: walk.Uplink,
 		Title: "Interface {device} of {node} counts errors", Detail: "They grow with the lost probes.",
-		Remediation: "Check cable, port, duplex, driver and ring size.",
-		Check:       "ethtool -S {device}; ethtool -g {device}",
 	},
 }
 
-const (
-	checkQueue = "tc -s qdisc show dev {device}"
-	deadFlows  = "Packets {where} are lost from some source ports, and pass from the others."
-)
+const deadFlows = "Packets {where} are lost from some source ports, and pass from the others."
 
 var qdisc = ofLink("queue of %s", peersUnlessOld, func(l *evidence.Link) (string, bool) {
 	return cmp.Or(l.Qdisc, "noqueue"), true

@@ -79,6 +79,8 @@ type Result struct {
 	Sender, Receiver int
 	// transport is that of the tunnel whose packets are dropped, or the zero value.
 	transport evidence.Transport
+	// device has the wrong setting or the counter, if the rule compares devices.
+	device device
 	// provenBy is the experiment that the result rests on, or nil.
 	provenBy *test
 	// isDrop is set if the packets are known to be dropped at At on the culprit, and hasArrived if those of the

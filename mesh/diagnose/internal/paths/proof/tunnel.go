@@ -2,12 +2,12 @@ package proof
 
 import (
 	"fmt"
-	"slices"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
@@ -16,40 +16,35 @@ var tunnelRules = []Rule{
 	{
 		Cause: causes.OverlayDeviceMissing, Kind: causes.OverlayBroken, Symptoms: atTunnel,
 		Eval: linkState.own().becomes(absent, onTunnel), Title: "Overlay device {device} does not exist on {node}",
-		Remediation: "Start the CNI agent on {node}.", Check: checkTunnel,
 	},
 	{
 		Cause: causes.OverlayDeviceDown, Kind: causes.OverlayBroken, Symptoms: atTunnel | atPair | atCluster,
 		Eval: tunnelDown, Title: "Overlay device {device} is down on {holder}", Detail: "{found}",
-		Remediation: "{what}", Check: checkTunnel,
 	},
 	{
 		Cause: causes.VXLANPortMismatch, Kind: causes.OverlayBroken, Symptoms: atOverlay | atPair,
 		Eval: vxlanPort.differs(onTunnel, anyChange), Title: "{node} uses another vxlan port than the cluster",
-		Detail: settingDetail, Remediation: "Align the CNI's backend port on {node}.", Check: checkTunnel,
+		Detail: settingDetail,
 	},
 	{
 		Cause: causes.VXLANIDMismatch, Kind: causes.OverlayBroken, Symptoms: atOverlay | atPair,
 		Eval: vxlanID.differs(onTunnel, anyChange), Title: "{node} uses another vxlan VNI than the cluster",
-		Detail: settingDetail, Remediation: "Align the CNI's backend configuration on {node}.", Check: checkTunnel,
+		Detail: settingDetail,
 	},
 	{
 		Cause: causes.OverlayAddressMissing, Kind: causes.OverlayBroken, Symptoms: atTunnel,
 		Eval: linkAddress.becomes("none", onTunnel), Title: "Overlay device {device} has lost its address on {node}",
-		Detail: "It has one {reference}.", Remediation: restartCNI, Check: "ip addr show {device}; ip route",
+		Detail: "It has one {reference}.",
 	},
 	{
 		Cause: causes.OverlayAddressMissing, Symptoms: atNodeInside, Eval: linkAddress.becomes("none", onTunnel),
 		Title:  "Overlay device {device} has lost its address on {node}",
-		Detail: "It has one {reference}, as the source of the node's own packets to pods.", Remediation: restartCNI,
-		Check: "ip addr show {device}",
+		Detail: "It has one {reference}, as the source of the node's own packets to pods.",
 	},
 	{
 		Cause: causes.OverlayRoutesMissing, Kind: causes.OverlayBroken, Symptoms: atTunnel,
 		Eval:  brokenAt{at: []string{walk.Routing}, side: ownSide, isTunnelled: true}.withoutRoute(),
 		Title: "Routes to other nodes' pods are missing on {node}", Detail: routeDetail,
-		Remediation: restartCNI + " Routes vanish when {device} is taken down, for example by NetworkManager.",
-		Check:       "ip route show dev {device}",
 	},
 	{
 		Cause: causes.OverlayPeersMissing, Kind: causes.OverlayBroken, Symptoms: atOverlay | atCluster,
@@ -58,80 +53,63 @@ var tunnelRules = []Rule{
 			when((*Input).IsNode,
 				brokenAt{at: []string{walk.Routing}, side: peersSide, isTunnelled: true}.withoutRoute())),
 		Title: "Overlay entries for pod traffic are missing on {hopNode}", Detail: hopDetail,
-		Remediation: "Restart the CNI agent on {node}, so that it registers again and rewrites its entries.",
-		Cluster:     message.Text{Remediation: "Find what deleted them everywhere, and restart the CNI agents."},
-		Check:       "ip route; ip neigh show dev {device}; bridge fdb show dev {device}",
+		Cluster: message.Text{Title: "Overlay entries for pod traffic are missing across the cluster"},
 	},
 	{
 		Cause: causes.NeighborEntryMissing, Symptoms: atPair,
 		Eval:  brokenAt{at: []string{walk.Encapsulation}}.by(walk.NoNeighbor),
-		Title: "{from} has no neighbour entry for the tunnel of {to}", Detail: hopDetail, Remediation: restartCNI,
-		Check: "ip neigh show dev {device}",
+		Title: "{from} has no neighbour entry for the tunnel of {to}", Detail: hopDetail,
 	},
 	{
 		Cause: causes.FDBEntryMissing, Symptoms: atPair,
 		Eval:  brokenAt{at: []string{walk.Encapsulation}}.by(walk.NoEntry),
-		Title: "{from} has no FDB entry for the tunnel of {to}", Detail: hopDetail, Remediation: restartCNI,
-		Check: "bridge fdb show dev {device}",
+		Title: "{from} has no FDB entry for the tunnel of {to}", Detail: hopDetail,
 	},
 	{
 		Cause: causes.VTEPMACWrong, Symptoms: atTunnelEnds,
 		Eval:   brokenAt{at: []string{walk.Encapsulation}}.by(walk.WrongMAC),
 		Title:  "Pod traffic of {node} goes to a wrong MAC address",
 		Pair:   message.Text{Title: "{from} has a wrong MAC address for the tunnel of {to}"},
-		Detail: "On {hopNode}, the {what} is {got}, but that device has {want}.", Remediation: restartCNI,
+		Detail: "On {hopNode}, the {what} is {got}, but that device has {want}.",
 		Cluster: message.Text{
 			Title: "Nodes send pod traffic to wrong MAC addresses",
-			Remediation: "Find what changes them after the CNI has registered them, such as udev (set " +
-				"MACAddressPolicy=none for {device}), then restart the CNI agents.",
 		},
-		Check: "ip neigh show dev {device}; ip link show {device}",
 	},
 	{
 		Cause: causes.VTEPAddressWrong, Symptoms: atTunnelEnds,
 		Eval:  brokenAt{at: []string{walk.Encapsulation}}.by(walk.WrongEnd),
 		Title: "Pod traffic of {node} goes to a wrong tunnel endpoint", Detail: hopDetail + " The node has {want}.",
-		Remediation: "Correct the address that the CNI registered ({tunnelAddressSource}), then restart the CNI agent.",
-		Pair:        message.Text{Title: "{from} has a wrong tunnel endpoint for {to}", Remediation: restartCNI},
-		Cluster:     message.Text{Title: "Nodes send pod traffic to wrong tunnel endpoints"}, Check: "{showTunnelEnds}",
+		Pair:    message.Text{Title: "{from} has a wrong tunnel endpoint for {to}"},
+		Cluster: message.Text{Title: "Nodes send pod traffic to wrong tunnel endpoints"},
 	},
 	{
 		Kind: causes.OverlayBroken, Symptoms: atOverlay | atPair | atCluster, Eval: outsideEnd,
 		Title: "Pod traffic goes to a tunnel endpoint that no node has", Detail: hopDetail,
+		Remedy: remedy.CompareTunnelEnd,
 		Possible: []message.Possible{
 			{Text: "a translated public address at which the tunnel's UDP port is closed", At: walk.Network},
 			{Text: "an outdated address", Cause: causes.VTEPAddressWrong, At: walk.Tunnel},
 		},
-		Remediation: "Compare it with the node's addresses, and with what the CNI registered ({tunnelAddressSource}).",
-		Check:       "bridge fdb show dev {device}; kubectl get nodes -o wide",
 	},
 	{
 		Cause: causes.OverlayDeviceDown, Kind: causes.OverlayBroken, Symptoms: atOverlay,
 		Eval: brokenAt{}.by(walk.NoListener), Title: "No socket listens for the tunnel {device} on {node}",
-		Detail: hopDetail, Remediation: restartCNI, Check: "ss -lun; " + checkTunnel,
+		Detail: hopDetail,
 	},
 	{
 		Cause: causes.TunnelChecksum, Symptoms: atOverlay | atNodeCut | atConnections, Eval: sendsBadChecksums,
 		At: atChecksums, Title: "Packets from {node} arrive with a wrong checksum",
 		Detail: "{holder} counts and discards the lost probes.",
-		Remediation: "Switch off checksum offload on its interface and tunnel (ethtool -K DEV tx off, or " +
-			"tx-udp_tnl-segmentation off), or update kernel or driver.",
-		Check: "on another node: " + checkChecksums,
 	},
 	{
 		Cause: causes.TunnelChecksum, Symptoms: atOverlay | atConnections, Eval: receivesBadChecksums, At: atChecksums,
 		Title: "{node} discards packets for a wrong checksum", Detail: "{setting} counts the lost probes.",
-		Remediation: "Try without checksum offload there (ethtool -K DEV rx off) and at the senders (tx off), or " +
-			"update kernel or driver.",
-		Check: checkChecksums,
+		Remedy: remedy.VerifyChecksums,
 	},
 	{
 		Cause: causes.TunnelChecksum, Kind: causes.OverlayBroken, Symptoms: atCluster, Eval: badChecksumsEverywhere,
-		At: atChecksums, Title: "Tunnel packets arrive with wrong checksums on {holder}",
-		Detail: "{setting} counts the lost probes. Only pings pass.",
-		Remediation: "Switch off checksum offload on all nodes (ethtool -K {device} tx-checksum-ip-generic off), or " +
-			"update the driver. This is known of VMware.",
-		Check: checkChecksums,
+		At: atChecksums, Title: "Tunnel packets arrive with wrong checksums across the cluster",
+		Detail: "{setting} counts the lost probes on {holder}. Only pings pass. This is known of VMware.",
 	},
 }
 
@@ -142,9 +120,7 @@ const (
 	atTunnelEnds = atOverlay | atPodIngress | atPodEgress | atPair | atCluster
 	atChecksums  = walk.Tunnel | walk.Uplink | walk.Network
 
-	restartCNI     = "Restart the CNI agent on {node}."
-	checkTunnel    = "ip -d link show {device}"
-	checkChecksums = "nstat -az UdpInCsumErrors TcpInCsumErrors; ethtool -k DEV"
+	restartCNI = "Restart the CNI agent on {node}."
 )
 
 var (
@@ -162,22 +138,14 @@ func ofVXLAN(name string, get func(*evidence.VXLAN) uint32) setting[uint32] {
 	})
 }
 
-// tunnelDown looks for a tunnel device that is down, and says what it takes to bring it up.
+// tunnelDown looks for a tunnel device that is down, and for what keeps it down.
 func tunnelDown(in *Input) *Result {
 	v := linkState.becomes("down", onTunnel)(in)
 	if v == nil || in.Scope == locate.ScopeCluster && in.Kind != causes.OverlayBroken {
 		return nil
 	}
-	isRouted := func(s *evidence.Snapshot) bool {
-		return !s.HasRead("routes") ||
-			slices.ContainsFunc(s.Routes, func(r evidence.Route) bool { return r.Dev == v.Args.Device })
-	}
-	v.Args.What = "Bring it up."
 	if l := portHolder(in.Host(v.Culprit), v.Args.Device); l != nil {
 		v.Args.Found = fmt.Sprintf("It cannot come up while %s has its UDP port %d.", l.Name, l.VXLAN.Port)
-		v.Args.What = fmt.Sprintf("If %s is left from a former CNI, delete it, then restart the CNI agent.", l.Name)
-	} else if in.Scope == locate.ScopeCluster || in.Most(isRouted) {
-		v.Args.What = "Bring it up and restart the CNI agent, since routes and neighbours do not return by themselves."
 	}
 	return v
 }

@@ -19,17 +19,12 @@ var tunnelAddressRules = []Rule{
 		Cause: causes.DuplicatePodIP, Kind: causes.AddressConflict, Symptoms: atDead, Eval: onSuspects(sameTunnelIP),
 		At: walk.Tunnel, Title: "The tunnel address {address} is on several nodes",
 		Detail: "{others} have it. A node sends to pods from that address, so the replies reach only one of them.",
-		Remediation: "Compare it with the addresses that the CNI has assigned. Remove it where it does not belong, " +
-			"and restart the CNI agent there.",
-		Check: "ip addr show {device}",
 	},
 	{
 		Cause: causes.RouteMissing, Symptoms: atDead, Eval: onSuspects(tunnelIPUnrouted), At: walk.Routes | walk.Tunnel,
 		Title: "Routes to the tunnel address {address} of {holder} are missing",
-		Detail: "{holder} sends to pods from that address. On {others}, the route back is \"{got}\", " +
+		Detail: "It sends to pods from that address. On {others}, the route back is \"{got}\", " +
 			"while that to its pod is \"{want}\".",
-		Remediation: "Check that the CNI has assigned that address to {device}, and announces a route to it.",
-		Check:       "on another node: ip route get {address}",
 	},
 }
 

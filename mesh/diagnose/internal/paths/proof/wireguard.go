@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/paths/advice"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
@@ -22,32 +23,25 @@ import (
 var wireGuardRules = []Rule{
 	{
 		Cause: causes.OverlayPeersMissing, Symptoms: atDead, Eval: onWireGuard(peerMissing), At: walk.Tunnel,
-		Title:       "WireGuard on {sender} has no peer for {address}",
-		Detail:      "{device} refuses packets to {receiver}: no peer with an endpoint allows that address. {observed}",
-		Remediation: "Restart the CNI agents on {sender} and {receiver}, which publish and configure the peers.",
-		Check:       "on {sender}: wg show {device} allowed-ips; wg show {device} endpoints",
+		Title: "WireGuard on {sender} has no peer for {address}", Remedy: remedy.RenewWireGuardPeers,
+		Detail: "{device} refuses packets to {receiver}: no peer with an endpoint allows that address. {observed}",
 	},
 	{
 		Cause: causes.WireGuardHandshakeFails, Symptoms: atDead, Eval: onWireGuard(sessionMissing),
-		At:          walk.Tunnel | walk.Network,
-		Title:       "WireGuard on {sender} completes no handshake with {receiver}",
-		Detail:      "{device} drops the packets that wait for a session. {observed}",
-		Remediation: "Compare each node's public key and endpoint with what its peers have, then check the UDP port.",
-		Check:       checkWireGuard,
+		At:     walk.Tunnel | walk.Network,
+		Title:  "WireGuard on {sender} completes no handshake with {receiver}",
+		Detail: "{device} drops the packets that wait for a session. {observed}",
 	},
 	{
 		Symptoms: atDead, Eval: onWireGuard(unsentByWireGuard),
 		Title: "WireGuard on {sender} does not send packets to {receiver}", Detail: "{observed}",
-		Remediation: advice.CheckCandidates,
 		Possible: []message.Possible{
 			{Text: "outdated keys or endpoints", Cause: causes.WireGuardHandshakeFails, At: walk.Tunnel,
-				Check: checkWireGuard},
+				Step: remedy.CompareWireGuardPeers},
 			advice.HostFirewall, advice.NetworkFilter,
 		},
 	},
 }
-
-const checkWireGuard = "on both ends: wg show {device}"
 
 // wireGuardDrop is a WireGuard device that counts the probes of a test, or their replies, as not sent.
 type wireGuardDrop struct {

@@ -102,8 +102,6 @@ func (w *writer) showTunnelEnds() string {
 	return "bridge fdb show dev " + w.Verdict.Args.Device
 }
 
-func (w *writer) tunnelAddressSource() string { return dataplane.TunnelAddress(w.Verdict.Args.Device) }
-
 // throughTunnel names the tunnel that the failing paths take, if there is one.
 func (w *writer) throughTunnel() string {
 	if w.context.Tunnel == "" || !w.Pattern.PodsFail() {
