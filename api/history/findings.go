@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -12,6 +13,9 @@ import (
 
 // maxFindings bounds the findings remembered: when there are more, those that closed first are forgotten.
 const maxFindings = 10_000
+
+// findingsPerBlock keeps a block far below maxContent, also if each finding has a long remedy.
+const findingsPerBlock = 100
 
 // kept is a finding as it was last seen.
 type kept struct {
@@ -56,11 +60,11 @@ func (f *findings) replace(oldID, id string) {
 	delete(f.news, oldID)
 }
 
-// encodeChanges returns the content of a block with what is new, nil for nothing; all adds every finding that is open.
-func (f *findings) encodeChanges(open []diagnose.Finding, all bool) []byte {
+// encodeChanges returns the contents of the blocks with what is new; all adds every finding that is open.
+func (f *findings) encodeChanges(open []diagnose.Finding, all bool) (bodies [][]byte) {
 	for i := range open { // what has come to say something else; what opened was noted
 		if k := f.byID[open[i].ID]; k != nil && k.Finding.ClosedAt == nil {
-			if k.Finding.Summary != open[i].Summary {
+			if k.Finding.Summary != open[i].Summary || !reflect.DeepEqual(k.Finding.Remedy, open[i].Remedy) {
 				f.news[open[i].ID] = true
 			}
 			k.Finding = open[i]
@@ -73,15 +77,15 @@ func (f *findings) encodeChanges(open []diagnose.Finding, all bool) []byte {
 		}
 	}
 	clear(f.news)
-	if len(out) == 0 {
-		return nil
-	}
 	slices.SortFunc(out, func(a, b *kept) int { return cmp.Compare(a.Finding.ID, b.Finding.ID) })
-	body, err := json.Marshal(out)
-	if err != nil {
-		panic(err) // text, numbers and times always encode
+	for some := range slices.Chunk(out, findingsPerBlock) {
+		body, err := json.Marshal(some)
+		if err != nil {
+			panic(err) // text, numbers and times always encode
+		}
+		bodies = append(bodies, body)
 	}
-	return body
+	return bodies
 }
 
 // restore takes in a block that take made.

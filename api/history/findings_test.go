@@ -1,11 +1,14 @@
 package history
 
 import (
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"netchecker/api/store"
 	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
 )
 
 func TestContinue_KeepsOneEntryThroughRestartsAndANewID(t *testing.T) {
@@ -20,5 +23,29 @@ func TestContinue_KeepsOneEntryThroughRestartsAndANewID(t *testing.T) {
 		if got := h.FindingsSince(began, began); len(got) != 1 || got[0].ID != tt.id || got[0].ClosedAt != nil {
 			t.Errorf("%+v: %+v", tt, got)
 		}
+	}
+}
+
+func TestRecord_KeepsTheLatestStepsOfManyFindings(t *testing.T) {
+	w, log := newWorld(t, 2), &store.MemoryLog{}
+	h, _ := open(t, log)
+	list := make([]diagnose.Finding, 5000)
+	for i := range list {
+		list[i].ID = strconv.Itoa(i)
+		h.Continue(list[i], "", w.now)
+	}
+	h.Record(w.view(), list, w.now)
+	steps := []causes.Step{{LookFor: strings.Repeat("x", maxContent/len(list))}}
+	for i := range list {
+		list[i].Remedy = steps
+	}
+	began := w.now
+	w.pass(time.Second)
+	h.Record(w.view(), list, w.now)
+
+	h, _ = open(t, log)
+	got := h.FindingsSince(began, began)
+	if len(got) != len(list) || len(got[0].Remedy) != 1 || len(got[len(got)-1].Remedy) != 1 {
+		t.Errorf("restored %d findings, want %d with their steps", len(got), len(list))
 	}
 }

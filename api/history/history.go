@@ -238,15 +238,15 @@ func (h *History) chapter(at int64, flags uint8) (out []block) {
 	return out
 }
 
-// findingBlocks makes a block of what is new of findings, or at the beginning of a chapter of all
+// findingBlocks makes blocks of what is new of findings, or at the beginning of a chapter of all
 // that are open.
-func (h *History) findingBlocks(open []diagnose.Finding, at int64, all bool) []block {
+func (h *History) findingBlocks(open []diagnose.Finding, at int64, all bool) (blocks []block) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if body := h.findings.encodeChanges(open, all); body != nil {
-		return []block{{kind: findingsBlock, at: at, body: body}}
+	for _, body := range h.findings.encodeChanges(open, all) {
+		blocks = append(blocks, block{kind: findingsBlock, at: at, body: body})
 	}
-	return nil
+	return blocks
 }
 
 // write hands the blocks to the log, with those it could not take before, and drops what is too old.

@@ -51,6 +51,7 @@ func (s *State) fit() (data []byte, lost string, err error) {
 	}{
 		{"", func() {}},
 		{"", s.dropEvidence}, // the next round that observes a finding restores it
+		{"", s.dropSteps},    // likewise; until then it has its remediation
 		{"what is normal", func() { s.Norms = diagnose.Norms{} }},
 		{"what is normal and the details of findings", s.dropDetails},
 		{"what is normal, the details of findings and the phases of nodes", func() { s.Nodes = nil }},
@@ -72,6 +73,12 @@ func (s *State) fit() (data []byte, lost string, err error) {
 func (s *State) dropEvidence() {
 	for i := range s.Incidents {
 		s.Incidents[i] = s.Incidents[i].Brief()
+	}
+}
+
+func (s *State) dropSteps() {
+	for i := range s.Incidents {
+		s.Incidents[i].Remedy = nil
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
 )
 
 // noise returns text that gzip shrinks to about size bytes.
@@ -63,6 +64,22 @@ func TestFit_KeepsIdentitiesLongest(t *testing.T) {
 		}
 		if lost != wantLost || len(s.Incidents) != tt.kept || s.Incidents[0].ID != "0" {
 			t.Errorf("kept %d and lost %q, want %d and %q", len(s.Incidents), lost, tt.kept, wantLost)
+		}
+	}
+}
+
+func TestFit_DropsStepsOnlyToKeepFindings(t *testing.T) {
+	for count, wantSteps := range map[int]int{10: 1, 1000: 0} {
+		s := &State{Incidents: make([]diagnose.Incident, count)}
+		for i := range s.Incidents {
+			s.Incidents[i].Remedy = []causes.Step{{LookFor: noise(900)}}
+		}
+		data, lost, err := s.fit()
+		if err == nil {
+			s, err = decode(data)
+		}
+		if err != nil || lost != "" || len(s.Incidents) != count || len(s.Incidents[0].Remedy) != wantSteps {
+			t.Errorf("%d findings, want %d steps each: lost %q, error %v", count, wantSteps, lost, err)
 		}
 	}
 }
