@@ -20,7 +20,7 @@ func Steps(steps []causes.Step, indent string) string {
 		if s.If != "" {
 			margin += "  "
 			if s.If != previous.If {
-				b.WriteString(indent + "If it prints " + s.If + ":\n")
+				b.WriteString(indent + "If it prints " + printable(s.If) + ":\n")
 			}
 		}
 		writeInstruction(&b, margin, stepLabel(&s, &previous), s.Instruction)
@@ -51,12 +51,12 @@ func writeInstruction(b *strings.Builder, margin, label string, i causes.Instruc
 	if i.Text == "" && i.Command == "" {
 		return
 	}
-	b.WriteString(margin + strings.TrimSpace(label+": "+i.Text))
+	b.WriteString(margin + printable(strings.TrimSpace(label+": "+i.Text)))
 	if i.Command != "" {
 		if !i.Ready {
 			b.WriteString(" (Not ready to paste: fill in each <VALUE>.)")
 		}
-		b.WriteString("\n" + margin + "    " + i.Command)
+		b.WriteString("\n" + margin + "    " + printable(i.Command))
 	}
 	b.WriteString("\n")
 }

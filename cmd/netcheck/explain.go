@@ -116,10 +116,11 @@ func explainText(e *show.Explanation, pairs []client.Pair, trips string, wide bo
 		b.WriteString("FINDINGS\n  none\n\n")
 	} else {
 		b.WriteString("FINDINGS\n")
-		for i := range e.Findings {
-			for line := range strings.Lines(findingText(&e.Findings[i], e.GeneratedAt)) {
-				b.WriteString("  " + line)
+		for line := range strings.Lines(findingsText(e.Findings, e.GeneratedAt)) {
+			if line != "\n" {
+				b.WriteString("  ")
 			}
+			b.WriteString(line)
 		}
 		b.WriteByte('\n')
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"net/url"
 	"strconv"
@@ -13,7 +12,6 @@ import (
 	"netchecker/cmd/cli"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
-	"netchecker/mesh/diagnose/walk"
 )
 
 // findingList is the answer of /api/v1/findings.
@@ -70,12 +68,7 @@ func printFindings(o *output, list []diagnose.Finding, nothing string) error {
 			_, err := fmt.Fprintln(o.w, nothing)
 			return err
 		}
-		for i := range list {
-			if err := o.lines(findingText(&list[i], o.now())); err != nil {
-				return err
-			}
-		}
-		return nil
+		return o.lines(findingsText(list, o.now()))
 	}
 	t := &table{plain: 13, header: []string{
 		"severity", "since", "ended", "kind", "cause", "where",
@@ -109,90 +102,4 @@ func placeOf(f *diagnose.Finding) string {
 		return strings.Join(nodes, ", ")
 	}
 	return string(l.Scope)
-}
-
-// findingText lays a finding out: what is broken, the observations, and what to do. Older servers send no title.
-func findingText(f *diagnose.Finding, now time.Time) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s\n", f.Label(), clean(cmp.Or(f.Title, f.Summary)))
-	b.WriteString(acceptanceText(f))
-	if f.Detail != "" {
-		fmt.Fprintf(&b, "    %s\n", clean(f.Detail))
-	}
-	when := fmt.Sprintf("since %s (%s)", moment(f.Since), ago(now.Sub(f.Since)))
-	if f.ClosedAt != nil {
-		when = fmt.Sprintf("from %s to %s (%s)", moment(f.Since), moment(*f.ClosedAt), ago(f.ClosedAt.Sub(f.Since)))
-	}
-	cause := "not known"
-	if f.Cause != "" {
-		cause = string(f.Cause)
-	}
-	fmt.Fprintf(&b, "    %s; %s, cause %s, %s, explains %d paths\n",
-		when, f.Kind, cause, f.Grade(), f.Explains)
-	for _, a := range f.Alternatives {
-		if !strings.Contains(f.Detail, a) {
-			fmt.Fprintf(&b, "    or: %s\n", clean(a))
-		}
-	}
-	for _, e := range f.Evidence {
-		fmt.Fprintf(&b, "    %s\n", clean(e.String()))
-	}
-	writeWalk(&b, f)
-	if f.Check != "" && f.ClosedAt == nil {
-		fmt.Fprintf(&b, "    check: %s\n", clean(f.Check))
-	}
-	if f.Remediation != "" && f.ClosedAt == nil {
-		fmt.Fprintf(&b, "    remediation: %s\n", clean(f.Remediation))
-	}
-	return b.String()
-}
-
-// writeWalk writes a line for each hop: what is known of the lost packets there, and the hop's configuration.
-func writeWalk(b *strings.Builder, f *diagnose.Finding) {
-	if len(f.Walk) == 0 {
-		return
-	}
-	b.WriteString("    walk of a lost packet")
-	if w := f.Walked; w.Path != "" {
-		fmt.Fprintf(b, ", %s -> %s %s", clean(w.Source), clean(w.Destination), clean(w.Path))
-	}
-	b.WriteString(":\n")
-	for i := range f.Walk {
-		h := &f.Walk[i]
-		fmt.Fprintf(b, "      %-11s %-15s %s", packetText(h, f.Walk), clean(strings.ReplaceAll(h.Name, "_", " ")),
-			clean(h.Node))
-		for _, part := range []string{h.Fact, h.Value} {
-			if part != "" {
-				b.WriteString(": " + clean(part))
-			}
-		}
-		switch {
-		case h.State == walk.Broken && h.Expected != "":
-			b.WriteString(" (expected: " + clean(h.Expected) + ")")
-		case h.State == walk.NotTold:
-			b.WriteString(" (not reported)")
-		}
-		b.WriteByte('\n')
-	}
-}
-
-// packetText says what became of the lost packets at a hop. Older servers tell only whether a hop is broken.
-func packetText(h *walk.Hop, hops []walk.Hop) string {
-	lost := 0
-	for i := range hops {
-		if hops[i].Packet == walk.Lost {
-			lost++
-		}
-	}
-	switch {
-	case h.Packet == walk.Lost && lost > 1:
-		return "suspect"
-	case h.Packet == walk.Lost, h.Packet == "" && h.State == walk.Broken:
-		return "LOST HERE"
-	case h.Packet == walk.Seen:
-		return "seen"
-	case h.Packet == walk.NotReached:
-		return "not reached"
-	}
-	return "unknown"
 }

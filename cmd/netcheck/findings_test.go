@@ -22,19 +22,19 @@ func TestFindingText_ShowsWhatIsKnownOfThePacket(t *testing.T) {
 		"a bracket": {[]walk.Hop{
 			hop(walk.OuterRoute, walk.OK, walk.Seen), hop(walk.Fabric, walk.OK, walk.Lost),
 			hop(walk.Arrival, walk.OK, walk.Lost), hop(walk.Delivery, walk.OK, walk.NotReached),
-		}, "seen outer route n suspect fabric n suspect arrival n not reached delivery n"},
+		}, "on n seen outer route suspect fabric suspect arrival not reached delivery"},
 		"one hop": {[]walk.Hop{hop(walk.Fabric, walk.OK, walk.Unknown), hop(walk.Arrival, walk.Opaque, walk.Lost)},
-			"unknown fabric n LOST HERE arrival n"},
+			"unknown fabric on n LOST HERE arrival"},
 		"an older server": {[]walk.Hop{hop(walk.Fabric, walk.OK, ""), hop(walk.Arrival, walk.Broken, "")},
-			"unknown fabric n LOST HERE arrival n"},
+			"unknown fabric on n LOST HERE arrival"},
 	} {
 		f := diagnose.Finding{
 			Severity: causes.Critical, Title: "n is broken", Detail: "Nothing arrives.", Remediation: "Repair it.",
 			Walk: c.hops, Walked: diagnose.Selector{Path: "pod-to-pod", Source: "m", Destination: "n"},
 		}
 		got := strings.Join(strings.Fields(findingText(&f, time.Time{})), " ")
-		if !strings.HasPrefix(got, "critical: n is broken Nothing arrives. ") ||
-			!strings.HasSuffix(got, "m -> n pod-to-pod: "+c.want+" remediation: Repair it.") {
+		if !strings.HasPrefix(got, "critical: n is broken (located, for 0s) Nothing arrives. remediation: Repair") ||
+			!strings.HasSuffix(got, "pod-to-pod packet: "+c.want) {
 			t.Errorf("%s: %s", name, got)
 		}
 	}
@@ -42,10 +42,10 @@ func TestFindingText_ShowsWhatIsKnownOfThePacket(t *testing.T) {
 
 func TestFindingText_GradesWhatReleasedServersSend(t *testing.T) {
 	for body, want := range map[string]string{
-		`"cause":"ip_forward_off","claims":[{"grade":"concluded"},{"grade":"possible"}]`: "ip_forward_off, proven,",
-		`"cause":"ip_forward_off","claims":[{"grade":"observed"},{"grade":"possible"}]`:  "ip_forward_off, probable,",
-		`"cause":"ip_forward_off"`:                   "ip_forward_off, probable,",
-		`"cause":"","claims":[{"grade":"possible"}]`: "not known, located,",
+		`"cause":"ip_forward_off","claims":[{"grade":"concluded"},{"grade":"possible"}]`: "(proven,",
+		`"cause":"ip_forward_off","claims":[{"grade":"observed"},{"grade":"possible"}]`:  "(probable,",
+		`"cause":"ip_forward_off"`:                   "(probable,",
+		`"cause":"","claims":[{"grade":"possible"}]`: "(located,",
 	} {
 		var f diagnose.Finding
 		if err := json.Unmarshal([]byte(`{"confidence":0.95,`+body+"}"), &f); err != nil {
@@ -54,5 +54,27 @@ func TestFindingText_GradesWhatReleasedServersSend(t *testing.T) {
 		if got := findingText(&f, epoch); !strings.Contains(got, want) || strings.Contains(got, "%") {
 			t.Errorf("%s: got %q, want %q", body, got, want)
 		}
+	}
+}
+
+func TestFindingText_PutsTheStepsBeforeTheEvidence(t *testing.T) {
+	const node = "ip-10-0-102-138.eu-central-1.compute.internal"
+	command := "ip route replace" + strings.Repeat(" 'a  b'", 200)
+	f := diagnose.Finding{
+		Severity: causes.Critical, Title: "A route is missing", Detail: "Pods are cut off.", Since: epoch,
+		Remediation: "Rendered from the steps.",
+		Remedy: []causes.Step{{Action: causes.Fix, Place: causes.OnAllNodes,
+			Instruction: causes.Instruction{Text: "Restore it.\u202e", Command: command, Ready: true}}},
+		Evidence: []causes.Fact{{Node: node, Fact: "a"}, {Node: "other", Fact: "b"}, {Node: node, Fact: "c"}},
+	}
+	want := "critical: A route is missing (located, for 4s)\n    Pods are cut off.\n" +
+		"    Fix on all nodes: Restore it.?\n        " + command + "\n\n"
+	got := findingText(&f, epoch.Add(4*time.Second))
+	if !strings.HasPrefix(got, want) || strings.Count(got, node) != 1 || strings.Contains(got, f.Remediation) {
+		t.Errorf("got\n%s", got)
+	}
+	f.ClosedAt = new(epoch.Add(time.Second))
+	if got := findingText(&f, epoch); strings.Contains(got, command) || !strings.Contains(got, "ended after 1s") {
+		t.Errorf("closed:\n%s", got)
 	}
 }

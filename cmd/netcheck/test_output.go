@@ -23,18 +23,16 @@ func printTest(o *output, form string, r *oneshot.Result) error {
 	if form == formJSON {
 		return resultEncoder(o).Encode(r)
 	}
-	var findings, interruptions, notes strings.Builder
+	var interruptions, notes strings.Builder
 	for _, note := range r.Notes {
 		fmt.Fprintln(&notes, "note:", clean(note))
 	}
-	for i := range r.Findings {
-		findings.WriteString(findingText(&r.Findings[i], o.now()))
-	}
+	findings := findingsText(r.Findings, o.now())
 	for _, i := range r.Interruptions {
 		fmt.Fprintln(&interruptions, "interruption at", clean(i.String()))
 	}
 	sections := []string{
-		gridOf(r.Matrix), findings.String(), interruptions.String(), checksText(r), notes.String(), aftermath(r),
+		gridOf(r.Matrix), findings, interruptions.String(), checksText(r), notes.String(), aftermath(r),
 	}
 	for _, text := range sections {
 		if text != "" {

@@ -90,7 +90,10 @@ func (w *world) sameSentence(t *testing.T, m *alertmanager, victim string) {
 		await(t, where, func() error {
 			_, body, err := w.get(t.Context(), "/api/v1/findings")
 			var answer struct {
-				Findings []struct{ Summary, Title, Detail, Remediation string }
+				Findings []struct {
+					Summary, Title, Detail string
+					Remedy                 []struct{ Text string }
+				}
 			}
 			if err != nil || json.Unmarshal([]byte(body), &answer) != nil || len(answer.Findings) != 1 {
 				return fmt.Errorf("findings: %s %w", body, err)
@@ -99,9 +102,14 @@ func (w *world) sameSentence(t *testing.T, m *alertmanager, victim string) {
 			summary = f.Summary
 			parts := []string{summary}
 			if where == explain { // which gives each part a line
-				parts = []string{f.Title, f.Detail, f.Remediation}
+				parts = []string{f.Title, f.Detail}
+				for _, step := range f.Remedy {
+					parts = append(parts, step.Text)
+				}
 			}
 			text, err := look(t.Context())
+			// JSON escapes these characters of commands.
+			text = strings.NewReplacer(`\u0026`, "&", `\u003c`, "<", `\u003e`, ">", `\"`, `"`).Replace(text)
 			for _, part := range parts {
 				if err != nil || part == "" || !strings.Contains(text, part) {
 					return fmt.Errorf("no %q (%w) in\n%s", part, err, text)

@@ -1,0 +1,141 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"netchecker/api/show"
+	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/walk"
+)
+
+func findingsText(list []diagnose.Finding, now time.Time) string {
+	texts := make([]string, len(list))
+	for i := range list {
+		texts[i] = findingText(&list[i], now)
+	}
+	return strings.Join(texts, "\n")
+}
+
+// findingText lays out what is broken, whom it affects and what to do, and then the evidence. Older servers send no
+// title.
+func findingText(f *diagnose.Finding, now time.Time) string {
+	age, period := "for "+ago(now.Sub(f.Since)), "Since "+moment(f.Since)
+	if f.ClosedAt != nil {
+		age = "ended after " + ago(f.ClosedAt.Sub(f.Since))
+		period = "From " + moment(f.Since) + " to " + moment(*f.ClosedAt)
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s: %s (%s, %s)\n", f.Label(), clean(cmp.Or(f.Title, f.Summary)), f.Grade(), age)
+	b.WriteString(acceptanceText(f))
+	if f.Detail != "" {
+		fmt.Fprintf(&b, "    %s\n", clean(f.Detail))
+	}
+	if f.ClosedAt == nil {
+		writeRemedy(&b, f)
+	}
+	fmt.Fprintf(&b, "    %s; %s, cause %s, explains %d paths\n",
+		period, f.Kind, cmp.Or(f.Cause, "not known"), f.Explains)
+	for _, a := range f.Alternatives {
+		if !strings.Contains(f.Detail, a) {
+			fmt.Fprintf(&b, "    It could also be: %s\n", clean(a))
+		}
+	}
+	writeEvidence(&b, f.Evidence)
+	writeWalk(&b, f)
+	return b.String()
+}
+
+// writeRemedy falls back on the two texts that releases before 2.3.0 have in place of steps.
+func writeRemedy(b *strings.Builder, f *diagnose.Finding) {
+	if len(f.Remedy) > 0 {
+		for line := range strings.SplitSeq(show.Steps(f.Remedy, "    "), "\n") {
+			fmt.Fprintln(b, clean(line))
+		}
+		return
+	}
+	if f.Remediation != "" {
+		fmt.Fprintf(b, "    remediation: %s\n", clean(f.Remediation))
+	}
+	if f.Check != "" {
+		fmt.Fprintf(b, "    check: %s\n", clean(f.Check))
+	}
+}
+
+// writeEvidence names each node once, above its facts.
+func writeEvidence(b *strings.Builder, facts []causes.Fact) {
+	var headings []string
+	lines := map[string]string{}
+	for _, fact := range facts {
+		heading := "Evidence"
+		if fact.Node != "" {
+			heading += " on " + clean(fact.Node)
+		}
+		if lines[heading] == "" {
+			headings = append(headings, heading)
+		}
+		fact.Node = ""
+		lines[heading] += "      " + clean(fact.String()) + "\n"
+	}
+	for _, heading := range headings {
+		fmt.Fprintf(b, "    %s:\n%s", heading, lines[heading])
+	}
+}
+
+// writeWalk writes a line for each hop: what is known of the lost packets there, and the hop's configuration. It
+// names a node above its first hop.
+func writeWalk(b *strings.Builder, f *diagnose.Finding) {
+	if len(f.Walk) == 0 {
+		return
+	}
+	fmt.Fprintf(b, "    Walk of a lost %s:\n", strings.TrimSpace(clean(f.Walked.Path)+" packet"))
+	node := ""
+	for i := range f.Walk {
+		h := &f.Walk[i]
+		if h.Node != node && h.Name != walk.Fabric {
+			node = h.Node
+			fmt.Fprintf(b, "      on %s\n", clean(node))
+		}
+		name := strings.ReplaceAll(h.Name, "_", " ")
+		line := fmt.Sprintf("%-11s %-15s %s", packetText(h, f.Walk), name, hopText(h))
+		fmt.Fprintf(b, "        %s\n", clean(strings.TrimSpace(line)))
+	}
+}
+
+func hopText(h *walk.Hop) string {
+	text := h.Fact + h.Value
+	if h.Fact != "" && h.Value != "" {
+		text = h.Fact + ": " + h.Value
+	}
+	switch {
+	case h.State == walk.Broken && h.Expected != "":
+		text += " (expected: " + h.Expected + ")"
+	case h.State == walk.NotTold:
+		text += " (not reported)"
+	}
+	return strings.TrimSpace(text)
+}
+
+// packetText says what became of the lost packets at a hop. Older servers tell only whether a hop is broken.
+func packetText(h *walk.Hop, hops []walk.Hop) string {
+	lost := 0
+	for i := range hops {
+		if hops[i].Packet == walk.Lost {
+			lost++
+		}
+	}
+	switch {
+	case h.Packet == walk.Lost && lost > 1:
+		return "suspect"
+	case h.Packet == walk.Lost, h.Packet == "" && h.State == walk.Broken:
+		return "LOST HERE"
+	case h.Packet == walk.Seen:
+		return "seen"
+	case h.Packet == walk.NotReached:
+		return "not reached"
+	}
+	return "unknown"
+}
