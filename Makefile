@@ -287,6 +287,7 @@ tree:
 .PHONY: docs
 docs: ## regenerate the flag, command, metric, Helm value and cause references in docs/reference
 	go test -count=1 -vet=off -run Pages ./internal/docgen -update
+	go test -count=1 -vet=off -run Markdown ./api/web/internal/help -update
 
 .PHONY: manifests
 manifests: ## regenerate deploy/base and the rules and monitors in deploy/monitoring from the Helm chart

@@ -1,7 +1,7 @@
 // Package web is the page for people: hand-written modules of JavaScript, a style sheet and a
 // document, embedded as they are. Nothing is built ahead, so nothing can be stale, and a browser
 // that shows the page asks this server alone. The page lives on /api/v1/overview, /api/v1/events and
-// /api/v1/matrix; this package knows none of them and only hands out files.
+// /api/v1/matrix; this package knows none of them and only hands out files, among them the help at /help.
 package web
 
 import (
@@ -17,6 +17,8 @@ import (
 	"strings"
 
 	"github.com/klauspost/compress/gzip"
+
+	"netchecker/api/web/internal/help"
 )
 
 //go:embed static
@@ -50,23 +52,23 @@ func Handler() (http.Handler, error) {
 		if err != nil {
 			return nil, fmt.Errorf("embedded page: %w", err)
 		}
-		var zipped bytes.Buffer
-		w, err := gzip.NewWriterLevel(&zipped, gzip.BestCompression)
-		if err != nil {
-			return nil, fmt.Errorf("embedded page: %w", err)
-		}
-		w.Write(body) // a buffer takes everything
-		w.Close()
-		sum := sha256.Sum256(body)
-		p.files["/"+e.Name()] = &file{
-			mime:  mimeOf(e.Name()),
-			tag:   `"` + hex.EncodeToString(sum[:8]) + `"`,
-			plain: body,
-			zips:  zipped.Bytes(),
-		}
+		p.files["/"+e.Name()] = newFile(e.Name(), body)
 	}
-	p.files["/"] = p.files["/index.html"]
+	body, err := help.HTML()
+	if err != nil {
+		return nil, fmt.Errorf("help page: %w", err)
+	}
+	p.files["/"], p.files["/help"] = p.files["/index.html"], newFile("help.html", body)
 	return p, nil
+}
+
+func newFile(name string, body []byte) *file {
+	var zipped bytes.Buffer
+	w, _ := gzip.NewWriterLevel(&zipped, gzip.BestCompression) // the level is valid, and a buffer takes everything
+	w.Write(body)
+	w.Close()
+	sum := sha256.Sum256(body)
+	return &file{mime: mimeOf(name), tag: `"` + hex.EncodeToString(sum[:8]) + `"`, plain: body, zips: zipped.Bytes()}
 }
 
 // mimeOf does not ask the machine, whose tables differ: a module of the wrong type does not run.

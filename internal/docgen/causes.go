@@ -2,6 +2,7 @@ package docgen
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"go/ast"
 	"go/token"
@@ -10,16 +11,20 @@ import (
 
 const causesDir = "mesh/diagnose/causes"
 
-func causesPage(_ context.Context, root string) (string, error) {
+// meaning is an entry of the server's help. The first one of a section has its heading.
+type meaning struct {
+	Section string `json:"section,omitempty"`
+	Name    string `json:"name"`
+	Meaning string `json:"meaning"`
+}
+
+// meaningsFile copies the comments of the kinds and causes, which the server cannot read at run time.
+func meaningsFile(_ context.Context, root string) (string, error) {
 	files, err := parseSources(root, causesDir)
 	if err != nil {
 		return "", err
 	}
-	var page strings.Builder
-	page.WriteString("# Kinds and causes of findings\n\n" +
-		"A finding's *kind* is what is broken, and its *cause* is why. Each name is also an anchor on this page,\n" +
-		"such as `#ip_forward_off`. Run the commands as root on the node that the finding names. They are given\n" +
-		"for IPv4; a finding about IPv6 carries its own.\n")
+	var all []meaning
 	for _, typ := range []string{"Kind", "Cause"} {
 		for _, f := range files {
 			for _, d := range f.Decls {
@@ -27,40 +32,36 @@ func causesPage(_ context.Context, root string) (string, error) {
 				if err != nil {
 					return "", fmt.Errorf("%s: %w", f.path, err)
 				}
-				page.WriteString(section)
+				all = append(all, section...)
 			}
 		}
 	}
-	return page.String(), nil
+	text, err := json.Marshal(all)
+	return strings.ReplaceAll(string(text), `},{"`, "},\n{\"") + "\n", err
 }
 
 // constantSection describes the constants of a type in a declaration, under the declaration's comment as a heading.
-func constantSection(d ast.Decl, typ string) (string, error) {
+func constantSection(d ast.Decl, typ string) (section []meaning, err error) {
 	group, ok := d.(*ast.GenDecl)
 	if !ok || group.Tok != token.CONST {
-		return "", nil
+		return nil, nil
 	}
-	var entries strings.Builder
+	heading := strings.TrimSuffix(oneLine(group.Doc.Text()), ".")
+	if typ == "Cause" {
+		heading = "Causes: " + heading
+	}
 	for _, spec := range group.Specs {
 		v := spec.(*ast.ValueSpec)
 		name, comment := v.Names[0].Name, oneLine(v.Doc.Text())
 		if nameOf(v.Type) != typ || stringOf(v.Values[0]) == "" || strings.HasPrefix(comment, name+" is reserved") {
 			continue
 		}
-		text, named := strings.CutPrefix(comment, name+" means that ")
-		meaning, remedy, found := strings.Cut(text, " Remedy: ")
-		if !named || !found {
-			return "", fmt.Errorf(`%s needs a comment of the form "%[1]s means that … Remedy: …"`, name)
+		text, isNamed := strings.CutPrefix(comment, name+" means that ")
+		if !isNamed {
+			return nil, fmt.Errorf(`%s needs a comment of the form "%[1]s means that …"`, name)
 		}
-		fmt.Fprintf(&entries, "\n### %s\n\n%s\n\n**Remedy:** %s\n",
-			code(stringOf(v.Values[0])), strings.ToUpper(meaning[:1])+meaning[1:], remedy)
+		section = append(section, meaning{heading, stringOf(v.Values[0]), strings.ToUpper(text[:1]) + text[1:]})
+		heading = ""
 	}
-	if entries.Len() == 0 {
-		return "", nil
-	}
-	heading := strings.TrimSuffix(oneLine(group.Doc.Text()), ".")
-	if typ == "Cause" {
-		heading = "Causes: " + heading
-	}
-	return "\n## " + heading + "\n" + entries.String(), nil
+	return section, nil
 }

@@ -11,7 +11,7 @@ import (
 
 // Kind says what is broken. The names are part of the API: append only.
 //
-// make docs turns the comments of the constants into docs/reference/causes.md.
+// make docs turns the comments of the constants into the help and the reference.
 type Kind string
 
 // Kinds of findings.
@@ -19,142 +19,89 @@ const (
 	// NodeDown means that neither agent of the node reports and no other node reaches it. Paths to it fail, and paths
 	// from it are unknown. If the node is Ready and its agents have never reported, suspect a security group or
 	// firewall.
-	// Remedy: Check the machine's power and console, and `kubectl describe node NODE`. Repair the node, or delete its
-	// Node object to remove it from the matrix.
 	NodeDown Kind = "node_down"
 	// NodeUnreachable means that the node is running but exchanges no traffic with other nodes: its whole row and
 	// column fail. With the scope `cluster`, no node reaches any other.
-	// Remedy: Check `ip -s link`, `ip route` and `ip neigh`. For the whole cluster, suspect a switch or a firewall
-	// rollout.
 	NodeUnreachable Kind = "node_unreachable"
 	// NodeRoutingBroken means that the host network works, but the node does not reach its own pods or those of other
 	// nodes.
-	// Remedy: Check `ip rule` and `ip route show table all`.
 	NodeRoutingBroken Kind = "node_routing_broken"
 	// OverlayBroken means that the pod network between a node and the others is broken, usually the tunnel, while the
 	// host network works: pod-to-pod and host-to-pod fail in its row and column.
-	// Remedy: Check `ip -d link`, `ip route`, `bridge fdb show` and `ip neigh` on the node and on a peer, since a wrong
-	// tunnel address shows only on peers. With eBPF or Open vSwitch, use the command in the finding instead.
 	OverlayBroken Kind = "overlay_broken"
 	// ForwardingBroken means that the node's own traffic and the paths inside it work, but traffic between its pods and
 	// other nodes is lost.
-	// Remedy: Check `ip route`, `ip rule`, `sysctl net.ipv4.ip_forward` and `nft list ruleset`.
 	ForwardingBroken Kind = "forwarding_broken"
 	// PodAttachmentBroken means that a node's pods are cut off even from their own node.
-	// Remedy: Check the bridge, the veths and the routes to the pods: `ip addr`, `ip link`, `ip route`.
 	PodAttachmentBroken Kind = "pod_attachment_broken"
 	// PodIngressBlocked means that new connections to a node's pods are dropped, while their outbound connections work.
 	// Established connections survive, so applications may notice only when they reconnect.
-	// Remedy: Check `kubectl get networkpolicy -A`, `iptables -S FORWARD` and the CNI's own policy types. Allow the
-	// agents' ports, or correct the policy.
 	PodIngressBlocked Kind = "pod_ingress_blocked"
 	// PodEgressBlocked means that a node's pods cannot open connections to other nodes.
-	// Remedy: Check the egress rules of NetworkPolicies, the CNI's own policy types and `iptables -S FORWARD`.
 	PodEgressBlocked Kind = "pod_egress_blocked"
 	// PairBroken means that two nodes cannot reach each other, while both reach all others.
-	// Remedy: If host-to-host fails too, check security groups, switch ACLs and the link between them. Otherwise check
-	// each node's route, neighbour and FDB entry for the other.
 	PairBroken Kind = "pair_broken"
 	// OneWay means that packets between two nodes are lost in one direction. Both cells fail, because every probe needs
 	// a reply; the broken direction shows `there 100%`.
-	// Remedy: Check security groups, ACLs and routes for that direction.
 	OneWay Kind = "one_way"
 	// Partition means that the cluster is split: paths within each part work, and all paths between the parts fail.
-	// Remedy: Check the uplinks between the racks or zones. If only the pod network is split, look for a filter on the
-	// tunnel's port. A part that does not report either may have lost power.
 	Partition Kind = "partition"
 	// MTUBlackhole means that large packets are dropped without an error, so connections open and then stall. The path
 	// shows the largest size that passes.
-	// Remedy: Check `ip link` and `tracepath -n PEER` on both nodes. Align the MTU of the switch port, VM network or
-	// VPN, and allow ICMP type 3 code 4.
 	MTUBlackhole Kind = "mtu_blackhole"
 	// MTUMismatch means that large packets are refused with "fragmentation needed". Most applications adapt.
-	// Remedy: Compare the MTUs in `ip link` and align them.
 	MTUMismatch Kind = "mtu_mismatch"
 	// PartialLoss means that some packets are lost on every flow.
-	// Remedy: Check `ip -s link`, `ethtool -S DEV`, the switch port's counters, policers, the cable and the duplex
-	// setting.
 	PartialLoss Kind = "partial_loss"
 	// FlowBlackhole means that some flows always fail and the others work (`3 of 16 flows`): one member of a LAG or
 	// ECMP group drops its traffic.
-	// Remedy: Check the LAG and ECMP counters of the switch or of the named router, and remove the member from the
-	// group.
 	FlowBlackhole Kind = "flow_blackhole"
 	// PortBlocked means that a node's firewall blocks new connections, to the whole host or only to the agent's port.
-	// Remedy: Check `iptables -S INPUT`, `nft list ruleset` and `firewall-cmd --list-all`. Open ports 8095 and 8096,
-	// UDP and TCP, and the cluster's own ports.
 	PortBlocked Kind = "port_blocked"
 	// ProtocolBlocked means that one protocol fails while the others pass. Filtered ICMP alone has the severity `info`.
-	// Remedy: Check firewalls, security groups and middleboxes. If connections open and carry no data, test the
-	// offloads with `ethtool -K DEV tso off gso off gro off`. If only connections between nodes and their own pods
-	// fail, look for a policy or a service mesh that requires TLS.
 	ProtocolBlocked Kind = "protocol_blocked"
 	// AddressConflict means that another machine answers at an address, two nodes own the same range, or NAT redirects
 	// probes. Ping may still work, because the other machine answers it.
-	// Remedy: Check `arping -D -I DEV ADDRESS` and the `podCIDR` of the Nodes.
 	AddressConflict Kind = "address_conflict"
 	// HighLatency means that round trips of a node or a pair are far above their baseline. It is info until
 	// that has lasted three minutes or keeps returning, and for a node that has always been far from its zone.
-	// Remedy: Check `ip -s link`, `tc -s qdisc` and `ping PEER`. If the paths inside the node are as fast as before,
-	// the link is slow, not the CPU.
 	HighLatency Kind = "high_latency"
 	// DNSFailing means that DNS fails over UDP, TCP or both, from one node or from all.
-	// Remedy: Check `kubectl -n kube-system get pods -l k8s-app=kube-dns -o wide`, and `dig @ADDRESS
-	// kubernetes.default.svc.cluster.local` with and without `+tcp`.
 	DNSFailing Kind = "dns_failing"
 	// ServiceBroken means that a Service address, the API server or another checked service fails while the paths
 	// between agents are ok. `apiserver-tls` alone fails if the API server hangs or its certificate has expired.
-	// Remedy: Check kube-proxy on the named node, `kubectl get endpointslices -A` and `iptables -t nat -S
-	// KUBE-SERVICES`.
 	ServiceBroken Kind = "service_broken"
 	// ServerUnreachable means that many or all agents cannot report, although they answer their peers. Their paths are
 	// unknown.
-	// Remedy: Check `kubectl get pods -A -o wide -l app=netchecker-server` and the server's log.
 	ServerUnreachable Kind = "server_unreachable"
 	// AgentDown means that an agent is not running or hangs while its node answers, which is not a network fault. With
 	// the scope `cluster`, one network has no running agent.
-	// Remedy: Check the pod's restarts, log and resource limits.
 	AgentDown Kind = "agent_down"
 	// AgentUnhealthy means that an agent is running but fails its self-check, does not report, or does not answer. Its
 	// paths are unknown. With the scope `cluster`, something else answers in the agents' place, such as a service
 	// mesh's proxies.
-	// Remedy: Check the agent's log and the node's CPU load.
 	AgentUnhealthy Kind = "agent_unhealthy"
 	// Unexplained means that many paths fail in no known pattern, as with simultaneous faults or one that is just
 	// beginning.
-	// Remedy: Sort the matrix by worst node and look for what the failing cells have in common.
 	Unexplained Kind = "unexplained"
 	// RoutingBroken means that routes to or from a node's pods are missing or wrong in a network without a tunnel
 	// (host-gw, BGP, cloud routes).
-	// Remedy: Run `ip route get POD-ADDRESS` on the node and on a peer. Check the CNI agent and its routing daemon.
 	RoutingBroken Kind = "routing_broken"
 	// PodSetupFailing means that new pods get no network, or are not reached, while running pods work.
-	// Remedy: Check `kubectl get events -A --field-selector reason=FailedCreatePodSandBox`, and the CNI agent on the
-	// named node.
 	PodSetupFailing Kind = "pod_setup_failing"
 	// PodRoutingBroken means that some pods of a node lack a way in or out, while the agent's pod has both.
-	// Remedy: Check `ip route show table all`, `ip rule` and `ip link` on the node. Re-create the pod.
 	PodRoutingBroken Kind = "pod_routing_broken"
 	// ConnectionsBroken means that a connection or DNS socket in use has stopped working, while new ones work.
-	// Remedy: Look for what flushed conntrack or restarted the CNI agent or a firewall at that time. For DNS, check
-	// `conntrack -L -p udp --dport 53` for an entry that leads to a removed pod.
 	ConnectionsBroken Kind = "connections_broken"
 	// PolicyMisapplied means that traffic which a NetworkPolicy allows by a pod selector is denied, while traffic that
 	// it allows from everywhere arrives.
-	// Remedy: Check the log of the CNI's agent on the named node, and whether traffic between pods is masqueraded.
-	// If the finding names an agent's pod, delete that pod.
 	PolicyMisapplied Kind = "policy_misapplied"
 	// DataCorruption means that large packets arrive with altered content and valid checksums, so that applications
 	// receive wrong data.
-	// Remedy: Drain the node. Test without offloads (`ethtool -K DEV rx off tx off`), then replace the network card or
-	// the switch port.
 	DataCorruption Kind = "data_corruption"
 	// RepeatedOutages means that all packets are lost for up to a few seconds, again and again.
-	// Remedy: Look for what happens at that period: link or LACP flaps in `journalctl -k` and the switch's log, a
-	// firewall reload, a DHCP renewal.
 	RepeatedOutages Kind = "repeated_outages"
 	// LinkSlow means that the speed of a node's uplink has fallen, or is far below that of similar nodes.
-	// Remedy: Check `ethtool DEV`, the cable and the switch port's negotiation.
 	LinkSlow Kind = "link_slow"
 )
 
