@@ -107,7 +107,8 @@ func TestAFaultAppearsIsLitAndGoesAway(t *testing.T) {
 		t.Errorf("lit are\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 	p.says("#list summary", "16 paths of 8 pairs that the chosen finding explains")
-	p.says(".check code", "on node3: ip rule; ip route show table all")
+	p.says(".step", "Check on node3: ")
+	p.says(".step .command code", "ip ")
 
 	x, y := p.at("node1", "node3")
 	p.run(chromedp.MouseClickXY(x, y))

@@ -1,6 +1,6 @@
 // What stands along the two sides of the matrix, and in which order: nodes, or groups of them.
-import { Selection, byName, isBad, markOf, merge, worst } from './model.js';
-import { ACCEPTED, AFFECTED, DEGRADED, FAILING, NONE, OK, STATES, UNKNOWN } from './format.js';
+import { Selection, isBad, markOf, merge, worst } from './model.js';
+import { ACCEPTED, AFFECTED, DEGRADED, FAILING, NONE, OK, STATES, UNKNOWN, byName } from './format.js';
 
 /** The finest matrix that is kept: of more items, several share a place. */
 const FINEST = 2048;
@@ -46,9 +46,12 @@ export function arrange(model, options) {
   return items;
 }
 
-/** labelOf is what stands beside an item. */
-export const labelOf = item =>
-  (item.suspect ? '◆ ' : '') + (item.group ? `▸ ${item.name} (${item.nodes.length})` : item.name);
+/** labelsOf lists what may stand beside an item, the longest first. */
+export function labelsOf({ name, nodes, group, suspect }, model) {
+  const names = (group ? model.groupLabels : model.labels).get(name) ?? [name],
+    labels = group ? [`▸ ${names[0]} (${nodes.length})`, ...names] : names;
+  return suspect ? labels.map(label => `◆ ${label}`) : labels;
+}
 
 /** outliers lists the matches of the search, the suspects and the items far worse than the median, worst first. */
 export function outliers(items) {

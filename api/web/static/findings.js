@@ -1,7 +1,8 @@
 // The list of findings.
 import { el, link, mark, nodeLink, note, status, table, update } from './dom.js';
-import { count, since, words } from './format.js';
+import { byName, count, nameList, since, words } from './format.js';
 import { Selection, badPaths, withoutAccepted, worst } from './model.js';
+import { remedy } from './remedy.js';
 
 const FIRST = 3; // findings shown before the rest is folded away
 const SIGN = { critical: 'failing', warning: 'degraded', info: 'info' };
@@ -20,8 +21,7 @@ function place(l) {
     return `${l.source} → ${l.destination}${elsewhere ? `, look at ${l.culprit} first` : ''}`;
   }
   if (l.scope === 'groups' && l.groups) return `${count(l.groups.length, 'group')} of nodes`;
-  const nodes = l.nodes || [];
-  return nodes.length > 3 ? `${nodes.slice(0, 3).join(', ')} and ${nodes.length - 3} more` : nodes.join(', ');
+  return nameList(l.nodes, 3);
 }
 
 /** findings shows the open findings; chosen is the ID of the expanded one. */
@@ -36,7 +36,7 @@ export function findings(root, model, chosen) {
       some.map(f => one(f, f.id === chosen, now)),
     );
   const folded = open.slice(FIRST),
-    unfolded = folded.some(f => f.id === chosen) || root.querySelector('details')?.open;
+    unfolded = folded.some(f => f.id === chosen) || root.querySelector(':scope > details')?.open;
   const focused = document.activeElement.dataset.finding;
   root.hidden = !open.length && !notes.length;
   update(root, [
@@ -72,7 +72,7 @@ function one(f, chosen, now) {
     f.severity,
     words(f.kind),
     since(f.since, now),
-    place(f.location),
+    !title(f).includes(place(f.location)) && place(f.location),
     f.cause && `cause: ${words(f.cause)}`,
     f.grade,
     f.explains && `explains ${count(f.explains, 'path')}`,
@@ -83,6 +83,7 @@ function one(f, chosen, now) {
     el(
       'span',
       { class: 'facts' },
+      !chosen && el('u', {}, 'what to do'),
       facts.filter(Boolean).map(text => el('span', {}, text)),
     ),
   ];
@@ -100,24 +101,17 @@ function one(f, chosen, now) {
 
 function more(f) {
   const { culprit, source, destination, nodes } = f.location;
-  const named = [...new Set([culprit, source, destination, ...(nodes ?? [])])].filter(Boolean).slice(0, 5);
+  const named = [...new Set([culprit, source, destination, ...(nodes ?? []).toSorted(byName)])].filter(Boolean);
   const others = f.alternatives?.filter(text => !f.detail?.includes(text));
   return [
-    f.remediation && el('p', { class: 'remediation' }, f.remediation),
-    f.check &&
-      el(
-        'p',
-        { class: 'check' },
-        'Check: ',
-        el('code', {}, f.check),
-        navigator.clipboard && el('button', { type: 'button', class: 'copy', onclick: copy }, 'copy'),
-      ),
+    remedy(f),
+    el('p', {}, el('a', { href: `help#${f.cause || f.kind}` }, `Help: ${words(f.cause || f.kind)}`)),
     others?.length > 0 && el('p', {}, 'It could also be: ', others.join('; ')),
-    f.walk?.length > 0 && walk(f),
     f.evidence?.length > 0 && evidence(f.evidence),
+    f.walk?.length > 0 && walk(f),
     note(
       f.explains > 0 && 'The matrix dims the paths that this does not explain. ',
-      named.map((node, i) => [i ? ', ' : 'Open ', nodeLink(node)]),
+      named.slice(0, 5).map((node, i) => [i ? ', ' : 'Open ', nodeLink(node)]),
     ),
   ];
 }
@@ -151,10 +145,10 @@ function walk({ walk: hops, walked }) {
       { class: packet(h), title: hopFact(h) },
       mark(PACKET_MARKS[packet(h)]),
       hopName(h),
-      hops[i - 1]?.node !== h.node && el('small', {}, ` ${h.node}`),
+      h.hop !== 'fabric' && hops[i - 1]?.node !== h.node && el('small', {}, ` ${h.node}`),
       el('small', { class: 'packet' }, label(h)),
     );
-  const path = walked ? `A packet from ${walked.source} to ${walked.destination} (${walked.path})` : 'The packet';
+  const path = walked ? `A ${walked.path} packet` : 'The packet';
   return el(
     'div',
     { class: 'walk' },
@@ -164,7 +158,7 @@ function walk({ walk: hops, walked }) {
 }
 
 function whereLost(lost) {
-  const place = h => `“${hopName(h)}” (${h.node})`;
+  const place = h => `“${hopName(h)}”`;
   const [first] = lost;
   if (!first) return 'at an unknown hop';
   if (lost.length > 1) return `at one of the hops from ${place(first)} to ${place(lost.at(-1))}`;
@@ -173,13 +167,9 @@ function whereLost(lost) {
 }
 
 export function evidence(facts) {
-  const rows = facts.map(e => [e.node, words(e.fact), e.value, e.expected].map(text => text || '–'));
+  const node = (e, i) => (e.node && e.node === facts[i - 1]?.node ? 'same node' : e.node);
+  const rows = facts.map((e, i) => [node(e, i), words(e.fact), e.value, e.expected].map(text => text || '–'));
   return table('Evidence', ['node', 'fact', 'value', 'expected'], rows);
-}
-
-async function copy({ target }) {
-  await navigator.clipboard.writeText(target.previousSibling.textContent);
-  target.textContent = 'copied';
 }
 
 /** unexplained describes the bad paths that no finding accounts for, with the worst as an example. */

@@ -29,6 +29,14 @@ export const words = text => text.replaceAll('_', ' ');
 export const count = (n, noun) => `${number(n)} ${noun}${n === 1 ? '' : 's'}`;
 export const millis = ms => `${ms >= 100 ? Math.round(ms) : +ms.toPrecision(3)} ms`;
 
+/** byName puts node2 before node10. */
+export const byName = new Intl.Collator('en', { numeric: true }).compare;
+
+export function nameList(names, most) {
+  const sorted = (names ?? []).toSorted(byName);
+  return sorted.slice(0, most).join(', ') + (sorted.length > most ? ` and ${sorted.length - most} more` : '');
+}
+
 /** percent keeps two digits of a small share, which must not read as 0. */
 export function percent(share) {
   const digits = share < 0.01 ? { maximumSignificantDigits: 2 } : { maximumFractionDigits: 1 };

@@ -2,8 +2,8 @@
 import { agentStatus } from './agents.js';
 import { el, link, nodeLink, note, status, table, tally, update } from './dom.js';
 import { findingKinds, nodesOf } from './findings.js';
-import { KINDS, NONE, STATES, count, number, pathWords } from './format.js';
-import { badPaths, badness, byName, isBad, markOf, worst } from './model.js';
+import { KINDS, NONE, STATES, byName, count, number, pathWords } from './format.js';
+import { badPaths, badness, isBad, markOf, worst } from './model.js';
 
 const MOST = 200; // rows of a table
 

@@ -1,5 +1,5 @@
 // The matrix on its canvas: where things are, panning and zooming, the cursor, what is under it.
-import { Plane, labelOf, labelled, outliers, worstOf } from './axis.js';
+import { Plane, labelled, labelsOf, outliers, worstOf } from './axis.js';
 import { READ } from './format.js';
 import { badness, isBad, worst } from './model.js';
 import { Palette } from './marks.js';
@@ -70,7 +70,7 @@ export class Matrix {
     const n = Math.max(1, this.items.length),
       wide = this.root.clientWidth,
       phone = wide < 600;
-    const longest = this.items.reduce((most, item) => Math.max(most, labelOf(item).length), 3) * 8.6;
+    const longest = Math.max(3, ...this.items.map(item => labelsOf(item, this.plane.model)[0].length)) * 8.6;
     this.left = Math.round(Math.min(Math.max(56, longest + 10), phone ? 84 : 230));
     this.slanted = (wide - this.left) / n < Math.min(longest + 8, 130);
     this.top = this.slanted ? Math.round(Math.min(longest * 0.87 + 16, phone ? 70 : 120)) : 22;

@@ -12,7 +12,9 @@ import {
   READ,
   STATES,
   UNKNOWN,
+  byName,
 } from './format.js';
+import { shortForms } from './names.js';
 
 const BLOCK = 100; // nodes of a group, in a mesh that has no zones
 const COMPLETE = { state: 'complete', gaps: [] };
@@ -229,6 +231,8 @@ export class Model {
       });
     }
     this.groups = [...new Set(this.nodes.map(n => n.group))].sort(byName);
+    this.labels = shortForms(this.nodes.map(n => n.name));
+    this.groupLabels = shortForms(this.groups.filter(Boolean));
   }
 }
 
@@ -286,9 +290,6 @@ export function merge(a, b) {
   for (let s = 0; s < 12; s += 3) out |= worse((a >> s) & 7, (b >> s) & 7) << s;
   return out;
 }
-
-/** byName compares names as people do: node2 before node10. */
-export const byName = new Intl.Collator('en', { numeric: true }).compare;
 
 const OK_SHIFT = 12; // an entry of a row is the mask of the paths that are not ok, and above it that of the ok ones
 

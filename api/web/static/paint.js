@@ -1,6 +1,6 @@
 // Drawing one frame of the matrix. Its cost depends on what is in sight, not on how many nodes there
 // are: large cells are copies of a few drawn ones, small ones are pixels.
-import { labelOf } from './axis.js';
+import { labelsOf } from './axis.js';
 import { AFFECTED, DEGRADED, NONE, OK, STATES } from './format.js';
 import { markOf } from './model.js';
 
@@ -231,7 +231,7 @@ function labels(g, m, sight) {
   g.textAlign = 'right';
   for (const i of m.named.rows.filter(i => m.yOf(i + 0.5) >= m.top && i < sight.i1)) {
     style(i, under?.i === i);
-    g.fillText(title(g, items[i], m.left - 8), m.left - 4, m.yOf(i + 0.5), m.left - 4);
+    g.fillText(title(g, m, i, m.left - 8), m.left - 4, m.yOf(i + 0.5), m.left - 4);
   }
   const angle = m.slanted ? Math.PI / 3 : 0,
     room = m.slanted ? (m.top - 12) / Math.sin(angle) : m.cellWidth - 8;
@@ -241,7 +241,7 @@ function labels(g, m, sight) {
     g.translate(m.xOf(j + 0.5), m.top - (m.slanted ? 5 : 9));
     g.rotate(-angle);
     style(j, under?.j === j);
-    g.fillText(title(g, items[j], room), 0, 0, room);
+    g.fillText(title(g, m, j, room), 0, 0, room);
     g.restore();
   }
   g.fillStyle = p.soft;
@@ -250,29 +250,8 @@ function labels(g, m, sight) {
   g.fillText('from \\ to', 0, 9);
 }
 
-/** title is what there is room for of an item's label: how many nodes a group has can be left out. */
-const title = (g, item, room) =>
-  clip(g, labelOf(item.group && g.measureText(labelOf(item)).width > room ? { ...item, group: false } : item), room);
-
-const clipped = new Map(); // by the room there is, then by the text
-
-/** clip shortens a name in its middle: names of nodes differ at either end. */
-function clip(g, text, room) {
-  let known = clipped.get(room);
-  if (!known) {
-    if (clipped.size > 8) clipped.clear();
-    clipped.set(room, (known = new Map()));
-  }
-  let short = known.get(text);
-  if (short === undefined) {
-    short = text;
-    if (g.measureText(text).width > room) {
-      let keep = Math.max(2, Math.floor(room / 6.2) - 1);
-      do short = `${text.slice(0, Math.ceil(keep / 2))}…${text.slice(text.length - Math.floor(keep / 2))}`;
-      while (g.measureText(short).width > room && --keep > 1);
-    }
-    if (known.size > 20000) known.clear();
-    known.set(text, short);
-  }
-  return short;
+/** title is the longest label that nearly fits, or else the shortest. The canvas condenses it. */
+function title(g, m, i, room) {
+  const forms = labelsOf(m.items[i], m.plane.model);
+  return forms.find(form => g.measureText(form).width <= 1.15 * room) ?? forms.at(-1);
 }
