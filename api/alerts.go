@@ -6,30 +6,46 @@ import (
 	"strings"
 	"time"
 
+	"netchecker/internal/excerpt"
 	"netchecker/mesh/diagnose"
 )
 
-// AlertLinks has the URLs below which alerts link. Each may be nil.
+// MaxAlertText is the size of a label value or an Event's message in bytes. Stores and pagers reject longer ones.
+const MaxAlertText = 1000
+
+// AlertLinks makes the links of alerts.
 type AlertLinks struct {
-	// Page is where people open the server's page, and Help where they read the directory docs.
-	Page, Help *url.URL
+	// Page is where people open the server's page; nil if that is not known.
+	Page *url.URL
 }
 
 // PageOf returns the link that opens a finding on the page, or "".
 func (l AlertLinks) PageOf(f *diagnose.Finding) string {
-	return link(l.Page, "/#finding="+url.QueryEscape(f.ID))
+	return l.link("/#finding=" + url.QueryEscape(f.ID))
 }
 
 // HelpOf returns the link to the description of a finding's cause or, without one, of its kind; or "".
 func (l AlertLinks) HelpOf(f *diagnose.Finding) string {
-	return link(l.Help, "/reference/causes.md#"+url.PathEscape(cmp.Or(string(f.Cause), string(f.Kind))))
+	return l.link("/help#" + url.PathEscape(cmp.Or(string(f.Cause), string(f.Kind))))
 }
 
-func link(base *url.URL, rest string) string {
-	if base == nil {
+// Brief fits a text about a finding into MaxAlertText, and ends it with where to find the steps of the remedy.
+func (l AlertLinks) Brief(text string, f *diagnose.Finding) string {
+	if len(f.Remedy) == 0 || f.ClosedAt != nil {
+		return excerpt.Of(text, MaxAlertText)
+	}
+	pointer := " For all steps, run `netcheck findings`."
+	if page := l.PageOf(f); page != "" && len(page) < MaxAlertText/2 {
+		pointer = " All steps: " + page
+	}
+	return excerpt.Of(text, MaxAlertText-len(pointer)) + pointer
+}
+
+func (l AlertLinks) link(rest string) string {
+	if l.Page == nil {
 		return ""
 	}
-	return strings.TrimRight(base.String(), "/") + rest
+	return strings.TrimRight(l.Page.String(), "/") + rest
 }
 
 // AlertRole says how far alert rules can rely on a server's findings.

@@ -981,6 +981,7 @@ paths:
     get:
       tags: [process]
       summary: The page
+      description: Its files include `/help`, which has an anchor for each kind and cause of a finding.
       operationId: page
       responses:
         "200":
@@ -1653,6 +1654,8 @@ components:
         escalated: {type: boolean, description: true in a changed event that raises the severity; no other changed event should page}
         finding: {$ref: "#/components/schemas/Finding"}
         network_name: {type: string, description: the second host network that the server watches; absent for the primary mesh}
+        finding_url: {type: string, description: the finding on the page; absent without `-external-url`}
+        runbook_url: {type: string, description: the help for its cause or kind; absent without `-external-url`}
     Selector:
       description: a set of paths; an empty name stands for any
       type: object

@@ -55,8 +55,7 @@
 # env: TOLERATED_LOSS - packet loss in each direction that is no fault, up to 5%, as in 0.1%,ZONE=2%; empty is 0.05%
 # env: TRAFFIC_BUDGET - bytes per second for each agent's probes and service checks; empty is the default, 22000
 # env: SERVER_ARGS, AGENT_ARGS - further flags of the programs, separated by spaces
-# env: EXTERNAL_URL - where people open the page; alerts link to their finding there
-# env: HELP_URL - where people read netchecker's directory docs; alerts link to their help there
+# env: EXTERNAL_URL - where people open the page; alerts link to their finding and help there
 # env: ALERT_LABELS - labels for every alert, NAME=VALUE, separated by commas
 # env: MON_RULES - incidents for one alert per finding (recommended), or classic   [classic]
 # env: MON_NS - the namespace of the Prometheus operator's objects                 [monitoring]
@@ -128,7 +127,6 @@ AGENT_ARGS=${AGENT_ARGS:-}
 TOLERATED_LOSS=${TOLERATED_LOSS:-}
 TRAFFIC_BUDGET=${TRAFFIC_BUDGET:-}
 EXTERNAL_URL=${EXTERNAL_URL:-}
-HELP_URL=${HELP_URL:-}
 ALERT_LABELS=${ALERT_LABELS:-}
 MON_RULES=${MON_RULES:-classic}
 MON_NS=${MON_NS:-monitoring}
@@ -216,7 +214,6 @@ check() {
     matches SERVER_NODE '|[a-z0-9]([-.a-z0-9]*[a-z0-9])?' "the name of a node"
     matches ALERTMANAGER_URLS "|$url(,$url)*" "URLs such as http://alertmanager.monitoring:9093, separated by commas"
     matches EXTERNAL_URL "|$url" "a URL such as https://netchecker.example.org"
-    matches HELP_URL "|$url" "a URL such as https://git.example.org/netchecker/blob/main/docs"
     matches MON_RULES 'incidents|classic' "incidents or classic"
     local pair='[A-Za-z][A-Za-z0-9_]*=[-._:/@A-Za-z0-9]+'
     matches ALERT_LABELS "|$pair(,$pair)*" "NAME=VALUE, separated by commas, such as cluster=berlin"
@@ -436,7 +433,6 @@ web_values() {
 notify_values() {
     NOTIFY_ARGS=''
     [[ -z $EXTERNAL_URL ]] || add NOTIFY_ARGS "- '-external-url=$EXTERNAL_URL'"
-    [[ -z $HELP_URL ]] || add NOTIFY_ARGS "- '-help-url=$HELP_URL'"
     [[ -z $ALERTMANAGER_URLS ]] || add NOTIFY_ARGS "- '-alertmanager-urls=$ALERTMANAGER_URLS'"
     [[ -z $ALERTMANAGER_URLS || $MON_RULES != incidents ]] || add NOTIFY_ARGS '- -alert-resolve-delay=90s'
     [[ -z $ALERTMANAGER_URLS || -z $ALERT_LABELS ]] || add NOTIFY_ARGS "- '-alert-labels=$ALERT_LABELS'"
@@ -462,9 +458,8 @@ notify_values() {
 # monitoring_values chooses the alert rules and adapts the monitors. It needs the platform.
 # shellcheck disable=SC2034 # they are used by their names, in fill
 monitoring_values() {
-    RULES_FILE=$HERE/monitoring/prometheusrule.yaml RULE_LABELS='' RULE_HELP=''
+    RULES_FILE=$HERE/monitoring/prometheusrule.yaml RULE_LABELS=''
     [[ $MON_RULES != incidents ]] || RULES_FILE=$HERE/kustomize/monitoring/prometheusrule.yaml
-    [[ -z $HELP_URL ]] || RULE_HELP="runbook_url: '${HELP_URL%/}/alerting.md#alerts'"
     local labels label taken=' alertname severity finding kind node peer network network_name '
     taken+='cause title detail remediation finding_url runbook_url '
     IFS=, read -ra labels <<<"$ALERT_LABELS"

@@ -10,6 +10,7 @@ import (
 
 	"netchecker/api"
 	"netchecker/api/metrics/series"
+	"netchecker/internal/excerpt"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 )
@@ -27,12 +28,8 @@ var (
 			"cause", "title", "detail", "remediation", "finding_url", "runbook_url"}, nil)
 )
 
-const (
-	// maxIncidents allows one for each node of the largest cluster.
-	maxIncidents = 5000
-	// maxText is the size of a label value in bytes. Stores and pagers reject longer ones.
-	maxText = 1000
-)
+// maxIncidents allows one for each node of the largest cluster.
+const maxIncidents = 5000
 
 func collectIncidents(ch chan<- prometheus.Metric, a api.Alerting, open []diagnose.Finding) {
 	if a.Role == "" {
@@ -43,7 +40,7 @@ func collectIncidents(ch chan<- prometheus.Metric, a api.Alerting, open []diagno
 	for _, f := range incidents(open) {
 		l := f.AlertLabels()
 		labels := []string{f.Key, string(l.Severity), string(l.Kind), l.Node, l.Peer, l.Network, string(f.Cause),
-			cmp.Or(f.Title, f.Summary), f.Detail, f.Remediation, a.Links.PageOf(f), a.Links.HelpOf(f)}
+			cmp.Or(f.Title, f.Summary), f.Detail, a.Links.Brief(f.Remediation, f), a.Links.PageOf(f), a.Links.HelpOf(f)}
 		for i := range labels {
 			labels[i] = oneLine(labels[i])
 		}
@@ -66,7 +63,7 @@ func incidents(open []diagnose.Finding) (list []*diagnose.Finding) {
 	return list[:min(len(list), maxIncidents)]
 }
 
-// oneLine returns valid UTF-8 of at most maxText bytes, without control characters.
+// oneLine returns valid UTF-8 of at most api.MaxAlertText bytes, without control characters.
 func oneLine(text string) string {
 	text = strings.Map(func(r rune) rune {
 		if r == unicode.ReplacementChar { // also each invalid byte; PromQL cannot parse it
@@ -77,9 +74,5 @@ func oneLine(text string) string {
 		}
 		return r
 	}, text)
-	if len(text) <= maxText {
-		return text
-	}
-	const ellipsis = "…"
-	return strings.ToValidUTF8(text[:maxText-len(ellipsis)], "") + ellipsis
+	return excerpt.Of(text, api.MaxAlertText)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"netchecker/api/show"
 	"netchecker/mesh/diagnose"
 )
 
@@ -162,11 +163,12 @@ func (a *alerts) annotations(f *diagnose.Finding) map[string]string {
 	for _, fact := range f.Evidence[:min(len(f.Evidence), maxEvidence)] {
 		facts = append(facts, fact.String())
 	}
+	remediation := a.cfg.Links.Brief(f.Remediation, f)
 	all := map[string]string{
 		"summary": notRepaired(f) + f.Summary, "title": notRepaired(f) + f.Title,
-		"detail": f.Detail, "remediation": f.Remediation, "merged_into": f.MergedInto,
+		"detail": f.Detail, "remediation": remediation, "remedy": show.Steps(f.Remedy, ""), "merged_into": f.MergedInto,
 		"cause": string(f.Cause), "check": f.Check, "evidence": strings.Join(facts, "\n"),
-		"description": strings.TrimSpace(f.Detail + " " + f.Remediation),
+		"description": strings.TrimSpace(f.Detail + " " + remediation),
 		"finding_url": a.cfg.Links.PageOf(f), "runbook_url": a.cfg.Links.HelpOf(f),
 	}
 	maps.DeleteFunc(all, func(_, value string) bool { return value == "" })

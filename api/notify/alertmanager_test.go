@@ -34,13 +34,13 @@ func TestAlertmanager_MatchesTheAlertOfPrometheus(t *testing.T) {
 		manager := b.host("am", nil)
 		cfg := Config{Alertmanagers: []*url.URL{at(t, "http://am:9093/prefix/")}, ResolveDelay: MaxResolveDelay,
 			Labels: map[string]string{"cluster": "berlin"}}
-		cfg.Links.Page, cfg.Links.Help = at(t, "http://page"), at(t, "http://help/docs/")
+		cfg.Links.Page = at(t, "http://page")
 		defer b.start(cfg)()
 		fault := overlay("node3")
 		b.now(fault)
 		got := b.alertsOf(manager, "when it opens")[0]
 		if got.Labels["cluster"] != "berlin" || got.Annotations["finding_url"] != "http://page/#finding="+fault.ID ||
-			got.Annotations["runbook_url"] != "http://help/docs/reference/causes.md#overlay_broken" {
+			got.Annotations["runbook_url"] != "http://page/help#overlay_broken" {
 			t.Errorf("labels %v, annotations %v", got.Labels, got.Annotations)
 		}
 		b.now()

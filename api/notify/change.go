@@ -85,7 +85,13 @@ func (e *entry) change(next step) change {
 
 // wording is a checksum of what makes a changed event.
 func wording(f *diagnose.Finding) uint32 {
-	return crc32.ChecksumIEEE([]byte(string(f.Severity) + " " + string(f.Kind) + " " + f.Summary))
+	sum := crc32.ChecksumIEEE([]byte(string(f.Severity) + " " + string(f.Kind) + " " + f.Summary))
+	for i := range f.Remedy {
+		if step := &f.Remedy[i]; step.If != "" { // the summary omits alternatives
+			sum = crc32.Update(sum, crc32.IEEETable, []byte(step.Command))
+		}
+	}
+	return sum
 }
 
 // name is the event's name for receivers.

@@ -85,5 +85,6 @@ func (n *nodeEvents) eventOf(c change, now time.Time) NodeEvent {
 	if n.cfg.NetworkName != "" {
 		e.Text = "Network " + n.cfg.NetworkName + ": " + e.Text
 	}
+	e.Text = n.cfg.Links.Brief(e.Text, f)
 	return e
 }

@@ -11,6 +11,7 @@ import (
 	"go.opentelemetry.io/otel/log"
 	sdk "go.opentelemetry.io/otel/sdk/log"
 
+	"netchecker/api/show"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 )
@@ -50,7 +51,7 @@ func (r *records) next(o *outbox, now time.Time) (message, error) {
 	r.batch.records, r.current = nil, o.changes(now)
 	for _, c := range r.current {
 		c.begin()
-		r.logger.Emit(context.Background(), record(c, now))
+		r.logger.Emit(context.Background(), r.record(c, now))
 	}
 	if len(r.batch.records) == 0 {
 		return nil, nil
@@ -82,7 +83,7 @@ func (r *records) send(ctx context.Context, _ *http.Client) (outcome, error) {
 }
 
 // record makes a log record of news. Its attributes have the names that the finding's fields have in JSON.
-func record(c change, now time.Time) (out log.Record) {
+func (r *records) record(c change, now time.Time) (out log.Record) {
 	e := c.finding
 	out.SetEventName("netchecker.finding." + c.name())
 	out.SetTimestamp(c.at(now))
@@ -103,8 +104,15 @@ func record(c change, now time.Time) (out log.Record) {
 		attribute.String("netchecker.finding.network", e.Location.Network),
 		attribute.String("netchecker.finding.event_id", c.id()),
 	)
-	if e.MergedInto != "" {
-		out.AddAttributes(attribute.String("netchecker.finding.merged_into", e.MergedInto))
+	for _, optional := range []attribute.KeyValue{
+		attribute.String("netchecker.finding.merged_into", e.MergedInto),
+		attribute.String("netchecker.finding.remedy", show.Steps(e.Remedy, "")),
+		attribute.String("netchecker.finding.url", r.cfg.Links.PageOf(e)),
+		attribute.String("netchecker.finding.runbook_url", r.cfg.Links.HelpOf(e)),
+	} {
+		if optional.Value.AsString() != "" {
+			out.AddAttributes(optional)
+		}
 	}
 	return out
 }

@@ -29,6 +29,9 @@ type event struct {
 	IsEscalated bool `json:"escalated,omitempty"`
 	// NetworkName is left out for the primary mesh.
 	NetworkName string `json:"network_name,omitempty"`
+	// FindingURL and RunbookURL are the links that alerts have.
+	FindingURL string `json:"finding_url,omitempty"`
+	RunbookURL string `json:"runbook_url,omitempty"`
 }
 
 // events is the protocol of the webhook: every request has one event.
@@ -65,6 +68,7 @@ func (v *events) request(c change, now time.Time) (*http.Request, error) {
 	f.Summary = notRepaired(&f) + f.Summary
 	body, err := json.Marshal(event{
 		Event: c.name(), Key: f.Key, Finding: &f, IsEscalated: c.step == escalated, NetworkName: v.cfg.NetworkName,
+		FindingURL: v.cfg.Links.PageOf(&f), RunbookURL: v.cfg.Links.HelpOf(&f),
 	})
 	if err != nil {
 		return nil, err

@@ -18,9 +18,7 @@ import (
 // registerAlerts registers the flags about the links, labels and ends of alerts.
 func registerAlerts(fs *flag.FlagSet, c *server.Config, f *flags) {
 	fs.StringVar(&f.externalURL, "external-url", "",
-		"`URL` at which people open the page; alerts link to their finding there, and its host counts as -web-hosts")
-	fs.StringVar(&f.helpURL, "help-url", "",
-		"`URL` at which people read netchecker's directory docs; alerts link to their kind or cause there")
+		"`URL` at which people open the page; alerts link to findings and help there; its host counts as -web-hosts")
 	fs.DurationVar(&c.Notify.ResolveDelay, "alert-resolve-delay", 0,
 		"how long the end of an alert is held back from -alertmanager-urls; 90s if Prometheus sends the same alerts")
 	fs.Func("alert-labels", "`labels` for the alerts sent to -alertmanager-urls, as NAME=VALUE, separated by commas",
@@ -42,8 +40,7 @@ func (f *flags) alerts(c *server.Config) (err error) {
 	if links.Page != nil {
 		c.WebHosts = append(c.WebHosts, strings.ToLower(links.Page.Hostname()))
 	}
-	links.Help, err = linkURL("-help-url", f.helpURL)
-	return err
+	return nil
 }
 
 // linkURL returns nil for no text. It drops a fragment, which a URL that was copied from the page has.

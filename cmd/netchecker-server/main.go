@@ -41,7 +41,7 @@ type flags struct {
 	etcdEndpoints, agentAccounts, kubeconfig    string
 	readPodsIn                                  string
 	alertmanagers, webhook, webhookSecretFile   string
-	collector, externalURL, helpURL             string
+	collector, externalURL                      string
 	showVersion                                 bool
 }
 

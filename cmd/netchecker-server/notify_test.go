@@ -30,7 +30,7 @@ func TestNotifyFlagsThatCannotBe(t *testing.T) {
 			"-alertmanager-http-config: open /nonexistent"},
 		{"-alertmanager-http-config x", "want -alertmanager-urls too"},
 		{"-external-url localhost", `-external-url "localhost": want a URL such as https://netchecker`},
-		{"-help-url http://user:hunter2@localhost", `-help-url "localhost": want a URL`},
+		{"-external-url http://user:hunter2@localhost", `-external-url "localhost": want a URL`},
 		{"-alert-resolve-delay 5m", "want 0s to 1m30s"},
 		{"-alert-labels cluster", "want NAME=VALUE"},
 		{"-alert-labels a-b=c", "want NAME=VALUE"},

@@ -21,7 +21,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "A high number of errors in Netchecker is happening"
-            # deploy.sh: ${RULE_HELP}
             description: "{{ if $labels.agent }}{{ $value }} errors have been registered within the last hour for Netchecker Agent {{ $labels.agent }} ({{ $labels.instance }}){{ else }}No server exports the errors of any agent{{ end }}"
         # The original asked for a report at all, of any agent: one that fell silent was never missed.
         # Its other form, fewer than 15 reports in 5 minutes, was for a report every 15 seconds and is
@@ -34,7 +33,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "The number of agent reports is lower than expected"
-            # deploy.sh: ${RULE_HELP}
             description: "{{ if $labels.agent }}Netchecker Agent {{ $labels.agent }} ({{ $labels.instance }}) has reported only {{ $value }} times for the last 5 minutes{{ else }}No server exports the reports of any agent{{ end }}"
         # A jump stays within a range of 5 minutes for less than the 5 minutes that it must last, so
         # the original's delta(…[5m]) could not fire on one: the range is 10 minutes here and below.
@@ -48,7 +46,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "TCP connection to Netchecker server takes too much time"
-            # deploy.sh: ${RULE_HELP}
             description: "{{ if $labels.agent }}Netchecker Agent {{ $labels.agent }} ({{ $labels.instance }}) TCP connection time to Netchecker server has increased by {{ $value }} ms within the last 10 minutes{{ else }}No server exports how long agents take to connect to it{{ end }}"
         - alert: NetCheckerDNSSlow
           expr: absent(ncagent_http_probe_dns_lookup_time_ms) or delta(ncagent_http_probe_dns_lookup_time_ms[10m]) > 300 and ncagent_http_probe_dns_lookup_time_ms
@@ -58,7 +55,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "DNS lookup time is too high"
-            # deploy.sh: ${RULE_HELP}
             description: "{{ if $labels.agent }}DNS lookup time on Netchecker Agent {{ $labels.agent }} ({{ $labels.instance }}) has increased by {{ $value }} ms within the last 10 minutes{{ else }}No server exports how long DNS lookups take{{ end }}"
     # The agents confirm a loss before they call it failing, so what holds for two scrapes is no blip.
     # The mesh of a second network has the label network_name. The chart makes a copy of this group for it.
@@ -117,7 +113,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "Node {{ $labels.source }} does not reach node {{ $labels.destination }} on the {{ $labels.network }} network"
-            # deploy.sh: ${RULE_HELP}
             description: "{{ $value }} paths from {{ $labels.source }} to {{ $labels.destination }} fail: curl 'http://NODE:31081/api/v1/matrix?format=text&source={{ $labels.source }}&destination={{ $labels.destination }}'"
         - alert: NetCheckerNodeOverlayFailing
           expr: |
@@ -129,7 +124,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "The pod network of node {{ $labels.node }} is broken"
-            # deploy.sh: ${RULE_HELP}
             description: "{{ $value }} other nodes have failing paths with {{ $labels.node }} on the pod network, while the physical network between them works: check the CNI agent, the tunnel's port in firewalls, and the routes of that node"
         - alert: NetCheckerFindingOpen
           expr: max by (kind, node, peer, network, cause) (netchecker_finding{network_name=""}) > 0
@@ -139,7 +133,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "{{ $labels.kind }} on {{ $labels.node }}{{ with $labels.peer }} with {{ . }}{{ end }}{{ with $labels.cause }}: {{ . }}{{ end }}"
-            # deploy.sh: ${RULE_HELP}
             description: "The evidence and what to do: curl 'http://NODE:31081/api/v1/findings'"
         - alert: NetCheckerServiceFailing
           expr: |
@@ -152,7 +145,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "{{ $labels.service }} does not answer the {{ $labels.network }} network of node {{ $labels.node }}"
-            # deploy.sh: ${RULE_HELP}
             description: "The {{ $labels.kind }} probes of {{ $labels.service }} from node {{ $labels.node }} are lost in a row"
         - alert: NetCheckerMatrixStale
           expr: |
@@ -170,7 +162,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "The state of most paths is unknown"
-            # deploy.sh: ${RULE_HELP}
             description: "The server cannot be scraped, or it has no recent rows from most agents: paths that look fine may be failing"
         - alert: NetCheckerAgentsMissing
           expr: max by (network) (sum by (instance, network) (netchecker_agents{network_name="", state=~"stale|absent"} - netchecker_agents_accepted{network_name=""} or netchecker_agents{network_name="", state=~"stale|absent"})) > 0
@@ -180,7 +171,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "{{ $value }} agents of the {{ $labels.network }} network do not report"
-            # deploy.sh: ${RULE_HELP}
             description: "Which ones: curl 'http://NODE:31081/api/v1/connectivity_check'; then kubectl -n netchecker get pods -o wide"
         - alert: NetCheckerCoverageGap
           expr: max by (kind, subject) (netchecker_coverage_gap{network_name="", blocking="true"})
@@ -190,7 +180,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "Part of the cluster is not watched: {{ $labels.kind }} {{ $labels.subject }}"
-            # deploy.sh: ${RULE_HELP}
             description: "A fault there would go unnoticed. For the reason and the remedy, run: netcheck matrix"
         # Many healthy nodes allow no ping sockets, or have an IPv6 address that is not in use. udp is a choice.
         - alert: NetCheckerCoverageLimited
@@ -201,7 +190,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "Coverage is limited: {{ $labels.kind }} {{ $labels.subject }}"
-            # deploy.sh: ${RULE_HELP}
             description: "Faults may be found later or without a cause. For the reason and the remedy, run: netcheck matrix"
         - alert: NetCheckerStoreFailing
           expr: min(netchecker_store_up{network_name=""}) == 0
@@ -211,7 +199,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "The server cannot keep the agents' reports"
-            # deploy.sh: ${RULE_HELP}
             description: "Paths are still watched, but connectivity_check cannot tell which agents are absent. The reason: curl 'http://NODE:31081/readyz'"
     # What the dashboards would have to compute of thousands of series for every point they draw.
     - name: netchecker-dashboards

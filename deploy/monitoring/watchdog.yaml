@@ -22,5 +22,4 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "netchecker is watched"
-            # deploy.sh: ${RULE_HELP}
             description: "Always firing while a server is scraped and knows of paths"

@@ -16,6 +16,7 @@ import (
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"netchecker/internal/excerpt"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 )
@@ -91,7 +92,7 @@ func (c *Conditions) Write(ctx context.Context, nodes map[string]Node, want map[
 func (c *Conditions) due(nodes map[string]Node, want map[string]mesh.NodeCondition) (list []dueCondition) {
 	now := time.Now()
 	for name, condition := range want {
-		condition.Message = bounded(condition.Message, maxEventText)
+		condition.Message = excerpt.Of(condition.Message, maxEventText)
 		is, last := nodes[name], c.written[name]
 		if last.NodeCondition == condition && now.Sub(last.at) < writeAgain {
 			continue

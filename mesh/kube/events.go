@@ -6,7 +6,6 @@ import (
 	"hash/fnv"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 
+	"netchecker/internal/excerpt"
 	"netchecker/mesh/coverage"
 )
 
@@ -182,7 +182,7 @@ func (r *Recorder) object(e *Event) *corev1.Event {
 		// kubectl describe looks for the node's name as UID, which is how the kubelet writes its own.
 		InvolvedObject: corev1.ObjectReference{APIVersion: "v1", Kind: "Node", Name: e.Node, UID: types.UID(e.Node)},
 		Reason:         e.Reason,
-		Message:        bounded(e.Text, maxEventText),
+		Message:        excerpt.Of(e.Text, maxEventText),
 		Type:           kind,
 		Count:          1,
 		FirstTimestamp: at,
@@ -192,12 +192,4 @@ func (r *Recorder) object(e *Event) *corev1.Event {
 		ReportingController: "netchecker/server",
 		ReportingInstance:   r.name,
 	}
-}
-
-// bounded cuts a text that is longer than so many bytes.
-func bounded(text string, most int) string {
-	if len(text) <= most {
-		return text
-	}
-	return strings.ToValidUTF8(text[:most-3], "") + "..."
 }

@@ -78,10 +78,9 @@ func TestIncidents_NewTextChangesOnlyAnnotations(t *testing.T) {
 	s := newScrapes(t)
 	v := s.start(`instance="a"`, 4, api.Config{AlertLinks: api.AlertLinks{
 		Page: &url.URL{Scheme: "https", Host: "example.org", Path: "/net/"},
-		Help: &url.URL{Scheme: "https", Host: "example.org", Path: "/docs"},
 	}})
 	const labels = "finding: k, severity: critical, kind: overlay_broken, node: a, network: pod"
-	const page, help = "https://example.org/net/#finding=id", "https://example.org/docs/reference/causes.md#"
+	const page, help = "https://example.org/net/#finding=id", "https://example.org/net/help#"
 	v.findings = []diagnose.Finding{tunnel()}
 	f := &v.findings[0]
 	s.run(2*minute, v.scrape)

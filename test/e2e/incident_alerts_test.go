@@ -73,7 +73,7 @@ type onCall struct {
 	pages                      chan page
 }
 
-const pageURL, helpURL = "http://localhost/net", "http://localhost/docs"
+const pageURL, helpURL = "http://localhost/net", "http://localhost/net/help#"
 
 // pageEach neither groups nor inhibits alerts.
 const pageEach = `
@@ -98,7 +98,7 @@ func startOnCall(t *testing.T) *onCall {
 	o.fromServer, o.fromPrometheus = o.newRoute(l), o.newRoute(l)
 	o.cluster = startIn(t, l, logs, cluster.Config{ServerArgs: []string{
 		"-alertmanager-urls=" + o.fromServer.address, "-alert-labels=cluster=berlin,prometheus=monitoring/k8s",
-		"-external-url=" + pageURL, "-help-url=" + helpURL, "-alert-resolve-delay=15s",
+		"-external-url=" + pageURL, "-alert-resolve-delay=15s",
 	}})
 	o.startPrometheus()
 	o.manager.await("started server", func() bool {

@@ -38,10 +38,8 @@ server:
   port: 8081
   # The NodePort of the server. [NODE_PORT]
   nodePort: 31081
-  # The URL at which people open the page. Alerts link to their finding there. [EXTERNAL_URL]
+  # The URL at which people open the page. Alerts link to their finding and help there. [EXTERNAL_URL]
   externalURL: ""
-  # The URL at which people read netchecker's directory docs. Alerts link to their help there. [HELP_URL]
-  helpURL: ""
   # The node that the server must run on; empty for any. [SERVER_NODE]
   node: ""
   # Labels of the nodes that the server may run on, besides kubernetes.io/os: linux.

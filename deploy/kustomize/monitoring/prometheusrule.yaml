@@ -85,7 +85,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "No netchecker server reports findings"
-            # deploy.sh: ${RULE_HELP}
             description: "Faults and repairs go unnoticed. Check that Prometheus scrapes the server, and that it runs 2.3.0 or later with its diagnosis on: kubectl -n netchecker logs deployment/netchecker-server" # deploy.sh: description: "Faults and repairs go unnoticed. Check that Prometheus scrapes the server, and that it runs 2.3.0 or later with its diagnosis on: kubectl -n ${NS} logs deployment/netchecker-server"
         # The server's counts without what is accepted or absent. There are none while all nodes are absent.
         - record: netchecker:paths_expected
@@ -114,7 +113,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "The state of most paths is unknown"
-            # deploy.sh: ${RULE_HELP}
             description: "The server has no recent results from most agents, so a fault would go unnoticed. Check the agents: kubectl -n netchecker get pods -o wide" # deploy.sh: description: "The server has no recent results from most agents, so a fault would go unnoticed. Check the agents: kubectl -n ${NS} get pods -o wide"
         # An outage can keep agents from starting. Without any agent, NetCheckerMatrixStale fires instead.
         - alert: NetCheckerCoverageGap
@@ -131,7 +129,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "Part of the cluster is not watched"
-            # deploy.sh: ${RULE_HELP}
             description: "A fault there would go unnoticed. For the gap and its remedy, run: netcheck -n netchecker matrix" # deploy.sh: description: "A fault there would go unnoticed. For the gap and its remedy, run: netcheck -n ${NS} matrix"
         - alert: NetCheckerStoreFailing
           expr: |
@@ -143,7 +140,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "The netchecker server cannot write to its store"
-            # deploy.sh: ${RULE_HELP}
             description: "Paths are still watched, but a restart may lose reports and open findings. For the reason, run: kubectl -n netchecker logs deployment/netchecker-server" # deploy.sh: description: "Paths are still watched, but a restart may lose reports and open findings. For the reason, run: kubectl -n ${NS} logs deployment/netchecker-server"
         # The rest falls back on the agents' series while there is no server, and no outage was known before.
         - record: netchecker:fallback
@@ -176,7 +172,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "Paths from {{ $value }} nodes fail, and no netchecker server reports why"
-            # deploy.sh: ${RULE_HELP}
             description: "Traffic between nodes is lost. Restore the server for a diagnosis; until then, query netchecker_agent_unreachable_nodes > 0"
         # Only the server knows for how many agents a service may fail. A count is cheap to remember for a day.
         - record: netchecker:service_accepted
@@ -201,7 +196,6 @@ spec:
             # deploy.sh: ${RULE_LABELS}
           annotations:
             summary: "DNS fails for pods on at least half of the nodes, and no netchecker server reports why"
-            # deploy.sh: ${RULE_HELP}
             description: "Names do not resolve. Check the DNS pods and restore the server; until then, query netchecker_service_up == 0"
     - name: netchecker-dashboards
       interval: 30s

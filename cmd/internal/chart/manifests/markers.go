@@ -70,8 +70,6 @@ func markers() []marker {
 		{files: "monitoring/", line: `^- netchecker$`, becomes: "- <NS>"},
 		{files: "monitoring/[^a]", line: `^app\.kubernetes\.io/name:`, followedBy: []string{"MONITOR_LABELS"}},
 		{files: "monitoring/", line: `^severity:`, followedBy: []string{"RULE_LABELS"}},
-		{files: "^monitoring/", line: `^summary:`, followedBy: []string{"RULE_HELP"}},
-		{files: "kustomize/monitoring/", line: `^summary: "[^{]`, followedBy: []string{"RULE_HELP"}},
 		{files: "kustomize/monitoring/", line: `-n netchecker `, becomes: "-n <NS> "},
 		{files: "servicemonitor", line: `^honorLabels:`, followedBy: []string{"MONITOR_WEB"}},
 	}

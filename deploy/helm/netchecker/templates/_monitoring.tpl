@@ -44,11 +44,10 @@
 {{- end }}
 {{- end }}
 
-{{- /* A rule file with the labels, delays and links of the values, as (list . TEXT). Without any it keeps its comments. */}}
+{{- /* A rule file with the labels and delays of the values, as (list . TEXT). Without any it keeps its comments. */}}
 {{- define "netchecker.tunedRules" -}}
 {{- $m := (first .).Values.monitoring }}
-{{- $help := get (first .).Values.server "helpURL" }}
-{{- if not (or (get $m "alertLabels") (get $m "rules") $help) }}
+{{- if not (or (get $m "alertLabels") (get $m "rules")) }}
 {{- last . }}
 {{- else }}
 {{- $file := fromYaml (last .) }}
@@ -61,9 +60,6 @@
         {{- range $name, $value := default dict . }}{{ $_ := set $rule.labels $name $value }}{{ end }}
       {{- end }}
       {{- with get $own "for" }}{{ $_ := set $rule "for" . }}{{ end }}
-      {{- if and $help (not (hasKey $rule.annotations "runbook_url")) }}
-        {{- $_ := set $rule.annotations "runbook_url" (printf "%s/alerting.md#alerts" (trimSuffix "/" $help)) }}
-      {{- end }}
     {{- end }}
     {{- if ne (toString (get $own "enabled")) "false" }}{{ $kept = append $kept $rule }}{{ end }}
   {{- end }}

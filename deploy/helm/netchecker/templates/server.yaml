@@ -146,9 +146,6 @@ spec:
             {{- with get .Values.server "externalURL" }}
             - {{ printf "-external-url=%s" . | quote }}
             {{- end }}
-            {{- with get .Values.server "helpURL" }}
-            - {{ printf "-help-url=%s" . | quote }}
-            {{- end }}
             {{- with .Values.notifications.alertmanager }}
             {{- with .urls }}
             - {{ join "," . | printf "-alertmanager-urls=%s" | quote }}
