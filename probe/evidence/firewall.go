@@ -16,6 +16,9 @@ type Firewall struct {
 	Drops []DropRule
 }
 
+// LegacyPrefix begins the name of a table of iptables-legacy, which may exist beside one of the same name in nftables.
+const LegacyPrefix = "legacy/"
+
 // Chain is a chain of the packet filter. Chains are comparable with ==.
 type Chain struct {
 	Family string // "ip", "ip6", "inet", "bridge", "arp"

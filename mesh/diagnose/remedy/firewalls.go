@@ -2,20 +2,124 @@ package remedy
 
 import "netchecker/mesh/diagnose/causes"
 
-var firewallRemedies = []*Remedy{}
+var firewallRemedies = []*Remedy{
+	{
+		Causes: of(causes.ForwardDropped, causes.HostFirewallReject, causes.HostFirewallDrop, causes.FilterRule),
+		Steps:  []Step{ShowFilter},
+	},
+	{
+		Causes: of(causes.VXLANPortBlocked, causes.VXLANBlocked, causes.TCPFiltered, causes.UDPFiltered),
+		Steps:  []Step{CheckArrival, ShowFilter},
+	},
+	{Causes: of(causes.AgentPortBlocked), Steps: []Step{
+		CheckArrival, ShowFilter,
+		advise(Anywhere, "Allow ports {port|8095} and {gossipPort|8096}, UDP and TCP, between all nodes."),
+	}},
+	{Causes: of(causes.ICMPFiltered), Steps: []Step{
+		CheckArrival, ShowFilter, advise(Anywhere, "Allow ICMP echo if you rely on ping."),
+	}},
+	{Causes: of(causes.ICMPEchoIgnored), Steps: []Step{SetSysctl}},
+	{Causes: of(causes.UnderlayFiltered), Steps: []Step{
+		advise(Network, "Correct the security group, ACL or route that stops these packets."), CheckArrival,
+	}},
+	{Causes: of(causes.PolicyOrFilter), Steps: []Step{
+		advise(Anywhere, "If a policy denies this traffic, admit the agents' port {port|8095} in it."),
+	}},
+	{Causes: of(causes.CNIDrops), Steps: []Step{
+		CheckCilium,
+		checkAt(Kubectl, "Read Cilium's status.", inCNIPod+"cilium-dbg status", "A component or controller that fails."),
+	}},
+	{Causes: of(causes.NetworkPolicy), Steps: []Step{
+		advise(Anywhere, "Admit this traffic in the policy, or restore the installation's policy netchecker-agent."),
+		CheckDenial,
+	}},
+	{Causes: of(causes.SourceMasqueraded), Steps: []Step{
+		advise(Anywhere, "Exempt the pod network from masquerading in the CNI, kube-proxy or ip-masq-agent."), ShowNAT,
+	}},
+	{Causes: of(causes.AddressTranslated), Steps: []Step{
+		ShowNAT, advise(Node, "Delete the rule that redirects the packets, and then its conntrack entries."),
+	}},
+	{Causes: of(causes.FragNeededFiltered), Steps: []Step{
+		{
+			Action: causes.Fix, Text: "Give {device|the tunnel} the MTU of healthy nodes.",
+			Command: "ip link set dev {device} mtu {mtu}",
+			Keep:    Instruction{Text: "Correct the MTU in the CNI's configuration."},
+			Undo:    Instruction{Command: "ip link set dev {device} mtu {oldMtu}"},
+		},
+		checkAt(Node, "Find the rule that stops path MTU discovery.", ShowFilter.Command,
+			"One that matches ICMP fragmentation-needed or ICMPv6 packet-too-big. Allow these."),
+	}},
+	openFirewall, OpenNetwork, OpenNetworkForTunnel, ResetPodFilter, FindCiliumPolicy, DeleteSourceNAT,
+}
 
-// The checks that many remedies and possible causes share.
+// The remedies that rules and advisers select.
 var (
-	// ShowFilter lists what drops or rejects packets on a node.
-	ShowFilter = Step{
-		Action: causes.Check, Text: "List the rules that drop or reject packets.",
-		Command: "{ nft list ruleset; {iptables}-legacy-save -c; } 2>/dev/null | grep -iE 'drop|reject'",
-		LookFor: "A rule or policy that matches the lost packets, or whose counter grows.",
+	OpenNetwork = &Remedy{
+		Causes: of(causes.AgentPortBlocked, causes.TCPFiltered, causes.UDPFiltered, causes.ICMPFiltered),
+		When:   "If the network drops the packets",
+		Steps: []Step{
+			advise(Network, "Allow this traffic between the nodes in the security group or ACL."), CheckArrival,
+		},
 	}
-	// ShowNAT lists the rules that translate addresses on a node.
-	ShowNAT = Step{
-		Action: causes.Check, Text: "List the rules that translate addresses.",
-		Command: "{ nft list ruleset; {iptables}-legacy-save -c; } 2>/dev/null | grep -iE '[sd]nat|masq|redirect'",
-		LookFor: "A rule that matches the lost packets, and that healthy nodes do not have.",
+	OpenNetworkForTunnel = &Remedy{
+		Causes: of(causes.VXLANPortBlocked, causes.VXLANBlocked), When: OpenNetwork.When,
+		Steps: []Step{
+			advise(Network, "Allow this traffic between the nodes in the security group, ACL or hypervisor."),
+			checkAt(BothEnds, CheckArrival.Text, CheckArrival.Command,
+				"Whether they arrive now. If not, change the tunnel's port: VMware NSX uses 8472 itself."),
+		},
+	}
+	ResetPodFilter = &Remedy{
+		Causes: of(causes.PolicyOrFilter), When: "If the agent's pod drops the packets",
+		Steps: []Step{RecreateAgentPod, checkAt(Pod, "If the fault returns, list the pod's rules.", ShowFilter.Command,
+			"Those of a sidecar or service mesh. The CNI may also attach programs to the pod's sockets.")},
+	}
+	FindCiliumPolicy = &Remedy{
+		Causes: of(causes.PolicyOrFilter), When: "If Cilium denies the packets",
+		Steps: []Step{
+			checkAt(Kubectl, "Find the policy that denies the packets.",
+				"kubectl get networkpolicies,ciliumnetworkpolicies,ciliumclusterwidenetworkpolicies -A",
+				"One that selects the agents. If all admit them, compare the identities of both ends."),
+			CheckCilium,
+		},
+	}
+	DeleteSourceNAT = &Remedy{
+		Causes: of(causes.AddressTranslated), When: "If the source address is wrong",
+		Steps: []Step{
+			{
+				Action: causes.Fix, NeedsProof: true,
+				Text: "Unless the node should own {source|that address}, delete its SNAT rules and their connections.",
+				Command: `for p in {iptables}-nft {iptables}-legacy; do $p-save | grep -Fw -e '--to-source {source}' | ` +
+					`sed s/^-A/-D/ | xargs -rtL1 $p -w -t nat; done; conntrack -D --reply-dst {source} 2>&1 | tail -1`,
+				Keep: Instruction{Text: "Remove the rules from the file or program that wrote them."},
+				Undo: Instruction{Text: "Repeat the commands that it printed, with -I in place of -D."},
+			},
+			checkAt(Node, ShowNAT.Text, ShowNAT.Command,
+				"A rule of nftables with that address. Without one, a router translates the packets."),
+		},
 	}
 )
+
+const (
+	// listRules begins an awk program over the rules of all firewalls, in which each line starts with table and chain.
+	listRules = `{ nft list ruleset; {iptables}-legacy-save -c; } 2>/dev/null | awk '/^table/ {t=$2" "$3} ` +
+		`/^\*/ {t="legacy "$1; c=""} $1=="chain" {c=$2} {$1=t" "c": "$1} `
+	printRules = `' | head -40`
+)
+
+// The checks that many remedies and possible causes share. They leave out the rules that exist for each Service or pod.
+var (
+	// ShowFilter lists what drops or rejects packets on a node.
+	ShowFilter = checkAt(Node, "List the rules that drop or reject packets.",
+		listRules+`/ (drop|reject)([ ;]|$)|DROP|REJECT/ && !/packets 0 |\[0:0\] -A|invalid|KUBE-(SERV|EXT)/`+printRules,
+		"A rule or policy that matches the lost packets, or whose counter grows.")
+	// ShowNAT lists the rules that translate addresses on a node.
+	ShowNAT = checkAt(Node, "List the rules that translate addresses.",
+		listRules+`/ ([sd]nat|masquerade|redirect)( |$)|[SD]NAT|MASQUERADE|REDIRECT/ && `+
+			`!/KUBE-SEP|endpoint-|CNI-|ct ?stat/`+printRules,
+		"A rule that matches the lost packets, and that healthy nodes do not have.")
+)
+
+// CheckTunnelChecksums tells a faulty offload from a filter where only pings pass a tunnel.
+var CheckTunnelChecksums = checkAt(Node, "Show the tunnel's checksum offload.", "ethtool -k {device} | grep tx-checksum",
+	"If tx-checksum-ip-generic is on, try it off: some NICs and hypervisors spoil these checksums.")

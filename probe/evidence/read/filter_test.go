@@ -138,3 +138,26 @@ func TestFilterIsMissingWithoutNetAdmin(t *testing.T) {
 		t.Errorf("firewall %v, missing %v", s.Firewall, s.Missing)
 	}
 }
+
+func TestFirewall_ReadsIPTablesLegacy(t *testing.T) {
+	r := newRig(t, 3)
+	_, err := r.Run("node3", "sh", "-ec", `iptables-legacy -w -P FORWARD DROP
+iptables-legacy -w -N own; iptables-legacy -w -A FORWARD -j own
+iptables-legacy -w -A own ! -s 10.1.0.0/16 -i eth0 -p udp --dport 8472 -j REJECT
+ip6tables-legacy -w -t raw -A OUTPUT ! -d fd00::/64 -p tcp --syn -j DROP`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := r.read(t, true, "node3")["node3"]
+	if c := s.Firewall.Chain("ip", "legacy/filter", "FORWARD"); c == nil || c.Policy != "drop" || c.Jumps != 1 {
+		t.Errorf("FORWARD is %+v, missing %v", c, s.Missing)
+	}
+	for _, want := range []string{
+		"ip legacy/filter own: -i eth0 ! -s 10.1.0.0/16 -p udp --dport 8472 -j reject",
+		"ip6 legacy/raw OUTPUT: ! -d fd00::/64 -p tcp --syn -j drop",
+	} {
+		if !drops(want, false)(s) {
+			t.Errorf("no rule %q in %v", want, s.Firewall.Drops)
+		}
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +14,7 @@ import (
 )
 
 // The messages and attributes of nftables, from linux/netfilter/nf_tables.h. What iptables-nft
-// writes is read the same way; that of iptables-legacy is not.
+// writes is read the same way.
 const (
 	nftSubsystem = unix.NFNL_SUBSYS_NFTABLES << 8
 	nftNewChain  = nftSubsystem | unix.NFT_MSG_NEWCHAIN
@@ -41,9 +40,7 @@ func (r *reading) firewall() {
 	r.LeftOut.FirewallRules = cut
 	if err == nil {
 		r.Firewall = f
-	}
-	if tables := legacyTables(); tables != "" {
-		r.missing("firewall", fmt.Errorf("%s of iptables-legacy cannot be read", tables))
+		r.legacyFirewall(f)
 	}
 }
 
@@ -106,7 +103,12 @@ func readFirewall(stop time.Time, rank func(*evidence.DropRule) int) (f *evidenc
 	if err != nil {
 		return nil, 0, fmt.Errorf("rules: %w", err)
 	}
-	f = &evidence.Firewall{Drops: drops.kept(), Chains: keepChains(order, chains)}
+	f = &evidence.Firewall{Drops: drops.kept()}
+	for _, key := range order {
+		if c := chains[key]; c.Hook != "" || namesProgram(c.Name) {
+			f.Chains = append(f.Chains, *c)
+		}
+	}
 	return f, drops.lost, nil
 }
 
@@ -161,7 +163,7 @@ func parseChain(b []byte) (chainKey, evidence.Chain) {
 var (
 	knownChains = []string{
 		"KUBE-", "FLANNEL-", "CNI-", "cali-", "DOCKER", "CILIUM_", "WEAVE-", "ANTREA-",
-		"services", "service-ips", "filter-",
+		"services", "service-ips", "filter-", "ufw-user-input", "ufw6-user-input", "INPUT_ZONES",
 	}
 	manyChains = []string{
 		"KUBE-SVC-", "KUBE-SEP-", "KUBE-EXT-", "KUBE-FW-", "KUBE-SVL-", "KUBE-XLB-", "KUBE-POD-FW-", "KUBE-NWPLCY-",
@@ -171,40 +173,26 @@ var (
 )
 
 // keepChains picks the base chains and, as far as there is room, those that name a program.
-func keepChains(order []chainKey, chains map[chainKey]*evidence.Chain) []evidence.Chain {
+func keepChains(chains []evidence.Chain) []evidence.Chain {
 	var base, programs []evidence.Chain
-	for _, key := range order {
-		switch c := chains[key]; {
+	for _, c := range chains {
+		switch {
 		case c.Hook != "":
-			base = append(base, *c)
-		case beginsWith(c.Name, knownChains) && !beginsWith(c.Name, manyChains):
-			programs = append(programs, *c)
+			base = append(base, c)
+		case namesProgram(c.Name):
+			programs = append(programs, c)
 		}
 	}
 	kept := append(base, programs...)
 	return kept[:min(len(kept), evidence.MaxChains)]
 }
 
-func beginsWith(name string, prefixes []string) bool {
-	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
+func namesProgram(chain string) bool {
+	return beginsWith(chain, knownChains) && !beginsWith(chain, manyChains)
 }
 
-// legacyTables names the tables that exist besides those of nftables, as far as that can be told.
-func legacyTables() string {
-	var found []string
-	for _, f := range []string{"ip_tables_names", "ip6_tables_names"} {
-		if data, err := os.ReadFile(procNet() + f); err == nil && len(data) > 0 {
-			found = append(found, strings.Fields(string(data))...)
-		}
-	}
-	if found == nil { // the files are root's; the modules are there for all to see
-		for _, table := range []string{"filter", "nat", "mangle", "raw"} {
-			if _, err := os.Stat("/sys/module/iptable_" + table); err == nil {
-				found = append(found, table)
-			}
-		}
-	}
-	return strings.Join(found, ", ")
+func beginsWith(name string, prefixes []string) bool {
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
 func big32(b []byte) uint32 {

@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/dataplane"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
@@ -15,22 +16,18 @@ import (
 
 const (
 	atCNI       = atDead | atConnections | atQuality | atSize | atPing
-	cniCountsAs = `{observed} Cilium on {holder} counts the lost probes as "{what}" ({got}).`
+	cniCountsAs = `{observed} Cilium on {reference} counts the lost probes as "{what}" ({got}).`
 )
 
 // cniRules are about the drops that Cilium's eBPF programs count by reason. The kernel's IP counters miss them.
 var cniRules = []Rule{
 	{
-		Cause: causes.PolicyOrFilter, Symptoms: atCNI, Eval: cniPolicyDrops,
+		Cause: causes.PolicyOrFilter, Symptoms: atCNI, Eval: cniPolicyDrops, Remedy: remedy.FindCiliumPolicy,
 		Title: "A policy in Cilium denies packets {scope}", Detail: cniCountsAs,
-		Remediation: "Find the policy that denies them. If all policies admit them, check the identities of both ends.",
-		Check:       dataplane.CiliumPolicies + "; " + dataplane.CiliumDrops,
 	},
 	{
 		Cause: causes.CNIDrops, Symptoms: atCNI, Eval: cniDrops,
 		Title: "Cilium drops {some}packets {scope}", Detail: cniCountsAs,
-		Remediation: "Check the status and the log of cilium-agent there.",
-		Check:       dataplane.CiliumDrops + "; cilium-dbg status --verbose",
 	},
 }
 
@@ -63,7 +60,7 @@ func (in *Input) cniDropOn(n int) *Result {
 			r := response{Response: t.CNIDrops(host, reason), test: t, node: n, network: mesh.Host}
 			if r.Responds() && canDrop(reason, t.probe) {
 				fact := fmt.Sprintf("packets that Cilium dropped as %q (%s)", reason.Reason, reason.Direction)
-				return in.counted(&r, fact).with(Args{What: reason.Reason, Got: reason.Direction, Holder: in.Name(n)})
+				return in.counted(&r, fact).with(Args{What: reason.Reason, Got: reason.Direction, Reference: in.Name(n)})
 			}
 		}
 	}

@@ -67,10 +67,18 @@ const anyInbound = walk.Forward | walk.Tunnel
 func (in *Input) newDrop(r *response, f flow, at walk.Layer) *drop {
 	v := in.counted(r, f.fact)
 	v.At, v.isDrop, v.Args.What = at, true, f.direction
-	v.Counted = fmt.Sprintf("Counters of %s show that the lost probes %s.", in.Name(r.node), f.fate)
+	v.Counted = in.countersShow(r.node, f.fate)
 	v.hasArrived = f == undelivered && (r.to == r.node || r.isEnd(r.node)) ||
 		r.to == r.node && r.Arrivals(in.agent(r.node, mesh.Host)) >= experiment.Once
 	return &drop{Result: v, node: r.node}
+}
+
+// countersShow words what becomes of the lost probes on a node. The title has already named a single suspect.
+func (in *Input) countersShow(n int, fate string) string {
+	if in.IsNode() && n == in.Node {
+		return fmt.Sprintf("The node's counters show that the lost probes %s.", fate)
+	}
+	return fmt.Sprintf("Counters of %s show that the lost probes %s.", in.Name(n), fate)
 }
 
 // isEnd reports whether the path begins or ends at a node itself, and not in its pod.
@@ -177,7 +185,7 @@ func (in *Input) forwardDropByMarks(t *test, n int) *drop {
 func (in *Input) markedDrop(t *test, n int, at walk.Layer, fate string) *drop {
 	v := in.shown(n, t.fact(in.Name(n), "marked probes of a test from "+t.From.Node, fate, "delivered"))
 	v.At, v.isDrop, v.hasArrived, v.provenBy, v.Args.What = at, true, true, t, undelivered.direction
-	v.Counted = fmt.Sprintf("Counters of %s show that the lost probes %s.", in.Name(n), fate)
+	v.Counted = in.countersShow(n, fate)
 	return &drop{Result: v, node: n}
 }
 

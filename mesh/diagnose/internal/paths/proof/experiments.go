@@ -392,8 +392,12 @@ func (in *Input) onTested(eval func(n int) *Result) *Result {
 		return firstResult(nodes, eval)
 	}
 	v := firstResult(in.testedNodes(), eval)
-	if v != nil {
-		v.Args.Holder, v.Culprit = in.Name(v.Culprit)+" (other nodes were not tested)", none
+	if v == nil {
+		return nil
+	}
+	v.Args.Holder, v.OnlyTested, v.Culprit = "several nodes", in.Name(v.Culprit), none
+	if in.IsCluster() && !in.Partial {
+		v.Args.Holder = "all nodes"
 	}
 	return v
 }

@@ -12,104 +12,95 @@ import (
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/internal/paths/advice"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
 
-const (
-	atCounted = atDead | atQuality | atSize
-
-	checkForward   = "iptables -S FORWARD; nft list ruleset"
-	checkPodRules  = "Check the rules inside the pod, which a sidecar or service mesh may write."
-	findRejectRule = "Find the rule that rejects them, and accept the cluster's traffic ahead of it."
-	findOffload    = "Try ethtool -K {device} tx-checksum-ip-generic off{there}."
-)
+const atCounted = atDead | atQuality | atSize
 
 // firewallRules are about packet filters, which look-ups do not show. A filter is concluded from an experiment, or from
 // a rule that names the lost packets.
 var firewallRules = []Rule{
 	{
 		Cause: causes.HostFirewallReject, Kind: causes.PortBlocked, Symptoms: atWalls | atHost | atConnections,
-		Eval: firewallRejects, At: walk.Input, Check: advice.CheckInput,
-		Title: "The host firewall of {node} rejects new connections", Remediation: findRejectRule,
+		Eval: firewallRejects, At: walk.Input,
+		Title:  "The host firewall of {node} rejects new connections",
 		Detail: "{observed} They are answered with an ICMP error.",
 	},
 	{
 		Cause: causes.HostFirewallDrop, Kind: causes.PortBlocked, Symptoms: atWalls | atHost | atConnections,
-		Eval: func(in *Input) *Result { return in.blocking(in.filter()) }, Check: advice.CheckFilter,
-		Title: "The host firewall of {node} drops new connections", Detail: "{observed}", Remediation: advice.FindRule,
+		Eval:  func(in *Input) *Result { return in.blocking(in.filter()) },
+		Title: "The host firewall of {node} drops new connections", Detail: "{observed}",
 	},
 	{
 		Kind: causes.PortBlocked, Symptoms: atWalls, Possible: advice.Likely(advice.HostFirewall, advice.NetworkFilter),
 		Eval:   when((*Input).IsWalled, func(in *Input) *Result { return in.blocking(in.result()) }),
 		Title:  "New connections to {node}[[ and its pods||]] are blocked",
-		Detail: "{observed}", Remediation: advice.CheckCandidates,
+		Detail: "{observed}",
 	},
 	{
 		Cause: causes.ForwardDropped, Kind: causes.ForwardingBroken, Symptoms: atForwarding, Eval: forwardRuleDrops,
-		At: walk.Forward, Check: checkForward, Title: "{node} drops packets that it should forward",
-		Detail: "{observed} Its FORWARD chain differs from that of healthy nodes.", Remediation: restoreForward,
+		At: walk.Forward, Title: "{node} drops packets that it should forward",
+		Detail: "{observed} Its FORWARD chain differs from that of healthy nodes.",
 	},
 	{
 		Cause: causes.VXLANPortBlocked, Kind: causes.OverlayBroken, Symptoms: atOverlay | atPair,
 		Eval:  onSuspects(tunnelPortDrops),
 		Title: "{transport} is blocked {what} at {node}", Detail: "{observed}",
-		Remediation: "Allow it in the firewall of {node}: {acceptTransport}.", Check: "{showTunnelFilter}",
+		Check: "{showTunnelFilter}",
 	},
 	{
 		Cause: causes.VXLANBlocked, Kind: causes.OverlayBroken, Symptoms: atCluster, Eval: tunnelPortDropsEverywhere,
 		Title: "{transport} is blocked {what} on {holder}", Detail: "{observed}",
-		Remediation: "Allow it in the firewalls of all nodes: {acceptTransport}.", Check: "{showTunnelFilter}",
+		Check: "{showTunnelFilter}",
 	},
 	{
 		Cause: causes.HostFirewallDrop, Kind: causes.OverlayBroken, Symptoms: atOverlay | atPair,
 		Eval:  onSuspects(tunnelDrops),
 		Title: "The host firewall of {node} drops {what} packets of the tunnel {device}", Detail: "{observed}",
-		Remediation: "Open the tunnel's port or protocol in the firewall of {node}.", Check: "{showTunnelFilter}",
+		Check: "{showTunnelFilter}",
 	},
 	{
 		Cause: causes.PolicyOrFilter, Kind: causes.PodIngressBlocked, Symptoms: atOverlay | atCluster,
-		Eval: droppedBehindTunnel, At: walk.Inbound, Check: "{showPolicies}; {showForwardFilter}",
+		Eval: droppedBehindTunnel, At: walk.Inbound,
 		Title: "{node} drops packets for its pods after the tunnel", Detail: "{observed}",
-		Cluster:     message.Text{Title: "Packets for pods are dropped after the tunnel on {holder}"},
-		Remediation: "Look for {policy}, and for rules that the CNI left behind.",
+		Cluster:  message.Text{Title: "Packets for pods are dropped after the tunnel on {holder}"},
+		Possible: advice.Likely(advice.PodPolicy, advice.ForwardFilter),
 	},
 	{
 		Cause: causes.ICMPEchoIgnored, Kind: causes.ProtocolBlocked, Symptoms: atPing, Eval: echoIgnored,
 		At:    walk.Input,
 		Title: "{node} ignores pings", Detail: "{what} is 1. The other probes pass, so this is not a network fault.",
-		Remediation: "Set it to 0 if you rely on ping.", Check: "sysctl {what}",
+		Check: "sysctl {what}",
 	},
 	{Cause: causes.ICMPFiltered, Kind: causes.ProtocolBlocked, Symptoms: atPing, Eval: echoFiltered,
 		At: advice.AnyFilter},
 	{
 		Cause: causes.HostFirewallReject, Symptoms: atCounted | atConnections, Eval: countedRejects,
-		Check: advice.CheckInput,
 		Title: "The host firewall of {node} rejects {some}inbound packets", Detail: "{observed}",
-		Remediation: findRejectRule,
 	},
 	{
 		Cause: causes.PolicyOrFilter, Symptoms: atPods | atPair | atConnections | atQuality | atSize, At: walk.Pod,
 		Eval:  podDrop,
 		Title: "The agent's pod on {node} drops {some}{what} packets", Detail: "{observed}",
-		Remediation: checkPodRules, Check: "on {node}, in the agent's pod: " + advice.CheckFilter,
+		Remedy: remedy.ResetPodFilter,
 	},
 	{Symptoms: atDead | atConnections, Eval: patternFilterDrops},
 	{
 		Cause: causes.HostFirewallDrop, Symptoms: atCounted, Eval: countedAt(walk.Input, walk.Output),
-		Check: advice.CheckFilter, Title: "The host firewall of {node} drops {some}{what} packets",
-		Detail: "{observed}", Remediation: advice.FindRule,
+		Title:  "The host firewall of {node} drops {some}{what} packets",
+		Detail: "{observed}",
 	},
 	{
 		Cause: causes.ForwardDropped, Symptoms: atCounted, Eval: countedAt(walk.Forward),
-		Check:  "iptables -S FORWARD; iptables-save -c; nft list ruleset",
 		Title:  "{node} drops {some}packets that it should forward",
-		Detail: "{observed}", Remediation: restoreForward,
+		Detail: "{observed}",
 	},
 	{
 		Cause: causes.ForwardDropped, Kind: causes.ForwardingBroken, Symptoms: atCluster, Eval: forwardDropsEverywhere,
-		Check: checkForward, Title: "Packets that should be forwarded are dropped on {holder}",
-		Detail: "{observed}", Remediation: restoreForward,
+		Title:  "Packets that should be forwarded are dropped on {holder}",
+		Detail: "{observed}",
 	},
 }
 
@@ -118,60 +109,53 @@ var remainingRules = []Rule{
 	{Symptoms: atPodEgress | atConnections, Eval: when(isPolicyUnsupported, (*Input).result)},
 	{
 		Cause: causes.ForwardDropped, Kind: causes.ForwardingBroken, Symptoms: atForwarding, Eval: forwardRemains,
-		At: walk.Forward, Check: checkForward, Title: "{node} probably drops packets that it should forward",
-		Detail: "{observed} " + lookupsSucceed, Remediation: "Check its FORWARD chain first.",
+		At: walk.Forward, Title: "{node} probably drops packets that it should forward",
+		Detail:   "{observed} " + lookupsSucceed,
 		Possible: advice.Likely(advice.ForwardFilter, advice.PodPolicy),
 	},
 	{
 		Kind: causes.PodEgressBlocked, Symptoms: atForwarding, Eval: lostUntunnelled(locate.OutOnly),
 		Title: "Packets from pods of {node} to other nodes are lost", Detail: "{observed} " + lookupsSucceed,
-		Remediation: advice.CheckCandidates,
 		Possible: advice.Likely(advice.ForwardFilter, message.Possible{At: walk.Network,
-			Text:  "a source check or security group that does not know pod addresses",
-			Check: advice.NetworkFilter.Check}),
+			Text: "a source check or security group that does not know pod addresses",
+			Step: advice.NetworkFilter.Step}),
 	},
 	{
 		Kind: causes.RoutingBroken, Symptoms: atForwarding, Eval: lostUntunnelled(locate.InOnly),
 		Title: "Packets from other nodes to pods of {node} are lost", Detail: "{observed} " + lookupsSucceed,
-		Remediation: advice.CheckCandidates,
 		Possible: advice.Likely(advice.ForwardFilter, advice.NetworkFilter, message.Possible{At: walk.Network,
-			Text: "a router or cloud route table that lacks these pods", Check: advice.NetworkFilter.Check}),
+			Text: "a router or cloud route table that lacks these pods", Step: advice.NetworkFilter.Step}),
 	},
 	{
 		Cause: causes.VXLANPortBlocked, Kind: causes.OverlayBroken, Symptoms: atOverlay, Eval: tunnelPortRemains,
 		At: advice.AnyFilter, Title: "{transport} is probably blocked at {node}",
 		Detail: "{observed} " + lookupsSucceed, Possible: portFilters(),
-		Remediation: "Check that it is allowed on {node} and in front of it.",
 	},
 	{
 		Cause: causes.VXLANBlocked, Kind: causes.OverlayBroken, Symptoms: atCluster, Eval: tunnelPortRemains,
 		At: advice.AnyFilter, Title: "{transport} is probably blocked between all nodes",
 		Detail: "{observed} " + lookupsSucceed, Possible: portFilters(),
-		Remediation: "Check that firewalls and the hypervisor allow it.",
 	},
 	{
 		Symptoms: atOverlay | atPair | atGroups | atCluster, Eval: spoiledOrFiltered, Possible: pingOnlyFaults(),
-		Title: "Only pings pass through {device} {scope}", Detail: "{observed}", Remediation: findOffload,
+		Title: "Only pings pass through {device} {scope}", Detail: "{observed}",
 	},
 }
 
-const (
-	lookupsSucceed = "Route look-ups on both ends succeed; they do not show packet filters."
-	restoreForward = "Find the rule or chain policy that drops them. If rules were flushed, restart {ruleWriters}."
-)
+const lookupsSucceed = "Route look-ups on both ends succeed; they do not show packet filters."
 
 func portFilters() []message.Possible {
 	return advice.Likely(
-		message.Possible{Text: advice.HostFirewall.Text, At: advice.HostFirewall.At, Check: "{showTunnelFilter}"},
+		message.Possible{Text: advice.HostFirewall.Text, At: advice.HostFirewall.At, Step: remedy.ShowFilter},
 		message.Possible{Text: "a security group, ACL or hypervisor between the nodes", At: walk.Network,
-			Check: checkTunnelPort})
+			Step: remedy.CheckArrival})
 }
 
 func pingOnlyFaults() []message.Possible {
 	return advice.Likely(
 		message.Possible{Text: "wrong checksums from an offload of the NIC or hypervisor (VMware)",
-			At:    advice.Offloads.At,
-			Check: "ethtool -k {device}"},
+			At:   advice.Offloads.At,
+			Step: remedy.CheckTunnelChecksums},
 		advice.PodPolicy, advice.ForwardFilter)
 }
 

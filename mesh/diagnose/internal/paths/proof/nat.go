@@ -8,15 +8,15 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/paths/advice"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 )
 
 var natRules = []Rule{{
 	Cause: causes.AddressTranslated, Symptoms: atDead | atConnections | atQuality, At: advice.AnyHop,
-	Eval:        when(func(in *Input) bool { return in.Cells.Touched(locate.Out) != 0 }, sourceTranslated),
-	Title:       "NAT gives packets from {holder} a wrong source address",
-	Detail:      "Peers receive probes of {address} from {got}, which {node} does not have. {observed}",
-	Remediation: "Find the SNAT rule on {node} or on the way, and the conntrack entries that may have outlived it.",
-	Check:       "conntrack -L; " + advice.CheckNAT,
+	Eval:   when(func(in *Input) bool { return in.Cells.Touched(locate.Out) != 0 }, sourceTranslated),
+	Title:  "NAT gives packets from {holder} a wrong source address",
+	Detail: "Peers receive probes of {address} from {got}, which the node does not have. {observed}",
+	Remedy: remedy.DeleteSourceNAT,
 }}
 
 // sourceTranslated looks for peers that have begun to receive the lost probes of a node from one foreign address.

@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh/diagnose/internal/experiment"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/paths/advice"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
@@ -21,27 +22,22 @@ var networkRules = []Rule{
 		Cause: causes.VXLANPortBlocked, Symptoms: atOverlay | atPair | atGroups, Eval: tunnelLostInNetwork,
 		At:    walk.Network,
 		Title: "The network drops {transport} from {sender} to {receiver}", Detail: "{observed}",
-		Remediation: openInNetwork, Check: checkTunnelPort,
+		Remedy: remedy.OpenNetworkForTunnel,
 	},
 	{
 		Cause: causes.VXLANBlocked, Kind: causes.OverlayBroken, Symptoms: atCluster, Eval: tunnelLostInNetwork,
 		At:    walk.Network,
 		Title: "The network drops {transport} between nodes", Detail: "{observed}",
-		Remediation: openInNetwork, Check: checkTunnelPort,
+		Remedy: remedy.OpenNetworkForTunnel,
 	},
 	{Symptoms: atDead | atPing, Eval: lostInNetwork, At: walk.Network},
 	{
 		Cause: causes.UnderlayFiltered, Symptoms: atPair, Eval: notDroppedByNodes, At: walk.Network,
-		Title: "The network probably drops packets from {from} to {to}", Remediation: advice.CheckCandidates,
+		Title:    "The network probably drops packets from {from} to {to}",
 		Detail:   "{observed} Neither node counts the lost probes as dropped.",
 		Possible: []message.Possible{advice.NetworkFilter, advice.NetworkFault},
 	},
 }
-
-const (
-	openInNetwork   = "Allow it in the security group, ACL or hypervisor between the nodes."
-	checkTunnelPort = "on both ends: tcpdump -ni any {transportFilter}"
-)
 
 // lostBetweenNodes returns the test whose probes leave one node and never reach the other, or nil.
 func (in *Input) lostBetweenNodes() *test {

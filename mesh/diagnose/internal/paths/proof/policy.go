@@ -1,8 +1,6 @@
 package proof
 
 import (
-	"fmt"
-
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/nodestate"
@@ -14,11 +12,9 @@ import (
 var policyRules = []Rule{{
 	Cause:    causes.NetworkPolicy,
 	Symptoms: atOverlay | atForwarding | atPodIngress | atPodEgress | atPair | atGroups | atCluster | atConnections,
-	Eval:     policyDenies, At: advice.PodPolicy.At, Check: "{showDenial}",
+	Eval:     policyDenies, At: advice.PodPolicy.At,
 	Title:  "A NetworkPolicy blocks the agents' probes {scope}",
 	Detail: "{denial}. It does not apply to pods in other namespaces.",
-	Remediation: "Admit UDP and TCP port {want} between all agents, or apply the NetworkPolicy netchecker-agent that " +
-		"comes with them.",
 }}
 
 // PolicyAnswer is what the NetworkPolicies of the agents' namespace say of a suspect's paths.
@@ -112,7 +108,6 @@ func policyDenies(in *Input) *Result {
 	}
 	v := in.shown(none)
 	v.Severity = causes.Warning // only the agents are known to suffer
-	v.Args.Want = fmt.Sprint(denials[0].Dst.Port())
 	if v.Kind != causes.PodIngressBlocked && v.Kind != causes.PodEgressBlocked {
 		if v.Kind = causes.PodIngressBlocked; denials[0].IsEgress {
 			v.Kind = causes.PodEgressBlocked

@@ -70,6 +70,7 @@ func (pr *Prover) Prove(p *pattern.Pattern, nodes *nodestate.Comparison) *Verdic
 	d := in.diagnose()
 	pr.request(d)
 	d.moveToCulprit()
+	d.nameChains()
 	return d.verdict()
 }
 

@@ -75,6 +75,10 @@ type Result struct {
 	Args    Args
 	// Counted, which may be empty, is the sentence about the counters that show where the packets are dropped.
 	Counted string
+	// Chains, which may be empty, is the sentence that names the chains of a firewall that drop them.
+	Chains string
+	// OnlyTested is the node whose experiment stands for a fault of many nodes, or "".
+	OnlyTested string
 	// Sender and Receiver are the nodes between which an experiment has lost its probes, if At is the network.
 	Sender, Receiver int
 	// transport is that of the tunnel whose packets are dropped, or the zero value.

@@ -7,6 +7,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
@@ -16,19 +17,17 @@ import (
 var sendingRules = []Rule{
 	{
 		Cause: causes.HostFirewallDrop, Symptoms: atPair | atNodeCut | atHost, Eval: mayNotSend(mesh.Host),
-		At: walk.Output, Check: "iptables -S OUTPUT; nft list ruleset; ip xfrm policy",
-		Title:       "The kernel of {node} refuses to send packets to other nodes",
-		Pair:        message.Text{Title: "The kernel of {from} refuses to send packets to {to}"},
-		Detail:      "Sending fails with \"operation not permitted\". {observed}",
-		Remediation: "Find the outbound firewall rule or IPsec policy that forbids it.",
+		At:     walk.Output,
+		Title:  "The kernel of {node} refuses to send packets to other nodes",
+		Pair:   message.Text{Title: "The kernel of {from} refuses to send packets to {to}"},
+		Detail: "Sending fails with \"operation not permitted\". {observed}",
 	},
 	{
 		Cause: causes.PolicyOrFilter, Symptoms: atPair | atPods, Eval: mayNotSend(mesh.Pod), At: walk.Pod,
-		Check:       "on {node}, in the agent's pod: iptables -S OUTPUT; nft list ruleset",
-		Title:       "The agent's pod on {node} may not send to other nodes",
-		Pair:        message.Text{Title: "The agent's pod on {from} may not send to {to}"},
-		Detail:      "The kernel refuses its packets before they leave the pod. {observed}",
-		Remediation: checkPodRules + " The CNI may also attach programs to its sockets.",
+		Remedy: remedy.ResetPodFilter,
+		Title:  "The agent's pod on {node} may not send to other nodes",
+		Pair:   message.Text{Title: "The agent's pod on {from} may not send to {to}"},
+		Detail: "The kernel refuses its packets before they leave the pod. {observed}",
 	},
 }
 

@@ -99,7 +99,7 @@ func droppedBehindTunnel(in *Input) *Result {
 			}
 			v := in.dropped(n, t.fact(in.Name(n), "probes of a test from "+t.From.Node,
 				"come out of "+tunnel.Name+" and do not reach the agent", "delivered"))
-			v.Counted = fmt.Sprintf("Counters of %s show that the lost probes come out of %s.", in.Name(n), tunnel.Name)
+			v.Counted = in.countersShow(n, "come out of "+tunnel.Name)
 			v.provenBy, v.hasArrived = t, true
 			return v
 		})

@@ -58,7 +58,7 @@ func (in Input) Text() message.Text {
 	if in.Pattern.IsDiscovered() {
 		text.Detail = message.Join(text.Detail, "Path MTU discovery handles this, and large transfers succeed.")
 	}
-	text.Detail = message.Join(text.Detail, w.absentPrograms())
+	text.Detail = message.Join(text.Detail, v.Chains, w.onlyTested(text.Detail), w.absentPrograms())
 	if w.context.LacksDropCounters {
 		text.Detail = message.Join(text.Detail, dataplane.EnableCiliumMetrics)
 	}
@@ -103,6 +103,9 @@ func (in Input) Variant() finding.Variant {
 	if v.Proof < causes.Answered && v.Counted != "" {
 		out.Details |= finding.Counters
 	}
+	if v.Chains != "" {
+		out.Details |= finding.NodeState
+	}
 	if p.IsDistant() {
 		out.Names = append(out.Names, "distant")
 	}
@@ -134,6 +137,18 @@ func (in Input) parts(groups [][]int) string {
 		}
 	}
 	return strings.Join(parts, " and ")
+}
+
+// onlyTested says that one node stands for many, and names it unless the detail has.
+func (w *writer) onlyTested(detail string) string {
+	switch node := w.Verdict.OnlyTested; {
+	case node == "":
+		return ""
+	case strings.Contains(detail, " "+node+" "):
+		return "Other nodes were not tested."
+	default:
+		return "Only " + node + " was tested."
+	}
 }
 
 // absentPrograms says which programs do not run on the suspect node.

@@ -1,0 +1,138 @@
+package remedy
+
+import "netchecker/mesh/diagnose/causes"
+
+// This file has the steps that open a node's firewall. Opening.Advice selects among them.
+
+// Firewall is a program that filters a node's packets, as the step that identifies it prints it.
+type Firewall string
+
+// The firewalls.
+const (
+	Firewalld      Firewall = "firewalld"
+	UFW            Firewall = "ufw"
+	NFTables       Firewall = "nftables"
+	IPTablesNFT    Firewall = "iptables-nft"
+	IPTablesLegacy Firewall = "iptables-legacy"
+)
+
+var openFirewall = &Remedy{
+	Causes: of(causes.HostFirewallDrop, causes.HostFirewallReject, causes.ForwardDropped, causes.AgentPortBlocked,
+		causes.VXLANPortBlocked, causes.VXLANBlocked, causes.TCPFiltered, causes.UDPFiltered, causes.ICMPFiltered,
+		causes.PolicyOrFilter),
+	When: "If a node is proven to drop the packets",
+	Steps: []Step{
+		identifyFirewall,
+		openZone.under(Firewalld), addPolicy.under(Firewalld), openUFW.under(UFW), openBeforeUFW.under(UFW),
+		openAllChains.under(NFTables), openIPTables.under(IPTablesNFT), precedeDrops.under(IPTablesNFT),
+		ShowFilter,
+	},
+}
+
+// under makes a step the alternative for one firewall.
+func (s Step) under(f Firewall) Step {
+	s.If = string(f)
+	return s
+}
+
+const (
+	acceptTraffic = "Accept {traffic|the lost traffic from the addresses of the cluster}"
+
+	// eachOwnChain begins an awk program over the base chains of nftables, with the table in t and the chain in c. It
+	// skips the chains that enforce NetworkPolicies, and those of firewalld and iptables-nft, which reject foreign rules.
+	eachOwnChain = `awk '$1=="table" {t=$2" "$3} $1=="chain" {c=$2} !/type filter/ || t !~ /^(inet|{nftFamily}) / || ` +
+		`t" "c ~ /kube|calico|kindnet|firewalld .*_|^ip6? [a-z]+ [A-Z]+$/ { next } `
+	// eachSavedRule begins an awk program over the rules of iptables, with the table in t.
+	eachSavedRule = `{program}-save | awk '/^\*/ {t=substr($1,2)} `
+
+	inZone = "--zone=$(firewall-cmd --get-zone-of-interface={zoneDevice} 2>/dev/null || firewall-cmd --get-default-zone)"
+)
+
+var identifyFirewall = Step{
+	Action: causes.Identify, NeedsProof: true, Text: "Find out which firewalls run.",
+	Command: `{ firewall-cmd -q --state && echo firewalld; LC_ALL=C ufw status | grep -qw active && echo ufw; ` +
+		`nft list chains | ` + eachOwnChain + `{print "nftables"}'; for v in nft legacy; do {iptables}-$v-save | ` +
+		`awk -v v=$v '/^:({chains}) DROP/ {d=1} /^:ufw6?-user/ {d=0} /-j (DROP|REJECT)/ && ` +
+		`!/KUBE|cali-|ufw/ {r=1} END {if (d||r) print "iptables-" v}'; done; } 2>/dev/null | uniq`,
+}
+
+var (
+	openZone = Step{
+		Action: causes.Fix, NeedsProof: true, Text: acceptTraffic + " in firewalld.",
+		Command: "firewall-cmd " + inZone + " {addRichRules}",
+		Keep:    Instruction{Command: "firewall-cmd --permanent " + inZone + " {addRichRules}"},
+		Undo:    Instruction{Command: "for p in '' --permanent; do firewall-cmd $p " + inZone + " {removeRichRules}; done"},
+	}
+	// addPolicy avoids the zone trusted, which would open all ports of the node to pods. A new policy needs a reload, in
+	// which firewalld 1.3 flushes the rules of kube-proxy and the CNI. So nft applies it, unless firewalld prevents that.
+	addPolicy = Step{
+		Action: causes.Fix, NeedsProof: true, Text: acceptTraffic + " in a policy of firewalld.",
+		Command: "firewall-cmd -q --permanent --new-policy={policy}; firewall-cmd --permanent --policy={policy} " +
+			"--add-ingress-zone={ingressZone} --add-egress-zone=ANY {addRichRules} && " +
+			"{ nft '{insertRules}' || firewall-cmd --reload; }",
+		Keep: Instruction{Text: "The policy is permanent."},
+		Undo: Instruction{
+			Text:    "The reload may flush the rules of kube-proxy and the CNI until their next sync.",
+			Command: "firewall-cmd --permanent --delete-policy={policy} && firewall-cmd --reload",
+		},
+	}
+
+	openUFW = Step{
+		Action: causes.Fix, NeedsProof: true, Text: acceptTraffic + " in ufw.", Command: "ufw {prependRule}",
+		Keep: Instruction{Text: "The rule is permanent."}, Undo: Instruction{Command: "ufw {deleteRule}"},
+	}
+	// openBeforeUFW is for the protocols that ufw's own rules cannot name, such as ICMP and IPIP.
+	openBeforeUFW = Step{
+		Action: causes.Fix, NeedsProof: true, Text: acceptTraffic + " ahead of ufw's rules.",
+		Command: "{iptables} -w -I {rule}", Keep: Instruction{Command: keepInFile}, Undo: undoIPTables,
+	}
+
+	// openAllChains changes each base chain of a hook, since an accept in one does not override a drop in another.
+	openAllChains = Step{
+		Action: causes.Fix, NeedsProof: true, Text: acceptTraffic + " in nftables.",
+		Command: "nft list chains | " + eachOwnChain + "{printRules}' | nft -f -",
+		// The chains come from the file, since a rule for any other chain would keep it from loading.
+		Keep: Instruction{
+			Text: "If another file defines the chain, add the rule there.",
+			Command: `sed 's/#.*//; s/[{}]/\n/g' /etc/nftables.conf | ` + eachOwnChain +
+				`{printRules} BEGIN {print ""}' >>/etc/nftables.conf`,
+		},
+		Undo: Instruction{
+			Command: `sed -i /{tag}/d /etc/nftables.conf; nft -a list ruleset | ` +
+				`awk '$1=="table" {t=$2" "$3} $1=="chain" {c=$2} /{tag}/ {print "delete rule",t,c,"handle",$NF}' | nft -f -`,
+		},
+	}
+	// openChain is openAllChains for a known chain.
+	openChain = Step{
+		Action: causes.Fix, NeedsProof: true, Text: openAllChains.Text, Command: "nft '{insertRules}'",
+		Keep: openAllChains.Keep, Undo: openAllChains.Undo,
+	}
+
+	openIPTables = Step{
+		Action: causes.Fix, NeedsProof: true, Text: acceptTraffic + " in iptables{caveat|}.",
+		Command: "{program} -w {position} {rule}", Keep: keepIPTables, Undo: undoIPTables,
+	}
+	// precedeDrops inserts rules directly ahead of the first drop of each built-in chain. Rules that set marks or enforce
+	// NetworkPolicies thus keep their effect; a later jump to Calico or kube-router is repeated ahead of the new rules.
+	precedeDrops = Step{
+		Action: causes.Fix, NeedsProof: true,
+		Text: "{acceptThem|If the packets are still lost, accept them} ahead of the rules that drop{caveat|}.",
+		Command: eachSavedRule + `/^-A/ {k=t $2; n[k]++} /^-A ({chains}) .*-j (DROP|REJECT)/ && !at[k] ` +
+			`{at[k]="-t "t" -I "$2" "n[k]; {printRules}} at[k] && /-j (cali|KUBE-ROUTER)-/ {print at[k],"-j",$NF}' | ` +
+			`xargs -rL1 {program} -w -m comment --comment {tag}`,
+		Keep: Instruction{Text: "Correct the rule that drops in the file or program that wrote it."},
+		Undo: undoIPTables,
+	}
+
+	keepIPTables = Instruction{
+		Text: "Without netfilter-persistent, add the rule to the file that your system loads. " +
+			"Do not save the running rules, which include those of Kubernetes.",
+		Command: "test ! -e {file} || " + keepInFile,
+	}
+	undoIPTables = Instruction{
+		Command: "sed -i /{tag}/d {file} 2>/dev/null; " + eachSavedRule +
+			`/{tag}/ {$1="-D"; print "-t",t,$0}' | xargs -rL1 {program} -w`,
+	}
+)
+
+const keepInFile = `sed -i '/^\*{table}/,/^COMMIT/s|^COMMIT|-I {rule}\n&|' {file}`
