@@ -95,7 +95,7 @@ func (d *diagnosis) step(due time.Time) time.Duration {
 	view, port := d.s.matrix.View(began), d.s.nodePort.Load().port.Port
 	endRound := face.BeginRound(view, began.Sub(due))
 	d.publish(d.round(tracker.Round, diagnose.Input{View: view, Nodes: d.s.kube.facts(),
-		Workloads: d.s.kube.workloads(), Policies: d.s.kube.policies(),
+		Workloads: d.s.kube.workloads(), Names: d.s.kube.names(), Policies: d.s.kube.policies(),
 		Unstarted: d.s.kube.nodes.current().Unstarted, NodePort: port, Now: began, Late: began.Sub(due),
 		BusyUntil: face.BusyUntil(), RefusedAt: face.RefusedAt, ToleratedLoss: d.s.cfg.ToleratedLoss,
 		ToleratedZones: d.s.cfg.ToleratedZones, DisabledChecks: d.s.cfg.DisabledChecks,

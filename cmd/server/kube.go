@@ -242,6 +242,13 @@ func (k *kubernetes) workloads() []mesh.Workload {
 	return k.cluster.Workloads()
 }
 
+func (k *kubernetes) names() mesh.ClusterNames {
+	if k.cluster == nil {
+		return mesh.ClusterNames{}
+	}
+	return k.cluster.Names()
+}
+
 // sandboxFailures is what diagnosis is told of pods that get no network.
 func (k *kubernetes) sandboxFailures(now time.Time) []mesh.SandboxFailure {
 	if k.cluster == nil {

@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"path"
 	"slices"
 	"sync"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+
+	"netchecker/mesh"
 )
 
 // DNS configures how the DNS Service is found. The zero value tries the usual places.
@@ -141,4 +144,20 @@ func (c *Cluster) activeDNS() (active *dnsFeeds, settled bool) {
 		}
 	}
 	return nil, true
+}
+
+// Names returns the names that the commands of findings need. Of several DNS Services it takes the first.
+func (c *Cluster) Names() mesh.ClusterNames {
+	names := mesh.ClusterNames{Namespace: c.namespace}
+	active, _ := c.activeDNS()
+	if active == nil || active.isRetired(c.resolver) {
+		return names
+	}
+	for key, ports := range merged(active.services) {
+		isDNS := slices.ContainsFunc(ports, func(p place) bool { return p.port == 53 })
+		if name := path.Base(key); isDNS && (names.DNSService == "" || name < names.DNSService) {
+			names.DNSNamespace, names.DNSService = active.services.namespace, name
+		}
+	}
+	return names
 }

@@ -55,7 +55,8 @@ type workloadPod struct {
 	role mesh.WorkloadRole
 	node string
 	// isEnding says that it terminates or has ended, so that another one takes its place.
-	isEnding bool
+	isEnding      bool
+	isHostNetwork bool
 }
 
 // trimWorkloadPod keeps metadata and status: no specification, and so no environment, gets further.
@@ -69,7 +70,7 @@ func trimWorkloadPod(obj runtime.Object) runtime.Object {
 	if hash := p.Labels[podTemplateHash]; hash != "" {
 		out.Labels = map[string]string{podTemplateHash: hash}
 	}
-	out.Spec.NodeName, out.Status.Phase = p.Spec.NodeName, p.Status.Phase
+	out.Spec.NodeName, out.Spec.HostNetwork, out.Status.Phase = p.Spec.NodeName, p.Spec.HostNetwork, p.Status.Phase
 	for _, c := range p.Status.Conditions {
 		if c.Type == corev1.PodReady {
 			out.Status.Conditions = []corev1.PodCondition{
@@ -114,7 +115,7 @@ func readWorkloadPod(obj any) (string, workloadPod) {
 	p := obj.(*corev1.Pod)
 	of, hasEnded := workloadOf(p), p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
 	out := workloadPod{of: of, role: roleOf(of.kind, of.name), node: p.Spec.NodeName,
-		isEnding: hasEnded || p.DeletionTimestamp != nil}
+		isEnding: hasEnded || p.DeletionTimestamp != nil, isHostNetwork: p.Spec.HostNetwork}
 	if out.role == 0 || mesh.CheckName("workload", of.name) != nil {
 		return "", workloadPod{}
 	}
@@ -184,6 +185,7 @@ func sumUp(namespace string, pods *feed[workloadPod]) (list []mesh.Workload) {
 		w := at[p.of]
 		if w == nil {
 			w = &mesh.Workload{Kind: p.of.kind, Namespace: namespace, Name: p.of.name, Role: p.role}
+			w.IsHostNetwork = true
 			at[p.of] = w
 		}
 		count(w, &p)
@@ -200,6 +202,7 @@ func sumUp(namespace string, pods *feed[workloadPod]) (list []mesh.Workload) {
 // count adds a pod to its workload. Of two on one node, as during a rollout, the one that is ready stands for
 // it, else the later one.
 func count(w *mesh.Workload, p *workloadPod) {
+	w.IsHostNetwork = w.IsHostNetwork && p.isHostNetwork
 	if !p.isEnding {
 		w.Pods++
 		if p.Ready {

@@ -254,3 +254,29 @@ func TestPodsOfBusyNamespacesCostNoMemory(t *testing.T) {
 	t.Logf("%d bytes a pod", grown/10000)
 	runtime.KeepAlive(f)
 }
+
+func TestWorkloads_UseTheHostNetworkOnlyIfAllPodsDo(t *testing.T) {
+	f := feedOf(slog.New(slog.DiscardHandler))
+	for _, isHostNetwork := range []bool{true, false} {
+		pod := partPod("kube-system", fmt.Sprint(isHostNetwork), "DaemonSet", "cilium", "node1", true, time.Now())
+		pod.Spec.HostNetwork = isHostNetwork
+		if err := f.Add(trimWorkloadPod(pod)); err != nil {
+			t.Fatal(err)
+		}
+		if got := sumUp("kube-system", f)[0]; got.IsHostNetwork != isHostNetwork {
+			t.Errorf("got %+v", got)
+		}
+	}
+}
+
+func TestNames_HaveTheDNSService(t *testing.T) {
+	service := &corev1.Service{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "kube-system", Name: "rke2-coredns", Labels: map[string]string{"k8s-app": "kube-dns"},
+		},
+		Spec: corev1.ServiceSpec{ClusterIPs: []string{"10.96.0.10"}, Ports: []corev1.ServicePort{{Port: 53}}},
+	}
+	c := followedIn(t, fake.NewClientset(service), slog.New(slog.DiscardHandler))
+	want := mesh.ClusterNames{Namespace: "netchecker", DNSNamespace: "kube-system", DNSService: "rke2-coredns"}
+	eventually(t, "the names", func() bool { return c.Names() == want })
+}
