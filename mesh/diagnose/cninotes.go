@@ -84,8 +84,7 @@ func cniNote(failures []cniFailure) (note finding.Note) {
 	note.Text = message.Text{
 		Detail: fmt.Sprintf("The health port of %s on %s %s.",
 			endpoint.Name, causes.Enumerate(alike), first.response()),
-		Remediation: "Read the log of " + endpoint.Name + " there.",
-		Check:       "on " + first.node + ": " + endpoint.Command,
+		Steps: noteSteps(endpoint.Check, first.node, nil),
 	}
 	return note
 }

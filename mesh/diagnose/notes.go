@@ -14,6 +14,7 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 )
 
 // dependsOn says which workloads can break what a kind of finding is about, the likeliest first.
@@ -60,10 +61,19 @@ func addNotes(in *Input, standings *standing.Round, candidates []*finding.Candid
 // addNote appends a note to a finding. If that has no cause, the note is the first thing to check.
 func (f *Finding) addNote(n *finding.Note) {
 	f.Evidence, f.Detail = append(slices.Clip(f.Evidence), n.Facts...), message.Join(f.Detail, n.Text.Detail)
-	if n.Text.Detail != "" && f.Cause == causes.CauseUnknown {
-		f.Remediation = message.Join(n.Text.Remediation, f.Remediation)
-		f.Check = strings.TrimSuffix(n.Text.Check+"; "+f.Check, "; ")
+	if len(n.Text.Steps) == 0 || f.Cause != causes.CauseUnknown {
+		return
 	}
+	f.Check = strings.TrimSuffix(remedy.Checks(n.Text.Steps)+"; "+f.Check, "; ")
+	f.Remedy = message.Prepend(n.Text.Steps, f.Remedy)
+	f.Remediation = remedy.Remediation(f.Remedy)
+}
+
+// noteSteps renders the check of a note about a node.
+func noteSteps(check remedy.Step, node string, values remedy.Values) []causes.Step {
+	c := remedy.Context{Example: node, Values: values.With(remedy.Values{"node": remedy.Name(node)})}
+	step, _ := c.Step(check)
+	return []causes.Step{step}
 }
 
 // isLost reports whether Kubernetes knows nothing of the pods of a node, or they need not be ready.
@@ -91,8 +101,12 @@ func otherNodes(n int) string {
 	return fmt.Sprintf("%d other %s", n, message.Plural(n, "node", "nodes"))
 }
 
-func describe(w *mesh.Workload) string {
-	return fmt.Sprintf("kubectl -n %s describe %s %s", w.Namespace, strings.ToLower(w.Kind), w.Name)
+// workloadSteps renders a check of a workload and its pod on a node.
+func workloadSteps(check remedy.Step, w *mesh.Workload, node string) []causes.Step {
+	return noteSteps(check, node, remedy.Values{
+		"ofNamespace": remedy.Name(w.Namespace), "workload": remedy.Name(w.Name),
+		"pod": remedy.Name(w.ByNode[node].Name),
+	})
 }
 
 // noteDNS says how many DNS pods are ready.
@@ -107,7 +121,7 @@ func (r *annotator) noteDNS(note *finding.Note) {
 		note.Subjects, note.Facts = append(note.Subjects, f), append(note.Facts, f)
 		if w.Ready == 0 {
 			note.Text = message.Text{
-				Detail: "No pod of " + w.Name + " is ready.", Remediation: "Start with these pods.", Check: describe(w),
+				Detail: "No pod of " + w.Name + " is ready.", Steps: workloadSteps(remedy.CheckUnreadyPods, w, ""),
 			}
 		}
 	}
@@ -169,17 +183,19 @@ func (r *annotator) noteLack(c *finding.Candidate, w *mesh.Workload, state podSt
 	if w.Kind != "" {
 		of = " of " + w.Kind + " " + w.Name
 	}
-	text := message.Text{Remediation: "Start with that pod.", Check: "kubectl -n " + w.Namespace + " get pods -o wide"}
+	check := remedy.CheckStaticPod
 	switch {
 	case state == podNotReady:
-		text.Check = "kubectl -n " + w.Namespace + " describe pod " + w.ByNode[nodes[0]].Name
+		check = remedy.CheckUnreadyPod
 	case w.Kind != "":
-		text.Check = describe(w)
+		check = remedy.CheckMissingPod
 	}
 	if len(note.Subjects) == 0 || note.Subjects[len(note.Subjects)-1].Fact == agentAddress {
-		text.Detail = message.Join(note.Text.Detail, fmt.Sprintf("The pod of %s is %s on %s, and ready on %s.",
+		note.Text.Detail = message.Join(note.Text.Detail, fmt.Sprintf("The pod of %s is %s on %s, and ready on %s.",
 			w.Name, state, causes.Enumerate(nodes), otherNodes(ready)))
-		note.Text = message.Text{Detail: text.Detail}.Or(note.Text).Or(text)
+		if note.Text.Steps == nil {
+			note.Text.Steps = workloadSteps(check, w, nodes[0])
+		}
 	}
 	for _, node := range nodes[:min(len(nodes), maxFacts)] {
 		f := causes.Fact{Node: node, Fact: "pod" + cmp.Or(of, " "+w.Name), Value: string(state)}
@@ -235,8 +251,7 @@ func (r *annotator) noteCIDR(c *finding.Candidate) {
 	c.Note = finding.Note{Subjects: []causes.Fact{f}, Facts: []causes.Fact{f}, Text: message.Text{
 		Detail: fmt.Sprintf("The agent's pod on %s has %s, outside the node's podCIDR %s; on %s it is inside.",
 			node, addr, given, otherNodes(inside)),
-		Remediation: "Start with that podCIDR.",
-		Check:       "kubectl get nodes -o custom-columns=NAME:.metadata.name,CIDR:.spec.podCIDRs",
+		Steps: noteSteps(remedy.CheckPodCIDR, node, nil),
 	}}
 }
 

@@ -41,6 +41,7 @@ var (
 	// oddDevice has no + or *, which are wildcards for firewalls, and no comma, which makes a list.
 	oddDevice    = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_.@#$&;|()<>=~^-]{0,14}$`)
 	hardwareAddr = regexp.MustCompile(`^[0-9a-f]{2}(:[0-9a-f]{2}){5}$`)
+	plainURL     = regexp.MustCompile(`^https?://[A-Za-z0-9][A-Za-z0-9.:-]*(/[A-Za-z0-9_./-]*)?$`)
 	sysctlKey    = regexp.MustCompile(`^net([./][A-Za-z0-9_-]+){2,10}$`)
 	label        = regexp.MustCompile(`^([a-z0-9][a-z0-9.-]*/)?[A-Za-z0-9][A-Za-z0-9_.-]*=[A-Za-z0-9_.-]*$`)
 )
@@ -67,6 +68,9 @@ func Sysctl(key string) Value { return valueIf(sysctlKey.MatchString(key), key) 
 
 // Label selects the objects that have a label of Kubernetes.
 func Label(key, value string) Value { return valueIf(label.MatchString(key+"="+value), key+"="+value) }
+
+// URL is an HTTP address without a user, a query or special characters.
+func URL(url string) Value { return valueIf(plainURL.MatchString(url), url) }
 
 // Addr is an IP address. It drops the zone, which may be any text.
 func Addr(addr netip.Addr) Value { return valueIf(addr.IsValid(), addr.WithZone("").String()) }

@@ -15,6 +15,7 @@ import (
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe"
 )
 
@@ -67,12 +68,28 @@ func evaluate(s *suspect) *finding.Candidate {
 		s.place(c)
 		c.Message = func() message.Text {
 			args := s.arguments()
-			return rule.Template(c.Location.Scope).Render(s.IsPlainHosts,
+			text := rule.Template(c.Location.Scope).Render(s.IsPlainHosts,
 				func(name string) string { return cmp.Or(out.args[name], args[name]) })
+			text.Context, text.Advice = s.context(), []remedy.Advice{out.advice}
+			return text
 		}
 		return c
 	}
 	return nil
+}
+
+// context returns that of the steps for the suspect's first agent, or for any agent if none reports.
+func (s *suspect) context() remedy.Context {
+	agent := &mesh.Member{}
+	isMember := func(a standing.Standing) bool { return a.Allows(standing.Member) }
+	if len(s.agents) > 0 {
+		agent = s.agents[0]
+	} else if i := slices.IndexFunc(s.Standings.Agents, isMember); i >= 0 {
+		agent = s.View.Agent(i)
+	}
+	c := s.Context(agent.Node, agent.Primary().Is6())
+	c.Values["agentPod"] = remedy.Name(agent.Name)
+	return c
 }
 
 // place sets the key and location of a candidate.
@@ -163,7 +180,7 @@ func byPods(pods []mesh.UnstartedPod) (list []*suspect) {
 	for _, alike := range inhibit.GroupBy(pods, func(p mesh.UnstartedPod) string { return p.Waiting }) {
 		var each []*suspect
 		for i, p := range alike {
-			agent := &mesh.Member{Agent: mesh.Agent{Key: p.Key}}
+			agent := &mesh.Member{Agent: mesh.Agent{Key: p.Key, Name: p.Name}}
 			each = append(each,
 				&suspect{symptom: unstarted, agents: []*mesh.Member{agent}, since: p.Since, pods: alike[i : i+1]})
 		}

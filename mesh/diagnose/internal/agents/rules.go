@@ -12,6 +12,7 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/internal/standing"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe"
 )
 
@@ -25,7 +26,8 @@ type result struct {
 	confidence float64
 	facts      []causes.Fact
 	// args are the rule's own arguments of its templates.
-	args map[string]string
+	args   map[string]string
+	advice remedy.Advice
 }
 
 const (
@@ -37,12 +39,8 @@ const (
 	doubtDetail = "The check that fails is {doubt}. The bad paths that it reports are ignored."
 	startTitle  = "The {network} agent's pod does not start on {node}"
 	startDetail = "The node is ready, and the pod is waiting{reason}."
-	checkEvents = "kubectl get events -A --field-selector involvedObject.name={pod}"
 
 	refusedDetail = "Messages arrive, but they are signed with another [[master-key||secret]] than the server has."
-	refusedRemedy = "If [[the Secret netchecker-keys||-secret-file]] was changed, restore it or restart the agents."
-	checkKeys     = "[[kubectl get pods -A -l app.kubernetes.io/part-of=netchecker||journalctl -u netchecker-agent]]"
-	checkServer   = "[[kubectl get pods -A -o wide -l app=netchecker-server||systemctl status netchecker-server]]"
 )
 
 // table has the rules in the order of evaluation. The first match counts.
@@ -50,21 +48,19 @@ var table = []rule{
 	{
 		Cause: causes.SignatureRefused, Kind: causes.ServerUnreachable, Symptoms: noReports | manySilent,
 		Eval: signaturesRefused, For: 3 * time.Second,
-		Title: "The server refuses the signatures of {refused}", Detail: refusedDetail, Remediation: refusedRemedy,
-		Check: checkKeys,
+		Title: "The server refuses the signatures of {refused}", Detail: refusedDetail,
 	},
 	{
 		Cause: causes.SignatureRefused, Kind: causes.AgentUnhealthy, Symptoms: silent, Eval: signaturesRefused,
 		For:   3 * time.Second,
 		Title: "The server refuses the signatures of the {network} agent of {node}", Detail: refusedDetail,
-		Remediation: refusedRemedy, Check: checkKeys,
 	},
 	{
 		Cause: causes.ServerDown, Kind: causes.ServerUnreachable, Symptoms: noReports, For: 3 * time.Second,
 		Eval:   func(*suspect) *result { return &result{severity: causes.Critical, proof: causes.Eliminated} },
 		Title:  "No agent reports to the server",
-		Detail: "No agent has reported since {since}, so the state of the network is unknown.", Check: checkServer,
-		Remediation: "Check that the agents run and that they can connect to the server.",
+		Detail: "No agent has reported since {since}, so the state of the network is unknown.",
+		Remedy: remedy.ReconnectAgents,
 		Possible: []message.Possible{
 			{Text: "a fault of the server's [[pod interface or node||host]]"},
 			{Text: "a filter in front of the server"},
@@ -74,28 +70,22 @@ var table = []rule{
 		Cause: causes.NotReporting, Kind: causes.AgentUnhealthy, Symptoms: silent, For: silentFor,
 		Eval:  func(*suspect) *result { return &result{} },
 		Title: "The {network} agent of {node} does not report", Detail: "It answers the probes of its peers.",
-		Remediation: "Check its log and its connection to the server ([[Service address, keys, " +
-			"token||-serverendpoint, " +
-			"the secret]]).",
-		Check: "[[kubectl get pods -A -o wide --field-selector spec.nodeName={node}||on {node}: journalctl -u " +
-			"netchecker-agent]]",
 	},
 	{
 		Cause: causes.NotReporting, Kind: causes.ServerUnreachable, Symptoms: manySilent, For: silentFor,
 		Eval:  func(*suspect) *result { return &result{confidence: 0.6} },
 		Title: "{count} agents do not report", Detail: "They run on {nodes}, and answer the probes of their peers.",
-		Remediation: "Check the server's load, [[its Service||its firewall]] and the agents' keys.", Check: checkServer,
+		Remedy: remedy.ReconnectAgents,
 	},
 	{
 		Cause: causes.SelfDoubt, Kind: causes.AgentUnhealthy, Symptoms: doubting, Eval: loopbackFails, For: silentFor,
 		Title: doubtTitle, Detail: doubtDetail + " Its UDP packets to itself do not come back.",
-		Remediation: "Check that lo is up there, and what filters UDP.", Check: "on {node}: ip link show lo",
+		Remedy: remedy.RepairLoopback,
 	},
 	{
 		Cause: causes.SelfDoubt, Kind: causes.AgentUnhealthy, Symptoms: doubting, Eval: selfCheckFails,
 		For:   doubtingFor,
 		Title: doubtTitle, Detail: doubtDetail,
-		Remediation: "Check the CPU of {node} and the agent's limits.", Check: "on {node}: cat /proc/pressure/cpu",
 	},
 	{
 		Cause: causes.UnwantedPackets, Kind: causes.AgentUnhealthy, Symptoms: flooded, Eval: unwantedPackets,
@@ -104,8 +94,6 @@ var table = []rule{
 		Detail: "Its probe port gets {rate} packets a second that it does not answer ({untagged} without a valid " +
 			"tag, " +
 			"{replayed} replayed), {sources}.",
-		Remediation: "Capture some of them to find the sender.",
-		Check:       "on {node}: tcpdump -eni any -c 20 udp port {port}",
 		Possible: []message.Possible{
 			{Text: "agents with another gossip key"}, {Text: "a NAT rule that redirects packets to it"},
 			{Text: "an attacker"},
@@ -113,23 +101,22 @@ var table = []rule{
 	},
 	{
 		Cause: causes.PodNotStarted, Kind: causes.AgentUnhealthy, Symptoms: unstarted, Eval: podLacksNetwork,
-		For: unstartedFor, Title: startTitle, Detail: startDetail, Remediation: "Read its events.", Check: checkEvents,
+		For: unstartedFor, Title: startTitle, Detail: startDetail,
 		Possible: []message.Possible{{Text: "a CNI that gives new pods no network"}},
 	},
 	{
 		Cause: causes.PodNotStarted, Kind: causes.AgentUnhealthy, Symptoms: unstarted | manyUnstarted, Eval: podWaits,
-		For: unstartedFor, Title: startTitle, Detail: startDetail, Remediation: "Read its events.", Check: checkEvents,
+		For: unstartedFor, Title: startTitle, Detail: startDetail,
 		Cluster: message.Text{
-			Title: "{count} agent pods do not start", Remediation: "Read their events.",
+			Title:  "{count} agent pods do not start",
 			Detail: "Their nodes ({nodes}) are ready, and the pods are waiting{reason}.",
 		},
 	},
 	{
 		Cause: causes.NICMTUHigh, Kind: causes.MTUMismatch, Symptoms: largestMTU, Eval: largerMTU,
-		For:         15 * time.Second, // MTUs are changed node by node
-		Title:       "{node} has a larger MTU than all other nodes",
-		Detail:      "Its interface has MTU {got}, those of the others {want}. They may drop its larger packets.",
-		Remediation: "Align it with the network.", Check: "on {node}: ip link | grep mtu",
+		For:    15 * time.Second, // MTUs are changed node by node
+		Title:  "{node} has a larger MTU than all other nodes",
+		Detail: "Its interface has MTU {got}, those of the others {want}. They may drop its larger packets.",
 	},
 }
 
@@ -137,7 +124,7 @@ var table = []rule{
 func (s *suspect) arguments() map[string]string {
 	args := map[string]string{
 		"since": s.since.UTC().Format(time.RFC3339), "count": fmt.Sprint(len(s.agents)),
-		"nodes": causes.Enumerate(nodesOf(s.agents)),
+		"nodes": causes.EnumerateNodes(nodesOf(s.agents)),
 	}
 	if len(s.agents) > 0 {
 		args["node"], args["network"] = s.agents[0].Node, s.agents[0].Network.String()
@@ -180,7 +167,11 @@ func loopbackFails(s *suspect) *result {
 	if s.row.Doubt != probe.DoubtLoopback {
 		return nil
 	}
-	return selfCheckFails(s)
+	out := selfCheckFails(s)
+	if s.agents[0].Network == mesh.Pod {
+		out.advice.Remedy = remedy.RepairPodLoopback
+	}
+	return out
 }
 
 func selfCheckFails(s *suspect) *result {
@@ -189,11 +180,13 @@ func selfCheckFails(s *suspect) *result {
 
 func unwantedPackets(s *suspect) *result {
 	u, sources := s.row.Unwanted, "from many addresses"
+	values := remedy.Values{"port": remedy.Number(s.agents[0].ProbePort), "sender": remedy.Words("")}
 	if u.From.IsValid() {
+		values["sender"] = remedy.Words("and src host %s", remedy.Addr(u.From))
 		sources = fmt.Sprintf("most of them with the source address %s, which may be forged", u.From)
 	}
-	return &result{confidence: 1, args: map[string]string{
-		"rate": fmt.Sprint(u.Rate()), "port": fmt.Sprint(s.agents[0].ProbePort), "untagged": fmt.Sprint(u.Bad),
+	return &result{confidence: 1, advice: remedy.Advice{Values: values}, args: map[string]string{
+		"rate": fmt.Sprint(u.Rate()), "untagged": fmt.Sprint(u.Bad),
 		"replayed": fmt.Sprint(u.Replayed), "sources": sources,
 	}}
 }
@@ -210,7 +203,7 @@ func podLacksNetwork(s *suspect) *result {
 func podWaits(s *suspect) *result {
 	p := &s.pods[0]
 	return &result{
-		confidence: 1, args: map[string]string{"pod": p.Name, "reason": strings.TrimSuffix(" ("+p.Waiting+")", " ()")},
+		confidence: 1, args: map[string]string{"reason": strings.TrimSuffix(" ("+p.Waiting+")", " ()")},
 		facts: []causes.Fact{
 			{Node: p.Node, Fact: "pod " + p.Name, Value: cmp.Or(p.Waiting, "waiting"), Expected: "running", At: s.Now},
 		},

@@ -9,24 +9,16 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/standing"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe"
 )
 
 // overdue is how long a canary must fail, after the 30 s in which nobody asks it.
 const overdue = 45 * time.Second
-
-const (
-	checkProxy = dataplane.KubeProxyPods + "; on {node}: curl -i localhost:10256/healthz"
-	fixProxy   = "Check the log of kube-proxy (or what does its work) there and its connection to the API server, " +
-		"or restart it."
-	checkCNI = "kubectl get pods -A -o wide --field-selector spec.nodeName={node}"
-	fixCNI   = "Check the log of the CNI's agent there and its connection to the API server, or restart it."
-)
 
 var (
 	rulesAreStale = rule{
@@ -34,7 +26,6 @@ var (
 		Title: "Service rules are stale on {nodes}",
 		Detail: "Pods there reach a new pod at its own address, but not by its Service, while older Services " +
 			"work. New and changed Services are affected.",
-		Remediation: fixProxy, Check: checkProxy,
 	}
 	proxyIsUnhealthy = rule{
 		Kind: causes.ServiceBroken, Cause: causes.ServiceRulesStale, Eval: always(causes.Eliminated),
@@ -42,22 +33,21 @@ var (
 		Title: "Service rules are probably stale on {nodes}",
 		Detail: "The health port of kube-proxy answers 503 there, which means that it does not apply changes. " +
 			"New and changed Services may fail.",
-		Remediation: fixProxy, Check: checkProxy,
 	}
 	podIsUnreached = rule{
 		Kind: causes.PodSetupFailing, Eval: always(causes.Unproven),
-		Title:       "New pods on {nodes} are not reached",
-		Detail:      "A canary pod there has an address and does not answer other nodes, while older pods do.",
-		Remediation: fixCNI, Check: checkCNI + "; on {node}: ip route get {address}",
+		Title:  "New pods on {nodes} are not reached",
+		Detail: "A canary pod there has an address and does not answer other nodes, while older pods do.",
+		Remedy: remedy.ReachNewPods,
 		Possible: []message.Possible{
 			{Text: "a CNI agent that does not apply changes"}, {Text: "a new policy that denies the canary's traffic"},
 		},
 	}
 	clientMissesPod = rule{
 		Kind: causes.PodSetupFailing, Eval: always(causes.Unproven),
-		Title:       "Pods on {nodes} do not reach new pods",
-		Detail:      "A canary pod on {host} answers other nodes, and older pods answer all.",
-		Remediation: fixCNI, Check: checkCNI + "; on {node}: ip route get {address}",
+		Title:    "Pods on {nodes} do not reach new pods",
+		Detail:   "A canary pod on {host} answers other nodes, and older pods answer all.",
+		Remedy:   remedy.ReachNewPods,
 		Possible: []message.Possible{{Text: "a CNI agent that does not apply changes"}},
 	}
 	recordsAreStale = rule{
@@ -65,7 +55,6 @@ var (
 		Title: "DNS records are stale at {pods}",
 		Detail: "The name of a new endpoint does not exist there, while older names do. New Services and changed " +
 			"endpoints do not resolve.",
-		Remediation: "Check the log and the connection to the API server, or restart DNS.", Check: "{logs}",
 	}
 )
 
@@ -127,7 +116,7 @@ func (in *Input) isOverdue(r *result) bool {
 func failure(in *Input, r *result, what string) verdict {
 	c := in.Canary
 	return verdict{failed: c.Addr.Addr(), since: r.began(), renewed: in.Now, fact: r.fact(what, "an answer"),
-		args: map[string]string{"address": c.Addr.Addr().String(), "host": c.Node}}
+		args: map[string]string{"host": c.Node}, values: remedy.Values{"addressIP": remedy.Addr(c.Addr.Addr())}}
 }
 
 // followPod judges the requests to the canary's own address. A refusal shows that packets arrive.
@@ -190,13 +179,11 @@ func (h *History) followRecords(in *Input, c *mesh.Canary) {
 				h.recordsKnown = time.Time{}
 			}
 		case r.MissingFor >= overdue && in.Now.Sub(in.Standings.TimesOf(r.Node).Since()) >= overdue:
-			pod, logs := r.Addr.Addr().String(), "kubectl get pods -A -o wide"
-			if r.Name != "" {
-				pod, logs = r.Name, fmt.Sprintf("kubectl -n %s logs %s", r.Namespace, r.Name)
-			}
+			pod := cmp.Or(r.Name, r.Addr.Addr().String())
 			h.stale.fail(&h.records, addr, verdict{
 				failed: c.Addr.Addr(), since: in.Now.Add(-r.MissingFor), renewed: in.Now,
-				args: map[string]string{"pod": pod, "logs": logs},
+				args:   map[string]string{"pod": pod},
+				values: remedy.Values{"ofNamespace": remedy.Name(r.Namespace), "pod": remedy.Name(r.Name)},
 				fact: causes.Fact{
 					Node: r.Node, Fact: fmt.Sprintf("answer of %s (%v) for the new endpoint %v", pod, r.Addr,
 						c.Addr.Addr()),
@@ -253,7 +240,7 @@ func staleRecords(_ *Input, h *History) []*suspect {
 		}
 	}
 	s.nodes = finding.SortedSet(nodes)
-	s.args = map[string]string{"logs": s.args["logs"], "pods": causes.Enumerate(pods)}
+	s.args = map[string]string{"pods": causes.Enumerate(pods)}
 	if len(s.nodes) == 1 {
 		s.args["pods"] += " on " + cmp.Or(s.nodes...)
 	}

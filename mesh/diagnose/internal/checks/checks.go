@@ -11,6 +11,7 @@ import (
 	"iter"
 	"time"
 
+	"netchecker/internal/role"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
@@ -22,6 +23,7 @@ import (
 	"netchecker/mesh/diagnose/internal/services"
 	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe"
 )
 
@@ -113,6 +115,9 @@ type suspect struct {
 	since    time.Time
 	facts    []causes.Fact
 	args     map[string]string
+	// values are those of its steps, and isIPv6 selects their address family.
+	values remedy.Values
+	isIPv6 bool
 	// lastTest dates the verdict of a check that does not run all the time.
 	lastTest string
 	// results are those that it rests on, unless it has a verdict that outlasts them.
@@ -146,6 +151,8 @@ func (s *suspect) candidate(in *Input, proof causes.Proof, network string) *find
 	c.Message = func() message.Text {
 		text := s.rule.Template(c.Location.Scope).Render(in.IsPlainHosts, s.argument)
 		text.Detail = message.Join(text.Detail, s.lastTest)
+		text.Context = in.Context(s.example(), s.isIPv6)
+		text.Advice = []remedy.Advice{{Values: s.values}}
 		return text
 	}
 	return c
@@ -156,15 +163,22 @@ func (s *suspect) argument(name string) string {
 	case name == "nodes" && len(s.nodes) == 0:
 		return "most nodes"
 	case name == "nodes":
-		return causes.Enumerate(s.nodes)
-	case name == "node" && len(s.nodes) == 0 && len(s.facts) > 0 && s.facts[0].Node != "":
-		return s.facts[0].Node // the details are those of the first
-	case name == "node" && len(s.nodes) == 0:
-		return "any node"
+		return causes.EnumerateNodes(s.nodes)
 	case name == "node":
-		return s.nodes[0]
+		return cmp.Or(s.example(), "any node")
 	}
 	return s.args[name]
+}
+
+// example returns the node whose details the finding has, or "".
+func (s *suspect) example() string {
+	switch {
+	case len(s.nodes) > 0:
+		return s.nodes[0]
+	case len(s.facts) > 0:
+		return s.facts[0].Node
+	}
+	return ""
 }
 
 // result is what one agent says of one check.
@@ -181,6 +195,11 @@ func (r *result) began() time.Time { return r.reported.Add(-r.Age) }
 
 func (r *result) id() finding.ResultID {
 	return finding.ResultID{Agent: r.row.Source.Key, Name: r.Name, IsCheck: true}
+}
+
+// isIPv6 reports the family of the checked address, or else that of the agent.
+func (r *result) isIPv6() bool {
+	return cmp.Or(role.Target{Address: r.Address}.Addr(), r.row.Source.Primary()).Is6()
 }
 
 func (r *result) isBad() bool { return r.State >= probe.Degraded }
@@ -231,6 +250,7 @@ func (in *Input) failures(name string, request func(*result) *inhibit.Request) (
 // suspectOf makes a suspect of the nodes of some results. If those are most of all, it is about the cluster.
 func suspectOf(r rule, bad []result, all int, fact func(*result) causes.Fact) *suspect {
 	s := &suspect{rule: r, check: bad[0].Name, since: bad[0].began(), args: map[string]string{"detail": bad[0].Detail}}
+	s.isIPv6 = bad[0].isIPv6()
 	for i := range bad {
 		s.results = append(s.results, bad[i].id())
 		if s.nodes = append(s.nodes, bad[i].node); i < maxFacts {

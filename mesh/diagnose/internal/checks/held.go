@@ -14,6 +14,7 @@ import (
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/standing"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe"
 )
 
@@ -21,10 +22,9 @@ var (
 	// The wait gives gossip time to tell that the peer has restarted.
 	connectionsBreak = rule{
 		Kind: causes.ConnectionsBroken, Eval: always(causes.Unproven), For: 8 * time.Second,
-		Title:       "Established connections of pods break {where}",
-		Detail:      "A connection between agents that was in use has failed ({detail}).",
-		Remediation: "Look for what changed at that time, such as a restart of the CNI's agent or a firewall reload.",
-		Check:       "on {node}: conntrack -S; sysctl net.netfilter.nf_conntrack_tcp_loose",
+		Title:  "Established connections of pods break {where}",
+		Detail: "A connection between agents that was in use has failed ({detail}).",
+		Remedy: remedy.FindLostState,
 		Possible: []message.Possible{
 			{Text: "lost conntrack or NAT entries"}, {Text: "a stateful firewall that has lost its state"},
 		},
@@ -32,10 +32,9 @@ var (
 	// The wait outlasts the time by which agents notice the same break earlier or later between themselves.
 	serviceConnectionsBreak = rule{
 		Kind: causes.ConnectionsBroken, Eval: always(causes.Unproven), For: 15 * time.Second,
-		Title:       "Established connections through Services break on {nodes}",
-		Detail:      "A connection from the agent's pod to the Service of the netchecker server has failed ({detail}).",
-		Remediation: "Look for what flushes conntrack there, such as a firewall reload, a script or the CNI's agent.",
-		Check:       "on {node}: conntrack -E -e DESTROY -p tcp",
+		Title:  "Established connections through Services break on {nodes}",
+		Detail: "A connection from the agent's pod to the Service of the netchecker server has failed ({detail}).",
+		Remedy: remedy.FindLostState,
 		Possible: []message.Possible{
 			{Text: "lost conntrack or NAT entries"}, {Text: "a proxy or stateful firewall on the way to the server"},
 		},
@@ -45,8 +44,7 @@ var (
 		Title: "DNS sockets that stay open get no answers on {nodes}",
 		Detail: "New sockets get answers. Proxies and resolvers that keep one socket, such as nginx, cannot resolve " +
 			"names.",
-		Remediation: "Delete the stale entries with conntrack -D -p udp --dport 53, and check kube-proxy's log.",
-		Check:       "on {node}: conntrack -L -p udp --dport 53",
+		Remedy: remedy.DeleteDNSEntries,
 		Possible: []message.Possible{
 			{Text: "a conntrack entry that still leads to a removed DNS pod", Cause: causes.EndpointGone},
 		},

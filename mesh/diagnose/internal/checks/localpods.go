@@ -7,44 +7,34 @@ import (
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/inhibit"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe"
 )
 
-func podRule(cause causes.Cause, title, remediation, check string) rule {
+func podRule(cause causes.Cause, title string, fix *remedy.Remedy) rule {
 	return rule{
 		Kind: causes.PodRoutingBroken, Cause: cause, Eval: always(causes.Shown),
 		For:   2 * time.Second,
 		Title: title + " on {nodes}", Detail: "On {node}, {observed}. The agent's own pod has its routes.",
-		Remediation: remediation, Check: "on {node}: " + check,
+		Remedy: fix,
 	}
 }
 
 // unroutedPod is only probable, since the node's tables do not show whether a link still has a pod.
 func unroutedPod() rule {
-	r := podRule(causes.RouteMissing, "A pod probably has no route",
-		restoreRouting+" If no pod has that link any more, a deleted one has left it behind: delete the link.",
-		"ip route; ip link")
+	r := podRule(causes.RouteMissing, "A pod probably has no route", remedy.FindUnroutedPod)
 	r.Eval = always(causes.Eliminated)
 	return r
 }
 
-const restoreRouting = "Restart the CNI's agent or re-create the pod, then find what changed the routing."
-
 var podRules = map[probe.Reason]rule{
-	probe.ReasonUnrouted: unroutedPod(),
-	probe.ReasonMisrouted: podRule(causes.RouteWrong, "The route to a pod is wrong", restoreRouting,
-		"ip rule; ip route"),
-	probe.ReasonDetached: podRule(causes.PodLinkDown, "A pod is detached",
-		"Re-create the pod. Mark the links of pods as unmanaged in NetworkManager.", "ip link"),
-	probe.ReasonRuleGone: podRule(causes.PolicyRuleMissing, "A pod's policy rule is missing", restoreRouting,
-		"ip rule"),
-	probe.ReasonTableEmpty: podRule(causes.RouteMissing, "A pod's route table is empty",
-		"Restore the address and routes of the interface that this table serves, or restart the CNI's agent.",
-		"ip -br addr; ip rule; ip route show table all"),
-	probe.ReasonUplinkDown: podRule(causes.NICDown, "An interface of pods is down",
-		"Check that interface and its attachment.", "ip -br link"),
-	probe.ReasonConfined: podRule(causes.RouteWrong, "A pod has no way out", restoreRouting,
-		"ip rule; ip route show table all; sysctl -ar 'rp_filter|forwarding'"),
+	probe.ReasonUnrouted:   unroutedPod(),
+	probe.ReasonMisrouted:  podRule(causes.RouteWrong, "The route to a pod is wrong", remedy.RestorePodRouting),
+	probe.ReasonDetached:   podRule(causes.PodLinkDown, "A pod is detached", remedy.ReattachPod),
+	probe.ReasonRuleGone:   podRule(causes.PolicyRuleMissing, "A pod's policy rule is missing", remedy.RestorePodRule),
+	probe.ReasonTableEmpty: podRule(causes.RouteMissing, "A pod's route table is empty", remedy.RestorePodTable),
+	probe.ReasonUplinkDown: podRule(causes.NICDown, "An interface of pods is down", remedy.RaisePodUplink),
+	probe.ReasonConfined:   podRule(causes.RouteWrong, "A pod has no way out", remedy.RestorePodRouting),
 }
 
 // localPods returns one suspect for each defect that nodes find in the routing of their pods. What most nodes have had

@@ -6,6 +6,7 @@ import (
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe"
 )
 
@@ -15,8 +16,7 @@ var (
 		Title: "Lookups by resolv.conf go wrong in pods on {nodes}",
 		Detail: "Resolving kubernetes.default with the search list, in both address families, gives: {detail}. " +
 			"A single query for the full name gets an answer.",
-		Remediation: "Resolve that name in a pod there, and check the Corefile and the log of the DNS pods.",
-		Check:       "in a pod on {node}: cat /etc/resolv.conf; getent ahosts kubernetes.default",
+		Remedy: remedy.RepeatLookup,
 		Possible: []message.Possible{
 			{Text: "a plugin or cache that answers wrongly"}, {Text: "lost queries for AAAA records or unknown names"},
 		},
@@ -26,9 +26,6 @@ var (
 		Title: "A search domain captures external names in pods on {nodes}",
 		Detail: "A made-up name shows that {detail}. Pods try that domain first for a name with fewer dots than " +
 			"ndots, and so get that address.",
-		Remediation: "Remove the wildcard record. Or remove the domain from the kubelet's resolv.conf and re-create " +
-			"the pods, including the agents.",
-		Check: "in a pod on {node}: cat /etc/resolv.conf; getent ahosts netchecker.invalid",
 	}
 	forwardingFails = rule{
 		Kind: causes.DNSFailing, Cause: causes.DNSForwardingFails, Eval: always(causes.Answered),
@@ -36,8 +33,6 @@ var (
 		Title: "External names do not resolve in pods on {nodes}",
 		Detail: "The cluster's DNS answers for its own names. For names that it must forward, it has " +
 			"answered before and now gives: {detail}.",
-		Remediation: "Check the upstream resolvers in the Corefile, or in /etc/resolv.conf on the DNS pods' nodes.",
-		Check:       "in a pod on {node}: dig . NS; kubectl -n kube-system logs -l k8s-app=kube-dns",
 	}
 )
 
@@ -49,6 +44,7 @@ func lookups(in *Input, _ *History) []*suspect {
 	s := suspectOf(lookupsFail, bad, all, func(r *result) causes.Fact {
 		return r.fact("lookup of "+r.Address, "the address of that Service")
 	})
+	s.values = remedy.Values{"resolver": remedy.Addr(in.Services.ClusterDNS())}
 	if s.nodes == nil && bad[0].State == probe.Failing {
 		s.severity = causes.Critical
 	}

@@ -9,6 +9,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe"
 )
 
@@ -17,9 +18,9 @@ const deniedDetail = "From the agent's pod on {clients}, a canary on {host} answ
 
 var policyDenies = rule{
 	Kind: causes.PolicyMisapplied, Eval: always(causes.Unproven),
-	Title:       "Traffic that a NetworkPolicy allows is denied on {nodes}",
-	Detail:      deniedDetail,
-	Remediation: fixCNI, Check: checkCNI + "; on {node}: ipset list; nft list sets",
+	Title:  "Traffic that a NetworkPolicy allows is denied on {nodes}",
+	Detail: deniedDetail,
+	Remedy: remedy.RefreshPolicies,
 	Possible: []message.Possible{
 		{Text: "stale address sets"}, {Text: "stale identities"}, {Text: "a cluster-wide policy for that port"},
 		unmanagedClient,
@@ -30,10 +31,8 @@ var policyDenies = rule{
 func masqueradeRule(direction string) rule {
 	return rule{
 		Kind: causes.PolicyMisapplied, Cause: causes.SourceMasqueraded, Eval: always(causes.Answered),
-		Title:       "NetworkPolicies deny masqueraded traffic " + direction + " pods on {nodes}",
-		Detail:      deniedDetail + " The source {detail}, which the pod selector does not match.",
-		Remediation: "Exempt the pod network from masquerading, in the CNI, ip-masq-agent or the nodes' firewall.",
-		Check:       "on {node}: iptables -t nat -S POSTROUTING; nft list ruleset",
+		Title:  "NetworkPolicies deny masqueraded traffic " + direction + " pods on {nodes}",
+		Detail: deniedDetail + " The source {detail}, which the pod selector does not match.",
 	}
 }
 
@@ -148,7 +147,6 @@ func denial(in *Input, bad []result) verdict {
 	}
 	v := failure(in, &bad[0], fmt.Sprintf("connection to port %d of the canary on %s", c.PolicyPort, c.Node))
 	v.args["clients"], v.args["detail"] = causes.Enumerate(clients), bad[0].Detail
-	v.args["pod"] = bad[0].row.Source.Name
 	return v
 }
 

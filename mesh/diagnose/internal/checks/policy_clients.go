@@ -3,6 +3,7 @@ package checks
 import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/remedy"
 )
 
 var clientIsDenied = rule{
@@ -10,7 +11,7 @@ var clientIsDenied = rule{
 	Title: "NetworkPolicies do not match the agent's pod on {nodes}",
 	Detail: "Canaries on {hosts} answer the pod on {node} at a port that is open to all, but not at one that is " +
 		"open to the agents' label.",
-	Remediation: "Delete the pod {pod}, so that it is re-created.", Check: checkCNI,
+	Remedy:   remedy.RefreshIdentity,
 	Possible: []message.Possible{unmanagedClient, {Text: "a stale identity of that pod"}},
 }
 
@@ -39,7 +40,7 @@ func (p *policyHistory) blame() (clients, hosts verdicts) {
 			if len(deniers[client]) == 1 {
 				hosts.set(host, ofHost)
 			} else if v.renewed.After(clients[client].renewed) {
-				v.args = map[string]string{"hosts": causes.Enumerate(deniers[client]), "pod": v.args["pod"]}
+				v.args = map[string]string{"hosts": causes.Enumerate(deniers[client])}
 				clients.set(client, v)
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/standing"
+	"netchecker/mesh/diagnose/remedy"
 )
 
 // A pod keeps failing if the kubelet has said so this often, over this time. The CNI of a new node takes a while.
@@ -25,29 +26,23 @@ var noAddress = regexp.MustCompile(`(?i)no (more )?(free |available )?(IP |IPv[4
 // missing.
 const notAssigned = "failed to assign an IP address"
 
-const (
-	sandboxDetail = `The kubelet cannot set up the network of {pod}: "{reason}".`
-	checkSandbox  = "kubectl get events -A --field-selector reason=FailedCreatePodSandBox"
-)
+const sandboxDetail = `The kubelet cannot set up the network of {pod}: "{reason}".`
 
 var (
 	addressesExhausted = rule{
 		Kind: causes.PodSetupFailing, Cause: causes.PodAddressesExhausted, Eval: always(causes.Answered),
-		Title: "New pods get no address on {nodes}", Detail: sandboxDetail, Check: checkSandbox,
-		Remediation: "Release leaked addresses, enlarge the range or lower the node's maxPods.",
+		Title: "New pods get no address on {nodes}", Detail: sandboxDetail,
 	}
 	addressNotAssigned = rule{
 		Kind: causes.PodSetupFailing, Cause: causes.PodAddressesExhausted, Eval: always(causes.Eliminated),
 		Title: "Addresses for new pods have probably run out on {nodes}",
 		Detail: sandboxDetail + " With security groups for pods, a missing trunk or branch interface gives the " +
 			"same message.",
-		Remediation: "Read the reason in ipamd's log. If addresses are short, enlarge the subnet or lower maxPods.",
-		Check:       checkSandbox + "; on {node}: tail /var/log/aws-routed-eni/ipamd.log",
+		Remedy: remedy.ReadIPAMLog,
 	}
 	pluginFails = rule{
 		Kind: causes.PodSetupFailing, Cause: causes.CNIPluginFails, Eval: always(causes.Answered),
-		Title: "New pods get no network on {nodes}", Detail: sandboxDetail, Check: checkSandbox + "; " + checkCNI,
-		Remediation: "Check the CNI's agent and its configuration there.",
+		Title: "New pods get no network on {nodes}", Detail: sandboxDetail,
 	}
 )
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/remedy"
 )
 
 // verdictLife is how long a verdict lasts that no canary renews. Its finding stays open without it.
@@ -24,6 +25,7 @@ type verdict struct {
 	since, renewed time.Time
 	fact           causes.Fact
 	args           map[string]string
+	values         remedy.Values
 	// clients has the verdict on each one that a canary's node denies; nil if it denies all of several.
 	clients verdicts
 }
@@ -66,6 +68,7 @@ func (v verdicts) failing() (subjects []string) {
 func (v verdicts) suspect(r rule, check string, subjects []string) *suspect {
 	first := v[subjects[0]]
 	s := &suspect{rule: r, check: check, nodes: subjects, since: first.since, args: first.args}
+	s.values, s.isIPv6 = first.values, first.failed.Is6()
 	for _, subject := range subjects[:min(len(subjects), maxFacts)] {
 		s.facts = append(s.facts, v[subject].fact)
 	}

@@ -99,10 +99,6 @@ const (
 
 	// OpenVSwitch is the kind of its links.
 	OpenVSwitch = "openvswitch"
-	// CiliumServices shows how Cilium translates Service addresses.
-	CiliumServices = "kubectl get pods -A -o wide -l k8s-app=cilium; in one of these: cilium-dbg service list"
-	// KubeProxyPods lists the pods of kube-proxy.
-	KubeProxyPods = "kubectl get pods -A -o wide -l k8s-app=kube-proxy"
 )
 
 // TunnelAddress says where the CNI that owns a tunnel device records its address, and which setting selects it.

@@ -3,6 +3,7 @@ package dataplane
 import (
 	"slices"
 
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe/evidence"
 )
 
@@ -19,14 +20,14 @@ const (
 // HealthEndpoint is where the agent of a CNI reports its health.
 type HealthEndpoint struct {
 	Program
-	// Command, run on the node, shows the response.
-	Command string
+	// Check shows the response.
+	Check remedy.Step
 }
 
 // HealthEndpoints lacks the programs that only newer agents report.
 var HealthEndpoints = map[evidence.CNIProgram]HealthEndpoint{
-	evidence.Cilium: {CiliumAgent, "curl -i -m 5 -H require-k8s-connectivity:true localhost:9879/healthz"},
-	evidence.Felix:  {CalicoNode, "curl -i -m 5 localhost:9099/readiness"},
+	evidence.Cilium: {CiliumAgent, remedy.CheckCiliumHealth},
+	evidence.Felix:  {CalicoNode, remedy.CheckFelixHealth},
 }
 
 // LacksDropCounters reports whether Cilium runs on a node without metrics on a usual port.

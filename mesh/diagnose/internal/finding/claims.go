@@ -33,6 +33,7 @@ func (c *Candidate) Render() message.Text {
 	if text.Remedy == nil && (c.Cause != causes.CauseUnknown || len(text.Possible) == 0) {
 		text.Remedy = remedy.Default(c.Kind, c.Cause)
 	}
+	text.Context.Values = remedy.OfAgents(c.Location.Network).With(text.Context.Values)
 	text.Context.Nodes, text.Context.IsProven = c.Location.Nodes, c.Proof >= causes.Answered
 	if c.Location.Culprit != "" {
 		text.Context.Nodes = []string{c.Location.Culprit}

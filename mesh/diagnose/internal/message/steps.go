@@ -81,3 +81,8 @@ func arrange(steps []causes.Step, isProven bool) []causes.Step {
 func (t Text) Fixes() []causes.Step {
 	return slices.DeleteFunc(slices.Clone(t.Steps), func(s causes.Step) bool { return s.Action == causes.Check })
 }
+
+// Prepend puts checks before the steps of a finding, in place of its last checks if there would be too many.
+func Prepend(checks, steps []causes.Step) []causes.Step {
+	return arrange(slices.Concat(checks, steps), true)
+}

@@ -11,52 +11,47 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe/evidence"
 )
 
 // atIPVS are the symptoms that a node's IPVS can cause.
 const atIPVS = rejected | vipsSilent | blocked | partlyDown | losing | losingAtVIP
 
-const (
-	checkIPVS    = "on {node}: ipvsadm -Ln"
-	restartProxy = "Check the log of {proxy} on {nodes}, or restart it."
-)
-
 // ipvsRules are about the virtual servers of Service addresses that fail.
 var ipvsRules = []rule{
 	{
 		Cause: causes.ServiceRulesMissing, Kind: causes.ServiceBroken, Symptoms: atIPVS, Eval: inIPVS(serverMissing),
-		Title: "IPVS has no virtual server for {port} on {read}", Remediation: restartProxy, Check: checkIPVS,
-		For: withCause, Longer: ofAddress,
+		Title:  "IPVS has no virtual server for {port} on {read}",
+		Remedy: remedy.RestoreIPVS,
+		For:    withCause, Longer: ofAddress,
 	},
 	{
 		Cause: causes.NoEndpoints, Kind: causes.ServiceBroken, Symptoms: atIPVS, Eval: inIPVS(serverEmpty),
 		Title: "The virtual server {port} has no destination on {read}", Detail: "{found}",
-		Remediation: "Check the Service's ready endpoints and its internalTrafficPolicy, then {proxy} on {nodes}.",
-		Check:       checkIPVS + "; " + checkPods,
-		For:         withCause, Longer: ofAddress,
+		Remedy: remedy.FillVirtualServer,
+		For:    withCause, Longer: ofAddress,
 	},
 	{
 		Cause: causes.ServiceRulesMissing, Kind: causes.ServiceBroken, Symptoms: atIPVS, Eval: inIPVS(addressUnbound),
-		Title:       "The Service address {address} is missing on {read}",
-		Detail:      "IPVS has its virtual server, but takes the packets of pods only for an address of the node.",
-		Remediation: restartProxy, Check: "on {node}: ip addr show type dummy",
-		For: withCause, Longer: ofAddress,
+		Title:  "The Service address {address} is missing on {read}",
+		Detail: "IPVS has its virtual server, but takes the packets of pods only for an address of the node.",
+		Remedy: remedy.RestoreIPVS,
+		For:    withCause, Longer: ofAddress,
 	},
 	{
 		Cause: causes.EndpointGone, Kind: causes.ServiceBroken, Symptoms: atIPVS, Eval: inIPVS(destinationStale),
-		Title:       "IPVS has a stale destination for {service} on {read}",
-		Detail:      "The virtual server {port} leads to {found}, which the Service's endpoints do not include.",
-		Remediation: restartProxy, Check: checkIPVS + "; " + checkPods,
-		For: withoutCause, Longer: slices.Concat(ofLoss, []wait{ifRemoved}),
+		Title:  "IPVS has a stale destination for {service} on {read}",
+		Detail: "The virtual server {port} leads to {found}, which the Service's endpoints do not include.",
+		Remedy: remedy.RestoreIPVS,
+		For:    withoutCause, Longer: slices.Concat(ofLoss, []wait{ifRemoved}),
 	},
 	{
 		Cause: causes.SysctlWrong, Kind: causes.ServiceBroken, Symptoms: atIPVS, Eval: inIPVS(conntrackOff),
-		Title:       "Connection tracking is off for IPVS on {read}",
-		Detail:      evidence.IPVSConntrack + " is 0, so requests to Services are not masqueraded.",
-		Remediation: "Set it to 1, and find what changed it (/etc/sysctl.d).",
-		Check:       "on {node}: sysctl " + evidence.IPVSConntrack,
-		For:         withCause, Longer: ofAddress,
+		Title:  "Connection tracking is off for IPVS on {read}",
+		Detail: evidence.IPVSConntrack + " is 0, so requests to Services are not masqueraded.",
+		Remedy: remedy.TrackIPVS,
+		For:    withCause, Longer: ofAddress,
 	},
 }
 
@@ -145,6 +140,8 @@ func inIPVS(faultOf func(*input, *virtualServer) *ipvsFault) func(*input) *resul
 			out.args = map[string]string{
 				"port": v.String(), "address": v.vip.host(), "found": fault.found, "read": node,
 			}
+			out.values = v.vip.values().With(remedy.OfSysctl(evidence.IPVSConntrack, 0, 1))
+			out.values["service"] = in.kubernetesService(v.vip)
 		}
 		if len(nodes) > 1 {
 			out.args["read"] = "several nodes"

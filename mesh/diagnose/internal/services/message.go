@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"netchecker/internal/role"
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
@@ -19,20 +20,19 @@ import (
 )
 
 // render fills in a rule's template. What the probes observed surrounds its detail.
-func (in *input) render(template message.Text, c *finding.Candidate, own map[string]string) message.Text {
+func (in *input) render(template message.Text, c *finding.Candidate, out *result) message.Text {
 	args := in.arguments(c)
-	maps.Copy(args, own)
+	maps.Copy(args, out.args)
 	template.Title = cmp.Or(template.Title, "Requests to {service} fail from {clients}")
 	text := in.fill(template, args)
 	text.Detail = message.Join(in.failures(), text.Detail, in.successes())
+	in.addAdvice(&text, c, out.values)
 	return text
 }
 
-// fill renders a template. It adds the arguments about the proxy, and drops the causes that are not possible here.
+// fill renders a template. It drops the causes that are not possible here.
 func (e *Evaluator) fill(template message.Text, args map[string]string) message.Text {
 	arg := func(name string) string { return args[name] }
-	maps.Copy(args, map[string]string{"proxy": e.proxy().Name, "proxyCheck": message.Expand(e.proxy().check, arg)})
-	template.Remediation = cmp.Or(template.Remediation, "Check the likely causes, starting with what changed last.")
 	text := template.Render(e.IsPlainHosts, arg)
 	text.Possible = slices.DeleteFunc(text.Possible, func(p message.Possible) bool { return p.Text == "" })
 	return text
@@ -44,8 +44,7 @@ func (in *input) arguments(c *finding.Candidate) map[string]string {
 	args := map[string]string{
 		"service": in.service.title(), "clients": in.clients.brief(), "share": in.lostPercent(),
 		"address": first.host(), "link": cmp.Or(in.link, in.cacheLink(first, in.clients.nodes[0])),
-		"nodes": "the nodes", "node": cmp.Or(c.Location.Culprit, in.clients.nodes[0]), "iptables": first.iptables(),
-		"probably": "probably ",
+		"nodes": "the nodes", "probably": "probably ",
 	}
 	if c.Proof >= causes.Answered {
 		args["probably"] = ""
@@ -54,13 +53,6 @@ func (in *input) arguments(c *finding.Candidate) map[string]string {
 		args["nodes"] = cmp.Or(c.Location.Culprit, "these nodes")
 	}
 	return args
-}
-
-func (t target) iptables() string {
-	if t.Addr().Is6() {
-		return "ip6tables"
-	}
-	return "iptables"
 }
 
 func (s *service) title() string {
@@ -93,8 +85,7 @@ func (in *input) failures() (text string) {
 		if alike[0].typical().status == lossy {
 			requests = "About " + in.lostPercent() + " of the requests"
 		}
-		from := in.clientsOf(in.service, alike.agents(bad))
-		text = message.Join(text, requests, "from", from.String(), "to", in.list(alike), alike[0].outcome()+".")
+		text = message.Join(text, requests, "from", in.describe(alike.agents(bad)), "to", in.list(alike), alike[0].outcome()+".")
 	}
 	return text
 }
@@ -117,7 +108,7 @@ func (in *input) successes() string {
 		case !has(near, group[0]) && len(c.nodes) > 2:
 			parts = append(parts, fmt.Sprintf("from %d other nodes", len(c.nodes)))
 		case !has(near, group[0]), c.isOneNetwork:
-			parts = append(parts, "from "+c.String())
+			parts = append(parts, "from "+in.describe(group))
 		}
 	}
 	slices.SortFunc(parts, func(a, b string) int { return strings.Compare(b, a) }) // "to" comes first
@@ -179,7 +170,7 @@ func (p *endpoint) outcome() string {
 func (in *input) facts() (facts []causes.Fact) {
 	for _, p := range in.results.with(bad) {
 		f := causes.Fact{
-			Node: causes.Enumerate(endpoints{p}.nodes(bad)), Fact: "requests to " + p.Name + " " + p.Address,
+			Node: causes.EnumerateNodes(endpoints{p}.nodes(bad)), Fact: "requests to " + p.Name + " " + p.Address,
 			Value: p.outcome(), Expected: "an answer", IsExternal: true,
 		}
 		if r := p.typical(); r.status == lossy {
@@ -239,9 +230,27 @@ func (t target) host() string {
 	return t.URL().Hostname()
 }
 
+// describe names some agents by their nodes, and by their network where a node's other agent is not among them.
+func (in *input) describe(agents []int) string {
+	all := in.clientsOf(in.service, agents)
+	if !all.isMixed {
+		return all.String()
+	}
+	var parts []string
+	for _, network := range []mesh.Network{mesh.Pod, mesh.Host} {
+		isOther := func(i int) bool { return in.View.Agent(i).Network != network }
+		part := in.clientsOf(in.service, slices.DeleteFunc(slices.Clone(agents), isOther))
+		part.isOneNetwork, part.network = true, network
+		parts = append(parts, part.String())
+	}
+	return strings.Join(parts, " and from ")
+}
+
 func (c *clients) String() string {
-	who := causes.Enumerate(c.nodes)
+	who := causes.EnumerateNodes(c.nodes)
 	switch {
+	case c.isAll && len(c.nodes) > 1 && c.isSample:
+		who = "all tested nodes"
 	case c.isAll && len(c.nodes) > 1:
 		who = "all nodes"
 	case len(c.zones) > 0:
@@ -252,6 +261,9 @@ func (c *clients) String() string {
 
 // brief counts the nodes where their names would not fit into a title.
 func (c *clients) brief() string {
+	if c.isAll && c.isMixed {
+		return "most agents"
+	}
 	if len(c.nodes) == 1 || len(c.nodes) == 2 && !c.isOneNetwork || c.isAll || len(c.zones) == 1 {
 		return c.String()
 	}

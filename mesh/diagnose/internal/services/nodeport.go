@@ -18,6 +18,7 @@ import (
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe"
 )
 
@@ -292,7 +293,8 @@ var nodePortRules = []rules.Rule[*nodePort, finding.Variant]{
 		Cause: causes.NodePortUnreachable, Kind: causes.ServiceBroken, Symptoms: brokenNodePort,
 		Eval:  func(*nodePort) *finding.Variant { return &finding.Variant{Details: finding.NodeState} },
 		Title: nodePortTitle, Detail: nodePortFails + "as do those from {node} itself. Those to other nodes succeed.",
-		Remediation: "Check {proxy} on {node}, and its nodePortAddresses.", Possible: possible(missingRules, filter),
+		Remedy:   remedy.RestoreNodePort,
+		Possible: possible(missingRules, filter),
 	},
 }
 
@@ -322,7 +324,13 @@ func (r *nodePortRound) evaluate(broken []*nodePort) *finding.Candidate {
 	}
 	for rule, variant := range rules.Matches(brokenNodePort, broken[0], nodePortRules) {
 		c.Kind, c.Cause, c.Severity, c.Confidence, c.Variant = rule.Kind, rule.Cause, causes.Warning, 0.8, *variant
-		c.Message = func() message.Text { return r.fill(rule.Template(locate.ScopeNode), portArguments(broken, nodes)) }
+		c.Message = func() message.Text {
+			text := r.fill(rule.Template(locate.ScopeNode), portArguments(broken, nodes))
+			replaceCheck(&text, remedy.CheckRequestsLeave, remedy.CheckRequestsArrive)
+			r.advise(&text, broken[0].node, targetOf(broken[0].own.Service),
+				remedy.Values{"ruleWord": remedy.Number(r.Port)})
+			return text
+		}
 		break
 	}
 	return c
@@ -340,9 +348,8 @@ func portArguments(broken []*nodePort, nodes []string) map[string]string {
 		sources = append(sources, w.from)
 	}
 	return map[string]string{
-		"nodes": causes.Enumerate(nodes), "address": targetOf(first.own.Service).host(),
-		"iptables": targetOf(first.own.Service).iptables(),
-		"node":     first.node, "addresses": causes.Enumerate(addresses), "sources": causes.Enumerate(sources),
+		"nodes": causes.EnumerateNodes(nodes),
+		"node":  first.node, "addresses": causes.Enumerate(addresses), "sources": causes.Enumerate(sources),
 		"result": first.failed[0].result(),
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/nodestate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
@@ -150,16 +151,16 @@ func (t target) matches(rule *evidence.DropRule) bool {
 	return !rule.Dst.IsValid() || rule.Dst.Contains(t.Addr()) != rule.DstNot
 }
 
-// proxy is the program that translates Service addresses, with the template of the command that shows its rules.
+// proxy is the program that translates Service addresses, with the step that shows its rules.
 type proxy struct {
 	dataplane.Program
-	check string
+	check remedy.Step
 }
 
 func (e *Evaluator) findProxy() proxy {
-	c, check := e.state().all, checkNAT+"; "+dataplane.KubeProxyPods
+	c, check := e.state().all, remedy.CheckServiceRules
 	if c != nil && c.UsesIPVS() {
-		check = "on {node}: ipvsadm -Ln; " + dataplane.KubeProxyPods
+		check = remedy.CheckIPVS
 	}
 	if slices.ContainsFunc(e.Workloads, func(w mesh.Workload) bool { return w.Role == mesh.TranslatesServices }) {
 		return proxy{dataplane.KubeProxy, check}
@@ -171,7 +172,7 @@ func (e *Evaluator) findProxy() proxy {
 	case hasProxy && !hasCilium:
 		return proxy{c.Proxy(), check}
 	case hasCilium && !hasProxy:
-		return proxy{dataplane.CiliumAgent, dataplane.CiliumServices}
+		return proxy{dataplane.CiliumAgent, remedy.CheckCiliumServices}
 	}
 	return proxy{dataplane.AnyProxy, check} // Cilium may also be what listens at kube-proxy's port
 }

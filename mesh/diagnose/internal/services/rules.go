@@ -10,81 +10,76 @@ import (
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/internal/policy"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe"
 )
 
 const (
-	checkRules  = "{proxyCheck}"
-	checkPods   = "[[kubectl get endpointslices,pods -A -o wide||netcheck matrix]]"
-	checkWay    = "on {node}: tcpdump -ni any host {address}"
-	checkNAT    = "on {node}: nft list ruleset; {iptables}-nft -t nat -S; {iptables}-legacy -t nat -S"
-	checkFilter = "on {node}: {iptables} -S; nft list ruleset"
-	checkCache  = "on {node}: cat /etc/resolv.conf; ss -lnp 'sport = 53'"
-
-	dnsServer = "[[the DNS pods||the DNS server]]"
 	vipFails  = "ClusterIP requests to {service} fail from {clients}"
 	partFails = "{share} of requests to {service} fail from {clients}"
 )
 
 // The possible causes that several rules share. Those without a text are left out.
 var (
-	filter        = message.Possible{Text: "a firewall rule on {nodes}", Check: checkFilter}
-	outerFilter   = message.Possible{Text: "a security group or ACL on the way", Check: checkWay}
-	vipFilter     = message.Possible{Text: "a filter for Service addresses", Check: checkWay}
-	networkPolicy = message.Possible{Text: "[[a NetworkPolicy||]]", Check: "kubectl get networkpolicies -A"}
-	wrongRoute    = message.Possible{Text: "a missing or wrong route", Check: "on {node}: ip route get {address}"}
+	filter        = message.Possible{Text: "a firewall rule on {nodes}", Step: remedy.ShowFilter}
+	outerFilter   = message.Possible{Text: "a security group or ACL on the way", Step: remedy.CheckRequestsLeave}
+	vipFilter     = message.Possible{Text: "a filter for Service addresses", Step: remedy.ShowFilter}
+	networkPolicy = message.Possible{Text: "[[a NetworkPolicy||]]", Step: remedy.CheckEgressPolicies}
+	wrongRoute    = message.Possible{Text: "a missing or wrong route", Step: remedy.CheckServiceRoute}
 	missingRules  = message.Possible{
-		Text: "missing Service rules", Cause: causes.ServiceRulesMissing, Check: checkRules,
+		Text: "missing Service rules", Cause: causes.ServiceRulesMissing, Step: remedy.CheckServiceRules,
 	}
 	staleRules = message.Possible{
-		Text: "[[stale NAT rules that point to a removed pod||]]", Cause: causes.EndpointGone, Check: checkRules,
+		Text: "[[stale NAT rules that point to a removed pod||]]", Cause: causes.EndpointGone,
+		Step: remedy.CheckTranslation,
 	}
-	noMasquerading = message.Possible{Text: "missing masquerading", Cause: causes.MasqueradeMissing, Check: checkNAT}
-	deadServer     = message.Possible{Text: "a dead or overloaded [[pod||server]]", Check: checkPods}
+	unmasqueradedPods = message.Possible{
+		Text: "missing masquerading", Cause: causes.MasqueradeMissing, Step: remedy.CheckPodMasquerading,
+	}
+	unmasqueradedHosts = message.Possible{
+		Text: "missing masquerading (kube-proxy's cluster CIDR)", Cause: causes.MasqueradeMissing,
+		Step: remedy.CheckHostMasquerading,
+	}
+	deadServer = message.Possible{Text: "a dead or overloaded [[pod||server]]", Step: remedy.CheckBackend}
 )
 
 func possible(list ...message.Possible) []message.Possible { return list }
 
 // tables have the rules in the order of evaluation; the first match counts. Each finding also states the probes'
-// results. A rule without a title gets one that says where requests fail, and the default remediation is to check
-// the possible causes.
+// results. A rule without a title gets one that says where requests fail.
 var tables = [][]rule{addressRules, ipvsRules, serverRules, dnsRules, vipRules, lossRules, otherRules}
 
 // addressRules are about where the address of a service leads.
 var addressRules = []rule{
 	{
 		Cause: causes.RouteMissing, Kind: causes.ServiceBroken, Symptoms: unrouted,
-		Eval:  func(in *input) *result { return shown(in.missingRoutes()) },
+		Eval:  lacksRoute,
 		Title: "No route to {service} from {clients}",
 		Detail: "No route on {nodes} covers {address}, and there is no default route.[[ The kernel needs one for a " +
 			"Service address too, before it translates it.||]]",
-		Remediation: "Restore the default route[[, or add one for the Service range||]].",
-		Check:       "on {node}: ip route get {address}; ip route show table all",
-		For:         withCause, Longer: ofFailure,
+		Remedy: remedy.RouteToServices,
+		For:    withCause, Longer: ofFailure,
 	},
 	{
 		Kind: causes.ServiceBroken, Symptoms: down | partlyDown | unspecific, Eval: heldByIPVS,
-		Title:       "IPVS holds the address of {service} on {clients}",
-		Detail:      "{address} is on the link {link} there, so these requests never leave the node.",
-		Remediation: "Remove it from the externalIPs of the Service that has it, or check that Service's endpoints.",
-		Check:       "on {node}: ip addr show {link}; kubectl get services -A -o wide",
-		For:         withoutCause, Longer: ofAddress,
+		Title:  "IPVS holds the address of {service} on {clients}",
+		Detail: "{address} is on the link {link} there, so these requests never leave the node.",
+		Remedy: remedy.ReleaseExternalIP,
+		For:    withoutCause, Longer: ofAddress,
 	},
 	{
 		Kind: causes.ServiceBroken, Symptoms: down | partlyDown | unspecific, Eval: coveredByBridge,
-		Title:       "Bridge {link} hides {service} from {clients}",
-		Detail:      "Its network {network} contains {address}, so these requests never leave the node.",
-		Remediation: "Give the bridge another network; for Docker, see bip and default-address-pools.",
-		Check:       "on {node}: ip route get {address}",
-		For:         withoutCause, Longer: ofAddress,
+		Title:  "Bridge {link} hides {service} from {clients}",
+		Detail: "Its network {network} contains {address}, so these requests never leave the node.",
+		Remedy: remedy.RenumberBridge,
+		For:    withoutCause, Longer: ofAddress,
 	},
 	{
 		Cause: causes.NetworkPolicy, Symptoms: blocked, Eval: deniedByPolicy,
-		Title:       "A NetworkPolicy blocks {service} for {clients}",
-		Detail:      "{denial}. Pods in other namespaces are not affected by it.",
-		Remediation: "Allow what the agents probe, or apply the NetworkPolicy netchecker-agent that comes with them.",
-		Check:       "{denialCheck}",
-		For:         withCause, Longer: ofFailure,
+		Title:  "A NetworkPolicy blocks {service} for {clients}",
+		Detail: "{denial}. Pods in other namespaces are not affected by it.",
+		Remedy: remedy.AdmitRequests,
+		For:    withCause, Longer: ofFailure,
 	},
 }
 
@@ -99,78 +94,71 @@ var serverRules = []rule{
 		Cause: causes.DNSForwardingFails, Kind: causes.DNSFailing, Symptoms: down, Eval: when(resolvesClusterNames),
 		Title:  "DNS resolves cluster names but not external ones",
 		Detail: "The same address answers for names of the cluster.",
-		Remediation: "Check the upstream servers in [[the Corefile, or in /etc/resolv.conf on CoreDNS's nodes||its " +
-			"configuration]].",
-		Check: checkPods,
-		For:   withCause, Longer: ofFailure,
+		For:    withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.DNSServerDown, Symptoms: down, Eval: when(isDNS, failsWith(probe.CodeRefused)),
-		Title:       "{service} is probably down: queries are refused",
-		Remediation: "Check that " + dnsServer + " [[are running and ready||is running]].", Check: checkPods,
-		For: withCause, Longer: ofFailure,
+		Title: "{service} is probably down: queries are refused",
+		For:   withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.DNSServerError, Symptoms: down | partlyDown,
-		Eval:        answered(isDNS, failsWith(probe.CodeBadAnswer)),
-		Title:       "{service} answers with errors",
-		Remediation: "Check the log and the upstream servers of " + dnsServer + ".", Check: checkPods,
-		For: withCause, Longer: ofAddress,
+		Eval:  answered(isDNS, failsWith(probe.CodeBadAnswer)),
+		Title: "{service} answers with errors",
+		For:   withCause, Longer: ofAddress,
 	},
 	{
 		Cause: causes.DNSServerSlow, Symptoms: down | allSlow, Eval: when(isDNS, isLate),
-		Title:       "{service} answers too slowly",
-		Remediation: "Check the CPU limit and the upstream servers of " + dnsServer + ".", Check: checkPods,
-		For: withCause, Longer: ofFailure,
+		Title: "{service} answers too slowly",
+		For:   withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.DNSServerDown, Symptoms: down, Eval: when(isDNS, hangs),
-		Title:       "{service} probably hangs: it takes connections and answers no query",
-		Remediation: "Check the log and the CPU limit of " + dnsServer + ".", Check: checkPods,
-		For: withCause, Longer: ofFailure,
+		Title: "{service} probably hangs: it takes connections and answers no query",
+		For:   withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.ServiceError, Kind: causes.ServiceBroken, Symptoms: down | partlyDown,
 		Eval:  answered(failsWith(probe.CodeBadAnswer)),
-		Title: "{service} answers with errors", Remediation: "Check the service's log.", Check: checkPods,
-		For: withCause, Longer: ofAddress,
+		Title: "{service} answers with errors",
+		For:   withCause, Longer: ofAddress,
 	},
 	{
 		Cause: causes.ServerDown, Symptoms: down, Eval: when(func(in *input) bool { return in.service.isServer() }),
-		Title:       "A netchecker server is probably down",
-		Remediation: "Check its [[pod and that pod's interface||process]].", Check: checkPods,
+		Title:    "A netchecker server is probably down",
 		Possible: possible(deadServer, outerFilter),
 		For:      withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.ServiceDown, Symptoms: down, Eval: when(failsWith(probe.CodeRefused)),
-		Title:       "{service} is probably down: connections are refused",
-		Remediation: "Check that it runs and listens on that port.", Check: checkPods,
-		For: withCause, Longer: ofFailure,
+		Title: "{service} is probably down: connections are refused",
+		For:   withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.ServiceSlow, Kind: causes.ServiceBroken, Symptoms: allSlow, Eval: when(),
-		Title: "{service} answers too slowly", Remediation: "Check the service's load.", Check: checkPods,
-		For: withCause, Longer: ofFailure,
+		Title: "{service} answers too slowly",
+		For:   withCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: down, Eval: when(failsWith(probe.CodeLookup)),
-		Title: "The name of {service} is not resolved", Check: "on {node}: getent hosts {address}",
-		Possible: possible(message.Possible{Text: "a misspelt name"},
-			message.Possible{Text: "a failing upstream DNS server"}),
+		Title: "The name of {service} is not resolved",
+		Possible: possible(message.Possible{Text: "a misspelt name", Step: remedy.CheckName},
+			message.Possible{Text: "a failing upstream DNS server", Step: remedy.CheckName}),
 		For: withoutCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: down, Eval: when(failsWith(probe.CodeHung)),
 		Title: "{service} accepts connections and does not answer",
 		Possible: possible(deadServer,
-			message.Possible{Text: "an MTU black hole", Check: "on {node}: tracepath {address}"}),
+			message.Possible{Text: "an MTU black hole", Step: remedy.CheckServiceHops}),
 		For: withoutCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: down, Eval: when(func(in *input) bool { return len(in.service.names) > 1 }),
-		Possible: possible(message.Possible{Text: "a fault of the gateway or NAT that they share"}, outerFilter),
-		For:      withoutCause, Longer: ofFailure,
+		Possible: possible(message.Possible{
+			Text: "a fault of the gateway or NAT that they share", Step: remedy.CheckServiceHops,
+		}, outerFilter),
+		For: withoutCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: down, Eval: when(), Possible: possible(deadServer, outerFilter, wrongRoute),
@@ -183,8 +171,9 @@ var serverRules = []rule{
 	},
 	{
 		Symptoms: partlyDown, Eval: partlyDownIf(false), Title: vipFails,
-		Possible: possible(message.Possible{Text: "a wrong port in the Service", Check: checkPods}, staleRules, filter),
-		For:      withCause, Longer: ofAddress,
+		Possible: possible(message.Possible{Text: "a wrong port in the Service", Step: remedy.CheckEndpoints},
+			staleRules, filter),
+		For: withCause, Longer: ofAddress,
 	},
 }
 
@@ -193,41 +182,37 @@ var dnsRules = []rule{
 	{
 		Cause: causes.DNSUDPBlocked, Symptoms: udpOnly, Eval: blockedAtBackends,
 		Title: "DNS over UDP is {probably}blocked for {clients}", Detail: "{shared}",
-		Remediation: "Allow UDP port 53.", Possible: possible(filter, networkPolicy, outerFilter),
-		For: withCause, Longer: ofFailure,
+		Possible: possible(filter, networkPolicy, outerFilter),
+		For:      withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.DNSTCPBlocked, Symptoms: tcpOnly, Eval: blockedAtBackends,
 		Title: "DNS over TCP is {probably}blocked for {clients}", Detail: "{shared}",
-		Remediation: "Allow TCP port 53, which large answers need.",
-		Possible:    possible(filter, networkPolicy, outerFilter),
-		For:         withCause, Longer: ofFailure,
+		Possible: possible(filter, networkPolicy, outerFilter),
+		For:      withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.DNSCacheDown, Symptoms: cacheSilent, Eval: proven(causes.Shown),
 		Title: "The DNS cache does not answer on {clients}", Detail: "{address} is on the local link {link}.",
-		Remediation: "Restart [[the cache's pod||the cache]] there.", Check: checkCache,
 		For: withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.DNSServerError, Symptoms: cacheErrors, Eval: proven(causes.Shown),
 		Title: "The DNS cache answers with errors on {clients}", Detail: "{address} is on the local link {link}.",
-		Remediation: "Check the cache's log and its upstream servers.", Check: checkCache,
-		For: withCause, Longer: ofFailure,
+		Remedy: remedy.AskDNSCache,
+		For:    withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.DNSCacheAddressMissing, Symptoms: cacheMissing, Eval: cacheAddressMissing,
-		Title:       "The DNS cache's address is missing on {clients}",
-		Detail:      "Programs send their queries to {address}, which other nodes have on {link}.",
-		Remediation: "Restart [[the cache's pod||the cache]] there.", Check: checkCache,
-		For: withCause, Longer: ofFailure,
+		Title:  "The DNS cache's address is missing on {clients}",
+		Detail: "Programs send their queries to {address}, which other nodes have on {link}.",
+		For:    withCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: resolverSilent, Eval: when(), Title: "The name server in resolv.conf fails from {clients}",
-		Detail:      "The cluster's DNS answers there.",
-		Remediation: "Compare /etc/resolv.conf[[ and the kubelet's clusterDNS||]] with those of other nodes.",
-		Check:       checkCache,
-		For:         withoutCause, Longer: ofFailure,
+		Detail: "The cluster's DNS answers there.",
+		Remedy: remedy.CompareResolvers,
+		For:    withoutCause, Longer: ofFailure,
 	},
 }
 
@@ -237,61 +222,56 @@ var vipRules = []rule{
 		Kind: causes.ServiceBroken, Symptoms: onBackendNodes, Eval: when(),
 		Title: "The ClusterIP of {service} works only where its pods run",
 		Possible: possible(message.Possible{
-			Text:  "internalTrafficPolicy: Local",
-			Check: "kubectl get services -A -o custom-columns=NAME:.metadata.name,POLICY:.spec.internalTrafficPolicy",
+			Text: "internalTrafficPolicy: Local", Step: remedy.CheckEndpoints,
 		}, outerFilter),
 		Longer: ofAllNodes(whileUndecided),
 	},
 	{
 		Cause: causes.NoEndpoints, Kind: causes.ServiceBroken, Symptoms: rejected, Eval: when(),
-		Title:       "Service {service} probably has no ready endpoints",
-		Remediation: "Check the pods' readiness and the Service's selector.", Check: checkPods,
-		For: withCause, Longer: ofFailure,
+		Title: "Service {service} probably has no ready endpoints",
+		For:   withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.ServiceRulesMissing, Kind: causes.ServiceBroken, Symptoms: vipsSilent, Eval: rulesNotThere,
-		Title:       "Service rules are missing on {clients}",
-		Detail:      "The chain KUBE-SERVICES is shorter than on other nodes.",
-		Remediation: "Check {proxy} on {nodes}.", Check: checkRules,
-		For: withCause, Longer: ofFailure,
+		Title:  "Service rules are missing on {clients}",
+		Detail: "The chain KUBE-SERVICES is shorter than on other nodes.",
+		For:    withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.ServiceRulesMissing, Kind: causes.ServiceBroken, Symptoms: vipsSilent, Eval: rulesSuspected,
 		Title: "Service rules are probably missing or stale on {clients}", Detail: "{absent}",
-		Remediation: "Check {proxy} on {nodes}.", Possible: possible(missingRules, staleRules, vipFilter),
-		For: withCause, Longer: ofFailure,
+		Possible: possible(missingRules, staleRules, vipFilter),
+		For:      withCause, Longer: ofFailure,
 	},
 	{
 		Kind: causes.ServiceBroken, Symptoms: vipsSilent, Eval: when(), Title: vipFails,
-		Remediation: "Compare the rules for {address} on {nodes} with the Service's endpoints.",
-		Possible:    possible(staleRules, missingRules, vipFilter),
-		Longer:      ofAllNodes(3 * time.Second),
+		Possible: possible(staleRules, missingRules, vipFilter),
+		Longer:   ofAllNodes(3 * time.Second),
 	},
 	{
 		Symptoms: vipOnly, Eval: badChecksums, Title: vipFails,
 		Detail: "The nodes of its pods discard some UDP packets for a wrong checksum.",
 		Possible: possible(
 			message.Possible{Text: "the tunnel's checksum offload on {nodes}", Cause: causes.TunnelChecksum,
-				Check: "on {node}: ethtool -k DEV | grep tx-checksum-ip-generic"},
-			wrongRoute, staleRules, filter),
+				Step: remedy.CheckTunnelChecksum},
+			unmasqueradedHosts, wrongRoute, staleRules, filter),
 		For: withoutCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.BridgeSkipsRules, Symptoms: vipOnly, Eval: bridgeSkipsRules, Title: vipFails,
-		Detail:      "The endpoint is on the same bridge, where its replies bypass NAT.",
-		Remediation: "Load br_netfilter and set net.bridge.bridge-nf-call-{iptables} to 1.",
-		Check:       "on {node}: sysctl net.bridge.bridge-nf-call-{iptables}",
-		For:         withCause, Longer: ofFailure,
+		Detail: "The endpoint is on the same bridge, where its replies bypass NAT.",
+		For:    withCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: vipOnly, Eval: when(fromHosts, isBalancedByIPVS), Title: vipFails,
 		Detail:   "IPVS has destinations for them, but a node's own requests must also be masqueraded.",
-		Possible: possible(noMasquerading, filter, wrongRoute),
+		Possible: possible(unmasqueradedHosts, filter, wrongRoute),
 		For:      withoutCause, Longer: ofFailure,
 	},
 	{
-		Symptoms: vipOnly, Eval: when(fromHosts), Title: vipFails, Possible: possible(wrongRoute, staleRules, filter),
-		For: withoutCause, Longer: ofFailure,
+		Symptoms: vipOnly, Eval: when(fromHosts), Title: vipFails,
+		Possible: possible(unmasqueradedHosts, wrongRoute, staleRules, filter),
+		For:      withoutCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: vipOnly, Eval: when(), Title: vipFails, Possible: possible(staleRules, missingRules, filter),
@@ -306,12 +286,12 @@ var lossRules = []rule{
 		Title:  "{share} of DNS queries are lost on {clients}",
 		Detail: "Each lost query delays a lookup, usually by 5 s.",
 		Possible: possible(filter, staleRules,
-			message.Possible{Text: "conntrack races", Check: "on {node}: conntrack -S"}),
+			message.Possible{Text: "conntrack races", Step: remedy.CheckInsertRaces}),
 		Longer: ofLoss,
 	},
 	{
 		Cause: causes.EndpointGone, Kind: causes.ServiceBroken, Symptoms: losingAtVIP, Eval: when(onSomeNodes),
-		Title: partFails, Remediation: "Compare the rules of {proxy} on {nodes} with the Service's endpoints.",
+		Title:    partFails,
 		Possible: possible(staleRules, filter),
 		Longer:   ofLoss,
 	},
@@ -338,26 +318,24 @@ var lossRules = []rule{
 var otherRules = []rule{
 	{
 		Cause: causes.LocalPortsUsedUp, Symptoms: unspecific, Eval: answered(lacksLocalPorts),
-		Title:       "All local ports are in use on {clients}",
-		Remediation: "Find what holds so many, or widen net.ipv4.ip_local_port_range.", Check: "on {node}: ss -s",
-		For: withCause, Longer: ofFailure,
+		Title: "All local ports are in use on {clients}",
+		For:   withCause, Longer: ofFailure,
 	},
 	{
 		Cause: causes.MasqueradeMissing, Symptoms: unspecific, Eval: masqueradeMissing,
-		Detail:      "The masquerading rules that other nodes have are missing on {nodes}.",
-		Remediation: "Restart the CNI's agent there, or restore its rules.", Check: checkNAT,
-		For: withCause, Longer: ofFailure,
+		Detail: "The masquerading rules that other nodes have are missing on {nodes}.",
+		For:    withCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: unspecific, Eval: when(failsWith(probe.CodeBadAnswer), func(in *input) bool { return !isDNS(in) }),
 		Title: "{service} answers {clients} with errors",
-		Possible: possible(message.Possible{Text: "a wrong clock", Check: "on {node}: timedatectl"},
-			message.Possible{Text: "a proxy on the way", Check: "on {node}: tracepath {address}"}),
+		Possible: possible(message.Possible{Text: "a wrong clock", Step: remedy.CheckClock},
+			message.Possible{Text: "a proxy on the way", Step: remedy.CheckServiceHops}),
 		For: withoutCause, Longer: ofFailure,
 	},
 	{
 		Symptoms: unspecific, Eval: when(fromPods, func(in *input) bool { return in.service.isTarget() }),
-		Possible: possible(networkPolicy, filter, noMasquerading),
+		Possible: possible(networkPolicy, filter, unmasqueradedPods),
 		For:      withoutCause, Longer: ofFailure,
 	},
 	{
@@ -417,6 +395,14 @@ func (in *input) failing() endpoints {
 
 func failsWith(code probe.Code) condition {
 	return func(in *input) bool { return in.failing().all(mostly(code)) }
+}
+
+func lacksRoute(in *input) *result {
+	out := shown(in.missingRoutes())
+	if out != nil {
+		out.values = remedy.Values{"gateway": remedy.Addr(in.gatewayTo(in.worst()[0].Addr()))}
+	}
+	return out
 }
 
 // heldByIPVS matches a target whose address all failing nodes have on the link where IPVS keeps Service addresses.
@@ -483,7 +469,7 @@ func deniedByPolicy(in *input) *result {
 			return nil
 		}
 		if began = p.began(&first); out.args == nil {
-			out.args = map[string]string{"denial": denials[0].String(), "denialCheck": denials[0].Check()}
+			out.args, out.values = map[string]string{"denial": denials[0].String()}, denials[0].Values()
 		}
 		for i := range denials {
 			out.facts = append(out.facts, denials[i].Fact())
@@ -600,6 +586,7 @@ func bridgeSkipsRules(in *input) *result {
 	for _, p := range in.service.backends() {
 		if node := in.clients.nodes[0]; in.nodeRunning(p) == node {
 			if out := shown(in.state().all.SkippedRules(in.state().numbers[node], p.Addr())); out != nil {
+				out.values = remedy.OfSysctl(out.facts[0].Fact, 0, 1)
 				return out
 			}
 		}

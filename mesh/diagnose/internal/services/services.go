@@ -6,7 +6,7 @@
 // and losing.go makes suspects of its faults.
 // suspects.go finds the pattern: the Service address against its backends, UDP against TCP, one node against
 // all. The rules in rules.go name the causes of each pattern and say how long it must last (waits.go), and
-// message.go words the observations.
+// message.go words the observations. advice.go fills in the steps.
 package services
 
 import (
@@ -22,6 +22,7 @@ import (
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/mesh/diagnose/internal/services/loss"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 )
 
 // History is what the diagnosis of services keeps between rounds. The zero value is empty.
@@ -135,6 +136,8 @@ type result struct {
 	facts []causes.Fact
 	// args are the rule's own arguments of its templates.
 	args map[string]string
+	// values are those of its steps.
+	values remedy.Values
 }
 
 func (in *input) candidate(r *rule, out *result) *finding.Candidate {
@@ -166,7 +169,7 @@ func (in *input) candidate(r *rule, out *result) *finding.Candidate {
 		c.Results = append(c.Results, in.idOf(r))
 	}
 	c.Variant.Names, c.AllResults, c.Extent = in.service.names, in.badResults, in.extent()
-	c.Message = func() message.Text { return in.render(r.Template(c.Location.Scope), c, out.args) }
+	c.Message = func() message.Text { return in.render(r.Template(c.Location.Scope), c, out) }
 	return c
 }
 

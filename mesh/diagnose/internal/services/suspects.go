@@ -48,8 +48,11 @@ type clients struct {
 	// isOneNetwork is set if they are those of network alone, although the nodes have others.
 	isOneNetwork bool
 	network      mesh.Network
-	// isAll is set if the nodes are all, and zones if they are whole zones.
-	isAll bool
+	// isMixed is set if they are of both networks, and lack an agent that probes on one of their nodes.
+	isMixed bool
+	// isAll is set if the nodes are all that have a result, and isSample if the cluster has more.
+	isAll, isSample bool
+	// zones is set if the nodes are whole zones.
 	zones []string
 }
 
@@ -63,9 +66,11 @@ func (e *Evaluator) clientsOf(s *service, agents []int) clients {
 		m := e.View.Agent(i)
 		on[m.Node], has[m.Network] = true, true
 	}
+	probing := 0
 	for _, i := range s.agents(anyStatus) {
 		if m := e.View.Agent(i); on[m.Node] {
 			probes[m.Network], inside[m.Zone] = true, true
+			probing++
 		} else {
 			outside[m.Zone] = true
 		}
@@ -74,6 +79,12 @@ func (e *Evaluator) clientsOf(s *service, agents []int) clients {
 	for n := range mesh.Network(mesh.Networks) {
 		if other := 1 - n; has[n] && !has[other] && probes[other] {
 			c.isOneNetwork, c.network = true, n
+		}
+	}
+	c.isMixed = has[mesh.Pod] && has[mesh.Host] && probing > len(agents)
+	for i, agent := range e.Standings.Agents {
+		if m := e.View.Agent(i); c.isAll && !on[m.Node] && agent.Allows(standing.Member) {
+			c.isSample = true
 		}
 	}
 	// Zones count if they have several of these nodes on average, and no other.

@@ -1,0 +1,106 @@
+package diagnose
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/probe"
+)
+
+// serviceFinding returns the only finding about some faults of the services of five nodes.
+func serviceFinding(t *testing.T, faults ...fault) Finding {
+	t.Helper()
+	w := newWorld(t, 5, nil)
+	w.services, w.evidence, w.asked = true, true, theRegistry
+	w.start()
+	w.inject(faults...)
+	found := w.settle(50 * time.Second)
+	if len(found) != 1 {
+		t.Fatalf("want one finding, got %+v", found)
+	}
+	return found[0]
+}
+
+func stepSaying(t *testing.T, f *Finding, words string) causes.Step {
+	t.Helper()
+	at := slices.IndexFunc(f.Remedy, func(s causes.Step) bool { return strings.Contains(s.Text+s.LookFor, words) })
+	if at < 0 {
+		t.Fatalf("no step has %q: %+v", words, f.Remedy)
+	}
+	return f.Remedy[at]
+}
+
+func TestServiceAdvice_RestartsTheProxyAndRemovesTheFlush(t *testing.T) {
+	f := serviceFinding(t, who(thirdNode).fails("vip", probe.CodeTimeout, ""))
+	if s := stepSaying(t, &f, "Restart kube-proxy"); !strings.HasSuffix(s.Command, "spec.nodeName=node3") {
+		t.Errorf("the restart is %+v", s)
+	}
+	const debian = "#!/usr/sbin/nft -f\n\nflush ruleset\n\ntable inet filter {\n}\n"
+	file := filepath.Join(t.TempDir(), "nftables.conf")
+	if err := os.WriteFile(file, []byte(debian), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	run := func(command string) string {
+		out, err := exec.Command("sh", "-c", strings.ReplaceAll(command, "/etc/nftables.conf", file)).CombinedOutput()
+		if err != nil {
+			t.Fatalf("%s: %v: %s", command, err, out)
+		}
+		return string(out)
+	}
+	identify, fix := stepSaying(t, &f, "nftables.conf erases"), stepSaying(t, &f, `Remove "flush ruleset"`)
+	if got := run(identify.Command); got != fix.If+"\n" {
+		t.Errorf("before the fix, the first step prints %q", got)
+	}
+	run(fix.Command)
+	if got := run("cat " + file); strings.Contains(got, "flush ruleset") || run(identify.Command) != "no\n" {
+		t.Errorf("after the fix, the file is %q", got)
+	}
+	run(fix.Undo.Command)
+	if got := run("cat " + file); got != debian {
+		t.Errorf("after the undo, the file is %q", got)
+	}
+}
+
+// The hosts on the node of an endpoint need no masquerading.
+func TestServiceAdvice_NamesTheClusterCIDRForHosts(t *testing.T) {
+	remoteHosts := func(at place) bool { return hosts(at) && at.node != 0 }
+	for _, clients := range []who{hosts, remoteHosts} {
+		f := serviceFinding(t, clients.fails("vip", probe.CodeTimeout, ""))
+		check := stepSaying(t, &f, "kube-proxy's clusterCIDR")
+		if !strings.Contains(f.Alternatives[0], "masquerading") || !strings.Contains(check.Command, "-d 10.96.0.") {
+			t.Errorf("got %q and %+v", f.Alternatives, check)
+		}
+	}
+}
+
+func TestServiceText_SaysAllNodesOnlyOfAll(t *testing.T) {
+	times := func(clients who) fault { return clients.fails("registry", probe.CodeTimeout, "") }
+	untested := fault{service: func(at place, s *probe.Service) {
+		if at.node > 2 && s.Name == "registry" {
+			s.State, s.Code = probe.Unknown, probe.CodeNone
+		}
+	}}
+	for want, faults := range map[string][]fault{
+		"all nodes":        {times(everybody)},
+		"all tested nodes": {times(everybody), untested},
+		"pods on all nodes and from node1, node3, node4 and node5 (host network)": {
+			times(func(at place) bool { return at != place{1, mesh.Host} }),
+		},
+		"pods on node1 and node2 and from node1 (host network)": {
+			times(func(at place) bool { return at.node == 0 || at == place{1, mesh.Pod} }),
+		},
+	} {
+		f := serviceFinding(t, faults...)
+		if !strings.HasPrefix(f.Detail, "Requests from "+want+" to 198.51.100.7:443 time out.") ||
+			strings.Contains(f.Title, "all nodes") != (want == "all nodes") {
+			t.Errorf("want requests from %s, got: %s", want, f.Summary)
+		}
+	}
+}
