@@ -65,8 +65,8 @@ func (r *run) forAllClients(c *conclusion) *conclusion {
 		}
 	case s.Spec.Type == corev1.ServiceTypeLoadBalancer && !isPublished:
 		return undecided(stepService, causeNoBalancer, c.message+" But its load balancer has no address.",
-			fmt.Sprintf("See kubectl -n %s describe service %s, and check that the cluster provides load balancers.",
-				s.Namespace, s.Name))
+			"Check that the cluster provides load balancers, and see "+
+				ref.Kubectl("describe service", s.Namespace, s.Name)+".")
 	}
 	return c
 }

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
+	"netchecker/cmd/internal/reach/ref"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/kube/netpol"
 )
@@ -104,8 +105,7 @@ func wrongListener(f *facts) *conclusion {
 	e := inspected[0]
 	name, port, bound := nameOf(e.pod), e.addr.Port(), e.atPort(e.listeners.TCP)
 	c := proven(stepConnect, causeRefused, "",
-		fmt.Sprintf("Check the port that the application is given, and see kubectl -n %s logs %s.", e.pod.Namespace,
-			e.pod.Name))
+		"Check the port that the application is given, and see "+ref.Kubectl("logs", e.pod.Namespace, e.pod.Name)+".")
 	switch {
 	case slices.ContainsFunc(bound, e.isServedBy):
 		c = f.rejected(e, bound)

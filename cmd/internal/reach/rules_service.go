@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/reach/ref"
 )
 
 func missingPort(f *facts) *conclusion {
@@ -60,7 +61,7 @@ func (f *facts) whyNoEndpoints() *conclusion {
 			"Give it a selector, or an EndpointSlice.")
 	case f.selected == nil:
 		return failing(stepEndpoints, causeNoEndpoints, "Service "+name+" has no endpoints.",
-			fmt.Sprintf("See kubectl -n %s get pods -l %s.", f.service.Namespace, selector),
+			fmt.Sprintf("See kubectl -n %s get pods -l %s.", ref.Word(f.service.Namespace), ref.Selector(selector)),
 			"a selector that matches nothing", "pods that do not run")
 	case len(f.selected.Items) == 0:
 		return proven(stepEndpoints, causeNoPods,
@@ -113,7 +114,7 @@ func (f *facts) unready() *conclusion {
 	if at := slices.IndexFunc(f.selected.Items, func(p corev1.Pod) bool { return !isReady(&p) }); at >= 0 {
 		pod := &f.selected.Items[at]
 		c.message += fmt.Sprintf(" Pod %s %s.", pod.Name, whyUnready(pod))
-		c.remedy = fmt.Sprintf("See kubectl -n %s describe pod %s.", pod.Namespace, pod.Name)
+		c.remedy = "See " + ref.Kubectl("describe pod", pod.Namespace, pod.Name) + "."
 	}
 	return c
 }

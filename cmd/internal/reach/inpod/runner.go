@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"netchecker/cmd/internal/launch"
+	"netchecker/cmd/internal/reach/ref"
 	"netchecker/mesh/diagnose/causes"
 	trial "netchecker/probe/reach"
 )
@@ -129,7 +130,8 @@ func (r Runner) collect(
 		select {
 		case <-ctx.Done():
 			return Outcome{Obstacle: &Obstacle{launch.CauseTimeout, fmt.Sprintf("container %s %s", container, state),
-				fmt.Sprintf("See kubectl -n %s events --for pod/%s, or raise --timeout.", pod.Namespace, pod.Name)}}
+				fmt.Sprintf("See kubectl -n %s events --for pod/%s, or raise --timeout.",
+					ref.Word(pod.Namespace), ref.Word(pod.Name))}}
 		case <-time.After(pollInterval):
 		}
 	}

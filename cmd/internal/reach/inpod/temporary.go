@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"netchecker/cmd/internal/launch"
+	"netchecker/cmd/internal/reach/ref"
 	trial "netchecker/probe/reach"
 )
 
@@ -68,7 +69,7 @@ func (r Runner) InNewPod(ctx context.Context, template *corev1.Pod, batch trial.
 	outcome, err := r.createAndCollect(ctx, pod, batch)
 	if err != nil {
 		outcome.Leftover = fmt.Sprintf("The temporary pod ends by itself, but was not removed: %v. "+
-			"Run kubectl -n %s delete job,pod %s.", err, pod.Namespace, pod.Name)
+			"Run %s.", err, ref.Kubectl("delete job,pod", pod.Namespace, pod.Name))
 	}
 	return outcome
 }
