@@ -22,9 +22,11 @@ import (
 type webProxy struct {
 	proxyenv.Proxy
 	container string
+	// other is a setting with another address, which is not tried. It may be nil.
+	other *webProxy
 }
 
-// findWebProxy applies the variables of the source's containers. It names the first container that has a proxy.
+// findWebProxy applies the variables of the source's containers. The first proxy is tried.
 func (r *run) findWebProxy(ctx context.Context) {
 	f := r.facts
 	if r.isInner || f.target.NeedsTCP || f.protocol != corev1.ProtocolTCP || f.webURL().Hostname() == "" {
@@ -34,9 +36,13 @@ func (r *run) findWebProxy(ctx context.Context) {
 	for i := range f.source.Spec.Containers {
 		c := &f.source.Spec.Containers[i]
 		env := proxyenv.Read(c, configMaps)
-		if proxy := env.For(f.webURL()); proxy != nil {
-			f.webProxy = &webProxy{*proxy, c.Name}
-			return
+		for _, proxy := range env.For(f.webURL()) {
+			found := &webProxy{Proxy: proxy, container: c.Name}
+			if f.webProxy == nil {
+				f.webProxy = found
+			} else if proxy.Addr != f.webProxy.Addr {
+				f.webProxy.other = found
+			}
 		}
 		f.unreadVariables = append(f.unreadVariables, env.Unread...)
 	}
@@ -80,6 +86,10 @@ func (f *facts) likelyScheme() string {
 // webProxyText says why clients use the proxy, as a clause.
 func (f *facts) webProxyText() string {
 	p, lacks := f.webProxy, "lacks"
+	if p.IsDisputed {
+		return fmt.Sprintf("%s is set in container %s, and with its %s only some clients exempt %s", p.Variable,
+			p.container, p.Exceptions, f.webURL().Hostname())
+	}
 	if p.MayBeExcepted {
 		lacks = "cannot be read in full and may lack"
 	}
@@ -127,15 +137,22 @@ func (f *facts) withWebProxy(direct *conclusion) *conclusion {
 	}
 	proxied := f.webProxyLine()
 	both := f.webProxyText() + "; " + proxied.text + "."
+	isAgreed := direct.status == proxied.status
+	if other := f.webProxy.other; other != nil {
+		both += fmt.Sprintf(" %s in container %s names another proxy, which was not tried.", other.Variable,
+			other.container)
+		isAgreed = false
+	}
 	isWeb := f.target.URL != nil || f.likelyScheme() != ""
-	isOwnFault := f.service != nil && direct.status == oneshot.Failed && proxied.status != oneshot.Passed
-	if !isWeb || isOwnFault || direct.status == proxied.status || direct.status == oneshot.Unknown {
+	isInternal := f.service != nil || f.isLocalhost()
+	isOwnFault := isInternal && direct.status == oneshot.Failed && proxied.status != oneshot.Passed
+	if !isWeb || isOwnFault || isAgreed || direct.status == oneshot.Unknown {
 		direct.message += " For HTTP clients, " + both
 		return direct
 	}
 	c := undecided(stepProxy, causeWebProxy, both+" Without the proxy: "+direct.message,
 		fmt.Sprintf("Check that the application obeys %s.", f.webProxy.Variable))
-	if direct.status == oneshot.Passed {
+	if direct.status == oneshot.Passed && proxied.status != oneshot.Passed {
 		c.remedy = fmt.Sprintf("Add %s to %s, unless the proxy is meant to be used.", f.webURL().Hostname(),
 			f.webProxy.Exceptions)
 	}

@@ -17,7 +17,9 @@ const hidden = "\x00"
 // Environment holds the variables that a container's spec sets.
 type Environment struct {
 	values map[string]string
-	// Unread are the Secrets and ConfigMaps that may set any variable.
+	// properties are the -D options for Java.
+	properties map[string]string
+	// Unread are the Secrets, ConfigMaps and Java variables that may set a proxy.
 	Unread []string
 }
 
@@ -41,6 +43,7 @@ func Read(c *corev1.Container, configMaps ConfigMaps) Environment {
 	for _, v := range c.Env {
 		e.set(v, configMaps)
 	}
+	e.readJava(c)
 	return e
 }
 

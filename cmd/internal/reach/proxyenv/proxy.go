@@ -10,7 +10,7 @@ import (
 	"golang.org/x/net/http/httpproxy"
 )
 
-// Proxy is a variable that applies to a URL.
+// Proxy is a variable or a Java option that applies to a URL.
 type Proxy struct {
 	Variable string
 	// Addr is HOST:PORT of a plain HTTP proxy. It is "" for another kind, and if the value cannot be read.
@@ -18,30 +18,53 @@ type Proxy struct {
 	// Exceptions is the variable that lacks the host. MayBeExcepted is set if a part of it cannot be read.
 	Exceptions    string
 	MayBeExcepted bool
+	// IsDisputed is set if only some clients exempt the host.
+	IsDisputed bool
 }
 
-// For returns the proxy that common clients would use for a URL, or nil. Clients differ in whether they prefer the
-// upper-case or the lower-case variables, so a host is exempt only if both lists that are set contain it.
-func (e Environment) For(u *url.URL) *Proxy {
-	variables := e.thatAreSet(u.Scheme+"_proxy", strings.ToUpper(u.Scheme)+"_PROXY", "all_proxy", "ALL_PROXY")
+// For returns the proxies that common clients would use for a URL.
+func (e Environment) For(u *url.URL) []Proxy { return append(e.ofJava(u), e.ofVariables(u)...) }
+
+// ofVariables reads both the upper-case and the lower-case variables, since clients differ in which they prefer.
+func (e Environment) ofVariables(u *url.URL) (proxies []Proxy) {
+	variables := e.thatAreSet(u.Scheme+"_proxy", strings.ToUpper(u.Scheme)+"_PROXY")
 	if len(variables) == 0 {
-		return nil
+		variables = e.thatAreSet("all_proxy", "ALL_PROXY")
 	}
 	lists := e.thatAreSet("no_proxy", "NO_PROXY")
 	if len(lists) == 0 {
 		lists = []string{"NO_PROXY"}
 	}
 	for _, list := range lists {
-		// The library only matches the list here. Its errors would quote a proxy's password.
-		config := httpproxy.Config{HTTPProxy: "proxy", HTTPSProxy: "proxy", NoProxy: e.values[list]}
-		if chosen, _ := config.ProxyFunc()(u); chosen != nil {
-			return &Proxy{
-				Variable: variables[0], Addr: addrOf(e.values[variables[0]]),
-				Exceptions: list, MayBeExcepted: strings.Contains(e.values[list], hidden),
-			}
+		byGo, literally := goExempts(e.values[list], u), exemptsLiterally(e.values[list], u.Hostname())
+		if byGo && literally {
+			continue
 		}
+		for _, variable := range variables {
+			proxies = append(proxies, Proxy{
+				Variable: variable, Addr: addrOf(e.values[variable]), Exceptions: list,
+				MayBeExcepted: strings.Contains(e.values[list], hidden), IsDisputed: byGo || literally,
+			})
+		}
+		break
 	}
-	return nil
+	return proxies
+}
+
+func goExempts(list string, u *url.URL) bool {
+	// The library only matches the list here. Its errors would quote a proxy's password.
+	config := httpproxy.Config{HTTPProxy: "proxy", HTTPSProxy: "proxy", NoProxy: list}
+	chosen, _ := config.ProxyFunc()(u)
+	return chosen == nil
+}
+
+// exemptsLiterally applies only what curl and Python share: no wildcard in a list, no CIDR, no port, and no exception
+// for localhost.
+func exemptsLiterally(list, host string) bool {
+	return list == "*" || slices.ContainsFunc(strings.Split(strings.ToLower(list), ","), func(entry string) bool {
+		domain := strings.TrimPrefix(strings.TrimSpace(entry), ".")
+		return domain != "" && strings.HasSuffix("."+strings.ToLower(host), "."+domain)
+	})
 }
 
 func (e Environment) thatAreSet(names ...string) []string {

@@ -14,13 +14,22 @@ func TestFor_AppliesVariablesAsClientsDo(t *testing.T) {
 		return map[string]map[string]string{"site": {"PROXY": "squid:3128"}}[name], name != "forbidden"
 	}
 	const squid = "{name: HTTP_PROXY, value: 'http://squid:3128/'}"
-	usual := &Proxy{Variable: "HTTP_PROXY", Addr: "squid:3128", Exceptions: "NO_PROXY"}
-	untried := &Proxy{Variable: "HTTP_PROXY", Exceptions: "NO_PROXY"}
+	usual := []Proxy{{Variable: "HTTP_PROXY", Addr: "squid:3128", Exceptions: "NO_PROXY"}}
+	untried := []Proxy{{Variable: "HTTP_PROXY", Exceptions: "NO_PROXY"}}
+	java := func(addr string) []Proxy {
+		return []Proxy{{Variable: "-Dhttp.proxyHost", Addr: addr, Exceptions: "-Dhttp.nonProxyHosts"}}
+	}
 	for _, c := range []struct {
 		spec string
-		want *Proxy
+		want []Proxy
 	}{
 		{"env: []", nil},
+		{"args: [-Dhttps.proxyHost=squid]", nil},
+		{"args: [-Dhttp.proxyHost=squid, -Dhttp.nonProxyHosts=D*]", nil},
+		{"args: [-Dhttp.proxyHost=b]\nenv: [{name: JAVA_TOOL_OPTIONS, value: -Dhttp.proxyHost=a}]", java("b:80")},
+		{"args: [-Dhttp.proxyHost=b]\nenv: [{name: _JAVA_OPTIONS, value: -Dhttp.proxyHost=a}]", java("a:80")},
+		{"command: [sh, -c, java -Dhttp.proxyHost=$HOST]", java("")},
+		{"args: ['-Dhttp.proxyHost=user:password@squid']", java("")},
 		{"env: [" + squid + "]", usual},
 		{"env: [{name: HTTPS_PROXY, value: squid}]", nil},
 		{"env: [" + squid + ", {name: NO_PROXY, value: '.svc,10.0.0.0/8'}]", usual},
@@ -28,7 +37,7 @@ func TestFor_AppliesVariablesAsClientsDo(t *testing.T) {
 		{"env: [" + squid + ", {name: no_proxy, value: db}, {name: NO_PROXY, value: web}]", usual},
 		{"env: [" + squid + ", {name: HOST, value: db}, {name: NO_PROXY, value: $(HOST)}]", nil},
 		{"env: [" + squid + ", {name: NO_PROXY, valueFrom: {secretKeyRef: {name: s}}}]",
-			&Proxy{"HTTP_PROXY", "squid:3128", "NO_PROXY", true}},
+			[]Proxy{{"HTTP_PROXY", "squid:3128", "NO_PROXY", true, false}}},
 		{"env: [{name: HTTP_PROXY, value: 'http://user:123/p@ss#@squid:3128'}]", usual},
 		{"env: [{name: HTTP_PROXY, value: 'user:$(PASSWORD)@squid:3128'}]", usual},
 		{"env: [{name: HTTP_PROXY, value: 'socks5://squid'}]", untried},
