@@ -40,11 +40,19 @@ type chain struct {
 	node string
 	// Match is the rule that takes the request, if any.
 	route.Match
+	// others are the further rules that may get the request, whose backends are tried too.
+	others []route.Match
+	// overriding is another route that takes the request which was derived from the rule. It may be nil.
+	overriding *route.Route
+	// alternatives are the requests to the controller, at another scheme or address, that came no further.
+	alternatives []*run
 	// unmatched are the rules of the controller at the front, if none of them takes the request.
 	unmatched []route.Match
 	backends  []*run
 	// denial is set if NetworkPolicies keep the controller from a backend.
 	denial *conclusion
+	// isAllDenied is set if they keep it from every endpoint.
+	isAllDenied bool
 }
 
 // legs returns the legs in the order of a request.
@@ -81,15 +89,18 @@ func (r *run) follow(ctx context.Context) ([]*chain, error) {
 	if err := r.observeAll(ctx, legs); err != nil {
 		return nil, err
 	}
+	if err := r.tryAlternatives(ctx, chains); err != nil {
+		return nil, err
+	}
 	for _, c := range chains {
 		if c.front != nil && len(c.front.facts.resolved()) > 0 {
 			if err := r.traceResolved(ctx, c); err != nil {
 				return nil, err
 			}
 		}
-		c.denial = c.findDenial(ctx)
+		c.denial, c.isAllDenied = c.findDenial(ctx)
 	}
-	return chains, ctx.Err()
+	return chains, cmp.Or(r.examineDNS(ctx, chains), ctx.Err())
 }
 
 func (r *run) planChains(ctx context.Context) (chains []*chain, _ error) {
@@ -142,8 +153,9 @@ func (r *run) planRoute(ctx context.Context, o ref.Object) (chains []*chain, _ e
 		return []*chain{{Match: route.Match{Route: routes[0]}}}, nil
 	}
 	r.leftOut = max(len(rules)-maxChains, 0)
+	all, _ := r.routeReader(ctx).All(ctx)
 	for _, m := range rules[:len(rules)-r.leftOut] {
-		c := &chain{}
+		c := &chain{overriding: m.OverriddenBy(all)}
 		r.addRule(ctx, c, m, m.Example())
 		chains = append(chains, c)
 	}
@@ -166,10 +178,15 @@ func (r *run) addRule(ctx context.Context, c *chain, m route.Match, u *url.URL) 
 			c.middle = r.innerLeg(ctx, t)
 		}
 	}
-	count := min(len(m.Rule.Backends), maxBackends)
+	r.addBackends(ctx, c, m, u)
+}
+
+func (r *run) addBackends(ctx context.Context, c *chain, m route.Match, u *url.URL) {
+	count := min(len(m.Rule.Backends), maxBackends-len(c.backends))
 	r.leftOut += len(m.Rule.Backends) - count
 	for _, t := range m.Rule.Backends[:count] {
 		leg := r.innerLeg(ctx, t)
+		leg.via = m
 		if u != nil && !m.Rule.IsRewritten && speaksPlainHTTP(leg.facts.servicePort) {
 			plain := *u
 			plain.Scheme = "http"
@@ -207,19 +224,22 @@ func (c *chain) service() *run {
 }
 
 // findDenial evaluates the NetworkPolicies between a pod of the controller and the backends.
-func (c *chain) findDenial(ctx context.Context) *conclusion {
+func (c *chain) findDenial(ctx context.Context) (denial *conclusion, isOfAll bool) {
 	controller := c.service()
 	if controller == nil || len(controller.facts.endpoints) == 0 || controller.facts.endpoints[0].pod == nil {
-		return nil
+		return nil, false
 	}
+	isOfAll = true
 	for _, backend := range c.backends {
 		from, endpoints := *backend, slices.Clone(backend.facts.endpoints)
 		from.facts = &facts{source: controller.facts.endpoints[0].pod}
 		from.evaluate(ctx, endpoints, corev1.ProtocolTCP)
-		if list := denied(endpoints); len(list) > 0 {
-			return failing(stepBackend, causePolicy, from.facts.denial(list[0])+", the controller.",
+		list := denied(endpoints)
+		isOfAll = isOfAll && len(list) > 0 && len(list) == len(endpoints)
+		if len(list) > 0 && denial == nil {
+			denial = failing(stepBackend, causePolicy, from.facts.denial(list[0])+", the controller.",
 				from.facts.admission(list[0], "TCP"))
 		}
 	}
-	return nil
+	return denial, isOfAll
 }

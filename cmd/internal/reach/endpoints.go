@@ -41,6 +41,9 @@ type member struct {
 // isReady counts a condition that is not set as ready.
 func (m member) isReady() bool { return m.Conditions.Ready == nil || *m.Conditions.Ready }
 
+// isPlaceholder recognises the endpoint that Cilium gives the Services of its Ingresses and Gateways.
+func (m member) isPlaceholder() bool { return m.addr == netip.AddrFrom4([4]byte{192, 192, 192, 192}) }
+
 func (m member) node() string {
 	if m.NodeName == nil {
 		return ""
@@ -54,6 +57,10 @@ func (r *run) findEndpoints(ctx context.Context) {
 	families, unsettled, err := r.membersOf(ctx, f.service, f.portIn)
 	if err != nil {
 		f.unread = fmt.Sprintf("the endpoints of Service %s: %s", nameOf(f.service), reasonOf(err))
+		return
+	}
+	if len(f.service.Spec.Selector) == 0 && slices.ContainsFunc(slices.Concat(families...), member.isPlaceholder) {
+		f.isServedByCilium = true
 		return
 	}
 	f.census = census{known: map[netip.Addr]bool{}, readyAddrs: readyAddrs(families)}

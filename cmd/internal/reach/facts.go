@@ -20,6 +20,9 @@ type facts struct {
 	destination
 	// resolvers are the endpoints of the pod's name server, and its policies' verdicts on queries to them.
 	resolvers []endpoint
+	// dnsService answers the pod's queries, perhaps through a cache. dns is nil unless it was examined.
+	dnsService *corev1.Service
+	dns        *examined
 	// similar are Services that a name which does not exist may have meant.
 	similar []suggestion
 	// namesake is a pod that has such a name as its own, or as that of a container.
@@ -69,6 +72,8 @@ type destination struct {
 	// member is the host name of the one pod that is meant of a headless Service.
 	member string
 
+	// isServedByCilium is set for a Service that leads to a proxy on the client's node, and has no census.
+	isServedByCilium bool
 	census
 	// endpoints are those that are tried: some of a Service's, a pod's addresses, or those of a host.
 	endpoints []endpoint

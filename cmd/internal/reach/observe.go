@@ -32,7 +32,9 @@ func (r *run) observe(ctx context.Context) error {
 		r.probeSettled(ctx)
 	}
 	r.explain(ctx)
-	r.inspectListeners(ctx)
+	if !r.isNameServer {
+		r.inspectListeners(ctx)
+	}
 	return ctx.Err()
 }
 

@@ -159,14 +159,17 @@ func (r *run) verdictsOn(ctx context.Context, e endpoint, protocol corev1.Protoc
 
 // findResolvers judges the source's DNS queries. addrs are its name servers, if they are known.
 func (r *run) findResolvers(ctx context.Context, addrs []netip.Addr) {
-	const port = 53
 	f := r.facts
 	var service *corev1.Service
 	if len(addrs) > 0 {
 		service = r.serviceAt(ctx, addrs[0])
 	}
+	f.dnsService = service
 	if service == nil && usesClusterDNS(f.source) {
 		usual, err := r.client.CoreV1().Services(metav1.NamespaceSystem).Get(ctx, "kube-dns", metav1.GetOptions{})
+		if err == nil {
+			f.dnsService = usual
+		}
 		if err == nil && (len(addrs) == 0 || slices.Contains(clusterAddrs(usual), addrs[0])) {
 			service = usual
 		}
@@ -175,7 +178,7 @@ func (r *run) findResolvers(ctx context.Context, addrs []netip.Addr) {
 	case service != nil:
 		f.resolvers = r.resolversOf(ctx, service)
 	case len(addrs) > 0:
-		f.resolvers = []endpoint{r.identify(ctx, netip.AddrPortFrom(addrs[0], port))}
+		f.resolvers = []endpoint{r.identify(ctx, netip.AddrPortFrom(addrs[0], dnsPort))}
 	}
 	r.evaluate(ctx, f.resolvers, corev1.ProtocolUDP)
 }

@@ -33,6 +33,8 @@ func (f *facts) limitsOfAddresses() (list []string) {
 	case f.service == nil && lookup != nil && lookup.Count > len(f.resolved()):
 		list = append(list, fmt.Sprintf("The attempts cover %d of its %d addresses.", len(f.resolved()), lookup.Count))
 	case f.service == nil:
+	case f.isServedByCilium:
+		list = append(list, "Cilium's proxy on other nodes was not tried.")
 	case f.known == nil:
 		list = append(list, "Its endpoints could not be read, so single ones may fail.")
 	case f.usable == 0:

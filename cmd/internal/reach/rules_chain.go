@@ -19,10 +19,13 @@ const (
 	causeNoBalancer = "no_load_balancer"
 )
 
+const giveURL = "Give a URL that clients use."
+
 // chainRules are in the order of a request's links. The first that returns a conclusion decides.
 var chainRules = []func(*chain) *conclusion{
-	noRule, answeredElsewhere, brokenMiddle, localNodePort, unservedRoute, brokenEntry,
-	brokenBackend, unknownController, failingController, unclearBackend, answerOfController,
+	noRule, answeredElsewhere, brokenMiddle, localNodePort, unservedRoute, untriedAlternative, brokenEntry,
+	brokenBackend, unknownController, overriddenRule, failingController, unclearBackend, deniedBackend,
+	answerOfController,
 }
 
 func (c *chain) verdict() *conclusion {
@@ -31,10 +34,27 @@ func (c *chain) verdict() *conclusion {
 	}
 	for _, rule := range chainRules {
 		if found := rule(c); found != nil {
-			return found
+			return c.withAlternatives(c.withRivals(found))
 		}
 	}
-	return c.entry().verdict()
+	return c.withAlternatives(c.withRivals(c.entry().verdict()))
+}
+
+// withRivals lowers the grade of a backend's fault if it is not known which rule gets the request.
+func (c *chain) withRivals(found *conclusion) *conclusion {
+	rivals := where(c.others, func(m route.Match) bool { return !m.Rule.IsCanary() })
+	if len(rivals) == 0 {
+		return found
+	}
+	found.message += fmt.Sprintf(" Whether %v of %v or %v of %v applies depends on the controller.",
+		c.Rule, c.Route, rivals[0].Rule, rivals[0].Route)
+	if found.step == stepBackend {
+		found.isProven = false
+		if c.entry() == nil || c.entry().verdict().status != oneshot.Failed {
+			found.status = oneshot.Unknown
+		}
+	}
+	return found
 }
 
 // entry returns the leg that sends the request through the whole chain, or nil.
@@ -67,7 +87,7 @@ func (c *chain) observation(found *conclusion) *conclusion {
 // unresolvedFront also judges the route of a URL without a source, since only the user's machine may know its name.
 func (c *chain) unresolvedFront() *conclusion {
 	name := c.front.verdict()
-	if !c.front.isAlone() {
+	if !c.front.isAlone() || name.cause == causeDNSFailing {
 		return name
 	}
 	unresolved := c.front.facts.host + " does not resolve in the cluster."
@@ -102,8 +122,12 @@ func noRule(c *chain) *conclusion {
 func (c *chain) missingRule() *conclusion {
 	var ofHost, all []string
 	for _, m := range c.unmatched {
-		if all = append(all, m.Rule.String()); m.HasHost(c.front.Target.Host) {
-			ofHost = append(ofHost, m.Rule.String())
+		text := m.Rule.String()
+		if m.Route.Port != 0 && !m.Route.DeclaresPort(int32(c.front.facts.port)) {
+			text += fmt.Sprint(" at port ", m.Route.Port)
+		}
+		if all = append(all, text); m.HasHost(c.front.Target.Host) {
+			ofHost = append(ofHost, text)
 		}
 	}
 	if len(ofHost) > 0 {
@@ -120,10 +144,10 @@ func answeredElsewhere(c *chain) *conclusion {
 	if c.front == nil || c.Route == nil || c.leadsTo(c.Route) || !c.front.works() {
 		return nil
 	}
-	found := c.front.verdict()
+	found := cmp.Or(deniedBackend(c), c.front.verdict())
 	for _, backend := range c.backends {
 		if fault := backend.ownFault(); fault != nil {
-			found = undecided(stepBackend, fault.cause, found.message+" "+c.leadText(backend)+" "+fault.message,
+			found = undecided(stepBackend, fault.cause, found.message+" "+backend.leadText()+" "+fault.message,
 				fault.remedy)
 			break
 		}
@@ -236,18 +260,17 @@ func brokenBackend(c *chain) *conclusion {
 			fault.isProven, fault.remedy = false, "Check that the controller is set to use the backend's protocol."
 		}
 		fault.step = stepBackend
-		return c.observation(fault.after(c.leadText(backend)))
+		return c.observation(fault.after(backend.leadText()))
 	}
 	return nil
 }
 
-func (c *chain) leadText(backend *run) string {
-	return fmt.Sprintf("%v sends %v to %s.", c.Route, c.Rule, backend.serviceText())
+func (r *run) leadText() string {
+	return fmt.Sprintf("%v sends %v to %s.", r.via.Route, r.via.Rule, r.serviceText())
 }
 
 // unknownController holds if no request could be sent through the route.
 func unknownController(c *chain) *conclusion {
-	const giveURL = "Give a URL that clients use."
 	switch {
 	case c.entry() != nil:
 		return nil
@@ -272,12 +295,41 @@ func failingController(c *chain) *conclusion {
 		return denial.after(found.message)
 	}
 	for _, backend := range c.backends {
-		found.message += " " + c.leadText(backend) + " " + backend.directText()
+		found.message += " " + backend.leadText() + " " + backend.directText()
 	}
 	found.isProven, found.remedy = false, "Read the controller's log."
 	found.possible = []string{"the protocol that the controller uses for the backend", "the network between them",
 		"an error of the application"}
+	if len(c.Route.Unhealthy) > 0 {
+		found.message += " GKE reports " + causes.Enumerate(c.Route.Unhealthy) + "."
+		found.remedy = "Check that the path of the load balancer's health check answers 200; a BackendConfig sets it."
+		found.possible = []string{"a health check that fails or is filtered", "a load balancer that is not ready yet"}
+	}
 	return found
+}
+
+// overriddenRule holds if the answer says nothing about the route that was asked for.
+func overriddenRule(c *chain) *conclusion {
+	if c.overriding == nil {
+		return nil
+	}
+	return c.observation(undecided(stepRoute, causeNotProbed,
+		fmt.Sprintf("%v also matches %v, and may take it instead of %v.", c.overriding, c.Example(), c.Route),
+		"Remove one of the rules, or give a URL that only this one matches."))
+}
+
+// deniedBackend names a denial although the request has not failed, since the next may go to another endpoint.
+func deniedBackend(c *chain) *conclusion {
+	if c.denial == nil {
+		return nil
+	}
+	found := c.entry().verdict()
+	if c.isAllDenied && (c.answer()/100 == 2 || c.isAnswerOfBackend() && c.answer() != http.StatusNotFound) {
+		found.message += " " + c.denial.message + " That did not stop the request."
+		return found
+	}
+	return undecided(stepBackend, causePolicy, found.message+" "+c.denial.message+
+		" If the network plugin enforces that, requests fail that go there.", c.denial.remedy)
 }
 
 func (r *run) directText() string {
@@ -313,10 +365,10 @@ func answerOfController(c *chain) *conclusion {
 		"Give a URL that the application answers with 200.")
 	switch isNotFound := c.answer() == http.StatusNotFound; {
 	case isNotFound && c.isAnswerOfBackend():
-		found.message = c.leadText(c.backends[0]) + " That gives the same answer, so the application lacks this path."
+		found.message = c.backends[0].leadText() + " That gives the same answer, so the application lacks this path."
 		found.remedy += " If it expects the path without the rule's prefix, have the controller rewrite it."
 	case isNotFound && len(c.backends) > 0 && c.backends[0].facts.answer() > 0:
-		found = failing(stepRoute, causeHTTP, c.leadText(c.backends[0])+" "+c.backends[0].directText(),
+		found = failing(stepRoute, causeHTTP, c.backends[0].leadText()+" "+c.backends[0].directText(),
 			"Read the controller's log.", "a controller that has not applied the rule", "another route for this host")
 	case c.isAnswerOfBackend(), c.isServed() && len(c.backends) == 0:
 		return nil

@@ -26,8 +26,9 @@ func legWith(changes ...func(*facts)) *run {
 // routed returns an Ingress whose controller answers with a status.
 func routed(status int, backend ...func(*facts)) *chain {
 	r := &route.Route{Object: ref.Object{Kind: ref.Ingress, Namespace: "data", Name: "shop"}}
-	return &chain{Match: route.Match{Route: r, Rule: &route.Rule{}}, middle: legWith(answer(status)),
-		backends: []*run{legWith(backend...)}}
+	leg := legWith(backend...)
+	leg.via = route.Match{Route: r, Rule: &route.Rule{}}
+	return &chain{Match: leg.via, middle: legWith(answer(status)), backends: []*run{leg}}
 }
 
 func TestChainVerdict_NeedsAllLinksToAgree(t *testing.T) {
@@ -67,7 +68,7 @@ func TestFindDenial_JudgesTheControllerAndNotTheSource(t *testing.T) {
 		ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "closed"},
 		Spec:       networkingv1.NetworkPolicySpec{PolicyTypes: []networkingv1.PolicyType{"Ingress"}},
 	})
-	c.denial = c.findDenial(t.Context())
+	c.denial, _ = c.findDenial(t.Context())
 	if got := c.verdict(); got.cause != causePolicy || !strings.Contains(got.message, "from edge/proxy") {
 		t.Errorf("got %s: %s", got.cause, got.message)
 	}

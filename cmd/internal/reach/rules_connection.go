@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/reach/ref"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/kube/netpol"
@@ -30,7 +31,8 @@ func brokenNodes(f *facts) *conclusion {
 		e, node := f.lost()[at], f.source.Spec.NodeName
 		observed := fmt.Sprintf("Connections to %v %s, and %s from %s to %s is %s in the mesh.",
 			e, manner(f.tried.To(e.addr)), path.kind, node, path.to, path.state)
-		c := proven(stepNodes, causeMesh, observed, fmt.Sprintf("See netcheck explain %s %s.", node, path.to))
+		c := proven(stepNodes, causeMesh, observed,
+			fmt.Sprintf("See netcheck explain %s %s.", ref.Word(node), ref.Word(path.to)))
 		isAboutPaths := func(found diagnose.Finding) bool { return found.Explains > 0 }
 		if at := slices.IndexFunc(path.findings, isAboutPaths); at >= 0 {
 			found := path.findings[at]
@@ -106,6 +108,9 @@ func noConnection(f *facts) *conclusion {
 	case f.isNodeReached(e):
 		c.message += " Other connections to " + e.node + " open, so it concerns this pod or some flows."
 		c.possible = append(c.possible, "an overloaded application", "a lost route or link of that pod", "packet loss")
+	case f.isServedByCilium:
+		c.possible = append(c.possible, "Cilium's proxy, which serves this Service on each node")
+		c.remedy = "Read the logs of Cilium's agent and Envoy on " + f.source.Spec.NodeName + "."
 	case e.node == "":
 		c.possible = append(c.possible, "a firewall or security group", "missing NAT or routes", "a host that is down")
 		c.remedy = "Try the same address from a pod in the host network of " + f.source.Spec.NodeName + "."

@@ -94,9 +94,9 @@ func failingDNS(f *facts) *conclusion {
 	}
 	message := fmt.Sprintf("DNS does not work for %s: the look-up of any name at %s %s.", nameOf(f.source),
 		cmp.Or(causes.Enumerate(texts(f.tried.Resolvers)), "its name server"), problem(f.tried.Control.Outcome))
-	return failing(stepName, causeDNSFailing, message,
+	return f.withDNSService(failing(stepName, causeDNSFailing, message,
 		"Check the DNS pods, and run netcheck findings or netcheck test.",
-		"DNS pods that are down", "a filter for port 53", "the Service rules of "+f.source.Spec.NodeName)
+		"DNS pods that are down", "a filter for port 53", "the Service rules of "+f.source.Spec.NodeName))
 }
 
 // otherResolver holds for a Service's name in a pod that does not ask the cluster's DNS.

@@ -13,6 +13,7 @@ import (
 	"netchecker/cmd/internal/oneshot"
 	"netchecker/cmd/internal/reach/inpod"
 	"netchecker/cmd/internal/reach/ref"
+	"netchecker/cmd/internal/reach/route"
 	"netchecker/mesh/kube"
 )
 
@@ -46,6 +47,10 @@ type run struct {
 	// isInner is set for a leg behind the target, such as the backend of a route. unreadable is why it is not tried.
 	isInner    bool
 	unreadable error
+	// via is the rule that leads to a backend.
+	via route.Match
+	// isNameServer is set for the DNS Service. The consent to inspect the target does not cover its pods.
+	isNameServer bool
 	// isLocalIgnored is set if all endpoints are tried despite internalTrafficPolicy Local.
 	isLocalIgnored bool
 	// leftOut counts the ports, hosts, rules and backends for which there is no leg.

@@ -99,6 +99,8 @@ func (f *facts) endpointsLine() line {
 		return line{oneshot.Failed, fmt.Sprintf("Service %s has no port %d", nameOf(f.service), f.port)}
 	case f.protocol != corev1.ProtocolTCP && f.needsTCP():
 		return line{oneshot.Failed, fmt.Sprintf("port %d of Service %s is %s", f.port, nameOf(f.service), f.protocol)}
+	case f.isServedByCilium:
+		return line{oneshot.Skipped, "Cilium's proxy serves it on each node"}
 	case f.known == nil:
 		return line{oneshot.Unknown, "they cannot be read"}
 	}

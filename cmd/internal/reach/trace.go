@@ -17,7 +17,7 @@ func (r *run) trace(ctx context.Context, c *chain) {
 	if f.service == nil && f.absent == "" && c.exposure == "" {
 		r.traceAddress(ctx, c)
 	}
-	if f.target.URL != nil && c.Route == nil {
+	if f.target.URL != nil && (c.Route == nil || len(c.others) > 0 || !c.leadsTo(c.Route)) {
 		r.traceURL(ctx, c)
 	}
 }
@@ -117,24 +117,64 @@ func (r *run) traceURL(ctx context.Context, c *chain) {
 		return !isNamed && !c.leadsTo(m.Route)
 	})
 	c.unmatched = nil
-	if m, exists := route.Best(rules, u); exists {
-		r.addRule(ctx, c, m, u)
-	} else if isWhole {
+	if selected := c.selectRules(rules); len(selected) > 0 {
+		r.useRules(ctx, c, selected)
+	} else if isWhole && c.Route == nil {
 		c.unmatched = rules
 	}
 }
 
+// useRules gives a chain the legs of some rules. They replace those chosen before the front's name was resolved.
+func (r *run) useRules(ctx context.Context, c *chain, selected []route.Match) {
+	u := c.front.Target.URL
+	if c.Route != nil {
+		isSame := func(a, b route.Match) bool { return a.Route.Object == b.Route.Object && a.HasBackendsOf(b) }
+		if isSame(selected[0], c.Match) && slices.EqualFunc(selected[1:], c.others, isSame) &&
+			c.leadsTo(selected[0].Route) == c.leadsTo(c.Route) {
+			return
+		}
+		c.backends = nil
+		if c.exposure == "" {
+			c.middle = nil
+		}
+	}
+	r.addRule(ctx, c, selected[0], u)
+	c.others = selected[1:]
+	for _, m := range c.others {
+		r.addBackends(ctx, c, m, u)
+	}
+}
+
+// selectRules returns the rules that may get the front's request. Several controllers can serve one host, so it prefers
+// the one that the front leads to. A route that no controller has accepted stays, since that may be the fault.
+func (c *chain) selectRules(rules []route.Match) []route.Match {
+	u := c.front.Target.URL
+	if c.node != "" {
+		u = route.AtPort(u, c.middle.Target.Port.IntVal)
+	}
+	own := where(rules, func(m route.Match) bool { return c.leadsTo(m.Route) || !m.Route.IsAccepted() })
+	if slices.ContainsFunc(own, func(m route.Match) bool { return m.Rule.Host != "" && c.leadsTo(m.Route) }) {
+		if selected := route.Select(own, u); len(selected) > 0 && selected[0].Rule.Host != "" {
+			return selected
+		}
+	}
+	return route.Select(rules, u)
+}
+
 // hasPortOf reports whether the front has a port at which a route is usually served.
 func (c *chain) hasPortOf(r *route.Route) bool {
-	return slices.Contains([]int32{80, 443, r.Port}, int32(c.front.facts.port))
+	return isUsualPort(r, c.front.facts.port)
+}
+
+func isUsualPort(r *route.Route, port uint16) bool {
+	return port == 80 || port == 443 || r.DeclaresPort(int32(port))
 }
 
 // leadsTo reports whether the front is known to be the controller of a route.
 func (c *chain) leadsTo(r *route.Route) bool {
 	leg := c.service()
 	if leg != nil && r.Controller != nil && (leg == c.front || c.exposure != "") {
-		return nameOf(leg.facts.service) == nameOf(r.Controller) &&
-			slices.Contains([]int32{80, 443, r.Port}, int32(leg.facts.port))
+		return nameOf(leg.facts.service) == nameOf(r.Controller) && isUsualPort(r, leg.facts.port)
 	}
 	return r.IsAt(c.addresses()) && c.hasPortOf(r)
 }

@@ -2,9 +2,9 @@ package route
 
 import (
 	"cmp"
-	"maps"
 	"regexp"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -67,21 +67,22 @@ func (r *Route) portIn(s *corev1.Service, listener int32) (_ int32, exists bool)
 // Proxy returns where a pod sends a request for the rule. The controller's Service comes first, since pods often
 // cannot reach their own cluster's load balancer.
 func (m Match) Proxy(scheme string) (_ ref.Target, exists bool) {
-	r, port := m.Route, int32(80)
-	if scheme == "https" {
-		port = 443
-	}
-	port = cmp.Or(r.Port, port)
+	r, port := m.Route, m.Route.PortFor(scheme)
 	if s := r.Controller; s != nil && !NeedsBalancer(s) {
 		if own, exists := r.portIn(s, port); exists {
 			return ServicePort(s.Namespace, s.Name, intstr.FromInt32(own)), true
 		}
 	}
+	return r.Published(scheme)
+}
+
+// Published returns the address at which clients outside the cluster send requests of a scheme.
+func (r *Route) Published(scheme string) (_ ref.Target, exists bool) {
 	// Clusters on a desktop publish the desktop's loopback address.
 	if len(r.Addresses) == 0 || r.IsAt([]string{"localhost", "127.0.0.1"}) {
 		return ref.Target{}, false
 	}
-	return ref.Target{Host: r.Addresses[0], Port: intstr.FromInt32(port)}, true
+	return ref.Target{Host: r.Addresses[0], Port: intstr.FromInt32(r.PortFor(scheme))}, true
 }
 
 // balancerRole matches the annotations by which a load balancer ends TLS or adds the PROXY protocol.
@@ -89,7 +90,14 @@ var balancerRole = regexp.MustCompile(`proxy-?protocol|ssl-cert|certificate`)
 
 // NeedsBalancer reports whether a Service expects other bytes than a client sends.
 func NeedsBalancer(s *corev1.Service) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(s.Annotations)), balancerRole.MatchString)
+	for key, value := range s.Annotations {
+		isAttribute := strings.Contains(key, "target-group-attributes") &&
+			strings.Contains(value, "proxy_protocol_v2.enabled=true")
+		if isAttribute || balancerRole.MatchString(key) && value != "false" {
+			return true
+		}
+	}
+	return false
 }
 
 // ServicePort returns the target for a TCP port of a Service.

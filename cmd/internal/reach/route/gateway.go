@@ -59,7 +59,8 @@ func (r *Route) attach(
 		isMeant := cmp.Or(valueOf(parent.SectionName), l.Name) == l.Name &&
 			cmp.Or(valueOf(parent.Port), l.Port) == l.Port
 		isHTTP := l.Protocol == gatewayv1.HTTPProtocolType || l.Protocol == gatewayv1.HTTPSProtocolType
-		at := &Route{Object: r.Object, Rules: httpRules(h, l), Port: l.Port, Fault: r.Fault}
+		at := &Route{Object: r.Object, Rules: httpRules(h, l), Port: l.Port, Fault: r.Fault,
+			created: h.CreationTimestamp.Time}
 		if !isMeant || !isHTTP || len(at.Rules) == 0 || !mayAdmit(g, l, h) {
 			continue
 		}
@@ -69,10 +70,11 @@ func (r *Route) attach(
 		at.findController(services, func(s *corev1.Service) bool {
 			return s.Namespace == g.Namespace && s.Labels[gatewayLabel] == g.Name || isOfRelease(s, g.Labels)
 		})
+		at.listenAt(strings.ToLower(string(l.Protocol)), string(g.Spec.GatewayClassName))
 		if why := falseCondition(g.Status.Conditions, "Accepted", "Programmed"); why != "" && at.Fault == nil {
 			at.Fault = &Fault{Cause: CauseNotAccepted,
 				Message: fmt.Sprintf("Gateway %s/%s has %s.", g.Namespace, g.Name, why),
-				Remedy:  fmt.Sprintf("See kubectl -n %s describe gateway %s.", g.Namespace, g.Name)}
+				Remedy:  "See " + ref.Kubectl("describe gateway", g.Namespace, g.Name) + "."}
 		}
 		routes = append(routes, at)
 	}
@@ -151,6 +153,7 @@ func httpRules(h *gatewayv1.HTTPRoute, l gatewayv1.Listener) (rules []Rule) {
 					IsConditional: len(m.Headers)+len(m.QueryParams) > 0 || cmp.Or(valueOf(m.Method), "GET") != "GET",
 					IsRewritten:   len(rule.Filters) > 0,
 					Backends:      servicesOf(rule.BackendRefs, h.Namespace),
+					hasMethod:     m.Method != nil,
 				})
 			}
 		}

@@ -15,6 +15,8 @@ import (
 	"netchecker/mesh/diagnose/causes"
 )
 
+const classAnnotation = "kubernetes.io/ingress.class"
+
 // rewriting matches the annotations by which controllers change a request or its protocol.
 var rewriting = regexp.MustCompile(
 	`rewrite|regex|middlewares|strip-path|protocol|passthrough|snippet|vhost|(ssl|grpc)-services|server-(ssl|proto)`)
@@ -22,12 +24,22 @@ var rewriting = regexp.MustCompile(
 func fromIngress(
 	in *networkingv1.Ingress, classes listing[networkingv1.IngressClass], services []corev1.Service,
 ) *Route {
-	r := &Route{Object: ref.Object{Kind: ref.Ingress, Namespace: in.Namespace, Name: in.Name}, Rules: ingressRules(in)}
+	r := &Route{Object: ref.Object{Kind: ref.Ingress, Namespace: in.Namespace, Name: in.Name},
+		Unhealthy: unhealthyOnGKE(in), created: in.CreationTimestamp.Time, ports: balancerPorts(in)}
+	r.Rules = r.ingressRules(in)
 	for _, published := range in.Status.LoadBalancer.Ingress {
 		r.Addresses = append(r.Addresses, cmp.Or(published.IP, published.Hostname))
 	}
-	name := cmp.Or(in.Annotations["kubernetes.io/ingress.class"], valueOf(in.Spec.IngressClassName))
+	if len(r.Addresses) == 0 && isOfGKE(in, services) {
+		r.Fault = r.pendingOnGKE()
+		return r
+	}
+	name := cmp.Or(in.Annotations[classAnnotation], valueOf(in.Spec.IngressClassName))
 	class := classOf(name, classes.Items)
+	if class != nil && isOfGKE(in, services) {
+		class = nil
+	}
+	r.class, r.isNginx = cmp.Or(name, valueOf(class).Name), isNginx(name, class)
 	r.findController(services, func(s *corev1.Service) bool { return class != nil && isOfRelease(s, class.Labels) })
 	if len(r.Addresses) == 0 {
 		r.Fault = r.whyNoAddress(name, class != nil, classes)
@@ -54,6 +66,10 @@ func (r *Route) whyNoAddress(class string, classExists bool, classes listing[net
 	}
 	choose := "Set its ingressClassName. The cluster has " + causes.Enumerate(names) + "."
 	switch {
+	case slices.Contains(gkeClasses, class):
+		return &Fault{Cause: CauseNoClass,
+			Message: fmt.Sprintf("%v has no address, and GKE ignores its ingressClassName.", r),
+			Remedy:  fmt.Sprintf("Set the annotation %s to %s instead.", classAnnotation, class)}
 	case !classes.isWhole, class != "" && classExists:
 		return &Fault{Cause: CauseNoController, IsWeak: true,
 			Message: fmt.Sprintf("No controller has published an address for %v.", r),
@@ -66,13 +82,14 @@ func (r *Route) whyNoAddress(class string, classExists bool, classes listing[net
 		return &Fault{Cause: CauseNoClass, Message: fmt.Sprintf("%v has no class and no address.", r), Remedy: choose}
 	}
 	return &Fault{Cause: CauseNoClass, Remedy: choose,
-		Message: fmt.Sprintf("%v has no address, and its class %s does not exist.", r, class)}
+		Message: fmt.Sprintf("%v has no address, and its class %s does not exist.", r, ref.Word(class))}
 }
 
-func ingressRules(in *networkingv1.Ingress) (rules []Rule) {
+func (r *Route) ingressRules(in *networkingv1.Ingress) (rules []Rule) {
 	isRewritten := slices.ContainsFunc(slices.Collect(maps.Keys(in.Annotations)), rewriting.MatchString)
 	add := func(rule Rule, backend *networkingv1.IngressBackend) {
-		rule.IsRewritten, rule.IsTLS = isRewritten, hasTLS(in, rule.Host)
+		rule.IsRewritten, rule.IsTLS = isRewritten, r.hasTLS(in, rule.Host)
+		rule.readNginx(in.Annotations)
 		// For the AWS Load Balancer Controller, use-annotation names an action instead of a Service.
 		if s := backend.Service; s != nil && s.Port.Name != "use-annotation" {
 			port := intstr.FromInt32(s.Port.Number)
@@ -97,12 +114,6 @@ func ingressRules(in *networkingv1.Ingress) (rules []Rule) {
 		add(Rule{}, in.Spec.DefaultBackend)
 	}
 	return rules
-}
-
-func hasTLS(in *networkingv1.Ingress, host string) bool {
-	return slices.ContainsFunc(in.Spec.TLS, func(tls networkingv1.IngressTLS) bool {
-		return slices.ContainsFunc(tls.Hosts, func(pattern string) bool { return covers(pattern, host) })
-	})
 }
 
 // valueOf returns the zero value for an optional field that is not set.

@@ -6,8 +6,8 @@ import (
 	"cmp"
 	"net/url"
 	"regexp"
-	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -41,6 +41,14 @@ type Route struct {
 	// Port is that of the Gateway's listener. It is 0 for an Ingress.
 	Port  int32
 	Fault *Fault
+	// Unhealthy are the backends that GKE's load balancer does not report as healthy, each with its state.
+	Unhealthy []string
+
+	created time.Time
+	// ports are by scheme. There are none if the route leaves them to its controller.
+	ports   map[string][]int32
+	class   string
+	isNginx bool
 }
 
 // String returns the route's kind, namespace and name.
@@ -68,6 +76,11 @@ type Rule struct {
 	IsRewritten bool
 	// Backends are the Services among the rule's backends.
 	Backends []ref.Target
+
+	hasMethod bool
+	// forcesPatterns and share come from the annotations of ingress-nginx.
+	forcesPatterns bool
+	share          share
 }
 
 // String returns the rule's host and path.
@@ -113,27 +126,6 @@ func Rules(routes []*Route) (list []Match) {
 		}
 	}
 	return list
-}
-
-// Best returns the rule that takes a GET request: that with the most specific host, and then the longest path.
-func Best(rules []Match, u *url.URL) (_ Match, exists bool) {
-	rules = slices.DeleteFunc(slices.Clone(rules), func(m Match) bool {
-		isOtherListener := m.Route.Port != 0 && m.Rule.IsTLS != (u.Scheme == "https")
-		return isOtherListener || m.Rule.IsConditional || !m.HasHost(u.Hostname()) || !m.Rule.hasPath(u.Path)
-	})
-	if len(rules) == 0 {
-		return Match{}, false
-	}
-	return slices.MaxFunc(rules, func(a, b Match) int { return slices.Compare(a.rank(), b.rank()) }), true
-}
-
-func (m Match) rank() []int {
-	served := 0
-	if m.Route.Fault == nil {
-		served = 1
-	}
-	host, path := strings.TrimPrefix(m.Rule.Host, "*"), strings.TrimSuffix(m.Rule.Path, "/")
-	return []int{len(host), len(path), int(m.Rule.Type), served}
 }
 
 // Example returns a URL that the rule takes, or nil if none can be derived.

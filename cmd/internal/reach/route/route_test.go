@@ -19,7 +19,7 @@ func decode[T any](t *testing.T, text string) (object T) {
 	return object
 }
 
-func TestBest_FollowsThePrecedenceOfBothAPIs(t *testing.T) {
+func TestSelect_FollowsThePrecedenceOfBothAPIs(t *testing.T) {
 	in := decode[*networkingv1.Ingress](t, `spec:
   defaultBackend: {service: {name: default}}
   rules:
@@ -44,12 +44,12 @@ func TestBest_FollowsThePrecedenceOfBothAPIs(t *testing.T) {
 		"y.x.b.test/": "gateway",
 	} {
 		u, _ := url.Parse("http://" + text)
-		if m, _ := Best(rules, u); m.Rule.Backends[0].Name != want {
+		if m := Select(rules, u)[0]; m.Rule.Backends[0].Name != want {
 			t.Errorf("%s: got %v, want %s", text, m.Rule.Backends, want)
 		}
 	}
 	for _, m := range rules[1:] {
-		if best, _ := Best(rules, m.Example()); best != m {
+		if best := Select(rules, m.Example())[0]; best != m {
 			t.Errorf("the example %v of %v goes to %v", m.Example(), m.Rule, best.Rule)
 		}
 	}
