@@ -75,7 +75,7 @@ func vxlanArrival(s *evidence.Snapshot, name string, own, sender *evidence.VXLAN
 // delivery is hop 8: from the destination's node into the pod.
 func (f *follower) delivery() *Hop {
 	e, s := f.To, f.To.Host
-	fact := "route to its own pod " + f.destination().String()
+	fact := "route to its own pod " + addrText(f.destination())
 	q := evidence.Question{Destination: f.destination(), Source: f.source()}
 	q.Incoming, _ = f.arrivesBy()
 	w, ok := routeOf(s, evidence.Question{Destination: f.destination()})
@@ -113,10 +113,10 @@ func (f *follower) lastHop(fact string, w *way) *Hop {
 
 // destinationPod is hop 9.
 func (f *follower) destinationPod() *Hop {
-	s, fact := f.To.Pod, "route back to "+f.source().String()+inPod
+	s, fact := f.To.Pod, "route back to "+addrText(f.source())+inPod
 	w, ok := routeOf(s, evidence.Question{Destination: f.source()})
 	switch stray := strayGateway(f.To); {
-	case s == nil:
+	case s == nil, !f.destination().IsValid():
 		return untold("address and route back in the pod")
 	case s.Holder(f.destination()) == nil && s.HasAgentAddresses() && s.HasRead("links"):
 		return broken(NotThere, "address "+f.destination().String()+inPod, "missing", "on its interface")

@@ -115,13 +115,21 @@ func (f *follower) leading(name string, e *End, fact string, w *way) *Hop {
 	}
 }
 
+// addrText words an address, which is unknown where a node lacks an agent.
+func addrText(addr netip.Addr) string {
+	if !addr.IsValid() {
+		return "(address unknown)"
+	}
+	return addr.String()
+}
+
 func number(n uint32) string { return strconv.FormatUint(uint64(n), 10) }
 
 // sourcePod is hop 1.
 func (f *follower) sourcePod() *Hop {
 	s := f.From.Pod
 	w, ok := routeOf(s, evidence.Question{Destination: f.destination()})
-	fact := "route to " + f.destination().String()
+	fact := "route to " + addrText(f.destination())
 	switch {
 	case !ok:
 		return untold(fact)
@@ -203,7 +211,7 @@ func forwardingOff(s *evidence.Snapshot, dev string, addr netip.Addr) string {
 
 // routing is hop 3.
 func (f *follower) routing() *Hop {
-	fact := "route to " + f.destination().String()
+	fact := "route to " + addrText(f.destination())
 	switch {
 	case !f.outOK:
 		return untold(fact)

@@ -105,7 +105,7 @@ func (f *follower) forwarding(l *evidence.Link, mac evidence.MAC) *Hop {
 	case l.VXLAN.Learning:
 		return f.opaqueTunnel(l, "learns its ends")
 	}
-	return broken(NoEntry, fact, "missing", "dst "+f.To.HostAddr.String())
+	return broken(NoEntry, fact, "missing", "dst "+addrText(f.To.HostAddr))
 }
 
 // metadata reports whether a tunnel takes its other end from whoever hands it the packet.
@@ -117,7 +117,7 @@ func (f *follower) metadata(l *evidence.Link) bool {
 // remoteEnd judges an outer address: it must be one by which the destination's node is reached, that is
 // the one it is known by, or another of its own that no other node has as well.
 func (f *follower) remoteEnd(fact string, outer netip.Addr) *Hop {
-	to, got, want := f.To.Host, outer.String(), f.To.HostAddr.String()
+	to, got, want := f.To.Host, outer.String(), addrText(f.To.HostAddr)
 	switch f.outer = outer; {
 	case outer == f.To.HostAddr:
 		return configured(fact, got)
@@ -166,7 +166,7 @@ func (f *follower) isOutside(addr netip.Addr) bool {
 
 // outerRoute is hop 5: how what goes to the outer address, or the next hop, leaves the node.
 func (f *follower) outerRoute() *Hop {
-	s, fact := f.From.Host, "way to "+f.outer.String()
+	s, fact := f.From.Host, "way to "+addrText(f.outer)
 	w, ok := f.out, f.outOK && f.out.problem == NoProblem
 	if ok && (f.tunnel != nil || f.outer != f.out.via && f.outer != f.destination()) {
 		if w, ok = routeOf(s, evidence.Question{Destination: f.outer}); !ok {

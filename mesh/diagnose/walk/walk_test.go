@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 
 	"netchecker/probe"
@@ -325,6 +326,23 @@ func TestOneInterfaceMayForwardIPv6WhereTheNodeDoesNot(t *testing.T) {
 	for dev, want := range map[string]string{"eth0.7": "", "cni0": "net.ipv6.conf.all.forwarding"} {
 		if off := forwardingOff(s, dev, netip.IPv6Loopback()); off != want {
 			t.Errorf("%s: %q is off, want %q", dev, off, want)
+		}
+	}
+}
+
+func TestFollow_WordsUnknownAddresses(t *testing.T) {
+	for variant := range 1 << 6 {
+		ends := flannel(2)
+		for bit, addr := range []*netip.Addr{&ends[1].HostAddr, &ends[1].PodAddr, &ends[2].HostAddr, &ends[2].PodAddr} {
+			if variant&(1<<bit) != 0 {
+				*addr = netip.Addr{}
+			}
+		}
+		p := Path{From: ends[1], To: ends[2], FromPod: variant&16 != 0, ToPod: variant&32 != 0, Fabric: OK}
+		for _, h := range p.Follow() {
+			if text := h.Fact + h.Value + h.Expected; strings.Contains(text, "invalid") || h.State == Broken {
+				t.Errorf("variant %06b: hop %s is %s: %s", variant, h.Name, h.State, text)
+			}
 		}
 	}
 }
