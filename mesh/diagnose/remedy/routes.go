@@ -1,3 +1,131 @@
 package remedy
 
-var routeRemedies = []*Remedy{}
+import (
+	"slices"
+
+	"netchecker/mesh/diagnose/causes"
+)
+
+var routeRemedies = slices.Concat([]*Remedy{
+	RewriteRoutes, RestoreRoute, DeleteRoute, RewritePodNetwork, ConfigurePodFamily, ReassignBlock, AnnounceRoutes,
+	AnnounceTunnel,
+	{Causes: of(causes.BGPSessionDown), Steps: []Step{
+		checkAt(Node, "List the connections of BGP.", "ss -tan '( sport = :179 or dport = :179 )' | head -20",
+			"SYN-SENT means that TCP port 179 is filtered. Otherwise read the daemon's log and its list of peers."),
+		ShowFilter,
+		advise(Node, "Let TCP port 179 pass between the BGP peers, or correct the daemon's list of peers."),
+	}},
+	RestoreRule, DeleteRule,
+	{Causes: of(causes.IPsecDrops), Steps: []Step{
+		advise(BothEnds, "Have the program that distributes the keys install the same SAs and policies at both ends."),
+		checkAt(BothEnds, "List the SAs without their keys.",
+			"ip xfrm state | grep -E '^src|spi' | paste - - | grep -w {nodeIP} | grep -w {peerIP}",
+			"An SPI that only one end has."),
+		CheckIPsec,
+	}},
+	UnblockIPsec,
+}, sysctlRemedies, addressRemedies, neighborRemedies)
+
+var badRoutes = of(causes.RouteMissing, causes.RouteWrong, causes.RouteBlackholed, causes.RoutesWithdrawn,
+	causes.RouteMTULow, causes.OverlayRoutesMissing)
+
+// showRoutes does not use `ip route get`, which prints only an error for a route that discards packets.
+var showRoutes = checkAt(Node, "List the routes that cover the address.",
+	"{ip} route show table all match {targetIP}", "A route that healthy nodes do not have, or the lack of one.")
+
+// The remedies for routes.
+var (
+	RewriteRoutes = &Remedy{Causes: badRoutes, When: "If the right routes are not known, or many", Steps: []Step{
+		RestartCNI,
+		{Action: causes.Fix, Only: OnPlainHosts, Text: "Restore the routes that healthy hosts have."},
+		showRoutes,
+	}}
+	RestoreRoute = &Remedy{Causes: badRoutes, When: "If the right route is known", Steps: []Step{{
+		Action: causes.Fix, Text: "Restore the route.", Command: "{ip} route replace {route}",
+		Keep: Instruction{Text: "If it changes again, correct the program that writes or removes it."},
+		Undo: Instruction{Command: "{ip} route {reversal}"},
+	}, showRoutes}}
+	DeleteRoute = &Remedy{
+		Causes: of(causes.RouteWrong, causes.RouteBlackholed), When: "If another route hides the right one",
+		Steps: []Step{deleteRoute("Remove it from what wrote it: a routing daemon, DHCP, a VPN or the cloud's guest agent."),
+			showRoutes},
+	}
+	RewritePodNetwork = &Remedy{
+		Causes: of(causes.PodAddressMissing, causes.RouteMissing, causes.RouteWrong, causes.RouteBlackholed),
+		When:   "If the fault is in the agent's pod",
+		Steps: []Step{RecreateAgentPod, checkAt(Pod, "Show the pod's addresses and routes.", "{ip} -br addr; {ip} route",
+			"An address and a default route. If a new pod is wrong too, check the CNI, Multus and any VPN sidecar.")},
+	}
+	ConfigurePodFamily = &Remedy{Causes: of(causes.RouteMissing), When: "If no pod has a route", Steps: []Step{
+		advise(Kubectl, "Configure the CNI with a route for this address family, then re-create the pods."),
+		showRoutes.At(Pod),
+	}}
+	ReassignBlock = &Remedy{Causes: of(causes.RouteWrong), When: "If two nodes announce the same pods", Steps: []Step{
+		advise(Kubectl, "Delete the CNI's address block from the node that does not own it, and restart its CNI agent."),
+		showRoutesToPod,
+	}}
+	AnnounceRoutes = &Remedy{Causes: of(causes.RoutesWithdrawn), When: "If BGP distributes the routes", Steps: []Step{
+		RestartCNI, showRoutesToPod,
+	}}
+	AnnounceTunnel = &Remedy{Causes: of(causes.RouteMissing), When: "If it is the route to a tunnel", Steps: []Step{
+		RestartCNI,
+		checkAt(Node, "Show the tunnel's address.", "{ip} -br addr show dev {device}",
+			"One that the CNI has not assigned to this node."),
+	}}
+
+	showRoutesToPod = checkAt(Peer, "List the routes to the node's pods.", "{ip} route show table all match {podIP}",
+		"One route by that node. Otherwise check what the routing daemons announce and filter.")
+)
+
+func deleteRoute(keep string) Step {
+	return Step{
+		Action: causes.Fix, NeedsProof: true, Text: "Delete the route that takes these packets.",
+		Command: "{ip} route del {route}",
+		Keep:    Instruction{Text: keep}, Undo: Instruction{Command: "{ip} route prepend {route}"},
+	}
+}
+
+// The remedies for policy rules and IPsec policies.
+var (
+	RestoreRule = &Remedy{Causes: of(causes.PolicyRuleMissing), Steps: []Step{{
+		Action: causes.Fix, Text: "Restore the policy rule.", Command: "{ip} rule add {rule}",
+		Keep: Instruction{
+			Text: "If systemd-networkd runs, stop it from deleting the rules of other programs, then restart it.",
+			Command: `mkdir -p /etc/systemd/networkd.conf.d && printf '[Network]\nManageForeignRoutingPolicyRules=no\n' ` +
+				">" + networkdFile,
+		},
+		Undo: Instruction{Command: "{ip} rule del {rule} && rm -f " + networkdFile},
+	}, checkAt(Node, "List the policy rules.", "{ip} rule",
+		"Other rules that healthy nodes have.")}}
+	DeleteRule = &Remedy{Causes: of(causes.PolicyRuleHijack), Steps: []Step{{
+		Action: causes.Fix, NeedsProof: true, Text: "Delete the policy rule.", Command: "{ip} rule del {rule}",
+		Keep: Instruction{Text: "Reconfigure what wrote it, such as a VPN. For priority 30400, disable nm-cloud-setup."},
+		Undo: Instruction{Command: "{ip} rule add {rule}"},
+	}, CheckRoutes}}
+	UnblockIPsec = &Remedy{Causes: of(causes.IPsecDrops), When: "If a policy blocks the packets", Steps: []Step{
+		checkAt(Node, "List the policies that block packets.", "ip xfrm policy list action block",
+			"The src, dst and dir of the one that covers the lost packets."),
+		{Action: causes.Fix, NeedsProof: true, Text: "Delete that policy, unless it waits for an encrypted tunnel.",
+			Command: "ip xfrm policy delete src {policySource} dst {policyDestination} dir {policyDirection}"},
+	}}
+)
+
+const networkdFile = "/etc/systemd/networkd.conf.d/netchecker.conf"
+
+// MovedTo returns the remedy with its fixes at another place. In a pod, the checks move too, and no file is written.
+func (r *Remedy) MovedTo(where Where) *Remedy {
+	moved := *r
+	moved.Steps = slices.Clone(r.Steps)
+	for i := range moved.Steps {
+		switch s := &moved.Steps[i]; {
+		case s.Where != Node:
+		case where == Pod:
+			s.Where, s.Keep, s.Undo = Pod, Instruction{}, Instruction{}
+		case s.Action == causes.Fix:
+			s.Where = where
+		case where == OtherNodes:
+			s.Where = Peer
+		}
+	}
+	return &moved
+}

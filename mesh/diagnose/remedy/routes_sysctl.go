@@ -20,3 +20,43 @@ var SetSysctl = Step{
 func OfSysctl(key string, from, to int64) Values {
 	return Values{"setting": Sysctl(key), "oldValue": Number(from), "value": Number(to)}
 }
+
+var sysctlRemedies = []*Remedy{RestoreSysctl, AnswerPings, LoosenReversePath, ExemptCiliumLinks, RaiseIPv6MTU}
+
+var findSysctl = checkAt(Node, "Find the files that set it.",
+	"sysctl {setting}; grep -rsF {setting} /etc/sysctl.conf /etc/sysctl.d /run/sysctl.d /usr/lib/sysctl.d",
+	"A line with the wrong value. Without one, a program has changed it.")
+
+// The remedies for settings.
+var (
+	RestoreSysctl = &Remedy{
+		Causes: of(causes.IPForwardOff, causes.SysctlWrong, causes.IPv6Off), Steps: []Step{SetSysctl, findSysctl},
+	}
+	AnswerPings = &Remedy{Causes: of(causes.ICMPEchoIgnored), Steps: []Step{
+		relaxSysctl("If you rely on ping, let the node answer it."), findSysctl,
+	}}
+	LoosenReversePath = &Remedy{Causes: of(causes.RPFilterDrop), Steps: []Step{
+		relaxSysctl("Set rp_filter to {value|2, or to 0 for a device without an address}."), CheckReversePath,
+	}}
+	// ExemptCiliumLinks sets what Cilium itself does. The kernel applies the larger of a device's value and that of all.
+	ExemptCiliumLinks = &Remedy{Causes: of(causes.RPFilterDrop), When: "If the device is Cilium's", Steps: []Step{{
+		Action: causes.Fix, NeedsProof: true, Text: "Set rp_filter to 0 for Cilium's links.",
+		Command: `sysctl -Nar 'conf\.(all|lxc\w*|cilium_\w*)\.rp_filter' | sed 's/$/=0/' | sysctl -qp -`,
+		Keep: Instruction{
+			Command: `printf 'net.ipv4.conf.%s.rp_filter=0\n' all 'lxc*' 'cilium_*' >>` + sysctlFile,
+		},
+		Undo: Instruction{Text: "Delete these lines from " + sysctlFile + ", and restart systemd-sysctl."},
+	}, CheckReversePath}}
+	RaiseIPv6MTU = &Remedy{Causes: of(causes.IPv6Off), When: "If the MTU is below 1280", Steps: []Step{{
+		Action: causes.Fix, Text: "Restore the MTU.", Command: "ip link set dev {device} mtu {mtu}",
+		Keep: Instruction{Text: "Correct it where the device is configured."},
+		Undo: Instruction{Command: "ip link set dev {device} mtu {oldMTU}"},
+	}, showAddresses}}
+)
+
+// relaxSysctl is SetSysctl for a setting that protects the node.
+func relaxSysctl(text string) Step {
+	s := SetSysctl
+	s.Text, s.NeedsProof = text, true
+	return s
+}

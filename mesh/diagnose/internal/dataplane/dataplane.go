@@ -162,3 +162,11 @@ func isCiliumOrphaned(s *evidence.Snapshot) bool {
 	return len(s.Listeners) > 0 && s.HasRead("listeners") && !s.Listens("tcp", CiliumAgent.Port) &&
 		s.HasRead("routes") && !slices.ContainsFunc(s.Routes, isCiliums)
 }
+
+// IsCiliumPodLink reports whether a device is named as Cilium names the links of pods.
+func IsCiliumPodLink(name string) bool { return strings.HasPrefix(name, ciliumPodLink) }
+
+// IsCiliumLink reports whether a device is named as any of Cilium's.
+func IsCiliumLink(name string) bool {
+	return strings.HasPrefix(name, ciliumLink) || IsCiliumPodLink(name)
+}

@@ -12,6 +12,7 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
@@ -20,105 +21,77 @@ var addressRules = []Rule{
 	{
 		Cause: causes.DuplicateNodeIP, Kind: causes.AddressConflict, Symptoms: atNodeItself, Eval: addressRefused,
 		At: atAddresses, Title: "Another machine has the address {address} of {node}",
-		Detail:      "Duplicate address detection failed on {device} (dadfailed), so the kernel does not use it.",
-		Remediation: "Find the other owner (switch MAC table) and remove it, then add the address again.",
-		Check:       "ip -6 addr show {device}",
+		Detail: "Duplicate address detection failed on {device} (dadfailed), so the kernel does not use it.",
+		Remedy: remedy.RepeatDetection,
 	},
 	{
 		Cause: causes.DuplicateMAC, Kind: causes.AddressConflict,
 		Symptoms: atNodeItself | atPair | atGroups | atCluster | atQuality, Eval: sameNodeMAC, At: walk.Uplink,
 		Title: "Several nodes have the MAC address {address}", Detail: sameMACDetail,
-		Remediation: "Give each machine its own. Clones of a virtual machine often share it.",
-		Check:       "ip link show {device}",
 	},
 	{
 		Cause: causes.DuplicateMAC, Kind: causes.AddressConflict, Symptoms: atPods | atPair | atGroups | atCluster,
 		Eval: sameTunnelMAC, At: walk.Tunnel, Title: "Tunnels of several nodes have the MAC address {address}",
 		Detail: sameMACDetail,
-		Remediation: "Compare their /etc/machine-id, from which udev derives it. Give each clone its own, then " +
-			"delete {device} there and restart the CNI agents.",
-		Check: "cat /etc/machine-id; ip link show {device}",
+		Remedy: remedy.RenewMachineID,
 	},
 	{
 		Cause: causes.PodNetworkWrong, Symptoms: atPods | atPair | atCluster, Eval: strayPods,
 		At: walk.PodLink | walk.Tunnel, Title: "Pods have addresses outside the network that the CNI serves",
 		Detail: "Pods of {others} are in {got} ({device}), but the tunnel there has {want}.",
-		Remediation: "Look for a stray configuration in /etc/cni/net.d, such as that of CRI-O or containerd, and for " +
-			"a new lease. Then delete {device} and the pods.",
-		Check: "ls /etc/cni/net.d; ip addr show {device}",
 	},
 	{
 		Cause: causes.DuplicatePodCIDR, Kind: causes.AddressConflict, Symptoms: atCluster,
 		Eval: onLostPackets(onePodNetwork), Title: "Most nodes use the same pod network {address}",
 		Detail: "Their pods look for those of other nodes on the local {device}, and do not find them.",
-		Remediation: "Check that the CNI agents run and reach each other, and that no default configuration (CRI-O, " +
-			"containerd) replaces theirs in /etc/cni/net.d.",
-		Check: "kubectl get pods -A -o wide; on a node: ls /etc/cni/net.d",
+		Remedy: remedy.RemoveStrayCNI,
 	},
 	{
 		Cause: causes.DuplicatePodIP, Kind: causes.AddressConflict, Symptoms: atDead &^ atNodeItself,
 		Eval: heldOnPath(mesh.Pod), Title: "The address of a pod is also on {holder}",
-		Detail:      "{address} belongs to a pod on {got}, but is also on {device} of {others}.",
-		Remediation: "Find what put it on {device}, and remove it there.", Check: "ip addr show {device}",
+		Detail: "{address} belongs to a pod on {got}, but is also on {device} of {others}.",
 	},
 	{
 		Cause: causes.DuplicatePodIP, Kind: causes.AddressConflict, Symptoms: atPods | atPair,
 		Eval: onSuspects(samePodIP), At: walk.Pod | walk.PodLink,
-		Title:       "Duplicate pod IP {address} on {first} and {second}",
-		Remediation: "Fix the pod CIDRs and delete both pods.", Check: "kubectl get pods -A -o wide | grep {address}",
+		Title: "Duplicate pod IP {address} on {first} and {second}",
 	},
 	{
 		Cause: causes.DuplicatePodIP, Kind: causes.AddressConflict, Symptoms: atPods, Eval: podIPOutside,
 		At: atAddresses, Title: "Another machine answers for the pod address {address}",
-		Detail:      "Other nodes resolve it to {got}, but the agent's pod on {node} has {want}.",
-		Remediation: "Find that machine (switch MAC table), and exclude pod addresses from DHCP.",
-		Check:       "on another node: ip neigh show {address}",
+		Detail: "Other nodes resolve it to {got}, but the agent's pod on {node} has {want}.",
 	},
 	{
 		Cause: causes.DuplicatePodCIDR, Kind: causes.AddressConflict,
 		Symptoms: atOverlay | atPodIngress | atPodEgress | atPair, Eval: onSuspects(samePodNetwork),
 		At: walk.PodLink | walk.Routes, Title: "Pod CIDR conflict: {first} and {second} both own {address}",
-		Remediation: "Compare Node.spec.podCIDR with the CNI's leases, then re-create the lease, bridge and pods of " +
-			"one of them.",
-		Check: "kubectl get nodes -o custom-columns=NAME:.metadata.name,CIDR:.spec.podCIDR",
 	},
 	{
 		Cause: causes.NodeAddressMoved, Kind: causes.NodeUnreachable, Symptoms: atNodeItself | atCluster,
 		Eval: addressGone, At: walk.Uplink, Title: "{node} has lost its address {address}", Detail: "{found}",
 		Cluster: message.Text{Title: "Most nodes have lost the addresses by which they are known"},
-		Remediation: "Restore the address ({addressSource}, NetworkManager), or [[register a fixed one (kubelet " +
-			"--node-ip) and restart the agents of the CNI and of netchecker||restart the agent with a fixed one]].",
-		Check: "ip addr[[; kubectl get nodes -o wide||]]",
 	},
 	{
 		Cause: causes.DuplicateNodeIP, Kind: causes.AddressConflict,
 		Symptoms: atNodeItself | atPair | atGroups | atCluster, Eval: registeredAlike, At: walk.Uplink,
 		Title: "Several nodes are registered with the address {address}", Detail: "These are {others}.",
-		Remediation: "[[Delete the old Node of a renamed machine. Otherwise give each kubelet (--node-ip) and CNI " +
-			"agent (--iface) a unique address, and restart the agents||Stop the old agent of a renamed machine. " +
-			"Otherwise start each agent with -advertise and a unique address]].",
-		Check: "[[kubectl get nodes -o wide||ip addr]]",
+		Remedy: remedy.RegisterOwnAddress,
 	},
 	{
 		Cause: causes.DuplicateNodeIP, Kind: causes.AddressConflict, Symptoms: atDead,
 		Eval: heldOnPath(mesh.Host), Title: "The address of {got} is also on {holder}",
-		Detail:      "{address} is on {device} of {others}, so packets for {got} end there.",
-		Remediation: "Remove it there.[[ With IPVS or kube-vip, look for a Service with that external address.||]]",
-		Check:       "ip addr show {device}[[; kubectl get services -A -o wide||]]",
+		Detail: "{address} is on {device} there, so packets for its owner end there.",
 	},
 	{
 		Cause: causes.DuplicateNodeIP, Kind: causes.AddressConflict, Symptoms: atNodeItself, Eval: answeredByNode,
 		At: atAddresses, Title: "{others} answers ARP for the address of {node}",
-		Detail:      "Other nodes resolve {address} to {got}, the MAC address of {others}.",
-		Remediation: "Find what announces it on {others}, such as [[MetalLB, kube-vip, ||]]keepalived or proxy_arp.",
-		Check:       "arping -I {device} {address}[[; kubectl get services -A -o wide||]]",
+		Detail: "Other nodes resolve {address} to {got}, the MAC address of the node that answers.",
+		Remedy: remedy.StopAnnouncing,
 	},
 	{
 		Cause: causes.DuplicateNodeIP, Kind: causes.AddressConflict, Symptoms: atNodeItself, Eval: sameNodeIP,
 		At: atAddresses, Title: "Duplicate IP {address}",
-		Detail:      "Peers resolve it to {got}, but {device} of {node} has {want}.",
-		Remediation: "Find the other owner (switch MAC table), remove it and clear ARP.",
-		Check:       "arping -D -I {device} {address}",
+		Detail: "Peers resolve it to {got}, but {device} of {node} has {want}.",
 	},
 }
 
@@ -151,7 +124,7 @@ func addressGone(in *Input) *Result {
 		}
 		own, device := in.Addr(n, mesh.Host), in.uplinkNames(n)[0]
 		v := in.atLink(n, device, in.NewFact(n, "address "+own.String(), "on none of its links", "on one"))
-		v.Args.Address, v.Args.Found = own.String(), fmt.Sprintf("No link of %s has %v.", in.Name(n), own)
+		v.Args.Address, v.Args.Found = own.String(), fmt.Sprintf("No link of the node has %v.", own)
 		if now := in.Host(n).Link(device).Covering(own); now.IsValid() {
 			v.Args.Found += fmt.Sprintf(" %s has %v now.", device, now.Addr())
 		}
@@ -584,37 +557,30 @@ var overlapRules = []Rule{
 	{
 		Cause: causes.BridgeOverlapsNodeNetwork, Kind: causes.AddressConflict, Symptoms: atDead,
 		Eval: onLostPackets(bridgeOverNodes), Title: "{device} on {node} overlaps the node network",
-		Detail:      "{device} has {address}, so {node} routes packets for other nodes into it.",
-		Remediation: "Give it another network (Docker: bip, default-address-pools), or delete it if it is unused.",
-		Check:       "ip route; ip addr show {device}",
+		Detail: "{device} has {address}, so the node routes packets for other nodes into it.",
 	},
 	{
 		Cause: causes.RouteWrong, Symptoms: atNodeCut | atPair | atNodeSomehow, Eval: netmaskWrong,
 		At: walk.Routes | walk.Uplink, Title: "{node} has another netmask than other nodes",
-		Detail:      "{device} has {address}, but the network of {others} is {want}.",
-		Remediation: "Correct it (DHCP, NetworkManager, systemd-networkd).", Check: "ip addr show {device}",
+		Detail: "{device} has {address}, but the network of {others} is {want}.",
+		Remedy: remedy.CorrectNetmask,
 	},
 	{
 		Cause: causes.PodCIDROverlapsLAN, Kind: causes.AddressConflict,
 		Symptoms: atNodeCut | atPair | atGroups | atCluster, Eval: onLostPackets(podsOverNodes),
-		Title:       "The pod network covers the addresses of nodes",
-		Detail:      "On {others}, packets for other nodes take the route \"{got}\" to pods.",
-		Remediation: "Give pods another network. Calico's default, 192.168.0.0/16, is that of many LANs.",
-		Check:       "ip route get {address}",
+		Title:  "The pod network covers the addresses of nodes",
+		Detail: "On {others}, packets for other nodes take the route \"{got}\" to pods.",
 	},
 	{
 		Cause: causes.PodCIDROverlapsLAN, Kind: causes.AddressConflict, Symptoms: atPods &^ atPodLink,
 		Eval: onLostPackets(routeOverPods), Title: "The pod network of {node} overlaps a physical network",
-		Detail:      "On {others}, the route \"{got}\" takes precedence over \"{want}\".",
-		Remediation: "Remove that route (DHCP option 121, NetworkManager), or renumber the pod network.",
-		Check:       "on another node: ip route get {address}",
+		Detail: "On {others}, the route \"{got}\" takes precedence over \"{want}\".",
 	},
 	{
 		Cause: causes.RouteWrong, Kind: causes.RoutingBroken, Symptoms: atQuality | atConnections | atPods,
 		Eval: sentToTwo, At: walk.Routes, Title: "Some packets for pods of {node} are routed to {others}",
-		Detail:      "The route of other nodes has a second next hop: \"{route}\".",
-		Remediation: "Compare the CNI's address blocks of both nodes, delete the wrong one and restart its agents.",
-		Check:       "on {others}: ip route",
+		Detail: "The route of other nodes has a second next hop: \"{route}\".",
+		Remedy: remedy.ReassignBlock,
 	},
 }
 

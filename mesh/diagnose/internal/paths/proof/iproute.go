@@ -46,3 +46,25 @@ func optional(isPresent bool, part remedy.Value) remedy.Value {
 	}
 	return part
 }
+
+// ruleValue returns a policy rule as `{ip} rule add` and `{ip} rule del` take it. It is unknown if some selectors are.
+func ruleValue(r evidence.Rule) remedy.Value {
+	if r.Partly {
+		return remedy.Value{}
+	}
+	actions := map[evidence.RuleAction]remedy.Value{
+		evidence.RuleLookup:      remedy.Words("lookup %s", remedy.Number(r.Table)),
+		evidence.RuleBlackhole:   remedy.Words("blackhole"),
+		evidence.RuleUnreachable: remedy.Words("unreachable"),
+		evidence.RuleProhibit:    remedy.Words("prohibit"),
+	}
+	return remedy.Join(" ", remedy.Words("pref %s", remedy.Number(r.Priority)),
+		optional(r.Not, remedy.Words("not")),
+		optional(r.From.Bits() > 0, remedy.Words("from %s", remedy.Prefix(r.From))),
+		optional(r.To.Bits() > 0, remedy.Words("to %s", remedy.Prefix(r.To))),
+		optional(r.Mark|r.Mask != 0, remedy.Words("fwmark %s/%s", remedy.Number(r.Mark), remedy.Number(r.Mask))),
+		optional(r.IIF != "", remedy.Words("iif %s", remedy.Device(r.IIF))),
+		optional(r.OIF != "", remedy.Words("oif %s", remedy.Device(r.OIF))),
+		actions[r.Action],
+	)
+}

@@ -5,6 +5,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
@@ -13,12 +14,12 @@ import (
 var ipsecRules = []Rule{
 	{
 		Cause: causes.IPsecDrops, Symptoms: atIPsec | atPair | atCluster, Eval: ipsecDrops, At: ipsecLayers,
-		Title: "IPsec drops packets on {holder}", Detail: ipsecDetail, Remediation: compareIPsec, Check: checkIPsec,
+		Title: "IPsec drops packets on {holder}", Detail: ipsecDetail,
+		Cluster: message.Text{Title: "IPsec drops packets across the cluster", Detail: "Seen on {holder}: " + ipsecDetail},
 	},
 	{
 		Cause: causes.IPsecDrops, Symptoms: atIPsec, Eval: ipsecRefusesSuspect, At: ipsecLayers,
-		Title: "IPsec on {holder} drops packets from {node}", Detail: ipsecDetail, Remediation: compareIPsec,
-		Check: checkIPsec,
+		Title: "IPsec on {holder} drops packets from {node}", Detail: ipsecDetail,
 	},
 }
 
@@ -26,9 +27,7 @@ const (
 	atIPsec     = atNodeItself | atPods | atNodeSomehow | atConnections | atQuality
 	ipsecLayers = walk.Forward | walk.Output
 
-	ipsecDetail  = "{what} ({setting})."
-	compareIPsec = "Compare the SAs and policies of both ends, and check what writes them."
-	checkIPsec   = "cat /proc/net/xfrm_stat; ip -s xfrm state; ip xfrm policy"
+	ipsecDetail = "{what} ({setting})."
 )
 
 // ipsecRefusal is a counter of IPsec drops, and its meaning.

@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
@@ -20,52 +21,42 @@ var podRules = []Rule{
 	{Symptoms: atNodeInside | atCluster, Eval: apartByDesign},
 	{
 		Cause: causes.BridgeMissing, Kind: causes.PodAttachmentBroken, Symptoms: atPodLink,
-		Eval:        when(needsUsualBridge, linkState.becomes(absent, onBridge)),
-		Title:       "Bridge {device} does not exist on {node}",
-		Remediation: "Restart the CNI agent on {node} and re-create its pods.", Check: "ip link show type bridge",
+		Eval:  when(needsUsualBridge, linkState.becomes(absent, onBridge)),
+		Title: "Bridge {device} does not exist on {node}",
 	},
 	{
 		Cause: causes.BridgeDown, Kind: causes.PodAttachmentBroken, Symptoms: atPods,
 		Eval: linkState.becomes("down", onBridge), Title: "Bridge {device} is down on {node}",
-		Remediation: "Run `ip link set {device} up`, and find what took it down, such as NetworkManager.",
-		Check:       "ip link show {device}",
 	},
 	{
 		Cause: causes.BridgeAddressMissing, Kind: causes.PodAttachmentBroken, Symptoms: atPodLink | atPodIngress,
 		Eval: linkAddress.becomes("none", onBridge), Title: "Bridge {device} has no address on {node}",
-		Detail:      "It has one {reference}, as the gateway of the node's pods.",
-		Remediation: "Add it again or re-create {device}, and restart the CNI agent.", Check: "ip addr show {device}",
+		Detail: "It has one {reference}, as the gateway of the node's pods.",
 	},
 	{
 		Cause: causes.BridgeAddressMissing, Symptoms: atPods | atNodeInside | atNodeSomehow,
 		Eval:   when(hasSwitchGateway, linkAddress.becomes("none", onGateway)),
 		Title:  "Port {device} of Open vSwitch has no address on {node}",
-		Detail: "It has one {reference}. The node itself reaches pods through it.", Remediation: restartCNI,
-		Check: "ip addr show {device}",
+		Detail: "It has one {reference}. The node itself reaches pods through it.",
 	},
 	{
 		Cause: causes.PodLinkDown, Kind: causes.PodAttachmentBroken, Symptoms: atPodLink, Eval: podLinkDown,
 		At: walk.PodLink | walk.Pod, Title: "The link of the agent's pod is down on {node}",
-		Detail: "{device} is down or has no carrier.", Remediation: recreatePod, Check: "ip link show {device}",
+		Detail: "{device} is down or has no carrier.",
 	},
 	{
 		Cause: causes.PodLinkDown, Kind: causes.PodAttachmentBroken, Symptoms: atPodLink, Eval: podLinkLoose,
 		At: walk.PodLink, Title: "A pod's link {device} is on no bridge on {node}", Detail: "{observed}",
-		Remediation: "Put it back into {want} or delete the pod, and find what removed it, such as NetworkManager.",
-		Check:       "ip -d link show {device}",
 	},
 	{
 		Cause: causes.PodLinkDown, Kind: causes.PodAttachmentBroken, Symptoms: atPods,
 		Eval:  portState.becomes("not forwarding", onPodPort),
 		Title: "The bridge port of the agent's pod is blocked on {node}", Detail: settingDetail,
-		Remediation: "Check STP on the bridge, and what else sets the state of its ports.",
-		Check:       "bridge link show dev {device}",
 	},
 	{
 		Cause: causes.PodAddressMissing, Kind: causes.PodAttachmentBroken, Symptoms: atPods,
 		Eval: linkAddress.becomes("none", onPodInterface), Title: "{holder} has lost its address",
-		Detail: "{device} has none in this address family.", Remediation: recreatePod,
-		Check: "in the agent's pod on {node}: ip addr",
+		Detail: "{device} has none in this address family.",
 	},
 	{
 		Cause: causes.OverlayDeviceDown, Symptoms: atPods | atNodeInside | atNodeSomehow,
@@ -73,20 +64,16 @@ var podRules = []Rule{
 			return in.Shape == locate.ShapeRouting
 		}, brokenAt{side: ownSide}.by(walk.LinkDown))),
 		Title: "Interface {device} is down on {node}", Detail: "The node itself reaches pods through it.",
-		Remediation: "Bring it up, and restart the CNI agent on {node} if routes are missing then.",
-		Check:       "ip -d link show {device}",
 	},
 	{
 		Cause: causes.RouteMissing, Kind: causes.PodAttachmentBroken, Symptoms: atPodLink | atForwarding,
 		Eval: podRouteMissing, At: walk.Routes | walk.PodLink, Title: "{node} has no route to its own pod {address}",
-		Remediation: "Restart the CNI agent on {node}, or delete the pod.", Check: "ip route; ip link",
 	},
 	{
 		Cause: causes.NeighborWrong, Kind: causes.PodAttachmentBroken, Symptoms: atPodLink | atForwarding,
 		Eval:   brokenAt{at: []string{walk.Delivery}, side: ownSide}.by(walk.NotThere),
 		Title:  "{node} has a wrong ARP entry for its own pod",
-		Detail: "It resolves {address} to {got}, but the pod has {want}.", Remediation: deleteEntry,
-		Check: "ip neigh show {address}",
+		Detail: "It resolves {address} to {got}, but the pod has {want}.",
 	},
 	{
 		Cause: causes.NeighborWrong, Kind: causes.PodAttachmentBroken,
@@ -95,16 +82,11 @@ var podRules = []Rule{
 		Title:    "The agent's pod on {node} has a wrong gateway MAC address",
 		Cluster:  message.Text{Title: "Pods have wrong MAC addresses for their gateways"},
 		Detail:   "On {hopNode}, the pod's permanent entry has {got}, but the node's {device} has {want}.",
-		Remediation: "Find what changed one of them, such as udev (MACAddressPolicy=persistent), then re-create the " +
-			"affected pods.",
-		Check: "ip link show {device}; in the pod: ip neigh",
 	},
 	{
 		Cause: causes.RouteWrong, Kind: causes.PodAttachmentBroken, Symptoms: atPods | atPair | atCluster,
 		Eval: podAddressLocal, At: walk.Routes, Title: "A local route covers the pods of {holder}",
-		Detail:      "The kernel delivers packets for the pod {address} to the node itself.",
-		Remediation: "Find what wrote it, such as Google Cloud's guest agent (ip_aliases), and delete it.",
-		Check:       "ip route show table local; ip route get {address}",
+		Detail: "The kernel delivers packets for the pod {address} to the node itself.",
 	},
 }
 
@@ -115,37 +97,33 @@ var unresolvedRules = []Rule{
 		Title:  "Pods of different nodes do not reach each other",
 		Detail: "Only routes carry their packets.{onlyDefaultRoutes}{healthy}",
 		Possible: []message.Possible{
-			{Text: "a network that rejects pod addresses (source checks, route tables)", At: walk.Network},
-			{Text: "a policy or filter on the nodes", At: walk.Forward, Check: "kubectl get networkpolicy -A"},
+			{Text: "a network that rejects pod addresses (source checks, route tables)", At: walk.Network,
+				Step: remedy.CheckArrival},
+			{Text: "a policy or filter on the nodes", At: walk.Forward, Step: remedy.CheckPolicies},
 		},
-		Remediation: "Check the CNI agents, and what was rolled out last.", Check: "ip route",
 	},
 	{
 		Cause: causes.NeighborUnresolved, Kind: causes.PodAttachmentBroken, Symptoms: atPodLink | atForwarding,
 		Eval: podUnresolvedAndHeard, At: atPodFilters,
-		Title:       "ARP fails between {node} and its pod",
-		Detail:      podUnanswered + " {found}",
-		Possible:    []message.Possible{{Text: "a filter on {what}", At: atPodFilters, Check: "nft list ruleset"}},
-		Remediation: "Check that NetworkPolicies and firewall rules on the node and in the pod let {what} pass.",
-		Check:       "ip neigh show dev {device}; iptables -S INPUT",
+		Title:    "ARP fails between {node} and its pod",
+		Detail:   podUnanswered + " {found}",
+		Possible: []message.Possible{{Text: "a filter on {what}", At: atPodFilters, Step: remedy.ShowFilter}},
+		Remedy:   remedy.PassResolution,
 	},
 	{
 		Kind: causes.PodAttachmentBroken, Symptoms: atPodLink, Eval: podUnresolved,
 		Title: "The agent's pod on {node} does not answer its node", Detail: podUnanswered,
 		Possible: []message.Possible{
-			{Text: "a lost interface, address or route in the pod", At: walk.Pod, Check: "ip link; bridge link"},
-			{Text: "a filter on its link", At: walk.PodLink | walk.Pod, Check: "nft list ruleset"},
+			{Text: "a lost interface, address or route in the pod", At: walk.Pod, Step: remedy.CheckPodLinks},
+			{Text: "a filter on its link", At: walk.PodLink | walk.Pod, Step: remedy.ShowFilter},
 		},
-		Remediation: "Check the pod's interface and its port on the node.", Check: "ip neigh show dev {device}",
 	},
 }
 
 const (
 	atPodFilters = walk.Pod | walk.PodLink | walk.Input | walk.Output
 
-	podUnanswered = "The pod {address} does not answer the ARP requests of {node}."
-	recreatePod   = "Delete the pod. If other pods are affected too, restart the CNI agent on {node}."
-	deleteEntry   = "Delete the entry and check which MAC address is learned."
+	podUnanswered = "The pod {address} does not answer the node's ARP requests."
 )
 
 var portState = ofControl("state of bridge port %s", func(c *evidence.Control) string {

@@ -11,8 +11,8 @@ import (
 	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
-	"netchecker/mesh/diagnose/internal/paths/advice"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
@@ -20,144 +20,118 @@ import (
 const (
 	atRoutes = atDead &^ atGroups
 
-	checkRoutes = "ip rule; ip route get {address}"
-	hopDetail   = "On {hopNode}, the {what} is {got}."
-	routeDetail = "On {hopNode}, the look-up of the {what} returns \"{got}\"."
+	hopDetail = "On {hopNode}, the {what} is {got}."
+	// ownRouteDetail follows a title that names the node.
+	ownRouteDetail = "The look-up of the {what} returns \"{got}\"."
+	routeDetail    = "On {hopNode}, the look-up of the {what} returns \"{got}\"."
 )
 
 var routeRules = []Rule{
 	{
 		Cause: causes.RPFilterDrop, Symptoms: atRoutes, Eval: reversePath, Secondary: true, At: walk.Forward,
 		Title: "The reverse path filter (rp_filter) drops packets on {holder}", Detail: "{found}",
-		Remediation: "Correct the route back, or set rp_filter=2 on that interface (0 if it has no address).",
-		Check:       advice.CheckReverse,
+		Cluster: message.Text{
+			Title: "The reverse path filter (rp_filter) drops packets across the cluster", Detail: "Seen on {holder}: {found}",
+		},
 	},
 	{
 		Cause: causes.RouteMissing, Symptoms: atNodeItself | atNodeInside,
 		Eval:  brokenAt{at: []string{walk.Routing, walk.OuterRoute}, side: ownSide}.withoutRoute(),
-		Title: "{node} has no route to {address}", Detail: routeDetail,
-		Remediation: "Check its addresses and routes ({addressSource}, NetworkManager[[, the CNI agent||]]).",
-		Check:       "ip route; ip addr",
+		Title: "{node} has no route to {address}", Detail: ownRouteDetail,
 	},
 	{
 		Cause: causes.BGPSessionDown, Symptoms: atPair, Eval: pairWithoutSession,
-		Title:       "{from} and {to} have no BGP session with each other",
-		Detail:      "Both have sessions with other nodes, and neither has a route to the other's pods.",
-		Remediation: "Check what filters TCP port 179 between them, and the logs of both daemons.",
-		Check:       "on {from}: nc -vz {to} 179",
+		Title:  "{from} and {to} have no BGP session with each other",
+		Detail: "Both have sessions with other nodes, and neither has a route to the other's pods.",
 	},
 	{
 		Cause: causes.BGPSessionDown, Symptoms: atPods | atNodeCut, Eval: withdrawn(false),
 		Title: "The BGP daemon of {node} has no session", Detail: "{found}",
-		Remediation: "Check what filters TCP port 179 there, its configured peers and its log.",
-		Check:       "nc -vz PEER 179",
 	},
 	{
 		Cause: causes.RoutesWithdrawn, Symptoms: atPods | atNodeCut, Eval: withdrawn(true),
-		Title: "Other nodes have no route to the pods of {node}", Detail: "{node} has BGP sessions. {found}",
-		Remediation: "Check what its daemon announces, and the filters of all daemons.",
-		Check:       "on {node}, where its BGP daemon runs: {showAnnounced}",
+		Title: "Other nodes have no route to the pods of {node}", Detail: "It has BGP sessions. {found}",
+		Remedy: remedy.AnnounceRoutes,
 	},
 	{
 		Cause: causes.RoutesWithdrawn, Symptoms: atPair, Eval: neitherRoute,
 		Title: "{from} and {to} have no route to each other's pods", Detail: routeDetail,
-		Remediation: "Check the BGP session between them (TCP port 179), and the CNI agents of both.",
-		Check:       "nc -vz {to} 179; " + checkRoutes,
+		Remedy: remedy.AnnounceRoutes,
 	},
 	{
 		Cause: causes.RouteMissing, Symptoms: atPair,
 		Eval:  brokenAt{at: []string{walk.Routing, walk.OuterRoute}}.withoutRoute(),
-		Title: "{from} has no route to {address} of {to}", Detail: routeDetail,
-		Remediation: "[[Restart the CNI agent on {from}.||Check its addresses and routes.]]", Check: checkRoutes,
+		Title: "{from} has no route to {address} of {to}", Detail: ownRouteDetail,
 	},
 	{
 		Cause: causes.NeighborWrong, Symptoms: atPair | atNodeItself,
 		Eval:   brokenAt{at: []string{walk.OuterRoute}}.by(walk.WrongMAC),
 		Title:  "Wrong ARP entry on {hopNode}",
-		Detail: "The {what} is {got}, which no interface of that node has.", Remediation: deleteEntry,
-		Check: "ip neigh",
+		Detail: "The {what} is {got}, which no interface of that node has.",
 	},
 	{
 		Cause: causes.TunnelMismatch, Symptoms: atGroups, Eval: partsDiffer,
-		Title:       "The pod network is split into two data planes",
-		Detail:      "Of {groups}, one part routes its pods by {got} and the other by {want}. " + routeDetail,
-		Remediation: "If one CNI is replacing another, migrate the remaining nodes.", Check: checkRoutes,
+		Title:  "The pod network is split into two data planes",
+		Detail: "Of {groups}, one part routes its pods by {got} and the other by {want}. " + routeDetail,
 	},
 	{
 		Cause: causes.RoutesWithdrawn, Symptoms: atPods | atGroups | atCluster,
 		Eval:  firstOf(brokenAt{at: []string{walk.Routing}}.withoutRoute(), routesLostEverywhere),
 		Title: "Routes to pods of {others} are missing on {holder}", Detail: "{found}",
-		Remediation: "Find what withdrew them: a CNI agent, a routing daemon, or an update of systemd-networkd.",
-		Check:       checkRoutes,
 	},
 	{
 		Cause: causes.RouteBlackholed, Symptoms: atDead, Eval: brokenAt{}.by(walk.Refused),
-		Title: "A route or rule on {hopNode} discards packets", Detail: routeDetail,
-		Remediation: "Find what wrote it, and remove it.", Check: checkRoutes,
+		Title: "A route or rule on {hopNode} discards packets", Detail: ownRouteDetail,
 	},
 	{
 		Cause: causes.RouteMissing, Symptoms: atPods | atCluster,
 		Eval:  brokenAt{at: []string{walk.SourcePod, walk.DestinationPod}, side: ownSide}.by(walk.NoRoute),
-		Title: "The agent's pod on {node} has no route to others", Detail: routeDetail, Remediation: recreatePod,
+		Title: "The agent's pod on {node} has no route to others", Detail: ownRouteDetail,
 		Cluster: message.Text{
-			Title:       "Agents' pods have no route to others",
-			Remediation: "Check that the CNI is configured for this address family, then re-create the pods.",
+			Title: "Agents' pods have no route to others", Remedy: remedy.ConfigurePodFamily,
 		},
-		Check: "in the pod: ip route",
 	},
 	{
 		Cause: causes.RouteWrong, Symptoms: atPods | atPair,
 		Eval:  brokenAt{at: []string{walk.SourcePod}, side: ownSide}.by(walk.WrongWay, walk.WrongTable),
 		Title: "The agent's pod on {node} sends by a wrong interface", Detail: strayDetail,
-		Remediation: "Find what gave it that route, such as a second network (Multus) or a VPN in the pod.",
-		Check:       "in the pod: " + checkRoutes,
 	},
 	{
 		Cause: causes.RouteMissing, Kind: causes.PodAttachmentBroken, Symptoms: atCluster,
 		Eval:  brokenAt{at: []string{walk.Delivery}}.by(walk.NoRoute),
 		Title: "Nodes have no route to their own pods", Detail: routeDetail,
-		Remediation: "Check their pod bridge or links and what was rolled out, then restart the CNI agents.",
-		Check:       "ip link; ip addr; ip route",
 	},
 	{
 		Cause: causes.RouteWrong, Symptoms: atDead, Eval: routeAstray,
 		Title: "Wrong route on {hopNode}", Detail: strayDetail + " {found}",
-		Remediation: "Find what wrote it: [[a CNI agent, ||]]a routing daemon, DHCP or a static route.",
-		Check:       checkRoutes,
 	},
 	{
 		Cause: causes.IPForwardOff, Kind: causes.ForwardingBroken, Symptoms: atRoutes, Eval: forwardingOff,
 		Counters: []evidence.Counter{evidence.IPInAddrErrors},
 		Title:    "Forwarding is off on {holder}", Detail: "{setting}=0, so pod traffic is not routed.{healthy}",
-		Remediation: "{what}", Check: "sysctl {setting}",
+		Cluster: message.Text{Title: "Forwarding is off across the cluster"},
 	},
 	{
 		Cause: causes.TunnelMismatch, Symptoms: atDead, Eval: tunnelsDiffer,
 		Title: "Nodes use different tunnels for each other's pods", Detail: "{found}",
-		Remediation: "Compare the CNI's backend configuration on these nodes, and restart its agents.",
-		Check:       "ip route; ip -d link",
 	},
 	{
 		Cause: causes.OverlayDeviceMissing, Symptoms: atRoutes, Eval: brokenAt{}.by(walk.LinkMissing),
 		Title: "The tunnel device does not exist on {hopNode}", Detail: "Its peers send to its {what}.",
-		Remediation: "Start the CNI agent there and read its log.", Check: "ip -d link",
 	},
 	{
 		Cause: causes.VXLANPortMismatch, Symptoms: atDead, Eval: brokenAt{}.by(walk.Unlike),
-		Title:       "The tunnels of nodes have different settings",
-		Detail:      "The {what} is {got} on {hopNode}, and {want} at the other end.",
-		Remediation: "Align the CNI's settings, and restart the agents that use the old ones.", Check: "ip -d link",
+		Title:  "The tunnels of nodes have different settings",
+		Detail: "The {what} is {got} on {hopNode}, and {want} at the other end.",
 	},
 	{
 		Cause: causes.PodLinkDown, Symptoms: atRoutes,
 		Eval:  brokenAt{at: []string{walk.SourcePod, walk.IntoNode, walk.Delivery}}.by(walk.LinkDown),
-		Title: "A pod's link is down on {hopNode}", Detail: hopDetail,
-		Remediation: "Delete the agent's pod. If other pods are affected too, restart the CNI agent there.",
-		Check:       "ip link; ip route; ip neigh",
+		Title: "A pod's link is down on {hopNode}", Detail: "The {what} is {got}.",
 	},
 }
 
-const strayDetail = "On {hopNode}, the {what} is \"{got}\" (expected: \"{want}\")."
+const strayDetail = "The {what} is \"{got}\" (expected: \"{want}\")."
 
 // withoutRoute is by(walk.NoRoute), unless the node has the route and the look-up failed for the source address.
 func (b brokenAt) withoutRoute() func(*Input) *Result {
@@ -228,13 +202,6 @@ func forwardingOff(in *Input) *Result {
 	} else if !in.Cells.Touches(hh) {
 		v = sysctl(mesh.IPv4, "net.ipv4.conf.DEV.forwarding").becomes(0, onPath&^onPodInterface)(in)
 	}
-	if v == nil {
-		return nil
-	}
-	v.Args.What = "Set it to 1 in /etc/sysctl.d, and find what resets it."
-	if n := in.NumberOf(v.Facts[0].Node); v.Args.Setting == "net.ipv4.conf."+in.podPort(n)+".forwarding" {
-		v.Args.What = "Set it to 1, and also net.ipv4.conf.default.forwarding, which the links of new pods inherit."
-	}
 	return v
 }
 
@@ -258,11 +225,12 @@ func reversePath(in *Input) *Result {
 func (in *Input) refusedSource(h *brokenHop) *Result {
 	v, s := in.hopResult(h), in.Host(h.at)
 	source, destination := in.KindToFollow().Ends()
-	v.Args.Holder = h.Hop.Node
+	v.Args.Holder, v.Args.Device = h.Hop.Node, ""
 	for i := range s.Answers {
 		a := &s.Answers[i]
 		if a.Errno == evidence.ErrnoReversePath && a.Source == in.Addr(h.from, source) &&
 			a.Destination == in.Addr(h.to, destination) {
+			v.Args.Device = a.Incoming
 			in.addFilter(v, h.at, a.Incoming)
 			in.addRouteBack(v, h.at, a.Source, a.Incoming)
 			v.Facts = append(v.Facts, in.growing(h.at, []evidence.Counter{evidence.IPReversePathFilter})...)
@@ -281,17 +249,25 @@ func (in *Input) refusedPods(from, n int) *Result {
 	}
 	v := in.countsRefusals(n, usual)
 	if v != nil {
-		v.From, v.To, v.Both = from, n, false
+		v.From, v.To, v.Both, v.Args.Device = from, n, false, usual
 		in.addRouteBack(v, n, source, usual)
 	}
 	return v
 }
 
-// countsRefusals looks for a strict filter on one device, or on any if dev is empty, that counts the lost probes.
+const countsRefused = "IPReversePathFilter counts the lost probes."
+
+// countsRefusals looks for a filter on one device, or on any if dev is empty, that counts the lost probes.
 func (in *Input) countsRefusals(n int, dev string) *Result {
 	s, v := in.Host(n), in.countedOn(n, evidence.IPReversePathFilter)
 	if s == nil || v == nil {
 		return nil
+	}
+	if l := in.linkRefusingAll(n); l != nil && dev == "" {
+		in.addFilter(v, n, l.Name)
+		v.Args.Device = l.Name
+		v.Args.Found += " That device has no address, so only 0 admits its packets. " + countsRefused
+		return v
 	}
 	for _, l := range s.Links {
 		name, mode := rpFilter.read(in, s, l.Name)
@@ -299,7 +275,7 @@ func (in *Input) countsRefusals(n int, dev string) *Result {
 			continue
 		}
 		in.addFilter(v, n, l.Name)
-		v.Args.Found = message.Join(v.Args.Found, "IPReversePathFilter counts the lost probes.")
+		v.Args.Found = message.Join(v.Args.Found, countsRefused)
 		if dev == "" && in.IsNode() && in.Cells.Touches(hh) && len(in.Healthy) > 0 {
 			peer := in.Addr(in.Healthy[0], mesh.Host)
 			if back, _ := nodestate.RouteTo(s, peer); back.Dev != l.Name && in.Uplink(n) == s.Link(l.Name) {
@@ -309,6 +285,29 @@ func (in *Input) countsRefusals(n int, dev string) *Result {
 		return v
 	}
 	return nil
+}
+
+// linkRefusingAll returns a link of pod traffic that refuses all sources, preferably that of the agent's pod; or nil.
+func (in *Input) linkRefusingAll(n int) (found *evidence.Link) {
+	own, links := in.podPort(n), in.Host(n).Links
+	for i := range links {
+		if l := &links[i]; !in.Cells.Touches(hh) && in.refusesAllSources(n, l) && (found == nil || l.Name == own) {
+			found = l
+		}
+	}
+	return found
+}
+
+// refusesAllSources reports whether the reverse path filter drops all that a pod's link or an eBPF tunnel hands to the
+// kernel. On a device without an address even the loose mode needs a route back by it, and these have none.
+func (in *Input) refusesAllSources(n int, l *evidence.Link) bool {
+	s := in.Host(n)
+	if _, mode := rpFilter.read(in, s, l.Name); mode == rpOff || l.Master != "" || l.Address(false).IsValid() {
+		return false
+	}
+	back, isKnown := nodestate.RouteTo(s, in.Addr(n, mesh.Pod))
+	isBypassed := isKnown && dataplane.IsCiliumLink(back.Dev) && !walk.IsPodLink(s.Link(back.Dev))
+	return l.Encapsulation().TakesMetadata || isBypassed && dataplane.IsCiliumPodLink(l.Name)
 }
 
 // addFilter adds what was read of a device's reverse path filter to a result.
@@ -535,30 +534,23 @@ var nextHopRules = []Rule{
 	{
 		Cause: causes.RouteMissing, Kind: causes.PodAttachmentBroken, Symptoms: atPodLink | atCluster,
 		Eval: unansweredPods, At: walk.Routes | walk.PodLink, Title: "The default route is missing on {holder}",
-		Detail:      "Without a route to the pods' link-local gateway, the kernel does not answer ARP for it.",
-		Remediation: "Add a default route, or a route to that address by an interface that is not a pod's.",
-		Check:       "ip route; in the pod: ip neigh",
+		Detail: "Without a route to the pods' link-local gateway, the kernel does not answer ARP for it.",
 	},
 	{
 		Cause: causes.NeighborWrong, Symptoms: atNodeCut | atPair, Eval: strayRouter,
-		Title: "{node} has a wrong ARP entry for its router", Detail: settingDetail, Remediation: deleteEntry,
-		Check: "ip neigh",
+		Title: "{node} has a wrong ARP entry for its router", Detail: settingDetail,
 	},
 
 	{
 		Cause: causes.NeighborWrong, Symptoms: atPods | atPair,
-		Eval:        brokenAt{at: []string{walk.SourcePod}, side: peersSide}.by(walk.NotThere),
-		Title:       "Pods have a wrong ARP entry for {address}",
-		Detail:      "The pod on {hopNode} resolves it to {got}, which neither that pod nor its node has.",
-		Remediation: deleteEntry, Check: "in the pod: ip neigh show {address}",
+		Eval:   brokenAt{at: []string{walk.SourcePod}, side: peersSide}.by(walk.NotThere),
+		Title:  "Pods have a wrong ARP entry for {address}",
+		Detail: "The pod on {hopNode} resolves it to {got}, which neither that pod nor its node has.",
 	},
 	{
 		Cause: causes.NeighborUnresolved, Symptoms: atOverlay | atForwarding | atPodIngress, Eval: podsUnresolved,
 		Title:  "ARP for pods fails between {node} and other nodes",
 		Detail: hopDetail + "{healthy}",
-		Remediation: "Check the switch port of {node} for port security, and a hypervisor for forged transmits and " +
-			"promiscuous mode.",
-		Check: "ip neigh; arping {address}",
 	},
 }
 

@@ -20,39 +20,29 @@ import (
 var policyRoutingRules = []Rule{
 	{
 		Cause: causes.PolicyRuleHijack, Symptoms: atDead, Eval: onLostPackets(ruleDiscards),
-		Title:       "A policy rule on {holder} discards packets",
-		Detail:      "The policy rule \"{setting}\" matches packets to {address}.",
-		Remediation: "Find what wrote that rule.", Check: "ip rule",
+		Title:  "A policy rule on {holder} discards packets",
+		Detail: "The policy rule \"{setting}\" matches packets to {address}.",
 	},
 	{
 		Cause: causes.PolicyRuleMissing, Symptoms: atDead, Eval: onLostPackets(ruleGone),
 		Title:  "A policy rule is missing on {holder}",
 		Detail: "Without the rule \"{setting}\", packets to {address} take \"{got}\" instead of \"{want}\".",
-		Remediation: "Restore it[[, or restart the CNI agent if that wrote it||]]. Then find what removed it, such " +
-			"as systemd-networkd.",
-		Check: checkRoutes,
 	},
 	{
 		Cause: causes.RouteMissing, Symptoms: atDead, Eval: onLostPackets(tableEmpty),
-		Title:       "Route table {what} on {holder} has no route",
-		Detail:      "The rule \"{setting}\" selects it for packets to {address}, which take \"{got}\" instead.",
-		Remediation: "Check that the table's interface is up, then restart [[the CNI agent||what writes its routes]].",
-		Check:       "ip rule; ip route show table {what}",
+		Title:  "Route table {what} on {holder} has no route",
+		Detail: "The rule \"{setting}\" selects it for packets to {address}, which take \"{got}\" instead.",
 	},
 	{
 		Cause: causes.PolicyRuleHijack, Symptoms: atDead, Eval: onLostPackets(ruleAdded),
 		Title: "A policy rule on {holder} diverts packets",
 		Detail: "By the policy rule \"{setting}\" (none {reference}), packets to {address} take \"{got}\" " +
 			"instead of \"{want}\".",
-		Remediation: "Find what wrote it, such as a VPN or nm-cloud-setup (priority 30400).",
-		Check:       "ip rule; ip route show table all",
 	},
 	{
 		Cause: causes.RouteMissing, Symptoms: atDead, Eval: onDevices(onPath, addressNotLocal),
-		Title:       "The address {address} is not local on {holder}",
-		Detail:      "{device} has the address, but the kernel's route to it is \"{got}\".",
-		Remediation: "Restore its local route: ip route add local {address} dev {device} table local.",
-		Check:       "ip rule; ip route show table local",
+		Title:  "The address {address} is not local on {holder}",
+		Detail: "{device} has the address, but the kernel's route to it is \"{got}\".",
 	},
 }
 
@@ -62,24 +52,19 @@ var changedRouteRules = []Rule{
 	{
 		Cause: causes.RouteMissing, Symptoms: atDead, Eval: routeChanged(causes.RouteMissing),
 		Title: "A route is missing on {holder}", Detail: changedRoute,
-		Remediation: "Restore it[[, or restart the CNI agent if that wrote it||]]. Then find what removed it.",
-		Check:       checkRoutes,
 	},
 	{
 		Cause: causes.RouteBlackholed, Symptoms: atDead, Eval: onLostPackets(routeDiscards),
 		Title: "A route on {holder} discards packets", Detail: "The {setting} is \"{got}\".",
-		Remediation: "Find what wrote it, and remove it.", Check: checkRoutes,
 	},
 	{
 		Cause: causes.RouteWrong, Symptoms: atDead, Eval: routeChanged(causes.RouteWrong),
 		Title: "A route on {holder} has changed", Detail: changedRoute,
-		Remediation: "Find what wrote that route.", Check: checkRoutes,
 	},
 	{
 		Cause: causes.RouteWrong, Symptoms: atPodLink, Eval: ownPodRoutedAway, At: walk.Routes | walk.PodLink,
-		Title:       "{node} sends packets for its own pod to a gateway",
-		Detail:      "Its route to {address} is \"{got}\". Healthy nodes reach their pods directly.",
-		Remediation: "Remove that route and re-create the pod.", Check: checkRoutes,
+		Title:  "{node} sends packets for its own pod to a gateway",
+		Detail: "Its route to {address} is \"{got}\". Healthy nodes reach their pods directly.",
 	},
 }
 
@@ -124,19 +109,7 @@ func onLostPackets(eval func(*lookup) *Result) func(*Input) *Result {
 // lostPackets returns the look-ups for the failing paths of each walked pair, or else for those inside nodes.
 func (in *Input) lostPackets() (pairs [][]lookup) {
 	add := func(a, b int, kinds ...mesh.PathKind) {
-		var list []lookup
-		isLost := false
-		for _, d := range []direction{{a, b}, {b, a}} {
-			for _, kind := range kinds {
-				if class, isKnown := in.classOf(d, kind); isKnown && class == locate.Unreachable {
-					source, destination := kind.Ends()
-					list = slices.Concat(list, in.lookups(d, source, destination),
-						in.lookups(direction{d.to, d.from}, destination, source))
-					isLost = true
-				}
-			}
-		}
-		if isLost {
+		if list, isLost := in.lostBetween(a, b, kinds...); isLost {
 			pairs = append(pairs, list)
 		}
 	}
@@ -152,6 +125,21 @@ func (in *Input) lostPackets() (pairs [][]lookup) {
 		}
 	}
 	return pairs
+}
+
+// lostBetween returns the look-ups for the requests and replies of the failing paths between two nodes.
+func (in *Input) lostBetween(a, b int, kinds ...mesh.PathKind) (list []lookup, isLost bool) {
+	for _, d := range []direction{{a, b}, {b, a}} {
+		for _, kind := range kinds {
+			if class, isKnown := in.classOf(d, kind); isKnown && class == locate.Unreachable {
+				source, destination := kind.Ends()
+				list = slices.Concat(list, in.lookups(d, source, destination),
+					in.lookups(direction{d.to, d.from}, destination, source))
+				isLost = true
+			}
+		}
+	}
+	return list, isLost
 }
 
 // localSuspects returns some of the nodes whose inner paths fail.
@@ -244,6 +232,7 @@ func (l *lookup) report(name, got, want string) *Result {
 // reportRule is report for a policy rule that changes the packet's route.
 func (l *lookup) reportRule(rule *evidence.Rule, got, want string, otherwise nodestate.Decision) *Result {
 	v := l.report("ip rule", got, want)
+	v.policyRule = rule
 	v.Args.Setting, v.Args.Got, v.Args.Want = rule.String(), l.now.String(), otherwise.String()
 	return v
 }

@@ -85,6 +85,8 @@ type Result struct {
 	transport evidence.Transport
 	// device has the wrong setting or the counter, if the rule compares devices.
 	device device
+	// policyRule is the rule that is missing or takes the packets, or nil.
+	policyRule *evidence.Rule
 	// provenBy is the experiment that the result rests on, or nil.
 	provenBy *test
 	// isDrop is set if the packets are known to be dropped at At on the culprit, and hasArrived if those of the
