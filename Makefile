@@ -21,7 +21,7 @@ QUICK_LABS = TestTheDemonstration \
 	$(shell grep -rlx '//go:build lab' probe | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p')
 # The labs that CI runs.
 LAB_SAMPLE := TestFaultsAreCalledByTheirNames TestARollingRestartWithNewAddressesShowsNoFailingPath \
-	TestFaultsOfDataPlanes TestDualStackWatchesEveryPathInBothFamilies
+	TestFaultsOfDataPlanes TestDualStackWatchesEveryPathInBothFamilies TestAdvice_Sample
 # The parts of make test-release.
 PARTS ?= seeds e2e lab-tests load-tests faults damage gray soak test-cluster test-planes test-kernels test-fresh
 # Packages that the race detector leaves out. mesh/diagnose runs in one goroutine, the timers of testing/synctest in
@@ -204,7 +204,7 @@ deployment: setup-deploy setup-release setup-packages
 	@failed=0; for m in tools test/deploy; do (cd $$m && $(GOTEST) ./...) || failed=1; done; exit $$failed
 web: setup-lab setup-page
 	@cd test/web && $(GOTEST) ./...
-lab-sample: setup-lab setup-planes
+lab-sample: setup-lab setup-planes setup-advice setup-firewalls
 	@$(call sample,$(LAB_SAMPLE),-tags lab ./test/e2e)
 cluster-sample: setup-lab
 	@cd test/kube && $(GOTEST) ./policies
@@ -215,7 +215,7 @@ seeds:
 # Labs mostly wait, so three run at a time. A test that loads the machine does not call t.Parallel.
 e2e: setup
 	@$(GOTEST) -tags lab -parallel 3 ./test/e2e
-lab-tests: setup-lab setup-planes
+lab-tests: setup-lab setup-planes setup-advice setup-firewalls
 	@$(GOTEST) -tags lab,sweep -p 1 ./test/lab/... ./probe ./probe/evidence/read
 load-tests: setup-lab
 	@$(GOTEST) -tags load -p 1 ./test/load ./test/attack
@@ -326,11 +326,11 @@ demo: setup-lab build ## a small mesh on this machine for DEMO_SECONDS
 faults damage gray endure test-kernels: private SHELL := bash -o pipefail
 
 .PHONY: faults
-faults: setup-lab setup-planes build ## FAULTS (all) on data plane PLANE called by their names, NETCHECKER_RUNS times each, and PAIRS at once (root)
-	NETCHECKER_PLANE=$(PLANE) NETCHECKER_FAULTS=$(FAULTS) NETCHECKER_PAIRS=$(PAIRS) NETCHECKER_SEED=$(SEED) go test -tags lab -count=1 -v -run "FaultsAreCalled|TwoFaults|FaultsOfDataPlanes|ReportedFaults" -parallel 1 -timeout 5h ./test/e2e | grep -e VERDICT -e wrong: -e says -e TABLE -e FAIL
+faults: setup-lab setup-planes setup-advice setup-firewalls build ## FAULTS (all) on data plane PLANE named and ended by their advice, and PAIRS at once (root)
+	NETCHECKER_PLANE=$(PLANE) NETCHECKER_FAULTS=$(FAULTS) NETCHECKER_LABS=$(call given,LABS) NETCHECKER_PAIRS=$(PAIRS) NETCHECKER_SEED=$(SEED) go test -tags lab -count=1 -v -run "FaultsAreCalled|TwoFaults|FaultsOfDataPlanes|ReportedFaults" -parallel 1 -timeout 5h ./test/e2e | grep --line-buffered -e ADVICE -e "^  | " -e VERDICT -e wrong: -e says -e TABLE -e FAIL
 
 .PHONY: damage
-damage: setup-lab setup-planes build ## DAMAGE random damages from SEED on and a fifth as many gray ones, in LABS labs at a time, judged by the oracle (root)
+damage: setup-lab setup-planes setup-advice setup-firewalls build ## DAMAGE random damages from SEED on and a fifth as many gray ones, in LABS labs at a time, judged by the oracle (root)
 	NETCHECKER_PLANE=$(PLANE) NETCHECKER_DAMAGE="$$DAMAGE" NETCHECKER_SEED=$(SEED) NETCHECKER_LABS=$(LABS) go test -tags lab -count=1 -v -run 'RandomDamage$$' -timeout 5h ./test/e2e | grep --line-buffered -v -e "^===" -e "--- PASS" -e "all paths ok"
 
 .PHONY: gray

@@ -66,10 +66,11 @@ func TestRandomDamage(t *testing.T) {
 		total, gray oracle.Totals
 		byClass     = map[string]*oracle.Totals{}
 	)
+	cures := newCureTable(t)
 	seeds := seedsFrom(numberFrom(t, "NETCHECKER_SEED", 1), count)
 	seedsInLabs(numberFrom(t, "NETCHECKER_LABS", 10), seeds, func(seed uint64) {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
-			class, v := trySeed(t, seed)
+			class, v := trySeed(t, seed, cures)
 			mu.Lock()
 			defer mu.Unlock()
 			byClass[class] = cmp.Or(byClass[class], new(oracle.Totals))
@@ -238,7 +239,8 @@ func apply(t *testing.T, l *lab.Lab, list []damage.Damage) (truth []oracle.Damag
 }
 
 // trySeed judges the damage of one seed. It fails on a false claim, and if what broke was not located.
-func trySeed(t *testing.T, seed uint64) (class string, v oracle.Verdict) {
+// With cures, it then follows the advice.
+func trySeed(t *testing.T, seed uint64, cures *cureTable) (class string, v oracle.Verdict) {
 	stall.RetryOnce(t, func(t *testing.T) []string {
 		s, j, list := damageSetting(t, seed, os.Getenv("NETCHECKER_PLANE"))
 		class = list[0].Class
@@ -257,6 +259,9 @@ func trySeed(t *testing.T, seed uint64) (class string, v oracle.Verdict) {
 		}
 		if isGray && !v.Named {
 			return append(failuresOf(v), "not measured")
+		}
+		if cures != nil && v.Broke {
+			return append(failuresOf(v), cures.try(newCure(t, j.c, fmt.Sprint("seed", seed)), len(list))...)
 		}
 		return failuresOf(v)
 	})
@@ -278,7 +283,8 @@ func tryCommand(t *testing.T, command string) (failures []string) {
 	d := damage.Custom(2, namespace, strings.TrimSpace(command))
 	j.do(d)
 	j.settle()
-	return failuresOf(j.conclude(d.Class, []damage.Damage{d}))
+	failures = failuresOf(j.conclude(d.Class, []damage.Damage{d}))
+	return append(failures, newCureTable(t).try(newCure(t, j.c, d.Class), 1)...)
 }
 
 // do damages the lab once all is ok and no finding is open.

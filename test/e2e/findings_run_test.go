@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -21,6 +22,7 @@ import (
 type score struct {
 	located, caused bool
 	wrong           []string
+	began           time.Time
 	// took is the time to the finding, and proof that to its concluded cause; 0 without one.
 	took, proof time.Duration
 	// wrongPaths is how the matrix differed from the expected paths, if it never matched them.
@@ -57,10 +59,53 @@ func judge(t *testing.T, c *cluster.Cluster, v *verdict, nodes []int, limit time
 // judgeWithPaths is judge that also waits until exactly the expected paths are not ok, unless those are nil.
 func judgeWithPaths(
 	t *testing.T, c *cluster.Cluster, v *verdict, nodes []int, limit time.Duration, paths expectation,
-) (s score) {
+) score {
 	t.Helper()
 	heal := breakIt(t, c, v, nodes)
+	s := awaitVerdict(t, c, v, nodes, limit, paths)
+	heal()
+	s.watchHealing(t, c, v, nodes)
+	s.log(t, c, v, nodes)
+	return s
+}
+
+// judgeWithAdvice is judge that follows the advice. The lab repairs the fault only if that has no command.
+func judgeWithAdvice(t *testing.T, c *cluster.Cluster, v *verdict, nodes []int, cures *cureTable) score {
+	const limit = 25 * time.Second // for the figures, a later finding is a miss
+	u := newCure(t, c, v.fault)
+	var heal func()
+	if v.fault == "firewalld" { // the lab's imitation has no firewall-cmd
+		u.expectFirewall(nodes[0])
+		if err := c.Lab.StartFirewall(t.Context(), nodes[0], lab.Firewalld, lab.Admit{NoAgents: true}); err != nil {
+			t.Fatal(err)
+		}
+	} else {
+		heal = breakIt(t, c, v, nodes)
+	}
+	s := awaitVerdict(t, c, v, nodes, limit, nil)
+	healing := score{}
+	u.onPoll = func() {
+		for _, f := range findings(t, c) {
+			healing.take(v, &f, nodes, 0)
+		}
+	}
+	s.wrong = append(s.wrong, cures.try(u, 1)...)
+	if u.hasEnded { // half a cure leaves another fault
+		s.wrong = append(s.wrong, healing.wrong...)
+	}
+	if !u.hasFixed() && heal != nil {
+		heal()
+		s.watchHealing(t, c, v, nodes)
+	}
+	s.log(t, c, v, nodes)
+	return s
+}
+
+func awaitVerdict(
+	t *testing.T, c *cluster.Cluster, v *verdict, nodes []int, limit time.Duration, paths expectation,
+) (s score) {
 	began := time.Now()
+	s.began = began
 	var end time.Time
 	if v.kind == "" { // no fault: it is enough that nobody says anything
 		s.located, s.caused, end = true, true, began.Add(3*afterwards)
@@ -86,7 +131,10 @@ func judgeWithPaths(
 		}
 		pause(t.Context())
 	}
-	heal()
+	return s
+}
+
+func (s *score) watchHealing(t *testing.T, c *cluster.Cluster, v *verdict, nodes []int) {
 	healed := time.Now()
 	for ; !quietNow(t, c); pause(t.Context()) {
 		for _, f := range findings(t, c) {
@@ -99,13 +147,15 @@ func judgeWithPaths(
 	}
 	awaitAllOK(t, c)
 	t.Logf("FIGURE %s closed and all paths ok %.1f s after the repair", v.fault, time.Since(healed).Seconds())
+}
+
+func (s *score) log(t *testing.T, c *cluster.Cluster, v *verdict, nodes []int) {
 	t.Logf("VERDICT %-26s at %v of %d located %-5v named %-5v wrong %d after %.1f s, proven after %.1f s, broken at %s",
 		v.fault, nodes[:v.args], c.Lab.Nodes(),
-		s.located, s.caused, len(s.wrong), s.took.Seconds(), s.proof.Seconds(), began.UTC().Format("15:04:05"))
+		s.located, s.caused, len(s.wrong), s.took.Seconds(), s.proof.Seconds(), s.began.UTC().Format("15:04:05"))
 	for _, w := range s.wrong {
 		t.Logf("  wrong: %s", w)
 	}
-	return s
 }
 
 // cutsServer are faults of a node that take the server with them where it lives: then that node alone
@@ -241,6 +291,7 @@ func labNodes() int {
 func trial(on lab.Config) cluster.Config {
 	return cluster.Config{
 		Privileged: privileged(), IPv6: on.IPv6, ServerArgs: []string{fmt.Sprint("-node-port=", lab.ServerNodePort)},
+		EKSNames: os.Getenv("NETCHECKER_NAMES") == "eks",
 	}
 }
 
@@ -269,47 +320,42 @@ func TestFaultsAreCalledByTheirNames(t *testing.T) {
 	table(t, scores)
 }
 
-// tryChosenFaults injects faults at random nodes of a lab of random size. Those that need more nodes get a second lab.
+// faultLabs is how many named faults are tried at a time.
+func faultLabs(t *testing.T) uint64 { return numberFrom(t, "NETCHECKER_LABS", 3) }
+
+// tryChosenFaults injects each fault at random nodes of a new lab, so that no earlier cure is in its way.
 func tryChosenFaults(t *testing.T, chosen []string, scores map[string][]score) {
-	nodes := labNodes()
-	var fitting, others []verdict
+	var faults []verdict
 	for i, v := range slices.Concat(verdicts, beyond) {
 		set := "all"
 		if i >= len(verdicts) {
 			set = "beyond"
 		}
-		switch {
-		case !slices.Contains(chosen, v.fault) && !slices.Contains(chosen, set):
-		case v.least <= nodes:
-			fitting = append(fitting, v)
-		default:
-			others = append(others, v)
+		if slices.Contains(chosen, v.fault) || slices.Contains(chosen, set) {
+			faults = append(faults, v)
 		}
 	}
-	for _, faults := range [][]verdict{fitting, others} {
-		for _, v := range faults {
-			nodes = max(nodes, v.least)
-		}
-		if len(faults) > 0 {
-			t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) { tryFaultsInLab(t, nodes, faults, scores) })
-		}
-	}
-}
-
-func tryFaultsInLab(t *testing.T, size int, faults []verdict, scores map[string][]score) {
-	const limit = 25 * time.Second // for the figures, a later finding is a miss
-	cfg := onPlaneOfRun(t, size)
-	c := startBusy(t, cfg)
-	for _, v := range faults {
-		if v.fault == "nic-down" && cfg.Plane == lab.AWSVPC { // the node reports through its second interface
-			v.kind, v.cause, v.blind = "node_unreachable", "nic_down", false
-		}
+	var mu sync.Mutex
+	cures := newCureTable(t)
+	inLabs(faultLabs(t), len(faults), func(i int) {
+		v := faults[i]
 		t.Run(v.fault, func(t *testing.T) {
-			nodes := v.places(c, shuffled(c.Lab.Nodes()))
-			s := scoreTrial(t, func(t *testing.T) score { return judge(t, c, &v, nodes, limit) })
+			cfg := onPlaneOfRun(t, max(labNodes(), v.least))
+			if f, err := lab.FindFault(v.fault); err == nil && !f.On(cfg) {
+				t.Skip("not on this data plane")
+			}
+			if v.fault == "nic-down" && cfg.Plane == lab.AWSVPC { // the node reports through its second interface
+				v.kind, v.cause, v.blind = "node_unreachable", "nic_down", false
+			}
+			s := scoreTrial(t, func(t *testing.T) score {
+				c := startBusy(t, cfg)
+				return judgeWithAdvice(t, c, &v, v.places(c, shuffled(cfg.Nodes)), cures)
+			})
+			mu.Lock()
+			defer mu.Unlock()
 			scores[v.fault] = append(scores[v.fault], s)
 		})
-	}
+	})
 }
 
 // table prints what the runs of each fault came to, and all of them.

@@ -37,7 +37,7 @@ func needGuest(t *testing.T) {
 
 func TestInGuest_Damage(t *testing.T) {
 	needGuest(t)
-	_, v := trySeed(t, numberFrom(t, "NETCHECKER_SEED", 1))
+	_, v := trySeed(t, numberFrom(t, "NETCHECKER_SEED", 1), nil)
 	text, err := json.Marshal(v)
 	if err != nil {
 		t.Fatal(err)

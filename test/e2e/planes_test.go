@@ -90,6 +90,7 @@ type planeRun struct {
 	took           time.Duration
 	heard          []string
 	wrong          int
+	adviceFailures []string
 }
 
 // hear notes a finding that was not there before.
@@ -120,8 +121,8 @@ func (r *planeRun) hear(t *testing.T, p *planeFault, s *said, plane lab.Plane, a
 }
 
 // onPlane injects a fault at node 3 and listens until it is called by its name, a while longer, and
-// until it is healed.
-func onPlane(t *testing.T, c *cluster.Cluster, p *planeFault, limit time.Duration) (r planeRun) {
+// until it is healed. With cures, the advice takes the place of the lab's repair if it has a command.
+func onPlane(t *testing.T, c *cluster.Cluster, p *planeFault, limit time.Duration, cures *cureTable) (r planeRun) {
 	t.Helper()
 	plane := lab.Plane(c.Lab.Config().Network())
 	heal, err := c.Lab.Inject(t.Context(), p.fault, []int{3, 4}[:p.args]...)
@@ -141,6 +142,13 @@ func onPlane(t *testing.T, c *cluster.Cluster, p *planeFault, limit time.Duratio
 		}
 		pause(t.Context())
 	}
+	if cures != nil {
+		u := newCure(t, c, string(plane)+"-"+p.fault)
+		r.adviceFailures = cures.try(u, 1)
+		if u.hasFixed() {
+			return r
+		}
+	}
 	if err := heal(); err != nil {
 		t.Error(err)
 	}
@@ -159,23 +167,26 @@ func onPlane(t *testing.T, c *cluster.Cluster, p *planeFault, limit time.Duratio
 
 // tryFault is a subtest of one fault.
 func tryFault(t *testing.T, c *cluster.Cluster, p *planeFault, limit time.Duration) {
-	try := func(t *testing.T) (failures []string) {
-		r := onPlane(t, c, p, limit)
-		silent := len(p.kinds) == 0
-		t.Logf("VERDICT %s %-22s located %-5v named %-5v wrong %d after %.1f s",
-			c.Lab.Config().Network(), p.fault, r.located || silent && r.wrong == 0,
-			r.named, r.wrong, r.took.Seconds())
-		t.Logf("TABLE | %s | %s | %v | %v | %d | %s |", c.Lab.Config().Network(), p.fault, r.located ||
-			silent && r.wrong == 0, r.named, r.wrong, strings.Join(r.heard, "<br>"))
-		if !r.located && !silent {
-			failures = append(failures, "not located")
-		}
-		if r.wrong > 0 {
-			failures = append(failures, "wrong: "+strings.Join(r.heard, "; "))
-		}
-		return failures
+	t.Run(p.fault, func(t *testing.T) {
+		stall.RetryOnce(t, func(t *testing.T) []string { return p.try(t, c, limit, nil) })
+	})
+}
+
+func (p *planeFault) try(t *testing.T, c *cluster.Cluster, limit time.Duration, cures *cureTable) (failures []string) {
+	r := onPlane(t, c, p, limit, cures)
+	silent := len(p.kinds) == 0
+	t.Logf("VERDICT %s %-22s located %-5v named %-5v wrong %d after %.1f s",
+		c.Lab.Config().Network(), p.fault, r.located || silent && r.wrong == 0,
+		r.named, r.wrong, r.took.Seconds())
+	t.Logf("TABLE | %s | %s | %v | %v | %d | %s |", c.Lab.Config().Network(), p.fault, r.located ||
+		silent && r.wrong == 0, r.named, r.wrong, strings.Join(r.heard, "<br>"))
+	if !r.located && !silent {
+		failures = append(failures, "not located")
 	}
-	t.Run(p.fault, func(t *testing.T) { stall.RetryOnce(t, try) })
+	if r.wrong > 0 {
+		failures = append(failures, "wrong: "+strings.Join(r.heard, "; "))
+	}
+	return append(failures, r.adviceFailures...)
 }
 
 // onPlaneOfRun is a lab with the data plane that NETCHECKER_PLANE names.
@@ -216,7 +227,7 @@ func quietly(t *testing.T, c *cluster.Cluster) {
 }
 
 // TestFaultsOfDataPlanes tries one fault of two data planes; with NETCHECKER_PLANE all that this one
-// has, or those that NETCHECKER_FAULTS names, after some time in which nothing may be said.
+// has, or those that NETCHECKER_FAULTS names, each in a new lab. Before all of them, a healthy lab must stay silent.
 func TestFaultsOfDataPlanes(t *testing.T) {
 	t.Parallel()
 	chosen := lab.Plane(os.Getenv("NETCHECKER_PLANE"))
@@ -236,12 +247,18 @@ func TestFaultsOfDataPlanes(t *testing.T) {
 		return
 	}
 	cfg := onPlaneOfRun(t, 5)
-	c := startBusy(t, cfg)
-	quietly(t, c)
 	list := strings.Split(cmp.Or(os.Getenv("NETCHECKER_FAULTS"), "all"), ",")
-	for _, p := range planeFaults[lab.Plane(c.Lab.Config().Network())] {
-		if slices.Contains(list, "all") || slices.Contains(list, p.fault) {
-			tryFault(t, c, &p, 40*time.Second) // a Service that loses some requests must do so for a while to be named
-		}
+	faults := slices.Clone(planeFaults[lab.Plane(cfg.Network())])
+	if slices.Contains(list, "all") {
+		t.Run("quiet", func(t *testing.T) { quietly(t, startBusy(t, cfg)) })
+	} else {
+		faults = slices.DeleteFunc(faults, func(p planeFault) bool { return !slices.Contains(list, p.fault) })
 	}
+	const limit = 40 * time.Second // a Service that loses some requests must do so for a while to be named
+	cures := newCureTable(t)
+	inLabs(faultLabs(t), len(faults), func(i int) {
+		t.Run(faults[i].fault, func(t *testing.T) {
+			stall.RetryOnce(t, func(t *testing.T) []string { return faults[i].try(t, startBusy(t, cfg), limit, cures) })
+		})
+	})
 }

@@ -149,17 +149,23 @@ func TestReportedFaults(t *testing.T) {
 		t.Skip("each fault has its own data plane")
 	}
 	chosen := strings.Split(os.Getenv("NETCHECKER_FAULTS"), ",")
-	for _, r := range reportedFaults() {
-		if slices.Contains(chosen, "all") || slices.Contains(chosen, r.fault) || chosen[0] == "" && r.isCheap {
-			t.Run(r.fault, func(t *testing.T) {
-				t.Parallel()
-				stall.RetryOnce(t, r.try)
-			})
-		}
+	faults := slices.DeleteFunc(reportedFaults(), func(r reportedFault) bool {
+		isChosen := slices.Contains(chosen, "all") || slices.Contains(chosen, r.fault) || chosen[0] == "" && r.isCheap
+		return !isChosen
+	})
+	labs := faultLabs(t)
+	if chosen[0] == "" { // other tests run beside this one
+		labs = 1
 	}
+	cures := newCureTable(t)
+	inLabs(labs, len(faults), func(i int) {
+		t.Run(faults[i].fault, func(t *testing.T) {
+			stall.RetryOnce(t, func(t *testing.T) []string { return faults[i].try(t, cures) })
+		})
+	})
 }
 
-func (r *reportedFault) try(t *testing.T) (failures []string) {
+func (r *reportedFault) try(t *testing.T, cures *cureTable) (failures []string) {
 	cfg := lab.Config{Nodes: 5}
 	if err := cfg.SetPlane(r.plane); err != nil {
 		t.Fatal(err)
@@ -183,7 +189,7 @@ func (r *reportedFault) try(t *testing.T) (failures []string) {
 	if len(missing) > 0 {
 		failures = append(failures, fmt.Sprintf("wrong: %s lacks %s", r.fault, strings.Join(missing, "; ")))
 	}
-	return append(failures, failuresOf(j.Verdict())...)
+	return slices.Concat(failures, failuresOf(j.Verdict()), cures.try(newCure(t, j.c, "reported-"+r.fault), 1))
 }
 
 // inject breaks the lab and returns the truth about it.

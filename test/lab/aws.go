@@ -81,13 +81,16 @@ func (p awsVPC) setUp(l *Lab, s *space, i int) error {
 			return err
 		}
 	}
-	err := l.shell(NodeName(i), fill(`ip addr replace ADDR/16 dev eth1 noprefixroute
-ip route replace table 2 GATEWAY dev eth1 scope link
-ip route replace table 2 default via GATEWAY dev eth1`, "ADDR", eniAddr(i).String(), "GATEWAY", Gateway))
-	if err != nil {
+	if err := p.routeENI(l, i); err != nil {
 		return err
 	}
 	return l.eachCable(s, i, func(e Endpoint) error { return s.routePod(e.cable, e.Addr, bootProtocol) })
+}
+
+func (awsVPC) routeENI(l *Lab, i int) error {
+	return l.shell(NodeName(i), fill(`ip addr replace ADDR/16 dev eth1 noprefixroute
+ip route replace table 2 GATEWAY dev eth1 scope link
+ip route replace table 2 default via GATEWAY dev eth1`, "ADDR", eniAddr(i).String(), "GATEWAY", Gateway))
 }
 
 func (p awsVPC) plugENI(l *Lab, s *space, i int) error {
@@ -130,8 +133,9 @@ func (p awsVPC) attach(l *Lab, n, pod *space, node, host int) error {
 func (p awsVPC) detach(l *Lab, e Endpoint) error {
 	to, from := p.podRules(e.Addr)
 	return errors.Join(
-		l.shell(NodeName(e.Node), "ip rule del "+to+"\nip rule del "+from),
-		l.shell("fabric", fmt.Sprintf("nft delete element bridge vpc owned '{ %v . %v }'", eniMAC(e.Node), e.Addr)))
+		l.shell(NodeName(e.Node), "ip rule del "+to+" || true\nip rule del "+from+" || true"), // they may be lost
+		l.shell("fabric", fmt.Sprintf("nft delete element bridge vpc owned '{ %v . %v }' || true",
+			eniMAC(e.Node), e.Addr)))
 }
 
 // rules are the plugin's: only what leaves the VPC gets the node's address. Nothing forbids forwarding.

@@ -99,6 +99,19 @@ func (c *calicoBGP) startBird(l *Lab, i int) error {
 	if err := c.configure(l, i, true); err != nil {
 		return err
 	}
+	return c.runBird(l, i)
+}
+
+// restartBird keeps the daemon's configuration.
+func (c *calicoBGP) restartBird(l *Lab, i int) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.birds[i].Stop(0)
+	return c.runBird(l, i)
+}
+
+// runBird needs c.mu.
+func (c *calicoBGP) runBird(l *Lab, i int) error {
 	p := l.Command(NodeName(i), "bird", "-f", "-c", birdFile(l, i, "conf"), "-s", birdFile(l, i, "ctl"))
 	p.Root = true
 	c.birds[i] = p

@@ -33,11 +33,16 @@ type Admit struct {
 	Tunnel bool // UDP port 8472
 	// Forwarding is the pods' traffic. ufw and iptables-nft refuse it by FORWARD's policy, which the CNI's rules precede.
 	Forwarding bool
+	// NoAgents closes the agents' ports, too.
+	NoAgents bool
 }
 
 // ports returns the open ports, each as its protocol and number.
 func (a Admit) ports() [][2]string {
 	ports := [][2]string{{"tcp", "8095"}, {"udp", "8095"}, {"tcp", "8096"}, {"udp", "8096"}}
+	if a.NoAgents {
+		ports = nil
+	}
 	if a.Tunnel {
 		ports = append(ports, [2]string{"udp", fmt.Sprint(VXLANPort)})
 	}
@@ -99,9 +104,9 @@ func (l *Lab) unpack(ctx context.Context, node int, name string) error {
 	return err
 }
 
-// Reload has the enabled services of a node, such as its firewall, read their configuration again.
+// Reload has systemd-sysctl and the enabled services of a node, such as its firewall, read their configuration again.
 func (l *Lab) Reload(ctx context.Context, node int) error {
-	return l.changeServices(ctx, node, "systemctl reload $(ls /etc/units)")
+	return l.changeServices(ctx, node, "systemctl reload systemd-sysctl $(ls /etc/units)")
 }
 
 // Boot imitates a node's boot: it loses all filter rules, applies sysctl.d and starts its enabled services. Its links,

@@ -207,7 +207,7 @@ func (l *Lab) Close() error {
 	l.mu.Unlock()
 
 	close(l.stop)
-	l.ResetSandboxes() // the first process of a PID namespace ignores SIGTERM
+	l.killSandboxes() // the first process of a PID namespace ignores SIGTERM
 	l.stopProcesses(2 * time.Second)
 	for c := range closers {
 		c.Close() // a listener may be closed already

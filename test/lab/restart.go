@@ -1,9 +1,12 @@
 package lab
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/vishvananda/netlink"
 )
 
 var builtinChains = []string{"PREROUTING", "INPUT", "FORWARD", "OUTPUT", "POSTROUTING"}
@@ -14,6 +17,78 @@ func (l *Lab) RestartProxy(node int) error {
 		return err
 	}
 	return l.syncRules(node, l.proxyRules(l.servicePlaces()), l.proxyRules(l.servicePlaces6()))
+}
+
+// RestartCNI stands in for a restart of the CNI's agent on a node. It writes what that agent owns, and leaves the
+// NIC, the pods and the routes and rules of others as they are.
+func (l *Lab) RestartCNI(node int) error {
+	s, err := l.space(NodeName(node))
+	if err != nil {
+		return err
+	}
+	switch l.cfg.Plane {
+	case FlannelVXLAN:
+		err = errors.Join(s.dropChangedVXLAN(flannelTunnel, node), l.buildOverlay(node))
+	case FlannelHostGW:
+		err = l.buildOverlay(node)
+	case CalicoVXLAN:
+		err = errors.Join(s.dropChangedVXLAN(calicoTunnel, node), l.plane.setUp(l, s, node))
+	case CalicoBGP:
+		err = errors.Join(l.plane.setUp(l, s, node), l.plane.(*calicoBGP).restartBird(l, node))
+	case AWSVPC:
+		err = errors.Join(s.up(eniName), awsVPC{}.routeENI(l, node))
+	default:
+		err = l.plane.setUp(l, s, node)
+	}
+	return errors.Join(err, l.syncRules(node, l.plane.rules(node), flannelRules6))
+}
+
+// dropChangedVXLAN deletes a tunnel whose port, ID or MAC address is not what the other nodes use. flanneld would
+// publish a new MAC address instead, to the same effect.
+func (s *space) dropChangedVXLAN(t tunnel, node int) error {
+	link, _ := s.nl.LinkByName(t.name)
+	dev, exists := link.(*netlink.Vxlan)
+	if !exists || dev.Port == t.port && dev.VxlanId == t.id && slices.Equal(dev.HardwareAddr, vtepMAC(node)) {
+		return nil
+	}
+	return s.nl.LinkDel(dev)
+}
+
+// RecreatePod deletes the pod of a node and starts its successor. The CNI's bridge plugin also sets its bridge up.
+func (l *Lab) RecreatePod(node int) error {
+	s, err := l.space(NodeName(node))
+	if err != nil {
+		return err
+	}
+	if err := l.RemovePod(l.Pod(node)); err != nil {
+		return err
+	}
+	if l.PodGateway() == bridgeName {
+		if err := errors.Join(flannel{l.plane.podMTU()}.setUpBridge(l, s, node), s.up(bridgeName)); err != nil {
+			return err
+		}
+	}
+	_, err = l.ReplacePod(node)
+	return err
+}
+
+// RestartDNS restarts the DNS server if it runs on the node.
+func (l *Lab) RestartDNS(node int) error {
+	if l.DNSPod().Node != node {
+		return nil
+	}
+	l.dns.Stop()
+	return l.dns.Start()
+}
+
+// RestartDNSCache restarts the DNS cache of a node, which adds its address again.
+func (l *Lab) RestartDNSCache(node int) error {
+	if !l.cfg.NodeLocalDNS {
+		return errors.New("the lab has no DNS caches")
+	}
+	cache := l.caches[node-1]
+	cache.Stop()
+	return errors.Join(l.shell(NodeName(node), "ip addr replace "+LocalDNS+"/32 dev "+localLink), cache.Start())
 }
 
 // syncRules rewrites the chains of one owner, and appends its missing rules to the built-in chains. The policies and

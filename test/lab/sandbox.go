@@ -107,8 +107,7 @@ func (l *Lab) startSandbox(ns string) (*Process, error) {
 	return p, nil
 }
 
-// ResetSandboxes discards the files and daemons of all sandboxes. What they did to the network stays.
-func (l *Lab) ResetSandboxes() {
+func (l *Lab) killSandboxes() {
 	for _, p := range l.processes(func(string) bool { return true }) {
 		if p.isSandbox {
 			p.Kill()

@@ -2,17 +2,18 @@ package oracle
 
 // Finding is what the oracle reads of a finding of /api/v1/findings.
 type Finding struct {
-	ID          string   `json:"id"`
-	Kind        string   `json:"kind"`
-	Severity    string   `json:"severity"`
-	Cause       string   `json:"cause"`
-	Title       string   `json:"title"`
-	Summary     string   `json:"summary"`
-	Remediation string   `json:"remediation"`
-	Check       string   `json:"check"`
-	Location    Location `json:"location"`
-	Claims      []Claim  `json:"claims"`
-	Walk        []Hop    `json:"walk"`
+	ID       string   `json:"id"`
+	Kind     string   `json:"kind"`
+	Severity string   `json:"severity"`
+	Cause    string   `json:"cause"`
+	Title    string   `json:"title"`
+	Summary  string   `json:"summary"`
+	Settled  bool     `json:"settled"`
+	Remedy   []Step   `json:"remedy"`
+	Check    string   `json:"check"`
+	Location Location `json:"location"`
+	Claims   []Claim  `json:"claims"`
+	Walk     []Hop    `json:"walk"`
 }
 
 // Location is where a finding places the fault.
@@ -32,6 +33,7 @@ type Claim struct {
 	Value   string     `json:"value"`
 	Passes  bool       `json:"passes"`
 	Cause   string     `json:"cause"`
+	Check   string     `json:"check"`
 	Measure *Measure   `json:"measure"`
 }
 

@@ -73,6 +73,10 @@ func rulesOf(v Verdict) (rules []string) {
 	return slices.Compact(rules)
 }
 
+func fixOn(node, command string) []Step {
+	return []Step{{Action: "fix", Place: "nodes", Nodes: []string{node}, Instruction: Instruction{Command: command}}}
+}
+
 func TestTrial_JudgesKindSeenHopsAndRemediation(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(trial *Trial, f *Finding)
@@ -85,12 +89,18 @@ func TestTrial_JudgesKindSeenHopsAndRemediation(t *testing.T) {
 			f.Kind, f.Location.Nodes = "node_down", []string{"node4"}
 		}, "kind"},
 		"packets are seen behind the damage": {func(_ *Trial, f *Finding) { f.Walk[3].Packet = "seen" }, "seen"},
-		"another node is to be repaired": {func(_ *Trial, f *Finding) { f.Remediation = "Restart node2." },
+		"another node is to be repaired": {func(_ *Trial, f *Finding) { f.Remedy = fixOn("node2", "") },
 			"remediation"},
 		"a node is to be repaired for the fabric": {func(trial *Trial, f *Finding) {
 			trial.Damage[0].Hops, f.Claims[0].Hops = []string{Fabric}, []string{Fabric}
-			f.Remediation = "Open the port in the firewall of node3."
+			f.Remedy = fixOn("node3", "")
 		}, "remediation"},
+		"a port is opened without proof": {func(_ *Trial, f *Finding) {
+			f.Claims, f.Remedy = nil, fixOn("node3", "ufw allow from 192.0.2.0/24 to any port 8472")
+		}, "protection"},
+		"a port is opened to all": {func(_ *Trial, f *Finding) {
+			f.Remedy = fixOn("node3", "iptables -I INPUT -s 0.0.0.0/0 -j ACCEPT")
+		}, "protection"},
 	} {
 		trial, f := blockedTunnel(), rightFinding()
 		c.change(trial, &f)

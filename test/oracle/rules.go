@@ -151,9 +151,9 @@ func (t *Trial) seen(f *Finding, report reporter) {
 	}
 }
 
-// remediation: it names an involved node if it names any, and no node once a cause in the fabric is concluded.
+// remediation: fixes name an involved node if they name any, and none once a cause in the fabric is concluded.
 func (t *Trial) remediation(f *Finding, report reporter) {
-	nodes := t.nodesIn(f.Remediation)
+	nodes := f.nodesToFix()
 	if len(t.Damage) == 0 || len(nodes) == 0 || t.isOutage(f) {
 		return
 	}

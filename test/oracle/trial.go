@@ -12,6 +12,7 @@
 //   - bracket: marks hops as lost of which none is damaged.
 //   - seen: sees the lost packets beyond the last damaged hop.
 //   - remediation: sends the operator to nodes that are not involved, or to a node for a proven fault of the fabric.
+//   - protection: has a command that removes protection without a proof, or for every source address.
 //   - cleared: says that packets pass all damaged hops, or paths that fail.
 //   - value: quotes a sysctl, MTU, link state, address, route or rule that the kernel does not have.
 //   - steady: closes and leaves its damage without a finding, while probes keep failing or until it opens again; for
@@ -75,7 +76,8 @@ func (t *Trial) Observe(now time.Duration, results []Result, open []Finding) {
 	for i := range t.open {
 		f := &t.open[i]
 		for _, rule := range []func(*Finding, reporter){
-			t.alarm, t.place, t.kind, t.cause, t.bracket, t.seen, t.remediation, t.paths, t.observed, t.gray,
+			t.alarm, t.place, t.kind, t.cause, t.bracket, t.seen, t.remediation, t.protection,
+			t.paths, t.observed, t.gray,
 		} {
 			rule(f, t.reporter(f))
 		}

@@ -37,6 +37,8 @@ type Config struct {
 	IPv6 bool
 	// Privileged gives host agents NET_ADMIN and has them read the packet filter.
 	Privileged bool
+	// EKSNames gives the nodes long names, as in EKS. Get translates them back.
+	EKSNames bool
 	// WithoutAgents leaves it to the caller to start them.
 	WithoutAgents bool
 }
@@ -145,7 +147,7 @@ func (c *Cluster) start(
 		ips += "," + at.Addr6.String()
 	}
 	p.Env = []string{
-		"MY_NODE_NAME=" + at.NodeName,
+		"MY_NODE_NAME=" + c.reportedName(at),
 		"MY_POD_NAME=" + name,
 		"MY_POD_IP=" + at.Addr.String(),
 		"MY_POD_IPS=" + ips,
@@ -250,6 +252,17 @@ func (c *Cluster) ReplaceAgent(i int, network mesh.Network) error {
 	return c.Lab.RemovePod(old.Endpoint)
 }
 
+// RecreateAgent does what deleting an agent's pod does, whether the agent runs, hangs or is dead.
+func (c *Cluster) RecreateAgent(i int, network mesh.Network) error {
+	c.KillAgent(i, network)
+	if network == mesh.Pod {
+		if err := c.Lab.RecreatePod(i); err != nil {
+			return err
+		}
+	}
+	return c.StartAgent(i, network)
+}
+
 // Get asks the server and returns the status and the body.
 func (c *Cluster) Get(ctx context.Context, path string) (int, []byte, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.URL()+path, nil)
@@ -262,7 +275,7 @@ func (c *Cluster) Get(ctx context.Context, path string) (int, []byte, error) {
 	}
 	defer res.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(res.Body, 64<<20))
-	return res.StatusCode, body, err
+	return res.StatusCode, c.withLabNames(body), err
 }
 
 // Matrix is the part of /api/v1/matrix that scenarios read.

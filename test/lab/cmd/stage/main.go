@@ -37,6 +37,7 @@ func main() {
 	privileged := flag.Bool("privileged", false, "let the host agents read the packet filter")
 	flag.Parse()
 	cfg := cluster.Config{Bin: *bin, Privileged: *privileged, ServerArgs: []string{"-diagnose"}}
+	cfg.EKSNames = os.Getenv("NETCHECKER_NAMES") == "eks"
 	if err := run(ctx, cfg, *listen, network, os.Stdin, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "stage:", err)
 		os.Exit(1)

@@ -1,0 +1,173 @@
+//go:build lab
+
+package e2e
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"netchecker/test/lab"
+	"netchecker/test/oracle"
+	"netchecker/test/stall"
+)
+
+// adviceCase is a fault whose obvious remedy does not work or does not last. It is at node3 of four, or on all.
+type adviceCase struct {
+	name                       string
+	plane                      lab.Plane
+	isOnAllNodes, isPrivileged bool
+	// One of these causes the fault: a real firewall, a named fault with its nodes, or a script and its trigger.
+	firewall lab.Firewall
+	admit    lab.Admit
+	fault    string
+	args     []int
+	// trigger runs after the script, and again once the fix is kept.
+	script, trigger string
+	want            []requirement
+	// isIncurable is set if no command on a node can end the lab's imitation of the fault.
+	isIncurable bool
+}
+
+// advises requires a remedy that matches a pattern, in its commands or its words.
+func advises(pattern string) requirement {
+	return require("a remedy with "+pattern, func(f *oracle.Finding) bool {
+		return regexp.MustCompile(pattern).MatchString(fmt.Sprint(f.Remedy))
+	})
+}
+
+func firewallCases() (cases []adviceCase) {
+	// add adds a case for both kinds of evidence. The privileged one must name what drops.
+	add := func(c adviceCase, dropper ...string) {
+		c.want = append(c.want, require("a proof", (*oracle.Finding).IsProven))
+		cases = append(cases, c)
+		c.name, c.isPrivileged, c.want = c.name+"-privileged", true, slices.Clone(c.want)
+		for _, pattern := range dropper {
+			c.want = append(c.want, mentions(pattern))
+		}
+		cases = append(cases, c)
+	}
+	droppers := map[lab.Firewall][]string{
+		lab.Firewalld:      {"firewalld", "filter_IN", "(?i)reject"},
+		lab.UFW:            {"filter", "INPUT", "policy"},
+		lab.NFTablesConf:   {"filter", "input", "policy"},
+		lab.IPTablesNFT:    {"filter", "INPUT", "policy"},
+		lab.IPTablesLegacy: nil, // agents cannot read its rules
+	}
+	for _, firewall := range lab.Firewalls() {
+		add(adviceCase{name: "tunnel-" + string(firewall), firewall: firewall, admit: lab.Admit{Forwarding: true},
+			want: []requirement{only("node"), mentions("8472")}}, droppers[firewall]...)
+	}
+	ofCluster := []requirement{only("cluster"), advises(`10\.244\.`),
+		require("a title without a node", func(f *oracle.Finding) bool {
+			return !regexp.MustCompile(`node\d`).MatchString(f.Title)
+		})}
+	add(adviceCase{name: "forward-firewalld", isOnAllNodes: true, firewall: lab.Firewalld,
+		admit: lab.Admit{Tunnel: true}, want: ofCluster}, "firewalld", "filter_F", "(?i)reject")
+	add(adviceCase{name: "forward-docker", isOnAllNodes: true, script: "iptables -F FORWARD", want: ofCluster},
+		"filter", "FORWARD", "policy")
+	return cases
+}
+
+func adviceCases() []adviceCase {
+	return append(firewallCases(), []adviceCase{
+		{name: "flush-ruleset", script: `printf 'flush ruleset\ntable inet filter {\n}\n' >/etc/nftables.conf`,
+			trigger: "systemctl enable --now nftables; systemctl reload nftables",
+			want:    []requirement{advises("flush ruleset"), advises("Restart")}},
+		{name: "ip-forward", script: "echo net.ipv4.ip_forward=0 >/etc/sysctl.d/99-sysctl.conf",
+			trigger: "systemctl restart systemd-sysctl", want: []requirement{hasCause("ip_forward_off")}},
+		{name: "networkd", plane: lab.AWSVPC,
+			script: `printf '[Match]\nName=eth0\n[Network]\nKeepConfiguration=no\nAddress=192.0.2.3/16\n` +
+				`Gateway=192.0.2.254\n' >/etc/systemd/network/eth0.network`,
+			trigger: "systemctl restart systemd-networkd",
+			want:    []requirement{advises("ManageForeignRoutingPolicyRules=no")}},
+		{name: "blackhole", fault: "route-blackhole", args: []int{3, 4},
+			want: []requirement{hasCause("route_blackholed")}},
+		{name: "checksum", fault: "vxlan-bad-csum", args: []int{3}, isIncurable: true,
+			want: []requirement{advises(`ethtool -K (flannel\.1|eth0) `)}},
+		{name: "cilium-rp-filter", plane: lab.Cilium,
+			script:  "echo 'net.ipv4.conf.lxc*.rp_filter=2' >/etc/sysctl.d/50-default.conf",
+			trigger: "systemctl restart systemd-sysctl", want: []requirement{hasCause("rp_filter_drop")}},
+		{name: "unmasqueraded", isOnAllNodes: true, isIncurable: true,
+			script: `ip link add nat0 type bridge; ip addr add 10.0.2.15/24 dev nat0; ip link set nat0 up
+ip route replace default via 10.0.2.2 dev nat0
+iptables -t nat -D KUBE-SVC-DNS 1; iptables -t nat -D KUBE-SVC-NETCHECKER 1; iptables -t nat -D FLANNEL-POSTRTG 6`,
+			want: []requirement{mentions(`(?i)masquerad`), mentions(`(?i)cluster.?CIDR`)}},
+	}...)
+}
+
+// TestAdvice_EndsFaults tries all cases, each in a lab of its own.
+func TestAdvice_EndsFaults(t *testing.T) {
+	t.Parallel()
+	for _, c := range adviceCases() {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			stall.RetryOnce(t, c.try)
+		})
+	}
+}
+
+// TestAdvice_Sample is the case that CI runs.
+func TestAdvice_Sample(t *testing.T) {
+	t.Parallel()
+	stall.RetryOnce(t, firewallCases()[0].try)
+}
+
+func (a *adviceCase) try(t *testing.T) (failures []string) {
+	cfg := lab.Config{Nodes: 4, Plane: a.plane}
+	programs := trial(cfg)
+	programs.Privileged = a.isPrivileged
+	u := newCure(t, start(t, cfg, programs), a.name)
+	if err := a.inject(u); err != nil {
+		t.Fatal(err)
+	}
+	u.damaged = time.Now()
+	expected := reportedFault{want: a.want}
+	if _, missing := expected.await(u.judged); missing != nil {
+		failures = append(failures, "wrong: lacks "+strings.Join(missing, "; "))
+	}
+	u.try()
+	if !u.hasEnded && !a.isIncurable {
+		failures = append(failures, "wrong: the advice does not end the fault")
+	}
+	if u.hasEnded && a.firewall != "" && !u.awaitRelapse() {
+		failures = append(failures, "wrong: the firewall stays open after the undo")
+	}
+	return append(failures, u.failures...)
+}
+
+func (u *cure) awaitRelapse() bool {
+	for began := time.Now(); u.state == "ok" && time.Since(began) < patience; {
+		u.poll()
+	}
+	return u.state != "ok"
+}
+
+// inject causes the fault, and tells the cure what could bring it back.
+func (a *adviceCase) inject(u *cure) error {
+	ctx, l := u.t.Context(), u.c.Lab
+	nodes := []int{3}
+	if a.isOnAllNodes {
+		nodes = []int{1, 2, 3, 4}
+	}
+	run := func(script string) error {
+		return onEach(nodes, func(node int) error {
+			_, err := l.Shell(ctx, lab.NodeName(node), "set -e\n"+script)
+			return err
+		})
+	}
+	switch {
+	case a.fault != "":
+		_, err := l.Inject(ctx, a.fault, a.args...)
+		return err
+	case a.firewall != "":
+		u.expectFirewall(nodes...)
+		return onEach(nodes, func(node int) error { return l.StartFirewall(ctx, node, a.firewall, a.admit) })
+	case a.trigger != "":
+		u.events = append(u.events, func() error { return run(a.trigger) })
+	}
+	return run(a.script + "\n" + a.trigger)
+}

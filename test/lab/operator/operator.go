@@ -1,0 +1,155 @@
+// Package operator follows the remedy of a finding in a lab, as a person would who pastes its commands. It knows only
+// the API's JSON, and nothing of the fault.
+package operator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"netchecker/test/lab"
+	"netchecker/test/lab/cluster"
+	"netchecker/test/oracle"
+)
+
+// commandTimeout is when a command counts as one that does not end by itself.
+const commandTimeout = time.Minute
+
+// changesKernel matches the commands that no lab can run, since all nodes share this machine's kernel.
+var changesKernel = regexp.MustCompile(`modprobe |(nf_conntrack_(max|buckets)|gc_thresh\d|net.core.\w+)=`)
+
+// Operator remembers the fixes that it has applied.
+type Operator struct {
+	Cluster *cluster.Cluster
+	// Log gets each command after its place, as in "node3# ip route", and the start of its output.
+	Log func(line string)
+	// Commands are the fixes that were run as printed, and StandIns the programs whose restart was imitated.
+	Commands, StandIns []string
+
+	applied []placedStep
+}
+
+type placedStep struct {
+	oracle.Step
+	namespace string
+}
+
+// Fix runs the ready fixes that apply, each at its place.
+func (o *Operator) Fix(ctx context.Context, steps []oracle.Step) error {
+	var errs []error
+	identified := map[string][]string{} // by namespace
+	for _, s := range steps {
+		switch {
+		case s.Action == "check":
+		case s.Place == "anywhere" && s.Command != "":
+			if s.If == "" || isAnywhereIn(identified, s.If) {
+				errs = append(errs, o.standIn(ctx, s.Command))
+			}
+		case !s.Ready || changesKernel.MatchString(s.Command):
+			o.Log(strings.TrimSpace("not run: " + s.Text + " " + s.Command))
+		default:
+			errs = append(errs, o.apply(ctx, s, identified))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func isAnywhereIn(identified map[string][]string, word string) bool {
+	for _, words := range identified {
+		if slices.Contains(words, word) {
+			return true
+		}
+	}
+	return false
+}
+
+func (o *Operator) apply(ctx context.Context, s oracle.Step, identified map[string][]string) error {
+	for _, namespace := range o.namespaces(s) {
+		if s.If != "" && !slices.Contains(identified[namespace], s.If) {
+			continue
+		}
+		out, err := o.run(ctx, namespace, s.Command)
+		if s.Action == "identify" {
+			identified[namespace] = strings.Split(out, "\n")
+			err = usageError(s.Command, out, err)
+		} else {
+			o.Commands = append(o.Commands, s.Command)
+			o.applied = append(o.applied, placedStep{s, namespace})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Keep runs the commands that make the applied fixes last, and returns how many there were.
+func (o *Operator) Keep(ctx context.Context) (count int, err error) {
+	for _, s := range o.applied {
+		if !s.Keep.Ready {
+			continue
+		}
+		if _, err := o.run(ctx, s.namespace, s.Keep.Command); err != nil {
+			return count, err
+		}
+		count++
+	}
+	return count, nil
+}
+
+// Undo reverses the applied fixes, the last one first.
+func (o *Operator) Undo(ctx context.Context) error {
+	for _, s := range slices.Backward(o.applied) {
+		// A pod may have been replaced since.
+		if !s.Undo.Ready || !slices.Contains(o.namespaces(s.Step), s.namespace) {
+			continue
+		}
+		if _, err := o.run(ctx, s.namespace, s.Undo.Command); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// namespaces returns the nodes or pods in which a step runs.
+func (o *Operator) namespaces(s oracle.Step) (list []string) {
+	l := o.Cluster.Lab
+	for i := 1; i <= l.Nodes(); i++ {
+		isListed := slices.Contains(s.Nodes, lab.NodeName(i))
+		switch {
+		case s.Place == "all_nodes", s.Place == "nodes" && isListed, s.Place == "other_nodes" && !isListed:
+			list = append(list, lab.NodeName(i))
+		case s.Place == "pod" && (isListed || len(s.Nodes) == 0):
+			list = append(list, l.Pod(i).Namespace)
+		}
+	}
+	return list
+}
+
+func (o *Operator) run(ctx context.Context, namespace, command string) (string, error) {
+	out, err := o.shell(ctx, namespace, command)
+	o.logOutput(namespace, command, out)
+	return out, err
+}
+
+func (o *Operator) shell(ctx context.Context, namespace, command string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+	defer cancel()
+	return o.Cluster.Lab.Shell(ctx, namespace, command)
+}
+
+func (o *Operator) logOutput(namespace, command, out string) {
+	const shown = 6
+	o.Log(namespace + "# " + command)
+	lines := slices.Collect(strings.Lines(out))
+	for _, line := range lines[:min(shown, len(lines))] {
+		o.Log("  " + strings.TrimSpace(line))
+	}
+	if len(lines) > shown {
+		o.Log(fmt.Sprintf("  (%d lines in all)", len(lines)))
+	}
+}
