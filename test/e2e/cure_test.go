@@ -256,7 +256,7 @@ func saveFindings(c *cluster.Cluster, name string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	for extension, flags := range map[string][]string{".txt": nil, ".json": {"--json"}} {
+	for extension, flags := range map[string][]string{".txt": nil, ".json": {"-o", "json"}} {
 		args := append([]string{"findings", "--server", c.URL()}, flags...)
 		// The exit status reports the findings, and any other failure is in the output.
 		out, _ := c.Lab.Run(c.Lab.ServerPod().Namespace, filepath.Join(bin, "netcheck"), args...)

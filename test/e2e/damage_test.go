@@ -127,7 +127,9 @@ func inLabs(atOnce uint64, trials int, try func(i int)) {
 			defer func() { <-labs }()
 			try(i)
 		})
-		awaitIdleCPU()
+		if i < trials-1 {
+			awaitIdleCPU()
+		}
 	}
 	wg.Wait()
 }
