@@ -124,7 +124,7 @@ func reportedFaults() []reported {
 						n.Routes[i].Dst = fresh
 					}
 				}
-			}}, plane{reads: calicoVXLAN}, causes.OverlayPeersMissing, "node3, so that it registers again"},
+			}}, plane{reads: calicoVXLAN}, causes.OverlayPeersMissing, "to register the node again"},
 		{planeFault{name: "amazon-vpc-cni-k8s 3524: networkd leads a node's packets by its second card",
 			path: nodeCutOff,
 			change: atSick(func(n *node) {

@@ -36,7 +36,9 @@ func moreLinkFaults() []shown {
 	return []shown{
 		{name: "checksum offload of the tunnel", path: overlayOf(false, true), evidence: badChecksums},
 		{name: "checksum offload of the receiver", path: overlayOf(true, false),
-			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) { grow(s, evidence.UDPInCsumErrors, 100) })},
+			evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
+				grow(s, evidence.UDPInCsumErrors, 100)
+			})},
 		{name: "all MTUs of a node are low",
 			path: func(k, _ int, from, to place) (effect, bool) {
 				return effect{fails: onlyBig, code: probe.CodeTooBig, size: 1400}, touches(from, to, k)
@@ -113,19 +115,21 @@ func TestLinkRemedies_HaveTheValuesOfHealthyNodes(t *testing.T) {
 	}
 }
 
-func TestLinkRemedies_RestoreTheDefaultRouteOfTheBaseline(t *testing.T) {
-	w := startWithEvidence(t, 4)
-	w.run(45 * time.Second)
+func TestLinkRemedies_RestoreTheDefaultRoute(t *testing.T) {
 	down := shown{path: cutOff, evidence: onHost(func(_ *world, _, _ int, s *evidence.Snapshot) {
 		s.Link("eth0").Up = false
 		dropRoutes(s, func(r evidence.Route) bool { return r.Dev == "eth0" })
 	})}
-	w.inject(down.fault(w, sick, 0))
 	want := []string{
 		"on node3: ip link set dev eth0 up", "on node3: ip route replace default via 192.0.2.254 dev eth0",
 		"restart node3",
 	}
-	if got := linkFixes(t, w.soleFinding(14*time.Second)); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	for source, healthyFor := range map[string]time.Duration{"peers": time.Second, "baseline": 45 * time.Second} {
+		w := startWithEvidence(t, 4)
+		w.run(healthyFor)
+		w.inject(down.fault(w, sick, 0))
+		if got := linkFixes(t, w.soleFinding(14*time.Second)); !slices.Equal(got, want) {
+			t.Errorf("from the %s: got %q, want %q", source, got, want)
+		}
 	}
 }

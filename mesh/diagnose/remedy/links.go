@@ -15,7 +15,6 @@ var deviceRemedies = []*Remedy{
 	{Causes: of(causes.NICDown), Steps: []Step{
 		advise(Node, "Check the cable, the switch port and the driver of {device|the interface}."), listCards,
 	}},
-	{Causes: of(causes.PodLinkDown), Steps: []Step{advise(Kubectl, "Re-create the pod."), listIdlePodLinks}},
 	{Causes: of(causes.BridgeMissing), Steps: []Step{
 		RecreateAgentPod, // the CNI plugin creates the bridge for a new pod, which the CNI's agent does not
 		advise(Kubectl, "Re-create the node's other pods, which stay without a bridge."),
@@ -36,7 +35,8 @@ var (
 		When:   "If the device was set down",
 		Steps: []Step{{
 			Action: causes.Fix, Text: "Bring {device|the device} up.", Command: "ip link set dev {device} up",
-			Keep: Instruction{Text: "Find what took it down. NetworkManager must leave the CNI's devices unmanaged."},
+			Keep: Instruction{Text: "Find what took it down. Mark the devices of other programs as unmanaged in " +
+				"NetworkManager."},
 			Undo: Instruction{Command: "ip link set dev {device} down"},
 		}, showLinkState},
 	}
@@ -46,7 +46,7 @@ var (
 		Steps: []Step{{
 			Action: causes.Fix, Text: "Give {device|the device} its address back.",
 			Command: "ip addr replace {address} dev {device}",
-			Keep:    Instruction{Text: "Find what removed it. NetworkManager must leave the CNI's devices unmanaged."},
+			Keep:    Instruction{Text: "Find what removed it, such as NetworkManager."},
 			Undo:    Instruction{Command: "ip addr del {address} dev {device}"},
 		}, showLinkState},
 	}
@@ -90,7 +90,7 @@ var (
 var (
 	showLinkState = checkAt(Node, "Show the device.", "ip -br addr show dev {device}",
 		"The state DOWN, or fewer addresses than on healthy nodes.")
-	listCards = checkAt(Node, "List the interfaces.", "ip -br link | head -20",
+	listCards = checkAt(Node, "List the interfaces.", "ip -br link",
 		"DOWN or NO-CARRIER at {device|the interface}, or a new name.")
 	listIdlePodLinks = checkAt(Node, "List the links of pods that are down or blocked.",
 		"ip -br link show type veth | grep -w DOWN; bridge link | grep -vw forwarding",

@@ -42,7 +42,7 @@ var (
 	ConfigurePodMTU = &Remedy{
 		Causes: of(causes.PodMTULow, causes.PodMTUHigh), When: "If the pods of many nodes are affected",
 		Steps: []Step{
-			advise(Anywhere, "Set the MTU of the CNI to {mtu|what the path carries} and re-create the pods."), CheckMTUs,
+			advise(Anywhere, "Set the MTU of the CNI to {mtu|what fits} and re-create the pods."), CheckMTUs,
 		},
 	}
 	AvoidPathMTU = &Remedy{

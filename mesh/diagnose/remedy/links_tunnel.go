@@ -7,7 +7,7 @@ import "netchecker/mesh/diagnose/causes"
 var tunnelRemedies = []*Remedy{
 	{Causes: of(causes.OverlayDeviceMissing), Steps: []Step{
 		restartCNITo("create the tunnel"),
-		checkAt(Node, "List the devices.", "ip -br link | head -20",
+		checkAt(Node, "List the devices.", "ip -br link | grep -v @if",
 			"If {device|the tunnel} does not return, the CNI agent's log has the reason."),
 	}},
 	{Causes: of(causes.OverlayDeviceDown), Steps: []Step{restartCNITo("set up the tunnel"), showTunnelDevice}},
@@ -46,7 +46,7 @@ var (
 	DeleteFormerTunnel = &Remedy{
 		Causes: of(causes.OverlayDeviceDown), When: "If another device has its UDP port",
 		Steps: []Step{
-			advise(Node, "If {otherDevice|that device} is left from a former CNI, delete it, then restart the CNI agent."),
+			advise(Node, "If {otherDevice|that device} is of a former CNI, delete it and restart the CNI agent."),
 			checkAt(Node, "See whether it is in use.", "ip -s link show dev {otherDevice}", "Counters that grow."),
 		},
 	}
@@ -163,6 +163,6 @@ var (
 )
 
 const (
-	keepMACFromUdev   = "Set MACAddressPolicy=none for {device|the tunnel} in a .link file, or udev may change it again."
+	keepMACFromUdev   = "Set MACAddressPolicy=none for {device|the tunnel} in a .link file, or udev may change it."
 	countBadChecksums = "nstat -asz UdpInCsumErrors Udp6InCsumErrors TcpInCsumErrors"
 )

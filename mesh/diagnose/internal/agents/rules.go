@@ -212,8 +212,15 @@ func podWaits(s *suspect) *result {
 
 func largerMTU(s *suspect) *result {
 	got, want := fmt.Sprint(s.agents[0].MTU), fmt.Sprint(s.controls[0].MTU)
-	return &result{severity: causes.Info, args: map[string]string{"got": got, "want": want}, facts: []causes.Fact{{
+	r := &result{severity: causes.Info, args: map[string]string{"got": got, "want": want}, facts: []causes.Fact{{
 		Node: s.agents[0].Node, Fact: "MTU of its interface", Value: got, At: s.Now,
 		Expected: fmt.Sprintf("%s, as on %d other nodes", want, len(s.controls)),
 	}}}
+	r.advice.Values = remedy.Values{"mtu": remedy.Number(s.controls[0].MTU), "oldMTU": remedy.Number(s.agents[0].MTU)}
+	i, _ := s.View.Find(s.agents[0].Key)
+	packed, _ := s.Standings.EvidenceOf(i)
+	if l := packed.Links().Holder(s.agents[0].Primary()); l != nil && l.MTU == int(s.agents[0].MTU) {
+		r.advice.Values["device"] = remedy.Device(l.Name)
+	}
+	return r
 }

@@ -92,9 +92,12 @@ func (d *diagnosis) refillUplink(n int, name string) []remedy.Advice {
 		})
 		for _, r := range was.Routes {
 			if r.Dev == name && r.Dst.Bits() == 0 && r.Via.IsValid() && !hasDefaultLike(d.Host(n), r) {
+				r.Src = netip.Addr{} // an IPv6 address is tentative at first
 				routes = append(routes, routeValue(r))
 			}
 		}
+	} else if r := d.lostDefaultRoute(n); r != nil && r.Dev == name && r.Via.Is4() {
+		routes = append(routes, routeValue(*r))
 	}
 	list := d.addLostAddresses(n, name, addresses)
 	if len(routes) > 0 {

@@ -119,8 +119,6 @@ const (
 	atTunnel     = atOverlay | atForwarding
 	atTunnelEnds = atOverlay | atPodIngress | atPodEgress | atPair | atCluster
 	atChecksums  = walk.Tunnel | walk.Uplink | walk.Network
-
-	restartCNI = "Restart the CNI agent on {node}."
 )
 
 var (
