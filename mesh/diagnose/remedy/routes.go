@@ -8,7 +8,7 @@ import (
 
 var routeRemedies = slices.Concat([]*Remedy{
 	RewriteRoutes, RestoreRoute, DeleteRoute, RewritePodNetwork, ConfigurePodFamily, ReassignBlock, AnnounceRoutes,
-	AnnounceTunnel,
+	AnnounceTunnel, RepeatElsewhere,
 	{Causes: of(causes.BGPSessionDown), Steps: []Step{
 		checkAt(Node, "List the connections of BGP.", "ss -tan '( sport = :179 or dport = :179 )' | head -20",
 			"SYN-SENT means that TCP port 179 is filtered. Otherwise read the daemon's log and its list of peers."),
@@ -72,9 +72,11 @@ var (
 		checkAt(Node, "Show the tunnel's address.", "{ip} -br addr show dev {device}",
 			"One that the CNI has not assigned to this node."),
 	}}
+	RepeatElsewhere = &Remedy{Causes: of(causes.RouteWrong, causes.PolicyRuleMissing), When: "If many nodes are affected",
+		Steps: []Step{advise(Anywhere, "Do the same for the other affected nodes, with their addresses and devices.")}}
 
 	showRoutesToPod = checkAt(Peer, "List the routes to the node's pods.", "{ip} route show table all match {podIP}",
-		"One route by that node. Otherwise check what the routing daemons announce and filter.")
+		"One route by that node. Otherwise see what is announced (birdcl show route, vtysh, gobgp global rib).")
 )
 
 func deleteRoute(keep string) Step {
@@ -96,7 +98,7 @@ var (
 		},
 		Undo: Instruction{Command: "{ip} rule del {rule} && rm -f " + networkdFile},
 	}, checkAt(Node, "List the policy rules.", "{ip} rule",
-		"Other rules that healthy nodes have.")}}
+		"Other missing rules. If each pod has its own, re-create the pods that lack theirs.")}}
 	DeleteRule = &Remedy{Causes: of(causes.PolicyRuleHijack), Steps: []Step{{
 		Action: causes.Fix, NeedsProof: true, Text: "Delete the policy rule.", Command: "{ip} rule del {rule}",
 		Keep: Instruction{Text: "Reconfigure what wrote it, such as a VPN. For priority 30400, disable nm-cloud-setup."},

@@ -36,7 +36,7 @@ var addressRemedies = []*Remedy{
 		{Action: causes.Fix, Only: InCluster, Text: "Give the kubelet a fixed address (--node-ip), " +
 			"then restart it and the agents of the CNI and of netchecker."},
 		{Action: causes.Fix, Only: OnPlainHosts, Text: "Give the host a fixed address, and restart the agent."},
-		showAddresses,
+		checkAt(Node, "List the node's addresses.", "{ip} -br addr show scope global", "The one that it has now."),
 	}},
 	RestoreNodeAddress, CorrectNetmask,
 }

@@ -4,7 +4,7 @@ import "netchecker/mesh/diagnose/causes"
 
 var neighborRemedies = []*Remedy{
 	{Causes: of(causes.NeighborUnresolved), Steps: []Step{
-		advise(Network, "Correct what filters address resolution: the VLAN, port security or the hypervisor."),
+		advise(Anywhere, "Correct what filters address resolution: a firewall, the VLAN, port security or the hypervisor."),
 		showUnresolved, ShowFilter,
 	}},
 	PassResolution, AnswerResolution, EnableResolution, RelearnNeighbor, RewriteNeighbor, RestorePodLinkMAC,

@@ -21,7 +21,9 @@ func OfSysctl(key string, from, to int64) Values {
 	return Values{"setting": Sysctl(key), "oldValue": Number(from), "value": Number(to)}
 }
 
-var sysctlRemedies = []*Remedy{RestoreSysctl, AnswerPings, LoosenReversePath, ExemptCiliumLinks, RaiseIPv6MTU}
+var sysctlRemedies = []*Remedy{
+	RestoreSysctl, AcceptRouters, AnswerPings, LoosenReversePath, ExemptCiliumLinks, RaiseIPv6MTU,
+}
 
 var findSysctl = checkAt(Node, "Find the files that set it.",
 	"sysctl {setting}; grep -rsF {setting} /etc/sysctl.conf /etc/sysctl.d /run/sysctl.d /usr/lib/sysctl.d",
@@ -32,6 +34,8 @@ var (
 	RestoreSysctl = &Remedy{
 		Causes: of(causes.IPForwardOff, causes.SysctlWrong, causes.IPv6Off), Steps: []Step{SetSysctl, findSysctl},
 	}
+	AcceptRouters = &Remedy{Causes: of(causes.RouteMissing), When: "If the node ignores router advertisements",
+		Steps: []Step{relaxSysctl("Set accept_ra to 2, so that the node accepts router advertisements as others do.")}}
 	AnswerPings = &Remedy{Causes: of(causes.ICMPEchoIgnored), Steps: []Step{
 		relaxSysctl("If you rely on ping, let the node answer it."), findSysctl,
 	}}

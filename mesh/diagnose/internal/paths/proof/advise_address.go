@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
@@ -27,7 +28,7 @@ func (r *repair) nodeAddress() []remedy.Advice {
 	for _, n := range r.nodes {
 		r.restoreNodeAddress(n)
 	}
-	if len(r.edits) == 0 || len(r.edits) > maxEdits {
+	if len(r.edits) == 0 {
 		return nil
 	}
 	return append(r.collected(), r.rebuild())
@@ -64,6 +65,9 @@ func (r *repair) restoreNodeAddress(n int) {
 // foreignAddress deletes an agent's address from the other namespaces that have it.
 func (r *repair) foreignAddress() []remedy.Advice {
 	addr := r.namedAddr()
+	if r.rule.At == walk.Tunnel {
+		return r.sharedTunnelAddress(addr)
+	}
 	isAnnounced := false
 	for _, n := range r.nodes {
 		l := r.Links(n, r.network).Holder(addr)
@@ -72,9 +76,7 @@ func (r *repair) foreignAddress() []remedy.Advice {
 		case l.HasServices(): // the service proxy would add it again
 			return []remedy.Advice{{Remedy: remedy.StopAnnouncing, Values: r.namedValues()}}
 		default:
-			at := slices.IndexFunc(l.Addrs, func(p netip.Prefix) bool { return p.Addr() == addr })
-			r.add(n, remedy.DeleteForeignAddress,
-				remedy.Values{"prefix": remedy.Prefix(l.Addrs[at]), "device": remedy.Device(l.Name)})
+			r.deleteAddress(n, l, addr)
 			isAnnounced = r.nodeAt(addr) != none
 		}
 	}
@@ -82,6 +84,28 @@ func (r *repair) foreignAddress() []remedy.Advice {
 		return append(r.collected(), r.relearnOnPeers(r.nodeAt(addr), addr))
 	}
 	return r.collected()
+}
+
+func (r *repair) deleteAddress(n int, l *evidence.Link, addr netip.Addr) {
+	at := slices.IndexFunc(l.Addrs, func(p netip.Prefix) bool { return p.Addr() == addr })
+	r.add(n, remedy.DeleteForeignAddress,
+		remedy.Values{"prefix": remedy.Prefix(l.Addrs[at]), "device": remedy.Device(l.Name)})
+}
+
+// sharedTunnelAddress takes the address from a suspect if healthy nodes route it to the other node that has it.
+func (r *repair) sharedTunnelAddress(addr netip.Addr) []remedy.Advice {
+	owner := r.nodeAt(nodestate.Majority(r.Comparison, func(_ int, s *evidence.Snapshot) (netip.Addr, bool) {
+		route := cmp.Or(s.RouteTo(addr, evidence.MainTable), &evidence.Route{})
+		return route.Via, route.Via.IsValid()
+	}))
+	for _, n := range r.Suspects() {
+		if l := r.Holder(n, addr); l != nil && owner != none && owner != n && r.Holder(owner, addr) != nil {
+			r.nodes, r.isSample = []int{n}, false
+			r.deleteAddress(n, l, addr)
+			return append(r.collected(), r.rebuild())
+		}
+	}
+	return []remedy.Advice{{Remedy: remedy.ReassignTunnelAddress}}
 }
 
 // relearnOnPeers returns the advice that the other nodes resolve an address of node n again.

@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/nodestate"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
@@ -15,7 +16,7 @@ import (
 
 var routeAdvisers = advisers{
 	causes.RouteMissing:              repairing((*repair).missingRoutes),
-	causes.RoutesWithdrawn:           repairing((*repair).routes),
+	causes.RoutesWithdrawn:           repairing((*repair).withdrawnRoutes),
 	causes.RouteWrong:                repairing((*repair).routes),
 	causes.RouteBlackholed:           repairing((*repair).routes),
 	causes.PodCIDROverlapsLAN:        repairing((*repair).overlappingRoutes),
@@ -50,20 +51,36 @@ func (r *repair) missingRoutes() []remedy.Advice {
 		})
 		return r.collected()
 	}
+	if r.Scope == locate.ScopePair && r.unrouted(true) != nil && r.unrouted(false) != nil {
+		r.nodes = r.Suspects()
+	}
+	r.acceptRouters()
 	isComplete := r.correctRoutes()
 	for _, n := range r.nodes {
 		if route := r.lostDefaultRoute(n); route != nil && r.network == mesh.Host && r.canAdd(n, route) {
 			r.restoreRoute(n, route.Via, *route)
 		}
 	}
+	switch {
+	case len(r.edits) > 0:
+	case r.Result.Facts[0].Fact == defaultRouteFact:
+		return []remedy.Advice{{Remedy: remedy.RestoreRoute}}
+	case r.Result.Kind == causes.PodAttachmentBroken && r.network == mesh.Host: // many CNIs write it only for a new pod
+		return []remedy.Advice{r.rebuild(), {Remedy: remedy.RewritePodNetwork}}
+	}
 	return r.orRebuild(isComplete)
 }
 
-func (r *repair) routes() []remedy.Advice {
-	if r.Result.Cause == causes.RoutesWithdrawn && r.unrouted(true) != nil && r.unrouted(false) != nil {
-		r.nodes, r.isSample = r.sampleWithout(none)
+func (r *repair) routes() []remedy.Advice { return r.orRebuild(r.correctRoutes()) }
+
+// withdrawnRoutes also restarts the suspect's CNI agent if that announces the routes, or has lost its own too.
+func (r *repair) withdrawnRoutes() []remedy.Advice {
+	if r.Node == none || r.unrouted(false) == nil || r.unrouted(true) == nil && !r.AreRoutesAnnounced() {
+		return r.routes()
 	}
-	return r.orRebuild(r.correctRoutes())
+	r.nodes, r.isSample = r.sampleWithout(r.Node)
+	r.correctRoutes()
+	return append(r.collected(), remedy.Advice{Remedy: remedy.AnnounceRoutes})
 }
 
 func (r *repair) overlappingRoutes() []remedy.Advice {
@@ -76,11 +93,14 @@ func (r *repair) orRebuild(isComplete bool) []remedy.Advice {
 	if isComplete && len(r.edits) > 0 && len(r.edits) <= maxEdits {
 		return r.collected()
 	}
+	if r.Result.Network == "host" { // the CNI writes no routes to nodes
+		if len(r.edits) == 0 {
+			return []remedy.Advice{{Remedy: remedy.RestoreRoute}}
+		}
+		return r.collected()
+	}
 	if len(r.edits) > maxEdits {
 		r.edits = slices.DeleteFunc(r.edits, func(e edit) bool { return e.remedy == remedy.RestoreRoute })
-	}
-	if r.Result.Network == "host" && len(r.edits) > 0 { // the CNI writes no routes to nodes
-		return r.collected()
 	}
 	return append(r.collected(), r.rebuild())
 }
@@ -101,8 +121,7 @@ func (r *repair) correctRoutes() (isComplete bool) {
 			isComplete = false
 		}
 	}
-	isSpecial := func(e edit) bool { return !r.isGeneral(e) }
-	return isComplete && !(r.isSample && slices.ContainsFunc(r.edits, isSpecial))
+	return isComplete && !r.leavesNodesOut()
 }
 
 // canAdd reports whether a node has the device and the source address of a route.
@@ -197,7 +216,7 @@ func (r *repair) routeMTUs() []remedy.Advice {
 			}
 		}
 	}
-	return r.orRebuild(true)
+	return append(r.orRebuild(true), remedy.Advice{Remedy: remedy.ForgetPathMTUs})
 }
 
 // usualRouteMTU returns the MTU that a route had, or that similar routes of healthy nodes have; 0 for the link's.
@@ -227,7 +246,7 @@ func (r *repair) policyRules() []remedy.Advice {
 		if r.Result.Cause == causes.PolicyRuleHijack {
 			fix, v = remedy.DeleteRule, cmp.Or(ruleDiscards(l), ruleAdded(l))
 		}
-		if v != nil {
+		if v != nil && (fix == remedy.RestoreRule || v.policyRule.Priority == r.policyRule.Priority) {
 			r.add(l.node, fix, remedy.Values{"rule": ruleValue(*v.policyRule)})
 		}
 	}

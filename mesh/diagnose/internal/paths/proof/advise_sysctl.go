@@ -102,6 +102,19 @@ func (r *repair) setFilter(n int, dev string, mode int64) {
 	}
 }
 
+// acceptRouters corrects a node that, unlike most others, ignores router advertisements.
+func (r *repair) acceptRouters() {
+	const evenIfForwarding = 2
+	key := "net.ipv6.conf." + strings.ReplaceAll(r.UsualUplink(), ".", "/") + ".accept_ra"
+	accepts := func(s *evidence.Snapshot) bool {
+		value, isKnown := s.Sysctl(key)
+		return !isKnown || value == evenIfForwarding || value == 1 && s.Sysctls["net.ipv6.conf.all.forwarding"] == 0
+	}
+	if s := r.Host(r.Node); r.Stats.Family == mesh.IPv6 && r.Result.Network == "host" && !accepts(s) && r.Most(accepts) {
+		r.add(r.Node, remedy.AcceptRouters, remedy.OfSysctl(key, s.Sysctls[key], evenIfForwarding))
+	}
+}
+
 // ipv6 switches IPv6 on, and restores the addresses and routes that the kernel has dropped.
 func (r *repair) ipv6() []remedy.Advice {
 	const everywhere = "net.ipv6.conf.all.disable_ipv6"
@@ -124,5 +137,9 @@ func (r *repair) ipv6() []remedy.Advice {
 	for _, n := range r.nodes {
 		r.restoreNodeAddress(n)
 	}
-	return append(r.collected(), r.rebuild())
+	list := r.collected()
+	if bridge, kind := r.usualPodDevice(); kind == "bridge" && len(r.nodes) == 1 {
+		list = append(list, r.forNode(r.nodes[0], r.refillBridge(r.nodes[0], bridge)...)...)
+	}
+	return append(list, r.rebuild())
 }

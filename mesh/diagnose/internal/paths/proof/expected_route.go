@@ -17,10 +17,6 @@ func (l *lookup) expectedRoute() *evidence.Route {
 	if was, isKnown := l.before(); isKnown && !was.Discards() && !isMultipath(l.was, was.Route) {
 		return was.Route
 	}
-	return l.derivedRoute()
-}
-
-func (l *lookup) derivedRoute() *evidence.Route {
 	for _, model := range l.models() {
 		if route := l.routeLike(model); route != nil {
 			return route
@@ -131,7 +127,8 @@ func (l *lookup) addrLike(model direction, addr netip.Addr) netip.Addr {
 		}
 	}
 	isOnLink := func(link evidence.Link) bool { return link.Covering(addr).IsValid() }
-	if addr.IsLinkLocalUnicast() && addr.Is4() || slices.ContainsFunc(l.s.Links, isOnLink) { // a router
+	isUsed := slices.ContainsFunc(l.s.Routes, func(r evidence.Route) bool { return r.Via == addr })
+	if isUsed || addr.IsLinkLocalUnicast() && addr.Is4() || slices.ContainsFunc(l.s.Links, isOnLink) { // a router
 		return addr
 	}
 	return netip.Addr{}

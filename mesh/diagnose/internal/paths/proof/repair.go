@@ -96,6 +96,11 @@ func (r *repair) isGeneral(e edit) bool {
 	return isAll && len(e.nodes) == len(r.nodes) && len(e.nodes) > 2 && r.network == mesh.Host
 }
 
+// leavesNodesOut reports whether nodes outside the sample may need other commands.
+func (r *repair) leavesNodesOut() bool {
+	return r.isSample && slices.ContainsFunc(r.edits, func(e edit) bool { return !r.isGeneral(e) })
+}
+
 // collected returns the first edits as advice.
 func (r *repair) collected() (list []remedy.Advice) {
 	for _, e := range r.edits[:min(len(r.edits), maxEdits)] {
@@ -110,6 +115,9 @@ func (r *repair) collected() (list []remedy.Advice) {
 			a.Remedy, a.Nodes = e.remedy.MovedTo(remedy.OtherNodes), []string{r.Name(r.Node)}
 		}
 		list = append(list, a)
+	}
+	if len(r.edits) > maxEdits || r.leavesNodesOut() {
+		list = append(list, remedy.Advice{Remedy: remedy.RepeatElsewhere})
 	}
 	return list
 }

@@ -566,9 +566,11 @@ func unansweredPods(in *Input) *Result {
 		if !isTold || slices.ContainsFunc(s.Routes, isDefault) || !in.needsAnswer(n) {
 			return nil
 		}
-		return in.shown(n, in.NewFact(n, "default route", "none", "one"))
+		return in.shown(n, in.NewFact(n, defaultRouteFact, "none", "one"))
 	})
 }
+
+const defaultRouteFact = "default route"
 
 func isDefault(r evidence.Route) bool { return r.Dst.Bits() == 0 && r.Dst.Addr().Is4() }
 

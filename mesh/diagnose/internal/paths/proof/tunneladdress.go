@@ -8,6 +8,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
@@ -25,6 +26,7 @@ var tunnelAddressRules = []Rule{
 		Title: "Routes to the tunnel address {address} of {holder} are missing",
 		Detail: "It sends to pods from that address. On {others}, the route back is \"{got}\", " +
 			"while that to its pod is \"{want}\".",
+		Remedy: remedy.AnnounceTunnel,
 	},
 }
 
