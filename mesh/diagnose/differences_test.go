@@ -77,7 +77,7 @@ func differenceCases() []differenceCase {
 		{planeFault{name: "XDP", path: nodeCutOff, change: atSick(func(n *node) { n.Control(uplink).XDP = true })},
 			flannel, causes.TCFilter, []string{"probably", "XDP program of eth0"}, true},
 		{planeFault{name: "NOARP", path: podDetached, change: atSick(func(n *node) { n.Control("cni0").NoARP = true })},
-			flannel, causes.NeighborUnresolved, []string{"ip link set cni0 arp on"}, false},
+			flannel, causes.NeighborUnresolved, []string{"ip link set dev cni0 arp on"}, false},
 		{planeFault{name: "proxy_arp", path: podDetached, change: atSick(func(n *node) {
 			n.Sysctls[linkSysctl(podPort(n), "proxy_arp")] = 0
 		})}, calico, causes.NeighborUnresolved, []string{"proxy_arp is 0 (1 on other nodes)"}, false},

@@ -93,7 +93,7 @@ const (
 	// neither node has a local reason for the loss, the cause is only probable.
 	UnderlayFiltered Cause = "underlay_filtered"
 	// RPFilterDrop means that strict reverse path filtering drops packets that arrive on an interface other than that
-	// of the return route.
+	// of the return route. On an interface without an address, loose filtering does so too.
 	RPFilterDrop Cause = "rp_filter_drop"
 	// TCFilter means that a device on the packets' path has a tc filter or XDP program that healthy nodes do not have,
 	// or that it did not have before. The cause is proven only if the filter counts drops.
