@@ -84,7 +84,7 @@ func TestChecks_AClientThatSeveralNodesDenyIsBlamed(t *testing.T) {
 	wantSummaries(t, "two nodes", w.policyRound("node2", whole, 0, 3), client)
 	found := w.policyRound("node4", whole, 0, 3)
 	wantSummaries(t, "three nodes", found, client)
-	if !strings.Contains(found[0].Remediation, "Delete the pod agent-pod-2-0") {
+	if !strings.Contains(found[0].Remediation, "app=netchecker-agent --field-selector spec.nodeName=node3") {
 		t.Errorf("advice: %s", found[0].Remediation)
 	}
 	wantSummaries(t, "re-created", w.policyRound("node2", whole, 0))

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
+	"netchecker/probe/evidence"
 )
 
 // serviceFinding returns the only finding about some faults of the services of five nodes.
@@ -102,5 +104,41 @@ func TestServiceText_SaysAllNodesOnlyOfAll(t *testing.T) {
 			strings.Contains(f.Title, "all nodes") != (want == "all nodes") {
 			t.Errorf("want requests from %s, got: %s", want, f.Summary)
 		}
+	}
+}
+
+func TestServiceAdvice_OpensDNSOnlyWithProof(t *testing.T) {
+	blocked := who(thirdNode).fails("udp", probe.CodeTimeout, "")
+	isCommand := func(s causes.Step) bool { return s.Action == causes.Fix && s.Command != "" }
+	if f := serviceFinding(t, blocked); slices.ContainsFunc(f.Remedy, isCommand) {
+		t.Errorf("without proof: %+v", f.Remedy)
+	}
+	blocked.evidence = func(at place, s *evidence.Snapshot) {
+		if s.Firewall = new(evidence.Firewall); at == (place{2, mesh.Host}) {
+			s.Firewall.Drops = []evidence.DropRule{{
+				Family: "inet", Table: "acl", Chain: "forward", Verdict: "drop", Proto: "udp",
+				PortLow: 53, PortHigh: 53, ICMPType: -1, Growth: 9,
+			}}
+		}
+	}
+	f := serviceFinding(t, blocked)
+	s := stepSaying(t, &f, "Accept queries to the DNS pods")
+	if !s.Ready || !strings.Contains(s.Command, "inet acl forward") || !strings.Contains(s.Command, "udp dport 53") {
+		t.Errorf("with proof: %+v", s)
+	}
+}
+
+func TestServiceAdvice_RestoresTheGatewayOfOtherNodes(t *testing.T) {
+	unrouted := who(thirdNode).fails("registry", probe.CodeNetUnreachable, "")
+	var gateway netip.Addr
+	unrouted.evidence = func(at place, s *evidence.Snapshot) {
+		if at == (place{2, mesh.Host}) {
+			gateway = s.RouteTo(netip.MustParseAddr("198.51.100.7"), evidence.MainTable).Via
+			s.Routes = slices.DeleteFunc(s.Routes, func(r evidence.Route) bool { return r.Dst.Bits() == 0 })
+		}
+	}
+	f := serviceFinding(t, unrouted)
+	if s := stepSaying(t, &f, "default route"); s.Command != "ip route replace default via "+gateway.String() {
+		t.Errorf("got %+v", s)
 	}
 }

@@ -172,7 +172,7 @@ func TestAServiceThatFailsFromSomeNodes(t *testing.T) {
 			says:   "from node1, node4 and node7 to 192.0.2.250:6443 are refused"},
 		{name: "all, in no pattern, of three nodes", nodes: 3, asked: theRegistry, faults: []fault{
 			who(func(at place) bool { return at.node+int(at.network) != 1 }).fails("registry", timeout, "")},
-			says: "from all nodes to 198.51.100.7:443 time out. Likely"},
+			says: "and from node2 and node3 (host network) to 198.51.100.7:443 time out. Likely"},
 		{name: "the Service address by UDP", asked: onePod,
 			faults: []fault{who(thirdNode).fails("dns-vip-udp", timeout, "")},
 			says:   "from node3 to 10.96.0.10:53 over UDP time out"},
@@ -209,8 +209,8 @@ func TestAServiceThatOnlyPodsOrOnlyHostsReach(t *testing.T) {
 			says: "Requests to DNS fail from node3 (host network)"},
 		{name: "Service addresses from one node itself",
 			faults: []fault{and(hosts, thirdNode).fails("vip", timeout, "")},
-			says: "as do those from pods on node3 and from 4 other nodes. Likely causes include a missing or wrong " +
-				"route"},
+			says: "as do those from pods on node3 and from 4 other nodes. Likely causes include missing " +
+				"masquerading (kube-proxy's cluster CIDR), a missing or wrong route"},
 		{name: "Service addresses from all nodes themselves", faults: []fault{who(hosts).fails("vip", timeout, "")},
 			says: "ClusterIP requests to DNS and server fail from all nodes (host network)"},
 		{name: "all Service addresses from the pods of a node",

@@ -320,8 +320,8 @@ func TestWhatIsAwaitedOnANodeThatIsCutOffIsNoFinding(t *testing.T) {
 // Nobody on Cilium looks for kube-proxy.
 func TestWhoTranslatesServicesIsCalledByItsName(t *testing.T) {
 	for port, want := range map[uint16]string{
-		9879: "Check cilium-agent on node3", 10256: "kube-proxy listens on other nodes, but not there",
-		1: "Check kube-proxy (or what does its work) on node3",
+		9879: "Restart cilium-agent.", 10256: "kube-proxy listens on other nodes, but not there",
+		1: "Restart kube-proxy, or what does its work.",
 	} {
 		f := brokenService("vip", 2, probe.CodeTimeout, "")
 		f.evidence = func(at place, s *evidence.Snapshot) {

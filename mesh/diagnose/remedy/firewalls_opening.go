@@ -131,6 +131,8 @@ func (o Opening) traffic() Value {
 		switch {
 		case a.Protocol == Ping:
 			return Words("the cluster's pings")
+		case slices.Equal(a.Ports, []uint16{53}):
+			return Words("queries to the DNS pods")
 		case a.Protocol != 0 && a.Protocol != TCP && a.Protocol != UDP, len(a.Ports) == 1:
 			return Words("the nodes' tunnel packets")
 		case a.hasPorts():

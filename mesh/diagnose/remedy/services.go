@@ -107,7 +107,7 @@ var targetRemedies = []*Remedy{
 		{
 			Action: causes.Fix, Text: "Widen the range to all ports above the NodePorts.",
 			Command: "sysctl -w " + portRange + `="$(sysctl -n ` + portRange +
-				` | awk '{ print ($1 > 32768 ? 32768 : $1), 65535 }')"`,
+				` | awk '{ print ($1>32768?32768:$1), 65535 }')"`,
 			Keep: Instruction{Command: "sysctl " + portRange + " >>" + sysctlFile},
 			Undo: Instruction{Text: "Set the range that the check printed, and delete its line in " + sysctlFile + "."},
 		},

@@ -81,7 +81,7 @@ var (
 		Steps: []Step{
 			checkAt(Node, "Query an AAAA record and an unknown name.",
 				"dig @{resolver} +time=3 +tries=1 kubernetes.default.svc.cluster.local AAAA "+
-					"kubernetes.default.cluster.local A | grep -E 'status|timed'",
+					"kubernetes.default.cluster.local A | grep -E 'status|error'",
 				"In the domain cluster.local, NOERROR and then NXDOMAIN. A timeout means lost queries."),
 			checkDNSLog,
 		},

@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/internal/paths/proof"
 	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
@@ -59,7 +60,43 @@ func (in *input) addAdvice(text *message.Text, c *finding.Candidate, own remedy.
 		values["requestFilter"] = failing[0].values()["requestFilter"]
 	}
 	text.Remedy = cmp.Or(text.Remedy, in.specialRemedy(c.Cause))
+	if in.symptom&(udpOnly|tcpOnly) != 0 && c.Proof == causes.Shown && c.Location.Culprit != "" && text.Remedy == nil {
+		text.Advice = in.openDNS(c.Location.Culprit)
+	}
 	in.advise(text, cmp.Or(c.Location.Culprit, endpoints{first}.nodes(bad)[0]), first.target, values.With(own))
+}
+
+// openDNS accepts the queries to the DNS pods in the chains of a node that drop them. It returns nil if the servers are
+// not in pods, or the chains are those of a NetworkPolicy.
+func (in *input) openDNS(node string) []remedy.Advice {
+	failing := in.results.with(failed).backends()
+	c, numbers := in.compare(node)
+	snapshot, pods := c.Host(numbers[0]), c.PodCIDRs()
+	isInPod := func(p *endpoint) bool {
+		return slices.ContainsFunc(pods, func(cidr netip.Prefix) bool { return cidr.Contains(p.Addr()) })
+	}
+	if !failing.all(isInPod) {
+		return nil
+	}
+	server, protocol := failing[0], uint8(remedy.UDP)
+	if in.symptom == tcpOnly {
+		protocol = remedy.TCP
+	}
+	o := remedy.Opening{IsIPv6: server.Addr().Is6(), Pods: pods}
+	for _, a := range []remedy.Accept{{Hook: remedy.Forward, From: remedy.OfPods}, {Hook: remedy.Output}} {
+		a.To, a.Protocol, a.Ports = remedy.OfPods, protocol, []uint16{server.AddrPort().Port()}
+		o.Rules = append(o.Rules, a)
+		for _, rule := range c.Drops(snapshot) {
+			chain, mayAccept := proof.ChainOfRule(snapshot.Firewall, &rule, a.Hook)
+			if mayAccept && server.matches(&rule) && !slices.Contains(o.Chains, chain) {
+				o.Chains = append(o.Chains, chain)
+			}
+		}
+	}
+	if len(o.Chains) == 0 {
+		return nil
+	}
+	return append(o.Advice(), o.Check()...)
 }
 
 // specialRemedy returns nil if the first remedy of a cause fits.

@@ -82,11 +82,7 @@ func (e *Evaluator) clientsOf(s *service, agents []int) clients {
 		}
 	}
 	c.isMixed = has[mesh.Pod] && has[mesh.Host] && probing > len(agents)
-	for i, agent := range e.Standings.Agents {
-		if m := e.View.Agent(i); c.isAll && !on[m.Node] && agent.Allows(standing.Member) {
-			c.isSample = true
-		}
-	}
+	c.isSample = c.isAll && e.hasUntestedNode(s, on)
 	// Zones count if they have several of these nodes on average, and no other.
 	zones := slices.Sorted(maps.Keys(inside))
 	isMixed := func(zone string) bool { return zone == "" || outside[zone] }
@@ -94,6 +90,21 @@ func (e *Evaluator) clientsOf(s *service, agents []int) clients {
 		c.zones = zones
 	}
 	return c
+}
+
+// hasUntestedNode reports whether the cluster has a node besides some, and besides those where another fault makes the
+// service fail.
+func (e *Evaluator) hasUntestedNode(s *service, nodes map[string]bool) bool {
+	explained := map[string]bool{}
+	for _, i := range s.explained {
+		explained[e.View.Agent(i).Node] = true
+	}
+	for i, agent := range e.Standings.Agents {
+		if node := e.View.Agent(i).Node; !nodes[node] && !explained[node] && agent.Allows(standing.Member) {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *service) isMost(nodes []string) bool {

@@ -205,6 +205,12 @@ func (d *diagnosis) selectsAgent(p netip.Prefix, isNegated bool) bool {
 	})
 }
 
+// ChainOfRule returns the chain of a rule, and whether a remedy may accept the packets of a hook in it.
+func ChainOfRule(f *evidence.Firewall, r *evidence.DropRule, hook remedy.Hook) (_ remedy.Chain, mayAccept bool) {
+	mayAccept = isOnHook(f, r, hook) && !managedChain.MatchString(r.Table+" "+r.Chain)
+	return chainOf(f, hook, r.Family, r.Table, r.Chain, false), mayAccept
+}
+
 // chainOf finds the firewall that owns a chain.
 func chainOf(f *evidence.Firewall, hook remedy.Hook, family, table, name string, byPolicy bool) remedy.Chain {
 	c := remedy.Chain{Firewall: remedy.NFTables, Hook: hook, Family: family, Name: name, ByPolicy: byPolicy}
