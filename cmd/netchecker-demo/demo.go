@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"netchecker/api/client"
+	"netchecker/test/oracle"
 )
 
 // demoServer is where the demonstration's server answers: the node port of a cluster, which netcheck tries first.
@@ -21,6 +22,8 @@ type fault struct {
 	what    string
 	command string
 	inject  func(ctx context.Context) (heal func() error, err error)
+	// follow runs the commands of a remedy; nil if the fault is not a real one.
+	follow func(ctx context.Context, remedy []oracle.Step) error
 }
 
 // stage is a running mesh to demonstrate on.
@@ -100,12 +103,14 @@ func (s *stage) play(ctx context.Context, out io.Writer) error {
 	if err := s.show(ctx, out); err != nil {
 		return errors.Join(err, heal())
 	}
-	s.explain(ctx, out, began)
-	fmt.Fprintf(out, "\nNow we heal it.\n")
-	began = time.Now()
-	if err := heal(); err != nil {
-		return err
+	remedy := s.explain(ctx, out, began)
+	if !s.followAdvice(ctx, out, remedy) {
+		fmt.Fprintf(out, "\nNow we heal it.\n")
+		if err := heal(); err != nil {
+			return err
+		}
 	}
+	began = time.Now()
 	if !s.await(ctx, out, "waiting for all paths", ready) {
 		return nil
 	}
@@ -113,40 +118,48 @@ func (s *stage) play(ctx context.Context, out io.Writer) error {
 	return nil
 }
 
+// followAdvice reports whether the commands of a remedy could be run.
+func (s *stage) followAdvice(ctx context.Context, out io.Writer, remedy []oracle.Step) bool {
+	if s.fault.follow == nil {
+		return false
+	}
+	fmt.Fprintf(out, "\nNow we paste the finding's commands:\n")
+	err := s.fault.follow(ctx, remedy)
+	if err != nil {
+		fmt.Fprintf(out, "That failed: %v\n", err)
+	}
+	return err == nil
+}
+
 // explainTime is how long the demonstration waits for the cause.
 const explainTime = 20 * time.Second
 
-// explain waits until the server names what is broken and says it.
-func (s *stage) explain(ctx context.Context, out io.Writer, began time.Time) {
+// explain waits until the server names what is broken, prints it and returns its remedy.
+func (s *stage) explain(ctx context.Context, out io.Writer, began time.Time) []oracle.Step {
 	ctx, cancel := context.WithTimeout(ctx, explainTime)
 	defer cancel()
 	fmt.Fprintln(out)
-	var found []finding
+	var found []oracle.Finding
 	isNamed := func(m *matrix) bool {
 		found = m.Findings
 		return len(found) > 0 && found[0].Settled
 	}
 	if !s.await(ctx, out, "waiting for the cause", isNamed) {
-		return
+		return nil
 	}
 	fmt.Fprintf(out, "what is broken, after %.1f s (curl http://%s/api/v1/findings):\n",
 		time.Since(began).Seconds(), demoServer)
 	for _, f := range found {
 		fmt.Fprintf(out, "  %s: %s\n", f.Severity, f.Summary)
 	}
+	return found[0].Remedy
 }
 
 // matrix is what the demonstration reads of the matrix.
 type matrix struct {
 	State    string                    `json:"state"`
 	Paths    map[string]map[string]int `json:"paths"`
-	Findings []finding                 `json:"findings"`
-}
-
-type finding struct {
-	Severity string `json:"severity"`
-	Summary  string `json:"summary"`
-	Settled  bool   `json:"settled"`
+	Findings []oracle.Finding          `json:"findings"`
 }
 
 // count adds up what the path kinds have: total, or a state.

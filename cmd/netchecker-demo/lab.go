@@ -10,6 +10,8 @@ import (
 
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
+	"netchecker/test/lab/operator"
+	"netchecker/test/oracle"
 )
 
 const demoNodes = 4
@@ -45,6 +47,16 @@ func labStage(ctx context.Context, out io.Writer) (*stage, error) {
 			what:    "the overlay of node3: its firewall closes the vxlan port",
 			command: "node3# iptables -I INPUT -p udp --dport 8472 -j DROP",
 			inject:  func(ctx context.Context) (func() error, error) { return l.Inject(ctx, "fw-8472-in", 3) },
+			follow: func(ctx context.Context, remedy []oracle.Step) error {
+				o := operator.Operator{Cluster: c, Log: func(line string) { fmt.Fprintln(out, " ", line) }}
+				if err := o.Fix(ctx, remedy); err != nil {
+					return err
+				}
+				if len(o.Commands) == 0 {
+					return errors.New("no command is ready")
+				}
+				return nil
+			},
 		},
 		close: func() error { c.Stop(); return end() },
 	}, nil

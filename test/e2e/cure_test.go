@@ -138,7 +138,7 @@ func (u *cure) awaitEnd() error {
 			for _, f := range u.open {
 				u.Log(fmt.Sprintf("still open: %s/%s: %s", f.Kind, f.Cause, f.Summary))
 			}
-			return fmt.Errorf("after %.0f s, %d findings and bad probes %v", waited.Seconds(), len(u.open), u.badPaths())
+			return fmt.Errorf("after %.0f s, %d findings, bad probes %v", waited.Seconds(), len(u.open), u.badPaths())
 		}
 	}
 }
@@ -161,7 +161,8 @@ func (u *cure) keep() error {
 	}
 	if count > 0 && u.events == nil {
 		u.events = append(u.events, func() error {
-			return onEach(shuffled(u.c.Lab.Nodes()), func(node int) error { return u.c.Lab.Reload(u.t.Context(), node) })
+			l := u.c.Lab
+			return onEach(shuffled(l.Nodes()), func(node int) error { return l.Reload(u.t.Context(), node) })
 		})
 	}
 	for i, event := range u.events {

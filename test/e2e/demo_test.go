@@ -71,6 +71,10 @@ func TestTheDemonstration(t *testing.T) {
 		if !strings.Contains(out, "iptables -I INPUT -p udp --dport 8472 -j DROP") {
 			t.Errorf("it does not say how it breaks the overlay:\n%s", out)
 		}
+		if !strings.Contains(out, "-j ACCEPT") || strings.Contains(out, "Now we heal it") {
+			t.Errorf("it does not repair the overlay with the finding's command:\n%s", out)
+		}
+		t.Log(out)
 	})
 	t.Run("without root it says what it cannot show", func(t *testing.T) {
 		if out := runDemo(t, 65534); !strings.Contains(out, "it cannot show a real network break") {

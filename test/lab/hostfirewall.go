@@ -31,7 +31,7 @@ func Firewalls() []Firewall {
 // Admit is what a firewall admits besides ICMP, replies and the agents' ports.
 type Admit struct {
 	Tunnel bool // UDP port 8472
-	// Forwarding is the pods' traffic. ufw and iptables-nft refuse it by FORWARD's policy, which the CNI's rules precede.
+	// Forwarding is the pods' traffic. With ufw and iptables-nft, the CNI's own rules admit it anyway.
 	Forwarding bool
 	// NoAgents closes the agents' ports, too.
 	NoAgents bool

@@ -30,7 +30,8 @@ func TestShell_KeepsChangesOnItsNode(t *testing.T) {
 		{"node1", "mkdir -p " + dir + " && touch " + file},
 		{"node1", "test -e " + file},
 		{"node2", "test ! -e " + file},
-		{"node1", "test -w /proc/sys/net/ipv4/ip_forward && test ! -w /proc/sys/vm/swappiness && test ! -w /sys/module"},
+		{"node1", "test -w /proc/sys/net/ipv4/ip_forward"},
+		{"node1", "test ! -w /proc/sys/vm/swappiness && test ! -w /sys/module"},
 		{"node1", "test ! -e " + stateDir + " && test -e /sys/class/net/cni0"},
 		{"node1", "! setpriv --dump | grep -e sys_module -e sys_admin"},
 		{"node1", "systemctl start systemd-networkd && systemctl restart systemd-networkd"},
@@ -66,7 +67,8 @@ func TestFirewalls_SurviveReloadAndBoot(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if !connects("node1", l.Node(2), ":8095", time.Minute) || !connects("pod1", l.Pod(2), ":80", time.Minute) {
+				if !connects("node1", l.Node(2), ":8095", time.Minute) ||
+					!connects("pod1", l.Pod(2), ":80", time.Minute) {
 					t.Errorf("after the %s, an open port is closed", event)
 				}
 				if connects("node1", l.Node(2), ":80", 200*time.Millisecond) {

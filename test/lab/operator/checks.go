@@ -17,8 +17,8 @@ import (
 var (
 	misuse = regexp.MustCompile(`(?i)usage:|syntax error|(invalid|unknown|unrecognized|illegal|bad) ` +
 		`(option|argument|command|operation)|is a garbage|is unknown, try|is expected rather than|is wrong:|` +
-		`line is not complete|can't parse|requires an argument|expression rejects all|^sh: \d+:|failed to run command|` +
-		`^(grep|sed|awk): .*(unmatched|unterminated|invalid)`)
+		`line is not complete|can't parse|requires an argument|expression rejects all|^sh: \d+:|` +
+		`failed to run command|^(grep|sed|awk): .*(unmatched|unterminated|invalid)`)
 	// absentProgram matches the failure to find a program that only some real nodes have.
 	absentProgram = regexp.MustCompile(
 		`\b(crictl|calicoctl|cilium\S*|ovs-\w+|wg|ipvsadm|nmcli|docker|chronyc|firewall-cmd|ufw): not found`)
