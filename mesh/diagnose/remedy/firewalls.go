@@ -103,7 +103,7 @@ var (
 const (
 	// listRules begins an awk program over the rules of all firewalls, in which each line starts with table and chain.
 	listRules = `{ nft list ruleset; {iptables}-legacy-save -c; } 2>/dev/null | awk '/^table/ {t=$2" "$3} ` +
-		`/^\*/ {t="legacy "$1; c=""} $1=="chain" {c=$2} {$1=t" "c": "$1} `
+		`/^\*/ {t="legacy"; c=substr($1,2)} $1=="chain" {c=$2} {$1=t" "c": "$1} `
 	printRules = `' | head -40`
 )
 

@@ -34,6 +34,9 @@ type Chain struct {
 
 // Advice returns the steps that accept the traffic, each with its values.
 func (o Opening) Advice() (list []Advice) {
+	if len(o.Nodes) <= maxNetworks && len(o.Nodes)*len(o.Pods) > maxPairs {
+		o.Pods = nil
+	}
 	for _, c := range o.Chains {
 		list = append(list, o.at(c.Hook).inChain(c)...)
 	}
@@ -50,8 +53,11 @@ func (o Opening) Advice() (list []Advice) {
 	return list
 }
 
-// Check returns the step that shows the rules of the opening's family.
-func (o Opening) Check() []Advice { return o.step(ShowFilter, nil) }
+// FollowUp returns the steps that come after those of Advice.
+func (o Opening) FollowUp() []Advice {
+	forAgents := o.only(func(a Accept) bool { return a.Protocol == TCP && a.hasPorts() })
+	return append(forAgents.step(openOtherPorts, nil), o.step(ShowFilter, nil)...)
+}
 
 func (o Opening) inFirewall(f Firewall) []Advice {
 	switch f {
@@ -120,7 +126,8 @@ func (o Opening) concernsPods() bool {
 	return slices.ContainsFunc(o.Rules, func(a Accept) bool { return (a.From|a.To)&OfPods != 0 })
 }
 
-// tag marks the rules of one opening, so that undoing it leaves those of others.
+// tag marks the rules of one opening, so that undoing it leaves those of others. Both kinds of iptables load the
+// same file, and so share a tag.
 func (o Opening) tag(f Firewall) Value {
 	return Name(fmt.Sprintf("netchecker-%06x", crc32.ChecksumIEEE(fmt.Append(nil, f, o.Rules, o.IsIPv6))>>8))
 }
@@ -233,12 +240,12 @@ func (o Opening) iptablesValues(c Chain) Values {
 	})
 	rules := mapped(o.Rules, func(a Accept) Value {
 		chain := Name(cmp.Or(c.Name, strings.ToUpper(string(a.Hook))))
-		return Words("%s %s -m comment --comment %s", chain, o.inIPTables(a), o.tag(c.Firewall))
+		return Words("%s %s -m comment --comment %s", chain, o.inIPTables(a), o.tag(IPTablesNFT))
 	})
 	inserted := o.only(func(a Accept) bool { return !isAppended(a) })
 	return Values{
 		"program":  Words("ip%s%s", wordsIf(o.IsIPv6, "6"), Name(strings.TrimPrefix(string(c.Firewall), "ip"))),
-		"position": Each(positions...), "rule": Each(rules...), "table": Name(c.Table), "tag": o.tag(c.Firewall),
+		"position": Each(positions...), "rule": Each(rules...), "table": Name(c.Table), "tag": o.tag(IPTablesNFT),
 		"file":   choose(o.IsIPv6, Words("/etc/iptables/rules.v6"), Words("/etc/iptables/rules.v4")),
 		"caveat": wordsIf(inserted.concernsPods(), "; between pods and the node, this may bypass NetworkPolicies"),
 	}

@@ -68,8 +68,9 @@ func (a Accept) ports() []Value {
 	return mapped(a.Ports, func(port uint16) Value { return choose(port == 0, Words("<PORT>"), Number(port)) })
 }
 
-// maxNetworks keeps a command short: more networks of nodes, or of pods, become a placeholder.
-const maxNetworks = 8
+// These keep a command short: more networks become a placeholder. firewalld and ufw need a rule for each pair of a
+// network of nodes and one of pods.
+const maxNetworks, maxPairs = 8, 12
 
 func networksOr(placeholder Value, networks []netip.Prefix) []Value {
 	list := mapped(networks, Prefix)

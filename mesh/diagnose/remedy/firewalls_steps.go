@@ -25,7 +25,7 @@ var openFirewall = &Remedy{
 		identifyFirewall,
 		openZone.under(Firewalld), addPolicy.under(Firewalld), openUFW.under(UFW), openBeforeUFW.under(UFW),
 		openAllChains.under(NFTables), openIPTables.under(IPTablesNFT), precedeDrops.under(IPTablesNFT),
-		ShowFilter,
+		openOtherPorts, ShowFilter,
 	},
 }
 
@@ -48,6 +48,9 @@ const (
 	inZone = "--zone=$(firewall-cmd --get-zone-of-interface={zoneDevice} 2>/dev/null || firewall-cmd --get-default-zone)"
 )
 
+// openOtherPorts keeps a cure of the probes from hiding what else the firewall blocks.
+var openOtherPorts = advise(Node, "Open the other ports that your cluster needs too, since they were not probed.")
+
 var identifyFirewall = Step{
 	Action: causes.Identify, NeedsProof: true, Text: "Find out which firewalls run.",
 	Command: `{ firewall-cmd -q --state && echo firewalld; LC_ALL=C ufw status | grep -qw active && echo ufw; ` +
@@ -67,8 +70,9 @@ var (
 	// which firewalld 1.3 flushes the rules of kube-proxy and the CNI. So nft applies it, unless firewalld prevents that.
 	addPolicy = Step{
 		Action: causes.Fix, NeedsProof: true, Text: acceptTraffic + " in a policy of firewalld.",
-		Command: "firewall-cmd -q --permanent --new-policy={policy}; firewall-cmd --permanent --policy={policy} " +
-			"--add-ingress-zone={ingressZone} --add-egress-zone=ANY {addRichRules} && " +
+		Command: "firewall-cmd -q --permanent --new-policy={policy}; " +
+			"for o in --add-ingress-zone={ingressZone} --add-egress-zone=ANY {addRichRules}; " +
+			`do firewall-cmd --permanent --policy={policy} "$o"; done && ` +
 			"{ nft '{insertRules}' || firewall-cmd --reload; }",
 		Keep: Instruction{Text: "The policy is permanent."},
 		Undo: Instruction{

@@ -148,7 +148,14 @@ ip6tables-legacy -w -t raw -A OUTPUT ! -d fd00::/64 -p tcp --syn -j DROP`)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := r.read(t, true, "node3")["node3"]
+	var s *evidence.Snapshot
+	err = r.Do("node3", func() (err error) { // only root can list these tables
+		s, err = newReader(true, patient).Read(t.Context(), evidence.Interest{})
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 	if c := s.Firewall.Chain("ip", "legacy/filter", "FORWARD"); c == nil || c.Policy != "drop" || c.Jumps != 1 {
 		t.Errorf("FORWARD is %+v, missing %v", c, s.Missing)
 	}

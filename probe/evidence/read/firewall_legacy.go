@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"unsafe"
@@ -60,8 +61,9 @@ func (r *reading) legacyFirewall(f *evidence.Firewall) {
 	for _, family := range legacyFamilies {
 		// Asking for a table that is not listed would create it.
 		names, err := os.ReadFile(procNet() + family.tablesFile)
-		if !errors.Is(err, fs.ErrNotExist) {
-			r.missing("firewall", err)
+		if errors.Is(err, fs.ErrPermission) && hasLegacyModules() {
+			r.missing("firewall", errors.New("only root can read the tables of iptables-legacy"))
+			break
 		}
 		for name := range strings.FieldsSeq(string(names)) {
 			t, err := family.read(name)
@@ -74,6 +76,11 @@ func (r *reading) legacyFirewall(f *evidence.Firewall) {
 	}
 	f.Chains, f.Drops = keepChains(f.Chains), drops.kept()
 	r.LeftOut.FirewallRules += drops.lost
+}
+
+func hasLegacyModules() bool {
+	modules, _ := filepath.Glob("/sys/module/iptable_*")
+	return len(modules) > 0
 }
 
 func (f legacyFamily) read(table string) (*legacyTable, error) {

@@ -70,7 +70,7 @@ func adviseFilter(d *diagnosis) (list []remedy.Advice) {
 	for _, drop := range d.droppingChains(n, o) {
 		o.Chains = append(o.Chains, drop.Chain)
 	}
-	return slices.Concat(list, o.Advice(), o.Check())
+	return slices.Concat(list, o.Advice(), o.FollowUp())
 }
 
 // filteringNode returns the node whose host's packet filter is proven to drop the packets, or none.
@@ -156,7 +156,11 @@ func (d *diagnosis) lostTraffic(hook remedy.Hook) []remedy.Accept {
 	ports := []uint16{d.ProbePort(), d.GossipPort()}
 	switch cause := d.Result.Cause; {
 	case cause == causes.AgentPortBlocked, d.hasClosedPorts(hook):
-		return []remedy.Accept{{Protocol: remedy.TCP, Ports: ports}, {Protocol: remedy.UDP, Ports: ports}}
+		list := []remedy.Accept{{Protocol: remedy.TCP, Ports: ports}, {Protocol: remedy.UDP, Ports: ports}}
+		if answers, _ := d.Input.Facts.AnswersPing(locate.In); d.hasClosedPorts(hook) && !answers {
+			list = append(list, remedy.Accept{Protocol: remedy.Ping})
+		}
+		return list
 	case d.Class == locate.ICMPOnly:
 		return []remedy.Accept{{Protocol: remedy.Ping}}
 	case cause == causes.TCPFiltered:
