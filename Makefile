@@ -79,6 +79,8 @@ AGENT_IMAGE_TAG   ?= $(IMAGE_TAG)
 PLATFORMS         ?= amd64 arm64
 # The registry of the images, such as registry.example.org/team. An image name with a slash ignores it.
 REGISTRY          ?=
+# The directory of the images' archives.
+IMAGE_DIR         := bin/images
 # The private key that signs a release, or none.
 KEY               ?=
 # The folder that the release will be published in, for the manifest of kubectl's plugin.
@@ -137,8 +139,14 @@ linux-programs:
 		GOOS=linux GOARCH=$$arch OUT=bin/linux-$$arch $(BUILD) netchecker-server netchecker-agent netcheck || exit 1; \
 	done
 
+LICENSES := bin/THIRD_PARTY_LICENSES.txt
+.PHONY: licenses
+licenses:
+	@cd tools && go build -o ../bin/licenses ./licenses
+	@bin/licenses -targets "$(addprefix linux/,$(PLATFORMS))" -out $(LICENSES) ./cmd/...
+
 .PHONY: packages
-packages: linux-programs ## deb and rpm packages in bin/packages/, for PLATFORMS
+packages: linux-programs licenses ## deb and rpm packages in bin/packages/, for PLATFORMS
 	@cd tools && go build -o ../bin/nfpm github.com/goreleaser/nfpm/v2/cmd/nfpm
 	@mkdir -p bin/packages && for arch in $(PLATFORMS); do for format in deb rpm; do \
 		VERSION="$(IMAGE_TAG)" GOARCH=$$arch MAINTAINER="$(MAINTAINER)" \
@@ -147,12 +155,12 @@ packages: linux-programs ## deb and rpm packages in bin/packages/, for PLATFORMS
 	done; done
 
 .PHONY: image
-image: linux-programs ## images of server and agent in bin/images/, OCI archives for PLATFORMS, without Docker
+image: linux-programs licenses ## images of server and agent in bin/images/, OCI archives for PLATFORMS, without Docker
 	@cd tools && go build -o ../bin/image ./image
-	@bin/image -name "$(call image,SERVER)" -version "$(VERSION)" -out bin/images/netchecker-server.tar \
-		$(call binaries,netchecker-server) $(call binaries,netcheck)
-	@bin/image -name "$(call image,AGENT)" -version "$(VERSION)" -out bin/images/netchecker-agent.tar \
-		$(call binaries,netchecker-agent)
+	@bin/image -name "$(call image,SERVER)" -version "$(VERSION)" -out $(IMAGE_DIR)/netchecker-server.tar \
+		-license LICENSE -license $(LICENSES) $(call binaries,netchecker-server) $(call binaries,netcheck)
+	@bin/image -name "$(call image,AGENT)" -version "$(VERSION)" -out $(IMAGE_DIR)/netchecker-agent.tar \
+		-license LICENSE -license $(LICENSES) $(call binaries,netchecker-agent)
 
 .PHONY: push
 push: ## make image, then upload both images to REGISTRY

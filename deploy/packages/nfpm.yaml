@@ -21,6 +21,7 @@ contents:
   - {src: deploy/packages/netchecker-agent.service, dst: /usr/lib/systemd/system/netchecker-agent.service, file_info: *text}
   - {src: docs/hosts.md, dst: /usr/share/doc/netchecker/hosts.md, file_info: *text}
   - {src: LICENSE, dst: /usr/share/doc/netchecker/copyright, file_info: *text}
+  - {src: bin/THIRD_PARTY_LICENSES.txt, dst: /usr/share/doc/netchecker/THIRD_PARTY_LICENSES.txt, file_info: *text}
   - {dst: /usr/share/doc/netchecker, type: dir, file_info: *program}
   - {dst: /etc/netchecker, type: dir, file_info: *program}
 scripts:

@@ -26,12 +26,15 @@ import (
 // user is who the binary runs as: nobody's, and the same as in the manifests.
 const user = "65532:65532"
 
+const licenseDir = "licenses/"
+
 // spec is one image on several platforms.
 type spec struct {
 	name, version string
 	tag           name.Tag
 	created       time.Time
 	contents      []content
+	licenses      []entry
 }
 
 // content is the binaries of one platform. The first is the entrypoint.
@@ -101,7 +104,7 @@ func imageOf(s spec, b content) (v1.Image, int64, error) {
 		programs = append(programs, entry{path.Base(file), 0o755, data})
 	}
 	program := "/" + programs[0].name
-	layer, err := layerOf(programs, s.created)
+	layer, err := layerOf(slices.Concat(s.licenses, programs), s.created)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -152,9 +155,9 @@ type entry struct {
 	content []byte
 }
 
-// layerOf is the whole file system: the programs, and the roots that https in -probeurls is checked
+// layerOf is the whole file system: the files, and the roots that https in -probeurls is checked
 // against. They come from a Go module and not from the machine, so that all machines make the same.
-func layerOf(programs []entry, created time.Time) (v1.Layer, error) {
+func layerOf(files []entry, created time.Time) (v1.Layer, error) {
 	var roots bytes.Buffer
 	for root := range bundle.Roots() {
 		if root.Constraint != nil {
@@ -171,7 +174,8 @@ func layerOf(programs []entry, created time.Time) (v1.Layer, error) {
 		{"etc/ssl/", 0o755, nil},
 		{"etc/ssl/certs/", 0o755, nil},
 		{"etc/ssl/certs/ca-certificates.crt", 0o644, roots.Bytes()},
-	}, programs...) {
+		{licenseDir, 0o755, nil},
+	}, files...) {
 		header := &tar.Header{
 			Name:     e.name,
 			Mode:     e.mode,

@@ -14,6 +14,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"time"
 )
@@ -30,6 +31,12 @@ func run(args []string, getenv func(string) string) error {
 	name := fs.String("name", "", "`name:tag` of the image")
 	version := fs.String("version", "", "version for the labels")
 	out := fs.String("out", "", "`file` to write")
+	var licenses []entry
+	fs.Func("license", "`file` for the directory /licenses; may be repeated", func(file string) error {
+		text, err := os.ReadFile(file)
+		licenses = append(licenses, entry{licenseDir + filepath.Base(file), 0o644, text})
+		return err
+	})
 	if err := fs.Parse(args); err != nil {
 		return err
 	}
@@ -44,6 +51,7 @@ func run(args []string, getenv func(string) string) error {
 	if err != nil {
 		return err
 	}
+	spec.licenses = licenses
 	index, size, err := build(spec)
 	if err != nil {
 		return err

@@ -35,7 +35,7 @@ func none(string) string { return "" }
 
 func TestImage(t *testing.T) {
 	dir := t.TempDir()
-	args := []string{"-name", "netchecker-test:v1", "-version", "v1-3-gabc"}
+	args := []string{"-name", "netchecker-test:v1", "-version", "v1-3-gabc", "-license", "../../LICENSE"}
 	for _, name := range []string{"netchecker-test", "client"} {
 		args = append(args, "linux/amd64="+program(t, name, "amd64"), "linux/arm64="+program(t, name, "arm64"))
 	}
@@ -114,7 +114,7 @@ func checkImage(t *testing.T, image v1.Image, d v1.Descriptor, arch string) {
 		}
 	}
 	if got := strings.Join(names, " "); got != "etc etc/ssl etc/ssl/certs etc/ssl/certs/ca-certificates.crt "+
-		"netchecker-test client" {
+		"licenses licenses/LICENSE netchecker-test client" {
 		t.Errorf("holds %s", got)
 	}
 }

@@ -33,7 +33,7 @@ func (r *release) buildHelpers(ctx context.Context, to string) error {
 	if err := os.MkdirAll(to, 0o755); err != nil {
 		return err
 	}
-	_, err := output(ctx, r.tools, nil, "go", "build", "-o", to+"/", "./image", generator, packager)
+	_, err := output(ctx, r.tools, nil, "go", "build", "-o", to+"/", "./image", "./licenses", generator, packager)
 	return err
 }
 
@@ -52,6 +52,9 @@ func (b *build) run(ctx context.Context) error {
 	}
 	for _, file := range mains {
 		b.programs = append(b.programs, filepath.Base(filepath.Dir(file)))
+	}
+	if err := b.collectLicenses(ctx); err != nil {
+		return err
 	}
 	if err := b.binariesAndImages(ctx); err != nil {
 		return err
@@ -76,6 +79,36 @@ func (b *build) export(ctx context.Context) error {
 	}
 	_, err := output(ctx, b.source, nil, "tar", "-xf", archive)
 	return err
+}
+
+// The licence texts, relative to the source. The packages take them from there too.
+const ownLicense, thirdPartyLicenses = "LICENSE", "bin/THIRD_PARTY_LICENSES.txt"
+
+// collectLicenses writes thirdPartyLicenses, and adds the texts to the release for its bare programs.
+func (b *build) collectLicenses(ctx context.Context) error {
+	var targets []string
+	for _, t := range b.netcheckTargets() {
+		targets = append(targets, t.String())
+	}
+	if err := os.MkdirAll(filepath.Join(b.source, "bin"), 0o755); err != nil {
+		return err
+	}
+	_, err := output(ctx, b.source, []string{"GOFLAGS=-mod=readonly", "GOWORK=off"},
+		filepath.Join(b.helpers, "licenses"), "-targets", strings.Join(targets, " "), "-out", thirdPartyLicenses,
+		"./cmd/...")
+	if err != nil {
+		return err
+	}
+	return b.linkLicenses(b.out)
+}
+
+func (b *build) linkLicenses(dir string) error {
+	for _, file := range []string{ownLicense, thirdPartyLicenses} {
+		if err := link(filepath.Join(b.source, file), filepath.Join(dir, filepath.Base(file))); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // binariesAndImages builds netcheck last, because it names the images by their digests.
@@ -176,7 +209,8 @@ func (b *build) pack(ctx context.Context) error {
 	b.digests = map[string]string{}
 	for program, binaries := range contents {
 		file := filepath.Join(b.out, fmt.Sprintf("%s-%s.oci.tar", program, b.version))
-		args := []string{"-name", b.imageName(program) + ":" + b.version, "-version", b.version, "-out", file}
+		args := []string{"-name", b.imageName(program) + ":" + b.version, "-version", b.version, "-out", file,
+			"-license", ownLicense, "-license", thirdPartyLicenses}
 		if _, err := output(ctx, b.source, []string{"SOURCE_DATE_EPOCH=" + b.epoch}, filepath.Join(b.helpers, "image"),
 			append(args, binaries...)...); err != nil {
 			return err

@@ -139,7 +139,8 @@ func TestARelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	out := filepath.Join(dir, "bin", "release")
-	want := []string{"SHA256SUMS", "SHA256SUMS.sig", "images.txt", "netcheck-v2.3.0-linux-amd64",
+	want := []string{"LICENSE", "SHA256SUMS", "SHA256SUMS.sig", "THIRD_PARTY_LICENSES.txt",
+		"images.txt", "netcheck-v2.3.0-linux-amd64",
 		"netcheck-v2.3.0-linux-amd64.cdx.json", "netcheck-v2.3.0-linux-amd64.tar.gz",
 		"netcheck-v2.3.0-windows-amd64.cdx.json", "netcheck-v2.3.0-windows-amd64.exe",
 		"netcheck-v2.3.0-windows-amd64.tar.gz", "netcheck.yaml", "netchecker-2.3.0.tgz",

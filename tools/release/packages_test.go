@@ -15,6 +15,8 @@ func checkBakedImages(t *testing.T, out string) {
 	}
 	got := must(t, t.TempDir(), "tar -xf "+out+`/netchecker-server-v2.3.0.oci.tar
 		for blob in blobs/sha256/*; do if gzip -t $blob 2>/dev/null; then tar -xzf $blob; fi; done
+		grep -q Apache licenses/LICENSE
+		grep -q "The Go Authors" licenses/THIRD_PARTY_LICENSES.txt
 		./netcheck images`)
 	if want := regexp.MustCompile(`@sha256:\w+`).ReplaceAllString(pinned, ""); got != want {
 		t.Errorf("netcheck in the image starts\n%swant\n%s", got, want)
@@ -39,6 +41,7 @@ func checkPackages(t *testing.T, out string) {
 			`-rwxr-xr-x .*/usr/bin/netcheck`, `l.*/usr/bin/kubectl-netcheck -> netcheck`,
 			`-rw-r--r-- .*/usr/lib/systemd/system/netchecker-server.service`,
 			`-rw-r--r-- .*/usr/lib/systemd/system/netchecker-agent.service`, `drwxr-xr-x .*/etc/netchecker/?`,
+			`-rw-r--r-- .*/usr/share/doc/netchecker/THIRD_PARTY_LICENSES.txt`,
 		} {
 			if !regexp.MustCompile("(?m)^" + want + "$").MatchString(files) {
 				t.Errorf("%s has no %s:\n%s", list, want, files)

@@ -38,7 +38,7 @@ type platform struct {
 	Bin    string `yaml:"bin"`
 }
 
-// plugin packs netcheck with its license, which krew demands, and writes the manifest.
+// plugin packs netcheck with its licences, which krew demands, and writes the manifest.
 func (b *build) plugin() error {
 	at, err := b.at()
 	if err != nil {
@@ -58,7 +58,7 @@ func (b *build) plugin() error {
 		if err := link(b.built("netcheck", t), filepath.Join(folder, p.Bin)); err != nil {
 			return err
 		}
-		if err := link(filepath.Join(b.source, "LICENSE"), filepath.Join(folder, "LICENSE")); err != nil {
+		if err := b.linkLicenses(folder); err != nil {
 			return err
 		}
 		file := b.stem("netcheck", t) + ".tar.gz"

@@ -53,8 +53,9 @@ func pluggable(t *testing.T, out string) {
 		}
 		store := t.TempDir()
 		said := must(t, out, "echo '"+p.SHA256+"  "+file+"' | sha256sum --check --quiet && tar -xzf "+file+" -C "+store+
-			" && ln -s "+store+"/"+p.Bin+" "+store+"/kubectl-netcheck && "+store+"/kubectl-netcheck && ls "+store)
-		if said != "v2.3.0\nLICENSE\nkubectl-netcheck\nnetcheck\n" {
+			" && ln -s "+store+"/"+p.Bin+" "+store+"/kubectl-netcheck && "+store+
+			"/kubectl-netcheck && LC_ALL=C ls "+store)
+		if said != "v2.3.0\nLICENSE\nTHIRD_PARTY_LICENSES.txt\nkubectl-netcheck\nnetcheck\n" {
 			t.Errorf("installed, it says %q", said)
 		}
 	}
