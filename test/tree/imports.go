@@ -85,8 +85,11 @@ var libraryOwners = []owner{
 	{"github.com/hashicorp/memberlist", []string{"mesh/gossip/"}},
 	{"k8s.io/", []string{
 		"mesh/kube/", "api/store/", "cmd/internal/launch/", "cmd/internal/oneshot/", "cmd/internal/reach/",
+		"tools/licenses/",
 	}},
-	{"sigs.k8s.io/", []string{"mesh/kube/", "api/store/", "cmd/internal/chart/", "cmd/internal/reach/route/"}},
+	{"sigs.k8s.io/", []string{
+		"mesh/kube/", "api/store/", "cmd/internal/chart/", "cmd/internal/reach/route/", "tools/push/",
+	}},
 	{"github.com/prometheus/client_golang", []string{"api/metrics/"}},
 	{"github.com/prometheus/common", []string{"api/notify/", "api/metrics/", "probe/evidence/cni/"}},
 	{"github.com/prometheus/exporter-toolkit", []string{"cmd/server/"}},
