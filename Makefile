@@ -81,6 +81,8 @@ PLATFORMS         ?= amd64 arm64
 REGISTRY          ?=
 # The directory of the images' archives.
 IMAGE_DIR         := bin/images
+# The chart that make push uploads; empty for none.
+CHART             := deploy/helm/netchecker
 # The private key that signs a release, or none.
 KEY               ?=
 # The folder that the release will be published in, for the manifest of kubectl's plugin.
@@ -163,12 +165,13 @@ image: linux-programs licenses ## images of server and agent in bin/images/, OCI
 		-license LICENSE -license $(LICENSES) $(call binaries,netchecker-agent)
 
 .PHONY: push
-push: ## make image, then upload both images to REGISTRY
+push: ## make image, then upload both images and the chart to REGISTRY
 	$(if $(and $(findstring /,$(call image,SERVER)),$(findstring /,$(call image,AGENT))),,\
 		$(error want a registry, as in: make push REGISTRY=registry.example.org/team))
 	@$(MAKE) image
 	@cd tools && go build -o ../bin/push ./push
-	@bin/push $(if $(filter http://%,$(REGISTRY)),-plain-http) bin/images/netchecker-server.tar bin/images/netchecker-agent.tar
+	@bin/push $(if $(filter http://%,$(REGISTRY)),-plain-http) -chart "$(CHART)" \
+		$(IMAGE_DIR)/netchecker-server.tar $(IMAGE_DIR)/netchecker-agent.tar
 
 .PHONY: release
 release: setup-release ## the release of this commit in bin/release/, built twice, with SBOMs and checksums, signed with KEY

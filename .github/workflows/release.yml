@@ -1,4 +1,4 @@
-# Publishes a tag: the images to the repository's container registry, and the files as a draft release.
+# Publishes a tag: the images and the chart to the repository's container registry, and the files as a draft release.
 # The secret RELEASE_KEY is the private SSH key, without a passphrase, that signs the checksums.
 name: release
 
@@ -41,12 +41,12 @@ jobs:
           make release KEY="$key" IMAGE_TAG="$GITHUB_REF_NAME" REGISTRY="ghcr.io/$GITHUB_REPOSITORY_OWNER" \
             RELEASE_URL="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
 
-      - name: Push the images
+      - name: Push the images and the chart
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          go -C tools run ./push "$PWD"/bin/release/*.oci.tar
+          go -C tools run ./push -chart "$PWD"/bin/release/*.tgz "$PWD"/bin/release/*.oci.tar
 
       - name: Create the release
         env:

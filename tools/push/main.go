@@ -3,6 +3,9 @@
 //
 //	go run ./push ../bin/images/netchecker-server.tar ../bin/images/netchecker-agent.tar
 //
+// With -chart it then uploads the Helm chart beside the server's image. A packed chart is uploaded unchanged. A
+// directory is packed with the uploaded images as its defaults.
+//
 // Credentials are those of docker login or podman login.
 package main
 
@@ -37,6 +40,7 @@ func main() {
 func run(ctx context.Context, args []string, out io.Writer) error {
 	fs := flag.NewFlagSet("push", flag.ContinueOnError)
 	plain := fs.Bool("plain-http", false, "allow HTTP without TLS; loopback and private addresses always have it")
+	chart := fs.String("chart", "", "`directory or archive` of the Helm chart")
 	if err := fs.Parse(args); err != nil {
 		return err
 	}
@@ -47,13 +51,23 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if *plain {
 		options = append(options, name.Insecure)
 	}
+	var pushed images
 	for _, archive := range fs.Args() {
 		pinned, err := push(ctx, archive, options)
 		if err != nil {
 			return fmt.Errorf("%s: %w", archive, err)
 		}
 		fmt.Fprintln(out, pinned)
+		pushed.add(archive, pinned)
 	}
+	if *chart == "" {
+		return nil
+	}
+	tag, err := pushChart(ctx, *chart, pushed, options)
+	if err != nil {
+		return fmt.Errorf("the images are pushed, but not the chart (make push CHART= omits it): %w", err)
+	}
+	fmt.Fprintf(out, "oci://%s --version %s\n", tag.Context(), tag.TagStr())
 	return nil
 }
 

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"netchecker/tools/internal/pack"
 )
 
 // pluginFile is the manifest by which krew, the package manager of kubectl's plugins, installs netcheck.
@@ -62,7 +64,7 @@ func (b *build) plugin() error {
 			return err
 		}
 		file := b.stem("netcheck", t) + ".tar.gz"
-		if err := archive(filepath.Join(b.out, file), folder, "", at); err != nil {
+		if err := pack.Archive(filepath.Join(b.out, file), folder, "", at); err != nil {
 			return err
 		}
 		if p.SHA256, err = sumOf(filepath.Join(b.out, file)); err != nil {

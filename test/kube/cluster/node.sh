@@ -133,6 +133,16 @@ disabled_plugins = [
   [plugins."io.containerd.grpc.v1.cri".cni]
     bin_dir = "/run/cni/bin"
     conf_dir = "/run/cni/net.d"
+  [plugins."io.containerd.grpc.v1.cri".registry]
+    config_path = "$node/etc/registries"
+X
+# The registry that a test may start has no TLS.
+registry=10.200.0.1:5000
+mkdir -p "$node/etc/registries/$registry"
+cat >"$node/etc/registries/$registry/hosts.toml" <<X
+server = "http://$registry"
+[host."http://$registry"]
+  capabilities = ["pull", "resolve"]
 X
 
 # The kubelet wants its cgroup with every controller. Pods get the highest CPU weight: an agent's request gives it a

@@ -98,22 +98,28 @@ func operator(t *testing.T, w *world) {
 	w.asBefore(t, before)
 }
 
-// helm installs the chart with everything it can make, tests it, upgrades it to the same and removes it.
-// The operator's types are there.
+// helm installs the chart from a registry with everything it can make, tests it, upgrades it to the same and removes
+// it. The operator's types are there.
 func helm(t *testing.T, w *world) {
 	before := w.objects(t)
-	run, chart := func(args ...string) { w.helm(t, args...) }, w.chart()
-	run("install", "netchecker", chart, "--create-namespace", "--set=monitoring.create=true", "--wait", "--timeout=5m")
+	registry := w.publish(t)
+	t.Chdir(t.TempDir())
+	run, chart := func(args ...string) { w.helm(t, args...) }, "oci://"+registry+"/netchecker"
+	run("install", "netchecker", chart, "--plain-http", "--create-namespace",
+		"--set=monitoring.create=true", "--wait", "--timeout=5m")
 	t.Logf("all paths ok %.1f s after helm", w.awaitAllOK(t).Seconds())
 	run("test", "netchecker", "--logs")
 	keys := w.kubectl(t, "-n", "netchecker", "get", "secret", "netchecker-keys", "-o", "jsonpath={.data}")
-	run("upgrade", "netchecker", chart, "--set=monitoring.create=true", "--wait", "--timeout=5m")
+	run("upgrade", "netchecker", chart, "--plain-http", "--set=monitoring.create=true", "--wait", "--timeout=5m")
 	after := w.kubectl(t, "-n", "netchecker", "get", "secret", "netchecker-keys", "-o", "jsonpath={.data}")
 	if after != keys {
 		t.Error("an upgrade makes other keys")
 	}
 	for _, app := range []string{"netchecker-server", "netchecker-agent", "netchecker-agent-hostnet"} {
 		for _, p := range w.pods(t, app) {
+			if image := p.Spec.Containers[0].Image; !strings.HasPrefix(image, registry+"/") {
+				t.Errorf("%s runs %s, want an image from %s", p.Name, image, registry)
+			}
 			if p.DeletionTimestamp != nil || p.Generation > 1 {
 				t.Errorf("an upgrade to the same replaces %s", p.Name)
 			}

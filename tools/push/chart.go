@@ -1,0 +1,130 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/google/go-containerregistry/pkg/name"
+	"sigs.k8s.io/yaml"
+
+	"netchecker/tools/internal/pack"
+)
+
+const chartName = "netchecker"
+
+// images are the pushed images, with full names and with digests in their tags.
+type images struct{ server, agent pack.Image }
+
+// add records NAME:TAG@DIGEST. The archive's file name identifies the program, since an image may have any name.
+func (i *images) add(archive, pinned string) {
+	registry, rest := path.Split(pinned)
+	base, tag, _ := strings.Cut(rest, ":")
+	image := pack.Image{Name: registry + base, Tag: tag}
+	switch file := filepath.Base(archive); {
+	case strings.HasPrefix(file, "netchecker-server"):
+		i.server = image
+	case strings.HasPrefix(file, "netchecker-agent"):
+		i.agent = image
+	}
+}
+
+func (i *images) registry() string { return path.Dir(i.server.Name) }
+
+// relative omits the registry from a name where it can, so that the value images.registry selects a mirror.
+func (i *images) relative(image pack.Image) pack.Image {
+	if path.Dir(image.Name) == i.registry() {
+		image.Name = path.Base(image.Name)
+	}
+	return image
+}
+
+// versions are those of Chart.yaml.
+type versions struct {
+	Chart string `json:"version"`
+	App   string `json:"appVersion"`
+}
+
+// pushChart uploads the chart in a directory or an archive, and returns its name.
+func pushChart(ctx context.Context, chart string, pushed images, options []name.Option) (name.Tag, error) {
+	if pushed.server.Name == "" || pushed.agent.Name == "" {
+		return name.Tag{}, errors.New("want the archives netchecker-server* and netchecker-agent* too")
+	}
+	repository := pushed.registry() + "/" + chartName
+	if repository == pushed.server.Name || repository == pushed.agent.Name {
+		return name.Tag{}, fmt.Errorf("an image has the chart's name, %s", repository)
+	}
+	archive, err := readChart(chart, pushed)
+	if err != nil {
+		return name.Tag{}, err
+	}
+	extract := exec.CommandContext(ctx, "tar", "-xzOf", "-", chartName+"/Chart.yaml")
+	extract.Stdin = bytes.NewReader(archive)
+	metadata, err := extract.Output()
+	if err != nil {
+		return name.Tag{}, fmt.Errorf("%s: cannot extract %s/Chart.yaml: %w", chart, chartName, err)
+	}
+	var v versions
+	if err := yaml.Unmarshal(metadata, &v); err != nil {
+		return name.Tag{}, fmt.Errorf("%s: %w", chart, err)
+	}
+	tag, err := name.NewTag(repository+":"+v.Chart, options...)
+	if err != nil {
+		return name.Tag{}, err
+	}
+	return tag, uploadChart(ctx, tag, metadata, archive)
+}
+
+// readChart returns an archive as it is, and packs a directory with the pushed images.
+func readChart(chart string, pushed images) ([]byte, error) {
+	if info, err := os.Stat(chart); err != nil || !info.IsDir() {
+		return os.ReadFile(chart)
+	}
+	work, err := os.MkdirTemp("", "netchecker-chart-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(work)
+	dir := filepath.Join(work, chartName)
+	if err := os.CopyFS(dir, os.DirFS(chart)); err != nil {
+		return nil, err
+	}
+	err = pack.SetImages(dir, pushed.registry(), pushed.relative(pushed.server), pushed.relative(pushed.agent))
+	if err != nil {
+		return nil, err
+	}
+	if err := markPrerelease(filepath.Join(dir, "Chart.yaml"), pushed); err != nil {
+		return nil, err
+	}
+	if err := pack.Archive(dir+".tgz", dir, chartName, time.Unix(0, 0)); err != nil {
+		return nil, err
+	}
+	return os.ReadFile(dir + ".tgz")
+}
+
+// markPrerelease changes the chart's version if an image has another tag than appVersion, so that a trial build does
+// not replace the chart of a release.
+func markPrerelease(file string, pushed images) error {
+	metadata, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	var v versions
+	if err := yaml.Unmarshal(metadata, &v); err != nil {
+		return err
+	}
+	for _, image := range []pack.Image{pushed.server, pushed.agent} {
+		if tag, _, _ := strings.Cut(image.Tag, "@"); tag != v.App {
+			line := "\nversion: " + v.Chart
+			return pack.ReplaceOnce(file, line, line+"-tag-"+strings.NewReplacer(".", "-", "_", "-").Replace(tag))
+		}
+	}
+	return nil
+}
