@@ -2107,6 +2107,7 @@ components:
             held_connections: {type: boolean}
             lookups: {type: boolean}
             upstream_dns: {type: boolean}
+            upstream_zone: {type: string, description: that of -upstream-dns-zone}
             api_addresses: {type: array, items: {type: string}, description: those of the Service kubernetes}
             canary:
               type: object

@@ -22,6 +22,8 @@ type Checks struct {
 	UpstreamDNS     bool `json:"upstream_dns,omitempty"`
 	// APIAddresses are those of the Service kubernetes, which a lookup must find; zero where they are not known.
 	APIAddresses [2]netip.Addr `json:"api_addresses,omitzero"`
+	// UpstreamZone is the zone below which agents check external names; empty for one that names no third party.
+	UpstreamZone string `json:"upstream_zone,omitempty"`
 	// Canary is zero between two rounds.
 	Canary Canary `json:"canary,omitzero"`
 }

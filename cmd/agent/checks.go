@@ -106,7 +106,8 @@ func (in checkInput) lookup() (service.Check, bool) {
 
 func (in checkInput) upstream() (service.Check, bool) {
 	resolver, isPod := in.resolver()
-	return service.Upstream(resolver), isPod && service.IsSampled(in.self.Node, in.peers.Nodes)
+	check := service.UpstreamOfZone(resolver, in.wanted.UpstreamZone)
+	return check, isPod && service.IsSampled(in.self.Node, in.peers.Nodes)
 }
 
 func (in checkInput) searchDomains() (service.Check, bool) {

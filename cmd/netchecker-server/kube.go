@@ -40,6 +40,11 @@ func registerCoverage(fs *flag.FlagSet, c *server.Config) {
 			}
 			return nil
 		})
+	fs.Func("upstream-dns-zone", "DNS `zone` of yours, below which the check upstream-dns asks for made-up names; "+
+		"by default it asks below .invalid, which some resolvers do not forward", func(text string) (err error) {
+		c.UpstreamZone, err = parseZone(text)
+		return err
+	})
 	fs.Func("dns-namespace", "`namespace` of the cluster's DNS Service; default kube-system, then openshift-dns",
 		func(text string) error {
 			if c.DNS.Namespace = strings.ToLower(text); text != "" && !namespace.MatchString(c.DNS.Namespace) {
@@ -108,4 +113,17 @@ func namespaces(flag, list string) ([]string, error) {
 	}
 	slices.Sort(names)
 	return names, nil
+}
+
+var zoneName = regexp.MustCompile(`^([a-z0-9_-]{1,63}\.)*[a-z][a-z0-9-]{0,62}$`)
+
+// parseZone reads the value of -upstream-dns-zone, which may be empty.
+func parseZone(text string) (string, error) {
+	const maxLength = 230 // agents add two labels
+	text = strings.ToLower(parse.Trim(text))
+	zone := strings.Trim(text, ".")
+	if text != "" && (len(zone) > maxLength || !zoneName.MatchString(zone)) {
+		return "", fmt.Errorf("want a domain name of at most %d characters, such as example.com", maxLength)
+	}
+	return zone, nil
 }

@@ -65,6 +65,7 @@ func (s *Server) runs(group mesh.CheckGroup) bool {
 // followChecks tells agents which checks to run, until ctx ends.
 func (s *Server) followChecks(ctx context.Context, face *api.Server) error {
 	wanted := wire.ChecksWithout(s.cfg.DisabledChecks)
+	wanted.UpstreamZone = s.cfg.UpstreamZone
 	face.SetChecks(wanted)
 	cluster := s.kube.cluster
 	if cluster == nil {
@@ -214,6 +215,7 @@ func lookUpEndpoint(ctx context.Context, pod mesh.DNSPod, name string) service.R
 // checksCoverage returns what coverage needs to know of the checks.
 func (s *Server) checksCoverage() *coverage.Checks {
 	c := &coverage.Checks{Disabled: s.cfg.DisabledChecks, HasTargets: len(s.cfg.Services)+len(s.cfg.Outside) > 0}
+	c.HasUpstreamZone = s.cfg.UpstreamZone != ""
 	if state := s.canaries.state.Load(); state != nil {
 		c.Canary = *state
 	}

@@ -113,6 +113,8 @@ type Config struct {
 	Outside []string
 	// DisabledChecks are those of the checks that imitate applications which do not run.
 	DisabledChecks []mesh.CheckGroup
+	// UpstreamZone, if set, is the DNS zone below which agents check external names.
+	UpstreamZone string
 	// NodePort selects the port that host agents check on every node.
 	NodePort NodePort
 	// NetworkName is set if the mesh probes a second host network, with host agents only.

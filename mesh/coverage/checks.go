@@ -14,7 +14,9 @@ type Checks struct {
 	Disabled []mesh.CheckGroup
 	// HasTargets is set if the server is told to have other services probed than the cluster's own.
 	HasTargets bool
-	Canary     Canary
+	// HasUpstreamZone is set if the check of external names has a zone from the user.
+	HasUpstreamZone bool
+	Canary          Canary
 	// UnconfirmedNodes are those on which pods get no network according to Events that tenants can write.
 	UnconfirmedNodes []string
 }
@@ -106,7 +108,17 @@ func notes(in Input) (list []Note) {
 				". They open no finding, since tenants can write them. To read them, run: " +
 				"kubectl get events -A --field-selector reason=FailedCreatePodSandBox."})
 	}
-	return slices.Concat(list, canaryNotes(in), agentNotes(in))
+	return slices.Concat(list, canaryNotes(in), agentNotes(in), upstreamNotes(in))
+}
+
+// upstreamNotes qualifies a check of external names that passes with its default name.
+func upstreamNotes(in Input) []Note {
+	passing, _ := nodesWhere(in.Agents, probe.CheckUpstream, func(s *probe.Service) bool { return s.State == probe.OK })
+	if len(passing) == 0 || in.Checks.HasUpstreamZone {
+		return nil
+	}
+	return []Note{{Subject: "upstream_zone", Setting: "-upstream-dns-zone ZONE",
+		Summary: "External names are not checked beyond a resolver that answers for .invalid itself, such as Unbound."}}
 }
 
 func canaryNotes(in Input) (list []Note) {

@@ -97,3 +97,16 @@ func TestNotes_SayWhyNoPolicyIsTested(t *testing.T) {
 		}
 	}
 }
+
+func TestNotes_NameTheZoneSettingWhileUpstreamIsOK(t *testing.T) {
+	agent := mesh.AgentView{Report: mesh.Reporting,
+		Checks: []probe.Service{{Name: probe.CheckUpstream, State: probe.OK}}}
+	in := Input{Agents: []mesh.AgentView{agent}, Checks: &Checks{HasTargets: true}}
+	if list := notes(in); len(list) != 1 || list[0].Setting != "-upstream-dns-zone ZONE" {
+		t.Errorf("without a zone: %+v", list)
+	}
+	in.Checks.HasUpstreamZone = true
+	if list := notes(in); len(list) > 0 {
+		t.Errorf("with a zone: %+v", list)
+	}
+}

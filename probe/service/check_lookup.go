@@ -82,22 +82,32 @@ const upstreamInterval = 16 * time.Second
 
 // Upstream returns a check that sends a resolver queries which the cluster's DNS must forward, and which name no third
 // party. It concludes nothing until it has worked, as in an air-gapped cluster.
-func Upstream(resolver netip.AddrPort) Check {
+func Upstream(resolver netip.AddrPort) Check { return UpstreamOfZone(resolver, "") }
+
+// UpstreamOfZone is Upstream with names below a zone, unless that is empty. It also sees a failure behind a resolver
+// that answers for .invalid itself, as RFC 6761 allows and Unbound does.
+func UpstreamOfZone(resolver netip.AddrPort, zone string) Check {
 	hasWorked := new(atomic.Bool)
-	try := onceWorking(hasWorked, func(ctx context.Context) Result { return askUpstream(ctx, resolver, time.Now()) })
+	try := onceWorking(hasWorked, func(ctx context.Context) Result {
+		return askUpstream(ctx, resolver, zone, time.Now())
+	})
 	return Check{name: probe.CheckUpstream, kind: probe.ServiceDNSUDP, address: resolver.String(), hasWorked: hasWorked,
-		interval: upstreamInterval, step: backingOff(hasWorked, upstreamInterval, confirming(upstreamInterval, try))}
+		variant: zone, interval: upstreamInterval,
+		step: backingOff(hasWorked, upstreamInterval, confirming(upstreamInterval, try))}
 }
 
-// askUpstream asks for the name servers of the root zone, which caches may keep for days, and then for a name that is
-// too new for any cache. All agents use the same, so that few queries leave the cluster.
-func askUpstream(ctx context.Context, resolver netip.AddrPort, now time.Time) Result {
-	result := query(ctx, resolver, ".", dnsmessage.TypeNS, probe.ServiceDNSUDP)
-	if result.State != probe.OK && result.State != probe.Degraded {
-		return result
+// askUpstream asks for a name that is too new for any cache. All agents use the same, so that few queries leave the
+// cluster. Without a zone it first asks for the name servers of the root zone, which caches may keep for days.
+func askUpstream(ctx context.Context, resolver netip.AddrPort, zone string, now time.Time) Result {
+	if zone == "" {
+		zone = "invalid"
+		root := query(ctx, resolver, ".", dnsmessage.TypeNS, probe.ServiceDNSUDP)
+		if root.State != probe.OK && root.State != probe.Degraded {
+			return root
+		}
 	}
-	name := fmt.Sprintf("%d.netchecker.invalid", now.Truncate(upstreamInterval).Unix())
-	result = DNS(ctx, resolver, name, probe.ServiceDNSUDP)
+	name := fmt.Sprintf("%d.netchecker.%s", now.Truncate(upstreamInterval).Unix(), zone)
+	result := DNS(ctx, resolver, name, probe.ServiceDNSUDP)
 	if result.State == probe.Degraded || result.Detail == NoSuchName { // the upstream may be far away
 		return Result{State: probe.OK, RTT: result.RTT}
 	}

@@ -251,11 +251,11 @@ func TestUpstream_FailsBehindACacheThatKeepsEverything(t *testing.T) {
 		return [][]byte{answer}
 	})
 	now := time.Now()
-	if got := askUpstream(t.Context(), server.addr, now); got.State != probe.OK {
+	if got := askUpstream(t.Context(), server.addr, "", now); got.State != probe.OK {
 		t.Errorf("with an upstream: %+v", got)
 	}
 	isDead.Store(true)
-	if got := askUpstream(t.Context(), server.addr, now.Add(upstreamInterval)); got.State != probe.Failing {
+	if got := askUpstream(t.Context(), server.addr, "", now.Add(upstreamInterval)); got.State != probe.Failing {
 		t.Errorf("without: %+v", got)
 	}
 }
