@@ -46,3 +46,17 @@ func TestLinkSpeed_IsComparedWithThePastAndWithLikeCards(t *testing.T) {
 		})
 	}
 }
+
+func TestLinkSpeed_OfTunDevicesIsNotComparedBetweenNodes(t *testing.T) {
+	w := newWorld(t, 8, nil)
+	w.evidence, w.spoil = true, func(at place, s *evidence.Snapshot) {
+		s.Link("eth0").Kind = "tun"
+		s.Speeds = []evidence.Speed{{Dev: "eth0", Mbits: 10_000}}
+		if at.node == 0 { // Linux before 6.2
+			s.Speeds[0].Mbits = 10
+		}
+	}
+	if open := w.start().run(20 * time.Second); len(open) > 0 {
+		t.Error(open[0].Summary)
+	}
+}

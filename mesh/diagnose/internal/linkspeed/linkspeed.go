@@ -49,6 +49,8 @@ type card struct {
 	evidence.Speed
 	mac     evidence.MAC
 	highest uint32
+	// isNominal is set for tun and tap devices, whose default speed rose from 10 Mbit/s to 10 Gbit/s in Linux 6.2.
+	isNominal bool
 }
 
 // model is what like cards have in common.
@@ -131,7 +133,7 @@ func cardsOf(a *mesh.Member, packed *evidence.Packed, before []card) (cards []ca
 		return before
 	}
 	for _, l := range nodestate.Below(&links[uplink], links) {
-		c := card{Speed: evidence.Speed{Dev: l.Name}, mac: l.MAC}
+		c := card{Speed: evidence.Speed{Dev: l.Name}, mac: l.MAC, isNominal: l.Kind == "tun"}
 		if i := slices.IndexFunc(speeds, func(s evidence.Speed) bool { return s.Dev == l.Name }); i >= 0 {
 			c.Speed, c.highest = speeds[i], speeds[i].Mbits
 		}
@@ -184,7 +186,7 @@ func (c card) judge(alike []uint32) (_ slowCard, isSlow bool) {
 		return slowCard{}, false
 	case c.hasFallen():
 		return slowCard{card: c, usual: c.highest, reference: "before", severity: causes.Warning}, true
-	case len(alike) < 3:
+	case len(alike) < 3, c.isNominal:
 		return slowCard{}, false
 	}
 	// A quarter of the nodes are a pool of their own.
