@@ -39,6 +39,14 @@ const (
 	secondChances = 64
 )
 
+// The limits of a server that SetLimits can change.
+const (
+	// DefaultIdleTimeout exceeds the minute for which an AWS load balancer reuses an idle connection. If the server
+	// closes first, a request may get a 502.
+	DefaultIdleTimeout    = 75 * time.Second
+	DefaultMaxHeaderBytes = 16 << 10
+)
+
 // Guard bounds the connections of one listener. A new connection always gets in: when there are too many,
 // another one is closed. It is one of the source address that holds most, where known addresses count
 // knownConns fewer: first one that is idle or whose request does not arrive, then one whose request is being
@@ -50,7 +58,8 @@ type Guard struct {
 	// slots is how many unauthenticated connections each HTTP listener serves at a time.
 	slots int
 	// idleTime is how long a connection may be silent between requests.
-	idleTime time.Duration
+	idleTime       time.Duration
+	maxHeaderBytes int
 	// parksOnlyAgents is for listeners whose other clients close at once, as TCP probes do: parking wastes CPU time.
 	parksOnlyAgents bool
 
@@ -68,7 +77,7 @@ func New(conns int, known func(netip.Addr) bool) *Guard {
 		known = func(netip.Addr) bool { return false }
 	}
 	return &Guard{
-		most: func() int { return conns }, slots: conns, idleTime: idleTime,
+		most: func() int { return conns }, slots: conns, idleTime: idleTime, maxHeaderBytes: DefaultMaxHeaderBytes,
 		known: known, sources: map[netip.Addr]*source{},
 	}
 }
@@ -81,6 +90,7 @@ func ForPeers(peers *Peers) *Guard {
 	}
 	g := New(serverSlots, func(a netip.Addr) bool { return peers.Known(a, time.Now()) })
 	g.most = func() int { return min(affordable, peers.Room()+otherConns) }
+	g.idleTime = DefaultIdleTimeout
 	return g
 }
 
@@ -89,6 +99,12 @@ func ForAgent(known func(netip.Addr) bool) *Guard {
 	g := New(agentConns, known)
 	g.slots, g.parksOnlyAgents = agentSlots, true
 	return g
+}
+
+// SetLimits adapts the guard to a proxy in front of it. Zero keeps a default. Call it before Server and Listener.
+func (g *Guard) SetLimits(idleTimeout time.Duration, maxHeaderBytes int) {
+	g.idleTime = cmp.Or(idleTimeout, g.idleTime)
+	g.maxHeaderBytes = cmp.Or(maxHeaderBytes, g.maxHeaderBytes)
 }
 
 // MaxConns is how many connections may be open now.
@@ -107,8 +123,8 @@ func (g *Guard) Stats() Stats {
 	return Stats{g.open, g.evicted}
 }
 
-// Server returns the HTTP server for a handler with the limits that keep it answering: headers within 5 s
-// and 16 KiB, whole requests within 20 s (handlers that take more say so). The caller serves through Listener.
+// Server returns the HTTP server for a handler with the limits that keep it answering: headers within 5 s and
+// their size, whole requests within 20 s (handlers that take more say so). The caller serves through Listener.
 // It speaks HTTP/1 alone: in HTTP/2 each connection brings 250 requests at a time, which nobody bounds.
 func (g *Guard) Server(handler http.Handler) *http.Server {
 	var protocols http.Protocols
@@ -120,7 +136,7 @@ func (g *Guard) Server(handler http.Handler) *http.Server {
 		ReadTimeout:       20 * time.Second,
 		WriteTimeout:      30 * time.Second,
 		IdleTimeout:       g.idleTime,
-		MaxHeaderBytes:    16 << 10,
+		MaxHeaderBytes:    g.maxHeaderBytes,
 		ConnState:         g.changed,
 		ConnContext:       withConn,
 	}

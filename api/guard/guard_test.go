@@ -282,3 +282,9 @@ func TestPeers(t *testing.T) {
 		t.Error("no room although the others are forgotten")
 	}
 }
+
+func TestForPeers_KeepsIdleConnectionsLongerThanALoadBalancer(t *testing.T) {
+	if idle := guard.ForPeers(new(guard.Peers)).Server(http.HandlerFunc(done)).IdleTimeout; idle <= time.Minute {
+		t.Errorf("idle timeout %v, but an ALB reuses a connection for a minute", idle)
+	}
+}

@@ -55,6 +55,10 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 		c.WebHosts, err = webHosts(text)
 		return err
 	})
+	fs.Var((*cli.Seconds)(&c.IdleTimeout), "idle-timeout",
+		"how long an idle HTTP connection stays open, in `seconds` or as a duration; set it above a load balancer's")
+	fs.Var((*cli.Size)(&c.MaxHeaderSize), "max-header-size",
+		"maximum size of a request's headers, in `bytes` or as 64KiB; a login proxy may need more than the default")
 	fs.StringVar(&f.services, "services", "", "`services` that all agents check, as NAME=URL or NAME:ROLE=URL, "+
 		"separated by commas; ROLE is clusterip, endpoint or external")
 	fs.Func("outside", "external `dependencies` that a sample of the agents checks, separated by commas: "+
@@ -240,6 +244,12 @@ func optionalPort(name string, port uint) (uint16, error) {
 
 // checkBounds refuses numbers that are too small or too large to work with.
 func checkBounds(c *server.Config) error {
+	if c.IdleTimeout < 45*time.Second { // agents reuse a connection for 30 s
+		return fmt.Errorf("-idle-timeout %v: want at least 45 s", c.IdleTimeout)
+	}
+	if c.MaxHeaderSize < 16<<10 || c.MaxHeaderSize > 256<<10 {
+		return fmt.Errorf("-max-header-size %d: want 16KiB to 256KiB", c.MaxHeaderSize)
+	}
 	if c.ReportTTL < time.Second {
 		return fmt.Errorf("-report-ttl %v: want at least 1 s", c.ReportTTL)
 	}

@@ -103,6 +103,9 @@ type Config struct {
 	// WebHosts are names under which browsers may open the page without a password, besides those of nodes. One that
 	// begins with a dot stands for all below it.
 	WebHosts []string
+	// IdleTimeout and MaxHeaderSize, in bytes, limit HTTP connections; 0 is the default.
+	IdleTimeout   time.Duration
+	MaxHeaderSize int64
 	// AllowUnsigned takes reports of old agents, which carry no signature.
 	AllowUnsigned bool
 	// ReportTTL is how long an agent nobody expects is remembered after its last report.
@@ -144,6 +147,8 @@ type Config struct {
 var Default = Config{
 	Endpoint:          "0.0.0.0:8081",
 	GossipPort:        gossip.DefaultPort,
+	IdleTimeout:       guard.DefaultIdleTimeout,
+	MaxHeaderSize:     guard.DefaultMaxHeaderBytes,
 	ReportTTL:         time.Hour,
 	HistorySize:       256 << 20,
 	HistoryAge:        24 * time.Hour,
@@ -198,6 +203,7 @@ func newServer(cfg Config) (*Server, error) {
 	s.matrix.KeepPathTotals(cfg.PairMetricsNodes)
 	s.diagnosis.s = s
 	s.door = guard.ForPeers(&s.peers)
+	s.door.SetLimits(cfg.IdleTimeout, int(cfg.MaxHeaderSize))
 	s.coverage.Store(&coverage.Report{State: coverage.Pending, Gaps: []coverage.Gap{}})
 	return s, nil
 }

@@ -1,12 +1,15 @@
 package server
 
 import (
+	"io"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/crypto/bcrypt"
 
@@ -88,5 +91,21 @@ func TestCheckWeb_NoSilentOpenAccess(t *testing.T) {
 		if got := out.String(); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%.60q: got %q, want %q", text, got, want)
 		}
+	}
+}
+
+func TestRun_AppliesTheLimitsForAProxy(t *testing.T) {
+	t.Parallel()
+	cfg := Default
+	cfg.MaxHeaderSize, cfg.IdleTimeout = 64<<10, time.Millisecond
+	conn, err := net.Dial("tcp", strings.TrimPrefix(startServer(t, cfg, "server").url, "http://"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	conn.SetDeadline(time.Now().Add(Default.IdleTimeout / 2))
+	io.WriteString(conn, "GET /api/v1/ping HTTP/1.1\r\nHost: a\r\nCookie: "+strings.Repeat("a", 40_000)+"\r\n\r\n")
+	if answer, err := io.ReadAll(conn); err != nil || !strings.HasPrefix(string(answer), "HTTP/1.1 200") {
+		t.Errorf("answer %.20q, then %v; want 200 and the end of the connection", answer, err)
 	}
 }
