@@ -229,6 +229,28 @@ func TestChecks_OfAgentsAreNamedWithTheirPlace(t *testing.T) {
 	golden.Compare(t, "testdata/checks.golden", strings.Join(lines, "\n")+"\n")
 }
 
+func TestChecks_NameEmptyAnswersBesideAWildcard(t *testing.T) {
+	w := newWorld(t, 5, nil).start()
+	began := w.now
+	w.checks = func(at place) []probe.Service {
+		s := probe.Service{Name: probe.CheckSearchDomains, State: probe.OK, Age: w.now.Sub(began)}
+		switch {
+		case at.network == mesh.Host:
+			return nil
+		case at.node == 1:
+			s.State, s.Code, s.Detail = probe.Failing, probe.CodeBadAnswer, "*.a.test resolves to 192.0.2.80"
+		case at.node == 2:
+			s.State, s.Code, s.Detail = probe.Degraded, probe.CodeBadAnswer, "*.b.test gets NOERROR without an address"
+		}
+		return []probe.Service{s}
+	}
+	wantSummaries(t, "both", w.run(30*time.Second),
+		"A search domain captures external names in pods on node2.",
+		"A search domain breaks external names for musl on node3.")
+	w.checks = nil
+	wantSummaries(t, "repaired", w.run(10*time.Second))
+}
+
 func TestCanary_StatesWhenItLastTested(t *testing.T) {
 	w := newWorld(t, 5, nil).start()
 	w.canaryRound(10, nil)

@@ -10,25 +10,25 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/net/dns/dnsmessage"
+
 	"netchecker/probe"
 )
 
 // madeUpName exists nowhere and names no third party. All agents use the same, so that caches answer most queries.
 const madeUpName = "wildcard.netchecker.invalid."
 
-// SearchDomains returns a check that fails if a search domain has an address for a made-up name. domains returns those
-// that the pod's resolver tries before an external name itself.
+// SearchDomains returns a check that fails if a search domain has an address for a made-up name. It is degraded if
+// one answers without an address instead of with NXDOMAIN: musl ends its search there, and glibc does not. domains
+// returns those that the pod's resolver tries before an external name itself.
 func SearchDomains(server netip.AddrPort, domains func() ([]string, error), nodes int) Check {
 	interval := max(30*time.Second, 16*IntervalFor(nodes))
-	resolver := &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return dialResolver(ctx, network, server.String())
-	}}
 	try := func(ctx context.Context) Result {
 		list, err := domains()
 		if err != nil {
 			return undecided(err.Error())
 		}
-		return findWildcard(ctx, resolver, list)
+		return judgeSearchList(ctx, server, list)
 	}
 	return Check{
 		name: probe.CheckSearchDomains, kind: probe.ServiceDNSUDP, address: server.String(),
@@ -37,27 +37,77 @@ func SearchDomains(server netip.AddrPort, domains func() ([]string, error), node
 	}
 }
 
-func findWildcard(ctx context.Context, resolver *net.Resolver, domains []string) Result {
+// judgeSearchList returns the result of the first domain with a wildcard, else of the first with empty answers.
+func judgeSearchList(ctx context.Context, server netip.AddrPort, domains []string) Result {
 	result := Result{State: probe.OK}
 	for _, domain := range domains {
-		addr, err := addressOf(ctx, resolver, madeUpName+domain+".")
-		if err != nil { // other checks report a DNS that fails
-			result = undecided("no answer for " + domain)
+		own := judgeDomain(ctx, server, domain)
+		if own.State == probe.Failing {
+			return own
 		}
-		if !addr.IsValid() {
-			continue
+		if own.State != probe.OK && result.State != probe.Degraded {
+			result = own
 		}
-		// A proxy that makes up addresses, behind CoreDNS's autopath, would look like a wildcard.
-		if bare, _ := addressOf(ctx, resolver, madeUpName); bare.IsValid() {
-			return undecided("every name has an address")
-		}
-		return wrong(0, shorten(fmt.Sprintf("*.%s resolves to %v", domain, addr)))
 	}
 	return result
 }
 
+func judgeDomain(ctx context.Context, server netip.AddrPort, domain string) Result {
+	addr, exists, err := lookUpName(ctx, server, madeUpName+domain+".")
+	if err != nil { // other checks report a DNS that fails
+		return undecided("no answer for " + domain)
+	}
+	if !exists {
+		return Result{State: probe.OK}
+	}
+	// Behind CoreDNS's autopath, a proxy that answers every name would look like a fault of the domain.
+	bareAddr, bareExists, _ := lookUpName(ctx, server, madeUpName)
+	switch {
+	case bareAddr.IsValid():
+		return undecided("every name has an address")
+	case addr.IsValid():
+		return wrong(0, shorten(fmt.Sprintf("*.%s resolves to %v", domain, addr)))
+	case bareExists:
+		return undecided("no name gets NXDOMAIN")
+	}
+	return Result{State: probe.Degraded, Code: probe.CodeBadAnswer,
+		Detail: shorten("*." + domain + " gets NOERROR without an address")}
+}
+
+// lookUpName distinguishes a name that does not exist from one without an address, which net.Resolver cannot.
+func lookUpName(ctx context.Context, server netip.AddrPort, name string) (addr netip.Addr, exists bool, err error) {
+	exists, err = nameExists(ctx, server, name, dnsmessage.TypeA)
+	if !exists {
+		return addr, false, err
+	}
+	addr, err = addressOf(ctx, server, name)
+	if addr.IsValid() || err != nil {
+		return addr, true, err
+	}
+	exists, err = nameExists(ctx, server, name, dnsmessage.TypeAAAA) // for musl, NXDOMAIN for either type is enough
+	return addr, exists, err
+}
+
+// nameExists returns true for NOERROR and false for NXDOMAIN. It repeats a query that times out once.
+func nameExists(ctx context.Context, server netip.AddrPort, name string, record dnsmessage.Type) (bool, error) {
+	result := query(ctx, server, name, record, probe.ServiceDNSUDP)
+	if result.Code == probe.CodeTimeout {
+		result = query(ctx, server, name, record, probe.ServiceDNSUDP)
+	}
+	switch {
+	case result.State == probe.OK, result.State == probe.Degraded:
+		return true, nil
+	case result.Detail == NoSuchName:
+		return false, nil
+	}
+	return false, errors.New(result.Detail)
+}
+
 // addressOf returns the zero address and no error if a name has none. It repeats a lookup that times out once.
-func addressOf(ctx context.Context, resolver *net.Resolver, name string) (netip.Addr, error) {
+func addressOf(ctx context.Context, server netip.AddrPort, name string) (netip.Addr, error) {
+	resolver := &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return dialResolver(ctx, network, server.String())
+	}}
 	for isRepeat := false; ; isRepeat = true {
 		try, cancel := context.WithTimeout(ctx, DatagramLimit)
 		found, err := resolver.LookupNetIP(try, "ip", name)

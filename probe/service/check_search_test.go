@@ -22,6 +22,7 @@ func wildcardZone(suffix string) func(query []byte) [][]byte {
 		case strings.HasSuffix(name, ".broken.test."):
 			m.RCode = dnsmessage.RCodeServerFailure
 		case strings.HasSuffix(name, ".empty.test."):
+		case strings.HasSuffix(name, ".half.test.") && q.Type == dnsmessage.TypeA: // musl accepts either NXDOMAIN
 		case !strings.HasSuffix(name, suffix):
 			m.RCode = dnsmessage.RCodeNameError
 		case q.Type == dnsmessage.TypeA:
@@ -33,12 +34,16 @@ func wildcardZone(suffix string) func(query []byte) [][]byte {
 	}
 }
 
-func TestSearchDomains_FailsOnlyForAWildcard(t *testing.T) {
+func TestSearchDomains_ReportsWildcardsAndEmptyAnswers(t *testing.T) {
 	for _, c := range []struct {
 		wildcard, search string
 		want             Result
 	}{
-		{".corp.test.", "cluster.test empty.test", Result{State: probe.OK}},
+		{".corp.test.", "cluster.test", Result{State: probe.OK}},
+		{".corp.test.", "cluster.test empty.test broken.test", Result{State: probe.Degraded, Code: probe.CodeBadAnswer,
+			Detail: "*.empty.test gets NOERROR without an address"}},
+		{".corp.test.", "empty.test corp.test", wrong(0, "*.corp.test resolves to 127.0.0.9")},
+		{".corp.test.", "half.test", Result{State: probe.OK}},
 		{".corp.test.", "", Result{State: probe.OK}},
 		{".corp.test.", "cluster.test broken.test corp.test", wrong(0, "*.corp.test resolves to 127.0.0.9")},
 		{".corp.test.", "broken.test cluster.test", undecided("no answer for broken.test")},

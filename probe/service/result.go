@@ -16,7 +16,8 @@ import (
 
 // Result is what one probe of a service found.
 type Result struct {
-	// State is OK, Degraded (an answer, but a late one), Failing, or Unknown if nothing was measured.
+	// State is OK, Degraded (an answer, but a late one or one that some clients cannot use), Failing, or Unknown
+	// if nothing was measured.
 	State probe.State
 	Code  probe.Code
 	// Reason and HasWorked are as in probe.Service.

@@ -288,6 +288,9 @@ const (
 	// DNSSearchWildcard means that a search domain of pods has an address for any name, so that external names resolve
 	// to that address.
 	DNSSearchWildcard Cause = "dns_search_wildcard"
+	// DNSSearchEmptyAnswer means that a search domain of pods answers unknown names with NOERROR and no address instead
+	// of NXDOMAIN. musl ends its search there, so images such as Alpine cannot resolve most external names.
+	DNSSearchEmptyAnswer Cause = "dns_search_empty_answer"
 	// DNSRecordsStale means that a DNS pod does not know a new endpoint 75 s after it became ready, and knows older
 	// ones.
 	DNSRecordsStale Cause = "dns_records_stale"

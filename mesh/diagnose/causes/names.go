@@ -143,6 +143,7 @@ func Causes() []Cause {
 		DNSServerSlow,
 		DNSForwardingFails,
 		DNSSearchWildcard,
+		DNSSearchEmptyAnswer,
 		DNSRecordsStale,
 		ServiceRulesStale,
 		ServiceRulesMissing,

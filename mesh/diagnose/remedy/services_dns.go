@@ -51,6 +51,12 @@ var dnsRemedies = []*Remedy{
 		checkAt(Node, "Read the search domains that pods inherit.", "grep ^search /etc/resolv.conf",
 			"The domain with the wildcard."),
 	}},
+	{Causes: of(causes.DNSSearchEmptyAnswer), Steps: []Step{
+		advise(Anywhere, "Make the zone answer unknown names with NXDOMAIN, or remove the domain from the kubelet's "+
+			"resolvConf and re-create the pods, including the agents."),
+		checkAt(Node, "Read the search domains that pods inherit.", "grep ^search /etc/resolv.conf",
+			"The domain with the empty answers."),
+	}},
 	{Causes: of(causes.DNSRecordsStale), Steps: []Step{
 		checkAt(Kubectl, "Read the pod's log.", "kubectl -n {ofNamespace} logs --tail=20 {pod}",
 			"Errors about the API server. Repair that connection first: a new pod needs it to become ready."),

@@ -133,6 +133,7 @@ cause:
   - dns_server_slow
   - dns_forwarding_fails
   - dns_search_wildcard
+  - dns_search_empty_answer
   - dns_records_stale
   - service_rules_stale
   - service_rules_missing

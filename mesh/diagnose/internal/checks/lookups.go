@@ -27,6 +27,13 @@ var (
 		Detail: "A made-up name shows that {detail}. Pods try that domain first for a name with fewer dots than " +
 			"ndots, and so get that address.",
 	}
+	searchEndsEarly = rule{
+		Kind: causes.DNSFailing, Cause: causes.DNSSearchEmptyAnswer, Eval: always(causes.Answered),
+		For:   5 * time.Second,
+		Title: "A search domain breaks external names for musl on {nodes}",
+		Detail: "A made-up name shows that {detail}, instead of NXDOMAIN. Images with musl, such as Alpine, end " +
+			"their search there, and cannot resolve an external name with fewer dots than ndots.",
+	}
 	forwardingFails = rule{
 		Kind: causes.DNSFailing, Cause: causes.DNSForwardingFails, Eval: always(causes.Answered),
 		For:   10 * time.Second,
@@ -70,12 +77,23 @@ func upstream(in *Input, _ *History) []*suspect {
 	return []*suspect{s}
 }
 
-func searchDomains(in *Input, _ *History) []*suspect {
+// searchDomains reads a failing result as a wildcard, and a degraded one as an empty answer.
+func searchDomains(in *Input, _ *History) (list []*suspect) {
 	bad, all := in.failures(probe.CheckSearchDomains, in.query)
-	if len(bad) == 0 {
-		return nil
+	byState := map[probe.State][]result{}
+	for _, r := range bad {
+		byState[r.State] = append(byState[r.State], r)
 	}
-	return []*suspect{suspectOf(searchCaptures, bad, all, func(r *result) causes.Fact {
+	fact := func(r *result) causes.Fact {
 		return r.fact("made-up name below the pod's search domains", "no such name")
-	})}
+	}
+	if captured := byState[probe.Failing]; len(captured) > 0 {
+		list = append(list, suspectOf(searchCaptures, captured, all, fact))
+	}
+	if empty := byState[probe.Degraded]; len(empty) > 0 {
+		s := suspectOf(searchEndsEarly, empty, all, fact)
+		s.subject = "empty-answer"
+		list = append(list, s)
+	}
+	return list
 }
