@@ -92,11 +92,11 @@ func TestWalk_BracketsTheLoss(t *testing.T) {
 	}{
 		{name: "the tunnel's port is closed", path: at(overlayOf(true, false)), change: undelivered,
 			cause: causes.VXLANPortBlocked, concluded: "node3 arrival", packets: "sssssslnn",
-			check: "on node3: iptables -S; iptables-legacy -S; nft list ruleset"},
+			check: "on node3: { nft list ruleset; iptables-legacy-save"},
 		{name: "the tunnel's port is closed in front of the node", path: at(overlayOf(true, false)),
 			change: tunnelIdles,
 			cause:  causes.VXLANPortBlocked, packets: "lllllllll",
-			check: "on both ends: tcpdump -ni any udp port 8472"},
+			check: "and udp port 8472"},
 		{name: "the tunnel's port is closed outbound", path: at(overlayOf(false, true)),
 			change: func(s *evidence.Snapshot) {
 				grow(s, evidence.IPOutRequests, 230)
@@ -114,10 +114,10 @@ func TestWalk_BracketsTheLoss(t *testing.T) {
 				return dies(from.network == mesh.Pod, from.network == mesh.Host),
 					isLocal || from == place{sick, mesh.Host} && to.network == mesh.Pod
 			}, cause: causes.HostFirewallDrop, concluded: "node3 arrival", packets: "ssssssl",
-			check: "on node3: iptables -S"},
+			check: "on node3: { nft list ruleset"},
 		{name: "FORWARD is flushed on a routed network", setup: routed, path: at(forwardingOf), change: forwardDrops,
 			cause: causes.ForwardDropped, concluded: "node3 into_node routing arrival delivery", packets: "sllnnnnn",
-			check: "on node3: iptables -S FORWARD; iptables-legacy -S FORWARD; iptables-save -c"},
+			check: "on node3: { nft list ruleset; iptables-legacy-save -c"},
 		{name: "the same with an agent that does not count sent packets", setup: routed, path: at(forwardingOf),
 			change: func(s *evidence.Snapshot) {
 				forwardDrops(s)

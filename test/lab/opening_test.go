@@ -42,7 +42,8 @@ func (r openingRig) open(isIPv6 bool, chains []remedy.Chain, rules ...remedy.Acc
 		peer, pods = r.Node(1).Addr6, podNetwork6
 	}
 	o := remedy.Opening{
-		Rules: rules, IsIPv6: isIPv6, Uplink: r.NIC(), Chains: chains, Pods: []netip.Prefix{netip.MustParsePrefix(pods)},
+		Rules: rules, IsIPv6: isIPv6, Uplink: r.NIC(), Chains: chains,
+		Pods:  []netip.Prefix{netip.MustParsePrefix(pods)},
 		Nodes: []netip.Prefix{netip.PrefixFrom(peer, peer.BitLen())},
 	}
 	for _, a := range o.Advice() {
@@ -84,7 +85,8 @@ func (r openingRig) show(s remedy.Step) string {
 }
 
 var (
-	acceptVXLAN = remedy.Accept{Hook: remedy.Input, From: remedy.OfNodes, Protocol: remedy.UDP, Ports: []uint16{VXLANPort}}
+	acceptVXLAN = remedy.Accept{Hook: remedy.Input, From: remedy.OfNodes, Protocol: remedy.UDP,
+		Ports: []uint16{VXLANPort}}
 	acceptPorts = remedy.Accept{Hook: remedy.Input, From: remedy.OfNodes, Protocol: remedy.TCP, Ports: []uint16{81, 82}}
 	acceptPods  = remedy.Accept{Hook: remedy.Forward, From: remedy.OfPods}
 )
@@ -170,7 +172,8 @@ func TestDeleteSourceNAT_RestoresTheSource(t *testing.T) {
 	r, wrong := openingRig{startPair(t), t}, netip.MustParseAddr("192.0.2.199")
 	r.sh("iptables-nft -t nat -I POSTROUTING -p tcp -j SNAT --to-source " + wrong.String())
 	r.wantOpen(false, "pod2", "pod1", r.Pod(1).Addr, 80)
-	c := remedy.Context{IsProven: true, Values: remedy.OfFamily(false).With(remedy.Values{"source": remedy.Addr(wrong)})}
+	c := remedy.Context{IsProven: true,
+		Values: remedy.OfFamily(false).With(remedy.Values{"source": remedy.Addr(wrong)})}
 	r.sh(c.Steps(remedy.Advice{Remedy: remedy.DeleteSourceNAT})[0].Command)
 	r.wantOpen(true, "pod2", "pod1", r.Pod(1).Addr, 80)
 }

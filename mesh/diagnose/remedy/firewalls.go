@@ -27,7 +27,8 @@ var firewallRemedies = []*Remedy{
 	}},
 	{Causes: of(causes.CNIDrops), Steps: []Step{
 		CheckCilium,
-		checkAt(Kubectl, "Read Cilium's status.", inCNIPod+"cilium-dbg status", "A component or controller that fails."),
+		checkAt(Kubectl, "Read Cilium's status.", inCNIPod+"cilium-dbg status",
+			"A component or controller that fails."),
 	}},
 	{Causes: of(causes.NetworkPolicy), Steps: []Step{
 		advise(Anywhere, "Admit this traffic in the policy, or restore the installation's policy netchecker-agent."),
@@ -89,8 +90,8 @@ var (
 			{
 				Action: causes.Fix, NeedsProof: true,
 				Text: "Unless the node should own {source|that address}, delete its SNAT rules and their connections.",
-				Command: `for p in {iptables}-nft {iptables}-legacy; do $p-save | grep -Fw -e '--to-source {source}' | ` +
-					`sed s/^-A/-D/ | xargs -rtL1 $p -w -t nat; done; conntrack -D --reply-dst {source} 2>&1 | tail -1`,
+				Command: `for p in {iptables}-nft {iptables}-legacy; do $p-save | grep -Fw -e '--to-source {source}' ` +
+					`| sed s/^-A/-D/ | xargs -rtL1 $p -w -t nat; done; conntrack -D --reply-dst {source} 2>&1 | tail -1`,
 				Keep: Instruction{Text: "Remove the rules from the file or program that wrote them."},
 				Undo: Instruction{Text: "Repeat the commands that it printed, with -I in place of -D."},
 			},
@@ -121,5 +122,6 @@ var (
 )
 
 // CheckTunnelChecksums tells a faulty offload from a filter where only pings pass a tunnel.
-var CheckTunnelChecksums = checkAt(Node, "Show the tunnel's checksum offload.", "ethtool -k {device} | grep tx-checksum",
+var CheckTunnelChecksums = checkAt(Node, "Show the tunnel's checksum offload.",
+	"ethtool -k {device} | grep tx-checksum",
 	"If tx-checksum-ip-generic is on, try it off: some NICs and hypervisors spoil these checksums.")

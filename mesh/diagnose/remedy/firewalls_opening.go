@@ -64,7 +64,8 @@ func (o Opening) inFirewall(f Firewall) []Advice {
 	case Firewalld:
 		return slices.Concat(o.at(Input).zoneStep(), o.policyStep(Forward), o.policyStep(Output))
 	case UFW:
-		return append(o.only(Accept.fitsUFW).ufwStep(), o.only(func(a Accept) bool { return !a.fitsUFW() }).beforeUFW()...)
+		return append(o.only(Accept.fitsUFW).ufwStep(),
+			o.only(func(a Accept) bool { return !a.fitsUFW() }).beforeUFW()...)
 	case NFTables:
 		return o.step(openAllChains, o.withReplies().nftValues())
 	}
@@ -208,7 +209,8 @@ func (o Opening) ufwStep() []Advice {
 func (o Opening) beforeUFW() []Advice {
 	six := wordsIf(o.IsIPv6, "6")
 	rules := mapped(o.Rules, func(a Accept) Value {
-		return Words("ufw%s-before-%s %s -m comment --comment %s", six, Name(string(a.Hook)), o.inIPTables(a), o.tag(UFW))
+		return Words("ufw%s-before-%s %s -m comment --comment %s", six, Name(string(a.Hook)),
+			o.inIPTables(a), o.tag(UFW))
 	})
 	return o.step(openBeforeUFW, Values{
 		"program": Words("ip%stables", six), "rule": Each(rules...), "tag": o.tag(UFW), "table": Words("filter"),

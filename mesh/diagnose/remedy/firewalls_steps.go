@@ -39,13 +39,15 @@ const (
 	acceptTraffic = "Accept {traffic|the lost traffic from the addresses of the cluster}"
 
 	// eachOwnChain begins an awk program over the base chains of nftables, with the table in t and the chain in c. It
-	// skips the chains that enforce NetworkPolicies, and those of firewalld and iptables-nft, which reject foreign rules.
+	// skips the chains that enforce NetworkPolicies, and those of firewalld and iptables-nft, which reject foreign
+	// rules.
 	eachOwnChain = `awk '$1=="table" {t=$2" "$3} $1=="chain" {c=$2} !/type filter/ || t !~ /^(inet|{nftFamily}) / || ` +
 		`t" "c ~ /kube|calico|kindnet|firewalld .*_|^ip6? [a-z]+ [A-Z]+$/ { next } `
 	// eachSavedRule begins an awk program over the rules of iptables, with the table in t.
 	eachSavedRule = `{program}-save | awk '/^\*/ {t=substr($1,2)} `
 
-	inZone = "--zone=$(firewall-cmd --get-zone-of-interface={zoneDevice} 2>/dev/null || firewall-cmd --get-default-zone)"
+	inZone = "--zone=$(firewall-cmd --get-zone-of-interface={zoneDevice} 2>/dev/null || " +
+		"firewall-cmd --get-default-zone)"
 )
 
 // openOtherPorts keeps a cure of the probes from hiding what else the firewall blocks.
@@ -64,10 +66,13 @@ var (
 		Action: causes.Fix, NeedsProof: true, Text: acceptTraffic + " in firewalld.",
 		Command: "firewall-cmd " + inZone + " {addRichRules}",
 		Keep:    Instruction{Command: "firewall-cmd --permanent " + inZone + " {addRichRules}"},
-		Undo:    Instruction{Command: "for p in '' --permanent; do firewall-cmd $p " + inZone + " {removeRichRules}; done"},
+		Undo: Instruction{
+			Command: "for p in '' --permanent; do firewall-cmd $p " + inZone + " {removeRichRules}; done",
+		},
 	}
-	// addPolicy avoids the zone trusted, which would open all ports of the node to pods. A new policy needs a reload, in
-	// which firewalld 1.3 flushes the rules of kube-proxy and the CNI. So nft applies it, unless firewalld prevents that.
+	// addPolicy avoids the zone trusted, which would open all ports of the node to pods. A new policy needs a reload,
+	// in which firewalld 1.3 flushes the rules of kube-proxy and the CNI. So nft applies it, unless firewalld prevents
+	// that.
 	addPolicy = Step{
 		Action: causes.Fix, NeedsProof: true, Text: acceptTraffic + " in a policy of firewalld.",
 		Command: "firewall-cmd -q --permanent --new-policy={policy}; " +
@@ -103,7 +108,8 @@ var (
 		},
 		Undo: Instruction{
 			Command: `sed -i /{tag}/d /etc/nftables.conf; nft -a list ruleset | ` +
-				`awk '$1=="table" {t=$2" "$3} $1=="chain" {c=$2} /{tag}/ {print "delete rule",t,c,"handle",$NF}' | nft -f -`,
+				`awk '$1=="table" {t=$2" "$3} $1=="chain" {c=$2} ` +
+				`/{tag}/ {print "delete rule",t,c,"handle",$NF}' | nft -f -`,
 		},
 	}
 	// openChain is openAllChains for a known chain.
@@ -116,8 +122,9 @@ var (
 		Action: causes.Fix, NeedsProof: true, Text: acceptTraffic + " in iptables{caveat|}.",
 		Command: "{program} -w {position} {rule}", Keep: keepIPTables, Undo: undoIPTables,
 	}
-	// precedeDrops inserts rules directly ahead of the first drop of each built-in chain. Rules that set marks or enforce
-	// NetworkPolicies thus keep their effect; a later jump to Calico or kube-router is repeated ahead of the new rules.
+	// precedeDrops inserts rules directly ahead of the first drop of each built-in chain. Rules that set marks or
+	// enforce NetworkPolicies thus keep their effect; a later jump to Calico or kube-router is repeated ahead of the
+	// new rules.
 	precedeDrops = Step{
 		Action: causes.Fix, NeedsProof: true,
 		Text: "{acceptThem|If the packets are still lost, accept them} ahead of the rules that drop{caveat|}.",

@@ -141,7 +141,8 @@ func (t *legacyTable) parse(add func(evidence.DropRule)) (chains []evidence.Chai
 			continue
 		}
 		if hook := t.hooks[at]; hook != "" {
-			chains = append(chains, evidence.Chain{Family: t.name, Table: table, Name: strings.ToUpper(hook), Hook: hook})
+			chains = append(chains,
+				evidence.Chain{Family: t.name, Table: table, Name: strings.ToUpper(hook), Hook: hook})
 		}
 		if chains == nil {
 			break

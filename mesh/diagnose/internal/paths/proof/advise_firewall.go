@@ -134,7 +134,8 @@ func (d *diagnosis) filterHooks() []remedy.Hook {
 	if d.layer() == walk.Output || d.layer() != walk.Input && d.IsNode() && d.Lost == locate.OutOnly {
 		own = remedy.Output
 	}
-	isForwarded := d.layer() == walk.Forward || d.layer() != walk.Input && d.layer() != walk.Output && !d.Cells.Touches(hh)
+	isForwarded := d.layer() == walk.Forward || d.layer() != walk.Input && d.layer() != walk.Output &&
+		!d.Cells.Touches(hh)
 	switch {
 	case isForwarded && d.Cells.Touches(hh):
 		return []remedy.Hook{remedy.Forward, own}
@@ -146,7 +147,8 @@ func (d *diagnosis) filterHooks() []remedy.Hook {
 	return []remedy.Hook{own}
 }
 
-// hasClosedPorts reports whether the node admits replies and no new connections, as a firewall with a list of ports does.
+// hasClosedPorts reports whether the node admits replies and no new connections, as a firewall with a list of ports
+// does.
 func (d *diagnosis) hasClosedPorts(hook remedy.Hook) bool {
 	return hook == remedy.Input && d.Result.Kind == causes.PortBlocked && d.Result.Cause != causes.AgentPortBlocked
 }

@@ -38,7 +38,8 @@ const maxChains = 3
 var (
 	// managedChain matches "table chain" where a drop enforces a NetworkPolicy or is not for the cluster's traffic.
 	managedChain = regexp.MustCompile(
-		`^(kube|calico|kindnet)| (KUBE-|cali-|CILIUM|WEAVE-|AZURE-NPM|DOCKER(-ISO|$)|ufw6?-(skip|not-local|user-limit))`)
+		`^(kube|calico|kindnet)| (KUBE-|cali-|CILIUM|WEAVE-|AZURE-NPM|` +
+			`DOCKER(-ISO|$)|ufw6?-(skip|not-local|user-limit))`)
 	iptablesChain = regexp.MustCompile(`^ip6? (raw|mangle|filter|security)$`)
 	// hookInName matches the names that firewalld, ufw and Docker give to the chains of each hook.
 	hookInName = map[remedy.Hook]*regexp.Regexp{
@@ -60,7 +61,8 @@ func (d *diagnosis) nameChains() {
 		if c.ByPolicy {
 			what = "the policy of"
 		}
-		names = append(names, fmt.Sprintf("%s chain %s of table %s %s (%s)", what, c.Name, c.Family, c.Table, c.Firewall))
+		names = append(names,
+			fmt.Sprintf("%s chain %s of table %s %s (%s)", what, c.Name, c.Family, c.Table, c.Firewall))
 		if !slices.ContainsFunc(d.Result.Facts, func(f causes.Fact) bool { return f.Value == c.reading }) {
 			d.Result.Facts = append(d.Result.Facts, d.NewFact(n, "firewall", c.reading, "a rule that accepts first"))
 		}
@@ -96,7 +98,8 @@ func likeliestChains(all []droppingChain) (kept []droppingChain) {
 	for _, c := range all {
 		isRepeated := slices.ContainsFunc(kept, func(k droppingChain) bool {
 			isManaged := c.Firewall == remedy.Firewalld || c.Firewall == remedy.UFW
-			return k.Firewall == c.Firewall && (isManaged || k.Family == c.Family && k.Table == c.Table && k.Name == c.Name)
+			return k.Firewall == c.Firewall &&
+				(isManaged || k.Family == c.Family && k.Table == c.Table && k.Name == c.Name)
 		})
 		if c.suspicion == all[0].suspicion && c.suspicion > followsAccepts && !isRepeated && len(kept) < maxChains {
 			kept = append(kept, c)
@@ -216,7 +219,8 @@ func chainOf(f *evidence.Firewall, hook remedy.Hook, family, table, name string,
 	c := remedy.Chain{Firewall: remedy.NFTables, Hook: hook, Family: family, Name: name, ByPolicy: byPolicy}
 	has := func(chain string) bool { return f.Chain(family, table, chain) != nil }
 	isNative := slices.ContainsFunc(f.Chains, func(base evidence.Chain) bool {
-		return base.Family == family && base.Table == table && base.Hook != "" && base.Name != strings.ToUpper(base.Hook)
+		return base.Family == family && base.Table == table && base.Hook != "" &&
+			base.Name != strings.ToUpper(base.Hook)
 	})
 	var isLegacy bool
 	c.Table, isLegacy = strings.CutPrefix(table, evidence.LegacyPrefix)

@@ -60,7 +60,8 @@ func (in *Input) cniDropOn(n int) *Result {
 			r := response{Response: t.CNIDrops(host, reason), test: t, node: n, network: mesh.Host}
 			if r.Responds() && canDrop(reason, t.probe) {
 				fact := fmt.Sprintf("packets that Cilium dropped as %q (%s)", reason.Reason, reason.Direction)
-				return in.counted(&r, fact).with(Args{What: reason.Reason, Got: reason.Direction, Reference: in.Name(n)})
+				return in.counted(&r,
+					fact).with(Args{What: reason.Reason, Got: reason.Direction, Reference: in.Name(n)})
 			}
 		}
 	}
