@@ -245,10 +245,15 @@ func felixIsFrozen(t *testing.T, w *world) {
 }
 
 func signalFelix(t *testing.T, n *cluster.Node, name string) {
-	script := `for p in $(pgrep -f '^/?calico-node -felix$'); do ` +
+	signalProgram(t, n, "^/?calico-node -felix$", name)
+}
+
+// signalProgram signals the processes in a node's network namespace whose command lines match a pattern.
+func signalProgram(t *testing.T, n *cluster.Node, pattern, name string) {
+	script := `for p in $(pgrep -f '` + pattern + `'); do ` +
 		`[ "$(readlink /proc/$p/ns/net)" != "$(readlink /proc/self/ns/net)" ] || { kill -` + name +
 		` $p; echo $p; }; done`
 	if out, err := n.Exec(t.Context(), "sh", "-c", script); err != nil || out == "" {
-		t.Fatalf("no Felix on %s: %v", n.Name, err)
+		t.Fatalf("no process matches %s on %s: %v", pattern, n.Name, err)
 	}
 }

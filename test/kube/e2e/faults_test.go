@@ -40,6 +40,7 @@ func faults(t *testing.T, w *world) {
 		t.Run(f.name, func(t *testing.T) { f.run(t, w) })
 	}
 	kubeProxyIsGone(t, w)
+	t.Run("APrintedRestartEndsAFault", func(t *testing.T) { printedRestartEndsFault(t, w) })
 	t.Run("EveryNodePortIsChecked", func(t *testing.T) { nodePortIsChecked(t, w) })
 }
 
