@@ -54,7 +54,7 @@ var agentRemedies = []*Remedy{
 		"FailedCreatePodSandBox points to the CNI, and a failed pull to the image or its registry.")}},
 	{Causes: of(causes.UnwantedPackets), Steps: []Step{checkAt(Node, "Capture some of them to find the sender.",
 		"timeout 10 tcpdump -enn -c 20 -i any udp dst port {port} {sender}",
-		"The MAC address, since the source address may be forged. It leads to another mesh, a NAT rule or a scanner.")}},
+		"The MAC address, since the IP address may be forged. It leads to another mesh, a NAT rule or a scanner.")}},
 	{Causes: of(causes.ServerDown), Steps: []Step{checkServerPods, checkServerUnit}},
 	ReconnectAgents, RepairLoopback, RepairPodLoopback,
 }

@@ -85,7 +85,8 @@ func (in *input) failures() (text string) {
 		if alike[0].typical().status == lossy {
 			requests = "About " + in.lostPercent() + " of the requests"
 		}
-		text = message.Join(text, requests, "from", in.describe(alike.agents(bad)), "to", in.list(alike), alike[0].outcome()+".")
+		from := in.describe(alike.agents(bad))
+		text = message.Join(text, requests, "from", from, "to", in.list(alike), alike[0].outcome()+".")
 	}
 	return text
 }
