@@ -96,7 +96,7 @@ func (in *input) openDNS(node string) []remedy.Advice {
 	if len(o.Chains) == 0 {
 		return nil
 	}
-	return append(o.Advice(), o.Check()...)
+	return append(o.Advice(), o.FollowUp()...)
 }
 
 // specialRemedy returns nil if the first remedy of a cause fits.
