@@ -7,23 +7,32 @@ import (
 	"netchecker/mesh/diagnose/causes"
 )
 
-// Remediation words what to do, for clients that do not show steps. Commands are in backquotes. Of alternatives, which
-// would fill a page, it has only the step that identifies them.
+// maxQuoted is the length up to which a command fits into a sentence.
+const maxQuoted = 160
+
+// Remediation words what to do, for clients that do not show steps. Commands are in backquotes. It leaves out long
+// ones, and the alternatives, which would fill a page.
 func Remediation(steps []causes.Step) string {
 	hasFixFirst := len(steps) > 0 && steps[0].Action != causes.Check
 	var sentences []string
+	omitsCommands := false
 	for i := range steps {
-		s := &steps[i]
-		if s.If != "" || hasFixFirst && s.Action == causes.Check {
+		s, sentence := &steps[i], steps[i].Text
+		switch {
+		case s.If != "", hasFixFirst && s.Action == causes.Check:
 			continue
-		}
-		sentence := s.Text
-		if s.Command != "" && s.Action != causes.Check {
+		case s.Command == "", s.Action == causes.Check:
+		case s.Action == causes.Identify, len(s.Command) > maxQuoted:
+			omitsCommands = true
+		default:
 			sentence += " " + strings.TrimSpace("Run `"+s.Command+"` "+s.Where()) + "."
 		}
 		if !slices.Contains(sentences, sentence) {
 			sentences = append(sentences, sentence)
 		}
+	}
+	if omitsCommands {
+		sentences = append(sentences, "`netcheck findings` and the page have the commands.")
 	}
 	return strings.Join(sentences, " ")
 }

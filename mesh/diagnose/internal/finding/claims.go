@@ -7,7 +7,6 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
-	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
 )
@@ -24,12 +23,6 @@ func (c *Candidate) Render() message.Text {
 	if c.IsOneFamily {
 		text.Title += [...]string{mesh.IPv4: " (IPv4 only)", mesh.IPv6: " (IPv6 only)"}[c.Family]
 	}
-	place := cmp.Or(c.Location.Culprit, "any node")
-	if nodes := c.Location.Nodes; c.Location.Culprit == "" && len(nodes) > 0 {
-		if place = nodes[0]; c.Location.Scope == locate.ScopePair {
-			place = causes.Enumerate(nodes)
-		}
-	}
 	if text.Remedy == nil && (c.Cause != causes.CauseUnknown || len(text.Possible) == 0) {
 		text.Remedy = remedy.Default(c.Kind, c.Cause)
 	}
@@ -38,7 +31,7 @@ func (c *Candidate) Render() message.Text {
 	if c.Location.Culprit != "" {
 		text.Context.Nodes = []string{c.Location.Culprit}
 	}
-	return text.Complete("on " + place)
+	return text.Complete()
 }
 
 // Outdates reports whether the candidate observes something else than an earlier text states.
@@ -93,7 +86,7 @@ func hopNode(h *walk.Hop) string {
 func (c *Candidate) possible(p message.Possible) causes.Claim {
 	claim := causes.Claim{Grade: causes.Possible, Hops: p.At.Hops(), Subject: p.Text, Cause: p.Cause, Check: p.Check}
 	if p.At != walk.Network && !p.IsElsewhere {
-		claim.Node = cmp.Or(causes.Enumerate(c.AtNodes), c.Location.Culprit)
+		claim.Node = cmp.Or(causes.EnumerateNodes(c.AtNodes), c.Location.Culprit)
 	}
 	return claim
 }

@@ -15,27 +15,27 @@ import (
 
 // Text is what an operator reads of a finding, or the template for it.
 type Text struct {
-	// Title has at most twelve words and no final period. Detail says what was observed, and Remediation what to do.
-	Title, Detail, Remediation string
-	// Check has commands that show more, separated by semicolons.
-	Check    string
-	Possible []Possible
-	// Remedy replaces that of the cause or kind. Advice and Context apply it to the fault, which gives Steps.
+	// Title has at most twelve words and no final period. Detail says what was observed.
+	Title, Detail string
+	Possible      []Possible
+	// Remedy replaces that of the cause or kind. Advice and Context apply it to the fault.
 	Remedy  *remedy.Remedy
 	Advice  []remedy.Advice
 	Context remedy.Context
-	Steps   []causes.Step
+	// Steps are set by Complete, and so are Remediation and Check, which word them.
+	Steps              []causes.Step
+	Remediation, Check string
 	// Observed are the claims about paths from which the text was rendered.
 	Observed []causes.Claim
 }
 
 // Possible is a cause that nothing proves or rules out.
 type Possible struct {
-	// Text is a noun phrase, such as "a firewall rule on node3", and Check the command that decides it, if
-	// that is not the finding's own.
-	Text, Check string
-	// Step is the check that decides it, if that is not the finding's own.
-	Step remedy.Step
+	// Text is a noun phrase, such as "a firewall rule on node3".
+	Text string
+	// Step is the check that decides it, if that is not the finding's own. Complete renders it as Check.
+	Step  remedy.Step
+	Check string
 	// Cause may be empty.
 	Cause causes.Cause
 	// At is where it would lie: on the finding's nodes, or on others if IsElsewhere is set.
@@ -58,18 +58,16 @@ func (t Text) Or(other Text) Text {
 	}
 	return Text{
 		Title: cmp.Or(t.Title, other.Title), Detail: cmp.Or(t.Detail, other.Detail),
-		Remediation: cmp.Or(t.Remediation, other.Remediation), Check: cmp.Or(t.Check, other.Check),
 		Possible: t.Possible, Remedy: cmp.Or(t.Remedy, other.Remedy),
 	}
 }
 
-// Map applies a function to all parts.
+// Map applies a function to the title, the detail and the possible causes.
 func (t Text) Map(f func(string) string) Text {
 	out := t
 	out.Title, out.Detail, out.Possible = f(t.Title), f(t.Detail), nil
-	out.Remediation, out.Check = f(t.Remediation), f(t.Check)
 	for _, p := range t.Possible {
-		p.Text, p.Check = f(p.Text), f(p.Check)
+		p.Text = f(p.Text)
 		out.Possible = append(out.Possible, p)
 	}
 	return out
@@ -80,27 +78,25 @@ func (t Text) Render(isPlainHosts bool, arg func(name string) string) Text {
 	return t.Map(func(part string) string { return strings.TrimSpace(Expand(Choose(part, isPlainHosts), arg)) })
 }
 
-// Complete adds the possible causes of a rendered text to its detail, and their commands to its own. place says where
-// to run the commands that name none, such as "on node3".
-func (t Text) Complete(place string) Text {
+// Complete adds the possible causes of a rendered text to its detail, and renders its steps.
+func (t Text) Complete() Text {
+	own := t.ownSteps()
+	all := slices.Concat(own, t.separatingChecks())
+	t.Steps = arrange(all, t.Context.IsProven)
+	t.Remediation, t.Check = remedy.Remediation(t.Steps), remedy.Checks(all)
+
 	var names []string
-	own, ofPossible := t.ownSteps(), t.separatingChecks()
-	checks := []string{t.Check}
 	t.Possible = slices.Clone(t.Possible)
 	for i, p := range t.Possible {
-		names, checks = append(names, p.Text), append(checks, p.Check)
-		t.Possible[i].Check = joinChecks(place, cmp.Or(p.Check, t.Check))
+		names = append(names, p.Text)
+		t.Possible[i].Check = cmp.Or(remedy.Checks(own), t.Check)
 		if step, applies := t.Context.Step(p.Step); applies {
 			t.Possible[i].Check = remedy.Checks([]causes.Step{step})
 		}
-		t.Possible[i].Check = cmp.Or(t.Possible[i].Check, remedy.Checks(own))
 	}
 	if len(names) > 0 {
 		t.Detail = Join(t.Detail, "Likely causes include "+causes.Enumerate(names)+".")
 	}
-	t.Steps = arrange(slices.Concat(own, ofPossible), t.Context.IsProven)
-	t.Check = strings.Trim(joinChecks(place, checks...)+"; "+remedy.Checks(slices.Concat(own, ofPossible)), "; ")
-	t.Remediation = cmp.Or(t.Remediation, remedy.Remediation(t.Steps))
 	return t
 }
 

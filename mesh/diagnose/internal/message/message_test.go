@@ -1,25 +1,75 @@
 package message
 
-import "testing"
+import (
+	"slices"
+	"strings"
+	"testing"
 
-func TestComplete_ListsCausesAndSaysWhereToRunTheirChecks(t *testing.T) {
-	text := Text{Title: "Packets are lost", Detail: "Paths fail.", Check: "ip6tables -S INPUT; nft list ruleset",
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/remedy"
+	"netchecker/mesh/diagnose/walk"
+)
+
+func check(where remedy.Where, command string) remedy.Step {
+	return remedy.Step{Action: causes.Check, Where: where, Text: "Try " + command + ".", Command: command}
+}
+
+func commandsOf(steps []causes.Step) (list []string) {
+	for _, s := range steps {
+		list = append(list, s.Command)
+	}
+	return list
+}
+
+func TestComplete_ListsTheChecksThatSeparateTheCauses(t *testing.T) {
+	text := Text{Title: "Packets are lost", Detail: "Paths fail.",
+		Context: remedy.Context{Nodes: []string{"node10"}, Peer: "node9"},
 		Possible: []Possible{
-			{Text: "a rule", Check: "nft list ruleset"},
-			{Text: "a policy", Check: "kubectl get networkpolicy -A"},
-			{Text: "an ACL", Check: "on both ends: tcpdump -ni any host fd00::3; ip link"},
-			{Text: "a route", Check: "ip route"},
-		}}.Complete("on node3")
-	want := "Packets are lost. Paths fail. Likely causes include a rule, a policy, an ACL and a route."
+			{Text: "a rule", Step: check(remedy.Node, "nft")},
+			{Text: "a policy", Step: check(remedy.Kubectl, "kubectl")},
+			{Text: "an ACL", Step: check(remedy.BothEnds, "tcpdump"), At: walk.Network},
+		}}.Complete()
+	want := "Packets are lost. Paths fail. Likely causes include a rule, a policy and an ACL. Try nft. Try tcpdump."
 	if got := text.String(); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	want = "on node3: ip6tables -S INPUT; ip6tables-legacy -S INPUT; nft list ruleset; kubectl get networkpolicy -A; " +
-		"on both ends: tcpdump -ni any host fd00::3; ip link; on node3: ip route"
-	if text.Check != want {
+	if want := "on node10: nft; on node9 and node10: tcpdump; kubectl"; text.Check != want {
 		t.Errorf("got %q, want %q", text.Check, want)
 	}
-	if got, want := text.Possible[0].Check, "on node3: nft list ruleset"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+	if got := text.Possible[1].Check; got != "kubectl" {
+		t.Errorf("the policy has the check %q", got)
+	}
+}
+
+func TestComplete_RemovesProtectionOnlyWithProof(t *testing.T) {
+	r := &remedy.Remedy{Steps: []remedy.Step{
+		{Action: causes.Fix, Command: "open", NeedsProof: true},
+		{Action: causes.Fix, Command: "restart"},
+		check(remedy.Node, "list"),
+	}}
+	for isProven, want := range map[bool][]string{true: {"open", "restart", "list"}, false: {"list", "restart"}} {
+		text := Text{Remedy: r, Context: remedy.Context{IsProven: isProven}}.Complete()
+		if got := commandsOf(text.Steps); !slices.Equal(got, want) || strings.Contains(text.String(), "open") != isProven {
+			t.Errorf("proven %v: got %q and %q, want %q", isProven, got, text.Remediation, want)
+		}
+	}
+}
+
+func TestShortenRepeats_GivesALongNameOnce(t *testing.T) {
+	const (
+		eks, gke = "ip-10-0-102-138.eu-central-1.compute.internal", "gke-prod-default-pool-1a2b3c4d-x9kz"
+		aks      = "aks-nodepool1-12345678-vmss000003"
+		a, b     = "worker.site-a.internal.example", "worker.site-b.internal.example"
+		sysctl   = "net.ipv4.conf.default.forwarding"
+	)
+	for _, c := range []struct{ title, detail, want string }{
+		{eks + " is down", "At " + eks + ".", "At ip-10-0-102-138."},
+		{gke, gke + ", " + aks + ", " + aks, "…1a2b3c4d-x9kz, " + aks + ", …12345678-vmss000003"},
+		{a + " and " + b, a, a},
+		{sysctl + " on node3", sysctl + " on node3", sysctl + " on node3"},
+	} {
+		if got := ShortenRepeats(c.title, c.detail, func(name string) bool { return name != sysctl }); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
 	}
 }

@@ -40,9 +40,9 @@ type Rule[In, Out any] struct {
 	// At is where on a packet's way the cause lies.
 	At walk.Layer
 	// These are the templates of the parts of message.Text. Pair and Cluster replace some of them for these scopes.
-	Title, Detail, Remediation, Check string
-	Possible                          []message.Possible
-	Pair, Cluster                     message.Text
+	Title, Detail string
+	Possible      []message.Possible
+	Pair, Cluster message.Text
 	// Remedy is nil for the first one of the cause.
 	Remedy *remedy.Remedy
 	// Counters are added to the evidence if they grow at the blamed node.
@@ -74,10 +74,7 @@ func Matches[In, Out any](symptoms Symptoms, in In, tables ...[]Rule[In, Out]) i
 
 // Template returns the rule's template for a finding of a scope.
 func (r *Rule[In, Out]) Template(scope locate.Scope) message.Text {
-	text := message.Text{
-		Title: r.Title, Detail: r.Detail, Remediation: r.Remediation, Check: r.Check, Possible: r.Possible,
-		Remedy: r.Remedy,
-	}
+	text := message.Text{Title: r.Title, Detail: r.Detail, Possible: r.Possible, Remedy: r.Remedy}
 	switch scope {
 	case locate.ScopePair:
 		return r.Pair.Or(text)

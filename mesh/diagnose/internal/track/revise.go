@@ -45,7 +45,7 @@ func (a *alert) adopt(c finding.Candidate) {
 }
 
 func (a *alert) render(c *finding.Candidate) {
-	a.text, a.textProof, a.IsOneFamily = c.Render(), c.Proof, c.IsOneFamily
+	a.text, a.textProof, a.IsOneFamily, a.Family = c.Render(), c.Proof, c.IsOneFamily, c.Family
 	a.Evidence, a.Walk, a.Walked, a.Measure = c.Evidence, c.Walk, c.Walked, c.Measure
 	if c.Class == locate.Fine {
 		a.Proof = c.Proof

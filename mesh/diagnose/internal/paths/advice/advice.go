@@ -12,22 +12,6 @@ import (
 	"netchecker/mesh/diagnose/walk"
 )
 
-// Remedies.
-const (
-	CheckCandidates = "Check these, starting with what changed last."
-	CheckNetwork    = "Check the network between these two nodes."
-	FindRule        = "Find the rule whose counter grows, and accept the traffic ahead of it."
-)
-
-// Commands.
-const (
-	CheckFilter  = "iptables -S; nft list ruleset"
-	CheckInput   = "iptables -S INPUT; nft list ruleset"
-	CheckNAT     = "iptables -t nat -S; nft list ruleset"
-	CheckReverse = "ip route; sysctl -a | grep rp_filter; nstat -az TcpExtIPReversePathFilter"
-	CheckAgents  = "[[{showAgents}||systemctl status netchecker-agent; journalctl -u netchecker-agent]]"
-)
-
 // The layers of causes whose place is not known.
 const (
 	AnyFilter = walk.Forward | walk.Output | walk.Network | walk.Pod
@@ -83,7 +67,7 @@ var (
 	CalicoDefault = message.Possible{Text: "Calico's setting defaultEndpointToHostAction",
 		At:   walk.Input | walk.PodLink,
 		Step: remedy.CheckFelix}
-	SilentHosts = message.Possible{Text: "host agents that hang, since they do not report", Check: CheckAgents}
+	SilentHosts = message.Possible{Text: "host agents that hang, since they do not report", Step: remedy.ShowAgents}
 	ServiceMesh = message.Possible{Text: "[[a service mesh that expects TLS||a proxy]]", Step: remedy.ShowNAT}
 	DeadMember  = message.Possible{Text: "a dead member of an ECMP or LAG group", At: PhysicalLink.At,
 		Step: remedy.CheckBonds}
@@ -108,27 +92,15 @@ var (
 		Step: remedy.CheckMTUs}
 )
 
-// inIPv6 turns the commands and protocols that templates name into those of IPv6: the ones of IPv4 do not show it.
+// inIPv6 turns the protocols that templates name into those of IPv6.
 var inIPv6 = strings.NewReplacer(
-	"ip route", "ip -6 route",
-	"ip rule", "ip -6 rule",
-	"ip neigh", "ip -6 neigh",
-	"ip -s neigh", "ip -6 -s neigh",
-	"iptables", "ip6tables",
-	"grep icmp", "grep icmpv6",
-	"show bgp ipv4", "show bgp ipv6",
-	"gobgp global rib", "gobgp global rib -a ipv6",
-	"net.ipv4.icmp_echo_ignore_all", "net.ipv6.icmp.echo_ignore_all",
-	"arping -D -I {device} {address}", "ndisc6 {address} {device}",
 	"port security, ARP inspection", "rules against ICMPv6, port security, ND inspection",
-	"clear ARP", "clear the neighbour entries",
 	"ARP", "NDP",
 	"DHCP option 121", "router advertisements",
 	"ICMP fragmentation-needed", "ICMPv6 packet-too-big",
-	"ICMP type 3 code 4", "ICMPv6 type 2",
 )
 
-// InFamily puts a template, or a command, into the terms of an address family.
+// InFamily puts a template into the terms of an address family.
 func InFamily(family mesh.Family, text string) string {
 	if family == mesh.IPv6 {
 		return inIPv6.Replace(text)

@@ -137,7 +137,7 @@ var (
 	unjoinedRefuses = Rule{Kind: causes.AgentDown, Title: "Probes of the {silentAgents} agent of {node} are refused",
 		Detail: "The node is Ready, but the agent has never reported to this server.",
 		Possible: advice.Likely(advice.HostFirewall,
-			message.Possible{Text: "an agent that crashes", Cause: causes.ProcessDown, Check: advice.CheckAgents})}
+			message.Possible{Text: "an agent that crashes", Cause: causes.ProcessDown, Step: remedy.ShowAgents})}
 	agentHung = Rule{Kind: causes.AgentDown, Cause: causes.ProcessHung,
 		Title: "The {silentAgents} agent of {node} hangs",
 		Detail: "Its {signOfLife}, but it answers nothing else and does not report. " +

@@ -48,18 +48,15 @@ var firewallRules = []Rule{
 		Cause: causes.VXLANPortBlocked, Kind: causes.OverlayBroken, Symptoms: atOverlay | atPair,
 		Eval:  onSuspects(tunnelPortDrops),
 		Title: "{transport} is blocked {what} at {node}", Detail: "{observed}",
-		Check: "{showTunnelFilter}",
 	},
 	{
 		Cause: causes.VXLANBlocked, Kind: causes.OverlayBroken, Symptoms: atCluster, Eval: tunnelPortDropsEverywhere,
 		Title: "{transport} is blocked {what} on {holder}", Detail: "{observed}",
-		Check: "{showTunnelFilter}",
 	},
 	{
 		Cause: causes.HostFirewallDrop, Kind: causes.OverlayBroken, Symptoms: atOverlay | atPair,
 		Eval:  onSuspects(tunnelDrops),
 		Title: "The host firewall of {node} drops {what} packets of the tunnel {device}", Detail: "{observed}",
-		Check: "{showTunnelFilter}",
 	},
 	{
 		Cause: causes.PolicyOrFilter, Kind: causes.PodIngressBlocked, Symptoms: atOverlay | atCluster,
@@ -72,7 +69,6 @@ var firewallRules = []Rule{
 		Cause: causes.ICMPEchoIgnored, Kind: causes.ProtocolBlocked, Symptoms: atPing, Eval: echoIgnored,
 		At:    walk.Input,
 		Title: "{node} ignores pings", Detail: "{what} is 1. The other probes pass, so this is not a network fault.",
-		Check: "sysctl {what}",
 	},
 	{Cause: causes.ICMPFiltered, Kind: causes.ProtocolBlocked, Symptoms: atPing, Eval: echoFiltered,
 		At: advice.AnyFilter},

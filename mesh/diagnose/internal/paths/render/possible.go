@@ -39,6 +39,8 @@ func (w *writer) checkOf(p message.Possible) remedy.Step {
 		return *w.context.Forwarder.Check
 	case p == advice.PodPolicy && w.Verdict.Policies.Admitting != "":
 		return remedy.CheckOtherPolicies
+	case p.Step == remedy.ShowAgents && w.IsPlainHosts:
+		return remedy.ShowAgentUnit
 	}
 	return p.Step
 }

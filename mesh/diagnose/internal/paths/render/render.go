@@ -212,7 +212,6 @@ var arguments = map[string]func(*writer) string{
 	"rtt":               (*writer).roundTrip,
 	"ofSomeFlows":       (*writer).ofSomeFlows,
 	"port":              func(w *writer) string { return fmt.Sprint(w.Pattern.ProbePort()) },
-	"gossipPort":        func(w *writer) string { return fmt.Sprint(w.Pattern.GossipPort()) },
 	"tunnel":            func(w *writer) string { return w.context.Tunnel },
 	"throughTunnel":     (*writer).throughTunnel,
 	"transport":         func(w *writer) string { return w.context.Transport.String() },
@@ -230,21 +229,9 @@ var arguments = map[string]func(*writer) string{
 	"onlyDefaultRoutes": (*writer).onlyDefaultRoutes,
 
 	// What depends on the data plane.
-	"policy":            (*writer).policy,
-	"denial":            func(w *writer) string { return w.Verdict.Policies.Denials[0].String() },
-	"ruleWriters":       func(w *writer) string { return w.context.RuleWriters },
-	"forwardFilter":     (*writer).forwardFilter,
-	"showAgents":        (*writer).showAgents,
-	"showDenial":        func(w *writer) string { return w.Verdict.Policies.Denials[0].Check() },
-	"showForwardFilter": (*writer).showForwardFilter,
-	"showPolicies":      (*writer).showPolicies,
-	"showTunnel":        (*writer).showTunnel,
-	"showTunnelFilter":  (*writer).showTunnelFilter,
-	"acceptTransport":   (*writer).acceptTransport,
-	"transportFilter":   (*writer).transportFilter,
-	"showAnnounced":     func(w *writer) string { return w.inFamily(w.context.ShowAnnounced) },
-	"showTunnelEnds":    (*writer).showTunnelEnds,
-	"addressSource":     func(w *writer) string { return w.context.AddressSource },
+	"policy":        (*writer).policy,
+	"denial":        func(w *writer) string { return w.Verdict.Policies.Denials[0].String() },
+	"forwardFilter": (*writer).forwardFilter,
 }
 
 var classShares = map[locate.Class]string{locate.Lossy: "some ", locate.MTU: "large "}
