@@ -51,7 +51,7 @@ echo() { command_not_found_handle echo "$@"; }
 `
 
 // redirection matches one to a file, which the test turns into an argument, so that nothing is written.
-var redirection = regexp.MustCompile(` >>? ?([/${])`)
+var redirection = regexp.MustCompile(` >>? ?([/${"])`)
 
 // callsOf returns what each of some command lines runs in a real shell.
 func callsOf(t *testing.T, commands []string) [][]string {

@@ -6,7 +6,6 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/locate"
-	"netchecker/probe/evidence"
 )
 
 // AbsentPrograms returns the programs that do not listen on a node, although they do on most healthy ones. One that the
@@ -38,15 +37,6 @@ func (c *Comparison) Proxy() dataplane.Program {
 		return dataplane.AnyProxy
 	}
 	return dataplane.KubeProxy
-}
-
-// RuleWriters names the programs that write the nodes' forwarding rules.
-func (c *Comparison) RuleWriters() string {
-	hasListeners := func(s *evidence.Snapshot) bool { return len(s.Listeners) > 0 }
-	if c.Most(hasListeners) && c.listening(dataplane.KubeProxy) == 0 {
-		return "the CNI agent"
-	}
-	return "kube-proxy and the CNI agent"
 }
 
 // Runs reports whether a program listens on most healthy nodes.

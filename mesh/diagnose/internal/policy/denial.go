@@ -3,7 +3,6 @@ package policy
 
 import (
 	"fmt"
-	"strings"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -74,12 +73,6 @@ func (d *Denial) what() string {
 func (d *Denial) Fact() causes.Fact {
 	return causes.Fact{Node: d.selected().Node, Fact: d.Name(), Value: d.does(), Expected: "a rule that admits it",
 		IsExternal: true}
-}
-
-// Check is a command that shows the policies.
-func (d *Denial) Check() string {
-	return fmt.Sprintf("kubectl -n %s describe networkpolicy %s", d.namespace,
-		strings.Join(d.Policies[:min(len(d.Policies), maxPolicies)], " "))
 }
 
 // Values are those of the command that shows the policies.

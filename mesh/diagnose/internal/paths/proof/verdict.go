@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"netchecker/mesh"
@@ -63,10 +62,6 @@ type Context struct {
 	// HopNode names the nodes with a broken hop, or is "". OddHop is that hop if no rule explains it, or nil.
 	HopNode string
 	OddHop  *walk.Hop
-	// RuleWriters are the programs that write forwarding rules, and AddressSource is what configures the nodes.
-	RuleWriters, AddressSource string
-	// ShowAnnounced is the command that shows what the nodes' routing daemon announces.
-	ShowAnnounced string
 	// Advice has the values of the remedy.
 	Advice []remedy.Advice
 }
@@ -170,7 +165,6 @@ func (d *diagnosis) context() Context {
 		Forwarder: dataplane.ForwarderOf(d.Host(example)), RunsCalico: d.Runs(dataplane.CalicoNode),
 		LookupsSucceed: d.isThrough(), HasOnlyDefaultRoutes: d.hasOnlyDefaultRoutes(),
 		HopNode: d.hopNode(), OddHop: d.oddHop(), LacksDropCounters: d.lacksDropCounters(example),
-		RuleWriters: d.RuleWriters(), AddressSource: d.addressSource(), ShowAnnounced: d.showAnnounced(),
 		Uplink: uplink, Advice: d.advice(),
 	}
 }
@@ -213,31 +207,6 @@ func (d *diagnosis) oddHop() *walk.Hop {
 		return nil
 	}
 	return h.Hop
-}
-
-func (in *Input) showAnnounced() string {
-	for _, m := range in.Healthy {
-		if command := in.Announced(in.Host(m)); command != "" {
-			return command
-		}
-	}
-	return ""
-}
-
-// addressSource says what usually gives a node its addresses and routes.
-func (in *Input) addressSource() string {
-	if in.Stats.Family == mesh.IPv4 {
-		return "DHCP"
-	}
-	name := "net.ipv6.conf." + strings.ReplaceAll(in.UsualUplink(), ".", "/") + ".accept_ra"
-	accepts := func(s *evidence.Snapshot) bool { // a node that forwards takes them by 2 alone
-		value, isKnown := s.Sysctl(name)
-		return !isKnown || value == 2 || value == 1 && s.Sysctls["net.ipv6.conf.all.forwarding"] == 0
-	}
-	if s := in.Host(in.Node); s != nil && !accepts(s) && in.Most(accepts) {
-		return fmt.Sprintf("router advertisements, which it ignores: %s=%d", name, s.Sysctls[name])
-	}
-	return "router advertisements"
 }
 
 // ByPattern returns the verdict that a pattern gives without any snapshot.

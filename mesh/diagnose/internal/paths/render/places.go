@@ -1,10 +1,8 @@
 package render
 
 import (
-	"cmp"
 	"fmt"
 
-	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/locate"
 )
@@ -137,17 +135,4 @@ func (w *writer) stranger() string {
 		return "another machine answers " + w.name(p.A) + " for " + w.name(p.B)
 	}
 	return "another machine answers " + w.name(p.B) + " for " + w.name(p.A)
-}
-
-// ip returns the address of an affected agent.
-func (w *writer) ip() string {
-	stats, n := w.Pattern.Stats, w.context.Example
-	own, other := stats.Addr(n, mesh.Host), stats.Addr(n, mesh.Pod)
-	if w.Verdict.Network == "pod" && w.context.Tunnel == "" && w.Pattern.PodsFail() {
-		own, other = other, own
-	}
-	if addr := cmp.Or(own, other); addr.IsValid() {
-		return addr.String()
-	}
-	return "ADDRESS"
 }

@@ -215,7 +215,6 @@ var arguments = map[string]func(*writer) string{
 	"tunnel":            func(w *writer) string { return w.context.Tunnel },
 	"throughTunnel":     (*writer).throughTunnel,
 	"transport":         func(w *writer) string { return w.context.Transport.String() },
-	"ip":                (*writer).ip,
 	"loss":              (*writer).loss,
 	"length":            func(w *writer) string { return seconds(w.Pattern.Measured.Seconds) },
 	"period":            func(w *writer) string { return seconds(w.Pattern.Measured.PeriodSeconds) },
