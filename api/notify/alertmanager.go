@@ -166,8 +166,9 @@ func (a *alerts) annotations(f *diagnose.Finding) map[string]string {
 	remediation := a.cfg.Links.Brief(f.Remediation, f)
 	all := map[string]string{
 		"summary": notRepaired(f) + f.Summary, "title": notRepaired(f) + f.Title,
-		"detail": f.Detail, "remediation": remediation, "remedy": show.Steps(f.Remedy, ""), "merged_into": f.MergedInto,
+		"detail": f.Detail, "remediation": remediation, "merged_into": f.MergedInto,
 		"cause": string(f.Cause), "check": f.Check, "evidence": strings.Join(facts, "\n"),
+		"remedy":      show.BriefSteps(f.Remedy, ""),
 		"description": strings.TrimSpace(f.Detail + " " + remediation),
 		"finding_url": a.cfg.Links.PageOf(f), "runbook_url": a.cfg.Links.HelpOf(f),
 	}

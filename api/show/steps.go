@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/remedy"
 )
 
 // Steps lays out a remedy as plain text, with indent before each line. Each command is alone on its line, so that it
@@ -30,6 +31,26 @@ func Steps(steps []causes.Step, indent string) string {
 		previous = s
 	}
 	return b.String()
+}
+
+// Firewalls returns the conditions of steps that name a firewall.
+func Firewalls() []string {
+	return []string{string(remedy.Firewalld), string(remedy.UFW), string(remedy.NFTables),
+		string(remedy.IPTablesNFT), string(remedy.IPTablesLegacy)}
+}
+
+// BriefSteps is Steps without how to keep and undo each firewall's fix, which would fill several screens. It ends
+// with the command that prints these, also after the fix has closed the finding.
+func BriefSteps(steps []causes.Step, indent string) string {
+	steps, pointer := slices.Clone(steps), ""
+	for i := range steps {
+		if s := &steps[i]; slices.Contains(Firewalls(), s.If) {
+			s.Keep, s.Undo = causes.Instruction{}, causes.Instruction{}
+			pointer = "\n" + indent + "A reload or boot may remove the fix. To keep or undo it, see:\n" +
+				indent + "    netcheck findings --since 1h --firewall <NAME>\n"
+		}
+	}
+	return Steps(steps, indent) + pointer
 }
 
 // stepLabel gives the purpose and the place of a step, such as "Fix on node3".

@@ -116,7 +116,7 @@ func explainText(e *show.Explanation, pairs []client.Pair, trips string, wide bo
 		b.WriteString("FINDINGS\n  none\n\n")
 	} else {
 		b.WriteString("FINDINGS\n")
-		for line := range strings.Lines(findingsText(e.Findings, e.GeneratedAt)) {
+		for line := range strings.Lines(findingsText(e.Findings, e.GeneratedAt, fixesOnly)) {
 			if line != "\n" {
 				b.WriteString("  ")
 			}

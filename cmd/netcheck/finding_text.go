@@ -3,8 +3,10 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"netchecker/api/show"
 	"netchecker/mesh/diagnose"
@@ -12,30 +14,37 @@ import (
 	"netchecker/mesh/diagnose/walk"
 )
 
-func findingsText(list []diagnose.Finding, now time.Time) string {
+// A finding prints the complete steps for the firewall that is chosen. These choices name none.
+const (
+	fixesOnly    = ""
+	allFirewalls = "all"
+)
+
+func findingsText(list []diagnose.Finding, now time.Time, firewall string) string {
 	texts := make([]string, len(list))
 	for i := range list {
-		texts[i] = findingText(&list[i], now)
+		texts[i] = findingText(&list[i], now, firewall)
 	}
 	return strings.Join(texts, "\n")
 }
 
 // findingText lays out what is broken, whom it affects and what to do, and then the evidence. Older servers send no
 // title.
-func findingText(f *diagnose.Finding, now time.Time) string {
+func findingText(f *diagnose.Finding, now time.Time, firewall string) string {
 	age, period := "for "+ago(now.Sub(f.Since)), "Since "+moment(f.Since)
 	if f.ClosedAt != nil {
 		age = "ended after " + ago(f.ClosedAt.Sub(f.Since))
 		period = "From " + moment(f.Since) + " to " + moment(*f.ClosedAt)
 	}
-	var b strings.Builder
+	short := shortNames(f)
+	var b, evidence strings.Builder
 	fmt.Fprintf(&b, "%s: %s (%s, %s)\n", f.Label(), clean(cmp.Or(f.Title, f.Summary)), f.Grade(), age)
 	b.WriteString(acceptanceText(f))
 	if f.Detail != "" {
-		fmt.Fprintf(&b, "    %s\n", clean(f.Detail))
+		fmt.Fprintf(&b, "    %s\n", short.Replace(clean(f.Detail)))
 	}
-	if f.ClosedAt == nil {
-		writeRemedy(&b, f)
+	if f.ClosedAt == nil || firewall != fixesOnly {
+		writeRemedy(&b, f, firewall)
 	}
 	fmt.Fprintf(&b, "    %s; %s, cause %s, explains %d paths\n",
 		period, f.Kind, cmp.Or(f.Cause, "not known"), f.Explains)
@@ -44,15 +53,47 @@ func findingText(f *diagnose.Finding, now time.Time) string {
 			fmt.Fprintf(&b, "    It could also be: %s\n", clean(a))
 		}
 	}
-	writeEvidence(&b, f.Evidence)
-	writeWalk(&b, f)
-	return b.String()
+	writeEvidence(&evidence, f.Evidence)
+	writeWalk(&evidence, f)
+	return b.String() + short.Replace(evidence.String())
+}
+
+// shortNames drops the domain from the names of a finding's nodes, if its title has that domain.
+func shortNames(f *diagnose.Finding) *strings.Replacer {
+	nodes := append([]string{f.Walked.Source, f.Walked.Destination}, f.Location.Nodes...)
+	for _, fact := range f.Evidence {
+		nodes = append(nodes, fact.Node)
+	}
+	var pairs []string
+	shared := ""
+	for _, node := range nodes {
+		host, domain, _ := strings.Cut(node, ".")
+		shared = cmp.Or(shared, domain)
+		if node != "" && domain != shared { // the domains may be all that tells two nodes apart
+			return strings.NewReplacer()
+		}
+		if strings.ContainsFunc(domain, unicode.IsLetter) && strings.Contains(f.Title, "."+domain) {
+			pairs = append(pairs, node, host)
+		}
+	}
+	return strings.NewReplacer(pairs...)
+}
+
+func stepsText(steps []causes.Step, firewall string) string {
+	const indent = "    "
+	if firewall == fixesOnly {
+		return show.BriefSteps(steps, indent)
+	}
+	isForAnother := func(s causes.Step) bool {
+		return firewall != allFirewalls && s.If != firewall && slices.Contains(show.Firewalls(), s.If)
+	}
+	return show.Steps(slices.DeleteFunc(slices.Clone(steps), isForAnother), indent)
 }
 
 // writeRemedy falls back on the two texts that releases before 2.3.0 have in place of steps.
-func writeRemedy(b *strings.Builder, f *diagnose.Finding) {
+func writeRemedy(b *strings.Builder, f *diagnose.Finding, firewall string) {
 	if len(f.Remedy) > 0 {
-		for line := range strings.SplitSeq(show.Steps(f.Remedy, "    "), "\n") {
+		for line := range strings.SplitSeq(stepsText(f.Remedy, firewall), "\n") {
 			fmt.Fprintln(b, clean(line))
 		}
 		return

@@ -9,7 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"netchecker/api/show"
 	"netchecker/cmd/cli"
+	"netchecker/internal/parse"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 )
@@ -22,7 +24,7 @@ type findingList struct {
 
 func newFindings(s *asker, o *output) *cobra.Command {
 	var query url.Values
-	asEntries := false
+	asEntries, firewall := false, fixesOnly
 	cmd := &cobra.Command{
 		Use:   "findings",
 		Short: "Says what is broken and why; with --since also findings that have closed",
@@ -41,19 +43,26 @@ func newFindings(s *asker, o *output) *cobra.Command {
 			if asEntries {
 				return printEntries(cmd.Context(), s, o, list.Findings)
 			}
-			return list.print(o)
+			return list.print(o, firewall)
 		},
 	}
 	o.flags(cmd)
 	cmd.Flags().BoolVar(&asEntries, "accept", false,
 		"print the entries that would accept these findings; this changes nothing on the server")
+	firewalls := append(show.Firewalls(), allFirewalls)
+	cmd.Flags().Func("firewall",
+		"print the complete steps, also of closed findings, for this `firewall`: "+strings.Join(firewalls, ", "),
+		func(text string) (err error) {
+			firewall, err = parse.Choice(text, firewalls...)
+			return err
+		})
 	query = o.parameters(cmd, "at", "since")
 	return cmd
 }
 
 // print adds the entries of the accepted findings that accept nothing.
-func (l *findingList) print(o *output) error {
-	err := printFindings(o, l.Findings, "nothing is found")
+func (l *findingList) print(o *output, firewall string) error {
+	err := printFindings(o, l.Findings, firewall)
 	for _, e := range l.Entries {
 		if err == nil && e.Note != "" && o.form != formCSV {
 			_, err = fmt.Fprintln(o.w, "note:", clean(e.Note))
@@ -62,13 +71,14 @@ func (l *findingList) print(o *output) error {
 	return err
 }
 
-func printFindings(o *output, list []diagnose.Finding, nothing string) error {
+func printFindings(o *output, list []diagnose.Finding, firewall string) error {
+	const nothing = "nothing is found"
 	if o.form == formTable {
 		if len(list) == 0 {
 			_, err := fmt.Fprintln(o.w, nothing)
 			return err
 		}
-		return o.lines(findingsText(list, o.now()))
+		return o.lines(findingsText(list, o.now(), firewall))
 	}
 	t := &table{plain: 13, header: []string{
 		"severity", "since", "ended", "kind", "cause", "where",

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -32,7 +33,7 @@ func TestFindingText_ShowsWhatIsKnownOfThePacket(t *testing.T) {
 			Severity: causes.Critical, Title: "n is broken", Detail: "Nothing arrives.", Remediation: "Repair it.",
 			Walk: c.hops, Walked: diagnose.Selector{Path: "pod-to-pod", Source: "m", Destination: "n"},
 		}
-		got := strings.Join(strings.Fields(findingText(&f, time.Time{})), " ")
+		got := strings.Join(strings.Fields(findingText(&f, time.Time{}, fixesOnly)), " ")
 		if !strings.HasPrefix(got, "critical: n is broken (located, for 0s) Nothing arrives. remediation: Repair") ||
 			!strings.HasSuffix(got, "pod-to-pod packet: "+c.want) {
 			t.Errorf("%s: %s", name, got)
@@ -51,7 +52,7 @@ func TestFindingText_GradesWhatReleasedServersSend(t *testing.T) {
 		if err := json.Unmarshal([]byte(`{"confidence":0.95,`+body+"}"), &f); err != nil {
 			t.Fatal(err)
 		}
-		if got := findingText(&f, epoch); !strings.Contains(got, want) || strings.Contains(got, "%") {
+		if got := findingText(&f, epoch, fixesOnly); !strings.Contains(got, want) || strings.Contains(got, "%") {
 			t.Errorf("%s: got %q, want %q", body, got, want)
 		}
 	}
@@ -69,12 +70,47 @@ func TestFindingText_PutsTheStepsBeforeTheEvidence(t *testing.T) {
 	}
 	want := "critical: A route is missing (located, for 4s)\n    Pods are cut off.\n" +
 		"    Fix on all nodes: Restore it.?\n        " + command + "\n\n"
-	got := findingText(&f, epoch.Add(4*time.Second))
+	got := findingText(&f, epoch.Add(4*time.Second), fixesOnly)
 	if !strings.HasPrefix(got, want) || strings.Count(got, node) != 1 || strings.Contains(got, f.Remediation) {
 		t.Errorf("got\n%s", got)
 	}
 	f.ClosedAt = new(epoch.Add(time.Second))
-	if got := findingText(&f, epoch); strings.Contains(got, command) || !strings.Contains(got, "ended after 1s") {
+	got = findingText(&f, epoch, fixesOnly)
+	if strings.Contains(got, command) || !strings.Contains(got, "ended after 1s") {
 		t.Errorf("closed:\n%s", got)
+	}
+}
+
+func TestFindingText_PrintsTheChosenFirewall(t *testing.T) {
+	var f diagnose.Finding
+	for _, name := range []string{"flush", "ufw", "nftables"} {
+		f.Remedy = append(f.Remedy, causes.Step{If: name, Instruction: causes.Instruction{Command: "fix-" + name},
+			Keep: causes.Instruction{Command: "keep-" + name}})
+	}
+	commands := regexp.MustCompile(`(fix|keep|-)-\w+`)
+	for _, c := range []struct {
+		firewall string
+		closed   *time.Time
+		want     string
+	}{
+		{fixesOnly, nil, "fix-flush keep-flush fix-ufw fix-nftables --since --firewall"},
+		{allFirewalls, nil, "fix-flush keep-flush fix-ufw keep-ufw fix-nftables keep-nftables"},
+		{"ufw", new(epoch), "fix-flush keep-flush fix-ufw keep-ufw"},
+	} {
+		f.ClosedAt = c.closed
+		if got := findingText(&f, epoch, c.firewall); strings.Join(commands.FindAllString(got, -1), " ") != c.want {
+			t.Errorf("%q: want %s in\n%s", c.firewall, c.want, got)
+		}
+	}
+}
+
+func TestShortNames_DropsOnlyASharedDomain(t *testing.T) {
+	for nodes, want := range map[string]string{
+		"a.ec2.internal b.ec2.internal": "a b", "a.rack1 a.rack2": "a.rack1 a.rack2", "10.0.0.1": "10.0.0.1",
+	} {
+		f := diagnose.Finding{Title: nodes, Location: diagnose.Location{Nodes: strings.Fields(nodes)}}
+		if got := shortNames(&f).Replace(nodes); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

@@ -328,6 +328,8 @@ func TestCheckEndsWithItsVerdict(t *testing.T) {
 		{healed, "check --server-ca /nowhere", 1, "netcheck: --server-ca: open /nowhere"},
 		{healed, "check --kubeconfig /nowhere", 1, "netcheck: kubeconfig \"/nowhere\": "},
 		{healed, "check --nonsense", 1, "netcheck: unknown flag: --nonsense\n"},
+		{healed, "findings --firewall pf", 2, `netcheck: invalid argument "pf" for "--firewall"`},
+		{healed, "findings --since 1h --firewall UFW", 0, "critical: "},
 		{healed, "check now", 1, "netcheck: unknown command \"now\""},
 		{healed, "check --wait -1s", 1, `netcheck: invalid argument "-1s" for "--wait"`},
 	} {

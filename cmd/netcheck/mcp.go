@@ -109,7 +109,7 @@ func (a *assistant) tellFindings(ctx context.Context, q findingsQuestion, w io.W
 	if err := a.read(ctx, "/api/v1/findings", queryOf("since", q.Since), &list); err != nil {
 		return err
 	}
-	return printFindings(a.plain(w), list.Findings, "nothing is found")
+	return printFindings(a.plain(w), list.Findings, fixesOnly)
 }
 
 func (a *assistant) tellMatrix(ctx context.Context, q matrixQuestion, w io.Writer) error {

@@ -25,11 +25,10 @@ var mayImport = map[string][]string{
 		"mesh", "mesh/coverage", "mesh/diagnose", "mesh/diagnose/locate", "mesh/diagnose/causes",
 		"probe", "probe/evidence",
 	},
-	"api/web": {"api/show", "mesh/diagnose/causes", "mesh/diagnose/remedy"},
 	"api/": {
 		"api", "api/wire", "api/guard", "api/show", "api/verdict",
 		"mesh", "mesh/coverage", "mesh/diagnose", "mesh/diagnose/locate", "mesh/diagnose/causes",
-		"probe", "probe/evidence",
+		"mesh/diagnose/remedy", "probe", "probe/evidence",
 	},
 }
 
