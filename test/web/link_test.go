@@ -13,4 +13,5 @@ func TestPage_OpensTheFindingOfAnAlert(t *testing.T) {
 	p.says(".finding.chosen .more", "node3")
 	s.do("heal")
 	p.says("#findings", "The chosen finding is not open.")
+	p.says("#findings .step", "on node3")
 }

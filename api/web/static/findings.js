@@ -24,6 +24,8 @@ function place(l) {
   return nameList(l.nodes, 3);
 }
 
+let lastChosen; // its steps stay when a fix closes it, since the reader has yet to keep or undo that fix
+
 /** findings shows the open findings; chosen is the ID of the expanded one. */
 export function findings(root, model, chosen) {
   const { open, generated: now } = model,
@@ -35,6 +37,7 @@ export function findings(root, model, chosen) {
       {},
       some.map(f => one(f, f.id === chosen, now)),
     );
+  lastChosen = [...open, lastChosen].find(f => f?.id === chosen);
   const folded = open.slice(FIRST),
     unfolded = folded.some(f => f.id === chosen) || root.querySelector(':scope > details')?.open;
   const focused = document.activeElement.dataset.finding;
@@ -44,6 +47,7 @@ export function findings(root, model, chosen) {
     folded.length > 0 &&
       el('details', { open: unfolded }, el('summary', {}, count(folded.length, 'more finding')), list(folded)),
     ...notes.map(text => el('p', { class: 'rest' }, text)),
+    ended && lastChosen && el('div', { class: 'more panel' }, note(`It was: ${title(lastChosen)}`), remedy(lastChosen)),
   ]);
   if (focused) root.querySelector(`[data-finding="${CSS.escape(focused)}"]`)?.focus({ preventScroll: true });
 }

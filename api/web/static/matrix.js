@@ -73,7 +73,7 @@ export class Matrix {
     const longest = Math.max(3, ...this.items.map(item => labelsOf(item, this.plane.model)[0].length)) * 8.6;
     this.left = Math.round(Math.min(Math.max(56, longest + 10), phone ? 84 : 230));
     this.slanted = (wide - this.left) / n < Math.min(longest + 8, 130);
-    this.top = this.slanted ? Math.round(Math.min(longest * 0.87 + 16, phone ? 70 : 120)) : 22;
+    this.top = this.slanted ? Math.round(Math.min(longest * 0.87 + 16, phone ? 70 : 170)) : 22;
     this.right = this.slanted ? Math.round(this.top / 3) : 0;
     const tallest = Math.max(240, Math.round(innerHeight * 0.74) - this.top, n > 60 ? 0 : n * READABLE);
     const across = (wide - this.left - this.right) / n;

@@ -13,14 +13,15 @@ export function remedy(f) {
       const open = document.getElementById(id)?.open;
       parts.push(el('details', { id, open }, el('summary', {}, `If it prints ${s.if}`)));
     }
-    if (s.if) parts.at(-1).append(step(s));
-    else parts.push(step(s));
+    if (s.if) parts.at(-1).append(step(s, previous));
+    else parts.push(step(s, previous));
   });
   return parts;
 }
 
-function step(s) {
-  const nodes = nameList(s.nodes, 20) || 'an affected node';
+function step(s, previous) {
+  const nodes = nameList(s.nodes, 20) || 'an affected node',
+    isSame = s.nodes && s.place === previous?.place && `${s.nodes}` === `${previous.nodes}`;
   const places = {
     nodes: ` on ${nodes}`,
     other_nodes: ` on all nodes but ${nodes}`,
@@ -31,7 +32,7 @@ function step(s) {
   return el(
     'div',
     { class: 'step' },
-    instruction((s.action === 'fix' ? 'Fix' : 'Check') + (places[s.place] ?? ''), s),
+    instruction((s.action === 'fix' ? 'Fix' : 'Check') + (isSame ? ' there' : (places[s.place] ?? '')), s),
     instruction('Look for', { text: s.look_for }),
     instruction('To keep it', s.keep),
     instruction('To undo it', s.undo),
