@@ -42,11 +42,16 @@ func (e entry) Remedies() []*remedy.Remedy {
 	return append(remedy.OfKind(causes.Kind(e.Name)), remedy.OfCause(causes.Cause(e.Name))...)
 }
 
-// stepsText marks no command as incomplete: most are, and the introduction explains that.
-func stepsText(r *remedy.Remedy) string {
+// stepsOf marks no command as incomplete: most are, and the introduction explains that.
+func stepsOf(r *remedy.Remedy) []causes.Step {
 	steps := r.Reference()
 	for i := range steps {
 		steps[i].Ready, steps[i].Keep.Ready, steps[i].Undo.Ready = true, true, true
+		if r.Steps[i].NeedsProof {
+			steps[i].Text += " (Only for a proven cause.)"
+		}
 	}
-	return show.Steps(steps, "")
+	return steps
 }
+
+func stepsText(r *remedy.Remedy) string { return show.Steps(stepsOf(r), "") }

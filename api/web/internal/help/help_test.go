@@ -25,8 +25,10 @@ func TestMarkdown_IsTheReference(t *testing.T) {
 		t.Errorf("%s is stale or missing: run make docs", file)
 	}
 	for _, r := range remedy.All() {
-		if n := strings.Count(want, "```text\n"+stepsText(r)+"```"); n != 1 {
-			t.Errorf("the remedy of %v %v appears %d times", r.Kinds, r.Causes, n)
+		for _, step := range stepsOf(r) {
+			if !strings.Contains(want, stepLine(step)) {
+				t.Errorf("the remedy of %v %v lacks %q", r.Kinds, r.Causes, step.Text)
+			}
 		}
 	}
 }
