@@ -172,6 +172,12 @@ func malformed(f *Finding) string {
 		return "its title doubts what it concludes"
 	case slices.Contains(ofServices, f.Kind) && (f.Detail == "" || f.Remediation == ""):
 		return "it needs a detail and a remediation"
+	case f.Kind != causes.Partition && len(f.Remedy) == 0: // a declared partition needs none
+		return "it has no step"
+	case f.Grade() != Proven && len(f.Remedy) > 0 && (f.Remedy[0].Action != causes.Check || f.Remedy[0].Command == ""):
+		return "it has no proof, and does not begin with a check"
+	case f.Location.Scope == "node" && strings.Contains(f.Remediation, "two nodes"):
+		return "its advice is for a pair"
 	case len(f.Paths) == 0: // the rest is about paths
 	case slices.ContainsFunc(f.Claims, func(c causes.Claim) bool {
 		return c.Grade == causes.Possible && c.Check == ""

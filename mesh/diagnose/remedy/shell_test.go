@@ -44,10 +44,13 @@ func acceptedValue(rng *rand.Rand) Value {
 	}
 }
 
-// recordCalls makes bash print the arguments of each program and of echo instead of running it.
+// recordCalls makes bash print the arguments of each program instead of running it. test fails, so that what it guards
+// is called.
 const recordCalls = `PATH=/nonexistent; exec 3>&1 >/dev/null
-command_not_found_handle() { printf -v call '[%s]' "$@"; printf '%s\n' "$run $call" >&3; }
+command_not_found_handle() { builtin printf -v call '[%s]' "$@"; builtin echo "$run $call" >&3; }
 echo() { command_not_found_handle echo "$@"; }
+printf() { command_not_found_handle printf "$@"; }
+test() { command_not_found_handle test "$@"; false; }
 `
 
 // redirection matches one to a file, which the test turns into an argument, so that nothing is written.
@@ -89,13 +92,13 @@ func commandTemplates() (list []string) {
 	return slices.DeleteFunc(slices.Compact(list), func(command string) bool { return command == "" })
 }
 
-// withAll renders a command with one value for all arguments but the programs, which are constants.
+// withAll renders a command with one value for all arguments but those that begin with a program.
 func withAll(template string, v Value) (command string, isReady bool) {
 	values := Values{}
 	for _, argument := range commandArgument.FindAllString(template, -1) {
 		values[strings.Trim(argument, "{}")] = v
 	}
-	values["program"] = Words("iptables")
+	values["program"], values["request"] = Words("iptables"), Words("curl %s", v)
 	i := Instruction{Command: template}.render(values.With(OfFamily(false)))
 	return i.Command, i.Ready
 }

@@ -97,6 +97,7 @@ func (c Context) withRestart(s Step) (Step, Values) {
 		s.Command = "kubectl -n {@Namespace} rollout restart deployment/{@}"
 	case w == nil:
 		s.Command = restartByLabel("{@Namespace}", "{@Label}", "daemonset/{@Name}", len(nodes))
+		s.Text += " `kubectl get ds -A -o wide` shows the values."
 	case w.Kind == "": // kubectl would delete only the mirror of a static pod
 		s.Where = Node
 		s.Command = "crictl ps -q --label io.kubernetes.pod.namespace={@Namespace} --name '^{@}$' | xargs crictl stop"

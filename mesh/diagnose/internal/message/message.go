@@ -97,6 +97,7 @@ func (t Text) Complete() Text {
 	if len(names) > 0 {
 		t.Detail = Join(t.Detail, "Likely causes include "+causes.Enumerate(names)+".")
 	}
+	t.Advice, t.Context = nil, remedy.Context{} // findings outlive the round that these point into
 	return t
 }
 

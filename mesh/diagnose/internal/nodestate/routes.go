@@ -159,32 +159,18 @@ func (c *Comparison) AttachesAlike(n int) bool {
 // PodDevice is the device by which a node sends to pods of most healthy nodes, "" when it tells of none.
 func (c *Comparison) PodDevice(n int) string { return locate.Commonest(c.devicesTo(n, mesh.Pod)) }
 
-// routingDaemons show what they announce by these commands. The kernel marks their routes with their protocols: zebra
-// (FRR), BIRD, kube-router, and others that speak BGP.
-var routingDaemons = map[uint8]string{
-	11:  "vtysh -c 'show bgp ipv4'",
-	12:  "birdcl show route",
-	17:  "gobgp global rib",
-	186: "vtysh -c 'show bgp ipv4'",
-}
+// routingDaemons are the protocols of the routes of Zebra, BIRD, GoBGP and FRR.
+var routingDaemons = []uint8{11, 12, 17, 186}
 
 // AreRoutesAnnounced reports whether routing daemons write the routes of healthy nodes to pods of others. A BGP daemon
 // may be there for other addresses, as MetalLB's speakers are.
 func (c *Comparison) AreRoutesAnnounced() bool {
-	return c.Most(func(s *evidence.Snapshot) bool { return c.Announced(s) != "" })
-}
-
-// Announced is the command by which the daemon that writes a node's routes to pods of healthy ones shows what it
-// announces; "" where none writes them.
-func (c *Comparison) Announced(s *evidence.Snapshot) string {
-	for _, m := range c.Healthy {
-		if r := s.RouteTo(c.Addr(m, mesh.Pod), evidence.MainTable); r != nil && r.Via.IsValid() {
-			if command := routingDaemons[r.Proto]; command != "" {
-				return command
-			}
-		}
-	}
-	return ""
+	return c.Most(func(s *evidence.Snapshot) bool {
+		return slices.ContainsFunc(c.Healthy, func(m int) bool {
+			r := s.RouteTo(c.Addr(m, mesh.Pod), evidence.MainTable)
+			return r != nil && r.Via.IsValid() && slices.Contains(routingDaemons, r.Proto)
+		})
+	})
 }
 
 // RouterOf returns the next hop of a node's default route in the address family, and its neighbour entry or nil.

@@ -146,10 +146,10 @@ func (a *alert) refine(c *finding.Candidate, now time.Time) {
 	}
 }
 
-// refreshFixes follows the values of a proven cause's commands, which change as evidence arrives and as nodes join or
-// are repaired. It compares them less often as the finding ages, since that takes a rendering.
+// refreshFixes follows the values of the commands, which change as evidence arrives and as nodes and pods come and
+// go. It compares them less often as the finding ages, since that takes a rendering.
 func (a *alert) refreshFixes(c *finding.Candidate, now time.Time) {
-	if c.Proof < max(a.textProof, causes.Answered) || now.Sub(a.fixesChecked) < min(now.Sub(a.adopted)/8, TextHold) {
+	if c.Proof < a.textProof || now.Sub(a.fixesChecked) < min(now.Sub(a.adopted)/8, TextHold) {
 		return
 	}
 	a.fixesChecked = now
