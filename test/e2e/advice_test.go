@@ -20,6 +20,8 @@ type adviceCase struct {
 	name                       string
 	plane                      lab.Plane
 	isOnAllNodes, isPrivileged bool
+	// prepare is a harmless script for node3, which runs before the programs start.
+	prepare string
 	// One of these causes the fault: a real firewall, a named fault with its nodes, or a script and its trigger.
 	firewall lab.Firewall
 	admit    lab.Admit
@@ -72,6 +74,12 @@ func firewallCases() (cases []adviceCase) {
 	return cases
 }
 
+// withoutEndpointRoute is Cilium's default: the route to the pod leads to cilium_host, and tc delivers the packets.
+const withoutEndpointRoute = `set -e; ping -c1 10.244.3.2; set -- $(ip neigh show 10.244.3.2); pod=$1 link=$3 mac=$5
+ip link set cilium_host address $mac; ip route replace $pod dev cilium_host
+tc qdisc add dev cilium_net clsact
+tc filter add dev cilium_net ingress protocol ip u32 match ip dst $pod action mirred egress redirect dev $link`
+
 func adviceCases() []adviceCase {
 	return append(firewallCases(), []adviceCase{
 		{name: "flush-ruleset", script: `printf 'flush ruleset\ntable inet filter {\n}\n' >/etc/nftables.conf`,
@@ -80,15 +88,15 @@ func adviceCases() []adviceCase {
 		{name: "ip-forward", script: "echo net.ipv4.ip_forward=0 >/etc/sysctl.d/99-sysctl.conf",
 			trigger: "systemctl restart systemd-sysctl", want: []requirement{hasCause("ip_forward_off")}},
 		{name: "networkd", plane: lab.AWSVPC,
-			script: `printf '[Match]\nName=eth0\n[Network]\nKeepConfiguration=no\nAddress=192.0.2.3/16\n` +
+			script: `printf '[Match]\nName=eth0\n[Network]\nAddress=192.0.2.3/16\n` +
 				`Gateway=192.0.2.254\n' >/etc/systemd/network/eth0.network`,
-			trigger: "systemctl restart systemd-networkd",
+			trigger: "systemctl restart systemd-networkd; networkctl reconfigure eth0",
 			want:    []requirement{advises("ManageForeignRoutingPolicyRules=no")}},
 		{name: "blackhole", fault: "route-blackhole", args: []int{3, 4},
 			want: []requirement{hasCause("route_blackholed")}},
 		{name: "checksum", fault: "vxlan-bad-csum", args: []int{3}, isIncurable: true,
 			want: []requirement{advises(`ethtool -K (flannel\.1|eth0) `)}},
-		{name: "cilium-rp-filter", plane: lab.Cilium,
+		{name: "cilium-rp-filter", plane: lab.Cilium, prepare: withoutEndpointRoute,
 			script:  "echo 'net.ipv4.conf.lxc*.rp_filter=2' >/etc/sysctl.d/50-default.conf",
 			trigger: "systemctl restart systemd-sysctl", want: []requirement{hasCause("rp_filter_drop")}},
 		{name: "unmasqueraded", isOnAllNodes: true, isIncurable: true,
@@ -120,7 +128,11 @@ func (a *adviceCase) try(t *testing.T) (failures []string) {
 	cfg := lab.Config{Nodes: 4, Plane: a.plane}
 	programs := trial(cfg)
 	programs.Privileged = a.isPrivileged
-	u := newCure(t, start(t, cfg, programs), a.name)
+	l, logs := startLab(t, cfg)
+	if _, err := l.Shell(t.Context(), "node3", a.prepare); err != nil {
+		t.Fatal(err)
+	}
+	u := newCure(t, startIn(t, l, logs, programs), a.name)
 	if err := a.inject(u); err != nil {
 		t.Fatal(err)
 	}
