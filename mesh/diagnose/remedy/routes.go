@@ -47,13 +47,16 @@ var (
 	}, showRoutes}}
 	DeleteRoute = &Remedy{
 		Causes: of(causes.RouteWrong, causes.RouteBlackholed), When: "If another route hides the right one",
-		Steps: []Step{deleteRoute("Remove it from what wrote it: a routing daemon, DHCP, a VPN or the cloud's guest agent."),
-			showRoutes},
+		Steps: []Step{
+			deleteRoute("Remove it from what wrote it: a routing daemon, DHCP, a VPN or the cloud's guest agent."),
+			showRoutes,
+		},
 	}
 	RewritePodNetwork = &Remedy{
 		Causes: of(causes.PodAddressMissing, causes.RouteMissing, causes.RouteWrong, causes.RouteBlackholed),
 		When:   "If the fault is in the agent's pod",
-		Steps: []Step{RecreateAgentPod, checkAt(Pod, "Show the pod's addresses and routes.", "{ip} -br addr; {ip} route",
+		Steps: []Step{RecreateAgentPod, checkAt(Pod, "Show the pod's addresses and routes.",
+			"{ip} -br addr; {ip} route",
 			"An address and a default route. If a new pod is wrong too, check the CNI, Multus and any VPN sidecar.")},
 	}
 	ConfigurePodFamily = &Remedy{Causes: of(causes.RouteMissing), When: "If no pod has a route", Steps: []Step{
@@ -61,7 +64,8 @@ var (
 		showRoutes.At(Pod),
 	}}
 	ReassignBlock = &Remedy{Causes: of(causes.RouteWrong), When: "If two nodes announce the same pods", Steps: []Step{
-		advise(Kubectl, "Delete the CNI's address block from the node that does not own it, and restart its CNI agent."),
+		advise(Kubectl,
+			"Delete the CNI's address block from the node that does not own it, and restart its CNI agent."),
 		showRoutesToPod,
 	}}
 	AnnounceRoutes = &Remedy{Causes: of(causes.RoutesWithdrawn), When: "If BGP distributes the routes", Steps: []Step{
@@ -72,7 +76,8 @@ var (
 		checkAt(Node, "Show the tunnel's address.", "{ip} -br addr show dev {device}",
 			"One that the CNI has not assigned to this node."),
 	}}
-	RepeatElsewhere = &Remedy{Causes: of(causes.RouteWrong, causes.PolicyRuleMissing), When: "If many nodes are affected",
+	RepeatElsewhere = &Remedy{Causes: of(causes.RouteWrong, causes.PolicyRuleMissing),
+		When:  "If many nodes are affected",
 		Steps: []Step{advise(Anywhere, "Do the same for the other affected nodes, with their addresses and devices.")}}
 
 	showRoutesToPod = checkAt(Peer, "List the routes to the node's pods.", "{ip} route show table all match {podIP}",
@@ -93,15 +98,17 @@ var (
 		Action: causes.Fix, Text: "Restore the policy rule.", Command: "{ip} rule add {rule}",
 		Keep: Instruction{
 			Text: "If systemd-networkd runs, stop it from deleting the rules of other programs, then restart it.",
-			Command: `mkdir -p /etc/systemd/networkd.conf.d && printf '[Network]\nManageForeignRoutingPolicyRules=no\n' ` +
-				">" + networkdFile,
+			Command: `mkdir -p /etc/systemd/networkd.conf.d && ` +
+				`printf '[Network]\nManageForeignRoutingPolicyRules=no\n' >` + networkdFile,
 		},
 		Undo: Instruction{Command: "{ip} rule del {rule} && rm -f " + networkdFile},
 	}, checkAt(Node, "List the policy rules.", "{ip} rule",
 		"Other missing rules. If each pod has its own, re-create the pods that lack theirs.")}}
 	DeleteRule = &Remedy{Causes: of(causes.PolicyRuleHijack), Steps: []Step{{
 		Action: causes.Fix, NeedsProof: true, Text: "Delete the policy rule.", Command: "{ip} rule del {rule}",
-		Keep: Instruction{Text: "Reconfigure what wrote it, such as a VPN. For priority 30400, disable nm-cloud-setup."},
+		Keep: Instruction{
+			Text: "Reconfigure what wrote it, such as a VPN. For priority 30400, disable nm-cloud-setup.",
+		},
 		Undo: Instruction{Command: "{ip} rule add {rule}"},
 	}, CheckRoutes}}
 	UnblockIPsec = &Remedy{Causes: of(causes.IPsecDrops), When: "If a policy blocks the packets", Steps: []Step{

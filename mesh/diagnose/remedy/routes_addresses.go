@@ -4,10 +4,12 @@ import "netchecker/mesh/diagnose/causes"
 
 var addressRemedies = []*Remedy{
 	{Causes: of(causes.DuplicateNodeIP), Steps: []Step{
-		advise(Network, "Take the address from the other machine. The switch's MAC table shows its port."), CheckNeighbor,
+		advise(Network, "Take the address from the other machine. The switch's MAC table shows its port."),
+		CheckNeighbor,
 	}},
 	{Causes: of(causes.DuplicatePodIP), Steps: []Step{
-		advise(Anywhere, "Give each node and DHCP an address range of its own, then delete the pods with that address."),
+		advise(Anywhere,
+			"Give each node and DHCP an address range of its own, then delete the pods with that address."),
 		checkAt(Kubectl, "List the pods with that address.", "kubectl get pods -A -o wide | grep -wF {podIP}",
 			"A second pod. Without one, the other owner is outside the cluster."),
 	}},
@@ -15,7 +17,8 @@ var addressRemedies = []*Remedy{
 	{Causes: of(causes.DuplicatePodCIDR), Steps: []Step{
 		advise(Kubectl, "Give one of the nodes another pod CIDR, then re-create its lease, its bridge and its pods."),
 		checkAt(Kubectl, "List the pod CIDRs that several nodes have.",
-			"kubectl get nodes -o custom-columns=NAME:.metadata.name,CIDR:.spec.podCIDR | tr -s ' ' | sort -k2 | uniq -Df1",
+			"kubectl get nodes -o custom-columns=NAME:.metadata.name,CIDR:.spec.podCIDR | tr -s ' ' | "+
+				"sort -k2 | uniq -Df1",
 			"Two nodes with one CIDR. If there are none, a lease of the CNI or a bridge is out of date."),
 	}},
 	RemoveStrayCNI,
@@ -29,7 +32,8 @@ var addressRemedies = []*Remedy{
 	DeleteBridgeRoute,
 	{Causes: of(causes.DuplicateMAC), Steps: []Step{
 		advise(Network, "Give each machine a MAC address of its own. Clones of a virtual machine often share one."),
-		checkAt(Node, "Show the MAC address.", "ip link show dev {device}", "With permaddr, the node has set it itself."),
+		checkAt(Node, "Show the MAC address.", "ip link show dev {device}",
+			"With permaddr, the node has set it itself."),
 	}},
 	RenewMachineID,
 	{Causes: of(causes.NodeAddressMoved), Steps: []Step{
@@ -69,11 +73,13 @@ var (
 	}}
 	RegisterOwnAddress = &Remedy{Causes: of(causes.DuplicateNodeIP), When: "If nodes are registered with one address",
 		Steps: []Step{
-			advise(Kubectl, "Delete the old Node of a renamed machine. Otherwise give each kubelet (--node-ip) and CNI "+
-				"agent (--iface) a unique address, and restart the agents."),
+			advise(Kubectl,
+				"Delete the old Node of a renamed machine. Otherwise give each kubelet (--node-ip) and CNI "+
+					"agent (--iface) a unique address, and restart the agents."),
 			{Action: causes.Fix, Only: OnPlainHosts, Text: "Stop the old agent of a renamed machine. Otherwise start " +
 				"each agent with -advertise and a unique address."},
-			checkAt(Node, "List the node's addresses.", "{ip} -br addr show scope global", "One that no other node has."),
+			checkAt(Node, "List the node's addresses.", "{ip} -br addr show scope global",
+				"One that no other node has."),
 		}}
 	ReassignTunnelAddress = &Remedy{Causes: of(causes.DuplicatePodIP), When: "If tunnels share it", Steps: []Step{
 		advise(Anywhere, "Delete the address where the CNI has not assigned it, and restart the CNI agent there."),
@@ -91,7 +97,8 @@ var (
 		deleteRoute("Remove it from DHCP (option 121) or NetworkManager, or renumber the pod network."), showRoutes,
 	}}
 	DeleteBridgeRoute = &Remedy{
-		Causes: of(causes.BridgeOverlapsNodeNetwork, causes.RouteWrong), When: "If a bridge's route hides the right one",
+		Causes: of(causes.BridgeOverlapsNodeNetwork, causes.RouteWrong),
+		When:   "If a bridge's route hides the right one",
 		Steps: []Step{{
 			Action: causes.Fix, NeedsProof: true, Text: "Delete the bridge's route. This cuts off its containers.",
 			Command: "{ip} route del {route}",

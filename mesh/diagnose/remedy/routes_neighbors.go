@@ -4,7 +4,8 @@ import "netchecker/mesh/diagnose/causes"
 
 var neighborRemedies = []*Remedy{
 	{Causes: of(causes.NeighborUnresolved), Steps: []Step{
-		advise(Anywhere, "Correct what filters address resolution: a firewall, the VLAN, port security or the hypervisor."),
+		advise(Anywhere,
+			"Correct what filters address resolution: a firewall, the VLAN, port security or the hypervisor."),
 		showUnresolved, ShowFilter,
 	}},
 	PassResolution, AnswerResolution, EnableResolution, RelearnNeighbor, RewriteNeighbor, RestorePodLinkMAC,
@@ -15,7 +16,9 @@ var (
 		"{ip} neigh show nud failed nud incomplete | head", "Whether all neighbours of a device fail, or only some.")
 	showNeighbor = checkAt(Node, "Show the entry.", "{ip} neigh show {address}",
 		"If the wrong MAC address returns, another machine answers for the address.")
-	keepPodLinkMAC = Instruction{Text: "If udev changes the MAC addresses of veths, set MACAddressPolicy=none for them."}
+	keepPodLinkMAC = Instruction{
+		Text: "If udev changes the MAC addresses of veths, set MACAddressPolicy=none for them.",
+	}
 )
 
 // The remedies for ARP and NDP that rules and advisers select.
@@ -37,7 +40,7 @@ var (
 		Action: causes.Fix, Text: "Delete the neighbour entry, so that it is learned again.",
 		Command: "{ip} neigh flush to {address} nud all",
 	}, showNeighbor}}
-	RewriteNeighbor = &Remedy{Causes: of(causes.NeighborWrong), When: "If it is a pod's permanent entry", Steps: []Step{{
+	RewriteNeighbor = &Remedy{Causes: of(causes.NeighborWrong), When: "If a pod's entry is permanent", Steps: []Step{{
 		Action: causes.Fix, Where: Pod, Text: "Correct the neighbour entry.",
 		Command: "{ip} neigh replace {address} dev {device} lladdr {mac} nud permanent", Keep: keepPodLinkMAC,
 	}, showNeighbor.At(Pod)}}

@@ -13,7 +13,9 @@ var SetSysctl = Step{
 		Text:    "If /etc/sysctl.conf sets it too, delete that line.",
 		Command: "echo {setting}={value} >>" + sysctlFile,
 	},
-	Undo: Instruction{Command: `sed -i '\|^{setting}=|d' ` + sysctlFile + " 2>/dev/null; sysctl -w {setting}={oldValue}"},
+	Undo: Instruction{
+		Command: `sed -i '\|^{setting}=|d' ` + sysctlFile + " 2>/dev/null; sysctl -w {setting}={oldValue}",
+	},
 }
 
 // OfSysctl returns the values for changing a setting from one number to another. A negative number is unknown.
@@ -42,7 +44,7 @@ var (
 	LoosenReversePath = &Remedy{Causes: of(causes.RPFilterDrop), Steps: []Step{
 		relaxSysctl("Set rp_filter to {value|2, or to 0 for a device without an address}."), CheckReversePath,
 	}}
-	// ExemptCiliumLinks sets what Cilium itself does. The kernel applies the larger of a device's value and that of all.
+	// ExemptCiliumLinks sets what Cilium itself does. The kernel applies the larger of a link's value and that of all.
 	ExemptCiliumLinks = &Remedy{Causes: of(causes.RPFilterDrop), When: "If the device is Cilium's", Steps: []Step{{
 		Action: causes.Fix, NeedsProof: true, Text: "Set rp_filter to 0 for Cilium's links.",
 		Command: `sysctl -Nar 'conf\.(all|lxc\w*|cilium_\w*)\.rp_filter' | sed 's/$/=0/' | sysctl -qp -`,

@@ -146,7 +146,8 @@ func (r *repair) neighbors() []remedy.Advice {
 				if len(r.nodes) > 1 || !remedy.MAC(r.Args.Want).IsKnown() {
 					return []remedy.Advice{r.rebuild()}
 				}
-				fix, values["mac"], values["device"] = remedy.RewriteNeighbor, remedy.MAC(r.Args.Want), remedy.Device(nb.Dev)
+				fix = remedy.RewriteNeighbor
+				values["mac"], values["device"] = remedy.MAC(r.Args.Want), remedy.Device(nb.Dev)
 			}
 			r.add(n, fix, values)
 		}

@@ -160,7 +160,7 @@ func (r *repair) correctRoute(l *lookup, want evidence.Route) {
 		trial.Routes = slices.DeleteFunc(trial.Routes, func(o evidence.Route) bool { return o == wrong })
 	}
 	if isMissing {
-		want.Onlink = want.Onlink || want.Table != evidence.MainTable && want.Via.Is4() // its link route may be gone too
+		want.Onlink = want.Onlink || want.Table != evidence.MainTable && want.Via.Is4() // its link route may be gone
 		r.restoreRoute(l.node, l.packet.Destination, want)
 	}
 	for _, wrong := range hiding {

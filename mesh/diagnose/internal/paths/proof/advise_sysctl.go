@@ -110,7 +110,8 @@ func (r *repair) acceptRouters() {
 		value, isKnown := s.Sysctl(key)
 		return !isKnown || value == evenIfForwarding || value == 1 && s.Sysctls["net.ipv6.conf.all.forwarding"] == 0
 	}
-	if s := r.Host(r.Node); r.Stats.Family == mesh.IPv6 && r.Result.Network == "host" && !accepts(s) && r.Most(accepts) {
+	s := r.Host(r.Node)
+	if r.Stats.Family == mesh.IPv6 && r.Result.Network == "host" && !accepts(s) && r.Most(accepts) {
 		r.add(r.Node, remedy.AcceptRouters, remedy.OfSysctl(key, s.Sysctls[key], evenIfForwarding))
 	}
 }

@@ -15,7 +15,9 @@ var ipsecRules = []Rule{
 	{
 		Cause: causes.IPsecDrops, Symptoms: atIPsec | atPair | atCluster, Eval: ipsecDrops, At: ipsecLayers,
 		Title: "IPsec drops packets on {holder}", Detail: ipsecDetail,
-		Cluster: message.Text{Title: "IPsec drops packets across the cluster", Detail: "Seen on {holder}: " + ipsecDetail},
+		Cluster: message.Text{
+			Title: "IPsec drops packets across the cluster", Detail: "Seen on {holder}: " + ipsecDetail,
+		},
 	},
 	{
 		Cause: causes.IPsecDrops, Symptoms: atIPsec, Eval: ipsecRefusesSuspect, At: ipsecLayers,

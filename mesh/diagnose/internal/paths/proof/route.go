@@ -31,7 +31,8 @@ var routeRules = []Rule{
 		Cause: causes.RPFilterDrop, Symptoms: atRoutes, Eval: reversePath, Secondary: true, At: walk.Forward,
 		Title: "The reverse path filter (rp_filter) drops packets on {holder}", Detail: "{found}",
 		Cluster: message.Text{
-			Title: "The reverse path filter (rp_filter) drops packets across the cluster", Detail: "Seen on {holder}: {found}",
+			Title:  "The reverse path filter (rp_filter) drops packets across the cluster",
+			Detail: "Seen on {holder}: {found}",
 		},
 	},
 	{
@@ -263,7 +264,7 @@ func (in *Input) countsRefusals(n int, dev string) *Result {
 	if s == nil || v == nil {
 		return nil
 	}
-	if l := in.linkRefusingAll(n); l != nil && dev == "" {
+	if l := in.linkRefusingAll(n, dev); l != nil {
 		in.addFilter(v, n, l.Name)
 		v.Args.Device = l.Name
 		v.Args.Found += " That device has no address, so only 0 admits its packets. " + countsRefused
@@ -288,10 +289,14 @@ func (in *Input) countsRefusals(n int, dev string) *Result {
 }
 
 // linkRefusingAll returns a link of pod traffic that refuses all sources, preferably that of the agent's pod; or nil.
-func (in *Input) linkRefusingAll(n int) (found *evidence.Link) {
+// There is none to look for if the lost packets are known to arrive by dev.
+func (in *Input) linkRefusingAll(n int, dev string) (found *evidence.Link) {
+	if dev != "" || in.Cells.Touches(hh) {
+		return nil
+	}
 	own, links := in.podPort(n), in.Host(n).Links
 	for i := range links {
-		if l := &links[i]; !in.Cells.Touches(hh) && in.refusesAllSources(n, l) && (found == nil || l.Name == own) {
+		if l := &links[i]; in.refusesAllSources(n, l) && (found == nil || l.Name == own) {
 			found = l
 		}
 	}
