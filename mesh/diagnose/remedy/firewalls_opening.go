@@ -55,7 +55,7 @@ func (o Opening) Advice() (list []Advice) {
 
 // FollowUp returns the steps that come after those of Advice.
 func (o Opening) FollowUp() []Advice {
-	forAgents := o.only(func(a Accept) bool { return a.Protocol == TCP && a.hasPorts() })
+	forAgents := o.only(func(a Accept) bool { return len(a.Ports) > 1 })
 	return append(forAgents.step(openOtherPorts, nil), o.step(ShowFilter, nil)...)
 }
 
@@ -141,8 +141,10 @@ func (o Opening) traffic() Value {
 			return Words("the cluster's pings")
 		case slices.Equal(a.Ports, []uint16{53}):
 			return Words("queries to the DNS pods")
-		case a.Protocol != 0 && a.Protocol != TCP && a.Protocol != UDP, len(a.Ports) == 1:
-			return Words("the nodes' tunnel packets")
+		case a.Protocol != 0 && a.Protocol != TCP && a.Protocol != UDP:
+			return Words("IP protocol %s", a.protocol())
+		case len(a.Ports) == 1:
+			return Words("%s port %s", choose(a.Protocol == TCP, Words("TCP"), Words("UDP")), a.ports()[0])
 		case a.hasPorts():
 			return Words("the agents' traffic")
 		case a.Hook == Forward:
