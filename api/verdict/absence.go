@@ -64,7 +64,7 @@ func AbsentNodesOf(view *mesh.View) AbsentNodes {
 func (nodes AbsentNodes) Clauses() string {
 	var text strings.Builder
 	for _, group := range nodes.groups(Absence.words) {
-		fmt.Fprintf(&text, "; %s: %s", group[0].words(), causes.Enumerate(group.Names()))
+		fmt.Fprintf(&text, "; %s: %s", group[0].words(), causes.EnumerateNodes(group.Names()))
 	}
 	return text.String()
 }
@@ -74,7 +74,7 @@ func (nodes AbsentNodes) notes() (notes []string) {
 	for _, group := range nodes.groups(func(a Absence) string { return a.Phase + a.Reason }) {
 		last := slices.MaxFunc(group, func(a, b AbsentNode) int { return a.Until.Compare(b.Until) })
 		phase := last.words()
-		note := fmt.Sprintf("%s: %s (%s).", strings.ToUpper(phase[:1])+phase[1:], causes.Enumerate(group.Names()),
+		note := fmt.Sprintf("%s: %s (%s).", strings.ToUpper(phase[:1])+phase[1:], causes.EnumerateNodes(group.Names()),
 			last.Reason)
 		if !last.Until.IsZero() {
 			note += " Excused until " + last.Until.Format("15:04:05 MST") + "."
@@ -125,7 +125,7 @@ func withExcusedAgents(view *mesh.View) (nodes []string) {
 func (in *Input) absenceClauses() string {
 	text := in.AbsentNodes.Clauses()
 	if len(in.WithExcusedAgents) > 0 {
-		text += "; with an excused agent: " + causes.Enumerate(in.WithExcusedAgents)
+		text += "; with an excused agent: " + causes.EnumerateNodes(in.WithExcusedAgents)
 	}
 	return text
 }

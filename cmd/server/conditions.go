@@ -58,7 +58,7 @@ func (c *conditions) tell(crowd []string) {
 	text := fmt.Sprintf(
 		"The network of %d nodes is broken at once (%s). That is more than -node-conditions-max allows, so %s is "+
 			"False on none of them: look for what they have in common.",
-		len(crowd), causes.Enumerate(crowd), kube.NetworkReady,
+		len(crowd), causes.EnumerateNodes(crowd), kube.NetworkReady,
 	)
 	c.s.log.Warn("too many nodes are broken to mark them", "nodes", len(crowd))
 	c.s.kube.events.Record(kube.Event{

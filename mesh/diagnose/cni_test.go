@@ -132,7 +132,7 @@ func TestCilium_OtherDropsProveNothing(t *testing.T) {
 func TestCilium_SaysHowToTurnOnMetrics(t *testing.T) {
 	w := ciliumWorld(t, healthyCilium(false))
 	w.inject(fault{path: intoSickPod})
-	if f := w.soleFinding(20 * time.Second); !strings.Contains(f.Remediation, "prometheus.enabled=true") {
+	if f := w.soleFinding(20 * time.Second); !strings.Contains(f.Detail, "prometheus.enabled=true") {
 		t.Error(f.Summary)
 	}
 }

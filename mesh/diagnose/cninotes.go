@@ -83,7 +83,7 @@ func cniNote(failures []cniFailure) (note finding.Note) {
 	endpoint := dataplane.HealthEndpoints[first.Program]
 	note.Text = message.Text{
 		Detail: fmt.Sprintf("The health port of %s on %s %s.",
-			endpoint.Name, causes.Enumerate(alike), first.response()),
+			endpoint.Name, causes.EnumerateNodes(alike), first.response()),
 		Steps: noteSteps(endpoint.Check, first.node, nil),
 	}
 	return note

@@ -15,7 +15,7 @@ import (
 var (
 	// saidInGolden matches a sentence in a golden file, and quoted one in an example of a document.
 	saidInGolden = regexp.MustCompile(`(?m)^  \w+/\w* (?:critical|warning|info)\n  (.+)$`)
-	quoted       = regexp.MustCompile(`(?m)^ *(?:critical|warning|info): (.+)$`)
+	quoted       = regexp.MustCompile(`(?m)^ *(?:critical|warning|info): (.+?)(?: \(\w+, for \w+\))?$`)
 	// anyNumber matches what differs between two worlds: addresses and numbers, those of nodes included.
 	anyNumber = regexp.MustCompile(`(?:[0-9a-f]{2}:){5}[0-9a-f]{2}|[0-9][0-9.,/]*`)
 )

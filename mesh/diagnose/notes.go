@@ -192,7 +192,7 @@ func (r *annotator) noteLack(c *finding.Candidate, w *mesh.Workload, state podSt
 	}
 	if len(note.Subjects) == 0 || note.Subjects[len(note.Subjects)-1].Fact == agentAddress {
 		note.Text.Detail = message.Join(note.Text.Detail, fmt.Sprintf("The pod of %s is %s on %s, and ready on %s.",
-			w.Name, state, causes.Enumerate(nodes), otherNodes(ready)))
+			w.Name, state, causes.EnumerateNodes(nodes), otherNodes(ready)))
 		if note.Text.Steps == nil {
 			note.Text.Steps = workloadSteps(check, w, nodes[0])
 		}

@@ -228,7 +228,7 @@ func TestJSONIsAsDocumented(t *testing.T) {
 		}
 	}
 	if strings.Contains(string(data), ":null") != (found[0].ClosedAt == nil) ||
-		strings.Count(string(data), "null") > 1 {
+		strings.Count(string(data), `":null`) > 1 {
 		t.Errorf("null where a list should be: %s", data)
 	}
 }

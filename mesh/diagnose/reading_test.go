@@ -32,16 +32,16 @@ func TestText_GivesALongNameOnce(t *testing.T) {
 	w.findsOnly(func(f *Finding) bool { return strings.Count(f.Summary, name(2)) == 1 })
 }
 
-// tunnelsWithoutAddress is a fault of some nodes, each of which needs its own command.
-func tunnelsWithoutAddress(nodes ...int) fault {
+// bridgesWithoutAddress is a fault of some nodes, each of which needs its own command.
+func bridgesWithoutAddress(nodes ...int) fault {
 	return fault{
 		path: func(from, to place) (effect, bool) {
-			isHit := slices.Contains(nodes, from.node) || slices.Contains(nodes, to.node)
-			return dies(true, true), from.node != to.node && isHit && kindIs(from, to, pp, hp)
+			isHit := func(at place) bool { return at.network == mesh.Pod && slices.Contains(nodes, at.node) }
+			return dies(true, true), isHit(from) || isHit(to)
 		},
 		evidence: func(at place, s *evidence.Snapshot) {
 			if at.network == mesh.Host && slices.Contains(nodes, at.node) {
-				s.Link("flannel.1").Addrs = nil
+				s.Link("cni0").Addrs = nil
 			}
 		},
 	}
@@ -50,13 +50,13 @@ func tunnelsWithoutAddress(nodes ...int) fault {
 func TestRemedy_GivesEachNodeOfAGroupItsOwnValues(t *testing.T) {
 	w, nodes := startWithEvidence(t, 16), []int{1, 5, 9, 13}
 	w.run(time.Minute)
-	w.inject(tunnelsWithoutAddress(nodes...))
+	w.inject(bridgesWithoutAddress(nodes...))
 	found := w.run(15 * time.Second)
 	if len(found) != 1 {
 		t.Fatalf("found %s", sentences("", found))
 	}
 	for _, n := range nodes {
-		address := podAddr(n).Prev().Prev().String() + "/32"
+		address := podAddr(n).Prev().String() + "/24"
 		if !slices.ContainsFunc(found[0].Remedy, func(s causes.Step) bool {
 			return s.Ready && slices.Equal(s.Nodes, w.names[n:n+1]) && strings.Contains(s.Command, address)
 		}) {

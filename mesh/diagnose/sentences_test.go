@@ -8,7 +8,8 @@ import (
 // sentences are what an operator reads of findings, as golden files keep it.
 func sentences(name string, found []Finding) (lines []string) {
 	for _, f := range found {
-		lines = append(lines, fmt.Sprintf("%s\n  %s/%s %s\n  %s. %s", name, f.Kind, f.Cause, f.Severity, f.Title, f.Detail))
+		lines = append(lines,
+			fmt.Sprintf("%s\n  %s/%s %s\n  %s. %s", name, f.Kind, f.Cause, f.Severity, f.Title, f.Detail))
 		for _, s := range f.Remedy {
 			if s.If == "" { // the labs test the alternatives, which are long
 				lines = append(lines, fmt.Sprintf("  %s: %.160s", strings.TrimSpace(string(s.Action)+" "+s.Where()),

@@ -32,7 +32,7 @@ var (
 		"tc qdisc | grep -E 'tbf|htb|netem|cake'", "A rate limit, a delay, or drops that grow.")
 	CheckMTUs = checkAt(Node, "List the MTUs of devices and routes.",
 		"ip -o link | awk '!seen[$5]++ { print $2, $4, $5 }'; {ip} route show table all | grep mtu",
-		"A value that differs from healthy nodes, or pods without room for the tunnel's header.")
+		"A value that differs from healthy nodes, or that leaves no room for a tunnel's header.")
 	CheckPodLinks = checkAt(Node, "Look up the way to the agent's pod.",
 		"{ip} route show table all match {podIP}; ip -br link | grep DOWN",
 		"A missing route, or a bridge or veth that is down.")

@@ -54,7 +54,7 @@ func fillCommand(template string, values Values, item, count int) (command strin
 	return strings.Join(strings.Fields(command), " "), isReady
 }
 
-// placeholder turns podCIDR into <POD_CIDR>. A shell takes that for a missing input file, and does not run the command.
+// placeholder turns podCIDR into <POD_CIDR>. Outside quotes, a shell rejects it as a missing input file.
 func placeholder(name string) string {
 	return "<" + strings.ToUpper(wordStart.ReplaceAllString(name, "${1}_$2")) + ">"
 }

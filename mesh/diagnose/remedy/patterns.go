@@ -6,7 +6,7 @@ import "netchecker/mesh/diagnose/causes"
 // unless its rule selects one of these.
 var patternRemedies = []*Remedy{
 	{Kinds: ofKinds(causes.NodeDown), Steps: []Step{
-		checkAt(Kubectl, "See whether its kubelet still reports.", "kubectl get node {node} -o wide",
+		checkAt(Kubectl, "See whether the node is still Ready.", "kubectl get node {node} -o wide",
 			"Ready after a minute means that it runs, and that a filter, a route or the CNI cuts it off."),
 		CheckPing,
 		advise(Anywhere, "Open the machine's console, and check its power, its link and its routes."),

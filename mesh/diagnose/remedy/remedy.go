@@ -2,8 +2,8 @@
 // help and the reference.
 //
 // A command names a value as {name}. Operators paste commands as root, and most values come from agents or tenants, so
-// a command takes nothing but a [Value]. Where a value is missing or not valid, the command has a placeholder and is not
-// ready. A text names a value as {name|words for an unknown one}.
+// a command takes nothing but a [Value]. Where a value is missing or not valid, the command has a placeholder and is
+// not ready. A text names a value as {name|words for an unknown one}.
 package remedy
 
 import (

@@ -55,7 +55,7 @@ func (p *partition) newAlert(v *mesh.View) *track.Alert {
 	slices.SortStableFunc(groups, func(a, b []string) int { return len(b) - len(a) })
 	a.Location = finding.Location{Scope: locate.ScopeGroups, Groups: groups, Nodes: groups[1], Network: "pod"}
 
-	nodes, peers := causes.Enumerate(p.nodeNames), causes.Enumerate(p.peerNames)
+	nodes, peers := causes.EnumerateNodes(p.nodeNames), causes.EnumerateNodes(p.peerNames)
 	a.Text.Title = fmt.Sprintf("A partition separates %s from %s", brief(p.nodeNames), brief(p.peerNames))
 	out, in := p.addCuts(a, v, locate.Out), p.addCuts(a, v, locate.In)
 	say := func(kinds, ends string) {
@@ -120,5 +120,5 @@ func brief(nodes []string) string {
 	if len(nodes) > 2 {
 		return strconv.Itoa(len(nodes)) + " nodes"
 	}
-	return causes.Enumerate(nodes)
+	return causes.EnumerateNodes(nodes)
 }

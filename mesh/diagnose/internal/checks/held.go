@@ -70,9 +70,9 @@ func heldConnections(in *Input, _ *History) []*suspect {
 		s.facts = append(s.facts, flows[i].fact("connection to the pod on "+flows[i].peer, "it lasts"))
 		s.results = append(s.results, flows[i].id())
 	}
-	where := "at " + causes.Enumerate(s.nodes)
+	where := "at " + causes.EnumerateNodes(s.nodes)
 	if s.isPair = slices.Equal(s.nodes, finding.SortedSet([]string{first.node, first.peer})); s.isPair {
-		where = "between " + causes.Enumerate(s.nodes)
+		where = "between " + causes.EnumerateNodes(s.nodes)
 	} else if isMost(len(s.nodes), agents) {
 		s.nodes, where = nil, "on most nodes"
 	}

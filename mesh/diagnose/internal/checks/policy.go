@@ -146,7 +146,7 @@ func denial(in *Input, bad []result) verdict {
 		clients[i] = bad[i].node
 	}
 	v := failure(in, &bad[0], fmt.Sprintf("connection to port %d of the canary on %s", c.PolicyPort, c.Node))
-	v.args["clients"], v.args["detail"] = causes.Enumerate(clients), bad[0].Detail
+	v.args["clients"], v.args["detail"] = causes.EnumerateNodes(clients), bad[0].Detail
 	return v
 }
 

@@ -40,7 +40,7 @@ func (p *policyHistory) blame() (clients, hosts verdicts) {
 			if len(deniers[client]) == 1 {
 				hosts.set(host, ofHost)
 			} else if v.renewed.After(clients[client].renewed) {
-				v.args = map[string]string{"hosts": causes.Enumerate(deniers[client])}
+				v.args = map[string]string{"hosts": causes.EnumerateNodes(deniers[client])}
 				clients.set(client, v)
 			}
 		}

@@ -27,7 +27,8 @@ func (c *Candidate) Render() message.Text {
 		text.Remedy = remedy.Default(c.Kind, c.Cause)
 	}
 	text.Context.Values = remedy.OfAgents(c.Location.Network).With(text.Context.Values)
-	text.Context.Nodes, text.Context.IsProven = c.Location.Nodes, c.Proof >= causes.Answered
+	text.Context.Nodes = c.Location.Nodes
+	text.Context.IsProven = c.Proof >= causes.Answered && c.Cause != causes.CauseUnknown
 	if c.Location.Culprit != "" {
 		text.Context.Nodes = []string{c.Location.Culprit}
 	}

@@ -49,7 +49,8 @@ func TestComplete_RemovesProtectionOnlyWithProof(t *testing.T) {
 	}}
 	for isProven, want := range map[bool][]string{true: {"open", "restart", "list"}, false: {"list", "restart"}} {
 		text := Text{Remedy: r, Context: remedy.Context{IsProven: isProven}}.Complete()
-		if got := commandsOf(text.Steps); !slices.Equal(got, want) || strings.Contains(text.String(), "open") != isProven {
+		got := commandsOf(text.Steps)
+		if !slices.Equal(got, want) || strings.Contains(text.String(), "open") != isProven {
 			t.Errorf("proven %v: got %q and %q, want %q", isProven, got, text.Remediation, want)
 		}
 	}

@@ -349,7 +349,7 @@ func portArguments(broken []*nodePort, nodes []string) map[string]string {
 	}
 	return map[string]string{
 		"nodes": causes.EnumerateNodes(nodes),
-		"node":  first.node, "addresses": causes.Enumerate(addresses), "sources": causes.Enumerate(sources),
+		"node":  first.node, "addresses": causes.Enumerate(addresses), "sources": causes.EnumerateNodes(sources),
 		"result": first.failed[0].result(),
 	}
 }

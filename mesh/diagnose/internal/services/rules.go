@@ -425,7 +425,7 @@ func heldByIPVS(in *input) *result {
 
 // fact returns one that holds on all the clients' nodes.
 func (in *input) fact(what, value, expected string) []causes.Fact {
-	return []causes.Fact{{Node: causes.Enumerate(in.clients.nodes), Fact: what, Value: value, Expected: expected}}
+	return []causes.Fact{{Node: causes.EnumerateNodes(in.clients.nodes), Fact: what, Value: value, Expected: expected}}
 }
 
 // coveredByBridge matches a target in the network of a bridge, such as docker0, on exactly the nodes where it fails.

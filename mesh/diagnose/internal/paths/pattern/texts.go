@@ -26,7 +26,8 @@ var (
 	nodeAlone = Rule{Title: "{node} reaches no other node",
 		Detail:   "Only {node} still reports, so either it is cut off or the others are down.",
 		Possible: advice.Likely(advice.UplinkFault, advice.HostFirewall, advice.NetworkFault)}
-	nodeDown       = Rule{Kind: causes.NodeDown, Title: "{node} is down or cut off", Detail: "No other node reaches it."}
+	nodeDown = Rule{Kind: causes.NodeDown, Title: "{node} is down or cut off",
+		Detail: "No other node reaches it."}
 	podsOrNodeDown = Rule{Kind: causes.NodeDown, Title: "{node} is down, or its pods are cut off",
 		Detail: nodeDown.Detail}
 	nodeUnjoined = Rule{Kind: causes.NodeDown, Title: "{node} is Ready, but no other node reaches its agents",
@@ -116,7 +117,8 @@ var (
 		Title: "TCP {scope} is {probably}filtered", Detail: "{observed}{passingProbes} " + onePort,
 		Possible: advice.Likely(advice.HostFirewall, advice.NetworkFilter, advice.Masquerading, advice.Offloads)}
 	twoPortsFiltered = Rule{Kind: causes.ProtocolBlocked, Cause: causes.TCPFiltered, At: advice.AnyFilter,
-		Title: tcpFiltered.Title, Detail: "{observed}{passingProbes} Connections to its NodePort fail as well.", Possible: agentPortBlocked.Possible}
+		Title: tcpFiltered.Title, Detail: "{observed}{passingProbes} Connections to its NodePort fail as well.",
+		Possible: agentPortBlocked.Possible}
 	pingFiltered = Rule{Kind: causes.ProtocolBlocked, Title: "Pings {scope} are filtered or ignored",
 		Remedy: remedy.PassPings,
 		Detail: "The other probes pass, so this is not a network fault."}

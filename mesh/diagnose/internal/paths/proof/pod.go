@@ -95,7 +95,7 @@ var unresolvedRules = []Rule{
 	{
 		Kind: causes.RoutingBroken, Symptoms: atCluster, Eval: plainRoutes,
 		Title:  "Pods of different nodes do not reach each other",
-		Detail: "Only routes carry their packets.{onlyDefaultRoutes}{healthy}",
+		Detail: "Only routes carry their packets.{onlyDefaultRoutes}",
 		Possible: []message.Possible{
 			{Text: "a network that rejects pod addresses (source checks, route tables)", At: walk.Network,
 				Step: remedy.CheckArrival},

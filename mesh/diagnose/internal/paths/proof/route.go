@@ -109,7 +109,7 @@ var routeRules = []Rule{
 	{
 		Cause: causes.IPForwardOff, Kind: causes.ForwardingBroken, Symptoms: atRoutes, Eval: forwardingOff,
 		Counters: []evidence.Counter{evidence.IPInAddrErrors},
-		Title:    "Forwarding is off on {holder}", Detail: "{setting}=0, so pod traffic is not routed.{healthy}",
+		Title:    "Forwarding is off on {holder}", Detail: "{setting}=0, so pod traffic is not routed.",
 		Cluster: message.Text{Title: "Forwarding is off across the cluster"},
 	},
 	{
@@ -555,7 +555,7 @@ var nextHopRules = []Rule{
 	{
 		Cause: causes.NeighborUnresolved, Symptoms: atOverlay | atForwarding | atPodIngress, Eval: podsUnresolved,
 		Title:  "ARP for pods fails between {node} and other nodes",
-		Detail: hopDetail + "{healthy}",
+		Detail: hopDetail,
 	},
 }
 

@@ -30,11 +30,7 @@ func (in Input) Claims() (list []causes.Claim) {
 
 // observed renders the claims, and what the counters and the walk add to them.
 func (w *writer) observed() string {
-	text, healthy, direction := w.impact(), w.healthy(), w.lossDirection()
-	if healthy.Passes {
-		text += ", while " + healthy.Subject + " work"
-	}
-	sentences := []string{w.counted(), text + "."}
+	sentences, direction := []string{w.counted(), w.impact()}, w.lossDirection()
 	if w.Verdict.IsWall && !w.Pattern.Cells.Touches(hh) {
 		sentences = append(sentences, "New connections to the node itself fail as well.")
 	}
@@ -52,17 +48,14 @@ func (w *writer) observed() string {
 	return message.Join(sentences...)
 }
 
-// impact says which paths the fault affects, without a final period.
+// impact says which paths the fault affects, and which work.
 func (w *writer) impact() string {
-	failing := w.failing()
-	return fmt.Sprintf("%s, %s are %s", w.sides(), cmp.Or(failing.Subject, "some paths"), failing.Value)
-}
-
-func (w *writer) healthySentence() string {
-	if c := w.healthy(); c.Passes {
-		return fmt.Sprintf(" %s, %s work.", w.sides(), c.Subject)
+	failing, healthy := w.failing(), w.healthy()
+	text := fmt.Sprintf("%s, %s are %s", w.sides(), cmp.Or(failing.Subject, "some paths"), failing.Value)
+	if healthy.Passes {
+		text += ", while " + healthy.Subject + " work"
 	}
-	return ""
+	return text + "."
 }
 
 // sides says whose paths the claims are about.

@@ -53,7 +53,7 @@ func (in Input) Text() message.Text {
 	text := template.Map(w.inFamily).Render(in.IsPlainHosts, func(name string) string { return arguments[name](w) })
 	text.Advice, text.Context = w.context.Advice, w.remedyContext()
 	if v.Template.Title != "" && v.Severity != causes.Info && !strings.Contains(template.Detail, "{observed}") {
-		text.Detail = message.Join(w.impact()+".", text.Detail)
+		text.Detail = message.Join(text.Detail, w.impact())
 	}
 	if in.Pattern.IsDiscovered() {
 		text.Detail = message.Join(text.Detail, "Path MTU discovery handles this, and large transfers succeed.")
@@ -197,9 +197,8 @@ var arguments = map[string]func(*writer) string{
 	"scope": (*writer).scope,
 	"there": (*writer).there,
 
-	// Sentences from claims: all of them, and the one about healthy paths, which may be empty.
+	// The sentences of the claims.
 	"observed": (*writer).observed,
-	"healthy":  (*writer).healthySentence,
 
 	// Other observations.
 	"probably":          (*writer).probably,

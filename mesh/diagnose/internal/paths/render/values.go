@@ -82,6 +82,8 @@ func (w *writer) probeFilter(p path) remedy.Value {
 		probes = remedy.Words("icmp6")
 	case w.Pattern.Class == locate.ICMPOnly:
 		probes = remedy.Words("icmp")
+	case w.Pattern.Connects:
+		probes = remedy.Words("udp %s", probes)
 	}
 	to, from := remedy.Addr(stats.Addr(p.to, p.destination)), stats.Addr(p.from, p.source)
 	if host := cmp.Or(stats.Addr(p.from, mesh.Host), from); host != from { // the node may masquerade its pods
