@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"context"
 	"fmt"
 	"regexp"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"netchecker/test/lab"
+	"netchecker/test/lab/cluster"
 	"netchecker/test/oracle"
 	"netchecker/test/stall"
 )
@@ -20,6 +22,8 @@ type adviceCase struct {
 	name                       string
 	plane                      lab.Plane
 	isOnAllNodes, isPrivileged bool
+	// isCold is set if the fault precedes the start of the programs.
+	isCold bool
 	// prepare is a harmless script for node3, which runs before the programs start.
 	prepare string
 	// One of these causes the fault: a real firewall, a named fault with its nodes, or a script and its trigger.
@@ -68,7 +72,10 @@ func firewallCases() (cases []adviceCase) {
 			return !regexp.MustCompile(`node\d`).MatchString(f.Title)
 		})}
 	add(adviceCase{name: "forward-firewalld", isOnAllNodes: true, firewall: lab.Firewalld,
-		admit: lab.Admit{Tunnel: true}, want: ofCluster}, "firewalld", "filter_F", "(?i)reject")
+		admit: lab.Admit{Tunnel: true}, isCold: true, want: ofCluster}, "firewalld", "filter_F", "(?i)reject")
+	// Established flows outlive the start of the firewall, so that only some probes fail.
+	cases = append(cases, adviceCase{name: "forward-firewalld-later", isOnAllNodes: true, firewall: lab.Firewalld,
+		admit: lab.Admit{Tunnel: true}, want: ofCluster})
 	add(adviceCase{name: "forward-docker", isOnAllNodes: true, script: "iptables -F FORWARD", want: ofCluster},
 		"filter", "FORWARD", "policy")
 	return cases
@@ -132,11 +139,23 @@ func (a *adviceCase) try(t *testing.T) (failures []string) {
 	if _, err := l.Shell(t.Context(), "node3", a.prepare); err != nil {
 		t.Fatal(err)
 	}
-	u := newCure(t, startIn(t, l, logs, programs), a.name)
-	if err := a.inject(u); err != nil {
+	var c *cluster.Cluster
+	if !a.isCold {
+		c = startIn(t, l, logs, programs)
+	}
+	if err := a.inject(t.Context(), l); err != nil {
 		t.Fatal(err)
 	}
-	u.damaged = time.Now()
+	if a.isCold {
+		c = launch(t, l, logs, programs)
+	}
+	u := newCure(t, c, a.name)
+	if a.firewall != "" {
+		u.expectFirewall(a.nodes()...)
+	}
+	if a.trigger != "" {
+		u.events = append(u.events, func() error { return a.run(t.Context(), l, a.trigger) })
+	}
 	expected := reportedFault{want: a.want}
 	if _, missing := expected.await(u.judged); missing != nil {
 		failures = append(failures, "wrong: lacks "+strings.Join(missing, "; "))
@@ -158,28 +177,27 @@ func (u *cure) awaitRelapse() bool {
 	return u.state != "ok"
 }
 
-// inject causes the fault, and tells the cure what could bring it back.
-func (a *adviceCase) inject(u *cure) error {
-	ctx, l := u.t.Context(), u.c.Lab
-	nodes := []int{3}
+func (a *adviceCase) nodes() []int {
 	if a.isOnAllNodes {
-		nodes = []int{1, 2, 3, 4}
+		return []int{1, 2, 3, 4}
 	}
-	run := func(script string) error {
-		return onEach(nodes, func(node int) error {
-			_, err := l.Shell(ctx, lab.NodeName(node), "set -e\n"+script)
-			return err
-		})
-	}
+	return []int{3}
+}
+
+func (a *adviceCase) run(ctx context.Context, l *lab.Lab, script string) error {
+	return onEach(a.nodes(), func(node int) error {
+		_, err := l.Shell(ctx, lab.NodeName(node), "set -e\n"+script)
+		return err
+	})
+}
+
+func (a *adviceCase) inject(ctx context.Context, l *lab.Lab) error {
 	switch {
 	case a.fault != "":
 		_, err := l.Inject(ctx, a.fault, a.args...)
 		return err
 	case a.firewall != "":
-		u.expectFirewall(nodes...)
-		return onEach(nodes, func(node int) error { return l.StartFirewall(ctx, node, a.firewall, a.admit) })
-	case a.trigger != "":
-		u.events = append(u.events, func() error { return run(a.trigger) })
+		return onEach(a.nodes(), func(node int) error { return l.StartFirewall(ctx, node, a.firewall, a.admit) })
 	}
-	return run(a.script + "\n" + a.trigger)
+	return a.run(ctx, l, a.script+"\n"+a.trigger)
 }
