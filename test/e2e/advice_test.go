@@ -52,7 +52,9 @@ func firewallCases() (cases []adviceCase) {
 		cases = append(cases, c)
 		c.name, c.isPrivileged, c.want = c.name+"-privileged", true, slices.Clone(c.want)
 		for _, pattern := range dropper {
-			c.want = append(c.want, mentions(pattern))
+			c.want = append(c.want, hasClaim("an observed rule with "+pattern, func(claim oracle.Claim) bool {
+				return claim.Subject == "firewall" && regexp.MustCompile(pattern).MatchString(claim.Value)
+			}))
 		}
 		cases = append(cases, c)
 	}
