@@ -54,6 +54,15 @@ func stopAllForwarding(*world) fault {
 	}
 }
 
+// stopNewForwarding is a firewall that has just started: the flows of UDP and ICMP are established.
+func stopNewForwarding(w *world) fault {
+	f := stopAllForwarding(w)
+	f.path = func(from, to place) (effect, bool) {
+		return effect{fails: onlyTCP, forth: true}, from.node != to.node && !kindIs(from, to, hh)
+	}
+	return f
+}
+
 // findingWith returns the only finding of a fault, where change edits the snapshots of hosts from the start.
 func findingWith(t *testing.T, nodes int, broken func(*world) fault, change func(int, *evidence.Snapshot)) Finding {
 	w := newWorld(t, nodes, nil)
@@ -105,6 +114,8 @@ func TestRemedy_OpensTheFirewallThatDrops(t *testing.T) {
 			[]string{"dropped on all nodes.", "not tested", "on all nodes: iptables-nft -w -A FORWARD -s 10.244."}},
 		"forwarding, firewalld": {stopAllForwarding, firewalldFilter(),
 			[]string{"chain filter_FWD_public", "on all nodes: firewall-cmd", "source address=10.244."}},
+		"new connections, firewalld": {stopNewForwarding, firewalldFilter(),
+			[]string{"dropped on all nodes.", "chain filter_FWD_public", "on all nodes: firewall-cmd"}},
 		"forwarding, Docker": {stopAllForwarding, policyFilter("ip", "filter", "FORWARD"),
 			[]string{"policy of chain FORWARD", "on all nodes: iptables-nft -w -A FORWARD -s 10.244."}},
 	} {

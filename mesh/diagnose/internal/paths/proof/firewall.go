@@ -94,7 +94,8 @@ var firewallRules = []Rule{
 		Detail: "{observed}",
 	},
 	{
-		Cause: causes.ForwardDropped, Kind: causes.ForwardingBroken, Symptoms: atCluster, Eval: forwardDropsEverywhere,
+		Cause: causes.ForwardDropped, Kind: causes.ForwardingBroken, Symptoms: atCluster | atConnections,
+		Eval:   forwardDropsEverywhere,
 		Title:  "Packets that should be forwarded are dropped on {holder}",
 		Detail: "{observed}",
 	},
@@ -204,9 +205,10 @@ func countedAt(layers ...walk.Layer) func(*Input) *Result {
 	}
 }
 
-// forwardDropsEverywhere is countedAt for forwarded packets, where the fault is on all nodes.
+// forwardDropsEverywhere is countedAt for forwarded packets, where the fault is on all nodes. A firewall that has just
+// started drops only new connections.
 func forwardDropsEverywhere(in *Input) *Result {
-	if !in.isRoutedWell() || !in.PodsFail() || in.Network == "host" {
+	if !in.IsCluster() || !in.isRoutedWell() || !in.PodsFail() || in.Network == "host" {
 		return nil
 	}
 	return in.onTested(func(n int) *Result {
