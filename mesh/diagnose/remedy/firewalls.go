@@ -91,7 +91,8 @@ var (
 				Action: causes.Fix, NeedsProof: true,
 				Text: "Unless the node should own {source|that address}, delete its SNAT rules and their connections.",
 				Command: `for p in {iptables}-nft {iptables}-legacy; do $p-save | grep -Fw -e '--to-source {source}' ` +
-					`| sed s/^-A/-D/ | xargs -rtL1 $p -w -t nat; done; conntrack -D --reply-dst {source} 2>&1 | tail -1`,
+					`| sed s/^-A/-D/ | xargs -rtL1 $p -w -t nat; done; ` +
+					`conntrack -D --reply-dst {source} 2>&1 | tail -1`,
 				Keep: Instruction{Text: "Remove the rules from the file or program that wrote them."},
 				Undo: Instruction{Text: "Repeat the commands that it printed, with -I in place of -D."},
 			},
