@@ -213,7 +213,7 @@ func cardScenes() []planeScenes {
 		{plane{name: "Calico with VXLAN, settings of links", reads: calicoVXLAN}, []planeFault{
 			{name: "new ones do not forward", path: podsOut, change: atSick(func(n *node) {
 				n.Sysctls["net.ipv4.conf."+n.podCable()+".forwarding"] = 0
-			}), untrue: []string{"sysctl.d"}},
+			}), says: []string{"sysctl -w net.ipv4.conf.default.forwarding=1"}},
 		}},
 	}
 }

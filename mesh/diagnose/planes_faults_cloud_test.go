@@ -224,7 +224,7 @@ func underlayScenes() []planeScenes {
 				if at.node == sick && (s.Address == "10.96.0.10:53" || s.Name == "server-vip") {
 					fails(s, probe.CodeTimeout, "no answer in time")
 				}
-			}, untrue: []string{"DNS cache", "kube-ipvs0", "iptables", "nft list"}},
+			}, says: []string{"ipvsadm"}, untrue: []string{"DNS cache", "kube-ipvs0", "KUBE-SERVICES", "-t nat"}},
 			{name: "the FORWARD chain drops", path: podsBoth, untrue: []string{"kube-ipvs0", "tunnel"}},
 		}},
 	}

@@ -50,8 +50,9 @@ var (
 		"An ID, port or local address unlike those of healthy nodes; with VXLAN, a missing entry.")
 	CheckWireGuard = checkAt(Node, "List the oldest handshakes of WireGuard.",
 		"wg show all latest-handshakes | sort -nk3 | head", "A time of 0, or one more than three minutes ago.")
-	CheckTunnelProgram = checkAt(Node, "Find the program behind the tunnel.", "ss -ulpn",
-		"Whether it listens on its port. Then compare its keys and peers; for WireGuard, with wg show.")
+	CheckTunnelProgram = checkAt(Node, "Find the program behind the tunnel.",
+		"ss -ulpn; wg show {tunnel} 2>/dev/null | head -20",
+		"Whether it listens on its port and, if it is WireGuard, the keys and handshakes.")
 	CheckIPsec = checkAt(Node, "Read the error counters of IPsec.", "grep -vw 0 /proc/net/xfrm_stat",
 		"A counter that grows.")
 

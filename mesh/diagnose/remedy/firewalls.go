@@ -113,12 +113,12 @@ const (
 var (
 	// ShowFilter lists what drops or rejects packets on a node.
 	ShowFilter = checkAt(Node, "List the rules that drop or reject packets.",
-		listRules+`/ (drop|reject)([ ;]|$)|DROP|REJECT/ && !/packets 0 |\[0:0\] -A|invalid|KUBE-(SERV|EXT)/`+printRules,
+		listRules+`/ (drop|reject)([ ;]|$)|DROP|REJECT/ && !/packets 0 |\[0:0\] -A|invalid|-SERVICES/`+printRules,
 		"A rule or policy that matches the lost packets, or whose counter grows.")
 	// ShowNAT lists the rules that translate addresses on a node.
 	ShowNAT = checkAt(Node, "List the rules that translate addresses.",
 		listRules+`/ ([sd]nat|masquerade|redirect)( |$)|[SD]NAT|MASQUERADE|REDIRECT/ && `+
-			`!/KUBE-SEP|endpoint-|CNI-|ct ?stat/`+printRules,
+			`!/-SEP-|endpoint-|-DN-|name: |ct ?stat/`+printRules,
 		"A rule that matches the lost packets, and that healthy nodes do not have.")
 )
 

@@ -93,7 +93,7 @@ var (
 	listCards = checkAt(Node, "List the interfaces.", "ip -br link",
 		"DOWN or NO-CARRIER at {device|the interface}, or a new name.")
 	listIdlePodLinks = checkAt(Node, "List the links of pods that are down or blocked.",
-		"ip -br link show type veth | grep -w DOWN; bridge link | grep -vw forwarding",
+		"ip -d -o link show type veth | grep -E 'DOWN|state (disabled|blocking|listening|learning)' | cut -c-100",
 		"Other pods with this fault. NetworkManager must leave their links unmanaged, and STP must be off.")
 )
 

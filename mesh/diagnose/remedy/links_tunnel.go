@@ -158,7 +158,7 @@ var (
 			"bridge fdb show dev {device} | head -5",
 		"A route for each peer and, with VXLAN, the MAC address of its tunnel and the address of its node.")
 	showRegisteredEnd = checkAt(Kubectl, "Compare the registered address with the node's own.",
-		"kubectl describe node {node} | grep -E 'public-ip|IPv[46]Address|ternalIP'",
+		"kubectl describe node {node} | grep -E '[0-9]+[.][0-9]+[.][0-9]+[.]|::'",
 		"An annotation {addressAnnotation|of the CNI} with an address at which other nodes do not reach it.")
 )
 

@@ -65,7 +65,6 @@ var (
 		advise(Anywhere, "Take the address from the load balancer, keepalived or proxy ARP that announces it."),
 		checkAt(Kubectl, "List the Services with that address.", "kubectl get services -A | grep -wF {address}",
 			"One that has it as its external address, for MetalLB, kube-vip or IPVS."),
-		CheckNeighbor,
 	}}
 	RepeatDetection = &Remedy{Causes: of(causes.DuplicateNodeIP), When: "If the address is dadfailed", Steps: []Step{
 		advise(Network, "Take the address from the other machine."),

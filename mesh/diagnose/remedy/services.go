@@ -18,8 +18,10 @@ func (s Step) only(e Environment) Step {
 const ownTableOnly = "table inet filter; delete table inet filter"
 
 var (
-	reloadBalancer = advise(Node, "Restart what writes the rules for this address.").only(OnPlainHosts)
-	findFlush      = Step{
+	reloadBalancer = Step{
+		Action: causes.Fix, Only: OnPlainHosts, Text: "Restart what writes the rules for this address.",
+	}
+	findFlush = Step{
 		Action: causes.Identify, Text: `See whether nftables.conf erases all rules on each reload, by "flush ruleset".`,
 		Command: "if grep -qs '^flush ruleset' /etc/nftables.conf; then echo flush; else echo no; fi",
 	}
