@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/remedy"
 )
@@ -65,7 +66,20 @@ func stepLabel(s, previous *causes.Step) string {
 	case s.Place == previous.Place && slices.Equal(s.Nodes, previous.Nodes):
 		return action + " there"
 	}
-	return action + " " + s.Where()
+	where := s.Where()
+	if short := causes.EnumerateNodes(s.Nodes); strings.HasSuffix(short, " more") {
+		where = strings.TrimSuffix(where, short) + listNodes(s.Nodes)
+	}
+	return action + " " + where
+}
+
+// listNodes names all nodes of a step or, if they would fill an alert, says where they are listed.
+func listNodes(nodes []string) string {
+	const most = 50
+	if len(nodes) > most {
+		return causes.EnumerateNodes(nodes) + " (the page and `netcheck findings -o json` list them)"
+	}
+	return strings.Join(slices.SortedFunc(slices.Values(nodes), mesh.CompareNames), ", ")
 }
 
 func writeInstruction(b *strings.Builder, margin, label string, i causes.Instruction) {

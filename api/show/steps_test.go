@@ -1,6 +1,8 @@
 package show
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"netchecker/mesh/diagnose/causes"
@@ -40,5 +42,17 @@ Look for: A route.
 `
 	if got := Steps(steps, ""); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestSteps_MakesEveryNodeKnown(t *testing.T) {
+	for count, want := range map[int]string{7: "on n0, n1, n2, n3, n4, n5, n6:", 500: "json` list them"} {
+		s := causes.Step{Action: causes.Fix, Place: causes.OnNodes, Instruction: causes.Instruction{Text: "Do it."}}
+		for n := range count {
+			s.Nodes = append(s.Nodes, fmt.Sprint("n", n))
+		}
+		if got := Steps([]causes.Step{s}, ""); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

@@ -147,7 +147,7 @@ func reportedFaults() []reported {
 					l.Addrs = append(l.Addrs, netip.PrefixFrom(n.host(sick), 32))
 				}
 			}, untrue: []string{"Somebody else"}}, plane{reads: flannelVXLAN.with(ipvsLink)}, causes.DuplicateNodeIP,
-			"192.0.2.3 is on kube-ipvs0 there"},
+			"192.0.2.3 is on kube-ipvs0 of node"},
 	}
 }
 

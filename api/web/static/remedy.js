@@ -20,7 +20,7 @@ export function remedy(f) {
 }
 
 function step(s, previous) {
-  const nodes = nameList(s.nodes, 20) || 'an affected node',
+  const nodes = nameList(s.nodes, Infinity) || 'an affected node',
     isSame = s.nodes && s.place === previous?.place && `${s.nodes}` === `${previous.nodes}`;
   const places = {
     nodes: ` on ${nodes}`,

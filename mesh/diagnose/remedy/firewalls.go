@@ -50,7 +50,7 @@ var firewallRemedies = []*Remedy{
 		checkAt(Node, "Find the rule that stops path MTU discovery.", ShowFilter.Command,
 			"One that matches ICMP fragmentation-needed or ICMPv6 packet-too-big. Allow these."),
 	}},
-	openFirewall, OpenNetwork, OpenNetworkForTunnel, ResetPodFilter, FindCiliumPolicy, DeleteSourceNAT,
+	openFirewall, OpenNetwork, OpenNetworkForTunnel, ResetPodFilter, FindCiliumPolicy, DeleteSourceNAT, JudgeByTCP,
 }
 
 // The remedies that rules and advisers select.
@@ -70,6 +70,11 @@ var (
 				"Whether they arrive now. If not, change the tunnel's port: VMware NSX uses 8472 itself."),
 		},
 	}
+	JudgeByTCP = &Remedy{Causes: of(causes.UDPFiltered), When: "If UDP fails between all nodes", Steps: []Step{
+		CheckArrival, ShowFilter,
+		advise(Anywhere, "Allow UDP ports {port|8095} and {gossipPort|8096} between all agents, "+
+			"or judge by TCP: give them -probe-protocol=tcp."),
+	}}
 	ResetPodFilter = &Remedy{
 		Causes: of(causes.PolicyOrFilter), When: "If the agent's pod drops the packets",
 		Steps: []Step{RecreateAgentPod, checkAt(Pod, "If the fault returns, list the pod's rules.", ShowFilter.Command,

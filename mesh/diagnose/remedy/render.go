@@ -2,6 +2,7 @@ package remedy
 
 import (
 	"slices"
+	"strings"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
@@ -84,7 +85,8 @@ func (c Context) render(s Step) causes.Step {
 
 func (c Context) place(s Step) (causes.Place, []string) {
 	nodes := slices.Clone(c.Nodes)
-	if s.Action == causes.Check && len(nodes) != 2 {
+	namesPeer := strings.Contains(s.Command, "{peer") || strings.Contains(s.Command, "{targetIP}")
+	if s.Action == causes.Check && (len(nodes) != 2 || namesPeer) {
 		nodes = names(c.example())
 	}
 	switch s.Where {

@@ -8,14 +8,13 @@ import (
 
 var routeRemedies = slices.Concat([]*Remedy{
 	RewriteRoutes, RestoreRoute, DeleteRoute, RewritePodNetwork, ConfigurePodFamily, ReassignBlock, AnnounceRoutes,
-	AnnounceTunnel, RepeatElsewhere,
+	AnnounceTunnel, RepeatElsewhere, MoveDefaultRoute, FindLostSession,
 	{Causes: of(causes.BGPSessionDown), Steps: []Step{
-		checkAt(Node, "List the connections of BGP.", "ss -tan '( sport = :179 or dport = :179 )' | head -20",
-			"SYN-SENT means that TCP port 179 is filtered. Otherwise read the daemon's log and its list of peers."),
+		showSessions,
 		ShowFilter,
 		advise(Node, "Let TCP port 179 pass between the BGP peers, or correct the daemon's list of peers."),
 	}},
-	RestoreRule, DeleteRule,
+	RestoreRule, DeleteRule, ExemptCluster,
 	{Causes: of(causes.IPsecDrops), Steps: []Step{
 		advise(BothEnds, "Have the program that distributes the keys install the same SAs and policies at both ends."),
 		checkAt(BothEnds, "List the SAs without their keys.",
@@ -33,6 +32,10 @@ var badRoutes = of(causes.RouteMissing, causes.RouteWrong, causes.RouteBlackhole
 var showRoutes = checkAt(Node, "List the routes that cover the address.",
 	"{ip} route show table all match {targetIP}", "A route that healthy nodes do not have, or the lack of one.")
 
+var showSessions = checkAt(Node, "List the connections of BGP.",
+	"ss -tan '( sport = :179 or dport = :179 )' | head -20",
+	"SYN-SENT means that TCP port 179 is filtered. Otherwise read the daemon's log and its list of peers.")
+
 // The remedies for routes.
 var (
 	RewriteRoutes = &Remedy{Causes: badRoutes, When: "If the right routes are not known, or many", Steps: []Step{
@@ -45,6 +48,18 @@ var (
 		Keep: Instruction{Text: "If it changes again, correct the program that writes or removes it."},
 		Undo: Instruction{Command: "{ip} route {reversal}"},
 	}, showRoutes}}
+	MoveDefaultRoute = &Remedy{Causes: of(causes.RouteWrong), When: "If another device has the default route",
+		Steps: []Step{{
+			Action: causes.Fix, NeedsProof: true, Text: "Move the default route back." + cutsSessions,
+			Command: "{ip} route replace {route}",
+			Keep:    Instruction{Text: "Give the other device's default route a higher metric where it is configured."},
+			Undo:    Instruction{Command: "{ip} route {reversal}"},
+		}, showRoutes}}
+	FindLostSession = &Remedy{
+		Causes: of(causes.RoutesWithdrawn, causes.RouteMissing), When: "If a routing daemon wrote the route",
+		Steps: []Step{checkAt(Node, "Check the BGP sessions: the daemon may delete routes that no peer announces.",
+			showSessions.Command, showSessions.LookFor)},
+	}
 	DeleteRoute = &Remedy{
 		Causes: of(causes.RouteWrong, causes.RouteBlackholed), When: "If another route hides the right one",
 		Steps: []Step{
@@ -84,9 +99,11 @@ var (
 		"One route by that node. Otherwise see what is announced (birdcl show route, vtysh, gobgp global rib).")
 )
 
+const cutsSessions = " This may cut off what uses it now, including your own session."
+
 func deleteRoute(keep string) Step {
 	return Step{
-		Action: causes.Fix, NeedsProof: true, Text: "Delete the route that takes these packets.",
+		Action: causes.Fix, NeedsProof: true, Text: "Delete the route that takes these packets." + cutsSessions,
 		Command: "{ip} route del {route}",
 		Keep:    Instruction{Text: keep}, Undo: Instruction{Command: "{ip} route prepend {route}"},
 	}
@@ -105,12 +122,21 @@ var (
 	}, checkAt(Node, "List the policy rules.", "{ip} rule",
 		"Other missing rules. If each pod has its own, re-create the pods that lack theirs.")}}
 	DeleteRule = &Remedy{Causes: of(causes.PolicyRuleHijack), Steps: []Step{{
-		Action: causes.Fix, NeedsProof: true, Text: "Delete the policy rule.", Command: "{ip} rule del {rule}",
+		Action: causes.Fix, NeedsProof: true, Text: "Delete the policy rule." + cutsSessions,
+		Command: "{ip} rule del {rule}",
 		Keep: Instruction{
 			Text: "Reconfigure what wrote it, such as a VPN. For priority 30400, disable nm-cloud-setup.",
 		},
 		Undo: Instruction{Command: "{ip} rule add {rule}"},
 	}, CheckRoutes}}
+	ExemptCluster = &Remedy{Causes: of(causes.PolicyRuleHijack), When: "If the rule is for all addresses, as a VPN's",
+		Steps: []Step{{
+			Action: causes.Fix, NeedsProof: true,
+			Text:    "Exempt the cluster's networks from the rule. Add any pod network that has no agent.",
+			Command: "{ip} rule add {rule}",
+			Keep:    Instruction{Text: "Exclude these networks in the program that wrote the rule."},
+			Undo:    Instruction{Command: "{ip} rule del {rule}"},
+		}, CheckRoutes}}
 	UnblockIPsec = &Remedy{Causes: of(causes.IPsecDrops), When: "If a policy blocks the packets", Steps: []Step{
 		checkAt(Node, "List the policies that block packets.", "ip xfrm policy list action block",
 			"The src, dst and dir of the one that covers the lost packets."),

@@ -10,8 +10,9 @@ var addressRemedies = []*Remedy{
 	{Causes: of(causes.DuplicatePodIP), Steps: []Step{
 		advise(Anywhere,
 			"Give each node and DHCP an address range of its own, then delete the pods with that address."),
-		checkAt(Kubectl, "List the pods with that address.", "kubectl get pods -A -o wide | grep -wF {podIP}",
-			"A second pod. Without one, the other owner is outside the cluster."),
+		checkAt(Kubectl, "List the pods with the address of either end.",
+			"kubectl get pods -A -o wide | grep -wF -e {podIP} -e {peerPodIP}",
+			"Two pods with one address. Otherwise the other owner is outside the cluster."),
 	}},
 	DeleteForeignAddress, StopAnnouncing, RepeatDetection, RegisterOwnAddress, ReassignTunnelAddress,
 	{Causes: of(causes.DuplicatePodCIDR), Steps: []Step{

@@ -1,6 +1,10 @@
 package remedy
 
-import "netchecker/mesh/diagnose/causes"
+import (
+	"slices"
+
+	"netchecker/mesh/diagnose/causes"
+)
 
 // sysctlFile sorts after the numbered files of distributions and hardening guides: the last assignment wins.
 const sysctlFile = "/etc/sysctl.d/zz-netchecker.conf"
@@ -65,4 +69,18 @@ func relaxSysctl(text string) Step {
 	s := SetSysctl
 	s.Text, s.NeedsProof = text, true
 	return s
+}
+
+// ForPodLink returns the remedy for a setting of a link that ends with its pod, and so belongs into no file.
+func (r *Remedy) ForPodLink() *Remedy {
+	adapted := *r
+	adapted.Steps = slices.Clone(r.Steps)
+	for i := range adapted.Steps {
+		if s := &adapted.Steps[i]; s.Keep == SetSysctl.Keep {
+			s.Text += " The links of other pods may need the same."
+			s.Keep = Instruction{Text: "Correct what sets it for new links: the CNI, or a pattern in sysctl.d."}
+			s.Undo = Instruction{Command: "sysctl -w {setting}={oldValue}"}
+		}
+	}
+	return &adapted
 }

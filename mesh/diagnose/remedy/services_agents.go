@@ -29,7 +29,8 @@ var (
 		"kubectl -n {namespace} get pods -o wide -l app=netchecker-server",
 		"A pod that is not ready or has restarted. If all run, suspect their interface or a filter in front of them.")
 	checkServerUnit = Step{
-		Action: causes.Check, Where: Anywhere, Only: OnPlainHosts, Text: "Read the server's state and log, on its host.",
+		Action: causes.Check, Where: Anywhere, Only: OnPlainHosts,
+		Text:    "Read the server's state and log, on its host.",
 		Command: "systemctl --no-pager -l status netchecker-server",
 		LookFor: "A unit that is not active. If it runs, suspect a filter in front of it.",
 	}

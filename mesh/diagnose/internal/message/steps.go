@@ -58,23 +58,24 @@ func (t Text) separatingChecks() (steps []causes.Step) {
 	return steps
 }
 
-// arrange limits the checks among some steps. With proof the steps keep their order, and without it the checks come
-// first.
+// arrange limits the checks among some steps. Without proof they come first. With it, those that follow a fix come
+// last.
 func arrange(steps []causes.Step, isProven bool) []causes.Step {
-	var all, checks, fixes []causes.Step
+	var checks, fixes []causes.Step
+	leading := 0
 	for _, s := range steps {
 		isRepeated := slices.ContainsFunc(checks, func(c causes.Step) bool { return c.Text == s.Text })
 		switch {
 		case s.Action != causes.Check:
-			all, fixes = append(all, s), append(fixes, s)
+			fixes = append(fixes, s)
 		case len(checks) < maxChecks && !isRepeated:
-			all, checks = append(all, s), append(checks, s)
+			checks = append(checks, s)
+			if !isProven || len(fixes) == 0 {
+				leading++
+			}
 		}
 	}
-	if isProven {
-		return all
-	}
-	return append(checks, fixes...)
+	return slices.Concat(checks[:leading], fixes, checks[leading:])
 }
 
 // Fixes returns the steps that are no checks.

@@ -173,6 +173,9 @@ func (c *Comparison) AreRoutesAnnounced() bool {
 	})
 }
 
+// IsOfDaemon reports whether a routing daemon wrote a route.
+func IsOfDaemon(r evidence.Route) bool { return slices.Contains(routingDaemons, r.Proto) }
+
 // RouterOf returns the next hop of a node's default route in the address family, and its neighbour entry or nil.
 func (c *Comparison) RouterOf(n int) (netip.Addr, *evidence.Neighbor) {
 	anywhere := netip.IPv4Unspecified()

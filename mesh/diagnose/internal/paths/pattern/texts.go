@@ -111,7 +111,8 @@ var (
 		Title: "Agent port {port} is {probably}blocked {scope}", Detail: "{observed}{passingProbes} " + onePort,
 		Possible: advice.Likely(advice.HostFirewall, advice.NetworkFilter)}
 	udpFiltered = Rule{Kind: causes.ProtocolBlocked, Cause: causes.UDPFiltered, At: advice.AnyFilter,
-		Title: "UDP {scope} is {probably}filtered", Detail: "{observed}{passingProbes} " + onePort,
+		Cluster: message.Text{Remedy: remedy.JudgeByTCP},
+		Title:   "UDP {scope} is {probably}filtered", Detail: "{observed}{passingProbes} " + onePort,
 		Possible: advice.Likely(advice.HostFirewall, advice.NetworkFilter, advice.Masquerading)}
 	tcpFiltered = Rule{Kind: causes.ProtocolBlocked, Cause: causes.TCPFiltered, At: advice.AnyFilter,
 		Title: "TCP {scope} is {probably}filtered", Detail: "{observed}{passingProbes} " + onePort,

@@ -80,7 +80,7 @@ var addressRules = []Rule{
 	{
 		Cause: causes.DuplicateNodeIP, Kind: causes.AddressConflict, Symptoms: atDead,
 		Eval: heldOnPath(mesh.Host), Title: "The address of {got} is also on {holder}",
-		Detail: "{address} is on {device} there, so packets for its owner end there.",
+		Detail: "{address} is on {device} of {others}, so packets for its owner end there.",
 	},
 	{
 		Cause: causes.DuplicateNodeIP, Kind: causes.AddressConflict, Symptoms: atNodeItself, Eval: answeredByNode,

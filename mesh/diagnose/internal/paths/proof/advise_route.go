@@ -183,11 +183,16 @@ func (r *repair) mayDelete(l *lookup, route evidence.Route) bool {
 
 func (r *repair) restoreRoute(n int, target netip.Addr, route evidence.Route) {
 	s, _ := r.Snapshot(n, r.network)
-	reversal := remedy.Words("del %s", routeValue(route))
+	fix, reversal := remedy.RestoreRoute, remedy.Words("del %s", routeValue(route))
 	if at := slices.IndexFunc(s.Routes, func(o evidence.Route) bool { return hasSameKey(o, route) }); at >= 0 {
 		reversal = remedy.Words("replace %s", routeValue(s.Routes[at]))
+		if old := s.Routes[at]; old.Dst.Bits() == 0 && old.Type == evidence.RouteUnicast && old.Dev != route.Dev {
+			fix = remedy.MoveDefaultRoute
+		}
+	} else if nodestate.IsOfDaemon(route) {
+		r.isOfDaemon = true
 	}
-	r.add(n, remedy.RestoreRoute, remedy.Values{
+	r.add(n, fix, remedy.Values{
 		"route": routeValue(route), "reversal": reversal, "targetIP": remedy.Addr(cmp.Or(target, route.Dst.Addr())),
 	})
 }
@@ -240,6 +245,9 @@ func (r *repair) usualRouteMTU(n int, low evidence.Route) uint32 {
 // policyRules repeats the proof for each failing path, since the rules of nodes and pods have their own addresses.
 func (r *repair) policyRules() []remedy.Advice {
 	lookups, _ := r.failingLookups()
+	if r.Result.Cause == causes.PolicyRuleHijack && r.exemptCluster(lookups) {
+		return r.collected()
+	}
 	for i := range lookups {
 		l := &lookups[i]
 		fix, v := remedy.RestoreRule, ruleGone(l)
@@ -251,6 +259,43 @@ func (r *repair) policyRules() []remedy.Advice {
 		}
 	}
 	return r.collected()
+}
+
+// exemptCluster leads the cluster's addresses past a rule for all addresses, such as a VPN's, which other traffic
+// needs. It reports whether all diverted packets then take their expected routes, and otherwise adds nothing.
+func (r *repair) exemptCluster(lookups []lookup) bool {
+	rule := r.policyRule
+	if r.network == mesh.Pod || rule == nil || rule.Action != evidence.RuleLookup || rule.Priority < 2 ||
+		rule.To.Bits() > 0 || rule.From.Bits() > 0 {
+		return false
+	}
+	hosts := make([]netip.Addr, len(r.Stats.Nodes))
+	for n := range hosts {
+		hosts[n] = r.Addr(n, mesh.Host)
+	}
+	var exemptions []evidence.Rule
+	var values []remedy.Value
+	for _, network := range slices.Concat(r.NodeCIDRs(hosts), r.PodCIDRs()) {
+		e := evidence.Rule{
+			Priority: rule.Priority - 1, IPv6: rule.IPv6, To: network,
+			Action: evidence.RuleLookup, Table: evidence.MainTable,
+		}
+		exemptions, values = append(exemptions, e), append(values, ruleValue(e))
+	}
+	for i := range lookups {
+		l := &lookups[i]
+		if l.now.Rule == nil || *l.now.Rule != *rule {
+			continue
+		}
+		now, _ := l.decide(slices.Concat(exemptions, l.s.Rules))
+		want := l.expectedRoute()
+		if len(values) > maxEdits || want == nil || !now.LeadsLike(nodestate.Decision{Route: want}) {
+			r.edits = nil
+			return false
+		}
+		r.add(l.node, remedy.ExemptCluster, remedy.Values{"rule": remedy.Each(values...)})
+	}
+	return len(r.edits) > 0
 }
 
 func (r *repair) ipsecPolicy() []remedy.Advice {

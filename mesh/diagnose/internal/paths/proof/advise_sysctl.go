@@ -37,9 +37,17 @@ func (r *repair) setSysctl(fix *remedy.Remedy, key string, got, want int64) {
 		}
 		s, _ := r.Snapshot(n, r.network)
 		if value, isKnown := s.Sysctl(own); isKnown && value == got || !isKnown && n == first {
-			r.add(n, fix, remedy.OfSysctl(own, got, want))
+			r.add(n, r.forSetting(n, own, fix), remedy.OfSysctl(own, got, want))
 		}
 	}
+}
+
+// forSetting adapts a remedy to a setting of the link to the agent's pod.
+func (in *Input) forSetting(n int, key string, fix *remedy.Remedy) *remedy.Remedy {
+	if in.Host(n) != nil && strings.Contains(key, "."+in.podPort(n)+".") {
+		return fix.ForPodLink()
+	}
+	return fix
 }
 
 func (r *repair) wrongSysctl() []remedy.Advice {
@@ -82,7 +90,7 @@ func (r *repair) reversePathFilter() []remedy.Advice {
 			_, mode := rpFilter.read(r.Input, s, l.Name)
 			mayReceive := r.Args.Device == "" && !walk.IsInner(l) && (!walk.IsPodLink(l) || r.isCard(n, l))
 			switch hasAddress := l.Address(false).IsValid(); {
-			case r.refusesAllSources(n, l) && dataplane.IsCiliumLink(l.Name):
+			case r.filtersCilium(n, l, mode == rpStrict):
 				r.add(n, remedy.ExemptCiliumLinks, nil)
 			case r.refusesAllSources(n, l), l.Name == r.Args.Device && !hasAddress:
 				r.setFilter(n, "all", rpOff)
@@ -95,10 +103,16 @@ func (r *repair) reversePathFilter() []remedy.Advice {
 	return r.collected()
 }
 
+// filtersCilium reports whether a link is Cilium's and may be the one that refuses the packets.
+func (r *repair) filtersCilium(n int, l *evidence.Link, isStrict bool) bool {
+	isSuspect := r.Args.Device == "" || r.Args.Device == l.Name
+	return dataplane.IsCiliumLink(l.Name) && (r.refusesAllSources(n, l) || isStrict && isSuspect)
+}
+
 func (r *repair) setFilter(n int, dev string, mode int64) {
 	key := ipv4Setting(dev, "rp_filter")
 	if old, _ := r.Host(n).Sysctl(key); old != mode {
-		r.add(n, remedy.LoosenReversePath, remedy.OfSysctl(key, old, mode))
+		r.add(n, r.forSetting(n, key, remedy.LoosenReversePath), remedy.OfSysctl(key, old, mode))
 	}
 }
 

@@ -26,6 +26,8 @@ type repair struct {
 	network  mesh.Network
 	isSample bool
 	edits    []edit
+	// isOfDaemon is set if a missing route is that of a routing daemon.
+	isOfDaemon bool
 }
 
 // edit is a remedy that has the same values on some nodes.
@@ -81,7 +83,7 @@ func (r *repair) add(n int, fix *remedy.Remedy, values remedy.Values) {
 		return v
 	}
 	at := slices.IndexFunc(r.edits, func(e edit) bool {
-		return e.remedy == fix && reflect.DeepEqual(withoutTarget(e.values), withoutTarget(values))
+		return reflect.DeepEqual(e.remedy, fix) && reflect.DeepEqual(withoutTarget(e.values), withoutTarget(values))
 	})
 	if at < 0 {
 		r.edits = append(r.edits, edit{fix, values, []int{n}})
@@ -101,9 +103,33 @@ func (r *repair) leavesNodesOut() bool {
 	return r.isSample && slices.ContainsFunc(r.edits, func(e edit) bool { return !r.isGeneral(e) })
 }
 
+// joinRoutes makes one edit of up to maxEdits successive ones that differ only in their routes.
+func joinRoutes(edits []edit) (joined []edit) {
+	count := 0
+	for _, e := range edits {
+		if count > 0 && count < maxEdits && e.continues(joined[len(joined)-1]) {
+			values := joined[len(joined)-1].values
+			for _, name := range []string{"route", "reversal"} {
+				values[name] = remedy.Each(values[name], e.values[name])
+			}
+			count++
+			continue
+		}
+		e.values = maps.Clone(e.values)
+		joined, count = append(joined, e), 1
+	}
+	return joined
+}
+
+func (e edit) continues(last edit) bool {
+	return e.remedy == last.remedy && slices.Equal(e.nodes, last.nodes) &&
+		e.values["route"].IsKnown() && last.values["route"].IsKnown()
+}
+
 // collected returns the first edits as advice.
 func (r *repair) collected() (list []remedy.Advice) {
-	for _, e := range r.edits[:min(len(r.edits), maxEdits)] {
+	edits := joinRoutes(r.edits)
+	for _, e := range edits[:min(len(edits), maxEdits)] {
 		a := remedy.Advice{Remedy: e.remedy, Values: e.values, Nodes: r.Stats.Names(e.nodes)}
 		switch {
 		case r.network == mesh.Pod:
@@ -116,7 +142,10 @@ func (r *repair) collected() (list []remedy.Advice) {
 		}
 		list = append(list, a)
 	}
-	if len(r.edits) > maxEdits || r.leavesNodesOut() {
+	if r.isOfDaemon {
+		list = append(list, remedy.Advice{Remedy: remedy.FindLostSession})
+	}
+	if len(edits) > maxEdits || r.leavesNodesOut() {
 		list = append(list, remedy.Advice{Remedy: remedy.RepeatElsewhere})
 	}
 	return list

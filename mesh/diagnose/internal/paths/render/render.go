@@ -50,6 +50,9 @@ func (in Input) Text() message.Text {
 	w, v := &writer{in, in.Verdict.Context()}, in.Verdict
 	template := w.template()
 	template.Possible = w.possible(w.withHints(template.Possible))
+	if v.OnlyTested != "" { // the title has the extent of the fault, and the detail what was observed
+		template.Detail = strings.ReplaceAll(template.Detail, "{holder}", "{tested}")
+	}
 	text := template.Map(w.inFamily).Render(in.IsPlainHosts, func(name string) string { return arguments[name](w) })
 	text.Advice, text.Context = w.context.Advice, w.remedyContext()
 	if v.Template.Title != "" && v.Severity != causes.Info && !strings.Contains(template.Detail, "{observed}") {
@@ -144,7 +147,7 @@ func (w *writer) onlyTested(detail string) string {
 	switch node := w.Verdict.OnlyTested; {
 	case node == "":
 		return ""
-	case strings.Contains(detail, " "+node+" "):
+	case slices.ContainsFunc(strings.Fields(detail), func(s string) bool { return strings.Trim(s, ".:") == node }):
 		return "Other nodes were not tested."
 	default:
 		return "Only " + node + " was tested."
@@ -177,6 +180,7 @@ var arguments = map[string]func(*writer) string{
 	"want":      func(w *writer) string { return w.Verdict.Args.Want },
 	"reference": func(w *writer) string { return w.Verdict.Args.Reference },
 	"found":     func(w *writer) string { return w.Verdict.Args.Found },
+	"tested":    func(w *writer) string { return w.Verdict.OnlyTested },
 	"holder":    func(w *writer) string { return cmp.Or(w.Verdict.Args.Holder, w.culprit()) },
 
 	// Nodes: the one to look at, the ends of a pair in the direction of loss, the two owners of an address, and the

@@ -29,6 +29,9 @@ func (w *writer) remedyContext() remedy.Context {
 		"podIP": addr(node, mesh.Pod), "peerPodIP": addr(peer, mesh.Pod),
 		"targetIP": target, "probeFilter": w.probeFilter(path),
 	})
+	if p := w.Pattern; p.Class == locate.TCPOnly && p.Cells.Touches(hh) && p.Cells.Touches(pp) {
+		c.Values = c.Values.With(remedy.OfAgents("both")) // the location names only the host network
+	}
 	if denials := w.Verdict.Policies.Denials; len(denials) > 0 {
 		c.Values = c.Values.With(denials[0].Values())
 	}
