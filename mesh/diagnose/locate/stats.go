@@ -311,11 +311,17 @@ func (p *PathStats) eachBad(c Class, yield func(vote)) {
 // count fills the tallies with the votes on class c that are not explained yet.
 func (p *PathStats) count(c Class, x *excuse) {
 	p.total, p.tallies = tally{}, append(p.tallies[:0], make([]tally, len(p.Nodes))...)
+	var closed Kinds
+	if c == TCPOnly && x.any {
+		closed = p.closedKinds() &^ x.all[c]
+	}
 	for _, v := range p.poll(c).votes {
-		if x.any && x.covers(c, v.kind, v.a, v.b) {
+		switch {
+		case closed.Has(v.kind) && v.symptoms&noConnections != 0:
+			v.symptoms = 1 << TCPOnly
+		case x.any && x.covers(c, v.kind, v.a, v.b):
 			continue
-		}
-		if v.symptoms != 0 && x.isOfPair(v.kind, v.a, v.b) {
+		case v.symptoms != 0 && x.isOfPair(v.kind, v.a, v.b):
 			v.symptoms = 0
 		}
 		if v.counts[Out] {
@@ -327,4 +333,29 @@ func (p *PathStats) count(c Class, x *excuse) {
 			p.total.add(v.kind, In, v.symptoms, c)
 		}
 	}
+}
+
+const noConnections Symptoms = 1<<Unreachable | 1<<TCPOnly
+
+// closedKinds returns the kinds of path on which hardly any connection succeeds, while those between hosts do. Behind a
+// stateful filter the established flows end one by one, and the dead paths are still part of that fault.
+func (p *PathStats) closedKinds() (set Kinds) {
+	const leastPaths, leastAlive = 6, 3
+	var known, failing, alive [mesh.PathKinds]int
+	for _, v := range p.poll(TCPOnly).votes {
+		known[v.kind]++
+		if v.symptoms&noConnections != 0 {
+			failing[v.kind]++
+		}
+		if v.symptoms.Has(TCPOnly) {
+			alive[v.kind]++
+		}
+	}
+	for k := range known {
+		if known[k] >= leastPaths && alive[k] >= leastAlive && 10*failing[k] >= 9*known[k] &&
+			10*failing[hh] < known[hh] {
+			set |= 1 << k
+		}
+	}
+	return set
 }

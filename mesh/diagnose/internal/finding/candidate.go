@@ -129,6 +129,8 @@ type Suspect struct {
 	BlocksInbound bool
 	// IsWithinNode is set if only paths between a node and its own pods fail.
 	IsWithinNode bool
+	// SparesHosts is set if no host-to-host path is among those that fail.
+	SparesHosts bool
 	// IsUnconfirmed is set if too few agents report to blame a node or pair by its paths alone.
 	IsUnconfirmed bool
 	// HostsFail reports whether most host paths of a pair or split fail as well.

@@ -78,6 +78,12 @@ var table = [...][]rule{
 				return t.At == walk.Input && slices.Contains(s.Nodes, t.Location.Culprit) && isAsSevere(s, t)
 			},
 		},
+		// Where no node forwards anything new, established flows end one by one, which looks like local faults.
+		{
+			source:  func(s Source) bool { return stopsAllForwarding(s.Candidate) },
+			target:  func(t *target) bool { return isForwarded(t) && mayBeForwardDrop(t) },
+			overlap: func(s Source, t *target) bool { return !stopsAllForwarding(t) || isMilder(s, t) },
+		},
 		// A cluster-wide cause explains other cluster-wide candidates, apart from its side effects.
 		{
 			source:  func(s Source) bool { return isConclusive(s) && s.Suspect.Scope == locate.ScopeCluster },
@@ -222,6 +228,20 @@ func isConclusive(s Source) bool    { return s.Proof == causes.Shown || s.Suspec
 func isInconclusive(t *target) bool { return t.Proof != causes.Shown || t.Suspect.IsSecondary }
 func isUnproven(t *target) bool     { return t.Proof < causes.Answered && t.Weight > 0 }
 func isUnprovenLoss(t *target) bool { return isUnproven(t) && t.Class == locate.Lossy }
+
+func stopsAllForwarding(c *finding.Candidate) bool {
+	return c.Cause == causes.ForwardDropped && c.Proof == causes.Shown && c.Suspect.Scope == locate.ScopeCluster &&
+		!c.IsPartial
+}
+
+func mayBeForwardDrop(t *target) bool {
+	return t.Proof < causes.Answered || t.IsByCounter && t.At&walk.Forward != 0
+}
+
+// isForwarded reports whether all failing paths lead from one node to another, and begin or end in a pod.
+func isForwarded(t *target) bool {
+	return t.Suspect.SparesHosts && !t.Suspect.IsWithinNode && t.Location.Scope != locate.ScopeAgent
+}
 
 func isLocalPathFault(t *target) bool {
 	return t.Class != locate.Fine && t.Location.Scope != locate.ScopeCluster

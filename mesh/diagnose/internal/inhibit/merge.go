@@ -95,7 +95,8 @@ func (e Explained) drop(all []*finding.Candidate) (kept []*finding.Candidate) {
 // explain records and returns the first source that drops a candidate; nil if none does.
 func (e Explained) explain(c *finding.Candidate, sources []*finding.Candidate) *finding.Candidate {
 	for _, s := range sources {
-		isAbove := s.Location.Network == "pod" && c.Location.Network == "host" // the pod network runs on the other
+		// The pod network runs on the other, but pods reach hosts only by forwarding.
+		isAbove := s.Location.Network == "pod" && c.Location.Network == "host" && !stopsAllForwarding(s)
 		if s != c && !s.Suspect.IsSecondary && !isAbove && Drop.Inhibits(Source{Candidate: s}, c) {
 			e[c.Key] = s.Key
 			if !s.IsMilderThan(c) { // an entry for the source must allow for its side effects

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/paths/pattern"
@@ -94,6 +95,7 @@ func (d *diagnosis) suspect(fewReport bool) *finding.Suspect {
 	s := &finding.Suspect{
 		Scope: p.Scope, IsIntermittent: v.IsIntermittent, IsSecondary: v.IsSecondary,
 		BlocksInbound: v.Kind == causes.PortBlocked && v.IsWall, IsWithinNode: p.IsWithinNode(), HostsFail: p.HostsFail,
+		SparesHosts: p.Measured == nil && !p.Cells.Touches(mesh.HostToHost),
 	}
 	for _, n := range d.places() {
 		s.Nodes = append(s.Nodes, p.Stats.Name(n))
