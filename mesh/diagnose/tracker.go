@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"net/netip"
 	"slices"
 	"time"
 
@@ -65,6 +66,8 @@ func (t *Tracker) Round(in Input) []Finding {
 	partitions := t.hidePartitions(&in, standings)
 	t.alerts.Begin(in.Now)
 	t.faults.Begin(in.View, standings, in.Now, t.alerts.Results())
+	nodes := in.Nodes
+	t.snapshots.PodCIDRsOf = func(node string) []netip.Prefix { return nodes[node].PodCIDRs }
 	r := &rules.Round{
 		View: in.View, Now: in.Now, Standings: standings, Stats: pathStats(in.View, standings),
 		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads, RefusedAt: in.RefusedAt,

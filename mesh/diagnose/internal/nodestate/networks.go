@@ -1,6 +1,8 @@
 package nodestate
 
 import (
+	"cmp"
+	"math"
 	"net/netip"
 	"slices"
 
@@ -39,8 +41,8 @@ func (c *Comparison) NodeCIDRs(addrs []netip.Addr) []netip.Prefix {
 	})
 }
 
-// PodCIDRs returns the pod CIDR if the pods have a route for it, and otherwise the blocks by which other nodes reach
-// the agents' pods. It returns nil if one is unknown: admitting only an agent would hide the fault and not end it.
+// PodCIDRs returns the pod CIDR if the pods have a route for it or the Nodes tell it, and otherwise the blocks that
+// hold the agents' pods. It returns nil if one is unknown: admitting just an agent would only hide the fault.
 func (c *Comparison) PodCIDRs() []netip.Prefix {
 	addrs := make([]netip.Addr, len(c.Stats.Nodes))
 	for n := range addrs {
@@ -53,23 +55,125 @@ func (c *Comparison) PodCIDRs() []netip.Prefix {
 		}
 		return netip.Prefix{}
 	}
-	return coverAll(addrs, func(n int) netip.Prefix {
-		if p := confirmedNetwork(addrs, n, ofPod); p.IsValid() {
+	assigned, isWhole := c.assignedNetworks(addrs), false
+	list := coverAll(addrs, func(n int) netip.Prefix {
+		if p := cmp.Or(confirmedNetwork(addrs, n, ofPod), containing(assigned, addrs[n])); p.IsValid() {
+			isWhole = true
 			return p
 		}
+		return c.routedBlock(addrs, n)
+	})
+	if list == nil {
+		return nil
+	}
+	if isWhole {
+		return mergeNetworks(append(list, assigned...))
+	}
+	for _, n := range c.Stats.All() { // the fault may have kept an agent's pod from ever reporting
+		if addrs[n].IsValid() || containing(list, c.Addr(n, mesh.Host)).IsValid() {
+			continue
+		}
+		block := c.bridgeNetwork(addrs, n)
+		if !block.IsValid() {
+			return nil
+		}
+		list = append(list, block)
+	}
+	return mergeNetworks(list)
+}
+
+// bridgeNetwork returns a node's network on the link that has the pods on another node, if both are of one size.
+func (c *Comparison) bridgeNetwork(addrs []netip.Addr, n int) netip.Prefix {
+	for _, m := range locate.Spread(c.WithSnapshot, networkWitnesses) {
+		for _, bridge := range c.Links(m, mesh.Host) {
+			usual, own := bridge.Covering(addrs[m]), c.Host(n).Link(bridge.Name)
+			if !isClusterSized(usual) || own == nil {
+				continue
+			}
+			for _, p := range own.Addrs {
+				if p.Bits() == usual.Bits() && p.Addr().Is4() == usual.Addr().Is4() && p.Addr().IsGlobalUnicast() {
+					return p.Masked()
+				}
+			}
+		}
+	}
+	return netip.Prefix{}
+}
+
+func containing(list []netip.Prefix, addr netip.Addr) netip.Prefix {
+	for _, p := range list {
+		if p.Contains(addr) {
+			return p
+		}
+	}
+	return netip.Prefix{}
+}
+
+// assignedNetworks returns the podCIDRs of the Nodes; nil if the CNI does not heed them. Kubernetes cuts them from one
+// range, so their common prefix replaces them, unless its size or a node in it suggests several ranges.
+func (c *Comparison) assignedNetworks(addrs []netip.Addr) (list []netip.Prefix) {
+	if c.podCIDRsOf == nil {
+		return nil
+	}
+	for _, n := range c.Stats.All() {
+		given := c.podCIDRsOf(c.Name(n))
+		if addrs[n].IsValid() && !containing(given, addrs[n]).IsValid() {
+			return nil
+		}
+		for _, p := range given {
+			if isClusterSized(p) && p.Addr().Is6() == (c.Stats.Family == mesh.IPv6) {
+				list = append(list, p.Masked())
+			}
+		}
+	}
+	if list == nil {
+		return nil
+	}
+	common := list[0]
+	for _, p := range list {
+		for common.Bits() > p.Bits() || common.Bits() > 0 && !common.Contains(p.Addr()) {
+			common = parent(common)
+		}
+	}
+	const usualBlocks, maxSparseness = 256, 4
+	isSparse := math.Exp2(float64(list[0].Bits()-common.Bits())) > float64(max(usualBlocks, maxSparseness*len(list)))
+	holdsNode := func(n int) bool { return common.Contains(c.Addr(n, mesh.Host)) }
+	if isSparse || slices.ContainsFunc(c.Stats.All(), holdsNode) {
+		return mergeNetworks(list)
+	}
+	return []netip.Prefix{common}
+}
+
+// routedBlock returns the network by which nodes reach the agent's pod on one. A single witness may be all that can
+// report, or that is in the pod's subnet. Its block must be no wider than the default, or than those of other nodes.
+func (c *Comparison) routedBlock(addrs []netip.Addr, n int) netip.Prefix {
+	witnesses := slices.Clone(locate.Spread(c.WithSnapshot, networkWitnesses))
+	if !slices.Contains(witnesses, n) {
+		witnesses = append(witnesses, n)
+	}
+	median := func(addrOf func(m int) netip.Addr) (block netip.Prefix, isConfirmed bool) {
 		var blocks []netip.Prefix
-		for _, m := range locate.Spread(c.Stats.All(), networkWitnesses) {
-			if routes := networksAround(c.Host(m), addrs[n]); routes != nil {
+		for _, m := range witnesses {
+			if routes := networksAround(c.Host(m), addrOf(m)); routes != nil {
 				blocks = append(blocks, routes[len(routes)-1])
 			}
 		}
-		if len(blocks) < 2 {
-			return netip.Prefix{}
+		if blocks == nil {
+			return netip.Prefix{}, false
 		}
 		slices.SortFunc(blocks, widestFirst)
-		return blocks[len(blocks)/2]
-	})
+		return blocks[len(blocks)/2], len(blocks) > 1
+	}
+	block, isConfirmed := median(func(int) netip.Addr { return addrs[n] })
+	usual, isUsualConfirmed := median(func(m int) netip.Addr { return addrs[m] })
+	hasDefaultSize := block.Bits() >= 64 || block.Addr().Is4() && block.Bits() >= 24
+	if isConfirmed || hasDefaultSize || isUsualConfirmed && block.Bits() >= usual.Bits() {
+		return block
+	}
+	return netip.Prefix{}
 }
+
+func parent(p netip.Prefix) netip.Prefix { return netip.PrefixFrom(p.Addr(), p.Bits()-1).Masked() }
 
 func widestFirst(a, b netip.Prefix) int { return a.Bits() - b.Bits() }
 
@@ -131,7 +235,6 @@ func coverAll(addrs []netip.Addr, networkOf func(n int) netip.Prefix) (list []ne
 
 // mergeNetworks returns the fewest networks that hold exactly the same addresses.
 func mergeNetworks(list []netip.Prefix) (merged []netip.Prefix) {
-	parent := func(p netip.Prefix) netip.Prefix { return netip.PrefixFrom(p.Addr(), p.Bits()-1).Masked() }
 	slices.SortFunc(list, widestFirst)
 	slices.SortStableFunc(list, func(a, b netip.Prefix) int { return a.Addr().Compare(b.Addr()) })
 	for _, p := range list {

@@ -15,8 +15,10 @@ import (
 // Reader decodes snapshots, each once for as long as rounds use it.
 type Reader struct {
 	Baseline *Baseline
-	decoded  decoded
-	sets     map[*locate.PathStats]*Set
+	// PodCIDRsOf returns the podCIDRs of a Node. It may be nil.
+	PodCIDRsOf func(node string) []netip.Prefix
+	decoded    decoded
+	sets       map[*locate.PathStats]*Set
 }
 
 // Next begins a round. It keeps what the last one has decoded.
@@ -47,7 +49,7 @@ func (r *Reader) set(p *locate.PathStats) *Set {
 	if s := r.sets[p]; s != nil {
 		return s
 	}
-	s := &Set{Stats: p, decoded: r.decoded}
+	s := &Set{Stats: p, decoded: r.decoded, podCIDRsOf: r.PodCIDRsOf}
 	for network := range s.agents {
 		s.agents[network] = make([]received, len(p.Nodes))
 		for n := range p.Nodes {
@@ -106,8 +108,9 @@ type Set struct {
 	// PodNetworks caches the pod network of each node for the rules that derive it.
 	PodNetworks []netip.Prefix
 
-	agents  [mesh.Networks][]received
-	decoded decoded
+	agents     [mesh.Networks][]received
+	decoded    decoded
+	podCIDRsOf func(node string) []netip.Prefix
 	// twins caches the result of SharingAddress.
 	twins [][]int
 	pasts []*past
