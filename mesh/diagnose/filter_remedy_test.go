@@ -1,6 +1,8 @@
 package diagnose
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"net/netip"
 	"slices"
 	"strings"
@@ -9,6 +11,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
 
@@ -98,6 +101,7 @@ func TestRemedy_OpensTheFirewallThatDrops(t *testing.T) {
 		want   []string
 	}{
 		"port, unprivileged": {closeTunnelPort, nil, []string{
+			"Allow UDP port 8472 from the nodes in the firewall.",
 			"on node3: iptables-nft -w -I INPUT -s 192.0.0.0/16 -p udp --dport 8472 -j ACCEPT",
 			"source address=192.0.0.0/16 port port=8472 protocol=udp accept", "firewall-cmd --permanent",
 			"ufw prepend allow from 192.0.0.0/16 to any port 8472 proto udp",
@@ -154,5 +158,102 @@ func TestRemedy_AdmitsNoUnconfirmedSubnet(t *testing.T) {
 		if commands, _ := fixCommands(f); !strings.Contains(strings.Join(commands, "\n"), c.want) {
 			t.Errorf("%s: no %q in %s", name, c.want, commands)
 		}
+	}
+}
+
+func TestForwardDrop_StaysOneFindingWhileFlowsEnd(t *testing.T) {
+	for seed := range uint64(6) {
+		w := newWorld(t, 4, nil)
+		w.evidence = true
+		w.start()
+		random, lifetimes, period := rand.New(rand.NewPCG(seed, 0)), map[[2]place]int{}, 0
+		const periods = 6
+		f := stopAllForwarding(w)
+		f.path = func(from, to place) (effect, bool) {
+			path, e := [2]place{from, to}, effect{fails: onlyTCP, forth: true}
+			if _, isDrawn := lifetimes[path]; !isDrawn {
+				lifetimes[path] = random.IntN(periods)
+			}
+			if period >= lifetimes[path] {
+				e.fails = notPing
+			}
+			return e, from.node != to.node && !kindIs(from, to, hh)
+		}
+		w.inject(f)
+		for ; period < periods; period++ {
+			var titles []string
+			for _, found := range w.run(25 * time.Second) {
+				titles = append(titles, string(found.Severity)+": "+found.Title)
+			}
+			if !slices.Equal(titles, []string{"critical: Packets that should be forwarded are dropped on all nodes"}) {
+				t.Errorf("seed %d, period %d: %q", seed, period, titles)
+			}
+		}
+	}
+}
+
+func TestRemedy_FillsInThePodNetworks(t *testing.T) {
+	assigned := func(block func(n int) netip.Prefix) func(*world) fault {
+		return func(w *world) fault {
+			w.facts = map[string]NodeFacts{}
+			for n := range 5 {
+				w.facts[fmt.Sprint("node", n+1)] = NodeFacts{PodCIDRs: []netip.Prefix{block(n)}}
+			}
+			return stopAllForwarding(w)
+		}
+	}
+	blockOf := func(n int) netip.Prefix { return netip.PrefixFrom(podAddr(n), 24).Masked() }
+	const blocks = "-s 10.244.1.0/24,10.244.2.0/23,10.244.4.0/23 -j"
+	for name, c := range map[string]struct {
+		fault func(*world) fault
+		// ownBits replaces the routes to pods by one to the node's own subnet, as in a VPC.
+		ownBits int
+		want    string
+	}{
+		"podCIDRs":          {assigned(blockOf), 0, "-s 10.244.0.0/21 -j"},
+		"unheeded podCIDRs": {assigned(func(n int) netip.Prefix { return blockOf(n + 9) }), 0, blocks},
+		"a subnet for each": {stopAllForwarding, 24, blocks},
+		"three subnets":     {stopAllForwarding, 23, "-s 10.244.0.0/22,10.244.4.0/23 -j"},
+	} {
+		f := findingWith(t, 5, c.fault, func(n int, s *evidence.Snapshot) {
+			if c.ownBits == 0 {
+				return
+			}
+			s.Routes = slices.Clone(s.Routes)
+			for i, r := range s.Routes {
+				if r.Dst == blockOf(n) {
+					s.Routes[i].Dst = netip.PrefixFrom(podAddr(n), c.ownBits).Masked()
+				} else if r.Dst.Bits() == 24 {
+					s.Routes[i].Dst = netip.PrefixFrom(r.Dst.Addr().Next().Next(), 32)
+				}
+			}
+		})
+		if commands, areReady := fixCommands(f); !areReady || !strings.Contains(strings.Join(commands, "\n"), c.want) {
+			t.Errorf("%s: no %q in %s", name, c.want, commands[max(len(commands)-2, 0):])
+		}
+	}
+}
+
+func TestRemedy_ChecksIPsecWhereSendingIsRefused(t *testing.T) {
+	refuse := func(*world) fault {
+		return fault{path: func(from, to place) (effect, bool) {
+			e := dies(true, false)
+			e.code = probe.CodeNotPermitted
+			return e, from.node == sick && to.node != sick && from.network == mesh.Host
+		}}
+	}
+	if f := findingWith(t, 5, refuse, func(int, *evidence.Snapshot) {}); !strings.Contains(f.Check, "xfrm policy") {
+		t.Errorf("%s: %s", f.Title, f.Check)
+	}
+}
+
+func TestRemedy_AdmitsThePodsOfANodeWithoutAPodAgent(t *testing.T) {
+	w := newWorld(t, 5, nil)
+	w.evidence, w.lacks = true, func(at place) bool { return at == place{3, mesh.Pod} }
+	w.start()
+	w.inject(stopAllForwarding(w))
+	commands, _ := fixCommands(w.run(20 * time.Second)[0])
+	if text := strings.Join(commands, "\n"); !strings.Contains(text, "10.244.2.0/23,10.244.4.0/23 -j") {
+		t.Error(text)
 	}
 }

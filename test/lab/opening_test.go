@@ -50,6 +50,9 @@ func (r openingRig) open(isIPv6 bool, chains []remedy.Chain, rules ...remedy.Acc
 		switch s := (remedy.Context{IsProven: true}).Steps(a)[0]; {
 		case s.Action == causes.Identify:
 			words = strings.Fields(r.sh(s.Command))
+			if len(words) > 1 { // Docker and ufw have drops in iptables-nft; the other firewall's steps must suffice
+				words = slices.DeleteFunc(words, func(word string) bool { return word == string(IPTablesNFT) })
+			}
 		case s.If == "" || slices.Contains(words, s.If):
 			r.sh(s.Command)
 			r.sh(s.Keep.Command)
@@ -176,4 +179,25 @@ func TestDeleteSourceNAT_RestoresTheSource(t *testing.T) {
 		Values: remedy.OfFamily(false).With(remedy.Values{"source": remedy.Addr(wrong)})}
 	r.sh(c.Steps(remedy.Advice{Remedy: remedy.DeleteSourceNAT})[0].Command)
 	r.wantOpen(true, "pod2", "pod1", r.Pod(1).Addr, 80)
+}
+
+func TestOpening_KeepsTheBootFileOfNFTablesLoadable(t *testing.T) {
+	const file, hook = "/etc/sysconfig/nftables.conf", "{ type filter hook input priority 0; policy drop; }"
+	r := openingRig{startPair(t), t}
+	o := remedy.Opening{
+		Rules: []remedy.Accept{acceptVXLAN}, Nodes: []netip.Prefix{netip.PrefixFrom(r.Node(1).Addr, 32)},
+		Chains: []remedy.Chain{{Firewall: remedy.NFTables, Hook: remedy.Input, Family: "inet", Table: "t", Name: "c"}},
+	}
+	keep := remedy.Context{IsProven: true}.Steps(o.Advice()[0])[0].Keep.Command
+	for content, isKept := range map[string]bool{
+		"table inet t {\nchain c " + hook + "\n}":  true,
+		"table inet t\nadd chain inet t c " + hook: false,
+	} {
+		r.sh("rm -f /etc/nftables.conf; mkdir -p /etc/sysconfig; echo '" + content + "' >" + file)
+		_, err := r.Shell(t.Context(), "node2", keep)
+		after := r.sh("test ! -e /etc/nftables.conf && nft -cf " + file + " && cat " + file)
+		if (err == nil) != isKept || strings.Contains(after, "8472") != isKept {
+			t.Errorf("error %v, file %s", err, after)
+		}
+	}
 }

@@ -43,7 +43,7 @@ func (o Opening) Advice() (list []Advice) {
 	if list != nil {
 		return list
 	}
-	list = o.step(identifyFirewall, nil)
+	list = o.step(identifyFirewall, Values{"peers": o.peers()})
 	for _, f := range []Firewall{Firewalld, UFW, NFTables, IPTablesNFT, IPTablesLegacy} {
 		for _, a := range o.inFirewall(f) {
 			a.Remedy.Steps[0].If = string(f)
@@ -155,6 +155,14 @@ func (o Opening) traffic() Value {
 		return Words("the cluster's traffic on all ports")
 	})
 	return valueIf(true, causes.Enumerate(distinct(Each(parts...).items)))
+}
+
+// peers words the other end of a tunnel's traffic.
+func (o Opening) peers() Value {
+	if len(o.Rules) != 1 || o.concernsPods() || !o.Rules[0].hasPorts() {
+		return Words("")
+	}
+	return choose(o.Rules[0].Hook == Output, Words(" to the nodes"), Words(" from the nodes"))
 }
 
 func distinct(list []string) (kept []string) {

@@ -25,7 +25,7 @@ var openFirewall = &Remedy{
 		identifyFirewall,
 		openZone.under(Firewalld), addPolicy.under(Firewalld), openUFW.under(UFW), openBeforeUFW.under(UFW),
 		openAllChains.under(NFTables), openIPTables.under(IPTablesNFT), precedeDrops.under(IPTablesNFT),
-		openOtherPorts, ShowFilter,
+		openOtherPorts, ShowFilter, CheckIPsecBlock,
 	},
 }
 
@@ -46,6 +46,9 @@ const (
 	// eachSavedRule begins an awk program over the rules of iptables, with the table in t.
 	eachSavedRule = `{program}-save | awk '/^\*/ {t=substr($1,2)} `
 
+	// nftablesFiles are those that Debian and RHEL load at boot.
+	nftablesFiles = "/etc/nftables.conf /etc/sysconfig/nftables.conf"
+
 	inZone = "--zone=$(firewall-cmd --get-zone-of-interface={zoneDevice} 2>/dev/null || " +
 		"firewall-cmd --get-default-zone)"
 )
@@ -53,13 +56,20 @@ const (
 // openOtherPorts keeps a cure of the probes from hiding what else the firewall blocks.
 var openOtherPorts = advise(Node, "Open the other ports that your cluster needs too, since they were not probed.")
 
+// identifyFirewall may also name a firewall that drops other packets, whose steps then accept nothing more. Unlike
+// nftables, iptables-nft has no table of family inet, and names its chains in capitals.
 var identifyFirewall = Step{
-	Action: causes.Identify, NeedsProof: true, Text: "Find out which firewalls run.",
+	Action: causes.Identify, NeedsProof: true,
+	Text: "Allow {traffic|the lost traffic}{peers|} in the firewall. First find out which one runs.",
 	Command: `{ firewall-cmd -q --state && echo firewalld; LC_ALL=C ufw status | grep -qw active && echo ufw; ` +
-		`nft list chains | ` + eachOwnChain + `{print "nftables"}'; for v in nft legacy; do {iptables}-$v-save | ` +
-		`awk -v v=$v '/^:({chains}) DROP/ {d=1} /^:ufw6?-user/ {d=0} /-j (DROP|REJECT)/ && ` +
-		`!/KUBE|cali-|ufw/ {r=1} END {if (d||r) print "iptables-" v}'; done; } 2>/dev/null | uniq`,
+		`nft list chains | grep -vE 'firewalld|ufw|cali' | grep -qE 'inet|chain [^A-Z]*$' && echo nftables; ` +
+		`for v in nft legacy; do {iptables}-$v-save | grep -vE 'KUBE|cali' | grep -qE 'DROP|REJECT' && ` +
+		`echo iptables-$v; done; } 2>/dev/null | sort`,
 }
+
+// CheckIPsecBlock is for refused sends, since not every kernel counts those of IPsec.
+var CheckIPsecBlock = checkAt(Node, "If sending still fails, list the IPsec policies that block.",
+	"ip xfrm policy list action block", "A policy that matches the other node. It refuses packets as a firewall does.")
 
 var (
 	openZone = Step{
@@ -100,14 +110,16 @@ var (
 	openAllChains = Step{
 		Action: causes.Fix, NeedsProof: true, Text: acceptTraffic + " in nftables.",
 		Command: "nft list chains | " + eachOwnChain + "{printRules}' | nft -f -",
-		// The chains come from the file, since a rule for any other chain would keep it from loading.
+		// The chains come from the file, since a rule for any other chain would keep it from loading. awk does not
+		// understand every syntax, so nft checks the result.
 		Keep: Instruction{
-			Text: "If another file defines the chain, add the rule there.",
-			Command: `sed 's/#.*//; s/[{}]/\n/g' /etc/nftables.conf | ` + eachOwnChain +
-				`{printRules} BEGIN {print ""}' >>/etc/nftables.conf`,
+			Text: "If an included or other file defines the chain, add the rule there.",
+			Command: `for f in $(ls ` + nftablesFiles + ` 2>/dev/null); do sed 's/#.*//; s/[{}]/\n/g' $f | ` +
+				eachOwnChain + `{printRules} BEGIN {print ""}' >>$f; ` +
+				`nft -cf $f || { sed -i /{tag}/d $f; false; }; done`,
 		},
 		Undo: Instruction{
-			Command: `sed -i /{tag}/d /etc/nftables.conf; nft -a list ruleset | ` +
+			Command: `sed -i /{tag}/d ` + nftablesFiles + ` 2>/dev/null; nft -a list ruleset | ` +
 				`awk '$1=="table" {t=$2" "$3} $1=="chain" {c=$2} ` +
 				`/{tag}/ {print "delete rule",t,c,"handle",$NF}' | nft -f -`,
 		},

@@ -70,7 +70,12 @@ func adviseFilter(d *diagnosis) (list []remedy.Advice) {
 	for _, drop := range d.droppingChains(n, o) {
 		o.Chains = append(o.Chains, drop.Chain)
 	}
-	return slices.Concat(list, o.Advice(), o.FollowUp())
+	list = slices.Concat(list, o.Advice(), o.FollowUp())
+	isRefused := d.Input.Facts.IsBarred(locate.Out, mesh.Host) || d.Input.Facts.IsBarred(locate.In, mesh.Host)
+	if isRefused && o.Chains == nil {
+		list = append(list, remedy.Advice{Remedy: &remedy.Remedy{Steps: []remedy.Step{remedy.CheckIPsecBlock}}})
+	}
+	return list
 }
 
 // filteringNode returns the node whose host's packet filter is proven to drop the packets, or none.
