@@ -44,6 +44,8 @@ func (table *cureTable) try(u *cure, damages int) (failures []string) {
 	for _, f := range u.followed {
 		grade := "none"
 		switch {
+		case u.NeedsOwnKernel && !u.hasEnded:
+			grade = "no lab can run its command"
 		case f.IsProvenOnNode():
 			grade = "proven on a node"
 			proofs++

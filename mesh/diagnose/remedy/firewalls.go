@@ -50,11 +50,16 @@ var firewallRemedies = []*Remedy{
 		checkAt(Node, "Find the rule that stops path MTU discovery.", ShowFilter.Command,
 			"One that matches ICMP fragmentation-needed or ICMPv6 packet-too-big. Allow these."),
 	}},
+	RewriteRules,
 	openFirewall, OpenNetwork, OpenNetworkForTunnel, ResetPodFilter, FindCiliumPolicy, DeleteSourceNAT, JudgeByTCP,
 }
 
 // The remedies that rules and advisers select.
 var (
+	RewriteRules = &Remedy{
+		Causes: of(causes.ForwardDropped), When: "If the node has lost its Services too, as after a flush of its rules",
+		Steps: []Step{RestartProxy, restartCNITo("write its rules again, which may be enough")},
+	}
 	OpenNetwork = &Remedy{
 		Causes: of(causes.AgentPortBlocked, causes.TCPFiltered, causes.UDPFiltered, causes.ICMPFiltered),
 		When:   "If the network drops the packets",

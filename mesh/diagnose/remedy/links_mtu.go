@@ -42,7 +42,8 @@ var (
 	ConfigurePodMTU = &Remedy{
 		Causes: of(causes.PodMTULow, causes.PodMTUHigh), When: "If the pods of many nodes are affected",
 		Steps: []Step{
-			advise(Anywhere, "Set the MTU of the CNI to {mtu|what fits} and re-create the pods."), CheckMTUs,
+			advise(Anywhere, "Set the MTU of the CNI to {mtu|what fits}, unless it has that value."),
+			restart(PodAgent, "Re-create the agents' pods, and then all others: a pod keeps its first MTU."), CheckMTUs,
 		},
 	}
 	AvoidPathMTU = &Remedy{

@@ -29,6 +29,8 @@ type Operator struct {
 	Log func(line string)
 	// Commands are the fixes that were run as printed, and StandIns the programs whose restart was imitated.
 	Commands, StandIns []string
+	// NeedsOwnKernel is set if a ready fix was left out, because it would change this machine.
+	NeedsOwnKernel bool
 
 	applied []placedStep
 }
@@ -50,6 +52,7 @@ func (o *Operator) Fix(ctx context.Context, steps []oracle.Step) error {
 				errs = append(errs, o.standIn(ctx, s.Command))
 			}
 		case !s.Ready || changesKernel.MatchString(s.Command):
+			o.NeedsOwnKernel = o.NeedsOwnKernel || s.Ready
 			o.Log(strings.TrimSpace("not run: " + s.Text + " " + s.Command))
 		default:
 			errs = append(errs, o.apply(ctx, s, identified))

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"netchecker/internal/role"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/locate"
@@ -76,4 +77,23 @@ func losesNodePort(p *Pattern) bool {
 		}
 	}
 	return false
+}
+
+// LosesClusterIPs reports whether a node's host reaches no ClusterIP, although it reaches the pods of other nodes.
+func (p *Pattern) LosesClusterIPs(n int) (loses bool) {
+	agent := p.Stats.Nodes[n].Agent[mesh.Host]
+	if !p.reportsSince(agent) || !p.IsNode() || p.Cells.At(hp, locate.Out) >= locate.Mixed {
+		return false
+	}
+	row, _ := p.Stats.View.RowOf(int(agent))
+	for _, s := range row.Services {
+		if role.Of(role.Target{Name: s.Name, Kind: s.Kind, Address: s.Address}).Role != role.ClusterIP {
+			continue
+		}
+		if s.State == probe.OK && s.Kind != probe.ServiceDNSUDP { // conntrack may still translate a UDP flow
+			return false
+		}
+		loses = loses || s.State == probe.Failing
+	}
+	return loses
 }

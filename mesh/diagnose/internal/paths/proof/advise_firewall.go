@@ -61,6 +61,9 @@ func adviseFilter(d *diagnosis) (list []remedy.Advice) {
 	if d.Result.Cause == causes.PolicyOrFilter { // the drop may be intended
 		list = append(list, remedy.Advice{})
 	}
+	if d.Result.Cause == causes.ForwardDropped && d.LosesClusterIPs(n) {
+		list = append(list, remedy.Advice{Remedy: remedy.RewriteRules})
+	}
 	o := d.opening(n)
 	o.Nodes = d.NodeCIDRs(d.filteredAddresses(n, o.IsIPv6))
 	o.Pods = d.PodCIDRs()
