@@ -56,10 +56,15 @@ func (o Opening) Advice() (list []Advice) {
 // FollowUp returns the steps that come after those of Advice.
 func (o Opening) FollowUp() []Advice {
 	forAgents := o.only(func(a Accept) bool { return len(a.Ports) > 1 })
-	return append(forAgents.step(openOtherPorts, nil), o.step(ShowFilter, nil)...)
+	forBlocks := o.only(func(a Accept) bool { return len(o.Pods) > 1 && (a.From|a.To)&OfPods != 0 })
+	return slices.Concat(forAgents.step(openOtherPorts, nil), forBlocks.step(openOtherBlocks, nil),
+		o.step(ShowFilter, nil))
 }
 
 func (o Opening) inFirewall(f Firewall) []Advice {
+	if f == Firewalld || f == UFW {
+		o = o.only(func(a Accept) bool { return !a.IsReply })
+	}
 	switch f {
 	case Firewalld:
 		return slices.Concat(o.at(Input).zoneStep(), o.policyStep(Forward), o.policyStep(Output))
@@ -97,7 +102,7 @@ func (o Opening) inChain(c Chain) []Advice {
 // withReplies lets the replies from outside reach pods. In the other firewalls, a rule of theirs or of kube-proxy does.
 func (o Opening) withReplies() Opening {
 	if slices.ContainsFunc(o.Rules, func(a Accept) bool { return a.Hook == Forward && a.Protocol == 0 }) {
-		o.Rules = append(slices.Clone(o.Rules), Accept{Hook: Forward, To: OfPods, isReply: true})
+		o.Rules = append(slices.Clone(o.Rules), Accept{Hook: Forward, To: OfPods, IsReply: true})
 	}
 	return o
 }
@@ -139,6 +144,10 @@ func (o Opening) traffic() Value {
 		switch {
 		case a.Protocol == Ping:
 			return Words("the cluster's pings")
+		case a.Protocol == ICMPv6:
+			return Words("ICMPv6")
+		case a.IsReply && a.Hook == Input:
+			return Words("replies")
 		case slices.Equal(a.Ports, []uint16{53}):
 			return Words("queries to the DNS pods")
 		case a.Protocol != 0 && a.Protocol != TCP && a.Protocol != UDP:
@@ -150,9 +159,9 @@ func (o Opening) traffic() Value {
 		case a.Hook == Forward:
 			return Words("forwarded pod traffic")
 		case a.Protocol != 0:
-			return Words("the cluster's %s on all ports", choose(a.Protocol == TCP, Words("TCP"), Words("UDP")))
+			return Words("outbound %s", choose(a.Protocol == TCP, Words("TCP"), Words("UDP")))
 		}
-		return Words("the cluster's traffic on all ports")
+		return Words("outbound traffic")
 	})
 	return valueIf(true, causes.Enumerate(distinct(Each(parts...).items)))
 }

@@ -37,9 +37,10 @@ const (
 
 // The IP protocols that rules name. Ping stands for the echo requests of either family.
 const (
-	Ping = 1
-	TCP  = 6
-	UDP  = 17
+	Ping   = 1
+	TCP    = 6
+	UDP    = 17
+	ICMPv6 = 58
 )
 
 // Accept is a rule that accepts packets. Fields other than Hook are no condition if zero; From or To must be set.
@@ -48,8 +49,9 @@ type Accept struct {
 	From, To Addresses
 	Protocol uint8
 	// Ports are destination ports of TCP or UDP; 0 stands for an unknown one.
-	Ports   []uint16
-	isReply bool
+	Ports []uint16
+	// IsReply limits the rule to established connections. firewalld and ufw accept those anyway.
+	IsReply bool
 }
 
 func (a Accept) hasPorts() bool { return len(a.Ports) > 0 }
@@ -95,6 +97,8 @@ func (o Opening) inIPTables(a Accept) Value {
 	switch {
 	case a.Protocol == Ping:
 		match = choose(o.IsIPv6, Words("-p icmpv6 --icmpv6-type 128"), Words("-p icmp --icmp-type 8"))
+	case a.IsReply:
+		match = Words("-m conntrack --ctstate ESTABLISHED,RELATED")
 	case len(a.Ports) > 1:
 		match = Words("-p %s -m multiport --dports %s", a.protocol(), Join(",", a.ports()...))
 	case a.hasPorts():
@@ -117,7 +121,7 @@ func (o Opening) inNFTables(a Accept) Value {
 	switch {
 	case a.Protocol == Ping:
 		match = choose(o.IsIPv6, Words("icmpv6 type echo-request"), Words("icmp type echo-request"))
-	case a.isReply:
+	case a.IsReply:
 		match = Words("ct state established,related")
 	case a.hasPorts():
 		match = Words("%s dport %s", a.protocol(), set(a.ports()))

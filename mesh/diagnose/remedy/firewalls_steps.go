@@ -53,8 +53,11 @@ const (
 		"firewall-cmd --get-default-zone)"
 )
 
-// openOtherPorts keeps a cure of the probes from hiding what else the firewall blocks.
-var openOtherPorts = advise(Node, "Open the other ports that your cluster needs too, since they were not probed.")
+// These keep a cure of the probes from hiding what else the firewall blocks.
+var (
+	openOtherPorts  = advise(Node, "Open the other ports that your cluster needs too, since they were not probed.")
+	openOtherBlocks = advise(Node, "Repeat this for the rest of the pod CIDR: these are only the agents' networks.")
+)
 
 // identifyFirewall may also name a firewall that drops other packets, whose steps then accept nothing more. Unlike
 // nftables, iptables-nft has no table of family inet, and names its chains in capitals.

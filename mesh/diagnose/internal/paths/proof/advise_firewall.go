@@ -128,7 +128,7 @@ func (d *diagnosis) opening(n int) remedy.Opening {
 				o.Rules = append(o.Rules, withPeers(a, cluster))
 			}
 		}
-		if t := d.Input.transport(n, d.carrier(n)); d.hasClosedPorts(hook) && t.Protocol != 0 && t.IsIPv6 == o.IsIPv6 {
+		if t := d.Input.transport(n, d.carrier(n)); d.mayDropTunnel(hook) && t.Protocol != 0 && t.IsIPv6 == o.IsIPv6 {
 			o.Rules = append(o.Rules, acceptTunnel(hook, t))
 		}
 	}
@@ -161,24 +161,39 @@ func (d *diagnosis) hasClosedPorts(hook remedy.Hook) bool {
 	return hook == remedy.Input && d.Result.Kind == causes.PortBlocked && d.Result.Cause != causes.AgentPortBlocked
 }
 
-// lostTraffic returns the protocols and ports to accept at a hook.
+// mayDropTunnel reports whether a filter of the node's own packets may also hit those of its tunnel.
+func (d *diagnosis) mayDropTunnel(hook remedy.Hook) bool {
+	cause := d.Result.Cause
+	isNarrower := cause == causes.AgentPortBlocked || cause == causes.TCPFiltered || d.Class == locate.ICMPOnly
+	return hook == remedy.Input && !isNarrower
+}
+
+// lostTraffic returns the protocols and ports to accept at a hook. Inbound it names the ports, since a rule for a whole
+// protocol would also open those that other rules close.
 func (d *diagnosis) lostTraffic(hook remedy.Hook) []remedy.Accept {
 	ports := []uint16{d.ProbePort(), d.GossipPort()}
+	tcp, udp := remedy.Accept{Protocol: remedy.TCP, Ports: ports}, remedy.Accept{Protocol: remedy.UDP, Ports: ports}
+	ping, replies := remedy.Accept{Protocol: remedy.Ping}, remedy.Accept{IsReply: true}
+	inbound, whole := []remedy.Accept{tcp, udp, ping, replies}, remedy.Accept{}
+	answersPing, _ := d.Input.Facts.AnswersPing(locate.In)
 	switch cause := d.Result.Cause; {
-	case cause == causes.AgentPortBlocked, d.hasClosedPorts(hook):
-		list := []remedy.Accept{{Protocol: remedy.TCP, Ports: ports}, {Protocol: remedy.UDP, Ports: ports}}
-		if answers, _ := d.Input.Facts.AnswersPing(locate.In); d.hasClosedPorts(hook) && !answers {
-			list = append(list, remedy.Accept{Protocol: remedy.Ping})
-		}
-		return list
+	case cause == causes.AgentPortBlocked, d.hasClosedPorts(hook) && answersPing:
+		return []remedy.Accept{tcp, udp}
+	case d.hasClosedPorts(hook):
+		return []remedy.Accept{tcp, udp, ping}
 	case d.Class == locate.ICMPOnly:
-		return []remedy.Accept{{Protocol: remedy.Ping}}
+		return []remedy.Accept{ping}
 	case cause == causes.TCPFiltered:
-		return []remedy.Accept{{Protocol: remedy.TCP}}
+		inbound, whole.Protocol = []remedy.Accept{tcp, replies}, remedy.TCP
 	case cause == causes.UDPFiltered:
-		return []remedy.Accept{{Protocol: remedy.UDP}}
+		inbound, whole.Protocol = []remedy.Accept{udp, replies}, remedy.UDP
+	case d.Stats.Family == mesh.IPv6: // neighbour discovery needs more than pings
+		inbound = []remedy.Accept{tcp, udp, {Protocol: remedy.ICMPv6}, replies}
 	}
-	return []remedy.Accept{{}}
+	if hook == remedy.Input {
+		return inbound
+	}
+	return []remedy.Accept{whole}
 }
 
 // acceptTunnel admits only nodes, since most tunnels have no authentication.
