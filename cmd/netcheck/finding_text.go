@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"netchecker/api/show"
+	"netchecker/internal/shortname"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/walk"
@@ -36,12 +36,11 @@ func findingText(f *diagnose.Finding, now time.Time, firewall string) string {
 		age = "ended after " + ago(f.ClosedAt.Sub(f.Since))
 		period = "From " + moment(f.Since) + " to " + moment(*f.ClosedAt)
 	}
-	short := shortNames(f)
 	var b, evidence strings.Builder
 	fmt.Fprintf(&b, "%s: %s (%s, %s)\n", f.Label(), clean(cmp.Or(f.Title, f.Summary)), f.Grade(), age)
 	b.WriteString(acceptanceText(f))
 	if f.Detail != "" {
-		fmt.Fprintf(&b, "    %s\n", short.Replace(clean(f.Detail)))
+		fmt.Fprintf(&b, "    %s\n", shortNames(f, f.Title, clean(f.Detail)))
 	}
 	if f.ClosedAt == nil || firewall != fixesOnly {
 		writeRemedy(&b, f, firewall)
@@ -49,34 +48,32 @@ func findingText(f *diagnose.Finding, now time.Time, firewall string) string {
 	fmt.Fprintf(&b, "    %s; %s, cause %s, explains %d paths\n",
 		period, f.Kind, cmp.Or(f.Cause, "not known"), f.Explains)
 	for _, a := range f.Alternatives {
-		if !strings.Contains(f.Detail, a) {
+		if !strings.Contains(f.Detail, a) && !strings.Contains(f.Detail, "Likely causes") {
 			fmt.Fprintf(&b, "    It could also be: %s\n", clean(a))
 		}
 	}
 	writeEvidence(&evidence, f.Evidence)
 	writeWalk(&evidence, f)
-	return b.String() + short.Replace(evidence.String())
+	return b.String() + shortNames(f, b.String(), evidence.String())
 }
 
-// shortNames drops the domain from the names of a finding's nodes, if its title has that domain.
-func shortNames(f *diagnose.Finding) *strings.Replacer {
-	nodes := append([]string{f.Walked.Source, f.Walked.Destination}, f.Location.Nodes...)
-	for _, fact := range f.Evidence {
-		nodes = append(nodes, fact.Node)
-	}
-	var pairs []string
-	shared := ""
-	for _, node := range nodes {
-		host, domain, _ := strings.Cut(node, ".")
-		shared = cmp.Or(shared, domain)
-		if node != "" && domain != shared { // the domains may be all that tells two nodes apart
-			return strings.NewReplacer()
-		}
-		if strings.ContainsFunc(domain, unicode.IsLetter) && strings.Contains(f.Title, "."+domain) {
-			pairs = append(pairs, node, host)
+// shortNames abbreviates the names of a finding's nodes that a text repeats.
+func shortNames(f *diagnose.Finding, before, text string) string {
+	return shortname.Repeats(before, text, func(name string) bool {
+		return name == f.Walked.Source || name == f.Walked.Destination || slices.Contains(f.Location.Nodes, name)
+	})
+}
+
+// withShortPlaces returns the steps of a finding, with the nodes that its title gives abbreviated.
+func withShortPlaces(f *diagnose.Finding) []causes.Step {
+	steps := slices.Clone(f.Remedy)
+	for i, s := range steps {
+		steps[i].Nodes = nil
+		for _, node := range s.Nodes {
+			steps[i].Nodes = append(steps[i].Nodes, shortNames(f, f.Title, node))
 		}
 	}
-	return strings.NewReplacer(pairs...)
+	return steps
 }
 
 func stepsText(steps []causes.Step, firewall string) string {
@@ -93,7 +90,7 @@ func stepsText(steps []causes.Step, firewall string) string {
 // writeRemedy falls back on the two texts that releases before 2.3.0 have in place of steps.
 func writeRemedy(b *strings.Builder, f *diagnose.Finding, firewall string) {
 	if len(f.Remedy) > 0 {
-		for line := range strings.SplitSeq(stepsText(f.Remedy, firewall), "\n") {
+		for line := range strings.SplitSeq(stepsText(withShortPlaces(f), firewall), "\n") {
 			fmt.Fprintln(b, clean(line))
 		}
 		return

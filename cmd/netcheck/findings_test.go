@@ -104,13 +104,17 @@ func TestFindingText_PrintsTheChosenFirewall(t *testing.T) {
 	}
 }
 
-func TestShortNames_DropsOnlyASharedDomain(t *testing.T) {
-	for nodes, want := range map[string]string{
-		"a.ec2.internal b.ec2.internal": "a b", "a.rack1 a.rack2": "a.rack1 a.rack2", "10.0.0.1": "10.0.0.1",
-	} {
-		f := diagnose.Finding{Title: nodes, Location: diagnose.Location{Nodes: strings.Fields(nodes)}}
-		if got := shortNames(&f).Replace(nodes); got != want {
-			t.Errorf("got %q, want %q", got, want)
+func TestFindingText_GivesALongNameOnceOutsideCommands(t *testing.T) {
+	for _, node := range []string{"ip-10-0-1-5.eu-west-1.compute.internal", "gke-prod-default-pool-1a2b3c4d-x9kz"} {
+		f := diagnose.Finding{
+			Title: node + " is slow", Detail: "At " + node, Location: diagnose.Location{Nodes: []string{node}},
+			Remedy: []causes.Step{{Place: causes.OnNodes, Nodes: []string{node},
+				Instruction: causes.Instruction{Command: "ping " + node}}},
+			Evidence: []causes.Fact{{Node: node, Fact: "a"}},
+		}
+		got := findingText(&f, epoch, fixesOnly)
+		if strings.Count(got, node) != 2 || !strings.Contains(got, "ping "+node) {
+			t.Errorf("got\n%s", got)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"netchecker/internal/shortname"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
@@ -198,9 +199,11 @@ func findingOf(a *track.Alert, v *mesh.View) Finding {
 	f.addNote(&a.Note)
 	f.Claims = a.ClaimsOf(&a.Text, f.Evidence)
 	f.stateSilence(v)
-	f.Detail = message.ShortenRepeats(f.Title, f.Detail, func(name string) bool {
+	isNode := func(name string) bool {
 		return slices.Contains(f.Location.Nodes, name) || len(locate.AgentsOn(v, name)) > 0
-	})
+	}
+	f.Detail = shortname.Repeats(f.Title, f.Detail, isNode)
+	f.Remediation = shortname.Repeats(f.Title+" "+f.Detail, f.Remediation, isNode)
 	f.Summary = message.Text{Title: f.Title, Detail: f.Detail, Remediation: f.Remediation}.String()
 	return f
 }

@@ -106,7 +106,7 @@ function one(f, chosen, now) {
 function more(f) {
   const { culprit, source, destination, nodes } = f.location;
   const named = [...new Set([culprit, source, destination, ...(nodes ?? []).toSorted(byName)])].filter(Boolean);
-  const others = f.alternatives?.filter(text => !f.detail?.includes(text));
+  const others = f.detail?.includes('Likely causes') ? [] : f.alternatives;
   return [
     remedy(f),
     el('p', {}, el('a', { href: `help#${f.cause || f.kind}` }, `Help: ${words(f.cause || f.kind)}`)),

@@ -63,7 +63,7 @@ var (
 // nftables, iptables-nft has no table of family inet, and names its chains in capitals.
 var identifyFirewall = Step{
 	Action: causes.Identify, NeedsProof: true,
-	Text: "Allow {traffic|the lost traffic}{peers|} in the firewall. First find out which one runs.",
+	Text: "Find out which firewall runs, then allow {traffic|the lost traffic}{peers|} in it.",
 	Command: `{ firewall-cmd -q --state && echo firewalld; LC_ALL=C ufw status | grep -qw active && echo ufw; ` +
 		`nft list chains | grep -vE 'firewalld|ufw|cali' | grep -qE 'inet|chain [^A-Z]*$' && echo nftables; ` +
 		`for v in nft legacy; do {iptables}-$v-save | grep -vE 'KUBE|cali' | grep -qE 'DROP|REJECT' && ` +
