@@ -146,11 +146,19 @@ func (u *cure) awaitEnd() error {
 // newlyFailing returns an error for a probe that fails although it lost nothing before.
 func (u *cure) newlyFailing(before []oracle.Result) error {
 	for _, r := range u.results {
-		if r.State == "failing" && slices.Contains(before, oracle.Result{Selector: r.Selector, State: "ok"}) {
+		if r.State == "failing" && slices.Contains(before, oracle.Result{Selector: r.Selector, State: "ok"}) &&
+			!wasSilent(r.Selector, before) {
 			return fmt.Errorf("%v fails", r.Selector)
 		}
 	}
 	return nil
+}
+
+// wasSilent reports whether a service's result was that of an agent which had stopped reporting, and so was outdated.
+func wasSilent(service oracle.Selector, before []oracle.Result) bool {
+	return service.Path == oracle.Service && !slices.ContainsFunc(before, func(r oracle.Result) bool {
+		return r.Source == service.Source && strings.HasPrefix(r.Path, service.Probe+"-to-") && r.State != "unknown"
+	})
 }
 
 // keep makes the fixes last. Without an event of the fault's own, the nodes load the files that this may have written.

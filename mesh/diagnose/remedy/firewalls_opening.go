@@ -63,7 +63,7 @@ func (o Opening) FollowUp() []Advice {
 
 func (o Opening) inFirewall(f Firewall) []Advice {
 	if f == Firewalld || f == UFW {
-		o = o.only(func(a Accept) bool { return !a.IsReply })
+		o = o.only(func(a Accept) bool { return !a.IsReply && !a.IsLoopback })
 	}
 	switch f {
 	case Firewalld:
@@ -144,6 +144,8 @@ func (o Opening) traffic() Value {
 		switch {
 		case a.Protocol == Ping:
 			return Words("the cluster's pings")
+		case a.IsLoopback:
+			return Words("loopback")
 		case a.Protocol == ICMPv6:
 			return Words("ICMPv6")
 		case a.IsReply && a.Hook == Input:

@@ -43,15 +43,17 @@ const (
 	ICMPv6 = 58
 )
 
-// Accept is a rule that accepts packets. Fields other than Hook are no condition if zero; From or To must be set.
+// Accept is a rule that accepts packets. Fields other than Hook are no condition if zero; From or To must be set,
+// unless IsLoopback is.
 type Accept struct {
 	Hook     Hook
 	From, To Addresses
 	Protocol uint8
 	// Ports are destination ports of TCP or UDP; 0 stands for an unknown one.
 	Ports []uint16
-	// IsReply limits the rule to established connections. firewalld and ufw accept those anyway.
-	IsReply bool
+	// IsReply limits the rule to established connections, and IsLoopback to the node's packets to itself. firewalld
+	// and ufw accept both anyway.
+	IsReply, IsLoopback bool
 }
 
 func (a Accept) hasPorts() bool { return len(a.Ports) > 0 }
@@ -97,6 +99,8 @@ func (o Opening) inIPTables(a Accept) Value {
 	switch {
 	case a.Protocol == Ping:
 		match = choose(o.IsIPv6, Words("-p icmpv6 --icmpv6-type 128"), Words("-p icmp --icmp-type 8"))
+	case a.IsLoopback:
+		match = Words("-i lo")
 	case a.IsReply:
 		match = Words("-m conntrack --ctstate ESTABLISHED,RELATED")
 	case len(a.Ports) > 1:
@@ -121,6 +125,8 @@ func (o Opening) inNFTables(a Accept) Value {
 	switch {
 	case a.Protocol == Ping:
 		match = choose(o.IsIPv6, Words("icmpv6 type echo-request"), Words("icmp type echo-request"))
+	case a.IsLoopback:
+		match = Words("iif lo")
 	case a.IsReply:
 		match = Words("ct state established,related")
 	case a.hasPorts():

@@ -52,7 +52,7 @@ var (
 		advise(Anywhere, "Move workloads away, try without offloads, then replace the network card or switch port."),
 	}}
 	FindPeriodicEvent = &Remedy{Kinds: ofKinds(causes.RepeatedOutages), Steps: []Step{
-		checkAt(Node, "Watch the node's network for a minute.", "timeout 60 ip -ts monitor link address route",
+		checkAt(Node, "Watch the node's network for 40 s.", "timeout 40 ip -ts monitor link address route",
 			"A change at each outage. Without one, look for firewall reloads, and for flaps in the switch's log."),
 	}}
 )

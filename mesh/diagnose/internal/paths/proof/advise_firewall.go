@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/remedy"
 	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
 
@@ -67,6 +68,9 @@ func adviseFilter(d *diagnosis) (list []remedy.Advice) {
 	o := d.opening(n)
 	o.Nodes = d.NodeCIDRs(d.filteredAddresses(n, o.IsIPv6))
 	o.Pods = d.PodCIDRs()
+	if d.layer() == walk.Input && d.losesLoopback(n) {
+		o.Rules = append(o.Rules, remedy.Accept{Hook: remedy.Input, IsLoopback: true})
+	}
 	if l := d.Uplink(n); l != nil {
 		o.Uplink = l.Name
 	}
@@ -79,6 +83,16 @@ func adviseFilter(d *diagnosis) (list []remedy.Advice) {
 		list = append(list, remedy.Advice{Remedy: &remedy.Remedy{Steps: []remedy.Step{remedy.CheckIPsecBlock}}})
 	}
 	return list
+}
+
+// losesLoopback reports whether the host agent of a node does not receive its own packets.
+func (d *diagnosis) losesLoopback(n int) bool {
+	i, isKnown := d.Stats.View.Find(d.agent(n, mesh.Host))
+	if !isKnown {
+		return false
+	}
+	row, _ := d.Stats.View.RowOf(i)
+	return row != nil && row.Doubt&probe.DoubtLoopback != 0
 }
 
 // filteringNode returns the node whose host's packet filter is proven to drop the packets, or none.

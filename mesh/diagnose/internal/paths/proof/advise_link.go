@@ -96,8 +96,13 @@ func (d *diagnosis) refillUplink(n int, name string) []remedy.Advice {
 				routes = append(routes, routeValue(r))
 			}
 		}
-	} else if r := d.lostDefaultRoute(n); r != nil && r.Dev == name && r.Via.Is4() {
-		routes = append(routes, routeValue(*r))
+	} else {
+		addresses = d.ownIPv6Address(n, name)
+		if r := d.lostDefaultRoute(n); r != nil && r.Dev == name && (r.Via.Is4() || addresses != nil) {
+			route := *r
+			route.Src = netip.Addr{}
+			routes = append(routes, routeValue(route))
+		}
 	}
 	list := d.addLostAddresses(n, name, addresses)
 	if len(routes) > 0 {
@@ -105,6 +110,17 @@ func (d *diagnosis) refillUplink(n int, name string) []remedy.Advice {
 		list = append(list, remedy.Advice{Remedy: remedy.AddUplinkRoutes, Values: values})
 	}
 	return append(list, remedy.Advice{Remedy: remedy.RewriteLinkRoutes})
+}
+
+// ownIPv6Address returns a node's address with the length that a healthy node has on the same link and subnet, or nil.
+func (d *diagnosis) ownIPv6Address(n int, name string) []netip.Prefix {
+	own := d.agentAddr(n, mesh.Host, mesh.IPv6)
+	for _, m := range d.Healthy {
+		if subnet := d.Host(m).Link(name).Covering(own); subnet.IsValid() {
+			return []netip.Prefix{netip.PrefixFrom(own, subnet.Bits())}
+		}
+	}
+	return nil
 }
 
 // hasDefaultLike reports whether a node has a default route that another one would replace.
