@@ -114,7 +114,7 @@ var (
 		Steps: []Step{
 			advise(Anywhere, "Have the CNI select the right interface ({addressSetting|flannel: --iface, Calico: "+
 				"IP_AUTODETECTION_METHOD})."),
-			restartCNITo("register its address"), showRegisteredEnd,
+			restartCNITo("register its address in {addressAnnotation|the Node's annotation}"), showRegisteredEnd,
 		},
 	}
 	CompareTunnelEnd = &Remedy{
