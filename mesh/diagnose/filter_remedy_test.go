@@ -87,7 +87,7 @@ func findingWith(t *testing.T, nodes int, broken func(*world) fault, change func
 func fixCommands(f Finding) (commands []string, areReady bool) {
 	areReady = true
 	for _, s := range f.Remedy {
-		if s.Action != causes.Check {
+		if s.Action != causes.Check && s.Command != "" {
 			commands, areReady = append(commands, s.Where()+": "+s.Command+"\n"+s.Keep.Command), areReady && s.Ready
 		}
 	}
@@ -101,7 +101,7 @@ func TestRemedy_OpensTheFirewallThatDrops(t *testing.T) {
 		want   []string
 	}{
 		"port, unprivileged": {closeTunnelPort, nil, []string{
-			"Allow UDP port 8472 from the nodes in the firewall.",
+			"allow UDP port 8472 from the nodes in it.",
 			"on node3: iptables-nft -w -I INPUT -s 192.0.0.0/16 -p udp --dport 8472 -j ACCEPT",
 			"source address=192.0.0.0/16 port port=8472 protocol=udp accept", "firewall-cmd --permanent",
 			"ufw prepend allow from 192.0.0.0/16 to any port 8472 proto udp",

@@ -18,6 +18,10 @@ import (
 var kubernetesWords = regexp.MustCompile(
 	`(?i:(\b|_)pods?(\b|_)|kube|coredns|networkpolic|daemonset|metallb)|CNI|\bService\b|\[\[[a-z ,;]`)
 
+// skippedChains matches the patterns by which firewall commands leave the chains of Kubernetes alone. An agent that
+// runs as a systemd unit may be on a node too.
+var skippedChains = regexp.MustCompile(`KUBE\|cali|kube\|calico|cali\|KUBE-ROUTER`)
+
 // plainWorld returns hosts that have one agent each, and no Kubernetes.
 func plainWorld(t *testing.T, n int) *world {
 	w := newWorld(t, n, nil)
@@ -51,7 +55,7 @@ func (w *world) checkPlainWords() {
 		if err != nil {
 			w.t.Fatal(err)
 		}
-		if word := kubernetesWords.Find(text); word != nil {
+		if word := kubernetesWords.Find(skippedChains.ReplaceAll(text, nil)); word != nil {
 			w.t.Errorf("%q in %s", word, text)
 		}
 	}

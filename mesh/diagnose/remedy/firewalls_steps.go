@@ -152,7 +152,7 @@ var (
 
 	keepIPTables = Instruction{
 		Text: "Without netfilter-persistent, add the rule to the file that your system loads. " +
-			"Do not save the running rules, which include those of Kubernetes.",
+			"Do not save the running rules, which include those of other programs.",
 		Command: "test ! -e {file} || " + keepInFile,
 	}
 	undoIPTables = Instruction{

@@ -46,19 +46,22 @@ func parsedMTU(text string) remedy.Value {
 }
 
 // adviseFilter opens the firewall of a node that is proven to drop the packets.
-func adviseFilter(d *diagnosis) (list []remedy.Advice) {
+func adviseFilter(d *diagnosis) []remedy.Advice {
 	n, outer := d.filteringNode(), d.Result.transport
 	switch {
 	case n != none:
+		return d.openFirewall(n)
 	case d.rule != nil && d.rule.Remedy != nil:
 		return nil
 	case d.Result.Proof >= causes.Answered && d.layer() == walk.Network:
 		return []remedy.Advice{{Remedy: remedy.OpenNetwork}}
 	case outer.Protocol != 0:
 		return []remedy.Advice{{Values: remedy.OfFamily(outer.IsIPv6)}}
-	default:
-		return nil
 	}
+	return nil
+}
+
+func (d *diagnosis) openFirewall(n int) (list []remedy.Advice) {
 	if d.Result.Cause == causes.PolicyOrFilter { // the drop may be intended
 		list = append(list, remedy.Advice{})
 	}
