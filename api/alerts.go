@@ -8,6 +8,7 @@ import (
 
 	"netchecker/internal/excerpt"
 	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/remedy"
 )
 
 // MaxAlertText is the size of a label value or an Event's message in bytes. Stores and pagers reject longer ones.
@@ -34,7 +35,8 @@ func (l AlertLinks) Brief(text string, f *diagnose.Finding) string {
 	if len(f.Remedy) == 0 || f.ClosedAt != nil {
 		return excerpt.Of(text, MaxAlertText)
 	}
-	pointer := " For all steps, run `netcheck findings`."
+	pointer := " " + remedy.AllSteps
+	text = strings.TrimSuffix(text, pointer)
 	if page := l.PageOf(f); page != "" && len(page) < MaxAlertText/2 {
 		pointer = " All steps: " + page
 	}

@@ -122,20 +122,20 @@ paths:
                     summary: >-
                       UDP port 8472 (vxlan) is blocked inbound at node3. At node3, pod-to-pod and host-to-pod paths are
                       failing, while pod-to-host and host-to-host paths work. Counters of node3 show that the lost
-                      probes arrive and are not delivered. Accept the nodes' tunnel packets in ufw.
+                      probes arrive and are not delivered. Accept UDP port 8472 in ufw.
                       Run `ufw prepend allow from 192.0.2.0/24 to any port 8472 proto udp` on node3.
                     title: "UDP port 8472 (vxlan) is blocked inbound at node3"
                     detail: >-
                       At node3, pod-to-pod and host-to-pod paths are failing, while pod-to-host and host-to-host paths
                       work. Counters of node3 show that the lost probes arrive and are not delivered.
                     remediation: >-
-                      Accept the nodes' tunnel packets in ufw.
+                      Accept UDP port 8472 in ufw.
                       Run `ufw prepend allow from 192.0.2.0/24 to any port 8472 proto udp` on node3.
                     remedy:
                       - action: fix
                         place: nodes
                         nodes: [node3]
-                        text: Accept the nodes' tunnel packets in ufw.
+                        text: Accept UDP port 8472 in ufw.
                         command: ufw prepend allow from 192.0.2.0/24 to any port 8472 proto udp
                         ready: true
                         keep: {text: The rule is permanent., ready: false}

@@ -7,6 +7,9 @@ import (
 	"netchecker/mesh/diagnose/causes"
 )
 
+// AllSteps ends a text that leaves out some steps.
+const AllSteps = "For all steps, run `netcheck findings`."
+
 // maxQuoted is the length up to which a command fits into a sentence.
 const maxQuoted = 160
 
@@ -24,6 +27,8 @@ func Remediation(steps []causes.Step) string {
 		case s.Command == "", s.Action == causes.Check:
 		case s.Action == causes.Identify, len(s.Command) > maxQuoted:
 			omitsCommands = true
+		case !s.Ready:
+			sentence += " " + strings.TrimSpace("Complete and run `"+s.Command+"` "+s.Where()) + "."
 		default:
 			sentence += " " + strings.TrimSpace("Run `"+s.Command+"` "+s.Where()) + "."
 		}
@@ -32,7 +37,7 @@ func Remediation(steps []causes.Step) string {
 		}
 	}
 	if omitsCommands {
-		sentences = append(sentences, "`netcheck findings` and the page have the commands.")
+		sentences = append(sentences, AllSteps)
 	}
 	return strings.Join(sentences, " ")
 }
