@@ -1,6 +1,7 @@
 package web
 
 import (
+	"bytes"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -66,4 +67,18 @@ func TestPage_LinksToTheHelpBehindAPrefix(t *testing.T) {
 	p.run(click(".finding .say"), click(".more a"), chromedp.WaitVisible("#overlay_broken", chromedp.ByQuery))
 	p.says(":target pre", "on the affected node")
 	p.axe("the help")
+}
+
+func TestPage_GivesTheDomainOnceOutsideCommands(t *testing.T) {
+	const node = "node3.eu-central-1.compute.internal"
+	s := serve(t, "-nodes", "5")
+	s.do("fault overlay node3")
+	server := withRemedy(t, s.url, `"remedy":[{"place":"nodes","nodes":["node3"],"command":"ping node3","ready":true}]`)
+	p := open(t, between(t, server, func(_ string, body []byte) []byte {
+		return bytes.ReplaceAll(body, []byte("node3"), []byte(node))
+	}, ""), desk)
+	p.says(".finding", node)
+	p.run(click(".finding .say"))
+	p.says(".step", "Check on node3:")
+	p.says(".step code", "ping "+node)
 }

@@ -103,8 +103,17 @@ function one(f, chosen, now) {
   );
 }
 
-function more(f) {
-  const { culprit, source, destination, nodes } = f.location;
+/** withoutDomain drops the nodes' domain from all but commands, since the title or the detail has it. */
+function withoutDomain(f) {
+  const domain = f.location.nodes?.[0]?.match(/\.[a-z].{11,}/)?.[0];
+  if (!domain) return f;
+  const drop = (key, v) => (!/command|check|remediation/.test(key) && v?.replaceAll ? v.replaceAll(domain, '') : v);
+  return JSON.parse(JSON.stringify(f), drop);
+}
+
+function more(whole) {
+  const f = withoutDomain(whole);
+  const { culprit, source, destination, nodes } = whole.location;
   const named = [...new Set([culprit, source, destination, ...(nodes ?? []).toSorted(byName)])].filter(Boolean);
   const others = f.detail?.includes('Likely causes') ? [] : f.alternatives;
   return [
