@@ -23,7 +23,7 @@ var mayImport = map[string][]string{
 	"api": {
 		"api/wire", "api/guard", "api/show", "api/trust", "api/intake", "api/verdict",
 		"mesh", "mesh/coverage", "mesh/diagnose", "mesh/diagnose/locate", "mesh/diagnose/causes",
-		"probe", "probe/evidence",
+		"mesh/diagnose/remedy", "probe", "probe/evidence",
 	},
 	"api/": {
 		"api", "api/wire", "api/guard", "api/show", "api/verdict",

@@ -12,7 +12,7 @@ import (
 )
 
 func TestAWarningBecomesCriticalAndStaysSo(t *testing.T) {
-	var mild finding.Candidate
+	mild := finding.Candidate{Message: func() message.Text { return message.Text{} }}
 	mild.Kind, mild.Severity = causes.AddressConflict, causes.Warning
 	grave := mild
 	grave.Severity = causes.Critical
