@@ -33,8 +33,12 @@ func (s *scrapes) serverWith(instance string, findings ...diagnose.Finding) *ser
 }
 
 func annotationsOf(f *diagnose.Finding, page, help string) string {
+	remediation := f.Remediation
+	if len(f.Remedy) > 0 {
+		remediation += " For all steps, run `netcheck findings`."
+	}
 	return fmt.Sprintf("summary: %q, title: %[1]q, detail: %q, remediation: %q, description: %q, cause: %q, "+
-		"finding_url: %q, runbook_url: %q", f.Title, f.Detail, f.Remediation, f.Detail+" "+f.Remediation, f.Cause,
+		"finding_url: %q, runbook_url: %q", f.Title, f.Detail, remediation, f.Detail+" "+remediation, f.Cause,
 		page, help)
 }
 
