@@ -29,7 +29,7 @@ let lastChosen; // its steps stay when a fix closes it, since the reader has yet
 /** findings shows the open findings; chosen is the ID of the expanded one. */
 export function findings(root, model, chosen) {
   const { open, generated: now } = model,
-    ended = now && chosen && !open.some(f => f.id === chosen) && 'The chosen finding is not open.',
+    ended = Boolean(now) && chosen && !open.some(f => f.id === chosen) && 'The chosen finding is not open.',
     notes = [ended, unexplained(model), ...model.verdict.notes].filter(Boolean);
   const list = some =>
     el(
