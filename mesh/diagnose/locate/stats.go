@@ -217,10 +217,15 @@ func (p *PathStats) Name(n int) string {
 
 // Addr is the address of a node's agent in the address family, the zero Addr when there is none.
 func (p *PathStats) Addr(n int, network mesh.Network) netip.Addr {
+	return p.AddrIn(n, network, p.Family)
+}
+
+// AddrIn is Addr for any address family.
+func (p *PathStats) AddrIn(n int, network mesh.Network, family mesh.Family) netip.Addr {
 	if n < 0 || p.Nodes[n].Agent[network] < 0 {
 		return netip.Addr{}
 	}
-	return p.View.Agent(int(p.Nodes[n].Agent[network])).Addr(p.Family)
+	return p.View.Agent(int(p.Nodes[n].Agent[network])).Addr(family)
 }
 
 // Names are those of nodes, sorted.

@@ -8,10 +8,6 @@ import (
 )
 
 const (
-	// CiliumDrops shows the packets that Cilium drops.
-	CiliumDrops = "in cilium-agent's pod: cilium-dbg monitor --type drop"
-	// CiliumPolicies lists the policies that it enforces.
-	CiliumPolicies = "kubectl get networkpolicies,ciliumnetworkpolicies,ciliumclusterwidenetworkpolicies -A"
 	// EnableCiliumMetrics is the advice for a node on which LacksDropCounters holds.
 	EnableCiliumMetrics = "To have Cilium's drop reasons checked, turn on its metrics on port 9962 " +
 		"(its Helm value prometheus.enabled=true)."

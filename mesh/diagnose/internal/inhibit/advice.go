@@ -7,6 +7,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/remedy"
 )
 
@@ -30,9 +31,8 @@ const (
 
 // sampleOf copies the first member of a group and some others, spread evenly.
 func sampleOf(members []*finding.Candidate) (sample []finding.Candidate) {
-	count := min(len(members), maxCompared)
-	for i := range count {
-		sample = append(sample, *members[i*len(members)/count])
+	for _, c := range locate.Spread(members, maxCompared) {
+		sample = append(sample, *c)
 	}
 	return sample
 }

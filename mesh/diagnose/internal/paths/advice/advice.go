@@ -94,9 +94,7 @@ var (
 
 // inIPv6 turns the protocols that templates name into those of IPv6.
 var inIPv6 = strings.NewReplacer(
-	"port security, ARP inspection", "rules against ICMPv6, port security, ND inspection",
 	"ARP", "NDP",
-	"DHCP option 121", "router advertisements",
 	"ICMP fragmentation-needed", "ICMPv6 packet-too-big",
 )
 

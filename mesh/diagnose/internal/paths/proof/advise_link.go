@@ -88,7 +88,7 @@ func (d *diagnosis) refillUplink(n int, name string) []remedy.Advice {
 	var routes []remedy.Value
 	if was := d.HostBaseline(n); was.Link(name) != nil {
 		addresses = slices.DeleteFunc(slices.Clone(was.Link(name).Addrs), func(p netip.Prefix) bool {
-			return p.Addr() != d.agentAddr(n, mesh.Host, mesh.IPv6)
+			return p.Addr() != d.Stats.AddrIn(n, mesh.Host, mesh.IPv6)
 		})
 		for _, r := range was.Routes {
 			if r.Dev == name && r.Dst.Bits() == 0 && r.Via.IsValid() && !hasDefaultLike(d.Host(n), r) {
@@ -114,7 +114,7 @@ func (d *diagnosis) refillUplink(n int, name string) []remedy.Advice {
 
 // ownIPv6Address returns a node's address with the length that a healthy node has on the same link and subnet, or nil.
 func (d *diagnosis) ownIPv6Address(n int, name string) []netip.Prefix {
-	own := d.agentAddr(n, mesh.Host, mesh.IPv6)
+	own := d.Stats.AddrIn(n, mesh.Host, mesh.IPv6)
 	for _, m := range d.Healthy {
 		if subnet := d.Host(m).Link(name).Covering(own); subnet.IsValid() {
 			return []netip.Prefix{netip.PrefixFrom(own, subnet.Bits())}
@@ -145,14 +145,6 @@ func (d *diagnosis) addLostAddresses(n int, name string, addresses []netip.Prefi
 	return []remedy.Advice{{Remedy: remedy.AddLinkAddresses, Values: values}}
 }
 
-// agentAddr is Addr for any address family.
-func (in *Input) agentAddr(n int, network mesh.Network, family mesh.Family) netip.Addr {
-	if n == none || in.Stats.Nodes[n].Agent[network] < 0 {
-		return netip.Addr{}
-	}
-	return in.Stats.View.Agent(int(in.Stats.Nodes[n].Agent[network])).Addr(family)
-}
-
 // bridgeAddresses returns those that a node's pods have as their gateways. Without a baseline they are known if healthy
 // nodes use the first address of their own pod network.
 func (in *Input) bridgeAddresses(n int, name string) (list []netip.Prefix) {
@@ -160,9 +152,9 @@ func (in *Input) bridgeAddresses(n int, name string) (list []netip.Prefix) {
 		return was.Addrs
 	}
 	for family := range mesh.Family(mesh.Families) {
-		pod := in.agentAddr(n, mesh.Pod, family)
+		pod := in.Stats.AddrIn(n, mesh.Pod, family)
 		bits := nodestate.Majority(in.Comparison, func(m int, s *evidence.Snapshot) (int, bool) {
-			p := s.Link(name).Covering(in.agentAddr(m, mesh.Pod, family))
+			p := s.Link(name).Covering(in.Stats.AddrIn(m, mesh.Pod, family))
 			if !p.IsValid() || p.Contains(pod) || p.Addr() != p.Masked().Addr().Next() {
 				return 0, true
 			}

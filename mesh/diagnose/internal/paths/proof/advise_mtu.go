@@ -88,7 +88,7 @@ func (d *diagnosis) devicesAround(blamed device) (list []device) {
 // refillIPv6 restores what the kernel has removed from a device whose MTU was too low for IPv6.
 func (d *diagnosis) refillIPv6(c mtuChange) []remedy.Advice {
 	switch {
-	case c.got >= minIPv6MTU || !d.agentAddr(d.Culprit, mesh.Host, mesh.IPv6).IsValid():
+	case c.got >= minIPv6MTU || !d.Stats.AddrIn(d.Culprit, mesh.Host, mesh.IPv6).IsValid():
 	case c.role == onUplink:
 		return d.refillUplink(c.node, c.name)
 	case c.role == onBridge:
