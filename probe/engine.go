@@ -52,6 +52,7 @@ type Engine struct {
 	// rotates says which kinds follow their rotations, because the traffic budget does not pay for their rounds.
 	rotates   [Kinds]bool
 	rotations [Kinds][2]rotation
+	sibling   uint64 // the other agent of this node, once it has been a target
 	extra     extraBudget
 	trouble   trouble
 	outcomes  outcomes

@@ -100,7 +100,7 @@ func (e *Engine) reorder() {
 	for _, k := range AllKinds() {
 		e.rounds[k].reset(fastest[k], len(e.order), now, float64(k)/Kinds)
 	}
-	e.planRotations(fastest, now)
+	e.planRotations(fastest, e.clock())
 	e.planLossTests()
 	if e.cfg.Budget > 0 {
 		e.extra.rate = extraShare * e.regularTraffic()

@@ -58,7 +58,7 @@ func (m *largeMesh) run(d time.Duration) (udp [][]probe.Outcome) {
 func TestOutcomes_LeaveOutConfirmations(t *testing.T) {
 	m := newLargeMesh(t, 1)
 	m.net.Rule(func(p echotest.Packet) echotest.Verdict { return echotest.Verdict{Drop: p.To == address(5)} })
-	m.run(15 * time.Second)
+	m.run(25 * time.Second) // a period and the recheck, whose outcomes would displace those of udp
 	list := m.run(m.engines[0].Periods()[probe.UDP])[0]
 	lost := slices.DeleteFunc(slices.Clone(list), func(o probe.Outcome) bool { return !o.Lost })
 	if len(list) < 790 || len(list) > 810 || len(lost) != 1 || lost[0].Target != identity(5) {

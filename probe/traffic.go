@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"math/bits"
 	"net/netip"
 	"time"
 )
@@ -102,6 +103,60 @@ func (t *target) cost(k Kind) float64 {
 		return (total(bigBody) + (largeEvery-1)*total(PacketSize)) / largeEvery
 	}
 	return total(PacketSize)
+}
+
+// staggerFrom is the period above which udp rotates even if the rate sets its pace, so that it is staggered.
+const staggerFrom = 8 * time.Second
+
+// budgetPeriods returns the periods that the budget allows a kind, by distance. Agents are only in phase if their
+// periods are equal. All therefore take the period between zones from a zone of typical size, and spend the rest on
+// their own, unless that is too small to use it.
+func (e *Engine) budgetPeriods(k Kind, fastest time.Duration, typicalZone float64) (periods [2]time.Duration) {
+	if fastest == 0 {
+		return periods
+	}
+	var bytes [2]float64
+	for _, t := range e.order {
+		bytes[t.distance()] += t.cost(k)
+	}
+	share := shares[k] * float64(e.cfg.Budget)
+	if k == TCP && e.cfg.Off[UDP] {
+		share += (shares[UDP] + shares[MTU]) * float64(e.cfg.Budget)
+	} else if k != UDP {
+		share *= min(1, float64(len(e.order))/fullShareTargets)
+	}
+	near, far := intervals(bytes[nearby], bytes[distant], share, fastest)
+	if all := bytes[nearby] + bytes[distant]; bytes[distant] > 0 && bytes[nearby] > typicalZone*all/2 {
+		_, far = intervals(typicalZone*all, (1-typicalZone)*all, share, fastest)
+		near, _ = intervals(bytes[nearby], 0, share-bytes[distant]/far.Seconds(), fastest)
+	}
+	periods = [2]time.Duration{nearby: near, distant: far}
+	for d, period := range periods {
+		if period > fastest || k == UDP && period > staggerFrom {
+			periods[d] = roundUp(period)
+		}
+	}
+	return periods
+}
+
+// typicalZoneShare returns the share of an agent's targets that are in its own zone, as the mean of all agents.
+func typicalZoneShare(byDistance [2][]*target) float64 {
+	sizes := map[string]int{}
+	for _, t := range byDistance[distant] {
+		sizes[t.ZoneName]++
+	}
+	own := len(byDistance[nearby]) + 1
+	all, within := own, own*(own-1)
+	for _, size := range sizes {
+		all, within = all+size, within+size*(size-1)
+	}
+	return float64(within) / float64(max(all*(all-1), 1))
+}
+
+// roundUp rounds a period up by at most a sixteenth, so that rosters that differ a little give the same one.
+func roundUp(period time.Duration) time.Duration {
+	step := time.Millisecond << max(bits.Len64(uint64(period/time.Millisecond))-5, 0)
+	return (period + step - 1) / step * step
 }
 
 // intervals returns how often a kind can probe targets in the own zone (near) and in others (far) with share bytes a

@@ -50,7 +50,7 @@ func (e *Engine) heeds() bool {
 		return turn > LeastPeriod && float64(len(e.order)) >= finders*turn.Seconds()
 	}
 	near, far := &e.rotations[UDP][nearby], &e.rotations[UDP][distant]
-	return float64(near.count)/near.period.Seconds()+float64(far.count)/far.period.Seconds() >= finders
+	return float64(len(near.turns))/near.period.Seconds()+float64(len(far.turns))/far.period.Seconds() >= finders
 }
 
 // warn notes that the path to a destination has gone bad.

@@ -43,11 +43,15 @@ func inACloud(t *testing.T) (*onCall, *platform) {
 		apart := max(p.Source.Zone-p.Destination.Zone, p.Destination.Zone-p.Source.Zone)
 		return Verdict{Delay: time.Duration(apart/2) * 600 * time.Microsecond}
 	})
-	p := &platform{Cluster: o.Cluster, random: rand.New(rand.NewPCG(*livingSeed, 3)), events: map[string]int{}}
-	for node := steadyNodes; node < o.Nodes(); node++ {
+	return o, newPlatform(o.Cluster)
+}
+
+func newPlatform(c *Cluster) *platform {
+	p := &platform{Cluster: c, random: rand.New(rand.NewPCG(*livingSeed, 3)), events: map[string]int{}}
+	for node := steadyNodes; node < c.Nodes(); node++ {
 		p.idle = append(p.idle, node)
 	}
-	return o, p
+	return p
 }
 
 func (p *platform) start() {

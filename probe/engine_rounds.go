@@ -1,0 +1,120 @@
+package probe
+
+import (
+	"slices"
+	"time"
+)
+
+// The rotations of a kind.
+const (
+	nearby = iota // the own zone, and nodes without one
+	distant
+)
+
+func (t *target) distance() int {
+	if t.Zone == ZoneOther {
+		return distant
+	}
+	return nearby
+}
+
+// planRotations sets the regular periods, given the fastest that the rate allows.
+func (e *Engine) planRotations(fastest [Kinds]time.Duration, now Instant) {
+	e.periods, e.rotates = fastest, [Kinds]bool{}
+	if e.cfg.Budget == 0 {
+		return
+	}
+	if i := slices.IndexFunc(e.order, func(t *target) bool { return t.Sibling == e.cfg.Self }); i >= 0 && e.sibling == 0 {
+		e.sibling, e.rotations = e.order[i].ID, [Kinds][2]rotation{} // all seats change
+	}
+	var groups [2][]*target
+	for _, t := range e.order {
+		groups[t.distance()] = append(groups[t.distance()], t)
+	}
+	// Both ends of a path must seat the same nodes: those of their zone, or else all.
+	self := Target{ID: e.cfg.Self, Sibling: e.sibling}
+	tables := [2]*timetable{nearby: newTimetable(self, groups[nearby]), distant: newTimetable(self, e.order)}
+	typicalZone := typicalZoneShare(groups)
+	for _, k := range AllKinds() {
+		periods := e.budgetPeriods(k, fastest[k], typicalZone)
+		e.periods[k], e.rotates[k] = periods[distant], periods[distant] > fastest[k]
+		if !e.rotates[k] {
+			e.rotations[k] = [2]rotation{}
+			continue
+		}
+		for d := range groups {
+			e.rotations[k][d].plan(k, periods[d], tables[d], groups[d], now)
+		}
+	}
+}
+
+// sendRound sends the probes of a kind that are due.
+func (e *Engine) sendRound(k Kind) {
+	if e.rotates[k] {
+		e.sendRotation(k, &e.rotations[k][nearby])
+		e.sendRotation(k, &e.rotations[k][distant])
+	}
+	for {
+		i, due := e.rounds[k].peek(e.now.Mono)
+		if !due {
+			return
+		}
+		if t := e.order[i]; !t.probes[k].off && !e.spares(t, k) && !e.sendFast(t, k) {
+			return
+		}
+		if e.rounds[k].advance(); k == e.DecisiveKind() {
+			e.rounds[k].drift()
+		}
+	}
+}
+
+func (e *Engine) sendRotation(k Kind, r *rotation) {
+	for r.follow(e.now); r.isDue(); r.advance() {
+		flags := pendingRound | pendingRotation
+		if k == TCP && r.isLarge(e.now) {
+			flags |= pendingBig
+		}
+		if t := r.turn(0).target; !t.probes[k].off && !e.spares(t, k) {
+			if e.send(t, k, 0, flags) == overBudget {
+				return
+			}
+			if k == TCP && flags&pendingBig == 0 && len(e.out.Packet) == bigBody { // because of a fault
+				e.extra.charge(bigBody)
+			}
+		}
+	}
+}
+
+// sendFast handles a target's turn in the round at the pace of the rate. It returns false if a probe is needed and
+// the tick's budget is spent. A kind that rotates needs one while the path's state is unknown or under a recheck.
+// Of the expensive kinds only a sample is probed for being unknown, or every start of an agent would cost 4 kB a peer.
+func (e *Engine) sendFast(t *target, k Kind) bool {
+	c, now := &t.probes[k], e.now.Mono
+	isUnknown := c.win.state == Unknown && t.probes[UDP].win.code != CodeKeyMismatch || t.hasExpired(k, now)
+	switch {
+	case e.rotates[k] && k != UDP && c.forced > 0: // a confirmation is due
+		return true
+	case !e.rotates[k], isUnknown && (k == UDP || e.isSampled(t)), k == UDP && e.predatesTrouble(c):
+		return e.send(t, k, 0, pendingRound) != overBudget
+	case k == UDP, !t.isPeer, e.isAcceptedOutage(t), c.hot: // a course in doubt has its confirmations
+		return true
+	case now < t.watched && e.extra.allows(forSuspect):
+		return e.send(t, k, 0, 0) != overBudget
+	case now < e.rechecks.sweep && e.extra.allows(forSweep):
+		return e.send(t, k, 0, 0) != overBudget
+	}
+	return true
+}
+
+// isSampled reports whether a target is among some askers that are always the same.
+func (e *Engine) isSampled(t *target) bool {
+	return phase(t.ID, e.cfg.Self)%uint64(len(e.order)) < askers
+}
+
+// period returns the regular interval of a kind for one target.
+func (e *Engine) period(t *target, k Kind) time.Duration {
+	if e.rotates[k] {
+		return e.rotations[k][t.distance()].period
+	}
+	return e.periods[k]
+}

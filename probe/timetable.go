@@ -1,0 +1,76 @@
+package probe
+
+import "slices"
+
+// pairPaths is the number of paths between two nodes in one address family.
+const pairPaths = 8
+
+// timetable divides a period into steps, and gives each path one of them. The paths between two nodes are an eighth of
+// the period apart, and no two paths to a node share a step, so both a pair and a node are probed at an even pace.
+//
+// It is the schedule of a round-robin tournament: the nodes have seats on a ring, and the sum of two seats says when
+// they meet. Each agent derives it from its own roster. A node more or less moves the others by about one seat, so
+// rosters need not agree exactly.
+type timetable struct {
+	self  Target
+	nodes []uint64 // sorted
+	// eighth is the number of steps in an eighth of the period, and half the number of seats. It is odd, so that the
+	// steps of a pair's paths differ modulo 8.
+	eighth int
+}
+
+func newTimetable(self Target, targets []*target) *timetable {
+	tt := &timetable{self: self, nodes: make([]uint64, 0, len(targets)+1)}
+	tt.nodes = append(tt.nodes, tt.node(&self))
+	for _, t := range targets {
+		tt.nodes = append(tt.nodes, tt.node(&t.Target))
+	}
+	slices.Sort(tt.nodes)
+	tt.nodes = slices.Compact(tt.nodes)
+	tt.eighth = (len(tt.nodes)+1)/2 | 1
+	return tt
+}
+
+// steps returns the number of steps in a period.
+func (tt *timetable) steps() int { return pairPaths * tt.eighth }
+
+// side tells the two agents of a node apart, as 0 and 1. An agent that is alone on its node assumes that all are.
+func (tt *timetable) side(t *Target) int {
+	if tt.self.Sibling != 0 && t.Sibling != 0 && t.Sibling < t.ID {
+		return 1
+	}
+	return 0
+}
+
+// node returns a hash that both agents of a node share.
+func (tt *timetable) node(t *Target) uint64 {
+	if tt.side(t) == 1 {
+		return phase(0, t.Sibling)
+	}
+	return phase(0, t.ID)
+}
+
+func (tt *timetable) seat(t *Target) int {
+	rank, _ := slices.BinarySearch(tt.nodes, tt.node(t))
+	return rank * 2 * tt.eighth / len(tt.nodes)
+}
+
+// leads reports whether seat a is the first of a pair: each seat leads the half of the ring that follows it.
+func (tt *timetable) leads(a, b int) bool {
+	ahead := (b - a + 2*tt.eighth) % (2 * tt.eighth)
+	if ahead == 0 || ahead == tt.eighth {
+		return a < tt.eighth
+	}
+	return ahead < tt.eighth
+}
+
+// step returns the step of the path to t. For faults of only some paths, the directions alternate, and a path and its
+// reverse are three eighths apart.
+func (tt *timetable) step(t *Target) int {
+	own, other := tt.seat(&tt.self), tt.seat(t)
+	eighths := 2*tt.side(&tt.self) + 4*tt.side(t)
+	if !tt.leads(own, other) {
+		eighths = 2*tt.side(t) + 4*tt.side(&tt.self) + 3
+	}
+	return (pairPaths*(own+other) + eighths*tt.eighth) % tt.steps()
+}
