@@ -15,6 +15,7 @@ import (
 type rotation struct {
 	kind   Kind
 	period time.Duration
+	table  *timetable
 	// position is how far the rotation has come, in laps of one period.
 	position float64
 	// began is when the rotation was first planned, and moved when position was last updated.
@@ -26,7 +27,6 @@ type rotation struct {
 
 type turn struct {
 	target *target
-	step   int
 	// due is the position at which to probe. It stays within half a lap of planned, which is one lap after the last
 	// turn, so that no series of changes to the timetable starves a target.
 	due, planned float64
@@ -41,7 +41,7 @@ func (r *rotation) plan(k Kind, period time.Duration, table *timetable, targets 
 	if len(r.turns) == 0 {
 		r.began = now.Mono
 	}
-	r.kind, r.period = k, period
+	r.kind, r.period, r.table = k, period, table
 	if now.Mono-r.began < period/pairPaths {
 		_, r.position = r.clock(now)
 		r.moved, r.turns = now.Mono, nil
@@ -52,8 +52,7 @@ func (r *rotation) plan(k Kind, period time.Duration, table *timetable, targets 
 	}
 	r.turns, r.first = make([]turn, len(targets)), 0
 	for i, t := range targets {
-		step := table.step(&t.Target)
-		offset := float64(step) / float64(table.steps())
+		offset := float64(table.step(&t.Target)) / float64(table.steps())
 		if t.Addr.Addr().Is6() { // between the turns of IPv4
 			offset += 0.5 / pairPaths
 		}
@@ -61,7 +60,7 @@ func (r *rotation) plan(k Kind, period time.Duration, table *timetable, targets 
 		if !isKnown {
 			planned = offset + math.Ceil(r.position-offset)
 		}
-		r.turns[i] = turn{target: t, step: step, due: offset + math.Round(planned-offset), planned: planned}
+		r.turns[i] = turn{target: t, due: offset + math.Round(planned-offset), planned: planned}
 	}
 	slices.SortFunc(r.turns, func(a, b turn) int { return cmp.Compare(a.due, b.due) })
 }
@@ -107,11 +106,10 @@ func (r *rotation) advance() {
 	}
 }
 
-// isLarge reports whether the tcp probe of the first turn is a large one. Choosing by the step, which all agents share,
-// spaces the large probes at each node evenly. Every ninth step is chosen, since every eighth has the same agent.
+// isLarge reports whether the tcp probe of the first turn is a large one.
 func (r *rotation) isLarge(now Instant) bool {
 	first := r.turn(0)
 	lap, part := r.clock(now)
 	lap += int64(math.Round(part - (first.due - math.Floor(first.due)))) // the turn may be early or late
-	return (lap+int64(first.step-first.step/pairPaths))%largeEvery == 0
+	return r.table.isLarge(&first.target.Target, lap)
 }

@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -38,6 +39,36 @@ func TestTimetable_SpacesPairsAndDestinationsEvenly(t *testing.T) {
 				if step != steps[0]+i*table.steps()/pairPaths {
 					t.Fatalf("%d nodes: pair %v has the steps %v of %d", nodes, pair, steps, table.steps())
 				}
+			}
+		}
+	}
+}
+
+func TestTimetable_SpacesLargeProbesEvenly(t *testing.T) {
+	for nodes := 2; nodes <= 40; nodes++ {
+		agents, isLarge := agentsOf(nodes), map[int]bool{} // by the step at node 0, counted through all laps
+		for _, from := range agents[2:] {
+			table := newTimetable(from.Target, agents)
+			for _, to := range agents[:2] {
+				large := 0
+				for lap := range largeEvery {
+					step := lap*table.steps() + table.step(&to.Target)
+					if isLarge[step] = table.isLarge(&to.Target, int64(lap)); isLarge[step] {
+						large++
+					}
+				}
+				if large != 1 {
+					t.Fatalf("%d nodes: %d of a path's %d probes are large", nodes, large, largeEvery)
+				}
+			}
+		}
+		small := 0
+		for _, step := range slices.Sorted(maps.Keys(isLarge)) {
+			if small++; isLarge[step] {
+				small = 0
+			}
+			if small > 2*largeEvery {
+				t.Fatalf("%d nodes: a node gets %d small probes in a row", nodes, small)
 			}
 		}
 	}

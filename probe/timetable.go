@@ -17,6 +17,8 @@ type timetable struct {
 	// eighth is the number of steps in an eighth of the period, and half the number of seats. It is odd, so that the
 	// steps of a pair's paths differ modulo 8.
 	eighth int
+	// empty are the seats without a node, at most three.
+	empty []int
 }
 
 func newTimetable(self Target, targets []*target) *timetable {
@@ -28,6 +30,11 @@ func newTimetable(self Target, targets []*target) *timetable {
 	slices.Sort(tt.nodes)
 	tt.nodes = slices.Compact(tt.nodes)
 	tt.eighth = (len(tt.nodes)+1)/2 | 1
+	for rank := range tt.nodes {
+		for seat := tt.seatAt(rank) + 1; seat < tt.seatAt(rank+1); seat++ {
+			tt.empty = append(tt.empty, seat)
+		}
+	}
 	return tt
 }
 
@@ -52,8 +59,10 @@ func (tt *timetable) node(t *Target) uint64 {
 
 func (tt *timetable) seat(t *Target) int {
 	rank, _ := slices.BinarySearch(tt.nodes, tt.node(t))
-	return rank * 2 * tt.eighth / len(tt.nodes)
+	return tt.seatAt(rank)
 }
+
+func (tt *timetable) seatAt(rank int) int { return rank * 2 * tt.eighth / len(tt.nodes) }
 
 // leads reports whether seat a is the first of a pair: each seat leads the half of the ring that follows it.
 func (tt *timetable) leads(a, b int) bool {
@@ -64,13 +73,39 @@ func (tt *timetable) leads(a, b int) bool {
 	return ahead < tt.eighth
 }
 
-// step returns the step of the path to t. For faults of only some paths, the directions alternate, and a path and its
-// reverse are three eighths apart.
+// step returns the step of the path to t.
 func (tt *timetable) step(t *Target) int {
-	own, other := tt.seat(&tt.self), tt.seat(t)
-	eighths := 2*tt.side(&tt.self) + 4*tt.side(t)
-	if !tt.leads(own, other) {
-		eighths = 2*tt.side(t) + 4*tt.side(&tt.self) + 3
+	return tt.stepBetween(tt.seat(&tt.self), tt.side(&tt.self), tt.seat(t), tt.side(t))
+}
+
+// stepBetween returns the step of a path between two seats. For faults of only some paths, the directions alternate,
+// and a path and its reverse are three eighths apart.
+func (tt *timetable) stepBetween(from, fromSide, to, toSide int) int {
+	eighths := 2*fromSide + 4*toSide
+	if !tt.leads(from, to) {
+		eighths = 2*toSide + 4*fromSide + 3
 	}
-	return (pairPaths*(own+other) + eighths*tt.eighth) % tt.steps()
+	return (pairPaths*(from+to) + eighths*tt.eighth) % tt.steps()
+}
+
+// arrivals returns how many probes from other nodes a seat gets before a step.
+func (tt *timetable) arrivals(to, step int) int {
+	quarter := 2 * tt.eighth // in which each seat has one step
+	stepsOf := func(from int) int { return (step + quarter - 1 - tt.stepBetween(from, 0, to, 0)%quarter) / quarter }
+	count := step - stepsOf(to)
+	for _, seat := range tt.empty {
+		count -= stepsOf(seat)
+	}
+	return count
+}
+
+// isLarge reports whether the tcp probe to t is a large one in a lap. It counts the probes to t's node, so that the
+// large ones arrive there evenly. It takes every ninth, since every eighth goes to the same agent.
+func (tt *timetable) isLarge(t *Target, lap int64) bool {
+	count := func(step int) int64 {
+		n := tt.arrivals(tt.seat(t), step)
+		return int64(n - n/pairPaths)
+	}
+	stride := count(tt.steps()) | 1 // an odd one gives every path its turn
+	return (lap*stride+count(tt.step(t)))%largeEvery == 0
 }
