@@ -78,6 +78,9 @@ func NewPlan(roster *mesh.Roster, self mesh.Agent) (*Plan, error) {
 	if typical[self.Network] == 0 { // on a single node, the only heeded agent may be that of the other network
 		typical[self.Network] = self.MTU
 	}
+	if other := siblingOf(self.Key).Network; typical[other] == 0 { // only the paths to strangers depend on their word
+		typical[other] = typicalMTU(roster.Agents)[other]
+	}
 	p.Nodes = countNodes(heeded)
 	pathMTU := sharedPathMTUs(heeded, self.Network)
 	p.Known = roster.Known(func(m *mesh.Member) bool { return m.Key == self.Key || !m.Stranger() })

@@ -304,3 +304,19 @@ func TestSizesKeepToTheNodesOwnRoutes(t *testing.T) {
 		t.Errorf("sizes %v before the routes are known, want none", sizes())
 	}
 }
+
+func TestPlan_SizesProbesToANetworkOfStrangers(t *testing.T) {
+	t.Parallel()
+	member := func(network mesh.Network, mtu uint16) mesh.Member {
+		return mesh.Member{Vouched: network == mesh.Host, Agent: mesh.Agent{Name: network.String(), MTU: mtu,
+			Key: mesh.Key{Node: "a", Network: network}, IPv4: netip.AddrFrom4([4]byte{10, 0, byte(network), 1})}}
+	}
+	roster := &mesh.Roster{Agents: []mesh.Member{member(mesh.Pod, 1450), member(mesh.Host, 1500)}}
+	p, err := NewPlan(roster, roster.Agents[1].Agent)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := p.Targets[0].Bytes; got != 1450 {
+		t.Errorf("full-size probes of %d bytes, want 1450", got)
+	}
+}
