@@ -228,3 +228,6 @@ func (a *Agent) Traffic() (total uint64) {
 	}
 	return total
 }
+
+// Periods returns the agent's longest regular interval of each kind.
+func (a *Agent) Periods() [probe.Kinds]time.Duration { return a.engine.Periods() }

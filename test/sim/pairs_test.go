@@ -1,7 +1,6 @@
 package sim_test
 
 import (
-	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -14,17 +13,6 @@ import (
 
 // gaps counts the times between two probes, by their length.
 type gaps map[time.Duration]int
-
-// median returns the length of the gap around a random moment, in the median. Bursts of probes hardly count in it.
-func (g gaps) median() time.Duration {
-	rest := g.covered(time.Hour) / 2
-	for _, length := range slices.Sorted(maps.Keys(g)) {
-		if rest -= length.Seconds() * float64(g[length]); rest <= 0 {
-			return length
-		}
-	}
-	return 0
-}
 
 // covered returns the seconds during which the next probe was at most wait away.
 func (g gaps) covered(wait time.Duration) (seconds float64) {
@@ -48,18 +36,20 @@ type probeClass struct {
 	zone probe.Zone
 }
 
-// pairWatch records the gaps between the probes of each path, and those of each pair of nodes.
+// pairWatch records the gaps between the probes of each pair of nodes.
 type pairWatch struct {
 	*platform
 	// since is since when each node has been in service. It lacks the others.
-	since          map[int]time.Duration
-	last           map[[2]int]*[probe.Kinds]lastProbes
-	ofPair, ofPath map[probeClass]gaps
+	since map[int]time.Duration
+	last  map[pairKind]time.Duration
+	gaps  map[probeClass]gaps
+	// intervals has a sample of the interval between zones for each second.
+	intervals [probe.Kinds][]time.Duration
 }
 
-type lastProbes struct {
-	pair  time.Duration
-	paths [2][mesh.Networks][mesh.Networks]time.Duration // by direction, source and destination
+type pairKind struct {
+	low, high int
+	kind      probe.Kind
 }
 
 func (w *pairWatch) see(p *Packet) Verdict {
@@ -68,29 +58,28 @@ func (w *pairWatch) see(p *Packet) Verdict {
 	if !isFirstPacket || from.Node == to.Node || w.since[from.Node] == 0 || w.since[to.Node] == 0 {
 		return Verdict{}
 	}
-	class, pair, direction := probeClass{p.Kind, probe.ZoneSame}, [2]int{from.Node, to.Node}, 0
+	class := probeClass{p.Kind, probe.ZoneSame}
 	if from.Zone != to.Zone {
 		class.zone = probe.ZoneOther
 	}
-	if from.Node > to.Node {
-		pair, direction = [2]int{to.Node, from.Node}, 1
+	if w.gaps[class] == nil {
+		w.gaps[class] = gaps{}
 	}
-	if w.last[pair] == nil {
-		w.last[pair] = new([probe.Kinds]lastProbes)
+	pair := pairKind{min(from.Node, to.Node), max(from.Node, to.Node), p.Kind}
+	if last := w.last[pair]; last >= max(w.since[from.Node], w.since[to.Node]) {
+		w.gaps[class][w.Now()-last]++
 	}
-	if w.ofPair[class] == nil {
-		w.ofPair[class], w.ofPath[class] = gaps{}, gaps{}
-	}
-	record := func(g gaps, last *time.Duration) {
-		if *last >= max(w.since[from.Node], w.since[to.Node]) {
-			g[w.Now()-*last]++
-		}
-		*last = w.Now()
-	}
-	last := &w.last[pair][p.Kind]
-	record(w.ofPair[class], &last.pair)
-	record(w.ofPath[class], &last.paths[direction][from.Network][to.Network])
+	w.last[pair] = w.Now()
 	return Verdict{}
+}
+
+// interval returns the median of the regular interval.
+func (w *pairWatch) interval(class probeClass) time.Duration {
+	samples := slices.Sorted(slices.Values(w.intervals[class.kind]))
+	if class.zone == probe.ZoneSame {
+		return samples[len(samples)/2] / 2
+	}
+	return samples[len(samples)/2]
 }
 
 // pass lets time pass, with clocks that NTP keeps right.
@@ -98,6 +87,9 @@ func (w *pairWatch) pass(d time.Duration) {
 	for range d / time.Second {
 		setClocks(w.Cluster)
 		w.Run(time.Second)
+		for kind, interval := range w.Agent(w.Place(0, mesh.Host)).Periods() {
+			w.intervals[kind] = append(w.intervals[kind], interval)
+		}
 		for node := range w.Nodes() {
 			if node >= steadyNodes && !slices.Contains(w.idle, node) {
 				delete(w.since, node)
@@ -124,7 +116,7 @@ func TestPairs_WaitLittleForTheirFirstProbe(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := &pairWatch{platform: newPlatform(c), since: map[int]time.Duration{},
-		last: map[[2]int]*[probe.Kinds]lastProbes{}, ofPair: map[probeClass]gaps{}, ofPath: map[probeClass]gaps{}}
+		last: map[pairKind]time.Duration{}, gaps: map[probeClass]gaps{}}
 	w.start()
 	w.pass(30 * time.Second)
 	c.Break("watch", w.see)
@@ -137,7 +129,7 @@ func TestPairs_WaitLittleForTheirFirstProbe(t *testing.T) {
 	for _, kind := range probe.AllKinds() {
 		for _, zone := range []probe.Zone{probe.ZoneSame, probe.ZoneOther} {
 			class := probeClass{kind, zone}
-			interval, p50, p95 := w.ofPath[class].median(), w.ofPair[class].wait(0.5), w.ofPair[class].wait(0.95)
+			interval, p50, p95 := w.interval(class), w.gaps[class].wait(0.5), w.gaps[class].wait(0.95)
 			t.Logf("%v, %v zone: interval %v, median wait %v (%.3f), p95 %v (%.3f)", kind, zone, interval,
 				p50, p50.Seconds()/interval.Seconds(), p95, p95.Seconds()/interval.Seconds())
 			if p95 == 0 || p95 > interval*15/100 {
