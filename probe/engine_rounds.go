@@ -24,7 +24,8 @@ func (e *Engine) planRotations(fastest [Kinds]time.Duration, now Instant) {
 	if e.cfg.Budget == 0 {
 		return
 	}
-	if i := slices.IndexFunc(e.order, func(t *target) bool { return t.Sibling == e.cfg.Self }); i >= 0 && e.sibling == 0 {
+	i := slices.IndexFunc(e.order, func(t *target) bool { return t.Sibling == e.cfg.Self })
+	if i >= 0 && e.sibling == 0 {
 		e.sibling, e.rotations = e.order[i].ID, [Kinds][2]rotation{} // all seats change
 	}
 	var groups [2][]*target

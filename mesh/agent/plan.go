@@ -74,13 +74,7 @@ func NewPlan(roster *mesh.Roster, self mesh.Agent) (*Plan, error) {
 	p.serverZones = serverZones(roster, &self)
 	p.Next, p.Previous = p.neighbours()
 	heeded := heededOf(roster)
-	typical := typicalMTU(heeded)
-	if typical[self.Network] == 0 { // on a single node, the only heeded agent may be that of the other network
-		typical[self.Network] = self.MTU
-	}
-	if other := siblingOf(self.Key).Network; typical[other] == 0 { // only the paths to strangers depend on their word
-		typical[other] = typicalMTU(roster.Agents)[other]
-	}
+	typical := expectedMTU(&self, heeded, roster.Agents)
 	p.Nodes = countNodes(heeded)
 	pathMTU := sharedPathMTUs(heeded, self.Network)
 	p.Known = roster.Known(func(m *mesh.Member) bool { return m.Key == self.Key || !m.Stranger() })
@@ -230,6 +224,18 @@ func countNodes(agents []mesh.Member) (n int) {
 		}
 	}
 	return n
+}
+
+// expectedMTU returns the typical MTU of each network, also of one without a heeded agent.
+func expectedMTU(self *mesh.Agent, heeded, all []mesh.Member) [mesh.Networks]uint16 {
+	typical := typicalMTU(heeded)
+	if typical[self.Network] == 0 { // on a single node, the only heeded agent may be that of the other network
+		typical[self.Network] = self.MTU
+	}
+	if other := siblingOf(self.Key).Network; typical[other] == 0 { // only the paths to strangers depend on their word
+		typical[other] = typicalMTU(all)[other]
+	}
+	return typical
 }
 
 // typicalMTU returns for each network the MTU that most agents advertise, the larger one when two
