@@ -49,6 +49,9 @@ type rechecks struct {
 // isRotating reports whether the budget slows down any of the kinds that a recheck is about.
 func (e *Engine) isRotating() bool { return e.rotates[MTU] || e.rotates[TCP] || e.rotates[ICMP] }
 
+// needsRecheck reports whether the regular probes are too rare for what is asked. Large tcp probes always are.
+func (e *Engine) needsRecheck(how Recheck) bool { return e.isRotating() || how&RecheckLarge != 0 }
+
 // isOnNodeOf reports whether the target is the agent with an identity, or the other agent of its node.
 func (t *Target) isOnNodeOf(id uint64) bool { return t.ID == id || t.Sibling == id && id != 0 }
 
@@ -58,7 +61,7 @@ func (e *Engine) recheckNodes(r request) {
 	if r.how&recheckLoss != 0 {
 		e.recheckPair(r)
 	}
-	if !e.isRotating() || r.how == recheckLoss {
+	if !e.needsRecheck(r.how) || r.how == recheckLoss {
 		return
 	}
 	if r.how&RecheckLonger != 0 {
@@ -109,7 +112,7 @@ func (e *Engine) watch(t *target, how Recheck) {
 		return
 	}
 	for _, k := range [...]Kind{MTU, TCP, ICMP} {
-		if e.rotates[k] && !t.probes[k].off {
+		if (e.rotates[k] || isLarge && k == TCP) && !t.probes[k].off {
 			e.want(t, k, 1)
 		}
 	}
@@ -174,11 +177,11 @@ func (t *target) followsUDP(k Kind) bool {
 // escalate has the paths checked that show how far a change of kind k on the path to t reaches: the other kinds of this
 // path, this agent's other paths, and those of its peers to both nodes.
 func (e *Engine) escalate(t *target, k Kind, how Recheck) {
-	if !e.isRotating() || !t.isPeer {
-		return
-	}
 	if k == TCP && t.losesOnlyLargeTCP() {
 		how |= RecheckLarge
+	}
+	if !e.needsRecheck(how) || !t.isPeer {
+		return
 	}
 	isKnown := e.isWithin(recheckLonger, t.named) // peers have found it, and have asked for the rest
 	if !isKnown || e.isAsker() {
