@@ -76,5 +76,5 @@ func (e *Engine) isLarge(t *target, flags pendingFlags) bool {
 	case flags&pendingRotation != 0:
 		return flags&pendingBig != 0
 	}
-	return (t.probes[TCP].wire+1)%largeEvery == 0
+	return (t.probes[TCP].wire+uint32(t.offset))%largeEvery == 0 // not to all targets in the same round
 }
