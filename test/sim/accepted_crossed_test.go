@@ -186,7 +186,13 @@ func TestAccepted_ARecurringFaultGetsNoEntry(t *testing.T) {
 		for range rounds {
 			a.round()
 		}
-		return a.round()[0].Entries(a.Nodes())
+		for range 25 { // the finding may be closed between two outages
+			if found := a.round(); len(found) > 0 {
+				return found[0].Entries(a.Nodes())
+			}
+		}
+		t.Fatal("no finding")
+		return nil
 	}
 	a.Break("flaps", every(25*time.Second, 10*time.Second, PodNetworkDown(4))(a.Cluster))
 	if got := entriesAfter(80); got != nil {
