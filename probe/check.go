@@ -76,7 +76,7 @@ var checkTable = []CheckSpec{
 	},
 	{
 		Name: CheckSearchDomains, Group: "upstream-dns", Watches: "Whether a search domain captures external names",
-		Undecided: "DNS does not answer for one of the search domains, or has an address for every name",
+		Undecided: "DNS does not answer for one of the search domains, or never with NXDOMAIN",
 	},
 }
 
