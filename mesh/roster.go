@@ -281,6 +281,8 @@ func (r *Registry) holders() map[uint64]*Member {
 	return best
 }
 
+// outranks reports whether m replaces old, which has the same key. Start times are by the members' wall clocks, so an
+// unproven successor whose clock is behind must wait until gossip declares the old member dead.
 func outranks(m, old Member) bool {
 	if a, b := m.owns(), old.owns(); a != b {
 		return a

@@ -13,6 +13,9 @@ const maxLinkLocals = 3
 
 // LinkLocals has the IPv6 link-local addresses of a few host agents on this agent's link. They are the relays of last
 // resort: an agent that has lost its address or routes still reaches them, and only it can read why it is cut off.
+//
+// The addresses are derived from MAC addresses. They do not work with NetworkManager's stable-privacy addresses, where
+// IPv6 is disabled or filtered, or between the virtual machines of most clouds.
 type LinkLocals map[mesh.Agent]netip.Addr
 
 // LinkLocals returns those of known that are still in the roster, and more from the neighbours in a snapshot. A known
