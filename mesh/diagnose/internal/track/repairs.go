@@ -10,8 +10,8 @@ import (
 	"netchecker/mesh/diagnose/internal/inhibit"
 )
 
-// repair is a fault that has ended, or has lost most of its paths. What it leaves behind was last seen to fail before
-// that, which tells it from the next fault at any size of the mesh.
+// repair is a fault that has ended, has become milder or has lost most of its paths. What it leaves behind was last
+// seen to fail before that, which tells it from the next fault at any size of the mesh.
 type repair struct {
 	inhibit.Source
 	at time.Time
@@ -32,14 +32,19 @@ func (t *Tracker) noteRepair(a *alert, at time.Time) {
 	t.repairs[a.Key] = repair{inhibit.Source{Candidate: was, Peak: a.peak}, at}
 }
 
-// noteRepairs records the alerts that had a candidate in the last round, and have none in this one. A restart
-// of agents that were running is no repair.
+// noteRepairs records the alerts that had a candidate in the last round, and have none in this one.
 func (t *Tracker) noteRepairs(absent []*alert) {
 	maps.DeleteFunc(t.repairs, func(_ finding.Key, r repair) bool { return t.now.Sub(r.at) > repairRetention })
 	for _, a := range absent {
-		if a.seen.Equal(t.lastRound) && (a.IsSilence() || !a.hasJustRestarted(t.now)) {
-			t.noteRepair(a, a.seen)
-		}
+		t.noteEnd(a)
+	}
+}
+
+// noteEnd records a repair if the symptom of an alert was last seen in the last round. A restart of agents that were
+// running is no repair.
+func (t *Tracker) noteEnd(a *alert) {
+	if a.seen.Equal(t.lastRound) && (a.IsSilence() || !a.hasJustRestarted(t.now)) {
+		t.noteRepair(a, a.seen)
 	}
 }
 

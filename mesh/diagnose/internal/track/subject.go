@@ -42,6 +42,9 @@ func (t *Tracker) match(candidates []*finding.Candidate) []*alert {
 		if at < 0 {
 			continue
 		}
+		if a := absent[at]; a.state == firing && c.Class > a.Class { // the kinds of probe recover one after the other
+			t.noteEnd(a)
+		}
 		t.move(absent[at], c.Key)
 		absent = slices.Delete(absent, at, at+1)
 	}
