@@ -105,3 +105,17 @@ func untriedAlternative(c *chain) *conclusion {
 	}
 	return nil
 }
+
+// brokenAlternative holds if a request has passed, while the controller's Service or one of its pods accepts no
+// connection for another. A wrong guess does not explain that, since the Service declares the port.
+func brokenAlternative(c *chain) *conclusion {
+	for _, leg := range c.alternatives {
+		fault := leg.ownFault()
+		if fault == nil || leg.facts.service == nil || fault.step == stepHTTP || fault.step == stepTLS {
+			continue
+		}
+		return c.observation(undecided(stepRoute, fault.cause,
+			fmt.Sprintf("But the controller's %s fails. %s", leg.serviceText(), fault.message), fault.remedy))
+	}
+	return nil
+}

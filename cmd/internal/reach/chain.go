@@ -155,7 +155,8 @@ func (r *run) planRoute(ctx context.Context, o ref.Object) (chains []*chain, _ e
 	r.leftOut = max(len(rules)-maxChains, 0)
 	all, _ := r.routeReader(ctx).All(ctx)
 	for _, m := range rules[:len(rules)-r.leftOut] {
-		c := &chain{overriding: m.OverriddenBy(all)}
+		c := &chain{}
+		c.overriding, c.others = m.Competitors(all)
 		r.addRule(ctx, c, m, m.Example())
 		chains = append(chains, c)
 	}
@@ -169,7 +170,7 @@ func (r *run) routeReader(ctx context.Context) route.Reader {
 	}
 }
 
-// addRule adds the controller and the backends of a rule. u is the request, or nil if none is known.
+// addRule adds the controller and the backends of a rule and of c.others. u is the request, or nil if none is known.
 func (r *run) addRule(ctx context.Context, c *chain, m route.Match, u *url.URL) {
 	c.Match = m
 	if u != nil && c.service() == nil {
@@ -179,6 +180,9 @@ func (r *run) addRule(ctx context.Context, c *chain, m route.Match, u *url.URL) 
 		}
 	}
 	r.addBackends(ctx, c, m, u)
+	for _, other := range c.others {
+		r.addBackends(ctx, c, other, u)
+	}
 }
 
 func (r *run) addBackends(ctx context.Context, c *chain, m route.Match, u *url.URL) {
@@ -226,6 +230,11 @@ func (c *chain) service() *run {
 // findDenial evaluates the NetworkPolicies between a pod of the controller and the backends.
 func (c *chain) findDenial(ctx context.Context) (denial *conclusion, isOfAll bool) {
 	controller := c.service()
+	if controller == nil && c.middle != nil && c.Route != nil && c.Route.Controller != nil { // behind its load balancer
+		s := c.Route.Controller
+		port := intstr.FromInt32(s.Spec.Ports[0].Port)
+		controller = c.middle.innerLeg(ctx, route.ServicePort(s.Namespace, s.Name, port))
+	}
 	if controller == nil || len(controller.facts.endpoints) == 0 || controller.facts.endpoints[0].pod == nil {
 		return nil, false
 	}

@@ -24,8 +24,8 @@ const giveURL = "Give a URL that clients use."
 // chainRules are in the order of a request's links. The first that returns a conclusion decides.
 var chainRules = []func(*chain) *conclusion{
 	noRule, answeredElsewhere, brokenMiddle, localNodePort, unservedRoute, untriedAlternative, brokenEntry,
-	brokenBackend, unknownController, overriddenRule, failingController, unclearBackend, deniedBackend,
-	answerOfController,
+	brokenBackend, unknownController, overriddenRule, failingController, unclearBackend, brokenAlternative,
+	deniedBackend, answerOfController,
 }
 
 func (c *chain) verdict() *conclusion {
@@ -324,7 +324,9 @@ func deniedBackend(c *chain) *conclusion {
 		return nil
 	}
 	found := c.entry().verdict()
-	if c.isAllDenied && (c.answer()/100 == 2 || c.isAnswerOfBackend() && c.answer() != http.StatusNotFound) {
+	isForwarded := c.answer()/100 == 2 || c.isAnswerOfBackend() && c.answer() != http.StatusNotFound
+	mayBeFromElsewhere := c.Rule.IsCanary() || c.front != nil && !c.leadsTo(c.Route)
+	if c.isAllDenied && isForwarded && !mayBeFromElsewhere {
 		found.message += " " + c.denial.message + " That did not stop the request."
 		return found
 	}

@@ -107,11 +107,17 @@ func TestRun_KnowsTheIngressOfGKE(t *testing.T) {
 	const class = "kubernetes.io/ingress.class: gce"
 	c := withBackends(t)
 	c.ingress(testIngress{name: "good", annotations: class, isPending: true})
-	c.want("ingress/good", "unknown no_controller", "GKE", "kubectl -n shop describe ingress good")
+	c.want("ingress/good", "failing no_controller", "GKE", "kubectl -n shop describe ingress good")
 	c = withBackends(t)
 	c.add("services", "metadata: {namespace: kube-system, name: default-http-backend, labels: {k8s-app: glbc}}")
 	c.ingress(testIngress{name: "good", isPending: true})
-	c.want("ingress/good", "unknown no_controller", "GKE")
+	c.want("ingress/good", "failing no_controller", "GKE")
+	const labels = "labels: {app.kubernetes.io/name: nginx}}\n"
+	c.add("ingressclasses", "metadata: {name: nginx, "+labels)
+	c.add("services", "metadata: {namespace: edge, name: proxy, "+labels+
+		"spec: {clusterIPs: [10.96.0.1], ports: [{port: 80, protocol: TCP}]}")
+	c.answers["10.96.0.1:80"] = 200 // another controller also takes Ingresses without a class
+	c.want("ingress/good", "unknown no_controller", "GKE", "200 OK")
 	c = withBackends(t)
 	c.ingress(testIngress{name: "good", class: "gce", isPending: true})
 	c.want("ingress/good", "failing no_ingress_class", "annotation kubernetes.io/ingress.class")
@@ -134,17 +140,22 @@ func TestRun_IgnoresThePlaceholderOfCilium(t *testing.T) {
 	c.want("ingress/good", "ok", "Cilium's proxy")
 }
 
+// denyController closes the pods with some labels to other namespaces.
+func (c *cluster) denyController(labels string) {
+	c.add("networkpolicies", "metadata: {namespace: shop, name: closed}\nspec: {podSelector: {matchLabels: {"+
+		labels+"}}, policyTypes: [Ingress], ingress: [{from: [{podSelector: {}}]}]}")
+}
+
 func TestRun_ReportsADenialDespiteAnAnswer(t *testing.T) {
 	for selector, want := range map[string]string{"app: other": "unknown network_policy", "": "ok"} {
 		c := withGateway(t)
 		c.service("shop/other", 22, "", map[int]int{80: 200})
 		c.httpRoute(80, 0, "", "good", "other")
-		c.add("networkpolicies", "metadata: {namespace: shop, name: closed}\nspec: {podSelector: {matchLabels: {"+
-			selector+"}}, policyTypes: [Ingress], ingress: [{from: [{podSelector: {}}]}]}")
+		c.denyController(selector)
 		c.want("httproute/good", want, "shop/closed denies", "from edge/proxy")
 		c.want("http://shop.test/", want, "shop/closed denies")
 		c.resolved, c.answers["192.0.2.9:80"] = "192.0.2.9", 200
-		c.want("http://shop.test/", want, "shop/closed denies", "another server")
+		c.want("http://shop.test/", "unknown network_policy", "shop/closed denies", "another server")
 	}
 }
 
@@ -213,4 +224,67 @@ spec:
 	c.add("nodes", "metadata: {name: node2}\nstatus: {addresses: [{address: 192.0.2.1}]}")
 	c.answers["192.0.2.1:30080"] = 502
 	c.want("http://shop.test:30080/", "failing http_failed", "HTTPRoute shop/good sends")
+}
+
+func TestRun_ReportsADenialBehindABalancer(t *testing.T) {
+	c := withGateway(t)
+	c.answers["10.96.0.1:80"], c.answers["10.244.0.1:80"] = 400, 400
+	c.service("shop/other", 22, "", map[int]int{80: 200})
+	c.httpRoute(80, 0, "", "good", "other")
+	c.want("httproute/good", "ok", "192.0.2.1:80")
+	c.denyController("app: other")
+	c.want("httproute/good", "unknown network_policy", "shop/closed denies")
+}
+
+func TestRun_AnAlternativeHidesNoFaultOfTheController(t *testing.T) {
+	c := withBackends(t)
+	c.service("edge/proxy", 1, "", map[int]int{80: refusal, 443: 200})
+	c.ingress(testIngress{name: "good"})
+	c.want("ingress/good", "unknown port_refused", "edge/proxy")
+
+	c = withBackends(t)
+	c.service("edge/proxy", 1, "", map[int]int{80: 400})
+	c.add("endpointslices", "metadata: {namespace: edge, name: more, labels: {kubernetes.io/service-name: proxy}}\n"+
+		"ports: [{name: p80, port: 80, protocol: TCP}]\nendpoints: [{addresses: [10.244.0.2]}]")
+	c.answers["192.0.2.1:80"], c.answers["10.244.0.2:80"] = 200, refusal
+	c.ingress(testIngress{name: "good"})
+	c.want("ingress/good", "unknown port_refused", "10.244.0.2")
+}
+
+func TestRun_JudgesTheCanaryOfANamedIngress(t *testing.T) {
+	const canary = "nginx.ingress.kubernetes.io/canary: 'true', nginx.ingress.kubernetes.io/canary-weight: '10'"
+	withCanary := func(name string) *cluster {
+		c := withBackends(t)
+		c.service("edge/proxy", 1, "", map[int]int{80: 200})
+		c.service("shop/other", 22, "", map[int]int{80: 200})
+		c.ingress(testIngress{name: "good", class: "nginx"})
+		c.ingress(testIngress{name: name, class: "nginx", annotations: canary})
+		return c
+	}
+	withCanary("dead").want("ingress/good", "failing port_refused", "shop/dead sends")
+	for _, target := range []string{"ingress/good", "ingress/other"} {
+		c := withCanary("other")
+		c.want(target, "ok")
+		c.denyController("app: other")
+		c.want(target, "unknown network_policy", "shop/closed denies")
+	}
+}
+
+func TestRun_IgnoresTheAnnotationsOfAnotherController(t *testing.T) {
+	for owner, annotation := range map[string]string{
+		"alb":     "alb.ingress.kubernetes.io/certificate-arn: a",
+		"traefik": "traefik.ingress.kubernetes.io/router.tls: 'true'",
+		"gce":     "kubernetes.io/ingress.allow-http: 'false'",
+	} {
+		for _, class := range []string{"nginx", "alb", "traefik", "gce"} {
+			c := withBackends(t)
+			c.answers["192.0.2.1:80"], c.answers["192.0.2.1:443"] = 200, badCertificate
+			c.ingress(testIngress{name: "good", class: class, annotations: annotation})
+			if class == owner {
+				c.want("ingress/good", "failing tls_failed")
+			} else {
+				c.want("ingress/good", "ok", "http://shop.test/")
+			}
+		}
+	}
 }

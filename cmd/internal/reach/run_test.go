@@ -13,6 +13,10 @@ func TestRun_ExaminesTheDNSService(t *testing.T) {
 	c.resolved = ""
 	c.service("kube-system/kube-dns", 10, "", map[int]int{53: 200})
 	c.want(target, want, "accept TCP connections", "UDP port 53")
+	usual := strings.Replace(string(c.objects["services"][0].text), `"ports":[`,
+		`"ports":[{"name":"dns","port":53,"protocol":"UDP"},`, 1)
+	c.objects["services"][0].text = []byte(usual)
+	c.want(target, want, "accept TCP connections")
 	c.answers["10.96.0.10:53"] = 0
 	c.want(target, want, "The Service rules on node1", "kube-proxy")
 	c.answers["10.96.0.10:53"], c.answers["10.244.0.10:53"] = refusal, refusal

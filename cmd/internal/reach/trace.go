@@ -138,11 +138,8 @@ func (r *run) useRules(ctx context.Context, c *chain, selected []route.Match) {
 			c.middle = nil
 		}
 	}
-	r.addRule(ctx, c, selected[0], u)
 	c.others = selected[1:]
-	for _, m := range c.others {
-		r.addBackends(ctx, c, m, u)
-	}
+	r.addRule(ctx, c, selected[0], u)
 }
 
 // selectRules returns the rules that may get the front's request. Several controllers can serve one host, so it prefers

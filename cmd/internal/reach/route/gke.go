@@ -28,8 +28,9 @@ func isOfGKE(in *networkingv1.Ingress, services []corev1.Service) bool {
 	return slices.ContainsFunc(in.Finalizers, isOwn) || slices.ContainsFunc(services, isDefaultBackend)
 }
 
+// pendingOnGKE is no weak fault: GKE publishes the address of every load balancer that it has created.
 func (r *Route) pendingOnGKE() *Fault {
-	return &Fault{Cause: CauseNoController, IsWeak: true,
+	return &Fault{Cause: CauseNoController,
 		Message: fmt.Sprintf("GKE has published no address for %v. A new load balancer takes some minutes.", r),
 		Remedy: "Check that the add-on HttpLoadBalancing is on, and see the events in " +
 			ref.Kubectl("describe ingress", r.Namespace, r.Name) + "."}

@@ -25,25 +25,25 @@ func fromIngress(
 	in *networkingv1.Ingress, classes listing[networkingv1.IngressClass], services []corev1.Service,
 ) *Route {
 	r := &Route{Object: ref.Object{Kind: ref.Ingress, Namespace: in.Namespace, Name: in.Name},
-		Unhealthy: unhealthyOnGKE(in), created: in.CreationTimestamp.Time, ports: balancerPorts(in)}
-	r.Rules = r.ingressRules(in)
+		Unhealthy: unhealthyOnGKE(in), created: in.CreationTimestamp.Time}
 	for _, published := range in.Status.LoadBalancer.Ingress {
 		r.Addresses = append(r.Addresses, cmp.Or(published.IP, published.Hostname))
 	}
-	if len(r.Addresses) == 0 && isOfGKE(in, services) {
-		r.Fault = r.pendingOnGKE()
-		return r
-	}
 	name := cmp.Or(in.Annotations[classAnnotation], valueOf(in.Spec.IngressClassName))
 	class := classOf(name, classes.Items)
-	if class != nil && isOfGKE(in, services) {
+	switch isGKE, isPending := isOfGKE(in, services), len(r.Addresses) == 0; {
+	case isGKE && isPending:
+		r.Fault = r.pendingOnGKE()
+	case isPending:
+		r.Fault = r.whyNoAddress(name, class != nil, classes)
+	case isGKE:
 		class = nil
 	}
-	r.class, r.isNginx = cmp.Or(name, valueOf(class).Name), isNginx(name, class)
+	controller := cmp.Or(valueOf(class).Spec.Controller, name)
+	in = withoutForeignListeners(in, controller)
+	r.class, r.isNginx, r.ports = cmp.Or(name, valueOf(class).Name), isNginx(controller), balancerPorts(in)
+	r.Rules = r.ingressRules(in)
 	r.findController(services, func(s *corev1.Service) bool { return class != nil && isOfRelease(s, class.Labels) })
-	if len(r.Addresses) == 0 {
-		r.Fault = r.whyNoAddress(name, class != nil, classes)
-	}
 	return r
 }
 

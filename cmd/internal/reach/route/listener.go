@@ -3,8 +3,10 @@ package route
 import (
 	"cmp"
 	"encoding/json"
+	"maps"
 	"net"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,12 +18,34 @@ import (
 
 var defaultPorts = map[string]int32{"http": 80, "https": 443}
 
+// The annotations that select a scheme or a port.
+const (
+	albPrefix     = "alb.ingress.kubernetes.io/"
+	traefikPrefix = "traefik.ingress.kubernetes.io/router."
+	gkeAllowHTTP  = "kubernetes.io/ingress.allow-http"
+)
+
+var knownController = regexp.MustCompile(`\b(alb|traefik|gce|nginx|haproxy|kong|cilium|istio)\b`)
+
+// withoutForeignListeners omits those annotations if they are for another controller, as after a migration.
+func withoutForeignListeners(in *networkingv1.Ingress, controller string) *networkingv1.Ingress {
+	if !knownController.MatchString(controller) {
+		return in
+	}
+	in = in.DeepCopy()
+	for owner, prefix := range map[string]string{"alb": albPrefix, "traefik": traefikPrefix, "gce": gkeAllowHTTP} {
+		if !strings.Contains(controller, owner) {
+			maps.DeleteFunc(in.Annotations, func(key, _ string) bool { return strings.HasPrefix(key, prefix) })
+		}
+	}
+	return in
+}
+
 // balancerPorts returns the ports of an AWS Application Load Balancer by scheme, or nil if no annotation sets them.
 func balancerPorts(in *networkingv1.Ingress) map[string][]int32 {
-	const prefix = "alb.ingress.kubernetes.io/"
 	var listeners []map[string]uint16
-	if json.Unmarshal([]byte(in.Annotations[prefix+"listen-ports"]), &listeners) != nil {
-		if in.Annotations[prefix+"certificate-arn"] != "" {
+	if json.Unmarshal([]byte(in.Annotations[albPrefix+"listen-ports"]), &listeners) != nil {
+		if in.Annotations[albPrefix+"certificate-arn"] != "" {
 			return map[string][]int32{"https": {443}}
 		}
 		return nil
@@ -39,12 +63,11 @@ func balancerPorts(in *networkingv1.Ingress) map[string][]int32 {
 
 // hasTLS reports whether an Ingress declares HTTPS for a host.
 func (r *Route) hasTLS(in *networkingv1.Ingress, host string) bool {
-	const traefik = "traefik.ingress.kubernetes.io/router."
 	switch {
 	case len(r.ports) > 0: // without a host, no name is known that the certificate has
 		return len(r.ports["https"]) > 0 && (host != "" || len(r.ports["http"]) == 0)
-	case in.Annotations[traefik+"tls"] == "true", in.Annotations[traefik+"entrypoints"] == "websecure",
-		in.Annotations["kubernetes.io/ingress.allow-http"] == "false":
+	case in.Annotations[traefikPrefix+"tls"] == "true", in.Annotations[traefikPrefix+"entrypoints"] == "websecure",
+		in.Annotations[gkeAllowHTTP] == "false":
 		return true
 	}
 	return slices.ContainsFunc(in.Spec.TLS, func(tls networkingv1.IngressTLS) bool {

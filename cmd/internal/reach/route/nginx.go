@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"strconv"
 	"strings"
-
-	networkingv1 "k8s.io/api/networking/v1"
 )
 
 const nginxPrefix = "nginx.ingress.kubernetes.io/"
@@ -19,11 +17,8 @@ const (
 	allAsCanary
 )
 
-// isNginx reports whether a class is that of ingress-nginx. The controller of nginx.org is another program.
-func isNginx(name string, class *networkingv1.IngressClass) bool {
-	if class != nil {
-		name = class.Spec.Controller
-	}
+// isNginx reports whether a class or controller has a name of ingress-nginx. That of nginx.org is another program.
+func isNginx(name string) bool {
 	return strings.Contains(name, "nginx") && !strings.HasPrefix(name, "nginx.org/")
 }
 

@@ -32,20 +32,22 @@ func Select(rules []Match, u *url.URL) (list []Match) {
 	return list
 }
 
-// OverriddenBy returns another route that comes first for the rule's Example and leads elsewhere, or nil.
-func (m Match) OverriddenBy(routes []*Route) *Route {
+// Competitors returns another route that comes first for the rule's Example and leads elsewhere, or else the rules of
+// other routes that may get that request too.
+func (m Match) Competitors(routes []*Route) (overriding *Route, others []Match) {
 	u := m.Example()
 	if u == nil || m.Rule.IsCanary() {
-		return nil
+		return nil, nil
 	}
 	routes = slices.DeleteFunc(slices.Clone(routes), func(r *Route) bool {
 		return !r.SharesController(m.Route) || !r.IsAccepted() || r.Object == m.Route.Object
 	})
 	list := Select(Rules(append(routes, m.Route)), AtPort(u, m.Route.PortFor(u.Scheme)))
-	if len(list) == 0 || list[0].Route == m.Route || list[0].HasBackendsOf(m) {
-		return nil
+	isOwn := func(other Match) bool { return other.Route == m.Route || other.HasBackendsOf(m) }
+	if len(list) > 0 && !isOwn(list[0]) {
+		return list[0].Route, nil
 	}
-	return list[0].Route
+	return nil, slices.DeleteFunc(list, isOwn)
 }
 
 func candidates(rules []Match, u *url.URL) (list []candidate) {
