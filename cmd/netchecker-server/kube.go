@@ -117,6 +117,8 @@ func namespaces(flag, list string) ([]string, error) {
 
 var zoneName = regexp.MustCompile(`^([a-z0-9_-]{1,63}\.)*[a-z][a-z0-9-]{0,62}$`)
 
+var localZone = regexp.MustCompile(`(^|\.)(invalid|localhost|cluster\.local)$`)
+
 // parseZone reads the value of -upstream-dns-zone, which may be empty.
 func parseZone(text string) (string, error) {
 	const maxLength = 230 // agents add two labels
@@ -124,6 +126,9 @@ func parseZone(text string) (string, error) {
 	zone := strings.Trim(text, ".")
 	if text != "" && (len(zone) > maxLength || !zoneName.MatchString(zone)) {
 		return "", fmt.Errorf("want a domain name of at most %d characters, such as example.com", maxLength)
+	}
+	if localZone.MatchString(zone) { // the check would always pass
+		return "", fmt.Errorf("resolvers answer for %s themselves: want an external zone, such as example.com", zone)
 	}
 	return zone, nil
 }

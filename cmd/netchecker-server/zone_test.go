@@ -5,6 +5,14 @@ import (
 	"testing"
 )
 
+func TestParseZone_RejectsZonesThatAreNotForwarded(t *testing.T) {
+	for _, text := range []string{"invalid", "a.Invalid.", "localhost", "cluster.local", "svc.cluster.local"} {
+		if got, err := parseZone(text); err == nil {
+			t.Errorf("%q: got %q, want an error", text, got)
+		}
+	}
+}
+
 func TestParseZone_AcceptsOnlyDomainNames(t *testing.T) {
 	for text, want := range map[string]string{"": "", " Corp.Example. ": "corp.example", ".example": "example"} {
 		if got, err := parseZone(text); got != want || err != nil {

@@ -76,16 +76,18 @@ func judgeDomain(ctx context.Context, server netip.AddrPort, domain string) Resu
 
 // lookUpName distinguishes a name that does not exist from one without an address, which net.Resolver cannot.
 func lookUpName(ctx context.Context, server netip.AddrPort, name string) (addr netip.Addr, exists bool, err error) {
-	exists, err = nameExists(ctx, server, name, dnsmessage.TypeA)
-	if !exists {
+	existsForA, err := nameExists(ctx, server, name, dnsmessage.TypeA)
+	if err != nil {
 		return addr, false, err
 	}
-	addr, err = addressOf(ctx, server, name)
-	if addr.IsValid() || err != nil {
-		return addr, true, err
+	existsForAAAA, errAAAA := nameExists(ctx, server, name, dnsmessage.TypeAAAA)
+	if existsForA || existsForAAAA {
+		addr, err = addressOf(ctx, server, name)
 	}
-	exists, err = nameExists(ctx, server, name, dnsmessage.TypeAAAA) // for musl, NXDOMAIN for either type is enough
-	return addr, exists, err
+	if addr.IsValid() {
+		return addr, true, nil
+	}
+	return addr, existsForA && existsForAAAA, errors.Join(err, errAAAA) // for musl, NXDOMAIN for either type is enough
 }
 
 // nameExists returns true for NOERROR and false for NXDOMAIN. It repeats a query that times out once.

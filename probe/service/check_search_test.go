@@ -23,6 +23,10 @@ func wildcardZone(suffix string) func(query []byte) [][]byte {
 			m.RCode = dnsmessage.RCodeServerFailure
 		case strings.HasSuffix(name, ".empty.test."):
 		case strings.HasSuffix(name, ".half.test.") && q.Type == dnsmessage.TypeA: // musl accepts either NXDOMAIN
+		case strings.HasSuffix(name, ".six.test.") && q.Type == dnsmessage.TypeAAAA:
+			m.Answers = []dnsmessage.Resource{{Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class},
+				Body: &dnsmessage.AAAAResource{AAAA: [16]byte{15: 1}}}}
+		case strings.HasSuffix(name, ".four.test.") && q.Type == dnsmessage.TypeAAAA:
 		case !strings.HasSuffix(name, suffix):
 			m.RCode = dnsmessage.RCodeNameError
 		case q.Type == dnsmessage.TypeA:
@@ -44,6 +48,8 @@ func TestSearchDomains_ReportsWildcardsAndEmptyAnswers(t *testing.T) {
 			Detail: "*.empty.test gets NOERROR without an address"}},
 		{".corp.test.", "empty.test corp.test", wrong(0, "*.corp.test resolves to 127.0.0.9")},
 		{".corp.test.", "half.test", Result{State: probe.OK}},
+		{".corp.test.", "four.test", Result{State: probe.OK}},
+		{".corp.test.", "six.test", wrong(0, "*.six.test resolves to ::1")},
 		{".corp.test.", "", Result{State: probe.OK}},
 		{".corp.test.", "cluster.test broken.test corp.test", wrong(0, "*.corp.test resolves to 127.0.0.9")},
 		{".corp.test.", "broken.test cluster.test", undecided("no answer for broken.test")},
