@@ -81,7 +81,7 @@ PLATFORMS         ?= amd64 arm64
 REGISTRY          ?=
 # The directory of the images' archives.
 IMAGE_DIR         := bin/images
-# The chart that make push uploads; empty for none.
+# The chart that make push uploads; empty for none. Only one that you name must find a place in the registry.
 CHART             := deploy/helm/netchecker
 # The private key that signs a release, or none.
 KEY               ?=
@@ -171,6 +171,7 @@ push: ## make image, then upload both images and the chart to REGISTRY
 	@$(MAKE) image
 	@cd tools && go build -o ../bin/push ./push
 	@bin/push $(if $(filter http://%,$(REGISTRY)),-plain-http) -chart "$(CHART)" \
+		$(if $(filter file,$(origin CHART)),-chart-optional) \
 		$(IMAGE_DIR)/netchecker-server.tar $(IMAGE_DIR)/netchecker-agent.tar
 
 .PHONY: release

@@ -13,12 +13,16 @@ import (
 	"time"
 
 	"github.com/google/go-containerregistry/pkg/name"
+	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"sigs.k8s.io/yaml"
 
 	"netchecker/tools/internal/pack"
 )
 
 const chartName = "netchecker"
+
+// errNoPlace means that the registry neither accepts nor serves the chart, as ECR without a repository for it.
+var errNoPlace = errors.New("the registry has no place for it")
 
 // images are the pushed images, with full names and with digests in their tags.
 type images struct{ server, agent pack.Image }
@@ -59,17 +63,18 @@ func pushChart(ctx context.Context, chart string, pushed images, options []name.
 	}
 	repository := pushed.registry() + "/" + chartName
 	if repository == pushed.server.Name || repository == pushed.agent.Name {
-		return name.Tag{}, fmt.Errorf("an image has the chart's name, %s", repository)
+		return name.Tag{}, fmt.Errorf("%w: an image has the chart's name, %s", errNoPlace, repository)
 	}
 	archive, err := readChart(chart, pushed)
 	if err != nil {
 		return name.Tag{}, err
 	}
-	extract := exec.CommandContext(ctx, "tar", "-xzOf", "-", chartName+"/Chart.yaml")
-	extract.Stdin = bytes.NewReader(archive)
-	metadata, err := extract.Output()
+	if err := checkImages(ctx, archive, pushed); err != nil {
+		return name.Tag{}, fmt.Errorf("%s: %w", chart, err)
+	}
+	metadata, err := extract(ctx, archive, "Chart.yaml")
 	if err != nil {
-		return name.Tag{}, fmt.Errorf("%s: cannot extract %s/Chart.yaml: %w", chart, chartName, err)
+		return name.Tag{}, fmt.Errorf("%s: %w", chart, err)
 	}
 	var v versions
 	if err := yaml.Unmarshal(metadata, &v); err != nil {
@@ -79,7 +84,56 @@ func pushChart(ctx context.Context, chart string, pushed images, options []name.
 	if err != nil {
 		return name.Tag{}, err
 	}
-	return tag, uploadChart(ctx, tag, metadata, archive)
+	err = uploadChart(ctx, tag, metadata, archive)
+	if !isRejected(err) {
+		return tag, err
+	}
+	_, lookup := remote.Head(tag, remote.WithContext(ctx), remote.WithAuthFromKeychain(logins()))
+	if isRejected(lookup) {
+		return tag, fmt.Errorf("%w: %w", errNoPlace, err)
+	}
+	return tag, fmt.Errorf("%s may still install older images: %w", tag, err)
+}
+
+// extract returns a file of a packed chart.
+func extract(ctx context.Context, archive []byte, file string) ([]byte, error) {
+	tar := exec.CommandContext(ctx, "tar", "-xzOf", "-", chartName+"/"+file)
+	tar.Stdin = bytes.NewReader(archive)
+	content, err := tar.Output()
+	if err != nil {
+		return nil, fmt.Errorf("cannot extract %s/%s: %w", chartName, file, err)
+	}
+	return content, nil
+}
+
+// checkImages returns an error unless the default images of a packed chart are the pushed ones.
+func checkImages(ctx context.Context, archive []byte, pushed images) error {
+	text, err := extract(ctx, archive, "values.yaml")
+	if err != nil {
+		return err
+	}
+	var values struct {
+		Images struct {
+			Registry      string
+			Server, Agent pack.Image
+		}
+	}
+	if err := yaml.Unmarshal(text, &values); err != nil {
+		return err
+	}
+	compare := func(own, want pack.Image) error {
+		if !strings.Contains(own.Name, "/") {
+			own.Name = path.Join(values.Images.Registry, own.Name)
+		}
+		// Docker Hub has several spellings.
+		a, errOwn := name.NewRepository(own.Name)
+		b, errWanted := name.NewRepository(want.Name)
+		if errOwn != nil || errWanted != nil || a.Name() != b.Name() || own.Tag != want.Tag {
+			return fmt.Errorf("the chart installs %s:%s, want %s:%s", own.Name, own.Tag, want.Name, want.Tag)
+		}
+		return nil
+	}
+	return errors.Join(compare(values.Images.Server, pushed.server), compare(values.Images.Agent, pushed.agent))
 }
 
 // readChart returns an archive as it is, and packs a directory with the pushed images.

@@ -4,10 +4,16 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,8 +26,10 @@ import (
 
 const chartDir = "../../deploy/helm/netchecker"
 
-func startRegistryAndLogIn(t *testing.T) string {
-	registry, home := startRegistry(t), t.TempDir()
+func startRegistryAndLogIn(t *testing.T) string { return logIn(t, startRegistry(t)) }
+
+func logIn(t *testing.T, registry string) string {
+	home := t.TempDir()
 	t.Setenv("HOME", home)
 	t.Setenv("DOCKER_CONFIG", home)
 	check(t, os.WriteFile(filepath.Join(home, "config.json"),
@@ -84,11 +92,33 @@ func TestPush_PinsThePushedImagesInTheChart(t *testing.T) {
 	}
 }
 
+// packChart writes the chart of a release with the images server:v1 and agent:v1.
+func packChart(t *testing.T, file, registry, serverDigest, agentDigest string) {
+	dir := t.TempDir()
+	check(t, os.CopyFS(dir, os.DirFS(chartDir)))
+	check(t, pack.SetImages(dir, registry, pack.Image{Name: "server", Tag: "v1@" + serverDigest},
+		pack.Image{Name: registry + "/agent", Tag: "v1@" + agentDigest}))
+	check(t, pack.Archive(file, dir, chartName, time.Unix(1, 0)))
+}
+
+func TestPush_RejectsAChartWithOtherImages(t *testing.T) {
+	registry, file := startRegistryAndLogIn(t), filepath.Join(t.TempDir(), "chart.tgz")
+	server, serverDigest := programArchive(t, "netchecker-server", registry+"/server:v1")
+	agent, agentDigest := programArchive(t, "netchecker-agent", registry+"/agent:v1")
+	for place, digest := range map[string]string{registry: serverDigest, registry + "/other": agentDigest} {
+		packChart(t, file, place, serverDigest, digest)
+		err := run(t.Context(), []string{"-chart", file, server, agent}, io.Discard)
+		if err == nil || !strings.Contains(err.Error(), "the chart installs") {
+			t.Errorf("%s: got %v", place, err)
+		}
+	}
+}
+
 func TestPush_LeavesAReleasedChartUnchanged(t *testing.T) {
 	registry, file := startRegistryAndLogIn(t), filepath.Join(t.TempDir(), "chart.tgz")
-	check(t, pack.Archive(file, chartDir, chartName, time.Unix(1, 0)))
-	server, _ := programArchive(t, "netchecker-server", registry+"/server:v1")
-	agent, _ := programArchive(t, "netchecker-agent", registry+"/agent:v1")
+	server, serverDigest := programArchive(t, "netchecker-server", registry+"/server:v1")
+	agent, agentDigest := programArchive(t, "netchecker-agent", registry+"/agent:v1")
+	packChart(t, file, registry, serverDigest, agentDigest)
 	check(t, run(t.Context(), []string{"-chart", file, server, agent}, io.Discard))
 	want, err := os.ReadFile(file)
 	check(t, err)
@@ -104,5 +134,44 @@ func TestPush_ReplacesNoImageWithTheChart(t *testing.T) {
 	err := run(t.Context(), []string{"-chart", chartDir, server, agent}, io.Discard)
 	if err == nil || !strings.Contains(err.Error(), "an image has the chart's name") {
 		t.Errorf("got %v", err)
+	}
+	check(t, run(t.Context(), []string{"-chart-optional", "-chart", chartDir, server, agent}, io.Discard))
+}
+
+func TestPush_OmitsARefusedChartOnlyIfItIsOptional(t *testing.T) {
+	var status atomic.Int32 // for uploads of the chart; 0 accepts them
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: startRegistry(t)})
+	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if status.Load() != 0 && r.Method == http.MethodPost && strings.HasPrefix(r.URL.Path, "/v2/netchecker/") {
+			w.WriteHeader(int(status.Load()))
+			return
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	defer front.Close()
+	registry := logIn(t, front.Listener.Addr().String())
+	for _, step := range []struct {
+		status            int32
+		isOptional, fails bool
+	}{
+		{status: http.StatusNotFound, fails: true},
+		{status: http.StatusNotFound, isOptional: true},
+		{status: http.StatusForbidden, isOptional: true},
+		{status: http.StatusInsufficientStorage, isOptional: true, fails: true},
+		{isOptional: true},
+		{status: http.StatusForbidden, isOptional: true, fails: true}, // the last chart would install the last images
+	} {
+		status.Store(step.status)
+		server, _ := programArchive(t, "netchecker-server", registry+"/server:v1")
+		agent, _ := programArchive(t, "netchecker-agent", registry+"/agent:v1")
+		var out, warnings strings.Builder
+		log.SetOutput(&warnings)
+		optional := fmt.Sprint("-chart-optional=", step.isOptional)
+		err := run(t.Context(), []string{optional, "-chart", chartDir, server, agent}, &out)
+		log.SetOutput(os.Stderr)
+		if (err != nil) != step.fails || strings.Contains(out.String(), "oci://") != (step.status == 0) ||
+			strings.Contains(fmt.Sprint(err, &warnings), "not the chart") != (step.status != 0) {
+			t.Errorf("%+v: got %v, %q and %q", step, err, &out, &warnings)
+		}
 	}
 }

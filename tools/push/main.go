@@ -3,8 +3,8 @@
 //
 //	go run ./push ../bin/images/netchecker-server.tar ../bin/images/netchecker-agent.tar
 //
-// With -chart it then uploads the Helm chart beside the server's image. A packed chart is uploaded unchanged. A
-// directory is packed with the uploaded images as its defaults.
+// With -chart it then uploads the Helm chart beside the server's image. A packed chart is uploaded unchanged, and must
+// name the uploaded images. A directory is packed with them as its defaults.
 //
 // Credentials are those of docker login or podman login.
 package main
@@ -15,6 +15,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"log"
 	"net/http"
 	"os"
 	"os/exec"
@@ -28,6 +29,7 @@ import (
 )
 
 func main() {
+	log.SetFlags(0)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	err := run(ctx, os.Args[1:], os.Stdout)
 	stop()
@@ -41,6 +43,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	fs := flag.NewFlagSet("push", flag.ContinueOnError)
 	plain := fs.Bool("plain-http", false, "allow HTTP without TLS; loopback and private addresses always have it")
 	chart := fs.String("chart", "", "`directory or archive` of the Helm chart")
+	isOptional := fs.Bool("chart-optional", false, "only warn if the registry has no place for the chart")
 	if err := fs.Parse(args); err != nil {
 		return err
 	}
@@ -64,6 +67,12 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return nil
 	}
 	tag, err := pushChart(ctx, *chart, pushed, options)
+	if *isOptional && errors.Is(err, errNoPlace) {
+		log.Printf("push: warning: the images are pushed, but not the chart: %v\n"+
+			"Provide the repository %s/%s for it, or install from %s. make push CHART= omits the chart.",
+			err, pushed.registry(), chartName, *chart)
+		return nil
+	}
 	if err != nil {
 		return fmt.Errorf("the images are pushed, but not the chart (make push CHART= omits it): %w", err)
 	}
@@ -119,4 +128,11 @@ func isUnqualified(tag name.Tag) bool {
 func isDenied(err error) bool {
 	response, ok := errors.AsType[*transport.Error](err)
 	return ok && (response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden)
+}
+
+// isRejected reports whether the registry would reject the same request again.
+func isRejected(err error) bool {
+	response, ok := errors.AsType[*transport.Error](err)
+	return ok && response.StatusCode/100 == 4 && response.StatusCode != http.StatusTooManyRequests &&
+		!response.Temporary()
 }

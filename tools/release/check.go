@@ -24,6 +24,13 @@ func (r *release) check(ctx context.Context) error {
 	if !heading.Match(changes) {
 		return fmt.Errorf("CHANGELOG.md has no heading \"## %s / YYYY-MM-DD\"", r.version[1:])
 	}
+	chart, err := os.ReadFile(filepath.Join(r.dir, "deploy", "helm", "netchecker", "Chart.yaml"))
+	if err != nil {
+		return err
+	}
+	if line := "version: " + r.version[1:]; !strings.Contains(string(chart), "\n"+line+"\n") {
+		return fmt.Errorf("the chart has no line %q, so it would replace that of another release", line)
+	}
 	state, err := output(ctx, r.dir, nil, "git", "status", "--porcelain", "--untracked-files=normal")
 	if err != nil {
 		return err

@@ -314,6 +314,8 @@ func TestWhatCannotBeReleasedIsRefusedBeforeAnythingIsBuilt(t *testing.T) {
 		{"a file nobody added", "touch new.go", "rm new.go", "",
 			"the tree is dirty, its SBOM would name a commit that it was not made of: ?? new.go"},
 		{"another version", "", "", "-version v2.0.1", `CHANGELOG.md has no heading "## 2.0.1 / YYYY-MM-DD"`},
+		{"the last chart", "sed -i 's/^version:.*/version: 2.2.0/' deploy/helm/netchecker/Chart.yaml",
+			"git checkout -q deploy", "", `the chart has no line "version: 2.3.0"`},
 		{"no version", "", "", "-version 2.0", `version "2.0": want one such as v2.3.0`},
 		{"no key", "", "", "-key=", "no key: KEY=FILE names"},
 		{"a key that is not there", "", "", "-key /nowhere", "key: stat /nowhere"},
