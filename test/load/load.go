@@ -176,8 +176,11 @@ func ownUsage() (cpu time.Duration, peak uint64) {
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano()), uint64(usage.Maxrss) << 10
 }
 
-// profile begins to profile a phase, if there is a directory for that. It saves the first server's CPU profile of the
-// least length of a phase and its heap at the end of that, and this process's CPU profile. The function waits for them.
+// profileSeconds is the length of one of the server's CPU profiles. go tool pprof merges several.
+const profileSeconds = 10
+
+// profile begins to profile a phase, if there is a directory for that. It saves the first server's CPU profiles, named
+// by the second in which they begin, its heap at the end, and this process's CPU profile. The function ends that.
 func (l *load) profile(ctx context.Context, name string) func() error {
 	if l.cfg.profiles == "" {
 		return func() error { return nil }
@@ -194,11 +197,15 @@ func (l *load) profile(ctx context.Context, name string) func() error {
 		err = pprof.StartCPUProfile(own)
 	}
 	var saving sync.WaitGroup
+	var hasEnded atomic.Bool
 	saving.Go(func() {
-		seconds := max(int(l.cfg.length.Seconds())-1, 1)
-		err = errors.Join(err, save(".cpu", fmt.Sprint("profile?seconds=", seconds)), save(".heap", "heap"))
+		for second := 0; err == nil && !hasEnded.Load(); second += profileSeconds {
+			err = save(fmt.Sprintf(".%03d.cpu", second), fmt.Sprint("profile?seconds=", profileSeconds))
+		}
+		err = errors.Join(err, save(".heap", "heap"))
 	})
 	return func() error {
+		hasEnded.Store(true)
 		saving.Wait()
 		pprof.StopCPUProfile()
 		return errors.Join(err, own.Close())

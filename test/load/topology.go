@@ -100,7 +100,9 @@ type sortedColumn struct {
 
 func newTopology(nodes int) *topology {
 	t := &topology{nodes: nodes, columnOf: map[uint64]int{}}
-	t.buffers.New = func() any { return &buffer{values: make([]value, t.columns())} }
+	t.buffers.New = func() any {
+		return &buffer{values: make([]value, t.columns()), columns: make([]mesh.Change, 0, t.columns())}
+	}
 	for g, node := range [...]int{0, nodes/2 + 1, nodes - nodes/5, nodes - min(nodes/10, mostCut), nodes} {
 		t.first[g] = mesh.Networks * node
 	}
