@@ -97,7 +97,13 @@ func Printable(text string) string {
 // Plain is Printable that also breaks what chats and mails make of a text: findings are sent there, and quote what
 // anybody may have written, such as the names in a certificate. In Slack <!channel> calls everybody, and a link can
 // read like another one.
-func Plain(text string) string { return markup.Replace(Printable(text)) }
+func Plain(text string) string {
+	text = Printable(text)
+	if !strings.ContainsAny(text, "<>(") { // Replace would copy it twice
+		return text
+	}
+	return markup.Replace(text)
+}
 
 var markup = strings.NewReplacer("<", "‹", ">", "›", "](", "] (")
 

@@ -27,8 +27,8 @@ func ParsePacked(b []byte) (*Packed, error) {
 	if _, err := (&wire{isChecking: true}).parse(b, nil); err != nil {
 		return nil, err
 	}
-	const lookups, listeners, worthwhile = 6, 9, 2048
-	from, to := sectionStart(b, lookups), sectionStart(b, listeners)
+	const routes, listeners, worthwhile = 4, 9, 2048
+	from, to := sectionStart(b, routes), sectionStart(b, listeners)
 	if to-from < worthwhile {
 		return &Packed{wire: bytes.Clone(b)}, nil
 	}
@@ -101,8 +101,8 @@ func (p *Packed) open(parts ...string) *Snapshot {
 	if p == nil {
 		return nil
 	}
-	b := p.wire // no part that is read alone is compressed
-	if len(parts) == 0 {
+	b := p.wire
+	if len(parts) == 0 || slices.Contains(parts, "routes") { // no other part that is read alone is compressed
 		b = p.whole()
 	}
 	s, err := new(wire).parse(b, parts)
