@@ -1,6 +1,10 @@
 package mesh
 
-import "time"
+import (
+	"maps"
+	"slices"
+	"time"
+)
 
 // Phase is where a node is in its lifecycle. In every phase but PhaseServing, its paths are not judged.
 type Phase uint8
@@ -38,6 +42,11 @@ type Absences struct {
 	Agents map[string]Absence
 }
 
+// Equal reports whether both have the same nodes and agents, in the same phases.
+func (a Absences) Equal(b Absences) bool {
+	return maps.Equal(a.Nodes, b.Nodes) && maps.Equal(a.Agents, b.Agents)
+}
+
 // SetAbsences sets those of all later views. The probes from and to absent agents are not counted from now on.
 func (m *Matrix) SetAbsences(a Absences, now time.Time) {
 	m.mu.Lock()
@@ -61,6 +70,9 @@ func (v *View) AbsenceOf(i int) (a Absence, isAbsent bool) {
 // Unexcused returns a view in which single agents and paths are as reported, despite the absences. Counts, lists of
 // paths and State still leave out the paths to absent agents.
 func (v *View) Unexcused() *View {
+	if len(v.absences.Nodes)+len(v.absences.Agents) == 0 && !slices.Contains(v.reports, ReportExcused) {
+		return v
+	}
 	out := *v
 	out.derived, out.absences, out.reports = &derived{}, Absences{}, make([]ReportState, len(v.reports))
 	for i := range out.reports {

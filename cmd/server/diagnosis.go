@@ -89,10 +89,10 @@ func (d *diagnosis) run(ctx context.Context) error {
 
 // step runs and publishes the round that was due at a time, and returns the pause before the next.
 func (d *diagnosis) step(due time.Time) time.Duration {
-	tracker, face, began := d.tracker, d.face, time.Now()
-	d.accepted.update(tracker, began)
-	d.s.stepLifecycle(face) // so that no finding precedes an expected absence
-	view, port := d.s.matrix.View(began), d.s.nodePort.Load().port.Port
+	tracker, face := d.tracker, d.face
+	d.accepted.update(tracker, time.Now())
+	view := d.s.stepLifecycle(face) // so that no finding precedes an expected absence
+	began, port := view.Generated, d.s.nodePort.Load().port.Port
 	endRound := face.BeginRound(view, began.Sub(due))
 	d.publish(d.round(tracker.Round, diagnose.Input{View: view, Nodes: d.s.kube.facts(),
 		Workloads: d.s.kube.workloads(), Names: d.s.kube.names(), Policies: d.s.kube.policies(),

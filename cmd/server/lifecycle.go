@@ -22,8 +22,10 @@ type nodeLifecycle struct {
 	// moved receives a token when the status has changed.
 	moved chan struct{}
 
-	mu      sync.Mutex // guards the tracker
+	mu      sync.Mutex // guards what follows
 	tracker *lifecycle.Tracker
+	// due is when the next step is, unless something else makes one.
+	due time.Time
 }
 
 // current returns the last status, which is empty without Kubernetes.
@@ -34,34 +36,46 @@ func (l *nodeLifecycle) current() *lifecycle.Status {
 	return &lifecycle.Status{}
 }
 
-// followLifecycle steps until ctx ends. Each round of diagnosis and each change in Kubernetes makes a step too.
+// followLifecycle makes the steps that are due, until ctx ends. Each round of diagnosis and each change in Kubernetes
+// makes one too.
 func (s *Server) followLifecycle(ctx context.Context, face *api.Server) error {
 	for {
-		began := time.Now()
-		pause := s.stepLifecycle(face)
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(rest(pause, lifecycleShare, began)):
+		case <-time.After(s.kube.nodes.untilDue()):
+		}
+		if s.kube.nodes.untilDue() <= 0 {
+			s.stepLifecycle(face)
 		}
 	}
 }
 
-// stepLifecycle makes one step, and returns the pause before the next.
-func (s *Server) stepLifecycle(face *api.Server) time.Duration {
+func (l *nodeLifecycle) untilDue() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return min(time.Until(l.due), time.Second)
+}
+
+// stepLifecycle makes one step, and returns a view that has its absences.
+func (s *Server) stepLifecycle(face *api.Server) *mesh.View {
 	l := &s.kube.nodes
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	cluster := l.cluster.Load()
+	began := time.Now()
+	view, cluster, before := s.matrix.View(began), l.cluster.Load(), l.current()
 	if cluster == nil {
-		return time.Second
+		l.due = began.Add(time.Second)
+		return view
 	}
-	view, before := s.matrix.View(time.Now()), l.current()
 	status, news := l.tracker.Step(lifecycle.Input{
 		View: view, Cluster: cluster, Findings: s.diagnosis.findings(), IsOriginal: s.kube.isOriginal,
 	})
 	if status != before {
-		s.matrix.SetAbsences(status.Absences, time.Now())
+		if !status.Absences.Equal(before.Absences) {
+			s.matrix.SetAbsences(status.Absences, began)
+			view = s.matrix.View(began)
+		}
 		l.status.Store(status)
 		s.logPhases(before.Absences.Nodes, status.Absences.Nodes)
 		select {
@@ -72,7 +86,8 @@ func (s *Server) stepLifecycle(face *api.Server) time.Duration {
 	if len(news.Gone)+len(news.Back)+len(news.Unjoined) > 0 {
 		s.spread(face, news)
 	}
-	return l.tracker.Pause()
+	l.due = time.Now().Add(rest(l.tracker.Pause(), lifecycleShare, began))
+	return view
 }
 
 func (s *Server) spread(face *api.Server, news lifecycle.News) {

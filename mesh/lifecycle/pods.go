@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"netchecker/mesh"
@@ -90,14 +91,14 @@ func unstartedOf(c *Cluster) (list []mesh.UnstartedPod) {
 
 // unjoined returns the agents that should run and are not in the roster: those that can be probed, and the others.
 func (t *Tracker) unjoined(now time.Time) (probed []mesh.Agent, owed []mesh.Member) {
-	models := t.models()
+	models := sync.OnceValue(t.models)
 	for _, n := range t.nodes {
 		for i := range n.agents {
 			a := &n.agents[i]
 			isMissing := t.isMissing(a) && (n.listed.Lost || now.Sub(later(a.started, t.started)) >= enrolLimit)
-			switch model := models[i]; {
-			case isMissing && model.fits(a.pod, now):
-				probed = append(probed, a.succeed(model.agentOf(a.pod, t.status.Zones[n.name])))
+			switch {
+			case isMissing && models()[i].fits(a.pod, now):
+				probed = append(probed, a.succeed(models()[i].agentOf(a.pod, t.status.Zones[n.name])))
 			case n.isOverdue && a.report == mesh.ReportLeft && a.pod != nil:
 				probed = append(probed, a.succeed(a.member.Agent))
 			case a.member == nil && a.pod != nil && (n.listed.Lost || a.hasRunningPod() && now.After(a.pod.Due)):

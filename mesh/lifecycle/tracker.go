@@ -1,7 +1,6 @@
 package lifecycle
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -109,8 +108,7 @@ func (t *Tracker) Step(in Input) (*Status, News) {
 		next.Facts = t.facts()
 	}
 	was := t.status
-	if hasChanged || !slices.Equal(next.owed, was.owed) || !maps.Equal(next.Absences.Nodes, was.Absences.Nodes) ||
-		!maps.Equal(next.Absences.Agents, was.Absences.Agents) {
+	if hasChanged || !slices.Equal(next.owed, was.owed) || !next.Absences.Equal(was.Absences) {
 		t.status = &next
 	}
 	slices.Sort(news.Gone)
