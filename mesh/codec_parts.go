@@ -134,8 +134,8 @@ func parseServices(b []byte) ([]probe.Service, error) {
 	r := reader{b: b}
 	out := make([]probe.Service, 0, r.count(maxServices))
 	for range cap(out) {
-		s := probe.Service{Name: r.interned(), Kind: evidence.Plain(r.interned()),
-			Address: evidence.Plain(r.interned()), Detail: evidence.Plain(r.string())}
+		s := probe.Service{Name: intern(r.string()), Kind: intern(evidence.Plain(r.string())),
+			Address: intern(evidence.Plain(r.string())), Detail: evidence.Plain(r.string())}
 		s.State, s.Code, s.Loss = probe.State(r.byte()&3), probe.Code(r.byte()), probe.Loss(r.byte())
 		s.RTT = time.Duration(r.bounded(math.MaxUint32)) * time.Microsecond
 		s.Age = time.Duration(r.bounded(math.MaxUint32)) * time.Millisecond

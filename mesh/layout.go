@@ -163,8 +163,10 @@ func (b bitset) set(i int) { b[i/64] |= 1 << (i % 64) }
 
 // setDiffering adds the indexes at which two slices of one length differ.
 func (b bitset) setDiffering(was, now []byte) {
-	for i := range differing(was, now) {
-		b.set(i)
+	const gather = 0x0002040810204081 // moves the highest bit of each byte into the highest byte
+	for at := 0; at < len(was); at += wordBytes {
+		differs := nonZero(wordAt(was, at, 0)^wordAt(now, at, 0)) * gather >> 56
+		b[at/64] |= differs << (at % 64)
 	}
 }
 

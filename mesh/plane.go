@@ -50,10 +50,7 @@ func packPlane(values []byte) plane {
 
 // packDense takes as few bits for a slot as hold all but a few values, which it lists.
 func packDense(values []byte) plane {
-	var counts [256]int
-	for _, v := range values {
-		counts[v]++
-	}
+	counts := histogram(values)
 	used := make([]byte, 0, len(counts))
 	for v, n := range counts {
 		if n > 0 {
@@ -73,6 +70,18 @@ func packDense(values []byte) plane {
 	return plane{size: len(values), dense: bytes.Clone(values)}
 }
 
+// histogram counts in several tables, since each addition to one counter would wait for the last.
+func histogram(values []byte) (counts [256]int) {
+	var tables [4][256]uint32
+	for i, v := range values {
+		tables[uint(i)%4][v]++
+	}
+	for v := range counts {
+		counts[v] = int(tables[0][v] + tables[1][v] + tables[2][v] + tables[3][v])
+	}
+	return counts
+}
+
 func packIndexes(values, common []byte, width uint8) plane {
 	p := plane{size: len(values), palette: new([16]byte), width: width}
 	p.dense = make([]byte, (len(values)*int(width)+7)/8)
@@ -80,12 +89,16 @@ func packIndexes(values, common []byte, width uint8) plane {
 	for i, v := range common {
 		p.palette[i], index[v] = v, byte(i)
 	}
+	dense, palette := p.dense, p.palette
+	var packed byte
 	for slot, v := range values {
-		bit := uint(slot) * uint(width)
-		if p.dense[bit/8] |= index[v] << (bit % 8); p.palette[index[v]&15] != v {
+		packed = packed>>(width&7) | index[v]<<((8-width)&7)
+		dense[uint(slot)*uint(width)/8] = packed // the byte's last slot completes it
+		if palette[index[v]&15] != v {
 			p.odd = append(p.odd, uint32(slot)<<8|uint32(v))
 		}
 	}
+	dense[len(dense)-1] >>= 8*len(dense) - len(values)*int(width)
 	return p
 }
 
@@ -221,24 +234,6 @@ func unlike(values []byte, mask, want byte) iter.Seq[int] {
 		masks, wants := uint64(mask)*everyByte, uint64(want)*everyByte
 		for at := 0; at < len(values); at += wordBytes {
 			for odd := nonZero(wordAt(values, at, want)&masks ^ wants); odd != 0; odd &= odd - 1 {
-				if !yield(at + bits.TrailingZeros64(odd)/8) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// differing yields the indexes at which two slices of one length differ.
-func differing(a, b []byte) iter.Seq[int] {
-	const block = 8 * wordBytes
-	return func(yield func(int) bool) {
-		for at := 0; at < len(a); at += wordBytes {
-			if at%block == 0 && at+block <= len(a) && [block]byte(a[at:]) == [block]byte(b[at:]) {
-				at += block - wordBytes
-				continue
-			}
-			for odd := nonZero(wordAt(a, at, 0) ^ wordAt(b, at, 0)); odd != 0; odd &= odd - 1 {
 				if !yield(at + bits.TrailingZeros64(odd)/8) {
 					return
 				}

@@ -79,7 +79,9 @@ func TestScans_FindEveryIndexAtAnyLength(t *testing.T) {
 		for _, at := range []int{0, size / 2, size - 1} {
 			a, b := bytes.Repeat([]byte{0x81}, size), bytes.Repeat([]byte{0x81}, size)
 			b[at] = 0x01
-			got, other := slices.Collect(differing(a, b)), slices.Collect(unlike(b, 0xf0, 0x80))
+			differing := make(bitset, (len(a)+63)/64)
+			differing.setDiffering(a, b)
+			got, other := slices.Collect(differing.all), slices.Collect(unlike(b, 0xf0, 0x80))
 			if !slices.Equal(got, []int{at}) || !slices.Equal(other, got) {
 				t.Fatalf("of %d values: differing %v, unlike %v, want %d", size, got, other, at)
 			}

@@ -87,5 +87,5 @@ func (r *reader) count(most int) int {
 // string reads a length byte and as many bytes.
 func (r *reader) string() string { return string(r.take(int(r.byte()))) }
 
-// interned is string for a text that all agents send. One shared copy is much faster to compare and hash.
-func (r *reader) interned() string { return unique.Make(r.string()).Value() }
+// intern returns a shared copy of a text that all agents send, which is much faster to compare and hash.
+func intern(text string) string { return unique.Make(text).Value() }

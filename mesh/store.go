@@ -177,7 +177,7 @@ func (m *Matrix) admit(head *Row, old *entry, via string, now time.Time) (*entry
 		e.counted, e.countedAt = old.counted, old.countedAt
 	}
 	if old.row.Source == head.Source {
-		e.first = old.first
+		e.first, e.row.Source = old.first, old.row.Source // the old strings are likelier to be in the CPU's cache
 	}
 	if head.Evidence == nil && old.row.Source.Boot == head.Source.Boot {
 		e.evidence, e.evidenceAt = old.evidence, old.evidenceAt
