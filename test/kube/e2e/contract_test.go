@@ -106,10 +106,10 @@ func deployingAgain(t *testing.T, w *world) {
 }
 
 // versions maps every object of the script's manifests, and the pods, to its generation, or where
-// Kubernetes counts none to its version.
+// Kubernetes counts none to its version. The checkpoint, which the server writes at any time, is mapped to its UID.
 func (w *world) versions(t *testing.T) map[string]string {
 	t.Helper()
-	columns := "custom-columns=:kind,:metadata.name,:metadata.generation,:metadata.resourceVersion"
+	columns := "custom-columns=:kind,:metadata.name,:metadata.generation,:metadata.resourceVersion,:metadata.uid"
 	manifests, err := filepath.Glob(filepath.Join(w.kube, "netchecker-*.yml"))
 	if err != nil || len(manifests) < 5 {
 		t.Fatalf("manifests %q, %v", manifests, err)
@@ -123,11 +123,13 @@ func (w *world) versions(t *testing.T) map[string]string {
 	out := map[string]string{}
 	for line := range strings.Lines(text.String()) {
 		f := strings.Fields(line)
-		if len(f) != 4 {
+		if len(f) != 5 {
 			t.Fatalf("kubectl says %q", line)
 		}
 		version := f[2]
-		if version == "<none>" {
+		if f[1] == "netchecker-checkpoint" {
+			version = f[4]
+		} else if version == "<none>" {
 			version = f[3]
 		}
 		out[f[0]+" "+f[1]] = version
