@@ -154,7 +154,8 @@ func serveTime(t *testing.T, w *world) {
 	}()
 }
 
-// serveNames resolves every name from outside to the machine beside the nodes, until stop is called.
+// serveNames resolves every name from outside to the machine beside the nodes, until stop is called. It refuses the
+// root zone: once the check of the upstream has worked, its finding would outlast every restart in later tests.
 func serveNames(t *testing.T, w *world) (stop func()) {
 	conn, err := w.ListenPacket(beside + ":53")
 	if err != nil {
@@ -162,6 +163,9 @@ func serveNames(t *testing.T, w *world) (stop func()) {
 	}
 	server := &dns.Server{PacketConn: conn, Handler: dns.HandlerFunc(func(to dns.ResponseWriter, query *dns.Msg) {
 		answer := new(dns.Msg).SetReply(query)
+		if query.Question[0].Name == "." {
+			answer.Rcode = dns.RcodeRefused
+		}
 		if q := query.Question[0]; q.Qtype == dns.TypeA && strings.Contains(q.Name, ".") {
 			answer.Answer = []dns.RR{
 				&dns.A{Hdr: dns.RR_Header{Name: q.Name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 1},
