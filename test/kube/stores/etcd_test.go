@@ -243,7 +243,7 @@ func TestTLS(t *testing.T) {
 	}{
 		{"another CA", stranger, "certificate signed by unknown authority"},
 		{"no CA", system, "certificate signed by unknown authority"},
-		{"no certificate of ours", nobody, "certificate required"},
+		{"no certificate of ours", nobody, missingCertificateAlert(t)},
 		{"nobody listens", store.EtcdConfig{Endpoints: []string{"127.0.0.1:1"}, Tree: "t", Timeout: 2 * time.Second},
 			"connection refused"},
 		{"a name that is none",
@@ -267,6 +267,20 @@ func TestTLS(t *testing.T) {
 			t.Errorf("%s: close: %v", bad.what, err)
 		}
 	}
+}
+
+// missingCertificateAlert returns how etcd refuses a client without a certificate. The alert for that is new in
+// TLS 1.3, which conda-forge's etcd 3.4 lacks.
+func missingCertificateAlert(t *testing.T) string {
+	t.Helper()
+	status, err := etcdctl(t).Status(t.Context(), plane.EtcdURL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if strings.HasPrefix(status.Version, "3.4.") {
+		return "bad certificate"
+	}
+	return "certificate required"
 }
 
 // otherCA is a file with a certificate that signed nothing here.
