@@ -11,8 +11,8 @@ import (
 	"netchecker/mesh/lifecycle"
 )
 
-// lifecycleShare limits the steps between two rounds of diagnosis to about 1 % of a core.
-const lifecycleShare = 100
+// lifecycleShare limits the steps between two rounds of diagnosis to about 0.5 % of a core.
+const lifecycleShare = 200
 
 // nodeLifecycle steps the lifecycle of nodes, and passes the result to the matrix, gossip and the agents.
 type nodeLifecycle struct {

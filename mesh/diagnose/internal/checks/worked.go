@@ -48,12 +48,16 @@ func (h *History) Restore(n Norms, now time.Time) {
 // Learn records what works on each node, and sets Undecided.
 func (h *History) Learn(r *rules.Round) {
 	h.Undecided = map[mesh.Key][]string{}
+	var id learnt.ID
+	var replaced time.Time
 	for i := range r.View.Len() {
 		agent := r.View.Agent(i).Key
-		id := idOfNode(r, agent.Node)
+		if i == 0 || agent.Node != r.View.Agent(i-1).Node {
+			id, replaced = idOfNode(r, agent.Node), r.Standings.TimesOf(agent.Node).Replaced
+		}
 		worked := h.worked.Get(id)
 		_, reported := r.View.Reported(i)
-		if row, _ := r.View.RowOf(i); row != nil && reported.After(r.Standings.TimesOf(agent.Node).Replaced) {
+		if row, _ := r.View.RowOf(i); row != nil && reported.After(replaced) {
 			for k := range row.Checks {
 				s := &row.Checks[k]
 				worked = workedAfter(worked, s)
