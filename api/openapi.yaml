@@ -121,18 +121,20 @@ paths:
                     closed_at: null
                     summary: >-
                       UDP port 8472 (vxlan) is blocked inbound at node3. At node3, pod-to-pod and host-to-pod paths are
-                      failing, while pod-to-host and host-to-host paths work. Counters of node3 show that the lost
-                      probes arrive and are not delivered. Accept UDP port 8472 in ufw.
-                      Run `ufw prepend allow from 192.0.2.0/24 to any port 8472 proto udp` on node3.
+                      failing, while pod-to-host and host-to-host paths work. The node's counters show that the lost
+                      probes arrive and are not delivered.
+                      Find out which firewall runs, then allow UDP port 8472 from the nodes in it.
+                      For all steps, run `netcheck findings`.
                     title: "UDP port 8472 (vxlan) is blocked inbound at node3"
                     detail: >-
                       At node3, pod-to-pod and host-to-pod paths are failing, while pod-to-host and host-to-host paths
-                      work. Counters of node3 show that the lost probes arrive and are not delivered.
+                      work. The node's counters show that the lost probes arrive and are not delivered.
                     remediation: >-
-                      Accept UDP port 8472 in ufw.
-                      Run `ufw prepend allow from 192.0.2.0/24 to any port 8472 proto udp` on node3.
-                    remedy:
+                      Find out which firewall runs, then allow UDP port 8472 from the nodes in it.
+                      For all steps, run `netcheck findings`.
+                    remedy: # one of its steps
                       - action: fix
+                        if: ufw
                         place: nodes
                         nodes: [node3]
                         text: Accept UDP port 8472 in ufw.

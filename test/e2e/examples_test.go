@@ -18,24 +18,21 @@ import (
 
 var (
 	// example finds a command in a page and the output that follows it.
-	example = regexp.MustCompile("(?ms)^\\$ netcheck (explain node3|matrix)\n(.*?)^```")
+	example = regexp.MustCompile("(?ms)^\\$ netcheck (explain node3|matrix|findings)\n(.*?)^```")
 	// injected finds the fault that a section is about.
 	injected = regexp.MustCompile("`inject (\\S+) 3`")
-	// stable finds the lines of an output that depend on neither time nor chance: findings, commands to check, headings
-	// and the grid.
-	stable = regexp.MustCompile(`(?m)^ *((?:critical|warning|check|each cell): .*|(?:PATHS|FROM) .*|[A-Z][A-Z ]+|\d ` +
-		`node\d .*)$`)
+	// stable matches the lines of an output that do not depend on chance: findings, their steps, headings and the grid.
+	stable = regexp.MustCompile(`^((critical|warning|each cell|To keep it): .*|` +
+		`(At|Check|Fix|If it prints|PATHS|FROM) .*|[A-Z][A-Z ]+|\d node\d .*)$`)
+	// varyingEnd finds an omission, the age of a finding, or the checksum that marks a firewall rule.
+	varyingEnd = regexp.MustCompile(`( …|\d+s\)|-[0-9a-f]{6})$`)
 )
 
 // examples returns the lines that the documentation promises, by fault and command.
 func examples(t *testing.T) map[string]map[string][]string {
 	t.Helper()
 	all := map[string]map[string][]string{}
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "investigating.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for section := range strings.SplitSeq(string(text), "\n## ") {
+	for section := range strings.SplitSeq(readDocument(t, "docs/investigating.md"), "\n## ") {
 		shown, fault := example.FindStringSubmatch(section), "fw-8472-in"
 		if shown == nil {
 			continue
@@ -46,32 +43,49 @@ func examples(t *testing.T) map[string]map[string][]string {
 		if all[fault] == nil {
 			all[fault] = map[string][]string{}
 		}
-		for _, line := range stable.FindAllStringSubmatch(shown[2], -1) {
-			all[fault][shown[1]] = append(all[fault][shown[1]], line[1])
-		}
+		all[fault][shown[1]] = append(all[fault][shown[1]], stableLines(shown[2])...)
 	}
-	if len(all) < 3 || len(all["fw-8472-in"]["matrix"]) == 0 {
+	blocked := all["fw-8472-in"]
+	if len(all) < 3 || len(blocked["matrix"]) == 0 || len(blocked["findings"]) == 0 {
 		t.Fatalf("examples are missing: %q", all)
 	}
-	all["fw-8472-in"]["matrix"] = append(all["fw-8472-in"]["matrix"], quotedSummaries(t)...)
+	inReadme := quotedFinding(t, "README.md", "(?ms)^(critical: .*?)^```")
+	blocked["findings"] = append(blocked["findings"], stableLines(inReadme)...)
+	summary := quotedFinding(t, "api/openapi.yaml", `(?s)&finding\n.*?summary: >-\n(.*?)\n *title:`)
+	blocked["matrix"] = append(blocked["matrix"], strings.Join(strings.Fields(summary), " "))
 	return all
 }
 
-// quotedSummaries returns the finding of fw-8472-in as the README and the description of the API quote it.
-func quotedSummaries(t *testing.T) (summaries []string) {
-	t.Helper()
-	for file, pattern := range map[string]string{
-		"README.md":        `(?m)^critical: (.*)`,
-		"api/openapi.yaml": `(?s)&finding\n.*?summary: >-\n(.*?)\n *title:`,
-	} {
-		text, err := os.ReadFile(filepath.Join("..", "..", file))
-		quoted := regexp.MustCompile(pattern).FindStringSubmatch(string(text))
-		if quoted == nil {
-			t.Fatalf("%s quotes no finding: %v", file, err)
+// stableLines returns the parts of an example that every run prints, with the command below each fix.
+func stableLines(output string) (lines []string) {
+	followsFix := false
+	for line := range strings.Lines(output) {
+		line = strings.TrimSpace(line)
+		if stable.MatchString(line) || followsFix && line != "…" {
+			lines = append(lines, varyingEnd.ReplaceAllString(line, ""))
 		}
-		summaries = append(summaries, strings.Join(strings.Fields(quoted[1]), " "))
+		followsFix = strings.HasPrefix(line, "Fix ")
 	}
-	return summaries
+	return lines
+}
+
+// quotedFinding returns the first group of a pattern in a file.
+func quotedFinding(t *testing.T, file, pattern string) string {
+	t.Helper()
+	quoted := regexp.MustCompile(pattern).FindStringSubmatch(readDocument(t, file))
+	if quoted == nil {
+		t.Fatalf("%s quotes no finding", file)
+	}
+	return quoted[1]
+}
+
+func readDocument(t *testing.T, file string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("..", "..", file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
 }
 
 // TestTheExamplesOfTheDocumentation makes their faults and compares what netcheck prints.
