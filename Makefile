@@ -225,6 +225,7 @@ seeds: TEST_TIMEOUT = 60m
 seeds:
 	@$(GOTEST) -tags sweep -p 1 ./...
 # Labs mostly wait, so three run at a time. A test that loads the machine does not call t.Parallel.
+e2e: TEST_TIMEOUT = 120m
 e2e: setup
 	@$(GOTEST) -tags lab -parallel 3 ./test/e2e
 lab-tests: setup-lab setup-planes setup-advice setup-firewalls
