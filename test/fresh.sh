@@ -132,6 +132,7 @@ demo() {
     done
     cat "$root/demo.log"
     grep -q "critical: UDP port 8472 (vxlan) is blocked inbound at node3" "$root/demo.log" &&
+        ! grep -q "Now we heal it" "$root/demo.log" && # it says so if the finding's commands fail
         grep -q "all 56 paths ok again" "$root/demo.log"
 }
 
