@@ -96,9 +96,6 @@ func TestLatency_OfAMinuteIsInfoUntilItKeepsReturning(t *testing.T) {
 			d.Heal("load")
 			d.staysOK(2 * time.Minute)
 		}
-		if *graySeed == 60 && strings.HasSuffix(t.Name(), "/jitter") {
-			t.Skip("known exception: pooled counts miss about one in ten such minutes, and with seed 60 the third")
-		}
 		d.Break("load", load)
 		d.awaitWarning(time.Minute, causes.HighLatency, "node02")
 	})

@@ -36,6 +36,7 @@ func (s *search) strongest(p Place, packets *counts, floor float64, isCompared b
 		if !test.MayRise(s.index.probed, s.now, floor*rate) {
 			continue
 		}
+		list = list[leadingStrays(s.index.probed, floor*rate):]
 		share := chance.Constant(floor)
 		if isCompared {
 			list = slices.Clone(list)
@@ -54,6 +55,17 @@ func (s *search) strongest(p Place, packets *counts, floor float64, isCompared b
 		}
 	}
 	return best
+}
+
+// leadingStrays returns how many of the first events stay within a harmless rate. A comparison with other paths does
+// not weigh the quiet time after them, so they would begin a later rise, which would then seem not to last.
+func leadingStrays(times []float64, rate float64) (strays int) {
+	for i, at := range times {
+		if float64(i-strays) < rate*(at-times[strays]) {
+			strays = i
+		}
+	}
+	return strays
 }
 
 // ignored returns the marks of the events that the test of a place leaves out.
