@@ -12,14 +12,15 @@ import (
 	. "netchecker/test/sim"
 )
 
-// agrees is stays, and also compares the share of the finding with the counts in its detail.
+// agrees is stays, and also compares the share of the finding with the counts in its detail. One that is not observed
+// at present claims no share.
 func (g *grayIncident) agrees(d time.Duration) (last causes.Measure) {
 	g.t.Helper()
 	counts := regexp.MustCompile(`Of about (\d+) small packets, (\d+) were`)
 	for end := g.Now() + d; g.Now() < end; {
 		g.stays(time.Second)
 		_, last = statement(g.Cluster, &g.last)
-		if m := counts.FindStringSubmatch(g.last.Detail); m != nil {
+		if m := counts.FindStringSubmatch(g.last.Detail); m != nil && g.last.LastObserved.IsZero() {
 			of, _ := strconv.ParseFloat(m[1], 64)
 			count, _ := strconv.ParseFloat(m[2], 64)
 			if ratio := count / of / last.Share; ratio > 1.5 || ratio < 1/1.5 {
