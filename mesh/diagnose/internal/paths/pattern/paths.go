@@ -79,8 +79,11 @@ func (p *Pattern) IsWalled() bool {
 // KindToFollow is the failing kind of path that shows most: that between hosts if the physical network is affected.
 func (p *Pattern) KindToFollow() mesh.PathKind {
 	order := []mesh.PathKind{pp, hp, ph}
+	if p.losesRequests(ph) && !p.losesRequests(hp) { // host-to-pod paths lose only their replies
+		order = []mesh.PathKind{pp, ph}
+	}
 	if p.Network == "host" {
-		order = []mesh.PathKind{hh, pp, hp, ph}
+		order = slices.Insert(order, 0, hh)
 	}
 	for _, k := range order {
 		if p.Cells.Touches(k) {
@@ -88,6 +91,15 @@ func (p *Pattern) KindToFollow() mesh.PathKind {
 		}
 	}
 	return pp
+}
+
+// losesRequests reports whether paths of a kind fail in the only direction in which packets are lost.
+func (p *Pattern) losesRequests(k mesh.PathKind) bool {
+	way := locate.Out
+	if p.Lost == locate.InOnly {
+		way = locate.In
+	}
+	return p.IsOneWay() && p.Cells.At(k, way) >= locate.Mixed
 }
 
 // Ends returns samples of the two sets of nodes between which the suspect's paths run.

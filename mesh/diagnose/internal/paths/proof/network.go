@@ -177,7 +177,7 @@ func lostInNetwork(in *Input) *Result {
 // notDroppedByNodes holds where one direction between two nodes is lost outside any tunnel, no marks tell where, and
 // neither node counts the lost probes.
 func notDroppedByNodes(in *Input) *Result {
-	isRouted := in.Kind == causes.PairBroken && in.IsOneWay() && in.PodsFail() && in.tunnel == "" && in.isThrough()
+	isRouted := in.Kind == causes.PairBroken && in.IsOneWay() && in.losesToPods() && in.tunnel == "" && in.isThrough()
 	isPlain := in.Kind == causes.OneWay && !in.Unanswered && in.broken == nil && !in.IsEncrypted
 	isUnseen := func(t *test) bool {
 		return in.tunnelOn(t.testPath, t.to) == nil && t.Arrivals(in.agent(t.to, mesh.Host)) < experiment.Once &&
@@ -188,3 +188,6 @@ func notDroppedByNodes(in *Input) *Result {
 	}
 	return in.remaining()
 }
+
+// losesToPods reports whether packets for pods are lost. Those from pods to hosts may be lost to NAT on their node.
+func (in *Input) losesToPods() bool { return in.PodsFail() && in.KindToFollow() != ph }
