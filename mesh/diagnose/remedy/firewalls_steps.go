@@ -94,7 +94,7 @@ var (
 			"{ nft '{insertRules}' || firewall-cmd --reload; }",
 		Keep: Instruction{Text: "The policy is permanent."},
 		Undo: Instruction{
-			Text:    "The reload may flush the rules of kube-proxy and the CNI until their next sync.",
+			Text:    "The reload may flush the rules of other programs until they write them again.",
 			Command: "firewall-cmd --permanent --delete-policy={policy} && firewall-cmd --reload",
 		},
 	}
