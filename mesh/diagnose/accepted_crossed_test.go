@@ -145,7 +145,11 @@ func (k *knownFault) cross(w *lossyWorld, other placedFault) {
 	maps.DeleteFunc(added, func(o outage, _ bool) bool { return before[o] || follows(o, before) })
 	hidden := ""
 	if len(added) > 0 {
-		if _, isSeen := w.settles(12, isNotOK); !isSeen {
+		if last, isSeen := w.settles(12, isNotOK); !isSeen {
+			for _, f := range last {
+				w.t.Logf("open: %s (%s), %+v", f.Title, f.Cause, f.Extent)
+			}
+			w.t.Logf("entries: %+v", k.entries)
 			hidden = w.describe(added, view, open)
 		}
 	}
@@ -218,8 +222,8 @@ var knownHidden = map[string][]uint64{
 	// The first fault could cause the symptom of the second, which hits too few paths to change its extent.
 	ofBadPaths: {
 		1559, 1561, 1570, 1678, 1689, 1792, 1911, 3944, 3945, 3959, 3963, 3965, 4024, 4025, 4039, 4040, 4197, 4301,
-		4420, 4500, 4539, 4658, 4738, 4911, 5149, 5254, 5372, 5373, 5387, 5391, 5393, 5452, 5453, 5467, 5468, 9894,
-		9895,
+		4420, 4500, 4539, 4658, 4738, 4911, 5149, 5254, 5372, 5373, 5387, 5391, 5393, 5452, 5453, 5467, 5468,
+		4204, 4918, 5156, // the low MTU has a finding of its own, which is info because senders discover it
 	},
 	onOwnNodes: {
 		1432, 1436, 1441, 1442, // they take paths that the accepted firewall has broken

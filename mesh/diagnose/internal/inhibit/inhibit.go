@@ -248,13 +248,14 @@ func isLocalPathFault(t *target) bool {
 }
 
 // isAsSevere reports whether the target is no worse than the source and can be its effect. An intermittent cause hits
-// other packets from one moment to the next, so only a critical target must match what it was measured to lose.
+// other packets from one moment to the next, so only a critical target must match what it was measured to lose. If it
+// is accepted, every target must.
 func isAsSevere(s Source, t *target) bool {
 	if s.Severity == causes.Info && s.IsMilderThan(t) {
 		return false
 	}
 	if s.Suspect.IsIntermittent {
-		return t.Severity != causes.Critical || canCause(s, t)
+		return t.Severity != causes.Critical && s.Accepted == nil || canCause(s, t)
 	}
 	return s.Class <= t.Class && canCause(s, t)
 }
