@@ -150,6 +150,8 @@ func isKnownException(t testing.TB) bool {
 		"TestAccepted_NoWorseFaultOfTheSameKind/mtu_then_flaps",
 		// The loss gets a second finding for a while, about the pod network.
 		"TestAccepted_AGrayFaultStaysWithinItsEntry/everywhere_6",
+		// The entry is printed from a handful of corrupt probes, which give less than half of the true share.
+		"TestAccepted_AGrayFaultStaysWithinItsEntry/corruption",
 	}, t.Name())
 }
 
@@ -221,7 +223,10 @@ func TestAccepted_AGrayFaultStaysWithinItsEntry(t *testing.T) {
 				others = a.round()
 			}
 			if isKnown := isKnownException(t); isKnown == (len(others) == 0) {
-				t.Errorf("listed as an exception: %v; %+v with %+v", isKnown, others, entries)
+				t.Errorf("listed as an exception: %v; entries %+v", isKnown, entries)
+				for _, f := range others {
+					t.Logf("not accepted after %v: %s, %+v", a.Now(), f.Title, f.Extent)
+				}
 			}
 		})
 	}

@@ -83,13 +83,14 @@ func (s *search) placeOf(node int, series []outage) Place {
 	return during.fit(&rise{Place: Place{Nodes: []int{node}}, of: both(allPaths)}, false).Place
 }
 
-// repeated returns the outages of a place if there were several and the next is not overdue. In each, at least a share
-// of the probes on the paths that it hit must have been interrupted.
+// repeated returns the outages of a place if there were several and the next is not overdue. In several, at least a
+// share of the probes on the paths that they hit must have been interrupted. Half of that is enough for the others,
+// since a short outage meets few probes.
 func (s *search) repeated(p Place, share float64) []outage {
 	m, packets := p.matcher(s.size), s.packets(p, withoutGaps)
 	series := slices.DeleteFunc(s.split(p), func(o outage) bool {
 		isShort := o.length >= shortestOutage && o.length <= longestOutage && o.start+o.length <= s.complete
-		return !isShort || len(o.events) < 3 || o.density(m, &packets) < share
+		return !isShort || len(o.events) < 3 || o.density(m, &packets) < share/2
 	})
 	for i := len(series) - 1; i > 0; i-- {
 		if series[i].start-series[i-1].start > longestPeriod {
@@ -97,7 +98,8 @@ func (s *search) repeated(p Place, share float64) []outage {
 			break
 		}
 	}
-	if !isSeries(series) {
+	isSparse := func(o outage) bool { return o.density(m, &packets) < share }
+	if !isSeries(slices.DeleteFunc(slices.Clone(series), isSparse)) {
 		return nil
 	}
 	if s.complete-series[len(series)-1].start > 2*slices.Max(gaps(series))+2*longestOutage {
