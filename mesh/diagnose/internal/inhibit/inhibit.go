@@ -100,6 +100,14 @@ var table = [...][]rule{
 				return s.Kind == t.Kind && (s.Cause == t.Cause || s.IsTesting || t.IsTesting) && coversNodes(s, t)
 			},
 		},
+		// One that fails last is left over from the cluster's suspect, and looks like a filter on some nodes.
+		{
+			source: func(s Source) bool {
+				return s.Suspect.Scope == locate.ScopeCluster && s.Kind == causes.ProtocolBlocked && !s.IsPartial
+			},
+			target:  func(t *target) bool { return t.Class == locate.TCPOnly && isLocalPathFault(t) && isUnproven(t) },
+			overlap: func(s Source, t *target) bool { return s.Class == t.Class && canCause(s, t) },
+		},
 	}, sideEffects...),
 
 	Delay: {
