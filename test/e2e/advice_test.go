@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"netchecker/api/show"
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
 	"netchecker/test/oracle"
@@ -144,6 +146,7 @@ func (a *adviceCase) try(t *testing.T) (failures []string) {
 	var c *cluster.Cluster
 	if !a.isCold {
 		c = startIn(t, l, logs, programs)
+		awaitReading(t, c, "node3")
 	}
 	if err := a.inject(t.Context(), l); err != nil {
 		t.Fatal(err)
@@ -170,6 +173,19 @@ func (a *adviceCase) try(t *testing.T) (failures []string) {
 		failures = append(failures, "wrong: the firewall stays open after the undo")
 	}
 	return append(failures, u.failures...)
+}
+
+// awaitReading waits until a node's agents have read it again. Their first reading knows no pod, and so has none of the
+// pods' policy rules.
+func awaitReading(t *testing.T, c *cluster.Cluster, node string) {
+	began := time.Now()
+	isOld := func(a show.AgentSummary) bool { return a.EvidenceAt == nil || a.EvidenceAt.Before(began) }
+	awaitTrue(t, "new evidence of "+node, func() bool {
+		var e struct{ Agents []show.AgentSummary }
+		_, body, err := c.Get(t.Context(), "/api/v1/explain?node="+node)
+		return err == nil && json.Unmarshal(body, &e) == nil && len(e.Agents) > 0 &&
+			!slices.ContainsFunc(e.Agents, isOld)
+	})
 }
 
 func (u *cure) awaitRelapse() bool {

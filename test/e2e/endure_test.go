@@ -3,11 +3,16 @@
 package e2e
 
 import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -26,6 +31,8 @@ type endurance struct {
 	usage  usage
 	scores []score
 	kept   ledger
+	// data is the server's -data-dir.
+	data string
 	// gossip is the longest time that gossip took to agree on its members after a fault.
 	gossip time.Duration
 }
@@ -46,11 +53,13 @@ func TestEndurance(t *testing.T) {
 		seed = 1
 	}
 	t.Logf("NETCHECKER_SEED=%d", seed)
-	programs := cluster.Config{Secret: "a secret of the laboratory", ServerArgs: []string{"-data-dir=" + openFolder(t)}}
+	data := openFolder(t)
+	programs := cluster.Config{Secret: "a secret of the laboratory", ServerArgs: []string{"-data-dir=" + data}}
 	e := &endurance{
 		c:      start(t, lab.Config{Nodes: nodes}, programs),
 		chance: rand.New(rand.NewPCG(seed, 0)),
 		usage:  usage{},
+		data:   data,
 	}
 	began := time.Now()
 	e.kept = ledger{c: e.c, since: began}
@@ -87,7 +96,11 @@ func (e *endurance) everyday(t *testing.T) {
 				t.Fatal(err)
 			}
 		}},
-		{"the server crashes", func(t *testing.T) { crashServer(t, e.c) }},
+		{"the server crashes", func(t *testing.T) {
+			// A closing is saved within a second. A crash before that restores the finding.
+			awaitTrue(t, "a checkpoint without findings", e.hasSavedClosings)
+			crashServer(t, e.c)
+		}},
 		{"the server is replaced", func(t *testing.T) { replaceServer(t, e.c) }},
 		{"the server freezes", func(t *testing.T) { freezeServer(t, e.c) }},
 		{"the disk is full", e.fillDisk},
@@ -233,4 +246,14 @@ func (u usage) slope(name string) (slope, deviation, mean float64) {
 	}
 	slope = xy / xx
 	return slope, math.Sqrt(max(yy-slope*xy, 0) / float64(free) / xx), sum / float64(n)
+}
+
+func (e *endurance) hasSavedClosings() bool {
+	packed, err := os.ReadFile(filepath.Join(e.data, "checkpoint.json.gz"))
+	if err != nil {
+		return errors.Is(err, os.ErrNotExist)
+	}
+	var saved struct{ Incidents []json.RawMessage }
+	text, err := gzip.NewReader(bytes.NewReader(packed))
+	return err == nil && json.NewDecoder(text).Decode(&saved) == nil && len(saved.Incidents) == 0
 }
