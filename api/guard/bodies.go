@@ -26,7 +26,7 @@ const (
 	bodyGrowth = 4
 	// knownStep is the first buffer of a body from a known address: rows of 10,000 paths fit.
 	knownStep = 32 << 10
-	// spareBits bounds the size of a buffer that is used again. A full update of 5,000 nodes fits.
+	// spareBits bounds the size of a buffer that is used again. Most full updates of 5,000 nodes fit.
 	spareBits = 15
 	// refuseTime is how long what is left of a refused body may take.
 	refuseTime = time.Second

@@ -100,7 +100,7 @@ var table = [...][]rule{
 				return s.Kind == t.Kind && (s.Cause == t.Cause || s.IsTesting || t.IsTesting) && coversNodes(s, t)
 			},
 		},
-		// One that fails last is left over from the cluster's suspect, and looks like a filter on some nodes.
+		// Where TCP is blocked everywhere, the kind of path that fails last looks like a filter on some nodes.
 		{
 			source: func(s Source) bool {
 				return s.Suspect.Scope == locate.ScopeCluster && s.Kind == causes.ProtocolBlocked && !s.IsPartial
