@@ -133,19 +133,20 @@ func head(n uint64, value []byte) (b block, err error) {
 func (c *coder) unpack(n uint64, value []byte) (block, error) {
 	b, err := head(n, value)
 	if err == nil {
-		err = c.expand(&b)
+		err = c.expand(&b, new([]byte))
 	}
 	return b, err
 }
 
-// expand unpacks the content of a block that head has read.
-func (c *coder) expand(b *block) (err error) {
+// expand unpacks the content of a block that head has read. It uses the memory of a buffer, which it grows.
+func (c *coder) expand(b *block, buffer *[]byte) (err error) {
 	if b.flags&flagZstd == 0 {
 		return nil
 	}
-	if b.body, err = c.dec.DecodeAll(b.body, nil); err != nil {
+	if b.body, err = c.dec.DecodeAll(b.body, (*buffer)[:0]); err != nil {
 		return fmt.Errorf("%w: %w", errDamaged, err)
 	}
+	*buffer = b.body
 	return nil
 }
 

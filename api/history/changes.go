@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"netchecker/api"
@@ -140,13 +141,18 @@ type brief struct {
 	gone   bool
 }
 
+// contents are buffers for the blocks of searches, which have megabytes in a large mesh.
+var contents = sync.Pool{New: func() any { return new([]byte) }}
+
 // scanBlock looks at one block. Of most it reads the agents alone, to which later blocks of the chapter refer.
 func (p *search) scanBlock(n uint64, b *block) error {
 	beginsChapter := b.kind == snapshotBlock && b.flags&flagChapter != 0
 	if b.kind != changesBlock && !beginsChapter {
 		return nil
 	}
-	if err := cmp.Or(p.ctx.Err(), p.coder.expand(b)); err != nil {
+	buffer := contents.Get().(*[]byte)
+	defer contents.Put(buffer)
+	if err := cmp.Or(p.ctx.Err(), p.coder.expand(b, buffer)); err != nil {
 		return err
 	}
 	r := newContentReader(b, len(p.agents))

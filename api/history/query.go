@@ -115,7 +115,7 @@ func (h *History) read(list []entry, each func(b *block) error) error {
 		if b.kind != snapshotBlock && b.kind != changesBlock {
 			return nil
 		}
-		if err := h.coder.expand(b); err != nil {
+		if err := h.coder.expand(b, new([]byte)); err != nil {
 			return err
 		}
 		return each(b)

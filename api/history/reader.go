@@ -6,8 +6,10 @@ import "encoding/binary"
 type reader struct {
 	b   []byte
 	err error
-	// whole is a copy of what was left at the first text. Texts are parts of it: 10,000 agents have 30,000.
-	whole string
+	// copied is a part of b as a string, which ends so many bytes before b does. Texts are parts of it: 10,000 agents
+	// have 30,000.
+	copied      string
+	afterCopied int
 }
 
 func (r *reader) fail() {
@@ -66,12 +68,15 @@ func (r *reader) bytes() []byte {
 }
 
 func (r *reader) text() string {
-	if r.whole == "" {
-		r.whole = string(r.b)
+	const copyAhead = 4096
+	n := r.count()
+	if r.copied == "" || len(r.b)-n < r.afterCopied {
+		r.copied = string(r.b[:min(n+copyAhead, len(r.b))])
+		r.afterCopied = len(r.b) - len(r.copied)
 	}
-	n := len(r.bytes())
-	end := len(r.whole) - len(r.b)
-	return r.whole[end-n : end]
+	start := len(r.copied) + r.afterCopied - len(r.b)
+	r.b = r.b[n:]
+	return r.copied[start : start+n]
 }
 
 // skip passes over so many numbers.

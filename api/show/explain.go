@@ -231,7 +231,7 @@ func (e *Explanation) agents(all []mesh.AgentView) {
 		}
 		if at := a.EvidenceAt.UTC(); a.Evidence != nil {
 			out.EvidenceAt = &at
-			for _, m := range a.Evidence.Open().Missing {
+			for _, m := range a.Evidence.Missing() {
 				out.Missing = append(out.Missing, m.Part+": "+m.Why)
 			}
 		}

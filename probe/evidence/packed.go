@@ -89,6 +89,9 @@ func (p *Packed) Throughput() *probe.Throughput { return p.part("throughput").Th
 // Speeds decodes only these.
 func (p *Packed) Speeds() []Speed { return p.part("speeds").Speeds }
 
+// Missing decodes only the list of what could not be read.
+func (p *Packed) Missing() []Missing { return p.part("missing").Missing }
+
 // part decodes one part. All others are empty, which says nothing of the node.
 func (p *Packed) part(name string) *Snapshot {
 	if s := p.open(name); s != nil {
