@@ -190,9 +190,12 @@ func (t *Tracker) readView(in Input) *paths {
 			n.agents[i].member, n.agents[i].report = nil, mesh.ReportAbsent
 		}
 	}
+	var n *node
 	for i := range v.Len() {
 		m := v.Agent(i)
-		n := t.nodeOf(m.Node, v.Generated)
+		if i == 0 || m.Node != v.Agent(i-1).Node {
+			n = t.nodeOf(m.Node, v.Generated)
+		}
 		if p.nodeOf[i] = n; !m.Primary().IsValid() {
 			continue
 		}

@@ -53,7 +53,7 @@ func (h *History) Learn(r *rules.Round) {
 	for i := range r.View.Len() {
 		agent := r.View.Agent(i).Key
 		if i == 0 || agent.Node != r.View.Agent(i-1).Node {
-			id, replaced = idOfNode(r, agent.Node), r.Standings.TimesOf(agent.Node).Replaced
+			id, replaced = idOfNode(r, agent.Node), r.Standings.TimesAt(i).Replaced
 		}
 		worked := h.worked.Get(id)
 		_, reported := r.View.Reported(i)

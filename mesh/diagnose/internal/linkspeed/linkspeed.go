@@ -96,7 +96,7 @@ func (h *History) readCards(v *mesh.View, standings *standing.Round) {
 			continue
 		}
 		hosts++
-		n, times := h.nodes[a.Node], standings.TimesOf(a.Node)
+		n, times := h.nodes[a.Node], standings.TimesAt(i)
 		switch {
 		case n.read.Before(times.Replaced), standings.Agents[i].Has(standing.Gone):
 			n = node{}

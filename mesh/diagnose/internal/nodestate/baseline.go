@@ -81,7 +81,7 @@ func (b *Baseline) Learn(v *mesh.View, standings *standing.Round, faults []Fault
 	wait, left := patienceOf(v.Len()), maxLearned
 	for i := range v.Len() {
 		a := v.Agent(i)
-		r := b.of(a.Key, standings.TimesOf(a.Node).Since())
+		r := b.of(a.Key, standings.TimesAt(i).Since())
 		said, came := standings.EvidenceOf(i)
 		switch {
 		case said == nil:

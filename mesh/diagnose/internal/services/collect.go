@@ -73,7 +73,7 @@ func (e *Evaluator) collect() (list []*service) {
 	})
 	// A forged row could list hundreds of services that no other node has, and each would be a finding.
 	const fewNodes = 3
-	isShared := len(all.nodes(anyStatus)) > fewNodes
+	isShared := all.countNodes() > fewNodes
 	for _, own := range inhibit.GroupBy(all, func(p *endpoint) string { return p.Service }) {
 		if s := e.newService(own); s != nil && (!isShared || len(s.resolvers) > 0 || s.isListedTwice()) {
 			list = append(list, s)
@@ -96,7 +96,7 @@ func (e *Evaluator) newService(own endpoints) *service {
 	e.dropExplained(s, own)
 	s.endpoints = s.filter(func(p *endpoint) bool { return len(p.reports) > 0 })
 	s.endpoints = s.common(func(p *endpoint) int { return len(p.reports) + p.accepted })
-	if s.clientNodes = len(s.nodes(anyStatus)); s.clientNodes == 0 {
+	if s.clientNodes = s.countNodes(); s.clientNodes == 0 {
 		return nil
 	}
 	return s

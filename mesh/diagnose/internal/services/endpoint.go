@@ -1,6 +1,7 @@
 package services
 
 import (
+	"iter"
 	"slices"
 	"time"
 
@@ -184,23 +185,38 @@ func (list endpoints) reports(of status) (out []report) {
 	return out
 }
 
+// eachAgent yields those that report a status, sorted.
+func (list endpoints) eachAgent(of status) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		if len(list) == 0 {
+			return
+		}
+		has := make([]bool, list[0].view.Len())
+		for _, p := range list {
+			for _, r := range p.reports {
+				has[r.agent] = has[r.agent] || r.status&of != 0
+			}
+		}
+		for agent := range has {
+			if has[agent] && !yield(agent) {
+				return
+			}
+		}
+	}
+}
+
 // agents returns those that report a status, sorted.
-func (list endpoints) agents(of status) (agents []int) {
-	if len(list) == 0 {
-		return nil
-	}
-	has := make([]bool, list[0].view.Len())
-	for _, p := range list {
-		for _, r := range p.reports {
-			has[r.agent] = has[r.agent] || r.status&of != 0
+func (list endpoints) agents(of status) []int { return slices.Collect(list.eachAgent(of)) }
+
+// countNodes counts those that report any status.
+func (list endpoints) countNodes() (n int) {
+	last := ""
+	for agent := range list.eachAgent(anyStatus) {
+		if node := list[0].view.Agent(agent).Node; node != last {
+			last, n = node, n+1
 		}
 	}
-	for agent := range has {
-		if has[agent] {
-			agents = append(agents, agent)
-		}
-	}
-	return agents
+	return n
 }
 
 // nodes returns those that report a status, sorted.

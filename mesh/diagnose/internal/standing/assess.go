@@ -38,7 +38,7 @@ type History struct {
 	// started is the time of the first round.
 	started     time.Time
 	runs        map[mesh.Key]run
-	nodes       map[string]node
+	nodes       map[string]*node
 	lastAbsence time.Time
 }
 
@@ -59,19 +59,21 @@ func Of(v *mesh.View) *Round {
 // Assess returns the standings of the next round.
 func (h *History) Assess(in Input) *Round {
 	if h.runs == nil {
-		h.started, h.runs, h.nodes = in.Now, map[mesh.Key]run{}, map[string]node{}
+		h.started, h.runs, h.nodes = in.Now, map[mesh.Key]run{}, map[string]*node{}
 	}
 	v := in.View
-	r := &Round{Agents: make([]Standing, v.Len()), in: in, history: h}
+	r := &Round{Agents: make([]Standing, v.Len()), nodes: make([]*node, v.Len()), in: in, history: h}
 	for name := range v.Absences().Nodes { // some have no agent
 		h.followNode(&in, name)
 	}
+	var n *node
 	var ofNode Standing
 	for i := range r.Agents {
 		m := v.Agent(i)
 		if i == 0 || m.Node != v.Agent(i-1).Node {
-			ofNode = h.followNode(&in, m.Node)
+			n, ofNode = h.followNode(&in, m.Node)
 		}
+		r.nodes[i] = n
 		r.Agents[i] = ofNode | h.followRun(&in, i) | h.ofReports(&in, i)
 		_, isExcused := v.Absences().Agents[m.Name]
 		// The pods of a dead node are deleted as well.
@@ -162,7 +164,7 @@ func (h *History) ofUnreported(in *Input, m *mesh.Member) Standing {
 // forget bounds the history by the size of the view.
 func (h *History) forget(in *Input) {
 	if len(h.nodes) > 2*in.View.Len()+64 {
-		maps.DeleteFunc(h.nodes, func(name string, n node) bool {
+		maps.DeleteFunc(h.nodes, func(name string, n *node) bool {
 			i, _ := in.View.Find(mesh.Key{Node: name})
 			hasAgent := i < in.View.Len() && in.View.Agent(i).Node == name
 			return !hasAgent && in.Now.Sub(n.Absent) > absenceRetention

@@ -32,9 +32,13 @@ type node struct {
 // absenceRetention is how long the history of a node without agents outlasts its absence.
 const absenceRetention = 10 * time.Minute
 
-// followNode records the changes of a node, and returns its standing.
-func (h *History) followNode(in *Input, name string) Standing {
+// followNode records the changes of a node, and returns it with its standing.
+func (h *History) followNode(in *Input, name string) (*node, Standing) {
 	n, facts := h.nodes[name], in.Facts(name)
+	if n == nil {
+		n = &node{}
+		h.nodes[name] = n
+	}
 	if differ(n.machine, facts.Machine) {
 		n.Replaced, n.Booted = in.Now, in.Now
 	}
@@ -46,27 +50,35 @@ func (h *History) followNode(in *Input, name string) Standing {
 	if !s.Allows(Member) {
 		n.Absent, h.lastAbsence = in.Now, in.Now
 	}
-	h.nodes[name] = n
-	return s
+	return n, s
 }
 
 // differ reports whether two IDs are known and not equal.
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
 
+func (r *Round) nodeNamed(name string) node {
+	if n := r.history.nodes[name]; n != nil {
+		return *n
+	}
+	return node{}
+}
+
+// TimesAt is TimesOf for the node of an agent, without the search by name.
+func (r *Round) TimesAt(agent int) Times { return r.nodes[agent].Times }
+
 // TimesOf returns those of a node.
-func (r *Round) TimesOf(node string) Times { return r.history.nodes[node].Times }
+func (r *Round) TimesOf(node string) Times { return r.nodeNamed(node).Times }
 
 // MachineOf tells a node from earlier ones with its name. It returns "" if Kubernetes has not listed it.
-func (r *Round) MachineOf(node string) string { return r.history.nodes[node].machine }
+func (r *Round) MachineOf(node string) string { return r.nodeNamed(node).machine }
 
 // LastAbsence returns the last round in which any node was absent or gone.
 func (r *Round) LastAbsence() time.Time { return r.history.lastAbsence }
 
 // EvidenceOf is View.EvidenceOf, without what an agent read before its node last booted or returned.
 func (r *Round) EvidenceOf(agent int) (*evidence.Packed, time.Time) {
-	v := r.in.View
-	packed, at := v.EvidenceOf(agent)
-	if packed == nil || !r.Allows(agent, Evidence) || !at.After(r.TimesOf(v.Agent(agent).Node).Since()) {
+	packed, at := r.in.View.EvidenceOf(agent)
+	if packed == nil || !r.Allows(agent, Evidence) || !at.After(r.TimesAt(agent).Since()) {
 		return nil, time.Time{}
 	}
 	return packed, at

@@ -13,8 +13,9 @@ const SuccessorTime = 2 * time.Minute
 
 // Round has the standings of one round. It is valid until the next one.
 type Round struct {
-	// Agents is in the order of the view.
+	// Agents and their nodes are in the order of the view.
 	Agents []Standing
+	nodes  []*node
 
 	in      Input
 	history *History

@@ -14,7 +14,7 @@ func (in *Input) recalled(nodes ...int) *Input {
 	if then.Comparison = in.Recalled(nodes...); then.Comparison == nil {
 		return nil
 	}
-	then.began = nodestate.RecalledAt().Add(-1)
+	then.began, then.podDevice = nodestate.RecalledAt().Add(-1), nil
 	return &then
 }
 

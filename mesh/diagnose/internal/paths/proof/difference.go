@@ -222,6 +222,9 @@ func (in *Input) podInterface(n int) string {
 
 // usualPodDevice returns the device by which most healthy nodes reach all their pods, if there is one.
 func (in *Input) usualPodDevice() (name, kind string) {
+	if known := in.podDevice; known != nil {
+		return known[0], known[1]
+	}
 	usual := nodestate.Majority(in.Comparison, func(m int, s *evidence.Snapshot) ([2]string, bool) {
 		r, ok := nodestate.RouteTo(s, in.Addr(m, mesh.Pod))
 		if l := s.Link(r.Dev); l != nil && (l.Kind == "bridge" || !walk.IsPodLink(l) && !in.isCard(m, l)) {
@@ -229,6 +232,7 @@ func (in *Input) usualPodDevice() (name, kind string) {
 		}
 		return [2]string{}, ok
 	})
+	in.podDevice = &usual
 	return usual[0], usual[1]
 }
 

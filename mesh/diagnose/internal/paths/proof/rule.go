@@ -39,8 +39,10 @@ type Input struct {
 	// broken is the hop that is broken in the failing walks and no healthy one, or nil.
 	broken *brokenHop
 	// tunnel is the device by which healthy nodes reach the pods of others, or "".
-	tunnel   string
-	policies PolicyAnswer
+	tunnel string
+	// podDevice caches usualPodDevice, which most rules need.
+	podDevice *[2]string
+	policies  PolicyAnswer
 	// tests are the results of experiments on its paths, the newest first.
 	tests []*test
 	// recallsLeft is the round's budget of walks through the baseline.
