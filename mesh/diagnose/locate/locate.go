@@ -218,10 +218,26 @@ func (p *PathStats) plausible(s *Suspect) bool {
 	switch {
 	case p.View.IsSampled():
 		return p.isSignificant(s)
-	case s.Cells.peers() >= 2:
+	case p.failsWithSeveral(s):
 		return true
 	}
 	return s.Class == Unreachable && (oneSided(&s.Cells) || p.isSilent(s.Node))
+}
+
+// failsWithSeveral reports whether the bad paths of a node have several nodes at their other ends. While agents are
+// replaced, each kind of path may be left with a different one.
+func (p *PathStats) failsWithSeveral(s *Suspect) bool {
+	if slices.ContainsFunc(s.Cells.Bad[:], func(bad [Ways]int32) bool { return max(bad[Out], bad[In]) >= 2 }) {
+		return true
+	}
+	node, peers := int32(s.Node), map[int32]bool{}
+	for _, v := range p.poll(s.Class).votes {
+		isOwn := v.a == node && s.Cells.At(v.kind, Out) == Broken || v.b == node && s.Cells.At(v.kind, In) == Broken
+		if isOwn && v.symptoms.Has(s.Class) && !p.excused.explained(s.Class, v.kind, v.a, v.b) {
+			peers[v.a+v.b-node] = true
+		}
+	}
+	return len(peers) >= 2
 }
 
 // isSignificant reports whether chance is unlikely to have drawn so many bad votes for a node, given their share in the

@@ -16,27 +16,31 @@ func (a *alert) passesFirstProbes() bool {
 
 func (a *alert) hasJustRestarted(now time.Time) bool { return now.Sub(a.restarted) < afterRestart }
 
+// isExceededBy reports whether a candidate is more severe, or adds that agents are silent.
+func (a *alert) isExceededBy(c *finding.Candidate) bool {
+	return a.IsMilderThan(c) || c.Extent.IsSilent && !a.Extent.IsSilent
+}
+
 // awaitsRestart reports whether another diagnosis may only be what an open finding looks like while processes restart.
 func (a *alert) awaitsRestart(c *finding.Candidate, now time.Time) bool {
-	isWorse := a.IsMilderThan(c) || c.Extent.IsSilent && !a.Extent.IsSilent
 	isBetter := c.Kind == a.Kind && c.Proof > a.Proof && slices.Equal(c.Nodes, a.Nodes)
 	isOverdue := min(now.Sub(a.agreed), now.Sub(a.entered)) >= maxRestart
-	return a.hasJustRestarted(now) && !isWorse && !isBetter && !isOverdue
+	return a.hasJustRestarted(now) && !a.isExceededBy(c) && !isBetter && !isOverdue
 }
 
 // mayComeFromRestart reports whether a pending alert may have paths of an open finding that are located elsewhere,
 // because so many others are unknown.
 func (t *Tracker) mayComeFromRestart(a *alert) bool {
-	if a.Class == locate.Fine || a.Proof == causes.Shown || a.Extent.IsSilent || t.now.Sub(a.began) >= maxRestart {
+	if a.Class == locate.Fine || a.Proof == causes.Shown || t.now.Sub(a.began) >= maxRestart {
 		return false
 	}
 	return slices.ContainsFunc(t.incidents, func(in *incident) bool {
 		open := in.alert
-		if open.state != firing || open.Class != a.Class || open.IsMilderThan(&a.Candidate) {
+		if open.state != firing || open.Class != a.Class || open.isExceededBy(&a.Candidate) {
 			return false
 		}
-		knowsOnlyFarSide := len(open.Location.Groups) > 1 && a.CutsOff()
+		isSplit := len(open.Location.Groups) > 1 // a node of any part may have only peers on the far side left
 		return open.hasJustRestarted(t.now) && finding.Subset(kindsOf(&a.Candidate), kindsOf(&open.Candidate)) &&
-			(knowsOnlyFarSide || overlap(&open.Candidate, &a.Candidate))
+			(isSplit || overlap(&open.Candidate, &a.Candidate))
 	})
 }
