@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -113,6 +114,16 @@ func (p *prometheus) scrapes(ctx context.Context, nodes int) error {
 		return fmt.Errorf("targets %v, want 1 server and %d agents", up, 2*nodes)
 	}
 	return nil
+}
+
+// hasCountedReports wants the number of each agent's reports to have grown.
+func (p *prometheus) hasCountedReports(ctx context.Context, nodes int) error {
+	var grown struct{ Result []struct{} }
+	err := p.get(ctx, "/api/v1/query?query="+url.QueryEscape("increase(ncagent_report_count_total[5m]) >= 1"), &grown)
+	if err == nil && len(grown.Result) != 2*nodes {
+		err = fmt.Errorf("new reports of %d agents, want %d", len(grown.Result), 2*nodes)
+	}
+	return err
 }
 
 // firing lists the alerts that fire, "name label=value …" with the labels that matter here.
