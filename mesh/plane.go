@@ -18,6 +18,8 @@ type plane struct {
 	palette *[16]byte
 	width   uint8
 	fill    byte
+	// rebased counts the bases that have had this palette before.
+	rebased uint8
 	// odd is sorted, and has slot<<8 | value.
 	odd []uint32
 	// cached repeats the values that are read most often, as (slot+1)<<8 | value, to save misses of the CPU's cache.
@@ -119,7 +121,7 @@ func (p *plane) next(changed bitset, now []byte) plane {
 	if p.size != len(now) || count > most {
 		return packPlane(now)
 	}
-	var room [256]uint32
+	var room [320]uint32
 	odd, old := room[:0], p.odd
 	for slot := range changed.all {
 		for ; len(old) > 0 && int(old[0]>>8) <= slot; old = old[1:] {
@@ -127,16 +129,39 @@ func (p *plane) next(changed bitset, now []byte) plane {
 				odd = append(odd, old[0])
 			}
 		}
-		if len(odd)+len(old) >= most {
-			return packPlane(now)
-		}
 		if p.dense != nil || now[slot] != p.fill {
 			odd = append(odd, uint32(slot)<<8|uint32(now[slot]))
 		}
 	}
-	return plane{
-		size: p.size, dense: p.dense, palette: p.palette, width: p.width, fill: p.fill, odd: slices.Concat(odd, old),
+	next := *p
+	next.cached, odd = [Networks]uint32{}, append(odd, old...)
+	if len(odd) > most && p.palette != nil && p.rebased < maxRebased {
+		odd, most = next.rebase(odd), most/2
 	}
+	if len(odd) > most {
+		return packPlane(now)
+	}
+	next.odd = append([]uint32(nil), odd...)
+	return next
+}
+
+// maxRebased is how often a palette is kept before the values are counted again, since fewer bits may do by then.
+const maxRebased = 4
+
+// rebase copies the base and writes the listed values into it. It returns those that the palette lacks.
+func (p *plane) rebase(odd []uint32) []uint32 {
+	p.dense, p.rebased = bytes.Clone(p.dense), p.rebased+1
+	rest := odd[:0]
+	for _, listed := range odd {
+		index := bytes.IndexByte(p.palette[:1<<p.width], byte(listed))
+		if index < 0 {
+			rest = append(rest, listed)
+			continue
+		}
+		bit := int(listed>>8) * int(p.width)
+		p.dense[bit/8] = p.dense[bit/8]&^((1<<p.width-1)<<(bit%8)) | byte(index)<<(bit%8)
+	}
+	return rest
 }
 
 // at returns 0 for a slot beyond the end.

@@ -109,3 +109,17 @@ func TestPackPlane_TakesAsFewBitsAsItsCommonValuesNeed(t *testing.T) {
 		}
 	}
 }
+
+func TestPlane_ShrinksAsItsValuesBecomeTheSame(t *testing.T) {
+	values := bytes.Repeat([]byte{1, 2, 3, 4}, 2500)
+	p := packPlane(values)
+	for slot := 0; slot < len(values); slot += 20 {
+		copy(values[slot:], bytes.Repeat([]byte{1}, 20))
+		if p = changedTo(&p, values); !bytes.Equal(p.expand(nil, p.size), values) {
+			t.Fatalf("wrong values after slot %d", slot)
+		}
+	}
+	if p.dense != nil || len(p.odd) > 0 {
+		t.Errorf("equal values take %d bytes and %d exceptions, want none", len(p.dense), len(p.odd))
+	}
+}
