@@ -170,17 +170,20 @@ func (m *Matrix) textAgents(w io.Writer) {
 	if text := m.unproven(); text != "" {
 		note("identity unproven", text)
 	}
-	node := ""
+	remarks := map[string]string{} // few nodes have one, which saves a search for each
+	for node, facts := range m.Nodes {
+		if text := nodeText(facts); text != "" {
+			remarks[node] = text
+		}
+	}
 	for _, i := range m.View.ByName() {
 		a := &m.Agents[i]
 		if _, isAbsent := m.View.Absences().Nodes[a.Node]; isAbsent {
 			continue // textAbsences lists it
 		}
-		if node != a.Node {
-			if text := nodeText(m.Nodes[a.Node]); text != "" {
-				note(a.Node, text)
-			}
-			node = a.Node
+		if text := remarks[a.Node]; text != "" {
+			note(a.Node, text)
+			delete(remarks, a.Node)
 		}
 		for _, text := range m.agentTexts(a) {
 			note(a.Key.String(), text)
