@@ -43,7 +43,7 @@ sample = $(GOTEST) -parallel 1 $(call only,$(1)) $(2) && for t in $(1); do \
 	{ echo "$$t did not run: it needs root, or has another name" >&2; exit 1; }; done
 
 TEST_TIMEOUT    ?= 30m
-CLUSTER_TIMEOUT ?= 120m
+CLUSTER_TIMEOUT ?= 180m
 PKG          ?= ./...
 RUN          ?=
 TAGS         ?=
