@@ -133,8 +133,13 @@ func (p *plane) next(changed bitset, now []byte) plane {
 			odd = append(odd, uint32(slot)<<8|uint32(now[slot]))
 		}
 	}
+	return p.withList(append(odd, old...), most, now)
+}
+
+// withList returns the plane with another list, or with a new base if that has more than most values.
+func (p *plane) withList(odd []uint32, most int, now []byte) plane {
 	next := *p
-	next.cached, odd = [Networks]uint32{}, append(odd, old...)
+	next.cached = [Networks]uint32{}
 	if len(odd) > most && p.palette != nil && p.rebased < maxRebased {
 		odd, most = next.rebase(odd), most/2
 	}
