@@ -8,7 +8,10 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/accept"
+	"netchecker/mesh/diagnose/causes"
 	"netchecker/test/long"
+	"netchecker/test/sweep"
 )
 
 // The two DaemonSets roll independently, so a small cluster may lack a different node in each network.
@@ -31,6 +34,95 @@ func TestRollout_AFaultStaysOneFinding(t *testing.T) {
 					if !slices.ContainsFunc(before, func(b Finding) bool { return b.ID == found.ID }) {
 						t.Errorf("%q beside %q", found.Title, before[0].Title)
 					}
+				}
+			})
+		}
+	}
+}
+
+// acceptFault puts a fault in force, and accepts it by its printed entries.
+func (w *world) acceptFault(f fault) {
+	w.inject(f)
+	var entries []accept.Entry
+	for _, found := range w.run(25 * time.Second) {
+		entries = append(entries, found.Entries(w.n)...)
+	}
+	w.tracker.Accept(entries)
+	w.run(15 * time.Second)
+	clear(w.seen)
+}
+
+// knownRenamed are the steps that leave only the pods of a node to show its TCP filter. That is true, and critical.
+var knownRenamed = []string{"tcp filtered/[{2 1}]", "tcp filtered/[{0 0} {2 1}]", "tcp filtered/[{1 0} {2 1}]"}
+
+func TestRollout_AnAcceptedFaultStaysAccepted(t *testing.T) {
+	sweep.Only(t)
+	t.Parallel()
+	for _, f := range families() {
+		n := max(f.least, 3)
+		for _, away := range rolloutSteps(n) {
+			name := fmt.Sprint(f.name, "/", away)
+			t.Run(name, func(t *testing.T) {
+				w := newWorld(t, n, nil).start()
+				w.acceptFault(f.make(n, rand.New(rand.NewPCG(1, 1))).fault)
+				for _, at := range away {
+					w.leave(at)
+				}
+				w.run(15 * time.Second)
+				var others []string
+				for _, found := range w.seen {
+					if found.Counts() {
+						others = append(others, found.Title)
+					}
+				}
+				if isKnown := slices.Contains(knownRenamed, name); isKnown != (others != nil) {
+					t.Errorf("not accepted: %q; listed as known: %v", others, isKnown)
+				}
+			})
+		}
+	}
+}
+
+func TestRollout_AnAcceptedSplitDelaysNoOtherOutage(t *testing.T) {
+	t.Parallel()
+	const nodes, firstFar = 8, 5
+	split := fault{path: func(from, to place) (effect, bool) {
+		return dies(true, true), from.node < firstFar != (to.node < firstFar)
+	}}
+	for _, broken := range []int{2, firstFar} {
+		w := newWorld(t, nodes, nil).start()
+		w.acceptFault(split)
+		w.leave(place{0, mesh.Pod})
+		w.leave(place{1, mesh.Host})
+		newRollout(w).begin(overlayCut(broken))
+		found := w.run(10 * time.Second)
+		if !slices.ContainsFunc(found, func(f Finding) bool {
+			return f.Counts() && slices.Equal(f.Location.Nodes, w.names[broken:broken+1])
+		}) {
+			t.Errorf("no finding about %s: %q", w.names[broken], sentences("", found))
+		}
+	}
+}
+
+func TestRollout_AWarningBecomesCriticalIfMoreFails(t *testing.T) {
+	t.Parallel()
+	const nodes = 4
+	for _, f := range families() {
+		if !slices.Contains([]string{"pod agent dead", "host agent dead", "tcp filtered"}, f.name) {
+			continue
+		}
+		first := f.make(nodes, rand.New(rand.NewPCG(1, 1)))
+		broken := first.nodes[0]
+		for name, worse := range map[string]fault{"overlay": overlayCut(broken), "node": nodeDead(broken)} {
+			t.Run(f.name+"/"+name, func(t *testing.T) {
+				w := newWorld(t, nodes, nil).start()
+				w.inject(first.fault)
+				w.run(25 * time.Second)
+				w.leave(place{(broken + 1) % nodes, mesh.Pod})
+				newRollout(w).begin(worse)
+				found := w.run(20 * time.Second)
+				if !slices.ContainsFunc(found, func(f Finding) bool { return f.Severity == causes.Critical }) {
+					t.Errorf("nothing is critical: %q", sentences("", found))
 				}
 			})
 		}

@@ -14,8 +14,8 @@ import (
 type Reports struct {
 	// Silent agents do not report, and Late ones are about to be silent. Missing ones never existed.
 	Silent, Late, Missing [mesh.Networks]bool
-	// unjoined agents are known only from Kubernetes.
-	unjoined [mesh.Networks]bool
+	// unjoined agents are known only from Kubernetes. The paths to unjudged ones do not count, as during a restart.
+	unjoined, unjudged [mesh.Networks]bool
 	// Due is how long after the fault began a late agent counts as silent.
 	Due time.Duration
 	// isPinged is set if the node answers the pings of others while its host agent is late.
@@ -38,6 +38,7 @@ func (p *Pattern) readReports() {
 		state, last := p.Stats.View.Reported(int(agent))
 		r.Silent[network] = state == mesh.ReportStale || state == mesh.ReportAbsent
 		r.unjoined[network] = p.Stats.Standings.Agents[agent].Has(standing.Unjoined)
+		r.unjudged[network] = !p.Stats.Allows(int(agent), standing.Destination)
 		r.Late[network] = !p.Stats.Allows(int(agent), standing.Source)
 		if p.Class != locate.Unreachable || state != mesh.Reporting || last.After(p.Began) {
 			continue
@@ -135,6 +136,15 @@ func (p *Pattern) ofAgents(holds [mesh.Networks]bool) bool {
 
 func isAgentSilent(p *Pattern) bool  { return p.ofAgents(p.Reports.Silent) }
 func hasNoHostAgent(p *Pattern) bool { return p.Reports.Missing[mesh.Host] }
+
+// isUnreachedAgentSilent disregards an agent whose paths do not count. Only the other one is then seen to fail.
+func isUnreachedAgentSilent(p *Pattern) bool {
+	holds := p.Reports.Silent
+	for network, isUnjudged := range p.Reports.unjudged {
+		holds[network] = holds[network] || isUnjudged
+	}
+	return p.ofAgents(holds) && slices.Contains(p.Reports.Silent[:], true)
+}
 
 // IsUnjoined reports whether the agents that the shape of a node points to have never joined.
 func (p *Pattern) IsUnjoined() bool { return p.ofAgents(p.Reports.unjoined) }

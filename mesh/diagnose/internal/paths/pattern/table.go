@@ -74,9 +74,9 @@ var table = []Rule{
 		Waiting(second).Needing(ofOutage | hostProbes | NodeReport),
 	entry(AtAgent, unjoinedRefuses, (*Pattern).IsUnjoined, isRefusedIn, not(isRefusedByOwnNode)).
 		Waiting(2 * second).Needing(agentReports),
-	proven(causes.Answered, AtAgent, agentStopped, isAgentSilent, isRefusedIn).
+	proven(causes.Answered, AtAgent, agentStopped, isUnreachedAgentSilent, isRefusedIn).
 		Waiting(2*second, ifPlainHosts).Needing(agentReports),
-	proven(causes.Answered, AtAgent, agentHung, isAgentSilent, isHung).
+	proven(causes.Answered, AtAgent, agentHung, isUnreachedAgentSilent, isHung).
 		Waiting(8*second, ifPlainHosts).Needing(agentReports),
 	entry(AtHost|AtPodIngress|AtPodEgress, agentPortBlocked, isUDPOnly, not(losesOtherPorts)).
 		Waiting(second).Needing(ofCause | agentReports),

@@ -102,7 +102,7 @@ func (w *writer) silentAgents() string {
 	switch {
 	case silent[mesh.Pod] && silent[mesh.Host] && p.Shape == locate.ShapeCut:
 		return "pod and host"
-	case p.Reports.Missing[mesh.Pod], p.Shape == locate.ShapeHostIn, p.IsCluster() && silent[mesh.Host]:
+	case p.Reports.Missing[mesh.Pod], p.Shape == locate.ShapeHostIn, silent[mesh.Host] && !silent[mesh.Pod]:
 		return "host"
 	}
 	return "pod"
