@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/probe"
 	"netchecker/test/long"
 	"netchecker/test/sweep"
 )
@@ -100,6 +101,32 @@ func TestRollout_AnAcceptedSplitDelaysNoOtherOutage(t *testing.T) {
 			return f.Counts() && slices.Equal(f.Location.Nodes, w.names[broken:broken+1])
 		}) {
 			t.Errorf("no finding about %s: %q", w.names[broken], sentences("", found))
+		}
+	}
+}
+
+// Unlike a declared partition, these splits are located in each round.
+func TestRollout_AnAcceptedPartialSplitDelaysNoOtherFault(t *testing.T) {
+	t.Parallel()
+	const nodes, firstFar = 8, 5
+	for name, fails := range map[string][probe.Kinds]bool{"one way": everything, "tcp": onlyTCP} {
+		for _, broken := range []int{2, firstFar} {
+			w := newWorld(t, nodes, nil).start()
+			w.acceptFault(fault{path: func(from, to place) (effect, bool) {
+				isNear := from.node < firstFar
+				return effect{fails: fails, forth: isNear, back: !isNear}, isNear != (to.node < firstFar)
+			}})
+			w.leave(place{0, mesh.Pod})
+			w.leave(place{1, mesh.Host})
+			newRollout(w).begin(fault{path: func(from, to place) (effect, bool) {
+				return effect{fails: fails, forth: true, back: true}, touches(from, to, broken)
+			}})
+			found := w.run(10 * time.Second)
+			if !slices.ContainsFunc(found, func(f Finding) bool {
+				return f.Counts() && slices.Equal(f.Location.Nodes, w.names[broken:broken+1])
+			}) {
+				t.Errorf("%s: no finding about %s: %q", name, w.names[broken], sentences("", found))
+			}
 		}
 	}
 }

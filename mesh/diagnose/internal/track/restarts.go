@@ -30,7 +30,7 @@ func (a *alert) awaitsRestart(c *finding.Candidate, now time.Time) bool {
 
 // mayComeFromRestart reports whether a pending alert may have paths of an open finding that are located elsewhere,
 // because so many others are unknown.
-func (t *Tracker) mayComeFromRestart(a *alert) bool {
+func (t *Tracker) mayComeFromRestart(a *alert, r *Round) bool {
 	if a.Class == locate.Fine || a.Proof == causes.Shown || t.now.Sub(a.began) >= maxRestart {
 		return false
 	}
@@ -40,6 +40,9 @@ func (t *Tracker) mayComeFromRestart(a *alert) bool {
 			return false
 		}
 		isSplit := len(open.Location.Groups) > 1 // a node of any part may have only peers on the far side left
+		if isSplit && open.Accepted != nil && !slices.Contains(r.absent, open) {
+			return false // it still accounts for its own paths, and the verdict would be ok during the wait
+		}
 		return open.hasJustRestarted(t.now) && finding.Subset(kindsOf(&a.Candidate), kindsOf(&open.Candidate)) &&
 			(isSplit || overlap(&open.Candidate, &a.Candidate))
 	})

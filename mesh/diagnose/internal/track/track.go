@@ -233,7 +233,7 @@ func (t *Tracker) consider(a *alert, c *finding.Candidate, r *Round) {
 		return
 	}
 	switch earlier := r.predecessorOf(a); {
-	case earlier != nil && earlier.awaitsRestart(c, t.now), earlier == nil && t.mayComeFromRestart(a):
+	case earlier != nil && earlier.awaitsRestart(c, t.now), earlier == nil && t.mayComeFromRestart(a, r):
 		a.stable = t.now
 	case earlier == nil:
 		t.fire(a)
