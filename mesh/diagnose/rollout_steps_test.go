@@ -156,6 +156,25 @@ func TestRollout_AWarningBecomesCriticalIfMoreFails(t *testing.T) {
 	}
 }
 
+func TestRollout_ARejectingFilterIsNoStoppedAgent(t *testing.T) {
+	t.Parallel()
+	const nodes, broken = 4, 2
+	for want, fails := range map[causes.Kind][probe.Kinds]bool{
+		causes.NodeUnreachable: everything, causes.AgentDown: notPing,
+	} {
+		for away := range mesh.Network(mesh.Networks) {
+			w := newWorld(t, nodes, nil).start()
+			w.leave(place{broken, away})
+			w.inject(fault{silent: nodeDead(broken).silent, path: func(from, to place) (effect, bool) {
+				return effect{fails: fails, code: probe.CodeRefused, forth: true}, touches(from, to, broken)
+			}})
+			if found := w.run(20 * time.Second); len(found) != 1 || found[0].Kind != want {
+				t.Errorf("without the %s agent: %q, want %s", away, sentences("", found), want)
+			}
+		}
+	}
+}
+
 // rolloutSteps returns each agent, and each pod agent together with each host agent.
 func rolloutSteps(nodes int) (steps [][]place) {
 	for a := range nodes {

@@ -139,6 +139,9 @@ func hasNoHostAgent(p *Pattern) bool { return p.Reports.Missing[mesh.Host] }
 
 // isUnreachedAgentSilent disregards an agent whose paths do not count. Only the other one is then seen to fail.
 func isUnreachedAgentSilent(p *Pattern) bool {
+	if p.Facts.Mostly(locate.In, probe.ICMP, probe.CodeRefused) { // only a filter refuses pings
+		return isAgentSilent(p)
+	}
 	holds := p.Reports.Silent
 	for network, isUnjudged := range p.Reports.unjudged {
 		holds[network] = holds[network] || isUnjudged
