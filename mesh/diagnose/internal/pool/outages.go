@@ -13,6 +13,8 @@ const (
 	shortestOutage, longestOutage = 0.4, 4.2
 	// longestPeriod is how far apart two outages may be to belong together.
 	longestPeriod = window / 2
+	// interruptingLoss is the share from which several probes in a row are often lost by chance.
+	interruptingLoss = 0.15
 )
 
 // outage is a time in which a place lost all packets.
@@ -31,7 +33,7 @@ func (s *search) outages(known []Fault) (list []Fault) {
 		s.events[i].marks = 0
 	}
 	for _, f := range known {
-		if f.Effect == causes.Lost && f.Share > 0.15 {
+		if f.Effect == causes.Lost && f.Share > interruptingLoss {
 			f.matcher(s.size).mark(s.events, claimed|discarded)
 		}
 	}
@@ -39,7 +41,11 @@ func (s *search) outages(known []Fault) (list []Fault) {
 	order := Others(nil, s.size)
 	slices.SortStableFunc(order, func(a, b int) int { return len(s.index.of(b)) - len(s.index.of(a)) })
 	s.summarize()
-	for _, n := range order[:min(len(order), maxFaults)] {
+	order = order[:min(len(order), maxFaults)]
+	for _, n := range order {
+		s.discardAmidLoss(Place{Nodes: []int{n}})
+	}
+	for _, n := range order {
 		if series := s.repeated(Place{Nodes: []int{n}}, 0); series != nil && len(list) < maxFits {
 			p := s.placeOf(n, series)
 			if series = s.repeated(p, 0.5); series != nil {
@@ -50,6 +56,21 @@ func (s *search) outages(known []Fault) (list []Fault) {
 		}
 	}
 	return list
+}
+
+// discardAmidLoss drops the recent interruptions of a place that has far more single losses. A heavy loss may end
+// before it is a known fault.
+func (s *search) discardAmidLoss(p Place) {
+	from, all, small := s.complete-longestOutage, both(allPaths), &s.logs[smallLoss]
+	m, recent := p.matcher(s.size), since(s.events, from)
+	single, interrupted := m.count(since(small.events, from), 0), m.count(recent, 0)
+	lost := single.sum(all) * float64(int(1)<<small.halvings) * s.sampled // each log has its own sampling rate
+	if lost <= 2*interrupted.sum(all) {
+		return
+	}
+	if packets := s.packets(p, withoutGaps); lost > interruptingLoss*packets.sum(all)*longestOutage {
+		m.mark(recent, claimed|discarded)
+	}
 }
 
 // discardLosses drops the single losses at the end of each outage, which would add up to a second fault.
