@@ -144,3 +144,13 @@ func TestLargePacketsLostInsideANode_AreNoFaultOfTheUnderlay(t *testing.T) {
 		w.wantCause(causes.CauseUnknown)
 	}
 }
+
+// A node that has lost one of two interfaces sends from the other, while a peer still sends to the first one's MAC.
+func TestHostsThatReachEachOtherOneWay_ShowNoFilterOfTheUnderlay(t *testing.T) {
+	w := newWorld(t, 5, nil).start()
+	w.inject(fault{path: func(from, to place) (effect, bool) {
+		return dies(true, true), between(from, to, 1, 2) && (from.node == 2 || to.network == mesh.Pod)
+	}})
+	w.run(30 * time.Second)
+	w.wantCause(causes.CauseUnknown)
+}

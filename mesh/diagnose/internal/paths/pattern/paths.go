@@ -189,6 +189,12 @@ func isUnencrypted(p *Pattern) bool   { return !p.IsEncrypted }
 func fails(k mesh.PathKind) condition  { return func(p *Pattern) bool { return p.Cells.Touches(k) } }
 func spares(k mesh.PathKind) condition { return func(p *Pattern) bool { return p.Spares(k) } }
 
+// hostsFailBothWays reports whether the host network fails, and is not known to work from either end.
+func hostsFailBothWays(p *Pattern) bool {
+	works := func(w locate.Way) bool { return p.Cells.Known[hh][w] > 0 && p.Cells.Bad[hh][w] == 0 }
+	return p.Cells.Touches(hh) && !works(locate.Out) && !works(locate.In)
+}
+
 // areHostsCut reports whether the host network fails, and with it the pod network.
 func areHostsCut(p *Pattern) bool {
 	broken := p.Cells.Broken(locate.Out) | p.Cells.Broken(locate.In)

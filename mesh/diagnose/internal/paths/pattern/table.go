@@ -146,7 +146,7 @@ var table = []Rule{
 		Waiting(second, ifPair).Needing(ofOutage),
 	entry(AtGroups, partition).
 		Waiting(second).Needing(ofOutage | hostProbes),
-	entry(AtPair, because(causes.UnderlayFiltered, nodesApart), fails(hh), podsFail, isUnencrypted).
+	entry(AtPair, because(causes.UnderlayFiltered, nodesApart), hostsFailBothWays, podsFail, isUnencrypted).
 		Waiting(second, ifPair).Needing(ofOutage | hostProbes),
 	entry(AtPair|AtCluster, nodesApart, fails(hh)).
 		Waiting(second, ifPair).Needing(ofOutage | hostProbes),
