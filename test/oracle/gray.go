@@ -9,6 +9,18 @@ type Gray struct {
 	Kind string
 	// Measure is zero if no packet is harmed. A direction or number that is zero is not judged.
 	Measure Measure
+	// SmallShare is the share of small packets that a loss of large ones hits too. Stating only that is true, but does
+	// not name the damage.
+	SmallShare float64
+}
+
+// measureOf returns the truth about the traffic that a claim is about.
+func (g *Gray) measureOf(traffic string) Measure {
+	m := g.Measure
+	if traffic == "packets" && g.SmallShare > 0 {
+		m.Traffic, m.Share = traffic, g.SmallShare
+	}
+	return m
 }
 
 // Measure is what happens to a share of the packets, by the names of the API.
@@ -99,10 +111,11 @@ func (t *Trial) gray(f *Finding, report reporter) {
 		if c.Measure == nil {
 			continue
 		}
-		part := truth.Measure.contradiction(*c.Measure)
-		isFading := t.IsRepaired && part == "share" && c.Measure.Share < truth.Measure.Share
+		want := truth.measureOf(c.Measure.Traffic)
+		part := want.contradiction(*c.Measure)
+		isFading := t.IsRepaired && part == "share" && c.Measure.Share < want.Share
 		if part != "" && !isFading {
-			report("measure", "states a wrong %s: %+v for %+v", part, *c.Measure, truth.Measure)
+			report("measure", "states a wrong %s: %+v for %+v", part, *c.Measure, want)
 		}
 	}
 }

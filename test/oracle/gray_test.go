@@ -10,7 +10,8 @@ import (
 func lossyPort() (*Trial, Finding) {
 	m := Measure{Effect: "lost", Traffic: "packets", Direction: "inbound", Share: 0.01}
 	trial := blockedTunnel()
-	trial.Damage = []Damage{{Nodes: []string{"node3"}, Hops: []string{Fabric}, Gray: &Gray{"partial_loss", m}}}
+	truth := &Gray{Kind: "partial_loss", Measure: m}
+	trial.Damage = []Damage{{Nodes: []string{"node3"}, Hops: []string{Fabric}, Gray: truth}}
 	return trial, Finding{
 		ID: "1", Kind: "partial_loss", Severity: "warning", Location: Location{Scope: "node", Nodes: []string{"node3"}},
 		Claims: []Claim{{Grade: "observed", Measure: &m}, {Grade: "observed", Paths: []Selector{podPath}}},
@@ -44,6 +45,17 @@ func TestTrial_JudgesTheMeasureOfGrayDamage(t *testing.T) {
 		c.change(&f, f.Claims[0].Measure)
 		if v := judge(trial, "ok", f); strings.Join(rulesOf(v), " ") != c.rule || v.Named != c.isNamed {
 			t.Errorf("%s: %+v, want rule %q and named %v", name, v, c.rule, c.isNamed)
+		}
+	}
+}
+
+func TestTrial_JudgesTheSmallPacketsOfALossOfLargeOnes(t *testing.T) {
+	for share, rule := range map[float64]string{0: "measure", 0.004: "measure", 0.01: ""} {
+		trial, f := lossyPort()
+		truth := trial.Damage[0].Gray
+		truth.Measure.Traffic, truth.SmallShare = "large_packets", share
+		if v := judge(trial, "ok", f); strings.Join(rulesOf(v), " ") != rule || v.Named {
+			t.Errorf("share %v: %+v, want rule %q and no name", share, v, rule)
 		}
 	}
 }

@@ -50,11 +50,14 @@ func Gray(l *lab.Lab, f lab.Gray) Damage {
 }
 
 func truthOf(f lab.Gray) *oracle.Gray {
-	kind := "partial_loss"
+	kind, smallShare := "partial_loss", 0.0
 	m := oracle.Measure{Effect: "lost", Traffic: "packets", Direction: string(f.Direction), Share: f.Share}
 	switch f.Sort {
-	case lab.LargePacketLoss, lab.LossBySize:
+	case lab.LargePacketLoss:
 		m.Traffic = "large_packets"
+	case lab.LossBySize:
+		const smallProbe = 175 // bytes, between a bare and a tunnelled one as the fault rounds them
+		m.Traffic, smallShare = "large_packets", f.Share*smallProbe/lab.NodeMTU
 	case lab.ConnectionLoss:
 		m.Traffic = "connections"
 	case lab.FlowLoss:
@@ -72,7 +75,7 @@ func truthOf(f lab.Gray) *oracle.Gray {
 	case lab.SlowLink:
 		kind, m = "link_slow", oracle.Measure{}
 	}
-	return &oracle.Gray{Kind: kind, Measure: m}
+	return &oracle.Gray{Kind: kind, Measure: m, SmallShare: smallShare}
 }
 
 // patienceFor returns a minute more than a fault takes to hit so many regular probes that chance cannot hide it.
