@@ -40,6 +40,13 @@ type placedStep struct {
 	namespace string
 }
 
+// repeats reports whether a step only sets the route or address again that the step of another finding has set.
+func (s placedStep) repeats(earlier placedStep) bool {
+	a, b := s.Command+" ", earlier.Command+" "
+	return s.namespace == earlier.namespace && strings.Contains(a, " replace ") &&
+		(strings.HasPrefix(a, b) || strings.HasPrefix(b, a))
+}
+
 // Fix runs the ready fixes that apply, each at its place.
 func (o *Operator) Fix(ctx context.Context, steps []oracle.Step) error {
 	var errs []error
@@ -106,9 +113,9 @@ func (o *Operator) Keep(ctx context.Context) (count int, err error) {
 
 // Undo reverses the applied fixes, the last one first.
 func (o *Operator) Undo(ctx context.Context) error {
-	for _, s := range slices.Backward(o.applied) {
-		// A pod may have been replaced since.
-		if !s.Undo.Ready || !slices.Contains(o.namespaces(s.Step), s.namespace) {
+	for i, s := range slices.Backward(o.applied) {
+		isReplacedPod := !slices.Contains(o.namespaces(s.Step), s.namespace)
+		if !s.Undo.Ready || isReplacedPod || slices.ContainsFunc(o.applied[:i], s.repeats) {
 			continue
 		}
 		if _, err := o.run(ctx, s.namespace, s.Undo.Command); err != nil {
