@@ -3,7 +3,11 @@ package lab
 import (
 	"errors"
 	"fmt"
+	"net"
 	"sync/atomic"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
 )
 
 // flannelVXLAN is flannel with an overlay, whose nodes can move to Calico one by one. Calico then keeps the tunnel's
@@ -70,11 +74,29 @@ func (l *Lab) Drain(i int) error {
 		}
 	}
 	for n := 1; n <= l.cfg.Nodes; n++ {
-		if err := l.loadFirewall(n, n); err != nil {
+		if err := errors.Join(l.loadFirewall(n, n), l.deleteStaleDNSFlows(n)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// deleteStaleDNSFlows does what kube-proxy does after a UDP endpoint is removed. Sockets that stay open would
+// otherwise keep sending to it.
+func (l *Lab) deleteStaleDNSFlows(n int) error {
+	stale := staleDNSFlows{endpoint: l.DNSPod().Addr.AsSlice()}
+	return l.Do(NodeName(n), func() error {
+		_, err := netlink.ConntrackDeleteFilters(netlink.ConntrackTable, netlink.FAMILY_V4, stale)
+		return err
+	})
+}
+
+// staleDNSFlows matches the UDP flows of DNS that do not lead to the current endpoint.
+type staleDNSFlows struct{ endpoint net.IP }
+
+// MatchConntrackFlow implements netlink.CustomConntrackFilter.
+func (s staleDNSFlows) MatchConntrackFlow(f *netlink.ConntrackFlow) bool {
+	return f.Forward.Protocol == unix.IPPROTO_UDP && f.Forward.DstPort == 53 && !f.Reverse.SrcIP.Equal(s.endpoint)
 }
 
 // evict removes a pod and makes it anew on another node.
