@@ -345,3 +345,24 @@ func TestAccepted_CausesBesideAPartition(t *testing.T) {
 		}
 	}
 }
+
+func TestAccepted_NotThatASideOfASplitFallsApart(t *testing.T) {
+	t.Parallel()
+	for _, nodes := range []int{4, 5, 6} {
+		firstFar := nodes - 2
+		w := newWorld(t, nodes, nil).start()
+		w.acceptFault(fault{path: func(from, to place) (effect, bool) {
+			isNear := from.node < firstFar
+			return dies(isNear, !isNear), isNear != (to.node < firstFar)
+		}})
+		newRollout(w).begin(fault{path: func(from, to place) (effect, bool) {
+			return dies(true, true), touches(from, to, firstFar)
+		}})
+		found := w.run(20 * time.Second)
+		if !slices.ContainsFunc(found, func(f Finding) bool {
+			return f.Counts() && slices.Contains(f.Location.Nodes, w.names[firstFar])
+		}) {
+			t.Errorf("%d nodes: nothing counts against %s: %q", nodes, w.names[firstFar], sentences("", found))
+		}
+	}
+}

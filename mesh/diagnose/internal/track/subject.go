@@ -99,7 +99,7 @@ func (t *Tracker) withoutParts(r *Round) (others []*finding.Candidate) {
 // fail too; otherwise nil. Restarts change the times by which the parts of one outage are grouped.
 func (r *Round) wholeOf(c *finding.Candidate) *alert {
 	for _, a := range r.absent {
-		if a.state != firing || !isPartOf(c, &a.Candidate) {
+		if a.state != firing || !isPartOf(c, &a.Candidate) || a.Accepted != nil && r.dividesGroupOf(a) {
 			continue
 		}
 		if states := r.sample(a); states[probe.Failing] > 10*(states[probe.OK]+states[probe.Degraded]) {
@@ -107,6 +107,16 @@ func (r *Round) wholeOf(c *finding.Candidate) *alert {
 		}
 	}
 	return nil
+}
+
+// dividesGroupOf reports whether several nodes on one side of a split are located singly. They have then lost each
+// other too, which is a further fault.
+func (r *Round) dividesGroupOf(split *alert) bool {
+	return !split.Extent.IsSilent && slices.ContainsFunc(split.Location.Groups, func(group []string) bool {
+		return locate.Count(r.Candidates, func(c *finding.Candidate) bool {
+			return width(c) == 1 && isPartOf(c, &split.Candidate) && finding.Subset(c.Location.Nodes, group)
+		}) > 1
+	})
 }
 
 func isPartOf(c, whole *finding.Candidate) bool {
