@@ -3,6 +3,7 @@ package sim_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -47,6 +48,28 @@ func TestDeadLink_IsNoSeriesOfOutages(t *testing.T) {
 					}
 				}
 			}
+		})
+	}
+}
+
+func TestOutages_AreFoundBesideASteadyLoss(t *testing.T) {
+	for name, loss := range map[string]Fault{
+		"same node": evenly(0.12, CutNode(2)), "other node": evenly(0.3, CutNode(0)),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d := diagnosed(healthy(t, Config{Nodes: 4, Seed: 1}))
+			d.live(5 * time.Second)
+			d.Break("both", always(every(20*time.Second, time.Second, CutNode(2))(d.Cluster), loss)(d.Cluster))
+			for second := range 200 {
+				for _, f := range d.open() {
+					if f.Kind == causes.RepeatedOutages && slices.Equal(f.Location.Nodes, []string{"node02"}) {
+						t.Logf("after %d s: %s", second, f.Title)
+						return
+					}
+				}
+			}
+			t.Error("the outages have no finding")
 		})
 	}
 }

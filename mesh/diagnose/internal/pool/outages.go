@@ -15,6 +15,8 @@ const (
 	longestPeriod = window / 2
 	// interruptingLoss is the share from which several probes in a row are often lost by chance.
 	interruptingLoss = 0.15
+	// settledLoss is after how many seconds the share of a loss is trusted.
+	settledLoss = 30
 )
 
 // outage is a time in which a place lost all packets.
@@ -42,8 +44,9 @@ func (s *search) outages(known []Fault) (list []Fault) {
 	slices.SortStableFunc(order, func(a, b int) int { return len(s.index.of(b)) - len(s.index.of(a)) })
 	s.summarize()
 	order = order[:min(len(order), maxFaults)]
+	losses := s.unmeasuredLosses(known)
 	for _, n := range order {
-		s.discardAmidLoss(Place{Nodes: []int{n}})
+		s.discardAmidLoss(Place{Nodes: []int{n}}, losses)
 	}
 	for _, n := range order {
 		if series := s.repeated(Place{Nodes: []int{n}}, 0); series != nil && len(list) < maxFits {
@@ -58,12 +61,25 @@ func (s *search) outages(known []Fault) (list []Fault) {
 	return list
 }
 
+// unmeasuredLosses returns the recent single losses outside the faults that have lasted long enough for a sure share.
+func (s *search) unmeasuredLosses(known []Fault) []event {
+	losses := slices.Clone(since(s.logs[smallLoss].events, s.complete-longestOutage))
+	for _, f := range known {
+		isMeasured := !f.IsPending && f.Last.Sub(f.Since).Seconds() > settledLoss
+		if f.Effect == causes.Lost && f.Traffic == causes.AllPackets && isMeasured {
+			m := f.matcher(s.size)
+			losses = slices.DeleteFunc(losses, func(e event) bool { return m.has(&e) })
+		}
+	}
+	return losses
+}
+
 // discardAmidLoss drops the recent interruptions of a place that has far more single losses. A heavy loss may end
 // before it is a known fault.
-func (s *search) discardAmidLoss(p Place) {
+func (s *search) discardAmidLoss(p Place, losses []event) {
 	from, all, small := s.complete-longestOutage, both(allPaths), &s.logs[smallLoss]
 	m, recent := p.matcher(s.size), since(s.events, from)
-	single, interrupted := m.count(since(small.events, from), 0), m.count(recent, 0)
+	single, interrupted := m.count(losses, 0), m.count(recent, 0)
 	lost := single.sum(all) * float64(int(1)<<small.halvings) * s.sampled // each log has its own sampling rate
 	if lost <= 2*interrupted.sum(all) {
 		return
