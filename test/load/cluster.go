@@ -38,6 +38,8 @@ type cluster struct {
 	roster atomic.Pointer[roster]
 	// isStarting is set while agents start faster than Kubernetes could start them. They then get the roster for free.
 	isStarting atomic.Bool
+	// throttled is when a server last slowed an agent down; nil if never.
+	throttled atomic.Pointer[time.Time]
 	// isHasty has agents ignore the pace.
 	isHasty atomic.Bool
 

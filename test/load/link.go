@@ -100,6 +100,9 @@ func (l *link) sendUpdate(ctx context.Context, measured *replay, isLeaving bool)
 		sender.Failed(time.Now(), client.RetryAfter(err))
 		return
 	}
+	if answer.Ack.Pace().Latest > mesh.PaceFor(l.cluster.columns(), mesh.UpdateRate).Latest {
+		l.cluster.throttled.Store(new(time.Now()))
+	}
 	if sender.Acked(time.Now(), answer.Ack); l.telling.Hurries(l.reading, now) {
 		sender.Hurry(now)
 	}

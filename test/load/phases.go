@@ -85,7 +85,18 @@ func (l *load) start(ctx context.Context) error {
 	defer l.isStarting.Store(false)
 	l.deploy(ctx, 0, l.columns(), startRate)
 	l.awaitTurn(ctx, "matrix complete after the first turn")
+	l.awaitUsualPace(ctx)
 	return nil
+}
+
+// awaitUsualPace keeps the updates with which throttled agents catch up out of the next phase.
+func (l *load) awaitUsualPace(ctx context.Context) {
+	const catchingUp = 30 * time.Second // the slowest interval, and then a usual one
+	for began := time.Now(); ctx.Err() == nil && time.Since(began) < patience; sleep(ctx, pollEvery) {
+		if last := l.throttled.Load(); last == nil || time.Since(*last) > catchingUp {
+			return
+		}
+	}
 }
 
 func (l *load) restart(ctx context.Context) error {
