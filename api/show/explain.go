@@ -99,7 +99,7 @@ func (e *Explanation) Explain(view *mesh.View, open []diagnose.Finding, readings
 	e.find(open)
 	e.paths(view, verdict.MarksOf(view, e.Findings))
 	e.routes(agents)
-	e.agents(agents)
+	e.agents(view)
 	e.compare(agents, readings)
 }
 
@@ -207,13 +207,20 @@ func (e *Explanation) count(view *mesh.View, ways []mesh.Filter) probe.State {
 	return worst
 }
 
-func (e *Explanation) agents(all []mesh.AgentView) {
-	concerned := e.nodes()
-	for i := range all {
-		a := &all[i]
-		if !slices.Contains(concerned, a.Node) {
-			continue
+// agentsOn returns the agents of some nodes, sorted by key.
+func agentsOn(view *mesh.View, nodes []string) (list []*mesh.AgentView) {
+	for _, node := range slices.Sorted(slices.Values(nodes)) {
+		for network := range mesh.Network(mesh.Networks) {
+			if i, exists := view.Find(mesh.Key{Node: node, Network: network}); exists {
+				list = append(list, &view.Agents()[i])
+			}
 		}
+	}
+	return list
+}
+
+func (e *Explanation) agents(view *mesh.View) {
+	for _, a := range agentsOn(view, e.nodes()) {
 		out := AgentSummary{
 			Node:    a.Node,
 			Network: a.Network.String(),

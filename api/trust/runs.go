@@ -46,6 +46,8 @@ type runs struct {
 	// holders are the names that last reported from a node and network.
 	holders map[mesh.Key]string
 	most    func() int
+	// lastConflict spares readers a look at every run.
+	lastConflict time.Time
 }
 
 func newRuns(most func() int) runs {
@@ -79,7 +81,7 @@ func (r *runs) check(m *wire.Message, now time.Time) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if known := r.byName[m.Name]; known != nil && m.Signed {
-		return known.check(m, now)
+		return r.noteConflict(known, known.check(m, now))
 	}
 	return nil
 }
@@ -141,14 +143,14 @@ func (r *runs) accept(m *wire.Message, now time.Time) (fresh bool, err error) {
 		r.byName[m.Name] = known
 	} else if m.Signed {
 		if err := known.check(m, now); err != nil {
-			return false, err
+			return false, r.noteConflict(known, err)
 		}
 	} else if m.Signature == known.last[m.Purpose] {
 		return false, wire.ErrDuplicate
 	}
 	if m.Row != nil {
 		if err := known.claim(m, now); err != nil {
-			return false, err
+			return false, r.noteConflict(known, err)
 		}
 		fresh = known.agent != m.Row.Source
 		r.hold(known, m.Row.Source)
@@ -222,10 +224,21 @@ func (k *run) forgettable() time.Time {
 	return k.seen.Add(forgetAfter)
 }
 
+// noteConflict passes on the result of a check that may have found a conflict.
+func (r *runs) noteConflict(k *run, err error) error {
+	if err != nil && k.conflict.Last.After(r.lastConflict) {
+		r.lastConflict = k.conflict.Last
+	}
+	return err
+}
+
 // conflicts lists the conflicts since a moment by name; nil when there is none.
 func (r *runs) conflicts(since time.Time) map[string]Conflict {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if !r.lastConflict.After(since) {
+		return nil
+	}
 	var out map[string]Conflict
 	for name, k := range r.byName {
 		if k.conflict.Count > 0 && k.conflict.Last.After(since) {

@@ -12,8 +12,8 @@ import (
 const (
 	// coverageEvery is the least time between two evaluations of coverage.
 	coverageEvery = time.Second
-	// coverageShare limits the evaluations in a large mesh to about 2 % of a core.
-	coverageShare = 50
+	// coverageShare limits the evaluations in a large mesh to about 1 % of a core.
+	coverageShare = 100
 )
 
 // followCoverage publishes the coverage gaps until ctx ends.
