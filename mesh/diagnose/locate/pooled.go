@@ -99,8 +99,9 @@ func (p *PathStats) isExcused(a, b int, k mesh.PathKind, by probe.Kind, effect c
 	case from < 0 || to < 0 || !p.Allows(from, standing.Destination) || !p.Allows(to, standing.Destination),
 		p.View.IsHidden(from, to, p.Family):
 		return true
-	case effect == causes.Interrupted: // a short outage is a suspect too, for a moment
-		return false
+	case effect == causes.Interrupted:
+		// A short outage is a suspect too, for a moment. But dead source ports that follow each other are none.
+		return is(TCPOnly) && p.Path(a, b, k).Probes[probe.UDP].BadFlows > 0
 	case by == probe.MTU && is(MTU):
 		return true
 	case is(TCPOnly) && !is(Unreachable) && by != probe.TCP: // a filter of new flows kills source ports one by one
