@@ -139,6 +139,30 @@ func TestRemedy_OpensTheFirewallThatDrops(t *testing.T) {
 	}
 }
 
+// A policy of the CNI drops in FORWARD too, and may be intended.
+func TestRemedy_NamesAPolicyWhereOnlyPodsTakeNoConnections(t *testing.T) {
+	denyIngress := func(w *world) fault {
+		f := stopAllForwarding(w)
+		f.path = func(from, to place) (effect, bool) {
+			return effect{fails: onlyTCP, forth: true}, from.node != to.node && to.network == mesh.Pod
+		}
+		return f
+	}
+	f := findingWith(t, 3, denyIngress, func(int, *evidence.Snapshot) {})
+	if f.Kind != causes.PodIngressBlocked || f.Cause != causes.PolicyOrFilter {
+		t.Errorf("%s, %s: %s", f.Kind, f.Cause, f.Summary)
+	}
+	for _, want := range []string{"a NetworkPolicy", "are routed and never leave"} {
+		if !strings.Contains(f.Summary, want) {
+			t.Errorf("no %q in %s", want, f.Summary)
+		}
+	}
+	if commands, _ := fixCommands(f); len(commands) == 0 {
+		t.Error("no fix for the case that it is a firewall")
+	}
+	t.Log(f.Summary)
+}
+
 func TestRemedy_AdmitsNoUnconfirmedSubnet(t *testing.T) {
 	for name, c := range map[string]struct {
 		ofFirst, ofOthers int

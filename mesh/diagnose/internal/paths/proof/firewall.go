@@ -230,6 +230,9 @@ func patternFilterDrops(in *Input) *Result {
 		return nil
 	}
 	v := in.filter()
+	if v == nil && in.Kind == causes.PodIngressBlocked { // counters do not tell a policy from a firewall
+		v = forwardDropsEverywhere(in)
+	}
 	if v == nil || in.Rule.At&v.At == 0 {
 		return nil
 	}
