@@ -163,6 +163,33 @@ func TestRemedy_NamesAPolicyWhereOnlyPodsTakeNoConnections(t *testing.T) {
 	t.Log(f.Summary)
 }
 
+func TestPodIngress_APathWithoutOldFlowsIsNoSecondFault(t *testing.T) {
+	for name, c := range map[string]struct {
+		isEverywhere, isOutbound bool
+		want                     int
+	}{"one node": {want: 1}, "all nodes": {isEverywhere: true, want: 1}, "from the node": {isOutbound: true, want: 2}} {
+		w := newWorld(t, 6, nil)
+		w.evidence = true
+		f, source, destination := stopAllForwarding(w.start()), 5, sick
+		if c.isOutbound {
+			source, destination = destination, source
+		}
+		f.path = func(from, to place) (effect, bool) {
+			if from == (place{source, mesh.Host}) && to == (place{destination, mesh.Pod}) {
+				return dies(true, false), true
+			}
+			isDenied := from.node != to.node && to.network == mesh.Pod && (c.isEverywhere || to.node == sick)
+			return effect{fails: onlyTCP, forth: true}, isDenied
+		}
+		w.inject(f)
+		found := w.run(30 * time.Second)
+		isIngress := func(f Finding) bool { return f.Kind == causes.PodIngressBlocked }
+		if len(found) != c.want || !slices.ContainsFunc(found, isIngress) {
+			t.Errorf("%s: %q", name, sentences("", found))
+		}
+	}
+}
+
 func TestRemedy_AdmitsNoUnconfirmedSubnet(t *testing.T) {
 	for name, c := range map[string]struct {
 		ofFirst, ofOthers int

@@ -7,6 +7,7 @@ package inhibit
 
 import (
 	"slices"
+	"strings"
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
@@ -78,11 +79,11 @@ var table = [...][]rule{
 				return t.At == walk.Input && slices.Contains(s.Nodes, t.Location.Culprit) && isAsSevere(s, t)
 			},
 		},
-		// Where no node forwards anything new, established flows end one by one, which looks like local faults.
+		// Where nothing new is forwarded, established flows end one by one, which looks like smaller faults.
 		{
-			source:  func(s Source) bool { return stopsAllForwarding(s.Candidate) },
+			source:  func(s Source) bool { return stopsAllForwarding(s.Candidate) || stopsNewPodIngress(s) },
 			target:  func(t *target) bool { return isForwarded(t) && mayBeForwardDrop(t) },
-			overlap: func(s Source, t *target) bool { return !stopsAllForwarding(t) || isMilder(s, t) },
+			overlap: passesFilterOf,
 		},
 		// A cluster-wide cause explains other cluster-wide candidates, apart from its side effects.
 		{
@@ -240,6 +241,26 @@ func isUnprovenLoss(t *target) bool { return isUnproven(t) && t.Class == locate.
 func stopsAllForwarding(c *finding.Candidate) bool {
 	return c.Cause == causes.ForwardDropped && c.Proof == causes.Shown && c.Suspect.Scope == locate.ScopeCluster &&
 		!c.IsPartial
+}
+
+// stopsNewPodIngress wants a proof for a whole cluster, since every fault of a tunnel lies on its paths.
+func stopsNewPodIngress(s Source) bool {
+	isProvenEverywhere := s.Suspect.Scope == locate.ScopeCluster && s.Proof == causes.Shown && !s.IsPartial
+	return s.Kind == causes.PodIngressBlocked && s.Class == locate.TCPOnly && s.Accepted == nil &&
+		(s.Suspect.Scope == locate.ScopeNode || isProvenEverywhere)
+}
+
+// passesFilterOf reports whether the target is a lesser fault whose paths all lead through the source's filter.
+func passesFilterOf(s Source, t *target) bool {
+	if stopsAllForwarding(s.Candidate) {
+		return !stopsAllForwarding(t) || isMilder(s, t)
+	}
+	leadsElsewhere := func(p finding.Selector) bool {
+		return !strings.HasSuffix(p.Path, "-to-pod") ||
+			s.Suspect.Scope == locate.ScopeNode && !slices.Contains(s.Nodes, p.Destination)
+	}
+	isSmaller := isLocalPathFault(t) && t.Suspect.Scope != s.Suspect.Scope
+	return isSmaller && !s.IsMilderThan(t) && len(t.Paths) > 0 && !slices.ContainsFunc(t.Paths, leadsElsewhere)
 }
 
 func mayBeForwardDrop(t *target) bool {
