@@ -8,6 +8,7 @@ import (
 	"netchecker/api/verdict"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
 
@@ -207,20 +208,9 @@ func (e *Explanation) count(view *mesh.View, ways []mesh.Filter) probe.State {
 	return worst
 }
 
-// agentsOn returns the agents of some nodes, sorted by key.
-func agentsOn(view *mesh.View, nodes []string) (list []*mesh.AgentView) {
-	for _, node := range slices.Sorted(slices.Values(nodes)) {
-		for network := range mesh.Network(mesh.Networks) {
-			if i, exists := view.Find(mesh.Key{Node: node, Network: network}); exists {
-				list = append(list, &view.Agents()[i])
-			}
-		}
-	}
-	return list
-}
-
 func (e *Explanation) agents(view *mesh.View) {
-	for _, a := range agentsOn(view, e.nodes()) {
+	for _, i := range locate.AgentsOn(view, e.nodes()...) {
+		a := &view.Agents()[i]
 		out := AgentSummary{
 			Node:    a.Node,
 			Network: a.Network.String(),
