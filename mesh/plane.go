@@ -224,8 +224,9 @@ func (p *plane) unpack(dst []byte) {
 		words[b] = halves[b&15] | halves[b>>4]<<(4*perByte)
 	}
 	slot := 0
-	for i := 0; slot+wordBytes <= p.size; i, slot = i+1, slot+perByte { // the next word overwrites the excess
-		binary.LittleEndian.PutUint64(dst[slot:], words[p.dense[i]])
+	for _, b := range p.dense[:max(p.size-wordBytes+perByte, 0)/perByte] { // the next word overwrites the excess
+		binary.LittleEndian.PutUint64(dst[slot:slot+wordBytes:slot+wordBytes], words[b])
+		slot += perByte
 	}
 	for ; slot < p.size; slot++ {
 		dst[slot] = p.at(slot)

@@ -36,7 +36,9 @@ type outcome struct {
 }
 
 func (o outcome) after(d time.Duration) outcome {
-	o.age = uint16(min(int64(o.age)+int64(max(d, 0).Round(OutcomeStep)/OutcomeStep), 1<<16-1))
+	const oldest = 1<<16 - 1
+	steps := (min(max(d, 0), oldest*OutcomeStep) + OutcomeStep/2) / OutcomeStep // Duration.Round divides at run time
+	o.age = uint16(min(int64(o.age)+int64(steps), oldest))
 	return o
 }
 
