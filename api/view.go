@@ -23,12 +23,13 @@ type sharedView struct {
 	round atomic.Pointer[chan struct{}]
 }
 
-// sharedFor returns how long the readers of a mesh of so many agents share what takes a look at each of them.
+// sharedFor returns how long the readers of a mesh of so many agents share what takes a look at each of them. In
+// the largest meshes it outlasts the pause between two rounds of diagnosis, whose views they then use.
 func sharedFor(agents int) time.Duration {
-	return time.Duration(min(agents/1000, 10)) * 150 * time.Millisecond
+	return time.Duration(min(agents/1000, 10)) * 250 * time.Millisecond
 }
 
-// View returns the matrix as it stands now; in a large mesh, as it stood up to 1.5 s ago. While CPU time is short it
+// View returns the matrix as it stands now; in a large mesh, as it stood up to 2.5 s ago. While CPU time is short it
 // first lets a round of diagnosis end.
 func (s *Server) View() *mesh.View {
 	if round := s.shared.round.Load(); round != nil {

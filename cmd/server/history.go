@@ -62,6 +62,7 @@ func (s *Server) openHistory() (close func(), err error) {
 func (s *Server) record(ctx context.Context, view func() *mesh.View) error {
 	timer := time.NewTimer(recordEvery)
 	defer timer.Stop()
+	var recorded time.Time
 	for {
 		select {
 		case <-ctx.Done():
@@ -72,7 +73,10 @@ func (s *Server) record(ctx context.Context, view func() *mesh.View) error {
 		}
 		v := view()
 		began := time.Now()
-		s.history.Record(v, s.diagnosis.findings(), began)
+		if !v.Generated.Equal(recorded) { // the readers of a large mesh share a view
+			s.history.Record(v, s.diagnosis.findings(), began)
+			recorded = v.Generated
+		}
 		timer.Reset(rest(recordEvery, recordShare, began))
 	}
 }

@@ -46,6 +46,8 @@ type Tracker struct {
 	panics      []string
 	// pending are the locations of the faults of paths that have no finding yet, in a large mesh.
 	pending []finding.Location
+	// meshSize is the number of agents in the last round.
+	meshSize int
 }
 
 // NewTracker returns a Tracker without findings.
@@ -84,7 +86,7 @@ func (t *Tracker) Round(in Input) []Finding {
 	})
 	findings := t.findingsOf(alerts, &found, in.View)
 	t.faults.End(func(key finding.Key) bool { return t.alerts.Firing(found.explained.Final(key)) != nil })
-	t.pending, t.panics = nil, r.Panics
+	t.pending, t.panics, t.meshSize = nil, r.Panics, in.View.Len()
 	for _, c := range found.candidates {
 		if in.View.IsSampled() && c.Class != locate.Fine && t.alerts.Firing(c.Key) == nil {
 			t.pending = append(t.pending, c.Location)
@@ -206,13 +208,17 @@ func (t *Tracker) Experiments() map[mesh.Key]Order { return t.experiments.Orders
 // cause.
 func (t *Tracker) Panics() []string { return t.panics }
 
-// Pause returns how long to wait for the next round. It is shorter while a large mesh has a new fault without a
-// finding, since its rows take longer to come.
+// Pause returns how long to wait for the next round. The rows of a large mesh take longer to come, so its pause is
+// shorter while a new fault has no finding, and longer while no finding is about to open or close.
 func (t *Tracker) Pause() time.Duration {
-	if len(t.pending) > 0 && t.alerts.HasNew() {
+	const roundsPerUpdate, longest = 5, 2 * time.Second
+	switch {
+	case len(t.pending) > 0 && t.alerts.HasNew():
 		return time.Second / 4
+	case !t.alerts.IsSteady():
+		return time.Second
 	}
-	return time.Second
+	return min(max(mesh.PaceFor(t.meshSize, mesh.UpdateRate).Latest/roundsPerUpdate, time.Second), longest)
 }
 
 // Rechecks returns the IDs of the agents that each agent should probe now: those of the other node of a pair that is

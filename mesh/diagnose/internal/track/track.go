@@ -134,6 +134,16 @@ func (t *Tracker) HasNew() bool {
 	return false
 }
 
+// IsSteady reports whether all alerts fire, and the last round has observed them.
+func (t *Tracker) IsSteady() bool {
+	for _, a := range t.alerts {
+		if a.state != firing || !a.seen.Equal(t.now) {
+			return false
+		}
+	}
+	return true
+}
+
 // FiringOf returns the open findings of a kind.
 func (t *Tracker) FiringOf(kind causes.Kind) (list []*finding.Candidate) {
 	for _, a := range t.alerts {

@@ -9,6 +9,7 @@ import (
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
 )
 
 func TestAWarningBecomesCriticalAndStaysSo(t *testing.T) {
@@ -67,5 +68,29 @@ func TestAProvenCauseOpensWhileItsSymptomsAlternate(t *testing.T) {
 		if len(ids) != want {
 			t.Errorf("proof %v: %d findings, want %d", proof, len(ids), want)
 		}
+	}
+}
+
+func TestATrackerIsNotSteadyWhileAFindingMayOpenOrClose(t *testing.T) {
+	tracker, opened := &Tracker{}, false
+	repaired := func(*finding.Candidate) [probe.States]int { return [probe.States]int{probe.OK: 1} }
+	for second := range int64(30) {
+		r, hasFault := Round{Explained: inhibit.Explained{}, Sample: repaired}, second >= 5 && second < 15
+		if hasFault {
+			r.Candidates = []*finding.Candidate{{
+				Key:  finding.PathKey(locate.ScopeNode, locate.Unreachable, "node1"),
+				Kind: causes.NodeUnreachable, Cause: causes.ConntrackFull, For: 3 * time.Second,
+				Message: func() message.Text { return message.Text{} },
+			}}
+		}
+		tracker.Begin(time.Unix(1000+second, 0))
+		alerts := tracker.Update(r)
+		isOpen := len(alerts) > 0 && alerts[0].Closed.IsZero()
+		if opened = opened || isOpen; tracker.IsSteady() != (isOpen == hasFault) {
+			t.Errorf("second %d: steady %t with fault %t and finding %t", second, tracker.IsSteady(), hasFault, isOpen)
+		}
+	}
+	if !opened || tracker.Len() != 0 {
+		t.Errorf("opened %t, %d alerts left: want a finding that opens and closes", opened, tracker.Len())
 	}
 }
