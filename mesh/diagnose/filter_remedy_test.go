@@ -243,6 +243,33 @@ func TestForwardDrop_StaysOneFindingWhileFlowsEnd(t *testing.T) {
 	}
 }
 
+func TestPodIngress_StaysOneFindingWhileFlowsEnd(t *testing.T) {
+	for seed := range uint64(6) {
+		w := startWithEvidence(t, 4)
+		random, lifetimes, period := rand.New(rand.NewPCG(seed, 0)), map[[2]place]int{}, 0
+		f := stopAllForwarding(w)
+		f.path = func(from, to place) (effect, bool) {
+			path, e := [2]place{from, to}, effect{fails: onlyTCP, forth: true}
+			if _, isDrawn := lifetimes[path]; !isDrawn {
+				lifetimes[path] = 1 + random.IntN(4)
+			}
+			if period >= lifetimes[path] {
+				e.fails = notPing
+			}
+			return e, from.node != to.node && to.network == mesh.Pod
+		}
+		w.inject(f)
+		for id := ""; period < 6; period++ {
+			found := w.run(25 * time.Second)
+			if len(found) != 1 || found[0].Severity != causes.Critical || id != "" && found[0].ID != id {
+				t.Errorf("seed %d, period %d: want the same critical finding: %q", seed, period, sentences("", found))
+				break
+			}
+			id = found[0].ID
+		}
+	}
+}
+
 func TestRemedy_FillsInThePodNetworks(t *testing.T) {
 	assigned := func(block func(n int) netip.Prefix) func(*world) fault {
 		return func(w *world) fault {

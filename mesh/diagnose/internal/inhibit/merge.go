@@ -111,7 +111,7 @@ func (e Explained) explain(c *finding.Candidate, sources []*finding.Candidate) *
 // faultsOf returns the keys under which a candidate is one fault with others: its paths may fail in two ways, or the
 // object of a conflict has two owners. A key that does not apply is zero.
 func faultsOf(c *finding.Candidate) (keys [2]finding.Key) {
-	if s := c.Suspect; len(s.Nodes) > 0 {
+	if s := c.Suspect; len(s.Nodes) > 0 || c.Kind == causes.PodIngressBlocked && c.IsByCounter {
 		keys[0] = finding.NewKey(finding.Topic(s.Scope), string(c.Kind), string(c.Cause)).With(s.Nodes...)
 	}
 	if conflict := c.Suspect.Conflict; conflict != (finding.Key{}) {

@@ -11,6 +11,7 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/locate"
+	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe"
 )
 
@@ -161,7 +162,7 @@ func isSameFault(was, is *finding.Candidate) bool {
 	hasSameCause := was.Cause != causes.CauseUnknown && was.Cause == is.Cause
 	switch {
 	case was.Class != locate.Fine && is.Class != locate.Fine:
-		return hasSameCause || hasSameSymptom(was, is, hasSameNodes)
+		return hasSameCause || hasSameNodes && shareFilter(was, is) || hasSameSymptom(was, is, hasSameNodes)
 	case was.Key.Topic.IsAboutAgents(), is.Key.Topic.IsAboutAgents():
 		return hasSameCause || hasSameNodes && was.IsSilence() && is.IsSilence() ||
 			was.Kind == causes.ServerUnreachable && is.Kind == was.Kind
@@ -171,6 +172,12 @@ func isSameFault(was, is *finding.Candidate) bool {
 		return is.Key.Topic == finding.Check && slices.Equal(was.Extent.Probes, is.Extent.Probes)
 	}
 	return finding.Intersect(was.Variant.Names, is.Variant.Names)
+}
+
+// shareFilter reports whether counters show that both are dropped on forwarding. Such a filter stops new flows first,
+// and the older ones as they end.
+func shareFilter(a, b *finding.Candidate) bool {
+	return a.IsByCounter && b.IsByCounter && a.At == walk.Forward && b.At == a.At
 }
 
 // overlap reports whether two candidates have a place and an address family in common.
