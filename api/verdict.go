@@ -13,7 +13,7 @@ import (
 	"netchecker/mesh/diagnose"
 )
 
-// staleDiagnosis is the age from which findings are out of date. A slow server rests up to 30 s between two rounds.
+// staleDiagnosis is the age from which findings are out of date. A round of a busy server takes many seconds.
 const staleDiagnosis = time.Minute
 
 // Judge returns the verdict on the current view and findings.

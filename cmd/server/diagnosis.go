@@ -25,6 +25,8 @@ const (
 	// diagnoseShare bounds what diagnosis takes of a core in a big mesh: a round is followed by at
 	// least so many times its own duration of rest.
 	diagnoseShare = 2
+	// longestPause bounds that rest. On a busy server, most of a round's duration is spent waiting for a core.
+	longestPause = 3 * time.Second
 )
 
 // listener is told of every finding when it opens and when it closes, ClosedAt set, and of no
@@ -116,7 +118,7 @@ func (d *diagnosis) step(due time.Time) time.Duration {
 	d.experiments.Store(byName(view, tracker.Experiments()))
 	pause := tracker.Pause()
 	if pause >= time.Second { // else a finding is about to open
-		pause = rest(pause, diagnoseShare, began)
+		pause = min(rest(pause, diagnoseShare, began), longestPause)
 	}
 	return pause
 }
