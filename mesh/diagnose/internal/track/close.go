@@ -92,8 +92,25 @@ func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
 		return false
 	case absent < maxRestart && t.hasPendingSuccessor(a, r, bad > ok):
 		return false
+	case absent < maxRestart && bad > ok && t.hasUnnamedLosses(a, r):
+		return false
 	}
 	return bad <= ok || absent >= recovery
+}
+
+// hasUnnamedLosses reports whether paths at the place of a finding have lost probes well after it was last observed,
+// and no other finding is about them yet.
+func (t *Tracker) hasUnnamedLosses(a *alert, r *Round) (hasLosses bool) {
+	for _, c := range r.Candidates {
+		if c.Supported.Sub(a.seen) <= lastPaths || !overlap(&a.Candidate, c) {
+			continue
+		}
+		if t.Firing(c.Key) != nil {
+			return false
+		}
+		hasLosses = true
+	}
+	return hasLosses
 }
 
 // hasPendingSuccessor reports whether another diagnosis is about to continue a finding. One with another symptom counts

@@ -94,3 +94,29 @@ func TestATrackerIsNotSteadyWhileAFindingMayOpenOrClose(t *testing.T) {
 		t.Errorf("opened %t, %d alerts left: want a finding that opens and closes", opened, tracker.Len())
 	}
 }
+
+// Behind a firewall that has just started, the symptoms change so often that none may last for its debounce.
+func TestAFindingOutlastsItsSymptomWhileItsPathsKeepLosing(t *testing.T) {
+	const changed, end = 5, 40
+	degraded := func(*finding.Candidate) [probe.States]int { return [probe.States]int{probe.Degraded: 8} }
+	for lastLoss, wantOpen := range map[int64]bool{changed: false, end: true} {
+		tracker, alerts := &Tracker{}, []Alert(nil)
+		for second := range int64(end) {
+			c := &finding.Candidate{
+				Kind: causes.ForwardingBroken, Cause: causes.ForwardDropped, Weight: 24, For: 3 * time.Second,
+				Supported: time.Unix(1000+min(second, lastLoss), 0),
+				Message:   func() message.Text { return message.Text{} },
+			}
+			if second >= changed {
+				c.Kind, c.Cause = causes.ProtocolBlocked, causes.CauseUnknown
+				c.Class = []locate.Class{locate.TCPOnly, locate.MTU}[second/2%2]
+			}
+			c.Key = finding.PathKey(locate.ScopeCluster, c.Class)
+			tracker.Begin(time.Unix(1000+second, 0))
+			alerts = tracker.Update(Round{Candidates: []*finding.Candidate{c}, Sample: degraded})
+		}
+		if isOpen := len(alerts) > 0; isOpen != wantOpen {
+			t.Errorf("last loss in second %d: open %t, want %t", lastLoss, isOpen, wantOpen)
+		}
+	}
+}
