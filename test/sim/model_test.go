@@ -347,6 +347,52 @@ func TestVotes_BlameNoNodeForScatteredLoss(t *testing.T) {
 	m.run(t, 10*time.Second, "")
 }
 
+// repair ends a fault for all agents but some, whose paths stay as they are.
+func (m *votingMesh) repair(isSpared func(agent int) bool) {
+	drops := m.fault.drops
+	m.fault = modelFault{drops: func(from, to int) bool { return isSpared(from) && drops(from, to) }}
+	for i, a := range m.agents {
+		if isSpared(i) {
+			continue
+		}
+		for _, path := range a.failing {
+			a.reports.Set(m.now, m.ids[path.to], new(statuses(probe.OK, 0)), &heard)
+		}
+		a.doubts, a.failing, a.due = nil, nil, m.now
+	}
+}
+
+// A busy server puts some agents off, and their last rows keep showing the fault.
+func TestVotes_OnlyNewLossesKeepARepairedSplitOpen(t *testing.T) {
+	long.Only(t)
+	const nodes = 300
+	isSpared := func(agent int) bool { return agent%48 == 2 }
+	for _, arePutOff := range []bool{true, false} {
+		m, cut := newModel(t, nodes), modelCases(nodes)[1]
+		m.inject(cut.fault)
+		for range 15 {
+			if m.run(t, 30*time.Second, cut.want) == 0 {
+				t.Fatalf("not named: %s", m.round())
+			}
+		}
+		m.repair(isSpared)
+		for second := range 40 {
+			m.now = m.now.Add(time.Second)
+			for i, a := range m.agents {
+				if arePutOff && isSpared(i) {
+					m.matrix.Postpone(a.Key, m.now, m.now.Add(m.pace.Latest))
+				} else if !m.now.Before(a.due) {
+					m.report(t, i)
+				}
+			}
+			if got := m.round(); !arePutOff && got == "" || arePutOff && second > 7 && got != "" {
+				t.Errorf("put off %t: findings %q, %d s after the repair", arePutOff, got, second)
+				break
+			}
+		}
+	}
+}
+
 // BenchmarkVotes prints after how long a fault is named, in virtual time, and how long the slowest round takes.
 func BenchmarkVotes(b *testing.B) {
 	for _, nodes := range []int{5000, 15000} {

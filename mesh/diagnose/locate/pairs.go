@@ -24,6 +24,9 @@ func (p *PathStats) pairs(c Class, x *excuse) (found []Suspect) {
 	if told := p.distinct(c, keys); len(told) < len(keys) {
 		s := newSuspect(c, ScopeCluster)
 		s.Weight, s.Partial, s.Cells = weight, true, p.scattered(c)
+		if p.View.IsSampled() {
+			p.dateByPairs(&s, keys)
+		}
 		found, keys = append(found, s), told
 	}
 	for _, key := range keys {

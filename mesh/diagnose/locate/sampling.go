@@ -110,6 +110,18 @@ func (p *PathStats) lookBetween(s *Suspect, a, b int) {
 	})
 }
 
+// dateByPairs records when the paths of some bad pairs last lost a probe. In a large mesh, look meets none of a few
+// scattered paths, and they may only stand in rows from before a repair.
+func (p *PathStats) dateByPairs(s *Suspect, pairs [][2]int32) {
+	for _, pair := range Spread(pairs, maxSample) {
+		p.between(int(pair[0]), int(pair[1]), func(path *mesh.Path, _ Way, symptoms Symptoms) {
+			if symptoms.For(s.Class) == s.Class {
+				s.Facts.recordLoss(p.View, path)
+			}
+		})
+	}
+}
+
 // All are the numbers of the nodes that are neither absent nor gone. Callers must not change the list.
 func (p *PathStats) All() []int { return slices.Clip(p.all) }
 
