@@ -192,6 +192,23 @@ func TestServices_AnOutageLeavesNoLoss(t *testing.T) {
 	})
 }
 
+// A reload of a firewall and a restart of the proxy each take a node's Service rules away for a moment.
+func TestServices_TwoShortOutagesOfANodeCloseInAMinute(t *testing.T) {
+	t.Parallel()
+	for _, lengths := range [][2]time.Duration{{0, 7}, {2, 8}, {3, 10}, {3, 14}, {4, 7}} {
+		inLossyWorld(t, fmt.Sprintf("%d seconds", lengths), func(w *lossyWorld) bool {
+			for _, length := range lengths {
+				w.lose(func(at place, name string) bool { return thirdNode(at) && strings.Contains(name, "dns-vip") })
+				w.wait(length * time.Second)
+				w.lose(nil)
+				w.wait(8 * time.Second)
+			}
+			left, _ := w.wait(time.Minute) // one agent needs 40 s to rule out a counted loss
+			return len(left) == 0
+		})
+	}
+}
+
 func TestServices_HeavyLossIsNamedWithoutCounts(t *testing.T) {
 	inLossyWorld(t, "released agents", func(w *lossyWorld) bool {
 		uncounted := func(_ place, s *probe.Service) { s.Counts = probe.ServiceCounts{} }

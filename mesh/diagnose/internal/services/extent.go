@@ -23,7 +23,7 @@ func (in *input) extent() (x accept.Extent) {
 	x.HasOtherEndpoints = in.service.any(func(p *endpoint) bool { return !slices.Contains(x.Endpoints, p.hostPort()) })
 	x.Loss = 1
 	if in.isLossOnly {
-		x.Loss = min(in.results.share(), 0.99)
+		x.Loss = min(in.results.with(lossy).share(), 0.99)
 	}
 	return x
 }

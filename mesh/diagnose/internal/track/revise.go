@@ -54,6 +54,10 @@ func (a *alert) render(c *finding.Candidate) {
 
 // revise applies a later candidate to an open finding.
 func (t *Tracker) revise(a *alert, c *finding.Candidate) {
+	becomesPartial := c.Class == locate.Fine && a.Extent.Loss >= 1 && c.Extent.Loss < 1
+	if becomesPartial && t.now.Sub(a.agreed) < c.For { // the agents' windows still hold the outage
+		return
+	}
 	a.nextNote.follow(&a.Note, &c.Note, t.now)
 	a.nextCNINote.follow(&a.CNINote, &c.CNINote, t.now)
 	if c.Kind == a.Kind && (a.SameDiagnosis(c) || !c.Outdates(&a.text)) {
