@@ -92,8 +92,6 @@ func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
 		return false
 	case absent < maxRestart && t.hasPendingSuccessor(a, r, bad > ok):
 		return false
-	case absent < maxRestart && bad > ok && t.hasUnnamedLosses(a, r):
-		return false
 	}
 	return bad <= ok || absent >= recovery
 }
@@ -116,6 +114,9 @@ func (t *Tracker) hasUnnamedLosses(a *alert, r *Round) (hasLosses bool) {
 // hasPendingSuccessor reports whether another diagnosis is about to continue a finding. One with another symptom counts
 // only while most paths are bad.
 func (t *Tracker) hasPendingSuccessor(a *alert, r *Round, isMostlyBad bool) bool {
+	if isMostlyBad && t.hasUnnamedLosses(a, r) {
+		return true
+	}
 	return slices.ContainsFunc(r.Candidates, func(c *finding.Candidate) bool {
 		next := t.alerts[c.Key]
 		if next != nil && !t.isLeftOver(c) {

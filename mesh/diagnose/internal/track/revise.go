@@ -54,8 +54,7 @@ func (a *alert) render(c *finding.Candidate) {
 
 // revise applies a later candidate to an open finding.
 func (t *Tracker) revise(a *alert, c *finding.Candidate) {
-	becomesPartial := c.Class == locate.Fine && a.Extent.Loss >= 1 && c.Extent.Loss < 1
-	if becomesPartial && t.now.Sub(a.agreed) < c.For { // the agents' windows still hold the outage
+	if a.mayLeaveLoss(c, t.now) {
 		return
 	}
 	a.nextNote.follow(&a.Note, &c.Note, t.now)
@@ -78,6 +77,11 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 		return
 	}
 	t.followRival(a, c)
+}
+
+// mayLeaveLoss reports whether a service's partial loss may be what its outage has left in the agents' windows.
+func (a *alert) mayLeaveLoss(c *finding.Candidate, now time.Time) bool {
+	return c.Class == locate.Fine && a.Extent.Loss >= 1 && c.Extent.Loss < 1 && now.Sub(a.agreed) < c.For
 }
 
 // followRival takes another diagnosis for an open finding once observations have supported it for long enough.

@@ -162,7 +162,7 @@ func isSameFault(was, is *finding.Candidate) bool {
 	hasSameCause := was.Cause != causes.CauseUnknown && was.Cause == is.Cause
 	switch {
 	case was.Class != locate.Fine && is.Class != locate.Fine:
-		return hasSameCause || hasSameNodes && shareFilter(was, is) || hasSameSymptom(was, is, hasSameNodes)
+		return hasSameCause || hasSameSymptom(was, is, hasSameNodes)
 	case was.Key.Topic.IsAboutAgents(), is.Key.Topic.IsAboutAgents():
 		return hasSameCause || hasSameNodes && was.IsSilence() && is.IsSilence() ||
 			was.Kind == causes.ServerUnreachable && is.Kind == was.Kind
@@ -201,7 +201,7 @@ func sharePlace(at, other *finding.Location) bool {
 func hasSameSymptom(was, is *finding.Candidate, hasSameNodes bool) bool {
 	hasSameKind := inhibit.GroupKind(was.Kind) == inhibit.GroupKind(is.Kind)
 	isAlike := hasSameKind || losesSmallPackets(was) && losesSmallPackets(is)
-	if hasSameNodes && isAlike {
+	if hasSameNodes && (isAlike || shareFilter(was, is)) {
 		return true
 	}
 	if was.Class != is.Class || was.Class == locate.Lossy && !isAlike {
