@@ -21,7 +21,7 @@ func (p *PathStats) pairs(c Class, x *excuse) (found []Suspect) {
 			found, keys = stars, rest
 		}
 	}
-	if told := p.distinct(c, keys); len(told) < len(keys) {
+	if told := p.distinct(c, slices.Clone(keys)); len(told) < len(keys) {
 		s := newSuspect(c, ScopeCluster)
 		s.Weight, s.Partial, s.Cells = weight, true, p.scattered(c)
 		if p.View.IsSampled() {
