@@ -124,17 +124,34 @@ func (u *cure) try() {
 
 // awaitEnd waits until all probes are ok and no finding is open.
 func (u *cure) awaitEnd() error {
+	return u.awaitProbes(u.isOK)
+}
+
+func (u *cure) isOK() bool { return len(u.open) == 0 && u.state == "ok" }
+
+// showsOnlyReloads reports whether all that is open are the short outages of a real firewall: firewalld drops packets
+// while it reloads.
+func (u *cure) showsOnlyReloads() bool {
+	isOther := func(f oracle.Finding) bool { return f.Kind != "repeated_outages" }
+	return u.firewalled != nil && len(u.open) > 0 && !slices.ContainsFunc(u.open, isOther)
+}
+
+// awaitProbes waits until no probe fails and the findings are as wanted.
+func (u *cure) awaitProbes(isWanted func() bool) error {
 	isFailing := func(r oracle.Result) bool { return r.State == "failing" }
-	for began := time.Now(); ; {
+	for began, limit := time.Now(), closeLimit; ; {
 		u.poll()
 		if u.onPoll != nil {
 			u.onPoll()
 		}
-		if len(u.open) == 0 && u.state == "ok" && !slices.ContainsFunc(u.results, isFailing) {
+		if isWanted() && !slices.ContainsFunc(u.results, isFailing) {
 			return nil
 		}
+		if u.showsOnlyReloads() { // such a finding stays for twice the longest time between two outages
+			limit = closeLimit + 2*began.Sub(u.began)
+		}
 		waited := time.Since(began)
-		if waited > closeLimit || waited > flowLimit && slices.ContainsFunc(u.results, isFailing) {
+		if waited > limit || waited > flowLimit && slices.ContainsFunc(u.results, isFailing) {
 			for _, f := range u.open {
 				u.Log(fmt.Sprintf("still open: %s/%s: %s", f.Kind, f.Cause, f.Summary))
 			}
@@ -173,16 +190,20 @@ func (u *cure) keep() error {
 			return onEach(shuffled(l.Nodes()), func(node int) error { return l.Reload(u.t.Context(), node) })
 		})
 	}
+	isKept := func() bool { return u.isOK() || u.showsOnlyReloads() }
 	for i, event := range u.events {
 		if err := event(); err != nil {
 			return err
 		}
 		time.Sleep(relapse)
-		if err := cmp.Or(u.awaitEnd(), u.probeUnrelatedPort()); err != nil {
+		if err := cmp.Or(u.awaitProbes(isKept), u.probeUnrelatedPort()); err != nil {
 			return fmt.Errorf("reload or boot %d of %d: %w", i+1, len(u.events), err)
 		}
 	}
-	return nil
+	if u.isOK() {
+		return nil
+	}
+	return u.awaitEnd()
 }
 
 // guardedNodes are those whose unrelated port is closed.
