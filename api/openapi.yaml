@@ -176,7 +176,7 @@ paths:
                         value: 1.0 more for each lost probe of a test from node1
                         expected: no more
                     walked: {path: pod-to-pod, source: node1, destination: node3, family: ipv4}
-                    check: "on node3: iptables -S; iptables-legacy -S; nft list ruleset"
+                    check: "on node3: { nft list ruleset; iptables-legacy-save -c; }" # shortened
                     claims:
                       - grade: observed
                         node: node3
@@ -189,7 +189,7 @@ paths:
                         hops: [arrival]
                         subject: "UDP port 8472 (vxlan) is blocked inbound at node3"
                         cause: vxlan_port_blocked
-                        check: "on node3: iptables -S; iptables-legacy -S; nft list ruleset"
+                        check: "on node3: { nft list ruleset; iptables-legacy-save -c; }" # shortened
                 coverage: {state: complete, gaps: []}
             text/plain:
               schema: {type: string}
@@ -310,8 +310,8 @@ paths:
       tags: [network]
       summary: The state of every pair of nodes in a few bytes
       description: |
-        What the page draws: no probes and no figures, only the state of each path kind of each pair. The answer is at most
-        a second old and the same for all clients. It is compressed if the client accepts gzip.
+        What the page draws: no probes and no figures, only the state of each path kind of each pair. The answer is the same
+        for all clients, and about a second old, or up to 20 seconds in a large mesh. It is compressed if the client accepts gzip.
       operationId: getOverview
       parameters:
         - {$ref: "#/components/parameters/version"}

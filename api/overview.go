@@ -36,7 +36,7 @@ const (
 	frameKept = 20 * time.Second
 )
 
-// frame returns the overview, at most a second old, or frameKept where drawing takes long.
+// frame returns the overview of the shared view, or one as old as frameKept where drawing takes long.
 func (s *Server) frame() *show.Frame {
 	o := &s.overview
 	if f := o.latest.Load(); f == nil || s.now().Sub(f.At).Abs() > frameKept {

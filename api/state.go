@@ -23,8 +23,8 @@ type datedState struct {
 	accepting *mesh.View
 }
 
-// stateNow is the matrix's state, about a second old at most: every answer to an agent carries it, and it takes a look
-// at all agents. The absences in answers are renewed with it.
+// stateNow is the state of the shared view, renewed once a second: every answer to an agent carries it, and it takes a
+// look at all agents. The absences in answers are renewed with it.
 func (s *Server) stateNow(now time.Time) *datedState {
 	r := &s.state
 	last := r.last.Load()

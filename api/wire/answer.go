@@ -33,7 +33,7 @@ type RowAnswer struct {
 	// Session names the start of the server, see Session.Start; "" where nothing is signed. It is no part of the
 	// message either.
 	Session string `json:"-"`
-	// State is the state of the whole matrix, at most a second old.
+	// State is the state of the whole matrix: a second old at most, or a few in a large mesh.
 	State string `json:"state"`
 	// LookUps are what the server wants the agent's kernel to be asked; the answers come with the evidence
 	// of its next row. There are none while nothing is wrong.
