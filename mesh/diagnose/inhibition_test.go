@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 )
@@ -116,6 +117,29 @@ func TestHeldConnections_ABreakWhileNoAgentReportedIsNoFinding(t *testing.T) {
 		who(thirdNode).failsCheck(probe.CheckHeldNext, probe.CodeReset, "reset")(&lossyWorld{world: w})
 		if w.run(25 * time.Second); len(w.seen)-1 != want {
 			t.Errorf("a break %v after the silence: %q", after, w.titles())
+		}
+	}
+}
+
+// While the agents of the server's node are away, the fault of a node among three looks like that of a pair.
+func TestInhibition_OutlastsTheRestartOfTheAgentsBesideAService(t *testing.T) {
+	for _, isRepaired := range []bool{false, true} {
+		w := newWorld(t, 3, nil)
+		w.services = true
+		w.start()
+		requests := brokenService("server", 2, probe.CodeTimeout, "") // always recent, like those of a new agent
+		w.inject(requests, overlayCut(2))
+		w.oneAfter(20)
+		w.leave(place{0, mesh.Pod})
+		w.leave(place{0, mesh.Host})
+		w.run(20 * time.Second)
+		if w.onlyEver(causes.OverlayBroken); isRepaired {
+			w.faults = []fault{requests}
+		}
+		w.come(place{0, mesh.Pod}, 1)
+		w.come(place{0, mesh.Host}, 1)
+		if f := w.oneAfter(40); (f.Kind == causes.ServerUnreachable) != isRepaired {
+			t.Errorf("paths repaired %t: %s", isRepaired, f.Title)
 		}
 	}
 }

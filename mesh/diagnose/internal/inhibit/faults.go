@@ -146,6 +146,22 @@ func (fs *Faults) add(c *finding.Candidate, before *fault) {
 	fs.all[id] = f
 }
 
+// Prolong keeps the last phase of the faults that restarts may hide from ending. Requests still take their paths while
+// no agent probes these.
+func (fs *Faults) Prolong(mayBeHidden func(finding.Key) bool) {
+	latest := map[finding.Key]time.Time{}
+	for _, f := range fs.all {
+		if f.last.After(latest[f.Key]) {
+			latest[f.Key] = f.last
+		}
+	}
+	for _, f := range fs.all {
+		if f.last.Equal(latest[f.Key]) && mayBeHidden(f.Key) {
+			f.last = fs.now
+		}
+	}
+}
+
 // End ends a round. isOpen reports whether an open finding stands for the candidate with a key.
 func (fs *Faults) End(isOpen func(finding.Key) bool) {
 	for _, f := range fs.all {

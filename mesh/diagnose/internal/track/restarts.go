@@ -16,6 +16,12 @@ func (a *alert) passesFirstProbes() bool {
 
 func (a *alert) hasJustRestarted(now time.Time) bool { return now.Sub(a.restarted) < afterRestart }
 
+// IsRestarting reports whether a finding is open, and the processes that observe it restart or have just done so.
+func (t *Tracker) IsRestarting(key finding.Key) bool {
+	a := t.alerts[key]
+	return a != nil && a.state == firing && a.hasJustRestarted(t.now)
+}
+
 // isExceededBy reports whether a candidate is more severe, or adds that agents are silent.
 func (a *alert) isExceededBy(c *finding.Candidate) bool {
 	return a.IsMilderThan(c) || c.Extent.IsSilent && !a.Extent.IsSilent
