@@ -97,32 +97,33 @@ func (t *Tracker) hasRecovered(a *alert, r *Round) bool {
 }
 
 // hasUnnamedLosses reports whether paths at the place of a finding have lost probes well after it was last observed,
-// and no other finding is about them yet.
+// and no other finding that is as wide and as severe is about them yet.
 func (t *Tracker) hasUnnamedLosses(a *alert, r *Round) (hasLosses bool) {
 	for _, c := range r.Candidates {
 		if c.Supported.Sub(a.seen) <= lastPaths || !overlap(&a.Candidate, c) {
 			continue
 		}
-		if t.Firing(c.Key) != nil {
+		if t.Firing(c.Key) == nil {
+			hasLosses = true
+		} else if c.Accepted == nil && width(c) >= width(&a.Candidate) && !c.IsMilderThan(&a.Candidate) {
 			return false
 		}
-		hasLosses = true
 	}
 	return hasLosses
 }
 
 // hasPendingSuccessor reports whether another diagnosis is about to continue a finding. One with another symptom counts
-// only while most paths are bad.
+// only while most paths are bad, or if the same filter causes it.
 func (t *Tracker) hasPendingSuccessor(a *alert, r *Round, isMostlyBad bool) bool {
 	if isMostlyBad && t.hasUnnamedLosses(a, r) {
 		return true
 	}
 	return slices.ContainsFunc(r.Candidates, func(c *finding.Candidate) bool {
-		next := t.alerts[c.Key]
+		next, isAlike := t.alerts[c.Key], c.Class == a.Class || shareFilter(&a.Candidate, c)
 		if next != nil && !t.isLeftOver(c) {
-			return next.state == pending && (isMostlyBad || c.Class == a.Class) && r.continues(next, a)
+			return next.state == pending && (isMostlyBad || isAlike) && r.continues(next, a)
 		}
-		stillFails := c.Class == a.Class && c.Class != locate.Lossy && t.now.Sub(c.Supported) <= verdictTime
+		stillFails := isAlike && c.Class != locate.Lossy && t.now.Sub(c.Supported) <= verdictTime
 		return stillFails && t.Firing(c.Key) == nil && isSameFault(&a.Candidate, c)
 	})
 }

@@ -26,6 +26,8 @@ type revision struct {
 	milder  timer
 	// incomplete runs while the candidate lacks an observation, which may never come.
 	incomplete timer
+	// partial runs while the candidate of a service's outage is only a loss.
+	partial timer
 	// untrue runs while the candidate observes something else than the text states.
 	untrue timer
 	// fixesChecked is when the fixes were last compared with those of a candidate.
@@ -81,7 +83,9 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 
 // mayLeaveLoss reports whether a service's partial loss may be what its outage has left in the agents' windows.
 func (a *alert) mayLeaveLoss(c *finding.Candidate, now time.Time) bool {
-	return c.Class == locate.Fine && a.Extent.Loss >= 1 && c.Extent.Loss < 1 && now.Sub(a.agreed) < c.For
+	isPartial := c.Class == locate.Fine && a.Extent.Loss >= 1 && c.Extent.Loss < 1
+	lasted := a.partial.observe(isPartial, now)
+	return isPartial && lasted < c.For
 }
 
 // followRival takes another diagnosis for an open finding once observations have supported it for long enough.
