@@ -115,11 +115,12 @@ func (t *Tracker) hasUnnamedLosses(a *alert, r *Round) (hasLosses bool) {
 // hasPendingSuccessor reports whether another diagnosis is about to continue a finding. One with another symptom counts
 // only while most paths are bad, or if the same filter causes it.
 func (t *Tracker) hasPendingSuccessor(a *alert, r *Round, isMostlyBad bool) bool {
-	if isMostlyBad && t.hasUnnamedLosses(a, r) {
+	counts := a.Accepted == nil // an accepted finding that stays could delay one that alerts
+	if counts && isMostlyBad && t.hasUnnamedLosses(a, r) {
 		return true
 	}
 	return slices.ContainsFunc(r.Candidates, func(c *finding.Candidate) bool {
-		next, isAlike := t.alerts[c.Key], c.Class == a.Class || shareFilter(&a.Candidate, c)
+		next, isAlike := t.alerts[c.Key], c.Class == a.Class || counts && shareFilter(&a.Candidate, c)
 		if next != nil && !t.isLeftOver(c) {
 			return next.state == pending && (isMostlyBad || isAlike) && r.continues(next, a)
 		}

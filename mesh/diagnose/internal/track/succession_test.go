@@ -140,3 +140,28 @@ func TestAnAcceptedFilterClosesNoUnobservedOne(t *testing.T) {
 		}
 	}
 }
+
+func TestARepairedAcceptedFilterDelaysNoOther(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		tracker, entry, quiet := &Tracker{}, &accept.Entry{Reason: "intended"}, 0
+		for second := range int64(200) {
+			c := provenFilter(second, locate.TCPOnly)
+			if second < 30 {
+				c = provenFilter(second, locate.Unreachable)
+				c.Kind, c.Cause, c.Accepted = causes.ForwardingBroken, causes.ForwardDropped, entry
+			}
+			for _, a := range tracker.alerts {
+				if restarts && a.state == firing { // as Update does while agents restart
+					a.restarted = time.Unix(1000+second, 0)
+				}
+			}
+			open := openAfter(tracker, second, probe.OK, c)
+			if second >= 30 && !slices.ContainsFunc(open, func(a Alert) bool { return a.Accepted == nil }) {
+				quiet++
+			}
+		}
+		if quiet > 20 {
+			t.Errorf("restarts %t: no finding counts for %d s of a critical filter", restarts, quiet)
+		}
+	}
+}

@@ -1,0 +1,48 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"netchecker/mesh"
+)
+
+// runPeriods lets periods of 15 s pass. With restarts, the pod agent of node5 is replaced in each.
+func (w *world) runPeriods(periods int, restarts bool) (found []Finding) {
+	for range periods {
+		if at := (place{4, mesh.Pod}); restarts {
+			w.leave(at)
+			w.addAgent(at, int(w.now.Sub(epoch)/time.Second))
+			w.roster()
+			delete(w.skip, at)
+		}
+		found = w.run(15 * time.Second)
+	}
+	return found
+}
+
+func anyCounts(found []Finding) bool {
+	return slices.ContainsFunc(found, func(f Finding) bool { return f.ClosedAt == nil && f.Counts() })
+}
+
+func TestAccepted_ARepairedAcceptedLossHidesNoNewOne(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		t.Run(fmt.Sprint("restarts=", restarts), func(t *testing.T) {
+			w := startWithServices(t)
+			w.acceptFault(fault{path: func(from, to place) (effect, bool) {
+				return effect{lossy: 0.3}, touches(from, to, 2)
+			}})
+			if found := w.runPeriods(1, restarts); len(found) != 1 || anyCounts(found) {
+				t.Fatalf("setup: %q", sentences("", found))
+			}
+			w.heal()
+			w.runPeriods(3, restarts)
+			w.add(who(thirdNode).loses("udp"))
+			if found := w.runPeriods(4, restarts); !anyCounts(found) {
+				t.Errorf("node3 has lost half its lookups for 1 min, and nothing counts: %q", sentences("", found))
+			}
+		})
+	}
+}
