@@ -36,6 +36,12 @@ func (t *Tracker) decide(candidates ...*finding.Candidate) {
 	}
 }
 
+// outlastsRestarts reports whether a fault counts as lasting while the agents that observe it restart. One whose
+// finding is accepted by now does not, since it could hide a new fault while the verdict is ok.
+func (t *Tracker) outlastsRestarts(key finding.Key) bool {
+	return t.alerts.IsRestarting(key) && !t.accepted.Accepts(t.alerts.Firing(key))
+}
+
 // findingsOf returns the findings of a round in order, with the accepted ones marked.
 func (t *Tracker) findingsOf(alerts []track.Alert, found *evaluation, v *mesh.View) (findings []Finding) {
 	var entries map[string]*mesh.AcceptedEntry

@@ -46,3 +46,20 @@ func TestAccepted_ARepairedAcceptedLossHidesNoNewOne(t *testing.T) {
 		})
 	}
 }
+
+func TestAccepted_ALossAcceptedDuringRestartsHidesNoNewOne(t *testing.T) {
+	w := startWithServices(t)
+	w.inject(fault{path: func(from, to place) (effect, bool) { return effect{lossy: 0.3}, touches(from, to, 2) }})
+	entries := w.run(30 * time.Second)[0].Entries(w.n)
+	w.runPeriods(1, true)
+	w.heal()
+	w.runPeriods(1, true)
+	w.tracker.Accept(entries)
+	if found := w.runPeriods(2, true); len(found) != 1 || anyCounts(found) {
+		t.Fatalf("setup: %q", sentences("", found))
+	}
+	w.add(who(thirdNode).loses("udp"))
+	if found := w.runPeriods(4, true); !anyCounts(found) {
+		t.Errorf("node3 has lost half its lookups for 1 min, and nothing counts: %q", sentences("", found))
+	}
+}

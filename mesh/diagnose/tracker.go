@@ -85,7 +85,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		Sample: (&recovery{Round: r, tracker: t, in: &in, candidates: found.candidates, checks: found.checks}).sample,
 	})
 	findings := t.findingsOf(alerts, &found, in.View)
-	t.faults.Prolong(found.ofPaths, t.alerts.IsRestarting)
+	t.faults.Prolong(found.ofPaths, t.outlastsRestarts)
 	t.faults.End(func(key finding.Key) bool { return t.alerts.Firing(found.explained.Final(key)) != nil })
 	t.pending, t.panics, t.meshSize = nil, r.Panics, in.View.Len()
 	for _, c := range found.candidates {

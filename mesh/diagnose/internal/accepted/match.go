@@ -28,6 +28,9 @@ func (l *List) Decide(c, open *finding.Candidate) {
 	}
 }
 
+// Accepts reports whether the present entries accept an open finding.
+func (l *List) Accepts(open *finding.Candidate) bool { return len(l.match(open)) > 0 }
+
 // match returns the entries that accept a candidate. That is the first one that fits, or several if the diagnosis has
 // merged the faults of their nodes.
 func (l *List) match(c *finding.Candidate) (entries []*entry) {

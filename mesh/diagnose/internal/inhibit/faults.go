@@ -147,7 +147,7 @@ func (fs *Faults) add(c *finding.Candidate, before *fault) {
 }
 
 // Prolong keeps the last phase of the faults that restarts may hide from ending. Requests still take their paths while
-// no agent probes these. An accepted fault ends, since it could hide a new one while the verdict is ok.
+// no agent probes these.
 func (fs *Faults) Prolong(observed []*finding.Candidate, mayBeHidden func(finding.Key) bool) {
 	latest := map[finding.Key]time.Time{}
 	for _, c := range observed {
@@ -159,7 +159,7 @@ func (fs *Faults) Prolong(observed []*finding.Candidate, mayBeHidden func(findin
 		}
 	}
 	for _, f := range fs.all {
-		if f.Accepted == nil && f.last.Equal(latest[f.Key]) && mayBeHidden(f.Key) {
+		if f.last.Equal(latest[f.Key]) && mayBeHidden(f.Key) {
 			f.last = fs.now
 		}
 	}
