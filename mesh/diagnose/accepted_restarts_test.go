@@ -63,3 +63,19 @@ func TestAccepted_ALossAcceptedDuringRestartsHidesNoNewOne(t *testing.T) {
 		t.Errorf("node3 has lost half its lookups for 1 min, and nothing counts: %q", sentences("", found))
 	}
 }
+
+func TestAccepted_ARepairedFilterDelaysNoOtherOnItsPaths(t *testing.T) {
+	w := startWithEvidence(t, 5)
+	w.acceptFault(stopAllForwarding(w))
+	if found := w.runPeriods(1, true); len(found) != 1 || anyCounts(found) {
+		t.Fatalf("setup: %q", sentences("", found))
+	}
+	intoPods := stopAllForwarding(w)
+	intoPods.path = func(from, to place) (effect, bool) {
+		return effect{fails: onlyTCP, forth: true}, from.node != to.node && to.network == mesh.Pod
+	}
+	w.faults = []fault{intoPods}
+	if found := w.runPeriods(2, true); !anyCounts(found) {
+		t.Errorf("TCP into all pods has failed for 30 s, and nothing counts: %q", sentences("", found))
+	}
+}

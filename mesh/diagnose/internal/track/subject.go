@@ -175,10 +175,10 @@ func isSameFault(was, is *finding.Candidate) bool {
 }
 
 // shareFilter reports whether counters show that both are dropped on forwarding. Such a filter stops new flows first,
-// and the older ones as they end. An accepted filter does not continue one that is not accepted.
+// and the older ones as they end. An accepted filter is never the same as one that is not accepted.
 func shareFilter(was, is *finding.Candidate) bool {
 	return was.IsByCounter && is.IsByCounter && was.At == walk.Forward && is.At == was.At &&
-		(is.Accepted == nil || was.Accepted != nil)
+		(is.Accepted == nil) == (was.Accepted == nil)
 }
 
 // overlap reports whether two candidates have a place and an address family in common.
