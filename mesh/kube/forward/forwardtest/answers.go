@@ -99,6 +99,8 @@ func (c *Cluster) forward(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
+	listed := make(chan struct{})
+	streams := c.streams(pod, listed)
 	if r.Method == http.MethodGet {
 		up := websocket.Upgrader{Subprotocols: []string{tunnelled}}
 		conn, err := up.Upgrade(w, r, nil)
@@ -106,38 +108,41 @@ func (c *Cluster) forward(w http.ResponseWriter, r *http.Request) {
 			c.t.Error(err)
 			return
 		}
-		s, err := streamspdy.NewServerConnection(portforward.NewTunnelingConnection("test", conn), c.streams(pod))
+		s, err := streamspdy.NewServerConnection(portforward.NewTunnelingConnection("test", conn), streams)
 		if err != nil {
 			c.t.Error(err)
 			return
 		}
-		c.holds("websocket", s)
+		c.holds("websocket", s, listed)
 		return
 	}
 	if _, err := httpstream.Handshake(r, w, []string{portforward.PortForwardProtocolV1Name}); err != nil {
 		c.t.Error(err)
 		return
 	}
-	c.holds("spdy", streamspdy.NewResponseUpgrader().UpgradeResponse(w, r, c.streams(pod)))
+	c.holds("spdy", streamspdy.NewResponseUpgrader().UpgradeResponse(w, r, streams), listed)
 }
 
-// holds keeps a connection until the other side ends it.
-func (c *Cluster) holds(by string, conn httpstream.Connection) {
+// holds lists a connection as open until either side ends it. It closes listed once the list has it.
+func (c *Cluster) holds(by string, conn httpstream.Connection, listed chan<- struct{}) {
 	c.mu.Lock()
 	c.by[by]++
 	c.open = append(c.open, conn)
 	c.mu.Unlock()
+	close(listed)
 	<-conn.CloseChan()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.open = slices.DeleteFunc(c.open, func(o httpstream.Connection) bool { return o == conn })
 }
 
-// streams pairs the streams of a connection and copies between them and the pod's server.
-func (c *Cluster) streams(pod string) httpstream.NewStreamHandler {
+// streams pairs the streams of a connection and copies between them and the pod's server. It accepts none
+// before the connection is listed, or else Cut could miss a connection that has already answered.
+func (c *Cluster) streams(pod string, listed <-chan struct{}) httpstream.NewStreamHandler {
 	var mu sync.Mutex
 	complaints := map[string]httpstream.Stream{}
 	return func(s httpstream.Stream, replySent <-chan struct{}) error {
+		<-listed
 		id := s.Headers().Get(corev1.PortForwardRequestIDHeader)
 		mu.Lock()
 		defer mu.Unlock()
