@@ -73,7 +73,10 @@ func (w *world) grayFate(from, to mesh.Key, kind probe.Kind) probe.Fate {
 		// Only full-size probes are verified, and only UDP probes are timed.
 		isUnseen := fate == probe.FateCorrupt && kind != probe.MTU || fate == probe.FateLate && kind != probe.UDP
 		isHit := f.touches(from, to) || f.kind == "dropzone" && f.parts(w, from, to)
-		if f.kind == "dropto" && from.Node == f.a {
+		switch {
+		case fate.IsLost() && kind != probe.UDP: // agents know the direction only for small probes
+			fate = probe.FateLost
+		case f.kind == "dropto" && from.Node == f.a:
 			fate = probe.FateReplyLost
 		}
 		if isGray && !isUnseen && isHit && rand.Float64() < grayShare {
