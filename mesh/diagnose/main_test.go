@@ -4,19 +4,14 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"runtime/debug"
 	"testing"
+
+	"netchecker/test/gc"
 )
 
-// TestMain lets the heap grow further between collections. Worlds keep little and allocate much, so that with the
-// default the collector takes a third of the time. Benchmarks keep the default, which the server has.
-//
-// After a run of all tests, it fails unless they have produced every cause.
+// TestMain fails after a run of all tests unless they have produced every cause.
 func TestMain(m *testing.M) {
-	flag.Parse()
-	if flag.Lookup("test.bench").Value.String() == "" {
-		debug.SetGCPercent(400)
-	}
+	gc.Relax()
 	if m.Run() != 0 || isPartialRun() {
 		return
 	}
