@@ -45,6 +45,8 @@ type alerts struct {
 	cfg     *Config
 	last    time.Time // when the last request was accepted
 	current []change  // the news in the last request
+
+	attempts attempts
 }
 
 func newAlerts(alertmanager *url.URL, cfg *Config) *alerts {
@@ -58,6 +60,9 @@ type alertID struct {
 }
 
 func (a *alerts) next(o *outbox, now time.Time) (message, error) {
+	if !a.attempts.isDue(now) {
+		return nil, nil
+	}
 	all := a.collect(o, now)
 	if len(all) == 0 || len(a.current) == 0 && now.Sub(a.last) < repeatEvery {
 		return nil, nil
@@ -82,7 +87,7 @@ func (a *alerts) collect(o *outbox, now time.Time) (all []alert) {
 		}
 	}
 	for _, e := range o.entries {
-		if !e.hasAlert(o.leads, now) || a.delaysEnd(e, now) {
+		if !e.hasAlert(o.leads, now) || a.waitsForPrometheus(e, now) {
 			continue
 		}
 		if e.isAlertOutdated(e.Finding) || e.isOpen() && e.annotated != wording(e.Finding) {
@@ -102,8 +107,19 @@ func (a *alerts) collect(o *outbox, now time.Time) (all []alert) {
 	return all
 }
 
-func (a *alerts) delaysEnd(e *entry, now time.Time) bool {
-	return a.cfg.ResolveDelay > 0 && !e.isOpen() && now.Sub(*e.ClosedAt) < a.cfg.ResolveDelay
+// waitsForPrometheus reports whether the start or the end of an alert is left to a Prometheus that sends it too.
+func (a *alerts) waitsForPrometheus(e *entry, now time.Time) bool {
+	// A shorter finding may end before Prometheus has fired for group_wait, and would page from here alone.
+	startDelay := a.cfg.ResolveDelay / 2
+	switch {
+	case a.cfg.ResolveDelay == 0:
+		return false
+	case !e.isOpen():
+		return now.Sub(*e.ClosedAt) < a.cfg.ResolveDelay
+	case e.sent.Count == 0:
+		return now.Sub(e.added) < startDelay
+	}
+	return e.isRelabelled() && now.Sub(e.relabelled) < startDelay
 }
 
 // hasAlert reports whether this server sends an alert for the incident now.
@@ -123,6 +139,7 @@ func (e *entry) isAlertOutdated(f *diagnose.Finding) bool {
 
 func (a *alerts) settle(now time.Time) {
 	a.last = now
+	a.attempts = attempts{}
 	for _, c := range a.current {
 		e, f := c.entry, c.finding
 		e.annotated = wording(f)
@@ -130,6 +147,13 @@ func (a *alerts) settle(now time.Time) {
 			e.sent = delivered{Count: e.sent.Count + 1, At: now, IsClosed: f.ClosedAt != nil, Labels: f.AlertLabels()}
 			e.recorded = new(*e.Finding)
 		}
+	}
+}
+
+func (a *alerts) fail(f failure) {
+	a.attempts.add(f)
+	if a.attempts.refusals >= maxRefusals { // it has taken the valid alerts, and the next repeat has all again
+		a.settle(f.at)
 	}
 }
 

@@ -38,7 +38,8 @@ func TestAlertmanager_MatchesTheAlertOfPrometheus(t *testing.T) {
 		defer b.start(cfg)()
 		fault := overlay("node3")
 		b.now(fault)
-		got := b.alertsOf(manager, "when it opens")[0]
+		time.Sleep(MaxResolveDelay / 2)
+		got := b.alertsOf(manager, "once Prometheus has had its turn")[0]
 		if got.Labels["cluster"] != "berlin" || got.Annotations["finding_url"] != "http://page/#finding="+fault.ID ||
 			got.Annotations["runbook_url"] != "http://page/help#overlay_broken" {
 			t.Errorf("labels %v, annotations %v", got.Labels, got.Annotations)
@@ -218,6 +219,37 @@ func TestAlerts_CarryTheNameOfASecondNetwork(t *testing.T) {
 		b.now(overlay("node3"))
 		if got := b.alertsOf(manager, "after it opened"); len(got) != 1 || got[0].Labels["network_name"] != "storage" {
 			t.Errorf("alerts %+v", got)
+		}
+	})
+}
+
+// Each firing alert can page, because Alertmanager skips group_wait for one that began earlier than that.
+func TestAlerts_FireNothingThatPrometheusMayMiss(t *testing.T) {
+	inBubble(t, func(b *bubble) {
+		manager := b.host("am", nil)
+		defer b.start(Config{Alertmanagers: []*url.URL{at(t, "http://am/prefix")}, ResolveDelay: MaxResolveDelay})()
+		mild := overlay("rises")
+		mild.Severity = causes.Warning
+		b.now(mild)
+		time.Sleep(2 * time.Minute)
+		b.now(overlay("rises"), overlay("short"))
+		time.Sleep(40 * time.Second)
+		b.now()
+		time.Sleep(10 * time.Minute)
+		fired := map[string]bool{}
+		for _, d := range manager.take() {
+			var all []alert
+			if err := json.Unmarshal(d.body, &all); err != nil {
+				t.Fatal(err)
+			}
+			for _, a := range all {
+				if a.EndsAt.After(d.at) {
+					fired[a.Labels["severity"]+" "+a.Labels["node"]] = true
+				}
+			}
+		}
+		if len(fired) != 1 || !fired["warning rises"] {
+			t.Errorf("fired %v, want only the lasting warning", fired)
 		}
 	})
 }

@@ -6,10 +6,17 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
 )
 
-// After atOnce events about an incident, a rewording waits until rewordPause has passed since the last one.
-const atOnce, rewordPause = 10, 5 * time.Minute
+const (
+	// rewordPause is how long a text must differ from the one that was sent to be an event. Restarts of agents and the
+	// stages of a boot change it for a shorter time.
+	rewordPause = 2 * time.Minute
+	// The first atOnce events of an incident need not wait if they add to its diagnosis, as those within settling of
+	// its opening do.
+	atOnce, settling = 10, 30 * time.Second
+)
 
 // step is what has happened to an incident.
 type step uint8
@@ -27,6 +34,8 @@ type change struct {
 	entry   *entry
 	step    step
 	finding *diagnose.Finding
+	// overtakes is set if it is sent ahead of an earlier event of its key.
+	overtakes bool
 }
 
 // changes returns the events that are due, the oldest incident first and rewordings last. Receivers find their ticket
@@ -67,10 +76,19 @@ func (e *entry) nextStep(now time.Time) step {
 		return closed
 	case e.Severity.Rank() > e.sent.Severity.Rank():
 		return escalated
-	case e.sent.Count >= atOnce && now.Sub(e.sent.At) < rewordPause, wording(e.Finding) == e.sent.Wording:
+	case e.reworded.IsZero():
 		return unchanged
+	case now.Sub(e.reworded) >= rewordPause, e.sent.Count < atOnce && e.addsToDiagnosis():
+		return reworded
 	}
-	return reworded
+	return unchanged
+}
+
+// addsToDiagnosis reports whether a new text comes from observations that refine what the receiver has.
+func (e *entry) addsToDiagnosis() bool {
+	hasNewCause := e.Kind == e.recorded.Kind && e.Cause != e.recorded.Cause && e.Cause != causes.CauseUnknown
+	isNews := hasNewCause || e.Severity != e.sent.Severity || e.reworded.Sub(e.added) < settling
+	return isNews && e.LastObserved.IsZero()
 }
 
 func (e *entry) change(next step) change {
@@ -132,7 +150,9 @@ func (c change) settle(now time.Time) {
 	e.sent.Count++
 	e.sent.At, e.sent.IsClosed = now, c.step == closed
 	e.sent.Severity, e.sent.Wording = c.finding.Severity, wording(c.finding)
-	e.recorded, e.postponed = new(*e.Finding), time.Time{}
+	e.recorded = new(*e.Finding)
+	e.attempts = nil
+	e.reworded = time.Time{}
 }
 
 // notRepaired says why a finding closed without a repair; "" if it is open or repaired.

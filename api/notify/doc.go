@@ -1,4 +1,5 @@
 // Package notify sends findings to Alertmanagers, a webhook, an OpenTelemetry collector and Kubernetes Events. Each
 // receiver has its own loop, so that none delays another, and its own outbox, which keeps an incident until its opening
-// and its close are delivered. Save and Restore carry the outboxes to the next server.
+// and its close are delivered. A queue schedules the retries of single events, so that one that fails holds up no
+// other. Save and Restore carry the outboxes to the next server.
 package notify

@@ -37,15 +37,15 @@ type EventWriter interface {
 
 // nodeEvents is the protocol of Kubernetes Events, which leaves out rewordings.
 type nodeEvents struct {
-	cfg     *Config
-	current change
+	queue
+	cfg *Config
 }
 
 func (n *nodeEvents) next(o *outbox, now time.Time) (message, error) {
 	if !n.cfg.Events.IsReady() {
 		return nil, nil
 	}
-	for _, c := range o.changes(now) {
+	for _, c := range n.due(o, now) {
 		if c.step == reworded {
 			continue
 		}
@@ -58,8 +58,7 @@ func (n *nodeEvents) next(o *outbox, now time.Time) (message, error) {
 			}
 			e.sent.Nodes = slices.Clone(nodes)
 		}
-		c.begin()
-		n.current = c
+		n.begin(c)
 		event := n.eventOf(c, now)
 		return func(ctx context.Context, _ *http.Client) (outcome, error) {
 			if err := n.cfg.Events.Write(ctx, event); err != nil {
@@ -70,8 +69,6 @@ func (n *nodeEvents) next(o *outbox, now time.Time) (message, error) {
 	}
 	return nil, nil
 }
-
-func (n *nodeEvents) settle(now time.Time) { n.current.settle(now) }
 
 func (n *nodeEvents) eventOf(c change, now time.Time) NodeEvent {
 	f := c.finding

@@ -25,7 +25,7 @@ type Config struct {
 	Labels map[string]string
 	Links  api.AlertLinks
 	// ResolveDelay holds back the end of an alert. A Prometheus that sends the same alert learns of the end later, and
-	// would otherwise fire it again.
+	// would otherwise fire it again. The start of an alert is held back for half as long.
 	ResolveDelay time.Duration
 	// Webhook is the URL that events are posted to; nil for none.
 	Webhook *url.URL
@@ -79,8 +79,9 @@ func New(c Config) ([]*Receiver, error) {
 		if err != nil {
 			return nil, err
 		}
-		hook := &events{cfg: &c}
-		all = append(all, newReceiver(&c, "webhook", client, hook)) // its URL may hold a secret
+		hook := newReceiver(&c, "webhook", client, &events{cfg: &c}) // its URL may hold a secret
+		hook.destination = checksum(c.Webhook.String())
+		all = append(all, hook)
 	}
 	if c.Collector != nil {
 		client, err := c.CollectorClient()
@@ -92,7 +93,7 @@ func New(c Config) ([]*Receiver, error) {
 			return nil, err
 		}
 		collector := newReceiver(&c, "otlp", client, records)
-		collector.attempts = 1 // OTLP forbids retrying a refused request
+		collector.destination = checksum(c.Collector.String())
 		all = append(all, collector)
 	}
 	if c.Events != nil {

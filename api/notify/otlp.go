@@ -25,6 +25,7 @@ type records struct {
 	exporter *otlploghttp.Exporter
 	answer   *answer
 	current  []change // those of the last request
+	attempts attempts
 }
 
 func newRecords(c *Config, client *http.Client) (*records, error) {
@@ -48,6 +49,9 @@ func newRecords(c *Config, client *http.Client) (*records, error) {
 }
 
 func (r *records) next(o *outbox, now time.Time) (message, error) {
+	if !r.attempts.isDue(now) {
+		return nil, nil
+	}
 	r.batch.records, r.current = nil, o.changes(now)
 	for _, c := range r.current {
 		c.begin()
@@ -60,8 +64,16 @@ func (r *records) next(o *outbox, now time.Time) (message, error) {
 }
 
 func (r *records) settle(now time.Time) {
+	r.attempts = attempts{}
 	for _, c := range r.current {
 		c.settle(now)
+	}
+}
+
+func (r *records) fail(f failure) {
+	r.attempts.add(f)
+	if f.result == refused { // OTLP forbids retrying it
+		r.settle(f.at)
 	}
 }
 

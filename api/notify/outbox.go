@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -33,8 +34,10 @@ type entry struct {
 	final *diagnose.Finding
 	// isOwn is set if this server has tried to send the opening.
 	isOwn bool
-	// postponed is when its next event was last put behind the others; zero if it was not.
-	postponed time.Time
+	// attempts has the failures of its pending events.
+	attempts map[eventKind]eventAttempts
+	// reworded and relabelled are since when its wording and its alert's labels have differed from those in sent.
+	reworded, relabelled time.Time
 	// annotated is the wording that an Alertmanager last accepted.
 	annotated uint32
 }
@@ -43,6 +46,18 @@ func (e *entry) isOpen() bool { return e.ClosedAt == nil }
 
 // mayBeKnown reports whether the opening may have arrived.
 func (e *entry) mayBeKnown() bool { return e.isOwn || e.sent.Count > 0 }
+
+// noteChanges records since when an open finding has differed from what the receiver has.
+func (e *entry) noteChanges(now time.Time) {
+	since := func(differs bool, before time.Time) time.Time {
+		if !differs {
+			return time.Time{}
+		}
+		return cmp.Or(before, now)
+	}
+	e.reworded = since(wording(e.Finding) != e.sent.Wording, e.reworded)
+	e.relabelled = since(e.isRelabelled(), e.relabelled)
+}
 
 func (e *entry) close(now time.Time) {
 	f := *e.Finding
@@ -85,6 +100,7 @@ func (o *outbox) update(open []diagnose.Finding, leads bool, now time.Time) {
 		if f == nil || isQuiet(f) {
 			e.close(now)
 		} else {
+			e.noteChanges(now)
 			room--
 		}
 	}

@@ -193,6 +193,51 @@ func TestOutbox_DampsOnlyRewordings(t *testing.T) {
 	})
 }
 
+func TestOutbox_APauseInTheObservationsIsNoEvent(t *testing.T) {
+	inBubble(t, func(b *bubble) {
+		hook := b.host("hook", nil)
+		defer b.start(Config{Webhook: at(t, "http://hook/")})()
+		fault, paused := overlay("a"), overlay("a")
+		paused.LastObserved, paused.Summary = time.Now(), "It was last observed a moment ago."
+		b.now(fault)
+		for range 10 {
+			b.now(paused)
+			time.Sleep(20 * time.Second)
+			b.now(fault)
+		}
+		b.hears(hook, "during short pauses", "opened key-a")
+		b.now(paused)
+		time.Sleep(rewordPause)
+		b.hears(hook, "after a long pause", "changed key-a")
+	})
+}
+
+func TestOutbox_ARebootIsAnOpeningAndAClose(t *testing.T) {
+	atSite(t, func(s *site) {
+		fault := overlay("a")
+		fault.Kind = causes.NodeDown
+		s.now(fault)
+		time.Sleep(90 * time.Second)
+		for _, fault.Kind = range []causes.Kind{causes.NodeUnreachable, causes.OverlayBroken} {
+			s.now(fault)
+			time.Sleep(30 * time.Second)
+		}
+		s.now(ended(fault))
+		s.wantEvents("id-a-0-opened", "id-a-0-closed")
+	})
+}
+
+func TestOutbox_SendsALateCauseAtOnce(t *testing.T) {
+	inBubble(t, func(b *bubble) {
+		hook := b.host("hook", nil)
+		defer b.start(Config{Webhook: at(t, "http://hook/")})()
+		b.now(overlay("a"))
+		time.Sleep(time.Hour)
+		b.now(known(overlay("a")))
+		b.hears(hook, "with the cause", "opened key-a", "changed key-a")
+	})
+}
+
 func TestOutbox_MarksCloseWithoutRepair(t *testing.T) {
 	merged, accepted := ended(overlay("a")), overlay("a")
 	merged.MergedInto, accepted.Accepted = "id-b", &mesh.AcceptedEntry{Number: 1}

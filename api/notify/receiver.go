@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"strings"
@@ -23,21 +22,18 @@ const (
 	lookEvery = time.Second
 	// answerWait is how long a receiver may take to answer.
 	answerWait = 10 * time.Second
-	// firstRetry is the pause after a failed delivery. It doubles with each further failure, up to longestRetry.
-	firstRetry, longestRetry = time.Second, time.Minute
-	// maxRefusals is how often in a row a receiver may refuse before a message is given up or postponed. That takes at
-	// least a minute, in which a secret that was changed on one side arrives on the other.
-	maxRefusals = 8
 	// maxAnswer bounds what is read of an answer, in bytes.
 	maxAnswer = 1 << 10
 )
 
 // protocol is how a kind of receiver is told of findings.
 type protocol interface {
-	// next returns a message that tells of news in the outbox, nil if there is nothing to tell.
+	// next returns a message with news of the outbox; nil if none is due.
 	next(o *outbox, now time.Time) (message, error)
-	// settle notes in the outbox that the receiver has the news of the last message, or does not want them.
+	// settle notes in the outbox that the receiver has accepted the last message.
 	settle(now time.Time)
+	// fail schedules another attempt at the last message, or gives it up.
+	fail(f failure)
 }
 
 // message sends itself once. An error says why it was not accepted.
@@ -55,29 +51,23 @@ const (
 
 // Receiver is one destination of findings.
 type Receiver struct {
-	name     string
-	client   *http.Client
+	name string
+	// destination is a checksum of the URL, if the name does not identify it.
+	destination string
+	client      *http.Client
+	cfg         *Config
+	log         *slog.Logger
+	counts      [outcomes]atomic.Uint64
+
+	mu       sync.Mutex // guards protocol, outbox and its entries; not held during a request
 	protocol protocol
-	attempts int // how many refusals in a row drop a message
-	cfg      *Config
-	log      *slog.Logger
-	counts   [outcomes]atomic.Uint64
+	outbox   outbox
 
-	mu     sync.Mutex // guards outbox and its entries; not held during a request
-	outbox outbox
-
-	// Run alone uses the fields below.
-	last     outcome
-	failures int       // since the last delivery that was accepted, refusals included
-	refusals int       // in a row
-	retry    time.Time // when the next delivery may be tried
+	last outcome // Run alone uses it
 }
 
 func newReceiver(c *Config, name string, client *http.Client, p protocol) *Receiver {
-	log := c.Log.With("receiver", name)
-	return &Receiver{
-		name: name, client: client, protocol: p, attempts: maxRefusals, cfg: c, log: log,
-	}
+	return &Receiver{name: name, client: client, protocol: p, cfg: c, log: c.Log.With("receiver", name)}
 }
 
 // Deliveries returns how many requests the receiver was sent, by how they ended.
@@ -94,8 +84,8 @@ func (r *Receiver) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		now := time.Now()
 		r.observe(nil, now)
-		if !now.Before(r.retry) && r.tell(ctx, now) {
-			continue // there may be more to tell
+		if !r.isThrottled(now) && r.tell(ctx, now) {
+			continue // another message may be due
 		}
 		select {
 		case <-ctx.Done():
@@ -139,16 +129,19 @@ func (r *Receiver) settle(now time.Time) {
 	r.protocol.settle(now)
 }
 
-// postpone reports whether a refused message is kept for later.
-func (r *Receiver) postpone(err error, now time.Time) bool {
+func (r *Receiver) fail(f failure) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	hook, isWebhook := r.protocol.(*events)
-	refusal, hasStatus := errors.AsType[statusError](err)
-	return isWebhook && hasStatus && refusal.isAboutAccess() && hook.postpone(&r.outbox, now)
+	r.protocol.fail(f)
 }
 
-// tell sends the receiver one message if there is one, and reports whether it was accepted.
+// isThrottled reports whether the receiver's Retry-After is still in force.
+func (r *Receiver) isThrottled(now time.Time) bool {
+	t, hasThrottle := r.client.Transport.(*throttle)
+	return hasThrottle && now.Before(t.resumesAt())
+}
+
+// tell sends the receiver one message, and reports whether one was due.
 func (r *Receiver) tell(ctx context.Context, now time.Time) bool {
 	result := failed
 	send, err := r.next(now)
@@ -165,26 +158,12 @@ func (r *Receiver) tell(ctx context.Context, now time.Time) bool {
 	}
 	r.counts[result].Add(1)
 	r.report(result, err)
-	if result == refused {
-		r.refusals++
-	} else {
-		r.refusals = 0
-	}
 	if result == accepted {
-		r.failures = 0
 		r.settle(now)
-		return true
+	} else {
+		r.fail(failure{result: result, err: err, at: time.Now()})
 	}
-	wait := min(firstRetry<<min(r.failures, 10), longestRetry)
-	r.retry = time.Now().Add(wait/2 + rand.N(wait/2))
-	if t, ok := r.client.Transport.(*throttle); ok && t.resumesAt().After(r.retry) {
-		r.retry = t.resumesAt()
-	}
-	r.failures++
-	if r.refusals >= r.attempts && !r.postpone(err, now) {
-		r.settle(now)
-	}
-	return false
+	return true
 }
 
 // post returns the message that is one request with JSON. It reads no more of the answer than the error needs.

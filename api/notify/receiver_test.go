@@ -71,8 +71,8 @@ func TestWhatIsRefusedIsGivenUp(t *testing.T) {
 		}
 		b.now(overlay("node3"), overlay("node4"))
 		time.Sleep(24 * time.Hour)
-		if n := len(hook.take()); n != 1 {
-			t.Errorf("%d requests for the next one, want 1", n)
+		if n := len(hook.take()); n != maxRefusals {
+			t.Errorf("%d requests for the next one, want %d", n, maxRefusals)
 		}
 		if b.logged("status 400: unknown field") != 1 || b.logged("") != 1 {
 			t.Errorf("log: %s", b.log.String())

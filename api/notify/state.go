@@ -19,6 +19,8 @@ const maxStateBytes = 150 << 10
 // State is what the receivers have been sent, as a checkpoint holds it. Its JSON is a stored format.
 type State struct {
 	Incidents []savedIncident `json:"incidents,omitempty"`
+	// Destinations has Receiver.destination by Receiver.storedName. Release 2.3.0 stores none.
+	Destinations map[string]string `json:"destinations,omitempty"`
 }
 
 // Save returns the state of the receivers. It is safe for concurrent use.
@@ -27,10 +29,13 @@ func Save(receivers []*Receiver) State {
 		id       string
 		reopened int
 	}
-	var s State
+	s := State{Destinations: map[string]string{}}
 	index := map[identity]int{}
 	for _, r := range receivers {
 		name := r.storedName()
+		if r.destination != "" {
+			s.Destinations[name] = r.destination
+		}
 		r.mu.Lock()
 		r.update(time.Now())
 		for _, e := range r.outbox.entries {
@@ -51,7 +56,9 @@ func Save(receivers []*Receiver) State {
 }
 
 // storedName identifies a receiver without its URL, which may hold a secret.
-func (r *Receiver) storedName() string { return fmt.Sprintf("%x", crc32.ChecksumIEEE([]byte(r.name))) }
+func (r *Receiver) storedName() string { return checksum(r.name) }
+
+func checksum(text string) string { return fmt.Sprintf("%x", crc32.ChecksumIEEE([]byte(text))) }
 
 // fit drops the least important incidents of a state that is too large.
 func (s *State) fit() {
@@ -81,11 +88,18 @@ func Restore(receivers []*Receiver, s State) {
 	for _, r := range receivers {
 		var saved []*entry
 		name, now := r.storedName(), time.Now()
+		hasMoved := s.Destinations[name] != "" && s.Destinations[name] != r.destination
 		for i := range s.Incidents {
 			in := &s.Incidents[i]
-			if sent, exists := in.Sent[name]; exists && in.ID != "" && in.Key != "" {
-				saved = append(saved, in.entry(sent, now))
+			sent, exists := in.Sent[name]
+			if !exists || in.ID == "" || in.Key == "" {
+				continue
 			}
+			// The URL may be that of a new receiver, or the old one with a new token. Both get what is unfinished.
+			if hasMoved && !sent.IsClosed {
+				sent = delivered{}
+			}
+			saved = append(saved, in.entry(sent, now))
 		}
 		r.mu.Lock()
 		r.update(now)

@@ -258,3 +258,30 @@ func TestRestore_ClaimsNoRepairThatNobodyObserved(t *testing.T) {
 		}
 	})
 }
+
+func TestRestore_ANewReceiverGetsWhatIsOpen(t *testing.T) {
+	inBubble(t, func(b *bubble) {
+		b.host("old", nil)
+		hook, collector := b.host("hook", nil), b.host("collector", nil)
+		stop := b.start(Config{Webhook: at(t, "http://old/"), Collector: at(t, "http://old/otlp")})
+		b.now(overlay("lasts"), overlay("ends"), overlay("over"))
+		b.now(overlay("lasts"), overlay("ends"), ended(overlay("over")))
+		stop()
+		b.saved, b.open = Save(b.receivers), []diagnose.Finding{overlay("lasts")}
+		defer b.start(Config{Webhook: at(t, "http://hook/"), Collector: at(t, "http://collector/otlp")})()
+		b.now(overlay("lasts"))
+		want := []string{"opened key-lasts", "opened key-ends", "closed key-ends"}
+		b.hears(hook, "after the move", want...)
+		b.receives(collector, "after the move", want...)
+	})
+}
+
+func TestRestore_TakesAStateWithoutDestinationsForItsOwn(t *testing.T) {
+	atSite(t, func(s *site) {
+		s.now(overlay("a"))
+		state := s.save()
+		state.Destinations = nil
+		s.restart(state, overlay("a"))
+		s.wantEvents()
+	})
+}

@@ -8,15 +8,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"time"
 
 	"netchecker/mesh/diagnose"
 )
-
-// maxPostponed is how long after its close the refused events of an incident are tried.
-const maxPostponed = 24 * time.Hour
 
 // event is the body of a request to the webhook; api/openapi.yaml describes it.
 type event struct {
@@ -36,30 +32,18 @@ type event struct {
 
 // events is the protocol of the webhook: every request has one event.
 type events struct {
-	cfg     *Config
-	current change // that of the last request
+	queue
+	cfg *Config
 }
 
 func (v *events) next(o *outbox, now time.Time) (message, error) {
-	due := o.changes(now)
+	due := v.due(o, now)
 	if len(due) == 0 {
 		return nil, nil
 	}
-	v.current = slices.MinFunc(due, func(a, b change) int { return a.entry.postponed.Compare(b.entry.postponed) })
-	v.current.begin()
-	request, err := v.request(v.current, now)
+	v.begin(due[0])
+	request, err := v.request(due[0], now)
 	return post(request), err
-}
-
-func (v *events) settle(now time.Time) { v.current.settle(now) }
-
-// postpone puts the last event behind all others, and reports whether it is worth keeping. It is not if the return of
-// its fault waits for it, since a webhook may refuse this one event for ever.
-func (v *events) postpone(o *outbox, now time.Time) bool {
-	e := v.current.entry
-	e.postponed = now
-	hasReturned := slices.ContainsFunc(o.entries, func(x *entry) bool { return x.Key == e.Key && x.isOpen() })
-	return e.isOpen() || !hasReturned && now.Sub(*e.ClosedAt) < maxPostponed
 }
 
 // request makes the request that tells of one finding, signed as the Standard Webhooks specification has it.

@@ -20,7 +20,8 @@ func registerAlerts(fs *flag.FlagSet, c *server.Config, f *flags) {
 	fs.StringVar(&f.externalURL, "external-url", "",
 		"`URL` at which people open the page; alerts link to findings and help there; its host counts as -web-hosts")
 	fs.DurationVar(&c.Notify.ResolveDelay, "alert-resolve-delay", 0,
-		"how long the end of an alert is held back from -alertmanager-urls; 90s if Prometheus sends the same alerts")
+		"how long the end of an alert is held back from -alertmanager-urls, and its start half as long; "+
+			"90s if Prometheus sends the same alerts")
 	fs.Func("alert-labels", "`labels` for the alerts sent to -alertmanager-urls, as NAME=VALUE, separated by commas",
 		func(text string) (err error) {
 			c.Notify.Labels, err = alertLabels(text)
