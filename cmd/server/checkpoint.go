@@ -91,7 +91,7 @@ func (s *Server) findingsToSend() []diagnose.Finding {
 
 // leadsDeliveries reports whether this server sends what only one should. A new leader first reads what was sent.
 func (s *Server) leadsDeliveries() bool {
-	return s.kube.leader.MayLead() && (s.keeper == nil || s.keeper.IsWriter())
+	return s.kube.leader.MayLead() && (s.keeper == nil || s.keeper.MaySend())
 }
 
 // savedState implements checkpoint.Server.

@@ -22,9 +22,6 @@ const (
 	followerReadsEvery, leaderReadsEvery = 5 * time.Second, time.Minute
 	// longestRetry bounds the pause after failures.
 	longestRetry = 10 * time.Second
-	// electionWait is how long a new server waits to learn who leads. Without an election, it also leaves the
-	// checkpoint to another writer for yieldTime.
-	electionWait, yieldTime = 2 * time.Second, 30 * time.Second
 )
 
 // Store holds one checkpoint.
@@ -69,12 +66,14 @@ type Keeper struct {
 	status status
 	pace   pace
 
-	isWriter   atomic.Bool
+	present    atomic.Int32 // a role
 	isRestored atomic.Bool
-	hasLed     bool
-	yieldUntil time.Time
+	// started is when Start returned. foreignAt is when a new checkpoint of another server was last read since, and
+	// yieldFor how long that keeps this one from writing without an election.
+	started, foreignAt time.Time
+	yieldFor           time.Duration
 
-	// data is what the store last had, and latest the last checkpoint of another server, until this one writes.
+	// data is what the store last had, and latest the last checkpoint of another server, until this one takes over.
 	data   []byte
 	latest *State
 	// readAt is zero while the store may have something else.
@@ -89,7 +88,7 @@ func NewKeeper(server Server, store Store, election Election, log *slog.Logger) 
 	log = log.With("store", store.String())
 	return &Keeper{
 		server: server, store: store, election: election, log: log, writer: rand.Text(),
-		status: status{store: store.String(), log: log}, pace: newPace(),
+		status: status{store: store.String(), log: log}, pace: newPace(), yieldFor: yieldTime,
 	}
 }
 
@@ -99,16 +98,16 @@ func (k *Keeper) Findings() []diagnose.Finding {
 	return passed
 }
 
-// IsWriter reports whether this server has taken over from the last writer, as far as the store has let it.
-func (k *Keeper) IsWriter() bool { return k.isWriter.Load() }
-
 // Start restores the checkpoint. If the store does not answer in time, Run does that later.
 func (k *Keeper) Start(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
-	k.isWriter.Store(k.election == nil)
+	if k.election == nil {
+		k.setRole(leading)
+	}
 	k.noteResult(k.read(ctx))
-	k.yieldUntil = time.Now().Add(electionWait)
+	k.started = time.Now()
+	k.foreignAt = time.Time{} // its writer may have stopped long ago
 }
 
 // Run reads and writes until ctx ends.
@@ -131,7 +130,7 @@ func (k *Keeper) Flush(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	err := k.read(ctx) // a write that was cancelled may have arrived
-	if err == nil && k.IsWriter() && k.mayWrite() {
+	if err == nil && k.mayWrite() {
 		err = k.write(ctx)
 	}
 	if err != nil {
@@ -148,7 +147,7 @@ func (k *Keeper) step(ctx context.Context) {
 	if k.isReadDue() {
 		err = k.read(ctx)
 	}
-	if err == nil && k.IsWriter() && k.mayWrite() && k.isWriteDue() {
+	if err == nil && k.mayWrite() && k.isWriteDue() {
 		err = k.write(ctx)
 	}
 	if ctx.Err() == nil {
@@ -156,25 +155,20 @@ func (k *Keeper) step(ctx context.Context) {
 	}
 }
 
-// mayWrite lets a server go on while there is no election, until it sees that another one writes.
-func (k *Keeper) mayWrite() bool {
-	if k.election == nil || k.election.Leads() {
-		k.hasLed, k.yieldUntil = true, time.Time{}
-		return true
-	}
-	isDeposed := k.hasLed && !k.yieldUntil.IsZero()
-	return k.election.MayLead() && !isDeposed && !time.Now().Before(k.yieldUntil)
-}
-
+// followElection changes the role. Before a server begins to send or to write, it takes over the last checkpoint.
 func (k *Keeper) followElection(ctx context.Context) {
-	mayWrite := k.mayWrite()
-	if mayWrite && !k.IsWriter() {
+	was, next := k.role(), k.dueRole()
+	if next.sends() && !was.sends() || next.writes() && !was.writes() {
 		k.noteResult(k.read(ctx))
-		if mayWrite = k.mayWrite(); mayWrite && k.latest != nil {
+		next = k.dueRole()
+		// What a server has sent itself since is more recent than an old checkpoint.
+		isCurrent := !was.sends() || time.Since(k.foreignAt) < yieldTime
+		if next.sends() && k.latest != nil && isCurrent {
 			k.restore(k.latest)
+			k.latest = nil
 		}
 	}
-	k.isWriter.Store(mayWrite)
+	k.setRole(next)
 }
 
 func (k *Keeper) isReadDue() bool {
@@ -213,14 +207,17 @@ func (k *Keeper) read(ctx context.Context) error {
 
 // takeForeign takes in a new checkpoint of another server.
 func (k *Keeper) takeForeign(s *State, isFirst bool) {
-	k.latest, k.yieldUntil = s, time.Now().Add(yieldTime)
+	k.latest = s
+	k.foreignAt = time.Now()
 	closed := k.gate.setStored(s)
 	if isFirst {
 		k.log.Info("checkpoint read", "findings", len(s.Incidents), "age", time.Since(s.SavedAt).Round(time.Second))
 		k.restore(s)
 		return
 	}
-	k.isWriter.Store(false) // a leader takes over again in its next step
+	if k.role() == leading {
+		k.setRole(starting) // it takes over again in its next step
+	}
 	k.server.Adopt(s.Incidents)
 	k.gate.hide(closed) // only now, since a finding may go on under another ID
 }

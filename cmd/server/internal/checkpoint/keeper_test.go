@@ -191,7 +191,7 @@ func TestKeeper_RestoresLateFromAStoreThatWasAway(t *testing.T) {
 		r.wantStatus(false, "would not outlive")
 		r.find("b")
 		w.pass(time.Minute)
-		if r.wantSent("b"); !r.keeper.IsWriter() {
+		if r.wantSent("b"); !r.keeper.MaySend() {
 			w.t.Error("the webhook waits for the store")
 		}
 		w.isAway = false
@@ -244,6 +244,53 @@ func TestKeeper_AFormerLeaderOverwritesNothing(t *testing.T) {
 		old.keeper.Flush(w.t.Context())
 		w.wantStored()
 		w.leader.wantSent()
+	})
+}
+
+func (r *replica) wantRole(want role) {
+	r.w.t.Helper()
+	if got := r.keeper.role(); got != want || r.keeper.MaySend() != (want != following) {
+		r.w.t.Errorf("role %d, which sends: %t; want role %d", got, r.keeper.MaySend(), want)
+	}
+}
+
+func TestKeeper_AFormerLeaderSendsWhileNoLeaderCanBeElected(t *testing.T) {
+	withLeader(t, func(w *world, old *replica) {
+		w.leader = w.start()
+		w.leader.find("a", "b")
+		w.pass(10 * time.Second)
+		old.wantRole(following)
+		w.leader.wantRole(leading)
+
+		w.leader, w.replicas = nil, w.replicas[:1]
+		w.pass(stepEvery)
+		old.wantRole(yielding)
+		old.wantSent("a", "b")
+		old.find("c")
+		w.pass(formerLeaderYieldTime)
+		old.wantRole(leaderless)
+		old.wantSent("c")
+		w.wantStored("c")
+	})
+}
+
+func TestKeeper_AllSendAndOneWritesWithoutALeader(t *testing.T) {
+	withLeader(t, func(w *world, old *replica) {
+		other := w.start()
+		w.pass(10 * time.Second)
+		w.leader = nil
+		for i := range 20 {
+			old.find(strconv.Itoa(i))
+			other.find(strconv.Itoa(i))
+			w.pass(10 * time.Second)
+			if !old.keeper.MaySend() || !other.keeper.MaySend() {
+				w.t.Fatalf("after %d changes, the roles are %d and %d", i, old.keeper.role(), other.keeper.role())
+			}
+			w.wantStored(strconv.Itoa(i))
+		}
+		if old.keeper.IsWriter() == other.keeper.IsWriter() {
+			w.t.Errorf("the roles are %d and %d, want one writer", old.keeper.role(), other.keeper.role())
+		}
 	})
 }
 
