@@ -49,7 +49,7 @@ func Judge(in Input) Verdict {
 		v.State = probe.Failing
 	}
 	if v.IsFault() {
-		v.Reason, v.Summary = in.fault()
+		v.Reason, v.Summary = in.fault(v.State)
 		return v
 	}
 	v.Reason, v.Summary = in.uncertainty()
@@ -89,12 +89,12 @@ func worstFinding(findings []diagnose.Finding) (worst *diagnose.Finding) {
 	return worst
 }
 
-// fault describes what is wrong. A finding comes first, because it names the place and the cause.
-func (in *Input) fault() (Reason, string) {
-	if f := worstFinding(in.Findings); f != nil {
+// fault describes the input that has set the state. A finding comes first, because it names the place and the cause.
+func (in *Input) fault(state probe.State) (Reason, string) {
+	if f := worstFinding(in.Findings); f != nil && WithFindings(probe.OK, in.Findings) == state {
 		return ByFinding, f.Summary
 	}
-	if in.PathState >= probe.Degraded {
+	if in.PathState == state {
 		return ByPaths, fmt.Sprintf("%d paths failing, %d degraded, of %d",
 			in.Paths[probe.Failing], in.Paths[probe.Degraded], in.totalPaths())
 	}
