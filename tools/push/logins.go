@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
+	"strings"
 
 	"github.com/docker/cli/cli/config"
 	"github.com/google/go-containerregistry/pkg/authn"
@@ -40,11 +42,7 @@ func (name authFile) Resolve(target authn.Resource) (authn.Authenticator, error)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	keys := []string{target.String(), target.RegistryStr()}
-	if target.RegistryStr() == "index.docker.io" {
-		keys = append(keys, "docker.io") // as Podman names it
-	}
-	for _, key := range keys {
+	for _, key := range loginKeys(target) {
 		if login, exists := content.AuthConfigs[key]; exists {
 			return authn.FromConfig(authn.AuthConfig{
 				Username: login.Username, Password: login.Password, IdentityToken: login.IdentityToken,
@@ -52,4 +50,15 @@ func (name authFile) Resolve(target authn.Resource) (authn.Authenticator, error)
 		}
 	}
 	return authn.Anonymous, nil
+}
+
+// loginKeys returns the keys that a login to a repository may have, from the longest path to the registry alone.
+func loginKeys(target authn.Resource) (keys []string) {
+	for key := target.String(); key != "."; key = path.Dir(key) {
+		keys = append(keys, key)
+		if target.RegistryStr() == "index.docker.io" {
+			keys = append(keys, strings.TrimPrefix(key, "index.")) // as Podman names it
+		}
+	}
+	return keys
 }

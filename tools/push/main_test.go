@@ -124,6 +124,30 @@ func TestPush_UsesPodmansLoginBesideAnEmptyOneOfDocker(t *testing.T) {
 	check(t, run(t.Context(), []string{archive}, io.Discard))
 }
 
+func TestLogins_TakeTheLongestPathThatPodmanHas(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "auth.json")
+	var entries []string
+	for _, key := range []string{"example.org", "example.org/team", "example.org/team/own", "docker.io/team"} {
+		login := base64.StdEncoding.EncodeToString([]byte(key + ":password"))
+		entries = append(entries, fmt.Sprintf(`%q: {"auth": %q}`, key, login))
+	}
+	check(t, os.WriteFile(file, []byte(`{"auths": {`+strings.Join(entries, ",")+`}}`), 0o600))
+	for image, want := range map[string]string{
+		"example.org/team/agent": "example.org/team", "example.org/team/own": "example.org/team/own",
+		"example.org/teams/agent": "example.org", "docker.io/team/agent": "docker.io/team", "docker.io/other/agent": "",
+	} {
+		repository, err := name.NewRepository(image)
+		check(t, err)
+		login, err := authFile(file).Resolve(repository)
+		check(t, err)
+		got, err := login.Authorization()
+		check(t, err)
+		if got.Username != want {
+			t.Errorf("%s: the login of %q, want that of %q", image, got.Username, want)
+		}
+	}
+}
+
 func TestPush_NamesWhatIsWrong(t *testing.T) {
 	for want, args := range map[string][]string{
 		"want one or more OCI archives": nil,
