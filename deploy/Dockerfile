@@ -1,7 +1,7 @@
 # The images for those who build with Docker; `make image` makes the same without it.
 #
-#   docker build -f deploy/Dockerfile --target server -t netchecker-server:v2.3.0 .
-#   docker build -f deploy/Dockerfile --target agent  -t netchecker-agent:v2.3.0 .
+#   docker build -f deploy/Dockerfile --target server -t netchecker-server:v2.4.0 .
+#   docker build -f deploy/Dockerfile --target agent  -t netchecker-agent:v2.4.0 .
 FROM golang:1.26 AS build
 ARG VERSION=unknown
 WORKDIR /src

@@ -48,6 +48,7 @@ groups:
 
   # The agents confirm a loss before they call it failing, so what holds for two scrapes is no blip.
   # The mesh of a second network has the label network_name. The chart makes a copy of this group for it.
+  # "and last_over_time" ends a series where an evaluator has written no stale marker for it.
   - name: netchecker-paths
     interval: 15s
     rules:
@@ -66,7 +67,7 @@ groups:
       - record: netchecker:pair_paths_failing
         expr: |
           count by (source, destination, network) (
-              label_replace(netchecker:path_failing{network_name=""}, "network", "pod", "path", "host-to-pod"))
+              label_replace(netchecker:path_failing{network_name=""} and last_over_time(netchecker:path_failing{network_name=""}[1m]), "network", "pod", "path", "host-to-pod"))
 
       # Nodes that most others have failing paths with, either way, on a network. How many there are
       # is remembered for an hour: the server may be on the node that is cut off.
@@ -74,9 +75,9 @@ groups:
         expr: |
           count by (node, network) (
               group by (node, peer, network) (
-                  label_replace(label_replace(netchecker:pair_paths_failing{network_name=""}, "node", "$1", "source", "(.*)"), "peer", "$1", "destination", "(.*)")
+                  label_replace(label_replace(netchecker:pair_paths_failing{network_name=""} and last_over_time(netchecker:pair_paths_failing{network_name=""}[1m]), "node", "$1", "source", "(.*)"), "peer", "$1", "destination", "(.*)")
                 or
-                  label_replace(label_replace(netchecker:pair_paths_failing{network_name=""}, "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
+                  label_replace(label_replace(netchecker:pair_paths_failing{network_name=""} and last_over_time(netchecker:pair_paths_failing{network_name=""}[1m]), "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
           > 0.5 * (scalar(max(max_over_time(netchecker_agents{network_name="", state="reporting"}[1h]))) - 1)
 
       # The same within a pool that an accepted partition separates, for the pairs whose hosts reach each other.
@@ -84,16 +85,16 @@ groups:
       # while no server is scraped, so that it ends with its entry.
       - record: netchecker:pair_overlay_failing
         expr: |
-          group by (source, destination, network) (netchecker:path_failing{network_name="", path="pod-to-pod"})
-          unless on (source, destination) netchecker:pair_paths_failing{network_name="", network="host"}
+          group by (source, destination, network) (netchecker:path_failing{network_name="", path="pod-to-pod"} and last_over_time(netchecker:path_failing{network_name="", path="pod-to-pod"}[1m]))
+          unless on (source, destination) (netchecker:pair_paths_failing{network_name="", network="host"} and last_over_time(netchecker:pair_paths_failing{network_name="", network="host"}[1m]))
 
       - record: netchecker:node_pool_peers_failing
         expr: |
           count by (node, network) (
               group by (node, peer, network) (
-                  label_replace(label_replace(netchecker:pair_overlay_failing{network_name=""}, "node", "$1", "source", "(.*)"), "peer", "$1", "destination", "(.*)")
+                  label_replace(label_replace(netchecker:pair_overlay_failing{network_name=""} and last_over_time(netchecker:pair_overlay_failing{network_name=""}[1m]), "node", "$1", "source", "(.*)"), "peer", "$1", "destination", "(.*)")
                 or
-                  label_replace(label_replace(netchecker:pair_overlay_failing{network_name=""}, "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
+                  label_replace(label_replace(netchecker:pair_overlay_failing{network_name=""} and last_over_time(netchecker:pair_overlay_failing{network_name=""}[1m]), "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
           > on (node) group_left ()
           0.5 * max by (node) (
               netchecker_node_expected_peers{network_name=""}
@@ -101,7 +102,7 @@ groups:
               max_over_time(netchecker_node_expected_peers{network_name=""}[1h]) unless on () netchecker_agents{network_name=""})
 
       - alert: NetCheckerPairFailing
-        expr: netchecker:pair_paths_failing{network_name=""} > 0
+        expr: (netchecker:pair_paths_failing{network_name=""} and last_over_time(netchecker:pair_paths_failing{network_name=""}[1m])) > 0
         for: 30s
         labels:
           severity: warning
@@ -111,8 +112,8 @@ groups:
 
       - alert: NetCheckerNodeOverlayFailing
         expr: |
-          (netchecker:node_peers_failing{network_name="", network="pod"} or netchecker:node_pool_peers_failing{network_name=""})
-          unless on (node) netchecker:node_peers_failing{network_name="", network="host"}
+          ((netchecker:node_peers_failing{network_name="", network="pod"} and last_over_time(netchecker:node_peers_failing{network_name="", network="pod"}[1m])) or (netchecker:node_pool_peers_failing{network_name=""} and last_over_time(netchecker:node_pool_peers_failing{network_name=""}[1m])))
+          unless on (node) (netchecker:node_peers_failing{network_name="", network="host"} and last_over_time(netchecker:node_peers_failing{network_name="", network="host"}[1m]))
         for: 30s
         labels:
           severity: critical
@@ -121,7 +122,7 @@ groups:
           description: "{{ $value }} other nodes have failing paths with {{ $labels.node }} on the pod network, while the physical network between them works: check the CNI agent, the tunnel's port in firewalls, and the routes of that node"
 
       - alert: NetCheckerFindingOpen
-        expr: max by (kind, node, peer, network, cause) (netchecker_finding{network_name=""}) > 0
+        expr: max by (kind, node, peer, network, cause) (netchecker_finding{network_name=""} and last_over_time(netchecker_finding{network_name=""}[2m])) > 0
         for: 30s
         labels:
           severity: warning
@@ -168,7 +169,7 @@ groups:
           description: "Which ones: curl 'http://NODE:31081/api/v1/connectivity_check'; then kubectl -n netchecker get pods -o wide"
 
       - alert: NetCheckerCoverageGap
-        expr: max by (kind, subject) (netchecker_coverage_gap{network_name="", blocking="true"})
+        expr: max by (kind, subject) (netchecker_coverage_gap{network_name="", blocking="true"} and last_over_time(netchecker_coverage_gap{network_name="", blocking="true"}[2m]))
         for: 5m
         labels:
           severity: warning
@@ -178,7 +179,7 @@ groups:
 
       # Many healthy nodes allow no ping sockets, or have an IPv6 address that is not in use. udp is a choice.
       - alert: NetCheckerCoverageLimited
-        expr: max by (kind, subject) (netchecker_coverage_gap{network_name="", blocking="false", kind!~"probe_unavailable|ipv6_unreachable|udp"})
+        expr: max by (kind, subject) (netchecker_coverage_gap{network_name="", blocking="false", kind!~"probe_unavailable|ipv6_unreachable|udp"} and last_over_time(netchecker_coverage_gap{network_name="", blocking="false", kind!~"probe_unavailable|ipv6_unreachable|udp"}[2m]))
         for: 15m
         labels:
           severity: info
@@ -195,7 +196,6 @@ groups:
           summary: "The server cannot keep the agents' reports"
           description: "Paths are still watched, but connectivity_check cannot tell which agents are absent. The reason: curl 'http://NODE:31081/readyz'"
 
-  # What the dashboards would have to compute of thousands of series for every point they draw.
   - name: netchecker-dashboards
     interval: 30s
     rules:
@@ -234,20 +234,20 @@ groups:
             * on (destination) group_left (destination_zone)
               label_replace(label_replace(node:netchecker_node_info:topk, "destination", "$1", "node", "(.*)"), "destination_zone", "$1", "zone", "(.*)"))
 
-      # Round trips of all agents in the mean, at any size of the cluster. A Prometheus that takes
-      # native histograms has one series where others have a sum and a count.
+      # Round trips of all agents in the mean, at any size of the cluster. A Prometheus that takes native
+      # histograms has no _sum and _count, and agents before 2.4.0 lack the two counters.
       - record: path_probe:netchecker_agent_rtt_seconds:mean5m
         expr: |
           (
               sum by (path, probe) (rate(netchecker_agent_rtt_seconds_sum{network_name=""}[5m]))
             or
-              sum by (path, probe) (histogram_sum(rate(netchecker_agent_rtt_seconds{network_name=""}[5m])))
+              sum by (path, probe) (rate(netchecker_agent_round_trip_seconds_total{network_name=""}[5m]))
           )
           /
           (
               sum by (path, probe) (rate(netchecker_agent_rtt_seconds_count{network_name=""}[5m]))
             or
-              sum by (path, probe) (histogram_count(rate(netchecker_agent_rtt_seconds{network_name=""}[5m])))
+              sum by (path, probe) (rate(netchecker_agent_round_trips_total{network_name=""}[5m]))
           )
 
       - record: probe:netchecker_agent_probes_lost:ratio_rate5m

@@ -6,7 +6,7 @@ global:
   scrape_interval: 15s
   evaluation_interval: 15s
 
-# Recommended: name incidents.rules.yml here instead, for one alert per finding.
+# Recommended: name alerts.rules.yml and dashboards.rules.yml here instead, for one alert per finding.
 rule_files:
   - netchecker.rules.yml
 

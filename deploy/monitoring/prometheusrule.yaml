@@ -58,6 +58,7 @@ spec:
             description: "{{ if $labels.agent }}DNS lookup time on Netchecker Agent {{ $labels.agent }} ({{ $labels.instance }}) has increased by {{ $value }} ms within the last 10 minutes{{ else }}No server exports how long DNS lookups take{{ end }}"
     # The agents confirm a loss before they call it failing, so what holds for two scrapes is no blip.
     # The mesh of a second network has the label network_name. The chart makes a copy of this group for it.
+    # "and last_over_time" ends a series where an evaluator has written no stale marker for it.
     - name: netchecker-paths
       interval: 15s
       rules:
@@ -75,38 +76,38 @@ spec:
         - record: netchecker:pair_paths_failing
           expr: |
             count by (source, destination, network) (
-                label_replace(netchecker:path_failing{network_name=""}, "network", "pod", "path", "host-to-pod"))
+                label_replace(netchecker:path_failing{network_name=""} and last_over_time(netchecker:path_failing{network_name=""}[1m]), "network", "pod", "path", "host-to-pod"))
         # Nodes that most others have failing paths with, either way, on a network. How many there are
         # is remembered for an hour: the server may be on the node that is cut off.
         - record: netchecker:node_peers_failing
           expr: |
             count by (node, network) (
                 group by (node, peer, network) (
-                    label_replace(label_replace(netchecker:pair_paths_failing{network_name=""}, "node", "$1", "source", "(.*)"), "peer", "$1", "destination", "(.*)")
+                    label_replace(label_replace(netchecker:pair_paths_failing{network_name=""} and last_over_time(netchecker:pair_paths_failing{network_name=""}[1m]), "node", "$1", "source", "(.*)"), "peer", "$1", "destination", "(.*)")
                   or
-                    label_replace(label_replace(netchecker:pair_paths_failing{network_name=""}, "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
+                    label_replace(label_replace(netchecker:pair_paths_failing{network_name=""} and last_over_time(netchecker:pair_paths_failing{network_name=""}[1m]), "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
             > 0.5 * (scalar(max(max_over_time(netchecker_agents{network_name="", state="reporting"}[1h]))) - 1)
         # The same within a pool that an accepted partition separates, for the pairs whose hosts reach each other.
         # Only pod-to-pod paths count, since others may cross the partition. The pool's size is remembered only
         # while no server is scraped, so that it ends with its entry.
         - record: netchecker:pair_overlay_failing
           expr: |
-            group by (source, destination, network) (netchecker:path_failing{network_name="", path="pod-to-pod"})
-            unless on (source, destination) netchecker:pair_paths_failing{network_name="", network="host"}
+            group by (source, destination, network) (netchecker:path_failing{network_name="", path="pod-to-pod"} and last_over_time(netchecker:path_failing{network_name="", path="pod-to-pod"}[1m]))
+            unless on (source, destination) (netchecker:pair_paths_failing{network_name="", network="host"} and last_over_time(netchecker:pair_paths_failing{network_name="", network="host"}[1m]))
         - record: netchecker:node_pool_peers_failing
           expr: |
             count by (node, network) (
                 group by (node, peer, network) (
-                    label_replace(label_replace(netchecker:pair_overlay_failing{network_name=""}, "node", "$1", "source", "(.*)"), "peer", "$1", "destination", "(.*)")
+                    label_replace(label_replace(netchecker:pair_overlay_failing{network_name=""} and last_over_time(netchecker:pair_overlay_failing{network_name=""}[1m]), "node", "$1", "source", "(.*)"), "peer", "$1", "destination", "(.*)")
                   or
-                    label_replace(label_replace(netchecker:pair_overlay_failing{network_name=""}, "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
+                    label_replace(label_replace(netchecker:pair_overlay_failing{network_name=""} and last_over_time(netchecker:pair_overlay_failing{network_name=""}[1m]), "node", "$1", "destination", "(.*)"), "peer", "$1", "source", "(.*)")))
             > on (node) group_left ()
             0.5 * max by (node) (
                 netchecker_node_expected_peers{network_name=""}
               or
                 max_over_time(netchecker_node_expected_peers{network_name=""}[1h]) unless on () netchecker_agents{network_name=""})
         - alert: NetCheckerPairFailing
-          expr: netchecker:pair_paths_failing{network_name=""} > 0
+          expr: (netchecker:pair_paths_failing{network_name=""} and last_over_time(netchecker:pair_paths_failing{network_name=""}[1m])) > 0
           for: 30s
           labels:
             severity: warning
@@ -116,8 +117,8 @@ spec:
             description: "{{ $value }} paths from {{ $labels.source }} to {{ $labels.destination }} fail: curl 'http://NODE:31081/api/v1/matrix?format=text&source={{ $labels.source }}&destination={{ $labels.destination }}'"
         - alert: NetCheckerNodeOverlayFailing
           expr: |
-            (netchecker:node_peers_failing{network_name="", network="pod"} or netchecker:node_pool_peers_failing{network_name=""})
-            unless on (node) netchecker:node_peers_failing{network_name="", network="host"}
+            ((netchecker:node_peers_failing{network_name="", network="pod"} and last_over_time(netchecker:node_peers_failing{network_name="", network="pod"}[1m])) or (netchecker:node_pool_peers_failing{network_name=""} and last_over_time(netchecker:node_pool_peers_failing{network_name=""}[1m])))
+            unless on (node) (netchecker:node_peers_failing{network_name="", network="host"} and last_over_time(netchecker:node_peers_failing{network_name="", network="host"}[1m]))
           for: 30s
           labels:
             severity: critical
@@ -126,7 +127,7 @@ spec:
             summary: "The pod network of node {{ $labels.node }} is broken"
             description: "{{ $value }} other nodes have failing paths with {{ $labels.node }} on the pod network, while the physical network between them works: check the CNI agent, the tunnel's port in firewalls, and the routes of that node"
         - alert: NetCheckerFindingOpen
-          expr: max by (kind, node, peer, network, cause) (netchecker_finding{network_name=""}) > 0
+          expr: max by (kind, node, peer, network, cause) (netchecker_finding{network_name=""} and last_over_time(netchecker_finding{network_name=""}[2m])) > 0
           for: 30s
           labels:
             severity: warning
@@ -173,7 +174,7 @@ spec:
             summary: "{{ $value }} agents of the {{ $labels.network }} network do not report"
             description: "Which ones: curl 'http://NODE:31081/api/v1/connectivity_check'; then kubectl -n netchecker get pods -o wide"
         - alert: NetCheckerCoverageGap
-          expr: max by (kind, subject) (netchecker_coverage_gap{network_name="", blocking="true"})
+          expr: max by (kind, subject) (netchecker_coverage_gap{network_name="", blocking="true"} and last_over_time(netchecker_coverage_gap{network_name="", blocking="true"}[2m]))
           for: 5m
           labels:
             severity: warning
@@ -183,7 +184,7 @@ spec:
             description: "A fault there would go unnoticed. For the reason and the remedy, run: netcheck matrix"
         # Many healthy nodes allow no ping sockets, or have an IPv6 address that is not in use. udp is a choice.
         - alert: NetCheckerCoverageLimited
-          expr: max by (kind, subject) (netchecker_coverage_gap{network_name="", blocking="false", kind!~"probe_unavailable|ipv6_unreachable|udp"})
+          expr: max by (kind, subject) (netchecker_coverage_gap{network_name="", blocking="false", kind!~"probe_unavailable|ipv6_unreachable|udp"} and last_over_time(netchecker_coverage_gap{network_name="", blocking="false", kind!~"probe_unavailable|ipv6_unreachable|udp"}[2m]))
           for: 15m
           labels:
             severity: info
@@ -200,7 +201,20 @@ spec:
           annotations:
             summary: "The server cannot keep the agents' reports"
             description: "Paths are still watched, but connectivity_check cannot tell which agents are absent. The reason: curl 'http://NODE:31081/readyz'"
-    # What the dashboards would have to compute of thousands of series for every point they draw.
+---
+# An evaluator that rejects a rule skips its whole object, so the dashboards' rules stand apart from the alerts.
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: netchecker-dashboards
+  namespace: monitoring # deploy.sh: namespace: ${MON_NS}
+  labels:
+    app.kubernetes.io/name: netchecker
+    # deploy.sh: ${MONITOR_LABELS}
+    app.kubernetes.io/part-of: netchecker
+spec:
+  # What the dashboards would have to compute of thousands of series for every point they draw. No alert reads these.
+  groups:
     - name: netchecker-dashboards
       interval: 30s
       rules:
@@ -235,20 +249,20 @@ spec:
                 label_replace(label_replace(node:netchecker_node_info:topk, "source", "$1", "node", "(.*)"), "source_zone", "$1", "zone", "(.*)")
               * on (destination) group_left (destination_zone)
                 label_replace(label_replace(node:netchecker_node_info:topk, "destination", "$1", "node", "(.*)"), "destination_zone", "$1", "zone", "(.*)"))
-        # Round trips of all agents in the mean, at any size of the cluster. A Prometheus that takes
-        # native histograms has one series where others have a sum and a count.
+        # Round trips of all agents in the mean, at any size of the cluster. A Prometheus that takes native
+        # histograms has no _sum and _count, and agents before 2.4.0 lack the two counters.
         - record: path_probe:netchecker_agent_rtt_seconds:mean5m
           expr: |
             (
                 sum by (path, probe) (rate(netchecker_agent_rtt_seconds_sum{network_name=""}[5m]))
               or
-                sum by (path, probe) (histogram_sum(rate(netchecker_agent_rtt_seconds{network_name=""}[5m])))
+                sum by (path, probe) (rate(netchecker_agent_round_trip_seconds_total{network_name=""}[5m]))
             )
             /
             (
                 sum by (path, probe) (rate(netchecker_agent_rtt_seconds_count{network_name=""}[5m]))
               or
-                sum by (path, probe) (histogram_count(rate(netchecker_agent_rtt_seconds{network_name=""}[5m])))
+                sum by (path, probe) (rate(netchecker_agent_round_trips_total{network_name=""}[5m]))
             )
         - record: probe:netchecker_agent_probes_lost:ratio_rate5m
           expr: |

@@ -94,9 +94,11 @@ func TestIncidents_EachReleaseAlertsForItsNetwork(t *testing.T) {
 	s.want(firing{tunnelAlert + name: 2 * minute, serverDown + name: minute})
 }
 
-func TestIncidents_HaveTheRecordsOfTheDashboards(t *testing.T) {
-	_, records, _ := strings.Cut(read(rulesFile), "name: netchecker-dashboards")
-	if records == "" || !strings.HasSuffix(read(incidentsFile), records) {
-		t.Error("the group netchecker-dashboards differs")
+func TestReleasedRuleFiles_KeepTheRecordsOfTheDashboards(t *testing.T) {
+	_, records, _ := strings.Cut(read(root+"/monitoring/dashboards.rules.yml"), "name: netchecker-dashboards")
+	for _, file := range []string{incidentsFile, rulesFile} {
+		if records == "" || !strings.HasSuffix(read(file), records) {
+			t.Errorf("the group netchecker-dashboards of %s differs", file)
+		}
 	}
 }

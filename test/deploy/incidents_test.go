@@ -89,6 +89,9 @@ func TestIncidents_NewTextChangesOnlyAnnotations(t *testing.T) {
 	f := &v.findings[0]
 	s.run(2*minute, v.scrape)
 	s.wantFinding(labels, annotationsOf(f, page, help+"overlay_broken"))
+	for _, text := range []string{"title", "detail", "remediation", "finding_url", "runbook_url"} {
+		s.wantNothing(`{__name__=~"netchecker:.*", ` + text + `!=""}`)
+	}
 
 	f.Kind, f.Cause = causes.PortBlocked, causes.VXLANPortBlocked
 	f.Title, f.Detail, f.Remediation = `{{ query "up" }} <b> \ $1 {{`, "a\r\nb\xff\x1b", strings.Repeat("é", 1<<20)
@@ -180,6 +183,26 @@ func TestIncidents_FollowOneOfTwoServers(t *testing.T) {
 			s.want(firing{tunnelAlert: 5 * minute})
 		})
 	}
+}
+
+func TestIncidents_NeedNoStaleMarkers(t *testing.T) {
+	s := newScrapes(t)
+	s.lacksMarkers = true
+	first := s.serverWith("a", tunnel())
+	s.run(minute, first.scrape)
+	second := s.serverWith("b")
+	second.isFollower = true
+	s.run(2*minute, first.scrape, second.scrape)
+	const brief = "netchecker_store_up 0\n" + `netchecker_coverage_gap{kind="ipv6",blocking="true"} 1` + "\n"
+	first.findings = nil
+	s.run(minute, first.scrape, second.scrape, fixed(first.labels, brief))
+	second.isFollower, second.findings = false, []diagnose.Finding{tunnel()}
+	second.findings[0].Key = "new"
+	s.run(3*minute, second.scrape) // the dead leader counts for a minute
+	second.findings = nil
+	s.run(8*minute, second.scrape)
+	s.rules = strings.ReplaceAll(s.rules, "[1m]", "[59s]") // Prometheus 2 includes a sample at the range's start
+	s.want(firing{tunnelAlert: 3 * minute, strings.Replace(tunnelAlert, `"k"`, `"new"`, 1): 2*minute + scrapeInterval})
 }
 
 func TestIncidents_FollowAFollowerIfNoLeaderIsScraped(t *testing.T) {

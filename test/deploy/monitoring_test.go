@@ -76,10 +76,10 @@ func TestWatchdog_IsRemovedUnlessRequested(t *testing.T) {
 	}
 }
 
-// oldestPromQL lists functions and keywords that Prometheus 2.40 accepts. An unknown function in a rule keeps
-// Prometheus from starting, so check a new one against that version before adding it.
+// oldestPromQL lists functions and keywords that Prometheus 2.40 and vmalert accept. An unknown function in a rule
+// keeps either from starting, so check a new one against both before adding it.
 var oldestPromQL = strings.Fields(`absent and avg avg_over_time bottomk by changes count delta end group
-	group_left histogram_count histogram_quantile histogram_sum ignoring increase label_replace last_over_time max
+	group_left histogram_quantile ignoring increase label_replace last_over_time max
 	max_over_time min min_over_time on or quantile rate scalar sort_desc sum topk unless vector without`)
 
 func checkOldestPromQL(t *testing.T, name, expr string) {
@@ -95,9 +95,36 @@ func TestRules_LoadInOldestPrometheus(t *testing.T) {
 	t.Parallel()
 	for _, folder := range []string{"/monitoring", "/kustomize/monitoring"} {
 		all := kustomized(t, root+folder)
-		for _, group := range all["PrometheusRule monitoring/netchecker"].(*monitoringv1.PrometheusRule).Spec.Groups {
-			for _, rule := range group.Rules {
-				checkOldestPromQL(t, rule.Alert+rule.Record, rule.Expr.String())
+		for _, rule := range slices.Concat(rulesOf(t, all, "netchecker"), rulesOf(t, all, "netchecker-dashboards")) {
+			checkOldestPromQL(t, rule.Alert+rule.Record, rule.Expr.String())
+		}
+	}
+}
+
+func rulesOf(t *testing.T, all objects, name string) (rules []monitoringv1.Rule) {
+	t.Helper()
+	object, exists := all["PrometheusRule monitoring/"+name].(*monitoringv1.PrometheusRule)
+	if !exists {
+		t.Fatalf("no PrometheusRule %s", name)
+	}
+	for _, group := range object.Spec.Groups {
+		rules = append(rules, group.Rules...)
+	}
+	return rules
+}
+
+func TestDashboardRules_StandApartFromTheAlerts(t *testing.T) {
+	t.Parallel()
+	installs := monitoringInstalls(t)
+	installs["kustomize by incident"] = kustomized(t, root+"/kustomize/monitoring")
+	for method, all := range installs {
+		alerts := rulesOf(t, all, "netchecker")
+		for _, rule := range rulesOf(t, all, "netchecker-dashboards") {
+			isShared := slices.ContainsFunc(alerts, func(a monitoringv1.Rule) bool {
+				return a.Record == rule.Record || strings.Contains(a.Expr.String(), rule.Record)
+			})
+			if rule.Record == "" || isShared {
+				t.Errorf("%s: %s%s is in the wrong object, or an alert reads it", method, rule.Alert, rule.Record)
 			}
 		}
 	}

@@ -25,7 +25,7 @@ func promtool(t *testing.T, folder string, args ...string) {
 
 func TestPrometheusTakesTheFiles(t *testing.T) {
 	promtool(t, root+"/monitoring", "check", "rules", "--lint-fatal", "netchecker.rules.yml", "budget.rules.yml",
-		"watchdog.rules.yml", "incidents.rules.yml")
+		"watchdog.rules.yml", "incidents.rules.yml", "alerts.rules.yml", "dashboards.rules.yml")
 	promtool(t, root+"/monitoring", "check", "config", "--lint-fatal", "prometheus.yml")
 }
 

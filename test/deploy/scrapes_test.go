@@ -41,6 +41,10 @@ type scrapes struct {
 	isRead map[string]bool
 	// alertTests are further cases for promtool.
 	alertTests []string
+	// lacksMarkers leaves out the stale markers of scraped series, as an evaluator without them does.
+	lacksMarkers bool
+	// recordTests are further queries for promtool.
+	recordTests []string
 }
 
 func newScrapes(t *testing.T) *scrapes {
@@ -95,6 +99,12 @@ func (s *scrapes) wantFinding(labels, annotations string) {
 		s.last(), labels, annotations))
 }
 
+// wantNothing expects that a query has no result at the last scrape.
+func (s *scrapes) wantNothing(query string) {
+	test := fmt.Sprintf(", {expr: '%s', eval_time: %v, exp_samples: []}", query, s.last())
+	s.recordTests = append(s.recordTests, test)
+}
+
 // firing says for how long each alert fires, by its name and further labels: ServerDown severity="critical".
 type firing map[string]time.Duration
 
@@ -114,13 +124,18 @@ evaluation_interval: %v
 tests:
 - interval: %[1]v
   alert_rule_test: [%s]
-  promql_expr_test: [{expr: 'count_over_time(ALERTS{alertstate="firing"}[1d])', eval_time: %v, exp_samples: [%s]}]
+  promql_expr_test: [{expr: 'count_over_time(ALERTS{alertstate="firing"}[1d])', eval_time: %v, exp_samples: [%s]}%s]
   input_series:
-`, scrapeInterval, strings.Join(s.alertTests, ", "), s.last(), strings.Join(samples, ", "))
+`, scrapeInterval, strings.Join(s.alertTests, ", "), s.last(), strings.Join(samples, ", "),
+		strings.Join(s.recordTests, ""))
+	missing := "stale"
+	if s.lacksMarkers {
+		missing = "_"
+	}
 	for name, byScrape := range s.samples {
 		values := make([]string, s.count)
 		for i := range values {
-			values[i] = cmp.Or(byScrape[i], "stale")
+			values[i] = cmp.Or(byScrape[i], missing)
 		}
 		fmt.Fprintf(&text, "  - {series: %q, values: %q}\n", name, strings.Join(values, " "))
 	}

@@ -3,6 +3,7 @@ package series
 import (
 	"net/http"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -93,6 +94,8 @@ type Agent struct {
 	version  string
 	snapshot func() AgentSnapshot
 	rtt      *prometheus.HistogramVec
+	// roundTrips repeats the count and the sum of rtt. Only some rule evaluators can read those of a native histogram.
+	roundTrips [mesh.PathKinds][probe.Kinds]struct{ count, microseconds atomic.Uint64 }
 }
 
 // NewAgent returns the collector of what snapshot returns at each scrape.
@@ -115,9 +118,34 @@ func (a *Agent) Handler(network string) http.Handler { return Handler(OnNetwork(
 // after the first of its kind.
 func (a *Agent) ObserveRTT(path mesh.PathKind, kind probe.Kind, rtt time.Duration) {
 	a.rtt.WithLabelValues(path.String(), kind.String()).Observe(rtt.Seconds())
+	total := &a.roundTrips[path][kind]
+	total.count.Add(1)
+	total.microseconds.Add(uint64(max(rtt.Round(time.Microsecond).Microseconds(), 0)))
+}
+
+func (a *Agent) collectRTT(ch chan<- prometheus.Metric) {
+	a.rtt.Collect(ch)
+	for path := range mesh.PathKind(mesh.PathKinds) {
+		for kind := range probe.Kind(probe.Kinds) {
+			total := &a.roundTrips[path][kind]
+			count, seconds := total.count.Load(), float64(total.microseconds.Load())/1e6
+			if count == 0 {
+				continue
+			}
+			Counter(ch, agentRoundTrips, count, path.String(), kind.String())
+			ch <- prometheus.MustNewConstMetric(agentRoundTripTime, prometheus.CounterValue, seconds,
+				path.String(), kind.String())
+		}
+	}
 }
 
 var (
+	agentRoundTrips = prometheus.NewDesc("netchecker_agent_round_trips_total",
+		"The count of netchecker_agent_rtt_seconds, also where that is scraped as a native histogram.",
+		[]string{"path", "probe"}, nil)
+	agentRoundTripTime = prometheus.NewDesc("netchecker_agent_round_trip_seconds_total",
+		"The sum of netchecker_agent_rtt_seconds, also where that is scraped as a native histogram.",
+		[]string{"path", "probe"}, nil)
 	agentInfo = prometheus.NewDesc("netchecker_agent_info",
 		"Always 1; the labels say whose series these are.", []string{"node", "network"}, nil)
 	agentUnreachable = prometheus.NewDesc("netchecker_agent_unreachable_nodes",
@@ -190,7 +218,7 @@ func (a *Agent) Collect(ch chan<- prometheus.Metric) {
 	s := a.snapshot()
 	CollectBuild(ch, a.version)
 	Gauge(ch, agentInfo, 1, s.Self.Node, s.Self.Network.String())
-	a.rtt.Collect(ch)
+	a.collectRTT(ch)
 	for k := range probe.Kind(probe.Kinds) {
 		Counter(ch, agentSent, s.Probes.Sent[k], k.String())
 		Counter(ch, agentReceived, s.Probes.Received[k], k.String())

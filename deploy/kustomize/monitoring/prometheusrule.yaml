@@ -9,9 +9,12 @@ metadata:
     # deploy.sh: ${MONITOR_LABELS}
     app.kubernetes.io/part-of: netchecker
 spec:
-  # One alert for each finding, and a few for when there can be no findings. Load it in place of netchecker.rules.yml.
+  # One alert for each finding, and a few for when there can be no findings. Load them in place of the classic rules.
   # A mesh is identified by the labels cluster and network_name, of which both may be absent. The chart narrows the
   # selectors of network_name to the network of its release.
+  #
+  # Not every evaluator marks an ended series as stale, and Prometheus does not across its own restart. The series then
+  # lasts five more minutes. "and last_over_time" shortens that where it would fire or hide an alert.
   groups:
     - name: netchecker-incidents
       interval: 15s
@@ -25,25 +28,33 @@ spec:
                 and bottomk by (cluster, network_name) (1,
                     0 * netchecker_diagnosis_timestamp_seconds{network_name="", role="leader"}
                   + on (cluster, job, instance) group_left ()
-                    max by (cluster, job, instance) (process_start_time_seconds))
+                    max by (cluster, job, instance) (process_start_time_seconds)
+                  and
+                    last_over_time(netchecker_diagnosis_timestamp_seconds{network_name="", role="leader"}[1m]))
               or on (cluster, network_name)
                 topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name="", role=~"leader|restored"}[2m]))
               or on (cluster, network_name)
                 topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name="", role!="starting"}[1h]))
               or on (cluster, network_name)
                 topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name=""}[1h])))
-        # The findings of that scrape, each with its latest text. A repair ends one at once; a server's absence does not.
+        # The findings of that scrape. A repair ends one at once; a server's absence does not.
         - record: netchecker:incident
+          expr: |
+            group by (cluster, network_name, finding, severity, kind, node, peer, network, cause) (
+                topk by (cluster, network_name, finding) (1,
+                    last_over_time(netchecker_incident_timestamp_seconds{network_name=""}[1h])
+                  >= on (cluster, network_name, instance) group_left ()
+                    topk by (cluster, network_name) (1, netchecker:alerting_server{network_name=""})))
+        # The same with the latest text. A record of it would have two series for one alert after a rewording.
+        # An empty value removes a label, so that a new text changes only the annotations. The remaining labels are those
+        # that the server sends to Alertmanager itself.
+        - alert: NetCheckerFindingOpen
           expr: |
             group by (cluster, network_name, finding, severity, kind, node, peer, network, cause, title, detail, remediation, finding_url, runbook_url) (
                 topk by (cluster, network_name, finding) (1,
                     last_over_time(netchecker_incident_timestamp_seconds{network_name=""}[1h])
                   >= on (cluster, network_name, instance) group_left ()
-                    netchecker:alerting_server{network_name=""}))
-        # An empty value removes a label, so that a new text changes only the annotations. The remaining labels are those
-        # that the server sends to Alertmanager itself.
-        - alert: NetCheckerFindingOpen
-          expr: netchecker:incident{network_name=""}
+                    topk by (cluster, network_name) (1, netchecker:alerting_server{network_name=""})))
           labels:
             severity: "{{ $labels.severity }}"
             # deploy.sh: ${RULE_LABELS}
@@ -66,9 +77,12 @@ spec:
         - record: netchecker:outage
           expr: |
             group by (cluster, network_name, severity) (
-                netchecker:incident{network_name="", severity="critical"}
-              or
-                netchecker:incident{network_name="", kind!~"high_latency|partial_loss|link_slow|mtu_.*|data_corruption|protocol_blocked|service_broken|connections_broken|policy_misapplied"})
+                (
+                    netchecker:incident{network_name="", severity="critical"}
+                  or
+                    netchecker:incident{network_name="", kind!~"high_latency|partial_loss|link_slow|mtu_.*|data_corruption|protocol_blocked|service_broken|connections_broken|policy_misapplied"}
+                )
+                and last_over_time(netchecker:incident{network_name=""}[1m]))
         - record: netchecker:without_server
           expr: |
             (
@@ -76,9 +90,11 @@ spec:
               or
                 absent(netchecker:alerting_server{network_name=""}) and absent(netchecker_build_info{network_name=""})
             )
-            unless on (cluster, network_name) netchecker_diagnosis_timestamp_seconds{network_name="", role=~"leader|follower"}
+            unless on (cluster, network_name) (
+                netchecker_diagnosis_timestamp_seconds{network_name="", role=~"leader|follower"}
+                and last_over_time(netchecker_diagnosis_timestamp_seconds{network_name=""}[2m]))
         - alert: NetCheckerServerDown
-          expr: netchecker:without_server{network_name=""}
+          expr: netchecker:without_server{network_name=""} and last_over_time(netchecker:without_server{network_name=""}[1m])
           for: 5m
           labels:
             severity: critical
@@ -92,7 +108,7 @@ spec:
             sum by (cluster, network_name, state) (
                 (netchecker_paths{network_name=""} - netchecker_paths_accepted{network_name=""} or netchecker_paths{network_name=""})
               and on (cluster, network_name, instance)
-                netchecker:alerting_server{network_name=""})
+                topk by (cluster, network_name) (1, netchecker:alerting_server{network_name=""}))
             unless on (cluster, network_name) (
                 netchecker_node_absent{network_name=""}
               unless on (cluster, network_name)
@@ -106,7 +122,9 @@ spec:
                 sum by (cluster, network_name) (netchecker_agents{network_name="", state="reporting"}) == 0
                 and on (cluster, network_name) netchecker:paths_expected{network_name=""}
             )
-            unless on (cluster, network_name) (netchecker:outage{network_name=""} or netchecker:without_server{network_name=""})
+            and on (cluster, network_name) last_over_time(netchecker:paths_expected{network_name=""}[1m])
+            unless on (cluster, network_name) (netchecker:outage{network_name=""} and last_over_time(netchecker:outage{network_name=""}[1m]))
+            unless on (cluster, network_name) (netchecker:without_server{network_name=""} and last_over_time(netchecker:without_server{network_name=""}[1m]))
           for: 5m
           labels:
             severity: critical
@@ -118,10 +136,13 @@ spec:
         - alert: NetCheckerCoverageGap
           expr: |
             group by (cluster, network_name) (
-                netchecker_coverage_gap{network_name="", blocking="true", kind!~"network|node|dns"}
-              or
-                netchecker_coverage_gap{network_name="", blocking="true"}
-                unless on (cluster, network_name) netchecker:outage{network_name=""})
+                (
+                    netchecker_coverage_gap{network_name="", blocking="true", kind!~"network|node|dns"}
+                  or
+                    netchecker_coverage_gap{network_name="", blocking="true"}
+                    unless on (cluster, network_name) (netchecker:outage{network_name=""} and last_over_time(netchecker:outage{network_name=""}[1m]))
+                )
+                and last_over_time(netchecker_coverage_gap{network_name=""}[2m]))
             and on (cluster, network_name) netchecker_agents{network_name="", state="reporting"} > 0
           for: 5m
           labels:
@@ -132,8 +153,11 @@ spec:
             description: "A fault there would go unnoticed. For the gap and its remedy, run: netcheck -n netchecker matrix" # deploy.sh: description: "A fault there would go unnoticed. For the gap and its remedy, run: netcheck -n ${NS} matrix"
         - alert: NetCheckerStoreFailing
           expr: |
-            group by (cluster, network_name) (netchecker_store_up{network_name=""} == 0 or netchecker_checkpoint_up{network_name=""} == 0)
-            unless on (cluster, network_name) netchecker:outage{network_name="", severity="critical"}
+            group by (cluster, network_name) (
+                netchecker_store_up{network_name=""} == 0 and last_over_time(netchecker_store_up{network_name=""}[2m])
+              or
+                netchecker_checkpoint_up{network_name=""} == 0 and last_over_time(netchecker_checkpoint_up{network_name=""}[2m]))
+            unless on (cluster, network_name) (netchecker:outage{network_name="", severity="critical"} and last_over_time(netchecker:outage{network_name=""}[1m]))
           for: 5m
           labels:
             severity: warning
@@ -143,7 +167,9 @@ spec:
             description: "Paths are still watched, but a restart may lose reports and open findings. For the reason, run: kubectl -n netchecker logs deployment/netchecker-server" # deploy.sh: description: "Paths are still watched, but a restart may lose reports and open findings. For the reason, run: kubectl -n ${NS} logs deployment/netchecker-server"
         # The rest falls back on the agents' series while there is no server, and no outage was known before.
         - record: netchecker:fallback
-          expr: netchecker:without_server{network_name=""} unless on (cluster, network_name) netchecker:outage{network_name=""}
+          expr: |
+            netchecker:without_server{network_name=""} and last_over_time(netchecker:without_server{network_name=""}[1m])
+            unless on (cluster, network_name) (netchecker:outage{network_name=""} and last_over_time(netchecker:outage{network_name=""}[1m]))
         # Agents forget the absences after two minutes without a server. The range outlasts their time limits.
         - record: netchecker:node_recently_absent
           expr: group by (cluster, network_name, node) (last_over_time(netchecker_node_absent{network_name=""}[30m]))
@@ -163,9 +189,9 @@ spec:
                 (count by (cluster, network_name) (netchecker:node_recently_absent{network_name=""}) or on (cluster, network_name) 0 * netchecker:fallback{network_name=""})
               unless on (cluster, network_name, node)
                 netchecker:node_recently_absent{network_name=""})
-            and on (cluster, network_name) netchecker:fallback{network_name=""}
+            and on (cluster, network_name) (netchecker:fallback{network_name=""} and last_over_time(netchecker:fallback{network_name=""}[1m]))
         - alert: NetCheckerPathsFailing
-          expr: netchecker:fallback_nodes_failing{network_name=""}
+          expr: netchecker:fallback_nodes_failing{network_name=""} and last_over_time(netchecker:fallback_nodes_failing{network_name=""}[1m])
           for: 2m
           labels:
             severity: critical
@@ -179,7 +205,7 @@ spec:
         - record: netchecker:dns_up
           expr: |
             min by (cluster, network_name, service, node) (netchecker_service_up{network_name="", network="pod", kind="dns-udp", service=~"dns-(vip|nameserver).*"})
-            and on (cluster, network_name) netchecker:fallback{network_name=""}
+            and on (cluster, network_name) (netchecker:fallback{network_name=""} and last_over_time(netchecker:fallback{network_name=""}[1m]))
             unless on (cluster, network_name, node) netchecker:node_recently_absent{network_name=""}
         - alert: NetCheckerDNSFailing
           expr: |
@@ -189,7 +215,8 @@ spec:
               unless
                 count by (cluster, network_name, service) (netchecker:dns_up{network_name=""} == 0)
                 <= max by (cluster, network_name, service) (max_over_time(netchecker:service_accepted{network_name=""}[1d])))
-            unless on (cluster, network_name) netchecker:fallback_nodes_failing{network_name=""}
+            and on (cluster, network_name) last_over_time(netchecker:dns_up{network_name=""}[1m])
+            unless on (cluster, network_name) (netchecker:fallback_nodes_failing{network_name=""} and last_over_time(netchecker:fallback_nodes_failing{network_name=""}[1m]))
           for: 2m
           labels:
             severity: critical
@@ -197,6 +224,20 @@ spec:
           annotations:
             summary: "DNS fails for pods on at least half of the nodes, and no netchecker server reports why"
             description: "Names do not resolve. Check the DNS pods and restore the server; until then, query netchecker_service_up == 0"
+---
+# An evaluator that rejects a rule skips its whole object, so the dashboards' rules stand apart from the alerts.
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: netchecker-dashboards
+  namespace: monitoring # deploy.sh: namespace: ${MON_NS}
+  labels:
+    app.kubernetes.io/name: netchecker
+    # deploy.sh: ${MONITOR_LABELS}
+    app.kubernetes.io/part-of: netchecker
+spec:
+  # What the dashboards would have to compute of thousands of series for every point they draw. No alert reads these.
+  groups:
     - name: netchecker-dashboards
       interval: 30s
       rules:
@@ -231,20 +272,20 @@ spec:
                 label_replace(label_replace(node:netchecker_node_info:topk, "source", "$1", "node", "(.*)"), "source_zone", "$1", "zone", "(.*)")
               * on (destination) group_left (destination_zone)
                 label_replace(label_replace(node:netchecker_node_info:topk, "destination", "$1", "node", "(.*)"), "destination_zone", "$1", "zone", "(.*)"))
-        # Round trips of all agents in the mean, at any size of the cluster. A Prometheus that takes
-        # native histograms has one series where others have a sum and a count.
+        # Round trips of all agents in the mean, at any size of the cluster. A Prometheus that takes native
+        # histograms has no _sum and _count, and agents before 2.4.0 lack the two counters.
         - record: path_probe:netchecker_agent_rtt_seconds:mean5m
           expr: |
             (
                 sum by (path, probe) (rate(netchecker_agent_rtt_seconds_sum{network_name=""}[5m]))
               or
-                sum by (path, probe) (histogram_sum(rate(netchecker_agent_rtt_seconds{network_name=""}[5m])))
+                sum by (path, probe) (rate(netchecker_agent_round_trip_seconds_total{network_name=""}[5m]))
             )
             /
             (
                 sum by (path, probe) (rate(netchecker_agent_rtt_seconds_count{network_name=""}[5m]))
               or
-                sum by (path, probe) (histogram_count(rate(netchecker_agent_rtt_seconds{network_name=""}[5m])))
+                sum by (path, probe) (rate(netchecker_agent_round_trips_total{network_name=""}[5m]))
             )
         - record: probe:netchecker_agent_probes_lost:ratio_rate5m
           expr: |

@@ -23,6 +23,8 @@ tests:
       - {series: 'netchecker_path_rtt_seconds{source="node2",destination="node3",path="host-to-host",family="ipv4",probe="tcp",instance="s1:8081"}', values: '9x20'}
       - {series: 'netchecker_agent_rtt_seconds_sum{path="pod-to-pod",probe="udp",instance="node1:8095"}', values: '0+0.3x20'}
       - {series: 'netchecker_agent_rtt_seconds_count{path="pod-to-pod",probe="udp",instance="node1:8095"}', values: '0+100x20'}
+      - {series: 'netchecker_agent_round_trip_seconds_total{path="host-to-host",probe="udp",instance="node3:8095"}', values: '0+0.2x20'}
+      - {series: 'netchecker_agent_round_trips_total{path="host-to-host",probe="udp",instance="node3:8095"}', values: '0+100x20'}
       - {series: 'netchecker_agent_rtt_seconds_sum{path="pod-to-pod",probe="udp",instance="node2:8095"}', values: '0+0.9x20'}
       - {series: 'netchecker_agent_rtt_seconds_count{path="pod-to-pod",probe="udp",instance="node2:8095"}', values: '0+300x20'}
       - {series: 'netchecker_agent_probes_sent_total{probe="udp",instance="node1:8095"}', values: '0+300x20'}
@@ -57,6 +59,7 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{path="pod-to-pod",probe="udp"}', value: 3000}
+          - {labels: '{path="host-to-host",probe="udp"}', value: 2000}
       - expr: 'probe:netchecker_agent_probes_lost:ratio_rate5m'
         eval_time: 10m
         exp_samples:

@@ -49,8 +49,9 @@ func outputs() []output {
 		{"monitoring/access.yaml", "monitoring.yaml", "  name: netchecker-prometheus", monitoring},
 		{"monitoring/podmonitor.yaml", "monitoring.yaml", "kind: PodMonitor", monitoring},
 		{"monitoring/servicemonitor.yaml", "monitoring.yaml", "kind: ServiceMonitor", monitoring},
-		{"monitoring/prometheusrule.yaml", "monitoring.yaml", "  name: netchecker", monitoring},
-		{"kustomize/monitoring/prometheusrule.yaml", "monitoring.yaml", "  name: netchecker",
+		{"monitoring/prometheusrule.yaml", "monitoring.yaml", "kind: PrometheusRule",
+			chart.Values{"monitoring": chart.Values{"create": true}}},
+		{"kustomize/monitoring/prometheusrule.yaml", "monitoring.yaml", "kind: PrometheusRule",
 			chart.Values{"monitoring": chart.Values{"enabled": true}}},
 		{"monitoring/watchdog.yaml", "monitoring.yaml", "  name: netchecker-watchdog", monitoring},
 	}
@@ -84,6 +85,8 @@ func generate() (map[string]string, error) {
 	}
 	for path, source := range map[string]string{
 		"base/crd.yaml":                   "crd.yaml",
+		"monitoring/alerts.rules.yml":     "incidents.rules.yml",
+		"monitoring/dashboards.rules.yml": "dashboards.rules.yml",
 		"monitoring/incidents.rules.yml":  "incidents.rules.yml",
 		"monitoring/netchecker.rules.yml": "netchecker.rules.yml",
 		"monitoring/watchdog.rules.yml":   "watchdog.rules.yml",
@@ -94,7 +97,10 @@ func generate() (map[string]string, error) {
 		}
 		files[path] = fmt.Sprintf(header, "helm/netchecker/files/"+source) + string(text)
 	}
-	files["monitoring/incidents.rules.yml"] += dashboardRules.FindString(files["monitoring/netchecker.rules.yml"])
+	// These two files were released with the dashboards' rules.
+	_, dashboardRules, _ := strings.Cut(files["monitoring/dashboards.rules.yml"], "\ngroups:")
+	files["monitoring/incidents.rules.yml"] += dashboardRules
+	files["monitoring/netchecker.rules.yml"] += dashboardRules
 	files["helm/netchecker/files/finding-names.yaml"] = fmt.Sprintf(header, "package causes") +
 		yamlList("kind", causes.Kinds()) + yamlList("cause", causes.Causes())
 	return files, nil
@@ -112,8 +118,6 @@ var (
 	// releaseLabel matches the labels that describe a Helm release.
 	releaseLabel = regexp.MustCompile(`(?m)^ +(helm\.sh/chart|app\.kubernetes\.io/(instance|managed-by|version)): .*\n`)
 	blankLine    = regexp.MustCompile(`(?m)^ *\n`)
-	// dashboardRules matches the last group of the classic rules, which those by incident need too.
-	dashboardRules = regexp.MustCompile(`(?s)\n  - name: netchecker-dashboards.*`)
 	// quotedImage loses its quotes, so that a release and a user's sed find the image as it is.
 	quotedImage = regexp.MustCompile(`image: "(.*)"`)
 )

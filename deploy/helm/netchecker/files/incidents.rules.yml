@@ -1,6 +1,9 @@
-# One alert for each finding, and a few for when there can be no findings. Load it in place of netchecker.rules.yml.
+# One alert for each finding, and a few for when there can be no findings. Load them in place of the classic rules.
 # A mesh is identified by the labels cluster and network_name, of which both may be absent. The chart narrows the
 # selectors of network_name to the network of its release.
+#
+# Not every evaluator marks an ended series as stale, and Prometheus does not across its own restart. The series then
+# lasts five more minutes. "and last_over_time" shortens that where it would fire or hide an alert.
 groups:
   - name: netchecker-incidents
     interval: 15s
@@ -14,7 +17,9 @@ groups:
               and bottomk by (cluster, network_name) (1,
                   0 * netchecker_diagnosis_timestamp_seconds{network_name=~".*", role="leader"}
                 + on (cluster, job, instance) group_left ()
-                  max by (cluster, job, instance) (process_start_time_seconds))
+                  max by (cluster, job, instance) (process_start_time_seconds)
+                and
+                  last_over_time(netchecker_diagnosis_timestamp_seconds{network_name=~".*", role="leader"}[1m]))
             or on (cluster, network_name)
               topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name=~".*", role=~"leader|restored"}[2m]))
             or on (cluster, network_name)
@@ -22,19 +27,25 @@ groups:
             or on (cluster, network_name)
               topk by (cluster, network_name) (1, last_over_time(netchecker_diagnosis_timestamp_seconds{network_name=~".*"}[1h])))
 
-      # The findings of that scrape, each with its latest text. A repair ends one at once; a server's absence does not.
+      # The findings of that scrape. A repair ends one at once; a server's absence does not.
       - record: netchecker:incident
+        expr: |
+          group by (cluster, network_name, finding, severity, kind, node, peer, network, cause) (
+              topk by (cluster, network_name, finding) (1,
+                  last_over_time(netchecker_incident_timestamp_seconds{network_name=~".*"}[1h])
+                >= on (cluster, network_name, instance) group_left ()
+                  topk by (cluster, network_name) (1, netchecker:alerting_server{network_name=~".*"})))
+
+      # The same with the latest text. A record of it would have two series for one alert after a rewording.
+      # An empty value removes a label, so that a new text changes only the annotations. The remaining labels are those
+      # that the server sends to Alertmanager itself.
+      - alert: NetCheckerFindingOpen
         expr: |
           group by (cluster, network_name, finding, severity, kind, node, peer, network, cause, title, detail, remediation, finding_url, runbook_url) (
               topk by (cluster, network_name, finding) (1,
                   last_over_time(netchecker_incident_timestamp_seconds{network_name=~".*"}[1h])
                 >= on (cluster, network_name, instance) group_left ()
-                  netchecker:alerting_server{network_name=~".*"}))
-
-      # An empty value removes a label, so that a new text changes only the annotations. The remaining labels are those
-      # that the server sends to Alertmanager itself.
-      - alert: NetCheckerFindingOpen
-        expr: netchecker:incident{network_name=~".*"}
+                  topk by (cluster, network_name) (1, netchecker:alerting_server{network_name=~".*"})))
         labels:
           severity: "{{ $labels.severity }}"
           cause: ""
@@ -57,9 +68,12 @@ groups:
       - record: netchecker:outage
         expr: |
           group by (cluster, network_name, severity) (
-              netchecker:incident{network_name=~".*", severity="critical"}
-            or
-              netchecker:incident{network_name=~".*", kind!~"high_latency|partial_loss|link_slow|mtu_.*|data_corruption|protocol_blocked|service_broken|connections_broken|policy_misapplied"})
+              (
+                  netchecker:incident{network_name=~".*", severity="critical"}
+                or
+                  netchecker:incident{network_name=~".*", kind!~"high_latency|partial_loss|link_slow|mtu_.*|data_corruption|protocol_blocked|service_broken|connections_broken|policy_misapplied"}
+              )
+              and last_over_time(netchecker:incident{network_name=~".*"}[1m]))
 
       - record: netchecker:without_server
         expr: |
@@ -68,10 +82,12 @@ groups:
             or
               absent(netchecker:alerting_server{network_name=~".*"}) and absent(netchecker_build_info{network_name=~".*"})
           )
-          unless on (cluster, network_name) netchecker_diagnosis_timestamp_seconds{network_name=~".*", role=~"leader|follower"}
+          unless on (cluster, network_name) (
+              netchecker_diagnosis_timestamp_seconds{network_name=~".*", role=~"leader|follower"}
+              and last_over_time(netchecker_diagnosis_timestamp_seconds{network_name=~".*"}[2m]))
 
       - alert: NetCheckerServerDown
-        expr: netchecker:without_server{network_name=~".*"}
+        expr: netchecker:without_server{network_name=~".*"} and last_over_time(netchecker:without_server{network_name=~".*"}[1m])
         for: 5m
         labels:
           severity: critical
@@ -85,7 +101,7 @@ groups:
           sum by (cluster, network_name, state) (
               (netchecker_paths{network_name=~".*"} - netchecker_paths_accepted{network_name=~".*"} or netchecker_paths{network_name=~".*"})
             and on (cluster, network_name, instance)
-              netchecker:alerting_server{network_name=~".*"})
+              topk by (cluster, network_name) (1, netchecker:alerting_server{network_name=~".*"}))
           unless on (cluster, network_name) (
               netchecker_node_absent{network_name=~".*"}
             unless on (cluster, network_name)
@@ -100,7 +116,9 @@ groups:
               sum by (cluster, network_name) (netchecker_agents{network_name=~".*", state="reporting"}) == 0
               and on (cluster, network_name) netchecker:paths_expected{network_name=~".*"}
           )
-          unless on (cluster, network_name) (netchecker:outage{network_name=~".*"} or netchecker:without_server{network_name=~".*"})
+          and on (cluster, network_name) last_over_time(netchecker:paths_expected{network_name=~".*"}[1m])
+          unless on (cluster, network_name) (netchecker:outage{network_name=~".*"} and last_over_time(netchecker:outage{network_name=~".*"}[1m]))
+          unless on (cluster, network_name) (netchecker:without_server{network_name=~".*"} and last_over_time(netchecker:without_server{network_name=~".*"}[1m]))
         for: 5m
         labels:
           severity: critical
@@ -112,10 +130,13 @@ groups:
       - alert: NetCheckerCoverageGap
         expr: |
           group by (cluster, network_name) (
-              netchecker_coverage_gap{network_name=~".*", blocking="true", kind!~"network|node|dns"}
-            or
-              netchecker_coverage_gap{network_name=~".*", blocking="true"}
-              unless on (cluster, network_name) netchecker:outage{network_name=~".*"})
+              (
+                  netchecker_coverage_gap{network_name=~".*", blocking="true", kind!~"network|node|dns"}
+                or
+                  netchecker_coverage_gap{network_name=~".*", blocking="true"}
+                  unless on (cluster, network_name) (netchecker:outage{network_name=~".*"} and last_over_time(netchecker:outage{network_name=~".*"}[1m]))
+              )
+              and last_over_time(netchecker_coverage_gap{network_name=~".*"}[2m]))
           and on (cluster, network_name) netchecker_agents{network_name=~".*", state="reporting"} > 0
         for: 5m
         labels:
@@ -126,8 +147,11 @@ groups:
 
       - alert: NetCheckerStoreFailing
         expr: |
-          group by (cluster, network_name) (netchecker_store_up{network_name=~".*"} == 0 or netchecker_checkpoint_up{network_name=~".*"} == 0)
-          unless on (cluster, network_name) netchecker:outage{network_name=~".*", severity="critical"}
+          group by (cluster, network_name) (
+              netchecker_store_up{network_name=~".*"} == 0 and last_over_time(netchecker_store_up{network_name=~".*"}[2m])
+            or
+              netchecker_checkpoint_up{network_name=~".*"} == 0 and last_over_time(netchecker_checkpoint_up{network_name=~".*"}[2m]))
+          unless on (cluster, network_name) (netchecker:outage{network_name=~".*", severity="critical"} and last_over_time(netchecker:outage{network_name=~".*"}[1m]))
         for: 5m
         labels:
           severity: warning
@@ -137,7 +161,9 @@ groups:
 
       # The rest falls back on the agents' series while there is no server, and no outage was known before.
       - record: netchecker:fallback
-        expr: netchecker:without_server{network_name=~".*"} unless on (cluster, network_name) netchecker:outage{network_name=~".*"}
+        expr: |
+          netchecker:without_server{network_name=~".*"} and last_over_time(netchecker:without_server{network_name=~".*"}[1m])
+          unless on (cluster, network_name) (netchecker:outage{network_name=~".*"} and last_over_time(netchecker:outage{network_name=~".*"}[1m]))
 
       # Agents forget the absences after two minutes without a server. The range outlasts their time limits.
       - record: netchecker:node_recently_absent
@@ -159,10 +185,10 @@ groups:
               (count by (cluster, network_name) (netchecker:node_recently_absent{network_name=~".*"}) or on (cluster, network_name) 0 * netchecker:fallback{network_name=~".*"})
             unless on (cluster, network_name, node)
               netchecker:node_recently_absent{network_name=~".*"})
-          and on (cluster, network_name) netchecker:fallback{network_name=~".*"}
+          and on (cluster, network_name) (netchecker:fallback{network_name=~".*"} and last_over_time(netchecker:fallback{network_name=~".*"}[1m]))
 
       - alert: NetCheckerPathsFailing
-        expr: netchecker:fallback_nodes_failing{network_name=~".*"}
+        expr: netchecker:fallback_nodes_failing{network_name=~".*"} and last_over_time(netchecker:fallback_nodes_failing{network_name=~".*"}[1m])
         for: 2m
         labels:
           severity: critical
@@ -177,7 +203,7 @@ groups:
       - record: netchecker:dns_up
         expr: |
           min by (cluster, network_name, service, node) (netchecker_service_up{network_name=~".*", network="pod", kind="dns-udp", service=~"dns-(vip|nameserver).*"})
-          and on (cluster, network_name) netchecker:fallback{network_name=~".*"}
+          and on (cluster, network_name) (netchecker:fallback{network_name=~".*"} and last_over_time(netchecker:fallback{network_name=~".*"}[1m]))
           unless on (cluster, network_name, node) netchecker:node_recently_absent{network_name=~".*"}
 
       - alert: NetCheckerDNSFailing
@@ -188,7 +214,8 @@ groups:
             unless
               count by (cluster, network_name, service) (netchecker:dns_up{network_name=~".*"} == 0)
               <= max by (cluster, network_name, service) (max_over_time(netchecker:service_accepted{network_name=~".*"}[1d])))
-          unless on (cluster, network_name) netchecker:fallback_nodes_failing{network_name=~".*"}
+          and on (cluster, network_name) last_over_time(netchecker:dns_up{network_name=~".*"}[1m])
+          unless on (cluster, network_name) (netchecker:fallback_nodes_failing{network_name=~".*"} and last_over_time(netchecker:fallback_nodes_failing{network_name=~".*"}[1m]))
         for: 2m
         labels:
           severity: critical

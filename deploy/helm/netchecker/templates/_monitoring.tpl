@@ -17,14 +17,11 @@
 {{- join "," $items }}
 {{- end }}
 
-{{- /* The rules of monitoring.enabled for this release's network. The first release adds those of the dashboards. */}}
+{{- /* The rules of monitoring.enabled for this release's network. */}}
 {{- define "netchecker.incidentRules" -}}
 {{- $network := include "netchecker.network" . }}
 {{- $rules := .Files.Get "files/incidents.rules.yml" | replace "network_name=~\".*\"" (printf "network_name=%q" $network) }}
 {{- replace "-n netchecker " (printf "-n %s " .Release.Namespace) $rules }}
-{{- if not $network }}
-{{ .Files.Get "files/netchecker.rules.yml" | regexFind "(?s)  - name: netchecker-dashboards.*" }}
-{{- end }}
 {{- end }}
 
 {{- /* The rules of monitoring.create. For a second network, those about paths select its series and add its label. */}}

@@ -104,6 +104,19 @@ metadata:
     {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels) | nindent 4 }}
 spec:
   {{- include "netchecker.tunedRules" (list . $rules) | nindent 2 }}
+{{- if not (include "netchecker.network" .) }}
+---
+# An evaluator that rejects a rule skips its whole object, so the dashboards' rules stand apart from the alerts.
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: netchecker-dashboards
+  namespace: {{ $namespace }}
+  labels:
+    {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels) | nindent 4 }}
+spec:
+  {{- .Files.Get "files/dashboards.rules.yml" | nindent 2 }}
+{{- end }}
 {{- if and .Values.monitoring.watchdog (not (include "netchecker.network" .)) }}
 ---
 apiVersion: monitoring.coreos.com/v1

@@ -1,0 +1,61 @@
+# What the dashboards would have to compute of thousands of series for every point they draw. No alert reads these.
+groups:
+  - name: netchecker-dashboards
+    interval: 30s
+    rules:
+      # The zone of each node. While two servers know different ones, either will do, but only one.
+      - record: node:netchecker_node_info:topk
+        expr: topk by (node) (1, max by (node, zone) (netchecker_node_info{network_name=""}))
+
+      # The worst path of each ordered pair of nodes, with the zones of both: 3 failing, 2 degraded,
+      # 0 when none of them is bad and one is unknown, 1 when all are ok. A server that restarts
+      # knows nothing yet: what another one knows counts more.
+      - record: source_destination:netchecker_path_state:worst
+        expr: |
+          (
+              max by (source, destination) (netchecker_path_state{network_name=""}) > 1
+            or
+              min by (source, destination) (max by (source, destination, path, family) (netchecker_path_state{network_name=""}))
+          )
+          * on (source) group_left (source_zone)
+            label_replace(label_replace(node:netchecker_node_info:topk, "source", "$1", "node", "(.*)"), "source_zone", "$1", "zone", "(.*)")
+          * on (destination) group_left (destination_zone)
+            label_replace(label_replace(node:netchecker_node_info:topk, "destination", "$1", "node", "(.*)"), "destination_zone", "$1", "zone", "(.*)")
+
+      - record: source_zone_destination_zone:netchecker_path_state:worst
+        expr: |
+          max by (source_zone, destination_zone) (source_destination:netchecker_path_state:worst) > 1
+          or
+          min by (source_zone, destination_zone) (source_destination:netchecker_path_state:worst)
+
+      # Round trips between zones, of the paths that have series.
+      - record: source_zone_destination_zone_path:netchecker_path_rtt_seconds:median
+        expr: |
+          quantile by (source_zone, destination_zone, path) (0.5,
+              avg by (source, destination, path, family) (netchecker_path_rtt_seconds{network_name="", probe="udp"})
+            * on (source) group_left (source_zone)
+              label_replace(label_replace(node:netchecker_node_info:topk, "source", "$1", "node", "(.*)"), "source_zone", "$1", "zone", "(.*)")
+            * on (destination) group_left (destination_zone)
+              label_replace(label_replace(node:netchecker_node_info:topk, "destination", "$1", "node", "(.*)"), "destination_zone", "$1", "zone", "(.*)"))
+
+      # Round trips of all agents in the mean, at any size of the cluster. A Prometheus that takes native
+      # histograms has no _sum and _count, and agents before 2.4.0 lack the two counters.
+      - record: path_probe:netchecker_agent_rtt_seconds:mean5m
+        expr: |
+          (
+              sum by (path, probe) (rate(netchecker_agent_rtt_seconds_sum{network_name=""}[5m]))
+            or
+              sum by (path, probe) (rate(netchecker_agent_round_trip_seconds_total{network_name=""}[5m]))
+          )
+          /
+          (
+              sum by (path, probe) (rate(netchecker_agent_rtt_seconds_count{network_name=""}[5m]))
+            or
+              sum by (path, probe) (rate(netchecker_agent_round_trips_total{network_name=""}[5m]))
+          )
+
+      - record: probe:netchecker_agent_probes_lost:ratio_rate5m
+        expr: |
+          sum by (probe) (rate(netchecker_agent_probes_lost_total{network_name=""}[5m]))
+          /
+          sum by (probe) (rate(netchecker_agent_probes_sent_total{network_name=""}[5m]))
