@@ -10,7 +10,6 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"runtime/debug"
 	"strings"
 )
 
@@ -68,20 +67,4 @@ func Exit(program string, fs *flag.FlagSet, err error) {
 		os.Exit(2)
 	}
 	os.Exit(1)
-}
-
-// Version is what -version and the build_info metric say: what was stamped at link time, else the
-// revision that the Go toolchain stamped, else "unknown".
-func Version(stamped string) string {
-	if stamped != "" {
-		return stamped
-	}
-	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range info.Settings {
-			if s.Key == "vcs.revision" {
-				return s.Value
-			}
-		}
-	}
-	return "unknown"
 }

@@ -159,7 +159,7 @@ func (b *build) releaseBinary(ctx context.Context, program string, t target) err
 	return err
 }
 
-// compile builds a program that knows its version and the images of this release.
+// compile builds a program that knows its version, its commit and the images of this release.
 func (b *build) compile(ctx context.Context, program string, t target, file string) error {
 	env := []string{"CGO_ENABLED=0", "GOOS=" + t.os, "GOARCH=" + t.arch, "GOAMD64=v1", "GOARM64=v8.0",
 		"GOFLAGS=-mod=readonly", "GOWORK=off"}
@@ -167,7 +167,7 @@ func (b *build) compile(ctx context.Context, program string, t target, file stri
 		env = append(env, "GOCACHE="+b.cache)
 	}
 	const set = " -X netchecker/internal/images."
-	flags := "-s -w -X main.version=" + b.version + set + "registry=" + b.registry +
+	flags := "-s -w -X main.version=" + b.version + "+" + b.commit[:8] + set + "registry=" + b.registry +
 		set + "serverName=" + b.images["netchecker-server"] + set + "serverTag=" + b.tag("netchecker-server") +
 		set + "agentName=" + b.images["netchecker-agent"] + set + "agentTag=" + b.tag("netchecker-agent")
 	_, err := output(ctx, b.source, env, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags", flags,
