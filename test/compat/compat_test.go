@@ -19,11 +19,12 @@ import (
 // releases are what the tree must stay compatible with. To add one, add its line and run
 // go test ./test/compat -run TestRecord -record COMMIT.
 var releases = []release{
-	{commit: "bd2eb33", noGoAPI: true, signsV1: true, noProbeHistory: true},
-	{commit: "8ae394d1", noProbeHistory: true},
-	{commit: "b57e99d1", noProbeHistory: true}, // 2.0.0
-	{commit: "52b6aff9", noProbeHistory: true}, // 2.1.0
-	{commit: "d8eccc70"},                       // 2.2.0
+	{commit: "bd2eb33", noGoAPI: true, signsV1: true, noProbeHistory: true, noCheckpoint: true},
+	{commit: "8ae394d1", noProbeHistory: true, noCheckpoint: true},
+	{commit: "b57e99d1", noProbeHistory: true, noCheckpoint: true}, // 2.0.0
+	{commit: "52b6aff9", noProbeHistory: true, noCheckpoint: true}, // 2.1.0
+	{commit: "d8eccc70", noCheckpoint: true},                       // 2.2.0
+	{commit: "16e0f20a"},                                           // 2.3.0
 }
 
 type release struct {
@@ -34,6 +35,8 @@ type release struct {
 	signsV1 bool
 	// noProbeHistory marks a release whose data directory has no probes.db.
 	noProbeHistory bool
+	// noCheckpoint marks a release whose open findings do not outlive its server.
+	noCheckpoint bool
 }
 
 // root is the top of the tree.

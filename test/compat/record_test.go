@@ -48,6 +48,21 @@ func TestRecord_ArchiveIsComplete(t *testing.T) {
 		if !r.noProbeHistory {
 			r.wantProbeHistory(t)
 		}
+		if !r.noCheckpoint {
+			r.wantCheckpoints(t)
+		}
+	}
+}
+
+// wantCheckpoints checks that each store's checkpoint has open findings and undelivered events.
+func (r release) wantCheckpoints(t *testing.T) {
+	for _, s := range checkpointStores {
+		answers := readFile(t, r.recorded(t), s.answersFile())
+		for _, part := range []string{".findings[1].id", `.event = "opened"`, `.event = "closed"`} {
+			if !strings.Contains(answers, part) {
+				t.Errorf("%s of %s lacks %q", s.answersFile(), r.archive(), part)
+			}
+		}
 	}
 }
 
@@ -73,6 +88,13 @@ func (r release) record(t *testing.T) {
 	behaviour, queries := recordMesh(t, v, filepath.Join(dir, dataDir))
 	write(behaviourFile, behaviour.String())
 	write(queriesFile, queries.String())
+	if !r.noCheckpoint {
+		for _, s := range checkpointStores {
+			content := s.record(t, v)
+			write(s.contentFile(), content)
+			write(s.answersFile(), s.answers(t, v, content).String())
+		}
+	}
 
 	// The expected answers are the release's own, after a restart.
 	c := newCluster(t, 0)
@@ -165,18 +187,21 @@ func awaitWrite[T etcdPair | []byte](t *testing.T, v version, written func() *T,
 }
 
 func recordEtcd(t *testing.T, v version) string {
-	etcd := serveEtcd(t, nil)
-	text, err := json.Marshal(awaitWrite(t, v, etcd.pair.Load, "-etcd-endpoints", etcd.address))
+	etcd := serveEtcd(t, map[string][]byte{})
+	written := func() *etcdPair {
+		for key, value := range etcd.below("/agents/") {
+			return &etcdPair{key, value}
+		}
+		return nil
+	}
+	text, err := json.Marshal(awaitWrite(t, v, written, "-etcd-endpoints", etcd.address))
 	check(t, err)
 	return string(text)
 }
 
 func recordObject(t *testing.T, v version) string {
 	s := serveAgents(t, "")
-	kubeconfig := fileFlag(t, "-kubeconfig", `{apiVersion: v1, kind: Config, current-context: c,
-  contexts: [{name: c, context: {cluster: c, namespace: netchecker}}],
-  clusters: [{name: c, cluster: {server: "`+s.url+`"}}]}`)
-	object := string(*awaitWrite(t, v, s.created.Load, "-kubeproxyinit", kubeconfig))
+	object := string(*awaitWrite(t, v, s.created.Load, "-kubeproxyinit", s.kubeconfigFlag(t)))
 	// A real API server adds the resource version, by which the store detects objects of other servers.
 	return strings.Replace(object, `"metadata":{`, `"metadata":{"resourceVersion":"1",`, 1)
 }

@@ -30,11 +30,12 @@ func testBehaviour(t *testing.T, built map[release]version) {
 			break
 		}
 	}
+	for _, r := range releases {
+		r.reportBroken(t, r.behaviour(t).without(seen))
+		r.reportAddedColumns(t, seen)
+	}
 	for r, old := range built {
 		want := r.behaviour(t)
-		r.reportBroken(t, want.without(seen))
-		r.reportAddedColumns(t, seen)
-
 		maps.DeleteFunc(want, func(line string, _ bool) bool { return !strings.HasPrefix(line, "netcheck ") })
 		c.await("netcheck of "+r.commit+" to work as with its own server", func() error {
 			got := promises{}

@@ -4,6 +4,7 @@ package compat
 
 import (
 	"errors"
+	"flag"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -11,10 +12,16 @@ import (
 	"testing"
 )
 
+var onlyLatest = flag.Bool("only-latest", false, "build and run the programs of the latest release only")
+
 // TestReleases_WorkWithThisTree holds all that needs the git history, so that a checkout without it fails once.
 func TestReleases_WorkWithThisTree(t *testing.T) {
+	chosen := releases
+	if *onlyLatest {
+		chosen = releases[len(releases)-1:]
+	}
 	built := map[release]version{}
-	for _, r := range releases {
+	for _, r := range chosen {
 		built[r] = r.build(t)
 	}
 	tree(t)
@@ -111,12 +118,6 @@ func testRows(t *testing.T, old version) {
 			}
 		}
 	}
-}
-
-// offeredPackages are those whose exported names other programs may rely on.
-var offeredPackages = []string{
-	"./probe", "./probe/echo", "./probe/service", "./mesh", "./mesh/gossip", "./mesh/diagnose",
-	"./api", "./api/client", "./api/wire", "./api/store",
 }
 
 func testGoAPI(t *testing.T, r release, old version) {

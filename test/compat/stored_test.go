@@ -111,7 +111,7 @@ func TestEtcdRecord_OpensWhole(t *testing.T) {
 	for _, r := range releases {
 		var pair etcdPair
 		check(t, json.Unmarshal([]byte(readFile(t, r.recorded(t), etcdFile)), &pair))
-		etcd := serveEtcd(t, &pair)
+		etcd := serveEtcd(t, map[string][]byte{pair.Key: pair.Value})
 		s, err := store.OpenEtcd(store.EtcdConfig{Endpoints: []string{etcd.address}, Tree: "netchecker"}, quiet())
 		check(t, err)
 		r.wantReport(t, s, string(pair.Value))
