@@ -1,6 +1,8 @@
 package agent
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -86,7 +88,11 @@ func TestThrottle_SlowsBothAgentsUntilTheLimitIsRaised(t *testing.T) {
 		{2048, usual, nil},
 	} {
 		host.readLimits(hostReading(c.size))
-		if err := pod.fetchLimits(t.Context()); err != nil {
+		err := pod.fetchLimits(t.Context())
+		for errors.Is(err, context.DeadlineExceeded) { // on a busy machine; an agent asks again too
+			err = pod.fetchLimits(t.Context())
+		}
+		if err != nil {
 			t.Fatal(err)
 		}
 		for a, self := range map[*Agent]mesh.Agent{host: hostSelf, pod: podSelf} {

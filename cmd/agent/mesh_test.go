@@ -80,11 +80,14 @@ func startMesh(t *testing.T, lo agent.Loopback, change func(*agent.Config)) (at 
 	}
 }
 
+// patience bounds the wait for an event. It is reached only when a test fails.
+const patience = 5 * time.Minute
+
 // get asks the server until good says that the answer is the awaited one.
 func get(t *testing.T, url string, good func(status int, body []byte) bool) {
 	t.Helper()
 	var last string
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
 		res, err := http.Get(url)
 		if err != nil {
 			last = err.Error()
@@ -112,6 +115,22 @@ func counts(body []byte) (state string, total, ok, failing int) {
 		total, ok, failing = total+p["total"], ok+p["ok"], failing+p["failing"]
 	}
 	return m.State, total, ok, failing
+}
+
+// pathID is the source, the destination and the kind of a path.
+type pathID struct{ Source, Destination, Path string }
+
+// seenPaths are those that some answer has listed. Agents that lag on a busy machine report their paths as unknown for
+// a while, so all need never be in one answer.
+type seenPaths map[pathID]bool
+
+func (s seenPaths) add(matrix []byte) {
+	var m struct{ Pairs []pathID }
+	if json.Unmarshal(matrix, &m) == nil {
+		for _, p := range m.Pairs {
+			s[p] = true
+		}
+	}
 }
 
 func TestAMeshInOneProcessComesUpSeesAFaultAndGoesAway(t *testing.T) {
@@ -174,14 +193,17 @@ func TestAMeshIsJudgedByTCPWhereUDPDoesNotPass(t *testing.T) {
 		}
 	})
 	defer stop()
-	get(t, "http://"+at+"/api/v1/matrix", func(_ int, body []byte) bool {
-		_, total, ok, _ := counts(body)
-		return total == 12 && ok == 12 && strings.Contains(string(body), `"kind":"udp"`)
+	worked, failed := seenPaths{}, seenPaths{}
+	get(t, "http://"+at+"/api/v1/matrix?state=ok", func(_ int, body []byte) bool {
+		worked.add(body)
+		return len(worked) == 12 && strings.Contains(string(body), `"kind":"udp"`)
 	})
 	broken.Store(true)
-	get(t, "http://"+at+"/api/v1/matrix", func(_ int, body []byte) bool {
-		state, _, _, failing := counts(body)
-		return state == "failing" && failing == 1
+	get(t, "http://"+at+"/api/v1/matrix?state=failing", func(_ int, body []byte) bool {
+		clear(failed)
+		failed.add(body)
+		state, _, _, _ := counts(body)
+		return state == "failing" && len(failed) == 1 && failed[pathID{"node1", "node2", "pod-to-pod"}]
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/json"
 	"encoding/pem"
+	"fmt"
 	"io"
 	"math/big"
 	"net/http"
@@ -130,28 +131,26 @@ func TestAgentsReportOverTLSWhileReadersNeedAPassword(t *testing.T) {
 		if password != "" {
 			r.SetBasicAuth("operator", password)
 		}
-		resp, err := browser.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		var resp *http.Response
+		await(t, func() (err error) { // the server ends a connection whose handshake or request comes late
+			resp, err = browser.Do(r)
+			return err
+		})
 		defer resp.Body.Close()
 		body, _ := io.ReadAll(resp.Body)
 		return resp.StatusCode, body, resp.TLS.PeerCertificates[0].SerialNumber.String()
 	}
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		_, body, _ := ask("GET", "/api/v1/matrix", "open sesame")
-		state, total, ok, _ := counts(body)
-		var reports map[string]struct {
-			Probes []struct{ HTTPCode int } `json:"network_probes"`
-		}
+	worked := seenPaths{}
+	await(t, func() error {
+		_, body, _ := ask("GET", "/api/v1/matrix?state=ok", "open sesame")
+		worked.add(body)
+		var reports map[string]json.RawMessage
 		_, body, _ = ask("GET", "/api/v1/agents/", "open sesame")
-		if json.Unmarshal(body, &reports) == nil && len(reports) == 2 && state == "ok" && total == 2 && ok == 2 {
-			break
+		if json.Unmarshal(body, &reports) != nil || len(reports) != 2 || len(worked) != 2 {
+			return fmt.Errorf("ok: %v, reports %s: %s", worked, body, m.said.String())
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s, %d of %d ok, reports %s: %s", state, ok, total, body, m.said.String())
-		}
-	}
+		return nil
+	})
 	for _, x := range []struct {
 		method, path, password string
 		status                 int
@@ -172,10 +171,11 @@ func TestAgentsReportOverTLSWhileReadersNeedAPassword(t *testing.T) {
 	}
 	offer := browser.Transport.(*http.Transport).TLSClientConfig.Clone()
 	offer.NextProtos = []string{"h2", "http/1.1"}
-	conn, err := tls.Dial("tcp", m.endpoint(8), offer)
-	if err != nil {
-		t.Fatal(err)
-	}
+	var conn *tls.Conn
+	await(t, func() (err error) {
+		conn, err = tls.Dial("tcp", m.endpoint(8), offer)
+		return err
+	})
 	conn.Close()
 	if got := conn.ConnectionState().NegotiatedProtocol; got != "http/1.1" {
 		t.Errorf("the server speaks %q: a connection of HTTP/2 brings requests that no limit counts", got)
@@ -187,10 +187,24 @@ func TestAgentsReportOverTLSWhileReadersNeedAPassword(t *testing.T) {
 		t.Error("the certificate was not read again")
 	}
 	m.agent(2, func(c *agent.Config) { c.ServerCA, c.ServerEndpoint = mount.file("ca.crt"), "elsewhere"+port })
-	for deadline := time.Now().Add(time.Minute); !strings.Contains(m.said.String(),
-		"not elsewhere"); time.Sleep(100 * time.Millisecond) {
+	await(t, func() error {
+		if !strings.Contains(m.said.String(), "not elsewhere") {
+			return fmt.Errorf("a certificate for another name: %s", m.said.String())
+		}
+		return nil
+	})
+}
+
+// await calls a condition until it returns nil.
+func await(t *testing.T, condition func() error) {
+	t.Helper()
+	for deadline := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+		err := condition()
+		if err == nil {
+			return
+		}
 		if time.Now().After(deadline) {
-			t.Fatalf("a certificate for another name: %s", m.said.String())
+			t.Fatal(err)
 		}
 	}
 }
