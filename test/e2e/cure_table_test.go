@@ -12,11 +12,18 @@ import (
 	"testing"
 )
 
-// leastEnded is the percentage of the faults with a proven cause on a node that their advice must end.
-const leastEnded = 90
+// The percentages of the faults with a proven cause on a node that their advice must end, by table. Those in
+// knownUncured count as misses.
+const (
+	leastEndedNamed    = 90
+	leastEndedOnPlanes = 90
+	leastEndedReported = 66
+	leastEndedDamage   = 90
+	// noRate is for a few chosen faults. The advice must end each of them that is not in knownUncured.
+	noRate = 0
+)
 
-// knownUncured are the named faults with a proven cause whose remedy needs a person, with the reason. They count in the
-// printed figure, and fail no test.
+// knownUncured are the named faults with a proven cause whose remedy needs a person, with the reason.
 var knownUncured = map[string]string{
 	"dup-podcidr":                 "somebody must choose the node that gets another range",
 	"dup-podcidr-sameip":          "the same",
@@ -27,6 +34,8 @@ var knownUncured = map[string]string{
 
 // cureTable collects the cures of a test.
 type cureTable struct {
+	least int // percent, or noRate
+
 	mu   sync.Mutex
 	rows map[string]cureRow // by name, so that a repeated trial counts once
 }
@@ -37,8 +46,8 @@ type cureRow struct {
 }
 
 // newCureTable returns a table that is printed and judged at the end of the test.
-func newCureTable(t *testing.T) *cureTable {
-	table := &cureTable{rows: map[string]cureRow{}}
+func newCureTable(t *testing.T, least int) *cureTable {
+	table := &cureTable{least: least, rows: map[string]cureRow{}}
 	t.Cleanup(func() { table.conclude(t) })
 	return table
 }
@@ -80,7 +89,7 @@ func (table *cureTable) conclude(t *testing.T) {
 		return
 	}
 	fmt.Println("TABLE | fault | cause | grade | ended | stand-in | commands |")
-	var proven, known int
+	var proven int
 	var missed []string
 	for _, name := range slices.Sorted(maps.Keys(table.rows)) {
 		row := table.rows[name]
@@ -94,13 +103,13 @@ func (table *cureTable) conclude(t *testing.T) {
 		switch why, isKnown := knownUncured[name]; {
 		case isKnown && row.hasEnded:
 			t.Errorf("wrong: %s has ended: remove its exception (%s)", name, why)
-		case isKnown && row.counts:
-			known++
+		case !isKnown && row.counts && !row.hasEnded && table.least == noRate:
+			t.Errorf("wrong: the advice has not ended %s", name)
 		}
 	}
 	ended := proven - len(missed)
 	fmt.Printf("TABLE the advice ended %d of %d faults with a proven cause on a node; not %v\n", ended, proven, missed)
-	if 100*ended < leastEnded*(proven-known) {
-		t.Errorf("wrong: the advice ended fewer than %d %%", leastEnded)
+	if 100*ended < table.least*proven {
+		t.Errorf("wrong: the advice ended fewer than %d %%", table.least)
 	}
 }

@@ -32,8 +32,9 @@ const (
 	meeting = 15 * time.Second
 	// longest is when a trial ends in any case.
 	longest = 50 * time.Second
-	// leastNamed is the percentage of damages that must get their cause, in runs of at least manyDamages.
-	leastNamed, manyDamages = 85, 100
+	// leastNamed is the percentage of damages that must get their cause, in runs of at least manyDamages, which is
+	// the size of the release gate.
+	leastNamed, manyDamages = 85, 50
 )
 
 // numberFrom reads a number from the environment.
@@ -50,11 +51,15 @@ func numberFrom(t *testing.T, name string, fallback uint64) uint64 {
 // its pod; several lines are tried one by one.
 func TestRandomDamage(t *testing.T) {
 	t.Parallel()
-	text := os.Getenv("NETCHECKER_DAMAGE")
-	if text == "" {
+	text, isSet := os.LookupEnv("NETCHECKER_DAMAGE")
+	if !isSet {
 		t.Skip("NETCHECKER_DAMAGE=100 judges as many random damages")
 	}
+	text = strings.TrimSpace(text)
 	count, err := strconv.ParseUint(text, 10, 64)
+	if text == "" || err == nil && count == 0 {
+		t.Fatalf("DAMAGE=%s: want a number from 1 on, or a shell command", text)
+	}
 	if err != nil {
 		for line := range strings.Lines(text) {
 			stall.RetryOnce(t, func(t *testing.T) []string { return tryCommand(t, line) })
@@ -66,7 +71,7 @@ func TestRandomDamage(t *testing.T) {
 		total, gray oracle.Totals
 		byClass     = map[string]*oracle.Totals{}
 	)
-	cures := newCureTable(t)
+	cures := newCureTable(t, leastEndedDamage)
 	seeds := seedsFrom(numberFrom(t, "NETCHECKER_SEED", 1), count)
 	seedsInLabs(numberFrom(t, "NETCHECKER_LABS", 10), seeds, func(seed uint64) {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
@@ -86,6 +91,9 @@ func TestRandomDamage(t *testing.T) {
 		fmt.Printf("TOTAL %-20s %v\n", class, byClass[class])
 	}
 	fmt.Printf("TOTAL gray: %v\nTOTAL not gray: %v\n", gray, total)
+	if count >= manyDamages && total.Broke+gray.Broke == 0 {
+		t.Error("no damage has broken anything")
+	}
 	if count >= manyDamages && 100*total.Named < leastNamed*total.Broke {
 		t.Errorf("fewer than %d %% got the right cause", leastNamed)
 	}
@@ -286,7 +294,7 @@ func tryCommand(t *testing.T, command string) (failures []string) {
 	j.do(d)
 	j.settle()
 	failures = failuresOf(j.conclude(d.Class, []damage.Damage{d}))
-	return append(failures, newCureTable(t).try(newCure(t, j.c, d.Class), 1)...)
+	return append(failures, newCureTable(t, noRate).try(newCure(t, j.c, d.Class), 1)...)
 }
 
 // do damages the lab once all is ok and no finding is open.

@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -36,9 +35,6 @@ func TestFaultsOfRoutersAreLocated(t *testing.T) {
 		{"uplink-loss", []int{1, 2}, "partial_loss", "router_link_lossy", lab.LeafAddr(1) + " and " + lab.SpineAddr(2),
 			rack},
 		{"spine-drops-flows", []int{1}, "flow_blackhole", "router_loses_flows", lab.SpineAddr(1), nil},
-	}
-	if os.Getenv("NETCHECKER_FAULTS") == "" { // the last one takes a minute
-		list = list[:len(list)-1]
 	}
 	for _, f := range list {
 		heal, err := c.Lab.Inject(t.Context(), f.name, f.args...)

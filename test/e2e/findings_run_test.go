@@ -220,9 +220,6 @@ func quietNow(t *testing.T, c *cluster.Cluster) bool { return len(findings(t, c)
 func breakIt(t *testing.T, c *cluster.Cluster, v *verdict, nodes []int) func() {
 	t.Helper()
 	heal, err := inject(t, c, v, nodes)
-	if err != nil && os.Getenv("NETCHECKER_PLANE") != "" {
-		t.Skip(err) // of what is not there
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -307,11 +304,11 @@ func signedTrial(on lab.Config) cluster.Config {
 // located and called by its name, and nothing else may be said at any moment.
 func TestFaultsAreCalledByTheirNames(t *testing.T) {
 	t.Parallel()
-	scores := map[string][]score{}
+	chosen, scores := chosenFaults(t), map[string][]score{}
 	for run := range runs() {
 		t.Run(fmt.Sprintf("run%d", run+1), func(t *testing.T) {
-			if list := os.Getenv("NETCHECKER_FAULTS"); list != "" {
-				tryChosenFaults(t, strings.Split(list, ","), scores)
+			if chosen != nil {
+				tryChosenFaults(t, chosen, scores)
 			} else {
 				tryCommonFaults(t, scores)
 			}
@@ -324,26 +321,13 @@ func TestFaultsAreCalledByTheirNames(t *testing.T) {
 func faultLabs(t *testing.T) uint64 { return numberFrom(t, "NETCHECKER_LABS", 3) }
 
 // tryChosenFaults injects each fault at random nodes of a new lab, so that no earlier cure is in its way.
-func tryChosenFaults(t *testing.T, chosen []string, scores map[string][]score) {
-	var faults []verdict
-	for i, v := range slices.Concat(verdicts, beyond) {
-		set := "all"
-		if i >= len(verdicts) {
-			set = "beyond"
-		}
-		if slices.Contains(chosen, v.fault) || slices.Contains(chosen, set) {
-			faults = append(faults, v)
-		}
-	}
+func tryChosenFaults(t *testing.T, chosen *choice, scores map[string][]score) {
 	var mu sync.Mutex
-	cures := newCureTable(t)
+	faults, cures := chosen.named, newCureTable(t, chosen.least(leastEndedNamed))
 	inLabs(faultLabs(t), len(faults), func(i int) {
 		v := faults[i]
 		t.Run(v.fault, func(t *testing.T) {
 			cfg := onPlaneOfRun(t, max(labNodes(), v.least))
-			if f, err := lab.FindFault(v.fault); err == nil && !f.On(cfg) {
-				t.Skip("not on this data plane")
-			}
 			if v.fault == "nic-down" && cfg.Plane == lab.AWSVPC { // the node reports through its second interface
 				v.kind, v.cause, v.blind = "node_unreachable", "nic_down", false
 			}

@@ -72,8 +72,8 @@ func chosenRows(t *testing.T, list string) (rows []grayRow) {
 // TestGrayFaults runs the rows that NETCHECKER_GRAY names, each in a lab of 12 nodes in three racks, NETCHECKER_LABS at
 // a time. The quiet row lasts NETCHECKER_QUIET minutes.
 func TestGrayFaults(t *testing.T) {
-	list := os.Getenv("NETCHECKER_GRAY")
-	if list == "" {
+	list, isSet := os.LookupEnv("NETCHECKER_GRAY")
+	if !isSet {
 		t.Skip("make gray runs it")
 	}
 	rows := chosenRows(t, list)

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -226,39 +227,47 @@ func quietly(t *testing.T, c *cluster.Cluster) {
 	awaitAllOK(t, c)
 }
 
-// TestFaultsOfDataPlanes tries one fault of two data planes; with NETCHECKER_PLANE all that this one
-// has, or those that NETCHECKER_FAULTS names, each in a new lab. Before all of them, a healthy lab must stay silent.
+// TestFaultsOfDataPlanes tries one fault of two data planes, or those of NETCHECKER_FAULTS, each in a new lab. With all
+// of them, a healthy lab of each plane must stay silent.
 func TestFaultsOfDataPlanes(t *testing.T) {
 	t.Parallel()
-	chosen := lab.Plane(os.Getenv("NETCHECKER_PLANE"))
-	if chosen == "" {
-		for plane, fault := range quick {
-			t.Run(string(plane), func(t *testing.T) {
-				t.Parallel()
-				cfg := lab.Config{Nodes: 4, Plane: plane}
-				c := startBusy(t, cfg)
-				for _, p := range planeFaults[plane] {
-					if p.fault == fault {
-						tryFault(t, c, &p, patience)
-					}
-				}
-			})
-		}
+	chosen := chosenFaults(t)
+	if chosen == nil {
+		tryQuickFaults(t)
 		return
 	}
-	cfg := onPlaneOfRun(t, 5)
-	list := strings.Split(cmp.Or(os.Getenv("NETCHECKER_FAULTS"), "all"), ",")
-	faults := slices.Clone(planeFaults[lab.Plane(cfg.Network())])
-	if slices.Contains(list, "all") {
-		t.Run("quiet", func(t *testing.T) { quietly(t, startBusy(t, cfg)) })
-	} else {
-		faults = slices.DeleteFunc(faults, func(p planeFault) bool { return !slices.Contains(list, p.fault) })
-	}
 	const limit = 40 * time.Second // a Service that loses some requests must do so for a while to be named
-	cures := newCureTable(t)
-	inLabs(faultLabs(t), len(faults), func(i int) {
-		t.Run(faults[i].fault, func(t *testing.T) {
-			stall.RetryOnce(t, func(t *testing.T) []string { return faults[i].try(t, startBusy(t, cfg), limit, cures) })
+	cures := newCureTable(t, chosen.least(leastEndedOnPlanes))
+	var trials []func()
+	for _, plane := range slices.Sorted(maps.Keys(chosen.onPlanes)) {
+		cfg := lab.Config{Nodes: 5}
+		if err := cfg.SetPlane(string(plane)); err != nil {
+			t.Fatal(err)
+		}
+		add := func(name string, trial func(*testing.T)) {
+			trials = append(trials, func() { t.Run(string(plane)+"/"+name, trial) })
+		}
+		if chosen.hasWholeTables {
+			add("quiet", func(t *testing.T) { quietly(t, startBusy(t, cfg)) })
+		}
+		for _, p := range chosen.onPlanes[plane] {
+			add(p.fault, func(t *testing.T) {
+				stall.RetryOnce(t, func(t *testing.T) []string { return p.try(t, startBusy(t, cfg), limit, cures) })
+			})
+		}
+	}
+	inLabs(faultLabs(t), len(trials), func(i int) { trials[i]() })
+}
+
+func tryQuickFaults(t *testing.T) {
+	for plane, fault := range quick {
+		t.Run(string(plane), func(t *testing.T) {
+			t.Parallel()
+			i := slices.IndexFunc(planeFaults[plane], func(p planeFault) bool { return p.fault == fault })
+			if i < 0 {
+				t.Fatalf("planeFaults has no %s", fault)
+			}
+			tryFault(t, startBusy(t, lab.Config{Nodes: 4, Plane: plane}), &planeFaults[plane][i], patience)
 		})
-	})
+	}
 }

@@ -145,19 +145,13 @@ func reportedFaults() []reportedFault {
 // TestReportedFaults tries the cheap faults, or those that NETCHECKER_FAULTS names, each in a lab of its own.
 func TestReportedFaults(t *testing.T) {
 	t.Parallel()
-	if os.Getenv("NETCHECKER_PLANE") != "" {
-		t.Skip("each fault has its own data plane")
+	faults := filter(reportedFaults(), func(r reportedFault) bool { return r.isCheap })
+	labs := uint64(1) // other tests run beside this one
+	chosen := chosenFaults(t)
+	if chosen != nil {
+		faults, labs = chosen.reported, faultLabs(t)
 	}
-	chosen := strings.Split(os.Getenv("NETCHECKER_FAULTS"), ",")
-	faults := slices.DeleteFunc(reportedFaults(), func(r reportedFault) bool {
-		isChosen := slices.Contains(chosen, "all") || slices.Contains(chosen, r.fault) || chosen[0] == "" && r.isCheap
-		return !isChosen
-	})
-	labs := faultLabs(t)
-	if chosen[0] == "" { // other tests run beside this one
-		labs = 1
-	}
-	cures := newCureTable(t)
+	cures := newCureTable(t, chosen.least(leastEndedReported))
 	inLabs(labs, len(faults), func(i int) {
 		t.Run(faults[i].fault, func(t *testing.T) {
 			stall.RetryOnce(t, func(t *testing.T) []string { return faults[i].try(t, cures) })

@@ -68,11 +68,15 @@ func TestGrayFaults_HaveOneSteadyFindingEach(t *testing.T) {
 	for _, g := range slices.Concat(grayLosses(), otherGrayFaults()) {
 		t.Run(g.name, func(t *testing.T) {
 			long.Except(t, "node_3", "outages")
-			if g.name == "corruption" && *graySeed == 60 { // known exception: the sixth corrupt probe comes late
+			usual := g.within
+			isLate := g.name == "corruption" && *graySeed == 60 // known exception: the sixth corrupt probe comes late
+			if isLate {
 				g.within += 30 * time.Second
 			}
 			t.Parallel()
-			g.play(overBackground(t, Config{}, 0.0001))
+			if named := g.play(overBackground(t, Config{}, 0.0001)); isLate && named <= usual {
+				t.Errorf("named after %v: remove the exception", named)
+			}
 		})
 	}
 }
@@ -116,11 +120,11 @@ func TestGrayFaults_InOtherClusters(t *testing.T) {
 	}
 }
 
-// play puts the fault in force until it has been named for a while, and repairs it.
-func (g grayFault) play(d *doctor) {
+// play puts the fault in force until it has been named for a while, and repairs it. It returns when it was named.
+func (g grayFault) play(d *doctor) (named time.Duration) {
 	d.Break("gray", g.fault(d.Cluster))
 	ids := map[string]bool{}
-	named := g.follow(d, ids)
+	named = g.follow(d, ids)
 	d.Heal("gray")
 	repaired := d.Now()
 	for found := d.open(); len(found) > 0; found = d.open() {
@@ -132,6 +136,7 @@ func (g grayFault) play(d *doctor) {
 	}
 	d.t.Logf("named after %v, closed after %v", named, d.Now()-repaired)
 	d.live(45 * time.Second)
+	return named
 }
 
 // follow returns when all findings were there. It fails for any other, and for one that closes.
