@@ -1,4 +1,5 @@
-# Publishes a tag: the images and the chart to the repository's container registry, and the files as a draft release.
+# Publishes a tag that passes make test: the images and the chart to the repository's container registry, and the files
+# as a draft release.
 # The secret RELEASE_KEY is the private SSH key, without a passphrase, that signs the checksums.
 name: release
 
@@ -11,7 +12,13 @@ permissions:
   packages: write
 
 jobs:
+  test:
+    permissions:
+      contents: read
+    uses: ./.github/workflows/test.yml
+
   release:
+    needs: test
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:

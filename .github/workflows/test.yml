@@ -1,7 +1,7 @@
-# Runs make test for each pull request.
+# Runs make test for each pull request, and for release.yml.
 name: test
 
-on: pull_request
+on: [pull_request, workflow_call]
 
 permissions:
   contents: read
