@@ -1,6 +1,7 @@
 # make help lists the targets.
 
-VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
+# The commit, which the programs print beside their release; or a whole version such as v9.0.0.
+VERSION  ?= $(shell git describe --always --dirty --abbrev=8 --exclude='*' 2>/dev/null || echo unknown)
 COMMANDS := $(patsubst cmd/%/main.go,%,$(wildcard cmd/*/main.go))
 ROOMS    := $(wildcard cmd probe mesh api internal test tools)
 TOOL     := go tool -modfile=$(CURDIR)/tools/go.mod
@@ -8,22 +9,29 @@ TOOL     := go tool -modfile=$(CURDIR)/tools/go.mod
 MAKEFLAGS += --no-print-directory
 
 # All targets compile in one way, so that a new machine compiles each of a thousand packages once, not once for the
-# programs, once for tests and once for vet. Only the race detector needs a way of its own.
+# programs, once for tests and once for vet. Only the race detector needs a way of its own. The linker would drop the
+# debug information anyway.
+COMPILE_FLAGS      := -trimpath -gcflags=all=-dwarf=false
 export CGO_ENABLED ?= 0
-export GOFLAGS     := $(strip $(filter-out -trimpath,$(GOFLAGS)) -trimpath)
+export GOFLAGS     := $(strip $(COMPILE_FLAGS) $(filter-out $(COMPILE_FLAGS),$(GOFLAGS)))
+
+# Compilers, linkers and analysers trade memory for CPU time.
+LESS_GC := GOGC=800 GOMEMLIMIT=3GiB
 
 # Modules beside the product's, so that their requirements do not become its own.
 MODULES := tools test/deploy test/web test/kube
 # The build tags of the tests that plain go test leaves out. docs/development/building.md explains them.
-ALL_TAGS := long,sweep,lab,load,compat
+ALL_TAGS := long,sweep,lab,load,compat,evaluators
 # The labs that make test runs: one real fault, and the tests of probe that have the tag lab.
 QUICK_LABS = TestTheDemonstration \
 	$(shell grep -rlx '//go:build lab' probe | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p')
 # The labs that CI runs.
 LAB_SAMPLE := TestFaultsAreCalledByTheirNames TestARollingRestartWithNewAddressesShowsNoFailingPath \
-	TestFaultsOfDataPlanes TestDualStackWatchesEveryPathInBothFamilies TestAdvice_Sample
-# The parts of make test-release.
-PARTS ?= seeds e2e lab-tests load-tests faults damage gray soak test-cluster test-planes test-kernels test-fresh
+	TestFaultsOfDataPlanes TestDualStackWatchesEveryPathInBothFamilies TestAdvice_Sample \
+	TestChoose_RejectsANameThatSelectsNothing TestChoose_AllIsEveryRowOfEveryTable
+# The parts of make test-release: all that .ci/run leaves out.
+PARTS ?= check race compat deployment evaluators web seeds e2e lab-tests load-tests faults damage gray soak \
+	test-cluster test-planes test-kernels test-fresh
 # Packages that the race detector leaves out. mesh/diagnose runs in one goroutine, the timers of testing/synctest in
 # mesh/gossip crash the runtime with it, and probe/evidence/read misses its time limits.
 NO_RACE := ./mesh/diagnose/... ./mesh/gossip/... ./probe/evidence/read ./internal/docgen
@@ -32,9 +40,10 @@ NO_RACE := ./mesh/diagnose/... ./mesh/gossip/... ./probe/evidence/read ./interna
 except = $(filter-out $(shell go list $(2)),$(shell go list $(1)))
 # $(call each,TARGETS) makes the targets one after the other, also after one has failed.
 each = MAKE="$(MAKE)" test/parts.sh $(1)
-# make check vets, so go test need not. .cache/TARGET.json records how long each test took.
-GOTEST = $(TOOL) gotestsum --format pkgname --format-icons text --format-hide-empty-pkg --hide-summary skipped \
-	--jsonfile $(CURDIR)/.cache/$@.json -- -vet=off -shuffle=on -timeout $(TEST_TIMEOUT)
+# make check vets, so go test need not. .cache/TARGET.json records how long each test took. The tests themselves run
+# with the usual garbage collector, and build programs without the race detector.
+GOTEST = $(LESS_GC) $(TOOL) gotestsum --format pkgname --format-icons text --format-hide-empty-pkg --hide-summary skipped \
+	--jsonfile $(CURDIR)/.cache/$@.json -- -vet=off -shuffle=on -timeout $(TEST_TIMEOUT) -exec 'env -u GOGC -u GOMEMLIMIT CGO_ENABLED=0'
 # $(call only,TESTS) is the flag that selects the named tests.
 only = -run "^($$(echo $(1) | tr ' ' '|'))\$$"
 # $(call sample,TESTS,PACKAGE) runs the named tests one at a time, and fails if one was skipped or has been renamed.
@@ -105,7 +114,7 @@ image = $(if $(findstring /,$($(1)_IMAGE_NAME)),,$(addsuffix /,$(registry)))$($(
 # $(call binaries,PROGRAM) names a program's file for each platform, as tools/image takes them.
 binaries = $(foreach arch,$(PLATFORMS),linux/$(arch)=bin/linux-$(arch)/$(1))
 # netcheck starts the images that make image and make push produce with the same variables.
-BUILD = VERSION="$(VERSION)" LINK_FLAGS="$(addprefix -X=netchecker/internal/images.,registry=$(registry) \
+BUILD = $(LESS_GC) VERSION="$(VERSION)" LINK_FLAGS="$(addprefix -X=netchecker/internal/images.,registry=$(registry) \
 	serverName=$(SERVER_IMAGE_NAME) serverTag=$(SERVER_IMAGE_TAG) agentName=$(AGENT_IMAGE_NAME) agentTag=$(AGENT_IMAGE_TAG))" \
 	tools/build.sh
 
@@ -182,36 +191,43 @@ release: setup-release ## the release of this commit in bin/release/, built twic
 
 .PHONY: test test-release test-all test-labs test-slow
 test: setup-lab build ## linters, unit and integration tests, and one real fault in a lab (about 5 minutes)
-	@$(MAKE) --keep-going --jobs=2 unit check-product; status=$$?; $(MAKE) unit-labs && exit $$status
+	+@$(call each,unit fmt vet lint unit-labs)
 	@[ "$$(id -u)" = 0 ] || echo "not root: skipped the tests that need network namespaces or mounts, the real fault among them"
 
 test-release: export NETCHECKER_KUBERNETES = newest
 test-release: export PAIRS = 10
 test-release: export SOAK_MINUTES = 5
-test-release: ## all that .ci/run leaves out, or only PARTS, one after the other (root; hours)
-	@[ "$$(id -u)" = 0 ] || { echo "make test-release needs root: most of its tests would be skipped" >&2; exit 1; }
+test-release: root ## all that .ci/run leaves out, or only PARTS, one after the other (root; hours)
 	+@$(call each,$(PARTS))
+
+.PHONY: root
+root:
+	@[ "$$(id -u)" = 0 ] || { echo "this target needs root: its tests would be skipped" >&2; exit 1; }
 
 test-all: test ## make test, then the race detector, all seeds, labs, load, browser and deployment tests
 	+@$(call each,test-labs test-slow)
 test-labs:
 	+@$(call each,e2e lab-tests load-tests web)
 test-slow:
-	+@$(call each,race compat deployment seeds check-modules workflows)
+	+@$(call each,race compat deployment evaluators seeds check)
 
 # With -p 1, go test neither compiles nor tests another package while a lab or a cluster runs.
-.PHONY: unit unit-labs race compat deployment web lab-sample cluster-sample seeds e2e lab-tests load-tests
+.PHONY: unit unit-labs race compat compat-latest deployment evaluators web lab-sample cluster-sample seeds e2e lab-tests load-tests
 unit:
 	@$(GOTEST) -tags "$(TAGS)" -p 4 ./...
 unit-labs: setup-lab
 	@$(GOTEST) -tags lab -p 1 $(call only,$(QUICK_LABS)) ./test/e2e ./probe/...
-# The programs that these tests start are built without the race detector. client-go is most of what has to be
-# compiled again, which takes half as long without optimisation and debug information.
+# client-go is most of what has to be compiled again, which takes half as long without optimisation and debug information.
 race: setup-lab setup-race
-	@CGO_ENABLED=1 $(GOTEST) -tags long,lab -race -gcflags 'k8s.io/client-go/...=-N -l -dwarf=false' -exec 'env CGO_ENABLED=0' \
+	@CGO_ENABLED=1 $(GOTEST) -tags long,lab -race -gcflags 'k8s.io/client-go/...=-N -l -dwarf=false' \
 		$(call except,./api/... ./cmd/... ./internal/... ./mesh/... ./probe/...,$(NO_RACE))
 compat: setup-deploy
 	@$(GOTEST) -tags compat ./test/compat
+compat-latest: setup-deploy
+	@$(GOTEST) -tags compat ./test/compat -run '^Test(Releases|ReleasedRules)_' -only-latest
+evaluators:
+	@$(LESS_GC) test/evaluators.sh >/dev/null
+	@$(GOTEST) -tags evaluators ./test/evaluators
 deployment: setup-deploy setup-release setup-packages
 	@failed=0; for m in tools test/deploy; do (cd $$m && $(GOTEST) ./...) || failed=1; done; exit $$failed
 web: setup-lab setup-page
@@ -226,9 +242,9 @@ seeds:
 	@$(GOTEST) -tags sweep -p 1 ./...
 # Labs mostly wait, so three run at a time. A test that loads the machine does not call t.Parallel.
 e2e: TEST_TIMEOUT = 120m
-e2e: setup
+e2e: root setup
 	@$(GOTEST) -tags lab -parallel 3 ./test/e2e
-lab-tests: setup-lab setup-planes setup-advice setup-firewalls
+lab-tests: root setup-lab setup-planes setup-advice setup-firewalls
 	@$(GOTEST) -tags lab,sweep -p 1 ./test/lab/... ./probe ./probe/evidence/read
 load-tests: setup-lab
 	@$(GOTEST) -tags load -p 1 ./test/load ./test/attack
@@ -256,7 +272,7 @@ test-planes: setup-lab setup-cluster setup-cilium ## netchecker where Calico or 
 given = $(if $(filter command,$(origin $(1))),$($(1)))
 
 .PHONY: test-kernels
-test-kernels: setup-lab setup-planes setup-kernels ## labs on Debian's Linux KERNEL (6.1,5.10) in QEMU; takes PLANE, FAULTS or DAMAGE and SEED, and RECORD=1
+test-kernels: root setup-lab setup-planes setup-kernels ## labs on Debian's Linux KERNEL (6.1,5.10) in QEMU; takes PLANE, FAULTS or DAMAGE and SEED, and RECORD=1
 	NETCHECKER_KERNEL="$(or $(KERNEL),$(error KERNEL: want 6.1 or 5.10))" NETCHECKER_PLANE="$(PLANE)" NETCHECKER_FAULTS="$(call given,FAULTS)" \
 		NETCHECKER_DAMAGE="$(call given,DAMAGE)" NETCHECKER_SEED=$(SEED) NETCHECKER_RECORD=$(RECORD) \
 		go test -tags lab -count=1 -vet=off -v -run '^TestKernels$$' -timeout 10h ./test/e2e | grep --line-buffered -v "^==="
@@ -274,24 +290,27 @@ setup: ## as root: install the programs that tests need
 setup-%:
 	@test/setup.sh $*
 
-.PHONY: check check-product check-modules workflows fmt vet fix lint vuln tree
+.PHONY: check check-product check-modules lint-modules workflows fmt vet fix lint lint-untagged vuln tree
 check: check-product check-modules workflows tree ## gofmt, vet, go fix, staticcheck, govulncheck, actionlint and the rules on the tree
-check-product: fmt vet fix lint vuln
-check-modules:
-	@for m in $(MODULES); do echo "vet, go fix and staticcheck in $$m"; \
-		(cd $$m && go vet ./... && go fix -diff ./... && $(TOOL) staticcheck ./...) || exit 1; done
+check-product: fmt vet fix lint lint-untagged vuln
+check-modules: lint-modules
+	@for m in $(MODULES); do echo "vet and go fix in $$m"; \
+		(cd $$m && $(LESS_GC) go vet ./... && $(LESS_GC) go fix -diff ./...) || exit 1; done
+lint-modules:
+	@for m in $(MODULES); do echo "staticcheck in $$m"; (cd $$m && $(LESS_GC) $(TOOL) staticcheck ./...) || exit 1; done
 workflows:
 	$(TOOL) actionlint
 fmt:
 	@bad=$$(gofmt -l $(ROOMS)); test -z "$$bad" || { echo "gofmt would change:"; echo "$$bad"; exit 1; }
 vet:
-	go vet -tags $(ALL_TAGS) ./...
+	$(LESS_GC) go vet -tags $(ALL_TAGS) ./...
 fix:
-	go fix -tags $(ALL_TAGS) -diff ./...
-# The second run finds the helpers that lack the tag of their only users.
+	$(LESS_GC) go fix -tags $(ALL_TAGS) -diff ./...
 lint:
-	$(TOOL) staticcheck -tags $(ALL_TAGS) ./...
-	$(TOOL) staticcheck ./...
+	$(LESS_GC) $(TOOL) staticcheck -tags $(ALL_TAGS) ./...
+# It finds the helpers that lack the tag of their only users.
+lint-untagged:
+	$(LESS_GC) $(TOOL) staticcheck ./...
 vuln:
 	@tools/govulncheck.sh
 tree:
@@ -301,6 +320,10 @@ tree:
 docs: ## regenerate the flag, command, metric, Helm value and cause references in docs/reference
 	go test -count=1 -vet=off -run Pages ./internal/docgen -update
 	go test -count=1 -vet=off -run Markdown ./api/web/internal/help -update
+
+.PHONY: names
+names: ## regenerate the list of exported Go names that releases promise
+	go test -count=1 -vet=off -run PromisedNames ./test/compat -update
 
 .PHONY: manifests
 manifests: ## regenerate deploy/base and the rules and monitors in deploy/monitoring from the Helm chart
@@ -339,23 +362,23 @@ demo: setup-lab build ## a small mesh on this machine for DEMO_SECONDS
 faults damage gray endure test-kernels: private SHELL := bash -o pipefail
 
 .PHONY: faults
-faults: setup-lab setup-planes setup-advice setup-firewalls build ## FAULTS (all) on data plane PLANE named and ended by their advice, and PAIRS at once (root)
-	NETCHECKER_PLANE=$(PLANE) NETCHECKER_FAULTS=$(FAULTS) NETCHECKER_LABS=$(call given,LABS) NETCHECKER_PAIRS=$(PAIRS) NETCHECKER_SEED=$(SEED) go test -tags lab -count=1 -v -run "FaultsAreCalled|TwoFaults|FaultsOfDataPlanes|ReportedFaults" -parallel 1 -timeout 5h ./test/e2e | grep --line-buffered -e ADVICE -e "^  | " -e VERDICT -e wrong: -e says -e TABLE -e FAIL
+faults: root setup-lab setup-planes setup-advice setup-firewalls build ## FAULTS (all) on data plane PLANE (each) named and ended by their advice, and PAIRS at once (root)
+	NETCHECKER_PLANE="$(PLANE)" NETCHECKER_FAULTS="$(FAULTS)" NETCHECKER_LABS=$(call given,LABS) NETCHECKER_PAIRS=$(PAIRS) NETCHECKER_SEED=$(SEED) go test -tags lab -count=1 -v -run "FaultsAreCalled|TwoFaults|FaultsOfDataPlanes|ReportedFaults" -parallel 1 -timeout 5h ./test/e2e | grep --line-buffered -e ADVICE -e "^  | " -e VERDICT -e wrong: -e says -e TABLE -e FAIL
 
 .PHONY: damage
-damage: setup-lab setup-planes setup-advice setup-firewalls build ## DAMAGE random damages from SEED on and a fifth as many gray ones, in LABS labs at a time, judged by the oracle (root)
+damage: root setup-lab setup-planes setup-advice setup-firewalls build ## DAMAGE random damages from SEED on and a fifth as many gray ones, in LABS labs at a time, judged by the oracle (root)
 	NETCHECKER_PLANE=$(PLANE) NETCHECKER_DAMAGE="$$DAMAGE" NETCHECKER_SEED=$(SEED) NETCHECKER_LABS=$(LABS) go test -tags lab -count=1 -v -run 'RandomDamage$$' -timeout 5h ./test/e2e | grep --line-buffered -v -e "^===" -e "--- PASS" -e "all paths ok"
 
 .PHONY: gray
-gray: setup-lab ## the gray faults in GRAY (all) at 12 nodes, in GRAY_LABS labs at a time; the quiet row lasts QUIET_MINUTES (root)
-	NETCHECKER_GRAY=$(GRAY) NETCHECKER_LABS=$(GRAY_LABS) NETCHECKER_QUIET=$(QUIET_MINUTES) go test -tags lab -count=1 -v -run GrayFaults -timeout $$(($(QUIET_MINUTES) + 300))m ./test/e2e | grep --line-buffered -v -e "^===" -e "--- PASS" -e "all paths ok"
+gray: root setup-lab ## the gray faults in GRAY (all) at 12 nodes, in GRAY_LABS labs at a time; the quiet row lasts QUIET_MINUTES (root)
+	NETCHECKER_GRAY="$(GRAY)" NETCHECKER_LABS=$(GRAY_LABS) NETCHECKER_QUIET=$(QUIET_MINUTES) go test -tags lab -count=1 -v -run GrayFaults -timeout $$(($(QUIET_MINUTES) + 300))m ./test/e2e | grep --line-buffered -v -e "^===" -e "--- PASS" -e "all paths ok"
 
 .PHONY: soak
-soak: setup-lab setup-race build ## the whole system under load for SOAK_MINUTES (root)
+soak: root setup-lab setup-race build ## the whole system under load for SOAK_MINUTES (root)
 	NETCHECKER_SOAK=$(SOAK_MINUTES)m CGO_ENABLED=1 go test -tags lab -race -count=1 -v -run Soak -timeout $$(($(SOAK_MINUTES) + 10))m ./test/e2e
 
 .PHONY: endure
-endure: setup-lab build ## faults and restarts by chance in one lab for HOURS, of which SEED repeats a run (root)
+endure: root setup-lab build ## faults and restarts by chance in one lab for HOURS, of which SEED repeats a run (root)
 	NETCHECKER_ENDURE=$(HOURS)h NETCHECKER_SEED=$(SEED) go test -tags lab -count=1 -v -run Endurance -timeout 48h ./test/e2e | grep -v "^==="
 
 .PHONY: load

@@ -1,5 +1,5 @@
-// Package long lets a test ask for the build tag long, which turns on what is too slow for plain go test and still
-// gates every change. The tag sweep includes it.
+// Package long lets a test ask for the build tag long, which turns on what is too slow for plain go test.
+// The tag sweep includes it.
 package long
 
 import (
