@@ -91,7 +91,7 @@ func worstFinding(findings []diagnose.Finding) (worst *diagnose.Finding) {
 
 // fault describes the input that has set the state. A finding comes first, because it names the place and the cause.
 func (in *Input) fault(state probe.State) (Reason, string) {
-	if f := worstFinding(in.Findings); f != nil && WithFindings(probe.OK, in.Findings) == state {
+	if f := worstFinding(in.Findings); f != nil && in.accountsFor(f, state) {
 		return ByFinding, f.Summary
 	}
 	if in.PathState == state {
@@ -105,6 +105,16 @@ func (in *Input) fault(state probe.State) (Reason, string) {
 	}
 	return ByReports, fmt.Sprintf("the reports of %d agents are missing or old: %s",
 		len(in.MissingReports), strings.Join(names, ", "))
+}
+
+// accountsFor reports whether a finding is as severe as a state, or explains most of the paths that have set it.
+func (in *Input) accountsFor(f *diagnose.Finding, state probe.State) bool {
+	if f.Severity != causes.Warning || state == probe.Degraded {
+		return true
+	}
+	// A finding about more paths than are bad counts those with light loss.
+	failing, leastExplained := in.Paths[probe.Failing], f.Explains-in.Paths[probe.Degraded]
+	return in.PathState == state && 2*leastExplained > failing && leastExplained <= failing
 }
 
 // uncertainty describes why a fault could go unnoticed. The reason is "" if none could.

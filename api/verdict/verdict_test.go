@@ -37,6 +37,10 @@ func TestJudge_TakesTheWorstAndIsNeverOKWhileBlind(t *testing.T) {
 		{"warning beside unknown paths", Input{Findings: []diagnose.Finding{warning}}, degraded, ByFinding, "loss"},
 		{"warning beside failing paths", Input{PathState: failing, Findings: []diagnose.Finding{warning}},
 			failing, ByPaths, "12 paths failing, 0 degraded, of 12"},
+		{"warning that explains the failing paths", Input{PathState: failing, Findings: []diagnose.Finding{
+			{Severity: causes.Warning, Summary: "no agent", Explains: 10}}}, failing, ByFinding, "no agent"},
+		{"warning about other paths", Input{PathState: failing, Findings: []diagnose.Finding{
+			{Severity: causes.Warning, Explains: 40}}}, failing, ByPaths, "12 paths failing, 0 degraded, of 12"},
 		{"warning beside missing reports",
 			Input{PathState: degraded, Findings: []diagnose.Finding{warning}, MissingReports: []string{"a1", "a2"}},
 			failing, ByReports, "the reports of 2 agents are missing or old: a1, a2"},
