@@ -78,16 +78,10 @@ func (a *alerts) next(o *outbox, now time.Time) (message, error) {
 // collect returns all alerts, and sets current.
 func (a *alerts) collect(o *outbox, now time.Time) (all []alert) {
 	a.current = nil
-	// Of the incidents with the same labels, the alert follows the open one, or else the last.
-	owner := map[alertID]*entry{}
+	owner, isFiring := o.alerts()
 	for _, e := range o.entries {
-		id := alertID{e.Key, e.AlertLabels()}
-		if owner[id] == nil || !owner[id].isOpen() {
-			owner[id] = e
-		}
-	}
-	for _, e := range o.entries {
-		if !e.hasAlert(o.leads, now) || a.waitsForPrometheus(e, now) {
+		continues := e.isOpen() && isFiring[alertID{e.Key, e.AlertLabels()}]
+		if !e.hasAlert(o.leads, now) || !continues && a.waitsForPrometheus(e, now) {
 			continue
 		}
 		if e.isAlertOutdated(e.Finding) || e.isOpen() && e.annotated != wording(e.Finding) {
@@ -105,6 +99,22 @@ func (a *alerts) collect(o *outbox, now time.Time) (all []alert) {
 		}
 	}
 	return all
+}
+
+// alerts returns the incident that each alert follows, and which alerts the Alertmanager has as firing. Of the
+// incidents with the same labels, an alert follows the open one, or else the last.
+func (o *outbox) alerts() (owner map[alertID]*entry, isFiring map[alertID]bool) {
+	owner, isFiring = map[alertID]*entry{}, map[alertID]bool{}
+	for _, e := range o.entries {
+		id := alertID{e.Key, e.AlertLabels()}
+		if owner[id] == nil || !owner[id].isOpen() {
+			owner[id] = e
+		}
+		if e.sent.Count > 0 && !e.sent.IsClosed {
+			isFiring[alertID{e.Key, e.sent.Labels}] = true
+		}
+	}
+	return owner, isFiring
 }
 
 // waitsForPrometheus reports whether the start or the end of an alert is left to a Prometheus that sends it too.
@@ -150,11 +160,13 @@ func (a *alerts) settle(now time.Time) {
 	}
 }
 
-func (a *alerts) fail(f failure) {
+func (a *alerts) fail(f failure) (isGivenUp bool) {
 	a.attempts.add(f)
-	if a.attempts.refusals >= maxRefusals { // it has taken the valid alerts, and the next repeat has all again
-		a.settle(f.at)
+	if a.attempts.refusals < maxRefusals {
+		return false
 	}
+	a.settle(f.at) // it has taken the valid alerts, and the next repeat has all again
+	return true
 }
 
 // of returns the alert for a finding's current state.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -250,6 +251,25 @@ func TestAlerts_FireNothingThatPrometheusMayMiss(t *testing.T) {
 		}
 		if len(fired) != 1 || !fired["warning rises"] {
 			t.Errorf("fired %v, want only the lasting warning", fired)
+		}
+	})
+}
+
+func TestAlerts_KeepFiringWhileAFaultKeepsReturning(t *testing.T) {
+	inBubble(t, func(b *bubble) {
+		manager := b.host("am", nil)
+		defer b.start(Config{Alertmanagers: []*url.URL{at(t, "http://am/prefix")}, ResolveDelay: MaxResolveDelay})()
+		b.now(overlay("a"))
+		time.Sleep(time.Minute)
+		for i := range 10 {
+			b.now()
+			time.Sleep(20 * time.Second)
+			manager.take()
+			b.now(withID(overlay("a"), strconv.Itoa(i)))
+			if got := states(b.alertsOf(manager, "when it returns")); !slices.Equal(got, []string{firing}) {
+				t.Fatalf("return %d: alerts %q", i, got)
+			}
+			time.Sleep(30 * time.Second)
 		}
 	})
 }

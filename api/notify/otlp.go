@@ -70,11 +70,13 @@ func (r *records) settle(now time.Time) {
 	}
 }
 
-func (r *records) fail(f failure) {
-	r.attempts.add(f)
+func (r *records) fail(f failure) (isGivenUp bool) {
 	if f.result == refused { // OTLP forbids retrying it
 		r.settle(f.at)
+		return true
 	}
+	r.attempts.add(f)
+	return false
 }
 
 // send hands the batch to the exporter, which has a client of its own.

@@ -12,7 +12,7 @@ import (
 const (
 	// stuckAfter is how long a failing event holds back the later incidents of its key.
 	stuckAfter = 2 * time.Minute
-	// maxOpeningFailures is how often an opening fails before its own close is tried. It may have had an effect.
+	// maxOpeningFailures is how often a working receiver fails on an opening before its own close is tried.
 	maxOpeningFailures = 60
 	// giveUpAfter is how long an event of a closed finding is retried at a receiver that is known to be running.
 	giveUpAfter = 24 * time.Hour
@@ -55,35 +55,33 @@ type queue struct {
 	jitter    float64
 }
 
+// turn is an event, and the attempts by which it is scheduled.
+type turn struct {
+	change
+	by attempts
+}
+
 // due returns the events that may be sent now, those with the fewest failures first.
 //
 // An event overtakes a stuck one only right after that has failed again. The events of a key therefore stay in order
 // when a receiver returns from an outage.
-func (q *queue) due(o *outbox, now time.Time) []change {
-	type turn struct {
-		change
-		by attempts
-	}
+func (q *queue) due(o *outbox, now time.Time) (due []change) {
 	var turns []turn
 	for _, c := range o.changes(now) {
-		by := c.attempts().attempts
-		if later, exists := o.overtaker(c, now); exists {
-			if q.hasJustFailed(c, now) {
-				return []change{later}
-			}
-			if a := later.attempts().attempts; a.isDue(now) && compareAttempts(a, by) < 0 {
-				by = a
-			}
+		t := turn{c, c.attempts().attempts}
+		if later, exists := o.overtaker(c, now); exists && q.hasJustFailed(c, now) {
+			due = append(due, later)
+		} else if exists {
+			t.makeWayFor(later, now)
 		}
-		if by.isDue(now) {
-			turns = append(turns, turn{c, by})
+		if t.by.isDue(now) {
+			turns = append(turns, t)
 		}
 	}
 	if q.failures > 0 { // each attempt may take answerWait
 		slices.SortStableFunc(turns, func(a, b turn) int { return b.entry.urgency() - a.entry.urgency() })
 	}
 	slices.SortStableFunc(turns, func(a, b turn) int { return compareAttempts(a.by, b.by) })
-	var due []change
 	for _, t := range turns {
 		pause := jittered(backoff(min(t.by.failures, q.failures)), q.jitter)
 		if now.Sub(q.lastRetry) >= pause {
@@ -93,9 +91,21 @@ func (q *queue) due(o *outbox, now time.Time) []change {
 	return due
 }
 
+// makeWayFor brings a stuck event forward once for each time that the event behind it becomes due.
+func (t *turn) makeWayFor(later change, now time.Time) {
+	a := later.attempts().attempts
+	dueAt := cmp.Or(a.next, later.at(now))
+	if a.isDue(now) && dueAt.After(t.by.last) && compareAttempts(a, t.by) < 0 {
+		t.by = a
+	}
+}
+
+// hasJustFailed reports whether the last request had an event. After a pause, as for Retry-After, the receiver may have
+// recovered, unless it is known to fail on this event alone.
 func (q *queue) hasJustFailed(c change, now time.Time) bool {
+	a := c.attempts()
 	isCurrent := c.entry == q.current.entry && c.step == q.current.step
-	return isCurrent && now.Sub(c.attempts().last) < firstRetry/2
+	return isCurrent && (now.Sub(a.last) < firstRetry/2 || !a.singledOut.IsZero())
 }
 
 // urgency is 0 for a closed finding, and higher for an open one the more severe it is.
@@ -119,12 +129,16 @@ func (o *outbox) overtaker(stuck change, now time.Time) (later change, exists bo
 	}
 	var waiting []change
 	for _, e := range o.entries {
-		if e != head && e.Key == head.Key && e.nextStep(now) != unchanged {
-			waiting = append(waiting, e.change(e.nextStep(now)))
+		if e.Key != head.Key || e.nextStep(now) == unchanged {
+			continue
 		}
-	}
-	if stuck.step == opened && stuck.attempts().failures >= maxOpeningFailures {
-		waiting = append(waiting, head.change(closed))
+		next := e.change(e.nextStep(now))
+		if e != head {
+			waiting = append(waiting, next)
+		}
+		if !e.isOpen() && next.givesWayToClose(now) {
+			waiting = append(waiting, e.change(closed))
+		}
 	}
 	if len(waiting) == 0 {
 		return change{}, false
@@ -134,6 +148,14 @@ func (o *outbox) overtaker(stuck change, now time.Time) (later change, exists bo
 	})
 	later.overtakes = true
 	return later, true
+}
+
+// givesWayToClose reports whether the close of an incident may replace its failing opening. That may have
+// opened a ticket.
+func (c change) givesWayToClose(now time.Time) bool {
+	a := c.attempts()
+	failsAlone := !a.singledOut.IsZero() && a.failures >= maxOpeningFailures
+	return c.step == opened && c.isStuck() && (failsAlone || now.Sub(*c.entry.ClosedAt) >= giveUpAfter)
 }
 
 // begin notes that an event is being sent. One that overtakes takes the turn of its key only if it is accepted.
@@ -151,7 +173,7 @@ func (q *queue) settle(now time.Time) {
 	q.current.settle(now)
 }
 
-func (q *queue) fail(f failure) {
+func (q *queue) fail(f failure) (isGivenUp bool) {
 	c, a := q.current, q.current.attempts()
 	if a.failures > 0 {
 		q.lastRetry = f.at
@@ -162,22 +184,24 @@ func (q *queue) fail(f failure) {
 	}
 	a.add(f)
 	q.failures++
-	if c.isHopeless(a, f) {
+	if q.isHopeless(a, f) {
 		c.settle(f.at)
-		return
+		return true
 	}
 	if c.entry.attempts == nil {
 		c.entry.attempts = map[eventKind]eventAttempts{}
 	}
 	c.entry.attempts[c.kind()] = a
+	return false
 }
 
-// isHopeless reports whether an event is given up after a failure. An outage of the receiver gives up none.
-func (c change) isHopeless(a eventAttempts, f failure) bool {
-	isOld := !c.entry.isOpen() && f.at.Sub(*c.entry.ClosedAt) >= giveUpAfter
+// isHopeless reports whether the current event is given up after a failure. An outage of the receiver gives up none.
+func (q *queue) isHopeless(a eventAttempts, f failure) bool {
+	e := q.current.entry
+	isOld := !e.isOpen() && f.at.Sub(*e.ClosedAt) >= giveUpAfter
 	switch {
 	case f.result == failed:
-		return isOld && !a.singledOut.IsZero() && f.at.Sub(a.singledOut) >= giveUpAfter
+		return isOld && !a.singledOut.IsZero() && q.acceptedAt.Sub(a.singledOut) >= giveUpAfter
 	case f.isAboutAccess():
 		return isOld && a.refusals >= maxRefusals
 	}

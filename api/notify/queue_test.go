@@ -151,21 +151,62 @@ func TestQueue_KeepsTheOrderOfAKeyThroughAnOutage(t *testing.T) {
 		defer b.start(Config{Webhook: at(t, "http://hook/")})()
 		b.now(overlay("a"))
 		b.now(withID(overlay("a"), "back"))
-		time.Sleep(giveUpAfter + time.Hour)
+		time.Sleep(3 * time.Hour)
 		hook.answer(acceptAll)
 		time.Sleep(longestRetry + lookEvery)
 		b.wantAccepted(hook, "id-a-0-opened", "id-a-0-closed", "back-0-opened")
 	})
 }
 
+func TestQueue_AnEventThatCannotOvertakeHoldsUpNoOther(t *testing.T) {
+	inBubble(t, func(b *bubble) {
+		hook := b.host("hook", func(w http.ResponseWriter, r *http.Request) {
+			if r.Header.Get("webhook-id") == "id-a-0-closed" {
+				w.Header().Set("Retry-After", "5")
+				w.WriteHeader(http.StatusServiceUnavailable)
+			}
+		})
+		defer b.start(Config{Webhook: at(t, "http://hook/")})()
+		b.now(overlay("a"), overlay("b"))
+		b.now(overlay("b"))
+		time.Sleep(2 * stuckAfter)
+		b.now(withID(overlay("a"), "back"), overlay("b"))
+		time.Sleep(time.Minute)
+		b.now(withID(overlay("a"), "back"))
+		time.Sleep(10 * time.Minute)
+		counts := map[string]int{}
+		for _, d := range hook.take() {
+			counts[d.header.Get("webhook-id")]++
+		}
+		if counts["id-b-0-closed"] != 1 || counts["back-0-opened-critical"] != 1 || counts["id-a-0-closed"] > 30 {
+			t.Errorf("requests: %v", counts)
+		}
+	})
+}
+
+func TestQueue_LosesNoOpeningToAnOutageWithTimeouts(t *testing.T) {
+	for recovery := range 12 {
+		inBubble(t, func(b *bubble) {
+			hook := b.picky(failing("", noAnswer))
+			defer b.start(Config{Webhook: at(t, "http://hook/")})()
+			b.now(overlay("a"))
+			b.now()
+			time.Sleep(90*time.Minute + time.Duration(recovery)*5*time.Second)
+			hook.answer(acceptAll)
+			time.Sleep(2 * longestRetry)
+			b.wantAccepted(hook, "id-a-0-opened", "id-a-0-closed")
+		})
+	}
+}
+
 func TestQueue_ClosesAFindingWhoseOpeningAlwaysFails(t *testing.T) {
 	inBubble(t, func(b *bubble) {
-		hook := b.picky(failing("opened", http.StatusInternalServerError))
+		hook := b.picky(failing("id-a-0-opened", http.StatusInternalServerError))
 		defer b.start(Config{Webhook: at(t, "http://hook/")})()
 		b.now(overlay("a"))
-		b.now()
+		b.now(overlay("b"))
 		time.Sleep(maxOpeningFailures * longestRetry)
-		b.wantAccepted(hook, "id-a-0-closed")
+		b.wantAccepted(hook, "id-b-0-opened", "id-a-0-closed")
 		time.Sleep(2 * longestRetry)
 		if hook.hasNews() {
 			t.Error("the opening is retried after its close")
@@ -173,7 +214,7 @@ func TestQueue_ClosesAFindingWhoseOpeningAlwaysFails(t *testing.T) {
 	})
 }
 
-func TestQueue_GivesUpWhatAWorkingReceiverFailsOn(t *testing.T) {
+func TestQueue_GivesUpOnlyWhatAWorkingReceiverFailsOn(t *testing.T) {
 	inBubble(t, func(b *bubble) {
 		hook := b.picky(failing("id-a-0-closed", http.StatusInternalServerError))
 		defer b.start(Config{Webhook: at(t, "http://hook/")})()
@@ -182,10 +223,33 @@ func TestQueue_GivesUpWhatAWorkingReceiverFailsOn(t *testing.T) {
 		time.Sleep(time.Minute)
 		b.now(overlay("b"))
 		time.Sleep(giveUpAfter + time.Hour)
+		if b.logged("dropped an event") != 0 {
+			t.Error("the close is dropped although the receiver may be down")
+		}
+		b.now()
+		time.Sleep(2 * longestRetry)
 		hook.take()
 		time.Sleep(2 * longestRetry)
-		if hook.hasNews() {
-			t.Error("the close is retried for ever")
+		if hook.hasNews() || b.logged("dropped an event") != 1 {
+			t.Errorf("the close is retried for ever, or dropped in silence: %s", b.log.String())
 		}
+	})
+}
+
+func TestQueue_ANewTokenLetsNoOldCloseEndATicket(t *testing.T) {
+	inBubble(t, func(b *bubble) {
+		hook := b.picky(failing("id-a-0-closed", http.StatusInternalServerError))
+		stop := b.start(Config{Webhook: at(t, "http://hook/?token=1")})
+		b.now(overlay("a"))
+		b.now()
+		time.Sleep(2 * stuckAfter)
+		b.now(withID(overlay("a"), "back"))
+		stop()
+		b.wantAccepted(hook, "id-a-0-opened", "back-0-opened")
+		hook.answer(acceptAll)
+		b.saved = Save(b.receivers)
+		defer b.start(Config{Webhook: at(t, "http://hook/?token=2")})()
+		time.Sleep(time.Minute)
+		b.wantAccepted(hook, "back-0-opened")
 	})
 }

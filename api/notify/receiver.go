@@ -33,7 +33,7 @@ type protocol interface {
 	// settle notes in the outbox that the receiver has accepted the last message.
 	settle(now time.Time)
 	// fail schedules another attempt at the last message, or gives it up.
-	fail(f failure)
+	fail(f failure) (isGivenUp bool)
 }
 
 // message sends itself once. An error says why it was not accepted.
@@ -132,7 +132,9 @@ func (r *Receiver) settle(now time.Time) {
 func (r *Receiver) fail(f failure) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.protocol.fail(f)
+	if r.protocol.fail(f) && f.result == failed { // report logs refusals
+		r.log.Error("dropped an event that has failed for a day while others arrived", "error", f.err)
+	}
 }
 
 // isThrottled reports whether the receiver's Retry-After is still in force.

@@ -95,11 +95,13 @@ func Restore(receivers []*Receiver, s State) {
 			if !exists || in.ID == "" || in.Key == "" {
 				continue
 			}
+			e := in.entry(sent, now)
 			// The URL may be that of a new receiver, or the old one with a new token. Both get what is unfinished.
 			if hasMoved && !sent.IsClosed {
-				sent = delivered{}
+				e.isOwn = e.isOpen() && sent.Count > 0 // the old one has its ticket, which no earlier close may end
+				e.sent = delivered{}
 			}
-			saved = append(saved, in.entry(sent, now))
+			saved = append(saved, e)
 		}
 		r.mu.Lock()
 		r.update(now)
@@ -121,7 +123,8 @@ func (o *outbox) merge(saved []*entry) {
 	latest := o.latest()
 	for _, e := range saved {
 		if own := latest[e.ID]; own != nil && own.reopened == e.reopened {
-			e.isOwn, e.final = own.isOwn, cmp.Or(e.final, own.final)
+			e.isOwn = e.isOwn || own.isOwn
+			e.final = cmp.Or(e.final, own.final)
 		}
 	}
 	slices.SortStableFunc(saved, func(a, b *entry) int {

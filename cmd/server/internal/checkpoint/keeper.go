@@ -161,9 +161,7 @@ func (k *Keeper) followElection(ctx context.Context) {
 	if next.sends() && !was.sends() || next.writes() && !was.writes() {
 		k.noteResult(k.read(ctx))
 		next = k.dueRole()
-		// What a server has sent itself since is more recent than an old checkpoint.
-		isCurrent := !was.sends() || time.Since(k.foreignAt) < yieldTime
-		if next.sends() && k.latest != nil && isCurrent {
+		if next.sends() && k.latest != nil {
 			k.restore(k.latest)
 			k.latest = nil
 		}

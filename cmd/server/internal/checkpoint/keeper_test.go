@@ -274,6 +274,24 @@ func TestKeeper_AFormerLeaderSendsWhileNoLeaderCanBeElected(t *testing.T) {
 	})
 }
 
+func TestKeeper_TakesOverFromAWriterThatWasNotElected(t *testing.T) {
+	withLeader(t, func(w *world, _ *replica) {
+		w.replicas, w.leader = nil, nil
+		writer := w.start()
+		w.pass(10 * time.Second)
+		other := w.start()
+		writer.find("a", "b")
+		w.pass(10 * time.Second)
+		other.wantRole(yielding)
+		writer.find("a", "b", "c")
+		w.pass(10 * time.Second)
+		w.replicas = w.replicas[1:]
+		w.pass(2 * yieldTime)
+		other.wantRole(leaderless)
+		w.wantStored("a", "b", "c")
+	})
+}
+
 func TestKeeper_AllSendAndOneWritesWithoutALeader(t *testing.T) {
 	withLeader(t, func(w *world, old *replica) {
 		other := w.start()
