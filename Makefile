@@ -224,7 +224,7 @@ race: setup-lab setup-race
 compat: setup-deploy
 	@$(GOTEST) -tags compat ./test/compat
 compat-latest: setup-deploy
-	@$(GOTEST) -tags compat ./test/compat -run '^Test(Releases|ReleasedRules)_' -only-latest
+	@$(call sample,TestReleases_WorkWithThisTree,-tags compat ./test/compat -only-latest)
 evaluators:
 	@$(LESS_GC) test/evaluators.sh >/dev/null
 	@$(GOTEST) -tags evaluators ./test/evaluators

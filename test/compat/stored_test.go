@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -92,12 +93,15 @@ func (c *cluster) serveInProcess(dir string) (stop func()) {
 	return stop
 }
 
+// dateOfObservation matches what a restored finding adds to its text once the archive is half a day old.
+var dateOfObservation = regexp.MustCompile(`(last observed at )\d{4}-\d\d-\d\d `)
+
 // answers returns every value in the server's answers to the recorded queries.
 func (c *cluster) answers(files fs.FS) promises {
 	p := promises{}
 	for query := range readPromises(c.t, files, queriesFile) {
 		_, body := c.get("/api/v1/" + query)
-		d := parseDocument(c.t, body, p)
+		d := parseDocument(c.t, dateOfObservation.ReplaceAllString(body, "$1"), p)
 		d.addValues(query+" ", d.root)
 	}
 	maps.DeleteFunc(p, func(line string, _ bool) bool { // these depend on the time of the query
