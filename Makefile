@@ -30,7 +30,7 @@ LAB_SAMPLE := TestFaultsAreCalledByTheirNames TestARollingRestartWithNewAddresse
 	TestFaultsOfDataPlanes TestDualStackWatchesEveryPathInBothFamilies TestAdvice_Sample \
 	TestChoose_RejectsANameThatSelectsNothing TestChoose_AllIsEveryRowOfEveryTable
 # The parts of make test-release: all that .ci/run leaves out.
-PARTS ?= check race compat deployment evaluators web seeds e2e lab-tests load-tests faults damage gray soak \
+PARTS ?= check race compat tool-tests evaluators web seeds e2e lab-tests load-tests faults damage gray soak \
 	test-cluster test-planes test-kernels test-fresh
 # Packages that the race detector leaves out. mesh/diagnose runs in one goroutine, the timers of testing/synctest in
 # mesh/gossip crash the runtime with it, and probe/evidence/read misses its time limits.
@@ -209,10 +209,10 @@ test-all: test ## make test, then the race detector, all seeds, labs, load, brow
 test-labs:
 	+@$(call each,e2e lab-tests load-tests web)
 test-slow:
-	+@$(call each,race compat deployment evaluators seeds check)
+	+@$(call each,race compat deployment tool-tests evaluators seeds check)
 
 # With -p 1, go test neither compiles nor tests another package while a lab or a cluster runs.
-.PHONY: unit unit-labs race compat compat-latest deployment evaluators web lab-sample cluster-sample seeds e2e lab-tests load-tests
+.PHONY: unit unit-labs race compat compat-latest deployment tool-tests evaluators web lab-sample cluster-sample seeds e2e lab-tests load-tests
 unit:
 	@$(GOTEST) -tags "$(TAGS)" -p 4 ./...
 unit-labs: setup-lab
@@ -228,8 +228,10 @@ compat-latest: setup-deploy
 evaluators:
 	@$(LESS_GC) test/evaluators.sh >/dev/null
 	@$(GOTEST) -tags evaluators ./test/evaluators
-deployment: setup-deploy setup-release setup-packages
-	@failed=0; for m in tools test/deploy; do (cd $$m && $(GOTEST) ./...) || failed=1; done; exit $$failed
+deployment: setup-deploy
+	@cd test/deploy && $(GOTEST) ./...
+tool-tests: setup-deploy setup-release setup-packages
+	@cd tools && $(GOTEST) ./...
 web: setup-lab setup-page
 	@cd test/web && $(GOTEST) ./...
 lab-sample: setup-lab setup-planes setup-advice setup-firewalls
@@ -293,11 +295,14 @@ setup-%:
 .PHONY: check check-product check-modules lint-modules workflows fmt vet fix lint lint-untagged vuln tree
 check: check-product check-modules workflows tree ## gofmt, vet, go fix, staticcheck, govulncheck, actionlint and the rules on the tree
 check-product: fmt vet fix lint lint-untagged vuln
-check-modules: lint-modules
-	@for m in $(MODULES); do echo "vet and go fix in $$m"; \
-		(cd $$m && $(LESS_GC) go vet ./... && $(LESS_GC) go fix -diff ./...) || exit 1; done
+check-modules:
+	@for m in $(MODULES); do echo "vet, go fix and staticcheck in $$m"; (cd $$m && export $(LESS_GC) && \
+		go vet ./... && go fix -diff ./... && $(TOOL) staticcheck ./...) || exit 1; done
+# Each module has its own dependencies to compile, so this leaves out those without new code.
+lint-modules: LAST_RELEASE = $(shell sed -n 's/^\t{commit: "\([^"]*\)".*/\1/p' test/compat/compat_test.go | tail -n 1)
 lint-modules:
-	@for m in $(MODULES); do echo "staticcheck in $$m"; (cd $$m && $(LESS_GC) $(TOOL) staticcheck ./...) || exit 1; done
+	@for m in $(MODULES); do git diff --quiet $(LAST_RELEASE) -- $$m && continue; \
+		echo "staticcheck in $$m"; (cd $$m && $(LESS_GC) $(TOOL) staticcheck ./...) || exit 1; done
 workflows:
 	$(TOOL) actionlint
 fmt:

@@ -80,7 +80,7 @@ func choose(names []string, plane string) (*choice, error) {
 			return nil, fmt.Errorf("no table of test/e2e has the fault %q for the data plane %q", name, plane)
 		}
 	}
-	c.hasWholeTables = slices.Contains(names, allFaults)
+	c.hasWholeTables = slices.Contains(names, allFaults) || slices.Equal(names, []string{planesFaults})
 	return c, nil
 }
 

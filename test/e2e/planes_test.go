@@ -42,8 +42,8 @@ type said struct {
 	text       string
 }
 
-// arbitraryDigits are times and IDs, which may contain the number of a port by chance.
-var arbitraryDigits = regexp.MustCompile(`T[\d:.]+Z|"[0-9a-f]{16}"`)
+// arbitraryText are times and IDs, which may contain a port by chance, and the chains that a command skips.
+var arbitraryText = regexp.MustCompile(`T[\d:.]+Z|"[0-9a-f]{16}"|/kube\|calico\|kindnet`)
 
 func allSaid(t *testing.T, c *cluster.Cluster) (out []said) {
 	_, body, err := c.Get(t.Context(), "/api/v1/findings")
@@ -55,7 +55,7 @@ func allSaid(t *testing.T, c *cluster.Cluster) (out []said) {
 		t.Fatalf("findings: %v: %.200s", err, body)
 	}
 	for _, raw := range answer.Findings {
-		s := said{text: arbitraryDigits.ReplaceAllString(string(raw), "")}
+		s := said{text: arbitraryText.ReplaceAllString(string(raw), "")}
 		if err := json.Unmarshal(raw, &s); err != nil {
 			t.Fatal(err)
 		}
@@ -78,7 +78,9 @@ func (p *planeFault) wrongWith(s *said, plane lab.Plane) string {
 		return "cause"
 	}
 	for word := range strings.SplitSeq(p.never+"|"+foreignWords[plane], "|") {
-		if word != "" && strings.Contains(s.text, word) {
+		// A silent node may have lost its power, and a row that allows this kind cannot tell.
+		isOpenQuestion := word == "power" && s.Kind == "node_down"
+		if word != "" && !isOpenQuestion && strings.Contains(s.text, word) {
 			return "word " + word
 		}
 	}
