@@ -8,10 +8,18 @@ TOOL     := go tool -modfile=$(CURDIR)/tools/go.mod
 
 MAKEFLAGS += --no-print-directory
 
+# Generated code for every kind of Kubernetes object is much of what there is to compile, and takes far less time without
+# optimisation. Only the kinds that the server watches by the thousand need it. make release optimises everything.
+UNOPTIMISED := k8s.io/api/... k8s.io/kube-openapi/... github.com/google/gnostic-models/... \
+	$(patsubst %,k8s.io/client-go/%/...,applyconfigurations informers kubernetes listers)
+OPTIMISED   := k8s.io/api/core/... k8s.io/api/discovery/...
+
 # All targets compile in one way, so that a new machine compiles each of a thousand packages once, not once for the
 # programs, once for tests and once for vet. Only the race detector needs a way of its own. The linker would drop the
-# debug information anyway.
-COMPILE_FLAGS      := -trimpath -gcflags=all=-dwarf=false
+# debug information anyway, and packages are compiled in parallel, so one thread for each costs least.
+gcflags             = '-gcflags=$(1)=$(strip $(2) -dwarf=false -c=1)'
+COMPILE_FLAGS      := -trimpath $(call gcflags,all) $(foreach packages,$(UNOPTIMISED),$(call gcflags,$(packages),-N -l)) \
+	$(foreach packages,$(OPTIMISED),$(call gcflags,$(packages)))
 export CGO_ENABLED ?= 0
 export GOFLAGS     := $(strip $(COMPILE_FLAGS) $(filter-out $(COMPILE_FLAGS),$(GOFLAGS)))
 
