@@ -27,6 +27,9 @@ import (
 const (
 	// flowLimit is how long probes may fail after a fix, and closeLimit how long findings may stay.
 	flowLimit, closeLimit = 30 * time.Second, 90 * time.Second
+	// reloadsLimit is how long the finding of a firewall's reloads may stay. It does for twice the time between two
+	// outages, or until enough answered queries rule out a loss.
+	reloadsLimit = 12 * time.Minute
 	// relapse is how long probes take to show a fault that has returned.
 	relapse = 8 * time.Second
 	// unrelatedPort is closed on every node, and no fix may open it.
@@ -130,9 +133,9 @@ func (u *cure) awaitEnd() error {
 func (u *cure) isOK() bool { return len(u.open) == 0 && u.state == "ok" }
 
 // showsOnlyReloads reports whether all that is open are the short outages of a real firewall: firewalld drops packets
-// while it reloads.
+// while it reloads. Depending on which probes they meet, they are named as such or as lost DNS queries.
 func (u *cure) showsOnlyReloads() bool {
-	isOther := func(f oracle.Finding) bool { return f.Kind != "repeated_outages" }
+	isOther := func(f oracle.Finding) bool { return f.Kind != "repeated_outages" && f.Cause != "dns_queries_lost" }
 	return u.firewalled != nil && len(u.open) > 0 && !slices.ContainsFunc(u.open, isOther)
 }
 
@@ -147,8 +150,8 @@ func (u *cure) awaitProbes(isWanted func() bool) error {
 		if isWanted() && !slices.ContainsFunc(u.results, isFailing) {
 			return nil
 		}
-		if u.showsOnlyReloads() { // such a finding stays for twice the longest time between two outages
-			limit = closeLimit + 2*began.Sub(u.began)
+		if u.showsOnlyReloads() {
+			limit = reloadsLimit
 		}
 		waited := time.Since(began)
 		if waited > limit || waited > flowLimit && slices.ContainsFunc(u.results, isFailing) {
