@@ -64,7 +64,7 @@ type turn struct {
 // due returns the events that may be sent now, those with the fewest failures first.
 //
 // An event overtakes a stuck one only right after that has failed again. The events of a key therefore stay in order
-// when a receiver returns from an outage.
+// after an outage, unless that ends between the two requests or during a timeout.
 func (q *queue) due(o *outbox, now time.Time) (due []change) {
 	var turns []turn
 	for _, c := range o.changes(now) {
@@ -100,8 +100,8 @@ func (t *turn) makeWayFor(later change, now time.Time) {
 	}
 }
 
-// hasJustFailed reports whether the last request had an event. After a pause, as for Retry-After, the receiver may have
-// recovered, unless it is known to fail on this event alone.
+// hasJustFailed reports whether the last request was a failed attempt at this event. After a pause, as for Retry-After,
+// the receiver may have recovered, unless it is known to fail on this event alone.
 func (q *queue) hasJustFailed(c change, now time.Time) bool {
 	a := c.attempts()
 	isCurrent := c.entry == q.current.entry && c.step == q.current.step
@@ -129,10 +129,13 @@ func (o *outbox) overtaker(stuck change, now time.Time) (later change, exists bo
 	}
 	var waiting []change
 	for _, e := range o.entries {
-		if e.Key != head.Key || e.nextStep(now) == unchanged {
+		if e.Key != head.Key {
 			continue
 		}
 		next := e.change(e.nextStep(now))
+		if next.step == unchanged {
+			continue
+		}
 		if e != head {
 			waiting = append(waiting, next)
 		}
