@@ -1558,7 +1558,10 @@ components:
             destination: {$ref: "#/components/schemas/NameOrNone"}
             culprit: {$ref: "#/components/schemas/NameOrNone", description: the node to look at first}
             network: {type: string, enum: [host, pod, ""]}
-            groups: {type: array, items: {type: array, items: {$ref: "#/components/schemas/Name"}}}
+            groups:
+              type: array
+              description: the parts of a split, the largest first, but a silent one last; nodes has all but the first
+              items: {type: array, items: {$ref: "#/components/schemas/Name"}}
         cause: {type: string, description: why; empty when the evidence does not decide. Its claim says whether it is proven}
         confidence: {$ref: "#/components/schemas/Share", description: "a ranking from fixed weights, not a probability"}
         grade: {type: string, enum: [proven, probable, located], description: "only in the overview and its events: located without a cause, proven with a concluded claim, else probable"}

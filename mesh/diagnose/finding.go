@@ -125,7 +125,7 @@ func (f *Finding) Grade() Grade {
 // Location says where it is broken.
 type Location struct {
 	Scope locate.Scope `json:"scope"`
-	// Nodes are the nodes concerned, sorted; for groups all but those of the largest.
+	// Nodes are the nodes concerned, sorted; for groups all but those of the first.
 	Nodes []string `json:"nodes"`
 	// Source and Destination are those of a pair; for a fault in both directions they are in order of name.
 	Source      string `json:"source"`
@@ -134,7 +134,7 @@ type Location struct {
 	Culprit string `json:"culprit"`
 	// Network is "host" when the physical network is concerned, "pod" when only the virtual one is, "" for neither.
 	Network string `json:"network"`
-	// Groups are the parts of a split cluster, the largest first.
+	// Groups are the parts of a split cluster, the largest first. A part that has stopped reporting is always last.
 	Groups [][]string `json:"groups"`
 }
 

@@ -9,12 +9,12 @@ import (
 
 // divided looks for a split: parts that do not reach each other by a kind of path, while each is well inside.
 func (p *PathStats) divided(c Class, x *excuse) (Suspect, bool) {
-	if len(p.all) < 4 || x.between[c] != 0 {
+	if x.between[c] != 0 {
 		return Suspect{}, false
 	}
 	concerned := p.concerned(c, x)
 	for _, k := range [...]mesh.PathKind{hh, pp, hp, ph} {
-		if concerned[k] == nil {
+		if concerned[k] == nil || len(p.all) < 4 {
 			continue
 		}
 		g := p.newGraph(c, k, x)
@@ -70,7 +70,9 @@ func (p *PathStats) excuseGroups(parts [][]int, silent bool, c Class, x *excuse)
 	for _, part := range parts {
 		slices.Sort(part)
 	}
-	slices.SortFunc(parts, func(a, b []int) int { return cmp.Or(len(b)-len(a), slices.Compare(a, b)) })
+	if !silent { // else the nodes that report stay first, however few
+		slices.SortFunc(parts, func(a, b []int) int { return cmp.Or(len(b)-len(a), slices.Compare(a, b)) })
+	}
 	members := len(slices.Concat(parts...))
 	paths := 0
 	for g, part := range parts {

@@ -122,14 +122,42 @@ func (p *PathStats) gone() [][]int {
 			gone = append(gone, moment{n, time.Time{}})
 		}
 	}
-	if len(gone) < 2 || len(rest) < 2 {
+	if len(gone) < 2 || len(rest) == 0 || len(rest) == 1 && !p.isSoleSurvivor(rest[0], gone) {
 		return nil
+	}
+	if len(gone) >= 4*(len(rest)-1) { // the rest lose so many paths that they would be suspects themselves
+		return [][]int{rest, p.lostBy(rest)}
 	}
 	list := together(gone, p.date(gone))
 	if len(list) < 2 || len(list) <= 3 && !p.zonesAgree(list) {
 		return nil
 	}
 	return [][]int{rest, list}
+}
+
+// isSoleSurvivor reports whether Kubernetes has lost most of the silent nodes too, but not the only one that reports.
+// The paths alone look the same if that node is cut off together with the server.
+func (p *PathStats) isSoleSurvivor(n int, gone []moment) bool {
+	isNotReady := func(m moment) bool { return p.Standings.OfNode(p.Name(m.node)).Has(standing.NotReady) }
+	return !isNotReady(moment{node: n}) && 2*Count(gone, isNotReady) > len(gone)
+}
+
+// lostBy returns the silent nodes that a few survivors do not reach. Their votes cover only a part of a sampled mesh,
+// so it reads their cells too.
+func (p *PathStats) lostBy(survivors []int) (lost []int) {
+	for n := range p.Nodes {
+		if !p.isSilent(n) {
+			continue
+		}
+		var dead share
+		for _, peer := range Spread(survivors, 2) {
+			p.between(peer, n, func(_ *mesh.Path, _ Way, is Symptoms) { dead.add(is.Has(Unreachable)) })
+		}
+		if p.unreached(n) || dead.isNearlyAll() && !p.IsUnjoined(n) {
+			lost = append(lost, n)
+		}
+	}
+	return lost
 }
 
 // date finds out when nodes were lost, and returns how far apart the beginnings of one event may be seen. An agent

@@ -51,7 +51,8 @@ func (p *PathStats) locate(c Class, x *excuse) (found []Suspect) {
 	p.count(c, x)
 	found = p.unjoined(c, x)
 	wide := []func(Class, *excuse) (Suspect, bool){p.everywhere, p.divided}
-	if c == Lossy { // half of all paths are enough for the first, and all that a split may have
+	// A split may have enough paths for the first: half of all if they are lossy, or nearly all of a few survivors.
+	if c == Lossy || c == Unreachable && p.FewSpeak() && p.hasWorkingPath() {
 		wide = []func(Class, *excuse) (Suspect, bool){p.divided, p.everywhere}
 	}
 	for _, look := range wide {

@@ -27,9 +27,9 @@ type Suspect struct {
 	Scope Scope
 	// Node is the suspect of scope node; a and b those of scope pair, a < b. -1 for none.
 	Node, A, B int
-	// Groups are the parts of a split, by node number, the largest first.
+	// Groups are the parts of a split, by node number. The first is not blamed: the one that reports, or the largest.
 	Groups [][]int
-	// Silent says that no agent of the smaller groups reports.
+	// Silent says that no agent outside the first group reports.
 	Silent bool
 	// Cells say how the paths fail: by kind, and out of or into the node (a to b, b to a for a pair).
 	Cells Cells

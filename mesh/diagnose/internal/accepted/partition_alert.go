@@ -72,6 +72,8 @@ func (p *partition) newAlert(v *mesh.View) *track.Alert {
 	if p.isObserved(p.silence) && (p.allowsSilence() || p.now.Sub(p.silence.first) >= silenceDebounce) {
 		// They may as well be down.
 		a.Extent.IsSilent = true
+		a.Location.Groups = [][]string{p.peerNames, p.nodeNames}
+		a.Location.Nodes = p.nodeNames
 		a.Location.Network, a.Text.Title = "host", "No reports arrive from "+brief(p.nodeNames)
 		a.Text.Detail = message.Join(a.Text.Detail,
 			"No agent on "+nodes+" reports, so a fault there would not be seen.")

@@ -265,3 +265,9 @@ func Intersect(some, others []string) bool {
 
 // SortedSet returns the names of a list in order, each once.
 func SortedSet(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
+
+// IsSoleSurvivorOf reports whether the location is the only node of the first part of a split. Both have the same
+// paths.
+func (l *Location) IsSoleSurvivorOf(split *Location) bool {
+	return len(l.Nodes) == 1 && len(split.Groups) == 2 && slices.Equal(l.Nodes, split.Groups[0])
+}

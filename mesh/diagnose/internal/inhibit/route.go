@@ -114,7 +114,7 @@ func (f *fault) hitsBetween(from, to mesh.Key, isAnywhere bool) bool {
 	return f.isAt(from.Node) && hits(locate.Out) || (f.isAt(to.Node) || isAnywhere) && hits(locate.In)
 }
 
-// isOneSide reports whether two nodes are in the same part of a split. What is outside counts to the largest.
+// isOneSide reports whether two nodes are in the same part of a split. What is outside counts to the first.
 func (f *fault) isOneSide(from, to string) bool {
 	groups := f.Location.Groups
 	if to == "" {

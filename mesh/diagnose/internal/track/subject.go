@@ -193,6 +193,8 @@ func sharePlace(at, other *finding.Location) bool {
 		return slices.Equal(at.Nodes, other.Nodes)
 	case len(at.Groups) > 1 && len(other.Groups) > 1: // the larger part may have become the smaller
 		return finding.Intersect(at.Nodes, other.Nodes) || !finding.Intersect(at.Groups[0], other.Groups[0])
+	case at.IsSoleSurvivorOf(other), other.IsSoleSurvivorOf(at):
+		return true
 	}
 	return len(at.Nodes) == 0 || len(other.Nodes) == 0 || finding.Intersect(at.Nodes, other.Nodes)
 }

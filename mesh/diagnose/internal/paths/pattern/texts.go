@@ -24,7 +24,7 @@ var (
 		Title: "Duplicate node address: {stranger}", Detail: "{observed} The replies come from another machine."}
 
 	nodeAlone = Rule{Title: "{node} reaches no other node",
-		Detail:   "Only {node} still reports, so either it is cut off or the others are down.",
+		Detail:   "Only {node} still reports, so either it is cut off or the others are down: {allOthers}.",
 		Possible: advice.Likely(advice.UplinkFault, advice.HostFirewall, advice.NetworkFault)}
 	nodeDown = Rule{Kind: causes.NodeDown, Title: "{node} is down or cut off",
 		Detail: "No other node reaches it."}

@@ -401,7 +401,7 @@ func (in *Input) holder(n int, network mesh.Network) string {
 }
 
 // onMost evaluates a condition on the suspect nodes. Without any, it must hold on most nodes of the cluster, or on all
-// sampled nodes of the smaller groups.
+// sampled nodes outside the first group.
 func (in *Input) onMost(eval func(n int) *Result) (v *Result) {
 	nodes, least, holder := in.Healthy, len(in.Healthy)/2+1, "most nodes"
 	switch in.Scope {

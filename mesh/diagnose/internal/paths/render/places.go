@@ -2,6 +2,7 @@ package render
 
 import (
 	"fmt"
+	"slices"
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/locate"
@@ -16,6 +17,12 @@ func (w *writer) otherNodes() string {
 		return "some nodes"
 	}
 	return "other nodes"
+}
+
+func (w *writer) allOthers() string {
+	p := w.Pattern
+	others := slices.DeleteFunc(slices.Clone(p.Stats.All()), func(n int) bool { return n == p.Node })
+	return causes.EnumerateNodes(p.Stats.Names(others))
 }
 
 func (w *writer) there() string {
