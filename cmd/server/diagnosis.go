@@ -101,7 +101,8 @@ func (d *diagnosis) step(due time.Time) time.Duration {
 		Unstarted: d.s.kube.nodes.current().Unstarted, NodePort: port, Now: began, Late: began.Sub(due),
 		BusyUntil: face.BusyUntil(), RefusedAt: face.RefusedAt, ToleratedLoss: d.s.cfg.ToleratedLoss,
 		ToleratedZones: d.s.cfg.ToleratedZones, DisabledChecks: d.s.cfg.DisabledChecks,
-		Canary: d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began)}))
+		Canary: d.s.canaries.asked.Load(), Sandboxes: d.s.kube.sandboxFailures(began),
+		ServerReady: d.s.readiness.since()}))
 	d.accepted.publish(tracker.Acceptance(), view)
 	endRound()
 	d.hasCanaryAnswered.Store(tracker.HasCanaryAnswered())

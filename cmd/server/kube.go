@@ -204,6 +204,7 @@ func (k *kubernetes) tell(s *Server, face *api.Server) {
 		k.served = true
 	}
 	own := k.cluster.OwnService()
+	s.readiness.observe(&own, time.Now())
 	s.publishNodePort(face, &own)
 	k.nodes.cluster.Store(k.cluster.Lifecycle())
 	s.stepLifecycle(face)

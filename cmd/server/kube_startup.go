@@ -2,6 +2,7 @@ package server
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"netchecker/internal/role"
@@ -24,4 +25,39 @@ func withoutStartingService(targets []kube.Target, uptime time.Duration) []kube.
 		return targets
 	}
 	return slices.DeleteFunc(slices.Clone(targets), isServer(role.ClusterIP))
+}
+
+// proxyDelay is how long nodes may take to forward a Service to a new endpoint.
+const proxyDelay = 10 * time.Second
+
+// readiness estimates from when agents can reach this server through its Service.
+type readiness struct {
+	mu           sync.Mutex // guards everything below
+	at, deadline time.Time
+}
+
+// begin records that the server answers requests.
+func (r *readiness) begin(now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.at = now
+	r.deadline = now.Add(readyWithin)
+}
+
+// observe postpones the time while the Service has no ready endpoint, but not past the deadline.
+func (r *readiness) observe(own *kube.OwnService, now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch forwarded := now.Add(proxyDelay); {
+	case !own.IsListed, own.Exists && !own.IsReady:
+		r.at = r.deadline
+	case forwarded.Before(r.at):
+		r.at = forwarded
+	}
+}
+
+func (r *readiness) since() time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.at
 }

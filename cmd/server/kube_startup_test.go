@@ -26,3 +26,25 @@ func TestOwnService_IsNotProbedUntilAStartingServerIsReady(t *testing.T) {
 		}
 	}
 }
+
+func TestReadiness_FollowsTheServiceUntilItsDeadline(t *testing.T) {
+	t.Parallel()
+	start := time.Now()
+	var r readiness
+	r.begin(start)
+	for _, step := range []struct {
+		uptime, want time.Duration
+		isReady      bool
+	}{
+		{time.Second, readyWithin, false},
+		{8 * time.Second, 18 * time.Second, true},
+		{30 * time.Second, 18 * time.Second, true},
+		{time.Hour, readyWithin, false},
+		{2 * time.Hour, readyWithin, true},
+	} {
+		r.observe(&kube.OwnService{IsListed: true, Exists: true, IsReady: step.isReady}, start.Add(step.uptime))
+		if got := r.since().Sub(start); got != step.want {
+			t.Errorf("after %v: ready at %v, want %v", step.uptime, got, step.want)
+		}
+	}
+}

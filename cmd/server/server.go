@@ -183,6 +183,7 @@ type Server struct {
 	canaries  canaries
 	coverage  atomic.Pointer[coverage.Report]
 	nodePort  atomic.Pointer[nodePortCheck]
+	readiness readiness
 	receivers []*notify.Receiver
 	registry  *prometheus.Registry // what /metrics serves
 	history   *history.History     // nil without
@@ -273,6 +274,7 @@ func (s *Server) live(ctx context.Context, face *api.Server, listener net.Listen
 	if s.keeper != nil {
 		s.keeper.Start(ctx) // requests wait meanwhile, so that no answer lacks the restored findings
 	}
+	s.readiness.begin(time.Now())
 	front := s.door.Server(s.named(face.Handler()))
 	front.RegisterOnShutdown(face.EndStreams)
 	front.ErrorLog = slog.NewLogLogger(s.log.Handler(), slog.LevelDebug)

@@ -42,6 +42,8 @@ type Input struct {
 	Late time.Duration
 	// BusyUntil is until when agents may be silent only because the server has put them off.
 	BusyUntil time.Time
+	// ServerReady is from when the server's Service should lead to this server; in the future while it starts.
+	ServerReady time.Time
 	// RefusedAt returns when the signature of an agent's message was last wrong, by its name; nil if none is checked.
 	RefusedAt func(name string) time.Time
 }

@@ -75,6 +75,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads, RefusedAt: in.RefusedAt,
 		IsPlainHosts: in.isPlainHosts(), Experiments: t.experiments.Collect(in.View, in.Now),
 		Tolerance: probe.Tolerance{Loss: in.ToleratedLoss, Zones: in.ToleratedZones}, Names: in.Names,
+		ServerReady: in.ServerReady,
 	}
 	found := t.evaluate(&in, r, partitions)
 	found.candidates = slices.DeleteFunc(found.candidates, func(c *finding.Candidate) bool {

@@ -95,8 +95,9 @@ type Round struct {
 	Snapshots *nodestate.Reader
 	// Experiments are the results of recent experiments, the newest first.
 	Experiments []*experiment.Result
-	// RefusedAt is that of diagnose.Input.
-	RefusedAt func(name string) time.Time
+	// ServerReady and RefusedAt are those of diagnose.Input.
+	ServerReady time.Time
+	RefusedAt   func(name string) time.Time
 	// Policies and Workloads are nil where Kubernetes does not provide them.
 	Policies  mesh.Policies
 	Workloads []mesh.Workload

@@ -149,6 +149,9 @@ func (in *input) candidate(r *rule, out *result) *finding.Candidate {
 	if in.isWhole && in.symptom&(losing|losingAtVIP) != 0 { // which agents lose varies, and the tracker would wait
 		c.Weight = in.service.count(anyStatus)
 	}
+	if in.predatesServer() {
+		c.For = max(c.For, whileServerStarts)
+	}
 	in.place(c, out)
 	if in.counted != nil {
 		in.addMeasure(c)

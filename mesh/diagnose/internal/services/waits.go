@@ -17,6 +17,8 @@ const (
 	withoutCause = 5 * time.Second
 	// whileUndecided outlasts any probe.
 	whileUndecided = 15 * time.Second
+	// whileServerStarts outlasts a start, and ends with it.
+	whileServerStarts = 3 * time.Minute
 )
 
 type wait = rules.Wait[*input]
@@ -50,6 +52,20 @@ var (
 // probed again, which they do less often in a large mesh.
 func ofAllNodes(d time.Duration) []wait {
 	return slices.Concat(ofFailure, []wait{{For: d, Plus: (*input).turn}})
+}
+
+// predatesServer reports whether requests to the server alone have failed since before it was ready, and agents may
+// not have seen their recovery yet. Past failures stay in an agent's window as a loss.
+func (in *input) predatesServer() bool {
+	isStarting := in.Now.Sub(in.ServerReady) < inhibit.Startup+in.turn()
+	if !isStarting || !in.service.isServer() || len(in.service.names) > 1 || in.counted != nil {
+		return false
+	}
+	return in.results.any(func(p *endpoint) bool {
+		return slices.ContainsFunc(p.reports, func(r report) bool {
+			return r.status == lossy || r.status&bad != 0 && p.began(&r).Before(in.ServerReady)
+		})
+	})
 }
 
 // turn is the time in which all nodes have probed the service a few times.
