@@ -19,10 +19,11 @@ const roomTime = time.Second
 
 // postEnrol serves POST /api/v1/agents/{name}/enrol, see wire.EnrolRequest.
 func (s *Server) postEnrol(c echo.Context) error {
+	name, err := intake.AgentName(c)
 	if s.cfg.Auth != trust.AuthKubernetes {
+		s.gate.NoteNotEnrolled(name, c.RealIP(), nil)
 		return wire.Failf(http.StatusNotFound, "this server does not enrol agents (-auth %s)", s.cfg.Auth)
 	}
-	name, err := intake.AgentName(c)
 	if err != nil {
 		return err
 	}
@@ -30,6 +31,7 @@ func (s *Server) postEnrol(c echo.Context) error {
 	if err == nil {
 		return c.JSON(http.StatusOK, answer)
 	}
+	s.gate.NoteNotEnrolled(name, c.RealIP(), err)
 	if after := s.enroller.Note(name, c.RealIP(), err); after > 0 {
 		c.Response().Header().Set("Retry-After", strconv.Itoa(int((after+time.Second-1)/time.Second)))
 	}

@@ -26,6 +26,7 @@ func (s *Server) verdictInput(ctx context.Context, view *mesh.View, findings []d
 	in.Coverage, in.PodsErr = s.Coverage(), s.PodsStale()
 	in.DiagnosisErr, in.IsDiagnosisOff = s.diagnosisErr(), s.cfg.IsDiagnosisOff
 	in.CheckpointNote = s.Checkpoint().Note
+	in.RefusedNote = refusedNote(s.gate.RefusedAgents())
 	a, err := s.attendance(ctx, view)
 	if err != nil {
 		in.ReportsErr = err

@@ -43,6 +43,8 @@ type Trust interface {
 	OwnerKey(m *wire.Message, header http.Header) []byte
 	Accept(m *wire.Message, now time.Time) (fresh bool, why wire.Refusal, err error)
 	Sign(m *wire.Message, request, answer http.Header, status int, body []byte)
+	NoteRefused(name, from string, why wire.Refusal)
+	NoteAccepted(name string)
 }
 
 // Store keeps the last report of each agent.

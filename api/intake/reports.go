@@ -39,6 +39,7 @@ func (s *Intake) PostReport(c echo.Context) error {
 		c.Response().Header().Set(wire.StoreErrorHeader, wire.HeaderText(err.Error()))
 	case err != nil && !errors.Is(err, wire.ErrDuplicate):
 		s.reports.refused[why].Add(1)
+		s.cfg.Trust.NoteRefused(m.Name, c.RealIP(), why)
 		s.log.Debug("report refused", "reason", why.String(), "from", c.RealIP(), "error", err)
 		return s.refuse(c, &m, err)
 	}
@@ -138,5 +139,6 @@ func (s *Intake) keepReport(
 	}
 	s.cfg.Reported(rec, now)
 	s.reports.took(m, size)
+	s.cfg.Trust.NoteAccepted(m.Name)
 	return 0, err
 }

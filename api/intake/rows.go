@@ -32,6 +32,7 @@ func (s *Intake) PostRow(c echo.Context) error {
 			s.postpone(&m, &t)
 		}
 		s.rows.refused[why].Add(1)
+		s.cfg.Trust.NoteRefused(m.Name, c.RealIP(), why)
 		s.log.Debug("row refused", "reason", why.String(), "from", c.RealIP(), "error", err)
 		return s.refuse(c, &m, err)
 	}
@@ -179,6 +180,7 @@ func (s *Intake) keepRow(m *wire.Message, t *terms, size int) (wire.Refusal, err
 		}
 	}
 	s.rows.took(m, size)
+	s.cfg.Trust.NoteAccepted(m.Name)
 	return 0, nil
 }
 

@@ -71,6 +71,8 @@ func (s *source) Enrolments() api.Enrolments {
 }
 func (s *source) ConnectionsEvicted() uint64 { return 7 }
 
+func (s *source) CountRefusedAgents() int { return 2 }
+
 func (s *source) AbsentServices(*mesh.View) []mesh.ServiceResult { return nil }
 
 func (s *source) Checkpoint() api.CheckpointStatus { return api.CheckpointStatus{IsUp: true} }

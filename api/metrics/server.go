@@ -35,6 +35,7 @@ type Source interface {
 	HistoryErr() error
 	HistoryDamaged() uint64
 	Enrolments() api.Enrolments
+	CountRefusedAgents() int
 	Deliveries() []api.Deliveries
 	DiagnosisPanics() uint64
 	ConnectionsEvicted() uint64
@@ -110,6 +111,8 @@ var (
 		"Bytes of accepted reports.", nil, nil)
 	reportsRefused = prometheus.NewDesc("netchecker_reports_refused_total",
 		"Refused reports, by reason.", []string{"reason"}, nil)
+	refusedAgents = prometheus.NewDesc("netchecker_refused_agents",
+		"Names under which the server has refused every row, report or enrolment for a minute or more.", nil, nil)
 	notifications = prometheus.NewDesc("netchecker_notifications_total",
 		"Requests that told a receiver of findings, by result: accepted, refused, or failed, which are tried again.",
 		[]string{"receiver", "result"}, nil)
@@ -164,6 +167,7 @@ func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink
 	collectIntake(ch, c.source.Reports(), reportsAccepted, reportsRelayed, reportsBytes, reportsRefused)
 	series.Counter(ch, oldSignatures, c.source.Rows().OldVersion+c.source.Reports().OldVersion)
 	series.Counter(ch, connectionsEvicted, c.source.ConnectionsEvicted())
+	series.Gauge(ch, refusedAgents, float64(c.source.CountRefusedAgents()))
 	collectEnrolments(ch, c.source.Enrolments())
 	collectDeliveries(ch, c.source.Deliveries())
 }

@@ -49,7 +49,7 @@ type Gate struct {
 	said *rate.Limiter
 	// rates bound how often one agent has the server read and answer.
 	rates    *guard.Rates[stream]
-	refusals refusals
+	refusals *refusals
 }
 
 // stream is what one agent sends. Copies count apart: anybody on the way can send them, and must not use up the rate of
@@ -67,7 +67,7 @@ const messageRate, messageBurst = 20, 100
 func NewGate(cfg Config) *Gate {
 	return &Gate{cfg: cfg, log: cfg.Log, runs: newRuns(cfg.MaxAgents),
 		sessions: newSessions(cfg.Now()), owners: wire.NewOwners(cfg.MaxAgents), said: rate.NewLimiter(1, 20),
-		rates: guard.NewRates[stream](messageRate, messageBurst)}
+		rates: guard.NewRates[stream](messageRate, messageBurst), refusals: newRefusals()}
 }
 
 // Admit reads the message's signature, before its body is. Without a valid one nothing is read but
@@ -176,7 +176,6 @@ func (g *Gate) Verify(m *wire.Message, body []byte) (wire.Refusal, error) {
 }
 
 func (g *Gate) wrongSignature(m *wire.Message) (wire.Refusal, error) {
-	g.refusals.add(m.Name, g.cfg.Now(), g.cfg.MaxAgents())
 	if m.Proven {
 		return wire.WrongSignature, wire.Failf(http.StatusUnauthorized,
 			"%s of %q: not signed with its key: another master secret, or the message was altered", m.Purpose, m.Name)

@@ -38,6 +38,8 @@ type Input struct {
 	IsDiagnosisOff        bool
 	// CheckpointNote is a sentence about a failure of the checkpoint, or "".
 	CheckpointNote string
+	// RefusedNote is a sentence about the agents that the server keeps refusing, or "".
+	RefusedNote string
 	// IsPast is set if the paths and findings come from the history.
 	IsPast bool
 }

@@ -176,6 +176,9 @@ func (in *Input) notes() (notes []string) {
 	if in.CheckpointNote != "" {
 		notes = append(notes, in.CheckpointNote)
 	}
+	if in.RefusedNote != "" {
+		notes = append(notes, in.RefusedNote)
+	}
 	if in.PodsErr != nil {
 		notes = append(notes, fmt.Sprintf("The list of agents may be out of date: %v.", in.PodsErr))
 	}
