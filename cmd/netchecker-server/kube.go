@@ -79,6 +79,20 @@ func registerNodeLimits(fs *flag.FlagSet, l *lifecycle.Limits) {
 		"for which a node that is marked for removal may be silent before its Node is deleted")
 }
 
+// registerNodeTaints registers the flags that add to the built-in taints.
+func registerNodeTaints(fs *flag.FlagSet, taints *kube.ExtraTaints) {
+	register := func(name string, keys *kube.TaintKeys, usage string) {
+		usage = "`keys` of further taints that " + usage + ", separated by commas; a trailing * matches a prefix"
+		fs.Func(name, usage, func(text string) error {
+			added, err := kube.ParseTaintKeys(text)
+			*keys = append(*keys, added...)
+			return err
+		})
+	}
+	register("node-startup-taints", &taints.Startup, "a node has until its network is set up")
+	register("node-removal-taints", &taints.Removal, "announce a node's removal")
+}
+
 // connectKube finds the way to the API server, if there is one, without asking it anything.
 func (f *flags) connectKube(c *server.Config) (err error) {
 	if c.ReadPodsIn, err = namespaces("-read-pods-in", f.readPodsIn); err != nil {

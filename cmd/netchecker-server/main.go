@@ -94,6 +94,7 @@ func register(fs *flag.FlagSet, c *server.Config, f *flags) {
 	fs.BoolVar(&f.showVersion, "version", false, "print the version and stop")
 	registerCoverage(fs, c)
 	registerNodeLimits(fs, &c.NodeLimits)
+	registerNodeTaints(fs, &c.NodeTaints)
 	registerAccepted(fs, &c.Accepted)
 	registerStore(fs, c, f)
 	registerTrust(fs, c, f)

@@ -68,6 +68,7 @@ func (s *Server) useKube() error {
 		s.cfg.DNS.Resolver = resolvers[0]
 	}
 	s.kube.cluster = s.cfg.Kube.Follow(s.log, s.cfg.DNS, readPodsIn...)
+	s.kube.cluster.SetExtraTaints(s.cfg.NodeTaints)
 	if s.runs(mesh.CanaryChecks) {
 		s.kube.cluster.FollowCanary(s.log)
 	}

@@ -68,6 +68,8 @@ type Config struct {
 	IgnoredGaps coverage.Ignored
 	// NodeLimits bound the expected absences of nodes.
 	NodeLimits lifecycle.Limits
+	// NodeTaints are further taints that mark a node as starting or leaving.
+	NodeTaints kube.ExtraTaints
 	// Accepted lists the findings that are intended or known.
 	Accepted AcceptedSource
 	// NodeConditions writes the condition NetcheckerNetworkReady of nodes, which needs Kube and Diagnose. It is False

@@ -22,6 +22,7 @@ type Cluster struct {
 	client    kubernetes.Interface
 	namespace string
 	changed   chan struct{}
+	taints    ExtraTaints
 
 	pods       *feed[Pod]
 	nodes      *feed[Node]
@@ -58,6 +59,7 @@ func (a *Access) Follow(log *slog.Logger, dns DNS, readPodsIn ...string) *Cluste
 	c := &Cluster{client: a.client, namespace: a.namespace, changed: make(chan struct{}, 1), denied: &a.denied}
 	c.dns, c.resolver = c.newDNSFeeds(dns, log), dns.Resolver
 	c.pods = newFeed(c.podSource(), readPod, c.changed, log)
+	readNode := func(obj any) (string, Node) { return c.taints.readNode(obj) }
 	c.nodes = newFeed(c.nodeSource(), readNode, c.changed, log)
 	own := func(o *metav1.ListOptions) { o.FieldSelector = "metadata.name=" + ownService }
 	ownSlices := func(o *metav1.ListOptions) { o.LabelSelector = "kubernetes.io/service-name=" + ownService }
@@ -77,6 +79,9 @@ func (a *Access) Follow(log *slog.Logger, dns DNS, readPodsIn ...string) *Cluste
 	}
 	return c
 }
+
+// SetExtraTaints makes the cluster recognise further taints. Call it before Run.
+func (c *Cluster) SetExtraTaints(taints ExtraTaints) { c.taints = taints }
 
 // Run follows the cluster until ctx ends.
 func (c *Cluster) Run(ctx context.Context) error {

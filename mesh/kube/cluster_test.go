@@ -358,8 +358,8 @@ func TestTargetsAreTheServicesAndWhatIsBehindThem(t *testing.T) {
 func TestOnePodOf10000CostsLittleMemoryAndNoSortWhileNothingChanges(t *testing.T) {
 	f := newFeed((&Cluster{client: fake.NewClientset()}).podSource(), readPod, make(chan struct{}, 1),
 		slog.New(slog.DiscardHandler))
-	nodes := newFeed((&Cluster{client: fake.NewClientset()}).nodeSource(), readNode, make(chan struct{}, 1),
-		slog.New(slog.DiscardHandler))
+	nodes := newFeed((&Cluster{client: fake.NewClientset()}).nodeSource(), ExtraTaints{}.readNode,
+		make(chan struct{}, 1), slog.New(slog.DiscardHandler))
 	c := &Cluster{pods: f, nodes: nodes}
 	var list []any
 	for i := range 10000 {
@@ -408,7 +408,8 @@ func TestAPodHasOneAddressAFamily(t *testing.T) {
 func TestANodeHasTheNetworksThatItWasGivenForPods(t *testing.T) {
 	raw := testNode("node1", "z1", corev1.ConditionTrue)
 	raw.Spec.PodCIDRs = []string{"10.244.3.0/24", "fd00:244:3::/64"}
-	if _, node := readNode(trimNode(raw)); fmt.Sprint(node.PodCIDRs) != "[10.244.3.0/24 fd00:244:3::/64]" {
+	_, node := ExtraTaints{}.readNode(trimNode(raw))
+	if fmt.Sprint(node.PodCIDRs) != "[10.244.3.0/24 fd00:244:3::/64]" {
 		t.Errorf("networks %v, want %v", node.PodCIDRs, raw.Spec.PodCIDRs)
 	}
 }

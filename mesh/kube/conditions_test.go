@@ -62,7 +62,7 @@ func (b *board) nodes() map[string]Node {
 	}
 	b.listed, b.after = map[string]Node{}, b.writes
 	for i := range list.Items {
-		name, node := readNode(trimNode(&list.Items[i]))
+		name, node := ExtraTaints{}.readNode(trimNode(&list.Items[i]))
 		b.listed[name] = node
 	}
 	return b.listed

@@ -20,7 +20,7 @@ func (c *Cluster) Lifecycle() *lifecycle.Cluster {
 func LifecycleOf(nodes []*corev1.Node, pods []*corev1.Pod) *lifecycle.Cluster {
 	byName, list := make(map[string]Node, len(nodes)), make([]Pod, len(pods))
 	for _, n := range nodes {
-		_, byName[n.Name] = readNode(trimNode(n))
+		_, byName[n.Name] = ExtraTaints{}.readNode(trimNode(n))
 	}
 	for i, p := range pods {
 		_, list[i] = readPod(trimPod(p))
@@ -41,6 +41,7 @@ func lifecycleOf(nodes map[string]Node, pods []Pod, isCurrent bool) *lifecycle.C
 			},
 			Zone: n.Zone, IsStarting: n.isStarting, Created: n.created, Announced: n.announced,
 			ReadyChanged: n.readyChanged, IsShuttingDown: n.isShuttingDown,
+			Pool: n.pool, IsPoweredOff: n.isPoweredOff, HasScheduledEvent: n.hasScheduledEvent,
 		}
 	}
 	if pods != nil {

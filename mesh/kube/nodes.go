@@ -40,8 +40,9 @@ type Node struct {
 	Heartbeat time.Time
 
 	// These are as in lifecycle.Node.
-	bootID                           string
+	bootID, pool                     string
 	isStarting, isShuttingDown       bool
+	isPoweredOff, hasScheduledEvent  bool
 	created, announced, readyChanged time.Time
 
 	// These decide whether a DaemonSet runs a pod on the node.
@@ -60,33 +61,27 @@ func ParseNodeSelector(text string) (func(map[string]string) bool, error) {
 	return func(set map[string]string) bool { return selector.Matches(labels.Set(set)) }, nil
 }
 
-// autoscalerTaint has the Unix time at which it was set as its value.
-const autoscalerTaint = "ToBeDeletedByClusterAutoscaler"
+// vmEventScheduled is True on AKS while Azure plans to freeze, reboot, move or evict the machine.
+const vmEventScheduled corev1.NodeConditionType = "VMEventScheduled"
 
 // IsLeaving reports whether a node is being deleted, or has a taint that announces the end of its machine. The pods of
 // DaemonSets need not be evicted first, so its agents may stop without a goodbye.
 func IsLeaving(n *corev1.Node) bool {
-	return n.DeletionTimestamp != nil || slices.ContainsFunc(n.Spec.Taints, announcesRemoval)
+	return n.DeletionTimestamp != nil || removalTaints.matchNode(n)
 }
 
-func announcesRemoval(t corev1.Taint) bool {
-	switch t.Key {
-	case autoscalerTaint, "karpenter.sh/disrupted", "karpenter.sh/disruption",
-		"cloud.google.com/impending-node-termination",
-		"aws-node-termination-handler/spot-itn", "aws-node-termination-handler/asg-lifecycle-termination":
-		return true
-	}
-	return false
+func (e ExtraTaints) announcesAbsence(t corev1.Taint) bool {
+	return t.Key == corev1.TaintNodeUnschedulable || maintenanceTaints.match(t) || removalTaints.match(t) ||
+		e.Removal.match(t)
 }
 
-// isStartupTaint reports whether a taint keeps pods off a node until its network is set up.
-func isStartupTaint(t corev1.Taint) bool {
-	return t.Key == "node.cilium.io/agent-not-ready" || t.Key == "node.cloudprovider.kubernetes.io/uninitialized"
+func isScheduledEvent(c corev1.NodeCondition) bool {
+	return c.Type == vmEventScheduled && c.Status == corev1.ConditionTrue
 }
 
-// announcedAt returns the earliest recorded time of a node's cordon or removal, or the zero time. The node controller
-// dates the taint that mirrors a cordon.
-func announcedAt(n *corev1.Node) time.Time {
+// announcedAt returns the earliest recorded time of a node's cordon, scheduled event or removal, or the zero time. The
+// node controller dates the taint that mirrors a cordon.
+func announcedAt(n *corev1.Node, extra ExtraTaints) time.Time {
 	var times []time.Time
 	if n.DeletionTimestamp != nil {
 		times = append(times, n.DeletionTimestamp.Time)
@@ -96,8 +91,13 @@ func announcedAt(n *corev1.Node) time.Time {
 		switch {
 		case t.Key == autoscalerTaint && err == nil:
 			times = append(times, time.Unix(seconds, 0))
-		case t.TimeAdded != nil && (t.Key == corev1.TaintNodeUnschedulable || announcesRemoval(t)):
+		case t.TimeAdded != nil && extra.announcesAbsence(t):
 			times = append(times, t.TimeAdded.Time)
+		}
+	}
+	for _, c := range n.Status.Conditions {
+		if isScheduledEvent(c) && !c.LastTransitionTime.IsZero() {
+			times = append(times, c.LastTransitionTime.Time)
 		}
 	}
 	if len(times) == 0 {
@@ -113,23 +113,30 @@ func trimNode(obj runtime.Object) runtime.Object {
 	}
 	out := &corev1.Node{ObjectMeta: trimMeta(&n.ObjectMeta)}
 	out.CreationTimestamp, out.Status.NodeInfo.BootID = n.CreationTimestamp, n.Status.NodeInfo.BootID
+	out.Annotations = poolAnnotations(n)
 	out.Labels, out.Spec.Taints = n.Labels, n.Spec.Taints
 	out.Spec.Unschedulable, out.Spec.PodCIDRs = n.Spec.Unschedulable, n.Spec.PodCIDRs
 	for _, c := range n.Status.Conditions {
-		if c.Type == corev1.NodeReady || c.Type == corev1.NodeNetworkUnavailable || c.Type == NetworkReady {
+		switch c.Type {
+		case corev1.NodeReady, corev1.NodeNetworkUnavailable, NetworkReady, vmEventScheduled:
 			out.Status.Conditions = append(out.Status.Conditions, c)
 		}
 	}
 	return out
 }
 
-func readNode(obj any) (string, Node) {
+func (e ExtraTaints) readNode(obj any) (string, Node) {
 	n := obj.(*corev1.Node)
 	out := Node{Zone: cmp.Or(n.Labels[corev1.LabelTopologyZone], n.Labels[corev1.LabelFailureDomainBetaZone]),
-		UID: string(n.UID), Cordoned: n.Spec.Unschedulable, NotReady: true, Leaving: IsLeaving(n),
+		UID: string(n.UID), Cordoned: n.Spec.Unschedulable, NotReady: true, Leaving: IsLeaving(n) || e.Removal.matchNode(n),
 		name: n.Name, labels: n.Labels, taints: n.Spec.Taints, deleting: n.DeletionTimestamp != nil}
-	out.bootID, out.created, out.announced = n.Status.NodeInfo.BootID, n.CreationTimestamp.Time, announcedAt(n)
-	out.isStarting = slices.ContainsFunc(n.Spec.Taints, isStartupTaint)
+	out.bootID = n.Status.NodeInfo.BootID
+	out.pool = poolOf(n)
+	out.created = n.CreationTimestamp.Time
+	out.announced = announcedAt(n, e)
+	out.isStarting = startupTaints.matchNode(n) || e.Startup.matchNode(n)
+	out.isPoweredOff = poweredOffTaints.matchNode(n)
+	out.hasScheduledEvent = maintenanceTaints.matchNode(n) || slices.ContainsFunc(n.Status.Conditions, isScheduledEvent)
 	_, out.NoLoadBalancer = n.Labels[corev1.LabelNodeExcludeBalancers]
 	for _, c := range n.Status.Conditions {
 		switch c.Type {

@@ -22,18 +22,26 @@ type Cluster struct {
 type Node struct {
 	diagnose.NodeFacts
 	Zone string
+	// Pool is its node pool, node group or MachineSet; "" if the Node shows none.
+	Pool string
 	// IsStarting is set while a condition or a taint says that its network is not set up.
 	IsStarting bool
 	// IsShuttingDown is set during the kubelet's graceful node shutdown.
 	IsShuttingDown bool
-	Created        time.Time
+	// IsPoweredOff is set while the cloud provider reports the machine as stopped, whether or not that was planned.
+	// AKS removes the autoscaler's taint from a deallocated node once that is Lost, which can be before this is set.
+	IsPoweredOff bool
+	// HasScheduledEvent is set while the platform announces a freeze, reboot, repair or eviction. The node need not be
+	// cordoned.
+	HasScheduledEvent bool
+	Created           time.Time
 	// ReadyChanged is when the condition Ready last changed.
 	ReadyChanged time.Time
-	// Announced is when it was cordoned or marked for removal; zero if that is not recorded.
+	// Announced is when it was cordoned, marked for removal or given a scheduled event; zero if that is not recorded.
 	Announced time.Time
 }
 
-func (n *Node) isAnnounced() bool { return n.Cordoned || n.Leaving }
+func (n *Node) isAnnounced() bool { return n.Cordoned || n.Leaving || n.HasScheduledEvent }
 
 func (n *Node) isReady() bool { return !n.NotReady && !n.IsStarting }
 
