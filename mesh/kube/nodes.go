@@ -128,8 +128,9 @@ func trimNode(obj runtime.Object) runtime.Object {
 func (e ExtraTaints) readNode(obj any) (string, Node) {
 	n := obj.(*corev1.Node)
 	out := Node{Zone: cmp.Or(n.Labels[corev1.LabelTopologyZone], n.Labels[corev1.LabelFailureDomainBetaZone]),
-		UID: string(n.UID), Cordoned: n.Spec.Unschedulable, NotReady: true, Leaving: IsLeaving(n) || e.Removal.matchNode(n),
+		UID: string(n.UID), Cordoned: n.Spec.Unschedulable, NotReady: true,
 		name: n.Name, labels: n.Labels, taints: n.Spec.Taints, deleting: n.DeletionTimestamp != nil}
+	out.Leaving = IsLeaving(n) || e.Removal.matchNode(n)
 	out.bootID = n.Status.NodeInfo.BootID
 	out.pool = poolOf(n)
 	out.created = n.CreationTimestamp.Time

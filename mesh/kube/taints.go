@@ -67,14 +67,14 @@ func ParseTaintKeys(list string) (TaintKeys, error) {
 		rest, effect, hasEffect := strings.Cut(item, ":")
 		key, _, _ := strings.Cut(rest, "=")
 		if !isKeyOrPrefix(key) {
-			return nil, fmt.Errorf("%q: want a taint's key or a prefix, such as example.com/setup or example.com/*", item)
+			return nil, fmt.Errorf("%q: want a taint's key or a prefix, such as example.com/cni or example.com/*", item)
 		}
 		if _, err := parse.Choice(effect, "NoSchedule", "PreferNoSchedule", "NoExecute"); hasEffect && err != nil {
 			return nil, fmt.Errorf("the effect of %q: %w", item, err)
 		}
 		for _, failure := range []string{corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable} {
 			if (TaintKeys{key}).match(corev1.Taint{Key: failure}) {
-				return nil, fmt.Errorf("%q matches %s, which failed nodes get: want a taint of planned events", item, failure)
+				return nil, fmt.Errorf("%q matches %s, which failed nodes get: want another key", item, failure)
 			}
 		}
 		keys = append(keys, key)

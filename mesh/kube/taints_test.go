@@ -48,7 +48,8 @@ func TestExtraTaints_AddToTheBuiltInOnes(t *testing.T) {
 		"retire-later":                   {},
 	} {
 		_, got := c.nodes.read(taintedNode(key, at))
-		if got.isStarting != want.isStarting || got.Leaving != want.isLeaving || got.announced.Equal(at) != want.isLeaving {
+		if got.isStarting != want.isStarting || got.Leaving != want.isLeaving ||
+			got.announced.Equal(at) != want.isLeaving {
 			t.Errorf("%s: %+v", key, got)
 		}
 	}
