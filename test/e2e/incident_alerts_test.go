@@ -100,7 +100,7 @@ func startOnCall(t *testing.T) *onCall {
 		"-alertmanager-urls=" + o.fromServer.address, "-alert-labels=cluster=berlin,prometheus=monitoring/k8s",
 		"-external-url=" + pageURL, "-alert-resolve-delay=15s",
 	}})
-	o.startPrometheus()
+	o.prometheus = startIncidentRules(t, o.cluster, o.fromPrometheus.address)
 	o.manager.await("started server", func() bool {
 		found, err := o.prometheus.query(t.Context(), `netchecker_diagnosis_timestamp_seconds{role="leader"}`)
 		return err == nil && len(found) == 1
@@ -108,30 +108,30 @@ func startOnCall(t *testing.T) *onCall {
 	return o
 }
 
-// startPrometheus evaluates the shipped rules more often, and with their own delays.
-func (o *onCall) startPrometheus() {
+// startIncidentRules evaluates the shipped rules more often, and with their own delays.
+func startIncidentRules(t *testing.T, c *cluster.Cluster, alertmanagers ...string) *prometheus {
 	rules, err := os.ReadFile("../../deploy/monitoring/incidents.rules.yml")
-	o.check(err)
+	must(t, err)
 	config := fmt.Sprintf(`global:
   scrape_interval: 5s
   external_labels: {cluster: berlin, prometheus: monitoring/k8s}
 rule_files: [rules.yml]
-alerting: {alertmanagers: [{static_configs: [{targets: [%q]}]}]}
+alerting: {alertmanagers: [{static_configs: [{targets: [%s]}]}]}
 scrape_configs:
   - job_name: server
 %s
   - job_name: agent
 %s
-`, o.fromPrometheus.address, operatorJob(o.t, serverPort, "127.0.0.1:"+serverPort),
-		operatorJob(o.t, agentPort, agentTargets(o.cluster)))
-	dir := openFolder(o.t)
+`, strings.Join(alertmanagers, ", "), operatorJob(t, serverPort, "127.0.0.1:"+serverPort),
+		operatorJob(t, agentPort, agentTargets(c)))
+	dir := openFolder(t)
 	for name, text := range map[string]string{
 		"prometheus.yml": config, "rules.yml": strings.ReplaceAll(string(rules), "interval: 15s", "interval: 2s"),
 	} {
-		o.check(os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
 	}
 	// Frequent repeats would fire an alert again that the server has resolved too early.
-	o.prometheus = startPrometheus(o.t, o.cluster, 9090, dir, "--rules.alert.resend-delay=5s")
+	return startPrometheus(t, c, 9090, dir, "--rules.alert.resend-delay=5s")
 }
 
 // alertRoute leads from the server's pod to the Alertmanager. While it is cut, it loses the alerts.
@@ -163,9 +163,13 @@ func (o *onCall) inject(fault string, nodes []int) (heal func()) {
 	if fault != "dns-unreachable" {
 		return breakIt(o.t, o.cluster, &verdict{fault: fault, args: len(nodes)}, nodes)
 	}
+	return blockDNS(o.t, o.cluster.Lab)
+}
+
+func blockDNS(t *testing.T, l *lab.Lab) (heal func()) {
 	filter := func(action string) {
-		_, err := o.cluster.Lab.Run(o.cluster.Lab.DNSPod().Namespace, "iptables", action, "INPUT", "-j", "DROP")
-		o.check(err)
+		_, err := l.Run(l.DNSPod().Namespace, "iptables", action, "INPUT", "-j", "DROP")
+		must(t, err)
 	}
 	filter("-I")
 	return func() { filter("-D") }

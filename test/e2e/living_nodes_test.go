@@ -81,6 +81,15 @@ func promptCNI() { time.Sleep(2 * time.Second) }
 
 // boot starts the host agent. The overlay, the condition Ready and the pod agent follow when awaitCNI returns.
 func (m *machine) boot(t *testing.T, awaitCNI func()) {
+	startCNI := m.bootWithoutCNI(t)
+	awaitCNI()
+	must(t, startCNI())
+	m.kube.MarkReady(m.Name)
+	m.startAgent(t, mesh.Pod)
+}
+
+// bootWithoutCNI starts only the host agent.
+func (m *machine) bootWithoutCNI(t *testing.T) (startCNI func() error) {
 	startCNI, err := m.c.Lab.Inject(t.Context(), "vxlan-gone", m.number)
 	must(t, err)
 	if m.plugIn != nil {
@@ -88,10 +97,7 @@ func (m *machine) boot(t *testing.T, awaitCNI func()) {
 		m.plugIn = nil
 	}
 	m.startAgent(t, mesh.Host)
-	awaitCNI()
-	must(t, startCNI())
-	m.kube.MarkReady(m.Name)
-	m.startAgent(t, mesh.Pod)
+	return startCNI
 }
 
 // stopAgents has both agents say goodbye.

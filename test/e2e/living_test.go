@@ -44,7 +44,8 @@ func delayed(play scenario) scenario {
 // gossip. Each stage can also run by itself.
 func TestLivingNodes(t *testing.T) {
 	const lateNode, filteredNode, lastNode = 12, 11, 4
-	l := startLiving(t, lateNode, filteredNode, lastNode)
+	args := []string{"-node-maintenance-limit=" + maintenanceLimit.String()}
+	l := startLiving(t, lab.Config{Nodes: 12, Zones: 3}, args, lateNode, filteredNode, lastNode)
 	w := newWitness(t, "false finding or bad path", l.look)
 	defer w.close()
 	l.awaitHealthy(t, l.joined())
@@ -70,9 +71,9 @@ func TestLivingNodes(t *testing.T) {
 	})
 }
 
-// startLiving starts a cluster on all of 12 machines but the spare ones.
-func startLiving(t *testing.T, spare ...int) *livingLab {
-	network, logs := startLab(t, lab.Config{Nodes: 12, Zones: 3})
+// startLiving starts a cluster on all machines but the spare ones.
+func startLiving(t *testing.T, cfg lab.Config, serverArgs []string, spare ...int) *livingLab {
+	network, logs := startLab(t, cfg)
 	listener, err := network.Listen(network.ServerPod().Namespace, "tcp", "127.0.0.1:0")
 	must(t, err)
 	kube, err := fakekube.Start(listener, logs)
@@ -84,7 +85,7 @@ func startLiving(t *testing.T, spare ...int) *livingLab {
 		}
 	}
 	c := launch(t, network, logs, cluster.Config{Secret: "a secret of the laboratory", WithoutAgents: true,
-		ServerArgs: []string{"-kubeconfig=" + kube.Kubeconfig, "-node-maintenance-limit=" + maintenanceLimit.String()}})
+		ServerArgs: append([]string{"-kubeconfig=" + kube.Kubeconfig}, serverArgs...)})
 	l := &livingLab{timeline: newTimeline(t, c), kube: kube, machines: map[int]*machine{}}
 	for i := 1; i <= network.Nodes(); i++ {
 		m := &machine{Machine: registrationOf(network, i), c: c, kube: kube, number: i}

@@ -32,6 +32,13 @@ func (r reading) phaseOf(node string) string {
 	return unlisted
 }
 
+func (r reading) okPaths() (ok int) {
+	for _, counts := range r.Paths {
+		ok += counts["ok"]
+	}
+	return ok
+}
+
 // timeline reads the server for all scenarios of a lab, logs what changes, and objects to what no scenario allows.
 type timeline struct {
 	t     *testing.T
@@ -162,11 +169,7 @@ func (l *timeline) awaitCritical(t *testing.T, node string) {
 func (l *timeline) awaitHealthy(t *testing.T, nodes int) {
 	t.Helper()
 	l.await(t, fmt.Sprint("all paths of ", nodes, " nodes are ok"), func(r reading) bool {
-		ok := 0
-		for _, counts := range r.Paths {
-			ok += counts["ok"]
-		}
-		return ok == paths4N(nodes) && r.Verdict == "ok" && len(r.findings) == 0
+		return r.okPaths() == paths4N(nodes) && r.Verdict == "ok" && len(r.findings) == 0
 	})
 	l.mu.Lock()
 	defer l.mu.Unlock()

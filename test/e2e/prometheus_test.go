@@ -102,7 +102,9 @@ func agentTargets(c *cluster.Cluster) string {
 	agents := []string{}
 	for i := 1; i <= c.Lab.Nodes(); i++ {
 		for network := range mesh.Network(mesh.Networks) {
-			agents = append(agents, net.JoinHostPort(c.Agent(i, network).Endpoint.Addr.String(), agentPort))
+			if a := c.Agent(i, network); a != nil { // a spare machine has none
+				agents = append(agents, net.JoinHostPort(a.Endpoint.Addr.String(), agentPort))
+			}
 		}
 	}
 	return strings.Join(agents, ", ")

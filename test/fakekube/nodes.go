@@ -20,6 +20,7 @@ type Machine struct {
 	Name    string
 	Addr    netip.Addr
 	PodCIDR netip.Prefix
+	Labels  map[string]string
 }
 
 func (m Machine) node(created metav1.Time, ready corev1.ConditionStatus) *corev1.Node {
@@ -33,6 +34,7 @@ func (m Machine) node(created metav1.Time, ready corev1.ConditionStatus) *corev1
 			NodeInfo:   corev1.NodeSystemInfo{BootID: rand.Text()},
 		},
 	}
+	n.Labels = m.Labels
 	setReady(n, ready, created)
 	return n
 }
@@ -51,8 +53,21 @@ func (s *Server) MarkReady(node string) {
 }
 
 // MarkUnreachable is the node controller's update for a silent kubelet.
-func (s *Server) MarkUnreachable(node string) {
-	s.nodes.update(node, func(n *corev1.Node) { setReady(n, corev1.ConditionUnknown, metav1.Now()) })
+func (s *Server) MarkUnreachable(node string) { s.MarkUnreachableSince(node, time.Now()) }
+
+// MarkUnreachableSince backdates that update.
+func (s *Server) MarkUnreachableSince(node string, since time.Time) {
+	s.nodes.update(node, func(n *corev1.Node) { setReady(n, corev1.ConditionUnknown, metav1.NewTime(since)) })
+}
+
+// MarkNetworkUnavailable sets the condition that a CNI would clear once it runs.
+func (s *Server) MarkNetworkUnavailable(node string) {
+	s.nodes.update(node, func(n *corev1.Node) {
+		n.Status.Conditions = append(n.Status.Conditions[:1], corev1.NodeCondition{
+			Type: corev1.NodeNetworkUnavailable, Status: corev1.ConditionTrue, LastTransitionTime: metav1.Now(),
+		})
+		setTaint(n, corev1.TaintNodeNetworkUnavailable, true)
+	})
 }
 
 // MarkRebooted is the kubelet's first update after a reboot. The Node is not Ready yet.

@@ -53,6 +53,16 @@ func (s *Server) RunPod(name string, addr netip.Addr) {
 	})
 }
 
+// LoseSandbox records that a pod has no container and no address after a reboot. Its phase stays Running.
+func (s *Server) LoseSandbox(name string) {
+	s.pods.update(name, func(p *corev1.Pod) {
+		ended := &corev1.ContainerStateTerminated{Reason: "Unknown", ExitCode: 255, FinishedAt: metav1.Now()}
+		p.Status.ContainerStatuses[0].State = corev1.ContainerState{Terminated: ended}
+		p.Status.PodIP = ""
+		p.Status.PodIPs = nil
+	})
+}
+
 // TerminatePod begins a pod's graceful deletion. Its deletionTimestamp is the end of the grace period.
 func (s *Server) TerminatePod(name string) {
 	s.pods.update(name, func(p *corev1.Pod) {

@@ -32,6 +32,8 @@ type Server struct {
 	http  *httptest.Server
 	nodes *resource[*corev1.Node]
 	pods  *resource[*corev1.Pod]
+
+	checkpoint singleObject
 }
 
 // Start serves an empty cluster, and writes a kubeconfig for it into a directory. It takes over the listener.
@@ -48,16 +50,13 @@ func Start(listener net.Listener, dir string) (*Server, error) {
 		listener.Close()
 		return nil, err
 	}
+	s.ClearCheckpoint()
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /api/v1/nodes", s.nodes.serveList)
 	mux.HandleFunc("GET /api/v1/namespaces/"+Namespace+"/pods", s.pods.serveList)
 	mux.HandleFunc("GET /api/v1/namespaces/"+Namespace+"/pods/{name}", s.pods.serveItem)
 	mux.HandleFunc("POST /apis/authentication.k8s.io/v1/tokenreviews", reviewToken)
-	mux.Handle("/api/v1/namespaces/"+Namespace+"/configmaps/netchecker-checkpoint", &singleObject{
-		object: &corev1.ConfigMap{
-			TypeMeta: coreType("ConfigMap"), ObjectMeta: metav1.ObjectMeta{Name: "netchecker-checkpoint"},
-		},
-	})
+	mux.Handle("/api/v1/namespaces/"+Namespace+"/configmaps/netchecker-checkpoint", &s.checkpoint)
 	mux.Handle("/apis/coordination.k8s.io/v1/namespaces/"+Namespace+"/leases/netchecker-server", &singleObject{
 		object: &coordinationv1.Lease{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "coordination.k8s.io/v1", Kind: "Lease"},
@@ -68,6 +67,15 @@ func Start(listener net.Listener, dir string) (*Server, error) {
 	s.http = &httptest.Server{Listener: listener, Config: &http.Server{Handler: withoutWatchList(mux)}}
 	s.http.Start()
 	return s, nil
+}
+
+// ClearCheckpoint empties the checkpoint's ConfigMap.
+func (s *Server) ClearCheckpoint() {
+	s.checkpoint.mu.Lock()
+	defer s.checkpoint.mu.Unlock()
+	s.checkpoint.object = &corev1.ConfigMap{
+		TypeMeta: coreType("ConfigMap"), ObjectMeta: metav1.ObjectMeta{Name: "netchecker-checkpoint"},
+	}
 }
 
 // Close ends all watches and stops the server.
