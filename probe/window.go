@@ -111,7 +111,9 @@ func (w *Window) Lost(seq uint32, code Code, now time.Duration) {
 	// A time-out says less than an error does, and errors come for some of the lost probes only
 	// (the kernel reports a failed ARP once in three seconds): one stays said for 16 losses.
 	w.lossAge++
-	if code != CodeTimeout || w.lossCode == CodeNone || w.lossAge > 16 {
+	// A stall is seen with every connection, so two failed handshakes in a row are a fault of their own.
+	isOutdated := w.lossAge > 16 || w.lossCode == CodeHung && w.lossAge >= 2
+	if code != CodeTimeout || w.lossCode == CodeNone || isOutdated {
 		w.lossCode, w.lossAge = code, 0
 	}
 	w.judge(now)
