@@ -6,7 +6,7 @@ import (
 )
 
 var nodeAbsent = series.NewFamily("netchecker_node_absent",
-	"1 for each node whose absence is expected; phase is joining, maintenance, leaving or gone.",
+	"1 for each node whose absence is expected; phase is joining, maintenance, leaving, gone or stopped.",
 	[]string{"node", "phase"})
 
 // collectAbsences names the absent nodes, and accepts what their agents export: these may not reach the server, and

@@ -138,7 +138,8 @@ func (k *kubernetes) Expected(now time.Time) ([]api.ExpectedPod, error) {
 	k.from, k.fromNodes, k.at = pods, nodes, now
 	k.list, k.due = expectedOf(pods, now)
 	k.list = slices.DeleteFunc(k.list, func(p api.ExpectedPod) bool {
-		return nodes.Absences.Nodes[p.Node].Phase == mesh.PhaseLeaving
+		phase := nodes.Absences.Nodes[p.Node].Phase
+		return phase == mesh.PhaseLeaving || phase == mesh.PhaseStopped
 	})
 	return k.list, nil
 }

@@ -1,12 +1,15 @@
 package lifecycle
 
 import (
+	"maps"
+	"strings"
 	"time"
 
 	"netchecker/mesh"
 )
 
 // Saved has, by name, the nodes whose state a new server cannot derive from Kubernetes. Its JSON is a stored format.
+// A name of the form POOL/ZONE, which no node can have, is that of an attempt.
 type Saved map[string]SavedNode
 
 // SavedNode is a node's state in a checkpoint.
@@ -17,6 +20,7 @@ type SavedNode struct {
 	Absence     string        `json:"absence,omitempty"`
 	Since       time.Time     `json:"since,omitzero"`
 	Limit       time.Time     `json:"limit,omitzero"`
+	Due         time.Time     `json:"due,omitzero"`
 	Up          time.Time     `json:"up,omitzero"`
 	Settled     time.Time     `json:"settled,omitzero"`
 	Stopped     time.Time     `json:"stopped,omitzero"`
@@ -26,16 +30,23 @@ type SavedNode struct {
 	IsAnnounced bool          `json:"announced,omitempty"`
 	IsPlanned   bool          `json:"planned,omitempty"`
 	IsOverdue   bool          `json:"overdue,omitempty"`
+	// NotStarted is the name of the node, or of an attempt's last one, if it was marked so.
+	NotStarted string `json:"not_started,omitempty"`
+	Repeated   string `json:"repeated,omitempty"`
 }
 
 // savedAbsences keeps the wording of reasons out of the stored format.
 var savedAbsences = map[string]mesh.Absence{
-	"new":       {Phase: mesh.PhaseJoining, Reason: reasonNew},
-	"booted":    {Phase: mesh.PhaseJoining, Reason: reasonBooted},
-	"readiness": {Phase: mesh.PhaseJoining, Reason: reasonReadiness},
-	"cordoned":  {Phase: mesh.PhaseMaintenance, Reason: reasonCordoned},
-	"shut_down": {Phase: mesh.PhaseMaintenance, Reason: reasonShutDown},
-	"removal":   {Phase: mesh.PhaseLeaving, Reason: reasonRemoval},
+	"new":         {Phase: mesh.PhaseJoining, Reason: reasonNew},
+	"booted":      {Phase: mesh.PhaseJoining, Reason: reasonBooted},
+	"readiness":   {Phase: mesh.PhaseJoining, Reason: reasonReadiness},
+	"cordoned":    {Phase: mesh.PhaseMaintenance, Reason: reasonCordoned},
+	"shut_down":   {Phase: mesh.PhaseMaintenance, Reason: reasonShutDown},
+	"woke":        {Phase: mesh.PhaseJoining, Reason: reasonWoke},
+	"scheduled":   {Phase: mesh.PhaseMaintenance, Reason: reasonScheduled},
+	"scaled_down": {Phase: mesh.PhaseStopped, Reason: reasonScaledDown},
+	"powered_off": {Phase: mesh.PhaseStopped, Reason: reasonPoweredOff},
+	"removal":     {Phase: mesh.PhaseLeaving, Reason: reasonRemoval},
 }
 
 // Save returns the state for a checkpoint. It is nil if the tracker knows nothing about nodes.
@@ -50,6 +61,11 @@ func (t *Tracker) Save() Saved {
 			saved[name] = n.save()
 		}
 	}
+	for g, a := range t.attempts {
+		saved[g.pool+"/"+g.zone] = SavedNode{
+			Since: a.since.UTC(), Due: a.due.UTC(), Ended: a.idle.UTC(), Repeated: a.repeated, NotStarted: a.overdue,
+		}
+	}
 	return saved
 }
 
@@ -62,7 +78,12 @@ func (n *node) save() SavedNode {
 		if a.Reason == n.Reason {
 			s.Absence, s.Since, s.Limit = key, n.Since.UTC(), n.limit.UTC()
 			s.Up, s.Settled, s.Stopped = n.up.UTC(), n.settled.UTC(), n.stopped.UTC()
+			s.Due = n.due.UTC()
 		}
+	}
+	if n.Excess == mesh.NotStarted { // its limits move with every step
+		s.NotStarted = n.name
+		s.Limit, s.Due = s.Since, time.Time{}
 	}
 	return s
 }
@@ -70,10 +91,23 @@ func (n *node) save() SavedNode {
 // Restore continues from what another server saved at a time, from the next step on. A tracker that has watched the
 // nodes for a while keeps its own state.
 func (t *Tracker) Restore(saved Saved, at, now time.Time) {
-	if saved == nil || now.Sub(at).Abs() > savedLimit {
-		saved, at = nil, time.Time{}
+	t.saved, t.savedAt = maps.Clone(saved), at
+	if now.Sub(t.started) < discoveryLimit { // the nodes are resumed again
+		t.woke = time.Time{}
 	}
-	t.saved, t.savedAt = saved, at
+	if saved == nil {
+		t.savedAt = time.Time{}
+	}
+	if now.Sub(at).Abs() > savedLimit {
+		maps.DeleteFunc(t.saved, func(_ string, s SavedNode) bool {
+			return savedAbsences[s.Absence].Phase != mesh.PhaseStopped && s.NotStarted == ""
+		})
+	}
+	for name, s := range t.saved {
+		if at := strings.LastIndex(name, "/"); at >= 0 {
+			t.attempts[group{name[:at], name[at+1:]}] = attempt{s.Since, s.Due, s.Ended, s.Repeated, s.NotStarted}
+		}
+	}
 	for _, n := range t.nodes {
 		n.mustResume = n.isListed && now.Sub(n.found) < discoveryLimit
 	}
@@ -81,7 +115,7 @@ func (t *Tracker) Restore(saved Saved, at, now time.Time) {
 
 // resume sets the state of a node whose earlier life the server did not see. The checkpoint and the open findings
 // take precedence over what the Node's timestamps suggest.
-func (t *Tracker) resume(n *node, isBlamed bool, now time.Time) {
+func (t *Tracker) resume(n *node, isBlamed bool, woke, now time.Time) {
 	n.state, n.mustResume, n.hadFinding = resumed(&n.listed, t.limits, now), false, isBlamed
 	if isBlamed {
 		n.state = state{}
@@ -92,6 +126,13 @@ func (t *Tracker) resume(n *node, isBlamed bool, now time.Time) {
 		n.restore(&saved, t.limits, now)
 	case n.Reason == reasonReadiness && n.listed.ReadyChanged.Before(t.savedAt): // the last server saw no boot
 		n.Absence = mesh.Absence{}
+	}
+	isStoppedAsPlanned := n.isPlanned && n.listed.IsPoweredOff
+	if !woke.IsZero() && !isBlamed && !isStoppedAsPlanned {
+		n.wake(woke)
+	}
+	if n.Reason == reasonWoke {
+		t.woke = n.Since
 	}
 }
 
@@ -111,6 +152,12 @@ func (n *node) restore(s *SavedNode, l Limits, now time.Time) {
 	n.begin(a.Phase, a.Reason, notAfter(s.Since, now), min(s.Limit.Sub(s.Since), l.of(a.Phase)))
 	n.stopped = notAfter(s.Stopped, now)
 	if !n.hasBooted {
-		n.up, n.settled = s.Up, s.Settled
+		n.up, n.settled, n.due = s.Up, s.Settled, s.Due
+	}
+	if a.Phase == mesh.PhaseStopped {
+		n.Until = time.Time{}
+	}
+	if s.NotStarted != "" {
+		n.awaitNetwork(now, l)
 	}
 }

@@ -43,6 +43,8 @@ type Node struct {
 
 func (n *Node) isAnnounced() bool { return n.Cordoned || n.Leaving || n.HasScheduledEvent }
 
+func (n *Node) isOnAKS() bool { return n.Labels["kubernetes.azure.com/cluster"] != "" }
+
 func (n *Node) isReady() bool { return !n.NotReady && !n.IsStarting }
 
 // Pod is an agent's pod.

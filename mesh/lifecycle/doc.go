@@ -7,7 +7,10 @@
 //	serving              → maintenance  it was cordoned while healthy and then stopped, or it shut down in order
 //	serving              → leaving      it was marked for removal while healthy and then stopped
 //	any of these three   → serving      its paths work, or a time limit has passed
+//	maintenance, leaving → stopped      it was announced, and the cloud reports the machine as off; until it boots
 //	any                  → gone         its Node was deleted
 //
 // machine.go has the transitions and limits.go the time limits. node.go and paths.go observe a node for them.
+// startup.go bounds the time without a network, successors.go that of replacements, budget.go the share of absent
+// nodes, and wake.go the start of a cluster that was off.
 package lifecycle

@@ -26,6 +26,10 @@ const (
 	// startLimit is how long agents may take to start on a Ready node, or to replace a deleted pod. It must exceed the
 	// 50 s for which the control plane calls a dead node Ready.
 	startLimit = 2 * time.Minute
+	// wakeLimit is how long machines may take to boot after a cluster was off. One that fails alerts in five minutes.
+	wakeLimit = 4 * time.Minute
+	// crowdLimit is how long more nodes than the budget may be absent while the verdict is ok.
+	crowdLimit = 30 * time.Second
 	// recoveryLimit is how long after a limit paths that answer again may take to become ok.
 	recoveryLimit = 12 * time.Second
 	// briefSilence is the longest after which a node that has not restarted gets no time to settle. It exceeds the
@@ -50,6 +54,9 @@ func (l Limits) of(phase mesh.Phase) time.Duration {
 	}
 	return l.Join
 }
+
+// boot returns how long the network may take once a node has booted again, or a new one is Ready: 4 minutes by default.
+func (l Limits) boot() time.Duration { return max(l.Join*2/5, startLimit+l.Settle) }
 
 func (l Limits) withDefaults() Limits {
 	return Limits{

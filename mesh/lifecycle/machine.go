@@ -12,6 +12,10 @@ const (
 	reasonBooted     = "it is starting, and its network is not known to work yet"
 	reasonReadiness  = "its readiness changed recently, and its network is not known to work yet"
 	reasonCordoned   = "it was cordoned, and then its agents fell silent"
+	reasonScheduled  = "its platform scheduled an event for it, and then its agents fell silent"
+	reasonWoke       = "it has not reported since the cluster or the server was off"
+	reasonScaledDown = "it was marked for removal, and then its machine was stopped"
+	reasonPoweredOff = "its absence was announced, and then its machine was stopped"
 	reasonShutDown   = "it was shut down in order"
 	reasonRemoval    = "it was marked for removal, and then its agents fell silent"
 	reasonDeleted    = "its Node was deleted"
@@ -23,6 +27,10 @@ type state struct {
 	mesh.Absence
 	// limit is when the phase ends at the latest.
 	limit time.Time
+	// due is when the network of a running node must work; zero while the node is not known to run.
+	due time.Time
+	// tried is how long it has run without a network in earlier boots of this absence.
+	tried time.Duration
 	// up is since when an absent node is known to run and be Ready, and settled when its network should work. Both are
 	// zero until then.
 	up, settled time.Time
@@ -55,6 +63,8 @@ type observation struct {
 	hasBooted bool
 	// hasFinding is set while a finding blames the node, or if one did when its agents stopped.
 	hasFinding bool
+	// lacksPodAgent is set if its pod agent does not report, in a mesh that has such agents.
+	lacksPodAgent bool
 	// restarted is when an agent last started.
 	restarted time.Time
 	// firstRuns and allRun are since when one and all of its agents have run during the absence; zero if they do not.
@@ -62,6 +72,10 @@ type observation struct {
 	// turn is how long agents take to probe each path once.
 	turn  time.Duration
 	paths pathTests
+}
+
+func (o *observation) isOff() bool {
+	return o.IsPoweredOff && o.NotReady && !o.hasBooted && (o.isStopped || o.firstRuns.IsZero())
 }
 
 // pathTests are the parts of an observation that read many paths, and so are made on demand.
@@ -98,6 +112,10 @@ func (s *state) begin(phase mesh.Phase, reason string, at time.Time, limit time.
 	s.Absence = mesh.Absence{Phase: phase, Reason: reason, Since: at, Until: at.Add(limit)}
 	s.limit, s.up, s.settled, s.isOverdue = s.Until, time.Time{}, time.Time{}, false
 	s.stopped, s.hasRun = at, false
+	s.due, s.tried = time.Time{}, 0
+	if reason == reasonWoke {
+		s.Excess = mesh.Unannounced
+	}
 }
 
 // step makes the transitions that an observation causes.
@@ -105,8 +123,28 @@ func (s *state) step(o *observation, l Limits) {
 	if s.Phase == mesh.PhaseServing {
 		s.serve(o, l)
 	}
-	if s.Phase != mesh.PhaseServing {
+	s.followPower(o, l)
+	if s.Phase != mesh.PhaseServing && s.Phase != mesh.PhaseStopped {
 		s.await(o, l)
+	}
+}
+
+func (s *state) wasAnnounced() bool {
+	return s.Reason == reasonCordoned || s.Reason == reasonScheduled || s.Reason == reasonRemoval
+}
+
+// followPower excuses a machine that was stopped as planned until it starts.
+func (s *state) followPower(o *observation, l Limits) {
+	switch isOff := o.isOff(); {
+	case s.Phase == mesh.PhaseStopped && !isOff:
+		s.begin(mesh.PhaseJoining, reasonBooted, o.now, l.Join)
+	case !isOff:
+	case s.Reason == reasonPoweredOff && !o.isAnnounced():
+		s.Absence, s.ended, s.isOverdue = mesh.Absence{}, o.now, true
+	case s.Reason == reasonRemoval, s.Excess == mesh.NotStarted && o.Leaving:
+		s.Absence = mesh.Absence{Phase: mesh.PhaseStopped, Reason: reasonScaledDown, Since: s.Since}
+	case s.wasAnnounced() && s.Excess == 0:
+		s.Absence = mesh.Absence{Phase: mesh.PhaseStopped, Reason: reasonPoweredOff, Since: s.Since}
 	}
 }
 
@@ -135,6 +173,8 @@ func (s *state) stop(o *observation, l Limits) {
 	switch {
 	case s.isPlanned && o.Leaving:
 		s.begin(mesh.PhaseLeaving, reasonRemoval, o.now, l.Leave-s.spent)
+	case s.isPlanned && !o.Cordoned:
+		s.begin(mesh.PhaseMaintenance, reasonScheduled, o.now, l.Maintenance-s.spent)
 	case s.isPlanned:
 		s.begin(mesh.PhaseMaintenance, reasonCordoned, o.now, l.Maintenance-s.spent)
 	case o.isShutDown && o.hasFinding:
@@ -149,14 +189,19 @@ func (s *state) await(o *observation, l Limits) {
 	if s.hasRun && o.isStopped && o.isAnnounced() { // an update may take several reboots
 		s.stopped, s.up, s.settled = o.now, time.Time{}, time.Time{}
 		o.firstRuns, o.allRun = time.Time{}, time.Time{}
+		s.suspendDue(o.now, l)
 	}
-	if s.Phase != mesh.PhaseLeaving && o.Leaving && o.isStopped && !o.hasFinding {
+	if s.Phase != mesh.PhaseLeaving && o.Leaving && o.isStopped && !o.hasFinding && s.Excess != mesh.NotStarted {
 		s.begin(mesh.PhaseLeaving, reasonRemoval, s.stopped, l.Leave)
 	}
 	s.hasRun = !o.isStopped
 	s.followReturn(o, l)
+	s.followStartup(o, l)
 	s.Until = s.deadline(o, l)
 	if !s.isOver(o) {
+		if s.Excess == mesh.NotStarted {
+			s.Until = time.Time{}
+		}
 		return
 	}
 	if s.Phase != mesh.PhaseJoining {
@@ -200,13 +245,13 @@ func (s *state) deadline(o *observation, l Limits) time.Time {
 	case !s.up.IsZero():
 		return notAfter(s.up.Add(max(startLimit, l.Settle)), s.limit)
 	}
-	return s.limit
+	return notAfter(s.due, s.limit)
 }
 
 func (s *state) isOver(o *observation) bool {
-	wasAnnounced := s.Reason == reasonCordoned || s.Reason == reasonRemoval
+	isWithdrawn := s.wasAnnounced() && s.Excess == 0 && !o.isAnnounced() && !(s.Reason == reasonRemoval && o.isOnAKS())
 	switch late := o.now.Sub(s.Until); {
-	case wasAnnounced && !o.isAnnounced() && o.Lost && o.isStopped:
+	case isWithdrawn && o.Lost && o.isStopped:
 		return true
 	case late < 0:
 		return !o.isStopped && o.paths.work()

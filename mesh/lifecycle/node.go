@@ -21,7 +21,9 @@ type node struct {
 	wasDown bool
 	// hadFinding is whether it was blamed when an agent last ran.
 	hadFinding bool
-	agents     [mesh.Networks]agent
+	// hasHadAgents stays set when its pods are deleted before it.
+	hasHadAgents bool
+	agents       [mesh.Networks]agent
 }
 
 // agent is what the tracker remembers of a node's agent in one network.
@@ -139,6 +141,7 @@ func (n *node) observe(p *paths, isCurrent bool) observation {
 		now: p.view.Generated, Node: &n.listed, isCurrent: isCurrent, hasBooted: n.hasBooted,
 		restarted: later(n.agents[mesh.Pod].started, n.agents[mesh.Host].started), turn: p.turn, paths: nodePaths{p, n},
 	}
+	o.lacksPodAgent = p.hasPodAgents && !n.agents[mesh.Pod].isLive()
 	live, left, silent := n.countAgents()
 	if live > 0 {
 		n.hadFinding = p.isBlamed[n.name]

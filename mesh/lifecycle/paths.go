@@ -17,6 +17,7 @@ type paths struct {
 	nodeOf []*node
 	// reportingNodes counts those that serve and report.
 	reportingNodes int
+	hasPodAgents   bool
 	isBlamed       map[string]bool
 	turn           time.Duration
 	// complaints is nil until complaintsAbout needs it.

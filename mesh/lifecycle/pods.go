@@ -99,7 +99,7 @@ func (t *Tracker) unjoined(now time.Time) (probed []mesh.Agent, owed []mesh.Memb
 			switch {
 			case isMissing && models()[i].fits(a.pod, now):
 				probed = append(probed, a.succeed(models()[i].agentOf(a.pod, t.status.Zones[n.name])))
-			case n.isOverdue && a.report == mesh.ReportLeft && a.pod != nil:
+			case n.misses(a):
 				probed = append(probed, a.succeed(a.member.Agent))
 			case a.member == nil && a.pod != nil && (n.listed.Lost || a.hasRunningPod() && now.After(a.pod.Due)):
 				unknown := mesh.Agent{Name: a.pod.Name, Key: a.pod.Key}
@@ -110,6 +110,14 @@ func (t *Tracker) unjoined(now time.Time) (probed []mesh.Agent, owed []mesh.Memb
 	slices.SortFunc(probed, func(a, b mesh.Agent) int { return a.Key.Compare(b.Key) })
 	slices.SortFunc(owed, func(a, b mesh.Member) int { return a.Key.Compare(b.Key) })
 	return probed, owed
+}
+
+// misses reports whether an agent that left has not come back by the end of its node's absence.
+func (n *node) misses(a *agent) bool {
+	if a.report != mesh.ReportLeft || a.pod == nil {
+		return false
+	}
+	return n.isOverdue || n.Phase == mesh.PhaseServing && a.member.Life == mesh.Left && n.ended.After(a.member.Since)
 }
 
 // isMissing reports whether a pod runs, and the roster has at most a run that is known to be over.

@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"netchecker/mesh"
@@ -57,8 +58,11 @@ type Tracker struct {
 	repeated time.Time
 	isBusy   bool
 	// saved is what another server knew at savedAt.
-	saved   Saved
-	savedAt time.Time
+	saved    Saved
+	savedAt  time.Time
+	attempts map[group]attempt
+	// woke is when the cluster began to start after it was off, or zero.
+	woke time.Time
 }
 
 type deletion struct {
@@ -72,6 +76,7 @@ func NewTracker(limits Limits) *Tracker {
 	return &Tracker{
 		limits: limits.withDefaults(), cluster: &Cluster{}, status: &Status{},
 		nodes: map[string]*node{}, gone: map[string]deletion{}, deleted: map[string]time.Time{},
+		attempts: map[group]attempt{},
 	}
 }
 
@@ -104,6 +109,9 @@ func (t *Tracker) Step(in Input) (*Status, News) {
 		news.Unjoined, next.owed = t.unjoined(now)
 	}
 	next.Absences = mesh.Absences{Nodes: t.stepNodes(p), Agents: t.deletedAgents(p)}
+	next.Absences.IsWaking = now.Sub(t.woke) < wakeLimit
+	t.checkBudget(next.Absences.Nodes, now)
+	t.followAttempts(next.Absences.Nodes, now)
 	if hasChanged = hasChanged || len(news.Gone)+len(news.Back) > 0; hasChanged {
 		next.Facts = t.facts()
 	}
@@ -128,6 +136,7 @@ func (t *Tracker) readNodes(c *Cluster, now time.Time, news *News) {
 		switch {
 		case n != nil && n.isListed && n.listed.Machine == listed.Machine:
 		case t.cluster.IsCurrent:
+			t.passOn(n)
 			n = &node{name: name}
 			n.begin(mesh.PhaseJoining, reasonNew, now, t.limits.Join)
 		default:
@@ -150,6 +159,7 @@ func (t *Tracker) readNodes(c *Cluster, now time.Time, news *News) {
 }
 
 func (t *Tracker) remove(n *node, now time.Time, news *News) {
+	t.passOn(n)
 	t.gone[n.name], news.Gone = deletion{now, n.isListed}, append(news.Gone, n.name)
 	n.state, n.listed, n.isListed = deletedAt(now), Node{}, false
 }
@@ -182,9 +192,11 @@ func (t *Tracker) followUnlisted(now time.Time, news *News) {
 func (t *Tracker) readView(in Input) *paths {
 	v := in.View.Unexcused()
 	p := &paths{view: v, turn: v.Turn(), nodeOf: make([]*node, v.Len()), isBlamed: blamed(in.Findings)}
+	wakeTime := sync.OnceValue(func() time.Time { return t.wakeTime(v.Generated) })
 	for _, n := range t.nodes {
+		p.hasPodAgents = p.hasPodAgents || n.agents[mesh.Pod].isExpected()
 		if n.mustResume && n.isListed {
-			t.resume(n, p.isBlamed[n.name], v.Generated)
+			t.resume(n, p.isBlamed[n.name], wakeTime(), v.Generated)
 		}
 		for i := range n.agents {
 			n.agents[i].member, n.agents[i].report = nil, mesh.ReportAbsent
@@ -250,11 +262,7 @@ func (t *Tracker) stepNodes(p *paths) map[string]mesh.Absence {
 	t.isBusy = false
 	step := func(n *node) {
 		if n.Phase != mesh.PhaseGone {
-			n.followAgents(p)
-			o := n.observe(p, t.cluster.IsCurrent)
-			n.step(&o, t.limits)
-			n.hasBooted = false
-			t.isBusy = t.isBusy || n.isPlanned || n.Phase != mesh.PhaseServing
+			t.stepNode(n, p)
 		}
 		if n.Phase != mesh.PhaseServing && n.hasAgents() {
 			absences[n.name] = n.Absence
@@ -276,6 +284,28 @@ func (t *Tracker) stepNodes(p *paths) map[string]mesh.Absence {
 		}
 	}
 	return absences
+}
+
+func (t *Tracker) stepNode(n *node, p *paths) {
+	n.followAgents(p)
+	o := n.observe(p, t.cluster.IsCurrent)
+	n.hasHadAgents = n.hasHadAgents || n.hasAgents()
+	wasTrying := n.isTrying()
+	if wasTrying {
+		t.inherit(n, o.now)
+	}
+	if wasTrying && o.Leaving {
+		t.passOn(n)
+	}
+	n.step(&o, t.limits)
+	if wasTrying && n.Phase == mesh.PhaseServing && n.isReporting() {
+		for _, g := range n.successors() {
+			delete(t.attempts, g)
+		}
+	}
+	n.hasBooted = false
+	mayChange := n.Phase != mesh.PhaseStopped && n.Excess != mesh.NotStarted
+	t.isBusy = t.isBusy || mayChange && (n.isPlanned || n.Phase != mesh.PhaseServing)
 }
 
 func (t *Tracker) facts() map[string]diagnose.NodeFacts {

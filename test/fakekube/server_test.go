@@ -23,7 +23,8 @@ func TestServer_IsFollowedByTheRealClient(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	machine := Machine{"node1", netip.MustParseAddr("127.0.0.2"), netip.MustParsePrefix("127.1.0.0/24")}
+	machine := Machine{Name: "node1", Addr: netip.MustParseAddr("127.0.0.2")}
+	machine.PodCIDR = netip.MustParsePrefix("127.1.0.0/24")
 	s.AddOldNode(machine)
 	s.CreatePod("agent", mesh.Key{Node: machine.Name, Network: mesh.Host})
 	access, err := kube.Connect(s.Kubeconfig, "test")

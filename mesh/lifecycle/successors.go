@@ -1,0 +1,132 @@
+package lifecycle
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"netchecker/mesh"
+)
+
+// group is a pool, a zone, a pool's part of a zone or, as the zero value, the cluster.
+type group struct{ pool, zone string }
+
+// attempt is a series of nodes of one group that were removed before their network worked.
+type attempt struct {
+	// since is when the absence of the first one began, and due when its network should have worked.
+	since, due time.Time
+	// idle is since when no node has tried; zero while one does.
+	idle time.Time
+	// repeated is the last one, if that has succeeded another. overdue is the last one, once the time is used up.
+	repeated, overdue string
+}
+
+// attemptRetention outlasts the back-off of an autoscaler.
+const attemptRetention = 30 * time.Minute
+
+// successors returns the groups in which a node's successor may appear. The second one keeps the nodes of other zones
+// from ending an attempt.
+func (n *node) successors() []group {
+	return slices.Compact([]group{{pool: n.listed.Pool}, {n.listed.Pool, n.listed.Zone}})
+}
+
+// isTrying reports whether a node has joined or booted, and its network has not worked since.
+func (n *node) isTrying() bool {
+	isAwaited := n.Phase == mesh.PhaseJoining || n.Phase == mesh.PhaseMaintenance
+	return n.isListed && n.hasHadAgents && isAwaited && (n.Reason == reasonNew || !n.due.IsZero())
+}
+
+// passOn leaves the deadline of a node that is being removed to its successors.
+func (t *Tracker) passOn(n *node) {
+	if n == nil || !n.isTrying() {
+		return
+	}
+	for _, g := range n.successors() {
+		a := t.attempts[g]
+		a.since = notAfter(a.since, n.Since)
+		a.due = notAfter(a.due, notAfter(n.due, n.limit))
+		if n.Since.Sub(a.since) > t.limits.Settle {
+			a.repeated = n.name
+		}
+		if n.Excess == mesh.NotStarted || a.overdue != "" {
+			a.overdue = n.name
+		}
+		t.attempts[g] = a
+	}
+}
+
+// inherit shortens the deadline of a node by the time that its predecessors have spent.
+func (t *Tracker) inherit(n *node, now time.Time) {
+	for _, g := range n.successors() {
+		a, exists := t.attempts[g]
+		if !exists {
+			continue
+		}
+		a.due = t.dueOf(a, now)
+		a.idle = time.Time{}
+		t.attempts[g] = a
+		if a.overdue == "" && n.Excess != mesh.NotStarted {
+			n.due = notAfter(n.due, later(a.due, now.Add(t.limits.Settle)))
+		}
+	}
+}
+
+// dueOf counts the time to replace a machine as spent, but not a longer wait.
+func (t *Tracker) dueOf(a attempt, now time.Time) time.Time {
+	if a.idle.IsZero() {
+		return a.due
+	}
+	replacement := min(a.idle.Sub(a.since), startLimit)
+	return a.due.Add(max(now.Sub(a.idle)-replacement, 0))
+}
+
+// followAttempts ends those that have been idle for long. Until then, the last node that did not start stays marked, so
+// that its finding outlasts its replacement.
+func (t *Tracker) followAttempts(absences map[string]mesh.Absence, now time.Time) {
+	isTrying, isMarked := map[group]bool{}, map[group]bool{}
+	for name := range absences {
+		n := t.nodes[name]
+		for _, g := range n.successors() {
+			isTrying[g] = isTrying[g] || n.isTrying()
+			isMarked[g] = isMarked[g] || n.Excess == mesh.NotStarted
+		}
+	}
+	for g, a := range t.attempts {
+		if !isTrying[g] {
+			a.idle = notAfter(a.idle, now)
+		}
+		if now.After(t.dueOf(a, now)) {
+			a.overdue = cmp.Or(a.overdue, a.repeated)
+		}
+		t.attempts[g] = a
+		switch {
+		case t.hasEnded(g, a, now):
+			delete(t.attempts, g)
+		case a.overdue != "" && !isMarked[g]:
+			t.keepMarked(absences, a)
+		}
+	}
+}
+
+func (t *Tracker) hasEnded(g group, a attempt, now time.Time) bool {
+	if a.idle.IsZero() {
+		return false
+	}
+	if a.overdue == "" {
+		return now.Sub(a.idle) > attemptRetention
+	}
+	_, isPoolFailing := t.attempts[group{pool: g.pool}]
+	return now.Sub(a.idle) > t.limits.Join || !isPoolFailing
+}
+
+func (t *Tracker) keepMarked(absences map[string]mesh.Absence, a attempt) {
+	absence, isAbsent := absences[a.overdue]
+	if n := t.nodes[a.overdue]; n != nil && n.Phase == mesh.PhaseServing { // a node that works has its name
+		return
+	}
+	if !isAbsent {
+		absence = deletedAt(a.since).Absence
+	}
+	absence.Excess = mesh.NotStarted
+	absences[a.overdue] = absence
+}
