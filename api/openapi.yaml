@@ -1255,7 +1255,7 @@ components:
     VerdictReason:
       description: what `verdict_summary` is about; left out if the verdict is ok
       type: string
-      enum: [finding, paths, reports, coverage, diagnosis]
+      enum: [finding, paths, reports, coverage, diagnosis, observations, absences]
     Mark:
       description: a set of paths that an open finding is about
       type: object
@@ -1346,7 +1346,7 @@ components:
     Phase:
       description: where a node that is not serving is in its lifecycle; its paths are unknown, and change no verdict
       type: string
-      enum: [joining, maintenance, leaving, gone]
+      enum: [joining, maintenance, leaving, gone, stopped]
     AbsentNodes:
       description: the nodes that are not serving, by phase and name, also those without an agent; none for a past moment
       type: array
@@ -1535,7 +1535,7 @@ components:
       properties:
         kind:
           type: string
-          enum: [node_down, node_unreachable, node_routing_broken, overlay_broken, forwarding_broken, pod_attachment_broken, pod_ingress_blocked, pod_egress_blocked, pair_broken, one_way, partition, mtu_blackhole, mtu_mismatch, partial_loss, flow_blackhole, port_blocked, protocol_blocked, address_conflict, high_latency, dns_failing, service_broken, server_unreachable, agent_down, agent_unhealthy, unexplained, routing_broken, pod_setup_failing, pod_routing_broken, connections_broken, policy_misapplied, data_corruption, repeated_outages, link_slow]
+          enum: [node_down, node_unreachable, node_routing_broken, overlay_broken, forwarding_broken, pod_attachment_broken, pod_ingress_blocked, pod_egress_blocked, pair_broken, one_way, partition, mtu_blackhole, mtu_mismatch, partial_loss, flow_blackhole, port_blocked, protocol_blocked, address_conflict, high_latency, dns_failing, service_broken, server_unreachable, agent_down, agent_unhealthy, unexplained, routing_broken, pod_setup_failing, pod_routing_broken, connections_broken, policy_misapplied, data_corruption, repeated_outages, link_slow, nodes_absent]
         severity: {type: string, enum: [critical, warning, info]}
         since: {$ref: "#/components/schemas/Time"}
         id: {type: string, description: the same for as long as the finding lasts}

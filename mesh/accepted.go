@@ -13,12 +13,23 @@ type Acceptance struct {
 	// Silent are the agents that need not report. All their paths are accepted.
 	Silent map[Key]bool
 	// Results are those of services and application checks that need not be ok.
-	Results map[ServiceResult]bool
-	Entries []AcceptedEntry
-	// CausesOutage is set while an accepted fault takes a service from other nodes, also before that has its finding.
+	Results  map[ServiceResult]bool
+	Entries  []AcceptedEntry
+	Leftover Leftover
+	// CausesOutage is never set.
+	//
+	// Deprecated: Leftover covers that case.
 	CausesOutage bool
 	// ReloadNote says why the configured list is not the one in use; "" if it is.
 	ReloadNote string
+}
+
+// Leftover is a lasting failure that no entry, expected absence or tolerated loss covers. The zero value is none.
+type Leftover struct {
+	// State is the best that the verdict can be: degraded, or unknown for missing observations.
+	State probe.State
+	// Summary says what fails and where.
+	Summary string
 }
 
 // ServiceResult names one agent's result for a service or an application check.

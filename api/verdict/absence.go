@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 )
 
@@ -128,4 +129,27 @@ func (in *Input) absenceClauses() string {
 		text += "; with an excused agent: " + causes.EnumerateNodes(in.WithExcusedAgents)
 	}
 	return text
+}
+
+// describeExcess returns Input.ExcessAbsences.
+func describeExcess(absences mesh.Absences, findings []diagnose.Finding) string {
+	isAccepted := func(node string) bool {
+		return slices.ContainsFunc(findings, func(f diagnose.Finding) bool {
+			return f.Kind == causes.NodesAbsent && f.Accepted != nil && slices.Contains(f.Location.Nodes, node)
+		})
+	}
+	for _, each := range []struct {
+		excess mesh.Excess
+		text   string
+	}{
+		{mesh.NotStarted, "the network has not come up in time on "},
+		{mesh.TooManyForLong, "most nodes of the cluster, a pool or a zone stay absent: "},
+		{mesh.TooMany, "most nodes of the cluster, a pool or a zone are absent: "},
+		{mesh.Unannounced, "not known to work since the cluster or the server was off: "},
+	} {
+		if nodes := slices.DeleteFunc(absences.With(each.excess), isAccepted); len(nodes) > 0 {
+			return each.text + causes.EnumerateNodes(nodes)
+		}
+	}
+	return ""
 }

@@ -17,16 +17,18 @@ type Input struct {
 	// ExcusedPaths are those of the unknown paths that PathState leaves out.
 	ExcusedPaths int
 	AbsentNodes  AbsentNodes
+	// ExcessAbsences says which of them are beyond their budget, or is "".
+	ExcessAbsences string
 	// WithExcusedAgents names the other nodes that have an excused agent. The history keeps no more of an absence.
 	WithExcusedAgents []string
 	// ReportingNodes have an agent that reports, and AcceptedSilentNodes one that need not.
 	ReportingNodes, AcceptedSilentNodes int
 	// Findings may include closed ones, which are ignored.
 	Findings []diagnose.Finding
-	// Entries, ReloadNote and CausesOutage are those of mesh.Acceptance.
-	Entries      []mesh.AcceptedEntry
-	ReloadNote   string
-	CausesOutage bool
+	// Entries, ReloadNote and Leftover are those of mesh.Acceptance.
+	Entries    []mesh.AcceptedEntry
+	ReloadNote string
+	Leftover   mesh.Leftover
 
 	// Coverage is nil where it is not tracked.
 	Coverage *coverage.Report
@@ -49,9 +51,11 @@ func InputOf(view *mesh.View, findings []diagnose.Finding) Input {
 	acceptance := view.Acceptance()
 	in := Input{
 		PathState: view.StateDespiteLoad(), Findings: findings, Entries: acceptance.Entries,
-		ReloadNote:   acceptance.ReloadNote,
-		CausesOutage: acceptance.CausesOutage,
-		ExcusedPaths: view.CountExcused(), AbsentNodes: AbsentNodesOf(view), WithExcusedAgents: withExcusedAgents(view),
+		ReloadNote:     acceptance.ReloadNote,
+		Leftover:       acceptance.Leftover,
+		ExcessAbsences: describeExcess(view.Absences(), findings),
+		ExcusedPaths:   view.CountExcused(), AbsentNodes: AbsentNodesOf(view),
+		WithExcusedAgents: withExcusedAgents(view),
 	}
 	accepted := view.AcceptedCounts()
 	for kind, counts := range view.Counts() {

@@ -33,6 +33,9 @@ const (
 	ByReports   Reason = "reports"
 	ByCoverage  Reason = "coverage"
 	ByDiagnosis Reason = "diagnosis"
+	// ByObservations is for lasting failures without a finding, and ByAbsences for absences beyond their budget.
+	ByObservations Reason = "observations"
+	ByAbsences     Reason = "absences"
 )
 
 // IsFault reports whether something is known to be wrong.
@@ -41,8 +44,8 @@ func (v Verdict) IsFault() bool { return v.State >= probe.Degraded }
 // Of judges a view and its findings, for callers that have no coverage report and no reports of agents.
 func Of(view *mesh.View, findings []diagnose.Finding) Verdict { return Judge(InputOf(view, findings)) }
 
-// Judge returns the worst state of the paths, the findings and the reports. Without a fault, the verdict is unknown
-// while one could go unnoticed.
+// Judge returns the worst state of the paths, the findings, the reports and what the account has left over. Without
+// a fault, the verdict is unknown while one could go unnoticed.
 func Judge(in Input) Verdict {
 	v := Verdict{State: WithFindings(in.PathState, in.Findings), Notes: in.notes()}
 	if len(in.MissingReports) > 0 {
@@ -50,6 +53,10 @@ func Judge(in Input) Verdict {
 	}
 	if v.IsFault() {
 		v.Reason, v.Summary = in.fault(v.State)
+		return v
+	}
+	if in.Leftover.State >= probe.Degraded {
+		v.State, v.Reason, v.Summary = in.Leftover.State, ByObservations, in.Leftover.Summary
 		return v
 	}
 	v.Reason, v.Summary = in.uncertainty()
@@ -128,8 +135,10 @@ func (in *Input) uncertainty() (Reason, string) {
 		return ByCoverage, in.Coverage.Blocker()
 	case in.DiagnosisErr != nil:
 		return ByDiagnosis, in.DiagnosisErr.Error()
-	case in.CausesOutage:
-		return ByDiagnosis, "requests of other nodes fail behind an accepted fault, and have no finding yet"
+	case in.ExcessAbsences != "":
+		return ByAbsences, in.ExcessAbsences
+	case in.Leftover.Summary != "":
+		return ByObservations, in.Leftover.Summary
 	case in.PathState != probe.OK:
 		return ByPaths, fmt.Sprintf("%d of %d paths are unknown", in.Paths[probe.Unknown], in.totalPaths())
 	case in.ReportsErr != nil:

@@ -74,8 +74,11 @@ func TestOf_HasTheNotesOfTheList(t *testing.T) {
 	}
 }
 
-func TestJudge_IsUnknownUntilAnOutageBehindAnAcceptedFaultIsNamed(t *testing.T) {
-	if v := Judge(Input{PathState: probe.OK, AcceptedPaths: 8, CausesOutage: true}); v.State != probe.Unknown {
-		t.Errorf("%+v", v)
+func TestJudge_ShowsWhatIsLeftOver(t *testing.T) {
+	for _, state := range []probe.State{probe.Unknown, probe.Degraded} {
+		v := Judge(Input{PathState: probe.OK, AcceptedPaths: 8, Leftover: mesh.Leftover{State: state, Summary: "DNS"}})
+		if v.State != state || v.Reason != ByObservations || v.Summary != "DNS" {
+			t.Errorf("%s: %+v", state, v)
+		}
 	}
 }

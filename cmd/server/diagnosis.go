@@ -169,13 +169,18 @@ const panicEvery = time.Minute
 
 // round diagnoses a view by hold. Agents can make up all that they say, and none of it may end the server. A rule about
 // paths that panics costs only the cause of its suspect. After any other panic, the round does without what agents read
-// of their nodes. If it still panics, the findings stay as they are.
+// of their nodes. If it still panics, only the account runs, and the other findings stay as they are.
 func (d *diagnosis) round(hold func(diagnose.Input) []diagnose.Finding, in diagnose.Input) []diagnose.Finding {
-	if found, isDone := d.try(hold, in); isDone {
+	found, isDone := d.try(hold, in)
+	if !isDone {
+		in.View = in.View.WithoutEvidence()
+		found, isDone = d.try(hold, in)
+	}
+	if isDone {
+		d.completed.Store(new(time.Now()))
 		return found
 	}
-	in.View = in.View.WithoutEvidence()
-	if found, isDone := d.try(hold, in); isDone {
+	if found, isDone := d.try(d.tracker.RoundWithoutRules, in); isDone {
 		return found
 	}
 	return slices.Clone(d.findings())
@@ -190,9 +195,7 @@ func (d *diagnosis) try(
 			d.notePanics(in.Now, fmt.Sprintf("%v\n%s", p, debug.Stack()))
 		}
 	}()
-	found = hold(in)
-	d.completed.Store(new(time.Now()))
-	return found, true
+	return hold(in), true
 }
 
 // completedAt returns when the findings were last renewed; the zero time before the first round.

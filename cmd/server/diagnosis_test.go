@@ -122,3 +122,18 @@ func TestDiagnosis_PublishesThatLatencyBecameAWarning(t *testing.T) {
 		t.Errorf("published %v", got)
 	}
 }
+
+func TestDiagnosis_AlertsWhileEveryRoundPanics(t *testing.T) {
+	d := &diagnosis{s: &Server{log: slog.New(slog.DiscardHandler)}, tracker: diagnose.NewTracker()}
+	matrix, now := mesh.NewMatrix(), time.Now()
+	silent := mesh.Agent{Name: "a", Key: mesh.Key{Node: "node1"}, IPv4: netip.MustParseAddr("10.0.0.1")}
+	matrix.SetRoster(&mesh.Roster{Agents: []mesh.Member{{Agent: silent, Life: mesh.Dead}}}, now)
+	hold := func(diagnose.Input) []diagnose.Finding { panic("a bug") }
+	for range 125 {
+		now = now.Add(time.Second)
+		d.publish(d.round(hold, diagnose.Input{View: matrix.View(now), Now: now}))
+	}
+	if found := d.findings(); len(found) != 1 || !found[0].Counts() {
+		t.Errorf("found %+v", found)
+	}
+}

@@ -1,8 +1,6 @@
 package diagnose
 
 import (
-	"slices"
-
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/internal/accepted"
@@ -12,10 +10,20 @@ import (
 )
 
 // Accept sets the list of accepted findings for the next rounds.
-func (t *Tracker) Accept(entries []accept.Entry) { t.accepted.Set(entries) }
+func (t *Tracker) Accept(entries []accept.Entry) {
+	t.accepted.Set(entries)
+	if !t.now.IsZero() { // else the account is that of a checkpoint
+		t.leftovers.account.Review()
+	}
+}
 
-// Acceptance returns what the accepted findings of the last round account for, for mesh.Matrix.SetAcceptance.
-func (t *Tracker) Acceptance() mesh.Acceptance { return t.accepted.Acceptance() }
+// Acceptance returns what the accepted findings of the last round account for, and what is left over, for
+// mesh.Matrix.SetAcceptance.
+func (t *Tracker) Acceptance() mesh.Acceptance {
+	a := t.accepted.Acceptance()
+	a.Leftover = t.leftovers.first
+	return a
+}
 
 // hidePartitions takes the paths of declared partitions out of the view of a round, and returns their faults.
 func (t *Tracker) hidePartitions(in *Input, standings *standing.Round) (partitions []*finding.Candidate) {
@@ -42,13 +50,13 @@ func (t *Tracker) outlastsRestarts(key finding.Key) bool {
 	return t.alerts.IsRestarting(key) && !t.accepted.Accepts(t.alerts.Firing(key))
 }
 
-// findingsOf returns the findings of a round in order, with the accepted ones marked.
+// findingsOf returns the findings of a round, with the accepted ones marked.
 func (t *Tracker) findingsOf(alerts []track.Alert, found *evaluation, v *mesh.View) (findings []Finding) {
 	var entries map[string]*mesh.AcceptedEntry
 	if !t.accepted.IsEmpty() {
 		alerts, entries = t.accepted.End(accepted.Outcome{
 			Alerts: alerts, OfPaths: found.ofPaths, Explained: found.explained,
-			Results: t.faults.AcceptedResults(found.candidates), CausesOutage: t.faults.CausesOutage(found.candidates),
+			Results: t.faults.AcceptedResults(found.candidates),
 		}, t.now)
 	}
 	for i := range alerts {
@@ -56,6 +64,5 @@ func (t *Tracker) findingsOf(alerts []track.Alert, found *evaluation, v *mesh.Vi
 		f.Accepted = entries[f.ID]
 		findings = append(findings, f)
 	}
-	slices.SortFunc(findings, func(a, b Finding) int { return a.Compare(&b) })
 	return findings
 }

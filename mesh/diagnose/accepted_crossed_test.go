@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -35,6 +36,12 @@ func TestAccepted_NoOutageLeavesTheVerdictOK(t *testing.T) {
 		known := knownFault{placedFault: f}
 		known.play(t, 0, func(w *lossyWorld) { known.hasChance = w.reportSteadyResults() })
 		known.play(t, 0, known.printEntries)
+		if sweep.Enabled || i%8 == 0 {
+			t.Run("alone "+known.name, func(t *testing.T) {
+				t.Parallel()
+				known.play(t, 0, known.staysAccepted)
+			})
+		}
 		for _, e := range known.entries {
 			missing = slices.DeleteFunc(missing, func(k causes.Kind) bool { return k == e.Kinds[0] })
 		}
@@ -94,7 +101,11 @@ func (w *lossyWorld) judge() ([]Finding, probe.State) {
 	if slices.ContainsFunc(open, func(f Finding) bool { return f.Counts() }) {
 		return open, probe.Failing
 	}
-	return open, w.matrix.View(w.now).State()
+	state := w.matrix.View(w.now).State()
+	if left := w.tracker.Acceptance().Leftover; left.Summary != "" {
+		state = probe.Worst(state, left.State)
+	}
+	return open, state
 }
 
 // settles reports whether a condition comes to hold for so many rounds in a row, and returns the last findings.
@@ -132,38 +143,68 @@ func (k *knownFault) printEntries(w *lossyWorld) {
 	w.t.Errorf("%s is not accepted by %+v", k.name, k.entries)
 }
 
+// staysAccepted wants the account to leave nothing of the fault over.
+func (k *knownFault) staysAccepted(w *lossyWorld) {
+	for round := range 120 {
+		open, _ := w.judge()
+		left := w.tracker.Acceptance().Leftover
+		isUnexplained := func(f Finding) bool { return f.Counts() && f.Kind == causes.Unexplained }
+		if round > 60 && (left.State >= probe.Degraded || slices.ContainsFunc(open, isUnexplained)) {
+			w.t.Fatalf("round %d: %s\nentries: %+v", round, left.Summary, k.entries)
+		}
+	}
+}
+
 func (k *knownFault) cross(w *lossyWorld, other placedFault) {
 	// The verdict stays unknown if the fault silences an agent that its finding is not about.
 	open, isAccepted := w.settles(3, func(open []Finding, s probe.State) bool { return s <= probe.OK && len(open) > 0 })
 	if !isAccepted {
 		w.t.Fatalf("not accepted: %v", w.tracker.Acceptance().Entries)
 	}
-	before, view := w.outages(), w.matrix.View(w.now)
+	before := w.outages()
 	k.inject(w, other)
 	w.judge()
 	added := w.outages()
 	maps.DeleteFunc(added, func(o outage, _ bool) bool { return before[o] || follows(o, before) })
-	hidden := ""
-	if len(added) > 0 {
-		if last, isSeen := w.settles(12, isNotOK); !isSeen {
-			for _, f := range last {
-				w.t.Logf("open: %s (%s), %+v", f.Title, f.Cause, f.Extent)
-			}
-			w.t.Logf("entries: %+v", k.entries)
-			hidden = w.describe(added, view, open)
+	if len(added) == 0 {
+		return
+	}
+	if _, isSeen := w.settles(12, isNotOK); isSeen {
+		return
+	}
+	for o := range added {
+		if !slices.ContainsFunc(open, func(f Finding) bool { return w.isCovered(o, &f, before) }) {
+			w.t.Fatalf("the verdict is ok with %+v\nentries: %+v", o, k.entries)
 		}
 	}
-	for what, seeds := range knownHidden {
-		if slices.Contains(seeds, w.seed) {
-			if what != hidden {
-				w.t.Errorf("the seed is listed as %q, and now hides %q", what, hidden)
-			}
-			return
-		}
+}
+
+// isCovered reports whether an outage is what an accepted finding is about, although the fixture of its fault has
+// spared it. The verdict may then be ok.
+func (w *lossyWorld) isCovered(o outage, accepted *Finding, before map[outage]bool) bool {
+	if !o.isPath {
+		o.to = place{w.nodeOf(o.agent, o.what), mesh.Pod}
 	}
-	if hidden != "" {
-		w.t.Errorf("the verdict is ok with %s", hidden)
+	failed := func(what string, to place) bool {
+		return before[outage{agent: o.agent, what: what, to: to, isPath: true}]
 	}
+	isNamed := func(at place) bool { return slices.Contains(accepted.Location.Nodes, w.names[at.node]) }
+	switch accepted.Kind {
+	case causes.MTUBlackhole, causes.MTUMismatch: // a connection stalls where its large packets were lost already
+		return o.what == "tcp" && failed("mtu", o.to) &&
+			w.status(o.agent, o.to, time.Minute)[probe.TCP].Code == probe.CodeHung
+	case causes.PortBlocked, causes.PodIngressBlocked: // old flows end, and requests fail, where no new flow passed
+		return failed("tcp", o.to) && (o.isPath || isNamed(o.agent))
+	case causes.AddressConflict: // the traffic goes now to one owner, and now to the other
+		return isNamed(o.agent) || o.to.node != noNode && isNamed(o.to)
+	}
+	switch accepted.Cause {
+	case causes.ServiceRulesStale: // these are the two signs of that cause
+		return isNamed(o.agent) && (o.what == probe.CheckProxyHealth || o.what == probe.CheckCanaryService)
+	case causes.DNSServerSlow: // the endpoint's queries over UDP timed out already, and TCP only waits longer
+		return before[outage{agent: o.agent, what: strings.TrimSuffix(o.what, "tcp") + "udp"}]
+	}
+	return false
 }
 
 // follows reports whether a request needs something that has failed before, so that it would have failed with it.
@@ -191,48 +232,4 @@ func follows(o outage, before map[outage]bool) bool {
 			isCut(place{dnsNode, mesh.Host}, clientNode)
 	}
 	return false
-}
-
-// describe sorts hidden outages by what the accepted findings had covered before them.
-func (w *lossyWorld) describe(outages map[outage]bool, before *mesh.View, accepted []Finding) string {
-	text := ofBadPaths
-	for o := range outages {
-		i, _ := before.Find(w.agents[o.agent].Key)
-		j, _ := before.Find(w.agents[o.to].Key)
-		isNamed := func(f Finding) bool { return slices.Contains(f.Location.Nodes, w.names[o.agent.node]) }
-		switch path, _ := before.PathBetween(i, j, mesh.IPv4); {
-		case o.isPath && path.State != probe.OK:
-		case !o.isPath && slices.ContainsFunc(accepted, isNamed):
-			text = onOwnNodes
-		default:
-			return ofHealthy
-		}
-	}
-	return text
-}
-
-const (
-	ofBadPaths = "a further probe failing on paths that were bad"
-	onOwnNodes = "requests failing on the nodes of the accepted fault"
-	ofHealthy  = "an outage of healthy paths or of other nodes"
-)
-
-// knownHidden has the seeds in which the verdict stays ok.
-var knownHidden = map[string][]uint64{
-	// The first fault could cause the symptom of the second, which hits too few paths to change its extent.
-	ofBadPaths: {
-		1559, 1561, 1570, 1678, 1689, 1792, 1911, 3944, 3945, 3959, 3963, 3965, 4024, 4025, 4039, 4040, 4197, 4301,
-		4420, 4500, 4539, 4658, 4738, 4911, 5149, 5254, 5372, 5373, 5387, 5391, 5393, 5452, 5453, 5467, 5468,
-		4204, 4918, 5156, // the low MTU has a finding of its own, which is info because senders discover it
-	},
-	onOwnNodes: {
-		1432, 1436, 1441, 1442, // they take paths that the accepted firewall has broken
-		5311,                   // the accepted dead flows can be that of the DNS socket
-		7923, 8277, 9229, 9232, // these are further signs of the accepted fault of the node's Service rules
-	},
-	ofHealthy: {
-		1255,       // the NodePort of a node is not checked while its host agent is down
-		6362, 6385, // an endpoint that failed over UDP and was slow over TCP stops answering
-		9550, 9626, // the accepted conflict may break the paths of either owner
-	},
 }

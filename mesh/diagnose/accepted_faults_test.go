@@ -112,7 +112,9 @@ func provenFaults() (list []placedFault) {
 }
 
 // uncrossedKinds are crossed in test/sim, since they need real engines, or get no entry.
-var uncrossedKinds = []causes.Kind{causes.DataCorruption, causes.RepeatedOutages, causes.Unexplained}
+var uncrossedKinds = []causes.Kind{
+	causes.DataCorruption, causes.RepeatedOutages, causes.Unexplained, causes.NodesAbsent,
+}
 
 // add puts a fault of paths in force beside the others. Requests fail where a path of their way loses everything.
 func (w *lossyWorld) add(f fault) {
@@ -255,6 +257,7 @@ func (w *lossyWorld) reportSteadyResults() (hasChance bool) {
 			if s.State == old.State {
 				s.Age = old.Age
 			}
+			s.Counts.Sent = 1 // it has answered before
 			results[key{at, s.Name}], hasChance = s, hasChance || s.Code == probe.CodeLoss
 		}
 	}

@@ -102,13 +102,14 @@ func TestAccepted_AnOutageOfOthersShowsBeforeItsFinding(t *testing.T) {
 	found := w.wantAccepted([]fault{overlayCut(1), others.fails("dns", probe.CodeTimeout, "")}, 0, causes.OverlayBroken)
 	entries := found[0].Entries(w.n)
 	w.tracker.Accept(entries)
+	w.run(12 * time.Second) // the outage is then 30 s old
 	for round := range 20 {
-		if found = w.step(time.Second); !w.tracker.Acceptance().CausesOutage {
+		if found = w.step(time.Second); w.tracker.Acceptance().Leftover.State != probe.Degraded {
 			t.Fatalf("round %d shows no outage", round)
 		}
 	}
 	w.tracker.Accept(append(entries, found[0].Entries(w.n)...))
-	if w.step(time.Second); w.tracker.Acceptance().CausesOutage {
+	if w.step(time.Second); w.tracker.Acceptance().Leftover != (mesh.Leftover{}) {
 		t.Error("the outage counts although it has an entry")
 	}
 }

@@ -1,23 +1,44 @@
 package diagnose
 
 import (
+	"slices"
 	"time"
 
+	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/track"
 )
 
 // Incident is an open finding as a checkpoint holds it. Its JSON is a stored format.
 type Incident = track.Record
 
-// Incidents returns the open findings of the last round for a checkpoint, the most severe first and declared
-// partitions last.
-func (t *Tracker) Incidents() []Incident { return append(t.alerts.Save(), t.accepted.Save()...) }
+// Incidents returns the open findings of the last round for a checkpoint: those of the account, the others by
+// severity, and declared partitions last.
+func (t *Tracker) Incidents() []Incident {
+	return slices.Concat(t.leftovers.alerts.Save(), t.alerts.Save(), t.accepted.Save())
+}
 
 // Adopt gives open findings the ID, key, start and labels under which another server has published the same faults.
-func (t *Tracker) Adopt(incidents []Incident) { t.alerts.Adopt(t.accepted.Restore(incidents)) }
+func (t *Tracker) Adopt(incidents []Incident) {
+	diagnosed, leftOver := splitIncidents(t.accepted.Restore(incidents))
+	t.alerts.Adopt(diagnosed)
+	t.leftovers.alerts.Adopt(leftOver)
+}
 
 // Restore is Adopt for a server that continues the work of another one. It also opens the incidents that it has not
 // observed itself, until probes confirm or close them. The next round returns them.
 func (t *Tracker) Restore(incidents []Incident, now time.Time) {
-	t.alerts.Restore(t.accepted.Restore(incidents), now)
+	diagnosed, leftOver := splitIncidents(t.accepted.Restore(incidents))
+	t.alerts.Restore(diagnosed, now)
+	t.leftovers.alerts.Restore(leftOver, now)
+}
+
+func splitIncidents(incidents []Incident) (diagnosed, leftOver []Incident) {
+	for _, in := range incidents {
+		if finding.KeyOf(in.Subject).Topic == finding.Leftover {
+			leftOver = append(leftOver, in)
+		} else {
+			diagnosed = append(diagnosed, in)
+		}
+	}
+	return diagnosed, leftOver
 }

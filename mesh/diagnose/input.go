@@ -7,6 +7,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/standing"
+	"netchecker/probe"
 )
 
 // Input is what one round of diagnosis looks at. What agents read about their nodes is in the view.
@@ -99,4 +100,8 @@ func (in *Input) standingInput() standing.Input {
 		}
 	}
 	return standing.Input{View: in.View, Now: in.Now, Facts: facts, Terminating: in.Leaving}
+}
+
+func (in *Input) tolerance() probe.Tolerance {
+	return probe.Tolerance{Loss: in.ToleratedLoss, Zones: in.ToleratedZones}
 }

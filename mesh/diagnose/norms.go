@@ -4,14 +4,14 @@ import (
 	"time"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/account"
 	"netchecker/mesh/diagnose/internal/checks"
 	"netchecker/mesh/diagnose/internal/learnt"
 	"netchecker/mesh/diagnose/internal/pool"
 	"netchecker/mesh/diagnose/internal/services"
 )
 
-// Norms is what a server has learnt while the network was healthy, and cannot learn again during a fault. Its JSON is
-// a stored format.
+// Norms is what a server has learnt, and cannot learn again during a fault. Its JSON is a stored format.
 type Norms struct {
 	// Delays has the normal round trips of the places that are slow, by address family.
 	Delays [mesh.Families][]pool.Delay `json:"delays,omitzero"`
@@ -19,6 +19,8 @@ type Norms struct {
 	Checks     checks.Norms   `json:"checks,omitzero"`
 	Services   services.Norms `json:"services,omitzero"`
 	LinkSpeeds learnt.Stored  `json:"link_speeds,omitempty"`
+	// Failures are those that the account is adding up.
+	Failures []account.Episode `json:"failures,omitempty"`
 }
 
 // Norms returns a copy of them for a checkpoint.
@@ -27,6 +29,7 @@ func (t *Tracker) Norms() (n Norms) {
 		n.Delays[f] = t.pools[f].Delays()
 	}
 	n.Checks, n.Services, n.LinkSpeeds = t.checks.Norms(), t.services.Norms(), t.speeds.Norms()
+	n.Failures = t.leftovers.account.Save()
 	return n
 }
 
@@ -35,6 +38,7 @@ func (t *Tracker) RestoreNorms(n Norms, now time.Time) {
 	for f := range t.pools {
 		t.pools[f].RestoreDelays(n.Delays[f], now)
 	}
+	t.leftovers.account.Restore(n.Failures, now)
 	t.checks.Restore(n.Checks, now)
 	t.services.Restore(n.Services, now)
 	t.speeds.Restore(n.LinkSpeeds, now)

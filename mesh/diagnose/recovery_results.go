@@ -16,7 +16,7 @@ func (r *recovery) sampleResults(c *finding.Candidate) (states [probe.States]int
 			return unobserved
 		}
 		states[probe.OK]++
-	case r.checks == nil:
+	case r.checks == nil, r.tracker.comesAndGoes(c):
 		return unobserved
 	case c.Key.Topic == finding.Check:
 		states = r.tracker.checks.States(r.checks, open)

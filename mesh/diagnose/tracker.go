@@ -23,7 +23,6 @@ import (
 	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/mesh/diagnose/internal/track"
 	"netchecker/mesh/diagnose/locate"
-	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
 
@@ -44,6 +43,9 @@ type Tracker struct {
 	questions   map[mesh.Key][]evidence.Question
 	experiments experiment.Scheduler
 	panics      []string
+	// diagnosed are the findings of the last round in which the rules ran.
+	diagnosed []Finding
+	leftovers leftovers
 	// pending are the locations of the faults of paths that have no finding yet, in a large mesh.
 	pending []finding.Location
 	// meshSize is the number of agents in the last round.
@@ -59,23 +61,15 @@ func NewTracker() *Tracker {
 // Round looks at one view and returns all findings that are open, and those that this round closed (with ClosedAt set),
 // in the order of Finding.Compare. Rounds may come as often as rows do; one a second is enough.
 func (t *Tracker) Round(in Input) []Finding {
-	if in.Now.Before(t.now) { // a clock that is set back must not make a finding younger
-		in.Now = t.now
-	}
-	t.now, t.questions = in.Now, map[mesh.Key][]evidence.Question{}
-	t.reports.update(&in)
-	standings := t.standings.Assess(in.standingInput())
-	partitions := t.hidePartitions(&in, standings)
+	standings, partitions := t.begin(&in)
 	t.alerts.Begin(in.Now)
-	t.faults.Begin(in.View, standings, in.Now, t.alerts.Results())
 	nodes := in.Nodes
 	t.snapshots.PodCIDRsOf = func(node string) []netip.Prefix { return nodes[node].PodCIDRs }
 	r := &rules.Round{
 		View: in.View, Now: in.Now, Standings: standings, Stats: pathStats(in.View, standings),
 		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads, RefusedAt: in.RefusedAt,
 		IsPlainHosts: in.isPlainHosts(), Experiments: t.experiments.Collect(in.View, in.Now),
-		Tolerance: probe.Tolerance{Loss: in.ToleratedLoss, Zones: in.ToleratedZones}, Names: in.Names,
-		ServerReady: in.ServerReady,
+		Tolerance: in.tolerance(), Names: in.Names, ServerReady: in.ServerReady,
 	}
 	found := t.evaluate(&in, r, partitions)
 	found.candidates = slices.DeleteFunc(found.candidates, func(c *finding.Candidate) bool {
@@ -85,7 +79,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		Candidates: found.candidates, Explained: found.explained, Standings: standings,
 		Sample: (&recovery{Round: r, tracker: t, in: &in, candidates: found.candidates, checks: found.checks}).sample,
 	})
-	findings := t.findingsOf(alerts, &found, in.View)
+	t.diagnosed = t.findingsOf(alerts, &found, in.View)
 	t.faults.Prolong(found.ofPaths, t.outlastsRestarts)
 	t.faults.End(func(key finding.Key) bool { return t.alerts.Firing(found.explained.Final(key)) != nil })
 	t.pending, t.panics, t.meshSize = nil, r.Panics, in.View.Len()
@@ -97,7 +91,25 @@ func (t *Tracker) Round(in Input) []Finding {
 	t.snapshots.Baseline.Learn(in.View, standings, baselineFaults(found.candidates, alerts), in.Now)
 	t.snapshots.Baseline.Inherit(inheritedVerdicts(alerts))
 	t.snapshots.Baseline.LearnPolicies(in.Policies, workingConnections(r, found.services), in.View.Len(), in.Now)
+	findings := slices.Clone(t.diagnosed)
+	if !r.Try(func() { findings = t.withLeftovers(&in, standings) }) {
+		t.panics = r.Panics
+		t.leftovers.first = mesh.Leftover{Summary: "the server cannot add up the failures: see the panic in its log"}
+	}
 	return findings
+}
+
+// begin decides whose data counts in a round, and hides the declared partitions from its view.
+func (t *Tracker) begin(in *Input) (_ *standing.Round, partitions []*finding.Candidate) {
+	if in.Now.Before(t.now) { // a clock that is set back must not make a finding younger
+		in.Now = t.now
+	}
+	t.now, t.questions = in.Now, map[mesh.Key][]evidence.Question{}
+	t.reports.update(in)
+	standings := t.standings.Assess(in.standingInput())
+	partitions = t.hidePartitions(in, standings)
+	t.faults.Begin(in.View, standings, in.Now, t.alerts.Results())
+	return standings, partitions
 }
 
 // isExpectedSilence reports whether a candidate only states a silence that the server's load or a departure explains.
@@ -168,7 +180,7 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 	add(agents.Evaluate(r, in.overduePods(r.Standings)))
 	add(t.speeds.Evaluate(in.View, r.Standings, in.standingInput().Facts, in.Now))
 	t.checks.Learn(r)
-	if slices.ContainsFunc(r.Stats, (*locate.PathStats).FewSpeak) {
+	if slices.ContainsFunc(r.Stats, (*locate.PathStats).FewSpeak) || in.View.Absences().IsWaking {
 		t.faults.NoteBlind()
 	} else {
 		out.services = services.New(r, &t.services, &t.faults)

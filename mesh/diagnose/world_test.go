@@ -121,6 +121,7 @@ type world struct {
 	clearsMarks, usesMarks bool
 	// holdsBack is set if the lost probes never leave their source.
 	holdsBack          bool
+	lacksRules         bool
 	mayPanic           bool
 	rng                *rand.Rand
 	noise              bool
@@ -420,7 +421,11 @@ func (w *world) step(d time.Duration) []Finding {
 			w.t.Fatal(err)
 		}
 	}
-	found := w.tracker.Round(Input{
+	round := w.tracker.Round
+	if w.lacksRules {
+		round = w.tracker.RoundWithoutRules
+	}
+	found := round(Input{
 		View: w.matrix.View(w.now), Nodes: w.facts, Workloads: w.workloads, Policies: w.policies,
 		Leaving: w.leaving, Unstarted: w.unstarted, NodePort: w.nodePort, Now: w.now, Late: w.late,
 		BusyUntil: w.busyUntil, RefusedAt: w.refusedAt, Canary: w.canary, Sandboxes: w.sandboxes,

@@ -138,16 +138,14 @@ func (a *accepting) wantsFault(known, other func(*Cluster) Fault) {
 	a.Break("known", known(a.Cluster))
 	entries := a.acceptAsPrinted()
 	a.Break("other", other(a.Cluster))
-	if v, isFault := a.settles(false, 40*time.Second); isFault == isKnownException(a.t) {
-		a.t.Errorf("listed as an exception: %v; %+v with %+v", isFault, v, entries)
+	if v, isFault := a.settles(false, 40*time.Second); !isFault {
+		a.t.Errorf("%+v with %+v", v, entries)
 	}
 }
 
 // isKnownException reports whether a test is known to fail with the default seed.
 func isKnownException(t testing.TB) bool {
 	return *graySeed == 60 && slices.Contains([]string{
-		// The connections stall already, and agents keep that error through a few failed handshakes.
-		"TestAccepted_NoWorseFaultOfTheSameKind/mtu_then_flaps",
 		// The loss gets a second finding for a while, about the pod network.
 		"TestAccepted_AGrayFaultStaysWithinItsEntry/everywhere_6",
 		// The entry is printed from a handful of corrupt probes, which give less than half of the true share.

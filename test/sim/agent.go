@@ -92,6 +92,9 @@ func (c *Cluster) startAs(p Place, skew time.Duration, name string, number int) 
 		a.self.MTU, subnet = podMTU, 10
 	}
 	high, middle, low := byte(number>>16), byte(number>>8), byte(number)
+	if c.cfg.HasPodCIDRs && p.Network == mesh.Pod {
+		high, middle, low = 244, byte(p.Node), byte(54+number%199)
+	}
 	a.self.IPv4 = netip.AddrFrom4([4]byte{subnet, high, middle, low})
 	if c.cfg.Dual {
 		a.self.IPv6 = netip.AddrFrom16([16]byte{0xfd, subnet, 13: high, 14: middle, 15: low})

@@ -43,6 +43,16 @@ type Config struct {
 	// Kubernetes makes the server follow Nodes and Pods, with these limits for their absences.
 	Kubernetes bool
 	Limits     lifecycle.Limits
+	// SkipsEncoding passes updates to the server as they are, which saves a fifth of the time.
+	SkipsEncoding bool
+	// Resyncs lets the server ask for a full update where its row differs, as the real one does. Otherwise that panics.
+	Resyncs bool
+	// HasPodCIDRs gives the pods of node n addresses in 10.244.n.0/24, from .54 on.
+	HasPodCIDRs bool
+	// PoolOf returns the node pool of a node; nil: none.
+	PoolOf func(node int) string
+	// Requests returns an agent's results for services and application checks; nil: none.
+	Requests func(*Agent) (services, checks []probe.Service)
 	// NewsDelay is how long what happens to an agent takes to reach a member, itself among them
 	// when it learns of the mesh; nil: 0.1 to 1 s.
 	NewsDelay func(random *rand.Rand) time.Duration

@@ -59,7 +59,7 @@ func (k *apiServer) register(node int) {
 	c := k.cluster
 	c.serial++
 	k.nodes[node] = &corev1.Node{ObjectMeta: metav1.ObjectMeta{
-		Name: nodeName(node), UID: types.UID(fmt.Sprint(c.serial)), CreationTimestamp: k.now(),
+		Name: nodeName(node), UID: types.UID(fmt.Sprint(c.serial)), CreationTimestamp: k.now(), Labels: k.labels(node),
 	}}
 	k.boot(node, corev1.ConditionFalse)
 	for network := range mesh.Network(mesh.Networks) {
@@ -73,12 +73,21 @@ func (k *apiServer) adopt(agents []*Agent) {
 	yesterday := metav1.NewTime(k.now().Add(-24 * time.Hour))
 	for _, a := range agents {
 		n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: nodeName(a.Node), CreationTimestamp: yesterday}}
+		n.Labels = k.labels(a.Node)
 		k.nodes[a.Node] = n
 		k.boot(a.Node, corev1.ConditionTrue)
 		n.Status.Conditions[0].LastTransitionTime = yesterday
 		status := &k.pods[a.Place].Status
 		status.StartTime, status.ContainerStatuses[0].State.Running.StartedAt = &yesterday, yesterday
 	}
+}
+
+func (k *apiServer) labels(node int) map[string]string {
+	labels := map[string]string{corev1.LabelTopologyZone: fmt.Sprint("zone", k.cluster.Place(node, mesh.Host).Zone)}
+	if poolOf := k.cluster.cfg.PoolOf; poolOf != nil {
+		labels["karpenter.sh/nodepool"] = poolOf(node)
+	}
+	return labels
 }
 
 func (k *apiServer) edit(node int, change func(*corev1.Node)) {
@@ -145,6 +154,19 @@ func (c *Cluster) Cordon(node int, isOn bool) {
 func (c *Cluster) Taint(node int, isOn bool) {
 	taint := corev1.Taint{Key: "ToBeDeletedByClusterAutoscaler", Value: fmt.Sprint(c.wall().Unix())}
 	c.api.edit(node, func(n *corev1.Node) { setTaint(n, taint, isOn) })
+}
+
+// MarkPoweredOff sets or removes the taint that a cloud's controller gives the Node of a stopped machine.
+func (c *Cluster) MarkPoweredOff(node int, isOn bool) {
+	taint := corev1.Taint{Key: "node.cloudprovider.kubernetes.io/shutdown"}
+	c.api.edit(node, func(n *corev1.Node) { setTaint(n, taint, isOn) })
+}
+
+// MarkNetworkUnavailable makes a Node Ready with the condition that a crashed CNI leaves.
+func (c *Cluster) MarkNetworkUnavailable(node int) {
+	c.api.setReady(node, corev1.ConditionTrue)
+	unavailable := corev1.NodeCondition{Type: corev1.NodeNetworkUnavailable, Status: corev1.ConditionTrue}
+	c.api.edit(node, func(n *corev1.Node) { n.Status.Conditions = append(n.Status.Conditions[:1], unavailable) })
 }
 
 func setTaint(n *corev1.Node, taint corev1.Taint, isOn bool) {

@@ -76,6 +76,10 @@ func (c *Cluster) Diagnose() []diagnose.Finding {
 		ToleratedLoss: c.cfg.ToleratedLoss, ToleratedZones: c.cfg.ToleratedZones,
 	})
 	c.Recheck(s.diagnosis.Rechecks())
+	c.Accept(s.diagnosis.Acceptance())
 	s.findings = slices.DeleteFunc(found, func(f diagnose.Finding) bool { return f.ClosedAt != nil })
 	return s.findings
 }
+
+// Diagnosis returns that of the present server.
+func (c *Cluster) Diagnosis() *diagnose.Tracker { return c.server.diagnosis }

@@ -66,3 +66,6 @@ func (c *Cluster) Crash(a *Agent, down time.Duration) {
 		c.announce(again)
 	})
 }
+
+// Skip lets time pass at no cost. No agent may run, and the server must be stopped.
+func (c *Cluster) Skip(d time.Duration) { c.now += d }

@@ -39,6 +39,9 @@ func (a *Agent) sendRows() {
 	}
 }
 
+// ReportSoon brings the next update forward, as a changed result of a request does.
+func (a *Agent) ReportSoon() { a.rows.sender.Changed(a.cluster.wall()) }
+
 // report sends an update, or a row if the agent is of a released version.
 func (a *Agent) report(isLeaving bool) {
 	c, r, now := a.cluster, &a.rows, a.cluster.wall()
@@ -48,6 +51,9 @@ func (a *Agent) report(isLeaving bool) {
 	sender, nodes := r.sender, a.plan.Nodes
 	head := r.measurements.Read(now, a.self, a.plan, sender)
 	head.Leaving = isLeaving
+	if c.cfg.Requests != nil {
+		head.Services, head.Checks = c.cfg.Requests(a)
+	}
 	var deliver func(via string)
 	if a.IsReleased() {
 		row := r.measurements.Row(now, sender, head)

@@ -41,9 +41,7 @@ func (s *server) clock() time.Time { return s.cluster.wall().Add(s.skew) }
 // apply takes an update over the wire, and returns the answer.
 func (s *server) apply(sent *mesh.Update, index *mesh.Index, via string) (ack mesh.Ack, rechecks []uint64) {
 	c := s.cluster
-	body := c.codec.EncodeUpdate(nil, sent, index)
-	c.rows.count(body)
-	u, err := c.codec.DecodeUpdate(body, &s.indexes)
+	u, err := s.receive(sent, index)
 	if errors.Is(err, mesh.ErrUnknownTable) {
 		return s.apply(sent, nil, via)
 	}
@@ -54,14 +52,25 @@ func (s *server) apply(sent *mesh.Update, index *mesh.Index, via string) (ack me
 	inSync, err := s.matrix.Apply(u, via, s.clock())
 	if err != nil {
 		c.rows.Refused++
-	} else if ack.Sequence = u.Head.Sequence; !inSync {
+	} else if ack.Sequence = u.Head.Sequence; !inSync && !c.cfg.Resyncs {
 		panic("sim: the matrix differs from the row of " + u.Head.Source.Name)
 	}
 	agents := len(s.reg.Roster().Agents)
 	ack.SetPace(mesh.PaceFor(agents, mesh.UpdateRate))
-	ack.Full, ack.Details = errors.Is(err, mesh.ErrNoBase), mesh.DetailsFor(agents)
+	ack.Full = errors.Is(err, mesh.ErrNoBase) || err == nil && !inSync
+	ack.Details = mesh.DetailsFor(agents)
 	ack.Index = s.indexes.Follow(s.reg.Roster())
 	return ack, s.rechecks[u.Head.Source.Key]
+}
+
+func (s *server) receive(sent *mesh.Update, index *mesh.Index) (*mesh.Update, error) {
+	c := s.cluster
+	if c.cfg.SkipsEncoding {
+		return sent, nil
+	}
+	body := c.codec.EncodeUpdate(nil, sent, index)
+	c.rows.count(body)
+	return c.codec.DecodeUpdate(body, &s.indexes)
 }
 
 // put takes the row of a released agent.

@@ -22,7 +22,8 @@ function headline(model, lost, at) {
   if (!model.generated) return 'Loading…';
   if (!n) return at ? 'No agent was known then.' : 'No agent has reported yet.';
   const { state, reason, summary: text } = model.verdict;
-  if (reason === 'reports' || reason === 'diagnosis' || (reason === 'paths' && !model.agents.expected))
+  if (reason === 'observations') return text;
+  if (['reports', 'diagnosis', 'absences'].includes(reason) || (reason === 'paths' && !model.agents.expected))
     return `The state is ${state}: ${text}.`;
   const paths = `${count(sum.total, 'path')} ${n === 1 ? 'on the only node' : `between ${count(n, 'node')}`}`;
   if (model.state === 'ok' || (reason === 'finding' && sum.ok + sum.accepted === sum.total)) {

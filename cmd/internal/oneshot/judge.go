@@ -236,7 +236,7 @@ func (m *meshState) checkCoverage() Check {
 	if m.Coverage.State != coverage.Complete {
 		return waiting(checkCoverage, "Not all networks and DNS are probed yet.")
 	}
-	if m.Reason == verdict.ByDiagnosis {
+	if m.Reason == verdict.ByDiagnosis || m.Reason == verdict.ByObservations || m.Reason == verdict.ByAbsences {
 		return waiting(checkCoverage, sentence(m.Summary))
 	}
 	return passed(checkCoverage, cmp.Or(strings.Join(gaps, " "), "No gap could hide a fault."))

@@ -82,7 +82,7 @@ const (
 	// mesh's proxies.
 	AgentUnhealthy Kind = "agent_unhealthy"
 	// Unexplained means that many paths fail in no known pattern, as with simultaneous faults or one that is just
-	// beginning.
+	// beginning. Any other path, service, check or agent that fails for two minutes without a finding gets it too.
 	Unexplained Kind = "unexplained"
 	// RoutingBroken means that routes to or from a node's pods are missing or wrong in a network without a tunnel
 	// (host-gw, BGP, cloud routes).
@@ -103,6 +103,9 @@ const (
 	RepeatedOutages Kind = "repeated_outages"
 	// LinkSlow means that the speed of a node's uplink has fallen, or is far below that of similar nodes.
 	LinkSlow Kind = "link_slow"
+	// NodesAbsent means that nodes have joined or booted and their pod network has not come up in time, or that most
+	// nodes of the cluster, a pool or a zone stay in maintenance together. Their paths are unknown.
+	NodesAbsent Kind = "nodes_absent"
 )
 
 // CutsServices reports whether a fault of this kind makes services fail where it is, so that their

@@ -38,6 +38,7 @@ func Kinds() []Kind {
 		DataCorruption,
 		RepeatedOutages,
 		LinkSlow,
+		NodesAbsent,
 	}
 }
 

@@ -26,6 +26,14 @@ var patternRemedies = []*Remedy{
 	{Kinds: ofKinds(causes.Unexplained), Steps: []Step{
 		checkAt(Anywhere, "Show the matrix.", "netcheck matrix", "What the failing paths have in common."),
 	}},
+	ExplainNode,
+	{Kinds: ofKinds(causes.NodesAbsent), Steps: []Step{
+		checkAt(Kubectl, "Read the node's conditions and taints.", "kubectl describe node {node}",
+			"Why it is not Ready, NetworkUnavailable=True, or a taint that the CNI has not removed."),
+		checkAt(Kubectl, "List its pods.", "kubectl get pods -A -o wide --field-selector spec.nodeName={node}",
+			"A pod of the CNI that is missing or not running."),
+		advise(Anywhere, "Pause any rollout that reboots or replaces further nodes."),
+	}},
 	CompareNewNode, PassPings, PassInNetwork, BypassProxy, GiveOwnZone, FindCorruption, FindPeriodicEvent,
 }
 
@@ -33,6 +41,10 @@ var patternRemedies = []*Remedy{
 var (
 	CompareNewNode = &Remedy{Kinds: ofKinds(causes.NodeDown), When: "If the node is Ready and has never reported",
 		Steps: []Step{advise(Network, "Give the node the security groups and routes of the nodes that work.")}}
+	ExplainNode = &Remedy{Kinds: ofKinds(causes.Unexplained), When: "If it is not about paths", Steps: []Step{
+		checkAt(Anywhere, "Show what is known about the node.", "netcheck explain {node}",
+			"How it differs from healthy nodes."),
+	}}
 	PassPings = &Remedy{Kinds: ofKinds(causes.ProtocolBlocked), When: "If only pings fail", Steps: []Step{
 		CheckArrival, ShowFilter, advise(Anywhere, "Allow ICMP echo if you rely on ping."),
 	}}

@@ -33,6 +33,7 @@ kind:
   - data_corruption
   - repeated_outages
   - link_slow
+  - nodes_absent
 cause:
   - duplicate_pod_cidr
   - duplicate_pod_ip

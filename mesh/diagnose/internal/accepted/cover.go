@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/locate"
@@ -79,6 +80,24 @@ func (c *cover) addResults(results map[finding.ResultID]bool) {
 		c.results[mesh.ServiceResult{Agent: id.Agent, Name: id.Name}] = true
 		c.addHandshakes(id)
 	}
+}
+
+// unlistedResults returns how the names of results begin that a finding stands for, although it does not list them all.
+func unlistedResults(f *finding.Candidate) []string {
+	has := func(check string) bool { return slices.Contains(f.Extent.Probes, check) }
+	switch {
+	case f.Key.Topic == finding.NodePorts:
+		return []string{probe.NodePortOwn, probe.NodePortNext, probe.NodePortPrevious}
+	case has(probe.CheckCanaryPod):
+		return []string{probe.CheckCanaryPod, probe.CheckCanaryService, probe.CheckCanaryPolicy}
+	case has(probe.CheckCanaryService) && len(f.Results) == 0:
+		return []string{probe.CheckCanaryService, probe.CheckProxyHealth}
+	case has(probe.CheckCanaryService), has(probe.CheckCanaryPolicy):
+		return f.Extent.Probes
+	case has(accept.CheckHeldTCP):
+		return []string{accept.CheckHeldTCP, probe.CheckHeldService}
+	}
+	return nil
 }
 
 // addHandshakes adds the TLS probes of the address of a TCP probe. The diagnosis skips them while that fails.

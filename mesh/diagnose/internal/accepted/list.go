@@ -15,6 +15,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/account"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/standing"
@@ -45,6 +46,10 @@ type entry struct {
 	// nodes and peers are those that it selects in this round. Without Peers, these are all other nodes.
 	nodes, peers        mesh.NodeSet
 	isExpired, hasMatch bool
+	// hasPaths is set if a finding that it matches is about paths.
+	hasPaths bool
+	// results is account.Entry.Results.
+	results []string
 	// exceeded is the limit that keeps it from accepting an open finding, or "".
 	exceeded string
 	// partition is nil unless the entry declares one.
@@ -103,7 +108,7 @@ func (l *List) Begin(
 	}
 	var sets []mesh.PathSet
 	for _, e := range l.entries {
-		e.isExpired, e.hasMatch, e.exceeded = e.HasExpired(now), false, ""
+		e.isExpired = e.HasExpired(now)
 		e.selectNodes(l.names, labels)
 		if !e.declares(causes.Partition, locate.ScopeGroups) {
 			continue
@@ -165,13 +170,15 @@ type Outcome struct {
 	Explained inhibit.Explained
 	// Results are those that accepted faults account for.
 	Results map[finding.ResultID]bool
-	// CausesOutage is that of mesh.Acceptance.
-	CausesOutage bool
 }
 
 // End ends a round. It returns the alerts together with those of declared partitions, and by their IDs the entries
 // that accept them.
 func (l *List) End(o Outcome, now time.Time) (alerts []track.Alert, by map[string]*mesh.AcceptedEntry) {
+	for _, e := range l.entries {
+		e.hasMatch, e.hasPaths, e.exceeded = false, false, ""
+		e.results = nil
+	}
 	c := newCover(l.view)
 	alerts, by = o.Alerts, l.matchAlerts(o.Alerts, c)
 	for _, f := range o.OfPaths { // a finding lists the paths that it had when it opened, for some of its nodes
@@ -181,24 +188,21 @@ func (l *List) End(o Outcome, now time.Time) (alerts []track.Alert, by map[strin
 	}
 	c.addResults(o.Results)
 	alerts = append(alerts, l.partitionAlerts(by, now)...)
-	var states []mesh.AcceptedEntry
 	for _, e := range l.entries {
 		if e.partition != nil {
 			c.addPartition(e.partition)
 		}
 		for _, node := range e.neverHeard(l.view) {
 			c.addAbsentNode(node)
-			e.hasMatch = true
+			e.hasMatch, e.hasPaths = true, true
 		}
-		states = append(states, e.state())
 	}
 	sets := c.pathSets()
 	paths := l.hidden.Next(sets) // one cache serves both if only partitions are accepted
 	if paths != l.hidden {
 		paths = l.acceptance.Paths.Next(sets)
 	}
-	l.acceptance, l.view = mesh.Acceptance{Paths: paths, Silent: c.silent, Results: c.results, Entries: states}, nil
-	l.acceptance.CausesOutage = o.CausesOutage
+	l.acceptance, l.view = mesh.Acceptance{Paths: paths, Silent: c.silent, Results: c.results}, nil
 	return alerts, by
 }
 
@@ -239,6 +243,8 @@ func (l *List) mark(a *track.Alert, entries []*entry, by map[string]*mesh.Accept
 	}
 	for _, e := range entries {
 		e.hasMatch = true
+		e.hasPaths = e.hasPaths || len(a.Paths) > 0
+		e.results = append(e.results, unlistedResults(&a.Candidate)...)
 	}
 	for _, e := range l.entries {
 		if len(entries) == 0 && e.fitsFault(&a.Candidate) && e.fitsPlace(&a.Location) {
@@ -266,7 +272,32 @@ func (l *List) matchAlerts(alerts []track.Alert, c *cover) map[string]*mesh.Acce
 }
 
 // Acceptance returns what the last round has accepted.
-func (l *List) Acceptance() mesh.Acceptance { return l.acceptance }
+func (l *List) Acceptance() mesh.Acceptance {
+	a := l.acceptance
+	for _, e := range l.entries {
+		a.Entries = append(a.Entries, e.state())
+	}
+	return a
+}
+
+// Matched returns the entries that accept something in this round.
+func (l *List) Matched() (entries []account.Entry) {
+	for _, e := range l.entries {
+		if !e.isExpired && (e.hasMatch || e.partition != nil && len(e.partition.paths()) > 0) {
+			entries = append(entries, account.Entry{
+				Entry: &e.Entry, Selected: e.nodes, IsAboutPaths: e.hasPaths, Results: e.results,
+			})
+		}
+	}
+	return entries
+}
+
+// Mark returns the entry that accepts an alert which comes after End, or nil.
+func (l *List) Mark(a *track.Alert) *mesh.AcceptedEntry {
+	by := map[string]*mesh.AcceptedEntry{}
+	l.mark(a, l.match(&a.Candidate), by)
+	return by[a.ID]
+}
 
 // describe returns the entry as a finding names it.
 func (e *entry) describe() *mesh.AcceptedEntry {

@@ -92,9 +92,20 @@ func (e *entry) fitsFault(c *finding.Candidate) bool {
 	if len(e.Services) > 0 && (len(services) == 0 || !finding.Subset(services, e.Services)) {
 		return false
 	}
+	if c.Key.Topic == finding.Leftover && c.Kind == causes.Unexplained && !e.namesSubjectOf(c) {
+		return false
+	}
 	// The diagnosis does not call it a partition if one side has a single node.
 	isWholeSide := e.partition != nil && e.peers.IsComplement && slices.Equal(c.Location.Nodes, e.nodes.Names)
 	return allows(e.Kinds, c.Kind) || c.CutsOff() && isWholeSide
+}
+
+// namesSubjectOf keeps a bare entry for unexplained paths from accepting whatever else the diagnosis misses.
+func (e *entry) namesSubjectOf(c *finding.Candidate) bool {
+	if len(c.Services())+len(c.Extent.Probes) == 0 {
+		return e.Nodes.IsSet()
+	}
+	return len(e.Services)+len(e.Probes) > 0
 }
 
 func (e *entry) fitsPlace(at *finding.Location) bool {

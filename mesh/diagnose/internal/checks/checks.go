@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"strings"
 	"time"
 
 	"netchecker/internal/role"
@@ -127,6 +128,8 @@ type suspect struct {
 // maxFacts bounds the evidence of a finding.
 const maxFacts = 5
 
+const maxTitleWords = 12
+
 func (s *suspect) candidate(in *Input, proof causes.Proof, network string) *finding.Candidate {
 	c := &finding.Candidate{
 		Kind: s.rule.Kind, Cause: s.rule.Cause, Proof: proof, For: s.rule.WaitFor(s), Class: locate.Fine,
@@ -150,6 +153,11 @@ func (s *suspect) candidate(in *Input, proof causes.Proof, network string) *find
 	}
 	c.Message = func() message.Text {
 		text := s.rule.Template(c.Location.Scope).Render(in.IsPlainHosts, s.argument)
+		if len(strings.Fields(text.Title)) > maxTitleWords && len(s.nodes) > 2 {
+			names := causes.EnumerateNodes(s.nodes)
+			text.Title = strings.Replace(text.Title, names, count(len(s.nodes), "node"), 1)
+			text.Detail = message.Join("They are "+names+".", text.Detail)
+		}
 		text.Detail = message.Join(text.Detail, s.lastTest)
 		text.Context = in.Context(s.example(), s.isIPv6)
 		text.Advice = []remedy.Advice{{Values: s.values}}
@@ -270,3 +278,16 @@ func suspectOf(r rule, bad []result, all int, fact func(*result) causes.Fact) *s
 func isMost(some, all int) bool { return some > 1 && 4*some >= 3*all }
 
 func count(n int, noun string) string { return fmt.Sprint(n, " ", message.Plural(n, noun, noun+"s")) }
+
+// KindsOf returns the kinds of the findings that stand for the failure of a check.
+func KindsOf(check string) []causes.Kind {
+	switch check {
+	case probe.CheckLookup, probe.CheckUpstream, probe.CheckSearchDomains:
+		return []causes.Kind{causes.DNSFailing}
+	case probe.CheckHeldDNS, probe.CheckHeldNext, probe.CheckHeldPrevious, probe.CheckHeldService:
+		return []causes.Kind{causes.ConnectionsBroken}
+	case probe.CheckLocalPods:
+		return []causes.Kind{causes.PodRoutingBroken}
+	}
+	return []causes.Kind{causes.ServiceBroken, causes.PodSetupFailing, causes.PolicyMisapplied}
+}

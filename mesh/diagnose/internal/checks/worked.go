@@ -45,6 +45,17 @@ func (h *History) Restore(n Norms, now time.Time) {
 	h.policy.hasAdmitted = h.policy.hasAdmitted || n.PolicyAdmitted
 }
 
+// Untested returns the checks of a canary that a policy may deny on purpose, since they have never worked.
+func (h *History) Untested(c *mesh.Canary) (checks []string) {
+	if !h.HasCanaryAnswered {
+		checks = append(checks, probe.CheckCanaryPod, probe.CheckCanaryService)
+	}
+	if !h.policy.hasAdmitted || c == nil || c.Policy != mesh.PolicyEnforced {
+		checks = append(checks, probe.CheckCanaryPolicy)
+	}
+	return checks
+}
+
 // Learn records what works on each node, and sets Undecided.
 func (h *History) Learn(r *rules.Round) {
 	h.Undecided = map[mesh.Key][]string{}

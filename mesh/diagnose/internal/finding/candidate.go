@@ -222,7 +222,7 @@ func (c *Candidate) IsSilence() bool {
 
 // Services returns the names of those that the candidate is about, if it is not about all.
 func (c *Candidate) Services() []string {
-	if c.Key.Topic != Service {
+	if c.Key.Topic != Service && c.Key.Topic != Leftover {
 		return nil
 	}
 	return c.Variant.Names

@@ -34,6 +34,7 @@ const (
 	NodePorts     Topic = "node port"
 	Check         Topic = "check"
 	LinkSpeed     Topic = "link speed"
+	Leftover      Topic = "leftover"
 )
 
 // IsAboutAgents reports whether the topic is the agents' own health.

@@ -69,8 +69,6 @@ func (fs *Faults) explainAccepted(r *Request) Explanation {
 			// Agents have relays to the server, and no other program needs it.
 			if r.IsOwn || f.names(r.Agent.Node) {
 				e.share = max(e.share, fs.acceptedShare(f, r))
-			} else if fs.acceptedShare(f, r) == 1 {
-				fs.cutOff[r.ResultID] = true
 			}
 		}
 		return e
@@ -133,12 +131,4 @@ func (fs *Faults) AcceptedResults(candidates []*finding.Candidate) map[finding.R
 		}
 	}
 	return fs.accepted
-}
-
-// CausesOutage reports whether a candidate that is not accepted is about a service which accepted faults take away.
-func (fs *Faults) CausesOutage(candidates []*finding.Candidate) bool {
-	isCutOff := func(id finding.ResultID) bool { return fs.cutOff[id] }
-	return slices.ContainsFunc(candidates, func(c *finding.Candidate) bool {
-		return c.Accepted == nil && slices.ContainsFunc(c.Results, isCutOff)
-	})
 }

@@ -104,6 +104,8 @@ func (fs *Faults) record(r *Request, e Explanation) {
 	}
 	if e.IsAccepted && e.Holds() {
 		fs.accepted[r.ResultID] = true
+	} else if e.Holds() && r.Share > 0 {
+		fs.explained[r.ResultID] = true
 	}
 }
 

@@ -62,8 +62,8 @@ type Faults struct {
 	watched map[finding.ResultID]Explanation
 	// accepted are the results that accepted faults account for in this round, and lastAccepted in the last one.
 	accepted, lastAccepted map[finding.ResultID]bool
-	// cutOff are the results of other nodes that they leave without an endpoint.
-	cutOff      map[finding.ResultID]bool
+	// explained are the results that any fault accounts for in this round.
+	explained   map[finding.ResultID]bool
 	hasAccepted bool
 }
 
@@ -76,7 +76,7 @@ func (fs *Faults) Begin(v *mesh.View, standings *standing.Round, now time.Time, 
 	reporting := locate.Count(standings.Agents, func(s standing.Standing) bool { return !s.Has(standing.Silent) })
 	fs.areManyStarved = 3*(v.Len()-standings.Count(standing.Timeouts)) > reporting
 	fs.accepted, fs.lastAccepted = map[finding.ResultID]bool{}, fs.accepted
-	fs.cutOff = map[finding.ResultID]bool{}
+	fs.explained = map[finding.ResultID]bool{}
 	fs.watched = map[finding.ResultID]Explanation{}
 	for _, id := range watched {
 		fs.watched[id] = Explanation{}
@@ -89,6 +89,12 @@ func (fs *Faults) NoteBlind() {
 		fs.blind = fs.now
 	}
 }
+
+// IsBlind reports whether NoteBlind was called in this round.
+func (fs *Faults) IsBlind() bool { return fs.blind.Equal(fs.now) }
+
+// HasExplained reports whether this round has put a result down to another fault.
+func (fs *Faults) HasExplained(id finding.ResultID) bool { return fs.explained[id] || fs.IsBlind() }
 
 // Observe takes the candidates about paths before they are merged, since each has a place and an impact of its own.
 func (fs *Faults) Observe(candidates []*finding.Candidate) {

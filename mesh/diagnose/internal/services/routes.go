@@ -1,14 +1,11 @@
 package services
 
 import (
-	"math/bits"
-	"net/netip"
 	"slices"
 
 	"netchecker/internal/role"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/inhibit"
-	"netchecker/mesh/diagnose/internal/standing"
 )
 
 // setRoutes says where the requests to each endpoint of a service go, as far as addresses tell.
@@ -17,7 +14,7 @@ func (e *Evaluator) setRoutes(s *service, own endpoints) {
 	var behind inhibit.Route
 	for _, p := range s.common(func(p *endpoint) int { return p.listedBy }).backends() {
 		p.route = elsewhere
-		if near := e.agentNear(p.Addr()); near.Node != "" {
+		if near := e.Standings.AgentNear(p.Addr()); near.Node != "" {
 			p.route = inhibit.Route{To: []mesh.Key{near}, MayBeOutside: near.Network == mesh.Pod && !elsewhere.IsHidden}
 		}
 		if !slices.Contains(behind.To, p.route.To[0]) {
@@ -75,39 +72,4 @@ func orToAnyPod(route inhibit.Route) inhibit.Route {
 		return inhibit.Route{To: []mesh.Key{{Network: mesh.Pod}}, IsHidden: true, IsTranslated: true}
 	}
 	return route
-}
-
-// agentNear returns the host agent that has an address, or the pod agent with the nearest one in the same subnet. It
-// has no node if there is no single such agent.
-func (e *Evaluator) agentNear(addr netip.Addr) (near mesh.Key) {
-	best, isTie := 0, false
-	for i := range e.View.Len() {
-		m := e.View.Agent(i)
-		switch bits := max(commonBits(addr, m.IPv4), commonBits(addr, m.IPv6)); {
-		case e.Standings.Agents[i].Has(standing.Displaced):
-		case m.Network == mesh.Host && bits < addr.BitLen(): // its neighbours are other machines
-		case bits > best:
-			best, near, isTie = bits, m.Key, false
-		case bits == best && m.Node != near.Node:
-			isTie = true
-		}
-	}
-	if isTie || best < addr.BitLen()*5/8 {
-		return mesh.Key{}
-	}
-	return near
-}
-
-// commonBits returns the length of the common prefix of two addresses of one family.
-func commonBits(a, b netip.Addr) int {
-	if a.BitLen() != b.BitLen() {
-		return 0
-	}
-	x, y := a.AsSlice(), b.AsSlice()
-	for i := range x {
-		if x[i] != y[i] {
-			return 8*i + bits.LeadingZeros8(x[i]^y[i])
-		}
-	}
-	return a.BitLen()
 }

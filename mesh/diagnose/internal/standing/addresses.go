@@ -1,6 +1,7 @@
 package standing
 
 import (
+	"math/bits"
 	"net/netip"
 
 	"netchecker/mesh"
@@ -38,4 +39,39 @@ func (r *Round) markDisplaced() {
 			}
 		}
 	}
+}
+
+// AgentNear returns the host agent that has an address, or the pod agent with the nearest one in the same subnet. It
+// has no node if there is no single such agent.
+func (r *Round) AgentNear(addr netip.Addr) (near mesh.Key) {
+	best, isTie := 0, false
+	for i := range r.in.View.Len() {
+		m := r.in.View.Agent(i)
+		switch bits := max(commonBits(addr, m.IPv4), commonBits(addr, m.IPv6)); {
+		case r.Agents[i].Has(Displaced):
+		case m.Network == mesh.Host && bits < addr.BitLen(): // its neighbours are other machines
+		case bits > best:
+			best, near, isTie = bits, m.Key, false
+		case bits == best && m.Node != near.Node:
+			isTie = true
+		}
+	}
+	if isTie || best < addr.BitLen()*5/8 {
+		return mesh.Key{}
+	}
+	return near
+}
+
+// commonBits returns the length of the common prefix of two addresses of one family.
+func commonBits(a, b netip.Addr) int {
+	if a.BitLen() != b.BitLen() {
+		return 0
+	}
+	x, y := a.AsSlice(), b.AsSlice()
+	for i := range x {
+		if x[i] != y[i] {
+			return 8*i + bits.LeadingZeros8(x[i]^y[i])
+		}
+	}
+	return a.BitLen()
 }

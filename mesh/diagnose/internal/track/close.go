@@ -3,6 +3,7 @@ package track
 import (
 	"slices"
 
+	"netchecker/mesh/diagnose/internal/debounce"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
@@ -12,8 +13,11 @@ import (
 // expire makes the transitions that the absence of a candidate causes.
 func (t *Tracker) expire(a *alert, r *Round) {
 	absent := t.now.Sub(a.seen)
+	a.observed.Observe(absent == 0, t.now, debounce.Slow)
+	a.observeRivals(rival{}, t.now)
 	if a.state == pending && absent > settled {
 		delete(t.alerts, a.Key)
+		t.interrupt(a)
 	}
 	if a.state != firing || absent == 0 {
 		return
@@ -26,6 +30,9 @@ func (t *Tracker) expire(a *alert, r *Round) {
 			t.noteRepair(a, t.now.Add(-closing))
 		}
 		t.resolve(a)
+		if a.longestPause > 0 { // its next occurrence may be as short
+			t.interrupt(a)
+		}
 	case by != nil && absent >= recovery && !a.hasJustRestarted(t.now):
 		t.merge(a, by)
 	case absent >= maxUnobserved && t.now.Sub(a.entered) >= minRestored:
@@ -105,7 +112,7 @@ func (t *Tracker) hasUnnamedLosses(a *alert, r *Round) (hasLosses bool) {
 		}
 		if t.Firing(c.Key) == nil {
 			hasLosses = true
-		} else if c.Accepted == nil && width(c) >= width(&a.Candidate) && !c.IsMilderThan(&a.Candidate) {
+		} else if width(c) >= width(&a.Candidate) && !c.IsMilderThan(&a.Candidate) {
 			return false
 		}
 	}
@@ -115,12 +122,11 @@ func (t *Tracker) hasUnnamedLosses(a *alert, r *Round) (hasLosses bool) {
 // hasPendingSuccessor reports whether another diagnosis is about to continue a finding. One with another symptom counts
 // only while most paths are bad, or if the same filter causes it.
 func (t *Tracker) hasPendingSuccessor(a *alert, r *Round, isMostlyBad bool) bool {
-	counts := a.Accepted == nil // an accepted finding that stays could delay one that alerts
-	if counts && isMostlyBad && t.hasUnnamedLosses(a, r) {
+	if isMostlyBad && t.hasUnnamedLosses(a, r) {
 		return true
 	}
 	return slices.ContainsFunc(r.Candidates, func(c *finding.Candidate) bool {
-		next, isAlike := t.alerts[c.Key], c.Class == a.Class || counts && shareFilter(&a.Candidate, c)
+		next, isAlike := t.alerts[c.Key], c.Class == a.Class || shareFilter(&a.Candidate, c)
 		if next != nil && !t.isLeftOver(c) {
 			return next.state == pending && (isMostlyBad || isAlike) && r.continues(next, a)
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"netchecker/mesh/diagnose/internal/debounce"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
 )
@@ -29,7 +30,7 @@ type incident struct {
 	// hasExpired is set if it has closed for lack of observations.
 	hasExpired bool
 	// milder runs while the finding is less severe than its labels.
-	milder timer
+	milder debounce.Debounce
 	series
 }
 
@@ -47,6 +48,7 @@ func (t *Tracker) open(a *alert) {
 			id: a.Key.ID(a.since), key: a.Key.String(), since: a.since, opened: t.now, labels: a.Labels(),
 		}
 	}
+	in.hold = max(in.hold, 2*a.longestPause)
 	in.attach(a)
 	in.isOpen, in.isAdopted, in.hasExpired = true, false, false
 	t.makeUnique(in)
@@ -88,10 +90,11 @@ func (t *Tracker) publish() (list []Alert) {
 func (in *incident) followLabels(now time.Time) {
 	present := in.alert.Labels()
 	rise := present.Severity.Rank() - in.labels.Severity.Rank()
-	hasFallen := in.milder.observe(rise < 0, now) >= labelHold
+	hasFallen := in.milder.Observe(rise < 0, now, debounce.Fast) >= labelHold
 	hasSpread := in.labels.Node != "" && present.Node == "" && in.alert.adopted.Sub(in.opened) >= spreading
 	if rise > 0 || hasFallen || rise == 0 && hasSpread || in.alert.Accepted != nil {
 		in.labels = present
+		in.milder.Reset()
 	}
 }
 

@@ -56,6 +56,9 @@ func (a *alert) hasSubjectOf(next *alert) bool {
 func (in *incident) isResumedBy(a *alert) bool {
 	last := in.alert
 	isSameKind := a.Kind == last.Kind || a.CutsOff() && last.CutsOff()
+	if a.longestPause > 0 { // occurrences that are too short to fire each show only a part of the fault
+		return isSameKind
+	}
 	return isSameKind && (a.Cause == last.Cause || a.Cause == in.firstCause) && slices.Equal(a.Nodes, last.Nodes)
 }
 

@@ -47,7 +47,7 @@ func (t *Tracker) mayComeFromRestart(a *alert, r *Round) bool {
 		}
 		isSplit := len(open.Location.Groups) > 1 // a node of any part may have only peers on the far side left
 		if isSplit && open.Accepted != nil && !slices.Contains(r.absent, open) {
-			return false // it still accounts for its own paths, and the verdict would be ok during the wait
+			return false // it still accounts for its own paths, so these are others
 		}
 		return open.hasJustRestarted(t.now) && finding.Subset(kindsOf(&a.Candidate), kindsOf(&open.Candidate)) &&
 			(isSplit || overlap(&open.Candidate, &a.Candidate))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/debounce"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/locate"
@@ -23,21 +24,31 @@ type revision struct {
 	isAwaiting bool
 	// adopted is when the diagnosis was first published, and milder runs while its candidate is less severe.
 	adopted time.Time
-	milder  timer
+	milder  debounce.Debounce
 	// incomplete runs while the candidate lacks an observation, which may never come.
-	incomplete timer
+	incomplete debounce.Debounce
 	// partial runs while the candidate of a service's outage is only a loss.
-	partial timer
+	partial debounce.Debounce
 	// untrue runs while the candidate observes something else than the text states.
-	untrue timer
+	untrue debounce.Debounce
 	// fixesChecked is when the fixes were last compared with those of a candidate.
 	fixesChecked time.Time
-	// rival is a different diagnosis with the same key.
-	rival    *finding.Candidate
-	rivalFor timer
+	// rivals run while the candidate has another diagnosis.
+	rivals map[rival]*debounce.Debounce
+	// larger and smaller run while its extent differs, and leastLoss is that of the larger ones.
+	larger, smaller debounce.Debounce
+	leastLoss       float64
 
-	nextNote, nextCNINote pendingNote
-	nextExtent            pendingExtent
+	nextNote, nextCNINote debounce.Debounce
+}
+
+// rival is another diagnosis for an open finding. It has no list of nodes, so that one flapping node delays nothing.
+type rival struct {
+	kind  causes.Kind
+	cause causes.Cause
+	scope locate.Scope
+	// addsNodes is set if it names a node that the finding does not.
+	addsNodes bool
 }
 
 // adopt publishes a candidate.
@@ -59,22 +70,25 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 	if a.mayLeaveLoss(c, t.now) {
 		return
 	}
-	a.nextNote.follow(&a.Note, &c.Note, t.now)
-	a.nextCNINote.follow(&a.CNINote, &c.CNINote, t.now)
+	followNote(&a.Note, &c.Note, &a.nextNote, t.now)
+	followNote(&a.CNINote, &c.CNINote, &a.nextCNINote, t.now)
 	if c.Kind == a.Kind && (a.SameDiagnosis(c) || !c.Outdates(&a.text)) {
 		a.confirmed, a.Restored = t.now, time.Time{}
 	}
 	a.Explains, a.Weight, a.peak = c.Explains, c.Weight, max(a.peak, c.Weight)
 	a.Impact, a.Results, a.Accepted = c.Impact, c.Results, c.Accepted
-	a.nextExtent.follow(&a.Candidate, c, t.now, t.now.Sub(t.lastRound))
-	if isFading := 2*a.Weight < a.peak; a.fading.observe(isFading, t.now) == 0 && isFading {
+	a.followExtent(c, t.now)
+	wasFading := a.isFading
+	a.isFading = 2*a.Weight < a.peak
+	if a.isFading && !wasFading {
 		t.noteRepair(a, t.now)
 	}
-	isOverdue := a.incomplete.observe(c.IsIncomplete, t.now) >= finding.Deadline
+	isOverdue := a.incomplete.Observe(c.IsIncomplete, t.now, debounce.Fast) >= finding.Deadline
 	a.isAwaiting = c.IsIncomplete && !isOverdue || c.IsTesting
 	addsProof := c.Proof > a.Proof && c.Class != locate.Fine
 	if a.SameDiagnosis(c) && !c.Variant.Adds(a.Variant) && !addsProof {
-		a.rival, a.agreed = nil, t.now
+		a.agreed = t.now
+		a.observeRivals(rival{}, t.now)
 		a.refine(c, t.now)
 		return
 	}
@@ -84,23 +98,39 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 // mayLeaveLoss reports whether a service's partial loss may be what its outage has left in the agents' windows.
 func (a *alert) mayLeaveLoss(c *finding.Candidate, now time.Time) bool {
 	isPartial := c.Class == locate.Fine && a.Extent.Loss >= 1 && c.Extent.Loss < 1
-	lasted := a.partial.observe(isPartial, now)
+	lasted := a.partial.Observe(isPartial, now, debounce.Fast)
 	return isPartial && lasted < c.For
 }
 
 // followRival takes another diagnosis for an open finding once observations have supported it for long enough.
 func (t *Tracker) followRival(a *alert, c *finding.Candidate) {
-	if a.rival == nil || !a.rival.SameMessage(c) {
-		a.rivalFor.stop()
+	r := rival{c.Kind, c.Cause, c.Location.Scope, !finding.Subset(c.Location.Nodes, a.Location.Nodes)}
+	if a.rivals[r] == nil {
+		if a.rivals == nil {
+			a.rivals = map[rival]*debounce.Debounce{}
+		}
+		a.rivals[r] = &debounce.Debounce{}
 	}
-	a.rival = &finding.Candidate{Kind: c.Kind, Cause: c.Cause, Location: c.Location, Variant: c.Variant}
-	observed := a.rivalFor.observe(true, t.now)
+	a.observeRivals(r, t.now)
+	observed := a.rivals[r].Level
 	if !c.Supported.IsZero() {
-		observed = min(observed, max(c.Supported.Add(verdictTime).Sub(a.rivalFor.since), 0))
+		observed = min(observed, max(c.Supported.Add(verdictTime).Sub(a.rivals[r].Since), 0))
 	}
-	if a.isCompletedBy(c) || observed >= rivalWait(a, c) && !t.isDelayed(c) && !a.awaitsRestart(c, t.now) {
+	if observed >= rivalWait(a, c) && !t.isDelayed(c) && !a.awaitsRestart(c, t.now) {
 		a.adopt(*c)
-		a.rival, a.confirmed, a.agreed = nil, t.now, t.now
+		a.rivals, a.confirmed, a.agreed = nil, t.now, t.now
+	}
+}
+
+// observeRivals records which one a round has; the zero value for none. A node that comes and goes is soon added to a
+// finding, and then stays.
+func (a *alert) observeRivals(present rival, now time.Time) {
+	for r, d := range a.rivals {
+		leak := debounce.Medium
+		if r.kind == a.Kind && r.cause == a.Cause && r.scope == a.Location.Scope && !r.addsNodes {
+			leak = debounce.Fast
+		}
+		d.Observe(r == present, now, leak)
 	}
 }
 
@@ -114,21 +144,12 @@ func (a *alert) isFollowedBy(c *finding.Candidate) bool {
 
 func (a *alert) isSilence() bool { return a.Kind == causes.NodeDown || a.Kind == causes.AgentDown }
 
-// pendingNote debounces the changes of a note.
-type pendingNote struct {
-	subjects []causes.Fact
-	differs  timer
-}
-
-// follow publishes a new note once it has lasted. Kubernetes marks pods as not ready up to half a minute late.
-func (p *pendingNote) follow(published, note *finding.Note, now time.Time) {
-	if !slices.Equal(note.Subjects, p.subjects) {
-		p.differs.stop()
-	}
-	p.subjects = note.Subjects
-	if p.differs.observe(!note.IsUnknown && !slices.Equal(note.Subjects, published.Subjects), now) >= TextHold {
+// followNote publishes another note once that has lasted. Kubernetes marks pods as not ready up to half a minute late.
+func followNote(published, note *finding.Note, differs *debounce.Debounce, now time.Time) {
+	isDifferent := !note.IsUnknown && !slices.Equal(note.Subjects, published.Subjects)
+	if differs.Observe(isDifferent, now, debounce.Fast) >= TextHold {
 		*published = *note
-		p.differs.stop()
+		differs.Reset()
 	}
 }
 
@@ -136,9 +157,10 @@ func (p *pendingNote) follow(published, note *finding.Note, now time.Time) {
 func (a *alert) refine(c *finding.Candidate, now time.Time) {
 	// Findings that are not about paths have their observations in the detail.
 	isUntrue := c.Outdates(&a.text) || c.Class == locate.Fine && c.Render().Detail != a.text.Detail
-	if held := a.untrue.observe(isUntrue, now); held >= TextHold || held >= settled && c.Withdraws(&a.text) {
+	held := a.untrue.Observe(isUntrue, now, debounce.Medium)
+	if held >= TextHold || held >= settled && c.Withdraws(&a.text) {
 		a.render(c)
-		a.untrue.stop()
+		a.untrue.Reset()
 	}
 	if a.IsTesting && !c.IsTesting && c.Proof == a.Proof { // the experiments may have ruled out some hints
 		a.render(c)
@@ -149,9 +171,11 @@ func (a *alert) refine(c *finding.Candidate, now time.Time) {
 	}
 	a.refreshFixes(c, now)
 	a.Confidence = max(a.Confidence, c.Confidence)
-	hasEased := a.milder.observe(c.IsMilderThan(&a.Candidate) && !a.hasJustRestarted(now), now) >= severityHold
+	isMilder := c.IsMilderThan(&a.Candidate) && !a.hasJustRestarted(now)
+	hasEased := a.milder.Observe(isMilder, now, debounce.Fast) >= severityHold
 	if hasEased || a.IsMilderThan(c) { // it may have opened while only some probes had failed, or as routine load
 		a.Severity = c.Severity
+		a.milder.Reset()
 	}
 	if knownHops(c.Walk) > knownHops(a.Walk) {
 		a.Walk, a.Walked = c.Walk, c.Walked
@@ -172,11 +196,4 @@ func (a *alert) refreshFixes(c *finding.Candidate, now time.Time) {
 
 func knownHops(hops []walk.Hop) int {
 	return locate.Count(hops, func(h walk.Hop) bool { return h.State != walk.NotTold })
-}
-
-// isCompletedBy reports whether a candidate knows the side of more nodes of the same split.
-func (a *alert) isCompletedBy(c *finding.Candidate) bool {
-	was, now := a.Location.Groups, c.Location.Groups
-	isSame := c.Kind == a.Kind && c.Cause == a.Cause && len(now) == len(was)
-	return isSame && len(c.Nodes) >= len(a.Nodes) && len(slices.Concat(now...)) > len(slices.Concat(was...))
 }

@@ -66,27 +66,15 @@ var rivalWaits = []struct {
 
 func rivalWait(a *alert, c *finding.Candidate) time.Duration {
 	const withoutProof = 8 * time.Second
+	wait := withoutProof
 	for _, r := range rivalWaits {
 		if r.applies(a, c) {
-			return r.wait
+			wait = r.wait
+			break
 		}
 	}
-	return withoutProof
-}
-
-// timer measures how long a condition has held without interruption. The zero value is stopped.
-type timer struct{ since time.Time }
-
-// observe records whether the condition holds now, and returns for how long it has.
-func (t *timer) observe(holds bool, now time.Time) time.Duration {
-	switch {
-	case !holds:
-		t.stop()
-		return 0
-	case t.since.IsZero():
-		t.since = now
+	if a.IsMilderThan(c) { // an escalation waits no longer than a new finding would
+		return min(wait, max(c.For, settling))
 	}
-	return now.Sub(t.since)
+	return wait
 }
-
-func (t *timer) stop() { t.since = time.Time{} }

@@ -10,7 +10,8 @@
 // after it appeared.
 //
 // A finding is an incident (incident.go): the successive alerts of one fault. subject.go decides which these are, and
-// recurrence.go adds those of a fault that keeps returning. record.go carries incidents to another server.
+// recurrence.go adds those of a fault that keeps returning. interrupted.go adds up occurrences that are each too short
+// to fire. record.go carries incidents to another server.
 package track
 
 import (
@@ -18,6 +19,7 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/debounce"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
@@ -51,9 +53,13 @@ type alert struct {
 	// since and incident are set when it fires.
 	since    time.Time
 	incident *incident
-	// peak is its highest weight, and fading runs while it has less than half of that.
-	peak   int
-	fading timer
+	// peak is its highest weight, and isFading is set while it has less than half of that.
+	peak     int
+	isFading bool
+	// observed adds up the time with a candidate, including earlier alerts that ended too soon to fire. longestPause
+	// is the longest between them.
+	observed     debounce.Debounce
+	longestPause time.Duration
 	revision
 }
 
@@ -61,6 +67,8 @@ type alert struct {
 type Tracker struct {
 	// alerts has the pending and firing ones, by the key of their last candidate.
 	alerts map[finding.Key]*alert
+	// interrupted has the alerts of faults that come and go, until their debounce is empty.
+	interrupted map[finding.Key]*alert
 	// incidents has the open and recently closed ones, in the order in which they first opened.
 	incidents []*incident
 	// foreign are the incidents of another server that have no counterpart here yet.
@@ -176,6 +184,7 @@ func (t *Tracker) Update(r Round) []Alert {
 	}
 	r.Candidates = t.withoutParts(&r)
 	t.noteRepairs(r.absent)
+	t.drainInterrupted()
 	for _, c := range r.Candidates {
 		t.observe(c, &r)
 	}
@@ -188,6 +197,7 @@ func (t *Tracker) Update(r Round) []Alert {
 func (t *Tracker) init() {
 	if t.alerts == nil {
 		t.alerts, t.repairs = map[finding.Key]*alert{}, map[finding.Key]repair{}
+		t.interrupted = map[finding.Key]*alert{}
 	}
 }
 
@@ -211,7 +221,7 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 		return
 	}
 	if a == nil {
-		a = &alert{Candidate: *c, began: t.now, stable: t.now}
+		a = t.newAlert(c)
 		t.alerts[c.Key] = a
 	}
 	if a.state == firing && a.isFollowedBy(c) {
@@ -219,6 +229,7 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 		return
 	}
 	a.seen = t.now
+	a.observed.Observe(true, t.now, debounce.Slow)
 	if a.state == firing {
 		if !a.paused.IsZero() && c.Kind == a.Kind {
 			a.incident.addOccurrence(a, t.now.Sub(a.paused), t.now)
@@ -234,7 +245,8 @@ func (t *Tracker) observe(c *finding.Candidate, r *Round) {
 // consider applies a candidate to a pending alert, which may then fire.
 func (t *Tracker) consider(a *alert, c *finding.Candidate, r *Round) {
 	if c.IsPartial && a.jumpsTo(c) && t.now.Sub(a.began) < recovery {
-		a.stable, a.peak = t.now, 0 // a fault has no pattern while it spreads or ends
+		a.restartWait(t.now) // a fault has no pattern while it spreads or ends
+		a.peak = 0
 	}
 	a.Candidate, a.peak = *c, max(a.peak, c.Weight)
 	awaitsFirstRow := a.Cause == causes.CauseUnknown && len(a.Nodes) == 1 &&
@@ -244,7 +256,7 @@ func (t *Tracker) consider(a *alert, c *finding.Candidate, r *Round) {
 	}
 	switch earlier := r.predecessorOf(a); {
 	case earlier != nil && earlier.awaitsRestart(c, t.now), earlier == nil && t.mayComeFromRestart(a, r):
-		a.stable = t.now
+		a.restartWait(t.now)
 	case earlier == nil:
 		t.fire(a)
 		t.open(a)
@@ -268,7 +280,11 @@ func (a *alert) jumpsTo(c *finding.Candidate) bool {
 // hasLasted reports whether a pending alert has been observed for long enough to fire. It waits a little for other
 // candidates to settle.
 func (t *Tracker) hasLasted(a *alert) bool {
-	overdue := cmp.Or(a.Cleared, t.now).Sub(a.stable) - a.For
+	cleared := cmp.Or(a.Cleared, t.now)
+	if cleared.Before(a.stable) { // the other places were last probed before this occurrence
+		return false
+	}
+	overdue := a.observed.Level - t.now.Sub(cleared) - a.For
 	if a.IsIncomplete {
 		return overdue >= finding.Deadline
 	}

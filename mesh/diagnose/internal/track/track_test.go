@@ -47,7 +47,7 @@ func TestAFilteredProtocolIsNotOnePortWhileItRecovers(t *testing.T) {
 // A full conntrack table fails a node's paths now wholly and now partly, and each way has its own key.
 func TestAProvenCauseOpensWhileItsSymptomsAlternate(t *testing.T) {
 	const wait = 3 * time.Second
-	for proof, want := range map[causes.Proof]int{causes.Shown: 1, causes.Eliminated: 0} {
+	for _, proof := range []causes.Proof{causes.Shown, causes.Eliminated} { // without a proof, each way adds up
 		tracker, start, ids := &Tracker{}, time.Unix(1000, 0), map[string]bool{}
 		for round := range 20 {
 			c := &finding.Candidate{
@@ -65,8 +65,8 @@ func TestAProvenCauseOpensWhileItsSymptomsAlternate(t *testing.T) {
 				}
 			}
 		}
-		if len(ids) != want {
-			t.Errorf("proof %v: %d findings, want %d", proof, len(ids), want)
+		if len(ids) != 1 {
+			t.Errorf("proof %v: %d findings, want 1", proof, len(ids))
 		}
 	}
 }

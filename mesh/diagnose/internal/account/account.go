@@ -1,0 +1,259 @@
+// Package account decides from the observations alone whether a mesh has earned the verdict ok. It reads no candidate
+// of the diagnosis, and does no I/O.
+//
+// Each round lists the failing and missing observations of paths and agents (paths.go), and of services and checks
+// (requests.go). It leaves out those within an expected absence, or within the limits of an accepted entry
+// (entries.go, chance.go). The rest adds up (episode.go) by agent and topic, and for the whole mesh beyond the
+// tolerated loss, so that a failure that moves counts too. What has lasted is a Leftover.
+package account
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"netchecker/internal/role"
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/debounce"
+	"netchecker/mesh/diagnose/internal/standing"
+	"netchecker/probe"
+)
+
+const (
+	// A failure changes the verdict after verdictAfter, if it has added up to verdictLevel.
+	verdictAfter, verdictLevel = 30 * time.Second, 4 * time.Second
+	// It needs a finding after findingAfter without one, if it has added up to findingLevel.
+	findingAfter, findingLevel = 2 * time.Minute, 12 * time.Second
+	// leastPause tells a failure that returns from one that a round has missed.
+	leastPause = 2 * time.Second
+	// A failure has ended after shortPause or, if it has just returned from a pause, after longPause at least.
+	shortPause, longPause = 5 * time.Second, 45 * time.Second
+)
+
+// Input is what one round reads.
+type Input struct {
+	// View hides the paths of declared partitions.
+	View      *mesh.View
+	Now       time.Time
+	Standings *standing.Round
+	Tolerance probe.Tolerance
+	// Acceptance is what the diagnosis would accept. It counts only within the limits of Entries.
+	Acceptance mesh.Acceptance
+	Entries    []Entry
+	// Canary is the present one, or nil. Untested are the checks of it that have never worked in this cluster.
+	Canary   *mesh.Canary
+	Untested []string
+	// HasFinding reports whether an alert stands for a failure. It has no effect on the verdict.
+	HasFinding func(*Failure) bool
+}
+
+// Sort is what was observed. The values are stored.
+type Sort uint8
+
+// The sorts. An earlier one may cause the later ones.
+const (
+	Paths Sort = iota
+	Agents
+	Service
+	Check
+)
+
+// Topic is a sort of observation, with the name of the service or check.
+type Topic struct {
+	Sort Sort   `json:"sort"`
+	Name string `json:"name,omitempty"`
+}
+
+// Failure is one failing or missing observation. Its JSON is a stored format.
+type Failure struct {
+	Topic
+	// Node and Network are those of the agent that has made it, or should have.
+	Node    string       `json:"node"`
+	Network mesh.Network `json:"network"`
+	// Target is the node at the end of a path, or the name of a result.
+	Target string `json:"target,omitempty"`
+	// Probe is the kind that fails on a path or to a service, and Detail says how.
+	Probe  string      `json:"probe,omitempty"`
+	Detail string      `json:"detail,omitempty"`
+	State  probe.State `json:"state"`
+	// IsTotal is set if the agent has had no answer for verdictAfter.
+	IsTotal bool `json:"total,omitempty"`
+	// isStarved is set if the agent's lack of CPU may be the cause. That needs no alert unless it is total.
+	isStarved bool
+}
+
+// Agent returns the one that has made the observation, or should have.
+func (f *Failure) Agent() mesh.Key { return mesh.Key{Node: f.Node, Network: f.Network} }
+
+// Leftover is what has lasted of one topic.
+type Leftover struct {
+	Topic
+	Since time.Time
+	// Failures has one of each agent, in the order of their keys.
+	Failures       []Failure
+	IsIntermittent bool
+	// LacksFinding is set if none stands for the failures, and IsOverdue if that has lasted too long.
+	LacksFinding, IsOverdue bool
+}
+
+// subject is a topic at one agent or, with the zero key, in the whole mesh.
+type subject struct {
+	Topic
+	agent mesh.Key
+}
+
+// Account remembers failures between rounds. The zero value is empty. It is not safe for concurrent use.
+type Account struct {
+	episodes map[subject]*Episode
+	// starved is when agents last failed their self-check.
+	starved map[mesh.Key]time.Time
+}
+
+func (a *Account) init() {
+	if a.episodes == nil {
+		a.episodes = map[subject]*Episode{}
+		a.starved = map[mesh.Key]time.Time{}
+	}
+}
+
+// round collects the failures of one round.
+type round struct {
+	*Input
+	starved map[mesh.Key]time.Time
+	// found has the worst failure of each subject.
+	found map[subject]sighting
+	// byChance are the failing requests that only a partial loss excuses.
+	byChance []request
+	buffers
+}
+
+type sighting struct {
+	Failure
+	lacksFinding bool
+}
+
+// add keeps the worst failure of an agent in each topic. One without a finding comes first.
+func (r *round) add(agent int, f Failure) {
+	f.Node = r.View.Agent(agent).Node
+	f.Network = r.View.Agent(agent).Network
+	needsFinding := f.IsTotal || !f.isStarved
+	s, next := subject{f.Topic, f.Agent()}, sighting{f, needsFinding && !r.HasFinding(&f)}
+	old, isKnown := r.found[s]
+	isWorse := next.State > old.State || next.IsTotal && !old.IsTotal
+	if !isKnown || next.lacksFinding && !old.lacksFinding || next.lacksFinding == old.lacksFinding && isWorse {
+		r.found[s] = next
+	}
+}
+
+// Round returns what is left over, in the order of topics.
+func (a *Account) Round(in Input) []Leftover {
+	a.init()
+	a.noteStarved(&in)
+	r := &round{Input: &in, starved: a.starved, found: map[subject]sighting{}}
+	r.buffers = buffers{classes: map[string]role.Class{}, nodes: map[string]string{}}
+	for i := range in.View.Len() {
+		r.readAgent(i)
+	}
+	r.addBeyondChance()
+	r.addWholeMesh()
+	for s := range r.found {
+		if a.episodes[s] == nil {
+			a.episodes[s] = &Episode{IsOfMesh: s.agent == mesh.Key{}}
+		}
+	}
+	for s, e := range a.episodes {
+		seen, isFailing := r.found[s]
+		e.observe(seen, isFailing, in.Now)
+		if e.Failing.IsEmpty() {
+			delete(a.episodes, s)
+		}
+	}
+	return a.leftovers(in.View)
+}
+
+// addWholeMesh adds the topics that fail for more agents than the tolerated loss accounts for. Missing agents do not
+// add up across the mesh, since a rolling update restarts one after the other.
+func (r *round) addWholeMesh() {
+	byTopic := map[Topic][]sighting{}
+	for s, seen := range r.found {
+		byTopic[s.Topic] = append(byTopic[s.Topic], seen)
+	}
+	delete(byTopic, Topic{Sort: Agents})
+	if len(byTopic) == 0 {
+		return
+	}
+	tolerated := r.toleratedAgents()
+	for topic, list := range byTopic {
+		lacking := 0
+		first := slices.MinFunc(list, func(a, b sighting) int { return a.Agent().Compare(b.Agent()) })
+		for _, seen := range list {
+			if seen.lacksFinding {
+				lacking++
+			}
+		}
+		if len(list) > tolerated {
+			r.found[subject{Topic: topic}] = sighting{first.Failure, lacking > tolerated}
+		}
+	}
+}
+
+// toleratedAgents returns for how many agents something may fail at any moment. A request crosses the network twice.
+func (r *round) toleratedAgents() int {
+	const leastShare = 0.005
+	agents := 0.0
+	for i := range r.View.Len() {
+		agents += max(leastShare, 2*r.Tolerance.Of(r.View.Agent(i).Zone))
+	}
+	return int(agents)
+}
+
+// leftovers joins the episodes that have lasted by their topic.
+func (a *Account) leftovers(v *mesh.View) (list []Leftover) {
+	byTopic := map[Topic][]*Episode{}
+	for s, e := range a.episodes {
+		whole := a.episodes[subject{Topic: s.Topic}]
+		if e.hasLasted() || whole != nil && whole.hasLasted() && e.Failing.Pause() < longPause {
+			byTopic[s.Topic] = append(byTopic[s.Topic], e)
+		}
+	}
+	for topic, episodes := range byTopic {
+		wait := findingAfter
+		if topic.Sort <= Agents { // a large mesh probes its last paths again minutes after a repair
+			wait = max(wait, 3*v.Turn())
+		}
+		list = append(list, leftoverOf(episodes, a.episodes[subject{Topic: topic}], wait))
+	}
+	slices.SortFunc(list, func(a, b Leftover) int {
+		return cmp.Or(cmp.Compare(a.Sort, b.Sort), cmp.Compare(a.Name, b.Name))
+	})
+	return list
+}
+
+// leftoverOf describes only the episodes without a finding, if there are any. whole is that of the mesh, or nil.
+func leftoverOf(episodes []*Episode, whole *Episode, wait time.Duration) Leftover {
+	l := Leftover{Topic: episodes[0].Latest.Topic}
+	l.LacksFinding = slices.ContainsFunc(episodes, (*Episode).lacksFinding)
+	for _, e := range episodes {
+		if l.LacksFinding && e.Unnamed.IsEmpty() {
+			continue
+		}
+		if l.Since.IsZero() || e.Failing.Since.Before(l.Since) {
+			l.Since = e.Failing.Since
+		}
+		l.IsOverdue = l.IsOverdue || e.Unnamed.Holds() && hasAddedUp(&e.Unnamed, wait, findingLevel)
+		l.IsIntermittent = l.IsIntermittent || e.hasReturned()
+		if e != whole {
+			l.Failures = append(l.Failures, e.Latest)
+		}
+	}
+	if len(l.Failures) == 0 { // those of the agents have ended, or a checkpoint lacked room for them
+		l.Failures = []Failure{whole.Latest}
+	}
+	l.IsIntermittent = l.IsIntermittent && !slices.ContainsFunc(l.Failures, func(f Failure) bool { return f.IsTotal })
+	slices.SortFunc(l.Failures, func(a, b Failure) int { return a.Agent().Compare(b.Agent()) })
+	return l
+}
+
+func hasAddedUp(d *debounce.Debounce, span, level time.Duration) bool {
+	return !d.IsEmpty() && d.Observed.Sub(d.Since) >= span && d.Level >= level
+}

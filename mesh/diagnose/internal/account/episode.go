@@ -1,0 +1,111 @@
+package account
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"netchecker/mesh/diagnose/internal/debounce"
+	"netchecker/mesh/diagnose/internal/standing"
+)
+
+// Episode is a failure with its pauses. Its JSON is a stored format.
+type Episode struct {
+	Latest Failure `json:"latest"`
+	// IsOfMesh is set if it adds up the failures of all agents.
+	IsOfMesh bool `json:"of_mesh,omitempty"`
+	// Unnamed is the part of Failing since a finding last stood for it.
+	Failing debounce.Debounce `json:"failing"`
+	Unnamed debounce.Debounce `json:"unnamed,omitzero"`
+	// Returned is when it last came back after a pause, and Paused how long that was.
+	Returned time.Time     `json:"returned,omitzero"`
+	Paused   time.Duration `json:"paused_ns,omitempty"`
+	// HasCounted is set once it has added up to verdictLevel.
+	HasCounted bool `json:"counted,omitempty"`
+	// restored is when a checkpoint gave it to this server, which then waits for the agents' results.
+	restored      time.Time
+	mayBeAccepted bool
+}
+
+func (e *Episode) observe(seen sighting, isFailing bool, now time.Time) {
+	if isFailing {
+		e.Latest = seen.Failure
+		e.mayBeAccepted = false
+		if e.Failing.Pause() >= leastPause {
+			e.Returned = now
+			e.Paused = e.Failing.Pause()
+		}
+	}
+	e.Failing.Observe(isFailing, now, debounce.Slow)
+	e.Unnamed.Observe(seen.lacksFinding, now, debounce.Slow)
+	if isFailing && !seen.lacksFinding {
+		e.Unnamed.Reset()
+	}
+	e.HasCounted = e.HasCounted || e.Failing.Level >= verdictLevel
+}
+
+// hasLasted reports whether the episode keeps the verdict from being ok.
+func (e *Episode) hasLasted() bool {
+	hold := shortPause
+	if e.hasReturned() {
+		hold = max(longPause, e.Paused+shortPause)
+	}
+	hold = max(hold, e.restored.Add(standing.FirstRows+shortPause).Sub(e.Failing.Last))
+	isOld := e.HasCounted && e.Failing.Observed.Sub(e.Failing.Since) >= verdictAfter
+	return (isOld || e.Latest.IsTotal) && e.Failing.Pause() < hold && !e.mayBeAccepted
+}
+
+func (e *Episode) hasReturned() bool { return e.Failing.Last.Sub(e.Returned) < verdictAfter }
+
+func (e *Episode) lacksFinding() bool { return e.hasLasted() && !e.Unnamed.IsEmpty() }
+
+// Review is for new entries. Each episode with a finding counts again only when it next fails.
+func (a *Account) Review() {
+	for _, e := range a.episodes {
+		e.mayBeAccepted = e.Unnamed.IsEmpty()
+	}
+}
+
+// maxSaved bounds a checkpoint, since agents name the topics.
+const maxSaved = 32
+
+// Save returns the episodes of the whole mesh and the oldest others, so that a restart does not begin the waits anew.
+func (a *Account) Save() (saved []Episode) {
+	var ofAgents []Episode
+	for _, e := range a.episodes {
+		if e.IsOfMesh {
+			saved = append(saved, *e)
+		} else {
+			ofAgents = append(ofAgents, *e)
+		}
+	}
+	byAge := func(a, b Episode) int {
+		return cmp.Or(a.Failing.Since.Compare(b.Failing.Since), a.Latest.Agent().Compare(b.Latest.Agent()),
+			cmp.Compare(a.Latest.Name, b.Latest.Name))
+	}
+	slices.SortFunc(saved, byAge)
+	slices.SortFunc(ofAgents, byAge)
+	saved = append(saved, ofAgents...)
+	return saved[:min(len(saved), maxSaved)]
+}
+
+// Restore continues the recent episodes of another server.
+func (a *Account) Restore(saved []Episode, now time.Time) {
+	const maxAge = 5 * time.Minute
+	a.init()
+	for _, e := range saved {
+		s := subject{Topic: e.Latest.Topic}
+		if !e.IsOfMesh {
+			s.agent = e.Latest.Agent()
+		}
+		if own := a.episodes[s]; own != nil && own.hasLasted() || now.Sub(e.Failing.Observed).Abs() > maxAge {
+			continue
+		}
+		if e.Failing.Pause() < shortPause {
+			e.restored = now
+		}
+		e.Failing.Resume(now)
+		e.Unnamed.Resume(now)
+		a.episodes[s] = &e
+	}
+}

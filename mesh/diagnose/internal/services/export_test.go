@@ -1,0 +1,16 @@
+package services
+
+import "testing"
+
+// ReplaceRules makes each rule call a function and not match, until the test ends.
+func ReplaceRules(t *testing.T, call func()) {
+	for _, table := range tables {
+		for i, old := range table {
+			t.Cleanup(func() { table[i] = old })
+			table[i].Eval = func(*input) *result {
+				call()
+				return nil
+			}
+		}
+	}
+}

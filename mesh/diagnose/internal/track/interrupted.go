@@ -1,0 +1,59 @@
+package track
+
+import (
+	"time"
+
+	"netchecker/mesh/diagnose/internal/debounce"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/locate"
+)
+
+// interrupt keeps the debounce of an alert for its fault's next occurrence. An open finding's own paths often fail in
+// other patterns for moments, and these must not add up. Nor must late reports, which any loss causes.
+func (t *Tracker) interrupt(a *alert) {
+	if a.Key.Topic.IsAboutAgents() {
+		return
+	}
+	for _, open := range t.alerts {
+		hasItsPaths := open.Class != locate.Fine && a.Class != locate.Fine && overlap(&open.Candidate, &a.Candidate)
+		if open.state == firing && hasItsPaths && open.Class != locate.ICMPOnly {
+			return
+		}
+	}
+	t.interrupted[a.Key] = a
+}
+
+func (t *Tracker) drainInterrupted() {
+	for key, a := range t.interrupted {
+		a.observed.Observe(false, t.now, debounce.Slow)
+		if a.observed.IsEmpty() {
+			delete(t.interrupted, key)
+		}
+	}
+}
+
+// newAlert returns a pending one, which continues the debounce of the same fault's last one. Paths that fail in no
+// pattern, and other endpoints of a service, are other faults.
+func (t *Tracker) newAlert(c *finding.Candidate) *alert {
+	a := &alert{Candidate: *c, began: t.now, stable: t.now}
+	last := t.interrupted[c.Key]
+	delete(t.interrupted, c.Key)
+	if last == nil || last.Kind != c.Kind || c.IsPartial || !sharePlace(&last.Location, &c.Location) {
+		return a
+	}
+	if len(c.Extent.Endpoints) > 0 && !finding.Intersect(last.Extent.Endpoints, c.Extent.Endpoints) {
+		return a
+	}
+	a.observed = last.observed
+	a.longestPause = last.longestPause
+	if pause := last.observed.Pause(); pause > closing {
+		a.longestPause = max(a.longestPause, pause)
+	}
+	return a
+}
+
+// restartWait begins the debounce of a pending alert anew.
+func (a *alert) restartWait(now time.Time) {
+	a.stable = now
+	a.observed.Level = 0
+}

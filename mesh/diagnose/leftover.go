@@ -1,0 +1,90 @@
+package diagnose
+
+import (
+	"slices"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/internal/account"
+	"netchecker/mesh/diagnose/internal/finding"
+	"netchecker/mesh/diagnose/internal/inhibit"
+	"netchecker/mesh/diagnose/internal/leftover"
+	"netchecker/mesh/diagnose/internal/rules"
+	"netchecker/mesh/diagnose/internal/standing"
+	"netchecker/mesh/diagnose/internal/track"
+	"netchecker/probe"
+)
+
+// leftovers holds the account, and the findings for what it has left over. These have a tracker of their own, so that
+// no other finding delays, hides or absorbs them.
+type leftovers struct {
+	account account.Account
+	alerts  track.Tracker
+	// list is that of the last round, and first the one that the verdict shows.
+	list  []account.Leftover
+	first mesh.Leftover
+}
+
+// RoundWithoutRules is for a round in which Round has panicked. The findings of the rules stay as they were, and
+// whatever else fails still changes the verdict and gets a finding.
+func (t *Tracker) RoundWithoutRules(in Input) []Finding {
+	standings, _ := t.begin(&in)
+	isClosed := func(f Finding) bool { return f.ClosedAt != nil }
+	t.diagnosed = slices.DeleteFunc(t.diagnosed, isClosed)
+	return t.withLeftovers(&in, standings)
+}
+
+// withLeftovers runs the account, and returns its findings in order with those of the rules.
+func (t *Tracker) withLeftovers(in *Input, standings *standing.Round) []Finding {
+	alerted := newAlerted(t.diagnosed, &t.faults, in)
+	t.leftovers.list = t.leftovers.account.Round(account.Input{
+		View: in.View, Now: in.Now, Standings: standings, Tolerance: in.tolerance(),
+		Acceptance: t.accepted.Acceptance(), Entries: t.accepted.Matched(),
+		Canary: in.Canary, Untested: t.checks.Untested(in.Canary), HasFinding: alerted.has,
+	})
+	r := &rules.Round{View: in.View, Now: in.Now, Names: in.Names, IsPlainHosts: in.isPlainHosts()}
+	candidates := t.leftoverCandidates(r, t.leftovers.list)
+	if c := leftover.OfAbsences(r); c != nil {
+		candidates = append(candidates, c)
+	}
+	t.leftovers.alerts.Begin(in.Now)
+	alerts := t.leftovers.alerts.Update(track.Round{
+		Candidates: candidates, Explained: inhibit.Explained{}, Standings: standings,
+		Sample: func(c *finding.Candidate) [probe.States]int { return leftover.Sample(c, standings, in.Now) },
+	})
+	findings := slices.Clone(t.diagnosed)
+	for i := range alerts {
+		f := findingOf(&alerts[i], in.View)
+		f.Accepted = t.accepted.Mark(&alerts[i])
+		findings = append(findings, f)
+	}
+	slices.SortFunc(findings, func(a, b Finding) int { return a.Compare(&b) })
+	return findings
+}
+
+// leftoverCandidates returns the accepted ones, and one more: failures without a diagnosis may well be one fault. It
+// also sets what the verdict shows.
+func (t *Tracker) leftoverCandidates(r *rules.Round, list []account.Leftover) (candidates []*finding.Candidate) {
+	var alerting *finding.Candidate
+	t.leftovers.first = mesh.Leftover{}
+	for i := range list {
+		l := &list[i]
+		c := leftover.Of(r, l)
+		if l.LacksFinding && t.accepted.Accepts(c) {
+			candidates = append(candidates, c)
+			continue
+		}
+		if t.leftovers.first.State == probe.Unknown {
+			t.leftovers.first = leftover.ForVerdict(l)
+		}
+		isOpen := l.LacksFinding && t.leftovers.alerts.Firing(c.Key) != nil
+		switch {
+		case !isOpen && !l.IsOverdue:
+		case alerting == nil, alerting.IsMilderThan(c), isOpen && !c.IsMilderThan(alerting):
+			alerting = c
+		}
+	}
+	if alerting != nil {
+		candidates = append(candidates, alerting)
+	}
+	return candidates
+}

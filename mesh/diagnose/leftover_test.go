@@ -1,0 +1,159 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"netchecker/mesh"
+	"netchecker/mesh/diagnose/accept"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/probe"
+)
+
+// follow holds a round each second, and returns the open findings of the last.
+func (w *world) follow(d time.Duration) (open []Finding) {
+	for range d / time.Second {
+		open = slices.DeleteFunc(w.step(time.Second), func(f Finding) bool { return f.ClosedAt != nil })
+	}
+	return open
+}
+
+func (w *world) isOn(on, period time.Duration) bool { return w.now.Sub(w.since)%period < on }
+
+func startProbingServices(t *testing.T, nodes int) *world {
+	w := newWorld(t, nodes, nil)
+	w.services = true
+	return w.start()
+}
+
+func TestLeftover_AlertsWithoutAnyRule(t *testing.T) {
+	for title, f := range map[string]fault{
+		"Probes from or to node3 fail":           overlayCut(2),
+		"Requests to dns fail on node3":          who(thirdNode).fails("dns", probe.CodeTimeout, ""),
+		"Requests to server fail on 5 nodes":     who(everybody).fails("server-vip", probe.CodeRefused, ""),
+		"Results of agents are missing on node3": {silent: thirdNode},
+	} {
+		w := startProbingServices(t, 5)
+		w.lacksRules = true
+		w.inject(f)
+		if open := w.follow(45 * time.Second); len(open) > 0 {
+			t.Errorf("%s: a finding before two minutes: %s", title, open[0].Title)
+		}
+		if got := w.tracker.Acceptance().Leftover.Summary; !strings.HasPrefix(got, title) {
+			t.Errorf("the verdict shows %q, want %q", got, title)
+		}
+		open := w.follow(90 * time.Second)
+		if len(open) != 1 || !open[0].Counts() || open[0].Title != title {
+			t.Fatalf("found %q, want %q", sentences("", open), title)
+		}
+		t.Log(open[0].Headline())
+
+		incidents, norms := w.tracker.Incidents(), w.tracker.Norms()
+		w.tracker = NewTracker()
+		w.tracker.Restore(incidents, w.now)
+		w.tracker.RestoreNorms(norms, w.now)
+		if again := w.follow(90 * time.Second); len(again) != 1 || again[0].ID != open[0].ID {
+			t.Errorf("%s: after a restart: %q", title, sentences("", again))
+		}
+		w.heal()
+		if open := w.follow(10 * time.Second); len(open) > 0 || w.tracker.Acceptance().Leftover.Summary != "" {
+			t.Errorf("%s: outlasts its repair", title)
+		}
+	}
+}
+
+func TestLeftover_ItsEntryAcceptsNoFurtherNode(t *testing.T) {
+	w := startProbingServices(t, 5)
+	w.lacksRules = true
+	w.inject(who(thirdNode).fails("dns", probe.CodeTimeout, ""))
+	w.tracker.Accept(w.follow(130 * time.Second)[0].Entries(w.n))
+	if open := w.follow(time.Second); open[0].Counts() || w.tracker.Acceptance().Leftover.Summary != "" {
+		t.Fatalf("not accepted: %+v", w.tracker.Acceptance())
+	}
+	w.faults = append(w.faults, who(everybody).fails("dns", probe.CodeTimeout, ""))
+	if open := w.follow(30 * time.Second); len(open) != 1 || !open[0].Counts() {
+		t.Errorf("found %q", sentences("", open))
+	}
+}
+
+func TestLeftover_DNSThatComesAndGoesIsOneAlert(t *testing.T) {
+	inLossyWorld(t, "5 s of 20", func(w *lossyWorld) bool {
+		began, alerts := time.Now(), map[string]bool{}
+		w.lose(func(_ place, name string) bool {
+			return strings.HasPrefix(name, "dns") && time.Since(began)%(20*time.Second) < 5*time.Second
+		})
+		for time.Since(began) < 6*time.Minute {
+			open, state := w.judge()
+			for _, f := range open {
+				alerts[fmt.Sprint(f.ID, f.AlertLabels())] = true
+			}
+			age := time.Since(began)
+			if age > time.Minute && state == probe.OK || age > 3*time.Minute && len(open) == 0 {
+				return false
+			}
+		}
+		return len(alerts) == 1
+	})
+}
+
+func TestTracker_AFlappingNodeFreezesNoFinding(t *testing.T) {
+	for _, flap := range []time.Duration{2 * time.Second, 7 * time.Second} {
+		w := startProbingServices(t, 12)
+		isHit := who(func(at place) bool {
+			hasSpread := w.now.Sub(w.since) > 30*time.Second
+			return at.node == 0 || hasSpread && (at.node < 7 || at.node == 7 && w.isOn(flap, 2*flap))
+		})
+		w.inject(isHit.fails("dns", probe.CodeTimeout, ""))
+		open := w.follow(time.Minute)
+		if len(open) != 1 || open[0].Severity != causes.Critical || len(open[0].Location.Nodes) < 7 {
+			t.Errorf("flapping every %v: %q", flap, sentences("", open))
+		}
+	}
+}
+
+func TestTracker_AnEscalationWaitsForNoRecovery(t *testing.T) {
+	w := newWorld(t, 5, nil).start()
+	agent := place{2, mesh.Pod}
+	w.inject(fault{
+		path: func(_, to place) (effect, bool) {
+			return effect{fails: notPing, code: probe.CodeRefused, forth: true}, to == agent
+		},
+		silent: func(at place) bool { return at == agent },
+	})
+	if open := w.follow(30 * time.Second); len(open) != 1 || open[0].Kind != causes.AgentDown {
+		t.Fatalf("found %q", sentences("", open))
+	}
+	w.faults = append(w.faults, fault{
+		path:   func(from, to place) (effect, bool) { return dies(true, true), touches(from, to, 2) },
+		silent: thirdNode, began: w.now,
+	})
+	if open := w.follow(6 * time.Second); len(open) != 1 || open[0].Severity != causes.Critical {
+		t.Errorf("6 s after the node died: %q", sentences("", open))
+	}
+}
+
+func TestLeftover_AnInfoStandsForNoOutage(t *testing.T) {
+	w := newWorld(t, 5, nil).start()
+	w.inject(overlayCut(2), fault{doubt: func(at place) probe.Doubt {
+		if thirdNode(at) {
+			return probe.DoubtLag
+		}
+		return 0
+	}})
+	if open := w.follow(6 * time.Minute); len(open) < 2 || !open[0].Counts() {
+		t.Errorf("found %q, want an alert beside the failed self-check", sentences("", open))
+	}
+}
+
+func TestLeftover_ABareEntryAcceptsNoService(t *testing.T) {
+	w := startProbingServices(t, 5)
+	w.lacksRules = true
+	w.tracker.Accept([]accept.Entry{{Kinds: []causes.Kind{causes.Unexplained}}})
+	w.inject(who(everybody).fails("dns", probe.CodeTimeout, ""))
+	if open := w.follow(130 * time.Second); len(open) != 1 || !open[0].Counts() {
+		t.Errorf("found %q", sentences("", open))
+	}
+}
