@@ -64,6 +64,7 @@ func (t *Tracker) Save() Saved {
 	for g, a := range t.attempts {
 		saved[g.pool+"/"+g.zone] = SavedNode{
 			Since: a.since.UTC(), Due: a.due.UTC(), Ended: a.idle.UTC(), Repeated: a.repeated, NotStarted: a.overdue,
+			IsPlanned: a.hasReboots,
 		}
 	}
 	return saved
@@ -105,7 +106,10 @@ func (t *Tracker) Restore(saved Saved, at, now time.Time) {
 	}
 	for name, s := range t.saved {
 		if at := strings.LastIndex(name, "/"); at >= 0 {
-			t.attempts[group{name[:at], name[at+1:]}] = attempt{s.Since, s.Due, s.Ended, s.Repeated, s.NotStarted}
+			t.attempts[group{name[:at], name[at+1:]}] = attempt{
+				since: s.Since, due: s.Due, idle: s.Ended, repeated: s.Repeated, overdue: s.NotStarted,
+				hasReboots: s.IsPlanned,
+			}
 		}
 	}
 	for _, n := range t.nodes {

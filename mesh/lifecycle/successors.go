@@ -19,6 +19,8 @@ type attempt struct {
 	idle time.Time
 	// repeated is the last one, if that has succeeded another. overdue is the last one, once the time is used up.
 	repeated, overdue string
+	// hasReboots is set if one came from maintenance. Otherwise an old node's reboot says nothing about the series.
+	hasReboots bool
 }
 
 // attemptRetention outlasts the back-off of an autoscaler.
@@ -43,6 +45,7 @@ func (t *Tracker) passOn(n *node) {
 	}
 	for _, g := range n.successors() {
 		a := t.attempts[g]
+		a.hasReboots = a.hasReboots || n.Phase == mesh.PhaseMaintenance
 		a.since = notAfter(a.since, n.Since)
 		a.due = notAfter(a.due, notAfter(n.due, n.limit))
 		if n.Since.Sub(a.since) > t.limits.Settle {
@@ -55,13 +58,18 @@ func (t *Tracker) passOn(n *node) {
 	}
 }
 
-// inherit shortens the deadline of a node by the time that its predecessors have spent.
-func (t *Tracker) inherit(n *node, now time.Time) {
+// inherit shortens the deadline of a node by the time that its predecessors have spent. It returns the groups whose
+// attempts the node continues.
+func (t *Tracker) inherit(n *node, now time.Time) (continued []group) {
+	if !n.isTrying() {
+		return nil
+	}
 	for _, g := range n.successors() {
 		a, exists := t.attempts[g]
-		if !exists {
+		if !exists || n.Phase == mesh.PhaseMaintenance && !a.hasReboots {
 			continue
 		}
+		continued = append(continued, g)
 		a.due = t.dueOf(a, now)
 		a.idle = time.Time{}
 		t.attempts[g] = a
@@ -69,6 +77,7 @@ func (t *Tracker) inherit(n *node, now time.Time) {
 			n.due = notAfter(n.due, later(a.due, now.Add(t.limits.Settle)))
 		}
 	}
+	return continued
 }
 
 // dueOf counts the time to replace a machine as spent, but not a longer wait.

@@ -290,16 +290,13 @@ func (t *Tracker) stepNode(n *node, p *paths) {
 	n.followAgents(p)
 	o := n.observe(p, t.cluster.IsCurrent)
 	n.hasHadAgents = n.hasHadAgents || n.hasAgents()
-	wasTrying := n.isTrying()
-	if wasTrying {
-		t.inherit(n, o.now)
-	}
-	if wasTrying && o.Leaving {
+	continued := t.inherit(n, o.now)
+	if o.Leaving {
 		t.passOn(n)
 	}
 	n.step(&o, t.limits)
-	if wasTrying && n.Phase == mesh.PhaseServing && n.isReporting() {
-		for _, g := range n.successors() {
+	if len(continued) > 0 && n.Phase == mesh.PhaseServing && n.isReporting() {
+		for _, g := range continued {
 			delete(t.attempts, g)
 		}
 	}
