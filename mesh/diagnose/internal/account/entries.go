@@ -74,6 +74,9 @@ func (e *Entry) allowsProbe(s *probe.Status, k probe.Kind) bool {
 	return len(probes) == 0 || slices.Contains(probes, k.String()) || stallsForSize
 }
 
+// lookupsSurvive is the loss that hardly ever fails the check of lookups, which takes four timeouts in a row.
+const lookupsSurvive = 0.1
+
 // allowsRequest reports whether a failing request is within the limits of an entry.
 func (r *round) allowsRequest(q request) bool {
 	agent := r.View.Agent(q.agent).Key
@@ -84,6 +87,9 @@ func (r *round) allowsRequest(q request) bool {
 			return true
 		}
 		if r.isOfOtherServices(q, &e) {
+			return false
+		}
+		if q.Name == probe.CheckLookup && e.IsAboutPaths && e.MaxLoss > 0 && e.MaxLoss <= lookupsSurvive {
 			return false
 		}
 		isNamed := slices.Contains(e.Services, q.topic.Name)
