@@ -76,7 +76,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		return t.isExpectedSilence(&in, standings, c)
 	})
 	alerts := t.alerts.Update(track.Round{
-		Candidates: found.candidates, Explained: found.explained, Standings: standings,
+		Candidates: found.candidates, Explained: found.explained, Standings: standings, ComesAndGoes: t.comesAndGoes,
 		Sample: (&recovery{Round: r, tracker: t, in: &in, candidates: found.candidates, checks: found.checks}).sample,
 	})
 	t.diagnosed = t.findingsOf(alerts, &found, in.View)

@@ -40,15 +40,30 @@ func TestJudge_NoOutagePassesForOK(t *testing.T) {
 		count = 40
 	}
 	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				s := newScript(t, seed)
-				s.compose()
-				s.play()
-			})
-		})
+		playSeed(t, seed)
 	}
+}
+
+// These need a rare coincidence: a reboot among broken replacements, failing lookups beside an accepted loss, and DNS
+// that comes and goes beside an accepted fault of DNS.
+func TestJudge_RareCombinations(t *testing.T) {
+	if *seeds > 0 {
+		t.Skip("the flags choose the seeds")
+	}
+	for _, seed := range []uint64{1288, 1449, 1768} {
+		playSeed(t, seed)
+	}
+}
+
+func playSeed(t *testing.T, seed uint64) {
+	t.Run(fmt.Sprint(seed), func(t *testing.T) {
+		t.Parallel()
+		synctest.Test(t, func(t *testing.T) {
+			s := newScript(t, seed)
+			s.compose()
+			s.play()
+		})
+	})
 }
 
 // script is one seed's cluster, with all that happens to it.

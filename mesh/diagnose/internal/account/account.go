@@ -90,7 +90,8 @@ type Leftover struct {
 	Topic
 	Since time.Time
 	// Failures has one of each agent, in the order of their keys.
-	Failures       []Failure
+	Failures []Failure
+	// IsIntermittent is set if it comes and goes for some agent.
 	IsIntermittent bool
 	// LacksFinding is set if none stands for the failures, and IsOverdue if that has lasted too long.
 	LacksFinding, IsOverdue bool
@@ -233,6 +234,7 @@ func (a *Account) leftovers(v *mesh.View) (list []Leftover) {
 func leftoverOf(episodes []*Episode, whole *Episode, wait time.Duration) Leftover {
 	l := Leftover{Topic: episodes[0].Latest.Topic}
 	l.LacksFinding = slices.ContainsFunc(episodes, (*Episode).lacksFinding)
+	l.IsIntermittent = slices.ContainsFunc(episodes, (*Episode).isIntermittent)
 	for _, e := range episodes {
 		if l.LacksFinding && e.Unnamed.IsEmpty() {
 			continue
@@ -241,7 +243,6 @@ func leftoverOf(episodes []*Episode, whole *Episode, wait time.Duration) Leftove
 			l.Since = e.Failing.Since
 		}
 		l.IsOverdue = l.IsOverdue || e.Unnamed.Holds() && hasAddedUp(&e.Unnamed, wait, findingLevel)
-		l.IsIntermittent = l.IsIntermittent || e.hasReturned()
 		if e != whole {
 			l.Failures = append(l.Failures, e.Latest)
 		}
@@ -249,7 +250,6 @@ func leftoverOf(episodes []*Episode, whole *Episode, wait time.Duration) Leftove
 	if len(l.Failures) == 0 { // those of the agents have ended, or a checkpoint lacked room for them
 		l.Failures = []Failure{whole.Latest}
 	}
-	l.IsIntermittent = l.IsIntermittent && !slices.ContainsFunc(l.Failures, func(f Failure) bool { return f.IsTotal })
 	slices.SortFunc(l.Failures, func(a, b Failure) int { return a.Agent().Compare(b.Agent()) })
 	return l
 }

@@ -57,6 +57,8 @@ func (e *Episode) hasLasted() bool {
 
 func (e *Episode) hasReturned() bool { return e.Failing.Last.Sub(e.Returned) < verdictAfter }
 
+func (e *Episode) isIntermittent() bool { return e.hasReturned() && !e.Latest.IsTotal }
+
 func (e *Episode) lacksFinding() bool { return e.hasLasted() && !e.Unnamed.IsEmpty() }
 
 // Review is for new entries. Each episode with a finding counts again only when it next fails.

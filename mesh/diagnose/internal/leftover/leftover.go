@@ -109,7 +109,7 @@ func brief(nodes []string) string {
 
 func title(l *account.Leftover) string {
 	where, often := brief(placeOf(l)), ""
-	if l.IsIntermittent {
+	if l.IsIntermittent && !slices.ContainsFunc(l.Failures, func(f account.Failure) bool { return f.IsTotal }) {
 		often = " repeatedly"
 	}
 	switch {

@@ -88,6 +88,8 @@ type Round struct {
 	Standings  *standing.Round
 	// Sample counts the states of some paths or results of a finding.
 	Sample func(*finding.Candidate) [probe.States]int
+	// ComesAndGoes reports whether the fault of an open finding is likely to return. It may be nil.
+	ComesAndGoes func(*finding.Candidate) bool
 
 	// absent are the alerts without a candidate, the oldest first.
 	absent  []*alert
@@ -102,6 +104,10 @@ func (r *Round) sample(a *alert) [probe.States]int {
 		r.samples[a] = states
 	}
 	return states
+}
+
+func (r *Round) comesAndGoes(a *alert) bool {
+	return r.ComesAndGoes != nil && r.ComesAndGoes(&a.Candidate)
 }
 
 // Alert is an open finding, or one that has just closed.
@@ -257,6 +263,8 @@ func (t *Tracker) consider(a *alert, c *finding.Candidate, r *Round) {
 	switch earlier := r.predecessorOf(a); {
 	case earlier != nil && earlier.awaitsRestart(c, t.now), earlier == nil && t.mayComeFromRestart(a, r):
 		a.restartWait(t.now)
+	case earlier != nil && c.IsMilderThan(&earlier.Candidate) && r.comesAndGoes(earlier):
+		a.restartWait(t.now) // what fails during the pauses does not replace it
 	case earlier == nil:
 		t.fire(a)
 		t.open(a)
