@@ -106,8 +106,9 @@ func (r *Round) sample(a *alert) [probe.States]int {
 	return states
 }
 
-func (r *Round) comesAndGoes(a *alert) bool {
-	return r.ComesAndGoes != nil && r.ComesAndGoes(&a.Candidate)
+// isPauseOf reports whether a candidate is only what keeps failing between the occurrences of a finding's fault.
+func (r *Round) isPauseOf(a *alert, c *finding.Candidate) bool {
+	return c.IsMilderThan(&a.Candidate) && r.ComesAndGoes != nil && r.ComesAndGoes(&a.Candidate)
 }
 
 // Alert is an open finding, or one that has just closed.
@@ -263,8 +264,8 @@ func (t *Tracker) consider(a *alert, c *finding.Candidate, r *Round) {
 	switch earlier := r.predecessorOf(a); {
 	case earlier != nil && earlier.awaitsRestart(c, t.now), earlier == nil && t.mayComeFromRestart(a, r):
 		a.restartWait(t.now)
-	case earlier != nil && c.IsMilderThan(&earlier.Candidate) && r.comesAndGoes(earlier):
-		a.restartWait(t.now) // what fails during the pauses does not replace it
+	case earlier != nil && r.isPauseOf(earlier, c):
+		a.restartWait(t.now)
 	case earlier == nil:
 		t.fire(a)
 		t.open(a)
