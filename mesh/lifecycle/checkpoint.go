@@ -64,7 +64,7 @@ func (t *Tracker) Save() Saved {
 	for g, a := range t.attempts {
 		saved[g.pool+"/"+g.zone] = SavedNode{
 			Since: a.since.UTC(), Due: a.due.UTC(), Ended: a.idle.UTC(), Repeated: a.repeated, NotStarted: a.overdue,
-			IsPlanned: a.hasReboots,
+			IsPlanned: a.hasReboots, Stopped: a.removed.UTC(), Up: a.worked.UTC(),
 		}
 	}
 	return saved
@@ -108,7 +108,7 @@ func (t *Tracker) Restore(saved Saved, at, now time.Time) {
 		if at := strings.LastIndex(name, "/"); at >= 0 {
 			t.attempts[group{name[:at], name[at+1:]}] = attempt{
 				since: s.Since, due: s.Due, idle: s.Ended, repeated: s.Repeated, overdue: s.NotStarted,
-				hasReboots: s.IsPlanned,
+				hasReboots: s.IsPlanned, removed: s.Stopped, worked: s.Up,
 			}
 		}
 	}

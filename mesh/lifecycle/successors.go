@@ -15,7 +15,9 @@ type group struct{ pool, zone string }
 type attempt struct {
 	// since is when the absence of the first one began, and due when its network should have worked.
 	since, due time.Time
-	// idle is since when no node has tried; zero while one does.
+	// removed is when the last one was removed, and worked when a node first worked after that; zero if none has.
+	removed, worked time.Time
+	// idle is since when no successor has tried; zero while one does.
 	idle time.Time
 	// repeated is the last one, if that has succeeded another. overdue is the last one, once the time is used up.
 	repeated, overdue string
@@ -25,6 +27,17 @@ type attempt struct {
 
 // attemptRetention outlasts the back-off of an autoscaler.
 const attemptRetention = 30 * time.Minute
+
+// isClosedAt reports whether a node that appears at a time is no successor. A node that works does not close the series
+// at once: it may have joined for another reason, while the replacement is still being created.
+func (a *attempt) isClosedAt(at time.Time) bool {
+	return !a.worked.IsZero() && at.After(a.worked) && at.Sub(a.removed) > startLimit
+}
+
+// isContinuedBy reports whether a node of its group may be a successor, and has not worked yet.
+func (a *attempt) isContinuedBy(n *node) bool {
+	return n.isTrying() && (a.hasReboots || n.Phase != mesh.PhaseMaintenance) && !a.isClosedAt(n.Since)
+}
 
 // successors returns the groups in which a node's successor may appear. The second one keeps the nodes of other zones
 // from ending an attempt.
@@ -39,13 +52,15 @@ func (n *node) isTrying() bool {
 }
 
 // passOn leaves the deadline of a node that is being removed to its successors.
-func (t *Tracker) passOn(n *node) {
+func (t *Tracker) passOn(n *node, now time.Time) {
 	if n == nil || !n.isTrying() {
 		return
 	}
 	for _, g := range n.successors() {
 		a := t.attempts[g]
 		a.hasReboots = a.hasReboots || n.Phase == mesh.PhaseMaintenance
+		a.removed = now
+		a.worked = time.Time{}
 		a.since = notAfter(a.since, n.Since)
 		a.due = notAfter(a.due, notAfter(n.due, n.limit))
 		if n.Since.Sub(a.since) > t.limits.Settle {
@@ -66,7 +81,7 @@ func (t *Tracker) inherit(n *node, now time.Time) (continued []group) {
 	}
 	for _, g := range n.successors() {
 		a, exists := t.attempts[g]
-		if !exists || n.Phase == mesh.PhaseMaintenance && !a.hasReboots {
+		if !exists || !a.isContinuedBy(n) {
 			continue
 		}
 		continued = append(continued, g)
@@ -80,6 +95,15 @@ func (t *Tracker) inherit(n *node, now time.Time) (continued []group) {
 	return continued
 }
 
+// noteWorking records that a successor in some groups has begun to serve.
+func (t *Tracker) noteWorking(groups []group, now time.Time) {
+	for _, g := range groups {
+		a := t.attempts[g]
+		a.worked = notAfter(a.worked, now)
+		t.attempts[g] = a
+	}
+}
+
 // dueOf counts the time to replace a machine as spent, but not a longer wait.
 func (t *Tracker) dueOf(a attempt, now time.Time) time.Time {
 	if a.idle.IsZero() {
@@ -89,14 +113,15 @@ func (t *Tracker) dueOf(a attempt, now time.Time) time.Time {
 	return a.due.Add(max(now.Sub(a.idle)-replacement, 0))
 }
 
-// followAttempts ends those that have been idle for long. Until then, the last node that did not start stays marked, so
-// that its finding outlasts its replacement.
+// followAttempts ends those that are closed or have been idle for long. Until then, the last node that did not start
+// stays marked, so that its finding outlasts its replacement.
 func (t *Tracker) followAttempts(absences map[string]mesh.Absence, now time.Time) {
 	isTrying, isMarked := map[group]bool{}, map[group]bool{}
 	for name := range absences {
 		n := t.nodes[name]
 		for _, g := range n.successors() {
-			isTrying[g] = isTrying[g] || n.isTrying()
+			a := t.attempts[g]
+			isTrying[g] = isTrying[g] || a.isContinuedBy(n)
 			isMarked[g] = isMarked[g] || n.Excess == mesh.NotStarted
 		}
 	}
@@ -120,6 +145,9 @@ func (t *Tracker) followAttempts(absences map[string]mesh.Absence, now time.Time
 func (t *Tracker) hasEnded(g group, a attempt, now time.Time) bool {
 	if a.idle.IsZero() {
 		return false
+	}
+	if a.isClosedAt(now) {
+		return true
 	}
 	if a.overdue == "" {
 		return now.Sub(a.idle) > attemptRetention

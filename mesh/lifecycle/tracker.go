@@ -136,7 +136,7 @@ func (t *Tracker) readNodes(c *Cluster, now time.Time, news *News) {
 		switch {
 		case n != nil && n.isListed && n.listed.Machine == listed.Machine:
 		case t.cluster.IsCurrent:
-			t.passOn(n)
+			t.passOn(n, now)
 			n = &node{name: name}
 			n.begin(mesh.PhaseJoining, reasonNew, now, t.limits.Join)
 		default:
@@ -159,7 +159,7 @@ func (t *Tracker) readNodes(c *Cluster, now time.Time, news *News) {
 }
 
 func (t *Tracker) remove(n *node, now time.Time, news *News) {
-	t.passOn(n)
+	t.passOn(n, now)
 	t.gone[n.name], news.Gone = deletion{now, n.isListed}, append(news.Gone, n.name)
 	n.state, n.listed, n.isListed = deletedAt(now), Node{}, false
 }
@@ -292,13 +292,11 @@ func (t *Tracker) stepNode(n *node, p *paths) {
 	n.hasHadAgents = n.hasHadAgents || n.hasAgents()
 	continued := t.inherit(n, o.now)
 	if o.Leaving {
-		t.passOn(n)
+		t.passOn(n, o.now)
 	}
 	n.step(&o, t.limits)
-	if len(continued) > 0 && n.Phase == mesh.PhaseServing && n.isReporting() {
-		for _, g := range continued {
-			delete(t.attempts, g)
-		}
+	if n.Phase == mesh.PhaseServing && n.isReporting() {
+		t.noteWorking(continued, o.now)
 	}
 	n.hasBooted = false
 	mayChange := n.Phase != mesh.PhaseStopped && n.Excess != mesh.NotStarted

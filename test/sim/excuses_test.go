@@ -72,6 +72,58 @@ func TestExcuses_ReplacementsShareOneLimitAndOneAlert(t *testing.T) {
 	}
 }
 
+func TestExcuses_AWorkingNodeBetweenReplacementsRenewsNothing(t *testing.T) {
+	const life, gap = 2 * time.Minute, 80 * time.Second
+	for name, healthyJoins := range map[string]time.Duration{
+		"before the first removal": life - 5*time.Second,
+		"after the first removal":  life + 10*time.Second,
+		"beside the second node":   life + gap,
+		"during the alert":         2*life + gap + 10*time.Second,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := living(t, Config{Nodes: 3})
+			for generation := range 3 {
+				node, joins := o.NewNode(), time.Duration(generation)*(life+gap)
+				o.broken = append(o.broken, o.name(node))
+				o.After(joins, func() { o.Join(node, withoutCNI) })
+				o.After(joins+5*time.Second, func() { o.MarkNetworkUnavailable(node) })
+				o.After(joins+life, func() {
+					o.Taint(node, true)
+					o.Terminate(node, false)
+				})
+				o.After(joins+life+20*time.Second, func() { o.DeleteNode(node) })
+			}
+			healthy := o.NewNode()
+			o.After(healthyJoins, func() { o.Join(healthy, lateCNI) })
+			o.pass(life + time.Minute)
+			o.RestartServer()
+			o.pass(90 * time.Second)
+			if len(o.found) == 0 {
+				t.Fatal("no finding 270 s after the first node")
+			}
+			o.wantOneAlert(5 * time.Minute)
+		})
+	}
+}
+
+func TestExcuses_AWorkingSuccessorGivesLaterNodesTheirFullTime(t *testing.T) {
+	t.Parallel()
+	o := living(t, Config{Nodes: 3})
+	failed, successor, slow := o.NewNode(), o.NewNode(), o.NewNode()
+	o.Join(failed, withoutCNI)
+	o.MarkNetworkUnavailable(failed)
+	o.pass(3 * time.Minute)
+	o.Terminate(failed, false)
+	o.DeleteNode(failed)
+	o.Join(successor, lateCNI)
+	o.pass(130 * time.Second)
+	o.Join(slow, Startup{PodNetworkAfter: 3 * time.Minute})
+	o.MarkNetworkUnavailable(slow)
+	o.pass(170 * time.Second)
+	o.wantVerdict(probe.OK)
+}
+
 func TestExcuses_MostOfAZoneInMaintenanceIsNotOK(t *testing.T) {
 	t.Parallel()
 	o := living(t, Config{Nodes: 9})

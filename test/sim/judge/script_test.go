@@ -44,13 +44,10 @@ func TestJudge_NoOutagePassesForOK(t *testing.T) {
 	}
 }
 
-// These need a rare coincidence: a reboot among broken replacements, failing lookups beside an accepted loss, and DNS
-// that comes and goes beside an accepted fault of DNS.
+// These need a rare coincidence: healthy joins or a reboot among broken replacements, failing lookups beside an accepted
+// loss, and DNS that comes and goes beside an accepted fault of DNS.
 func TestJudge_RareCombinations(t *testing.T) {
-	if *seeds > 0 {
-		t.Skip("the flags choose the seeds")
-	}
-	for _, seed := range []uint64{1288, 1449, 1768} {
+	for _, seed := range []uint64{618, 1288, 1449, 1768} {
 		playSeed(t, seed)
 	}
 }
