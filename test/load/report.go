@@ -46,7 +46,7 @@ const gibibyte = 1 << 30
 
 func (r *result) print(w io.Writer) {
 	fmt.Fprintf(w, "\n%s: %s (%.0f s)\n", r.name, r.about, r.length.Seconds())
-	fmt.Fprintf(w, "server %.2f cores, at most %d MiB; generator %.2f cores, %d MiB, lag p99 %d ms\n",
+	fmt.Fprintf(w, "server %.3f cores, at most %d MiB; generator %.2f cores, %d MiB, lag p99 %d ms\n",
 		r.cores, r.peak>>20, r.ownCores, r.ownPeak>>20, percentile(r.lag, 0.99).Milliseconds())
 	for _, step := range r.steps {
 		fmt.Fprintln(w, step)
