@@ -103,8 +103,8 @@ const (
 	RepeatedOutages Kind = "repeated_outages"
 	// LinkSlow means that the speed of a node's uplink has fallen, or is far below that of similar nodes.
 	LinkSlow Kind = "link_slow"
-	// NodesAbsent means that nodes have joined or booted and their pod network has not come up in time, or that most
-	// nodes of the cluster, a pool or a zone stay in maintenance together. Their paths are unknown.
+	// NodesAbsent means that nodes have joined or booted and their pod network has not come up in time, or most nodes
+	// of the cluster, a pool or a zone stay in maintenance together. Their paths are unknown.
 	NodesAbsent Kind = "nodes_absent"
 )
 
