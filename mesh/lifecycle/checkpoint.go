@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,6 +34,14 @@ type SavedNode struct {
 	// NotStarted is the name of the node, or of an attempt's last one, if it was marked so.
 	NotStarted string `json:"not_started,omitempty"`
 	Repeated   string `json:"repeated,omitempty"`
+	// IsUnannounced is set if it stopped while no server ran.
+	IsUnannounced bool          `json:"unannounced,omitempty"`
+	Booted        time.Time     `json:"booted,omitzero"`
+	Tried         time.Duration `json:"tried_ns,omitempty"`
+	// IsTrying is set if it would pass its spent time on to Pool and Zone, should it be deleted while no server runs.
+	IsTrying bool   `json:"trying,omitempty"`
+	Pool     string `json:"pool,omitempty"`
+	Zone     string `json:"zone,omitempty"`
 }
 
 // savedAbsences keeps the wording of reasons out of the stored format.
@@ -63,8 +72,8 @@ func (t *Tracker) Save() Saved {
 	}
 	for g, a := range t.attempts {
 		saved[g.pool+"/"+g.zone] = SavedNode{
-			Since: a.since.UTC(), Due: a.due.UTC(), Ended: a.idle.UTC(), Repeated: a.repeated, NotStarted: a.overdue,
-			IsPlanned: a.hasReboots, Stopped: a.removed.UTC(), Up: a.worked.UTC(),
+			Since: a.since.UTC(), Due: a.due.UTC(), Ended: a.replaceBy.UTC(), Repeated: a.repeated, NotStarted: a.overdue,
+			IsPlanned: a.hasReboots, Up: a.worked.UTC(),
 		}
 	}
 	return saved
@@ -80,7 +89,15 @@ func (n *node) save() SavedNode {
 			s.Absence, s.Since, s.Limit = key, n.Since.UTC(), n.limit.UTC()
 			s.Up, s.Settled, s.Stopped = n.up.UTC(), n.settled.UTC(), n.stopped.UTC()
 			s.Due = n.due.UTC()
+			s.Booted = n.booted.UTC()
+			s.Tried = n.tried
+			s.IsUnannounced = n.Excess == mesh.Unannounced
 		}
+	}
+	if n.isTrying() {
+		s.IsTrying = true
+		s.Pool = n.listed.Pool
+		s.Zone = n.listed.Zone
 	}
 	if n.Excess == mesh.NotStarted { // its limits move with every step
 		s.NotStarted = n.name
@@ -93,6 +110,7 @@ func (n *node) save() SavedNode {
 // nodes for a while keeps its own state.
 func (t *Tracker) Restore(saved Saved, at, now time.Time) {
 	t.saved, t.savedAt = maps.Clone(saved), at
+	t.hasUnmatchedSaved = true
 	if now.Sub(t.started) < discoveryLimit { // the nodes are resumed again
 		t.woke = time.Time{}
 	}
@@ -107,13 +125,32 @@ func (t *Tracker) Restore(saved Saved, at, now time.Time) {
 	for name, s := range t.saved {
 		if at := strings.LastIndex(name, "/"); at >= 0 {
 			t.attempts[group{name[:at], name[at+1:]}] = attempt{
-				since: s.Since, due: s.Due, idle: s.Ended, repeated: s.Repeated, overdue: s.NotStarted,
-				hasReboots: s.IsPlanned, removed: s.Stopped, worked: s.Up,
+				since: s.Since, due: s.Due, replaceBy: s.Ended, repeated: s.Repeated, overdue: s.NotStarted,
+				hasReboots: s.IsPlanned, worked: s.Up,
 			}
 		}
 	}
 	for _, n := range t.nodes {
 		n.mustResume = n.isListed && now.Sub(n.found) < discoveryLimit
+	}
+}
+
+// passOnSaved leaves to their successors the deadlines of the nodes that were deleted while no server ran.
+func (t *Tracker) passOnSaved(now time.Time) {
+	if !t.hasUnmatchedSaved || !t.cluster.IsCurrent {
+		return
+	}
+	t.hasUnmatchedSaved = false
+	for _, name := range slices.Sorted(maps.Keys(t.saved)) {
+		s := t.saved[name]
+		listed, exists := t.cluster.Nodes[name]
+		if !s.IsTrying || exists && listed.Machine == s.Machine {
+			continue
+		}
+		n := &node{name: name, listed: Node{Pool: s.Pool, Zone: s.Zone}, isListed: true, hasHadAgents: true}
+		n.listed.BootID = s.BootID
+		n.restore(&s, t.limits, t.savedAt, now)
+		t.passOn(n, notAfter(t.savedAt, now))
 	}
 }
 
@@ -127,7 +164,7 @@ func (t *Tracker) resume(n *node, isBlamed bool, woke, now time.Time) {
 	saved, isSaved := t.saved[n.name]
 	switch {
 	case isSaved && saved.Machine == n.listed.Machine:
-		n.restore(&saved, t.limits, now)
+		n.restore(&saved, t.limits, t.savedAt, now)
 	case n.Reason == reasonReadiness && n.listed.ReadyChanged.Before(t.savedAt): // the last server saw no boot
 		n.Absence = mesh.Absence{}
 	}
@@ -141,7 +178,7 @@ func (t *Tracker) resume(n *node, isBlamed bool, woke, now time.Time) {
 }
 
 // restore replaces the state that resumed has derived.
-func (n *node) restore(s *SavedNode, l Limits, now time.Time) {
+func (n *node) restore(s *SavedNode, l Limits, savedAt, now time.Time) {
 	derived := n.state
 	n.state = state{
 		isPlanned: s.IsPlanned || !s.IsAnnounced && derived.isPlanned, isOverdue: s.IsOverdue,
@@ -155,8 +192,16 @@ func (n *node) restore(s *SavedNode, l Limits, now time.Time) {
 	}
 	n.begin(a.Phase, a.Reason, notAfter(s.Since, now), min(s.Limit.Sub(s.Since), l.of(a.Phase)))
 	n.stopped = notAfter(s.Stopped, now)
+	n.booted = s.Booted
+	n.tried = max(s.Tried, 0)
+	n.due = s.Due
 	if !n.hasBooted {
-		n.up, n.settled, n.due = s.Up, s.Settled, s.Due
+		n.up, n.settled = s.Up, s.Settled
+	} else {
+		n.suspendDue(notAfter(savedAt, now), l)
+	}
+	if s.IsUnannounced {
+		n.Excess = mesh.Unannounced
 	}
 	if a.Phase == mesh.PhaseStopped {
 		n.Until = time.Time{}

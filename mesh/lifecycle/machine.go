@@ -29,8 +29,10 @@ type state struct {
 	limit time.Time
 	// due is when the network of a running node must work; zero while the node is not known to run.
 	due time.Time
-	// tried is how long it has run without a network in earlier boots of this absence.
-	tried time.Duration
+	// booted is when it first ran again during this absence, and tried for how long without a network if it has been
+	// off since.
+	booted time.Time
+	tried  time.Duration
 	// up is since when an absent node is known to run and be Ready, and settled when its network should work. Both are
 	// zero until then.
 	up, settled time.Time
@@ -113,6 +115,7 @@ func (s *state) begin(phase mesh.Phase, reason string, at time.Time, limit time.
 	s.limit, s.up, s.settled, s.isOverdue = s.Until, time.Time{}, time.Time{}, false
 	s.stopped, s.hasRun = at, false
 	s.due, s.tried = time.Time{}, 0
+	s.booted = time.Time{}
 	if reason == reasonWoke {
 		s.Excess = mesh.Unannounced
 	}

@@ -33,15 +33,33 @@ func (s *state) setDue(o *observation, l Limits) {
 	case s.Reason == reasonNew && o.NotReady:
 		s.due = notAfter(s.due, s.limit)
 	case s.Reason == reasonNew, s.Reason == reasonBooted, o.hasBooted, !o.isStopped && o.restarted.After(s.stopped):
+		s.booted = notAfter(s.booted, o.now)
 		s.due = notAfter(s.due, notAfter(o.now.Add(max(l.boot()-s.tried, l.Settle)), s.limit))
 	case o.Lost:
 		s.suspendDue(o.now, l)
 	}
 }
 
-// suspendDue stops the clock while a node is off again, since an update may take several reboots.
+// started returns since when an absent node has needed a network; zero if it has not run yet.
+func (s *state) started() time.Time {
+	if s.Reason == reasonNew {
+		return s.Since
+	}
+	return s.booted
+}
+
+// networkDue returns the deadline of a node that has started, also while it is off again.
+func (s *state) networkDue(now time.Time, l Limits) time.Time {
+	if s.due.IsZero() && s.tried > 0 {
+		return now.Add(l.boot() - s.tried)
+	}
+	return notAfter(s.due, s.limit)
+}
+
+// suspendDue stops the clock while a node is off again, since an update may take two reboots. It does so only once,
+// or a node that keeps rebooting would have all of its maintenance.
 func (s *state) suspendDue(now time.Time, l Limits) {
-	if !s.due.IsZero() && s.Reason != reasonNew {
+	if !s.due.IsZero() && s.Reason != reasonNew && s.tried == 0 {
 		s.tried = l.boot() - s.due.Sub(now)
 		s.due = time.Time{}
 	}

@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -13,30 +14,37 @@ type group struct{ pool, zone string }
 
 // attempt is a series of nodes of one group that were removed before their network worked.
 type attempt struct {
-	// since is when the absence of the first one began, and due when its network should have worked.
+	// since is when the absence of the first one began, and due when a network should have worked.
 	since, due time.Time
-	// removed is when the last one was removed, and worked when a node first worked after that; zero if none has.
-	removed, worked time.Time
-	// idle is since when no successor has tried; zero while one does.
-	idle time.Time
+	// replaceBy is until when the wait for a successor counts as spent time: after a removal for as long as that node
+	// had run, and at most for startLimit.
+	replaceBy time.Time
+	// worked is when another node began to serve since the last one started; zero if none has.
+	worked time.Time
 	// repeated is the last one, if that has succeeded another. overdue is the last one, once the time is used up.
 	repeated, overdue string
-	// hasReboots is set if one came from maintenance. Otherwise an old node's reboot says nothing about the series.
+	// hasReboots is set if one was not new. Otherwise an old node's boot says nothing about the series.
 	hasReboots bool
 }
 
 // attemptRetention outlasts the back-off of an autoscaler.
 const attemptRetention = 30 * time.Minute
 
-// isClosedAt reports whether a node that appears at a time is no successor. A node that works does not close the series
+// dueFor returns the deadline of a successor that has started at a time.
+func (a *attempt) dueFor(started time.Time) time.Time {
+	return a.due.Add(max(started.Sub(a.replaceBy), 0))
+}
+
+// isClosedAt reports whether a node that starts at a time is no successor. A node that works does not close the series
 // at once: it may have joined for another reason, while the replacement is still being created.
 func (a *attempt) isClosedAt(at time.Time) bool {
-	return !a.worked.IsZero() && at.After(a.worked) && at.Sub(a.removed) > startLimit
+	return !a.worked.IsZero() && at.After(later(a.worked, a.replaceBy))
 }
 
 // isContinuedBy reports whether a node of its group may be a successor, and has not worked yet.
 func (a *attempt) isContinuedBy(n *node) bool {
-	return n.isTrying() && (a.hasReboots || n.Phase != mesh.PhaseMaintenance) && !a.isClosedAt(n.Since)
+	isRunning := n.Reason == reasonNew || a.hasReboots && !n.due.IsZero()
+	return n.isTrying() && isRunning && !a.isClosedAt(n.started())
 }
 
 // successors returns the groups in which a node's successor may appear. The second one keeps the nodes of other zones
@@ -48,7 +56,7 @@ func (n *node) successors() []group {
 // isTrying reports whether a node has joined or booted, and its network has not worked since.
 func (n *node) isTrying() bool {
 	isAwaited := n.Phase == mesh.PhaseJoining || n.Phase == mesh.PhaseMaintenance
-	return n.isListed && n.hasHadAgents && isAwaited && (n.Reason == reasonNew || !n.due.IsZero())
+	return n.isListed && n.hasHadAgents && isAwaited && !n.started().IsZero()
 }
 
 // passOn leaves the deadline of a node that is being removed to its successors.
@@ -56,13 +64,19 @@ func (t *Tracker) passOn(n *node, now time.Time) {
 	if n == nil || !n.isTrying() {
 		return
 	}
+	started := n.started()
 	for _, g := range n.successors() {
-		a := t.attempts[g]
-		a.hasReboots = a.hasReboots || n.Phase == mesh.PhaseMaintenance
-		a.removed = now
+		a, exists := t.attempts[g]
+		if !exists || a.overdue == "" && a.isClosedAt(started) {
+			a = attempt{since: n.Since, due: n.limit, replaceBy: now}
+		}
+		a.due = notAfter(a.dueFor(started), n.networkDue(now, t.limits))
+		a.replaceBy = later(a.replaceBy, now.Add(min(now.Sub(started), startLimit)))
+		a.hasReboots = a.hasReboots || n.Reason != reasonNew
 		a.worked = time.Time{}
-		a.since = notAfter(a.since, n.Since)
-		a.due = notAfter(a.due, notAfter(n.due, n.limit))
+		if t.joined[g].After(started) { // a successor may be created first
+			a.worked = t.joined[g]
+		}
 		if n.Since.Sub(a.since) > t.limits.Settle {
 			a.repeated = n.name
 		}
@@ -85,56 +99,51 @@ func (t *Tracker) inherit(n *node, now time.Time) (continued []group) {
 			continue
 		}
 		continued = append(continued, g)
-		a.due = t.dueOf(a, now)
-		a.idle = time.Time{}
-		t.attempts[g] = a
+		least := t.limits.Settle
+		if n.started().After(a.replaceBy) { // it may have nothing in common with them
+			least += startLimit
+		}
 		if a.overdue == "" && n.Excess != mesh.NotStarted {
-			n.due = notAfter(n.due, later(a.due, now.Add(t.limits.Settle)))
+			n.due = notAfter(n.due, later(a.dueFor(n.started()), now.Add(least)))
 		}
 	}
 	return continued
 }
 
-// noteWorking records that a successor in some groups has begun to serve.
-func (t *Tracker) noteWorking(groups []group, now time.Time) {
-	for _, g := range groups {
+// noteServing credits a node that serves to the groups that it has joined or continued until this step.
+func (t *Tracker) noteServing(n *node, wasNew bool, continued []group, now time.Time) {
+	for _, g := range continued {
 		a := t.attempts[g]
 		a.worked = notAfter(a.worked, now)
 		t.attempts[g] = a
 	}
-}
-
-// dueOf counts the time to replace a machine as spent, but not a longer wait.
-func (t *Tracker) dueOf(a attempt, now time.Time) time.Time {
-	if a.idle.IsZero() {
-		return a.due
+	if wasNew {
+		for _, g := range n.successors() {
+			t.joined[g] = now
+		}
 	}
-	replacement := min(a.idle.Sub(a.since), startLimit)
-	return a.due.Add(max(now.Sub(a.idle)-replacement, 0))
 }
 
-// followAttempts ends those that are closed or have been idle for long. Until then, the last node that did not start
-// stays marked, so that its finding outlasts its replacement.
+// followAttempts ends those that are closed or have had no successor for long. Until then, the last node that did not
+// start stays marked, so that its finding outlasts its replacement.
 func (t *Tracker) followAttempts(absences map[string]mesh.Absence, now time.Time) {
-	isTrying, isMarked := map[group]bool{}, map[group]bool{}
+	maps.DeleteFunc(t.joined, func(_ group, at time.Time) bool { return now.Sub(at) > attemptRetention })
+	isContinued, isMarked := map[group]bool{}, map[group]bool{}
 	for name := range absences {
 		n := t.nodes[name]
 		for _, g := range n.successors() {
 			a := t.attempts[g]
-			isTrying[g] = isTrying[g] || a.isContinuedBy(n)
+			isContinued[g] = isContinued[g] || a.isContinuedBy(n)
 			isMarked[g] = isMarked[g] || n.Excess == mesh.NotStarted
 		}
 	}
 	for g, a := range t.attempts {
-		if !isTrying[g] {
-			a.idle = notAfter(a.idle, now)
-		}
-		if now.After(t.dueOf(a, now)) {
+		if now.After(a.dueFor(now)) {
 			a.overdue = cmp.Or(a.overdue, a.repeated)
 		}
 		t.attempts[g] = a
 		switch {
-		case t.hasEnded(g, a, now):
+		case !isContinued[g] && t.hasEnded(g, a, now):
 			delete(t.attempts, g)
 		case a.overdue != "" && !isMarked[g]:
 			t.keepMarked(absences, a)
@@ -142,18 +151,19 @@ func (t *Tracker) followAttempts(absences map[string]mesh.Absence, now time.Time
 	}
 }
 
+// hasEnded judges an attempt that no node continues.
 func (t *Tracker) hasEnded(g group, a attempt, now time.Time) bool {
-	if a.idle.IsZero() {
-		return false
-	}
-	if a.isClosedAt(now) {
-		return true
-	}
-	if a.overdue == "" {
-		return now.Sub(a.idle) > attemptRetention
-	}
 	_, isPoolFailing := t.attempts[group{pool: g.pool}]
-	return now.Sub(a.idle) > t.limits.Join || !isPoolFailing
+	switch idle := now.Sub(a.replaceBy); {
+	case a.isClosedAt(now):
+		return true
+	case a.overdue == "":
+		return idle > attemptRetention
+	case a.repeated == "" && !isPoolFailing: // one node shows no fault of its zone
+		return true
+	default:
+		return idle > t.limits.Join
+	}
 }
 
 func (t *Tracker) keepMarked(absences map[string]mesh.Absence, a attempt) {

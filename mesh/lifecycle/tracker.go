@@ -58,9 +58,13 @@ type Tracker struct {
 	repeated time.Time
 	isBusy   bool
 	// saved is what another server knew at savedAt.
-	saved    Saved
-	savedAt  time.Time
-	attempts map[group]attempt
+	saved   Saved
+	savedAt time.Time
+	// hasUnmatchedSaved is set until the saved nodes have been compared with a current list.
+	hasUnmatchedSaved bool
+	attempts          map[group]attempt
+	// joined is when a new node of a group last began to serve.
+	joined map[group]time.Time
 	// woke is when the cluster began to start after it was off, or zero.
 	woke time.Time
 }
@@ -76,7 +80,7 @@ func NewTracker(limits Limits) *Tracker {
 	return &Tracker{
 		limits: limits.withDefaults(), cluster: &Cluster{}, status: &Status{},
 		nodes: map[string]*node{}, gone: map[string]deletion{}, deleted: map[string]time.Time{},
-		attempts: map[group]attempt{},
+		attempts: map[group]attempt{}, joined: map[group]time.Time{},
 	}
 }
 
@@ -101,6 +105,7 @@ func (t *Tracker) Step(in Input) (*Status, News) {
 		t.cluster = in.Cluster
 		next.Zones, next.Unstarted = zonesOf(t.cluster), unstartedOf(t.cluster)
 	}
+	t.passOnSaved(now)
 	p := t.readView(in)
 	const repeatEvery = 2 * time.Second
 	if now.Sub(t.repeated).Abs() >= repeatEvery {
@@ -140,6 +145,7 @@ func (t *Tracker) readNodes(c *Cluster, now time.Time, news *News) {
 			n = &node{name: name}
 			n.begin(mesh.PhaseJoining, reasonNew, now, t.limits.Join)
 		default:
+			t.passOn(n, now)
 			n = &node{name: name, found: now, mustResume: true}
 		}
 		n.list(&listed)
@@ -294,9 +300,10 @@ func (t *Tracker) stepNode(n *node, p *paths) {
 	if o.Leaving {
 		t.passOn(n, o.now)
 	}
+	wasNew := n.Reason == reasonNew
 	n.step(&o, t.limits)
 	if n.Phase == mesh.PhaseServing && n.isReporting() {
-		t.noteWorking(continued, o.now)
+		t.noteServing(n, wasNew, continued, o.now)
 	}
 	n.hasBooted = false
 	mayChange := n.Phase != mesh.PhaseStopped && n.Excess != mesh.NotStarted

@@ -26,6 +26,17 @@ func (o *onCall) wantOneAlert(d time.Duration) {
 	}
 }
 
+// sleep turns the first four machines and the server off for a time.
+func (o *onCall) sleep(d time.Duration) {
+	o.StopServer(0, func() {
+		for node := range 4 {
+			o.PowerOff(node, false)
+		}
+		o.Run(time.Minute)
+		o.Skip(d)
+	})
+}
+
 func TestExcuses_ABootedNodeGetsMinutesForItsNetwork(t *testing.T) {
 	t.Parallel()
 	o := living(t, Config{Nodes: 4})
@@ -70,58 +81,6 @@ func TestExcuses_ReplacementsShareOneLimitAndOneAlert(t *testing.T) {
 			o.wantRepaired(time.Minute)
 		})
 	}
-}
-
-func TestExcuses_AWorkingNodeBetweenReplacementsRenewsNothing(t *testing.T) {
-	const life, gap = 2 * time.Minute, 80 * time.Second
-	for name, healthyJoins := range map[string]time.Duration{
-		"before the first removal": life - 5*time.Second,
-		"after the first removal":  life + 10*time.Second,
-		"beside the second node":   life + gap,
-		"during the alert":         2*life + gap + 10*time.Second,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			o := living(t, Config{Nodes: 3})
-			for generation := range 3 {
-				node, joins := o.NewNode(), time.Duration(generation)*(life+gap)
-				o.broken = append(o.broken, o.name(node))
-				o.After(joins, func() { o.Join(node, withoutCNI) })
-				o.After(joins+5*time.Second, func() { o.MarkNetworkUnavailable(node) })
-				o.After(joins+life, func() {
-					o.Taint(node, true)
-					o.Terminate(node, false)
-				})
-				o.After(joins+life+20*time.Second, func() { o.DeleteNode(node) })
-			}
-			healthy := o.NewNode()
-			o.After(healthyJoins, func() { o.Join(healthy, lateCNI) })
-			o.pass(life + time.Minute)
-			o.RestartServer()
-			o.pass(90 * time.Second)
-			if len(o.found) == 0 {
-				t.Fatal("no finding 270 s after the first node")
-			}
-			o.wantOneAlert(5 * time.Minute)
-		})
-	}
-}
-
-func TestExcuses_AWorkingSuccessorGivesLaterNodesTheirFullTime(t *testing.T) {
-	t.Parallel()
-	o := living(t, Config{Nodes: 3})
-	failed, successor, slow := o.NewNode(), o.NewNode(), o.NewNode()
-	o.Join(failed, withoutCNI)
-	o.MarkNetworkUnavailable(failed)
-	o.pass(3 * time.Minute)
-	o.Terminate(failed, false)
-	o.DeleteNode(failed)
-	o.Join(successor, lateCNI)
-	o.pass(130 * time.Second)
-	o.Join(slow, Startup{PodNetworkAfter: 3 * time.Minute})
-	o.MarkNetworkUnavailable(slow)
-	o.pass(170 * time.Second)
-	o.wantVerdict(probe.OK)
 }
 
 func TestExcuses_MostOfAZoneInMaintenanceIsNotOK(t *testing.T) {
@@ -169,13 +128,7 @@ func TestExcuses_OnlyAnAnnouncedStopHasNoLimit(t *testing.T) {
 func TestExcuses_RestartsDoNotProlongAWakeUp(t *testing.T) {
 	t.Parallel()
 	o := living(t, Config{Nodes: 4})
-	o.StopServer(0, func() {
-		for node := range 4 {
-			o.PowerOff(node, false)
-		}
-		o.Run(time.Minute)
-		o.Skip(10 * time.Hour)
-	})
+	o.sleep(10 * time.Hour)
 	for node := range 3 {
 		o.Boot(node, lateCNI)
 	}
@@ -208,6 +161,36 @@ func TestExcuses_NeitherARebootNorARemovalRenewsTheTime(t *testing.T) {
 			o.Boot(next, withoutCNI)
 			o.wantNamed(time.Minute+promptly, next)
 		})
+	}
+}
+
+func TestExcuses_ARebootLoopDoesNotGetTheWholeMaintenance(t *testing.T) {
+	t.Parallel()
+	o := living(t, Config{Nodes: 4})
+	o.drain(true)
+	o.pass(time.Minute)
+	for boot := range time.Duration(4) {
+		o.After(boot*3*time.Minute, func() { o.Boot(1, withoutCNI) })
+		o.After(boot*3*time.Minute+30*time.Second, func() { o.PowerOff(1, false) })
+	}
+	o.pass(4 * time.Minute) // the second boot may be part of an update
+	o.RestartServer()
+	o.wantNamed(3*time.Minute, 1)
+}
+
+func TestExcuses_ARestartDuringAWakeUpIsNotOK(t *testing.T) {
+	t.Parallel()
+	o := living(t, Config{Nodes: 4})
+	o.sleep(10 * time.Hour)
+	for node := range 3 {
+		o.Boot(node, lateCNI)
+	}
+	o.After(200*time.Second, func() { o.Boot(3, withoutCNI) })
+	o.pass(230 * time.Second)
+	o.RestartServer()
+	o.wantNamed(4*time.Minute, 3)
+	if o.samples[probe.OK] > 0 {
+		t.Errorf("verdicts %v", o.samples)
 	}
 }
 
