@@ -3,6 +3,7 @@ package checkpoint
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"slices"
@@ -33,6 +34,7 @@ type replica struct {
 	keeper   *Keeper
 	open     []diagnose.Finding
 	title    string
+	norms    diagnose.Norms
 	read     []byte
 	isCutOff bool // from the election
 }
@@ -73,7 +75,7 @@ func (r *replica) Diagnosis() (list []diagnose.Incident, _ diagnose.Norms) {
 	for _, f := range r.open {
 		list = append(list, diagnose.Incident{ID: f.ID, Title: r.title})
 	}
-	return list, diagnose.Norms{}
+	return list, r.norms
 }
 
 func (r *replica) Restore(s *State) {
@@ -341,6 +343,29 @@ func TestKeeper_BoundsItsWrites(t *testing.T) {
 		}
 		w.pass(10 * time.Second)
 		w.wantStored("59")
+	})
+}
+
+func TestKeeper_StoresAFailureWithoutAFindingInAMinute(t *testing.T) {
+	withLeader(t, func(w *world, r *replica) {
+		r.find()
+		w.pass(quietEvery + time.Minute)
+		for _, step := range []struct {
+			norms  string
+			writes int
+		}{
+			{`{"failures":[{"paused_ns":1}]}`, 1}, // the last write is old
+			{`{"failures":[{"paused_ns":2}]}`, 0},
+			{`{"failures":[{"counted":true}]}`, 1},
+		} {
+			if err := json.Unmarshal([]byte(step.norms), &r.norms); err != nil {
+				t.Fatal(err)
+			}
+			w.writes = 0
+			if w.pass(busyEvery + time.Second); w.writes != step.writes {
+				w.t.Errorf("%d writes for %s, want %d", w.writes, step.norms, step.writes)
+			}
+		}
 	})
 }
 

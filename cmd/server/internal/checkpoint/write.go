@@ -59,17 +59,18 @@ func (k *Keeper) isWriteDue() bool {
 }
 
 func (k *Keeper) isDiagnosisDue() bool {
-	p, every := &k.pace, quietEvery
-	hasFault := slices.ContainsFunc(k.server.Findings(), func(f diagnose.Finding) bool { return f.Counts() })
-	if hasFault || time.Since(p.started) < quietEvery {
-		every = busyEvery
-	}
-	if time.Since(p.compared) < every {
+	p := &k.pace
+	if time.Since(p.compared) < busyEvery {
 		return false
 	}
 	p.compared = time.Now()
 	incidents, norms := k.server.Diagnosis()
-	return hash(incidents)^hash(norms) != p.diagnosis
+	hasFault := slices.ContainsFunc(k.server.Findings(), func(f diagnose.Finding) bool { return f.Counts() })
+	for i := range norms.Failures { // without a finding, a crash would begin their waits anew
+		hasFault = hasFault || norms.Failures[i].HasCounted
+	}
+	isBusy := hasFault || time.Since(p.started) < quietEvery
+	return (isBusy || time.Since(p.written) >= quietEvery) && hash(incidents)^hash(norms) != p.diagnosis
 }
 
 func (k *Keeper) write(ctx context.Context) error {
