@@ -29,6 +29,7 @@ func (t *Tracker) Adopt(incidents []Incident) {
 func (t *Tracker) Restore(incidents []Incident, now time.Time) {
 	diagnosed, leftOver := splitIncidents(t.accepted.Restore(incidents))
 	t.alerts.Restore(diagnosed, now)
+	t.leftovers.inherit(incidents)
 	t.leftovers.alerts.Restore(leftOver, now)
 }
 

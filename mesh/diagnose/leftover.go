@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"slices"
+	"time"
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/account"
@@ -22,6 +23,38 @@ type leftovers struct {
 	// list is that of the last round, and first the one that the verdict shows.
 	list  []account.Leftover
 	first mesh.Leftover
+	// opened is since when each finding of the rules has been open and not accepted; zero for those of another server.
+	opened map[string]time.Time
+}
+
+// lasting returns the findings that have been open for long enough to alert.
+func (l *leftovers) lasting(findings []Finding, now time.Time) (lasting []Finding) {
+	opened := make(map[string]time.Time, len(findings))
+	for _, f := range findings {
+		if f.Accepted != nil {
+			continue
+		}
+		since, isKnown := l.opened[f.ID]
+		if !isKnown {
+			since = now
+		}
+		opened[f.ID] = since
+		if now.Sub(since) >= account.FindingLasts {
+			lasting = append(lasting, f)
+		}
+	}
+	l.opened = opened
+	return lasting
+}
+
+// inherit takes the findings of another server for lasting.
+func (l *leftovers) inherit(incidents []Incident) {
+	if l.opened == nil {
+		l.opened = map[string]time.Time{}
+	}
+	for i := range incidents {
+		l.opened[incidents[i].ID] = time.Time{}
+	}
 }
 
 // RoundWithoutRules is for a round in which Round has panicked. The findings of the rules stay as they were, and
@@ -35,11 +68,21 @@ func (t *Tracker) RoundWithoutRules(in Input) []Finding {
 
 // withLeftovers runs the account, and returns its findings in order with those of the rules.
 func (t *Tracker) withLeftovers(in *Input, standings *standing.Round) []Finding {
-	alerted := newAlerted(t.diagnosed, &t.faults, in)
+	open := newAlerted(t.diagnosed, &t.faults, in)
+	lasting := newAlerted(t.leftovers.lasting(t.diagnosed, in.Now), &t.faults, in)
+	naming := func(f *account.Failure) account.Naming {
+		switch {
+		case lasting.has(f):
+			return account.Named
+		case open.has(f):
+			return account.NewlyNamed
+		}
+		return account.Unnamed
+	}
 	t.leftovers.list = t.leftovers.account.Round(account.Input{
 		View: in.View, Now: in.Now, Standings: standings, Tolerance: in.tolerance(),
 		Acceptance: t.accepted.Acceptance(), Entries: t.accepted.Matched(),
-		Canary: in.Canary, Untested: t.checks.Untested(in.Canary), HasFinding: alerted.has,
+		Canary: in.Canary, Untested: t.checks.Untested(in.Canary), Naming: naming,
 	})
 	r := &rules.Round{View: in.View, Now: in.Now, Names: in.Names, IsPlainHosts: in.isPlainHosts()}
 	candidates := t.leftoverCandidates(r, t.leftovers.list)

@@ -22,9 +22,7 @@ type alerted struct {
 	hasAlert bool
 	// ofRequests are those about services and checks.
 	ofRequests []*Finding
-	// isCutOff has the nodes whose missing results follow from an accepted fault. They alert nobody.
-	isCutOff map[string]bool
-	faults   *inhibit.Faults
+	faults     *inhibit.Faults
 	// isWaking is set while the cluster's own pods may not have started. Those absences are short, and never ok.
 	isWaking bool
 	// isBusy is set while the server puts agents off, which is not their fault.
@@ -34,14 +32,8 @@ type alerted struct {
 func newAlerted(findings []Finding, faults *inhibit.Faults, in *Input) *alerted {
 	a := &alerted{byNode: map[string][]*Finding{}, faults: faults, isWaking: in.View.Absences().IsWaking}
 	a.isBusy = in.Now.Before(in.BusyUntil)
-	a.isCutOff = map[string]bool{}
 	for i := range findings {
 		f := &findings[i]
-		if f.Accepted != nil && (f.isOutage() || f.Cause == causes.SelfDoubt) {
-			for _, node := range f.Location.Nodes {
-				a.isCutOff[node] = true
-			}
-		}
 		// Of the infos, only this one is about lost probes.
 		isAboutLoss := f.Severity != causes.Info || f.Kind == causes.MTUMismatch
 		if f.ClosedAt != nil || f.Accepted != nil || !isAboutLoss {
@@ -71,8 +63,7 @@ func (a *alerted) has(failure *account.Failure) bool {
 		isAbout := func(f *Finding) bool { return f.isAboutPath(failure) }
 		return isAt(failure.Node, isAbout) || isAt(failure.Target, isAbout)
 	case account.Agents:
-		return isAt(failure.Node, (*Finding).maySilence) || a.isBusy || a.isCutOff[failure.Node] ||
-			a.hasAlert && a.faults.IsBlind()
+		return isAt(failure.Node, (*Finding).maySilence) || a.isBusy || a.hasAlert && a.faults.IsBlind()
 	}
 	id := finding.ResultID{Agent: failure.Agent(), Name: failure.Target, IsCheck: failure.Sort == account.Check}
 	return a.isWaking || a.hasAlert && a.faults.HasExplained(id) || isAt(failure.Node, (*Finding).isOutage) ||

@@ -79,6 +79,59 @@ func TestLeftover_ItsEntryAcceptsNoFurtherNode(t *testing.T) {
 	}
 }
 
+func TestLeftover_ItsEntryAcceptsNothingElseOfItsTopic(t *testing.T) {
+	failing := func(name string) fault { return who(thirdNode).fails(name, probe.CodeTimeout, "") }
+	for name, faults := range map[string][2]fault{
+		"another protocol": {failing("dns-vip-tcp"), failing("dns")},
+		"another node":     {overlayCut(0), overlayCut(3)},
+	} {
+		w := startProbingServices(t, 5)
+		w.lacksRules = true
+		w.inject(faults[0])
+		w.tracker.Accept(w.follow(140 * time.Second)[0].Entries(w.n))
+		if open := w.follow(5 * time.Second); open[0].Counts() {
+			t.Fatalf("%s: not accepted: %+v", name, w.tracker.Acceptance())
+		}
+		w.faults = append(w.faults, faults[1])
+		w.wantAlertAfter(time.Minute, name)
+	}
+}
+
+func (w *world) wantAlertAfter(d time.Duration, name string) {
+	w.t.Helper()
+	if open := w.follow(d); !slices.ContainsFunc(open, func(f Finding) bool { return f.Counts() }) {
+		w.t.Errorf("%s: no alert among %q", name, sentences("", open))
+	}
+}
+
+func TestLeftover_AnAcceptedOutageExcusesNoSilence(t *testing.T) {
+	w := startProbingServices(t, 5)
+	w.inject(overlayCut(2))
+	w.tracker.Accept(w.follow(time.Minute)[0].Entries(w.n))
+	w.follow(5 * time.Second)
+	w.lacksRules = true
+	w.faults = append(w.faults, fault{silent: thirdNode, began: w.now})
+	w.wantAlertAfter(3*time.Minute, "silent agents")
+}
+
+func TestLeftover_AnAcceptedSelfCheckExcusesNoOutage(t *testing.T) {
+	closedPorts := fault{path: func(from, to place) (effect, bool) {
+		return effect{fails: notPing, forth: true}, to.node == 2 && from.node != 2
+	}}
+	for name, outage := range map[string]fault{"overlay": overlayCut(2), "closed ports": closedPorts} {
+		w := newWorld(t, 5, nil).start()
+		w.inject(starvedThirdNode)
+		var entries []accept.Entry
+		for _, f := range w.follow(time.Minute) {
+			entries = append(entries, f.Entries(w.n)...)
+		}
+		w.tracker.Accept(entries)
+		outage.began = w.now
+		w.faults = append(w.faults, outage)
+		w.wantAlertAfter(4*time.Minute, name)
+	}
+}
+
 func TestLeftover_DNSThatComesAndGoesIsOneAlert(t *testing.T) {
 	inLossyWorld(t, "5 s of 20", func(w *lossyWorld) bool {
 		began, alerts := time.Now(), map[string]bool{}
@@ -135,14 +188,16 @@ func TestTracker_AnEscalationWaitsForNoRecovery(t *testing.T) {
 	}
 }
 
+var starvedThirdNode = fault{doubt: func(at place) probe.Doubt {
+	if thirdNode(at) {
+		return probe.DoubtLag
+	}
+	return 0
+}}
+
 func TestLeftover_AnInfoStandsForNoOutage(t *testing.T) {
 	w := newWorld(t, 5, nil).start()
-	w.inject(overlayCut(2), fault{doubt: func(at place) probe.Doubt {
-		if thirdNode(at) {
-			return probe.DoubtLag
-		}
-		return 0
-	}})
+	w.inject(overlayCut(2), starvedThirdNode)
 	if open := w.follow(6 * time.Minute); len(open) < 2 || !open[0].Counts() {
 		t.Errorf("found %q, want an alert beside the failed self-check", sentences("", open))
 	}

@@ -2,6 +2,7 @@
 // and the alerts against what the script has broken. It has only tests:
 //
 //	script_test.go      composes a seed, and plays it at the server's pace
+//	scenes_test.go      fixed scripts
 //	faults_test.go      what breaks, where and when
 //	operations_test.go  joins, reboots, replacements and restarts
 //	requests_test.go    DNS, the API server and application checks, probed by the agents' real schedule

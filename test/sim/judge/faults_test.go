@@ -17,6 +17,8 @@ type damage struct {
 	packets func(node, peer int) sim.Fault
 	// requests begins the names of the services or checks that fail.
 	requests string
+	// delayed begins the names of those that answer late.
+	delayed string
 }
 
 func atNode(fault func(node int) sim.Fault) func(node, peer int) sim.Fault {
@@ -102,9 +104,18 @@ func (s *script) breakKnown() {
 		s.known.loss = pick(s, []float64{0.03, 0.2})
 		s.Break("loss", sim.Loss(node, s.known.loss, s.seed))
 	} else {
-		s.known = s.addFault(pick(s, damages), node)
+		s.known = s.addFault(s.orSlow(pick(s, damages)), node)
 	}
 	s.tell("accepted: %s at %d, with DNS on %v", s.known.name, node, s.dnsNodes)
+}
+
+// orSlow sometimes makes a service slow for all nodes, in place of another damage.
+func (s *script) orSlow(d damage) damage {
+	if !s.hasVariants() || s.oneIn(2) {
+		return d
+	}
+	names := pick(s, []string{"dns-", "apiserver-"})
+	return damage{name: "slow " + names, delayed: names}
 }
 
 // breakSomething begins a fault that lasts, comes and goes, wanders or spreads.
@@ -118,12 +129,13 @@ func (s *script) breakSomething() {
 	switch step := s.seconds(f.shortest(), 30); s.random.IntN(5) {
 	case 0, 1:
 		on, off := s.seconds(f.shortest(), f.shortest()+5), s.seconds(2, 20)
-		shape = fmt.Sprintf("for %v with pauses of %v", on, off)
 		f.isBrief = true
-		s.every(on+off, func() {
-			f.isPaused = false
-			s.After(on, func() { f.isPaused = true })
-		})
+		if s.hasVariants() && s.oneIn(2) {
+			shape = s.recurIrregularly(f, all)
+			break
+		}
+		shape = fmt.Sprintf("for %v with pauses of %v", on, off)
+		s.alternate(f, on, off)
 	case 2:
 		shape = fmt.Sprintf("wanders every %v", step)
 		f.isBrief = true
@@ -139,6 +151,32 @@ func (s *script) breakSomething() {
 		})
 	}
 	s.tell("%v: %s at %v %s", s.Now(), f.name, f.nodes, shape)
+}
+
+func (s *script) alternate(f *fault, on, off time.Duration) {
+	s.every(on+off, func() {
+		f.isPaused = false
+		s.After(on, func() { f.isPaused = true })
+	})
+}
+
+// recurIrregularly lets a fault return after long and uneven pauses, perhaps at the next node each time. A finding
+// of one occurrence is then too short to alert. It returns a description.
+func (s *script) recurIrregularly(f *fault, nodes []int) string {
+	moves, turn := s.oneIn(2), 0
+	var occur func()
+	occur = func() {
+		if moves {
+			f.moveTo(nodes[turn%len(nodes)])
+			turn++
+		}
+		f.isPaused = false
+		on := s.seconds(f.shortest()+3, f.shortest()+6)
+		s.After(on, func() { f.isPaused = true })
+		s.After(s.seconds(35, 48), occur)
+	}
+	occur()
+	return fmt.Sprint("every 35 to 48 s; moves: ", moves)
 }
 
 // shortest returns the least seconds of an occurrence. Large packets and connections are probed less often than the

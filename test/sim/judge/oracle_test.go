@@ -25,6 +25,8 @@ type oracle struct {
 	judgedFrom time.Duration
 	// notOKBy and alertBy are the deadlines that a broken node has set; 0 for none.
 	notOKBy, alertBy time.Duration
+	// longestGap is how long no alert may fire during an outage. A fault that wanders has one after the other.
+	longestGap time.Duration
 
 	observed, scrapedAt, alerted time.Duration
 	scraped, firing              []string
@@ -56,7 +58,7 @@ func (s *script) isExposed(f *fault) bool {
 			continue
 		}
 		// Requests of the accepted node may depend on what is accepted.
-		if f.requests != "" && (s.known == nil || s.known.name == "loss" || node != s.known.nodes[0]) {
+		if f.requests != "" && (s.known == nil || s.known.name == "loss" || s.known.delayed != "" || node != s.known.nodes[0]) {
 			return true
 		}
 		for _, peer := range s.inService {
@@ -111,8 +113,7 @@ func (s *script) observe(isOK bool, alerts []string) {
 	if len(s.firing) > 0 {
 		s.alerted = now
 	}
-	// A fault that wanders has one alert after the other.
-	if now-s.alerted > 2*scrapeEvery && (outage >= alertWithin || isPast(s.alertBy)) && !s.hasMissedAlert {
+	if now-s.alerted > s.longestGap && (outage >= alertWithin || isPast(s.alertBy)) && !s.hasMissedAlert {
 		s.hasMissedAlert = true
 		s.t.Errorf("no alert at %v", now)
 	}

@@ -114,6 +114,9 @@ func (s *script) request(from sim.Place, name string) service.Result {
 	if s.isLost(from, name) {
 		return service.Result{State: probe.Failing, Code: probe.CodeTimeout, Detail: "no answer in time"}
 	}
+	if k := s.known; k != nil && k.delayed != "" && strings.HasPrefix(name, k.delayed) {
+		return service.Result{State: probe.Degraded, Code: probe.CodeSlow, RTT: 1200 * time.Millisecond, Detail: "slow"}
+	}
 	return service.Result{State: probe.OK, RTT: time.Millisecond}
 }
 

@@ -99,6 +99,7 @@ func sizeOf(random *rand.Rand) int {
 
 func newScript(t *testing.T, seed uint64) *script {
 	s := &script{t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 87))}
+	s.longestGap = 2 * scrapeEvery
 	nodes, hasNewPool := sizeOf(s.random), s.oneIn(2)
 	poolOf := func(node int) string {
 		if hasNewPool && node >= nodes {
@@ -129,6 +130,10 @@ func (s *script) tell(format string, args ...any) {
 
 func (s *script) oneIn(n int) bool { return s.random.IntN(n) == 0 }
 
+// hasVariants reports whether the seed may accept a slow service, and have irregular faults. The others keep their
+// scripts, some of which are rare.
+func (s *script) hasVariants() bool { return s.seed%3 == 2 }
+
 func (s *script) seconds(least, most int) time.Duration {
 	return time.Duration(least+s.random.IntN(most-least+1)) * time.Second
 }
@@ -147,7 +152,8 @@ func (s *script) compose() {
 		return
 	}
 	if s.Nodes() >= 4 && s.oneIn(4) {
-		start = s.acceptFault(start)
+		s.After(start, s.breakKnown)
+		start = s.acceptAfter(start)
 	}
 	switch draw := s.random.IntN(20); {
 	case draw < 9:
@@ -164,9 +170,8 @@ func (s *script) compose() {
 	s.lastFor(start + 3*time.Minute)
 }
 
-// acceptFault begins a fault, and accepts it by the entries that netcheck prints. It returns when that is done.
-func (s *script) acceptFault(start time.Duration) time.Duration {
-	s.After(start, s.breakKnown)
+// acceptAfter accepts a fault that begins at a time by the entries that netcheck prints. It returns when that is done.
+func (s *script) acceptAfter(start time.Duration) time.Duration {
 	for _, wait := range []time.Duration{time.Minute, 100 * time.Second} { // it may cause outages for other nodes
 		s.After(start+wait, func() {
 			for _, f := range s.findings {

@@ -46,8 +46,8 @@ type entry struct {
 	// nodes and peers are those that it selects in this round. Without Peers, these are all other nodes.
 	nodes, peers        mesh.NodeSet
 	isExpired, hasMatch bool
-	// hasPaths is set if a finding that it matches is about paths.
-	hasPaths bool
+	// hasPaths is set if a finding that it matches is about paths, and hasLoss if one is about more than slow answers.
+	hasPaths, hasLoss bool
 	// results is account.Entry.Results.
 	results []string
 	// exceeded is the limit that keeps it from accepting an open finding, or "".
@@ -177,6 +177,7 @@ type Outcome struct {
 func (l *List) End(o Outcome, now time.Time) (alerts []track.Alert, by map[string]*mesh.AcceptedEntry) {
 	for _, e := range l.entries {
 		e.hasMatch, e.hasPaths, e.exceeded = false, false, ""
+		e.hasLoss = false
 		e.results = nil
 	}
 	c := newCover(l.view)
@@ -195,6 +196,7 @@ func (l *List) End(o Outcome, now time.Time) (alerts []track.Alert, by map[strin
 		for _, node := range e.neverHeard(l.view) {
 			c.addAbsentNode(node)
 			e.hasMatch, e.hasPaths = true, true
+			e.hasLoss = true
 		}
 	}
 	sets := c.pathSets()
@@ -243,6 +245,7 @@ func (l *List) mark(a *track.Alert, entries []*entry, by map[string]*mesh.Accept
 	}
 	for _, e := range entries {
 		e.hasMatch = true
+		e.hasLoss = e.hasLoss || a.Cause != causes.ServiceSlow && a.Cause != causes.DNSServerSlow
 		e.hasPaths = e.hasPaths || len(a.Paths) > 0
 		e.results = append(e.results, unlistedResults(&a.Candidate)...)
 	}
@@ -280,10 +283,10 @@ func (l *List) Acceptance() mesh.Acceptance {
 	return a
 }
 
-// Matched returns the entries that accept something in this round.
+// Matched returns the entries that accept a failure in this round.
 func (l *List) Matched() (entries []account.Entry) {
 	for _, e := range l.entries {
-		if !e.isExpired && (e.hasMatch || e.partition != nil && len(e.partition.paths()) > 0) {
+		if !e.isExpired && (e.hasLoss || e.partition != nil && len(e.partition.paths()) > 0) {
 			entries = append(entries, account.Entry{
 				Entry: &e.Entry, Selected: e.nodes, IsAboutPaths: e.hasPaths, Results: e.results,
 			})

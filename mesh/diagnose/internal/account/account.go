@@ -14,7 +14,6 @@ import (
 
 	"netchecker/internal/role"
 	"netchecker/mesh"
-	"netchecker/mesh/diagnose/internal/debounce"
 	"netchecker/mesh/diagnose/internal/standing"
 	"netchecker/probe"
 )
@@ -24,6 +23,8 @@ const (
 	verdictAfter, verdictLevel = 30 * time.Second, 4 * time.Second
 	// It needs a finding after findingAfter without one, if it has added up to findingLevel.
 	findingAfter, findingLevel = 2 * time.Minute, 12 * time.Second
+	// FindingLasts is how long a finding must stay open for a scrape, a rule and Alertmanager to page someone.
+	FindingLasts = 45 * time.Second
 	// leastPause tells a failure that returns from one that a round has missed.
 	leastPause = 2 * time.Second
 	// A failure has ended after shortPause or, if it has just returned from a pause, after longPause at least.
@@ -43,9 +44,23 @@ type Input struct {
 	// Canary is the present one, or nil. Untested are the checks of it that have never worked in this cluster.
 	Canary   *mesh.Canary
 	Untested []string
-	// HasFinding reports whether an alert stands for a failure. It has no effect on the verdict.
-	HasFinding func(*Failure) bool
+	// Naming reports whether a finding stands for a failure. It has no effect on the verdict.
+	Naming func(*Failure) Naming
 }
+
+// Naming says how far someone is alerted for a failure. A later value is further from that.
+type Naming uint8
+
+// The namings.
+const (
+	// Named failures have a finding that has been open for FindingLasts.
+	Named Naming = iota
+	// Excused ones need no finding, and say nothing about other failures of their topic.
+	Excused
+	// NewlyNamed ones have a finding that may close before it alerts.
+	NewlyNamed
+	Unnamed
+)
 
 // Sort is what was observed. The values are stored.
 type Sort uint8
@@ -76,6 +91,11 @@ type Failure struct {
 	Probe  string      `json:"probe,omitempty"`
 	Detail string      `json:"detail,omitempty"`
 	State  probe.State `json:"state"`
+	// Protocols and Endpoints are those of all the agent's failing requests to a service, sorted.
+	Protocols []string `json:"protocols,omitempty"`
+	Endpoints []string `json:"endpoints,omitempty"`
+	// HasOtherTargets is set if the agent's paths to further nodes fail too.
+	HasOtherTargets bool `json:"other_targets,omitempty"`
 	// IsTotal is set if the agent has had no answer for verdictAfter.
 	IsTotal bool `json:"total,omitempty"`
 	// isStarved is set if the agent's lack of CPU may be the cause. That needs no alert unless it is total.
@@ -130,20 +150,48 @@ type round struct {
 
 type sighting struct {
 	Failure
-	lacksFinding bool
+	naming Naming
 }
 
-// add keeps the worst failure of an agent in each topic. One without a finding comes first.
+func (s *sighting) lacksFinding() bool { return s.naming >= NewlyNamed }
+
+// add keeps, of an agent's failures in a topic, those that are furthest from an alert.
 func (r *round) add(agent int, f Failure) {
 	f.Node = r.View.Agent(agent).Node
 	f.Network = r.View.Agent(agent).Network
-	needsFinding := f.IsTotal || !f.isStarved
-	s, next := subject{f.Topic, f.Agent()}, sighting{f, needsFinding && !r.HasFinding(&f)}
-	old, isKnown := r.found[s]
-	isWorse := next.State > old.State || next.IsTotal && !old.IsTotal
-	if !isKnown || next.lacksFinding && !old.lacksFinding || next.lacksFinding == old.lacksFinding && isWorse {
-		r.found[s] = next
+	next := sighting{f, Excused}
+	if f.IsTotal || !f.isStarved {
+		next.naming = r.Naming(&f)
 	}
+	s := subject{f.Topic, f.Agent()}
+	switch old, isKnown := r.found[s]; {
+	case !isKnown, next.naming > old.naming:
+		r.found[s] = next
+	case next.naming == old.naming:
+		r.found[s] = sighting{join(old.Failure, f), old.naming}
+	}
+}
+
+// join returns the worse of two failures with the extent of both, so that an entry for one does not accept the other.
+func join(a, b Failure) Failure {
+	worse := a
+	if b.State > a.State || b.IsTotal && !a.IsTotal {
+		worse = b
+	}
+	worse.HasOtherTargets = a.Sort == Paths && (a.HasOtherTargets || a.Target != b.Target)
+	worse.Protocols = union(a.Protocols, b.Protocols)
+	worse.Endpoints = union(a.Endpoints, b.Endpoints)
+	return worse
+}
+
+// union may change the first list.
+func union(sorted, more []string) []string {
+	for _, item := range more {
+		if at, isListed := slices.BinarySearch(sorted, item); !isListed {
+			sorted = slices.Insert(sorted, at, item)
+		}
+	}
+	return sorted
 }
 
 // Round returns what is left over, in the order of topics.
@@ -185,16 +233,12 @@ func (r *round) addWholeMesh() {
 	}
 	tolerated := r.toleratedAgents()
 	for topic, list := range byTopic {
-		lacking := 0
+		if len(list) <= tolerated {
+			continue
+		}
 		first := slices.MinFunc(list, func(a, b sighting) int { return a.Agent().Compare(b.Agent()) })
-		for _, seen := range list {
-			if seen.lacksFinding {
-				lacking++
-			}
-		}
-		if len(list) > tolerated {
-			r.found[subject{Topic: topic}] = sighting{first.Failure, lacking > tolerated}
-		}
+		slices.SortFunc(list, func(a, b sighting) int { return cmp.Compare(b.naming, a.naming) })
+		r.found[subject{Topic: topic}] = sighting{first.Failure, list[tolerated].naming}
 	}
 }
 
@@ -242,7 +286,7 @@ func leftoverOf(episodes []*Episode, whole *Episode, wait time.Duration) Leftove
 		if l.Since.IsZero() || e.Failing.Since.Before(l.Since) {
 			l.Since = e.Failing.Since
 		}
-		l.IsOverdue = l.IsOverdue || e.Unnamed.Holds() && hasAddedUp(&e.Unnamed, wait, findingLevel)
+		l.IsOverdue = l.IsOverdue || e.isOverdue(wait)
 		if e != whole {
 			l.Failures = append(l.Failures, e.Latest)
 		}
@@ -252,8 +296,4 @@ func leftoverOf(episodes []*Episode, whole *Episode, wait time.Duration) Leftove
 	}
 	slices.SortFunc(l.Failures, func(a, b Failure) int { return a.Agent().Compare(b.Agent()) })
 	return l
-}
-
-func hasAddedUp(d *debounce.Debounce, span, level time.Duration) bool {
-	return !d.IsEmpty() && d.Observed.Sub(d.Since) >= span && d.Level >= level
 }

@@ -12,7 +12,7 @@ import (
 	"netchecker/probe"
 )
 
-// Entry is one of the accepted findings that matches an open finding.
+// Entry is one of the accepted findings that matches an open finding about more than slow answers.
 type Entry struct {
 	*accept.Entry
 	// Selected are the nodes that it selects.
@@ -122,6 +122,12 @@ func (r *round) isOfOtherServices(q request, e *Entry) bool {
 
 // hasEndpoint checks the address and the protocol of a request.
 func (e *Entry) hasEndpoint(q request) bool {
+	limits := accept.Limits{Probes: e.Probes, Endpoints: e.Endpoints}
+	return q.role == role.NodePort || limits.Exceeded("", "", q.extent()) == ""
+}
+
+// extent returns the protocol and the address of a request, as entries name them.
+func (q request) extent() *accept.Extent {
 	protocol := probe.TCP
 	switch q.Kind {
 	case probe.ServiceDNSUDP, probe.ServiceNTP:
@@ -129,8 +135,6 @@ func (e *Entry) hasEndpoint(q request) bool {
 	case probe.ServiceICMP:
 		protocol = probe.ICMP
 	}
-	limits := accept.Limits{Probes: e.Probes, Endpoints: e.Endpoints}
 	host := strings.ToLower(role.Target{Address: q.Address}.URL().Host)
-	x := accept.Extent{Probes: []string{protocol.String()}, Endpoints: []string{host}}
-	return q.role == role.NodePort || limits.Exceeded("", "", &x) == ""
+	return &accept.Extent{Probes: []string{protocol.String()}, Endpoints: []string{host}}
 }

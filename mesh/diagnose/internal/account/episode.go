@@ -14,7 +14,7 @@ type Episode struct {
 	Latest Failure `json:"latest"`
 	// IsOfMesh is set if it adds up the failures of all agents.
 	IsOfMesh bool `json:"of_mesh,omitempty"`
-	// Unnamed is the part of Failing since a finding last stood for it.
+	// Unnamed is the part of Failing since a lasting finding stood for it.
 	Failing debounce.Debounce `json:"failing"`
 	Unnamed debounce.Debounce `json:"unnamed,omitzero"`
 	// Returned is when it last came back after a pause, and Paused how long that was.
@@ -25,6 +25,7 @@ type Episode struct {
 	// restored is when a checkpoint gave it to this server, which then waits for the agents' results.
 	restored      time.Time
 	mayBeAccepted bool
+	isNewlyNamed  bool
 }
 
 func (e *Episode) observe(seen sighting, isFailing bool, now time.Time) {
@@ -37,8 +38,9 @@ func (e *Episode) observe(seen sighting, isFailing bool, now time.Time) {
 		}
 	}
 	e.Failing.Observe(isFailing, now, debounce.Slow)
-	e.Unnamed.Observe(seen.lacksFinding, now, debounce.Slow)
-	if isFailing && !seen.lacksFinding {
+	e.Unnamed.Observe(seen.lacksFinding(), now, debounce.Slow)
+	e.isNewlyNamed = seen.naming == NewlyNamed
+	if isFailing && seen.naming == Named {
 		e.Unnamed.Reset()
 	}
 	e.HasCounted = e.HasCounted || e.Failing.Level >= verdictLevel
@@ -61,10 +63,18 @@ func (e *Episode) isIntermittent() bool { return e.hasReturned() && !e.Latest.Is
 
 func (e *Episode) lacksFinding() bool { return e.hasLasted() && !e.Unnamed.IsEmpty() }
 
+// isOverdue reports whether the episode needs a finding of its own. A new one of the diagnosis gets its time to last.
+func (e *Episode) isOverdue(wait time.Duration) bool {
+	if e.isNewlyNamed {
+		wait += FindingLasts
+	}
+	return e.Unnamed.Holds() && e.Unnamed.Observed.Sub(e.Unnamed.Since) >= wait && e.Unnamed.Level >= findingLevel
+}
+
 // Review is for new entries. Each episode with a finding counts again only when it next fails.
 func (a *Account) Review() {
 	for _, e := range a.episodes {
-		e.mayBeAccepted = e.Unnamed.IsEmpty()
+		e.mayBeAccepted = e.Unnamed.IsEmpty() || e.isNewlyNamed
 	}
 }
 

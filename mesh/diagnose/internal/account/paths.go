@@ -76,8 +76,7 @@ func (r *round) readBadPaths(i int) {
 func (r *round) readPath(i, j int, family mesh.Family, isAccepted bool) {
 	p := mesh.Path{Source: r.View.Agent(i).Key, Destination: r.View.Agent(j).Key, Family: family}
 	p.Probes = r.View.ProbesLike(i, j, family)
-	// The kernel answers pings however starved the agent is.
-	mayLackCPU := r.isStarved(j) && (r.isStarved(i) || p.Probes[probe.ICMP].State == probe.OK)
+	mayLackCPU := r.isStarved(j) && (r.isStarved(i) || kernelAnswers(&p))
 	for k := range probe.CountedKinds {
 		s := &p.Probes[k]
 		if losesProbes(s) && !(isAccepted && r.allowsPath(&p, k)) {
@@ -88,6 +87,12 @@ func (r *round) readPath(i, j int, family mesh.Family, isAccepted bool) {
 			return
 		}
 	}
+}
+
+// kernelAnswers reports whether pings and handshakes succeed, as they do however starved the agent is.
+func kernelAnswers(p *mesh.Path) bool {
+	tcp := &p.Probes[probe.TCP]
+	return p.Probes[probe.ICMP].State == probe.OK && (tcp.State != probe.Failing || tcp.Code == probe.CodeHung)
 }
 
 // isLost leaves out slow answers, which the verdict and the diagnosis judge by their own limits.

@@ -75,6 +75,11 @@ func (r *round) addRequest(q request) {
 		return
 	}
 	f := Failure{Topic: q.topic, Target: q.Name, Probe: q.Kind, Detail: q.Detail, State: q.State, IsTotal: q.isTotal()}
+	if q.topic.Sort == Service {
+		x := q.extent()
+		f.Protocols = x.Probes
+		f.Endpoints = x.Endpoints
+	}
 	r.addObserved(f, q.agent, q.agent)
 }
 

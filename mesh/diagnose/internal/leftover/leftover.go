@@ -44,12 +44,16 @@ func Of(r *rules.Round, l *account.Leftover) *finding.Candidate {
 		c.Extent.Probes = collect(l, func(f *account.Failure) string { return f.Probe })
 	case account.Service:
 		c.Variant.Names = []string{l.Name}
+		for i := range l.Failures {
+			c.Extent.Add(&accept.Extent{Probes: l.Failures[i].Protocols, Endpoints: l.Failures[i].Endpoints})
+		}
+		c.Extent.HasOtherEndpoints = true // or its printed entry would accept any
 	case account.Check:
 		c.Extent.Probes = []string{l.Name}
 	}
 	c.Message = func() message.Text {
 		return message.Text{
-			Title: title(l), Detail: detail(l) + " No rule of the diagnosis has named this.", Remedy: steps,
+			Title: title(l), Detail: detail(l) + " The diagnosis has no lasting finding for this.", Remedy: steps,
 			Context: r.Context(l.Failures[0].Node, false),
 		}
 	}
@@ -95,7 +99,9 @@ func placeOf(l *account.Leftover) []string {
 	}
 	ends := finding.SortedSet([]string{l.Failures[0].Node, l.Failures[0].Target})
 	return slices.DeleteFunc(ends, func(end string) bool {
-		return slices.ContainsFunc(l.Failures, func(f account.Failure) bool { return f.Node != end && f.Target != end })
+		return slices.ContainsFunc(l.Failures, func(f account.Failure) bool {
+			return f.Node != end && (f.Target != end || f.HasOtherTargets)
+		})
 	})
 }
 
