@@ -48,13 +48,18 @@ func (e *Episode) observe(seen sighting, isFailing bool, now time.Time) {
 
 // hasLasted reports whether the episode keeps the verdict from being ok.
 func (e *Episode) hasLasted() bool {
-	hold := shortPause
-	if e.hasReturned() {
-		hold = max(longPause, e.Paused+shortPause)
-	}
-	hold = max(hold, e.restored.Add(standing.FirstRows+shortPause).Sub(e.Failing.Last))
+	// It may have occurred while no server ran.
+	hold := e.hold() + max(e.restored.Add(standing.FirstRows).Sub(e.Failing.Last), 0)
 	isOld := e.HasCounted && e.Failing.Observed.Sub(e.Failing.Since) >= verdictAfter
 	return (isOld || e.Latest.IsTotal) && e.Failing.Pause() < hold && !e.mayBeAccepted
+}
+
+// hold returns the pause after which the failure has ended.
+func (e *Episode) hold() time.Duration {
+	if e.hasReturned() {
+		return max(longPause, e.Paused+shortPause)
+	}
+	return shortPause
 }
 
 func (e *Episode) hasReturned() bool { return e.Failing.Last.Sub(e.Returned) < verdictAfter }
@@ -113,7 +118,7 @@ func (a *Account) Restore(saved []Episode, now time.Time) {
 		if own := a.episodes[s]; own != nil && own.hasLasted() || now.Sub(e.Failing.Observed).Abs() > maxAge {
 			continue
 		}
-		if e.Failing.Pause() < shortPause {
+		if e.Failing.Pause() < e.hold() {
 			e.restored = now
 		}
 		e.Failing.Resume(now)
