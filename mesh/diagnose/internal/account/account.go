@@ -29,6 +29,8 @@ const (
 	leastPause = 2 * time.Second
 	// A failure has ended after shortPause or, if it has just returned from a pause, after longPause at least.
 	shortPause, longPause = 5 * time.Second, 45 * time.Second
+	// rarePause is shortPause for connections and large packets.
+	rarePause = 20 * time.Second
 )
 
 // Input is what one round reads.

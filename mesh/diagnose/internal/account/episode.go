@@ -7,6 +7,7 @@ import (
 
 	"netchecker/mesh/diagnose/internal/debounce"
 	"netchecker/mesh/diagnose/internal/standing"
+	"netchecker/probe"
 )
 
 // Episode is a failure with its pauses. Its JSON is a stored format.
@@ -56,8 +57,12 @@ func (e *Episode) hasLasted() bool {
 
 // hold returns the pause after which the failure has ended.
 func (e *Episode) hold() time.Duration {
-	if e.hasReturned() {
+	isRarelyProbed := e.Latest.Sort == Paths && e.Latest.Probe != probe.UDP.String()
+	switch {
+	case e.hasReturned():
 		return max(longPause, e.Paused+shortPause)
+	case isRarelyProbed && !e.Unnamed.IsEmpty(): // if it has moved on, its next place shows late
+		return rarePause
 	}
 	return shortPause
 }
