@@ -54,6 +54,7 @@ type fault struct {
 	loss float64
 	// isBrief is set if it lasts at most 30 s at a time on a node, and isPaused between two occurrences.
 	isBrief, isPaused bool
+	isIrregular       bool
 	// exposed is since when it has broken something that nothing covers; 0 if it does not.
 	exposed time.Duration
 }
@@ -163,6 +164,7 @@ func (s *script) alternate(f *fault, on, off time.Duration) {
 // recurIrregularly lets a fault return after long and uneven pauses, perhaps at the next node each time. A finding
 // of one occurrence is then too short to alert. It returns a description.
 func (s *script) recurIrregularly(f *fault, nodes []int) string {
+	f.isIrregular = true
 	moves, turn := s.oneIn(2), 0
 	var occur func()
 	occur = func() {

@@ -130,7 +130,9 @@ func (s *script) restartAgents(node int) {
 
 func (s *script) stopServer(down time.Duration, meanwhile func()) {
 	s.between = append(s.between, func() {
+		s.serverStopped = s.Now()
 		s.StopServer(down, meanwhile)
+		s.serverStarted = s.Now()
 		s.Diagnosis().Accept(s.entries)
 		s.observed = s.Now()
 	})

@@ -28,6 +28,7 @@ type oracle struct {
 	// longestGap is how long no alert may fire during an outage. A fault that wanders has one after the other.
 	longestGap time.Duration
 
+	serverStopped, serverStarted time.Duration
 	observed, scrapedAt, alerted time.Duration
 	scraped, firing              []string
 
@@ -80,11 +81,19 @@ func (s *script) acceptsPartialDNS() bool {
 	return s.known.loss > 0.1 || s.known.dropsExchange(query)
 }
 
+// hasMissedBeginning reports whether a restart of the server has fallen into the first minute of an irregular fault.
+// That minute has only two occurrences, and one alone is no lasting outage.
+func (s *script) hasMissedBeginning(f *fault) bool {
+	const firstResults = 10 * time.Second
+	isYoung := f.exposed == 0 || s.serverStopped-f.exposed < notOKWithin
+	return f.isIrregular && isYoung && s.serverStarted > 0 && s.Now()-s.serverStarted < firstResults
+}
+
 // longestOutage returns for how long a fault has been exposed.
 func (s *script) longestOutage() (longest time.Duration) {
 	for _, f := range s.faults {
 		switch {
-		case f == s.known, !s.isExposed(f):
+		case f == s.known, !s.isExposed(f), s.hasMissedBeginning(f):
 			f.exposed = 0
 		case f.exposed > 0, !f.isPaused:
 			f.exposed = cmp.Or(f.exposed, s.Now())
