@@ -72,8 +72,8 @@ func (t *Tracker) Save() Saved {
 	}
 	for g, a := range t.attempts {
 		saved[g.pool+"/"+g.zone] = SavedNode{
-			Since: a.since.UTC(), Due: a.due.UTC(), Ended: a.replaceBy.UTC(), Repeated: a.repeated, NotStarted: a.overdue,
-			IsPlanned: a.hasReboots, Up: a.worked.UTC(),
+			Since: a.since.UTC(), Due: a.due.UTC(), Ended: a.replaceBy.UTC(), Up: a.worked.UTC(),
+			Repeated: a.repeated, NotStarted: a.overdue, IsPlanned: a.hasReboots,
 		}
 	}
 	return saved

@@ -59,7 +59,8 @@ func (s *script) isExposed(f *fault) bool {
 			continue
 		}
 		// Requests of the accepted node may depend on what is accepted.
-		if f.requests != "" && (s.known == nil || s.known.name == "loss" || s.known.delayed != "" || node != s.known.nodes[0]) {
+		k := s.known
+		if f.requests != "" && (k == nil || k.name == "loss" || k.delayed != "" || node != k.nodes[0]) {
 			return true
 		}
 		for _, peer := range s.inService {

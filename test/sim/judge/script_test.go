@@ -44,9 +44,9 @@ func TestJudge_NoOutagePassesForOK(t *testing.T) {
 	}
 }
 
-// These need a rare coincidence: healthy joins or a reboot among broken replacements, failing lookups beside an accepted
-// loss, a fault of TCP that moves, an occurrence while no server runs, and DNS that comes and goes beside an accepted
-// fault of DNS.
+// These need a rare coincidence: healthy joins or a reboot among broken replacements, failing lookups beside an
+// accepted loss, a fault of TCP that moves, an occurrence while no server runs, and DNS that comes and goes beside an
+// accepted fault of DNS.
 func TestJudge_RareCombinations(t *testing.T) {
 	for _, seed := range []uint64{618, 761, 1288, 1449, 1724, 1768} {
 		playSeed(t, seed)
