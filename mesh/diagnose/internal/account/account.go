@@ -46,7 +46,7 @@ type Input struct {
 	// Canary is the present one, or nil. Untested are the checks of it that have never worked in this cluster.
 	Canary   *mesh.Canary
 	Untested []string
-	// Naming reports whether a finding stands for a failure. It has no effect on the verdict.
+	// Naming reports whether a finding stands for a failure. It never keeps a failure from counting for the verdict.
 	Naming func(*Failure) Naming
 }
 
