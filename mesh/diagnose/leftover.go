@@ -25,6 +25,8 @@ type leftovers struct {
 	first mesh.Leftover
 	// opened is since when each finding of the rules has been open and not accepted; zero for those of another server.
 	opened map[string]time.Time
+	// held are the IDs of the findings that stay open until they have alerted.
+	held []string
 }
 
 // lasting returns the findings that have been open for long enough to alert.
@@ -45,6 +47,26 @@ func (l *leftovers) lasting(findings []Finding, now time.Time) (lasting []Findin
 	}
 	l.opened = opened
 	return lasting
+}
+
+// hold selects the young findings about failures that keep returning. Without it, a series of short faults would be
+// named each time, and yet alert only as unexplained.
+func (t *Tracker) hold(in *Input) {
+	t.leftovers.held = nil
+	for _, l := range t.leftovers.list {
+		if !l.IsDue {
+			continue
+		}
+		for i, f := range t.diagnosed {
+			if in.Now.Sub(t.leftovers.opened[f.ID]) >= account.FindingLasts {
+				continue
+			}
+			own := newAlerted(t.diagnosed[i:i+1], &t.faults, in)
+			if slices.ContainsFunc(l.Failures, func(failure account.Failure) bool { return own.has(&failure) }) {
+				t.leftovers.held = append(t.leftovers.held, f.ID)
+			}
+		}
+	}
 }
 
 // inherit takes the findings of another server for lasting.
@@ -84,6 +106,7 @@ func (t *Tracker) withLeftovers(in *Input, standings *standing.Round) []Finding 
 		Acceptance: t.accepted.Acceptance(), Entries: t.accepted.Matched(),
 		Canary: in.Canary, Untested: t.checks.Untested(in.Canary), Naming: naming,
 	})
+	t.hold(in)
 	r := &rules.Round{View: in.View, Now: in.Now, Names: in.Names, IsPlainHosts: in.isPlainHosts()}
 	candidates := t.leftoverCandidates(r, t.leftovers.list)
 	if c := leftover.OfAbsences(r); c != nil {

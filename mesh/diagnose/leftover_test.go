@@ -152,6 +152,37 @@ func TestLeftover_DNSThatComesAndGoesIsOneAlert(t *testing.T) {
 	})
 }
 
+// Each fault is named at once, and ends before its finding could alert.
+func TestLeftover_ShortNamedFaultsAlertByTheirOwnFinding(t *testing.T) {
+	for _, pause := range []time.Duration{20 * time.Second, 35 * time.Second, 75 * time.Second} {
+		w := startProbingServices(t, 5)
+		openFor, hasAlerted := map[string]time.Duration{}, false
+		watch := func(d time.Duration) {
+			for range d / time.Second {
+				for _, f := range w.follow(time.Second) {
+					if f.Kind == causes.Unexplained {
+						t.Fatalf("pauses of %v: %s", pause, f.Headline())
+					}
+					openFor[f.ID] += time.Second
+					hasAlerted = hasAlerted || openFor[f.ID] >= 45*time.Second
+				}
+			}
+		}
+		for i := range 5 {
+			w.inject(overlayCut(i))
+			watch(15 * time.Second)
+			w.heal()
+			watch(pause)
+		}
+		if len(openFor) != 5 || !hasAlerted {
+			t.Errorf("pauses of %v: the findings were open for %v", pause, openFor)
+		}
+		if open := w.follow(time.Minute); len(open) > 0 {
+			t.Errorf("pauses of %v: %s outlasts its repair", pause, open[0].Title)
+		}
+	}
+}
+
 func TestTracker_AFlappingNodeFreezesNoFinding(t *testing.T) {
 	for _, flap := range []time.Duration{2 * time.Second, 7 * time.Second} {
 		w := startProbingServices(t, 12)

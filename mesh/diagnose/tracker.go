@@ -77,6 +77,7 @@ func (t *Tracker) Round(in Input) []Finding {
 	})
 	alerts := t.alerts.Update(track.Round{
 		Candidates: found.candidates, Explained: found.explained, Standings: standings, ComesAndGoes: t.comesAndGoes,
+		Held:   t.leftovers.held,
 		Sample: (&recovery{Round: r, tracker: t, in: &in, candidates: found.candidates, checks: found.checks}).sample,
 	})
 	t.diagnosed = t.findingsOf(alerts, &found, in.View)

@@ -115,8 +115,9 @@ type Leftover struct {
 	Failures []Failure
 	// IsIntermittent is set if it comes and goes for some agent.
 	IsIntermittent bool
-	// LacksFinding is set if none stands for the failures, and IsOverdue if that has lasted too long.
-	LacksFinding, IsOverdue bool
+	// LacksFinding is set if no lasting one stands for the failures. IsDue is set once that has gone on for so long
+	// that the next finding must last, and IsOverdue if none has.
+	LacksFinding, IsDue, IsOverdue bool
 }
 
 // subject is a topic at one agent or, with the zero key, in the whole mesh.
@@ -215,6 +216,9 @@ func (a *Account) Round(in Input) []Leftover {
 	for s, e := range a.episodes {
 		seen, isFailing := r.found[s]
 		e.observe(seen, isFailing, in.Now)
+		if !isFailing && e.isNewlyNamed() && in.Naming(&e.Latest) == Named { // its finding has outlasted it
+			e.Unnamed.Reset()
+		}
 		if e.Failing.IsEmpty() {
 			delete(a.episodes, s)
 		}
@@ -288,6 +292,7 @@ func leftoverOf(episodes []*Episode, whole *Episode, wait time.Duration) Leftove
 		if l.Since.IsZero() || e.Failing.Since.Before(l.Since) {
 			l.Since = e.Failing.Since
 		}
+		l.IsDue = l.IsDue || e.isDue(wait)
 		l.IsOverdue = l.IsOverdue || e.isOverdue(wait)
 		if e != whole {
 			l.Failures = append(l.Failures, e.Latest)

@@ -24,9 +24,10 @@ type Episode struct {
 	// HasCounted is set once it has added up to verdictLevel.
 	HasCounted bool `json:"counted,omitempty"`
 	// restored is when a checkpoint gave it to this server, which then waits for the agents' results.
-	restored      time.Time
+	restored time.Time
+	// newlyNamed is the last round in which it failed, and had a finding that was too young to alert.
+	newlyNamed    time.Time
 	mayBeAccepted bool
-	isNewlyNamed  bool
 }
 
 func (e *Episode) observe(seen sighting, isFailing bool, now time.Time) {
@@ -40,7 +41,9 @@ func (e *Episode) observe(seen sighting, isFailing bool, now time.Time) {
 	}
 	e.Failing.Observe(isFailing, now, debounce.Slow)
 	e.Unnamed.Observe(seen.lacksFinding(), now, debounce.Slow)
-	e.isNewlyNamed = seen.naming == NewlyNamed
+	if seen.naming == NewlyNamed {
+		e.newlyNamed = now
+	}
 	if isFailing && seen.naming == Named {
 		e.Unnamed.Reset()
 	}
@@ -73,9 +76,17 @@ func (e *Episode) isIntermittent() bool { return e.hasReturned() && !e.Latest.Is
 
 func (e *Episode) lacksFinding() bool { return e.hasLasted() && !e.Unnamed.IsEmpty() }
 
+// isNewlyNamed reports whether a young finding stood for its last failure.
+func (e *Episode) isNewlyNamed() bool { return e.newlyNamed.Equal(e.Failing.Last) }
+
+// isDue reports whether a young finding must last, or else the episode may become overdue.
+func (e *Episode) isDue(wait time.Duration) bool {
+	return !e.Unnamed.IsEmpty() && e.Unnamed.Observed.Sub(e.Unnamed.Since) >= wait-FindingLasts
+}
+
 // isOverdue reports whether the episode needs a finding of its own. A new one of the diagnosis gets its time to last.
 func (e *Episode) isOverdue(wait time.Duration) bool {
-	if e.isNewlyNamed {
+	if !e.newlyNamed.Before(e.Unnamed.Since) {
 		wait += FindingLasts
 	}
 	return e.Unnamed.Holds() && e.Unnamed.Observed.Sub(e.Unnamed.Since) >= wait && e.Unnamed.Level >= findingLevel
@@ -84,7 +95,7 @@ func (e *Episode) isOverdue(wait time.Duration) bool {
 // Review is for new entries. Each episode with a finding counts again only when it next fails.
 func (a *Account) Review() {
 	for _, e := range a.episodes {
-		e.mayBeAccepted = e.Unnamed.IsEmpty() || e.isNewlyNamed
+		e.mayBeAccepted = e.Unnamed.IsEmpty() || e.isNewlyNamed()
 	}
 }
 

@@ -25,7 +25,7 @@ func (t *Tracker) expire(a *alert, r *Round) {
 	switch by := t.standIn(a, r); {
 	case by != nil && r.covers(by, a):
 		t.merge(a, by)
-	case t.hasRecovered(a, r):
+	case t.hasRecovered(a, r) && !slices.Contains(r.Held, a.incident.id):
 		if a.hasJustRestarted(a.seen) { // the repair may have come at any time since
 			t.noteRepair(a, t.now.Add(-closing))
 		}

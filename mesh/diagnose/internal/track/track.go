@@ -90,6 +90,8 @@ type Round struct {
 	Sample func(*finding.Candidate) [probe.States]int
 	// ComesAndGoes reports whether the fault of an open finding is likely to return. It may be nil.
 	ComesAndGoes func(*finding.Candidate) bool
+	// Held are the IDs of the findings that a repair does not close yet.
+	Held []string
 
 	// absent are the alerts without a candidate, the oldest first.
 	absent  []*alert
