@@ -25,7 +25,7 @@ type leftovers struct {
 	first mesh.Leftover
 	// opened is since when each finding of the rules has been open and not accepted; zero for those of another server.
 	opened map[string]time.Time
-	// held are the IDs of the findings that stay open until they have alerted.
+	// held are the IDs of the findings that stay open for seriesHold.
 	held []string
 }
 
@@ -49,24 +49,25 @@ func (l *leftovers) lasting(findings []Finding, now time.Time) (lasting []Findin
 	return lasting
 }
 
+// seriesHold is long enough to alert, and to leave no gap between the findings of faults that are a minute apart.
+const seriesHold = time.Minute + 2*time.Second
+
 // hold selects the young findings about failures that keep returning. Without it, a series of short faults would be
 // named each time, and yet alert only as unexplained.
 func (t *Tracker) hold(in *Input) {
-	t.leftovers.held = nil
-	for _, l := range t.leftovers.list {
-		if !l.IsDue {
+	var held []string
+	for i, f := range t.diagnosed {
+		if in.Now.Sub(t.leftovers.opened[f.ID]) >= seriesHold {
 			continue
 		}
-		for i, f := range t.diagnosed {
-			if in.Now.Sub(t.leftovers.opened[f.ID]) >= account.FindingLasts {
-				continue
-			}
-			own := newAlerted(t.diagnosed[i:i+1], &t.faults, in)
-			if slices.ContainsFunc(l.Failures, func(failure account.Failure) bool { return own.has(&failure) }) {
-				t.leftovers.held = append(t.leftovers.held, f.ID)
-			}
+		isOwnSeries := func(l account.Leftover) bool {
+			return l.IsSeries && newAlerted(t.diagnosed[i:i+1], &t.faults, in).hasAny(l.Failures)
+		}
+		if slices.Contains(t.leftovers.held, f.ID) || slices.ContainsFunc(t.leftovers.list, isOwnSeries) {
+			held = append(held, f.ID)
 		}
 	}
+	t.leftovers.held = held
 }
 
 // inherit takes the findings of another server for lasting.

@@ -70,6 +70,10 @@ func (a *alerted) has(failure *account.Failure) bool {
 		slices.ContainsFunc(a.ofRequests, func(f *Finding) bool { return f.isAboutRequest(failure) })
 }
 
+func (a *alerted) hasAny(failures []account.Failure) bool {
+	return slices.ContainsFunc(failures, func(f account.Failure) bool { return a.has(&f) })
+}
+
 func (f *Finding) isOutage() bool { return len(f.Paths) > 0 && f.Severity == causes.Critical }
 
 // isAboutPath keeps a mild fault from standing for an outage of the same paths.

@@ -3,9 +3,12 @@
 package e2e
 
 import (
+	"fmt"
+	"sync"
 	"testing"
 
 	"netchecker/test/lab"
+	"netchecker/test/lab/cluster"
 	"netchecker/test/stall"
 )
 
@@ -32,24 +35,38 @@ var commonFaults = []struct{ fault, paths string }{
 	{fault: "kubeproxy-rules-gone"},
 }
 
-// tryCommonFaults injects each common fault once, and judges both its finding and its paths.
+// tryCommonFaults injects each common fault once, and judges both its finding and its paths. Faults follow each other
+// in one lab, as in an operator's drill. There are two labs, since each finding of such a series stays for a minute.
 func tryCommonFaults(t *testing.T, scores map[string][]score) {
+	const labs = 2
+	var mu sync.Mutex
 	cfg := lab.Config{Nodes: 5}
-	c := startBusy(t, cfg)
-	for _, f := range commonFaults {
-		t.Run(f.fault, func(t *testing.T) {
-			var paths expectation
-			if f.paths != "" {
-				var err error
-				if paths, err = expect(cfg.Nodes, f.paths); err != nil {
-					t.Fatal(err)
-				}
+	inLabs(labs, labs, func(i int) {
+		t.Run(fmt.Sprint("lab", i+1), func(t *testing.T) {
+			c := startBusy(t, cfg)
+			for _, f := range commonFaults[i*len(commonFaults)/labs : (i+1)*len(commonFaults)/labs] {
+				t.Run(f.fault, func(t *testing.T) {
+					s := tryCommonFault(t, c, f.fault, f.paths)
+					mu.Lock()
+					defer mu.Unlock()
+					scores[f.fault] = append(scores[f.fault], s)
+				})
 			}
-			scores[f.fault] = append(scores[f.fault], scoreTrial(t, func(t *testing.T) score {
-				return judgeWithPaths(t, c, verdictOf(f.fault), []int{3, 4}, patience, paths)
-			}))
 		})
+	})
+}
+
+func tryCommonFault(t *testing.T, c *cluster.Cluster, fault, wantPaths string) score {
+	var paths expectation
+	if wantPaths != "" {
+		var err error
+		if paths, err = expect(c.Lab.Nodes(), wantPaths); err != nil {
+			t.Fatal(err)
+		}
 	}
+	return scoreTrial(t, func(t *testing.T) score {
+		return judgeWithPaths(t, c, verdictOf(fault), []int{3, 4}, patience, paths)
+	})
 }
 
 // scoreTrial fails the test unless the fault gets a full score, and returns the score that counts.

@@ -115,9 +115,10 @@ type Leftover struct {
 	Failures []Failure
 	// IsIntermittent is set if it comes and goes for some agent.
 	IsIntermittent bool
-	// LacksFinding is set if no lasting one stands for the failures. IsDue is set once that has gone on for so long
-	// that the next finding must last, and IsOverdue if none has.
-	LacksFinding, IsDue, IsOverdue bool
+	// IsSeries is set if it has been returning for so long that each of its findings must last.
+	IsSeries bool
+	// LacksFinding is set if no lasting one stands for the failures, and IsOverdue if that has gone on for too long.
+	LacksFinding, IsOverdue bool
 }
 
 // subject is a topic at one agent or, with the zero key, in the whole mesh.
@@ -292,7 +293,7 @@ func leftoverOf(episodes []*Episode, whole *Episode, wait time.Duration) Leftove
 		if l.Since.IsZero() || e.Failing.Since.Before(l.Since) {
 			l.Since = e.Failing.Since
 		}
-		l.IsDue = l.IsDue || e.isDue(wait)
+		l.IsSeries = l.IsSeries || e.isSeries(wait)
 		l.IsOverdue = l.IsOverdue || e.isOverdue(wait)
 		if e != whole {
 			l.Failures = append(l.Failures, e.Latest)

@@ -79,9 +79,10 @@ func (e *Episode) lacksFinding() bool { return e.hasLasted() && !e.Unnamed.IsEmp
 // isNewlyNamed reports whether a young finding stood for its last failure.
 func (e *Episode) isNewlyNamed() bool { return e.newlyNamed.Equal(e.Failing.Last) }
 
-// isDue reports whether a young finding must last, or else the episode may become overdue.
-func (e *Episode) isDue(wait time.Duration) bool {
-	return !e.Unnamed.IsEmpty() && e.Unnamed.Observed.Sub(e.Unnamed.Since) >= wait-FindingLasts
+// isSeries reports whether the episode has returned since its last lasting finding, and is old enough to need an alert.
+func (e *Episode) isSeries(wait time.Duration) bool {
+	hasReturned := !e.Unnamed.IsEmpty() && !e.Returned.Before(e.Unnamed.Since)
+	return hasReturned && e.Failing.Observed.Sub(e.Failing.Since) >= wait-FindingLasts
 }
 
 // isOverdue reports whether the episode needs a finding of its own. A new one of the diagnosis gets its time to last.
