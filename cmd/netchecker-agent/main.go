@@ -128,6 +128,9 @@ func run(fs *flag.FlagSet, args []string, getenv func(string) string) error {
 	if os.Getenv("GOMAXPROCS") == "" && cfg.ThroughputLimit == 0 {
 		runtime.GOMAXPROCS(1) // with more, each wake-up also wakes a second thread, which finds nothing to do
 	}
+	if cfg.ThroughputLimit == 0 { // a throughput test paces its writes by sleeping
+		cli.ReduceWakeUps(cfg.Log)
+	}
 	interrupted, stop := signal.NotifyContext(context.Background(), syscall.SIGINT)
 	defer stop()
 	ctx, stop := signal.NotifyContext(interrupted, syscall.SIGTERM)

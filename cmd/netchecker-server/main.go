@@ -169,6 +169,7 @@ func run(ctx context.Context, fs *flag.FlagSet, args []string, getenv func(strin
 	}
 	cfg.SpareGossipPort = cli.SpareGossipPort(fs, getenv)
 	cli.LimitMemory(cfg.Log)
+	cli.ReduceWakeUps(cfg.Log)
 	go cli.LimitHeadroom(ctx)
 	err := server.Run(ctx, cfg)
 	if _, isBadList := errors.AsType[server.ListError](err); isBadList {
