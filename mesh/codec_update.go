@@ -102,8 +102,11 @@ func (c *Codec) DecodeUpdate(body []byte, indexes *Indexes) (*Update, error) {
 		return nil, fmt.Errorf("update: %w", err)
 	}
 	defer c.recycle(buffer, raw)
-	u, _ := c.updates.Get().(*Update)
-	return parseUpdate(cmp.Or(u, &Update{}), raw, indexes)
+	u, isRecycled := c.updates.Get().(*Update)
+	if !isRecycled {
+		u = &Update{}
+	}
+	return parseUpdate(u, raw, indexes)
 }
 
 // Recycle takes the lists from an update, for DecodeUpdate to use them again.

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"crypto/ed25519"
 	"crypto/hmac"
 	"crypto/rand"
@@ -93,8 +94,8 @@ type Reply struct {
 
 // text keeps its parts apart: only the body, which comes last, may hold a zero byte.
 func (r *Reply) text() []byte {
-	head := strings.Join([]string{r.To, strconv.Itoa(r.Status), r.Session, r.Boot, ""}, "\x00")
-	return append([]byte(head), r.Body...)
+	parts := [][]byte{[]byte(r.To), []byte(strconv.Itoa(r.Status)), []byte(r.Session), []byte(r.Boot), r.Body}
+	return bytes.Join(parts, []byte{0})
 }
 
 // SignReply returns the AnswerHeader of a reply to the agent of a name; "" with nil keys.
