@@ -7,7 +7,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"strings"
@@ -25,30 +24,6 @@ func (e *UsageError) Unwrap() error { return e.Err }
 // Usagef returns a UsageError.
 func Usagef(format string, args ...any) error { return &UsageError{fmt.Errorf(format, args...)} }
 
-// Logging are the logging flags of the original programs.
-type Logging struct {
-	verbosity int
-	toStderr  bool
-	alsoErr   bool
-}
-
-// Register adds -v, -logtostderr and -alsologtostderr. The log always goes to standard error; the
-// last two are taken for the sake of old manifests.
-func (l *Logging) Register(fs *flag.FlagSet) {
-	fs.IntVar(&l.verbosity, "v", 0, "log `level`: 0 for events, above 5 for every detail")
-	fs.BoolVar(&l.toStderr, "logtostderr", true, "kept for old manifests: the log always goes to standard error")
-	fs.BoolVar(&l.alsoErr, "alsologtostderr", false, "kept for old manifests: the log always goes to standard error")
-}
-
-// Logger returns the log as the flags want it.
-func (l *Logging) Logger(w io.Writer) *slog.Logger {
-	level := slog.LevelInfo
-	if l.verbosity > 5 {
-		level = slog.LevelDebug
-	}
-	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level}))
-}
-
 // Exit ends the program as err asks: status 0 for nil and help, 2 with one line for a UsageError,
 // 1 with one line for anything else.
 func Exit(program string, fs *flag.FlagSet, err error) {
@@ -62,7 +37,11 @@ func Exit(program string, fs *flag.FlagSet, err error) {
 		os.Exit(0)
 	}
 	line := strings.ReplaceAll(err.Error(), "\n", "; ")
-	fmt.Fprintf(os.Stderr, "%s: %s\n", program, line)
+	if format := formatOf(fs); format.isJSON {
+		format.logger(os.Stderr, slog.LevelError).Error(program+" failed", "error", line)
+	} else {
+		fmt.Fprintf(os.Stderr, "%s: %s\n", program, line)
+	}
 	if _, usage := errors.AsType[*UsageError](err); usage {
 		os.Exit(2)
 	}

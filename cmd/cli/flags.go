@@ -20,21 +20,21 @@ func Getenv(name string) string { return parse.Trim(os.Getenv(name)) }
 // Arguments that are no flags are an error, as are unknown flags and bad values; flag.ErrHelp stands for itself.
 // A flag whose value is replaced by a repetition is logged to the output of fs.
 func Parse(fs *flag.FlagSet, args []string, getenv func(string) string) error {
-	log := new(Logging).Logger(fs.Output())
+	var repeated []string
 	typed := flag.NewFlagSet(fs.Name(), flag.ContinueOnError)
 	typed.SetOutput(io.Discard)
 	var bad error
 	fs.VisitAll(func(f *flag.Flag) {
 		name := EnvPrefix + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
-		if value := getenv(name); value != "" && bad == nil {
-			if err := set(fs, f, value); err != nil {
+		if value := getenv(name); value != "" {
+			if err := set(fs, f, value); err != nil && bad == nil {
 				bad = Usagef("%s=%q: %w", name, value, err)
 			}
 		}
 		if kindOf(f) == "bool" {
-			typed.BoolFunc(f.Name, "", setter(fs, f, log))
+			typed.BoolFunc(f.Name, "", setter(fs, f, &repeated))
 		} else {
-			typed.Func(f.Name, "", setter(fs, f, log))
+			typed.Func(f.Name, "", setter(fs, f, &repeated))
 		}
 	})
 	if bad != nil {
@@ -49,19 +49,23 @@ func Parse(fs *flag.FlagSet, args []string, getenv func(string) string) error {
 		return Usagef("argument %q: want flags only, a switch as -FLAG=false, and a list without spaces or in quotes",
 			typed.Arg(0))
 	}
+	format := formatOf(fs)
+	for _, name := range repeated {
+		format.logger(fs.Output(), slog.LevelWarn).Warn(
+			"flag is repeated and only its last value counts: separate the items of a list by commas", "flag", name)
+	}
 	return nil
 }
 
 // setter returns the function that sets f from the command line. The last value counts, so that extra arguments can
-// override those of a manifest; the log shows it, since the user may have meant to add to a list.
-func setter(fs *flag.FlagSet, f *flag.Flag, log *slog.Logger) func(string) error {
+// override those of a manifest; the flag is added to repeated, since the user may have meant to add to a list.
+func setter(fs *flag.FlagSet, f *flag.Flag, repeated *[]string) func(string) error {
 	given := false
 	return func(text string) error {
 		before := f.Value.String()
 		err := set(fs, f, text)
 		if given && before != "" && before != f.Value.String() {
-			log.Warn("flag is repeated and only its last value counts: separate the items of a list by commas",
-				"flag", f.Name)
+			*repeated = append(*repeated, f.Name)
 		}
 		given = true
 		return err

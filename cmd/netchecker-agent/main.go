@@ -119,7 +119,7 @@ func run(fs *flag.FlagSet, args []string, getenv func(string) string) error {
 	if f.reach != "" {
 		return runReach(f.reach, getenv(reach.NewPodVariable))
 	}
-	cfg.Log = f.logging.Logger(os.Stderr)
+	cfg.Log = f.logging.Start(os.Stderr)
 	if err := f.fill(&cfg, getenv); err != nil {
 		return &cli.UsageError{Err: err}
 	}

@@ -25,6 +25,7 @@ import (
 var version string // stamped at link time
 
 func main() {
+	routeLibraryLogs()
 	fs := flag.NewFlagSet("netchecker-server", flag.ContinueOnError)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	err := run(ctx, fs, os.Args[1:], cli.Getenv)
@@ -163,7 +164,7 @@ func run(ctx context.Context, fs *flag.FlagSet, args []string, getenv func(strin
 		fmt.Println("netchecker-server", cfg.Version)
 		return nil
 	}
-	cfg.Log = f.logging.Logger(os.Stderr)
+	cfg.Log = f.logging.Start(os.Stderr)
 	if err := f.fill(&cfg, getenv); err != nil {
 		return &cli.UsageError{Err: err}
 	}
