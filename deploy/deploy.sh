@@ -58,6 +58,7 @@
 # env: EXTERNAL_URL - where people open the page; alerts link to their finding and help there
 # env: ALERT_LABELS - labels for every alert, NAME=VALUE, separated by commas
 # env: MON_RULES - incidents for one alert per finding (recommended), or classic   [classic]
+# env: MON_DETAIL - how many series Prometheus asks for: full, pairs (recommended) or nodes [full]
 # env: MON_NS - the namespace of the Prometheus operator's objects                 [monitoring]
 # env: MON_LABELS - labels that it selects them by, NAME=VALUE, separated by commas
 # env: MON_ACCOUNT - the service account of Prometheus in MON_NS                   [prometheus-k8s]
@@ -129,6 +130,7 @@ TRAFFIC_BUDGET=${TRAFFIC_BUDGET:-}
 EXTERNAL_URL=${EXTERNAL_URL:-}
 ALERT_LABELS=${ALERT_LABELS:-}
 MON_RULES=${MON_RULES:-classic}
+MON_DETAIL=${MON_DETAIL:-full}
 MON_NS=${MON_NS:-monitoring}
 MON_LABELS=${MON_LABELS:-}
 MON_ACCOUNT=${MON_ACCOUNT:-prometheus-k8s}
@@ -154,7 +156,7 @@ number() {
 normalize() {
     local name
     for name in READ_PODS_IN IGNORE_GAPS PURGE PLATFORM HOST_AGENTS USE_ETCD_ENDPOINT AUTH EVIDENCE NODE_CONDITIONS \
-        ALLOW_OLD_AGENTS WEB_CONFIG_TLS MON_RULES MON_WATCHDOG PROBE_PROTOCOL DISABLE_CHECKS; do
+        ALLOW_OLD_AGENTS WEB_CONFIG_TLS MON_RULES MON_DETAIL MON_WATCHDOG PROBE_PROTOCOL DISABLE_CHECKS; do
         printf -v $name '%s' "$(tr '[:upper:]' '[:lower:]' <<<"${!name}")"
     done
     local items item list
@@ -215,6 +217,7 @@ check() {
     matches ALERTMANAGER_URLS "|$url(,$url)*" "URLs such as http://alertmanager.monitoring:9093, separated by commas"
     matches EXTERNAL_URL "|$url" "a URL such as https://netchecker.example.org"
     matches MON_RULES 'incidents|classic' "incidents or classic"
+    matches MON_DETAIL 'full|pairs|nodes' "full, pairs or nodes"
     local pair='[A-Za-z][A-Za-z0-9_]*=[-._:/@A-Za-z0-9]+'
     matches ALERT_LABELS "|$pair(,$pair)*" "NAME=VALUE, separated by commas, such as cluster=berlin"
     matches WEBHOOK_URL "|$url([?][A-Za-z0-9._~:/%=&+-]*)?" "a URL such as https://example.org/netchecker"
@@ -317,6 +320,7 @@ values() {
             *) add SERVER_VOLUMES "- {name: data, hostPath: {path: ${DATA_VOLUME#*:}, type: Directory}}" ;;
         esac
     fi
+    rbac_values
     accepted_values
     web_values
     notify_values
@@ -326,6 +330,17 @@ values() {
     for label in ${labels[@]+"${labels[@]}"}; do
         add MONITOR_LABELS "${label%%=*}: \"${label#*=}\""
     done
+}
+
+# rbac_values turns the rules that the server will not use into comments, as netchecker.rights does in the chart.
+# shellcheck disable=SC2034 # they are used by their names, in fill
+rbac_values() {
+    local flags=$STORE_ARGS$CONDITIONS_ARGS$SERVER_ARGS
+    NO_REPORTS='# ' NO_CHECKPOINT='# ' NO_LEASE='# ' NO_TOKENS='# '
+    [[ $flags != *kubeproxyinit* ]] || NO_REPORTS=''
+    [[ -n $NO_REPORTS || $USE_ETCD_ENDPOINT == true ]] || NO_CHECKPOINT=''
+    [[ -n $NO_CHECKPOINT && -z $WEBHOOK_URL && ! $flags =~ etcd-endpoints|node-conditions|webhook-url ]] || NO_LEASE=''
+    [[ $AUTH != kubernetes && $flags != *-auth=* ]] || NO_TOKENS=''
 }
 
 # server_node_values selects SERVER_NODE by the node's name or by its hostname label, which may differ.
@@ -460,6 +475,8 @@ notify_values() {
 monitoring_values() {
     RULES_FILE=$HERE/monitoring/prometheusrule.yaml RULE_LABELS=''
     [[ $MON_RULES != incidents ]] || RULES_FILE=$HERE/kustomize/monitoring/prometheusrule.yaml
+    MONITOR_PARAMS=''
+    [[ $MON_DETAIL == full ]] || MONITOR_PARAMS="params: {detail: [$MON_DETAIL]}"
     local labels label taken=' alertname severity finding kind node peer network network_name '
     taken+='cause title detail remediation finding_url runbook_url '
     IFS=, read -ra labels <<<"$ALERT_LABELS"
@@ -733,6 +750,8 @@ deploy() {
     if [[ $OPERATOR == true ]]; then
         kubectl apply -f "$KUBE_DIR/mon.yml"
         remove_watchdog
+        [[ $MON_DETAIL != full ]] ||
+            echo "Prometheus scrapes the full set of metrics: about 630,000 series at 100 nodes, against under 60,000 with MON_DETAIL=pairs"
     else
         echo "no Prometheus operator, or no namespace $MON_NS: $KUBE_DIR/mon.yml is written but not applied; for a Prometheus without the operator, see deploy/monitoring"
     fi

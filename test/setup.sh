@@ -14,7 +14,8 @@ declare -A needs=(
     [firewalls]="dbus-daemon:dbus-daemon /usr/share/dbus-1/system.conf:dbus-system-bus-common networkctl:systemd
         $python/firewall:python3-firewall $python/nftables:python3-nftables $python/dbus:python3-dbus
         $python/gi:python3-gi"                                               # what the packages of node_packages need
-    [cluster]="ipset:ipset docker-registry:docker-registry"                  # kube-router, Calico; make push
+    [cluster]="ipset:ipset docker-registry:docker-registry curl:curl
+        openssl:openssl htpasswd:apache2-utils"                              # kube-router, Calico; make push; install.md
     [cilium]="clang-19:clang-19"                                             # its agent compiles programs for the kernel
     [kernels]="qemu-system-x86_64:qemu-system-x86 cpio:cpio xz:xz-utils ipset:ipset ipvsadm:ipvsadm wg:wireguard-tools
         ovs-vswitchd:openvswitch-switch"                                     # the guest, and the data planes that run in it

@@ -25,7 +25,7 @@ import (
 var version string // stamped at link time
 
 func main() {
-	routeLibraryLogs()
+	server.RouteLibraryLogs()
 	fs := flag.NewFlagSet("netchecker-server", flag.ContinueOnError)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	err := run(ctx, fs, os.Args[1:], cli.Getenv)

@@ -10,15 +10,18 @@ global:
 rule_files:
   - netchecker.rules.yml
 
+# Without the parameter detail, both jobs scrape the full set: see docs/sizing.md#metrics.
 scrape_configs:
   # With -web-config the server also wants, in this job, what of it applies:
   #   scheme: https
   #   tls_config: {ca_file: ca.crt, server_name: netchecker-service}
   #   basic_auth: {username: prometheus, password_file: password}
   - job_name: netchecker-server
+    params: {detail: [pairs]}
     dns_sd_configs:
       - {names: [netchecker-servers.netchecker.svc.cluster.local], type: A, port: 8081}
 
   - job_name: netchecker-agent
+    params: {detail: [pairs]}
     dns_sd_configs:
       - {names: [netchecker-agents.netchecker.svc.cluster.local], type: A, port: 8095}

@@ -19,7 +19,11 @@ func TestEmbeddedChart_RendersLikeHelm(t *testing.T) {
 	if err := gobuild.Programs("../..", "./cmd/internal/chart/render"); err != nil {
 		t.Fatal(err)
 	}
-	for _, in := range installs() {
+	onlyHelm := []install{
+		{"ordinary values", "netchecker", nil, valuesOf(t, ordinary)},
+		{"production", "netchecker", nil, production(t)},
+	}
+	for _, in := range append(installs(), onlyHelm...) {
 		for _, apis := range [][]string{nil, {"security.openshift.io/v1"}} {
 			if apis != nil && in.values != nil {
 				continue

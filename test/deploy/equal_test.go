@@ -112,12 +112,13 @@ func installs() []install {
 		{"watchdog", "netchecker", []string{"MON_WATCHDOG=true", "MON_NS=prom", "MON_LABELS=release=kps"},
 			values{"monitoring": values{"watchdog": true, "namespace": "prom", "labels": values{"release": "kps"}}}},
 		{"incidents", "ops", []string{
+			"MON_DETAIL=Pairs",
 			"NS=ops", "MON_RULES=Incidents", "ALERT_LABELS=cluster=1, prometheus=monitoring/k8s", "MON_WATCHDOG=true",
 			"EXTERNAL_URL=https://example.org/net", "ALERTMANAGER_URLS=http://am",
 		},
 			values{
 				"server": values{"externalURL": "https://example.org/net"},
-				"monitoring": values{"enabled": true, "watchdog": true,
+				"monitoring": values{"enabled": true, "watchdog": true, "detail": "pairs",
 					"alertLabels": values{"cluster": "1", "prometheus": "monitoring/k8s"}},
 				"notifications": values{"alertmanager": values{"urls": []any{"http://am"}}},
 			}},
@@ -148,6 +149,13 @@ func installs() []install {
 			values{"server": values{"node": strings.Repeat("node.", 13) + "org"}}},
 		{"a volume", "netchecker", []string{"DATA_VOLUME=pvc:reports"},
 			values{"store": values{"data": values{"existingClaim": "reports"}}}},
+		{"a volume and a webhook", "netchecker",
+			[]string{"DATA_VOLUME=pvc:a", "WEBHOOK_URL=https://example.org", "WEBHOOK_SECRET=b", "MON_DETAIL=nodes"},
+			values{"store": values{"data": values{"existingClaim": "a"}}, "monitoring": values{"detail": "nodes"},
+				"notifications": values{"webhook": values{"url": "https://example.org", "secretName": "b"}}}},
+		{"a volume beside objects", "netchecker", []string{"DATA_VOLUME=pvc:a", "SERVER_ARGS=-kubeproxyinit"},
+			values{"store": values{"data": values{"existingClaim": "a"}},
+				"server": values{"args": []any{"-kubeproxyinit"}}}},
 		{"a folder", "netchecker", []string{"DATA_VOLUME=hostpath:/srv/netchecker", "SERVER_NODE=node-3"},
 			values{"store": values{"data": values{"hostPath": "/srv/netchecker"}}, "server": values{"node": "node-3"}}},
 	}

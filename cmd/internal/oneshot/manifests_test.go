@@ -1,6 +1,7 @@
 package oneshot
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -126,5 +127,24 @@ func TestRender_PassesTheToleratedLossToTheServer(t *testing.T) {
 	server := &rendered(t, settings{given: given}).server.Spec.Template.Spec.Containers[0]
 	if got := takeFlag(server, "-tolerated-loss"); got != "2%" {
 		t.Errorf("-tolerated-loss is %q", got)
+	}
+}
+
+func TestRender_TakesTheProductionValues(t *testing.T) {
+	given, err := chart.ReadValues("../../../deploy/helm/netchecker/values-production.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	chart.Set(given, "rbac.create", false)
+	chart.Set(given, "ingress.enabled", true)
+	chart.Set(given, "networkPolicy.nodeCIDRs", []string{"192.0.2.0/24"})
+	chart.Set(given, "agent.serviceAccount.create", false)
+	given, _ = ownValues(given)
+	got, want := rendered(t, settings{given: given}), rendered(t, settings{})
+	if len(got.others) != len(want.others) {
+		t.Errorf("%d further objects, want the usual %d", len(got.others), len(want.others))
+	}
+	if !reflect.DeepEqual(got.server, want.server) {
+		t.Errorf("the server is %+v, want the usual %+v", got.server, want.server)
 	}
 }

@@ -22,7 +22,12 @@ const (
 // lastingValues are those of a lasting installation. The test ignores them, so that one file serves both.
 var lastingValues = []string{
 	"auth", "crd", "keys", "monitoring", "notifications", "store", "canary", "service.annotations", "server.replicas",
-	"server.nodePort", "server.nodeConditions", "server.webConfig", "agent.reportInterval",
+	"server.nodePort", "server.nodeConditions", "server.webConfig", "agent.reportInterval", "logFormat", "rbac",
+	"ingress", "route", "podDisruptionBudget", "server.podAntiAffinity",
+	"networkPolicy.allowExternal", "networkPolicy.nodeCIDRs", "networkPolicy.ingress",
+	// These name objects of the installation's namespace.
+	"server.serviceAccount", "server.extraEnv", "server.extraVolumes", "server.extraVolumeMounts",
+	"agent.serviceAccount", "agent.extraEnv", "agent.extraVolumes", "agent.extraVolumeMounts",
 }
 
 // ownValues returns the user's values that apply to a test, and the paths of the others.

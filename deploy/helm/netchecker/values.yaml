@@ -12,6 +12,8 @@ commonLabels: {}
 podLabels: {}
 # Annotations of all pods.
 podAnnotations: {}
+# The format of the logs of servers and agents: text or json.
+logFormat: text
 
 images:
   # The registry of both images, such as registry.example.org/team. An image name with a slash ignores it. [REGISTRY]
@@ -34,6 +36,8 @@ images:
 server:
   # Number of servers. Each receives every row and answers on its own. With store.data, only one is possible. [SERVER_REPLICAS]
   replicas: 1
+  # soft prefers a node for each server, and hard requires it.
+  podAntiAffinity: soft
   # Port of the server in its pod and of netchecker-service. [SERVER_PORT]
   port: 8081
   # The NodePort of the server. [NODE_PORT]
@@ -48,6 +52,20 @@ server:
   tolerations: []
   # Further flags of netchecker-server. [SERVER_ARGS]
   args: []
+  # Further environment variables. With HTTPS_PROXY or HTTP_PROXY, the chart adds the API server, etcd and the names
+  # of Services to NO_PROXY.
+  extraEnv: []
+  # Further volumes of the servers' pods.
+  extraVolumes: []
+  # Where to mount them.
+  extraVolumeMounts: []
+  serviceAccount:
+    # Create the servers' service account; false to use an existing one.
+    create: true
+    # Its name; empty for netchecker-server.
+    name: ""
+    # Its annotations.
+    annotations: {}
   # Accept the reports of 1.x agents, which are not signed. [ALLOW_OLD_AGENTS]
   allowOldAgents: false
   # Namespaces whose pods the server may read, such as kube-system: findings then say which pods of
@@ -89,6 +107,55 @@ service:
   # Annotations of netchecker-service.
   annotations: {}
 
+ingress:
+  # Create an Ingress for the page and the API.
+  enabled: false
+  # Its class; empty for the cluster's default.
+  ingressClassName: ""
+  # Its annotations.
+  annotations: {}
+  # Its labels.
+  labels: {}
+  # Its host names; empty for any.
+  hosts: []
+  # Its paths.
+  paths: [/]
+  # The type of these paths.
+  pathType: Prefix
+  # Its certificates, such as {secretName: netchecker-tls, hosts: [netchecker.example.org]}.
+  tls: []
+
+route:
+  main:
+    # Create an HTTPRoute for the page and the API. It needs the Gateway API.
+    enabled: false
+    # Its annotations.
+    annotations: {}
+    # Its labels.
+    labels: {}
+    # Its Gateways, such as {name: internal, namespace: gateways}.
+    parentRefs: []
+    # Its host names; empty for those of the Gateway.
+    hostnames: []
+    # The requests that it matches; empty for all.
+    matches: []
+    # Its filters.
+    filters: []
+
+podDisruptionBudget:
+  # Create a PodDisruptionBudget for the servers.
+  enabled: false
+  # The number or percentage of servers that must stay.
+  minAvailable: null
+  # The number or percentage of servers that may be evicted at once; 1 if neither is set.
+  maxUnavailable: null
+  # AlwaysAllow lets a drain evict servers that are not ready. It needs Kubernetes 1.27.
+  unhealthyPodEvictionPolicy: ""
+
+rbac:
+  # Create the roles and their bindings; false if you create them yourself.
+  create: true
+
 agent:
   # Seconds between two reports. [AGENT_REPORT_INTERVAL]
   reportInterval: 60
@@ -104,6 +171,19 @@ agent:
   probeProtocol: udp
   # Further flags of netchecker-agent. [AGENT_ARGS]
   args: []
+  # Further environment variables. Agents use no proxy.
+  extraEnv: []
+  # Further volumes of the agents' pods.
+  extraVolumes: []
+  # Where to mount them.
+  extraVolumeMounts: []
+  serviceAccount:
+    # Create the agents' service account; false to use an existing one.
+    create: true
+    # Its name; empty for netchecker-agent.
+    name: ""
+    # Its annotations.
+    annotations: {}
   # basic, or privileged: agents in the host network read the packet filter, as root with NET_ADMIN and
   # NET_RAW. [EVIDENCE]
   evidence: basic
@@ -193,8 +273,15 @@ priorityClass:
   name: netchecker
 
 networkPolicy:
-  # Let the probes through where policies deny by default.
+  # Create the policies. They let the probes through where others deny by default.
   create: true
+  # Admit every client to the server. With false, only netchecker's pods, nodeCIDRs, monitoring.namespace and the
+  # rules of ingress are admitted, and service.type must be ClusterIP.
+  allowExternal: true
+  # The addresses from which nodes reach pods, such as 192.0.2.0/24. The agents in the host network have them.
+  nodeCIDRs: []
+  # Further ingress rules of the server's policy, such as one for an ingress controller.
+  ingress: []
 
 monitoring:
   # Create the monitors, the Role that Prometheus needs and the rules with one alert for each finding; they need
@@ -202,6 +289,16 @@ monitoring:
   enabled: false
   # The same with the classic rules, which alert for each pair and service. monitoring.enabled replaces them.
   create: false
+  # How many series the monitors ask for: full, pairs (recommended) or nodes. [MON_DETAIL]
+  detail: full
+  # Time between two scrapes. The rules need one at least every minute.
+  interval: 15s
+  # Time limit of a scrape; empty for that of Prometheus.
+  scrapeTimeout: ""
+  # Relabelings of the targets of both monitors.
+  relabelings: []
+  # Relabelings of their samples.
+  metricRelabelings: []
   # Labels for every alert, of Prometheus and of the server, such as cluster or namespace. [ALERT_LABELS]
   alertLabels: {}
   # Settings of single rules by the name of the alert: labels, a delay as "for", and "enabled: false".

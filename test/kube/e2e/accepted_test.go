@@ -82,7 +82,7 @@ func newSeparation(t *testing.T) *separation {
 	s.rolledOut(t)
 	s.alerts = s.prometheus(t, "prometheus-fast", withShortHolds)
 	s.awaitAllOK(t)
-	await(t, "targets", func() error { return s.alerts.scrapes(t.Context(), len(s.Nodes)) })
+	await(t, "targets", func() error { return s.alerts.scrapes(t.Context(), 1, len(s.Nodes)) })
 	// Until then, one report that a fault delays would fire an alert whose hold is only 5 s.
 	await(t, "reports", func() error { return s.alerts.hasCountedReports(t.Context(), len(s.Nodes)) })
 	return s

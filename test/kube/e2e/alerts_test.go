@@ -24,7 +24,7 @@ func withShortHolds(text string) string {
 // only, scraped every 3 s: the expressions are the shipped ones.
 func everyAlertFires(t *testing.T, w *world) {
 	p := w.prometheus(t, "prometheus-fast", withShortHolds)
-	await(t, "targets", func() error { return p.scrapes(t.Context(), len(w.Nodes)) })
+	await(t, "targets", func() error { return p.scrapes(t.Context(), 1, len(w.Nodes)) })
 	p.quiet(t)
 	for _, f := range []struct {
 		name        string

@@ -62,6 +62,9 @@ func (p pair) String() string {
 // get asks the server through the node port of the first node that answers: the API should not
 // depend on which of them a fault has.
 func (w *world) get(ctx context.Context, path string) (status int, body string, err error) {
+	if w.read != nil {
+		return w.read(ctx, path)
+	}
 	for _, n := range w.Nodes {
 		if status, body, err = w.getVia(ctx, n, path); err == nil {
 			return status, body, nil

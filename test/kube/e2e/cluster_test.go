@@ -30,6 +30,8 @@ type world struct {
 	kube string // the script's KUBE_DIR
 	env  []string
 	port int
+	// read, unless nil, replaces the node port in get.
+	read func(ctx context.Context, path string) (status int, body string, err error)
 }
 
 // part is something done with netchecker on a cluster, which it leaves healthy for the next one.

@@ -33,7 +33,7 @@ func TestAClusterWhoseNodesComeAndGo(t *testing.T) {
 	w.deploy(t)
 	l := living{w, w.prometheus(t, "prometheus", nil)}
 	w.awaitAllOK(t)
-	await(t, "targets", func() error { return l.alerts.scrapes(t.Context(), len(w.Nodes)) })
+	await(t, "targets", func() error { return l.alerts.scrapes(t.Context(), 1, len(w.Nodes)) })
 	l.alerts.quiet(t)
 	t.Run("ANodeJoinsWithALateCNI", l.silently(l.joinLate))
 	t.Run("ATaintedNodeVanishes", l.silently(l.vanish))

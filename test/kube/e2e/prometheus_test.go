@@ -20,6 +20,7 @@ import (
 // prometheus is Debian's, on a node: it asks the cluster's DNS and scrapes pods, as one in a pod would.
 type prometheus struct {
 	node   *cluster.Node
+	url    string
 	daemon *child.Daemon
 }
 
@@ -53,7 +54,7 @@ func (w *world) prometheus(t *testing.T, name string, change func(text string) s
 	if err := os.WriteFile(resolv, []byte("nameserver 10.96.0.10\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	p := &prometheus{node: w.serverNode(t)}
+	p := &prometheus{node: w.serverNode(t), url: "http://127.0.0.1:9090"}
 	start := fmt.Sprintf("mount --bind %s /etc/resolv.conf && exec prometheus --config.file=%s/prometheus.yml "+
 		"--storage.tsdb.path=%s/data --web.listen-address=127.0.0.1:9090",
 		resolv, dir, dir)
@@ -61,7 +62,7 @@ func (w *world) prometheus(t *testing.T, name string, change func(text string) s
 		Name: "prometheus", Log: filepath.Join(dir, "prometheus.log"),
 		Command: append(p.node.Enter(), "unshare", "--mount", "sh", "-ec", start),
 		Ready: func(ctx context.Context) error {
-			status, _, err := fetch(ctx, p.node.HTTP(), "http://127.0.0.1:9090/-/ready")
+			status, _, err := fetch(ctx, p.node.HTTP(), p.url+"/-/ready")
 			if err == nil && status != 200 {
 				err = fmt.Errorf("status %d", status)
 			}
@@ -76,7 +77,7 @@ func (w *world) prometheus(t *testing.T, name string, change func(text string) s
 }
 
 func (p *prometheus) get(ctx context.Context, path string, data any) error {
-	_, body, err := fetch(ctx, p.node.HTTP(), "http://127.0.0.1:9090"+path)
+	_, body, err := fetch(ctx, p.node.HTTP(), p.url+path)
 	if err != nil {
 		return err
 	}
@@ -93,8 +94,8 @@ func (p *prometheus) get(ctx context.Context, path string, data any) error {
 	return nil
 }
 
-// scrapes wants the server and all agents as healthy targets.
-func (p *prometheus) scrapes(ctx context.Context, nodes int) error {
+// scrapes wants the servers and all agents as healthy targets.
+func (p *prometheus) scrapes(ctx context.Context, servers, nodes int) error {
 	var data struct {
 		ActiveTargets []struct {
 			ScrapePool, ScrapeURL, Health, LastError string
@@ -110,8 +111,8 @@ func (p *prometheus) scrapes(ctx context.Context, nodes int) error {
 		}
 		up[target.ScrapePool]++
 	}
-	if up["netchecker-server"] != 1 || up["netchecker-agent"] != 2*nodes {
-		return fmt.Errorf("targets %v, want 1 server and %d agents", up, 2*nodes)
+	if up["netchecker-server"] != servers || up["netchecker-agent"] != 2*nodes {
+		return fmt.Errorf("targets %v, want %d servers and %d agents", up, servers, 2*nodes)
 	}
 	return nil
 }
@@ -176,7 +177,7 @@ func (p *prometheus) quiet(t *testing.T) {
 // prometheusFires runs the shipped files as they are through the fault of an overlay.
 func prometheusFires(t *testing.T, w *world) {
 	p := w.prometheus(t, "prometheus", nil)
-	await(t, "targets", func() error { return p.scrapes(t.Context(), len(w.Nodes)) })
+	await(t, "targets", func() error { return p.scrapes(t.Context(), 1, len(w.Nodes)) })
 	p.quiet(t)
 
 	victim := w.victim(t)

@@ -125,7 +125,7 @@ func awaitRoute(t *testing.T, w *world, host string, status int) {
 	})
 }
 
-// installTraefik also installs the Gateway API, from the module that netcheck is built with.
+// installTraefik also installs the Gateway API.
 func installTraefik(t *testing.T, w *world) {
 	bin, err := programs.Traefik(t.Context(), t.Output())
 	if errors.Is(err, programs.ErrNoMicromamba) {
@@ -134,12 +134,17 @@ func installTraefik(t *testing.T, w *world) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	w.withGatewayAPI(t)
+	w.apply(t, strings.ReplaceAll(traefikManifest, "TRAEFIK_BIN", bin))
+	w.kubectl(t, "-n", "edge", "wait", "pod/traefik", "--for=condition=Ready", "--timeout=120s")
+}
+
+// withGatewayAPI installs its types, from the module that netcheck is built with.
+func (w *world) withGatewayAPI(t *testing.T) {
 	module, err := exec.Command("go", "-C", w.root, "list", "-m", "-f={{.Dir}}", "sigs.k8s.io/gateway-api").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.kubectl(t, "create", "-f", filepath.Join(strings.TrimSpace(string(module)), "config", "crd", "standard"))
 	w.kubectl(t, "wait", "crd", "--all", "--for=condition=Established", "--timeout=120s")
-	w.apply(t, strings.ReplaceAll(traefikManifest, "TRAEFIK_BIN", bin))
-	w.kubectl(t, "-n", "edge", "wait", "pod/traefik", "--for=condition=Ready", "--timeout=120s")
 }

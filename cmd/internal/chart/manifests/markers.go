@@ -16,6 +16,8 @@ type marker struct {
 	// becomes, unless empty, is what deploy.sh writes in place of the match. <NAME> is a
 	// variable of the script.
 	becomes string
+	// disabledBy, unless empty, is a variable that is either empty or turns the line into a comment.
+	disabledBy string
 	// followedBy are variables that hold further lines, and indent is their indentation relative to the matching line.
 	followedBy []string
 	indent     int
@@ -34,6 +36,11 @@ func markers() []marker {
 		{files: "base/", line: `\b8081\b`, becomes: "<SERVER_PORT>"},
 		{files: "base/", line: `\b8095\b`, becomes: "<PROBE_PORT>"},
 		{files: "base/", line: `\b8096\b`, becomes: "<GOSSIP_PORT>"},
+
+		{files: "base/rbac", line: `^- \{.*\[(agents|customresourcedefinitions)\]`, disabledBy: "NO_REPORTS"},
+		{files: "base/rbac", line: `^- \{.*\[configmaps\]`, disabledBy: "NO_CHECKPOINT"},
+		{files: "base/rbac", line: `^- \{.*\[leases\]`, disabledBy: "NO_LEASE"},
+		{files: "base/rbac", line: `^- \{.*\[tokenreviews\]`, disabledBy: "NO_TOKENS"},
 
 		{files: workloads, line: `^serviceAccountName:`, followedBy: []string{"IMAGE_PULL_SECRETS"}},
 		{line: `^image: netchecker-agent:.*`, becomes: "image: <AGENT_IMAGE_NAME>:<AGENT_IMAGE_TAG>"},
@@ -71,6 +78,7 @@ func markers() []marker {
 		{files: "monitoring/[^a]", line: `^app\.kubernetes\.io/name:`, followedBy: []string{"MONITOR_LABELS"}},
 		{files: "monitoring/", line: `^severity:`, followedBy: []string{"RULE_LABELS"}},
 		{files: "kustomize/monitoring/", line: `-n netchecker `, becomes: "-n <NS> "},
+		{files: "(service|pod)monitor", line: `^port:`, followedBy: []string{"MONITOR_PARAMS"}},
 		{files: "servicemonitor", line: `^honorLabels:`, followedBy: []string{"MONITOR_WEB"}},
 	}
 }
@@ -112,6 +120,9 @@ func (m marker) apply(lines, marks, following []string) (hasMatched bool) {
 		hasMatched = true
 		if m.becomes != "" && marks[i] == "" {
 			marks[i] = " " + markerPrefix + variables.Replace(pattern.ReplaceAllLiteralString(text, m.becomes))
+		}
+		if m.disabledBy != "" {
+			marks[i] = " " + markerPrefix + "${" + m.disabledBy + "}" + text
 		}
 		for _, name := range m.followedBy {
 			following[i] += "\n" + strings.Repeat(" ", len(line)-len(text)+m.indent) + markerPrefix + "${" + name + "}"

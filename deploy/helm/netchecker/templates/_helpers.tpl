@@ -175,6 +175,46 @@ livenessProbe: {tcpSocket: {port: 1}, initialDelaySeconds: 86400}
 - {name: MY_POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
 - {name: MY_POD_IPS, valueFrom: {fieldRef: {fieldPath: status.podIPs}}}
 - {name: MY_HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
+{{- with include "netchecker.logEnv" . }}{{ nindent 0 . }}{{ end }}
+{{- end }}
+
+{{- /* Not a flag, which the image of an earlier release would reject. */}}
+{{- define "netchecker.logEnv" -}}
+{{- if eq (get .Values "logFormat") "json" }}- {name: NETCHECKER_LOG_FORMAT, value: json}{{ end }}
+{{- end }}
+
+{{- /*
+server.extraEnv. With a proxy, NO_PROXY also lists what is inside the cluster, since the clients of Kubernetes and etcd
+would use the proxy too. The user's own list may come from a Secret, so it is renamed and the kubelet joins the two.
+*/}}
+{{- define "netchecker.serverExtraEnv" -}}
+{{- $given := get .Values.server "extraEnv" | default list }}
+{{- $hasProxy := false }}
+{{- range $given }}{{ if has (upper .name) (list "HTTP_PROXY" "HTTPS_PROXY") }}{{ $hasProxy = true }}{{ end }}{{ end }}
+{{- if $hasProxy }}
+  {{- $direct := list "$(KUBERNETES_SERVICE_HOST)" ".svc" ".cluster.local" }}
+  {{- range .Values.store.etcd.endpoints }}{{ $direct = append $direct (urlParse .).hostname }}{{ end }}
+  {{- $env := list }}
+  {{- range $variable := $given }}
+    {{- if eq (upper .name) "NO_PROXY" }}
+      {{- $variable = set (omit . "name") "name" (printf "GIVEN_%s" .name) }}
+      {{- $direct = append $direct (printf "$(%s)" $variable.name) }}
+    {{- end }}
+    {{- $env = append $env $variable }}
+  {{- end }}
+  {{- $given = append $env (dict "name" "NO_PROXY" "value" (join "," $direct)) }}
+{{- end }}
+{{- with $given }}{{ toYaml . }}{{ end }}
+{{- end }}
+
+{{- /* "true" if the servers must run on different nodes, otherwise empty. */}}
+{{- define "netchecker.serversApart" -}}
+{{- if and (eq (get .Values.server "podAntiAffinity") "hard") (gt (int .Values.server.replicas) 1) }}true{{ end }}
+{{- end }}
+
+{{- /* "true" if the server's NetworkPolicy admits only the listed clients, otherwise empty. */}}
+{{- define "netchecker.isRestricted" -}}
+{{- if and .Values.networkPolicy.create (eq (toString (get .Values.networkPolicy "allowExternal")) "false") }}true{{ end }}
 {{- end }}
 
 {{- /* The image of (list . "server") or (list . "agent"). */}}

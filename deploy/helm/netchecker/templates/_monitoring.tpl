@@ -65,3 +65,23 @@
 {{- toYaml $file }}
 {{- end }}
 {{- end }}
+
+{{- define "netchecker.interval" -}}
+{{ get .Values.monitoring "interval" | default "15s" }}
+{{- end }}
+
+{{- /* The seconds of a duration such as 15s or 1m. */}}
+{{- define "netchecker.seconds" -}}
+{{ mul (regexFind "[0-9]+" . | atoi) (hasSuffix "m" . | ternary 60 1) }}
+{{- end }}
+
+{{- /* The optional settings of a monitor's endpoint, as (list . METRIC_RELABELINGS). The user's relabelings follow. */}}
+{{- define "netchecker.scrape" -}}
+{{- $m := (first .).Values.monitoring }}
+{{- $settings := dict }}
+{{- with get $m "detail" }}{{ if ne . "full" }}{{ $_ := set $settings "params" (dict "detail" (list .)) }}{{ end }}{{ end }}
+{{- with get $m "scrapeTimeout" }}{{ $_ := set $settings "scrapeTimeout" . }}{{ end }}
+{{- with get $m "relabelings" }}{{ $_ := set $settings "relabelings" . }}{{ end }}
+{{- with concat (last .) (get $m "metricRelabelings" | default list) }}{{ $_ := set $settings "metricRelabelings" . }}{{ end }}
+{{- with $settings }}{{ toYaml . }}{{ end }}
+{{- end }}

@@ -32,7 +32,7 @@ spec:
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       {{- end }}
-      serviceAccountName: netchecker-agent
+      serviceAccountName: {{ include "netchecker.account" (list $ "agent") }}
       automountServiceAccountToken: false
       priorityClassName: {{ include "netchecker.priorityClass" . }}
       {{- include "netchecker.nodeSelector" .Values.agent.nodeSelector | nindent 6 }}
@@ -119,6 +119,9 @@ spec:
             {{- end }}
           env:
             {{- include "netchecker.env" . | nindent 12 }}
+            {{- with get .Values.agent "extraEnv" }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           # One line a number, although both are UDP too: kubectl apply and Helm know ports by their
           # numbers alone and lose the second at the next change.
           ports:
@@ -147,6 +150,9 @@ spec:
             {{- if .Values.server.webConfig.tls }}
             - {name: server-ca, mountPath: /etc/netchecker/web, readOnly: true}
             {{- end }}
+            {{- with get .Values.agent "extraVolumeMounts" }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: gossip-key
           secret: {secretName: {{ include "netchecker.keys" . }}, items: [{key: gossip-key, path: gossip-key}], defaultMode: 0440}
@@ -159,6 +165,9 @@ spec:
         {{- if .Values.server.webConfig.tls }}
         - name: server-ca
           secret: {secretName: {{ .Values.server.webConfig.secretName }}, items: [{key: ca.crt, path: ca.crt}], defaultMode: 0440}
+        {{- end }}
+        {{- with get .Values.agent "extraVolumes" }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
 {{- end }}
 {{- end }}

@@ -27,7 +27,7 @@ spec:
           {{- include "netchecker.podMetadata" (list . "netchecker-canary" "canary" $autoscaler) | nindent 10 }}
         spec:
           {{- include "netchecker.pullSecrets" . | nindent 10 }}
-          serviceAccountName: netchecker-agent
+          serviceAccountName: {{ include "netchecker.account" (list $ "agent") }}
           automountServiceAccountToken: false
           enableServiceLinks: false
           restartPolicy: Never
@@ -81,6 +81,7 @@ spec:
                 {{- end }}
               env:
                 - {name: MY_POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+                {{- with include "netchecker.logEnv" . }}{{ nindent 16 . }}{{ end }}
               # No readiness probe: a pod without a working network must become an endpoint too.
               {{- include "netchecker.unusedProbe" . | nindent 14 }}
               ports:

@@ -54,3 +54,30 @@
 {{- fail "network: want no server.nodeConditions, which the first release writes" }}
 {{- end }}
 {{- end }}
+{{- if and (include "netchecker.serversApart" .) .Values.server.node }}
+{{- fail "server.podAntiAffinity: with server.node, the servers cannot run on different nodes; want soft" }}
+{{- end }}
+{{- if eq (include "netchecker.account" (list . "server")) (include "netchecker.account" (list . "agent")) }}
+{{- fail "agent.serviceAccount.name: server.serviceAccount.name is the same; want an account without the server's rights" }}
+{{- end }}
+{{- if and ((.Values.route).main).enabled (not (get .Values.route.main "parentRefs")) }}
+{{- fail "route.main.enabled: want route.main.parentRefs too, the Gateway that serves the route" }}
+{{- end }}
+{{- $interval := include "netchecker.interval" . | include "netchecker.seconds" | atoi }}
+{{- if gt $interval 60 }}
+{{- fail "monitoring.interval: want at most 1m, or the alerts would come and go between two scrapes" }}
+{{- end }}
+{{- if gt (get .Values.monitoring "scrapeTimeout" | default "1s" | include "netchecker.seconds" | atoi) $interval }}
+{{- fail "monitoring.scrapeTimeout: want at most monitoring.interval, or the operator ignores the monitors" }}
+{{- end }}
+{{- $policy := .Values.networkPolicy }}
+{{- if include "netchecker.isRestricted" . }}
+{{- if ne (include "netchecker.serviceType" .) "ClusterIP" }}
+{{- fail "networkPolicy.allowExternal=false: want service.type=ClusterIP, since a node port gives every client the address of a node" }}
+{{- end }}
+{{- if and (include "netchecker.hostAgents" .) (ne (include "netchecker.platform" .) "openshift") (not (get $policy "nodeCIDRs")) }}
+{{- fail "networkPolicy.allowExternal=false: want networkPolicy.nodeCIDRs too, the addresses of the agents in the host network, such as [192.0.2.0/24]" }}
+{{- end }}
+{{- else if and $policy.create (or (get $policy "nodeCIDRs") (get $policy "ingress")) }}
+{{- fail "networkPolicy: nodeCIDRs and ingress restrict nothing while every client is admitted; want networkPolicy.allowExternal=false too" }}
+{{- end }}

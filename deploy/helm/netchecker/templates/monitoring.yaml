@@ -8,6 +8,7 @@
 {{- fail (printf "monitoring.rules.%s: want one of %s" $name (join ", " $alerts)) }}
 {{- end }}
 {{- end }}
+{{- if include "netchecker.rbac" . }}
 # Prometheus may look for what it scrapes in this namespace. kube-prometheus grants its own only
 # default, kube-system and monitoring.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -40,6 +41,7 @@ subjects:
   - kind: ServiceAccount
     name: {{ .Values.monitoring.serviceAccount }}
     namespace: {{ $namespace }}
+{{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -50,14 +52,15 @@ metadata:
     {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels (dict "app" "netchecker-server")) | nindent 4 }}
 spec:
   endpoints:
-    - interval: 15s
+    - interval: {{ include "netchecker.interval" . }}
       port: http-metrics
       honorLabels: true # or the operator's target label "service" replaces that of netchecker_service_up
-      {{- if eq (include "netchecker.platform" .) "openshift" }}
-      metricRelabelings: # its Prometheus overrides honorLabels
-        - {action: replace, sourceLabels: [exported_service], regex: (.+), targetLabel: service}
-        - {action: labeldrop, regex: exported_service}
+      {{- $own := list }}
+      {{- if eq (include "netchecker.platform" .) "openshift" }}{{/* Its Prometheus overrides honorLabels. */}}
+      {{- $own = append $own (dict "action" "replace" "sourceLabels" (list "exported_service") "regex" "(.+)" "targetLabel" "service") }}
+      {{- $own = append $own (dict "action" "labeldrop" "regex" "exported_service") }}
       {{- end }}
+      {{- include "netchecker.scrape" (list . $own) | nindent 6 }}
       {{- if .Values.server.webConfig.tls }}
       scheme: https
       tlsConfig:
@@ -85,8 +88,9 @@ metadata:
     {{- include "netchecker.objectLabels" (list . .Values.monitoring.labels) | nindent 4 }}
 spec:
   podMetricsEndpoints:
-    - interval: 15s
+    - interval: {{ include "netchecker.interval" . }}
       port: probe
+      {{- include "netchecker.scrape" (list . list) | nindent 6 }}
   namespaceSelector:
     matchNames:
       - {{ .Release.Namespace }}

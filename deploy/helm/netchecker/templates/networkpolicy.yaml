@@ -40,6 +40,39 @@ spec:
           port: {{ .Values.agent.gossipPort }}
         - protocol: UDP
           port: {{ .Values.agent.gossipPort }}
+    {{- if include "netchecker.isRestricted" . }}
+    {{- $isOpenShift := eq (include "netchecker.platform" .) "openshift" }}
+      # The kubelet's probes and a port-forward need no rule.
+      from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/part-of: netchecker
+        {{- range get .Values.networkPolicy "nodeCIDRs" | default list }}
+        - ipBlock: {cidr: {{ quote . }}}
+        {{- end }}
+        {{- if $isOpenShift }}
+        - namespaceSelector:
+            matchLabels:
+              policy-group.network.openshift.io/host-network: ""
+        {{- end }}
+    {{- if or (get .Values.monitoring "enabled") .Values.monitoring.create }}
+    - ports:
+        - protocol: TCP
+          port: {{ .Values.server.port }}
+      from:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: {{ quote .Values.monitoring.namespace }}
+        {{- if $isOpenShift }}
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: openshift-user-workload-monitoring
+        {{- end }}
+    {{- end }}
+    {{- with get .Values.networkPolicy "ingress" }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+    {{- end }}
   egress:
     - {}
 {{- end }}

@@ -1,4 +1,4 @@
-{{- if .Values.server.nodeConditions }}
+{{- if and (include "netchecker.rbac" .) .Values.server.nodeConditions }}
 # The condition NetcheckerNetworkReady of nodes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -23,6 +23,6 @@ roleRef:
   name: netchecker-server-conditions
 subjects:
   - kind: ServiceAccount
-    name: netchecker-server
+    name: {{ include "netchecker.account" (list $ "server") }}
     namespace: {{ .Release.Namespace }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- /* GKE Autopilot rejects all writes to kube-system. */ -}}
-{{- if ne (include "netchecker.platform" .) "gke-autopilot" }}
+{{- if and (include "netchecker.rbac" .) (ne (include "netchecker.platform" .) "gke-autopilot") }}
 {{- $namespace := include "netchecker.dnsNamespace" . }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -30,6 +30,6 @@ roleRef:
   name: netchecker-server-dns{{ include "netchecker.suffix" $ }}
 subjects:
   - kind: ServiceAccount
-    name: netchecker-server
+    name: {{ include "netchecker.account" (list $ "server") }}
     namespace: {{ .Release.Namespace }}
 {{- end }}

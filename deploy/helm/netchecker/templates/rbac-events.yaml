@@ -1,4 +1,4 @@
-{{- if not (has "pod-events" (include "netchecker.disabledChecks" . | splitList ",")) }}
+{{- if and (include "netchecker.rbac" .) (not (has "pod-events" (include "netchecker.disabledChecks" . | splitList ","))) }}
 # The kubelets' Events about pods that get no network. No rule can limit this to one reason.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -23,6 +23,6 @@ roleRef:
   name: netchecker-server-events
 subjects:
   - kind: ServiceAccount
-    name: netchecker-server
+    name: {{ include "netchecker.account" (list $ "server") }}
     namespace: {{ .Release.Namespace }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- if include "netchecker.rbac" . }}
 {{- range .Values.server.readPodsIn }}
 ---
 # The pods of the cluster's network and of DNS, where the operator wants them looked at: which of them
@@ -27,6 +28,7 @@ roleRef:
   name: netchecker-server-pods{{ include "netchecker.suffix" $ }}
 subjects:
   - kind: ServiceAccount
-    name: netchecker-server
+    name: {{ include "netchecker.account" (list $ "server") }}
     namespace: {{ $.Release.Namespace }}
+{{- end }}
 {{- end }}

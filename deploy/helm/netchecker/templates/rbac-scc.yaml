@@ -1,4 +1,4 @@
-{{- if and (eq (include "netchecker.platform" .) "openshift") (include "netchecker.hostAgents" .) }}
+{{- if and (include "netchecker.rbac" .) (eq (include "netchecker.platform" .) "openshift") (include "netchecker.hostAgents" .) }}
 # OpenShift admits pods in the host network only for an account that may use such an SCC.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -26,6 +26,6 @@ roleRef:
   name: netchecker-agent-scc
 subjects:
   - kind: ServiceAccount
-    name: netchecker-agent
+    name: {{ include "netchecker.account" (list $ "agent") }}
     namespace: {{ .Release.Namespace }}
 {{- end }}

@@ -1,23 +1,26 @@
-# In place of the original's cluster-admin: the server reads what it compares the reports with,
-# keeps them, and asks whose token an agent shows. Agents ask the API server for nothing.
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: netchecker-server
-  namespace: {{ .Release.Namespace }}
-  labels:
-    {{- include "netchecker.labels" . | nindent 4 }}
-automountServiceAccountToken: false
+{{- range $part := list "server" "agent" }}
+{{- $account := get (index $.Values $part) "serviceAccount" | default dict }}
+{{- if ne (toString (get $account "create")) "false" }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: netchecker-agent
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "netchecker.account" (list $ $part) }}
+  namespace: {{ $.Release.Namespace }}
   labels:
-    {{- include "netchecker.labels" . | nindent 4 }}
+    {{- include "netchecker.labels" $ | nindent 4 }}
+  {{- with get $account "annotations" }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 automountServiceAccountToken: false
+{{- end }}
+{{- end }}
+{{- if include "netchecker.rbac" . }}
+{{- $rights := include "netchecker.rights" . | splitList " " }}
 ---
+# The server reads what it compares the reports with, keeps them, and asks whose token an agent shows. Agents ask the
+# API server for nothing. A rule that depends on the values takes one line, so that deploy.sh can leave it out.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -29,16 +32,15 @@ rules:
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get, list, watch]
+  {{- if has "reports" $rights }}
   # The type of its reports: to see whether it is there and to bring an older one up to date. It
   # may not create any, which no rule can limit to one name; these manifests do.
-  - apiGroups: [apiextensions.k8s.io]
-    resources: [customresourcedefinitions]
-    resourceNames: [agents.network-checker.ext]
-    verbs: [get, patch]
+  - {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], resourceNames: [agents.network-checker.ext], verbs: [get, patch]}
+  {{- end }}
+  {{- if has "tokens" $rights }}
   # Whose token an agent shows when it enrols.
-  - apiGroups: [authentication.k8s.io]
-    resources: [tokenreviews]
-    verbs: [create]
+  - {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}
+  {{- end }}
   # What it finds, as Events of the nodes.
   - apiGroups: [""]
     resources: [events]
@@ -56,7 +58,7 @@ roleRef:
   name: netchecker-server{{ include "netchecker.suffix" $ }}
 subjects:
   - kind: ServiceAccount
-    name: netchecker-server
+    name: {{ include "netchecker.account" (list $ "server") }}
     namespace: {{ .Release.Namespace }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -86,23 +88,19 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]
+  {{- if has "lease" $rights }}
   # The Lease by which servers elect one that does what must be done once. No rule can limit create to one name.
-  - apiGroups: [coordination.k8s.io]
-    resources: [leases]
-    resourceNames: [netchecker-server]
-    verbs: [get, update]
-  - apiGroups: [coordination.k8s.io]
-    resources: [leases]
-    verbs: [create]
+  - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [netchecker-server], verbs: [get, update]}
+  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
+  {{- end }}
+  {{- if has "checkpoint" $rights }}
   # The checkpoint, by which open findings outlive a server.
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: [netchecker-checkpoint]
-    verbs: [get, update]
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [netchecker-checkpoint], verbs: [get, update]}
+  {{- end }}
+  {{- if has "reports" $rights }}
   # The reports, with -kubeproxyinit.
-  - apiGroups: [network-checker.ext]
-    resources: [agents]
-    verbs: [get, list, watch, create, update, delete]
+  - {apiGroups: [network-checker.ext], resources: [agents], verbs: [get, list, watch, create, update, delete]}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -117,7 +115,7 @@ roleRef:
   name: netchecker-server
 subjects:
   - kind: ServiceAccount
-    name: netchecker-server
+    name: {{ include "netchecker.account" (list $ "server") }}
     namespace: {{ .Release.Namespace }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -151,5 +149,6 @@ roleRef:
   name: netchecker-server-api{{ include "netchecker.suffix" $ }}
 subjects:
   - kind: ServiceAccount
-    name: netchecker-server
+    name: {{ include "netchecker.account" (list $ "server") }}
     namespace: {{ .Release.Namespace }}
+{{- end }}

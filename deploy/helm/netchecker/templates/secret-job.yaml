@@ -15,6 +15,7 @@ kind: ServiceAccount
 metadata:
   {{- include "netchecker.keysHook" (list . "-1") | nindent 2 }}
 automountServiceAccountToken: false
+{{- if include "netchecker.rbac" . }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -42,6 +43,7 @@ subjects:
   - kind: ServiceAccount
     name: netchecker-keys
     namespace: {{ .Release.Namespace }}
+{{- end }}
 {{- if .Values.networkPolicy.create }}
 ---
 apiVersion: networking.k8s.io/v1

@@ -31,6 +31,9 @@ spec:
   # volume, which only one can have open, the old one goes first.
   {{- if or .Values.store.data.existingClaim .Values.store.data.hostPath }}
   strategy: {type: Recreate}
+  {{- else if include "netchecker.serversApart" . }}
+  # There may be no node for a further server.
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}
   {{- else }}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   {{- end }}
@@ -44,7 +47,7 @@ spec:
       {{- include "netchecker.podMetadata" (list . "netchecker-server" "server" $scrape) | nindent 6 }}
     spec:
       {{- include "netchecker.pullSecrets" . | nindent 6 }}
-      serviceAccountName: netchecker-server
+      serviceAccountName: {{ include "netchecker.account" (list $ "server") }}
       automountServiceAccountToken: true
       priorityClassName: {{ include "netchecker.priorityClass" . }}
       {{- include "netchecker.nodeSelector" .Values.server.nodeSelector | nindent 6 }}
@@ -61,6 +64,13 @@ spec:
         {{- end }}
         # Two servers are of use on two nodes.
         podAntiAffinity:
+          {{- if include "netchecker.serversApart" . }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  app: netchecker-server
+          {{- else }}
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
@@ -68,6 +78,7 @@ spec:
                 labelSelector:
                   matchLabels:
                     app: netchecker-server
+          {{- end }}
       # Kubernetes' own five minutes are long when the node that died held the server.
       tolerations:
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
@@ -103,7 +114,7 @@ spec:
             {{- end }}
             {{- end }}
             {{- end }}
-            {{- if not (or .Values.store.etcd.endpoints .Values.store.data.existingClaim .Values.store.data.hostPath (include "netchecker.network" .)) }}
+            {{- if include "netchecker.reportObjects" . }}
             - -kubeproxyinit
             {{- end }}
             {{- if or .Values.store.data.existingClaim .Values.store.data.hostPath }}
@@ -115,6 +126,9 @@ spec:
             - -auth={{ .Values.auth }}
             {{- if eq .Values.auth "kubernetes" }}
             - -secret-file=/etc/netchecker/master/master-key
+            {{- with get (get .Values.agent "serviceAccount" | default dict) "name" }}
+            - -agent-accounts={{ . }}
+            {{- end }}
             {{- end }}
             {{- if .Values.server.webConfig.secretName }}
             - -web-config=/etc/netchecker/web/web.yml
@@ -183,6 +197,9 @@ spec:
             # Not flags, which the image of an earlier release would reject.
             - {name: NETCHECKER_ACCEPTED_FINDINGS_FILE, value: /etc/netchecker/accepted-list/accepted.yaml}
             - {name: NETCHECKER_ACCEPTED_FINDINGS_OPTIONAL, value: "true"}
+            {{- with include "netchecker.serverExtraEnv" . }}
+            {{- . | nindent 12 }}
+            {{- end }}
           ports:
             - {name: http-metrics, containerPort: {{ .Values.server.port }}, protocol: TCP}
             {{- include "netchecker.gossipPorts" . | nindent 12 }}
@@ -229,6 +246,9 @@ spec:
             - {name: otlp, mountPath: /etc/netchecker/otlp, readOnly: true}
             {{- end }}
             - {name: accepted-list, mountPath: /etc/netchecker/accepted-list, readOnly: true}
+            {{- with get .Values.server "extraVolumeMounts" }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: gossip-key
           secret: {secretName: {{ include "netchecker.keys" . }}, items: [{key: gossip-key, path: gossip-key}], defaultMode: 0440}
@@ -263,3 +283,6 @@ spec:
         {{- end }}
         - name: accepted-list
           configMap: {name: netchecker-accepted-findings, optional: true}
+        {{- with get .Values.server "extraVolumes" }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}

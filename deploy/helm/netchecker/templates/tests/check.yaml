@@ -10,7 +10,7 @@ metadata:
   {{- include "netchecker.podMetadata" (list . "netchecker-check" "test" $hook) | nindent 2 }}
 spec:
   {{- include "netchecker.taskPod" . | nindent 2 }}
-  serviceAccountName: netchecker-agent
+  serviceAccountName: {{ include "netchecker.account" (list $ "agent") }}
   automountServiceAccountToken: false
   containers:
     - name: check

@@ -1,4 +1,4 @@
-package main
+package server
 
 import (
 	"bytes"
@@ -10,9 +10,9 @@ import (
 	"google.golang.org/grpc/grpclog"
 )
 
-// routeLibraryLogs passes on the errors of gRPC and OpenTelemetry, which have loggers of their own on standard error.
+// RouteLibraryLogs passes on the errors of gRPC and OpenTelemetry, which have loggers of their own on standard error.
 // They follow the default logger, which the flags replace later. gRPC demands this call before any other.
-func routeLibraryLogs() {
+func RouteLibraryLogs() {
 	grpclog.SetLoggerV2(grpclog.NewLoggerV2(io.Discard, io.Discard, errorLog{}))
 	otel.SetLogger(logr.FromSlogHandler(slog.NewTextHandler(errorLog{}, &slog.HandlerOptions{Level: slog.LevelError})))
 }

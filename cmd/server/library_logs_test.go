@@ -1,4 +1,4 @@
-package main
+package server
 
 import (
 	"encoding/json"
@@ -15,7 +15,7 @@ import (
 func TestRouteLibraryLogs_WritesToTheDefaultLogger(t *testing.T) {
 	const isChild = "NETCHECKER_TEST_LIBRARY_LOGS" // the loggers are global
 	if os.Getenv(isChild) != "" {
-		routeLibraryLogs()
+		RouteLibraryLogs()
 		slog.SetDefault(slog.New(slog.NewJSONHandler(os.Stderr, nil)))
 		grpclog.Error("too_many_pings")
 		metric.NewView(metric.Instrument{}, metric.Stream{}) // logs that it drops the view
