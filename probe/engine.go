@@ -193,18 +193,36 @@ func (e *Engine) Snapshot(dst []PathStatus) []PathStatus {
 	now := e.clock().Mono
 	dst = slices.Grow(dst, len(e.targets))
 	for _, t := range e.targets {
-		path := PathStatus{Target: t.Target}
-		for _, k := range AllKinds() {
-			if c := &t.probes[k]; e.isOutdated(k, c) {
-				path.Probes[k] = untold
-				continue
-			}
-			path.Probes[k] = t.status(k, now)
-		}
-		t.expire(&path.Probes, now)
-		dst = append(dst, path)
+		dst = append(dst, e.pathStatus(t, now))
 	}
 	return dst
+}
+
+// BadPaths returns the paths of Snapshot of which a probe is degraded or failing.
+func (e *Engine) BadPaths() (bad []PathStatus) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	now := e.clock().Mono
+	for _, t := range e.targets {
+		path := e.pathStatus(t, now)
+		if slices.ContainsFunc(path.Probes[:], func(s Status) bool { return s.State >= Degraded }) {
+			bad = append(bad, path)
+		}
+	}
+	return bad
+}
+
+func (e *Engine) pathStatus(t *target, now time.Duration) PathStatus {
+	path := PathStatus{Target: t.Target}
+	for _, k := range AllKinds() {
+		if c := &t.probes[k]; e.isOutdated(k, c) {
+			path.Probes[k] = untold
+			continue
+		}
+		path.Probes[k] = t.status(k, now)
+	}
+	t.expire(&path.Probes, now)
+	return path
 }
 
 // Doubt says whether the engine's verdicts may be its own fault.
