@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"math/bits"
 	"time"
 
@@ -21,8 +22,21 @@ func (w *Watch) count(o outcome) {
 	t := o.target
 	if o.flight.regular && w.slept == o.flight.slept {
 		t.counter.add(o.result, o.flight.sent)
+		if took := durationOf(o.result, time.Since(o.flight.sent)); took > 0 && w.observe != nil {
+			w.observe(t.Target, took)
+		}
 	}
 	t.counter.decide(&t.record)
+}
+
+// durationOf returns how long a probe waited for its answer, also in vain. It is 0 for a quick error such as a refused
+// connection, which would make a dead service look fast.
+func durationOf(res Result, waited time.Duration) time.Duration {
+	took := cmp.Or(res.RTT, waited)
+	if res.State == probe.Failing && took < SlowAfter {
+		return 0
+	}
+	return took
 }
 
 // add counts the result of a regular probe.

@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -39,6 +40,42 @@ func TestWatch_CountsRegularProbes(t *testing.T) {
 			}
 			if got := w.Snapshot()[0].Counts; got != c.want {
 				t.Errorf("%s: counted %+v, want %+v", name, got, c.want)
+			}
+		})
+	}
+}
+
+func TestWatch_ReportsTheDurationsOfRegularProbes(t *testing.T) {
+	for name, c := range map[string]struct {
+		wait   time.Duration
+		result Result
+		want   time.Duration
+	}{
+		"an answer":            {2 * time.Millisecond, answered(time.Millisecond), time.Millisecond},
+		"a timeout":            {HandshakeLimit, Result{State: probe.Failing, Code: probe.CodeTimeout}, HandshakeLimit},
+		"a slow wrong answer":  {time.Second, wrong(time.Second, servfail), time.Second},
+		"a quick wrong answer": {time.Millisecond, wrong(time.Millisecond, servfail), 0},
+		"a refusal":            {time.Millisecond, Result{State: probe.Failing, Code: probe.CodeRefused}, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var got []time.Duration
+			w := New(Config{Offset: 0.1, OnDuration: func(_ Target, took time.Duration) { got = append(got, took) },
+				Prober: func(context.Context, Target) Result {
+					time.Sleep(c.wait)
+					return c.result
+				}})
+			w.SetTargets([]Target{{Name: "shop", Kind: probe.ServiceTCP, Address: "127.0.0.1:80"}})
+			ctx, stop := context.WithTimeout(t.Context(), 3*DefaultInterval)
+			defer stop()
+			if err := w.Run(ctx); err != nil {
+				t.Fatal(err)
+			}
+			var want []time.Duration
+			if c.want > 0 {
+				want = []time.Duration{c.want, c.want, c.want}
+			}
+			if !slices.Equal(got, want) {
+				t.Errorf("%s: %v, want %v", name, got, want)
 			}
 		})
 	}

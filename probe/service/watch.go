@@ -29,6 +29,9 @@ type Config struct {
 	Offset float64
 	// Warn, when set, is told of a loss at a target that rotates. Peers that pass the number to Recheck probe it too.
 	Warn func(about uint64)
+	// OnDuration, when set, gets the time until each regular probe was answered or timed out. It must neither block
+	// nor call the Watch.
+	OnDuration func(t Target, took time.Duration)
 }
 
 // Watch probes a set of targets for as long as Run runs, each on its own beat within the interval.
@@ -39,6 +42,7 @@ type Config struct {
 type Watch struct {
 	prober  func(context.Context, Target) Result
 	warn    func(uint64)
+	observe func(Target, time.Duration)
 	width   int
 	begin   float64 // where in the interval the first target has its beat
 	changed chan struct{}
@@ -62,7 +66,7 @@ type Watch struct {
 
 // New returns a Watch without targets; it does nothing before Run.
 func New(c Config) *Watch {
-	w := &Watch{prober: c.Prober, warn: c.Warn, width: c.Width, interval: c.Interval,
+	w := &Watch{prober: c.Prober, warn: c.Warn, observe: c.OnDuration, width: c.Width, interval: c.Interval,
 		begin:   cmp.Or(c.Offset, rand.Float64()),
 		changed: make(chan struct{}, 1), kick: make(chan struct{}, 1), checksChanged: make(chan struct{}, 1)}
 	if w.prober == nil {
