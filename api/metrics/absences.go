@@ -11,7 +11,7 @@ var nodeAbsent = series.NewFamily("netchecker_node_absent",
 
 // collectAbsences names the absent nodes, and accepts what their agents export: these may not reach the server, and
 // need not be in the view. The label agent is empty, or the rules would ignore missed reports for another hour.
-func collectAbsences(large series.Sink, view *mesh.View) {
+func collectAbsences(large *series.Sink, view *mesh.View) {
 	nodes := view.Absences().Nodes
 	for node, absence := range nodes {
 		large.Add(nodeAbsent, 1, node, absence.Phase.String())

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"netchecker/api/metrics/series"
 	"netchecker/mesh/coverage"
 )
 
@@ -14,7 +13,7 @@ func TestServerCollector_ExportsCoverageGaps(t *testing.T) {
 	s.coverage = &coverage.Report{Gaps: []coverage.Gap{
 		{Kind: coverage.Node, Subject: "host", Blocking: true, NodeCount: 40}, {Kind: coverage.DNSService}}}
 	w := httptest.NewRecorder()
-	series.Expose(Server(s, "", 0)).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	Handler(s, "", 0).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 	const want = `netchecker_coverage_gap{blocking="false",kind="dns_service",subject=""} 1
 netchecker_coverage_gap{blocking="true",kind="node",subject="host"} 40
 `

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/client_golang/prometheus/promhttp"
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 
-	"netchecker/api/metrics/series"
 	"netchecker/api/wire"
 	"netchecker/probe"
 )
@@ -59,7 +59,7 @@ func TestHandler_ServesWhatTheRegistryServes(t *testing.T) {
 	s.series[1].Probes = (&wire.Report{NetworkProbes: []probe.HTTPResult{
 		{URL: "http://a\"b\n\\ö\xff/", Total: 9}, {URL: "http://" + strings.Repeat("long", 100), Total: 86_400_000},
 	}}).Series()
-	streamed, registry := Handler(s, "v", 30), series.Expose(Server(s, "v", 30))
+	streamed, registry := Handler(s, "v", 30), promhttp.HandlerFor(Server(s, "v", 30), promhttp.HandlerOpts{})
 	for accept, encoding := range map[string]string{
 		"": "", "*/*": "",
 		"application/openmetrics-text;version=1.0.0;q=0.5,text/plain;version=0.0.4;q=0.3,*/*;q=0.2": "gzip",

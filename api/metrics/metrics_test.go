@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
 	"netchecker/api"
@@ -183,7 +184,7 @@ func compare(t *testing.T, name string, c prometheus.Collector) {
 	registry := prometheus.NewPedanticRegistry()
 	registry.MustRegister(c)
 	w := httptest.NewRecorder()
-	series.Expose(registry).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	promhttp.HandlerFor(registry, promhttp.HandlerOpts{}).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 	golden.Compare(t, filepath.Join("testdata", name), w.Body.String())
 	families, err := registry.Gather()
 	if err != nil {
@@ -317,7 +318,7 @@ func TestPodsThatWereNeverListedAreNoFaultOfTheStore(t *testing.T) {
 }
 
 func TestTheAgentsSeries(t *testing.T) {
-	a := series.NewAgent("1.2.3", func() series.AgentSnapshot {
+	a := series.NewAgent("1.2.3", func(series.Detail) series.AgentSnapshot {
 		return series.AgentSnapshot{Self: mesh.Key{Node: "node1", Network: mesh.Pod}, Doubt: probe.DoubtLag,
 			Probes: probe.Stats{
 				Sent: [4]uint64{100, 50, 10, 0}, Received: [4]uint64{90, 50, 10, 0}, Lost: [4]uint64{10, 0, 0, 0},
@@ -388,13 +389,14 @@ func apart(t testing.TB, n int) *source {
 }
 
 func TestOfTooManyBadPathsTheOthersAreCounted(t *testing.T) {
-	c := NewServerCollector(apart(t, 60), "", 30)
-	if n := count(t, c, "netchecker_path_state"); n != maxPairs {
-		t.Errorf("%d paths have series, want %d", n, maxPairs)
+	s := apart(t, 60)
+	c := NewServerCollector(s, "", 30)
+	if n := count(t, c, "netchecker_path_state"); n != maxPaths {
+		t.Errorf("%d paths have series, want %d", n, maxPaths)
 	}
 	w := httptest.NewRecorder()
-	series.Handler(c).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
-	want := fmt.Sprint("netchecker_paths_without_series ", 59*2*(2*60-1)-maxPairs, "\n")
+	Handler(s, "", 30).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	want := fmt.Sprint("netchecker_paths_without_series ", 59*2*(2*60-1)-maxPaths, "\n")
 	if !strings.Contains(w.Body.String(), want) {
 		t.Errorf("want %s", want)
 	}

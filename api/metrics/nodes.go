@@ -19,7 +19,7 @@ var (
 
 // collectNodes makes the series of every node, however many there are: without them nobody sees in a
 // large cluster, where healthy and unknown paths have no series, which nodes are silent.
-func collectNodes(sink series.Sink, view *mesh.View, known []mesh.AgentView) {
+func collectNodes(sink *series.Sink, view *mesh.View, known []mesh.AgentView) {
 	for first := 0; first < len(known); {
 		node, zone := known[first].Node, ""
 		var count [mesh.Networks][probe.States]int
@@ -33,13 +33,14 @@ func collectNodes(sink series.Sink, view *mesh.View, known []mesh.AgentView) {
 			}
 		}
 		first = last
-		sink.Add(nodeInfo, 1, node, series.Valid(zone))
 		for network := range mesh.Network(mesh.Networks) {
 			for state, n := range count[network] {
 				sink.Add(nodePaths, float64(n), node, network.String(), probe.State(state).String())
 			}
 		}
+		sink.Add(nodeInfo, 1, node, series.Valid(zone)) // second, since the sink need not keep the first family
 	}
+	sink.Flush()
 }
 
 // networkOf is the network that a path tests: only between two hosts the virtual one has no part in it.

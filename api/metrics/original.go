@@ -17,25 +17,27 @@ var (
 	httpProbes = [...]struct {
 		family *series.Family
 		value  func(*wire.ProbeSeries) float64
+		// isAtEveryLevel is set for the result, and for what the original alerts read.
+		isAtEveryLevel bool
 	}{
 		{httpProbe("ncagent_http_probe_connection_result", "Connection result: 0 - error, 1 - success."),
-			func(p *wire.ProbeSeries) float64 { return p.ConnectionResult }},
+			func(p *wire.ProbeSeries) float64 { return p.ConnectionResult }, true},
 		{httpProbe("ncagent_http_probe_code", "HTTP status code, 0 if there was no answer."),
-			func(p *wire.ProbeSeries) float64 { return p.HTTPCode }},
+			func(p *wire.ProbeSeries) float64 { return p.HTTPCode }, false},
 		{httpProbe("ncagent_http_probe_total_time_ms", "Total duration of the HTTP request in ms."),
-			func(p *wire.ProbeSeries) float64 { return p.Total }},
+			func(p *wire.ProbeSeries) float64 { return p.Total }, false},
 		{httpProbe("ncagent_http_probe_content_transfer_time_ms",
 			"Time from the first byte of the answer to the last in ms."),
-			func(p *wire.ProbeSeries) float64 { return p.ContentTransfer }},
+			func(p *wire.ProbeSeries) float64 { return p.ContentTransfer }, false},
 		{httpProbe("ncagent_http_probe_tcp_connection_time_ms", "Time of the TCP handshake in ms."),
-			func(p *wire.ProbeSeries) float64 { return p.TCPConnection }},
+			func(p *wire.ProbeSeries) float64 { return p.TCPConnection }, true},
 		{httpProbe("ncagent_http_probe_dns_lookup_time_ms", "Time of the DNS lookup in ms."),
-			func(p *wire.ProbeSeries) float64 { return p.DNSLookup }},
+			func(p *wire.ProbeSeries) float64 { return p.DNSLookup }, true},
 		{httpProbe("ncagent_http_probe_connect_time_ms", "Time to connect, including the DNS lookup, in ms."),
-			func(p *wire.ProbeSeries) float64 { return p.Connect }},
+			func(p *wire.ProbeSeries) float64 { return p.Connect }, false},
 		{httpProbe("ncagent_http_probe_server_processing_time_ms",
 			"Time from the request to the first byte of the answer in ms."),
-			func(p *wire.ProbeSeries) float64 { return p.ServerProcessing }},
+			func(p *wire.ProbeSeries) float64 { return p.ServerProcessing }, false},
 	}
 )
 
@@ -43,17 +45,28 @@ func httpProbe(name, help string) *series.Family {
 	return series.NewFamily(name, help, []string{"agent", "url"})
 }
 
-func collectOriginal(sink series.Sink, agents []api.AgentSeries) {
+// collectOriginal makes one family after the other, so that the sink need not keep any.
+func collectOriginal(sink *series.Sink, detail series.Detail, agents []api.AgentSeries) {
 	for i := range agents {
-		a := &agents[i]
-		sink.Add(reportCount, float64(a.Reports), a.Label)
-		sink.Add(errorCount, float64(a.Missed), a.Label)
-		for j := range a.Probes {
-			for _, p := range httpProbes {
+		sink.Count(reportCount, agents[i].Reports, agents[i].Label)
+	}
+	sink.Flush()
+	for i := range agents {
+		sink.Count(errorCount, agents[i].Missed, agents[i].Label)
+	}
+	sink.Flush()
+	for _, p := range httpProbes {
+		if detail != series.Full && !p.isAtEveryLevel {
+			continue
+		}
+		for i := range agents {
+			a := &agents[i]
+			for j := range a.Probes {
 				if v := p.value(&a.Probes[j]); !math.IsNaN(v) {
 					sink.Add(p.family, v, a.Label, a.Probes[j].URL)
 				}
 			}
 		}
+		sink.Flush()
 	}
 }

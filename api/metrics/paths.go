@@ -11,36 +11,52 @@ var (
 		"State of the path: 0 unknown, 1 ok, 2 degraded, 3 failing.",
 		[]string{"source", "destination", "path", "family"})
 	pathsLeftOut = series.NewFamily("netchecker_paths_without_series",
-		"Number of paths that are not ok and have no series of their own, since there are too many.", nil)
+		"Number of paths that are not ok and have no series of their own: "+
+			"those beyond 10,000, or all at detail=nodes.", nil)
 )
 
-// maxPairs bounds the paths with series of their own: when a cluster of 5,000 nodes falls apart,
+// maxPaths bounds the bad paths with series of their own: when a cluster of 5,000 nodes falls apart,
 // nobody reads 100 million series, and Prometheus would go down with it.
-const maxPairs = 10_000
+const maxPaths = 10_000
 
-// collectPairs makes the series of every path, or of those that are neither ok nor accepted.
-func collectPairs(sink series.Sink, view *mesh.View, counts *[mesh.PathKinds]mesh.Counts, all bool) {
-	filter, n, bad := mesh.Filter{}, 0, 0
-	if !all {
-		filter.States = mesh.WantState(probe.Degraded) | mesh.WantState(probe.Failing)
-		filter.SkipsAccepted = true
-		for k, accepted := range view.AcceptedCounts() {
-			bad -= accepted.ByState[probe.Degraded] + accepted.ByState[probe.Failing]
-			bad += counts[k].ByState[probe.Degraded] + counts[k].ByState[probe.Failing]
-		}
+// collectAllPaths makes the series of every path.
+func collectAllPaths(to *series.Sink, view *mesh.View) {
+	for ref := range view.Refs(mesh.Filter{}) {
+		collectPath(to, view, ref, view.PathTotal(ref))
 	}
-	for ref := range view.Refs(filter) {
-		if n++; n > maxPairs && !all {
+	to.Add(pathsLeftOut, 0)
+}
+
+// collectBadPaths makes the series of the degraded and failing paths that are not accepted, or at Nodes only counts
+// them. Only Pairs has their counters.
+func collectBadPaths(to *series.Sink, view *mesh.View, detail series.Detail) {
+	left, all := 0, view.Counts()
+	for k, accepted := range view.AcceptedCounts() {
+		left += all[k].ByState[probe.Degraded] + all[k].ByState[probe.Failing]
+		left -= accepted.ByState[probe.Degraded] + accepted.ByState[probe.Failing]
+	}
+	n := 0
+	bad := mesh.Filter{States: mesh.WantState(probe.Degraded) | mesh.WantState(probe.Failing), SkipsAccepted: true}
+	for ref := range view.Refs(bad) {
+		if n == maxPaths || detail == series.Nodes {
 			break // counting the rest this way would take far longer than a scrape may
 		}
-		p := view.Path(ref)
-		source, destination, kind := p.Source.Node, p.Destination.Node, p.Kind()
-		sink.Add(pathState, float64(p.State), source, destination, kind.String(), p.Family.String())
-		series.CollectPath(sink, source, destination, kind, p.Family, new(p.Measured()))
-		from, to, _ := view.Ends(ref)
-		isAccepted := p.IsAccepted || isAway(view, from) || isAway(view, to) // older agents export them as failing
-		series.CollectPathAccepted(sink, isAccepted, source, destination, kind.String(), p.Family.String())
-		series.CollectPathProbes(sink, view.PathTotal(ref), source, destination, kind.String(), p.Family.String())
+		var total mesh.ProbeTotal
+		if detail == series.Pairs {
+			total = view.PathTotal(ref)
+		}
+		collectPath(to, view, ref, total)
+		n++
 	}
-	sink.Add(pathsLeftOut, float64(max(bad-maxPairs, 0)))
+	to.Add(pathsLeftOut, float64(max(left-n, 0)))
+}
+
+func collectPath(to *series.Sink, view *mesh.View, ref mesh.Ref, total mesh.ProbeTotal) {
+	p := view.Path(ref)
+	source, destination, kind := p.Source.Node, p.Destination.Node, p.Kind()
+	labels := []string{source, destination, kind.String(), p.Family.String()}
+	to.Add(pathState, float64(p.State), labels...)
+	series.CollectPath(to, source, destination, kind, p.Family, new(p.Measured()))
+	series.CollectPathAccepted(to, p.IsAccepted || p.IsExcused, labels...) // older agents export them as failing
+	series.CollectPathProbes(to, total, labels...)
 }

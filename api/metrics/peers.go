@@ -11,7 +11,7 @@ var expectedPeers = series.NewFamily("netchecker_node_expected_peers",
 
 // collectExpectedPeers gives the alert rules the size of a separated pool. They cannot count it, since accepted paths
 // have no series in a large mesh.
-func collectExpectedPeers(large series.Sink, view *mesh.View) {
+func collectExpectedPeers(large *series.Sink, view *mesh.View) {
 	for node, peers := range view.ExpectedPodPeers() {
 		large.Add(expectedPeers, float64(peers), node)
 	}

@@ -22,7 +22,7 @@ var (
 
 // collectProbes exports the totals of nodes and zones. Those without probes have no series, since a zero would read
 // as no loss.
-func collectProbes(sink series.Sink, view *mesh.View) {
+func collectProbes(sink *series.Sink, view *mesh.View) {
 	names, nodes := view.NodeTotals()
 	for n, totals := range nodes {
 		for network, total := range totals {
@@ -43,4 +43,5 @@ func collectProbes(sink series.Sink, view *mesh.View) {
 			}
 		}
 	}
+	sink.Flush()
 }

@@ -54,5 +54,5 @@ func TestProbes_HaveSeriesOnlyWhereCounted(t *testing.T) {
 	own := series.AgentSnapshot{Self: from.Key, Paths: []series.AgentPath{
 		{Destination: to.Key, Quality: probe.Quality{Sent: 9, Lost: 2}}, {Destination: agent(1, mesh.Pod).Key},
 	}}
-	checkProbeSeries(t, series.NewAgent("", func() series.AgentSnapshot { return own }).Handler(""), paths...)
+	checkProbeSeries(t, handlerOf(own), paths...)
 }

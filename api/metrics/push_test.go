@@ -76,7 +76,8 @@ func TestPushSendsWhatPrometheusReads(t *testing.T) {
 		t.Fatal(err)
 	}
 	var log bytes.Buffer
-	registry := series.Registry(odd{})
+	registry := series.Runtime()
+	registry.MustRegister(odd{})
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() {

@@ -47,20 +47,27 @@ type ServerCollector struct {
 	source    Source
 	version   string
 	pairNodes int
+	// allPaths and allPairs decide whether the mesh is small enough for these series.
+	allPaths, allPairs series.Limit
+	pairLoss           lossWindow
 }
 
 // NewServerCollector returns the collector over source. Every path has series of its own up to
 // pairNodes nodes; beyond, only those that are not ok have.
 func NewServerCollector(source Source, version string, pairNodes int) *ServerCollector {
-	return &ServerCollector{source, version, pairNodes}
+	return &ServerCollector{source: source, version: version, pairNodes: pairNodes}
 }
 
 // Server returns a registry with the server's metrics, the process's and Go's own.
 func Server(source Source, version string, pairNodes int) *prometheus.Registry {
-	return series.Registry(series.OnNetwork(source.NetworkName(), NewServerCollector(source, version, pairNodes)))
+	registry := series.Runtime()
+	registry.MustRegister(series.OnNetwork(source.NetworkName(), NewServerCollector(source, version, pairNodes)))
+	return registry
 }
 
 var (
+	detailInfo = prometheus.NewDesc("netchecker_detail_info",
+		"Always 1; the label is the level of this scrape. Absent at detail=full.", []string{"detail"}, nil)
 	paths = prometheus.NewDesc("netchecker_paths",
 		"Number of paths by kind and state.", []string{"path", "state"}, nil)
 	agents = prometheus.NewDesc("netchecker_agents",
@@ -123,11 +130,16 @@ var (
 func (c *ServerCollector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
-func (c *ServerCollector) Collect(ch chan<- prometheus.Metric) { c.collect(ch, series.Channel(ch)) }
+func (c *ServerCollector) Collect(ch chan<- prometheus.Metric) {
+	c.export(series.Full, ch, series.Channel(ch))
+}
 
-// collect sends the families that grow with the cluster to large, and the others to ch.
-func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink) {
+// export sends the families that grow with the cluster to large, and the others to ch.
+func (c *ServerCollector) export(detail series.Detail, ch chan<- prometheus.Metric, large *series.Sink) {
 	series.CollectBuild(ch, c.version)
+	if detail != series.Full {
+		series.Gauge(ch, detailInfo, 1, detail.String())
+	}
 	original, err := c.source.AgentSeries(context.Background())
 	unlisted := errors.Is(err, api.ErrPodsUnknown) // which is no fault of the store
 	if err == nil || unlisted {
@@ -141,16 +153,19 @@ func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink
 	}
 	series.Gauge(ch, historyUp, series.Truth(c.source.HistoryErr() == nil))
 	series.Counter(ch, historyDamaged, c.source.HistoryDamaged())
-	collectOriginal(large, original)
+	collectOriginal(large, detail, original)
 	view := c.source.View()
 	counts := view.Counts()
 	collectCounts(ch, &counts)
 	known := view.Agents()
-	c.collectAgents(ch, large, view, known)
+	collectAgents(ch, known)
+	common := collectServices(ch, large, detail, known)
+	collectServiceProbes(ch, view, common)
 	collectChecks(ch, known)
 	collectNodes(large, view, known)
 	collectProbes(large, view)
-	collectPairs(large, view, &counts, countNodes(known) <= c.pairNodes)
+	c.collectPaths(large, detail, view, countNodes(known))
+	collectAcceptedServices(large, view, c.source.AbsentServices(view), common)
 	alerting := c.source.Alerting() // first, since a new leader restores its findings before it has that role
 	open := c.source.Findings()
 	collectVerdict(ch, c.source.Judge(context.Background(), view, open).State)
@@ -172,6 +187,20 @@ func (c *ServerCollector) collect(ch chan<- prometheus.Metric, large series.Sink
 	collectDeliveries(ch, c.source.Deliveries())
 }
 
+// collectPaths makes the series of pairs and paths that the level and the size of the mesh allow.
+func (c *ServerCollector) collectPaths(large *series.Sink, detail series.Detail, view *mesh.View, nodes int) {
+	if detail == series.Pairs && c.allPairs.Allows(nodes, max(c.pairNodes, pairedNodes), view.Generated) {
+		collectPairs(large, view, &c.pairLoss)
+		large.Flush()
+	}
+	if detail == series.Full && c.allPaths.Allows(nodes, c.pairNodes, view.Generated) {
+		collectAllPaths(large, view)
+	} else {
+		collectBadPaths(large, view, detail)
+	}
+	large.Flush()
+}
+
 func collectCounts(ch chan<- prometheus.Metric, all *[mesh.PathKinds]mesh.Counts) {
 	for k := range all {
 		for state, n := range all[k].ByState {
@@ -180,21 +209,14 @@ func collectCounts(ch chan<- prometheus.Metric, all *[mesh.PathKinds]mesh.Counts
 	}
 }
 
-func (c *ServerCollector) collectAgents(
-	ch chan<- prometheus.Metric, large series.Sink, view *mesh.View, known []mesh.AgentView,
-) {
+func collectAgents(ch chan<- prometheus.Metric, known []mesh.AgentView) {
 	var count [mesh.Networks][mesh.ReportExcused + 1]int
-	common, others := commonServices(known)
-	collectServiceProbes(ch, view, common)
-	collectAcceptedServices(large, view, c.source.AbsentServices(view), common)
-	series.Gauge(ch, servicesLeftOut, float64(others))
 	for i := range known {
 		a := &known[i]
 		count[a.Network&1][min(a.Report, mesh.ReportExcused)]++
 		if a.Report != mesh.Reporting {
 			continue
 		}
-		series.CollectServices(large, a, common)
 		if u := a.Unwanted; u.Rate() > 0 {
 			series.Gauge(ch, unwantedPackets, float64(u.Bad), a.Node, a.Network.String(), "bad")
 			series.Gauge(ch, unwantedPackets, float64(u.Replayed), a.Node, a.Network.String(), "replayed")

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/api/metrics/series"
 	"netchecker/mesh"
 	"netchecker/probe"
 )
@@ -50,7 +49,7 @@ func TestServiceProbes_CountEachProbeOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		w := httptest.NewRecorder()
-		series.Expose(Server(s, "", 0)).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+		Handler(s, "", 0).ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 		for name, want := range map[string]int{"sent": step.wantSent, "lost": step.wantLost} {
 			line := fmt.Sprintf(`netchecker_service_probes_%s_total{kind="dns-udp",network="pod",service="dns"} %d`,
 				name, want)

@@ -67,6 +67,9 @@ type Agent struct {
 	// candidate is the IPv6 address that the agent has discovered; nil if it has none.
 	candidate atomic.Pointer[netip.Addr]
 
+	// pathLimit and zoneLimit decide whether each path and each zone has series.
+	pathLimit, zoneLimit series.Limit
+
 	metrics *series.Agent
 	traffic traffic
 	reader  *read.Reader

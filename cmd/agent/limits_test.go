@@ -107,7 +107,9 @@ func TestThrottle_SlowsBothAgentsUntilTheLimitIsRaised(t *testing.T) {
 				t.Errorf("%v at %d: every %v, want %v; gaps %v", self.Key, c.size, got, c.period, a.gaps.current())
 			}
 			scrape := httptest.NewRecorder()
-			snapshot := func() series.AgentSnapshot { return series.AgentSnapshot{Throttle: a.throttleSeries()} }
+			snapshot := func(series.Detail) series.AgentSnapshot {
+				return series.AgentSnapshot{Throttle: a.throttleSeries()}
+			}
 			metrics := series.NewAgent("", snapshot).Handler("")
 			metrics.ServeHTTP(scrape, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 			line := `netchecker_agent_throttle_probes_per_second{sysctl="` + thresh3 + `"} 6`

@@ -1,6 +1,9 @@
 package agent
 
 import (
+	"maps"
+	"math"
+	"slices"
 	"time"
 
 	"netchecker/api/metrics/series"
@@ -8,13 +11,16 @@ import (
 	core "netchecker/mesh/agent"
 	"netchecker/mesh/gossip"
 	"netchecker/probe"
+	"netchecker/probe/service"
 )
 
 // snapshot is what the agent's metrics say at a scrape.
-func (a *Agent) snapshot() series.AgentSnapshot {
-	p, g := a.plan.Load(), a.gossip.Stats()
+func (a *Agent) snapshot(detail series.Detail) series.AgentSnapshot {
+	p, g, self := a.plan.Load(), a.gossip.Stats(), a.gossip.Self()
 	s := series.AgentSnapshot{
-		Self:     a.gossip.Self().Key,
+		Self:     self.Key,
+		Zone:     self.Zone,
+		Zones:    zonesOf(p),
 		Doubt:    a.engine.Doubt(),
 		Probes:   a.engine.Stats(),
 		Requests: series.RequestStats(a.echo.Stats()),
@@ -27,8 +33,10 @@ func (a *Agent) snapshot() series.AgentSnapshot {
 	s.Direct, s.Relayed, s.Undelivered = c.Direct, c.Relayed, c.Failed
 	s.RelayDone, s.RelayRefused = r.Done, r.Refused
 	s.Throttle = a.throttleSeries()
-	s.SkipsPathSeries = uint(len(p.Targets)) > a.cfg.PathMetricsTargets
-	s.Paths = a.pathSeries(p, s.SkipsPathSeries)
+	now := time.Now()
+	s.FoldsZones = !a.zoneLimit.Allows(len(s.Zones), series.MaxZones, now)
+	s.SkipsPathSeries = !a.pathLimit.Allows(len(p.Targets), int(min(a.cfg.PathMetricsTargets, math.MaxInt32)), now)
+	s.Paths = a.pathSeries(p, s.SkipsPathSeries || detail != series.Full)
 	s.Excuse(p.IsExcused)
 	return s
 }
@@ -36,13 +44,15 @@ func (a *Agent) snapshot() series.AgentSnapshot {
 // pathSeries returns all paths, or only the bad ones and without their quality.
 func (a *Agent) pathSeries(p *core.Plan, onlyBad bool) (paths []series.AgentPath) {
 	var qualities map[probe.Target]probe.Quality
-	if !onlyBad {
+	var statuses []probe.PathStatus
+	if onlyBad {
+		statuses = a.engine.BadPaths()
+	} else {
 		qualities = a.engine.Qualities()
+		statuses = a.engine.Snapshot(nil)
 	}
-	for _, status := range a.engine.Snapshot(nil) {
-		if onlyBad && !badPath(&status.Probes) {
-			continue
-		}
+	paths = make([]series.AgentPath, 0, len(statuses))
+	for _, status := range statuses {
 		if i := p.ColumnOf(status.Target); i >= 0 {
 			d := p.Table.Dest(i)
 			paths = append(paths, series.AgentPath{Destination: d.Key, Family: d.Family, Probes: status.Probes,
@@ -50,6 +60,15 @@ func (a *Agent) pathSeries(p *core.Plan, onlyBad bool) (paths []series.AgentPath
 		}
 	}
 	return paths
+}
+
+// zonesOf returns the sorted zones of the targets.
+func zonesOf(p *core.Plan) []string {
+	zones := map[string]bool{}
+	for i := range p.Targets {
+		zones[p.Targets[i].ZoneName] = true
+	}
+	return slices.Sorted(maps.Keys(zones))
 }
 
 // gossipStats picks the counters of gossip that have series.
@@ -84,8 +103,26 @@ func (a *Agent) observe(kind probe.Kind, target uint64, rtt time.Duration) {
 	}
 	for f := range mesh.Family(mesh.Families) {
 		if i := p.Column(target, f); i >= 0 {
-			a.metrics.ObserveRTT(mesh.KindOf(a.cfg.Network, p.Table.Dest(i).Network), kind, rtt)
+			to := p.Table.Dest(i).Key
+			a.metrics.ObserveRTT(mesh.KindOf(a.cfg.Network, to.Network), kind, rtt)
+			a.observeZone(p, to, kind, rtt)
 			return
 		}
 	}
+}
+
+// observeZone files a round trip under its destination's zone. Only the small probes within the agent's own network
+// count, which are comparable.
+func (a *Agent) observeZone(p *core.Plan, to mesh.Key, kind probe.Kind, rtt time.Duration) {
+	isSmall := kind == probe.UDP || kind == probe.TCP && a.cfg.OnlyTCP
+	if !isSmall || to.Network != a.cfg.Network {
+		return
+	}
+	if peer, ok := p.Roster.Find(to); ok {
+		a.metrics.ObserveZone(peer.Zone, rtt)
+	}
+}
+
+func (a *Agent) observeService(t service.Target, took time.Duration) {
+	a.metrics.ObserveService(series.ServiceKey{Name: t.Name, Kind: t.Kind}, took)
 }

@@ -113,7 +113,7 @@ func (a *Agent) openProbes(self mesh.Agent) (err error) {
 	if err != nil {
 		return err
 	}
-	a.watch = service.New(service.Config{Allow: a.cfg.ServicesAllow, Warn: a.engine.Warn})
+	a.watch = service.New(service.Config{Allow: a.cfg.ServicesAllow, Warn: a.engine.Warn, OnDuration: a.observeService})
 	a.readResolver()
 	return nil
 }

@@ -203,7 +203,7 @@ func newServer(cfg Config) (*Server, error) {
 	}
 	s := &Server{cfg: cfg, log: cfg.Log, matrix: cmp.Or(cfg.Matrix, mesh.NewMatrix()), accepted: accepted}
 	s.publishReloadNote()
-	s.matrix.KeepPathTotals(cfg.PairMetricsNodes)
+	s.matrix.KeepPathTotals(metrics.CountedNodes(cfg.PairMetricsNodes))
 	s.diagnosis.s = s
 	s.door = guard.ForPeers(&s.peers)
 	s.door.SetLimits(cfg.IdleTimeout, int(cfg.MaxHeaderSize))

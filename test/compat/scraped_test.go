@@ -137,7 +137,7 @@ func (s *scraped) runAgent(self mesh.Agent, m moment) {
 	s.post(self.Name, fmt.Appendf(nil, `{"report_interval": 30, "podname": %q, "nodename": %q, "network": %q,
 		"network_probes": [{"URL": "http://server/api/v1/ping"}]}`, self.Name, self.Node, self.Network))
 	snapshot.Excuse(plan.IsExcused)
-	s.scrape(self.Name, series.NewAgent("", func() series.AgentSnapshot { return snapshot }).Handler(""))
+	s.scrape(self.Name, series.NewAgent("", func(series.Detail) series.AgentSnapshot { return snapshot }).Handler(""))
 }
 
 func (s *scraped) post(path string, body []byte) {

@@ -1,83 +1,51 @@
-package metrics
+package series
 
 import (
-	"cmp"
-	"fmt"
-	"io"
-	"maps"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 	"google.golang.org/protobuf/encoding/protowire"
-
-	"netchecker/api/metrics/series"
 )
 
-// encoder is a series.Sink that encodes each series at once, as text or as delimited protocol buffers. Both formats
-// need the series of a family in one piece, so it keeps them until writeTo.
-type encoder struct {
-	isProto  bool
-	families map[*series.Family]*encoded
-	line     []byte
-}
+var helpEscaper = strings.NewReplacer(`\`, `\\`, "\n", `\n`)
 
-// encoded are the series of one family.
-type encoded struct {
-	// order has the indexes of the labels, sorted by name as in a registry.
-	order  []int
-	chunks [][]byte
-	size   int
-}
-
-// maxChunk is how large the buffers of a family grow. To grow one buffer would copy all megabytes several times.
-const maxChunk = 64 << 10
-
-var (
-	labelEscaper = strings.NewReplacer(`\`, `\\`, "\n", `\n`, `"`, `\"`)
-	helpEscaper  = strings.NewReplacer(`\`, `\\`, "\n", `\n`)
-)
-
-func newEncoder(isProto bool) *encoder {
-	return &encoder{isProto: isProto, families: map[*series.Family]*encoded{}}
-}
-
-// Add implements series.Sink.
-func (e *encoder) Add(f *series.Family, value float64, labels ...string) {
-	to := e.families[f]
-	if to == nil {
-		to = &encoded{chunks: [][]byte{nil}}
-		for _, name := range slices.Sorted(slices.Values(f.Labels)) {
-			to.order = append(to.order, slices.Index(f.Labels, name))
-		}
-		e.families[f] = to
-	}
-	if e.isProto {
-		e.line = appendProto(e.line[:0], f, to.order, value, labels)
-	} else {
-		e.line = appendText(e.line[:0], f, to.order, value, labels)
-	}
-	if last := to.chunks[len(to.chunks)-1]; len(last)+len(e.line) > maxChunk {
-		to.chunks = append(to.chunks, make([]byte, 0, maxChunk))
-	}
-	last := &to.chunks[len(to.chunks)-1]
-	*last, to.size = append(*last, e.line...), to.size+len(e.line)
-}
-
-func appendText(b []byte, f *series.Family, order []int, value float64, labels []string) []byte {
-	b = append(b, f.Name...)
+func (s *Sink) appendText(b []byte, e *encoded, value float64, labels []string) []byte {
+	b = append(b, e.Name...)
 	separator := byte('{')
-	for _, i := range order {
-		b = append(append(append(b, separator), f.Labels[i]...), `="`...)
-		b, separator = append(append(b, labelEscaper.Replace(labels[i])...), '"'), ','
+	for _, l := range e.labels {
+		b = append(append(append(b, separator), l.name...), `="`...)
+		b = append(appendEscaped(b, s.valueOf(l, labels)), '"')
+		separator = ','
 	}
-	if len(order) > 0 {
+	if len(e.labels) > 0 {
 		b = append(b, '}')
 	}
-	return append(strconv.AppendFloat(append(b, ' '), value, 'g', -1, 64), '\n')
+	return append(appendValue(append(b, ' '), value), '\n')
+}
+
+func appendEscaped(b []byte, text string) []byte {
+	for i := range len(text) {
+		switch c := text[i]; c {
+		case '\\', '"':
+			b = append(b, '\\', c)
+		case '\n':
+			b = append(b, `\n`...)
+		default:
+			b = append(b, c)
+		}
+	}
+	return b
+}
+
+// appendValue writes a number as a registry does. Most are small integers, which are cheaper to format.
+func appendValue(b []byte, value float64) []byte {
+	if value >= 0 && value < 1e6 && value == math.Trunc(value) {
+		return strconv.AppendInt(b, int64(value), 10)
+	}
+	return strconv.AppendFloat(b, value, 'g', -1, 64)
 }
 
 // The numbers of the fields in metrics.proto of package dto.
@@ -89,20 +57,20 @@ const (
 )
 
 // appendProto appends one element of MetricFamily.Metric.
-func appendProto(b []byte, f *series.Family, order []int, value float64, labels []string) []byte {
+func (s *Sink) appendProto(b []byte, e *encoded, value float64, labels []string) []byte {
 	const sampleSize = 1 + 8 // a tag and a float64
 	fieldSize := func(length int) int { return 1 + protowire.SizeBytes(length) }
-	pairSize := func(i int) int { return fieldSize(len(f.Labels[i])) + fieldSize(len(labels[i])) }
+	pairSize := func(l label) int { return fieldSize(len(l.name)) + fieldSize(len(s.valueOf(l, labels))) }
 	size := fieldSize(sampleSize)
-	for _, i := range order {
-		size += fieldSize(pairSize(i))
+	for _, l := range e.labels {
+		size += fieldSize(pairSize(l))
 	}
 	b = appendField(b, familyMetric, size)
-	for _, i := range order {
-		b = appendField(b, metricLabel, pairSize(i))
-		b = appendString(appendString(b, labelName, f.Labels[i]), labelValue, labels[i])
+	for _, l := range e.labels {
+		b = appendField(b, metricLabel, pairSize(l))
+		b = appendString(appendString(b, labelName, l.name), labelValue, s.valueOf(l, labels))
 	}
-	if f.Type == prometheus.CounterValue {
+	if e.Type == prometheus.CounterValue {
 		b = appendField(b, metricCounter, sampleSize)
 	} else {
 		b = appendField(b, metricGauge, sampleSize)
@@ -120,31 +88,16 @@ func appendString(b []byte, field protowire.Number, s string) []byte {
 	return append(appendField(b, field, len(s)), s...)
 }
 
-// head returns what precedes so many bytes of the series of a family.
-func (e *encoder) head(f *series.Family, size int) []byte {
-	kind := dto.MetricType_GAUGE
-	if f.Type == prometheus.CounterValue {
-		kind = dto.MetricType_COUNTER
+// head returns what precedes the series of a family.
+func (s *Sink) head(e *encoded) []byte {
+	kind, word := dto.MetricType_GAUGE, "gauge"
+	if e.Type == prometheus.CounterValue {
+		kind, word = dto.MetricType_COUNTER, "counter"
 	}
-	if !e.isProto {
-		return fmt.Appendf(nil, "# HELP %s %s\n# TYPE %[1]s %[3]s\n",
-			f.Name, helpEscaper.Replace(f.Help), strings.ToLower(kind.String()))
+	if !s.isProto {
+		return []byte("# HELP " + e.Name + " " + helpEscaper.Replace(e.Help) + "\n# TYPE " + e.Name + " " + word + "\n")
 	}
-	b := appendString(appendString(nil, familyName, f.Name), familyHelp, f.Help)
+	b := appendString(appendString(nil, familyName, e.Name), familyHelp, e.Help)
 	b = protowire.AppendVarint(protowire.AppendTag(b, familyType, protowire.VarintType), uint64(kind))
-	return append(protowire.AppendVarint(nil, uint64(len(b)+size)), b...)
-}
-
-// writeTo writes the families in the order of their names.
-func (e *encoder) writeTo(w io.Writer) error {
-	byName := func(a, b *series.Family) int { return cmp.Compare(a.Name, b.Name) }
-	for _, f := range slices.SortedFunc(maps.Keys(e.families), byName) {
-		all := e.families[f]
-		for _, chunk := range append([][]byte{e.head(f, all.size)}, all.chunks...) {
-			if _, err := w.Write(chunk); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return append(protowire.AppendVarint(nil, uint64(len(b)+e.size)), b...)
 }

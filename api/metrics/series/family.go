@@ -6,8 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Family describes a metric that has series for each node or path. A server has too many of them for a registry, which
-// allocates, checks and sorts each one, so they go to a Sink.
+// Family describes a counter or a gauge whose series go to a Sink. A registry would allocate, check and sort each one.
 type Family struct {
 	Name, Help string
 	Labels     []string
@@ -22,17 +21,4 @@ func NewFamily(name, help string, labels []string) *Family {
 		f.Type = prometheus.CounterValue
 	}
 	return f
-}
-
-// Sink takes series. Label values must be valid UTF-8, and no series may be added twice.
-type Sink interface {
-	Add(f *Family, value float64, labels ...string)
-}
-
-// Channel is the Sink of a prometheus.Collector.
-type Channel chan<- prometheus.Metric
-
-// Add implements Sink.
-func (ch Channel) Add(f *Family, value float64, labels ...string) {
-	ch <- prometheus.MustNewConstMetric(f.desc, f.Type, value, labels...)
 }

@@ -3,39 +3,21 @@
 package series
 
 import (
-	"net/http"
+	"iter"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"netchecker/mesh"
 	"netchecker/probe"
 )
-
-// Registry returns a registry with a collector, the process's series and Go's.
-func Registry(own prometheus.Collector) *prometheus.Registry {
-	registry := prometheus.NewRegistry()
-	process := collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})
-	registry.MustRegister(own, collectors.NewGoCollector(), process)
-	return registry
-}
-
-// Handler serves the registry of a collector.
-func Handler(own prometheus.Collector) http.Handler { return Expose(Registry(own)) }
-
-// Expose serves a registry. One series that cannot be must not take all others away.
-func Expose(registry *prometheus.Registry) http.Handler {
-	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError})
-}
 
 var (
 	buildInfo = prometheus.NewDesc("netchecker_build_info",
 		"Always 1; the label says which program this is.", []string{"version"}, nil)
 	serviceUp = NewFamily("netchecker_service_up",
 		"1 when the agent's last probes of the service came back, 0 when they are lost in a row; "+
-			"absent without a recent report.",
+			"absent without a recent report. Below detail=full, 1 is absent too, except for the pods' DNS.",
 		[]string{"node", "network", "service", "kind"})
 	pairLabels = []string{"source", "destination", "path", "family", "probe"}
 	pathUp     = NewFamily("netchecker_path_up",
@@ -72,26 +54,49 @@ func Truth(v bool) float64 {
 // ServiceKey names a service in metrics.
 type ServiceKey struct{ Name, Kind string }
 
-// CollectServices makes the series of an agent's services, of those that only says; nil for all.
-func CollectServices(to Sink, a *mesh.AgentView, only map[ServiceKey]bool) {
-	seen := make(map[ServiceKey]bool, len(a.Services))
-	for i := range a.Services {
-		s := &a.Services[i]
-		key := ServiceKey{s.Name, s.Kind}
-		if probe.IsNodePort(s.Name) { // a closed port or a dead neighbour must not alert as this node's fault
-			continue
+// ServiceResults yields the results that an agent has for series: one for each service, and none that is unknown.
+// NodePorts have none, since a closed port or a dead neighbour must not alert as this node's fault.
+func ServiceResults(services []probe.Service) iter.Seq[*probe.Service] {
+	return func(yield func(*probe.Service) bool) {
+		for i := range services {
+			s := &services[i]
+			if s.State == probe.Unknown || probe.IsNodePort(s.Name) {
+				continue
+			}
+			// A series that is there twice would cost the reader all of them.
+			if !hasResult(services[:i], s) && !yield(s) {
+				return
+			}
 		}
-		if s.State == probe.Unknown || seen[key] || only != nil && !only[key] {
-			continue // a series that is there twice would cost the reader all of them
-		}
-		seen[key] = true
-		to.Add(serviceUp, Truth(s.State != probe.Failing), a.Node, a.Network.String(), Valid(s.Name), Valid(s.Kind))
 	}
+}
+
+func hasResult(services []probe.Service, of *probe.Service) bool {
+	for i := range services {
+		if s := &services[i]; s.Name == of.Name && s.Kind == of.Kind && s.State != probe.Unknown {
+			return true
+		}
+	}
+	return false
+}
+
+// CollectService makes the series of one of ServiceResults. Below Full, a service that works has none, except for the
+// pods' DNS: NetCheckerDNSFailing needs the share of the nodes on which that fails.
+func CollectService(to *Sink, detail Detail, agent mesh.Key, s *probe.Service) {
+	isUp := s.State != probe.Failing
+	if detail == Full || !isUp || agent.Network == mesh.Pod && isClusterDNS(s) {
+		to.Add(serviceUp, Truth(isUp), agent.Node, agent.Network.String(), Valid(s.Name), Valid(s.Kind))
+	}
+}
+
+func isClusterDNS(s *probe.Service) bool {
+	return s.Kind == probe.ServiceDNSUDP &&
+		(strings.HasPrefix(s.Name, "dns-vip") || strings.HasPrefix(s.Name, "dns-nameserver"))
 }
 
 // CollectPath makes the series of one path.
 func CollectPath(
-	to Sink, source, destination string, kind mesh.PathKind, family mesh.Family,
+	to *Sink, source, destination string, kind mesh.PathKind, family mesh.Family,
 	probes *[probe.Kinds]probe.Status,
 ) {
 	path, fam := kind.String(), family.String()
@@ -128,7 +133,7 @@ var (
 
 // CollectPathProbes makes the counters of a path, unless none of its probes was counted. The labels are source,
 // destination, path and family.
-func CollectPathProbes(to Sink, total mesh.ProbeTotal, labels ...string) {
+func CollectPathProbes(to *Sink, total mesh.ProbeTotal, labels ...string) {
 	if total.Sent > 0 {
 		to.Add(pathProbesSent, float64(total.Sent), labels...)
 		to.Add(pathProbesLost, float64(total.Lost), labels...)
@@ -140,7 +145,7 @@ var pathAccepted = NewFamily("netchecker_path_accepted",
 	[]string{"source", "destination", "path", "family"})
 
 // CollectPathAccepted marks a path if it is accepted. The labels are those of CollectPathProbes.
-func CollectPathAccepted(to Sink, isAccepted bool, labels ...string) {
+func CollectPathAccepted(to *Sink, isAccepted bool, labels ...string) {
 	if isAccepted {
 		to.Add(pathAccepted, 1, labels...)
 	}

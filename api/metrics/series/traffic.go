@@ -3,8 +3,6 @@ package series
 import (
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"netchecker/probe"
 )
 
@@ -18,31 +16,40 @@ type TrafficStats struct {
 }
 
 var (
-	agentTraffic = prometheus.NewDesc("netchecker_agent_traffic_bytes_total",
+	agentTraffic = NewFamily("netchecker_agent_traffic_bytes_total",
 		"IP bytes of the agent's requests and their replies; the sum over all agents counts each byte once. "+
 			"Kinds: udp, mtu, tcp, icmp, server, gossip, service, experiment. Zones: same, other, unknown. "+
-			"TCP headers are estimated.", []string{"kind", "zone"}, nil)
-	agentBudget = prometheus.NewDesc("netchecker_agent_traffic_budget_bytes_per_second",
-		"The agent's -traffic-budget.", nil, nil)
-	agentInterval = prometheus.NewDesc("netchecker_agent_probe_interval_seconds",
+			"TCP headers are estimated.", []string{"kind", "zone"})
+	agentBudget = NewFamily("netchecker_agent_traffic_budget_bytes_per_second",
+		"The agent's -traffic-budget.", nil)
+	agentInterval = NewFamily("netchecker_agent_probe_interval_seconds",
 		"Longest time between two regular probes of a path, for which a fault of only that path can go unnoticed.",
-		[]string{"probe"}, nil)
+		[]string{"probe"})
 )
 
-func collectTraffic(ch chan<- prometheus.Metric, probes *probe.Stats, t *TrafficStats) {
+// collectTraffic leaves out the counters that are 0 below Full, which are a third of them.
+func collectTraffic(to *Sink, detail Detail, probes *probe.Stats, t *TrafficStats) {
+	count := func(bytes uint64, kind string, zone probe.Zone) {
+		if bytes > 0 || detail == Full {
+			to.Count(agentTraffic, bytes, kind, zone.String())
+		}
+	}
 	for z := range probe.Zone(probe.Zones) {
 		for _, k := range probe.AllKinds() {
-			Counter(ch, agentTraffic, probes.Traffic[k][z], k.String(), z.String())
+			count(probes.Traffic[k][z], k.String(), z)
 		}
-		Counter(ch, agentTraffic, t.Server[z], "server", z.String())
+		count(t.Server[z], "server", z)
 	}
-	Counter(ch, agentTraffic, t.Gossip, "gossip", probe.ZoneUnknown.String())
-	Counter(ch, agentTraffic, t.Service, "service", probe.ZoneUnknown.String())
-	Counter(ch, agentTraffic, t.Experiment, "experiment", probe.ZoneUnknown.String())
-	Gauge(ch, agentBudget, float64(t.Budget))
+	count(t.Gossip, "gossip", probe.ZoneUnknown)
+	count(t.Service, "service", probe.ZoneUnknown)
+	count(t.Experiment, "experiment", probe.ZoneUnknown)
+}
+
+func collectBudget(to *Sink, t *TrafficStats) {
+	to.Add(agentBudget, float64(t.Budget))
 	for _, k := range probe.AllKinds() {
 		if t.Intervals[k] > 0 {
-			Gauge(ch, agentInterval, t.Intervals[k].Seconds(), k.String())
+			to.Add(agentInterval, t.Intervals[k].Seconds(), k.String())
 		}
 	}
 }
