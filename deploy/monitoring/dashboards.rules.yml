@@ -23,13 +23,35 @@ groups:
           * on (destination) group_left (destination_zone)
             label_replace(label_replace(node:netchecker_node_info:topk, "destination", "$1", "node", "(.*)"), "destination_zone", "$1", "zone", "(.*)")
 
+      # With detail=pairs, the record above has only the bad pairs. A record of the others would double their series.
       - record: source_zone_destination_zone:netchecker_path_state:worst
         expr: |
-          max by (source_zone, destination_zone) (source_destination:netchecker_path_state:worst) > 1
+          max by (source_zone, destination_zone) (
+              source_destination:netchecker_path_state:worst
+            or
+                  max by (source, destination) (netchecker_pair_state{network_name=""})
+                * on (source) group_left (source_zone)
+                  label_replace(label_replace(node:netchecker_node_info:topk, "source", "$1", "node", "(.*)"), "source_zone", "$1", "zone", "(.*)")
+                * on (destination) group_left (destination_zone)
+                  label_replace(label_replace(node:netchecker_node_info:topk, "destination", "$1", "node", "(.*)"), "destination_zone", "$1", "zone", "(.*)")) > 1
           or
-          min by (source_zone, destination_zone) (source_destination:netchecker_path_state:worst)
+          min by (source_zone, destination_zone) (
+              source_destination:netchecker_path_state:worst
+            or
+                  max by (source, destination) (netchecker_pair_state{network_name=""})
+                * on (source) group_left (source_zone)
+                  label_replace(label_replace(node:netchecker_node_info:topk, "source", "$1", "node", "(.*)"), "source_zone", "$1", "zone", "(.*)")
+                * on (destination) group_left (destination_zone)
+                  label_replace(label_replace(node:netchecker_node_info:topk, "destination", "$1", "node", "(.*)"), "destination_zone", "$1", "zone", "(.*)"))
 
-      # Round trips between zones, of the paths that have series.
+      # The histograms of all agents together.
+      - record: service_kind_network_le:netchecker_service_duration_seconds_bucket:rate5m
+        expr: sum by (service, kind, network, le) (rate(netchecker_service_duration_seconds_bucket{network_name=""}[5m]))
+
+      - record: source_zone_destination_zone_network_le:netchecker_zone_rtt_seconds_bucket:rate5m
+        expr: sum by (source_zone, destination_zone, network, le) (rate(netchecker_zone_rtt_seconds_bucket{network_name=""}[5m]))
+
+      # Round trips between zones, of the paths that have series. The dashboards before 2.4.0 read it.
       - record: source_zone_destination_zone_path:netchecker_path_rtt_seconds:median
         expr: |
           quantile by (source_zone, destination_zone, path) (0.5,

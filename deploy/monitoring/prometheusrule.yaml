@@ -126,6 +126,16 @@ spec:
           annotations:
             summary: "The pod network of node {{ $labels.node }} is broken"
             description: "{{ $value }} other nodes have failing paths with {{ $labels.node }} on the pod network, while the physical network between them works: check the CNI agent, the tunnel's port in firewalls, and the routes of that node"
+        # The two alerts above need series of paths.
+        - alert: NetCheckerPathsNotScraped
+          expr: group(netchecker_detail_info{network_name="", detail="nodes"} and last_over_time(netchecker_detail_info{network_name="", detail="nodes"}[2m]))
+          for: 5m
+          labels:
+            severity: warning
+            # deploy.sh: ${RULE_LABELS}
+          annotations:
+            summary: "NetCheckerPairFailing and NetCheckerNodeOverlayFailing cannot fire"
+            description: "The server is scraped with detail=nodes, which has no paths. Scrape with detail=pairs, or load the recommended rules instead of the classic ones"
         - alert: NetCheckerFindingOpen
           expr: max by (kind, node, peer, network, cause) (netchecker_finding{network_name=""} and last_over_time(netchecker_finding{network_name=""}[2m])) > 0
           for: 30s
@@ -235,12 +245,32 @@ spec:
               label_replace(label_replace(node:netchecker_node_info:topk, "source", "$1", "node", "(.*)"), "source_zone", "$1", "zone", "(.*)")
             * on (destination) group_left (destination_zone)
               label_replace(label_replace(node:netchecker_node_info:topk, "destination", "$1", "node", "(.*)"), "destination_zone", "$1", "zone", "(.*)")
+        # With detail=pairs, the record above has only the bad pairs. A record of the others would double their series.
         - record: source_zone_destination_zone:netchecker_path_state:worst
           expr: |
-            max by (source_zone, destination_zone) (source_destination:netchecker_path_state:worst) > 1
+            max by (source_zone, destination_zone) (
+                source_destination:netchecker_path_state:worst
+              or
+                    max by (source, destination) (netchecker_pair_state{network_name=""})
+                  * on (source) group_left (source_zone)
+                    label_replace(label_replace(node:netchecker_node_info:topk, "source", "$1", "node", "(.*)"), "source_zone", "$1", "zone", "(.*)")
+                  * on (destination) group_left (destination_zone)
+                    label_replace(label_replace(node:netchecker_node_info:topk, "destination", "$1", "node", "(.*)"), "destination_zone", "$1", "zone", "(.*)")) > 1
             or
-            min by (source_zone, destination_zone) (source_destination:netchecker_path_state:worst)
-        # Round trips between zones, of the paths that have series.
+            min by (source_zone, destination_zone) (
+                source_destination:netchecker_path_state:worst
+              or
+                    max by (source, destination) (netchecker_pair_state{network_name=""})
+                  * on (source) group_left (source_zone)
+                    label_replace(label_replace(node:netchecker_node_info:topk, "source", "$1", "node", "(.*)"), "source_zone", "$1", "zone", "(.*)")
+                  * on (destination) group_left (destination_zone)
+                    label_replace(label_replace(node:netchecker_node_info:topk, "destination", "$1", "node", "(.*)"), "destination_zone", "$1", "zone", "(.*)"))
+        # The histograms of all agents together.
+        - record: service_kind_network_le:netchecker_service_duration_seconds_bucket:rate5m
+          expr: sum by (service, kind, network, le) (rate(netchecker_service_duration_seconds_bucket{network_name=""}[5m]))
+        - record: source_zone_destination_zone_network_le:netchecker_zone_rtt_seconds_bucket:rate5m
+          expr: sum by (source_zone, destination_zone, network, le) (rate(netchecker_zone_rtt_seconds_bucket{network_name=""}[5m]))
+        # Round trips between zones, of the paths that have series. The dashboards before 2.4.0 read it.
         - record: source_zone_destination_zone_path:netchecker_path_rtt_seconds:median
           expr: |
             quantile by (source_zone, destination_zone, path) (0.5,

@@ -57,7 +57,7 @@ func TestIncidents_OneAlertAmongAThousandNodes(t *testing.T) {
 			diagnoseFor(2 * minute)
 			var agents []target
 			for _, state := range v.cutOff(nodes) {
-				agents = append(agents, agentOf(state))
+				agents = append(agents, s.agentOf(state))
 			}
 			diagnoseFor(2 * minute)
 			if len(v.findings) != 1 || v.findings[0].Kind != kind {
@@ -278,8 +278,7 @@ netchecker_coverage_gap{kind="node",subject="host",blocking="true"} 1
 		"checkpoint":         {series: "netchecker_checkpoint_up 0\n", want: store},
 		"all with a finding": {3, 0, gaps + storeDown, []diagnose.Finding{tunnel()}, firing{tunnelAlert: 6 * minute}},
 	} {
-		t.Run(name, func(t *testing.T) {
-			s := newScrapes(t)
+		atEachLevel(t, name, func(s *scrapes) {
 			v := s.serverWith("a")
 			s.run(2*minute, v.scrape)
 			v.findings = c.findings
@@ -307,7 +306,7 @@ type fallback struct {
 }
 
 // agent returns an agent that measures the fault, and the server's series about it.
-func (c *fallback) agent(state series.AgentSnapshot) (agent target, accepted string) {
+func (c *fallback) agent(s *scrapes, state series.AgentSnapshot) (agent target, accepted string) {
 	for i := range state.Paths {
 		state.Paths[i].IsAccepted = c.isAccepted
 	}
@@ -321,7 +320,7 @@ func (c *fallback) agent(state series.AgentSnapshot) (agent target, accepted str
 			state.Self.Node, state.Self.Network)
 	}
 	state.SkipsPathSeries = !c.hasOldAgent
-	labels, text := agentOf(state)()
+	labels, text := s.agentOf(state)()
 	if c.hasOldAgent {
 		text = strings.ReplaceAll(text, "netchecker_agent_unreachable_nodes", "#")
 	}
@@ -347,14 +346,16 @@ func TestIncidents_FallBackOnAgents(t *testing.T) {
 			want: firing{paths: 2 * minute,
 				`FindingOpen finding="m",kind="high_latency",severity="warning"`: 8 * minute}},
 	} {
-		t.Run(name, func(t *testing.T) {
-			s := newScrapes(t)
+		atEachLevel(t, name, func(s *scrapes) {
+			if c.hasOldAgent {
+				s.detail = "full" // they ignore the parameter
+			}
 			v := s.serverWith("a", c.findings...)
 			v.excuse(c.absent)
 			var agents []target
 			all := []target{v.scrape}
 			for _, state := range v.cutOff(c.dead) {
-				agent, accepted := c.agent(state)
+				agent, accepted := c.agent(s, state)
 				agents, all = append(agents, agent), append(all, agent, fixed(v.labels, accepted))
 			}
 			s.run(4*minute, all...)

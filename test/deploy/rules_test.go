@@ -150,7 +150,7 @@ func unknownMetrics(t *testing.T, text string) (names int, unknown []string) {
 	known := exported(t)
 	for _, name := range regexp.MustCompile(`\b(?:netchecker|ncagent)_[a-z_]+`).FindAllString(text, -1) {
 		names++
-		whole := strings.TrimSuffix(strings.TrimSuffix(name, "_sum"), "_count")
+		whole := regexp.MustCompile(`_(sum|count|bucket)$`).ReplaceAllString(name, "")
 		if !known[name] && !known[name+"_total"] && !known[whole] {
 			unknown = append(unknown, name)
 		}

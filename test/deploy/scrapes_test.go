@@ -34,6 +34,8 @@ type scrapes struct {
 	t     *testing.T
 	now   time.Time
 	rules string
+	// detail is the level of all scrapes.
+	detail string
 	// samples has the values of each series by the number of the scrape.
 	samples map[string]map[int]string
 	count   int
@@ -49,13 +51,24 @@ type scrapes struct {
 
 func newScrapes(t *testing.T) *scrapes {
 	t.Parallel()
-	s := &scrapes{t: t, now: time.Unix(1_800_000_000, 0), rules: read(incidentsFile),
+	s := &scrapes{t: t, now: time.Unix(1_800_000_000, 0), rules: read(incidentsFile), detail: "pairs",
 		samples: map[string]map[int]string{}, isRead: map[string]bool{}}
 	alerts, _, _ := strings.Cut(s.rules, "name: netchecker-dashboards")
 	for _, name := range regexp.MustCompile(`netchecker_\w+`).FindAllString(alerts, -1) {
 		s.isRead[name] = true
 	}
 	return s
+}
+
+// atEachLevel runs a test with scrapes of each level of detail.
+func atEachLevel(t *testing.T, name string, test func(*scrapes)) {
+	for _, detail := range []string{"full", "pairs", "nodes"} {
+		t.Run(name+"/"+detail, func(t *testing.T) {
+			s := newScrapes(t)
+			s.detail = detail
+			test(s)
+		})
+	}
 }
 
 // target returns its labels and the text of a scrape.
@@ -153,9 +166,9 @@ func (s *scrapes) check(err error) {
 	}
 }
 
-func exposition(h http.Handler) string {
+func (s *scrapes) exposition(h http.Handler) string {
 	w := httptest.NewRecorder()
-	h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics?detail="+s.detail, nil))
 	return w.Body.String()
 }
 
@@ -163,9 +176,9 @@ func exposition(h http.Handler) string {
 func fixed(labels, text string) target { return func() (string, string) { return labels, text } }
 
 // agentOf is an agent with this state.
-func agentOf(state series.AgentSnapshot) target {
-	handler := series.NewAgent("", func() series.AgentSnapshot { return state }).Handler("")
-	return fixed(fmt.Sprintf("instance=%q", state.Self), exposition(handler))
+func (s *scrapes) agentOf(state series.AgentSnapshot) target {
+	handler := series.NewAgent("", func(series.Detail) series.AgentSnapshot { return state }).Handler("")
+	return fixed(fmt.Sprintf("instance=%q", state.Self), s.exposition(handler))
 }
 
 // server is the API of a real server, to which the test gives rows and findings.
@@ -252,5 +265,5 @@ func (v *server) receiveRows() {
 // scrape is the server as a target. Its start replaces that of the test's process.
 func (v *server) scrape() (labels, text string) {
 	v.receiveRows()
-	return v.labels, exposition(v.handler) + fmt.Sprintln("process_start_time_seconds", v.started.Unix())
+	return v.labels, v.exposition(v.handler) + fmt.Sprintln("process_start_time_seconds", v.started.Unix())
 }

@@ -97,10 +97,11 @@ func TestTimelines_UseTheirMappings(t *testing.T) {
 }
 
 func TestPanels_ExplainMissingData(t *testing.T) {
+	ofAgents := regexp.MustCompile(`netchecker_(agent_|zone_rtt|service_duration)`)
 	eachPanel(t, func(t *testing.T, p *dashboard.Panel) {
 		for _, target := range p.Targets {
 			expr := target.(prometheus.Dataquery).Expr
-			if strings.Contains(expr, "netchecker_agent_") && !strings.Contains(*p.Description, needsAgents) {
+			if ofAgents.MatchString(expr) && !strings.Contains(*p.Description, needsAgents) {
 				t.Error("the description does not mention the agents' metrics")
 			}
 			// Bad paths have series in a cluster of any size.

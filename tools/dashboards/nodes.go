@@ -55,6 +55,11 @@ func zonePanels() []panel {
 		return fmt.Sprintf(`sum by (zone) (%s by (node, network) (netchecker_node_paths{state=%q})`+
 			` * on (node) group_left (zone) %s)`, aggregation, state, nodes)
 	}
+	roundTrips := quantiles("{{source_zone}} → {{destination_zone}} {{network}}",
+		`source_zone_destination_zone_network_le:netchecker_zone_rtt_seconds_bucket:rate5m{source_zone=~"$zone"}`)
+	for i, q := range roundTrips {
+		roundTrips[i].expr = withZones(ranked("topk", 20, "("+q.expr+" >= 0)"), "source_zone", "destination_zone")
+	}
 	return []panel{
 		tablePanel("Zones", "The number of nodes in each zone, and of the paths from them in each state.",
 			column{title: "Zone", label: "zone"},
@@ -68,11 +73,8 @@ func zonePanels() []panel {
 			"source_zone", "destination_zone",
 			withZones(`source_zone_destination_zone:netchecker_path_state:worst{source_zone=~"$zone"}`,
 				"source_zone", "destination_zone")),
-		graphPanel("Round-trip time between zones", "The median over the paths between two zones."+perPath, "s", nil,
-			query{"{{source_zone}} → {{destination_zone}} {{path}}",
-				withZones(`source_zone_destination_zone_path:netchecker_path_rtt_seconds:median`+
-					`{source_zone=~"$zone",path=~"host-to-host|pod-to-pod"}`, "source_zone", "destination_zone")},
-		),
+		graphPanel("Round-trip time between zones", "The 99th percentile and the median over five minutes, for the 20 "+
+			"slowest pairs. Above 6 zones, * stands for all others."+needsAgents, "s", nil, roundTrips...),
 		graphPanel("Loss between zones", "The share of regular probes without an answer, for the 20 worst pairs."+
 			needsCounts, "percentunit", nil, query{"{{source_zone}} → {{destination_zone}} {{network}}",
 			withZones(ranked("topk", 20,
@@ -85,9 +87,12 @@ func nodePanels() []panel {
 	const worst = "source_destination:netchecker_path_state:worst"
 	const pairs = "(" + worst + `{source_zone=~"$zone",source=~"$node"} or ` +
 		worst + `{destination_zone=~"$zone",destination=~"$node"})`
+	const pairState = `netchecker_pair_state{network_name=""}`
+	all := "max by (source, destination) (" + onSelected("source", pairState) + " or " +
+		onSelected("destination", pairState) + " or on (source, destination) " + pairs + ")"
 	// One dead node among 5,000 would otherwise make a table of 25 million cells.
 	matrix := fmt.Sprintf("%s and on (source) topk(50, sum by (source) (%[1]s))"+
-		" and on (destination) topk(50, sum by (destination) (%[1]s))", pairs)
+		" and on (destination) topk(50, sum by (destination) (%[1]s))", all)
 	count := func(condition string) string {
 		return fmt.Sprintf("sum by (source, destination) ((%s > 1) %s) and on (source, destination) %s",
 			pathState, condition, pairs)
@@ -109,18 +114,29 @@ func nodePanels() []panel {
 				style: []property{links("Show this pair", "pair", pair+"${__value.raw}")}},
 			column{title: "Failing", expr: count("== bool 3"), style: countCell(red)},
 			column{title: "Degraded", expr: count("== bool 2"), style: countCell(yellow)},
-		).SortBy(descending("Failing", "Degraded")).Span(9).Height(10),
+		).SortBy(descending("Failing", "Degraded")).NoValue("None, or detail=nodes").Span(9).Height(10),
 	}
 }
 
 func agentPanels() []panel {
 	const agent = "{{node}}/{{network}}"
 	rate := func(selector string) string { return "rate(" + selector + "[$__rate_interval])" }
+	mean := func(histogram, by string) string {
+		name := "netchecker_" + histogram + "_seconds"
+		return fmt.Sprintf("(sum by (%s) (%s) / (sum by (%[1]s) (%[3]s) > 0))",
+			by, rate(name+"_sum"), rate(name+"_count"))
+	}
 	return []panel{
-		timelinePanel("Services", "The 40 service probes that failed most. A gap has no recent result.", upStates,
+		timelinePanel("Services", "The 40 service probes that failed most. A gap has no recent result, or "+
+			"below detail=full it may be ok.", upStates,
 			query{agent + " {{service}} {{kind}}", ranked("bottomk", 40,
 				"min by (node, network, service, kind) "+onSelected("node", "netchecker_service_up"))},
 		).PerPage(20).Span(24).Height(12),
+		graphPanel("Latency of services by agent", "The mean time until a service answers or times out, for the 20 "+
+			"slowest."+needsAgents, "s", nil, query{agent + " {{service}} {{kind}}",
+			ranked("topk", 20, onSelected("node", mean("service_duration", "node, network, service, kind")))}),
+		graphPanel("Round-trip time by agent", "The mean to all other nodes, for the 20 slowest."+needsAgents, "s", nil,
+			query{agent, ranked("topk", 20, onSelected("node", mean("zone_rtt", "node, network")))}),
 		graphPanel("Bad paths by node", "Degraded and failing paths from each of the 20 worst nodes.", "none", nil,
 			query{"{{node}}", ranked("topk", 20, "sum by (node) (max by (node, network, state) "+
 				onSelected("node", `netchecker_node_paths{state=~"degraded|failing"}`)+")")}),

@@ -78,14 +78,17 @@ func currentPanels() []panel {
 
 func nodeListPanels() []panel {
 	const services = "min by (node, network, service, kind) (netchecker_service_up)"
+	// Below detail=full, a service that works has no series for each agent.
+	const agents = "(max by (service, kind) (netchecker_service_agents) or count by (service, kind) (" + services + "))"
 	return []panel{
 		nodesTable(allNodes).Span(15),
 		tablePanel("Services", "DNS, the API server and the targets of -services: how many agents get no answer, "+
 			"of those that have a recent result.",
 			column{title: "Service", label: "service"},
 			column{title: "Kind", label: "kind"},
-			column{title: "Failing", expr: "sum by (service, kind) (1 - " + services + ")", style: countCell(red)},
-			column{title: "Agents", expr: "count by (service, kind) (" + services + ")"},
+			column{title: "Failing", expr: "sum by (service, kind) (1 - " + services + ") or 0 * " + agents,
+				style: countCell(red)},
+			column{title: "Agents", expr: agents},
 		).SortBy(descending("Failing")).Span(9).Height(10),
 	}
 }
@@ -106,6 +109,10 @@ func trendPanels() []panel {
 		graphPanel("Loss by service", "The share of regular probes that failed, for the 20 worst services."+needsCounts,
 			"percentunit", nil, query{"{{service}} {{kind}} {{network}}",
 				ranked("topk", 20, lostShare("service", "", "service, kind, network"))}),
+		graphPanel("Latency of services", "The time until DNS, the API server and the other targets answer, over five "+
+			"minutes. A timeout counts with the time waited, and the scale ends at 2.5 s."+needsAgents, "s", nil,
+			quantiles("{{service}} {{kind}} {{network}}",
+				"service_kind_network_le:netchecker_service_duration_seconds_bucket:rate5m")...).Span(24),
 		graphPanel("Traffic per node", "The mean of what a node's agents send and get in reply, by kind."+needsAgents,
 			"Bps", nil, query{"{{kind}}", "sum by (kind) (" + traffic + ") / scalar(count(count by (node) (" +
 				"netchecker_agent_info)))"}),
@@ -124,8 +131,8 @@ func serverPanels() []panel {
 		graphPanel("Rejected messages", "Rows and reports that the servers rejected, by reason.", "cps", nil,
 			query{"{{reason}}", "sum by (reason) (rate(netchecker_rows_refused_total[$__rate_interval])" +
 				" + rate(netchecker_reports_refused_total[$__rate_interval]))"}).Span(10),
-		statPanel("Not exported", "Bad paths and findings beyond the server's limit on series. Above zero, the "+
-			"tables are incomplete.",
+		statPanel("Not exported", "Bad paths and findings beyond the server's limit on series, which for paths "+
+			"is 0 with detail=nodes. Above zero, the tables are incomplete.",
 			query{"bad paths", "max(netchecker_paths_without_series)"},
 			query{"findings", "max(netchecker_findings_without_series)"}).
 			OverrideByFieldType("number", whenPositive("text", yellow)).Height(8),

@@ -16,6 +16,11 @@ func (d direction) series(metric, matchers string) string {
 	return fmt.Sprintf(`%s{source=%q,destination=%q,path=~"$path"%s}`, metric, d.from, d.to, matchers)
 }
 
+// ofPair returns a metric of detail=pairs, which covers all kinds of path.
+func (d direction) ofPair(metric string) string {
+	return fmt.Sprintf(`max(%s{network_name="",source=%q,destination=%q})`, metric, d.from, d.to)
+}
+
 // bothWays puts a panel and that of the opposite direction side by side.
 func bothWays(build func(direction) panel) []panel {
 	return []panel{build(direction{"$source", "$destination"}), build(direction{"$destination", "$source"})}
@@ -36,13 +41,15 @@ func pairBoard() board {
 				findings+"{peer"+either+" or "+findings+`{node=""}`))},
 			{"Loss and round-trip time", append(bothWays(lossPanel), bothWays(rttPanel)...)},
 			{"Probes", append(bothWays(probesPanel), bothWays(lostProbesPanel)...)},
+			{"Both nodes", endPanels()},
 		},
 	}
 }
 
 func statePanel(d direction) panel {
 	return timelinePanel(d.title("State"), "The state of each path."+perPath, pathStates,
-		query{"{{path}} {{family}}", "max by (path, family) (" + d.series("netchecker_path_state", "") + ")"})
+		query{"{{path}} {{family}}", "max by (path, family) (" + d.series("netchecker_path_state", "") + ")"},
+		query{"all paths", d.ofPair("netchecker_pair_state")}).NoValue(noSeries)
 }
 
 func lossPanel(d direction) panel {
@@ -53,25 +60,40 @@ func lossPanel(d direction) panel {
 	return graphPanel(d.title("Loss"), "The share of UDP probes lost on the way there (forward), on the way back "+
 		"(return) and in all (round_trip)."+perPath, "percentunit", pathKinds,
 		query{"{{path}} {{family}} {{direction}}",
-			"max by (path, family, direction) (" + d.series("netchecker_path_loss_ratio", `,probe="udp"`) + ")"}).
+			"max by (path, family, direction) (" + d.series("netchecker_path_loss_ratio", `,probe="udp"`) + ")"},
+		query{"all paths and probes over 5 min", d.ofPair("netchecker_pair_loss_ratio")}).NoValue(noSeries).
 		OverrideByRegexp(".* forward", dashed(10, 10)).OverrideByRegexp(".* return", dashed(2, 6))
 }
 
 func lostProbesPanel(d direction) panel {
 	return graphPanel(d.title("Probes lost"), "The share of regular probes without an answer."+needsCounts+
-		perPath+" Above both limits this panel is empty.", "percentunit", pathKinds,
-		query{"{{path}} {{family}}", lostShare("path", d.series("", ""), "path, family")})
+		perPath+" Above 100 nodes this panel is empty.", "percentunit", pathKinds,
+		query{"{{path}} {{family}}", lostShare("path", d.series("", ""), "path, family")}).NoValue(noSeries)
 }
 
 func rttPanel(d direction) panel {
 	return graphPanel(d.title("Round-trip time"), "Of the UDP probes. A failing path has none."+perPath, "s", pathKinds,
 		query{"{{path}} {{family}}",
-			"avg by (path, family) (" + d.series("netchecker_path_rtt_seconds", `,probe="udp"`) + ")"})
+			"avg by (path, family) (" + d.series("netchecker_path_rtt_seconds", `,probe="udp"`) + ")"},
+		query{"slowest path", d.ofPair("netchecker_pair_rtt_seconds")}).NoValue(noSeries)
 }
 
 func probesPanel(d direction) panel {
 	return timelinePanel(d.title("Probes"), "Whether each kind of probe is answered. If udp fails, the path is "+
 		"failing; if only mtu or tcp fails, it is degraded; icmp does not count."+perPath, upStates,
 		query{"{{path}} {{family}} {{probe}}",
-			"min by (path, family, probe) (" + d.series("netchecker_path_up", "") + ")"}).Height(12)
+			"min by (path, family, probe) (" + d.series("netchecker_path_up", "") + ")"}).NoValue(noSeries).Height(12)
+}
+
+// endPanels show what exists at every detail and size.
+func endPanels() []panel {
+	const either = `{node=~"$source|$destination"}`
+	const buckets = "netchecker_zone_rtt_seconds_bucket" + either
+	return []panel{
+		graphPanel("Loss of both nodes", "The share of regular probes without an answer, from and to all other nodes."+
+			needsCounts, "percentunit", nil, query{"{{node}} {{network}}", lostShare("node", either, "node, network")}),
+		graphPanel("Round-trip time of both nodes", "The 99th percentile and the median to all other nodes."+
+			needsAgents, "s", nil, quantiles("{{node}} {{network}}",
+			"sum by (node, network, le) (rate("+buckets+"[$__rate_interval]))")...),
+	}
 }

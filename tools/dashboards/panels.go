@@ -17,9 +17,21 @@ import (
 const (
 	needsAgents = " Needs the agents' metrics."
 	needsCounts = " Agents before 2.2.0 count none."
-	perPath     = " Above -pair-metrics-nodes (30) the server exports only degraded and failing paths, and above " +
-		"100 nodes the agents export none: a missing path is then ok or unknown."
+	perPath     = " Above 100 nodes, only degraded and failing paths have series: a missing one is ok or unknown. " +
+		"With detail=full the server's limit is 30 nodes. With detail=pairs the other paths are summed up by pair, " +
+		"and with detail=nodes there are none."
 )
+
+// noSeries stands in an empty panel of pairs or paths.
+const noSeries = "No series at this detail or size"
+
+// quantiles returns the 99th percentile and the median of the rates of buckets.
+func quantiles(legend, buckets string) []query {
+	return []query{
+		{legend + " p99", "histogram_quantile(0.99, " + buckets + ")"},
+		{legend + " median", "histogram_quantile(0.5, " + buckets + ")"},
+	}
+}
 
 // query is a PromQL expression and the name of its series.
 type query struct{ legend, expr string }

@@ -91,6 +91,7 @@ func tablePanel(title, description string, columns ...column) *table.PanelBuilde
 func matrixPanel(title, description, from, to, expr string, cell ...property) *table.PanelBuilder {
 	cell = append(cell, cellBackground(), property{Id: "mappings", Value: mappings(pathStates)})
 	return emptyTable(title, description).Targets(targets(instantTable, []query{{expr: expr}})).
+		NoValue(noSeries).OverrideByFieldType("number", []property{{Id: "noValue", Value: ""}}).
 		WithTransformation(transformation{Id: "sortBy", Options: sortOptions{[]sortField{{to}}}}).
 		WithTransformation(transformation{Id: "groupingToMatrix", Options: matrixOptions{from, to, "Value", "null"}}).
 		WithTransformation(transformation{Id: "organize", Options: organizeOptions{
@@ -131,17 +132,19 @@ func nodesTable(nodes string) *table.PanelBuilder {
 		expr = fmt.Sprintf("(%s) * on (node) group_left (zone) %s or 0 * %[2]s", expr, nodes)
 		return column{title: title, expr: expr, style: countCell(color)}
 	}
+	inbound := count("Bad inbound", red,
+		`count by (node) (label_replace(`+pathState+` > 1, "node", "$1", "destination", "(.*)"))`)
+	inbound.expr = "(" + inbound.expr + `) unless on () netchecker_detail_info{detail="nodes"}` // or it would be 0
 	return tablePanel("Nodes",
 		"Paths from each node by state, and degraded or failing paths to it. Host is host-to-host, pod the three "+
 			"other kinds. The paths from a node whose agents do not report are unknown, as are those from and to "+
-			"a node that joins, is in maintenance or leaves.",
+			"a node that joins, is in maintenance or leaves. With detail=nodes, the paths to a node are not counted.",
 		column{title: "Node", label: "node", style: []property{nodeLink(), width(220)}},
 		column{title: "Zone", label: "zone"},
 		count("Failing (host)", red, `max by (node) (netchecker_node_paths{state="failing",network="host"})`),
 		count("Failing (pod)", red, `max by (node) (netchecker_node_paths{state="failing",network="pod"})`),
 		count("Degraded", yellow, `sum by (node) (max by (node, network) (netchecker_node_paths{state="degraded"}))`),
 		count("Unknown", grey, `sum by (node) (min by (node, network) (netchecker_node_paths{state="unknown"}))`),
-		count("Bad inbound", red,
-			`count by (node) (label_replace(`+pathState+` > 1, "node", "$1", "destination", "(.*)"))`),
+		inbound,
 	).SortBy(descending("Failing (host)", "Failing (pod)", "Degraded", "Unknown")).Height(10)
 }

@@ -80,3 +80,33 @@ tests:
       - expr: 'count(source_destination:netchecker_path_state:worst)'
         eval_time: 10m
         exp_samples: [{labels: '{}', value: 1}]
+
+  - name: detail=pairs, with a failing pair whose paths have no series
+    interval: 30s
+    input_series:
+      - {series: 'netchecker_node_info{node="node1",zone="a"}', values: '1x20'}
+      - {series: 'netchecker_node_info{node="node2",zone="a"}', values: '1x20'}
+      - {series: 'netchecker_node_info{node="node3",zone="b"}', values: '1x20'}
+      - {series: 'netchecker_pair_state{source="node1",destination="node2",instance="s1:8081"}', values: '1x20'}
+      - {series: 'netchecker_pair_state{source="node1",destination="node2",instance="s2:8081"}', values: '0x20'}
+      - {series: 'netchecker_pair_state{source="node1",destination="node3",instance="s1:8081"}', values: '3x20'}
+      - {series: 'netchecker_pair_state{source="node2",destination="node3",instance="s1:8081"}', values: '1x20'}
+      - {series: 'netchecker_pair_state{source="node3",destination="node1",instance="s1:8081"}', values: '0x20'}
+      - {series: 'netchecker_pair_state{source="node3",destination="node2",instance="s1:8081"}', values: '1x20'}
+      - {series: 'netchecker_service_duration_seconds_bucket{node="node1",network="pod",service="dns",kind="dns-udp",le="+Inf"}', values: '0+30x20'}
+      - {series: 'netchecker_service_duration_seconds_bucket{node="node2",network="pod",service="dns",kind="dns-udp",le="+Inf"}', values: '0+60x20'}
+      - {series: 'netchecker_zone_rtt_seconds_bucket{node="node1",network="pod",source_zone="a",destination_zone="b",le="+Inf"}', values: '0+30x20'}
+      - {series: 'netchecker_zone_rtt_seconds_bucket{node="node2",network="pod",source_zone="a",destination_zone="b",le="+Inf"}', values: '0+30x20'}
+    promql_expr_test:
+      - expr: 'source_zone_destination_zone:netchecker_path_state:worst'
+        eval_time: 10m
+        exp_samples:
+          - {labels: 'source_zone_destination_zone:netchecker_path_state:worst{source_zone="a",destination_zone="a"}', value: 1}
+          - {labels: 'source_zone_destination_zone:netchecker_path_state:worst{source_zone="a",destination_zone="b"}', value: 3}
+          - {labels: 'source_zone_destination_zone:netchecker_path_state:worst{source_zone="b",destination_zone="a"}', value: 0}
+      - expr: 'round(service_kind_network_le:netchecker_service_duration_seconds_bucket:rate5m)'
+        eval_time: 10m
+        exp_samples: [{labels: '{network="pod",service="dns",kind="dns-udp",le="+Inf"}', value: 3}]
+      - expr: 'round(source_zone_destination_zone_network_le:netchecker_zone_rtt_seconds_bucket:rate5m)'
+        eval_time: 10m
+        exp_samples: [{labels: '{network="pod",source_zone="a",destination_zone="b",le="+Inf"}', value: 2}]

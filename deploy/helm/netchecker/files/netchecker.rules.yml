@@ -120,6 +120,16 @@ groups:
           summary: "The pod network of node {{ $labels.node }} is broken"
           description: "{{ $value }} other nodes have failing paths with {{ $labels.node }} on the pod network, while the physical network between them works: check the CNI agent, the tunnel's port in firewalls, and the routes of that node"
 
+      # The two alerts above need series of paths.
+      - alert: NetCheckerPathsNotScraped
+        expr: group(netchecker_detail_info{network_name="", detail="nodes"} and last_over_time(netchecker_detail_info{network_name="", detail="nodes"}[2m]))
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "NetCheckerPairFailing and NetCheckerNodeOverlayFailing cannot fire"
+          description: "The server is scraped with detail=nodes, which has no paths. Scrape with detail=pairs, or load the recommended rules instead of the classic ones"
+
       - alert: NetCheckerFindingOpen
         expr: max by (kind, node, peer, network, cause) (netchecker_finding{network_name=""} and last_over_time(netchecker_finding{network_name=""}[2m])) > 0
         for: 30s
