@@ -33,18 +33,17 @@ func metricsPage(_ context.Context, root string) (string, error) {
 		return "", err
 	}
 	var page strings.Builder
-	page.WriteString("# Metrics\n\n" +
-		"The server serves `/metrics` on its API port (8081), and each agent on its probe port (8095). Both also\n" +
-		"export the standard `go_*` and `process_*` metrics. The mesh of a [second network](../networks.md) adds\n" +
-		"the label `network_name` to all others.\n")
+	page.WriteString(metricsIntroduction())
 	for _, exporter := range []string{ofServer, ofBoth, ofAgents} {
 		var rows [][]string
 		for _, m := range metrics {
 			if m.exporter == exporter {
-				rows = append(rows, []string{code(m.name), m.typ, strings.Join(m.labels, ", "), plain(m.help)})
+				rows = append(rows,
+					[]string{code(m.name), m.typ, strings.Join(m.labels, ", "), levelsOf(m.name), plain(m.help)})
 			}
 		}
-		page.WriteString("\n## " + exporter + "\n\n" + table([]string{"Metric", "Type", "Labels", "Description"}, rows))
+		header := []string{"Metric", "Type", "Labels", "Detail", "Description"}
+		page.WriteString("\n## " + exporter + "\n\n" + table(header, rows))
 	}
 	return page.String(), nil
 }
@@ -133,6 +132,9 @@ func (s scope) metricOf(n ast.Node) (m metric) {
 	m.name, m.help, m.typ = stringOf(call.Args[0]), stringOf(call.Args[1]), "gauge"
 	if strings.HasSuffix(m.name, "_total") {
 		m.typ = "counter"
+	}
+	if nameOf(call.Fun) == "newHistogramFamily" {
+		m.typ = "histogram"
 	}
 	return m
 }

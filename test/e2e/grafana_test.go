@@ -153,6 +153,9 @@ func startGrafana(t *testing.T) *grafana {
 	return &grafana{json.NewEncoder(in), json.NewDecoder(out), readPanels(t)}
 }
 
+// onlyWithPairs begins the queries that have a result only with detail=pairs.
+const onlyWithPairs = "max(netchecker_pair_"
+
 // frame is a table, or one series over time, as a panel displays it.
 type frame []struct {
 	Name  string
@@ -187,7 +190,7 @@ func (g *grafana) render(t *testing.T, p *prometheus, panel *panel, chosen varia
 		if err := p.get(t.Context(), path, query, &request.Answers[i]); err != nil {
 			return nil, err
 		}
-		if strings.Contains(string(request.Answers[i]), `"result":[]`) {
+		if strings.Contains(string(request.Answers[i]), `"result":[]`) && !strings.HasPrefix(expr, onlyWithPairs) {
 			return nil, fmt.Errorf("no series for %s", expr)
 		}
 	}

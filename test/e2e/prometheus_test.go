@@ -34,6 +34,7 @@ const seconds = 2
 
 var (
 	discovery = regexp.MustCompile(`(?m)^    dns_sd_configs:\n.*port: (\d+)}$`)
+	level     = regexp.MustCompile(`(?m)^    params: .*\n`)
 	intervals = regexp.MustCompile(`(?m)^( *(?:interval|scrape_interval|evaluation_interval|for): ).*$`)
 )
 
@@ -67,6 +68,15 @@ func scrape(
 	args ...string,
 ) *prometheus {
 	t.Helper()
+	return scrapeAt(t, c, "full", port, server, relabel, stores, args...)
+}
+
+// scrapeAt is scrape at a level of detail.
+func scrapeAt(
+	t *testing.T, c *cluster.Cluster, detail string, port int, server string, relabel map[string]string,
+	stores []*prometheus, args ...string,
+) *prometheus {
+	t.Helper()
 	dir := openFolder(t)
 	targets := map[string]string{serverPort: server, agentPort: agentTargets(c)}
 	for _, file := range []string{"prometheus.yml", "netchecker.rules.yml"} {
@@ -74,10 +84,11 @@ func scrape(
 		if err != nil {
 			t.Fatal(err)
 		}
-		content := intervals.ReplaceAllString(string(text), fmt.Sprintf("${1}%ds", seconds))
+		content := intervals.ReplaceAllString(level.ReplaceAllString(string(text), ""), fmt.Sprintf("${1}%ds", seconds))
 		content = discovery.ReplaceAllStringFunc(content, func(found string) string {
 			at := discovery.FindStringSubmatch(found)[1]
-			out := operatorJob(t, at, targets[at]) + "\n    metric_relabel_configs: [" + relabel[at] + "]"
+			out := operatorJob(t, at, targets[at]) + "\n    metric_relabel_configs: [" + relabel[at] + "]" +
+				"\n    params: {detail: [" + detail + "]}"
 			delete(targets, at)
 			return out
 		})
