@@ -225,7 +225,9 @@ func TestWrongQueriesNameTheAllowedValues(t *testing.T) {
 		"source=a,b":        {"one node"},
 		"source=%0A":        {},
 		"destination=" + strings.Repeat("x", 9999): {"destination"},
-		"sauce=node1":          {`parameter "sauce"`, "destination, family, format, path, source, state"},
+		"sauce=node1": {
+			`parameter "sauce"`, "destination, detail, family, finding, format, node, path, source, state",
+		},
 		"state=%zz":            {"query"},
 		"state=failing;path=x": {"query"},
 	} {

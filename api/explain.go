@@ -39,7 +39,7 @@ func (s *Server) getExplain(c echo.Context) error {
 	if (e.Node == "") == (e.Source == "" || e.Destination == "") || (e.Source == "") != (e.Destination == "") {
 		return wire.Failf(http.StatusBadRequest, "want node, or source and destination")
 	}
-	e.Explain(view, found, &s.readings)
+	e.Explain(view, withCounts(view, found), &s.readings)
 	if err := s.explainProbes(c.Request().Context(), &e, at); err != nil {
 		return err
 	}

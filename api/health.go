@@ -101,11 +101,15 @@ const indexText = `netchecker server %s
 /api/v1/connectivity_check       200 when every agent reports, 400 with the list of those that do not; ` +
 	`?matrix=true also checks the paths
 /api/v1/matrix?format=text       every path between every pair of nodes, for reading; format=json, text, csv
-    &state=all                   also: ok, degraded, failing, unknown (default: all that is not ok)
+    &state=all                   also: ok, degraded, failing, unknown, marked (default: not ok, or marked by a finding)
     &path=pod-to-pod             also: host-to-pod, pod-to-host, host-to-host
-    &source=NODE&destination=NODE
+    &source=NODE&destination=NODE  or &node=NODE for both directions
+    &finding=ID                  the paths that one finding is about
+    &detail=pairs                without the agents
     &at=TIME                     the state at that time, or so long ago: 2026-01-02T15:04:05Z or 15m
 /api/v1/findings                 what is broken, and why; ?at=TIME at that time, ?since=TIME also what has closed since
+    ?node=NODE                   only those about a node
+/api/v1/findings/ID              one finding, by its id or by the label finding of its alert
 /api/v1/explain?node=NODE        everything known about a node; or ?source=NODE&destination=NODE about a pair
 /api/v1/history                  what changed: ?since=TIME&until=TIME&source=NODE&destination=NODE&path=KIND` +
 	`&state=STATE&limit=N&after=NEXT

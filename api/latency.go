@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"net/http"
 	"strings"
 
@@ -34,10 +33,5 @@ func (s *Server) getLatency(c echo.Context) error {
 		return wire.Fail(http.StatusBadRequest, err)
 	}
 	c.Response().Header().Set("Cache-Control", "no-store")
-	if wantsZip(c, body) {
-		if body, err = show.Zip(body); err != nil {
-			return fmt.Errorf("latency: %w", err)
-		}
-	}
 	return c.JSONBlob(http.StatusOK, body)
 }

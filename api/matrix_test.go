@@ -138,8 +138,8 @@ func TestNode2ComesBeforeNode10(t *testing.T) {
 	_, list := f.get("/api/v1/matrix?format=csv&state=all&path=host-to-host&source=node1")
 	_, unknown := f.get("/api/v1/matrix?source=node12")
 	for what, order := range map[string][]string{
-		text: {"\n 1 node1 ", "\n 2 node2 ", "\n10 node10 ", "\n11 node11 ", "AGENTS\nnode2/pod ", "\nnode2/host ",
-			"\nnode10/pod ", "\nnode10/host ",
+		text: {"\n 1 node1 ", "\n 2 node2 ", "\n10 node10 ", "\n11 node11 ", "AGENTS\n4 agents ",
+			"node2/pod, node2/host, node10/pod and node10/host\n",
 			"node1 -> node9 ", "node1 -> node11 ", "unknown   node2/pod ", "unknown   node10/host "},
 		list:    {"node1,node2,", "node1,node9,", "node1,node10,", "node1,node11,"},
 		unknown: {"there are 11: node1, node2, ", ", node9, node10, node11"},
@@ -224,7 +224,7 @@ func TestAServerThatKnowsNobodyIsUnknown(t *testing.T) {
 		`"pod-to-pod":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0},"host-to-pod":{"total":0,"ok":0,` +
 		`"degraded":0,"failing":0,"unknown":0},"pod-to-host":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0},` +
 		`"host-to-host":{"total":0,"ok":0,"degraded":0,"failing":0,"unknown":0}},` +
-		`"pairs":[],"findings":[],"marks":[]}` + "\n"
+		`"pairs":[],"marked_pairs":[],"findings":[],"marks":[]}` + "\n"
 	if status != 200 || body != want {
 		t.Errorf("%d %s", status, body)
 	}

@@ -34,10 +34,33 @@ paths:
       summary: The state of every path and agent
       description: |
         `pairs` holds the paths that are not ok, unless `state` says otherwise, in the order of source, destination and
-        family. Lists may be separated by commas or given in several parameters.
+        family. `marked_pairs` holds those that an open warning or critical finding is about, also if they are ok. Text
+        and CSV list both kinds together. All filters apply at once, and none changes the verdict or the counts in `paths`.
+        Lists may be separated by commas or given in several parameters.
       operationId: getMatrix
       parameters:
-        - $ref: "#/components/parameters/state"
+        - name: state
+          in: query
+          description: which states; `marked` stands for the paths of `marked_pairs`, without its limit
+          style: form
+          explode: false
+          schema: {type: array, items: {type: string, enum: [all, ok, degraded, failing, unknown, marked]}}
+        - name: finding
+          in: query
+          description: >-
+            only this finding and its paths, in any state unless `state` is given. It may be accepted or an info. One that
+            was merged stands for the finding that it is a part of. Any other that is not open is answered with 404.
+          schema: {$ref: "#/components/schemas/Handle"}
+        - name: node
+          in: query
+          description: only this node, the paths from and to it, and the findings about it or about these paths
+          schema: {$ref: "#/components/schemas/Name"}
+        - name: detail
+          in: query
+          description: >-
+            `pairs` leaves out `nodes`, `marks`, `coverage`, `absent_nodes` and `accepted_entries`, and the excused paths
+            unless `state` is given. It has brief findings, and unless `finding` is given only those that change the verdict.
+          schema: {type: string, enum: [full, pairs], default: full}
         - $ref: "#/components/parameters/path"
         - $ref: "#/components/parameters/family"
         - $ref: "#/components/parameters/source"
@@ -45,7 +68,9 @@ paths:
         - $ref: "#/components/parameters/at"
         - name: format
           in: query
-          description: text is for reading in a terminal, csv has one line a path
+          description: >-
+            text is for reading in a terminal. csv has one line a path and, with `state=marked`, `finding` or
+            `detail=pairs`, a last column with the IDs of its findings.
           schema: {type: string, enum: [json, text, csv], default: json}
       responses:
         "200":
@@ -75,7 +100,6 @@ paths:
                             state: failing
                             since: "2026-12-29T08:31:07.905Z"
                             loss: 0.8
-                            rtt_ms: 0.793
                             error: timeout
                             detail: no answer in time
                       host:
@@ -92,7 +116,6 @@ paths:
                             state: failing
                             since: "2026-12-29T08:31:08.022Z"
                             loss: 0.8
-                            rtt_ms: 0.552
                             error: timeout
                             detail: no answer in time
                 paths:
@@ -101,23 +124,27 @@ paths:
                   pod-to-host: {total: 9, ok: 9, degraded: 0, failing: 0, unknown: 0}
                   host-to-host: {total: 6, ok: 6, degraded: 0, failing: 0, unknown: 0}
                 pairs:
-                  - source: node1
+                  - &pair
+                    source: node1
                     destination: node3
                     path: pod-to-pod
                     family: ipv4
                     state: failing
                     since: "2026-12-29T08:31:07.011Z"
                     probes:
-                      udp: {state: failing, loss: 1, forward_loss: 1, rtt_ms: 0.184, error: timeout}
+                      udp: {state: failing, loss: 1, forward_loss: 1, error: timeout}
                       mtu: {state: failing, loss: 1, forward_loss: 1, error: timeout}
-                      tcp: {state: failing, loss: 1, rtt_ms: 0.116, error: timeout}
-                      icmp: {state: failing, loss: 1, rtt_ms: 0.06, error: timeout}
+                      tcp: {state: failing, loss: 1, error: timeout}
+                      icmp: {state: failing, loss: 1, error: timeout}
+                    findings: [fb3d4bbddc3d5d7b]
+                marked_pairs: [*pair]
                 findings:
                   - &finding
                     kind: overlay_broken
                     severity: critical
                     since: "2026-12-29T08:31:06.267042257Z"
                     id: fb3d4bbddc3d5d7b
+                    key: 7b6517b5a3c09e21
                     closed_at: null
                     summary: >-
                       UDP port 8472 (vxlan) is blocked inbound at node3. At node3, pod-to-pod and host-to-pod paths are
@@ -196,7 +223,7 @@ paths:
             text/csv:
               schema: {type: string}
         "400": {$ref: "#/components/responses/Error"}
-        "404": {$ref: "#/components/responses/NoHistory"}
+        "404": {$ref: "#/components/responses/Error", description: "no such open finding, or `at` on a server without history"}
         "500": {$ref: "#/components/responses/Broken"}
         "503": {$ref: "#/components/responses/Busy"}
   /api/v1/findings:
@@ -205,6 +232,10 @@ paths:
       summary: What is broken, and why
       operationId: getFindings
       parameters:
+        - name: node
+          in: query
+          description: only the findings that name this node, and those that name none
+          schema: {$ref: "#/components/schemas/Name"}
         - $ref: "#/components/parameters/at"
         - name: since
           in: query
@@ -223,6 +254,31 @@ paths:
               example:
                 findings:
                   - *finding
+  /api/v1/findings/{id}:
+    get:
+      tags: [network]
+      summary: One finding, open or closed
+      description: |
+        The label of an alert names the open finding that has it, or else the latest closed one. Closed findings need the
+        history. With `at`, the answer is the finding as it was then.
+      operationId: getFinding
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema: {$ref: "#/components/schemas/Handle"}
+        - $ref: "#/components/parameters/at"
+      responses:
+        "200":
+          description: the finding
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Finding"}
+              example: *finding
+        "400": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error", description: "no such finding, or it was not open at `at`"}
+        "500": {$ref: "#/components/responses/Broken"}
+        "503": {$ref: "#/components/responses/Busy"}
   /api/v1/explain:
     get:
       tags: [network]
@@ -261,10 +317,10 @@ paths:
                     state: failing
                     since: "2026-12-29T08:31:07.011Z"
                     probes:
-                      udp: {state: failing, loss: 1, forward_loss: 1, rtt_ms: 0.184, error: timeout}
+                      udp: {state: failing, loss: 1, forward_loss: 1, error: timeout}
                       mtu: {state: failing, loss: 1, forward_loss: 1, error: timeout}
-                      tcp: {state: failing, loss: 1, rtt_ms: 0.116, error: timeout}
-                      icmp: {state: failing, loss: 1, rtt_ms: 0.06, error: timeout}
+                      tcp: {state: failing, loss: 1, error: timeout}
+                      icmp: {state: failing, loss: 1, error: timeout}
                 pairs_left_out: 0
                 routes: []
                 agents:
@@ -1256,6 +1312,22 @@ components:
       description: what `verdict_summary` is about; left out if the verdict is ok
       type: string
       enum: [finding, paths, reports, coverage, diagnosis, observations, absences]
+    Handle:
+      description: the `id` of a finding, its `key`, or a beginning of either that names only one
+      type: string
+    BriefFinding:
+      description: those keys of a finding that the matrix has with `detail=pairs`
+      type: object
+      additionalProperties: false
+      required: [id, severity, kind, title, since, explains]
+      properties:
+        id: {type: string}
+        key: {type: string}
+        severity: {type: string, enum: [critical, warning, info]}
+        kind: {type: string}
+        title: {type: string}
+        since: {$ref: "#/components/schemas/Time"}
+        explains: {type: integer, minimum: 0}
     Mark:
       description: a set of paths that an open finding is about
       type: object
@@ -1274,21 +1346,30 @@ components:
     Matrix:
       type: object
       additionalProperties: false
-      required: [generated_at, state, nodes, paths, pairs, findings]
+      required: [generated_at, state, paths, pairs, findings]
       properties:
         generated_at: {$ref: "#/components/schemas/Time"}
         verdict: {$ref: "#/components/schemas/Verdict"}
         verdict_reason: {$ref: "#/components/schemas/VerdictReason"}
         verdict_summary: {type: string, description: "the reason in one line; if ok, what was judged and what was left out"}
+        verdict_headline: {type: string, description: "the worst fault in a few words; left out if there is none"}
         verdict_notes: {type: array, items: {type: string}, description: sentences that do not change the verdict}
         state:
           description: that of the worst path, but unknown in place of ok unless coverage is complete
           $ref: "#/components/schemas/State"
         coverage: {$ref: "#/components/schemas/Coverage"}
-        nodes: {type: array, items: {$ref: "#/components/schemas/Node"}}
+        nodes: {type: array, items: {$ref: "#/components/schemas/Node"}, description: "left out only with `detail=pairs`"}
         paths: {$ref: "#/components/schemas/Paths"}
         pairs: {type: array, items: {$ref: "#/components/schemas/Pair"}}
-        findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+        marked_pairs:
+          description: those of the chosen paths that have `findings`; in any state, unless `state` is given
+          type: array
+          maxItems: 50000
+          items: {$ref: "#/components/schemas/Pair"}
+        marked_pairs_truncated: {const: true, description: "there are more, which `state=marked` lists in `pairs`"}
+        findings:
+          type: array
+          items: {oneOf: [{$ref: "#/components/schemas/Finding"}, {$ref: "#/components/schemas/BriefFinding"}]}
         marks: {type: array, items: {$ref: "#/components/schemas/Mark"}, description: "those of the whole mesh, whatever the filters"}
         absent_nodes: {$ref: "#/components/schemas/AbsentNodes", description: left out if there is none}
         accepted_entries: {type: array, items: {$ref: "#/components/schemas/AcceptedEntry"}}
@@ -1515,17 +1596,18 @@ components:
         loss: {$ref: "#/components/schemas/Share", description: of the probes, those that did not come back}
         forward_loss: {$ref: "#/components/schemas/Share", description: of the requests, those that did not arrive}
         return_loss: {$ref: "#/components/schemas/Share", description: of the answers, those that got lost on the way back}
-        rtt_ms: {type: number, exclusiveMinimum: 0, description: "the shortest of the last round trips; for a failing probe, from before it failed"}
+        rtt_ms: {type: [number, "null"], exclusiveMinimum: 0, description: "the shortest of the last round trips; null or left out for a failing probe"}
         error: {type: string}
         bad_flows: {type: string, pattern: "^[0-9]+ of [0-9]+$", description: source ports that lose everything}
         dead_flows: {type: array, items: {type: integer, minimum: 0, maximum: 15}, description: "which of an agent's 16 source ports these are, by number"}
-        max_bytes: {type: integer, description: the largest IP packet known to pass}
+        max_bytes: {type: integer, description: "the largest IP packet known to pass; left out while udp fails"}
     FindingsAnswer:
       type: object
       additionalProperties: false
       required: [findings]
       properties:
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+        left_out: {type: integer, minimum: 1, description: "how many findings are about other nodes than `node`"}
         accepted_entries: {type: array, items: {$ref: "#/components/schemas/AcceptedEntry"}}
     Finding:
       description: one diagnosed fault
@@ -1539,6 +1621,7 @@ components:
         severity: {type: string, enum: [critical, warning, info]}
         since: {$ref: "#/components/schemas/Time"}
         id: {type: string, description: the same for as long as the finding lasts}
+        key: {type: string, description: "the label `finding` of its alert, which is the same when the fault comes back; absent in findings that releases up to 2.3.0 stored"}
         closed_at: {$ref: "#/components/schemas/TimeOrNone"}
         last_observed: {$ref: "#/components/schemas/Time", description: "present while probes show neither the fault nor its repair, as after a restart, and if it closed in that state"}
         merged_into: {type: string, description: "present if it closed without a repair: the id of the open finding that it is a part of"}
@@ -1566,7 +1649,15 @@ components:
         confidence: {$ref: "#/components/schemas/Share", description: "a ranking from fixed weights, not a probability"}
         grade: {type: string, enum: [proven, probable, located], description: "only in the overview and its events: located without a cause, proven with a concluded claim, else probable"}
         settled: {type: boolean, description: "nothing is awaited that may change the kind, the place or the cause"}
-        explains: {type: integer, minimum: 0, description: number of paths}
+        explains: {type: integer, minimum: 0, description: "the number of paths that the matrix lists for it; once it has closed, the highest while its fault was observed"}
+        opened_as:
+          description: only in the history, and only if its text has changed since it opened
+          type: object
+          additionalProperties: false
+          required: [summary]
+          properties:
+            title: {type: string}
+            summary: {type: string}
         paths: {type: array, items: {$ref: "#/components/schemas/Selector"}}
         alternatives: {type: array, items: {type: string}}
         evidence: {type: array, items: {$ref: "#/components/schemas/Fact"}}
@@ -1826,6 +1917,7 @@ components:
         verdict: {$ref: "#/components/schemas/Verdict"}
         verdict_reason: {$ref: "#/components/schemas/VerdictReason"}
         verdict_summary: {type: string, description: "the reason in one line; if ok, what was judged and what was left out"}
+        verdict_headline: {type: string, description: "the worst fault in a few words; left out if there is none"}
         verdict_notes: {type: array, items: {type: string}, description: sentences that do not change the verdict}
         state: {$ref: "#/components/schemas/State", description: "that of the paths, which stay ok under light loss"}
         agents:

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -55,47 +54,6 @@ func pastError(what string, err error) error {
 	return err
 }
 
-// getFindings serves GET /api/v1/findings: what is broken now, was at a moment, or has been since one.
-func (s *Server) getFindings(c echo.Context) error {
-	values, err := queryOf(c, "at", "since")
-	if err != nil {
-		return err
-	}
-	now := s.now()
-	at, err := momentOf("at", values, now)
-	if err != nil {
-		return wire.Fail(http.StatusBadRequest, err)
-	}
-	since, err := momentOf("since", values, now)
-	if err != nil {
-		return wire.Fail(http.StatusBadRequest, err)
-	}
-	found := s.Findings()
-	switch {
-	case !at.IsZero() && !since.IsZero():
-		return wire.Failf(http.StatusBadRequest, "at and since: want one of them")
-	case !at.IsZero():
-		if _, found, err = s.past(c, at); err != nil {
-			return err
-		}
-	case !since.IsZero() && s.cfg.History == nil:
-		return errNoHistory()
-	case !since.IsZero():
-		found = s.cfg.History.FindingsSince(since, now)
-	}
-	answer := struct {
-		Findings []diagnose.Finding   `json:"findings"`
-		Entries  []mesh.AcceptedEntry `json:"accepted_entries,omitempty"`
-	}{Findings: found}
-	if at.IsZero() {
-		answer.Entries = s.sharedView().Acceptance().Entries
-	}
-	if answer.Findings == nil {
-		answer.Findings = []diagnose.Finding{}
-	}
-	return sendJSON(c, "findings", answer)
-}
-
 // getHistory serves GET /api/v1/history: what changed, in pages.
 func (s *Server) getHistory(c echo.Context) error {
 	values, err := queryOf(c, "after", "destination", "family", "limit", "path", "since", "source", "state", "until")
@@ -121,8 +79,7 @@ func (s *Server) getHistory(c echo.Context) error {
 	}
 	out.KeptSince, out.KeptUntil = s.cfg.History.Kept()
 	if q.After == "" {
-		found := s.cfg.History.FindingsSince(q.Since, q.Until)
-		out.Findings = slices.DeleteFunc(found, func(f diagnose.Finding) bool { return !concerns(&f, &q.Filter) })
+		out.Findings = s.pastFindings(&q)
 	}
 	h := c.Response().Header()
 	h.Set("Cache-Control", "no-store")
@@ -151,20 +108,32 @@ func (s *Server) findPastEnds(ctx context.Context, q *ChangeQuery) (err error) {
 	return nil
 }
 
-// concerns reports whether a finding is about the nodes of a filter. One without nodes is about all.
-func concerns(f *diagnose.Finding, filter *mesh.Filter) bool {
-	for _, name := range []string{filter.Source, filter.Destination} {
-		if name != "" && len(f.Location.Nodes) > 0 && !slices.Contains(f.Location.Nodes, name) &&
-			f.Location.Source != name && f.Location.Destination != name {
-			return false
+// firstTexts is an optional part of History, like nodeLister.
+type firstTexts interface {
+	FirstText(id string) (text show.FindingText, isKnown bool)
+}
+
+// pastFindings returns the findings of a time that are about the nodes of its filter.
+func (s *Server) pastFindings(q *ChangeQuery) (list []show.PastFinding) {
+	for _, f := range s.cfg.History.FindingsSince(q.Since, q.Until) {
+		isAbout := func(node string) bool { return node == "" || show.IsAbout(&f, node) }
+		if !isAbout(q.Filter.Source) || !isAbout(q.Filter.Destination) {
+			continue
 		}
+		past := show.PastFinding{Finding: f}
+		if texts, ok := s.cfg.History.(firstTexts); ok {
+			if text, isKnown := texts.FirstText(f.ID); isKnown && text.Summary != f.Summary {
+				past.OpenedAs = &text
+			}
+		}
+		list = append(list, past)
 	}
-	return true
+	return list
 }
 
 func parseChanges(values url.Values, now time.Time) (out ChangeQuery, err error) {
 	out = ChangeQuery{After: values.Get("after"), Until: now}
-	if out.Filter, err = parseFilter(values, 0); err != nil {
+	if out.Filter, _, err = parseFilter(values, show.ParseState); err != nil {
 		return out, err
 	}
 	if out.Since, err = momentOf("since", values, now); err != nil {

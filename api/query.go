@@ -21,15 +21,21 @@ import (
 
 // query is what a reader of the matrix asked for.
 type query struct {
-	format string
-	filter mesh.Filter
-	at     time.Time // the zero time for now
+	format  string
+	isBrief bool
+	choice  show.Choice
+	// isAboutFindings is set if a parameter asks for the paths of findings.
+	isAboutFindings bool
+	handle          string    // that of a finding; "" for none
+	at              time.Time // the zero time for now
 }
 
 // queryWords are the parameters of the matrix.
-var queryWords = []string{"at", "destination", "family", "format", "path", "source", "state"}
+var queryWords = []string{
+	"at", "destination", "detail", "family", "finding", "format", "node", "path", "source", "state",
+}
 
-// parseQuery reads the matrix's parameters. Its errors name the allowed values.
+// parseQuery reads the matrix's parameters but node. Its errors name the allowed values.
 func parseQuery(values url.Values, now time.Time) (q query, err error) {
 	if q.at, err = momentOf("at", values, now); err != nil {
 		return q, err
@@ -43,24 +49,53 @@ func parseQuery(values url.Values, now time.Time) (q query, err error) {
 	if q.format = "json"; len(formats) > 0 {
 		q.format = formats[len(formats)-1]
 	}
-	q.filter, err = parseFilter(values, show.NotOK)
+	detail, err := itemOf("detail", values, "full", func(text string) (string, error) {
+		return parse.Choice(text, "full", "pairs")
+	})
+	if err != nil {
+		return q, err
+	}
+	q.isBrief = detail == "pairs"
+	if q.handle, err = itemOf("finding", values, "", show.ParseHandle); err != nil {
+		return q, err
+	}
+	filter, states, err := parseFilter(values, show.ParseMatrixState)
+	q.choice = q.choiceOf(filter, states)
+	q.isAboutFindings = q.handle != "" || slices.Contains(states, show.Marked)
 	return q, err
 }
 
-// parseFilter reads the parameters that choose paths. usual applies if no state is given. The nodes are as the client
-// typed them: see findEnds.
-func parseFilter(values url.Values, usual uint8) (f mesh.Filter, err error) {
-	states, stateErr := itemsOf("state", values, show.ParseState)
+// choiceOf completes a filter with the marked paths, and with the default if no states are named.
+func (q *query) choiceOf(filter mesh.Filter, states []string) show.Choice {
+	c := show.Choice{Filter: filter, HasState: len(states) > 0}
+	switch hasMarked := slices.Contains(states, show.Marked); {
+	case slices.Contains(states, "all"):
+	case hasMarked && filter.States == 0:
+		c.IsOnlyMarked = true
+	case c.HasState:
+		c.AddsMarked = hasMarked
+	case q.handle == "":
+		c.States = show.NotOK
+		c.AddsMarked = q.format != "json"                // which has marked_pairs
+		c.SkipsExcused = q.isBrief && q.format != "text" // which always sums them up
+	}
+	return c
+}
+
+// parseFilter reads the parameters that choose paths, and also returns the states as readState has read them. The
+// nodes are as the client typed them: see findEnds.
+func parseFilter(
+	values url.Values, readState func(string) (string, error),
+) (f mesh.Filter, states []string, err error) {
+	states, stateErr := itemsOf("state", values, readState)
 	kinds, kindErr := itemsOf("path", values, show.ParsePath)
 	families, familyErr := itemsOf("family", values, show.ParseFamily)
 	source, sourceErr := nodeWord("source", values)
 	destination, destinationErr := nodeWord("destination", values)
 	f.Source, f.Destination = source, destination
-	if len(states) == 0 {
-		f.States = usual
-	} else if !slices.Contains(states, "all") {
-		for _, name := range states {
-			state, _ := probe.ParseState(name) // show.ParseState has checked it
+	for _, name := range states {
+		if name != show.Marked && !slices.Contains(states, "all") {
+			state, _ := probe.ParseState(name) // readState has checked it
 			f.States |= mesh.WantState(state)
 		}
 	}
@@ -70,7 +105,7 @@ func parseFilter(values url.Values, usual uint8) (f mesh.Filter, err error) {
 	for _, family := range families {
 		f.Families |= mesh.WantFamily(family)
 	}
-	return f, cmp.Or(stateErr, kindErr, familyErr, sourceErr, destinationErr)
+	return f, states, cmp.Or(stateErr, kindErr, familyErr, sourceErr, destinationErr)
 }
 
 // findEnds replaces the source and destination of a filter with the names of the nodes that they mean.
@@ -114,9 +149,16 @@ func (s *Server) getMatrix(c echo.Context) error {
 		}
 		m = pastMatrix(view, found)
 	}
-	m.Filter, m.Agents = q.filter, m.View.Agents()
-	if err := cmp.Or(findEnds(&m.Filter, m.Agents), checkFamily(&m.Filter, m.View)); err != nil {
+	m.Choice, m.IsBrief, m.Agents = q.choice, q.isBrief, m.View.Agents()
+	m.HasFindingsColumn = q.isAboutFindings || q.isBrief
+	m.Node, err = chosenNode(values, m.View, m.Findings)
+	if err := cmp.Or(err, findEnds(&m.Filter, m.Agents), checkFamily(&m.Filter, m.View)); err != nil {
 		return wire.Fail(http.StatusBadRequest, err)
+	}
+	if q.handle != "" {
+		if m.FindingIDs, err = s.openIDs(m.Findings, q.handle, q.at); err != nil {
+			return err
+		}
 	}
 	h := c.Response().Header()
 	h.Set("Cache-Control", "no-store")

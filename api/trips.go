@@ -1,8 +1,6 @@
 package api
 
 import (
-	"encoding/json"
-	"fmt"
 	"net/http"
 
 	"github.com/labstack/echo/v4"
@@ -17,7 +15,7 @@ func (s *Server) getTrips(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	ends, err := parseFilter(values, 0)
+	ends, _, err := parseFilter(values, show.ParseState)
 	if err != nil {
 		return wire.Fail(http.StatusBadRequest, err)
 	}
@@ -33,15 +31,5 @@ func (s *Server) getTrips(c echo.Context) error {
 		out = show.RoundTripsOf(s.cfg.Trips, ends.Source, ends.Destination)
 	}
 	out.GeneratedAt = view.Generated.UTC()
-	body, err := json.Marshal(out)
-	if err != nil {
-		return fmt.Errorf("round trips: %w", err)
-	}
-	c.Response().Header().Set("Cache-Control", "no-store")
-	if wantsZip(c, body) {
-		if body, err = show.Zip(body); err != nil {
-			return fmt.Errorf("round trips: %w", err)
-		}
-	}
-	return c.JSONBlob(http.StatusOK, body)
+	return sendJSON(c, "round trips", out)
 }

@@ -24,6 +24,9 @@ type kept struct {
 	Finding  diagnose.Finding `json:"finding"`
 	// Replaces are the IDs under which earlier blocks have the finding.
 	Replaces []string `json:"replaces,omitempty"`
+
+	// first is the finding as it opened, or as the oldest block has it. The versions in between are only in the log.
+	first *diagnose.Finding
 }
 
 // findings remembers findings by id. Its owner guards it.
@@ -38,7 +41,7 @@ func (f *findings) init() { f.byID, f.news = map[string]*kept{}, map[string]bool
 func (f *findings) note(finding diagnose.Finding, at time.Time) {
 	k := f.byID[finding.ID]
 	if k == nil {
-		k = &kept{OpenedAt: at.UTC()}
+		k = &kept{OpenedAt: at.UTC(), first: &finding}
 		f.byID[finding.ID] = k
 	}
 	k.Finding = finding
@@ -53,7 +56,7 @@ func (f *findings) replace(oldID, id string) {
 		return
 	}
 	if old.OpenedAt.Before(k.OpenedAt) {
-		k.OpenedAt = old.OpenedAt
+		k.OpenedAt, k.first = old.OpenedAt, old.first
 	}
 	k.Replaces = slices.Concat(k.Replaces, old.Replaces, []string{oldID})
 	delete(f.byID, oldID)
@@ -64,7 +67,7 @@ func (f *findings) replace(oldID, id string) {
 func (f *findings) encodeChanges(open []diagnose.Finding, all bool) (bodies [][]byte) {
 	for i := range open { // what has come to say something else; what opened was noted
 		if k := f.byID[open[i].ID]; k != nil && k.Finding.ClosedAt == nil {
-			if k.Finding.Summary != open[i].Summary || !reflect.DeepEqual(k.Finding.Remedy, open[i].Remedy) {
+			if hasChanged(&k.Finding, &open[i]) {
 				f.news[open[i].ID] = true
 			}
 			k.Finding = open[i]
@@ -88,19 +91,35 @@ func (f *findings) encodeChanges(open []diagnose.Finding, all bool) (bodies [][]
 	return bodies
 }
 
-// restore takes in a block that take made.
-func (f *findings) restore(b *block) error {
-	var list []*kept
+// hasChanged reports whether a finding says something else than before. Its figures change too often to keep them all.
+func hasChanged(was, is *diagnose.Finding) bool {
+	return was.Summary != is.Summary || was.Severity != is.Severity || !slices.Equal(was.Paths, is.Paths) ||
+		!reflect.DeepEqual(was.Remedy, is.Remedy)
+}
+
+// decodeFindings reads a block that encodeChanges made.
+func decodeFindings(b *block) (list []*kept, err error) {
 	if err := json.Unmarshal(b.body, &list); err != nil {
-		return fmt.Errorf("%w: %w", errDamaged, err)
+		return nil, fmt.Errorf("%w: %w", errDamaged, err)
+	}
+	return slices.DeleteFunc(list, func(k *kept) bool { return k == nil || k.Finding.ID == "" }), nil
+}
+
+// restore takes in a block that encodeChanges made.
+func (f *findings) restore(b *block) error {
+	list, err := decodeFindings(b)
+	if err != nil {
+		return err
 	}
 	for _, k := range list {
-		if k != nil && k.Finding.ID != "" {
-			for _, id := range k.Replaces {
-				delete(f.byID, id)
+		k.first = new(k.Finding)
+		for _, id := range append([]string{k.Finding.ID}, k.Replaces...) {
+			if old := f.byID[id]; old != nil && !old.OpenedAt.After(k.OpenedAt) {
+				k.first = old.first
 			}
-			f.byID[k.Finding.ID] = k
+			delete(f.byID, id)
 		}
+		f.byID[k.Finding.ID] = k
 	}
 	f.bound()
 	return nil
@@ -163,4 +182,30 @@ func (f *findings) between(since, until time.Time) []diagnose.Finding {
 		out[i] = k.Finding
 	}
 	return out
+}
+
+// at returns the findings that were open at a moment, as they were. versions has the last one that the log had by then
+// under each ID. A finding without one has only just opened.
+func (f *findings) at(moment time.Time, versions map[string]*diagnose.Finding) (list []diagnose.Finding) {
+	for id, k := range f.byID {
+		if k.OpenedAt.After(moment) || !k.ends().After(moment) {
+			continue
+		}
+		version := versions[id]
+		for _, oldID := range slices.Backward(k.Replaces) {
+			version = cmp.Or(version, versions[oldID])
+		}
+		finding := *cmp.Or(version, k.first)
+		switch {
+		case finding.Key == "": // a release up to 2.3.0 stored that moment, and answered with the last version
+			finding = k.Finding
+			finding.Key = ""
+		case finding.ClosedAt != nil && !finding.ClosedAt.After(moment): // it has reopened since
+			continue
+		}
+		finding.ID, finding.ClosedAt, finding.MergedInto = id, nil, ""
+		list = append(list, finding)
+	}
+	slices.SortFunc(list, func(a, b diagnose.Finding) int { return a.Compare(&b) })
+	return list
 }

@@ -49,3 +49,42 @@ func TestRecord_KeepsTheLatestStepsOfManyFindings(t *testing.T) {
 		t.Errorf("restored %d findings, want %d with their steps", len(got), len(list))
 	}
 }
+
+func TestFindings_AreAsTheyWereAlsoAfterARestart(t *testing.T) {
+	w, log := newWorld(t, 2), &store.MemoryLog{}
+	h, _ := open(t, log)
+	f := diagnose.Finding{ID: "a", Key: "k", Summary: "black hole"}
+	h.Note(f, w.now)
+	moments := map[time.Time]string{}
+	for i, summary := range []string{"black hole", "MTU too low", "", "again", "again"} {
+		w.pass([]time.Duration{time.Second, 2 * time.Hour}[i/4]) // the last is in a later chapter
+		f.Summary, f.ClosedAt = summary, nil
+		open := []diagnose.Finding{f}
+		if summary == "" {
+			f.ClosedAt, open = new(w.now), nil
+		}
+		if i == 2 || i == 3 {
+			h.Note(f, w.now)
+		}
+		h.Record(w.view(), open, w.now)
+		moments[w.now] = summary
+	}
+	w.pass(time.Second)
+	h.Record(w.view(), []diagnose.Finding{f}, w.now)
+	h.Close()
+
+	h, _ = open(t, log)
+	for at, want := range moments {
+		list, err := h.Findings(at)
+		got := ""
+		for _, f := range list {
+			got += f.Summary
+		}
+		if err != nil || got != want || want == "" && len(list) > 0 {
+			t.Errorf("after %v: %d findings, %q, want %q: %v", at.Sub(epoch), len(list), got, want, err)
+		}
+	}
+	if text, _ := h.FirstText("a"); text.Summary != "black hole" {
+		t.Errorf("it opened as %+v", text)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/api"
+	"netchecker/api/show"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 )
@@ -56,20 +57,43 @@ func (h *History) View(ctx context.Context, at time.Time) (*mesh.View, error) {
 	return s.view(at), nil
 }
 
-// Findings implements api.History.
+// Findings implements api.History. A chapter begins with all open findings, and has each change of their texts.
 func (h *History) Findings(at time.Time) ([]diagnose.Finding, error) {
-	if _, err := h.chapterOf(at); err != nil {
+	list, err := h.chapterOf(at)
+	if err != nil {
 		return nil, err
 	}
-	h.mu.Lock()
-	list := h.findings.between(at, at)
-	h.mu.Unlock()
-	list = slices.DeleteFunc(list, func(f diagnose.Finding) bool { return f.ClosedAt != nil && !f.ClosedAt.After(at) })
-	for i := range list {
-		list[i].ClosedAt = nil // that was still to come
+	versions := map[string]*diagnose.Finding{}
+	err = h.readNumbered(list, func(_ uint64, b *block) error {
+		if b.kind != findingsBlock {
+			return nil
+		}
+		if err := h.coder.expand(b, new([]byte)); err != nil {
+			return err
+		}
+		changed, err := decodeFindings(b)
+		for _, k := range changed {
+			versions[k.Finding.ID] = &k.Finding
+		}
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("history: %w", err)
 	}
-	slices.SortFunc(list, func(a, b diagnose.Finding) int { return a.Compare(&b) })
-	return list, nil
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.findings.at(at, versions), nil
+}
+
+// FirstText returns what a finding said when it opened.
+func (h *History) FirstText(id string) (text show.FindingText, isKnown bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	k := h.findings.byID[id]
+	if k == nil {
+		return text, false
+	}
+	return show.FindingText{Title: k.first.Title, Summary: k.first.Summary}, true
 }
 
 // FindingsSince implements api.History.

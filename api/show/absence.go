@@ -78,19 +78,21 @@ func groupOf(v *mesh.View, ref mesh.Ref) pathGroup {
 
 // textAbsences lists the first nodes that are not serving.
 func (m *Matrix) textAbsences(w io.Writer) {
-	const most, form = 50, "%-24s %-12s %-24s %-10s %s\n"
+	const most = 50
 	nodes := verdict.AbsentNodesOf(m.View)
 	if len(nodes) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "\n"+form, "NOT SERVING", "PHASE", "SINCE", "UNTIL", "REASON")
+	rows := [][]string{{"NOT SERVING", "PHASE", "SINCE", "UNTIL", "REASON"}}
 	for _, n := range nodes[:min(len(nodes), most)] {
 		until := "-"
 		if !n.Until.IsZero() {
 			until = n.Until.Format(time.TimeOnly + "Z")
 		}
-		fmt.Fprintf(w, form, printable(n.Name), n.Phase, m.ago(n.Since), until, n.Reason)
+		rows = append(rows, []string{printable(n.Name), n.Phase, m.ago(n.Since), until, n.Reason})
 	}
+	io.WriteString(w, "\n")
+	writeColumns(w, []int{24, 12, 24, 10}, rows)
 	if len(nodes) > most {
 		fmt.Fprintf(w, "… and %d more: format=json has them all\n", len(nodes)-most)
 	}

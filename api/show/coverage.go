@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 
 	"netchecker/mesh/coverage"
 )
@@ -40,6 +41,15 @@ func (m *Matrix) textCoverage(w io.Writer) {
 	}
 	if len(notes) > 0 {
 		io.WriteString(w, "\n")
+	}
+}
+
+// textCoverageLast is textCoverage at the end of a text, with the empty line before it and not after.
+func (m *Matrix) textCoverageLast(w io.Writer) {
+	var text strings.Builder
+	m.textCoverage(&text)
+	if text.Len() > 0 {
+		io.WriteString(w, "\n"+strings.TrimSuffix(text.String(), "\n"))
 	}
 }
 

@@ -118,11 +118,7 @@ func (e *Explanation) nodes() []string {
 // find keeps the findings about the nodes concerned, and those about no node in particular.
 func (e *Explanation) find(open []diagnose.Finding) {
 	for i := range open {
-		l := &open[i].Location
-		named := append(slices.Clone(l.Nodes), l.Source, l.Destination, l.Culprit)
-		isNamed := func(node string) bool { return slices.Contains(named, node) }
-		namesNobody := len(l.Nodes) == 0 && l.Source == ""
-		if namesNobody || slices.ContainsFunc(e.nodes(), isNamed) {
+		if slices.ContainsFunc(e.nodes(), func(node string) bool { return IsAbout(&open[i], node) }) {
 			e.Findings = append(e.Findings, open[i])
 		}
 	}

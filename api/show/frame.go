@@ -247,7 +247,7 @@ func (f *Frame) Zipped(have uint64) ([]byte, error) {
 	if z := f.zips[have]; z != nil {
 		return z, nil
 	}
-	z, err := Zip(body)
+	z, err := zip(body)
 	if err == nil && len(f.zips) < maxMessages {
 		f.zips[have] = z
 	}
@@ -324,8 +324,8 @@ func findingsJSON(list []diagnose.Finding) []byte {
 // for one of ours; 52 bits are what JavaScript reads exactly.
 func firstVersion() uint64 { return (1 + uint64(rand.Uint32())) << 19 }
 
-// Zip compresses a body with gzip.
-func Zip(body []byte) ([]byte, error) {
+// zip compresses a body with gzip.
+func zip(body []byte) ([]byte, error) {
 	var out bytes.Buffer
 	level := gzip.DefaultCompression
 	if len(body) > manyBytes {

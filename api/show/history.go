@@ -43,7 +43,20 @@ type History struct {
 	// Since and Until bound the time that was asked for, KeptSince and KeptUntil that of which anything is remembered.
 	Since, Until, KeptSince, KeptUntil time.Time
 	Page                               ChangePage
-	Findings                           []diagnose.Finding
+	Findings                           []PastFinding
+}
+
+// PastFinding is a finding as it is now or was last, with its text when it opened.
+type PastFinding struct {
+	diagnose.Finding
+	// OpenedAs is nil if that is the same, or is not known.
+	OpenedAs *FindingText `json:"opened_as,omitempty"`
+}
+
+// FindingText is what a finding said at some time.
+type FindingText struct {
+	Title   string `json:"title,omitempty"`
+	Summary string `json:"summary"`
 }
 
 // WriteJSON writes a page of changes.
@@ -79,9 +92,7 @@ func (h *History) WriteJSON(w io.Writer) error {
 		}
 	}
 	j.raw(`],"findings":`)
-	if err := j.findings(h.Findings); err != nil {
-		return err
-	}
+	j.b = append(j.b, mustJSON(append([]PastFinding{}, h.Findings...))...)
 	j.raw(`,"next":`)
 	j.text(page.Next)
 	j.raw("}\n")

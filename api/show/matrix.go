@@ -20,10 +20,14 @@ type Matrix struct {
 	View *mesh.View
 	// Agents are those of View.
 	Agents []mesh.AgentView
-	// Filter chooses the paths that are listed.
-	Filter   mesh.Filter
-	Findings []diagnose.Finding
-	// Verdict and Marks are those of the whole mesh, whatever the Filter.
+	// Choice says which paths and findings are listed.
+	Choice
+	// IsBrief leaves out the agents, and all else that grows with a healthy mesh.
+	IsBrief bool
+	// HasFindingsColumn adds a column to CSV. Readers of the released header expect a fixed number of fields.
+	HasFindingsColumn bool
+	Findings          []diagnose.Finding
+	// Verdict and Marks are those of the whole mesh, whatever the Choice.
 	Verdict verdict.Verdict
 	Marks   verdict.Marks
 	// Coverage is nil for the past.

@@ -4,6 +4,7 @@ import (
 	"encoding/csv"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	"netchecker/mesh"
@@ -22,14 +23,21 @@ func csvHeader() []string {
 }
 
 // WriteCSV writes a line for each path, with a header. Unknown figures are empty. Every field is a
-// checked name, a word of ours or a number that is not negative, so none reads as a formula.
+// checked name, a word or ID of ours or a number that is not negative, so none reads as a formula.
 func (m *Matrix) WriteCSV(out io.Writer) error {
 	w := csv.NewWriter(out)
-	w.Write(csvHeader())
+	header := csvHeader()
+	if m.HasFindingsColumn {
+		header = append(header, "findings")
+	}
+	w.Write(header)
 	fields := make([]string, 0, 40)
-	for ref := range m.View.RefsByName(m.Filter) {
+	for ref := range m.newChooser(true).refs() {
 		p := m.View.Path(ref)
 		fields = csvLine(fields[:0], &p)
+		if m.HasFindingsColumn {
+			fields = append(fields, strings.Join(m.Marks.Faults(&p), " "))
+		}
 		if w.Write(fields) != nil {
 			return nil // a reader who went away needs no error
 		}
@@ -41,7 +49,8 @@ func (m *Matrix) WriteCSV(out io.Writer) error {
 func csvLine(to []string, p *mesh.Path) []string {
 	to = append(to, p.Source.Node, p.Destination.Node, p.Kind().String(), p.Family.String())
 	to = append(to, p.State.String(), CSVTime(p.Since))
-	for _, s := range p.Measured() {
+	probes := currentProbes(p)
+	for _, s := range probes {
 		rtt := ""
 		if s.RTT > 0 {
 			rtt = string(appendMillis(nil, s.RTT))
@@ -49,7 +58,7 @@ func csvLine(to []string, p *mesh.Path) []string {
 		to = append(to, s.State.String(), csvLoss(s.Loss), csvLoss(s.Forward), csvLoss(s.Return), rtt, s.Code.String())
 	}
 	most, flows, accepted := "", "", ""
-	if n := p.Probes[probe.MTU].MaxBytes; n > 0 {
+	if n := probes[probe.MTU].MaxBytes; n > 0 {
 		most = strconv.Itoa(int(n))
 	}
 	if set := p.Probes[probe.UDP].BadFlows; set != 0 {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"math/bits"
 	"slices"
 	"strconv"
@@ -15,22 +16,40 @@ import (
 	"netchecker/probe"
 )
 
+// maxMarkedPairs bounds marked_pairs. It has room for all paths of a node in the largest cluster. Light loss everywhere
+// marks 100 million, which a client must ask for with state=marked.
+const maxMarkedPairs = 50_000
+
 // WriteJSON writes the matrix with the keys of the contract.
 func (m *Matrix) WriteJSON(w io.Writer) error {
 	j := &jsonBuf{b: make([]byte, 0, chunk+chunk/4), out: w}
 	j.raw(`{"generated_at":`)
 	j.time(m.View.Generated)
 	j.members(mustJSON(m.Verdict.Fields()))
-	j.raw(`,"state":"`)
-	j.raw(m.Coverage.Limit(m.View.State()).String())
-	j.raw(`","nodes":[`)
-	m.nodesJSON(j)
-	j.raw(`],"paths":{`)
+	j.raw(`,"state":"` + m.Coverage.Limit(m.View.State()).String() + `"`)
+	if !m.IsBrief {
+		j.raw(`,"nodes":[`)
+		m.nodesJSON(j)
+		j.raw("]")
+	}
+	j.raw(`,"paths":{`)
 	j.counts(m.View)
-	j.raw(`},"pairs":[`)
+	j.raw("}")
 	m.pairs(j)
-	j.raw(`],"findings":`)
-	if err := j.findings(m.Findings); err != nil {
+	j.raw(`,"findings":`)
+	if m.IsBrief {
+		j.b = append(j.b, mustJSON(m.briefFindings())...)
+	} else if err := m.details(j); err != nil {
+		return err
+	}
+	j.raw("}\n")
+	j.flush(true)
+	return nil // a reader who went away needs no error
+}
+
+// details writes the whole findings, and the members that follow them.
+func (m *Matrix) details(j *jsonBuf) error {
+	if err := j.findings(m.listedFindings()); err != nil {
 		return err
 	}
 	j.raw(`,"marks":`)
@@ -41,9 +60,7 @@ func (m *Matrix) WriteJSON(w io.Writer) error {
 	}
 	j.coverage(m.Coverage)
 	j.acceptedEntries(m.View)
-	j.raw("}\n")
-	j.flush(true)
-	return nil // a reader who went away needs no error
+	return nil
 }
 
 func (j *jsonBuf) findings(list []diagnose.Finding) error {
@@ -59,16 +76,21 @@ func (j *jsonBuf) findings(list []diagnose.Finding) error {
 	return nil
 }
 
-// nodesJSON writes the nodes with their agents, which the view lists side by side.
+// nodesJSON writes the chosen nodes with their agents, which the view lists side by side.
 func (m *Matrix) nodesJSON(j *jsonBuf) {
-	for i := 0; i < len(m.Agents); {
+	for i, isFirst := 0, true; i < len(m.Agents); {
 		first, end := &m.Agents[i], i+1
 		for end < len(m.Agents) && m.Agents[end].Node == first.Node {
 			end++
 		}
-		if i > 0 {
+		if m.Node != "" && first.Node != m.Node {
+			i = end
+			continue
+		}
+		if !isFirst {
 			j.raw(",")
 		}
+		isFirst = false
 		j.raw(`{"name":`)
 		j.text(first.Node)
 		j.raw(`,"zone":`)
@@ -181,7 +203,7 @@ func (j *jsonBuf) service(s *probe.Service, at time.Time, isAccepted bool) {
 		j.raw("null")
 	}
 	j.loss(`,"loss":`, s.Loss)
-	if s.RTT > 0 {
+	if s.RTT > 0 && (!isRTTStale(s.State, s.Loss) || s.Code == probe.CodeSlow) {
 		j.raw(`,"rtt_ms":`)
 		j.millis(s.RTT)
 	}
@@ -199,18 +221,35 @@ func (j *jsonBuf) service(s *probe.Service, at time.Time, isAccepted bool) {
 	j.raw("}")
 }
 
+// pairs writes the chosen paths, and the marked ones. Only a state that the client has named narrows these.
 func (m *Matrix) pairs(j *jsonBuf) {
-	first := true
-	for ref := range m.View.Refs(m.Filter) {
-		if !first {
+	c := m.newChooser(false)
+	m.listPairs(j, `,"pairs":`, c, math.MaxInt)
+	if !m.HasState || m.AddsMarked {
+		c.sel.States = 0
+	}
+	c.isOnlyMarked, c.addsMarked = true, false
+	if isWhole := m.listPairs(j, `,"marked_pairs":`, c, maxMarkedPairs); !isWhole {
+		j.raw(`,"marked_pairs_truncated":true`)
+	}
+}
+
+// listPairs writes a member with at most so many paths.
+func (m *Matrix) listPairs(j *jsonBuf, key string, c chooser, most int) (isWhole bool) {
+	j.raw(key + "[")
+	defer j.raw("]")
+	n := 0
+	for ref := range c.refs() {
+		if n == most || !j.flush(false) {
+			return false
+		}
+		if n > 0 {
 			j.raw(",")
 		}
-		first = false
+		n++
 		j.pair(m.View, ref, m.Marks)
-		if !j.flush(false) {
-			return
-		}
 	}
+	return true
 }
 
 func (j *jsonBuf) pair(v *mesh.View, ref mesh.Ref, marks verdict.Marks) {
@@ -237,16 +276,38 @@ func (j *jsonBuf) pair(v *mesh.View, ref mesh.Ref, marks verdict.Marks) {
 	j.raw("}")
 }
 
+// currentProbes returns the probes of a path without the figures that do not describe it now. An agent keeps the last
+// round trip of a probe that fails, and searches for the largest size even while the path passes no packet.
+func currentProbes(p *mesh.Path) [probe.Kinds]probe.Status {
+	probes := p.Measured()
+	for k := range probes {
+		if s := &probes[k]; isRTTStale(s.State, s.Loss) {
+			s.RTT = 0
+		}
+	}
+	if udp := &p.Probes[probe.UDP]; isRTTStale(udp.State, udp.Loss) {
+		probes[probe.MTU].MaxBytes = 0
+	}
+	return probes
+}
+
+// isRTTStale reports whether a round trip is from before a failure. A failure is unknown if its agent has a doubt.
+func isRTTStale(state probe.State, loss probe.Loss) bool {
+	return state == probe.Failing || state == probe.Unknown && loss == probe.LossOf(1, 1)
+}
+
 // probes writes what each probe of a path says.
 func (j *jsonBuf) probes(p *mesh.Path) {
+	probes := p.Measured()
+	probes[probe.MTU].MaxBytes = currentProbes(p)[probe.MTU].MaxBytes
 	j.raw(`{"udp":`)
-	j.probe(new(p.Measured()[probe.UDP]))
+	j.probe(&probes[probe.UDP])
 	j.raw(`,"mtu":`)
-	j.probe(&p.Probes[probe.MTU])
+	j.probe(&probes[probe.MTU])
 	j.raw(`,"tcp":`)
-	j.probe(&p.Probes[probe.TCP])
+	j.probe(&probes[probe.TCP])
 	j.raw(`,"icmp":`)
-	j.probe(&p.Probes[probe.ICMP])
+	j.probe(&probes[probe.ICMP])
 	j.raw("}")
 }
 
@@ -258,7 +319,9 @@ func (j *jsonBuf) probe(s *probe.Status) {
 	j.loss(`,"loss":`, s.Loss)
 	j.loss(`,"forward_loss":`, s.Forward)
 	j.loss(`,"return_loss":`, s.Return)
-	if s.RTT > 0 {
+	if s.RTT > 0 && isRTTStale(s.State, s.Loss) {
+		j.raw(`,"rtt_ms":null`) // releases have the key here
+	} else if s.RTT > 0 {
 		j.raw(`,"rtt_ms":`)
 		j.millis(s.RTT)
 	}

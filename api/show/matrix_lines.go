@@ -15,7 +15,7 @@ import (
 // textPaths lists the paths, the worst first and the accepted ones last. What an agent that does not report would say
 // of its paths is one line. Excused paths follow only if a state or a single pair was asked for.
 func (m *Matrix) textPaths(w io.Writer) {
-	l := &pathLines{m: m, w: w, hasIPv6: m.View.HasFamily(mesh.IPv6)}
+	l := &pathLines{m: m, chooser: m.newChooser(true), hasIPv6: m.View.HasFamily(mesh.IPv6)}
 	l.list(m.View.Counts(), judgedPaths)
 	l.list(m.View.AcceptedCounts(), acceptedPaths)
 	unlisted := m.View.CountExcused()
@@ -26,11 +26,15 @@ func (m *Matrix) textPaths(w io.Writer) {
 	switch {
 	case len(m.Agents) == 0:
 		io.WriteString(w, "no agent is known yet\n")
-	case l.n == 0 && unlisted > 0:
-		io.WriteString(w, "among the judged paths, "+none(m.Filter)+"\n")
-	case l.n == 0:
-		io.WriteString(w, none(m.Filter)+"\n")
-	case l.isFull:
+	case len(l.rows) == 0 && unlisted > 0:
+		io.WriteString(w, "among the judged paths, "+m.none()+"\n")
+	case len(l.rows) == 0:
+		io.WriteString(w, m.none()+"\n")
+	default:
+		header := []string{"STATE", "FROM -> TO", "PATH", "SINCE", "PROBES"}
+		writeColumns(w, []int{9, 28, 15, 22}, append([][]string{header}, l.rows...))
+	}
+	if l.isFull {
 		io.WriteString(w, "… and more: format=csv has them all\n")
 	}
 	if unlisted > 0 {
@@ -39,39 +43,42 @@ func (m *Matrix) textPaths(w io.Writer) {
 }
 
 // none says that no path was found, of those alone that were looked at: others may be failing.
-func none(filter mesh.Filter) string {
-	few := filter != mesh.Filter{States: filter.States}
+func (m *Matrix) none() string {
+	few := m.Filter != mesh.Filter{States: m.Filter.States} || m.Node != ""
 	switch {
-	case few && filter.States == NotOK:
+	case m.FindingIDs != nil && (few || m.HasState):
+		return "no path asked for is one of the finding's"
+	case m.FindingIDs != nil:
+		return "the finding is about no path"
+	case few && m.Filter.States == NotOK:
 		return "no path asked for is degraded, failing or unknown"
 	case few:
 		return "no path asked for is in that state"
-	case filter.States == NotOK:
+	case m.Filter.States == NotOK:
 		return "no path is degraded, failing or unknown"
 	}
 	return "no path is in the state asked for"
 }
 
-// pathLines writes the list of paths, as far as it may go.
+// pathLines collects the list of paths, as far as it may go.
 type pathLines struct {
 	m       *Matrix
-	w       io.Writer
-	n       int
+	chooser chooser
+	rows    [][]string
 	isFull  bool // there are more than MaxLines
 	hasIPv6 bool // lines then name their family
 }
 
-// list writes the paths of a group.
+// list adds the paths of a group.
 func (l *pathLines) list(counts [mesh.PathKinds]mesh.Counts, group pathGroup) {
 	for _, state := range [...]probe.State{probe.Failing, probe.Degraded, probe.Unknown, probe.OK} {
-		filter := l.m.Filter
 		occurs := slices.ContainsFunc(counts[:], func(c mesh.Counts) bool { return c.ByState[state] > 0 })
-		if l.isFull || !occurs || filter.States != 0 && filter.States&mesh.WantState(state) == 0 {
+		c, isWanted := l.chooser.inState(state)
+		if l.isFull || !occurs || !isWanted {
 			continue
 		}
-		filter.States = mesh.WantState(state)
-		filter.SkipsAccepted, filter.SkipsExcused = group != acceptedPaths, group != excusedPaths
-		for ref, count := range l.m.View.FoldedByName(filter) {
+		c.sel.SkipsAccepted, c.sel.SkipsExcused = group != acceptedPaths, group != excusedPaths
+		for ref, count := range c.folded() {
 			if groupOf(l.m.View, ref) != group {
 				continue
 			}
@@ -82,7 +89,7 @@ func (l *pathLines) list(counts [mesh.PathKinds]mesh.Counts, group pathGroup) {
 	}
 }
 
-// path writes the line of a path, or of so many of an agent that does not report.
+// path adds the line of a path, or of so many of an agent that does not report.
 func (l *pathLines) path(ref mesh.Ref, count int) {
 	from, _, _ := l.m.View.Ends(ref)
 	p := l.m.View.Path(ref)
@@ -91,7 +98,7 @@ func (l *pathLines) path(ref mesh.Ref, count int) {
 			return // the agent has its line already
 		}
 		why := "nobody fresh reports them: the agent is " + a.Report.String() + acceptedText(p.IsAccepted)
-		l.line(probe.Unknown, a.Key.String(), fmt.Sprintf("%d paths", count), p.Since,
+		l.line(probe.Unknown.String(), a.Key.String(), fmt.Sprintf("%d paths", count), p.Since,
 			cmp.Or(agentReason(l.m.View, from), why))
 		return
 	}
@@ -100,33 +107,30 @@ func (l *pathLines) path(ref mesh.Ref, count int) {
 		kind += [mesh.Families]string{" v4", " v6"}[p.Family]
 	}
 	text := cmp.Or(pathReason(l.m.View, ref), pathText(&p)) + acceptedText(p.IsAccepted)
-	if p.State == probe.OK && len(l.m.Marks.Faults(&p)) > 0 {
+	state := p.State.String()
+	if p.State == probe.OK && l.chooser.isMarked(ref) {
+		state = Marked
 		text += " (in a finding)"
 	}
-	l.line(p.State, p.Source.Node+" -> "+p.Destination.Node, kind, p.Since, text)
+	l.line(state, p.Source.Node+" -> "+p.Destination.Node, kind, p.Since, text)
 }
 
-func (l *pathLines) line(state probe.State, from, kind string, since time.Time, text string) {
-	if l.isFull = l.n == MaxLines; l.isFull {
+func (l *pathLines) line(state, from, kind string, since time.Time, text string) {
+	if l.isFull = len(l.rows) == MaxLines; l.isFull {
 		return
-	}
-	if l.n++; l.n == 1 {
-		fmt.Fprintf(l.w, pathForm+"\n", "STATE", "FROM -> TO", "PATH", "SINCE", "PROBES")
 	}
 	ago := "-"
 	if !since.IsZero() {
 		ago = l.m.ago(since)
 	}
-	io.WriteString(l.w, strings.TrimRight(fmt.Sprintf(pathForm, state, from, kind, ago, text), " ")+"\n")
+	l.rows = append(l.rows, []string{state, from, kind, ago, text})
 }
-
-const pathForm = "%-9s %-28s %-15s %-22s %s"
 
 // pathText says what each probe that is not ok found: its state, loss by direction, error and size.
 // Probes that found the same stand together.
 func pathText(p *mesh.Path) string {
 	var names, texts []string
-	probes := p.Measured()
+	probes := currentProbes(p)
 	for k := range probes {
 		s := &probes[k]
 		if s.State == probe.OK && p.State != probe.OK || s.State == probe.Unknown && s.Code == probe.CodeNone {

@@ -11,7 +11,6 @@ import (
 	"unicode/utf8"
 
 	"netchecker/mesh"
-	"netchecker/mesh/diagnose"
 	"netchecker/probe"
 )
 
@@ -23,23 +22,31 @@ const (
 )
 
 // WriteText writes what a person needs first: the verdict, the counts, the grid of a small cluster,
-// who does not report, and the paths that are not ok with what is known of them.
+// who does not report, and the paths that are not ok with what is known of them. What is not watched comes
+// before these only while there is no fault.
 func (m *Matrix) WriteText(out io.Writer) error {
 	w := bufio.NewWriterSize(out, chunk)
 	nodes := m.nodeNames()
 	m.textSummary(w, len(nodes))
 	m.textVerdict(w)
-	m.textCoverage(w)
+	if !m.Verdict.IsFault() {
+		m.textCoverage(w)
+	}
 	m.textCounts(w)
-	isWhole := m.Filter.Source == "" && m.Filter.Destination == ""
+	isWhole := m.Filter.Source == "" && m.Filter.Destination == "" && m.Node == ""
 	if isWhole && len(nodes) > 0 && len(nodes) <= maxGrid {
 		m.textGrids(w, nodes)
 	} else {
 		m.textMarks(w)
 	}
-	m.textAgents(w)
+	if !m.IsBrief {
+		m.textAgents(w)
+	}
 	m.textPaths(w)
 	m.textAbsences(w)
+	if m.Verdict.IsFault() {
+		m.textCoverageLast(w)
+	}
 	w.Flush() // a reader who went away needs no error
 	return nil
 }
@@ -156,126 +163,22 @@ func (m *Matrix) textGrid(w io.Writer, nodes []string, family mesh.Family) {
 	}
 }
 
-// textAgents writes which agents do not report, doubt themselves, came through a peer only, share
-// their name, or see a service that is not ok.
-func (m *Matrix) textAgents(w io.Writer) {
-	wrote := false
-	note := func(of, text string) {
-		if !wrote {
-			io.WriteString(w, "AGENTS\n")
-			wrote = true
-		}
-		fmt.Fprintf(w, "%-24s %s\n", of, text)
-	}
-	if text := m.unproven(); text != "" {
-		note("identity unproven", text)
-	}
-	remarks := map[string]string{} // few nodes have one, which saves a search for each
-	for node, facts := range m.Nodes {
-		if text := nodeText(facts); text != "" {
-			remarks[node] = text
+// writeColumns writes rows whose cells but the last are padded: to their least widths, or to the widest of a column.
+func writeColumns(w io.Writer, least []int, rows [][]string) {
+	widths := slices.Clone(least)
+	for _, row := range rows {
+		for i := range widths {
+			widths[i] = max(widths[i], utf8.RuneCountInString(row[i]))
 		}
 	}
-	for _, i := range m.View.ByName() {
-		a := &m.Agents[i]
-		if _, isAbsent := m.View.Absences().Nodes[a.Node]; isAbsent {
-			continue // textAbsences lists it
+	for _, row := range rows {
+		var line []byte
+		for i, width := range widths {
+			line = fmt.Appendf(line, "%-*s ", width, row[i])
 		}
-		if text := remarks[a.Node]; text != "" {
-			note(a.Node, text)
-			delete(remarks, a.Node)
-		}
-		for _, text := range m.agentTexts(a) {
-			note(a.Key.String(), text)
-		}
+		line = append(line, row[len(widths)]...)
+		w.Write(append(bytes.TrimRight(line, " "), '\n'))
 	}
-	if wrote {
-		io.WriteString(w, "\n")
-	}
-}
-
-// agentTexts says what is unusual about an agent, a line each.
-func (m *Matrix) agentTexts(a *mesh.AgentView) (out []string) {
-	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
-	if m.isTerminating(a) {
-		say("terminating")
-	}
-	if a.Report != mesh.Reporting {
-		last := ""
-		if !a.LastReport.IsZero() {
-			last = ", last report " + m.ago(a.LastReport)
-		} else if !a.Report.IsAway() { // the history does not keep the time
-			last = ", never reported"
-		}
-		who := a.Name
-		if address := addressOf(a); address != "" {
-			who += " at " + address
-		}
-		say("%s%s (%s)%s", a.Report, last, who, acceptedText(m.isSilenceAccepted(a)))
-	}
-	if a.Report.IsAway() {
-		return out
-	}
-	if a.Doubt != 0 {
-		say("doubts its own measurements: %s", a.Doubt)
-	}
-	if a.Via != "" && a.Report == mesh.Reporting {
-		say("reports arrive only through %s", a.Via)
-	}
-	if c, ok := m.Conflicts[a.Name]; ok {
-		say("address conflict: %v and %v report under the name %s", c[0], c[1], a.Name)
-	}
-	for j := range a.Services {
-		if s := &a.Services[j]; s.State >= probe.Degraded && !probe.IsNodePort(s.Name) {
-			say("service %s (%s %s) %s%s%s", printable(s.Name), printable(s.Kind), printable(s.Address), s.State,
-				serviceText(s), acceptedText(isAccepted(m.View, a.Key, s)))
-		}
-	}
-	return out
-}
-
-// maxUnproven bounds the agents that one line names.
-const maxUnproven = 5
-
-// unproven names the live agents that have not proven in gossip who they are, "" for none: they have not
-// enrolled yet, run an old version, or are somebody else.
-func (m *Matrix) unproven() string {
-	if !m.Proves {
-		return ""
-	}
-	var names []string
-	for _, i := range m.View.ByName() {
-		if a := &m.Agents[i]; a.Life == mesh.Alive && a.Badge.Proof != mesh.Proven && !a.Report.IsAway() {
-			names = append(names, a.Key.String())
-		}
-	}
-	text := strings.Join(names[:min(len(names), maxUnproven)], ", ")
-	if more := len(names) - maxUnproven; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
-}
-
-// nodeText says what Kubernetes remarks of a node, "" for nothing.
-func nodeText(facts diagnose.NodeFacts) string {
-	var text []string
-	if facts.Cordoned {
-		text = append(text, "cordoned: takes no new pods")
-	}
-	if facts.NotReady {
-		text = append(text, "not ready, says Kubernetes")
-	}
-	return strings.Join(text, "; ")
-}
-
-func serviceText(s *probe.Service) (out string) {
-	if s.Code != probe.CodeNone {
-		out += " " + s.Code.String()
-	}
-	if s.Detail != "" {
-		out += ": " + printable(s.Detail)
-	}
-	return out
 }
 
 // printable keeps what an agent sent from steering the reader's terminal.

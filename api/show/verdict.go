@@ -1,24 +1,35 @@
 package show
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"strings"
 
 	"netchecker/api/verdict"
 )
 
-// textVerdict writes the findings, the verdict's summary unless that is one of them, and its notes.
+// textVerdict writes the verdict's summary unless a listed finding has it, the findings and the verdict's notes.
 func (m *Matrix) textVerdict(w io.Writer) {
+	findings := m.listedFindings()
+	summary := m.Verdict.Summary
+	if m.Verdict.Reason == verdict.ByFinding || m.Verdict.Reason == verdict.ByPaths { // the rest follows
+		summary = m.Verdict.Line()
+	}
+	if m.Verdict.Reason != verdict.ByFinding || len(findings) < len(m.Findings) {
+		fmt.Fprintf(w, "verdict %s: %s\n", m.Verdict.State, printable(summary))
+	}
 	hasSteps := false
-	for i := range m.Findings {
-		hasSteps = hasSteps || len(m.Findings[i].Remedy) > 0
-		fmt.Fprintf(w, "%s\n", printable(m.Findings[i].Headline()))
+	for i := range findings {
+		f := &findings[i]
+		hasSteps = hasSteps || len(f.Remedy) > 0
+		fmt.Fprintf(w, "%s: %s (finding %s)\n", f.Label(), printable(cmp.Or(f.Title, f.Summary)), printable(f.ID))
+		if rest := strings.TrimSpace(f.Detail + " " + f.Remediation); rest != "" {
+			fmt.Fprintf(w, "  %s\n", printable(rest))
+		}
 	}
 	if hasSteps {
 		io.WriteString(w, "For all steps, run: netcheck findings\n")
-	}
-	if m.Verdict.Reason != verdict.ByFinding {
-		fmt.Fprintf(w, "verdict %s: %s\n", m.Verdict.State, printable(m.Verdict.Summary))
 	}
 	for _, note := range m.Verdict.Notes {
 		fmt.Fprintf(w, "note: %s\n", printable(note))

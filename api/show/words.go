@@ -13,6 +13,14 @@ func ParseState(text string) (string, error) {
 	return parse.Choice(text, "all", "ok", "degraded", "failing", "unknown")
 }
 
+// Marked is the state, as the matrix takes it, of the paths that a warning or a critical finding is about.
+const Marked = "marked"
+
+// ParseMatrixState is ParseState, and also reads Marked.
+func ParseMatrixState(text string) (string, error) {
+	return parse.Choice(text, "all", "ok", "degraded", "failing", "unknown", Marked)
+}
+
 // ParsePath reads a kind of path.
 func ParsePath(text string) (mesh.PathKind, error) {
 	name, err := parse.Choice(text, "pod-to-pod", "host-to-pod", "pod-to-host", "host-to-host")

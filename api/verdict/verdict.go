@@ -1,8 +1,9 @@
-// Package verdict judges a mesh as a whole, and marks the paths that its findings are about. The API, the page, the
-// metrics and netcheck all show its results. It does no I/O and has no clock.
+// Package verdict judges a mesh as a whole. The API, the page, the metrics and netcheck all show its results. It does
+// no I/O and has no clock.
 package verdict
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,6 +22,8 @@ type Verdict struct {
 	Summary string
 	// Notes are sentences about what an operator should know, although it does not change the state.
 	Notes []string
+	// Headline names the worst fault in a few words; "" without a fault.
+	Headline string
 }
 
 // Reason says which part of the input a summary is about. It is "" if the state is ok.
@@ -41,6 +44,9 @@ const (
 // IsFault reports whether something is known to be wrong.
 func (v Verdict) IsFault() bool { return v.State >= probe.Degraded }
 
+// Line returns the headline, or the summary if there is none.
+func (v Verdict) Line() string { return cmp.Or(v.Headline, v.Summary) }
+
 // Of judges a view and its findings, for callers that have no coverage report and no reports of agents.
 func Of(view *mesh.View, findings []diagnose.Finding) Verdict { return Judge(InputOf(view, findings)) }
 
@@ -53,10 +59,12 @@ func Judge(in Input) Verdict {
 	}
 	if v.IsFault() {
 		v.Reason, v.Summary = in.fault(v.State)
+		v.Headline = in.Headline(v)
 		return v
 	}
 	if in.Leftover.State >= probe.Degraded {
 		v.State, v.Reason, v.Summary = in.Leftover.State, ByObservations, in.Leftover.Summary
+		v.Headline = in.Headline(v)
 		return v
 	}
 	v.Reason, v.Summary = in.uncertainty()

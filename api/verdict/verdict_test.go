@@ -10,6 +10,7 @@ import (
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 )
 
@@ -79,6 +80,31 @@ func TestJudge_ShowsWhatIsLeftOver(t *testing.T) {
 		v := Judge(Input{PathState: probe.OK, AcceptedPaths: 8, Leftover: mesh.Leftover{State: state, Summary: "DNS"}})
 		if v.State != state || v.Reason != ByObservations || v.Summary != "DNS" {
 			t.Errorf("%s: %+v", state, v)
+		}
+	}
+}
+
+func TestHeadline_NamesTheWorstFaultInOneShortLine(t *testing.T) {
+	dns := diagnose.Finding{
+		Severity: causes.Critical, Cause: causes.DNSServerDown, Services: []string{"dns"},
+		Title: "DNS is probably down: queries are refused", Location: diagnose.Location{Scope: locate.ScopeCluster},
+	}
+	atNode := dns
+	atNode.Location.Scope = locate.ScopeNode
+	stored := diagnose.Finding{Severity: causes.Warning, Summary: "node3 loses 3 %. List the queues."}
+	counts := func(ok, degraded, failing int) [probe.States]int {
+		return [probe.States]int{probe.OK: ok, probe.Degraded: degraded, probe.Failing: failing}
+	}
+	for want, in := range map[string]Input{
+		"":                                     {PathState: probe.OK, Paths: counts(56, 0, 0)},
+		"DNS is down":                          {PathState: probe.OK, Findings: []diagnose.Finding{stored, dns}},
+		dns.Title:                              {PathState: probe.OK, Findings: []diagnose.Finding{atNode}},
+		"node3 loses 3 %":                      {PathState: probe.OK, Findings: []diagnose.Finding{stored}},
+		"4 of 56 paths are degraded":           {PathState: probe.Degraded, Paths: counts(52, 4, 0)},
+		"1 of 56 paths is failing, 4 degraded": {PathState: probe.Failing, Paths: counts(51, 4, 1)},
+	} {
+		if got := Judge(in).Headline; got != want {
+			t.Errorf("%q, want %q", got, want)
 		}
 	}
 }

@@ -174,6 +174,10 @@ func (s *asker) refused(answer *http.Response) error {
 			s.asked(), clean(answer.Status))
 	case json.Unmarshal(reason, &told) == nil && told.Error != "":
 		r.text = fmt.Sprintf("%s: %s", s.asked(), clean(told.Error))
+		// netcheck sends only the parameters and states that a server of its own release takes.
+		if strings.HasPrefix(told.Error, `parameter "`) || strings.HasPrefix(told.Error, `state "`) {
+			r.text += "; the server is older than netcheck"
+		}
 	default:
 		r.text = fmt.Sprintf("%s: %s: %s", s.asked(), clean(answer.Status), short(string(reason)))
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"netchecker/api/show"
 	"netchecker/cmd/cli"
 	"netchecker/internal/parse"
 	"netchecker/mesh/diagnose"
@@ -42,7 +43,7 @@ func newBundle(s *asker, o *output) *cobra.Command {
 		Use:   "bundle [FINDING]",
 		Short: "Writes all data about a finding, or about all findings, to an archive for a ticket",
 		Long: `Writes findings, matrix, history and the explanation of the nodes concerned to a zip file of at most
-20 MiB. FINDING is the id that "findings -o wide" shows, or its beginning.`,
+20 MiB. FINDING is its id, the label finding of its alert, or the beginning of either.`,
 		Args: args(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, given []string) error {
 			b := &bundle{asker: s, o: o, since: cmp.Or(query.Get("since"), "1h")}
@@ -99,15 +100,19 @@ func (b *bundle) findings(ctx context.Context, id string) (list []diagnose.Findi
 	if id == "" {
 		return all.Findings, text.String(), nil
 	}
-	var ids []string
-	for _, f := range all.Findings {
-		ids = append(ids, f.ID)
-		if strings.HasPrefix(f.ID, id) {
-			list = append(list, f)
+	list, err = show.Named(all.Findings, id)
+	if errors.Is(err, show.ErrNoFinding) {
+		var ids []string
+		for _, f := range all.Findings {
+			ids = append(ids, f.ID)
 		}
+		if len(ids) == 0 {
+			return nil, "", cli.Usagef("finding %q: there is none since %s: want an earlier --since", id, b.since)
+		}
+		return nil, "", cli.Usagef("finding %q: want one of %s, or an earlier --since", id, strings.Join(ids, ", "))
 	}
-	if len(list) != 1 {
-		return nil, "", cli.Usagef("finding %q: want one of %s", id, strings.Join(ids, ", "))
+	if err != nil {
+		return nil, "", cli.Usagef("finding %q: %w", id, err)
 	}
 	return list, text.String(), nil
 }

@@ -85,7 +85,7 @@ func (c exitCode) state() string {
 	return [...]string{allWell: "ok", unclear: "unknown", notWell: "failing"}[c]
 }
 
-func verdictLine(v verdict.Verdict) string { return exitCodeOf(v).Error() + ": " + v.Summary }
+func verdictLine(v verdict.Verdict) string { return exitCodeOf(v).Error() + ": " + v.Line() }
 
 // checkResult is a verdict as check and clusters print it.
 type checkResult struct {
@@ -94,10 +94,12 @@ type checkResult struct {
 	Summary string   `json:"summary"`
 	Verdict string   `json:"verdict"`
 	Notes   []string `json:"notes,omitempty"`
+	// Headline is "" without a fault.
+	Headline string `json:"headline,omitempty"`
 }
 
 func checkResultOf(v verdict.Verdict) checkResult {
-	return checkResult{exitCodeOf(v).state(), v.Summary, v.State.String(), v.Notes}
+	return checkResult{exitCodeOf(v).state(), v.Summary, v.State.String(), v.Notes, v.Headline}
 }
 
 // printVerdict keeps the notes out of the line and the CSV, which scripts read.

@@ -196,7 +196,11 @@ func printClusters(o *output, states []clusterState) error {
 	}
 	t := &table{plain: 3, header: []string{"cluster", "state", "summary"}}
 	for _, c := range states {
-		t.rows = append(t.rows, []string{clean(c.Name), c.State, clean(c.Summary)})
+		summary := c.Summary
+		if o.form == formTable {
+			summary = cmp.Or(c.Headline, c.Summary)
+		}
+		t.rows = append(t.rows, []string{clean(c.Name), c.State, clean(summary)})
 	}
 	return t.print(o, "")
 }

@@ -209,7 +209,7 @@ func explainPaths(b *strings.Builder, e *show.Explanation, pairs []client.Pair, 
 		}
 		b.WriteByte('\n')
 		for _, name := range probeNames {
-			result := p.Probes[name]
+			result := currentProbe(p, name)
 			line := fmt.Sprintf("    %-5s %-9s %s", name, result.State, probeText(&result))
 			b.WriteString(strings.TrimRight(line, " ") + "\n")
 		}
@@ -279,7 +279,7 @@ func probeText(p *client.Probe) string {
 	if p.MaxBytes > 0 {
 		add("largest that passes %d bytes", p.MaxBytes)
 	}
-	if p.RTT > 0 && p.State != "failing" { // there it is of earlier
+	if p.RTT > 0 {
 		add("%.4g ms", p.RTT)
 	}
 	return strings.Join(out, ", ")

@@ -45,8 +45,11 @@ func findingText(f *diagnose.Finding, now time.Time, firewall string) string {
 	if f.ClosedAt == nil || firewall != fixesOnly {
 		writeRemedy(&b, f, firewall)
 	}
-	fmt.Fprintf(&b, "    %s; %s, cause %s, explains %d paths\n",
-		period, f.Kind, cmp.Or(f.Cause, "not known"), f.Explains)
+	fmt.Fprintf(&b, "    %s; id %s; %s, cause %s%s\n",
+		period, clean(f.ID), f.Kind, cmp.Or(f.Cause, "not known"), pathsText(f))
+	if f.MergedInto != "" {
+		fmt.Fprintf(&b, "    It was not repaired, and is a part of finding %s.\n", clean(f.MergedInto))
+	}
 	for _, a := range f.Alternatives {
 		if !strings.Contains(f.Detail, a) && !strings.Contains(f.Detail, "Likely causes") {
 			fmt.Fprintf(&b, "    It could also be: %s\n", clean(a))
@@ -55,6 +58,17 @@ func findingText(f *diagnose.Finding, now time.Time, firewall string) string {
 	writeEvidence(&evidence, f.Evidence)
 	writeWalk(&evidence, f)
 	return b.String() + shortNames(f, b.String(), evidence.String())
+}
+
+// pathsText is a clause with the number of a finding's paths, or "" if it has none.
+func pathsText(f *diagnose.Finding) string {
+	switch f.Explains {
+	case 0:
+		return ""
+	case 1:
+		return ", explains 1 path"
+	}
+	return fmt.Sprintf(", explains %d paths", f.Explains)
 }
 
 // shortNames abbreviates the names of a finding's nodes that a text repeats.

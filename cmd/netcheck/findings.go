@@ -1,7 +1,12 @@
 package main
 
 import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
@@ -19,6 +24,7 @@ import (
 // findingList is the answer of /api/v1/findings.
 type findingList struct {
 	Findings []diagnose.Finding   `json:"findings"`
+	LeftOut  int                  `json:"left_out"`
 	Entries  []mesh.AcceptedEntry `json:"accepted_entries"`
 }
 
@@ -26,24 +32,28 @@ func newFindings(s *asker, o *output) *cobra.Command {
 	var query url.Values
 	asEntries, firewall := false, fixesOnly
 	cmd := &cobra.Command{
-		Use:   "findings",
+		Use:   "findings [FINDING]",
 		Short: "Says what is broken and why; with --since also findings that have closed",
-		Args:  args(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Long: `Says what is broken and why; with --since also findings that have closed. FINDING chooses one, open or
+closed: its id, the label finding of its alert, or the beginning of either.`,
+		Args: args(cobra.MaximumNArgs(1)),
+		RunE: func(cmd *cobra.Command, given []string) error {
 			if asEntries && o.form == formCSV {
 				return cli.Usagef("--accept prints YAML, or JSON with -o json")
 			}
-			if o.form == formJSON && !asEntries {
+			if o.form == formJSON && !asEntries && len(given) == 0 {
 				return raw(cmd.Context(), s, o, "/api/v1/findings", query)
 			}
-			var list findingList
-			if err := s.read(cmd.Context(), "/api/v1/findings", query, &list); err != nil {
+			list, err := s.findings(cmd.Context(), query, given...)
+			switch {
+			case err != nil:
 				return err
-			}
-			if asEntries {
+			case asEntries:
 				return printEntries(cmd.Context(), s, o, list.Findings)
+			case o.form == formJSON:
+				return json.NewEncoder(o.w).Encode(list.Findings[0])
 			}
-			return list.print(o, firewall)
+			return list.print(o, o.momentAsked(query), firewall)
 		},
 	}
 	o.flags(cmd)
@@ -56,29 +66,83 @@ func newFindings(s *asker, o *output) *cobra.Command {
 			firewall, err = parse.Choice(text, firewalls...)
 			return err
 		})
-	query = o.parameters(cmd, "at", "since")
+	query = o.parameters(cmd, "at", "since", "node")
+	completeNodes(s, cmd, "node")
 	return cmd
 }
 
-// print adds the entries of the accepted findings that accept nothing.
-func (l *findingList) print(o *output, firewall string) error {
-	err := printFindings(o, l.Findings, firewall)
+// findings asks for the findings of a query, or for the one that a handle names.
+func (s *asker) findings(ctx context.Context, query url.Values, handles ...string) (list findingList, err error) {
+	if len(handles) == 0 {
+		err = s.read(ctx, "/api/v1/findings", query, &list)
+		return list, err
+	}
+	if query.Has("since") || query.Has("node") {
+		return list, cli.Usagef("a finding is named: want neither --since nor --node")
+	}
+	handle, err := show.ParseHandle(handles[0])
+	if err != nil {
+		return list, cli.Usagef("finding %q: %w", handles[0], err)
+	}
+	list.Findings = make([]diagnose.Finding, 1)
+	err = s.read(ctx, "/api/v1/findings/"+handle, query, &list.Findings[0])
+	r, isRefused := errors.AsType[*refusal](err)
+	if isRefused && r.status == http.StatusNotFound && !bytes.HasPrefix(r.body, []byte(`{"error":"finding `)) {
+		list.Findings, err = s.searchFindings(ctx, query, handle)
+	}
+	return list, err
+}
+
+// searchFindings looks for a finding in the lists of a server up to 2.3.0, which has no route for one.
+func (s *asker) searchFindings(ctx context.Context, query url.Values, handle string) ([]diagnose.Finding, error) {
+	var list findingList
+	if err := s.read(ctx, "/api/v1/findings", query, &list); err != nil {
+		return nil, err
+	}
+	named, err := show.Named(list.Findings, handle)
+	if errors.Is(err, show.ErrNoFinding) && !query.Has("at") {
+		var closed findingList
+		if s.read(ctx, "/api/v1/findings", queryOf("since", "8760h"), &closed) == nil { // it may keep no history
+			named, err = show.Named(closed.Findings, handle)
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: finding %q: %w; the server is older than netcheck, and takes no label of an alert",
+			s.asked(), handle, err)
+	}
+	return named[:1], nil
+}
+
+// print gives the ages at a moment. It adds what a filter has left out, and the entries of the accepted findings that
+// accept nothing.
+func (l *findingList) print(o *output, at time.Time, firewall string) error {
+	var notes []string
+	nothing := "nothing is found"
+	if l.LeftOut > 0 {
+		nothing = "no finding is about this node"
+		notes = append(notes, fmt.Sprintf("findings about other nodes: %d", l.LeftOut))
+	}
 	for _, e := range l.Entries {
-		if err == nil && e.Note != "" && o.form != formCSV {
-			_, err = fmt.Fprintln(o.w, "note:", clean(e.Note))
+		if e.Note != "" {
+			notes = append(notes, clean(e.Note))
+		}
+	}
+	err := printFindings(o, l.Findings, at, firewall, nothing)
+	for _, note := range notes {
+		if err == nil && o.form != formCSV {
+			_, err = fmt.Fprintln(o.w, "note:", note)
 		}
 	}
 	return err
 }
 
-func printFindings(o *output, list []diagnose.Finding, firewall string) error {
-	const nothing = "nothing is found"
+func printFindings(o *output, list []diagnose.Finding, at time.Time, firewall, nothing string) error {
 	if o.form == formTable {
 		if len(list) == 0 {
 			_, err := fmt.Fprintln(o.w, nothing)
 			return err
 		}
-		return o.lines(findingsText(list, o.now(), firewall))
+		return o.lines(findingsText(list, at, firewall))
 	}
 	t := &table{plain: 13, header: []string{
 		"severity", "since", "ended", "kind", "cause", "where",

@@ -81,16 +81,26 @@ var parameterUsage = map[string]string{
 	"family":      "only paths of this address `family`: ipv4, ipv6",
 	"source":      "only paths from this `node`",
 	"destination": "only paths to this `node`",
+	"node":        "only what concerns this `node`",
+	"finding":     "only the paths of this `finding`: its id, or the label finding of its alert",
 }
 
 // parameters gives a command a flag for each name, and returns the query that they fill in.
 func (o *output) parameters(cmd *cobra.Command, names ...string) url.Values {
 	query := url.Values{}
 	for _, name := range names {
-		cmd.Flags().Var(&parameter{name, query, cmd, o.now}, name, parameterUsage[name])
+		p := &parameter{name, query, cmd, o.now}
+		usage := parameterUsage[name]
+		if name == "state" && p.knowsMarks() {
+			usage += ", " + show.Marked
+		}
+		cmd.Flags().Var(p, name, usage)
 	}
 	return query
 }
+
+// knowsMarks reports whether the command can choose marked paths. The history has only changes of state.
+func (p *parameter) knowsMarks() bool { return p.cmd.Name() != "history" }
 
 // Type implements pflag.Value.
 func (p *parameter) Type() string { return "string" }
@@ -114,8 +124,14 @@ func (p *parameter) Set(text string) error {
 		}
 		p.query.Add(p.name, item)
 	}
-	if (p.name == "source" || p.name == "destination") && len(parse.List(p.query[p.name]...)) > 1 {
+	if len(parse.List(p.query[p.name]...)) < 2 {
+		return nil
+	}
+	switch p.name {
+	case "source", "destination", "node":
 		return fmt.Errorf("want one node, not %s", p)
+	case "finding":
+		return fmt.Errorf("want one finding, not %s", p)
 	}
 	return nil
 }
@@ -123,7 +139,12 @@ func (p *parameter) Set(text string) error {
 func (p *parameter) read(item string) (string, error) {
 	switch p.name {
 	case "state":
+		if p.knowsMarks() {
+			return show.ParseMatrixState(item)
+		}
 		return show.ParseState(item)
+	case "finding":
+		return show.ParseHandle(item)
 	case "path":
 		kind, err := show.ParsePath(item)
 		return kind.String(), err
@@ -154,4 +175,13 @@ func (p *parameter) setTime(text string) error {
 		p.query.Set(p.name, at.UTC().Format(time.RFC3339Nano))
 	}
 	return nil
+}
+
+// momentAsked returns the time that --at has put into a query, or the present.
+func (o *output) momentAsked(query url.Values) time.Time {
+	now := o.now()
+	if m, err := parse.Time(query.Get("at"), now); err == nil && query.Has("at") {
+		return m.Time
+	}
+	return now
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"netchecker/api/client"
+	"netchecker/api/show"
 	"netchecker/cmd/cli"
 	"netchecker/mesh"
-	"netchecker/mesh/diagnose"
 )
 
 // historyPage is the answer of /api/v1/history.
@@ -30,7 +30,7 @@ type historyPage struct {
 		At                               time.Time
 		Node, Network, Name, From, State string
 	}
-	Findings []diagnose.Finding
+	Findings []show.PastFinding
 	Next     string
 }
 
@@ -126,6 +126,14 @@ func latest(a, b time.Time) time.Time {
 	return a
 }
 
+// findingLine is the title and the ID of a finding in the plain table, and its summary in the other forms.
+func (o *output) findingLine(text *show.FindingText, id string) string {
+	if o.form != formTable {
+		return clean(text.Summary)
+	}
+	return clean(cmp.Or(text.Title, text.Summary) + " (finding " + id + ")")
+}
+
 func historyTable(o *output, h *historyPage) *table {
 	type line struct {
 		at  time.Time
@@ -152,12 +160,13 @@ func historyTable(o *output, h *historyPage) *table {
 		add(a.At, a.Network+" agent", clean(a.Node), "", a.From+" > "+a.State, clean(a.Name))
 	}
 	for i := range h.Findings {
-		f := &h.Findings[i]
+		f := &h.Findings[i].Finding
+		last := &show.FindingText{Title: f.Title, Summary: f.Summary}
 		if !f.Since.Before(h.Since) {
-			add(f.Since, "finding", placeOf(f), "", "began", clean(f.Summary))
+			add(f.Since, "finding", placeOf(f), "", "began", o.findingLine(cmp.Or(h.Findings[i].OpenedAs, last), f.ID))
 		}
 		if f.ClosedAt != nil && !f.ClosedAt.After(h.Until) {
-			add(*f.ClosedAt, "finding", placeOf(f), "", "ended", clean(f.Summary))
+			add(*f.ClosedAt, "finding", placeOf(f), "", "ended", o.findingLine(last, f.ID))
 		}
 	}
 	slices.SortStableFunc(lines, func(a, b line) int {

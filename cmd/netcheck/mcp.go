@@ -24,12 +24,16 @@ type assistant struct {
 // The questions. What is left out is not restricted.
 type (
 	findingsQuestion struct {
-		Since string `json:"since,omitempty" jsonschema:"also those that ended since 1h or 2026-01-02T15:04:05Z"`
+		Since   string `json:"since,omitempty" jsonschema:"also those that ended since 1h or 2026-01-02T15:04:05Z"`
+		Node    string `json:"node,omitempty" jsonschema:"only those about this node"`
+		Finding string `json:"finding,omitempty" jsonschema:"only this one: its id, or the label finding of its alert"`
 	}
 	matrixQuestion struct {
 		At          string `json:"at,omitempty" jsonschema:"as it stood 15m ago, or at 2026-01-02T15:04:05Z"`
 		Source      string `json:"source,omitempty" jsonschema:"only paths from this node"`
 		Destination string `json:"destination,omitempty" jsonschema:"only paths to this node"`
+		Node        string `json:"node,omitempty" jsonschema:"only paths from or to this node"`
+		Finding     string `json:"finding,omitempty" jsonschema:"only the paths of the finding with this id or label"`
 	}
 	explainQuestion struct {
 		Node        string `json:"node,omitempty" jsonschema:"the node to explain, or else source and destination"`
@@ -105,15 +109,16 @@ func shorten(text string) string {
 }
 
 func (a *assistant) tellFindings(ctx context.Context, q findingsQuestion, w io.Writer) error {
-	var list findingList
-	if err := a.read(ctx, "/api/v1/findings", queryOf("since", q.Since), &list); err != nil {
+	list, err := a.findings(ctx, queryOf("since", q.Since, "node", q.Node), strings.Fields(q.Finding)...)
+	if err != nil {
 		return err
 	}
-	return printFindings(a.plain(w), list.Findings, fixesOnly)
+	return list.print(a.plain(w), a.o.now(), fixesOnly)
 }
 
 func (a *assistant) tellMatrix(ctx context.Context, q matrixQuestion, w io.Writer) error {
-	query := queryOf("format", "text", "at", q.At, "source", q.Source, "destination", q.Destination)
+	query := queryOf("format", "text", "at", q.At, "source", q.Source, "destination", q.Destination,
+		"node", q.Node, "finding", q.Finding)
 	return a.get(ctx, "/api/v1/matrix", query, w)
 }
 

@@ -120,7 +120,7 @@ func withoutFormulas(row []string) []string {
 // colours are those of states and severities.
 var colours = map[string]string{
 	"failing": "31", "critical": "31",
-	"degraded": "33", "warning": "33",
+	"degraded": "33", "warning": "33", show.Marked: "33",
 	"unknown": "35",
 	"ok":      "32",
 }

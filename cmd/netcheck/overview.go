@@ -51,11 +51,15 @@ func (s *asker) judge(ctx context.Context, nodes int) judgement {
 		in.MissingReports, in.ReportsErr = s.missingReports(ctx)
 		v = verdict.Judge(in)
 	}
+	if v.IsFault() && v.Headline == "" { // a server up to 2.3.0
+		v.Headline = in.Headline(v)
+	}
 	if !v.IsFault() && len(m.Nodes) > 0 && in.ReportingNodes < nodes {
 		v.State, v.Summary = probe.Unknown, fmt.Sprintf("%d nodes report, %d are asked for", in.ReportingNodes, nodes)
 		v.Summary += m.Absent.Clauses()
 	}
 	v.Summary = clean(v.Summary)
+	v.Headline = clean(v.Headline)
 	for i := range v.Notes {
 		v.Notes[i] = clean(v.Notes[i])
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -113,8 +114,11 @@ func summary(text string) string {
 	}
 	out = append(out, fmt.Sprintf("%d paths: %d ok, %d degraded, %d failing, %d unknown",
 		total[0], total[1], total[2], total[3], total[4]))
-	if len(lines) > 2 && (strings.HasPrefix(lines[2], "critical: ") || strings.HasPrefix(lines[2], "warning: ")) {
-		out = append(out, lines[2])
+	isFault := func(line string) bool {
+		return strings.HasPrefix(line, "critical: ") || strings.HasPrefix(line, "warning: ")
+	}
+	if at := slices.IndexFunc(lines, isFault); at >= 0 {
+		out = append(out, lines[at])
 	}
 	return strings.Join(out, "; ")
 }

@@ -14,7 +14,11 @@ type Incident = track.Record
 // Incidents returns the open findings of the last round for a checkpoint: those of the account, the others by
 // severity, and declared partitions last.
 func (t *Tracker) Incidents() []Incident {
-	return slices.Concat(t.leftovers.alerts.Save(), t.alerts.Save(), t.accepted.Save())
+	incidents := slices.Concat(t.leftovers.alerts.Save(), t.alerts.Save(), t.accepted.Save())
+	for i := range incidents {
+		incidents[i].Explains = t.peaks[incidents[i].ID]
+	}
+	return incidents
 }
 
 // Adopt gives open findings the ID, key, start and labels under which another server has published the same faults.
@@ -22,6 +26,7 @@ func (t *Tracker) Adopt(incidents []Incident) {
 	diagnosed, leftOver := splitIncidents(t.accepted.Restore(incidents))
 	t.alerts.Adopt(diagnosed)
 	t.leftovers.alerts.Adopt(leftOver)
+	t.peaks.inherit(incidents)
 }
 
 // Restore is Adopt for a server that continues the work of another one. It also opens the incidents that it has not
@@ -31,6 +36,7 @@ func (t *Tracker) Restore(incidents []Incident, now time.Time) {
 	t.alerts.Restore(diagnosed, now)
 	t.leftovers.inherit(incidents)
 	t.leftovers.alerts.Restore(leftOver, now)
+	t.peaks.inherit(incidents)
 }
 
 func splitIncidents(incidents []Incident) (diagnosed, leftOver []Incident) {

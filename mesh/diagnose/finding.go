@@ -26,7 +26,8 @@ type Finding struct {
 	// ID stays the same for as long as the finding lasts.
 	ID string `json:"id"`
 	// Key names what the finding was about when it opened. Unlike the ID, it is the same when the fault comes back.
-	Key string `json:"-"`
+	// Alerts have it as their label "finding". Releases up to 2.3.0 neither send nor store it.
+	Key string `json:"key,omitempty"`
 	// Alert has the labels of the finding's alert; read them with AlertLabels.
 	Alert Labels `json:"-"`
 	// LastObserved is set while probes show neither the fault nor its repair, as after a restart.
@@ -50,7 +51,7 @@ type Finding struct {
 	Confidence float64 `json:"confidence"`
 	// Settled is set while nothing is awaited that may change the kind, the place or the cause.
 	Settled bool `json:"settled,omitempty"`
-	// Explains is the number of bad paths that the finding accounts for.
+	// Explains is the number of paths that the finding marks or, once it has closed, the most that it marked.
 	Explains int        `json:"explains"`
 	Paths    []Selector `json:"paths"`
 	// Alternatives are the possible causes. There may be others.
@@ -177,7 +178,7 @@ func (f *Finding) Compare(other *Finding) int {
 // findingOf converts an alert for the API, where lists are empty instead of null.
 func findingOf(a *track.Alert, v *mesh.View) Finding {
 	f := Finding{
-		Kind: a.Kind, Severity: a.Severity, Cause: a.Cause, Confidence: a.Confidence, Explains: a.Explains,
+		Kind: a.Kind, Severity: a.Severity, Cause: a.Cause, Confidence: a.Confidence,
 		Settled: a.IsSettled, Services: a.Services(), Extent: new(a.Extent),
 		Alert: a.AlertLabels, LastObserved: a.LastObserved, MergedInto: a.MergedInto,
 		ID: a.ID, Key: cmp.Or(a.PublishedKey, a.Key.String()), Since: a.Since.UTC(), Check: a.Text.Check,

@@ -82,14 +82,16 @@ func (l *leftovers) inherit(incidents []Incident) {
 
 // RoundWithoutRules is for a round in which Round has panicked. The findings of the rules stay as they were, and
 // whatever else fails still changes the verdict and gets a finding.
-func (t *Tracker) RoundWithoutRules(in Input) []Finding {
+func (t *Tracker) RoundWithoutRules(in Input) (findings []Finding) {
+	view := in.View // begin hides the declared partitions
 	standings, _ := t.begin(&in)
 	isClosed := func(f Finding) bool { return f.ClosedAt != nil }
 	t.diagnosed = slices.DeleteFunc(t.diagnosed, isClosed)
-	return t.withLeftovers(&in, standings)
+	findings, t.peaks = t.peaks.count(view, t.withLeftovers(&in, standings))
+	return findings
 }
 
-// withLeftovers runs the account, and returns its findings in order with those of the rules.
+// withLeftovers runs the account, and returns its findings with those of the rules.
 func (t *Tracker) withLeftovers(in *Input, standings *standing.Round) []Finding {
 	open := newAlerted(t.diagnosed, &t.faults, in)
 	lasting := newAlerted(t.leftovers.lasting(t.diagnosed, in.Now), &t.faults, in)
@@ -124,7 +126,6 @@ func (t *Tracker) withLeftovers(in *Input, standings *standing.Round) []Finding 
 		f.Accepted = t.accepted.Mark(&alerts[i])
 		findings = append(findings, f)
 	}
-	slices.SortFunc(findings, func(a, b Finding) int { return a.Compare(&b) })
 	return findings
 }
 

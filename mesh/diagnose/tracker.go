@@ -50,17 +50,19 @@ type Tracker struct {
 	pending []finding.Location
 	// meshSize is the number of agents in the last round.
 	meshSize int
+	peaks    pathPeaks
 }
 
 // NewTracker returns a Tracker without findings.
 func NewTracker() *Tracker {
 	snapshots := nodestate.Reader{Baseline: nodestate.NewBaseline()}
-	return &Tracker{snapshots: snapshots}
+	return &Tracker{snapshots: snapshots, peaks: pathPeaks{}}
 }
 
 // Round looks at one view and returns all findings that are open, and those that this round closed (with ClosedAt set),
 // in the order of Finding.Compare. Rounds may come as often as rows do; one a second is enough.
 func (t *Tracker) Round(in Input) []Finding {
+	view := in.View // begin hides the declared partitions
 	standings, partitions := t.begin(&in)
 	t.alerts.Begin(in.Now)
 	nodes := in.Nodes
@@ -97,6 +99,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		t.panics = r.Panics
 		t.leftovers.first = mesh.Leftover{Summary: "the server cannot add up the failures: see the panic in its log"}
 	}
+	findings, t.peaks = t.peaks.count(view, findings)
 	return findings
 }
 

@@ -51,13 +51,19 @@ func TestMarks_ShowWhereLightLossIs(t *testing.T) {
 			if v := verdict.Of(view, found); len(found) != 1 || v.Reason != verdict.ByFinding {
 				t.Fatalf("%d findings, verdict %+v", len(found), v)
 			}
-			marks := verdict.MarksOf(view, found)
+			marks, marked := verdict.MarksOf(view, found), 0
 			for p := range view.Paths(mesh.Filter{}) {
 				want := p.State != probe.OK || p.Source.Node != p.Destination.Node && tt.isMarked(&p)
 				if got := len(marks.Faults(&p)) > 0; got != want {
 					t.Fatalf("%v -> %v is %v, marked: %v\n%s\n%+v", p.Source, p.Destination, p.State, got,
 						found[0].Summary, marks)
 				}
+				if want {
+					marked++
+				}
+			}
+			if found[0].Explains != marked {
+				t.Errorf("the finding explains %d paths, and marks %d", found[0].Explains, marked)
 			}
 		})
 	}

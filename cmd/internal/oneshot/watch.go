@@ -249,7 +249,7 @@ func (w *watcher) isExplained(o *outage) bool {
 		f, nodes := &w.findings[i].Finding, w.findings[i].Location.Nodes
 		isNear := len(nodes) == 0 || slices.Contains(nodes, o.Source) || slices.Contains(nodes, o.Destination)
 		switch {
-		case f.Explains == 0 || !isNear || isWithinGroup(f, o.path) || !spanOf(f).overlaps(o.span, mergeGap):
+		case !isAboutPaths(f) || !isNear || isWithinGroup(f, o.path) || !spanOf(f).overlaps(o.span, mergeGap):
 		case !w.findings[i].isSkipped && !w.isPlanned(f):
 			return true
 		case w.lies(o.span, spanOf(f), recoveryMargin):
@@ -258,6 +258,9 @@ func (w *watcher) isExplained(o *outage) bool {
 	}
 	return areCovered(o.path, o.probes, excusing)
 }
+
+// isAboutPaths reports whether a finding is, even if it marks none at the moment.
+func isAboutPaths(f *diagnose.Finding) bool { return f.Explains > 0 || len(f.Paths) > 0 }
 
 // isWithinGroup reports whether a path does not cross the split that a finding is about.
 func isWithinGroup(f *diagnose.Finding, p path) bool {
@@ -273,7 +276,7 @@ func (w *watcher) interruptions() []Interruption {
 	list := []Interruption{}
 	for i := range w.findings {
 		f := &w.findings[i].Finding
-		if isRemark := f.Severity == causes.Info && f.Explains == 0; isRemark || w.findings[i].isSkipped {
+		if isRemark := f.Severity == causes.Info && !isAboutPaths(f); isRemark || w.findings[i].isSkipped {
 			continue
 		}
 		list = append(list, Interruption{

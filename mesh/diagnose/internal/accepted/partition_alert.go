@@ -108,7 +108,7 @@ func (p *partition) addCuts(a *track.Alert, v *mesh.View, w locate.Way) string {
 		default:
 			s.Family, names = "", append(names, s.Path)
 		}
-		a.Paths, a.Explains = append(a.Paths, s), a.Explains+families*len(p.nodeNames)*len(p.peerNames)
+		a.Paths = append(a.Paths, s)
 		a.Extent.Paths |= accept.PathsOf(1<<k, w)
 		if k == mesh.HostToHost {
 			a.Location.Network = "host"

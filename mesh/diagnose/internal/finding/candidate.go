@@ -24,7 +24,6 @@ type Candidate struct {
 	Confidence float64
 	Since      time.Time
 	Location   Location
-	Explains   int
 	Paths      []Selector
 	Evidence   []causes.Fact
 	Walk       []walk.Hop

@@ -126,7 +126,6 @@ func absorb(to, c *finding.Candidate) {
 		to.Severity = c.Severity
 	}
 	to.Weight += c.Weight
-	to.Explains += c.Explains
 	to.Extent.Add(&c.Extent)
 }
 

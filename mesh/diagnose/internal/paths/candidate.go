@@ -24,7 +24,7 @@ func (d *diagnosis) candidate(isDualStack, fewReport bool) *finding.Candidate {
 	}
 	c := &finding.Candidate{
 		Kind: v.Kind, Cause: v.Cause, Severity: v.Severity, Confidence: v.Confidence, Since: p.Began,
-		Location: d.location(), Explains: p.Weight, Paths: text.Selectors(family),
+		Location: d.location(), Paths: text.Selectors(family),
 		Evidence: v.Facts, Walk: v.Walk, Walked: v.Walked,
 
 		Key: d.key(), Class: p.Class, Proof: v.Proof, IsByCounter: v.IsDrop(), At: v.Site, AtNodes: v.SiteNodes,

@@ -82,7 +82,7 @@ func recordOf(in *incident) Record {
 
 		Subject: a.Key.Parts(), Kind: a.Kind, Cause: a.Cause, Severity: a.Severity, Class: finding.ClassNames[a.Class],
 		Proof: a.textProof, Confidence: a.Confidence, Location: a.Location, Paths: a.Paths, Extent: a.Extent,
-		Weight: a.peak, Explains: a.Explains, IsPartial: a.IsPartial, IsOneFamily: a.IsOneFamily,
+		Weight: a.peak, IsPartial: a.IsPartial, IsOneFamily: a.IsOneFamily,
 		IsIPv6: a.Family == mesh.IPv6, Measure: a.Measure, Names: a.Variant.Names,
 
 		Title: a.text.Title, Detail: a.text.Detail, Remediation: a.text.Remediation, Check: a.text.Check,
@@ -139,7 +139,7 @@ func (r *Record) candidate(class locate.Class) finding.Candidate {
 	c := finding.Candidate{
 		Key: finding.KeyOf(r.Subject), Kind: r.Kind, Cause: r.Cause, Severity: r.Severity, Class: class,
 		Proof: min(r.Proof, causes.Shown), Confidence: r.Confidence, Since: r.Since, Location: r.Location,
-		Nodes: r.Location.Nodes, Paths: r.Paths, Extent: r.Extent, Weight: r.Weight, Explains: r.Explains,
+		Nodes: r.Location.Nodes, Paths: r.Paths, Extent: r.Extent, Weight: r.Weight,
 		IsPartial: r.IsPartial, IsOneFamily: r.IsOneFamily, Family: mesh.IPv4, Measure: r.Measure,
 		Variant: finding.Variant{Names: r.Names}, Evidence: slices.Clone(r.Evidence), Walk: r.Walk, Walked: r.Walked,
 	}

@@ -75,7 +75,7 @@ func (t *Tracker) revise(a *alert, c *finding.Candidate) {
 	if c.Kind == a.Kind && (a.SameDiagnosis(c) || !c.Outdates(&a.text)) {
 		a.confirmed, a.Restored = t.now, time.Time{}
 	}
-	a.Explains, a.Weight, a.peak = c.Explains, c.Weight, max(a.peak, c.Weight)
+	a.Weight, a.peak = c.Weight, max(a.peak, c.Weight)
 	a.Impact, a.Results, a.Accepted = c.Impact, c.Results, c.Accepted
 	a.followExtent(c, t.now)
 	wasFading := a.isFading

@@ -1,10 +1,9 @@
-package verdict
+package diagnose
 
 import (
 	"slices"
 
 	"netchecker/mesh"
-	"netchecker/mesh/diagnose"
 )
 
 // selection is the selectors of a finding that differ only in the kind of path.
@@ -14,7 +13,7 @@ type selection struct {
 }
 
 // selectedBy returns the paths that a finding's selectors and location name together.
-func selectedBy(f *diagnose.Finding) (marks Marks) {
+func selectedBy(f *Finding) (marks Marks) {
 	selections := selectionsOf(f.Paths)
 	for _, s := range append(selections, ofUnlistedNodes(f, selections)...) {
 		m := Mark{Finding: f.ID, IsFault: f.Counts(), Kinds: s.kinds, Family: s.family}
@@ -44,7 +43,7 @@ func oneOrAll(node string) []string {
 	return []string{node}
 }
 
-func selectionsOf(selectors []diagnose.Selector) (list []selection) {
+func selectionsOf(selectors []Selector) (list []selection) {
 	for kind := range mesh.PathKind(mesh.PathKinds) {
 		for _, s := range selectors {
 			if s.Path != "" && s.Path != kind.String() {
@@ -65,7 +64,7 @@ func selectionsOf(selectors []diagnose.Selector) (list []selection) {
 
 // ofUnlistedNodes completes a finding about many nodes with one fault, which has selectors for only some of them. The
 // others get those of the first.
-func ofUnlistedNodes(f *diagnose.Finding, listed []selection) (more []selection) {
+func ofUnlistedNodes(f *Finding, listed []selection) (more []selection) {
 	isListed := map[string]bool{}
 	for _, s := range listed {
 		isListed[s.source], isListed[s.destination] = true, true

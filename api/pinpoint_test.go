@@ -1,0 +1,341 @@
+package api_test
+
+import (
+	"compress/gzip"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/netip"
+	"os"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"netchecker/api"
+	"netchecker/api/client"
+	"netchecker/mesh"
+	"netchecker/mesh/coverage"
+	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
+)
+
+const lossID, lossLabel = "e905786b41d2c7f3", "7b6517b5a3c09e21"
+
+// lightLoss is a finding about 3 % loss on the way to a node. As in 2.3.0, its count has both directions.
+func lightLoss(node string) diagnose.Finding {
+	title := "About 3 % of the packets to " + node + " are lost"
+	return diagnose.Finding{
+		ID: lossID, Key: lossLabel, Kind: causes.PartialLoss, Severity: causes.Warning, Explains: 56,
+		Since: epoch.Add(20 * time.Second), Title: title, Summary: title + ". Read the counters. List the queues.",
+		Location: diagnose.Location{Scope: locate.ScopeNode, Nodes: []string{node}},
+		Paths:    []diagnose.Selector{{Destination: node}, {Source: node}},
+		Claims:   []causes.Claim{{Measure: &causes.Measure{Direction: causes.Inbound}}},
+	}
+}
+
+// putRows replaces the rows of all agents.
+func (f *face) putRows(c *cluster, say func(from, to mesh.Key) [probe.Kinds]probe.Status, change ...func(*mesh.Row)) {
+	c.sequence += 1000
+	for _, a := range c.agents {
+		row := c.row(a, func(to mesh.Key) [probe.Kinds]probe.Status { return say(a.Key, to) }, change...)
+		if err := f.matrix.Put(row, "", f.clock()); err != nil {
+			f.t.Fatal(err)
+		}
+	}
+}
+
+func allGood(_, _ mesh.Key) [probe.Kinds]probe.Status { return good() }
+
+// oneDead has a dead path from node1's pod to node2's, with the figures that its agent still has.
+func oneDead(from, to mesh.Key) [probe.Kinds]probe.Status {
+	if from.String() != "node1/pod" || to.String() != "node2/pod" {
+		return good()
+	}
+	s := lost(time.Second)
+	s[probe.UDP].RTT, s[probe.MTU].MaxBytes = 83*time.Microsecond, 108
+	return s
+}
+
+type pinpointed struct {
+	client.Matrix
+	Marked      []client.Pair      `json:"marked_pairs"`
+	IsTruncated bool               `json:"marked_pairs_truncated"`
+	Findings    []diagnose.Finding `json:"findings"`
+}
+
+func (f *face) pinpoint(t *testing.T, query string) (m pinpointed) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(f.wantAnswer(t, "matrix?"+query, 200)), &m); err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
+func TestMatrix_ListsTheMarkedPathsInEveryFormat(t *testing.T) {
+	f := healthy(t, 8, withFindings(lightLoss("node5")))
+	f.putRows(newCluster(t, 8), oneDead)
+	for query, want := range map[string]struct{ pairs, marked, lines int }{
+		"":                                     {1, 28, 29},
+		"detail=pairs":                         {1, 28, 29},
+		"state=marked":                         {28, 28, 28},
+		"state=failing":                        {1, 0, 1},
+		"state=failing,marked":                 {29, 28, 29},
+		"state=all,marked":                     {240, 28, 240},
+		"finding=" + lossID:                    {28, 28, 28},
+		"finding=" + lossLabel:                 {28, 28, 28},
+		"finding=7B65&path=pod-to-pod":         {7, 7, 7},
+		"finding=e905&state=failing":           {0, 0, 0},
+		"finding=e905&state=marked&node=node2": {4, 4, 4},
+		"node=node2":                           {1, 4, 5},
+		"node=node5":                           {0, 28, 28},
+		"node=node3&state=all":                 {58, 4, 58},
+		"node=node2&source=node1":              {1, 0, 1},
+	} {
+		m := f.pinpoint(t, query)
+		if len(m.Pairs) != want.pairs || len(m.Marked) != want.marked || m.Verdict != "failing" {
+			t.Errorf("%s: %d pairs, %d marked, %s; want %+v", query, len(m.Pairs), len(m.Marked), m.Verdict, want)
+		}
+		if len(m.Findings) != 1 || m.Findings[0].Explains != 28 || m.Findings[0].Key != lossLabel {
+			t.Errorf("%s: findings %+v", query, m.Findings)
+		}
+		rows, err := csv.NewReader(strings.NewReader(f.wantAnswer(t, "matrix?format=csv&"+query, 200))).ReadAll()
+		if err != nil || len(rows)-1 != want.lines {
+			t.Fatalf("%s: %d lines of CSV, want %d: %v", query, len(rows)-1, want.lines, err)
+		}
+		// The released header stays, unless a parameter asks for more.
+		hasColumn := regexp.MustCompile(`marked|finding=|detail=pairs`).MatchString(query)
+		if last := rows[0][len(rows[0])-1]; hasColumn && last != "findings" || !hasColumn && last != "accepted" {
+			t.Errorf("%s: the last column is %s", query, last)
+		}
+		rows, err = csv.NewReader(strings.NewReader(f.wantAnswer(t, "matrix?format=csv&detail=pairs&"+
+			strings.TrimPrefix(query, "detail=pairs"), 200))).ReadAll()
+		if err != nil {
+			t.Fatal(err)
+		}
+		marked := slices.DeleteFunc(rows, func(row []string) bool { return row[len(row)-1] != lossID })
+		text := f.wantAnswer(t, "matrix?format=text&"+query, 200, "FAILING  ", "verdict failing: 1 of 240 paths is")
+		lines := regexp.MustCompile(`(?m)^(ok|failing|marked) +node\d -> `).FindAllString(text, -1)
+		if len(lines) != want.lines || strings.Count(text, "\nmarked ") != len(marked) || len(marked) != want.marked {
+			t.Errorf("%s: CSV marks %d; want %+v in\n%s", query, len(marked), want, text)
+		}
+	}
+	if m := f.pinpoint(t, "node=NODE2"); len(m.Nodes) != 1 || m.Nodes[0].Name != "node2" {
+		t.Errorf("nodes: %+v", m.Nodes)
+	}
+}
+
+func TestMatrix_RefusesWhatWouldLookHealthy(t *testing.T) {
+	other := lightLoss("node1")
+	other.ID, other.Key = "e9ffffff", "11"
+	f := healthy(t, 3, withFindings(lightLoss("node2"), other))
+	f.wantAnswer(t, "matrix?node=node9", 400, `node \"node9\"`, "there are 3")
+	f.wantAnswer(t, "findings?node=node9", 400, `node \"node9\"`)
+	f.wantAnswer(t, "matrix?finding=abc&format=csv", 404, "no such finding is open, and this server keeps no history")
+	f.wantAnswer(t, "findings/abc", 404, "no such finding")
+	f.wantAnswer(t, "findings/e9", 400, "is the beginning of e905786b41d2c7f3 and e9ffffff")
+	f.wantAnswer(t, "findings/a%20b", 400, "want the id of a finding")
+	f.wantAnswer(t, "matrix?finding=e905,e9ff", 400, "want one value")
+	f.wantAnswer(t, "matrix?detail=nodes", 400, "full", "pairs")
+	f.wantAnswer(t, "findings?node=node3", 200, `{"findings":[],"left_out":2}`)
+	f.wantAnswer(t, "findings?node=node2", 200, lossID, `"explains":8`, `"left_out":1`)
+	f.wantAnswer(t, "matrix?format=text&finding=e9ff", 200, "verdict degraded: About 3 % of the packets to node2")
+}
+
+func TestMatrix_ChoosesAnAcceptedFindingButDoesNotMarkIt(t *testing.T) {
+	accepted := lightLoss("node2")
+	accepted.Accepted = &mesh.AcceptedEntry{Reason: "known"}
+	f := healthy(t, 3, withFindings(accepted))
+	if m := f.pinpoint(t, "state=marked&detail=pairs"); len(m.Pairs)+len(m.Marked)+len(m.Findings) != 0 {
+		t.Errorf("%+v", m)
+	}
+	if m := f.pinpoint(t, "finding=e905&detail=pairs"); len(m.Pairs) != 8 || m.Findings[0].Explains != 8 {
+		t.Errorf("%+v", m)
+	}
+}
+
+// largeFace has healthy agents, each node in a zone of its own.
+func largeFace(t *testing.T, nodes int, change func(*api.Config)) *face {
+	f, registry := serve(t, change), mesh.NewRegistry(time.Hour, time.Hour)
+	c := &cluster{}
+	for i := range 2 * nodes {
+		a := testAgent(i/2, mesh.Network(i%2))
+		a.Zone, a.IPv4 = fmt.Sprint("zone", i/2), netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)})
+		c.agents = append(c.agents, a)
+		registry.Alive(a, epoch)
+	}
+	var err error
+	if c.table, err = mesh.TableOf(registry.Roster()); err != nil {
+		t.Fatal(err)
+	}
+	f.setRoster(registry.Roster())
+	row := c.row(testAgent(-1, mesh.Pod), nil)
+	for _, row.Source = range c.agents {
+		if err := f.matrix.Put(row, "", epoch); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return f
+}
+
+func TestMatrix_WithDetailPairsIsSmallAtAnySize(t *testing.T) {
+	for _, nodes := range []int{8, 5000} {
+		var infos []diagnose.Finding
+		absent := map[string]mesh.Absence{}
+		for i := range nodes / 50 {
+			info := lightLoss(fmt.Sprint("node", i))
+			info.ID, info.Severity = fmt.Sprint(i), causes.Info
+			infos = append(infos, info)
+			absent[fmt.Sprint("node", nodes-1-i)] = joining
+		}
+		f := largeFace(t, nodes, func(c *api.Config) {
+			withFindings(infos...)(c)
+			c.Expected = &pods{list: due("agent-pod-0")}
+		})
+		f.post("/api/v1/agents/agent-pod-0", oldReport("agent-pod-0", "node0", 60))
+		f.setAbsent(absent)
+		body := f.wantAnswer(t, "matrix?detail=pairs", 200, `"verdict":"ok"`, `"pairs":[],"marked_pairs":[]`)
+		if t.Logf("%d nodes: %d bytes", nodes, len(body)); len(body) >= 4000 {
+			t.Errorf("%.5000s", body)
+		}
+	}
+}
+
+func TestMatrix_BoundsMarkedPairsInASampledMesh(t *testing.T) {
+	everywhere := lightLoss("")
+	everywhere.ID, everywhere.Key, everywhere.Location = "all", "11", diagnose.Location{Scope: locate.ScopeCluster}
+	f := largeFace(t, 600, withFindings(lightLoss("node7"), everywhere))
+	if !f.server.View().IsSampled() {
+		t.Fatal("the mesh is not sampled")
+	}
+	m := f.pinpoint(t, "detail=pairs")
+	if len(m.Marked) != 50_000 || !m.IsTruncated || m.Findings[1].Explains != 4*600*599 {
+		t.Errorf("%d marked, truncated %v, %+v", len(m.Marked), m.IsTruncated, m.Findings)
+	}
+	m = f.pinpoint(t, "detail=pairs&finding="+lossLabel)
+	if len(m.Pairs) != 4*599 || m.IsTruncated || m.Findings[0].Explains != len(m.Pairs) {
+		t.Errorf("%d pairs, truncated %v, %+v", len(m.Pairs), m.IsTruncated, m.Findings)
+	}
+}
+
+func TestAnswers_AreCompressedOnRequest(t *testing.T) {
+	f := healthy(t, 8, withFindings(lightLoss("node5")))
+	for _, path := range []string{"/api/v1/matrix", "/api/v1/matrix?format=csv", "/api/v1/explain?node=node5"} {
+		_, plain, header := f.do(http.MethodGet, path, nil, "Accept-Encoding", "gzip;q=0")
+		if header.Get("Content-Encoding") != "" || header.Get("Vary") != "Accept-Encoding" {
+			t.Errorf("%s: %v", path, header)
+		}
+		_, zipped, header := f.do(http.MethodGet, path, nil, "Accept-Encoding", "gzip")
+		r, err := gzip.NewReader(strings.NewReader(zipped))
+		if err != nil || header.Get("Content-Encoding") != "gzip" {
+			t.Fatalf("%s: %v, %v", path, err, header)
+		}
+		if body, err := io.ReadAll(r); err != nil || string(body) != plain || len(zipped) > len(plain)/2 {
+			t.Errorf("%s: %d bytes for %d: %v", path, len(zipped), len(plain), err)
+		}
+	}
+	status, body, _ := f.do(http.MethodGet, "/api/v1/matrix?node=none", nil, "Accept-Encoding", "gzip")
+	if status != 400 || !json.Valid([]byte(body)) {
+		t.Errorf("%d %q", status, body)
+	}
+}
+
+func TestText_BeginsWithTheFaultAndSumsUpEqualLines(t *testing.T) {
+	dns := diagnose.Finding{
+		ID: "d1", Kind: causes.DNSFailing, Cause: causes.DNSServerDown, Severity: causes.Critical,
+		Title: "DNS is probably down: queries are refused", Services: []string{"dns"},
+		Location: diagnose.Location{Scope: locate.ScopeCluster},
+	}
+	f := healthy(t, 8, func(c *api.Config) {
+		withFindings(dns)(c)
+		c.Coverage = func() *coverage.Report {
+			return &coverage.Report{State: coverage.Complete, Notes: []coverage.Note{{Summary: "About kube-proxy."}}}
+		}
+	})
+	f.putRows(newCluster(t, 8), allGood, func(r *mesh.Row) {
+		for _, name := range []string{"dns-endpoint-tcp", "dns-endpoint-udp", "dns-vip-tcp", "dns-vip-udp"} {
+			r.Services = append(r.Services, probe.Service{
+				Name: name, Kind: probe.ServiceDNSUDP, Address: "10.96.0.10:53", State: probe.Failing,
+				Code: probe.CodeRefused, Detail: "from " + r.Source.IPv4.String(),
+			})
+		}
+	})
+	text := f.wantAnswer(t, "matrix?format=text", 200,
+		"\n\ncritical: DNS is probably down: queries are refused (finding d1)\n\nPATHS",
+		"\n16 agents                service dns-vip-udp (dns-udp) failing refused; on node1/pod, ")
+	if strings.Count(text, " service ") != 4 || !strings.HasSuffix(text, "\n\nNOTE  About kube-proxy.\n") {
+		t.Error(text)
+	}
+	f.wantAnswer(t, "overview", 200, `"verdict_headline":"DNS is down"`)
+	f.wantAnswer(t, "matrix?format=text&finding=d1", 200, "FAILING", "the finding is about no path")
+}
+
+func TestText_KeepsItsColumnsWithLongNames(t *testing.T) {
+	f, c := serve(t, nil), newCluster(t, 0)
+	for i, node := range []string{"a", "ip-10-0-113-217.eu-central-1.compute.internal", "z"} {
+		a := testAgent(i+1, mesh.Host)
+		a.Node = node
+		c.agents = append(c.agents, a)
+		c.registry.Alive(a, epoch)
+	}
+	c.table, _ = mesh.TableOf(c.registry.Roster())
+	f.setRoster(c.registry.Roster())
+	f.putRows(c, func(_, _ mesh.Key) [probe.Kinds]probe.Status { return lost(time.Second) })
+	_, list, _ := strings.Cut(f.wantAnswer(t, "matrix?format=text", 200), "\nSTATE")
+	lines := strings.Split(strings.TrimSpace("STATE"+list), "\n")
+	if len(lines) != 7 {
+		t.Fatal(list)
+	}
+	for _, line := range lines[1:] {
+		if strings.Index(line, "host-to-host") != strings.Index(lines[0], "PATH") {
+			t.Errorf("not under its heading:\n%s\n%s", lines[0], line)
+		}
+	}
+}
+
+func TestMatrix_HasNoOldFiguresOfADeadPath(t *testing.T) {
+	f := healthy(t, 2, nil)
+	f.putRows(newCluster(t, 2), oneDead)
+	for _, query := range []string{"detail=pairs", "format=csv", "format=text"} {
+		body := f.wantAnswer(t, "matrix?"+query, 200, "timeout")
+		if regexp.MustCompile(`0\.08|108|rtt_ms":\d|max_bytes":|largest`).MatchString(body) {
+			t.Errorf("%s: %s", query, body)
+		}
+	}
+}
+
+func TestAPIPage_ShowsTheAnswerOfItsExample(t *testing.T) {
+	page, err := os.ReadFile("../docs/reference/api.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	example := regexp.MustCompile("(?s)\\$ curl -s 'http://[^/]+/api/v1/(matrix[^']*)'\n(.*?)```").FindSubmatch(page)
+	if example == nil {
+		t.Fatal("the page has no example of the matrix")
+	}
+	f := healthy(t, 4, withFindings(lightLoss("node3")))
+	f.pass(time.Minute)
+	f.putRows(newCluster(t, 4), allGood)
+	answer := f.wantAnswer(t, string(example[1]), 200)
+	var got, want map[string]json.RawMessage
+	if err := json.Unmarshal(example[2], &want); err != nil {
+		t.Fatal(err)
+	}
+	if err := json.Unmarshal([]byte(answer), &got); err != nil {
+		t.Fatal(err)
+	}
+	for key, value := range want {
+		if want[key], err = json.Marshal(value); err != nil { // which compacts it
+			t.Fatal(err)
+		}
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("the server answers\n%s", answer)
+	}
+}

@@ -1,0 +1,131 @@
+package show
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"netchecker/api/verdict"
+	"netchecker/internal/parse"
+	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
+)
+
+// ErrNoFinding is the error of Named for a handle that names none.
+var ErrNoFinding = errors.New("no such finding")
+
+// ParseHandle reads what names a finding: its ID, the label "finding" of its alert, or the beginning of either.
+func ParseHandle(text string) (string, error) {
+	const longest = 64
+	handle := strings.ToLower(parse.Trim(text))
+	isOther := func(r rune) bool { return (r < '0' || r > '9') && (r < 'a' || r > 'z') && r != '-' }
+	if handle == "" || len(handle) > longest || strings.ContainsFunc(handle, isOther) {
+		return "", errors.New("want the id of a finding, or the label finding of its alert")
+	}
+	return handle, nil
+}
+
+// Named returns the findings of a list that a handle names, in their order. An ID names one. The label of an alert
+// is the key, which all occurrences of a fault share: it names the open ones, or else the first of the list.
+func Named(list []diagnose.Finding, handle string) ([]diagnose.Finding, error) {
+	var matches []string
+	for i := range list {
+		for _, name := range []string{list[i].ID, list[i].Key} {
+			if strings.HasPrefix(name, handle) {
+				matches = append(matches, name)
+			}
+		}
+	}
+	if slices.Contains(matches, handle) {
+		matches = []string{handle}
+	}
+	slices.Sort(matches)
+	matches = slices.Compact(matches)
+	if len(matches) == 0 {
+		return nil, ErrNoFinding
+	}
+	named := namedExactly(list, matches[0])
+	for _, other := range matches[1:] { // the ID and the key of one finding may begin alike
+		if namedExactly(list, other)[0].ID != named[0].ID {
+			return nil, fmt.Errorf("is the beginning of %s: want more of it", causes.Enumerate(matches))
+		}
+	}
+	return named, nil
+}
+
+func namedExactly(list []diagnose.Finding, name string) (open []diagnose.Finding) {
+	if at := slices.IndexFunc(list, func(f diagnose.Finding) bool { return f.ID == name }); at >= 0 {
+		return list[at : at+1]
+	}
+	for i := range list {
+		if list[i].Key == name && list[i].ClosedAt == nil {
+			open = append(open, list[i])
+		}
+	}
+	if len(open) > 0 {
+		return open
+	}
+	at := slices.IndexFunc(list, func(f diagnose.Finding) bool { return f.Key == name })
+	return list[at : at+1]
+}
+
+// NodesOf returns the nodes that a finding names.
+func NodesOf(f *diagnose.Finding) []string {
+	l := &f.Location
+	named := append(slices.Clone(l.Nodes), l.Source, l.Destination, l.Culprit)
+	return slices.DeleteFunc(named, func(node string) bool { return node == "" })
+}
+
+// IsAbout reports whether a finding names a node, or is about all because it names none.
+func IsAbout(f *diagnose.Finding, node string) bool {
+	namesNone := len(f.Location.Nodes) == 0 && f.Location.Source == ""
+	return namesNone || slices.Contains(NodesOf(f), node)
+}
+
+// listedFindings returns the chosen findings. Those of a node include the ones elsewhere that mark its paths.
+func (m *Matrix) listedFindings() (list []diagnose.Finding) {
+	if m.Node == "" && m.FindingIDs == nil {
+		return m.Findings
+	}
+	for _, f := range m.Findings {
+		isChosen := m.FindingIDs == nil || slices.Contains(m.FindingIDs, f.ID)
+		if isChosen && (m.Node == "" || IsAbout(&f, m.Node) || m.marksNode(f.ID)) {
+			list = append(list, f)
+		}
+	}
+	return list
+}
+
+// marksNode reports whether a finding is about a path from or to the chosen node.
+func (m *Matrix) marksNode(id string) bool {
+	own := Matrix{View: m.View, Marks: m.Marks, Choice: Choice{Node: m.Node, FindingIDs: []string{id}}}
+	own.Marks = m.Marks.Where(func(mark *verdict.Mark) bool { return mark.Finding == id })
+	for range own.newChooser(false).refs() {
+		return true
+	}
+	return false
+}
+
+// briefFinding has those keys of a finding that a list of paths needs.
+type briefFinding struct {
+	ID       string          `json:"id"`
+	Key      string          `json:"key,omitempty"`
+	Severity causes.Severity `json:"severity"`
+	Kind     causes.Kind     `json:"kind"`
+	Title    string          `json:"title"`
+	Since    time.Time       `json:"since"`
+	Explains int             `json:"explains"`
+}
+
+// briefFindings returns the findings that were asked for, or else the listed ones that change the verdict.
+func (m *Matrix) briefFindings() []briefFinding {
+	list := []briefFinding{}
+	for _, f := range m.listedFindings() {
+		if f.Counts() || m.FindingIDs != nil {
+			list = append(list, briefFinding{f.ID, f.Key, f.Severity, f.Kind, verdict.Title(&f), f.Since, f.Explains})
+		}
+	}
+	return list
+}

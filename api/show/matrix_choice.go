@@ -1,0 +1,114 @@
+package show
+
+import (
+	"iter"
+	"slices"
+
+	"netchecker/api/verdict"
+	"netchecker/mesh"
+	"netchecker/probe"
+)
+
+// Choice says which paths an answer lists. All its conditions must hold.
+type Choice struct {
+	mesh.Filter
+	// HasState is set if the client has named states. Otherwise Filter.States is the default.
+	HasState bool
+	// AddsMarked adds the marked paths to those in Filter.States, and IsOnlyMarked keeps no others.
+	AddsMarked, IsOnlyMarked bool
+	// Node keeps the paths from or to a node; "" for all.
+	Node string
+	// FindingIDs keeps the paths that these open findings are about; nil for all.
+	FindingIDs []string
+}
+
+// chooser lists the paths of a Choice in one view.
+type chooser struct {
+	view *mesh.View
+	sel  mesh.Selection
+	// marked has the paths of the findings that change the verdict; nil if they have none.
+	marked                   *mesh.Area
+	addsMarked, isOnlyMarked bool
+}
+
+func (m *Matrix) newChooser(isByName bool) chooser {
+	c := chooser{
+		view: m.View, addsMarked: m.AddsMarked, isOnlyMarked: m.IsOnlyMarked,
+		sel: mesh.Selection{Filter: m.Filter, Node: m.Node, IsByName: isByName},
+	}
+	if faults := m.Marks.Where(func(mark *verdict.Mark) bool { return mark.IsFault }); len(faults) > 0 {
+		c.marked = faults.In(m.View)
+	}
+	if m.FindingIDs != nil {
+		isChosen := func(mark *verdict.Mark) bool { return slices.Contains(m.FindingIDs, mark.Finding) }
+		c.sel.Within = m.Marks.Where(isChosen).In(m.View)
+	}
+	return c
+}
+
+func (c chooser) isMarked(ref mesh.Ref) bool {
+	return c.marked != nil && c.marked.Has(ref) && !c.view.IsAccepted(ref)
+}
+
+func (c chooser) wantsState(s probe.State) bool {
+	return c.sel.States == 0 || c.sel.States&mesh.WantState(s) != 0
+}
+
+// refs yields the chosen paths.
+func (c chooser) refs() iter.Seq[mesh.Ref] {
+	sel := c.sel
+	switch {
+	case c.isOnlyMarked && c.marked == nil:
+		return func(func(mesh.Ref) bool) {}
+	case c.isOnlyMarked && sel.Within == nil:
+		sel.Within = c.marked
+	case c.addsMarked:
+		sel.Plus = c.marked
+	}
+	return func(yield func(mesh.Ref) bool) {
+		for ref := range c.view.Select(sel) {
+			isChosen := !c.isOnlyMarked && c.wantsState(ref.State) || c.isMarked(ref)
+			if isChosen && !yield(ref) {
+				return
+			}
+		}
+	}
+}
+
+// inState narrows the choice to the paths in one state. It reports false if none can be among them.
+func (c chooser) inState(s probe.State) (chooser, bool) {
+	if !c.wantsState(s) {
+		if !c.addsMarked {
+			return c, false
+		}
+		c.isOnlyMarked = true
+	}
+	c.addsMarked = false
+	c.sel.States = mesh.WantState(s)
+	return c, true
+}
+
+// folded is refs by name, as mesh.View.FoldedByName folds them.
+func (c chooser) folded() iter.Seq2[mesh.Ref, int] {
+	if c.sel.Node == "" && c.sel.Within == nil && !c.isOnlyMarked && !c.addsMarked {
+		return c.view.FoldedByName(c.sel.Filter) // it counts without a visit to each path
+	}
+	return func(yield func(mesh.Ref, int) bool) {
+		var first mesh.Ref
+		source, count := -1, 0
+		for ref := range c.refs() {
+			from, _, _ := c.view.Ends(ref)
+			if report, _ := c.view.Reported(from); from == source && report != mesh.Reporting {
+				count++
+				continue
+			}
+			if count > 0 && !yield(first, count) {
+				return
+			}
+			first, source, count = ref, from, 1
+		}
+		if count > 0 {
+			yield(first, count)
+		}
+	}
+}

@@ -1,0 +1,59 @@
+package verdict
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"netchecker/internal/role"
+	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/locate"
+	"netchecker/probe"
+)
+
+// Title returns the title of a finding. Those that early releases stored have only a summary, which begins with it.
+func Title(f *diagnose.Finding) string {
+	if f.Title != "" {
+		return f.Title
+	}
+	title, _, _ := strings.Cut(f.Summary, ". ")
+	return title
+}
+
+// Headline returns that of a verdict on this input which is a fault.
+func (in *Input) Headline(v Verdict) string {
+	switch f := worstFinding(in.Findings); {
+	case v.Reason == ByFinding && f != nil:
+		return headlineOf(f)
+	case v.Reason == ByPaths:
+		return in.badPaths()
+	}
+	first, _, _ := strings.Cut(v.Summary, ". ")
+	return first
+}
+
+func headlineOf(f *diagnose.Finding) string {
+	// The title has the probable cause. That the service is down for all its clients is observed.
+	isClusterDNS := f.Location.Scope == locate.ScopeCluster && slices.Equal(f.Services, []string{role.DNS})
+	if isClusterDNS && f.Cause == causes.DNSServerDown && f.Severity == causes.Critical {
+		return "DNS is down"
+	}
+	return Title(f)
+}
+
+// badPaths says how many paths are failing or degraded.
+func (in *Input) badPaths() string {
+	state, rest := probe.Degraded, ""
+	if in.Paths[probe.Failing] > 0 {
+		state = probe.Failing
+	}
+	if degraded := in.Paths[probe.Degraded]; state == probe.Failing && degraded > 0 {
+		rest = fmt.Sprintf(", %d degraded", degraded)
+	}
+	verb := "are"
+	if in.Paths[state] == 1 {
+		verb = "is"
+	}
+	return fmt.Sprintf("%d of %d paths %s %s%s", in.Paths[state], in.totalPaths(), verb, state, rest)
+}

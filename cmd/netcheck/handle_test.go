@@ -1,0 +1,141 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"netchecker/mesh/diagnose"
+	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/locate"
+)
+
+// lossAtNode3 is light loss of the packets to node3, from now on.
+func (w *world) lossAtNode3(id string) diagnose.Finding {
+	return diagnose.Finding{
+		ID: id, Key: "7b6517b5", Kind: causes.PartialLoss, Severity: causes.Warning, Since: w.clock(), Explains: 8,
+		Title: "node3 loses 3 %", Summary: "node3 loses 3 %. Read the counters. List the queues.",
+		Location: diagnose.Location{Scope: locate.ScopeNode, Nodes: []string{"node3"}},
+		Paths:    []diagnose.Selector{{Destination: "node3"}, {Source: "node3"}},
+		Claims:   []causes.Claim{{Measure: &causes.Measure{Direction: causes.Inbound}}},
+	}
+}
+
+// keepOpen lets some seconds pass in which these are the open findings.
+func (w *world) keepOpen(seconds int, open ...diagnose.Finding) {
+	w.mu.Lock()
+	w.open = open
+	w.mu.Unlock()
+	for range seconds {
+		w.pass(false)
+	}
+}
+
+func (w *world) closeFinding(f diagnose.Finding, mergedInto string) {
+	f.ClosedAt, f.MergedInto = new(w.clock()), mergedInto
+	w.history.Note(f, w.clock())
+}
+
+func (w *world) wantCheck(line string) {
+	w.t.Helper()
+	if status, out := w.types("check"); status != 2 || out != line {
+		w.t.Errorf("check: status %d, %q, want %q", status, out, line)
+	}
+}
+
+func TestPairs_ListsTheMarkedPaths(t *testing.T) {
+	w := newWorld(t)
+	f := w.lossAtNode3("e905786b")
+	w.keepOpen(1, f)
+	for args, want := range map[string]int{
+		"pairs": 8, "pairs --state marked": 8, "pairs --finding 7b6517b5": 8, "pairs --node node1": 4,
+		"matrix": 8, "matrix --finding E905 --path pod-to-pod": 2,
+	} {
+		if status, out := w.types(strings.Fields(args)...); status != 0 || strings.Count(out, "\nmarked ") != want {
+			t.Errorf("%s: status %d, want %d marked paths:\n%s", args, status, want, out)
+		}
+	}
+	w.says("pairs -o csv", 0, ",accepted ok,node1,node3,")
+	w.says("pairs -o csv --state marked", 0, ",accepted,findings ok,node1,node3,", ",,e905786b ")
+	w.says("pairs --source node3", 0, "note: the verdict is degraded: node3 loses 3 %")
+	w.says("pairs --finding ffff", 1, "no such finding")
+	w.says("history --state marked", 1, "want")
+	w.says("findings", 0, "explains 8 paths")
+	w.says("findings --node node1", 0, "no finding is about this node note: findings about other nodes: 1")
+	w.wantCheck("failing: node3 loses 3 %\n")
+}
+
+func TestFindings_TakesAnIDOrTheLabelOfAnAlert(t *testing.T) {
+	w := newWorld(t)
+	w.keepOpen(1)
+	first := w.lossAtNode3("aaaa")
+	w.history.Note(first, w.clock())
+	w.keepOpen(4, first)
+	w.closeFinding(first, "")
+	w.keepOpen(2)
+	w.says("findings 7b6517b5", 0, "ended after 4s")
+	w.says("findings aaaa --at 2026-01-01T00:00:06Z", 1, "was not open at 2026-01-01T00:00:06Z")
+	w.says("pairs --finding aaaa", 1, "lasted from 2026-01-01T00:00:01Z to 2026-01-01T00:00:05Z")
+	w.says("pairs --finding 7b65 --at 2026-01-01T00:00:03Z", 0, " marked node1 node3 ")
+
+	second, part := w.lossAtNode3("bbbb"), w.lossAtNode3("cccc")
+	part.Key = "12345678"
+	w.history.Note(second, w.clock())
+	w.history.Note(part, w.clock())
+	w.keepOpen(1, second, part)
+	w.closeFinding(part, "bbbb")
+	w.keepOpen(1, second)
+	w.says("findings 7b6517b5", 0, "id bbbb;")
+	w.says("findings aaaa -o json", 0, `"id":"aaaa","key":"7b6517b5"`)
+	w.says("findings 12345678", 0, "is a part of finding bbbb")
+	w.says("matrix --finding 12345678", 0, "(finding bbbb)")
+	w.says("findings ffff", 1, "no such finding is open or in this server's history")
+	w.says("findings ../matrix", 2, "want the id of a finding")
+	file := filepath.Join(t.TempDir(), "bundle.zip")
+	w.says("bundle 7b6517b5 --file "+file, 0, file)
+}
+
+func TestFindings_AtShowsTheTitleAndAgeOfThatMoment(t *testing.T) {
+	w := newWorld(t)
+	w.keepOpen(1)
+	f := w.lossAtNode3("aaaa")
+	w.history.Note(f, w.clock())
+	w.keepOpen(8, f)
+	f.Title, f.Summary = "eth0 of node3 counts errors", "eth0 of node3 counts errors."
+	w.keepOpen(14, f)
+	w.closeFinding(f, "")
+	w.keepOpen(90)
+	w.says("findings --at 2026-01-01T00:00:07Z", 0, "warning: node3 loses 3 % (located, for 6s)")
+	w.says("findings aaaa --at 100s", 0, "warning: eth0 of node3 counts errors (located, for 12s)")
+	w.says("explain node3 --at 2026-01-01T00:00:07Z", 0, "node3 loses 3 % (located, for 6s)")
+	w.says("matrix --at 2026-01-01T00:00:07Z", 0, "warning: node3 loses 3 % (finding aaaa)")
+	w.says("history", 0, "began node3 loses 3 % (finding aaaa)")
+	w.says("history", 0, "ended eth0 of node3 counts errors (finding aaaa)")
+}
+
+func TestCommands_WorkWithAServerOf230(t *testing.T) {
+	const finding = `{"id":"e905786b","severity":"warning","title":"node3 loses 3 %","summary":"node3 loses 3 %. Act."}`
+	const verdict = `"verdict":"degraded","verdict_reason":"finding","verdict_summary":"node3 loses 3 %. Act.",`
+	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch path := strings.TrimPrefix(r.URL.Path, "/api/v1/"); {
+		case r.URL.Query().Has("node"):
+			http.Error(w, `{"error":"parameter \"node\": want one of at, since"}`, http.StatusBadRequest)
+		case path == "findings", path == "overview", path == "matrix":
+			fmt.Fprintf(w, `{%s"pairs":[],"marks":[{"fault":true,"includes_ok":true}],"findings":[%s]}`,
+				verdict, finding)
+		default:
+			http.NotFound(w, r)
+		}
+	}))
+	defer old.Close()
+	w := &world{t: t, url: old.URL, now: epoch}
+	w.wantCheck("failing: node3 loses 3 %\n")
+	w.says("findings e905", 0, "warning: node3 loses 3 %")
+	w.says("findings 7b6517b5", 1, "the server is older than netcheck, and takes no label of an alert")
+	w.says("findings --node node3", 1, "the server is older than netcheck")
+	w.says("pairs", 0, "note: the verdict is degraded")
+	w.says("pairs", 0, "this older server lists only with --state all")
+}
