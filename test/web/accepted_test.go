@@ -20,7 +20,7 @@ func TestPage_MarksWhatIsAccepted(t *testing.T) {
 	}
 
 	s.do("fault overlay node2")
-	p.says("#headline", "12 of 90 paths between 5 nodes are failing, 34 accepted.")
+	p.says("#verdict", "12 of 90 paths between 5 nodes are failing, 34 accepted.")
 	p.says("#findings .finding.critical", "node2")
 	p.shot("accepted")
 }

@@ -45,7 +45,7 @@ func TestAccessibility(t *testing.T) {
 			s.do("fault doubt node5")
 			s.do("fault dns node3")
 			s.do("fault loss node1 node2")
-			p.says("#headline", "failing")
+			p.says("#verdict", "failing")
 			p.await("document.querySelector('.finding')")
 			p.run(chromedp.Click(".finding .say", chromedp.ByQuery), chromedp.Click("#list summary", chromedp.ByQuery))
 			p.await("document.querySelector('#list tbody tr')")

@@ -97,7 +97,7 @@ func TestAFaultAppearsIsLitAndGoesAway(t *testing.T) {
 	s.do("fault overlay node3")
 	s.do("fault loss node1 node2")
 	t.Logf("the finding stood there after %v, without a reload", p.says(".finding", "node3"))
-	p.says("#headline", "16 of 90 paths between 5 nodes are failing")
+	p.says("#verdict", "16 of 90 paths between 5 nodes are failing")
 	p.says(".finding .facts", "explains 16 paths")
 
 	p.run(chromedp.Click(".finding .say", chromedp.ByQuery))
@@ -138,7 +138,7 @@ func TestEverythingWorksWithTheKeyboard(t *testing.T) {
 	p := open(t, s.url, desk)
 	p.says("#headline", "are ok")
 	s.do("fault oneway node2 node4")
-	p.says("#headline", "failing")
+	p.says("#verdict", "failing")
 	p.run(chromedp.Focus("#matrix", chromedp.ByQuery), chromedp.KeyEvent("n"))
 	p.says("#spoken", "node2 → node4")
 	p.says("#spoken", "pod → pod: failing")
@@ -215,7 +215,7 @@ func TestSmallMeshesAndLongNames(t *testing.T) {
 				if strings.Contains(flags, "long") {
 					s.do("heal")
 					s.do("fault dead node2")
-					p.says("#headline", "failing")
+					p.says("#verdict", "failing")
 					p.await("document.querySelector('.finding')")
 					p.run(chromedp.Focus("#matrix", chromedp.ByQuery), chromedp.KeyEvent("n"), chromedp.KeyEvent("\r"))
 					p.says("#card h2", "node1."+strings.Repeat("x", 200))
@@ -291,7 +291,7 @@ func TestTheSliderShowsTheMomentBefore(t *testing.T) {
 	const changes = "+(document.querySelector('#time .when').textContent.match(/Now; ([0-9]+)/)?.[1] ?? 0)"
 	before := eval[int](p, changes) // that agents appeared may be one
 	s.do("fault overlay node3")
-	p.says("#headline", "12 of 56 paths")
+	p.says("#verdict", "12 of 56 paths")
 	p.await("document.querySelector('.finding')")
 	p.await("!document.getElementById('time').hidden")
 	p.await(fmt.Sprintf("%s > %d", changes, before))
@@ -312,7 +312,7 @@ func TestTheSliderShowsTheMomentBefore(t *testing.T) {
 	p.says("#card", "As it was at")
 	p.says("#card", "evidence is not kept in the history")
 	p.now()
-	p.says("#headline", "12 of 56 paths between 4 nodes are failing")
+	p.says("#verdict", "12 of 56 paths between 4 nodes are failing")
 	p.await("document.querySelectorAll('#card .path.failing').length === 2")
 	p.says("#card .trips figcaption", "round trip: 0.") // a moment every ten seconds
 	label := eval[string](p, "document.querySelector('#card .trips svg').getAttribute('aria-label')")

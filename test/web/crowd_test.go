@@ -27,7 +27,7 @@ func TestMoreWindowsThanABrowserHasConnections(t *testing.T) {
 	}
 	s.do("fault pair node1 node2")
 	for _, p := range windows {
-		p.says("#headline", "8 of 30 paths")
+		p.says("#verdict", "8 of 30 paths")
 		if eval[bool](p, "!document.getElementById('gone').hidden") {
 			t.Error("a window says that the server is gone while it answers")
 		}
@@ -45,7 +45,7 @@ func TestWindowsThatOpenTogether(t *testing.T) {
 			`'_blank', 'popup')); null`, nil))
 	say := func(words string) {
 		t.Helper()
-		first.await(fmt.Sprintf(`others.every(w => w.document.querySelector('#headline')?.innerText.includes(%q))`,
+		first.await(fmt.Sprintf(`others.every(w => w.document.querySelector('#verdict')?.innerText.includes(%q))`,
 			words))
 	}
 	say("All 30 paths between 3 nodes are ok.")
@@ -94,7 +94,7 @@ func TestTwoHundredPages(t *testing.T) {
 	p.says("#headline", "are ok")
 	p.says("#live", "live, ")
 	s.do("fault overlay node3")
-	t.Logf("the page beside %d others says it after %v", pages, p.says("#headline", "12 of 56 paths"))
+	t.Logf("the page beside %d others says it after %v", pages, p.says("#verdict", "12 of 56 paths"))
 	deadline := time.After(patience)
 	for n := range pages {
 		select {
@@ -122,7 +122,7 @@ func TestALaptopThatSlept(t *testing.T) {
 		p.run(debugger.Resume())
 	}
 	sleep("fault overlay node3")
-	t.Logf("awake, the page says what happened after %v", p.says("#headline", "12 of 56 paths"))
+	t.Logf("awake, the page says what happened after %v", p.says("#verdict", "12 of 56 paths"))
 	if eval[bool](p, "!document.getElementById('gone').hidden") {
 		t.Error("the page says that the server is gone while it answers")
 	}

@@ -38,7 +38,7 @@ func TestAGroupShowsTheShareOfItsPaths(t *testing.T) {
 	p.hover("zone-b", "zone-a", "host → host: all 400 paths ok")
 
 	s.do("fault dead node31") // of zone-a
-	p.says("#headline", ", 238 unknown.")
+	p.says("#verdict", ", 238 unknown.")
 	p.hover("zone-b", "zone-a", "host → host: 20 of 400 paths failing")
 	p.hover("zone-a", "zone-b", "pod → pod: 20 of 400 paths unknown")
 	p.run(chromedp.Focus("#matrix", chromedp.ByQuery), chromedp.KeyEvent("n"))

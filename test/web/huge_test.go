@@ -154,7 +154,7 @@ func TestFiveThousandNodes(t *testing.T) {
 			front := withOverview(t, between(t, s.url, nil, "/api/v1/events"), hugeOverview(zones))
 			p := open(t, front, desk)
 			p.expected = true
-			p.says("#headline", "39,984 of 99,990,000 paths between 5,000 nodes are failing, 40,000 unknown.")
+			p.says("#verdict", "39,984 of 99,990,000 paths between 5,000 nodes are failing, 40,000 unknown.")
 			p.says("#fresh", "cells show the worst of several destinations")
 			p.await(fmt.Sprintf("document.getElementById('matrix').matrix.items.length === %d", groups))
 			p.await("location.hash.includes('zones=1')")

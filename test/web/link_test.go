@@ -1,6 +1,12 @@
 package web
 
-import "testing"
+import (
+	"encoding/json"
+	"net/http"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+)
 
 func TestPage_OpensTheFindingOfAnAlert(t *testing.T) {
 	s := serve(t, "-nodes", "5")
@@ -14,4 +20,42 @@ func TestPage_OpensTheFindingOfAnAlert(t *testing.T) {
 	s.do("heal")
 	p.says("#findings", "The chosen finding is not open.")
 	p.says("#findings .step", "on node3")
+}
+
+func TestPage_OpensTheFindingOfAnAlertsLabel(t *testing.T) {
+	s := serve(t, "-nodes", "5")
+	first := open(t, s.url, desk)
+	s.do("fault overlay node3")
+	first.says(".finding", "node3")
+	d := describe(t, s.url)
+	var list struct {
+		Findings []struct{ ID, Key, Title string }
+	}
+	if err := json.Unmarshal(d.ask(http.MethodGet, "/api/v1/findings", nil, 200), &list); err != nil {
+		t.Fatal(err)
+	}
+	f := list.Findings[0]
+	if f.Key == "" || f.Key == f.ID {
+		t.Fatalf("%+v: want a label that is not the ID", f)
+	}
+
+	p := open(t, s.url+"#finding="+f.Key, desk)
+	p.says(".finding.chosen .more", "Finding "+f.ID)
+	p.await("headline.innerText.trim() === document.querySelector('.finding strong').innerText")
+	p.says(".finding .facts", "explains 16 paths")
+	p.says("#list summary", "16 paths of 8 pairs that the chosen finding explains")
+	p.shot("finding-by-label")
+	open(t, s.url+"#finding="+f.Key[:8], desk).says(".finding.chosen .more", "Finding "+f.ID)
+	s.do("heal")
+	p.says("#headline", "All 90 paths")
+
+	late := open(t, s.url+"#finding="+f.Key, desk)
+	late.says("#findings", "The chosen finding is not open.")
+	late.says("#findings .step", "on node3")
+	late.shot("finding-closed")
+
+	unknown := open(t, s.url, desk)
+	unknown.expected = true
+	unknown.run(chromedp.Navigate(s.url + "#finding=0000nothing"))
+	unknown.says("#findings", "no such finding is open or in this server's history")
 }

@@ -94,7 +94,7 @@ func TestGrayFaults_AreNeverOKAndAreRecorded(t *testing.T) {
 		new MutationObserver(() => states.add(verdict.dataset.state)).observe(verdict, { attributes: true }); true`)
 	p.says("#findings", "data corruption")
 	p.says("#findings", "node9")
-	p.says("#headline", "findings, although none")
+	p.says("#extent", "None of the 552 paths")
 	p.says(worstNode, "node3")
 	if !eval[bool](p, "states.size > 0 && !states.has('ok')") {
 		t.Errorf("states of the headline: %s", eval[[]string](p, "[...states]"))

@@ -73,6 +73,7 @@ func TestEveryAnswerIsAsDescribed(t *testing.T) {
 	} {
 		d.ask(http.MethodGet, path, nil, 200)
 	}
+	d.askForAFinding()
 	d.pages()
 	d.events(func() { s.do("heal") })
 	d.ask(http.MethodGet, "/api/v1/findings?since=15m", nil, 200)
@@ -92,6 +93,22 @@ func TestEveryAnswerIsAsDescribed(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// askForAFinding asks for the worst open finding in each way.
+func (d *described) askForAFinding() {
+	var list struct{ Findings []struct{ ID, Key string } }
+	if err := json.Unmarshal(d.ask(http.MethodGet, "/api/v1/findings", nil, 200), &list); err != nil {
+		d.t.Fatal(err)
+	}
+	f := list.Findings[0]
+	for path, status := range map[string]int{
+		"findings/" + f.ID: 200, "findings/" + f.Key: 200, "findings/nothing": 404, "findings/no_id": 400,
+		"findings?node=node1": 200, "matrix?finding=" + f.Key: 200, "matrix?finding=nothing": 404,
+		"matrix?detail=pairs&state=marked&node=node3": 200,
+	} {
+		d.ask(http.MethodGet, "/api/v1/"+path, nil, status)
 	}
 }
 

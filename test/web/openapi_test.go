@@ -128,6 +128,9 @@ func (d *described) askWith(method, path string, body []byte, want int, header, 
 
 // templateOf is the path of the description that a path is one of.
 func (d *described) templateOf(path string) string {
+	if strings.HasPrefix(path, "/api/v1/findings/") {
+		return "/api/v1/findings/{id}"
+	}
 	if _, literal := d.paths[path]; literal {
 		return path
 	}

@@ -36,7 +36,7 @@ func TestPage_CopiesACommandWithoutTheClipboardAPI(t *testing.T) {
 	p.says(".step", "Check on node2, node10:")
 	p.run(click("#step1 summary"))
 	s.do("fault loss node1 node2") // the alternative stays open when the page changes
-	p.says("#headline", "degraded")
+	p.says("#verdict", "degraded")
 	p.says("#step1", "To undo it: Not ready to paste")
 	p.axe("a remedy")
 	p.run(click("#step1 .command button"))

@@ -64,7 +64,7 @@ func TestMarkupIsText(t *testing.T) {
 	}, "/api/v1/events")
 	p := open(t, front, desk)
 	p.expected = true
-	p.says("#headline", "failing")
+	p.says("#verdict", "failing")
 	p.await("document.querySelector('.finding')")
 	p.run(chromedp.Click(".finding .say", chromedp.ByQuery), chromedp.Click("#list summary", chromedp.ByQuery))
 	p.says("#list", "<img src=x")
@@ -82,7 +82,7 @@ func TestWithoutAStreamThePageAsks(t *testing.T) {
 	p.expected = true
 	p.says("#headline", "All 30 paths between 3 nodes are ok.")
 	s.do("fault pair node1 node2")
-	t.Logf("after %v", p.says("#headline", "8 of 30 paths"))
+	t.Logf("after %v", p.says("#verdict", "8 of 30 paths"))
 	if eval[bool](p, "!document.getElementById('gone').hidden") {
 		t.Error("the page says that the server is gone while it answers")
 	}

@@ -97,7 +97,8 @@ func TestServicesView_NamesTheFailingNodeAndIsNeverStale(t *testing.T) {
 	p.says("#headline", "All 56 paths")
 	s.do("fault dns node3")
 	p.says("#serviceAlert", "DNS checks are not ok on node3")
-	p.says("#headline", "1 finding, although none of the 56 paths between 4 nodes are down.")
+	p.says("#headline", "Requests to DNS fail from node3")
+	p.says("#extent", "None of the 56 paths between 4 nodes are down.")
 	p.await("document.querySelector('#verdict').dataset.state !== 'ok'")
 	p.run(click("#serviceAlert button"))
 	p.hasRow("#services", "registry TLS registry.example.org:443 | from pods 4 ok")
@@ -117,7 +118,7 @@ func TestFamilies_AreShownApart(t *testing.T) {
 	p := open(t, s.url, laptop)
 	p.says("#headline", "All 60 paths")
 	s.do("fault ipv6 node3")
-	p.says("#headline", "16 of 60 paths between 3 nodes are failing. All of them use IPv6.")
+	p.says("#verdict", "16 of 60 paths between 3 nodes are failing. All of them use IPv6.")
 	p.says("#list summary", "16 paths of 4 pairs")
 	p.hover("node1", "node3", "pod → pod, IPv4: ok\npod → pod, IPv6: failing")
 	for family, want := range map[string]string{"ipv4": "ok", "ipv6": "failing", "": "failing"} {
@@ -144,7 +145,7 @@ func TestFamilies_AreShownApart(t *testing.T) {
 		return json.NewDecoder(response.Body).Decode(&past) == nil && past.Paths["pod-to-pod"].Failing == 4
 	})
 	p.run(chromedp.Navigate(s.url + "#at=2s"))
-	p.says("#headline", "were failing. All of them use IPv6.")
+	p.says("#verdict", "were failing. All of them use IPv6.")
 }
 
 func TestPlainHosts_HaveNoPodPaths(t *testing.T) {

@@ -1,17 +1,18 @@
 // The list of findings.
+import { get } from './api.js';
 import { el, link, mark, nodeLink, note, status, table, update } from './dom.js';
 import { byName, count, nameList, since, words } from './format.js';
 import { Selection, badPaths, withoutAccepted, worst } from './model.js';
 import { remedy } from './remedy.js';
 
-const FIRST = 3; // findings shown before the rest is folded away
+const FIRST = 3; // findings that are not folded away
 const SIGN = { critical: 'failing', warning: 'degraded', info: 'info' };
 const sign = f => (f.accepted ? 'accepted' : SIGN[f.severity]);
 
 const acceptance = ({ reason, until }) =>
   `accepted${until ? ` until ${until.slice(0, 16).replace('T', ' ')}Z` : ''}: ${reason}`;
 
-/** title falls back on the summary, which is all that the history has of older findings. */
+/** title falls back on the summary of older findings. */
 const title = f => f.title || f.summary;
 
 function place(l) {
@@ -24,35 +25,55 @@ function place(l) {
   return nameList(l.nodes, 3);
 }
 
-let lastChosen; // its steps stay when a fix closes it, since the reader has yet to keep or undo that fix
+let last = {}; // its steps stay when a fix closes it, since the reader has yet to keep or undo that fix
 
-/** findings shows the open findings; chosen is the ID of the expanded one. */
-export function findings(root, model, chosen) {
+/** named returns the finding with an ID or key. The server reads other handles. */
+export const named = (list, handle) =>
+  list.find(f => f.id === handle || f.key === handle || (last.handle === handle && f.id === last.finding?.id));
+
+function ended(handle, changed) {
+  if (last.handle !== handle) {
+    const asked = (last = { handle });
+    get(`findings/${encodeURIComponent(handle)}`)
+      .then(f => (asked.finding = f))
+      .catch(e => (asked.error = e.message))
+      .then(changed);
+  }
+  const { finding: f, error } = last;
+  return [
+    el('p', { class: 'rest' }, f ? 'The chosen finding is not open.' : error),
+    f && el('div', { class: 'more panel' }, note(`It was: ${title(f)}`), remedy(f)),
+    f?.merged_into && link('It is a part of this finding.', { finding: f.merged_into }),
+  ];
+}
+
+export function findings(root, model, handle, changed) {
   const { open, generated: now } = model,
-    ended = Boolean(now) && chosen && !open.some(f => f.id === chosen) && 'The chosen finding is not open.',
-    notes = [ended, unexplained(model), ...model.verdict.notes].filter(Boolean);
+    finding = named(open, handle),
+    chosen = finding?.id,
+    notes = [unexplained(model), ...model.verdict.notes].filter(Boolean);
+  if (finding) last = { handle, finding };
+  const closed = Boolean(now && handle) && !finding && ended(handle, changed);
   const list = some =>
     el(
       'ul',
       {},
       some.map(f => one(f, f.id === chosen, now)),
     );
-  lastChosen = [...open, lastChosen].find(f => f?.id === chosen);
   const folded = open.slice(FIRST),
     unfolded = folded.some(f => f.id === chosen) || root.querySelector(':scope > details')?.open;
   const focused = document.activeElement.dataset.finding;
-  root.hidden = !open.length && !notes.length;
+  root.hidden = !open.length && !notes.length && !closed;
   update(root, [
     open.length > 0 && list(open.slice(0, FIRST)),
     folded.length > 0 &&
       el('details', { open: unfolded }, el('summary', {}, count(folded.length, 'more finding')), list(folded)),
     ...notes.map(text => el('p', { class: 'rest' }, text)),
-    ended && lastChosen && el('div', { class: 'more panel' }, note(`It was: ${title(lastChosen)}`), remedy(lastChosen)),
+    closed,
   ]);
   if (focused) root.querySelector(`[data-finding="${CSS.escape(focused)}"]`)?.focus({ preventScroll: true });
 }
 
-/** findingLinks lists findings by their titles, each of which expands its finding. */
 export function findingLinks(list) {
   const item = f => el('li', {}, mark(sign(f)), link(title(f), { finding: f.id }));
   return list.length > 0 && el('ul', { class: 'because' }, list.map(item));
@@ -103,7 +124,7 @@ function one(f, chosen, now) {
   );
 }
 
-/** withoutDomain drops the nodes' domain from all but commands, since the title or the detail has it. */
+/** withoutDomain drops the nodes' domain, which the title or the detail has, from all but commands. */
 function withoutDomain(f) {
   const domain = f.location.nodes?.[0]?.match(/\.[a-z].{11,}/)?.[0];
   if (!domain) return f;
@@ -114,7 +135,7 @@ function withoutDomain(f) {
 function more(whole) {
   const f = withoutDomain(whole);
   const { culprit, source, destination, nodes } = whole.location;
-  const named = [...new Set([culprit, source, destination, ...(nodes ?? []).toSorted(byName)])].filter(Boolean);
+  const places = [...new Set([culprit, source, destination, ...(nodes ?? []).toSorted(byName)])].filter(Boolean);
   const others = f.detail?.includes('Likely causes') ? [] : f.alternatives;
   return [
     remedy(f),
@@ -123,8 +144,9 @@ function more(whole) {
     f.evidence?.length > 0 && evidence(f.evidence),
     f.walk?.length > 0 && walk(f),
     note(
+      `Finding ${f.id}. `,
       f.explains > 0 && 'The matrix dims the paths that this does not explain. ',
-      named.slice(0, 5).map((node, i) => [i ? ', ' : 'Open ', nodeLink(node)]),
+      places.slice(0, 5).map((node, i) => [i ? ', ' : 'Open ', nodeLink(node)]),
     ),
   ];
 }
@@ -148,7 +170,7 @@ const packet = h => h.packet || (h.state === 'broken' ? 'lost' : 'unknown');
 const hopName = h => HOPS[h.hop] || words(h.hop);
 const hopFact = h => [h.fact, h.value].filter(Boolean).join(': ');
 
-/** walk draws the hops of a lost packet. Only those that it was seen to pass are green. */
+/** walk draws the hops of a lost packet. */
 function walk({ walk: hops, walked }) {
   const lost = hops.filter(h => packet(h) === 'lost');
   const label = h => (packet(h) !== 'lost' ? words(packet(h)) : lost.length > 1 ? 'suspect' : 'lost here');
@@ -185,7 +207,7 @@ export function evidence(facts) {
   return table('Evidence', ['node', 'fact', 'value', 'expected'], rows);
 }
 
-/** unexplained describes the bad paths that no finding accounts for, with the worst as an example. */
+/** unexplained describes the bad paths that no finding explains. */
 function unexplained(model) {
   const marks = model.open.flatMap(f => (f.accepted ? [] : model.marksOf(f)));
   let paths = 0,

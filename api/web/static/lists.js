@@ -1,4 +1,4 @@
-// The matrix as tables: the pairs that are not ok, and the nodes.
+// The matrix as tables.
 import { agentStatus } from './agents.js';
 import { el, link, nodeLink, note, status, table, tally, update } from './dom.js';
 import { findingKinds, nodesOf } from './findings.js';
@@ -7,8 +7,8 @@ import { badPaths, badness, isBad, markOf, worst } from './model.js';
 
 const MOST = 200; // rows of a table
 
-/** pairList fills a details element with the pairs that are not ok, or those that the chosen finding explains. */
-export function pairList(root, model, light) {
+/** pairList fills a details element with the pairs that are not ok, or those of the chosen finding. */
+export function pairList(root, model, light, finding) {
   const lit = (i, j, cell) => (light ? cell & light.bad(i, j) : cell);
   const byState = STATES.map(() => []); // the first pairs of each state, since there can be millions
   let pairs = 0,
@@ -21,12 +21,13 @@ export function pairList(root, model, light) {
   });
   for (const family of model.layers) model.bad((i, j, cell) => (paths += badPaths(lit(i, j, cell))), family);
   root.hidden = !pairs;
-  const which = light ? 'that the chosen finding explains' : 'not ok';
+  const among = finding?.explains === paths ? '' : `not ok, of ${finding?.explains} `;
+  const which = finding ? `${among}that the chosen finding explains` : 'not ok';
   root.querySelector('summary').textContent = `${count(paths, 'path')} of ${count(pairs, 'pair')} ${which}, as a list`;
   if (root.open) update(root.querySelector('div'), pairTable(model, byState.flat(), pairs));
 }
 
-/** pairTable lists pairs, each given as [source, destination, cell], the worst first. */
+/** pairTable lists pairs, each [source, destination, cell], the worst first. */
 export function pairTable(model, pairs, total = pairs.length) {
   const rows = pairs
     .toSorted((a, b) => badness(worst(b[2])) - badness(worst(a[2])))

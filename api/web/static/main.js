@@ -3,7 +3,7 @@ import { Poll, get } from './api.js';
 import { arrange } from './axis.js';
 import { CLOSED, Card } from './card.js';
 import { note, show, update } from './dom.js';
-import { findings } from './findings.js';
+import { findings, named } from './findings.js';
 import { KINDS, clock, span } from './format.js';
 import { counts, legend } from './legend.js';
 import { nodeTable, pairList } from './lists.js';
@@ -107,7 +107,7 @@ function render() {
   document.body.classList.toggle('old', !!lost);
   renderConnection();
   summary(model, lost, view.at);
-  findings($('findings'), model, view.finding);
+  findings($('findings'), model, view.finding, render);
   coverage($('coverage'), model.coverage.gaps);
   renderControls();
   renderMatrix();
@@ -165,7 +165,7 @@ function renderControls() {
 const heatKind = () => (!view.at && !lost && KINDS.includes(view.colour) ? view.colour : '');
 
 function renderMatrix() {
-  const finding = model.findings.find(f => f.id === view.finding),
+  const finding = named(model.open, view.finding),
     kind = heatKind(),
     { family } = model;
   if (heat?.key !== kind + family)
@@ -181,6 +181,7 @@ function renderMatrix() {
     view.zones,
     view.closed,
     finding?.id,
+    finding?.explains,
     !!lost,
     $('list').open,
   ]);
@@ -197,7 +198,7 @@ function renderMatrix() {
     Object.assign(matrix, { old: !!lost, byZone: grouped() });
     matrix.set(model, items, light);
     renderHeat();
-    pairList($('list'), model, light);
+    pairList($('list'), model, light, finding);
   }
   legend($('legend'), matrix);
   counts($('counts'), model);

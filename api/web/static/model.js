@@ -106,7 +106,7 @@ export class Model {
       verdict: {
         state: message.verdict ?? 'unknown',
         reason: message.verdict_reason,
-        summary: message.verdict_summary,
+        summary: message.verdict_headline ?? message.verdict_summary,
         notes: message.verdict_notes ?? [],
       },
       coverage: message.coverage ?? COMPLETE,

@@ -5,15 +5,17 @@ import { FAMILIES, clock, count, number, span } from './format.js';
 /** summary shows the headline. lost is set while the state cannot be fetched; at is the moment shown, '' for now. */
 export function summary(model, lost, at) {
   const state = lost ? 'unknown' : model.verdict.state,
-    text = headline(model, lost, at),
+    extent = stateText(model, lost, at),
+    text = !lost && model.verdict.reason === 'finding' ? model.verdict.summary : extent,
     { failing } = model.total();
   show(document.getElementById('headline'), state + text, () => [mark(state), el('span', {}, text)]);
   document.getElementById('verdict').dataset.state = state;
+  document.getElementById('extent').textContent = text === extent ? '' : extent;
   document.getElementById('fresh').textContent = lost ? '' : freshness(model, at);
   document.title = `${failing && !lost ? `${number(failing)} failing` : state} · netchecker`;
 }
 
-function headline(model, lost, at) {
+function stateText(model, lost, at) {
   const n = model.nodes.length,
     sum = model.total(),
     are = at ? 'were' : 'are';
@@ -27,13 +29,9 @@ function headline(model, lost, at) {
     return `The state is ${state}: ${text}.`;
   const paths = `${count(sum.total, 'path')} ${n === 1 ? 'on the only node' : `between ${count(n, 'node')}`}`;
   if (model.state === 'ok' || (reason === 'finding' && sum.ok + sum.accepted === sum.total)) {
-    const problems = model.open.filter(f => !f.accepted && f.severity !== 'info').length;
     const left = sum.unknown ? `; ${number(sum.unknown)} ${are} unknown because agents ${are} excused or have left` : '';
-    if (sum.accepted) {
-      const lead = problems ? `${count(problems, 'finding')}. ` : '';
-      return `${lead}${number(sum.ok)} of ${paths} ${are} ok, ${number(sum.accepted)} accepted${left}.`;
-    }
-    if (problems) return `${count(problems, 'finding')}, although none of the ${paths} ${are} down${left}.`;
+    if (sum.accepted) return `${number(sum.ok)} of ${paths} ${are} ok, ${number(sum.accepted)} accepted${left}.`;
+    if (reason === 'finding') return `None of the ${paths} ${are} down${left}.`;
     return `${sum.unknown ? `${number(sum.ok)} of` : 'All'} ${paths} ${are} ok${left}.`;
   }
   const [first, ...rest] = ['failing', 'degraded', 'unknown'].filter(state => sum[state]);
