@@ -25,6 +25,13 @@ func Title(f *diagnose.Finding) string {
 func (in *Input) Headline(v Verdict) string {
 	switch f := worstFinding(in.Findings); {
 	case v.Reason == ByFinding && f != nil:
+		// A fault that is observed now comes first, such as the silence that hides the others.
+		for i := range in.Findings {
+			other := &in.Findings[i]
+			if other.ClosedAt == nil && other.Counts() && other.Severity == f.Severity && other.LastObserved.IsZero() {
+				return headlineOf(other)
+			}
+		}
 		return headlineOf(f)
 	case v.Reason == ByPaths:
 		return in.badPaths()

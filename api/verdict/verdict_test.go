@@ -92,12 +92,15 @@ func TestHeadline_NamesTheWorstFaultInOneShortLine(t *testing.T) {
 	atNode := dns
 	atNode.Location.Scope = locate.ScopeNode
 	stored := diagnose.Finding{Severity: causes.Warning, Summary: "node3 loses 3 %. List the queues."}
+	hidden := diagnose.Finding{Severity: causes.Critical, Title: "node3 is down", LastObserved: time.Unix(1, 0)}
+	silence := diagnose.Finding{Severity: causes.Critical, Title: "No agent reports to the server"}
 	counts := func(ok, degraded, failing int) [probe.States]int {
 		return [probe.States]int{probe.OK: ok, probe.Degraded: degraded, probe.Failing: failing}
 	}
 	for want, in := range map[string]Input{
 		"":                                     {PathState: probe.OK, Paths: counts(56, 0, 0)},
 		"DNS is down":                          {PathState: probe.OK, Findings: []diagnose.Finding{stored, dns}},
+		silence.Title:                          {PathState: probe.Unknown, Findings: []diagnose.Finding{hidden, silence}},
 		dns.Title:                              {PathState: probe.OK, Findings: []diagnose.Finding{atNode}},
 		"node3 loses 3 %":                      {PathState: probe.OK, Findings: []diagnose.Finding{stored}},
 		"4 of 56 paths are degraded":           {PathState: probe.Degraded, Paths: counts(52, 4, 0)},

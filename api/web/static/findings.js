@@ -27,7 +27,7 @@ function place(l) {
 
 let last = {}; // its steps stay when a fix closes it, since the reader has yet to keep or undo that fix
 
-/** named returns the finding with an ID or key. The server reads other handles. */
+/** named returns the finding with an ID or key. */
 export const named = (list, handle) =>
   list.find(f => f.id === handle || f.key === handle || (last.handle === handle && f.id === last.finding?.id));
 

@@ -6,7 +6,7 @@ import { FAMILIES, clock, count, number, span } from './format.js';
 export function summary(model, lost, at) {
   const state = lost ? 'unknown' : model.verdict.state,
     extent = stateText(model, lost, at),
-    text = !lost && model.verdict.reason === 'finding' ? model.verdict.summary : extent,
+    text = !lost && model.agents.reporting && model.verdict.reason === 'finding' ? model.verdict.summary : extent,
     { failing } = model.total();
   show(document.getElementById('headline'), state + text, () => [mark(state), el('span', {}, text)]);
   document.getElementById('verdict').dataset.state = state;
