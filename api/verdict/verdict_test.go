@@ -100,7 +100,7 @@ func TestHeadline_NamesTheWorstFaultInOneShortLine(t *testing.T) {
 	for want, in := range map[string]Input{
 		"":                                     {PathState: probe.OK, Paths: counts(56, 0, 0)},
 		"DNS is down":                          {PathState: probe.OK, Findings: []diagnose.Finding{stored, dns}},
-		silence.Title:                          {PathState: probe.Unknown, Findings: []diagnose.Finding{hidden, silence}},
+		silence.Title:                          {Findings: []diagnose.Finding{hidden, silence}},
 		dns.Title:                              {PathState: probe.OK, Findings: []diagnose.Finding{atNode}},
 		"node3 loses 3 %":                      {PathState: probe.OK, Findings: []diagnose.Finding{stored}},
 		"4 of 56 paths are degraded":           {PathState: probe.Degraded, Paths: counts(52, 4, 0)},
