@@ -25,7 +25,7 @@ func (t *Tracker) expire(a *alert, r *Round) {
 	switch by := t.standIn(a, r); {
 	case by != nil && r.covers(by, a):
 		t.merge(a, by)
-	case t.mayClose(a, r):
+	case t.hasRecovered(a, r):
 		if a.hasJustRestarted(a.seen) { // the repair may have come at any time since
 			t.noteRepair(a, t.now.Add(-closing))
 		}
@@ -72,10 +72,6 @@ func (t *Tracker) merge(a, into *alert) {
 	}
 	closed.mergedInto = kept.id
 	t.resolve(a)
-}
-
-func (t *Tracker) mayClose(a *alert, r *Round) bool {
-	return t.hasRecovered(a, r) && !slices.Contains(r.Held, a.incident.id)
 }
 
 // hasRecovered reports whether a finding has been absent for long enough, and what failed works or was removed. It also

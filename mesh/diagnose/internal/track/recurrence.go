@@ -62,15 +62,17 @@ func (in *incident) isResumedBy(a *alert) bool {
 	return isSameKind && (a.Cause == last.Cause || a.Cause == in.firstCause) && slices.Equal(a.Nodes, last.Nodes)
 }
 
-// lasts reports whether the fault of an open incident is present, or may yet return in time.
+// lasts reports whether the fault of an open incident is present, may yet return in time, or is held.
 func (t *Tracker) lasts(in *incident) bool {
 	switch {
 	case in.alert.state == firing:
 		return true
-	case in.hold == 0, in.mergedInto != "", in.isOver:
+	case in.mergedInto != "", in.isOver:
 		return false
-	case t.now.Sub(in.alert.entered) < in.hold:
+	case slices.Contains(t.held, in.id), t.now.Sub(in.alert.entered) < in.hold:
 		return true
+	case in.hold == 0:
+		return false
 	}
 	for _, next := range t.alerts {
 		if next.state == pending && in.alert.hasSubjectOf(next) {

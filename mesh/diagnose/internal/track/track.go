@@ -73,6 +73,8 @@ type Tracker struct {
 	incidents []*incident
 	// foreign are the incidents of another server that have no counterpart here yet.
 	foreign []*incident
+	// held is Round.Held of the last round.
+	held []string
 	// repairs has the last one of each key.
 	repairs        map[finding.Key]repair
 	now, lastRound time.Time
@@ -184,6 +186,7 @@ func (t *Tracker) Results() (list []finding.ResultID) {
 // Update ends a round. It returns the open findings and those that this round closed.
 func (t *Tracker) Update(r Round) []Alert {
 	t.init()
+	t.held = r.Held
 	r.absent, r.samples = t.match(r.Candidates), map[*alert][probe.States]int{}
 	t.noteChanges(r.Candidates)
 	for _, a := range t.alerts {
