@@ -1038,7 +1038,15 @@ paths:
       tags: [process]
       summary: For Prometheus
       operationId: metrics
+      parameters:
+        - name: detail
+          in: query
+          description: which series to export; `pairs` is recommended
+          schema: {type: string, enum: [full, pairs, nodes], default: full}
       responses:
+        "400":
+          description: an unknown detail
+          content: {text/plain: {schema: {type: string}}}
         "200":
           description: ncagent_… as before, netchecker_… of paths, agents and the server itself
           content:
