@@ -14,6 +14,7 @@ import (
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
+	"netchecker/probe"
 )
 
 // findingsAnswer is the answer of /api/v1/findings.
@@ -107,9 +108,20 @@ func (s *Server) findingsAt(c echo.Context, at time.Time) (view *mesh.View, foun
 	return view, withCounts(view, found), nil
 }
 
+// maxRecounted is the most bad paths that each answer counts. The millions of a large partition would take a fifth of
+// the server's CPU time.
+const maxRecounted = 100_000
+
 // withCounts counts the paths of open findings again. The diagnosis has counted them in an earlier view, and an answer
 // must not state another number than it lists.
 func withCounts(view *mesh.View, findings []diagnose.Finding) []diagnose.Finding {
+	bad := 0
+	for _, counts := range view.Counts() {
+		bad += counts.ByState[probe.Degraded] + counts.ByState[probe.Failing]
+	}
+	if bad > maxRecounted {
+		return slices.Clone(findings)
+	}
 	return verdict.MarksOf(view, findings).Count(view, findings)
 }
 

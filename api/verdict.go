@@ -64,9 +64,8 @@ func pastMatrix(view *mesh.View, findings []diagnose.Finding) *show.Matrix {
 }
 
 func judgedMatrix(view *mesh.View, in verdict.Input) *show.Matrix {
-	marks := verdict.MarksOf(view, in.Findings)
 	return &show.Matrix{
-		View: view, Findings: marks.Count(view, in.Findings), Coverage: in.Coverage, // as withCounts does
-		Verdict: verdict.Judge(in), Marks: marks,
+		View: view, Findings: withCounts(view, in.Findings), Coverage: in.Coverage,
+		Verdict: verdict.Judge(in), Marks: verdict.MarksOf(view, in.Findings),
 	}
 }
