@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"netchecker/internal/role"
 	"netchecker/mesh/diagnose"
@@ -41,9 +42,13 @@ func (in *Input) Headline(v Verdict) string {
 }
 
 func headlineOf(f *diagnose.Finding) string {
+	if !f.LastObserved.IsZero() {
+		return fmt.Sprintf("%s (last observed at %s UTC)", Title(f), f.LastObserved.UTC().Format(time.TimeOnly))
+	}
 	// The title has the probable cause. That the service is down for all its clients is observed.
 	isClusterDNS := f.Location.Scope == locate.ScopeCluster && slices.Equal(f.Services, []string{role.DNS})
-	if isClusterDNS && f.Cause == causes.DNSServerDown && f.Severity == causes.Critical {
+	isUnqualified := strings.HasPrefix(f.Title, "DNS ") // and not, for instance, recurring
+	if isClusterDNS && isUnqualified && f.Cause == causes.DNSServerDown && f.Severity == causes.Critical {
 		return "DNS is down"
 	}
 	return Title(f)

@@ -44,6 +44,9 @@ type Input struct {
 	RefusedNote string
 	// IsPast is set if the paths and findings come from the history.
 	IsPast bool
+
+	// view is nil in a client, which has only the counts.
+	view *mesh.View
 }
 
 // InputOf returns the part of the input that follows from a view and its findings.
@@ -55,7 +58,7 @@ func InputOf(view *mesh.View, findings []diagnose.Finding) Input {
 		Leftover:       acceptance.Leftover,
 		ExcessAbsences: describeExcess(view.Absences(), findings),
 		ExcusedPaths:   view.CountExcused(), AbsentNodes: AbsentNodesOf(view),
-		WithExcusedAgents: withExcusedAgents(view),
+		WithExcusedAgents: withExcusedAgents(view), view: view,
 	}
 	accepted := view.AcceptedCounts()
 	for kind, counts := range view.Counts() {

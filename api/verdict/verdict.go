@@ -127,9 +127,31 @@ func (in *Input) accountsFor(f *diagnose.Finding, state probe.State) bool {
 	if f.Severity != causes.Warning || state == probe.Degraded {
 		return true
 	}
+	if in.PathState != state {
+		return false
+	}
+	failing := in.Paths[probe.Failing]
+	if in.view != nil {
+		return 2*countFailing(in.view, f) > failing
+	}
 	// A finding about more paths than are bad counts those with light loss.
-	failing, leastExplained := in.Paths[probe.Failing], f.Explains-in.Paths[probe.Degraded]
-	return in.PathState == state && 2*leastExplained > failing && leastExplained <= failing
+	leastExplained := f.Explains - in.Paths[probe.Degraded]
+	return 2*leastExplained > failing && leastExplained <= failing
+}
+
+// countFailing counts the failing paths of a finding that are not accepted. It stops at more than a warning can be
+// about, since a split may have 50 million.
+func countFailing(view *mesh.View, f *diagnose.Finding) (n int) {
+	const most = 200_000
+	failing := mesh.Filter{States: mesh.WantState(probe.Failing), SkipsAccepted: true}
+	marks := MarksOf(view, []diagnose.Finding{*f})
+	for range view.Select(mesh.Selection{Filter: failing, Within: marks.In(view)}) {
+		n++
+		if n == most {
+			break
+		}
+	}
+	return n
 }
 
 // uncertainty describes why a fault could go unnoticed. The reason is "" if none could.

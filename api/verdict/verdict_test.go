@@ -91,6 +91,8 @@ func TestHeadline_NamesTheWorstFaultInOneShortLine(t *testing.T) {
 	}
 	atNode := dns
 	atNode.Location.Scope = locate.ScopeNode
+	recurring := dns
+	recurring.Title = "Recurring: " + dns.Title
 	stored := diagnose.Finding{Severity: causes.Warning, Summary: "node3 loses 3 %. List the queues."}
 	hidden := diagnose.Finding{Severity: causes.Critical, Title: "node3 is down", LastObserved: time.Unix(1, 0)}
 	silence := diagnose.Finding{Severity: causes.Critical, Title: "No agent reports to the server"}
@@ -105,6 +107,9 @@ func TestHeadline_NamesTheWorstFaultInOneShortLine(t *testing.T) {
 		"node3 loses 3 %":                      {PathState: probe.OK, Findings: []diagnose.Finding{stored}},
 		"4 of 56 paths are degraded":           {PathState: probe.Degraded, Paths: counts(52, 4, 0)},
 		"1 of 56 paths is failing, 4 degraded": {PathState: probe.Failing, Paths: counts(51, 4, 1)},
+
+		recurring.Title: {Findings: []diagnose.Finding{recurring}},
+		"node3 is down (last observed at 00:00:01 UTC)": {Findings: []diagnose.Finding{hidden}},
 	} {
 		if got := Judge(in).Headline; got != want {
 			t.Errorf("%q, want %q", got, want)
