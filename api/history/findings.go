@@ -185,8 +185,8 @@ func (f *findings) between(since, until time.Time) []diagnose.Finding {
 }
 
 // at returns the findings that were open at a moment, as they were. versions has the last one that the log had by then
-// under each ID. A finding without one has only just opened.
-func (f *findings) at(moment time.Time, versions map[string]*diagnose.Finding) (list []diagnose.Finding) {
+// under each ID, in the chapter that began at start. A finding without one has only just opened, or had closed before.
+func (f *findings) at(moment, start time.Time, versions map[string]*diagnose.Finding) (list []diagnose.Finding) {
 	for id, k := range f.byID {
 		if k.OpenedAt.After(moment) || !k.ends().After(moment) {
 			continue
@@ -200,8 +200,8 @@ func (f *findings) at(moment time.Time, versions map[string]*diagnose.Finding) (
 		case finding.Key == "": // a release up to 2.3.0 stored that moment, and answered with the last version
 			finding = k.Finding
 			finding.Key = ""
-		case finding.ClosedAt != nil && !finding.ClosedAt.After(moment): // it has reopened since
-			continue
+		case version == nil && k.OpenedAt.Before(start), finding.ClosedAt != nil && !finding.ClosedAt.After(moment):
+			continue // it has reopened since
 		}
 		finding.ID, finding.ClosedAt, finding.MergedInto = id, nil, ""
 		list = append(list, finding)

@@ -88,3 +88,27 @@ func TestFindings_AreAsTheyWereAlsoAfterARestart(t *testing.T) {
 		t.Errorf("it opened as %+v", text)
 	}
 }
+
+func TestFindings_LeaveOutOneThatReopensInALaterChapter(t *testing.T) {
+	w := newWorld(t, 2)
+	h, _ := open(t, &store.MemoryLog{})
+	f := diagnose.Finding{ID: "a", Key: "k", Summary: "black hole"}
+	h.Note(f, w.now)
+	h.Record(w.view(), []diagnose.Finding{f}, w.now)
+	w.pass(time.Second)
+	closed := f
+	closed.ClosedAt = new(w.now)
+	h.Note(closed, w.now)
+	h.Record(w.view(), nil, w.now)
+	w.pass(2 * time.Hour)
+	h.Record(w.view(), nil, w.now)
+	pause := w.now
+	w.pass(time.Second)
+	h.Note(f, w.now)
+	h.Record(w.view(), []diagnose.Finding{f}, w.now)
+	for at, want := range map[time.Time]int{pause: 0, w.now: 1} {
+		if list, err := h.Findings(at); err != nil || len(list) != want {
+			t.Errorf("after %v: %d findings, want %d: %v", at.Sub(epoch), len(list), want, err)
+		}
+	}
+}

@@ -82,7 +82,7 @@ func (h *History) Findings(at time.Time) ([]diagnose.Finding, error) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.findings.at(at, versions), nil
+	return h.findings.at(at, time.UnixMilli(list[0].at), versions), nil
 }
 
 // FirstText returns what a finding said when it opened.
