@@ -12,14 +12,14 @@ import (
 	"netchecker/probe"
 )
 
-// fewRemarks is how many remarks of one kind still get a line each.
+// fewRemarks is how many like remarks still get a line each.
 const fewRemarks = 3
 
 // remark is something unusual about an agent or a node.
 type remark struct {
 	of, text string
-	// kind is the text without what differs from agent to agent. Many remarks of one kind are summed up.
-	kind string
+	// kinds are the texts under which it can be summed up, the most exact first.
+	kinds []string
 }
 
 // textAgents writes which agents do not report, doubt themselves, came through a peer only, share
@@ -30,17 +30,21 @@ func (m *Matrix) textAgents(w io.Writer) {
 		rows = append(rows, []string{"identity unproven", text})
 	}
 	remarks := m.remarks()
-	byKind := map[string][]remark{}
-	for _, r := range remarks {
-		byKind[r.kind] = append(byKind[r.kind], r)
+	kinds := make([]string, len(remarks))
+	if m.Node == "" { // the text of one node has what a sum leaves out
+		kinds = commonKinds(remarks)
 	}
-	for _, r := range remarks {
-		switch same := byKind[r.kind]; {
-		case len(same) > fewRemarks:
-			rows = append(rows, sumUp(same))
-			delete(byKind, r.kind)
-		case len(same) > 0:
+	byKind := map[string][]remark{}
+	for i, r := range remarks {
+		byKind[kinds[i]] = append(byKind[kinds[i]], r)
+	}
+	for i, r := range remarks {
+		switch kind := kinds[i]; {
+		case kind == "":
 			rows = append(rows, []string{r.of, r.text})
+		case byKind[kind] != nil:
+			rows = append(rows, sumUp(kind, byKind[kind]))
+			delete(byKind, kind)
 		}
 	}
 	if len(rows) > 0 {
@@ -50,8 +54,36 @@ func (m *Matrix) textAgents(w io.Writer) {
 	}
 }
 
+// commonKinds returns for each remark its most exact kind that many share, or "". A less exact kind must also replace
+// many texts, so a few failures that differ from the others keep their own lines.
+func commonKinds(remarks []remark) []string {
+	const mostKinds = 3
+	chosen := make([]string, len(remarks))
+	for level := range mostKinds {
+		byKind := map[string][]int{}
+		for i, r := range remarks {
+			if chosen[i] == "" && level < len(r.kinds) {
+				byKind[r.kinds[level]] = append(byKind[r.kinds[level]], i)
+			}
+		}
+		for kind, same := range byKind {
+			texts := map[string]bool{}
+			for _, i := range same {
+				texts[remarks[i].text] = true
+			}
+			if len(same) <= fewRemarks || level > 0 && len(texts) <= fewRemarks {
+				continue
+			}
+			for _, i := range same {
+				chosen[i] = kind
+			}
+		}
+	}
+	return chosen
+}
+
 // sumUp returns one row for the remarks of a kind.
-func sumUp(same []remark) []string {
+func sumUp(kind string, same []remark) []string {
 	var names []string
 	for _, r := range same {
 		names = append(names, r.of)
@@ -59,7 +91,7 @@ func sumUp(same []remark) []string {
 	names = slices.Compact(names)
 	text := same[0].text
 	if slices.ContainsFunc(same, func(r remark) bool { return r.text != text }) {
-		text = same[0].kind
+		text = kind
 	}
 	if len(names) == 1 {
 		return []string{names[0], fmt.Sprintf("%s (%d times)", text, len(same))}
@@ -88,7 +120,7 @@ func (m *Matrix) remarks() (list []remark) {
 			continue
 		}
 		if text := ofNodes[a.Node]; text != "" {
-			list = append(list, remark{a.Node, text, text})
+			list = append(list, remark{a.Node, text, []string{text}})
 			delete(ofNodes, a.Node)
 		}
 		list = append(list, m.remarksOn(a)...)
@@ -97,7 +129,7 @@ func (m *Matrix) remarks() (list []remark) {
 }
 
 func (m *Matrix) remarksOn(a *mesh.AgentView) (list []remark) {
-	add := func(kind, text string) { list = append(list, remark{a.Key.String(), text, kind}) }
+	add := func(kind, text string) { list = append(list, remark{a.Key.String(), text, []string{kind}}) }
 	if m.isTerminating(a) {
 		add("terminating", "terminating")
 	}
@@ -120,7 +152,8 @@ func (m *Matrix) remarksOn(a *mesh.AgentView) (list []remark) {
 	}
 	for j := range a.Services {
 		if s := &a.Services[j]; s.State >= probe.Degraded && !probe.IsNodePort(s.Name) {
-			add(serviceTexts(s, acceptedText(isAccepted(m.View, a.Key, s))))
+			texts := serviceTexts(s, acceptedText(isAccepted(m.View, a.Key, s)))
+			list = append(list, remark{a.Key.String(), texts[0], texts})
 		}
 	}
 	return list
@@ -141,9 +174,9 @@ func (m *Matrix) silenceText(a *mesh.AgentView) string {
 	return last + " (" + who + ")"
 }
 
-// serviceTexts returns the kind and the text of a remark about a service. Agents may check different addresses, and
-// a detail may name a port of their own.
-func serviceTexts(s *probe.Service, accepted string) (kind, text string) {
+// serviceTexts returns a remark about a service in full, without its detail, and also without its address. A detail
+// may name an agent's own port, and agents may check different addresses.
+func serviceTexts(s *probe.Service, accepted string) []string {
 	result, detail := s.State.String(), ""
 	if s.Code != probe.CodeNone {
 		result += " " + s.Code.String()
@@ -151,9 +184,11 @@ func serviceTexts(s *probe.Service, accepted string) (kind, text string) {
 	if s.Detail != "" {
 		detail = ": " + s.Detail
 	}
-	kind = fmt.Sprintf("service %s (%s) %s%s", s.Name, s.Kind, result, accepted)
-	text = fmt.Sprintf("service %s (%s %s) %s%s%s", s.Name, s.Kind, s.Address, result, detail, accepted)
-	return printable(kind), printable(text)
+	return []string{
+		printable(fmt.Sprintf("service %s (%s %s) %s%s%s", s.Name, s.Kind, s.Address, result, detail, accepted)),
+		printable(fmt.Sprintf("service %s (%s %s) %s%s", s.Name, s.Kind, s.Address, result, accepted)),
+		printable(fmt.Sprintf("service %s (%s) %s%s", s.Name, s.Kind, result, accepted)),
+	}
 }
 
 // maxUnproven bounds the agents that one line names.
