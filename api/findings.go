@@ -213,5 +213,5 @@ func errNotOpen(handle string, f *diagnose.Finding, at time.Time) error {
 		return wire.Failf(http.StatusNotFound, "finding %q: %s; its fault began at %s", handle, when, form(f.Since))
 	}
 	return wire.Failf(http.StatusNotFound, "finding %q: %s; its fault lasted from %s to %s, so set at to a time "+
-		"between these", handle, when, form(f.Since), form(*f.ClosedAt))
+		"shortly before its end", handle, when, form(f.Since), form(*f.ClosedAt))
 }

@@ -59,7 +59,8 @@ paths:
           in: query
           description: >-
             `pairs` leaves out `nodes`, `marks`, `coverage`, `absent_nodes` and `accepted_entries`, and the excused paths
-            unless `state` is given. It has brief findings, and unless `finding` is given only those that change the verdict.
+            unless `state` is given or their node is named. It has brief findings, and unless `finding` is given only those
+            that change the verdict.
           schema: {type: string, enum: [full, pairs], default: full}
         - $ref: "#/components/parameters/path"
         - $ref: "#/components/parameters/family"

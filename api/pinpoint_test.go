@@ -268,7 +268,7 @@ func TestText_BeginsWithTheFaultAndSumsUpEqualLines(t *testing.T) {
 	})
 	text := f.wantAnswer(t, "matrix?format=text", 200,
 		"\n\ncritical: DNS is probably down: queries are refused (finding d1)\n\nPATHS",
-		"\n16 agents                service dns-vip-udp (dns-udp) failing refused; on node1/pod, ")
+		"\n16 agents                service dns-vip-udp (dns-udp 10.96.0.10:53) failing refused; on node1/pod, ")
 	if strings.Count(text, " service ") != 4 || !strings.HasSuffix(text, "\n\nNOTE  About kube-proxy.\n") {
 		t.Error(text)
 	}
@@ -338,4 +338,63 @@ func TestAPIPage_ShowsTheAnswerOfItsExample(t *testing.T) {
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("the server answers\n%s", answer)
 	}
+}
+
+func TestVerdict_LightLossDoesNotStandForDeadPathsElsewhere(t *testing.T) {
+	deadTo := func(node string) func(from, to mesh.Key) [probe.Kinds]probe.Status {
+		return func(from, to mesh.Key) [probe.Kinds]probe.Status {
+			if to.Node == node && from.Node != node {
+				return lost(time.Second)
+			}
+			return good()
+		}
+	}
+	loss := lightLoss("node5")
+	loss.Explains = 28
+	f := healthy(t, 8, withFindings(loss))
+	f.putRows(newCluster(t, 8), deadTo("node2"))
+	f.wantAnswer(t, "matrix?detail=pairs", 200, `"verdict_headline":"28 of 240 paths are failing"`)
+
+	f = healthy(t, 8, withFindings(lightLoss("node5")))
+	f.putRows(newCluster(t, 8), deadTo("node5"))
+	f.wantAnswer(t, "matrix?detail=pairs", 200, `"verdict_headline":"About 3 % of the packets to node5 are lost"`)
+}
+
+func TestFindings_ASplitIsAboutTheNodesOfItsLargestGroupToo(t *testing.T) {
+	split := diagnose.Finding{ID: "5b", Key: "11", Severity: causes.Critical, Location: diagnose.Location{
+		Scope: locate.ScopeGroups, Nodes: []string{"node3"}, Groups: [][]string{{"node1", "node2"}, {"node3"}},
+	}}
+	f := healthy(t, 4, withFindings(split))
+	f.wantAnswer(t, "findings?node=node1", 200, `"id":"5b"`)
+	f.wantAnswer(t, "findings?node=node4", 200, `"findings":[]`)
+}
+
+func TestMatrix_ANodeThatIsNotWatchedDoesNotLookHealthy(t *testing.T) {
+	f := withAbsentNodes(t, nil)
+	f.wantAnswer(t, "matrix?detail=pairs&node=node9", 400, "has no agent")
+	for query, isListed := range map[string]bool{
+		"node=node1": true, "source=node2&destination=node1": true, "source=node1": true, "node=node2": false,
+	} {
+		if m := f.pinpoint(t, "detail=pairs&"+query); (len(m.Pairs) > 0) != isListed {
+			t.Errorf("%s: %d pairs", query, len(m.Pairs))
+		}
+	}
+}
+
+func TestText_SumsUpNoDifferentFailure(t *testing.T) {
+	f := healthy(t, 8, nil)
+	f.putRows(newCluster(t, 8), allGood, func(r *mesh.Row) {
+		s := probe.Service{
+			Name: "dns-endpoint-udp", Kind: probe.ServiceDNSUDP, Address: "10.244.1.2:53", State: probe.Failing,
+			Code: probe.CodeBadAnswer, Detail: "SERVFAIL",
+		}
+		switch r.Source.Node {
+		case "node7":
+			s.Address = "10.244.9.9:53"
+		case "node8":
+			s.Detail = "NXDOMAIN"
+		}
+		r.Services = append(r.Services, s)
+	})
+	f.wantAnswer(t, "matrix?format=text", 200, "\n12 agents ", "SERVFAIL; on node1/pod", "10.244.9.9:53", "NXDOMAIN")
 }

@@ -127,6 +127,27 @@ func checkFamily(f *mesh.Filter, view *mesh.View) error {
 	return nil
 }
 
+// chooseNodes resolves the nodes that a query of the matrix names. An empty list must not pass for a healthy node, so
+// one without an agent is an error, and the paths of an excused one are listed.
+func chooseNodes(m *show.Matrix, values url.Values) (err error) {
+	if m.Node, err = chosenNode(values, m.View, m.Findings); err != nil {
+		return err
+	}
+	if m.Node != "" && !hasNode(m.Agents, m.Node) {
+		return fmt.Errorf("node %q: has no agent, so none of its paths is known", m.Node)
+	}
+	if err := findEnds(&m.Filter, m.Agents); err != nil {
+		return err
+	}
+	named := []string{m.Node, m.Source, m.Destination}
+	for i := range m.Agents {
+		if a := &m.Agents[i]; a.Report.IsAway() && slices.Contains(named, a.Node) {
+			m.SkipsExcused = false
+		}
+	}
+	return nil
+}
+
 // getMatrix serves GET /api/v1/matrix. The answer is written as it is made, out of one view.
 func (s *Server) getMatrix(c echo.Context) error {
 	values, err := queryOf(c, queryWords...)
@@ -151,8 +172,7 @@ func (s *Server) getMatrix(c echo.Context) error {
 	}
 	m.Choice, m.IsBrief, m.Agents = q.choice, q.isBrief, m.View.Agents()
 	m.HasFindingsColumn = q.isAboutFindings || q.isBrief
-	m.Node, err = chosenNode(values, m.View, m.Findings)
-	if err := cmp.Or(err, findEnds(&m.Filter, m.Agents), checkFamily(&m.Filter, m.View)); err != nil {
+	if err := cmp.Or(chooseNodes(m, values), checkFamily(&m.Filter, m.View)); err != nil {
 		return wire.Fail(http.StatusBadRequest, err)
 	}
 	if q.handle != "" {

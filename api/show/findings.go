@@ -9,6 +9,7 @@ import (
 
 	"netchecker/api/verdict"
 	"netchecker/internal/parse"
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 )
@@ -71,10 +72,10 @@ func namedExactly(list []diagnose.Finding, name string) (open []diagnose.Finding
 	return list[at : at+1]
 }
 
-// NodesOf returns the nodes that a finding names.
+// NodesOf returns the nodes that a finding names, some of them twice.
 func NodesOf(f *diagnose.Finding) []string {
 	l := &f.Location
-	named := append(slices.Clone(l.Nodes), l.Source, l.Destination, l.Culprit)
+	named := slices.Concat(l.Nodes, slices.Concat(l.Groups...), []string{l.Source, l.Destination, l.Culprit})
 	return slices.DeleteFunc(named, func(node string) bool { return node == "" })
 }
 
@@ -89,23 +90,31 @@ func (m *Matrix) listedFindings() (list []diagnose.Finding) {
 	if m.Node == "" && m.FindingIDs == nil {
 		return m.Findings
 	}
+	marksNode := m.findingsAtNode()
 	for _, f := range m.Findings {
 		isChosen := m.FindingIDs == nil || slices.Contains(m.FindingIDs, f.ID)
-		if isChosen && (m.Node == "" || IsAbout(&f, m.Node) || m.marksNode(f.ID)) {
+		if isChosen && (m.Node == "" || IsAbout(&f, m.Node) || marksNode[f.ID]) {
 			list = append(list, f)
 		}
 	}
 	return list
 }
 
-// marksNode reports whether a finding is about a path from or to the chosen node.
-func (m *Matrix) marksNode(id string) bool {
-	own := Matrix{View: m.View, Marks: m.Marks, Choice: Choice{Node: m.Node, FindingIDs: []string{id}}}
-	own.Marks = m.Marks.Where(func(mark *verdict.Mark) bool { return mark.Finding == id })
-	for range own.newChooser(false).refs() {
-		return true
+// findingsAtNode returns the IDs of the findings that are about a path from or to the chosen node.
+func (m *Matrix) findingsAtNode() map[string]bool {
+	if m.Node == "" || len(m.Marks) == 0 {
+		return nil
 	}
-	return false
+	ids := map[string]bool{}
+	for ref := range m.View.Select(mesh.Selection{Node: m.Node, Within: m.Marks.In(m.View)}) {
+		p := m.View.Path(ref)
+		for i := range m.Marks {
+			if mark := &m.Marks[i]; mark.Has(&p) {
+				ids[mark.Finding] = true
+			}
+		}
+	}
+	return ids
 }
 
 // briefFinding has those keys of a finding that a list of paths needs.

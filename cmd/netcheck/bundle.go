@@ -100,7 +100,10 @@ func (b *bundle) findings(ctx context.Context, id string) (list []diagnose.Findi
 	if id == "" {
 		return all.Findings, text.String(), nil
 	}
-	list, err = show.Named(all.Findings, id)
+	handle, err := show.ParseHandle(id)
+	if err == nil {
+		list, err = show.Named(all.Findings, handle)
+	}
 	if errors.Is(err, show.ErrNoFinding) {
 		var ids []string
 		for _, f := range all.Findings {

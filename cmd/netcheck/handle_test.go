@@ -78,7 +78,8 @@ func TestFindings_TakesAnIDOrTheLabelOfAnAlert(t *testing.T) {
 	w.keepOpen(2)
 	w.says("findings 7b6517b5", 0, "ended after 4s")
 	w.says("findings aaaa --at 2026-01-01T00:00:06Z", 1, "was not open at 2026-01-01T00:00:06Z")
-	w.says("pairs --finding aaaa", 1, "lasted from 2026-01-01T00:00:01Z to 2026-01-01T00:00:05Z")
+	w.says("pairs --finding aaaa", 1, "lasted from 2026-01-01T00:00:01Z to 2026-01-01T00:00:05Z",
+		"shortly before its end")
 	w.says("pairs --finding 7b65 --at 2026-01-01T00:00:03Z", 0, " marked node1 node3 ")
 
 	second, part := w.lossAtNode3("bbbb"), w.lossAtNode3("cccc")
@@ -95,7 +96,7 @@ func TestFindings_TakesAnIDOrTheLabelOfAnAlert(t *testing.T) {
 	w.says("findings ffff", 1, "no such finding is open or in this server's history")
 	w.says("findings ../matrix", 2, "want the id of a finding")
 	file := filepath.Join(t.TempDir(), "bundle.zip")
-	w.says("bundle 7b6517b5 --file "+file, 0, file)
+	w.says("bundle 7B6517B5 --file "+file, 0, file)
 }
 
 func TestFindings_AtShowsTheTitleAndAgeOfThatMoment(t *testing.T) {
