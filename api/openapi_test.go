@@ -258,7 +258,9 @@ func TestTheDescriptionIsWhole(t *testing.T) {
 		var query, statuses []string
 		if name := method.FindStringSubmatch(r.Name); name != nil && src.funcs[name[1]] != nil {
 			query, statuses = src.reads(append(src.before(r.Path), name[1])...)
-		} else if r.Path != "/" && r.Path != "/metrics" {
+		} else if r.Path == "/metrics" {
+			query = []string{"detail"} // which metrics/series reads
+		} else if r.Path != "/" {
 			t.Errorf("%s is served by %s, which is no function of this package: is it a closure?", key, r.Name)
 		}
 		if !slices.Equal(query, d.query) {
