@@ -82,12 +82,13 @@ func (l *leftovers) inherit(incidents []Incident) {
 
 // RoundWithoutRules is for a round in which Round has panicked. The findings of the rules stay as they were, and
 // whatever else fails still changes the verdict and gets a finding.
-func (t *Tracker) RoundWithoutRules(in Input) (findings []Finding) {
-	view := in.View // begin hides the declared partitions
+func (t *Tracker) RoundWithoutRules(in Input) []Finding {
 	standings, _ := t.begin(&in)
 	isClosed := func(f Finding) bool { return f.ClosedAt != nil }
 	t.diagnosed = slices.DeleteFunc(t.diagnosed, isClosed)
-	findings, t.peaks = t.peaks.count(view, t.withLeftovers(&in, standings))
+	findings := t.withLeftovers(&in, standings)
+	t.peaks.fill(findings) // the count of paths may be what has panicked
+	slices.SortFunc(findings, func(a, b Finding) int { return a.Compare(&b) })
 	return findings
 }
 

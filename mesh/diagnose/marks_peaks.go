@@ -17,9 +17,7 @@ func (peaks pathPeaks) count(view *mesh.View, findings []Finding) ([]Finding, pa
 	for _, m := range marks {
 		isPaused[m.Finding] = isPaused[m.Finding] || m.isPaused
 	}
-	for i := range findings {
-		findings[i].Explains = peaks[findings[i].ID]
-	}
+	peaks.fill(findings)
 	findings = marks.Count(view, findings)
 	next := pathPeaks{}
 	for i := range findings {
@@ -32,6 +30,13 @@ func (peaks pathPeaks) count(view *mesh.View, findings []Finding) ([]Finding, pa
 	}
 	slices.SortFunc(findings, func(a, b Finding) int { return a.Compare(&b) })
 	return findings, next
+}
+
+// fill sets Explains of findings to their peaks.
+func (peaks pathPeaks) fill(findings []Finding) {
+	for i := range findings {
+		findings[i].Explains = peaks[findings[i].ID]
+	}
 }
 
 // inherit takes the peaks that another server has seen.
