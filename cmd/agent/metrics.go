@@ -34,7 +34,7 @@ func (a *Agent) snapshot(detail series.Detail) series.AgentSnapshot {
 	s.RelayDone, s.RelayRefused = r.Done, r.Refused
 	s.Throttle = a.throttleSeries()
 	now := time.Now()
-	s.FoldsZones = !a.zoneLimit.Allows(len(s.Zones), series.MaxZones, now)
+	s.FoldsZones = a.foldsZones(s.Zones, now)
 	s.SkipsPathSeries = !a.pathLimit.Allows(len(p.Targets), int(min(a.cfg.PathMetricsTargets, math.MaxInt32)), now)
 	s.Paths = a.pathSeries(p, s.SkipsPathSeries || detail != series.Full)
 	s.Excuse(p.IsExcused)
@@ -69,6 +69,16 @@ func zonesOf(p *core.Plan) []string {
 		zones[p.Targets[i].ZoneName] = true
 	}
 	return slices.Sorted(maps.Keys(zones))
+}
+
+// foldsZones reports whether the zones are too many for a histogram of each. The empty one does not count: agents start
+// without a zone, and a count that is too high at the start would hold for a day.
+func (a *Agent) foldsZones(zones []string, now time.Time) bool {
+	named := len(zones)
+	if slices.Contains(zones, "") {
+		named--
+	}
+	return !a.zoneLimit.Allows(named, series.MaxZones, now)
 }
 
 // gossipStats picks the counters of gossip that have series.
