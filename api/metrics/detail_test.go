@@ -145,6 +145,27 @@ func TestPairLoss_CoversTheLastFiveMinutes(t *testing.T) {
 	}
 }
 
+func TestPairLoss_IsNotDilutedByAPauseOfScrapes(t *testing.T) {
+	s := newCluster(t, 3, 2, false)
+	h := Handler(s, "", 30)
+	minute := func(lost uint32) {
+		s.now = s.now.Add(time.Minute)
+		count := mesh.ProbeCount{Sent: 10, Lost: lost}
+		s.send(t, s.agents[1], nil) // the other agent of the node
+		s.send(t, s.agents[0], []mesh.PathCount{{Dest: mesh.DestID{Agent: s.agents[2].ID()}, ProbeCount: count}})
+	}
+	get(h, "detail=pairs")
+	for range 180 {
+		minute(0)
+	}
+	get(h, "detail=pairs")
+	minute(3)
+	got := samples(h, "detail=pairs", `netchecker_pair_loss.*"node0001",source="node0000"`)
+	if len(got) != 1 || !strings.HasSuffix(got[0], " 0.3") {
+		t.Errorf("a minute after the pause: %q, want 0.3", got)
+	}
+}
+
 func TestDetail_SeriesStayWhileTheSizeHovers(t *testing.T) {
 	for _, c := range []struct {
 		query, metric string

@@ -13,6 +13,8 @@ const (
 	lossSpan = 5 * time.Minute
 	// lossStep is the least time between the totals that are kept.
 	lossStep = time.Minute
+	// maxLossSpan is the longest window while scrapes are regular.
+	maxLossSpan = lossSpan + 2*lossStep
 )
 
 // pairTotals are the running totals of all pairs at one time, by source and then by destination.
@@ -47,13 +49,22 @@ func (w *lossWindow) advance(now *pairTotals) *pairTotals {
 	if len(w.kept) == 0 || now.at.Sub(w.kept[len(w.kept)-1].at) >= lossStep {
 		w.kept = append(w.kept, now)
 	}
-	for len(w.kept) > 1 && now.at.Sub(w.kept[1].at) >= lossSpan {
+	for len(w.kept) > 1 && w.isOldestSpare(now.at) {
 		w.kept = slices.Delete(w.kept, 0, 1)
 	}
 	if len(w.kept) == 1 {
 		return &pairTotals{}
 	}
 	return w.kept[0]
+}
+
+// isOldestSpare reports whether the window can begin with the second totals. After a pause of scrapes a short window is
+// better than a long one, in which a present loss would look light.
+func (w *lossWindow) isOldestSpare(now time.Time) bool {
+	if now.Sub(w.kept[0].at) > maxLossSpan {
+		return now.Sub(w.kept[1].at) >= lossStep
+	}
+	return now.Sub(w.kept[1].at) >= lossSpan
 }
 
 // lossSince returns the share of lost probes between two totals. There is none without probes, or if the totals have

@@ -15,7 +15,7 @@ var (
 		[]string{"source", "destination"})
 	pairLoss = series.NewFamily("netchecker_pair_loss_ratio",
 		"Share of the regular probes of these paths that got no answer in the last five minutes, 0 to 1; "+
-			"absent while the pair is unknown.",
+			"absent while the pair is unknown. For a minute after a pause of scrapes, it covers the pause.",
 		[]string{"source", "destination"})
 	pairRTT = series.NewFamily("netchecker_pair_rtt_seconds",
 		"Round trip of the slowest of these paths that answers; absent while the pair is unknown.",

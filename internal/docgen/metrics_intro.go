@@ -42,7 +42,8 @@ topk(5, sum by (node) (rate(netchecker_node_probes_lost_total[10m]))
   / sum by (node) (rate(netchecker_node_probes_sent_total[10m])))
 '''
 
-The 99th percentile of DNS for pods, in seconds:
+The 99th percentile of DNS for pods, in seconds. A DNS that refuses every query has none, so this does not replace
+the alerts.
 
 '''promql
 histogram_quantile(0.99,
