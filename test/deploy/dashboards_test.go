@@ -133,3 +133,32 @@ func TestLossPanels_ShowTheShareWithTwoServers(t *testing.T) {
 	}
 	promtool(t, dir, "test", "rules", "loss.yml")
 }
+
+func TestNodeMatrix_ShowsASilentNodeAmongManyHealthyOnes(t *testing.T) {
+	t.Parallel()
+	const nodes, silent = 52, 26
+	var series strings.Builder
+	for from := range nodes {
+		fmt.Fprintf(&series, `{series: 'node:netchecker_node_info:topk{node="%d"}', values: '1'},`, from)
+		state := 1
+		if from == silent {
+			state = 0
+		}
+		for to := range 3 { // promtool loads at most 10,000 samples
+			if to != from {
+				fmt.Fprintf(&series, `{series: 'netchecker_pair_state{source="%d",destination="%d"}', values: '%d'},`,
+					from, to, state)
+			}
+		}
+	}
+	expr := panelQueries(t, chart+"/files/dashboards/nodes.json")["Node to node"][0]
+	expr = strings.NewReplacer("$zone", ".*", "$node", ".*").Replace(expr)
+	suite := fmt.Appendf(nil, `tests: [{interval: 1m, input_series: [%s], `+
+		`promql_expr_test: [{expr: %q, exp_samples: [{labels: '{source="%d"}', value: 0}]}]}]`,
+		series.String(), "max by (source) ("+expr+") == 0", silent)
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "matrix.yml"), suite, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	promtool(t, dir, "test", "rules", "matrix.yml")
+}

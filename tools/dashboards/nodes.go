@@ -90,9 +90,10 @@ func nodePanels() []panel {
 	const pairState = `netchecker_pair_state{network_name=""}`
 	all := "max by (source, destination) (" + onSelected("source", pairState) + " or " +
 		onSelected("destination", pairState) + " or on (source, destination) " + pairs + ")"
-	// One dead node among 5,000 would otherwise make a table of 25 million cells.
-	matrix := fmt.Sprintf("%s and on (source) topk(50, sum by (source) (%[1]s))"+
-		" and on (destination) topk(50, sum by (destination) (%[1]s))", all)
+	// One dead node among 5,000 would otherwise make a table of 25 million cells. The rank is the distance from
+	// ok, which is 1, since unknown is 0.
+	matrix := fmt.Sprintf("%s and on (source) topk(50, sum by (source) ((%[1]s - 1) ^ 2))"+
+		" and on (destination) topk(50, sum by (destination) ((%[1]s - 1) ^ 2))", all)
 	count := func(condition string) string {
 		return fmt.Sprintf("sum by (source, destination) ((%s > 1) %s) and on (source, destination) %s",
 			pathState, condition, pairs)

@@ -110,7 +110,8 @@ func trendPanels() []panel {
 			"percentunit", nil, query{"{{service}} {{kind}} {{network}}",
 				ranked("topk", 20, lostShare("service", "", "service, kind, network"))}),
 		graphPanel("Latency of services", "The time until DNS, the API server and the other targets answer, over five "+
-			"minutes. A timeout counts with the time waited, and the scale ends at 2.5 s."+needsAgents, "s", nil,
+			"minutes. A timeout counts with the time waited, and the scale ends at 2.5 s. A quick error, such as a "+
+			"refusal or SERVFAIL, shows only in Loss by service."+needsAgents, "s", nil,
 			quantiles("{{service}} {{kind}} {{network}}",
 				"service_kind_network_le:netchecker_service_duration_seconds_bucket:rate5m")...).Span(24),
 		graphPanel("Traffic per node", "The mean of what a node's agents send and get in reply, by kind."+needsAgents,
