@@ -751,7 +751,7 @@ deploy() {
         kubectl apply -f "$KUBE_DIR/mon.yml"
         remove_watchdog
         [[ $MON_DETAIL != full ]] ||
-            echo "Prometheus scrapes the full set of metrics: about 630,000 series at 100 nodes, against under 60,000 with MON_DETAIL=pairs"
+            echo "Prometheus scrapes the full set of metrics: about 660,000 series at 100 nodes, against under 60,000 with MON_DETAIL=pairs"
     else
         echo "no Prometheus operator, or no namespace $MON_NS: $KUBE_DIR/mon.yml is written but not applied; for a Prometheus without the operator, see deploy/monitoring"
     fi

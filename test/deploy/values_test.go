@@ -102,6 +102,13 @@ func TestExtras_ReachTheirPods(t *testing.T) {
 	}
 }
 
+func TestExtraEnv_RejectsAValueThatIsNoText(t *testing.T) {
+	_, err := helmed(t, "netchecker", valuesOf(t, "agent: {extraEnv: [{name: GOMAXPROCS, value: 2}]}"))
+	if err == nil || !strings.Contains(err.Error(), "/agent/extraEnv/0/value") {
+		t.Errorf("got %v, want an error that names the value", err)
+	}
+}
+
 func TestServiceAccounts_AreUsedByTheirNames(t *testing.T) {
 	v := valuesOf(t, ordinary)
 	maps.Copy(v["server"].(values), valuesOf(t, "{nodeConditions: true, readPodsIn: [kube-system]}"))
@@ -198,6 +205,18 @@ metricRelabelings: [{action: labeldrop, regex: pod}]
 	wantYAML(t, agents.Spec.PodMetricsEndpoints[0], settings+"port: probe")
 }
 
+func TestDetail_ReachesAPrometheusThatScrapesByAnnotations(t *testing.T) {
+	for text, want := range map[string]string{
+		"monitoring: {detail: pairs}": "pairs", "monitoring: {detail: full}": "",
+		"monitoring: {detail: pairs, enabled: true}": "", // a change of the monitors restarts no server
+	} {
+		server := workloads(t, installed(t, valuesOf(t, text)))["netchecker-server"]
+		if got := server.Annotations["prometheus.io/param_detail"]; got != want {
+			t.Errorf("%s: %q, want %q", text, got, want)
+		}
+	}
+}
+
 func TestDetail_IsTheSameInKustomize(t *testing.T) {
 	for level, folder := range map[string]string{
 		"pairs": root + "/kustomize/monitoring-pairs", "nodes": "testdata/detail-nodes",
@@ -224,6 +243,7 @@ func TestIngress_LeadsToTheServer(t *testing.T) {
 func TestDisruptionBudget_HasOneLimit(t *testing.T) {
 	for given, want := range map[string]string{
 		"": "maxUnavailable: 1", "minAvailable: 50%": "minAvailable: 50%", "maxUnavailable: 0": "maxUnavailable: 0",
+		"minAvailable: 1\n  maxUnavailable: ''": "minAvailable: 1", // as in kube-prometheus-stack
 	} {
 		all := installed(t, valuesOf(t, "podDisruptionBudget:\n  enabled: true\n  "+given))
 		budget := all["PodDisruptionBudget netchecker/netchecker-server"].(*policyv1.PodDisruptionBudget)
@@ -242,4 +262,13 @@ func TestProduction_AdmitsOnlyItsClients(t *testing.T) {
 - ports: [{protocol: TCP, port: 8081}]
   from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
 - from: [{namespaceSelector: {matchLabels: {role: ingress}}}]`)
+}
+
+func TestProduction_AdmitsNoUnusedNamespaceOnOpenShift(t *testing.T) {
+	v := production(t)
+	v["platform"] = "openshift"
+	policy := installed(t, v)["NetworkPolicy netchecker/netchecker-server"].(*networkingv1.NetworkPolicy)
+	wantYAML(t, policy.Spec.Ingress[1].From, `
+- namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: netchecker}}
+- namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: openshift-user-workload-monitoring}}`)
 }

@@ -289,7 +289,8 @@ monitoring:
   enabled: false
   # The same with the classic rules, which alert for each pair and service. monitoring.enabled replaces them.
   create: false
-  # How many series the monitors ask for: full, pairs (recommended) or nodes. [MON_DETAIL]
+  # How many series the monitors ask for: full, pairs (recommended) or nodes. Without monitors, it is the servers'
+  # annotation prometheus.io/param_detail. [MON_DETAIL]
   detail: full
   # Time between two scrapes. The rules need one at least every minute.
   interval: 15s

@@ -62,7 +62,7 @@ spec:
       from:
         - namespaceSelector:
             matchLabels:
-              kubernetes.io/metadata.name: {{ quote .Values.monitoring.namespace }}
+              kubernetes.io/metadata.name: {{ include "netchecker.monitoringNamespace" . | quote }}
         {{- if $isOpenShift }}
         - namespaceSelector:
             matchLabels:

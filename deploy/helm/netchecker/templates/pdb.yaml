@@ -1,7 +1,7 @@
 {{- if (.Values.podDisruptionBudget).enabled }}
 {{- $limits := dict }}
 {{- range $name, $value := pick .Values.podDisruptionBudget "minAvailable" "maxUnavailable" }}
-{{- if not (kindIs "invalid" $value) }}{{ $_ := set $limits $name $value }}{{ end }}
+{{- if not (or (kindIs "invalid" $value) (eq (toString $value) "")) }}{{ $_ := set $limits $name $value }}{{ end }}
 {{- end }}
 {{- if gt (len $limits) 1 }}
 {{- fail "podDisruptionBudget: want minAvailable or maxUnavailable, not both" }}

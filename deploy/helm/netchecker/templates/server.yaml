@@ -44,6 +44,10 @@ spec:
     metadata:
       {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString .Values.server.port) }}
       {{- if .Values.server.webConfig.tls }}{{ $_ := set $scrape "prometheus.io/scheme" "https" }}{{ end }}
+      {{- $detail := get .Values.monitoring "detail" | default "full" }}
+      {{- if not (or (eq $detail "full") (get .Values.monitoring "enabled") .Values.monitoring.create) }}
+      {{- $_ := set $scrape "prometheus.io/param_detail" $detail }}
+      {{- end }}
       {{- include "netchecker.podMetadata" (list . "netchecker-server" "server" $scrape) | nindent 6 }}
     spec:
       {{- include "netchecker.pullSecrets" . | nindent 6 }}
