@@ -52,6 +52,9 @@ func (c *counter) add(res Result, sent time.Time) {
 
 // decide counts the undecided losses as sporadic once the record shows that other probes pass.
 func (c *counter) decide(r *record) {
+	if r.state == probe.Failing && !r.mixed() { // a stray loss at its end must not turn an outage into a loss
+		c.undecided = 0
+	}
 	c.undecided = min(c.undecided, bits.OnesCount32(r.outcomes)) // the end of an outage empties the window
 	if c.undecided > 0 && r.state != probe.Failing && (r.bad == 0 || r.mixed()) {
 		c.totals.Sporadic += uint32(c.undecided)

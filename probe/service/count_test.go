@@ -45,6 +45,22 @@ func TestWatch_CountsRegularProbes(t *testing.T) {
 	}
 }
 
+func TestCounter_TakesNoOutageForALossAfterAStrayOne(t *testing.T) {
+	var r record
+	var c counter
+	good, bad := Result{State: probe.OK}, Result{State: probe.Failing, Code: probe.CodeTimeout}
+	results := slices.Concat(slices.Repeat([]Result{good}, window), slices.Repeat([]Result{bad}, 15),
+		[]Result{good, bad}, slices.Repeat([]Result{good}, cleanAfter))
+	for _, res := range results {
+		r.add(res, time.Time{})
+		c.add(res, time.Time{})
+		c.decide(&r)
+	}
+	if c.totals.Lost != 16 || c.totals.Sporadic != 1 {
+		t.Errorf("counted %+v, want 16 lost and 1 sporadic", c.totals)
+	}
+}
+
 func TestWatch_ReportsTheDurationsOfRegularProbes(t *testing.T) {
 	for name, c := range map[string]struct {
 		wait   time.Duration
