@@ -57,6 +57,23 @@ func TestFirewall_RejectsIfBothEndsCountErrors(t *testing.T) {
 	}
 }
 
+func TestFirewall_NeitherDropsNorRejectsAfterOneError(t *testing.T) {
+	t.Parallel()
+	w := startWithEvidence(t, 5)
+	w.records = func(r *evidence.Recording, _ *trial, at place) {
+		if at.node == sick {
+			r.Counters[evidence.ICMPOutDestUnreachs] = &evidence.Series{4: 4, 11: 4}
+		} else {
+			r.Counters[evidence.ICMPInDestUnreachs] = &evidence.Series{4: 1}
+		}
+	}
+	w.inject(statefulFirewall(func(place) effect { return onlyNewFlowsFail }))
+	found := w.run(30 * time.Second)
+	if len(found) != 1 || found[0].Kind != causes.PortBlocked || found[0].Cause != "" {
+		t.Errorf("found %+v, want a blocked port without a cause", found)
+	}
+}
+
 func TestFirewall_StillRejectsWhileNoProbeGetsAnError(t *testing.T) {
 	t.Parallel()
 	w := startWithEvidence(t, 7)

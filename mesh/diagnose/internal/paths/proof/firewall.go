@@ -30,7 +30,7 @@ var firewallRules = []Rule{
 	},
 	{
 		Cause: causes.HostFirewallDrop, Kind: causes.PortBlocked, Symptoms: atWalls | atHost | atConnections,
-		Eval:  func(in *Input) *Result { return in.blocking(in.filter()) },
+		Eval:  firewallDrops,
 		Title: "The host firewall of {node} drops new connections", Detail: "{observed}",
 	},
 	{

@@ -57,22 +57,42 @@ func countedRejects(in *Input) *Result {
 // rejectsOthers is for a node that admits nothing new, and whose ICMP errors all go to other packets than the probes.
 // That is usual on a busy node. Its closed ports cannot be reached, so the errors are those of the firewall.
 func (in *Input) rejectsOthers() *Result {
-	v := in.filter()
-	if v == nil || v.provenBy == nil || !in.IsWalled() {
-		return nil
-	}
 	// An experiment lasts long enough for two errors to one peer, which must have got next to none before.
 	const leastErrors, quietRate = 2, 0.25
-	t := v.provenBy
-	peer := t.from + t.to - in.Node
-	sent, received := in.InFamily(evidence.ICMPOutDestUnreachs), in.InFamily(evidence.ICMPInDestUnreachs)
-	if before := in.HostBaseline(peer); peer == in.Node || before != nil && before.Rate(received) > quietRate {
+	v := in.filter()
+	peer, count := in.errorsDuring(v)
+	if count < leastErrors {
 		return nil
 	}
-	count := t.Growth(in.agent(peer, mesh.Host), received)
-	if min(count, t.Growth(in.agent(in.Node, mesh.Host), sent)) < leastErrors {
+	before := in.HostBaseline(peer)
+	if before != nil && before.Rate(in.InFamily(evidence.ICMPInDestUnreachs)) > quietRate {
 		return nil
 	}
 	v.Facts = append(v.Facts, in.NewFact(peer, "ICMP errors received during the test", fmt.Sprint(count), "none"))
 	return v
+}
+
+// firewallDrops abstains if there are ICMP errors that are too few to show that the firewall rejects.
+func firewallDrops(in *Input) *Result {
+	v := in.filter()
+	if _, count := in.errorsDuring(v); count > 0 {
+		return nil
+	}
+	return in.blocking(v)
+}
+
+// errorsDuring returns the peer of the experiment that shows a node to admit nothing new, and the number of ICMP errors
+// that the node sent and the peer received meanwhile.
+func (in *Input) errorsDuring(v *Result) (peer, count int) {
+	if v == nil || v.provenBy == nil || !in.IsWalled() {
+		return none, 0
+	}
+	t := v.provenBy
+	peer = t.from + t.to - in.Node
+	if peer == in.Node {
+		return none, 0
+	}
+	sent := t.Growth(in.agent(in.Node, mesh.Host), in.InFamily(evidence.ICMPOutDestUnreachs))
+	received := t.Growth(in.agent(peer, mesh.Host), in.InFamily(evidence.ICMPInDestUnreachs))
+	return peer, int(min(sent, received))
 }
