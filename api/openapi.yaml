@@ -186,8 +186,8 @@ paths:
                     evidence:
                       - node: node3
                         fact: packets received but not delivered
-                        value: 1.0 more for each lost probe of a test from node1
-                        expected: no more
+                        value: rose by 1 for each lost test probe from node1
+                        expected: no rise
                     walk:
                       - hop: fabric
                         node: "node1 → node3"
@@ -201,8 +201,8 @@ paths:
                         state: broken
                         packet: lost
                         fact: packets received but not delivered
-                        value: 1.0 more for each lost probe of a test from node1
-                        expected: no more
+                        value: rose by 1 for each lost test probe from node1
+                        expected: no rise
                     walked: {path: pod-to-pod, source: node1, destination: node3, family: ipv4}
                     check: "on node3: { nft list ruleset; iptables-legacy-save -c; }" # shortened
                     claims:
@@ -1670,7 +1670,7 @@ components:
         paths: {type: array, items: {$ref: "#/components/schemas/Selector"}}
         alternatives: {type: array, items: {type: string}}
         evidence: {type: array, items: {$ref: "#/components/schemas/Fact"}}
-        walk: {type: array, description: "the walk of a lost packet, hop by hop; empty when none was followed", items: {$ref: "#/components/schemas/Hop"}}
+        walk: {type: array, description: "the walk of a lost packet, hop by hop; empty unless it narrows the loss down", items: {$ref: "#/components/schemas/Hop"}}
         walked: {$ref: "#/components/schemas/Selector", description: the path of that packet}
         check: {type: string, description: "commands that show more, and where to run them"}
         claims: {type: array, items: {$ref: "#/components/schemas/Claim"}}

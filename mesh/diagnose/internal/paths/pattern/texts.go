@@ -122,7 +122,7 @@ var (
 		Possible: agentPortBlocked.Possible}
 	pingFiltered = Rule{Kind: causes.ProtocolBlocked, Title: "Pings {scope} are filtered or ignored",
 		Remedy: remedy.PassPings,
-		Detail: "The other probes pass, so this is not a network fault."}
+		Detail: "The other probes pass, but they use only netchecker's ports. A filter may drop other traffic too."}
 	localTCPBlocked = Rule{Kind: causes.ProtocolBlocked, Title: "TCP between {node} and its own pods fails",
 		Cluster:  message.Text{Title: "TCP between nodes and their own pods fails"},
 		Detail:   "{observed} Pings and UDP pass.",

@@ -2,6 +2,7 @@ package proof
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -362,8 +363,8 @@ func (in *Input) counted(r *response, what string) *Result {
 	if r.network == mesh.Pod {
 		what += " in the pod"
 	}
-	value := fmt.Sprintf("%.1f more for each lost probe of a test from %s", r.PerProbe, r.From.Node)
-	v := in.shown(r.node, r.test.fact(in.Name(r.node), what, value, "no more"))
+	value := fmt.Sprintf("rose by %g for each lost test probe from %s", math.Round(10*r.PerProbe)/10, r.From.Node)
+	v := in.shown(r.node, r.test.fact(in.Name(r.node), what, value, "no rise"))
 	v.provenBy = r.test
 	return v
 }
