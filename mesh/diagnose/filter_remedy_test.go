@@ -11,6 +11,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
@@ -127,7 +128,8 @@ func TestRemedy_OpensTheFirewallThatDrops(t *testing.T) {
 			f := findingWith(t, 5, c.fault, func(_ int, s *evidence.Snapshot) { s.Firewall = c.filter })
 			commands, areReady := fixCommands(f)
 			text := f.Summary + "\n" + strings.Join(commands, "\n")
-			if !areReady || c.filter != nil && len(commands) != 1 {
+			isFurtherRule := func(s causes.Step) bool { return s.Text == "" }
+			if !areReady || c.filter != nil && len(commands)-locate.Count(f.Remedy, isFurtherRule) != 1 {
 				t.Errorf("%d commands, ready: %v", len(commands), areReady)
 			}
 			for _, want := range c.want {

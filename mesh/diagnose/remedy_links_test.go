@@ -92,7 +92,8 @@ func TestLinkRemedies_HaveTheValuesOfHealthyNodes(t *testing.T) {
 		"mtu-eth0-low":    {on + "ip link set dev eth0 mtu 1500", flush},
 		"mtu-flannel-low": {on + "ip link set dev flannel.1 mtu 1450", flush},
 		"all MTUs of a node are low": {
-			on + "ip link set dev eth0 mtu 1500 && ip link set dev flannel.1 mtu 1450 && ip link set dev cni0 mtu 1450",
+			on + "ip link set dev eth0 mtu 1500", on + "ip link set dev flannel.1 mtu 1450",
+			on + "ip link set dev cni0 mtu 1450",
 			flush, restart,
 		},
 		"conntrack-full":         {on + "sysctl -w net.netfilter.nf_conntrack_max=524288"},

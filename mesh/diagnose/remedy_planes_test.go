@@ -17,11 +17,11 @@ func TestRemedy_FitsTheDataPlane(t *testing.T) {
 	// Each pattern is for the detail and a line for each step, of the fault whose name ends with the key.
 	for name, want := range map[string]string{
 		"makes reverse path filters strict":             `Seen on node1:.*\nfix on all nodes: .*lxc`,
-		"it has old routes to pods":                     `fix on node3: Exempt.* ip rule add pref 5269 to 10.244.`,
-		"it uses an exit node":                          `fix on node3: Exempt.* ip rule add pref 5269 to 10.244.`,
+		"it has old routes to pods":                     `fix on node3: Exempt.*\n.* ip rule add pref 5269 to 10.244.`,
+		"it uses an exit node":                          `fix on node3: Exempt.*\n.* ip rule add pref 5269 to 10.244.`,
 		"a second card takes the default route":         `your own session. ip route replace default`,
 		"k3s 2804: all nodes hold it":                   `kube-ipvs0 of node1, node2`,
-		"a node has lost its own routes alone":          `^.*\nfix .* && .*\ncheck .*\ncheck on node3: .*:179`,
+		"a node has lost its own routes alone":          `^.*(\nfix .*){2,}\ncheck .*\ncheck on node3: .*:179`,
 		"another on its loopback":                       `get pods .* 10.244.5.2`,
 		"new ones do not forward":                       `\nfix .*cali[^>]*\nfix .*default.*>>.*\ncheck`,
 		"a security group lacks one of the other nodes": `check on node3: .* match 10.244.5.2`,

@@ -21,6 +21,7 @@ type routeRemedyCase struct {
 }
 
 func routeRemedyCases() []routeRemedyCase {
+	const ciliumFile = "/etc/sysctl.d/zz-netchecker-cilium.conf"
 	toClone := netip.PrefixFrom(podAddr(clone), 32)
 	blackhole := func(dst netip.Prefix) func(*node) { return func(n *node) { n.route(dst, netip.Addr{}, "") } }
 	looseOnPodLinks := func(n *node) {
@@ -65,8 +66,10 @@ func routeRemedyCases() []routeRemedyCase {
 			[]string{"in the agent's pod on node3: ip rule del pref 100 to 10.244.5.2/32 blackhole"}, ""},
 		{planeFault{name: "loose rp_filter without an address", path: podsOut, change: atSick(looseOnPodLinks)},
 			withControls(ciliumVXLAN), causes.RPFilterDrop,
-			[]string{`on node3: sysctl -Nar 'conf\.(all|lxc\w*|cilium_\w*)\.rp_filter' | sed 's/$/=0/' | sysctl -qp -`},
-			"'lxc*'"},
+			[]string{
+				`on node3: printf 'net.ipv4.conf.%s.rp_filter=0\n' all 'lxc*' 'cilium_*' >` + ciliumFile,
+				"on node3: /lib/systemd/systemd-sysctl " + ciliumFile,
+			}, ""},
 	}
 }
 

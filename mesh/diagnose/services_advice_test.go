@@ -2,9 +2,6 @@ package diagnose
 
 import (
 	"net/netip"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -39,34 +36,15 @@ func stepSaying(t *testing.T, f *Finding, words string) causes.Step {
 	return f.Remedy[at]
 }
 
-func TestServiceAdvice_RestartsTheProxyAndRemovesTheFlush(t *testing.T) {
+func TestServiceAdvice_RestartsTheProxyAndBlamesNoUnusedFile(t *testing.T) {
 	f := serviceFinding(t, who(thirdNode).fails("vip", probe.CodeTimeout, ""))
 	if s := stepSaying(t, &f, "Restart kube-proxy"); !strings.HasSuffix(s.Command, "spec.nodeName=node3") {
 		t.Errorf("the restart is %+v", s)
 	}
-	const debian = "#!/usr/sbin/nft -f\n\nflush ruleset\n\ntable inet filter {\n}\n"
-	file := filepath.Join(t.TempDir(), "nftables.conf")
-	if err := os.WriteFile(file, []byte(debian), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	run := func(command string) string {
-		out, err := exec.Command("sh", "-c", strings.ReplaceAll(command, "/etc/nftables.conf", file)).CombinedOutput()
-		if err != nil {
-			t.Fatalf("%s: %v: %s", command, err, out)
-		}
-		return string(out)
-	}
-	identify, fix := stepSaying(t, &f, "nftables.conf erases"), stepSaying(t, &f, `Remove "flush ruleset"`)
-	if got := run(identify.Command); got != fix.If+"\n" {
-		t.Errorf("before the fix, the first step prints %q", got)
-	}
-	run(fix.Command)
-	if got := run("cat " + file); strings.Contains(got, "flush ruleset") || run(identify.Command) != "no\n" {
-		t.Errorf("after the fix, the file is %q", got)
-	}
-	run(fix.Undo.Command)
-	if got := run("cat " + file); got != debian {
-		t.Errorf("after the undo, the file is %q", got)
+	// Stock nodes have "flush ruleset" in a file that nothing loads.
+	s := stepSaying(t, &f, "flush ruleset")
+	if s.Command != "systemctl is-active nftables" || !strings.HasPrefix(s.LookFor, "Only if") {
+		t.Errorf("the step about nftables is %+v", s)
 	}
 }
 

@@ -446,6 +446,9 @@ func (w *world) step(d time.Duration) []Finding {
 		if isNewText && blank.MatchString(f.Summary) {
 			w.t.Errorf("something has no name: %s", f.Summary)
 		}
+		if isNewText {
+			w.expectPlainCommands(&f)
+		}
 		if wrong := malformed(&f); wrong != "" {
 			w.t.Errorf("%s: %s", wrong, f.Summary)
 		}

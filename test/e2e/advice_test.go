@@ -93,9 +93,10 @@ tc filter add dev cilium_net ingress protocol ip u32 match ip dst $pod action mi
 
 func adviceCases() []adviceCase {
 	return append(firewallCases(), []adviceCase{
-		{name: "flush-ruleset", script: `printf 'flush ruleset\ntable inet filter {\n}\n' >/etc/nftables.conf`,
-			trigger: "systemctl enable --now nftables; systemctl reload nftables",
-			want:    []requirement{advises("flush ruleset"), advises("Restart")}},
+		// Only the operator knows the tables of the file, so the advice keeps this fix in words.
+		{name: "flush-ruleset", script: `printf 'flush ruleset\ntable inet filter {\n}\n' >/etc/nftables.conf
+systemctl enable --now nftables; systemctl reload nftables`,
+			want: []requirement{advises("flush ruleset"), advises("Restart")}},
 		{name: "ip-forward", script: "echo net.ipv4.ip_forward=0 >/etc/sysctl.d/99-sysctl.conf",
 			trigger: "systemctl restart systemd-sysctl", want: []requirement{hasCause("ip_forward_off")}},
 		{name: "networkd", plane: lab.AWSVPC,

@@ -46,8 +46,12 @@ func (r openingRig) open(isIPv6 bool, chains []remedy.Chain, rules ...remedy.Acc
 		Pods:  []netip.Prefix{netip.MustParsePrefix(pods)},
 		Nodes: []netip.Prefix{netip.PrefixFrom(peer, peer.BitLen())},
 	}
+	var steps []causes.Step
 	for _, a := range o.Advice() {
-		switch s := (remedy.Context{IsProven: true}).Steps(a)[0]; {
+		steps = append(steps, remedy.Context{IsProven: true}.Steps(a)...)
+	}
+	for _, s := range steps {
+		switch {
 		case s.Action == causes.Identify:
 			words = strings.Fields(r.sh(s.Command))
 			if len(words) > 1 { // Docker and ufw have drops in iptables-nft; the other firewall's steps must suffice

@@ -26,46 +26,42 @@ var (
 	CheckBonds = checkAt(Node, "Read the counters of bonded links.", "ip -s link show type bond_slave",
 		"A member that receives nothing. Without one, read the counters of the switch's LAG and ECMP groups.")
 	CheckOffloads = checkAt(Node, "List the offloads of the uplink.",
-		"ethtool -k {uplink} | grep -E 'checksum|segmentation|offload' | grep -v fixed",
+		"ethtool -k {uplink} | grep ': on$'",
 		"An offload that is on here and off on healthy nodes.")
-	CheckQueues = checkAt(Node, "List the queues.", "tc -s qdisc | grep -A1 ^qdisc | grep -B1 'dropped [1-9]'; "+
-		"tc qdisc | grep -E 'tbf|htb|netem|cake'", "A rate limit, a delay, or drops that grow.")
-	CheckMTUs = checkAt(Node, "List the MTUs of devices and routes.",
-		"ip -o link | awk '!seen[$5]++ { print $2, $4, $5 }'; {ip} route show table all | grep mtu",
-		"A value that differs from healthy nodes, or that leaves no room for a tunnel's header.")
-	CheckPodLinks = checkAt(Node, "Look up the way to the agent's pod.",
-		"{ip} route show table all match {podIP}; ip -br link | grep DOWN",
-		"A missing route, or a bridge or veth that is down.")
+	CheckQueues = checkAt(Node, "List the queues that shape or drop.",
+		"tc -s qdisc | grep -E -B1 'tbf|htb|netem|cake|dropped [1-9]'", "A rate limit, a delay, or drops that grow.")
+	CheckMTUs = checkAt(Node, "List the MTUs of the devices.", "ip link | grep mtu",
+		"One that differs from healthy nodes, or leaves no room for a tunnel's header. A route may have its own.")
+	CheckPodLinks = checkAt(Node, "List the links and their addresses.", "ip -br addr",
+		"A bridge or veth that is DOWN, or a bridge without its address. Otherwise look for the route to the pod.")
 
-	CheckRoutes = checkAt(Node, "List the rules and routes for the other node.",
-		"{ip} rule; {ip} route show table all match {targetIP}", "A rule or route that differs from healthy nodes.")
-	CheckReversePath = checkAt(Node, "Count the packets that the reverse path filter drops.",
-		"nstat -asz TcpExtIPReversePathFilter; sleep 5; nstat -asz TcpExtIPReversePathFilter",
-		"A count that grows: rp_filter finds no route back by the same device.")
+	CheckRoutes = checkAt(Node, "List the routes to the other node.", "{ip} route show table all match {targetIP}",
+		"A route that differs from healthy nodes. Without one, compare `{ip|ip} rule`.")
+	CheckReversePath = checkAt(Node, "Read the drops of the reverse path filter twice.",
+		"nstat -asz TcpExtIPReversePathFilter", "A count that grows: rp_filter finds no route back by the same device.")
 	CheckNeighbor = checkAt(Peer, "Look up who answers for the address.", "{ip} neigh show {nodeIP}",
 		"A MAC address that the node does not have. The switch's MAC table shows its port.")
 
-	CheckTunnel = checkAt(Node, "Show the tunnel and its entries for the other node.",
-		"ip -d link show dev {tunnel}; bridge fdb show dev {tunnel} | grep -w {peerIP}",
-		"An ID, port or local address unlike those of healthy nodes; with VXLAN, a missing entry.")
-	CheckWireGuard = checkAt(Node, "List the oldest handshakes of WireGuard.",
-		"wg show all latest-handshakes | sort -nk3 | head", "A time of 0, or one more than three minutes ago.")
-	CheckTunnelProgram = checkAt(Node, "Find the program behind the tunnel.",
-		"ss -ulpn; wg show {tunnel} 2>/dev/null | head -20",
+	CheckTunnel = checkAt(Node, "Show the tunnel.", "ip -d link show dev {tunnel}",
+		"An ID, port or local address unlike those of healthy nodes. "+
+			"With VXLAN, `bridge fdb` should list {peerIP|the other node}.")
+	CheckWireGuard = checkAt(Node, "List the handshakes of WireGuard.", "wg show all latest-handshakes",
+		"A time of 0, or one more than three minutes ago.")
+	CheckTunnelProgram = checkAt(Node, "Find the tunnel's program; for WireGuard, also run `wg show`.", "ss -ulpn",
 		"Whether it listens on its port and, if it is WireGuard, the keys and handshakes.")
 	CheckIPsec = checkAt(Node, "Read the error counters of IPsec.", "grep -vw 0 /proc/net/xfrm_stat",
 		"A counter that grows.")
 
-	CheckCPU = checkAt(Node, "Read the load.", "top -bn1 | head -15",
-		"Little idle time (id), or much in interrupts (si) or stolen (st).")
+	CheckCPU = checkAt(Node, "Read the load.", "vmstat 1 3",
+		"Little idle time (id), or much in the kernel (sy) or stolen (st).")
 	CheckConntrack = checkAt(Node, "Read the counters of connection tracking.", "conntrack -S",
-		"drop grows if the table is full, and insert_failed if source NAT lacks ports.")
-	CheckNeighborTable = checkAt(Node, "Search the kernel's log.", "dmesg | grep 'table overflow' | tail -3",
+		"A drop that grows suggests a full table; insert_failed, a race or too few ports for source NAT.")
+	CheckNeighborTable = checkAt(Node, "Search the kernel's log.", "dmesg | grep 'table overflow'",
 		"Recent messages about the neighbour table.")
 	CheckBacklog = checkAt(Node, "Read the drops of each CPU's backlog.", "cut -d' ' -f2 /proc/net/softnet_stat",
 		"A number that grows.")
 	CheckListener = checkAt(Node, "See what listens on the agent's port.", "ss -ltnp sport = :{port}",
-		"netchecker-agent. If it is there, a filter rejects the connections.")
+		"netchecker-agent, at the node's address. If it is there, suspect a filter or a NAT rule.")
 
 	CheckPolicies = checkAt(Kubectl, "List the NetworkPolicies.", "kubectl get networkpolicy -A",
 		"One that selects the agents and does not admit their ports.")

@@ -15,21 +15,21 @@ var (
 	takesWords = regexp.MustCompile(`^(\{ip\}|ip|bridge|tc|ethtool|wg) [A-Za-z0-9{} -]*$`)
 )
 
-// render fills in an instruction.
-func (i Instruction) render(values Values) causes.Instruction {
-	out := causes.Instruction{Text: fillText(i.Text, values)}
-	if i.Command == "" {
-		return out
-	}
+// count returns the length of the longest list that a command names, or 1.
+func (i Instruction) count(values Values) int {
 	count := 1
 	for _, argument := range commandArgument.FindAllString(i.Command, -1) {
 		count = max(count, len(values[strings.Trim(argument, "{}")].items))
 	}
-	commands := make([]string, count)
-	for item := range commands {
-		commands[item], out.Ready = fillCommand(i.Command, values, item, count)
+	return count
+}
+
+// render fills in an instruction for one item of its lists.
+func (i Instruction) render(values Values, item int) causes.Instruction {
+	out := causes.Instruction{Text: fillText(i.Text, values)}
+	if i.Command != "" {
+		out.Command, out.Ready = fillCommand(i.Command, values, item, i.count(values))
 	}
-	out.Command = strings.Join(commands, " && ")
 	return out
 }
 

@@ -62,9 +62,12 @@ var (
 	}
 	ReleaseUplink = &Remedy{Causes: of(causes.NICDown), When: "If it has become a bridge port", Steps: []Step{{
 		Action: causes.Fix, Text: "Take {device|the interface} out of {master|the bridge}.", NeedsProof: true,
-		Command: "ip link set dev {device} nomaster && ip link set dev {device} up", // a bond sets it down
+		Command: "ip link set dev {device} nomaster",
 		Keep:    Instruction{Text: "If it belongs there, move its address and routes to {master|the bridge} instead."},
 		Undo:    Instruction{Command: "ip link set dev {device} master {master}"},
+	}, {
+		Action: causes.Fix, Text: "Bring it up, since a bond sets down what leaves it.", NeedsProof: true,
+		Command: "ip link set dev {device} up",
 	}, showLinkState}}
 	FindUplink = &Remedy{Causes: of(causes.NICDown), When: "If it is missing", Steps: []Step{
 		advise(Node, "Restore {device|the interface}, or adapt the node's network settings to its new name."),
@@ -79,9 +82,8 @@ var (
 	OpenConsole = &Remedy{
 		Kinds: ofKinds(causes.NodeUnreachable), When: "If the node answers only ping or ARP",
 		Steps: []Step{
-			checkAt(Node, "On its console, read the load and the routes.",
-				"uptime; free -m; {ip} rule; {ip} route show table all match {peerIP}",
-				"No available memory, a very high load, or a rule or route that healthy nodes do not have."),
+			checkAt(Node, "On its console, read the routes.", "{ip} route show table all match {peerIP}",
+				"A route that healthy nodes do not have. Otherwise check the policy rules, the load and the memory."),
 			ShowFilter,
 		},
 	}
@@ -92,8 +94,7 @@ var (
 		"The state DOWN, or fewer addresses than on healthy nodes.")
 	listCards = checkAt(Node, "List the interfaces.", "ip -br link",
 		"DOWN or NO-CARRIER at {device|the interface}, or a new name.")
-	listIdlePodLinks = checkAt(Node, "List the links of pods that are down or blocked.",
-		"ip -d -o link show type veth | grep -E 'DOWN|state (disabled|blocking|listening|learning)' | cut -c-100",
+	listIdlePodLinks = checkAt(Node, "List the links of pods that are down.", "ip -br link show type veth | grep DOWN",
 		"Other pods with this fault. NetworkManager must leave their links unmanaged, and STP must be off.")
 )
 

@@ -6,7 +6,7 @@ var limitRemedies = []*Remedy{
 	{Causes: of(causes.ConntrackFull), Steps: []Step{
 		raiseLimit("Raise net.netfilter.nf_conntrack_max.",
 			"Raise it in any program that sets it at its start, too (conntrack.min of a service proxy)."),
-		countFlows,
+		sampleFlows,
 	}},
 	{Causes: of(causes.NeighborTableFull), Steps: []Step{
 		raiseLimit("Raise {setting|gc_thresh3}.", "Raise gc_thresh2 to half of that, too."), CheckNeighborTable,
@@ -17,16 +17,13 @@ var limitRemedies = []*Remedy{
 	}},
 	{Causes: of(causes.NATPortsExhausted), Steps: []Step{
 		advise(Node, "Give masquerading more ports or addresses, or stop what opens so many connections."),
-		checkAt(Node, "List the rules that limit the ports.",
-			"{ {iptables}-save -t nat; nft list ruleset; } 2>/dev/null | grep -iE '(masquerade|snat) .*to'",
-			"A narrow range of ports."),
-		countFlows,
+		ShowNAT, sampleFlows,
 	}},
 }
 
-var countFlows = checkAt(Node, "Count the flows by their source.",
-	"conntrack -L -f {family} | cut -d= -f2 | cut -d' ' -f1 | sort | uniq -c | sort -rn | head -5",
-	"An address with far more flows than the others.")
+// sampleFlows relies on the order of the kernel's hash table, which is random.
+var sampleFlows = checkAt(Node, "List a sample of the flows.", "conntrack -L -f {family} | grep -m 30 src=",
+	"A source address that has most of them.")
 
 func raiseLimit(text, keep string) Step {
 	s := SetSysctl

@@ -4,7 +4,7 @@ import "netchecker/mesh/diagnose/causes"
 
 var lossRemedies = []*Remedy{
 	{Causes: of(causes.TCFilter), Steps: []Step{
-		listTCFilters,
+		listIngressFilters, listEgressFilters,
 		advise(Node, "Find the program that attached the filter, and correct its policy."),
 	}},
 	{Causes: of(causes.QueueDrops, causes.QueueShaped), Steps: []Step{
@@ -36,7 +36,7 @@ var lossRemedies = []*Remedy{
 // The remedies for lost packets that rules and advisers select.
 var (
 	DeleteTCFilters = &Remedy{Causes: of(causes.TCFilter), When: "If healthy nodes have no filter there", Steps: []Step{
-		listTCFilters, {
+		listIngressFilters, listEgressFilters, {
 			Action: causes.Fix, Text: "Delete the {hook|new} filters of {device|the device}.", NeedsProof: true,
 			Command: "tc filter del dev {device} {hook}", Keep: Instruction{Text: "Find what attached them."},
 			Undo: Instruction{Text: "Restart the program that attached them."},
@@ -73,9 +73,10 @@ var (
 )
 
 var (
-	listTCFilters = checkAt(Node, "List the filters of {device|the device}.",
-		"tc -s filter show dev {device} ingress; tc -s filter show dev {device} egress; ip link show dev {device}",
-		"A filter or XDP program that drops or redirects, and its name.")
-	showQueue = checkAt(Node, "Show the queue of {device|the device}.", "tc -s qdisc show dev {device} | head -20",
+	listIngressFilters = checkAt(Node, "List the ingress filters of {device|the device}.",
+		"tc -s filter show dev {device} ingress", "One that drops or redirects. `ip link` shows any XDP program.")
+	listEgressFilters = checkAt(Node, "List its egress filters.", "tc -s filter show dev {device} egress",
+		"One that drops or redirects.")
+	showQueue = checkAt(Node, "Show the queue of {device|the device}.", "tc -s qdisc show dev {device}",
 		"A rate, delay or loss that was set, and whether dropped grows.")
 )

@@ -34,8 +34,7 @@ var (
 		Causes: of(causes.PodMTULow, causes.PodMTUHigh), When: "If the MTU is wrong inside the pod",
 		Steps: []Step{
 			RecreateAgentPod,
-			checkAt(Node, "Count the links of pods by their MTU.",
-				"ip -o link show type veth | grep -o 'mtu [0-9]*' | sort | uniq -c",
+			checkAt(Node, "List the MTUs of the pods' links.", "ip link show type veth | grep mtu",
 				"Another value than {mtu|that of healthy nodes}: correct the CNI's setting, and re-create these pods."),
 		},
 	}

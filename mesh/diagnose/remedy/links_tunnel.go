@@ -21,11 +21,12 @@ var tunnelRemedies = []*Remedy{
 	}},
 	{Causes: of(causes.TunnelMismatch), Steps: []Step{
 		advise(Anywhere, "Restart the CNI agents that still use the former backend, or migrate the remaining nodes."),
-		checkAt(BothEnds, "Compare the routes to both pods.",
-			"{ip} route show match {podIP}; {ip} route show match {peerPodIP}",
-			"The node whose device is not that of the configured backend."),
+		checkAt(Node, "Show the route to the other node's pod.", "{ip} route show match {peerPodIP}", otherBackend),
+		checkAt(Peer, "Show the route back.", "{ip} route show match {podIP}", otherBackend),
 	}},
-	{Causes: ofTunnelEntries, Steps: []Step{restartCNITo("write the tunnel's entries again"), listTunnelEntries}},
+	{Causes: ofTunnelEntries, Steps: []Step{
+		restartCNITo("write the tunnel's entries again"), listTunnelNeighbors, listTunnelEnds,
+	}},
 	DeleteFormerTunnel, RecreateTunnel, RestoreTunnelMAC, RegisterNodeAgain, RegisterTunnelEnd, KeepTunnelMACs,
 	SetTunnelNeighbor, SetTunnelEnd, SetTunnelNeighborOnPeers, SetTunnelEndOnPeers, RenewWireGuardPeers,
 	{Causes: of(causes.TunnelChecksum), Steps: []Step{{
@@ -66,10 +67,10 @@ var (
 			Action: causes.Fix, Text: "Give {device|the tunnel} the MAC address that its peers use.", NeedsProof: true,
 			Command: "ip link set dev {device} address {mac}", Keep: Instruction{Text: keepMACFromUdev},
 			Undo: Instruction{Command: "ip link set dev {device} address {oldMAC}"},
-		}, restartCNITo("restore the neighbours that such a change deletes"), listTunnelEntries},
+		}, restartCNITo("restore the neighbours that such a change deletes"), listTunnelNeighbors},
 	}
 	KeepTunnelMACs = &Remedy{Causes: of(causes.VTEPMACWrong), When: "If all nodes are affected", Steps: []Step{
-		advise(Node, keepMACFromUdev), restartCNITo("register the MAC addresses again"), listTunnelEntries,
+		advise(Node, keepMACFromUdev), restartCNITo("register the MAC addresses again"), listTunnelNeighbors,
 	}}
 	VerifyChecksums = &Remedy{
 		Causes: of(causes.TunnelChecksum), When: "If one node discards the packets of all others",
@@ -87,19 +88,19 @@ var (
 var (
 	SetTunnelNeighbor = &Remedy{
 		Causes: of(causes.NeighborEntryMissing, causes.VTEPMACWrong), When: "If one neighbour entry is affected",
-		Steps: []Step{setTunnelNeighbor, listTunnelEntries},
+		Steps: []Step{setTunnelNeighbor, listTunnelNeighbors},
 	}
 	SetTunnelEnd = &Remedy{
 		Causes: of(causes.FDBEntryMissing, causes.VTEPAddressWrong), When: "If one FDB entry is affected",
-		Steps: []Step{setTunnelEnd, listTunnelEntries},
+		Steps: []Step{setTunnelEnd, listTunnelEnds},
 	}
 	SetTunnelNeighborOnPeers = &Remedy{
 		Causes: of(causes.OverlayPeersMissing), When: "If the peers lack the node's neighbour entry",
-		Steps: []Step{setTunnelNeighbor.At(OtherNodes), listTunnelEntries.At(Peer)},
+		Steps: []Step{setTunnelNeighbor.At(OtherNodes), listTunnelNeighbors.At(Peer)},
 	}
 	SetTunnelEndOnPeers = &Remedy{
 		Causes: of(causes.OverlayPeersMissing, causes.VTEPAddressWrong), When: "If the peers lack the node's FDB entry",
-		Steps: []Step{setTunnelEnd.At(OtherNodes), listTunnelEntries.At(Peer)},
+		Steps: []Step{setTunnelEnd.At(OtherNodes), listTunnelEnds.At(Peer)},
 	}
 	RegisterNodeAgain = &Remedy{
 		Causes: of(causes.OverlayPeersMissing), When: "If the peers have no route to the node's pods",
@@ -134,7 +135,7 @@ var (
 // CompareWireGuardPeers shows what two nodes know of each other. It prints no private key.
 var CompareWireGuardPeers = checkAt(BothEnds, "Compare each node's key and port with what the other has.",
 	"wg show {device} | grep -wF -B2 -A3 -e interface: -e {nodeIP} -e {peerIP}",
-	"A missing peer, or another key, endpoint or allowed range. If all agree, the UDP port is blocked.")
+	"A missing peer, or another key, endpoint or allowed range. If all agree, suspect a filter of the UDP port.")
 
 var (
 	setTunnelNeighbor = Step{
@@ -153,10 +154,10 @@ var (
 
 	showTunnelDevice = checkAt(Node, "Show the tunnel's settings.", "ip -d link show dev {device}",
 		"A state, id or dstport unlike that of healthy nodes.")
-	listTunnelEntries = checkAt(Node, "List the first entries of the tunnel.",
-		"{ip} route show dev {device} | head -5; {ip} neigh show dev {device} | head -5; "+
-			"bridge fdb show dev {device} | head -5",
-		"A route for each peer and, with VXLAN, the MAC address of its tunnel and the address of its node.")
+	listTunnelNeighbors = checkAt(Node, "List the tunnel's neighbours.", "{ip} neigh show dev {device}",
+		"With VXLAN, an entry for each peer, with the MAC address of its tunnel.")
+	listTunnelEnds = checkAt(Node, "List the tunnel's FDB entries.", "bridge fdb show dev {device}",
+		"With VXLAN, an entry for each peer, with the address of its node.")
 	showRegisteredEnd = checkAt(Kubectl, "Compare the registered address with the node's own.",
 		"kubectl describe node {node} | grep -E '[0-9]+[.][0-9]+[.][0-9]+[.]|::'",
 		"An annotation {addressAnnotation|of the CNI} with an address at which other nodes do not reach it.")
@@ -164,5 +165,6 @@ var (
 
 const (
 	keepMACFromUdev   = "Set MACAddressPolicy=none for {device|the tunnel} in a .link file, or udev may change it."
+	otherBackend      = "A device that is not that of the configured backend."
 	countBadChecksums = "nstat -asz UdpInCsumErrors Udp6InCsumErrors TcpInCsumErrors"
 )

@@ -4,6 +4,9 @@
 // A command names a value as {name}. Operators paste commands as root, and most values come from agents or tenants, so
 // a command takes nothing but a [Value]. Where a value is missing or not valid, the command has a placeholder and is
 // not ready. A text names a value as {name|words for an unknown one}.
+//
+// A command is one call of one tool, whose effect can be read from it; a check may end in one grep. The text states any
+// side effect. What needs more than that is said in words.
 package remedy
 
 import (
@@ -27,7 +30,7 @@ type Step struct {
 	Action causes.Action
 	If     string
 	Where  Where
-	// Text and LookFor are sentences that name no node.
+	// Text and LookFor are sentences that name no node. A fix without a text continues the one before it.
 	Text, Command, LookFor string
 	Keep, Undo             Instruction
 	// Restarts takes the place of Command, which then depends on the nodes and on how the program runs.
@@ -35,6 +38,14 @@ type Step struct {
 	// NeedsProof is set if the step removes protection or interrupts traffic. A finding without proof leaves it out.
 	NeedsProof bool
 	Only       Environment
+	// Otherwise replaces the step if its command lacks a value.
+	Otherwise *Step
+}
+
+// either returns a step that falls back on another one.
+func either(s, other Step) Step {
+	s.Otherwise = &other
+	return s
 }
 
 // Instruction is the template of a causes.Instruction.

@@ -22,8 +22,9 @@ func TestTable_HasEachKindAndCause(t *testing.T) {
 
 func TestTable_SaysWhatToLookFor(t *testing.T) {
 	for _, r := range All() {
-		for _, s := range r.Steps {
-			if s.Text == "" || s.Action == causes.Check && s.Command != "" && s.LookFor == "" {
+		for i, s := range r.Steps {
+			continuesFix := i > 0 && s.Action == causes.Fix && r.Steps[i-1].Action == causes.Fix
+			if s.Text == "" && !continuesFix || s.Action == causes.Check && s.Command != "" && s.LookFor == "" {
 				t.Errorf("%v%v: incomplete step %+v", r.Kinds, r.Causes, s)
 			}
 		}
@@ -42,10 +43,9 @@ func TestRender_MarksWhatItCannotFillIn(t *testing.T) {
 		{"a {podCIDR}", Name("--all"), "a <POD_CIDR>", false},
 		{"a {podCIDR}", Number(-1), "a <POD_CIDR>", false},
 		{"a {podCIDR}", Prefix(netip.MustParsePrefix("0.0.0.0/0")), "a <POD_CIDR>", false},
-		{"a {podCIDR}", Each(Name("b"), Name("c")), "a b && a c", true},
 		{"a {podCIDR}", Each(Name("b"), Name("")), "a <POD_CIDR>", false},
 	} {
-		got := Instruction{Command: c.template}.render(Values{"podCIDR": c.value})
+		got := Instruction{Command: c.template}.render(Values{"podCIDR": c.value}, 0)
 		if got.Command != c.want || got.Ready != c.isReady {
 			t.Errorf("got %+v, want %q, ready %v", got, c.want, c.isReady)
 		}

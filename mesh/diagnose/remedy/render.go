@@ -1,6 +1,7 @@
 package remedy
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -40,47 +41,91 @@ func (c Context) Steps(a Advice) (steps []causes.Step) {
 		c.Nodes = a.Nodes
 	}
 	for _, template := range a.Remedy.Steps {
-		if step, applies := c.Step(template); applies {
-			steps = append(steps, step)
+		if c.applies(template) {
+			steps = append(steps, c.render(template)...)
 		}
 	}
 	return steps
 }
 
-// Step renders one step, and reports whether it applies.
+// Step renders a step that has one command, such as a check, and reports whether it applies.
 func (c Context) Step(s Step) (step causes.Step, applies bool) {
+	if !c.applies(s) {
+		return causes.Step{}, false
+	}
+	return c.render(s)[0], true
+}
+
+func (c Context) applies(s Step) bool {
 	needsCluster := s.Only == InCluster || s.Where == Pod || s.Where == Kubectl
 	switch {
 	case s.Action == "", s.NeedsProof && !c.IsProven:
-	case needsCluster && c.IsPlainHosts, s.Only == OnPlainHosts && !c.IsPlainHosts:
-	default:
-		return c.render(s), true
+		return false
+	case c.IsPlainHosts:
+		return !needsCluster
 	}
-	return causes.Step{}, false
+	return s.Only != OnPlainHosts
 }
 
-// Reference renders all steps of a remedy for no particular fault, with the commands of IPv4.
+// Reference renders each step of a remedy for no particular fault, with the commands of IPv4.
 func (r *Remedy) Reference() (steps []causes.Step) {
 	c := Context{Nodes: []string{"the affected node"}, Peer: "another node", Values: OfFamily(false)}
 	for _, s := range r.Steps {
-		steps = append(steps, c.render(s))
+		s.Otherwise = nil
+		steps = append(steps, c.render(s)[0])
 	}
 	return steps
 }
 
-func (c Context) render(s Step) causes.Step {
+// maxCommands is the number of steps that one list may become.
+const maxCommands = 16
+
+// render returns a step for each command of a template.
+func (c Context) render(s Step) []causes.Step {
 	c.Values = c.Values.With(c.workloadValues())
 	if s.Restarts != "" {
 		var values Values
 		s, values = c.withRestart(s)
 		c.Values = c.Values.With(values)
 	}
+	first := c.renderItem(s, 0)
+	if !first.Ready && s.Otherwise != nil {
+		return c.render(*s.Otherwise)
+	}
+	steps, count := []causes.Step{first}, Instruction{Command: s.Command}.count(c.Values)
+	if s.Action != causes.Fix {
+		return steps
+	}
+	for item := 1; item < min(count, maxCommands); item++ {
+		next := c.renderItem(s, item)
+		next.Text, next.Keep, next.Undo = "", ownCommand(next.Keep, first.Keep), ownCommand(next.Undo, first.Undo)
+		steps = append(steps, next)
+	}
+	if count > maxCommands {
+		rest := causes.Step{Action: causes.Fix, Place: first.Place, Nodes: first.Nodes}
+		rest.Text = fmt.Sprintf("Do the same for the other %d.", count-maxCommands)
+		steps = append(steps, rest)
+	}
+	return steps
+}
+
+func (c Context) renderItem(s Step, item int) causes.Step {
 	step := causes.Step{
-		Action: s.Action, If: s.If, Instruction: Instruction{s.Text, s.Command}.render(c.Values),
-		LookFor: fillText(s.LookFor, c.Values), Keep: s.Keep.render(c.Values), Undo: s.Undo.render(c.Values),
+		Action: s.Action, If: s.If, Instruction: Instruction{s.Text, s.Command}.render(c.Values, item),
+		LookFor: fillText(s.LookFor, c.Values),
+		Keep:    s.Keep.render(c.Values, item), Undo: s.Undo.render(c.Values, item),
 	}
 	step.Place, step.Nodes = c.place(s)
 	return step
+}
+
+// ownCommand returns what an instruction for a later item of a list adds to that for the first.
+func ownCommand(later, first causes.Instruction) causes.Instruction {
+	if later.Command == first.Command {
+		return causes.Instruction{}
+	}
+	later.Text = ""
+	return later
 }
 
 func (c Context) place(s Step) (causes.Place, []string) {

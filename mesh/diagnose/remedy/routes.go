@@ -12,14 +12,14 @@ var routeRemedies = slices.Concat([]*Remedy{
 	{Causes: of(causes.BGPSessionDown), Steps: []Step{
 		showSessions,
 		ShowFilter,
-		advise(Node, "Let TCP port 179 pass between the BGP peers, or correct the daemon's list of peers."),
+		advise(Node, "Correct the daemon's address or its list of peers, or else let TCP port 179 pass."),
 	}},
 	RestoreRule, DeleteRule, ExemptCluster,
 	{Causes: of(causes.IPsecDrops), Steps: []Step{
 		advise(BothEnds, "Have the program that distributes the keys install the same SAs and policies at both ends."),
 		checkAt(BothEnds, "List the SAs without their keys.",
-			"ip xfrm state | grep -E '^src|spi' | paste - - | grep -w {nodeIP} | grep -w {peerIP}",
-			"An SPI that only one end has."),
+			"ip xfrm state | grep -E '^src|spi'",
+			"An SPI between {nodeIP|this node} and {peerIP|the other} that only one end has."),
 		CheckIPsec,
 	}},
 	UnblockIPsec,
@@ -33,8 +33,11 @@ var showRoutes = checkAt(Node, "List the routes that cover the address.",
 	"{ip} route show table all match {targetIP}", "A route that healthy nodes do not have, or the lack of one.")
 
 var showSessions = checkAt(Node, "List the connections of BGP.",
-	"ss -tan '( sport = :179 or dport = :179 )' | head -20",
-	"SYN-SENT means that TCP port 179 is filtered. Otherwise read the daemon's log and its list of peers.")
+	"ss -tan '( sport = :179 or dport = :179 )'",
+	"An address that is not a node's own: the daemon uses the wrong interface (Calico: IP_AUTODETECTION_METHOD). "+
+		"SYN-SENT only shows that no answer came: suspect the addresses, a route or a filter.")
+
+var showPolicyRules = checkAt(Node, "List the policy rules.", "{ip} rule", "A rule that differs from healthy nodes.")
 
 // The remedies for routes.
 var (
@@ -70,9 +73,12 @@ var (
 	RewritePodNetwork = &Remedy{
 		Causes: of(causes.PodAddressMissing, causes.RouteMissing, causes.RouteWrong, causes.RouteBlackholed),
 		When:   "If the fault is in the agent's pod",
-		Steps: []Step{RecreateAgentPod, checkAt(Pod, "Show the pod's addresses and routes.",
-			"{ip} -br addr; {ip} route",
-			"An address and a default route. If a new pod is wrong too, check the CNI, Multus and any VPN sidecar.")},
+		Steps: []Step{
+			RecreateAgentPod,
+			checkAt(Pod, "Show the pod's addresses.", "{ip} -br addr", "One of the pod network."),
+			checkAt(Pod, "Show its routes.", "{ip} route",
+				"A default route. If a new pod is wrong too, check the CNI, Multus and any VPN sidecar."),
+		},
 	}
 	ConfigurePodFamily = &Remedy{Causes: of(causes.RouteMissing), When: "If no pod has a route", Steps: []Step{
 		advise(Kubectl, "Configure the CNI with a route for this address family, then re-create the pods."),
@@ -114,12 +120,11 @@ var (
 	RestoreRule = &Remedy{Causes: of(causes.PolicyRuleMissing), Steps: []Step{{
 		Action: causes.Fix, Text: "Restore the policy rule.", Command: "{ip} rule add {rule}",
 		Keep: Instruction{
-			Text: "If systemd-networkd runs, stop it from deleting the rules of other programs, then restart it.",
-			Command: `mkdir -p /etc/systemd/networkd.conf.d && ` +
-				`printf '[Network]\nManageForeignRoutingPolicyRules=no\n' >` + networkdFile,
+			Text:    "If systemd-networkd runs, stop it from deleting the rules of other programs, then restart it.",
+			Command: `printf '\n[Network]\nManageForeignRoutingPolicyRules=no\n' >>` + networkdFile,
 		},
-		Undo: Instruction{Command: "{ip} rule del {rule} && rm -f " + networkdFile},
-	}, checkAt(Node, "List the policy rules.", "{ip} rule",
+		Undo: Instruction{Text: "If you kept it, also delete that setting.", Command: "{ip} rule del {rule}"},
+	}, checkAt(Node, showPolicyRules.Text, showPolicyRules.Command,
 		"Other missing rules. If each pod has its own, re-create the pods that lack theirs.")}}
 	DeleteRule = &Remedy{Causes: of(causes.PolicyRuleHijack), Steps: []Step{{
 		Action: causes.Fix, NeedsProof: true, Text: "Delete the policy rule." + cutsSessions,
@@ -128,7 +133,7 @@ var (
 			Text: "Reconfigure what wrote it, such as a VPN. For priority 30400, disable nm-cloud-setup.",
 		},
 		Undo: Instruction{Command: "{ip} rule add {rule}"},
-	}, CheckRoutes}}
+	}, showPolicyRules}}
 	ExemptCluster = &Remedy{Causes: of(causes.PolicyRuleHijack), When: "If the rule is for all addresses, as a VPN's",
 		Steps: []Step{{
 			Action: causes.Fix, NeedsProof: true,
@@ -136,7 +141,7 @@ var (
 			Command: "{ip} rule add {rule}",
 			Keep:    Instruction{Text: "Exclude these networks in the program that wrote the rule."},
 			Undo:    Instruction{Command: "{ip} rule del {rule}"},
-		}, CheckRoutes}}
+		}, showPolicyRules}}
 	UnblockIPsec = &Remedy{Causes: of(causes.IPsecDrops), When: "If a policy blocks the packets", Steps: []Step{
 		checkAt(Node, "List the policies that block packets.", "ip xfrm policy list action block",
 			"The src, dst and dir of the one that covers the lost packets."),
@@ -145,7 +150,7 @@ var (
 	}}
 )
 
-const networkdFile = "/etc/systemd/networkd.conf.d/netchecker.conf"
+const networkdFile = "/etc/systemd/networkd.conf"
 
 // MovedTo returns the remedy with its fixes at another place. In a pod, the checks move too, and no file is written.
 func (r *Remedy) MovedTo(where Where) *Remedy {

@@ -12,15 +12,14 @@ var addressRemedies = []*Remedy{
 			"Give each node and DHCP an address range of its own, then delete the pods with that address."),
 		checkAt(Kubectl, "List the pods with the address of either end.",
 			"kubectl get pods -A -o wide | grep -wF -e {podIP} -e {peerPodIP}",
-			"Two pods with one address. Otherwise the other owner is outside the cluster."),
+			"Two pods with one address. Otherwise suspect a device, a leftover pod or a machine outside the cluster."),
 	}},
 	DeleteForeignAddress, StopAnnouncing, RepeatDetection, RegisterOwnAddress, ReassignTunnelAddress,
 	{Causes: of(causes.DuplicatePodCIDR), Steps: []Step{
 		advise(Kubectl, "Give one of the nodes another pod CIDR, then re-create its lease, its bridge and its pods."),
-		checkAt(Kubectl, "List the pod CIDRs that several nodes have.",
-			"kubectl get nodes -o custom-columns=NAME:.metadata.name,CIDR:.spec.podCIDR | tr -s ' ' | "+
-				"sort -k2 | uniq -Df1",
-			"Two nodes with one CIDR. If there are none, a lease of the CNI or a bridge is out of date."),
+		checkAt(Kubectl, "List the nodes by their pod CIDRs.",
+			"kubectl get nodes --sort-by=.spec.podCIDR -o custom-columns=NAME:.metadata.name,CIDR:.spec.podCIDR",
+			"Two nodes with one CIDR. If there are none, suspect an old lease of the CNI or an old bridge."),
 	}},
 	RemoveStrayCNI,
 	{Causes: of(causes.PodCIDROverlapsLAN), Steps: []Step{
@@ -90,7 +89,7 @@ var (
 		Steps: []Step{
 			advise(Node, "Leave only the CNI's file in /etc/cni/net.d, then delete {device|the bridge} and the pods."),
 			checkAt(Node, "List the CNI configurations.", "ls /etc/cni/net.d",
-				"A first file of CRI-O or containerd. Otherwise the CNI agent is down, or has a new lease."),
+				"A first file of CRI-O or containerd. Otherwise suspect a CNI agent that is down or has a new lease."),
 		},
 	}
 	DeleteLANRoute = &Remedy{Causes: of(causes.PodCIDROverlapsLAN), When: "If one route overlaps", Steps: []Step{

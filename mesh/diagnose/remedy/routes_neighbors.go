@@ -13,9 +13,9 @@ var neighborRemedies = []*Remedy{
 
 var (
 	showUnresolved = checkAt(Node, "List the neighbours that do not answer.",
-		"{ip} neigh show nud failed nud incomplete | head", "Whether all neighbours of a device fail, or only some.")
+		"{ip} neigh show nud failed nud incomplete", "Whether all neighbours of a device fail, or only some.")
 	showNeighbor = checkAt(Node, "Show the entry.", "{ip} neigh show {address}",
-		"If the wrong MAC address returns, another machine answers for the address.")
+		"If the wrong MAC address returns, another machine answers for it, or a program writes it.")
 	keepPodLinkMAC = Instruction{
 		Text: "If udev changes the MAC addresses of veths, set MACAddressPolicy=none for them.",
 	}

@@ -9,17 +9,18 @@ import (
 // sysctlFile sorts after the numbered files of distributions and hardening guides: the last assignment wins.
 const sysctlFile = "/etc/sysctl.d/zz-netchecker.conf"
 
+// ciliumSysctlFile can be applied without any other setting.
+const ciliumSysctlFile = "/etc/sysctl.d/zz-netchecker-cilium.conf"
+
 // SetSysctl changes a setting of a node. OfSysctl returns its values.
 var SetSysctl = Step{
 	Action: causes.Fix, Text: "Set {setting|the sysctl} to {value|the value of healthy nodes}.",
 	Command: "sysctl -w {setting}={value}",
 	Keep: Instruction{
-		Text:    "If /etc/sysctl.conf sets it too, delete that line.",
+		Text:    "Remove it from /etc/sysctl.conf, if that sets it too.",
 		Command: "echo {setting}={value} >>" + sysctlFile,
 	},
-	Undo: Instruction{
-		Command: `sed -i '\|^{setting}=|d' ` + sysctlFile + " 2>/dev/null; sysctl -w {setting}={oldValue}",
-	},
+	Undo: Instruction{Text: "If you kept it, also delete that line.", Command: "sysctl -w {setting}={oldValue}"},
 }
 
 // OfSysctl returns the values for changing a setting from one number to another. A negative number is unknown.
@@ -32,8 +33,8 @@ var sysctlRemedies = []*Remedy{
 }
 
 var findSysctl = checkAt(Node, "Find the files that set it.",
-	"sysctl {setting}; grep -rsF {setting} /etc/sysctl.conf /etc/sysctl.d /run/sysctl.d /usr/lib/sysctl.d",
-	"A line with the wrong value. Without one, a program has changed it.")
+	"grep -rsF {setting} /etc/sysctl.conf /etc/sysctl.d /run/sysctl.d /usr/lib/sysctl.d",
+	"A line with the wrong value. Without one, suspect a pattern with *, a program or the default.")
 
 // The remedies for settings.
 var (
@@ -50,12 +51,12 @@ var (
 	}}
 	// ExemptCiliumLinks sets what Cilium itself does. The kernel applies the larger of a link's value and that of all.
 	ExemptCiliumLinks = &Remedy{Causes: of(causes.RPFilterDrop), When: "If the device is Cilium's", Steps: []Step{{
-		Action: causes.Fix, NeedsProof: true, Text: "Set rp_filter to 0 for Cilium's links.",
-		Command: `sysctl -Nar 'conf\.(all|lxc\w*|cilium_\w*)\.rp_filter' | sed 's/$/=0/' | sysctl -qp -`,
-		Keep: Instruction{
-			Command: `printf 'net.ipv4.conf.%s.rp_filter=0\n' all 'lxc*' 'cilium_*' >>` + sysctlFile,
-		},
-		Undo: Instruction{Text: "Delete these lines from " + sysctlFile + ", and restart systemd-sysctl."},
+		Action: causes.Fix, NeedsProof: true,
+		Text:    "Set rp_filter to 0 for Cilium's links and for conf.all, also at each boot.",
+		Command: `printf 'net.ipv4.conf.%s.rp_filter=0\n' all 'lxc*' 'cilium_*' >` + ciliumSysctlFile,
+		Undo:    Instruction{Text: "The old values return at the next boot.", Command: "rm " + ciliumSysctlFile},
+	}, {
+		Action: causes.Fix, NeedsProof: true, Command: "/lib/systemd/systemd-sysctl " + ciliumSysctlFile,
 	}, CheckReversePath}}
 	RaiseIPv6MTU = &Remedy{Causes: of(causes.IPv6Off), When: "If the MTU is below 1280", Steps: []Step{{
 		Action: causes.Fix, Text: "Restore the MTU.", Command: "ip link set dev {device} mtu {mtu}",

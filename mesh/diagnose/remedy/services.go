@@ -14,25 +14,14 @@ func (s Step) only(e Environment) Step {
 	return s
 }
 
-// ownTableOnly replaces "flush ruleset". Without any flush, each reload would add the file's rules once more.
-const ownTableOnly = "table inet filter; delete table inet filter"
-
 var (
 	reloadBalancer = Step{
 		Action: causes.Fix, Only: OnPlainHosts, Text: "Restart what writes the rules for this address.",
 	}
-	findFlush = Step{
-		Action: causes.Identify, Text: `See whether nftables.conf erases all rules on each reload, by "flush ruleset".`,
-		Command: "if grep -qs '^flush ruleset' /etc/nftables.conf; then echo flush; else echo no; fi",
-	}
-	removeFlush = Step{
-		Action: causes.Fix, If: "flush", Text: `Remove "flush ruleset", and clear only the file's table inet filter.`,
-		Command: "sed -i 's/^flush ruleset/" + ownTableOnly + "/' /etc/nftables.conf",
-		Keep: Instruction{
-			Text: "Do the same for its other tables. Only reload nftables.service: a restart erases all rules too.",
-		},
-		Undo: Instruction{Command: "sed -i 's/^" + ownTableOnly + "/flush ruleset/' /etc/nftables.conf"},
-	}
+	// checkFlush asks for the service, since stock nodes have "flush ruleset" in a file that nothing loads.
+	checkFlush = checkAt(Node, `See whether nftables.service runs, whose "flush ruleset" would erase all rules.`,
+		"systemctl is-active nftables",
+		"Only if it is active: have {nftablesFile|its file} and its reloads clear only their own tables.")
 	checkProxyHealth = checkAt(Node, "Ask kube-proxy for its health.", "curl -isS -m 5 localhost:10256/healthz",
 		"No answer, or an old lastUpdated. Its log then shows whether it reaches the API server.")
 )
@@ -41,26 +30,25 @@ var (
 var proxyRemedies = []*Remedy{
 	{
 		Causes: of(causes.ServiceRulesMissing),
-		Steps:  []Step{RestartProxy, reloadBalancer, findFlush, removeFlush, CheckServiceRules},
+		Steps:  []Step{RestartProxy, reloadBalancer, CheckServiceRules, checkFlush},
 	},
 	{Causes: of(causes.ServiceRulesStale), Steps: []Step{RestartProxy, checkProxyHealth}},
 	{Causes: of(causes.NoEndpoints), Steps: []Step{CheckEndpoints, CheckServiceRules}},
 	{Causes: of(causes.EndpointGone), Steps: []Step{RestartProxy, reloadBalancer}},
 	{Causes: of(causes.BridgeSkipsRules), Steps: []Step{
 		{
-			Action: causes.Fix, Text: "Load br_netfilter.",
-			Command: "test -d /proc/sys/net/bridge || modprobe br_netfilter",
+			Action: causes.Fix, Text: "Load br_netfilter, which passes the packets of all bridges through iptables.",
+			Command: "modprobe br_netfilter",
 			Keep:    Instruction{Command: "echo br_netfilter >/etc/modules-load.d/netchecker.conf"},
-			Undo:    Instruction{Command: "rm -f /etc/modules-load.d/netchecker.conf"},
+			Undo: Instruction{
+				Text: "The module stays until the next boot.", Command: "rm -f /etc/modules-load.d/netchecker.conf",
+			},
 		},
-		SetSysctl, checkSettingFiles,
+		SetSysctl, findSysctl,
 	}},
 	{Causes: of(causes.NodePortUnreachable), Steps: []Step{CheckRequestsArrive, ShowFilter}},
 	RestoreNodePort, RestoreIPVS, RestoreCiliumServices, FillVirtualServer, TrackIPVS,
 }
-
-var checkSettingFiles = checkAt(Node, "Find what sets it.",
-	"grep -rs {setting} /etc/sysctl.conf /etc/sysctl.d /usr/lib/sysctl.d | head", "A line with another value.")
 
 // The remedies that the rules of Service addresses select.
 var (
@@ -83,11 +71,14 @@ var (
 	}
 	TrackIPVS = &Remedy{
 		Causes: of(causes.SysctlWrong), When: "If IPVS runs without connection tracking",
-		Steps: []Step{SetSysctl, checkSettingFiles},
+		Steps: []Step{SetSysctl, findSysctl},
 	}
 )
 
-const portRange = "net.ipv4.ip_local_port_range"
+const (
+	portRange      = "net.ipv4.ip_local_port_range"
+	aboveNodePorts = "'" + portRange + "=32768 65535'"
+)
 
 // targetRemedies are for a service itself, and for the way to it.
 var targetRemedies = []*Remedy{
@@ -102,19 +93,17 @@ var targetRemedies = []*Remedy{
 		checkAt(Anywhere, CheckRequestElsewhere.Text, "{request}", "If it is slow there too, check the server's load."),
 	}},
 	{Causes: of(causes.LocalPortsUsedUp), Steps: []Step{
-		checkAt(Node, "Find what holds the ports.",
-			"sysctl "+portRange+"; ss -Htanp | awk '{ print $1, $5, $6 }' | cut -d, -f1 | sort | uniq -c | "+
-				"sort -rn | head -5",
-			"A narrow range, or a program with thousands of connections: restart that one."),
+		checkAt(Node, "Read the range of local ports.", "sysctl "+portRange, "Fewer than the usual 28,000 ports."),
+		checkAt(Node, "List a sample of the connections.", "ss -Htnp state connected | grep -m 30 :",
+			"A program or a destination that has most of them."),
 		{
-			Action: causes.Fix, Text: "Widen the range to all ports above the NodePorts.",
-			Command: "sysctl -w " + portRange + `="$(sysctl -n ` + portRange +
-				` | awk '{ print ($1>32768?32768:$1), 65535 }')"`,
-			Keep: Instruction{Command: "sysctl " + portRange + " >>" + sysctlFile},
-			Undo: Instruction{Text: "Set the range that the check printed, and delete its line in " + sysctlFile + "."},
+			Action: causes.Fix, Text: "If the range is narrower, set it to all ports above the NodePorts.",
+			Command: "sysctl -w " + aboveNodePorts,
+			Keep:    Instruction{Command: "echo " + aboveNodePorts + " >>" + sysctlFile},
+			Undo:    Instruction{Text: "Set the range that the check printed. If you kept it, also delete that line."},
 		},
 	}},
-	{Causes: of(causes.MasqueradeMissing), Steps: []Step{RestartCNI, findFlush, removeFlush, CheckPodMasquerading}},
+	{Causes: of(causes.MasqueradeMissing), Steps: []Step{RestartCNI, CheckPodMasquerading, checkFlush}},
 	RouteToServices, ReleaseExternalIP, RenumberBridge, AdmitRequests,
 }
 
@@ -126,14 +115,12 @@ var (
 			Action: causes.Fix, Text: "Restore the default route.", Command: "{ip} route replace default via {gateway}",
 			Keep: Instruction{Text: "Set the gateway in the node's network configuration or in DHCP."},
 			Undo: Instruction{Command: "{ip} route del default via {gateway}"},
-		}, checkAt(Node, "List the routes that match.", "{ip} route show table all match {addressIP}",
-			"A default route, or one for the range of the service.")},
+		}, CheckServiceRoute},
 	}
 	ReleaseExternalIP = &Remedy{
 		Kinds: ofKinds(causes.ServiceBroken), When: "If IPVS holds the address of a target",
 		Steps: []Step{
-			checkAt(Kubectl, "Find the Service with that address.", "kubectl get services -A | grep -wF {address}",
-				"The address as an external IP."),
+			checkAt(Kubectl, findService.Text, findService.Command, "The address as an external IP."),
 			advise(Anywhere, "Remove the address from its externalIPs, or give it endpoints for this port."), CheckIPVS,
 		},
 	}

@@ -2,9 +2,12 @@ package remedy
 
 import "netchecker/mesh/diagnose/causes"
 
+// onlyDNSPods leaves out the node-local caches.
+const onlyDNSPods = " | grep -E 'coredns|kube-dns|dns-default'"
+
 var (
-	checkDNSPods = checkAt(Kubectl, "List the DNS pods.", "kubectl -n {dnsNamespace} get pods -o wide | grep dns | "+
-		"grep -v 'local-*dns' | head", "No pod, or pods that are not ready or have restarted.")
+	checkDNSPods = checkAt(Kubectl, "List the DNS pods.", "kubectl -n {dnsNamespace} get pods -o wide"+onlyDNSPods,
+		"Pods that are missing, are not ready or have restarted.")
 	checkDNSLog = checkAt(Kubectl, "Read the log of a DNS pod.",
 		"kubectl -n {dnsNamespace} logs --tail=20 service/{dnsService}",
 		"Timeouts of an upstream server, a forwarding loop, or errors about the API server.")
@@ -37,7 +40,7 @@ var dnsRemedies = []*Remedy{
 	{Causes: of(causes.DNSServerSlow), Steps: []Step{
 		checkDNSLog,
 		checkAt(Kubectl, "Read the load of the DNS pods.",
-			"kubectl -n {dnsNamespace} top pods --sort-by=cpu | grep dns | head",
+			"kubectl -n {dnsNamespace} top pods --sort-by=cpu"+onlyDNSPods,
 			"CPU use at the pods' limit: raise it, or add replicas."),
 	}},
 	{Causes: of(causes.DNSForwardingFails), Steps: []Step{
@@ -88,7 +91,7 @@ var (
 			checkAt(Node, "Query an AAAA record and an unknown name.",
 				"dig @{resolver} +time=3 +tries=1 kubernetes.default.svc.cluster.local AAAA "+
 					"kubernetes.default.cluster.local A | grep -E 'status|error'",
-				"In the domain cluster.local, NOERROR and then NXDOMAIN. A timeout means lost queries."),
+				"In the domain cluster.local, NOERROR and then NXDOMAIN. A timeout points to lost queries."),
 			checkDNSLog,
 		},
 	}

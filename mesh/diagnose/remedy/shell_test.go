@@ -56,6 +56,9 @@ test() { command_not_found_handle test "$@"; false; }
 // redirection matches one to a file, which the test turns into an argument, so that nothing is written.
 var redirection = regexp.MustCompile(` >>? ?([/${"])`)
 
+// directory matches that of a program, which the shell would really run.
+var directory = regexp.MustCompile(`^/\S*/`)
+
 // callsOf returns what each of some command lines runs in a real shell.
 func callsOf(t *testing.T, commands []string) [][]string {
 	t.Helper()
@@ -99,7 +102,7 @@ func withAll(template string, v Value) (command string, isReady bool) {
 		values[strings.Trim(argument, "{}")] = v
 	}
 	values["program"], values["request"] = Words("iptables"), Words("curl %s", v)
-	i := Instruction{Command: template}.render(values.With(OfFamily(false)))
+	i := Instruction{Command: template}.render(values.With(OfFamily(false)), 0)
 	return i.Command, i.Ready
 }
 
@@ -107,7 +110,7 @@ func TestCommands_NoTextAddsACommandOrAnOption(t *testing.T) {
 	const harmless, trials = "HARMLESS", 6
 	rng, quoted := rand.New(rand.NewPCG(1, 2)), 0
 	for _, template := range commandTemplates() {
-		template = redirection.ReplaceAllString(template, " $1")
+		template = directory.ReplaceAllString(redirection.ReplaceAllString(template, " $1"), "")
 		var texts, commands []string
 		for v := Name(harmless); len(texts) <= trials; v = acceptedValue(rng) {
 			if command, isReady := withAll(template, v); isReady {

@@ -14,7 +14,7 @@ const AllSteps = "For all steps, run `netcheck findings`."
 const maxQuoted = 160
 
 // Remediation words what to do, for clients that do not show steps. Commands are in backquotes. It leaves out long
-// ones, and the alternatives, which would fill a page.
+// ones, lists of them and the alternatives, which would fill a page.
 func Remediation(steps []causes.Step) string {
 	hasFixFirst := len(steps) > 0 && steps[0].Action != causes.Check
 	var sentences []string
@@ -22,10 +22,10 @@ func Remediation(steps []causes.Step) string {
 	for i := range steps {
 		s, sentence := &steps[i], steps[i].Text
 		switch {
-		case s.If != "", hasFixFirst && s.Action == causes.Check:
+		case s.If != "", s.Text == "", hasFixFirst && s.Action == causes.Check:
 			continue
 		case s.Command == "", s.Action == causes.Check:
-		case s.Action == causes.Identify, len(s.Command) > maxQuoted:
+		case s.Action == causes.Identify, len(s.Command) > maxQuoted, isContinued(steps, i):
 			omitsCommands = true
 		case !s.Ready:
 			sentence += " " + strings.TrimSpace("Complete and run `"+s.Command+"` "+s.Where()) + "."
@@ -41,6 +41,9 @@ func Remediation(steps []causes.Step) string {
 	}
 	return strings.Join(sentences, " ")
 }
+
+// isContinued reports whether a step is the first of several commands for one text.
+func isContinued(steps []causes.Step, i int) bool { return i+1 < len(steps) && steps[i+1].Text == "" }
 
 // Checks joins the commands of the checks, each once, and names the place wherever it changes.
 func Checks(steps []causes.Step) string {

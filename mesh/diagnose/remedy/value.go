@@ -102,8 +102,8 @@ func Words(format literal, values ...Value) Value {
 	return valueIf(true, strings.Join(parts, ""))
 }
 
-// Each is a list: a command that names it is repeated for each item. It is unknown if it is empty, or an item is
-// unknown. The lists of one command advance together.
+// Each is a list: a fix that names it becomes a step for each item, and a check takes the first. It is unknown if it is
+// empty, or an item is unknown. The lists of one step advance together.
 func Each(values ...Value) (list Value) {
 	for _, v := range values {
 		if !v.IsKnown() {

@@ -100,7 +100,8 @@ func (c Context) withRestart(s Step) (Step, Values) {
 		s.Text += " `kubectl get ds -A -o wide` shows the values."
 	case w.Kind == "": // kubectl would delete only the mirror of a static pod
 		s.Where = Node
-		s.Command = "crictl ps -q --label io.kubernetes.pod.namespace={@Namespace} --name '^{@}$' | xargs crictl stop"
+		s.Text += " The kubelet starts a new container; `crictl ps` shows its ID."
+		s.Command = "crictl stop {containerID}"
 	case len(nodes) == 0:
 		s.Command = "kubectl -n {@Namespace} rollout restart daemonset/{@}"
 	default:
@@ -108,24 +109,41 @@ func (c Context) withRestart(s Step) (Step, Values) {
 	}
 	s.Command = strings.ReplaceAll(s.Command, "@", string(p))
 
-	var names, pods []Value
+	var pods []Value
 	for _, node := range nodes {
-		names = append(names, Name(node))
 		if w != nil && w.ByNode[node].Name != "" {
 			pods = append(pods, Name(w.ByNode[node].Name))
 		}
 	}
-	return s, Values{"node": Join(" ", names...), "pods": Join(" ", pods...)}
+	values := Values{"pods": Join(" ", pods...)}
+	if len(nodes) > 0 {
+		values = values.With(c.eachPodOn(nodes, p))
+	}
+	return s, values
+}
+
+// eachPodOn returns the lists that select a program's pods one by one, since a field selector takes only one node.
+func (c Context) eachPodOn(nodes []string, p Program) Values {
+	apps := []Value{{}}
+	if p == Agent && c.Values["agentApp"].IsKnown() {
+		apps = nil
+		for _, app := range c.Values["agentApp"].items {
+			apps = append(apps, Name(app))
+		}
+	}
+	var eachNode, eachApp []Value
+	for _, node := range nodes {
+		for _, app := range apps {
+			eachNode, eachApp = append(eachNode, Name(node)), append(eachApp, app)
+		}
+	}
+	return Values{"node": Each(eachNode...), "agentApp": Each(eachApp...)}
 }
 
 // restartByLabel returns the template that restarts a DaemonSet on a number of nodes, or on all for 0.
 func restartByLabel(namespace, label, daemonSet literal, nodes int) string {
-	deletePod := "kubectl -n " + namespace + " delete pod -l " + label + " --field-selector spec.nodeName="
-	switch nodes {
-	case 0:
+	if nodes == 0 {
 		return string("kubectl -n " + namespace + " rollout restart " + daemonSet)
-	case 1:
-		return string(deletePod + "{node}")
 	}
-	return string("for node in {node}; do " + deletePod + "$node; done")
+	return string("kubectl -n " + namespace + " delete pod -l " + label + " --field-selector spec.nodeName={node}")
 }

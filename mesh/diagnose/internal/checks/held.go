@@ -153,7 +153,10 @@ func heldDNS(in *Input, _ *History) []*suspect {
 	if len(bad) == 0 {
 		return nil
 	}
-	return []*suspect{suspectOf(dnsSocketSticks, bad, all, func(r *result) causes.Fact {
+	s := suspectOf(dnsSocketSticks, bad, all, func(r *result) causes.Fact {
 		return r.fact("queries to "+r.Address+" from one socket", "answers")
-	})}
+	})
+	server, _ := netip.ParseAddrPort(bad[0].Address)
+	s.values = s.values.With(remedy.Values{"addressIP": remedy.Addr(server.Addr())})
+	return []*suspect{s}
 }

@@ -43,8 +43,8 @@ func TestComplete_ListsTheChecksThatSeparateTheCauses(t *testing.T) {
 
 func TestComplete_RemovesProtectionOnlyWithProof(t *testing.T) {
 	r := &remedy.Remedy{Steps: []remedy.Step{
-		{Action: causes.Fix, Command: "open", NeedsProof: true},
-		{Action: causes.Fix, Command: "restart"},
+		{Action: causes.Fix, Text: "Do it.", Command: "open", NeedsProof: true},
+		{Action: causes.Fix, Text: "Do it.", Command: "restart"},
 		check(remedy.Node, "list"),
 	}}
 	for isProven, want := range map[bool][]string{true: {"open", "restart", "list"}, false: {"list", "restart"}} {

@@ -53,10 +53,9 @@ func TestContext_RestartsTheRightPods(t *testing.T) {
 		"only a tenant's":   {remedy.CNI, workloads{tenant}, "n2", unknown + "n2"},
 		"beside a tenant's": {remedy.CNI, workloads{tenant, canal}, "n2", deletes + "canal-2"},
 		"an agent":          {remedy.PodAgent, nil, "n2", agent + "n2"},
-		"two agents":        {remedy.PodAgent, nil, "n2 n3", "for node in n2 n3; do " + agent + "$node; done"},
+		"two agents":        {remedy.PodAgent, nil, "n2 n3", agent + "n2\n" + agent + "n3"},
 		"a bad name":        {remedy.PodAgent, nil, "n2;id", agent + "<NODE>"},
-		"static": {remedy.Proxy, workloads{static}, "n2",
-			"crictl ps -q --label io.kubernetes.pod.namespace=sys --name '^kube-proxy$' | xargs crictl stop"},
+		"static":            {remedy.Proxy, workloads{static}, "n2", "crictl stop <CONTAINER_ID>"},
 		"DNS": {remedy.DNS, workloads{tenantDNS, dns, cache}, "n2",
 			"kubectl -n sys rollout restart deployment/coredns"},
 		"its cache": {remedy.DNSCache, workloads{dns, cache}, "n2",
@@ -65,9 +64,14 @@ func TestContext_RestartsTheRightPods(t *testing.T) {
 		r := Round{Workloads: c.workloads, Names: mesh.ClusterNames{Namespace: "own", DNSNamespace: "sys"}}
 		step := remedy.Step{Action: causes.Fix, Where: remedy.Kubectl, Restarts: c.program}
 		advice := remedy.Advice{Remedy: &remedy.Remedy{Steps: []remedy.Step{step}}, Nodes: strings.Fields(c.nodes)}
-		got := r.Context("n1", false).Steps(advice)[0]
-		if got.Command != c.want || got.Ready == strings.Contains(c.want, "<") {
-			t.Errorf("%s: got %+v, want %s", name, got.Instruction, c.want)
+		steps := r.Context("n1", false).Steps(advice)
+		var commands []string
+		for _, s := range steps {
+			commands = append(commands, s.Command)
+		}
+		got := steps[0]
+		if strings.Join(commands, "\n") != c.want || got.Ready == strings.Contains(c.want, "<") {
+			t.Errorf("%s: got %+v, want %s", name, steps, c.want)
 		}
 		if isOnNode := got.Place == causes.OnNodes; isOnNode != (name == "static") {
 			t.Errorf("%s: the place is %s", name, got.Place)

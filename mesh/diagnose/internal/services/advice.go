@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 
 	"netchecker/internal/role"
 	"netchecker/mesh/diagnose/causes"
@@ -47,7 +48,8 @@ func replaceCheck(text *message.Text, usual, better remedy.Step) {
 // addAdvice completes the text of a candidate. own are the values of its rule.
 func (in *input) addAdvice(text *message.Text, c *finding.Candidate, own remedy.Values) {
 	first, backends := in.worst()[0], slices.Concat(in.worst().backends(), in.service.backends())
-	values := remedy.Values{"service": in.kubernetesService(first)}
+	node := cmp.Or(c.Location.Culprit, endpoints{first}.nodes(bad)[0])
+	values := remedy.Values{"service": in.kubernetesService(first), "tunnel": in.vxlanDevice(node, backends)}
 	switch isInPods := in.unknownRoute(in.service).IsHidden; {
 	case !isInPods:
 		replaceCheck(text, remedy.CheckBackend, remedy.CheckRequestElsewhere)
@@ -63,7 +65,7 @@ func (in *input) addAdvice(text *message.Text, c *finding.Candidate, own remedy.
 	if in.symptom&(udpOnly|tcpOnly) != 0 && c.Proof == causes.Shown && c.Location.Culprit != "" && text.Remedy == nil {
 		text.Advice = in.openDNS(c.Location.Culprit)
 	}
-	in.advise(text, cmp.Or(c.Location.Culprit, endpoints{first}.nodes(bad)[0]), first.target, values.With(own))
+	in.advise(text, node, first.target, values.With(own))
 }
 
 // openDNS accepts the queries to the DNS pods in the chains of a node that drop them. It returns nil if the servers are
@@ -113,21 +115,34 @@ func (in *input) specialRemedy(cause causes.Cause) *remedy.Remedy {
 	return nil
 }
 
-// kubernetesService returns the arguments by which kubectl finds the Service of an endpoint.
+// kubernetesService returns the arguments by which kubectl finds the Service of an endpoint, if these are known.
 func (in *input) kubernetesService(p *endpoint) remedy.Value {
-	var known remedy.Value
 	switch p.Service {
 	case role.DNS:
-		known = remedy.Words("-n %s %s", remedy.Name(in.Names.DNSNamespace), remedy.Name(in.Names.DNSService))
+		return remedy.Words("-n %s %s", remedy.Name(in.Names.DNSNamespace), remedy.Name(in.Names.DNSService))
 	case role.Server:
-		known = remedy.Words("-n %s netchecker-service", remedy.Name(in.Names.Namespace))
+		return remedy.Words("-n %s netchecker-service", remedy.Name(in.Names.Namespace))
 	case role.APIServer, role.APIServerTLS:
-		known = remedy.Words("-n default kubernetes")
+		return remedy.Words("-n default kubernetes")
 	}
-	if known.IsKnown() || !p.isVIP() {
-		return known
+	return remedy.Value{}
+}
+
+// vxlanDevice returns the VXLAN device by which a node reaches one of some endpoints.
+func (in *input) vxlanDevice(node string, backends endpoints) remedy.Value {
+	c, numbers := in.compare(node)
+	if c == nil {
+		return remedy.Value{}
 	}
-	return remedy.Words(`$(kubectl get services -A | awk '$4 == "%s" { print "-n", $1, $2 }')`, remedy.Addr(p.Addr()))
+	s := c.Host(numbers[0])
+	for _, p := range backends {
+		if route := s.RouteTo(p.Addr(), evidence.MainTable); route != nil {
+			if l := s.Link(route.Dev); l != nil && l.Kind == "vxlan" {
+				return remedy.Device(l.Name)
+			}
+		}
+	}
+	return remedy.Value{}
 }
 
 // values returns those of the commands about a target.
@@ -135,15 +150,16 @@ func (t target) values() remedy.Values {
 	host, ip := remedy.Addr(t.Addr()), remedy.Addr(t.Addr())
 	if !t.Addr().IsValid() {
 		host = remedy.Name(t.host())
-		ip = remedy.Words("$(getent ahosts %s | awk '{ print $1; exit }')", host)
 	}
 	port, filter := t.port(), remedy.Words("host %s", host)
+	flows := remedy.Words("-p %s", remedy.Name(strings.ToLower(t.protocol())))
 	if port.IsKnown() {
+		flows = remedy.Words("%s --dport %s", flows, port)
 		filter = remedy.Words("%s and port %s", filter, port)
 	}
 	return remedy.Values{
 		"address": host, "addressIP": ip, "ruleWord": host, "servicePort": port,
-		"request": t.command(host, port), "requestFilter": filter,
+		"request": t.command(host, port), "requestFilter": filter, "requestFlows": flows,
 	}
 }
 
@@ -167,9 +183,9 @@ func (t target) command(host, port remedy.Value) remedy.Value {
 	case url.IsKnown():
 		return remedy.Words("curl -gsS -m 10 -o /dev/null -D - %s", url)
 	case t.Kind == probe.ServiceTLS && t.Addr().Is6():
-		return remedy.Words("echo | timeout 10 openssl s_client -brief -connect '[%s]:%s'", host, port)
+		return remedy.Words("timeout 10 openssl s_client -brief -connect '[%s]:%s' </dev/null", host, port)
 	case t.Kind == probe.ServiceTLS:
-		return remedy.Words("echo | timeout 10 openssl s_client -brief -connect %s:%s", host, port)
+		return remedy.Words("timeout 10 openssl s_client -brief -connect %s:%s </dev/null", host, port)
 	case t.protocol() == "TCP":
 		return remedy.Words("nc -vz -w 5 %s %s", host, port)
 	}

@@ -28,7 +28,7 @@ func TestTarget_GivesACommandThatRepeatsItsRequest(t *testing.T) {
 		{probe.ServiceDNSTCP, "[fd00::a]:53", "dig @fd00::a -p 53 +time=5 +tries=1 +noall +comments +stats . NS +tcp"},
 		{probe.ServiceHTTP, "http://shop.test/ping", "curl -gsS -m 10 -o /dev/null -D - http://shop.test/ping"},
 		{probe.ServiceHTTP, "https://shop.test/?a&b", "nc -vz -w 5 shop.test 443"},
-		{probe.ServiceTLS, "[fd00::1]:443", "echo | timeout 10 openssl s_client -brief -connect '[fd00::1]:443'"},
+		{probe.ServiceTLS, "[fd00::1]:443", "timeout 10 openssl s_client -brief -connect '[fd00::1]:443' </dev/null"},
 		{probe.ServiceICMP, "fd00::1", "ping -c 3 -w 5 fd00::1"},
 		{probe.ServiceTCP, "-e:80", "<REQUEST>"},
 		{probe.ServiceTCP, "a;b:80", "<REQUEST>"},
