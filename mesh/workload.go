@@ -44,6 +44,8 @@ type WorkloadPod struct {
 	// Since is when it became ready, or ceased to be.
 	Since    time.Time
 	Restarts int
+	// Container is the short ID of the only container of a static pod, or "".
+	Container string
 	// Waiting is why a container does not run, such as CrashLoopBackOff; "" when none waits.
 	Waiting string
 }

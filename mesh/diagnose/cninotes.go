@@ -84,7 +84,7 @@ func cniNote(failures []cniFailure) (note finding.Note) {
 	note.Text = message.Text{
 		Detail: fmt.Sprintf("The health port of %s on %s %s.",
 			endpoint.Name, causes.EnumerateNodes(alike), first.response()),
-		Steps: noteSteps(endpoint.Check, first.node, nil),
+		Steps: noteSteps(endpoint.Check, first.node, mesh.NodeSystem{}, nil),
 	}
 	return note
 }

@@ -67,6 +67,8 @@ type NodeFacts struct {
 	Labels map[string]string
 	// Machine is the UID of the Node, and BootID that of its present boot. Either is "" if it is unknown.
 	Machine, BootID string
+	// System selects the commands of remedies.
+	System mesh.NodeSystem
 }
 
 // isPlainHosts reports whether the mesh runs without Kubernetes and has no agent in a pod.
@@ -77,6 +79,18 @@ func (in *Input) isPlainHosts() bool {
 		}
 	}
 	return in.Nodes == nil
+}
+
+// systemsOf returns the systems of the nodes that have an agent.
+func systemsOf(view *mesh.View, nodes map[string]NodeFacts) map[string]mesh.NodeSystem {
+	systems := map[string]mesh.NodeSystem{}
+	for i := range view.Len() {
+		name := view.Agent(i).Node
+		if facts, isListed := nodes[name]; isListed && !facts.Gone {
+			systems[name] = facts.System
+		}
+	}
+	return systems
 }
 
 // startTime is how long a pod may take to fetch its image and start.

@@ -70,8 +70,9 @@ func (f *Finding) addNote(n *finding.Note) {
 }
 
 // noteSteps renders the check of a note about a node.
-func noteSteps(check remedy.Step, node string, values remedy.Values) []causes.Step {
+func noteSteps(check remedy.Step, node string, system mesh.NodeSystem, values remedy.Values) []causes.Step {
 	c := remedy.Context{Example: node, Values: values.With(remedy.Values{"node": remedy.Name(node)})}
+	c.Systems = map[string]mesh.NodeSystem{node: system}
 	step, _ := c.Step(check)
 	return []causes.Step{step}
 }
@@ -102,8 +103,8 @@ func otherNodes(n int) string {
 }
 
 // workloadSteps renders a check of a workload and its pod on a node.
-func workloadSteps(check remedy.Step, w *mesh.Workload, node string) []causes.Step {
-	return noteSteps(check, node, remedy.Values{
+func (r *annotator) workloadSteps(check remedy.Step, w *mesh.Workload, node string) []causes.Step {
+	return noteSteps(check, node, r.Nodes[node].System, remedy.Values{
 		"ofNamespace": remedy.Name(w.Namespace), "workload": remedy.Name(w.Name),
 		"pod": remedy.Name(w.ByNode[node].Name),
 	})
@@ -121,7 +122,7 @@ func (r *annotator) noteDNS(note *finding.Note) {
 		note.Subjects, note.Facts = append(note.Subjects, f), append(note.Facts, f)
 		if w.Ready == 0 {
 			note.Text = message.Text{
-				Detail: "No pod of " + w.Name + " is ready.", Steps: workloadSteps(remedy.CheckUnreadyPods, w, ""),
+				Detail: "No pod of " + w.Name + " is ready.", Steps: r.workloadSteps(remedy.CheckUnreadyPods, w, ""),
 			}
 		}
 	}
@@ -194,7 +195,7 @@ func (r *annotator) noteLack(c *finding.Candidate, w *mesh.Workload, state podSt
 		note.Text.Detail = message.Join(note.Text.Detail, fmt.Sprintf("The pod of %s is %s on %s, and ready on %s.",
 			w.Name, state, causes.EnumerateNodes(nodes), otherNodes(ready)))
 		if note.Text.Steps == nil {
-			note.Text.Steps = workloadSteps(check, w, nodes[0])
+			note.Text.Steps = r.workloadSteps(check, w, nodes[0])
 		}
 	}
 	for _, node := range nodes[:min(len(nodes), maxFacts)] {
@@ -251,7 +252,7 @@ func (r *annotator) noteCIDR(c *finding.Candidate) {
 	c.Note = finding.Note{Subjects: []causes.Fact{f}, Facts: []causes.Fact{f}, Text: message.Text{
 		Detail: fmt.Sprintf("The agent's pod on %s has %s, outside the node's podCIDR %s; on %s it is inside.",
 			node, addr, given, otherNodes(inside)),
-		Steps: noteSteps(remedy.CheckPodCIDR, node, nil),
+		Steps: noteSteps(remedy.CheckPodCIDR, node, r.Nodes[node].System, nil),
 	}}
 }
 

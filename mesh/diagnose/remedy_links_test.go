@@ -107,6 +107,9 @@ func TestLinkRemedies_HaveTheValuesOfHealthyNodes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := startWithEvidence(t, 5)
+			w.workloads = []mesh.Workload{{
+				Kind: "DaemonSet", Namespace: "net", Name: "flannel", Role: mesh.ConnectsPods, IsHostNetwork: true,
+			}}
 			w.inject(faults[slices.IndexFunc(faults, func(f shown) bool { return f.name == name })].fault(w, sick, 4))
 			f := w.soleFinding(14 * time.Second)
 			if got := linkFixes(t, f); !slices.Equal(got, want) || f.Cause == "" || len(f.Remedy) == 0 {

@@ -3,6 +3,7 @@ package diagnose
 import (
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	"netchecker/mesh"
@@ -73,6 +74,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		IsPlainHosts: in.isPlainHosts(), Experiments: t.experiments.Collect(in.View, in.Now),
 		Tolerance: in.tolerance(), Names: in.Names, ServerReady: in.ServerReady,
 	}
+	r.Systems = sync.OnceValue(func() map[string]mesh.NodeSystem { return systemsOf(view, nodes) })
 	found := t.evaluate(&in, r, partitions)
 	found.candidates = slices.DeleteFunc(found.candidates, func(c *finding.Candidate) bool {
 		return t.isExpectedSilence(&in, standings, c)

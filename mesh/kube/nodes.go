@@ -40,6 +40,7 @@ type Node struct {
 	Heartbeat time.Time
 
 	// These are as in lifecycle.Node.
+	system                           mesh.NodeSystem
 	bootID, pool                     string
 	isStarting, isShuttingDown       bool
 	isPoweredOff, hasScheduledEvent  bool
@@ -113,6 +114,8 @@ func trimNode(obj runtime.Object) runtime.Object {
 	}
 	out := &corev1.Node{ObjectMeta: trimMeta(&n.ObjectMeta)}
 	out.CreationTimestamp, out.Status.NodeInfo.BootID = n.CreationTimestamp, n.Status.NodeInfo.BootID
+	out.Status.NodeInfo.KubeletVersion = n.Status.NodeInfo.KubeletVersion
+	out.Status.NodeInfo.OSImage = n.Status.NodeInfo.OSImage
 	out.Annotations = poolAnnotations(n)
 	out.Labels, out.Spec.Taints = n.Labels, n.Spec.Taints
 	out.Spec.Unschedulable, out.Spec.PodCIDRs = n.Spec.Unschedulable, n.Spec.PodCIDRs
@@ -133,6 +136,7 @@ func (e ExtraTaints) readNode(obj any) (string, Node) {
 	out.Leaving = IsLeaving(n) || e.Removal.matchNode(n)
 	out.bootID = n.Status.NodeInfo.BootID
 	out.pool = poolOf(n)
+	out.system = systemOf(n)
 	out.created = n.CreationTimestamp.Time
 	out.announced = announcedAt(n, e)
 	out.isStarting = startupTaints.matchNode(n) || e.Startup.matchNode(n)

@@ -2,6 +2,7 @@ package kube
 
 import (
 	"cmp"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -80,7 +81,8 @@ func trimWorkloadPod(obj runtime.Object) runtime.Object {
 	for i := range p.Status.ContainerStatuses {
 		c := &p.Status.ContainerStatuses[i]
 		out.Status.ContainerStatuses = append(out.Status.ContainerStatuses, corev1.ContainerStatus{
-			State: corev1.ContainerState{Waiting: c.State.Waiting}, RestartCount: c.RestartCount})
+			State: corev1.ContainerState{Waiting: c.State.Waiting}, RestartCount: c.RestartCount,
+			ContainerID: c.ContainerID})
 	}
 	return out
 }
@@ -109,6 +111,9 @@ func workloadOf(p *corev1.Pod) workloadID {
 	return workloadID{}
 }
 
+// shortContainerID matches as much of an ID as crictl ps prints.
+var shortContainerID = regexp.MustCompile(`^[0-9a-f]{13}`)
+
 // readWorkloadPod returns no key for pods that the network does not depend on, nor for those whose owner cannot be: a
 // pod says itself who owns it, the API server takes any name, and findings put it into commands.
 func readWorkloadPod(obj any) (string, workloadPod) {
@@ -127,6 +132,9 @@ func readWorkloadPod(obj any) (string, workloadPod) {
 		out.Restarts += int(p.Status.ContainerStatuses[i].RestartCount)
 	}
 	out.Waiting = waitingFor(p)
+	if containers := p.Status.ContainerStatuses; of.kind == "" && len(containers) == 1 {
+		out.Container = shortContainerID.FindString(path.Base(containers[0].ContainerID))
+	}
 	return p.Name, out
 }
 

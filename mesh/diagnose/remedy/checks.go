@@ -12,17 +12,27 @@ func (s Step) At(where Where) Step {
 	return s
 }
 
+const linkFaults = "NO-CARRIER, or errors, drops or carrier changes (transns) that grow."
+
+// findNodeAddress is for a node whose address no agent reports.
+func findNodeAddress(tool string) Step {
+	return checkAt(Kubectl, "Look up the node's address, and run "+tool+" to it from another node.",
+		"kubectl get node {node} -o wide", "Its INTERNAL-IP, and how far the packets get.")
+}
+
 // The checks that decide the possible causes of failing paths.
 var (
 	CheckArrival = checkAt(BothEnds, "Capture the probes on both nodes at once.",
 		"timeout 10 tcpdump -nn -c 20 -i any {probeFilter}",
 		"Packets that leave one node and miss the other are lost in the network, and any others on a node.")
-	CheckHops = checkAt(Peer, "Trace the route.", "timeout 20 tracepath -n -m 8 {nodeIP}",
-		"The last router that answers, and the hop at which pmtu falls.")
-	CheckPing = checkAt(Peer, "Ping the node.", "ping -c 3 -w 5 {nodeIP}", "Replies show that the host network works.")
+	CheckHops = either(checkAt(Peer, "Trace the route.", "timeout 20 tracepath -n -m 8 {nodeIP}",
+		"The last router that answers, and the hop at which pmtu falls."), findNodeAddress("tracepath"))
+	CheckPing = either(checkAt(Peer, "Ping the node.", "ping -c 3 -w 5 {nodeIP}",
+		"Replies show that the host network works."), findNodeAddress("ping"))
 
-	CheckUplink = checkAt(Node, "Read the state and the counters of the uplink.", "ip -s -s link show dev {uplink}",
-		"NO-CARRIER, or errors, drops or carrier changes (transns) that grow.")
+	CheckUplink = either(
+		checkAt(Node, "Read the state and the counters of the uplink.", "ip -s -s link show dev {uplink}", linkFaults),
+		checkAt(Node, "Read the state and the counters of the links.", "ip -s -s link", linkFaults))
 	CheckBonds = checkAt(Node, "Read the counters of bonded links.", "ip -s link show type bond_slave",
 		"A member that receives nothing. Without one, read the counters of the switch's LAG and ECMP groups.")
 	CheckOffloads = checkAt(Node, "List the offloads of the uplink.",

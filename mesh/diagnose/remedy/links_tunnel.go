@@ -55,7 +55,8 @@ var (
 	RecreateTunnel = &Remedy{
 		Causes: of(causes.VXLANPortMismatch, causes.VXLANIDMismatch), When: "If one node differs from the others",
 		Steps: []Step{{
-			Action: causes.Fix, Only: InCluster, Text: "Delete {device|the tunnel}.", NeedsProof: true,
+			Action: causes.Fix, Only: InCluster, NeedsProof: true, NeedsCNIRestart: true,
+			Text:    "Delete {device|the tunnel}, which cuts off the node's pods until the next step.",
 			Command: "ip link delete dev {device}",
 			Keep:    Instruction{Text: "If the old value returns, correct the CNI's configuration on this node."},
 			Undo:    Instruction{Text: "The next step creates it again."},

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/test/onecall"
 )
@@ -38,14 +39,17 @@ func TestTable_HasNoShellProgram(t *testing.T) {
 // testEachForm renders a step without values and with lists, for no, one and several nodes.
 func testEachForm(t *testing.T, s Step) {
 	t.Helper()
+	systems := map[string]mesh.NodeSystem{
+		"a": {}, "k3s": {Distribution: mesh.K3sAgent}, "rke2": {Distribution: mesh.RKE2, OS: mesh.Flatcar},
+	}
 	lists := OfAgents("both")
 	for _, argument := range commandArgument.FindAllString(s.Command+s.Keep.Command+s.Undo.Command, -1) {
 		lists[strings.Trim(argument, "{}")] = Each(Name("a"), Name("b"))
 	}
 	for _, values := range []Values{nil, lists} {
-		for _, nodes := range [][]string{nil, {"a"}, {"a", "b"}} {
-			c := Context{Nodes: nodes, Values: values.With(OfFamily(true))}
-			for _, step := range c.render(s) {
+		for _, nodes := range [][]string{nil, {"a"}, {"a", "b"}, {"k3s"}, {"rke2"}} {
+			c := Context{Nodes: nodes, Values: values.With(OfFamily(true)), Systems: systems}
+			for _, step := range c.renderFitted(s) {
 				err := onecall.Step(string(step.Action), step.Command, step.Keep.Command, step.Undo.Command)
 				if err != nil {
 					t.Error(err)

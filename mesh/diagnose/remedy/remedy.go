@@ -37,7 +37,10 @@ type Step struct {
 	Restarts Program
 	// NeedsProof is set if the step removes protection or interrupts traffic. A finding without proof leaves it out.
 	NeedsProof bool
-	Only       Environment
+	// NeedsCNIRestart is set if the step removes what only that restart creates again. It has a command only if the
+	// restart has one.
+	NeedsCNIRestart bool
+	Only            Environment
 	// Otherwise replaces the step if its command lacks a value.
 	Otherwise *Step
 }

@@ -29,6 +29,8 @@ type Context struct {
 	IsPlainHosts  bool
 	// Workloads are those that may run each program.
 	Workloads map[Program][]*mesh.Workload
+	// Systems has that of each node; nil without Kubernetes.
+	Systems map[string]mesh.NodeSystem
 }
 
 // Steps renders a piece of advice.
@@ -41,8 +43,17 @@ func (c Context) Steps(a Advice) (steps []causes.Step) {
 		c.Nodes = a.Nodes
 	}
 	for _, template := range a.Remedy.Steps {
-		if c.applies(template) {
-			steps = append(steps, c.render(template)...)
+		if !c.applies(template) {
+			continue
+		}
+		for _, step := range c.renderFitted(template) {
+			// One restart of k3s is that of both the proxy and the CNI.
+			isRepeated := slices.ContainsFunc(steps, func(s causes.Step) bool {
+				return s.Command == step.Command && slices.Equal(s.Nodes, step.Nodes)
+			})
+			if template.Restarts == "" || !isRepeated {
+				steps = append(steps, step)
+			}
 		}
 	}
 	return steps
@@ -53,7 +64,7 @@ func (c Context) Step(s Step) (step causes.Step, applies bool) {
 	if !c.applies(s) {
 		return causes.Step{}, false
 	}
-	return c.render(s)[0], true
+	return c.renderFitted(s)[0], true
 }
 
 func (c Context) applies(s Step) bool {
@@ -89,7 +100,7 @@ func (c Context) render(s Step) []causes.Step {
 		c.Values = c.Values.With(values)
 	}
 	first := c.renderItem(s, 0)
-	if !first.Ready && s.Otherwise != nil {
+	if !first.Ready && s.Otherwise != nil && c.applies(*s.Otherwise) {
 		return c.render(*s.Otherwise)
 	}
 	steps, count := []causes.Step{first}, Instruction{Command: s.Command}.count(c.Values)

@@ -120,7 +120,7 @@ var (
 	RestoreRule = &Remedy{Causes: of(causes.PolicyRuleMissing), Steps: []Step{{
 		Action: causes.Fix, Text: "Restore the policy rule.", Command: "{ip} rule add {rule}",
 		Keep: Instruction{
-			Text:    "If systemd-networkd runs, stop it from deleting the rules of other programs, then restart it.",
+			Text:    "If systemd-networkd runs, it needs ManageForeignRoutingPolicyRules=no and a restart.",
 			Command: `printf '\n[Network]\nManageForeignRoutingPolicyRules=no\n' >>` + networkdFile,
 		},
 		Undo: Instruction{Text: "If you kept it, also delete that setting.", Command: "{ip} rule del {rule}"},

@@ -52,7 +52,7 @@ var (
 	// ExemptCiliumLinks sets what Cilium itself does. The kernel applies the larger of a link's value and that of all.
 	ExemptCiliumLinks = &Remedy{Causes: of(causes.RPFilterDrop), When: "If the device is Cilium's", Steps: []Step{{
 		Action: causes.Fix, NeedsProof: true,
-		Text:    "Set rp_filter to 0 for Cilium's links and for conf.all, also at each boot.",
+		Text:    "Set rp_filter to 0 for Cilium's links and for conf.all, as a lasting setting.",
 		Command: `printf 'net.ipv4.conf.%s.rp_filter=0\n' all 'lxc*' 'cilium_*' >` + ciliumSysctlFile,
 		Undo:    Instruction{Text: "The old values return at the next boot.", Command: "rm " + ciliumSysctlFile},
 	}, {

@@ -14,6 +14,10 @@ func (s Step) only(e Environment) Step {
 	return s
 }
 
+// rhelFlush replaces what to look for in checkFlush, since RHEL's unit has the flush.
+const rhelFlush = "Only if it is active: each reload or restart erases the rules, whatever " +
+	"/etc/sysconfig/nftables.conf has. Override its ExecReload and ExecStop."
+
 var (
 	reloadBalancer = Step{
 		Action: causes.Fix, Only: OnPlainHosts, Text: "Restart what writes the rules for this address.",
@@ -21,7 +25,7 @@ var (
 	// checkFlush asks for the service, since stock nodes have "flush ruleset" in a file that nothing loads.
 	checkFlush = checkAt(Node, `See whether nftables.service runs, whose "flush ruleset" would erase all rules.`,
 		"systemctl is-active nftables",
-		"Only if it is active: have {nftablesFile|its file} and its reloads clear only their own tables.")
+		"Only if it is active: have its file clear only its own tables, and never restart it.")
 	checkProxyHealth = checkAt(Node, "Ask kube-proxy for its health.", "curl -isS -m 5 localhost:10256/healthz",
 		"No answer, or an old lastUpdated. Its log then shows whether it reaches the API server.")
 )

@@ -34,7 +34,7 @@ var (
 	CheckEgressPolicies = checkAt(Kubectl, CheckPolicies.Text, CheckPolicies.Command,
 		"One that selects the agents or the service's pods, and does not admit these requests.")
 
-	CheckServiceRules = checkAt(Node, "Search the rules for the Service.", "{iptables}-save | grep -wF {ruleWord}",
+	CheckServiceRules = checkAt(Node, "Search the rules for the Service.", "{listProxyRules} | grep -wF {ruleWord}",
 		"Fewer lines than on a healthy node. If that has none either, or the program is missing, "+
 			"search `nft list ruleset` and `{iptables|iptables}-legacy-save`.")
 	CheckTranslation = listRequests("See where the requests are sent.",

@@ -95,13 +95,9 @@ func (c Context) withRestart(s Step) (Step, Values) {
 		s.Command = restartByLabel("{namespace}", "app={agentApp}", "daemonset/{agentApp}", len(nodes))
 	case w == nil && p == DNS, w != nil && w.Kind == "Deployment":
 		s.Command = "kubectl -n {@Namespace} rollout restart deployment/{@}"
-	case w == nil:
+	case w == nil, w.Kind == "": // fitRestart has taken the nodes that have the static pod
 		s.Command = restartByLabel("{@Namespace}", "{@Label}", "daemonset/{@Name}", len(nodes))
 		s.Text += " `kubectl get ds -A -o wide` shows the values."
-	case w.Kind == "": // kubectl would delete only the mirror of a static pod
-		s.Where = Node
-		s.Text += " The kubelet starts a new container; `crictl ps` shows its ID."
-		s.Command = "crictl stop {containerID}"
 	case len(nodes) == 0:
 		s.Command = "kubectl -n {@Namespace} rollout restart daemonset/{@}"
 	default:

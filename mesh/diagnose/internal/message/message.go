@@ -84,6 +84,7 @@ func (t Text) Complete() Text {
 	all := slices.Concat(own, t.separatingChecks())
 	t.Steps = arrange(all, t.Context.IsProven)
 	t.Remediation, t.Check = remedy.Remediation(t.Steps), remedy.Checks(all)
+	t.Steps = t.Context.WithShellHint(t.Steps)
 
 	var names []string
 	t.Possible = slices.Clone(t.Possible)

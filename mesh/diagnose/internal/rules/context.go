@@ -19,7 +19,11 @@ func (r *Round) Context(node string, isIPv6 bool) remedy.Context {
 			workloads[p] = append(workloads[p], &r.Workloads[i])
 		}
 	}
-	return remedy.Context{Example: node, Values: values, Workloads: workloads, IsPlainHosts: r.IsPlainHosts}
+	c := remedy.Context{Example: node, Values: values, Workloads: workloads, IsPlainHosts: r.IsPlainHosts}
+	if r.Systems != nil {
+		c.Systems = r.Systems()
+	}
+	return c
 }
 
 // programOf returns "" for a workload that no command may restart. Its role follows from its name, which a tenant can

@@ -27,6 +27,7 @@ func TestContext_RestartsTheRightPods(t *testing.T) {
 	tenant.IsHostNetwork = false
 	static := daemonSet(mesh.TranslatesServices, "sys", "kube-proxy")
 	static.Kind = ""
+	static.ByNode["n2"] = mesh.WorkloadPod{Name: "kube-proxy-n2", Container: "0123456789abc"}
 	dns := mesh.Workload{Kind: "Deployment", Namespace: "sys", Name: "coredns", Role: mesh.AnswersDNS}
 	tenantDNS := mesh.Workload{Kind: "Deployment", Namespace: "shop", Name: "my-coredns", Role: mesh.AnswersDNS}
 	cache := daemonSet(mesh.AnswersDNS, "sys", "node-local-dns")
@@ -55,7 +56,7 @@ func TestContext_RestartsTheRightPods(t *testing.T) {
 		"an agent":          {remedy.PodAgent, nil, "n2", agent + "n2"},
 		"two agents":        {remedy.PodAgent, nil, "n2 n3", agent + "n2\n" + agent + "n3"},
 		"a bad name":        {remedy.PodAgent, nil, "n2;id", agent + "<NODE>"},
-		"static":            {remedy.Proxy, workloads{static}, "n2", "crictl stop <CONTAINER_ID>"},
+		"static":            {remedy.Proxy, workloads{static}, "n2", "crictl stop 0123456789abc"},
 		"DNS": {remedy.DNS, workloads{tenantDNS, dns, cache}, "n2",
 			"kubectl -n sys rollout restart deployment/coredns"},
 		"its cache": {remedy.DNSCache, workloads{dns, cache}, "n2",

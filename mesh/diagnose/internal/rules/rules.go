@@ -102,6 +102,8 @@ type Round struct {
 	Policies  mesh.Policies
 	Workloads []mesh.Workload
 	Names     mesh.ClusterNames
+	// Systems returns those of the nodes, by name. It may be nil.
+	Systems func() map[string]mesh.NodeSystem
 	// Tolerance is the loss that is no fault.
 	Tolerance probe.Tolerance
 	// IsPlainHosts is set for a mesh without Kubernetes and pods.
