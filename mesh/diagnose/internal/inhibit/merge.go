@@ -130,7 +130,7 @@ func absorb(to, c *finding.Candidate) {
 }
 
 // dropAcrossFamilies removes what a firewall in the other family explains. It admits nothing new in either, but the
-// established flows of one may last longer and then fail pair by pair.
+// established flows of one may last longer and then fail pair by pair. It also removes a second effect of one MTU.
 func (e Explained) dropAcrossFamilies(byFamily [][]*finding.Candidate) {
 	if len(byFamily) < 2 {
 		return
@@ -139,14 +139,34 @@ func (e Explained) dropAcrossFamilies(byFamily [][]*finding.Candidate) {
 		firewalls := slices.DeleteFunc(slices.Clone(byFamily[1-i]), func(c *finding.Candidate) bool {
 			return !c.Suspect.BlocksInbound
 		})
+		withoutIPv6 := slices.DeleteFunc(slices.Clone(byFamily[1-i]), func(c *finding.Candidate) bool {
+			return c.Cause != causes.IPv6Off
+		})
 		byFamily[i] = slices.DeleteFunc(byFamily[i], func(c *finding.Candidate) bool {
 			by := e.explain(c, firewalls)
+			if by == nil {
+				by = e.explainByIPv6Off(c, withoutIPv6)
+			}
 			if by != nil {
 				by.IsOneFamily = false
 			}
 			return by != nil
 		})
 	}
+}
+
+// explainByIPv6Off returns the source that rests on the same fact as a candidate of IPv4, or nil. An MTU below 1280
+// switches IPv6 off and limits IPv4, and one command repairs both.
+func (e Explained) explainByIPv6Off(c *finding.Candidate, sources []*finding.Candidate) *finding.Candidate {
+	for _, s := range sources {
+		hasSameFact := len(s.Evidence) > 0 && len(c.Evidence) > 0 && s.Evidence[0] == c.Evidence[0]
+		if hasSameFact && slices.Equal(s.Nodes, c.Nodes) && mayHide(s, c) {
+			e[c.Key] = s.Key
+			s.Extent.AddPaths(extentFrom(s, c))
+			return s
+		}
+	}
+	return nil
 }
 
 // mergeFamilies appends a candidate to a list, or merges it into that of the same fault in the other family.
