@@ -37,9 +37,9 @@ var (
 	CheckServiceRules = checkAt(Node, "Search the rules for the Service.", "{listProxyRules} | grep -wF {ruleWord}",
 		"Fewer lines than on a healthy node. If that has none either, or the program is missing, "+
 			"search `nft list ruleset` and `{iptables|iptables}-legacy-save`.")
-	CheckTranslation = listRequests("See where the requests are sent.",
+	CheckTranslation = listRequests("See where the unanswered requests are sent.",
 		"The second src should be a current endpoint. If it is {address|the Service address}, no rule translates them.")
-	CheckHostMasquerading = listRequests("See which source address the requests get.",
+	CheckHostMasquerading = listRequests("See which source address the unanswered requests get.",
 		"If the second dst is not unique to this node, replies miss it: set kube-proxy's clusterCIDR "+
 			"(--cluster-cidr) to the pods' range, so that it masquerades them.")
 	CheckPodMasquerading = listRequests(CheckHostMasquerading.Text,
@@ -58,9 +58,10 @@ var (
 		"An insert_failed that grows, as when simultaneous queries race for one entry.")
 )
 
-// listRequests shows conntrack entries. conntrack resolves no names, so a target with a name is found by its port.
+// listRequests leaves out the conntrack entries from before the fault, which would look right. conntrack resolves no
+// names, so a target with a name is found by its port.
 func listRequests(text, lookFor string) Step {
-	const list, first = "conntrack -L -f {family} ", " | grep -m 5 src="
+	const list, first = "conntrack -L -f {family} ", " | grep -m 5 UNREPLIED"
 	return either(checkAt(Node, text, list+"-d {addressIP}"+first, lookFor),
 		checkAt(Node, text, list+"{requestFlows}"+first, lookFor))
 }

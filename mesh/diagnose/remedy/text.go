@@ -45,7 +45,7 @@ func Remediation(steps []causes.Step) string {
 // isContinued reports whether a step is the first of several commands for one text.
 func isContinued(steps []causes.Step, i int) bool { return i+1 < len(steps) && steps[i+1].Text == "" }
 
-// Checks joins the commands of the checks, each once, and names the place wherever it changes.
+// Checks joins the commands of the checks, each once, with its place. It is a list, and no command line.
 func Checks(steps []causes.Step) string {
 	type placed struct{ place, command string }
 	var all []placed
@@ -56,7 +56,7 @@ func Checks(steps []causes.Step) string {
 			continue
 		}
 		text := c.command
-		if c.place != "" && (all == nil || all[len(all)-1].place != c.place) {
+		if c.place != "" {
 			text = c.place + ": " + text
 		}
 		all, texts = append(all, c), append(texts, text)
