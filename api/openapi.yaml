@@ -2283,6 +2283,7 @@ components:
                 required: [to, probe, slots]
                 properties:
                   to: {type: string, pattern: "^[0-9]+$", description: the ID of an agent in the sender's roster}
+                  service: {type: string, description: "in place of an agent, a failing service that the sender probes"}
                   ipv6: {type: boolean}
                   probe: {type: integer, minimum: 0, maximum: 3, description: "udp, mtu, tcp or icmp"}
                   slots: {type: integer, minimum: 0, description: bit i is set for a burst in slot i}

@@ -44,11 +44,11 @@ func (e *Engine) NewBurster(id uint64, isIPv6 bool, kind Kind, period time.Durat
 	if kind == MTU && !t.isPeer { // the address may belong to a machine that runs no agent
 		kind = UDP
 	}
-	return &Burster{engine: e, target: t.Target, kind: kind, size: e.burstSize(period)}, nil
+	return &Burster{engine: e, target: t.Target, kind: kind, size: e.BurstSize(period)}, nil
 }
 
-// burstSize leaves at least half of the rate to the other probes.
-func (e *Engine) burstSize(period time.Duration) int {
+// BurstSize returns the probes of one burst in each period. It leaves at least half of the rate to the other probes.
+func (e *Engine) BurstSize(period time.Duration) int {
 	return min(maxBurst, e.cfg.Rate/2/burstsPerSecond(period))
 }
 
@@ -62,7 +62,7 @@ func (e *Engine) ReserveBursts(period time.Duration) (release func()) {
 		defer e.mu.Unlock()
 		e.spend.rate = rate
 	}
-	setRate(e.cfg.Rate - e.burstSize(period)*burstsPerSecond(period))
+	setRate(e.cfg.Rate - e.BurstSize(period)*burstsPerSecond(period))
 	return func() { setRate(e.cfg.Rate) }
 }
 

@@ -126,28 +126,25 @@ func (a *Agent) sendBursts(
 	ctx context.Context, o *scheduledOrder,
 ) (bursts [evidence.Slots]probe.Burst, missed evidence.SlotSet) {
 	defer a.engine.ReserveBursts(o.Slot)()
-	var bySlot [evidence.Slots]*probe.Burster
+	var bySlot [evidence.Slots]burstSender
 	isEarly := sleepUntil(ctx, o.start.Add(-probe.AnnounceLead)) && time.Now().Before(o.start)
 	for _, s := range o.Sends {
-		burster, err := a.engine.NewBurster(s.To, s.IPv6, s.Probe, o.Slot)
+		send, done, err := a.newBurstSender(s, o.Slot, isEarly)
 		if err != nil {
 			a.log.Debug("cannot send bursts", "error", err)
 			missed |= s.Slots
 			continue
 		}
-		defer func() { a.experiments.bytes.Add(uint64(burster.Bytes())) }()
-		if isEarly { // later, it would be counted in a slot
-			burster.Announce()
-		}
+		defer done()
 		for slot := range bySlot {
 			if s.Slots.Has(slot) {
-				bySlot[slot] = burster
+				bySlot[slot] = send
 			}
 		}
 	}
-	for slot, burster := range bySlot {
+	for slot, send := range bySlot {
 		due := o.startOf(slot).Add(o.Slot / 3)
-		if burster == nil || !sleepUntil(ctx, due) {
+		if send == nil || !sleepUntil(ctx, due) {
 			continue
 		}
 		if time.Since(due) > o.Slot/slotTolerance {
@@ -155,12 +152,36 @@ func (a *Agent) sendBursts(
 			continue
 		}
 		var err error
-		if bursts[slot], err = burster.Send(ctx, o.startOf(slot+1)); err != nil {
+		if bursts[slot], err = send(ctx, o.startOf(slot+1)); err != nil {
 			a.log.Debug("cannot send burst", "error", err)
 			missed |= 1 << slot
 		}
 	}
 	return bursts, missed
+}
+
+// burstSender sends one burst, and counts the replies that have arrived by a deadline.
+type burstSender func(ctx context.Context, deadline time.Time) (probe.Burst, error)
+
+// newBurstSender prepares the bursts of a Send, and done adds up their traffic. Unless it is early, an announcement
+// would be counted in a slot.
+func (a *Agent) newBurstSender(
+	s evidence.Send, slot time.Duration, isEarly bool,
+) (send burstSender, done func(), err error) {
+	if s.Service != "" {
+		send = func(ctx context.Context, deadline time.Time) (probe.Burst, error) {
+			return a.watch.Burst(a.toServices(ctx), s.Service, a.engine.BurstSize(slot), deadline)
+		}
+		return send, func() {}, nil
+	}
+	burster, err := a.engine.NewBurster(s.To, s.IPv6, s.Probe, slot)
+	if err != nil {
+		return nil, nil, err
+	}
+	if isEarly {
+		burster.Announce()
+	}
+	return burster.Send, func() { a.experiments.bytes.Add(uint64(burster.Bytes())) }, nil
 }
 
 // sleepUntil returns false if ctx ends first.

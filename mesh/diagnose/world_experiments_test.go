@@ -50,6 +50,15 @@ func (w *world) noteExperiments() {
 func (w *world) newTrial(anySender place, senders []place, sends []evidence.Send) *trial {
 	t := &trial{from: anySender}
 	for i, s := range sends {
+		if s.Service != "" { // it goes only to a service that fails
+			t.from, t.probe, t.failing = senders[i], s.Probe, s.Slots
+			for slot := range t.lost {
+				if s.Slots.Has(slot) {
+					t.lost[slot] = burstSize
+				}
+			}
+			continue
+		}
 		to := w.placeOf(s.To)
 		status := w.status(senders[i], to, time.Minute)[s.Probe]
 		if status.State < probe.Degraded {

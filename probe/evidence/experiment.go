@@ -43,8 +43,10 @@ type Order struct {
 	Links []string `json:"links,omitempty"`
 }
 
-// Send orders bursts to one agent.
+// Send orders bursts to one agent, or to a service.
 type Send struct {
+	// Service takes the place of To, IPv6 and Probe. It names one of the sender's own targets, which must be failing.
+	Service string `json:"service,omitempty"`
 	// To is the ID of the agent, which the sender looks up in its own roster.
 	To    uint64     `json:"to,string"`
 	IPv6  bool       `json:"ipv6,omitempty"`

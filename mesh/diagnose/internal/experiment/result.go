@@ -14,6 +14,8 @@ type Path struct {
 	From, To mesh.Key
 	Family   mesh.Family
 	Probe    probe.Kind
+	// Service names a target of From at an address of To, to which the probes go in place of the agent's port.
+	Service string
 }
 
 // agents returns those in whose network namespaces the probes can be counted.

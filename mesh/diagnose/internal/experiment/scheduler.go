@@ -92,7 +92,8 @@ func (s *Scheduler) Collect(v *mesh.View, now time.Time) []*Result {
 		return true
 	})
 	newestFirst := slices.SortedFunc(maps.Values(s.results), func(a, b *Result) int {
-		return cmp.Or(b.Ended().Compare(a.Ended()), a.From.Compare(b.From), a.To.Compare(b.To))
+		return cmp.Or(b.Ended().Compare(a.Ended()), a.From.Compare(b.From), a.To.Compare(b.To),
+			cmp.Compare(a.Service, b.Service))
 	})
 	kept := newestFirst[:0]
 	for _, r := range newestFirst {
@@ -230,7 +231,9 @@ func (s *Scheduler) plan(v *mesh.View, now time.Time, request Request) *run {
 
 func (r *run) sendsOf(agent mesh.Key) (sends []evidence.Send) {
 	isIPv6 := r.Family == mesh.IPv6
-	if agent == r.From {
+	if agent == r.From && r.Service != "" { // without To, an older agent sends nothing
+		sends = append(sends, evidence.Send{Service: r.Service, Probe: r.Probe, Slots: r.failing})
+	} else if agent == r.From {
 		sends = append(sends, evidence.Send{To: r.To.ID(), IPv6: isIPv6, Probe: r.Probe, Slots: r.failing})
 	}
 	if agent == r.Controller {

@@ -40,7 +40,7 @@ func numbered(stats *locate.PathStats, results []*experiment.Result) (list []tes
 	for _, r := range results {
 		from, knowsFrom := stats.View.Find(r.From)
 		to, knowsTo := stats.View.Find(r.To)
-		if knowsFrom && knowsTo && r.Family == stats.Family {
+		if knowsFrom && knowsTo && r.Family == stats.Family && r.Service == "" {
 			d := direction{int(stats.NodeOf[from]), int(stats.NodeOf[to])}
 			list = append(list, test{testPath{d, mesh.KindOf(r.From.Network, r.To.Network), r.Probe}, r})
 		}
