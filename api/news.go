@@ -13,6 +13,7 @@ import (
 	"netchecker/api/trust"
 	"netchecker/api/wire"
 	"netchecker/mesh"
+	"netchecker/probe"
 )
 
 // newsLog remembers at which version each agent and gone node was last changed, so that each agent is told only what
@@ -33,8 +34,10 @@ type newsLog struct {
 	rest       []*newsItem // those of order that gossip tells nobody: gone nodes, and servers
 	services   []wire.ServiceTarget
 	servedAt   uint64 // 0 while nobody has said which there are
-	nodePort   wire.NodePort
-	checks     wire.Checks
+	// fallback are the services for agents that have none of them, while servedAt is 0.
+	fallback []wire.ServiceTarget
+	nodePort wire.NodePort
+	checks   wire.Checks
 	// checksAt is like servedAt.
 	checksAt uint64
 	accepted acceptedNews
@@ -224,6 +227,22 @@ func (s *Server) SetServices(services []wire.ServiceTarget) {
 	n.services, n.servedAt = slices.Clone(services), n.version
 }
 
+// SetFallbackServices names the services that agents probe until SetServices is called. An agent that already probes
+// one of them keeps its list, which an earlier server gave it and which may be more complete.
+func (s *Server) SetFallbackServices(services []wire.ServiceTarget) {
+	s.news.mu.Lock()
+	defer s.news.mu.Unlock()
+	s.news.fallback = slices.Clone(services[:min(len(services), wire.MaxServices)])
+}
+
+// needsFallback reports whether the agent of a row should get the fallback services.
+func (n *newsLog) needsFallback(row *mesh.Row) bool {
+	isProbed := func(t wire.ServiceTarget) bool {
+		return slices.ContainsFunc(row.Services, func(s probe.Service) bool { return s.Name == t.Name })
+	}
+	return n.servedAt == 0 && len(n.fallback) > 0 && !slices.ContainsFunc(n.fallback, isProbed)
+}
+
 // SetChecks tells which checks agents run. Until it is called they go on with those that they know.
 func (s *Server) SetChecks(checks wire.Checks) {
 	n := &s.news
@@ -292,6 +311,9 @@ func (s *Server) answer(m *wire.Message, have uint64, now time.Time) wire.RowAns
 	s.news.mu.Lock()
 	s.news.follow(r)
 	out, items := s.news.since(have, row.Known)
+	if s.news.needsFallback(row) {
+		out.Services = new(slices.Clone(s.news.fallback))
+	}
 	zone := s.news.zones[row.Source.Node]
 	if row.Source.Network == mesh.Host {
 		out.NodePort = s.news.nodePort

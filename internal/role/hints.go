@@ -51,10 +51,15 @@ func (h hint) isClusterIP(known []netip.Addr, hasEndpoint bool) bool {
 	case hasEndpoint || !addr.IsValid():
 		return hasEndpoint
 	}
-	const hostBits = 20 // of the largest Service range that is in common use
 	known = slices.DeleteFunc(slices.Clone(known), func(o netip.Addr) bool { return o.BitLen() != addr.BitLen() })
 	return len(known) == 0 && h.is("vip") ||
-		slices.ContainsFunc(known, netip.PrefixFrom(addr, addr.BitLen()-hostBits).Contains)
+		slices.ContainsFunc(known, func(o netip.Addr) bool { return AreInOneRange(addr, o) })
+}
+
+// AreInOneRange reports whether two addresses are close enough to be ClusterIPs of one cluster.
+func AreInOneRange(a, b netip.Addr) bool {
+	const hostBits = 20 // of the largest Service range that is in common use
+	return netip.PrefixFrom(a, a.BitLen()-hostBits).Contains(b)
 }
 
 // notClusterDNS matches the names of DNS servers that are used besides the cluster's.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/http"
 	"os"
 	"strings"
 	"time"
@@ -45,6 +46,7 @@ type Access struct {
 	election  kubernetes.Interface // for the lease and the checkpoint, which must not wait for Events
 	namespace string
 	denied    denials
+	contact   *contact
 }
 
 // Connect prepares the access by a kubeconfig file, or with file "" by the service account of the
@@ -72,6 +74,8 @@ func newAccess(config *rest.Config, namespace string) (*Access, error) {
 	// Half the bytes of JSON and a fifth of the time to read it; JSON for what is no built-in type.
 	config.AcceptContentTypes = "application/vnd.kubernetes.protobuf,application/json"
 	config.ContentType = "application/vnd.kubernetes.protobuf"
+	contact := &contact{}
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return observedTransport{next, contact} })
 	client, err := kubernetes.NewForConfig(config)
 	if err != nil {
 		return nil, err
@@ -89,7 +93,7 @@ func newAccess(config *rest.Config, namespace string) (*Access, error) {
 		return nil, err
 	}
 	return &Access{
-		config: config, client: client, reviews: reviews, election: election, namespace: namespace,
+		config: config, client: client, reviews: reviews, election: election, namespace: namespace, contact: contact,
 	}, nil
 }
 

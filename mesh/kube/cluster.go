@@ -156,6 +156,13 @@ func (c *Cluster) Pod(name string) (p Pod, isListed bool) {
 	return p, isListed
 }
 
+// HasListedPods reports whether Pods has a list.
+func (c *Cluster) HasListedPods() bool {
+	c.pods.mu.Lock()
+	defer c.pods.mu.Unlock()
+	return c.pods.listed
+}
+
 // PodsStale says since when and why the list of pods is not current; nil while it is, and while
 // there is none.
 func (c *Cluster) PodsStale(now time.Time) error { return c.pods.stale(now) }
