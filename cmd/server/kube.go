@@ -167,6 +167,8 @@ const (
 	kubePause = 250 * time.Millisecond
 	// kubeLook is how often news is taken although Kubernetes has none.
 	kubeLook = 10 * time.Second
+	// listWait is how long new agents wait for the first list of Services, before they probe what is known without it.
+	listWait = 5 * time.Second
 )
 
 // follow tells everybody what Kubernetes says, until ctx ends.
@@ -204,6 +206,8 @@ func (k *kubernetes) tell(s *Server, face *api.Server) {
 	if list, all := k.services(s); all || k.served { // else agents would drop what is only not listed yet
 		face.SetServices(list)
 		k.served = true
+	} else if time.Since(k.started) >= listWait {
+		face.SetFallbackServices(list)
 	}
 	own := k.cluster.OwnService()
 	s.readiness.observe(&own, time.Now())
@@ -220,6 +224,9 @@ func (k *kubernetes) services(s *Server) ([]wire.ServiceTarget, bool) {
 		return nil, true
 	}
 	known, all := k.cluster.Services(k.domain)
+	if !all && !k.served {
+		known = append(known, s.cfg.Kube.ClusterIPTargets()...)
+	}
 	resolver := ""
 	if at := slices.IndexFunc(known, func(t kube.Target) bool { return t.Kind == probe.ServiceDNSUDP }); at >= 0 {
 		resolver = known[at].Address // that of the Service comes first
@@ -227,11 +234,24 @@ func (k *kubernetes) services(s *Server) ([]wire.ServiceTarget, bool) {
 	out := s.namedServices(resolver)
 	var told []wire.ServiceTarget
 	for _, t := range withoutStartingService(known, time.Since(k.started)) {
-		if !isNamed(out, t.Name) {
+		if !isNamed(out, t.Name) && !isNamed(told, t.Name) {
 			told = append(told, wire.ServiceTarget{Name: t.Name, Kind: t.Kind, Address: t.Address, Query: t.Query})
 		}
 	}
 	return append(out, reachable(told, s.tls)...), all
+}
+
+// apiAccess is what diagnosis is told of the server's own connection to the API server.
+func (s *Server) apiAccess() mesh.APIAccess {
+	if s.kube.cluster == nil {
+		return mesh.APIAccess{}
+	}
+	access := s.cfg.Kube.State()
+	access.Node, access.IsListed = s.cfg.Node, s.kube.cluster.HasListedPods()
+	if access.IsListed && s.kube.cluster.PodsStale(time.Now()) == nil { // one failed request, while the watches run
+		access.FailingSince, access.Failure = time.Time{}, ""
+	}
+	return access
 }
 
 // facts is what diagnosis is told of the nodes; nil where nobody knows.

@@ -45,6 +45,8 @@ type Input struct {
 	BusyUntil time.Time
 	// ServerReady is from when the server's Service should lead to this server; in the future while it starts.
 	ServerReady time.Time
+	// API is the state of the server's own connection to Kubernetes.
+	API mesh.APIAccess
 	// RefusedAt returns when the signature of an agent's message was last wrong, by its name; nil if none is checked.
 	RefusedAt func(name string) time.Time
 }
@@ -78,7 +80,7 @@ func (in *Input) isPlainHosts() bool {
 			return false
 		}
 	}
-	return in.Nodes == nil
+	return in.Nodes == nil && in.API.URL == ""
 }
 
 // systemsOf returns the systems of the nodes that have an agent.

@@ -33,6 +33,8 @@ func (r *recovery) sample(c *finding.Candidate) (states [probe.States]int) {
 	switch {
 	case r.isRemoved(c):
 		return states
+	case c.Key.Topic == finding.APIAccess: // it rests on no report
+		return [probe.States]int{probe.OK: 1}
 	case awaitsReturn(r.Round, c), !isAnyReporting(r.View.Unexcused()):
 		return unobserved
 	case c.Key.Topic.IsAboutAgents():

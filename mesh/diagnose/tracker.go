@@ -72,7 +72,7 @@ func (t *Tracker) Round(in Input) []Finding {
 		View: in.View, Now: in.Now, Standings: standings, Stats: pathStats(in.View, standings),
 		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads, RefusedAt: in.RefusedAt,
 		IsPlainHosts: in.isPlainHosts(), Experiments: t.experiments.Collect(in.View, in.Now),
-		Tolerance: in.tolerance(), Names: in.Names, ServerReady: in.ServerReady,
+		Tolerance: in.tolerance(), Names: in.Names, ServerReady: in.ServerReady, API: in.API,
 	}
 	r.Systems = sync.OnceValue(func() map[string]mesh.NodeSystem { return systemsOf(view, nodes) })
 	found := t.evaluate(&in, r, partitions)
@@ -163,6 +163,9 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 		isOpen := t.alerts.Firing(finding.NewKey(finding.NoReports)) != nil
 		if since, isOverdue := t.reports.last(r, isOpen); isOverdue {
 			out.candidates = append(out.candidates, agents.NoReports(r, since))
+		} else {
+			out.candidates = agents.APIAccess(r)
+			t.decide(out.candidates...)
 		}
 		return out
 	}
@@ -173,7 +176,7 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 		byFamily = append(byFamily, evaluator.Evaluate(p, &t.pools[p.Family]))
 	}
 	t.questions = evaluator.Questions()
-	t.experiments.Start(in.View, in.Now, evaluator.Requests())
+	requests := evaluator.Requests()
 	out.ofPaths = slices.Concat(byFamily...)
 	t.decide(out.ofPaths...)
 	t.faults.Observe(slices.Concat(out.ofPaths, partitions))
@@ -184,6 +187,7 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 		out.candidates = append(out.candidates, list...)
 	}
 	add(agents.Evaluate(r, in.overduePods(r.Standings)))
+	add(agents.APIAccess(r))
 	add(t.speeds.Evaluate(in.View, r.Standings, in.standingInput().Facts, in.Now))
 	t.checks.Learn(r)
 	if slices.ContainsFunc(r.Stats, (*locate.PathStats).FewSpeak) || in.View.Absences().IsWaking {
@@ -198,7 +202,9 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 		}
 		add(checks.Evaluate(out.checks, &t.checks))
 		out.services.AddQuestions(t.questions)
+		requests = append(requests, out.services.Requests()...)
 	}
+	t.experiments.Start(in.View, in.Now, requests)
 	addNotes(in, r.Standings, out.candidates)
 	addCNINotes(r, out.candidates)
 	return out

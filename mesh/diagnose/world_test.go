@@ -155,6 +155,7 @@ type world struct {
 	late               time.Duration               // by which rounds come late
 	busyUntil          time.Time                   // of the server
 	serverReady        time.Time                   // zero for long ago
+	api                mesh.APIAccess              // zero without Kubernetes
 	refusedAt          func(name string) time.Time // when the server last refused a signature
 	reads              dataPlane                   // what agents read; nil for flannel with a tunnel
 	address            func(at place) netip.Addr
@@ -429,7 +430,7 @@ func (w *world) step(d time.Duration) []Finding {
 		View: w.matrix.View(w.now), Nodes: w.facts, Workloads: w.workloads, Policies: w.policies,
 		Leaving: w.leaving, Unstarted: w.unstarted, NodePort: w.nodePort, Now: w.now, Late: w.late,
 		BusyUntil: w.busyUntil, RefusedAt: w.refusedAt, Canary: w.canary, Sandboxes: w.sandboxes,
-		DisabledChecks: w.disabled, ServerReady: w.serverReady,
+		DisabledChecks: w.disabled, ServerReady: w.serverReady, API: w.api,
 	})
 	if panics := w.tracker.Panics(); len(panics) > 0 && !w.mayPanic {
 		w.t.Fatal(panics[0])

@@ -26,7 +26,7 @@ func Faults() []Fault {
 	all := slices.Concat(fabricFaults, nodeFaults, mtuFaults, overlayFaults, serviceFaults, addressFaults, otherFaults,
 		calicoFaults, bgpFaults, awsFaults,
 		ciliumFaults, nftablesFaults, nodeLocalFaults, ipv6Faults, generalFaults, fieldFaults, hopFaults,
-		routerFaults, reportedFaults, reportedIPv6Faults,
+		routerFaults, clusterServiceFaults, reportedFaults, reportedIPv6Faults,
 		tunnelFaults, wireGuardFaults, ovsFaults, ipvsFaults, bondFaults)
 	slices.SortFunc(all, func(a, b Fault) int { return strings.Compare(a.Name, b.Name) })
 	return all
@@ -67,6 +67,8 @@ var homes = homesOf([]home{
 // proxies are the faults of one proxy.
 var proxies = map[string]Proxy{
 	"kubeproxy-rules-gone": IPTables,
+	"kubeproxy-never-ran":  IPTables,
+	"hosts-share-source":   IPTables,
 	"vip-broken":           IPTables,
 	"vip-no-endpoints":     IPTables,
 	"gen-proxy-migration":  IPTables,

@@ -307,7 +307,7 @@ func TestOverlayFaultsAreRefusedWithoutOverlay(t *testing.T) {
 // their own.
 var withoutCases = []string{"loss", "ecmp-blackhole", "latency", "gen-bwp-loss", "loss-node", "nat-ports-exhausted",
 	"nic-queue-dead", "conntrack-full", "mtu-pods-1500", "acl-port-range", "nic-tx-hang",
-	"idle-tunl0"}
+	"idle-tunl0", "kubeproxy-never-ran", "input-admits-nodes", "hosts-share-source"}
 
 func TestEveryFaultIsTested(t *testing.T) {
 	elsewhere := slices.Clone(ipv6Cases)

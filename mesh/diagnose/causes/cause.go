@@ -58,8 +58,9 @@ const (
 	ForwardDropped Cause = "forward_dropped"
 	// HostFirewallReject means that the host firewall rejects new connections with ICMP "prohibited".
 	HostFirewallReject Cause = "host_firewall_rejects"
-	// HostFirewallDrop means that the host firewall silently drops the node's own packets. It is reported only with
-	// evidence from the node (a rule, an experiment whose probes it counts as dropped, or a refused send),
+	// HostFirewallDrop means that the host firewall silently drops the node's own packets, or the requests to a
+	// service at the node's address. It is reported only with evidence from the node (a rule, an experiment whose
+	// probes it counts as dropped, or a refused send),
 	// because a security group looks the same from outside. A REJECT rule can appear as this cause on a busy node,
 	// since the kernel sends each peer only one ICMP error a second.
 	HostFirewallDrop Cause = "host_firewall_drops"
@@ -313,7 +314,8 @@ const (
 	// LocalPortsUsedUp means that the node has no ephemeral port left for new connections.
 	LocalPortsUsedUp Cause = "local_ports_used_up"
 	// MasqueradeMissing means that a node's masquerading rules are missing, so the node reaches external targets and
-	// its pods do not. It needs `-evidence privileged`.
+	// its pods do not. It needs `-evidence privileged`. It is also the probable cause if nodes send their own ClusterIP
+	// requests from an address that they share, and only these requests fail.
 	MasqueradeMissing Cause = "masquerade_missing"
 	// ServerDown means that the netchecker server's pod does not answer, while all paths are ok.
 	ServerDown Cause = "server_down"

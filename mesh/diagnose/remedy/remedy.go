@@ -88,6 +88,7 @@ var table = slices.Concat(
 	routeRemedies,
 	linkRemedies,
 	serviceRemedies,
+	nodeServiceRemedies,
 	patternRemedies,
 	linkVariants,
 )

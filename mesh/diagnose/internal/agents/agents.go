@@ -29,6 +29,7 @@ const (
 	unstarted                                // an agent's pod does not start
 	manyUnstarted                            // several do not, for the same reason
 	largestMTU                               // one host agent has a larger MTU than all others
+	cutOff                                   // the server cannot connect to the API server
 )
 
 // suspect is one agent, or several with the same symptom.
@@ -60,7 +61,7 @@ func Evaluate(r *rules.Round, pods []mesh.UnstartedPod) (list []*finding.Candida
 }
 
 func evaluate(s *suspect) *finding.Candidate {
-	for rule, out := range rules.Matches(s.symptom, s, table) {
+	for rule, out := range rules.Matches(s.symptom, s, table, apiRules) {
 		c := &finding.Candidate{Class: locate.Fine, Proof: cmp.Or(out.proof, causes.Answered), For: rule.For}
 		c.Kind, c.Cause, c.Since = rule.Kind, rule.Cause, s.since
 		c.Severity, c.Confidence, c.Evidence = cmp.Or(out.severity, causes.Warning), cmp.Or(out.confidence, 0.8),
@@ -80,6 +81,9 @@ func evaluate(s *suspect) *finding.Candidate {
 
 // context returns that of the steps for the suspect's first agent, or for any agent if none reports.
 func (s *suspect) context() remedy.Context {
+	if s.symptom == cutOff {
+		return s.Context(s.API.Node, s.API.ClusterIP.Addr().Is6())
+	}
 	agent := &mesh.Member{}
 	isMember := func(a standing.Standing) bool { return a.Allows(standing.Member) }
 	if len(s.agents) > 0 {
@@ -98,6 +102,8 @@ func (s *suspect) place(c *finding.Candidate) {
 	switch s.symptom {
 	case noReports:
 		c.Key = finding.NewKey(finding.NoReports)
+	case cutOff:
+		c.Key, c.Proof = finding.NewKey(finding.APIAccess), causes.Unproven
 	case manySilent:
 		c.Key = finding.NewKey(finding.SilentAgents)
 	case manyUnstarted:

@@ -29,6 +29,7 @@ const (
 	SilentAgents  Topic = "mute"
 	Agent         Topic = "agent"
 	UnstartedPods Topic = "unstarted"
+	APIAccess     Topic = "api access"
 	Service       Topic = "service"
 	ServiceRules  Topic = "rules"
 	NodePorts     Topic = "node port"

@@ -95,8 +95,9 @@ type Round struct {
 	Snapshots *nodestate.Reader
 	// Experiments are the results of recent experiments, the newest first.
 	Experiments []*experiment.Result
-	// ServerReady and RefusedAt are those of diagnose.Input.
+	// ServerReady, API and RefusedAt are those of diagnose.Input.
 	ServerReady time.Time
+	API         mesh.APIAccess
 	RefusedAt   func(name string) time.Time
 	// Policies and Workloads are nil where Kubernetes does not provide them.
 	Policies  mesh.Policies

@@ -117,7 +117,7 @@ const fewListers = 64
 
 // readRows returns the targets that any agent lists, with the results that count.
 func (e *Evaluator) readRows() (all endpoints) {
-	hasResolver := sync.OnceValue(e.hasResolverAnswered)
+	hasAnswered := sync.OnceValue(e.hasResolverAnswered)
 	e.known = map[target]*endpoint{}
 	last := &endpoint{}
 	for i := range e.View.Len() {
@@ -126,6 +126,7 @@ func (e *Evaluator) readRows() (all endpoints) {
 			continue
 		}
 		isTrusted := e.Standings.Allows(i, standing.Services)
+		hasResolver := func() bool { return hasAnswered() || e.missesAPIServer(row.Services) }
 		for s := range diagnosed(row.Services, hasResolver) {
 			p := e.endpointAfter(last, targetOf(s))
 			if last = p; p.listedBy == 0 {

@@ -27,6 +27,9 @@ func (in *input) render(template message.Text, c *finding.Candidate, out *result
 	text := in.fill(template, args)
 	text.Detail = message.Join(in.failures(), text.Detail, in.successes())
 	in.addAdvice(&text, c, out.values)
+	if out.advise != nil {
+		out.advise(&text)
+	}
 	return text
 }
 
@@ -78,8 +81,15 @@ func (in *input) failures() (text string) {
 	type manner struct {
 		outcome  string
 		isForAll bool
+		agents   string
 	}
-	mannerOf := func(p *endpoint) manner { return manner{p.outcome(), p.nearlyAll(bad)} }
+	mannerOf := func(p *endpoint) manner {
+		m := manner{outcome: p.outcome(), isForAll: p.nearlyAll(bad)}
+		if in.source.addr.IsValid() { // each service works on another node
+			m.agents = fmt.Sprint(endpoints{p}.agents(bad))
+		}
+		return m
+	}
 	for _, group := range inhibit.GroupBy(in.worst(), mannerOf) {
 		alike, requests := endpoints(group), "Requests"
 		if alike[0].typical().status == lossy {

@@ -47,6 +47,18 @@ func (e *Evaluator) compare(nodes ...string) (c *nodestate.Comparison, numbers [
 	return e.Snapshots.CompareNow(e.Stats[0], numbers...), numbers
 }
 
+// compareIn is compare in the family of an address, if agents probe that family. One must have an address.
+func (e *Evaluator) compareIn(addr netip.Addr, node string) (c *nodestate.Comparison, number int) {
+	stats := e.Stats[0]
+	for _, other := range e.Stats {
+		if (other.Family == mesh.IPv6) == addr.Is6() {
+			stats = other
+		}
+	}
+	number = e.state().numbers[node]
+	return e.Snapshots.CompareNow(stats, number), number
+}
+
 // nodeRunning returns the only node that routes a backend's address to one of its own links, or "".
 func (e *Evaluator) nodeRunning(p *endpoint) string {
 	state := e.state()

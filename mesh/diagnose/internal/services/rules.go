@@ -47,7 +47,7 @@ func possible(list ...message.Possible) []message.Possible { return list }
 
 // tables have the rules in the order of evaluation; the first match counts. Each finding also states the probes'
 // results. A rule without a title gets one that says where requests fail.
-var tables = [][]rule{addressRules, ipvsRules, serverRules, dnsRules, vipRules, lossRules, otherRules}
+var tables = [][]rule{addressRules, hostFilterRules, ipvsRules, serverRules, dnsRules, vipRules, lossRules, otherRules}
 
 // addressRules are about where the address of a service leads.
 var addressRules = []rule{
@@ -161,6 +161,14 @@ var serverRules = []rule{
 		For: withoutCause, Longer: ofFailure,
 	},
 	{
+		Symptoms: down, Eval: when(isOnlyKnownVIP), Title: vipFails, Detail: "Its endpoints are not known.",
+		Possible: possible(message.Possible{
+			Text: "missing Service rules (kube-proxy)", Cause: causes.ServiceRulesMissing,
+			Step: remedy.CheckServiceRules,
+		}, deadServer, outerFilter),
+		For: withoutCause, Longer: ofFailure,
+	},
+	{
 		Symptoms: down, Eval: when(), Possible: possible(deadServer, outerFilter, wrongRoute),
 		For: withoutCause, Longer: ofFailure,
 	},
@@ -238,6 +246,15 @@ var vipRules = []rule{
 		For:    withCause, Longer: ofFailure,
 	},
 	{
+		Cause: causes.ServiceRulesMissing, Kind: causes.ServiceBroken, Symptoms: vipsSilent, Eval: withoutEndpoints,
+		Title:  "Service rules are probably missing on {clients}",
+		Detail: "No probed ClusterIP answers there. {pods} {server}",
+		Possible: possible(message.Possible{
+			Text: "a failure of {proxy}", Cause: causes.ServiceRulesMissing, Step: remedy.CheckServiceRules,
+		}, vipFilter),
+		For: withoutCause, Longer: ofFailure,
+	},
+	{
 		Cause: causes.ServiceRulesMissing, Kind: causes.ServiceBroken, Symptoms: vipsSilent, Eval: rulesSuspected,
 		Title: "Service rules are probably missing or stale on {clients}", Detail: "{absent}",
 		Possible: possible(missingRules, staleRules, vipFilter),
@@ -263,13 +280,21 @@ var vipRules = []rule{
 		For:    withCause, Longer: ofFailure,
 	},
 	{
+		Cause: causes.MasqueradeMissing, Kind: causes.ServiceBroken, Symptoms: vipOnly, Eval: sourceIsShared,
+		Title: "Nodes send ClusterIP requests from the shared address {source}",
+		Detail: "The route to ClusterIPs on {node} selects that address of {link}, which {other} has too. Replies " +
+			"miss the sender unless kube-proxy masquerades the requests, which needs its clusterCIDR.",
+		Remedy: remedy.MasqueradeHosts,
+		For:    withoutCause, Longer: ofFailure,
+	},
+	{
 		Symptoms: vipOnly, Eval: when(fromHosts, isBalancedByIPVS), Title: vipFails,
 		Detail:   "IPVS has destinations for them, but a node's own requests must also be masqueraded.",
 		Possible: possible(unmasqueradedHosts, filter, wrongRoute),
 		For:      withoutCause, Longer: ofFailure,
 	},
 	{
-		Symptoms: vipOnly, Eval: when(fromHosts), Title: vipFails,
+		Symptoms: vipOnly, Eval: fromHostsWithSource, Title: vipFails, Detail: "{origin}",
 		Possible: possible(unmasqueradedHosts, wrongRoute, staleRules, filter),
 		For:      withoutCause, Longer: ofFailure,
 	},
@@ -529,7 +554,7 @@ func blockedAtBackends(in *input) *result {
 	out := &result{severity: causes.Critical}
 	if nodes := in.nodesRunning(in.service.backends().filter((*endpoint).failsForAll)); len(nodes) == 1 &&
 		nodes[0] != "" {
-		out.blamed, out.args = nodes[0], map[string]string{"shared": "All failing servers run on " + nodes[0] + "."}
+		out.blamed, out.args = nodes, map[string]string{"shared": "All failing servers run on " + nodes[0] + "."}
 	}
 	return out
 }

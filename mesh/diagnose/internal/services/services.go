@@ -7,6 +7,10 @@
 // suspects.go finds the pattern: the Service address against its backends, UDP against TCP, one node against
 // all. The rules in rules.go name the causes of each pattern and say how long it must last (waits.go), and
 // message.go words the observations. advice.go fills in the steps.
+//
+// Three files compare with the addresses that the cluster declares, and need no healthy node: hostfilter.go for
+// endpoints at a node's address, source.go for the source of a node's requests, and untranslated.go for ClusterIPs
+// without known endpoints.
 package services
 
 import (
@@ -16,6 +20,7 @@ import (
 	"sync"
 
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/experiment"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/inhibit"
 	"netchecker/mesh/diagnose/internal/message"
@@ -43,7 +48,8 @@ type Evaluator struct {
 	known    map[target]*endpoint
 	services []*service
 	// toAsk are the nodes that should read IPVS.
-	toAsk []string
+	toAsk    []string
+	requests []experiment.Request
 	// state and proxy are computed on first use.
 	state func() *nodeState
 	proxy func() proxy
@@ -67,7 +73,8 @@ func (e *Evaluator) Evaluate(decide func(...*finding.Candidate)) (list []*findin
 	for _, s := range e.services {
 		suspects = slices.Concat(suspects, e.suspects(s), e.resolverSuspects(s))
 	}
-	list, remaining := e.diagnose(suspects, decide)
+	e.markUntranslated(suspects)
+	list, remaining := e.diagnose(markSharedSources(suspects), decide)
 	further, _ := e.diagnose(remaining, decide)
 	for _, c := range further {
 		if !slices.ContainsFunc(list, func(o *finding.Candidate) bool { return o.Key == c.Key }) {
@@ -83,8 +90,12 @@ func (e *Evaluator) diagnose(
 ) (list []*finding.Candidate, remaining []*input) {
 	for _, in := range e.joinAlike(suspects) {
 		e.toAsk = append(e.toAsk, in.ipvsNodes()...)
+		awaitsExperiment := in.requestExperiments()
 		for r, out := range rules.Matches(in.symptom, in, tables...) {
 			c := in.candidate(r, out)
+			if awaitsExperiment {
+				c.For = max(c.For, whileUndecided)
+			}
 			decide(c)
 			list = append(list, c)
 			if c.Accepted != nil {
@@ -113,6 +124,8 @@ type input struct {
 	link                    string
 	// counted is set for a loss that the counts show.
 	counted *loss.Fault
+	// source is set if the clients are hosts whose requests leave from an address that nodes share.
+	source source
 }
 
 // nodes returns those that the finding names.
@@ -129,8 +142,8 @@ type rule = rules.Rule[*input, result]
 type result struct {
 	kind     causes.Kind
 	severity causes.Severity
-	// blamed is a node that the finding names in place of the clients.
-	blamed string
+	// blamed are the nodes that the finding names in place of the clients.
+	blamed []string
 	// facts precede the probes' results in the evidence.
 	proof causes.Proof
 	facts []causes.Fact
@@ -138,10 +151,12 @@ type result struct {
 	args map[string]string
 	// values are those of its steps.
 	values remedy.Values
+	// advise, which may be nil, replaces the usual steps.
+	advise func(*message.Text)
 }
 
 func (in *input) candidate(r *rule, out *result) *finding.Candidate {
-	c := &finding.Candidate{Class: locate.Fine, For: r.WaitFor(in), Weight: in.service.count(bad)}
+	c := &finding.Candidate{Class: locate.Fine, At: r.At, For: r.WaitFor(in), Weight: in.service.count(bad)}
 	c.Kind, c.Cause, c.Confidence, c.Proof = cmp.Or(out.kind, r.Kind, in.kind), r.Cause, 0.8, out.proof
 	if r.Cause != causes.CauseUnknown {
 		c.Proof = max(c.Proof, causes.Eliminated)
@@ -187,8 +202,8 @@ func (in *input) badResults() (list []finding.ResultID) {
 // is a warning if the Service addresses, which programs use, are not affected.
 func (in *input) place(c *finding.Candidate, out *result) {
 	at := finding.Location{Scope: in.scope, Nodes: in.nodes()}
-	if out.blamed != "" {
-		at = finding.Location{Scope: locate.ScopeNode, Nodes: []string{out.blamed}}
+	if out.blamed != nil {
+		at = finding.Location{Scope: locate.ScopeNode, Nodes: out.blamed}
 	}
 	c.Severity = cmp.Or(out.severity, causes.Critical)
 	if at.Scope == locate.ScopeNode || in.isWhole && in.service.vips().all((*endpoint).isLossless) {

@@ -3,6 +3,7 @@ package services
 import (
 	"cmp"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -283,7 +284,7 @@ func (e *Evaluator) symptomOn(s *service, node string) nodeSymptom {
 		return nodeSymptom{symptom: tcpOnly}
 	case there.failAtVIPsOnly():
 		return e.vipSymptomOn(s, there.vips(), node)
-	case there.vips().answer():
+	case there.vips().answer() && !e.missesOwnNode(there, node):
 		return nodeSymptom{}
 	}
 	return nodeSymptom{symptom: unspecific}
@@ -345,12 +346,15 @@ func (e *Evaluator) joinAlike(all []*input) (list []*input) {
 		symptom     rules.Symptoms
 		nodes       string
 		pods, hosts bool
+		source      netip.Addr
 		single      *input
 	}
 	groups := inhibit.GroupBy(all, func(in *input) fault {
 		f := fault{symptom: in.symptom, nodes: strings.Join(in.nodes(), " ")}
 		switch {
 		case in.symptom&(unrouted|vipsSilent) != 0:
+		case in.symptom == vipOnly && in.source.addr.IsValid(): // each service works on another node
+			f.nodes, f.source = "", in.source.addr
 		case in.symptom == vipOnly && in.clients.isOneNetwork, in.isSilentTarget():
 			f.pods, f.hosts = in.clients.arePods(), in.clients.areHosts()
 		default:
@@ -371,6 +375,9 @@ func (e *Evaluator) joinAlike(all []*input) (list []*input) {
 			s.names, s.endpoints = append(s.names, o.service.names...), append(s.endpoints, o.service.endpoints...)
 			in.results = append(in.results, o.results...)
 			in.clients = e.clientsOf(s, in.results.agents(bad))
+		}
+		if in.source.addr.IsValid() && (in.clients.isAll || in.service.isMost(in.clients.nodes)) {
+			in.scope = locate.ScopeCluster
 		}
 		list = append(list, in)
 	}
