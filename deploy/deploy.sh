@@ -35,7 +35,7 @@
 # env: IGNORE_GAPS - coverage gaps that are intended, separated by commas, such as dns_service,node:gpu-*
 # env: ACCEPTED_FINDINGS - a file with the list of findings that are intended or known
 # env: DISABLE_CHECKS - checks that do not run, separated by commas: canary, pod-events, local-pods,
-#      proxy-health, held-connections, lookups or upstream-dns
+#      proxy-health, held-connections, lookups, upstream-dns or common-port
 # env: DNS_NAMESPACE, DNS_SELECTOR - namespace and label selector of an unusual DNS Service
 # env: NODE_CONDITIONS - if true, say in the condition NetcheckerNetworkReady of each node whether
 #      its network works; false removes it again                                    [false]
@@ -188,7 +188,7 @@ check() {
     matches READ_PODS_IN "|$label(,$label)*" "names of namespaces, separated by commas"
     local gap='(network|node|family|dns|dns_service|rbac|canary|probe_unavailable|socket_option|evidence_unreadable|throttled|ipv6_unreachable|udp|other)(:[-._/*?a-z0-9]+)?'
     matches IGNORE_GAPS "|$gap(,$gap)*" "coverage gaps as netcheck matrix names them, such as dns_service,node:gpu-*"
-    local check='(canary|pod-events|local-pods|proxy-health|held-connections|lookups|upstream-dns)'
+    local check='(canary|pod-events|local-pods|proxy-health|held-connections|lookups|upstream-dns|common-port)'
     matches DISABLE_CHECKS "|$check(,$check)*" "some of ${check//[()]/}, separated by commas"
     [[ -z $ACCEPTED_FINDINGS || -f $ACCEPTED_FINDINGS && -r $ACCEPTED_FINDINGS ]] ||
         fail "ACCEPTED_FINDINGS=$ACCEPTED_FINDINGS: want a file with the list, as netcheck findings --accept prints it"
@@ -816,7 +816,7 @@ hints() {
     fi
     echo "Use the following commands to "
     echo "- get latest agents reports:"
-    echo "  curl '$at/api/v1/agents/' | python -mjson.tool"
+    echo "  curl '$at/api/v1/agents/' | python3 -mjson.tool"
     echo "- check connectivity with agents:"
     echo "  curl '$at/api/v1/connectivity_check'"
     echo "- get agents metrics:"

@@ -20,6 +20,7 @@ const (
 	HeldConnections CheckGroup = "held-connections"
 	Lookups         CheckGroup = "lookups"
 	UpstreamDNS     CheckGroup = "upstream-dns"
+	CommonPort      CheckGroup = "common-port"
 )
 
 // CheckGroups returns all groups.

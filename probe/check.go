@@ -29,7 +29,13 @@ const (
 	CheckLocalPods = "local-pods"
 	// CheckProxyHealth asks kube-proxy on the agent's node whether it applies changes.
 	CheckProxyHealth = "proxy-health"
+	// CheckCommonPort connects to CommonPort of the next pod agent, and expects a reset.
+	CheckCommonPort = "common-port"
 )
+
+// CommonPort stands for the TCP ports of applications. Agents do not listen at it, and filters that admit only DNS,
+// HTTPS and high ports drop it.
+const CommonPort = 80
 
 // CheckSpec describes an application check to agents, servers, coverage and metrics.
 type CheckSpec struct {
@@ -59,7 +65,7 @@ var checkTable = []CheckSpec{
 	},
 	{
 		Name: CheckProxyHealth, Group: "proxy-health", Watches: "The health of kube-proxy", IsOnHost: true,
-		Undecided: "its health port 10256 does not answer there, as where something else handles Services",
+		Undecided: "its health port 10256 does not answer, which is normal if the CNI replaces it",
 	},
 	{Name: CheckHeldDNS, Group: "held-connections", Watches: "Whether established connections last"},
 	{Name: CheckHeldNext, Group: "held-connections"},
@@ -77,6 +83,10 @@ var checkTable = []CheckSpec{
 	{
 		Name: CheckSearchDomains, Group: "upstream-dns", Watches: "Whether a search domain captures external names",
 		Undecided: "DNS does not answer for one of the search domains, or never with NXDOMAIN",
+	},
+	{
+		Name: CheckCommonPort, Group: "common-port", Watches: "Whether common ports pass between pods",
+		Undecided: "something accepts connections to port 80 of the agents' pods, such as a sidecar", IsShared: true,
 	},
 }
 

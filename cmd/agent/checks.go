@@ -41,6 +41,7 @@ var checkMakers = map[string]func(checkInput) (service.Check, bool){
 	probe.CheckLookup:        checkInput.lookup,
 	probe.CheckUpstream:      checkInput.upstream,
 	probe.CheckSearchDomains: checkInput.searchDomains,
+	probe.CheckCommonPort:    checkInput.commonPort,
 }
 
 // followChecks runs the checks that the servers want. A mesh on loopback has no pods to imitate.
@@ -120,10 +121,20 @@ func (in checkInput) heldDNS() (service.Check, bool) {
 	return service.HeldDNS(resolver, service.LookupName+".svc."+in.searchDomain), isPod
 }
 
-func (in checkInput) heldTCP(peer mesh.Agent) (service.Check, bool) {
+// probePortOf returns false unless the peer's primary address is of this agent's family.
+func (in checkInput) probePortOf(peer mesh.Agent) (netip.AddrPort, bool) {
 	addr := peer.Primary()
-	isReachable := addr.IsValid() && addr.Is4() == in.self.Primary().Is4()
-	return service.HeldTCP(in.name, netip.AddrPortFrom(addr, peer.ProbePort), peer.Boot), isReachable
+	return netip.AddrPortFrom(addr, peer.ProbePort), addr.IsValid() && addr.Is4() == in.self.Primary().Is4()
+}
+
+func (in checkInput) heldTCP(peer mesh.Agent) (service.Check, bool) {
+	at, isReachable := in.probePortOf(peer)
+	return service.HeldTCP(in.name, at, peer.Boot), isReachable
+}
+
+func (in checkInput) commonPort() (service.Check, bool) {
+	at, isReachable := in.probePortOf(in.peers.Next)
+	return service.CommonPort(at, probe.CommonPort), isReachable && at.Port() != probe.CommonPort
 }
 
 // heldService takes the address from the service check of the server, which is by TCP alone if that speaks HTTPS.

@@ -62,17 +62,27 @@ func (s *Server) runs(group mesh.CheckGroup) bool {
 	return !slices.Contains(s.cfg.DisabledChecks, group)
 }
 
+// wantedChecks asks for the check of a common port only where pods are known to have no tunnel.
+func (s *Server) wantedChecks() wire.Checks {
+	off := s.cfg.DisabledChecks
+	if isTunnelled := s.diagnosis.arePodsTunnelled.Load(); isTunnelled == nil || *isTunnelled {
+		off = append(slices.Clone(off), mesh.CommonPort)
+	}
+	wanted := wire.ChecksWithout(off)
+	wanted.UpstreamZone = s.cfg.UpstreamZone
+	return wanted
+}
+
 // followChecks tells agents which checks to run, until ctx ends.
 func (s *Server) followChecks(ctx context.Context, face *api.Server) error {
-	wanted := wire.ChecksWithout(s.cfg.DisabledChecks)
-	wanted.UpstreamZone = s.cfg.UpstreamZone
-	face.SetChecks(wanted)
+	face.SetChecks(s.wantedChecks())
 	cluster := s.kube.cluster
 	if cluster == nil {
-		return nil
+		return every(ctx, checksInterval, func() { face.SetChecks(s.wantedChecks()) })
 	}
 	return every(ctx, checksInterval, func() {
-		wanted.APIAddresses, wanted.Canary = cluster.APIAddresses(), wire.Canary{}
+		wanted := s.wantedChecks()
+		wanted.APIAddresses = cluster.APIAddresses()
 		canary := s.canaries.due(cluster.Canary(), time.Now())
 		if canary != nil {
 			s.canaries.judgePolicy(canary, cluster.CanaryAdmitsAgents)
@@ -216,6 +226,8 @@ func lookUpEndpoint(ctx context.Context, pod mesh.DNSPod, name string) service.R
 func (s *Server) checksCoverage() *coverage.Checks {
 	c := &coverage.Checks{Disabled: s.cfg.DisabledChecks, HasTargets: len(s.cfg.Services)+len(s.cfg.Outside) > 0}
 	c.HasUpstreamZone = s.cfg.UpstreamZone != ""
+	isTunnelled := s.diagnosis.arePodsTunnelled.Load()
+	c.MayLackTunnel = s.cfg.Diagnose && (isTunnelled == nil || !*isTunnelled)
 	if state := s.canaries.state.Load(); state != nil {
 		c.Canary = *state
 	}

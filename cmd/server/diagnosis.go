@@ -56,6 +56,8 @@ type diagnosis struct {
 	nodePorts         atomic.Pointer[coverage.NodePorts]
 	hasCanaryAnswered atomic.Bool
 	hasTestedPolicy   atomic.Bool
+	// arePodsTunnelled is nil until that is known.
+	arePodsTunnelled atomic.Pointer[bool]
 
 	// mu guards the fields below. It is held during a round, and never during a request to a store.
 	mu       sync.Mutex
@@ -107,6 +109,9 @@ func (d *diagnosis) step(due time.Time) time.Duration {
 	endRound()
 	d.hasCanaryAnswered.Store(tracker.HasCanaryAnswered())
 	d.hasTestedPolicy.Store(tracker.HasTestedPolicy())
+	if isTunnelled, isKnown := tracker.ArePodsTunnelled(); isKnown {
+		d.arePodsTunnelled.Store(&isTunnelled)
+	}
 	if port == 0 {
 		d.nodePorts.Store(nil)
 	} else {

@@ -23,3 +23,6 @@ func IsRedirected(net.Conn, netip.AddrPort) bool { return false }
 
 // DeferHandshake does nothing: only Linux is asked.
 func DeferHandshake(syscall.RawConn) {}
+
+// WatchICMP returns a function that returns false: only Linux is asked.
+func WatchICMP(syscall.RawConn) (wasRejected func() bool) { return func() bool { return false } }

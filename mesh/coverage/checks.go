@@ -16,7 +16,9 @@ type Checks struct {
 	HasTargets bool
 	// HasUpstreamZone is set if the check of external names has a zone from the user.
 	HasUpstreamZone bool
-	Canary          Canary
+	// MayLackTunnel is set unless pods are known to have a tunnel.
+	MayLackTunnel bool
+	Canary        Canary
 	// UnconfirmedNodes are those on which pods get no network according to Events that tenants can write.
 	UnconfirmedNodes []string
 }
@@ -108,7 +110,28 @@ func notes(in Input) (list []Note) {
 				". They open no finding, since tenants can write them. To read them, run: " +
 				"kubectl get events -A --field-selector reason=FailedCreatePodSandBox."})
 	}
-	return slices.Concat(list, canaryNotes(in), agentNotes(in), upstreamNotes(in))
+	return slices.Concat(list, canaryNotes(in), agentNotes(in), upstreamNotes(in), commonPortNotes(in))
+}
+
+// CommonPortPending is the subject of the note that the check of a common port has no result yet.
+const CommonPortPending = "common_port_pending"
+
+func commonPortNotes(in Input) []Note {
+	if !in.Checks.MayLackTunnel || slices.Contains(in.Checks.Disabled, mesh.CommonPort) {
+		return nil
+	}
+	pods := 0
+	for i := range in.Agents {
+		if in.Agents[i].Network == mesh.Pod && in.Agents[i].Report == mesh.Reporting {
+			pods++
+		}
+	}
+	hasResult := func(s *probe.Service) bool { return s.State != probe.Unknown || s.Code == probe.CodeOff }
+	if tested, _ := nodesWhere(in.Agents, probe.CheckCommonPort, hasResult); len(tested) > 0 || pods < 2 {
+		return nil
+	}
+	return []Note{{Subject: CommonPortPending, Summary: watches(mesh.CommonPort) +
+		" is not known yet. The check starts once host agents show that pods have no tunnel."}}
 }
 
 // upstreamNotes qualifies a check of external names that passes with its default name.

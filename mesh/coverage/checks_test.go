@@ -110,3 +110,21 @@ func TestNotes_NameTheZoneSettingWhileUpstreamIsOK(t *testing.T) {
 		t.Errorf("with a zone: %+v", list)
 	}
 }
+
+func TestNotes_SayThatTheCommonPortIsUntested(t *testing.T) {
+	agents := []mesh.AgentView{{Report: mesh.Reporting}, {Report: mesh.Reporting}}
+	in := Input{Agents: agents, Checks: &Checks{MayLackTunnel: true}}
+	if got := commonPortNotes(in); len(got) != 1 {
+		t.Errorf("without a result: %+v", got)
+	}
+	if got := commonPortNotes(Input{Agents: agents, Checks: &Checks{}}); len(got) > 0 {
+		t.Errorf("with a tunnel: %+v", got)
+	}
+	if got := commonPortNotes(Input{Agents: agents[:1], Checks: in.Checks}); len(got) > 0 {
+		t.Errorf("with one node: %+v", got)
+	}
+	agents[1].Checks = []probe.Service{{Name: probe.CheckCommonPort, State: probe.OK}}
+	if got := commonPortNotes(in); len(got) > 0 {
+		t.Errorf("with a result: %+v", got)
+	}
+}

@@ -169,7 +169,7 @@ func TestDeploy(t *testing.T) {
 		t.Errorf("calls %q, want %q", changes, want)
 	}
 	for _, line := range []string{"no Prometheus operator, or no namespace monitoring", "DONE\n",
-		"- get latest agents reports:\n  curl 'http://192.0.2.2:31081/api/v1/agents/' | python -mjson.tool\n",
+		"- get latest agents reports:\n  curl 'http://192.0.2.2:31081/api/v1/agents/' | python3 -mjson.tool\n",
 		"- check connectivity with agents:\n  curl 'http://192.0.2.2:31081/api/v1/connectivity_check'\n",
 		"- get agents metrics:\n  curl 'http://192.0.2.2:31081/metrics'\n"} {
 		if !strings.Contains(r.output, line) {

@@ -47,6 +47,7 @@ func (m *meshState) judge() []Check {
 		m.explainClosedPorts(checks, faults[0])
 	}
 	m.mentionLatency(checks, excused)
+	m.mentionCommonPort(checks)
 	return checks
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"time"
 
 	"netchecker/api/client"
 	"netchecker/api/verdict"
@@ -33,6 +34,8 @@ type matrix struct {
 	Coverage coverage.Report
 	Entries  []mesh.AcceptedEntry `json:"accepted_entries"`
 	Absent   verdict.AbsentNodes  `json:"absent_nodes"`
+	// GeneratedAt is by the server's clock.
+	GeneratedAt time.Time `json:"generated_at"`
 }
 
 // meshState is one observation of the running mesh.

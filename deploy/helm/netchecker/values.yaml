@@ -80,8 +80,8 @@ server:
   ignoreGaps: []
   # Findings that are intended or known, such as {kind: partition, nodeSelector: pool=dmz, reason: firewall}. [ACCEPTED_FINDINGS]
   acceptedFindings: []
-  # Checks that do not run: canary, pod-events, local-pods, proxy-health, held-connections, lookups or
-  # upstream-dns. [DISABLE_CHECKS]
+  # Checks that do not run: canary, pod-events, local-pods, proxy-health, held-connections, lookups,
+  # upstream-dns or common-port. [DISABLE_CHECKS]
   disableChecks: []
   # Report pods that get no network. The server may then list and watch Events in all namespaces. [DISABLE_CHECKS=pod-events]
   watchPodEvents: true

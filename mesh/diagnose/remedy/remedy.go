@@ -91,6 +91,7 @@ var table = slices.Concat(
 	nodeServiceRemedies,
 	patternRemedies,
 	linkVariants,
+	[]*Remedy{PassPodTraffic},
 )
 
 // All returns the whole table.

@@ -89,7 +89,7 @@ func checksCostLittle(t *testing.T, w *world) {
 		t.Errorf("apiserver_tls_handshake_errors_total has gone from %s to %s", errorsBefore, now)
 	}
 	_, err := w.script(t.Context(),
-		"DISABLE_CHECKS=canary,pod-events,local-pods,proxy-health,held-connections,lookups,upstream-dns")
+		"DISABLE_CHECKS=canary,pod-events,local-pods,proxy-health,held-connections,lookups,upstream-dns,common-port")
 	if err != nil {
 		t.Fatal(err)
 	}

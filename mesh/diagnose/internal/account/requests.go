@@ -119,6 +119,8 @@ func (r *round) isConclusive(s *probe.Service) bool {
 	switch s.Name {
 	case probe.CheckLocalPods:
 		return s.HasWorked
+	case probe.CheckCommonPort:
+		return false
 	case probe.CheckCanaryPod, probe.CheckCanaryService, probe.CheckCanaryPolicy:
 		c := r.Canary
 		return c != nil && strings.HasSuffix(s.Address, c.UID) && !r.wasAbsent(c.Node) &&

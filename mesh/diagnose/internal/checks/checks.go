@@ -55,6 +55,7 @@ type History struct {
 	// recordsKnown is since when all DNS pods that answer have known the canaries; zero if one has not.
 	recordsKnown time.Time
 	stale        staleAddresses
+	tunnel       tunnelState
 	// worked has the bits of worked.go for each node.
 	worked learnt.Table
 	// Undecided has the checks of each agent that have no conclusion, although they have worked on its node.
@@ -78,6 +79,7 @@ var finders = []struct {
 	{lookups, ""},
 	{upstream, ""},
 	{searchDomains, ""},
+	{commonPort, "pod"},
 }
 
 // Evaluate returns the candidates of all checks.
@@ -119,6 +121,8 @@ type suspect struct {
 	// values are those of its steps, and isIPv6 selects their address family.
 	values remedy.Values
 	isIPv6 bool
+	// examined is the node on which its checks run, unless that is the first one.
+	examined string
 	// lastTest dates the verdict of a check that does not run all the time.
 	lastTest string
 	// results are those that it rests on, unless it has a verdict that outlasts them.
@@ -181,6 +185,8 @@ func (s *suspect) argument(name string) string {
 // example returns the node whose details the finding has, or "".
 func (s *suspect) example() string {
 	switch {
+	case s.examined != "":
+		return s.examined
 	case len(s.nodes) > 0:
 		return s.nodes[0]
 	case len(s.facts) > 0:
@@ -288,6 +294,8 @@ func KindsOf(check string) []causes.Kind {
 		return []causes.Kind{causes.ConnectionsBroken}
 	case probe.CheckLocalPods:
 		return []causes.Kind{causes.PodRoutingBroken}
+	case probe.CheckCommonPort:
+		return []causes.Kind{causes.PortBlocked}
 	}
 	return []causes.Kind{causes.ServiceBroken, causes.PodSetupFailing, causes.PolicyMisapplied}
 }

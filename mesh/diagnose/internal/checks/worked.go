@@ -6,6 +6,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/internal/learnt"
+	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/internal/rules"
 	"netchecker/probe"
 )
@@ -27,6 +28,8 @@ type Norms struct {
 	StaleAddresses learnt.Stored `json:"stale_addresses,omitempty"`
 	CanaryAnswered bool          `json:"canary_answered,omitempty"`
 	PolicyAdmitted bool          `json:"policy_admitted,omitempty"`
+	// PodsUntunnelled keeps the check of a common port running through a restart of the server.
+	PodsUntunnelled bool `json:"pods_untunnelled,omitempty"`
 }
 
 // Norms returns a copy of them.
@@ -34,6 +37,7 @@ func (h *History) Norms() Norms {
 	return Norms{
 		Nodes: h.worked.Save(), StaleAddresses: h.stale.Save(),
 		CanaryAnswered: h.HasCanaryAnswered, PolicyAdmitted: h.policy.hasAdmitted,
+		PodsUntunnelled: h.tunnel.answer == nodestate.No,
 	}
 }
 
@@ -43,6 +47,9 @@ func (h *History) Restore(n Norms, now time.Time) {
 	h.stale.Restore(n.StaleAddresses, func(own, stored uint32) uint32 { return cmp.Or(own, stored) }, now)
 	h.HasCanaryAnswered = h.HasCanaryAnswered || n.CanaryAnswered
 	h.policy.hasAdmitted = h.policy.hasAdmitted || n.PolicyAdmitted
+	if n.PodsUntunnelled {
+		h.tunnel.answer = cmp.Or(h.tunnel.answer, nodestate.No)
+	}
 }
 
 // Untested returns the checks of a canary that a policy may deny on purpose, since they have never worked.

@@ -1,0 +1,50 @@
+package oneshot
+
+import (
+	"slices"
+	"time"
+
+	"netchecker/api/client"
+	"netchecker/mesh/coverage"
+	"netchecker/probe"
+)
+
+const (
+	// commonPortTime bounds the wait for the check of a common port, which starts after the nodes' routes were read.
+	commonPortTime = 30 * time.Second
+	// findingTime is how long the server may take to turn a failing result into a finding.
+	findingTime = 8 * time.Second
+)
+
+// mentionCommonPort adds a filtered common port to the check of the pod network, which waits for that result.
+func (m *meshState) mentionCommonPort(checks []Check) {
+	at := slices.IndexFunc(checks, func(c Check) bool { return c.Name == checkPodNetwork && c.Status == Passed })
+	if at < 0 {
+		return
+	}
+	for i := range m.Findings {
+		if note := m.Findings[i].FilterNote(); note != "" {
+			checks[at].Message += " " + note
+			return
+		}
+	}
+	if m.awaitsCommonPort() {
+		checks[at].patience = commonPortTime
+	}
+}
+
+func (m *meshState) awaitsCommonPort() bool {
+	if m.hostRefusal != "" { // only host agents can show that pods have no tunnel
+		return false
+	}
+	isPending := func(s client.Service) bool {
+		isUntested := s.State == probe.Unknown.String() && s.Detail == ""
+		isNewFailure := isBad(s.State) && m.GeneratedAt.Sub(s.Since) < findingTime
+		return s.Name == probe.CheckCommonPort && (isUntested || isNewFailure)
+	}
+	return slices.ContainsFunc(m.agents, func(w workload) bool {
+		return slices.ContainsFunc(m.reports[w].Checks, isPending)
+	}) || slices.ContainsFunc(m.Coverage.Notes, func(n coverage.Note) bool {
+		return n.Subject == coverage.CommonPortPending
+	})
+}
