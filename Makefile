@@ -368,7 +368,7 @@ stage: setup-lab build ## the lab with all programs in it; break it by typing, a
 	go run ./test/lab/cmd/stage -nodes $(LAB_NODES) -listen 127.0.0.1:31081
 
 .PHONY: demo
-demo: setup-lab build ## a small mesh on this machine for DEMO_SECONDS
+demo: setup-lab build ## a small mesh on this machine for DEMO_SECONDS, with a fault that lasts until Enter
 	bin/netchecker-demo -seconds $(DEMO_SECONDS)
 
 # A failing test must fail the target, although its output is filtered.

@@ -122,9 +122,9 @@ packages() {
     inside "apt-get update && DEBIAN_FRONTEND=noninteractive ${line/install/install -y}"
 }
 
-# demo waits until the demonstration has told its story, and leaves it running.
+# demo waits until the demonstration has repaired its fault on Enter, and leaves it running.
 demo() {
-    inside "make demo DEMO_SECONDS=$demo_seconds" >"$root/demo.log" 2>&1 &
+    inside "yes '' | make demo DEMO_SECONDS=$demo_seconds" >"$root/demo.log" 2>&1 &
     demonstration=$!
     until grep -q "Ctrl-C ends it" "$root/demo.log"; do
         kill -0 "$demonstration" 2>/dev/null || break
@@ -133,7 +133,7 @@ demo() {
     cat "$root/demo.log"
     grep -q "critical: UDP port 8472 (vxlan) is blocked inbound at node3" "$root/demo.log" &&
         ! grep -q "Now we heal it" "$root/demo.log" && # it says so if the finding's commands fail
-        grep -q "all 56 paths ok again" "$root/demo.log"
+        grep -q "The mesh goes on running" "$root/demo.log"
 }
 
 # answers asks the demonstration what README asks it.

@@ -88,6 +88,8 @@ type Config struct {
 	Clock func() time.Time
 	// LossHook drops probes in a demonstration without root; nil in earnest.
 	LossHook func(kind probe.Kind, to netip.AddrPort, flow int, answer bool) bool
+	// SendsNoEvidence is for an imitated node, of which this machine's routes and settings say nothing.
+	SendsNoEvidence bool
 	Version  string
 	Log      *slog.Logger
 }

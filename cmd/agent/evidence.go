@@ -19,7 +19,7 @@ func (a *Agent) readEvidence(ctx context.Context) error {
 		if err != nil {
 			a.log.Debug("cannot read evidence", "error", err)
 		}
-		if s != nil {
+		if s != nil && !a.cfg.SendsNoEvidence {
 			s.Traces, s.Throughput = a.engine.Traces(), a.measured.Load()
 			s.CNIAgents = a.cni.Observe(s)
 			a.gaps.set(a.log, mesh.GapEvidence, unreadable(a.evidence.Swap(s), s)...)

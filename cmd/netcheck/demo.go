@@ -19,9 +19,9 @@ func newDemo() *cobra.Command {
 	program, err := findDemo()
 	cmd := &cobra.Command{
 		Use:   "demo [-- ARGUMENT...]",
-		Short: "Runs a mesh of four nodes on this machine, breaks a path and heals it",
+		Short: "Runs a mesh of four nodes on this machine, breaks one and prints the finding",
 		Long: "Runs " + demoProgram + ", from the directory of netcheck or from PATH: a mesh of four nodes on this\n" +
-			"machine, in which it breaks a path and heals it. Arguments after -- are passed on.\n" +
+			"machine, one of which stays broken until you press Enter. Arguments after -- are passed on.\n" +
 			"Only a build from source has that program; without it, netcheck does not list this command.",
 		// Packages, images and the kubectl plugin do not include the program.
 		Hidden: err != nil,

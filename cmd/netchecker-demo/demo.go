@@ -6,8 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"time"
 
 	"netchecker/api/client"
@@ -35,7 +36,7 @@ type stage struct {
 	ask *client.Client
 }
 
-func demo(ctx context.Context, out io.Writer) (err error) {
+func demo(ctx context.Context, in *os.File, out io.Writer) (err error) {
 	build := loopbackStage
 	if os.Getuid() == 0 {
 		build = labStage
@@ -49,72 +50,58 @@ func demo(ctx context.Context, out io.Writer) (err error) {
 		s.ask.Close()
 		err = errors.Join(err, s.close())
 	}()
-	err = s.play(ctx, out)
+	err = s.play(ctx, in, out)
 	if ctx.Err() != nil {
 		return nil // what was cut short may have failed; what it broke ends with the stage
 	}
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, `
-The mesh goes on running. Open http://%[1]s/ in a browser, or try, in another terminal:
-
-  curl http://%[1]s/api/v1/connectivity_check
-  curl 'http://%[1]s/api/v1/matrix?format=text'
-  curl 'http://%[1]s/api/v1/matrix?state=failing'
-  curl 'http://%[1]s/api/v1/matrix?state=all&source=node1&destination=node3'
-  curl http://%[1]s/api/v1/agents/
-  curl http://%[1]s/metrics
-  bin/netcheck explain node3
-  bin/netcheck history
-
-Ctrl-C ends it.
-`, demoServer)
+	fmt.Fprintln(out, "\nThe mesh goes on running, and bin/netcheck history shows what happened. Ctrl-C ends it.")
 	<-ctx.Done()
 	return nil
 }
 
-// play shows the healthy mesh, the broken one and the healed one. A demonstration cut short is no error.
-func (s *stage) play(ctx context.Context, out io.Writer) error {
-	total := 4*s.nodes*s.nodes - 2*s.nodes
-	began := time.Now()
-	ready := func(m *matrix) bool { return m.State == "ok" && m.count("ok") == total }
-	if !s.await(ctx, out, fmt.Sprintf("waiting for all %d paths", total), ready) {
+// whileBroken invites the user to look at the fault.
+const whileBroken = `
+node3 stays broken. Open http://%[1]s/ in a browser, or try these in another terminal:
+
+  curl 'http://%[1]s/api/v1/matrix?format=text'
+  curl 'http://%[1]s/api/v1/connectivity_check?matrix=true'
+  bin/netcheck explain node3
+
+Press Enter to repair it, or Ctrl-C to quit.
+`
+
+// play shows the healthy mesh, the finding of a fault and, after Enter, the repair. Being cut short is no error.
+func (s *stage) play(ctx context.Context, in *os.File, out io.Writer) error {
+	fmt.Fprintln(out, "Waiting until all paths work ...")
+	if !s.awaitHealthy(ctx, out) {
 		return nil
 	}
-	fmt.Fprintf(out, "all %d paths ok after %.1f s\n\n", total, time.Since(began).Seconds())
-	if err := s.show(ctx, out); err != nil {
-		return err
-	}
 	fmt.Fprintf(out, "\nNow we break %s:\n  %s\n", s.fault.what, s.fault.command)
-	began = time.Now()
 	heal, err := s.fault.inject(ctx)
 	if err != nil {
 		return err
 	}
-	broken := 2 * (s.nodes - 1) // the paths of one kind between the broken node and the others
-	if !s.await(ctx, out, "waiting for the matrix to say so", func(m *matrix) bool {
-		return m.State == "failing" &&
-			m.Paths["pod-to-pod"]["failing"] == broken && m.Paths["host-to-pod"]["failing"] == broken
-	}) {
+	fmt.Fprintln(out, "Waiting for the finding ...")
+	f := s.awaitFinding(ctx, out)
+	if f == nil {
 		return heal()
 	}
-	fmt.Fprintf(out, "all failing paths named after %.1f s\n\n", time.Since(began).Seconds())
-	if err := s.show(ctx, out); err != nil {
-		return errors.Join(err, heal())
+	printFinding(ctx, out, f)
+	fmt.Fprintf(out, whileBroken, demoServer)
+	if !awaitEnter(ctx, in, out) {
+		return nil
 	}
-	remedy := s.explain(ctx, out, began)
-	if !s.followAdvice(ctx, out, remedy) {
-		fmt.Fprintf(out, "\nNow we heal it.\n")
+	if !s.followAdvice(ctx, out, f.Remedy) {
+		fmt.Fprintln(out, "Now we heal it.")
 		if err := heal(); err != nil {
 			return err
 		}
 	}
-	began = time.Now()
-	if !s.await(ctx, out, "waiting for all paths", ready) {
-		return nil
-	}
-	fmt.Fprintf(out, "all %d paths ok again after %.1f s\n", total, time.Since(began).Seconds())
+	fmt.Fprintln(out, "Waiting until all paths work again ...")
+	s.awaitHealthy(ctx, out)
 	return nil
 }
 
@@ -123,7 +110,7 @@ func (s *stage) followAdvice(ctx context.Context, out io.Writer, remedy []oracle
 	if s.fault.follow == nil {
 		return false
 	}
-	fmt.Fprintf(out, "\nNow we paste the finding's commands:\n")
+	fmt.Fprintf(out, "Now we run the finding's commands:\n")
 	err := s.fault.follow(ctx, remedy)
 	if err != nil {
 		fmt.Fprintf(out, "That failed: %v\n", err)
@@ -131,33 +118,48 @@ func (s *stage) followAdvice(ctx context.Context, out io.Writer, remedy []oracle
 	return err == nil
 }
 
-// explainTime is how long the demonstration waits for the cause.
-const explainTime = 20 * time.Second
-
-// explain waits until the server names what is broken, prints it and returns its remedy.
-func (s *stage) explain(ctx context.Context, out io.Writer, began time.Time) []oracle.Step {
-	ctx, cancel := context.WithTimeout(ctx, explainTime)
-	defer cancel()
-	fmt.Fprintln(out)
-	var found []oracle.Finding
-	isNamed := func(m *matrix) bool {
-		found = m.Findings
-		return len(found) > 0 && found[0].Settled
+// awaitHealthy prints the verdict once it is ok and covers all paths. It returns false if ctx ends first.
+func (s *stage) awaitHealthy(ctx context.Context, out io.Writer) bool {
+	total := 4*s.nodes*s.nodes - 2*s.nodes
+	m := s.await(ctx, out, func(m *matrix) bool { return m.Verdict == "ok" && m.count("ok") == total })
+	if m != nil {
+		fmt.Fprintf(out, "ok: %s\n", m.Summary)
 	}
-	if !s.await(ctx, out, "waiting for the cause", isNamed) {
+	return m != nil
+}
+
+// settleTime is how long the demo waits for a finding to settle before it shows it anyway.
+const settleTime = 20 * time.Second
+
+// awaitFinding returns the worst finding, or nil if ctx ends first.
+func (s *stage) awaitFinding(ctx context.Context, out io.Writer) *oracle.Finding {
+	began := time.Now()
+	m := s.await(ctx, out, func(m *matrix) bool {
+		return m.Verdict == "failing" && len(m.Findings) > 0 &&
+			(m.Findings[0].Settled || time.Since(began) > settleTime)
+	})
+	if m == nil {
 		return nil
 	}
-	fmt.Fprintf(out, "what is broken, after %.1f s (curl http://%s/api/v1/findings):\n",
-		time.Since(began).Seconds(), demoServer)
-	for _, f := range found {
-		fmt.Fprintf(out, "  %s: %s\n", f.Severity, f.Summary)
+	return &m.Findings[0]
+}
+
+// printFinding prints what netcheck findings does, or the summary if that program is not beside this one.
+func printFinding(ctx context.Context, out io.Writer, f *oracle.Finding) {
+	if self, err := os.Executable(); err == nil {
+		netcheck := filepath.Join(filepath.Dir(self), "netcheck")
+		if text, err := exec.CommandContext(ctx, netcheck, "findings", "--server", demoServer).Output(); err == nil {
+			fmt.Fprintf(out, "\n$ bin/netcheck findings\n%s", text)
+			return
+		}
 	}
-	return found[0].Remedy
+	fmt.Fprintf(out, "\n%s: %s\n", f.Severity, f.Summary)
 }
 
 // matrix is what the demonstration reads of the matrix.
 type matrix struct {
-	State    string                    `json:"state"`
+	Verdict  string                    `json:"verdict"`
+	Summary  string                    `json:"verdict_summary"`
 	Paths    map[string]map[string]int `json:"paths"`
 	Findings []oracle.Finding          `json:"findings"`
 }
@@ -170,31 +172,28 @@ func (m *matrix) count(what string) (n int) {
 	return n
 }
 
-// tellAfter is how long a wait says nothing new.
-const tellAfter = 2 * time.Second
-
-// await asks the server until ready is true; false when ctx ended first.
-func (s *stage) await(ctx context.Context, out io.Writer, what string, ready func(*matrix) bool) bool {
-	fmt.Fprintf(out, "%s ...\n", what)
-	told, last := time.Now(), ""
+// await returns the first matrix that meets a condition, or nil if ctx ends first. It explains an unusually long wait.
+func (s *stage) await(ctx context.Context, out io.Writer, isReady func(*matrix) bool) *matrix {
+	const usualWait = 30 * time.Second
+	printed := time.Now()
 	for ctx.Err() == nil {
-		m, err := s.matrix(ctx)
-		if err == nil && ready(m) {
-			return true
-		}
-		if err == nil && time.Since(told) > tellAfter {
-			if now := fmt.Sprintf("  %d paths ok, %d failing", m.count("ok"), m.count("failing")); now != last {
-				fmt.Fprintln(out, now)
-				last = now
-			}
-			told = time.Now()
+		switch m, err := s.matrix(ctx); {
+		case err == nil && isReady(m):
+			return m
+		case time.Since(printed) < usualWait:
+		case err != nil:
+			printed = time.Now()
+			fmt.Fprintf(out, "  still waiting: %v\n", err)
+		default:
+			printed = time.Now()
+			fmt.Fprintf(out, "  still waiting; the verdict is %s: %s\n", m.Verdict, m.Summary)
 		}
 		select {
 		case <-ctx.Done():
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
-	return false
+	return nil
 }
 
 // matrix asks the demonstration's server.
@@ -208,18 +207,4 @@ func (s *stage) matrix(ctx context.Context) (*matrix, error) {
 	defer body.Close()
 	m := new(matrix)
 	return m, json.NewDecoder(body).Decode(m)
-}
-
-// show prints the matrix as curl does.
-func (s *stage) show(ctx context.Context, out io.Writer) error {
-	fmt.Fprintf(out, "$ curl 'http://%s/api/v1/matrix?format=text'\n", demoServer)
-	body, err := s.ask.Get(ctx, demoServer, "/api/v1/matrix", url.Values{"format": {"text"}})
-	if err == nil {
-		defer body.Close()
-		_, err = io.Copy(out, body)
-	}
-	if ctx.Err() != nil {
-		return nil
-	}
-	return err
 }

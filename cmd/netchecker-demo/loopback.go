@@ -82,6 +82,7 @@ func loopbackAgent(i int, network mesh.Network, broken *atomic.Bool, log *slog.L
 	cfg.IPv4, cfg.MTU = loopbackAddr(i, network), 1500
 	cfg.BindAdvertised, cfg.Join, cfg.ServerEndpoint = true, demoSeeds(), demoServer
 	cfg.ReportInterval, cfg.LameDuck, cfg.Log = 5*time.Second, time.Second, log
+	cfg.SendsNoEvidence = true
 	cfg.LossHook = func(_ probe.Kind, to netip.AddrPort, _ int, _ bool) bool {
 		if !broken.Load() {
 			return false

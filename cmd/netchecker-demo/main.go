@@ -1,4 +1,4 @@
-// Command netchecker-demo runs a mesh of four nodes on this machine, breaks a path and heals it.
+// Command netchecker-demo runs a mesh of four nodes on this machine, breaks one, and repairs it on Enter.
 //
 // As root: four nodes and their pods in network namespaces with a real vxlan overlay, the server in its
 // own pod and eight agents as user 65534, all as in a cluster. Without root: the agents on loopback
@@ -36,5 +36,5 @@ func run(ctx context.Context, fs *flag.FlagSet, args []string, getenv func(strin
 		ctx, cancel = context.WithTimeout(ctx, time.Duration(*seconds)*time.Second)
 		defer cancel()
 	}
-	return demo(ctx, os.Stdout)
+	return demo(ctx, os.Stdin, os.Stdout)
 }

@@ -3,7 +3,9 @@
 package e2e
 
 import (
-	"context"
+	"errors"
+	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,74 +13,93 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"netchecker/test/locked"
 )
 
-// demoStory is what a demonstration must have said when it has shown everything.
-var demoStory = []string{
-	"all 56 paths ok after", "all failing paths named after", "FAILING", "all 56 paths ok again after",
-	"curl http://127.0.0.1:31081/api/v1/connectivity_check",
+// runningDemo is the demonstration in a network namespace of its own, since another one may hold its port.
+type runningDemo struct {
+	t     *testing.T
+	cmd   *exec.Cmd
+	input io.WriteCloser
+	out   locked.Buffer
 }
 
-// runDemo runs the demonstration as a user and interrupts it once it has told its story, as Ctrl-C does.
-// It gets a network namespace of its own, since another demonstration on this machine may hold its port.
-func runDemo(t *testing.T, uid int) string {
-	t.Helper()
+// startDemo runs it as a user, and returns once it shows its finding.
+func startDemo(t *testing.T, uid int) *runningDemo {
 	if os.Getuid() != 0 {
 		t.Skip("needs root: network namespaces")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
-	defer cancel()
-	var out locked.Buffer
 	const script = `ip link set lo up && exec setpriv --reuid="$1" --regid="$1" --clear-groups "$0"`
-	cmd := exec.CommandContext(ctx, "sh", "-c", script, filepath.Join(bin, "netchecker-demo"), strconv.Itoa(uid))
-	cmd.Dir = "/"
-	cmd.Stdout, cmd.Stderr = &out, &out
-	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	for ctx.Err() == nil && !strings.Contains(out.String(), "Ctrl-C ends it") {
-		time.Sleep(100 * time.Millisecond)
-	}
-	if err := cmd.Process.Signal(os.Interrupt); err != nil {
-		t.Error(err)
-	}
-	if err := cmd.Wait(); err != nil {
-		t.Errorf("demo: %v", err)
-	}
-	for _, part := range demoStory {
-		if !strings.Contains(out.String(), part) {
-			t.Errorf("the demonstration did not say %q", part)
+	d := &runningDemo{t: t}
+	d.cmd = exec.Command("sh", "-c", script, filepath.Join(bin, "netchecker-demo"), strconv.Itoa(uid))
+	d.cmd.Dir, d.cmd.Stdout, d.cmd.Stderr = "/", &d.out, &d.out
+	d.cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
+	var err error
+	d.input, err = d.cmd.StdinPipe()
+	must(t, err)
+	must(t, d.cmd.Start())
+	t.Cleanup(func() { // as Ctrl-C does
+		if err := errors.Join(d.cmd.Process.Signal(os.Interrupt), d.cmd.Wait()); err != nil {
+			t.Errorf("demo: %v", err)
+		}
+		t.Log(d.out.String())
+	})
+	d.await("Press Enter")
+	d.wantSaid("ok: 56 paths between 4 nodes", "$ bin/netcheck findings\ncritical: ")
+	return d
+}
+
+func (d *runningDemo) await(text string) {
+	d.t.Helper()
+	awaitTrue(d.t, "the demo prints "+text, func() bool { return strings.Contains(d.out.String(), text) })
+}
+
+func (d *runningDemo) wantSaid(texts ...string) {
+	d.t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(d.out.String(), text) {
+			d.t.Errorf("the demo did not print %q", text)
 		}
 	}
-	if t.Failed() {
-		t.Log(out.String())
+}
+
+// wantVerdict asks the demo's server.
+func (d *runningDemo) wantVerdict(want string) {
+	d.t.Helper()
+	namespace := fmt.Sprintf("--net=/proc/%d/ns/net", d.cmd.Process.Pid)
+	netcheck := filepath.Join(bin, "netcheck")
+	out, err := exec.Command("nsenter", namespace, netcheck, "check", "--server", "127.0.0.1:31081").CombinedOutput()
+	if !strings.HasPrefix(string(out), want+": ") {
+		d.t.Errorf("got %s and error %v, want the verdict %s", out, err, want)
 	}
-	return out.String()
 }
 
 // TestTheDemonstration runs it as root and without root.
 func TestTheDemonstration(t *testing.T) {
 	t.Parallel()
-	t.Run("as root it breaks a real overlay", func(t *testing.T) {
-		out := runDemo(t, 0)
-		if !strings.Contains(out, "UDP port 8472 (vxlan) is blocked inbound at node3") {
-			t.Errorf("it does not say what is broken:\n%s", out)
+	t.Run("as root it breaks a real overlay until Enter", func(t *testing.T) {
+		d := startDemo(t, 0)
+		d.wantSaid("iptables -I INPUT -p udp --dport 8472 -j DROP", "UDP port 8472 (vxlan) is blocked inbound at node3")
+		d.wantVerdict("failing")
+		fmt.Fprintln(d.input)
+		d.await("The mesh goes on running")
+		d.wantVerdict("ok")
+		_, repair, _ := strings.Cut(d.out.String(), "Press Enter")
+		if !strings.Contains(repair, "-j ACCEPT") || strings.Contains(repair, "Now we heal it") {
+			t.Error("it does not repair the overlay with the finding's command")
 		}
-		if !strings.Contains(out, "iptables -I INPUT -p udp --dport 8472 -j DROP") {
-			t.Errorf("it does not say how it breaks the overlay:\n%s", out)
-		}
-		if !strings.Contains(out, "-j ACCEPT") || strings.Contains(out, "Now we heal it") {
-			t.Errorf("it does not repair the overlay with the finding's command:\n%s", out)
-		}
-		t.Log(out)
 	})
-	t.Run("without root it says what it cannot show", func(t *testing.T) {
-		if out := runDemo(t, 65534); !strings.Contains(out, "it cannot show a real network break") {
-			t.Errorf("it does not say what it cannot show:\n%s", out)
-		}
+	t.Run("without root it heals its imitated fault", func(t *testing.T) {
+		d := startDemo(t, 65534)
+		d.wantSaid("it cannot show a real network break", "critical: The pod network between node3")
+		fmt.Fprintln(d.input)
+		d.await("The mesh goes on running")
+	})
+	t.Run("without input it stays broken", func(t *testing.T) {
+		d := startDemo(t, 65534)
+		must(t, d.input.Close())
+		d.await("stays broken until the demo ends")
+		d.wantVerdict("failing")
 	})
 }
