@@ -30,6 +30,23 @@ type CheckAnswer struct {
 	Outdated []string
 }
 
+// startingHeader counts the pods that are too young to owe a report, and have sent none. The body has no room for
+// that, since it is the original server's.
+const startingHeader = "Netchecker-Starting-Pods"
+
+// starting returns the number for startingHeader.
+func (a *attendance) starting() (n int) {
+	for _, pod := range a.pods {
+		_, hasReported := slices.BinarySearchFunc(a.records, pod.Name, func(r *wire.Record, name string) int {
+			return strings.Compare(r.Name, name)
+		})
+		if !pod.Due && !hasReported {
+			n++
+		}
+	}
+	return n
+}
+
 // connectivityCheck serves GET /api/v1/connectivity_check: 200 when every expected agent reported
 // within two of its intervals, 400 with those that did not, 500 when nobody can know. With
 // ?matrix=true it follows the verdict: 200 for ok, 500 for unknown, and otherwise 400.
@@ -67,6 +84,9 @@ func (s *Server) connectivityCheck(c echo.Context) error {
 	}
 	if doubt != nil {
 		return cannotKnow(c, doubt)
+	}
+	if starting := a.starting(); starting > 0 {
+		c.Response().Header().Set(startingHeader, strconv.Itoa(starting))
 	}
 	message := fmt.Sprintf("All %d pods successfully reported back to the server", len(a.records))
 	return answerCheck(c, http.StatusOK, CheckAnswer{Message: message})

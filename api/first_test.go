@@ -41,7 +41,7 @@ func TestWithoutKubernetesNobodyIsNeverAll(t *testing.T) {
 	cannotKnow(t, f, "the server started 0 s ago")
 	f.pass(71 * time.Second)
 	rows()
-	cannotKnow(t, f, "2 agents are known", "none of them has reported yet (agent-host-1, agent-pod-1)")
+	cannotKnow(t, f, "2 agents are known", "no report has arrived yet (agent-host-1, agent-pod-1)")
 	f.pass(50 * time.Second)
 	rows()
 	for _, path := range []string{"/api/v1/connectivity_check", "/api/v1/connectivity_check?matrix=true"} {
@@ -82,7 +82,7 @@ func TestKubernetesWithoutAgentsIsNotAll(t *testing.T) {
 	cannotKnow(t, f, "no agent is known")
 	f = serve(t, func(c *api.Config) { c.Expected = &pods{list: []api.ExpectedPod{{Name: "young"}}} })
 	f.pass(time.Hour)
-	cannotKnow(t, f, "1 agents are known", "none of them has reported yet (young)")
+	cannotKnow(t, f, "1 agent is known", "no report has arrived yet (young)")
 	f.post("/api/v1/agents/young", oldReport("young", "n1", 60))
 	if status, body := f.get("/api/v1/connectivity_check"); status != 200 {
 		t.Errorf("%d %s", status, body)

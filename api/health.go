@@ -10,6 +10,7 @@ import (
 	"netchecker/api/intake"
 	"netchecker/api/wire"
 	"netchecker/internal/parse"
+	"netchecker/internal/plural"
 )
 
 // ping serves GET /api/v1/ping, which agents probe and measure by.
@@ -90,9 +91,9 @@ func storeLine(st StoreStats) string {
 	if st.Bound == 0 {
 		return ""
 	}
-	return fmt.Sprintf("store %s: %d reports not written yet, the oldest %.1f s old, "+
+	return fmt.Sprintf("store %s: %s not written yet, the oldest %.1f s old, "+
 		"at most %.1f s while the store works\n",
-		st.Kind, st.Unwritten, st.Age.Seconds(), st.Bound.Seconds())
+		st.Kind, plural.Count(st.Unwritten, "report"), st.Age.Seconds(), st.Bound.Seconds())
 }
 
 // indexText lists the requests.

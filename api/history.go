@@ -42,11 +42,11 @@ type NotKept struct {
 func (e NotKept) Error() string {
 	form := func(t time.Time) string { return t.UTC().Format(show.TimeForm) }
 	if e.Until.IsZero() {
-		return fmt.Sprintf("%s: nothing is remembered yet", form(e.At))
+		return fmt.Sprintf("%s: the history is still empty", form(e.At))
 	}
-	text := fmt.Sprintf("%s: remembered is what happened from %s to %s", form(e.At), form(e.Since), form(e.Until))
+	text := fmt.Sprintf("%s: the history covers %s to %s", form(e.At), form(e.Since), form(e.Until))
 	if !e.GapTo.IsZero() {
-		text += fmt.Sprintf(", but for %s to %s, when no server watched", form(e.GapFrom), form(e.GapTo))
+		text += fmt.Sprintf(", except %s to %s, when no server watched", form(e.GapFrom), form(e.GapTo))
 	}
 	return text
 }

@@ -357,7 +357,7 @@ func TestABigClusterHasNoGridAndABoundedList(t *testing.T) {
 		t.Error("a grid of 31 nodes")
 	}
 	mustContain(t, body,
-		"unknown   node7/host                   61 paths        00:00:00Z (0s ago)     nobody fresh reports them: "+
+		"unknown   node7/host                   61 paths        00:00:00Z (0s ago)     no recent result: "+
 			"the agent is absent")
 	for i, a := range c.agents {
 		row := c.row(a, nil)

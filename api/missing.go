@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/api/wire"
+	"netchecker/internal/plural"
 	"netchecker/mesh"
 )
 
@@ -146,7 +147,8 @@ func (s *Server) doubt(a *attendance) error {
 			names = append(names, p.Name)
 		}
 		return notYet(askAgain,
-			"%d agents are known, and none of them has reported yet (%s)", len(pods), someNames(names))
+			"%s known, but no report has arrived yet (%s)",
+			plural.Choose(len(pods), "agent is", "agents are"), someNames(names))
 	}
 	return nil
 }

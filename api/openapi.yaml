@@ -777,6 +777,8 @@ paths:
       responses:
         "200":
           description: all expected agents reported within two of their intervals
+          headers:
+            Netchecker-Starting-Pods: {description: "the pods that are not expected yet and have not reported; absent for none", schema: {type: integer}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Check"}

@@ -114,6 +114,19 @@ func TestConnectivityCheckAnswersLetterByLetter(t *testing.T) {
 	}
 }
 
+func TestConnectivityCheck_CountsStartingPodsInAHeader(t *testing.T) {
+	kube := &pods{list: []api.ExpectedPod{{Name: "a", Due: true}, {Name: "b"}, {Name: "c"}}}
+	f := serve(t, func(c *api.Config) { c.Expected = kube })
+	f.pass(71 * time.Second)
+	for _, step := range []struct{ reports, want string }{{"a", "2"}, {"c", "1"}, {"b", ""}} {
+		f.post("/api/v1/agents/"+step.reports, oldReport(step.reports, "node-"+step.reports, 60))
+		status, _, header := f.do(http.MethodGet, "/api/v1/connectivity_check", nil)
+		if got := header.Get("Netchecker-Starting-Pods"); status != http.StatusOK || got != step.want {
+			t.Errorf("after the report of %s: status %d and %q, want %q", step.reports, status, got, step.want)
+		}
+	}
+}
+
 func TestVanishedPodsRecordsAreRemovedAndOnlyThose(t *testing.T) {
 	kube := &pods{list: []api.ExpectedPod{{Name: "stays", Due: true}, {Name: "goes", Due: true}}}
 	f := serve(t, func(c *api.Config) { c.Expected = kube })

@@ -529,7 +529,7 @@ func TestTheOverviewOfAMoment(t *testing.T) {
 	}
 	mustContain(t, body, `"findings":[{"kind":"node_down"`)
 	for query, says := range map[string]string{
-		"at=2h": "remembered is", "at=1h&since=1": "want one of them", "at=tomorrow": "want a time",
+		"at=2h": "the history covers", "at=1h&since=1": "want one of them", "at=tomorrow": "want a time",
 	} {
 		if status, body := f.get("/api/v1/overview?" + query); status != 400 {
 			t.Errorf("%s: %d %s", query, status, body)

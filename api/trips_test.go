@@ -61,7 +61,7 @@ func TestRoundTripsOfTooManyPathsAreNotRemembered(t *testing.T) {
 	f.setRoster(c.registry.Roster())
 	trips.Take(f.server.View())
 	status, body := f.get("/api/v1/latency/history?source=node1&destination=node300")
-	want := `"step_seconds":0,"note":"there are 360000 paths, round trips are remembered of at most ` +
+	want := `"step_seconds":0,"note":"there are 360000 paths, and round trips are kept for at most ` +
 		`279620","times":[],"series":[]}`
 	if status != 200 || !strings.HasSuffix(body, want) {
 		t.Errorf("%d %s, want %s", status, body, want)
@@ -69,7 +69,7 @@ func TestRoundTripsOfTooManyPathsAreNotRemembered(t *testing.T) {
 	young := serve(t, func(c *api.Config) { c.Trips = &mesh.Trips{} })
 	young.setRoster(c.registry.Roster())
 	status, body = young.get("/api/v1/latency/history?source=node1&destination=node300")
-	if want := `"step_seconds":0,"note":"nothing is remembered yet","times":[],"series":[]}`; status != 200 ||
+	if want := `"step_seconds":0,"note":"no round trips are kept yet","times":[],"series":[]}`; status != 200 ||
 		!strings.HasSuffix(body, want) {
 		t.Errorf("before the first moment: %d %s, want %s", status, body, want)
 	}

@@ -237,7 +237,7 @@ func TestChangesSayWhatHappenedAndWhen(t *testing.T) {
 func TestAMomentThatNobodyWatchedIsAnError(t *testing.T) {
 	log := &store.MemoryLog{}
 	h, _ := open(t, log)
-	if _, err := h.View(t.Context(), epoch); err == nil || !strings.Contains(err.Error(), "nothing is remembered yet") {
+	if _, err := h.View(t.Context(), epoch); err == nil || !strings.Contains(err.Error(), "is still empty") {
 		t.Errorf("before the first record: %v", err)
 	}
 	w := story(t, h)
@@ -247,9 +247,9 @@ func TestAMomentThatNobodyWatchedIsAnError(t *testing.T) {
 	w.pass(10 * time.Minute)
 	h.Record(w.view(), nil, w.now)
 	for at, want := range map[time.Time]string{
-		epoch: "2026-01-01T00:00:00.000Z: remembered is what happened from " +
+		epoch: "2026-01-01T00:00:00.000Z: the history covers " +
 			"2026-01-01T00:00:01.000Z to 2026-01-01T00:11:20.000Z",
-		ended.Add(time.Minute): "but for 2026-01-01T00:01:20.000Z to 2026-01-01T00:11:20.000Z, " +
+		ended.Add(time.Minute): "except 2026-01-01T00:01:20.000Z to 2026-01-01T00:11:20.000Z, " +
 			"when no server watched",
 		epoch.Add(time.Second):             "",
 		epoch.Add(1500 * time.Millisecond): "",

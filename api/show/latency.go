@@ -19,7 +19,7 @@ func Latency(view *mesh.View, kind mesh.PathKind, family *mesh.Family) ([]byte, 
 		d.only = 1 << *family
 	}
 	if n := len(d.names); n > maxLatencyNodes {
-		return nil, fmt.Errorf("there are %d nodes, round trips are told at once of at most %d: "+
+		return nil, fmt.Errorf("there are %d nodes, and this route serves at most %d: "+
 			"ask /api/v1/matrix?state=all&source=NODE", n, maxLatencyNodes)
 	}
 	j := &jsonBuf{}

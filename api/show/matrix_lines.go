@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"netchecker/internal/plural"
 	"netchecker/mesh"
 	"netchecker/probe"
 )
@@ -38,7 +39,8 @@ func (m *Matrix) textPaths(w io.Writer) {
 		io.WriteString(w, "… and more: format=csv has them all\n")
 	}
 	if unlisted > 0 {
-		fmt.Fprintf(w, "not listed: %d unknown paths of agents that are excused or have left\n", unlisted)
+		fmt.Fprintf(w, "not listed: %s of agents that are excused or have left\n",
+			plural.Count(unlisted, "unknown path"))
 	}
 }
 
@@ -97,8 +99,8 @@ func (l *pathLines) path(ref mesh.Ref, count int) {
 		if p.IsExcused && !a.Report.IsAway() {
 			return // the agent has its line already
 		}
-		why := "nobody fresh reports them: the agent is " + a.Report.String() + acceptedText(p.IsAccepted)
-		l.line(probe.Unknown.String(), a.Key.String(), fmt.Sprintf("%d paths", count), p.Since,
+		why := "no recent result: the agent is " + a.Report.String() + acceptedText(p.IsAccepted)
+		l.line(probe.Unknown.String(), a.Key.String(), plural.Count(count, "path"), p.Since,
 			cmp.Or(agentReason(l.m.View, from), why))
 		return
 	}
@@ -144,7 +146,7 @@ func pathText(p *mesh.Path) string {
 		names, texts = append(names, probe.Kind(k).String()), append(texts, text)
 	}
 	if len(texts) == 0 {
-		return "nobody fresh reports it"
+		return "no recent result"
 	}
 	for i := range texts {
 		texts[i] = names[i] + " " + texts[i]

@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"netchecker/internal/plural"
 	"netchecker/mesh"
 	"netchecker/probe"
 )
@@ -74,8 +75,9 @@ func (m *Matrix) textSummary(w io.Writer, nodes int) {
 			fmt.Fprintf(&parts, ", %d %s", byReport[r], r)
 		}
 	}
-	fmt.Fprintf(w, "%s  %s  %d nodes, %d agents%s\n\n", strings.ToUpper(m.Verdict.State.String()),
-		m.View.Generated.UTC().Format(time.RFC3339), nodes, len(m.Agents), parts.String())
+	fmt.Fprintf(w, "%s  %s  %s, %s%s\n\n", strings.ToUpper(m.Verdict.State.String()),
+		m.View.Generated.UTC().Format(time.RFC3339), plural.Count(nodes, "node"),
+		plural.Count(len(m.Agents), "agent"), parts.String())
 }
 
 func (m *Matrix) textCounts(w io.Writer) {

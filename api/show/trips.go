@@ -141,9 +141,9 @@ func newRoundTrips(trips *mesh.Trips, source, destination string) *RoundTrips {
 	switch r.StepSeconds = int(kept.Step / time.Second); {
 	case kept.Step > 0:
 	case kept.Paths > 0:
-		r.Note = fmt.Sprintf("there are %d paths, round trips are remembered of at most %d", kept.Paths, kept.Most)
+		r.Note = fmt.Sprintf("there are %d paths, and round trips are kept for at most %d", kept.Paths, kept.Most)
 	default:
-		r.Note = "nothing is remembered yet"
+		r.Note = "no round trips are kept yet"
 	}
 	return r
 }

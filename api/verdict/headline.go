@@ -63,9 +63,14 @@ func (in *Input) badPaths() string {
 	if degraded := in.Paths[probe.Degraded]; state == probe.Failing && degraded > 0 {
 		rest = fmt.Sprintf(", %d degraded", degraded)
 	}
+	return in.share(state) + rest
+}
+
+// share says how many of all paths have a state.
+func (in *Input) share(state probe.State) string {
 	verb := "are"
 	if in.Paths[state] == 1 {
 		verb = "is"
 	}
-	return fmt.Sprintf("%d of %d paths %s %s%s", in.Paths[state], in.totalPaths(), verb, state, rest)
+	return fmt.Sprintf("%d of %d paths %s %s", in.Paths[state], in.totalPaths(), verb, state)
 }

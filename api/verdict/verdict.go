@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"netchecker/internal/plural"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
@@ -110,16 +111,16 @@ func (in *Input) fault(state probe.State) (Reason, string) {
 		return ByFinding, f.Summary
 	}
 	if in.PathState == state {
-		return ByPaths, fmt.Sprintf("%d paths failing, %d degraded, of %d",
-			in.Paths[probe.Failing], in.Paths[probe.Degraded], in.totalPaths())
+		return ByPaths, fmt.Sprintf("%s failing, %d degraded, of %d",
+			plural.Count(in.Paths[probe.Failing], "path"), in.Paths[probe.Degraded], in.totalPaths())
 	}
 	const few = 5
 	names := slices.SortedFunc(slices.Values(in.MissingReports), mesh.CompareNames)
 	if len(names) > few {
 		names = append(names[:few], "…")
 	}
-	return ByReports, fmt.Sprintf("the reports of %d agents are missing or old: %s",
-		len(in.MissingReports), strings.Join(names, ", "))
+	return ByReports, fmt.Sprintf("the reports of %s are missing or old: %s",
+		plural.Count(len(in.MissingReports), "agent"), strings.Join(names, ", "))
 }
 
 // accountsFor reports whether a finding is as severe as a state, or explains most of the paths that have set it.
@@ -170,7 +171,7 @@ func (in *Input) uncertainty() (Reason, string) {
 	case in.Leftover.Summary != "":
 		return ByObservations, in.Leftover.Summary
 	case in.PathState != probe.OK:
-		return ByPaths, fmt.Sprintf("%d of %d paths are unknown", in.Paths[probe.Unknown], in.totalPaths())
+		return ByPaths, in.share(probe.Unknown)
 	case in.ReportsErr != nil:
 		return ByReports, in.ReportsErr.Error()
 	}
@@ -178,17 +179,21 @@ func (in *Input) uncertainty() (Reason, string) {
 }
 
 func (in *Input) okSummary() string {
-	text := fmt.Sprintf("%d paths between %d nodes", in.Paths[probe.OK], in.ReportingNodes)
+	text := plural.Count(in.Paths[probe.OK], "path") + " between " + plural.Count(in.ReportingNodes, "node")
+	if in.ReportingNodes == 1 {
+		text = plural.Count(in.Paths[probe.OK], "path") + " within 1 node"
+	}
 	absences := in.absenceClauses()
 	if unknown := in.Paths[probe.Unknown]; unknown > 0 { // PathState leaves out only these
-		text += fmt.Sprintf("; %d more are unknown", unknown)
+		text += "; " + plural.Choose(unknown, "more is", "more are") + " unknown"
 		if absences == "" {
 			text += " because agents have left"
 		}
 	}
 	text += absences
 	if slow := in.Paths[probe.Degraded]; slow > 0 {
-		text += fmt.Sprintf("; %d more have been slow for less than %.0f minutes", slow, mesh.RoutineLoad.Minutes())
+		text += fmt.Sprintf("; %s been slow for less than %.0f minutes",
+			plural.Choose(slow, "more has", "more have"), mesh.RoutineLoad.Minutes())
 	}
 	if findings := in.acceptedFindings(); findings+in.AcceptedPaths+in.AcceptedSilentNodes > 0 {
 		text += fmt.Sprintf("; accepted findings: %d, paths: %d, nodes without reports: %d",

@@ -12,6 +12,7 @@ import (
 	"netchecker/api/show"
 	"netchecker/cmd/cli"
 	"netchecker/internal/parse"
+	"netchecker/internal/plural"
 )
 
 // benchPatience is longer than the server takes: in a large mesh rows, which carry orders and results, are rare.
@@ -74,8 +75,9 @@ func throughputTable(t *show.Throughput) *table {
 // throughputText says what was measured, and what may have bounded it besides the network.
 func throughputText(t *show.Throughput) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s -> %s %s: %.4g Mbit/s by %d streams in %.1f s\n",
-		clean(t.Source), clean(t.Destination), clean(t.Path), t.MegabitsPerSecond, t.Streams, t.Seconds)
+	fmt.Fprintf(&b, "%s -> %s %s: %.4g Mbit/s by %s in %.1f s\n",
+		clean(t.Source), clean(t.Destination), clean(t.Path), t.MegabitsPerSecond,
+		plural.Count(t.Streams, "stream"), t.Seconds)
 	fmt.Fprintf(&b, "%d of %d segments sent again", t.Resent, t.Segments)
 	if t.Segments > 0 {
 		fmt.Fprintf(&b, " (%.2g%%)", 100*float64(t.Resent)/float64(t.Segments))

@@ -17,6 +17,7 @@ import (
 	"netchecker/cmd/cli"
 	"netchecker/internal/parse"
 	"netchecker/internal/parse/yamlfile"
+	"netchecker/internal/plural"
 )
 
 // clustersFile is one YAML document of the file that clusters reads.
@@ -86,7 +87,7 @@ Names of files are relative to FILE, or begin with ~/.`,
 			if listen != "" {
 				return serveClusters(cmd.Context(), listen, o, ask)
 			}
-			wait := s.progress.begin(fmt.Sprintf("waiting for %d clusters", len(list)))
+			wait := s.progress.begin("waiting for " + plural.Count(len(list), "cluster"))
 			states := ask(cmd.Context())
 			wait.end()
 			if err := printClusters(o, states); err != nil {

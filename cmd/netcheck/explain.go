@@ -17,6 +17,7 @@ import (
 	"netchecker/api/show"
 	"netchecker/api/verdict"
 	"netchecker/cmd/cli"
+	"netchecker/internal/plural"
 	"netchecker/probe"
 )
 
@@ -215,13 +216,13 @@ func explainPaths(b *strings.Builder, e *show.Explanation, pairs []client.Pair, 
 		}
 	}
 	if left := len(pairs) - len(shown) - silent + e.PairsLeftOut; left > 0 {
-		fmt.Fprintf(b, "  … and %d more paths: netcheck pairs lists them\n", left)
+		fmt.Fprintf(b, "  … and %s, which netcheck pairs lists\n", plural.Count(left, "more path"))
 	}
 	if silent > e.ExcusedPaths {
-		fmt.Fprintf(b, "  unknown   %d paths: nobody fresh reports them\n", silent-e.ExcusedPaths)
+		fmt.Fprintf(b, "  unknown   %s: no recent result\n", plural.Count(silent-e.ExcusedPaths, "path"))
 	}
 	if silent > 0 && e.ExcusedPaths > 0 {
-		fmt.Fprintf(b, "  unknown   %d paths: an end is excused or has left\n", e.ExcusedPaths)
+		fmt.Fprintf(b, "  unknown   %s: an end is excused or has left\n", plural.Count(e.ExcusedPaths, "path"))
 	}
 	if len(pairs) > 0 {
 		b.WriteByte('\n')
@@ -242,7 +243,7 @@ func explainRoutes(b *strings.Builder, e *show.Explanation) {
 		if r.State == "ok" {
 			names = append(names, "there")
 		} else {
-			names = append(names, "nobody answers")
+			names = append(names, "no answer")
 		}
 		fmt.Fprintf(b, "  %-9s %s -> %s flow %-2d  %s\n", r.State, clean(r.Source), clean(r.Destination), r.Flow,
 			strings.Join(names, " > "))

@@ -13,6 +13,7 @@ import (
 	"netchecker/api/client"
 	"netchecker/api/show"
 	"netchecker/cmd/cli"
+	"netchecker/internal/plural"
 	"netchecker/mesh"
 )
 
@@ -89,7 +90,7 @@ func (s *asker) history(cmd *cobra.Command, o *output, query url.Values, limit i
 		}
 		query.Set("after", all.Next)
 		query.Set("limit", strconv.Itoa(min(limit-read, pageLimit)))
-		wait.now(fmt.Sprintf("reading the history, %d changes", read))
+		wait.now("reading the history, " + plural.Count(read, "change"))
 	}
 	wait.end()
 	if err := historyTable(o, &all).print(o, "nothing changed"); err != nil {

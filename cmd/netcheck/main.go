@@ -89,6 +89,7 @@ func rootAt(program string, getenv func(string) string, now func() time.Time) (r
 		newWatch(s, o), newHistory(s, o), newCheck(s, o), newBundle(s, o), newBench(s, o), newMCP(s, o),
 	}
 	for _, c := range asks {
+		addExamples(c)
 		c.PreRunE = func(cmd *cobra.Command, _ []string) error {
 			err := s.open(cmd.Flags().Changed)
 			if err != nil && cmd.Name() == "check" {

@@ -434,8 +434,8 @@ func TestErrorsAreOneClearLine(t *testing.T) {
 		"matrix --state bad": `"bad" for "--state" flag: want one of all, ok, degraded, failing, unknown`,
 		"matrix -o yaml":     `-o "yaml": want one of table, wide, json, csv`,
 		"matrix --at soon":   `"soon" for "--at" flag: want a time such as`,
-		"matrix --at 48h": "remembered is what happened " +
-			"from 2026-01-01T00:00:01.000Z to 2026-01-01T00:00:08.000Z",
+		"matrix --at 48h": "the history covers " +
+			"2026-01-01T00:00:01.000Z to 2026-01-01T00:00:08.000Z",
 		"findings --at 2027-01-01":       "is in the future, it is now 2026-01-01T00:00:08.000Z",
 		"findings --since 1h --at 1h":    "at and since: want one of them",
 		"history --since 5s --until 1h":  "is before since",
@@ -570,7 +570,7 @@ func TestExplainSaysOfASilentNodeWhatOthersKnow(t *testing.T) {
 	}
 	status, out := w.types("explain", "node3")
 	if status != 0 || !strings.Contains(out, "\n  failing   node1 -> node3 pod-to-pod") ||
-		!strings.Contains(out, "\n  unknown   10 paths: nobody fresh reports them\n") ||
+		!strings.Contains(out, "\n  unknown   10 paths: no recent result\n") ||
 		strings.Contains(out, "unknown   node3 ->") {
 		t.Errorf("status %d: %s", status, out)
 	}

@@ -4,12 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 
 	"netchecker/api/client"
 	"netchecker/api/verdict"
+	"netchecker/internal/plural"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
@@ -55,7 +55,9 @@ func (s *asker) judge(ctx context.Context, nodes int) judgement {
 		v.Headline = in.Headline(v)
 	}
 	if !v.IsFault() && len(m.Nodes) > 0 && in.ReportingNodes < nodes {
-		v.State, v.Summary = probe.Unknown, fmt.Sprintf("%d nodes report, %d are asked for", in.ReportingNodes, nodes)
+		v.State = probe.Unknown
+		v.Summary = plural.Choose(in.ReportingNodes, "node reports", "nodes report") + ", " +
+			plural.Choose(nodes, "is", "are") + " asked for"
 		v.Summary += m.Absent.Clauses()
 	}
 	v.Summary = clean(v.Summary)

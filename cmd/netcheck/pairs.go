@@ -12,6 +12,7 @@ import (
 	"netchecker/api/client"
 	"netchecker/api/show"
 	"netchecker/api/verdict"
+	"netchecker/internal/plural"
 )
 
 // pairList is the part of /api/v1/matrix that lists paths.
@@ -95,8 +96,8 @@ func printFolded(o *output, pairs []client.Pair, none string) error {
 	if err := pairTable(o, judged).print(o, "among the judged paths, "+none); err != nil {
 		return err
 	}
-	return o.lines(fmt.Sprintf("not listed: %d unknown paths of agents that are excused or have left; "+
-		"--state unknown lists them", all-len(judged)))
+	return o.lines(fmt.Sprintf("not listed: %s of agents that are excused or have left; "+
+		"--state unknown lists them", plural.Count(all-len(judged), "unknown path")))
 }
 
 // noPairs says that there are no pairs, of those alone that were asked for: others may be failing.

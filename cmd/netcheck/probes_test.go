@@ -51,7 +51,7 @@ func TestExplain_ShowsLossAndLatencyByMinute(t *testing.T) {
 	w.says("explain --at 23:58 -o csv", 0, ",,,,,, ", ",1500,10,2,1,0.176,0.704")
 	w.says("explain --at 23:58 -o json", 0, `"nodes":[{"node":"node3"`)
 	w.says("explain --at 03:12", 0, "2025-12-31 03:07:00Z", "unknown: no counts")
-	w.says("explain node3 --at 23:58", 1, "23:58 < 1000 10 1%", "remembered is what happened from")
+	w.says("explain node3 --at 23:58", 1, "23:58 < 1000 10 1%", "the history covers")
 }
 
 func TestExplain_WorksWithoutProbeHistory(t *testing.T) {

@@ -30,9 +30,9 @@ func TestAPairIsExplainedWithItsRouters(t *testing.T) {
 	w.pass(false)
 	status, out := w.types("explain", "node1", "node3")
 	want := `ROUTERS between the hosts, by flow
-  failing   node1 -> node3 flow 4   192.0.2.1 > 192.0.2.11 > nobody answers
+  failing   node1 -> node3 flow 4   192.0.2.1 > 192.0.2.11 > no answer
   ok        node1 -> node3 flow 5   192.0.2.1 > (silent) > 192.0.2.12 > there
-  failing   node3 -> node1 flow 15  nobody answers
+  failing   node3 -> node1 flow 15  no answer
 
 `
 	if status != 0 || !strings.Contains(out, want) {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"strings"
 	"time"
@@ -162,6 +163,10 @@ func accepts(ctx context.Context, address string) bool {
 
 // serverURL reads the address of a server. host:port means HTTPS if there is a CA for it.
 func serverURL(text, ca string) (*url.URL, error) {
+	const serverPort = 8081 // agents add it too
+	if addr, err := netip.ParseAddr(parse.Trim(text)); err == nil {
+		text = netip.AddrPortFrom(addr, serverPort).String()
+	}
 	if ca != "" {
 		return parse.URL(text, "https")
 	}

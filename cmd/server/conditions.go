@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"netchecker/internal/plural"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
@@ -56,9 +57,9 @@ func (c *conditions) tell(crowd []string) {
 		return
 	}
 	text := fmt.Sprintf(
-		"The network of %d nodes is broken at once (%s). That is more than -node-conditions-max allows, so %s is "+
+		"The network of %s is broken at once (%s). That is more than -node-conditions-max allows, so %s is "+
 			"False on none of them: look for what they have in common.",
-		len(crowd), causes.EnumerateNodes(crowd), kube.NetworkReady,
+		plural.Count(len(crowd), "node"), causes.EnumerateNodes(crowd), kube.NetworkReady,
 	)
 	c.s.log.Warn("too many nodes are broken to mark them", "nodes", len(crowd))
 	c.s.kube.events.Record(kube.Event{

@@ -140,8 +140,8 @@ func TestAPersonSeesAFaultBeforeDuringAndAfterIt(t *testing.T) {
 		t.Errorf("a moment without a server: status %d: %s", status, out)
 	}
 	for bad, says := range map[string]string{
-		"yesterday": "remembered is what happened from", "2100-01-01T00:00:00Z": "is in the future",
-		"48h": "remembered is what happened from",
+		"yesterday": "the history covers", "2100-01-01T00:00:00Z": "is in the future",
+		"48h": "the history covers",
 	} {
 		status, out := p.types("matrix", "--at", bad)
 		if status != 1 || !strings.Contains(out, says) || strings.Count(out, "\n") != 1 {

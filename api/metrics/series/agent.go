@@ -148,7 +148,7 @@ var (
 		"Round trips of the path's last 256 small UDP probes, by percentile.",
 		[]string{"source", "destination", "path", "family", "percentile"})
 	pathJitter = NewFamily("netchecker_path_jitter_seconds",
-		"Mean difference between one of these round trips and the next.",
+		"Mean difference between the round trips of consecutive small UDP probes of the path.",
 		[]string{"source", "destination", "path", "family"})
 	pathOdd = NewFamily("netchecker_path_answers_odd_total",
 		"Answers that came twice (duplicate), or after the answer to a later probe (reordered).",

@@ -16,12 +16,12 @@ var (
 	buildInfo = prometheus.NewDesc("netchecker_build_info",
 		"Always 1; the label says which program this is.", []string{"version"}, nil)
 	serviceUp = NewFamily("netchecker_service_up",
-		"1 when the agent's last probes of the service came back, 0 when they are lost in a row; "+
+		"1 when the agent's last probes of the service came back, 0 when several in a row were lost; "+
 			"absent without a recent report. Below detail=full, 1 is absent too, except for the pods' DNS.",
 		[]string{"node", "network", "service", "kind"})
 	pairLabels = []string{"source", "destination", "path", "family", "probe"}
 	pathUp     = NewFamily("netchecker_path_up",
-		"1 while the probe comes back over the path, 0 while it is lost in a row; absent without a recent report.",
+		"1 while the probe comes back over the path, 0 after several losses in a row; absent without a recent report.",
 		pairLabels)
 	pathLoss = NewFamily("netchecker_path_loss_ratio",
 		"Share of probes lost on the way there (forward), back (return) and in all (round_trip), 0 to 1.",

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"netchecker/cmd/internal/launch"
+	"netchecker/internal/plural"
 	"netchecker/mesh/diagnose"
 )
 
@@ -210,12 +211,7 @@ func sentence(text string) string {
 	return strings.TrimSuffix(text, ".") + "."
 }
 
-func count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
+func count(n int, noun string) string { return plural.Count(n, noun) }
 
 // enumerate names the first few items.
 func enumerate(names []string) string {

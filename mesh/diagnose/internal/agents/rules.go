@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"netchecker/internal/plural"
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
@@ -214,7 +215,7 @@ func largerMTU(s *suspect) *result {
 	got, want := fmt.Sprint(s.agents[0].MTU), fmt.Sprint(s.controls[0].MTU)
 	r := &result{severity: causes.Info, args: map[string]string{"got": got, "want": want}, facts: []causes.Fact{{
 		Node: s.agents[0].Node, Fact: "MTU of its interface", Value: got, At: s.Now,
-		Expected: fmt.Sprintf("%s, as on %d other nodes", want, len(s.controls)),
+		Expected: fmt.Sprintf("%s, as on %s", want, plural.Count(len(s.controls), "other node")),
 	}}}
 	r.advice.Values = remedy.Values{"mtu": remedy.Number(s.controls[0].MTU), "oldMTU": remedy.Number(s.agents[0].MTU)}
 	i, _ := s.View.Find(s.agents[0].Key)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"netchecker/internal/plural"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/internal/message"
@@ -40,7 +41,7 @@ func sampleOf(members []*finding.Candidate) (sample []finding.Candidate) {
 // textOfGroup returns the message of a fault that many nodes have.
 func textOfGroup(sample []finding.Candidate, nodes []string) message.Text {
 	text := sample[0].Message()
-	text.Title += fmt.Sprintf(" (+%d nodes)", len(nodes)-1)
+	text.Title += " (+" + plural.Count(len(nodes)-1, "node") + ")"
 	text.Detail = message.Join(fmt.Sprintf("%d nodes have the same fault (%s); the evidence is that of one.",
 		len(nodes), causes.EnumerateNodes(nodes)), text.Detail)
 

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"netchecker/internal/plural"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/locate"
 )
@@ -104,7 +105,7 @@ func (w *writer) measuredPlace() string {
 	case p.IsNode() && p.Lost == locate.Unclear && p.Measured.Effect != causes.Late:
 		return "at " + w.name(p.Node)
 	case len(p.Groups) == 2 && p.Measured.Peers == nil:
-		name := fmt.Sprintf("%d nodes", len(p.Groups[1]))
+		name := plural.Count(len(p.Groups[1]), "node")
 		if zone := p.Stats.Zone(p.Groups[1]); zone != "" {
 			name = "zone " + zone
 		}
