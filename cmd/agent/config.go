@@ -90,8 +90,8 @@ type Config struct {
 	LossHook func(kind probe.Kind, to netip.AddrPort, flow int, answer bool) bool
 	// SendsNoEvidence is for an imitated node, of which this machine's routes and settings say nothing.
 	SendsNoEvidence bool
-	Version  string
-	Log      *slog.Logger
+	Version         string
+	Log             *slog.Logger
 }
 
 // Default holds the values of flags that are not given.
