@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -152,8 +153,10 @@ func TestOneVersion(t *testing.T) {
 	if "v"+meta.Version != meta.AppVersion {
 		t.Errorf("chart %s of %s", meta.Version, meta.AppVersion)
 	}
-	if heading := "## " + meta.Version + " / "; !strings.HasPrefix(read(root+"/../CHANGELOG.md"), heading) {
-		t.Errorf("CHANGELOG.md does not begin with %q", heading)
+	unreleased := regexp.MustCompile(`^## Unreleased\n\n(\* .*\n)+\n`)
+	released := unreleased.ReplaceAllString(read(root+"/../CHANGELOG.md"), "")
+	if heading := "## " + meta.Version + " / "; !strings.HasPrefix(released, heading) {
+		t.Errorf("the releases in CHANGELOG.md do not begin with %q", heading)
 	}
 	for file, want := range map[string]string{
 		"deploy.sh":        "IMAGE_TAG=${IMAGE_TAG:-" + meta.AppVersion + "}",
