@@ -41,7 +41,7 @@ type flags struct {
 	probePort, gossipPort, throughputLimit         uint
 	trafficBudget                                  cli.Size
 	canary                                         time.Duration
-	reach                                          string
+	reach, inspect                                 string
 	showVersion                                    bool
 }
 
@@ -99,6 +99,8 @@ func register(fs *flag.FlagSet, c *agent.Config, f *flags) {
 		"-probe-port, then exit; the canary's CronJob sets it")
 	fs.StringVar(&f.reach, "reach", "",
 		"try these `requests`, print the results and exit; netcheck reach sets it")
+	fs.StringVar(&f.inspect, "inspect", "", "print the firewall rule that drops this `traffic` and the commands that "+
+		"allow it, then exit without a change; such as 'in udp/8472 from 192.0.2.0/24', or drops or nat")
 	fs.BoolVar(&f.showVersion, "version", false, "print the version and stop")
 }
 
@@ -118,6 +120,9 @@ func run(fs *flag.FlagSet, args []string, getenv func(string) string) error {
 	}
 	if f.reach != "" {
 		return runReach(f.reach, getenv(reach.NewPodVariable))
+	}
+	if f.inspect != "" {
+		return runInspection(f.inspect)
 	}
 	cfg.Log = f.logging.Start(os.Stderr)
 	if err := f.fill(&cfg, getenv); err != nil {

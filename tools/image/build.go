@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"debug/elf"
+	"encoding/binary"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -148,6 +149,19 @@ func static(content []byte, arch string) error {
 	return err
 }
 
+const agentProgram = "netchecker-agent"
+
+// inspectionCapabilities returns a struct vfs_cap_data that permits what -inspect needs to read the firewall and its
+// files: kubectl debug cannot change the image's user. They are not effective, so the program also starts in a
+// container that lacks them.
+func inspectionCapabilities() string {
+	const revision2, readAnyFile, netAdmin = 0x02000000, 1 << 2, 1 << 12
+	data := make([]byte, 20)
+	binary.LittleEndian.PutUint32(data, revision2)
+	binary.LittleEndian.PutUint32(data[4:], readAnyFile|netAdmin)
+	return string(data)
+}
+
 // entry is a file of an image, or a directory if its name ends in a slash.
 type entry struct {
 	name    string
@@ -186,6 +200,10 @@ func layerOf(files []entry, created time.Time) (v1.Layer, error) {
 		}
 		if strings.HasSuffix(e.name, "/") {
 			header.Typeflag = tar.TypeDir
+		}
+		if e.name == agentProgram {
+			header.Format = tar.FormatPAX
+			header.PAXRecords = map[string]string{"SCHILY.xattr.security.capability": inspectionCapabilities()}
 		}
 		if err := w.WriteHeader(header); err != nil {
 			return nil, err

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"netchecker/probe/evidence"
+	"netchecker/probe/evidence/firewall"
 )
 
 // The messages and attributes of nftables, from linux/netfilter/nf_tables.h. What iptables-nft
@@ -75,7 +76,7 @@ func readFirewall(stop time.Time, rank func(*evidence.DropRule) int) (f *evidenc
 			return
 		}
 		if key, chain := parseChain(b); len(order) < maxChainsSeen || chain.Hook != "" {
-			chains[key] = &chain
+			chains[key] = new(summarizeChain(&chain))
 			order = append(order, key)
 		}
 	})
@@ -83,22 +84,23 @@ func readFirewall(stop time.Time, rank func(*evidence.DropRule) int) (f *evidenc
 		return nil, 0, fmt.Errorf("chains: %w", err)
 	}
 	drops := selection[evidence.DropRule]{limit: evidence.MaxDropRules}
-	loaded := map[uint32]operand{}
 	err = c.ask(nftGetRule, unix.NLM_F_DUMP, all, func(kind uint16, b []byte) {
 		if kind != nftNewRule || len(b) < nfGenSize {
 			return
 		}
-		key, rule := parseRuleMessage(b, loaded)
+		key, rule, list := parseRuleMessage(b)
 		chain := chains[key]
 		if chain == nil {
 			return
 		}
-		countRule(chain, rule)
-		if rule.drop.Verdict == "" {
-			return
+		countRule(chain, rule.Verdict)
+		if rule.Verdict.Drops() {
+			var reader conditionReader
+			reader.read(list)
+			rule.Conditions = reader.conditions
+			drop := summarizeDrop(chain, &rule)
+			drops.add(drop, rank(&drop))
 		}
-		rule.drop.Family, rule.drop.Table, rule.drop.Chain = chain.Family, chain.Table, chain.Name
-		drops.add(rule.drop, rank(&rule.drop))
 	})
 	if err != nil {
 		return nil, 0, fmt.Errorf("rules: %w", err)
@@ -112,14 +114,32 @@ func readFirewall(stop time.Time, rank func(*evidence.DropRule) int) (f *evidenc
 	return f, drops.lost, nil
 }
 
-func countRule(c *evidence.Chain, r nftRule) {
+// summarizeChain leaves the rules uncounted.
+func summarizeChain(c *firewall.Chain) evidence.Chain {
+	table := c.Table
+	if c.IsLegacy {
+		table = evidence.LegacyPrefix + table
+	}
+	return evidence.Chain{
+		Family: c.Family, Table: table, Name: c.Name, Hook: c.Hook, Priority: c.Priority,
+		Policy: string(c.Policy.Verdict),
+	}
+}
+
+func summarizeDrop(c *evidence.Chain, r *firewall.Rule) evidence.DropRule {
+	drop := summarize(c.Family, r)
+	drop.Family, drop.Table, drop.Chain = c.Family, c.Table, c.Name
+	return drop
+}
+
+func countRule(c *evidence.Chain, v firewall.Verdict) {
 	c.Rules++
 	switch {
-	case r.nat:
+	case v.Translates():
 		c.NATs++
-	case r.jump:
+	case v == firewall.Jump, v == firewall.Goto:
 		c.Jumps++
-	case r.accept:
+	case v == firewall.Accept:
 		c.Accepts++
 	}
 }
@@ -128,8 +148,8 @@ var nftFamilies = map[byte]string{0: "netdev", 1: "inet", 2: "ip", 3: "arp", 5: 
 
 var nftHooks = [...]string{"prerouting", "input", "forward", "output", "postrouting", "ingress"}
 
-func parseChain(b []byte) (chainKey, evidence.Chain) {
-	c := evidence.Chain{Family: nftFamilies[b[0]]}
+func parseChain(b []byte) (chainKey, firewall.Chain) {
+	c := firewall.Chain{Family: nftFamilies[b[0]]}
 	for kind, value := range attributes(b[nfGenSize:]) {
 		switch kind {
 		case unix.NFTA_CHAIN_TABLE:
@@ -137,25 +157,32 @@ func parseChain(b []byte) (chainKey, evidence.Chain) {
 		case unix.NFTA_CHAIN_NAME:
 			c.Name = text(value)
 		case unix.NFTA_CHAIN_POLICY:
-			if c.Policy = "accept"; big32(value) == 0 {
-				c.Policy = "drop"
-			}
+			c.Policy.Verdict = nftVerdicts[int32(big32(value))]
+		case unix.NFTA_CHAIN_COUNTERS:
+			c.Policy.Packets, c.Policy.HasCounter = big64(field(value, unix.NFTA_COUNTER_PACKETS)), true
 		case unix.NFTA_CHAIN_HOOK:
-			for k, v := range attributes(value) {
-				switch k {
-				case unix.NFTA_HOOK_HOOKNUM:
-					if n := big32(v); c.Family == "netdev" {
-						c.Hook = "ingress"
-					} else if n < uint32(len(nftHooks)) {
-						c.Hook = nftHooks[n]
-					}
-				case unix.NFTA_HOOK_PRIORITY:
-					c.Priority = int32(big32(v))
-				}
-			}
+			parseHook(&c, value)
 		}
 	}
 	return chainKey{b[0], c.Table, c.Name}, c
+}
+
+func parseHook(c *firewall.Chain, b []byte) {
+	const hookDevices = 4 // NFTA_HOOK_DEVS
+	hooks := nftHooks[:]
+	if c.Family == "netdev" {
+		hooks = []string{"ingress", "egress"}
+	}
+	if n := big32(field(b, unix.NFTA_HOOK_HOOKNUM)); n < uint32(len(hooks)) {
+		c.Hook = hooks[n]
+	}
+	c.Priority = int32(big32(field(b, unix.NFTA_HOOK_PRIORITY)))
+	for _, device := range attributes(field(b, hookDevices)) {
+		c.Devices = append(c.Devices, text(device))
+	}
+	if device := field(b, unix.NFTA_HOOK_DEV); device != nil && c.Devices == nil {
+		c.Devices = []string{text(device)}
+	}
 }
 
 // knownChains are the prefixes of the chains that tell which programs manage the filter; manyChains are

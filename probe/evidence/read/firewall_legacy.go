@@ -1,12 +1,11 @@
 package read
 
 import (
-	"cmp"
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"netchecker/probe/evidence"
+	"netchecker/probe/evidence/firewall"
 )
 
 // legacyFamily describes struct ipt_entry of linux/netfilter_ipv4/ip_tables.h, or struct ip6t_entry.
@@ -25,11 +25,14 @@ type legacyFamily struct {
 	addrSize         int
 	// These are the offsets of invflags, target_offset and the matches, which follow the counters.
 	invertedAt, targetAt, matchesAt int
+	// sourceAt is the offset of the source address in a packet. The flags before invflags mark a goto or fragments.
+	sourceAt               int
+	gotoFlag, fragmentFlag byte
 }
 
 var legacyFamilies = []legacyFamily{
-	{"ip", "ip_tables_names", unix.AF_INET, unix.SOL_IP, 4, 83, 88, 112},
-	{"ip6", "ip6_tables_names", unix.AF_INET6, unix.SOL_IPV6, 16, 132, 140, 168},
+	{"ip", "ip_tables_names", unix.AF_INET, unix.SOL_IP, 4, 83, 88, 112, 12, 0x02, 0x01},
+	{"ip6", "ip6_tables_names", unix.AF_INET6, unix.SOL_IPV6, 16, 132, 140, 168, 8, 0x04, 0},
 }
 
 const (
@@ -37,7 +40,7 @@ const (
 	// legacyHeader is the size of a table's name, and of the header of a match or target.
 	legacyHeader = 32
 	legacyHooks  = 5
-	// maxLegacyTable bounds the memory for a table, which the kernel returns only as a whole.
+	// maxLegacyTable bounds a reading's memory for a table, which the kernel returns only as a whole.
 	maxLegacyTable = 4 << 20
 )
 
@@ -58,24 +61,49 @@ func (r *reading) legacyFirewall(f *evidence.Firewall) {
 	for _, d := range f.Drops {
 		add(d)
 	}
+	chains, errs := readLegacy(func(table string) int {
+		if table == "nat" { // it is large and drops nothing
+			return 0
+		}
+		return maxLegacyTable
+	})
+	for _, err := range errs {
+		r.missing("firewall", err)
+	}
+	for _, c := range chains {
+		chain := summarizeChain(c)
+		for i := range c.Rules {
+			if countRule(&chain, c.Rules[i].Verdict); c.Rules[i].Verdict.Drops() {
+				add(summarizeDrop(&chain, &c.Rules[i]))
+			}
+		}
+		f.Chains = append(f.Chains, chain)
+	}
+	f.Chains, f.Drops = keepChains(f.Chains), drops.kept()
+	r.LeftOut.FirewallRules += drops.lost
+}
+
+// readLegacy reads each table up to a number of bytes, and returns an error for each that it has not read.
+func readLegacy(limit func(table string) int) (chains []*firewall.Chain, errs []error) {
 	for _, family := range legacyFamilies {
 		// Asking for a table that is not listed would create it.
 		names, err := os.ReadFile(procNet() + family.tablesFile)
 		if errors.Is(err, fs.ErrPermission) && hasLegacyModules() {
-			r.missing("firewall", errors.New("only root can read the tables of iptables-legacy"))
-			break
+			return chains, append(errs, errors.New("only root can read the tables of iptables-legacy"))
 		}
 		for name := range strings.FieldsSeq(string(names)) {
-			t, err := family.read(name)
+			t, err := family.read(name, limit(name))
+			if errors.Is(err, unix.EAGAIN) { // the table has changed its size
+				t, err = family.read(name, limit(name))
+			}
 			if err != nil {
-				r.missing("firewall", fmt.Errorf("table %s of iptables-legacy: %w", name, err))
+				errs = append(errs, fmt.Errorf("table %s of iptables-legacy: %w", name, err))
 				continue
 			}
-			f.Chains = append(f.Chains, t.parse(add)...)
+			chains = append(chains, t.parse()...)
 		}
 	}
-	f.Chains, f.Drops = keepChains(f.Chains), drops.kept()
-	r.LeftOut.FirewallRules += drops.lost
+	return chains, errs
 }
 
 func hasLegacyModules() bool {
@@ -83,8 +111,8 @@ func hasLegacyModules() bool {
 	return len(modules) > 0
 }
 
-func (f legacyFamily) read(table string) (*legacyTable, error) {
-	if table == "nat" || unsafe.Sizeof(uintptr(0)) != 8 { // nat is large and drops nothing; the offsets are for 64 bits
+func (f legacyFamily) read(table string, limit int) (*legacyTable, error) {
+	if limit == 0 || unsafe.Sizeof(uintptr(0)) != 8 { // the offsets are for 64 bits
 		return nil, errors.New("not read")
 	}
 	fd, err := unix.Socket(f.domain, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
@@ -106,8 +134,8 @@ func (f legacyFamily) read(table string) (*legacyTable, error) {
 	}
 	word := func(i int) int { return int(binary.NativeEndian.Uint32(info[legacyHeader+4*i:])) }
 	size := word(2*legacyHooks + 2)
-	if size > maxLegacyTable {
-		return nil, fmt.Errorf("%d bytes exceed the limit of %d", size, maxLegacyTable)
+	if size > limit {
+		return nil, fmt.Errorf("%d bytes exceed the limit of %d", size, limit)
 	}
 	const entriesAt = legacyHeader + 8
 	answer := make([]byte, entriesAt+size)
@@ -125,9 +153,14 @@ func (f legacyFamily) read(table string) (*legacyTable, error) {
 	return t, nil
 }
 
-// parse returns the chains, and passes on the rules that drop.
-func (t *legacyTable) parse(add func(evidence.DropRule)) (chains []evidence.Chain) {
-	table := evidence.LegacyPrefix + t.table
+// legacyEntry is a rule, a policy or the head of a user's chain.
+type legacyEntry struct {
+	at, next int
+	// head ends with the matches, and target begins with its header.
+	head, target []byte
+}
+
+func (t *legacyTable) split() (list []legacyEntry) {
 	for at, size := 0, 0; at+t.matchesAt <= len(t.entries); at += size {
 		entry := t.entries[at:]
 		targetAt := int(binary.NativeEndian.Uint16(entry[t.targetAt:]))
@@ -135,74 +168,101 @@ func (t *legacyTable) parse(add func(evidence.DropRule)) (chains []evidence.Chai
 		if targetAt < t.matchesAt || targetAt+legacyHeader > size || size > len(entry) {
 			break
 		}
-		target, data := bareText(entry[targetAt+2:targetAt+legacyHeader-1]), entry[targetAt+legacyHeader:size]
-		if string(target) == "ERROR" { // it begins a user's chain, whose final RETURN is no rule
-			chains = append(chains, evidence.Chain{Family: t.name, Table: table, Name: text(data), Rules: -1})
+		list = append(list, legacyEntry{at, at + size, entry[:targetAt], entry[targetAt:size]})
+	}
+	return list
+}
+
+// extensionName returns the name of a match or target.
+func extensionName(b []byte) []byte { return bareText(b[2 : legacyHeader-1]) }
+
+// beginsChain reports whether an entry names a user's chain, or ends the table.
+func (e legacyEntry) beginsChain() bool { return string(extensionName(e.target)) == "ERROR" }
+
+func (t *legacyTable) parse() (chains []*firewall.Chain) {
+	entries, names := t.split(), map[int]string{}
+	for _, e := range entries {
+		if e.beginsChain() {
+			names[e.next] = text(e.target[legacyHeader:])
+		}
+	}
+	for i, e := range entries {
+		if hook := t.hooks[e.at]; hook != "" {
+			chains = append(chains, t.chain(strings.ToUpper(hook), hook))
+		} else if name := names[e.at]; name != "" {
+			chains = append(chains, t.chain(name, ""))
+		}
+		if chains == nil || e.beginsChain() {
 			continue
 		}
-		if hook := t.hooks[at]; hook != "" {
-			chains = append(chains,
-				evidence.Chain{Family: t.name, Table: table, Name: strings.ToUpper(hook), Hook: hook})
-		}
-		if chains == nil {
-			break
-		}
-		chain, rule := &chains[len(chains)-1], legacyVerdict(target, data)
-		if slices.Contains(t.policies, at) {
-			chain.Policy = cmp.Or(rule.drop.Verdict, "accept")
-			continue
-		}
-		countRule(chain, rule)
-		if rule.drop.Verdict != "" {
-			t.readConditions(&rule, entry[:targetAt])
-			rule.drop.Family, rule.drop.Table, rule.drop.Chain = chain.Family, chain.Table, chain.Name
-			add(rule.drop)
+		c, rule := chains[len(chains)-1], t.rule(e, names)
+		isFinalReturn := i+1 < len(entries) && entries[i+1].beginsChain()
+		if slices.Contains(t.policies, e.at) {
+			c.Policy = rule
+		} else if !isFinalReturn {
+			rule.Number = len(c.Rules) + 1
+			c.Rules = append(c.Rules, rule)
 		}
 	}
 	return chains
 }
 
-// legacyVerdict reads a target. The standard one has no name, and either an offset to jump to or -verdict-1.
-func legacyVerdict(target, data []byte) (r nftRule) {
-	if len(target) > 0 || len(data) < 4 {
-		r.target(target)
-		return r
+func (t *legacyTable) chain(name, hook string) *firewall.Chain {
+	return &firewall.Chain{Family: t.name, Table: t.table, Name: name, Hook: hook, IsLegacy: true}
+}
+
+// legacyVerdicts are those of the standard target, which otherwise has the offset of a chain.
+var legacyVerdicts = map[int32]firewall.Verdict{
+	-1: firewall.Drop, -2: firewall.Accept, -4: firewall.Queue, -5: firewall.Return,
+}
+
+func (f legacyFamily) rule(e legacyEntry, chains map[int]string) firewall.Rule {
+	r := firewall.Rule{Conditions: f.conditions(e.head), Packets: number64(e.head, f.matchesAt-16), HasCounter: true}
+	name, data := extensionName(e.target), e.target[legacyHeader:]
+	switch verdict := int32(number32(data)); {
+	case len(name) > 0:
+		r.Verdict, r.Target = xtTarget(name, uint32(e.target[legacyHeader-1]), data)
+	case chains[int(verdict)] == "":
+		r.Verdict = legacyVerdicts[verdict]
+	case e.head[f.invertedAt-1]&f.gotoFlag != 0:
+		r.Verdict, r.Target = firewall.Goto, chains[int(verdict)]
+	default:
+		r.Verdict, r.Target = firewall.Jump, chains[int(verdict)]
 	}
-	verdict := int32(binary.NativeEndian.Uint32(data))
-	if verdict == -1 {
-		r.drop.Verdict = "drop"
-	}
-	r.accept, r.jump = verdict == -2, verdict >= 0
 	return r
 }
 
-// readConditions reads an entry up to its target. It begins with two addresses and their masks, two interfaces and
-// their masks, and the protocol.
-func (f legacyFamily) readConditions(r *nftRule, entry []byte) {
-	const notIn, notOut, notSource, notDestination, notProtocol = 0x01, 0x02, 0x08, 0x10, 0x40
-	d, inverted, links := &r.drop, entry[f.invertedAt], entry[4*f.addrSize:]
-	network := func(i int) netip.Prefix {
-		p, isPrefix := prefixOf(entry[i*f.addrSize:][:f.addrSize], entry[(i+2)*f.addrSize:][:f.addrSize], f.addrSize)
-		if d.Partly = d.Partly || !isPrefix; p.Bits() <= 0 {
-			return netip.Prefix{}
+// conditions reads an entry up to its target. It begins with two addresses and their masks, two interfaces and their
+// masks, and the protocol.
+func (f legacyFamily) conditions(entry []byte) (list []firewall.Condition) {
+	const notIn, notSource, notProtocol = 0x01, 0x08, 0x40 // those of the way out and of the destination follow
+	inverted, links := entry[f.invertedAt], entry[4*f.addrSize:]
+	for i, device := range []firewall.Field{firewall.InName, firewall.OutName} {
+		if mask := bytes.TrimRight(links[(i+2)*unix.IFNAMSIZ:][:unix.IFNAMSIZ], "\x00"); len(mask) > 0 {
+			name := firewall.Exactly(links[i*unix.IFNAMSIZ:][:len(mask)]...)
+			list = append(list, operand{field: device}.within(inverted&(notIn<<i) != 0, name))
 		}
-		return p
+		if mask := entry[(i+2)*f.addrSize:][:f.addrSize]; !zero(mask) {
+			o := operand{field: firewall.NetworkHeader, offset: f.sourceAt + i*f.addrSize, mask: mask}
+			network := firewall.Exactly(entry[i*f.addrSize:][:len(mask)]...)
+			list = append(list, o.within(inverted&(notSource<<i) != 0, network))
+		}
 	}
-	d.Partly, d.ICMPType = inverted&(notIn|notOut|notProtocol) != 0, -1
-	d.Src, d.Dst, d.SrcNot, d.DstNot = network(0), network(1), inverted&notSource != 0, inverted&notDestination != 0
-	if inverted&(notIn|notOut) == 0 {
-		d.IIF, d.OIF = text(links[:unix.IFNAMSIZ]), text(links[unix.IFNAMSIZ:2*unix.IFNAMSIZ])
+	if protocol := binary.NativeEndian.Uint16(links[4*unix.IFNAMSIZ:]); protocol != 0 {
+		o := operand{field: firewall.Protocol}
+		list = append(list, o.within(inverted&notProtocol != 0, firewall.Exactly(byte(protocol))))
 	}
-	if protocol := binary.NativeEndian.Uint16(links[4*unix.IFNAMSIZ:]); protocol != 0 && inverted&notProtocol == 0 {
-		r.setProto(byte(protocol))
+	if entry[f.invertedAt-1]&f.fragmentFlag != 0 {
+		list = append(list, firewall.Condition{})
 	}
-	d.Packets = binary.NativeEndian.Uint64(entry[f.matchesAt-16:])
 	for matches := entry[f.matchesAt:]; len(matches) >= legacyHeader; {
 		size := int(binary.NativeEndian.Uint16(matches))
 		if size < legacyHeader || size > len(matches) {
-			return
+			return append(list, firewall.Condition{})
 		}
-		r.match(bareText(matches[2:legacyHeader-1]), uint32(matches[legacyHeader-1]), matches[legacyHeader:size])
+		revision := uint32(matches[legacyHeader-1])
+		list = append(list, xtMatch(extensionName(matches), revision, matches[legacyHeader:size])...)
 		matches = matches[size:]
 	}
+	return list
 }

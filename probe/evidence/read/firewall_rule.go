@@ -3,56 +3,93 @@ package read
 import (
 	"bytes"
 	"encoding/binary"
-	"slices"
+	"iter"
 
 	"golang.org/x/sys/unix"
 
-	"netchecker/probe/evidence"
+	"netchecker/probe/evidence/firewall"
 )
 
-// nftRule is what became of a rule's expressions.
-type nftRule struct {
-	drop              evidence.DropRule // Verdict is "" unless the rule drops
-	accept, jump, nat bool
-	family            byte
-	loaded            map[uint32]operand // by register
-	proto             byte
-	// icmpType is the first byte of the transport header, which is that if the protocol is ICMP.
-	icmpType int16
-}
-
-// operand is what an expression loaded into a register.
-type operand struct {
-	what         string // "iif", "oif", "l4proto", "network", "transport", "ctstate", "nfproto", "" for the rest
-	offset, size uint32
-	mask         []byte
-}
-
-// parseRuleMessage reads a rule. Loaded is cleared and used: a map for each of thousands of rules
-// would be most of the work.
-func parseRuleMessage(b []byte, loaded map[uint32]operand) (chainKey, nftRule) {
-	clear(loaded)
-	key := chainKey{family: b[0]}
-	r := nftRule{family: b[0], loaded: loaded, icmpType: -1}
-	r.drop.ICMPType = -1
+// parseRuleMessage reads a rule of nftables, and returns its expressions in place of its conditions: of thousands of
+// rules, a reading needs those of a few.
+func parseRuleMessage(b []byte) (key chainKey, r firewall.Rule, list []byte) {
+	key.family = b[0]
 	for kind, value := range attributes(b[nfGenSize:]) {
 		switch kind {
 		case unix.NFTA_RULE_TABLE:
 			key.table = text(value)
 		case unix.NFTA_RULE_CHAIN:
 			key.name = text(value)
+		case unix.NFTA_RULE_HANDLE:
+			r.Handle = big64(value)
 		case unix.NFTA_RULE_EXPRESSIONS:
-			for _, element := range attributes(value) {
-				r.expression(bareText(field(element, unix.NFTA_EXPR_NAME)), field(element, unix.NFTA_EXPR_DATA))
+			list = value
+		}
+	}
+	readEffect(&r, list)
+	return key, r, list
+}
+
+// expressions walks the names and data of a rule's expressions.
+func expressions(list []byte) iter.Seq2[[]byte, []byte] {
+	return func(yield func(name, data []byte) bool) {
+		for _, element := range attributes(list) {
+			if !yield(bareText(field(element, unix.NFTA_EXPR_NAME)), field(element, unix.NFTA_EXPR_DATA)) {
+				return
 			}
 		}
 	}
-	if r.proto == unix.IPPROTO_ICMP || r.proto == unix.IPPROTO_ICMPV6 {
-		r.drop.ICMPType = max(r.drop.ICMPType, r.icmpType)
-	} else if r.icmpType >= 0 {
-		r.drop.Partly = true
+}
+
+// readEffect reads the verdict and the counter.
+func readEffect(r *firewall.Rule, list []byte) {
+	var loaded []byte // the first constant, which is the address of a translation
+	for name, data := range expressions(list) {
+		switch string(name) {
+		case "immediate":
+			value := field(data, unix.NFTA_IMMEDIATE_DATA)
+			if verdict := field(value, unix.NFTA_DATA_VERDICT); verdict != nil {
+				r.Verdict, r.Target = parseVerdict(verdict)
+			} else if loaded == nil {
+				loaded = field(value, unix.NFTA_DATA_VALUE)
+			}
+		case "counter":
+			r.Packets, r.HasCounter = big64(field(data, unix.NFTA_COUNTER_PACKETS)), true
+		case "target":
+			r.Verdict, r.Target = xtTarget(bareText(field(data, unix.NFTA_TARGET_NAME)),
+				big32(field(data, unix.NFTA_TARGET_REV)), field(data, unix.NFTA_TARGET_INFO))
+		case "nat":
+			if r.Verdict = firewall.DNAT; big32(field(data, unix.NFTA_NAT_TYPE)) == unix.NFT_NAT_SNAT {
+				r.Verdict = firewall.SNAT
+			}
+			r.Target = addressText(loaded)
+		default:
+			if verdict, isVerdict := nftStatements[string(name)]; isVerdict {
+				r.Verdict = verdict
+			}
+		}
 	}
-	return key, r
+}
+
+// nftStatements are the expressions that stand for one verdict.
+var nftStatements = map[string]firewall.Verdict{
+	"reject": firewall.Reject, "masq": firewall.Masquerade, "redir": firewall.Redirect, "queue": firewall.Queue,
+}
+
+var nftVerdicts = map[int32]firewall.Verdict{
+	0: firewall.Drop, 1: firewall.Accept, 3: firewall.Queue,
+	unix.NFT_JUMP: firewall.Jump, unix.NFT_GOTO: firewall.Goto, unix.NFT_RETURN: firewall.Return,
+}
+
+func parseVerdict(data []byte) (v firewall.Verdict, chain string) {
+	return nftVerdicts[int32(big32(field(data, unix.NFTA_VERDICT_CODE)))], text(field(data, unix.NFTA_VERDICT_CHAIN))
+}
+
+func addressText(b []byte) string {
+	if a := address(b); a.IsValid() && !a.IsUnspecified() {
+		return a.String()
+	}
+	return ""
 }
 
 // bareText is text without making a string of it: a rule has many names, and no one keeps them.
@@ -73,90 +110,9 @@ func field(b []byte, want uint16) []byte {
 	return nil
 }
 
-func (r *nftRule) expression(name, data []byte) {
-	register := func(kind uint16) uint32 { return big32(field(data, kind)) }
-	value := func(kind uint16) []byte { return field(field(data, kind), unix.NFTA_DATA_VALUE) }
-	switch string(name) {
-	case "meta":
-		r.loaded[register(unix.NFTA_META_DREG)] = metaOperand(register(unix.NFTA_META_KEY))
-	case "ct":
-		r.loaded[register(unix.NFTA_CT_DREG)] = trackingOperand(register(unix.NFTA_CT_KEY))
-	case "payload":
-		o := payloadOperand(register(unix.NFTA_PAYLOAD_BASE))
-		o.offset, o.size = register(unix.NFTA_PAYLOAD_OFFSET), register(unix.NFTA_PAYLOAD_LEN)
-		r.loaded[register(unix.NFTA_PAYLOAD_DREG)] = o
-	case "bitwise":
-		o := r.loaded[register(unix.NFTA_BITWISE_SREG)]
-		o.mask = slices.Clone(value(unix.NFTA_BITWISE_MASK))
-		r.loaded[register(unix.NFTA_BITWISE_DREG)] = o
-	case "cmp":
-		r.compare(r.loaded[register(unix.NFTA_CMP_SREG)], register(unix.NFTA_CMP_OP), value(unix.NFTA_CMP_DATA))
-	case "range":
-		r.between(r.loaded[register(unix.NFTA_RANGE_SREG)], register(unix.NFTA_RANGE_OP),
-			value(unix.NFTA_RANGE_FROM_DATA), value(unix.NFTA_RANGE_TO_DATA))
-	case "immediate":
-		r.verdict(field(field(data, unix.NFTA_IMMEDIATE_DATA), unix.NFTA_DATA_VERDICT))
-	case "reject":
-		r.drop.Verdict = "reject"
-	case "counter":
-		if n := field(data, unix.NFTA_COUNTER_PACKETS); len(n) == 8 {
-			r.drop.Packets = binary.BigEndian.Uint64(n)
-		}
-	case "match":
-		name, revision := bareText(field(data, unix.NFTA_MATCH_NAME)), register(unix.NFTA_MATCH_REV)
-		r.match(name, revision, field(data, unix.NFTA_MATCH_INFO))
-	case "target":
-		r.target(bareText(field(data, unix.NFTA_TARGET_NAME)))
-	case "nat", "masq", "redir":
-		r.nat = true
-	case "log", "notrack":
-	default: // sets, limits, sockets: conditions that are not shown
-		r.drop.Partly = true
+func big64(b []byte) uint64 {
+	if len(b) < 8 {
+		return 0
 	}
-}
-
-func metaOperand(key uint32) operand {
-	switch key {
-	case unix.NFT_META_IIFNAME:
-		return operand{what: "iif"}
-	case unix.NFT_META_OIFNAME:
-		return operand{what: "oif"}
-	case unix.NFT_META_L4PROTO:
-		return operand{what: "l4proto"}
-	case unix.NFT_META_NFPROTO, unix.NFT_META_PROTOCOL:
-		return operand{what: "nfproto"}
-	}
-	return operand{}
-}
-
-func trackingOperand(key uint32) operand {
-	if key == unix.NFT_CT_STATE {
-		return operand{what: "ctstate"}
-	}
-	return operand{}
-}
-
-func payloadOperand(header uint32) operand {
-	switch header {
-	case unix.NFT_PAYLOAD_NETWORK_HEADER:
-		return operand{what: "network"}
-	case unix.NFT_PAYLOAD_TRANSPORT_HEADER:
-		return operand{what: "transport"}
-	}
-	return operand{}
-}
-
-// verdict records what the rule does with a packet; data is nil if the expression only loads a value.
-func (r *nftRule) verdict(data []byte) {
-	if data == nil {
-		return
-	}
-	switch int32(big32(field(data, unix.NFTA_VERDICT_CODE))) {
-	case 0:
-		r.drop.Verdict = "drop"
-	case 1:
-		r.accept = true
-	case unix.NFT_JUMP, unix.NFT_GOTO:
-		r.jump = true
-	}
+	return binary.BigEndian.Uint64(b)
 }

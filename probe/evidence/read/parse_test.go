@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"netchecker/probe/evidence"
+	"netchecker/probe/evidence/firewall"
 )
 
 const (
@@ -195,21 +196,28 @@ func FuzzNetlinkMessages(f *testing.F) {
 			appendRoute(nil, b, links)
 		}
 		parseChain(append([]byte{2, 0, 0, 0}, b...))
-		parseRuleMessage(append([]byte{2, 0, 0, 0}, b...), map[uint32]operand{})
-		r := nftRule{family: 2, loaded: map[uint32]operand{}}
-		for _, name := range []string{"tcp", "udp", "icmp", "conntrack", "state", "comment"} {
-			r.match([]byte(name), uint32(len(b)%4), b)
+		_, rule, list := parseRuleMessage(append([]byte{2, 0, 0, 0}, b...))
+		reader := conditionReader{elements: func(string) ([]element, bool) { return parseElements(b, true), true }}
+		reader.read(list)
+		for _, name := range []string{"tcp", "udp", "icmp", "conntrack", "state", "multiport", "addrtype"} {
+			rule.Conditions = append(rule.Conditions, xtMatch([]byte(name), uint32(len(b)%4), b)...)
 		}
-		for _, what := range []string{"network", "transport", "l4proto", "ctstate", "iif"} {
-			for offset := range uint32(26) {
-				r.compare(operand{what: what, offset: offset, size: uint32(len(b)), mask: b[:len(b)/2]},
-					uint32(offset%2), b)
-				r.compare(operand{what: what, offset: offset, size: uint32(len(b))}, uint32(offset%2), b)
+		for field := range firewall.PacketType {
+			for offset := range 26 {
+				for _, mask := range [][]byte{nil, b[:len(b)/2]} {
+					o := operand{field: field, offset: offset, size: len(b), mask: mask}
+					rule.Conditions = append(rule.Conditions, o.within(offset%2 == 0, firewall.Exactly(b...)))
+				}
 			}
 		}
 		for name := range expressionNames {
-			r.expression([]byte(name), b)
+			reader.load(name, b)
+			reader.test(name, b)
 		}
+		rule.Conditions = append(rule.Conditions, reader.conditions...)
+		summarize("ip", &rule)
+		xtTarget([]byte("SNAT"), uint32(len(b)%3), b)
+		(&legacyTable{legacyFamily: legacyFamilies[0], entries: b, hooks: map[int]string{0: "input"}}).parse()
 		interrupted := false
 		c := &netlinkConn{seq: 1}
 		c.answers(b, &interrupted, func(uint16, []byte) {})

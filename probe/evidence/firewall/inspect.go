@@ -1,0 +1,188 @@
+package firewall
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Query is what an inspection looks for: the rules that translate addresses, those that drop some traffic or, if it
+// is zero, all that drop.
+type Query struct {
+	Traffic Traffic
+	// IsNAT asks for translations. Source limits them to the rules that give packets this source address.
+	IsNAT  bool
+	Source netip.Addr
+}
+
+// ParseQuery reads "drops", "nat", "snat to ADDRESS", or what ParseTraffic takes.
+func ParseQuery(text string) (q Query, err error) {
+	text = strings.Join(strings.Fields(strings.ToLower(strings.Trim(text, `'"`))), " ")
+	address, isSNAT := strings.CutPrefix(text, "snat to ")
+	q.IsNAT = isSNAT || text == "nat"
+	switch {
+	case isSNAT:
+		if q.Source, err = netip.ParseAddr(address); err != nil || q.Source.Zone() != "" {
+			return Query{}, fmt.Errorf("%q: want an address", address)
+		}
+	case text != "drops" && text != "nat":
+		q.Traffic, err = ParseTraffic(text)
+	}
+	return q, err
+}
+
+// Inspect returns a report for a person, in which each command is indented on a line of its own.
+func Inspect(n *Node, q Query) string {
+	var b strings.Builder
+	switch {
+	case q.Source.IsValid():
+		n.writeSourceNAT(&b, q.Source)
+	case q.IsNAT:
+		writeList(&b, "translates addresses", n.rules(isOtherNAT))
+	case len(q.Traffic.Flows) == 0:
+		writeList(&b, "drops packets", n.rules(hasDropped))
+	default:
+		n.writeBlames(&b, q.Traffic)
+	}
+	for _, part := range n.Unread {
+		fmt.Fprintf(&b, "Not read: %s.\n", printable(part))
+	}
+	return b.String()
+}
+
+func (n *Node) writeBlames(b *strings.Builder, t Traffic) {
+	blames := n.blames(t.withReplies())
+	if len(blames) == 0 {
+		fmt.Fprintf(b, "Found no rule of nftables or iptables that drops %s.\n", t.Words())
+		b.WriteString("Filters of tc, eBPF programs and IPsec policies were not read.\n")
+		writeList(b, "drops other packets", n.rules(hasDropped))
+		return
+	}
+	// A reload of firewalld for a policy would discard the rules of a fix before it.
+	order := func(b *blame) int { return slices.Index([]Hook{Forward, Output, Input}, b.Flows[0].Hook) }
+	slices.SortStableFunc(blames, func(a, b *blame) int { return order(a) - order(b) })
+	for _, blame := range blames {
+		blame.write(b)
+		writeFixes(b, n.fixes(blame))
+		b.WriteString("\n")
+	}
+	n.writeEnding(b)
+}
+
+func (n *Node) writeEnding(b *strings.Builder) {
+	if !hasProgram(n.Files, "sh") {
+		b.WriteString("Nothing was changed. This node has no shell: change the configuration of its pool or machine, " +
+			"or replace it.\n")
+		return
+	}
+	b.WriteString("Nothing was changed. The commands are for root on this node; a pool's new nodes need the fix too.\n")
+}
+
+func (blame *blame) write(b *strings.Builder) {
+	least := all
+	var rules []string
+	for _, h := range blame.hits {
+		least = min(least, h.extent)
+		if text := (placedRule{h.chain, h.rule}).String(); !slices.Contains(rules, text) {
+			rules = append(rules, text)
+		}
+	}
+	verb := map[extent]string{all: "drops", some: "drops some of the", undecided: "may drop"}[least]
+	fmt.Fprintf(b, "%s %s %s.\n", blame.owner, verb, blame.Words())
+	const most = 5
+	for _, rule := range rules[:min(len(rules), most)] {
+		fmt.Fprintf(b, "Rule: %s\n", rule)
+	}
+	if least == undecided {
+		b.WriteString("That depends on a condition that cannot be decided here, such as a mark or an ipset.\n")
+	}
+}
+
+func writeFixes(b *strings.Builder, fixes []fix) {
+	for _, f := range fixes {
+		f.apply.write(b, "To fix it")
+		f.keep.write(b, "To keep it")
+		f.undo.write(b, "To undo it")
+	}
+}
+
+func (s step) write(b *strings.Builder, label string) {
+	if s.text == "" && len(s.commands) == 0 {
+		return
+	}
+	if strings.Contains(strings.Join(s.commands, ""), unknownNetwork) {
+		s.text += " Fill in each " + unknownNetwork + "."
+	}
+	b.WriteString(strings.Join(strings.Fields(label+": "+s.text), " ") + "\n")
+	for _, command := range s.commands {
+		b.WriteString("    " + command + "\n")
+	}
+}
+
+// placedRule is a rule or a policy with its chain.
+type placedRule struct {
+	chain *Chain
+	*Rule
+}
+
+func (r placedRule) String() string {
+	c := r.chain
+	text := fmt.Sprintf("%s%s, rule %d: %s", choose(c.IsLegacy, "legacy ", ""), c.nftName(), r.Number, r.Text)
+	if r.Number == 0 {
+		text = fmt.Sprintf("%s%s, policy %s", choose(c.IsLegacy, "legacy ", ""), c.nftName(), r.Verdict)
+	}
+	if r.HasCounter {
+		text += fmt.Sprintf(" (%d %s)", r.Packets, choose(r.Packets == 1, "packet", "packets"))
+	}
+	return printable(text)
+}
+
+func printable(text string) string {
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return '?'
+		}
+		return r
+	}, text)
+}
+
+func (n *Node) rules(isWanted func(placedRule) bool) (list []placedRule) {
+	for _, c := range n.Chains {
+		for i := range c.Rules {
+			list = append(list, placedRule{c, &c.Rules[i]})
+		}
+		list = append(list, placedRule{c, &c.Policy})
+	}
+	return slices.DeleteFunc(list, func(r placedRule) bool { return !isWanted(r) })
+}
+
+// hasDropped leaves out the rules whose counter is 0, and those that every node has.
+func hasDropped(r placedRule) bool {
+	isUsual := strings.Contains(r.Text, "--ctstate invalid -j") || strings.HasSuffix(r.chain.Name, "-SERVICES")
+	return r.Verdict.Drops() && (!r.HasCounter || r.Packets > 0) && !isUsual
+}
+
+// isOtherNAT leaves out the rules that exist for each endpoint of a Service and each host port.
+func isOtherNAT(r placedRule) bool {
+	return r.Verdict.Translates() && !slices.ContainsFunc([]string{"KUBE-SEP-", "endpoint-", "CNI-DN-"},
+		func(prefix string) bool { return strings.HasPrefix(r.chain.Name, prefix) })
+}
+
+func writeList(b *strings.Builder, effect string, rules []placedRule) {
+	const most = 30
+	if len(rules) == 0 {
+		fmt.Fprintf(b, "Found no rule of nftables or iptables that %s.\n", effect)
+		return
+	}
+	fmt.Fprintf(b, "What %s:\n", effect)
+	slices.SortStableFunc(rules, func(a, b placedRule) int { return cmp.Compare(b.Packets, a.Packets) })
+	for _, r := range rules[:min(len(rules), most)] {
+		fmt.Fprintf(b, "Rule: %s\n", r)
+	}
+	if len(rules) > most {
+		fmt.Fprintf(b, "Left out: %d more, with no higher counts.\n", len(rules)-most)
+	}
+}
