@@ -36,7 +36,7 @@ QUICK_LABS = TestTheDemonstration \
 # The labs that CI runs.
 LAB_SAMPLE := TestFaultsAreCalledByTheirNames TestARollingRestartWithNewAddressesShowsNoFailingPath \
 	TestFaultsOfDataPlanes TestDualStackWatchesEveryPathInBothFamilies TestAdvice_Sample \
-	TestChoose_RejectsANameThatSelectsNothing TestChoose_AllIsEveryRowOfEveryTable
+	TestInspection_AgreesWithTheKernel TestChoose_RejectsANameThatSelectsNothing TestChoose_AllIsEveryRowOfEveryTable
 # The parts of make test-release: all that .ci/run leaves out.
 PARTS ?= check race compat tool-tests evaluators web seeds e2e lab-tests load-tests faults damage gray soak \
 	test-cluster test-planes test-kernels test-fresh

@@ -1685,13 +1685,14 @@ components:
       additionalProperties: false
       required: [action, place, ready]
       properties:
-        action: {type: string, enum: [fix, identify, check], description: only a fix changes anything}
-        if: {type: string, description: the step applies only if the preceding identify step prints this word on a line}
+        action: {type: string, enum: [fix, identify, check], description: "only a fix changes anything; identify prints how to carry one out"}
+        if: {type: string, description: "only in findings of 2.3.0: the step applies if the preceding identify step prints this word on a line"}
         place: {type: string, enum: [nodes, other_nodes, all_nodes, pod, anywhere, network], description: "pod is the agent's pod; commands on nodes and in pods need root"}
         nodes: {type: array, items: {$ref: "#/components/schemas/Name"}, description: "the nodes to run it on, or for other_nodes those to leave out"}
         text: {type: string}
         command: {type: string, description: one line for a POSIX shell}
         ready: {type: boolean, description: "the command can be pasted as it is; otherwise it has a placeholder such as `<DEVICE>`"}
+        traffic: {type: string, description: "what the fix allows in a firewall, as the agent's -inspect takes it"}
         look_for: {type: string, description: what matters in the output of a check}
         keep: {$ref: "#/components/schemas/Instruction", description: makes a fix outlast a reload or a boot}
         undo: {$ref: "#/components/schemas/Instruction", description: reverses the fix and what keeps it}

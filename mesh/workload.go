@@ -33,6 +33,8 @@ type Workload struct {
 type ClusterNames struct {
 	// Namespace is that of netchecker.
 	Namespace string
+	// AgentImage is the image that most agents run.
+	AgentImage string
 	// DNSNamespace and DNSService name the Service of the cluster's DNS.
 	DNSNamespace, DNSService string
 }

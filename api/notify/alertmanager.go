@@ -204,7 +204,7 @@ func (a *alerts) annotations(f *diagnose.Finding) map[string]string {
 		"summary": notRepaired(f) + f.Summary, "title": notRepaired(f) + f.Title,
 		"detail": f.Detail, "remediation": remediation, "merged_into": f.MergedInto,
 		"cause": string(f.Cause), "check": f.Check, "evidence": strings.Join(facts, "\n"),
-		"remedy":      show.BriefSteps(f.Remedy, ""),
+		"remedy":      show.Steps(f.Remedy, ""),
 		"description": strings.TrimSpace(f.Detail + " " + remediation),
 		"finding_url": a.cfg.Links.PageOf(f), "runbook_url": a.cfg.Links.HelpOf(f),
 	}

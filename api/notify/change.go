@@ -105,9 +105,7 @@ func (e *entry) change(next step) change {
 func wording(f *diagnose.Finding) uint32 {
 	sum := crc32.ChecksumIEEE([]byte(string(f.Severity) + " " + string(f.Kind) + " " + f.Summary))
 	for i := range f.Remedy {
-		if step := &f.Remedy[i]; step.If != "" { // the summary omits alternatives
-			sum = crc32.Update(sum, crc32.IEEETable, []byte(step.Command))
-		}
+		sum = crc32.Update(sum, crc32.IEEETable, []byte(f.Remedy[i].Traffic)) // the summary may omit its networks
 	}
 	return sum
 }

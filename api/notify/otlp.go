@@ -120,7 +120,7 @@ func (r *records) record(c change, now time.Time) (out log.Record) {
 	)
 	for _, optional := range []attribute.KeyValue{
 		attribute.String("netchecker.finding.merged_into", e.MergedInto),
-		attribute.String("netchecker.finding.remedy", show.BriefSteps(e.Remedy, "")),
+		attribute.String("netchecker.finding.remedy", show.Steps(e.Remedy, "")),
 		attribute.String("netchecker.finding.url", r.cfg.Links.PageOf(e)),
 		attribute.String("netchecker.finding.runbook_url", r.cfg.Links.HelpOf(e)),
 	} {

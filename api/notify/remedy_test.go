@@ -13,9 +13,9 @@ import (
 	"netchecker/mesh/diagnose/causes"
 )
 
-func withAlternative(command string) *diagnose.Finding {
+func withFix(command string) *diagnose.Finding {
 	f := known(overlay("node3"))
-	f.Remedy = []causes.Step{{Action: causes.Fix, If: "ufw", Instruction: causes.Instruction{Command: command}}}
+	f.Remedy = []causes.Step{{Action: causes.Fix, Instruction: causes.Instruction{Command: command}}}
 	return &f
 }
 
@@ -23,7 +23,7 @@ func TestReceivers_GetTheStepsAndTheHelp(t *testing.T) {
 	const command, help = "ufw allow 8472/udp", "http://page/net/help#vxlan_port_blocked"
 	cfg := &Config{Links: api.AlertLinks{Page: at(t, "http://page/net/")}, Webhook: at(t, "http://hook"),
 		Secret: func() ([]byte, error) { return []byte("secret"), nil }}
-	c := change{entry: &entry{}, step: opened, finding: withAlternative(command)}
+	c := change{entry: &entry{}, step: opened, finding: withFix(command)}
 
 	annotations := (&alerts{cfg: cfg}).annotations(c.finding)
 	got := map[string]string{"alertmanager": annotations["remedy"] + annotations["runbook_url"]}
@@ -46,7 +46,7 @@ func TestReceivers_GetTheStepsAndTheHelp(t *testing.T) {
 }
 
 func TestEventOf_PointsToACommandThatDoesNotFit(t *testing.T) {
-	f := withAlternative("ufw")
+	f := withFix("ufw")
 	f.Summary = "It is blocked. Run `" + strings.Repeat("ip route && ", 100) + "` on node3."
 	for want, links := range map[string]api.AlertLinks{
 		"It is blocked. … For all steps, run `netcheck findings`.":  {},
@@ -59,8 +59,10 @@ func TestEventOf_PointsToACommandThatDoesNotFit(t *testing.T) {
 	}
 }
 
-func TestWording_ChangesWithAnAlternative(t *testing.T) {
-	if wording(withAlternative("ufw allow from <CIDR>")) == wording(withAlternative("ufw allow from 192.0.2.0/24")) {
+func TestWording_ChangesWithTheTrafficToAllow(t *testing.T) {
+	before, after := withFix(""), withFix("")
+	before.Remedy[0].Traffic, after.Remedy[0].Traffic = "in ping from unknown", "in ping from 192.0.2.0/24"
+	if wording(before) == wording(after) {
 		t.Error("receivers would keep the old command")
 	}
 }

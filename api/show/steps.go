@@ -6,7 +6,6 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/mesh/diagnose/remedy"
 )
 
 // Steps lays out a remedy as plain text, with indent before each line. Each command is alone on its line, so that it
@@ -25,7 +24,11 @@ func Steps(steps []causes.Step, indent string) string {
 				b.WriteString(indent + "If it prints " + printable(s.If) + ":\n")
 			}
 		}
-		writeInstruction(&b, margin, stepLabel(&s, &previous), s.Instruction)
+		if continues(&s, &previous) {
+			writeCommand(&b, margin, s.Command)
+		} else {
+			writeInstruction(&b, margin, stepLabel(&s, &previous), s.Instruction)
+		}
 		writeInstruction(&b, margin, "Look for", causes.Instruction{Text: s.LookFor})
 		writeInstruction(&b, margin, "To keep it", s.Keep)
 		writeInstruction(&b, margin, "To undo it", s.Undo)
@@ -34,24 +37,11 @@ func Steps(steps []causes.Step, indent string) string {
 	return b.String()
 }
 
-// Firewalls returns the conditions of steps that name a firewall.
-func Firewalls() []string {
-	return []string{string(remedy.Firewalld), string(remedy.UFW), string(remedy.NFTables),
-		string(remedy.IPTablesNFT), string(remedy.IPTablesLegacy)}
-}
-
-// BriefSteps is Steps without how to keep and undo each firewall's fix, which would fill several screens. It ends
-// with the command that prints these, also after the fix has closed the finding.
-func BriefSteps(steps []causes.Step, indent string) string {
-	steps, pointer := slices.Clone(steps), ""
-	for i := range steps {
-		if s := &steps[i]; slices.Contains(Firewalls(), s.If) {
-			s.Keep, s.Undo = causes.Instruction{}, causes.Instruction{}
-			pointer = "\n" + indent + "A reload or boot may remove the fix. To keep or undo it, see:\n" +
-				indent + "    netcheck findings --since 1h --firewall <NAME>\n"
-		}
-	}
-	return Steps(steps, indent) + pointer
+// continues reports whether a fix only adds a command to the one just above it.
+func continues(s, previous *causes.Step) bool {
+	endsInCommand := previous.Command != "" && previous.Keep == causes.Instruction{} && previous.Undo == previous.Keep
+	return s.Action == causes.Fix && previous.Action == causes.Fix && s.Text == "" && endsInCommand &&
+		s.Ready == previous.Ready && s.If == previous.If && s.Where() == previous.Where()
 }
 
 // stepLabel gives the purpose and the place of a step, such as "Fix on node3".
@@ -87,11 +77,15 @@ func writeInstruction(b *strings.Builder, margin, label string, i causes.Instruc
 		return
 	}
 	b.WriteString(margin + printable(strings.TrimSpace(label+": "+i.Text)))
-	if i.Command != "" {
-		if !i.Ready {
-			b.WriteString(" (Not ready to paste: fill in each <VALUE>.)")
-		}
-		b.WriteString("\n" + margin + "    " + printable(i.Command))
+	if i.Command != "" && !i.Ready {
+		b.WriteString(" (Fill in each <VALUE>.)")
 	}
 	b.WriteString("\n")
+	writeCommand(b, margin, i.Command)
+}
+
+func writeCommand(b *strings.Builder, margin, command string) {
+	if command != "" {
+		b.WriteString(margin + "    " + printable(command) + "\n")
+	}
 }

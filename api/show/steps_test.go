@@ -32,7 +32,7 @@ If it prints ufw:
       ufw delete
 
 If it prints nftables:
-  Fix there: Open it. (Not ready to paste: fill in each <VALUE>.)
+  Fix there: Open it. (Fill in each <VALUE>.)
       nft <TABLE>
   To keep it: Save it.
 

@@ -124,7 +124,7 @@ func (b *bundle) findings(ctx context.Context, id string) (list []diagnose.Findi
 func (b *bundle) gather(ctx context.Context, list []diagnose.Finding, answer string) {
 	var text, index strings.Builder
 	for i := range list {
-		text.WriteString(findingText(&list[i], b.o.now(), allFirewalls))
+		text.WriteString(findingText(&list[i], b.o.now(), complete))
 	}
 	if err := b.get(ctx, "/api/v1/", nil, &index); err != nil {
 		index.Reset()

@@ -117,7 +117,7 @@ func explainText(e *show.Explanation, pairs []client.Pair, trips string, wide bo
 		b.WriteString("FINDINGS\n  none\n\n")
 	} else {
 		b.WriteString("FINDINGS\n")
-		for line := range strings.Lines(findingsText(e.Findings, e.GeneratedAt, fixesOnly)) {
+		for line := range strings.Lines(findingsText(e.Findings, e.GeneratedAt, complete)) {
 			if line != "\n" {
 				b.WriteString("  ")
 			}

@@ -12,25 +12,39 @@ import (
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/walk"
+	"netchecker/probe/evidence/firewall"
 )
 
-// A finding prints the complete steps for the firewall that is chosen. These choices name none.
+// These choose how much of a finding is printed. So does the name of a firewall, which adds its commands to complete.
 const (
-	fixesOnly    = ""
+	brief        = ""
+	complete     = "complete"
 	allFirewalls = "all"
 )
 
-func findingsText(list []diagnose.Finding, now time.Time, firewall string) string {
+// firewallChoices are the values of --firewall, of which the last two stand for others.
+var firewallChoices = []string{
+	string(firewall.Firewalld), string(firewall.UFW), string(firewall.NFTables), string(firewall.IPTablesNFT),
+	string(firewall.IPTablesLegacy), allFirewalls, "iptables", "nft",
+}
+
+func findingsText(list []diagnose.Finding, now time.Time, extent string) string {
 	texts := make([]string, len(list))
 	for i := range list {
-		texts[i] = findingText(&list[i], now, firewall)
+		texts[i] = findingText(&list[i], now, extent)
 	}
 	return strings.Join(texts, "\n")
 }
 
-// findingText lays out what is broken, whom it affects and what to do, and then the evidence. Older servers send no
-// title.
-func findingText(f *diagnose.Finding, now time.Time, firewall string) string {
+func findingText(f *diagnose.Finding, now time.Time, extent string) string {
+	if extent == brief {
+		return briefText(f, now)
+	}
+	return layOut(f, now, extent)
+}
+
+// layOut says what is broken, whom it affects and what to do, and then gives the evidence. Older servers send no title.
+func layOut(f *diagnose.Finding, now time.Time, extent string) string {
 	age, period := "for "+ago(now.Sub(f.Since)), "Since "+moment(f.Since)
 	if f.ClosedAt != nil {
 		age = "ended after " + ago(f.ClosedAt.Sub(f.Since))
@@ -42,8 +56,8 @@ func findingText(f *diagnose.Finding, now time.Time, firewall string) string {
 	if f.Detail != "" {
 		fmt.Fprintf(&b, "    %s\n", shortNames(f, f.Title, clean(f.Detail)))
 	}
-	if f.ClosedAt == nil || firewall != fixesOnly {
-		writeRemedy(&b, f, firewall)
+	if f.ClosedAt == nil || extent != brief {
+		writeRemedy(&b, f, extent)
 	}
 	fmt.Fprintf(&b, "    %s; id %s; %s, cause %s%s\n",
 		period, clean(f.ID), f.Kind, cmp.Or(f.Cause, "not known"), pathsText(f))
@@ -90,21 +104,46 @@ func withShortPlaces(f *diagnose.Finding) []causes.Step {
 	return steps
 }
 
-func stepsText(steps []causes.Step, firewall string) string {
+// chosenFirewalls returns those whose commands are printed.
+func chosenFirewalls(extent string) []firewall.Owner {
+	switch extent {
+	case allFirewalls:
+		return firewall.Owners()
+	case "iptables":
+		return []firewall.Owner{firewall.IPTablesNFT, firewall.IPTablesLegacy}
+	case "nft":
+		return []firewall.Owner{firewall.NFTables}
+	}
+	return slices.DeleteFunc(firewall.Owners(), func(o firewall.Owner) bool { return string(o) != extent })
+}
+
+// stepsText adds the commands of the chosen firewalls. A server of 2.3.0 sends these as alternatives.
+func stepsText(steps []causes.Step, chosen []firewall.Owner) string {
 	const indent = "    "
-	if firewall == fixesOnly {
-		return show.BriefSteps(steps, indent)
-	}
 	isForAnother := func(s causes.Step) bool {
-		return firewall != allFirewalls && s.If != firewall && slices.Contains(show.Firewalls(), s.If)
+		owner := firewall.Owner(s.If)
+		return len(chosen) > 0 && slices.Contains(firewall.Owners(), owner) && !slices.Contains(chosen, owner)
 	}
-	return show.Steps(slices.DeleteFunc(slices.Clone(steps), isForAnother), indent)
+	text := show.Steps(slices.DeleteFunc(slices.Clone(steps), isForAnother), indent)
+	for _, s := range steps {
+		traffic, err := firewall.ParseTraffic(s.Traffic)
+		if err != nil {
+			continue
+		}
+		for _, owner := range chosen {
+			text += fmt.Sprintf("\n%sWith %s in its usual configuration, %s:\n", indent, owner, s.Where())
+			for line := range strings.Lines(firewall.Commands(owner, traffic)) {
+				text += indent + "  " + line
+			}
+		}
+	}
+	return text
 }
 
 // writeRemedy falls back on the two texts that releases before 2.3.0 have in place of steps.
-func writeRemedy(b *strings.Builder, f *diagnose.Finding, firewall string) {
+func writeRemedy(b *strings.Builder, f *diagnose.Finding, extent string) {
 	if len(f.Remedy) > 0 {
-		for line := range strings.SplitSeq(stepsText(withShortPlaces(f), firewall), "\n") {
+		for line := range strings.SplitSeq(stepsText(withShortPlaces(f), chosenFirewalls(extent)), "\n") {
 			fmt.Fprintln(b, clean(line))
 		}
 		return

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -30,12 +31,13 @@ type findingList struct {
 
 func newFindings(s *asker, o *output) *cobra.Command {
 	var query url.Values
-	asEntries, firewall := false, fixesOnly
+	asEntries, firewall := false, ""
 	cmd := &cobra.Command{
 		Use:   "findings [FINDING]",
 		Short: "Says what is broken and why; with --since also findings that have closed",
 		Long: `Says what is broken and why; with --since also findings that have closed. FINDING chooses one, open or
-closed: its id, the label finding of its alert, or the beginning of either.`,
+closed: its id, the label finding of its alert, or the beginning of either. It is printed with all its steps and
+evidence, whereas the list keeps each finding short.`,
 		Args: args(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, given []string) error {
 			if asEntries && o.form == formCSV {
@@ -52,18 +54,19 @@ closed: its id, the label finding of its alert, or the beginning of either.`,
 				return printEntries(cmd.Context(), s, o, list.Findings)
 			case o.form == formJSON:
 				return json.NewEncoder(o.w).Encode(list.Findings[0])
+			case len(given) > 0:
+				return list.print(o, o.momentAsked(query), cmp.Or(firewall, complete))
 			}
-			return list.print(o, o.momentAsked(query), firewall)
+			return list.print(o, o.momentAsked(query), cmp.Or(firewall, brief))
 		},
 	}
 	o.flags(cmd)
 	cmd.Flags().BoolVar(&asEntries, "accept", false,
 		"print the entries that would accept these findings; this changes nothing on the server")
-	firewalls := append(show.Firewalls(), allFirewalls)
 	cmd.Flags().Func("firewall",
-		"print the complete steps, also of closed findings, for this `firewall`: "+strings.Join(firewalls, ", "),
+		"print whole findings, with the commands for this `firewall`: "+strings.Join(firewallChoices, ", "),
 		func(text string) (err error) {
-			firewall, err = parse.Choice(text, firewalls...)
+			firewall, err = parse.Choice(text, firewallChoices...)
 			return err
 		})
 	query = o.parameters(cmd, "at", "since", "node")
@@ -115,7 +118,7 @@ func (s *asker) searchFindings(ctx context.Context, query url.Values, handle str
 
 // print gives the ages at a moment. It adds what a filter has left out, and the entries of the accepted findings that
 // accept nothing.
-func (l *findingList) print(o *output, at time.Time, firewall string) error {
+func (l *findingList) print(o *output, at time.Time, extent string) error {
 	var notes []string
 	nothing := "nothing is found"
 	if l.LeftOut > 0 {
@@ -127,7 +130,7 @@ func (l *findingList) print(o *output, at time.Time, firewall string) error {
 			notes = append(notes, clean(e.Note))
 		}
 	}
-	err := printFindings(o, l.Findings, at, firewall, nothing)
+	err := printFindings(o, l.Findings, at, extent, nothing)
 	for _, note := range notes {
 		if err == nil && o.form != formCSV {
 			_, err = fmt.Fprintln(o.w, "note:", note)
@@ -136,13 +139,13 @@ func (l *findingList) print(o *output, at time.Time, firewall string) error {
 	return err
 }
 
-func printFindings(o *output, list []diagnose.Finding, at time.Time, firewall, nothing string) error {
+func printFindings(o *output, list []diagnose.Finding, at time.Time, extent, nothing string) error {
 	if o.form == formTable {
 		if len(list) == 0 {
 			_, err := fmt.Fprintln(o.w, nothing)
 			return err
 		}
-		return o.lines(findingsText(list, at, firewall))
+		return o.lines(findingsText(list, at, extent))
 	}
 	t := &table{plain: 13, header: []string{
 		"severity", "since", "ended", "kind", "cause", "where",

@@ -33,7 +33,7 @@ func TestFindingText_ShowsWhatIsKnownOfThePacket(t *testing.T) {
 			Severity: causes.Critical, Title: "n is broken", Detail: "Nothing arrives.", Remediation: "Repair it.",
 			Walk: c.hops, Walked: diagnose.Selector{Path: "pod-to-pod", Source: "m", Destination: "n"},
 		}
-		got := strings.Join(strings.Fields(findingText(&f, time.Time{}, fixesOnly)), " ")
+		got := strings.Join(strings.Fields(findingText(&f, time.Time{}, brief)), " ")
 		if !strings.HasPrefix(got, "critical: n is broken (located, for 0s) Nothing arrives. remediation: Repair") ||
 			!strings.HasSuffix(got, "pod-to-pod packet: "+c.want) {
 			t.Errorf("%s: %s", name, got)
@@ -52,7 +52,7 @@ func TestFindingText_GradesWhatReleasedServersSend(t *testing.T) {
 		if err := json.Unmarshal([]byte(`{"confidence":0.95,`+body+"}"), &f); err != nil {
 			t.Fatal(err)
 		}
-		if got := findingText(&f, epoch, fixesOnly); !strings.Contains(got, want) || strings.Contains(got, "%") {
+		if got := findingText(&f, epoch, brief); !strings.Contains(got, want) || strings.Contains(got, "%") {
 			t.Errorf("%s: got %q, want %q", body, got, want)
 		}
 	}
@@ -70,18 +70,18 @@ func TestFindingText_PutsTheStepsBeforeTheEvidence(t *testing.T) {
 	}
 	want := "critical: A route is missing (located, for 4s)\n    Pods are cut off.\n" +
 		"    Fix on all nodes: Restore it.?\n        " + command + "\n\n"
-	got := findingText(&f, epoch.Add(4*time.Second), fixesOnly)
+	got := findingText(&f, epoch.Add(4*time.Second), complete)
 	if !strings.HasPrefix(got, want) || strings.Count(got, node) != 1 || strings.Contains(got, f.Remediation) {
 		t.Errorf("got\n%s", got)
 	}
 	f.ClosedAt = new(epoch.Add(time.Second))
-	got = findingText(&f, epoch, fixesOnly)
+	got = findingText(&f, epoch, brief)
 	if strings.Contains(got, command) || !strings.Contains(got, "ended after 1s") {
 		t.Errorf("closed:\n%s", got)
 	}
 }
 
-func TestFindingText_PrintsTheChosenFirewall(t *testing.T) {
+func TestFindingText_PrintsTheChosenFirewallOfAnOlderServer(t *testing.T) {
 	var f diagnose.Finding
 	for _, name := range []string{"flush", "ufw", "nftables"} {
 		f.Remedy = append(f.Remedy, causes.Step{If: name, Instruction: causes.Instruction{Command: "fix-" + name},
@@ -93,7 +93,8 @@ func TestFindingText_PrintsTheChosenFirewall(t *testing.T) {
 		closed   *time.Time
 		want     string
 	}{
-		{fixesOnly, nil, "fix-flush keep-flush fix-ufw fix-nftables --since --firewall"},
+		{complete, nil, "fix-flush keep-flush fix-ufw keep-ufw fix-nftables keep-nftables"},
+		{"nft", nil, "fix-flush keep-flush fix-nftables keep-nftables"},
 		{allFirewalls, nil, "fix-flush keep-flush fix-ufw keep-ufw fix-nftables keep-nftables"},
 		{"ufw", new(epoch), "fix-flush keep-flush fix-ufw keep-ufw"},
 	} {
@@ -112,8 +113,42 @@ func TestFindingText_GivesALongNameOnceOutsideCommands(t *testing.T) {
 				Instruction: causes.Instruction{Command: "ping " + node}}},
 			Evidence: []causes.Fact{{Node: node, Fact: "a"}},
 		}
-		got := findingText(&f, epoch, fixesOnly)
+		got := findingText(&f, epoch, brief)
 		if strings.Count(got, node) != 2 || !strings.Contains(got, "ping "+node) {
+			t.Errorf("got\n%s", got)
+		}
+	}
+}
+
+func TestFindingText_AddsTheCommandsOfTheChosenFirewall(t *testing.T) {
+	f := diagnose.Finding{Remedy: []causes.Step{{Action: causes.Fix, Traffic: "in udp/8472 from 192.0.2.0/24"}}}
+	const ufw, iptables = "ufw prepend allow from 192.0.2.0/24 to any port 8472 proto udp", "iptables-nft -w -I INPUT"
+	for extent, want := range map[string][2]bool{
+		brief: {}, complete: {}, "ufw": {true, false}, "iptables": {false, true}, allFirewalls: {true, true},
+	} {
+		got := findingText(&f, epoch, extent)
+		if [2]bool{strings.Contains(got, ufw), strings.Contains(got, iptables)} != want {
+			t.Errorf("%q:\n%s", extent, got)
+		}
+	}
+}
+
+func TestFindingText_IsBriefWithoutHalfOfAFix(t *testing.T) {
+	fix := func(command string) causes.Step {
+		return causes.Step{
+			Action: causes.Fix, Instruction: causes.Instruction{Text: "Do it.", Command: command, Ready: true},
+			Undo: causes.Instruction{Text: "Take it back."},
+		}
+	}
+	for words := 0; words < maxWords; words += 5 {
+		f := diagnose.Finding{
+			ID: "0123abcd", Title: "A tunnel is wrong", Evidence: []causes.Fact{{Fact: strings.Repeat("fact ", 40)}},
+			Remedy: []causes.Step{fix("remove"), fix("restore" + strings.Repeat(" a", words))},
+		}
+		got := findingText(&f, epoch, brief)
+		isWhole := got == findingText(&f, epoch, complete)
+		if len(strings.Fields(got)) > maxWords || strings.Contains(got, "remove") != strings.Contains(got, "restore") ||
+			isWhole == strings.Contains(got, "netcheck findings 0123abcd") {
 			t.Errorf("got\n%s", got)
 		}
 	}

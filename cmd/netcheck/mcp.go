@@ -113,7 +113,7 @@ func (a *assistant) tellFindings(ctx context.Context, q findingsQuestion, w io.W
 	if err != nil {
 		return err
 	}
-	return list.print(a.plain(w), a.o.now(), fixesOnly)
+	return list.print(a.plain(w), a.o.now(), complete)
 }
 
 func (a *assistant) tellMatrix(ctx context.Context, q matrixQuestion, w io.Writer) error {

@@ -27,7 +27,7 @@ func printTest(o *output, form string, r *oneshot.Result) error {
 	for _, note := range r.Notes {
 		fmt.Fprintln(&notes, "note:", clean(note))
 	}
-	findings := findingsText(r.Findings, o.now(), allFirewalls) // no server is left to ask for more
+	findings := findingsText(r.Findings, o.now(), complete) // no server is left to ask for more
 	for _, i := range r.Interruptions {
 		fmt.Fprintln(&interruptions, "interruption at", clean(i.String()))
 	}

@@ -11,7 +11,6 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 )
@@ -85,53 +84,45 @@ func findingWith(t *testing.T, nodes int, broken func(*world) fault, change func
 	return found[0]
 }
 
-func fixCommands(f Finding) (commands []string, areReady bool) {
-	areReady = true
-	for _, s := range f.Remedy {
-		if s.Action != causes.Check && s.Command != "" {
-			commands, areReady = append(commands, s.Where()+": "+s.Command+"\n"+s.Keep.Command), areReady && s.Ready
+// allowed returns the place and the traffic of a finding's fix; "" unless the next step inspects that traffic.
+func allowed(f Finding) string {
+	for i, s := range f.Remedy[:len(f.Remedy)-1] {
+		next := f.Remedy[i+1]
+		if s.Traffic != "" && next.Ready && strings.HasSuffix(next.Command, " -inspect '"+s.Traffic+"'") {
+			return s.Where() + ": " + s.Traffic + "."
 		}
 	}
-	return commands, areReady
+	return ""
 }
 
 func TestRemedy_OpensTheFirewallThatDrops(t *testing.T) {
+	const port, forwarding = "on node3: in udp/8472 from 192.0.0.0/16.", "on all nodes: forward from 10.244."
 	for name, c := range map[string]struct {
 		fault  func(*world) fault
 		filter *evidence.Firewall
 		want   []string
 	}{
-		"port, unprivileged": {closeTunnelPort, nil, []string{
-			"allow UDP port 8472 from the nodes in it.",
-			"on node3: iptables-nft -w -I INPUT -s 192.0.0.0/16 -p udp --dport 8472 -j ACCEPT",
-			"source address=192.0.0.0/16 port port=8472 protocol=udp accept", "firewall-cmd --permanent",
-			"ufw prepend allow from 192.0.0.0/16 to any port 8472 proto udp",
-		}},
+		"port, unprivileged": {closeTunnelPort, nil, []string{"allow UDP 8472 from 192.0.0.0/16.", port}},
 		"port, firewalld": {closeTunnelPort, firewalldFilter(),
-			[]string{"chain filter_IN_public of table inet firewalld", "--add-rich-rule"}},
+			[]string{"chain filter_IN_public of table inet firewalld", port}},
 		"port, ufw": {closeTunnelPort, policyFilter("ip", "filter", "INPUT", "ufw-user-input"),
-			[]string{"policy of chain INPUT of table ip filter (ufw)", "ufw prepend"}},
+			[]string{"policy of chain INPUT of table ip filter (ufw)", port}},
 		"port, nftables": {closeTunnelPort, policyFilter("inet", "filter", "input"),
-			[]string{"nft 'insert rule inet filter input ip saddr 192.0.0.0/16 udp dport 8472 accept"}},
+			[]string{"table inet filter (nftables)", port}},
 		"port, legacy": {closeTunnelPort, policyFilter("ip", "legacy/filter", "INPUT"),
-			[]string{"table ip filter (iptables-legacy)", "iptables-legacy -w -A INPUT"}},
+			[]string{"table ip filter (iptables-legacy)", port}},
 		"forwarding, unprivileged": {stopAllForwarding, nil,
-			[]string{"dropped on all nodes.", "not tested", "on all nodes: iptables-nft -w -A FORWARD -s 10.244."}},
+			[]string{"dropped on all nodes.", "not tested", forwarding}},
 		"forwarding, firewalld": {stopAllForwarding, firewalldFilter(),
-			[]string{"chain filter_FWD_public", "on all nodes: firewall-cmd", "source address=10.244."}},
+			[]string{"chain filter_FWD_public", forwarding}},
 		"new connections, firewalld": {stopNewForwarding, firewalldFilter(),
-			[]string{"dropped on all nodes.", "chain filter_FWD_public", "on all nodes: firewall-cmd"}},
+			[]string{"dropped on all nodes.", "chain filter_FWD_public", forwarding}},
 		"forwarding, Docker": {stopAllForwarding, policyFilter("ip", "filter", "FORWARD"),
-			[]string{"policy of chain FORWARD", "on all nodes: iptables-nft -w -A FORWARD -s 10.244."}},
+			[]string{"policy of chain FORWARD", forwarding}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := findingWith(t, 5, c.fault, func(_ int, s *evidence.Snapshot) { s.Firewall = c.filter })
-			commands, areReady := fixCommands(f)
-			text := f.Summary + "\n" + strings.Join(commands, "\n")
-			isFurtherRule := func(s causes.Step) bool { return s.Text == "" }
-			if !areReady || c.filter != nil && len(commands)-locate.Count(f.Remedy, isFurtherRule) != 1 {
-				t.Errorf("%d commands, ready: %v", len(commands), areReady)
-			}
+			text := f.Summary + "\n" + allowed(f)
 			for _, want := range c.want {
 				if !strings.Contains(text, want) {
 					t.Errorf("no %q in %s", want, text)
@@ -159,7 +150,7 @@ func TestRemedy_NamesAPolicyWhereOnlyPodsTakeNoConnections(t *testing.T) {
 			t.Errorf("no %q in %s", want, f.Summary)
 		}
 	}
-	if commands, _ := fixCommands(f); len(commands) == 0 {
+	if allowed(f) == "" {
 		t.Error("no fix for the case that it is a firewall")
 	}
 	t.Log(f.Summary)
@@ -197,9 +188,9 @@ func TestRemedy_AdmitsNoUnconfirmedSubnet(t *testing.T) {
 		ofFirst, ofOthers int
 		want              string
 	}{
-		"one agent widens it": {16, 24, "-s 192.0.2.0/24 -p"},
-		"it is too wide":      {1, 1, "-s 192.0.2.1/32,192.0.2.2/31,192.0.2.4/31 -p"},
-		"there is none":       {32, 32, "-s 192.0.2.1/32,192.0.2.2/31,192.0.2.4/31 -p"},
+		"one agent widens it": {16, 24, "from 192.0.2.0/24."},
+		"it is too wide":      {1, 1, "from 192.0.2.1/32,192.0.2.2/31,192.0.2.4/31."},
+		"there is none":       {32, 32, "from 192.0.2.1/32,192.0.2.2/31,192.0.2.4/31."},
 	} {
 		f := findingWith(t, 5, closeTunnelPort, func(node int, s *evidence.Snapshot) {
 			l, bits := s.Link("eth0"), c.ofOthers
@@ -208,8 +199,8 @@ func TestRemedy_AdmitsNoUnconfirmedSubnet(t *testing.T) {
 			}
 			l.Addrs = []netip.Prefix{netip.PrefixFrom(l.Addrs[0].Addr(), bits)}
 		})
-		if commands, _ := fixCommands(f); !strings.Contains(strings.Join(commands, "\n"), c.want) {
-			t.Errorf("%s: no %q in %s", name, c.want, commands)
+		if got := allowed(f); !strings.Contains(got, c.want) {
+			t.Errorf("%s: no %q in %s", name, c.want, got)
 		}
 	}
 }
@@ -283,17 +274,17 @@ func TestRemedy_FillsInThePodNetworks(t *testing.T) {
 		}
 	}
 	blockOf := func(n int) netip.Prefix { return netip.PrefixFrom(podAddr(n), 24).Masked() }
-	const blocks = "-s 10.244.1.0/24,10.244.2.0/23,10.244.4.0/23 -j"
+	const blocks = "forward from 10.244.1.0/24,10.244.2.0/23,10.244.4.0/23 and"
 	for name, c := range map[string]struct {
 		fault func(*world) fault
 		// ownBits replaces the routes to pods by one to the node's own subnet, as in a VPC.
 		ownBits int
 		want    string
 	}{
-		"podCIDRs":          {assigned(blockOf), 0, "-s 10.244.0.0/21 -j"},
+		"podCIDRs":          {assigned(blockOf), 0, "forward from 10.244.0.0/21 and"},
 		"unheeded podCIDRs": {assigned(func(n int) netip.Prefix { return blockOf(n + 9) }), 0, blocks},
 		"a subnet for each": {stopAllForwarding, 24, blocks},
-		"three subnets":     {stopAllForwarding, 23, "-s 10.244.0.0/22,10.244.4.0/23 -j"},
+		"three subnets":     {stopAllForwarding, 23, "forward from 10.244.0.0/22,10.244.4.0/23 and"},
 	} {
 		f := findingWith(t, 5, c.fault, func(n int, s *evidence.Snapshot) {
 			if c.ownBits == 0 {
@@ -308,8 +299,8 @@ func TestRemedy_FillsInThePodNetworks(t *testing.T) {
 				}
 			}
 		})
-		if commands, areReady := fixCommands(f); !areReady || !strings.Contains(strings.Join(commands, "\n"), c.want) {
-			t.Errorf("%s: no %q in %s", name, c.want, commands[max(len(commands)-2, 0):])
+		if got := allowed(f); !strings.Contains(got, c.want) {
+			t.Errorf("%s: no %q in %s", name, c.want, got)
 		}
 	}
 }
@@ -332,8 +323,7 @@ func TestRemedy_AdmitsThePodsOfANodeWithoutAPodAgent(t *testing.T) {
 	w.evidence, w.lacks = true, func(at place) bool { return at == place{3, mesh.Pod} }
 	w.start()
 	w.inject(stopAllForwarding(w))
-	commands, _ := fixCommands(w.run(20 * time.Second)[0])
-	if text := strings.Join(commands, "\n"); !strings.Contains(text, "10.244.2.0/23,10.244.4.0/23 -j") {
+	if text := allowed(w.run(20 * time.Second)[0]); !strings.Contains(text, "10.244.2.0/23,10.244.4.0/23 and") {
 		t.Error(text)
 	}
 }

@@ -225,7 +225,7 @@ func TestRules_GiveAProvenFilterOfUDPItsCheck(t *testing.T) {
 		return e, touches(from, to, sick)
 	}})
 	w.run(20 * time.Second)
-	w.findsOnly(func(f *Finding) bool { return f.Cause == causes.UDPFiltered && strings.Contains(f.Check, "nft list") })
+	w.findsOnly(func(f *Finding) bool { return f.Cause == causes.UDPFiltered && strings.Contains(f.Check, "'out udp") })
 }
 
 func TestRules_TellDropsOfATunnelsOwnPacketsFromForwarding(t *testing.T) {

@@ -87,7 +87,7 @@ func TestServiceText_SaysAllNodesOnlyOfAll(t *testing.T) {
 
 func TestServiceAdvice_OpensDNSOnlyWithProof(t *testing.T) {
 	blocked := who(thirdNode).fails("udp", probe.CodeTimeout, "")
-	isCommand := func(s causes.Step) bool { return s.Action == causes.Fix && s.Command != "" }
+	isCommand := func(s causes.Step) bool { return s.Action == causes.Fix && s.Command+s.Traffic != "" }
 	if f := serviceFinding(t, blocked); slices.ContainsFunc(f.Remedy, isCommand) {
 		t.Errorf("without proof: %+v", f.Remedy)
 	}
@@ -100,8 +100,8 @@ func TestServiceAdvice_OpensDNSOnlyWithProof(t *testing.T) {
 		}
 	}
 	f := serviceFinding(t, blocked)
-	s := stepSaying(t, &f, "Accept queries to the DNS pods")
-	if !s.Ready || !strings.Contains(s.Command, "inet acl forward") || !strings.Contains(s.Command, "udp dport 53") {
+	s := stepSaying(t, &f, "allow forwarded UDP 53")
+	if !strings.HasPrefix(s.Traffic, "forward udp/53 from 10.244.1.0/24,") || s.Where() != "on node3" {
 		t.Errorf("with proof: %+v", s)
 	}
 }

@@ -93,7 +93,7 @@ func TestWalk_BracketsTheLoss(t *testing.T) {
 	}{
 		{name: "the tunnel's port is closed", path: at(overlayOf(true, false)), change: undelivered,
 			cause: causes.VXLANPortBlocked, concluded: "node3 arrival", packets: "sssssslnn",
-			check: "on node3: { nft list ruleset; iptables-legacy-save"},
+			check: "-inspect 'in udp/8472 from"},
 		{name: "the tunnel's port is closed in front of the node", path: at(overlayOf(true, false)),
 			change: tunnelIdles,
 			cause:  causes.VXLANPortBlocked, check: "and udp port 8472"},
@@ -114,10 +114,10 @@ func TestWalk_BracketsTheLoss(t *testing.T) {
 				return dies(from.network == mesh.Pod, from.network == mesh.Host),
 					isLocal || from == place{sick, mesh.Host} && to.network == mesh.Pod
 			}, cause: causes.HostFirewallDrop, concluded: "node3 arrival", packets: "ssssssl",
-			check: "on node3: { nft list ruleset"},
+			check: "-inspect 'in tcp/8095,"},
 		{name: "FORWARD is flushed on a routed network", setup: routed, path: at(forwardingOf), change: forwardDrops,
 			cause: causes.ForwardDropped, concluded: "node3 into_node routing arrival delivery", packets: "sllnnnnn",
-			check: "on node3: { nft list ruleset; iptables-legacy-save -c"},
+			check: "-inspect 'forward from"},
 		{name: "the same with an agent that does not count sent packets", setup: routed, path: at(forwardingOf),
 			change: func(s *evidence.Snapshot) {
 				forwardDrops(s)

@@ -40,8 +40,9 @@ type Cluster struct {
 	workloads workloads
 	policies  policies
 
-	listMu sync.Mutex // guards the two below, which Pods derives from the feeds
+	listMu sync.Mutex // guards the three below, which Pods derives from the feeds
 	list   []Pod
+	image  string
 	basis  basis
 }
 
@@ -119,9 +120,19 @@ func (c *Cluster) Pods() ([]Pod, error) {
 	}
 	if list != nil { // sorted without the locks of the feeds, for which every message of an agent waits
 		slices.SortFunc(list, func(a, b Pod) int { return strings.Compare(a.Name, b.Name) })
-		c.list = list
+		c.list, c.image = list, usualImage(list)
 	}
 	return c.list, nil
+}
+
+// agentImage returns "" if the pods may be a tenant's, since an operator will run that image with all privileges.
+func (c *Cluster) agentImage() string {
+	if _, err := c.Pods(); err != nil || c.namespace == "" {
+		return ""
+	}
+	c.listMu.Lock()
+	defer c.listMu.Unlock()
+	return c.image
 }
 
 // changedPods returns the pods in any order, or nil if c.list is current. The caller holds listMu.

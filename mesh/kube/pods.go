@@ -50,6 +50,8 @@ type Pod struct {
 	// These are as in lifecycle.Pod.
 	image   string
 	started time.Time
+	// hasSidecar is set if image joins those of several containers.
+	hasSidecar bool
 }
 
 // defaultInterval is that of an agent whose flags say nothing.
@@ -112,7 +114,7 @@ func readPod(obj any) (string, Pod) {
 	out := Pod{Name: p.Name, Key: mesh.Key{Node: p.Spec.NodeName}, Terminating: p.DeletionTimestamp != nil,
 		Running: runningSince(p), Interval: defaultInterval, Labels: p.Labels, HostNetwork: p.Spec.HostNetwork}
 	out.Network, out.Created = networkOf(p), p.CreationTimestamp.Time
-	out.started = lastStart(p, out.Running)
+	out.started, out.hasSidecar = lastStart(p, out.Running), len(p.Spec.Containers) > 1
 	if p.Status.Phase == corev1.PodPending && p.Status.StartTime != nil {
 		out.Taken, out.Waiting = p.Status.StartTime.Time, waitingFor(p)
 	}
@@ -128,6 +130,19 @@ func readPod(obj any) (string, Pod) {
 		out.Ports = append(out.Ports, c.Ports...)
 	}
 	return p.Name, out
+}
+
+// usualImage returns the image that most of the running pods have; "" if none runs.
+func usualImage(pods []Pod) (usual string) {
+	counts := map[string]int{}
+	for i := range pods {
+		if p := &pods[i]; !p.Running.IsZero() && !p.hasSidecar {
+			if counts[p.image]++; counts[p.image] > counts[usual] {
+				usual = p.image
+			}
+		}
+	}
+	return usual
 }
 
 // networkOf is the network that an agent's pod is in, by its label. One without may be in another namespace.

@@ -170,6 +170,12 @@ func (a *adviceCase) try(t *testing.T) (failures []string) {
 	if !u.hasEnded && !a.isIncurable {
 		failures = append(failures, "wrong: the advice does not end the fault")
 	}
+	for _, report := range u.Reports {
+		isAlone := strings.HasPrefix(report, string(a.firewall)+" ") && strings.Count(report, "\n\n") == 1
+		if a.firewall != "" && !isAlone {
+			failures = append(failures, "wrong: the inspection does not name only the firewall: "+report)
+		}
+	}
 	if u.hasEnded && a.firewall != "" && !u.awaitRelapse() {
 		failures = append(failures, "wrong: the firewall stays open after the undo")
 	}

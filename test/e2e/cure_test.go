@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -21,6 +22,7 @@ import (
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
 	"netchecker/test/lab/operator"
+	"netchecker/test/onecall"
 	"netchecker/test/oracle"
 )
 
@@ -93,10 +95,14 @@ func (u *cure) try() {
 	defer u.print()
 	u.followed = u.open
 	u.fail("save the findings", saveFindings(u.c, u.name))
+	u.fail("length", u.checkLengths())
 	ctx := u.t.Context()
 	for _, f := range u.followed {
 		u.Log("finding: " + f.Summary)
 		u.fail("check", u.Check(ctx, &f))
+		for _, s := range f.Remedy {
+			u.fail("shell program", onecall.Step(s.Action, s.Command, s.Keep.Command, s.Undo.Command))
+		}
 		if commands := f.UnsafeCommands(); commands != nil {
 			u.fail("removes protection", fmt.Errorf("%q", commands))
 		}
@@ -123,6 +129,22 @@ func (u *cure) try() {
 	u.fail("keep", u.keep())
 	u.Log("undo:")
 	u.fail("undo", u.Undo(ctx))
+}
+
+// findingStart matches the first line of each finding that netcheck prints.
+var findingStart = regexp.MustCompile(`\n\n\S`)
+
+// checkLengths returns an error for a finding that netcheck prints with too many words.
+func (u *cure) checkLengths() error {
+	const most = 150
+	// The exit status reports the findings, and any other failure is in the output.
+	out, _ := u.c.Lab.Run(u.c.Lab.ServerPod().Namespace, u.c.Program("netcheck"), "findings", "--server", u.c.URL())
+	for _, text := range findingStart.Split(out, -1) {
+		if words := len(strings.Fields(text)); words > most {
+			return fmt.Errorf("%d words: %s", words, text)
+		}
+	}
+	return nil
 }
 
 // awaitEnd waits until all probes are ok and no finding is open.

@@ -37,6 +37,18 @@ func (l *Lab) Shell(ctx context.Context, ns, line string) (string, error) {
 	return l.shellInput(ctx, ns, nil, line)
 }
 
+// Install copies a program into the sandbox of a namespace, unless it is there.
+func (l *Lab) Install(ctx context.Context, ns, program string) error {
+	file, err := os.Open(program)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	_, err = l.shellInput(ctx, ns, file, "p=/usr/local/sbin/"+filepath.Base(program)+
+		"; test -e $p || { cat >$p.$$ && chmod +x $p.$$ && mv $p.$$ $p; }")
+	return err
+}
+
 func (l *Lab) shellInput(ctx context.Context, ns string, stdin io.Reader, line string) (string, error) {
 	sandbox, err := l.sandbox(ns)
 	if err != nil {

@@ -8,9 +8,10 @@ import (
 // Step is one step of a finding's remedy.
 type Step struct {
 	Action string   `json:"action"`
-	If     string   `json:"if"`
 	Place  string   `json:"place"`
 	Nodes  []string `json:"nodes"`
+	// Traffic is what a fix allows in a firewall.
+	Traffic string `json:"traffic"`
 	Instruction
 	Keep Instruction `json:"keep"`
 	Undo Instruction `json:"undo"`
@@ -48,6 +49,9 @@ func (f *Finding) IsProvenOnNode() bool {
 func (f *Finding) UnsafeCommands() (commands []string) {
 	for _, s := range f.Remedy {
 		isJustified := s.Action == "fix" && f.IsProven()
+		if s.Traffic != "" && (!isJustified || admitsAll.MatchString(s.Traffic)) {
+			commands = append(commands, s.Traffic)
+		}
 		for _, command := range []string{s.Command, s.Keep.Command} {
 			if removesProtection.MatchString(command) && (!isJustified || admitsAll.MatchString(command)) {
 				commands = append(commands, command)

@@ -16,7 +16,7 @@ var mayImport = map[string][]string{
 	"probe":          {},
 	"probe/":         {"probe"},
 	"mesh":           {"probe", "probe/evidence"},
-	"mesh/":          {"mesh", "mesh/coverage", "probe", "probe/evidence"},
+	"mesh/":          {"mesh", "mesh/coverage", "probe", "probe/evidence", "probe/evidence/firewall"},
 	"mesh/lifecycle": {"mesh", "mesh/diagnose", "mesh/diagnose/causes", "mesh/diagnose/locate", "probe"},
 	"mesh/kube":      {"mesh", "mesh/coverage", "mesh/diagnose", "mesh/lifecycle", "probe", "probe/evidence"},
 	// api/guard counts connections and bytes for all of them and imports nothing of ours.
@@ -109,7 +109,7 @@ var wiring = []string{"cmd/agent/", "cmd/server/", "test/"}
 // pure packages do no I/O at all; pureDirs are those of which only the directory itself is pure.
 var (
 	pure     = []string{"mesh/agent/", "mesh/coverage/", "mesh/diagnose/", "mesh/lifecycle/", "api/verdict/"}
-	pureDirs = []string{"mesh", "probe/evidence"}
+	pureDirs = []string{"mesh", "probe/evidence", "probe/evidence/firewall"}
 )
 
 // impure lists what the pure packages must not import.

@@ -4,11 +4,14 @@ package causes
 type Step struct {
 	Action Action `json:"action"`
 	// If makes the step an alternative: it applies only if the preceding Identify step prints this word on a line.
+	// Only findings of release 2.3.0 have it.
 	If    string `json:"if,omitempty"`
 	Place Place  `json:"place"`
-	// Nodes are those that Place refers to, or whose pods a command restarts from anywhere.
+	// Nodes are those that Place refers to, or that a command from anywhere inspects or whose pods it restarts.
 	Nodes []string `json:"nodes,omitempty"`
 	Instruction
+	// Traffic is what a fix allows in a node's firewall, as the agent's -inspect takes it.
+	Traffic string `json:"traffic,omitempty"`
 	// LookFor says what matters in the output of a check.
 	LookFor string `json:"look_for,omitempty"`
 	// Keep makes a fix outlast a reload or a boot, and Undo reverses both. They are for the same place.
@@ -32,7 +35,7 @@ type Action string
 const (
 	// Fix ends the fault.
 	Fix Action = "fix"
-	// Identify prints which of the following alternatives apply.
+	// Identify prints how to carry out a fix on a node.
 	Identify Action = "identify"
 	// Check confirms or rules out a cause.
 	Check Action = "check"

@@ -44,7 +44,6 @@ func fillCommand(template string, values Values, item, count int) (command strin
 			isReady = false
 			return placeholder(name)
 		}
-		isReady = isReady && !v.hasPlaceholder
 		text := v.items[item%len(v.items)]
 		if v.needsQuotes {
 			return "'" + text + "'"

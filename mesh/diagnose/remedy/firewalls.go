@@ -47,7 +47,7 @@ var firewallRemedies = []*Remedy{
 			Keep:    Instruction{Text: "Correct the MTU in the CNI's configuration."},
 			Undo:    Instruction{Command: "ip link set dev {device} mtu {oldMtu}"},
 		},
-		checkAt(Node, "Find the rule that stops path MTU discovery.", ShowFilter.Command,
+		inspect("Find the rule that stops path MTU discovery.", "drops",
 			"One that matches ICMP fragmentation-needed or ICMPv6 packet-too-big. Allow these."),
 	}},
 	RewriteRules,
@@ -82,7 +82,7 @@ var (
 	}}
 	ResetPodFilter = &Remedy{
 		Causes: of(causes.PolicyOrFilter), When: "If the agent's pod drops the packets",
-		Steps: []Step{RecreateAgentPod, checkAt(Pod, "If the fault returns, list the pod's rules.", ShowFilter.Command,
+		Steps: []Step{RecreateAgentPod, checkAt(Pod, "If the fault returns, list the pod's rules.", "nft list ruleset",
 			"Those of a sidecar or service mesh. The CNI may also attach programs to the pod's sockets.")},
 	}
 	FindCiliumPolicy = &Remedy{
@@ -100,37 +100,27 @@ var (
 			{
 				Action: causes.Fix, NeedsProof: true,
 				Text: "Unless the node should own {source|that address}, delete its SNAT rules and their connections.",
-				Command: `for p in {iptables}-nft {iptables}-legacy; do $p-save | grep -Fw -e '--to-source {source}' ` +
-					`| sed s/^-A/-D/ | xargs -rtL1 $p -w -t nat; done; ` +
-					`conntrack -D --reply-dst {source} 2>&1 | tail -1`,
-				Keep: Instruction{Text: "Remove the rules from the file or program that wrote them."},
-				Undo: Instruction{Text: "Repeat the commands that it printed, with -I in place of -D."},
 			},
-			checkAt(Node, ShowNAT.Text, ShowNAT.Command,
-				"A rule of nftables with that address. Without one, a router translates the packets."),
+			{
+				Action: causes.Identify, NeedsProof: true, Text: "Print these rules and the commands.",
+				inspects: "'snat to {source}'",
+			},
 		},
 	}
 )
 
-const (
-	// listRules begins an awk program over the rules of all firewalls, in which each line starts with table and chain.
-	listRules = `{ nft list ruleset; {iptables}-legacy-save -c; } 2>/dev/null | awk '/^table/ {t=$2" "$3} ` +
-		`/^\*/ {t="legacy"; c=substr($1,2)} $1=="chain" {c=$2} {$1=t" "c": "$1} `
-	printRules = `' | head -40`
-)
-
-// The checks that many remedies and possible causes share. They leave out the rules that exist for each Service or pod.
+// The checks that many remedies and possible causes share.
 var (
 	// ShowFilter lists what drops or rejects packets on a node.
-	ShowFilter = checkAt(Node, "List the rules that drop or reject packets.",
-		listRules+`/ (drop|reject)([ ;]|$)|DROP|REJECT/ && !/packets 0 |\[0:0\] -A|invalid|-SERVICES/`+printRules,
-		"A rule or policy that matches the lost packets, or whose counter grows.")
-	// ShowNAT lists the rules that translate addresses on a node.
-	ShowNAT = checkAt(Node, "List the rules that translate addresses.",
-		listRules+`/ ([sd]nat|masquerade|redirect)( |$)|[SD]NAT|MASQUERADE|REDIRECT/ && `+
-			`!/-SEP-|endpoint-|-DN-|name: |ct ?stat/`+printRules,
-		"A rule that matches the lost packets, and that healthy nodes do not have.")
+	ShowFilter = inspect("List the rules that drop packets.", "drops", "One that matches the lost packets.")
+	// ShowNAT lists the rules that translate addresses on a node, but for those of Services.
+	ShowNAT = inspect("List the rules that translate addresses.", "nat",
+		"One that matches the lost packets, and that healthy nodes lack.")
 )
+
+func inspect(text string, query literal, lookFor string) Step {
+	return Step{Action: causes.Check, Text: text, inspects: string(query), LookFor: lookFor}
+}
 
 // CheckTunnelChecksums tells a faulty offload from a filter where only pings pass a tunnel.
 var CheckTunnelChecksums = checkAt(Node, "Show the tunnel's checksum offload.",

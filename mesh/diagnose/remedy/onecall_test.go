@@ -16,12 +16,6 @@ import (
 	"netchecker/test/onecall"
 )
 
-// isTemporaryFirewallException reports whether a step is one of the firewalls' shell programs, which the inspector
-// replaces.
-func isTemporaryFirewallException(r *Remedy, s Step) bool {
-	return r == openFirewall || r == DeleteSourceNAT || s.Command == ShowFilter.Command || s.Command == ShowNAT.Command
-}
-
 func TestTable_HasNoShellProgram(t *testing.T) {
 	remedies := All()
 	for _, command := range commandsOfChecks(t) {
@@ -29,9 +23,7 @@ func TestTable_HasNoShellProgram(t *testing.T) {
 	}
 	for _, r := range remedies {
 		for _, s := range r.Steps {
-			if !isTemporaryFirewallException(r, s) {
-				testEachForm(t, s)
-			}
+			testEachForm(t, s)
 		}
 	}
 }

@@ -28,13 +28,15 @@ type Remedy struct {
 // Step is the template of a causes.Step.
 type Step struct {
 	Action causes.Action
-	If     string
 	Where  Where
 	// Text and LookFor are sentences that name no node. A fix without a text continues the one before it.
 	Text, Command, LookFor string
 	Keep, Undo             Instruction
 	// Restarts takes the place of Command, which then depends on the nodes and on how the program runs.
 	Restarts Program
+	// inspects takes its place too: it is what the agent's -inspect looks for. opens marks the fix of that traffic.
+	inspects string
+	opens    bool
 	// NeedsProof is set if the step removes protection or interrupts traffic. A finding without proof leaves it out.
 	NeedsProof bool
 	// NeedsCNIRestart is set if the step removes what only that restart creates again. It has a command only if the

@@ -99,6 +99,9 @@ func (c Context) render(s Step) []causes.Step {
 		s, values = c.withRestart(s)
 		c.Values = c.Values.With(values)
 	}
+	if s.inspects != "" {
+		return []causes.Step{c.renderInspection(s)}
+	}
 	first := c.renderItem(s, 0)
 	if !first.Ready && s.Otherwise != nil && c.applies(*s.Otherwise) {
 		return c.render(*s.Otherwise)
@@ -122,11 +125,14 @@ func (c Context) render(s Step) []causes.Step {
 
 func (c Context) renderItem(s Step, item int) causes.Step {
 	step := causes.Step{
-		Action: s.Action, If: s.If, Instruction: Instruction{s.Text, s.Command}.render(c.Values, item),
+		Action: s.Action, Instruction: Instruction{s.Text, s.Command}.render(c.Values, item),
 		LookFor: fillText(s.LookFor, c.Values),
 		Keep:    s.Keep.render(c.Values, item), Undo: s.Undo.render(c.Values, item),
 	}
 	step.Place, step.Nodes = c.place(s)
+	if s.opens {
+		step.Traffic = fillText("{traffic|}", c.Values)
+	}
 	return step
 }
 

@@ -107,6 +107,8 @@ func (os immutable) fit(s Step) Step {
 	const files = "/etc/"
 	useConfig := "Make this setting in " + os.config + "."
 	switch {
+	case s.opens:
+		s.Keep = Instruction{Text: useConfig}
 	case strings.Contains(s.Keep.Command, files):
 		if strings.Contains(s.Keep.Text, files) {
 			s.Keep.Text = ""

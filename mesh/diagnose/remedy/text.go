@@ -14,7 +14,7 @@ const AllSteps = "For all steps, run `netcheck findings`."
 const maxQuoted = 160
 
 // Remediation words what to do, for clients that do not show steps. Commands are in backquotes. It leaves out long
-// ones, lists of them and the alternatives, which would fill a page.
+// ones, lists of them and inspections, which would fill a page.
 func Remediation(steps []causes.Step) string {
 	hasFixFirst := len(steps) > 0 && steps[0].Action != causes.Check
 	var sentences []string
@@ -22,10 +22,13 @@ func Remediation(steps []causes.Step) string {
 	for i := range steps {
 		s, sentence := &steps[i], steps[i].Text
 		switch {
-		case s.If != "", s.Text == "", hasFixFirst && s.Action == causes.Check:
+		case s.Text == "", hasFixFirst && s.Action == causes.Check:
+			continue
+		case s.Action == causes.Identify:
+			omitsCommands = true
 			continue
 		case s.Command == "", s.Action == causes.Check:
-		case s.Action == causes.Identify, len(s.Command) > maxQuoted, isContinued(steps, i):
+		case len(s.Command) > maxQuoted, isContinued(steps, i):
 			omitsCommands = true
 		case !s.Ready:
 			sentence += " " + strings.TrimSpace("Complete and run `"+s.Command+"` "+s.Where()) + "."
@@ -45,14 +48,14 @@ func Remediation(steps []causes.Step) string {
 // isContinued reports whether a step is the first of several commands for one text.
 func isContinued(steps []causes.Step, i int) bool { return i+1 < len(steps) && steps[i+1].Text == "" }
 
-// Checks joins the commands of the checks, each once, with its place. It is a list, and no command line.
+// Checks joins the commands that change nothing, each once, with its place. It is a list, and no command line.
 func Checks(steps []causes.Step) string {
 	type placed struct{ place, command string }
 	var all []placed
 	var texts []string
 	for i := range steps {
 		c := placed{steps[i].Where(), steps[i].Command}
-		if steps[i].Action != causes.Check || c.command == "" || slices.Contains(all, c) {
+		if steps[i].Action == causes.Fix || c.command == "" || slices.Contains(all, c) {
 			continue
 		}
 		text := c.command

@@ -15,8 +15,6 @@ type Value struct {
 	items []string
 	// needsQuotes is set if an item has characters that a shell interprets.
 	needsQuotes bool
-	// hasPlaceholder is set for a firewall rule of which a part is unknown.
-	hasPlaceholder bool
 }
 
 // IsKnown reports whether a command can use the value.

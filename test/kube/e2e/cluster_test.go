@@ -49,6 +49,7 @@ func TestCluster_Sample(t *testing.T) {
 		{"AllPathsAreOK", allPathsAreOK},
 		{"NetcheckTestPasses", oneShotPasses},
 		{"TheOverlayOfANodeIsCut", overlayIsCut},
+		{"APrintedInspectionEndsAFault", printedInspectionEndsFault},
 	})
 }
 

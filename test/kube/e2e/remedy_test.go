@@ -21,12 +21,44 @@ func printedRestartEndsFault(t *testing.T, w *world) {
 	if _, err := victim.Exec(t.Context(), "ip", "link", "delete", "flannel.1"); err != nil {
 		t.Fatal(err)
 	}
-	var command string
-	await(t, "a finding with a kubectl command that is ready", func() error {
+	command := w.awaitCommand(t, causes.Fix, "kubectl ")
+	person{w, t, w.Kubeconfig}.reads("deleted", "sh", "-c", command)
+	w.awaitAllOK(t)
+	w.awaitFindings(t, patience)
+	if after := otherPods(); after != before {
+		t.Errorf("the pods of other nodes have changed from\n%s\nto\n%s", before, after)
+	}
+}
+
+// printedInspectionEndsFault closes a node's tunnel port. The finding's kubectl debug must name that rule from the
+// agents' image, whose user is not root, and the command that it prints must end the fault.
+func printedInspectionEndsFault(t *testing.T, w *world) {
+	victim := w.victim(t)
+	nft(t, victim, "chain c { type filter hook input priority 5; udp dport 8472 drop; }")
+	defer mend(t, w, victim)
+	command := w.awaitCommand(t, causes.Identify, "kubectl debug node/"+victim.Name+" ")
+	report, err := person{w, t, w.Kubeconfig}.runs(t.Context(), "sh", "-c", command)
+	t.Log(report)
+	const rule = "Rule: inet fault c, rule 1: -p udp --dport 8472 -j drop"
+	if err != nil || !strings.Contains(report, "nftables drops UDP 8472 from ") || !strings.Contains(report, rule) {
+		t.Fatalf("error %v, or no %q", err, rule)
+	}
+	_, fix, _ := strings.Cut(report, "\n    ")
+	fix, _, _ = strings.Cut(fix, "\n")
+	if _, err := victim.Exec(t.Context(), "sh", "-c", strings.TrimSpace(fix)); err != nil {
+		t.Fatal(err)
+	}
+	w.awaitAllOK(t)
+	w.awaitFindings(t, patience)
+}
+
+// awaitCommand returns the first command of a finding that is ready and begins with a prefix.
+func (w *world) awaitCommand(t *testing.T, action causes.Action, prefix string) (command string) {
+	await(t, "a finding with the command "+prefix, func() error {
 		open, err := w.findings(t)
 		for _, f := range open {
 			for _, s := range f.Remedy {
-				if s.Action == causes.Fix && s.Ready && strings.HasPrefix(s.Command, "kubectl ") {
+				if s.Action == action && s.Ready && strings.HasPrefix(s.Command, prefix) {
 					command = s.Command
 					return nil
 				}
@@ -35,10 +67,5 @@ func printedRestartEndsFault(t *testing.T, w *world) {
 		return fmt.Errorf("found %+v, %v", open, err)
 	})
 	t.Log(command)
-	person{w, t, w.Kubeconfig}.reads("deleted", "sh", "-c", command)
-	w.awaitAllOK(t)
-	w.awaitFindings(t, patience)
-	if after := otherPods(); after != before {
-		t.Errorf("the pods of other nodes have changed from\n%s\nto\n%s", before, after)
-	}
+	return command
 }

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"net"
+	"path/filepath"
 	"slices"
 	"strconv"
 
@@ -23,6 +24,9 @@ func (c *Cluster) serverAt() lab.Endpoint {
 	}
 	return c.Lab.ServerPod()
 }
+
+// Program returns the path of a program that the cluster runs.
+func (c *Cluster) Program(name string) string { return filepath.Join(c.cfg.Bin, name) }
 
 // URL is the server's base address as its own pod sees it.
 func (c *Cluster) URL() string {

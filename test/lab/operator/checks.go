@@ -59,6 +59,7 @@ func (o *Operator) Check(ctx context.Context, f *oracle.Finding) error {
 		if s.Action != "check" || !s.Ready {
 			continue
 		}
+		s, _ = onNodes(s)
 		if len(s.Nodes) == 0 { // "an affected node"
 			s.Nodes = []string{lab.NodeName(o.Cluster.Lab.Nodes())}
 		}

@@ -29,6 +29,8 @@ type Operator struct {
 	Log func(line string)
 	// Commands are the fixes that were run as printed, and StandIns the programs whose restart was imitated.
 	Commands, StandIns []string
+	// Reports are what the inspections of the fixes have printed.
+	Reports []string
 	// NeedsOwnKernel is set if a ready fix was left out, because it would change this machine.
 	NeedsOwnKernel bool
 
@@ -47,49 +49,31 @@ func (s placedStep) repeats(earlier placedStep) bool {
 		(strings.HasPrefix(a, b) || strings.HasPrefix(b, a))
 }
 
-// Fix runs the ready fixes that apply, each at its place.
+// Fix runs the ready fixes, each at its place.
 func (o *Operator) Fix(ctx context.Context, steps []oracle.Step) error {
 	var errs []error
-	identified := map[string][]string{} // by namespace
 	for _, s := range steps {
-		switch {
+		switch inspection, isInspection := onNodes(s); {
 		case s.Action == "check":
+		case isInspection && s.Ready:
+			errs = append(errs, o.followInspection(ctx, inspection))
 		case s.Place == "anywhere" && s.Command != "":
-			if s.If == "" || isAnywhereIn(identified, s.If) {
-				errs = append(errs, o.standIn(ctx, s.Command))
-			}
+			errs = append(errs, o.standIn(ctx, s.Command))
 		case !s.Ready || changesKernel.MatchString(s.Command):
 			o.NeedsOwnKernel = o.NeedsOwnKernel || s.Ready
 			o.Log(strings.TrimSpace("not run: " + s.Text + " " + s.Command))
 		default:
-			errs = append(errs, o.apply(ctx, s, identified))
+			errs = append(errs, o.apply(ctx, s))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func isAnywhereIn(identified map[string][]string, word string) bool {
-	for _, words := range identified {
-		if slices.Contains(words, word) {
-			return true
-		}
-	}
-	return false
-}
-
-func (o *Operator) apply(ctx context.Context, s oracle.Step, identified map[string][]string) error {
+func (o *Operator) apply(ctx context.Context, s oracle.Step) error {
 	for _, namespace := range o.namespaces(s) {
-		if s.If != "" && !slices.Contains(identified[namespace], s.If) {
-			continue
-		}
-		out, err := o.run(ctx, namespace, s.Command)
-		if s.Action == "identify" {
-			identified[namespace] = strings.Split(out, "\n")
-			err = usageError(s.Command, out, err)
-		} else {
-			o.Commands = append(o.Commands, s.Command)
-			o.applied = append(o.applied, placedStep{s, namespace})
-		}
+		_, err := o.run(ctx, namespace, s.Command)
+		o.Commands = append(o.Commands, s.Command)
+		o.applied = append(o.applied, placedStep{s, namespace})
 		if err != nil {
 			return err
 		}
@@ -149,11 +133,16 @@ func (o *Operator) run(ctx context.Context, namespace, command string) (string, 
 func (o *Operator) shell(ctx context.Context, namespace, command string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
+	if program, _, _ := strings.Cut(command, " "); program == "netchecker-agent" {
+		if err := o.Cluster.Lab.Install(ctx, namespace, o.Cluster.Program(program)); err != nil {
+			return "", err
+		}
+	}
 	return o.Cluster.Lab.Shell(ctx, namespace, command)
 }
 
 func (o *Operator) logOutput(namespace, command, out string) {
-	const shown = 6
+	const shown = 8
 	o.Log(namespace + "# " + command)
 	lines := slices.Collect(strings.Lines(out))
 	for _, line := range lines[:min(shown, len(lines))] {

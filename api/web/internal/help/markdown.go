@@ -56,7 +56,7 @@ func remedyList(r *remedy.Remedy, entry string, shown links) string {
 	}
 	for _, s := range stepsOf(r) {
 		line := stepLine(s)
-		if link := shown.earlier(line, entry); link != "" && s.Command != "" && s.If == "" {
+		if link := shown.earlier(line, entry); link != "" && s.Command != "" {
 			line = s.Text + " See " + link + "."
 		}
 		b.WriteString(bullet + line + "\n")

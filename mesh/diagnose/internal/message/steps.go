@@ -25,16 +25,11 @@ func (t Text) OwnAdvice() []remedy.Advice {
 	return list
 }
 
-// ownSteps renders the remedy. It has each step once, but for one that identifies alternatives after another has.
+// ownSteps renders the remedy, with each step once.
 func (t Text) ownSteps() (steps []causes.Step) {
-	var identify causes.Step
 	for _, a := range t.OwnAdvice() {
 		for _, s := range t.Context.Steps(a) {
-			isSame := func(other causes.Step) bool { return reflect.DeepEqual(other, s) }
-			switch {
-			case s.Action == causes.Identify && !isSame(identify):
-				steps, identify = append(steps, s), s
-			case !slices.ContainsFunc(steps, isSame):
+			if !slices.ContainsFunc(steps, func(other causes.Step) bool { return reflect.DeepEqual(other, s) }) {
 				steps = append(steps, s)
 			}
 		}

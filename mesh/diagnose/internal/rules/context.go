@@ -11,6 +11,7 @@ import (
 func (r *Round) Context(node string, isIPv6 bool) remedy.Context {
 	values := remedy.OfFamily(isIPv6).With(remedy.Values{
 		"node": remedy.Name(node), "namespace": remedy.Name(r.Names.Namespace),
+		"agentImage":   remedy.AgentImage(r.Names.AgentImage),
 		"dnsNamespace": remedy.Name(r.Names.DNSNamespace), "dnsService": remedy.Name(r.Names.DNSService),
 	})
 	workloads := map[remedy.Program][]*mesh.Workload{}

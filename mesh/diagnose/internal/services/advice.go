@@ -93,18 +93,15 @@ func (in *input) openDNS(node string) []remedy.Advice {
 	if in.symptom == tcpOnly {
 		protocol = remedy.TCP
 	}
-	o := remedy.Opening{IsIPv6: server.Addr().Is6(), Pods: pods}
+	o, isDropped := remedy.Opening{IsIPv6: server.Addr().Is6(), Pods: pods}, false
 	for _, a := range []remedy.Accept{{Hook: remedy.Forward, From: remedy.OfPods}, {Hook: remedy.Output}} {
 		a.To, a.Protocol, a.Ports = remedy.OfPods, protocol, []uint16{server.AddrPort().Port()}
 		o.Rules = append(o.Rules, a)
 		for _, rule := range c.Drops(snapshot) {
-			chain, mayAccept := proof.ChainOfRule(snapshot.Firewall, &rule, a.Hook)
-			if mayAccept && server.matches(&rule) && !slices.Contains(o.Chains, chain) {
-				o.Chains = append(o.Chains, chain)
-			}
+			isDropped = isDropped || proof.MayAccept(snapshot.Firewall, &rule, a.Hook) && server.matches(&rule)
 		}
 	}
-	if len(o.Chains) == 0 {
+	if !isDropped {
 		return nil
 	}
 	return append(o.Advice(), o.FollowUp()...)

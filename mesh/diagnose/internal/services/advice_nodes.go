@@ -13,7 +13,7 @@ import (
 // so their requests need the nodes' addresses too.
 func (in *input) openInput(text *message.Text, hosted hostedEndpoints) {
 	first := hosted[0]
-	c, own := in.compareIn(first.Addr(), first.node)
+	c, _ := in.compareIn(first.Addr(), first.node)
 	o := remedy.Opening{IsIPv6: first.Addr().Is6(), Pods: c.PodCIDRs()}
 	var from remedy.Addresses
 	if !in.clients.areHosts() && !in.IsPlainHosts {
@@ -25,9 +25,6 @@ func (in *input) openInput(text *message.Text, hosted hostedEndpoints) {
 	}
 	if !in.clients.arePods() || !hosted.areLocal() {
 		from, o.Nodes = from|remedy.OfNodes, c.NodeCIDRs(addrs)
-	}
-	if uplink := c.Holder(own, addrs[own]); uplink != nil {
-		o.Uplink = uplink.Name
 	}
 	for _, protocol := range []uint8{remedy.TCP, remedy.UDP} {
 		if ports := hosted.ports(protocol); ports != nil {

@@ -16,7 +16,8 @@ func TestRules_HaveACheckForEachPossibleCause(t *testing.T) {
 			t.Errorf("rule %d (%s) has no step", i, r.Title)
 		}
 		for _, p := range r.Possible {
-			if p.Step.Action != causes.Check || p.Step.Command == "" || p.Step.LookFor == "" {
+			s, _ := remedy.Context{}.Step(p.Step)
+			if s.Action != causes.Check || s.Command == "" || s.LookFor == "" {
 				t.Errorf("rule %d has no check for %s", i, p.Text)
 			}
 		}

@@ -74,15 +74,9 @@ func (d *diagnosis) openFirewall(n int) (list []remedy.Advice) {
 	if d.layer() == walk.Input && d.losesLoopback(n) {
 		o.Rules = append(o.Rules, remedy.Accept{Hook: remedy.Input, IsLoopback: true})
 	}
-	if l := d.Uplink(n); l != nil {
-		o.Uplink = l.Name
-	}
-	for _, drop := range d.droppingChains(n, o) {
-		o.Chains = append(o.Chains, drop.Chain)
-	}
 	list = slices.Concat(list, o.Advice(), o.FollowUp())
 	isRefused := d.Input.Facts.IsBarred(locate.Out, mesh.Host) || d.Input.Facts.IsBarred(locate.In, mesh.Host)
-	if isRefused && o.Chains == nil {
+	if isRefused && d.droppingChains(n, o) == nil {
 		list = append(list, remedy.Advice{Remedy: &remedy.Remedy{Steps: []remedy.Step{remedy.CheckIPsecBlock}}})
 	}
 	return list

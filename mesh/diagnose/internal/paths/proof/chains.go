@@ -12,13 +12,22 @@ import (
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/remedy"
 	"netchecker/probe/evidence"
+	"netchecker/probe/evidence/firewall"
 )
 
 // This file finds the chain behind a proven drop, where the agent may read the packet filter.
 
+// ownedChain is a chain with the firewall that owns it.
+type ownedChain struct {
+	Firewall            firewall.Owner
+	Family, Table, Name string
+	// ByPolicy is set if no rule drops the packets.
+	ByPolicy bool
+}
+
 // droppingChain is a chain with a rule or policy that fits the lost packets.
 type droppingChain struct {
-	remedy.Chain
+	ownedChain
 	// reading is the rule or policy, with its table and chain.
 	reading string
 	// suspicion ranks the chains: the evidence has no rules that accept, so several may fit.
@@ -36,10 +45,8 @@ const (
 const maxChains = 3
 
 var (
-	// managedChain matches "table chain" where a drop enforces a NetworkPolicy or is not for the cluster's traffic.
-	managedChain = regexp.MustCompile(
-		`^(kube|calico|kindnet)| (KUBE-|cali-|CILIUM|WEAVE-|AZURE-NPM|` +
-			`DOCKER(-ISO|$)|ufw6?-(skip|not-local|user-limit))`)
+	// asideOfUFW matches the chains in which ufw drops other traffic than the cluster's.
+	asideOfUFW    = regexp.MustCompile(`^ufw6?-(skip|not-local|user-limit)`)
 	iptablesChain = regexp.MustCompile(`^ip6? (raw|mangle|filter|security)$`)
 	// hookInName matches the names that firewalld, ufw and Docker give to the chains of each hook.
 	hookInName = map[remedy.Hook]*regexp.Regexp{
@@ -97,7 +104,7 @@ func likeliestChains(all []droppingChain) (kept []droppingChain) {
 	slices.SortStableFunc(all, func(a, b droppingChain) int { return b.suspicion - a.suspicion })
 	for _, c := range all {
 		isRepeated := slices.ContainsFunc(kept, func(k droppingChain) bool {
-			isManaged := c.Firewall == remedy.Firewalld || c.Firewall == remedy.UFW
+			isManaged := c.Firewall == firewall.Firewalld || c.Firewall == firewall.UFW
 			return k.Firewall == c.Firewall &&
 				(isManaged || k.Family == c.Family && k.Table == c.Table && k.Name == c.Name)
 		})
@@ -112,11 +119,11 @@ func (d *diagnosis) chainsByRule(n int, o remedy.Opening, hook remedy.Hook) (lis
 	f := d.Host(n).Firewall
 	for _, r := range f.Drops {
 		fits := func(a remedy.Accept) bool { return a.Hook == hook && d.mayDrop(&r, a) }
-		if !evidence.FiltersOf(r.Family, o.IsIPv6) || managedChain.MatchString(r.Table+" "+r.Chain) ||
-			!isOnHook(f, &r, hook) || !slices.ContainsFunc(o.Rules, fits) {
+		if !evidence.FiltersOf(r.Family, o.IsIPv6) || !MayAccept(f, &r, hook) ||
+			!slices.ContainsFunc(o.Rules, fits) {
 			continue
 		}
-		c := droppingChain{Chain: chainOf(f, hook, r.Family, r.Table, r.Chain, false), reading: r.String()}
+		c := droppingChain{ownedChain: chainOf(f, r.Family, r.Table, r.Chain, false), reading: r.String()}
 		c.suspicion = d.suspicion(n, func(other *evidence.Firewall) bool {
 			return slices.ContainsFunc(other.Drops, func(then evidence.DropRule) bool {
 				then.Packets, then.Growth = r.Packets, r.Growth
@@ -124,7 +131,7 @@ func (d *diagnosis) chainsByRule(n int, o remedy.Opening, hook remedy.Hook) (lis
 			})
 		})
 		// firewalld has rules with conditions that the evidence lacks, such as its reverse path filter.
-		if !r.Partly || r.Growth > 0 || c.suspicion == isUnusual && c.Firewall != remedy.Firewalld {
+		if !r.Partly || r.Growth > 0 || c.suspicion == isUnusual && c.Firewall != firewall.Firewalld {
 			list = append(list, c)
 		}
 	}
@@ -141,9 +148,9 @@ func (d *diagnosis) chainsByPolicy(n int, o remedy.Opening, hook remedy.Hook) (l
 			continue
 		}
 		c := droppingChain{
-			Chain:     chainOf(f, hook, base.Family, base.Table, base.Name, true),
-			reading:   fmt.Sprintf("%s %s %s: policy drop", base.Family, base.Table, base.Name),
-			suspicion: d.suspicion(n, func(other *evidence.Firewall) bool { return dropsAlike(other, base) }),
+			ownedChain: chainOf(f, base.Family, base.Table, base.Name, true),
+			reading:    fmt.Sprintf("%s %s %s: policy drop", base.Family, base.Table, base.Name),
+			suspicion:  d.suspicion(n, func(other *evidence.Firewall) bool { return dropsAlike(other, base) }),
 		}
 		if base.Hook == "forward" && c.suspicion != isUnusual && hasAcceptsOfCNI(f, base) {
 			c.suspicion = followsAccepts
@@ -208,15 +215,14 @@ func (d *diagnosis) selectsAgent(p netip.Prefix, isNegated bool) bool {
 	})
 }
 
-// ChainOfRule returns the chain of a rule, and whether a remedy may accept the packets of a hook in it.
-func ChainOfRule(f *evidence.Firewall, r *evidence.DropRule, hook remedy.Hook) (_ remedy.Chain, mayAccept bool) {
-	mayAccept = isOnHook(f, r, hook) && !managedChain.MatchString(r.Table+" "+r.Chain)
-	return chainOf(f, hook, r.Family, r.Table, r.Chain, false), mayAccept
+// MayAccept reports whether the packets of a hook may reach a rule, and a remedy may accept them in spite of it.
+func MayAccept(f *evidence.Firewall, r *evidence.DropRule, hook remedy.Hook) bool {
+	return isOnHook(f, r, hook) && firewall.ProgramOf(r.Table, r.Chain) == "" && !asideOfUFW.MatchString(r.Chain)
 }
 
 // chainOf finds the firewall that owns a chain.
-func chainOf(f *evidence.Firewall, hook remedy.Hook, family, table, name string, byPolicy bool) remedy.Chain {
-	c := remedy.Chain{Firewall: remedy.NFTables, Hook: hook, Family: family, Name: name, ByPolicy: byPolicy}
+func chainOf(f *evidence.Firewall, family, table, name string, byPolicy bool) ownedChain {
+	c := ownedChain{Firewall: firewall.NFTables, Family: family, Name: name, ByPolicy: byPolicy}
 	has := func(chain string) bool { return f.Chain(family, table, chain) != nil }
 	isNative := slices.ContainsFunc(f.Chains, func(base evidence.Chain) bool {
 		return base.Family == family && base.Table == table && base.Hook != "" &&
@@ -226,13 +232,13 @@ func chainOf(f *evidence.Firewall, hook remedy.Hook, family, table, name string,
 	c.Table, isLegacy = strings.CutPrefix(table, evidence.LegacyPrefix)
 	switch {
 	case table == "firewalld" && has("filter_INPUT"), has("INPUT_ZONES") && !byPolicy:
-		c.Firewall = remedy.Firewalld
+		c.Firewall = firewall.Firewalld
 	case strings.HasPrefix(name, "ufw"), byPolicy && (has("ufw-user-input") || has("ufw6-user-input")):
-		c.Firewall = remedy.UFW
+		c.Firewall = firewall.UFW
 	case isLegacy:
-		c.Firewall = remedy.IPTablesLegacy
+		c.Firewall = firewall.IPTablesLegacy
 	case iptablesChain.MatchString(family+" "+table) && (!isNative || name == strings.ToUpper(name)):
-		c.Firewall = remedy.IPTablesNFT
+		c.Firewall = firewall.IPTablesNFT
 	}
 	return c
 }

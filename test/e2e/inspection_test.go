@@ -1,0 +1,333 @@
+//go:build lab
+
+package e2e
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"netchecker/probe/evidence/firewall"
+	"netchecker/test/lab"
+	"netchecker/test/lab/operator"
+)
+
+// inspected is node2 of a pair, on which a person runs the agent's -inspect and its commands.
+type inspected struct {
+	*lab.Lab
+	t *testing.T
+}
+
+func startInspected(t *testing.T) inspected {
+	l, _ := startExactLab(t, lab.Config{Nodes: 2, IPv6: true})
+	n := inspected{l, t}
+	n.must(l.Install(t.Context(), "node2", filepath.Join(bin, "netchecker-agent")))
+	return n
+}
+
+func (n inspected) must(err error) {
+	n.t.Helper()
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+func (n inspected) shell(command string) (string, error) {
+	return n.Shell(n.t.Context(), "node2", command)
+}
+
+func (n inspected) sh(commands ...string) (out string) {
+	n.t.Helper()
+	for _, command := range commands {
+		var err error
+		out, err = n.shell(command)
+		n.must(err)
+	}
+	return out
+}
+
+func (n inspected) inspect(query string) string {
+	n.t.Helper()
+	report := n.sh("netchecker-agent -inspect '" + query + "'")
+	n.t.Logf("%s:\n%s", query, report)
+	return report
+}
+
+// follow applies and keeps the fixes of a report, and returns the commands that undo them.
+func (n inspected) follow(report string) (undo []string) {
+	n.t.Helper()
+	fixes, err := operator.FixesIn(report)
+	n.must(err)
+	for _, f := range fixes {
+		n.must(f.Run(n.shell))
+		n.sh(f.Keep...)
+		undo = append(f.Undo, undo...)
+	}
+	return undo
+}
+
+func (n inspected) wantOpen(want bool, from, to string, addr netip.Addr, port uint16) {
+	n.t.Helper()
+	target, timeout := netip.AddrPortFrom(addr, port).String(), 300*time.Millisecond
+	if want {
+		timeout = 20 * time.Second
+	}
+	listener, err := n.Listen(to, "tcp", target)
+	n.must(err)
+	defer listener.Close()
+	ctx, cancel := context.WithTimeout(n.t.Context(), timeout)
+	defer cancel()
+	conn, err := n.Dial(ctx, from, "tcp", target)
+	if err == nil {
+		conn.Close()
+	}
+	if want != (err == nil) {
+		n.t.Fatalf("%s to %s: want open %v, got error %v", from, target, want, err)
+	}
+}
+
+const (
+	toPort81   = "in tcp/81 from 192.0.2.1"
+	podTraffic = "forward from " + lab.PodNetwork + " and forward from 192.0.2.1 to " + lab.PodNetwork
+	noRule     = "Found no rule"
+)
+
+func TestInspection_OpensRealFirewallsOnlyAsNeeded(t *testing.T) {
+	t.Parallel()
+	for _, name := range lab.Firewalls() {
+		t.Run(string(name), func(t *testing.T) {
+			t.Parallel()
+			n := startInspected(t)
+			n.must(n.StartFirewall(t.Context(), 2, name, lab.Admit{}))
+			check := func(isOpen bool) {
+				t.Helper()
+				n.wantOpen(isOpen, "pod1", "pod2", n.Pod(2).Addr, 80)
+				n.wantOpen(isOpen, "node1", "node2", n.Node(2).Addr, 81)
+				n.wantOpen(isOpen, "node1", "node2", n.Node(2).Addr6, 82)
+				n.wantOpen(false, "node1", "node2", n.Node(2).Addr, 83)
+				n.wantOpen(false, "pod2", "node2", n.Node(2).Addr, 83)
+				n.wantOpen(false, "fabric", "node2", n.Node(2).Addr, 81)
+			}
+			check(false)
+			for _, query := range []string{"drops", "nat"} {
+				if lines := strings.Count(n.inspect(query), "\nRule: "); lines == 0 || lines > 20 {
+					t.Errorf("%s lists %d rules", query, lines)
+				}
+			}
+			// Without the tunnel's port, pods are cut off although the policy of FORWARD drops none of their packets.
+			if report := n.inspect("in udp/8472 from 192.0.2.1"); strings.Count(report, "To fix it") != 1 ||
+				!strings.HasPrefix(report, string(name)+" drops UDP 8472 from 192.0.2.1/32.") {
+				t.Errorf("want only %s", name)
+			}
+			const traffic = "in udp/8472,tcp/81,tcp/82,ip/4 from 192.0.2.1 and out udp to 192.0.2.1 and " + podTraffic
+			undo := n.follow(n.inspect("in tcp/82,ping from " + n.Node(1).Addr6.String()))
+			undo = append(n.follow(n.inspect(traffic)), undo...)
+			check(true)
+			if !strings.HasPrefix(n.inspect(traffic), noRule) {
+				t.Error("a rule is blamed after the fix")
+			}
+			if name == lab.NFTablesConf { // a boot changes the handles
+				n.sh(undo...)
+				check(false)
+				undo = append(n.follow(n.inspect(traffic)), n.follow(n.inspect("in tcp/82 from "+
+					n.Node(1).Addr6.String()))...)
+			}
+			n.must(n.Boot(t.Context(), 2))
+			check(true)
+			for _, command := range undo {
+				if !strings.HasPrefix(command, "nft delete") {
+					n.sh(command)
+				}
+			}
+			n.must(n.Reload(t.Context(), 2))
+			n.sh("conntrack -F")
+			check(false)
+		})
+	}
+}
+
+// ruleCases say whether some rules stop node1's connections to port 81 of node2. IPT stands for both kinds of iptables,
+// and a case in braces for the rules of a base chain of nftables.
+var ruleCases = map[string]bool{
+	"IPT -A INPUT -p tcp --dport 81 -j DROP":                                         true,
+	"IPT -A INPUT -p tcp --dport 82 -j DROP":                                         false,
+	"IPT -A INPUT -p tcp ! --dport 82 -j REJECT":                                     true,
+	"IPT -A INPUT -p tcp -m multiport --dports 22,80:90 -j DROP":                     true,
+	"IPT -A INPUT -p tcp -m multiport ! --dports 22,80:90 -j DROP":                   false,
+	"IPT -A INPUT -i eth+ -p tcp --syn -j DROP":                                      true,
+	"IPT -A INPUT ! -i eth0 -j DROP":                                                 false,
+	"IPT -A INPUT ! -s 192.0.2.0/25 -j DROP":                                         false,
+	"IPT -A INPUT -d 192.0.2.2 -p tcp -m state --state NEW -j DROP":                  true,
+	"IPT -A INPUT -m conntrack ! --ctstate NEW,ESTABLISHED -j DROP":                  false,
+	"IPT -A INPUT -p tcp -m addrtype --dst-type LOCAL -j DROP":                       true,
+	"IPT -A INPUT -m addrtype ! --dst-type LOCAL -j DROP":                            false,
+	"IPT -A INPUT -p tcp -m statistic --mode random --probability 1 -j DROP":         true,
+	"IPT -A INPUT -m mark --mark 7 -j DROP":                                          false,
+	"IPT -t raw -A PREROUTING -p tcp -j DROP":                                        true,
+	"IPT -A INPUT -p tcp --dport 80:82 -j ACCEPT; IPT -A INPUT -p tcp -j DROP":       false,
+	"IPT -A INPUT -m mark --mark 7 -j ACCEPT; IPT -P INPUT DROP":                     true,
+	"IPT -N a; IPT -A a -p udp -j RETURN; IPT -A a -j DROP; IPT -A INPUT -j a":       true,
+	"IPT -N a; IPT -A a -p tcp -j RETURN; IPT -A a -j DROP; IPT -A INPUT -j a":       false,
+	"IPT -N a; IPT -A INPUT -g a; IPT -A INPUT -j DROP":                              false,
+	"IPT -N a; IPT -A INPUT -g a; IPT -A INPUT -j ACCEPT; IPT -P INPUT DROP":         true,
+	"IPT -A INPUT -p tcp -j DROP; iptables-legacy -t mangle -A INPUT -p tcp -j DROP": true,
+	"{ tcp dport { 22, 80-90 } drop; }":                                              true,
+	"{ tcp dport { 22, 82-90, 70-80 } drop; }":                                       false,
+	"{ tcp dport != { 22, 81 } drop; }":                                              false,
+	"{ tcp dport < 1024 reject; }":                                                   true,
+	"{ tcp dport > 81 drop; tcp sport 22 tcp dport 81 drop; }":                       false,
+	"{ ip saddr { 10.0.0.0/8, 192.0.2.0/24 } ip protocol tcp drop; }":                true,
+	"{ ip6 saddr fd00::/8 drop; iif lo drop; iifname \"wl*\" drop; }":                false,
+	"{ iif eth0 fib daddr type local ct state new drop; }":                           true,
+	"{ policy drop; ct state vmap { established : accept, invalid : drop }; }":       true,
+	"{ policy drop; tcp dport vmap { 22 : drop, 81 : accept }; }":                    false,
+	"{ ip saddr . tcp dport { 192.0.2.1 . 81 } drop; }":                              true,
+	"{ ip saddr . tcp dport { 192.0.2.1 . 81 } accept; tcp dport 82 drop; }":         false,
+	"{ meta mark 7 accept; meta l4proto tcp drop; }":                                 true,
+	"nft 'table netdev t { chain c { type filter hook ingress device eth0 priority 0; " +
+		"tcp dport 81 drop; }; }'": true,
+	"nft 'table netdev t { chain c { type filter hook ingress device lo priority 0; policy drop; }; }'": false,
+	"nft 'table ip t { flags dormant; chain c { type filter hook input priority 0; policy drop; }; }'":  false,
+}
+
+// TestInspection_AgreesWithTheKernel sends a connection through each set of rules before it inspects them.
+func TestInspection_AgreesWithTheKernel(t *testing.T) {
+	t.Parallel()
+	const reset = `nft flush ruleset
+for t in raw mangle filter; do printf '*%s\nCOMMIT\n' $t | iptables-legacy-restore; done
+iptables-legacy -w -P INPUT ACCEPT`
+	for _, tool := range []string{"iptables-nft", "iptables-legacy", "nft"} {
+		t.Run(tool, func(t *testing.T) {
+			t.Parallel()
+			n := startInspected(t)
+			for _, rules := range slices.Sorted(maps.Keys(ruleCases)) {
+				drops := ruleCases[rules]
+				if strings.Contains(rules, "IPT") == (tool == "nft") {
+					continue
+				}
+				if body, isChain := strings.CutPrefix(rules, "{"); isChain {
+					rules = "nft 'table inet t { chain c { type filter hook input priority 0;" + body + "; }'"
+				}
+				n.sh(reset, "set -e; "+strings.ReplaceAll(rules, "IPT", tool+" -w"))
+				t.Log(rules)
+				n.wantOpen(!drops, "node1", "node2", n.Node(2).Addr, 81)
+				report := n.inspect(toPort81)
+				if strings.HasPrefix(report, noRule) == drops {
+					t.Errorf("%s: the kernel drops: %v, but\n%s", rules, drops, report)
+					continue
+				}
+				undo := n.follow(report)
+				n.wantOpen(true, "node1", "node2", n.Node(2).Addr, 81)
+				n.sh(undo...)
+				n.wantOpen(!drops, "node1", "node2", n.Node(2).Addr, 81)
+			}
+		})
+	}
+}
+
+func TestInspection_PrecedesADropAtAnyHook(t *testing.T) {
+	t.Parallel()
+	for _, damage := range []string{
+		"nft 'table inet other { chain c { type filter hook prerouting priority 9; ip daddr 10.244.0.0/16 drop; }; }'",
+		"iptables-legacy -t raw -I PREROUTING -p tcp -j DROP",
+		"iptables-nft -t mangle -I POSTROUTING -p tcp -j DROP",
+		"iptables-nft -F FORWARD",
+	} {
+		n := startInspected(t)
+		n.sh(damage)
+		n.wantOpen(false, "pod1", "pod2", n.Pod(2).Addr, 80)
+		undo := n.follow(n.inspect(podTraffic))
+		n.wantOpen(true, "pod1", "pod2", n.Pod(2).Addr, 80)
+		n.sh(undo...)
+		n.wantOpen(false, "pod1", "pod2", n.Pod(2).Addr, 80)
+	}
+}
+
+func TestInspection_KeepsOtherProtection(t *testing.T) {
+	t.Parallel()
+	n := startInspected(t)
+	n.sh("iptables -N cali-FORWARD", "iptables -A cali-FORWARD -p tcp --dport 81 -j DROP",
+		"iptables -I FORWARD -j cali-FORWARD", "iptables -I FORWARD -j DROP",
+		"iptables -I FORWARD -p tcp --dport 82 -j DROP", "iptables -I FORWARD -d 169.254.169.254 -j DROP")
+	for _, port := range []uint16{80, 82} {
+		n.wantOpen(false, "pod1", "pod2", n.Pod(2).Addr, port)
+	}
+	n.follow(n.inspect(podTraffic))
+	n.wantOpen(true, "pod1", "pod2", n.Pod(2).Addr, 80)
+	n.wantOpen(false, "pod1", "pod2", n.Pod(2).Addr, 81)
+	n.wantOpen(false, "pod1", "pod2", n.Pod(2).Addr, 82)
+	if first := n.sh("iptables -S FORWARD 1"); !strings.Contains(first, "169.254.169.254") {
+		t.Errorf("the first rule is now %s", first)
+	}
+}
+
+func TestInspection_DeletesAWrongSourceAddress(t *testing.T) {
+	t.Parallel()
+	for _, damage := range []string{
+		"iptables-nft -t nat -I POSTROUTING -p tcp -j SNAT --to-source 192.0.2.199",
+		"iptables-legacy -t nat -I POSTROUTING -p tcp -j SNAT --to-source 192.0.2.199",
+		"nft 'table ip t { chain c { type nat hook postrouting priority 0; ip protocol tcp snat to 192.0.2.199; }; }'",
+	} {
+		n := startInspected(t)
+		n.sh(damage)
+		n.wantOpen(false, "pod2", "pod1", n.Pod(1).Addr, 80)
+		n.follow(n.inspect("snat to 192.0.2.199"))
+		n.wantOpen(true, "pod2", "pod1", n.Pod(1).Addr, 80)
+	}
+}
+
+func TestInspection_KeepsTheBootFileOfNFTablesLoadable(t *testing.T) {
+	t.Parallel()
+	const file, hook = "/etc/sysconfig/nftables.conf", "{ type filter hook input priority 0; policy drop; }"
+	n := startInspected(t)
+	n.sh("rm -f /etc/nftables.conf; mkdir -p /etc/sysconfig /etc/nftables",
+		"echo 'table inet t {\nchain c "+hook+"\n}' >/etc/nftables/main.nft")
+	for content, isKept := range map[string]bool{
+		"table inet t {\nchain c " + hook + "\n}":  true,
+		"table inet t\nadd chain inet t c " + hook: true,
+		`include "/etc/nftables/*.nft"`:            true,
+		`#include "/etc/nftables/main.nft"`:        false,
+		"table inet u {\nchain c {\n}\n}":          false,
+	} {
+		n.sh("echo '"+content+"' >"+file, "nft flush ruleset", "nft -f /etc/nftables/main.nft")
+		n.follow(n.inspect(toPort81))
+		after := n.sh("nft flush ruleset", "nft -f "+file, "nft list ruleset")
+		if strings.Contains(after, "dport 81") != isKept {
+			t.Errorf("%s loads as %s", content, after)
+		}
+	}
+}
+
+func TestInspection_SaysThatItCannotReadTheRules(t *testing.T) {
+	t.Parallel()
+	out, err := startInspected(t).shell("setpriv --bounding-set -net_admin netchecker-agent -inspect drops")
+	if err == nil || !strings.Contains(out, "cannot read the firewall's rules") || strings.Contains(out, noRule) {
+		t.Errorf("error %v, output %s", err, out)
+	}
+}
+
+// TestFirewallCommands_OpenTheUsualConfigurations runs what netcheck findings --firewall prints.
+func TestFirewallCommands_OpenTheUsualConfigurations(t *testing.T) {
+	t.Parallel()
+	traffic, err := firewall.ParseTraffic("in udp/8472,tcp/81 from 192.0.2.1 and " + podTraffic)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, owner := range firewall.Owners() {
+		t.Run(string(owner), func(t *testing.T) {
+			t.Parallel()
+			n := startInspected(t)
+			n.must(n.StartFirewall(t.Context(), 2, lab.Firewall(owner), lab.Admit{}))
+			n.follow(firewall.Commands(owner, traffic))
+			n.must(n.RestartCNI(2)) // a reload of firewalld flushes its rules
+			n.wantOpen(true, "pod1", "pod2", n.Pod(2).Addr, 80)
+			n.wantOpen(true, "node1", "node2", n.Node(2).Addr, 81)
+			n.wantOpen(false, "node1", "node2", n.Node(2).Addr, 83)
+		})
+	}
+}
