@@ -84,6 +84,7 @@ FAULTS       ?= all
 PAIRS        ?= 0
 LAB_NODES    ?= 5
 PLANE        ?=
+EVERYWHERE   ?=
 KERNEL       ?= 6.1,5.10
 RECORD       ?=
 
@@ -380,7 +381,7 @@ faults: root setup-lab setup-planes setup-advice setup-firewalls build ## FAULTS
 
 .PHONY: damage
 damage: root setup-lab setup-planes setup-advice setup-firewalls build ## DAMAGE random damages from SEED on and a fifth as many gray ones, in LABS labs at a time, judged by the oracle (root)
-	NETCHECKER_PLANE=$(PLANE) NETCHECKER_DAMAGE="$$DAMAGE" NETCHECKER_SEED=$(SEED) NETCHECKER_LABS=$(LABS) go test -tags lab -count=1 -v -run 'RandomDamage$$' -timeout 5h ./test/e2e | grep --line-buffered -v -e "^===" -e "--- PASS" -e "all paths ok"
+	NETCHECKER_PLANE=$(PLANE) NETCHECKER_EVERYWHERE=$(EVERYWHERE) NETCHECKER_DAMAGE="$$DAMAGE" NETCHECKER_SEED=$(SEED) NETCHECKER_LABS=$(LABS) go test -tags lab -count=1 -v -run 'RandomDamage$$' -timeout 5h ./test/e2e | grep --line-buffered -v -e "^===" -e "--- PASS" -e "all paths ok"
 
 .PHONY: gray
 gray: root setup-lab ## the gray faults in GRAY (all) at 12 nodes, in GRAY_LABS labs at a time; the quiet row lasts QUIET_MINUTES (root)

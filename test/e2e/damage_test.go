@@ -35,6 +35,8 @@ const (
 	// leastNamed is the percentage of damages that must get their cause, in runs of at least manyDamages, which is
 	// the size of the release gate.
 	leastNamed, manyDamages = 85, 50
+	// leastNamedEverywhere replaces it where no node is healthy.
+	leastNamedEverywhere = 80
 )
 
 // numberFrom reads a number from the environment.
@@ -94,14 +96,18 @@ func TestRandomDamage(t *testing.T) {
 	if count >= manyDamages && total.Broke+gray.Broke == 0 {
 		t.Error("no damage has broken anything")
 	}
-	if count >= manyDamages && 100*total.Named < leastNamed*total.Broke {
-		t.Errorf("fewer than %d %% got the right cause", leastNamed)
+	least := leastNamed
+	if isEverywhere() {
+		least = leastNamedEverywhere
+	}
+	if count >= manyDamages && 100*total.Named < least*total.Broke {
+		t.Errorf("fewer than %d %% got the right cause", least)
 	}
 }
 
 // seedsFrom returns consecutive seeds, with a gray one for every five others.
 func seedsFrom(first, count uint64) (seeds []uint64) {
-	if first < damage.FirstGraySeed {
+	if first < damage.FirstGraySeed && !isEverywhere() {
 		seeds = seedsFrom(damage.FirstGraySeed+first, count/5)
 	}
 	for i := range count {
@@ -180,6 +186,9 @@ func awaitCause(t *testing.T, seed uint64) (failures []string) {
 // isBusy reports whether labs get their background. NETCHECKER_IDLE=1 leaves it out.
 func isBusy() bool { return os.Getenv("NETCHECKER_IDLE") == "" }
 
+// isEverywhere reports whether each damage is done to all nodes, before the agents start.
+func isEverywhere() bool { return os.Getenv("NETCHECKER_EVERYWHERE") != "" }
+
 // damageSetting starts the lab of a seed with all programs, and damages it. With an odd seed the server has no
 // baseline.
 func damageSetting(t *testing.T, seed uint64, plane string) (damage.Setting, *judged, []damage.Damage) {
@@ -192,6 +201,10 @@ func damageSetting(t *testing.T, seed uint64, plane string) (damage.Setting, *ju
 		t.Fatal(err)
 	}
 	list, programs := damage.Draw(seed, l), trial(l.Config())
+	if isEverywhere() {
+		list, s.Timing = []damage.Damage{damage.DrawEverywhere(seed, l)}, damage.Cold
+		return s, installOnDamage(t, l, logs, machinesOf(l), apply(t, l, list)...), list
+	}
 	if list[0].Gray != nil {
 		programs = signedTrial(l.Config())
 	}

@@ -94,6 +94,9 @@ func resultsIn(v *mesh.View) (list []oracle.Result) {
 	}
 	for i := range v.Len() {
 		row, _ := v.RowOf(i)
+		if row == nil {
+			continue
+		}
 		for _, s := range row.Services {
 			add(oracle.Selector{Path: oracle.Service, Source: row.Source.Node, Destination: s.Name,
 				Probe: row.Source.Network.String()}, s.State, s.Loss)

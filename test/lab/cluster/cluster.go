@@ -41,6 +41,8 @@ type Config struct {
 	EKSNames bool
 	// WithoutAgents leaves it to the caller to start them.
 	WithoutAgents bool
+	// OnStart, if set, is called when an agent has started.
+	OnStart func(name string, at lab.Endpoint, network mesh.Network)
 }
 
 // Cluster is a running mesh. Its methods may be called by many goroutines.
@@ -198,6 +200,9 @@ func (c *Cluster) StartNamedAgent(name string, at lab.Endpoint, network mesh.Net
 	c.mu.Lock()
 	c.agents[mesh.Key{Node: at.NodeName, Network: network}] = &Agent{name, at, p}
 	c.mu.Unlock()
+	if c.cfg.OnStart != nil {
+		c.cfg.OnStart(name, at, network)
+	}
 	return nil
 }
 

@@ -18,10 +18,15 @@ type generator struct {
 	lab        *lab.Lab
 	node, peer int
 	isIPv6     bool // the family to damage
+	// model, if not 0, is the node from whose policy rules all nodes draw, since their lists differ in length.
+	model int
 }
 
-// strayMAC belongs to no interface of a lab.
-const strayMAC = "02:00:00:65:43:21"
+// strayMAC belongs to no interface of a lab, nor does any address that begins with strayMACs.
+const (
+	strayMACs = "02:00:00:65:43:"
+	strayMAC  = strayMACs + "21"
+)
 
 // pick returns a random element, or the zero value of an empty list.
 func pick[T any](g *generator, list ...T) (chosen T) {

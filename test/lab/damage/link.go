@@ -16,7 +16,7 @@ func (g *generator) link() Damage {
 		if dev.role == tunnel && !g.hasVXLAN() { // it has no MAC address, or does not use it
 			return Damage{}
 		}
-		d := g.onDevice(dev, "ip link set %s address %s", dev.name, strayMAC).causedBy("neighbor_wrong")
+		d := g.onDevice(dev, "ip link set %s address %s%02x", dev.name, strayMACs, g.node).causedBy("neighbor_wrong")
 		if dev.role == tunnel { // the kernel also flushes the device's permanent neighbours
 			d.RemoteHops = []string{oracle.Encapsulation}
 			return d.causedBy("vtep_mac_wrong", "overlay_peers_missing", "neighbor_entry_missing")
@@ -96,12 +96,14 @@ func (g *generator) address() Damage {
 		if g.isIPv6 {
 			return Damage{}
 		}
-		const add = "ip link add docker1 type bridge; ip addr add %s dev docker1; ip link set docker1 up"
-		if g.IntN(2) == 0 {
-			return g.onNode(nil, add, "192.0.2.126/25").
-				causedBy("bridge_overlaps_node_network", "route_wrong").unrouting()
+		addBridge := func(address string) Damage {
+			return g.onNode(nil, "ip link add docker1 type bridge").
+				then(g.host(), "ip addr add "+address+" dev docker1").then(g.host(), "ip link set docker1 up")
 		}
-		return g.onNode(nil, add, g.podAddr(g.peer).Next().String()+"/28").
+		if g.IntN(2) == 0 {
+			return addBridge("192.0.2.126/25").causedBy("bridge_overlaps_node_network", "route_wrong").unrouting()
+		}
+		return addBridge(g.podAddr(g.peer).Next().String()+"/28").
 			causedBy("route_wrong", "pod_cidr_overlaps_lan", "duplicate_pod_cidr").unrouting()
 	}
 	// The routes that depend on the address go with it.

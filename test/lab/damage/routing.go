@@ -1,6 +1,7 @@
 package damage
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,7 +20,8 @@ func (d Damage) unrouting() Damage {
 func (g *generator) policyRule() Damage {
 	rule := g.ip() + " rule"
 	if g.IntN(3) == 0 {
-		priority, _, _ := strings.Cut(pick(g, g.lines(g.host(), rule+" | grep -v 'lookup default'")...), ":")
+		rules := g.lines(lab.NodeName(cmp.Or(g.model, g.node)), rule+" | grep -v 'lookup default'")
+		priority, _, _ := strings.Cut(pick(g, rules...), ":")
 		// Some kernels skip the rules until one has been added.
 		d := g.onNode(nil, "%[1]s add pref 5 lookup 99; %[1]s del pref 5; %[1]s del pref %[2]s", rule, priority)
 		if priority != "0" && priority != "32766" { // packets take another table
@@ -30,11 +32,11 @@ func (g *generator) policyRule() Damage {
 	add := fmt.Sprintf("%s add pref %d %s", rule, pick(g, 1, 100, 30400), g.selector())
 	switch g.IntN(3) {
 	case 0:
-		return g.onNode(nil, "%s route add default via %s dev %s table 78; %s lookup 78",
-			g.ip(), g.unusedAddr(), g.lab.NIC(), add).
+		return g.onNode(nil, "%s route add default via %s dev %s table 78", g.ip(), g.unusedAddr(), g.lab.NIC()).
+			then(g.host(), add+" lookup 78").
 			causedBy("policy_rule_hijack").leadingTo("route_wrong").unrouting().misdirecting()
 	case 1:
-		return g.onNode(nil, "%s route add blackhole default table 78; %s lookup 78", g.ip(), add).
+		return g.onNode(nil, "%s route add blackhole default table 78", g.ip()).then(g.host(), add+" lookup 78").
 			causedBy("policy_rule_hijack", "route_blackholed").unrouting()
 	}
 	return g.onNode(nil, "%s %s", add, pick(g, "blackhole", "unreachable", "prohibit")).
@@ -127,8 +129,9 @@ func (g *generator) rpFilter() Damage {
 	return d.then("fabric", fmt.Sprintf("ip link add r%[1]d type veth peer name eth2 netns %[2]s; "+
 		"ip link set r%[1]d master br1 up", g.node, g.lab.Node(g.node).Namespace)).
 		then(g.host(), fmt.Sprintf("cd /proc/sys/net/ipv4/conf; echo 1 >eth2/rp_filter; echo 1 >all/arp_ignore; "+
-			"echo 2 >all/arp_announce; ip link set eth2 up; ip addr add 192.0.2.%d/24 dev eth2 noprefixroute; "+
-			"ip route prepend %s dev eth2 src %v", 150+g.node, to, g.nodeAddr(g.node))).
+			"echo 2 >all/arp_announce; ip link set eth2 up; ip addr add 192.0.2.%d/24 dev eth2 noprefixroute",
+			150+g.node)).
+		then(g.host(), fmt.Sprintf("ip route prepend %s dev eth2 src %v", to, g.nodeAddr(g.node))).
 		leadingTo("route_wrong")
 }
 
