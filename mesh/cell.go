@@ -144,7 +144,7 @@ func (h Heard) State(k probe.Kind) probe.HeardState {
 	return probe.HeardState(h >> (2 * k) & 3)
 }
 
-// HeardDetail is what a row says of a sender whose probes do not all arrive.
+// HeardDetail is what a row says of a sender whose probes do not all arrive, or arrive from a foreign address.
 type HeardDetail struct {
 	// Sender is the sender's index in the row's table.
 	Sender   uint32
@@ -155,6 +155,7 @@ type HeardDetail struct {
 	BadFlows uint16
 	// AgeMillis is how long ago the sender was last heard when the row was made.
 	AgeMillis uint32
-	// otherSource is that of probe.Heard, without the pointer of a netip.Addr. Only updates carry it.
-	otherSource [16]byte
+	// otherSource is that of probe.Heard, without the pointer of a netip.Addr. Only updates carry these two.
+	otherSource   [16]byte
+	isAlwaysOther bool
 }

@@ -80,8 +80,12 @@ func (u *Update) append(raw, part []byte, index *Index) (_, _ []byte) {
 	}
 	raw, part = appendSection(raw, sectionDestHeardDetails, part), part[:0]
 	for i := range u.HeardDetails {
+		position := uint64(i)
+		if u.HeardDetails[i].isAlwaysOther {
+			position += alwaysOther
+		}
 		if source := u.HeardDetails[i].otherSource; source != [16]byte{} {
-			part = append(binary.AppendUvarint(part, uint64(i)), source[:]...)
+			part = append(binary.AppendUvarint(part, position), source[:]...)
 		}
 	}
 	if len(part) > 0 {
@@ -318,7 +322,7 @@ func (u *Update) readHeardDetails(r *reader, index *Index) {
 	u.HeardDetails = readSorted(r, u.HeardDetails, MaxDetails, index, (*DestHeardDetail).dest, new([]int32))
 	for i := range u.HeardDetails {
 		u.HeardDetails[i].read(r)
-		u.HeardDetails[i].otherSource = [16]byte{}
+		u.HeardDetails[i].otherSource, u.HeardDetails[i].isAlwaysOther = [16]byte{}, false
 	}
 }
 
@@ -328,12 +332,16 @@ func (u *Update) readLastLosses(r *reader, _ *Index) {
 	}
 }
 
+// alwaysOther is added to the position of a source that has never been another. Earlier servers, which would take it
+// for a change, ignore such a position.
+const alwaysOther = 1 << 20
+
 // readOtherSources reads pairs of a position among the heard details and an address.
 func (u *Update) readOtherSources(r *reader, _ *Index) {
 	for len(r.rest()) > 0 && r.err == nil {
-		i, source := r.uvarint(), r.take(16)
-		if r.err == nil && i < uint64(len(u.HeardDetails)) {
-			u.HeardDetails[i].otherSource = [16]byte(source)
+		position, source := r.uvarint(), r.take(16)
+		if i := position &^ alwaysOther; r.err == nil && i < uint64(len(u.HeardDetails)) {
+			u.HeardDetails[i].otherSource, u.HeardDetails[i].isAlwaysOther = [16]byte(source), i != position
 		}
 	}
 }

@@ -57,7 +57,8 @@ func sampleUpdate(index *Index) *Update {
 		},
 		HeardDetails: []DestHeardDetail{
 			{ids[2], HeardDetail{Boot: 4}},
-			{stranger, HeardDetail{Boot: 5, Highest: 6, BadFlows: 2, AgeMillis: 7, otherSource: [16]byte{0xfd, 15: 1}}},
+			{stranger, HeardDetail{Boot: 5, Highest: 6, BadFlows: 2, AgeMillis: 7, otherSource: [16]byte{0xfd, 15: 1},
+				isAlwaysOther: true}},
 		},
 	}
 }

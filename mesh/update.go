@@ -143,7 +143,7 @@ type DestHeardDetail struct {
 func PackHeardDetail(sender uint32, h *probe.Heard) HeardDetail {
 	return HeardDetail{
 		Sender: sender, Boot: h.Boot, Highest: h.Highest, Counts: h.Counts, Loss: h.Loss, BadFlows: h.BadFlows,
-		AgeMillis: ageMillis(h.Age), otherSource: h.OtherSource.As16(),
+		AgeMillis: ageMillis(h.Age), otherSource: h.OtherSource.As16(), isAlwaysOther: h.IsAlwaysOther,
 	}
 }
 

@@ -90,9 +90,15 @@ func (v *View) MissedFlows(i, j int, f Family) uint16 {
 
 // OtherSource returns the address from which probes of agent i have begun to arrive at agent j in place of its own; the
 // zero Addr if j names none.
-func (v *View) OtherSource(i, j int, f Family) netip.Addr {
+func (v *View) OtherSource(i, j int, f Family) netip.Addr { return v.otherSource(i, j, f, false) }
+
+// ConstantSource is OtherSource for probes that have never arrived from the sender's own address. Agent j names it only
+// while something is wrong between the two.
+func (v *View) ConstantSource(i, j int, f Family) netip.Addr { return v.otherSource(i, j, f, true) }
+
+func (v *View) otherSource(i, j int, f Family, isAlways bool) netip.Addr {
 	if row, at := v.heardBy(j, i, f); row != nil {
-		if d := row.HeardDetail(at); d != nil && d.otherSource != [16]byte{} {
+		if d := row.HeardDetail(at); d != nil && d.otherSource != [16]byte{} && d.isAlwaysOther == isAlways {
 			return netip.AddrFrom16(d.otherSource).Unmap()
 		}
 	}

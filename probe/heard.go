@@ -17,8 +17,10 @@ type Heard struct {
 	Loss         Loss              // udp sequences missing of the last 64 at most
 	BadFlows     uint16            // bit i: nothing arrives from source port i while others do
 	Age          time.Duration     // since anything of this sender arrived
-	// OtherSource is set if new requests of a sender that was heard from its own address arrive from another one.
+	// OtherSource is set if new requests of a sender arrive from another address than its own.
 	OtherSource netip.Addr
+	// IsAlwaysOther is set with it if the sender was never heard from its own address, and is answered at the other.
+	IsAlwaysOther bool
 }
 
 // HeardState says how a sender's probes of one kind arrive. The numbers travel on the wire: append only.

@@ -167,11 +167,21 @@ func (m *Measurements) readHeard() {
 			h.State[probe.UDP] = h.State[probe.TCP]
 		}
 		c.Heard = mesh.PackHeard(h)
-		if _, isNeeded := c.Trouble(); isNeeded {
+		if outgoing, incoming := c.Trouble(); incoming || outgoing && m.isTranslatedPeer(h) {
 			detail := mesh.DestHeardDetail{ID: c.Dest, HeardDetail: mesh.PackHeardDetail(0, h)}
 			m.heardDetails = append(m.heardDetails, ranked[mesh.DestHeardDetail]{c.Dest, h.Age, detail})
 		}
 	}
+}
+
+// isTranslatedPeer reports whether an agent of the same network is heard from a foreign address, which may be why it is
+// not reached. Between the networks, tunnels and masquerading always change the source.
+func (m *Measurements) isTranslatedPeer(h *probe.Heard) bool {
+	if !h.IsAlwaysOther {
+		return false
+	}
+	column := m.plan.Column(h.Sender, familyOf(h.IPv6))
+	return column >= 0 && m.plan.Table.Dest(column).Network == m.plan.self.Network
 }
 
 // tell compares the columns with those before.

@@ -65,6 +65,8 @@ type NodeFacts struct {
 	NoLoadBalancer bool
 	// PodCIDRs are the networks that it was given for its pods, which not every CNI heeds.
 	PodCIDRs []netip.Prefix
+	// ExternalIPs are the public addresses in its status.
+	ExternalIPs []netip.Addr
 	// Labels are those of the Node.
 	Labels map[string]string
 	// Machine is the UID of the Node, and BootID that of its present boot. Either is "" if it is unknown.

@@ -346,7 +346,7 @@ func TestWithoutATunnelADeadPodNetworkIsBrokenRouting(t *testing.T) {
 		}
 	}})
 	found := w.run(14 * time.Second)
-	w.expect(found, truth{kind: causes.RoutingBroken})
+	w.expect(found, truth{kind: causes.RoutingBroken, cause: causes.RoutesWithdrawn})
 	for _, f := range found {
 		if strings.Contains(f.Summary, "tunnel") || !strings.Contains(f.Summary, "default route") {
 			t.Error(f.Summary)

@@ -68,6 +68,7 @@ func (t *Tracker) Round(in Input) []Finding {
 	t.alerts.Begin(in.Now)
 	nodes := in.Nodes
 	t.snapshots.PodCIDRsOf = func(node string) []netip.Prefix { return nodes[node].PodCIDRs }
+	t.snapshots.ExternalIPsOf = func(node string) []netip.Addr { return nodes[node].ExternalIPs }
 	r := &rules.Round{
 		View: in.View, Now: in.Now, Standings: standings, Stats: pathStats(in.View, standings),
 		Snapshots: t.snapshots.Next(), Policies: in.Policies, Workloads: in.Workloads, RefusedAt: in.RefusedAt,

@@ -54,6 +54,8 @@ type effect struct {
 	source      netip.Addr    // from which requests arrive, if not from the sender's address
 	isPast      bool          // the losses were before the fault, and are only left in the probes' windows
 	again       time.Duration // for how long the others have passed, if not always
+	// isAlwaysTranslated is set if no request has ever arrived from another address than source.
+	isAlwaysTranslated bool
 }
 
 var (
@@ -390,7 +392,7 @@ func (w *world) heard(sender, at place) probe.Heard {
 
 // silence is what the destination no longer hears, where packets are lost on their way there.
 func (e *effect) silence(h *probe.Heard) {
-	h.OtherSource = e.source
+	h.OtherSource, h.IsAlwaysOther = e.source, e.isAlwaysTranslated
 	if !e.forth {
 		return
 	}

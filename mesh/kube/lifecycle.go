@@ -38,7 +38,7 @@ func lifecycleOf(nodes map[string]Node, pods []Pod, isCurrent bool) *lifecycle.C
 			NodeFacts: diagnose.NodeFacts{
 				Leaving: n.Leaving, Cordoned: n.Cordoned, NotReady: n.NotReady, Lost: n.Lost, Machine: n.UID,
 				BootID: n.bootID, NoLoadBalancer: n.NoLoadBalancer, PodCIDRs: n.PodCIDRs, Labels: n.labels,
-				System: n.system,
+				System: n.system, ExternalIPs: n.ExternalIPs,
 			},
 			Zone: n.Zone, IsStarting: n.isStarting, Created: n.created, Announced: n.announced,
 			ReadyChanged: n.readyChanged, IsShuttingDown: n.isShuttingDown,

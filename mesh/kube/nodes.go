@@ -35,6 +35,8 @@ type Node struct {
 	NoLoadBalancer bool
 	// PodCIDRs are the networks that it was given for its pods.
 	PodCIDRs []netip.Prefix
+	// ExternalIPs are those of its status.
+	ExternalIPs []netip.Addr
 	// Network is what the condition NetworkReady says, and Heartbeat when it was last written.
 	Network   mesh.NodeCondition
 	Heartbeat time.Time
@@ -119,6 +121,11 @@ func trimNode(obj runtime.Object) runtime.Object {
 	out.Annotations = poolAnnotations(n)
 	out.Labels, out.Spec.Taints = n.Labels, n.Spec.Taints
 	out.Spec.Unschedulable, out.Spec.PodCIDRs = n.Spec.Unschedulable, n.Spec.PodCIDRs
+	for _, a := range n.Status.Addresses {
+		if a.Type == corev1.NodeExternalIP {
+			out.Status.Addresses = append(out.Status.Addresses, a)
+		}
+	}
 	for _, c := range n.Status.Conditions {
 		switch c.Type {
 		case corev1.NodeReady, corev1.NodeNetworkUnavailable, NetworkReady, vmEventScheduled:
@@ -163,5 +170,15 @@ func (e ExtraTaints) readNode(obj any) (string, Node) {
 			out.PodCIDRs = append(out.PodCIDRs, cidr)
 		}
 	}
+	out.ExternalIPs = externalIPs(n)
 	return n.Name, out
+}
+
+func externalIPs(n *corev1.Node) (list []netip.Addr) {
+	for _, a := range n.Status.Addresses {
+		if addr, err := netip.ParseAddr(a.Address); err == nil && a.Type == corev1.NodeExternalIP {
+			list = append(list, addr)
+		}
+	}
+	return list
 }

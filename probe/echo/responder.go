@@ -251,7 +251,11 @@ func (r *Responder) Heard(dst []probe.Heard) []probe.Heard {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for s := range r.senders.all() {
-		dst = append(dst, s.heard(now))
+		h := s.heard(now)
+		if home := r.homes[s.key.id].of(s.from); home.IsValid() && home != s.from {
+			h.OtherSource, h.IsAlwaysOther = s.from, true
+		}
+		dst = append(dst, h)
 	}
 	return dst
 }

@@ -617,3 +617,17 @@ func TestResponder_NamesTheOtherSourceOfASenderWhileItLasts(t *testing.T) {
 		t.Errorf("the sender's next run inherits %v", got)
 	}
 }
+
+func TestResponder_NamesTheSourceOfASenderThatIsAlwaysTranslated(t *testing.T) {
+	translated := netip.MustParseAddrPort("10.0.0.200:40000")
+	b := newBench(nil)
+	b.SetHomes(map[uint64]Home{1: {IPv4: source.Addr()}})
+	b.askFrom(probe.Packet{Seq: 1}, translated)
+	if h := b.one(); h.OtherSource != translated.Addr() || !h.IsAlwaysOther {
+		t.Errorf("got %v, always %v; want %v, always", h.OtherSource, h.IsAlwaysOther, translated.Addr())
+	}
+	b.ask(probe.Packet{Seq: 2})
+	if h := b.one(); h.OtherSource.IsValid() || h.IsAlwaysOther {
+		t.Errorf("after a request from its own address it names %v", h.OtherSource)
+	}
+}

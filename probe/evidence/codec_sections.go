@@ -50,6 +50,7 @@ var sections = [...]section{
 	{tag: 25, part: "cni", codec: (*wire).cniAgents},
 	{tag: 26, part: "tunnels", codec: func(w *wire, s *Snapshot) { list(w, &s.TunnelPorts, (*wire).tunnelPort) }},
 	{tag: 27, part: "ipvs", codec: func(w *wire, s *Snapshot) { list(w, &s.VirtualServers, (*wire).virtualServer) }},
+	{tag: 28, part: "bgp", codec: func(w *wire, s *Snapshot) { list(w, &s.BGPAttempts, (*wire).bgpAttempt) }},
 }
 
 // listOf is the section of a list that may be shortened. In gives the list and where to count what
@@ -135,6 +136,11 @@ func (w *wire) bgp(s *Snapshot) {
 	if w.writing && len(w.b) == 0 {
 		w.b = append(w.b, 0)
 	}
+}
+
+func (w *wire) bgpAttempt(a *BGPAttempt) {
+	w.addr(&a.Source)
+	w.addr(&a.Peer)
 }
 
 // chains holds an empty list when there is a firewall to read and nothing in it.

@@ -40,8 +40,9 @@ func meshSnapshot(n int) *Snapshot {
 			ID: 1 << 63, To: node(2), Streams: 4, Took: 5 * time.Second, Bytes: 1e9, Segments: 1e6, Resent: 3,
 			SegmentBytes: 1398, PathMTU: 1450, RTT: time.Millisecond, Limit: 1000, SenderHeld: true, Err: "because",
 		},
-		BGP:        &BGP{Peers: []netip.Addr{node(2), node(3)}},
-		Duplicates: []Duplicate{{netip.MustParseAddr("2001:db8::3"), "eth0"}},
+		BGP:         &BGP{Peers: []netip.Addr{node(2), node(3)}},
+		BGPAttempts: []BGPAttempt{{Source: node(1), Peer: node(4)}},
+		Duplicates:  []Duplicate{{netip.MustParseAddr("2001:db8::3"), "eth0"}},
 		Traces: []probe.Trace{
 			{To: node(2), Flow: 3, IsDead: true, IsBig: true, IsLossy: true,
 				Hops: []netip.Addr{node(9), {}, pod(1, 1)}}, {To: node(3)},

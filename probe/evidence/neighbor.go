@@ -136,6 +136,12 @@ type BGP struct {
 	Peers []netip.Addr
 }
 
+// BGPAttempt is a connection that a BGP daemon has begun to open, and that is not answered yet.
+type BGPAttempt struct{ Source, Peer netip.Addr }
+
+// MaxAttempts bounds those that are kept.
+const MaxAttempts = 16
+
 // MaxSessions bounds the peers of a BGP daemon: in a full mesh there is one for each node.
 const MaxSessions = 256
 

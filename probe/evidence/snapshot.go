@@ -74,6 +74,8 @@ type Snapshot struct {
 
 	// BGP is nil where nobody listens for it, and while nothing is asked: to look for connections takes long.
 	BGP *BGP
+	// BGPAttempts are read with it.
+	BGPAttempts []BGPAttempt
 
 	// Firewall is nil unless the agent may read it (NET_ADMIN).
 	Firewall *Firewall

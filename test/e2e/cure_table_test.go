@@ -19,6 +19,8 @@ const (
 	leastEndedOnPlanes = 90
 	leastEndedReported = 66
 	leastEndedDamage   = 90
+	// A fault of all nodes is often the CNI's configuration, or keeps the other nodes from reporting what they need.
+	leastEndedEverywhere = 60
 	// noRate is for a few chosen faults. The advice must end each of them that is not in knownUncured.
 	noRate = 0
 )

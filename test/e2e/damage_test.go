@@ -73,7 +73,11 @@ func TestRandomDamage(t *testing.T) {
 		total, gray oracle.Totals
 		byClass     = map[string]*oracle.Totals{}
 	)
-	cures := newCureTable(t, leastEndedDamage)
+	least, leastEnded := leastNamed, leastEndedDamage
+	if isEverywhere() {
+		least, leastEnded = leastNamedEverywhere, leastEndedEverywhere
+	}
+	cures := newCureTable(t, leastEnded)
 	seeds := seedsFrom(numberFrom(t, "NETCHECKER_SEED", 1), count)
 	seedsInLabs(numberFrom(t, "NETCHECKER_LABS", 10), seeds, func(seed uint64) {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
@@ -95,10 +99,6 @@ func TestRandomDamage(t *testing.T) {
 	fmt.Printf("TOTAL gray: %v\nTOTAL not gray: %v\n", gray, total)
 	if count >= manyDamages && total.Broke+gray.Broke == 0 {
 		t.Error("no damage has broken anything")
-	}
-	least := leastNamed
-	if isEverywhere() {
-		least = leastNamedEverywhere
 	}
 	if count >= manyDamages && 100*total.Named < least*total.Broke {
 		t.Errorf("fewer than %d %% got the right cause", least)

@@ -21,6 +21,8 @@ type Machine struct {
 	Addr    netip.Addr
 	PodCIDR netip.Prefix
 	Labels  map[string]string
+	// ExternalIP may be the zero Addr.
+	ExternalIP netip.Addr
 }
 
 func (m Machine) node(created metav1.Time, ready corev1.ConditionStatus) *corev1.Node {
@@ -35,6 +37,10 @@ func (m Machine) node(created metav1.Time, ready corev1.ConditionStatus) *corev1
 		},
 	}
 	n.Labels = m.Labels
+	if m.ExternalIP.IsValid() {
+		n.Status.Addresses = append(n.Status.Addresses,
+			corev1.NodeAddress{Type: corev1.NodeExternalIP, Address: m.ExternalIP.String()})
+	}
 	setReady(n, ready, created)
 	return n
 }

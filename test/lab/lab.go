@@ -54,6 +54,8 @@ type Lab struct {
 
 	// serverNode and dnsNode are where the server's pod and the DNS pod run.
 	serverNode, dnsNode atomic.Int64
+	// natNode is the node that MoveBehindNAT has renumbered, or 0.
+	natNode atomic.Int64
 
 	sandboxMu sync.Mutex
 

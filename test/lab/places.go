@@ -12,6 +12,9 @@ func (l *Lab) Config() Config { return l.cfg }
 func (l *Lab) Node(i int) Endpoint {
 	e := Endpoint{Namespace: l.fullName(NodeName(i)), Node: i, NodeName: NodeName(i), Zone: l.zoneName(i),
 		Addr: nodeAddr(i), MTU: NodeMTU}
+	if int64(i) == l.natNode.Load() {
+		e.Addr = privateAddr(i)
+	}
 	if l.cfg.IPv6 {
 		e.Addr6 = nodeAddr6(i)
 	}

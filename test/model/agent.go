@@ -138,7 +138,7 @@ func (a *Agent) Details(most int) (details []mesh.DestDetail, heard []mesh.DestH
 		if d, isNeeded := mesh.PackDetail(0, p.aged(a.now)); isNeeded {
 			details = append(details, mesh.DestDetail{ID: p.Dest, Detail: d})
 		}
-		if _, incoming := p.Trouble(); incoming {
+		if outgoing, incoming := p.Trouble(); incoming || outgoing && p.heard.IsAlwaysOther {
 			heard = append(heard, mesh.DestHeardDetail{ID: p.Dest, HeardDetail: mesh.PackHeardDetail(0, &p.heard)})
 		}
 	}

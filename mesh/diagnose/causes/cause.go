@@ -35,7 +35,7 @@ const (
 	NodeAddressMoved Cause = "node_address_moved"
 	// AddressTranslated means that a NAT rule redirects probes to another agent, or did when their flow began, while
 	// TCP or the probes of pods reach the right one. Or NAT has begun to give probes a source address that their node
-	// does not have.
+	// does not have. Or a node is behind NAT, and its peers send to its private address.
 	AddressTranslated Cause = "address_translated"
 	// IPv6Off means that IPv6 is disabled on the node's interface or pod bridge, by a sysctl or by an MTU below 1280.
 	IPv6Off Cause = "ipv6_off"
@@ -142,7 +142,7 @@ const (
 	// OverlayDeviceDown means that the tunnel device, or the interface by which the node reaches pods, is down.
 	OverlayDeviceDown Cause = "overlay_device_down"
 	// OverlayRoutesMissing means that the tunnel device is up but has lost its routes to other nodes' pods, as happens
-	// when it goes down briefly.
+	// when it goes down briefly. On all nodes, the CNI may never have written them.
 	OverlayRoutesMissing Cause = "overlay_routes_missing"
 	// OverlayAddressMissing means that the tunnel device has lost the address from which the node itself reaches pods.
 	OverlayAddressMissing Cause = "overlay_address_missing"
@@ -185,17 +185,21 @@ const (
 	// pods, a route in the table that a policy rule selects, the local route of an address, or the default route.
 	// Without the last, a node cannot reach Service addresses, and Calico's pods cannot find their gateway.
 	RouteMissing Cause = "route_missing"
-	// RouteWrong means that a route has a different next hop than on healthy nodes or than before, or alternates
-	// between two nodes. A wrong netmask, or a local route that covers the pods, has the same effect.
+	// RouteWrong means that a route has a different next hop than on healthy nodes or than before, alternates
+	// between two nodes, or hides the route to the owner of an address. A wrong netmask, or a local route that covers
+	// the pods, has the same effect.
 	RouteWrong Cause = "route_wrong"
 	// RouteBlackholed means that a route of type blackhole, unreachable or prohibit matches the traffic.
 	RouteBlackholed Cause = "route_blackholed"
 	// BGPSessionDown means that a BGP session is down, so routes to pods are withdrawn.
 	BGPSessionDown Cause = "bgp_session_down"
+	// BGPAddressWrong means that a node's BGP daemon has no session, and uses the address of another interface than the
+	// one with the node's address. The CNI has usually detected the wrong interface.
+	BGPAddressWrong Cause = "bgp_address_wrong"
 	// RoutesWithdrawn means that the routes between a node and other nodes' pods are gone, on either side.
 	RoutesWithdrawn Cause = "routes_withdrawn"
-	// PolicyRuleHijack means that a policy routing rule discards packets, or diverts them and is new or absent on
-	// healthy nodes.
+	// PolicyRuleHijack means that a policy routing rule discards packets, or diverts them and is new, is absent on
+	// healthy nodes or hides the route to their owner.
 	PolicyRuleHijack Cause = "policy_rule_hijack"
 	// PolicyRuleMissing means that a policy routing rule is missing. The node had it before, healthy nodes have it,
 	// or it selects the table `local` or `main`.
@@ -234,9 +238,11 @@ const (
 	// PodMTUHigh means that the pods' MTU exceeds the tunnel's, leaves no room for the tunnel header, or is higher on
 	// one node than on the others.
 	PodMTUHigh Cause = "pod_mtu_high"
-	// PodMTULow means that the pod bridge, or the veth of the agent's pod, has a lower MTU than on other nodes.
+	// PodMTULow means that the pod bridge, or the veth of the agent's pod, has a lower MTU than on other nodes or
+	// than the pod.
 	PodMTULow Cause = "pod_mtu_low"
 	// RouteMTULow means that a route has a lower MTU than its interface and than the same route on healthy nodes.
+	// If all nodes have such routes, they may be intended, and the cause is only probable.
 	RouteMTULow Cause = "route_mtu_low"
 	// FragNeededFiltered means that MTUs differ and ICMP "fragmentation needed" is filtered, so connections open and
 	// then stall.

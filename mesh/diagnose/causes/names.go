@@ -108,6 +108,7 @@ func Causes() []Cause {
 		RouteWrong,
 		RouteBlackholed,
 		BGPSessionDown,
+		BGPAddressWrong,
 		RoutesWithdrawn,
 		PolicyRuleHijack,
 		PolicyRuleMissing,

@@ -94,6 +94,7 @@ var table = slices.Concat(
 	patternRemedies,
 	linkVariants,
 	[]*Remedy{PassPodTraffic},
+	declaredRemedies,
 )
 
 // All returns the whole table.

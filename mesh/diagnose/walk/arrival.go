@@ -126,6 +126,8 @@ func (f *follower) destinationPod() *Hop {
 		return untold(fact)
 	case w.problem != NoProblem:
 		return broken(w.problem, fact, w.String(), "")
+	case w.dev == "lo" && s.Holder(f.source()) == nil:
+		return broken(WrongWay, fact, w.String(), "a route out of the pod")
 	}
 	return configured(fact, strings.TrimSpace(w.String()))
 }

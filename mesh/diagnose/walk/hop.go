@@ -1,6 +1,7 @@
 package walk
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 
@@ -204,6 +205,12 @@ func (h Hop) unrouted(was, beside []Hop) *Hop {
 	}
 	model := h.modelAmong(farAmong(beside))
 	h.Expected, h.example = model.route, model.label()
+	return &h
+}
+
+// Contradicting returns the hop as one whose route does not lead to the declared owner of the address.
+func (h Hop) Contradicting(problem Problem, expected string) *Hop {
+	h.State, h.problem, h.Value, h.Expected = Broken, problem, cmp.Or(h.route, h.Value), expected
 	return &h
 }
 

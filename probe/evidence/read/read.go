@@ -124,6 +124,9 @@ func (r *reading) files() {
 	r.missing("ipvs", err)
 	if len(r.wanted.questions) > 0 && r.Listens("tcp", evidence.BGPPort) {
 		r.BGP, err = readBGP(r.part())
+		if err == nil {
+			r.BGPAttempts, err = readBGPAttempts(r.part())
+		}
 		r.missing("bgp", err)
 	}
 }

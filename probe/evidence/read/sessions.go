@@ -11,8 +11,8 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// stateEstablished is of a TCP connection that stands.
-const stateEstablished = 1
+// The states of a TCP connection that stands, and of one whose first packet is not answered yet.
+const stateEstablished, stateSynSent = 1, 2
 
 // readBGP returns the peers to which a BGP session is connected. Either end may have opened it.
 func readBGP(stop time.Time) (*evidence.BGP, error) {
@@ -44,4 +44,21 @@ func askPeers(stop time.Time, family byte, end int) (peers []netip.Addr, err err
 		}
 	})
 	return peers, err
+}
+
+// readBGPAttempts returns some of the connections that wait for an answer from the port of BGP.
+func readBGPAttempts(stop time.Time) (attempts []evidence.BGPAttempt, err error) {
+	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
+		request := socketsIn(family, stateSynSent)
+		binary.BigEndian.PutUint16(request[10:], evidence.BGPPort)
+		err := askSockets(stop, request, func(b []byte) {
+			if len(attempts) < evidence.MaxAttempts {
+				attempts = append(attempts, evidence.BGPAttempt{Source: socketAddr(b, 8), Peer: socketAddr(b, 24)})
+			}
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return attempts, nil
 }

@@ -98,6 +98,7 @@ cause:
   - route_wrong
   - route_blackholed
   - bgp_session_down
+  - bgp_address_wrong
   - routes_withdrawn
   - policy_rule_hijack
   - policy_rule_missing

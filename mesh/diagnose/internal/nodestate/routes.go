@@ -118,6 +118,9 @@ func (c *Comparison) TunnelName() string { return Majority(c, c.tunnelAt) }
 
 // tunnelAt is the device by which a healthy node sends to them, "" for the physical one, and whether that is known.
 func (c *Comparison) tunnelAt(n int, s *evidence.Snapshot) (string, bool) {
+	if l := c.unusedTunnel(n); l != nil {
+		return l.Name, true
+	}
 	dev := c.PodDevice(n)
 	if dev == "" { // the only other nodes are suspects themselves: any tunnel will do
 		if i := slices.IndexFunc(s.Links, func(l evidence.Link) bool { return l.VXLAN != nil }); i >= 0 {

@@ -17,8 +17,10 @@ type Reader struct {
 	Baseline *Baseline
 	// PodCIDRsOf returns the podCIDRs of a Node. It may be nil.
 	PodCIDRsOf func(node string) []netip.Prefix
-	decoded    decoded
-	sets       map[*locate.PathStats]*Set
+	// ExternalIPsOf returns the ExternalIPs of a Node. It may be nil.
+	ExternalIPsOf func(node string) []netip.Addr
+	decoded       decoded
+	sets          map[*locate.PathStats]*Set
 }
 
 // Next begins a round. It keeps what the last one has decoded.
@@ -49,7 +51,7 @@ func (r *Reader) set(p *locate.PathStats) *Set {
 	if s := r.sets[p]; s != nil {
 		return s
 	}
-	s := &Set{Stats: p, decoded: r.decoded, podCIDRsOf: r.PodCIDRsOf}
+	s := &Set{Stats: p, decoded: r.decoded, podCIDRsOf: r.PodCIDRsOf, externalIPsOf: r.ExternalIPsOf}
 	for network := range s.agents {
 		s.agents[network] = make([]received, len(p.Nodes))
 		for n := range p.Nodes {
@@ -108,9 +110,10 @@ type Set struct {
 	// PodNetworks caches the pod network of each node for the rules that derive it.
 	PodNetworks []netip.Prefix
 
-	agents     [mesh.Networks][]received
-	decoded    decoded
-	podCIDRsOf func(node string) []netip.Prefix
+	agents        [mesh.Networks][]received
+	decoded       decoded
+	podCIDRsOf    func(node string) []netip.Prefix
+	externalIPsOf func(node string) []netip.Addr
 	// twins caches the result of SharingAddress.
 	twins [][]int
 	pasts []*past

@@ -33,6 +33,12 @@ func (p *Pattern) FailsInside() bool {
 	return c.Heard[mesh.Pod] && c.Local[mesh.Pod] == p.Class || c.Heard[mesh.Host] && c.Local[mesh.Host] == p.Class
 }
 
+// MayFailInside is FailsInside, or true if the pod agents that would show it have fallen silent.
+func (p *Pattern) MayFailInside() bool {
+	_, areSilent := p.reporting(mesh.Pod)
+	return p.FailsInside() || areSilent || p.IsNode() && p.Reports.Late[mesh.Pod]
+}
+
 // IsLocalPartOfMore reports whether the suspect's local paths are dead, and only established flows keep others alive.
 func (p *Pattern) IsLocalPartOfMore() bool { return p.IsWithinNode() && p.Cells.IsNewLost() }
 
@@ -257,6 +263,13 @@ func arePodsDetached(p *Pattern) bool {
 func isOverlayWide(p *Pattern) bool {
 	hasHostAgent := func(n locate.Node) bool { return n.Agent[mesh.Host] >= 0 }
 	return p.Cells.Touches(hp) || !slices.ContainsFunc(p.Stats.Nodes, hasHostAgent)
+}
+
+// othersLoseConnections reports whether paths fail between the nodes that are not suspected. A network that loses many
+// segments makes any agent seem to hang.
+func othersLoseConnections(p *Pattern) bool {
+	c := p.Count(p.KindToFollow(), locate.Out, p.controls, p.controls)
+	return 4*c.Bad > c.Known
 }
 
 // ProbePort returns the port at which an affected agent answers probes.

@@ -184,7 +184,7 @@ var table = []Rule{
 		Waiting(3 * second).Needing(ofConnections),
 	entry(AtConnections, agentRefuses, isNode, isTCPRefused).
 		Waiting(3 * second).Needing(ofConnections),
-	proven(causes.Answered, AtConnections, agentStalls, isNode, isTCPHung).
+	proven(causes.Answered, AtConnections, agentStalls, isNode, isTCPHung, not(othersLoseConnections)).
 		Waiting(3 * second).Needing(ofConnections),
 	entry(AtConnections, answeredByOther, isCluster, isTCPHung).
 		Waiting(3 * second).Needing(ofConnections),
@@ -218,7 +218,7 @@ var table = []Rule{
 		Waiting(3*second, ifSomePaths).Needing(ofCause),
 	entry(AtSize|AtQuality, mtuMismatch, losesLarge, isTooBig).
 		Waiting(2*second, ifSomeFlows, ifLocalMTU, ifSomePaths).Needing(ofCause),
-	entry(AtSize, because(causes.UnderlayMTULow, mtuBlackhole), fails(hh), not((*Pattern).FailsInside)).
+	entry(AtSize, because(causes.UnderlayMTULow, mtuBlackhole), fails(hh), not((*Pattern).MayFailInside)).
 		Waiting(2 * second).Needing(ofCause),
 	entry(AtSize|AtQuality, mtuBlackhole, losesLarge).
 		Waiting(2*second, ifSomeFlows, ifLocalMTU, ifSomePaths).Needing(ofCause),

@@ -50,6 +50,10 @@ var addressRules = []Rule{
 		Cause: causes.DuplicatePodIP, Kind: causes.AddressConflict, Symptoms: atDead &^ atNodeItself,
 		Eval: heldOnPath(mesh.Pod), Title: "The address of a pod is also on {holder}",
 		Detail: "{address} belongs to a pod on {got}, but is also on {device} of {others}.",
+		Cluster: message.Text{
+			Title:  "Nodes have the addresses of other nodes' pods",
+			Detail: "{address} of a pod on {got} is one of them.",
+		},
 	},
 	{
 		Cause: causes.DuplicatePodIP, Kind: causes.AddressConflict, Symptoms: atPods | atPair,
@@ -81,6 +85,10 @@ var addressRules = []Rule{
 		Cause: causes.DuplicateNodeIP, Kind: causes.AddressConflict, Symptoms: atDead,
 		Eval: heldOnPath(mesh.Host), Title: "The address of {got} is also on {holder}",
 		Detail: "{address} is on {device} of {others}, so packets for its owner end there.",
+		Cluster: message.Text{
+			Title:  "Nodes have the addresses of other nodes",
+			Detail: "{address} of {got} is also on {device} of others.",
+		},
 	},
 	{
 		Cause: causes.DuplicateNodeIP, Kind: causes.AddressConflict, Symptoms: atNodeItself, Eval: answeredByNode,

@@ -68,6 +68,9 @@ func (r *repair) foreignAddress() []remedy.Advice {
 	if r.rule.At == walk.Tunnel {
 		return r.sharedTunnelAddress(addr)
 	}
+	if r.IsCluster() {
+		r.deleteOtherAgentsAddresses(addr)
+	}
 	isAnnounced := false
 	for _, n := range r.nodes {
 		l := r.Links(n, r.network).Holder(addr)
@@ -84,6 +87,18 @@ func (r *repair) foreignAddress() []remedy.Advice {
 		return append(r.collected(), r.relearnOnPeers(r.nodeAt(addr), addr))
 	}
 	return r.collected()
+}
+
+// deleteOtherAgentsAddresses covers the further addresses of agents that nodes have beside one, in a fault of all.
+func (r *repair) deleteOtherAgentsAddresses(but netip.Addr) {
+	lookups, _ := r.failingLookups()
+	for i := range lookups {
+		l := &lookups[i]
+		to := l.packet.Destination
+		if link := l.s.Holder(to); link != nil && !link.HasServices() && to != but && l.node != l.to {
+			r.deleteAddress(l.node, link, to)
+		}
+	}
 }
 
 func (r *repair) deleteAddress(n int, l *evidence.Link, addr netip.Addr) {

@@ -252,7 +252,7 @@ func (r *repair) policyRules() []remedy.Advice {
 		l := &lookups[i]
 		fix, v := remedy.RestoreRule, ruleGone(l)
 		if r.Result.Cause == causes.PolicyRuleHijack {
-			fix, v = remedy.DeleteRule, cmp.Or(ruleDiscards(l), ruleAdded(l))
+			fix, v = remedy.DeleteRule, cmp.Or(ruleDiscards(l), ruleAdded(l), ruleHides(l))
 		}
 		if v != nil && (fix == remedy.RestoreRule || v.policyRule.Priority == r.policyRule.Priority) {
 			r.add(l.node, fix, remedy.Values{"rule": ruleValue(*v.policyRule)})

@@ -83,7 +83,7 @@ func (d *diagnosis) isTested(f *followed) bool {
 	if t == nil {
 		return false
 	}
-	areRepliesDropped := d.hasArrived && t.from == d.Culprit
+	areRepliesDropped := d.hasArrived && t.from == d.dropNode(&d.Result)
 	return f.direction == t.direction && !areRepliesDropped ||
 		f.direction == direction{t.to, t.from} && areRepliesDropped
 }
@@ -154,6 +154,12 @@ func (d *diagnosis) replyWalk() *followed {
 		return nil
 	}
 	f := &followed{direction: direction{d.walks[0].from + d.walks[0].to - d.Culprit, d.Culprit}}
+	if t := d.provenBy; d.Culprit == none {
+		if t == nil || t.from == t.to {
+			return nil
+		}
+		f.direction = direction{t.to, t.from}
+	}
 	p := d.path(f.direction)
 	p.To.HostAddr = cmp.Or(p.Tunnel().Address(p.To.HostAddr.Is6()), p.To.HostAddr)
 	p.FromPod, p.ToPod = true, false

@@ -246,6 +246,8 @@ const (
 	allPeers
 	// past is the baseline alone, for a value of which each node has its own.
 	past
+	// nothingButNormal is for a value whose harm is observed, so that it is wrong even if all nodes have it.
+	nothingButNormal
 )
 
 // setting is a property of a device that should be as on healthy nodes, and as before the fault.
@@ -337,10 +339,14 @@ func (p setting[T]) compare(in *Input, d device, harms func(in *Input, got, want
 const (
 	onOtherNodes = "on other nodes"
 	beforeFault  = "before the fault"
+	normally     = "normally"
 )
 
 // expected returns the value that a setting should have, and the reference for it; "" if there is none.
 func (p setting[T]) expected(in *Input, d device, got T) (want T, where string) {
+	if p.by == nothingButNormal {
+		return *p.normal, normally
+	}
 	var known string
 	if was := in.BaselineOf(d.node, d.network()); was != nil {
 		known, want = p.read(in, was, d.name)
@@ -361,7 +367,7 @@ func (p setting[T]) expected(in *Input, d device, got T) (want T, where string) 
 	case known != "":
 		return want, beforeFault
 	case p.normal != nil:
-		return *p.normal, "normally"
+		return *p.normal, normally
 	}
 	return want, ""
 }
@@ -468,6 +474,7 @@ func sysctl(family mesh.Family, names ...string) setting[int64] {
 }
 
 func (p setting[T]) normally(v T) setting[T] { p.normal = &v; return p }
+func (p setting[T]) absolute() setting[T]    { p.by = nothingButNormal; return p }
 func (p setting[T]) own() setting[T]         { p.by = past; return p }
 
 // firstOf returns an Eval that tries others in order.

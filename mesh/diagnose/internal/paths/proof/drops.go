@@ -36,12 +36,28 @@ var (
 
 // drop returns the result that a suspect node counts the lost probes as dropped, or nil.
 func (in *Input) drop() *Result {
-	return firstResult(in.Suspects(), func(n int) *Result {
+	return in.onDropping(func(n int) *Result {
 		if d := in.dropOn(n); d != nil {
 			return d.Result
 		}
 		return nil
 	})
+}
+
+// onDropping evaluates a condition on the suspect nodes or, for a fault of all nodes, on those that were tested.
+func (in *Input) onDropping(eval func(n int) *Result) *Result {
+	if in.IsCluster() {
+		return in.onTested(eval)
+	}
+	return firstResult(in.Suspects(), eval)
+}
+
+// dropNode returns the node on which a result has counted its drop.
+func (in *Input) dropNode(v *Result) int {
+	if v.OnlyTested != "" {
+		return in.NumberOf(v.OnlyTested)
+	}
+	return v.Culprit
 }
 
 // dropOn returns the drop in the host's namespace of a node, or nil. One that is placed exactly is preferred.
@@ -273,10 +289,18 @@ func (in *Input) unsentDrop(r *response, mayBeWrapped bool) *drop {
 		return nil
 	case r.isEnd(r.node):
 		return in.newDrop(r, unsent, walk.Output)
+	case in.mayBeRedirectedToNobody(r):
+		return nil
 	case mayBeWrapped:
 		return in.newDrop(r, unsent, walk.Forward|walk.Output)
 	}
 	return in.newDrop(r, unsent, walk.Forward)
+}
+
+// mayBeRedirectedToNobody reports whether NAT may send one protocol for a node's pod to an address that does not answer
+// ARP. Such packets are routed and never sent too.
+func (in *Input) mayBeRedirectedToNobody(r *response) bool {
+	return in.IsCluster() && in.Connects && r.node == r.to && in.Host(r.node).NeighborTable.Bad > 0
 }
 
 // mayRedirect reports whether NAT may send the probes for a node's own address elsewhere. What it routes are then no
@@ -392,7 +416,7 @@ func podDrop(in *Input) *Result {
 		return nil
 	}
 	isIPv6 := in.Stats.Family == mesh.IPv6
-	return firstResult(in.Suspects(), func(n int) *Result {
+	return in.onDropping(func(n int) *Result {
 		f, r := undelivered, in.responding(n, mesh.Pod, ofBalance(evidence.Undelivered(isIPv6)))
 		if r == nil {
 			f, r = unsent, in.responding(n, mesh.Pod, ofBalance(evidence.Unsent(isIPv6)))

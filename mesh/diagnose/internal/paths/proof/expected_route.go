@@ -11,8 +11,8 @@ import (
 	"netchecker/probe/evidence"
 )
 
-// expectedRoute returns the route that a lost packet should take: that of the baseline, or else the counterpart of one
-// that works between other nodes. It returns nil if that is not certain.
+// expectedRoute returns the route that a lost packet should take: that of the baseline, the counterpart of one that
+// works between other nodes, or a hidden one to the owner of its address. It returns nil if that is not certain.
 func (l *lookup) expectedRoute() *evidence.Route {
 	if was, isKnown := l.before(); isKnown && !was.Discards() && !isMultipath(l.was, was.Route) {
 		return was.Route
@@ -22,7 +22,7 @@ func (l *lookup) expectedRoute() *evidence.Route {
 			return route
 		}
 	}
-	return nil
+	return l.hiddenRoute()
 }
 
 func isMultipath(s *evidence.Snapshot, route *evidence.Route) bool {

@@ -75,29 +75,35 @@ var firewallRules = []Rule{
 	{
 		Cause: causes.HostFirewallReject, Symptoms: atCounted | atConnections, Eval: countedRejects,
 		Title: "The host firewall of {node} rejects {some}inbound packets", Detail: "{observed}",
+		Cluster: message.Text{Title: "Host firewalls reject {some}inbound packets on {holder}"},
 	},
 	{
-		Cause: causes.PolicyOrFilter, Symptoms: atPods | atPair | atConnections | atQuality | atSize, At: walk.Pod,
-		Eval:  podDrop,
-		Title: "The agent's pod on {node} drops {some}{what} packets", Detail: "{observed}",
+		Cause: causes.PolicyOrFilter, Symptoms: atPods | atPair | atCluster | atConnections | atQuality | atSize,
+		Eval: podDrop, At: walk.Pod,
+		Cluster: message.Text{Title: "The agents' pods drop {some}{what} packets on {holder}"},
+		Title:   "The agent's pod on {node} drops {some}{what} packets", Detail: "{observed}",
 		Remedy: remedy.ResetPodFilter,
 	},
 	{Symptoms: atDead | atConnections, Eval: patternFilterDrops},
-	{
-		Cause: causes.HostFirewallDrop, Symptoms: atCounted, Eval: countedAt(walk.Input, walk.Output),
-		Title:  "The host firewall of {node} drops {some}{what} packets",
-		Detail: "{observed}",
-	},
-	{
-		Cause: causes.ForwardDropped, Symptoms: atCounted, Eval: countedAt(walk.Forward),
-		Title:  "{node} drops {some}packets that it should forward",
-		Detail: "{observed}",
-	},
 	{
 		Cause: causes.ForwardDropped, Kind: causes.ForwardingBroken, Symptoms: atCluster | atConnections,
 		Eval:   forwardDropsEverywhere,
 		Title:  "Packets that should be forwarded are dropped on {holder}",
 		Detail: "{observed}",
+	},
+	{
+		Cause: causes.HostFirewallDrop, Symptoms: atCounted | atConnections,
+		Eval:    when(mayBeOwnPackets, countedAt(walk.Input, walk.Output)),
+		Title:   "The host firewall of {node} drops {some}{what} packets",
+		Detail:  "{observed}",
+		Cluster: message.Text{Title: "Host firewalls drop {some}{what} packets on {holder}"},
+	},
+	{
+		Cause: causes.ForwardDropped, Symptoms: atCounted | atConnections,
+		Eval:    when(needsLayer, countedAt(walk.Forward)),
+		Title:   "{node} drops {some}packets that it should forward",
+		Detail:  "{observed}",
+		Cluster: message.Text{Title: "Some packets that should be forwarded are dropped on {holder}"},
 	},
 }
 
@@ -159,7 +165,7 @@ func pingOnlyFaults() []message.Possible {
 // filter returns the result that a packet filter of a suspect node drops the probes, or nil.
 func (in *Input) filter() *Result {
 	if v := in.drop(); v != nil {
-		v.Facts = append(v.Facts, in.DropsOf(v.Culprit, in.mayMatchProbes)...)
+		v.Facts = append(v.Facts, in.DropsOf(in.dropNode(v), in.mayMatchProbes)...)
 		return v
 	}
 	return firstResult(in.Suspects(), func(n int) *Result {
@@ -205,6 +211,15 @@ func countedAt(layers ...walk.Layer) func(*Input) *Result {
 	}
 }
 
+// needsLayer reports whether a drop is named by its layer. Where one protocol of single nodes fails, that names it.
+func needsLayer(in *Input) bool { return in.IsCluster() || in.Symptom() != atConnections }
+
+// mayBeOwnPackets is needsLayer, unless all nodes lose forwarded packets that no filter for their own explains.
+func mayBeOwnPackets(in *Input) bool {
+	losesForwarded := in.IsCluster() && in.Cells.Touches(pp) && !in.Cells.Touches(hh)
+	return needsLayer(in) && !losesForwarded
+}
+
 // forwardDropsEverywhere is countedAt for forwarded packets, where the fault is on all nodes. A firewall that has just
 // started drops only new connections.
 func forwardDropsEverywhere(in *Input) *Result {
@@ -229,8 +244,11 @@ func patternFilterDrops(in *Input) *Result {
 	if in.Proof != causes.Eliminated || in.Cause == causes.UnderlayFiltered || isDetached {
 		return nil
 	}
-	v := in.filter()
-	if v == nil && in.Kind == causes.PodIngressBlocked { // counters do not tell a policy from a firewall
+	var v *Result
+	switch {
+	case !in.IsCluster():
+		v = in.filter()
+	case in.Kind == causes.PodIngressBlocked: // counters do not tell a policy from a firewall
 		v = forwardDropsEverywhere(in)
 	}
 	if v == nil || in.Rule.At&v.At == 0 {

@@ -91,7 +91,8 @@ var settingRules = []Rule{
 	},
 	{
 		Cause: causes.NeighborUnresolved, Symptoms: atDead,
-		Eval: firstOf(arpIgnore.becomes(ignoresAllARP, onPath&^onTunnel),
+		Eval: firstOf(arpIgnore.normally(0).becomes(ignoresAllARP, onPath&^onTunnel),
+			when((*Input).lacksNeighbor, arpIgnore.normally(0).absolute().becomes(ignoresAllARP, onUplink)),
 			arpIgnore.becomes(ignoresOtherSubnets, onPodPort|onPodInterface),
 			when(func(in *Input) bool { return !in.IsNode() || in.hasPodLink(in.Node) }, // or it has left a bridge
 				sysctl(mesh.IPv4, "net.ipv4.conf.DEV.proxy_arp", "net.ipv4.conf.all.proxy_arp").becomes(0, onPodPort))),
@@ -99,12 +100,12 @@ var settingRules = []Rule{
 	},
 	{
 		Cause: causes.SysctlWrong, Symptoms: atDead,
-		Eval: firstOf(sysctl(mesh.IPv4, "net.ipv4.ip_default_ttl").differs(onPath, expiresEarly),
-			sysctl(mesh.IPv6, "net.ipv6.conf.DEV.hop_limit").differs(onPath, expiresEarly)),
+		Eval: firstOf(sysctl(mesh.IPv4, "net.ipv4.ip_default_ttl").normally(defaultTTL).differs(onPath, expiresEarly),
+			sysctl(mesh.IPv6, "net.ipv6.conf.DEV.hop_limit").normally(defaultTTL).differs(onPath, expiresEarly)),
 		Title: "Packets from {holder} expire on their way", Detail: sysctlDetail,
 	},
 	{
-		Cause: causes.NeighborUnresolved, Symptoms: atDead, Eval: arpFlag.becomes("NOARP", onPath),
+		Cause: causes.NeighborUnresolved, Symptoms: atDead, Eval: arpFlag.normally("on").becomes("NOARP", onPath),
 		Title: "ARP is switched off on {device} of {holder}", Detail: settingDetail,
 	},
 	{
@@ -145,6 +146,8 @@ const (
 	ignoresOtherSubnets, ignoresAllARP = 2, 8
 	// minTTL lets a packet pass two nodes and two routers.
 	minTTL = 5
+	// defaultTTL is that of Linux.
+	defaultTTL = 64
 )
 
 // The settings of links.
@@ -219,6 +222,11 @@ func readLinkState(_ *Input, s *evidence.Snapshot, dev string) (name, state stri
 		return "link " + dev, absent
 	}
 	return "", ""
+}
+
+// lacksNeighbor reports whether a walk ends at a next hop between nodes that does not answer.
+func (in *Input) lacksNeighbor() bool {
+	return in.anyHop(func(h walk.Hop) bool { return h.Name == walk.OuterRoute && h.Problem() == walk.NoNeighbor })
 }
 
 func isAttached(_ *Input, got, _ string) bool     { return got != "none" }

@@ -7,6 +7,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
+	"netchecker/mesh/diagnose/internal/dataplane"
 	"netchecker/mesh/diagnose/internal/message"
 	"netchecker/mesh/diagnose/internal/nodestate"
 	"netchecker/mesh/diagnose/locate"
@@ -56,7 +57,8 @@ var mtuRules = []Rule{
 		Title: lowMTU, Detail: settingDetail,
 	},
 	{
-		Cause: causes.PodMTULow, Kind: causes.MTUMismatch, Symptoms: atSize, Eval: linkMTU.differs(onPodSide, tooLow),
+		Cause: causes.PodMTULow, Kind: causes.MTUMismatch, Symptoms: atSize,
+		Eval:  firstOf(linkMTU.differs(onPodSide, tooLow), onDevices(onBridge|onPodPort, podLinkBelowPod)),
 		Title: lowMTU, Detail: settingDetail,
 	},
 	{
@@ -70,6 +72,12 @@ var mtuRules = []Rule{
 		Cause: causes.RouteMTULow, Kind: causes.MTUMismatch, Symptoms: atSize, Eval: routeMTULow, At: walk.Routes,
 		Title:  "A route on {holder} has the low MTU {got}",
 		Detail: "The link of \"{route}\" has MTU {want}, and routes on healthy paths do not set {got}.",
+	},
+	{
+		Cause: causes.RouteMTULow, Kind: causes.MTUMismatch, Symptoms: atSize, At: walk.Routes,
+		Eval:   when((*Input).IsCluster, likeliest(routeMTULowEverywhere)),
+		Title:  "Routes on {holder} have the low MTU {got}",
+		Detail: "The link of \"{route}\" has MTU {want}.", Remedy: remedy.ReviewRouteMTU,
 	},
 	{
 		Cause: causes.RouterMTULow, Symptoms: atSize | atQuality, Eval: routerOf(causes.MTUBlackhole), At: walk.Network,
@@ -157,6 +165,27 @@ func routeMTULow(in *Input) *Result {
 	return v
 }
 
+// routeMTULowEverywhere looks for such a route on most nodes. It may be meant for a network that carries no more, and
+// eBPF sets one for its tunnel.
+func routeMTULowEverywhere(in *Input) *Result {
+	return in.onMost(func(n int) *Result {
+		return in.lowRoute(n, mesh.Host, func(_ mesh.Network, s *evidence.Snapshot, r *evidence.Route) bool {
+			return in.isOnPath(s, r) && !dataplane.HasForwarder(s)
+		})
+	})
+}
+
+// podLinkBelowPod looks for nodes whose end of a pod's link, or whose bridge, has a lower MTU than the pod itself.
+func podLinkBelowPod(in *Input, d device, s *evidence.Snapshot) *Result {
+	l, want := s.Link(d.name), in.podLinkMTU(d.node)
+	if l == nil || !in.IsCluster() || !tooLow(in, l.MTU, want) {
+		return nil
+	}
+	v := in.onDevice(d, "MTU of "+l.Name, fmt.Sprint(l.MTU), fmt.Sprint(want))
+	v.Args.Reference = "in the agent's pod"
+	return v
+}
+
 // lowRoute returns the first route of a namespace whose MTU explains the fault and that is odd, or nil.
 func (in *Input) lowRoute(n int, network mesh.Network,
 	isOdd func(mesh.Network, *evidence.Snapshot, *evidence.Route) bool) *Result {
@@ -232,7 +261,7 @@ func podMTUOverUplink(in *Input) *Result {
 // fabricMTULow is what remains if large packets of a node itself vanish and no MTU on it differs.
 func fabricMTULow(in *Input) *Result {
 	l := in.Uplink(in.Node)
-	if in.Network != "host" || in.Kind != causes.MTUBlackhole || l == nil || in.FailsInside() || in.drop() != nil {
+	if in.Network != "host" || in.Kind != causes.MTUBlackhole || l == nil || in.MayFailInside() || in.drop() != nil {
 		return nil
 	}
 	v := in.remaining(in.NewFact(in.Node, "MTU of "+l.Name, fmt.Sprint(l.MTU), "what the path carries, which is less"))

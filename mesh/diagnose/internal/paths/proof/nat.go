@@ -11,46 +11,91 @@ import (
 	"netchecker/mesh/diagnose/remedy"
 )
 
-var natRules = []Rule{{
-	Cause: causes.AddressTranslated, Symptoms: atDead | atConnections | atQuality, At: advice.AnyHop,
-	Eval:   when(func(in *Input) bool { return in.Cells.Touched(locate.Out) != 0 }, sourceTranslated),
-	Title:  "NAT gives packets from {holder} a wrong source address",
-	Detail: "Peers receive probes of {address} from {got}, which the node does not have. {observed}",
-	Remedy: remedy.DeleteSourceNAT,
-}}
+var natRules = []Rule{
+	{
+		Cause: causes.AddressTranslated, Symptoms: atDead, At: advice.AnyHop, Eval: behindNAT,
+		Title:  "{node} is behind NAT, and peers {probably}use the wrong address",
+		Detail: "Its packets arrive from {got}{found}. Peers send to {address}, which they do not reach.",
+		Remedy: remedy.RegisterPublicAddress,
+	},
+	{
+		Cause: causes.AddressTranslated, Symptoms: atDead | atConnections | atQuality, At: advice.AnyHop,
+		Eval:   when(func(in *Input) bool { return in.Cells.Touched(locate.Out) != 0 }, sourceTranslated),
+		Title:  "NAT gives packets from {holder} a wrong source address",
+		Detail: "Peers receive probes of {address} from {got}, which the node does not have. {observed}",
+		Remedy: remedy.DeleteSourceNAT,
+	},
+}
 
-// sourceTranslated looks for peers that have begun to receive the lost probes of a node from one foreign address.
-func sourceTranslated(in *Input) *Result {
-	if !in.IsNode() || !in.isFresh(in.Node) || !in.Host(in.Node).HasRead("addresses") {
+// behindNAT looks for a node that reaches its peers from a foreign address, and that they do not reach at its own. Only
+// an ExternalIP is known to lead back to the node.
+func behindNAT(in *Input) *Result {
+	isOneWay := in.Cells.At(hh, locate.In) == locate.Broken && in.Cells.At(hh, locate.Out) < locate.Mixed
+	if !in.IsNode() || !isOneWay {
 		return nil
+	}
+	v, source := in.foreignSource(in.Node, hh, in.Stats.View.ConstantSource)
+	switch {
+	case v == nil:
+		return nil
+	case in.IsExternalIP(in.Node, source):
+		v.Args.Found = ", its ExternalIP"
+	default:
+		v.Proof = causes.Eliminated
+	}
+	v.Kind, v.IsWall = causes.NodeUnreachable, false
+	return v
+}
+
+// sourceTranslated looks for peers that receive the lost probes of a node from one foreign address. A node itself may
+// be behind NAT on purpose, so its own probes count only if that has begun.
+func sourceTranslated(in *Input) *Result {
+	if !in.IsNode() && !in.IsCluster() {
+		return nil
+	}
+	view := in.Stats.View
+	return in.onMost(func(n int) *Result {
+		v, _ := in.foreignSource(n, pp, view.OtherSource)
+		if v == nil && in.Cells.At(pp, locate.Out) == locate.Broken {
+			v, _ = in.foreignSource(n, pp, view.ConstantSource)
+		}
+		if v != nil {
+			v.Args.Holder = "pods of " + in.Name(n)
+			return v
+		}
+		v, _ = in.foreignSource(n, hh, view.OtherSource)
+		return v
+	})
+}
+
+// foreignSource returns a result and the address if two peers receive a node's probes from one that it does not have.
+func (in *Input) foreignSource(
+	n int, kind mesh.PathKind, sourceOf func(from, to int, f mesh.Family) netip.Addr,
+) (*Result, netip.Addr) {
+	if !in.isFresh(n) || !in.Host(n).HasRead("addresses") {
+		return nil, netip.Addr{}
 	}
 	const maxReceivers = 16
 	peers := in.Peers
 	if len(peers) == 0 {
 		peers = in.Healthy
 	}
-	for _, kind := range []mesh.PathKind{pp, hh} {
-		network, _ := kind.Ends()
-		own, receivers := in.Addr(in.Node, network), map[netip.Addr]int{}
-		for _, peer := range locate.Spread(peers, maxReceivers) {
-			from, to, _ := in.Stats.Ends(in.Node, peer, kind)
-			source := in.Stats.View.OtherSource(from, to, in.Stats.Family)
-			if !source.IsValid() || in.Holder(in.Node, source) != nil || in.isAgentAddress(source) {
-				continue
-			}
-			if receivers[source]++; receivers[source] == 2 {
-				fact := in.NewFact(peer, "source of the probes of "+own.String(), source.String(), own.String())
-				fact.IsExternal = true
-				v := in.shown(in.Node, fact)
-				if network == mesh.Pod {
-					v.Args.Holder = "pods of " + in.Name(in.Node)
-				}
-				v.Args.Address, v.Args.Got = own.String(), source.String()
-				return v
-			}
+	network, _ := kind.Ends()
+	own, receivers := in.Addr(n, network), map[netip.Addr]int{}
+	for _, peer := range locate.Spread(peers, maxReceivers) {
+		from, to, _ := in.Stats.Ends(n, peer, kind)
+		source := sourceOf(from, to, in.Stats.Family)
+		if !source.IsValid() || in.Holder(n, source) != nil || in.Holder(peer, source) != nil ||
+			in.isAgentAddress(source) {
+			continue
+		}
+		receivers[source]++
+		if receivers[source] == min(2, len(in.Stats.All())-1) {
+			fact := in.ProbeFact(peer, "source of the probes of "+own.String(), source.String(), own.String())
+			return in.shown(n, fact).with(Args{Address: own.String(), Got: source.String()}), source
 		}
 	}
-	return nil
+	return nil, netip.Addr{}
 }
 
 // isAgentAddress reports whether any agent has an address. A sender may have held it as well, in a conflict.

@@ -70,7 +70,7 @@ var podRules = []Rule{
 		Eval: podRouteMissing, At: walk.Routes | walk.PodLink, Title: "{node} has no route to its own pod {address}",
 	},
 	{
-		Cause: causes.NeighborWrong, Kind: causes.PodAttachmentBroken, Symptoms: atPodLink | atForwarding,
+		Cause: causes.NeighborWrong, Kind: causes.PodAttachmentBroken, Symptoms: atPods,
 		Eval:   brokenAt{at: []string{walk.Delivery}, side: ownSide}.by(walk.NotThere),
 		Title:  "{node} has a wrong ARP entry for its own pod",
 		Detail: "It resolves {address} to {got}, but the pod has {want}.",
@@ -92,6 +92,17 @@ var podRules = []Rule{
 
 // unresolvedRules describe what was observed where no difference explains it.
 var unresolvedRules = []Rule{
+	{
+		Cause: causes.RoutesWithdrawn, Kind: causes.RoutingBroken, Symptoms: atCluster,
+		Eval:   likeliest(when(sparesHosts, onLostPackets(routesNeverWritten))),
+		Title:  "Nodes have no routes to each other's pods",
+		Detail: "These packets take the default route, although the nodes share a subnet.",
+		Remedy: remedy.FindUnwrittenRoutes,
+		Possible: []message.Possible{
+			{Text: "a CNI that has not written its routes", Cause: causes.RoutesWithdrawn, At: walk.Routes},
+			{Text: "a router or cloud route table that lacks the pods", At: walk.Network, Step: remedy.CheckArrival},
+		},
+	},
 	{
 		Kind: causes.RoutingBroken, Symptoms: atCluster, Eval: plainRoutes,
 		Title:  "Pods of different nodes do not reach each other",

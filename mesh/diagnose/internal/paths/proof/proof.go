@@ -3,8 +3,8 @@
 // walk.go follows a lost packet through the nodes' look-ups, and experiments.go finds the counters that respond to the
 // lost probes; other counters only order the possible causes (hints.go). The first rule whose evidence matches then
 // names the cause; there is one file of rules for each subsystem. A match is ignored if the rule finds the same in the
-// baseline, since a node may differ from the others on purpose. bracket.go says between which hops the packets are
-// lost.
+// baseline, since a node may differ from the others on purpose. Without a baseline, declared.go holds routes against
+// the addresses of nodes and pods. bracket.go says between which hops the packets are lost.
 package proof
 
 import (

@@ -43,7 +43,7 @@ func (in *Input) isRejected() bool {
 // countedRejects looks for a node that drops the probes and answers them with an ICMP error.
 func countedRejects(in *Input) *Result {
 	v := countedAt(walk.Input)(in)
-	if v == nil || v.provenBy.to != v.Culprit {
+	if v == nil || v.provenBy.to != in.dropNode(v) {
 		return nil
 	}
 	t := v.provenBy

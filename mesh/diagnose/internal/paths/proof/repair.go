@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"netchecker/mesh"
+	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/remedy"
 )
@@ -145,7 +146,8 @@ func (r *repair) collected() (list []remedy.Advice) {
 	if r.isOfDaemon {
 		list = append(list, remedy.Advice{Remedy: remedy.FindLostSession})
 	}
-	if len(edits) > maxEdits || r.leavesNodesOut() {
+	mayBeOnSilent := r.Alone && len(edits) > 0 && r.Result.Proof >= causes.Answered && r.HostBaseline(r.Node) == nil
+	if len(edits) > maxEdits || r.leavesNodesOut() || mayBeOnSilent {
 		list = append(list, remedy.Advice{Remedy: remedy.RepeatElsewhere})
 	}
 	return list

@@ -29,7 +29,7 @@ const (
 var routeRules = []Rule{
 	{
 		Cause: causes.RPFilterDrop, Symptoms: atRoutes, Eval: reversePath, Secondary: true, At: walk.Forward,
-		Title: "The reverse path filter (rp_filter) drops packets on {holder}", Detail: "{found}",
+		Title: "The reverse path filter (rp_filter) {probably}drops packets on {holder}", Detail: "{found}",
 		Cluster: message.Text{
 			Title:  "The reverse path filter (rp_filter) drops packets across the cluster",
 			Detail: "Seen on {holder}: {found}",
@@ -65,7 +65,7 @@ var routeRules = []Rule{
 		Title: "{from} has no route to {address} of {to}", Detail: ownRouteDetail,
 	},
 	{
-		Cause: causes.NeighborWrong, Symptoms: atPair | atNodeItself,
+		Cause: causes.NeighborWrong, Symptoms: atPair | atNodeItself | atCluster,
 		Eval:   brokenAt{at: []string{walk.OuterRoute}}.by(walk.WrongMAC),
 		Title:  "Wrong ARP entry on {hopNode}",
 		Detail: "The {what} is {got}, which no interface of that node has.",
@@ -175,23 +175,6 @@ func routeAstray(in *Input) *Result {
 	return v
 }
 
-// ownPodRoutedAway looks for a specific route by which a node, unlike healthy ones, sends to its pod by a gateway.
-func ownPodRoutedAway(in *Input) *Result {
-	isDirect := func(n int) bool {
-		r, isKnown := nodestate.RouteTo(in.Host(n), in.Addr(n, mesh.Pod))
-		return isKnown && !r.Via.IsValid()
-	}
-	own := in.Addr(in.Node, mesh.Pod)
-	r, _ := nodestate.RouteTo(in.Host(in.Node), own)
-	if !in.isFresh(in.Node) || !r.Via.IsValid() || !r.IsSpecific() ||
-		2*locate.Count(in.Healthy, isDirect) <= len(in.Healthy) {
-		return nil
-	}
-	v := in.shown(in.Node, in.NewFact(in.Node, "route to its own pod "+own.String(), r.String(), "no gateway"))
-	v.Args.Address, v.Args.Got = own.String(), r.String()
-	return v
-}
-
 // forwardingOff looks for a device of the path that does not forward. Walks miss those that only replies enter by.
 func forwardingOff(in *Input) *Result {
 	v := brokenAt{}.by(walk.NoForwarding)(in)
@@ -212,8 +195,12 @@ func reversePath(in *Input) *Result {
 	switch {
 	case in.Stats.Family != mesh.IPv4, h.lacksRoute(): // without a route back, no setting of the filter helps
 		return nil
+	case in.hasWrongWayBack():
+		return nil
 	case h != nil && h.Problem() == walk.ReversePath:
 		return in.refusedSource(h)
+	case in.Alone && h != nil && h.Problem() == walk.NoNeighbor:
+		return in.refusedBesideDeadEnd()
 	case in.Scope == locate.ScopePair:
 		return cmp.Or(in.refusedPods(in.From, in.To), in.refusedPods(in.To, in.From))
 	case !in.isRoutedWell(): // the packets are stopped elsewhere
@@ -238,6 +225,18 @@ func (in *Input) refusedSource(h *brokenHop) *Result {
 			break
 		}
 	}
+	return v
+}
+
+// refusedBesideDeadEnd looks for a node that refuses its peers, and whose way back gets no answer to ARP. That way may
+// be wrong, or the silent peers refuse it alike, so this proves nothing.
+func (in *Input) refusedBesideDeadEnd() *Result {
+	h := in.sharedIn(false)
+	if h == nil || h.Problem() != walk.ReversePath {
+		return nil
+	}
+	v := in.refusedSource(h)
+	v.Proof = causes.Eliminated
 	return v
 }
 
@@ -546,6 +545,11 @@ var nextHopRules = []Rule{
 		Title: "{node} has a wrong ARP entry for its router", Detail: settingDetail,
 	},
 
+	{
+		Cause: causes.NeighborWrong, Symptoms: atNodeCut | atCluster, Eval: onLostPackets(sharedStaticEntry),
+		Title:  "Permanent ARP entries on {holder} are {probably}wrong",
+		Detail: "Those for {address} and for another node have the same MAC address {got}.",
+	},
 	{
 		Cause: causes.NeighborWrong, Symptoms: atPods | atPair,
 		Eval:   brokenAt{at: []string{walk.SourcePod}, side: peersSide}.by(walk.NotThere),

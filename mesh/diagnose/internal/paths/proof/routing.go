@@ -40,6 +40,11 @@ var policyRoutingRules = []Rule{
 			"instead of \"{want}\".",
 	},
 	{
+		Cause: causes.PolicyRuleHijack, Symptoms: atDead, Eval: onLostPackets(ruleHides),
+		Title:  "A policy rule on {holder} diverts packets",
+		Detail: "By the policy rule \"{setting}\", packets to {address} take \"{got}\" instead of \"{want}\".",
+	},
+	{
 		Cause: causes.RouteMissing, Symptoms: atDead, Eval: onDevices(onPath, addressNotLocal),
 		Title:  "The address {address} is not local on {holder}",
 		Detail: "{device} has the address, but the kernel's route to it is \"{got}\".",
@@ -62,9 +67,9 @@ var changedRouteRules = []Rule{
 		Title: "A route on {holder} has changed", Detail: changedRoute,
 	},
 	{
-		Cause: causes.RouteWrong, Symptoms: atPodLink, Eval: ownPodRoutedAway, At: walk.Routes | walk.PodLink,
-		Title:  "{node} sends packets for its own pod to a gateway",
-		Detail: "Its route to {address} is \"{got}\". Healthy nodes reach their pods directly.",
+		Cause: causes.RouteWrong, Symptoms: atDead, Eval: onLostPackets(routeHidden),
+		Title:  "Wrong route on {holder}",
+		Detail: "Packets to {address} take \"{got}\", which hides \"{want}\".",
 	},
 }
 
@@ -311,6 +316,29 @@ func (l *lookup) expectedRules() (list []evidence.Rule) {
 			})...)
 		}
 	}
+	return append(list, l.rulesForOwnPod()...)
+}
+
+// rulesForOwnPod returns the counterparts of the rules that healthy nodes have for the packets of their pods. Pods on a
+// node's first card need none, so the rule must lead to the card at which that healthy node has found the pod.
+func (l *lookup) rulesForOwnPod() (list []evidence.Rule) {
+	own := l.Addr(l.node, mesh.Pod)
+	if l.network != mesh.Host || l.packet.Source != own {
+		return nil
+	}
+	for _, m := range locate.Spread(l.Healthy, nodestate.MaxWitnesses) {
+		nb := l.Host(m).Neighbor(own, "")
+		for _, r := range l.Host(m).Rules {
+			route := nodestate.RouteIn(l.s, r.Table, l.packet.Destination)
+			if !r.From.IsSingleIP() || r.From.Addr() != l.Addr(m, mesh.Pod) || route == nil || !nb.HasAnswered() {
+				continue
+			}
+			if card := l.s.Link(route.Dev); card != nil && card.MAC == nb.MAC {
+				r.From = netip.PrefixFrom(own, own.BitLen())
+				list = append(list, r)
+			}
+		}
+	}
 	return list
 }
 
@@ -336,12 +364,15 @@ func tableEmpty(l *lookup) *Result {
 }
 
 // needs reports whether a rule decided for the packet before the fault. Without a baseline, the walk must break here
-// and the rule must lead somewhere on other nodes.
+// and the rule must lead somewhere on other nodes, or the CNI has written it for the pod and its table is empty.
 func (l *lookup) needs(rule evidence.Rule, leads func(*evidence.Snapshot) bool) bool {
 	if was, isKnown := l.before(); isKnown {
 		return was.Rule != nil && *was.Rule == rule && !was.LeadsLike(l.now)
 	}
-	return l.brokenHere() != nil && l.mostPeers(leads)
+	own := l.Addr(l.node, mesh.Pod)
+	isEmpty := !slices.ContainsFunc(l.s.Routes, func(r evidence.Route) bool { return r.Table == rule.Table })
+	isForPod := rule.Action == evidence.RuleLookup && rule.From == netip.PrefixFrom(own, own.BitLen())
+	return l.brokenHere() != nil && l.mostPeers(leads) || isForPod && isEmpty && l.node != l.to
 }
 
 // ruleAdded looks for a new rule without which the packet would take another route.

@@ -20,9 +20,9 @@ type Rule = rules.Rule[*Input, Result]
 // tables have the rules that read evidence, in the order of evaluation. Causes that break more come first.
 var tables = [][]Rule{
 	settingRules, bondRules, linkRules, addressRules, overlapRules, limitRules, ipsecRules, policyRoutingRules,
-	podRules, tunnelAddressRules, tunnelRules, nextHopRules, routeRules, changedRouteRules, mtuRules, qualityRules,
-	policyRules, cniRules, sendingRules, changeRules, natRules, unresolvedRules, wireGuardRules, firewallRules,
-	networkRules, remainingRules,
+	podRules, bgpRules, tunnelAddressRules, tunnelRules, nextHopRules, routeRules, changedRouteRules, mtuRules,
+	qualityRules, policyRules, cniRules, sendingRules, changeRules, natRules, unresolvedRules, wireGuardRules,
+	firewallRules, networkRules, remainingRules,
 }
 
 // Rules returns all rules, for tests of their templates.

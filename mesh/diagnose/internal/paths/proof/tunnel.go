@@ -37,6 +37,11 @@ var tunnelRules = []Rule{
 		Detail: "It has one {reference}.",
 	},
 	{
+		Cause: causes.OverlayAddressMissing, Kind: causes.OverlayBroken, Symptoms: atCluster,
+		Eval:  when((*Input).needsTunnelAddress, linkAddress.normally("one").becomes("none", onTunnel)),
+		Title: "Overlay device {device} has no address on {holder}", Detail: "No route leads into it.",
+	},
+	{
 		Cause: causes.OverlayAddressMissing, Symptoms: atNodeInside, Eval: linkAddress.becomes("none", onTunnel),
 		Title:  "Overlay device {device} has lost its address on {node}",
 		Detail: "It has one {reference}, as the source of the node's own packets to pods.",
@@ -45,6 +50,13 @@ var tunnelRules = []Rule{
 		Cause: causes.OverlayRoutesMissing, Kind: causes.OverlayBroken, Symptoms: atTunnel,
 		Eval:  brokenAt{at: []string{walk.Routing}, side: ownSide, isTunnelled: true}.withoutRoute(),
 		Title: "Routes to other nodes' pods are missing on {node}", Detail: routeDetail,
+	},
+	{
+		Cause: causes.OverlayRoutesMissing, Kind: causes.OverlayBroken, Symptoms: atCluster,
+		Eval:   brokenAt{at: []string{walk.Routing}, isTunnelled: true}.withoutRoute(),
+		Title:  "The CNI's routes to other nodes' pods are missing",
+		Detail: "The tunnel {device} exists, but no route to these pods leads into it. " + routeDetail,
+		Remedy: remedy.FindUnwrittenRoutes,
 	},
 	{
 		Cause: causes.OverlayPeersMissing, Kind: causes.OverlayBroken, Symptoms: atOverlay | atCluster,
@@ -135,6 +147,9 @@ func ofVXLAN(name string, get func(*evidence.VXLAN) uint32) setting[uint32] {
 		return get(l.VXLAN), get(l.VXLAN) != 0
 	})
 }
+
+// needsTunnelAddress reports whether no route leads into a CNI's tunnel. The kernel deletes them with its last address.
+func (in *Input) needsTunnelAddress() bool { return in.tunnel != "" && in.broken.lacksRoute() }
 
 // tunnelDown looks for a tunnel device that is down, and for what keeps it down.
 func tunnelDown(in *Input) *Result {

@@ -42,12 +42,34 @@ func (in *Input) follow(left *int) (list []followed) {
 		for _, other := range f.beside {
 			healthy = append(healthy, in.path(other).Follow())
 		}
-		if f.broken = walk.First(f.hops, healthy, in.followBefore(d)); f.broken == nil {
+		f.broken = walk.First(f.hops, healthy, in.followBefore(d))
+		if f.broken == nil {
 			f.broken = in.diverted(&f)
+		}
+		if h := in.contradiction(&f); h != nil && (f.broken == nil || isEffect(f.broken)) {
+			f.broken = h
 		}
 		list = append(list, f)
 	}
 	return list
+}
+
+// isEffect reports whether a wrong route can break a hop in this way.
+func isEffect(h *walk.Hop) bool {
+	return h.Name == walk.Fabric || h.Problem() == walk.NoNeighbor || h.Problem() == walk.ReversePath
+}
+
+// contradiction returns the first hop whose route does not lead to the declared owner of the address, or nil.
+func (in *Input) contradiction(f *followed) *walk.Hop {
+	for _, h := range f.hops {
+		if h.Name != walk.Routing && h.Name != walk.Delivery {
+			continue
+		}
+		if l := in.hopLookup(&h, f.direction); l != nil && l.contradicted(h) != nil {
+			return l.contradicted(h)
+		}
+	}
+	return nil
 }
 
 // followBefore walks the same way by what was read while nothing was wrong, nil where that is not remembered. Unusual
@@ -76,10 +98,7 @@ func (in *Input) toFollow() (list []direction) {
 	case in.Scope == locate.ScopePair:
 		add(in.A, in.B)
 	case in.Scope == locate.ScopeNode:
-		if len(in.Peers) > 0 { // the others work
-			few = locate.Spread(in.Peers, nodestate.MaxWitnesses)
-		}
-		for _, m := range few {
+		for _, m := range locate.Spread(in.farEnds(), nodestate.MaxWitnesses) {
 			add(in.Node, m)
 		}
 	case in.Scope == locate.ScopeGroups && len(in.Groups) == 2:
@@ -96,6 +115,17 @@ func (in *Input) toFollow() (list []direction) {
 		}
 	}
 	return list
+}
+
+// farEnds returns the nodes with which the suspect node fails. If it reports alone, Kubernetes has declared them.
+func (in *Input) farEnds() []int {
+	switch {
+	case len(in.Peers) > 0: // the others work
+		return in.Peers
+	case in.Alone:
+		return slices.DeleteFunc(slices.Clone(in.Stats.PeersOf(in.Node)), func(m int) bool { return m == in.Node })
+	}
+	return in.Healthy
 }
 
 // path is the worst kind of path from one node to another as something to follow.
