@@ -120,7 +120,7 @@ func (s *asker) searchFindings(ctx context.Context, query url.Values, handle str
 // accept nothing.
 func (l *findingList) print(o *output, at time.Time, extent string) error {
 	var notes []string
-	nothing := "nothing is found"
+	nothing := "no findings"
 	if l.LeftOut > 0 {
 		nothing = "no finding is about this node"
 		notes = append(notes, fmt.Sprintf("findings about other nodes: %d", l.LeftOut))

@@ -99,7 +99,7 @@ func (f *flags) connectKube(c *server.Config) (err error) {
 		return err
 	}
 	if c.NodeConditions && !c.Diagnose {
-		return errors.New("-node-conditions: want -diagnose too, without which nothing is found")
+		return errors.New("-node-conditions: want -diagnose too, which makes the findings")
 	}
 	kube.RouteLogs(c.Log)
 	c.Kube, err = kube.Connect(f.kubeconfig, "netchecker-server/"+c.Version)

@@ -53,7 +53,7 @@ func (f *flags) notify(c *server.Config) error {
 		}
 	}
 	if !c.Diagnose && (n.Webhook != nil || len(n.Alertmanagers) > 0) {
-		return errors.New("-alertmanager-urls and -webhook-url: want -diagnose too, without which nothing is found")
+		return errors.New("-alertmanager-urls and -webhook-url: want -diagnose too, which makes the findings")
 	}
 	if err := f.openTelemetry(c); err != nil {
 		return err

@@ -157,7 +157,7 @@ func (l *acceptedList) parse(file fileContent) ([]accept.Entry, error) {
 		return nil, fmt.Errorf("%q: %w", l.File, yamlfile.Explain(l.File, err))
 	}
 	if len(list.Entries) > 0 && !l.hasDiagnosis {
-		return nil, errors.New("entry 1: want -diagnose too, without which nothing is found")
+		return nil, errors.New("entry 1: want -diagnose too, which makes the findings")
 	}
 	for i, e := range list.Entries {
 		if !l.hasKube && (e.Nodes.Selector != nil || e.Peers.Selector != nil) {

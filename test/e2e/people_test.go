@@ -91,7 +91,7 @@ func TestAPersonSeesAFaultBeforeDuringAndAfterIt(t *testing.T) {
 	c := start(t, lab.Config{Nodes: 4}, cluster.Config{ServerArgs: []string{"-diagnose", "-data-dir=" + data}})
 	p := meet(t, c)
 	p.expects(0, "ok: 56 paths between 4 nodes")
-	p.reads([]string{"nothing is found"}, "findings")
+	p.reads([]string{"no findings"}, "findings")
 	p.reads([]string{"node2: OK", "FINDINGS\n  none", "AS ON HEALTHY NODES"}, "explain", "node2")
 	time.Sleep(3 * time.Second) // history is written once a second: all is well in it, too
 	before := time.Now().UTC()
@@ -157,7 +157,7 @@ func past(t *testing.T, c *cluster.Cluster, p *person, before, during time.Time)
 	p.reads([]string{"node1", "node2", "pod-to-pod", "ok > failing", "  failing > ", "finding", "began", "ended"},
 		"history", "--since", form(before), "--state", "failing", "--destination", "node2")
 	p.reads([]string{"overlay_broken", " to "}, "findings", "--since", form(before))
-	p.reads([]string{"nothing is found"}, "findings", "--at", form(before))
+	p.reads([]string{"no findings"}, "findings", "--at", form(before))
 	p.reads([]string{"overlay_broken"}, "findings", "--at", form(during))
 	m, err := c.Matrix(t.Context(), url.Values{"at": {form(before)}})
 	if err != nil || m.State != "ok" || len(m.Pairs) != 0 {
