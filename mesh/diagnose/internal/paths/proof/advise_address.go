@@ -68,7 +68,7 @@ func (r *repair) foreignAddress() []remedy.Advice {
 	if r.rule.At == walk.Tunnel {
 		return r.sharedTunnelAddress(addr)
 	}
-	if r.IsCluster() {
+	if r.IsCluster() || r.Alone {
 		r.deleteOtherAgentsAddresses(addr)
 	}
 	isAnnounced := false

@@ -109,6 +109,16 @@ var firewallRules = []Rule{
 
 // remainingRules name the likeliest place where all look-ups succeed and nothing is proven.
 var remainingRules = []Rule{
+	{
+		Kind: causes.RoutingBroken, Symptoms: atCluster, Eval: plainRoutes,
+		Title:  "Pods of different nodes do not reach each other",
+		Detail: "Only routes carry their packets.{onlyDefaultRoutes}",
+		Possible: []message.Possible{
+			{Text: "a network that rejects pod addresses (source checks, route tables)", At: walk.Network,
+				Step: remedy.CheckArrival},
+			{Text: "a policy or filter on the nodes", At: walk.Forward, Step: remedy.CheckPolicies},
+		},
+	},
 	{Symptoms: atPodEgress | atConnections, Eval: when(isPolicyUnsupported, (*Input).result)},
 	{
 		Cause: causes.ForwardDropped, Kind: causes.ForwardingBroken, Symptoms: atForwarding, Eval: forwardRemains,

@@ -6,6 +6,8 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/internal/message"
+	"netchecker/mesh/diagnose/internal/nodestate"
+	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
 )
@@ -20,6 +22,10 @@ var ipsecRules = []Rule{
 		},
 	},
 	{
+		Cause: causes.IPsecDrops, Symptoms: atNodeCut, Eval: ipsecBlocksLoneNode, At: ipsecLayers,
+		Title: "IPsec probably drops packets on {node}", Detail: ipsecDetail,
+	},
+	{
 		Cause: causes.IPsecDrops, Symptoms: atIPsec, Eval: ipsecRefusesSuspect, At: ipsecLayers,
 		Title: "IPsec on {holder} drops packets from {node}", Detail: ipsecDetail,
 	},
@@ -29,7 +35,8 @@ const (
 	atIPsec     = atNodeItself | atPods | atNodeSomehow | atConnections | atQuality
 	ipsecLayers = walk.Forward | walk.Output
 
-	ipsecDetail = "{what} ({setting})."
+	ipsecDetail    = "{what} ({setting})."
+	blocksOutbound = "A policy blocks outbound packets"
 )
 
 // ipsecRefusal is a counter of IPsec drops, and its meaning.
@@ -51,7 +58,7 @@ var (
 	ipsecRefusals = append(slices.Clone(incomingRefusals),
 		ipsecRefusal{evidence.XfrmOutNoStates, "Outbound packets match no SA"},
 		ipsecRefusal{evidence.XfrmOutStateExpired, "The outbound SA has expired"},
-		ipsecRefusal{evidence.XfrmOutPolBlock, "A policy blocks outbound packets"},
+		ipsecRefusal{evidence.XfrmOutPolBlock, blocksOutbound},
 	)
 )
 
@@ -65,6 +72,18 @@ func countersOf(refusals []ipsecRefusal) (counters []evidence.Counter) {
 // ipsecDrops looks for an IPsec counter of a suspect that counts the lost probes.
 func ipsecDrops(in *Input) *Result {
 	return in.onTested(func(n int) *Result { return in.refusedBy(n, ipsecRefusals) })
+}
+
+// ipsecBlocksLoneNode looks for a node that counts blocked packets while its kernel refuses to send the probes. No peer
+// reports, so no experiment can prove it.
+func ipsecBlocksLoneNode(in *Input) *Result {
+	const counter = evidence.XfrmOutPolBlock
+	if !in.Alone || !in.isFresh(in.Node) || !in.Facts.IsBarred(locate.Out, mesh.Host) ||
+		!in.IsOutlier(in.Node, nodestate.Growth(counter)) {
+		return nil
+	}
+	v := in.remaining(in.GrowthFact(in.Node, counter.String(), nodestate.Growth(counter)))
+	return v.with(Args{What: blocksOutbound, Setting: counter.String()})
 }
 
 // ipsecRefusesSuspect looks for a peer that counts the packets of the suspect node as refused.

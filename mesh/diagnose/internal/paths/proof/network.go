@@ -168,6 +168,9 @@ func lostInNetwork(in *Input) *Result {
 	default:
 		v.Cause = causes.UnderlayFiltered
 	}
+	if in.IsCluster() && plainRoutes(in) != nil {
+		v.Kind = causes.RoutingBroken
+	}
 	if l := in.tunnelOn(t.testPath, t.to); l != nil {
 		v.Counted = fmt.Sprintf("The packets of %s leave %s and never reach %s.", l.Name, t.From.Node, t.To.Node)
 	}

@@ -104,16 +104,6 @@ var unresolvedRules = []Rule{
 		},
 	},
 	{
-		Kind: causes.RoutingBroken, Symptoms: atCluster, Eval: plainRoutes,
-		Title:  "Pods of different nodes do not reach each other",
-		Detail: "Only routes carry their packets.{onlyDefaultRoutes}",
-		Possible: []message.Possible{
-			{Text: "a network that rejects pod addresses (source checks, route tables)", At: walk.Network,
-				Step: remedy.CheckArrival},
-			{Text: "a policy or filter on the nodes", At: walk.Forward, Step: remedy.CheckPolicies},
-		},
-	},
-	{
 		Cause: causes.NeighborUnresolved, Kind: causes.PodAttachmentBroken, Symptoms: atPodLink | atForwarding,
 		Eval: podUnresolvedAndHeard, At: atPodFilters,
 		Title:    "ARP fails between {node} and its pod",

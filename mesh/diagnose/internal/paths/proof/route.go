@@ -31,7 +31,7 @@ var routeRules = []Rule{
 		Cause: causes.RPFilterDrop, Symptoms: atRoutes, Eval: reversePath, Secondary: true, At: walk.Forward,
 		Title: "The reverse path filter (rp_filter) {probably}drops packets on {holder}", Detail: "{found}",
 		Cluster: message.Text{
-			Title:  "The reverse path filter (rp_filter) drops packets across the cluster",
+			Title:  "The reverse path filter (rp_filter) {probably}drops packets across the cluster",
 			Detail: "Seen on {holder}: {found}",
 		},
 	},
@@ -199,7 +199,7 @@ func reversePath(in *Input) *Result {
 		return nil
 	case h != nil && h.Problem() == walk.ReversePath:
 		return in.refusedSource(h)
-	case in.Alone && h != nil && h.Problem() == walk.NoNeighbor:
+	case (in.Alone || in.IsCluster()) && h != nil && h.Problem() == walk.NoNeighbor:
 		return in.refusedBesideDeadEnd()
 	case in.Scope == locate.ScopePair:
 		return cmp.Or(in.refusedPods(in.From, in.To), in.refusedPods(in.To, in.From))
@@ -229,15 +229,17 @@ func (in *Input) refusedSource(h *brokenHop) *Result {
 }
 
 // refusedBesideDeadEnd looks for a node that refuses its peers, and whose way back gets no answer to ARP. That way may
-// be wrong, or the silent peers refuse it alike, so this proves nothing.
+// be wrong, or the peers refuse it alike, so this proves nothing.
 func (in *Input) refusedBesideDeadEnd() *Result {
-	h := in.sharedIn(false)
-	if h == nil || h.Problem() != walk.ReversePath {
-		return nil
-	}
-	v := in.refusedSource(h)
-	v.Proof = causes.Eliminated
-	return v
+	return firstResult(in.walks, func(f followed) *Result {
+		at := slices.IndexFunc(f.hops, func(h walk.Hop) bool { return h.Problem() == walk.ReversePath })
+		if at < 0 || f.hops[at].Name != walk.Arrival || !in.isFresh(f.to) {
+			return nil
+		}
+		v := in.refusedSource(&brokenHop{Hop: &f.hops[at], direction: f.direction, at: f.to, shared: 1})
+		v.Proof = causes.Eliminated
+		return v
+	})
 }
 
 // refusedPods looks for a node that counts refusals, and whose route to another's pods leaves by an unusual device.
