@@ -188,6 +188,17 @@ func TestWithoutAPI_ClusterIPsThatAllFailAreOneFinding(t *testing.T) {
 		wantOnly(causes.ServiceDown, "apiserver is probably down")
 }
 
+func TestWithoutAPI_TheFindingOutlastsTheAgentsReports(t *testing.T) {
+	t.Parallel()
+	w := withoutAPI(t)
+	opened := w.start().soleFinding(2 * time.Minute)
+	w.faults = append(w.faults, fault{silent: everybody})
+	isOpen := func(f Finding) bool { return f.ID == opened.ID && f.ClosedAt == nil }
+	if found := w.run(5 * time.Minute); !slices.ContainsFunc(found, isOpen) {
+		t.Errorf("it has ended although the requests still fail; %d findings are open", len(found))
+	}
+}
+
 func TestWithoutAPI_TheServersOwnConnectionIsReportedIfItLasts(t *testing.T) {
 	t.Parallel()
 	for name, lacks := range map[string]func(place) bool{"agents reach it": nil, "no agent reports": everybody} {

@@ -164,10 +164,10 @@ func (t *Tracker) evaluate(in *Input, r *rules.Round, partitions []*finding.Cand
 		isOpen := t.alerts.Firing(finding.NewKey(finding.NoReports)) != nil
 		if since, isOverdue := t.reports.last(r, isOpen); isOverdue {
 			out.candidates = append(out.candidates, agents.NoReports(r, since))
-		} else {
-			out.candidates = agents.APIAccess(r)
-			t.decide(out.candidates...)
 		}
+		cutOff := agents.APIAccess(r)
+		t.decide(cutOff...)
+		out.candidates = append(out.candidates, cutOff...)
 		return out
 	}
 	t.latencies.Open = t.alerts.FiringOf(causes.HighLatency)
