@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"net/netip"
 	"path/filepath"
@@ -193,6 +194,14 @@ var ruleCases = map[string]bool{
 		"tcp dport 81 drop; }; }'": true,
 	"nft 'table netdev t { chain c { type filter hook ingress device lo priority 0; policy drop; }; }'": false,
 	"nft 'table ip t { flags dormant; chain c { type filter hook input priority 0; policy drop; }; }'":  false,
+	"IPT -t raw -A PREROUTING -p tcp -j NOTRACK; " +
+		"IPT -A INPUT -m conntrack --ctstate NEW -j ACCEPT; IPT -P INPUT DROP": true,
+	"IPT -t raw -A PREROUTING -p udp -j NOTRACK; IPT -A INPUT -m state --state NEW -j ACCEPT; " +
+		"IPT -A INPUT -m state --state UNTRACKED -j DROP": false,
+	"IPT -t raw -A PREROUTING -p tcp -j CT --notrack; IPT -A INPUT -m state --state NEW -j DROP":          false,
+	"{ ct state untracked drop; }; chain r { type filter hook prerouting priority raw; notrack accept; }": true,
+	"nft 'table ip filter { chain INPUT { type filter hook input priority 0; " +
+		"ct state established accept; tcp dport { 22, 81 } drop; }; }'": true,
 }
 
 // TestInspection_AgreesWithTheKernel sends a connection through each set of rules before it inspects them.
@@ -220,6 +229,9 @@ iptables-legacy -w -P INPUT ACCEPT`
 				if strings.HasPrefix(report, noRule) == drops {
 					t.Errorf("%s: the kernel drops: %v, but\n%s", rules, drops, report)
 					continue
+				}
+				if strings.Contains(rules, "--state") && strings.Contains(report, "may drop") {
+					t.Errorf("%s: the state is not decided:\n%s", rules, report)
 				}
 				undo := n.follow(report)
 				n.wantOpen(true, "node1", "node2", n.Node(2).Addr, 81)
@@ -264,6 +276,53 @@ func TestInspection_KeepsOtherProtection(t *testing.T) {
 	if first := n.sh("iptables -S FORWARD 1"); !strings.Contains(first, "169.254.169.254") {
 		t.Errorf("the first rule is now %s", first)
 	}
+}
+
+func TestInspection_KeepsOtherProtectionAfterABoot(t *testing.T) {
+	t.Parallel()
+	const file, deny = "/etc/iptables/rules.v4", "-A FORWARD -p tcp --dport 82 -j DROP"
+	for rules, isKept := range map[string]bool{
+		":FORWARD DROP [0:0]\n" + deny:                              true,
+		":FORWARD ACCEPT [0:0]\n" + deny + "\n-A FORWARD -j REJECT": false,
+	} {
+		n := startInspected(t)
+		n.sh("mkdir -p /etc/iptables", "echo '*raw\nCOMMIT\n*filter\n"+rules+"\nCOMMIT\n*mangle\nCOMMIT' >"+file,
+			"iptables-restore "+file)
+		n.follow(n.inspect(podTraffic))
+		n.wantOpen(true, "pod1", "pod2", n.Pod(2).Addr, 80)
+		n.sh("iptables-restore " + file)
+		n.wantOpen(isKept, "pod1", "pod2", n.Pod(2).Addr, 80)
+		n.wantOpen(false, "pod1", "pod2", n.Pod(2).Addr, 82)
+	}
+}
+
+func TestInspection_KeepsTheDenialsOfUFW(t *testing.T) {
+	t.Parallel()
+	n := startInspected(t)
+	n.must(n.StartFirewall(t.Context(), 2, lab.UFW, lab.Admit{}))
+	n.sh("iptables -F FLANNEL-FWD", "ufw route deny to any port 82 proto tcp", "ufw deny 81/tcp",
+		"ufw deny from 192.0.2.1 to any port 83 proto tcp")
+	n.wantOpen(false, "pod1", "pod2", n.Pod(2).Addr, 80)
+	n.follow(n.inspect("in udp/8472 from 192.0.2.1 and " + podTraffic))
+	n.wantOpen(true, "pod1", "pod2", n.Pod(2).Addr, 80)
+	n.wantOpen(false, "pod1", "pod2", n.Pod(2).Addr, 82)
+	for _, port := range []uint16{81, 83} {
+		undo := n.follow(n.inspect(fmt.Sprintf("in tcp/%d from 192.0.2.1", port)))
+		n.wantOpen(true, "node1", "node2", n.Node(2).Addr, port)
+		n.sh(undo...)
+		n.wantOpen(false, "node1", "node2", n.Node(2).Addr, port)
+	}
+}
+
+func TestInspection_TriesTheAddressOfADeviceWithoutRoutes(t *testing.T) {
+	t.Parallel()
+	n, addr := startInspected(t), netip.MustParseAddr("192.0.2.77")
+	n.sh("ip addr add 192.0.2.77/32 dev lo")
+	n.wantOpen(true, "node1", "node2", addr, 81)
+	n.sh("iptables -A INPUT -d 192.0.2.77 -j DROP")
+	n.wantOpen(false, "node1", "node2", addr, 81)
+	n.follow(n.inspect(toPort81))
+	n.wantOpen(true, "node1", "node2", addr, 81)
 }
 
 func TestInspection_DeletesAWrongSourceAddress(t *testing.T) {

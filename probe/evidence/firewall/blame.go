@@ -49,6 +49,8 @@ func ProgramOf(table, chain string) Owner {
 var (
 	iptablesTable = regexp.MustCompile(`^ip6? (raw|mangle|nat|filter|security)$`)
 	ufwUserChain  = regexp.MustCompile(`^ufw6?-user-(input|forward|output)$`)
+	// zonesChain leads to firewalld's zones with its iptables backend. The name depends on the version.
+	zonesChain = regexp.MustCompile(`^(INPUT|FORWARD|FORWARD_IN)_(ZONES|POLICIES|dispatch)$`)
 	// zoneChain matches the chains of firewalld's zones, with either of its backends.
 	zoneChain = regexp.MustCompile(`^(?:filter_)?IN_(.+?)(?:_pre|_log|_deny|_allow|_post)?$`)
 )
@@ -58,7 +60,7 @@ func (c *Chain) tool() Owner {
 	switch {
 	case c.IsLegacy:
 		return IPTablesLegacy
-	case iptablesTable.MatchString(c.Family+" "+c.Table) && c.Name == strings.ToUpper(c.Hook):
+	case iptablesTable.MatchString(c.Family+" "+c.Table) && c.Name == strings.ToUpper(c.Hook) && !c.IsNative:
 		return IPTablesNFT
 	}
 	return NFTables
@@ -66,7 +68,7 @@ func (c *Chain) tool() Owner {
 
 func (h *hit) owner() Owner {
 	isPolicy := h.rule == &h.base.Policy
-	isAfterZones := slices.ContainsFunc(h.entered, func(name string) bool { return strings.HasSuffix(name, "_ZONES") })
+	isAfterZones := h.base.Table == "filter" && slices.ContainsFunc(h.entered, zonesChain.MatchString)
 	switch program := ProgramOf(h.chain.Table, h.chain.Name); {
 	case program != "":
 		return program
@@ -78,8 +80,10 @@ func (h *hit) owner() Owner {
 	return h.base.tool()
 }
 
-// followsUFWRules reports whether the rules that the command ufw adds come before the drop.
-func (h *hit) followsUFWRules() bool { return slices.ContainsFunc(h.entered, ufwUserChain.MatchString) }
+// followsUFWRules reports whether all rules that the command ufw adds come before the drop.
+func (h *hit) followsUFWRules() bool {
+	return slices.ContainsFunc(h.entered, ufwUserChain.MatchString) && !strings.Contains(h.chain.Name, "-user-")
+}
 
 // zone returns the zone of firewalld that the packets have passed, or "".
 func (h *hit) zone() string {
@@ -140,17 +144,28 @@ func (n *Node) blames(t Traffic) (list []*blame) {
 }
 
 func (n *Node) hitsOf(chains map[chainName]*Chain, t Traffic, f Flow) (hits []hit) {
-	samples := n.samples(t, f)
-	for _, base := range n.Chains {
-		if base.Hook == "" {
-			continue
+	bases := slices.DeleteFunc(slices.Clone(n.Chains), func(c *Chain) bool { return c.Hook == "" })
+	var samples []packet
+	for _, p := range n.samples(t, f) {
+		untracks := none
+		for _, base := range bases {
+			if base.isStateless() && n.passing(base, f.Hook, t.IsIPv6, p) == all {
+				untracks = max(untracks, trace(chains, base, p).untracks)
+			}
 		}
+		samples = append(samples, p.withTracking(untracks)...)
+	}
+	for _, base := range bases {
 		first, certain := len(hits), 0
 		for _, p := range samples {
-			if !base.sees(f.Hook, t.IsIPv6, p) {
+			passing := n.passing(base, f.Hook, t.IsIPv6, p)
+			if passing == none {
 				continue
 			}
-			found := trace(chains, base, p)
+			found := trace(chains, base, p).hits
+			for i := range found {
+				found[i].extent = min(found[i].extent, passing)
+			}
 			if slices.ContainsFunc(found, func(h hit) bool { return h.extent == all }) {
 				certain++
 			}

@@ -1,9 +1,13 @@
 package firewall
 
 import (
+	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"netchecker/probe/evidence"
 )
 
 // The labs hold inspections against the kernel and real firewalls; see test/e2e/inspection_test.go.
@@ -123,6 +127,92 @@ func TestInspect_ChangesNoChainOfTheCNI(t *testing.T) {
 func TestInspect_SaysWhatItHasNotRead(t *testing.T) {
 	q, _ := ParseQuery(tunnel)
 	if report := Inspect(&Node{Unread: []string{"a table"}}, q); !strings.Contains(report, "Not read: a table.") {
+		t.Errorf("got\n%s", report)
+	}
+}
+
+func TestInspect_SaysWhatItHasAssumed(t *testing.T) {
+	for query, want := range map[string]int{tunnel: 0, "in udp from 192.0.2.1": 1, "forward from 10.244.0.0/16": 2} {
+		if report := inspect(t, query, fstest.MapFS{}); strings.Count(report, "was tried") != want {
+			t.Errorf("%q:\n%s", query, report)
+		}
+	}
+}
+
+func TestInspect_WritesNoPlaceholderToABootFile(t *testing.T) {
+	files := fstest.MapFS{
+		"etc/iptables/rules.v4": {Data: []byte("*filter\nCOMMIT\n")},
+		"etc/nftables.conf":     {Data: []byte("table inet t {\nchain input {\n}\n}\n")},
+	}
+	report := inspect(t, "in udp/8472", files, dropping("ip", "filter", "INPUT"), dropping("inet", "t", "input"))
+	if strings.Contains(report, "sed -i '") || strings.Count(report, "Add the same rules") != 2 {
+		t.Errorf("got\n%s", report)
+	}
+}
+
+func TestInspect_SaysWhatAnEarlyRuleAlsoAccepts(t *testing.T) {
+	raw := dropping("ip", "raw", "PREROUTING")
+	raw.Priority = -300
+	report := inspect(t, "in replies from 192.0.2.0/24", fstest.MapFS{}, raw)
+	if !strings.Contains(report, "accepts all packets") || !strings.Contains(report, "forwarded packets") {
+		t.Errorf("got\n%s", report)
+	}
+}
+
+func TestInspect_KnowsEachVersionOfFirewalld(t *testing.T) {
+	for path, want := range map[[3]string]Owner{
+		{"filter", "INPUT", "INPUT_ZONES"}:           Firewalld,
+		{"filter", "INPUT", "INPUT_POLICIES"}:        Firewalld,
+		{"filter", "INPUT", "INPUT_dispatch"}:        Firewalld,
+		{"mangle", "PREROUTING", "PREROUTING_ZONES"}: IPTablesNFT,
+	} {
+		base := dropping("ip", path[0], path[1])
+		base.Rules = []Rule{{Number: 1, Verdict: Jump, Target: path[2]}, {Number: 2, Verdict: Reject}}
+		report := inspect(t, tunnel, fstest.MapFS{}, base, &Chain{Family: "ip", Table: path[0], Name: path[2]})
+		if !strings.HasPrefix(report, string(want)+" drops") {
+			t.Errorf("%v:\n%s", path, report)
+		}
+	}
+}
+
+func TestInspect_TriesEachDeviceThatARuleNames(t *testing.T) {
+	n := &Node{Files: fstest.MapFS{}}
+	for i := range 100 {
+		pod := netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 244, 0, byte(i)}), 32)
+		n.Routes = append(n.Routes, evidence.Route{Dst: pod, Type: routeUnicast, Dev: fmt.Sprint("veth", i)})
+	}
+	named := Condition{Field: InName, Ranges: []Range{Exactly([]byte("veth77\x00")...)}}
+	n.Chains = []*Chain{{Family: "inet", Table: "t", Name: "c", Hook: "forward",
+		Rules: []Rule{{Number: 1, Verdict: Drop, Conditions: []Condition{named}}}}}
+	q, _ := ParseQuery("forward from 10.244.0.0/16")
+	if report := Inspect(n, q); !strings.HasPrefix(report, "nftables drops some") {
+		t.Errorf("got\n%s", report)
+	}
+}
+
+func TestInspect_SuspectsTheDevicesBelowABond(t *testing.T) {
+	n := &Node{Files: fstest.MapFS{}, Routes: []evidence.Route{
+		{Dst: netip.MustParsePrefix("192.0.2.0/24"), Type: routeUnicast, Dev: "bond0"},
+		{Dst: netip.MustParsePrefix("198.51.100.0/24"), Type: routeUnicast, Dev: "eno2"},
+	}}
+	q, _ := ParseQuery(tunnel)
+	for device, want := range map[string]string{"bond0": "nftables drops", "eno1": "nftables may", "eno2": "Found no"} {
+		n.Chains = []*Chain{dropping("netdev", "t", "ingress")}
+		n.Chains[0].Devices = []string{device}
+		if report := Inspect(n, q); !strings.HasPrefix(report, want) {
+			t.Errorf("%s:\n%s", device, report)
+		}
+	}
+}
+
+func TestInspect_ShortensABlockList(t *testing.T) {
+	list := &Chain{Family: "inet", Table: "t", Name: "c", Hook: "input"}
+	for i := range 20_000 {
+		source := Condition{Field: NetworkHeader, Offset: 12, Ranges: []Range{Exactly(10, 0, byte(i>>8), byte(i))}}
+		list.Rules = append(list.Rules, Rule{Number: i + 1, Verdict: Drop, Conditions: []Condition{source}})
+	}
+	report := inspect(t, "in udp/8472", fstest.MapFS{}, list)
+	if strings.Count(report, "\nRule: ") != maxBlamed || !strings.Contains(report, "left out") {
 		t.Errorf("got\n%s", report)
 	}
 }

@@ -52,6 +52,7 @@ func (n *Node) fixes(b *blame) []fix {
 	case b.owner == Firewalld:
 		return s.inFirewalld(b.zones())
 	case b.owner == UFW:
+		s.before = nil
 		return s.inUFW(!slices.ContainsFunc(b.hits, func(h hit) bool { return !h.followsUFWRules() }))
 	case !s.base.isChangeable():
 		return inWords("Allow this traffic in the program that wrote the rule.")
@@ -75,6 +76,34 @@ func (c *Chain) isStateless() bool {
 	isEarly := c.Priority <= trackingPriority && (c.Hook == "prerouting" || c.Hook == "output")
 	return isEarly || c.IsLegacy && c.Table == "raw" || c.Hook == "ingress" || c.Family == "netdev" ||
 		c.Family == "bridge"
+}
+
+// effect says what the new rules accept beyond the packets that were dropped.
+func (s site) effect() string {
+	text := "These packets then skip the later rules of the chain."
+	if s.before == nil {
+		text = "This accepts only what no rule has decided."
+	}
+	if hook := s.base.Hook; hook != "" && hookWords[Hook(hook)] == "" {
+		text += " At this hook, that holds both for forwarded packets and for the node's own."
+	}
+	if s.base.isStateless() && slices.ContainsFunc(s.Flows, func(f Flow) bool { return f.IsReply }) {
+		text += " The chain cannot recognize replies, so the rule for them accepts all packets with its addresses."
+	}
+	return text
+}
+
+// keepInFile words how to add rules to a boot file, and reports whether a command may do that. A command puts them
+// first or last in their chain, so none is given if they would overtake a drop. Nor is one for a placeholder, with
+// which the firewall would not load.
+func (s site) keepInFile(file string, rules []string) (text string, hasCommand bool) {
+	isOvertaken := func(r Rule) bool {
+		return s.before != nil && r.Number < s.before.Number && r.Verdict.Drops() && !r.isForInvalid()
+	}
+	if slices.ContainsFunc(s.base.Rules, isOvertaken) || strings.Contains(strings.Join(rules, ""), unknownNetwork) {
+		return "Add the same rules at the same place in " + file + ".", false
+	}
+	return choose(s.before == nil, "", "The rule then comes first in its chain, ahead of all that drop."), true
 }
 
 // Commands words the fix for a firewall in its usual configuration, without a look at the node.

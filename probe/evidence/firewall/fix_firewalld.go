@@ -34,6 +34,7 @@ func (s site) inFirewalld(zones []string) []fix {
 
 // inZones uses the default zone if it is given none.
 func (s site) inZones(zones []string) (f fix) {
+	f.apply.text = "These packets then skip the zone's other rules."
 	for _, program := range combine([]string{"firewall-cmd"}, " --zone=", zones) {
 		for _, rule := range s.richRules() {
 			f.apply.add("%s --add-rich-rule='%s'", program, rule)

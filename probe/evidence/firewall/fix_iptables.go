@@ -12,10 +12,9 @@ var policyChain = regexp.MustCompile(`^(cali-|KUBE-ROUTER-|WEAVE-NPC|AZURE-NPM)`
 
 func (s site) inIPTables() (f fix) {
 	program, position := s.iptables(), "-A "+s.base.Name
-	f.apply.text = "This accepts only what no rule has decided."
+	f.apply.text = s.effect()
 	if s.before != nil {
 		position = "-I " + s.base.Name + " " + strconv.Itoa(s.before.Number)
-		f.apply.text = "These packets then skip the later rules of the chain."
 	}
 	rules, jumps := s.iptablesRules(), s.policyJumps()
 	if len(jumps) > 0 {
@@ -28,8 +27,11 @@ func (s site) inIPTables() (f fix) {
 	f.keep.text = keepAtSource
 	for _, file := range s.iptablesFiles() {
 		if strings.Contains("\n"+s.read(file), "\n*"+s.base.Table) {
-			f.keepIn(file, `^\*`+s.base.Table, s.base.Name, rules, s.tag())
-			f.keep.text = "The rule then comes first in its chain."
+			script := `/^\*` + s.base.Table + `/a %s`
+			if s.before == nil {
+				script = `/^\*` + s.base.Table + `/,/^COMMIT/s|^COMMIT|%s\n&|`
+			}
+			s.keepIn(&f, file, script, s.base.Name, rules)
 		}
 	}
 	return f
@@ -52,12 +54,16 @@ func (s site) iptablesFiles() []string {
 	return []string{"/etc/iptables/rules.v4", "/etc/sysconfig/iptables"}
 }
 
-// keepIn adds rules to a file of iptables-restore, after the line that matches a pattern.
-func (f *fix) keepIn(file, pattern, chain string, rules []string, tag string) {
-	for _, rule := range rules {
-		f.keep.add("sed -i '/%s/a -A %s %s' %s", pattern, chain, rule, file)
+// keepIn adds rules to a file of iptables-restore, by a script of sed with %s for the new line.
+func (s site) keepIn(f *fix, file, script, chain string, rules []string) {
+	text, hasCommand := s.keepInFile(file, rules)
+	f.keep.text = text
+	if hasCommand {
+		for _, rule := range rules {
+			f.keep.add("sed -i '"+script+"' %s", "-A "+chain+" "+rule, file)
+		}
 	}
-	f.undo.add("sed -i /%s/d %s", tag, file)
+	f.undo.add("sed -i /%s/d %s", s.tag(), file)
 }
 
 func (s site) iptablesRules() (rules []string) {

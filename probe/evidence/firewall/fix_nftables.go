@@ -21,21 +21,21 @@ func (s site) inNFTables() (f fix) {
 		if !s.base.isDefinedIn(s.nftWords(file, maxIncludes)) { // a rule for another chain keeps a file from loading
 			continue
 		}
-		for _, rule := range s.nftRules() {
-			f.keep.add("sed -i '$a %s %s %s' %s", s.nftVerb(), s.base.nftName(), rule, file)
+		text, hasCommand := s.keepInFile(file, s.nftRules())
+		f.keep.text = text
+		if hasCommand {
+			for _, rule := range s.nftRules() {
+				f.keep.add("sed -i '$a %s %s %s' %s", s.nftVerb(), s.base.nftName(), rule, file)
+			}
+			f.keep.add("nft --check -f %s", file)
 		}
-		f.keep.add("nft --check -f %s", file)
-		f.keep.text = choose(s.before == nil, "", "The rule then comes first in its chain.")
 		f.undo.add("sed -i /%s/d %s", s.tag(), file)
 	}
 	return f
 }
 
 func (s site) nftCommands(program string) step {
-	apply, place := step{text: "This accepts only what no rule has decided."}, s.base.nftName()
-	if s.before != nil {
-		apply.text = "These packets then skip the later rules of the chain."
-	}
+	apply, place := step{text: s.effect()}, s.base.nftName()
 	if s.before != nil && s.before.Handle != 0 {
 		place += fmt.Sprintf(" handle %d", s.before.Handle)
 	}

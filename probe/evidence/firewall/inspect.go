@@ -57,8 +57,9 @@ func (n *Node) writeBlames(b *strings.Builder, t Traffic) {
 	blames := n.blames(t.withReplies())
 	if len(blames) == 0 {
 		fmt.Fprintf(b, "Found no rule of nftables or iptables that drops %s.\n", t.Words())
-		b.WriteString("Filters of tc, eBPF programs and IPsec policies were not read.\n")
-		writeList(b, "drops other packets", n.rules(hasDropped))
+		b.WriteString(t.assumptions())
+		b.WriteString("Address translation, queues to programs, tc, eBPF and IPsec policies were not examined.\n")
+		writeList(b, "drops any packets", n.rules(hasDropped))
 		return
 	}
 	// A reload of firewalld for a policy would discard the rules of a fix before it.
@@ -81,6 +82,9 @@ func (n *Node) writeEnding(b *strings.Builder) {
 	b.WriteString("Nothing was changed. The commands are for root on this node; a pool's new nodes need the fix too.\n")
 }
 
+// maxBlamed is the number of rules that are printed for one firewall.
+const maxBlamed = 5
+
 func (blame *blame) write(b *strings.Builder) {
 	least := all
 	var rules []string
@@ -92,9 +96,11 @@ func (blame *blame) write(b *strings.Builder) {
 	}
 	verb := map[extent]string{all: "drops", some: "drops some of the", undecided: "may drop"}[least]
 	fmt.Fprintf(b, "%s %s %s.\n", blame.owner, verb, blame.Words())
-	const most = 5
-	for _, rule := range rules[:min(len(rules), most)] {
+	for _, rule := range rules[:min(len(rules), maxBlamed)] {
 		fmt.Fprintf(b, "Rule: %s\n", rule)
+	}
+	if len(rules) > maxBlamed {
+		b.WriteString("Further rules are left out.\n")
 	}
 	if least == undecided {
 		b.WriteString("That depends on a condition that cannot be decided here, such as a mark or an ipset.\n")
@@ -161,9 +167,11 @@ func (n *Node) rules(isWanted func(placedRule) bool) (list []placedRule) {
 
 // hasDropped leaves out the rules whose counter is 0, and those that every node has.
 func hasDropped(r placedRule) bool {
-	isUsual := strings.Contains(r.Text, "--ctstate invalid -j") || strings.HasSuffix(r.chain.Name, "-SERVICES")
+	isUsual := r.isForInvalid() || strings.HasSuffix(r.chain.Name, "-SERVICES")
 	return r.Verdict.Drops() && (!r.HasCounter || r.Packets > 0) && !isUsual
 }
+
+func (r *Rule) isForInvalid() bool { return strings.Contains(r.Text, "--ctstate invalid -j") }
 
 // isOtherNAT leaves out the rules that exist for each endpoint of a Service and each host port.
 func isOtherNAT(r placedRule) bool {

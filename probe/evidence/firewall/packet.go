@@ -40,12 +40,16 @@ func (p packet) meets(c *Condition) extent {
 		return undecided
 	}
 	e := none
+	var low, high []byte
 	for _, r := range c.Ranges {
 		end := c.Offset + len(r.Low)
 		if end > len(field.Low) {
 			return undecided
 		}
-		e = max(e, r.holds(masked(field.Low[c.Offset:end], c.Mask), masked(field.High[c.Offset:end], c.Mask)))
+		if len(low) != len(r.Low) { // once for a set, which may be large
+			low, high = masked(field.Low[c.Offset:end], c.Mask), masked(field.High[c.Offset:end], c.Mask)
+		}
+		e = max(e, r.holds(low, high))
 	}
 	switch {
 	case !c.IsNegated, e == some:
@@ -57,6 +61,9 @@ func (p packet) meets(c *Condition) extent {
 }
 
 func masked(value, mask []byte) []byte {
+	if mask == nil {
+		return value
+	}
 	value = slices.Clone(value)
 	for i := range min(len(value), len(mask)) {
 		value[i] &= mask[i]
@@ -105,6 +112,19 @@ func (n *Node) packet(f Flow, from, to end) packet {
 	maps.Copy(p, n.fieldsOf(from, InName, InIndex, SourceType))
 	maps.Copy(p, n.fieldsOf(to, OutName, OutIndex, DestinationType))
 	return p
+}
+
+// withTracking returns the packets after some of them were exempted from connection tracking.
+func (p packet) withTracking(untracked extent) []packet {
+	if untracked == none {
+		return []packet{p}
+	}
+	exempt := maps.Clone(p)
+	exempt[State], exempt[Status] = word(StateUntracked), word(0)
+	if untracked == all {
+		return []packet{exempt}
+	}
+	return []packet{p, exempt}
 }
 
 func (n *Node) fieldsOf(e end, name, index, routeType Field) packet {

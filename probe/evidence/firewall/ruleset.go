@@ -24,6 +24,8 @@ type Chain struct {
 	Family, Table, Name string
 	// IsLegacy is set for a table of iptables-legacy, and IsExclusive for one that only its program may change.
 	IsLegacy, IsExclusive bool
+	// IsNative is set if a rule has an expression that iptables-nft cannot read.
+	IsNative bool
 	// Hook is "" unless this is a base chain. Devices are those of an ingress or egress hook.
 	Hook     string
 	Devices  []string
@@ -37,6 +39,8 @@ type Chain struct {
 type Rule struct {
 	Conditions []Condition
 	Verdict    Verdict
+	// Untracks is set if the rule exempts packets from connection tracking.
+	Untracks bool
 	// Target is the chain of a jump, or the address of a translation if that is known.
 	Target string
 	// Number counts from 1 in the chain, and is 0 for a policy. Only nftables has a Handle.

@@ -2,8 +2,11 @@ package firewall
 
 import (
 	"cmp"
+	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"netchecker/probe/evidence"
 )
@@ -42,6 +45,23 @@ func (n *Node) samples(t Traffic, f Flow) (list []packet) {
 		}
 	}
 	return list
+}
+
+// assumptions says what the samples put in place of the ports and networks that the traffic leaves open, or "".
+func (t Traffic) assumptions() (text string) {
+	lacksPort := func(f Flow) bool {
+		return len(f.Ports) == 0 && !f.IsLoopback && (f.Protocol == 0 || f.Protocol == TCP || f.Protocol == UDP)
+	}
+	lacksPeer := func(f Flow) bool {
+		return !f.IsLoopback && (f.Hook != Output && len(f.From) == 0 || f.Hook != Input && len(f.To) == 0)
+	}
+	if slices.ContainsFunc(t.Flows, lacksPort) {
+		text += fmt.Sprintf("Where no port is given, only %d was tried.\n", samplePort)
+	}
+	if slices.ContainsFunc(t.Flows, lacksPeer) && len(t.networks()) > 0 {
+		text += fmt.Sprintf("Where no peer is given, only %s was tried.\n", listNetworks(t.networks()))
+	}
+	return text
 }
 
 // sampleKinds returns a flow for each protocol and port.
@@ -93,21 +113,50 @@ func (n *Node) devicesTo(network netip.Prefix) (devices []string) {
 			narrowest = max(narrowest, r.Dst.Bits())
 		}
 	}
-	alike := map[string]int{}
+	alike, conditions := map[string]int{}, n.deviceConditions()
 	for _, r := range n.Routes {
 		if !overlaps(r) || r.Dst.Bits() < narrowest || slices.Contains(devices, r.Dev) {
 			continue
 		}
-		stem := r.Dev[:min(len(r.Dev), 3)]
-		if alike[stem]++; alike[stem] <= maxAlike {
+		kind := n.kindOf(r.Dev, conditions)
+		if alike[kind]++; alike[kind] <= maxAlike {
 			devices = append(devices, r.Dev)
 		}
 	}
 	return devices
 }
 
-// localEnds returns the given networks, or else the node's addresses on devices that have routes. That leaves out the
-// Services' addresses of IPVS.
+// deviceConditions returns those that name a device, apart from the CNI's, which has some for each pod.
+func (n *Node) deviceConditions() (list []Condition) {
+	for _, c := range n.Chains {
+		var own []Condition
+		for _, r := range c.Rules {
+			for _, condition := range r.Conditions {
+				if slices.Contains([]Field{InName, OutName, InIndex, OutIndex}, condition.Field) {
+					own = append(own, condition)
+				}
+			}
+		}
+		if own != nil && ProgramOf(c.Table, c.Name) == "" {
+			list = append(list, own...)
+		}
+	}
+	return list
+}
+
+// kindOf is equal for devices that have similar names, and that no condition tells apart.
+func (n *Node) kindOf(device string, conditions []Condition) string {
+	p := n.fieldsOf(end{device: device}, InName, InIndex, SourceType)
+	maps.Copy(p, n.fieldsOf(end{device: device}, OutName, OutIndex, DestinationType))
+	kind := []byte(device[:min(len(device), 3)])
+	for i := range conditions {
+		kind = append(kind, byte(p.meets(&conditions[i])))
+	}
+	return string(kind)
+}
+
+// localEnds returns the given networks, or else the node's addresses. It leaves out those of Services, which IPVS has
+// on a device such as kube-ipvs0.
 func (n *Node) localEnds(networks []netip.Prefix, anywhere netip.Prefix, device string) (list []end) {
 	if len(networks) == 0 {
 		networks = n.addresses(anywhere)
@@ -124,7 +173,10 @@ func (n *Node) addresses(anywhere netip.Prefix) (list []netip.Prefix) {
 		hasRoutes[r.Dev] = hasRoutes[r.Dev] || r.Type == routeUnicast
 	}
 	for _, r := range n.Routes {
-		if r.Type == routeLocal && hasRoutes[r.Dev] && anywhere.Overlaps(r.Dst) && r.Dst.Addr().IsGlobalUnicast() {
+		isOfServices := !hasRoutes[r.Dev] && strings.HasPrefix(r.Dev, "kube-")
+		addr := r.Dst.Addr()
+		isUsed := addr.IsGlobalUnicast() || addr.Is4() && addr.IsLinkLocalUnicast() // as by a DNS cache
+		if r.Type == routeLocal && anywhere.Overlaps(r.Dst) && isUsed && !isOfServices {
 			list = append(list, r.Dst)
 		}
 	}

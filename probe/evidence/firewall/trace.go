@@ -26,6 +26,8 @@ type outcome struct {
 	// accepts is how many of them it accepts, and ends is set if none returns to the caller.
 	accepts extent
 	ends    bool
+	// untracks is how many of them it exempts from connection tracking.
+	untracks extent
 	// returnsAt is the first rule by which some of them return; nil if they do so only at the chain's end.
 	returnsAt *Rule
 }
@@ -45,9 +47,9 @@ type tracer struct {
 	entered  []string
 }
 
-// trace returns the drops in a base chain. A rule that drops only some packets does not weaken those after it, since
+// trace returns the outcome of a base chain. A rule that drops only some packets does not weaken those after it, since
 // these would drop them too.
-func trace(chains map[chainName]*Chain, base *Chain, p packet) []hit {
+func trace(chains map[chainName]*Chain, base *Chain, p packet) outcome {
 	t := tracer{chains: chains, packet: p, outcomes: map[*Chain]outcome{}}
 	o := t.enter(base)
 	if !o.ends && base.Policy.Verdict == Drop {
@@ -62,7 +64,7 @@ func trace(chains map[chainName]*Chain, base *Chain, p packet) []hit {
 			o.hits[i].extent = undecided
 		}
 	}
-	return o.hits
+	return o
 }
 
 // rest returns how many packets remain after some of them have left, which must not be all.
@@ -92,6 +94,9 @@ func (t *tracer) enter(c *Chain) outcome {
 	for i := 0; i < len(c.Rules) && reaching != none; i++ {
 		r := &c.Rules[i]
 		matches := t.packet.match(r)
+		if r.Untracks {
+			o.untracks = max(o.untracks, min(reaching, matches))
+		}
 		if r.Verdict == "" || matches == none {
 			continue
 		}
@@ -139,23 +144,52 @@ func (t *tracer) effectOf(c *Chain, r *Rule) outcome {
 // add records the effect of a rule that some of the chain's packets meet.
 func (o *outcome) add(effect outcome, via *Rule, meeting extent) {
 	o.accepts = either(o.accepts, min(meeting, effect.accepts))
+	o.untracks = max(o.untracks, min(meeting, effect.untracks))
 	for _, h := range effect.hits {
 		h.via, h.extent = via, min(meeting, h.extent)
-		isKnown := func(other hit) bool { return other.rule == h.rule && other.extent >= h.extent }
-		if !slices.ContainsFunc(o.hits, isKnown) {
+		if !o.covers(h) {
 			o.hits = append(o.hits, h)
 		}
 	}
 }
 
-// sees reports whether the packets of a flow pass a chain first.
-func (c *Chain) sees(hook Hook, isIPv6 bool, p packet) bool {
+// covers reports whether the outcome has a hit already, or enough like it: a block list has thousands of rules.
+func (o *outcome) covers(h hit) bool {
+	alike := 0
+	for _, other := range o.hits {
+		if other.rule == h.rule && other.extent >= h.extent {
+			return true
+		}
+		if other.chain == h.chain && other.extent == h.extent && other.rule.HasCounter == h.rule.HasCounter {
+			alike++
+		}
+	}
+	return alike > maxBlamed
+}
+
+// passing returns how many packets of a flow pass a base chain. Those of a bond, VLAN or bridge also pass the hooks of
+// a device below it, which has no routes.
+func (n *Node) passing(c *Chain, hook Hook, isIPv6 bool, p packet) extent {
 	if !slices.Contains(hook.Passes(), c.Hook) || c.Family == "arp" || !evidence.FiltersOf(c.Family, isIPv6) {
-		return false
+		return none
 	}
 	name, isKnown := p[InName]
 	if c.Hook == "egress" {
 		name, isKnown = p[OutName]
 	}
-	return len(c.Devices) == 0 || !isKnown || slices.Contains(c.Devices, string(bytes.TrimRight(name.Low, "\x00")))
+	device := string(bytes.TrimRight(name.Low, "\x00"))
+	mayBeBelow := func(other string) bool { return other != "lo" && device != "lo" && !n.hasRoutes(other) }
+	switch {
+	case len(c.Devices) == 0, !isKnown, slices.Contains(c.Devices, device):
+		return all
+	case slices.ContainsFunc(c.Devices, mayBeBelow):
+		return undecided
+	}
+	return none
+}
+
+func (n *Node) hasRoutes(device string) bool {
+	return slices.ContainsFunc(n.Routes, func(r evidence.Route) bool {
+		return r.Dev == device && r.Type == routeUnicast && !r.Dst.Addr().IsLinkLocalUnicast()
+	})
 }

@@ -222,6 +222,7 @@ func (f legacyFamily) rule(e legacyEntry, chains map[int]string) firewall.Rule {
 	switch verdict := int32(number32(data)); {
 	case len(name) > 0:
 		r.Verdict, r.Target = xtTarget(name, uint32(e.target[legacyHeader-1]), data)
+		r.Untracks = xtUntracks(name, data)
 	case chains[int(verdict)] == "":
 		r.Verdict = legacyVerdicts[verdict]
 	case e.head[f.invertedAt-1]&f.gotoFlag != 0:

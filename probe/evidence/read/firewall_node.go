@@ -137,12 +137,23 @@ func readRuleset(stop time.Time) (chains []*firewall.Chain, err error) {
 		counts[key]++
 		if rule.Number = counts[key]; byKey[key] != nil {
 			byKey[key].Rules = append(byKey[key].Rules, s.complete(key, rule, list)...)
+			byKey[key].IsNative = byKey[key].IsNative || isNative(list)
 		}
 	}
 	if s.err != nil {
 		return nil, s.err
 	}
 	return chains, nil
+}
+
+// isNative reports whether a rule uses nftables' own sets or connection tracking.
+func isNative(list []byte) bool {
+	for name := range expressions(list) {
+		if string(name) == "ct" || string(name) == "lookup" {
+			return true
+		}
+	}
+	return false
 }
 
 // complete gives a rule its conditions. One with a verdict map becomes a rule for each element.

@@ -56,8 +56,11 @@ func readEffect(r *firewall.Rule, list []byte) {
 		case "counter":
 			r.Packets, r.HasCounter = big64(field(data, unix.NFTA_COUNTER_PACKETS)), true
 		case "target":
-			r.Verdict, r.Target = xtTarget(bareText(field(data, unix.NFTA_TARGET_NAME)),
-				big32(field(data, unix.NFTA_TARGET_REV)), field(data, unix.NFTA_TARGET_INFO))
+			target, info := bareText(field(data, unix.NFTA_TARGET_NAME)), field(data, unix.NFTA_TARGET_INFO)
+			r.Verdict, r.Target = xtTarget(target, big32(field(data, unix.NFTA_TARGET_REV)), info)
+			r.Untracks = xtUntracks(target, info)
+		case "notrack":
+			r.Untracks = true
 		case "nat":
 			if r.Verdict = firewall.DNAT; big32(field(data, unix.NFTA_NAT_TYPE)) == unix.NFT_NAT_SNAT {
 				r.Verdict = firewall.SNAT

@@ -116,7 +116,8 @@ func xtICMP(info []byte) (list []firewall.Condition, isKnown bool) {
 func xtConntrack(revision uint32, info []byte) (list []firewall.Condition, isKnown bool) {
 	// Eight addresses, two times, a protocol and four ports come before the flags.
 	const flagsAt, onlyState, plainStates, untracked = 146, 1, 0x0f, 0x100
-	if len(info) < flagsAt+8 || binary.NativeEndian.Uint16(info[flagsAt:]) != onlyState {
+	const writtenAsState = 1 << 13 // by "-m state"
+	if len(info) < flagsAt+8 || binary.NativeEndian.Uint16(info[flagsAt:])&^writtenAsState != onlyState {
 		return nil, false
 	}
 	given := uint32(binary.NativeEndian.Uint16(info[flagsAt+4:]))
@@ -165,6 +166,12 @@ var xtVerdicts = map[string]firewall.Verdict{
 	"REJECT": firewall.Reject, "DROP": firewall.Drop, "NFQUEUE": firewall.Queue, "TPROXY": firewall.Queue,
 	"SNAT": firewall.SNAT, "DNAT": firewall.DNAT, "NETMAP": firewall.DNAT,
 	"MASQUERADE": firewall.Masquerade, "REDIRECT": firewall.Redirect,
+}
+
+// xtUntracks reports whether a target is NOTRACK, or CT with the first of its flags.
+func xtUntracks(name, info []byte) bool {
+	hasFlag := len(info) >= 2 && binary.NativeEndian.Uint16(info)&1 != 0
+	return string(name) == "NOTRACK" || string(name) == "CT" && hasFlag
 }
 
 // xtTarget returns the verdict of a target, and the first address of a translation.
