@@ -54,7 +54,8 @@ var openFirewall = &Remedy{
 
 var (
 	allowTraffic = Step{
-		Action: causes.Fix, NeedsProof: true, Text: "In the firewall, allow {trafficWords|the lost traffic}.", opens: true,
+		Action: causes.Fix, NeedsProof: true, opens: true,
+		Text: "In the firewall, allow {trafficWords|the lost traffic}.",
 	}
 	inspectTraffic = Step{
 		Action: causes.Identify, NeedsProof: true, Text: "Print the rule that drops it, and the commands.",
