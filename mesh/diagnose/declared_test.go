@@ -54,7 +54,7 @@ func firstDaysOfRoutes() []firstDay {
 		{planeFault{name: "host-gw has no routes", path: everyOverlay, change: withoutPodRoutes,
 			says: []string{"cloud route table"}}, hostGW, causes.RoutesWithdrawn, false, netip.Addr{}},
 		{planeFault{name: "a route hides the CNI's", path: everyOverlay, change: viaRouter,
-			says: []string{"via 192.0.2.254"}}, hostGW, causes.RouteWrong, true, netip.Addr{}},
+			says: []string{"via 192.0.2.254"}}, hostGW, causes.RouteWrong, false, netip.Addr{}},
 		{planeFault{name: "the routes are right", path: everyOverlay},
 			hostGW, causes.CauseUnknown, false, netip.Addr{}},
 	}

@@ -91,6 +91,12 @@ var table = [...][]rule{
 			target:  func(t *target) bool { return isInconclusive(t) && t.Suspect.Scope == locate.ScopeCluster },
 			overlap: func(s Source, t *target) bool { return isAsSevere(s, t) && !isSideEffect(s, t) },
 		},
+		// A conflict of addresses on all nodes includes those of single pairs, and has their commands.
+		{
+			source:  func(s Source) bool { return isConclusive(s) && s.Suspect.Scope == locate.ScopeCluster },
+			target:  func(t *target) bool { return t.Kind == causes.AddressConflict && isLocalPathFault(t) },
+			overlap: func(s Source, t *target) bool { return s.Cause == t.Cause && !s.IsMilderThan(t) },
+		},
 		// A kind of path that fails to only a few peers is left over from a node's suspect, and looks like a pair.
 		{
 			source: func(s Source) bool {

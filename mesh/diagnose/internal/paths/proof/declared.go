@@ -86,7 +86,7 @@ func (l *lookup) contradicted(h walk.Hop) *walk.Hop {
 		return h.Contradicting(walk.NoRoute, "a route by "+tunnel.Name)
 	}
 	switch want := l.hiddenRoute(); {
-	case want == nil || l.now.Discards():
+	case want == nil || l.now.Discards() || l.mayBeDetour(want):
 		return nil
 	case l.now.Route.Table != evidence.MainTable:
 		return h.Contradicting(walk.WrongTable, want.String())
@@ -102,7 +102,21 @@ func routeHidden(l *lookup) *Result {
 	if want == nil || l.now.Discards() || l.now.Route.Table != evidence.MainTable {
 		return nil
 	}
-	return l.report("route to "+l.packet.Destination.String(), l.now.String(), want.String())
+	return l.graded(l.report("route to "+l.packet.Destination.String(), l.now.String(), want.String()), want)
+}
+
+// mayBeDetour reports whether the packets may be meant to pass a router, such as a firewall, on their way to another
+// node. That router may be what drops them, and a command would bypass it.
+func (l *lookup) mayBeDetour(hidden *evidence.Route) bool {
+	return l.node != l.to && !l.isDeadEnd() && !l.staysOnNode() && !l.s.Link(hidden.Dev).IsTunnel()
+}
+
+// graded withdraws the proof of a possible detour.
+func (l *lookup) graded(v *Result, hidden *evidence.Route) *Result {
+	if v != nil && l.mayBeDetour(hidden) {
+		v.Proof = causes.Eliminated
+	}
+	return v
 }
 
 // ruleHides looks for a policy rule that takes the packet away from the route to its owner.
@@ -111,7 +125,8 @@ func ruleHides(l *lookup) *Result {
 	if want == nil || l.now.Route == nil || l.now.Rule.Usual() || l.now.Route.Table == evidence.MainTable {
 		return nil
 	}
-	return l.reportRule(l.now.Rule, l.now.Rule.String(), "none for these packets", nodestate.Decision{Route: want})
+	v := l.reportRule(l.now.Rule, l.now.Rule.String(), "none for these packets", nodestate.Decision{Route: want})
+	return l.graded(v, want)
 }
 
 // sharedStaticEntry looks for permanent neighbour entries that give several nodes one MAC address, which is not that of
