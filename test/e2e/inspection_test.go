@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/netip"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -388,5 +389,23 @@ func TestFirewallCommands_OpenTheUsualConfigurations(t *testing.T) {
 			n.wantOpen(true, "node1", "node2", n.Node(2).Addr, 81)
 			n.wantOpen(false, "node1", "node2", n.Node(2).Addr, 83)
 		})
+	}
+}
+
+func TestInspection_FindsTheRulesOfAService(t *testing.T) {
+	t.Parallel()
+	for _, proxy := range []lab.Proxy{lab.IPTables, lab.NFTables} {
+		l, _ := startExactLab(t, lab.Config{Nodes: 2, Proxy: proxy})
+		n := inspected{l, t}
+		n.must(l.Install(t.Context(), "node2", filepath.Join(bin, "netchecker-agent")))
+		n.sh("iptables-legacy -t nat -A OUTPUT -d 10.96.0.10 -j DNAT --to-destination 10.244.9.9")
+		for query, want := range map[string]string{
+			"10.96.0.10": `Rule: (ip|inet) `, "31081": "Rule: ", "10.96.0.11": noRule,
+		} {
+			if report := n.inspect("rules for " + query); !regexp.MustCompile(want).MatchString(report) ||
+				strings.Contains(report, "legacy ip nat OUTPUT") != (query == "10.96.0.10") {
+				t.Errorf("%s, %s: want %s", proxy, query, want)
+			}
+		}
 	}
 }

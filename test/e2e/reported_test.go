@@ -102,7 +102,7 @@ func reportedFaults() []reportedFault {
 			want: []requirement{suspects(oracle.Fabric), mentions(`node3.*ACL`), mentions(`port`)}},
 		{fault: "legacy-nat-stale", isCheap: true, hops: ownRules,
 			causes: []string{"endpoint_gone", "address_translated"},
-			want:   []requirement{atNode3, mentions(`(?i)stale`), checks(`-inspect nat`)}},
+			want:   []requirement{atNode3, mentions(`(?i)stale`), checks(`-inspect 'rules for 10.96.0.10'`)}},
 		{fault: "endpoint-dead", hops: ownRules, causes: []string{"endpoint_gone"},
 			want: []requirement{everywhere, mentions(`\d+ ?%`)}, verdict: isNotOK},
 		{fault: "two-nics-strict-rpf", hops: []string{oracle.Arrival, oracle.OuterRoute},

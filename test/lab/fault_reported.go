@@ -138,7 +138,8 @@ ip addr add %v/128 dev flannel-v6.1 nodad; ip link set flannel-v6.1 up`, i, VXLA
 				fmt.Fprintf(&script, `
 ip neigh add %[1]v lladdr ee:ee:00:00:06:%02[2]x dev flannel-v6.1 nud permanent
 bridge fdb add ee:ee:00:00:06:%02[2]x dev flannel-v6.1 dst %[3]v self permanent
-ip route replace %[4]v via %[1]v dev flannel-v6.1 onlink`, podCIDR6(j).Addr(), j, end(j), podCIDR6(j))
+ip -6 route flush exact %[4]v
+ip route add %[4]v via %[1]v dev flannel-v6.1 onlink`, podCIDR6(j).Addr(), j, end(j), podCIDR6(j))
 			}
 		}
 		b.node(i, script.String(), "ip link del flannel-v6.1")

@@ -62,7 +62,7 @@ var (
 		inspects: "'{traffic}'",
 	}
 	// These keep a cure of the probes from hiding what else the firewall blocks.
-	openOtherPorts  = advise(Node, "Open the cluster's other ports too.")
+	openOtherPorts  = advise(Node, "Also open the other ports that the cluster needs.")
 	openOtherBlocks = advise(Node, "These are only the agents' networks: allow the whole pod CIDR.")
 
 	// CheckIPsecBlock is for refused sends, since not every kernel counts those of IPsec.

@@ -34,9 +34,8 @@ var (
 	CheckEgressPolicies = checkAt(Kubectl, CheckPolicies.Text, CheckPolicies.Command,
 		"One that selects the agents or the service's pods, and does not admit these requests.")
 
-	CheckServiceRules = checkAt(Node, "Search the rules for the Service.", "{listProxyRules} | grep -wF {ruleWord}",
-		"Fewer lines than on a healthy node. If that has none either, or the program is missing, "+
-			"search `nft list ruleset` and `{iptables|iptables}-legacy-save`.")
+	CheckServiceRules = inspect("List the rules for the Service.", "'rules for {ruleWord}'",
+		"None, fewer than on a healthy node, or some in both iptables-legacy and nftables.")
 	CheckTranslation = listRequests("See where the unanswered requests are sent.",
 		"The second src should be a current endpoint. If it is {address|the Service address}, no rule translates them.")
 	CheckHostMasquerading = listRequests("See which source address the unanswered requests get.",

@@ -124,11 +124,9 @@ func OfFamily(isIPv6 bool) Values {
 	if isIPv6 {
 		return Values{
 			"ip": Words("ip -6"), "iptables": Words("ip6tables"), "family": Words("ipv6"),
-			"listProxyRules": Words("ip6tables-save"),
 		}
 	}
 	return Values{
 		"ip": Words("ip"), "iptables": Words("iptables"), "family": Words("ipv4"),
-		"listProxyRules": Words("iptables-save"),
 	}
 }

@@ -16,14 +16,18 @@ type Query struct {
 	// IsNAT asks for translations. Source limits them to the rules that give packets this source address.
 	IsNAT  bool
 	Source netip.Addr
+	// Named asks for the rules that name an address or a port, in the order of a packet's bytes.
+	Named []byte
 }
 
-// ParseQuery reads "drops", "nat", "snat to ADDRESS", or what ParseTraffic takes.
+// ParseQuery reads "drops", "nat", "snat to ADDRESS", "rules for ADDRESS", "rules for PORT", or what ParseTraffic takes.
 func ParseQuery(text string) (q Query, err error) {
 	text = strings.Join(strings.Fields(strings.ToLower(strings.Trim(text, `'"`))), " ")
 	address, isSNAT := strings.CutPrefix(text, "snat to ")
 	q.IsNAT = isSNAT || text == "nat"
-	switch {
+	switch named, isSearch := strings.CutPrefix(text, "rules for "); {
+	case isSearch:
+		q.Named, err = parseNamed(named)
 	case isSNAT:
 		if q.Source, err = netip.ParseAddr(address); err != nil || q.Source.Zone() != "" {
 			return Query{}, fmt.Errorf("%q: want an address", address)
@@ -40,6 +44,8 @@ func Inspect(n *Node, q Query) string {
 	switch {
 	case q.Source.IsValid():
 		n.writeSourceNAT(&b, q.Source)
+	case q.Named != nil:
+		writeList(&b, "names it", n.rules(func(r placedRule) bool { return r.names(q.Named) }))
 	case q.IsNAT:
 		writeList(&b, "translates addresses", n.rules(isOtherNAT))
 	case len(q.Traffic.Flows) == 0:

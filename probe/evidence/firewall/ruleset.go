@@ -49,7 +49,7 @@ type Rule struct {
 	// Packets counts the matches if HasCounter is set.
 	Packets    uint64
 	HasCounter bool
-	// Text shows a rule that drops or translates.
+	// Text shows a rule that has a verdict.
 	Text string
 }
 

@@ -137,11 +137,14 @@ func comparison(op uint32, value []byte) (r firewall.Range, isNegated bool) {
 	return firewall.Exactly(value...), op == unix.NFT_CMP_NEQ
 }
 
-// within returns an unknown condition for a value that is longer than the operand, as a concatenation is.
+// within returns a condition without a field for a value that is longer than the operand, as a concatenation is.
 func (o operand) within(isNegated bool, ranges ...firewall.Range) firewall.Condition {
 	for _, r := range ranges {
-		if len(r.Low) == 0 || len(r.Low) != len(r.High) || o.size > 0 && len(r.Low) > o.size {
+		if len(r.Low) == 0 || len(r.Low) != len(r.High) {
 			return firewall.Condition{}
+		}
+		if o.size > 0 && len(r.Low) > o.size {
+			o = operand{}
 		}
 	}
 	return firewall.Condition{Field: o.field, Offset: o.offset, Mask: o.mask, Ranges: ranges, IsNegated: isNegated}

@@ -53,7 +53,7 @@ func Node(stop time.Time) (*firewall.Node, error) {
 
 func describeRules(c *firewall.Chain) {
 	for i := range c.Rules {
-		if r := &c.Rules[i]; r.Verdict.Drops() || r.Verdict.Translates() {
+		if r := &c.Rules[i]; r.Verdict != "" {
 			_, words, _ := strings.Cut(summarize(c.Family, r).String(), ": ")
 			r.Text = strings.TrimSpace(words + " " + r.Target)
 		}

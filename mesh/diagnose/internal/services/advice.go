@@ -25,9 +25,6 @@ func (e *Evaluator) advise(text *message.Text, node string, t target, values rem
 	text.Context = e.Context(node, t.Addr().Is6())
 	text.Context.Values = text.Context.Values.With(t.values()).With(values)
 	text.Context.Values["proxy"] = remedy.Name(e.proxy().Name)
-	if c := e.state().all; c != nil && c.Most(hasNFTablesProxy) {
-		text.Context.Values["listProxyRules"] = remedy.Words("nft list ruleset")
-	}
 	replaceCheck(text, remedy.CheckServiceRules, e.proxy().check)
 	if e.proxy().check != remedy.CheckServiceRules {
 		replaceCheck(text, remedy.CheckTranslation, e.proxy().check)
@@ -38,12 +35,6 @@ func (e *Evaluator) advise(text *message.Text, node string, t target, values rem
 			return p.Step == remedy.CheckHostMasquerading
 		})
 	}
-}
-
-// hasNFTablesProxy reports whether a node has the table of kube-proxy's nftables mode. Only privileged agents see it.
-func hasNFTablesProxy(s *evidence.Snapshot) bool {
-	isOfProxy := func(c evidence.Chain) bool { return c.Table == "kube-proxy" }
-	return s.Firewall != nil && slices.ContainsFunc(s.Firewall.Chains, isOfProxy)
 }
 
 func replaceCheck(text *message.Text, usual, better remedy.Step) {

@@ -158,6 +158,10 @@ func lostInNetwork(in *Input) *Result {
 	if t == nil || in.Proof >= causes.Answered {
 		return nil
 	}
+	// The nodes may lack their routes, or have lacked them during the experiment while a daemon was learning them.
+	if in.IsCluster() && !in.Cells.Touches(hh) && (in.lacksPodRoutes() || in.AreRoutesAnnounced()) {
+		return nil
+	}
 	v := in.inNetwork(t)
 	switch {
 	case in.Rule.At == advice.AnyFilter && in.Cause != causes.CauseUnknown:
