@@ -179,7 +179,7 @@ func writeEvidence(b *strings.Builder, facts []causes.Fact) {
 // writeWalk writes a line for each hop: what is known of the lost packets there, and the hop's configuration. It
 // names a node above its first hop.
 func writeWalk(b *strings.Builder, f *diagnose.Finding) {
-	if len(f.Walk) == 0 {
+	if !narrowsDown(f.Walk) {
 		return
 	}
 	fmt.Fprintf(b, "    Walk of a lost %s:\n", strings.TrimSpace(clean(f.Walked.Path)+" packet"))
@@ -194,6 +194,16 @@ func writeWalk(b *strings.Builder, f *diagnose.Finding) {
 		line := fmt.Sprintf("%-11s %-15s %s", packetText(h, f.Walk), name, hopText(h))
 		fmt.Fprintf(b, "        %s\n", clean(strings.TrimSpace(line)))
 	}
+}
+
+// narrowsDown reports whether a walk singles out some hops. One whose hops are all suspect or all unknown does not.
+func narrowsDown(hops []walk.Hop) bool {
+	for i := range hops {
+		if hops[i].State == walk.Broken || hops[i].Packet != hops[0].Packet {
+			return true
+		}
+	}
+	return false
 }
 
 func hopText(h *walk.Hop) string {

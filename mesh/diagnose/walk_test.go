@@ -86,17 +86,17 @@ func TestWalk_BracketsTheLoss(t *testing.T) {
 		change     func(*evidence.Snapshot)
 		everywhere func(place, *evidence.Snapshot)
 
-		cause            causes.Cause
-		concluded, check string
-		// packets is empty if every hop is suspect, since such a walk is left out.
-		packets string
+		cause              causes.Cause
+		concluded, packets string
+		check              string
 	}{
 		{name: "the tunnel's port is closed", path: at(overlayOf(true, false)), change: undelivered,
 			cause: causes.VXLANPortBlocked, concluded: "node3 arrival", packets: "sssssslnn",
 			check: "-inspect 'in udp/8472 from"},
 		{name: "the tunnel's port is closed in front of the node", path: at(overlayOf(true, false)),
 			change: tunnelIdles,
-			cause:  causes.VXLANPortBlocked, check: "and udp port 8472"},
+			cause:  causes.VXLANPortBlocked, packets: "lllllllll",
+			check: "and udp port 8472"},
 		{name: "the tunnel's port is closed outbound", path: at(overlayOf(false, true)),
 			change: func(s *evidence.Snapshot) {
 				grow(s, evidence.IPOutRequests, 230)
@@ -122,19 +122,19 @@ func TestWalk_BracketsTheLoss(t *testing.T) {
 			change: func(s *evidence.Snapshot) {
 				forwardDrops(s)
 				s.Counters[evidence.IPOutTransmits].Known = false
-			}},
+			}, packets: "llllllll"},
 		{name: "a plain host drops one peer", setup: plainHosts, path: fromNode2, change: undelivered,
 			cause: causes.HostFirewallDrop, concluded: "node3 arrival", packets: "sssl"},
-		{name: "the network drops one direction", setup: plainHosts, path: fromNode2,
+		{name: "the network drops one direction", setup: plainHosts, path: fromNode2, packets: "llll",
 			everywhere: withoutFilters, cause: causes.UnderlayFiltered},
-		{name: "a tc program may drop one direction", setup: plainHosts, path: fromNode2,
+		{name: "a tc program may drop one direction", setup: plainHosts, path: fromNode2, packets: "llll",
 			everywhere: func(_ place, s *evidence.Snapshot) {
 				s.Controls = []evidence.Control{{Dev: "eth0", Ingress: "bpf"}}
 			}},
 		{name: "a rule drops some packets", change: undelivered, path: func(from, to place) (effect, bool) {
 			return effect{lossy: 0.3, forth: to.node == sick, back: from.node == sick}, touches(from, to, sick)
 		}, cause: causes.HostFirewallDrop, concluded: "node3 arrival"},
-		{name: "rp_filter is no firewall", setup: plainHosts, path: fromNode2,
+		{name: "rp_filter is no firewall", setup: plainHosts, path: fromNode2, packets: "llll",
 			change: func(s *evidence.Snapshot) { undelivered(s); grow(s, evidence.IPReversePathFilter, 230) }},
 	} {
 		t.Run(c.name, func(t *testing.T) {

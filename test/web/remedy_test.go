@@ -37,7 +37,7 @@ func TestPage_CopiesACommandWithoutTheClipboardAPI(t *testing.T) {
 	p.run(click("#step1 summary"))
 	s.do("fault loss node1 node2") // the alternative stays open when the page changes
 	p.says("#verdict", "degraded")
-	p.says("#step1", "To undo it: Not ready to paste")
+	p.says("#step1", "To undo it: Fill in each <VALUE>.")
 	p.axe("a remedy")
 	p.run(click("#step1 .command button"))
 	p.await("document.body.appendChild(document.createElement('textarea'))")

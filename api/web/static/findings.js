@@ -142,7 +142,7 @@ function more(whole) {
     el('p', {}, el('a', { href: `help#${f.cause || f.kind}` }, `Help: ${words(f.cause || f.kind)}`)),
     others?.length > 0 && el('p', {}, 'It could also be: ', others.join('; ')),
     f.evidence?.length > 0 && evidence(f.evidence),
-    f.walk?.length > 0 && walk(f),
+    f.walk?.some(h => h.state === 'broken' || h.packet !== f.walk[0].packet) && walk(f),
     note(
       `Finding ${f.id}. `,
       f.explains > 0 && 'The matrix dims the paths that this does not explain. ',

@@ -41,7 +41,7 @@ function step(s, previous) {
 
 function instruction(label, { text, command, ready } = {}) {
   if (!text && !command) return null;
-  const warning = command && !ready && el('em', {}, ' Not ready to paste: fill in each <VALUE>.');
+  const warning = command && !ready && el('em', {}, ' Fill in each <VALUE>.');
   const button = el('button', { title: `${label}: copy the command`, 'aria-live': 'polite', onclick: copy }, 'copy');
   return [
     el('p', {}, el('b', {}, `${label}: `), text, warning),

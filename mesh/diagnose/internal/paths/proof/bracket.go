@@ -172,8 +172,7 @@ func (d *diagnosis) replyWalk() *followed {
 	return f
 }
 
-// shownWalk returns the walk of the finding and its path, if it narrows the loss down.
-// No hop that may be at fault has the state ok.
+// shownWalk returns the walk of the finding and its path. No hop that may be at fault has the state ok.
 func (d *diagnosis) shownWalk() ([]walk.Hop, causes.Selector) {
 	f, kind := d.bestWalk(), d.KindToFollow()
 	if f == nil {
@@ -198,20 +197,10 @@ func (d *diagnosis) shownWalk() ([]walk.Hop, causes.Selector) {
 		}
 		h.Packet = packet
 	}
-	if !narrowsDown(hops) {
-		return nil, causes.Selector{}
-	}
 	return hops, causes.Selector{
 		Path: kind.String(), Source: d.Name(f.from), Destination: d.Name(f.to),
 		Family: d.Stats.Family.String(),
 	}
-}
-
-// narrowsDown reports whether a walk singles out some hops. One whose hops are all suspect or all unknown does not.
-func narrowsDown(hops []walk.Hop) bool {
-	return slices.ContainsFunc(hops, func(h walk.Hop) bool {
-		return h.State == walk.Broken || h.Packet != hops[0].Packet
-	})
 }
 
 // isAmong reports whether a hop is on one of the blamed nodes or between them. Without any, every hop is.
