@@ -151,25 +151,22 @@ paths:
                       UDP port 8472 (vxlan) is blocked inbound at node3. At node3, pod-to-pod and host-to-pod paths are
                       failing, while pod-to-host and host-to-host paths work. The node's counters show that the lost
                       probes arrive and are not delivered.
-                      Find out which firewall runs, then allow UDP port 8472 from the nodes in it.
+                      In the firewall, allow UDP 8472 from 192.0.2.0/24.
                       For all steps, run `netcheck findings`.
                     title: "UDP port 8472 (vxlan) is blocked inbound at node3"
                     detail: >-
                       At node3, pod-to-pod and host-to-pod paths are failing, while pod-to-host and host-to-host paths
                       work. The node's counters show that the lost probes arrive and are not delivered.
                     remediation: >-
-                      Find out which firewall runs, then allow UDP port 8472 from the nodes in it.
+                      In the firewall, allow UDP 8472 from 192.0.2.0/24.
                       For all steps, run `netcheck findings`.
                     remedy: # one of its steps
                       - action: fix
-                        if: ufw
                         place: nodes
                         nodes: [node3]
-                        text: Accept UDP port 8472 in ufw.
-                        command: ufw prepend allow from 192.0.2.0/24 to any port 8472 proto udp
-                        ready: true
-                        keep: {text: The rule is permanent., ready: false}
-                        undo: {command: ufw delete allow from 192.0.2.0/24 to any port 8472 proto udp, ready: true}
+                        text: In the firewall, allow UDP 8472 from 192.0.2.0/24.
+                        ready: false
+                        traffic: in udp/8472 from 192.0.2.0/24
                     location:
                       scope: node
                       nodes: [node3]
@@ -204,7 +201,7 @@ paths:
                         value: rose by 1 for each lost test probe from node1
                         expected: no rise
                     walked: {path: pod-to-pod, source: node1, destination: node3, family: ipv4}
-                    check: "on node3: { nft list ruleset; iptables-legacy-save -c; }" # shortened
+                    check: "kubectl debug node/node3 … -inspect 'in udp/8472 from 192.0.2.0/24'" # shortened
                     claims:
                       - grade: observed
                         node: node3
@@ -217,7 +214,7 @@ paths:
                         hops: [arrival]
                         subject: "UDP port 8472 (vxlan) is blocked inbound at node3"
                         cause: vxlan_port_blocked
-                        check: "on node3: { nft list ruleset; iptables-legacy-save -c; }" # shortened
+                        check: "kubectl debug node/node3 … -inspect 'in udp/8472 from 192.0.2.0/24'" # shortened
                 coverage: {state: complete, gaps: []}
             text/plain:
               schema: {type: string}

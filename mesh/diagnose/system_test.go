@@ -125,7 +125,7 @@ func TestPodsThatAreNotReadyChangeNoCause(t *testing.T) {
 	found := w.run(8 * time.Second)
 	const says = " The pod of kube-proxy is not ready on node3, and ready on 4 other nodes."
 	if len(found) != 1 || found[0].Cause != causes.ServiceRulesMissing || !strings.HasSuffix(found[0].Detail, says) ||
-		strings.HasPrefix(found[0].Check, "kubectl") {
+		!strings.HasPrefix(found[0].Check, "kubectl debug node/node3 ") {
 		t.Errorf("found %+v", found)
 	}
 }

@@ -5,7 +5,6 @@ package e2e
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -38,13 +37,6 @@ type adviceCase struct {
 	want            []requirement
 	// isIncurable is set if no command on a node can end the lab's imitation of the fault.
 	isIncurable bool
-}
-
-// advises requires a remedy that matches a pattern, in its commands or its words.
-func advises(pattern string) requirement {
-	return require("a remedy with "+pattern, func(f *oracle.Finding) bool {
-		return regexp.MustCompile(pattern).MatchString(fmt.Sprint(f.Remedy))
-	})
 }
 
 func firewallCases() (cases []adviceCase) {

@@ -18,12 +18,12 @@ import (
 
 var (
 	// example finds a command in a page and the output that follows it.
-	example = regexp.MustCompile("(?ms)^\\$ netcheck (explain node3|matrix|findings)\n(.*?)^```")
+	example = regexp.MustCompile("(?ms)^\\$ netcheck (explain node3|matrix)\n(.*?)^```")
 	// injected finds the fault that a section is about.
 	injected = regexp.MustCompile("`inject (\\S+) 3`")
 	// stable matches the lines of an output that do not depend on chance: findings, their steps, headings and the grid.
 	stable = regexp.MustCompile(`^((critical|warning|each cell|To keep it): .*|` +
-		`(At|Check|Fix|If it prints|PATHS|FROM) .*|[A-Z][A-Z ]+|\d node\d .*)$`)
+		`(At|Check|Fix|PATHS|FROM) .*|[A-Z][A-Z ]+|\d node\d .*)$`)
 	// varyingEnd finds an omission, the age of a finding, or the checksum that marks a firewall rule.
 	varyingEnd = regexp.MustCompile(`( …|\d+s\)|-[0-9a-f]{6})$`)
 )
@@ -46,11 +46,11 @@ func examples(t *testing.T) map[string]map[string][]string {
 		all[fault][shown[1]] = append(all[fault][shown[1]], stableLines(shown[2])...)
 	}
 	blocked := all["fw-8472-in"]
-	if len(all) < 3 || len(blocked["matrix"]) == 0 || len(blocked["findings"]) == 0 {
+	if len(all) < 3 || len(blocked["matrix"]) == 0 {
 		t.Fatalf("examples are missing: %q", all)
 	}
 	inReadme := quotedFinding(t, "README.md", "(?ms)^(critical: .*?)^```")
-	blocked["findings"] = append(blocked["findings"], stableLines(inReadme)...)
+	blocked["findings"] = stableLines(inReadme)
 	summary := quotedFinding(t, "api/openapi.yaml", `(?s)&finding\n.*?summary: >-\n(.*?)\n *title:`)
 	blocked["matrix"] = append(blocked["matrix"], strings.Join(strings.Fields(summary), " "))
 	return all

@@ -75,7 +75,7 @@ func tunnelRows() []kernelRow {
 			want:  []requirement{only("cluster"), concludesAt(oracle.Fabric), mentions(`IP protocol 4 \(IPIP\)`)}},
 		{plane: "calico-ipip", fault: "tunnel-firewall-out", passesOn: both,
 			truth: truthOf("node3", "routing encapsulation outer_route", "vxlan_port_blocked"),
-			want:  []requirement{only("node"), isNamed, hasFix(`-I OUTPUT .* -p 4 -j ACCEPT`)}},
+			want:  []requirement{only("node"), isNamed, advises(`-inspect 'out ip/4 to `)}},
 		{plane: "calico-ipip", fault: "tunnel-postrouting", passesOn: both,
 			truth: truthOf("node3", "routing encapsulation", "forward_dropped "+firewallCauses),
 			want:  []requirement{only("node"), isNamed, mentions(`routed and never leave`)}},

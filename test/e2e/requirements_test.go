@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -100,4 +101,11 @@ func fails(path, source, destination string) requirement {
 		isFailing := func(r oracle.Result) bool { return r.Selector == probe && r.State == "failing" }
 		return unless(slices.ContainsFunc(j.results, isFailing), "a failing "+path+" path from "+source)
 	}
+}
+
+// advises requires a remedy that matches a pattern, in its commands or its words.
+func advises(pattern string) requirement {
+	return require("a remedy with "+pattern, func(f *oracle.Finding) bool {
+		return regexp.MustCompile(pattern).MatchString(fmt.Sprint(f.Remedy))
+	})
 }

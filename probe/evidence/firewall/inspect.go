@@ -20,7 +20,7 @@ type Query struct {
 	Named []byte
 }
 
-// ParseQuery reads "drops", "nat", "snat to ADDRESS", "rules for ADDRESS", "rules for PORT", or what ParseTraffic takes.
+// ParseQuery reads "drops", "nat", "snat to ADDRESS", "rules for ADDRESS|PORT", or what ParseTraffic takes.
 func ParseQuery(text string) (q Query, err error) {
 	text = strings.Join(strings.Fields(strings.ToLower(strings.Trim(text, `'"`))), " ")
 	address, isSNAT := strings.CutPrefix(text, "snat to ")
