@@ -52,7 +52,8 @@ func examples(t *testing.T) map[string]map[string][]string {
 	inReadme := quotedFinding(t, "README.md", "(?ms)^(critical: .*?)^```")
 	blocked["findings"] = stableLines(inReadme)
 	summary := quotedFinding(t, "api/openapi.yaml", `(?s)&finding\n.*?summary: >-\n(.*?)\n *title:`)
-	blocked["matrix"] = append(blocked["matrix"], strings.Join(strings.Fields(summary), " "))
+	title, rest, _ := strings.Cut(strings.Join(strings.Fields(summary), " "), ". ")
+	blocked["matrix"] = append(blocked["matrix"], title, rest)
 	return all
 }
 
