@@ -52,7 +52,8 @@ func (in *Input) lacksPodRoutes() bool {
 	})(in) != nil
 }
 
-func noSessions(in *Input) *Result {
+// onMostWithoutSessions is onMost for nodes without a BGP session, if only pod paths fail and their routes are missing.
+func (in *Input) onMostWithoutSessions(eval func(n int) *Result) *Result {
 	if in.Cells.Touches(hh) || !in.lacksPodRoutes() {
 		return nil
 	}
@@ -60,6 +61,12 @@ func noSessions(in *Input) *Result {
 		if !in.lacksSessions(n) {
 			return nil
 		}
+		return eval(n)
+	})
+}
+
+func noSessions(in *Input) *Result {
+	return in.onMostWithoutSessions(func(n int) *Result {
 		return in.shown(n, in.NewFact(n, "BGP sessions", "0", "some"))
 	})
 }
@@ -67,13 +74,7 @@ func noSessions(in *Input) *Result {
 // bgpAddressWrong looks for daemons that try in vain to connect by another address than that of their node. That is
 // proof if the other end is known by its node's address. Otherwise all may be meant to use a second network.
 func bgpAddressWrong(in *Input) *Result {
-	if in.Cells.Touches(hh) || !in.lacksPodRoutes() {
-		return nil
-	}
-	return in.onMost(func(n int) *Result {
-		if !in.lacksSessions(n) {
-			return nil
-		}
+	return in.onMostWithoutSessions(func(n int) *Result {
 		used, other := in.bgpAddress(n)
 		if !used.IsValid() {
 			return nil
