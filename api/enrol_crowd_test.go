@@ -11,7 +11,7 @@ import (
 
 	"netchecker/api/trust"
 	"netchecker/api/wire"
-	"netchecker/test/tokens"
+	"netchecker/test/support/tokens"
 )
 
 // blocked is a Kubernetes that answers when it is let.

@@ -12,7 +12,7 @@ import (
 	"netchecker/api/trust"
 	"netchecker/api/wire"
 	"netchecker/mesh"
-	"netchecker/test/tokens"
+	"netchecker/test/support/tokens"
 )
 
 var (

@@ -21,9 +21,9 @@ import (
 	"netchecker/api/trust"
 	"netchecker/mesh"
 	"netchecker/probe"
-	"netchecker/test/leak"
-	"netchecker/test/locked"
-	"netchecker/test/overlap"
+	"netchecker/test/support/leak"
+	"netchecker/test/support/locked"
+	"netchecker/test/support/overlap"
 )
 
 // TestMain fails when a goroutine is left behind.

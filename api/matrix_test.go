@@ -14,7 +14,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
-	"netchecker/test/golden"
+	"netchecker/test/support/golden"
 )
 
 // troubled is a cluster of four nodes with one of each trouble:

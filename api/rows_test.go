@@ -14,7 +14,7 @@ import (
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/probe"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 var (

@@ -7,7 +7,7 @@ import (
 	"netchecker/probe"
 	"netchecker/probe/echo"
 	"netchecker/probe/echo/echotest"
-	"netchecker/test/long"
+	"netchecker/test/support/long"
 )
 
 // jammed is a transport that cannot send the chosen probes.

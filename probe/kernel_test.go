@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"netchecker/probe"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // kernelCase is one destination in namespace b (or beyond), broken by the kernel's own means.

@@ -4,8 +4,8 @@ import (
 	"os"
 	"testing"
 
-	"netchecker/test/leak"
-	"netchecker/test/overlap"
+	"netchecker/test/support/leak"
+	"netchecker/test/support/overlap"
 )
 
 // TestMain fails when a goroutine outlives the tests, and is main of the children that some tests start.

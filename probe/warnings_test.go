@@ -9,7 +9,7 @@ import (
 	"netchecker/probe"
 	"netchecker/probe/echo"
 	"netchecker/probe/echo/echotest"
-	"netchecker/test/long"
+	"netchecker/test/support/long"
 )
 
 // In a mesh where each path has its turn every 5 seconds, most agents know of a dead one before half of them have asked

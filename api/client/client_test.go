@@ -25,9 +25,9 @@ import (
 	"netchecker/api/wire"
 	"netchecker/mesh"
 	"netchecker/probe"
-	"netchecker/test/leak"
-	"netchecker/test/overlap"
-	"netchecker/test/stall"
+	"netchecker/test/support/leak"
+	"netchecker/test/support/overlap"
+	"netchecker/test/support/stall"
 )
 
 // TestMain fails when a goroutine is left behind.

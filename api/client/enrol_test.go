@@ -19,8 +19,8 @@ import (
 	"netchecker/api/trust"
 	"netchecker/api/wire"
 	"netchecker/mesh"
-	"netchecker/test/locked"
-	"netchecker/test/tokens"
+	"netchecker/test/support/locked"
+	"netchecker/test/support/tokens"
 )
 
 var (

@@ -9,7 +9,7 @@ import (
 	"netchecker/api/store"
 	"netchecker/mesh"
 	"netchecker/probe"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 // BenchmarkRecord500 is a cluster of 500 nodes, a million paths, of which at any time 1 % are lossy and

@@ -21,7 +21,7 @@ import (
 	"netchecker/api"
 	"netchecker/api/store"
 	"netchecker/mesh"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 func logger(to *locked.Buffer) *slog.Logger { return slog.New(slog.NewTextHandler(to, nil)) }

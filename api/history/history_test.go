@@ -19,7 +19,7 @@ import (
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 // disorder changes a few things at random.

@@ -12,7 +12,7 @@ import (
 	"netchecker/api/store"
 	"netchecker/mesh"
 	"netchecker/probe"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)

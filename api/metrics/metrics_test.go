@@ -24,7 +24,7 @@ import (
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
-	"netchecker/test/golden"
+	"netchecker/test/support/golden"
 )
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 var statuses = []int{http.StatusOK, http.StatusBadRequest, http.StatusInternalServerError, noAnswer}

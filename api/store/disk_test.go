@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"netchecker/api/wire"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 func TestAFileThatCannotBeUsedIsAnErrorNotDamage(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 func TestEtcdConfigNamesTheFlagThatCannotBe(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 func TestTheManifestsCarryTheSameDefinition(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"netchecker/api/store/storetest"
 	"netchecker/api/wire"
 	"netchecker/probe"
-	"netchecker/test/leak"
-	"netchecker/test/locked"
+	"netchecker/test/support/leak"
+	"netchecker/test/support/locked"
 )
 
 // TestMain fails when a goroutine is left behind.

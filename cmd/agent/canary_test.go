@@ -11,7 +11,7 @@ import (
 
 	"netchecker/probe"
 	"netchecker/probe/service"
-	"netchecker/test/ports"
+	"netchecker/test/support/ports"
 )
 
 func TestRunCanary_AnswersOnlyForItsPod(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"netchecker/test/overlap"
+	"netchecker/test/support/overlap"
 )
 
 func TestMain(m *testing.M) {

@@ -26,7 +26,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/gossip"
 	"netchecker/probe"
-	"netchecker/test/stall"
+	"netchecker/test/support/stall"
 )
 
 const secret = "a secret for one test"

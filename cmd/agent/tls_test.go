@@ -23,7 +23,7 @@ import (
 
 	"netchecker/cmd/agent"
 	"netchecker/cmd/server"
-	"netchecker/test/tokens"
+	"netchecker/test/support/tokens"
 )
 
 // authority is a CA of one test.

@@ -21,10 +21,10 @@ import (
 	"netchecker/cmd/agent"
 	"netchecker/cmd/server"
 	"netchecker/mesh"
-	"netchecker/test/locked"
-	"netchecker/test/long"
-	"netchecker/test/stall"
-	"netchecker/test/tokens"
+	"netchecker/test/support/locked"
+	"netchecker/test/support/long"
+	"netchecker/test/support/stall"
+	"netchecker/test/support/tokens"
 )
 
 // secretMount is a mounted Secret: the kubelet puts a new directory beside the old and swaps a link.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // unzip reads an archive.

@@ -36,7 +36,7 @@ import (
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
-	"netchecker/test/golden"
+	"netchecker/test/support/golden"
 )
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)

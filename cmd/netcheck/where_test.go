@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"netchecker/mesh/kube/forward/forwardtest"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 // inCluster is a cluster in which the world's server answers.

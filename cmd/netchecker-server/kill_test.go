@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/test/ports"
+	"netchecker/test/support/ports"
 )
 
 // TestMain is also the server that a test kills.

@@ -22,7 +22,7 @@ import (
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/kube"
 	"netchecker/test/fakekube"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 // running is a server without agents.

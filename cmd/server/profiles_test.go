@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/test/ports"
+	"netchecker/test/support/ports"
 )
 
 func TestProfilesAreServedOnOneAddressOfLoopback(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"netchecker/test/golden"
+	"netchecker/test/support/golden"
 )
 
 const root = "../.."

@@ -14,7 +14,7 @@ import (
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // knownFault is a fault with the entries that an operator has printed for it.

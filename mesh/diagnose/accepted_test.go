@@ -13,8 +13,8 @@ import (
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
-	"netchecker/test/long"
-	"netchecker/test/sweep"
+	"netchecker/test/support/long"
+	"netchecker/test/support/sweep"
 )
 
 func entryFor(kind causes.Kind, nodes ...string) accept.Entry {

@@ -8,7 +8,7 @@ import (
 
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/test/long"
+	"netchecker/test/support/long"
 )
 
 // runSlowly holds a round every two seconds, which is enough to learn a baseline.

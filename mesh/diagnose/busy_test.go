@@ -10,7 +10,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe/evidence"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // onlySickDrops is a background in which only the sick node drops packets: 100 a second in INPUT, and some in other

@@ -12,7 +12,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // shown is a fault whose cause the evidence shows. Its functions get the number k of the broken node, and o, that of

@@ -11,7 +11,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
-	"netchecker/test/golden"
+	"netchecker/test/support/golden"
 )
 
 // policyRound runs a canary on a node for a time. Its policy port denies the agents of some nodes, which are the last

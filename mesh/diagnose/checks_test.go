@@ -11,7 +11,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
-	"netchecker/test/golden"
+	"netchecker/test/support/golden"
 )
 
 // wantSummaries fails unless the open findings begin with the texts, in their order.

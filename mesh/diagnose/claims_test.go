@@ -13,7 +13,7 @@ import (
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/mesh/diagnose/walk"
 	"netchecker/probe"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // choice is of paths by the node that a sentence is about.

@@ -9,7 +9,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe/evidence"
-	"netchecker/test/long"
+	"netchecker/test/support/long"
 )
 
 // ciliumWorld has Cilium on all nodes, whose agents are in some state.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/test/long"
-	"netchecker/test/sweep"
+	"netchecker/test/support/long"
+	"netchecker/test/support/sweep"
 )
 
 // crossing is a mild fault of paths and a serious one, at a place and in an order.

@@ -15,7 +15,7 @@ import (
 	"netchecker/probe"
 	"netchecker/probe/evidence"
 	"netchecker/test/oracle"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // damage is something wrong at a hop of the packets that the sick node sends to others, or that others send to it.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"netchecker/probe/evidence"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // forger changes what an agent read of its node, as one that lies may: the types hold anything.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"netchecker/test/gc"
+	"netchecker/test/support/gc"
 )
 
 // TestMain fails after a run of all tests unless they have produced every cause.

@@ -9,7 +9,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
-	"netchecker/test/long"
+	"netchecker/test/support/long"
 )
 
 // tunnelClosed loses what the tunnel carries to the sick node.

@@ -11,7 +11,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/probe"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // kubernetesWords must not appear in a finding about hosts without Kubernetes.

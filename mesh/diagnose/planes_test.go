@@ -11,8 +11,8 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
-	"netchecker/test/golden"
-	"netchecker/test/sweep"
+	"netchecker/test/support/golden"
+	"netchecker/test/support/sweep"
 )
 
 // plane is a cluster with one data plane: what its agents read while all is well.

@@ -10,7 +10,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe/evidence"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // outsideFaults are what the network between nodes, a cloud or a filter does to paths: no node shows anything of it.

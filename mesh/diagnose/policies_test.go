@@ -10,7 +10,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // policiesOf says which policy denies a connection at its source, and which at its destination; "" for none.

@@ -12,8 +12,8 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
-	"netchecker/test/golden"
-	"netchecker/test/sweep"
+	"netchecker/test/support/golden"
+	"netchecker/test/support/sweep"
 )
 
 // related reports whether two truths touch the same nodes, or one touches all.

@@ -8,7 +8,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/probe"
-	"netchecker/test/onecall"
+	"netchecker/test/support/onecall"
 )
 
 // expectPlainCommands fails the test if a finding prints a shell program.

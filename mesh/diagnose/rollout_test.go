@@ -10,7 +10,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe/evidence"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // rollout replaces agents one after the other, as a DaemonSet does. New pods get new addresses.

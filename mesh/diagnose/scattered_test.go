@@ -11,7 +11,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe/evidence"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // draw is a number below n that two agents and a salt decide.

@@ -11,7 +11,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // sequence is a fault that is repaired, and another one after a gap.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 func (w *world) namesOf(list []int) []string {

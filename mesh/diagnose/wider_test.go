@@ -9,7 +9,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // named is a fault with a name.

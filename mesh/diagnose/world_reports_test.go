@@ -6,7 +6,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/probe"
-	"netchecker/test/model"
+	"netchecker/test/support/model"
 )
 
 // This file has how the agents of a world report.

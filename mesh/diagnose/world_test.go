@@ -15,8 +15,8 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	"netchecker/probe/evidence"
-	"netchecker/test/long"
-	"netchecker/test/model"
+	"netchecker/test/support/long"
+	"netchecker/test/support/model"
 )
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)

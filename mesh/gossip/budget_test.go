@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 const serverKey = 60_000

@@ -12,7 +12,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/gossip/gossiptest"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // crowd is the transport of one real member. It answers at every address for thousands of others.

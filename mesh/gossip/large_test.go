@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"netchecker/mesh"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // meshSize is GOSSIP_MEMBERS, or usual without it.

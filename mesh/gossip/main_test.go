@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/test/overlap"
+	"netchecker/test/support/overlap"
 )
 
 // TestMain fails when a goroutine of ours is left. Memberlist's pings in flight give up within

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"netchecker/mesh"
-	"netchecker/test/stall"
-	"netchecker/test/sweep"
+	"netchecker/test/support/stall"
+	"netchecker/test/support/sweep"
 )
 
 // loopAgent is testAgent(i) on 127.0.0.1 with a port of its own.

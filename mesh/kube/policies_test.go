@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
 
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 // policed is a cluster with the agents of policyPods.

@@ -20,7 +20,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"netchecker/mesh"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 // partPod is a pod of one of the cluster's own workloads.

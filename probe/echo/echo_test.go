@@ -15,7 +15,7 @@ import (
 
 	"netchecker/probe"
 	"netchecker/probe/echo"
-	"netchecker/test/leak"
+	"netchecker/test/support/leak"
 )
 
 // TestMain fails when a goroutine outlives the tests.

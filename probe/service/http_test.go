@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"netchecker/probe"
-	"netchecker/test/stall"
+	"netchecker/test/support/stall"
 )
 
 func TestTheHTTPProbeTellsItsPhasesApart(t *testing.T) {

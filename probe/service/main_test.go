@@ -5,8 +5,8 @@ import (
 	"os"
 	"testing"
 
-	"netchecker/test/leak"
-	"netchecker/test/overlap"
+	"netchecker/test/support/leak"
+	"netchecker/test/support/overlap"
 )
 
 // TestMain has the system believe the tests' authority, and fails when a goroutine is left: nothing here may outlive

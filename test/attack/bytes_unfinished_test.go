@@ -27,7 +27,7 @@ import (
 	"time"
 
 	"netchecker/probe"
-	"netchecker/test/ports"
+	"netchecker/test/support/ports"
 )
 
 // unfinished returns, by kind, the beginnings of requests that cost a listener most.

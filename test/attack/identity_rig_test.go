@@ -23,7 +23,7 @@ import (
 	"netchecker/cmd/server"
 	"netchecker/mesh"
 	"netchecker/mesh/gossip"
-	"netchecker/test/tokens"
+	"netchecker/test/support/tokens"
 )
 
 const (

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/test/locked"
-	"netchecker/test/ports"
+	"netchecker/test/support/locked"
+	"netchecker/test/support/ports"
 )
 
 // patience bounds every wait. It is reached only when a test fails.

@@ -15,7 +15,7 @@ import (
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
 	"netchecker/test/oracle"
-	"netchecker/test/stall"
+	"netchecker/test/support/stall"
 )
 
 // adviceCase is a fault whose obvious remedy does not work or does not last. It is at node3 of four, or on all.

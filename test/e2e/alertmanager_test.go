@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/test/ports"
+	"netchecker/test/support/ports"
 )
 
 // TestAlertmanagerPagesOnce has two servers find one fault and tell a real Alertmanager, which pages somebody. The

@@ -11,7 +11,7 @@ import (
 	"netchecker/test/lab"
 	"netchecker/test/lab/damage"
 	"netchecker/test/oracle"
-	"netchecker/test/stall"
+	"netchecker/test/support/stall"
 )
 
 // busyCase is a fault beside drops of unrelated packets that point to another cause.

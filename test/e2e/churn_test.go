@@ -14,7 +14,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
-	"netchecker/test/stall"
+	"netchecker/test/support/stall"
 )
 
 // rollout replaces every agent of a network, one node after the other, as a DaemonSet's rolling

@@ -22,8 +22,8 @@ import (
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
 	"netchecker/test/lab/operator"
-	"netchecker/test/onecall"
 	"netchecker/test/oracle"
+	"netchecker/test/support/onecall"
 )
 
 const (

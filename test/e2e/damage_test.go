@@ -18,7 +18,7 @@ import (
 	"netchecker/test/lab/cluster"
 	"netchecker/test/lab/damage"
 	"netchecker/test/oracle"
-	"netchecker/test/stall"
+	"netchecker/test/support/stall"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"testing"
 
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 // runningDemo is the demonstration in a network namespace of its own, since another one may hold its port.

@@ -9,7 +9,7 @@ import (
 
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
-	"netchecker/test/stall"
+	"netchecker/test/support/stall"
 )
 
 // commonFaults cover every part of a node and of the network between nodes. They are injected at node3 and node4 of

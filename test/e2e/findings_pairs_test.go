@@ -11,7 +11,7 @@ import (
 
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
-	"netchecker/test/stall"
+	"netchecker/test/support/stall"
 )
 
 // pairNodes is the size of the lab for two faults at once: enough nodes stay well.

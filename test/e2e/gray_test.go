@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"netchecker/test/lab"
-	"netchecker/test/stall"
+	"netchecker/test/support/stall"
 )
 
 // grayRow is a case of TestGrayFaults. One without faults must stay ok.

@@ -18,7 +18,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/test/lab"
 	"netchecker/test/lab/cluster"
-	"netchecker/test/stall"
+	"netchecker/test/support/stall"
 )
 
 // planeFault is a fault of a data plane and what may be said of it. Anything else is wrong, wherever

@@ -12,7 +12,7 @@ import (
 
 	"netchecker/test/lab"
 	"netchecker/test/oracle"
-	"netchecker/test/stall"
+	"netchecker/test/support/stall"
 )
 
 // firstDayFault is a reported fault that is older than the installation, so that no baseline exists.

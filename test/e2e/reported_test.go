@@ -16,7 +16,7 @@ import (
 
 	"netchecker/test/lab"
 	"netchecker/test/oracle"
-	"netchecker/test/stall"
+	"netchecker/test/support/stall"
 )
 
 // reportedFault is a fault from a public bug report whose obvious explanation is wrong. It is injected at node3.

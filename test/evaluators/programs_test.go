@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"netchecker/test/locked"
-	"netchecker/test/ports"
+	"netchecker/test/support/locked"
+	"netchecker/test/support/ports"
 )
 
 const monitoring = "../../deploy/monitoring"

@@ -22,7 +22,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/test/overlap"
+	"netchecker/test/support/overlap"
 )
 
 var rulesFile = flag.String("rules", monitoring+"/incidents.rules.yml", "the rules by incident, as of another release")

@@ -11,7 +11,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/gossip"
 	"netchecker/mesh/gossip/gossiptest"
-	"netchecker/test/ports"
+	"netchecker/test/support/ports"
 )
 
 // exchangeTime is how long an exchange of lists may take, as in the mesh.

@@ -18,7 +18,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"netchecker/test/fakekube"
-	"netchecker/test/ports"
+	"netchecker/test/support/ports"
 )
 
 const (

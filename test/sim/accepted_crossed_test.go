@@ -12,9 +12,9 @@ import (
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
-	"netchecker/test/long"
 	. "netchecker/test/sim"
-	"netchecker/test/sweep"
+	"netchecker/test/support/long"
+	"netchecker/test/support/sweep"
 )
 
 // judge lets a second pass, and returns the verdict.

@@ -10,9 +10,9 @@ import (
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
-	"netchecker/test/long"
 	. "netchecker/test/sim"
-	"netchecker/test/sweep"
+	"netchecker/test/support/long"
+	"netchecker/test/support/sweep"
 )
 
 // accepting is a cluster whose server has a list of accepted findings.

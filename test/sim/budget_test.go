@@ -10,9 +10,9 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
-	"netchecker/test/long"
 	. "netchecker/test/sim"
-	"netchecker/test/sweep"
+	"netchecker/test/support/long"
+	"netchecker/test/support/sweep"
 )
 
 // started returns a cluster whose agents have probed every path once.

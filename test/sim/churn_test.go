@@ -7,9 +7,9 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/probe"
-	"netchecker/test/long"
 	. "netchecker/test/sim"
-	"netchecker/test/sweep"
+	"netchecker/test/support/long"
+	"netchecker/test/support/sweep"
 )
 
 // quiet is the truth while agents come and go: nobody may call a path bad, and what touches one of

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"netchecker/mesh"
-	"netchecker/test/long"
 	. "netchecker/test/sim"
+	"netchecker/test/support/long"
 )
 
 const day = 24 * time.Hour

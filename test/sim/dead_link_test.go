@@ -11,7 +11,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	. "netchecker/test/sim"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // deadLink drops the flows between nodes that take one of so many parallel links.

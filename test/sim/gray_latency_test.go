@@ -12,8 +12,8 @@ import (
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
-	"netchecker/test/long"
 	. "netchecker/test/sim"
+	"netchecker/test/support/long"
 )
 
 // startedWith returns a cluster that has had a fault from its first probe on.

@@ -8,8 +8,8 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/test/long"
 	. "netchecker/test/sim"
+	"netchecker/test/support/long"
 )
 
 // upset is something that happens to a cluster every ten seconds, and is no fault of its network.

@@ -14,7 +14,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	. "netchecker/test/sim"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 var incidentSeeds = flag.Int("incident-seeds", 360, "how many seeds TestIncident_OutlastsAnyRestart runs")

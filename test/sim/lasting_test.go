@@ -7,8 +7,8 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/probe"
-	"netchecker/test/long"
 	. "netchecker/test/sim"
+	"netchecker/test/support/long"
 )
 
 // oneInEight chooses the flows of one member of a LAG.

@@ -8,8 +8,8 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/lifecycle"
 	"netchecker/probe"
-	"netchecker/test/long"
 	. "netchecker/test/sim"
+	"netchecker/test/support/long"
 )
 
 // shortLimit stands for the limits of all phases, which it makes cheaper to wait for.

@@ -3,7 +3,7 @@ package sim_test
 import (
 	"testing"
 
-	"netchecker/test/gc"
+	"netchecker/test/support/gc"
 )
 
 func TestMain(m *testing.M) {

@@ -8,8 +8,8 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
-	"netchecker/test/long"
 	. "netchecker/test/sim"
+	"netchecker/test/support/long"
 )
 
 func TestMarks_ShowWhereLightLossIs(t *testing.T) {

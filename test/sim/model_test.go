@@ -14,8 +14,8 @@ import (
 	core "netchecker/mesh/agent"
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
-	"netchecker/test/long"
-	"netchecker/test/model"
+	"netchecker/test/support/long"
+	"netchecker/test/support/model"
 )
 
 // The behaviour of a modelled agent, as that of the real engine with default flags.

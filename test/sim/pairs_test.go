@@ -8,7 +8,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/probe"
 	. "netchecker/test/sim"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // gaps counts the times between two probes, by their length.

@@ -10,8 +10,8 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose"
-	"netchecker/test/long"
 	. "netchecker/test/sim"
+	"netchecker/test/support/long"
 )
 
 // doctor diagnoses a simulated cluster once a second, as the server does.

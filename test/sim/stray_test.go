@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"netchecker/probe"
-	"netchecker/test/long"
 	. "netchecker/test/sim"
-	"netchecker/test/sweep"
+	"netchecker/test/support/long"
+	"netchecker/test/support/sweep"
 )
 
 func TestPaths_StayOKUnderLightLoss(t *testing.T) {

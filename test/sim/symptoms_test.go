@@ -10,7 +10,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	. "netchecker/test/sim"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // symptomsOn returns a fault with each symptom, of the packets that another fault would drop.

@@ -11,7 +11,7 @@ import (
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
 	. "netchecker/test/sim"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // A path of a large mesh has its turn but every few seconds, and meanwhile most of what an agent says is as old as

@@ -10,7 +10,7 @@ import (
 	"netchecker/mesh/diagnose"
 	"netchecker/probe"
 	. "netchecker/test/sim"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // sampled is the smallest mesh that is diagnosed by a sample of its paths. A third of its agents are of a released

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"netchecker/test/golden"
+	"netchecker/test/support/golden"
 )
 
 // TestTree holds the project against its rules.

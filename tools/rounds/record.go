@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -62,10 +63,14 @@ func (o *options) transcript(code, tests string) (t transcript, _ error) {
 
 // checkOut fills a directory with the code of one commit, the tests of another, and the recorder.
 func (o *options) checkOut(tree, code, tests string) error {
+	moved, err := o.movedHelpers(code, tests)
+	if err != nil {
+		return err
+	}
 	archive := filepath.Join(tree, "archive.tar")
 	for _, files := range [][]string{
 		{code, ".", ":!*_test.go"},
-		{tests, "*_test.go", "*/testdata/*"},
+		append([]string{tests, "*_test.go", "*/testdata/*"}, moved...),
 	} {
 		if _, err := output(o.repository, "git", append([]string{"archive", "-o", archive}, files...)...); err != nil {
 			return err
@@ -75,6 +80,14 @@ func (o *options) checkOut(tree, code, tests string) error {
 		}
 	}
 	return addRecorder(filepath.Join(tree, "mesh", "diagnose"))
+}
+
+// movedHelpers returns the directories in test that only the tests' commit has. Its tests import them by these paths.
+func (o *options) movedHelpers(code, tests string) ([]string, error) {
+	inCode, codeErr := output(o.repository, "git", "ls-tree", "-d", "--name-only", code, "test/")
+	inTests, testsErr := output(o.repository, "git", "ls-tree", "-d", "--name-only", tests, "test/")
+	isInCode := func(dir string) bool { return slices.Contains(strings.Fields(string(inCode)), dir) }
+	return slices.DeleteFunc(strings.Fields(string(inTests)), isInCode), errors.Join(codeErr, testsErr)
 }
 
 // addRecorder edits a copy of the package, so that the product needs no hook and any commit can be recorded.

@@ -13,7 +13,7 @@ import (
 
 	"netchecker/mesh"
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/test/onecall"
+	"netchecker/test/support/onecall"
 )
 
 func TestTable_HasNoShellProgram(t *testing.T) {

@@ -23,7 +23,7 @@ import (
 
 	"netchecker/mesh/kube"
 	"netchecker/mesh/kube/forward/forwardtest"
-	"netchecker/test/overlap"
+	"netchecker/test/support/overlap"
 )
 
 func TestMain(m *testing.M) {

@@ -10,8 +10,8 @@ import (
 
 	"netchecker/probe"
 	"netchecker/probe/evidence"
-	"netchecker/test/stall"
-	"netchecker/test/sweep"
+	"netchecker/test/support/stall"
+	"netchecker/test/support/sweep"
 )
 
 var (

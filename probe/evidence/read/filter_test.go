@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"netchecker/probe/evidence"
-	"netchecker/test/sweep"
+	"netchecker/test/support/sweep"
 )
 
 // drops finds a rule by its words in DropRule.String, and that it has dropped something.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"netchecker/probe/evidence"
-	"netchecker/test/leak"
+	"netchecker/test/support/leak"
 )
 
 // childVariable makes the test binary a reader: it reads, waits and reads again, and writes the

@@ -19,7 +19,7 @@ import (
 
 	"netchecker/probe/evidence"
 	"netchecker/test/lab"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 const (

@@ -26,7 +26,7 @@ import (
 	"netchecker/test/kube/pki"
 	"netchecker/test/kube/programs"
 	"netchecker/test/kube/scratch"
-	"netchecker/test/ports"
+	"netchecker/test/support/ports"
 )
 
 // Plane is a running control plane. Its methods may be called from several goroutines; those of

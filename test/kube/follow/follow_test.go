@@ -19,7 +19,7 @@ import (
 
 	"netchecker/mesh/kube"
 	"netchecker/test/kube/controlplane"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 var plane *controlplane.Plane

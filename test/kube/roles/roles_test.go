@@ -26,7 +26,7 @@ import (
 	"netchecker/mesh"
 	"netchecker/mesh/kube"
 	"netchecker/test/kube/controlplane"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"netchecker/api"
 	"netchecker/api/store"
 	"netchecker/api/store/storetest"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 func openKube(t *testing.T, config *rest.Config, namespace string) (*store.Kube, *locked.Buffer) {

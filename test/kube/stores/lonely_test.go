@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"netchecker/test/kube/child"
-	"netchecker/test/ports"
+	"netchecker/test/support/ports"
 )
 
 // lonely is an etcd that no API server depends on.

@@ -15,7 +15,7 @@ import (
 	"netchecker/api/store/storetest"
 	"netchecker/test/kube/child"
 	"netchecker/test/kube/controlplane"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 var plane *controlplane.Plane

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"netchecker/test/onecall"
 	"netchecker/test/oracle"
+	"netchecker/test/support/onecall"
 )
 
 var (

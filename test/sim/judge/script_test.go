@@ -14,9 +14,9 @@ import (
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/accept"
 	"netchecker/probe"
-	"netchecker/test/gc"
 	"netchecker/test/sim"
-	"netchecker/test/sweep"
+	"netchecker/test/support/gc"
+	"netchecker/test/support/sweep"
 )
 
 var (

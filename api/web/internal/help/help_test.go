@@ -8,7 +8,7 @@ import (
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/diagnose/remedy"
-	"netchecker/test/golden"
+	"netchecker/test/support/golden"
 )
 
 // TestMarkdown_IsTheReference writes the reference when run with -update, as make docs does.

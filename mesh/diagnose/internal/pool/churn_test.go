@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"netchecker/mesh"
-	"netchecker/test/long"
-	"netchecker/test/sweep"
+	"netchecker/test/support/long"
+	"netchecker/test/support/sweep"
 )
 
 // timeToName plays a scene among 100 nodes. With hasChurn, one more is away for 90 s each minute. The test fails if a

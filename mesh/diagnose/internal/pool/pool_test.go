@@ -10,8 +10,8 @@ import (
 
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
-	"netchecker/test/long"
-	"netchecker/test/sweep"
+	"netchecker/test/support/long"
+	"netchecker/test/support/sweep"
 )
 
 var (

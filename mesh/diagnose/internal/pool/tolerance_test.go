@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"netchecker/mesh/diagnose/causes"
-	"netchecker/test/long"
+	"netchecker/test/support/long"
 )
 
 func TestZoneTolerance_HidesNoOtherLoss(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"netchecker/mesh/diagnose/internal/finding"
 	"netchecker/mesh/diagnose/locate"
 	"netchecker/probe"
-	"netchecker/test/long"
-	"netchecker/test/sweep"
+	"netchecker/test/support/long"
+	"netchecker/test/support/sweep"
 )
 
 var seeds = flag.Uint64("seeds", 3, "how many clusters each case of generated counts has")

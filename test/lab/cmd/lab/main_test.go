@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"netchecker/test/lab"
-	"netchecker/test/locked"
+	"netchecker/test/support/locked"
 )
 
 func TestLabStaysUntilItIsInterrupted(t *testing.T) {
