@@ -156,7 +156,7 @@ type installedServer struct {
 	mu sync.Mutex
 }
 
-// Get implements oneshot.Server.
+// Get implements reach.Server.
 func (s *installedServer) Get(ctx context.Context, path string, query url.Values, to io.Writer) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -103,7 +103,7 @@ func (f *testFlags) run(cmd *cobra.Command, place where, o *output) (exitCode, e
 			err = os.WriteFile(f.junit, report, 0o666)
 		}
 	}
-	return verdictOf(result), errors.Join(err, printTest(o, f.form, result))
+	return verdictOf(&result.Result), errors.Join(err, printTest(o, f.form, &result.Result))
 }
 
 func (f *testFlags) config(cmd *cobra.Command, place where) (c oneshot.Config, err error) {

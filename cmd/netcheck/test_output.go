@@ -5,21 +5,21 @@ import (
 	"fmt"
 	"strings"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 )
 
-func verdictOf(r *oneshot.Result) exitCode {
+func verdictOf(r *outcome.Result) exitCode {
 	switch r.Status {
-	case oneshot.Passed:
+	case outcome.Passed:
 		return allWell
-	case oneshot.Failed:
+	case outcome.Failed:
 		return notWell
 	}
 	return unclear
 }
 
 // printTest prints the result of netcheck test. The verdict comes last, where a terminal and a CI log end.
-func printTest(o *output, form string, r *oneshot.Result) error {
+func printTest(o *output, form string, r *outcome.Result) error {
 	if form == formJSON {
 		return resultEncoder(o).Encode(r)
 	}
@@ -60,7 +60,7 @@ func gridOf(matrix string) string {
 }
 
 // checksText lists the checks, unless the verdict is all there is.
-func checksText(r *oneshot.Result) string {
+func checksText(r *outcome.Result) string {
 	if len(r.Checks) == 1 {
 		return ""
 	}
@@ -80,7 +80,7 @@ func checksText(r *oneshot.Result) string {
 }
 
 // aftermath says what remains in the cluster.
-func aftermath(r *oneshot.Result) string {
+func aftermath(r *outcome.Result) string {
 	switch {
 	case r.Kept:
 		return fmt.Sprintf("The installation keeps running.\n    query it:  netcheck -n %s matrix\n"+

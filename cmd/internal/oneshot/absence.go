@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"netchecker/api/verdict"
+	"netchecker/cmd/internal/outcome"
 )
 
 // causeNotServing is the cause for nodes that the server does not judge, as in the first seconds of a new cluster.
@@ -20,14 +21,14 @@ func (m *meshState) untested() verdict.AbsentNodes {
 }
 
 // awaitNodes has no patience of its own, because the server limits each absence.
-func awaitNodes(check string, nodes verdict.AbsentNodes) Check {
+func awaitNodes(check string, nodes verdict.AbsentNodes) check {
 	text := count(len(nodes), "node") + " could not be tested yet" + nodes.Clauses() + "."
 	return unknown(check, causeNotServing, text).after(forever)
 }
 
 // absenceLog turns absences into planned interruptions. The history has no failing paths for them.
 type absenceLog struct {
-	list []Interruption
+	list []outcome.Interruption
 	// open has the index in list of each node that is absent now.
 	open map[string]int
 }
@@ -39,7 +40,7 @@ func (l *absenceLog) add(absent verdict.AbsentNodes, now time.Time) {
 		if !isKnown {
 			at = len(l.list)
 			l.list = append(l.list,
-				Interruption{Start: n.Since, Cause: causeNotServing, Message: n.String() + ".", Planned: true})
+				outcome.Interruption{Start: n.Since, Cause: causeNotServing, Message: n.String() + ".", Planned: true})
 		}
 		open[n.Name] = at
 	}

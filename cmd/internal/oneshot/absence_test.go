@@ -8,6 +8,7 @@ import (
 
 	"netchecker/api/client"
 	"netchecker/api/verdict"
+	"netchecker/cmd/internal/outcome"
 )
 
 // join makes the server excuse the second node.
@@ -28,7 +29,7 @@ func TestJudge_WaitsForAJoiningNode(t *testing.T) {
 		t.Error("the result is final")
 	}
 	got := newResult(start, s.abandon(end))
-	if got.Status != Unknown || got.Cause != causeNotServing || !strings.Contains(got.Message, "joining: b") {
+	if got.Status != outcome.Unknown || got.Cause != causeNotServing || !strings.Contains(got.Message, "joining: b") {
 		t.Errorf("%s, %s: %s", got.Status, got.Cause, got.Message)
 	}
 }
@@ -36,9 +37,9 @@ func TestJudge_WaitsForAJoiningNode(t *testing.T) {
 func TestJudge_VerdictsBesideAJoiningNode(t *testing.T) {
 	leaveOut := func(m *meshState) { m.agents, m.nodes.inTransit["b"] = m.agents[:1], true }
 	wantVerdicts(t, map[string]verdictCase{
-		"the test leaves it out too": when(Passed, "", leaveOut, join),
-		"checks are skipped":         when(Unknown, causeNotServing, join, choosing("nodes,pod-network", "")),
-		"another node fails": when(Failed, causeUndiagnosed, join, func(m *meshState) {
+		"the test leaves it out too": when(outcome.Passed, "", leaveOut, join),
+		"checks are skipped":         when(outcome.Unknown, causeNotServing, join, choosing("nodes,pod-network", "")),
+		"another node fails": when(outcome.Failed, causeUndiagnosed, join, func(m *meshState) {
 			m.service("a", 0).State = "failing"
 		}),
 	})
@@ -53,8 +54,11 @@ func TestWatcher_ListsAnAbsenceAsPlanned(t *testing.T) {
 		page.Kept.Since = start
 		w.add(&page, state)
 	}
-	want := []Interruption{{start, start.Add(2 * time.Minute), causeNotServing, "b is joining: it is new.", true}}
-	if got := w.interruptions(); !slices.Equal(got, want) || w.check().Status != Passed {
+	want := []outcome.Interruption{{
+		Start: start, End: start.Add(2 * time.Minute),
+		Cause: causeNotServing, Message: "b is joining: it is new.", Planned: true,
+	}}
+	if got := w.interruptions(); !slices.Equal(got, want) || w.check().Status != outcome.Passed {
 		t.Errorf("%v, %+v", got, w.check())
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"netchecker/cmd/internal/launch"
+	"netchecker/cmd/internal/outcome"
 )
 
 // cleanupTimeout bounds the wait for the installation to disappear.
@@ -59,10 +60,11 @@ func (r *run) cleanUp(ctx context.Context) string {
 	case reason == nil:
 		return ""
 	case isDeleted:
-		return sentence(fmt.Sprintf("%s is deleted but still terminating: %v", what, reason))
+		return outcome.Sentence(fmt.Sprintf("%s is deleted but still terminating: %v", what, reason))
 	}
-	return strings.TrimSuffix(sentence(fmt.Sprintf("%s is not deleted: %v. The cluster removes it %v after its "+
-		"creation; or run: %s", what, reason, r.lifetime(), in.removal())), ".")
+	text := fmt.Sprintf("%s is not deleted: %v. The cluster removes it %v after its creation; or run: %s",
+		what, reason, r.lifetime(), in.removal())
+	return strings.TrimSuffix(outcome.Sentence(text), ".")
 }
 
 // deleteAll deletes what the run has created, and nothing else. It does not leave the objects outside a new namespace

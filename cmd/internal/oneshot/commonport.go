@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"netchecker/api/client"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/mesh/coverage"
 	"netchecker/probe"
 )
@@ -17,8 +18,10 @@ const (
 )
 
 // mentionCommonPort adds a filtered common port to the check of the pod network, which waits for that result.
-func (m *meshState) mentionCommonPort(checks []Check) {
-	at := slices.IndexFunc(checks, func(c Check) bool { return c.Name == checkPodNetwork && c.Status == Passed })
+func (m *meshState) mentionCommonPort(checks []check) {
+	at := slices.IndexFunc(checks, func(c check) bool {
+		return c.Name == checkPodNetwork && c.Status == outcome.Passed
+	})
 	if at < 0 {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"netchecker/api/client"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/accept"
@@ -55,8 +56,8 @@ func TestJudge_AwaitsAndMentionsTheCommonPort(t *testing.T) {
 		m.GeneratedAt = now
 		c.change(m)
 		checks := m.judge()
-		got := checks[slices.IndexFunc(checks, func(c Check) bool { return c.Name == checkPodNetwork })]
-		if got.Status != Passed || got.patience != c.patience || !strings.Contains(got.Message, c.says) {
+		got := checks[slices.IndexFunc(checks, func(c check) bool { return c.Name == checkPodNetwork })]
+		if got.Status != outcome.Passed || got.patience != c.patience || !strings.Contains(got.Message, c.says) {
 			t.Errorf("%s: got %+v", name, got)
 		}
 	}

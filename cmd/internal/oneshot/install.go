@@ -16,6 +16,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"netchecker/cmd/internal/outcome"
 )
 
 const managedBy = "app.kubernetes.io/managed-by"
@@ -148,8 +150,9 @@ func (r *run) installOthers(ctx context.Context) error {
 		}
 	}
 	if len(omitted) > 0 {
-		r.notes = append(r.notes, sentence(fmt.Sprintf("without %s, single DNS pods and API servers may go unprobed, "+
-			"and findings may lack details: %v", enumerate(omitted), reason)))
+		note := fmt.Sprintf("without %s, single DNS pods and API servers may go unprobed, "+
+			"and findings may lack details: %v", enumerate(omitted), reason)
+		r.notes = append(r.notes, outcome.Sentence(note))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"netchecker/api/verdict"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
@@ -16,7 +17,7 @@ import (
 
 // judge turns an observation into checks. Each check starts from the states that agents report. A finding then replaces
 // the check that it belongs to, since it names the cause.
-func (m *meshState) judge() []Check {
+func (m *meshState) judge() []check {
 	if 2*len(m.silent) > len(m.agents) {
 		// The server takes the few agents that it knows for a healthy mesh, and blames the services that they miss.
 		m.Findings = slices.DeleteFunc(m.Findings, func(f diagnose.Finding) bool {
@@ -27,13 +28,13 @@ func (m *meshState) judge() []Check {
 	faults, excused := m.faults(services)
 	checks := m.checksBeside(services, excused)
 	for i := range checks {
-		if len(faults) > 0 && checks[i].Status == Failed { // probably a consequence, so no cause will follow
+		if len(faults) > 0 && checks[i].Status == outcome.Failed { // probably a consequence, so no cause will follow
 			checks[i].patience = steadyTime
 		}
 	}
 	for _, f := range faults { // the worst comes first
 		name := m.checkOf(f, checks)
-		c := &checks[slices.IndexFunc(checks, func(c Check) bool { return c.Name == name })]
+		c := &checks[slices.IndexFunc(checks, func(c check) bool { return c.Name == name })]
 		if c.isDiagnosed {
 			c.Message += " " + f.Summary
 			continue
@@ -52,40 +53,40 @@ func (m *meshState) judge() []Check {
 }
 
 // mentionLatency adds routine latency to its check. The test is too short to tell that from a lasting fault.
-func (m *meshState) mentionLatency(checks []Check, excused []*diagnose.Finding) {
+func (m *meshState) mentionLatency(checks []check, excused []*diagnose.Finding) {
 	for _, f := range excused {
 		name := m.checkOf(f, checks)
-		if i := slices.IndexFunc(checks, func(c Check) bool { return c.Name == name }); i >= 0 && f.IsRoutine() {
+		if i := slices.IndexFunc(checks, func(c check) bool { return c.Name == name }); i >= 0 && f.IsRoutine() {
 			checks[i].Message += " " + f.Summary
 		}
 	}
 }
 
-func (m *meshState) checkServices() []Check {
+func (m *meshState) checkServices() []check {
 	if m.isSecondNetwork {
 		return nil
 	}
-	return []Check{
+	return []check{
 		m.checkService(checkDNS, isClusterDNS), m.checkService(checkClusterIP, isServerVIP), m.checkAPIServer(),
 	}
 }
 
 // checksBeside returns all checks of the mesh, with those of the services in their place.
-func (m *meshState) checksBeside(services []Check, excused []*diagnose.Finding) []Check {
+func (m *meshState) checksBeside(services []check, excused []*diagnose.Finding) []check {
 	hosts := m.checkPaths(checkHostNetwork, excused, "host-to-host")
 	if m.isSecondNetwork {
-		return []Check{m.checkReports(), hosts, m.checkMTU(), m.checkCoverage()}
+		return []check{m.checkReports(), hosts, m.checkMTU(), m.checkCoverage()}
 	}
 	pods := m.checkPaths(checkPodNetwork, excused, "pod-to-pod", "host-to-pod", "pod-to-host")
-	return slices.Concat([]Check{m.checkReports(), pods, hosts, m.checkMTU()}, services,
-		[]Check{m.checkNodePorts(), m.proxy, m.checkCoverage()})
+	return slices.Concat([]check{m.checkReports(), pods, hosts, m.checkMTU()}, services,
+		[]check{m.checkNodePorts(), m.proxy, m.checkCoverage()})
 }
 
-func isNotPassed(c Check) bool { return c.Status == Failed || c.Status == Unknown }
+func isNotPassed(c check) bool { return c.Status == outcome.Failed || c.Status == outcome.Unknown }
 
 // faults separates the findings that fail the test from those that excuse the paths which they cover. A finding about
 // nodes that come or go does neither: their paths are excused anyway.
-func (m *meshState) faults(services []Check) (list, excused []*diagnose.Finding) {
+func (m *meshState) faults(services []check) (list, excused []*diagnose.Finding) {
 	for i := range m.Findings {
 		switch f := &m.Findings[i]; {
 		case f.Accepted != nil: // the server has marked its paths
@@ -115,7 +116,7 @@ func (m *meshState) isNoClosedPort(f *diagnose.Finding) bool {
 
 // explainClosedPorts turns the failures of paths into "cannot tell". Services work and nothing else is wrong, so a
 // firewall that was never asked to admit the probes is no broken network.
-func (m *meshState) explainClosedPorts(checks []Check, f *diagnose.Finding) {
+func (m *meshState) explainClosedPorts(checks []check, f *diagnose.Finding) {
 	while := ", while DNS and Services work"
 	if m.isSecondNetwork {
 		while = ""
@@ -129,16 +130,17 @@ func (m *meshState) explainClosedPorts(checks []Check, f *diagnose.Finding) {
 	}
 	for i := range checks {
 		c := &checks[i]
-		if isAboutPaths := c.Name == checkPodNetwork || c.Name == checkHostNetwork; isAboutPaths && c.Status == Failed {
-			c.Status, c.Cause, c.Message, c.patience = Unknown, string(f.Cause), text, steadyTime
-		} else if c.Name == checkMTU && c.Status != Passed {
+		isAboutPaths := c.Name == checkPodNetwork || c.Name == checkHostNetwork
+		if isAboutPaths && c.Status == outcome.Failed {
+			c.Status, c.Cause, c.Message, c.patience = outcome.Unknown, string(f.Cause), text, steadyTime
+		} else if c.Name == checkMTU && c.Status != outcome.Passed {
 			*c = skipped(checkMTU, "Not tested: its probes do not pass.")
 		}
 	}
 }
 
 // checkOf returns the name of the check that a finding belongs to.
-func (m *meshState) checkOf(f *diagnose.Finding, checks []Check) string {
+func (m *meshState) checkOf(f *diagnose.Finding, checks []check) string {
 	name := checkOf(f, checks)
 	if m.isSecondNetwork && name != checkMTU && name != checkReports {
 		return checkHostNetwork
@@ -146,9 +148,9 @@ func (m *meshState) checkOf(f *diagnose.Finding, checks []Check) string {
 	return name
 }
 
-func checkOf(f *diagnose.Finding, checks []Check) string {
+func checkOf(f *diagnose.Finding, checks []check) string {
 	fails := func(name string) bool {
-		return slices.ContainsFunc(checks, func(c Check) bool { return c.Name == name && c.Status == Failed })
+		return slices.ContainsFunc(checks, func(c check) bool { return c.Name == name && c.Status == outcome.Failed })
 	}
 	switch f.Kind {
 	case causes.MTUBlackhole, causes.MTUMismatch:
@@ -172,7 +174,7 @@ func checkOf(f *diagnose.Finding, checks []Check) string {
 	return checkPodNetwork
 }
 
-func (m *meshState) checkReports() Check {
+func (m *meshState) checkReports() check {
 	if untested := m.untested(); len(untested) > 0 {
 		return awaitNodes(checkReports, untested)
 	}
@@ -189,7 +191,7 @@ func (m *meshState) checkReports() Check {
 	return failed(checkReports, string(causes.NotReporting), text).after(silenceTime)
 }
 
-func (m *meshState) checkMTU() Check {
+func (m *meshState) checkMTU() check {
 	p := &m.probes
 	paths := count(p.total(), "path")
 	if p.isSample {
@@ -224,7 +226,7 @@ func (m *meshState) checkMTU() Check {
 }
 
 // checkCoverage passes on the server's own account of what it cannot see.
-func (m *meshState) checkCoverage() Check {
+func (m *meshState) checkCoverage() check {
 	var gaps []string
 	for _, g := range m.Coverage.Gaps {
 		if g.Blocking {
@@ -238,7 +240,7 @@ func (m *meshState) checkCoverage() Check {
 		return waiting(checkCoverage, "Not all networks and DNS are probed yet.")
 	}
 	if m.Reason == verdict.ByDiagnosis || m.Reason == verdict.ByObservations || m.Reason == verdict.ByAbsences {
-		return waiting(checkCoverage, sentence(m.Summary))
+		return waiting(checkCoverage, outcome.Sentence(m.Summary))
 	}
 	return passed(checkCoverage, cmp.Or(strings.Join(gaps, " "), "No gap could hide a fault."))
 }

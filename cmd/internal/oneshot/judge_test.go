@@ -9,6 +9,7 @@ import (
 
 	"netchecker/api/client"
 	"netchecker/api/verdict"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
@@ -80,12 +81,12 @@ func choosing(skip, require string) func(*meshState) {
 }
 
 type verdictCase struct {
-	status  Status
+	status  outcome.Status
 	cause   string
 	changes []func(*meshState)
 }
 
-func when(status Status, cause string, changes ...func(*meshState)) verdictCase {
+func when(status outcome.Status, cause string, changes ...func(*meshState)) verdictCase {
 	return verdictCase{status, cause, changes}
 }
 
@@ -108,21 +109,23 @@ func TestJudge_Verdicts(t *testing.T) {
 	}
 	silence := func(m *meshState) { m.silent = m.agents[:1] }
 	wantVerdicts(t, map[string]verdictCase{
-		"healthy":                  when(Passed, ""),
-		"no host network":          when(Passed, "", func(m *meshState) { m.hostRefusal = "denied" }),
-		"full-size probes pending": when(Unknown, causeTimeout, func(m *meshState) { m.probes.pending = 1 }),
-		"DNS not probed":           when(Unknown, causeTimeout, func(m *meshState) { m.service("b", 0).Kind = "tcp" }),
-		"NodePorts pending":        when(Unknown, causeTimeout, func(m *meshState) { m.Coverage.NodePorts = nil }),
-		"silent agent":             when(Failed, "not_reporting", silence),
-		"path without a finding":   when(Failed, causeUndiagnosed, breakPath),
-		"finding before its symptoms": when(Failed, "dns_server_down", breakPath, silence,
+		"healthy":                  when(outcome.Passed, ""),
+		"no host network":          when(outcome.Passed, "", func(m *meshState) { m.hostRefusal = "denied" }),
+		"full-size probes pending": when(outcome.Unknown, causeTimeout, func(m *meshState) { m.probes.pending = 1 }),
+		"DNS not probed": when(outcome.Unknown, causeTimeout,
+			func(m *meshState) { m.service("b", 0).Kind = "tcp" }),
+		"NodePorts pending": when(outcome.Unknown, causeTimeout,
+			func(m *meshState) { m.Coverage.NodePorts = nil }),
+		"silent agent":           when(outcome.Failed, "not_reporting", silence),
+		"path without a finding": when(outcome.Failed, causeUndiagnosed, breakPath),
+		"finding before its symptoms": when(outcome.Failed, "dns_server_down", breakPath, silence,
 			add(finding(causes.DNSFailing, causes.DNSServerDown, "a"), finding(causes.OverlayBroken, "", "a"))),
-		"most agents cut off": when(Failed, "not_reporting", func(m *meshState) { m.silent = m.agents },
+		"most agents cut off": when(outcome.Failed, "not_reporting", func(m *meshState) { m.silent = m.agents },
 			add(finding(causes.DNSFailing, "", "a"))),
-		"UDP closed between all nodes": when(Unknown, "udp_filtered", closeUDP),
-		"UDP closed, also for DNS": when(Failed, "udp_filtered", closeUDP,
+		"UDP closed between all nodes": when(outcome.Unknown, "udp_filtered", closeUDP),
+		"UDP closed, also for DNS": when(outcome.Failed, "udp_filtered", closeUDP,
 			func(m *meshState) { m.service("a", 0).State = "failing" }),
-		"UDP closed at one node": when(Failed, "udp_filtered", breakPath,
+		"UDP closed at one node": when(outcome.Failed, "udp_filtered", breakPath,
 			add(finding(causes.ProtocolBlocked, causes.UDPFiltered, "b"))),
 	})
 }
@@ -143,17 +146,18 @@ func TestJudge_ExcusesOnlyWhatIsCovered(t *testing.T) {
 	}
 	noHosts := func(m *meshState) { m.hostRefusal = "denied" }
 	wantVerdicts(t, map[string]verdictCase{
-		"node that left":                    when(Passed, "", leave),
-		"node that left, and another fault": when(Failed, causeUndiagnosed, leave, breakPath),
-		"node that left, and another gap": when(Unknown, causeTimeout, leave,
+		"node that left":                    when(outcome.Passed, "", leave),
+		"node that left, and another fault": when(outcome.Failed, causeUndiagnosed, leave, breakPath),
+		"node that left, and another gap": when(outcome.Unknown, causeTimeout, leave,
 			func(m *meshState) { m.set("unknown", "pod-to-pod", "a", "b", "udp") }),
-		"filtered ping":                     when(Passed, "", filterPing),
-		"filtered ping and an outage":       when(Failed, causeUndiagnosed, filterPing, breakPath),
-		"MTU fault":                         when(Failed, "mtu_blackhole", lowerMTU),
-		"MTU fault, skipped":                when(Passed, "", lowerMTU, choosing("MTU", "")),
-		"MTU fault, skipped, and an outage": when(Failed, causeUndiagnosed, lowerMTU, breakPath, choosing("MTU", "")),
-		"required host network":             when(Unknown, causeRequired, noHosts, choosing("", "Host Network")),
-		"nothing is left that could be tested": when(Unknown, causeNothingTested, noHosts,
+		"filtered ping":               when(outcome.Passed, "", filterPing),
+		"filtered ping and an outage": when(outcome.Failed, causeUndiagnosed, filterPing, breakPath),
+		"MTU fault":                   when(outcome.Failed, "mtu_blackhole", lowerMTU),
+		"MTU fault, skipped":          when(outcome.Passed, "", lowerMTU, choosing("MTU", "")),
+		"MTU fault, skipped, and an outage": when(outcome.Failed, causeUndiagnosed, lowerMTU, breakPath,
+			choosing("MTU", "")),
+		"required host network": when(outcome.Unknown, causeRequired, noHosts, choosing("", "Host Network")),
+		"nothing is left that could be tested": when(outcome.Unknown, causeNothingTested, noHosts,
 			choosing("pod-network,mtu,dns,clusterip,api-server,api_server_to_pod", "")),
 	})
 }
@@ -168,7 +172,7 @@ func TestCheckService_ReadsEveryAgent(t *testing.T) {
 	for _, node := range append(nodes[:30:30], "node49") {
 		m.service(node, 0).State = "failing"
 	}
-	if c := m.checkService(checkDNS, isClusterDNS); c.Status != Failed ||
+	if c := m.checkService(checkDNS, isClusterDNS); c.Status != outcome.Failed ||
 		!strings.Contains(c.Message, "from node49 (") {
 		t.Errorf("got %s: %s", c.Status, c.Message)
 	}
@@ -190,7 +194,7 @@ gone,ipv4,unknown,unknown,unknown
 }
 
 // settleAfter returns the second at which a sequence of observations is final, or -1.
-func settleAfter(s *settler, seconds int, at func(second int) []Check) int {
+func settleAfter(s *settler, seconds int, at func(second int) []check) int {
 	for second := range seconds {
 		if s.add(at(second), time.Unix(int64(second), 0)) {
 			return second
@@ -205,16 +209,16 @@ func TestSettler_WaitsForASteadyResult(t *testing.T) {
 	fault.isDiagnosed = true
 	guess := fault
 	guess.Cause, guess.mayBeRevised = "policy_or_filter", true
-	then := func(first, second Check, others ...Check) func(int) []Check {
-		return func(at int) []Check {
+	then := func(first, second check, others ...check) func(int) []check {
+		return func(at int) []check {
 			if at < 5 {
-				return append([]Check{first}, others...)
+				return append([]check{first}, others...)
 			}
-			return append([]Check{second}, others...)
+			return append([]check{second}, others...)
 		}
 	}
 	for name, c := range map[string]struct {
-		at   func(int) []Check
+		at   func(int) []check
 		want int
 	}{
 		"a symptom at the start passes":  {then(symptom, good), 15},
@@ -230,14 +234,15 @@ func TestSettler_WaitsForASteadyResult(t *testing.T) {
 		}
 	}
 	s := &settler{}
-	settleAfter(s, 100, func(at int) []Check { return []Check{[]Check{fault, good}[at/5%2]} })
-	if got := s.abandon(time.Unix(100, 0))[0]; got.Status != Failed || !strings.Contains(got.Message, "intermittent") {
+	settleAfter(s, 100, func(at int) []check { return []check{[]check{fault, good}[at/5%2]} })
+	got := s.abandon(time.Unix(100, 0))[0]
+	if got.Status != outcome.Failed || !strings.Contains(got.Message, "intermittent") {
 		t.Errorf("a fault that comes and goes: %+v", got)
 	}
 }
 
 func TestJUnit_TextStaysText(t *testing.T) {
-	text, err := newResult(time.Now(), []Check{
+	text, err := newResult(time.Now(), []check{
 		passed(checkNodes, ""), skipped(checkHostNetwork, "no"), unknown(checkPods, causeImagePull, "<a> & \"b\"\x1b"),
 	}).JUnit()
 	var got junitSuites
@@ -258,7 +263,7 @@ func TestCheckMTU_NamesASmallerPathMTU(t *testing.T) {
 	m := healthy("a", "b")
 	m.Findings = []diagnose.Finding{{Kind: causes.MTUMismatch, Severity: causes.Info, Summary: "The MTU is 1400."}}
 	got := m.checkMTU()
-	if got.Status != Passed || got.Message != "Large packets pass on all 4 paths. The MTU is 1400." {
+	if got.Status != outcome.Passed || got.Message != "Large packets pass on all 4 paths. The MTU is 1400." {
 		t.Errorf("got %s: %s", got.Status, got.Message)
 	}
 }
@@ -276,11 +281,11 @@ func TestJudge_LeavesOutOnlyWhatIsAccepted(t *testing.T) {
 		m.index()
 	}
 	wantVerdicts(t, map[string]verdictCase{
-		"a path":       when(Passed, "", acceptPath),
-		"a service":    when(Passed, "", acceptDNS),
-		"silence":      when(Passed, "", acceptSilence),
-		"another path": when(Failed, causeUndiagnosed, acceptPath, breakPath),
-		"another node": when(Failed, causeUndiagnosed, acceptDNS, func(m *meshState) {
+		"a path":       when(outcome.Passed, "", acceptPath),
+		"a service":    when(outcome.Passed, "", acceptDNS),
+		"silence":      when(outcome.Passed, "", acceptSilence),
+		"another path": when(outcome.Failed, causeUndiagnosed, acceptPath, breakPath),
+		"another node": when(outcome.Failed, causeUndiagnosed, acceptDNS, func(m *meshState) {
 			m.service("a", 0).State = "failing"
 		}),
 	})
@@ -289,7 +294,7 @@ func TestJudge_LeavesOutOnlyWhatIsAccepted(t *testing.T) {
 func TestCheckCoverage_WaitsForAStaleDiagnosis(t *testing.T) {
 	m := healthy("a", "b")
 	m.Reason, m.Summary = verdict.ByDiagnosis, "no round"
-	if c := m.checkCoverage(); c.Status != Unknown {
+	if c := m.checkCoverage(); c.Status != outcome.Unknown {
 		t.Errorf("%+v", c)
 	}
 }
@@ -299,7 +304,7 @@ func TestJudge_MentionsRoutineLatency(t *testing.T) {
 	f.Severity, f.Summary = causes.Info, "Round trips take 400ms."
 	m.Findings = append(m.Findings, f)
 	for _, c := range m.judge() {
-		if c.Status == Passed && strings.Contains(c.Message, f.Summary) {
+		if c.Status == outcome.Passed && strings.Contains(c.Message, f.Summary) {
 			return
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"netchecker/cmd/internal/outcome"
 )
 
 type junitSuites struct {
@@ -46,14 +48,14 @@ func (r *Result) JUnit() ([]byte, error) {
 	for _, i := range r.Interruptions {
 		suite.Output += "\n" + i.String()
 	}
-	checks := slices.Clone(r.Checks)
-	slices.SortStableFunc(checks, func(a, b Check) int { return a.weight() - b.weight() })
+	checks := slices.Clone(r.checks)
+	slices.SortStableFunc(checks, func(a, b check) int { return a.weight() - b.weight() })
 	for _, c := range checks {
 		one := junitCase{Name: c.Name, Class: "netcheck"}
 		switch c.Status {
-		case Passed:
+		case outcome.Passed:
 			one.Output = c.Message
-		case Skipped:
+		case outcome.Skipped:
 			one.Skipped = &junitOutcome{Message: c.Message}
 			suite.Skipped++
 		default:

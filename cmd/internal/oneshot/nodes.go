@@ -223,7 +223,7 @@ func (s *nodeSet) whyNone() string {
 }
 
 // check does not pass with a node that is NotReady: the network may be the reason.
-func (s *nodeSet) check() Check {
+func (s *nodeSet) check() check {
 	text := count(len(s.ready), "node") + " tested."
 	if len(s.ready) == 1 {
 		text += " There is no path between nodes to test."

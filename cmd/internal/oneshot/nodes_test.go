@@ -7,6 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"netchecker/cmd/internal/outcome"
 )
 
 func node(name string, ready corev1.ConditionStatus, labels ...string) corev1.Node {
@@ -36,7 +38,7 @@ func TestNodes_SayWhatIsLeftOut(t *testing.T) {
 	}
 	want := "1 node tested. There is no path between nodes to test. Left out: e (cordoned and not ready); " +
 		"c (not Linux); b (not matched by --node-selector); d (virtual, without DaemonSets)."
-	if c := tracker.classify(nodes, time.Now()).check(); c.Status != Passed || c.Message != want {
+	if c := tracker.classify(nodes, time.Now()).check(); c.Status != outcome.Passed || c.Message != want {
 		t.Errorf("got %s: %s", c.Status, c.Message)
 	}
 }
@@ -46,7 +48,8 @@ func TestNodes_ComeAndGo(t *testing.T) {
 	tracker.classify([]corev1.Node{node("a", "True"), node("old", "True")}, now)
 	later := []corev1.Node{node("a", "True"), node("new", "False")}
 	set := tracker.classify(later, now.Add(time.Second))
-	if c := set.check(); c.Status != Passed || !set.inTransit["old"] || !set.inTransit["new"] || set.inTransit["a"] {
+	if c := set.check(); c.Status != outcome.Passed ||
+		!set.inTransit["old"] || !set.inTransit["new"] || set.inTransit["a"] {
 		t.Errorf("%+v, in transit: %v", c, set.inTransit)
 	}
 	if c := tracker.classify(later, now.Add(2*joinGrace)).check(); c.Cause != causeNodeNotReady {
@@ -61,7 +64,7 @@ func TestNodes_GraceCountsFromTheCreation(t *testing.T) {
 		nodes[i].CreationTimestamp = metav1.NewTime(now.Add(-joinGrace / 2))
 	}
 	set := tracker.classify(nodes, now)
-	if c := set.check(); c.Status != Passed || !slices.Equal(set.ready, []string{"fresh"}) {
+	if c := set.check(); c.Status != outcome.Passed || !slices.Equal(set.ready, []string{"fresh"}) {
 		t.Errorf("%+v, ready: %v", c, set.ready)
 	}
 	if c := tracker.classify(nodes, now.Add(joinGrace/2)).check(); c.Cause != causeNodeNotReady {

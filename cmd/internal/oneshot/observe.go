@@ -12,6 +12,7 @@ import (
 	"netchecker/api/client"
 	"netchecker/api/verdict"
 	"netchecker/cmd/internal/chart"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
@@ -50,7 +51,7 @@ type meshState struct {
 	// acceptedSilent need not report, and are in neither list.
 	acceptedSilent []workload
 	probes         probeCounts
-	proxy          Check
+	proxy          check
 
 	// These are of the installation.
 	hostRefusal, nodePortRefusal, apiRefusal string
@@ -60,7 +61,7 @@ type meshState struct {
 }
 
 // checkServer passes once the server runs.
-func (r *run) checkServer(ctx context.Context) []Check {
+func (r *run) checkServer(ctx context.Context) []check {
 	pods, err := r.listPods(ctx)
 	if err != nil {
 		return lostContact(err)
@@ -70,11 +71,11 @@ func (r *run) checkServer(ctx context.Context) []Check {
 	if len(running) > 0 {
 		r.install.server, c = pods.pods[server], c.after(0)
 	}
-	return []Check{c}
+	return []check{c}
 }
 
 // checkMesh observes the cluster and the mesh once.
-func (r *run) checkMesh(ctx context.Context) []Check {
+func (r *run) checkMesh(ctx context.Context) []check {
 	nodes, err := r.listNodes(ctx)
 	if err != nil {
 		return lostContact(err)
@@ -102,7 +103,7 @@ func (r *run) checkMesh(ctx context.Context) []Check {
 		}
 	}
 	started, running := pods.check(wanted)
-	checks := []Check{nodes.check(), started}
+	checks := []check{nodes.check(), started}
 	if m.agents = running; len(running) == 0 {
 		return checks
 	}
@@ -112,7 +113,7 @@ func (r *run) checkMesh(ctx context.Context) []Check {
 	if len(m.acceptedSilent) > 0 {
 		checks[0].Message += " Of these, " + nodesOf(m.acceptedSilent) + " gave no results."
 	}
-	if untested := m.untested(); len(untested) > 0 && checks[0].Status == Passed {
+	if untested := m.untested(); len(untested) > 0 && checks[0].Status == outcome.Passed {
 		checks[0] = awaitNodes(checkNodes, untested)
 	}
 	if r.last, m.proxy.Name = m, checkProxy; !r.Checks.skips(checkProxy) && !m.isSecondNetwork {
@@ -211,6 +212,7 @@ func (r *run) describe(ctx context.Context, result *Result) {
 	}
 }
 
-func lostContact(err error) []Check {
-	return []Check{unknown(checkSetup, causeUnreachable, sentence("no results: "+err.Error())).after(silenceTime)}
+func lostContact(err error) []check {
+	message := outcome.Sentence("no results: " + err.Error())
+	return []check{unknown(checkSetup, causeUnreachable, message).after(silenceTime)}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"netchecker/api/client"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/probe"
@@ -89,11 +90,11 @@ func (m *meshState) judgePaths(excused []*diagnose.Finding, kinds []string) (v p
 	return v
 }
 
-func (m *meshState) checkPaths(name string, excused []*diagnose.Finding, kinds ...string) Check {
+func (m *meshState) checkPaths(name string, excused []*diagnose.Finding, kinds ...string) check {
 	v := m.judgePaths(excused, kinds)
 	switch {
 	case name == checkHostNetwork && m.hostRefusal != "":
-		return skipped(name, sentence("not tested, because "+m.hostRefusal))
+		return skipped(name, outcome.Sentence("not tested, because "+m.hostRefusal))
 	case v.Failing+v.Degraded > v.excusedBad:
 		return failed(name, causeUndiagnosed, fmt.Sprintf("Of %s, %d are failing and %d degraded.",
 			count(v.Total, "path"), v.Failing, v.Degraded))
@@ -107,7 +108,7 @@ func (m *meshState) checkPaths(name string, excused []*diagnose.Finding, kinds .
 }
 
 // checkWorkingPaths judges paths of which none fails the test.
-func (m *meshState) checkWorkingPaths(name string, v *pathVerdicts) Check {
+func (m *meshState) checkWorkingPaths(name string, v *pathVerdicts) check {
 	switch {
 	case v.Total == 0:
 		return waiting(name, "No path is known: it takes two agents.")

@@ -132,7 +132,7 @@ func (s *podSet) lacksRoom(node string) bool {
 }
 
 // check returns whether the wanted pods run, and else the first problem and the nodes that share its cause.
-func (s *podSet) check(wanted []workload) (c Check, running []workload) {
+func (s *podSet) check(wanted []workload) (c check, running []workload) {
 	var first launch.Problem
 	var affected []workload
 	for _, w := range wanted {

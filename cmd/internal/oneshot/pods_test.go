@@ -5,6 +5,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"netchecker/cmd/internal/outcome"
 )
 
 func TestPods_SayWhichAndWhy(t *testing.T) {
@@ -26,20 +28,21 @@ func TestPods_SayWhichAndWhy(t *testing.T) {
 	for _, c := range []struct {
 		pod                  *corev1.PodStatus
 		eventOf, event       string
-		status               Status
+		status               outcome.Status
 		wantCause, wantWords string
 	}{
-		{nil, podAgentApp, "exceeded quota", Unknown, causeNotAdmitted,
+		{nil, podAgentApp, "exceeded quota", outcome.Unknown, causeNotAdmitted,
 			"Pod netchecker-agent on a is not admitted: exceeded quota."},
-		{&unschedulable, "", "", Unknown, causeUnschedulable, "Pod p on a cannot be scheduled: Too many pods. " +
-			"Give the agents a --priority-class, or leave such nodes out with --allow-unschedulable."},
-		{new(container(waits("ImagePullBackOff", "not found"), none)), "", "", Unknown, causeImagePull,
+		{&unschedulable, "", "", outcome.Unknown, causeUnschedulable,
+			"Pod p on a cannot be scheduled: Too many pods. " +
+				"Give the agents a --priority-class, or leave such nodes out with --allow-unschedulable."},
+		{new(container(waits("ImagePullBackOff", "not found"), none)), "", "", outcome.Unknown, causeImagePull,
 			"Pod p on a cannot pull r/agent:v2 (check --registry and --pull-secret): not found."},
-		{new(container(waits("CrashLoopBackOff", ""), crashed)), "", "", Unknown, causePortInUse,
+		{new(container(waits("CrashLoopBackOff", ""), crashed)), "", "", outcome.Unknown, causePortInUse,
 			"Pod p on a exits with status 1: address already in use. Choose other ports with --port."},
-		{new(container(waits("ContainerCreating", ""), none)), "p", "failed to setup network: no IP", Failed,
+		{new(container(waits("ContainerCreating", ""), none)), "p", "failed to setup network: no IP", outcome.Failed,
 			causeNoPodNetwork, "Pod p on a gets no network: failed to setup network: no IP."},
-		{new(container(waits("ContainerCreating", ""), none)), "", "", Unknown, causeTimeout,
+		{new(container(waits("ContainerCreating", ""), none)), "", "", outcome.Unknown, causeTimeout,
 			"Pod p on a is starting."},
 	} {
 		var pods []corev1.Pod

@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"netchecker/cmd/internal/outcome"
 )
 
 const (
@@ -33,7 +35,7 @@ func (s *settings) webhookPorts() (list []string) {
 
 // checkProxy has the API server connect to the pod agent of each node, as it does to a webhook. A pod that has answered
 // is not asked again.
-func (r *run) checkProxy(ctx context.Context, pods *podSet, agents []workload) Check {
+func (r *run) checkProxy(ctx context.Context, pods *podSet, agents []workload) check {
 	var targets []workload
 	var due []string
 	for _, w := range agents {
@@ -87,14 +89,14 @@ func (r *run) requestPod(ctx context.Context, pod string) error {
 	return results[0]
 }
 
-func (r *run) judgeProxy(pods *podSet, targets []workload) Check {
+func (r *run) judgeProxy(pods *podSet, targets []workload) check {
 	var unreached []workload
 	var reason error
 	answered := 0
 	for _, w := range targets {
 		switch err, asked := r.proxied[pods.pods[w].Name]; {
 		case apierrors.IsForbidden(err):
-			return skipped(checkProxy, sentence("not tested: "+err.Error()))
+			return skipped(checkProxy, outcome.Sentence("not tested: "+err.Error()))
 		case err != nil:
 			if unreached = append(unreached, w); reason == nil {
 				reason = err

@@ -8,24 +8,13 @@ import (
 	"time"
 
 	"netchecker/cmd/internal/launch"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/internal/plural"
-	"netchecker/mesh/diagnose"
-)
-
-// Status is the outcome of a check or of a run.
-type Status string
-
-// The statuses. A skipped check does not affect the run's status.
-const (
-	Passed  Status = "ok"
-	Failed  Status = "failing"
-	Unknown Status = "unknown"
-	Skipped Status = "skipped"
 )
 
 // The names of the checks. They are the test cases of JUnit.
 const (
-	checkSetup       = "setup"
+	checkSetup       = outcome.CheckSetup
 	checkNodes       = "nodes"
 	checkPods        = "pods"
 	checkReports     = "agent reports"
@@ -44,7 +33,7 @@ const (
 
 // The causes that do not come from a finding.
 const (
-	causeSetup         = "setup_failed"
+	causeSetup         = outcome.CauseSetup
 	causeMissingRights = launch.CauseMissingRights
 	causeNoNodes       = "no_nodes"
 	causeNodeNotReady  = "node_not_ready"
@@ -65,13 +54,9 @@ const (
 	causeInterrupted   = launch.CauseInterrupted
 )
 
-// Check is the result for one part of the network, or for one step of the test.
-type Check struct {
-	Name   string `json:"name"`
-	Status Status `json:"status"`
-	// Cause is empty unless the check fails or is unknown.
-	Cause   string `json:"cause,omitempty"`
-	Message string `json:"message"`
+// check is an outcome with what decides when it is final, and how well it explains a run.
+type check struct {
+	outcome.Check
 
 	// patience is how long status and cause must last to be final.
 	patience time.Duration
@@ -82,70 +67,54 @@ type Check struct {
 	mayBeRevised bool
 }
 
-func passed(name, message string) Check {
-	return Check{Name: name, Status: Passed, Message: message, patience: steadyTime}
+func newCheck(name string, status outcome.Status, cause, message string) check {
+	return check{Check: outcome.Check{Name: name, Status: status, Cause: cause, Message: message}}
 }
 
-func skipped(name, message string) Check { return Check{Name: name, Status: Skipped, Message: message} }
-
-func failed(name, cause, message string) Check {
-	return Check{Name: name, Status: Failed, Cause: cause, Message: message, patience: silenceTime}
+func passed(name, message string) check {
+	return newCheck(name, outcome.Passed, "", message).after(steadyTime)
 }
 
-func unknown(name, cause, message string) Check {
-	return Check{Name: name, Status: Unknown, Cause: cause, Message: message}
+func skipped(name, message string) check { return newCheck(name, outcome.Skipped, "", message) }
+
+func failed(name, cause, message string) check {
+	return newCheck(name, outcome.Failed, cause, message).after(silenceTime)
+}
+
+func unknown(name, cause, message string) check {
+	return newCheck(name, outcome.Unknown, cause, message)
 }
 
 // waiting is a check that has no result yet.
-func waiting(name, message string) Check { return unknown(name, causeTimeout, message).after(waitTime) }
+func waiting(name, message string) check { return unknown(name, causeTimeout, message).after(waitTime) }
 
-func (c Check) after(patience time.Duration) Check {
+func (c check) after(patience time.Duration) check {
 	c.patience = patience
 	return c
 }
 
-// Result is the outcome of a run.
+// Result is the outcome of a test.
 type Result struct {
-	// Status, Cause and Message are those of the check that decides the run.
-	Status  Status    `json:"status"`
-	Cause   string    `json:"cause,omitempty"`
-	Message string    `json:"message"`
-	Started time.Time `json:"started"`
-	Seconds float64   `json:"seconds"`
-
-	Checks        []Check            `json:"checks"`
-	Findings      []diagnose.Finding `json:"findings"`
-	Interruptions []Interruption     `json:"interruptions"`
-	// Notes say what the test had to do without.
-	Notes []string `json:"notes"`
-	// Matrix is the text of netcheck matrix; empty if the mesh did not start.
-	Matrix string `json:"matrix"`
-
-	// Namespace is empty if nothing was created.
-	Namespace string `json:"namespace"`
-	Kept      bool   `json:"kept"`
-	// Removal is the command that removes what is kept.
-	Removal string `json:"-"`
-	// Ports are the agents' probe and gossip ports.
-	Ports []int `json:"ports,omitempty"`
-	// Leftover says what the cleanup did not remove, and why.
-	Leftover string `json:"leftover,omitempty"`
+	outcome.Result
+	// checks are Checks with their weights, by which JUnit orders them.
+	checks []check
 }
 
 // NotStarted returns the result of a run that cannot begin.
-func NotStarted(err error) *Result { return newResult(time.Now(), []Check{setupCheck(err)}) }
+func NotStarted(err error) *Result { return newResult(time.Now(), []check{setupCheck(err)}) }
 
-func newResult(began time.Time, checks []Check) *Result {
-	r := &Result{Started: began.UTC().Truncate(time.Second), Checks: checks,
-		Findings: []diagnose.Finding{}, Interruptions: []Interruption{}, Notes: []string{}}
-	isTold := func(c Check) bool {
-		return c.Cause != "" || c.Status == Passed && slices.Contains(networkChecks, c.Name)
+func newResult(began time.Time, checks []check) *Result {
+	isTold := func(c check) bool {
+		return c.Cause != "" || c.Status == outcome.Passed && slices.Contains(networkChecks, c.Name)
 	}
 	if !slices.ContainsFunc(checks, isTold) {
 		checks = append(checks, unknown(checkSetup, causeNothingTested, "No check of the network could run."))
-		r.Checks = checks
 	}
-	decisive := slices.MinFunc(checks, func(a, b Check) int { return a.weight() - b.weight() })
+	r := &Result{Result: outcome.New(began), checks: checks}
+	for _, c := range checks {
+		r.Checks = append(r.Checks, c.Check)
+	}
+	decisive := slices.MinFunc(checks, func(a, b check) int { return a.weight() - b.weight() })
 	if decisive.Cause != "" {
 		r.Status, r.Cause, r.Message = decisive.Status, decisive.Cause, decisive.Message
 		if decisive.Cause == causeUndiagnosed || decisive.Cause == causeTimeout && decisive.Name != checkTimeout {
@@ -155,11 +124,11 @@ func newResult(began time.Time, checks []Check) *Result {
 	}
 	var left []string
 	for _, c := range checks {
-		if c.Status == Skipped {
+		if c.Status == outcome.Skipped {
 			left = append(left, c.Name)
 		}
 	}
-	r.Status, r.Message = Passed, count(len(checks)-len(left), "check")+" passed"
+	r.Status, r.Message = outcome.Passed, count(len(checks)-len(left), "check")+" passed"
 	if len(left) > 0 {
 		r.Message += "; skipped: " + strings.Join(left, ", ")
 	}
@@ -167,18 +136,18 @@ func newResult(began time.Time, checks []Check) *Result {
 }
 
 // weight orders checks by how well they explain a run's status, the best first.
-func (c *Check) weight() int {
+func (c *check) weight() int {
 	const step = 1 << 20 // more than there are findings
 	switch {
-	case c.isDiagnosed && c.Status == Failed:
+	case c.isDiagnosed && c.Status == outcome.Failed:
 		return c.rank
-	case c.Status == Failed && c.Cause != causeUndiagnosed:
+	case c.Status == outcome.Failed && c.Cause != causeUndiagnosed:
 		return step
-	case c.Status == Failed:
+	case c.Status == outcome.Failed:
 		return step + 1
-	case c.Status == Unknown && c.Cause != causeTimeout:
+	case c.Status == outcome.Unknown && c.Cause != causeTimeout:
 		return step + 2
-	case c.Status == Unknown:
+	case c.Status == outcome.Unknown:
 		return step + 3
 	}
 	return step + 4
@@ -193,22 +162,11 @@ type setupError struct {
 // Unwrap lets callers see the API server's status.
 func (e *setupError) Unwrap() error { return e.error }
 
-func setupCheck(err error) Check {
+func setupCheck(err error) check {
 	if known, ok := errors.AsType[*setupError](err); ok {
-		return unknown(checkSetup, known.cause, sentence(err.Error()))
+		return unknown(checkSetup, known.cause, outcome.Sentence(err.Error()))
 	}
-	return unknown(checkSetup, causeSetup, sentence(err.Error()))
-}
-
-// sentence capitalizes an error text, and ends it with a period unless it is a list.
-func sentence(text string) string {
-	if text != "" && text[0] >= 'a' && text[0] <= 'z' {
-		text = strings.ToUpper(text[:1]) + text[1:]
-	}
-	if strings.Contains(text, "\n") {
-		return text
-	}
-	return strings.TrimSuffix(text, ".") + "."
+	return unknown(checkSetup, causeSetup, outcome.Sentence(err.Error()))
 }
 
 func count(n int, noun string) string { return plural.Count(n, noun) }

@@ -103,7 +103,7 @@ func Run(ctx context.Context, c Config) *Result {
 	_ = r.feeds.Wait() // they return no error
 	switch {
 	case ctx.Err() != nil:
-		checks = append([]Check{unknown(checkSetup, causeInterrupted, "The test was interrupted.")}, checks...)
+		checks = append([]check{unknown(checkSetup, causeInterrupted, "The test was interrupted.")}, checks...)
 	case err != nil:
 		checks = append(checks, setupCheck(err))
 	}
@@ -122,7 +122,7 @@ func Run(ctx context.Context, c Config) *Result {
 	return result
 }
 
-func (r *run) test(ctx context.Context) ([]Check, error) {
+func (r *run) test(ctx context.Context) ([]check, error) {
 	first, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
 	if err := r.connect(requestTimeout); err != nil {
@@ -209,7 +209,7 @@ func (r *run) prepare(ctx context.Context, plan *manifests) error {
 }
 
 // await repeats check until its result is steady and notBefore has passed, or until ctx ends.
-func (r *run) await(ctx context.Context, s *settler, notBefore time.Time, check func(context.Context) []Check) []Check {
+func (r *run) await(ctx context.Context, s *settler, notBefore time.Time, check func(context.Context) []check) []check {
 	for {
 		began := time.Now()
 		checks := r.Checks.apply(check(ctx))

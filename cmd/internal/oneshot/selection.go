@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"netchecker/cmd/internal/outcome"
 )
 
 // networkChecks test the network. A run in which none of them passes has shown nothing.
@@ -82,12 +84,12 @@ func parseChecks(given, offered []string) (names []string, err error) {
 func (s Selection) skips(name string) bool { return slices.Contains(s.skipped, name) }
 
 // apply replaces the results of skipped checks, and those of required checks that could not run.
-func (s Selection) apply(checks []Check) []Check {
+func (s Selection) apply(checks []check) []check {
 	for i, c := range checks {
 		switch {
 		case s.skips(c.Name):
 			checks[i] = skipped(c.Name, "Skipped by --skip.")
-		case c.Status == Skipped && slices.Contains(s.required, c.Name):
+		case c.Status == outcome.Skipped && slices.Contains(s.required, c.Name):
 			checks[i] = unknown(c.Name, causeRequired, "The check "+c.Name+" is required. "+c.Message)
 		}
 	}

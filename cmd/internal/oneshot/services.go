@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"netchecker/api/client"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/internal/role"
 	"netchecker/mesh/coverage"
 	"netchecker/probe"
@@ -44,7 +45,7 @@ func resultsOf(agent client.Agent, belongs func(role.Class) bool) (results []cli
 }
 
 // checkService judges the results of each tested agent for some services. Every pod agent must have one.
-func (m *meshState) checkService(name string, belongs func(role.Class) bool) Check {
+func (m *meshState) checkService(name string, belongs func(role.Class) bool) check {
 	var failing, accepted []string
 	example, answered, isPending := "", 0, false
 	for _, w := range m.agents {
@@ -81,18 +82,18 @@ func (m *meshState) checkService(name string, belongs func(role.Class) bool) Che
 	return passed(name, "It answers "+count(answered, "agent")+".")
 }
 
-func (m *meshState) checkAPIServer() Check {
+func (m *meshState) checkAPIServer() check {
 	if m.apiRefusal != "" {
-		return skipped(checkAPIServer, sentence("not tested, because its address is unknown: "+m.apiRefusal))
+		return skipped(checkAPIServer, outcome.Sentence("not tested, because its address is unknown: "+m.apiRefusal))
 	}
 	return m.checkService(checkAPIServer, isAPIServer)
 }
 
-func (m *meshState) checkNodePorts() Check {
+func (m *meshState) checkNodePorts() check {
 	ports := m.Coverage.NodePorts
 	switch {
 	case m.nodePortRefusal != "":
-		return skipped(checkNodePorts, sentence("not tested, because "+m.nodePortRefusal))
+		return skipped(checkNodePorts, outcome.Sentence("not tested, because "+m.nodePortRefusal))
 	case m.hostRefusal != "":
 		return skipped(checkNodePorts, "Not tested: it takes agents in the host network.")
 	case ports == nil || ports.State == coverage.NodePortsPending:

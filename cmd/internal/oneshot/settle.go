@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"netchecker/cmd/internal/outcome"
 )
 
 // How long a check must keep its status and cause to be final.
@@ -24,17 +26,17 @@ const (
 // settler debounces successive observations. A mesh that has just started shows failures that pass, and a fault shows
 // its symptoms before its cause.
 type settler struct {
-	checks  []Check
+	checks  []check
 	records map[string]record
 	// earlier holds the last diagnosed failure of each check.
-	earlier map[string]Check
+	earlier map[string]check
 	// isWatching is set once the watcher records failures that pass.
 	isWatching bool
 }
 
 // record is since when a check has had its status and cause.
 type record struct {
-	status Status
+	status outcome.Status
 	cause  string
 	since  time.Time
 	// diagnosed is since when it has had a finding, with whichever cause.
@@ -43,9 +45,9 @@ type record struct {
 
 // add takes an observation and reports whether it is final: when all checks are, or when a failure has been final for
 // a while, since other checks may then wait in vain.
-func (s *settler) add(checks []Check, now time.Time) bool {
+func (s *settler) add(checks []check, now time.Time) bool {
 	if s.earlier == nil {
-		s.earlier = map[string]Check{}
+		s.earlier = map[string]check{}
 	}
 	records := map[string]record{}
 	allFinal, hasLastingFailure, awaitsRevision := true, false, false
@@ -55,19 +57,19 @@ func (s *settler) add(checks []Check, now time.Time) bool {
 		records[c.Name] = r
 		if c.isDiagnosed {
 			s.earlier[c.Name] = *c
-		} else if _, failedBefore := s.earlier[c.Name]; failedBefore && c.Status == Passed && !s.isWatching {
+		} else if _, failedBefore := s.earlier[c.Name]; failedBefore && c.Status == outcome.Passed && !s.isWatching {
 			c.patience = silenceTime // the fault may be intermittent
 		}
 		overdue := now.Sub(r.since) - c.patience
 		allFinal = allFinal && overdue >= 0
-		hasLastingFailure = hasLastingFailure || (c.Status == Failed || c.isDiagnosed) && overdue >= steadyTime
+		hasLastingFailure = hasLastingFailure || (c.Status == outcome.Failed || c.isDiagnosed) && overdue >= steadyTime
 		awaitsRevision = awaitsRevision || c.mayBeRevised && now.Sub(r.diagnosed) < silenceTime
 	}
 	s.checks, s.records = checks, records
 	return (allFinal || hasLastingFailure) && !awaitsRevision
 }
 
-func (r record) next(c *Check, now time.Time) record {
+func (r record) next(c *check, now time.Time) record {
 	if r.status != c.Status || r.cause != c.Cause {
 		r.status, r.cause, r.since = c.Status, c.Cause, now
 	}
@@ -80,10 +82,10 @@ func (r record) next(c *Check, now time.Time) record {
 }
 
 // result returns the last observation.
-func (s *settler) result() []Check {
+func (s *settler) result() []check {
 	checks := slices.Clone(s.checks)
 	for i := range checks {
-		if before, failed := s.earlier[checks[i].Name]; failed && checks[i].Status == Passed {
+		if before, failed := s.earlier[checks[i].Name]; failed && checks[i].Status == outcome.Passed {
 			checks[i].Message += " Earlier in this run: " + before.Message
 		}
 	}
@@ -92,7 +94,7 @@ func (s *settler) result() []Check {
 
 // abandon returns the result of a run that ends before its observations are final. It fails only on a finding or on a
 // failure that has lasted.
-func (s *settler) abandon(now time.Time) []Check {
+func (s *settler) abandon(now time.Time) []check {
 	checks := slices.Clone(s.checks)
 	for i := range checks {
 		c := &checks[i]
@@ -103,8 +105,8 @@ func (s *settler) abandon(now time.Time) []Check {
 		case failedBefore:
 			*c = before
 			c.Message += " The fault is intermittent."
-		case c.Status == Failed && age < steadyTime:
-			c.Status, c.Cause = Unknown, causeTimeout
+		case c.Status == outcome.Failed && age < steadyTime:
+			c.Status, c.Cause = outcome.Unknown, causeTimeout
 		}
 	}
 	return checks
@@ -115,7 +117,7 @@ func (s *settler) status() string {
 	var open []string
 	for _, c := range s.checks {
 		switch {
-		case c.Status == Passed || c.Status == Skipped:
+		case c.Status == outcome.Passed || c.Status == outcome.Skipped:
 		case c.Name == checkPods && c.Cause == causeTimeout:
 			return "waiting for pods to start"
 		case c.Name == checkPods || c.Name == checkSetup:

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"netchecker/api/client"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 )
@@ -24,29 +25,6 @@ const (
 	// mergeGap joins failures that are this close into one interruption.
 	mergeGap = 2 * time.Second
 )
-
-// Interruption is a time in which paths or services failed.
-type Interruption struct {
-	Start time.Time `json:"start"`
-	// End is zero if it lasted to the end of the run.
-	End     time.Time `json:"end,omitzero"`
-	Cause   string    `json:"cause"`
-	Message string    `json:"message"`
-	// Planned is set if it concerns only nodes that were joining, leaving or cordoned. It does not fail the test.
-	Planned bool `json:"planned"`
-}
-
-// String returns the interruption in one line.
-func (i Interruption) String() string {
-	length := "to the end"
-	if !i.End.IsZero() {
-		length = "for " + i.End.Sub(i.Start).Round(100*time.Millisecond).String()
-	}
-	if i.Planned {
-		length += ", planned"
-	}
-	return fmt.Sprintf("%s %s: %s", i.Start.UTC().Format("15:04:05 MST"), length, i.Message)
-}
 
 // historyPage is the answer of /api/v1/history.
 type historyPage struct {
@@ -82,7 +60,7 @@ type outage struct {
 type watchedFinding struct {
 	diagnose.Finding
 	// services are the service checks when it was first seen. They decide its check even after they have recovered.
-	services []Check
+	services []check
 	// isSkipped is set if the user skips that check, or has accepted the finding.
 	isSkipped bool
 }
@@ -272,14 +250,14 @@ func isWithinGroup(f *diagnose.Finding, p path) bool {
 }
 
 // interruptions lists the findings, and the failures of paths that were too short for one, in order of time.
-func (w *watcher) interruptions() []Interruption {
-	list := []Interruption{}
+func (w *watcher) interruptions() []outcome.Interruption {
+	list := []outcome.Interruption{}
 	for i := range w.findings {
 		f := &w.findings[i].Finding
 		if isRemark := f.Severity == causes.Info && !isAboutPaths(f); isRemark || w.findings[i].isSkipped {
 			continue
 		}
-		list = append(list, Interruption{
+		list = append(list, outcome.Interruption{
 			Start: f.Since, End: spanOf(f).end, Cause: cmp.Or(string(f.Cause), string(f.Kind)), Message: f.Summary,
 			Planned: w.isPlanned(f),
 		})
@@ -295,12 +273,12 @@ func (w *watcher) interruptions() []Interruption {
 		}
 	}
 	list = slices.Concat(list, w.absences.list, mergeOutages(planned, true), mergeOutages(unplanned, false))
-	slices.SortStableFunc(list, func(a, b Interruption) int { return a.Start.Compare(b.Start) })
+	slices.SortStableFunc(list, func(a, b outcome.Interruption) int { return a.Start.Compare(b.Start) })
 	return list
 }
 
 // mergeOutages makes one interruption of outages that overlap. They are in order of their start.
-func mergeOutages(outages []*outage, isPlanned bool) (list []Interruption) {
+func mergeOutages(outages []*outage, isPlanned bool) (list []outcome.Interruption) {
 	for len(outages) > 0 {
 		first, whole, paths := outages[0], outages[0].span, map[path]bool{}
 		for ; len(outages) > 0 && whole.overlaps(outages[0].span, mergeGap); outages = outages[1:] {
@@ -309,7 +287,7 @@ func mergeOutages(outages []*outage, isPlanned bool) (list []Interruption) {
 			}
 			paths[outages[0].path] = true
 		}
-		list = append(list, Interruption{
+		list = append(list, outcome.Interruption{
 			Start: whole.start, End: whole.end, Cause: causeUndiagnosed, Planned: isPlanned,
 			Message: fmt.Sprintf("Packets were lost on %s, first from %s to %s (%s).", count(len(paths), "path"),
 				first.Source, first.Destination, first.Path),
@@ -318,13 +296,13 @@ func mergeOutages(outages []*outage, isPlanned bool) (list []Interruption) {
 	return list
 }
 
-func (w *watcher) check() Check {
+func (w *watcher) check() check {
 	all := w.interruptions()
-	faults := slices.DeleteFunc(slices.Clone(all), func(i Interruption) bool { return i.Planned })
+	faults := slices.DeleteFunc(slices.Clone(all), func(i outcome.Interruption) bool { return i.Planned })
 	length := w.watched.end.Sub(w.watched.start).Round(time.Second)
 	switch {
 	case len(faults) > 0:
-		first := faults[max(0, slices.IndexFunc(faults, func(i Interruption) bool {
+		first := faults[max(0, slices.IndexFunc(faults, func(i outcome.Interruption) bool {
 			return i.Cause != causeUndiagnosed
 		}))]
 		return failed(checkWatch, first.Cause,

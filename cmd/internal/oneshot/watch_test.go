@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"netchecker/api/client"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 )
@@ -46,7 +47,7 @@ func skipping(check string) *meshState {
 	return m
 }
 
-func wantInterruptions(t *testing.T, w *watcher, status Status, want ...string) {
+func wantInterruptions(t *testing.T, w *watcher, status outcome.Status, want ...string) {
 	t.Helper()
 	var got []string
 	for _, i := range w.interruptions() {
@@ -62,7 +63,7 @@ func TestWatcher_ReportsShortOutagesOnce(t *testing.T) {
 	w.add(page(t, 0, 12, "10 a b failing", "11 b a degraded"), m)
 	w.add(page(t, 0, 14, "10 a b failing", "11 b a degraded", "12 a b ok", "13 b a ok"), m)
 	w.add(page(t, 0, 60, "10 a b failing", "12 a b ok", "50 a b failing"), m)
-	wantInterruptions(t, w, Failed,
+	wantInterruptions(t, w, outcome.Failed,
 		"01:00:10 UTC for 3s: Packets were lost on 2 paths, first from a to b (pod-to-pod).",
 		"01:00:50 UTC to the end: Packets were lost on 1 path, first from a to b (pod-to-pod).")
 }
@@ -70,10 +71,10 @@ func TestWatcher_ReportsShortOutagesOnce(t *testing.T) {
 func TestWatcher_ExcusesADrainedNode(t *testing.T) {
 	w := newWatcher()
 	w.add(page(t, 0, 40, "10 a b failing", "30 a b ok"), cordoned("b"))
-	wantInterruptions(t, w, Passed,
+	wantInterruptions(t, w, outcome.Passed,
 		"01:00:10 UTC for 20s, planned: Packets were lost on 1 path, first from a to b (pod-to-pod).")
 	w.add(page(t, 0, 600, "500 a b failing", "501 a b ok"), healthy())
-	if c := w.check(); c.Status != Failed {
+	if c := w.check(); c.Status != outcome.Failed {
 		t.Errorf("an outage long after the drain: %+v", c)
 	}
 }
@@ -84,18 +85,18 @@ func TestWatcher_BlamesANodeThatItsUpgradeBroke(t *testing.T) {
 	drained, back := page(t, 0, 20, "10 a b failing"), page(t, 0, 300, "290 a b ok")
 	drained.Findings = []diagnose.Finding{f}
 	w.add(drained, cordoned("b"))
-	wantInterruptions(t, w, Passed, "01:00:10 UTC to the end, planned: It is broken.")
+	wantInterruptions(t, w, outcome.Passed, "01:00:10 UTC to the end, planned: It is broken.")
 	f.ClosedAt = new(second(295))
 	back.Findings = []diagnose.Finding{f}
 	w.add(back, healthy())
-	wantInterruptions(t, w, Failed, "01:00:10 UTC for 4m45s: It is broken.")
+	wantInterruptions(t, w, outcome.Failed, "01:00:10 UTC for 4m45s: It is broken.")
 }
 
 func TestWatcher_FilteredPingExcusesNoOutage(t *testing.T) {
 	w, p := newWatcher(), page(t, 0, 40, "10 a b failing", "12 a b ok")
 	p.Findings = []diagnose.Finding{filteredPing()}
 	p.Findings[0].Since = second(0)
-	if w.add(p, healthy()); w.check().Status != Failed {
+	if w.add(p, healthy()); w.check().Status != outcome.Failed {
 		t.Errorf("got %+v", w.check())
 	}
 }
@@ -109,25 +110,25 @@ func TestWatcher_FollowsAFindingToAnotherServer(t *testing.T) {
 	next.Findings = []diagnose.Finding{f}
 	w.add(first, healthy())
 	w.add(next, healthy())
-	wantInterruptions(t, w, Failed, "01:00:10 UTC for 25s: It is broken.")
+	wantInterruptions(t, w, outcome.Failed, "01:00:10 UTC for 25s: It is broken.")
 }
 
 func TestWatcher_CannotTellAfterAGap(t *testing.T) {
 	w := newWatcher()
 	w.add(page(t, 0, 20), healthy())
 	w.add(page(t, 50, 60), healthy())
-	wantInterruptions(t, w, Unknown)
+	wantInterruptions(t, w, outcome.Unknown)
 }
 
 // wantOwner checks that an interruption fails the watch unless one check is skipped.
 func wantOwner(t *testing.T, owner string, interrupt func(*watcher, *meshState)) {
 	t.Helper()
 	for _, skip := range selectable() {
-		w, want := newWatcher(), Failed
+		w, want := newWatcher(), outcome.Failed
 		if interrupt(w, skipping(skip)); skip == owner {
-			want = Passed
+			want = outcome.Passed
 		}
-		if c := w.check(); c.Status != want || want == Passed && len(w.interruptions()) > 0 {
+		if c := w.check(); c.Status != want || want == outcome.Passed && len(w.interruptions()) > 0 {
 			t.Errorf("%s fails and %s is skipped: got %s (%s), want %s", owner, skip, c.Status, c.Message, want)
 		}
 	}
@@ -182,7 +183,8 @@ func TestWatcher_SkippedFindingHidesNoOutage(t *testing.T) {
 	p.Findings = []diagnose.Finding{finding(causes.MTUBlackhole, "", "b")}
 	p.Findings[0].Paths[0].Probe = "mtu"
 	w.add(p, skipping(checkMTU))
-	wantInterruptions(t, w, Failed, "01:00:10 UTC for 2s: Packets were lost on 1 path, first from a to b (pod-to-pod).")
+	wantInterruptions(t, w, outcome.Failed,
+		"01:00:10 UTC for 2s: Packets were lost on 1 path, first from a to b (pod-to-pod).")
 }
 
 func TestWatcher_SkippedFindingHidesNoOtherOfItsKind(t *testing.T) {
@@ -193,5 +195,5 @@ func TestWatcher_SkippedFindingHidesNoOtherOfItsKind(t *testing.T) {
 		p.Findings = append(p.Findings, f)
 		w.add(p, m)
 	}
-	wantInterruptions(t, w, Failed, "01:00:10 UTC to the end: It is broken.")
+	wantInterruptions(t, w, outcome.Failed, "01:00:10 UTC to the end: It is broken.")
 }

@@ -176,7 +176,7 @@ func (c *cluster) result(request trial.Request) *trial.Result {
 	return r
 }
 
-// Get implements oneshot.Server.
+// Get implements Server.
 func (*cluster) Get(context.Context, string, url.Values, io.Writer) error {
 	return errors.New("not installed")
 }

@@ -6,7 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/cmd/internal/reach/ref"
 )
 
@@ -48,12 +48,12 @@ func (f *facts) withDNSService(c *conclusion) *conclusion {
 	}
 	found, name := f.dns.verdict, nameOf(f.dns.service)
 	switch {
-	case found.status == oneshot.Passed && len(f.dns.endpoints) > 0:
+	case found.status == outcome.Passed && len(f.dns.endpoints) > 0:
 		c.message += " The DNS Service " + name + " and its endpoints accept TCP connections."
 		c.remedy = "Read the logs of the DNS pods, and run netcheck findings or netcheck test."
 		c.possible = []string{"a filter for UDP port 53", "stale conntrack entries on " + f.source.Spec.NodeName,
 			"DNS pods that are overloaded or misconfigured"}
-	case found.status != oneshot.Failed, found.cause == causePolicy: // policies often admit only UDP
+	case found.status != outcome.Failed, found.cause == causePolicy: // policies often admit only UDP
 		c.message += " Attempts over TCP cannot show whether the DNS Service " + name + " works."
 	case found.step == stepEndpoints:
 		c.message += " " + found.message

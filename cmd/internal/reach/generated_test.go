@@ -11,7 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	trial "netchecker/probe/reach"
 )
 
@@ -104,7 +104,7 @@ func TestGeneratedServices_GetNoWrongOKAndNoHarmfulRemedy(t *testing.T) {
 		c := conclude(m.observe(t).facts)
 		isBridged := func(s *server) bool { return m.skipsBridge && s.pod.Spec.NodeName == "node1" }
 		isHealthy := len(working) == len(m.servers) && !m.hasStaleRules && !slices.ContainsFunc(m.servers, isBridged)
-		if counts[string(c.status)]++; isHealthy != (c.status == oneshot.Passed) {
+		if counts[string(c.status)]++; isHealthy != (c.status == outcome.Passed) {
 			t.Errorf("seed %d: healthy is %v, but %s: %s", seed, isHealthy, c.status, c.message)
 		}
 		if c.isProven && !slices.Contains(allowed, c.cause) {

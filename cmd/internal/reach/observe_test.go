@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/yaml"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	trial "netchecker/probe/reach"
 )
 
@@ -122,7 +122,7 @@ func TestEvaluate_UsesThePortOfAServiceMesh(t *testing.T) {
 		m.others = policyOf(t, "data", fmt.Sprintf("ingress: [{ports: [{port: %d}]}]", c.admitted))
 		f := m.observe(t).facts
 		wantVerdict(t, f, c.want, c.says)
-		if got := f.policyLine(); (got.status == oneshot.Passed) != (c.want == "ok") {
+		if got := f.policyLine(); (got.status == outcome.Passed) != (c.want == "ok") {
 			t.Errorf("%+v: %+v", c, got)
 		}
 	}

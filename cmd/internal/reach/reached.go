@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/mesh/diagnose/causes"
 	trial "netchecker/probe/reach"
 )
@@ -16,7 +16,7 @@ func reached(f *facts) *conclusion {
 	if len(f.used()) == 0 {
 		return undecided("", causeNoResult, "There was no address to try.", "")
 	}
-	c := &conclusion{status: oneshot.Passed}
+	c := &conclusion{status: outcome.Passed}
 	sentences := []string{fmt.Sprintf("%s reaches %s.", nameOf(f.source), f.targetText())}
 	if list := denied(f.endpoints); len(list) > 0 {
 		sentences = append(sentences, f.denial(list[0])+", but that does not take effect.")

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/cmd/internal/reach/inpod"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
@@ -12,7 +12,7 @@ import (
 
 // Result has the fields of netcheck test, with a check for each step.
 type Result struct {
-	oneshot.Result
+	outcome.Result
 	// Source is the pod, and Container the ephemeral container that was added to it, if any.
 	Source      string         `json:"source,omitempty"`
 	Container   string         `json:"container,omitempty"`
@@ -22,7 +22,7 @@ type Result struct {
 
 // NotStarted returns the result of a run that cannot begin.
 func NotStarted(err error) *Result {
-	return &Result{Result: *oneshot.NotStarted(err), Claims: []causes.Claim{}}
+	return &Result{Result: outcome.NotStarted(err), Claims: []causes.Claim{}}
 }
 
 // The causes of a target that is not reached.
@@ -65,7 +65,7 @@ const (
 
 // conclusion is what a run says last.
 type conclusion struct {
-	status oneshot.Status
+	status outcome.Status
 	cause  string
 	// step is the one that the cause belongs to.
 	step            string
@@ -83,40 +83,40 @@ func (c *conclusion) explaining(endpoints []endpoint) *conclusion {
 }
 
 func proven(step, cause, message, remedy string) *conclusion {
-	return &conclusion{status: oneshot.Failed, cause: cause, step: step, message: message, remedy: remedy,
+	return &conclusion{status: outcome.Failed, cause: cause, step: step, message: message, remedy: remedy,
 		isProven: true}
 }
 
 func failing(step, cause, message, remedy string, possible ...string) *conclusion {
 	return &conclusion{
-		status: oneshot.Failed, cause: cause, step: step, message: message, remedy: remedy, possible: possible,
+		status: outcome.Failed, cause: cause, step: step, message: message, remedy: remedy, possible: possible,
 	}
 }
 
 // undecided is for observations that show neither that the target is reached nor that it is not.
 func undecided(step, cause, message, remedy string, possible ...string) *conclusion {
 	c := failing(step, cause, message, remedy, possible...)
-	c.status = oneshot.Unknown
+	c.status = outcome.Unknown
 	return c
 }
 
 // untried says why nothing was tried from the pod; reason is a clause.
 func untried(cause, reason, remedy string) conclusion {
-	return conclusion{status: oneshot.Unknown, cause: cause, step: stepConnect, message: reason, remedy: remedy}
+	return conclusion{status: outcome.Unknown, cause: cause, step: stepConnect, message: reason, remedy: remedy}
 }
 
 // report makes the result of the facts and of a conclusion from them.
 func report(f *facts, c *conclusion) *Result {
 	r := &Result{Source: nameOf(f.source), Remediation: c.remedy, Claims: []causes.Claim{}}
 	r.Status, r.Cause, r.Message = c.status, c.cause, c.message
-	r.Findings, r.Interruptions, r.Notes = []diagnose.Finding{}, []oneshot.Interruption{}, f.notes()
+	r.Findings, r.Interruptions, r.Notes = []diagnose.Finding{}, []outcome.Interruption{}, f.notes()
 	node := f.source.Spec.NodeName
 	for _, step := range f.steps() {
-		if step.Name == c.step && step.Status != oneshot.Passed {
+		if step.Name == c.step && step.Status != outcome.Passed {
 			step.Cause = c.cause
 		}
 		r.Checks = append(r.Checks, step)
-		if step.Status == oneshot.Passed || step.Status == oneshot.Failed {
+		if step.Status == outcome.Passed || step.Status == outcome.Failed {
 			r.Claims = append(r.Claims,
 				causes.Claim{Grade: causes.Observed, Node: node, Subject: step.Name, Value: step.Message})
 		}

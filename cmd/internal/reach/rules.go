@@ -8,7 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 )
 
 // rule returns nil if it does not hold.
@@ -38,7 +38,7 @@ func firstConclusion(f *facts, rules []rule) *conclusion {
 
 func conclude(f *facts) *conclusion {
 	c := f.completed(firstConclusion(f, slices.Concat(faultRules, doubtRules)))
-	if f.isChanging && c.status == oneshot.Failed {
+	if f.isChanging && c.status == outcome.Failed {
 		c.message += " The Service's endpoints changed during the attempt."
 		c.isProven, c.possible = false, append(c.possible, "a rollout", "pods that restart")
 	}

@@ -8,7 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/cmd/internal/reach/route"
 	"netchecker/mesh/diagnose/causes"
 )
@@ -50,8 +50,8 @@ func (c *chain) withRivals(found *conclusion) *conclusion {
 		c.Rule, c.Route, rivals[0].Rule, rivals[0].Route)
 	if found.step == stepBackend {
 		found.isProven = false
-		if c.entry() == nil || c.entry().verdict().status != oneshot.Failed {
-			found.status = oneshot.Unknown
+		if c.entry() == nil || c.entry().verdict().status != outcome.Failed {
+			found.status = outcome.Unknown
 		}
 	}
 	return found
@@ -100,7 +100,7 @@ func (c *chain) unresolvedFront() *conclusion {
 	rest := *c
 	rest.front = nil
 	found := rest.verdict()
-	if found.status != oneshot.Passed {
+	if found.status != outcome.Passed {
 		return found.after(unresolved + " Its route was followed without DNS.")
 	}
 	return failing(stepName, name.cause, fmt.Sprintf("%s %v works at its controller.", unresolved, c.Route),
@@ -162,8 +162,8 @@ func brokenMiddle(c *chain) *conclusion {
 		return nil
 	}
 	fault := c.middle.ownFault()
-	if found := c.middle.verdict(); c.exposure != "" && c.front.verdict().status == oneshot.Failed &&
-		found.status != oneshot.Passed {
+	if found := c.middle.verdict(); c.exposure != "" && c.front.verdict().status == outcome.Failed &&
+		found.status != outcome.Passed {
 		fault = found
 	}
 	switch {
@@ -194,10 +194,10 @@ func localNodePort(c *chain) *conclusion {
 		"It has externalTrafficPolicy Local and no ready endpoint on "+c.node+", which drops connections from outside.",
 		"Use a node that runs one of its pods, or set the policy to Cluster.").after(c.exposureText())
 	switch status := c.front.verdict().status; {
-	case status == oneshot.Passed && !c.front.isAlone():
+	case status == outcome.Passed && !c.front.isAlone():
 		return nil
-	case status != oneshot.Failed:
-		found.status = oneshot.Unknown
+	case status != outcome.Failed:
+		found.status = outcome.Unknown
 	}
 	return found
 }
@@ -214,9 +214,9 @@ func unservedRoute(c *chain) *conclusion {
 	found := failing(stepRoute, fault.Cause, fault.Message, fault.Remedy)
 	switch isUntried := c.middle != nil && c.middle.facts.tried == nil; {
 	case c.isServed():
-		found.status, found.message = oneshot.Unknown, found.message+" Another route may have answered."
+		found.status, found.message = outcome.Unknown, found.message+" Another route may have answered."
 	case fault.Cause == route.CauseNoClass && c.middle != nil && (isUntried || c.isAnswerOfBackend()):
-		found.status, found.message = oneshot.Unknown, found.message+" Some controllers serve it even so."
+		found.status, found.message = outcome.Unknown, found.message+" Some controllers serve it even so."
 	}
 	return c.observation(found)
 }
@@ -227,7 +227,7 @@ func brokenEntry(c *chain) *conclusion {
 		return nil
 	}
 	found := c.entry().verdict()
-	if found.status != oneshot.Failed || c.Route != nil && found.step == stepHTTP {
+	if found.status != outcome.Failed || c.Route != nil && found.step == stepHTTP {
 		return nil
 	}
 	if c.Route != nil && found.step == stepTLS && found.isProven {
@@ -287,7 +287,7 @@ func unknownController(c *chain) *conclusion {
 // failingController holds if the request fails although no backend has a fault of its own.
 func failingController(c *chain) *conclusion {
 	found := c.entry().verdict()
-	if c.Route == nil || found.status != oneshot.Failed {
+	if c.Route == nil || found.status != outcome.Failed {
 		return nil
 	}
 	if c.denial != nil {
@@ -336,7 +336,7 @@ func deniedBackend(c *chain) *conclusion {
 
 func (r *run) directText() string {
 	switch found := r.verdict(); {
-	case found.status != oneshot.Passed:
+	case found.status != outcome.Passed:
 		return found.message
 	case r.facts.answer() > 0:
 		return "Tried directly, that answers " + statusText(r.facts.answer()) + "."
@@ -346,11 +346,11 @@ func (r *run) directText() string {
 
 // unclearBackend holds if one request has passed, while endpoints that the next may get fail from the source.
 func unclearBackend(c *chain) *conclusion {
-	if c.entry().verdict().status != oneshot.Passed {
+	if c.entry().verdict().status != outcome.Passed {
 		return nil
 	}
 	for _, leg := range c.legs()[1:] {
-		if found := leg.verdict(); found.status == oneshot.Failed && !leg.facts.isAboutSource(found) {
+		if found := leg.verdict(); found.status == outcome.Failed && !leg.facts.isAboutSource(found) {
 			return undecided(stepBackend, found.cause, fmt.Sprintf("%s But %s behind it fails when tried directly. %s",
 				c.entry().verdict().message, leg.serviceText(), found.message), found.remedy)
 		}
@@ -360,7 +360,7 @@ func unclearBackend(c *chain) *conclusion {
 
 // answerOfController holds for an answer that a controller gives without a backend, such as a redirect or 404.
 func answerOfController(c *chain) *conclusion {
-	if c.Route == nil || c.entry().verdict().status != oneshot.Passed || c.answer() < http.StatusMultipleChoices {
+	if c.Route == nil || c.entry().verdict().status != outcome.Passed || c.answer() < http.StatusMultipleChoices {
 		return nil
 	}
 	found := undecided(stepRoute, causeProxied, "That may be the controller's own answer.",

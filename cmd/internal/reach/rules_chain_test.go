@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/fake"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/cmd/internal/reach/ref"
 	"netchecker/cmd/internal/reach/route"
 	trial "netchecker/probe/reach"
@@ -37,23 +37,23 @@ func TestChainVerdict_NeedsAllLinksToAgree(t *testing.T) {
 	timeout, refused := fail(trial.Timeout), fail(trial.Refused)
 	for name, c := range map[string]struct {
 		chain  *chain
-		status oneshot.Status
+		status outcome.Status
 		cause  string
 	}{
-		"healthy":                           {routed(200, answer(200)), oneshot.Passed, ""},
-		"the application wants a login":     {routed(401, answer(401)), oneshot.Passed, ""},
-		"only the controller is admitted":   {routed(200, deny, timeout), oneshot.Passed, ""},
-		"one endpoint refuses":              {routed(200, opened(3, 0, 5, 5)), oneshot.Failed, causeRefused},
-		"a redirect hides a dead backend":   {routed(308, refused), oneshot.Failed, causeRefused},
-		"the controller lacks the rule":     {routed(404, answer(200)), oneshot.Failed, causeHTTP},
-		"only the controller fails":         {routed(502, answer(200)), oneshot.Failed, causeHTTP},
-		"the controller redirects":          {routed(308, answer(200)), oneshot.Unknown, causeProxied},
-		"the application lacks the path":    {routed(404, answer(404)), oneshot.Unknown, causeProxied},
-		"200 despite a dead backend":        {routed(200, refused), oneshot.Unknown, causeRefused},
-		"200, and the backend is silent":    {routed(200, timeout), oneshot.Unknown, causeUnreachable},
-		"200 for a route without a class":   {unclassed, oneshot.Unknown, route.CauseNoClass},
-		"the controller was not found":      {unsent, oneshot.Unknown, causeNotProbed},
-		"a policy denies the temporary pod": {&chain{front: legWith(deny, timeout)}, oneshot.Unknown, causePolicy},
+		"healthy":                           {routed(200, answer(200)), outcome.Passed, ""},
+		"the application wants a login":     {routed(401, answer(401)), outcome.Passed, ""},
+		"only the controller is admitted":   {routed(200, deny, timeout), outcome.Passed, ""},
+		"one endpoint refuses":              {routed(200, opened(3, 0, 5, 5)), outcome.Failed, causeRefused},
+		"a redirect hides a dead backend":   {routed(308, refused), outcome.Failed, causeRefused},
+		"the controller lacks the rule":     {routed(404, answer(200)), outcome.Failed, causeHTTP},
+		"only the controller fails":         {routed(502, answer(200)), outcome.Failed, causeHTTP},
+		"the controller redirects":          {routed(308, answer(200)), outcome.Unknown, causeProxied},
+		"the application lacks the path":    {routed(404, answer(404)), outcome.Unknown, causeProxied},
+		"200 despite a dead backend":        {routed(200, refused), outcome.Unknown, causeRefused},
+		"200, and the backend is silent":    {routed(200, timeout), outcome.Unknown, causeUnreachable},
+		"200 for a route without a class":   {unclassed, outcome.Unknown, route.CauseNoClass},
+		"the controller was not found":      {unsent, outcome.Unknown, causeNotProbed},
+		"a policy denies the temporary pod": {&chain{front: legWith(deny, timeout)}, outcome.Unknown, causePolicy},
 	} {
 		if got := c.chain.verdict(); got.status != c.status || got.cause != c.cause {
 			t.Errorf("%s: got %s, %s: %s", name, got.status, got.cause, got.message)
@@ -76,7 +76,7 @@ func TestFindDenial_JudgesTheControllerAndNotTheSource(t *testing.T) {
 
 func TestSummarize_IsNotOKWithRulesLeftOut(t *testing.T) {
 	r := &run{Config: Config{Targets: []Target{{}}}, leftOut: 1}
-	if got := r.summarize([]*chain{routed(200, answer(200))}); got.Status != oneshot.Unknown {
+	if got := r.summarize([]*chain{routed(200, answer(200))}); got.Status != outcome.Unknown {
 		t.Errorf("got %s: %s", got.Status, got.Message)
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/mesh/diagnose/causes"
 )
 
@@ -108,7 +108,7 @@ func capturedName(f *facts) *conclusion {
 	if broken := where(f.resolved(), f.isBroken); len(broken) > 0 {
 		c.message += fmt.Sprintf(" At %v %s.", broken[0], f.symptom(broken[0]))
 	} else {
-		c.status, c.message = oneshot.Unknown, c.message+" A server answers, but it may be the wrong one."
+		c.status, c.message = outcome.Unknown, c.message+" A server answers, but it may be the wrong one."
 	}
 	return c
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/cmd/internal/reach/ref"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
@@ -61,7 +61,7 @@ func deniedBehindProxy(f *facts) *conclusion {
 	c := failing(stepPolicy, causePolicy, fmt.Sprintf("%s. Behind %s, %s.", f.denial(e), f.sourceProxy(),
 		f.symptom(e.addr)), f.admission(e, "TCP"), "this denial", "a fault of the proxy or the application")
 	if !slices.ContainsFunc(f.used(), f.isBroken) && !f.closes(e.addr) {
-		c.status, c.possible = oneshot.Unknown, nil
+		c.status, c.possible = outcome.Unknown, nil
 		c.message += " The proxy may do that whether or not it reaches the target."
 	}
 	return c.explaining(list)
@@ -130,7 +130,7 @@ func (f *facts) isNodeReached(e endpoint) bool {
 
 // answeredByProxy holds while nothing shows that the target itself has answered.
 func answeredByProxy(f *facts) *conclusion {
-	c := &conclusion{status: oneshot.Unknown, cause: causeProxied, step: stepConnect,
+	c := &conclusion{status: outcome.Unknown, cause: causeProxied, step: stepConnect,
 		remedy: "Give an HTTP URL as the target, or read the proxy's log."}
 	switch h, proxy := f.tried.HTTP, f.proxy(); {
 	case h != nil && proxy != "" && h.Status >= http.StatusBadRequest:

@@ -8,7 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/cmd/internal/reach/ref"
 )
 
@@ -29,9 +29,9 @@ func (r *run) verdict() *conclusion {
 		c.message = "Node " + r.Source.Name + " does not resolve the cluster's names; nodes seldom do."
 		c.remedy = "Use the Service's address, which svc/NAMESPACE/NAME tries."
 	case !r.isAlone():
-	case c.status == oneshot.Passed && !r.isInner && f.service != nil:
+	case c.status == outcome.Passed && !r.isInner && f.service != nil:
 		return r.forAllClients(c)
-	case c.status != oneshot.Passed && f.isAboutSource(c):
+	case c.status != outcome.Passed && f.isAboutSource(c):
 		return undecided(c.step, c.cause, c.message+" Policies may treat real clients differently.", nameTheClient)
 	}
 	return c
@@ -42,7 +42,7 @@ func (f *facts) isAboutSource(c *conclusion) bool {
 	if c.cause == causePolicy || c.cause == causeDNSBlocked {
 		return true
 	}
-	if c.isProven || c.status != oneshot.Failed || c.step == stepEndpoints {
+	if c.isProven || c.status != outcome.Failed || c.step == stepEndpoints {
 		return false
 	}
 	isMeshed := slices.ContainsFunc(f.endpoints, func(e endpoint) bool { return proxyIn(e.pod) != "" })
@@ -75,7 +75,7 @@ func (r *run) forAllClients(c *conclusion) *conclusion {
 func (r *run) ownFault() *conclusion {
 	c := r.verdict()
 	isOnTheWay := slices.Contains([]string{causeServiceRules, causeMesh, causeUnreachable}, c.cause)
-	if c.status != oneshot.Failed || isOnTheWay || r.facts.isAboutSource(c) {
+	if c.status != outcome.Failed || isOnTheWay || r.facts.isAboutSource(c) {
 		return nil
 	}
 	return c
@@ -83,7 +83,7 @@ func (r *run) ownFault() *conclusion {
 
 // works reports whether the leg is ok, and no HTTP error was its answer.
 func (r *run) works() bool {
-	return r.verdict().status == oneshot.Passed && r.facts.answer() < http.StatusBadRequest
+	return r.verdict().status == outcome.Passed && r.facts.answer() < http.StatusBadRequest
 }
 
 // answer returns the HTTP status that the target gave, or 0.

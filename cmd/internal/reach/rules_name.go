@@ -8,7 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/mesh/diagnose/causes"
 	trial "netchecker/probe/reach"
 )
@@ -167,7 +167,7 @@ func wrongRecord(f *facts) *conclusion {
 			f.service.Namespace)
 	}
 	if !slices.ContainsFunc(f.resolved(), f.fails) { // it may be meant
-		c.status = oneshot.Unknown
+		c.status = outcome.Unknown
 	}
 	return c
 }

@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/cmd/internal/reach/ref"
 )
 
@@ -21,7 +21,7 @@ func missingPort(f *facts) *conclusion {
 		fmt.Sprintf("Service %s has no port %d; it has %s.", nameOf(f.service), f.port, portsText(f.service)),
 		"Connect to a port of the Service, not to its targetPort, or add the port.")
 	if f.serviceWorks() { // with IPVS, a program of the node can answer there
-		c.status, c.isProven = oneshot.Unknown, false
+		c.status, c.isProven = outcome.Unknown, false
 		c.message += " Something answers there even so, such as a proxy or the node."
 	}
 	return c
@@ -34,7 +34,7 @@ func noEndpoints(f *facts) *conclusion {
 	}
 	c := f.whyNoEndpoints()
 	if used := f.used(); len(used) > 0 && f.opens(used[0]) && !f.isBroken(used[0]) && !f.closes(used[0]) {
-		c.status, c.isProven = oneshot.Unknown, false
+		c.status, c.isProven = outcome.Unknown, false
 		c.message += " Connections open at " + f.sourceProxy() + ", which may know endpoints in another cluster."
 	}
 	return c

@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/mesh/diagnose"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/kube/netpol"
@@ -116,64 +116,64 @@ func TestConclude_ConcludesOnlyWhatWasShown(t *testing.T) {
 	type changes = []func(*facts)
 	for name, c := range map[string]struct {
 		changes  changes
-		status   oneshot.Status
+		status   outcome.Status
 		cause    string
 		isProven bool
 	}{
-		"healthy":              {nil, oneshot.Passed, "", false},
-		"denied":               {changes{deny, fail(trial.Timeout)}, oneshot.Failed, causePolicy, true},
-		"denied, but it works": {changes{deny}, oneshot.Passed, "", false},
-		"denied and refused":   {changes{deny, fail(trial.Refused)}, oneshot.Failed, causeRefused, false},
+		"healthy":              {nil, outcome.Passed, "", false},
+		"denied":               {changes{deny, fail(trial.Timeout)}, outcome.Failed, causePolicy, true},
+		"denied, but it works": {changes{deny}, outcome.Passed, "", false},
+		"denied and refused":   {changes{deny, fail(trial.Refused)}, outcome.Failed, causeRefused, false},
 		"denied beside another kind of policy": {
 			changes{deny, fail(trial.Timeout), func(f *facts) { f.otherPolicies = []string{"ciliumnetworkpolicies"} }},
-			oneshot.Failed, causePolicy, false},
-		"lost while the mesh works": {changes{fail(trial.Timeout), meshIs("ok")}, oneshot.Failed, causeUnreachable,
+			outcome.Failed, causePolicy, false},
+		"lost while the mesh works": {changes{fail(trial.Timeout), meshIs("ok")}, outcome.Failed, causeUnreachable,
 			false},
-		"lost with the mesh":  {changes{fail(trial.Timeout), meshIs("failing")}, oneshot.Failed, causeMesh, true},
-		"only the mesh fails": {changes{meshIs("failing")}, oneshot.Passed, "", false},
-		"a sidecar":           {changes{sidecar}, oneshot.Unknown, causeProxied, false},
-		"a sidecar and 200":   {changes{sidecar, answer(200)}, oneshot.Passed, "", false},
-		"a sidecar and 403":   {changes{sidecar, answer(403)}, oneshot.Unknown, causeProxied, false},
-		"404":                 {changes{answer(404)}, oneshot.Passed, "", false},
-		"503":                 {changes{answer(503)}, oneshot.Failed, causeHTTP, false},
+		"lost with the mesh":  {changes{fail(trial.Timeout), meshIs("failing")}, outcome.Failed, causeMesh, true},
+		"only the mesh fails": {changes{meshIs("failing")}, outcome.Passed, "", false},
+		"a sidecar":           {changes{sidecar}, outcome.Unknown, causeProxied, false},
+		"a sidecar and 200":   {changes{sidecar, answer(200)}, outcome.Passed, "", false},
+		"a sidecar and 403":   {changes{sidecar, answer(403)}, outcome.Unknown, causeProxied, false},
+		"404":                 {changes{answer(404)}, outcome.Passed, "", false},
+		"503":                 {changes{answer(503)}, outcome.Failed, causeHTTP, false},
 		"an unknown proxy in the pod": {changes{func(f *facts) { f.tried.Connections[0].EndsInPod = true }},
-			oneshot.Unknown, causeProxied, false},
+			outcome.Unknown, causeProxied, false},
 		"closed at once": {changes{func(f *facts) { f.tried.Connections[1].ClosedAtOnce = 5 }},
-			oneshot.Unknown, causeProxied, false},
+			outcome.Unknown, causeProxied, false},
 		"the Service alone fails": {changes{func(f *facts) { f.tried.Connections[0].Opened = 0 }},
-			oneshot.Failed, causeServiceRules, true},
+			outcome.Failed, causeServiceRules, true},
 		"the Service fails at times, with untried endpoints": {
 			changes{func(f *facts) { f.tried.Connections[0].Opened, f.usable = 4, 5000 }},
-			oneshot.Failed, causeUnreachable, false},
+			outcome.Failed, causeUnreachable, false},
 		"all endpoints listen on another port": {changes{fail(trial.Refused), declare(9090, 9090, 9090)},
-			oneshot.Failed, causeTargetPort, false},
+			outcome.Failed, causeTargetPort, false},
 		"all endpoints of a headless Service listen on another port": {
-			changes{headless, fail(trial.Refused), declare(9090, 9090, 9090)}, oneshot.Failed, causeTargetPort, false},
+			changes{headless, fail(trial.Refused), declare(9090, 9090, 9090)}, outcome.Failed, causeTargetPort, false},
 		"only the first endpoint refuses": {changes{opened(3, 0, 5, 5), declare(9090, 9090, 9090)},
-			oneshot.Failed, causeRefused, false},
+			outcome.Failed, causeRefused, false},
 		"only the last endpoint accepts": {changes{opened(0, 0, 0, 5), declare(9090, 9090, 9090)},
-			oneshot.Failed, causeRefused, false},
+			outcome.Failed, causeRefused, false},
 		"only an untried endpoint accepts": {
 			changes{opened(2, 0, 0, 0), declare(9090, 9090, 9090), func(f *facts) { f.usable = 50 }},
-			oneshot.Failed, causeRefused, false},
+			outcome.Failed, causeRefused, false},
 		"another pod declares the refused port": {changes{fail(trial.Refused), declare(9090, 8080, 8080)},
-			oneshot.Failed, causeRefused, false},
+			outcome.Failed, causeRefused, false},
 		"the declared port refuses too": {changes{declare(9090, 9090, 9090), fail(trial.Refused)},
-			oneshot.Failed, causeRefused, false},
+			outcome.Failed, causeRefused, false},
 		"one endpoint refuses, and the others time out": {
 			changes{fail(trial.Timeout), opened(0, 0), declare(9090, 9090, 9090)},
-			oneshot.Failed, causeUnreachable, false},
+			outcome.Failed, causeUnreachable, false},
 		"another address for the name": {changes{func(f *facts) {
 			other := netip.MustParseAddrPort("10.96.9.9:80")
 			f.tried.Lookup.Addrs = []netip.Addr{other.Addr()}
 			f.tried.Connections = append(f.tried.Connections, trial.Connections{Addr: other, Tried: 5})
-		}}, oneshot.Failed, causeWrongRecord, false},
+		}}, outcome.Failed, causeWrongRecord, false},
 		"no name resolves": {changes{func(f *facts) {
 			f.tried.Lookup = &trial.Lookup{Outcome: trial.Outcome{Failure: trial.Timeout}}
 			f.tried.Control = f.tried.Lookup
-		}}, oneshot.Failed, causeDNSFailing, false},
+		}}, outcome.Failed, causeDNSFailing, false},
 		"not tried": {changes{func(f *facts) { f.tried, f.untried = nil, untried(causeNotProbed, "no", "") }},
-			oneshot.Unknown, causeNotProbed, false},
+			outcome.Unknown, causeNotProbed, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := healthy()

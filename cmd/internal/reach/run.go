@@ -3,6 +3,8 @@ package reach
 import (
 	"context"
 	"errors"
+	"io"
+	"net/url"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -10,7 +12,6 @@ import (
 	"k8s.io/client-go/metadata"
 
 	"netchecker/cmd/internal/launch"
-	"netchecker/cmd/internal/oneshot"
 	"netchecker/cmd/internal/reach/inpod"
 	"netchecker/cmd/internal/reach/ref"
 	"netchecker/cmd/internal/reach/route"
@@ -19,6 +20,11 @@ import (
 
 // requestLimit bounds a request to the API server.
 const requestLimit = 10 * time.Second
+
+// Server reads the API of an installed server.
+type Server interface {
+	Get(ctx context.Context, path string, query url.Values, to io.Writer) error
+}
 
 // Config describes a run.
 type Config struct {
@@ -37,7 +43,7 @@ type Config struct {
 	// changed.
 	Confirm, ConfirmTarget func(question string) bool
 	// Server is an installed netchecker's. Its errors end nothing.
-	Server oneshot.Server
+	Server Server
 }
 
 // run reads and observes. The first one finds the source, and is copied for each leg: one destination with its facts.
@@ -89,7 +95,7 @@ func Run(ctx context.Context, c Config) *Result {
 }
 
 func (r *run) connect() (err error) {
-	config := oneshot.Bounded(r.Cluster.REST, r.UserAgent, requestLimit)
+	config := launch.Bounded(r.Cluster.REST, r.UserAgent, requestLimit)
 	if r.client, err = kubernetes.NewForConfig(config); err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/mesh/diagnose/causes"
 	"netchecker/mesh/kube/netpol"
 	trial "netchecker/probe/reach"
@@ -30,21 +30,21 @@ const (
 
 // line is the result of a step. One without a status does not apply to the target.
 type line struct {
-	status oneshot.Status
+	status outcome.Status
 	text   string
 }
 
 func passes(holds bool, text string) line {
 	if holds {
-		return line{oneshot.Passed, text}
+		return line{outcome.Passed, text}
 	}
-	return line{oneshot.Failed, text}
+	return line{outcome.Failed, text}
 }
 
 // steps states what each step has observed.
-func (f *facts) steps() (list []oneshot.Check) {
+func (f *facts) steps() (list []outcome.Check) {
 	if f.absent != "" {
-		return []oneshot.Check{{Name: stepName, Status: oneshot.Failed, Message: "there is no " + f.absent}}
+		return []outcome.Check{{Name: stepName, Status: outcome.Failed, Message: "there is no " + f.absent}}
 	}
 	for _, step := range []struct {
 		name string
@@ -55,7 +55,7 @@ func (f *facts) steps() (list []oneshot.Check) {
 		{stepPolicy, f.policyLine()}, {stepNodes, f.nodesLine()},
 	} {
 		if step.status != "" {
-			list = append(list, oneshot.Check{Name: step.name, Status: step.status, Message: step.text})
+			list = append(list, outcome.Check{Name: step.name, Status: step.status, Message: step.text})
 		}
 	}
 	return list
@@ -73,14 +73,14 @@ func (f *facts) nameLine() line {
 	case f.host == "":
 		return line{}
 	case f.tried == nil:
-		return line{oneshot.Skipped, f.host + " was not resolved" + means}
+		return line{outcome.Skipped, f.host + " was not resolved" + means}
 	case f.tried.Lookup.Failure != "":
-		return line{oneshot.Failed, fmt.Sprintf("the look-up of %s %s", f.host, problem(f.tried.Lookup.Outcome))}
+		return line{outcome.Failed, fmt.Sprintf("the look-up of %s %s", f.host, problem(f.tried.Lookup.Outcome))}
 	case f.isCaptured():
-		return line{oneshot.Unknown, fmt.Sprintf("%s resolves to %s, by the search domain %s",
+		return line{outcome.Unknown, fmt.Sprintf("%s resolves to %s, by the search domain %s",
 			f.host, causes.Enumerate(texts(f.tried.Lookup.Addrs)), f.tried.Search.Domain)}
 	case len(f.strangers()) > 0:
-		return line{oneshot.Failed, fmt.Sprintf("%s resolves to %s, which Service %s does not have",
+		return line{outcome.Failed, fmt.Sprintf("%s resolves to %s, which Service %s does not have",
 			f.host, causes.Enumerate(texts(f.strangers())), nameOf(f.service))}
 	}
 	const few = 5
@@ -88,7 +88,7 @@ func (f *facts) nameLine() line {
 	if count := f.tried.Lookup.Count; count > few {
 		addrs = fmt.Sprint(count, " addresses")
 	}
-	return line{oneshot.Passed, fmt.Sprintf("%s resolves to %s%s", f.host, addrs, means)}
+	return line{outcome.Passed, fmt.Sprintf("%s resolves to %s%s", f.host, addrs, means)}
 }
 
 func (f *facts) endpointsLine() line {
@@ -96,13 +96,13 @@ func (f *facts) endpointsLine() line {
 	case f.service == nil:
 		return line{}
 	case f.servicePort == nil && !f.isHeadless():
-		return line{oneshot.Failed, fmt.Sprintf("Service %s has no port %d", nameOf(f.service), f.port)}
+		return line{outcome.Failed, fmt.Sprintf("Service %s has no port %d", nameOf(f.service), f.port)}
 	case f.protocol != corev1.ProtocolTCP && f.needsTCP():
-		return line{oneshot.Failed, fmt.Sprintf("port %d of Service %s is %s", f.port, nameOf(f.service), f.protocol)}
+		return line{outcome.Failed, fmt.Sprintf("port %d of Service %s is %s", f.port, nameOf(f.service), f.protocol)}
 	case f.isServedByCilium:
-		return line{oneshot.Skipped, "Cilium's proxy serves it on each node"}
+		return line{outcome.Skipped, "Cilium's proxy serves it on each node"}
 	case f.known == nil:
-		return line{oneshot.Unknown, "they cannot be read"}
+		return line{outcome.Unknown, "they cannot be read"}
 	}
 	text := fmt.Sprintf("%d of %d ready", f.ready, f.all)
 	switch {
@@ -117,14 +117,14 @@ func (f *facts) endpointsLine() line {
 		text += fmt.Sprintf("; %d are left out below", count)
 	}
 	if f.usable == 0 && f.serviceWorks() {
-		return line{oneshot.Unknown, text + " in this cluster"}
+		return line{outcome.Unknown, text + " in this cluster"}
 	}
 	return passes(f.usable > 0, text)
 }
 
 func (f *facts) connectLine() line {
 	if f.tried == nil {
-		return line{oneshot.Skipped, f.untried.message}
+		return line{outcome.Skipped, f.untried.message}
 	}
 	var manners []string
 	places := map[string][]string{}
@@ -139,7 +139,7 @@ func (f *facts) connectLine() line {
 		places[how] = append(places[how], place)
 	}
 	if len(manners) == 0 {
-		return line{oneshot.Skipped, "there is no address to try"}
+		return line{outcome.Skipped, "there is no address to try"}
 	}
 	var parts []string
 	for _, how := range manners {
@@ -148,13 +148,13 @@ func (f *facts) connectLine() line {
 	text := "connections " + strings.Join(parts, "; ")
 	switch {
 	case slices.ContainsFunc(f.used(), f.fails):
-		return line{oneshot.Failed, text}
+		return line{outcome.Failed, text}
 	case f.proxy() != "":
-		return line{oneshot.Unknown, text + ", but " + f.proxy() + " may accept any"}
+		return line{outcome.Unknown, text + ", but " + f.proxy() + " may accept any"}
 	case len(f.closing()) > 0:
-		return line{oneshot.Unknown, text + ", but " + causes.Enumerate(texts(f.closing())) + " closes them at once"}
+		return line{outcome.Unknown, text + ", but " + causes.Enumerate(texts(f.closing())) + " closes them at once"}
 	}
-	return line{oneshot.Passed, text}
+	return line{outcome.Passed, text}
 }
 
 // exchangeLine lists what the addresses gave at one step, with the worst status. describe skips an address by returning
@@ -171,12 +171,12 @@ func (f *facts) exchangeLine(describe func(netip.AddrPort) line, ifNone string) 
 	}
 	switch len(lines) {
 	case 0:
-		return line{oneshot.Skipped, ifNone}
+		return line{outcome.Skipped, ifNone}
 	case 1:
 		return lines[0]
 	}
 	const most = 3
-	order := []oneshot.Status{oneshot.Failed, oneshot.Unknown, oneshot.Passed}
+	order := []outcome.Status{outcome.Failed, outcome.Unknown, outcome.Passed}
 	slices.SortStableFunc(lines, func(a, b line) int {
 		return slices.Index(order, a.status) - slices.Index(order, b.status)
 	})
@@ -197,13 +197,13 @@ func (f *facts) tlsLine() line {
 		case x.TLS == nil:
 			return line{}
 		case x.TLS.Failure != "":
-			return line{oneshot.Failed, exchangeText(x)}
+			return line{outcome.Failed, exchangeText(x)}
 		}
 		issuer := fmt.Sprintf("its issuer %q is not checked", x.TLS.Issuer)
 		if x.TLS.IsSelfSigned {
 			issuer = "it is self-signed"
 		}
-		return line{oneshot.Passed, fmt.Sprintf("the certificate has the name and lasts until %s; %s",
+		return line{outcome.Passed, fmt.Sprintf("the certificate has the name and lasts until %s; %s",
 			x.TLS.Expires.UTC().Format(time.DateOnly), issuer)}
 	}, "no connection")
 }
@@ -217,11 +217,11 @@ func (f *facts) httpLine() line {
 		case x.HTTP == nil:
 			return line{}
 		case f.answersBadly(addr):
-			return line{oneshot.Failed, exchangeText(x)}
+			return line{outcome.Failed, exchangeText(x)}
 		case x.HTTP.Body == trial.Paused:
-			return line{oneshot.Unknown, exchangeText(x)}
+			return line{outcome.Unknown, exchangeText(x)}
 		default:
-			return line{oneshot.Passed, exchangeText(x)}
+			return line{outcome.Passed, exchangeText(x)}
 		}
 	}, "no request was sent")
 }
@@ -230,22 +230,22 @@ func (f *facts) policyLine() line {
 	isUndecided := func(e endpoint) bool { return e.admitted() == netpol.Perhaps }
 	switch list := denied(f.endpoints); {
 	case f.isDNSDenied():
-		return line{oneshot.Failed, f.denial(f.resolvers[0]) + ", the name server"}
+		return line{outcome.Failed, f.denial(f.resolvers[0]) + ", the name server"}
 	case len(list) > 0 && (f.isUnenforced() || len(list) == len(f.endpoints) && f.serviceWorks()):
-		return line{oneshot.Unknown, f.denial(list[0]) + ", but connections open"}
+		return line{outcome.Unknown, f.denial(list[0]) + ", but connections open"}
 	case len(list) > 1:
-		return line{oneshot.Failed, fmt.Sprintf("%s, and %d more", f.denial(list[0]), len(list)-1)}
+		return line{outcome.Failed, fmt.Sprintf("%s, and %d more", f.denial(list[0]), len(list)-1)}
 	case len(list) == 1:
-		return line{oneshot.Failed, f.denial(list[0])}
+		return line{outcome.Failed, f.denial(list[0])}
 	case f.serviceEgress != nil && f.serviceEgress.admitted() == netpol.No && !f.serviceWorks():
-		return line{oneshot.Unknown, f.denial(*f.serviceEgress) + ", if the Amazon VPC CNI enforces it"}
+		return line{outcome.Unknown, f.denial(*f.serviceEgress) + ", if the Amazon VPC CNI enforces it"}
 	case len(f.endpoints) == 0:
-		return line{oneshot.Skipped, "there is no address to judge"}
+		return line{outcome.Skipped, "there is no address to judge"}
 	case slices.ContainsFunc(f.endpoints, isUndecided):
-		return line{oneshot.Unknown, "whether NetworkPolicies admit it depends on the network plugin, or on what " +
+		return line{outcome.Unknown, "whether NetworkPolicies admit it depends on the network plugin, or on what " +
 			"could not be read"}
 	}
-	return line{oneshot.Passed, "no NetworkPolicy denies it"}
+	return line{outcome.Passed, "no NetworkPolicy denies it"}
 }
 
 // isDNSDenied reports whether policies deny every name server that was judged.
@@ -264,15 +264,15 @@ func (f *facts) nodesLine() line {
 		return line{}
 	}
 	if len(f.nodes) == 0 {
-		return line{oneshot.Skipped, "no installed netchecker answers"}
+		return line{outcome.Skipped, "no installed netchecker answers"}
 	}
 	var parts []string
-	var status oneshot.Status
+	var status outcome.Status
 	from := f.source.Spec.NodeName
 	for _, state := range []struct {
 		name   string
-		status oneshot.Status
-	}{{"failing", oneshot.Failed}, {"degraded", oneshot.Failed}, {"unknown", oneshot.Unknown}, {"ok", oneshot.Passed}} {
+		status outcome.Status
+	}{{"failing", outcome.Failed}, {"degraded", outcome.Failed}, {"unknown", outcome.Unknown}, {"ok", outcome.Passed}} {
 		var nodes []string
 		for _, p := range f.nodes {
 			if p.state == state.name {
@@ -286,8 +286,8 @@ func (f *facts) nodesLine() line {
 	}
 	if titles := f.findingTitles(); len(titles) > 0 {
 		parts = append(parts, "netchecker reports: "+causes.Enumerate(titles))
-		if status == oneshot.Passed {
-			status = oneshot.Unknown
+		if status == outcome.Passed {
+			status = outcome.Unknown
 		}
 	}
 	return line{status, f.nodes[0].kind + " is " + strings.Join(parts, "; ")}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/cmd/internal/reach/ref"
 	"netchecker/mesh/diagnose/causes"
 )
@@ -21,12 +21,12 @@ const (
 
 // summarize returns the result of the worst chain, with a line for each of the others.
 func (r *run) summarize(chains []*chain) *Result {
-	order := []oneshot.Status{oneshot.Failed, oneshot.Unknown, oneshot.Passed}
+	order := []outcome.Status{outcome.Failed, outcome.Unknown, outcome.Passed}
 	worst := slices.MinFunc(chains, func(a, b *chain) int {
 		return slices.Index(order, a.verdict().status) - slices.Index(order, b.verdict().status)
 	})
 	verdict := worst.verdict()
-	if verdict.status == oneshot.Passed {
+	if verdict.status == outcome.Passed {
 		r.qualify(verdict, chains)
 	}
 	if omitted := r.Targets[0].Omitted; len(omitted) > 0 {
@@ -45,7 +45,7 @@ func (r *run) summarize(chains []*chain) *Result {
 		if c != worst {
 			v := c.verdict()
 			result.Checks = append(result.Checks,
-				oneshot.Check{Name: stepOther, Status: v.status, Cause: v.cause, Message: v.message})
+				outcome.Check{Name: stepOther, Status: v.status, Cause: v.cause, Message: v.message})
 		}
 		for _, leg := range c.legs() {
 			for _, note := range slices.Concat(leg.facts.notes(), leg.notes) {
@@ -64,7 +64,7 @@ func (r *run) qualify(verdict *conclusion, chains []*chain) {
 		verdict.message += " The other lines above are ok too."
 	}
 	for _, c := range chains {
-		if slices.ContainsFunc(c.legs(), func(leg *run) bool { return leg.verdict().status != oneshot.Passed }) {
+		if slices.ContainsFunc(c.legs(), func(leg *run) bool { return leg.verdict().status != outcome.Passed }) {
 			verdict.message += " Not every endpoint behind it could be tried directly."
 			break
 		}
@@ -75,7 +75,7 @@ func (r *run) qualify(verdict *conclusion, chains []*chain) {
 		verdict.message += " The request went to the controller without DNS."
 	}
 	if r.leftOut > 0 {
-		verdict.status, verdict.cause = oneshot.Unknown, causeNotProbed
+		verdict.status, verdict.cause = outcome.Unknown, causeNotProbed
 		verdict.message += fmt.Sprintf(" Of the ports, hosts, rules or backends, %d did not fit into one run.",
 			r.leftOut)
 		verdict.remedy = "Give the one that you mean as the target."
@@ -83,12 +83,12 @@ func (r *run) qualify(verdict *conclusion, chains []*chain) {
 }
 
 // steps states what stands behind the entry.
-func (c *chain) steps(verdict *conclusion) (list []oneshot.Check) {
+func (c *chain) steps(verdict *conclusion) (list []outcome.Check) {
 	if c.front != nil && c.middle != nil {
 		list = append(list, c.middle.step(stepService))
 	}
 	if l := c.routeLine(); l.status != "" {
-		check := oneshot.Check{Name: stepRoute, Status: l.status, Message: l.text}
+		check := outcome.Check{Name: stepRoute, Status: l.status, Message: l.text}
 		if verdict.step == stepRoute {
 			check.Status, check.Cause = verdict.status, verdict.cause
 		}
@@ -103,32 +103,32 @@ func (c *chain) steps(verdict *conclusion) (list []oneshot.Check) {
 func (c *chain) routeLine() line {
 	switch {
 	case len(c.unmatched) > 0:
-		return line{oneshot.Unknown, "no Ingress or HTTPRoute matches"}
+		return line{outcome.Unknown, "no Ingress or HTTPRoute matches"}
 	case c.Route == nil:
 		return line{}
 	case c.Rule == nil:
-		return line{oneshot.Failed, c.Route.String() + " has no path"}
+		return line{outcome.Failed, c.Route.String() + " has no path"}
 	}
-	l := line{oneshot.Passed, fmt.Sprintf("%v has a rule for %v", c.Route, c.Rule)}
+	l := line{outcome.Passed, fmt.Sprintf("%v has a rule for %v", c.Route, c.Rule)}
 	if c.Route.Controller != nil {
 		l.text += "; its controller is Service " + nameOf(c.Route.Controller)
 	}
 	if c.Route.Fault != nil && !c.isServed() {
-		l.status, l.text = oneshot.Unknown, l.text+"; its status does not confirm it"
+		l.status, l.text = outcome.Unknown, l.text+"; its status does not confirm it"
 	}
 	return l
 }
 
 // step puts the observations of an inner leg on one line.
-func (r *run) step(name string) oneshot.Check {
+func (r *run) step(name string) outcome.Check {
 	verdict := r.verdict()
 	var parts []string
 	for _, s := range r.facts.steps() {
-		if s.Status == oneshot.Failed || s.Status == oneshot.Passed && (s.Name == stepEndpoints || s.Name == stepHTTP) {
+		if s.Status == outcome.Failed || s.Status == outcome.Passed && (s.Name == stepEndpoints || s.Name == stepHTTP) {
 			parts = append(parts, s.Message)
 		}
 	}
-	return oneshot.Check{Name: name, Status: verdict.status, Cause: verdict.cause,
+	return outcome.Check{Name: name, Status: verdict.status, Cause: verdict.cause,
 		Message: r.serviceText() + ": " + cmp.Or(strings.Join(parts, "; "), verdict.message)}
 }
 

@@ -13,7 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"netchecker/cmd/internal/oneshot"
+	"netchecker/cmd/internal/outcome"
 	"netchecker/cmd/internal/reach/proxyenv"
 	trial "netchecker/probe/reach"
 )
@@ -103,25 +103,25 @@ func (f *facts) webProxyLine() line {
 		return line{}
 	}
 	if f.tried == nil || f.tried.Proxied == nil {
-		return line{oneshot.Skipped, "the proxy of " + f.webProxy.Variable + " was not tried"}
+		return line{outcome.Skipped, "the proxy of " + f.webProxy.Variable + " was not tried"}
 	}
 	p, name := f.tried.Proxied, "the proxy "+f.webProxy.Addr
 	through := "through " + name + " " + exchangeText(p.Exchange)
 	switch h := cmp.Or(p.Tunnel, p.HTTP, &trial.HTTP{}); {
 	case p.Failure != "":
-		return line{oneshot.Failed, "the connection to " + name + " " + problem(p.Outcome)}
+		return line{outcome.Failed, "the connection to " + name + " " + problem(p.Outcome)}
 	case h.Status == http.StatusProxyAuthRequired:
-		return line{oneshot.Unknown, name + " wants credentials, which are never sent"}
+		return line{outcome.Unknown, name + " wants credentials, which are never sent"}
 	case p.Tunnel != nil && h.Failure != "":
-		return line{oneshot.Failed, "CONNECT at " + name + " " + problem(h.Outcome)}
+		return line{outcome.Failed, "CONNECT at " + name + " " + problem(h.Outcome)}
 	case p.Tunnel != nil:
-		return line{oneshot.Failed, name + " answers CONNECT with " + statusText(h.Status)}
+		return line{outcome.Failed, name + " answers CONNECT with " + statusText(h.Status)}
 	case hasFailed(p.Exchange):
-		return line{oneshot.Failed, through}
+		return line{outcome.Failed, through}
 	case h.Body == trial.Paused, f.mayBeProxysAnswer(h):
-		return line{oneshot.Unknown, through}
+		return line{outcome.Unknown, through}
 	}
-	return line{oneshot.Passed, through}
+	return line{outcome.Passed, through}
 }
 
 // mayBeProxysAnswer holds for a redirect or an error that the server does not give directly.
@@ -145,14 +145,14 @@ func (f *facts) withWebProxy(direct *conclusion) *conclusion {
 	}
 	isWeb := f.target.URL != nil || f.likelyScheme() != ""
 	isInternal := f.service != nil || f.isLocalhost()
-	isOwnFault := isInternal && direct.status == oneshot.Failed && proxied.status != oneshot.Passed
-	if !isWeb || isOwnFault || isAgreed || direct.status == oneshot.Unknown {
+	isOwnFault := isInternal && direct.status == outcome.Failed && proxied.status != outcome.Passed
+	if !isWeb || isOwnFault || isAgreed || direct.status == outcome.Unknown {
 		direct.message += " For HTTP clients, " + both
 		return direct
 	}
 	c := undecided(stepProxy, causeWebProxy, both+" Without the proxy: "+direct.message,
 		fmt.Sprintf("Check that the application obeys %s.", f.webProxy.Variable))
-	if direct.status == oneshot.Passed && proxied.status != oneshot.Passed {
+	if direct.status == outcome.Passed && proxied.status != outcome.Passed {
 		c.remedy = fmt.Sprintf("Add %s to %s, unless the proxy is meant to be used.", f.webURL().Hostname(),
 			f.webProxy.Exceptions)
 	}
