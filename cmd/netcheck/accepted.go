@@ -12,12 +12,13 @@ import (
 
 	"netchecker/cmd/internal/acceptlist"
 	"netchecker/cmd/internal/chart"
+	"netchecker/cmd/internal/reply"
 	"netchecker/mesh/diagnose"
 )
 
 // printEntries prints the entries that would accept the findings which none does yet, or only one without limits.
 func printEntries(ctx context.Context, s *asker, o *output, findings []diagnose.Finding) error {
-	var m overview
+	var m reply.Overview
 	if err := s.read(ctx, "/api/v1/overview", nil, &m); err != nil {
 		return err
 	}

@@ -7,31 +7,12 @@ import (
 	"io"
 	"slices"
 
-	"netchecker/api/client"
 	"netchecker/api/verdict"
+	"netchecker/cmd/internal/reply"
 	"netchecker/internal/plural"
 	"netchecker/mesh"
-	"netchecker/mesh/coverage"
-	"netchecker/mesh/diagnose"
 	"netchecker/probe"
 )
-
-// overview is the part of /api/v1/overview that has the verdict and its input.
-type overview struct {
-	verdict.Fields
-	PathState string `json:"state"`
-	Paths     map[string]client.Counts
-	Nodes     []struct{ Pod, Host overviewAgent }
-	Findings  []diagnose.Finding
-	Coverage  *coverage.Report
-	Entries   []mesh.AcceptedEntry `json:"accepted_entries"`
-	Absent    verdict.AbsentNodes  `json:"absent_nodes"`
-}
-
-type overviewAgent struct {
-	State    string
-	Accepted bool
-}
 
 // judgement is a verdict, and the joining nodes that it does not cover yet.
 type judgement struct {
@@ -42,11 +23,11 @@ type judgement struct {
 // judge returns the server's verdict, but not ok with fewer than so many nodes. It reads the overview: a matrix lists
 // the failing paths, and would not arrive in time when a large cluster falls apart.
 func (s *asker) judge(ctx context.Context, nodes int) judgement {
-	var m overview
+	var m reply.Overview
 	if err := s.read(ctx, "/api/v1/overview", nil, &m); err != nil {
 		return judgement{Verdict: verdict.Verdict{Summary: err.Error()}}
 	}
-	v, in := m.Verdict(), m.input()
+	v, in := m.Verdict(), verdictInput(&m)
 	if v.Summary == "" { // a server before 2.3.0
 		in.MissingReports, in.ReportsErr = s.missingReports(ctx)
 		v = verdict.Judge(in)
@@ -69,7 +50,7 @@ func (s *asker) judge(ctx context.Context, nodes int) judgement {
 	return judgement{v, slices.DeleteFunc(m.Absent, isNotJoining).Names()}
 }
 
-func (m *overview) input() verdict.Input {
+func verdictInput(m *reply.Overview) verdict.Input {
 	in := verdict.Input{Findings: m.Findings, Coverage: m.Coverage, Entries: m.Entries}
 	in.PathState, _ = probe.ParseState(m.PathState) // any other word is unknown
 	for _, all := range m.Paths {
@@ -81,7 +62,7 @@ func (m *overview) input() verdict.Input {
 		in.AcceptedPaths += all.Accepted.Degraded + all.Accepted.Failing + all.Accepted.Unknown
 	}
 	for _, n := range m.Nodes {
-		if n.Pod.State == "reporting" || n.Host.State == "reporting" {
+		if n.Pod.State == reply.Reporting || n.Host.State == reply.Reporting {
 			in.ReportingNodes++
 		}
 		if n.Pod.Accepted || n.Host.Accepted {

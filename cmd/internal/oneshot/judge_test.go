@@ -10,6 +10,7 @@ import (
 	"netchecker/api/client"
 	"netchecker/api/verdict"
 	"netchecker/cmd/internal/outcome"
+	"netchecker/cmd/internal/reply"
 	"netchecker/mesh"
 	"netchecker/mesh/coverage"
 	"netchecker/mesh/diagnose"
@@ -29,7 +30,7 @@ func healthy(nodes ...string) *meshState {
 	for _, node := range nodes {
 		m.agents = append(m.agents, workload{podAgentApp, node})
 		m.Nodes = append(m.Nodes, client.Node{Name: node, Agents: map[string]client.Agent{"pod": {
-			State: reporting, Services: []client.Service{
+			State: reply.Reporting, Services: []client.Service{
 				{Name: "dns-vip-udp", Kind: "dns-udp", State: "ok"}, {Name: "server-vip", Kind: "http", State: "ok"},
 				{Name: "apiserver-vip", Kind: "tcp", State: "ok"},
 			},

@@ -7,42 +7,21 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"time"
 
 	"netchecker/api/client"
 	"netchecker/api/verdict"
 	"netchecker/cmd/internal/chart"
 	"netchecker/cmd/internal/outcome"
-	"netchecker/mesh"
-	"netchecker/mesh/coverage"
-	"netchecker/mesh/diagnose"
+	"netchecker/cmd/internal/reply"
 )
 
-const (
-	// maxPairs bounds the paths that are read one by one. Beyond it, none is excused.
-	maxPairs = 200_000
-	// reporting is the state of an agent whose results are current.
-	reporting = "reporting"
-)
-
-// matrix is the answer of /api/v1/matrix.
-type matrix struct {
-	verdict.Fields
-	Paths    map[string]client.Counts
-	Nodes    []client.Node
-	Pairs    []client.Pair
-	Findings []diagnose.Finding
-	Coverage coverage.Report
-	Entries  []mesh.AcceptedEntry `json:"accepted_entries"`
-	Absent   verdict.AbsentNodes  `json:"absent_nodes"`
-	// GeneratedAt is by the server's clock.
-	GeneratedAt time.Time `json:"generated_at"`
-}
+// maxPairs bounds the paths that are read one by one. Beyond it, none is excused.
+const maxPairs = 200_000
 
 // meshState is one observation of the running mesh.
 type meshState struct {
-	matrix
-	// reports are the agents of matrix.Nodes.
+	reply.Matrix
+	// reports are the agents of Nodes.
 	reports map[workload]client.Agent
 
 	nodes *nodeSet
@@ -123,11 +102,11 @@ func (r *run) checkMesh(ctx context.Context) []check {
 }
 
 func (r *run) readMesh(ctx context.Context, m *meshState) (err error) {
-	var overview overview
+	var overview reply.Overview
 	if err := r.readJSON(ctx, "/api/v1/overview", nil, &overview); err != nil {
 		return err
 	}
-	if err := r.readJSON(ctx, "/api/v1/matrix", overview.pairsQuery(), &m.matrix); err != nil {
+	if err := r.readJSON(ctx, "/api/v1/matrix", pairsQuery(&overview), &m.Matrix); err != nil {
 		return err
 	}
 	m.index()
@@ -137,14 +116,8 @@ func (r *run) readMesh(ctx context.Context, m *meshState) (err error) {
 	return r.readHistory(ctx, m)
 }
 
-// overview is the answer of /api/v1/overview.
-type overview struct {
-	Paths map[string]client.Counts
-	Nodes []struct{ Name string }
-}
-
 // pairsQuery selects as many of the paths that are not ok as can be read.
-func (o *overview) pairsQuery() url.Values {
+func pairsQuery(o *reply.Overview) url.Values {
 	var sum client.Counts
 	for _, c := range o.Paths {
 		sum = addCounts(sum, c)
@@ -169,7 +142,7 @@ func (m *meshState) index() {
 	m.acceptedSilent = slices.DeleteFunc(slices.Clone(m.agents), func(w workload) bool { return !isAccepted(w) })
 	m.agents = slices.DeleteFunc(slices.Clone(m.agents), isAccepted)
 	m.silent = slices.DeleteFunc(slices.Clone(m.agents), func(w workload) bool {
-		return m.reports[w].State == reporting
+		return m.reports[w].State == reply.Reporting
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"netchecker/api/client"
 	"netchecker/cmd/internal/outcome"
+	"netchecker/cmd/internal/reply"
 	"netchecker/internal/role"
 	"netchecker/mesh/coverage"
 	"netchecker/probe"
@@ -55,7 +56,7 @@ func (m *meshState) checkService(name string, belongs func(role.Class) bool) che
 		results = slices.DeleteFunc(results, func(s client.Service) bool { return s.Accepted })
 		bad := slices.IndexFunc(results, func(s client.Service) bool { return isBad(s.State) })
 		switch {
-		case agent.State != reporting, listed == 0 && w.app == podAgentApp:
+		case agent.State != reply.Reporting, listed == 0 && w.app == podAgentApp:
 			isPending = true
 		case bad >= 0:
 			s := &results[bad]
