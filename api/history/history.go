@@ -76,6 +76,7 @@ type History struct {
 	pendingSize int
 	until       int64
 	findings    findings
+	stored      stored
 	err         error
 }
 
@@ -99,6 +100,7 @@ func Open(cfg Config) (*History, error) {
 		cfg.Logger.Error("parts of the history are damaged and cannot be read", "blocks", n)
 	}
 	h.trim()
+	h.noteStored()
 	h.findings.interrupt(time.UnixMilli(h.until).UTC())
 	return h, nil
 }

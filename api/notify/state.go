@@ -55,6 +55,11 @@ func Save(receivers []*Receiver) State {
 	return s
 }
 
+// Forget removes what is owed for an open finding, so that Restore sends nothing about it.
+func (s *State) Forget(id string) {
+	s.Incidents = slices.DeleteFunc(s.Incidents, func(in savedIncident) bool { return in.ID == id && in.ClosedAt == nil })
+}
+
 // storedName identifies a receiver without its URL, which may hold a secret.
 func (r *Receiver) storedName() string { return checksum(r.name) }
 

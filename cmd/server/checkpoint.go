@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"netchecker/api"
+	"netchecker/api/history"
 	"netchecker/api/notify"
 	"netchecker/api/store"
 	"netchecker/cmd/server/internal/checkpoint"
@@ -115,6 +116,28 @@ func (c savedState) Nodes() lifecycle.Saved {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.tracker.Save()
+}
+
+// DropOutdated removes the findings that the history shows as ended. Receivers still get their closings, unless a server
+// without the checkpoint has taken over. The failures and the phases of nodes from before that are outdated too.
+func (c savedState) DropOutdated(saved *checkpoint.State) {
+	if c.s.history == nil {
+		return
+	}
+	var lasting []diagnose.Incident
+	for _, in := range saved.Incidents {
+		sequel := c.s.history.SequelOf(&in, saved.SavedAt, time.Now())
+		if sequel == history.Lasting {
+			lasting = append(lasting, in)
+			continue
+		}
+		c.s.log.Info("finding not restored: the history shows that it has ended", "id", in.ID)
+		if sequel == history.Superseded {
+			saved.Deliveries.Forget(in.ID)
+			saved.Norms.Failures, saved.Nodes = nil, nil
+		}
+	}
+	saved.Incidents = lasting
 }
 
 func (c savedState) Adopt(incidents []diagnose.Incident) {

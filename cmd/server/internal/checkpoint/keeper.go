@@ -47,6 +47,8 @@ type Server interface {
 	Diagnosis() ([]diagnose.Incident, diagnose.Norms)
 	Deliveries() notify.State
 	Nodes() lifecycle.Saved
+	// DropOutdated removes from a checkpoint what the server knows to have ended since.
+	DropOutdated(s *State)
 	// Adopt takes identities, and Restore all but the deliveries. Both return once Findings has the result.
 	Adopt(incidents []diagnose.Incident)
 	Restore(s *State)
@@ -205,6 +207,7 @@ func (k *Keeper) read(ctx context.Context) error {
 
 // takeForeign takes in a new checkpoint of another server.
 func (k *Keeper) takeForeign(s *State, isFirst bool) {
+	k.server.DropOutdated(s)
 	k.latest = s
 	k.foreignAt = time.Now()
 	closed := k.gate.setStored(s)

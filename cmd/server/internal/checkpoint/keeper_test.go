@@ -69,6 +69,7 @@ func (r *replica) Findings() []diagnose.Finding   { return r.open }
 func (r *replica) Deliveries() notify.State       { return notify.State{} }
 func (r *replica) RestoreDeliveries(notify.State) {}
 func (r *replica) Nodes() lifecycle.Saved         { return nil }
+func (r *replica) DropOutdated(*State)            {}
 func (r *replica) Adopt([]diagnose.Incident)      {}
 
 func (r *replica) Diagnosis() (list []diagnose.Incident, _ diagnose.Norms) {
