@@ -4,6 +4,7 @@
 //
 // It runs the seeded tests and the replays of OLD against the code of both, with a recorder around Tracker.Round, and
 // prints the first round that differs in each test. NEW is HEAD by default. The exit status is 1 if any round differs.
+// For a change that moves times, -summary compares a few figures of each test instead, and fails if one is worse.
 package main
 
 import (
@@ -24,6 +25,7 @@ func main() {
 	flag.BoolVar(&o.hasSweeps, "sweeps", false, "include the long sweeps")
 	hasOwnTests := flag.Bool("own-tests", false, "run NEW's own tests on it, if those of OLD no longer compile")
 	ignore := flag.String("ignore", "", "`fields` of diagnose.Finding to leave out, separated by commas")
+	isSummary := flag.Bool("summary", false, "compare the incidents, pages and times of each test, not its rounds")
 	flag.Parse()
 	if flag.NArg() < 1 || flag.NArg() > 2 {
 		log.Fatal("usage: rounds [flags] OLD [NEW]")
@@ -44,7 +46,13 @@ func main() {
 	if err := errors.Join(oldErr, newErr); err != nil {
 		log.Fatal(err)
 	}
-	if !compare(os.Stdout, before, after, strings.Split(*ignore, ",")) {
+	var isGood bool
+	if *isSummary {
+		isGood = summarize(os.Stdout, before, after)
+	} else {
+		isGood = compare(os.Stdout, before, after, strings.Split(*ignore, ","))
+	}
+	if !isGood {
 		os.Exit(1)
 	}
 }

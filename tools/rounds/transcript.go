@@ -19,6 +19,15 @@ type round struct {
 	// Findings has a line for each. Fields has a checksum for each field of diagnose.Finding, over all of them.
 	Findings []string
 	Fields   map[string]uint32
+	// Seconds count from the tracker's first round. Alerts are the findings that change the verdict.
+	Seconds float64
+	Alerts  []alert
+}
+
+// alert has the labels that tell it from others at a receiver.
+type alert struct {
+	ID, Labels           string
+	IsCritical, IsClosed bool
 }
 
 // read adds the recorder's lines from the output of test2json.
